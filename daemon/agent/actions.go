@@ -5,13 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
-	"os"
 	"path/filepath"
 	"time"
 
 	"vcn/fsm"
 	"vcn/hostops"
-	"vcn/internal/qemupath"
 )
 
 type runFunc = func(ctx context.Context, a *Agent, progress func(string)) error
@@ -187,7 +185,7 @@ func startNode(n fsm.NodeWork, c fsm.ClusterWork, s seen) runFunc {
 		dir, console := a.nodeFiles(n.Reservation, n.Node)
 		// QEMU, which is not root, passes through both to the seed.
 		for _, d := range []string{filepath.Dir(dir), dir} {
-			if err := qemupath.Mkdir(d); err != nil {
+			if err := a.cfg.Files.Mkdir(d); err != nil {
 				return fmt.Errorf("make node directory: %w", err)
 			}
 		}
@@ -219,7 +217,7 @@ func startNode(n fsm.NodeWork, c fsm.ClusterWork, s seen) runFunc {
 		if spec.Memory, err = a.memoryOf(ctx, dir, n, progress); err != nil {
 			return err
 		}
-		if err := keepRestarts(dir, n, s); err != nil {
+		if err := a.keepRestarts(dir, n, s); err != nil {
 			return err
 		}
 		if err := a.startFrom(ctx, n, spec); err != nil {
@@ -248,11 +246,11 @@ func removeNode(reservation, node string) runFunc {
 		if err := a.removeDomain(ctx, reservation, node, dir); err != nil {
 			return fmt.Errorf("remove node %s: %w", node, err)
 		}
-		if err := os.RemoveAll(dir); err != nil {
+		if err := a.cfg.Files.RemoveAll(dir); err != nil {
 			return fmt.Errorf("remove files of node %s: %w", node, err)
 		}
 		// The reservation's own directory goes with its last node.
-		_ = os.Remove(filepath.Dir(dir))
+		_ = a.cfg.Files.Remove(filepath.Dir(dir))
 		return nil
 	}
 }

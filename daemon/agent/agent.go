@@ -15,7 +15,6 @@ import (
 	"vcn/fsm"
 	"vcn/hostops"
 	"vcn/internal/pause"
-	"vcn/internal/qemupath"
 	"vcn/rolls"
 )
 
@@ -76,6 +75,8 @@ type Config struct {
 	// Meters tells what nodes use; without it nobody is told.
 	Meters hostops.Meters
 	Log    *slog.Logger
+	// Files keeps what is below DataDir; nil uses the host's disk.
+	Files Files
 	// OnImages is called when the list of whole images here may have changed.
 	OnImages func(digests []string)
 	// Go runs a step beside its caller. Nil starts a goroutine. It is for callers that decide
@@ -183,6 +184,9 @@ func New(cfg Config) (*Agent, error) {
 	if cfg.Log == nil {
 		cfg.Log = slog.New(slog.DiscardHandler)
 	}
+	if cfg.Files == nil {
+		cfg.Files = hostFiles{}
+	}
 	a := &Agent{
 		cfg: cfg, log: cfg.Log, wake: make(chan struct{}, 1),
 		steps: map[string]*step{}, netted: map[int]string{}, served: map[string]string{},
@@ -201,11 +205,11 @@ func New(cfg Config) (*Agent, error) {
 		a.slots[p] = make(chan struct{}, poolLimits[p].running)
 	}
 	for _, d := range []string{cfg.DataDir, a.nodesDir()} {
-		if err := qemupath.Mkdir(d); err != nil {
+		if err := a.cfg.Files.Mkdir(d); err != nil {
 			return nil, fmt.Errorf("make agent directory: %w", err)
 		}
 	}
-	kept, err := loadAssignment(a.assignmentPath())
+	kept, err := loadAssignment(a.cfg.Files, a.assignmentPath())
 	if err != nil {
 		// Without it this host waits for a peer's word before it does anything.
 		cfg.Log.Error("the assignment kept from before cannot be read and is set aside", "err", err)
@@ -213,7 +217,7 @@ func New(cfg Config) (*Agent, error) {
 			return nil, fmt.Errorf("set aside damaged assignment: %w", err)
 		}
 	}
-	if a.kept, err = loadKept(a.keptPath()); err != nil {
+	if a.kept, err = loadKept(a.cfg.Files, a.keptPath()); err != nil {
 		return nil, err
 	}
 	if kept.Host == cfg.HostID {
@@ -321,7 +325,7 @@ func (a *Agent) Learn(as fsm.Assignment) error {
 // take keeps an assignment on disk and then makes it the one to reconcile with:
 // what is reported as seen must be what a restart would know.
 func (a *Agent) take(as fsm.Assignment) error {
-	if err := saveAssignment(a.assignmentPath(), as); err != nil {
+	if err := saveAssignment(a.cfg.Files, a.assignmentPath(), as); err != nil {
 		return err
 	}
 	sums := clusterSums(as, a.cfg.Site)

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io/fs"
 	"net/netip"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -14,7 +13,6 @@ import (
 
 	"vcn/fsm"
 	"vcn/hostops"
-	"vcn/internal/durable"
 )
 
 // volumeFile, among a node's files, names the volumes whose units are attached for it, a
@@ -22,8 +20,8 @@ import (
 const volumeFile = "volume"
 
 // readDisks returns the IQNs of the disks that a node was given.
-func readDisks(dir string) (iqns []string, err error) {
-	b, err := os.ReadFile(filepath.Join(dir, volumeFile))
+func readDisks(files Files, dir string) (iqns []string, err error) {
+	b, err := files.Read(filepath.Join(dir, volumeFile))
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) {
 		return nil, nil
 	}
@@ -88,7 +86,7 @@ func (a *Agent) attachDisks(ctx context.Context, s seen, dir string, spec *hosto
 		volumes.WriteString(strings.TrimPrefix(d.ISCSI.IQN, hostops.TargetIQN("")) + "\n")
 		ended = ended || s.attached[d.ISCSI.IQN].Path == ""
 	}
-	if err := durable.WriteFile(filepath.Join(dir, volumeFile), []byte(volumes.String()), 0o600); err != nil {
+	if err := a.cfg.Files.Write(filepath.Join(dir, volumeFile), []byte(volumes.String())); err != nil {
 		return err
 	}
 	var stopped error
@@ -116,7 +114,7 @@ func (a *Agent) removeDomain(ctx context.Context, reservation, node, dir string)
 	if a.cfg.Initiators == nil {
 		return removed
 	}
-	iqns, err := readDisks(dir)
+	iqns, err := readDisks(a.cfg.Files, dir)
 	if err != nil || len(iqns) == 0 {
 		return errors.Join(removed, err)
 	}

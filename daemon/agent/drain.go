@@ -164,7 +164,7 @@ func askDrains(n fsm.NodeWork, drains []fsm.DrainWork, known string) runFunc {
 		dir, _ := a.nodeFiles(n.Reservation, n.Node)
 		if len(drains) > 0 && known != drainListed {
 			// First: whoever comes after has to know that it may have happened.
-			if err := writeWord(dir, drainFile, drainListed); err != nil {
+			if err := writeWord(a.cfg.Files, dir, drainFile, drainListed); err != nil {
 				return err
 			}
 		}
@@ -172,7 +172,7 @@ func askDrains(n fsm.NodeWork, drains []fsm.DrainWork, known string) runFunc {
 		out, err := a.inGuest(ctx, n, nil, append([]string{drainProgram, "sync", drainReason(drains)}, asked.workers...)...)
 		if len(drains) == 0 && (err == nil || absent(err) && known != drainListed) {
 			a.drainEnds(n.Reservation, nil)
-			return writeWord(dir, drainFile, drainNone)
+			return writeWord(a.cfg.Files, dir, drainFile, drainNone)
 		}
 		if err != nil {
 			err = fmt.Errorf("ask the scheduler of %s: %w", n.Node, err)

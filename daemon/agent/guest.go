@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"strings"
 	"syscall"
@@ -14,7 +13,6 @@ import (
 
 	"vcn/fsm"
 	"vcn/hostops"
-	"vcn/internal/durable"
 )
 
 // The programs of roll base that are run in nodes. docs/rolls.md says what each
@@ -108,8 +106,8 @@ func (in diffInput) tidyAt(n fsm.NodeWork) time.Time {
 }
 
 // readWord reads a small file among a node's files, which may be absent.
-func readWord(dir, name string) (string, error) {
-	b, err := os.ReadFile(filepath.Join(dir, name))
+func readWord(files Files, dir, name string) (string, error) {
+	b, err := files.Read(filepath.Join(dir, name))
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) {
 		return "", nil
 	}
@@ -119,6 +117,6 @@ func readWord(dir, name string) (string, error) {
 	return strings.TrimSpace(string(b)), nil
 }
 
-func writeWord(dir, name, word string) error {
-	return durable.WriteFile(filepath.Join(dir, name), []byte(word+"\n"), 0o600)
+func writeWord(files Files, dir, name, word string) error {
+	return files.Write(filepath.Join(dir, name), []byte(word+"\n"))
 }

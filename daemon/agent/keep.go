@@ -5,17 +5,15 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 
 	"vcn/fsm"
-	"vcn/internal/durable"
 )
 
 // loadAssignment reads the assignment kept on disk; a missing file is an empty
 // assignment.
-func loadAssignment(path string) (fsm.Assignment, error) {
+func loadAssignment(files Files, path string) (fsm.Assignment, error) {
 	var as fsm.Assignment
-	b, err := os.ReadFile(path)
+	b, err := files.Read(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return as, nil
 	}
@@ -29,10 +27,10 @@ func loadAssignment(path string) (fsm.Assignment, error) {
 }
 
 // saveAssignment writes it whole or not at all. It holds secrets: mode 0600.
-func saveAssignment(path string, as fsm.Assignment) error {
+func saveAssignment(files Files, path string, as fsm.Assignment) error {
 	b, err := json.Marshal(as)
 	if err != nil {
 		return fmt.Errorf("encode assignment: %w", err)
 	}
-	return durable.WriteFile(path, b, 0o600)
+	return files.Write(path, b)
 }

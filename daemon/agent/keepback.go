@@ -5,12 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 
 	"vcn/fsm"
-	"vcn/internal/durable"
 )
 
 // keptBack is what this host does not remove, because the control state may have forgotten
@@ -24,8 +22,8 @@ type keptBack struct {
 
 func (a *Agent) keptPath() string { return filepath.Join(a.cfg.DataDir, "kept.json") }
 
-func loadKept(path string) (k keptBack, err error) {
-	b, err := os.ReadFile(path)
+func loadKept(files Files, path string) (k keptBack, err error) {
+	b, err := files.Read(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return k, nil
 	}
@@ -56,7 +54,7 @@ func (a *Agent) keepBack(as fsm.Assignment, acts []action) error {
 	if now.Era != a.kept.Era || len(now.Keys) != len(a.kept.Keys) {
 		b, err := json.Marshal(now)
 		if err == nil {
-			err = durable.WriteFile(a.keptPath(), b, 0o600)
+			err = a.cfg.Files.Write(a.keptPath(), b)
 		}
 		if err != nil {
 			return fmt.Errorf("remember what is kept: %w", err)

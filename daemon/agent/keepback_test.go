@@ -16,7 +16,7 @@ func TestHostKeepsWhatARestoredStateDoesNotKnow(t *testing.T) {
 		return action{key: "volume/" + id, removes: true, run: removeVolume(id), object: fsm.Object{Kind: fsm.KindVolume, ID: id, State: fsm.ObjStopping}}
 	}
 	begin := func() *Agent {
-		kept, err := loadKept(filepath.Join(dir, "kept.json"))
+		kept, err := loadKept(hostFiles{}, filepath.Join(dir, "kept.json"))
 		if err != nil {
 			t.Fatal(err)
 		}

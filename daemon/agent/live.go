@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -16,7 +15,6 @@ import (
 
 	"vcn/fsm"
 	"vcn/hostops"
-	"vcn/internal/durable"
 	"vcn/rolls"
 )
 
@@ -69,8 +67,8 @@ func clusterSums(as fsm.Assignment, site rolls.Site) map[string]string {
 
 // readLive returns nil if the node's files say nothing of its configuration: it
 // was started by a release that did not keep it.
-func readLive(dir string) (*liveState, error) {
-	b, err := os.ReadFile(filepath.Join(dir, liveFile))
+func readLive(files Files, dir string) (*liveState, error) {
+	b, err := files.Read(filepath.Join(dir, liveFile))
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) {
 		return nil, nil
 	}
@@ -84,12 +82,12 @@ func readLive(dir string) (*liveState, error) {
 	return &l, nil
 }
 
-func writeLive(dir string, l liveState) error {
+func writeLive(files Files, dir string, l liveState) error {
 	b, err := json.Marshal(l)
 	if err != nil {
 		return fmt.Errorf("encode configuration of node: %w", err)
 	}
-	return durable.WriteFile(filepath.Join(dir, liveFile), b, 0o600)
+	return files.Write(filepath.Join(dir, liveFile), b)
 }
 
 // diffLive adds to a ready node's action what brings its live files up to date.
@@ -117,7 +115,7 @@ func diffLive(in diffInput, n fsm.NodeWork, act *action) {
 func noteLive(n fsm.NodeWork, sum string) runFunc {
 	return func(_ context.Context, a *Agent, _ func(string)) error {
 		dir, _ := a.nodeFiles(n.Reservation, n.Node)
-		return writeLive(dir, liveState{Cluster: sum})
+		return writeLive(a.cfg.Files, dir, liveState{Cluster: sum})
 	}
 }
 
@@ -133,7 +131,7 @@ func pushLive(n fsm.NodeWork, c fsm.ClusterWork, image hostops.Image, have liveS
 		now := made.state
 		if now.Tar == have.Tar && have.Trying == "" {
 			now.Saved = have.Saved // what has changed concerns no live file
-			return writeLive(dir, now)
+			return writeLive(a.cfg.Files, dir, now)
 		}
 		if have.Trying == now.Tar {
 			now.Saved = have.Saved
@@ -141,19 +139,19 @@ func pushLive(n fsm.NodeWork, c fsm.ClusterWork, image hostops.Image, have liveS
 		// First, and without a cluster's sum: should the cluster return to what it was
 		// before, that is pushed as well, whatever came of this one.
 		tries := liveState{Tar: have.Tar, Trying: now.Tar, Saved: now.Saved}
-		if err := writeLive(dir, tries); err != nil {
+		if err := writeLive(a.cfg.Files, dir, tries); err != nil {
 			return fail(err)
 		}
 		out, err := a.inGuest(ctx, n, made.live, liveProgram, now.Tar)
 		now.Saved = addSaved(now.Saved, out)
 		if err != nil {
 			tries.Saved = now.Saved
-			return fail(errors.Join(err, writeLive(dir, tries)))
+			return fail(errors.Join(err, writeLive(a.cfg.Files, dir, tries)))
 		}
 		for _, s := range now.Saved {
 			a.log.Warn("replaced what the owner had edited", "object", nodeKey(n.Reservation, n.Node), "copy", s)
 		}
-		return writeLive(dir, now)
+		return writeLive(a.cfg.Files, dir, now)
 	}
 }
 

@@ -115,7 +115,7 @@ func (a *Agent) memoryOf(ctx context.Context, dir string, n fsm.NodeWork, progre
 		return "", nil
 	}
 	name := memoryName(n)
-	if woken, err := readWord(dir, wokenFile); err != nil || woken == name {
+	if woken, err := readWord(a.cfg.Files, dir, wokenFile); err != nil || woken == name {
 		return "", err
 	}
 	path = a.memoryPath(name)
@@ -124,7 +124,7 @@ func (a *Agent) memoryOf(ctx context.Context, dir string, n fsm.NodeWork, progre
 		defer progress("starting")
 		err = a.fetchMemory(ctx, n.Memory.Host, name)
 		// The node has another configuration than its seed, which is of today.
-		if err := writeLive(dir, liveState{}); err != nil {
+		if err := writeLive(a.cfg.Files, dir, liveState{}); err != nil {
 			return "", err
 		}
 	} else {
@@ -137,7 +137,7 @@ func (a *Agent) memoryOf(ctx context.Context, dir string, n fsm.NodeWork, progre
 		a.log.Warn("find the memory of a node; it starts anew", "reservation", n.Reservation, "node", n.Node, "from", n.Memory.Host, "err", err)
 		path = ""
 	}
-	return path, writeWord(dir, wokenFile, name)
+	return path, writeWord(a.cfg.Files, dir, wokenFile, name)
 }
 
 // fetchMemory copies a memory from the host that has saved it.

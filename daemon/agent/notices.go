@@ -57,7 +57,7 @@ func showNotices(n fsm.NodeWork, notices []fsm.NoticeWork, have, want string) ru
 			return fmt.Errorf("show notices on %s: %w", n.Node, err)
 		}
 		dir, _ := a.nodeFiles(n.Reservation, n.Node)
-		return writeWord(dir, noticesFile, want)
+		return writeWord(a.cfg.Files, dir, noticesFile, want)
 	}
 }
 

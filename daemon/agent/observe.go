@@ -50,13 +50,13 @@ func observe(ctx context.Context, c Config, nodesDir string) (seen, error) {
 			s.waits[key] = waitsFor(filepath.Join(nodesDir, d.Reservation, d.Node, consoleName))
 		}
 	}
-	dirs, err := filepath.Glob(filepath.Join(nodesDir, "*", "*"))
+	dirs, err := c.Files.Grandchildren(nodesDir)
 	if err != nil {
 		return s, fmt.Errorf("list files of nodes: %w", err)
 	}
 	for _, d := range dirs {
 		key := nodeKey(filepath.Base(filepath.Dir(d)), filepath.Base(d))
-		if err := s.nodeDir(key, d); err != nil {
+		if err := s.nodeDir(c.Files, key, d); err != nil {
 			return s, err
 		}
 	}
@@ -107,14 +107,14 @@ func observe(ctx context.Context, c Config, nodesDir string) (seen, error) {
 }
 
 // nodeDir reads what a node's files say of it.
-func (s *seen) nodeDir(key, dir string) error {
+func (s *seen) nodeDir(files Files, key, dir string) error {
 	s.files[key] = true
 	var err1, err2, err3, err4, err5 error
-	s.disks[key], err1 = readDisks(dir)
-	s.lives[key], err2 = readLive(dir)
-	s.drains[key], err3 = readWord(dir, drainFile)
-	s.notices[key], err4 = readWord(dir, noticesFile)
-	s.restarts[key], err5 = readWord(dir, restartsFile)
+	s.disks[key], err1 = readDisks(files, dir)
+	s.lives[key], err2 = readLive(files, dir)
+	s.drains[key], err3 = readWord(files, dir, drainFile)
+	s.notices[key], err4 = readWord(files, dir, noticesFile)
+	s.restarts[key], err5 = readWord(files, dir, restartsFile)
 	return errors.Join(err1, err2, err3, err4, err5)
 }
 

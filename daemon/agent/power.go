@@ -67,9 +67,9 @@ func restarted(n fsm.NodeWork, s seen) bool {
 
 // keepRestarts writes restartsFile just before a node is started. If vcnd ends between the
 // two, the node is still off, and the next pass starts it.
-func keepRestarts(dir string, n fsm.NodeWork, s seen) error {
+func (a *Agent) keepRestarts(dir string, n fsm.NodeWork, s seen) error {
 	if !restarted(n, s) {
 		return nil
 	}
-	return writeWord(dir, restartsFile, restartsWord(n))
+	return writeWord(a.cfg.Files, dir, restartsFile, restartsWord(n))
 }

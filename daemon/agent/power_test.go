@@ -119,7 +119,7 @@ func TestRunningNodeIsNotPoweredOffOnTheWordOfTheKeptCopy(t *testing.T) {
 		r := readyRig(t)
 		r.end()
 		as := r.powered(1, func(w *fsm.NodeWork) { w.Off, w.Restarts = true, 3 })
-		if err := saveAssignment(filepath.Join(r.dir, "assignment.json"), as); err != nil {
+		if err := saveAssignment(hostFiles{}, filepath.Join(r.dir, "assignment.json"), as); err != nil {
 			t.Fatal(err)
 		}
 		r.peer.down = errors.New("no peer answers")

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io/fs"
 	"net/netip"
-	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -14,7 +13,6 @@ import (
 	"vcn/api"
 	"vcn/fsm"
 	"vcn/hostops"
-	"vcn/internal/durable"
 	"vcn/rolls"
 )
 
@@ -23,7 +21,7 @@ import (
 // renders differently would undo what the node's owner has changed since.
 func (a *Agent) keepSeed(ctx context.Context, dir string, n fsm.NodeWork, c fsm.ClusterWork, image hostops.Image) (string, error) {
 	path := filepath.Join(dir, "seed-"+strconv.FormatUint(n.Generation, 10)+".iso")
-	if _, err := os.Stat(path); !errors.Is(err, fs.ErrNotExist) {
+	if err := a.cfg.Files.Find(path); !errors.Is(err, fs.ErrNotExist) {
 		return path, err
 	}
 	made, err := a.render(ctx, n, c, image)
@@ -35,10 +33,10 @@ func (a *Agent) keepSeed(ctx context.Context, dir string, n fsm.NodeWork, c fsm.
 		return "", fmt.Errorf("pack seed of node %s: %w", n.Node, err)
 	}
 	// First: a seed that is here without it is one of an older release.
-	if err := writeLive(dir, made.state); err != nil {
+	if err := writeLive(a.cfg.Files, dir, made.state); err != nil {
 		return "", err
 	}
-	return path, durable.WriteFile(path, iso, 0o600)
+	return path, a.cfg.Files.Write(path, iso)
 }
 
 // rendered is a node's configuration.

@@ -1,0 +1,45 @@
+package agent
+
+import (
+	"os"
+	"path/filepath"
+
+	"vcn/internal/durable"
+	"vcn/internal/qemupath"
+)
+
+// Files holds what an agent has to know after a restart: its assignment, and the files of its nodes.
+// The error for a path that is not there is fs.ErrNotExist.
+type Files interface {
+	// Read returns the content of a file. The caller does not change it.
+	Read(path string) ([]byte, error)
+	// Write replaces a file whole or not at all. Only vcnd's user can read it.
+	Write(path string, data []byte) error
+	// Find returns nil if the path is there.
+	Find(path string) error
+	// Mkdir makes a directory that QEMU may pass, and those above it.
+	Mkdir(dir string) error
+	// Grandchildren returns the paths that are two levels below dir.
+	Grandchildren(dir string) ([]string, error)
+	// Remove removes a file or an empty directory.
+	Remove(path string) error
+	RemoveAll(path string) error
+}
+
+// hostFiles are Files on the host's disk.
+type hostFiles struct{}
+
+func (hostFiles) Read(path string) ([]byte, error)     { return os.ReadFile(path) }
+func (hostFiles) Write(path string, data []byte) error { return durable.WriteFile(path, data, 0o600) }
+func (hostFiles) Mkdir(dir string) error               { return qemupath.Mkdir(dir) }
+func (hostFiles) Remove(path string) error             { return os.Remove(path) }
+func (hostFiles) RemoveAll(path string) error          { return os.RemoveAll(path) }
+
+func (hostFiles) Find(path string) error {
+	_, err := os.Stat(path)
+	return err
+}
+
+func (hostFiles) Grandchildren(dir string) ([]string, error) {
+	return filepath.Glob(filepath.Join(dir, "*", "*"))
+}

@@ -51,6 +51,29 @@ func (h *Host) Inventory() Inventory {
 	return out
 }
 
+// Active yields the guests that run or are paused, in any order. It copies nothing, for callers that look
+// very often. They must not change what they get, nor call the host meanwhile.
+func (h *Host) Active(yield func(*hostops.Domain, *hostops.DomainSpec) bool) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for _, d := range h.domains {
+		if !d.foreign && (d.seen.State == hostops.DomainRunning || d.seen.State == hostops.DomainPaused) && !yield(&d.seen, &d.spec) {
+			return
+		}
+	}
+}
+
+// Carried yields the VLANs on the host and their reservations, as Active does.
+func (h *Host) Carried(yield func(vlan int, reservation string) bool) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for vlan, n := range h.networks {
+		if !n.foreign && !yield(vlan, n.spec.Reservation) {
+			return
+		}
+	}
+}
+
 // Writer is a guest that can write to a volume now.
 type Writer struct {
 	Volume            string // id
@@ -61,12 +84,13 @@ type Writer struct {
 }
 
 // Writers lists which guests can write to which volumes now: those that run, and open the volume
-// itself or are let in to its export.
+// itself or are let in to its export. Those of one host come in any order.
 func (f *Fabric) Writers() []Writer {
 	var out []Writer
+	var room [8]opened
 	hosts := f.all()
 	for _, h := range hosts {
-		for _, w := range h.open() {
+		for _, w := range h.open(room[:0]) {
 			if w.remote == nil {
 				out = append(out, w.Writer)
 				continue
@@ -88,12 +112,11 @@ type opened struct {
 	remote *hostops.ISCSIDisk
 }
 
-func (h *Host) open() []opened {
+// open appends the disks that guests have open to out.
+func (h *Host) open(out []opened) []opened {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	var out []opened
-	for _, k := range slices.Sorted(maps.Keys(h.domains)) {
-		d := h.domains[k]
+	for _, d := range h.domains {
 		if d.foreign || d.seen.State != hostops.DomainRunning {
 			continue
 		}

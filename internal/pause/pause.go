@@ -7,6 +7,9 @@ import (
 
 // For waits until d has passed or ctx ends. It reports whether ctx is still alive.
 func For(ctx context.Context, d time.Duration) bool {
+	if d <= 0 {
+		return ctx.Err() == nil
+	}
 	timer := time.NewTimer(d)
 	defer timer.Stop()
 	select {

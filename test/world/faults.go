@@ -61,6 +61,7 @@ func (w *World) befall() {
 	for len(w.faults) > 0 && w.faults[0].step <= w.sched.steps {
 		f := w.faults[0]
 		w.faults = w.faults[1:]
+		w.befallen++
 		w.note("fault: " + f.String())
 		w.stir()
 		if end := w.hosts[f.host%len(w.hosts)].suffer(f); end != nil {
@@ -195,10 +196,8 @@ func (h *host) powerOn(wiped bool) {
 
 // turnBack notes what is on the host's disks, and some time later has the host restart with that.
 func (h *host) turnBack(f fault) func() {
-	files := h.dir + ".old"
-	if err := os.CopyFS(files, os.DirFS(h.dir)); err != nil {
-		return nil // there is an older copy already
-	}
+	files, memories := h.files.clone(), fmt.Sprintf("%s.%d", h.dir, h.w.befallen)
+	_ = os.CopyFS(memories, os.DirFS(h.dir)) // most hosts have none
 	old := h.machine.Inventory().Volumes
 	return func() {
 		h.powerOff()
@@ -217,7 +216,8 @@ func (h *host) turnBack(f fault) func() {
 		}
 		h.served = slices.DeleteFunc(h.served, func(e hostops.Export) bool { return !slices.Contains(old, e.Volume) })
 		_ = os.RemoveAll(h.dir)
-		_ = os.Rename(files, h.dir) // a host without files is one that was wiped
+		_ = os.Rename(memories, h.dir)
+		h.files = files
 		h.powerOn(false)
 	}
 }

@@ -25,6 +25,7 @@ type host struct {
 	classes  []api.Class
 	machine  *fake.Host
 	dir      string // of vcnd
+	files    *tree  // below dir; only saved memories are real files
 	bootTime time.Duration
 	proc     *process // nil while vcnd does not run
 
@@ -62,8 +63,9 @@ type process struct {
 	latest  fsm.HostReport
 	sent    fsm.HostReport // the last report that arrived
 	sending bool
-	fresh   bool   // a peer has answered since the start
-	version uint64 // of the assignment that it got last
+	fresh   bool           // a peer has answered since the start
+	version uint64         // of the assignment that it got last
+	nodes   []fsm.NodeWork // of that assignment
 }
 
 // start starts vcnd.
@@ -74,7 +76,7 @@ func (h *host) start() {
 	w := h.w
 	p := &process{h: h, life: newLife()}
 	c := agent.Config{
-		HostID: h.id, DataDir: h.dir, PublicBridge: fake.PublicLink, Catalog: w.catalog, Source: peer{p},
+		HostID: h.id, DataDir: h.dir, Files: files{h.files, p}, PublicBridge: fake.PublicLink, Catalog: w.catalog, Source: peer{p},
 		Domains: domains{h.machine.Domains(), p}, Networks: networks{h.machine.Networks(), p},
 		Images: images{h.machine.Images(), p}, Guests: guests{h.machine.Guests(), p}, Leases: &h.kernel, WorkerDelay: time.Second,
 		Go: func(ctx context.Context, step func(context.Context)) {
@@ -237,15 +239,16 @@ func (p *process) poll() {
 		v = w.log.views[w.rng.IntN(len(w.log.views))]
 		p.news()
 	}
+	if p.fresh && v.AssignmentVersion(p.h.id) == p.version {
+		return
+	}
 	as := v.AssignmentFor(p.h.id)
 	if f := w.tamper.assignment; f != nil {
 		f(p.h, &as)
 	}
-	if p.fresh && as.Version == p.version {
-		return
-	}
 	if err := p.agent.Learn(as); err == nil {
 		p.fresh, p.version = true, as.Version
+		p.nodes = as.Nodes
 		p.leases.soon(0)
 		p.h.poke(0)
 	}

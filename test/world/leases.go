@@ -2,10 +2,10 @@ package world
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"time"
 
+	"vcn/fsm"
 	"vcn/hostops"
 )
 
@@ -42,7 +42,7 @@ func (k *kernel) Renew(ctx context.Context, d time.Duration, leased, silent []ho
 	}
 	k.leased, k.silent, k.granted, k.kept = slices.Clone(leased), slices.Clone(silent), d > 0, false
 	err := k.set(d)
-	k.w.moved("renew leases")
+	k.w.must("renew leases", k.w.checkAddresses())
 	return err
 }
 
@@ -63,12 +63,19 @@ func (p *process) lookAtLeases(ctx context.Context) time.Duration {
 
 // awaited reports whether a node waits for its lease, or is about to.
 func (k *kernel) awaited() bool {
-	all := k.h.machine.Inventory().Domains
 	return slices.ContainsFunc(k.leased, func(n hostops.LeasedNode) bool {
-		return !slices.ContainsFunc(all, func(d hostops.Domain) bool {
-			return d.State == hostops.DomainRunning && n == hostops.LeasedNode{Reservation: d.Reservation, Node: d.Node, Generation: d.Generation}
-		})
+		for d := range k.h.machine.Active {
+			if d.State == hostops.DomainRunning && n == leasedNode(d) {
+				return false
+			}
+		}
+		// A node that shall be off needs no lease before the next assignment.
+		return !slices.ContainsFunc(k.h.proc.nodes, func(o fsm.NodeWork) bool { return o.Off && o.Reservation == n.Reservation && o.Node == n.Node })
 	})
+}
+
+func leasedNode(d *hostops.Domain) hostops.LeasedNode {
+	return hostops.LeasedNode{Reservation: d.Reservation, Node: d.Node, Generation: d.Generation}
 }
 
 // stir is called before something goes wrong. Each lease that was kept is as new as it can be then.
@@ -86,25 +93,4 @@ func (w *World) stir() {
 		_ = k.set(leaseLasts)
 		h.proc.leases.soon(w.some(3 * time.Second))
 	}
-}
-
-// heardTwice returns an error if two nodes with one address use their networks now.
-func (w *World) heardTwice() error {
-	where := map[string]string{}
-	for _, h := range w.hosts {
-		in := h.machine.Inventory()
-		for i, d := range in.Domains {
-			if d.State != hostops.DomainRunning && d.State != hostops.DomainPaused ||
-				!h.machine.Speaks(hostops.LeasedNode{Reservation: d.Reservation, Node: d.Node, Generation: d.Generation}) {
-				continue
-			}
-			for _, nic := range in.Specs[i].NICs {
-				if o, two := where[nic.MAC]; two {
-					return fmt.Errorf("%s is the address of two nodes: one on %s, one on %s", nic.MAC, o, h.id)
-				}
-				where[nic.MAC] = h.id
-			}
-		}
-	}
-	return nil
 }

@@ -3,7 +3,6 @@ package world
 import (
 	"context"
 	"fmt"
-	"os"
 	"time"
 
 	"vcn/api"
@@ -121,9 +120,8 @@ func (w *World) left() error {
 		if in := h.machine.Inventory(); !in.Empty() {
 			return fmt.Errorf("%s holds %+v", h.id, in)
 		}
-		files, err := os.ReadDir(h.nodesDir())
-		if err != nil || len(files) > 0 {
-			return fmt.Errorf("%s keeps files of nodes: %v, %v", h.id, files, err)
+		if files := h.files.below(h.nodesDir()); len(files) > 0 {
+			return fmt.Errorf("%s keeps files of nodes: %v", h.id, files)
 		}
 	}
 	return nil

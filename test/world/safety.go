@@ -1,6 +1,7 @@
 package world
 
 import (
+	"cmp"
 	"fmt"
 
 	"vcn/api"
@@ -42,69 +43,106 @@ func (d *disks) remove(h *host, id string) {
 	}
 }
 
-// moved is told after each step that changed something on a host.
+// moved is told after each step that changed something on a host. It checks all hosts together.
 func (w *World) moved(what string) {
-	if err := w.checkHosts(); err != nil {
-		w.fail("after %s: %v", what, err)
+	w.must(what, cmp.Or(w.checkWriters(), w.checkAddresses(), w.checkVLANs()))
+}
+
+func (w *World) must(after string, err error) {
+	if err != nil {
+		w.fail("after %s: %v", after, err)
 	}
 }
 
-// checkHosts checks all hosts together: who writes to what, and whose networks they carry.
-func (w *World) checkHosts() error {
-	writers := map[string]string{}
-	for _, x := range w.fabric.Writers() {
-		me := fmt.Sprintf("%s/%s of generation %d on %s", x.Reservation, x.Node, x.Generation, x.Host)
-		if o, two := writers[x.Volume]; two {
-			return fmt.Errorf("volume %s has two writers: %s and %s", x.Volume, o, me)
-		}
-		writers[x.Volume] = me
-		w.disks.used[x.Volume] = true
+// least returns the error whose text sorts first. Hosts list things in any order, and a world has to fail
+// with the same words each time.
+func least(a, b error) error {
+	if a == nil || b.Error() < a.Error() {
+		return b
 	}
-	if stale := w.fabric.Stale(); len(stale) > 0 {
+	return a
+}
+
+// checkWriters returns an error if a volume has two writers, or one that remembers an older content.
+func (w *World) checkWriters() (err error) {
+	all := w.fabric.Writers()
+	for i := range all {
+		w.disks.used[all[i].Volume] = true
+		for j := range all {
+			if i != j && all[i].Volume == all[j].Volume {
+				err = least(err, fmt.Errorf("volume %s has two writers: %+v and %+v", all[i].Volume, all[i], all[j]))
+			}
+		}
+	}
+	if stale := w.fabric.Stale(); err == nil && len(stale) > 0 {
 		return fmt.Errorf("%s went on from a memory that is older than its disk", stale[0])
 	}
-	if err := w.heardTwice(); err != nil {
-		return err
-	}
-	vlans, macs := map[int]string{}, map[string]string{}
-	v := w.log.state.View()
+	return err
+}
+
+// address is one of a node that runs.
+type address struct {
+	value string
+	node  hostops.LeasedNode
+	on    *host
+}
+
+func (a *address) heard() bool { return a.on.machine.Speaks(a.node) }
+
+// checkAddresses returns an error if nodes of two clusters have one address, or if two nodes with one
+// address can be heard.
+func (w *World) checkAddresses() (err error) {
+	all := w.addresses[:0]
 	for _, h := range w.hosts {
-		in := h.machine.Inventory()
-		for _, n := range in.Networks {
-			if h.alone[n.VLAN] == n.Reservation {
-				continue
-			}
-			if r, ok := v.Reservation(n.Reservation); !ok || !r.Live() || r.VLAN != n.VLAN {
-				return fmt.Errorf("%s carries VLAN %d for %s, which has given it back", h.id, n.VLAN, n.Reservation)
-			}
-			if o, ok := vlans[n.VLAN]; ok && o != n.Reservation {
-				return fmt.Errorf("VLAN %d carries %s and, on %s, %s", n.VLAN, o, h.id, n.Reservation)
-			}
-			vlans[n.VLAN] = n.Reservation
-		}
-		for i, d := range in.Domains {
-			if d.State != hostops.DomainRunning && d.State != hostops.DomainPaused {
-				continue
-			}
-			for _, nic := range in.Specs[i].NICs {
-				if o, ok := macs[nic.MAC]; ok && o != d.Reservation {
-					return fmt.Errorf("%s is the address of a node of %s and, on %s, of %s", nic.MAC, o, h.id, d.Reservation)
-				}
-				macs[nic.MAC] = d.Reservation
+		for d, spec := range h.machine.Active {
+			for i := range spec.NICs {
+				all = append(all, address{spec.NICs[i].MAC, leasedNode(d), h})
 			}
 		}
 	}
-	return nil
+	w.addresses = all
+	for i := range all {
+		for j := range all {
+			switch a, b := &all[i], &all[j]; {
+			case i == j || a.value != b.value:
+			case a.node.Reservation != b.node.Reservation:
+				err = least(err, fmt.Errorf("%s is the address of a node of %s and, on %s, of %s", a.value, a.node.Reservation, b.on.id, b.node.Reservation))
+			case a.heard() && b.heard():
+				err = least(err, fmt.Errorf("%s is the address of two nodes: one on %s, one on %s", a.value, a.on.id, b.on.id))
+			}
+		}
+	}
+	return err
+}
+
+// checkVLANs returns an error if a host carries a VLAN for another cluster than the one that has it.
+func (w *World) checkVLANs() (err error) {
+	for _, h := range w.hosts {
+		for vlan, id := range h.machine.Carried {
+			if w.vlans[vlan] != id && h.alone[vlan] != id {
+				err = least(err, fmt.Errorf("%s carries VLAN %d for %s, which has given it back", h.id, vlan, id))
+			}
+		}
+	}
+	return err
 }
 
 // checkState checks the replicated state after a commit.
 func (w *World) checkState() {
 	v := w.log.state.View()
 	w.people.check(v)
-	if w.careful || w.log.index%2 == 0 {
-		w.moved("a commit")
+	clear(w.vlans)
+	for _, r := range v.Reservations(fsm.ReservationFilter{}) {
+		if !r.Live() || r.VLAN == 0 {
+			continue
+		}
+		if other, two := w.vlans[r.VLAN]; two {
+			w.fail("VLAN %d is of %s and of %s", r.VLAN, other, r.ID)
+		}
+		w.vlans[r.VLAN] = r.ID
 	}
-	if w.careful || w.log.index%checkEvery == 0 {
+	w.moved("a commit")
+	if w.log.index%checkEvery == 0 {
 		if err := fsm.CheckInvariants(v); err != nil {
 			w.fail("after entry %d: %v", w.log.index, err)
 		}
@@ -112,5 +150,5 @@ func (w *World) checkState() {
 }
 
 // checkEvery is how many entries are committed between two full checks of the state. What is wrong
-// mostly stays wrong, and the run that tells of it checks after each.
+// mostly stays wrong.
 const checkEvery = 8

@@ -19,6 +19,7 @@ type event struct {
 	name string
 	run  func()
 	of   *actor // that goes on then, if any
+	void bool   // it was called off
 }
 
 type queue []*event
@@ -60,8 +61,10 @@ type sched struct {
 }
 
 // after has run called once d has passed.
-func (s *sched) after(d time.Duration, name string, run func()) {
-	s.add(d, &event{name: name, run: run})
+func (s *sched) after(d time.Duration, name string, run func()) *event {
+	e := &event{name: name, run: run}
+	s.add(d, e)
+	return e
 }
 
 func (s *sched) add(d time.Duration, e *event) {
@@ -73,6 +76,9 @@ func (s *sched) add(d time.Duration, e *event) {
 // next lets the next event happen, unless it is later than until.
 func (s *sched) next(until time.Time) bool {
 	s.settle()
+	for len(s.queue) > 0 && s.queue[0].void {
+		heap.Pop(&s.queue)
+	}
 	if len(s.queue) == 0 || s.queue[0].at.After(until) {
 		return false
 	}

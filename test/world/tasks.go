@@ -21,8 +21,7 @@ type task struct {
 	life  *life
 	name  string
 	look  func(context.Context) time.Duration // returns when something is due; 0: nothing is
-	at    time.Time                           // the look that is planned; zero: none is
-	turn  int                                 // of the plan that counts
+	next  *event                              // the look that is planned, if any
 	busy  bool
 	again bool // something happened during the look
 	idle  time.Duration
@@ -39,15 +38,14 @@ func (t *task) plan(in time.Duration) {
 		t.again = true
 		return
 	}
-	at := time.Now().Add(in)
-	if !t.at.IsZero() && !t.at.After(at) {
-		return
+	if t.next != nil {
+		if time.Until(t.next.at) <= in {
+			return
+		}
+		t.next.void = true
 	}
-	t.turn++
-	t.at = at
-	turn := t.turn
-	t.w.sched.after(in, t.name, func() {
-		if turn == t.turn && !t.life.over {
+	t.next = t.w.sched.after(in, t.name, func() {
+		if !t.life.over {
 			t.busy, t.again = true, false
 			t.w.sched.begin(t.life.ctx, t.life, t.name, t.now)
 		}
@@ -56,7 +54,7 @@ func (t *task) plan(in time.Duration) {
 
 func (t *task) now(ctx context.Context) {
 	next := t.look(ctx)
-	t.busy, t.at = false, time.Time{}
+	t.busy, t.next = false, nil
 	if next == 0 {
 		t.idle = min(max(4*t.idle, idleFirst), t.w.idleMax)
 		next = t.idle

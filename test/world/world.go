@@ -7,7 +7,6 @@ import (
 	"math/rand/v2"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"time"
 
 	"vcn/api"
@@ -42,7 +41,10 @@ type World struct {
 	idleMax  time.Duration // between two looks that find nothing new
 	stirred  time.Time     // when something last went wrong
 	stray    int           // one report in so many comes again, or late
-	careful  bool          // check everything after every step
+	befallen int           // faults so far
+
+	vlans     map[int]string // the reservation of each, by the state
+	addresses []address      // room for checkAddresses
 
 	tamper  tamper
 	failure string
@@ -117,15 +119,18 @@ func (w *World) pokeAll() {
 // sessionsMoved has those hosts looked at whose guests have lost a disk.
 func (w *World) sessionsMoved() {
 	for _, h := range w.hosts {
-		if h.proc != nil && slices.ContainsFunc(h.machine.Inventory().Domains, func(d hostops.Domain) bool { return d.State == hostops.DomainPaused }) {
-			h.poke(0)
+		for d := range h.machine.Active {
+			if d.State == hostops.DomainPaused {
+				h.poke(0)
+				break
+			}
 		}
 	}
 }
 
 // newWorld makes a cluster of hosts that has formed. Its hosts keep their files below dir.
 func newWorld(seed uint64, dir string, catalog *rolls.Catalog, story io.Writer) *World {
-	w := &World{seed: seed, rng: rand.New(rand.NewPCG(seed, 1)), catalog: catalog, fabric: fake.NewFabric(), began: time.Now(), story: story, idleMax: idleMax}
+	w := &World{seed: seed, rng: rand.New(rand.NewPCG(seed, 1)), catalog: catalog, fabric: fake.NewFabric(), began: time.Now(), story: story, idleMax: idleMax, vlans: map[int]string{}}
 	w.sched = &sched{rng: w.rng, tell: w.note, jobs: make(chan func())}
 	w.log = &log{w: w, state: fsm.New(slog.New(slog.DiscardHandler))}
 	w.log.local.FSM = w.log.state
@@ -135,7 +140,7 @@ func newWorld(seed uint64, dir string, catalog *rolls.Catalog, story io.Writer) 
 	w.platform = []string{"", "alike", "alike"}[w.rng.IntN(3)]
 	for i := range 3 + w.rng.IntN(2) {
 		h := &host{w: w, n: i, id: fmt.Sprintf("host-%d", i), gossip: fsm.HostAlive, alone: map[int]string{}, bootTime: 2 * time.Second}
-		h.dir = filepath.Join(dir, h.id)
+		h.dir, h.files = filepath.Join(dir, h.id), &tree{data: map[string][]byte{}}
 		h.classes = [][]api.Class{
 			{api.ClassGateway, api.ClassCompute, api.ClassStorage}, {api.ClassCompute, api.ClassStorage}, {api.ClassGateway, api.ClassCompute}, {api.ClassCompute, api.ClassStorage},
 		}[i]

@@ -58,30 +58,34 @@ func oneRoll(t *testing.T) *rolls.Catalog {
 
 // outcome is what became of one world.
 type outcome struct {
-	failure        string
-	digest         uint64
-	steps, entries int
-	passed         time.Duration
+	failure                string
+	digest                 uint64
+	steps, entries, faults int
+	passed                 time.Duration
 }
+
+// tempDir is read before any world changes it.
+var tempDir = os.TempDir()
 
 // play lets one world happen.
 func play(t *testing.T, c *rolls.Catalog, seed uint64, faults []fault, bad tamper, story io.Writer) (out outcome) {
 	t.Helper()
 	memory := "/dev/shm" // each write there is durable at once
 	if _, err := os.Stat(memory); err != nil {
-		memory = ""
+		memory = tempDir
 	}
 	dir, err := os.MkdirTemp(memory, "vcn-world-")
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer os.RemoveAll(dir)
+	t.Setenv("TMPDIR", dir) // seeds are packed there
 	cryptotest.SetGlobalRandom(t, seed)
 	synctest.Test(t, func(*testing.T) {
 		w := newWorld(seed, dir, c, story)
 		w.tamper = bad
 		w.live(faults)
-		out = outcome{w.failure, w.digest, w.sched.steps, int(w.log.index), time.Since(w.began)}
+		out = outcome{w.failure, w.digest, w.sched.steps, int(w.log.index), w.befallen, time.Since(w.began)}
 		w.close()
 	})
 	return out
@@ -144,12 +148,12 @@ const failuresMax = 3
 func playMany(t *testing.T, first uint64) {
 	c := oneRoll(t)
 	var passed time.Duration
-	steps, failed, began := 0, 0, time.Now()
+	steps, entries, faults, failed, began := 0, 0, 0, 0, time.Now()
 	for i := range uint64(*worldsFlag) {
 		seed := first + i**stepFlag
 		out := play(t, c, seed, plan(seed), tamper{}, nil)
 		passed += out.passed
-		steps += out.steps
+		steps, entries, faults = steps+out.steps, entries+out.entries, faults+out.faults
 		if out.failure == "" {
 			continue
 		}
@@ -158,7 +162,7 @@ func playMany(t *testing.T, first uint64) {
 			t.Fatal("more worlds may fail; these come first")
 		}
 	}
-	t.Logf("%d worlds from seed %d on: %.0f days with %d steps in %s", *worldsFlag, first, passed.Hours()/24, steps, time.Since(began).Round(time.Second))
+	t.Logf("%d worlds from seed %d on: %.0f days with %d steps, %d log entries and %d faults in %s", *worldsFlag, first, passed.Hours()/24, steps, entries, faults, time.Since(began).Round(time.Second))
 }
 
 // tellOf reports a world that failed, with as few of its faults as it takes.
@@ -191,7 +195,7 @@ func leave(all []fault, without []string) []fault {
 }
 
 func playAgain(t *testing.T) {
-	path := filepath.Join(os.TempDir(), fmt.Sprintf("vcn-world-%d.txt", *seedFlag))
+	path := filepath.Join(tempDir, fmt.Sprintf("vcn-world-%d.txt", *seedFlag))
 	story, err := os.Create(path)
 	if err != nil {
 		t.Fatal(err)

@@ -1,0 +1,95 @@
+package world
+
+import (
+	"io/fs"
+	"maps"
+	"slices"
+	"strings"
+	"syscall"
+)
+
+// tree is the files of one host, by path. It is in memory, because system calls would take a third of a
+// world's time.
+type tree struct {
+	data map[string][]byte
+	dirs []string // sorted
+}
+
+func (t *tree) clone() *tree { return &tree{maps.Clone(t.data), slices.Clone(t.dirs)} }
+
+func parent(path string) string { return path[:max(strings.LastIndexByte(path, '/'), 0)] }
+
+func within(path, dir string) bool {
+	rest, ok := strings.CutPrefix(path, dir)
+	return ok && (rest == "" || rest[0] == '/')
+}
+
+// below returns the sorted paths of everything in a directory.
+func (t *tree) below(dir string) []string {
+	all := slices.AppendSeq(slices.Clone(t.dirs), maps.Keys(t.data))
+	all = slices.DeleteFunc(all, func(p string) bool { return p == dir || !within(p, dir) })
+	slices.Sort(all)
+	return all
+}
+
+// files is how a process uses its host's tree. It implements agent.Files.
+type files struct {
+	*tree
+	p *process
+}
+
+func (f files) Read(path string) ([]byte, error) {
+	if b, ok := f.data[path]; ok {
+		return b, nil
+	}
+	return nil, fs.ErrNotExist
+}
+
+func (f files) Write(path string, data []byte) error {
+	if !slices.Contains(f.dirs, parent(path)) {
+		return fs.ErrNotExist
+	}
+	f.data[path] = data
+	return nil
+}
+
+func (f files) Find(path string) error {
+	if _, ok := f.data[path]; ok || slices.Contains(f.dirs, path) {
+		return nil
+	}
+	return fs.ErrNotExist
+}
+
+func (f files) Mkdir(dir string) error {
+	for ; dir != ""; dir = parent(dir) {
+		if i, there := slices.BinarySearch(f.dirs, dir); !there {
+			f.dirs = slices.Insert(f.dirs, i, dir)
+		}
+	}
+	return nil
+}
+
+func (f files) Grandchildren(dir string) (out []string, _ error) {
+	for _, d := range f.dirs {
+		if parent(parent(d)) == dir {
+			out = append(out, d)
+		}
+	}
+	return out, nil
+}
+
+func (f files) Remove(path string) error {
+	if len(f.below(path)) > 0 {
+		return syscall.ENOTEMPTY
+	}
+	if err := f.Find(path); err != nil {
+		return err
+	}
+	return f.RemoveAll(path)
+}
+
+func (f files) RemoveAll(path string) error {
+	maps.DeleteFunc(f.data, func(p string, _ []byte) bool { return within(p, path) })
+	f.dirs = slices.DeleteFunc(f.dirs, func(p string) bool { return within(p, path) })
+	return nil
+}

@@ -209,6 +209,7 @@ func New(cfg Config) (*Agent, error) {
 			return nil, fmt.Errorf("make agent directory: %w", err)
 		}
 	}
+	a.removeEmptyDirs()
 	kept, err := loadAssignment(a.cfg.Files, a.assignmentPath())
 	if err != nil {
 		// Without it this host waits for a peer's word before it does anything.

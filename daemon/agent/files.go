@@ -19,8 +19,8 @@ type Files interface {
 	Find(path string) error
 	// Mkdir makes a directory that QEMU may pass, and those above it.
 	Mkdir(dir string) error
-	// Grandchildren returns the paths that are two levels below dir.
-	Grandchildren(dir string) ([]string, error)
+	// List returns the paths in a directory. There are none in what is missing or no directory.
+	List(dir string) ([]string, error)
 	// Remove removes a file or an empty directory.
 	Remove(path string) error
 	RemoveAll(path string) error
@@ -40,6 +40,30 @@ func (hostFiles) Find(path string) error {
 	return err
 }
 
-func (hostFiles) Grandchildren(dir string) ([]string, error) {
-	return filepath.Glob(filepath.Join(dir, "*", "*"))
+func (hostFiles) List(dir string) ([]string, error) { return filepath.Glob(filepath.Join(dir, "*")) }
+
+// nodeDirs returns the directories of all nodes. Each is in that of its reservation.
+func nodeDirs(files Files, nodesDir string) ([]string, error) {
+	reservations, err := files.List(nodesDir)
+	if err != nil {
+		return nil, err
+	}
+	var out []string
+	for _, r := range reservations {
+		nodes, err := files.List(r)
+		if err != nil {
+			return nil, err
+		}
+		out = append(out, nodes...)
+	}
+	return out, nil
+}
+
+// removeEmptyDirs removes the directories of reservations without nodes. An earlier process leaves one if
+// it dies right after it has removed the last node's files.
+func (a *Agent) removeEmptyDirs() {
+	dirs, _ := a.cfg.Files.List(a.nodesDir()) // the first look reports an error
+	for _, d := range dirs {
+		_ = a.cfg.Files.Remove(d) // it fails for those that are in use
+	}
 }

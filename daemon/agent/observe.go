@@ -50,7 +50,7 @@ func observe(ctx context.Context, c Config, nodesDir string) (seen, error) {
 			s.waits[key] = waitsFor(filepath.Join(nodesDir, d.Reservation, d.Node, consoleName))
 		}
 	}
-	dirs, err := c.Files.Grandchildren(nodesDir)
+	dirs, err := nodeDirs(c.Files, nodesDir)
 	if err != nil {
 		return s, fmt.Errorf("list files of nodes: %w", err)
 	}

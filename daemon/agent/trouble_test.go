@@ -279,3 +279,18 @@ func TestNoVolumeIsMadeBeforeAPeerHasAnswered(t *testing.T) {
 		r.await("the node to be ready", func() bool { return r.peer.stateOf(fsm.KindNode) == fsm.ObjReady })
 	})
 }
+
+func TestDirectoryThatADeadAgentLeftEmptyIsRemoved(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t, fake.Config{})
+		left := filepath.Join(r.dir, "nodes", "over")
+		if err := os.MkdirAll(left, 0o711); err != nil {
+			t.Fatal(err)
+		}
+		r.start()
+		defer r.end()
+		if _, err := os.Stat(left); !errors.Is(err, os.ErrNotExist) {
+			t.Errorf("got %v, want the directory to be gone", err)
+		}
+	})
+}

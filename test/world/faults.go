@@ -29,7 +29,7 @@ func (f fault) String() string {
 }
 
 var kinds = []string{"crash", "crash", "crash", "power", "power", "wipe", "old", "cut", "deaf", "mute", "storage", "slow", "full",
-	"trouble", "clock", "term", "term", "guest", "stray", "gone"}
+	"trouble", "clock", "term", "term", "guest", "stray", "gone", "link", "brittle"}
 
 // plan says what goes wrong in a world. It has chance of its own, so that the rest stays as alike
 // as it can when some of it is left out. A world has few kinds of faults, so that each kind often
@@ -43,11 +43,14 @@ func plan(seed uint64, only ...string) []fault {
 	if len(only) > 0 {
 		few = only
 	}
-	out := make([]fault, rng.IntN(9))
+	out := make([]fault, rng.IntN(10))
 	for i := range out {
 		longest := []time.Duration{2 * time.Second, 20 * time.Second, 5 * time.Minute, 30 * time.Minute}[rng.IntN(4)]
 		out[i] = fault{kind: few[rng.IntN(len(few))], host: rng.IntN(4), step: rng.IntN(stepsPlanned),
 			lasts: time.Duration(rng.Int64N(int64(longest))), size: time.Duration(rng.Int64N(int64(24*time.Hour))) - 12*time.Hour}
+	}
+	if rng.IntN(8) == 0 {
+		out = append(out, fault{kind: "upgrade", host: rng.IntN(4), step: rng.IntN(stepsPlanned / 2), lasts: time.Duration(rng.Int64N(int64(2 * time.Hour)))})
 	}
 	slices.SortStableFunc(out, func(a, b fault) int { return a.step - b.step })
 	return out
@@ -94,6 +97,13 @@ func (h *host) suffer(f fault) (end func()) {
 			h.deaf, h.mute = false, false
 			h.heard()
 		}
+	case "link": // gossip goes round it, so both hosts count as alive
+		h.unheardBy = w.hosts[(h.n+1+f.step%(len(w.hosts)-1))%len(w.hosts)]
+		return func() { h.unheardBy = nil }
+	case "brittle":
+		h.brittle = true
+	case "upgrade":
+		return h.upgradeHalfWay()
 	case "storage":
 		h.machine.CutStorage(true)
 		return func() { h.machine.CutStorage(false) }
@@ -133,7 +143,6 @@ func (h *host) powerOff() {
 	}
 	h.dark, h.served = true, h.machine.Inventory().Exports
 	h.machine.Reboot()
-	h.heard()
 	h.w.pokeAll()
 }
 
@@ -181,6 +190,10 @@ func (h *host) powerOn(wiped bool) {
 	h.dark = false
 	ctx := context.Background()
 	if wiped {
+		if h.w.rng.IntN(2) == 0 { // the files of the agent were on that disk, too
+			h.files = &tree{data: map[string][]byte{}}
+			_ = os.RemoveAll(h.dir)
+		}
 		for _, id := range h.machine.Inventory().Volumes {
 			h.w.disks.lost[id] = true
 			_ = h.machine.Volumes().Remove(ctx, id)
@@ -190,7 +203,6 @@ func (h *host) powerOn(wiped bool) {
 			_ = h.machine.Targets().Publish(ctx, e)
 		}
 	}
-	h.heard()
 	h.start()
 }
 
@@ -246,12 +258,13 @@ func (h *host) heard() {
 	w := h.w
 	w.sched.after(w.some(10*time.Second), "gossip about "+h.id, func() {
 		status := fsm.HostAlive
-		if h.dark || h.deaf || h.mute {
+		if h.proc == nil || h.deaf || h.mute {
 			status = fsm.HostDead
 		}
 		if h.gossip == status {
 			return
 		}
+		w.stir()
 		h.gossip = status
 		if w.tamper.buries && status == fsm.HostDead {
 			w.bury(h)
@@ -270,6 +283,8 @@ func (w *World) heal() {
 	w.stray, w.faults = 0, nil
 	for _, h := range w.hosts {
 		h.deaf, h.mute, h.slow, h.full, h.troubled, h.skew = false, false, 0, false, false, 0
+		h.unheardBy, h.brittle = nil, false
+		h.upgrade()
 		h.machine.CutStorage(false)
 		h.powerOn(false)
 		h.start()

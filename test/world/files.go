@@ -1,11 +1,13 @@
 package world
 
 import (
+	"errors"
 	"io/fs"
 	"maps"
 	"slices"
 	"strings"
 	"syscall"
+	"time"
 )
 
 // tree is the files of one host, by path. It is in memory, because system calls would take a third of a
@@ -32,6 +34,29 @@ func (t *tree) below(dir string) []string {
 	return all
 }
 
+var errDied = errors.New("the process has died")
+
+// dies is asked before each change of a file, and reports whether the process is dead by then. Nothing waits
+// between two such changes, so no other fault can part them. The process changes no more files, and
+// stopDying ends it before its next call of a driver takes effect.
+func (p *process) dies() bool {
+	p.dying = p.dying || p.h.brittle && p.h.w.rng.IntN(4) == 0
+	return p.dying
+}
+
+// stopDying ends the processes that died in the last step. They are started again soon.
+func (w *World) stopDying() {
+	for _, h := range w.hosts {
+		if h.proc != nil && h.proc.dying {
+			w.note(h.id + " dies at a file")
+			w.stir()
+			h.crash()
+			h.brittle = false
+			w.sched.after(w.some(10*time.Second), "start "+h.id, h.start)
+		}
+	}
+}
+
 // files is how a process uses its host's tree. It implements agent.Files.
 type files struct {
 	*tree
@@ -48,6 +73,12 @@ func (f files) Read(path string) ([]byte, error) {
 func (f files) Write(path string, data []byte) error {
 	if !slices.Contains(f.dirs, parent(path)) {
 		return fs.ErrNotExist
+	}
+	if f.p.h.full {
+		return syscall.ENOSPC
+	}
+	if f.p.dies() {
+		return errDied
 	}
 	f.data[path] = data
 	return nil
@@ -69,9 +100,10 @@ func (f files) Mkdir(dir string) error {
 	return nil
 }
 
-func (f files) Grandchildren(dir string) (out []string, _ error) {
+// List returns directories only: the agent lists none that holds files.
+func (f files) List(dir string) (out []string, _ error) {
 	for _, d := range f.dirs {
-		if parent(parent(d)) == dir {
+		if parent(d) == dir {
 			out = append(out, d)
 		}
 	}
@@ -89,6 +121,9 @@ func (f files) Remove(path string) error {
 }
 
 func (f files) RemoveAll(path string) error {
+	if f.p.dies() {
+		return errDied
+	}
 	maps.DeleteFunc(f.data, func(p string, _ []byte) bool { return within(p, path) })
 	f.dirs = slices.DeleteFunc(f.dirs, func(p string) bool { return within(p, path) })
 	return nil

@@ -29,17 +29,20 @@ type host struct {
 	bootTime time.Duration
 	proc     *process // nil while vcnd does not run
 
-	dark     bool             // without power
-	gone     bool             // for good
-	served   []hostops.Export // before that
-	deaf     bool             // nothing reaches it from other hosts
-	mute     bool             // nothing it says reaches others
-	gossip   string
-	skew     time.Duration // of its clock
-	slow     int           // how much slower than usual
-	full     bool          // its disks
-	troubled bool          // its drivers fail now and then
-	kernel   kernel
+	dark      bool             // without power
+	gone      bool             // for good
+	served    []hostops.Export // before that
+	deaf      bool             // nothing reaches it from other hosts
+	mute      bool             // nothing it says reaches others
+	unheardBy *host            // what it says does not reach this one
+	gossip    string
+	reads     byte          // the newest log format that its program reads
+	brittle   bool          // vcnd dies at one of its next changes of a file
+	skew      time.Duration // of its clock
+	slow      int           // how much slower than usual
+	full      bool          // its disks
+	troubled  bool          // its drivers fail now and then
+	kernel    kernel
 
 	// alone has the networks that it made while nobody answered, by what it knew. They may be of
 	// clusters that are over.
@@ -59,10 +62,13 @@ type process struct {
 	control *control.Control
 	looks   *task // of the agent at its host
 	leases  *task // likewise, at those of its nodes
+	leased  bool  // the leader granted the last lease that was asked for
+	dying   bool
 	polling bool
 	latest  fsm.HostReport
 	sent    fsm.HostReport // the last report that arrived
 	sending bool
+	retry   time.Duration  // of a report that got no answer
 	fresh   bool           // a peer has answered since the start
 	version uint64         // of the assignment that it got last
 	nodes   []fsm.NodeWork // of that assignment
@@ -70,7 +76,7 @@ type process struct {
 
 // start starts vcnd.
 func (h *host) start() {
-	if h.dark || h.proc != nil {
+	if h.dark || h.proc != nil || h.outdated() {
 		return
 	}
 	w := h.w
@@ -100,7 +106,7 @@ func (h *host) start() {
 		return
 	}
 	if p.control, err = control.New(control.Config{
-		Applier: applier{h}, State: w.log.state, Members: members{w}, Catalog: w.catalog, Now: h.wall,
+		Applier: applier{h}, State: w.log.state, Members: members{h}, Catalog: w.catalog, Now: h.wall,
 		Errors: control.Errors{NotLeader: is(errNotLeader), Unknown: is(errUnknown)}, Log: c.Log,
 	}); err != nil {
 		w.fail("start the control of %s: %v", h.id, err)
@@ -111,6 +117,7 @@ func (h *host) start() {
 	p.leases = &task{w: w, life: p.life, name: "look at leases of " + h.id, look: p.lookAtLeases}
 	h.poke(0)
 	if w.term > 0 {
+		h.heard()
 		w.sched.spawn(p.ctx, p.life, w.some(time.Second), "register "+h.id, p.register)
 	}
 	p.news()
@@ -135,6 +142,7 @@ func (h *host) crash() {
 	if p := h.proc; p != nil {
 		h.proc = nil
 		p.end()
+		h.heard()
 		if h.w.leader == h {
 			h.w.loseLeader()
 		}
@@ -143,9 +151,15 @@ func (h *host) crash() {
 
 // reaches says whether the host can ask the leader something and hear the answer.
 func (h *host) reaches() bool {
-	l := h.w.leader
-	return l != nil && l.proc != nil && (l == h || !h.mute && !h.deaf && !l.mute && !l.deaf)
+	return h.talksWith(h.w.leader)
 }
+
+// tells says whether what the host sends arrives at vcnd on another one.
+func (h *host) tells(o *host) bool {
+	return o != nil && o.proc != nil && (o == h || !h.mute && !o.deaf && h.unheardBy != o)
+}
+
+func (h *host) talksWith(o *host) bool { return h.tells(o) && o.tells(h) }
 
 // poke has the host looked at, because something has happened on it.
 func (h *host) poke(in time.Duration) {
@@ -183,16 +197,19 @@ func (p *process) report() {
 	w.sched.spawn(p.ctx, p.life, w.some(3*time.Second), "report of "+p.h.id, func(ctx context.Context) {
 		rep := p.latest
 		err := errors.New("no leader answers")
-		if p.h.reaches() {
+		leader := w.leader
+		if p.h.tells(leader) {
 			if w.stray > 0 && w.rng.IntN(w.stray) == 0 {
 				w.strays(rep)
 			}
 			err = w.leader.proc.control.Report(ctx, rep)
 		}
-		if err == nil {
-			p.sent = rep
+		if err == nil && leader.tells(p.h) {
+			p.sent, p.retry = rep, 0
 		} else {
-			actorOf(ctx).wait(w.some(2*time.Second), "report again")
+			p.sent = fsm.HostReport{} // the leader may have either
+			p.retry = min(2*p.retry+2*time.Second, time.Minute)
+			actorOf(ctx).wait(w.some(p.retry), "report again")
 		}
 		p.sending = false
 		p.report()
@@ -249,8 +266,12 @@ func (p *process) poll() {
 	if err := p.agent.Learn(as); err == nil {
 		p.fresh, p.version = true, as.Version
 		p.nodes = as.Nodes
+		w.noteIPs(&as)
 		p.leases.soon(0)
 		p.h.poke(0)
+	} else if !p.polling {
+		p.polling = true
+		w.sched.after(w.some(30*time.Second), "poll "+p.h.id, p.poll)
 	}
 }
 
@@ -275,21 +296,30 @@ func (s peer) Report(context.Context, fsm.HostReport) error {
 func (s peer) Lease(ctx context.Context, away bool) (time.Duration, uint64, error) {
 	w, a := s.p.h.w, actorOf(ctx)
 	a.wait(w.some(20*time.Millisecond), "ask for a lease")
-	if !s.p.h.reaches() {
+	s.p.leased = false
+	leader := w.leader
+	if !s.p.h.tells(leader) {
 		return 0, 0, errors.New("no leader answers")
 	}
 	lasts, version, err := w.leader.proc.control.Lease(ctx, s.p.h.id, away)
 	a.wait(w.some(20*time.Millisecond), "get a lease")
+	if !leader.tells(s.p.h) {
+		return 0, 0, errors.New("the answer is lost")
+	}
+	s.p.leased = err == nil
 	return lasts, version, err
 }
 
 // Vouch asks the host of some disks.
 func (s peer) Vouch(_ context.Context, id string, disks map[string]string) (time.Duration, []string, error) {
 	from := s.p.h.w.host(id)
-	if from == nil || from.proc == nil || from != s.p.h && (from.mute || from.deaf || s.p.h.mute || s.p.h.deaf) {
+	if !s.p.h.tells(from) {
 		return 0, nil, errors.New("the host does not answer")
 	}
 	lasts, kept := from.proc.agent.Vouch(s.p.h.id, disks)
+	if !from.tells(s.p.h) {
+		return 0, nil, errors.New("the answer is lost")
+	}
 	return lasts, kept, nil
 }
 
@@ -299,7 +329,7 @@ func (s peer) Roll(context.Context, string) ([]byte, error) { return nil, errors
 func (s peer) Image(ctx context.Context, id, digest string, bootOnly bool) (io.ReadCloser, error) {
 	actorOf(ctx).wait(s.p.h.takes(), "fetch image")
 	from := s.p.h.w.host(id)
-	if from == nil || from.proc == nil || from.mute || from.deaf || s.p.h.mute || s.p.h.deaf {
+	if !s.p.h.talksWith(from) {
 		return nil, errors.New("the host does not answer")
 	}
 	var b bytes.Buffer
@@ -311,7 +341,7 @@ func (s peer) Image(ctx context.Context, id, digest string, bootOnly bool) (io.R
 func (s peer) Memory(ctx context.Context, id, name string) (io.ReadCloser, error) {
 	actorOf(ctx).wait(s.p.h.takes(), "fetch memory")
 	from := s.p.h.w.host(id)
-	if from == nil || from.proc == nil || from.mute || from.deaf || s.p.h.mute || s.p.h.deaf {
+	if !s.p.h.talksWith(from) {
 		return nil, errors.New("the host does not answer")
 	}
 	return from.proc.agent.OpenMemory(name)
@@ -321,24 +351,28 @@ func (s peer) Memory(ctx context.Context, id, name string) (io.ReadCloser, error
 func (s peer) DropMemory(ctx context.Context, id, name string) error {
 	actorOf(ctx).wait(s.p.h.takes(), "drop memory")
 	from := s.p.h.w.host(id)
-	if from == nil || from.proc == nil || from.mute || s.p.h.deaf {
+	if !s.p.h.tells(from) {
 		return errors.New("the host does not answer")
 	}
 	return from.proc.agent.DropMemory(name)
 }
 
-// members is what hosts hear of each other by gossip.
-type members struct{ w *World }
+// members is what a host hears of the others by gossip.
+type members struct{ *host }
 
 // Members lists the hosts as gossip has them.
 func (m members) Members() []control.Member {
-	var out []control.Member
+	out := make([]control.Member, 0, len(m.w.hosts))
 	for _, h := range m.w.hosts {
 		wall := h.wall()
 		if m.w.tamper.gullible && m.w.leader != nil {
 			wall = m.w.leader.wall()
 		}
-		out = append(out, control.Member{HostID: h.id, Status: h.gossip, Gossip: h.id + ":7946", Wall: wall, Reads: fsm.FormatReads})
+		reads := min(h.reads, m.reads) // an old program knows of no newer format
+		if m.w.tamper.forward {
+			reads = m.reads
+		}
+		out = append(out, control.Member{HostID: h.id, Status: h.gossip, Gossip: h.id + ":7946", Wall: wall, Reads: reads})
 	}
 	return out
 }

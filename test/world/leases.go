@@ -54,7 +54,8 @@ func (k *kernel) set(d time.Duration) error {
 func (p *process) lookAtLeases(ctx context.Context) time.Duration {
 	next := p.agent.LookAtLeases(ctx)
 	k := &p.h.kernel
-	if w := p.h.w; next == 0 || !k.granted || !p.h.reaches() || p.h.slow > 0 || p.h.troubled || time.Since(w.stirred) < calmAfter || k.awaited() {
+	if w := p.h.w; next == 0 || !k.granted || !p.leased || !p.h.reaches() || p.h.gossip != fsm.HostAlive ||
+		p.h.slow > 0 || p.h.troubled || time.Since(w.stirred) < calmAfter || k.awaited() {
 		return next
 	}
 	k.kept = k.set(keptFor) == nil

@@ -36,6 +36,9 @@ func (w *World) wakeAll() {
 // misplaced returns a reservation that is not where its time wants it.
 func (w *World) misplaced() error {
 	v, now := w.log.state.View(), time.Now()
+	if v.Format() != fsm.FormatReads {
+		return fmt.Errorf("all hosts are upgraded, and the log has format %d", v.Format())
+	}
 	for _, r := range v.Reservations(fsm.ReservationFilter{}) {
 		if !r.Live() || w.hurt(v, &r) {
 			continue
@@ -88,6 +91,7 @@ func (w *World) hurt(v *fsm.View, r *fsm.Reservation) bool {
 func (w *World) giveAllUp(ctx context.Context) {
 	who := caller.Caller{Token: "op", Name: "operator", Project: "studio"}
 	clear(w.people.told)
+	clear(w.people.kept)
 	for _, r := range w.log.state.View().Reservations(fsm.ReservationFilter{}) {
 		if w.leader != nil && r.Live() {
 			_, _ = w.leader.proc.control.Release(ctx, who, r.ID)
@@ -121,7 +125,7 @@ func (w *World) left() error {
 			return fmt.Errorf("%s holds %+v", h.id, in)
 		}
 		if files := h.files.below(h.nodesDir()); len(files) > 0 {
-			return fmt.Errorf("%s keeps files of nodes: %v", h.id, files)
+			return fmt.Errorf("%s keeps files of nodes: %s", h.id, files[0][len(h.dir):])
 		}
 	}
 	return nil
@@ -129,7 +133,7 @@ func (w *World) left() error {
 
 // live plays the whole life of a world: people and faults, then people's clusters alone, then
 // nothing at all.
-func (w *World) live(faults []fault) {
+func (w *World) live() {
 	const busy = 5 * time.Hour
 	if w.rng.IntN(2) == 0 {
 		w.sched.spawn(w.people.life.ctx, w.people.life, time.Minute, "request", func(ctx context.Context) {
@@ -142,7 +146,6 @@ func (w *World) live(faults []fault) {
 	if w.rng.IntN(4) == 0 {
 		w.sched.after(w.some(2*time.Hour), "upkeep", func() { w.upkeep(busy) })
 	}
-	w.faults = faults
 	w.run(busy + time.Hour)
 	w.heal()
 	w.sched.begin(w.people.life.ctx, w.people.life, "open all hosts", w.openAll)

@@ -32,6 +32,7 @@ type log struct {
 	local   fsmtest.Local // of state
 	pending []*entry
 	index   uint64
+	format  byte // the newest of any entry
 	// views are the latest states: what a peer that lags behind may answer from.
 	views []*fsm.View
 }
@@ -45,6 +46,7 @@ func (l *log) commit(e *entry) {
 		l.pending = l.pending[1:]
 		first.result, first.index, _ = l.local.Apply(context.Background(), first.cmd) // it never fails
 		first.done, l.index = true, first.index
+		l.format = max(l.format, first.cmd[0])
 		l.views = append(l.views, l.state.View())
 		if len(l.views) > viewsKept {
 			l.views = slices.Delete(l.views, 0, 1)
@@ -73,6 +75,7 @@ func (a applier) Apply(ctx context.Context, cmd []byte) (any, uint64, error) {
 	if w.leader != a.h {
 		return nil, 0, errNotLeader
 	}
+	w.checkFormat(cmd[0])
 	e := &entry{cmd: cmd}
 	w.log.pending = append(w.log.pending, e)
 	if w.tamper.hasty {

@@ -24,6 +24,7 @@ type people struct {
 	made  int
 	told  map[string]*promise // by reservation: what its owner was told last
 	disks []string            // ids of data volumes that were acknowledged
+	kept  map[string]bool     // those of them that nobody has asked to delete
 }
 
 // promise is what an owner was told of a reservation.
@@ -189,6 +190,7 @@ func (p *people) change(ctx context.Context, c *control.Control, who caller.Call
 func (p *people) volume(ctx context.Context, c *control.Control, who caller.Caller) {
 	w := p.w
 	if len(p.disks) > 1 && w.rng.IntN(2) == 0 {
+		delete(p.kept, p.disks[0])
 		err := c.DeleteVolume(ctx, who, p.disks[0])
 		p.hears("delete volume", nil, err)
 		if err == nil {
@@ -201,6 +203,7 @@ func (p *people) volume(ctx context.Context, c *control.Control, who caller.Call
 	p.hears("create volume", nil, err)
 	if err == nil {
 		p.disks = append(p.disks, d.ID)
+		p.kept[d.ID] = true
 	}
 }
 
@@ -211,6 +214,11 @@ const early = 30 * time.Minute
 // check compares what owners were told with the state. What was promised and not given up is there
 // until its end.
 func (p *people) check(v *fsm.View) {
+	for _, id := range p.disks {
+		if d, ok := v.DataVolume(id); (!ok || d.GoneIndex != 0) && p.kept[id] && !p.w.disks.lost[id] {
+			p.w.fail("data volume %s was acknowledged, and is gone", id)
+		}
+	}
 	for _, id := range slices.Sorted(maps.Keys(p.told)) {
 		t := p.told[id]
 		if t.given || t.silent {

@@ -66,6 +66,7 @@ func reports(f func(h *host, o *fsm.Object) bool) tamper {
 // plants are mistakes, each as somebody might make it.
 var plants = map[string]tamper{
 	"a command is acknowledged before it is committed": {hasty: true},
+	"the log is raised before all hosts read it":       {forward: true},
 	"a network is not removed":                         skip("remove network"),
 	"a disk is not detached":                           skip("detach"),
 	"an export is not withdrawn":                       skip("withdraw"),
@@ -99,6 +100,18 @@ var plants = map[string]tamper{
 				}
 			}
 			h.granted[v.ID] = v.Access
+		}
+	}),
+	"a generation is not raised": assigns(func(_ *host, a *fsm.Assignment) {
+		for i := range a.Nodes {
+			a.Nodes[i].Generation = 1
+		}
+	}),
+	"two clusters get one public address": assigns(func(_ *host, a *fsm.Assignment) {
+		for id, c := range a.Clusters {
+			c.Nodes = slices.Clone(c.Nodes)
+			c.Nodes[0].PublicIP = "192.0.2.10"
+			a.Clusters[id] = c
 		}
 	}),
 	"an old assignment is taken for a new one": assigns(func(h *host, a *fsm.Assignment) {

@@ -3,6 +3,7 @@ package world
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
 	"vcn/api"
 	"vcn/fsm"
@@ -80,7 +81,19 @@ func (w *World) checkWriters() (err error) {
 	return err
 }
 
-// address is one of a node that runs.
+// noteIPs remembers the IP addresses that an assignment puts into the seeds of its nodes.
+func (w *World) noteIPs(as *fsm.Assignment) {
+	for _, n := range as.Nodes {
+		for _, o := range as.Clusters[n.Reservation].Nodes {
+			if o.Name == n.Node {
+				node := hostops.LeasedNode{Reservation: n.Reservation, Node: n.Node, Generation: n.Generation}
+				w.ips[node] = slices.DeleteFunc([]string{o.PrivateIP, o.PublicIP}, func(ip string) bool { return ip == "" })
+			}
+		}
+	}
+}
+
+// address is a MAC or IP address of a node that runs.
 type address struct {
 	value string
 	node  hostops.LeasedNode
@@ -97,6 +110,9 @@ func (w *World) checkAddresses() (err error) {
 		for d, spec := range h.machine.Active {
 			for i := range spec.NICs {
 				all = append(all, address{spec.NICs[i].MAC, leasedNode(d), h})
+			}
+			for _, ip := range w.ips[leasedNode(d)] {
+				all = append(all, address{ip, leasedNode(d), h})
 			}
 		}
 	}
@@ -142,7 +158,7 @@ func (w *World) checkState() {
 		w.vlans[r.VLAN] = r.ID
 	}
 	w.moved("a commit")
-	if w.log.index%checkEvery == 0 {
+	if (w.log.index+w.seed)%checkEvery == 0 {
 		if err := fsm.CheckInvariants(v); err != nil {
 			w.fail("after entry %d: %v", w.log.index, err)
 		}
@@ -150,5 +166,5 @@ func (w *World) checkState() {
 }
 
 // checkEvery is how many entries are committed between two full checks of the state. What is wrong
-// mostly stays wrong.
+// mostly stays wrong. The seed says which entries these are.
 const checkEvery = 8

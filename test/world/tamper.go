@@ -16,6 +16,7 @@ type tamper struct {
 	hasty      bool                                                     // commands are acknowledged before they are committed
 	buries     bool                                                     // a host that does not answer counts as clean
 	lease      time.Duration                                            // what hosts make of each lease
+	forward    bool                                                     // all hosts seem to read what the leader reads
 	gullible   bool                                                     // the clocks of all hosts seem to agree with the leader's
 }
 

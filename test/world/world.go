@@ -43,8 +43,9 @@ type World struct {
 	stray    int           // one report in so many comes again, or late
 	befallen int           // faults so far
 
-	vlans     map[int]string // the reservation of each, by the state
-	addresses []address      // room for checkAddresses
+	vlans     map[int]string                  // the reservation of each, by the state
+	addresses []address                       // room for checkAddresses
+	ips       map[hostops.LeasedNode][]string // that hosts were told to give their nodes
 
 	tamper  tamper
 	failure string
@@ -129,17 +130,18 @@ func (w *World) sessionsMoved() {
 }
 
 // newWorld makes a cluster of hosts that has formed. Its hosts keep their files below dir.
-func newWorld(seed uint64, dir string, catalog *rolls.Catalog, story io.Writer) *World {
-	w := &World{seed: seed, rng: rand.New(rand.NewPCG(seed, 1)), catalog: catalog, fabric: fake.NewFabric(), began: time.Now(), story: story, idleMax: idleMax, vlans: map[int]string{}}
+func newWorld(seed uint64, faults []fault, dir string, catalog *rolls.Catalog, story io.Writer) *World {
+	w := &World{seed: seed, faults: faults, rng: rand.New(rand.NewPCG(seed, 1)), catalog: catalog, fabric: fake.NewFabric(), began: time.Now(), story: story, idleMax: idleMax,
+		vlans: map[int]string{}, ips: map[hostops.LeasedNode][]string{}}
 	w.sched = &sched{rng: w.rng, tell: w.note, jobs: make(chan func())}
-	w.log = &log{w: w, state: fsm.New(slog.New(slog.DiscardHandler))}
+	w.log = &log{w: w, format: firstFormat(faults), state: fsm.New(slog.New(slog.DiscardHandler))}
 	w.log.local.FSM = w.log.state
 	w.disks = disks{w: w, used: map[string]bool{}, lost: map[string]bool{}}
-	w.people = people{w: w, life: newLife(), told: map[string]*promise{}}
+	w.people = people{w: w, life: newLife(), told: map[string]*promise{}, kept: map[string]bool{}}
 	w.attaches = w.rng.IntN(2) == 0
 	w.platform = []string{"", "alike", "alike"}[w.rng.IntN(3)]
 	for i := range 3 + w.rng.IntN(2) {
-		h := &host{w: w, n: i, id: fmt.Sprintf("host-%d", i), gossip: fsm.HostAlive, alone: map[int]string{}, bootTime: 2 * time.Second}
+		h := &host{w: w, n: i, id: fmt.Sprintf("host-%d", i), gossip: fsm.HostAlive, reads: w.log.format, alone: map[int]string{}, bootTime: 2 * time.Second}
 		h.dir, h.files = filepath.Join(dir, h.id), &tree{data: map[string][]byte{}}
 		h.classes = [][]api.Class{
 			{api.ClassGateway, api.ClassCompute, api.ClassStorage}, {api.ClassCompute, api.ClassStorage}, {api.ClassGateway, api.ClassCompute}, {api.ClassCompute, api.ClassStorage},
@@ -168,7 +170,7 @@ func newWorld(seed uint64, dir string, catalog *rolls.Catalog, story io.Writer) 
 }
 
 func (w *World) mustApply(cmd fsm.Command) {
-	text, err := fsm.Encode(cmd, time.Now())
+	text, err := fsm.EncodeAs(cmd, time.Now(), w.log.format)
 	if err != nil {
 		panic(err) // the world's own
 	}
@@ -184,6 +186,8 @@ func (w *World) mustApply(cmd fsm.Command) {
 func (w *World) run(d time.Duration) {
 	until := time.Now().Add(d)
 	for w.failure == "" && w.sched.next(until) {
+		w.stopDying()
+		w.stopOutdated()
 		w.befall()
 	}
 	if rest := time.Until(until); rest > 0 && w.failure == "" {

@@ -22,11 +22,12 @@ import (
 )
 
 var (
-	worldsFlag  = flag.Int("worlds", 20, "how many worlds to play")
-	firstFlag   = flag.Uint64("first", 0, "seed of the first of them; default: made of the commit")
-	stepFlag    = flag.Uint64("every", 1, "play every so-manieth seed")
-	seedFlag    = flag.Uint64("seed", 0, "play this world alone, and tell its story")
-	withoutFlag = flag.String("without", "", "leave out these faults of the world, such as 0,3")
+	worldsFlag   = flag.Int("worlds", 20, "how many worlds to play")
+	firstFlag    = flag.Uint64("first", 0, "seed of the first of them; default: made of the commit")
+	stepFlag     = flag.Uint64("every", 1, "play every so-manieth seed")
+	seedFlag     = flag.Uint64("seed", 0, "play this world alone, and tell its story")
+	failuresFlag = flag.Int("failures", 3, "stop after so many worlds have failed")
+	withoutFlag  = flag.String("without", "", "leave out these faults of the world, such as 0,3")
 )
 
 // One processor, so that goroutines which wake together run in one order.
@@ -82,9 +83,9 @@ func play(t *testing.T, c *rolls.Catalog, seed uint64, faults []fault, bad tampe
 	t.Setenv("TMPDIR", dir) // seeds are packed there
 	cryptotest.SetGlobalRandom(t, seed)
 	synctest.Test(t, func(*testing.T) {
-		w := newWorld(seed, dir, c, story)
+		w := newWorld(seed, faults, dir, c, story)
 		w.tamper = bad
-		w.live(faults)
+		w.live()
 		out = outcome{w.failure, w.digest, w.sched.steps, int(w.log.index), w.befallen, time.Since(w.began)}
 		w.close()
 	})
@@ -143,8 +144,6 @@ func playBesideEachOther(t *testing.T, first uint64) {
 	}
 }
 
-const failuresMax = 3
-
 func playMany(t *testing.T, first uint64) {
 	c := oneRoll(t)
 	var passed time.Duration
@@ -158,7 +157,7 @@ func playMany(t *testing.T, first uint64) {
 			continue
 		}
 		tellOf(t, c, seed, out)
-		if failed++; failed == failuresMax {
+		if failed++; failed == *failuresFlag {
 			t.Fatal("more worlds may fail; these come first")
 		}
 	}

@@ -14,8 +14,12 @@ import (
 // every command. It works from the records, and compares its results with the indexes and derived
 // tables that Apply uses.
 func CheckInvariants(v *View) error {
+	var work []Assignment
+	for _, h := range v.Hosts() {
+		work = append(work, v.AssignmentFor(h.ID))
+	}
 	return errors.Join(
-		v.checkBookings(), v.checkLeasesHeld(), v.checkDisks(), v.checkWork(), v.checkWriters(),
+		v.checkBookings(), v.checkLeasesHeld(), v.checkDisks(), v.checkWork(work), v.checkWriters(work),
 		v.checkStates(), v.checkPromises(), v.checkImagesKept(), v.checkBounds(), v.checkDataVolumes(), v.checkCodes(), v.checkAddedRolls(), v.checkForgotten(),
 	)
 }
@@ -230,16 +234,15 @@ func (v *View) checkDataVolumes() error {
 
 // checkWork checks all assignments together: no node runs on two hosts, no volume is served by two
 // hosts or to more than one, no VLAN carries two clusters.
-func (v *View) checkWork() error {
+func (v *View) checkWork(work []Assignment) error {
 	nodes, volumes, vlans := map[string]string{}, map[string]string{}, map[int]string{}
-	for _, h := range v.Hosts() {
-		a := v.AssignmentFor(h.ID)
+	for _, a := range work {
 		for _, n := range a.Nodes {
 			id := nodeID(n.Reservation, n.Node)
 			if o, twice := nodes[id]; twice {
-				return fmt.Errorf("node %s is assigned to %s and %s", id, o, h.ID)
+				return fmt.Errorf("node %s is assigned to %s and %s", id, o, a.Host)
 			}
-			nodes[id] = h.ID
+			nodes[id] = a.Host
 			if vol, ok := v.Volume(n.Volume); n.Run && (!ok || vol.Generation != n.Generation) {
 				return fmt.Errorf("node %s may run, volume %s is not of its generation", id, n.Volume)
 			}
@@ -252,9 +255,9 @@ func (v *View) checkWork() error {
 		}
 		for _, w := range a.Volumes {
 			if o, twice := volumes[w.ID]; twice || len(w.Access) > 1 {
-				return fmt.Errorf("volume %s is assigned to %s and %s, or to several: %v", w.ID, o, h.ID, w.Access)
+				return fmt.Errorf("volume %s is assigned to %s and %s, or to several: %v", w.ID, o, a.Host, w.Access)
 			}
-			volumes[w.ID] = h.ID
+			volumes[w.ID] = a.Host
 		}
 		for _, n := range a.Networks {
 			if o, ok := vlans[n.VLAN]; ok && o != n.Reservation {
@@ -268,15 +271,15 @@ func (v *View) checkWork() error {
 
 // checkWriters checks that a disk has one writer: at most one node on one host may run with it, the
 // storage host serves it to nobody else, and has reported that under the generation of that node.
-func (v *View) checkWriters() error {
+func (v *View) checkWriters(work []Assignment) error {
 	works, writers := map[string]VolumeWork{}, map[string]string{}
-	for _, h := range v.Hosts() {
-		for _, w := range v.AssignmentFor(h.ID).Volumes {
+	for _, a := range work {
+		for _, w := range a.Volumes {
 			works[w.ID] = w
 		}
 	}
-	for _, h := range v.Hosts() {
-		for _, n := range v.AssignmentFor(h.ID).Nodes {
+	for _, a := range work {
+		for _, n := range a.Nodes {
 			if !n.Run {
 				continue
 			}
@@ -288,14 +291,14 @@ func (v *View) checkWriters() error {
 				w := works[disk]
 				storage := v.storageOf(disk)
 				o, _ := v.object(storage, KindVolume, disk)
-				local := storage == h.ID && len(w.Access) == 0
-				if o.Generation != w.Generation || o.State != ObjReady || !local && (len(w.Access) != 1 || w.Access[0].Host != h.ID) {
-					return fmt.Errorf("node %s may run on %s, and its disk %+v is reported as %+v", nodeID(n.Reservation, n.Node), h.ID, w, o)
+				local := storage == a.Host && len(w.Access) == 0
+				if o.Generation != w.Generation || o.State != ObjReady || !local && (len(w.Access) != 1 || w.Access[0].Host != a.Host) {
+					return fmt.Errorf("node %s may run on %s, and its disk %+v is reported as %+v", nodeID(n.Reservation, n.Node), a.Host, w, o)
 				}
 				if other, twice := writers[disk]; twice {
-					return fmt.Errorf("disk %s has two writers, on %s and %s", disk, other, h.ID)
+					return fmt.Errorf("disk %s has two writers, on %s and %s", disk, other, a.Host)
 				}
-				writers[disk] = h.ID
+				writers[disk] = a.Host
 			}
 		}
 	}
@@ -420,7 +423,7 @@ func (v *View) checkImagesKept() error {
 
 // checkBounds checks that counters and times agree with the tables.
 func (v *View) checkBounds() error {
-	if n := len(list(scan[Event](v.reader, tabEvents, "id", ""))); n != v.st.Events || n > EventsMax {
+	if n := v.count(tabEvents); n != v.st.Events || n > EventsMax {
 		return fmt.Errorf("%d events, counted %d, at most %d", n, v.st.Events, EventsMax)
 	}
 	for k := range scan[keyRow](v.reader, tabKeys, "id", "") {

@@ -176,7 +176,7 @@ func (v *View) writeTable(w io.Writer, name string) error {
 	if err := writeLine(w, snapshotTable{name, v.count(name)}); err != nil {
 		return err
 	}
-	for _, e := range v.db.tables[name].trees[0].Items() {
+	for _, e := range v.db.table(name).trees[0].Items() {
 		if err := writeLine(w, e.row); err != nil {
 			return err
 		}

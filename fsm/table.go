@@ -2,7 +2,7 @@ package fsm
 
 import (
 	"fmt"
-	"maps"
+	"slices"
 	"strings"
 
 	"github.com/tidwall/btree"
@@ -10,7 +10,18 @@ import (
 
 // store is one version of all tables. Once published it never changes; what is
 // written goes into a version made by next.
-type store struct{ tables map[string]*rows }
+type store struct {
+	places map[string]int // of each table in tables; all versions share it
+	tables []rows
+}
+
+func (s *store) table(name string) *rows {
+	i, ok := s.places[name]
+	if !ok {
+		panic("fsm: no table " + name)
+	}
+	return &s.tables[i]
+}
 
 // rows is one version of a table: all its rows once in each index.
 type rows struct {
@@ -40,14 +51,14 @@ const treeDegree = 8
 func byKey(a, b entry) bool { return a.key < b.key }
 
 func newStore(schema map[string][]index) *store {
-	s := &store{tables: make(map[string]*rows, len(schema))}
+	s := &store{places: make(map[string]int, len(schema))}
 	for name, indexes := range schema {
-		t := &rows{indexes: indexes}
+		t := rows{indexes: indexes}
 		for range indexes {
 			t.trees = append(t.trees, btree.NewBTreeGOptions(byKey, btree.Options{NoLocks: true, Degree: treeDegree}))
 			t.own = append(t.own, true)
 		}
-		s.tables[name] = t
+		s.places[name], s.tables = len(s.tables), append(s.tables, t)
 	}
 	return s
 }
@@ -55,9 +66,9 @@ func newStore(schema map[string][]index) *store {
 // next returns a version to write to, which shares all with this one until it is
 // written. Only one goroutine may call it at a time; any may read meanwhile.
 func (s *store) next() *store {
-	n := &store{tables: maps.Clone(s.tables)}
-	for name, t := range n.tables {
-		n.tables[name] = &rows{indexes: t.indexes, trees: t.trees, shared: true}
+	n := &store{places: s.places, tables: slices.Clone(s.tables)}
+	for i := range n.tables {
+		n.tables[i].shared = true
 	}
 	return n
 }
@@ -75,7 +86,7 @@ func (t *rows) tree(i int) *btree.BTreeG[entry] {
 
 // put writes a row and returns the one that had its id; nil if none had.
 func (s *store) put(table string, row any) any {
-	t := s.tables[table]
+	t := s.table(table)
 	had, replaced := t.tree(0).Set(entry{t.indexes[0].key(row), row})
 	for i, ix := range t.indexes[1:] {
 		now, before := ix.key(row), ""
@@ -97,7 +108,7 @@ func (s *store) put(table string, row any) any {
 
 // del removes the row with the id of this one and returns it; nil if there is none.
 func (s *store) del(table string, row any) any {
-	t := s.tables[table]
+	t := s.table(table)
 	id := t.indexes[0].key(row)
 	if _, ok := t.trees[0].Get(entry{key: id}); !ok {
 		return nil
@@ -113,7 +124,7 @@ func (s *store) del(table string, row any) any {
 
 // by returns the tree of an index to be read.
 func (s *store) by(table, name string) *btree.BTreeG[entry] {
-	t := s.tables[table]
+	t := s.table(table)
 	for i := range t.indexes {
 		if t.indexes[i].name == name {
 			return t.trees[i]
@@ -163,4 +174,4 @@ func back[T any](r reader, table, ix, k string) func(func(*T) bool) {
 }
 
 // count is how many rows a table has.
-func (r reader) count(table string) int { return r.db.tables[table].trees[0].Len() }
+func (r reader) count(table string) int { return r.db.table(table).trees[0].Len() }

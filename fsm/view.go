@@ -57,7 +57,13 @@ func (v *View) HostByName(name string) (Host, bool) {
 }
 
 // Hosts returns all hosts by id.
-func (v *View) Hosts() []Host { return list(scan[Host](v.reader, tabHosts, "id", "")) }
+func (v *View) Hosts() []Host {
+	out := slices.Grow([]Host(nil), v.count(tabHosts))
+	for h := range scan[Host](v.reader, tabHosts, "id", "") {
+		out = append(out, *h)
+	}
+	return out
+}
 
 // HostStatus returns the host's last report; false if it never made one.
 func (v *View) HostStatus(host string) (HostStatus, bool) {
@@ -115,6 +121,9 @@ func (v *View) Reservations(f ReservationFilter) []Reservation {
 		ix = "id"
 	}
 	var out []Reservation
+	if f.Project == "" {
+		out = slices.Grow(out, v.db.by(tabReservations, ix).Len())
+	}
 	for r := range scan[Reservation](v.reader, tabReservations, ix, "") {
 		if f.Project == "" || f.Project == r.Project {
 			out = append(out, *r)

@@ -39,6 +39,7 @@ func SeedISO(tar []byte) (iso []byte, err error) {
 		return nil, fmt.Errorf("make seed ISO: %w", err)
 	}
 	var buf bytes.Buffer
+	buf.Grow(len(tar) + 48<<10) // the rest are descriptors, the directory and the hash
 	if err := w.WriteTo(&buf, SeedLabel); err != nil {
 		return nil, fmt.Errorf("make seed ISO: %w", err)
 	}

@@ -57,17 +57,11 @@ type diffInput struct {
 // diff compares what is assigned with what is seen and returns one action for
 // every object of either, sorted by key. It calls nothing.
 func diff(in diffInput) []action {
-	var acts []action
-	acts = append(acts, diffImages(in)...)
-	acts = append(acts, diffNetworks(in)...)
+	var volumes []action
 	if in.storage {
-		acts = append(acts, diffVolumes(in)...)
+		volumes = diffVolumes(in)
 	}
-	acts = append(acts, diffNodes(in)...)
-	acts = append(acts, diffDisks(in)...)
-	acts = append(acts, diffDrains(in)...)
-	acts = append(acts, diffNotices(in)...)
-	acts = append(acts, diffRivals(in)...)
+	acts := slices.Concat(diffImages(in), diffNetworks(in), volumes, diffNodes(in), diffDisks(in), diffDrains(in), diffNotices(in), diffRivals(in))
 	slices.SortFunc(acts, func(a, b action) int { return cmp.Compare(a.key, b.key) })
 	return acts
 }

@@ -16,10 +16,10 @@ import (
 // step does or why it failed, and the objects of steps that nobody wants any
 // more but that still run.
 func describe(acts []action, steps map[string]*step, ranBefore []fsm.Object) []fsm.Object {
-	var out []fsm.Object
-	have := map[string]bool{}
+	out := slices.Grow([]fsm.Object(nil), len(acts))
+	have := map[[3]string]bool{}
 	add := func(o fsm.Object) {
-		key := o.Kind + "/" + o.ID + "/" + o.Digest
+		key := [3]string{o.Kind, o.ID, o.Digest}
 		if o.Kind != "" && !have[key] {
 			have[key] = true
 			out = append(out, o)

@@ -94,6 +94,7 @@ func New(c Config) *Host {
 		volumes:  map[string]hostops.Volume{},
 		exports:  map[string]*export{},
 		images:   map[string]*image{},
+		leased:   map[hostops.LeasedNode]time.Time{},
 		watchers: map[chan struct{}]struct{}{},
 		building: make(chan struct{}, 1),
 		done:     make(chan struct{}),

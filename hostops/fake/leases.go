@@ -18,7 +18,7 @@ func (l leases) Renew(ctx context.Context, d time.Duration, leased, silent []hos
 	}
 	l.h.mu.Lock()
 	defer l.h.mu.Unlock()
-	l.h.leased = map[hostops.LeasedNode]time.Time{}
+	clear(l.h.leased)
 	for _, n := range silent {
 		l.h.leased[n] = time.Time{}
 	}
@@ -40,5 +40,5 @@ func (h *Host) Speaks(n hostops.LeasedNode) bool {
 func (h *Host) ForgetLeases() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.leased = nil
+	clear(h.leased)
 }

@@ -155,7 +155,7 @@ func (h *host) lose() {
 	}
 	h.powerOff()
 	h.gone = true
-	for _, d := range w.log.state.View().DataVolumes("") {
+	for _, d := range w.log.view.DataVolumes("") {
 		if d.Host == h.id {
 			w.disks.lost[d.ID] = true
 		}
@@ -170,7 +170,7 @@ func (w *World) forgetGone() {
 		return
 	}
 	id := w.hosts[i].id
-	if _, done := w.log.state.View().ForgottenHost(id); done {
+	if _, done := w.log.view.ForgottenHost(id); done {
 		return
 	}
 	if w.leader != nil {

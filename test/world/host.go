@@ -232,7 +232,7 @@ func (p *process) register(ctx context.Context) {
 
 // news has the host ask for its assignment soon.
 func (p *process) news() {
-	if !p.polling && (!p.fresh || p.h.w.log.state.View().AssignmentVersion(p.h.id) != p.version) {
+	if !p.polling && (!p.fresh || p.h.w.log.view.AssignmentVersion(p.h.id) != p.version) {
 		p.polling = true
 		p.h.w.sched.after(p.h.w.some(3*time.Second), "poll "+p.h.id, p.poll)
 	}
@@ -251,7 +251,7 @@ func (p *process) poll() {
 		w.sched.after(w.some(5*time.Second), "poll "+p.h.id, p.poll)
 		return
 	}
-	v := w.log.state.View()
+	v := w.log.view
 	if p.fresh && w.rng.IntN(4) == 0 {
 		v = w.log.views[w.rng.IntN(len(w.log.views))]
 		p.news()

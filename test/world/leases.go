@@ -27,6 +27,8 @@ type kernel struct {
 	leased, silent []hostops.LeasedNode // by the last call
 	granted        bool                 // the leased ones may use their networks
 	kept           bool
+	until          time.Time // when the last lease runs out
+	starved        bool      // the host has long asked in vain
 }
 
 // Renew is hostops.Leases. The call may be late by less than what clocks are allowed to differ by.
@@ -47,6 +49,9 @@ func (k *kernel) Renew(ctx context.Context, d time.Duration, leased, silent []ho
 }
 
 func (k *kernel) set(d time.Duration) error {
+	if d > 0 {
+		k.until = time.Now().Add(d)
+	}
 	return k.h.machine.Leases().Renew(context.Background(), d, k.leased, k.silent)
 }
 
@@ -54,6 +59,10 @@ func (k *kernel) set(d time.Duration) error {
 func (p *process) lookAtLeases(ctx context.Context) time.Duration {
 	next := p.agent.LookAtLeases(ctx)
 	k := &p.h.kernel
+	// A host that is cut off asks twice a second. Once its leases have run out, that changes nothing until it is back.
+	if k.starved = next > 0 && !p.h.reaches() && time.Since(k.until) > calmAfter && time.Since(p.h.w.stirred) > calmAfter; k.starved {
+		return calmAfter
+	}
 	if w := p.h.w; next == 0 || !k.granted || !p.leased || !p.h.reaches() || p.h.gossip != fsm.HostAlive ||
 		p.h.slow > 0 || p.h.troubled || time.Since(w.stirred) < calmAfter || k.awaited() {
 		return next
@@ -70,8 +79,10 @@ func (k *kernel) awaited() bool {
 				return false
 			}
 		}
-		// A node that shall be off needs no lease before the next assignment.
-		return !slices.ContainsFunc(k.h.proc.nodes, func(o fsm.NodeWork) bool { return o.Off && o.Reservation == n.Reservation && o.Node == n.Node })
+		// A node that may not run needs no lease before the next assignment.
+		return !slices.ContainsFunc(k.h.proc.nodes, func(o fsm.NodeWork) bool {
+			return (o.Off || !o.Run) && o.Reservation == n.Reservation && o.Node == n.Node
+		})
 	})
 }
 
@@ -84,6 +95,9 @@ func (w *World) stir() {
 	w.stirred = time.Now()
 	for _, h := range w.hosts {
 		k := &h.kernel
+		if k.starved && h.proc != nil {
+			h.proc.leases.soon(w.some(time.Second))
+		}
 		if !k.kept || h.proc == nil {
 			continue
 		}

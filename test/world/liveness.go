@@ -35,7 +35,7 @@ func (w *World) wakeAll() {
 
 // misplaced returns a reservation that is not where its time wants it.
 func (w *World) misplaced() error {
-	v, now := w.log.state.View(), time.Now()
+	v, now := w.log.view, time.Now()
 	if v.Format() != fsm.FormatReads {
 		return fmt.Errorf("all hosts are upgraded, and the log has format %d", v.Format())
 	}
@@ -92,12 +92,12 @@ func (w *World) giveAllUp(ctx context.Context) {
 	who := caller.Caller{Token: "op", Name: "operator", Project: "studio"}
 	clear(w.people.told)
 	clear(w.people.kept)
-	for _, r := range w.log.state.View().Reservations(fsm.ReservationFilter{}) {
+	for _, r := range w.log.view.Reservations(fsm.ReservationFilter{}) {
 		if w.leader != nil && r.Live() {
 			_, _ = w.leader.proc.control.Release(ctx, who, r.ID)
 		}
 	}
-	for _, d := range w.log.state.View().DataVolumes("") {
+	for _, d := range w.log.view.DataVolumes("") {
 		if w.leader != nil && d.GoneIndex == 0 {
 			_ = w.leader.proc.control.DeleteVolume(ctx, who, d.ID)
 		}
@@ -106,7 +106,7 @@ func (w *World) giveAllUp(ctx context.Context) {
 
 // left returns something that is left over of clusters that are no more.
 func (w *World) left() error {
-	v := w.log.state.View()
+	v := w.log.view
 	for _, r := range v.Reservations(fsm.ReservationFilter{}) {
 		if r.Live() {
 			w.sched.begin(w.people.life.ctx, w.people.life, "give up", w.giveAllUp)

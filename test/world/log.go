@@ -29,6 +29,7 @@ type entry struct {
 type log struct {
 	w       *World
 	state   *fsm.FSM
+	view    *fsm.View     // of state, as it is now
 	local   fsmtest.Local // of state
 	pending []*entry
 	index   uint64
@@ -47,7 +48,8 @@ func (l *log) commit(e *entry) {
 		first.result, first.index, _ = l.local.Apply(context.Background(), first.cmd) // it never fails
 		first.done, l.index = true, first.index
 		l.format = max(l.format, first.cmd[0])
-		l.views = append(l.views, l.state.View())
+		l.view = l.state.View()
+		l.views = append(l.views, l.view)
 		if len(l.views) > viewsKept {
 			l.views = slices.Delete(l.views, 0, 1)
 		}

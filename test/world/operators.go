@@ -64,7 +64,7 @@ func (w *World) openAll(ctx context.Context) {
 		return
 	}
 	who := caller.Caller{Token: "op", Name: "operator"}
-	for _, h := range w.log.state.View().Hosts() {
+	for _, h := range w.log.view.Hosts() {
 		if h.Cordoned != "" {
 			_ = w.leader.proc.control.Uncordon(ctx, who, h.ID, api.UncordonRequest{})
 		}

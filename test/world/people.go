@@ -61,7 +61,7 @@ func (p *people) ask(ctx context.Context) {
 	c := w.leader.proc.control
 	who := somebody()
 	var live []fsm.Reservation
-	for _, r := range w.log.state.View().Reservations(fsm.ReservationFilter{}) {
+	for _, r := range w.log.view.Reservations(fsm.ReservationFilter{}) {
 		if r.Live() {
 			live = append(live, r)
 		}
@@ -96,7 +96,7 @@ func (p *people) reserve(ctx context.Context, c *control.Control, who caller.Cal
 		spec.AtEnd = &api.AtEnd{Action: api.EndRelease, Grace: "10m"}
 	}
 	if len(p.disks) > 0 && w.rng.IntN(2) == 0 {
-		if d, ok := w.log.state.View().DataVolume(p.disks[w.rng.IntN(len(p.disks))]); ok && d.GoneIndex == 0 {
+		if d, ok := w.log.view.DataVolume(p.disks[w.rng.IntN(len(p.disks))]); ok && d.GoneIndex == 0 {
 			spec.Volumes = []api.VolumeMount{{Name: d.Name, Mount: "/data"}}
 		}
 	}
@@ -111,7 +111,7 @@ func (p *people) reserve(ctx context.Context, c *control.Control, who caller.Cal
 	if err != nil || r != nil && p.told[r.ID].given { // somebody else was quick to release it
 		return
 	}
-	if _, ok := w.log.state.View().ReservationByName(spec.Project, spec.Name); !ok {
+	if _, ok := w.log.view.ReservationByName(spec.Project, spec.Name); !ok {
 		w.fail("%s was acknowledged, and is not in the state", spec.Name)
 	}
 }

@@ -84,7 +84,7 @@ var plants = map[string]tamper{
 	"leases last longer than granted":             {lease: 10 * time.Minute},
 	"the disk of a worker that leaves is removed at once": assigns(func(h *host, a *fsm.Assignment) {
 		a.Volumes = slices.DeleteFunc(slices.Clone(a.Volumes), func(v fsm.VolumeWork) bool {
-			r, ok := h.w.log.state.View().Reservation(v.Reservation)
+			r, ok := h.w.log.view.Reservation(v.Reservation)
 			return ok && slices.ContainsFunc(r.Nodes, func(n fsm.Node) bool { return n.Volume == v.ID && n.Leaving })
 		})
 	}),
@@ -121,7 +121,7 @@ var plants = map[string]tamper{
 	}),
 	"an assignment forgets parked volumes": assigns(func(h *host, a *fsm.Assignment) {
 		a.Volumes = slices.DeleteFunc(slices.Clone(a.Volumes), func(v fsm.VolumeWork) bool {
-			r, ok := h.w.log.state.View().Reservation(v.Reservation)
+			r, ok := h.w.log.view.Reservation(v.Reservation)
 			return ok && r.Kept
 		})
 	}),
@@ -136,7 +136,7 @@ var plants = map[string]tamper{
 	"what is being removed is not reported": reports(func(_ *host, o *fsm.Object) bool { return o.State != fsm.ObjStopping }),
 	"networks are not reported":             reports(func(_ *host, o *fsm.Object) bool { return o.Kind != fsm.KindNetwork }),
 	"a report says that a volume is served to the new generation": reports(func(h *host, o *fsm.Object) bool {
-		if v, ok := h.w.log.state.View().Volume(o.ID); ok {
+		if v, ok := h.w.log.view.Volume(o.ID); ok {
 			o.Generation, o.State = v.Generation, fsm.ObjReady
 		}
 		return true

@@ -31,7 +31,7 @@ func (d *disks) ensure(h *host, s hostops.VolumeSpec) {
 
 // remove is told before a volume is removed.
 func (d *disks) remove(h *host, id string) {
-	v := d.w.log.state.View()
+	v := d.w.log.view
 	if data, ok := v.DataVolume(id); ok && data.GoneIndex == 0 && data.Host == h.id {
 		d.w.fail("%s removes data volume %s, which nobody has deleted", h.id, data.Name)
 	}
@@ -145,7 +145,7 @@ func (w *World) checkVLANs() (err error) {
 
 // checkState checks the replicated state after a commit.
 func (w *World) checkState() {
-	v := w.log.state.View()
+	v := w.log.view
 	w.people.check(v)
 	clear(w.vlans)
 	for _, r := range v.Reservations(fsm.ReservationFilter{}) {

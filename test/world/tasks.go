@@ -107,6 +107,7 @@ type duties struct {
 	w                                                          *World
 	clock, bind, hosts, images, reseat, rehost, drain, waiting *task
 	hostsAt                                                    uint64 // index of the last change of hosts that they know
+	draining                                                   bool   // a host was being drained then
 	called                                                     bool
 }
 
@@ -127,8 +128,8 @@ func (w *World) dutiesOf(l *life, do *control.Looks) *duties {
 	}
 	none := func() time.Duration { return 0 }
 	return &duties{w: w,
-		clock:   duty("clock", do.Clock, func() time.Duration { return until(w.log.state.View().NextDeadline()) }),
-		bind:    duty("bind", do.Bind, func() time.Duration { return until(w.log.state.View().NextBind(time.Now())) }),
+		clock:   duty("clock", do.Clock, func() time.Duration { return until(w.log.view.NextDeadline()) }),
+		bind:    duty("bind", do.Bind, func() time.Duration { return until(w.log.view.NextBind(time.Now())) }),
 		hosts:   duty("watch hosts", do.Hosts, none),
 		images:  duty("watch images", do.Images, none),
 		reseat:  duty("reseat", do.Reseat, none),
@@ -149,7 +150,7 @@ func (d *duties) news() {
 		if d.clock.life.over {
 			return
 		}
-		v, now, soon := d.w.log.state.View(), d.w.leader.wall(), d.w.some(100*time.Millisecond)
+		v, now, soon := d.w.log.view, d.w.leader.wall(), d.w.some(100*time.Millisecond)
 		if at, ok := v.NextDeadline(); ok {
 			d.clock.soon(max(at.Sub(now), 0))
 		}
@@ -159,15 +160,16 @@ func (d *duties) news() {
 		if len(v.Waitlist()) > 0 {
 			d.waiting.soon(soon)
 		}
-		if slices.ContainsFunc(v.Hosts(), func(h fsm.Host) bool { return !h.Drained.IsZero() }) {
-			d.drain.soon(soon)
-		}
 		if v.HostsIndex() != d.hostsAt {
 			d.hostsAt = v.HostsIndex()
+			d.draining = slices.ContainsFunc(v.Hosts(), func(h fsm.Host) bool { return !h.Drained.IsZero() })
 			d.hosts.soon(soon)
 			d.reseat.soon(soon)
 			d.rehost.soon(soon)
 			d.images.soon(soon)
+		}
+		if d.draining {
+			d.drain.soon(soon)
 		}
 		for _, i := range v.Images() {
 			if i.State != fsm.ImageReady {

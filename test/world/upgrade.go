@@ -64,7 +64,7 @@ func (w *World) checkFormat(format byte) {
 	if format <= w.log.format {
 		return
 	}
-	for _, known := range w.log.state.View().Hosts() {
+	for _, known := range w.log.view.Hosts() {
 		if h := w.host(known.ID); known.Status == fsm.HostAlive && h.reads < format {
 			w.fail("the leader writes log format %d, and %s is alive and reads %d", format, h.id, h.reads)
 		}

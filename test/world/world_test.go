@@ -33,8 +33,7 @@ var (
 // One processor, so that goroutines which wake together run in one order.
 func TestMain(m *testing.M) {
 	runtime.GOMAXPROCS(1)
-	debug.SetGCPercent(-1) // a world is small, and soon gone
-	debug.SetMemoryLimit(256 << 20)
+	debug.SetGCPercent(2000) // a world is small, and soon gone
 	os.Exit(m.Run())
 }
 

@@ -3,15 +3,15 @@
 // again.
 //
 //	seed ─▶ sched ─▶ the next event ─▶ people   reserve, change, park, resume, release …
-//	                                   faults   crashes, power, cables, disks, clocks, leaders …
+//	                                   faults   crashes, power, cables, disks, clocks, upgrades …
 //	                                   host     agent.Look ─▶ steps ─▶ drivers ─▶ hostops/fake
 //	                                   duties   control.Looks ─▶ log ─▶ fsm
 //	                                     │
 //	                    after each step  ▼          when faults are over
 //	                     safety: what must never be ─▶ liveness: what must come true
 //
-// Real are the replicated state, the planner, the leader's tasks, and the agent with its files.
-// The log, gossip, hypervisors, storage and clocks are simulated.
+// Real are the replicated state, the planner, the leader's tasks, and the agent.
+// The log, gossip, files, hypervisors, storage and clocks are simulated.
 //
 // Everything that waits is an actor: a goroutine that stands still until its event comes. Between
 // two of its waits nobody else runs. The process that it belongs to may end at each of them.

@@ -16,14 +16,16 @@ import (
 // it has stopped, or will, until it is upgraded.
 func behind(v *fsm.View, members []Member, format byte) (hosts []fsm.Host, all byte) {
 	all = fsm.FormatReads
-	reads := map[string]byte{}
+	reads, heard := map[string]byte{}, map[string]bool{}
 	for _, m := range members {
 		reads[m.HostID] = max(m.Reads, fsm.FormatUnsaid)
+		heard[m.HostID] = m.Status == fsm.HostAlive
 	}
 	for _, h := range v.Hosts() {
 		// The state calls a host dead some seconds after gossip. So a restart lets nobody get ahead.
 		n := max(reads[h.ID], fsm.FormatUnsaid)
-		if h.Status != fsm.HostAlive || n < v.Format() {
+		back := h.Status == fsm.HostDead && heard[h.ID] // the state says so in a second
+		if h.Status != fsm.HostAlive && !back || n < v.Format() {
 			continue
 		}
 		if all = min(all, n); n <= format {

@@ -58,3 +58,20 @@ func TestHostIsRestartedWhileOthersRunTheFirstRelease(t *testing.T) {
 		}
 	})
 }
+
+// TestNewFormatWaitsForAHostThatHasJustReturned has an old host come back a moment before all others are upgraded.
+func TestNewFormatWaitsForAHostThatHasJustReturned(t *testing.T) {
+	lead(t, controltest.Options{Format: fsm.FormatUnsaid}, func(t *testing.T, r *controltest.Rig) {
+		old := controltest.HostID(2)
+		r.Gossip.Set(old, fsm.HostDead)
+		time.Sleep(20*time.Second + 500*time.Millisecond)
+		r.Gossip.Set(old, fsm.HostAlive)
+		time.Sleep(750 * time.Millisecond)
+		r.Gossip.SetReads(controltest.HostID(0), fsm.FormatReads)
+		r.Gossip.SetReads(controltest.HostID(1), fsm.FormatReads)
+		time.Sleep(5 * time.Second)
+		if got := r.FSM.View().Format(); got != fsm.FormatUnsaid {
+			t.Errorf("log format %d is in use while h2 is alive and cannot read it", got)
+		}
+	})
+}

@@ -132,7 +132,7 @@ func (c *Control) watchHosts(ctx context.Context, w *hostWatch) {
 			c.cfg.Log.Warn("say that the cluster has formed", "err", err)
 		}
 	}
-	c.raiseFormat(ctx, v)
+	c.raiseFormat(ctx, c.cfg.State.View()) // with the hosts that have just returned
 }
 
 // inDoubt reports whether gossip and the state differ about a host.

@@ -57,8 +57,9 @@ func (k *kernel) set(d time.Duration) error {
 
 // lookAtLeases is one look of the agent, and returns after how long the next is due.
 func (p *process) lookAtLeases(ctx context.Context) time.Duration {
-	next := p.agent.LookAtLeases(ctx)
 	k := &p.h.kernel
+	k.granted = false // the kernel may keep only what the agent renews in this look
+	next := p.agent.LookAtLeases(ctx)
 	// A host that is cut off asks twice a second. Once its leases have run out, that changes nothing until it is back.
 	if k.starved = next > 0 && !p.h.reaches() && time.Since(k.until) > calmAfter && time.Since(p.h.w.stirred) > calmAfter; k.starved {
 		return calmAfter

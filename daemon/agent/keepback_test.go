@@ -20,7 +20,7 @@ func TestHostKeepsWhatARestoredStateDoesNotKnow(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		return &Agent{cfg: Config{DataDir: dir}, kept: kept}
+		return &Agent{cfg: Config{DataDir: dir, Files: hostFiles{}}, kept: kept}
 	}
 	// removed returns what the host would remove with this assignment.
 	removed := func(a *Agent, as fsm.Assignment, ids ...string) (out []string) {

@@ -61,7 +61,18 @@ func copySparse(ctx context.Context, dst, src *os.File) error {
 	if err := dst.Truncate(st.Size()); err != nil {
 		return err
 	}
-	return copyData(ctx, dst, src, 1)
+	return copyData(ctx, eager{dst}, src, 1)
+}
+
+// eager has the disk begin each write at once. It would idle until the flush at the end of the copy.
+type eager struct{ f *os.File }
+
+func (e eager) WriteAt(b []byte, at int64) (int, error) {
+	n, err := e.f.WriteAt(b, at)
+	if err == nil {
+		_ = unix.SyncFileRange(int(e.f.Fd()), at, int64(n), unix.SYNC_FILE_RANGE_WRITE) // the flush tells of errors
+	}
+	return n, err
 }
 
 // segments calls f with the begin and the end of each piece of data.

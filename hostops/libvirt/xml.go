@@ -25,9 +25,10 @@ const (
 	// drivers are not in the list: the seed is on an IDE CD-ROM. QEMU translates a
 	// library once for each address that it has, so while a node boots every program has its
 	// libraries at the same addresses (norandmaps: an eighth of the time to boot).
-	// vcn-late.service of the base roll ends that.
+	// vcn-late.service of the base roll ends that. ACPI takes a sixth of a second to find the interrupt of
+	// each card, which the firmware's older table has, too (acpi=noirq).
 	tcgCmdline = "quiet mitigations=off random.trust_cpu=on no_timer_check cryptomgr.notests norandmaps " +
-		"rcupdate.rcu_expedited=1 8250.nr_uarts=1 " +
+		"rcupdate.rcu_expedited=1 8250.nr_uarts=1 init_on_alloc=0 acpi=noirq " +
 		"modprobe.blacklist=kvm_amd,kvm,aesni_intel,ghash_clmulni_intel,sha512_ssse3,sha256_ssse3,sha1_ssse3," +
 		"crct10dif_pclmul,crc32_pclmul,powernow_k8,acpi_cpufreq,serio_raw,pcspkr"
 )

@@ -32,7 +32,7 @@ type DrainNode struct {
 	Cluster string `json:"cluster" doc:"its reservation, as PROJECT/NAME"`
 	Node    string `json:"node"`
 	Moves   bool   `json:"moves" doc:"it restarts on another host, or goes on there"`
-	Pauses  bool   `json:"pauses,omitempty" doc:"it goes on there from its memory: it pauses, and nothing in it ends"`
+	Live    bool   `json:"live,omitempty" doc:"it migrates while it runs, and nothing in it ends"`
 	Why     string `json:"why,omitempty" doc:"why it cannot move, or what it waits for"`
-	Seconds int    `json:"seconds,omitempty" doc:"how long it is away, by what its cluster took to boot"`
+	Seconds int    `json:"seconds,omitempty" doc:"an estimate: what its cluster took to boot or, if live, to copy its whole memory at 1 Gbit/s"`
 }

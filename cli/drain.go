@@ -18,7 +18,7 @@ func (a *app) drainCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use: "drain HOST --reason TEXT", Short: "Have the nodes of a host move to other hosts",
 		Long: `Cordons a host, and has its nodes move to other hosts, with the disks that they have. A
-node takes its memory along: it pauses for as long as that takes, and nothing in it ends.
+node migrates live: its memory is copied while it runs, and nothing in it ends.
 Between hosts that differ it restarts instead: a worker when no job runs on it, a frontend
 after its workers. A node whose disk is on the host cannot move, and goes on.
 
@@ -95,8 +95,8 @@ func (a *app) drainTable(d api.Drain) {
 		what, took := "stays", ""
 		if n.Moves {
 			what = "restarts elsewhere"
-			if n.Pauses {
-				what = "moves, and pauses for it"
+			if n.Live {
+				what = "moves live"
 			}
 			if n.Seconds > 0 {
 				took = strconv.Itoa(n.Seconds) + "s"

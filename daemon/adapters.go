@@ -257,8 +257,7 @@ func (d *Daemon) internalHandler() http.Handler {
 	mux := http.NewServeMux()
 	mux.Handle("/", d.web.Internal())
 	mux.HandleFunc("GET "+pathImage+"{digest}", d.serveImage)
-	mux.HandleFunc("GET "+pathMemory+"{name}", d.serveMemory)
-	mux.HandleFunc("DELETE "+pathMemory+"{name}", d.dropMemory)
+	mux.HandleFunc("POST "+pathMemory+"{ticket}", d.serveMemory)
 	mux.HandleFunc("GET "+pathSnapshots, d.serveCopies)
 	mux.HandleFunc("PUT "+pathSnapshots, d.takeCopy)
 	return mux

@@ -6,80 +6,67 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"time"
 
 	"vcn/daemon/agent"
 )
 
-// pathMemory is where hosts fetch the saved memories of nodes that move: GET and DELETE {name}.
+// pathMemory is where hosts fetch the memories of nodes that migrate: POST {ticket}. Both bodies are
+// under way at the same time, which HTTP/2 allows.
 const pathMemory = "/internal/memories/"
 
-// Memory opens the saved memory of a node at another host.
-func (s agentSource) Memory(ctx context.Context, host, name string) (io.ReadCloser, error) {
-	ctx, cancel := context.WithTimeout(ctx, imageSilenceMax)
-	res, err := s.memory(ctx, http.MethodGet, host, name)
+// Memory opens the memory of a node that runs on another host.
+func (s agentSource) Memory(ctx context.Context, host, ticket string, answers io.ReadCloser) (io.ReadCloser, error) {
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, "https://"+host+pathMemory+ticket, answers)
 	if err != nil {
-		cancel()
-		return nil, err
-	}
-	return imageReader{res.Body, cancel}, nil
-}
-
-// DropMemory tells another host that a memory is needed no more.
-func (s agentSource) DropMemory(ctx context.Context, host, name string) error {
-	res, err := s.memory(ctx, http.MethodDelete, host, name)
-	if err != nil {
-		return err
-	}
-	return res.Body.Close()
-}
-
-func (s agentSource) memory(ctx context.Context, method, host, name string) (*http.Response, error) {
-	req, err := http.NewRequestWithContext(ctx, method, "https://"+host+pathMemory+name, nil)
-	if err != nil {
-		return nil, fmt.Errorf("ask for memory: %w", err)
+		return nil, fmt.Errorf("ask for its memory: %w", err)
 	}
 	res, err := s.node.HTTPClient(host).Do(req)
 	if err != nil {
-		return nil, fmt.Errorf("ask for memory: %w", err)
+		return nil, fmt.Errorf("ask for its memory: %w", errors.Unwrap(err)) // without the URL, which has the ticket
 	}
-	switch res.StatusCode {
-	case http.StatusOK, http.StatusNoContent:
-		return res, nil
-	case http.StatusNotFound:
-		err = agent.ErrNoMemory
-	default:
-		err = fmt.Errorf("host %s answered %s", host, res.Status)
+	if res.StatusCode != http.StatusOK {
+		res.Body.Close()
+		return nil, fmt.Errorf("ask for its memory: host %s answered %s", host, res.Status)
 	}
-	res.Body.Close()
-	return nil, fmt.Errorf("ask for memory: %w", err)
+	return res.Body, nil
 }
 
 func (d *Daemon) serveMemory(w http.ResponseWriter, r *http.Request) {
-	f, err := d.agent.OpenMemory(r.PathValue("name"))
-	if err != nil {
-		memoryError(w, err)
+	stream := flushing{w, http.NewResponseController(w)}
+	ended := make(chan struct{})
+	err := d.agent.SendMemory(r.Context(), r.PathValue("ticket"), r.Body, func(ctx context.Context) io.Writer {
+		w.Header().Set("Content-Type", "application/octet-stream")
+		_ = stream.Flush() // if this fails, so does the next write
+		context.AfterFunc(ctx, func() {
+			defer close(ended)
+			_ = stream.SetWriteDeadline(time.Now().Add(lastWriteMax))
+		})
+		return stream
+	})
+	if errors.Is(err, agent.ErrNoOffer) {
+		http.Error(w, err.Error(), http.StatusNotFound)
 		return
 	}
-	defer f.Close()
-	w.Header().Set("Content-Type", "application/octet-stream")
-	if _, err := io.Copy(w, f); err != nil {
+	<-ended
+	if err != nil { // the new host misses the end of the stream
 		d.log.Warn("send the memory of a node", "err", err)
-		panic(http.ErrAbortHandler) // so that nobody takes half of it for the whole
 	}
 }
 
-func (d *Daemon) dropMemory(w http.ResponseWriter, r *http.Request) {
-	if err := d.agent.DropMemory(r.PathValue("name")); err != nil {
-		memoryError(w, err)
-		return
-	}
-	w.WriteHeader(http.StatusNoContent)
+// lastWriteMax is how long a write may still wait for a host when its migration is over.
+const lastWriteMax = time.Second
+
+// flushing sends each write at once: the node stands still while the last ones are under way.
+type flushing struct {
+	w io.Writer
+	*http.ResponseController
 }
 
-func memoryError(w http.ResponseWriter, err error) {
-	status := http.StatusInternalServerError
-	if errors.Is(err, agent.ErrNoMemory) {
-		status = http.StatusNotFound
+func (f flushing) Write(b []byte) (int, error) {
+	n, err := f.w.Write(b)
+	if err != nil {
+		return n, err
 	}
-	http.Error(w, err.Error(), status)
+	return n, f.Flush()
 }

@@ -60,6 +60,8 @@ type VolumeWork struct {
 	// Access is who may log in; empty if the node runs on this same host and
 	// opens the volume directly.
 	Access []AccessWork
+	// Migration is the index of its node's migration. Access has the new host then, unless it is this one.
+	Migration uint64 `json:",omitempty"`
 }
 
 // AccessWork is hostops.Access as data.
@@ -68,6 +70,7 @@ type AccessWork struct {
 	Addr   string
 	User   string
 	Secret string
+	Next   bool `json:",omitempty"`
 }
 
 // NodeWork is one node to run on this host.
@@ -101,8 +104,8 @@ type NodeWork struct {
 	Off      bool   `json:",omitempty"`
 	Restarts uint64 `json:",omitempty"`
 	Cut      bool   `json:",omitempty"`
-	// Memory is to be saved on this host while the node is Off. Else the node goes on from it.
-	Memory *Memory `json:",omitempty"`
+	// Migration is set on both hosts of a node that migrates.
+	Migration *Migration `json:",omitempty"`
 }
 
 // DataWork is one data volume as a node has it.
@@ -258,10 +261,14 @@ func (w *work) placed() []*Reservation {
 func (w *work) network(r *Reservation) {
 	carries, others := false, map[string]bool{}
 	for _, n := range r.Nodes {
-		if n.Host == w.self {
-			carries = true
-		} else if h, err := w.member(n.Host); err == nil && h.Underlay != "" {
-			others[h.Underlay] = true
+		for _, host := range [...]string{n.Host, n.Destination()} {
+			if host == w.self {
+				carries = true
+			} else if host == "" {
+				continue
+			} else if h, err := w.member(host); err == nil && h.Underlay != "" {
+				others[h.Underlay] = true
+			}
 		}
 	}
 	if carries {
@@ -287,6 +294,9 @@ func (w *work) volumes(r *Reservation) {
 					Host: h.ID, Addr: h.Underlay, User: vol.User, Secret: vol.Secret,
 				}}
 			}
+			if n.Destination() != "" {
+				w.admitNext(&work, n.Migration, n.Migration.Secret)
+			}
 		}
 		w.a.Volumes = append(w.a.Volumes, work)
 		if r.State != api.StateEnding && !r.Kept {
@@ -306,6 +316,9 @@ func (w *work) dataVolumes() {
 			work.Reservation, work.Node = r.ID, r.Nodes[0].Name
 			if h, err := w.member(r.Nodes[0].Host); err == nil && h.ID != w.self {
 				work.Access = []AccessWork{{Host: h.ID, Addr: h.Underlay, User: v.User, Secret: v.Secret}}
+			}
+			if n := &r.Nodes[0]; n.Destination() != "" {
+				w.admitNext(&work, n.Migration, n.Migration.dataSecret(v))
 			}
 		}
 		w.a.Volumes = append(w.a.Volumes, work)
@@ -343,7 +356,7 @@ func (w *work) nodes(r *Reservation) {
 	mine := false
 	for i := range r.Nodes {
 		n := &r.Nodes[i]
-		if n.Host != w.self || n.LeftIndex != 0 {
+		if n.Host != w.self && n.Destination() != w.self || n.LeftIndex != 0 {
 			continue
 		}
 		mine = true
@@ -352,7 +365,7 @@ func (w *work) nodes(r *Reservation) {
 			CPUs: n.CPUs, MemoryBytes: n.MemoryBytes, VLAN: r.VLAN,
 			PrivateMAC: n.PrivateMAC, PublicMAC: n.PublicMAC,
 			Appliance: n.Appliance, Frontend: n.Role == api.RoleFrontend, Volume: n.Volume,
-			Off: n.Power.Off, Restarts: n.Power.Restarts, Cut: n.Power.Cut, Memory: n.Memory,
+			Off: n.Power.Off, Restarts: n.Power.Restarts, Cut: n.Power.Cut, Migration: n.Migration,
 		}
 		vol, _ := w.Volume(n.Volume)
 		if vol.ID != "" && vol.Host != w.self {
@@ -368,6 +381,9 @@ func (w *work) nodes(r *Reservation) {
 		}
 		if work.Frontend {
 			w.data(r, &work)
+		}
+		if n.Destination() == w.self {
+			w.incoming(r, n, &work)
 		}
 		work.Stop = r.State == api.StateEnding && r.StopAt.IsZero() && (i > 0 || r.FrontendStops)
 		w.a.Nodes = append(w.a.Nodes, work)
@@ -394,6 +410,9 @@ func (w *work) cluster(r *Reservation) {
 	if slices.Contains(r.noticeHosts(), w.self) {
 		c.Notices = r.Notices
 	}
+	if r.Nodes[0].Destination() == w.self {
+		c.End = r.End // for its seed
+	}
 	if r.Nodes[0].Host == w.self {
 		c.End = r.End
 		for i := range r.Nodes {
@@ -402,7 +421,7 @@ func (w *work) cluster(r *Reservation) {
 				c.Drain = append(c.Drain, DrainWork{Node: n.Name, Reason: "leaves the cluster"})
 			case n.Renews():
 				c.Drain = append(c.Drain, DrainWork{Node: n.Name, Reason: "gets a new disk"})
-			case n.Evict && !(n.Power.Off && n.Memory != nil) && i > 0:
+			case n.Evict && n.Migration == nil && i > 0:
 				c.Drain = append(c.Drain, DrainWork{Node: n.Name, Reason: "moves to another host"})
 			}
 		}
@@ -419,7 +438,7 @@ func bare(nodes []Node) []Node {
 		n.State, n.Message, n.Since = "", "", time.Time{}
 		n.Leaving, n.LeaveBy, n.LeaveDue, n.LeaveIndex, n.Joining = false, time.Time{}, false, 0, false
 		n.Power, n.Renewal, n.Renewed, n.Evict = Power{}, nil, false, false
-		n.Memory, n.Unsaved, n.Queued = nil, false, nil
+		n.Migration, n.Cold, n.Queued = nil, false, nil
 		n.Rehosted, n.Stays = [RehostedMax]time.Time{}, ""
 	}
 	return out

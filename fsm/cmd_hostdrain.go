@@ -15,7 +15,7 @@ import (
 //	Power.Off  it is powered off
 //	moved      the leader gives it another host (NodesMove), and it starts there
 //
-// A node that can take its memory along waits for nobody and is not powered off: see memory.go.
+// A node that can migrate waits for nobody and is not powered off: see migration.go.
 // If no host has room, it starts again where it was. The host is cordoned, and stays so when the drain
 // is cancelled. Asked again, the command drains what has come since.
 type HostDrain struct {
@@ -32,6 +32,9 @@ func (HostDrain) Type() Type { return TypeHostDrain }
 
 // evicted begins the text of a power command that a drain has given.
 const evicted = "stopped to start on another host"
+
+// leavesHost is true of a node that is off only because its host is drained.
+func (p *Power) leavesHost() bool { return p.Off && p.Last == evicted }
 
 func (c HostDrain) apply(t *tx) error {
 	old, err := t.member(c.Host)
@@ -68,22 +71,22 @@ func (c HostDrain) apply(t *tx) error {
 
 // evict marks the nodes of a cluster that are to leave a host, and tells its owner and its users.
 func (t *tx) evict(r *Reservation, h *Host, reason string) {
-	var pause, restart []string
+	var live, restart []string
 	for i := range r.Nodes {
 		n := &r.Nodes[i]
 		if n.Host != h.ID || n.Evict || t.evictRefused(r, n) != "" {
 			continue
 		}
 		n.Evict, n.LeaveIndex = true, t.index
-		if t.keepsMemory(n) {
-			pause = append(pause, n.Name)
+		if t.movesLive(n) {
+			live = append(live, n.Name)
 		} else {
 			restart = append(restart, n.Name)
 		}
 	}
 	var texts []string
-	if len(pause) > 0 {
-		texts = append(texts, "these nodes move to other hosts and pause for it, nothing in them ends: "+fewOf(pause))
+	if len(live) > 0 {
+		texts = append(texts, "these nodes move to other hosts while they run, nothing in them ends: "+fewOf(live))
 	}
 	if len(restart) > 0 {
 		texts = append(texts, "these nodes restart on other hosts, workers when no job runs on them: "+fewOf(restart))
@@ -151,11 +154,8 @@ func (t *tx) remain(n *Node, why string) {
 	if !n.Evict {
 		return
 	}
-	n.Evict, n.Unsaved = false, false
-	switch {
-	case n.Power.Off && n.Power.Last == taken:
-		t.goOn(n, why)
-	case n.Power.Off && n.Power.Last == evicted:
+	n.Evict, n.Cold = false, false
+	if n.Power.leavesHost() {
 		n.Power = Power{Restarts: n.Power.Restarts + 1, Last: clip("started again: " + why), Index: t.index}
 	}
 	n.LeaveIndex = 0
@@ -168,13 +168,7 @@ func (e *edit) evicting() {
 	}
 	for i := range e.r.Nodes {
 		n := &e.r.Nodes[i]
-		e.unsaved(n)
-		if !n.Evict || n.Power.Off || n.Leaving || n.Joining || n.Renews() || n.State == NodeLost {
-			continue
-		}
-		if e.t.keepsMemory(n) {
-			e.saveMemory(n)
-			e.node(i, e.t.nodeState)
+		if !n.Evict || n.Power.Off || n.Leaving || n.Joining || n.Renews() || n.State == NodeLost || e.t.movesLive(n) {
 			continue
 		}
 		why := ""
@@ -186,7 +180,7 @@ func (e *edit) evicting() {
 		if why == "" {
 			continue
 		}
-		n.Memory, n.Power = nil, Power{Off: true, Restarts: n.Power.Restarts, Last: evicted, Index: e.t.index}
+		n.Power = Power{Off: true, Restarts: n.Power.Restarts, Last: evicted, Index: e.t.index}
 		e.dirty = true
 		e.t.touch(n.Host)
 		e.t.event(e.r.ID, n.Host, "node.stop", "%s: %s is %s: %s", e.r.Name, n.Name, evicted, why)

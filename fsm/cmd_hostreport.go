@@ -183,7 +183,7 @@ func (s *survey) changed(old, now *objectRow) {
 	if (old != nil && old.State == ObjKept) != (now != nil && now.State == ObjKept) {
 		t.touch(s.host) // which is told whether it runs elsewhere
 	}
-	moved := old == nil || now == nil || old.State != now.State || old.Generation != now.Generation
+	moved := old == nil || now == nil || old.State != now.State || old.Generation != now.Generation || old.Migration != now.Migration
 	data, isData := first[DataVolume](t.reader, tabDataVolumes, "id", key(o.ID))
 	isData = isData && o.Kind == KindVolume && data.Host == s.host
 	if isData && moved && data.Reservation != "" {
@@ -203,6 +203,9 @@ func (s *survey) changed(old, now *objectRow) {
 			if r, err := t.reservation(v.Reservation); err == nil {
 				if n, ok := nodeNamed(r, v.Node); ok {
 					t.touch(n.Host)
+					if to := n.Destination(); to != "" {
+						t.touch(to)
+					}
 				}
 			}
 		}
@@ -237,7 +240,8 @@ func (s *survey) rest() {
 		for i := 0; i < len(r.Nodes) && !waits; i++ {
 			n := &r.Nodes[i]
 			waits = n.State == NodeLost && n.Host == s.host || n.LeftIndex != 0 && (n.Host == s.host || n.Storage == s.host) ||
-				n.drains() && n.LeftIndex == 0 && r.Nodes[0].Host == s.host || n.Power.Index != 0 && n.Host == s.host
+				n.drains() && n.LeftIndex == 0 && r.Nodes[0].Host == s.host || n.Power.Index != 0 && n.Host == s.host ||
+				n.Destination() == s.host
 		}
 		if waits {
 			s.concerned[r.ID] = true

@@ -103,8 +103,6 @@ func PowerRefused(r *Reservation, n *Node, action string) string {
 func (c NodePower) power(t *tx, n *Node) bool {
 	p := n.Power
 	switch {
-	case c.Action == api.PowerStart && n.Memory != nil:
-		return false // it comes back by itself
 	case c.Action == api.PowerStop && p.Off && (p.Cut || !c.Now):
 		return false
 	case c.Action == api.PowerStop:
@@ -121,7 +119,7 @@ func (c NodePower) power(t *tx, n *Node) bool {
 		p.Off, p.Cut, p.Restarts = false, c.Now, p.Restarts+1
 	}
 	p.Last, p.Index = c.done(), t.index
-	n.Memory, n.Power = nil, p
+	n.Power = p
 	t.touch(n.Host)
 	return true
 }

@@ -10,6 +10,7 @@ import (
 
 // NodesMove has nodes of a cluster that runs start on other hosts, with the disks that they have:
 // all that are named, or none. Their old hosts are lost, or the nodes are stopped (MoveRefused).
+// A node that awaits a destination begins to migrate instead: see migration.go.
 //
 // A node gets a new generation. So its new host runs it only after the storage host has reported
 // that it serves the disk to that generation, and thus has cut off the old host.
@@ -106,15 +107,23 @@ func (t *tx) moveNode(r *Reservation, n *Node, m NodeMove, why string) error {
 	if err := t.checkHost(m.Host, n.class()); err != nil {
 		return fmt.Errorf("node %s: %w", n.Name, err)
 	}
-	vol, ok := first[Volume](t.reader, tabVolumes, "id", key(n.Volume))
+	_, ok := first[Volume](t.reader, tabVolumes, "id", key(n.Volume))
 	if !ok || m.Host == n.Host || m.User == "" || len(m.Secret) < 12 || len(m.Secret) > 64 {
 		return invalid("node %s on host %q with volume %q: new host %q, user %q, secret of %d characters: want another host, a user, and 12-64 characters",
 			n.Name, n.Host, n.Volume, m.Host, m.User, len(m.Secret))
 	}
-	old := n.Host
-	if n.Memory != nil && (!t.alive(old) || n.Power.Last != taken) {
-		n.forgetMemory() // nobody knows what happened to its disk since
+	if t.awaitsDestination(n) {
+		n.Migration = &Migration{From: n.Host, To: m.Host, Index: t.index, Generation: n.Generation + 1, User: m.User, Secret: m.Secret}
+		t.event(r.ID, m.Host, "node.migration", "%s of %s migrates from host %s to %s: %s", n.Name, r.Name, t.hostName(n.Host), t.hostName(m.Host), why)
+		return nil
 	}
+	t.handOver(r, n, m, why)
+	return nil
+}
+
+// handOver gives a node and its disk to another host, under the next generation.
+func (t *tx) handOver(r *Reservation, n *Node, m NodeMove, why string) {
+	old := n.Host
 	if !t.alive(old) {
 		copy(n.Rehosted[1:], n.Rehosted[:])
 		n.Rehosted[0] = t.now
@@ -122,18 +131,19 @@ func (t *tx) moveNode(r *Reservation, n *Node, m NodeMove, why string) error {
 	}
 	n.Host, n.Stays = m.Host, ""
 	if n.Evict {
-		n.Evict, n.Unsaved, n.LeaveIndex = false, false, 0
+		n.Evict, n.Cold, n.LeaveIndex = false, false, 0
 		if n.Power.leavesHost() {
 			n.Power = Power{Restarts: n.Power.Restarts, BackBy: n.Power.BackBy}
 		}
 	}
 	n.Generation++
-	row := *vol
-	row.Generation, row.User, row.Secret = n.Generation, m.User, m.Secret
-	t.put(tabVolumes, &row)
+	if vol, ok := first[Volume](t.reader, tabVolumes, "id", key(n.Volume)); ok {
+		row := *vol
+		row.Generation, row.User, row.Secret = n.Generation, m.User, m.Secret
+		t.put(tabVolumes, &row)
+	}
 	n.State, n.Since, n.Message = NodeVolume, t.now, ""
 	t.event(r.ID, m.Host, "node.moved", "%s of %s moves from host %s to %s, with its disk: %s", n.Name, r.Name, t.hostName(old), t.hostName(m.Host), why)
-	return nil
 }
 
 // vacate notes that a node has left a host of which nobody knows what it does.
@@ -164,7 +174,7 @@ func (r reader) moveRefused(res *Reservation, n *Node, now time.Time) string {
 		return "its disk is on host " + h.Name
 	case h.Status != HostAlive && h.Away.After(now):
 		return "vcnd was stopped on host " + h.Name + ", where the node goes on until " + h.Away.Format(time.TimeOnly) + " UTC"
-	case h.Status == HostAlive && !(n.Power.Off && n.State == NodeStopped):
+	case h.Status == HostAlive && !(n.Power.Off && n.State == NodeStopped) && !r.awaitsDestination(n):
 		// What a living host last said may be out of date, unless the node shall be off.
 		return n.Name + " may run on host " + h.Name + ": stop it first"
 	}

@@ -157,7 +157,7 @@ func fresh(n *Node, now time.Time) {
 	n.Volume, n.PrivateMAC, n.PrivateIP, n.PublicMAC, n.PublicIP = "", "", "", "", ""
 	n.Leaving, n.LeaveBy, n.LeaveDue, n.LeaveIndex, n.LeftIndex, n.Joining = false, time.Time{}, false, 0, 0, false
 	n.Power, n.Renewal, n.Renewed = Power{}, nil, false
-	n.Memory, n.Unsaved, n.Queued = nil, false, nil
+	n.Migration, n.Cold, n.Queued = nil, false, nil
 }
 
 // enlist puts a reservation into the waitlist.

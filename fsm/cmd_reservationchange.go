@@ -300,9 +300,6 @@ func (c ReservationChange) leave(t *tx, r *Reservation) error {
 			if !n.Leaving {
 				n.LeaveIndex = t.index
 			}
-			if n.Power.Off && n.Power.Last == taken {
-				t.goOn(n, "it leaves its cluster") // its jobs are to end first
-			}
 			n.Leaving, n.LeaveBy, n.LeaveDue = true, at, t.rules > 2 && !at.IsZero() && !at.After(t.now)
 			n.Renewal, n.Renewed, n.Evict, n.Queued = nil, false, false, nil
 			delete(by, n.Name)

@@ -121,6 +121,7 @@ func (t *tx) parked(r *Reservation) {
 		n.Host, n.PrivateMAC, n.PrivateIP, n.PublicMAC, n.PublicIP = "", "", "", "", ""
 		n.State, n.Since, n.Message, n.Joining, n.Power = NodeGone, t.now, "", false, Power{}
 		n.stay()
+		n.Migration = nil
 	}
 	t.touchAll(r.ID)
 	t.dropLostDisks(r)

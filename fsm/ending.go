@@ -71,6 +71,7 @@ func closePhases(r *Reservation, t *tx) {
 
 func (e *edit) ending() {
 	t, r := e.t, e.r
+	e.migrating()
 	if !r.StopAt.IsZero() { // its nodes still run
 		for i := range r.Nodes {
 			e.node(i, e.t.nodeState)
@@ -289,7 +290,7 @@ func (t *tx) close(r *Reservation) {
 	for i := range r.Nodes {
 		n := &r.Nodes[i]
 		n.Power, n.Renewal, n.Renewed, n.Evict = Power{}, nil, false, false
-		n.Memory, n.Unsaved, n.Queued = nil, false, nil
+		n.Migration, n.Cold, n.Queued = nil, false, nil
 		if n.State != NodeGone {
 			n.State, n.Since, n.Message = NodeGone, t.now, ""
 		}

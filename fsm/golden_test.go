@@ -27,7 +27,7 @@ func samples() []Command {
 		PublicMAC: "52:54:00:00:00:02", PublicIP: "192.0.2.10", Generation: 1, State: NodeWaiting, Since: at, Message: "m",
 		Power:   Power{Off: true, Restarts: 1, Cut: true, Last: "l", Index: 4, BackBy: at},
 		Renewal: &Volume{ID: "w", User: "u", Secret: "0123456789ab"}, Renewed: true, Evict: true, Rehosted: [RehostedMax]time.Time{at, at, at}, Stays: "s",
-		Memory: &Memory{"a", 9, "0123456789ab"}, Unsaved: true, Queued: &Queued{"x", "u", "0123456789ab", 1, time.Hour}}
+		Migration: &Migration{"a", "b", 9, 2, "u", "0123456789ab", true}, Cold: true, Queued: &Queued{"x", "u", "0123456789ab", 1, time.Hour}}
 	vol := Volume{ID: "v", Reservation: "r", Node: "frontend", Host: "a", SizeBytes: 4 * gib, Recipe: "rec", Generation: 1,
 		User: "u", Secret: "0123456789ab", Made: true, ImageDigest: "d"}
 	code := Code{Account: "anna", Admin: true, Hash: []byte("h")}
@@ -61,7 +61,7 @@ func samples() []Command {
 		HostRegister{host},
 		HostStatusSet{Host: "a", Status: HostDead, Away: at},
 		HostReport{Host: "a", Applied: 7, Objects: []Object{{Kind: KindImage, ID: "rec", Reservation: "r", Node: "n",
-			Generation: 1, State: ObjReady, Message: "m", Digest: "d", SizeBytes: 1, BootOnly: true}}},
+			Generation: 1, State: ObjReady, Message: "m", Digest: "d", SizeBytes: 1, BootOnly: true, Migration: 9}}},
 		TokenCreate{Token: token, By: "op"},
 		TokenRevoke{ID: "t", By: "op"},
 		ReservationRelease{ID: "r", By: "op"},

@@ -16,7 +16,7 @@ import (
 func CheckInvariants(v *View) error {
 	var work []Assignment
 	for _, h := range v.Hosts() {
-		work = append(work, v.AssignmentFor(h.ID))
+		work = append(work, withoutCopies(v.AssignmentFor(h.ID)))
 	}
 	return errors.Join(
 		v.checkBookings(), v.checkLeasesHeld(), v.checkDisks(), v.checkWork(work), v.checkWriters(work),
@@ -230,6 +230,18 @@ func (v *View) checkDataVolumes() error {
 		}
 	}
 	return nil
+}
+
+// withoutCopies leaves out the nodes that migrate to a host, and their access to disks. Such a copy
+// stays paused.
+func withoutCopies(a Assignment) Assignment {
+	a.Nodes = slices.DeleteFunc(a.Nodes, func(n NodeWork) bool {
+		return n.Migration != nil && !n.Migration.Switched && n.Migration.To == a.Host
+	})
+	for i := range a.Volumes {
+		a.Volumes[i].Access = slices.DeleteFunc(a.Volumes[i].Access, func(w AccessWork) bool { return w.Next })
+	}
+	return a
 }
 
 // checkWork checks all assignments together: no node runs on two hosts, no volume is served by two

@@ -108,10 +108,12 @@ func promised(owner string, nodes []Node, from, until, storageFrom, storageUntil
 	}
 	for i := range nodes {
 		n := &nodes[i]
-		if n.Host != "" && from.Before(until) {
-			b := of(n.Host, from, until)
-			b.CPUs += n.CPUs
-			b.MemoryBytes += n.MemoryBytes
+		for _, host := range [...]string{n.Host, n.Destination()} {
+			if host != "" && from.Before(until) {
+				b := of(host, from, until)
+				b.CPUs += n.CPUs
+				b.MemoryBytes += n.MemoryBytes
+			}
 		}
 		if n.Storage != "" && storageFrom.Before(storageUntil) {
 			of(n.Storage, storageFrom, storageUntil).StorageBytes += n.DiskBytes

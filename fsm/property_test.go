@@ -155,7 +155,7 @@ func (h *history) cordon(*rapid.T) {
 	h.must(HostCordon{Host: h.host(), Off: rapid.IntRange(0, 3).Draw(h.rt, "off") > 0, Reason: "why", By: "op"})
 }
 
-// drain has nodes take their memory along, or not.
+// drain has nodes migrate, or restart.
 func (h *history) drain(*rapid.T) {
 	platform := rapid.SampledFrom([]string{"", "epyc"}).Draw(h.rt, "platform")
 	for _, host := range h.f.View().Hosts() {

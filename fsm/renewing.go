@@ -25,8 +25,7 @@ func (n *Node) drains() bool {
 
 // stay ends the way of a worker to a new disk, wherever it is.
 func (n *Node) stay() {
-	n.Evict, n.Unsaved = false, false
-	n.forgetMemory()
+	n.Evict, n.Cold = false, false
 	n.Queued = nil
 	if n.Renews() {
 		n.Renewal, n.Renewed = nil, false

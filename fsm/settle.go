@@ -58,6 +58,7 @@ type edit struct {
 
 // up settles a reservation that is provisioning, ready or active.
 func (e *edit) up() {
+	e.migrating()
 	e.t.attach(e.r)
 	for i := range e.r.Nodes {
 		if n := &e.r.Nodes[i]; n.LeftIndex == 0 && (n.State != NodeDraining || !n.drains() || n.Power.Off || n.Leaving && e.t.rules > 2 && !e.r.relieved(n)) {
@@ -65,7 +66,6 @@ func (e *edit) up() {
 		}
 	}
 	e.powered()
-	e.woken()
 	e.stays()
 	e.joined()
 	e.leaving()
@@ -301,9 +301,9 @@ func (e *edit) degraded() {
 		case n.Leaving || n.Joining || n.Renews():
 		case n.State == NodeLost:
 			bad = append(bad, n.Name+": "+n.Message)
-		case n.Power.Off && (n.Memory == nil || n.Power.BackBy.IsZero()):
+		case n.Power.Off:
 			bad = append(bad, n.Name+" was "+n.Power.Last)
-		case n.State == NodeVolume && !n.Rehosted[0].IsZero():
+		case n.State == NodeVolume && !n.Rehosted[0].IsZero() && n.Migration == nil:
 			bad = append(bad, strings.TrimSuffix(n.Name+" waits for its disk: "+n.Message, ": "))
 		case n.State != NodeReady && !n.Power.BackBy.IsZero(): // it restarts, or moves
 		case n.State != NodeReady && e.r.State != api.StateProvisioning:

@@ -106,6 +106,7 @@ type Object struct {
 	Digest      string // image
 	SizeBytes   int64  // image
 	BootOnly    bool   // image without its root disk
+	Migration   uint64 `json:",omitempty"` // volume: VolumeWork.Migration, once the new host is admitted
 }
 
 // Object kinds and states. A volume is ready when it is cloned and, where it
@@ -124,6 +125,7 @@ const (
 	ObjPaused   = "paused"   // node: stopped by the hypervisor, as on an I/O error
 	ObjOff      = "off"      // node: not running
 	ObjStopping = "stopping" // node: asked to power off
+	ObjArrived  = "arrived"  // node: its whole memory is here, and both copies are paused
 	ObjKept     = "kept"     // not assigned, and not removed before RemovalsAllow
 	ObjFailed   = "failed"   // Message says why; it is tried again
 )
@@ -289,10 +291,10 @@ type Node struct {
 	Queued *Queued `json:",omitempty"`
 	// Evict says that its host is being drained, and that it is to start on another one.
 	Evict bool `json:",omitempty"`
-	// Memory is what the node goes on from when it starts again. Unsaved says that its host could not
-	// save it. See memory.go.
-	Memory  *Memory `json:",omitempty"`
-	Unsaved bool    `json:",omitempty"`
+	// Migration is set while the node moves to another host as it runs. Cold says that this has failed.
+	// See migration.go.
+	Migration *Migration `json:",omitempty"`
+	Cold      bool       `json:",omitempty"`
 	// Rehosted is when the node last had to leave lost hosts, the latest first. Stays says why it does
 	// not leave the lost host that it is on.
 	Rehosted [RehostedMax]time.Time `json:",omitzero"`

@@ -266,7 +266,7 @@ func (w *world) obedient(host string) HostReport {
 	for _, v := range a.Volumes {
 		if v.ImageDigest != "" || v.Blank {
 			rep.Objects = append(rep.Objects, Object{Kind: KindVolume, ID: v.ID, Reservation: v.Reservation,
-				Node: v.Node, Generation: v.Generation, State: ObjReady})
+				Node: v.Node, Generation: v.Generation, Migration: v.Migration, State: ObjReady})
 		}
 	}
 	for _, n := range a.Nodes {
@@ -275,6 +275,9 @@ func (w *world) obedient(host string) HostReport {
 		case n.Off:
 			rep.Objects = append(rep.Objects, Object{Kind: KindNode, ID: nodeID(n.Reservation, n.Node),
 				Reservation: n.Reservation, Node: n.Node, Generation: n.Generation, State: ObjOff})
+		case n.Run && n.Migration != nil && !n.Migration.Switched && n.Migration.To == host:
+			rep.Objects = append(rep.Objects, Object{Kind: KindNode, ID: nodeID(n.Reservation, n.Node),
+				Reservation: n.Reservation, Node: n.Node, Generation: n.Generation, State: ObjArrived})
 		case n.Run:
 			rep.Objects = append(rep.Objects, Object{Kind: KindNode, ID: nodeID(n.Reservation, n.Node),
 				Reservation: n.Reservation, Node: n.Node, Generation: n.Generation, State: ObjReady})

@@ -46,10 +46,6 @@ type DomainSpec struct {
 	SeedPath    string     // ISO 9660, read-only
 	ConsolePath string     // console log, appended
 	NICs        []NIC      // in order: private, then public
-	// Memory is a file that Domains.Save wrote. The machine goes on from there instead of booting, on
-	// a processor like the one it had. All that the guest sees must be as it was. A machine goes on
-	// from a memory once: its disk is another one afterwards.
-	Memory string `json:",omitempty"`
 }
 
 // NIC is one network card, bridged. Guests see eth0, eth1 in this order.
@@ -111,6 +107,7 @@ type Domain struct {
 	Ready   bool
 	Started time.Time // zero if unknown
 	Detail  string    // for people: why it is off, paused or crashed
+	Sent    bool      // it is paused because of Send
 }
 
 // Domains runs virtual machines.
@@ -123,10 +120,17 @@ type Domains interface {
 	// Stop asks the guest to power off and destroys it after grace. The
 	// definition stays.
 	Stop(ctx context.Context, reservation, node string, grace time.Duration) error
-	// Save writes the memory of a running machine to a file, and ends its process between two of the
-	// guest's instructions. The definition stays. After an error the machine runs on. ErrNotFound: it
-	// does not run, and the file does not have its whole memory.
-	Save(ctx context.Context, reservation, node, path string) error
+	// Send writes the memory of a machine while it runs, and pauses it for the last part. Then it stays
+	// paused until Resume or Remove. After an error it may be paused, too. ErrNotFound: it does not run.
+	// Both streams lead to Receive on another host. The caller ends them afterwards, and with ctx.
+	Send(ctx context.Context, reservation, node string, memory io.Writer, answers io.Reader) error
+	// Receive makes a paused copy of the machine that Send wrote, on a processor like the one it had. The
+	// copy opens its disks, and writes nothing before Resume. Without an error the original is paused for
+	// sure; after one there is no copy. ErrBusy: the node has a process here.
+	Receive(ctx context.Context, s DomainSpec, memory io.Reader, answers io.WriteCloser) error
+	// Resume lets a machine go on that Send or Receive has left paused; Ensure does not. A machine that
+	// runs, or is off, is left alone.
+	Resume(ctx context.Context, reservation, node string) error
 	// Remove destroys and undefines, and forgets its secrets.
 	Remove(ctx context.Context, reservation, node string) error
 	List(ctx context.Context) ([]Domain, error)
@@ -240,6 +244,9 @@ type Access struct {
 	Addr      netip.Addr // source address
 	User      string     // CHAP
 	Secret    string     // CHAP, 12-64 characters
+	// Next says that the entry is of the generation after its export's. Its session goes on when that
+	// generation is published with the same entry. The embedded engine holds its writes until then.
+	Next bool `json:",omitempty"`
 }
 
 // Export is one volume served over iSCSI, as LUN 1 of a target of its own.
@@ -249,6 +256,14 @@ type Export struct {
 	IQN        string
 	Generation uint64
 	Access     []Access
+}
+
+// GenerationOf returns the generation to which the sessions of an access entry belong.
+func (e Export) GenerationOf(a Access) uint64 {
+	if a.Next {
+		return e.Generation + 1
+	}
+	return e.Generation
 }
 
 // ExportStatus is an observed export.
@@ -351,7 +366,7 @@ type Facts struct {
 	AccelWhy    string
 	Kernel      string
 	QEMU        string
-	// Platform names the processor and the hypervisor: a machine that is saved on one host goes on only
-	// on one with the same.
+	// Platform names the processor and the hypervisor: a machine migrates only between hosts with
+	// the same.
 	Platform string
 }

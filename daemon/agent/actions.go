@@ -73,9 +73,18 @@ func serveVolume(v fsm.VolumeWork, path string) runFunc {
 			if err != nil {
 				return fmt.Errorf("read access of volume %s: %w", v.ID, err)
 			}
-			e.Access = append(e.Access, hostops.Access{Initiator: hostops.InitiatorIQN(w.Host), Addr: addr, User: w.User, Secret: w.Secret})
+			e.Access = append(e.Access, hostops.Access{Initiator: hostops.InitiatorIQN(w.Host), Addr: addr, User: w.User, Secret: w.Secret, Next: w.Next})
 		}
-		if err := a.cfg.Targets.Publish(ctx, e); err != nil {
+		err := a.cfg.Targets.Publish(ctx, e)
+		if errors.Is(err, hostops.ErrInvalid) && v.Migration != 0 {
+			// A target process of the first release knows no Next. It cuts the new host's session at the
+			// switch, and the host logs in again.
+			for i := range e.Access {
+				e.Access[i].Next = false
+			}
+			err = a.cfg.Targets.Publish(ctx, e)
+		}
+		if err != nil {
 			return fmt.Errorf("serve volume %s: %w", v.ID, err)
 		}
 		if err := a.cfg.Targets.Resize(ctx, v.ID); err != nil { // it may have grown since it was first served
@@ -180,51 +189,54 @@ func (a *Agent) nodeFiles(reservation, node string) (dir, console string) {
 }
 
 func startNode(n fsm.NodeWork, c fsm.ClusterWork, s seen) runFunc {
-	image := s.images[n.ImageDigest]
 	return func(ctx context.Context, a *Agent, progress func(string)) error {
-		dir, console := a.nodeFiles(n.Reservation, n.Node)
-		// QEMU, which is not root, passes through both to the seed.
-		for _, d := range []string{filepath.Dir(dir), dir} {
-			if err := a.cfg.Files.Mkdir(d); err != nil {
-				return fmt.Errorf("make node directory: %w", err)
-			}
-		}
-		seedPath, err := a.keepSeed(ctx, dir, n, c, image)
+		spec, err := a.prepareNode(ctx, n, c, s, progress)
 		if err != nil {
 			return err
 		}
-		spec := hostops.DomainSpec{
-			Reservation: n.Reservation, Node: n.Node, Generation: n.Generation,
-			CPUs: n.CPUs, MemoryBytes: n.MemoryBytes,
-			Kernel: image.Kernel, Initrd: image.Initrd, Cmdline: image.Manifest.Cmdline,
-			SeedPath: seedPath, ConsolePath: console,
-			NICs: []hostops.NIC{{MAC: n.PrivateMAC, Bridge: hostops.BridgeName(n.VLAN), MTU: a.cfg.GuestMTU}},
-		}
-		if n.PublicMAC != "" {
-			if a.cfg.PublicBridge == "" {
-				return fmt.Errorf("start node %s: it needs the public network and this host has no public bridge configured", n.Node)
-			}
-			spec.NICs = append(spec.NICs, hostops.NIC{MAC: n.PublicMAC, Bridge: a.cfg.PublicBridge})
-		}
-		if spec.Disk, spec.Data, err = nodeDisks(n, s, a.cfg.HostID); err != nil {
-			return err
-		}
-		if a.cfg.Initiators != nil {
-			if err := a.attachDisks(ctx, s, dir, &spec, progress); err != nil {
-				return fmt.Errorf("attach disk of node %s: %w", n.Node, err)
-			}
-		}
-		if spec.Memory, err = a.memoryOf(ctx, dir, n, progress); err != nil {
-			return err
-		}
-		if err := a.keepRestarts(dir, n, s); err != nil {
-			return err
-		}
-		if err := a.startFrom(ctx, n, spec); err != nil {
+		if err := a.cfg.Domains.Ensure(ctx, spec); err != nil {
 			return fmt.Errorf("start node %s: %w", n.Node, err)
 		}
 		return nil
 	}
+}
+
+// prepareNode makes the files of a node, attaches its disks, and describes its machine.
+func (a *Agent) prepareNode(ctx context.Context, n fsm.NodeWork, c fsm.ClusterWork, s seen, progress func(string)) (spec hostops.DomainSpec, err error) {
+	image := s.images[n.ImageDigest]
+	dir, console := a.nodeFiles(n.Reservation, n.Node)
+	// QEMU, which is not root, passes through both to the seed.
+	for _, d := range []string{filepath.Dir(dir), dir} {
+		if err := a.cfg.Files.Mkdir(d); err != nil {
+			return spec, fmt.Errorf("make node directory: %w", err)
+		}
+	}
+	seedPath, err := a.keepSeed(ctx, dir, n, c, image)
+	if err != nil {
+		return spec, err
+	}
+	spec = hostops.DomainSpec{
+		Reservation: n.Reservation, Node: n.Node, Generation: n.Generation,
+		CPUs: n.CPUs, MemoryBytes: n.MemoryBytes,
+		Kernel: image.Kernel, Initrd: image.Initrd, Cmdline: image.Manifest.Cmdline,
+		SeedPath: seedPath, ConsolePath: console,
+		NICs: []hostops.NIC{{MAC: n.PrivateMAC, Bridge: hostops.BridgeName(n.VLAN), MTU: a.cfg.GuestMTU}},
+	}
+	if n.PublicMAC != "" {
+		if a.cfg.PublicBridge == "" {
+			return spec, fmt.Errorf("start node %s: it needs the public network and this host has no public bridge configured", n.Node)
+		}
+		spec.NICs = append(spec.NICs, hostops.NIC{MAC: n.PublicMAC, Bridge: a.cfg.PublicBridge})
+	}
+	if spec.Disk, spec.Data, err = nodeDisks(n, s, a.cfg.HostID); err != nil {
+		return spec, err
+	}
+	if a.cfg.Initiators != nil {
+		if err := a.attachDisks(ctx, s, dir, &spec, progress); err != nil {
+			return spec, fmt.Errorf("attach disk of node %s: %w", n.Node, err)
+		}
+	}
+	return spec, a.keepRestarts(dir, n, s)
 }
 
 // stopGrace is how long a node may take to power off: to end its jobs, write

@@ -27,10 +27,8 @@ type Source interface {
 	Report(ctx context.Context, r fsm.HostReport) error
 	// Image opens the image stream of a host that has it.
 	Image(ctx context.Context, host, digest string, bootOnly bool) (io.ReadCloser, error)
-	// Memory opens the saved memory of a node at another host. ErrNoMemory: it has none of that name.
-	// DropMemory tells that host to remove it.
-	Memory(ctx context.Context, host, name string) (io.ReadCloser, error)
-	DropMemory(ctx context.Context, host, name string) error
+	// Memory opens the stream that another host's SendMemory writes, and carries the answers there.
+	Memory(ctx context.Context, host, ticket string, answers io.ReadCloser) (io.ReadCloser, error)
 	// Roll returns the packed files of an added roll.
 	Roll(ctx context.Context, digest string) ([]byte, error)
 	// Lease asks the leader how long, from now on, this host counts as alive whatever happens. What the
@@ -113,7 +111,7 @@ const (
 	guestSteps             // change a running node
 	askSteps               // ask a running node, or tell it something
 	stopSteps              // wait until a node has powered off
-	saveSteps              // write the memory of a node to disk
+	moveSteps              // copy the memory of a node from another host
 	poolsEnd
 )
 
@@ -128,7 +126,7 @@ var poolLimits = [poolsEnd]struct {
 	guestSteps: {8, 3 * time.Minute},
 	askSteps:   {8, time.Minute},
 	stopSteps:  {32, 5 * time.Minute},
-	saveSteps:  {1, 60 * time.Minute}, // they share the disk's speed, and each node pauses for its own memory only
+	moveSteps:  {2, 6 * time.Hour}, // a terabyte takes three hours at 1 Gbit/s
 }
 
 // Agent runs the reconcile loop. Make one with New, run it with Run.
@@ -155,9 +153,8 @@ type Agent struct {
 	drains  map[string]*drainState  // by reservation, for frontends here
 	rivals  map[string]rivalState   // likewise
 	lease   lease
-	// memories are the saved ones here, and when each was last seen to be of an assigned node.
-	memories map[string]time.Time
-	kept     keptBack
+	offers  map[string]*offer // by ticket
+	kept    keptBack
 
 	consoles  chan struct{} // taken by those who read one
 	terminals *terminal.Terminals
@@ -191,7 +188,7 @@ func New(cfg Config) (*Agent, error) {
 		cfg: cfg, log: cfg.Log, wake: make(chan struct{}, 1),
 		steps: map[string]*step{}, netted: map[int]string{}, served: map[string]string{},
 		ranAt: map[string]time.Time{}, ready: map[string]time.Time{}, vouched: map[string]time.Time{}, began: time.Now(), sawAt: time.Now(), drains: map[string]*drainState{}, rivals: map[string]rivalState{},
-		memories: map[string]time.Time{},
+		offers:   map[string]*offer{},
 		consoles: make(chan struct{}, consoleReadersMax), reading: reading{slot: make(chan struct{}, 1)},
 		lease: lease{wake: make(chan struct{}, 1), limits: true},
 	}
@@ -332,6 +329,7 @@ func (a *Agent) take(as fsm.Assignment) error {
 	sums := clusterSums(as, a.cfg.Site)
 	a.mu.Lock()
 	a.assign, a.live, a.sums = as, true, sums
+	a.withdrawOffers()
 	a.mu.Unlock()
 	a.forgetRolls(as)
 	a.pokeLeases()
@@ -370,8 +368,8 @@ func (a *Agent) Look(ctx context.Context) (fsm.HostReport, time.Duration) {
 		assign: as, live: live, seen: seen, now: now,
 		netted: a.netted, served: a.served, ranAt: a.ranAt,
 		workerDelay: a.cfg.WorkerDelay, storage: a.cfg.Volumes != nil,
-		attaches: a.cfg.Initiators != nil,
-		guests:   a.cfg.Guests != nil, sums: a.sums, drains: a.drains, readyAt: a.ready,
+		attaches: a.cfg.Initiators != nil, offers: a.offers,
+		guests: a.cfg.Guests != nil, sums: a.sums, drains: a.drains, readyAt: a.ready,
 		neighbours: a.cfg.Neighbours != nil && a.cfg.PublicBridge != "", rivals: a.rivals, leased: a.leased(now), began: a.began, vouched: a.vouched,
 	})
 	if live {
@@ -379,11 +377,6 @@ func (a *Agent) Look(ctx context.Context) (fsm.HostReport, time.Duration) {
 			a.mu.Unlock()
 			a.log.Error("nothing is changed on this host", "err", err)
 			return fsm.HostReport{}, resyncEvery
-		}
-	}
-	if live {
-		if err := a.sweepMemories(as, now); err != nil {
-			a.log.Warn("sweep memories", "err", err)
 		}
 	}
 	next := a.dispatch(ctx, acts, now)

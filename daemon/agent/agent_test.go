@@ -104,20 +104,13 @@ func (p *peer) Roll(_ context.Context, digest string) ([]byte, error) {
 	return nil, errors.New("no such roll")
 }
 
-func (p *peer) Memory(_ context.Context, host, name string) (io.ReadCloser, error) {
+func (p *peer) Memory(_ context.Context, host, name string, _ io.ReadCloser) (io.ReadCloser, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if text, ok := p.memories[host+"/"+name]; ok {
 		return io.NopCloser(strings.NewReader(text)), nil
 	}
-	return nil, ErrNoMemory
-}
-
-func (p *peer) DropMemory(_ context.Context, host, name string) error {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	delete(p.memories, host+"/"+name)
-	return nil
+	return nil, ErrNoOffer
 }
 
 func (p *peer) Image(ctx context.Context, host, digest string, bootOnly bool) (io.ReadCloser, error) {

@@ -52,6 +52,7 @@ type diffInput struct {
 	leased      map[hostops.LeasedNode]bool // nodes that may use their networks now; nil: all may
 	began       time.Time                   // when this process began
 	vouched     map[string]time.Time        // when this host last vouched for a volume
+	offers      map[string]*offer           // by ticket
 }
 
 // diff compares what is assigned with what is seen and returns one action for
@@ -153,6 +154,9 @@ func diffVolume(in diffInput, v fsm.VolumeWork) action {
 	exp, exported := in.seen.exports[v.ID]
 	image, haveImage := in.seen.images[v.ImageDigest]
 	_, served := in.seen.exports[v.Copy]
+	if exported && in.served[v.ID] == servedAs(v) {
+		act.object.Migration = v.Migration
+	}
 	switch {
 	case !have && v.Made:
 		// To clone it again would hand its users an empty disk as theirs.
@@ -181,7 +185,8 @@ func diffVolume(in diffInput, v fsm.VolumeWork) action {
 		act.due = in.promised(v.ID)
 		act.object.State, act.object.Message = fsm.ObjWorking, "waiting until the host that had it has cut off its node"
 	case len(v.Access) > 0 && (!exported || exp.Generation != v.Generation || in.served[v.ID] != servedAs(v)):
-		act.what, act.run = "serve volume", serveVolume(v, got.Path)
+		// Each generation has a name of its own, so that no backoff keeps a migrated node waiting.
+		act.what, act.run = "serve volume to generation "+strconv.FormatUint(v.Generation, 10), serveVolume(v, got.Path)
 		if !exported || exp.Generation != v.Generation {
 			act.object.State, act.object.Message = fsm.ObjWorking, "publishing"
 		}
@@ -252,6 +257,9 @@ func nodeObject(reservation, node string, generation uint64, state, msg string) 
 func diffNode(in diffInput, n fsm.NodeWork) action {
 	key := nodeKey(n.Reservation, n.Node)
 	act := action{key: fsm.KindNode + "/" + key, object: nodeObject(n.Reservation, n.Node, n.Generation, fsm.ObjWaiting, "")}
+	if diffMigration(in, n, &act) {
+		return act
+	}
 	if n.Stop {
 		return diffStop(in, n, act)
 	}
@@ -286,17 +294,12 @@ func diffNode(in diffInput, n fsm.NodeWork) action {
 		}
 		return act
 	}
-	if n.Memory != nil && !in.live {
-		// The copy of the assignment on disk may be of a time before it went on from there.
-		act.object.Message = "no other host has said yet whether its saved memory is as old as its disk"
-		return act
-	}
 	first, ok := in.ranAt[key]
 	if !ok {
 		first = in.now
 		in.ranAt[key] = first
 	}
-	if !n.Frontend && n.Memory == nil {
+	if !n.Frontend {
 		if due := first.Add(in.workerDelay); due.After(in.now) {
 			act.due, act.object.Message = due, "letting the frontend boot first"
 			return act
@@ -304,9 +307,6 @@ func diffNode(in diffInput, n fsm.NodeWork) action {
 	}
 	cluster := in.assign.Clusters[n.Reservation]
 	act.what, act.run = "start node", startNode(n, cluster, in.seen)
-	if n.Memory != nil {
-		act.pool = longSteps // it may have to be fetched
-	}
 	act.object.State, act.object.Message = fsm.ObjWorking, "starting"
 	return act
 }

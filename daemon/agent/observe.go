@@ -25,6 +25,7 @@ type seen struct {
 	drains   map[string]string             // by nodeKey: drainListed, drainNone or not known
 	notices  map[string]string             // by nodeKey: digest of those shown, noticesNone or not known
 	restarts map[string]string             // by nodeKey: fsm.NodeWork.Restarts when it was last started
+	arrivals map[string]string             // by nodeKey: arrivalFile
 	waits    map[string]string             // by nodeKey: what a node that boots waits for, in its own words
 }
 
@@ -37,7 +38,7 @@ func observe(ctx context.Context, c Config, nodesDir string) (seen, error) {
 		images: map[string]hostops.Image{}, recipes: map[string]string{}, files: map[string]bool{},
 		attached: map[string]hostops.Attachment{}, disks: map[string][]string{},
 		lives: map[string]*liveState{}, drains: map[string]string{}, notices: map[string]string{},
-		restarts: map[string]string{}, waits: map[string]string{},
+		restarts: map[string]string{}, waits: map[string]string{}, arrivals: map[string]string{},
 	}
 	domains, err := c.Domains.List(ctx)
 	if err != nil {
@@ -109,13 +110,14 @@ func observe(ctx context.Context, c Config, nodesDir string) (seen, error) {
 // nodeDir reads what a node's files say of it.
 func (s *seen) nodeDir(files Files, key, dir string) error {
 	s.files[key] = true
-	var err1, err2, err3, err4, err5 error
+	var err1, err2, err3, err4, err5, err6 error
 	s.disks[key], err1 = readDisks(files, dir)
 	s.lives[key], err2 = readLive(files, dir)
 	s.drains[key], err3 = readWord(files, dir, drainFile)
 	s.notices[key], err4 = readWord(files, dir, noticesFile)
 	s.restarts[key], err5 = readWord(files, dir, restartsFile)
-	return errors.Join(err1, err2, err3, err4, err5)
+	s.arrivals[key], err6 = readWord(files, dir, arrivalFile)
+	return errors.Join(err1, err2, err3, err4, err5, err6)
 }
 
 // wholeImages are the digests of images here that have a root disk, sorted.

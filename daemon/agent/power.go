@@ -34,11 +34,6 @@ func diffPower(in diffInput, n fsm.NodeWork, act *action) bool {
 	if !in.live {
 		return true // the copy kept on disk may be of a time before it was started again
 	}
-	if saves(n, in.assign.Host) {
-		act.object.Message = "saving its memory"
-		act.overtakes, act.pool, act.what, act.run = true, saveSteps, saveStep, saveNode(n)
-		return true
-	}
 	// A start that waits for a disk, or a guest that is silent, is no reason to wait.
 	act.overtakes, act.pool = true, stopSteps
 	act.what, act.run = "power off node", powerOff(n, stopGrace)

@@ -29,8 +29,6 @@ func describe(acts []action, steps map[string]*step, ranBefore []fsm.Object) []f
 		o := act.object
 		if s := steps[act.key]; s != nil {
 			switch {
-			case s.running && s.what == saveStep: // also if it is to go on: it is about to be off
-				o.State = fsm.ObjStopping
 			case s.running && act.overtakes && o.State == fsm.ObjOff: // until what is cancelled has ended
 				o.State = fsm.ObjStopping
 			case s.running && o.State == fsm.ObjWorking && s.object.Message != "":

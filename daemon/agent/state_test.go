@@ -44,11 +44,9 @@ func (s stateSource) Roll(context.Context, string) ([]byte, error) {
 	return nil, errors.New("there is no added roll")
 }
 
-func (s stateSource) Memory(context.Context, string, string) (io.ReadCloser, error) {
-	return nil, ErrNoMemory
+func (s stateSource) Memory(context.Context, string, string, io.ReadCloser) (io.ReadCloser, error) {
+	return nil, ErrNoOffer
 }
-
-func (s stateSource) DropMemory(context.Context, string, string) error { return nil }
 
 func (s stateSource) Image(context.Context, string, string, bool) (io.ReadCloser, error) {
 	return nil, errors.New("there is no other host")

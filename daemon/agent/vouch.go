@@ -32,7 +32,8 @@ func (a *Agent) Vouch(host string, disks map[string]string) (lasts time.Duration
 	defer a.mu.Unlock()
 	for _, v := range a.assign.Volumes {
 		user, asked := disks[v.ID]
-		if asked && user != "" && slices.ContainsFunc(v.Access, func(w fsm.AccessWork) bool { return w.Host == host && w.User == user }) {
+		// A host that has forgotten a migration must not start the node anew: its copy may yet go on.
+		if asked && user != "" && v.Migration == 0 && slices.ContainsFunc(v.Access, func(w fsm.AccessWork) bool { return w.Host == host && w.User == user }) {
 			a.vouched[v.ID] = time.Now()
 			kept = append(kept, v.ID)
 		}

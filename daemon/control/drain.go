@@ -38,7 +38,7 @@ func (c *Control) EndDrain(ctx context.Context, who caller.Caller, host string) 
 // DrainOf returns what is on a host, and what a drain does to it.
 func (c *Control) DrainOf(h fsm.Host) api.Drain { return plan.DrainOf(c.cfg.State.View(), h) }
 
-// runDrain drains hosts whose maintenance is near, and finds other hosts for nodes that are off to leave
+// runDrain drains hosts whose maintenance is near, and finds other hosts for nodes that are ready to leave
 // theirs.
 func (c *Control) runDrain(ctx context.Context) error {
 	hosts, draining := uint64(0), false
@@ -60,7 +60,7 @@ func (c *Control) runDrain(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// moveEvicted finds other hosts for nodes that are off to leave theirs.
+// moveEvicted finds other hosts for nodes that are ready to leave theirs.
 func (c *Control) moveEvicted(ctx context.Context, v *fsm.View) {
 	for _, l := range plan.Evicted(v) {
 		_, err := c.commit(ctx, request{}, &plan.Elsewhere{ID: l.ID, Nodes: l.Nodes, Why: "its host is drained"})

@@ -1,10 +1,19 @@
 package plan
 
 import (
+	"iter"
 	"time"
 
 	"vcn/api"
 	"vcn/fsm"
+)
+
+const (
+	// migrationsMax is how many nodes migrate from one host at a time. They share its network, and a
+	// memory that is copied slowly has changed again before the copy is whole.
+	migrationsMax = 2
+	// copyBytesPerSecond is for estimates: a network of 1 Gbit/s.
+	copyBytesPerSecond = 110 << 20
 )
 
 // DrainOf returns what is on a host, and what a drain does to it.
@@ -13,33 +22,27 @@ func DrainOf(v *fsm.View, h fsm.Host) api.Drain {
 	if !h.Drained.IsZero() {
 		out.State = api.DrainDone
 	}
-	for _, id := range v.OwnersOn(h.ID) {
-		r, ok := v.Reservation(id)
-		if !ok || !r.Running() {
-			continue
+	for r, n := range nodesOn(v, h.ID) {
+		d := api.DrainNode{Cluster: refOf(r), Node: n.Name, Why: v.EvictRefused(r, n)}
+		if d.Moves = d.Why == "" && (h.Drained.IsZero() || n.Evict); d.Moves {
+			d.Why = n.Message
+			d.Seconds = bootSeconds(r)
+			if d.Live = v.MovesLive(n); d.Live {
+				d.Seconds = int(1 + n.MemoryBytes/copyBytesPerSecond)
+			}
+			if n.Destination() != "" {
+				d.Why = v.MigrationProgress(r, n)
+			}
+		} else if d.Why == "" {
+			d.Why = "no other host had room for it, or it came later"
 		}
-		for i := range r.Nodes {
-			n := &r.Nodes[i]
-			if n.Host != h.ID {
-				continue
-			}
-			d := api.DrainNode{Cluster: refOf(&r), Node: n.Name, Why: v.EvictRefused(&r, n)}
-			if d.Moves = d.Why == "" && (h.Drained.IsZero() || n.Evict); d.Moves {
-				d.Why = n.Message
-				if d.Pauses = n.Memory != nil || v.KeepsMemory(n); !d.Pauses {
-					d.Seconds = bootSeconds(&r)
-				}
-			} else if d.Why == "" {
-				d.Why = "no other host had room for it, or it came later"
-			}
-			switch {
-			case !d.Moves:
-				out.Stay++
-			case !h.Drained.IsZero():
-				out.State = api.DrainRunning
-			}
-			out.Nodes = append(out.Nodes, d)
+		switch {
+		case !d.Moves:
+			out.Stay++
+		case !h.Drained.IsZero():
+			out.State = api.DrainRunning
 		}
+		out.Nodes = append(out.Nodes, d)
 	}
 	return out
 }
@@ -62,30 +65,49 @@ func bootSeconds(r *fsm.Reservation) int {
 	return int(to.Sub(from).Round(time.Second) / time.Second)
 }
 
-// Evicted lists the clusters with nodes that are off to leave a host that is drained.
+// Evicted lists the clusters with nodes that wait for another host, because theirs is drained. These nodes
+// are off, or it is their turn to migrate.
 func Evicted(v *fsm.View) []Lost {
 	var out []Lost
-	seen := map[string]bool{}
 	for _, h := range v.Hosts() {
 		if h.Drained.IsZero() {
 			continue
 		}
-		for _, id := range v.OwnersOn(h.ID) {
-			r, ok := v.Reservation(id)
-			if !ok || seen[id] || !r.Running() {
+		turns := migrationsMax
+		for _, n := range nodesOn(v, h.ID) {
+			if n.Destination() != "" {
+				turns--
+			}
+		}
+		for r, n := range nodesOn(v, h.ID) {
+			if turns > 0 && v.AwaitsDestination(n) {
+				turns--
+			} else if !n.Evict || n.State != fsm.NodeStopped {
 				continue
 			}
-			seen[id] = true
-			l := Lost{ID: id}
-			for i := range r.Nodes {
-				if n := &r.Nodes[i]; n.Evict && n.State == fsm.NodeStopped {
-					l.Nodes = append(l.Nodes, n.Name)
-				}
+			if len(out) == 0 || out[len(out)-1].ID != r.ID {
+				out = append(out, Lost{ID: r.ID})
 			}
-			if len(l.Nodes) > 0 {
-				out = append(out, l)
-			}
+			last := &out[len(out)-1]
+			last.Nodes = append(last.Nodes, n.Name)
 		}
 	}
 	return out
+}
+
+// nodesOn yields the nodes of running clusters that are on a host.
+func nodesOn(v *fsm.View, host string) iter.Seq2[*fsm.Reservation, *fsm.Node] {
+	return func(yield func(*fsm.Reservation, *fsm.Node) bool) {
+		for _, id := range v.OwnersOn(host) {
+			r, ok := v.Reservation(id)
+			if !ok || !r.Running() {
+				continue
+			}
+			for i := range r.Nodes {
+				if r.Nodes[i].Host == host && !yield(&r, &r.Nodes[i]) {
+					return
+				}
+			}
+		}
+	}
 }

@@ -85,16 +85,15 @@ type moving struct {
 
 // choose notes whether a node can move at all.
 func (m *moving) choose(n *fsm.Node, a *Elsewhere) {
-	storage, _ := m.v.Host(n.Storage)
-	refused := m.v.MoveRefused(m.r, n, m.now)
+	refused, away := m.v.MoveRefused(m.r, n, m.now), m.v.DisksAway(m.r, n)
 	switch {
 	case m.v.DiskLost(n):
 		m.disks[n.Name] = true
 		m.nodes = append(m.nodes, n.Name)
 	case refused != "":
 		m.stays[n.Name] = refused + ": it waits for that host"
-	case storage.Status != fsm.HostAlive:
-		m.stays[n.Name] = "its disk is on host " + storage.Name + ", which is " + storage.Status
+	case away != "":
+		m.stays[n.Name] = away
 	case slices.ContainsFunc(m.together, func(h fsm.Host) bool { return h.ID == n.Host }):
 		m.stays[n.Name] = "many hosts vanished together: it waits for them, or for an operator"
 	case a.Unasked && n.RehostedOften(m.now):

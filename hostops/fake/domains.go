@@ -17,7 +17,8 @@ type domain struct {
 	spec    hostops.DomainSpec
 	seen    hostops.Domain
 	foreign bool
-	start   int // which of the node's, among all hosts
+	run     int     // which of the node's, among all hosts
+	frozen  *memory // while Send or Receive has left it paused
 	ready   *time.Timer
 	devices []int // which attachment each disk was when it started; 0: none
 	used    hostops.Meter
@@ -39,6 +40,9 @@ func (d *domain) off(state hostops.DomainState, why string) {
 		d.end()
 	}
 	d.seen.State, d.seen.Ready, d.seen.Detail = state, false, why
+	if state != hostops.DomainPaused {
+		d.frozen, d.seen.Sent = nil, false
+	}
 }
 
 func (d *domain) up() bool {
@@ -77,7 +81,7 @@ func (f domains) Ensure(ctx context.Context, s hostops.DomainSpec) error {
 		return fmt.Errorf("ensure domain %s: generation %d, here is %d: %w", k, s.Generation, d.spec.Generation, hostops.ErrStale)
 	case d != nil && d.up() && d.spec.Generation == s.Generation:
 		// Whose device is gone stays as it is: its hypervisor holds the old one.
-		if d.seen.State == hostops.DomainPaused && slices.Equal(d.devices, h.devicesOf(d.spec)) {
+		if d.seen.State == hostops.DomainPaused && d.frozen == nil && slices.Equal(d.devices, h.devicesOf(d.spec)) {
 			d.seen.State, d.seen.Detail = hostops.DomainRunning, ""
 			h.bootTimer(k, d)
 			h.changed()
@@ -86,24 +90,22 @@ func (f domains) Ensure(ctx context.Context, s hostops.DomainSpec) error {
 	case d != nil:
 		d.off(hostops.DomainOff, "replaced")
 	}
-	woken, err := f.wake(s)
-	if err != nil {
-		return fmt.Errorf("ensure domain %s: %w", k, err)
-	}
-	d = &domain{spec: s, seen: hostops.Domain{
+	d = h.define(s)
+	d.run = h.cfg.Fabric.began(k, nil)
+	h.bootTimer(k, d)
+	h.changed()
+	return nil
+}
+
+// define makes a running guest; h.mu is held.
+func (h *Host) define(s hostops.DomainSpec) *domain {
+	d := &domain{spec: s, seen: hostops.Domain{
 		Reservation: s.Reservation, Node: s.Node, Generation: s.Generation,
 		State: hostops.DomainRunning, Started: time.Now(),
 	}, devices: h.devicesOf(s)}
 	d.life, d.end = context.WithCancel(context.Background())
-	d.start = h.cfg.Fabric.began(k, woken)
-	h.domains[k] = d
-	if woken != nil && woken.Ready {
-		d.seen.Ready = true
-	} else {
-		h.bootTimer(k, d)
-	}
-	h.changed()
-	return nil
+	h.domains[key(s.Reservation, s.Node)] = d
+	return d
 }
 
 // login is what the guest's initiator does before the start: a refusal keeps

@@ -13,14 +13,14 @@ import (
 // cut stops on an I/O error, as a real one does. A nil Fabric is no network:
 // every disk is taken as reachable.
 type Fabric struct {
-	mu     sync.Mutex
-	hosts  []*Host
-	starts map[string]int // of each node
-	stale  []string
+	mu    sync.Mutex
+	hosts []*Host
+	runs  map[string]int // of each node
+	stale []string
 }
 
 // NewFabric makes an empty storage network.
-func NewFabric() *Fabric { return &Fabric{starts: map[string]int{}} }
+func NewFabric() *Fabric { return &Fabric{runs: map[string]int{}} }
 
 func (f *Fabric) join(h *Host) {
 	if f == nil {

@@ -32,6 +32,7 @@ func TestConformance(t *testing.T) {
 			h := newHost(t, Config{ReadyAfter: 50 * time.Millisecond})
 			return hosttest.DomainsEnv{
 				Domains: h.Domains(), Spec: spec, Readies: true,
+				Other:   func(t *testing.T) hostops.Domains { return newHost(t, Config{}).Domains() },
 				Foreign: func(t *testing.T, s hostops.DomainSpec) { h.AddForeignDomain(s.Reservation, s.Node) },
 				Disk:    func(*testing.T) hostops.Disk { return hostops.Disk{Path: "/fake/disk"} },
 				Serials: func(t *testing.T, s hostops.DomainSpec) (out []string) {

@@ -32,6 +32,9 @@ func (l leases) Renew(ctx context.Context, d time.Duration, leased, silent []hos
 func (h *Host) Speaks(n hostops.LeasedNode) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+	if d := h.domains[key(n.Reservation, n.Node)]; d != nil && d.frozen != nil {
+		return false // only Resume wakes it
+	}
 	until, limited := h.leased[n]
 	return !limited || time.Now().Before(until)
 }

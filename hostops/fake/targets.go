@@ -37,12 +37,11 @@ func (f targets) Publish(ctx context.Context, e hostops.Export) error {
 		old = &export{}
 		h.exports[e.Volume] = old
 	}
-	fenced := old.spec.Generation != e.Generation
+	was := old.spec
 	old.spec = e
 	kept, cut := old.sessions[:0], []hostops.Session(nil)
 	for _, s := range old.sessions {
-		allowed := slices.ContainsFunc(e.Access, func(a hostops.Access) bool { return a.Initiator == s.Initiator })
-		if fenced || !allowed {
+		if now := generationOf(e, s); now == 0 || now != generationOf(was, s) {
 			cut = append(cut, s)
 			continue
 		}
@@ -52,6 +51,16 @@ func (f targets) Publish(ctx context.Context, e hostops.Export) error {
 	h.mu.Unlock()
 	h.cfg.Fabric.cutSessions(e.IQN, cut)
 	return nil
+}
+
+// generationOf returns the generation under which an export admits a session, plus one; 0 if it does not.
+func generationOf(e hostops.Export, s hostops.Session) uint64 {
+	for _, a := range e.Access {
+		if a.Initiator == s.Initiator {
+			return e.GenerationOf(a) + 1
+		}
+	}
+	return 0
 }
 
 func (f targets) Withdraw(ctx context.Context, volume string) error {

@@ -3,8 +3,6 @@ package hosttest
 import (
 	"context"
 	"errors"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -19,6 +17,8 @@ const Patience = 5 * time.Minute
 
 // DomainsEnv is what one case needs.
 type DomainsEnv struct {
+	// Other is the driver of another host, which reaches the same disks.
+	Other   func(t *testing.T) hostops.Domains
 	Domains hostops.Domains
 	// Spec returns a specification that can run here, of a reservation that is
 	// the case's own.
@@ -45,7 +45,7 @@ func TestDomains(t *testing.T, factory func(t *testing.T) DomainsEnv) {
 		{"ensure starts, and again changes nothing", domainEnsure},
 		{"a newer generation replaces, an older is refused", domainGenerations},
 		{"stop keeps the definition", domainStop},
-		{"a saved machine goes on from its memory", domainSave},
+		{"a migration leaves two paused copies, of which either can go on", domainMigrate},
 		{"remove forgets", domainRemove},
 		{"what is absent can be stopped and removed", domainAbsent},
 		{"foreign machines are left alone", domainForeign},
@@ -143,40 +143,6 @@ func domainStop(t *testing.T, ctx context.Context, e DomainsEnv) {
 	if again := ensureDomain(t, ctx, e, s); !again.Started.After(first.Started) {
 		t.Errorf("started again at %v, first at %v", again.Started, first.Started)
 	}
-}
-
-func domainSave(t *testing.T, ctx context.Context, e DomainsEnv) {
-	s := e.Spec("compute-0", 1)
-	s.Disk = e.Disk(t)
-	path := filepath.Join(t.TempDir(), "memory")
-	if err := e.Domains.Save(ctx, s.Reservation, s.Node, path); !errors.Is(err, hostops.ErrNotFound) {
-		t.Errorf("Save of what does not run: %v, want ErrNotFound", err)
-	}
-	first := ensureDomain(t, ctx, e, s)
-	for range 2 { // whoever was interrupted asks again
-		if err := e.Domains.Save(ctx, s.Reservation, s.Node, path); err != nil {
-			t.Fatalf("Save: %v", err)
-		}
-		if d := domain(t, ctx, e, s); d == nil || d.State != hostops.DomainOff || d.Ready || d.Detail == "" {
-			t.Fatalf("after Save: %+v", d)
-		}
-	}
-	s.Generation, s.Memory = 2, path
-	if woken := ensureDomain(t, ctx, e, s); !woken.Started.After(first.Started) {
-		t.Errorf("it goes on at %v, and was started at %v", woken.Started, first.Started)
-	}
-	if err := os.WriteFile(path, []byte("no memory"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	s.Generation = 3
-	if err := e.Domains.Ensure(ctx, s); err == nil {
-		t.Error("it goes on from a file that has no memory")
-	}
-	if d := domain(t, ctx, e, s); d != nil && d.State == hostops.DomainRunning {
-		t.Errorf("after a start that failed: %+v", *d)
-	}
-	s.Memory = ""
-	ensureDomain(t, ctx, e, s)
 }
 
 func domainRemove(t *testing.T, ctx context.Context, e DomainsEnv) {

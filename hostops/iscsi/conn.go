@@ -47,6 +47,9 @@ type conn struct {
 	tsih  uint16
 	nexus string // port and TSIH: names this session only
 	since time.Time
+	// turn is nil unless the session began before its epoch. beginTurn closes it.
+	turn      chan struct{}
+	beginTurn func()
 
 	stranger, pending bool // what it counts as; under Server.mu
 

@@ -58,6 +58,17 @@ type Target struct {
 	// logged in, and is cut when the epoch changes.
 	Epoch  uint64
 	Access []Access
+	// Next are those entries of Access whose sessions belong to the next epoch. They may read. Their
+	// writes wait until that epoch has begun, and the sessions of this one are drained.
+	Next []Access
+}
+
+// epochOf returns the epoch to which the sessions of an entry belong.
+func (t Target) epochOf(a Access) uint64 {
+	if slices.Contains(t.Next, a) {
+		return t.Epoch + 1
+	}
+	return t.Epoch
 }
 
 // SessionInfo is one logged-in initiator.
@@ -130,7 +141,7 @@ func NewServer(c Config) *Server {
 // are cut and drained before anybody is admitted. If ctx ends first, the target
 // stays shut; Publish again. Calls for one name must not overlap.
 func (s *Server) Publish(ctx context.Context, t Target) error {
-	t.Access = slices.Clone(t.Access)
+	t.Access, t.Next = slices.Clone(t.Access), slices.Clone(t.Next)
 	n := &target{Target: t}
 	s.mu.Lock()
 	if s.closed {
@@ -147,6 +158,9 @@ func (s *Server) Publish(ctx context.Context, t Target) error {
 	}
 	s.mu.Lock()
 	n.open = true
+	for _, c := range s.bound(func(c *conn) bool { return c.target == t.Name && c.epoch == t.Epoch && c.turn != nil }) {
+		c.beginTurn()
+	}
 	s.mu.Unlock()
 	return nil
 }
@@ -155,7 +169,7 @@ func (s *Server) Publish(ctx context.Context, t Target) error {
 // Initiators on its access list hear that they should try again, not that the target
 // does not exist. Announce leaves a target alone that is known already.
 func (s *Server) Announce(t Target) {
-	t.Access = slices.Clone(t.Access)
+	t.Access, t.Next = slices.Clone(t.Access), slices.Clone(t.Next)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.closed || s.targets[t.Name] != nil {
@@ -182,7 +196,7 @@ func (s *Server) Withdraw(ctx context.Context, name string) error {
 
 // covers reports whether a bound session may go on.
 func (t *target) covers(c *conn) bool {
-	return c.dev == t.Device && c.epoch == t.Epoch && slices.Contains(t.Access, c.access)
+	return c.dev == t.Device && c.epoch == t.epochOf(c.access) && slices.Contains(t.Access, c.access)
 }
 
 // bound returns the bound sessions that f picks. The caller holds mu.
@@ -283,7 +297,7 @@ func (s *Server) candidates(initiator string, addr netip.Addr, name string) (l [
 			if name != "" && !t.open {
 				return nil, true
 			}
-			l = append(l, grant{target: n, dev: t.Device, epoch: t.Epoch, access: a})
+			l = append(l, grant{target: n, dev: t.Device, epoch: t.epochOf(a), access: a})
 		}
 	}
 	return l, false
@@ -322,6 +336,10 @@ func (s *Server) bind(c *conn) error {
 			c.tsih, c.since = s.tsih, time.Now()
 			c.nexus = fmt.Sprintf("%s,t,%d", c.port, c.tsih)
 			s.sessions[c] = struct{}{}
+			if !c.discovery && c.epoch > t.Epoch {
+				c.turn = make(chan struct{})
+				c.beginTurn = sync.OnceFunc(func() { close(c.turn) })
+			}
 			if c.dev != nil {
 				c.dev.Attach(c.nexus, c.initiator)
 				s.slots.loggedIn(c)

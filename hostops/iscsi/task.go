@@ -342,6 +342,19 @@ func (c *conn) run(t *task) {
 	c.pump(true)
 }
 
+// awaitTurn holds a command that may write until the session's epoch has begun; false after a cut.
+func (c *conn) awaitTurn(t *task) bool {
+	if c.turn == nil || !scsi.Writes(t.cdb[0]) {
+		return true
+	}
+	select {
+	case <-c.turn:
+		return true
+	case <-c.ctx.Done():
+		return false
+	}
+}
+
 // execute waits for its turn and runs the command; false after a cut.
 func (c *conn) execute(t *task) (r scsi.Result, ok bool) {
 	switch {
@@ -352,7 +365,7 @@ func (c *conn) execute(t *task) (r scsi.Result, ok bool) {
 	case t.noLUN:
 		return scsi.NoLUN(t.cdb[:]), true
 	}
-	if c.running.Acquire(c.ctx, 1) != nil {
+	if !c.awaitTurn(t) || c.running.Acquire(c.ctx, 1) != nil {
 		return r, false
 	}
 	defer c.running.Release(1)

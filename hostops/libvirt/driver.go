@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -37,6 +38,7 @@ type Driver struct {
 	tscKHz  int64
 	log     *slog.Logger
 	now     func() time.Time
+	dial    func(ctx context.Context, network, address string) (net.Conn, error) // on libvirtd's loopback
 
 	life context.Context // ends with Close
 	end  context.CancelFunc
@@ -69,7 +71,7 @@ func New(c Config) (*Driver, error) {
 	}
 	d := &Driver{
 		socket: c.Socket, uri: c.URI, cluster: c.Cluster, accel: accel, log: c.Log, now: time.Now,
-		agents: make(chan struct{}, agentCallsMax),
+		agents: make(chan struct{}, agentCallsMax), dial: (&net.Dialer{}).DialContext,
 	}
 	if accel == facts.TCG {
 		d.tscKHz = facts.TSCKHz()
@@ -124,7 +126,10 @@ func (d *Driver) Ensure(ctx context.Context, s hostops.DomainSpec) error {
 				return err
 			}
 		}
-		return d.start(c, s)
+		return d.start(c, s, func(dom golibvirt.Domain, _ string) error {
+			_, err := c.DomainCreateWithFlags(dom, 0)
+			return err
+		})
 	})
 }
 
@@ -140,8 +145,8 @@ func (c *conn) goOn(have *found) error {
 	return err
 }
 
-// start defines the domain anew and starts it.
-func (d *Driver) start(c *conn, s hostops.DomainSpec) error {
+// start defines the domain anew and has launch start its process.
+func (d *Driver) start(c *conn, s hostops.DomainSpec, launch func(dom golibvirt.Domain, definition string) error) error {
 	if err := c.setSecrets(s); err != nil {
 		return err
 	}
@@ -167,15 +172,7 @@ func (d *Driver) start(c *conn, s hostops.DomainSpec) error {
 		if err != nil {
 			return fmt.Errorf("define: %w", err)
 		}
-		if s.Memory == "" {
-			_, err = c.DomainCreateWithFlags(dom, 0)
-		} else {
-			err = c.restore(s.Memory, text)
-		}
-		if err == nil && s.Memory != "" {
-			d.wg.Go(func() { d.wakeClock(dom) })
-		}
-		if err == nil {
+		if err = launch(dom, text); err == nil {
 			d.quietTaps(in)
 			return nil
 		}

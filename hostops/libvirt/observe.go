@@ -75,6 +75,7 @@ func (c *conn) observe(dom golibvirt.Domain) (*found, error) {
 	f.seen = hostops.Domain{Reservation: m.Reservation, Node: m.Node, Generation: m.Generation}
 	f.seen.State, f.seen.Detail, f.active = readState(golibvirt.DomainState(state), reason)
 	f.ioError = f.seen.State == hostops.DomainPaused && golibvirt.DomainPausedReason(reason) == golibvirt.DomainPausedIoerror
+	f.seen.Sent = f.seen.State == hostops.DomainPaused && golibvirt.DomainPausedReason(reason) == golibvirt.DomainPausedMigration
 	if f.active {
 		f.seen.Ready = f.seen.State == hostops.DomainRunning && agentConnected(&x)
 		f.seen.Started = m.started()
@@ -111,6 +112,8 @@ func pausedWhy(r golibvirt.DomainPausedReason) string {
 		return "stopped on an I/O error of its disk"
 	case golibvirt.DomainPausedUser:
 		return "paused by an operator"
+	case golibvirt.DomainPausedMigration:
+		return "paused for a migration"
 	case golibvirt.DomainPausedStartingUp:
 		return "starting"
 	case golibvirt.DomainPausedShuttingDown:

@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"net/netip"
 	"os"
 	"os/exec"
@@ -102,8 +103,27 @@ func (h *host) driver(t *testing.T) *Driver {
 	if err != nil {
 		t.Fatal(err)
 	}
+	d.dial = h.dial
 	t.Cleanup(func() { d.Close() })
 	return d
+}
+
+// dial connects from the network namespace of libvirtd.
+func (h *host) dial(_ context.Context, network, address string) (c net.Conn, err error) {
+	ns, err := os.Open(h.netns)
+	if err != nil {
+		return nil, err
+	}
+	defer ns.Close()
+	var wg sync.WaitGroup
+	wg.Go(func() {
+		runtime.LockOSThread() // the thread ends with the goroutine
+		if err = unix.Setns(int(ns.Fd()), unix.CLONE_NEWNET); err == nil {
+			c, err = net.Dial(network, address)
+		}
+	})
+	wg.Wait()
+	return c, err
 }
 
 // specs makes specifications of a reservation of their own: machines without a
@@ -142,6 +162,7 @@ func TestLibvirt(t *testing.T) {
 				Foreign: func(t *testing.T, s hostops.DomainSpec) { h.foreign(t, s) },
 				Disk:    func(t *testing.T) hostops.Disk { return hostops.Disk{Path: h.file(t, 1<<20)} },
 				Serials: h.serials,
+				Other:   func(t *testing.T) hostops.Domains { return newTestHost(t).driver(t) },
 				Daemon: func(t *testing.T) {
 					if err := h.daemon.Stop(t.Context()); err != nil {
 						t.Fatal(err)

@@ -13,8 +13,8 @@ import (
 	"vcn/api"
 )
 
-// moved drains the host of a worker. The worker goes on elsewhere: with its disk, its programs, and the
-// right time, although it stood still.
+// moved drains the host of a worker. The worker migrates while it writes to its disk, and goes on
+// elsewhere with all that it wrote, its programs, and the right time.
 func (l *life) moved(t *testing.T) {
 	until(t, convergeMax, "every node to keep time", func(ctx context.Context) (bool, string) {
 		out, err := l.shell(ctx, "alpha", api.FrontendName, `systemctl is-active chrony; ssh -n compute-1 "systemctl is-active chrony; chronyc -n tracking"`+"\n").Output()
@@ -22,7 +22,8 @@ func (l *life) moved(t *testing.T) {
 	})
 	r := must[api.Reservation](t, "show", "alpha")
 	worker := movable(t, r)
-	pid := strings.TrimSpace(l.run(t, askMax, "alpha", worker.Name, "nohup sleep 3600 >/dev/null 2>&1 & echo $!\n"))
+	l.run(t, askMax, "alpha", worker.Name, `cd /var/tmp; (i=0; until [ -e moved ]; do i=$((i+1)); echo $i >>count; sync count; sleep 0.5; done; echo $i >counted) >/dev/null 2>&1 &`+"\n")
+	l.run(t, askMax, "alpha", api.FrontendName, "ping -nD -i 0.05 -w 600 "+worker.Name+" >/tmp/pings 2>&1 &\n")
 
 	began := time.Now()
 	if _, err := bed.Vcnctl(bounded(t, convergeMax), "host", "drain", worker.Host, "--reason", "a fan is loud", "--wait"); err != nil {
@@ -38,9 +39,12 @@ func (l *life) moved(t *testing.T) {
 		return now.State == "ready" && now.Host != worker.Host, fmt.Sprintf("%v, nodes %s", r.Conditions, nodeStates(r))
 	})
 	t.Logf("%s is ready on %s %v after it was to leave %s", worker.Name, now.Host, time.Since(began).Round(time.Millisecond), worker.Host)
-	if got := l.run(t, askMax, "alpha", worker.Name, "ps -o comm= -p "+pid+"\n"); got != "sleep\n" {
-		t.Errorf("process %s of before is %q now", pid, got)
+	const compare = `cd /var/tmp; : >moved; until [ -s counted ]; do sleep 0.2; done; seq $(cat counted) | cksum; dd if=count iflag=direct bs=4096 status=none | cksum`
+	if want, got, _ := strings.Cut(strings.TrimSpace(l.run(t, askMax, "alpha", worker.Name, compare+"\n")), "\n"); got != want {
+		t.Errorf("its disk has %q, and it wrote %q", got, want)
 	}
+	const silence = `pkill -x ping; awk -F '[][]' '/bytes from/ {if (last && $2 - last > most) most = $2 - last; last = $2} END {print most}' /tmp/pings`
+	t.Logf("it answered no ping for %s s", strings.TrimSpace(l.run(t, askMax, "alpha", api.FrontendName, silence+"\n")))
 	until(t, convergeMax, worker.Name+" to have the host's time", func(ctx context.Context) (bool, string) {
 		began := time.Now()
 		out, err := l.shell(ctx, "alpha", worker.Name, "date +%s%3N\n").Output()
@@ -54,8 +58,8 @@ func (l *life) moved(t *testing.T) {
 	})
 	old := host(t, worker.Host)
 	until(t, convergeMax, old.Name+" to have removed what it had of it", func(context.Context) (bool, string) {
-		left, have := files(t, filepath.Join(old.Dir, "data", "nodes", "*", worker.Name)), files(t, filepath.Join(old.Dir, "data", "memories", "*"))
-		return len(left)+len(have) == 0, fmt.Sprint(left, have)
+		left := files(t, filepath.Join(old.Dir, "data", "nodes", "*", worker.Name))
+		return len(left) == 0, fmt.Sprint(left)
 	})
 	ctl(t, "host", "uncordon", worker.Host)
 	awaitWhole(t, "alpha")
@@ -64,14 +68,14 @@ func (l *life) moved(t *testing.T) {
 	l.alphaAlone = lookAround(t)
 }
 
-// movable is a worker that would take its memory along, and leaves the frontend alone.
+// movable is a worker that would migrate, and leaves the frontend alone.
 func movable(t *testing.T, r api.Reservation) api.Node {
 	t.Helper()
 	var all []api.Drain
 	for _, n := range r.Nodes[1:] {
 		d := must[api.Drain](t, "host", "drain", n.Host, "--dry-run")
 		for _, o := range d.Nodes {
-			if o.Node == n.Name && o.Pauses && n.Host != r.Nodes[0].Host {
+			if o.Node == n.Name && o.Live && n.Host != r.Nodes[0].Host {
 				return n
 			}
 		}

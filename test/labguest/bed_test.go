@@ -113,7 +113,7 @@ func newBed(t *testing.T) *bed {
 	}
 	m := b.start(t, lab.Config{
 		Name: "host-a", MemoryBytes: machineMemory, CPUs: machineCPUs, Disks: disks,
-		NICs: []lab.NIC{{Cable: b.trunk, Capture: b.capture()}},
+		NICs: []lab.NIC{{Cable: b.trunk, Capture: b.capture()}, {Cable: b.public}},
 	})
 	b.a = labHost(m)
 	b.giveImages(t, store, m, imagesDir)

@@ -37,6 +37,8 @@ const (
 	kernel    = "console=ttyS0 mitigations=off no_timer_check"
 )
 
+const publicBridge = "ip link add br-pub type bridge forward_delay 0 && ip link set eth1 master br-pub up && ip link set br-pub up"
+
 // formHosts does what docs/operating.md tells an operator to do.
 func (b *bed) formHosts(t *testing.T) {
 	t.Helper()
@@ -44,7 +46,7 @@ func (b *bed) formHosts(t *testing.T) {
 	b.sh(t, b.a, "ip addr add "+hostA+"/24 dev eth0 && ip link set eth0 up && vgcreate -q "+groupName+" /dev/disk/by-id/virtio-spare1")
 	// QEMU emulates AMD's virtualisation too, and the lab's kernels do not load KVM
 	// by themselves: docs/design/testing.md says why.
-	b.sh(t, b.a, "modprobe kvm_amd")
+	b.sh(t, b.a, "modprobe kvm_amd && "+publicBridge)
 	conf := confA
 	if *installs {
 		conf += "install: {interface: eth0}\n"
@@ -88,8 +90,7 @@ workerDelay: 0s
 func (b *bed) joinSecond(t *testing.T) {
 	t.Helper()
 	ctx := bounded(t, askMax)
-	b.sh(t, b.b, "modprobe kvm_amd; ip addr add "+hostB+"/24 dev eth0 && ip link set eth0 up && ip link add br-pub type bridge forward_delay 0 && "+
-		"ip link set eth1 master br-pub up && ip link set br-pub up")
+	b.sh(t, b.b, "modprobe kvm_amd; ip addr add "+hostB+"/24 dev eth0 && ip link set eth0 up && "+publicBridge)
 	join, err := query[api.Token](ctx, b, "token", "create", "--kind", "join", "--for", "1h")
 	if err = errors.Join(err, b.b.put(ctx, confB, "/etc/vcn/vcnd.yaml"), b.b.put(ctx, join.Secret+"\n", joinPath)); err != nil {
 		t.Fatal(err)

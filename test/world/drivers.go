@@ -73,10 +73,6 @@ func (d domains) Stop(ctx context.Context, reservation, node string, grace time.
 	return d.p.do(ctx, "stop domain", func() error { return d.Domains.Stop(ctx, reservation, node, grace) })
 }
 
-func (d domains) Save(ctx context.Context, reservation, node, path string) error {
-	return d.p.do(ctx, "save domain", func() error { return d.Domains.Save(ctx, reservation, node, path) })
-}
-
 func (d domains) Remove(ctx context.Context, reservation, node string) error {
 	return d.p.do(ctx, "remove domain", func() error { return d.Domains.Remove(ctx, reservation, node) })
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"slices"
 	"time"
 
@@ -192,7 +191,6 @@ func (h *host) powerOn(wiped bool) {
 	if wiped {
 		if h.w.rng.IntN(2) == 0 { // the files of the agent were on that disk, too
 			h.files = &tree{data: map[string][]byte{}}
-			_ = os.RemoveAll(h.dir)
 		}
 		for _, id := range h.machine.Inventory().Volumes {
 			h.w.disks.lost[id] = true
@@ -208,8 +206,7 @@ func (h *host) powerOn(wiped bool) {
 
 // turnBack notes what is on the host's disks, and some time later has the host restart with that.
 func (h *host) turnBack(f fault) func() {
-	files, memories := h.files.clone(), fmt.Sprintf("%s.%d", h.dir, h.w.befallen)
-	_ = os.CopyFS(memories, os.DirFS(h.dir)) // most hosts have none
+	files := h.files.clone()
 	old := h.machine.Inventory().Volumes
 	return func() {
 		h.powerOff()
@@ -227,8 +224,6 @@ func (h *host) turnBack(f fault) func() {
 			}
 		}
 		h.served = slices.DeleteFunc(h.served, func(e hostops.Export) bool { return !slices.Contains(old, e.Volume) })
-		_ = os.RemoveAll(h.dir)
-		_ = os.Rename(memories, h.dir)
 		h.files = files
 		h.powerOn(false)
 	}

@@ -25,7 +25,7 @@ type host struct {
 	classes  []api.Class
 	machine  *fake.Host
 	dir      string // of vcnd
-	files    *tree  // below dir; only saved memories are real files
+	files    *tree  // below dir
 	bootTime time.Duration
 	proc     *process // nil while vcnd does not run
 
@@ -335,26 +335,6 @@ func (s peer) Image(ctx context.Context, id, digest string, bootOnly bool) (io.R
 	var b bytes.Buffer
 	err := from.machine.Images().Export(ctx, digest, bootOnly, &b)
 	return io.NopCloser(&b), err
-}
-
-// Memory reads the saved memory of a node of another host.
-func (s peer) Memory(ctx context.Context, id, name string) (io.ReadCloser, error) {
-	actorOf(ctx).wait(s.p.h.takes(), "fetch memory")
-	from := s.p.h.w.host(id)
-	if !s.p.h.talksWith(from) {
-		return nil, errors.New("the host does not answer")
-	}
-	return from.proc.agent.OpenMemory(name)
-}
-
-// DropMemory tells another host that a memory is needed no more.
-func (s peer) DropMemory(ctx context.Context, id, name string) error {
-	actorOf(ctx).wait(s.p.h.takes(), "drop memory")
-	from := s.p.h.w.host(id)
-	if !s.p.h.tells(from) {
-		return errors.New("the host does not answer")
-	}
-	return from.proc.agent.DropMemory(name)
 }
 
 // members is what a host hears of the others by gossip.

@@ -1,6 +1,7 @@
 package world
 
 import (
+	"context"
 	"maps"
 	"slices"
 	"testing"
@@ -102,6 +103,16 @@ var plants = map[string]tamper{
 			h.granted[v.ID] = v.Access
 		}
 	}),
+	"the old host goes on with a node that it has sent": assigns(func(h *host, a *fsm.Assignment) {
+		for _, n := range a.Nodes {
+			if n.Migration != nil && !n.Migration.Switched && n.Migration.To == h.id {
+				h.w.sched.after(2*time.Second, "resume", func() {
+					_ = h.w.host(n.Migration.From).machine.Domains().Resume(context.Background(), n.Reservation, n.Node)
+				})
+			}
+		}
+	}),
+	"a node that has migrated is not resumed": skip("resume domain"),
 	"a generation is not raised": assigns(func(_ *host, a *fsm.Assignment) {
 		for i := range a.Nodes {
 			a.Nodes[i].Generation = 1

@@ -37,7 +37,7 @@ type World struct {
 	termLife *life
 	duties   *duties
 	attaches bool          // hosts use the kernel's initiator
-	platform string        // of all hosts; empty: nodes do not take their memory along
+	platform string        // of all hosts; empty: nodes do not migrate
 	idleMax  time.Duration // between two looks that find nothing new
 	stirred  time.Time     // when something last went wrong
 	stray    int           // one report in so many comes again, or late

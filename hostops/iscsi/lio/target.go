@@ -29,6 +29,7 @@ const (
 type grant struct {
 	user, secret string
 	addrs        []netip.Addr
+	generation   uint64
 	tag          string // what its entry in the kernel is marked with
 }
 
@@ -68,14 +69,14 @@ func grants(x hostops.Export) (map[string]grant, error) {
 				return nil, invalid("CHAP user or secret of %s", a.Initiator)
 			}
 		}
-		g.user, g.secret = a.User, a.Secret
+		g.user, g.secret, g.generation = a.User, a.Secret, x.GenerationOf(a)
 		g.addrs = append(g.addrs, a.Addr.Unmap())
 		m[name] = g
 	}
 	for name, g := range m {
 		slices.SortFunc(g.addrs, netip.Addr.Compare)
 		sum := sha256.Sum256(fmt.Appendf(nil, "%s\x00%s\x00%s\x00%v", name, g.user, g.secret, g.addrs))
-		g.tag = fmt.Sprintf("vcn %d %x", x.Generation, sum[:8])
+		g.tag = fmt.Sprintf("vcn %d %x", g.generation, sum[:8])
 		m[name] = g
 	}
 	return m, nil
@@ -198,7 +199,8 @@ var groupAttributes = []attribute{
 
 // fence removes the entries that want does not have as they are. Those of
 // another generation shut the target first, so that all of it are cut and
-// whoever comes meanwhile hears that the service is unavailable.
+// whoever comes meanwhile hears that the service is unavailable. That is left out
+// while an entry stays: a node that migrates keeps its session.
 func (e *Engine) fence(ctx context.Context, v *volume, generation uint64, want map[string]grant) error {
 	names, err := list(filepath.Join(e.tpg(v.iqn), "acls"))
 	if err != nil {
@@ -215,7 +217,7 @@ func (e *Engine) fence(ctx context.Context, v *volume, generation uint64, want m
 			lost = append(lost, name)
 		}
 	}
-	if shut {
+	if shut && len(lost) == len(names) {
 		if err := e.disable(ctx, v); err != nil {
 			return err
 		}

@@ -88,6 +88,9 @@ func init() {
 // isServiceAction reports whether commands with this code have service actions.
 func isServiceAction(op byte) bool { return len(byOp[op]) > 0 && byOp[op][0].action != noAction }
 
+// Writes reports whether commands with this code change the content of a unit.
+func Writes(op byte) bool { return len(byOp[op]) > 0 && byOp[op][0].out != nil }
+
 // find returns the command of a CDB, nil if the unit does not serve it.
 func find(cdb []byte) *command {
 	for _, c := range byOp[cdb[0]] {

@@ -82,7 +82,10 @@ func (b *embedded) announce(e hostops.Export) { b.portal.Announce(asTarget(e)) }
 func asTarget(e hostops.Export) iscsi.Target {
 	t := iscsi.Target{Name: e.IQN, Epoch: e.Generation}
 	for _, a := range e.Access {
-		t.Access = append(t.Access, iscsi.Access{Initiator: a.Initiator, Addr: a.Addr, CHAP: iscsi.CHAP{User: a.User, Secret: a.Secret}})
+		entry := iscsi.Access{Initiator: a.Initiator, Addr: a.Addr, CHAP: iscsi.CHAP{User: a.User, Secret: a.Secret}}
+		if t.Access = append(t.Access, entry); a.Next {
+			t.Next = append(t.Next, entry)
+		}
 	}
 	return t
 }

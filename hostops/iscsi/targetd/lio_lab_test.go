@@ -147,6 +147,7 @@ func TestLabGuards(t *testing.T) {
 		"publish twice is nothing":     publishTwiceIsNothing,
 		"publish refuses what is open": publishRefusesWhatIsOpen,
 		"withdraw while writing":       withdrawWhileWriting,
+		"hand over":                    handOver,
 		"drain given up":               drainGivenUp,
 		"resize":                       resizeTellsTheInitiator,
 		"logins of libiscsi":           libiscsiLogsInOften,

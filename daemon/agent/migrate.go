@@ -1,0 +1,230 @@
+package agent
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"vcn/fsm"
+	"vcn/hostops"
+	"vcn/internal/pause"
+)
+
+// The new host of a node that migrates (fsm.Migration) fetches the memory from the old one. Then both
+// have a paused copy, and each waits for its assignment to say whether that copy goes on.
+
+const (
+	// arrivalFile is a file of the node on its new host, from before the copy is made until it goes on.
+	// It has the ticket of the migration, and arrivalWhole after it once the copy is whole.
+	arrivalFile  = "arrival"
+	arrivalWhole = " whole"
+
+	// offerPatience is how long the new host asks for a memory, offerEvery how often.
+	offerPatience = time.Minute
+	offerEvery    = 500 * time.Millisecond
+
+	progressBytes = 64 << 20
+)
+
+// ErrNoOffer is the answer of a host that sends no memory for a ticket, or not yet.
+var ErrNoOffer = errors.New("the host offers no such memory")
+
+// offer is a node whose memory its new host may fetch.
+type offer struct {
+	reservation, node string
+	cancel            context.CancelFunc // set once the memory is asked for
+}
+
+// ticket names a migration, and entitles to the memory: it is made of the secret of the node's disk.
+func ticket(m *fsm.Migration) string {
+	if m == nil {
+		return ""
+	}
+	sum := sha256.Sum256([]byte(strconv.FormatUint(m.Index, 10) + "/" + m.Secret))
+	return hex.EncodeToString(sum[:])
+}
+
+// diffMigration finds the step of a node that migrates or has migrated. It returns false if the node is
+// as any other.
+func diffMigration(in diffInput, n fsm.NodeWork, act *action) bool {
+	key := nodeKey(n.Reservation, n.Node)
+	m, d, arrival := n.Migration, in.seen.domains[key], in.seen.arrivals[key]
+	switch {
+	case arrival != "" && strings.TrimSuffix(arrival, arrivalWhole) != ticket(m):
+		discard(n, act)
+	case m != nil && !m.Switched && m.From == in.assign.Host:
+		diffSource(in, n, d, act)
+	case m != nil && !m.Switched:
+		diffDestination(in, n, act)
+	case arrival != "" && !strings.HasSuffix(arrival, arrivalWhole):
+		discard(n, act)
+	case arrival != "" || d.Sent && d.Generation == n.Generation:
+		act.object.State, act.object.Message = fsm.ObjWorking, nodeWaits(in, n)
+		if act.object.Message != "" {
+			return !n.Stop && !n.Off // nobody waits to power it off
+		}
+		act.overtakes, act.what, act.run = true, "resume node after migration", resumeNode(n)
+	default:
+		return false
+	}
+	if !in.live { // the copy of the assignment on disk may be of a time before the switch
+		act.run = nil
+	}
+	return true
+}
+
+// discard removes a copy that must never go on, because the disk may have changed since.
+func discard(n fsm.NodeWork, act *action) {
+	act.object.State, act.object.Message = fsm.ObjWorking, "removing an old copy"
+	act.overtakes, act.what, act.run = true, "remove old copy of node", removeNode(n.Reservation, n.Node)
+}
+
+// diffSource neither starts nor resumes the node: its memory may be whole on the new host.
+func diffSource(in diffInput, n fsm.NodeWork, d hostops.Domain, act *action) {
+	if !d.Ready && !d.Sent {
+		act.object.State, act.object.Message = fsm.ObjOff, d.Detail
+		if d.State == hostops.DomainRunning {
+			act.object.State = fsm.ObjBooting
+		}
+		return
+	}
+	act.object.State = fsm.ObjReady
+	if in.offers[ticket(n.Migration)] == nil {
+		act.paced, act.what, act.run = true, "offer memory of node", offerNode(n)
+	}
+}
+
+// diffDestination fetches the memory, once.
+func diffDestination(in diffInput, n fsm.NodeWork, act *action) {
+	key := nodeKey(n.Reservation, n.Node)
+	d, have := in.seen.domains[key]
+	switch arrival := in.seen.arrivals[key]; {
+	case strings.HasSuffix(arrival, arrivalWhole) && d.State == hostops.DomainPaused:
+		act.object.State = fsm.ObjArrived
+	case arrival == "" && have:
+		discard(n, act)
+	case arrival == "" && nodeWaits(in, n) != "":
+		act.object.Message = nodeWaits(in, n)
+	default:
+		act.object.State, act.object.Message = fsm.ObjWorking, "waiting for its turn"
+		// With a name of its own, the failure of an earlier try is not reported of this one.
+		act.what = "receive node, migration " + strconv.FormatUint(n.Migration.Index, 10)
+		act.overtakes, act.pool, act.run = true, moveSteps, receiveNode(n, in.assign.Clusters[n.Reservation], in.seen)
+	}
+}
+
+// offerNode is a step, so that no earlier step of the node is left that could resume it.
+func offerNode(n fsm.NodeWork) runFunc {
+	return func(_ context.Context, a *Agent, _ func(string)) error {
+		a.mu.Lock()
+		defer a.mu.Unlock()
+		a.offers[ticket(n.Migration)] = &offer{reservation: n.Reservation, node: n.Node}
+		a.withdrawOffers()
+		return nil
+	}
+}
+
+// withdrawOffers ends the migrations that the assignment names no more. The caller holds a.mu.
+func (a *Agent) withdrawOffers() {
+	for t, o := range a.offers {
+		if slices.ContainsFunc(a.assign.Nodes, func(n fsm.NodeWork) bool { return ticket(n.Migration) == t }) {
+			continue
+		}
+		if o.cancel != nil {
+			o.cancel()
+		}
+		delete(a.offers, t)
+	}
+}
+
+// SendMemory writes the memory of a node for its new host. It calls open for the stream if it has an
+// offer for that ticket; a write must not wait for longer than the context that open gets.
+func (a *Agent) SendMemory(ctx context.Context, ticket string, answers io.Reader, open func(context.Context) io.Writer) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	a.mu.Lock()
+	o := a.offers[ticket]
+	if o == nil || o.cancel != nil {
+		a.mu.Unlock()
+		return ErrNoOffer
+	}
+	o.cancel = cancel
+	a.mu.Unlock()
+	defer a.poke()
+	return a.cfg.Domains.Send(ctx, o.reservation, o.node, open(ctx), answers)
+}
+
+func receiveNode(n fsm.NodeWork, c fsm.ClusterWork, s seen) runFunc {
+	return func(ctx context.Context, a *Agent, progress func(string)) error {
+		dir, _ := a.nodeFiles(n.Reservation, n.Node)
+		if begun, err := readWord(a.cfg.Files, dir, arrivalFile); err != nil || begun != "" {
+			return errors.Join(errors.New("the copy of its memory was interrupted"), err)
+		}
+		spec, err := a.prepareNode(ctx, n, c, s, progress)
+		if err != nil {
+			return err
+		}
+		// The node has another configuration than its seed, which is of today.
+		if err := errors.Join(writeLive(a.cfg.Files, dir, liveState{}), writeWord(a.cfg.Files, dir, arrivalFile, ticket(n.Migration))); err != nil {
+			return err
+		}
+		memory, answers, err := a.openMemory(ctx, n.Migration)
+		if err != nil {
+			return err
+		}
+		defer memory.Close()
+		defer answers.Close()
+		progress("copying its memory")
+		if err := a.cfg.Domains.Receive(ctx, spec, &counted{Reader: memory, progress: progress}, answers); err != nil {
+			return err
+		}
+		return writeWord(a.cfg.Files, dir, arrivalFile, ticket(n.Migration)+arrivalWhole)
+	}
+}
+
+// openMemory asks the old host until it has heard of the migration, too.
+func (a *Agent) openMemory(ctx context.Context, m *fsm.Migration) (io.ReadCloser, io.WriteCloser, error) {
+	for until := time.Now().Add(offerPatience); ; {
+		back, answers := io.Pipe()
+		memory, err := a.cfg.Source.Memory(ctx, m.From, ticket(m), back)
+		if err == nil || time.Now().After(until) || !pause.For(ctx, offerEvery) {
+			return memory, answers, err
+		}
+	}
+}
+
+// counted says how much of a memory has been read.
+type counted struct {
+	io.Reader
+	progress func(string)
+	bytes    int64
+	toldAt   time.Time
+}
+
+func (c *counted) Read(b []byte) (int, error) {
+	n, err := c.Reader.Read(b)
+	if c.bytes += int64(n); c.bytes > progressBytes && time.Since(c.toldAt) > progressEvery {
+		c.toldAt = time.Now()
+		c.progress(fmt.Sprintf("copying its memory, %d MiB so far", c.bytes>>20))
+	}
+	return n, err
+}
+
+// resumeNode lets the copy go on that the state has chosen.
+func resumeNode(n fsm.NodeWork) runFunc {
+	return func(ctx context.Context, a *Agent, _ func(string)) error {
+		if err := a.cfg.Domains.Resume(ctx, n.Reservation, n.Node); err != nil {
+			return err
+		}
+		dir, _ := a.nodeFiles(n.Reservation, n.Node)
+		return a.cfg.Files.RemoveAll(filepath.Join(dir, arrivalFile))
+	}
+}

@@ -1,0 +1,233 @@
+package fsm
+
+import (
+	"fmt"
+	"iter"
+	"slices"
+
+	"vcn/api"
+)
+
+// A node leaves a drained host by live migration where it can:
+//
+//	begun     NodesMove: both hosts are booked, and the disks admit the new host beside the old one
+//	copied    the new host fetches the memory while the node runs. In the end both copies are paused
+//	switched  the new host has reported that: the node is its own now, with the next generation
+//	resumed   the storage hosts have cut off the old host, as before any start elsewhere
+//
+// Until the switch a migration can be given up, and the old copy goes on. Only this state decides which
+// copy runs. A node is drained and started anew instead if the hosts differ, if it is not ready, or if
+// a migration has failed (Cold).
+
+// Migration is one try to move a running node.
+type Migration struct {
+	From, To     string // host IDs
+	Index        uint64 // Raft index at which it began; it tells tries apart
+	Generation   uint64 // that the node has on the new host
+	User, Secret string // CHAP, of that generation
+	Switched     bool   `json:",omitempty"`
+}
+
+// Destination returns the host to which the node's memory is being copied, or nothing.
+func (n *Node) Destination() string {
+	if m := n.Migration; m != nil && !m.Switched {
+		return m.To
+	}
+	return ""
+}
+
+// MovesLive reports whether a node migrates if its host is drained now.
+func (v *View) MovesLive(n *Node) bool { return v.movesLive(n) }
+
+func (r reader) movesLive(n *Node) bool {
+	return n.Migration != nil || !n.Cold && n.State == NodeReady && r.alike(n)
+}
+
+// AwaitsDestination reports whether a node is to migrate, and has no new host yet.
+func (v *View) AwaitsDestination(n *Node) bool { return v.awaitsDestination(n) }
+
+func (r reader) awaitsDestination(n *Node) bool {
+	return n.Evict && n.Migration == nil && !n.Leaving && !n.Renews() && r.movesLive(n)
+}
+
+// alike reports whether all hosts that a node may move to can go on from its memory.
+func (r reader) alike(n *Node) bool {
+	here, err := r.host(n.Host)
+	if err != nil || here.Platform == "" {
+		return false
+	}
+	for h := range r.others(n) {
+		if h.Platform != here.Platform {
+			return false
+		}
+	}
+	return true
+}
+
+// elsewhere reports whether there is any such host.
+func (r reader) elsewhere(n *Node) bool {
+	for range r.others(n) {
+		return true
+	}
+	return false
+}
+
+// others yields the hosts in service that may carry a node instead of its own, full or not.
+func (r reader) others(n *Node) iter.Seq[*Host] {
+	return func(yield func(*Host) bool) {
+		for h := range scan[Host](r, tabHosts, "id", "") {
+			if h.ID != n.Host && h.Status == HostAlive && h.Cordoned == "" && slices.Contains(h.Classes, n.class()) && !yield(h) {
+				return
+			}
+		}
+	}
+}
+
+// class is what a host must offer to carry the node.
+func (n *Node) class() api.Class {
+	if n.Role == api.RoleFrontend {
+		return api.ClassGateway
+	}
+	return api.ClassCompute
+}
+
+// migrating switches the nodes whose memory has arrived, and ends the migrations that are over.
+func (e *edit) migrating() {
+	t, r := e.t, e.r
+	for i := range r.Nodes {
+		n := &r.Nodes[i]
+		m := n.Migration
+		if m == nil {
+			continue
+		}
+		state, _ := t.nodeState(r, n)
+		if m.Switched {
+			if n.Generation != m.Generation || state == NodeReady || state == NodeBooting || state == NodeStopped {
+				n.Migration, e.dirty = nil, true
+				t.touchAll(r.ID)
+			}
+			continue
+		}
+		if why := t.hindrance(r, n, state); why != "" {
+			e.giveUp(n, why)
+			continue
+		}
+		rep, reported := first[reportRow](t.reader, tabReports, "id", key(m.To))
+		o, has := t.object(m.To, KindNode, nodeID(r.ID, n.Name))
+		switch {
+		case !reported || rep.Applied < m.Index || !has: // the host speaks of an earlier try
+		case o.State == ObjArrived:
+			e.switchOver(n)
+		case o.State == ObjFailed:
+			n.Cold = true
+			e.giveUp(n, o.Message+"; it restarts on another host instead")
+		}
+	}
+}
+
+// hindrance says why a migration cannot go on. It is empty if it can.
+func (t *tx) hindrance(r *Reservation, n *Node, state string) string {
+	m := n.Migration
+	switch err := t.checkHost(m.To, n.class()); {
+	case !r.Running():
+		return "its cluster ends"
+	case !n.Evict || n.Leaving || n.Renews() || n.Generation+1 != m.Generation:
+		return "it need not move any more"
+	case state != NodeReady:
+		return "it is " + state
+	case err != nil:
+		return err.Error()
+	}
+	return t.disksAway(r, n)
+}
+
+// DisksAway says which disk of a node is on a lost host. Nobody could hand that disk to a new host.
+func (v *View) DisksAway(r *Reservation, n *Node) string { return v.disksAway(r, n) }
+
+func (r reader) disksAway(res *Reservation, n *Node) string {
+	for _, d := range r.disksOf(res, n) {
+		if h, err := r.host(d.host); err == nil && h.Status != HostAlive {
+			return "its disk is on host " + h.Name + ", which is " + h.Status
+		}
+	}
+	return ""
+}
+
+// diskAt is a volume and its storage host.
+type diskAt struct{ volume, host string }
+
+// disksOf returns a node's own disk, and the data volumes of a frontend.
+func (r reader) disksOf(res *Reservation, n *Node) []diskAt {
+	out := []diskAt{{n.Volume, n.Storage}}
+	if n.Role == api.RoleFrontend {
+		for v := range scan[DataVolume](r, tabDataVolumes, "reservation", key(res.ID)) {
+			out = append(out, diskAt{v.ID, v.Host})
+		}
+	}
+	return out
+}
+
+// giveUp lets a node go on where it is. The other host may hold something of it until it has reported.
+func (e *edit) giveUp(n *Node, why string) {
+	t, r, to := e.t, e.r, n.Migration.To
+	t.event(r.ID, n.Host, "node.migration.aborted", "%s: %s does not migrate to host %s: %s", r.Name, n.Name, t.hostName(to), why)
+	n.Migration, e.dirty = nil, true
+	if n.Evict {
+		n.LeaveIndex = t.index // its scheduler is asked anew
+	}
+	r.vacate(to, t.index)
+	t.touchAll(r.ID)
+	t.rehold(r)
+}
+
+// switchOver gives a node to the host that has its memory.
+func (e *edit) switchOver(n *Node) {
+	t, r, m := e.t, e.r, *n.Migration
+	t.touchAll(r.ID)
+	t.handOver(r, n, NodeMove{Host: m.To, User: m.User, Secret: m.Secret}, "it goes on there from its memory")
+	m.Switched = true
+	n.Migration, n.Power.BackBy, e.dirty = &m, t.now.Add(RestartMax), true
+	t.rehold(r)
+}
+
+// admitNext lets the host to which a node migrates log in to one of the node's volumes.
+func (w *work) admitNext(v *VolumeWork, m *Migration, secret string) {
+	v.Migration = m.Index
+	if h, err := w.member(m.To); err == nil && h.ID != w.self {
+		v.Access = append(v.Access, AccessWork{Host: h.ID, Addr: h.Underlay, User: m.User, Secret: secret, Next: true})
+	}
+}
+
+// incoming turns the work of a node into that of the host to which it migrates. Run says there that
+// the disks can be opened.
+func (w *work) incoming(r *Reservation, n *Node, node *NodeWork) {
+	m := n.Migration
+	node.Generation = m.Generation
+	if node.Portal != "" {
+		node.User, node.Secret = m.User, m.Secret
+	}
+	for i := range node.Data {
+		if v, ok := w.DataVolume(node.Data[i].Volume); ok && v.Host != w.self {
+			node.Data[i].User, node.Data[i].Secret = m.User, m.dataSecret(&v)
+		}
+	}
+	for _, d := range w.disksOf(r, n) {
+		if o, ok := w.object(d.host, KindVolume, d.volume); !ok || o.Migration != m.Index {
+			node.Run, node.Wait = false, fmt.Sprintf("volume %s on %s does not admit the new host yet", d.volume, w.hostName(d.host))
+		}
+	}
+}
+
+// dataSecret returns the secret that attach gives a data volume after the switch.
+func (m *Migration) dataSecret(v *DataVolume) string {
+	return dataSecret(m.Secret, v.ID, v.Generation+1)
+}
+
+// MigrationProgress says how far the new host of a node is.
+func (v *View) MigrationProgress(r *Reservation, n *Node) string {
+	text := "to host " + v.hostName(n.Destination())
+	if o, ok := v.object(n.Destination(), KindNode, nodeID(r.ID, n.Name)); ok && o.Message != "" {
+		text += ": " + o.Message
+	}
+	return text
+}

@@ -1,0 +1,135 @@
+package fsm
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"vcn/api"
+)
+
+// alike has hosts between which nodes migrate.
+func alike(t *testing.T) (w *world, id string) {
+	w, id = drainable(t)
+	for _, name := range []string{"a", "b", "c"} {
+		h := testHost(name, api.ClassGateway, api.ClassCompute, api.ClassStorage)
+		h.Platform = "epyc"
+		w.must(HostRegister{h})
+	}
+	w.work(2, "a", "b", "c")
+	return w, id
+}
+
+// migrate lets the worker begin to migrate from c to a.
+func (w *world) migrate(id string) {
+	w.must(HostDrain{Host: "c", Reason: "a fan is loud"})
+	w.must(NodesMove{Reservation: id, Modified: w.get(id).Modified, Why: "w", Moves: []NodeMove{{Node: "compute-0", Host: "a", User: "u", Secret: "0123456789abcdef"}}})
+}
+
+func (w *world) workerOn(host string) NodeWork {
+	for _, n := range w.f.View().AssignmentFor(host).Nodes {
+		if n.Node == "compute-0" {
+			return n
+		}
+	}
+	return NodeWork{}
+}
+
+func TestMigratedNodeGoesOnOnlyWhenItsOldHostIsCutOff(t *testing.T) {
+	w, id := alike(t)
+	w.migrate(id)
+	access := func() []AccessWork { return w.f.View().AssignmentFor("b").Volumes[0].Access }
+	if a := access(); len(a) != 2 || a[0].Next || !a[1].Next || w.workerOn("a").Run || w.workerOn("a").Secret != a[1].Secret {
+		t.Fatalf("its disk admits %+v, and its new host is told %+v", a, w.workerOn("a"))
+	}
+	if r := w.get(id); !strings.Contains(r.Notices[0].Text, "nothing in them ends") || len(w.f.View().AssignmentFor("a").Clusters[id].Drain) > 0 {
+		t.Errorf("it is drained, or its users are told %+v", r.Notices)
+	}
+	w.work(1, "b", "c")
+	if n := w.get(id).Nodes[1]; n.State != NodeReady || n.Host != "c" || !w.workerOn("a").Run {
+		t.Fatalf("while its memory is copied it is %+v", n)
+	}
+	w.work(1, "a")
+	if n, a := w.workerOn("a"), access(); n.Run || !n.Migration.Switched || w.workerOn("c").Node != "" || len(a) != 1 || a[0].Secret != n.Secret {
+		t.Fatalf("after the switch its disk admits %+v, and its new host is told %+v", a, n)
+	}
+	if c := w.get(id).Conditions; len(c) > 0 {
+		t.Errorf("the cluster is %+v", c)
+	}
+	w.work(1, "b", "a", "c")
+	if n := w.get(id).Nodes[1]; n.State != NodeReady || n.Host != "a" || n.Generation != 2 || n.Evict || n.Migration != nil || n.Power != (Power{}) {
+		t.Errorf("in the end it is %+v", n)
+	}
+}
+
+func TestMigrationThatIsGivenUpNeverSwitches(t *testing.T) {
+	for name, command := range map[string]func(id string) Command{
+		"the drain is cancelled":   func(string) Command { return HostDrain{Host: "c", Off: true} },
+		"the old host is lost":     func(string) Command { return HostStatusSet{Host: "c", Status: HostDead} },
+		"the new host is lost":     func(string) Command { return HostStatusSet{Host: "a", Status: HostDead} },
+		"the storage host is lost": func(string) Command { return HostStatusSet{Host: "b", Status: HostDead} },
+		"the cluster is released":  func(id string) Command { return ReservationRelease{ID: id} },
+		"the node is restarted": func(id string) Command {
+			return NodePower{ID: id, Nodes: []string{"compute-0"}, Action: api.PowerRestart}
+		},
+	} {
+		w, id := alike(t)
+		w.migrate(id)
+		w.work(1, "b")
+		arrived := w.obedient("a")
+		w.must(command(id))
+		w.must(arrived)
+		if n := w.get(id).Nodes[1]; n.Host != "c" || n.Migration != nil || n.Cold || w.workerOn("a").Node != "" {
+			t.Errorf("%s: it is %+v", name, n)
+		}
+	}
+}
+
+func TestLateReportOfAnEarlierMigrationSwitchesNothing(t *testing.T) {
+	w, id := alike(t)
+	w.migrate(id)
+	w.work(1, "b")
+	arrived := w.obedient("a")
+	w.must(HostDrain{Host: "c", Off: true})
+	w.migrate(id)
+	w.must(arrived)
+	if n := w.get(id).Nodes[1]; n.Host != "c" || n.Destination() != "a" {
+		t.Errorf("it is %+v", n)
+	}
+}
+
+func TestNodeThatCannotMigrateIsDrained(t *testing.T) {
+	w, id := alike(t)
+	w.migrate(id)
+	w.work(1, "b")
+	rep := w.obedient("a")
+	rep.Objects[slices.IndexFunc(rep.Objects, func(o Object) bool { return o.State == ObjArrived })].State = ObjFailed
+	w.must(rep)
+	if n := w.get(id).Nodes[1]; n.Power.Off || !n.Evict || !n.Cold || len(w.f.View().AssignmentFor("a").Clusters[id].Drain) != 1 {
+		t.Fatalf("it is %+v", n)
+	}
+	w.work(3, "a", "b", "c")
+	if n := w.get(id).Nodes[1]; n.State != NodeStopped || n.Migration != nil {
+		t.Errorf("without jobs it is %+v", n)
+	}
+}
+
+func TestOnlyReadyNodesMigrateAndOnlyBetweenLikeHosts(t *testing.T) {
+	for name, c := range map[string]struct {
+		change func(w *world, id string)
+		live   bool
+	}{
+		"all hosts are alike":                {func(*world, string) {}, true},
+		"another host has another processor": {func(w *world, _ string) { w.must(HostRegister{testHost("b", api.ClassCompute, api.ClassStorage)}) }, false},
+		"it boots": {func(w *world, id string) {
+			w.must(NodePower{ID: id, Nodes: []string{"compute-0"}, Action: api.PowerRestart})
+		}, false},
+	} {
+		w, id := alike(t)
+		c.change(w, id)
+		w.must(HostDrain{Host: "c", Reason: "a fan is loud"})
+		if n := w.get(id).Nodes[1]; w.f.View().AwaitsDestination(&n) != c.live {
+			t.Errorf("%s: it is %+v", name, n)
+		}
+	}
+}

@@ -1,0 +1,72 @@
+package world
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"io"
+	"slices"
+	"time"
+
+	"vcn/daemon/agent"
+	"vcn/hostops"
+	"vcn/internal/caller"
+)
+
+// Memory has another host send the memory of a node. That host goes on with it when this one dies.
+func (s peer) Memory(ctx context.Context, id, ticket string, _ io.ReadCloser) (io.ReadCloser, error) {
+	h, w := s.p.h, s.p.h.w
+	actorOf(ctx).wait(h.takes(), "ask for memory")
+	from := w.host(id)
+	if !h.talksWith(from) {
+		return nil, errors.New("the host does not answer")
+	}
+	var memory bytes.Buffer
+	var err error
+	sender, ended := from.proc, false
+	w.sched.spawn(sender.ctx, sender.life, 0, "send memory", func(ctx context.Context) {
+		err = sender.agent.SendMemory(ctx, ticket, nil, func(context.Context) io.Writer { return &memory })
+		ended = true
+		from.poke(0)
+	})
+	for !ended && !sender.over {
+		actorOf(ctx).wait(time.Second, "read memory")
+	}
+	if errors.Is(err, agent.ErrNoOffer) {
+		return nil, err
+	}
+	if !h.talksWith(from) {
+		memory.Truncate(memory.Len() / 2)
+	}
+	return io.NopCloser(&memory), nil
+}
+
+func (d domains) Send(ctx context.Context, reservation, node string, memory io.Writer, answers io.Reader) error {
+	d.p.h.disturbMigration()
+	return d.p.do(ctx, "send domain", func() error { return d.Domains.Send(ctx, reservation, node, memory, answers) })
+}
+
+func (d domains) Receive(ctx context.Context, s hostops.DomainSpec, memory io.Reader, answers io.WriteCloser) error {
+	return d.p.do(ctx, "receive domain", func() error { return d.Domains.Receive(ctx, s, memory, answers) })
+}
+
+func (d domains) Resume(ctx context.Context, reservation, node string) error {
+	return d.p.do(ctx, "resume domain", func() error { return d.Domains.Resume(ctx, reservation, node) })
+}
+
+// disturbMigration brings the next fault forward, or has the operator change his mind. A migration is
+// over in seconds, so chance alone would seldom hit one.
+func (h *host) disturbMigration() {
+	w := h.w
+	switch n := w.rng.IntN(4); {
+	case n < 2 && len(w.faults) > 0:
+		w.faults = slices.Clone(w.faults)
+		w.faults[0].step = w.sched.steps + w.rng.IntN(60)
+	case n == 2:
+		w.sched.spawn(w.people.life.ctx, w.people.life, w.some(3*time.Second), "end the drain of "+h.id, func(ctx context.Context) {
+			if w.leader != nil {
+				w.people.hears("end the drain of "+h.id, nil, w.leader.proc.control.EndDrain(ctx, caller.Caller{Token: "op", Name: "operator"}, h.id))
+			}
+		})
+	}
+}

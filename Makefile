@@ -82,10 +82,12 @@ repository: package ## a signed apt repository with that package: KEY=… names 
 	@deploy/repository "$(REPOSITORY)" "$(KEY)"
 
 # Images need a part of the code only, and are built while the rest compiles. (Two go
-# commands at a time would both compile what they share, so that part comes first.)
+# commands at a time would both compile what they share, so that part comes first.) make is told that
+# it is there: else the images would begin only when the compiler has ended.
+MADE = -o deps -o build/vcn-init -o build/vcn-golden
 demo: ## three hosts, one reserved cluster, one job; leaves it running
 	@$(MAKE) --no-print-directory -j2 deps build/vcn-golden
-	@$(MAKE) --no-print-directory -j2 demo-images build
+	@$(MAKE) --no-print-directory -j2 $(MADE) demo-images build
 	@$(DEMO) up
 
 demo-images: deps build/vcn-golden
@@ -108,7 +110,7 @@ test: ## everything that CI runs; ends with the time of each part
 # What the parts of "make test" share. See demo about the order.
 test-first: test-deps
 	@$(MAKE) --no-print-directory build/vcn-golden build/vcn-lab
-	@$(MAKE) --no-print-directory -j2 test-images build
+	@$(MAKE) --no-print-directory -j2 $(MADE) test-images build
 
 test-images: deps build/vcn-golden
 	@build/vcn-golden -cache $(VCN_CACHE) slurm
@@ -120,9 +122,9 @@ lint: build-deps ## formatting, vet, staticcheck, and whether the API keeps what
 	@set -o pipefail; bad=$$(git ls-files -z '*.go' | xargs -0 -r "$$($(GO) env GOROOT)/bin/gofmt" -l) || exit 1; test -z "$$bad" || { echo "not gofmt-ed: $$bad"; exit 1; }
 	CGO_ENABLED=0 $(GO) vet -tags=$(ALL_TAGS) ./...
 	@mkdir -p build
-	CGO_ENABLED=0 GOFLAGS="-buildvcs=false -trimpath" GOBIN=$(CURDIR)/build $(GO) install $(STATICCHECK)
+	CGO_ENABLED=0 GOBIN=$(CURDIR)/build $(GO) install $(STATICCHECK)
 	CGO_ENABLED=0 build/staticcheck -tags $(ALL_TAGS) ./...
-	CGO_ENABLED=0 GOFLAGS="-buildvcs=false -trimpath" GOBIN=$(CURDIR)/build $(GO) install $(OASDIFF)
+	CGO_ENABLED=0 GOBIN=$(CURDIR)/build $(GO) install $(OASDIFF)
 	@for old in daemon/httpapi/testdata/released/*.json; do echo "$$old against docs/openapi.json"; build/oasdiff breaking --fail-on ERR $$old docs/openapi.json || exit 1; done
 
 # Long tests in which one goroutine does the work. The race detector has nothing to find there that
@@ -166,12 +168,12 @@ lab: build build/vcn-lab ## tests on a kernel with 802.1Q, LVM, LIO, in QEMU; as
 	@test/lab/run
 
 lab-guest: build build/vcn-lab ## a reserved cluster on two such hosts, installed as by an operator; as root
-	CGO_ENABLED=0 $(GO) test -tags=labguest,hashicorpmetrics -count=1 -timeout $(TIMEOUT) -v ./test/labguest
+	CGO_ENABLED=0 $(GO) test -vet=off -ldflags=-w -tags=labguest,hashicorpmetrics -count=1 -timeout $(TIMEOUT) -v ./test/labguest
 
 # The image of hosts takes minutes to build, and a machine as long to boot twice: more than CI has.
 .PHONY: lab-install
-lab-install: build build/vcn-lab ## the same, and the second host installs itself over the network; not a part of "make test"; as root
-	CGO_ENABLED=0 $(GO) test -tags=labguest,labinstall,hashicorpmetrics -count=1 -timeout $(TIMEOUT) -v ./test/labguest -installs
+lab-install: build build/vcn-lab ## the same, and the second host installs itself over the network and is drained; not a part of "make test"; as root
+	CGO_ENABLED=0 $(GO) test -vet=off -ldflags=-w -tags=labguest,labinstall,hashicorpmetrics -count=1 -timeout $(TIMEOUT) -v ./test/labguest -installs -migrates
 
 # Benchmarks that need no root, those that do, and those of the whole, with guests.
 BENCH = ./api/recur ./cluster ./daemon/control ./daemon/webui ./cli/simulate ./fsm ./placement ./rolls ./test/bench
@@ -183,9 +185,9 @@ BENCH_CALENDAR = Calendar|WhenRefused
 BENCH_SKIP ?= Calendar/hosts=10000|MonthOfABusyCentre/w
 
 bench: build test-images ## speed and memory, each beside a peer or the physical limit; as root
-	$(GO) test -vet=off -ldflags=-w -run '^$$' -bench '$(BENCH_CALENDAR)' -skip '$(BENCH_SKIP)' -benchmem -timeout 30m ./daemon/control
-	$(GO) test -vet=off -ldflags=-w -run '^$$' -bench . -skip '$(BENCH_CALENDAR)|$(BENCH_SKIP)' -benchmem -benchtime 0.1s $(BENCH)
-	$(GO) test -vet=off -ldflags=-w -tags=rooted,hashicorpmetrics -p 1 -run '^$$' -bench . -skip Reserve -benchmem -benchtime 1x -timeout 20m $(BENCH_ROOTED) ./test/bench
+	CGO_ENABLED=0 $(GO) test -vet=off -ldflags=-w -run '^$$' -bench '$(BENCH_CALENDAR)' -skip '$(BENCH_SKIP)' -benchmem -timeout 30m ./daemon/control
+	CGO_ENABLED=0 $(GO) test -vet=off -ldflags=-w -run '^$$' -bench . -skip '$(BENCH_CALENDAR)|$(BENCH_SKIP)' -benchmem -benchtime 0.1s $(BENCH)
+	CGO_ENABLED=0 $(GO) test -vet=off -ldflags=-w -tags=rooted,hashicorpmetrics -p 1 -run '^$$' -bench . -skip Reserve -benchmem -benchtime 1x -timeout 20m $(BENCH_ROOTED) ./test/bench
 
 test-bench: build ## benchmarks that need no guest and no lab, once at their smallest size; as root
 	CGO_ENABLED=0 $(GO) test -vet=off -ldflags=-w -timeout $(TIMEOUT) -short -run '^$$' -bench . -benchtime 1x $(BENCH)
@@ -196,4 +198,4 @@ clean: ## remove what was built
 
 .PHONY: update
 update: deps ## write anew what is generated: references in docs, docs/openapi.json, golden files
-	$(GO) test -count=1 ./cli ./daemon/httpapi ./fsm ./rolls ./hostops/libvirt ./test/reference -update
+	CGO_ENABLED=0 $(GO) test -count=1 ./cli ./daemon/httpapi ./fsm ./rolls ./hostops/libvirt ./test/reference -update

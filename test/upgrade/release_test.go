@@ -63,7 +63,7 @@ func (w *walk) compile(ctx context.Context, source, to, flags string) {
 	cmd := exec.CommandContext(ctx, "go", "build", "-buildvcs=false", "-trimpath", "-tags=hashicorpmetrics",
 		"-ldflags", fmt.Sprintf("-s -w -X vcn/daemon.Version=first -X vcn/cli.Version=first %s", flags), "-o", to+"/", "./daemon/vcnd", "./cli/vcnctl")
 	cmd.Dir = source
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOFLAGS=")
+	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
 	if out, err := cmd.CombinedOutput(); err != nil {
 		w.t.Fatalf("build vcnd: %v: %s", err, out)
 	}

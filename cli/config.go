@@ -122,11 +122,19 @@ func (a *app) loadConfig() (config, error) {
 	return c, nil
 }
 
-// saveConfig replaces the file in one step, readable by its owner only.
+// saveConfig replaces the file in one step, readable by its owner only. The usual file goes with its last
+// context, so that a trial of vcn leaves nothing behind.
 func (a *app) saveConfig(c config) error {
 	path, err := a.configPath()
 	if err != nil {
 		return err
+	}
+	if named, _ := a.namedConfig(); named == "" && len(c.Contexts) == 0 {
+		if err := os.Remove(path); err != nil {
+			return fmt.Errorf("remove the last context: %w", err)
+		}
+		_ = os.Remove(filepath.Dir(path)) // it stays if it holds more
+		return nil
 	}
 	b, err := yaml.Marshal(c)
 	if err != nil {

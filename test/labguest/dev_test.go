@@ -91,9 +91,8 @@ func TestATrialOnANewServerLeavesNothingBehind(t *testing.T) {
 	}
 }
 
-// traces lists all that has vcn's name on a server, and guests. It leaves out the test's own cache of images, and
-// vcnctl's settings in a home directory, which no package removes.
-const traces = `find / /run /tmp /dev/shm -xdev \( -path ` + trialCache + ` -o -path /root/.config \) -prune -o -iname '*vcn*' -print
+// traces lists all that has vcn's name on a server, and guests. It leaves out the test's own cache of images.
+const traces = `find / /run /tmp /dev/shm -xdev -path ` + trialCache + ` -prune -o -iname '*vcn*' -print
 { getent passwd; getent group; nft list ruleset; iptables-save; virsh -q list --all; virsh -q net-list --all; virsh -q secret-list; } | grep -i vcn || true
 systemctl list-units --all --no-legend '*vcn*' || true
 pgrep -l 'vcn|qemu-system' || true`

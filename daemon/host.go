@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -189,12 +190,13 @@ func answers(ctx context.Context, t hostops.Targets) bool {
 // started: it would wait behind the first, and each look would add another.
 func startTarget(ctx context.Context, c Config, confPath string, t hostops.Targets, log *slog.Logger) error {
 	var spawned time.Time // one that ends early is started again
+	var lives atomic.Bool // on a slow host it may not have taken its lock yet
 	deadline := time.Now().Add(targetStartMax)
 	for { // answers takes its time where nobody does: look for a process first
-		if time.Since(spawned) > targetCheckEvery {
+		if time.Since(spawned) > targetCheckEvery && !lives.Load() {
 			held, err := targetd.Held(c.TargetState())
 			if err == nil && !held {
-				spawned, err = time.Now(), spawnTarget(c, confPath, log)
+				spawned, err = time.Now(), spawnTarget(c, confPath, &lives, log)
 			}
 			if err != nil {
 				return fmt.Errorf("start target process: %w", err)
@@ -215,7 +217,7 @@ func startTarget(ctx context.Context, c Config, confPath string, t hostops.Targe
 
 func targetLog(c Config) string { return filepath.Join(c.DataDir, "target.log") }
 
-func spawnTarget(c Config, confPath string, log *slog.Logger) error {
+func spawnTarget(c Config, confPath string, lives *atomic.Bool, log *slog.Logger) error {
 	exe, err := os.Executable()
 	if err != nil {
 		return err
@@ -232,7 +234,11 @@ func spawnTarget(c Config, confPath string, log *slog.Logger) error {
 		return err
 	}
 	log.Info("started target process", "pid", cmd.Process.Pid)
-	go cmd.Wait() // reaps it if it ends while we live
+	lives.Store(true)
+	go func() {
+		_ = cmd.Wait() // its log says why it ended
+		lives.Store(false)
+	}()
 	return nil
 }
 

@@ -172,8 +172,8 @@ lab-guest: build build/vcn-lab ## a reserved cluster on two such hosts, installe
 
 # The image of hosts takes minutes to build, and a machine as long to boot twice: more than CI has.
 .PHONY: lab-install
-lab-install: build build/vcn-lab ## the same, and the second host installs itself over the network and is drained; not a part of "make test"; as root
-	CGO_ENABLED=0 $(GO) test -vet=off -ldflags=-w -tags=labguest,labinstall,hashicorpmetrics -count=1 -timeout $(TIMEOUT) -v ./test/labguest -installs -migrates
+lab-install: build build/vcn-lab ## the same, and the second host installs itself over the network; not a part of "make test"; as root
+	CGO_ENABLED=0 $(GO) test -vet=off -ldflags=-w -tags=labguest,labinstall,hashicorpmetrics -count=1 -timeout $(TIMEOUT) -v ./test/labguest -installs
 
 # Benchmarks that need no root, those that do, and those of the whole, with guests.
 BENCH = ./api/recur ./cluster ./daemon/control ./daemon/webui ./cli/simulate ./fsm ./placement ./rolls ./test/bench

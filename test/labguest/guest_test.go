@@ -47,9 +47,7 @@ func TestLabGuest(t *testing.T) {
 	b.checkFrames(t, l, r)
 	sum := b.writeAndSync(t, l, r)
 	b.restartServices(t, l, r, sum)
-	if *migrates {
-		b.migrate(t, l, sum)
-	}
+	b.migrate(t, l, sum)
 	b.release(t, r, before)
 	b.purge(t)
 }

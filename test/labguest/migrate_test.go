@@ -4,7 +4,6 @@ package labguest
 
 import (
 	"context"
-	"flag"
 	"fmt"
 	"strings"
 	"testing"
@@ -12,8 +11,6 @@ import (
 
 	"vcn/api"
 )
-
-var migrates = flag.Bool("migrates", false, "drain the second host, so that the frontend migrates to the first")
 
 // migrate makes a gateway of the first host, and drains the second. The lab's nodes run under KVM, so the
 // frontend's memory is copied while it runs.

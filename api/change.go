@@ -198,7 +198,12 @@ func (c Change) Apply(spec Spec) (Spec, []FieldError) {
 	if c.Frontend != nil {
 		spec.Frontend = c.Frontend.over(spec.Frontend)
 	}
+	serves := func(g WorkerGroup) bool { return g.Appliance == DataAppliance }
+	served := slices.ContainsFunc(spec.Workers, serves)
 	spec.Workers = c.applyGroups(&k, spec.Workers)
+	if served && !slices.ContainsFunc(spec.Workers, serves) {
+		k.bad("workers", "0 data nodes", "at least one data node: workers do not take over what data nodes serve")
+	}
 	if c.Rolls != nil {
 		spec.Rolls = slices.Clone(*c.Rolls)
 	}

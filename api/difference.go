@@ -107,6 +107,10 @@ func changeGroups(c *Change, k *checker, now, wanted []WorkerGroup) {
 	}
 	for i, g := range wanted {
 		j := named(now, g.Name)
+		if j < 0 && g.Name == ScratchGroup && g.Appliance == DataAppliance {
+			k.bad("scratch", Spec{Workers: wanted}.ScratchSpace().String(), "nothing here, as when it was booked: data nodes cannot be added later")
+			continue
+		}
 		if j < 0 {
 			k.bad(fmt.Sprintf("workers[%d].name", i), g.Name, "a group that it has: none can be added")
 			continue

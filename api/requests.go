@@ -79,7 +79,9 @@ func (r OfferRequest) Validate() []FieldError {
 	}
 	total := 0
 	for _, g := range r.Spec.Workers {
-		total += min(max(g.Count, 0), WorkersMax)
+		if g.RunsJobs() {
+			total += min(max(g.Count, 0), WorkersMax)
+		}
 	}
 	c.number("workersMin", r.WorkersMin, 0, min(total, WorkersMax))
 	if len(r.Shapes) > OfferShapesMax {

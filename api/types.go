@@ -47,6 +47,7 @@ type Spec struct {
 	Rolls    []string      `json:"rolls,omitempty" change:"loses data" doc:"names, or name@version; what they require is added"`
 	Packages []string      `json:"packages,omitempty" change:"loses data" doc:"Debian packages for every node beside those of the rolls, such as gfortran, at most 200; what they need is added"`
 	Home     Quantity      `json:"home,omitempty" change:"never" doc:"size of the shared home, 256MiB-16TiB; default: what the frontend's disk leaves"`
+	Scratch  *Scratch      `json:"scratch,omitempty" change:"rolling" doc:"/scratch on data nodes. It is short for a worker group named scratch of appliance data, which brings the roll scratch; answers show that group; default: none"`
 	Volumes  []VolumeMount `json:"volumes,omitempty" change:"never" doc:"data volumes of the project that the cluster uses, at most 8. In a file, home: {volume: NAME} is short for {name: NAME, mount: /home}"`
 	Expose   []string      `json:"expose,omitempty" change:"in place" doc:"ports of the frontend that are open to the public, such as 443, 8443/tcp or 60000-60010/udp, at most 50; default: only ssh is open"`
 	Users    []User        `json:"users" change:"in place" doc:"accounts on the cluster, 1-200"`
@@ -102,7 +103,7 @@ type WorkerGroup struct {
 	Name      string `json:"name,omitempty" change:"never" doc:"prefix of the node names, 1-30 of a-z, 0-9 and '-'; default compute"`
 	Count     int    `json:"count" doc:"1-1000"`
 	NodeShape `json:",inline"`
-	Appliance string `json:"appliance,omitempty" change:"never" doc:"kind of node: worker, login (people work there, and no scheduler starts jobs) or one that a roll defines; default worker"`
+	Appliance string `json:"appliance,omitempty" change:"never" doc:"kind of node: worker, login (people work there), data (it serves storage) or one that a roll defines. No scheduler starts jobs on login and data nodes; default worker"`
 }
 
 // VolumeMount says where the nodes of a cluster find a data volume.

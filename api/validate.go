@@ -44,6 +44,7 @@ const (
 // Defaults returns the specification with every default filled in that does
 // not depend on who asks. It shares nothing that it changes.
 func (s Spec) Defaults() Spec {
+	s = s.withScratchGroup()
 	s.Frontend = s.Frontend.defaults()
 	s.Workers = slices.Clone(s.Workers)
 	for i := range s.Workers {
@@ -160,6 +161,7 @@ func (s Spec) Validate() []FieldError {
 	if s.Home != 0 {
 		c.quantity("home", s.Home, HomeMin, HomeMax)
 	}
+	c.scratch(s)
 	c.volumes(s)
 	c.expose("expose", s.Expose)
 	if len(s.Each) == 0 || len(s.Users) > 0 {
@@ -209,8 +211,8 @@ func (c *checker) workers(groups []WorkerGroup) {
 			c.bad(at+".appliance", g.Appliance, "an appliance for workers, such as worker")
 		}
 	}
-	if !slices.ContainsFunc(groups, func(g WorkerGroup) bool { return g.Appliance != LoginAppliance }) {
-		c.bad("workers", "login nodes alone", "at least one group that jobs run on, such as {name: compute, count: 4}")
+	if !slices.ContainsFunc(groups, WorkerGroup.RunsJobs) {
+		c.bad("workers", "login or data nodes alone", "at least one group that jobs run on, such as {name: compute, count: 4}")
 	}
 	if countsFine && total > WorkersMax {
 		c.bad("workers", fmt.Sprintf("%d workers", total), fmt.Sprintf("at most %d workers in all", WorkersMax))

@@ -263,10 +263,10 @@ func groupNames(spec api.Spec) string {
 	return strings.Join(names, ", ")
 }
 
-// onlyGroup is the group that is meant where none is named.
+// onlyGroup is the group that is meant where none is named: the only one that runs jobs.
 func onlyGroup(spec api.Spec, flag, value, form string) (string, error) {
-	if len(spec.Workers) == 1 {
-		return spec.Workers[0].Name, nil
+	if groups := slices.DeleteFunc(slices.Clone(spec.Workers), func(g api.WorkerGroup) bool { return !g.RunsJobs() }); len(groups) == 1 {
+		return groups[0].Name, nil
 	}
 	return "", usage("it has more than one worker group", "Nothing was changed.",
 		api.FieldError{Field: flag, Value: value, Want: form + "; the groups are " + groupNames(spec)})

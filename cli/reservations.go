@@ -133,6 +133,14 @@ func addressOf(r api.Reservation) string {
 	return r.Frontend.Address
 }
 
+// scratchText says how large /scratch is, if data nodes keep it.
+func scratchText(spec api.Spec) string {
+	if s := spec.ScratchSpace(); s != nil {
+		return s.String()
+	}
+	return ""
+}
+
 // openPorts names the ports that are open to the public beside ssh.
 func openPorts(spec api.Spec) string {
 	if len(spec.Expose) == 0 {
@@ -174,7 +182,7 @@ func (a *app) showReservation(r api.Reservation) {
 		"Provisioning from", begins, "Lead time", r.Lead, "Usable", a.usableLine(r), "Hosts", a.heldText(r),
 		"Waitlist", a.waitLine(r), "At end", atEndText(r.Spec.AtEnd), "Parked until", a.parkedUntil(r), "Change", a.changeText(r.Change),
 		"Rolls", strings.Join(r.Rolls, " "), "Packages", strings.Join(r.Spec.Packages, " "), "Not checked", r.Unchecked, "Volumes", (*volumesValue)(&r.Spec.Volumes).String(), "VLAN", vlan, "Subnet", r.Subnet, "Frontend", addressOf(r),
-		"Open ports", openPorts(r.Spec))
+		"Open ports", openPorts(r.Spec), "Scratch", scratchText(r.Spec))
 	for _, c := range r.Conditions {
 		a.pairs("Condition", fmt.Sprintf("%s since %s: %s", c.Type, a.clockTime(c.Since), c.Message))
 	}

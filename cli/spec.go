@@ -26,6 +26,7 @@ type specFlags struct {
 	workers         int
 	shape, frontend api.NodeShape
 	home            api.Quantity
+	scratch         api.Scratch
 	volumes         volumesValue
 	expose          portsValue
 	rolls, keys     []string
@@ -37,7 +38,7 @@ type specFlags struct {
 }
 
 // shapeFlags are those that a specification file replaces.
-var shapeFlags = []string{"workers", "cpus", "memory", "disk", "frontend-cpus", "frontend-memory", "frontend-disk", "home", "volume", "expose", "rolls", "packages", "user", "key", "admin"}
+var shapeFlags = []string{"workers", "cpus", "memory", "disk", "frontend-cpus", "frontend-memory", "frontend-disk", "home", "scratch", "scratch-over", "volume", "expose", "rolls", "packages", "user", "key", "admin"}
 
 // register makes all flags but those whose form differs between commands:
 // workers, and the end of the slot.
@@ -51,6 +52,8 @@ func (f *specFlags) register(c *cobra.Command) {
 	shapeFlagSet(fl, &f.shape, "", "each worker", true)
 	shapeFlagSet(fl, &f.frontend, "frontend-", "the frontend", true)
 	fl.Var((*quantityValue)(&f.home), "home", "size of the shared home (default: what the frontend's disk leaves)")
+	fl.Var((*quantityValue)(&f.scratch.Size), "scratch", "size of /scratch, a file system on data nodes that all nodes see")
+	fl.IntVar(&f.scratch.Over, "scratch-over", 0, "number of data nodes for --scratch, with their disks on different storage hosts (default 1)")
 	fl.Var(&f.volumes, "volume", "data volume of the project and where it is mounted, such as course:/home; may be repeated")
 	exposeFlag(fl, &f.expose, "ports of the frontend that are open to the public beside ssh")
 	fl.StringSliceVar(&f.rolls, "rolls", nil, "rolls, as slurm or slurm@1.2, with commas")
@@ -211,6 +214,8 @@ func (a *app) specOfFlags(f specFlags, set *pflag.FlagSet) (api.Spec, error) {
 			spec.Packages = f.packages
 		case "home":
 			spec.Home = f.home
+		case "scratch", "scratch-over":
+			spec.Scratch = &f.scratch
 		case "volume":
 			spec.Volumes = f.volumes
 		case "expose":
@@ -244,6 +249,7 @@ func toFlags(errs []api.FieldError) []api.FieldError {
 		"name": "NAME", "project": "--project",
 		"workers[0].count": "--workers", "workers[0].cpus": "--cpus", "workers[0].memory": "--memory", "workers[0].disk": "--disk",
 		"frontend.cpus": "--frontend-cpus", "frontend.memory": "--frontend-memory", "frontend.disk": "--frontend-disk",
+		"scratch.size": "--scratch", "scratch.over": "--scratch-over",
 		"home": "--home", "users[0].name": "--user", "users[0].keys": "--key",
 		"rolls": "--rolls", "volumes": "--volume", "packages": "--packages", "expose": "--expose", // and their entries
 	}

@@ -245,10 +245,11 @@ type attempt struct {
 	inv     *Inventory
 	r       *Request
 	policy  Policy
-	rooms   []room // by host; without meaning where a host has no role
-	domains []int  // number of workers of this request, by failure domain
-	host    []int  // by node; -1 while it has no host
-	storage []int  // the same of its volume
+	rooms   []room      // by host; without meaning where a host has no role
+	domains []int       // number of workers of this request, by failure domain
+	host    []int       // by node; -1 while it has no host
+	storage []int       // the same of its volume
+	apart   map[int]int // number of volumes with Apart, by host
 	missing []shortage
 	only    int  // host for the frontends, -1 for any
 	brief   bool // stop at the first shortage
@@ -343,6 +344,8 @@ func (a *attempt) lay(t task) {
 		a.layPinned(t)
 		return
 	}
+	all := len(t.nodes)
+	t.nodes = a.layApart(t)
 	ranking := a.rank(t)
 	for n, node := range t.nodes {
 		best := ranking.best()
@@ -350,7 +353,7 @@ func (a *attempt) lay(t task) {
 			for _, left := range t.nodes[n:] {
 				a.put(t.class, left, -1)
 			}
-			a.short(t.class, t.need, len(t.nodes), len(t.nodes)-n)
+			a.short(t.class, t.need, all, len(t.nodes)-n)
 			return
 		}
 		a.put(t.class, node, best)
@@ -389,6 +392,7 @@ func (a *attempt) mayCarry(host int, c class) bool {
 func (a *attempt) put(c class, node, host int) {
 	if c == storage {
 		a.storage[node] = host
+		a.countApart(node, host)
 	} else {
 		a.host[node] = host
 	}

@@ -50,6 +50,9 @@ type NodeRequest struct {
 	// Host and Storage pin the node and its volume to a host ID. Where they are empty, Plan
 	// chooses.
 	Host, Storage string
+	// Apart puts the volume on a host that has none of the request's other such volumes. They share
+	// a host only where no other one has room.
+	Apart bool
 }
 
 // Request is all nodes of one reservation. They are placed together or not at all.

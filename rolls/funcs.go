@@ -32,18 +32,19 @@ type ClusterInfo struct {
 
 // Data is what templates see.
 type Data struct {
-	Cluster  ClusterInfo
-	Node     Node
-	Frontend Node
-	Workers  []Node // those that jobs may run on: without login nodes
-	Nodes    []Node
-	Groups   []Group
-	Users    []User
-	Gone     []string // names of accounts that were removed
-	Mounts   []Mount  // data volumes
-	Exposed  []Ports  // of the frontend, to the public
-	Site     Site
-	User     *User // with forEach: user; else nil, and using it is an error
+	Cluster   ClusterInfo
+	Node      Node
+	Frontend  Node
+	Workers   []Node // those that jobs may run on: without login and data nodes
+	DataNodes []Node
+	Nodes     []Node
+	Groups    []Group
+	Users     []User
+	Gone      []string // names of accounts that were removed
+	Mounts    []Mount  // data volumes
+	Exposed   []Ports  // of the frontend, to the public
+	Site      Site
+	User      *User // with forEach: user; else nil, and using it is an error
 }
 
 // plainFuncs need nothing but their arguments.

@@ -126,19 +126,28 @@ func newRenderer(c Cluster, node string, r Recipe, m Manifest) (*renderer, error
 	}
 	x := &renderer{cluster: &c, node: c.Nodes[i], recipe: r, man: m}
 	x.node.Appliance = r.Appliance
-	workers := slices.DeleteFunc(slices.Clone(c.Nodes[1:]), func(n Node) bool { return n.Appliance == ApplianceLogin })
+	workers := make([]Node, 0, len(c.Nodes))
+	var dataNodes []Node
+	for _, n := range c.Nodes[1:] {
+		if n.Appliance == ApplianceData {
+			dataNodes = append(dataNodes, n)
+		} else if n.Appliance != ApplianceLogin {
+			workers = append(workers, n)
+		}
+	}
 	x.data = Data{
-		Cluster:  ClusterInfo{c.ID, c.Name, c.Project, c.Subnet, c.End},
-		Node:     x.node,
-		Frontend: c.Nodes[0],
-		Workers:  workers,
-		Nodes:    c.Nodes,
-		Groups:   groups(workers),
-		Users:    c.Users,
-		Gone:     c.Gone,
-		Mounts:   c.Mounts,
-		Exposed:  c.Exposed,
-		Site:     c.Site,
+		Cluster:   ClusterInfo{c.ID, c.Name, c.Project, c.Subnet, c.End},
+		Node:      x.node,
+		Frontend:  c.Nodes[0],
+		Workers:   workers,
+		DataNodes: dataNodes,
+		Nodes:     c.Nodes,
+		Groups:    groups(workers),
+		Users:     c.Users,
+		Gone:      c.Gone,
+		Mounts:    c.Mounts,
+		Exposed:   c.Exposed,
+		Site:      c.Site,
 	}
 	return x, nil
 }

@@ -38,9 +38,11 @@ func (c *Catalog) Missing(r *Roll) []string {
 func (c *Catalog) Try(r *Roll) error {
 	c = c.With(r)
 	appliances := []string{ApplianceFrontend, ApplianceWorker}
-	// Old versions of the built-in rolls, which it may require, know no login nodes.
-	if _, err := c.Resolve([]string{r.ID()}, ApplianceLogin); !errors.Is(err, ErrAppliance) {
-		appliances = append(appliances, ApplianceLogin)
+	// Old versions of the built-in rolls, which it may require, know no login and data nodes.
+	for _, a := range []string{ApplianceLogin, ApplianceData} {
+		if _, err := c.Resolve([]string{r.ID()}, a); !errors.Is(err, ErrAppliance) {
+			appliances = append(appliances, a)
+		}
 	}
 	for _, a := range r.Appliances() {
 		if a != AnyAppliance && !slices.Contains(appliances, a) {

@@ -11,7 +11,7 @@ type Roll struct {
 	Requires    []string `json:"requires,omitempty"`  // rolls, name or name@version
 	Conflicts   []string `json:"conflicts,omitempty"` // rolls, name
 	// Apply says what it does to each appliance it applies to: "frontend",
-	// "worker", "login", one of its own, or "*" for all.
+	// "worker", "login", "data", one of its own, or "*" for all.
 	Apply   map[string]Apply `json:"apply"`
 	Secrets []SecretSpec     `json:"secrets,omitempty"`
 	// Files holds the roll's own files by path relative to its directory.

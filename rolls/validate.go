@@ -12,12 +12,13 @@ import (
 )
 
 // The appliances that come with vcn, and the key that means all. On login nodes people
-// work, and no scheduler starts jobs.
+// work, and data nodes serve storage. No scheduler starts jobs on either.
 const (
 	AnyAppliance      = "*"
 	ApplianceFrontend = "frontend"
 	ApplianceWorker   = "worker"
 	ApplianceLogin    = "login"
+	ApplianceData     = "data"
 )
 
 // userVar is the one template action that paths and owners may hold.

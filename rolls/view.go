@@ -58,7 +58,7 @@ type Script struct {
 // extendsWorker is true of appliances that do not come with vcn. They are workers with more
 // on them, so that they have homes, and run jobs.
 func (r Recipe) extendsWorker() bool {
-	return r.Appliance != ApplianceFrontend && r.Appliance != ApplianceWorker && r.Appliance != ApplianceLogin
+	return !slices.Contains([]string{ApplianceFrontend, ApplianceWorker, ApplianceLogin, ApplianceData}, r.Appliance)
 }
 
 // each calls f with every part of the recipe that applies to its appliance: per

@@ -28,8 +28,8 @@ func (a *offerSearch) fewer() error {
 		return nil
 	}
 	lo, hi := least, all-1
-	if m, ok := a.v.Meta(); ok { // the subnet has addresses for so many, beside the frontend
-		hi = min(hi, m.Pools.NodesFit()-1)
+	if m, ok := a.v.Meta(); ok { // the subnet has addresses for so many, beside the nodes that run no jobs
+		hi = min(hi, m.Pools.NodesFit()-(size(a.d)-all))
 	}
 	var best candidate
 	guess, guesses := fitted(all, a.why), 0
@@ -80,17 +80,23 @@ func (a *offerSearch) withWorkers(n int) *draft {
 	return a.variant(func(s *api.Spec) { scaleWorkers(s, n) })
 }
 
-// scaleWorkers leaves n workers, spread over the groups in proportion. Empty groups go.
+// scaleWorkers leaves n workers, spread over the groups in proportion. Empty groups go. Login
+// and data nodes stay as they are.
 func scaleWorkers(s *api.Spec, n int) {
 	all, left := workers(*s), n
 	for i := range s.Workers {
+		if !s.Workers[i].RunsJobs() {
+			continue
+		}
 		share := s.Workers[i].Count * n / all
 		left -= share
 		s.Workers[i].Count = share
 	}
 	for i := 0; left > 0; i = (i + 1) % len(s.Workers) {
-		s.Workers[i].Count++
-		left--
+		if s.Workers[i].RunsJobs() {
+			s.Workers[i].Count++
+			left--
+		}
 	}
 	s.Workers = slices.DeleteFunc(s.Workers, func(g api.WorkerGroup) bool { return g.Count == 0 })
 }
@@ -100,7 +106,9 @@ func (a *offerSearch) shapes() error {
 	for _, shape := range a.req.Shapes {
 		d := a.variant(func(s *api.Spec) {
 			for i := range s.Workers {
-				s.Workers[i].NodeShape = shape
+				if s.Workers[i].RunsJobs() {
+					s.Workers[i].NodeShape = shape
+				}
 			}
 		})
 		times, plan, err := a.find(a.inv, a.within(d))

@@ -268,6 +268,11 @@ func (w *changePlan) content() error {
 	if errs := spec.Validate(); len(errs) > 0 {
 		return invalid("", errs)
 	}
+	if had, has := w.r.Spec.ScratchSpace(), spec.ScratchSpace(); had != nil && has != nil && has.Over > had.Over {
+		if err := w.checkScratch(spec); err != nil {
+			return err
+		}
+	}
 	d := &draft{spec: spec, rolls: w.r.Rolls, recipes: map[string]resolved{}}
 	had, has := packageText(w.r.Spec.Packages), packageText(spec.Packages)
 	if w.ch.Rolls != nil || had != has {

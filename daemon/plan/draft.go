@@ -68,6 +68,9 @@ func (r *round) newDraft(spec api.Spec, owner string) (*draft, error) {
 	if err := r.validate(spec); err != nil {
 		return nil, err
 	}
+	if err := r.checkScratch(spec); err != nil {
+		return nil, err
+	}
 	d := &draft{spec: spec, owner: owner}
 	var err error
 	if d.window, err = spec.ResolveWindow(r.now); err != nil {
@@ -124,7 +127,7 @@ func (d *draft) resolveRolls(rs *recipes) error {
 		if _, ok := d.recipes[a]; ok {
 			continue
 		}
-		r, err := rs.resolve(d.spec.Project, d.spec.Rolls, d.spec.Packages, a)
+		r, err := rs.resolve(d.spec.Project, d.spec.AllRolls(), d.spec.Packages, a)
 		var unknown *rolls.ApplianceError
 		switch {
 		case errors.As(err, &unknown) && i > 0:
@@ -158,7 +161,8 @@ func noAppliance(field string, e *rolls.ApplianceError, not string) error {
 func nodeRequests(nodes []fsm.Node, pinned bool) []placement.NodeRequest {
 	out := make([]placement.NodeRequest, len(nodes))
 	for i, n := range nodes {
-		out[i] = placement.NodeRequest{Name: n.Name, Frontend: n.Role == api.RoleFrontend, CPUs: n.CPUs, MemoryBytes: n.MemoryBytes, DiskBytes: n.DiskBytes}
+		out[i] = placement.NodeRequest{Name: n.Name, Frontend: n.Role == api.RoleFrontend, CPUs: n.CPUs, MemoryBytes: n.MemoryBytes, DiskBytes: n.DiskBytes,
+			Apart: n.Appliance == api.DataAppliance}
 		if pinned {
 			out[i].Host, out[i].Storage = n.Host, n.Storage
 		}
@@ -182,11 +186,13 @@ func (d *draft) record(s slotTimes, plan placement.Plan) fsm.Reservation {
 	return r
 }
 
-// workers counts the workers of a specification.
+// workers counts the workers of a specification that run jobs.
 func workers(s api.Spec) int {
 	n := 0
 	for _, g := range s.Workers {
-		n += g.Count
+		if g.RunsJobs() {
+			n += g.Count
+		}
 	}
 	return n
 }

@@ -117,10 +117,15 @@ func (s *Server) clusterData(r *http.Request, v *visit) (any, error) {
 
 // again returns the address of the form that reserves the same cluster, to start at once.
 func again(s api.Spec) string {
-	if len(s.Workers) != 1 {
-		return "/reserve" // the form has one group
+	f, groups := firstForm(), 1
+	if scratch := s.ScratchSpace(); scratch != nil {
+		groups++
+		f.Set("scratch", scratch.Size.String())
+		f.Set("over", fmt.Sprint(scratch.Over))
 	}
-	f := firstForm()
+	if len(s.Workers) != groups || !s.Workers[0].RunsJobs() {
+		return "/reserve" // the form has one group beside the data nodes
+	}
 	f.fill(s)
 	f.Set("name", s.Name)
 	f.Set("project", s.Project)

@@ -29,7 +29,7 @@ var labels = map[string]string{
 	"rolls": "Software", "packages": "More packages", "cpus": "Cores of a worker", "memory": "Memory of a worker", "disk": "Disk of a worker",
 	"fcpus": "Cores of the frontend", "fmemory": "Memory of the frontend", "fdisk": "Disk of the frontend", "home": "Shared home",
 	"volumes": "Data volumes", "expose": "Open ports", "people": "People", "repeat": "Repeat", "times": "How many times",
-	"atend": "At the end", "grace": "Time to save work",
+	"atend": "At the end", "grace": "Time to save work", "scratch": "Scratch space", "over": "Data nodes for scratch",
 }
 
 // Label returns a field's name for people.
@@ -146,6 +146,9 @@ func (f reserveForm) read(zone *time.Location) wanted {
 	w := wanted{Spec: api.Spec{Name: f.text("name"), Project: f.text("project"), Slot: r.slot(zone),
 		Frontend: r.nodeShape("f"), Workers: []api.WorkerGroup{{Count: r.number("workers"), NodeShape: r.nodeShape("")}},
 		Rolls: f.Values["rolls"], Packages: f.words("packages"), Home: r.size("home"), Expose: f.words("expose"), AtEnd: r.atEnd()}}
+	if f.Any("scratch", "over") {
+		w.Scratch = &api.Scratch{Size: r.size("scratch"), Over: r.number("over")}
+	}
 	for _, v := range f.words("volumes") {
 		m, err := api.ParseVolumeMount(v)
 		if err != nil {
@@ -273,6 +276,7 @@ func formField(path string) string {
 var fieldsOfForm = map[string]string{
 	"workers[0].count": "workers", "workers[0].cpus": "cpus", "workers[0].memory": "memory", "workers[0].disk": "disk",
 	"frontend.cpus": "fcpus", "frontend.memory": "fmemory", "frontend.disk": "fdisk",
+	"scratch.size": "scratch", "scratch.over": "over",
 	"slot": "start", "slot.start": "start", "slot.for": "for", "slot.repeat": "repeat", "slot.zone": "start",
 	"users[0].name": "user", "users": "people", "each": "people", "atEnd.action": "atend", "atEnd.grace": "grace",
 }

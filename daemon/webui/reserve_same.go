@@ -80,6 +80,10 @@ func reserveCommand(w wanted, partial bool) string {
 	add("rolls", strings.Join(w.Rolls, ","))
 	add("packages", strings.Join(w.Packages, ","))
 	add("home", sizeText(w.Home))
+	if w.Scratch != nil {
+		add("scratch", sizeText(w.Scratch.Size))
+		add("scratch-over", strconv.Itoa(w.Scratch.Over))
+	}
 	for _, m := range w.Volumes {
 		add("volume", m.Name+":"+m.Mount)
 	}

@@ -75,6 +75,7 @@ apply:
       - {path: /usr/lib/vcn/drain, source: drain, mode: "0755"}
       - {path: /usr/lib/vcn/notices, source: notices, mode: "0755"}
     seed:
+      - {path: /etc/vcn/data-nodes, source: data-nodes, live: true}
       - {path: /etc/resolv.upstream, source: resolv.upstream, live: true}
       - {path: /etc/nftables.d/exposed.nft, source: exposed.nft, live: true}
     enable: [nftables.service, dnsmasq.service]
@@ -87,3 +88,4 @@ apply:
   login:
     files:
       - {path: /usr/lib/vcn/notices, source: notices, mode: "0755"}
+  data: {}

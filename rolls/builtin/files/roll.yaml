@@ -26,3 +26,4 @@ apply:
     # At each boot: files may have changed while the node was off.
     ready: [/usr/lib/vcn/files-take pull]
   login: *node
+  data: *node

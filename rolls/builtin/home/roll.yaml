@@ -42,3 +42,4 @@ apply:
     # systemd waits for the mount, so that nothing has to ask again and again.
     ready: [systemctl start vcn-home.service]
   login: *client
+  data: *client

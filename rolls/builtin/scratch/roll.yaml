@@ -1,6 +1,6 @@
 name: scratch
 version: "1.0"
-description: /scratch on every node, a fast file system over the disks of all workers
+description: /scratch on every node, a fast file system over the disks of the data nodes, or else of all workers
 requires: [base]
 secrets:
   - {name: key, kind: random, bytes: 32}
@@ -21,14 +21,14 @@ apply:
       - {path: /var/lib/mfs, dir: true, mode: "0750", owner: "mfs:mfs"}
       - {path: /etc/systemd/system/vcn-scratch-master.service, source: vcn-scratch-master.service}
       - {path: /usr/lib/vcn/scratch-master, source: master, mode: "0755"}
-      - {path: /usr/lib/vcn/scheduler.d/scratch, source: leave, mode: "0755"}
+      - {path: /usr/lib/vcn/scheduler.d/scratch.storage, source: leave, mode: "0755"}
     seed:
       - {path: /etc/mfs/mfsmaster.cfg, source: mfsmaster.cfg, mode: "0640", owner: "root:mfs"}
       - {path: /etc/mfs/mfsexports.cfg, source: mfsexports.cfg, mode: "0640", owner: "root:mfs"}
     enable: [vcn-scratch-master.service]
     disable: [moosefs-master.service]
-    ready: ["/usr/lib/vcn/scratch ready {{len .Workers}}"]
-  worker:
+    ready: ["/usr/lib/vcn/scratch ready {{len (or .DataNodes .Workers)}}"]
+  worker: &disk
     packages: [moosefs-chunkserver]
     files:
       - {path: /var/lib/mfs, dir: true, mode: "0750", owner: "mfs:mfs"}
@@ -38,8 +38,11 @@ apply:
       - {path: /usr/lib/vcn/scratch-disk, source: disk, mode: "0755"}
     seed:
       - {path: /etc/mfs/mfschunkserver.cfg, source: mfschunkserver.cfg, mode: "0640", owner: "root:mfs"}
+      - {path: /etc/systemd/system/vcn-scratch-disk.service.d/vcn.conf, source: shares.conf}
+      - {path: /etc/systemd/system/vcn-scratch-leave.service.d/vcn.conf, source: shares.conf}
     enable: [vcn-scratch-disk.service, vcn-scratch-leave.service]
     disable: [moosefs-chunkserver.service]
     ready: [/usr/lib/vcn/scratch ready]
+  data: *disk
   login:
     ready: [/usr/lib/vcn/scratch ready]

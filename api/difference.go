@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"fmt"
 	"reflect"
 	"slices"
@@ -117,6 +118,9 @@ func changeGroups(c *Change, k *checker, now, wanted []WorkerGroup) {
 		}
 		if g.Appliance != now[j].Appliance {
 			k.bad(fmt.Sprintf("workers[%d].appliance", i), g.Appliance, now[j].Appliance+", which cannot be changed")
+		}
+		if g.Boot != now[j].Boot {
+			k.bad(fmt.Sprintf("workers[%d].boot", i), cmp.Or(g.Boot, BootClone), cmp.Or(now[j].Boot, BootClone)+", which cannot be changed")
 		}
 		if g.Count != now[j].Count {
 			c.Workers[g.Name] = g.Count

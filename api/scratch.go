@@ -100,5 +100,8 @@ func (s Spec) AllRolls() []string {
 	if s.ScratchSpace() != nil {
 		need(ScratchGroup)
 	}
+	if slices.ContainsFunc(s.Workers, WorkerGroup.Netboot) {
+		need(NetbootRoll)
+	}
 	return all
 }

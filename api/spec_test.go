@@ -42,8 +42,8 @@ func TestReadSpecReadsEverything(t *testing.T) {
 		Name: "rendering", Project: "studio", Slot: Slot{Start: "2026-12-01T09:00+09:00", For: "30d"},
 		Frontend: NodeShape{2, 4 * GiB, 40 * GiB},
 		Workers: []WorkerGroup{
-			{"compute", 100, NodeShape{4, 8 * GiB, 40 * GiB}, ""},
-			{"bigmem", 2, NodeShape{8, 64 * GiB, 40 * GiB}, "compute"},
+			{"compute", 100, NodeShape{4, 8 * GiB, 40 * GiB}, "", ""},
+			{"bigmem", 2, NodeShape{8, 64 * GiB, 40 * GiB}, "compute", ""},
 		},
 		Rolls: []string{"slurm", "openmpi", "ganglia", "render@1.2"}, Home: 200 * GiB,
 		Users: []User{{"alice", []string{testKey}, true}},
@@ -164,7 +164,7 @@ func TestReadSpecTakesOneDocumentWithMarker(t *testing.T) {
 func TestDefaultsFillAndShareNothing(t *testing.T) {
 	s := Spec{Workers: []WorkerGroup{{Count: 2}}}
 	d := s.Defaults()
-	want := WorkerGroup{"compute", 2, NodeShape{1, 512 * MiB, 4 * GiB}, "worker"}
+	want := WorkerGroup{"compute", 2, NodeShape{1, 512 * MiB, 4 * GiB}, "worker", ""}
 	if d.Workers[0] != want || d.Frontend != want.NodeShape {
 		t.Errorf("%+v", d)
 	}
@@ -228,6 +228,12 @@ func TestValidateRefuses(t *testing.T) {
 		"two groups of a name":           {func(s *Spec) { s.Workers[1].Name = "compute" }, "workers[1].name"},
 		"a wrong group name":             {func(s *Spec) { s.Workers[0].Name = "a_b" }, "workers[0].name"},
 		"a wrong appliance":              {func(s *Spec) { s.Workers[0].Appliance = "../x" }, "workers[0].appliance"},
+		"data nodes alone":               {func(s *Spec) { s.Workers[0].Appliance, s.Workers[1].Appliance = "data", "login" }, "workers"},
+		"unknown boot":                   {func(s *Spec) { s.Workers[1].Boot = "pxe" }, "workers[1].boot"},
+		"scratch without a size":         {func(s *Spec) { s.Scratch = &Scratch{Over: 2} }, "scratch.size"},
+		"scratch too large":              {func(s *Spec) { s.Scratch = &Scratch{Size: 25 * TiB, Over: 2} }, "scratch.size"},
+		"scratch over too many":          {func(s *Spec) { s.Scratch = &Scratch{Size: TiB, Over: 101} }, "scratch.over"},
+		"scratch twice":                  {func(s *Spec) { s.Scratch, s.Workers[1].Name = &Scratch{Size: TiB}, "scratch" }, "workers[1].name"},
 		"login nodes alone":              {func(s *Spec) { s.Workers[0].Appliance, s.Workers[1].Appliance = "login", "login" }, "workers"},
 		"workers as frontends":           {func(s *Spec) { s.Workers[0].Appliance = "frontend" }, "workers[0].appliance"},
 		"a wrong roll":                   {func(s *Spec) { s.Rolls[0] = "Slurm!" }, "rolls[0]"},

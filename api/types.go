@@ -104,6 +104,7 @@ type WorkerGroup struct {
 	Count     int    `json:"count" doc:"1-1000"`
 	NodeShape `json:",inline"`
 	Appliance string `json:"appliance,omitempty" change:"never" doc:"kind of node: worker, login (people work there), data (it serves storage) or one that a roll defines. No scheduler starts jobs on login and data nodes; default worker"`
+	Boot      string `json:"boot,omitempty" change:"never" doc:"clone: each disk is a copy of the image. network: each node gets an empty disk and installs itself from the frontend; default clone"`
 }
 
 // VolumeMount says where the nodes of a cluster find a data volume.

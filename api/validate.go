@@ -56,6 +56,9 @@ func (s Spec) Defaults() Spec {
 		if g.Appliance == "" {
 			g.Appliance = DefaultWorkerAppliance
 		}
+		if g.Boot == BootClone {
+			g.Boot = "" // hosts of the first release do not know the field
+		}
 	}
 	if s.AtEnd != nil {
 		s.AtEnd = new(s.AtEnd.Defaults())
@@ -156,6 +159,7 @@ func (s Spec) Validate() []FieldError {
 	}
 	c.shape("frontend", s.Frontend)
 	c.workers(s.Workers)
+	c.boot(s.Workers)
 	c.rolls("rolls", s.Rolls)
 	c.packages("packages", s.Packages)
 	if s.Home != 0 {

@@ -24,6 +24,7 @@ type specFlags struct {
 	slot            slotFlags
 	end             endFlags
 	workers         int
+	boot            string
 	shape, frontend api.NodeShape
 	home            api.Quantity
 	scratch         api.Scratch
@@ -38,7 +39,7 @@ type specFlags struct {
 }
 
 // shapeFlags are those that a specification file replaces.
-var shapeFlags = []string{"workers", "cpus", "memory", "disk", "frontend-cpus", "frontend-memory", "frontend-disk", "home", "scratch", "scratch-over", "volume", "expose", "rolls", "packages", "user", "key", "admin"}
+var shapeFlags = []string{"workers", "cpus", "memory", "disk", "boot", "frontend-cpus", "frontend-memory", "frontend-disk", "home", "scratch", "scratch-over", "volume", "expose", "rolls", "packages", "user", "key", "admin"}
 
 // register makes all flags but those whose form differs between commands:
 // workers, and the end of the slot.
@@ -50,6 +51,7 @@ func (f *specFlags) register(c *cobra.Command) {
 	f.slot.register(fl)
 	f.end.register(c, true)
 	shapeFlagSet(fl, &f.shape, "", "each worker", true)
+	fl.StringVar(&f.boot, "boot", "", "how workers get their system: clone, or network to install them from the frontend (default clone)")
 	shapeFlagSet(fl, &f.frontend, "frontend-", "the frontend", true)
 	fl.Var((*quantityValue)(&f.home), "home", "size of the shared home (default: what the frontend's disk leaves)")
 	fl.Var((*quantityValue)(&f.scratch.Size), "scratch", "size of /scratch, a file system on data nodes that all nodes see")
@@ -208,6 +210,8 @@ func (a *app) specOfFlags(f specFlags, set *pflag.FlagSet) (api.Spec, error) {
 		switch given.Name {
 		case "workers":
 			group.Count = f.workers
+		case "boot":
+			group.Boot = f.boot
 		case "rolls":
 			spec.Rolls = f.rolls
 		case "packages":
@@ -249,7 +253,7 @@ func toFlags(errs []api.FieldError) []api.FieldError {
 		"name": "NAME", "project": "--project",
 		"workers[0].count": "--workers", "workers[0].cpus": "--cpus", "workers[0].memory": "--memory", "workers[0].disk": "--disk",
 		"frontend.cpus": "--frontend-cpus", "frontend.memory": "--frontend-memory", "frontend.disk": "--frontend-disk",
-		"scratch.size": "--scratch", "scratch.over": "--scratch-over",
+		"workers[0].boot": "--boot", "scratch.size": "--scratch", "scratch.over": "--scratch-over",
 		"home": "--home", "users[0].name": "--user", "users[0].keys": "--key",
 		"rolls": "--rolls", "volumes": "--volume", "packages": "--packages", "expose": "--expose", // and their entries
 	}

@@ -49,6 +49,8 @@ type VolumeWork struct {
 	SizeBytes   int64
 	Recipe      string
 	ImageDigest string // empty while the image is not built
+	// Empty says that it is not cloned: its node installs the image.
+	Empty bool `json:",omitempty"`
 	// Blank says that this is a data volume of a project. It has no recipe and no image, and no
 	// reservation and node while no cluster uses it.
 	Blank bool `json:",omitempty"`
@@ -93,6 +95,8 @@ type NodeWork struct {
 	Secret      string
 	// Data lists the data volumes that the node has besides its own disk, in the order of the disks.
 	Data []DataWork `json:",omitempty"`
+	// Serves lists the digests of the images that workers install from this frontend.
+	Serves []string `json:",omitempty"`
 	// Run is true once the volume is ready under this generation. Wait says
 	// what is missing while it is false.
 	Run  bool
@@ -288,7 +292,9 @@ func (w *work) volumes(r *Reservation) {
 			Recipe: vol.Recipe, Generation: vol.Generation, Made: vol.Made,
 		}
 		work.ImageDigest, _ = w.imageFor(vol.ID)
-		if n, ok := nodeNamed(r, vol.Node); ok && n.Host != w.self && !r.Kept && !r.NodesGone {
+		n, ok := nodeNamed(r, vol.Node)
+		work.Empty = ok && n.Netboot
+		if ok && n.Host != w.self && !r.Kept && !r.NodesGone {
 			if h, err := w.member(n.Host); err == nil {
 				work.Access = []AccessWork{{
 					Host: h.ID, Addr: h.Underlay, User: vol.User, Secret: vol.Secret,
@@ -299,7 +305,7 @@ func (w *work) volumes(r *Reservation) {
 			}
 		}
 		w.a.Volumes = append(w.a.Volumes, work)
-		if r.State != api.StateEnding && !r.Kept {
+		if r.State != api.StateEnding && !r.Kept && !work.Empty {
 			w.need(vol.Recipe, false)
 		}
 	}
@@ -381,6 +387,7 @@ func (w *work) nodes(r *Reservation) {
 		}
 		if work.Frontend {
 			w.data(r, &work)
+			w.serves(r, &work)
 		}
 		if n.Destination() == w.self {
 			w.incoming(r, n, &work)

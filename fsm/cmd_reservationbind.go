@@ -163,7 +163,7 @@ func (t *tx) giveVolumes(r *Reservation, vols []Volume) error {
 			return invalid("volume %s of %q: user %q, secret of %d characters: want 12-64", v.ID, v.Reservation, v.User, len(v.Secret))
 		}
 		row := Volume{ID: v.ID, Reservation: r.ID, Node: n.Name, Host: n.Storage, SizeBytes: n.DiskBytes,
-			Recipe: t.latest(r.Recipes[n.Appliance]), Generation: n.Generation, User: v.User, Secret: v.Secret}
+			Recipe: t.recipeFor(r, n, r.Recipes[n.Appliance]), Generation: n.Generation, User: v.User, Secret: v.Secret}
 		old, exists := first[Volume](t.reader, tabVolumes, "id", key(v.ID))
 		switch {
 		case exists && (old.Reservation != r.ID || old.Node != n.Name || n.Volume != v.ID):

@@ -31,6 +31,7 @@ func LayOut(spec api.Spec) []Node {
 	for _, g := range spec.Workers {
 		for range g.Count {
 			add(names[0], g.Name, g.Appliance, api.RoleWorker, g.NodeShape, 0)
+			nodes[len(nodes)-1].Netboot = g.Netboot()
 			names = names[1:]
 		}
 	}

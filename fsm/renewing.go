@@ -99,7 +99,7 @@ func (e *edit) renew(i int, why string) {
 func (t *tx) swapDisk(r *Reservation, n *Node, v Volume) {
 	v.Reservation, v.Node, v.Host, v.SizeBytes, v.Recipe = r.ID, n.Name, n.Storage, n.DiskBytes, t.latest(r.Recipes[n.Appliance])
 	if old, ok := first[Volume](t.reader, tabVolumes, "id", key(n.Volume)); ok {
-		v.Recipe = t.latest(old.Recipe)
+		v.Recipe = t.recipeFor(r, n, old.Recipe)
 		t.del(tabVolumes, old)
 	}
 	n.stay()

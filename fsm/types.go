@@ -255,6 +255,7 @@ type Node struct {
 	Role        api.Role
 	Group       string
 	Appliance   string
+	Netboot     bool `json:",omitempty"` // it installs itself from the frontend; see netboot.go
 	CPUs        int
 	MemoryBytes int64
 	DiskBytes   int64

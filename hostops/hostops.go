@@ -63,8 +63,9 @@ type Disk struct {
 
 // DataDisk is a further disk of a node. The guest finds it by its serial number.
 type DataDisk struct {
-	Serial string // at most 20 characters, a-z 0-9 '-'
-	Disk   Disk
+	Serial   string // at most 20 characters, a-z 0-9 '-'
+	Disk     Disk
+	ReadOnly bool `json:",omitempty"`
 }
 
 // Disks returns all disks of the domain, its own first.

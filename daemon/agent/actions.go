@@ -231,6 +231,9 @@ func (a *Agent) prepareNode(ctx context.Context, n fsm.NodeWork, c fsm.ClusterWo
 	if spec.Disk, spec.Data, err = nodeDisks(n, s, a.cfg.HostID); err != nil {
 		return spec, err
 	}
+	if err := a.netboot(ctx, dir, n, c, &spec); err != nil {
+		return spec, fmt.Errorf("prepare node %s for installing over the network: %w", n.Node, err)
+	}
 	if a.cfg.Initiators != nil {
 		if err := a.attachDisks(ctx, s, dir, &spec, progress); err != nil {
 			return spec, fmt.Errorf("attach disk of node %s: %w", n.Node, err)

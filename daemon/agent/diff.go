@@ -176,6 +176,10 @@ func diffVolume(in diffInput, v fsm.VolumeWork) action {
 		}
 	case !have && v.ImageDigest == "":
 		act.object.State, act.object.Message = fsm.ObjWaiting, "the image is being built"
+	case v.Empty && (!have || got.SizeBytes < v.SizeBytes):
+		v.ImageDigest = "" // it shares no blocks with the image
+		act.what, act.run = "make empty volume", makeVolume(v, "")
+		act.object.State, act.object.Message = fsm.ObjWorking, "making it"
 	case !have && (!haveImage || image.Root == ""):
 		act.object.State, act.object.Message = fsm.ObjWaiting, "the image is being fetched"
 	case !have || got.SizeBytes < v.SizeBytes:
@@ -307,6 +311,9 @@ func diffNode(in diffInput, n fsm.NodeWork) action {
 	}
 	cluster := in.assign.Clusters[n.Reservation]
 	act.what, act.run = "start node", startNode(n, cluster, in.seen)
+	if len(n.Serves) > 0 {
+		act.pool = longSteps // images may have to be packed
+	}
 	act.object.State, act.object.Message = fsm.ObjWorking, "starting"
 	return act
 }
@@ -336,6 +343,9 @@ func nodeWaits(in diffInput, n fsm.NodeWork) string {
 	}
 	if im, ok := in.seen.images[n.ImageDigest]; !ok || im.Kernel == "" {
 		return "the kernel is being fetched"
+	}
+	if slices.ContainsFunc(n.Serves, func(digest string) bool { return in.seen.images[digest].Root == "" }) {
+		return "the image that its workers install is being fetched"
 	}
 	if net, ok := in.seen.networks[n.VLAN]; !ok || !net.Healthy {
 		return "the private network is not up"

@@ -18,11 +18,13 @@ import (
 //	leadBase + leadPerNode × nodes
 //
 // Its constants are about twice what one frontend and two workers need on a small machine without
-// KVM. leadImage is added if an image must be built. The result lies within leadMin and leadMax.
+// KVM. leadImage is added if an image must be built, and leadInstall if workers install themselves.
+// The result lies within leadMin and leadMax.
 const (
 	leadBase    = 60 * time.Second
 	leadPerNode = 5 * time.Second
 	leadImage   = 180 * time.Second
+	leadInstall = 60 * time.Second
 	leadMin     = 30 * time.Second
 	leadMax     = 2 * time.Hour
 
@@ -79,7 +81,20 @@ func (l *leads) of(v *fsm.View, d *draft, now time.Time) time.Duration {
 	if !d.pinStorage && building(v, d.recipes) { // disks that exist need no image
 		lead += leadImage
 	}
+	if !d.pinStorage {
+		lead += installing(d.nodes)
+	}
 	return min(max(lead, leadMin), leadMax).Round(time.Second)
+}
+
+// installing returns the time that workers need to install themselves from the frontend.
+func installing(nodes []fsm.Node) (d time.Duration) {
+	for i := range nodes {
+		if nodes[i].Netboot {
+			d = max(d, leadInstall) + leadPerNode
+		}
+	}
+	return d
 }
 
 // learn reads the last provisionings, at most once per leadLearnEvery.
@@ -90,11 +105,12 @@ func (l *leads) learn(v *fsm.View, now time.Time) {
 	l.samples, l.at, l.slowest = samples(v.LastReady(leadLooked)), now, map[string]float64{}
 }
 
-// samples leaves out provisionings that waited for an image build: leadImage counts for that.
+// samples leaves out provisionings that waited for an image build or an installation: leadImage and
+// leadInstall count for those.
 func samples(past []fsm.Reservation) []leadSample {
 	var out []leadSample
 	for _, r := range past {
-		if len(r.Phases) == 0 || imagesBuilt(r) {
+		if len(r.Phases) == 0 || imagesBuilt(r) || installing(r.Nodes) > 0 {
 			continue
 		}
 		if took := r.ReadyAt.Sub(r.Phases[0].Start); took > 0 {

@@ -123,8 +123,8 @@ func again(s api.Spec) string {
 		f.Set("scratch", scratch.Size.String())
 		f.Set("over", fmt.Sprint(scratch.Over))
 	}
-	if len(s.Workers) != groups || !s.Workers[0].RunsJobs() {
-		return "/reserve" // the form has one group beside the data nodes
+	if len(s.Workers) != groups || !s.Workers[0].RunsJobs() || s.Workers[0].Netboot() {
+		return "/reserve" // the form has one group of clones beside the data nodes
 	}
 	f.fill(s)
 	f.Set("name", s.Name)

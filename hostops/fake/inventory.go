@@ -121,6 +121,9 @@ func (h *Host) open(out []opened) []opened {
 			continue
 		}
 		for i, disk := range d.spec.Disks() {
+			if i > 0 && d.spec.Data[i-1].ReadOnly {
+				continue
+			}
 			w := opened{remote: disk.ISCSI, Writer: Writer{Host: h.cfg.Name, Reservation: d.spec.Reservation, Node: d.spec.Node, Generation: d.spec.Generation}}
 			if iqn, ok := strings.CutPrefix(disk.Path, h.devicePath("")); ok {
 				at := h.attached[iqn]

@@ -310,7 +310,7 @@ func domainDaemon(t *testing.T, ctx context.Context, e DomainsEnv) {
 func domainData(t *testing.T, ctx context.Context, e DomainsEnv) {
 	s := e.Spec("frontend", 1)
 	s.Disk = e.Disk(t)
-	s.Data = []hostops.DataDisk{{Serial: "v-homes-0123456789ab", Disk: e.Disk(t)}, {Serial: "a", Disk: e.Disk(t)}}
+	s.Data = []hostops.DataDisk{{Serial: "v-homes-0123456789ab", Disk: e.Disk(t)}, {Serial: "a", Disk: e.Disk(t), ReadOnly: true}}
 	ensureDomain(t, ctx, e, s)
 	if got := e.Serials(t, s); !slices.Equal(got, []string{"v-homes-0123456789ab", "a"}) {
 		t.Errorf("serial numbers %q", got)

@@ -16,16 +16,17 @@ import (
 
 	"vcn/hostops"
 	"vcn/internal/durable"
+	"vcn/internal/imagestream"
 	"vcn/rolls"
 )
 
 // A stream is one zstd frame of: the magic line; the header's length (32 bits)
 // and its JSON; for each file records of offset (64 bits), length (32 bits) and
 // data, ended by one of length 0 at the file's size; the end line. Numbers are
-// big-endian.
+// big-endian. Workers that install themselves read it too, with package imagestream.
 const (
-	streamMagic     = "vcn-image 1\n"
-	streamEnd       = "vcn-image end\n"
+	streamMagic     = imagestream.Magic
+	streamEnd       = imagestream.End
 	headerBytesMax  = 16 << 20
 	fileBytesMax    = 16 << 40
 	decoderBytesMax = 256 << 20

@@ -146,6 +146,9 @@ func withDisk(d *libvirtxml.Domain, in input) error {
 	for i, data := range in.Data {
 		disk := virtioDisk(source(in, data.Disk, data.Serial), i+1)
 		disk.Serial = data.Serial
+		if data.ReadOnly {
+			disk.ReadOnly = &libvirtxml.DomainDiskReadOnly{}
+		}
 		d.Devices.Disks = append(d.Devices.Disks, disk)
 	}
 	return nil

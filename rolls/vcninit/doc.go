@@ -6,6 +6,9 @@
 //	       ─▶ digest differs from /var/lib/vcn/seed? unpack file by file, merge accounts, stamp
 //	       ─▶ addresses from /etc/vcn/net ─▶ switch root ─▶ systemd
 //
+// With vcn.install on the kernel's command line, an empty /dev/vda is first filled with the image
+// that the frontend serves.
+//
 // A seed is applied once. With another seed, files that people changed stay, or are kept
 // beside the new ones as .vcn-saved. If anything fails, the console says so and the node
 // restarts: a node without identity must not come up as somebody else.

@@ -74,6 +74,9 @@ func boot() error {
 	if err := os.MkdirAll(newRoot, 0o755); err != nil {
 		return err
 	}
+	if err := install(opts["vcn.install"]); err != nil {
+		return fmt.Errorf("install from the frontend: %w", err)
+	}
 	if err := repair(rootDevice); err != nil {
 		say("check the root file system: %v", err)
 	}

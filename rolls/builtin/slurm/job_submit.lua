@@ -1,7 +1,7 @@
 -- Says at once what would silently do nothing, or wait; and marks the jobs that go on until the
 -- cluster's slot ends, for slurm-slot.
 local function sends_mail()
-	for line in io.lines("/etc/slurm/slurm.conf") do
+	for line in io.lines("/etc/slurm/accounting.conf") do
 		if line:match("^%s*[Mm]ail[Pp]rog%s*=%s*/bin/true%s*$") then return false end
 	end
 	return true

@@ -8,5 +8,8 @@ apply:
     packages: [libatomic1, libgfortran5, libgomp1, libstdc++6, rsync]
   frontend: &tools
     packages: [cmake, curl, g++, gcc, gdb, gfortran, git, make, nano, tmux]
+    files:
+      - {path: /usr/lib/vcn/devel-ready, source: devel-ready, mode: "0755"}
     scripts: [trim.sh]
+    ready: [/usr/lib/vcn/devel-ready]
   login: *tools

@@ -13,3 +13,6 @@ apply:
       - python3-scipy
       - python3-venv
     scripts: [trim.sh]
+  # All nodes have the same packages, so one node tries them, at its first boot.
+  frontend:
+    ready: ['[ -e /var/lib/vcn/python-ready ] || { python3 -c "import numpy; assert numpy.ones(3) @ numpy.ones(3) == 3" && : >/var/lib/vcn/python-ready; }']

@@ -21,7 +21,8 @@ frontend mounts it and shares it with the workers.`,
   vcnctl reserve monday --workers 8 --for 4h --volume course:/home
   vcnctl reserve tuesday --workers 8 --start 2030-10-08T09:00 --for 4h --volume course:/home`,
 			"In a specification", "home: {volume: course}\n  volumes: [{name: results, mount: /data}]"),
-		a.volumeCreateCommand(), a.volumeCloneCommand(), a.volumeListCommand(), a.volumeShowCommand(), a.volumeResizeCommand(), a.volumeKeepCommand(), a.volumeDeleteCommand())
+		a.volumeCreateCommand(), a.volumeCloneCommand(), a.volumeSnapshotCommand(),
+		a.volumeListCommand(), a.volumeShowCommand(), a.volumeResizeCommand(), a.volumeKeepCommand(), a.volumeDeleteCommand())
 }
 
 func (a *app) volumeCreateCommand() *cobra.Command {
@@ -50,13 +51,21 @@ func (a *app) volumeCreateCommand() *cobra.Command {
 	return c
 }
 
-// makeVolume asks for a data volume. command is what asks.
-func (a *app) makeVolume(ctx context.Context, req api.VolumeRequest, command string) (api.Volume, error) {
+// checkVolume turns a request's expiry into what hosts understand, and refuses wrong flags.
+func (a *app) checkVolume(req *api.VolumeRequest, command string) error {
 	if err := a.expiryFlags(&req.Expires); err != nil {
-		return api.Volume{}, err
+		return err
 	}
 	if errs := req.Validate(); len(errs) > 0 {
-		return api.Volume{}, usage("the data volume is not right", "Try: vcnctl volume "+command+" --help", volumeFields(errs)...)
+		return usage("the data volume is not right", "Try: vcnctl volume "+command+" --help", volumeFields(errs)...)
+	}
+	return nil
+}
+
+// makeVolume asks for a data volume. command is what asks.
+func (a *app) makeVolume(ctx context.Context, req api.VolumeRequest, command string) (api.Volume, error) {
+	if err := a.checkVolume(&req, command); err != nil {
+		return api.Volume{}, err
 	}
 	key := client.NewKey()
 	return asking(ctx, a, "the data volume", func(c *client.Client) (api.Volume, error) { return c.CreateVolume(ctx, req, key) })
@@ -68,8 +77,7 @@ func (a *app) volumeCloneCommand() *cobra.Command {
 		Use: "clone NAME NEW", Short: "Copy a data volume",
 		Long: `Makes a data volume with all that is on another one, on the same host. Later the two
 have nothing in common. A volume that a cluster has now cannot be copied.`,
-		Example: examples("Keep what is there before people go on", "vcnctl volume clone course course-week1 --for 30d",
-			"For a second class", "vcnctl volume clone course course-b --size 200GiB"),
+		Example:           examples("For a second class", "vcnctl volume clone course course-b --size 200GiB"),
 		Args:              exactly(2, "the NAME of a data volume and a NEW name"),
 		ValidArgsFunction: a.completeVolume,
 		RunE: a.run(func(ctx context.Context, args []string) error {
@@ -85,6 +93,33 @@ have nothing in common. A volume that a cluster has now cannot be copied.`,
 	}
 	c.Flags().Var((*quantityValue)(&req.Size), "size", "its size (default: that of NAME)")
 	c.Flags().StringVar(&req.Project, "project", "", "whose both are (default: the token's)")
+	registerExpiry(c, &req.For, &req.Expires)
+	return c
+}
+
+func (a *app) volumeSnapshotCommand() *cobra.Command {
+	var req api.VolumeRequest
+	c := a.oneVolume(&cobra.Command{
+		Use: "snapshot NAME", Short: "Keep what is on a data volume now",
+		Long: `Copies a data volume to one that has the time in its name, such as course-20301008-091500.
+The snapshot is a data volume as any other: a cluster can mount it, and vcnctl volume clone
+copies it back. No cluster may have the volume now: park that cluster first.`,
+		Example: examples("Between two dates of a course", "vcnctl volume snapshot course --for 30d",
+			"Fetch a file from it", "vcnctl reserve rescue --for 1h --volume course-20301008-091500:/data"),
+	}, func(ctx context.Context, c *client.Client, ref, project string) (api.Volume, error) {
+		v, err := c.Volume(ctx, ref, project)
+		if err != nil {
+			return v, err
+		}
+		stamp := a.now().In(a.zone).Format("-20060102-150405")
+		req.From, req.Project, req.Name = v.Name, v.Project, fmt.Sprintf("%.*s%s", api.NameSizeMax-len(stamp), v.Name, stamp)
+		if err := a.checkVolume(&req, "snapshot"); err != nil {
+			return v, err
+		}
+		return c.CreateVolume(ctx, req, client.NewKey())
+	}, func(v api.Volume) {
+		fmt.Fprintf(a.stdout, "Making snapshot %s: %s on %s, kept %s.\n", printable(v.Name), v.Size.Short(), printable(v.Host), a.volumeKept(v))
+	})
 	registerExpiry(c, &req.For, &req.Expires)
 	return c
 }

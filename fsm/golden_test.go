@@ -27,7 +27,7 @@ func samples() []Command {
 		PublicMAC: "52:54:00:00:00:02", PublicIP: "192.0.2.10", Generation: 1, State: NodeWaiting, Since: at, Message: "m",
 		Power:   Power{Off: true, Restarts: 1, Cut: true, Last: "l", Index: 4, BackBy: at},
 		Renewal: &Volume{ID: "w", User: "u", Secret: "0123456789ab"}, Renewed: true, Evict: true, Rehosted: [RehostedMax]time.Time{at, at, at}, Stays: "s",
-		Migration: &Migration{"a", "b", 9, 2, "u", "0123456789ab", true}, Cold: true, Queued: &Queued{"x", "u", "0123456789ab", 1, time.Hour}}
+		Migration: &Migration{"a", "b", 9, 2, "u", "0123456789ab", true}, Cold: true, Netboot: true, Queued: &Queued{"x", "u", "0123456789ab", 1, time.Hour}}
 	vol := Volume{ID: "v", Reservation: "r", Node: "frontend", Host: "a", SizeBytes: 4 * gib, Recipe: "rec", Generation: 1,
 		User: "u", Secret: "0123456789ab", Made: true, ImageDigest: "d"}
 	code := Code{Account: "anna", Admin: true, Hash: []byte("h")}

@@ -2,8 +2,11 @@
 SHELL := /bin/bash
 # raft, memberlist and raft-boltdb share one metrics library only with this tag.
 # Everything is compiled alike, so that programs, tests and checks share what is compiled.
-GOFLAGS := -buildvcs=false -trimpath -tags=hashicorpmetrics
+# The linker drops information for debuggers, so the compiler need not make it.
+GOFLAGS := -buildvcs=false -trimpath -tags=hashicorpmetrics -gcflags=all=-dwarf=false
 export GOFLAGS
+# The compiler and the checks take a sixth less time when they collect garbage less often.
+build build/vcn-init build/vcn-golden build/vcn-lab lint test: export GOGC = 400
 # Packages, base trees and images that tests share between runs.
 export VCN_CACHE ?= $(CURDIR)/.cache
 GO = $(shell deploy/go-path)

@@ -53,7 +53,8 @@ type workerGroup struct {
 	Name  string `json:"name,omitempty" doc:"prefix of the node names, 1-30 of a-z, 0-9 and '-'; default compute"`
 	Count int    `json:"count" minimum:"1" maximum:"1000" doc:"1-1000"`
 	api.NodeShape
-	Appliance string `json:"appliance,omitempty" doc:"kind of node: worker, login (people work there, and no scheduler starts jobs) or one that a roll defines; default worker"`
+	Appliance string `json:"appliance,omitempty" doc:"kind of node: worker, login (people work there), data (it serves storage) or one that a roll defines. No scheduler starts jobs on login and data nodes; default worker"`
+	Boot      string `json:"boot,omitempty" enum:"clone,network" doc:"clone: each disk is a copy of the image. network: each node gets an empty disk and installs itself from the frontend; default clone"`
 }
 
 // quantity is api.Quantity's schema.

@@ -199,3 +199,16 @@ func TestReserveWaitsForRoom(t *testing.T) {
 		t.Errorf("it leads to %s", page.path)
 	}
 }
+
+func TestScratchOfTheFormIsOnTheClustersPage(t *testing.T) {
+	s := newStage(t, controltest.Options{})
+	v := s.visitor(s.token("studio"))
+	form := formOf(t, v.get("/reserve"))
+	form.Set("key", controltest.Key)
+	form.Set("scratch", "200GiB")
+	form.Set("over", "3")
+	v.post("/reserve/answer", form).wants(t, "Data nodes for scratch", "at most 2, the number of storage hosts")
+	form.Set("over", "2")
+	v.post("/reserve/answer", form).wants(t, "--scratch 200GiB --scratch-over 2")
+	v.post("/reserve", form).wants(t, "/scratch has 200GiB over 2 data nodes")
+}

@@ -52,6 +52,11 @@ srun --mpi=pmix -N2 ./hello </dev/null | sort
 sacct -X -n -P -o jobname,state | sort | uniq -c | sed 's/^ *//'
 `
 	farmRecordsSays = "1 hello|COMPLETED\n1 vcn-mpi|COMPLETED\n4 wrap|COMPLETED\n"
+	// farmMails waits for the mail about a job's end.
+	farmMails = `sbatch -J told --mail-type=END -o /dev/null --wrap true 2>&1 >/dev/null
+timeout 60 sh -c 'until grep -so "Name=told Ended" /var/mail/alice; do sleep 1; done'
+true
+`
 	// farmIsBusy leaves a job that ends only if it is started a second time.
 	farmIsBusy = `sbatch -J long -N2 -o /dev/null --wrap 'test -n "$SLURM_RESTART_COUNT" || sleep 900; srun hostname >>frames/after.txt' >/dev/null
 until squeue -h -t R -n long | grep -q .; do sleep 0.5; done
@@ -82,6 +87,9 @@ func TestFarm(t *testing.T) {
 	renderFrames(t, alice, "farm")
 	if got := alice.run(t, askMax, "farm", api.FrontendName, farmRecords); got != farmRecordsSays {
 		t.Errorf("the record of jobs says:\n%swant:\n%s", got, farmRecordsSays)
+	}
+	if got := alice.run(t, askMax, "farm", api.FrontendName, farmMails); got != "Name=told Ended\n" {
+		t.Errorf("the mail about a job says %q", got)
 	}
 
 	alice.run(t, convergeMax, "farm", api.FrontendName, farmIsBusy)

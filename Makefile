@@ -157,9 +157,10 @@ test-rooted: build ## tests with real links, guests and disks; as root
 	$(if $(NO_RACE),CGO_ENABLED=0 $(GO) test $(ROOTED_FLAGS) $(NO_RACE))
 
 # Their images have compilers, MPI and Python. To build and copy them takes longer than CI has.
+SCENARIOS ?= TestFarm|TestClass|TestAppliances
 .PHONY: scenarios
-scenarios: build test-images ## the farm and the class of the blueprints, with real guests; not a part of "make test"; as root
-	CGO_ENABLED=0 $(GO) test $(ROOTED_FLAGS),scenarios -run 'TestFarm|TestClass' -v ./test/e2e
+scenarios: build test-images ## the farm, the class, and a cluster of several appliances, with real guests; not a part of "make test"; as root
+	CGO_ENABLED=0 $(GO) test $(ROOTED_FLAGS),scenarios -run '$(SCENARIOS)' -v ./test/e2e
 
 # Go knows better than make what is out of date.
 build/vcn-lab: deps
@@ -191,6 +192,11 @@ bench: build test-images ## speed and memory, each beside a peer or the physical
 	CGO_ENABLED=0 $(GO) test -vet=off -ldflags=-w -run '^$$' -bench '$(BENCH_CALENDAR)' -skip '$(BENCH_SKIP)' -benchmem -timeout 30m ./daemon/control
 	CGO_ENABLED=0 $(GO) test -vet=off -ldflags=-w -run '^$$' -bench . -skip '$(BENCH_CALENDAR)|$(BENCH_SKIP)' -benchmem -benchtime 0.1s $(BENCH)
 	CGO_ENABLED=0 $(GO) test -vet=off -ldflags=-w -tags=rooted,hashicorpmetrics -p 1 -run '^$$' -bench . -skip Reserve -benchmem -benchtime 1x -timeout 20m $(BENCH_ROOTED) ./test/bench
+
+# They build some thirty images, and boot a cluster for each roll. ROLLS=slurm,oar measures only those.
+.PHONY: bench-rolls
+bench-rolls: build ## what each roll adds to images and boots, and five rolls in one image; as root
+	CGO_ENABLED=0 $(GO) test $(ROOTED_FLAGS),scenarios -run '^$$' -bench '$(if $(ROLLS),RollsAdd,Rolls)' -benchtime 1x ./test/bench -rolls '$(ROLLS)'
 
 test-bench: build ## benchmarks that need no guest and no lab, once at their smallest size; as root
 	CGO_ENABLED=0 $(GO) test -vet=off -ldflags=-w -timeout $(TIMEOUT) -short -run '^$$' -bench . -benchtime 1x $(BENCH)

@@ -375,9 +375,10 @@ type Roll struct {
 
 // RollSize is what a roll adds to an image that has the rolls which it requires.
 type RollSize struct {
-	Appliance string   `json:"appliance" enum:"frontend,worker"`
-	Size      Quantity `json:"size" doc:"as measured; of an added roll what its packages take, with those that they need"`
-	SizeBytes int64    `json:"sizeBytes"`
+	Appliance   string   `json:"appliance" enum:"frontend,worker"`
+	Size        Quantity `json:"size" doc:"as measured; of an added roll what its packages take, with those that they need"`
+	SizeBytes   int64    `json:"sizeBytes"`
+	BootSeconds *int     `json:"bootSeconds,omitempty" doc:"seconds of an emulated processor that it adds to a node's first boot; not there where that was not measured"`
 }
 
 // RollPart is what a roll brings to one appliance.

@@ -13,7 +13,7 @@ import (
 // rollRoutes has the rolls of a host.
 func (f *fakeAPI) rollRoutes(m *http.ServeMux) {
 	slurm := api.Roll{Name: "slurm", Version: "1.0", Description: "Slurm scheduler", Requires: []string{"base", "home"}, Appliances: []string{"frontend", "worker"},
-		Adds: []api.RollSize{{Appliance: "frontend", Size: 35 << 20, SizeBytes: 35 << 20}, {Appliance: "worker", Size: 27_500_000, SizeBytes: 27_500_000}}}
+		Adds: []api.RollSize{{Appliance: "frontend", Size: 35 << 20, SizeBytes: 35 << 20, BootSeconds: new(3)}, {Appliance: "worker", Size: 27_500_000, SizeBytes: 27_500_000}}}
 	var added []api.Roll
 	m.HandleFunc("GET "+api.PathRolls, func(w http.ResponseWriter, r *http.Request) {
 		fakeAnswer(w, 200, api.List[api.Roll]{Items: append(slices.Clone(added), slurm)})

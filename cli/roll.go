@@ -19,9 +19,10 @@ everybody, and projects for themselves. docs/rolls.md says how to write one.`,
 		examples("List the rolls", "vcnctl roll list", "Add a roll of your own", "vcnctl roll check ./render && vcnctl roll add ./render",
 			"Reserve a cluster with it", "vcnctl reserve mine --workers 4 --for 8h --rolls slurm,render"),
 		listOf(a, "List the rolls", `Lists the rolls that a specification may name, with who added them. The others come with vcn.
-FRONTEND and WORKER say what a roll adds to the image of such a node, beside the rolls that it
-requires. Of an added roll this is what its packages take, if the host that answers has lists
-of packages.`, "vcnctl roll list",
+FRONTEND and WORKER say what a roll adds to the image and to the first boot of such a node, beside
+the rolls that it requires. Seconds are there where they were measured, on an emulated
+processor. An added roll has only the size of its packages, if the host that answers has
+lists of packages.`, "vcnctl roll list",
 			func(ctx context.Context, c *client.Client) ([]api.Roll, error) { return c.ListRolls(ctx) },
 			[]string{"NAME", "VERSION", "FRONTEND", "WORKER", "APPLIANCES", "REQUIRES", "ADDED", "DESCRIPTION"},
 			func(r api.Roll) []string {
@@ -31,12 +32,15 @@ of packages.`, "vcnctl roll list",
 		a.rollShowCommand(), a.rollCheckCommand(), a.rollAddCommand(), a.rollRemoveCommand())
 }
 
-// rollAdds returns what a roll adds to the image of an appliance, such as +350MiB; empty if the host
+// rollAdds returns what a roll adds to a node of an appliance, such as +350MiB +2s; empty if the host
 // does not know it.
 func rollAdds(r api.Roll, appliance string) string {
 	i := slices.IndexFunc(r.Adds, func(s api.RollSize) bool { return s.Appliance == appliance })
 	if i < 0 {
 		return ""
+	}
+	if boot := r.Adds[i].BootSeconds; boot != nil {
+		return fmt.Sprintf("+%s +%ds", r.Adds[i].Size.Short(), *boot)
 	}
 	return "+" + r.Adds[i].Size.Short()
 }
@@ -78,7 +82,7 @@ func (a *app) rollShowCommand() *cobra.Command {
 func (a *app) showRoll(r api.Roll) {
 	a.pairs("Name", r.Name, "Version", r.Version, "Description", r.Description,
 		"Requires", strings.Join(r.Requires, ", "), "Conflicts", strings.Join(r.Conflicts, ", "), "Digest", r.Digest, "Added", a.rollAdded(r),
-		"Frontend's image", rollAdds(r, "frontend"), "Worker's image", rollAdds(r, "worker"))
+		"On the frontend", rollAdds(r, "frontend"), "On a worker", rollAdds(r, "worker"))
 	for _, p := range r.Brings {
 		where := "On nodes of appliance " + p.Appliance
 		if p.Appliance == "*" {

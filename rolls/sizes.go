@@ -10,26 +10,37 @@ import (
 //go:embed sizes.txt
 var sizesText string
 
-var sizes = sync.OnceValue(func() map[string]map[string]int64 {
-	all := map[string]map[string]int64{}
+// Cost is what a roll adds to a node, beside the rolls that it requires.
+type Cost struct {
+	Bytes       int64 // of the image
+	BootSeconds *int  // of an emulated processor, until the node is first ready; nil if not measured
+}
+
+var costs = sync.OnceValue(func() map[string]map[string]Cost {
+	all := map[string]map[string]Cost{}
 	for line := range strings.Lines(sizesText) {
 		var id string
-		var frontend, worker int64
+		var frontend, worker Cost
 		if strings.HasPrefix(line, "#") {
 			continue
 		}
-		if _, err := fmt.Sscan(line, &id, &frontend, &worker); err != nil {
+		fields := []any{&id, &frontend.Bytes, &worker.Bytes}
+		if len(strings.Fields(line)) > len(fields) {
+			frontend.BootSeconds, worker.BootSeconds = new(int), new(int)
+			fields = append(fields, frontend.BootSeconds, worker.BootSeconds)
+		}
+		if _, err := fmt.Sscan(line, fields...); err != nil {
 			panic(fmt.Sprintf("rolls: sizes.txt: %q: %v", line, err))
 		}
-		all[id] = map[string]int64{ApplianceFrontend: frontend << 20, ApplianceWorker: worker << 20}
+		frontend.Bytes, worker.Bytes = frontend.Bytes<<20, worker.Bytes<<20
+		all[id] = map[string]Cost{ApplianceFrontend: frontend, ApplianceWorker: worker}
 	}
 	return all
 })
 
-// MeasuredSize returns how many bytes a built-in roll, such as slurm@1.2, adds to the image of a
-// frontend or a worker. ok is false for rolls that were not measured: those of every cluster, and
-// older versions.
-func MeasuredSize(id, appliance string) (bytes int64, ok bool) {
-	bytes, ok = sizes()[id][appliance]
-	return bytes, ok
+// MeasuredCost returns what a built-in roll, such as slurm@1.2, adds to a frontend or a worker. ok is
+// false for rolls that were not measured: those of every cluster, and older versions.
+func MeasuredCost(id, appliance string) (c Cost, ok bool) {
+	c, ok = costs()[id][appliance]
+	return c, ok
 }

@@ -15,12 +15,12 @@ func TestEachBuiltinRollWasMeasured(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		_, ok := MeasuredSize(r.ID(), ApplianceWorker)
+		_, ok := MeasuredCost(r.ID(), ApplianceWorker)
 		if always := slices.Contains(DefaultRolls, name); ok == always {
-			t.Errorf("%s in sizes.txt: %v, want %v: build its images, and write down what they have more", r.ID(), ok, !always)
+			t.Errorf("%s in sizes.txt: %v, want %v: make bench-rolls prints its line", r.ID(), ok, !always)
 		}
 	}
-	if _, ok := MeasuredSize("slurm@0", ApplianceFrontend); ok {
+	if _, ok := MeasuredCost("slurm@0", ApplianceFrontend); ok {
 		t.Error("a version that nobody measured has a size")
 	}
 }

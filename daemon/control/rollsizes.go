@@ -37,11 +37,11 @@ func (w *weighing) add(catalog *rolls.Catalog, r *rolls.Roll, place int) {
 	}
 }
 
-// measured returns what a built-in roll adds to images.
+// measured returns what a built-in roll adds to images and boots.
 func measured(r *rolls.Roll) (out []api.RollSize) {
 	for _, appliance := range appliances {
-		if size, ok := rolls.MeasuredSize(r.ID(), appliance); ok {
-			out = append(out, api.RollSize{Appliance: appliance, Size: api.Quantity(size), SizeBytes: size})
+		if c, ok := rolls.MeasuredCost(r.ID(), appliance); ok {
+			out = append(out, api.RollSize{Appliance: appliance, Size: api.Quantity(c.Bytes), SizeBytes: c.Bytes, BootSeconds: c.BootSeconds})
 		}
 	}
 	return out

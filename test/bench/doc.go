@@ -13,5 +13,7 @@
 // (default .cache). The first run of BenchmarkProvision builds the images, outside of what
 // is timed. The idle hosts need none.
 //
+// BenchmarkRollsAdd and BenchmarkFiveRolls take long, and are also behind the tag "scenarios".
+//
 // Decisions: docs/design/testing.md. Results: docs/figures.md.
 package bench

@@ -1,7 +1,6 @@
 package reference
 
 import (
-	"bytes"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -37,14 +36,20 @@ func TestSoftwarePageIsFresh(t *testing.T) {
 		}
 		page = before + fmt.Sprintf(partBegin, name) + text + partEnd + after
 	}
+	keepFresh(t, file, page)
+}
+
+// keepFresh compares a file with what it should hold. With -update it writes that.
+func keepFresh(t *testing.T, file, page string) {
+	t.Helper()
 	if *update {
 		if err := os.WriteFile(file, []byte(page), 0o644); err != nil {
 			t.Fatal(err)
 		}
 		return
 	}
-	if !bytes.Equal(committed, []byte(page)) {
-		t.Error("docs/software.md is stale: make update")
+	if committed, err := os.ReadFile(file); err != nil || string(committed) != page {
+		t.Errorf("docs/%s is stale: make update", filepath.Base(file))
 	}
 }
 
@@ -58,7 +63,7 @@ func rollTable(t *testing.T, catalog *rolls.Catalog) string {
 		if err != nil {
 			t.Fatal(err)
 		}
-		row := []string{"`" + name + "`", r.Description}
+		row := []string{"[`" + name + "`](builtin-rolls.md#" + name + ")", r.Description}
 		for _, appliance := range []string{"*", rolls.ApplianceFrontend, rolls.ApplianceWorker} {
 			packages := slices.Sorted(slices.Values(r.Apply[appliance].Packages))
 			if name == "base" {
@@ -71,23 +76,30 @@ func rollTable(t *testing.T, catalog *rolls.Catalog) string {
 	return b.String()
 }
 
-// sizeTable says what each built-in roll adds to images.
+// sizeTable says what each built-in roll adds to images and boots.
 func sizeTable(t *testing.T, catalog *rolls.Catalog) string {
 	t.Helper()
 	var b strings.Builder
-	b.WriteString("| roll | frontend | worker |\n|---|---|---|\n")
+	b.WriteString("| roll | frontend's image | worker's image | frontend's boot | worker's boot |\n|---|---|---|---|---|\n")
 	for _, name := range catalog.Names() {
 		r, err := catalog.Get(name)
 		if err != nil {
 			t.Fatal(err)
 		}
-		frontend, ok := rolls.MeasuredSize(r.ID(), rolls.ApplianceFrontend)
-		worker, _ := rolls.MeasuredSize(r.ID(), rolls.ApplianceWorker)
+		frontend, ok := rolls.MeasuredCost(r.ID(), rolls.ApplianceFrontend)
+		worker, _ := rolls.MeasuredCost(r.ID(), rolls.ApplianceWorker)
 		if ok {
-			fmt.Fprintf(&b, "| `%s` | %s | %s |\n", name, mib(frontend), mib(worker))
+			fmt.Fprintf(&b, "| `%s` | %s | %s | %s | %s |\n", name, mib(frontend.Bytes), mib(worker.Bytes), seconds(frontend.BootSeconds), seconds(worker.BootSeconds))
 		}
 	}
 	return b.String()
+}
+
+func seconds(n *int) string {
+	if n == nil {
+		return "not measured"
+	}
+	return fmt.Sprintf("%d s", *n)
 }
 
 func mib(bytes int64) string {

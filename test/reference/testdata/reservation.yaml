@@ -3,11 +3,12 @@ project: studio
 slot: {start: 2030-12-01T09:00, latest: 2030-12-01T18:00, for: 30d, zone: Europe/Berlin}
 frontend: {cpus: 2, memory: 4GiB, disk: 240GiB}
 workers:
-  - {name: compute, count: 100, cpus: 4, memory: 8GiB, disk: 40GiB, appliance: worker}
+  - {name: compute, count: 100, cpus: 4, memory: 8GiB, disk: 40GiB, appliance: worker, boot: network}
   - {name: bigmem, count: 2, cpus: 8, memory: 64GiB}
 rolls: [slurm]
 packages: [gfortran, python3-numpy]
 home: 200GiB
+scratch: {size: 200GiB, over: 4}
 volumes: [{name: results, mount: /data}]
 expose: [443, 60000-60010/udp]
 users:

@@ -1,0 +1,76 @@
+package reference
+
+import (
+	"fmt"
+	"path/filepath"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+
+	"vcn/rolls"
+)
+
+const rollsIntro = `# Built-in rolls
+
+<!-- written by make update, from each roll.yaml -->
+
+This page lists what each roll puts on each kind of node. [Software](software.md) says how to use the rolls, and
+[Rolls](rolls.md) explains their parts.
+`
+
+func TestPageOfBuiltinRollsIsFresh(t *testing.T) {
+	catalog, err := rolls.Builtin()
+	if err != nil {
+		t.Fatal(err)
+	}
+	var b strings.Builder
+	b.WriteString(rollsIntro)
+	for _, name := range catalog.Names() {
+		r, err := catalog.Get(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		describeRoll(&b, r)
+	}
+	keepFresh(t, filepath.Join("..", "..", "docs", "builtin-rolls.md"), b.String())
+}
+
+func describeRoll(b *strings.Builder, r *rolls.Roll) {
+	fmt.Fprintf(b, "\n## %s\n\nVersion %s: %s.\n\n| nodes | part | content |\n|---|---|---|\n", r.Name, r.Version, r.Description)
+	nodes := "all"
+	row := func(part string, items []string) {
+		if len(items) > 0 {
+			fmt.Fprintf(b, "| %s | %s | `%s` |\n", nodes, part, strings.ReplaceAll(strings.Join(items, "`, `"), "|", `\|`))
+		}
+	}
+	row("requires", r.Requires)
+	row("conflicts with", r.Conflicts)
+	for _, name := range r.Appliances() {
+		a := r.Apply[name]
+		alike := slices.DeleteFunc(r.Appliances(), func(other string) bool { return !reflect.DeepEqual(r.Apply[other], a) })
+		if alike[0] != name {
+			continue
+		}
+		nodes = strings.Replace(strings.Join(alike, ", "), rolls.AnyAppliance, "all", 1)
+		row("packages", a.Packages)
+		row("services", a.Enable)
+		row("masked services", a.Disable)
+		row("files of the image", pathsOf(a.Files, false))
+		row("files of the seed", pathsOf(a.Seed, false))
+		row("live files", pathsOf(a.Seed, true))
+		row("scripts of the image", a.Scripts)
+		row("scripts of the first boot", a.FirstRun)
+		row("ready when", a.Ready)
+		row("after a change", a.Reload)
+	}
+}
+
+func pathsOf(files []rolls.FileSpec, live bool) (paths []string) {
+	for _, f := range files {
+		if f.Live == live {
+			paths = append(paths, f.Path)
+		}
+	}
+	return paths
+}

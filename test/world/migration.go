@@ -16,6 +16,7 @@ import (
 // Memory has another host send the memory of a node. That host goes on with it when this one dies.
 func (s peer) Memory(ctx context.Context, id, ticket string, _ io.ReadCloser) (io.ReadCloser, error) {
 	h, w := s.p.h, s.p.h.w
+	actorOf(ctx).inTurn() // a timer wakes it for each further try
 	actorOf(ctx).wait(h.takes(), "ask for memory")
 	from := w.host(id)
 	if !h.talksWith(from) {

@@ -259,12 +259,11 @@ Acquire::Check-Valid-Until "false";
 	}
 }
 
-func TestParseInst(t *testing.T) {
-	got := parseInst(`NOTE: This is only a simulation!
-Inst libc6 (2.36-9+deb12u14 Debian:12.15/oldstable [amd64]) []
-Inst qemu-guest-agent [1:7.0] (1:7.2+dfsg-7 Debian:12.15/oldstable, Debian-Security:12/oldstable-security [amd64])
-Inst ca-certificates (20230311 Debian:12.15/oldstable [all])
-Conf libc6 (2.36-9+deb12u14 Debian:12.15/oldstable [amd64])
+func TestDownloadsNameTheirPackages(t *testing.T) {
+	got := parseDownloads(`Need to get 3365 kB of archives.
+'http://mirror.example/pool/main/g/glibc/libc6_2.36-9%2bdeb12u14_amd64.deb' libc6_2.36-9+deb12u14_amd64.deb 2757936 MD5Sum:00
+'http://mirror.example/pool/main/q/qemu/qemu-guest-agent_7.2%2bdfsg-7_amd64.deb' qemu-guest-agent_1%3a7.2+dfsg-7_amd64.deb 454000
+'http://mirror.example/certificates.deb' ca-certificates_20230311_all.deb 153456 SHA256:00
 `)
 	want := []Package{{Name: "libc6", Version: "2.36-9+deb12u14", Arch: "amd64"},
 		{Name: "qemu-guest-agent", Version: "1:7.2+dfsg-7", Arch: "amd64"}, {Name: "ca-certificates", Version: "20230311", Arch: "all"}}

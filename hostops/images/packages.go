@@ -62,7 +62,8 @@ func (b *builder) fetch(ctx context.Context, names []string, full, all []Package
 	if err := b.pool.fetch(ctx, names, pick(all, full), say); err != nil {
 		return err
 	}
-	return b.pool.fetch(ctx, b.baseNames, pick(all, b.basePackages), say)
+	onlyBase := slices.DeleteFunc(pick(all, b.basePackages), func(p Package) bool { return listed(full, p) })
+	return b.pool.fetch(ctx, b.baseNames, onlyBase, say)
 }
 
 // union returns both lists' packages, each once, sorted.
@@ -76,11 +77,15 @@ func union(a, b []Package) []Package {
 func pick(all, some []Package) []Package {
 	var ps []Package
 	for _, p := range all {
-		if slices.ContainsFunc(some, func(q Package) bool { return q.Name == p.Name && q.Version == p.Version }) {
+		if listed(some, p) {
 			ps = append(ps, p)
 		}
 	}
 	return ps
+}
+
+func listed(ps []Package, p Package) bool {
+	return slices.ContainsFunc(ps, func(q Package) bool { return q.Name == p.Name && q.Version == p.Version })
 }
 
 func (b *builder) repo() string { return filepath.Join(b.work, "repo") }

@@ -156,12 +156,21 @@ func (s *Server) serveDocs(w http.ResponseWriter, _ *http.Request) {
 	// Nothing may be loaded from anywhere, which also keeps this page honest.
 	h.Set("Content-Security-Policy", "default-src 'none'; style-src 'unsafe-inline'")
 	h.Set("X-Content-Type-Options", "nosniff")
-	w.Write(s.docs)
+	writeDocument(w, s.docs)
 }
 
 func (s *Server) serveOpenAPI(w http.ResponseWriter, _ *http.Request) {
 	w.Header().Set("Content-Type", "application/openapi+json")
-	w.Write(s.openapi)
+	writeDocument(w, s.openapi)
+}
+
+func writeDocument(w http.ResponseWriter, document func() ([]byte, error)) {
+	text, err := document()
+	if err != nil {
+		writeProblem(w, err)
+		return
+	}
+	w.Write(text)
 }
 
 var docTemplate = template.Must(template.New("docs").Parse(`<!doctype html>

@@ -21,7 +21,7 @@ const committed = "../../docs/openapi.json"
 
 func TestOpenAPIDocumentIsCommitted(t *testing.T) {
 	w := newWorld(t, controltest.Options{}, 1)
-	got := append(w.hosts[controltest.HostID(0)].server.OpenAPI(), '\n')
+	got := append(w.ask(controltest.HostID(0), "", "GET", "/openapi.json", nil).body, '\n')
 	if *update {
 		if err := os.WriteFile(committed, got, 0o644); err != nil {
 			t.Fatal(err)

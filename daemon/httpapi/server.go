@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/http"
 	"runtime/debug"
+	"sync"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -189,8 +190,8 @@ type Server struct {
 	local    *http.ServeMux // the /v1 operations, on this host's state
 	public   http.Handler
 	internal http.Handler
-	docs     []byte
-	openapi  []byte
+	docs     func() ([]byte, error)
+	openapi  func() ([]byte, error)
 	policy   claims.Set        // claimed by who reads the policy to change it
 	repeats  map[string]repeat // when requests may be sent again, by pattern of local
 	requests *prometheus.CounterVec
@@ -224,13 +225,9 @@ func New(cfg Config) (*Server, error) {
 	s.api.UseMiddleware(s.guard, s.checkQuery)
 	s.registerOperations()
 	s.local.HandleFunc("/", s.noRoute)
-	var err error
-	if s.openapi, err = json.MarshalIndent(s.api.OpenAPI(), "", " "); err != nil {
-		return nil, fmt.Errorf("encode OpenAPI document: %w", err)
-	}
-	if s.docs, err = renderDocs(s.api.OpenAPI()); err != nil {
-		return nil, err
-	}
+	// Most hosts are never asked for these two, and making them would be most of a server's start.
+	s.openapi = sync.OnceValues(func() ([]byte, error) { return json.MarshalIndent(s.api.OpenAPI(), "", " ") })
+	s.docs = sync.OnceValues(func() ([]byte, error) { return renderDocs(s.api.OpenAPI()) })
 	s.public, s.internal = s.publicMux(), s.internalMux()
 	return s, nil
 }
@@ -244,9 +241,6 @@ func (s *Server) Public() http.Handler { return s.public }
 // Internal is the handler of the mTLS listener: the agents' routes, and what
 // other hosts forward. The caller adds its own routes beside it.
 func (s *Server) Internal() http.Handler { return s.internal }
-
-// OpenAPI is the OpenAPI 3.1 document, in JSON.
-func (s *Server) OpenAPI() []byte { return s.openapi }
 
 func (s *Server) publicMux() http.Handler {
 	mux := http.NewServeMux()

@@ -73,6 +73,7 @@ func TestLife(t *testing.T) {
 	step("bad input is refused and changes nothing", l.badInput)
 	need("the leader is killed while a cluster is provisioning", l.leaderWhileProvisioning)
 	need("a second cluster is booked for a time to come", l.bookBeta)
+	step("nodes have random addresses until their owner turns them off", l.fixedAddresses)
 	step("the leader is killed while a cluster is active", l.leaderWhileActive)
 	need("the second cluster is provisioned before its slot and active at its start", l.betaStarts)
 	step("a token that expired is refused", l.expired) // while nothing is due
@@ -93,6 +94,7 @@ func TestLife(t *testing.T) {
 	step("notices are shown until they are taken away", l.notices)
 	step("nodes that their owner reboots keep what he has changed", l.reboots)
 	step("a worker is restarted, stopped and started from outside", l.power)
+	step("the owner's kernel setting has outlived the reboot", l.addressesStayFixed)
 	need("a worker joins under a job, and leaves only when its job has ended", l.growAndShrink)
 	need("a parked cluster comes back with what is on its disks", l.parkAndResume)
 	step("what is asked for is offered, held, waited for and changed", l.calendar)

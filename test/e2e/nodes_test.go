@@ -46,6 +46,21 @@ func (l *life) promised(t *testing.T) {
 	}
 }
 
+// fixedAddresses has the owner turn random addresses off, as people do who compare measurements. An
+// emulated node then starts programs in less than half the time, which shortens all later steps.
+func (l *life) fixedAddresses(t *testing.T) {
+	l.each(t, convergeMax, "alpha", namesOf(l.alpha), `until read -r now </proc/sys/kernel/randomize_va_space && [ $now = 2 ]; do sleep 1; done
+sudo sh -ec 'f=/etc/sysctl.d/90-fixed.conf; echo kernel.randomize_va_space=0 >$f; sync $f; sysctl -qp $f'`)
+}
+
+// addressesStayFixed looks at the frontend, which has booted since fixedAddresses.
+func (l *life) addressesStayFixed(t *testing.T) {
+	const script = "sudo systemctl start vcn-late.service; cat /proc/sys/kernel/randomize_va_space\n"
+	if got := l.run(t, convergeMax, "alpha", api.FrontendName, script); got != "0\n" {
+		t.Errorf("the owner has set kernel.randomize_va_space to 0, and it is %q", got)
+	}
+}
+
 // frames is an array job, each part of which writes a file. (sbatch --wait looks too seldom.)
 const frames = `mkdir frames
 sbatch --array=1-4 -o /dev/null --wrap 'echo frame $SLURM_ARRAY_TASK_ID >frames/$SLURM_ARRAY_TASK_ID.txt'

@@ -125,7 +125,8 @@ func (b *builder) packGuestRolls(ctx context.Context) error {
 func quote(s string) string { return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'" }
 
 // guestScript runs the machine without any network, as a user who owns nothing. It has the files
-// open already.
+// open already. Emulated programs start sooner without random addresses, which protect nobody in
+// there: only the project's own scripts run, as root.
 const guestScript = `exec 3<>"$OUT/root.img" 6<"$OUT/root.img" 4<"$OUT/kernel" 5<"$OUT/initrd"
 if [ "$ACCEL" = kvm ]; then cpu=host groups="--groups kvm"; else cpu=max,-erms groups=--clear-groups; fi
 exec setpriv --reuid nobody --regid nogroup $groups --no-new-privs --bounding-set -all \
@@ -134,7 +135,7 @@ exec setpriv --reuid nobody --regid nogroup $groups --no-new-privs --bounding-se
 	-sandbox on,obsolete=deny,elevateprivileges=deny,spawn=deny,resourcecontrol=deny \
 	-add-fd fd=3,set=1 -add-fd fd=6,set=1 -drive file=/dev/fdset/1,format=raw,if=virtio,cache=unsafe,discard=unmap \
 	-kernel /proc/self/fd/4 -initrd /proc/self/fd/5 \
-	-append "console=ttyS0 panic=-1 quiet net.ifnames=0 vcn.seed=none vcn.init=/var/lib/vcn/build/run"
+	-append "console=ttyS0 panic=-1 quiet norandmaps cryptomgr.notests net.ifnames=0 vcn.seed=none vcn.init=/var/lib/vcn/build/run"
 `
 
 // guestRolls applies the rolls of a project to the finished disk, in a machine.

@@ -32,7 +32,7 @@ const (
 	// cmdline: cards are named by the init; a kernel that is lost says so and ends.
 	cmdline = "console=ttyS0 quiet loglevel=4 net.ifnames=0 panic=-1 oops=panic random.trust_cpu=on cryptomgr.notests rcupdate.rcu_expedited=1 8250.nr_uarts=1"
 	// cmdlineTCG leaves out what is slow on an emulated processor.
-	cmdlineTCG = " mitigations=off norandmaps no_timer_check modprobe.blacklist=kvm,kvm_amd,kvm_intel,aesni_intel,ghash_clmulni_intel," +
+	cmdlineTCG = " mitigations=off norandmaps init_on_alloc=0 no_timer_check modprobe.blacklist=kvm,kvm_amd,kvm_intel,aesni_intel,ghash_clmulni_intel," +
 		"sha512_ssse3,sha256_ssse3,sha1_ssse3,crct10dif_pclmul,ata_piix,ata_generic,acpi_cpufreq,powernow_k8,serio_raw,pcspkr,psmouse,mousedev,joydev,evdev,i2c_piix4,floppy"
 )
 

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 )
 
@@ -85,8 +86,8 @@ type file struct {
 	lines      int
 }
 
-func parseTree(t *testing.T) []file {
-	t.Helper()
+// parsed reads all Go files, once for all tests.
+var parsed = sync.OnceValues(func() ([]file, error) {
 	root := filepath.Join("..", "..")
 	var files []file
 	err := filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
@@ -105,7 +106,7 @@ func parseTree(t *testing.T) []file {
 			return err
 		}
 		fset := token.NewFileSet()
-		f, err := parser.ParseFile(fset, path, src, parser.ParseComments)
+		f, err := parser.ParseFile(fset, path, src, parser.ParseComments|parser.SkipObjectResolution)
 		if err != nil {
 			return err
 		}
@@ -119,6 +120,12 @@ func parseTree(t *testing.T) []file {
 		})
 		return nil
 	})
+	return files, err
+})
+
+func parseTree(t *testing.T) []file {
+	t.Helper()
+	files, err := parsed()
 	if err != nil {
 		t.Fatalf("read the tree: %v", err)
 	}

@@ -21,7 +21,7 @@ const (
 )
 
 // running is a cluster that was made before the upgrades. A program on its worker writes the
-// time since the worker's boot into a home of the frontend, five times a second.
+// time since the worker's boot into a home of the frontend, once a second.
 type running struct {
 	*walk
 	key string
@@ -29,7 +29,7 @@ type running struct {
 
 const (
 	keptName = "kept"
-	beat     = `setsid sh -c 'while read -r up _ </proc/uptime; do echo "$up"; sleep 0.2; done >>~/beats' >/dev/null 2>&1 </dev/null &`
+	beat     = `setsid sh -c 'while read -r up _ </proc/uptime; do echo "$up"; sleep 1; done >>~/beats' >/dev/null 2>&1 </dev/null &`
 )
 
 func (w *walk) cluster(ctx context.Context) *running {

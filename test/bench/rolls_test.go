@@ -95,11 +95,13 @@ type nodeCost struct {
 }
 
 // BenchmarkRollsAdd prints the lines of rolls/sizes.txt. It compares a cluster of 1+1 nodes that has a
-// roll with one that has only what the roll requires.
+// roll with one that has only the rolls which it requires. Both boot at the same time, because a
+// machine's speed changes from minute to minute by more than most rolls add.
 func BenchmarkRollsAdd(b *testing.B) {
 	cache, bin := rollPlaces(b)
 	host := testbed.Default()[0]
 	host.Classes = append(host.Classes, api.ClassStorage) // one host copies no images
+	host.Memory *= 2
 	t, err := testbed.New(testbed.Config{Name: "vcnr", Dir: filepath.Join(cache, "rolls"), Subnet: 19,
 		Hosts: []testbed.HostConfig{host}, Bin: bin, ImageCache: filepath.Join(cache, "cache")})
 	check(b, err)
@@ -111,25 +113,12 @@ func BenchmarkRollsAdd(b *testing.B) {
 
 	ctx, stop := signal.NotifyContext(b.Context(), os.Interrupt) // Ctrl-C takes the testbed down
 	defer stop()
-	pairs, sets := rollSets(b)
-	// Images are built while clusters boot. That saves time, and processor seconds change little.
-	built := make(chan error, len(sets))
-	go func() {
-		for _, set := range sets {
-			_, err := t.Vcnctl(ctx, "image", "build", "--rolls", set)
-			built <- err
-		}
-	}()
-	costs := map[string][2]nodeCost{}
-	for _, set := range sets {
-		check(b, <-built)
-		costs[set] = clusterCost(ctx, b, t, set, key+".pub")
-		fmt.Printf("%s: %v, load %s\n", set, costs[set], loadNow())
-	}
-	for _, p := range pairs {
-		with, without := costs[p.with], costs[p.without]
+	for _, p := range rollPairs(b) {
+		costs := pairCosts(ctx, b, t, p, key+".pub")
+		without, with := costs[0], costs[1]
 		mib := func(i int) int64 { return max(with[i].bytes-without[i].bytes, 0) >> 20 }
 		seconds := func(i int) float64 { return max(with[i].boot-without[i].boot, 0).Seconds() }
+		fmt.Printf("%s: %v, without it %v, load %s\n", p.id, with, without, loadNow())
 		note("%s\t%d\t%d\t%.0f\t%.0f", p.id, mib(0), mib(1), seconds(0), seconds(1))
 	}
 }
@@ -137,18 +126,14 @@ func BenchmarkRollsAdd(b *testing.B) {
 // rollPair names the two sets of rolls whose difference is one roll.
 type rollPair struct{ id, without, with string }
 
-// rollSets returns a pair for each roll that is to be measured, and all their sets, each once.
-func rollSets(b *testing.B) (pairs []rollPair, sets []string) {
+// rollPairs returns a pair for each roll that is to be measured.
+func rollPairs(b *testing.B) (pairs []rollPair) {
 	catalog, err := rolls.Builtin()
 	check(b, err)
 	set := func(names ...string) string {
 		recipe, err := catalog.Resolve(names, rolls.ApplianceFrontend)
 		check(b, err)
-		s := strings.Join(recipe.Names(), ",")
-		if !slices.Contains(sets, s) {
-			sets = append(sets, s)
-		}
-		return s
+		return strings.Join(recipe.Names(), ",")
 	}
 	names := catalog.Names()
 	if *onlyRolls != "" {
@@ -161,15 +146,57 @@ func rollSets(b *testing.B) (pairs []rollPair, sets []string) {
 			pairs = append(pairs, rollPair{r.ID(), set(r.Requires...), set(name)})
 		}
 	}
-	return pairs, sets
+	return pairs
 }
 
 func (c nodeCost) String() string { return fmt.Sprintf("%d MiB %.1f s", c.bytes>>20, c.boot.Seconds()) }
 
-// clusterCost boots a cluster with some rolls, and returns the costs of its frontend and its worker.
-func clusterCost(ctx context.Context, b *testing.B, t *testbed.Testbed, set, key string) (costs [2]nodeCost) {
+// pairCosts boots the cluster without a roll and the one with it. It returns the costs of the frontend
+// and the worker of each.
+func pairCosts(ctx context.Context, b *testing.B, t *testbed.Testbed, p rollPair, key string) (costs [2][2]nodeCost) {
 	ctx, cancel := context.WithTimeout(ctx, imagesMax)
 	defer cancel()
+	sets, names := [2]string{p.without, p.with}, [2]string{"without", "with"}
+	for c, set := range sets {
+		costs[c] = imageCosts(ctx, b, t, set)
+	}
+	var clusters [2]api.Reservation
+	for c, set := range sets {
+		var err error
+		clusters[c], err = query[api.Reservation](ctx, t, "reserve", names[c], "--project", "bench", "--for", "1h", "--rolls", set,
+			"--frontend-memory", "2GiB", "--memory", "2GiB", "--user", "alice", "--key", key)
+		check(b, err)
+	}
+	// testbed.Wait looks too seldom for a measurement.
+	for booting := true; booting; time.Sleep(100 * time.Millisecond) {
+		if ctx.Err() != nil {
+			explain(b, t, names[1])
+			b.Fatalf("the nodes with %s are not ready", p.with)
+		}
+		booting = false
+		for c, r := range clusters {
+			for i, n := range r.Nodes {
+				if costs[c][i].boot == 0 {
+					costs[c][i].boot, booting = bootCost(ctx, b, t.Hosts[0], r.ID, n.Name), true
+				}
+			}
+		}
+	}
+	for _, r := range clusters {
+		_, err := t.Vcnctl(ctx, "release", r.ID)
+		check(b, err)
+	}
+	check(b, testbed.Wait(ctx, releaseMax, "both clusters to end", func() (bool, string) {
+		leases, err := query[api.List[api.Lease]](ctx, t, "lease", "list")
+		return err == nil && len(leases.Items) == 0, fmt.Sprint(leases.Items, err)
+	}))
+	return costs
+}
+
+// imageCosts builds the frontend's and the worker's image of some rolls, and returns their sizes.
+func imageCosts(ctx context.Context, b *testing.B, t *testbed.Testbed, set string) (costs [2]nodeCost) {
+	_, err := t.Vcnctl(ctx, "image", "build", "--rolls", set)
+	check(b, err)
 	built, err := query[api.List[api.Image]](ctx, t, "image", "list")
 	check(b, err)
 	for _, im := range built.Items {
@@ -177,25 +204,6 @@ func clusterCost(ctx context.Context, b *testing.B, t *testbed.Testbed, set, key
 			costs[slices.Index([]string{rolls.ApplianceFrontend, rolls.ApplianceWorker}, im.Appliance)].bytes = int64(im.Size)
 		}
 	}
-	r, err := query[api.Reservation](ctx, t, "reserve", slurmCluster, "--project", "bench", "--for", "1h", "--rolls", set,
-		"--frontend-memory", "2GiB", "--memory", "2GiB", "--user", "alice", "--key", key)
-	check(b, err)
-	// testbed.Wait looks too seldom for a measurement.
-	for costs[0].boot == 0 || costs[1].boot == 0 {
-		if ctx.Err() != nil {
-			explain(b, t, slurmCluster)
-			b.Fatalf("the nodes with %s are not ready", set)
-		}
-		time.Sleep(50 * time.Millisecond)
-		for i, n := range r.Nodes {
-			if costs[i].boot == 0 {
-				costs[i].boot = bootCost(ctx, b, t.Hosts[0], r.ID, n.Name)
-			}
-		}
-	}
-	_, err = t.Vcnctl(ctx, "watch", slurmCluster) // a cluster that is not ready yet would be cancelled, and not end
-	check(b, err)
-	release(b, t, map[string]time.Duration{})
 	return costs
 }
 
@@ -208,7 +216,7 @@ func bootCost(ctx context.Context, b *testing.B, h *testbed.Host, reservation, n
 	running, err := processes(ctx, h, "qemu-system-x86_64")
 	check(b, err)
 	for pid, args := range running {
-		if strings.Contains(strings.Join(args, " "), "-"+node+",") {
+		if strings.Contains(strings.Join(args, " "), filepath.Join(reservation, node)+"/") {
 			u, err := usageOf(pid)
 			check(b, err)
 			return u.cpu

@@ -44,7 +44,7 @@ DEMO = build/vcn-demo
 help: ## print the targets
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /\1\t/' | expand -t 14
 
-deps: build-deps ## install what is missing (Debian packages, Go)
+deps: build-deps ## install the Debian packages and the Go that the demo needs
 	@deploy/install-deps
 
 test-deps: build-deps
@@ -87,7 +87,7 @@ repository: package ## a signed apt repository with that package: KEY=… names 
 # Images need a part of the code only, and are built while the rest compiles. (Two go
 # commands at a time would both compile what they share, so that part comes first.) make is told that
 # it is there: else the images would begin only when the compiler has ended.
-MADE = -o deps -o build/vcn-init -o build/vcn-golden
+MADE = -o deps -o test-deps -o build/vcn-init -o build/vcn-golden
 demo: ## three hosts, one reserved cluster, one job; leaves it running
 	@$(MAKE) --no-print-directory -j2 deps build/vcn-golden
 	@$(MAKE) --no-print-directory -j2 $(MADE) demo-images build
@@ -111,11 +111,12 @@ test: ## everything that CI runs; ends with the time of each part
 	@timeout --foreground -s ALRM 86m test/all
 
 # What the parts of "make test" share. See demo about the order.
-test-first: test-deps
-	@$(MAKE) --no-print-directory build/vcn-golden build/vcn-lab
-	@$(MAKE) --no-print-directory -j2 $(MADE) test-images build
+test-first:
+	@$(MAKE) --no-print-directory -j2 test-deps build/vcn-golden
+	@$(MAKE) --no-print-directory $(MADE) build/vcn-lab
+	@$(MAKE) --no-print-directory -j2 $(MADE) -o build/vcn-lab test-images build lab-root
 
-test-images: deps build/vcn-golden
+test-images: test-deps build/vcn-golden
 	@build/vcn-golden -cache $(VCN_CACHE) slurm
 
 lab-root: build/vcn-lab
@@ -136,13 +137,14 @@ LONG = ^(TestAYearOfABusyCentre|TestAddedRollsAreBounded|TestBusyYear|$\
 TestEarliestAgreesWithPlanAtEveryEndOfALargerCalendar|TestEarliestGivesUpOnlyBySayingFromWhereToAskAgain|$\
 TestEarliestOfferIsTheEarliest|TestEntriesDoWhatTheyDid|TestHistoriesInWhichPromisesMakeRoom|$\
 TestHistoriesKeepEveryPromiseOrSaySo|TestInvariantsHoldThroughAnyHistory|$\
+TestMoreHostsNeverAcceptFewer|TestTheSameScenarioGivesTheSameReport|$\
 TestNobodyIsPassedMoreOftenThanIsFair|TestOneThatCannotBeProvisionedHoldsNobodyUp|TestPlantedMistakesAreFound|$\
 TestPromisesMakeRoomAlikeForTheSameInputs|TestRefusalsAreShortHoweverLongTheRequest|$\
 TestSameLogMakesTheSameState|TestTheSameInputsGiveTheSamePlan)$$
 
 test-unit: test-deps ## tests that need no root
 	$(GO) test -race -vet=off -ldflags=-w -timeout 40m -skip '$(LONG)' $(UNIT_PKGS)
-	CGO_ENABLED=0 $(GO) test -vet=off -ldflags=-w -timeout 40m -run '$(LONG)' ./daemon/control ./daemon/httpapi ./fsm ./placement
+	CGO_ENABLED=0 $(GO) test -vet=off -ldflags=-w -timeout 40m -run '$(LONG)' ./cli/simulate ./daemon/control ./daemon/httpapi ./fsm ./placement
 	CGO_ENABLED=0 $(GO) test -vet=off -ldflags=-w -timeout 40m -run TestLoginsLeaveNothing ./hostops/iscsi/targetd # many more than with -race
 
 # The seeds are the commit's, so that each commit plays worlds that nobody has played before.
@@ -152,9 +154,9 @@ test-world: build-deps ## simulated clusters with faults, in virtual time
 
 ROOTED_FLAGS = -vet=off -ldflags=-w -p 1 -count=1 -timeout $(TIMEOUT) -tags=rooted,hashicorpmetrics
 
-test-rooted: build ## tests with real links, guests and disks; as root
+test-rooted: test-deps build ## tests with real links, guests and disks; as root
 	$(if $(RACE),$(GO) test -race $(ROOTED_FLAGS) $(RACE))
-	$(if $(NO_RACE),CGO_ENABLED=0 $(GO) test $(ROOTED_FLAGS) $(NO_RACE))
+	$(if $(NO_RACE),CGO_ENABLED=0 $(GO) test $(ROOTED_FLAGS) -v $(NO_RACE))
 
 # Their images have compilers, MPI and Python. To build and copy them takes longer than CI has.
 SCENARIOS ?= TestFarm|TestClass|TestAppliances
@@ -163,7 +165,7 @@ scenarios: build test-images ## the farm, the class, and a cluster of several ap
 	CGO_ENABLED=0 $(GO) test $(ROOTED_FLAGS),scenarios -run '$(SCENARIOS)' -v ./test/e2e
 
 # Go knows better than make what is out of date.
-build/vcn-lab: deps
+build/vcn-lab: test-deps
 	@mkdir -p build
 	CGO_ENABLED=0 $(GO) build -ldflags "-s -w" -o build/vcn-labd ./test/lab/labd
 	CGO_ENABLED=0 $(GO) build -o build/vcn-lab ./test/lab/vcnlab
@@ -193,12 +195,12 @@ bench: build test-images ## speed and memory, each beside a peer or the physical
 	CGO_ENABLED=0 $(GO) test -vet=off -ldflags=-w -run '^$$' -bench . -skip '$(BENCH_CALENDAR)|$(BENCH_SKIP)' -benchmem -benchtime 0.1s $(BENCH)
 	CGO_ENABLED=0 $(GO) test -vet=off -ldflags=-w -tags=rooted,hashicorpmetrics -p 1 -run '^$$' -bench . -skip Reserve -benchmem -benchtime 1x -timeout 20m $(BENCH_ROOTED) ./test/bench
 
-# They build some thirty images, and boot a cluster for each roll. ROLLS=slurm,oar measures only those.
+# They build some thirty images, and boot two clusters for each roll. ROLLS=slurm,oar measures only those.
 .PHONY: bench-rolls
-bench-rolls: build ## what each roll adds to images and boots, and five rolls in one image; as root
+bench-rolls: deps build ## what each roll adds to images and boots, and five rolls in one image; as root
 	CGO_ENABLED=0 $(GO) test $(ROOTED_FLAGS),scenarios -run '^$$' -bench '$(if $(ROLLS),RollsAdd,Rolls)' -benchtime 1x ./test/bench -rolls '$(ROLLS)'
 
-test-bench: build ## benchmarks that need no guest and no lab, once at their smallest size; as root
+test-bench: test-deps build ## benchmarks that need no guest and no lab, once at their smallest size; as root
 	CGO_ENABLED=0 $(GO) test -vet=off -ldflags=-w -timeout $(TIMEOUT) -short -run '^$$' -bench . -benchtime 1x $(BENCH)
 	CGO_ENABLED=0 $(GO) test -vet=off -ldflags=-w -timeout $(TIMEOUT) -short -tags=rooted,hashicorpmetrics -p 1 -run '^$$' -bench . -benchtime 1x $(BENCH_ROOTED)
 
@@ -206,5 +208,5 @@ clean: ## remove what was built
 	rm -rf build
 
 .PHONY: update
-update: deps ## write anew what is generated: references in docs, docs/openapi.json, golden files
+update: test-deps ## write anew what is generated: references in docs, docs/openapi.json, golden files
 	CGO_ENABLED=0 $(GO) test -count=1 ./cli ./daemon/httpapi ./fsm ./rolls ./hostops/libvirt ./test/reference -update

@@ -54,7 +54,7 @@ func newSSHCluster(t *testing.T) *sshCluster {
 func startSSHD(t *testing.T, address string, port int, public string) string {
 	program, err := exec.LookPath("/usr/sbin/sshd")
 	if err != nil {
-		t.Fatalf("no sshd to log in to: run make deps (%v)", err)
+		t.Fatalf("no sshd to log in to: run make test-deps (%v)", err)
 	}
 	if os.Geteuid() == 0 { // its service makes this empty directory, where there is one
 		if err := os.MkdirAll("/run/sshd", 0o755); err != nil {

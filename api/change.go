@@ -202,7 +202,7 @@ func (c Change) Apply(spec Spec) (Spec, []FieldError) {
 	served := slices.ContainsFunc(spec.Workers, serves)
 	spec.Workers = c.applyGroups(&k, spec.Workers)
 	if served && !slices.ContainsFunc(spec.Workers, serves) {
-		k.bad("workers", "0 data nodes", "at least one data node: workers do not take over what data nodes serve")
+		k.bad("workers", "0 data nodes", "at least one data node: workers do not take over the files of data nodes")
 	}
 	if c.Rolls != nil {
 		spec.Rolls = slices.Clone(*c.Rolls)

@@ -15,7 +15,7 @@ const (
 
 	ScratchOverMax = 100
 	ScratchMin     = 1 * GiB
-	// ScratchPartMax is what one data node keeps at most. Its disk is then below DiskMax.
+	// ScratchPartMax is the largest part that one data node keeps. Its disk is then below DiskMax.
 	ScratchPartMax = 12 * TiB
 
 	scratchMemory = 1 * GiB
@@ -56,7 +56,7 @@ func (s Spec) withScratchGroup() Spec {
 	return s
 }
 
-// ScratchSpace returns what the group of data nodes named scratch holds, after Defaults. It is nil
+// ScratchSpace returns the size and number of the data nodes named scratch, after Defaults. It is nil
 // without such a group.
 func (s Spec) ScratchSpace() *Scratch {
 	for _, g := range s.Workers {

@@ -32,7 +32,7 @@ lists of packages.`, "vcnctl roll list",
 		a.rollShowCommand(), a.rollCheckCommand(), a.rollAddCommand(), a.rollRemoveCommand())
 }
 
-// rollAdds returns what a roll adds to a node of an appliance, such as +350MiB +2s; empty if the host
+// rollAdds returns the cost of a roll on a node of an appliance, such as +350MiB +2s; empty if the host
 // does not know it.
 func rollAdds(r api.Roll, appliance string) string {
 	i := slices.IndexFunc(r.Adds, func(s api.RollSize) bool { return s.Appliance == appliance })

@@ -51,7 +51,7 @@ func (a *app) volumeCreateCommand() *cobra.Command {
 	return c
 }
 
-// checkVolume turns a request's expiry into what hosts understand, and refuses wrong flags.
+// checkVolume turns a request's expiry into the form of the API, and refuses wrong flags.
 func (a *app) checkVolume(req *api.VolumeRequest, command string) error {
 	if err := a.expiryFlags(&req.Expires); err != nil {
 		return err
@@ -62,7 +62,7 @@ func (a *app) checkVolume(req *api.VolumeRequest, command string) error {
 	return nil
 }
 
-// makeVolume asks for a data volume. command is what asks.
+// makeVolume asks for a data volume. command names the calling command.
 func (a *app) makeVolume(ctx context.Context, req api.VolumeRequest, command string) (api.Volume, error) {
 	if err := a.checkVolume(&req, command); err != nil {
 		return api.Volume{}, err
@@ -100,7 +100,7 @@ have nothing in common. A volume that a cluster has now cannot be copied.`,
 func (a *app) volumeSnapshotCommand() *cobra.Command {
 	var req api.VolumeRequest
 	c := a.oneVolume(&cobra.Command{
-		Use: "snapshot NAME", Short: "Keep what is on a data volume now",
+		Use: "snapshot NAME", Short: "Keep a dated copy of a data volume",
 		Long: `Copies a data volume to one that has the time in its name, such as course-20301008-091500.
 The snapshot is a data volume as any other: a cluster can mount it, and vcnctl volume clone
 copies it back. No cluster may have the volume now: park that cluster first.`,

@@ -83,7 +83,7 @@ func (r reader) others(n *Node) iter.Seq[*Host] {
 	}
 }
 
-// class is what a host must offer to carry the node.
+// class returns the class that a host needs to carry the node.
 func (n *Node) class() api.Class {
 	if n.Role == api.RoleFrontend {
 		return api.ClassGateway

@@ -10,7 +10,7 @@ import (
 //go:embed sizes.txt
 var sizesText string
 
-// Cost is what a roll adds to a node, beside the rolls that it requires.
+// Cost is the size and boot time that a roll adds to a node, beside the rolls that it requires.
 type Cost struct {
 	Bytes       int64 // of the image
 	BootSeconds *int  // of an emulated processor, until the node is first ready; nil if not measured

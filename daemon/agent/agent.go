@@ -73,7 +73,7 @@ type Config struct {
 	// Meters tells what nodes use; without it nobody is told.
 	Meters hostops.Meters
 	Log    *slog.Logger
-	// Files keeps what is below DataDir; nil uses the host's disk.
+	// Files stores the files below DataDir; nil uses the host's disk.
 	Files Files
 	// OnImages is called when the list of whole images here may have changed.
 	OnImages func(digests []string)

@@ -8,7 +8,7 @@ import (
 	"vcn/internal/qemupath"
 )
 
-// Files holds what an agent has to know after a restart: its assignment, and the files of its nodes.
+// Files stores the state that outlives an agent: its assignment, and the files of its nodes.
 // The error for a path that is not there is fs.ErrNotExist.
 type Files interface {
 	// Read returns the content of a file. The caller does not change it.
@@ -19,7 +19,7 @@ type Files interface {
 	Find(path string) error
 	// Mkdir makes a directory that QEMU may pass, and those above it.
 	Mkdir(dir string) error
-	// List returns the paths in a directory. There are none in what is missing or no directory.
+	// List returns the paths in a directory. It returns none if there is no such directory.
 	List(dir string) ([]string, error)
 	// Remove removes a file or an empty directory.
 	Remove(path string) error

@@ -52,7 +52,7 @@ func (h *Host) Inventory() Inventory {
 }
 
 // Active yields the guests that run or are paused, in any order. It copies nothing, for callers that look
-// very often. They must not change what they get, nor call the host meanwhile.
+// very often. They must not change the values, nor call the host meanwhile.
 func (h *Host) Active(yield func(*hostops.Domain, *hostops.DomainSpec) bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -10,7 +10,7 @@ import (
 	"vcn/hostops"
 )
 
-// memory is what Send writes of a guest.
+// memory is the state of a guest, as Send writes it.
 type memory struct {
 	Node  string // reservation/node
 	Run   int    // which run of the node it is of, among all hosts

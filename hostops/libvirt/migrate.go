@@ -34,7 +34,7 @@ const (
 	frameBytes    = 256 << 10
 )
 
-// frame is one part of what Send writes: first the definition, then QEMU's own stream, then Paused.
+// frame is one part of the output of Send: first the definition, then QEMU's own stream, then Paused.
 type frame struct {
 	Definition string
 	Memory     []byte

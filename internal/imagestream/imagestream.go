@@ -21,7 +21,7 @@ const (
 	bootFiles      = 2 // kernel and initrd come before the root disk
 )
 
-// Disk is what WriteRoot writes to. It holds zeros, or a part of the same image.
+// Disk is the destination of WriteRoot. It holds zeros, or a part of the same image.
 type Disk interface {
 	io.WriterAt
 	Sync() error

@@ -34,7 +34,7 @@ type host struct {
 	served    []hostops.Export // before that
 	deaf      bool             // nothing reaches it from other hosts
 	mute      bool             // nothing it says reaches others
-	unheardBy *host            // what it says does not reach this one
+	unheardBy *host            // its messages do not reach this one
 	gossip    string
 	reads     byte          // the newest log format that its program reads
 	brittle   bool          // vcnd dies at one of its next changes of a file
@@ -154,7 +154,7 @@ func (h *host) reaches() bool {
 	return h.talksWith(h.w.leader)
 }
 
-// tells says whether what the host sends arrives at vcnd on another one.
+// tells says whether the host's messages arrive at vcnd on another one.
 func (h *host) tells(o *host) bool {
 	return o != nil && o.proc != nil && (o == h || !h.mute && !o.deaf && h.unheardBy != o)
 }

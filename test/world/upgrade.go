@@ -18,7 +18,7 @@ func firstFormat(faults []fault) byte {
 	return fsm.FormatReads
 }
 
-// upgradeHalfWay upgrades some hosts, from h on, and returns what upgrades the rest.
+// upgradeHalfWay upgrades some hosts, from h on, and returns a function that upgrades the rest.
 func (h *host) upgradeHalfWay() (rest func()) {
 	w := h.w
 	order := slices.Concat(w.hosts[h.n:], w.hosts[:h.n])

@@ -39,6 +39,14 @@ func withRoll(t *testing.T, a rolls.Apply, files map[string][]byte) rolls.Recipe
 // leavesNothing fails if a build has left a mount, a process or a directory.
 func leavesNothing(t *testing.T, s *Store) {
 	t.Helper()
+	// Tests of other packages build in the same cache.
+	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute)
+	defer cancel()
+	unlock, err := lockDir(ctx, s.cfg.CacheDir, func() {})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer unlock()
 	mounts, err := os.ReadFile("/proc/self/mountinfo")
 	if err != nil {
 		t.Fatal(err)

@@ -20,7 +20,7 @@ everybody, and projects for themselves. docs/rolls.md says how to write one.`,
 			"Reserve a cluster with it", "vcnctl reserve mine --workers 4 --for 8h --rolls slurm,render"),
 		listOf(a, "List the rolls", `Lists the rolls that a specification may name, with who added them. The others come with vcn.
 FRONTEND and WORKER say what a roll adds to the image and to the first boot of such a node, beside
-the rolls that it requires. Seconds are there where they were measured, on an emulated
+the rolls that it requires. The seconds of the built-in rolls were measured on an emulated
 processor. An added roll has only the size of its packages, if the host that answers has
 lists of packages.`, "vcnctl roll list",
 			func(ctx context.Context, c *client.Client) ([]api.Roll, error) { return c.ListRolls(ctx) },

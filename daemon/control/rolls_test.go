@@ -196,7 +196,10 @@ func TestAListOfRollsSaysWhatEachAddsToAnImage(t *testing.T) {
 			adds[roll.Name+"@"+roll.Version] += fmt.Sprintf("%s %d ", a.Appliance, a.SizeBytes)
 		}
 	}
-	for id, want := range map[string]string{"base@1.2": "", "slurm@1.1": "", "modules@1.0": "frontend 7340032 worker 7340032 ", "render@1": "frontend 2 worker 1 "} {
+	frontend, _ := rolls.MeasuredCost("devel@1.0", rolls.ApplianceFrontend)
+	worker, _ := rolls.MeasuredCost("devel@1.0", rolls.ApplianceWorker)
+	measured := fmt.Sprintf("frontend %d worker %d ", frontend.Bytes, worker.Bytes)
+	for id, want := range map[string]string{"base@1.2": "", "slurm@1.1": "", "devel@1.0": measured, "render@1": "frontend 2 worker 1 "} {
 		if adds[id] != want {
 			t.Errorf("%s adds %q, want %q", id, adds[id], want)
 		}

@@ -89,17 +89,10 @@ func sizeTable(t *testing.T, catalog *rolls.Catalog) string {
 		frontend, ok := rolls.MeasuredCost(r.ID(), rolls.ApplianceFrontend)
 		worker, _ := rolls.MeasuredCost(r.ID(), rolls.ApplianceWorker)
 		if ok {
-			fmt.Fprintf(&b, "| `%s` | %s | %s | %s | %s |\n", name, mib(frontend.Bytes), mib(worker.Bytes), seconds(frontend.BootSeconds), seconds(worker.BootSeconds))
+			fmt.Fprintf(&b, "| `%s` | %s | %s | %d s | %d s |\n", name, mib(frontend.Bytes), mib(worker.Bytes), frontend.BootSeconds, worker.BootSeconds)
 		}
 	}
 	return b.String()
-}
-
-func seconds(n *int) string {
-	if n == nil {
-		return "not measured"
-	}
-	return fmt.Sprintf("%d s", *n)
 }
 
 func mib(bytes int64) string {

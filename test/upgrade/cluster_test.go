@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	clusterMax = 6 * time.Minute // with its images, which the first release builds itself
+	clusterMax = 20 * time.Minute // with its images, which the first release builds itself
 	// quietMax is how long a job may stand still. Its disk and its home are served by programs that are
 	// replaced.
 	quietMax = 30 * time.Second

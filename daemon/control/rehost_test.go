@@ -273,3 +273,21 @@ func TestFrontendKeepsItsAddressOnAnotherGateway(t *testing.T) {
 		}
 	})
 }
+
+func TestNobodyBooksADataVolumeWhoseHostWasForgotten(t *testing.T) {
+	lead(t, controltest.Options{Hosts: 5}, func(t *testing.T, r *controltest.Rig) {
+		if _, err := r.Control.CreateVolume(t.Context(), op, api.VolumeRequest{Name: "course", Project: "studio", Size: api.GiB}); err != nil {
+			t.Fatal(err)
+		}
+		d, _ := r.FSM.View().DataVolumeByName("studio", "course")
+		r.Gossip.Set(d.Host, "dead")
+		time.Sleep(20 * time.Second)
+		synctest.Wait()
+		if _, err := r.Control.Forget(t.Context(), op, d.Host, api.ForgetRequest{Reason: "burnt"}); err != nil {
+			t.Fatal(err)
+		}
+		spec := controltest.Spec("lab", 1)
+		spec.Volumes = []api.VolumeMount{{Name: "course", Mount: "/home"}}
+		problem(t, second(r.Control.Reserve(t.Context(), op, spec)), api.CodeConflict)
+	})
+}

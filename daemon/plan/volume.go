@@ -154,11 +154,16 @@ func roomiest(v *fsm.View, inv *placement.Inventory, b calendar.Booking, only st
 		Reasons: reasons, Next: "ask for a smaller one, or for one that expires sooner (--for): storage may be promised to others later"}
 }
 
-// volumesMissing refuses a specification that names data volumes which its project does not have.
+// volumesMissing refuses a specification that names data volumes which its project does not have, or
+// has lost with their host.
 func volumesMissing(v *fsm.View, spec api.Spec) error {
 	var errs []api.FieldError
 	for i, m := range spec.Volumes {
-		if _, ok := v.DataVolumeByName(spec.Project, m.Name); ok {
+		if d, ok := v.DataVolumeByName(spec.Project, m.Name); ok {
+			if h, lost := v.ForgottenHost(d.Host); lost {
+				return &Refusal{Code: api.CodeConflict, Detail: fmt.Sprintf("the data volume %s is lost: its host %s was forgotten", d.Name, h.Name),
+					Next: "name another data volume, or none"}
+			}
 			continue
 		}
 		errs = append(errs, api.FieldError{Field: fmt.Sprintf("volumes[%d].name", i), Value: m.Name, Want: wantVolume(v, spec.Project)})

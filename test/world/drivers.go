@@ -91,7 +91,7 @@ type networks struct {
 
 func (n networks) Ensure(ctx context.Context, s hostops.NetworkSpec) (bridge string, err error) {
 	err = n.p.do(ctx, "make network", func() (err error) {
-		if !n.p.fresh {
+		if !n.p.fresh || ctx.Value(aloneKey{}) != nil {
 			n.p.h.alone[s.VLAN] = s.Reservation
 		}
 		bridge, err = n.Networks.Ensure(ctx, s)

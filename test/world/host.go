@@ -74,6 +74,10 @@ type process struct {
 	nodes   []fsm.NodeWork // of that assignment
 }
 
+// aloneKey marks the context of a step that an agent chose before any peer had answered. The answer may
+// come while the step runs.
+type aloneKey struct{}
+
 // start starts vcnd.
 func (h *host) start() {
 	if h.dark || h.proc != nil || h.outdated() {
@@ -86,6 +90,9 @@ func (h *host) start() {
 		Domains: domains{h.machine.Domains(), p}, Networks: networks{h.machine.Networks(), p},
 		Images: images{h.machine.Images(), p}, Guests: guests{h.machine.Guests(), p}, Leases: &h.kernel, WorkerDelay: time.Second,
 		Go: func(ctx context.Context, step func(context.Context)) {
+			if !p.fresh {
+				ctx = context.WithValue(ctx, aloneKey{}, true)
+			}
 			w.sched.spawn(ctx, p.life, w.some(50*time.Millisecond), "step of "+h.id, func(ctx context.Context) {
 				step(ctx)
 				actorOf(ctx).inTurn()

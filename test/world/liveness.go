@@ -80,7 +80,7 @@ func (w *World) hurt(v *fsm.View, r *fsm.Reservation) bool {
 		}
 	}
 	for _, m := range r.Spec.Volumes {
-		if d, ok := v.DataVolumeByName(r.Project, m.Name); ok && w.disks.lost[d.ID] {
+		if d, ok := v.DataVolumeByName(r.Project, m.Name); ok && (w.disks.lost[d.ID] || w.host(d.Host).gone) {
 			return true
 		}
 	}

@@ -25,11 +25,6 @@ import (
 	"vcn/rolls"
 )
 
-// tcgOptions are the words of hostops/libvirt for an emulated processor.
-const tcgOptions = " quiet console=ttyS0 panic=-1 net.ifnames=0 mitigations=off random.trust_cpu=on no_timer_check cryptomgr.notests norandmaps" +
-	" rcupdate.rcu_expedited=1 8250.nr_uarts=1 modprobe.blacklist=kvm_amd,kvm,aesni_intel,ghash_clmulni_intel," +
-	"sha512_ssse3,sha256_ssse3,sha1_ssse3,crct10dif_pclmul,crc32_pclmul,powernow_k8,acpi_cpufreq,serio_raw,pcspkr tsc=reliable tsc_early_khz=%d"
-
 // bed boots frontends of one cluster after another, with the same data volumes.
 type bed struct {
 	t      *testing.T
@@ -133,9 +128,9 @@ func (b *bed) boot(ctx context.Context, users ...string) *frontend {
 		return "file=" + path + ",if=none,id=" + id + ",format=raw,cache=writeback,discard=unmap"
 	}
 	cmd := exec.CommandContext(ctx, "qemu-system-x86_64",
-		"-machine", "pc,accel=tcg", "-cpu", "max,erms=off", "-m", "512", "-smp", "1", "-no-reboot",
+		"-machine", "pc,accel=tcg", "-cpu", facts.EmulatedCPU(), "-m", "512", "-smp", "1", "-no-reboot",
 		"-nodefaults", "-display", "none", "-serial", "file:"+f.console,
-		"-kernel", b.image.Kernel, "-initrd", b.image.Initrd, "-append", b.image.Manifest.Cmdline+fmt.Sprintf(tcgOptions, facts.TSCKHz()),
+		"-kernel", b.image.Kernel, "-initrd", b.image.Initrd, "-append", b.image.Manifest.Cmdline+" console=ttyS0 panic=-1 "+facts.EmulatedCmdline(facts.TSCKHz()),
 		"-drive", drive("root", disk), "-device", "virtio-blk-pci,drive=root",
 		"-drive", drive("data", b.data), "-device", "virtio-blk-pci,drive=data,serial=v-data",
 		"-drive", drive("homes", b.volume), "-device", "virtio-blk-pci,drive=homes,serial=v-0123456789abcdef01",

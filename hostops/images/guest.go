@@ -128,7 +128,7 @@ func quote(s string) string { return "'" + strings.ReplaceAll(s, "'", `'\''`) + 
 // open already. Emulated programs start sooner without random addresses, which protect nobody in
 // there: only the project's own scripts run, as root.
 const guestScript = `exec 3<>"$OUT/root.img" 6<"$OUT/root.img" 4<"$OUT/kernel" 5<"$OUT/initrd"
-if [ "$ACCEL" = kvm ]; then cpu=host groups="--groups kvm"; else cpu=max,-erms groups=--clear-groups; fi
+if [ "$ACCEL" = kvm ]; then cpu=host groups="--groups kvm"; else cpu=$EMULATED_CPU groups=--clear-groups; fi
 exec setpriv --reuid nobody --regid nogroup $groups --no-new-privs --bounding-set -all \
 	qemu-system-x86_64 -nodefaults -no-user-config -display none -nic none -no-reboot \
 	-machine "pc,accel=$ACCEL" -cpu "$cpu" -m ` + guestMemory + ` -smp 1 -serial stdio \
@@ -156,7 +156,7 @@ func (b *builder) guestRolls(ctx context.Context) error {
 	if accel != facts.KVM {
 		accel = facts.TCG
 	}
-	out, err := step{name: what, script: guestScript, env: []string{"OUT=" + b.out, "ACCEL=" + accel}}.run(limited)
+	out, err := step{name: what, script: guestScript, env: []string{"OUT=" + b.out, "ACCEL=" + accel, "EMULATED_CPU=" + facts.EmulatedCPU()}}.run(limited)
 	switch {
 	case ctx.Err() == nil && errors.Is(err, context.DeadlineExceeded):
 		return fmt.Errorf("%w: %s: it has not ended after %v", ErrBuild, what, guestTimeMax)

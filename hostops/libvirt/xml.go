@@ -16,21 +16,9 @@ const (
 	// baseCmdline: the console that we log; a panic restarts at once; NICs keep
 	// the order of their cards.
 	baseCmdline = "console=ttyS0 panic=-1 net.ifnames=0"
-	// tscCmdline lets an emulated machine use its time stamp counter, which is
-	// the host's, from the start (a fifth of the time to boot), at the frequency
-	// that it has. A kernel that measures it while the host is busy may be wrong
-	// by any factor, and "reliable" alone lets its clock run so for ever.
-	tscCmdline = "tsc=reliable tsc_early_khz=%d"
-	// tcgCmdline skips what is slow or useless in an emulated machine. The IDE
-	// drivers are not in the list: the seed is on an IDE CD-ROM. QEMU translates a
-	// library once for each address that it has, so while a node boots every program has its
-	// libraries at the same addresses (norandmaps: an eighth of the time to boot).
-	// vcn-late.service of the base roll ends that. ACPI takes a sixth of a second to find the interrupt of
-	// each card, which the firmware's older table has, too (acpi=noirq).
-	tcgCmdline = "quiet mitigations=off random.trust_cpu=on no_timer_check cryptomgr.notests norandmaps " +
-		"rcupdate.rcu_expedited=1 8250.nr_uarts=1 init_on_alloc=0 acpi=noirq " +
-		"modprobe.blacklist=kvm_amd,kvm,aesni_intel,ghash_clmulni_intel,sha512_ssse3,sha256_ssse3,sha1_ssse3," +
-		"crct10dif_pclmul,crc32_pclmul,powernow_k8,acpi_cpufreq,serio_raw,pcspkr"
+	// oneCPUCmdline saves an emulated machine a sixth of a second for the interrupt of each card. Debian's
+	// kernel then works without an APIC, and so finds no second processor.
+	oneCPUCmdline = "acpi=noirq"
 )
 
 // input is everything a domain is built from.
@@ -100,7 +88,9 @@ func withCPU(d *libvirtxml.Domain, in input) error {
 		return nil
 	}
 	d.CPU.Mode = "maximum"
-	d.CPU.Features = []libvirtxml.DomainCPUFeature{{Policy: "disable", Name: "erms"}}
+	for _, name := range facts.SlowFeatures {
+		d.CPU.Features = append(d.CPU.Features, libvirtxml.DomainCPUFeature{Policy: "disable", Name: name})
+	}
 	return nil
 }
 
@@ -113,21 +103,21 @@ func withBoot(d *libvirtxml.Domain, in input) error {
 	d.Features = &libvirtxml.DomainFeatureList{ACPI: &libvirtxml.DomainFeature{}, APIC: &libvirtxml.DomainFeatureAPIC{}}
 	d.Clock = &libvirtxml.DomainClock{Offset: "utc"}
 	if in.Kernel != "" {
-		d.OS.Cmdline = cmdline(in.accel, in.tscKHz, in.Cmdline)
+		d.OS.Cmdline = cmdline(in)
 	}
 	return nil
 }
 
 // cmdline puts the image's own words last: for most options the last one wins.
-func cmdline(accel string, tscKHz int64, image string) string {
+func cmdline(in input) string {
 	words := []string{baseCmdline}
-	if accel == facts.TCG {
-		words = append(words, tcgCmdline)
-		if tscKHz > 0 {
-			words = append(words, fmt.Sprintf(tscCmdline, tscKHz))
+	if in.accel == facts.TCG {
+		words = append(words, facts.EmulatedCmdline(in.tscKHz))
+		if in.CPUs == 1 {
+			words = append(words, oneCPUCmdline)
 		}
 	}
-	if image = strings.TrimSpace(image); image != "" {
+	if image := strings.TrimSpace(in.Cmdline); image != "" {
 		words = append(words, image)
 	}
 	return strings.Join(words, " ")

@@ -96,9 +96,19 @@ func build(t *testing.T, in input) *libvirtxml.Domain {
 	return &d
 }
 
+func TestAnEmulatedNodeWithSeveralProcessorsKeepsItsAPIC(t *testing.T) {
+	for cpus, without := range map[int]bool{1: true, 2: false} {
+		spec := nodeSpec()
+		spec.CPUs = cpus
+		if c := build(t, nodeInput(facts.TCG, spec)).OS.Cmdline; strings.Contains(c, "acpi=noirq") != without {
+			t.Errorf("with %d processors: %s", cpus, c)
+		}
+	}
+}
+
 func TestCPUAndCmdlineFollowTheAccelerator(t *testing.T) {
 	tcg, kvm := build(t, nodeInput(facts.TCG, nodeSpec())), build(t, nodeInput(facts.KVM, nodeSpec()))
-	if tcg.Type != "qemu" || tcg.CPU.Mode != "maximum" || len(tcg.CPU.Features) != 1 ||
+	if tcg.Type != "qemu" || tcg.CPU.Mode != "maximum" || len(tcg.CPU.Features) != 2 ||
 		tcg.CPU.Features[0].Name != "erms" || tcg.CPU.Features[0].Policy != "disable" {
 		t.Errorf("TCG: %s, %+v", tcg.Type, tcg.CPU)
 	}

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"vcn/hostops/facts"
 )
 
 // guest is what a running QEMU's command line says of its guest: enough to
@@ -51,7 +53,7 @@ func readGuest(args []string) (guest, error) {
 // bareArgs is a plain QEMU for the same guest, with its disk in a file: the
 // devices that hostops/libvirt gives a node, its NICs on networks of their own.
 func (g guest) bareArgs(accel, disk, seed, console string) []string {
-	cpu := "max,erms=off"
+	cpu := facts.EmulatedCPU()
 	if accel == "kvm" {
 		cpu = "host"
 	}

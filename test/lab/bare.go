@@ -128,7 +128,7 @@ func (b *Bare) arguments() (args []string, files []*os.File, err error) {
 	}
 	args = []string{"-name", b.cfg.Name, "-nodefaults", "-no-user-config", "-display", "none", "-m", strconv.FormatInt(b.cfg.MemoryBytes>>20, 10), "-smp", strconv.Itoa(max(b.cfg.CPUs, 1))}
 	if accel == facts.TCG {
-		args = append(args, "-machine", "pc", "-cpu", "max,erms=off", "-accel", "tcg,thread=multi,tb-size=256")
+		args = append(args, "-machine", "pc", "-cpu", facts.EmulatedCPU(), "-accel", "tcg,thread=multi,tb-size=256")
 	} else {
 		args = append(args, "-machine", "pc,accel=kvm", "-cpu", "host")
 	}

@@ -31,9 +31,8 @@ const (
 
 	// cmdline: cards are named by the init; a kernel that is lost says so and ends.
 	cmdline = "console=ttyS0 quiet loglevel=4 net.ifnames=0 panic=-1 oops=panic random.trust_cpu=on cryptomgr.notests rcupdate.rcu_expedited=1 8250.nr_uarts=1"
-	// cmdlineTCG leaves out what is slow on an emulated processor.
-	cmdlineTCG = " mitigations=off norandmaps init_on_alloc=0 no_timer_check modprobe.blacklist=kvm,kvm_amd,kvm_intel,aesni_intel,ghash_clmulni_intel," +
-		"sha512_ssse3,sha256_ssse3,sha1_ssse3,crct10dif_pclmul,ata_piix,ata_generic,acpi_cpufreq,powernow_k8,serio_raw,pcspkr,psmouse,mousedev,joydev,evdev,i2c_piix4,floppy"
+	// cmdlineTCG adds drivers that a node loads and a lab machine does without.
+	cmdlineTCG = "modprobe.blacklist=kvm_intel,ata_piix,ata_generic,psmouse,mousedev,joydev,evdev,i2c_piix4,floppy"
 )
 
 // packInitrd adds this machine's agent and configuration to the root's modules.
@@ -151,11 +150,7 @@ func (m *Machine) arguments(port int) (args []string, files []*os.File, err erro
 	}
 	cpu, machine, kernel := "host", "pc,accel=kvm", cmdline
 	if accel == facts.TCG {
-		// Without erms copies are 10-15 % faster there.
-		cpu, machine, kernel = "max,erms=off", "pc", cmdline+cmdlineTCG
-		if khz := facts.TSCKHz(); khz > 0 { // what it measured itself was wrong when this host was busy
-			kernel += fmt.Sprintf(" tsc=reliable tsc_early_khz=%d", khz)
-		}
+		cpu, machine, kernel = facts.EmulatedCPU(), "pc", facts.EmulatedCmdline(facts.TSCKHz())+" "+cmdlineTCG+" "+cmdline
 	}
 	args = []string{"-name", m.st.Name, "-nodefaults", "-no-user-config", "-display", "none", "-no-reboot",
 		"-machine", machine, "-cpu", cpu, "-m", strconv.FormatInt(m.cfg.MemoryBytes>>20, 10), "-smp", strconv.Itoa(m.cfg.CPUs)}

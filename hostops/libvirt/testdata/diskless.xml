@@ -15,6 +15,7 @@
   <cpu mode="maximum" check="none">
     <topology sockets="1" cores="1" threads="1"></topology>
     <feature policy="disable" name="erms"></feature>
+    <feature policy="disable" name="la57"></feature>
   </cpu>
   <clock offset="utc"></clock>
   <on_poweroff>destroy</on_poweroff>

@@ -58,21 +58,39 @@ func copySparse(ctx context.Context, dst, src *os.File) error {
 	if err != nil {
 		return err
 	}
-	if err := dst.Truncate(st.Size()); err != nil {
+	// A write that makes its file longer is slower.
+	if err := dst.Truncate(roundUp(st.Size(), directAlign)); err != nil {
 		return err
 	}
-	return copyData(ctx, eager{dst}, src, 1)
+	_ = setDirect(dst, true) // some file systems have no direct writes
+	if err := errors.Join(copyData(ctx, uncached{dst}, src), setDirect(dst, false)); err != nil {
+		return err
+	}
+	return dst.Truncate(st.Size())
 }
 
-// eager has the disk begin each write at once. It would idle until the flush at the end of the copy.
-type eager struct{ f *os.File }
+// uncached writes past the page cache where the file system allows it.
+type uncached struct{ f *os.File }
 
-func (e eager) WriteAt(b []byte, at int64) (int, error) {
-	n, err := e.f.WriteAt(b, at)
-	if err == nil {
-		_ = unix.SyncFileRange(int(e.f.Fd()), at, int64(n), unix.SYNC_FILE_RANGE_WRITE) // the flush tells of errors
+func (u uncached) WriteAt(b []byte, at int64) (int, error) {
+	n, err := u.f.WriteAt(b, at)
+	if errors.Is(err, unix.EINVAL) && setDirect(u.f, false) == nil { // its blocks are larger than directAlign
+		return u.f.WriteAt(b, at)
 	}
 	return n, err
+}
+
+// setDirect turns O_DIRECT on or off.
+func setDirect(f *os.File, on bool) error {
+	flags, err := unix.FcntlInt(f.Fd(), unix.F_GETFL, 0)
+	if err != nil {
+		return err
+	}
+	if flags &^= unix.O_DIRECT; on {
+		flags |= unix.O_DIRECT
+	}
+	_, err = unix.FcntlInt(f.Fd(), unix.F_SETFL, flags)
+	return err
 }
 
 // segments calls f with the begin and the end of each piece of data.
@@ -110,9 +128,9 @@ type piece struct {
 }
 
 // copyData copies what is neither hole nor zero to a place that reads as zeroes,
-// and reads ahead while it writes. Writes begin and end at multiples of align, a
-// power of two of at most directAlign, and may so pass the end of src.
-func copyData(ctx context.Context, dst io.WriterAt, src *os.File, align int64) error {
+// and reads ahead while it writes. Writes begin and end at multiples of
+// directAlign, and may so pass the end of src.
+func copyData(ctx context.Context, dst io.WriterAt, src *os.File) error {
 	// The kernel reads more ahead then; without it the copy is the same.
 	_ = unix.Fadvise(int(src.Fd()), 0, 0, unix.FADV_SEQUENTIAL)
 	stop := make(chan struct{})
@@ -123,7 +141,7 @@ func copyData(ctx context.Context, dst io.WriterAt, src *os.File, align int64) e
 	var readErr, writeErr error
 	go func() {
 		defer close(pieces)
-		readErr = readPieces(ctx, src, align, pieces, free, stop)
+		readErr = readPieces(ctx, src, pieces, free, stop)
 	}()
 	for p := range pieces {
 		if writeErr == nil {
@@ -146,14 +164,14 @@ func directBuffer(n int) []byte {
 	return b[skip : skip+n]
 }
 
-func readPieces(ctx context.Context, src *os.File, align int64, pieces chan<- piece, free <-chan []byte, stop <-chan struct{}) error {
+func readPieces(ctx context.Context, src *os.File, pieces chan<- piece, free <-chan []byte, stop <-chan struct{}) error {
 	st, err := src.Stat()
 	if err != nil {
 		return err
 	}
 	return segments(ctx, src, func(data, hole int64) error {
-		hole = roundUp(hole, align)
-		for at := data / align * align; at < hole; {
+		hole = roundUp(hole, directAlign)
+		for at := data / directAlign * directAlign; at < hole; {
 			if err := ctx.Err(); err != nil {
 				return err
 			}

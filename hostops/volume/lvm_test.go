@@ -284,7 +284,7 @@ func TestCopyDataLeavesOutWhatIsZero(t *testing.T) {
 	if err := dst.Truncate(12 * mib); err != nil {
 		t.Fatal(err)
 	}
-	if err := copyData(t.Context(), dst, src, 1); err != nil {
+	if err := copyData(t.Context(), dst, src); err != nil {
 		t.Fatal(err)
 	}
 	if got := read(t, dst.Name()); !bytes.Equal(got[:9*mib], read(t, src.Name())) || len(bytes.Trim(got[9*mib:], "\x00")) != 0 {
@@ -301,7 +301,7 @@ func TestCopyDataLeavesOutWhatIsZero(t *testing.T) {
 		t.Fatal(err)
 	}
 	aligned := &alignedWriter{t: t, b: make([]byte, 12*mib)}
-	if err := copyData(t.Context(), aligned, src, directAlign); err != nil {
+	if err := copyData(t.Context(), aligned, src); err != nil {
 		t.Fatal(err)
 	}
 	if !bytes.Equal(aligned.b[:9*mib-100], read(t, src.Name())) || len(bytes.Trim(aligned.b[9*mib-100:], "\x00")) != 0 {
@@ -309,7 +309,7 @@ func TestCopyDataLeavesOutWhatIsZero(t *testing.T) {
 	}
 	broken := errors.New("broken")
 	aligned.fail = broken
-	if err := copyData(t.Context(), aligned, src, directAlign); !errors.Is(err, broken) {
+	if err := copyData(t.Context(), aligned, src); !errors.Is(err, broken) {
 		t.Errorf("to a broken disk: %v", err)
 	}
 	need, err := dataBytes(t.Context(), src, mib)
@@ -318,7 +318,7 @@ func TestCopyDataLeavesOutWhatIsZero(t *testing.T) {
 	}
 	ended, cancel := context.WithCancel(t.Context())
 	cancel()
-	if err := copyData(ended, dst, src, 1); !errors.Is(err, context.Canceled) {
+	if err := copyData(ended, dst, src); !errors.Is(err, context.Canceled) {
 		t.Errorf("with an ended context: %v", err)
 	}
 }

@@ -217,7 +217,7 @@ func (l *LVM) copyBase(ctx context.Context, st *lvmState, src *os.File, name, ta
 		return err
 	}
 	defer dst.Close()
-	if err := copyData(ctx, dst, src, directAlign); err != nil {
+	if err := copyData(ctx, dst, src); err != nil {
 		return l.explain(ctx, fmt.Errorf("copy %s: %w", src.Name(), err))
 	}
 	l.at("copied")

@@ -126,6 +126,21 @@ func TestCopySparse(t *testing.T) {
 	}
 }
 
+func TestAWriteThatCannotBeDirectGoesThroughTheCache(t *testing.T) {
+	dst, err := os.Create(filepath.Join(t.TempDir(), "copy"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer dst.Close()
+	_ = setDirect(dst, true) // as in copySparse
+	if _, err := (uncached{dst}).WriteAt([]byte("odd"), 1); err != nil {
+		t.Fatal(err)
+	}
+	if got := string(read(t, dst.Name())); got != "\x00odd" {
+		t.Errorf("the file has %q", got)
+	}
+}
+
 func TestCopyOfAHoleOnly(t *testing.T) {
 	base := filepath.Join(t.TempDir(), "hole")
 	if err := os.WriteFile(base, nil, 0o600); err != nil {

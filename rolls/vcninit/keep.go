@@ -36,6 +36,7 @@ type unpacker struct {
 	// again: the disk had a seed before, so what differs may be the owner's work.
 	again bool
 	seen  map[string]bool // files of this seed
+	made  map[string]bool // directories that are known to be there
 	tally
 }
 
@@ -134,7 +135,7 @@ func (u *unpacker) written(name string) string {
 // two, the file is found to be as the seed wants it.
 func (u *unpacker) record(name, sum string) error {
 	at := writtenDir + "/" + name
-	if err := u.root.MkdirAll(path.Dir(at), 0o700); err != nil {
+	if err := u.mkdir(path.Dir(at), 0o700); err != nil {
 		return err
 	}
 	return replaceFile(u.root, at, []byte(sum+"\n"), 0o600, os.Getuid(), os.Getgid())

@@ -33,7 +33,7 @@ func applySeed(root *os.Root, tarball []byte) (changed bool, did tally, err erro
 	if err == nil && string(old) == digest {
 		return false, did, nil
 	}
-	u := &unpacker{root: root, again: err == nil, seen: map[string]bool{}}
+	u := &unpacker{root: root, again: err == nil, seen: map[string]bool{}, made: map[string]bool{}}
 	if err := root.MkdirAll("var/lib/vcn", 0o755); err != nil {
 		return false, u.tally, err
 	}
@@ -99,10 +99,8 @@ func entryName(name string) (string, error) {
 
 func (u *unpacker) extract(name string, h *tar.Header, r io.Reader) error {
 	root, mode := u.root, tarMode(h.Mode)
-	if dir := path.Dir(name); dir != "." {
-		if err := root.MkdirAll(dir, 0o755); err != nil {
-			return err
-		}
+	if err := u.mkdir(path.Dir(name), 0o755); err != nil {
+		return err
 	}
 	switch h.Typeflag {
 	case tar.TypeDir:
@@ -130,6 +128,16 @@ func (u *unpacker) extract(name string, h *tar.Header, r io.Reader) error {
 		return err
 	}
 	return root.Chmod(name, mode)
+}
+
+// mkdir makes a directory with its parents, unless this seed has done so already.
+func (u *unpacker) mkdir(dir string, mode fs.FileMode) error {
+	if u.made[dir] {
+		return nil
+	}
+	err := u.root.MkdirAll(dir, mode)
+	u.made[dir] = err == nil
+	return err
 }
 
 func extractLink(root *os.Root, name string, h *tar.Header) error {
@@ -165,6 +173,13 @@ func tarMode(m int64) fs.FileMode {
 // writeStream replaces name by a new file: never written through a link that
 // stands there, and never half.
 func writeStream(root *os.Root, name string, r io.Reader, mode fs.FileMode, uid, gid int, mtime time.Time) error {
+	// A root opens every directory on the way again for each call, and an emulated processor feels that.
+	root, err := root.OpenRoot(path.Dir(name))
+	if err != nil {
+		return err
+	}
+	defer root.Close()
+	name = path.Base(name)
 	tmp := name + ".vcn-new"
 	_ = root.Remove(tmp)
 	f, err := root.OpenFile(tmp, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)

@@ -67,7 +67,7 @@ func read(t *testing.T, parts ...string) string {
 }
 
 func unpack(root *os.Root, r io.Reader) (int, error) {
-	u := &unpacker{root: root, seen: map[string]bool{}}
+	u := &unpacker{root: root, seen: map[string]bool{}, made: map[string]bool{}}
 	err := u.untar(r)
 	return u.files, err
 }

@@ -94,10 +94,10 @@ sed 's/^compute-[0-9]* *//' ~/runs | head -n 2; squeue -h -t R | wc -l
 	}
 }
 
-// replaceWorkers gives alpha one worker with more memory for the two that it has.
+// replaceWorkers gives alpha one worker with more memory and two processors for the two that it has.
 func (l *life) replaceWorkers(t *testing.T) {
 	began := time.Now()
-	ctl(t, "change", "alpha", "--workers", "1", "--memory", "640MiB")
+	ctl(t, "change", "alpha", "--workers", "1", "--memory", "640MiB", "--cpus", "2")
 	l.alpha = settled(t, "alpha")
 	t.Logf("the worker is another %v after it was asked for", time.Since(began).Round(time.Millisecond))
 	if got := nodeStates(l.alpha); len(l.alpha.Nodes) != 2 || l.alpha.Nodes[1].Name != "compute-2" {
@@ -108,6 +108,9 @@ func (l *life) replaceWorkers(t *testing.T) {
 	ask := "for i in $(seq 60); do sinfo -h -N -o '%N %m' >~/nodes 2>&1; printf '" + strings.ReplaceAll(want, "\n", `\n`) + "' | cmp -s - ~/nodes && break; sleep 2; done; cat ~/nodes\n"
 	if s := l.run(t, changeMax, "alpha", api.FrontendName, ask); s != want {
 		t.Errorf("the scheduler knows %q, want %q", s, want)
+	}
+	if s := l.run(t, askMax, "alpha", "compute-2", "nproc\n"); s != "2\n" {
+		t.Errorf("the worker has %q processors, want 2", s)
 	}
 	l.srun(t, l.alpha)
 	exactly(t, l.alpha)
@@ -172,6 +175,7 @@ func (l *life) parkAndResume(t *testing.T) {
 	before := l.alpha
 	ctl(t, "park", "alpha", "--for", "2h")
 	parked := awaitState(t, "alpha", api.StateParked, releaseMax)
+	l.hangUp(t)
 	if parked.ParkedUntil == nil || parked.VLAN != 0 {
 		t.Errorf("alpha is parked until %v and holds VLAN %d", parked.ParkedUntil, parked.VLAN)
 	}

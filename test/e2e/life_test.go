@@ -48,6 +48,7 @@ func (l *life) spec(t *testing.T, name, slot string, workers int) string {
 // TestLife is the life of two clusters and the faults that they survive.
 func TestLife(t *testing.T) {
 	l := &life{login: newLogin(t)}
+	l.shared = connections
 	l.shortToken = must[api.Token](t, "token", "create", "--kind", "project", "--project", "e2e", "--for", "1m")
 	l.empty = lookAround(t)
 	explained := false

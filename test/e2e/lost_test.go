@@ -116,6 +116,7 @@ func (l *life) hostLost(t *testing.T) {
 	if now.Generation != node.Generation+1 || now.PrivateIP != node.PrivateIP || now.MAC != node.MAC {
 		t.Errorf("it was %+v and is %+v", node, now)
 	}
+	l.hangUp(t)
 	if got := l.run(t, askMax, "alpha", node.Name, "cat "+file+"\n"); got != "written before\n" {
 		t.Errorf("on its disk is %q", got)
 	}

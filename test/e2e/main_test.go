@@ -34,6 +34,9 @@ const (
 // bed is the testbed of this run.
 var bed *testbed.Testbed
 
+// connections are those of TestLife. They end with the testbed.
+var connections *testbed.Connections
+
 // places are the directories of this run.
 var places struct {
 	bin  string // vcnd, vcnctl, vcn-init
@@ -133,6 +136,10 @@ func up(ctx context.Context) error {
 	if _, err := bed.Up(bedCtx); err != nil {
 		return err
 	}
+	var err error
+	if connections, err = testbed.NewConnections(); err != nil {
+		return errors.Join(err, bed.Down(bedCtx))
+	}
 	fmt.Fprintf(os.Stderr, "testbed up after %v\n", time.Since(began).Round(time.Millisecond))
 	began = time.Now()
 	imgCtx, cancel := context.WithTimeout(ctx, imagesMax)
@@ -149,7 +156,7 @@ func up(ctx context.Context) error {
 func down() error {
 	ctx, cancel := context.WithTimeout(context.Background(), bedMax)
 	defer cancel()
-	if err := bed.Down(ctx); err != nil {
+	if err := errors.Join(connections.Close(), bed.Down(ctx)); err != nil {
 		return err
 	}
 	return leftovers()

@@ -17,7 +17,7 @@ import (
 // elsewhere with all that it wrote, its programs, and the right time.
 func (l *life) moved(t *testing.T) {
 	until(t, convergeMax, "every node to keep time", func(ctx context.Context) (bool, string) {
-		out, err := l.shell(ctx, "alpha", api.FrontendName, `systemctl is-active chrony; ssh -n compute-1 "systemctl is-active chrony; chronyc -n tracking"`+"\n").Output()
+		out, err := l.shell(ctx, "alpha", api.FrontendName, "systemctl is-active chrony; "+l.ssh()+` -n compute-1 "systemctl is-active chrony; chronyc -n tracking"`+"\n").Output()
 		return err == nil && strings.Count(string(out), "active\n") == 2 && strings.Contains(string(out), "Stratum         : 11"), string(out)
 	})
 	r := must[api.Reservation](t, "show", "alpha")

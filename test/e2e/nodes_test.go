@@ -19,15 +19,16 @@ import (
 	"vcn/hostops/libvirt"
 )
 
-// What the rolls promise beside the scheduler: a script for the frontend, and what it prints.
+// What the rolls promise beside the scheduler: a script for the frontend, and what it prints. Its
+// function worker runs a command on compute-0.
 const (
-	promised = `echo between workers: $(ssh -n compute-0 ssh compute-1 hostname)
-echo home: $(ssh -n compute-0 findmnt -no FSTYPE /home) $(stat -c %U:%G:%a ~) skeleton $(ls -a ~ | grep -c bashrc)
+	promised = `echo between workers: $(worker ssh compute-1 hostname)
+echo home: $(worker findmnt -no FSTYPE /home) $(stat -c %U:%G:%a ~) skeleton $(ls -a ~ | grep -c bashrc)
 echo key: $(sudo stat -c %U:%G:%a /etc/munge/munge.key)
 for i in $(seq 60); do test $(df -k --output=size / | tail -1) -gt 4500000 && break; sleep 1; done
 test $(df -k --output=size / | tail -1) -gt 4500000 && echo the disk has grown
-test $(cat /etc/machine-id) != $(ssh -n compute-0 cat /etc/machine-id) && echo machines differ
-echo failed: $(systemctl --failed --no-legend --plain; ssh -n compute-0 systemctl --failed --no-legend --plain)
+test $(cat /etc/machine-id) != $(worker cat /etc/machine-id) && echo machines differ
+echo failed: $(systemctl --failed --no-legend --plain; worker systemctl --failed --no-legend --plain)
 echo masquerade: $(sudo nft list ruleset | grep -c masquerade)
 `
 	promisedSays = `between workers: compute-1
@@ -41,7 +42,8 @@ masquerade: 1
 )
 
 func (l *life) promised(t *testing.T) {
-	if got := l.run(t, convergeMax, "alpha", api.FrontendName, promised); got != promisedSays {
+	script := "worker() { " + l.ssh() + ` -n compute-0 "$@"; }` + "\n" + promised
+	if got := l.run(t, convergeMax, "alpha", api.FrontendName, script); got != promisedSays {
 		t.Errorf("alpha says:\n%swant:\n%s", got, promisedSays)
 	}
 }
@@ -90,10 +92,11 @@ func (l *life) reboots(t *testing.T) {
 	pids, boots := guestsOf(t, l.alpha), l.bootIDs(t, l.alpha)
 	began := time.Now()
 	_ = l.shell(bounded(t, askMax), "alpha", api.FrontendName, ownersMark+"sudo systemctl reboot\n").Run() // the connection may end before the answer
+	l.hangUp(t)
 	until(t, convergeMax, "the frontend to have rebooted", func(ctx context.Context) (bool, string) {
 		ctx, cancel := context.WithTimeout(ctx, askMax)
 		defer cancel()
-		out, err := l.shell(ctx, "alpha", api.FrontendName, "cat /proc/sys/kernel/random/boot_id; tail -n 1 /etc/ssh/ssh_known_hosts\n").Output()
+		out, err := l.anew().shell(ctx, "alpha", api.FrontendName, "cat /proc/sys/kernel/random/boot_id; tail -n 1 /etc/ssh/ssh_known_hosts\n").Output()
 		id, rest, _ := strings.Cut(string(out), "\n")
 		if err == nil && id != boots[api.FrontendName] && rest != "#owner\n" {
 			t.Fatalf("after the reboot the owner's change is gone: %q", rest)
@@ -117,6 +120,7 @@ func (l *life) power(t *testing.T) {
 		if _, err := bed.Vcnctl(bounded(t, askMax+convergeMax), "node", verb, "alpha", worker, "--wait"); err != nil {
 			t.Fatal(err)
 		}
+		l.hangUp(t)
 	}
 	// vcn-init says this once in each boot.
 	boots := func() int {

@@ -182,7 +182,10 @@ func nodeOf(t *testing.T, r api.Reservation, name string) api.Node {
 }
 
 // login is a user's key and clusters.
-type login struct{ key, pub string }
+type login struct {
+	key, pub string
+	shared   *testbed.Connections // nil: each command logs in
+}
 
 func newLogin(t *testing.T) login {
 	t.Helper()
@@ -198,15 +201,25 @@ func newLogin(t *testing.T) login {
 	return l
 }
 
-// cheap makes a login take half the time: with ssh's default way of exchanging keys an emulated
-// processor works for more than a second.
-const cheap = "-oKexAlgorithms=curve25519-sha256"
+// anew returns the same user, whose commands each log in.
+func (l login) anew() login { return login{key: l.key, pub: l.pub} }
+
+// hangUp is for the moment when a node has restarted.
+func (l login) hangUp(t *testing.T) {
+	t.Helper()
+	if err := l.shared.HangUp(); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// ssh returns the command by which a script on the frontend reaches other nodes.
+func (l login) ssh() string { return "ssh " + strings.Join(l.shared.FromNode(), " ") }
 
 // shell returns a command that runs the script on a cluster's node, as alice.
 func (l login) shell(ctx context.Context, cluster, node, script string) *exec.Cmd {
-	args := []string{"ssh", cluster, "-i", l.key, cheap, "--"}
+	args := slices.Concat([]string{"ssh", cluster, "-i", l.key}, l.shared.FromHere(), []string{"--"})
 	if node != api.FrontendName {
-		args = append(args, "ssh", cheap, node)
+		args = append(args, l.ssh(), node)
 	}
 	cmd := exec.CommandContext(ctx, filepath.Join(places.bin, "vcnctl"), append(args, "bash", "-s")...)
 	cmd.Env = append(os.Environ(), "VCN_CONFIG="+bed.ContextFile())
@@ -227,7 +240,7 @@ func (l login) run(t *testing.T, limit time.Duration, cluster, node, script stri
 	return out.String()
 }
 
-// srun runs a job on all the workers and checks who did it.
+// srun logs in, runs a job on all the workers and checks who did it.
 func (l login) srun(t *testing.T, r api.Reservation) {
 	t.Helper()
 	var want []string
@@ -236,7 +249,7 @@ func (l login) srun(t *testing.T, r api.Reservation) {
 			want = append(want, n.Name)
 		}
 	}
-	out := l.run(t, convergeMax, r.Name, api.FrontendName, fmt.Sprintf("srun -N%d hostname\n", len(want)))
+	out := l.anew().run(t, convergeMax, r.Name, api.FrontendName, fmt.Sprintf("srun -N%d hostname\n", len(want)))
 	got := strings.Fields(out)
 	slices.Sort(got)
 	if !slices.Equal(got, want) {
@@ -253,7 +266,7 @@ func (l login) each(t *testing.T, limit time.Duration, cluster string, nodes []s
 	for _, n := range nodes {
 		way := "bash -s"
 		if n != api.FrontendName {
-			way = "ssh " + cheap + " " + n + " " + way
+			way = l.ssh() + " " + n + " " + way
 		}
 		script += way + " <<'END'\n" + line + "\nEND\nprintf '" + strings.ReplaceAll(mark, "\n", `\n`) + "'\n"
 	}

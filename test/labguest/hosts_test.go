@@ -18,6 +18,7 @@ import (
 	"vcn/api"
 	"vcn/hostops/openiscsi"
 	"vcn/test/lab"
+	"vcn/test/testbed"
 )
 
 const confA = `address: ` + hostA + `
@@ -165,7 +166,10 @@ func query[T any](ctx context.Context, b *bed, args ...string) (v T, err error) 
 }
 
 // login is a user's key, and where its cluster is.
-type login struct{ key, pub, known, address string }
+type login struct {
+	key, pub, known, address string
+	shared                   *testbed.Connections
+}
 
 func (b *bed) newLogin(t *testing.T) *login {
 	t.Helper()
@@ -178,6 +182,14 @@ func (b *bed) newLogin(t *testing.T) *login {
 		t.Fatal(err)
 	}
 	l.pub = strings.TrimSpace(string(pub))
+	if l.shared, err = testbed.NewConnections(); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		if err := l.shared.Close(); err != nil {
+			t.Error(err)
+		}
+	})
 	return l
 }
 
@@ -204,12 +216,10 @@ func (b *bed) run(t *testing.T, l *login, limit time.Duration, node, script stri
 }
 
 func (b *bed) shell(ctx context.Context, l *login, node, script string) (string, error) {
-	// With ssh's default way of exchanging keys a login takes more than twice as long there.
-	const cheap = "-oKexAlgorithms=curve25519-sha256"
-	args := []string{"ssh", "-i", l.key, "-o", "UserKnownHostsFile=" + l.known, "-o", "StrictHostKeyChecking=yes", "-o", "BatchMode=yes",
-		"-o", "ConnectTimeout=120", cheap, "alice@" + l.address}
+	args := append([]string{"ssh", "-i", l.key, "-o", "UserKnownHostsFile=" + l.known, "-o", "StrictHostKeyChecking=yes", "-o", "BatchMode=yes",
+		"-o", "ConnectTimeout=120", "alice@" + l.address}, l.shared.FromHere()...)
 	if node != api.FrontendName {
-		args = append(args, "ssh", cheap, node)
+		args = append(append(args, "ssh", node), l.shared.FromNode()...)
 	}
 	cmd := b.public.Command(ctx, append(args, "bash", "-eus")...)
 	cmd.Stdin = strings.NewReader(script)

@@ -100,7 +100,7 @@ func newWalk(t *testing.T) *walk {
 	if err := errors.Join(qemupath.Mkdir(w.cache), qemupath.Mkdir(filepath.Dir(run)), os.RemoveAll(w.bin), os.MkdirAll(w.bin, 0o755)); err != nil {
 		t.Fatal(err)
 	}
-	w.bed, err = testbed.New(testbed.Config{Name: "vcnu", Dir: run, Subnet: 7, Hosts: testbed.Default(), Bin: w.bin, ImageCache: filepath.Join(run, "cache"), Out: os.Stderr,
+	w.bed, err = testbed.New(testbed.Config{Name: "vcnu", Dir: run, Subnet: 7, Hosts: testbed.Default(), Bin: w.bin, ImageCache: filepath.Join(w.cache, "cache"), Out: os.Stderr,
 		Configure: func(c *daemon.Config) { c.DNS, c.Nodes = daemon.DNSConfig{}, daemon.NodesConfig{} }}) // the first release has neither
 	if err != nil {
 		t.Fatal(err)

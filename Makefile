@@ -84,14 +84,16 @@ REPOSITORY ?= build/repository
 repository: package ## a signed apt repository with that package: KEY=… names the key (REPOSITORY=build/repository)
 	@deploy/repository "$(REPOSITORY)" "$(KEY)"
 
-# Images need a part of the code only, and are built while the rest compiles. (Two go
-# commands at a time would both compile what they share, so that part comes first.) make is told that
-# it is there: else the images would begin only when the compiler has ended.
-MADE = -o deps -o test-deps -o build/vcn-init -o build/vcn-golden
+# One processor installs packages and builds images, while the other compiles.
 demo: ## three hosts, one reserved cluster, one job; leaves it running
-	@$(MAKE) --no-print-directory -j2 deps build/vcn-golden
-	@$(MAKE) --no-print-directory -j2 $(MADE) demo-images build
+	@$(MAKE) --no-print-directory -j2 demo-images programs
 	@$(DEMO) up
+
+# Images need a part of the code only, so that part comes first. Two go commands at a time would both
+# compile what they share.
+.PHONY: programs
+programs: build/vcn-golden
+	@$(MAKE) --no-print-directory -o build/vcn-init build
 
 demo-images: deps build/vcn-golden
 	@build/vcn-golden -cache .demo slurm
@@ -112,14 +114,13 @@ test: ## everything that CI runs; ends with the time of each part
 
 # What the parts of "make test" share. See demo about the order.
 test-first:
-	@$(MAKE) --no-print-directory -j2 test-deps build/vcn-golden
-	@$(MAKE) --no-print-directory $(MADE) build/vcn-lab
-	@$(MAKE) --no-print-directory -j2 $(MADE) -o build/vcn-lab test-images build lab-root
+	@$(MAKE) --no-print-directory -j2 test-images lab-root
 
 test-images: test-deps build/vcn-golden
 	@build/vcn-golden -cache $(VCN_CACHE) slurm
 
-lab-root: build/vcn-lab
+lab-root: test-deps programs
+	@$(MAKE) --no-print-directory -o test-deps build/vcn-lab
 	@build/vcn-lab root
 
 lint: build-deps ## formatting, vet, staticcheck, and whether the API keeps what releases promised
@@ -200,9 +201,10 @@ bench: build test-images ## speed and memory, each beside a peer or the physical
 bench-rolls: deps build ## what each roll adds to images and boots, and five rolls in one image; as root
 	CGO_ENABLED=0 $(GO) test $(ROOTED_FLAGS),scenarios -run '^$$' -bench '$(if $(ROLLS),RollsAdd,Rolls)' -benchtime 1x ./test/bench -rolls '$(ROLLS)'
 
-test-bench: test-deps build ## benchmarks that need no guest and no lab, once at their smallest size; as root
+test-bench: test-deps build test-images ## the benchmarks of "make bench", once at their smallest size; as root
 	CGO_ENABLED=0 $(GO) test -vet=off -ldflags=-w -timeout $(TIMEOUT) -short -run '^$$' -bench . -benchtime 1x $(BENCH)
 	CGO_ENABLED=0 $(GO) test -vet=off -ldflags=-w -timeout $(TIMEOUT) -short -tags=rooted,hashicorpmetrics -p 1 -run '^$$' -bench . -benchtime 1x $(BENCH_ROOTED)
+	CGO_ENABLED=0 $(GO) test -vet=off -ldflags=-w -timeout $(TIMEOUT) -short -tags=rooted,hashicorpmetrics -run '^$$' -bench 'Idle|Provision' -benchtime 1x ./test/bench
 
 clean: ## remove what was built
 	rm -rf build

@@ -10,11 +10,15 @@ import (
 	"vcn/hostops"
 )
 
-const (
-	benchImageBytes = 20 << 30
-	benchDataBytes  = 400 * mib
-	benchPieceBytes = 4 * mib
-)
+const benchPieceBytes = 4 * mib
+
+// benchSizes returns the sizes of the image, of the data in it, and of the pool.
+func benchSizes() (image, data, pool int64) {
+	if testing.Short() {
+		return 64 * mib, benchPieceBytes, 512 * mib
+	}
+	return 20 << 30, 400 * mib, 24 << 30
+}
 
 // benchMount makes an XFS on a spare disk, which shares blocks if reflink says so.
 func benchMount(b *testing.B, disk, reflink string) string {
@@ -35,13 +39,14 @@ func benchBase(b *testing.B, dir string) string {
 		b.Fatal(err)
 	}
 	defer f.Close()
-	const pieces = benchDataBytes / benchPieceBytes
-	for i := range int64(pieces) {
-		if _, err := f.WriteAt(random(benchPieceBytes), i*(benchImageBytes/pieces)); err != nil {
+	imageBytes, dataBytes, _ := benchSizes()
+	pieces := dataBytes / benchPieceBytes
+	for i := range pieces {
+		if _, err := f.WriteAt(random(benchPieceBytes), i*(imageBytes/pieces)); err != nil {
 			b.Fatal(err)
 		}
 	}
-	if err := f.Truncate(benchImageBytes); err != nil {
+	if err := f.Truncate(imageBytes); err != nil {
 		b.Fatal(err)
 	}
 	if err := f.Sync(); err != nil {
@@ -52,14 +57,15 @@ func benchBase(b *testing.B, dir string) string {
 
 // BenchmarkLabClone times one clone of a 20 GiB image with 400 MB of data, which
 // the page cache does not know, with each driver, beside bare copies by others'
-// programs, flushed as ours are. Its machine wants larger disks than others:
+// programs, flushed as ours are. Its machine wants larger disks than others, unless -short is given:
 //
 //	vcn-lab up --disks 4,28GiB
 func BenchmarkLabClone(b *testing.B) {
 	shares := benchMount(b, "/dev/disk/by-id/virtio-spare2", "1")
 	copies := benchMount(b, "/dev/disk/by-id/virtio-spare3", "0")
 	base := benchBase(b, shares)
-	l, _ := labStore(b, LVMConfig{VolumeGroup: labGroup(b, labDisk), PoolBytes: 24 << 30})
+	imageBytes, _, poolBytes := benchSizes()
+	l, _ := labStore(b, LVMConfig{VolumeGroup: labGroup(b, labDisk), PoolBytes: poolBytes})
 	once := func(b *testing.B, prepare, work, clear func() error) {
 		for b.Loop() {
 			b.StopTimer()
@@ -85,7 +91,7 @@ func BenchmarkLabClone(b *testing.B) {
 	driver := func(v hostops.Volumes, image string, prepare func() error) func(*testing.B) {
 		return func(b *testing.B) {
 			once(b, prepare, func() error {
-				_, err := v.Ensure(b.Context(), hostops.VolumeSpec{ID: "bench", SizeBytes: benchImageBytes, Base: base, Image: image})
+				_, err := v.Ensure(b.Context(), hostops.VolumeSpec{ID: "bench", SizeBytes: imageBytes, Base: base, Image: image})
 				return err
 			}, func() error { return v.Remove(b.Context(), "bench") })
 		}
@@ -117,6 +123,6 @@ func BenchmarkLabClone(b *testing.B) {
 	b.Run("file/reflink", driver(files(shares), "abc", nothing))
 	b.Run("file/copy", driver(files(copies), "abc", nothing))
 	b.Run("bare/cp-to-xfs", bare(filepath.Join(copies, "bare"), true, `cp --sparse=always --reflink=never "$1" "$2" && sync "$2"`))
-	raw := labEnsure(b, l, hostops.VolumeSpec{ID: "raw", SizeBytes: benchImageBytes})
+	raw := labEnsure(b, l, hostops.VolumeSpec{ID: "raw", SizeBytes: imageBytes})
 	b.Run("bare/qemu-img-to-lvm", bare(raw.Path, false, `blkdiscard "$2" && qemu-img convert -n --target-is-zero -t none -f raw -O raw "$1" "$2" && sync "$2"`))
 }

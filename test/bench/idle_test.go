@@ -13,10 +13,13 @@ import (
 	"vcn/test/testbed"
 )
 
-const (
-	quietTime   = 10 * time.Second // before the measurement
-	watchedTime = time.Minute      // some things happen once a minute
-)
+// idleTimes returns how long hosts rest before the measurement, and how long it takes.
+func idleTimes() (quiet, watched time.Duration) {
+	if testing.Short() {
+		return 0, time.Second
+	}
+	return 10 * time.Second, time.Minute // some things happen once a minute
+}
 
 // watched is one process of a host while nothing is to do.
 type watched struct {
@@ -45,6 +48,7 @@ func BenchmarkDaemonIdle(b *testing.B) {
 	if err != nil {
 		b.Fatal(err)
 	}
+	quietTime, watchedTime := idleTimes()
 	for b.Loop() {
 		b.Logf("%s leads %d hosts, index %d, load %s", st.Leader, st.HostsAlive, st.Index, loadNow())
 		time.Sleep(quietTime)

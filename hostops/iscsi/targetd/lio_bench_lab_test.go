@@ -28,6 +28,9 @@ func BenchmarkLabEngines(b *testing.B) {
 			{"256k read x4", 256 << 10, 64, 4, false},
 			{"256k write x4", 256 << 10, 64, 4, true},
 		} {
+			if testing.Short() {
+				load.count = load.par
+			}
 			b.Run(where+"/"+load.name, func(b *testing.B) {
 				args := []string{"bench", "-c", strconv.Itoa(load.count), "-d", strconv.Itoa(load.par), "-s", strconv.Itoa(load.bytes)}
 				if load.bytes == 4096 {

@@ -127,6 +127,7 @@ func RunTarget(ctx context.Context, c Config, log *slog.Logger) error {
 	if err != nil {
 		return fmt.Errorf("read storage.portal: %w", err)
 	}
+	setTimerSlack(targetSlack, log)
 	err = targetd.Run(ctx, targetd.Config{
 		Socket: c.TargetSocket(), StateDir: c.TargetState(), Listen: []netip.AddrPort{portal},
 		Engine: c.targetEngine(), WriteThrough: c.Storage.WriteThrough, Log: log,

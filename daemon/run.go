@@ -8,12 +8,10 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
-	"runtime/debug"
 	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -53,13 +51,6 @@ const (
 	advertInstalls    = "installs"    // there if this host installs machines
 	headerReadTimeMax = 10 * time.Second
 	idleConnTimeMax   = 2 * time.Minute
-	memoryLimitBytes  = 2 << 30 // soft: the garbage collector works harder before
-	// gcPercent lets garbage grow to twice what is in use, which is little: on an idle
-	// host collecting it is a tenth of all the work.
-	gcPercent = 200
-	// niceness puts vcnd before the guests, which are children of libvirtd: a
-	// host that is busy with them must not lose its place in the Raft group.
-	niceness = -10
 )
 
 // Daemon is one running vcnd.
@@ -97,11 +88,7 @@ type Daemon struct {
 // Run is "vcnd run": it returns when ctx ends and everything has stopped, or
 // when something that it cannot do without fails.
 func Run(ctx context.Context, c Config, confPath string, log *slog.Logger) error {
-	debug.SetMemoryLimit(memoryLimitBytes)
-	debug.SetGCPercent(gcPercent)
-	if err := syscall.Setpriority(syscall.PRIO_PROCESS, 0, niceness); err != nil {
-		log.Warn("guests and vcnd share processors alike: cannot raise our priority", "err", err)
-	}
+	tuneProcess(log)
 	id, err := loadIdentity(c.DataDir)
 	if err != nil {
 		return err

@@ -60,7 +60,8 @@ func (s *Server) Serve(ctx context.Context, listen string) error {
 }
 
 func (s *Server) serve(ctx context.Context, packets net.PacketConn, streams net.Listener) error {
-	servers := []*dns.Server{{PacketConn: packets, Handler: s}, {Listener: streams, Handler: s}}
+	// By default an idle server of packets wakes up every two seconds, only to wait again.
+	servers := []*dns.Server{{PacketConn: packets, Handler: s, ReadTimeout: time.Hour}, {Listener: streams, Handler: s}}
 	ended := make(chan error, len(servers))
 	for _, d := range servers {
 		go func() { ended <- d.ActivateAndServe() }()

@@ -120,7 +120,8 @@ func (c *Control) runHostWatch(ctx context.Context) error {
 // watchHosts looks at all hosts once.
 func (c *Control) watchHosts(ctx context.Context, w *hostWatch) {
 	v := c.cfg.State.View()
-	for _, cmd := range w.look(v.Hosts(), c.cfg.Members.Members(), c.cfg.Now()) {
+	// Patience is a length of time, so a wall clock that jumps must not change it.
+	for _, cmd := range w.look(v.Hosts(), c.cfg.Members.Members(), time.Now()) {
 		if _, err := c.apply(ctx, cmd); err != nil && ctx.Err() == nil {
 			c.cfg.Log.Warn("set host status", "host", cmd.Host, "status", cmd.Status, "err", err)
 		} else if cmd.Status == fsm.HostAlive {

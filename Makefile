@@ -39,7 +39,7 @@ BINDIR = $(PREFIX)/bin
 UNITDIR = $(PREFIX)/lib/systemd/system
 DEMO = build/vcn-demo
 
-.PHONY: help build-deps deps test-deps build install package repository demo demo-images demo-stop demo-purge test test-first test-images test-unit test-world test-bench test-rooted lab lab-root lab-guest build/vcn-lab bench lint clean
+.PHONY: help build-deps deps test-deps build install package repository demo demo-images demo-stop demo-purge test test-first test-images test-unit test-world test-bench test-rooted lab test-programs lab-guest build/vcn-lab bench lint clean
 
 help: ## print the targets
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /\1\t/' | expand -t 14
@@ -109,19 +109,19 @@ demo-purge: ## end the demo and remove its cache too
 	@if $(DEMO_IS_THERE); then $(DEMO_BUILD) && $(DEMO) purge; else rm -rf .demo; fi
 
 # CI ends a run after 90 minutes without a word. This one says before what was under way.
+# In the batch class a thread that wakes up does not interrupt another. Busy emulators then need a fifth less time.
 test: ## everything that CI runs; ends with the time of each part
-	@timeout --foreground -s ALRM 86m test/all
+	@timeout --foreground -s ALRM 86m chrt --batch 0 test/all
 
 # What the parts of "make test" share. See demo about the order.
 test-first:
-	@$(MAKE) --no-print-directory -j2 test-images lab-root
+	@$(MAKE) --no-print-directory -j2 test-images test-programs
 
 test-images: test-deps build/vcn-golden
 	@build/vcn-golden -cache $(VCN_CACHE) slurm
 
-lab-root: test-deps programs
+test-programs: programs
 	@$(MAKE) --no-print-directory -o test-deps build/vcn-lab
-	@build/vcn-lab root
 
 lint: build-deps ## formatting, vet, staticcheck, and whether the API keeps what releases promised
 	@set -o pipefail; bad=$$(git ls-files -z '*.go' | xargs -0 -r "$$($(GO) env GOROOT)/bin/gofmt" -l) || exit 1; test -z "$$bad" || { echo "not gofmt-ed: $$bad"; exit 1; }

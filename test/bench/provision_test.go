@@ -32,7 +32,7 @@ project: bench
 slot: {start: asap, for: 1h}
 frontend: {cpus: 1, memory: 512MiB, disk: 4GiB}
 workers:
-  - {name: compute, count: 2, cpus: 1, memory: 512MiB, disk: 4GiB}
+  - {name: compute, count: %d, cpus: 1, memory: 512MiB, disk: 4GiB}
 rolls: [slurm]
 users:
   - {name: alice, admin: true, keys: [%q]}
@@ -41,6 +41,14 @@ users:
 	consoleSSH  = "vcn: phase base"
 	consoleHome = "vcn: phase home"
 )
+
+// workers returns the names of the cluster's workers.
+func workers() []string {
+	if testing.Short() {
+		return []string{"compute-0"}
+	}
+	return []string{"compute-0", "compute-1"}
+}
 
 // BenchmarkProvision is one cluster of 1+2 nodes from "vcnctl reserve" to the
 // output of srun on three hosts of this machine, with images there, and then
@@ -59,7 +67,7 @@ func BenchmarkProvision(b *testing.B) {
 		b.Fatal(err)
 	}
 	spec := filepath.Join(dir, "spec.yaml")
-	if err := os.WriteFile(spec, fmt.Appendf(nil, specText, strings.TrimSpace(string(pub))), 0o600); err != nil {
+	if err := os.WriteFile(spec, fmt.Appendf(nil, specText, len(workers()), strings.TrimSpace(string(pub))), 0o600); err != nil {
 		b.Fatal(err)
 	}
 	sum, runs := map[string]time.Duration{}, 0
@@ -82,8 +90,8 @@ func BenchmarkProvision(b *testing.B) {
 	}
 	ratio := float64(sum["total"]) / float64(sum["bare-home"])
 	b.ReportMetric(ratio, "ratio")
-	note("A cluster of 1+2 nodes prints a job's output %.1f s after it was reserved: %.2f times a bare boot of its frontend (%.1f s).",
-		sum["total"].Seconds()/float64(runs), ratio, sum["bare-home"].Seconds()/float64(runs))
+	note("A cluster of 1+%d nodes prints a job's output %.1f s after it was reserved: %.2f times a bare boot of its frontend (%.1f s).",
+		len(workers()), sum["total"].Seconds()/float64(runs), ratio, sum["bare-home"].Seconds()/float64(runs))
 	// Three guests share the machine's processors, the bare one has them alone.
 	b.ReportMetric(float64(sum["guests-cpu"])/float64(sum["bare-cpu"]), "cpu-ratio")
 }
@@ -104,14 +112,14 @@ func provision(b *testing.B, t *testbed.Testbed, spec, key string, sum map[strin
 	_, err := t.Vcnctl(ctx, "reserve", "-f", spec, "--wait")
 	fail(err)
 	usable := time.Now()
-	out, err := t.Vcnctl(ctx, "ssh", slurmCluster, "-i", key, "--", "srun", "-N2", "hostname")
+	out, err := t.Vcnctl(ctx, "ssh", slurmCluster, "-i", key, "--", "srun", fmt.Sprint("-N", len(workers())), "hostname")
 	fail(err)
 	sum["total"] += time.Since(began)
 	sum["reserve-to-usable"] += usable.Sub(began)
 	sum["ssh-srun"] += time.Since(usable)
 	got := strings.Fields(out)
 	slices.Sort(got)
-	if want := []string{"compute-0", "compute-1"}; !slices.Equal(got, want) {
+	if want := workers(); !slices.Equal(got, want) {
 		fail(fmt.Errorf("the job printed %q, want %q", got, want))
 	}
 	r, err := query[api.Reservation](ctx, t, "show", slurmCluster)

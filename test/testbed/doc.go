@@ -15,4 +15,6 @@
 // Everything a testbed makes is in namespaces, links and one directory that carry its
 // name, so that Down finds and removes all of it, also from another process and after a
 // crash.
+//
+// Connections lets the commands of a test share their ssh connections to nodes.
 package testbed

@@ -18,7 +18,7 @@ type LeasesEnv struct {
 
 // TestLeases checks the contract of hostops.Leases.
 func TestLeases(t *testing.T, env LeasesEnv) {
-	const long, short = time.Hour, 2 * time.Second
+	const long, short, tries = time.Hour, 2 * time.Second, 10
 	mine := hostops.LeasedNode{Reservation: "r-1", Node: "compute-0", Generation: 2}
 	old := hostops.LeasedNode{Reservation: "r-1", Node: "compute-0", Generation: 1}
 	free := hostops.LeasedNode{Reservation: "r-2", Node: "frontend", Generation: 1}
@@ -37,7 +37,12 @@ func TestLeases(t *testing.T, env LeasesEnv) {
 	want := func(when string, all map[hostops.LeasedNode]bool) {
 		t.Helper()
 		for n, yes := range all {
-			if heard[n]() != yes {
+			is := heard[n]()
+			// A node that was silent asks for its neighbour's address only once a second.
+			for try := 1; yes && !is && try < tries; try++ {
+				is = heard[n]()
+			}
+			if is != yes {
 				t.Errorf("%s: %+v is heard: %v, want %v", when, n, !yes, yes)
 			}
 		}

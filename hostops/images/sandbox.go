@@ -157,7 +157,8 @@ func (t *tailBuffer) Write(p []byte) (int, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.buf = append(t.buf, p...)
-	if over := len(t.buf) - tailBytesMax; over > 0 {
+	// To cut after every line would move the whole buffer for each.
+	if over := len(t.buf) - tailBytesMax; over > tailBytesMax {
 		t.buf = append(t.buf[:0], t.buf[over:]...)
 	}
 	return len(p), nil
@@ -166,7 +167,7 @@ func (t *tailBuffer) Write(p []byte) (int, error) {
 func (t *tailBuffer) String() string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	lines := strings.Split(strings.TrimSpace(string(t.buf)), "\n")
+	lines := strings.Split(strings.TrimSpace(string(t.buf[max(0, len(t.buf)-tailBytesMax):])), "\n")
 	if n := len(lines); n > tailLinesMax {
 		lines = lines[n-tailLinesMax:]
 	}

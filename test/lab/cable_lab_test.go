@@ -30,60 +30,29 @@ func must(t *testing.T, m *Machine, script string) string {
 	return string(out)
 }
 
-func TestLabCable(t *testing.T) {
-	cable := CableFor(t, 9000)
-	dir := t.TempDir()
-	var ms [2]*Machine
-	errs := make(chan error, len(ms))
-	for i := range ms {
-		go func() {
-			var err error
-			ms[i], err = Start(t.Context(), Config{Name: fmt.Sprintf("host-%d", i), MemoryBytes: 512 << 20,
-				NICs: []NIC{{Cable: cable, Capture: filepath.Join(dir, fmt.Sprint(i))}}})
-			errs <- err
-		}()
-	}
-	started := errors.Join(<-errs, <-errs)
-	t.Cleanup(func() {
-		for _, m := range ms {
-			if m == nil {
-				continue
-			}
-			if t.Failed() {
-				keepLogs(t, m)
-			}
-			if err := m.Close(); err != nil {
-				t.Error(err)
-			}
-		}
-	})
-	if started != nil {
-		t.Fatal(started)
-	}
-	a, b := ms[0], ms[1]
-	for i, m := range ms {
+// CableSteps checks a cable and a trunk with two machines. They write the frames of their cards to
+// captures.
+func CableSteps(t *testing.T, cable *Cable, machines []*Machine, captures []string) {
+	for i, m := range machines {
 		must(t, m, fmt.Sprintf(`ip addr add 10.77.0.%[1]d/24 dev eth0; ip link set eth0 up
 for v in 7 8; do ip link add link eth0 name v$v type vlan id $v; ip addr add 10.77.$v.%[1]d/24 dev v$v; ip link set v$v up; done`, i+1))
 	}
-	t.Run("frames pass as they are", func(t *testing.T) { tagged(t, a, dir) })
+	t.Run("frames pass as they are", func(t *testing.T) { tagged(t, machines[0], captures) })
 	t.Run("the MTU is the cable's", func(t *testing.T) {
-		must(t, a, "[ $(cat /sys/class/net/eth0/mtu) = 9000 ]; ping -c1 -W60 -M do -s 8972 10.77.0.2")
+		must(t, machines[0], "[ $(cat /sys/class/net/eth0/mtu) = 9000 ]; ping -c1 -W60 -M do -s 8972 10.77.0.2")
 	})
-	t.Run("the host is on the cable", func(t *testing.T) { hostOnCable(t, cable, b) })
-	t.Run("a dead machine is silent", func(t *testing.T) { silent(t, cable, a, b) })
-	t.Run("clusters share it and do not meet", func(t *testing.T) {
-		trunk(t, ms[:], []string{filepath.Join(dir, "0"), filepath.Join(dir, "1")})
-	})
+	t.Run("clusters share it and do not meet", func(t *testing.T) { trunk(t, machines, captures) })
+	t.Run("the host is on the cable", func(t *testing.T) { hostOnCable(t, cable, machines[1]) })
 	if got := taps(t); got != "" {
 		t.Errorf("links outside the cable's namespace: %s", got)
 	}
 }
 
 // tagged pings untagged and in two VLANs, and looks at both ends of the wire.
-func tagged(t *testing.T, a *Machine, dir string) {
+func tagged(t *testing.T, a *Machine, captures []string) {
 	must(t, a, "for n in 0 7 8; do ping -c2 -i0.3 -W60 10.77.$n.2; done")
-	for i := range 2 {
-		frames, err := ReadCapture(filepath.Join(dir, fmt.Sprint(i)))
+	for i, capture := range captures {
+		frames, err := ReadCapture(capture)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -108,7 +77,7 @@ func hostOnCable(t *testing.T, cable *Cable, m *Machine) {
 	if out, err := cable.Command(t.Context(), "ip", "-o", "addr", "show", bridgeName).CombinedOutput(); err != nil || !strings.Contains(string(out), "10.77.0.254/24") {
 		t.Errorf("the host's addresses on the cable: %v: %s", err, out)
 	}
-	must(t, m, "systemd-run --quiet systemd-socket-activate --inetd -a -l 9000 cat")
+	must(t, m, "ip addr add 10.77.0.2/24 dev eth0; systemd-run --quiet systemd-socket-activate --inetd -a -l 9000 cat")
 	var err error
 	for range 1200 {
 		var conn interface {
@@ -133,10 +102,8 @@ func hostOnCable(t *testing.T, cable *Cable, m *Machine) {
 	t.Errorf("dial: %v", err)
 }
 
-func silent(t *testing.T, cable *Cable, a, b *Machine) {
-	if err := b.Kill(); err != nil {
-		t.Fatal(err)
-	}
+// silent calls the machine of hostOnCable, which has lost its power since.
+func silent(t *testing.T, cable *Cable) {
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
 	defer cancel()
 	conn, err := cable.Dial(ctx, "tcp", "10.77.0.2:9000")
@@ -148,20 +115,21 @@ func silent(t *testing.T, cable *Cable, a, b *Machine) {
 	if !errors.Is(err, syscall.EHOSTUNREACH) && !(errors.As(err, &timeout) && timeout.Timeout()) {
 		t.Errorf("want silence from a dead machine: %v", err)
 	}
-	if err := b.Boot(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	must(t, b, "ip addr add 10.77.0.2/24 dev eth0; ip link set eth0 up; ping -c1 -W60 10.77.0.1")
+}
+
+// unplugged takes a machine that has just booted off the cable, and puts it back.
+func unplugged(t *testing.T, cable *Cable, b *Machine) {
+	must(t, b, "ip addr add 10.77.0.2/24 dev eth0; ip link set eth0 up; ping -c1 -W60 10.77.0.254")
 	if err := cable.Unplug(t.Context(), b, 0); err != nil {
 		t.Fatal(err)
 	}
-	if out, err := b.Command(t.Context(), "ping", "-c1", "-W1", "10.77.0.1").CombinedOutput(); err == nil {
+	if out, err := b.Command(t.Context(), "ping", "-c1", "-W1", "10.77.0.254").CombinedOutput(); err == nil {
 		t.Errorf("unplugged, and still: %s", out)
 	}
 	if err := cable.Plug(t.Context(), b, 0); err != nil {
 		t.Fatal(err)
 	}
-	must(t, b, "ping -c3 -W60 10.77.0.1")
+	must(t, b, "ping -c3 -i0.3 -W60 10.77.0.254")
 }
 
 // TestLabKilledProcessLeavesNothing kills a process that has a machine.

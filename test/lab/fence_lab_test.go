@@ -11,6 +11,7 @@ import (
 	"net/netip"
 	"os"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"syscall"
 	"testing"
@@ -66,15 +67,11 @@ type fence struct {
 	ended            chan error   // of the old one's writer
 }
 
-// TestLabFence has two hosts fight for a volume: the old one by the kernel's
-// initiator, the new one by QEMU's.
-func TestLabFence(t *testing.T) {
-	cable := lab.CableFor(t, 0)
-	storage := lab.For(t, lab.Config{Name: "storage", NICs: []lab.NIC{{Cable: cable}}})
-	compute := lab.For(t, lab.Config{Name: "compute", NICs: []lab.NIC{{Cable: cable}}})
+// fences has two hosts fight for a volume: the old one by the kernel's
+// initiator, the new one by QEMU's. Both have the hand. The old one's disks hang afterwards.
+func fences(t *testing.T, storage, compute *lab.Machine) {
 	for m, addr := range map[*lab.Machine]string{storage: fenceStorage, compute: fenceCompute} {
 		sh(t, m, "ip addr add "+addr+"/24 dev eth0 && ip link set eth0 up")
-		giveHand(t, m)
 	}
 	if err := storage.PutFile(t.Context(), vcndPath(), "/srv/vcnd"); err != nil {
 		t.Fatal(err)
@@ -118,12 +115,22 @@ func (f *fence) publish(t *testing.T, generation uint64, host, addr, secret stri
 	hand[string](t, f.storage, "publish", handWork{Socket: f.target.socket(), Export: &e})
 }
 
-func (f *fence) fight(t *testing.T) {
-	f.publish(t, 1, "compute", fenceCompute, oldSecret)
-	dev := hand[string](t, f.compute, "attach", handWork{Disk: &hostops.ISCSIDisk{
+// attaching lets one hand attach at a time. A host has one driver, which removes half-written records when it starts.
+var attaching sync.Mutex
+
+// attach returns the device of the volume on the old one's host.
+func (f *fence) attach(t *testing.T) string {
+	t.Helper()
+	attaching.Lock()
+	defer attaching.Unlock()
+	return hand[string](t, f.compute, "attach", handWork{Disk: &hostops.ISCSIDisk{
 		Portal: netip.MustParseAddrPort(f.portal()), IQN: f.export.IQN, LUN: 1, Initiator: hostops.InitiatorIQN("compute"), User: lifeUser, Secret: oldSecret,
 	}})
-	f.startOld(t, dev)
+}
+
+func (f *fence) fight(t *testing.T) {
+	f.publish(t, 1, "compute", fenceCompute, oldSecret)
+	f.startOld(t, f.attach(t))
 	await(t, fenceMax, "the old one to write", func() (bool, error) { return f.written.Load() >= fenceWrites, nil })
 	began := time.Now()
 	f.publish(t, 2, "storage", fenceStorage, newSecret)

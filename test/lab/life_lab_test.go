@@ -81,14 +81,12 @@ type life struct {
 	writers []*writer
 }
 
-// TestLabTargetLife cuts the power of a storage host under load.
-func TestLabTargetLife(t *testing.T) {
-	l := &life{cable: lab.CableFor(t, 0), dir: t.TempDir()}
+// targetLife cuts the power of a storage host under load. The host has two empty disks.
+func targetLife(t *testing.T, cable *lab.Cable, m *lab.Machine) {
+	l := &life{m: m, cable: cable, dir: t.TempDir()}
 	if err := l.cable.Address(t.Context(), lifeHere+"/24"); err != nil {
 		t.Fatal(err)
 	}
-	disk := lab.Disk{SizeBytes: 2 << 30, Cache: "none"}
-	l.m = lab.For(t, lab.Config{Name: "storage", Disks: []lab.Disk{disk, disk}, NICs: []lab.NIC{{Cable: l.cable}}})
 	l.furnish(t)
 	l.up(t)
 	l.makeVolumes(t)
@@ -386,10 +384,14 @@ func (l *life) probe() *probes {
 		p.done.Go(func() {
 			// One that waits long for a dead machine misses how it comes back. A slow one is given more.
 			for patience := time.Second; ; patience += 20 * time.Millisecond {
+				rest := 20 * time.Millisecond
+				if p.seen(d.id) {
+					rest = 500 * time.Millisecond // the other volumes need the machine's processor to come back
+				}
 				select {
 				case <-p.stop:
 					return
-				case <-time.After(20 * time.Millisecond):
+				case <-time.After(rest):
 				}
 				_ = l.cable.Do(func() error {
 					c := l.config(d.id, lifeTargets[d.target], proberName)
@@ -426,13 +428,21 @@ func (p *probes) note(id string, err error) {
 	}
 }
 
+// seen reports whether the prober has missed a volume, and was let in since.
+func (p *probes) seen(id string) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.count[id+" let in"] > 0 && p.count[id+" not reached"] > 0
+}
+
 func (l *life) checkProber(t *testing.T, p *probes) {
 	t.Helper()
 	for _, d := range lifeDisks {
 		await(t, recoverMax, "the prober to be let in to "+d.id, func() (bool, error) {
+			seen := p.seen(d.id)
 			p.mu.Lock()
 			defer p.mu.Unlock()
-			return p.count[d.id+" let in"] > 0 && p.count[d.id+" not reached"] > 0, fmt.Errorf("%v", p.count)
+			return seen, fmt.Errorf("%v", p.count)
 		})
 	}
 	close(p.stop)

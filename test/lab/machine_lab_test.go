@@ -54,39 +54,35 @@ func children(t *testing.T) []string {
 	return own
 }
 
-// PowerCuts are what tests of drivers, which are not in this package, add to TestLabMachine. It
-// cuts the power once for each: the moment that it has returned. What it returns is called then.
-var PowerCuts []func(t *testing.T, m *Machine) (after func())
+// PowerCut prepares a machine for the loss of its power, which follows at once. What it returns is
+// called after the next boot.
+type PowerCut func(t *testing.T, m *Machine) (after func())
 
-// TestLabMachine has a third disk for PowerCuts.
-func TestLabMachine(t *testing.T) {
-	cfg := Config{Name: "one", Disks: []Disk{{SizeBytes: 64 << 20}, {SizeBytes: 64 << 20, Cache: "none"}, {SizeBytes: 1 << 30, Cache: "none"}}}
-	cfg.Progress = func(s string) { t.Log(s) }
-	m, err := Start(t.Context(), cfg)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := m.Close(); err != nil {
-			t.Error(err)
-		}
-	})
+// MachineSteps checks the second machine of CableSteps, and cuts its power once for each of cuts.
+// It uses the first two spare disks.
+func MachineSteps(t *testing.T, cable *Cable, m *Machine, cuts []PowerCut) {
 	t.Run("commands", func(t *testing.T) { commands(t, m) })
 	t.Run("a cancelled command ends with all it started", func(t *testing.T) { cancelled(t, m) })
 	t.Run("many commands at a time", func(t *testing.T) { many(t, m) })
 	t.Run("files", func(t *testing.T) { files(t, m) })
 	t.Run("a wrong token is refused", func(t *testing.T) { wrongToken(t, m) })
-	t.Run("a power cut keeps what was synced", func(t *testing.T) { powerCuts(t, m) })
-	t.Run("logs and power-off", func(t *testing.T) { logsAndPowerOff(t, m) })
+	t.Run("a power cut keeps what was synced", func(t *testing.T) { powerCuts(t, cable, m, cuts) })
+	t.Run("an unplugged machine is not heard", func(t *testing.T) { unplugged(t, cable, m) })
+}
+
+// LastSteps powers the first of the machines off, and closes all.
+func LastSteps(t *testing.T, machines ...*Machine) {
+	t.Run("logs and power-off", func(t *testing.T) { logsAndPowerOff(t, machines[0]) })
 	if t.Failed() {
-		keepLogs(t, m)
+		return // their logs are still to be kept
 	}
-	dir := m.Dir()
-	if err := m.Close(); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := os.Stat(dir); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("%s is still there after Close: %v", dir, err)
+	for _, m := range machines {
+		if err := m.Close(); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := os.Stat(m.Dir()); !errors.Is(err, os.ErrNotExist) {
+			t.Errorf("%s is still there after Close: %v", m.Dir(), err)
+		}
 	}
 	if got := children(t); len(got) > 0 {
 		t.Errorf("processes after Close: %q", got)
@@ -231,11 +227,8 @@ func wrongToken(t *testing.T, m *Machine) {
 	}
 }
 
-func powerCuts(t *testing.T, m *Machine) {
-	if len(PowerCuts) == 0 {
-		t.Fatal("no driver has a power cut")
-	}
-	for i, before := range PowerCuts {
+func powerCuts(t *testing.T, cable *Cable, m *Machine, cuts []PowerCut) {
+	for i, before := range cuts {
 		look := func() {
 			if err := m.Boot(t.Context()); err != nil {
 				t.Fatal(err)
@@ -247,6 +240,9 @@ func powerCuts(t *testing.T, m *Machine) {
 		after := before(t, m)
 		if err := m.Kill(); err != nil {
 			t.Fatal(err)
+		}
+		if i == 0 {
+			silent(t, cable)
 		}
 		look()
 		after()

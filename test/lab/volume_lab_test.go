@@ -16,14 +16,14 @@ const (
 	powerBytes = 12 << 20 // of the image's data, in a file twice as large
 )
 
-// The power of a host is cut the moment Ensure has said that a thin volume is
+// ensureCuts cut the power of a host the moment Ensure has said that a thin volume is
 // there: after the import of its image, and again after a clone of an image that
 // was there before. A volume that exists afterwards has its content. The disk has
 // no cache of the host's, and the machine's memory is gone: what LVM, dm-thin or
 // the kernel had not written by then is lost.
-func init() {
+func ensureCuts() []lab.PowerCut {
 	want := new(string)
-	lab.PowerCuts = append(lab.PowerCuts,
+	return []lab.PowerCut{
 		func(t *testing.T, m *lab.Machine) func() {
 			giveHand(t, m)
 			said := sh(t, m, fmt.Sprintf(`vgcreate -q %s /dev/disk/by-id/virtio-spare2 >&2
@@ -31,7 +31,8 @@ func init() {
 			*want = said[strings.LastIndex(said, "\n")+1:]
 			return cutBehindEnsure(t, m, "first", *want)
 		},
-		func(t *testing.T, m *lab.Machine) func() { return cutBehindEnsure(t, m, "second", *want) })
+		func(t *testing.T, m *lab.Machine) func() { return cutBehindEnsure(t, m, "second", *want) },
+	}
 }
 
 // cutBehindEnsure makes a volume, and returns what looks at it after the power cut.

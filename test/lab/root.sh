@@ -57,6 +57,8 @@ mkdir -p tree/etc/systemd/journald.conf.d
 printf '[Journal]\nStorage=volatile\nRateLimitIntervalSec=0\nForwardToSyslog=no\nAudit=no\n' >tree/etc/systemd/journald.conf.d/lab.conf
 : >tree/etc/fstab
 printf 'nameserver 127.0.0.1\n' >tree/etc/resolv.conf
+# libvirtd would ask this emulator for its features, too, which takes seconds.
+rm tree/usr/bin/qemu-system-i386
 # Root has no password anywhere; there is nothing to log in with but the agent.
 rm -rf tree/var/lib/apt/lists/* tree/var/cache/apt/*.bin tree/var/cache/debconf/*-old tree/usr/share/{man,info,locale,doc}/*
 rm -f tree/etc/ssh/ssh_host_* tree/etc/machine-id tree/var/lib/dbus/machine-id

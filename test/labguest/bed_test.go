@@ -5,6 +5,7 @@ package labguest
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"flag"
 	"fmt"
@@ -18,6 +19,7 @@ import (
 	"vcn/daemon"
 	"vcn/daemon/netboot"
 	"vcn/hostops"
+	"vcn/hostops/facts"
 	"vcn/hostops/images"
 	"vcn/rolls"
 	"vcn/test/lab"
@@ -120,6 +122,7 @@ func newBed(t *testing.T) *bed {
 	if *installs {
 		t.Logf("the image of hosts is written to a disk in %s s", b.timeWrite(t, m, "/dev/disk/by-id/virtio-spare2"))
 	}
+	deb = b.uncompressed(t, deb)
 	b.unpack(t, m, deb)
 	if !*installs {
 		m := b.start(t, lab.Config{
@@ -130,6 +133,18 @@ func newBed(t *testing.T) *bed {
 		b.unpack(t, m, deb)
 	}
 	return b
+}
+
+// uncompressed returns a copy of a package that an emulated machine need not decompress.
+func (b *bed) uncompressed(t *testing.T, deb string) string {
+	t.Helper()
+	tree := filepath.Join(b.dir, "package")
+	for _, args := range [][]string{{"--raw-extract", deb, tree}, {"-Znone", "--build", tree}} {
+		if out, err := exec.CommandContext(bounded(t, askMax), "dpkg-deb", args...).CombinedOutput(); err != nil {
+			t.Fatalf("dpkg-deb %v: %v: %s", args, err, out)
+		}
+	}
+	return tree + ".deb"
 }
 
 // unpack installs the Debian package on a machine that has what it depends on, but for programs that this
@@ -193,6 +208,7 @@ func (b *bed) buildImages(t *testing.T, dir string, names ...string) *images.Sto
 			t.Fatal(err)
 		}
 		keep[im.Digest] = true
+		tellOfEmulation(t, im)
 		b.say("image of the %s: %d MiB", appliance, im.SizeBytes>>20)
 	}
 	list, err := store.List(ctx)
@@ -207,6 +223,28 @@ func (b *bed) buildImages(t *testing.T, dir string, names ...string) *images.Sto
 		}
 	}
 	return store
+}
+
+// tellOfEmulation gives an image the kernel options of an emulated node, if this machine emulates the hosts.
+// Those have KVM, so vcnd there takes their nodes for fast.
+func tellOfEmulation(t *testing.T, im hostops.Image) {
+	t.Helper()
+	accel, _, err := facts.Accel(facts.Config{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	m, options := im.Manifest, facts.EmulatedCmdline(0)
+	if accel != facts.TCG || strings.HasSuffix(m.Cmdline, options) {
+		return
+	}
+	m.Cmdline += " " + options
+	text, err := json.Marshal(m)
+	if err == nil {
+		err = os.WriteFile(filepath.Join(im.Dir, "manifest.json"), text, 0o644)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
 }
 
 func (b *bed) imageStore(t *testing.T, dir string) *images.Store {

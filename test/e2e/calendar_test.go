@@ -103,14 +103,16 @@ func (l *life) replaceWorkers(t *testing.T) {
 	if got := nodeStates(l.alpha); len(l.alpha.Nodes) != 2 || l.alpha.Nodes[1].Name != "compute-2" {
 		t.Fatalf("alpha has %s", got)
 	}
+	// On a busy machine two emulated processors mostly wait for each other, so one is turned off again.
+	const count = "nproc\necho 0 | sudo tee /sys/devices/system/cpu/cpu1/online >/dev/null\n"
+	if s := l.run(t, askMax, "alpha", "compute-2", count+fixAddresses); s != "2\n" {
+		t.Errorf("the worker has %q processors, want 2", s)
+	}
 	// Seven eighths of the memory are for jobs. The scheduler is told some seconds later.
 	const want = "compute-2 560\n"
 	ask := "for i in $(seq 60); do sinfo -h -N -o '%N %m' >~/nodes 2>&1; printf '" + strings.ReplaceAll(want, "\n", `\n`) + "' | cmp -s - ~/nodes && break; sleep 2; done; cat ~/nodes\n"
 	if s := l.run(t, changeMax, "alpha", api.FrontendName, ask); s != want {
 		t.Errorf("the scheduler knows %q, want %q", s, want)
-	}
-	if s := l.run(t, askMax, "alpha", "compute-2", "nproc\n"); s != "2\n" {
-		t.Errorf("the worker has %q processors, want 2", s)
 	}
 	l.srun(t, l.alpha)
 	exactly(t, l.alpha)

@@ -52,8 +52,10 @@ func (l *life) promised(t *testing.T) {
 // emulated node then starts programs in less than half the time, which shortens all later steps.
 func (l *life) fixedAddresses(t *testing.T) {
 	l.each(t, convergeMax, "alpha", namesOf(l.alpha), `until read -r now </proc/sys/kernel/randomize_va_space && [ $now = 2 ]; do sleep 1; done
-sudo sh -ec 'f=/etc/sysctl.d/90-fixed.conf; echo kernel.randomize_va_space=0 >$f; sync $f; sysctl -qp $f'`)
+`+fixAddresses)
 }
+
+const fixAddresses = "sudo sh -ec 'f=/etc/sysctl.d/90-fixed.conf; echo kernel.randomize_va_space=0 >$f; sync $f; sysctl -qp $f'\n"
 
 // addressesStayFixed looks at the frontend, which has booted since fixedAddresses.
 func (l *life) addressesStayFixed(t *testing.T) {

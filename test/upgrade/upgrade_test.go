@@ -284,7 +284,8 @@ func (w *walk) work(ctx context.Context) (end func()) {
 		for ; ctx.Err() == nil; done++ {
 			name := fmt.Sprintf("lab%d", done)
 			for _, args := range [][]string{
-				{"reserve", name, "--project", "studio", "--start", time.Now().Add(30 * 24 * time.Hour).Format(time.RFC3339), "--for", "1h", "--workers", "1", "--user", "anna", "--key", key},
+				{"reserve", name, "--project", "studio", "--start", time.Now().Add(30 * 24 * time.Hour).Format(time.RFC3339), "--for", "1h", "--workers", "1", "--user", "anna", "--key", key,
+					"--rolls", firstRolls},
 				{"show", name},
 				{"release", name},
 			} {
@@ -306,5 +307,8 @@ func (w *walk) work(ctx context.Context) (end func()) {
 		}
 	}
 }
+
+// firstRolls are those of the cluster that runs. With today's, upgraded hosts would build images that nobody uses.
+const firstRolls = "base@1.1,users@1.0,home@1.0"
 
 const testKey = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIHJYC6GAkjHpDLpdzivMq3+FJOwJCwK1mTEoT/mlTEmQ anna@studio"

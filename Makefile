@@ -109,9 +109,9 @@ demo-purge: ## end the demo and remove its cache too
 	@if $(DEMO_IS_THERE); then $(DEMO_BUILD) && $(DEMO) purge; else rm -rf .demo; fi
 
 # CI ends a run after 90 minutes without a word. This one says before what was under way.
-# In the batch class a thread that wakes up does not interrupt another. Busy emulators then need a fifth less time.
-test: ## everything that CI runs; ends with the time of each part
-	@timeout --foreground -s ALRM 86m chrt --batch 0 test/all
+test: build-deps ## everything that CI runs; ends with the time of each part
+	@CGO_ENABLED=0 $(GO) build -o build/vcn-batch ./test/batch
+	@timeout --foreground -s ALRM 86m build/vcn-batch test/all
 
 # What the parts of "make test" share. See demo about the order.
 test-first:
@@ -123,21 +123,23 @@ test-images: test-deps build/vcn-golden
 test-programs: programs
 	@$(MAKE) --no-print-directory -o test-deps build/vcn-lab
 
+# staticcheck has all packages compiled with their tests. After test-unit, COMPILED=-race lets it use what is there.
+# oasdiff runs for less than a second, so it is compiled without optimization.
 lint: build-deps ## formatting, vet, staticcheck, and whether the API keeps what releases promised
 	@set -o pipefail; bad=$$(git ls-files -z '*.go' | xargs -0 -r "$$($(GO) env GOROOT)/bin/gofmt" -l) || exit 1; test -z "$$bad" || { echo "not gofmt-ed: $$bad"; exit 1; }
 	CGO_ENABLED=0 $(GO) vet -tags=$(ALL_TAGS) ./...
 	@mkdir -p build
 	CGO_ENABLED=0 GOBIN=$(CURDIR)/build $(GO) install $(STATICCHECK)
-	CGO_ENABLED=0 build/staticcheck -tags $(ALL_TAGS) ./...
-	CGO_ENABLED=0 GOBIN=$(CURDIR)/build $(GO) install $(OASDIFF)
+	$(if $(COMPILED),GOFLAGS="$(GOFLAGS) $(COMPILED)",CGO_ENABLED=0) build/staticcheck -tags $(ALL_TAGS) ./...
+	CGO_ENABLED=0 GOBIN=$(CURDIR)/build $(GO) install -ldflags=-w -gcflags='github.com/...=-dwarf=false -N -l' -gcflags='go.yaml.in/...=-dwarf=false -N -l' $(OASDIFF)
 	@for old in daemon/httpapi/testdata/released/*.json; do echo "$$old against docs/openapi.json"; build/oasdiff breaking --fail-on ERR $$old docs/openapi.json || exit 1; done
 
-# Long tests in which one goroutine does the work. The race detector has nothing to find there that
+# Long tests in which one goroutine does most of the work. The race detector has nothing to find there that
 # it does not find in shorter ones, and takes ten times as long.
 LONG = ^(TestAYearOfABusyCentre|TestAddedRollsAreBounded|TestBusyYear|$\
 TestEarliestAgreesWithPlanAtEveryEndOfALargerCalendar|TestEarliestGivesUpOnlyBySayingFromWhereToAskAgain|$\
 TestEarliestOfferIsTheEarliest|TestEntriesDoWhatTheyDid|TestHistoriesInWhichPromisesMakeRoom|$\
-TestHistoriesKeepEveryPromiseOrSaySo|TestInvariantsHoldThroughAnyHistory|$\
+TestHistoriesKeepEveryPromiseOrSaySo|TestImagesThatClustersUseAreBuiltAnewAtTheAgeOfThePolicy|TestInvariantsHoldThroughAnyHistory|$\
 TestMoreHostsNeverAcceptFewer|TestTheSameScenarioGivesTheSameReport|$\
 TestNobodyIsPassedMoreOftenThanIsFair|TestOneThatCannotBeProvisionedHoldsNobodyUp|TestPlantedMistakesAreFound|$\
 TestPromisesMakeRoomAlikeForTheSameInputs|TestRefusalsAreShortHoweverLongTheRequest|$\

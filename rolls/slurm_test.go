@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 )
@@ -290,6 +291,20 @@ func TestWorkersRegisterAgainOnceAfterEachStartOfTheController(t *testing.T) {
 	}
 	old := time.Now().Add(-time.Minute)
 	if err := os.Chtimes(filepath.Join(s.root, "run/vcn-slurmctld"), old, old); err != nil {
+		t.Fatal(err)
+	}
+	changing, err := os.Create(filepath.Join(s.root, "var/lib/vcn/lock"))
+	if err == nil {
+		defer changing.Close()
+		err = syscall.Flock(int(changing.Fd()), syscall.LOCK_EX)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	if n := reconfigured(); n != 0 {
+		t.Errorf("%d times while the list of nodes changes: the controller would die of it", n)
+	}
+	if err := syscall.Flock(int(changing.Fd()), syscall.LOCK_UN); err != nil {
 		t.Fatal(err)
 	}
 	if n := reconfigured(); n != 1 {

@@ -249,7 +249,9 @@ func (l login) srun(t *testing.T, r api.Reservation) {
 			want = append(want, n.Name)
 		}
 	}
-	out := l.anew().run(t, convergeMax, r.Name, api.FrontendName, fmt.Sprintf("srun -N%d hostname\n", len(want)))
+	const why = "sinfo -N -o '%N %T %E'; squeue -t all; sudo tail -n 60 /var/log/slurm/slurmctld.log"
+	script := fmt.Sprintf("timeout %.0f srun -N%d hostname </dev/null || { %s; exit 1; }\n", convergeMax.Seconds(), len(want), why)
+	out := l.anew().run(t, convergeMax+askMax, r.Name, api.FrontendName, script)
 	got := strings.Fields(out)
 	slices.Sort(got)
 	if !slices.Equal(got, want) {

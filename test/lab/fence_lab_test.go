@@ -10,6 +10,7 @@ import (
 	"io"
 	"net/netip"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -136,25 +137,21 @@ func (f *fence) fight(t *testing.T) {
 	f.publish(t, 2, "storage", fenceStorage, newSecret)
 	sum := f.sum(t) // at once: nothing of the old one lands any more
 	t.Logf("fenced off in %v, after %d writes", time.Since(began).Round(time.Millisecond), f.written.Load())
-	f.checkOut(t, "compute")
-	time.Sleep(time.Second)
+	f.checkOut(t, time.Second)
 	if now := f.sum(t); now != sum {
 		t.Error("something was written after the fence had returned")
 	}
 	f.writeNew(t)
 	sum, written, tries := f.sum(t), f.written.Load(), f.tries(t)
-	watched := time.Now()
 	await(t, fenceMax, "the old one's host to try again and again", func() (bool, error) {
-		f.checkOut(t, "compute")
-		return time.Since(watched) > fenceWatch && f.tries(t)-tries >= 2, nil
+		f.checkOut(t, fenceWatch)
+		return f.tries(t)-tries >= 2, nil
 	})
 	f.checkStale(t)
 	// Given back to the old one's host, with another secret: what that host holds back
 	// of the old generation still never lands.
 	f.publish(t, 3, "compute", fenceCompute, laterSecret)
-	for deadline := time.Now().Add(fenceWatch); time.Now().Before(deadline); time.Sleep(200 * time.Millisecond) {
-		f.checkOut(t, "compute")
-	}
+	f.checkOut(t, fenceWatch)
 	if now := f.sum(t); now != sum {
 		t.Error("something of the old one landed on what the new one had written")
 	}
@@ -199,15 +196,11 @@ func (f *fence) sum(t *testing.T) string {
 	return sh(t, f.storage, "sha256sum <"+f.export.Path)
 }
 
-// checkOut: the host has no session.
-func (f *fence) checkOut(t *testing.T, host string) {
+// checkOut fails if the old one's host has a session now, or gets one within d.
+func (f *fence) checkOut(t *testing.T, d time.Duration) {
 	t.Helper()
-	for _, e := range hand[[]hostops.ExportStatus](t, f.storage, "list", handWork{Socket: f.target.socket()}) {
-		for _, s := range e.Sessions {
-			if s.Initiator == hostops.InitiatorIQN(host) {
-				t.Fatalf("%s has a session at generation %d: %+v", host, e.Generation, s)
-			}
-		}
+	if slices.Contains(hand[[]string](t, f.storage, "sessions", handWork{Socket: f.target.socket(), For: d}), hostops.InitiatorIQN("compute")) {
+		t.Fatal("the host that was fenced off has a session")
 	}
 }
 

@@ -26,7 +26,8 @@ const handPath = "/srv/hand"
 
 // handWork is what a hand is asked to do.
 type handWork struct {
-	Socket string `json:",omitempty"` // of the target process
+	Socket string        `json:",omitempty"` // of the target process
+	For    time.Duration `json:",omitempty"` // for which its sessions are watched
 
 	Volume *hostops.VolumeSpec `json:",omitempty"`
 	Dir    string              `json:",omitempty"` // of a store of files
@@ -83,13 +84,29 @@ func handDo(ctx context.Context, what string) (any, error) {
 	switch what {
 	case "publish":
 		return "", c.Publish(ctx, *w.Export)
-	case "list":
-		return c.List(ctx)
+	case "sessions":
+		return handSessions(ctx, c, w.For)
 	case "engine":
 		name, _, err := c.Engine(ctx)
 		return name, err
 	}
 	return nil, fmt.Errorf("hand: %q: what is that", what)
+}
+
+// handSessions returns the initiators that have a session now, or get one within d.
+func handSessions(ctx context.Context, c *targetd.Client, d time.Duration) ([]string, error) {
+	var seen []string
+	for end := time.Now().Add(d); ; time.Sleep(200 * time.Millisecond) {
+		exports, err := c.List(ctx)
+		for _, e := range exports {
+			for _, s := range e.Sessions {
+				seen = append(seen, s.Initiator)
+			}
+		}
+		if err != nil || !time.Now().Before(end) {
+			return seen, err
+		}
+	}
 }
 
 func handVolume(ctx context.Context, w handWork) (string, error) {

@@ -223,16 +223,18 @@ func (b *bed) restartServices(t *testing.T, l *login, r api.Reservation, sum str
 	done := make(chan answer, 1)
 	ctx := bounded(t, 2*shellMax)
 	go func() {
-		// 40 rounds of a flushed write; each must be done, and none may fail.
-		out, err := b.shell(ctx, l, api.FrontendName, "for i in $(seq 40); do echo $i >/home/alice/n; sync /home/alice/n; sleep 0.5; done\ncat /home/alice/n\n")
+		// No flushed write may fail, and the last one follows the restarts.
+		const write = "echo $((++i)) >n; sync n"
+		out, err := b.shell(ctx, l, api.FrontendName, "i=0; until [ -e enough ]; do "+write+"; sleep 0.5; done; "+write+"\ntest $(cat n) = $i; echo written\n")
 		done <- answer{out, err}
 	}()
-	time.Sleep(5 * time.Second) // the login, at least
+	b.run(t, l, shellMax, api.FrontendName, "until [ -e n ]; do sleep 0.5; done\n")
 	b.sh(t, b.a, "systemctl restart vcnd-target && systemctl is-active vcnd-target")
 	b.sh(t, b.a, "systemctl restart vcnd")
 	b.sh(t, b.b, "systemctl restart vcnd")
 	b.say("vcnd-target and both vcnd are restarted")
-	if a := <-done; a.err != nil || !strings.HasSuffix(a.out, "40") {
+	b.run(t, l, shellMax, api.FrontendName, ": >enough\n")
+	if a := <-done; a.err != nil || !strings.HasSuffix(a.out, "written") {
 		t.Fatalf("the frontend did not go on writing: %v: %s", a.err, a.out)
 	}
 	got := b.run(t, l, shellMax, api.FrontendName, "echo 1 | sudo tee /proc/sys/vm/drop_caches >/dev/null\nsha256sum <"+file+"\n")

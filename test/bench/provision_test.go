@@ -50,8 +50,8 @@ func workers() []string {
 	return []string{"compute-0", "compute-1"}
 }
 
-// BenchmarkProvision is one cluster of 1+2 nodes from "vcnctl reserve" to the
-// output of srun on three hosts of this machine, with images there, and then
+// BenchmarkProvision is one cluster of 1+2 nodes (1+1 with -short) from "vcnctl reserve"
+// to the output of srun on three hosts of this machine, with images there, and then
 // back to nothing. Beside it one QEMU boots the same frontend from a file, alone.
 func BenchmarkProvision(b *testing.B) {
 	runtime.LockOSThread() // see bareBoot

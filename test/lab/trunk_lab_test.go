@@ -115,6 +115,9 @@ func trunkHosts(t *testing.T, machines []*Machine, captures []string) (hosts []*
 		}
 		h.must(t, `for l in v7 v8; do ip link del $l 2>/dev/null || true; done
 ip addr flush dev eth0; ip link set eth0 mtu 1500 up; ip addr add `+h.address+"/24 dev eth0")
+	}
+	// Only now has no machine a tagged link of the steps before.
+	for _, h := range hosts {
 		before, err := ReadCapture(h.capture)
 		if err != nil {
 			t.Fatal(err)

@@ -76,7 +76,7 @@ func (l *life) growAndShrink(t *testing.T) {
 	l.each(t, askMax, "alpha", workers, "echo >/tmp/long")
 	long.good(t) // it has run through all of it
 	l.sameGuests(t, l.alpha, pids, boots)
-	// The controller restarts some seconds after the change, and may lose an srun that waits then.
+	// The scheduler is told some seconds after the change.
 	const forgotten = `for i in $(seq 120); do nodes=$(echo $(sinfo -h -N -o %N)); [ "$nodes" != "compute-0 compute-1" ] || break; sleep 1; done; echo $nodes`
 	if s := l.run(t, changeMax, "alpha", api.FrontendName, forgotten+"\n"); s != "compute-0 compute-1\n" {
 		t.Errorf("the scheduler knows %q, want compute-2 forgotten", s)

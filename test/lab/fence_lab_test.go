@@ -69,7 +69,8 @@ type fence struct {
 }
 
 // fences has two hosts fight for a volume: the old one by the kernel's
-// initiator, the new one by QEMU's. Both have the hand. The old one's disks hang afterwards.
+// initiator, the new one by QEMU's. Both machines must have the hand already.
+// The old host's disks hang afterwards.
 func fences(t *testing.T, storage, compute *lab.Machine) {
 	for m, addr := range map[*lab.Machine]string{storage: fenceStorage, compute: fenceCompute} {
 		sh(t, m, "ip addr add "+addr+"/24 dev eth0 && ip link set eth0 up")

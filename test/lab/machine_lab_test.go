@@ -54,8 +54,8 @@ func children(t *testing.T) []string {
 	return own
 }
 
-// PowerCut prepares a machine for the loss of its power, which follows at once. What it returns is
-// called after the next boot.
+// PowerCut prepares a machine for the loss of its power, which follows at once. The returned function
+// checks the machine after its next boot.
 type PowerCut func(t *testing.T, m *Machine) (after func())
 
 // MachineSteps checks the second machine of CableSteps, and cuts its power once for each of cuts.
@@ -228,6 +228,9 @@ func wrongToken(t *testing.T, m *Machine) {
 }
 
 func powerCuts(t *testing.T, cable *Cable, m *Machine, cuts []PowerCut) {
+	if len(cuts) == 0 {
+		t.Fatal("no driver has a power cut")
+	}
 	for i, before := range cuts {
 		look := func() {
 			if err := m.Boot(t.Context()); err != nil {

@@ -16,7 +16,7 @@ const (
 	powerBytes = 12 << 20 // of the image's data, in a file twice as large
 )
 
-// ensureCuts cut the power of a host the moment Ensure has said that a thin volume is
+// ensureCuts returns two power cuts. Each comes the moment Ensure has said that a thin volume is
 // there: after the import of its image, and again after a clone of an image that
 // was there before. A volume that exists afterwards has its content. The disk has
 // no cache of the host's, and the machine's memory is gone: what LVM, dm-thin or

@@ -226,7 +226,7 @@ func (b *bed) buildImages(t *testing.T, dir string, names ...string) *images.Sto
 }
 
 // tellOfEmulation gives an image the kernel options of an emulated node, if this machine emulates the hosts.
-// Those have KVM, so vcnd there takes their nodes for fast.
+// The hosts have KVM, so their vcnd does not add these options.
 func tellOfEmulation(t *testing.T, im hostops.Image) {
 	t.Helper()
 	accel, _, err := facts.Accel(facts.Config{})

@@ -150,20 +150,17 @@ func (f *File) create(ctx context.Context, s hostops.VolumeSpec) (err error) {
 	if err := f.fits(base, s.SizeBytes); err != nil {
 		return err
 	}
-	name := filepath.Join(f.dir, partPrefix+s.ID+"-"+rand.Text())
-	part, err := os.OpenFile(name, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
+	part, err := f.newPart(ctx, s.ID)
 	if err != nil {
 		return err
 	}
+	name := part.Name()
 	defer part.Close()
 	defer func() {
 		if err != nil {
 			os.Remove(name)
 		}
 	}()
-	if err = unix.Flock(int(part.Fd()), unix.LOCK_EX|unix.LOCK_NB); err != nil {
-		return fmt.Errorf("lock part: %w", err)
-	}
 	if base != nil {
 		if err = clone(ctx, part, base); err != nil {
 			return fmt.Errorf("clone %s: %w", from, err)
@@ -182,6 +179,30 @@ func (f *File) create(ctx context.Context, s hostops.VolumeSpec) (err error) {
 		return fmt.Errorf("rename part: %w", err)
 	}
 	return durable.SyncDir(f.dir)
+}
+
+// newPart returns an empty, locked part. Until a part is locked, the sweep of another process
+// takes it for a dead one's and removes it. Then newPart makes another.
+func (f *File) newPart(ctx context.Context, id string) (*os.File, error) {
+	for ctx.Err() == nil {
+		name := filepath.Join(f.dir, partPrefix+id+"-"+rand.Text())
+		part, err := os.OpenFile(name, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
+		if err != nil {
+			return nil, err
+		}
+		if err = unix.Flock(int(part.Fd()), unix.LOCK_EX|unix.LOCK_NB); err == nil {
+			_, err = os.Lstat(name)
+		}
+		if err == nil {
+			return part, nil
+		}
+		part.Close()
+		os.Remove(name)
+		if !errors.Is(err, unix.EWOULDBLOCK) && !errors.Is(err, fs.ErrNotExist) {
+			return nil, fmt.Errorf("lock part: %w", err)
+		}
+	}
+	return nil, ctx.Err()
 }
 
 // openBase opens the image and checks that it fits into a volume of that size.

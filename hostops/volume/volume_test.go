@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -330,5 +331,31 @@ func BenchmarkClone415MB(b *testing.B) {
 			b.Fatal(err)
 		}
 		b.StartTimer()
+	}
+}
+
+func TestOpeningAStoreDisturbsNoVolumeThatIsBeingMade(t *testing.T) {
+	store := newStore(t)
+	ctx, stop := context.WithCancel(t.Context())
+	var others sync.WaitGroup
+	defer others.Wait()
+	defer stop()
+	for range 4 {
+		others.Go(func() {
+			for ctx.Err() == nil {
+				if err := reopen(store.dir, testOwner, true); err != nil {
+					t.Error(err)
+					return
+				}
+			}
+		})
+	}
+	for range 50 {
+		if _, err := store.Ensure(ctx, hostops.VolumeSpec{ID: "a", SizeBytes: mib}); err != nil {
+			t.Fatal(err)
+		}
+		if err := store.Remove(ctx, "a"); err != nil {
+			t.Fatal(err)
+		}
 	}
 }

@@ -165,6 +165,27 @@ func TestWorkersDaemonIsStartedAgainOnceTheControllerKnowsIt(t *testing.T) {
 	}
 }
 
+func TestWorkerThatWasOffIsReadyOnlyWhenTheControllerHasHeardOfItAgain(t *testing.T) {
+	s := newShell(t)
+	s.env = append(s.env, "VCN_RUN="+s.root)
+	s.stub("systemctl", `[ "$1" != restart ] || echo restart >>$STUB/updates`)
+	s.stub("scontrol", `echo "$3" >>$STUB/updates`)
+	for _, step := range []struct {
+		said, calls string
+		ready       bool
+	}{
+		{"drained vcn: powered off", "State=UNDRAIN\n", false},
+		{"idle* none", "State=UNDRAIN\nrestart\n", false},
+		{"idle* none", "State=UNDRAIN\nrestart\n", false},
+		{"idle none", "State=UNDRAIN\nrestart\n", true},
+	} {
+		s.stub("sinfo", "echo '"+step.said+"'")
+		if _, code := s.run(nil, "builtin/slurm/slurmd-ready"); (code == 0) != step.ready || s.updates() != step.calls {
+			t.Errorf("%s: exit code %d after %q, want ready %v after %q", step.said, code, s.updates(), step.ready, step.calls)
+		}
+	}
+}
+
 func TestWorkerThatPowersOffGivesItsJobsBack(t *testing.T) {
 	s := newShell(t)
 	s.stub("sinfo", `cat $STUB/reason`)
@@ -280,8 +301,36 @@ func TestJobsThatAskedForNoLimitGetTheRestOfTheSlotWhenTheyRunAgain(t *testing.T
 	}
 }
 
-func TestWorkersRegisterAgainOnceAfterEachStartOfTheController(t *testing.T) {
+// settling returns a controller on which these jobs run, each as "WORKER START". Worker w-0 has
+// booted at 900, w-1 at 1100, and w-2 has not registered.
+func settling(t *testing.T, jobs string) *shell {
 	s := slot(t, time.Now().Add(time.Hour))
+	s.stub("squeue", `case "$*" in *%B*) printf '`+jobs+`' ;; esac`)
+	s.stub("scontrol", `case "$*" in
+	*show*) printf 'NodeName=%s State=ALLOCATED BootTime=%s SlurmdStartTime=1200\n' w-0 900 w-1 1100 w-2 None ;;
+	*) echo "$*" >>$STUB/updates ;;
+	esac`)
+	return s
+}
+
+func TestControllerIsNotReconfiguredUnlessAPowerCutEndedAJob(t *testing.T) {
+	for _, jobs := range []string{``, `w-0 1000\n`, `w-0 1000\nw-1 1150\nw-2 1000\nn/a 1000\n`} {
+		s := settling(t, jobs)
+		run, old := filepath.Join(s.root, "run/vcn-slurmctld"), time.Now().Add(-time.Minute)
+		if err := os.Chtimes(run, old, old); err != nil {
+			t.Fatal(err)
+		}
+		if _, code := s.run(nil, "builtin/slurm/slurm-slot", "settle"); code != 0 || strings.Contains(s.updates(), "reconfigure") {
+			t.Errorf("jobs %q: exit code %d after %q", jobs, code, s.updates())
+		}
+		if _, err := os.Stat(filepath.Join(run, "settled")); err != nil {
+			t.Errorf("jobs %q: it would look again: %v", jobs, err)
+		}
+	}
+}
+
+func TestWorkersRegisterAgainOnceAfterAPowerCut(t *testing.T) {
+	s := settling(t, `w-0 1000\nw-1 1000\n`)
 	reconfigured := func() int {
 		s.run(nil, "builtin/slurm/slurm-slot", "settle")
 		return strings.Count(s.updates(), "reconfigure\n")

@@ -15,6 +15,8 @@ const (
 	// handshakeTimeout bounds connecting; a healthy libvirtd needs milliseconds.
 	handshakeTimeout = 10 * time.Second
 	goodbyeTimeout   = 2 * time.Second
+	// handshakeGrace is how long a handshake that has all its answers may take to return.
+	handshakeGrace = 500 * time.Millisecond
 )
 
 // conn is one connection.
@@ -31,15 +33,21 @@ type conn struct {
 type tracked struct {
 	net.Conn
 	once  sync.Once
+	made  chan struct{} // the handshake has returned
 	ended chan struct{}
 }
 
 func (t *tracked) Dial() (net.Conn, error) { return t, nil }
 
-// Read is called by the library's reader only, which gives up on any error.
+// Read is called by the library's reader only, which gives up on any error. The
+// library has a data race if it learns of the end while a handshake returns, so the error waits for that.
 func (t *tracked) Read(b []byte) (int, error) {
 	n, err := t.Conn.Read(b)
 	if err != nil {
+		select {
+		case <-t.made:
+		case <-time.After(handshakeGrace): // the handshake waits for an answer, and needs the error
+		}
 		t.once.Do(func() { close(t.ended) })
 	}
 	return n, err
@@ -54,10 +62,11 @@ func (d *Driver) connect(ctx context.Context, patience time.Duration) (*conn, er
 	if err != nil {
 		return nil, fmt.Errorf("connect to libvirtd: %w", err)
 	}
-	raw := &tracked{Conn: dialed, ended: make(chan struct{})}
+	raw := &tracked{Conn: dialed, made: make(chan struct{}), ended: make(chan struct{})}
 	c := &conn{Libvirt: golibvirt.NewWithDialer(raw), cluster: d.cluster, raw: raw}
 	stop := context.AfterFunc(hs, func() { raw.Close() })
 	err = c.ConnectToURI(golibvirt.ConnectURI(d.uri))
+	close(raw.made)
 	if !stop() && err == nil {
 		err = hs.Err()
 	}

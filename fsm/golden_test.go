@@ -14,6 +14,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"vcn/api"
+	"vcn/internal/kept"
 )
 
 var update = flag.Bool("update", false, "write golden files anew")
@@ -145,12 +146,17 @@ func TestCommandsAreWhatTheyWere(t *testing.T) {
 	}
 }
 
-// TestGoldenCommandsAreStillRead decodes what is pinned, without loss.
+// TestGoldenCommandsAreStillRead decodes the samples of this program and of each release, without loss.
 func TestGoldenCommandsAreStillRead(t *testing.T) {
 	text, err := os.ReadFile(filepath.Join("testdata", "commands.golden"))
 	if err != nil {
 		t.Fatal(err)
 	}
+	readSamples(t, text)
+	kept.Each(t, func(t *testing.T, _ string, released []byte) { readSamples(t, released) })
+}
+
+func readSamples(t *testing.T, text []byte) {
 	for _, line := range strings.Split(strings.TrimSpace(string(text)), "\n") {
 		f := strings.SplitN(line, " ", 4)
 		head, err := hex.DecodeString(f[2])

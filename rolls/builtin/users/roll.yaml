@@ -1,5 +1,5 @@
 name: users
-version: "1.1"
+version: "1.2"
 description: accounts, login keys, and passwordless ssh between the nodes
 requires: [base]
 secrets:

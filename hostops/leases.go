@@ -17,6 +17,6 @@ type LeasedNode struct {
 type Leases interface {
 	// Renew replaces all leases of this host. What the leased nodes send passes for d from now, and is
 	// dropped after that, whether or not this process still runs. What the silent nodes send is dropped
-	// from now on. Nodes may be named before they are started.
+	// from now on. Nodes may be named before they are started. After an error no lease counts as held.
 	Renew(ctx context.Context, d time.Duration, leased, silent []LeasedNode) error
 }

@@ -49,22 +49,16 @@ func openDrivers(ctx context.Context, c Config, id Identity, log *slog.Logger) (
 		return nil, fmt.Errorf("read what this machine is: %w", err)
 	}
 	log.Info("machine", "cpus", d.facts.CPUs, "memory", api.Quantity(d.facts.MemoryBytes), "accel", d.facts.Accel, "why", d.facts.AccelWhy)
-	if d.domains, err = libvirt.New(libvirt.Config{
-		Socket: c.Libvirt.Socket, Cluster: id.ClusterID, Accel: c.Libvirt.Accel, Log: log.With("room", "libvirt"),
-	}); err != nil {
-		return nil, fmt.Errorf("open libvirt: %w", err)
-	}
-	addr, err := netip.ParseAddr(c.Address)
-	if err != nil {
-		return nil, fmt.Errorf("read address: %w", err)
-	}
-	if d.networks, err = netlink.New(netlink.Config{
-		Driver: c.Network.Driver, Cluster: id.ClusterID, Underlay: c.Network.Underlay, Local: addr, MTU: c.Network.MTU, Log: log.With("room", "netlink"),
-	}); err != nil {
-		return nil, errors.Join(fmt.Errorf("open networks: %w", err), d.domains.Close())
+	if d.networks, err = openNetworks(ctx, c, id, log); err != nil {
+		return nil, err
 	}
 	driver, why := d.networks.Driver()
 	log.Info("cluster networks", "driver", driver, "why", why)
+	if d.domains, err = libvirt.New(libvirt.Config{
+		Socket: c.Libvirt.Socket, Cluster: id.ClusterID, Accel: c.Libvirt.Accel, Plugged: d.networks.GuardTaps, Log: log.With("room", "libvirt"),
+	}); err != nil {
+		return nil, fmt.Errorf("open libvirt: %w", err)
+	}
 	if d.images, err = images.New(images.Config{
 		Dir: c.Images.Dir, CacheDir: c.Images.Cache, InitPath: c.Images.Init, FetchNetns: c.Images.FetchNetns, Accel: d.facts.Accel, Log: log.With("room", "images"),
 	}); err != nil {
@@ -76,6 +70,23 @@ func openDrivers(ctx context.Context, c Config, id Identity, log *slog.Logger) (
 	}
 	d.describe(c, id, driver)
 	return d, nil
+}
+
+// openNetworks opens the driver of private networks. It refuses a host that would be booked for nodes
+// and could start none.
+func openNetworks(ctx context.Context, c Config, id Identity, log *slog.Logger) (*netlink.Driver, error) {
+	addr, err := netip.ParseAddr(c.Address)
+	if err != nil {
+		return nil, fmt.Errorf("read address: %w", err)
+	}
+	networks, err := netlink.New(netlink.Config{
+		Driver: c.Network.Driver, Cluster: id.ClusterID, Underlay: c.Network.Underlay, Local: addr, MTU: c.Network.MTU,
+		PublicBridge: c.Network.PublicBridge, Log: log.With("room", "netlink"),
+	})
+	if err != nil {
+		return nil, fmt.Errorf("open networks: %w", err)
+	}
+	return networks, checkMTU(ctx, c, networks, log)
 }
 
 // openStorage opens both ends: the volumes of this host, and those of others.

@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -8,6 +9,7 @@ import (
 	"path/filepath"
 
 	"vcn/api"
+	"vcn/hostops"
 	"vcn/internal/qemupath"
 )
 
@@ -34,6 +36,29 @@ func checkMachine(c Config, links string, log *slog.Logger) error {
 		}
 	}
 	return errors.Join(errs...)
+}
+
+// underlay is what checkMTU needs of the driver of private networks.
+type underlay interface {
+	CheckMTU() error
+	List(context.Context) ([]hostops.Network, error)
+}
+
+// checkMTU refuses a host for nodes whose underlay is too small for network.mtu. A host that carries
+// networks already only gets an error in its log, because its nodes need a running vcnd.
+func checkMTU(ctx context.Context, c Config, u underlay, log *slog.Logger) error {
+	if !c.Has(api.ClassCompute) && !c.Has(api.ClassGateway) {
+		return nil
+	}
+	small := u.CheckMTU()
+	if small == nil {
+		return nil
+	}
+	if have, err := u.List(ctx); err == nil && len(have) > 0 {
+		log.Error("no further cluster can start nodes on this host", "why", small)
+		return nil
+	}
+	return fmt.Errorf("network.mtu: %w", small)
 }
 
 // checkInit looks for the program that every image boots with.

@@ -2,6 +2,8 @@ package daemon
 
 import (
 	"bytes"
+	"context"
+	"errors"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -9,7 +11,25 @@ import (
 	"testing"
 
 	"vcn/api"
+	"vcn/hostops"
 )
+
+type smallUnderlay []hostops.Network
+
+func (smallUnderlay) CheckMTU() error { return errors.New("raise that to 9050") }
+
+func (u smallUnderlay) List(context.Context) ([]hostops.Network, error) { return u, nil }
+
+func TestASmallUnderlayStopsOnlyAHostThatWouldBeBookedInVain(t *testing.T) {
+	log := slog.New(slog.DiscardHandler)
+	compute, storage := Config{Classes: []api.Class{api.ClassCompute}}, Config{Classes: []api.Class{api.ClassStorage}}
+	if err := checkMTU(t.Context(), compute, smallUnderlay{}, log); err == nil || err.Error() != "network.mtu: raise that to 9050" {
+		t.Errorf("a compute host: %v", err)
+	}
+	if err := errors.Join(checkMTU(t.Context(), storage, smallUnderlay{}, log), checkMTU(t.Context(), compute, smallUnderlay{{VLAN: 20}}, log)); err != nil {
+		t.Errorf("a storage host, or a host with nodes: %v", err)
+	}
+}
 
 func TestCheckMachineNamesWhatTheOperatorMustProvide(t *testing.T) {
 	links, bin := t.TempDir(), t.TempDir()

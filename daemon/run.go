@@ -269,6 +269,7 @@ func (d *Daemon) serve(ctx context.Context) error {
 	part("shut out", d.shutOut)
 	part("advertise", d.advertise)
 	part("agent", d.agent.Run)
+	part("guard public taps", d.drv.networks.KeepGuards)
 	d.log.Info("vcnd runs", "id", d.id.HostID, "cluster", d.id.ClusterID, "api", d.cfg.API.Listen, "version", Version)
 
 	<-run.Done()

@@ -14,5 +14,8 @@ type Config struct {
 	Cluster string
 	// Accel is auto (default), kvm or tcg.
 	Accel string
-	Log   *slog.Logger
+	// Plugged is called with the bridge of each card of a machine that was just started or received. If it
+	// fails, the machine is ended. It may be nil.
+	Plugged func(bridge string) error
+	Log     *slog.Logger
 }

@@ -37,6 +37,7 @@ type Driver struct {
 	accel   string
 	tscKHz  int64
 	log     *slog.Logger
+	plugged func(bridge string) error
 	now     func() time.Time
 	dial    func(ctx context.Context, network, address string) (net.Conn, error) // on libvirtd's loopback
 
@@ -70,7 +71,7 @@ func New(c Config) (*Driver, error) {
 		return nil, fmt.Errorf("drive libvirt: %w", err)
 	}
 	d := &Driver{
-		socket: c.Socket, uri: c.URI, cluster: c.Cluster, accel: accel, log: c.Log, now: time.Now,
+		socket: c.Socket, uri: c.URI, cluster: c.Cluster, accel: accel, log: c.Log, plugged: c.Plugged, now: time.Now,
 		agents: make(chan struct{}, agentCallsMax), dial: (&net.Dialer{}).DialContext,
 	}
 	if accel == facts.TCG {
@@ -174,7 +175,7 @@ func (d *Driver) start(c *conn, s hostops.DomainSpec, launch func(dom golibvirt.
 		}
 		if err = launch(dom, text); err == nil {
 			d.quietTaps(in)
-			return nil
+			return d.tellPlugged(c, dom, s.NICs)
 		}
 		if !tapTaken(err, in) {
 			return fmt.Errorf("start: %w", err)
@@ -187,6 +188,19 @@ func (d *Driver) start(c *conn, s hostops.DomainSpec, launch func(dom golibvirt.
 		d.log.Warn("tap is still held by another process, try another name", "node", s.Node, "err", err)
 	}
 	return fmt.Errorf("start: %d tap names are taken: %w", hostops.TapAttempts, hostops.ErrBusy)
+}
+
+// tellPlugged calls Config.Plugged, and ends the machine if that fails.
+func (d *Driver) tellPlugged(c *conn, dom golibvirt.Domain, nics []hostops.NIC) error {
+	if d.plugged == nil {
+		return nil
+	}
+	for _, n := range nics {
+		if err := d.plugged(n.Bridge); err != nil {
+			return errors.Join(err, c.destroy(dom))
+		}
+	}
+	return nil
 }
 
 // quietTaps keeps the host from speaking IPv6 to the guest on its own account:

@@ -17,6 +17,8 @@ type Config struct {
 	Underlay string
 	// Local is this host's address on the underlay; the vxlan driver needs it.
 	Local netip.Addr
+	// PublicBridge is the operator's bridge for the public taps of frontends; empty if there is none.
+	PublicBridge string
 	// VNIBase is added to the VLAN ID to make the VXLAN network identifier;
 	// 0 to 16773120.
 	VNIBase int

@@ -26,6 +26,7 @@ type Driver struct {
 	mu     sync.Mutex
 
 	firewall firewall
+	public   publicTaps
 }
 
 var _ hostops.Networks = (*Driver)(nil)
@@ -60,7 +61,7 @@ func New(c Config) (*Driver, error) {
 			return err
 		}
 		d.askFirewall(h, true)
-		return nil
+		return d.openPublic(h, u)
 	})
 	if err != nil {
 		return nil, fmt.Errorf("set up networks: %w", err)
@@ -94,6 +95,17 @@ func (d *Driver) mark() mark { return markOf(d.cfg.Cluster) }
 
 // Driver is hostops.Networks.
 func (d *Driver) Driver() (name, why string) { return d.driver, d.why + "; " + d.can.String() }
+
+// CheckMTU returns an error if the underlay is too small for networks of the configured MTU.
+func (d *Driver) CheckMTU() error {
+	return inNetns(d.cfg.Netns, func(h *nl.Handle) error {
+		u, err := d.underlay(h)
+		if err != nil {
+			return err
+		}
+		return d.checkMTU(d.cfg.MTU, u)
+	})
+}
 
 // underlay finds the link by its name or by our address on it.
 func (d *Driver) underlay(h *nl.Handle) (underlay, error) {

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/cilium/ebpf"
 	"github.com/cilium/ebpf/asm"
@@ -32,6 +33,9 @@ const (
 	// Fields of struct __sk_buff, linux/bpf.h.
 	skbProtocol    = 16
 	skbVLANPresent = 20
+	skbVLANTag     = 24
+	skbCameFrom    = 36 // ingress_ifindex
+	skbLink        = 40
 )
 
 // tagProtocols are the EtherTypes that begin a VLAN tag: 802.1Q, 802.1ad, and
@@ -44,19 +48,35 @@ var tagProtocols = []uint16{0x8100, 0x88a8, 0x9100, 0x9200}
 // 10-1) and Cisco's 01:00:0c:cc:cc:cc and :cd. A guest that sent those
 // could make a switch close the host's port.
 func newTagGuard() *guard {
-	const ieee, pass, drop = "ieee", "pass", "drop"
-	p := asm.Instructions{
+	return &guard{name: "vcn-tags-" + guardVersion, program: slices.Concat(asm.Instructions{
 		asm.Mov.Reg(asm.R6, asm.R1), // what LoadAbs reads from
 		asm.LoadMem(asm.R2, asm.R6, skbVLANPresent, asm.Word),
 		asm.JNE.Imm(asm.R2, 0, drop),
-		asm.LoadMem(asm.R2, asm.R6, skbProtocol, asm.Word),
-	}
+	}, dropTagsInside(), dropSwitchFrames())}
+}
+
+// Labels that all parts of a program jump to. No jump goes back: the kernel's check of programs is
+// simpler that way.
+const untagged, pass, drop = "untagged", "pass", "drop"
+
+// dropTagsInside drops a frame whose protocol is a tag, and leaves the protocol of others in R2.
+func dropTagsInside() asm.Instructions {
+	p := asm.Instructions{asm.LoadMem(asm.R2, asm.R6, skbProtocol, asm.Word).WithSymbol(untagged)}
 	for _, e := range tagProtocols {
-		// The field is in network order, as if it were a number of this machine.
-		p = append(p, asm.JEq.Imm(asm.R2, int32(binary.NativeEndian.Uint16([]byte{byte(e >> 8), byte(e)})), drop))
+		p = append(p, asm.JEq.Imm(asm.R2, protocolField(e), drop))
 	}
-	// No jump goes back: the kernel's check of programs is simpler that way.
-	p = append(p,
+	return p
+}
+
+// protocolField returns an EtherType as skbProtocol has it: in network order, read as a number of this machine.
+func protocolField(e uint16) int32 {
+	return int32(binary.NativeEndian.Uint16([]byte{byte(e >> 8), byte(e)}))
+}
+
+// dropSwitchFrames ends a program. It drops frames that are meant for switches, and passes the others.
+func dropSwitchFrames() asm.Instructions {
+	const ieee = "ieee"
+	return asm.Instructions{
 		asm.LoadAbs(0, asm.Word), // the first four bytes of the destination
 		asm.JEq.Imm(asm.R0, 0x0180c200, ieee),
 		asm.JNE.Imm(asm.R0, 0x01000ccc, pass),
@@ -72,8 +92,7 @@ func newTagGuard() *guard {
 		asm.Return(),
 		asm.Mov.Imm(asm.R0, actShot).WithSymbol(drop),
 		asm.Return(),
-	)
-	return &guard{name: "vcn-tags-" + guardVersion, program: p}
+	}
 }
 
 // newHostGuard is for bridges, whose own end is the host's: nothing goes up to

@@ -26,6 +26,12 @@ func TestHalfMadeAndLeftOver(t *testing.T) { halfMadeAndLeftOver(t, VXLAN) }
 
 func TestTaggedFramesGoNowhere(t *testing.T) { taggedFramesGoNowhere(t, VXLAN) }
 
+func TestPublicTapsCarryNothingPrivate(t *testing.T) {
+	for _, l := range []publicLayout{onBridge, onPort, onSwitch} {
+		t.Run(l.name, func(t *testing.T) { publicTapsCarryNothingPrivate(t, VXLAN, l) })
+	}
+}
+
 func TestGuestsSurviveRepair(t *testing.T) { guestsSurviveRepair(t, VXLAN) }
 
 func TestARivalIsNamed(t *testing.T) { aRivalIsNamed(t, VXLAN) }
@@ -127,6 +133,9 @@ func TestSmallUnderlay(t *testing.T) {
 	s := hostops.NetworkSpec{Reservation: "r", VLAN: 20}
 	if _, err := driverIn(t, VXLAN, h, 1, nil).Ensure(t.Context(), s); !errors.Is(err, hostops.ErrInvalid) || !strings.Contains(err.Error(), "1450") {
 		t.Errorf("Ensure: %v", err)
+	}
+	if err := driverIn(t, VXLAN, h, 1, nil).CheckMTU(); err == nil || !strings.Contains(err.Error(), "1450") {
+		t.Errorf("CheckMTU: %v", err)
 	}
 	if out := ip(t, "-n", h, "-br", "link"); strings.Contains(out, "vcn") {
 		t.Errorf("made in spite of it:\n%s", out)

@@ -14,6 +14,7 @@ VERSION = $(shell git describe --tags --always --dirty 2>/dev/null || echo dev)
 LDFLAGS = -s -w -X vcn/daemon.Version=$(VERSION) -X vcn/cli.Version=$(VERSION)
 STATICCHECK = honnef.co/go/tools/cmd/staticcheck@v0.8.2
 OASDIFF = github.com/oasdiff/oasdiff@v1.39.0
+APIDIFF = golang.org/x/exp/cmd/apidiff@v0.0.0-20261121134650-e1094eeca1b5
 # A test that hangs ends after this time and says where. test/all gives it the time that is left.
 # Tests that need no root have one that is always the same, or Go would not know them again.
 TIMEOUT ?= 80m
@@ -133,6 +134,8 @@ lint: build-deps ## formatting, vet, staticcheck, and whether the API keeps what
 	$(if $(COMPILED),GOFLAGS="$(GOFLAGS) $(COMPILED)",CGO_ENABLED=0) build/staticcheck -tags $(ALL_TAGS) ./...
 	CGO_ENABLED=0 GOBIN=$(CURDIR)/build $(GO) install -ldflags=-w -gcflags='github.com/...=-dwarf=false -N -l' -gcflags='go.yaml.in/...=-dwarf=false -N -l' $(OASDIFF)
 	@for old in daemon/httpapi/testdata/released/*.json; do echo "$$old against docs/openapi.json"; build/oasdiff breaking --fail-on ERR $$old docs/openapi.json || exit 1; done
+	CGO_ENABLED=0 GOBIN=$(CURDIR)/build $(GO) install -ldflags=-w $(APIDIFF)
+	CGO_ENABLED=0 APIDIFF=build/apidiff PATH="$$($(GO) env GOROOT)/bin:$$PATH" test/apidiff/run
 
 # Long tests in which one goroutine does most of the work. The race detector has nothing to find there that
 # it does not find in shorter ones, and takes ten times as long.

@@ -283,7 +283,7 @@ func TestValidateRefuses(t *testing.T) {
 	}
 }
 
-func TestTheEarliestSlotOfAWindow(t *testing.T) {
+func TestResolveSlot(t *testing.T) {
 	now := time.Date(2026, 11, 23, 8, 0, 0, 0, time.UTC)
 	for name, c := range map[string]struct {
 		slot       Slot
@@ -304,7 +304,7 @@ func TestTheEarliestSlotOfAWindow(t *testing.T) {
 		"what Validate refuses":    {Slot{Start: "asap"}, 0, 0, true, "slot.for"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w, err := Spec{Slot: c.slot}.ResolveWindow(now)
+			start, end, asap, err := Spec{Slot: c.slot}.ResolveSlot(now)
 			var f FieldError
 			if c.field != "" {
 				if !errors.As(err, &f) || f.Field != c.field {
@@ -312,8 +312,8 @@ func TestTheEarliestSlotOfAWindow(t *testing.T) {
 				}
 				return
 			}
-			if err != nil || !w.Earliest.Equal(now.Add(c.start)) || !w.EndOf(w.Earliest).Equal(now.Add(c.end)) || w.Asap != c.asap {
-				t.Fatalf("%+v, %v", w, err)
+			if err != nil || !start.Equal(now.Add(c.start)) || !end.Equal(now.Add(c.end)) || asap != c.asap {
+				t.Fatal(start, end, asap, err)
 			}
 		})
 	}

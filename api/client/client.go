@@ -128,6 +128,9 @@ func (c *Client) Close() { c.http.CloseIdleConnections() }
 // Current is the address of the host that answered last, or of the first.
 func (c *Client) Current() string { return c.hosts[c.current.Load()] }
 
+// Hosts returns the addresses in use, in their given order.
+func (c *Client) Hosts() []string { return append([]string(nil), c.hosts...) }
+
 // NormalizeHost makes https://host:port of an address. A port is required:
 // hosts listen where their operator says.
 func NormalizeHost(h string) (string, error) {

@@ -94,7 +94,21 @@ func recordings(t *testing.T, format int) (out []recording) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	z, err := gzip.NewReader(bytes.NewReader(b))
+	out = unpack(t, b)
+	// A release may have learnt more than the first program of its format.
+	later, _ := filepath.Glob(filepath.Join("testdata", "replay", fmt.Sprintf("format-%d.*.gob.gz", format)))
+	for _, path := range later {
+		if b, err = os.ReadFile(path); err != nil {
+			t.Fatal(err)
+		}
+		out = append(out, unpack(t, b)...)
+	}
+	return out
+}
+
+func unpack(t *testing.T, packed []byte) (out []recording) {
+	t.Helper()
+	z, err := gzip.NewReader(bytes.NewReader(packed))
 	if err == nil {
 		err = gob.NewDecoder(z).Decode(&out)
 	}
@@ -102,6 +116,32 @@ func recordings(t *testing.T, format int) (out []recording) {
 		t.Fatal(err)
 	}
 	return out
+}
+
+// TestSnapshotsOfReleasesOpenWhole opens the state of real hosts, whose secrets were replaced. That of
+// 8f51829 has rows in every table.
+func TestSnapshotsOfReleasesOpenWhole(t *testing.T) {
+	files, err := filepath.Glob(filepath.Join("testdata", "snapshots", "*"))
+	if err != nil || len(files) == 0 {
+		t.Fatalf("there are no snapshots: %v", err)
+	}
+	for _, file := range files {
+		released, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		f := New(quiet())
+		if err := f.Restore(io.NopCloser(bytes.NewReader(released))); err != nil {
+			t.Fatalf("%s: %v", file, err)
+		}
+		if err := CheckInvariants(f.View()); err != nil {
+			t.Errorf("%s: %v", file, err)
+		}
+		var again bytes.Buffer
+		if err := f.View().WriteSnapshot(&again); err != nil || !bytes.Equal(released, again.Bytes()) {
+			t.Errorf("%s is not written again as it was: %v", file, err)
+		}
+	}
 }
 
 const recorded = 40 // histories

@@ -6,7 +6,12 @@ const PathDoctor = "/v1/doctor"
 // Kinds of findings.
 const (
 	FindingWarning  = "warning"  // what the status warns of, too
-	FindingHost     = "host"     // a host that is away, old, or whose clock is wrong
+	FindingLeader   = "leader"   // no host leads, or changes do not commit
+	FindingHost     = "host"     // a host that is away, silent, full or old, or whose clock is wrong
+	FindingMTU      = "mtu"      // the network loses packets of full size
+	FindingCopy     = "copy"     // another machine has a copy of a host's data directory
+	FindingImage    = "image"    // an image could not be built
+	FindingStill    = "still"    // a reservation does not go on
 	FindingKept     = "kept"     // things that the control state does not know, or no longer
 	FindingFailed   = "failed"   // a host cannot do what it is to do
 	FindingHeld     = "held"     // VLANs and addresses that a dead host holds back

@@ -405,7 +405,9 @@ type Status struct {
 	Host         string `json:"host" doc:"who answers"`
 	Leader       string `json:"leader,omitempty"`
 	Forming      bool   `json:"forming" doc:"true until the expected number of voters has joined"`
-	Voters       int    `json:"voters"`
+	Trouble      string `json:"trouble,omitempty" doc:"a few words while work stands still; the warnings say why"`
+	Voters       int    `json:"voters" doc:"voters that are alive"`
+	Seats        int    `json:"seats,omitempty" doc:"all voters, alive or not"`
 	Expect       int    `json:"expect"`
 	Hosts        int    `json:"hosts"`
 	HostsAlive   int    `json:"hostsAlive"`
@@ -416,7 +418,7 @@ type Status struct {
 	// when theirs is lost.
 	Addresses []string `json:"addresses" doc:"API addresses of the hosts that are alive; any of them answers"`
 
-	Warnings     []string `json:"warnings,omitempty" doc:"problems of hosts, each with its remedy; each begins with the host's name"`
+	Warnings     []string `json:"warnings,omitempty" doc:"problems, each with its remedy; those of a host begin with its name"`
 	OutOfService []string `json:"outOfService,omitempty" doc:"hosts that take nothing new, each with who said so and why"`
 }
 

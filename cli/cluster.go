@@ -176,13 +176,15 @@ func (a *app) statusCommand() *cobra.Command {
 					state = fmt.Sprintf("forming: %d of %d voters are here", s.Voters, s.Expect)
 				case s.Leader == "":
 					state = "without a leader: read only"
+				case s.Trouble != "":
+					state = s.Trouble
 				}
 				leader := s.Leader
 				if leader == "" {
 					leader = "none"
 				}
 				about := []string{"Cluster", s.Name + " (" + s.ClusterID + ")", "State", state, "Answered by", s.Host, "Leader", leader,
-					"Voters", fmt.Sprintf("%d of %d", s.Voters, s.Expect), "Hosts", fmt.Sprintf("%d alive of %d", s.HostsAlive, s.Hosts),
+					"Voters", fmt.Sprintf("%d of %d", s.Voters, max(s.Expect, s.Seats)), "Hosts", fmt.Sprintf("%d alive of %d", s.HostsAlive, s.Hosts),
 					"Reservations", strconv.Itoa(s.Reservations), "Index", strconv.FormatUint(s.Index, 10), "Version", s.Version}
 				for _, text := range s.OutOfService {
 					about = append(about, "Out of service", text)

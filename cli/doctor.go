@@ -16,9 +16,11 @@ func (a *app) doctorCommand() *cobra.Command {
 	var fix, yes bool
 	c := &cobra.Command{
 		Use: "doctor", Short: "Find what is not as it should be (operators)",
-		Long: `Looks at all hosts and says what is not as it should be, each with its remedy: hosts that
-are away, old or late, things that no reservation names, disks and networks that cannot be
-made, stores that are nearly full, copies of the control state that are too old.
+		Long: `Looks at all hosts and says what is not as it should be, each with its remedy: no leader,
+changes that do not commit, hosts that are away, silent, full, old or late, a wrong MTU, copied
+data directories, reservations that stand still, images, disks and networks that cannot be made,
+things that no reservation names, stores that are nearly full, copies of the control state that
+are too old.
 
 The exit status is 0 if all is well, and 1 if not. --fix does what can be done from here.`,
 		Example: examples("Is all well?", "vcnctl doctor", "After a restore: remove what the control state does not know", "vcnctl doctor --fix"),

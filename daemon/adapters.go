@@ -57,9 +57,10 @@ func (v clusterView) LastContact() (ago time.Duration, ok bool) {
 // Members lists hosts in the API's words.
 func (v clusterView) Members() []httpapi.Member {
 	leader, _, _ := v.Leader()
+	peer := v.IsPeer()
 	var out []httpapi.Member
 	for _, m := range v.Node.Members() {
-		seen := httpapi.Member{HostID: m.HostID, Status: string(m.Status), Raft: raftWord(m, leader), Images: m.Images, Warnings: warningsOf(m), Program: programOf(m), Blind: m.Extra[advertBlind] != "", Installs: m.Extra[advertInstalls] != ""}
+		seen := httpapi.Member{HostID: m.HostID, Status: string(m.Status), Raft: raftWord(m, leader, peer), Images: m.Images, Warnings: warningsOf(m), Program: programOf(m), Blind: m.Extra[advertBlind] != "", Installs: m.Extra[advertInstalls] != ""}
 		if wall := wallOf(m); !wall.IsZero() {
 			seen.ClockAhead = time.Until(wall)
 		}
@@ -85,9 +86,11 @@ func warningsOf(m cluster.Member) []string {
 	return nil
 }
 
-func raftWord(m cluster.Member, leader string) string {
+// raftWord returns a host's role. A Raft peer goes by its configuration: a dead host cannot say that it was
+// replaced.
+func raftWord(m cluster.Member, leader string, peer bool) string {
 	role := m.Configured
-	if role == cluster.RoleNone {
+	if !peer {
 		role = m.RaftRole
 	}
 	switch {

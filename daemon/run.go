@@ -161,7 +161,7 @@ func (d *Daemon) build() error {
 		Installer: d.installer(),
 		HostID:    d.id.HostID, HostName: d.cfg.Name, Version: Version,
 		State: d.state, Control: d.ctl, Cluster: view, PeerHost: cluster.PeerHost, Registry: registry, Log: d.log.With("room", "httpapi"),
-		Health: d.room.health, Warnings: d.warnings, Console: d.console, Terminal: d.terminal, Vouch: d.vouch, Meters: d.meters, Packages: d.searchPackages, Restart: d.restartPart,
+		Health: d.room.health, Silence: d.ctl.Silence, Warnings: d.warnings, Console: d.console, Terminal: d.terminal, Vouch: d.vouch, Meters: d.meters, Packages: d.searchPackages, Restart: d.restartPart,
 		Snapshots: httpapi.Snapshots{Make: d.keeper.Make, List: d.listCopies},
 	})
 	if err != nil {

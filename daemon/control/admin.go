@@ -10,6 +10,7 @@ import (
 	"net"
 	"net/netip"
 	"slices"
+	"time"
 
 	"github.com/google/uuid"
 
@@ -140,7 +141,7 @@ func (c *Control) RegisterHost(ctx context.Context, h fsm.Host) error {
 	err := c.applyHeartbeat(ctx, h.ID, fsm.HostRegister{Host: h})
 	switch {
 	case errors.Is(err, fsm.ErrNameTaken):
-		return refuse(api.CodeConflict, "another host is named "+h.Name, "give this host another name in its configuration")
+		return nameTaken(c.cfg.State.View(), h.Name)
 	case errors.Is(err, fsm.ErrInvalid):
 		return api.Invalid(err.Error(), nil)
 	}
@@ -149,6 +150,7 @@ func (c *Control) RegisterHost(ctx context.Context, h fsm.Host) error {
 
 // Report records what a host says that it holds.
 func (c *Control) Report(ctx context.Context, r fsm.HostReport) error {
+	c.reporters.heard(&r, c.cfg.State.View().AssignmentVersion(r.Host), time.Now())
 	err := c.applyHeartbeat(ctx, r.Host, r)
 	switch {
 	case errors.Is(err, fsm.ErrUnknownHost):
@@ -187,8 +189,7 @@ func (c *Control) SignJoin(ctx context.Context, req api.JoinRequest, remote stri
 			"vcnd join makes a new id each time; a host that has its data directory need not join again")
 	}
 	if _, ok := v.HostByName(req.Name); ok {
-		return api.JoinResponse{}, refuse(api.CodeConflict, "another host is named "+req.Name,
-			"give this host another name in its configuration; vcnctl host list shows all")
+		return api.JoinResponse{}, nameTaken(v, req.Name)
 	}
 	var ips []net.IP
 	if ip := remoteIP(remote); ip != nil {

@@ -98,6 +98,7 @@ type Control struct {
 	keys, asked claims.Set
 	revoking    claims.Set // claimed while an operator's token is revoked
 	heartbeats  heartbeats
+	reporters   reporters
 	leases      leases
 }
 
@@ -132,6 +133,7 @@ func New(cfg Config) (*Control, error) {
 func (c *Control) beginTerm(ctx context.Context) {
 	c.planner.Reset()
 	c.heartbeats.reset()
+	c.reporters.begin(time.Now())
 	c.leases.begin(time.Now())
 	c.registerRolls(ctx)
 }

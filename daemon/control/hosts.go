@@ -95,3 +95,13 @@ func forgotten(v *fsm.View, host string) error {
 	}
 	return refuse(api.CodeForbidden, text, "to use the machine again, empty vcnd's data directory and join as a new host, with a new token (vcnctl token create --kind join)")
 }
+
+// nameTaken returns the problem of a new host that has the name of another one.
+func nameTaken(v *fsm.View, name string) error {
+	if h, ok := v.HostByName(name); ok && h.Status != fsm.HostAlive {
+		return refuse(api.CodeConflict, fmt.Sprintf("another host is named %s, and it is %s", name, h.Status),
+			fmt.Sprintf("if this machine replaces it, remove the old one first: vcnctl host forget %s. Else give this host another name in its configuration", name))
+	}
+	return refuse(api.CodeConflict, "another host is named "+name,
+		fmt.Sprintf("give this host another name in its configuration; vcnctl host list shows all. If this machine replaces %s, wait until that is dead, and run vcnctl host forget %s", name, name))
+}

@@ -1,22 +1,23 @@
 package httpapi
 
 import (
-	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"vcn/api"
+	"vcn/daemon/doctor"
 	"vcn/fsm"
 	"vcn/internal/caller"
 )
 
 const (
-	// clockApartMax is how far a host's clock may be from this one's. What is known of it may be
-	// half a minute old.
-	clockApartMax = time.Minute
+	// commitTimeMax is how long a change may take before its sender is told that it was not confirmed.
+	commitTimeMax = 10 * time.Second
 	// snapshotAgeMax is how old the newest copy of the state may be when something has
 	// changed since.
 	snapshotAgeMax = 2 * time.Hour
@@ -48,81 +49,92 @@ func (s *Server) fix(ctx context.Context, _ *nothing) (*listOf[api.Finding], err
 	return listAt(s.cfg.State.View().Index(), found), nil
 }
 
-// findings looks at the state as this host has it. Nothing is found on hosts that do not
-// report, but that they do not.
+// findings returns all that is wrong. The leader tries a commit first, because an idle log does not show
+// whether the voters can write.
 func (s *Server) findings(ctx context.Context) []api.Finding {
+	stalled := s.stalled(ctx)
 	v := s.cfg.State.View()
-	show := s.newShower(v)
-	var out []api.Finding
-	for _, text := range s.status().Warnings {
+	out := s.examine(v, stalled).Findings
+	for _, text := range s.plainStatus(v).Warnings {
 		out = append(out, api.Finding{Kind: api.FindingWarning, Problem: text})
-	}
-	out = append(out, s.hostFindings(v)...)
-	if v.KeepsBack() {
-		out = append(out, api.Finding{Kind: api.FindingKept, Fixable: true,
-			Problem: fmt.Sprintf("the control state was restored and knows nothing of the time from %s to %s: hosts remove nothing that they had then, also of clusters that end",
-				v.Gap().From.UTC().Format(time.RFC3339), v.Gap().To.UTC().Format(time.RFC3339)),
-			Remedy: "look at what hosts keep, and let them go on with --fix"})
-	}
-	out = append(out, objectFindings(v, show)...)
-	for _, r := range v.Reservations(fsm.ReservationFilter{}) {
-		if hosts := v.HeldBackBy(r); len(hosts) > 0 {
-			for i := range hosts {
-				hosts[i] = show.host(hosts[i])
-			}
-			out = append(out, api.Finding{Kind: api.FindingHeld, Things: hosts, Problem: fmt.Sprintf("%s is over, and VLAN %d is held back until hosts report that nothing of it runs", r.Name, r.VLAN),
-				Remedy: "bring these hosts back, or remove them for good: vcnctl host forget HOST"})
-		}
 	}
 	return append(out, s.snapshotFindings(ctx, v)...)
 }
 
-func (s *Server) hostFindings(v *fsm.View) (out []api.Finding) {
-	members := map[string]Member{}
-	for _, m := range s.cfg.Cluster.Members() {
-		members[m.HostID] = m
+// stalled reports whether this host leads and cannot commit an empty entry in time.
+func (s *Server) stalled(ctx context.Context) bool {
+	if !s.cfg.Cluster.IsLeader() {
+		return false
 	}
-	for _, h := range v.Hosts() {
-		add := func(problem, remedy string) {
-			out = append(out, api.Finding{Kind: api.FindingHost, Host: h.Name, Problem: problem, Remedy: remedy})
+	ctx, cancel := context.WithTimeout(ctx, commitTimeMax)
+	defer cancel()
+	return s.cfg.Cluster.Barrier(ctx) != nil && errors.Is(ctx.Err(), context.DeadlineExceeded)
+}
+
+// examine gives the doctor what this host knows.
+func (s *Server) examine(v *fsm.View, stalled bool) doctor.Report {
+	in := doctor.Sight{View: v, Now: v.Clock(), Version: s.cfg.Version, Leader: s.leader(), Leads: s.cfg.Cluster.IsLeader(),
+		Stalled: stalled, ClockFault: s.cfg.Control.Health(), Members: s.examined()}
+	if in.Leads && s.cfg.Silence != nil {
+		for _, h := range v.Hosts() {
+			m := in.Members[h.ID]
+			m.Silent = s.cfg.Silence(&h)
+			in.Members[h.ID] = m
 		}
-		if h.Status != fsm.HostAlive {
-			add("it is "+h.Status+" since "+h.StatusSince.UTC().Format(time.RFC3339), "start it; journalctl -u vcnd there says why it stopped")
-			continue
-		}
-		if h.Version != s.cfg.Version {
-			add(fmt.Sprintf("it runs vcnd %s, and the host that leads runs %s", h.Version, s.cfg.Version), "upgrade the older one")
-		}
-		if apart := members[h.ID].ClockAhead; apart.Abs() > clockApartMax {
-			add(fmt.Sprintf("its clock is %s from that of the host that leads", apart.Abs().Round(time.Second)), "let both use the same time servers")
-		}
+	}
+	return doctor.Examine(in)
+}
+
+// leader returns the id of the host that leads, or "".
+func (s *Server) leader() string {
+	if s.cfg.Cluster.IsLeader() {
+		return s.cfg.HostID
+	}
+	if id, _, ok := s.cfg.Cluster.Leader(); ok {
+		return id
+	}
+	return ""
+}
+
+// examined returns the hosts as gossip sees them, in the doctor's words.
+func (s *Server) examined() map[string]doctor.Member {
+	out := map[string]doctor.Member{}
+	for _, m := range s.cfg.Cluster.Members() {
+		out[m.HostID] = doctor.Member{Away: m.Status != fsm.HostAlive, Blind: m.Blind, Votes: votes(m.Raft), ClockAhead: m.ClockAhead, Vitals: m.Vitals}
 	}
 	return out
 }
 
-// objectFindings lists what hosts keep, and what they cannot do.
-func objectFindings(v *fsm.View, show *shower) (out []api.Finding) {
-	kept := map[string][]string{}
-	for _, o := range v.ObjectsIn(fsm.ObjKept, fsm.ObjFailed) {
-		what := o.Kind + " " + o.ID
-		if r, ok := v.Reservation(o.Reservation); ok {
-			what += " of " + r.Name
-		}
-		if o.State == fsm.ObjKept {
-			kept[show.host(o.Host)] = append(kept[show.host(o.Host)], what)
+func votes(raft string) bool { return raft == "leader" || raft == "voter" }
+
+// serveHealth says whether this host can serve: it can write, it knows a leader, it follows that leader and
+// reports to it, and nothing else is wrong with it.
+func (s *Server) serveHealth(w http.ResponseWriter, _ *http.Request) {
+	leader := s.leader()
+	faults, warnings := doctor.Health(s.cfg.HostID, leader, s.examined())
+	for _, check := range []func() error{s.cfg.Control.Health, s.cfg.Health} {
+		if check == nil {
 			continue
 		}
-		out = append(out, api.Finding{Kind: api.FindingFailed, Host: show.host(o.Host), Problem: what + ": " + o.Message, Remedy: "the host tries again by itself once the cause is gone"})
+		if err := check(); err != nil {
+			faults = append(faults, err.Error())
+		}
 	}
-	for host, things := range kept {
-		out = append(out, api.Finding{Kind: api.FindingKept, Host: host, Things: things, Fixable: true,
-			Problem: fmt.Sprintf("it keeps %d things that no reservation names, since the control state was restored", len(things)),
-			Remedy:  "save what somebody needs; --fix then removes them with all data"})
+	switch {
+	case len(faults) > 0:
+		writeProblem(w, newProblem(http.StatusServiceUnavailable, api.CodeInternal, strings.Join(faults, ". "), ""))
+		return
+	case leader == "":
+		writeProblem(w, noLeader("no host leads now"))
+		return
+	case s.cfg.Warnings != nil:
+		warnings = append(warnings, s.cfg.Warnings()...)
 	}
-	slices.SortFunc(out, func(a, b api.Finding) int {
-		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Host, b.Host), cmp.Compare(a.Problem, b.Problem))
-	})
-	return out
+	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
+	fmt.Fprintln(w, "ok")
+	for _, text := range warnings {
+		fmt.Fprintln(w, "warning:", text)
+	}
 }
 
 func (s *Server) snapshotFindings(ctx context.Context, v *fsm.View) []api.Finding {

@@ -21,6 +21,7 @@ import (
 	"vcn/fsm"
 	"vcn/internal/caller"
 	"vcn/internal/claims"
+	"vcn/internal/vitals"
 )
 
 // headerRemote carries the first asker's address to the leader.
@@ -125,6 +126,7 @@ type Member struct {
 	Program  Program
 	Blind    bool // it does not see yet, or any more, which nodes and disks it runs
 	Installs bool // it has a card in an installation network, and installs machines there
+	Vitals   vitals.Vitals
 }
 
 // Program is what a host says of the programs that it runs. It is empty for the first release.
@@ -148,6 +150,8 @@ type Config struct {
 	// Health says why this host cannot serve, beside the want of a leader; nil
 	// for nothing more to say.
 	Health func() error
+	// Silence returns how long a host has not reported to this one, which leads. Nil: it is not known.
+	Silence func(h *fsm.Host) time.Duration
 	// Vouch returns which disks another host still has of this one, each asked for with its user, and
 	// for how long nobody else gets them. Nil: this host has no disks.
 	Vouch func(host string, disks map[string]string) (lasts time.Duration, kept []string)
@@ -370,32 +374,6 @@ func (s *Server) noRoute(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	writeProblem(w, newProblem(http.StatusNotFound, api.CodeNotFound, "there is no "+r.URL.Path, "see /docs for what there is"))
-}
-
-// serveHealth says whether this host can serve: it knows a leader, and nothing
-// else is wrong with it.
-func (s *Server) serveHealth(w http.ResponseWriter, _ *http.Request) {
-	checks := []func() error{s.cfg.Control.Health}
-	if s.cfg.Health != nil {
-		checks = append(checks, s.cfg.Health)
-	}
-	for _, check := range checks {
-		if err := check(); err != nil {
-			writeProblem(w, newProblem(http.StatusServiceUnavailable, api.CodeInternal, err.Error(), ""))
-			return
-		}
-	}
-	if _, _, ok := s.cfg.Cluster.Leader(); !ok && !s.cfg.Cluster.IsLeader() {
-		writeProblem(w, noLeader("no host leads now"))
-		return
-	}
-	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
-	fmt.Fprintln(w, "ok")
-	if s.cfg.Warnings != nil {
-		for _, text := range s.cfg.Warnings() {
-			fmt.Fprintln(w, "warning:", text)
-		}
-	}
 }
 
 // writeProblem answers with err: as it is if it is a problem, else as an

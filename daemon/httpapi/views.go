@@ -212,8 +212,16 @@ var poolNames = map[string]string{fsm.LeaseVLAN: "VLANs", fsm.LeaseSubnet: "priv
 // scarce reports whether less than a tenth is free.
 func scarce(size, free int64) bool { return free < (size+9)/10 }
 
+// status returns the cluster of hosts at a glance. The doctor's warnings come first.
 func (s *Server) status() api.Status {
 	v := s.cfg.State.View()
+	out, found := s.plainStatus(v), s.examine(v, false)
+	out.Trouble, out.Warnings = found.Trouble, append(found.Warnings, out.Warnings...)
+	return out
+}
+
+// plainStatus returns the status without the doctor's part.
+func (s *Server) plainStatus(v *fsm.View) api.Status {
 	meta, _ := v.Meta()
 	out := api.Status{
 		ClusterID: meta.ClusterID, Name: meta.Name, Host: s.cfg.HostName, Forming: !meta.Formed, Expect: meta.Expect,
@@ -233,8 +241,11 @@ func (s *Server) status() api.Status {
 			out.HostsAlive++
 			out.Addresses = append(out.Addresses, h.APIAddress)
 		}
-		if h.Raft == "leader" || h.Raft == "voter" {
-			out.Voters++
+		if votes(h.Raft) {
+			out.Seats++
+			if h.Status == fsm.HostAlive {
+				out.Voters++
+			}
 		}
 		if h.Cordon != nil {
 			out.OutOfService = append(out.OutOfService, h.Name+" is "+h.Cordon.String())

@@ -63,7 +63,8 @@ var ours = map[string][]string{
 	"daemon/agent":               {"api", "fsm", "hostops", "rolls", "internal"},
 	"daemon/control":             {"api", "fsm", "placement", "rolls", "cluster/pki", "daemon/plan", "internal"},
 	"daemon/plan":                {"api", "fsm", "placement", "rolls", "internal"},
-	"daemon/httpapi":             {"api", "fsm", "daemon/httpapi", "internal"},
+	"daemon/doctor":              {"api", "fsm", "internal"},
+	"daemon/httpapi":             {"api", "fsm", "daemon/doctor", "daemon/httpapi", "internal"},
 	"daemon/httpapi/agentclient": {"api", "fsm", "internal"},
 	"daemon/names":               {},
 	"daemon/netboot":             {"api", "hostops/images", "internal"},
@@ -72,7 +73,7 @@ var ours = map[string][]string{
 	"daemon/notify":              {"internal"},
 	"daemon/webui":               {"api", "internal"}, // it is a client of the API
 	// It plays what decides, on hosts that are fakes: no driver, no Raft, no network, no process.
-	"test/world": {"api", "daemon/agent", "daemon/control", "cluster/pki", "fsm", "hostops/fake", "hostops", "rolls", "internal"},
+	"test/world": {"api", "daemon/agent", "daemon/control", "daemon/doctor", "cluster/pki", "fsm", "hostops/fake", "hostops", "rolls", "internal"},
 }
 
 // inTests may also be imported by a room's tests.

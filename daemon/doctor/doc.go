@@ -1,0 +1,14 @@
+// Package doctor says what keeps a cluster of hosts from its work. It is pure: a Sight goes in, and
+// findings come out. The API calls it for the doctor, the status and /healthz, and test/world calls it
+// while faults last.
+//
+//	replicated state ─┐                 ┌─ leader.go   no leader, changes that do not commit
+//	gossip, vitals ───┼─▶ Sight ─▶ Examine hosts.go    dead, silent, full or copied hosts
+//	the leader ───────┘                 ├─ paths.go    packets of full size that are lost
+//	                                    └─ work.go     images, objects and reservations
+//
+// The replicated state stands still in the worst cases, so a finding about a host rests on gossip wherever
+// it can. Every limit of time is long enough for a machine that is merely busy.
+//
+// Decisions: docs/design/health.md.
+package doctor

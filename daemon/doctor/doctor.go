@@ -1,0 +1,120 @@
+package doctor
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"vcn/api"
+	"vcn/fsm"
+	"vcn/internal/vitals"
+)
+
+// Sight is what the host that answers knows.
+type Sight struct {
+	View    *fsm.View
+	Now     time.Time
+	Version string // of vcnd on this host
+	// Leader is the id of the host that leads; empty if none does. Leads says that it is this host, and
+	// that it serves requests. Another host answers only after it has waited for the leader in vain.
+	Leader string
+	Leads  bool
+	// Stalled says that this host has just tried to commit an entry, and that no majority took it.
+	Stalled bool
+	// ClockFault says why this host cannot move the cluster's time on.
+	ClockFault error
+	Members    map[string]Member // by host id
+}
+
+// Member is a host as gossip and the leader see it.
+type Member struct {
+	Away  bool // gossip has lost it
+	Blind bool // it cannot see which nodes and disks it runs
+	Votes bool
+	// ClockAhead is how far its wall clock is before that of this host.
+	ClockAhead time.Duration
+	// Silent is how long the leader has had no report from it that keeps up with its assignment.
+	Silent time.Duration
+	Vitals vitals.Vitals
+}
+
+// Report is the result of an examination.
+type Report struct {
+	Findings []api.Finding
+	// Warnings are for the status. Every project may read them, so they name no reservation and no roll.
+	Warnings []string
+	// Trouble is api.Status.Trouble.
+	Trouble string
+}
+
+// The values of Report.Trouble.
+const (
+	troubleChanges = "nothing can be changed"
+	troubleWork    = "some work stands still"
+)
+
+// exam is one examination under way.
+type exam struct {
+	Sight
+	Report
+	hosts []fsm.Host // without forgotten ones
+}
+
+// Examine returns all that is wrong, the worst first.
+func Examine(s Sight) Report {
+	e := &exam{Sight: s, hosts: slices.DeleteFunc(s.View.Hosts(), func(h fsm.Host) bool { return h.Status == fsm.HostForgotten })}
+	slices.SortFunc(e.hosts, func(a, b fsm.Host) int { return cmp.Compare(a.Name, b.Name) })
+	e.leader()
+	e.paths()
+	for i := range e.hosts {
+		e.host(&e.hosts[i])
+	}
+	e.copies()
+	e.images()
+	e.objects()
+	e.reservations()
+	return e.Report
+}
+
+// find adds a finding that only the doctor shows.
+func (e *exam) find(f api.Finding) { e.Findings = append(e.Findings, f) }
+
+// warn adds a finding that the status shows, too.
+func (e *exam) warn(f api.Finding) {
+	e.find(f)
+	text := f.Problem + "; " + f.Remedy
+	if f.Host != "" {
+		text = f.Host + ": " + text
+	}
+	e.Warnings = append(e.Warnings, text)
+}
+
+// alarm adds a finding that keeps work from going on.
+func (e *exam) alarm(f api.Finding) {
+	e.warn(f)
+	e.Trouble = cmp.Or(e.Trouble, troubleWork)
+}
+
+// summarize tells the status of findings whose details are for operators.
+func (e *exam) summarize(text string) {
+	e.Warnings = append(e.Warnings, text+"; vcnctl doctor tells an operator more")
+}
+
+// name returns the name of a host, or its id if the state does not know the host.
+func (e *exam) name(id string) string {
+	if h, ok := e.View.Host(id); ok {
+		return h.Name
+	}
+	f, _ := e.View.ForgottenHost(id)
+	return cmp.Or(f.Name, id)
+}
+
+// vitals returns what a host says of itself. The last words of a host that is away count for nothing.
+func (e *exam) vitals(id string) vitals.Vitals {
+	if m := e.Members[id]; !m.Away {
+		return m.Vitals
+	}
+	return vitals.Vitals{}
+}
+
+func utc(t time.Time) string { return t.UTC().Format(time.RFC3339) }

@@ -1,0 +1,134 @@
+package doctor
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+	"time"
+
+	"vcn/api"
+	"vcn/fsm"
+	"vcn/internal/vitals"
+)
+
+const (
+	// clockApartMax is how far a host's clock may be from this one's. What is known of it may be
+	// half a minute old.
+	clockApartMax = time.Minute
+	// SilentMax is how long a living host may send no report. Hosts report every minute.
+	SilentMax = 150 * time.Second
+
+	remedyNetwork = "look at the firewall and the network between the hosts, and at journalctl -u vcnd there"
+)
+
+// host finds what is wrong with one host.
+func (e *exam) host(h *fsm.Host) {
+	m := e.Members[h.ID]
+	about := func(problem, remedy string) api.Finding {
+		return api.Finding{Kind: api.FindingHost, Host: h.Name, Problem: problem, Remedy: remedy}
+	}
+	start := "start it; journalctl -u vcnd there says why it stopped. If it is lost for good: vcnctl host forget " + h.Name
+	switch {
+	case m.Blind && !m.Away:
+		e.alarm(about("it cannot see its nodes and disks", "look at libvirtd and at the volume store there; journalctl -u vcnd says what fails"))
+		return
+	case h.Status != fsm.HostAlive:
+		e.find(about("it is "+h.Status+" since "+utc(h.StatusSince), start))
+		return
+	case m.Away:
+		// While changes commit, the state says so itself once the time for a restart is over.
+		if e.Trouble == troubleChanges {
+			e.find(about("it does not answer", start))
+		}
+		return
+	}
+	faults, warnings := own(m.Vitals, slices.Contains(e.vitals(e.Leader).Lagging, h.ID))
+	if len(faults) == 0 && m.Silent > SilentMax {
+		faults = append(faults, about(fmt.Sprintf("it answers gossip, and has not reported on its assignment for %s", m.Silent.Round(time.Second)), remedyNetwork))
+	}
+	for _, f := range faults {
+		e.alarm(about(f.Problem, f.Remedy))
+	}
+	for _, f := range warnings {
+		e.warn(about(f.Problem, f.Remedy))
+	}
+	if h.Version != e.Version {
+		e.find(about(fmt.Sprintf("it runs vcnd %s, and the host that leads runs %s", h.Version, e.Version), "upgrade the older one"))
+	}
+	if apart := m.ClockAhead.Abs(); apart > clockApartMax {
+		e.find(about(fmt.Sprintf("its clock is %s from that of the host that leads", apart.Round(time.Second)), "let both use the same time servers"))
+	}
+}
+
+// own returns what keeps a host from its work, and what soon will. lags says that the leader misses it
+// in the log.
+func own(v vitals.Vitals, lags bool) (faults, warnings []api.Finding) {
+	switch {
+	case v.Unwritable != "":
+		faults = append(faults, api.Finding{Problem: "it cannot write to its data directory: " + v.Unwritable,
+			Remedy: "make room there, or mend the disk. Until then it cannot follow changes, and a spare votes in its place if there is one"})
+	case lags:
+		faults = append(faults, api.Finding{Problem: "it answers gossip, and does not follow the log", Remedy: remedyNetwork})
+	}
+	if v.Unreported != "" {
+		faults = append(faults, api.Finding{Problem: "its reports do not reach the state: " + v.Unreported, Remedy: remedyNetwork})
+	}
+	if r := v.Room; r != nil && v.Unwritable == "" {
+		warnings = append(warnings, api.Finding{Remedy: "make room there: a host that cannot write stands still",
+			Problem: fmt.Sprintf("the file system of its data directory has %s of %s free", api.Quantity(r.FreeBytes).Short(), api.Quantity(r.SizeBytes).Short())})
+	}
+	return faults, warnings
+}
+
+// Health returns why the host with this id cannot serve, and warnings of what does not keep it from serving.
+// It needs no replicated state, so every host can call it about itself.
+func Health(id, leader string, members map[string]Member) (faults, warnings []string) {
+	v, lead := members[id].Vitals, members[leader].Vitals
+	bad, soon := own(v, slices.Contains(lead.Lagging, id))
+	if len(v.Narrow) > 0 {
+		p := v.Narrow[0]
+		f := api.Finding{Problem: fmt.Sprintf("packets from this host to %s are lost: %s", count(len(v.Narrow), "other host"), sizes(p)), Remedy: remedyMTU(p)}
+		if len(v.Narrow) > 1 || p.To == leader { // else the fault may well be that of the other host
+			bad = slices.Insert(bad, 0, f)
+		} else {
+			soon = append(soon, f)
+		}
+	}
+	if lead.Stalled {
+		bad = append(bad, api.Finding{Problem: "changes do not commit", Remedy: "vcnctl doctor names the voters that fail"})
+	}
+	for _, f := range bad {
+		faults = append(faults, f.Problem+"; "+f.Remedy)
+	}
+	for _, f := range soon {
+		warnings = append(warnings, f.Problem+"; "+f.Remedy)
+	}
+	return faults, warnings
+}
+
+// copies finds machines that were refused because they have the data directory of a host.
+func (e *exam) copies() {
+	var told []vitals.Copy
+	for _, h := range e.hosts {
+		for _, c := range e.vitals(h.ID).Copies {
+			if slices.Contains(told, c) {
+				continue
+			}
+			told = append(told, c)
+			at := c.Address
+			if a, err := netip.ParseAddrPort(at); err == nil {
+				at = a.Addr().String()
+			}
+			e.warn(api.Finding{Kind: api.FindingCopy, Host: e.name(c.Host), Problem: "a machine at " + at + " has a copy of its data directory, and was refused",
+				Remedy: "on that machine stop vcnd, empty the data directory, and join as a new host"})
+		}
+	}
+}
+
+// count returns a number with its noun.
+func count(n int, noun string) string {
+	if n != 1 {
+		noun += "s"
+	}
+	return fmt.Sprintf("%d %s", n, noun)
+}

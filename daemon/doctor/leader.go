@@ -1,0 +1,56 @@
+package doctor
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"vcn/api"
+)
+
+// leader finds what keeps every change from being made.
+func (e *exam) leader() {
+	const remedy = "bring a majority of the voters back to work; if they are lost for good, run vcnd recover on one that is left"
+	f := api.Finding{Kind: api.FindingLeader, Remedy: remedy}
+	switch {
+	case e.Leader == "":
+		f.Problem = "no host leads" + e.unfitVoters()
+	case e.Stalled || e.vitals(e.Leader).Stalled:
+		f.Problem = "changes do not commit: no majority of the voters writes the log of " + e.name(e.Leader) + e.unfitVoters()
+	case !e.Leads:
+		f.Problem = e.name(e.Leader) + " leads and serves no requests" + e.unfitVoters()
+		f.Remedy = "look at the network between the hosts, and at journalctl -u vcnd on the host that leads"
+	case e.ClockFault != nil:
+		e.alarm(api.Finding{Kind: api.FindingLeader, Host: e.name(e.Leader), Problem: e.ClockFault.Error(), Remedy: "reservations begin and end again when the clocks agree"})
+		return
+	default:
+		return
+	}
+	e.Trouble = troubleChanges
+	e.warn(f)
+}
+
+// unfitVoters returns the end of a sentence, which names the voters that cannot vote.
+func (e *exam) unfitVoters() string {
+	var unfit []string
+	voters := 0
+	for _, h := range e.hosts {
+		m := e.Members[h.ID]
+		if !m.Votes {
+			continue
+		}
+		voters++
+		switch {
+		case m.Away:
+			unfit = append(unfit, h.Name+" does not answer")
+		case m.Vitals.Unwritable != "":
+			unfit = append(unfit, h.Name+" cannot write")
+		case slices.Contains(e.vitals(e.Leader).Lagging, h.ID):
+			unfit = append(unfit, h.Name+" does not follow the log")
+		}
+	}
+	if len(unfit) == 0 {
+		return ""
+	}
+	return fmt.Sprintf(" (of %d voters, %s)", voters, strings.Join(unfit, ", "))
+}

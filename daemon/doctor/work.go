@@ -1,0 +1,168 @@
+package doctor
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"vcn/api"
+	"vcn/fsm"
+)
+
+const (
+	// StillMax is how long a reservation that has work to do may make no step.
+	StillMax = 15 * time.Minute
+	// buildMax replaces StillMax while a node waits for an image. A host gives a build one hour.
+	buildMax = 75 * time.Minute
+	// failedImageLife is how long after it was wanted an image is a finding although nothing needs it.
+	failedImageLife = 24 * time.Hour
+)
+
+// images finds images whose last build failed.
+func (e *exam) images() {
+	failed := 0
+	for _, img := range e.View.Images() {
+		if img.Digest != "" || img.Retired || img.State != fsm.ImageFailed && img.Failure == "" {
+			continue
+		}
+		f := api.Finding{Kind: api.FindingImage, Things: e.waitingFor(img.Recipe), Remedy: "mend the cause, and build it again: vcnctl image build",
+			Problem: fmt.Sprintf("the image of %s (%s) failed %s", img.Appliance, strings.Join(img.Rolls, " "), cmp.Or(img.Failure, "to build: "+img.Message))}
+		switch {
+		case img.Builder != "":
+			f.Remedy = "mend the cause; " + e.name(img.Builder) + " tries again"
+		case len(f.Things) > 0:
+		case e.Now.Sub(img.Wanted) > failedImageLife:
+			continue
+		default:
+			f.Remedy += ". Nothing waits for it, so this finding ends at " + utc(img.Wanted.Add(failedImageLife))
+		}
+		if len(f.Things) > 0 {
+			e.Trouble = cmp.Or(e.Trouble, troubleWork)
+		}
+		e.find(f)
+		failed++
+	}
+	if failed > 0 {
+		e.summarize(count(failed, "image") + " could not be built")
+	}
+}
+
+// waitingFor returns a line for each reservation that cannot go on without an image.
+func (e *exam) waitingFor(recipe string) (out []string) {
+	users := e.View.ImageUsers(recipe)
+	for r := range e.View.EachReservation() {
+		if slices.Contains(users, r.ID) || r.State == api.StateBooked && slices.Contains(slices.Collect(maps.Values(r.Recipes)), recipe) {
+			out = append(out, r.Project+"/"+r.Name+" waits for it")
+		}
+	}
+	return out
+}
+
+// objects finds what hosts cannot do, and what they keep since a restore.
+func (e *exam) objects() {
+	v := e.View
+	if v.KeepsBack() {
+		e.find(api.Finding{Kind: api.FindingKept, Fixable: true,
+			Problem: fmt.Sprintf("the control state was restored and knows nothing of the time from %s to %s: hosts remove nothing that they had then, also of clusters that end",
+				utc(v.Gap().From), utc(v.Gap().To)),
+			Remedy: "look at what hosts keep, and let them go on with --fix"})
+	}
+	var out []api.Finding
+	kept := map[string][]string{}
+	for _, o := range v.ObjectsIn(fsm.ObjKept, fsm.ObjFailed) {
+		what := o.Kind + " " + o.ID
+		if r, ok := v.Reservation(o.Reservation); ok {
+			what += " of " + r.Name
+		}
+		if o.State == fsm.ObjKept {
+			kept[o.Host] = append(kept[o.Host], what)
+		} else if img, ok := v.Image(o.ID); o.Kind != fsm.KindImage || !ok || img.Builder != o.Host { // images tells of builds
+			out = append(out, api.Finding{Kind: api.FindingFailed, Host: e.name(o.Host), Problem: what + ": " + o.Message, Remedy: "the host tries again by itself once the cause is gone"})
+		}
+	}
+	if len(out) > 0 {
+		e.summarize("hosts fail to make or remove " + count(len(out), "thing"))
+	}
+	for host, things := range kept {
+		out = append(out, api.Finding{Kind: api.FindingKept, Host: e.name(host), Things: things, Fixable: true,
+			Problem: fmt.Sprintf("it keeps %d things that no reservation names, since the control state was restored", len(things)),
+			Remedy:  "save what somebody needs; --fix then removes them with all data"})
+	}
+	slices.SortFunc(out, func(a, b api.Finding) int {
+		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Host, b.Host), cmp.Compare(a.Problem, b.Problem))
+	})
+	e.Findings = append(e.Findings, out...)
+}
+
+// reservations finds those that do not go on, whatever the cause is.
+func (e *exam) reservations() {
+	still := 0
+	for r := range e.View.EachReservation() {
+		if !r.Live() {
+			continue
+		}
+		if hosts := e.View.HeldBackBy(*r); len(hosts) > 0 {
+			for i := range hosts {
+				hosts[i] = e.name(hosts[i])
+			}
+			e.find(api.Finding{Kind: api.FindingHeld, Things: hosts, Problem: fmt.Sprintf("%s is over, and VLAN %d is held back until hosts report that nothing of it runs", r.Name, r.VLAN),
+				Remedy: "bring these hosts back, or remove them for good: vcnctl host forget HOST"})
+		} else if why := e.standsStill(r); why != "" {
+			e.find(api.Finding{Kind: api.FindingStill, Problem: r.Project + "/" + r.Name + " " + why, Remedy: "vcnctl show " + r.ID + " and vcnctl events say what it waits for"})
+			still++
+		}
+	}
+	if still > 0 {
+		e.summarize(fmt.Sprintf("for %s nothing has happened in %s with work to do", api.FormatDuration(StillMax), count(still, "reservation")))
+		e.Trouble = cmp.Or(e.Trouble, troubleWork)
+	}
+}
+
+// standsStill returns the end of a sentence about a reservation that has long made no step, or "".
+func (e *exam) standsStill(r *fsm.Reservation) string {
+	late := func(t time.Time) bool { return e.Now.Sub(t) > StillMax }
+	switch {
+	case r.State == api.StateBooked && late(r.Provision):
+		return "was to be provisioned from " + utc(r.Provision) + " on, and is still booked"
+	case r.State == api.StateReady && late(r.Start):
+		return "was to begin at " + utc(r.Start)
+	case r.State == api.StateActive && late(r.End):
+		return "was to end at " + utc(r.End)
+	case r.State == api.StateEnding && late(r.StopAt):
+		last := e.View.LastEvents(1, func(ev *fsm.Event) bool { return ev.Reservation == r.ID })
+		if len(last) == 0 || late(last[0].Time) {
+			return "does not end: " + r.Message
+		}
+	case r.Running():
+		return e.nodesStandStill(r)
+	}
+	return ""
+}
+
+// nodesStandStill is standsStill for the nodes of a cluster. Nodes wait for each other, so a step of any
+// node counts for all.
+func (e *exam) nodesStandStill(r *fsm.Reservation) string {
+	var stuck *fsm.Node
+	moved, patience := r.Provision, StillMax
+	for i := range r.Nodes {
+		n := &r.Nodes[i]
+		if n.Since.After(moved) {
+			moved = n.Since
+		}
+		if n.State == fsm.NodeWaiting {
+			patience = buildMax
+		}
+		// Jobs decide how long a worker drains.
+		rests := n.State == fsm.NodeReady && !n.Power.Off || n.State == fsm.NodeStopped && n.Power.Off || n.State == fsm.NodeDraining
+		if !rests && stuck == nil {
+			stuck = n
+		}
+	}
+	if stuck == nil || e.Now.Sub(moved) <= patience {
+		return ""
+	}
+	return strings.TrimSuffix(fmt.Sprintf("has made no step since %s: %s on %s is %s: %s", utc(moved), stuck.Name, e.name(stuck.Host), stuck.State, stuck.Message), ": ")
+}

@@ -1,0 +1,40 @@
+package vitals
+
+// Vitals are the observations of one host. A host that is well sets only MTU.
+type Vitals struct {
+	// Unwritable says why the host cannot write to its data directory.
+	Unwritable string `json:"unwritable,omitempty"`
+	// Room is set while the file system of the data directory is nearly full.
+	Room *Room `json:"room,omitempty"`
+	// MTU is that of the link with the host's address. It is 0 if the host answers no probes.
+	MTU int `json:"mtu,omitempty"`
+	// Narrow lists paths from this host that pass small packets and lose those of full size.
+	Narrow []Path `json:"narrow,omitempty"`
+	// Unreported says why the host's reports have long failed although a host leads.
+	Unreported string `json:"unreported,omitempty"`
+	// Stalled says that the host leads, and that entries of its log have long waited for a majority.
+	Stalled bool `json:"stalled,omitempty"`
+	// Lagging lists, at the leader, the ids of living Raft peers that have long not followed the log.
+	Lagging []string `json:"lagging,omitempty"`
+	// Copies lists the copies of data directories that lately told this host of their refusal.
+	Copies []Copy `json:"copies,omitempty"`
+}
+
+// Room is the space of a file system.
+type Room struct {
+	FreeBytes int64 `json:"freeBytes"`
+	SizeBytes int64 `json:"sizeBytes"`
+}
+
+// Path is the way to another host. Sizes are those of IP packets.
+type Path struct {
+	To     string `json:"to"`     // host id
+	MTU    int    `json:"mtu"`    // the smaller one of both ends
+	Passes int    `json:"passes"` // the largest packet that arrived
+}
+
+// Copy is a machine that has the data directory of a host, and is not that host.
+type Copy struct {
+	Host    string `json:"host"`    // host id
+	Address string `json:"address"` // ip:port
+}

@@ -93,7 +93,7 @@ func TestCalendarAnswersRoundTrip(t *testing.T) {
 	for _, in := range []any{
 		r,
 		OfferList{[]Offer{{ID: "o", Kind: OfferSplit, Parts: []OfferPart{{now, now, now, now}}, Shape: shape, Expires: &now}}, []string{"r"}, []Offer{{Kind: OfferLater, Parts: []OfferPart{}}}, "n"},
-		ChangePlan{"a", []FieldChange{{"rolls", "a", "b", HowReplace, "n"}}, true, now, now, []Node{{Name: "a-1"}}},
+		ChangePlan{"a", []FieldChange{{"rolls", "a", "b", HowReplace, "n"}}, true, now, now, []Node{{Name: "a-1"}}, []string{"slurm@2"}},
 		SeriesResult{&Series{ID: "s", Except: []string{"2026-12-24"}, Created: now, Reservations: []Reservation{r}}, []SeriesDate{{"a", now, now, nil}}, []SeriesDate{{"b", now, now, []string{"r"}}}, "why"},
 		Explanation{"1", "a", StateBooked, []string{"l"}, []NodeWhy{{"a-1", "h", "h", "w", []string{"p"}}}, []string{"b"}, &now},
 		Calendar{now, now, []CalendarHost{{Name: "h", Classes: []Class{ClassCompute}, Spans: []CalendarSpan{{From: now, Until: now, Kind: "hold", CPUs: 1, Memory: GiB}}}},

@@ -66,6 +66,7 @@ type Change struct {
 	For      *string              `json:"for,omitempty" doc:"its whole length; instead of end"`
 	Extend   *string              `json:"extend,omitempty" doc:"by how much longer, such as 2h; instead of end"`
 	Shorten  *string              `json:"shorten,omitempty" doc:"by how much shorter; instead of end"`
+	Zone     *string              `json:"zone,omitempty" doc:"its time zone, as slot.zone; empty: none. The slot stays where it is"`
 	Workers  map[string]int       `json:"workers,omitempty" doc:"new count by worker group"`
 	Remove   []string             `json:"remove,omitempty" doc:"workers that leave, by node name, instead of the last ones"`
 	Deadline *string              `json:"deadline,omitempty" doc:"workers that leave are stopped after this long even if jobs run on them; never if that is unknown; default: wait for ever"`
@@ -100,17 +101,18 @@ type FieldChange struct {
 
 // ChangePlan is the answer to a change's dry run.
 type ChangePlan struct {
-	Name      string        `json:"name"`
-	Fields    []FieldChange `json:"fields" doc:"empty: nothing would change"`
-	LosesData bool          `json:"losesData" doc:"true: wants allowDataLoss=NAME"`
-	Start     time.Time     `json:"start"`
-	End       time.Time     `json:"end"`
-	Nodes     []Node        `json:"nodes" doc:"as they would be"`
+	Name       string        `json:"name"`
+	Fields     []FieldChange `json:"fields" doc:"empty: nothing would change"`
+	LosesData  bool          `json:"losesData" doc:"true: wants allowDataLoss=NAME"`
+	Start      time.Time     `json:"start"`
+	End        time.Time     `json:"end"`
+	Nodes      []Node        `json:"nodes" doc:"as they would be"`
+	NewerRolls []string      `json:"newerRolls,omitempty" doc:"later versions of rolls that its specification names without a version; it keeps its own until its rolls or packages change"`
 }
 
 // ParkRequest ends a slot now and keeps the volumes.
 type ParkRequest struct {
-	For string `json:"for,omitempty" doc:"how long they are kept; 1h-1y, default 30d"`
+	For string `json:"for,omitempty" doc:"how long they are kept; 1h-1y, default: atEnd.parkFor, or 30d"`
 }
 
 // Series is reservations that were booked by one recurrence rule.

@@ -104,6 +104,11 @@ func (c Change) times(k *checker) {
 			k.bad("end", *c.End, wantOf(err))
 		}
 	}
+	if c.Zone != nil && *c.Zone != "" {
+		if _, err := LoadZone(*c.Zone); err != nil {
+			k.bad("zone", *c.Zone, wantOf(err))
+		}
+	}
 	given := ""
 	if c.End != nil {
 		given = "end"
@@ -185,7 +190,7 @@ func GroupOf(node string) string {
 }
 
 // Apply is the specification as it would be after the change, as far as that
-// can be said without the reservation: name, counts, shapes, rolls, packages, ports,
+// can be said without the reservation: name, zone, counts, shapes, rolls, packages, ports,
 // users, atEnd and notify. Workers that are removed by name make their group smaller by one each
 // where the change gives no count for it. A group without workers goes. The
 // times are [Change.ResolveSlot]'s. Errors name the change's fields, or, where
@@ -194,6 +199,9 @@ func (c Change) Apply(spec Spec) (Spec, []FieldError) {
 	var k checker
 	if c.Name != nil {
 		spec.Name = *c.Name
+	}
+	if c.Zone != nil {
+		spec.Slot.Zone = *c.Zone
 	}
 	if c.Frontend != nil {
 		spec.Frontend = c.Frontend.over(spec.Frontend)

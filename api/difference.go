@@ -3,39 +3,51 @@ package api
 import (
 	"cmp"
 	"fmt"
-	"reflect"
 	"slices"
 	"strings"
 	"time"
 )
 
 // ChangeTo returns the change that turns a reservation into the one that a valid
-// specification with its defaults describes. It is empty if that is so already. A start
-// that says asap, or a window that the reservation is in, is met. The errors name
-// what no change can do: the home's size, other data volumes, and new worker groups.
+// specification with its defaults describes. It is empty if that is so already. The order of lists
+// does not count, nor how a time, a length or a port is written. The errors name what no change can
+// do, such as another size of the home, other data volumes, and new worker groups.
 func (r Reservation) ChangeTo(spec Spec) (Change, []FieldError) {
 	var c Change
 	var k checker
 	now := r.Spec.Defaults()
+	if spec.Name != r.Name {
+		c.Name = &spec.Name
+	}
 	r.changeSlot(&c, spec.Slot)
 	if spec.Frontend != now.Frontend {
 		c.Frontend = new(spec.Frontend.unlike(now.Frontend))
 	}
 	changeGroups(&c, &k, now.Workers, spec.Workers)
-	if !slices.Equal(spec.Rolls, now.Rolls) {
-		c.Rolls = new(slices.Clone(spec.Rolls))
-	}
-	if !slices.Equal(slices.Sorted(slices.Values(spec.Packages)), slices.Sorted(slices.Values(now.Packages))) {
-		c.Packages = new(slices.Clone(spec.Packages))
-	}
-	if !slices.Equal(spec.Expose, now.Expose) {
-		c.Expose = new(slices.Clone(spec.Expose))
-	}
-	if end := spec.end(); !reflect.DeepEqual(end, now.end()) {
-		c.AtEnd = &end
+	c.Rolls = changedList(now.Rolls, spec.Rolls)
+	c.Packages = changedList(now.Packages, spec.Packages)
+	c.Expose = changedList(normalPorts(now.Expose), normalPorts(spec.Expose))
+	if spec.Grace() != now.Grace() || spec.ParkFor() != now.ParkFor() || !slices.Equal(spec.Warnings(), now.Warnings()) {
+		c.AtEnd = new(spec.end())
 	}
 	if notify := orZero(spec.Notify); notify != orZero(now.Notify) {
 		c.Notify = &notify
+	}
+	changeUsers(&c, now.Users, spec.Users)
+	k.unchangeable(now, spec)
+	return c, k.errs
+}
+
+// unchangeable names the fields in which two specifications differ, and for which a Change has none.
+func (k *checker) unchangeable(now, spec Spec) {
+	if spec.Project != "" && now.Project != "" && spec.Project != now.Project {
+		k.bad("project", spec.Project, now.Project+", which cannot be changed")
+	}
+	if spec.Slot.Repeat != "" {
+		k.bad("slot.repeat", spec.Slot.Repeat, "nothing: one reservation cannot become a series")
+	}
+	if len(spec.Each) > 0 {
+		k.bad("each", spec.Each[0].Name, "nothing: one reservation cannot become several")
 	}
 	if spec.Home != now.Home {
 		has := now.Home.String()
@@ -44,11 +56,35 @@ func (r Reservation) ChangeTo(spec Spec) (Change, []FieldError) {
 		}
 		k.bad("home", spec.Home.String(), has+": its size cannot be changed")
 	}
-	if !slices.Equal(spec.Volumes, now.Volumes) {
+	if !sameSet(spec.Volumes, now.Volumes) {
 		k.bad("volumes", mountsText(spec.Volumes), mountsText(now.Volumes)+": the data volumes of a reservation cannot be changed")
 	}
-	changeUsers(&c, now.Users, spec.Users)
-	return c, k.errs
+}
+
+// sameSet reports whether two lists have the same entries, in any order.
+func sameSet[T comparable](a, b []T) bool {
+	within := func(a, b []T) bool {
+		return !slices.ContainsFunc(a, func(x T) bool { return !slices.Contains(b, x) })
+	}
+	return within(a, b) && within(b, a)
+}
+
+// changedList returns the wanted list if it has other entries than the present one, else nil. The
+// list itself is never nil: that is null in JSON, which means no change.
+func changedList(now, wanted []string) *[]string {
+	if sameSet(now, wanted) {
+		return nil
+	}
+	return new(append([]string{}, wanted...))
+}
+
+// normalPorts returns ports as they are stored.
+func normalPorts(list []string) []string {
+	out := make([]string, len(list))
+	for i, s := range list {
+		out[i], _ = newPorts(s)
+	}
+	return out
 }
 
 func mountsText(list []VolumeMount) string {
@@ -62,16 +98,21 @@ func mountsText(list []VolumeMount) string {
 	return strings.Join(out, " ")
 }
 
-// changeSlot compares the slot with what was booked.
+// changeSlot compares the slot with what was booked. A window that the reservation is in is met. So
+// is asap, unless the reservation waits for a start that was chosen.
 func (r Reservation) changeSlot(c *Change, slot Slot) {
 	p, _ := slot.parse()
-	start := r.Start
-	if inWindow := !r.Start.Before(p.start) && !r.Start.After(p.latest); !p.asap && !inWindow {
-		start = p.start
+	if slot.Zone != r.Spec.Slot.Zone {
+		c.Zone = &slot.Zone
 	}
-	length := r.End.Sub(r.Start)
-	if !start.Equal(r.Start) {
-		c.Start = new(start.Format(time.RFC3339))
+	start, length := r.Start, r.End.Sub(r.Start)
+	ahead := r.State == StateBooked || r.State == StateWaitlisted
+	switch {
+	case p.asap && ahead && r.Spec.Slot.Start != StartAsap:
+		c.Start, start = new(StartAsap), time.Time{}
+	case p.asap, r.Start.Equal(p.start), r.Start.After(p.start) && !r.Start.After(p.latest):
+	default:
+		c.Start, start = new(p.start.Format(time.RFC3339)), p.start
 	}
 	switch {
 	case p.length > 0 && p.length != length:
@@ -144,13 +185,20 @@ func orZero(n *Notify) Notify {
 	return *n
 }
 
-// sameUser reports whether two accounts are alike. Keys that were stored before they were made alike
-// may have other white space.
+// sameUser reports whether two accounts are alike.
 func sameUser(x, y User) bool {
-	return x.Name == y.Name && x.Admin == y.Admin && slices.EqualFunc(x.Keys, y.Keys, func(k, l string) bool {
-		normal, want := readKey(l)
-		return k == l || want == "" && k == normal
-	})
+	return x.Name == y.Name && x.Admin == y.Admin && sameSet(normalKeys(x.Keys), normalKeys(y.Keys))
+}
+
+// normalKeys returns keys as they are stored now. Earlier ones may have other white space.
+func normalKeys(keys []string) []string {
+	out := slices.Clone(keys)
+	for i, k := range keys {
+		if normal, want := readKey(k); want == "" {
+			out[i] = normal
+		}
+	}
+	return out
 }
 
 // changeUsers compares accounts by their names. Their order does not count.

@@ -23,8 +23,12 @@ func TestChangeToIsTheDifference(t *testing.T) {
 		"as soon as possible is met": {func(s *Spec) { s.Slot.Start = "asap" }, `{}`, ""},
 		"a window is met":            {func(s *Spec) { s.Slot.Start, s.Slot.Latest = "2030-12-01T08:00Z", "2030-12-01T09:00Z" }, `{}`, ""},
 		"the same times in another form": {func(s *Spec) {
-			s.Slot = Slot{Start: "2030-12-01T10:00", End: "2030-12-01T18:00", Zone: "Europe/Berlin"}
+			s.Slot = Slot{Start: "2030-12-01T10:00+01:00", End: "2030-12-01T18:00+01:00"}
 		}, `{}`, ""},
+		"the same times in another zone": {func(s *Spec) {
+			s.Slot = Slot{Start: "2030-12-01T10:00", End: "2030-12-01T18:00", Zone: "Europe/Berlin"}
+		}, `{"zone":"Europe/Berlin"}`, ""},
+		"no rolls":                        {func(s *Spec) { s.Rolls = nil }, `{"rolls":[]}`, ""},
 		"defaults that are written":       {func(s *Spec) { s.AtEnd = &AtEnd{Action: EndRelease, Grace: "0s"} }, `{}`, ""},
 		"another start":                   {func(s *Spec) { s.Slot.Start = "2030-12-01T10:00Z" }, `{"start":"2030-12-01T10:00:00Z"}`, ""},
 		"another length":                  {func(s *Spec) { s.Slot.For = "9h" }, `{"for":"9h"}`, ""},

@@ -76,6 +76,7 @@ var fieldRules = map[reflect.Type]map[string]fieldRule{
 		"start":    {want: wantStart},
 		"end":      {want: wantTime},
 		"for":      {want: wantDuration},
+		"zone":     {want: wantZone},
 		"extend":   {want: wantDuration},
 		"shorten":  {want: wantDuration},
 		"workers":  {want: wantCounts},

@@ -110,7 +110,7 @@ type WorkerGroup struct {
 // VolumeMount says where the nodes of a cluster find a data volume.
 type VolumeMount struct {
 	Name  string `json:"name" doc:"name of the data volume in the project (vcnctl volume list)"`
-	Mount string `json:"mount" doc:"/home, or a new directory below / or below /mnt, /srv, /data or /opt, such as /data"`
+	Mount string `json:"mount" doc:"/home, or a new directory of one or two levels, such as /data or /mnt/results"`
 }
 
 // User is an account on the cluster.

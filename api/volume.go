@@ -165,26 +165,26 @@ func VolumeExpiry(life, expires string, now time.Time) (time.Time, error) {
 var systemDirs = []string{"apps", "bin", "boot", "dev", "etc", "export", "home", "lib", "lib32", "lib64", "libx32", "lost+found", "media", "mnt",
 	"opt", "proc", "root", "run", "sbin", "selinux", "snap", "srv", "sys", "tmp", "usr", "var", "vcn"}
 
-// mountParents are the directories below / in which data volumes may be mounted, too.
-var mountParents = []string{"mnt", "srv", "data", "opt"}
+// mountParents are those of systemDirs in which data volumes may be mounted.
+var mountParents = []string{"mnt", "srv", "opt"}
 
 var mountShape = regexp.MustCompile(`^(/[A-Za-z0-9][A-Za-z0-9._-]{0,39}){1,2}$`)
 
-const wantMount = "/home, or a new directory below / or below /mnt, /srv, /data or /opt, such as /data or /mnt/results"
+const wantMount = "/home, or a new directory of one or two levels, such as /data or /mnt/results"
 
 // checkMount returns what would be right if a data volume cannot be mounted there, else "".
 func checkMount(mount string) string {
 	if mount == HomeMount {
 		return ""
 	}
-	top, below, deep := strings.Cut(strings.TrimPrefix(mount, "/"), "/")
+	top, _, deep := strings.Cut(strings.TrimPrefix(mount, "/"), "/")
 	switch {
 	case strings.HasPrefix(mount, "/") && path.Clean(mount) != mount && checkMount(path.Clean(mount)) == "":
 		return path.Clean(mount)
 	case !mountShape.MatchString(mount):
 		return wantMount
-	case deep && !slices.Contains(mountParents, top), below == "" && slices.Contains(systemDirs, top):
-		return wantMount + "; " + mount + " is the system's"
+	case slices.Contains(systemDirs, top) && !(deep && slices.Contains(mountParents, top)):
+		return wantMount + "; /" + top + " is the system's"
 	}
 	return ""
 }

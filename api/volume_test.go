@@ -27,7 +27,7 @@ func TestHomeOnADataVolumeIsAShortFormOfFiles(t *testing.T) {
 
 func TestMountsOfDataVolumes(t *testing.T) {
 	for mount, want := range map[string]string{
-		"/home": "", "/data": "", "/results": "", "/mnt/a": "", "/srv/a.b": "", "/data/x": "", "/opt/tool-1": "",
+		"/home": "", "/data": "", "/results": "", "/mnt/a": "", "/srv/a.b": "", "/data/x": "", "/opt/tool-1": "", "/gpfs/data": "",
 		"": "such as", "data": "such as", "/": "such as", "/home/alice": "system's", "/etc": "system's", "/usr/local": "system's", "/opt": "system's", "/apps": "system's", "/mnt": "system's",
 		"/data/a/b": "such as", "/data/": "/data", "/data/../etc": "such as", "/my data": "such as", "/.ssh": "such as",
 	} {

@@ -1,8 +1,11 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"reflect"
+	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -14,10 +17,12 @@ import (
 const applyLong = `Makes a reservation what its specification says (-f, YAML or JSON, - for stdin):
 books it if there is none of that name, or changes the one there is, as vcnctl
 change does. Run twice, it changes nothing the second time. A start that says asap
-leaves the slot where it is.
+leaves a slot where it is once provisioning has begun. If a reservation of that name
+is ending, apply waits for its end first.
 
 The file is all there is to it: what it leaves out has its default. So a slot that
-was extended meanwhile gets the file's length again.
+was extended meanwhile gets the file's length again. A roll without a version stays
+at the version that the cluster has; apply says when there is a later one.
 
 --dry-run prints the plan and changes nothing. The plan is also shown before anything
 is changed, on stderr. What deletes disks (LOSES_DATA) is only done with
@@ -29,6 +34,10 @@ Who has left the list loses the account; the home stays.
 
 With --wait it shows the progress until the cluster can be used, or the change is
 done; Ctrl-C then ends the waiting, and nothing else.`
+
+// endingWaitMax is how long apply waits for the end of a reservation that has the name, unless
+// --wait-timeout says otherwise. An end takes seconds, but a host that is away holds it up.
+const endingWaitMax = 5 * time.Minute
 
 // applyPlan is what a dry run answers to programs.
 type applyPlan struct {
@@ -85,6 +94,12 @@ func (a *app) apply(ctx context.Context, f specFlags, how changeFlags, set *pfla
 	done := a.patience("the plan")
 	defer done()
 	r, ok, err := standing(ctx, c, spec)
+	if ok && r.State == api.StateEnding {
+		done()
+		a.note("%s is ending; waiting for its end", r.Name)
+		r, err = a.waitUntil(ctx, c, r, cmp.Or(time.Duration(how.waitMax), endingWaitMax), func(r api.Reservation) bool { return r.State != api.StateEnding }, "over")
+		ok = holdsName(r) // it is parked now
+	}
 	switch {
 	case err != nil:
 		return err
@@ -112,8 +127,10 @@ func (a *app) applyTo(ctx context.Context, c *client.Client, r api.Reservation, 
 		p.Next = "Nothing was changed. Correct that, or reserve another cluster under another name."
 		return p
 	}
-	if len(changeArgs(ch)) == 0 && !changesAccounts(ch) {
+	if reflect.ValueOf(ch).IsZero() {
+		plan, _ := c.PlanChange(ctx, r.ID, ch) // only for the note: the answer holds without it
 		done()
+		a.tellNewerRolls(plan)
 		if how.dryRun {
 			return a.print(applyPlan{Action: "nothing"}, func() { a.showChangePlan(api.ChangePlan{Name: r.Name}) })
 		}
@@ -132,6 +149,7 @@ func (a *app) applyTo(ctx context.Context, c *client.Client, r api.Reservation, 
 	if err != nil {
 		return a.asFarAsItGoes(err, r.Name)
 	}
+	a.tellNewerRolls(plan)
 	if how.dryRun {
 		done()
 		return a.print(applyPlan{Action: "change", Change: &plan}, func() { a.showChangePlan(plan) })
@@ -140,4 +158,11 @@ func (a *app) applyTo(ctx context.Context, c *client.Client, r api.Reservation, 
 		fmt.Fprint(a.stderr, a.changeTable(plan))
 	}
 	return a.carryOut(ctx, c, how, r.ID, ch, done)
+}
+
+// tellNewerRolls names the later versions of rolls that a reservation does not get by itself.
+func (a *app) tellNewerRolls(p api.ChangePlan) {
+	for _, id := range p.NewerRolls {
+		a.note("%s keeps an earlier version than %s; to take that one, write %[2]s under rolls", oneLine(p.Name), oneLine(id))
+	}
 }

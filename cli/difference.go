@@ -17,7 +17,7 @@ import (
 func standing(ctx context.Context, c *client.Client, spec api.Spec) (api.Reservation, bool, error) {
 	if spec.Project != "" { // an operator's token sees several of a name
 		list, err := c.Reservations(ctx, spec.Project, false)
-		i := slices.IndexFunc(list, func(r api.Reservation) bool { return r.Name == spec.Name && !over(r.State) })
+		i := slices.IndexFunc(list, func(r api.Reservation) bool { return r.Name == spec.Name && holdsName(r) })
 		if i < 0 {
 			return api.Reservation{}, false, err
 		}
@@ -28,8 +28,11 @@ func standing(ctx context.Context, c *client.Client, spec api.Spec) (api.Reserva
 	if errors.As(err, &p) && p.Code == api.CodeNotFound {
 		return r, false, nil
 	}
-	return r, err == nil && !over(r.State), err
+	return r, err == nil && holdsName(r), err
 }
+
+// holdsName reports whether no other reservation of the project can have this one's name.
+func holdsName(r api.Reservation) bool { return !over(r.State) || r.State == api.StateEnding }
 
 // howToChange adds to a refusal for the sake of a taken name the command that makes
 // that reservation what was asked for. Any other error stays as it is.
@@ -39,7 +42,7 @@ func (a *app) howToChange(ctx context.Context, c *client.Client, spec api.Spec, 
 		return err
 	}
 	r, ok, failed := standing(ctx, c, spec)
-	if failed != nil || !ok {
+	if failed != nil || !ok || over(r.State) {
 		return err
 	}
 	ch, fixed := r.ChangeTo(spec)
@@ -48,6 +51,8 @@ func (a *app) howToChange(ctx context.Context, c *client.Client, spec api.Spec, 
 	switch {
 	case len(args) == 0 && changesAccounts(ch):
 		told.Next = "It has other accounts. To change them: vcnctl apply -f FILE, or vcnctl user --help. For another cluster choose another name."
+	case len(args) == 0 && ch.Zone != nil:
+		told.Next = "It has another time zone. To change that: vcnctl apply -f FILE. For another cluster choose another name."
 	case len(args) == 0 && len(fixed) == 0:
 		told.Next = "It is what you ask for already; see: vcnctl show " + r.Name
 	case len(args) == 0:

@@ -3,6 +3,7 @@ package cli
 import (
 	"fmt"
 	"net/http"
+	"slices"
 	"strconv"
 	"time"
 
@@ -78,6 +79,9 @@ func planOf(r *api.Reservation, spec api.Spec, end time.Time) api.ChangePlan {
 	}
 	add(!end.Equal(r.End), "slot.end", r.End.Format(time.RFC3339), end.Format(time.RFC3339), api.HowInPlace, "")
 	add(spec.Name != r.Name, "name", r.Name, spec.Name, api.HowInPlace, "")
+	if slices.Contains(spec.Rolls, "slurm") {
+		p.NewerRolls = []string{"slurm@9"}
+	}
 	was, now := r.Spec.Workers[0], spec.Workers[0]
 	add(was.Count != now.Count, "workers.compute.count", was.Count, now.Count, api.HowRolling, "drained first")
 	add(was.NodeShape != now.NodeShape, "workers.compute.shape", shapeText(was.NodeShape), shapeText(now.NodeShape), api.HowRolling, "one after another")

@@ -232,7 +232,7 @@ func (f *fakeAPI) reserve(w http.ResponseWriter, r *http.Request) {
 		fakeAnswer(w, 201, f.find(id))
 		return
 	}
-	if f.find(s.Name) != nil {
+	if had := f.find(s.Name); had != nil && holdsName(*had) {
 		fakeProblem(w, 409, api.CodeConflict, fmt.Sprintf("there is a reservation %q already", s.Name), "to change that one: vcnctl change "+s.Name)
 		return
 	}

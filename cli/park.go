@@ -19,7 +19,10 @@ func (a *app) parkCommand() *cobra.Command {
 		Use: "park NAME", Short: "End a slot now and keep its disks",
 		Long: `Ends a reservation's slot now: its nodes stop, and its volumes are kept for a
 while. Nothing else is held. vcnctl resume brings the same cluster back in a new
-slot; vcnctl release deletes the volumes before their time.`,
+slot; vcnctl release deletes the volumes before their time.
+
+From then on it is parked at the end of each slot, so that its disks are not lost
+unawares. After resuming, vcnctl change NAME --at-end release undoes that.`,
 		Example: examples("Until next month", "vcnctl park mine --for 30d", "And see it go", "vcnctl park mine && vcnctl watch mine"),
 		Args:    exactly(1, "a NAME"), ValidArgsFunction: a.completeReservation,
 		RunE: a.run(func(ctx context.Context, args []string) error {
@@ -37,10 +40,11 @@ slot; vcnctl release deletes the volumes before their time.`,
 			return a.print(r, func() {
 				fmt.Fprintf(a.stdout, "Parked %s (%s): %s%s.\n", r.Name, r.ID, r.State, a.keptText(r))
 				fmt.Fprintf(a.stdout, "Bring it back: vcnctl resume %s --for 8h\n", r.Name)
+				fmt.Fprintf(a.stdout, "At the end of later slots it is parked, too. To undo that after resuming: vcnctl change %s --at-end release\n", r.Name)
 			})
 		}),
 	}
-	c.Flags().StringVar(&req.For, "for", "", "how long its volumes are kept, 1h-1y (default 30d)")
+	c.Flags().StringVar(&req.For, "for", "", "how long its volumes are kept, 1h-1y (default: its --park-for, or 30d)")
 	return c
 }
 

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/tidwall/btree"
 )
@@ -64,7 +65,7 @@ func newStore(schema map[string][]index) *store {
 }
 
 // next returns a version to write to, which shares all with this one until it is
-// written. Only one goroutine may call it at a time; any may read meanwhile.
+// written. Any goroutine may read this one meanwhile, or make another version of it.
 func (s *store) next() *store {
 	n := &store{places: s.places, tables: slices.Clone(s.tables)}
 	for i := range n.tables {
@@ -73,13 +74,18 @@ func (s *store) next() *store {
 	return n
 }
 
+// copying is held while a tree is copied. That marks the original, which a Trial may be copying too.
+var copying sync.Mutex
+
 // tree returns the tree of an index to be written to.
 func (t *rows) tree(i int) *btree.BTreeG[entry] {
 	if t.shared {
 		t.trees, t.own, t.shared = append([]*btree.BTreeG[entry](nil), t.trees...), make([]bool, len(t.trees)), false
 	}
 	if !t.own[i] {
+		copying.Lock()
 		t.trees[i], t.own[i] = t.trees[i].IsoCopy(), true
+		copying.Unlock()
 	}
 	return t.trees[i]
 }

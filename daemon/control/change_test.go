@@ -99,7 +99,7 @@ func TestWhatEachChangeDoesInEachState(t *testing.T) {
 	want := map[string][]string{
 		"waitlisted":   {in, in, in, in, in, in, no, in, in, in, in, in, in, ""},
 		"booked":       {in, in, in, in, in, in, no, in, in, in, in, in, in, ""},
-		"provisioning": {in, no, in, in, no, no, no, no, no, lose, in, in, no, ""},
+		"provisioning": {in, no, in, in, no, no, no, no, no, repl, in, in, no, ""},
 		"active":       {in, no, in, in, roll, roll, roll, no, no, lose, in, in, roll, ""},
 		"parked":       {in, no, no, no, no, no, no, repl, no, no, in, in, repl, ""},
 		"kept":         {in, in, in, in, no, no, no, repl, no, no, in, in, repl, ""},

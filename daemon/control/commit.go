@@ -70,9 +70,7 @@ func (c *Control) carryOut(ctx context.Context, p *plan.Proposal) (*fsm.Reservat
 	for i, s := range p.Steps {
 		if err == nil {
 			res, err = c.apply(ctx, s.Command)
-			if i < len(p.Steps)-1 && (errors.Is(err, fsm.ErrState) || errors.Is(err, fsm.ErrNotFound)) {
-				err = fmt.Errorf("%w: %w", fsm.ErrChanged, err) // a promise that was to move is gone
-			}
+			err = stepError(p, i, err)
 		}
 		c.planner.Land(s, err == nil)
 	}
@@ -82,17 +80,38 @@ func (c *Control) carryOut(ctx context.Context, p *plan.Proposal) (*fsm.Reservat
 	return res.Reservation, err
 }
 
-// preview plans an ask and commits nothing.
+// preview plans an ask and commits nothing. The plan is applied to a copy of the state, so that
+// whatever would refuse the real request refuses the preview.
 func (c *Control) preview(a plan.Ask) (*plan.Proposal, error) {
 	var p *plan.Proposal
 	err := replan(func() (err error) {
-		p, err = c.planner.Preview(a, c.now())
-		return err
+		if p, err = c.planner.Preview(a, c.now()); err != nil {
+			return err
+		}
+		return c.try(c.cfg.State.View().Trial(), p)
 	})
 	if err != nil {
 		return nil, c.problem(err)
 	}
 	return p, nil
+}
+
+// try applies the steps of a proposal to a copy of the state.
+func (c *Control) try(trial fsm.Trial, p *plan.Proposal) error {
+	for i, s := range p.Steps {
+		if err := trial.Apply(s.Command, c.now()); err != nil {
+			return stepError(p, i, err)
+		}
+	}
+	return nil
+}
+
+// stepError returns the refusal of a step. If a promise that was to move is gone, the plan is stale.
+func stepError(p *plan.Proposal, step int, err error) error {
+	if step < len(p.Steps)-1 && (errors.Is(err, fsm.ErrState) || errors.Is(err, fsm.ErrNotFound)) {
+		return fmt.Errorf("%w: %w", fsm.ErrChanged, err)
+	}
+	return err
 }
 
 // begin starts a request that may come again under its key. asked tells it from other requests

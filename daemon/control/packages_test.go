@@ -167,7 +167,7 @@ func TestARunningClusterKeepsItsDisksUntilPackagesAreKnown(t *testing.T) {
 
 func TestWhatAChangeOfPackagesDoesInEachState(t *testing.T) {
 	for state, want := range map[string]string{
-		"waitlisted": api.HowInPlace, "booked": api.HowInPlace, "provisioning": api.HowLosesData, "active": api.HowLosesData,
+		"waitlisted": api.HowInPlace, "booked": api.HowInPlace, "provisioning": api.HowReplace, "active": api.HowLosesData,
 		"parked": string(api.CodeConflict), "kept": string(api.CodeConflict),
 	} {
 		t.Run(state, func(t *testing.T) {

@@ -13,6 +13,9 @@ import (
 
 // Park ends a reservation now and keeps its volumes.
 func (c *Control) Park(ctx context.Context, who caller.Caller, id string, req api.ParkRequest) (*fsm.Reservation, error) {
+	if r, ok := c.cfg.State.View().Reservation(id); ok && req.For == "" && r.Spec.AtEnd != nil {
+		req.For = r.Spec.AtEnd.ParkFor
+	}
 	req = req.Defaults()
 	if errs := req.Validate(); len(errs) > 0 {
 		return nil, api.Invalid("", errs)

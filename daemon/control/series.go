@@ -38,8 +38,7 @@ func (c *Control) ReserveSeries(ctx context.Context, who caller.Caller, spec api
 	case everybody:
 		return api.SeriesResult{Booked: []api.SeriesDate{}}, a.Joins, nil
 	case dryRun:
-		_, err := c.preview(a)
-		if a.Dates == nil {
+		if _, err := c.preview(a); err != nil && !a.Short {
 			return none, nil, err
 		}
 		return *a.Dates, nil, nil
@@ -112,6 +111,9 @@ func (c *Control) ChangeSeries(ctx context.Context, who caller.Caller, id string
 	if ch.Name != nil {
 		return api.SeriesResult{}, api.Invalid("", []api.FieldError{{Field: "name", Value: *ch.Name, Want: "nothing: each date keeps its name"}})
 	}
+	if ch.Zone != nil {
+		return api.SeriesResult{}, api.Invalid("", []api.FieldError{{Field: "zone", Value: *ch.Zone, Want: "nothing: a series keeps its zone"}})
+	}
 	if ch.End != nil {
 		return api.SeriesResult{}, api.Invalid("", []api.FieldError{{Field: "end", Want: "for, extend or shorten: the dates differ"}})
 	}
@@ -128,12 +130,18 @@ func (c *Control) ChangeSeries(ctx context.Context, who caller.Caller, id string
 		return api.SeriesResult{}, err
 	}
 	out := api.SeriesResult{Booked: []api.SeriesDate{}}
+	change := func(id string, one api.Change) (*fsm.Reservation, error) {
+		return c.change(ctx, who, ask(id), id, one, "")
+	}
+	if dryRun {
+		change = c.changeInTrial(who)
+	}
 	var invalid error // the change is at fault if no date accepts it
 	for _, r := range v.OfSeries(id) {
 		if r.State != api.StateBooked {
 			continue
 		}
-		date, err := c.changeDate(ctx, &r, ch, plan.Zone(s.Spec.Slot.Zone), dryRun, who, ask(r.ID))
+		date, err := changeDate(&r, ch, plan.Zone(s.Spec.Slot.Zone), change)
 		if err == nil {
 			out.Booked = append(out.Booked, date)
 			continue
@@ -175,22 +183,35 @@ func (c *Control) askDates(s fsm.Series, q request) (func(date string) request, 
 	return ask, nil
 }
 
-// changeDate changes one date. A dry run only says what that would do.
-func (c *Control) changeDate(ctx context.Context, r *fsm.Reservation, ch api.Change, zone *time.Location,
-	dryRun bool, who caller.Caller, q request) (api.SeriesDate, error) {
+// changeFunc changes the reservation with this id.
+type changeFunc func(id string, ch api.Change) (*fsm.Reservation, error)
+
+// changeInTrial returns a function that changes reservations in one copy of the state. So each
+// change of a dry run finds what those before it have taken.
+func (c *Control) changeInTrial(who caller.Caller) changeFunc {
+	trial := c.cfg.State.View().Trial()
+	planner := c.planner.On(trial)
+	return func(id string, ch api.Change) (*fsm.Reservation, error) {
+		p, err := planner.Preview(&plan.Change{ID: id, Change: ch, Sees: who.Sees}, c.now())
+		if err == nil {
+			err = c.try(trial, p)
+		}
+		if err != nil && !errors.Is(err, plan.ErrNothingToDo) {
+			return nil, c.problem(err)
+		}
+		now, _ := trial.View().Reservation(id)
+		return &now, nil
+	}
+}
+
+// changeDate changes one date.
+func changeDate(r *fsm.Reservation, ch api.Change, zone *time.Location, change changeFunc) (api.SeriesDate, error) {
 	date := api.SeriesDate{Name: r.Name, Start: r.Start, End: r.End}
 	one, err := ofDate(ch, r, zone)
 	if err != nil {
 		return date, err
 	}
-	if dryRun {
-		planned, err := c.PlanChange(who, r.ID, one)
-		if err == nil {
-			date.Start, date.End = planned.Start, planned.End
-		}
-		return date, err
-	}
-	now, err := c.change(ctx, who, q, r.ID, one, "")
+	now, err := change(r.ID, one)
 	if err == nil {
 		date.Start, date.End = now.Start, now.End
 	}

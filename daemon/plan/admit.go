@@ -14,8 +14,8 @@ func admit(v *fsm.View, drafts []*draft) error {
 		return err
 	}
 	for _, d := range drafts {
-		if _, taken := v.ReservationByName(d.spec.Project, d.spec.Name); taken {
-			return nameTaken(d.spec.Project, d.spec.Name)
+		if other, taken := v.ReservationByName(d.spec.Project, d.spec.Name); taken {
+			return nameTaken(&other)
 		}
 		if err := subnetFits(v, len(d.nodes)); err != nil {
 			return err

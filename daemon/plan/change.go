@@ -122,7 +122,13 @@ func (a *Change) workOut(r *round, m relocations) (*changePlan, error) {
 	rest.Remove = slices.DeleteFunc(slices.Clone(rest.Remove), func(name string) bool {
 		return slices.ContainsFunc(was.Nodes, func(n fsm.Node) bool { return n.Name == name && n.Leaving })
 	})
-	spec, errs := rest.Apply(was.Spec)
+	from := was.Spec
+	if w.ch.Zone != nil && *w.ch.Zone != was.Zone { // its times may be local ones of the old zone
+		w.cmd.Zone = *w.ch.Zone
+		from.Slot = w.slotText(was.Start, was.End)
+		w.note("zone", was.Zone, w.cmd.Zone, api.HowInPlace, "")
+	}
+	spec, errs := rest.Apply(from)
 	if len(errs) > 0 {
 		return nil, invalid("", errs)
 	}
@@ -150,7 +156,7 @@ func (w *changePlan) note(field, from, to, how, text string) {
 }
 
 func (w *changePlan) clock(t time.Time) string {
-	return t.In(Zone(w.r.Zone)).Format("2006-01-02T15:04:05Z07:00")
+	return t.In(Zone(w.cmd.Zone)).Format("2006-01-02T15:04:05Z07:00")
 }
 
 // slot works out the new start and end.
@@ -167,7 +173,7 @@ func (w *changePlan) slot() error {
 		if w.r.State == api.StateWaitlisted { // its earliest start may be over
 			base = latest(start, w.now)
 		}
-		from, to, asap, err := w.ch.ResolveSlot(w.now, base, base.Add(end.Sub(start)), Zone(w.r.Zone))
+		from, to, asap, err := w.ch.ResolveSlot(w.now, base, base.Add(end.Sub(start)), Zone(w.cmd.Zone))
 		if err != nil {
 			return SlotRefusal(err)
 		}
@@ -193,8 +199,17 @@ func (w *changePlan) moveTo(start, end time.Time) {
 	w.times.start, w.times.end = start, end
 	w.cmd.Start, w.cmd.End = start, end
 	if w.ch.MovesSlot() {
-		w.cmd.Spec.Slot = api.Slot{Start: w.clock(start), End: w.clock(end), Zone: w.r.Zone}
+		w.cmd.Spec.Slot = w.slotText(start, end)
 	}
+}
+
+// slotText returns a slot as the specification keeps it. The start stays asap until provisioning
+// begins, so that the same file does not ask for it again.
+func (w *changePlan) slotText(start, end time.Time) api.Slot {
+	if w.cmd.Asap && (w.r.State == api.StateBooked || w.r.State == api.StateWaitlisted) {
+		return api.Slot{Start: api.StartAsap, End: w.clock(end), Zone: w.cmd.Zone}
+	}
+	return api.Slot{Start: w.clock(start), End: w.clock(end), Zone: w.cmd.Zone}
 }
 
 // soon moves an asap slot to the time at which the cluster can be ready. An end that was given stays.
@@ -232,6 +247,9 @@ func (w *changePlan) atEnd() error {
 	}
 	w.note("atEnd.action", action(old), action(now), api.HowInPlace, "")
 	w.note("atEnd.grace", api.FormatDuration(old.Grace()), api.FormatDuration(now.Grace()), api.HowInPlace, "")
+	if w.r.State == api.StateParked && action(old) == api.EndPark && action(now) != api.EndPark {
+		return w.conflict("it is parked, so its end is to park it", "resume it first; to delete its disks now: vcnctl release "+w.r.Name)
+	}
 	if action(now) == api.EndPark || w.r.State == api.StateParked {
 		w.note("atEnd.parkFor", api.FormatDuration(old.ParkFor()), api.FormatDuration(now.ParkFor()), api.HowInPlace, "")
 	}
@@ -262,73 +280,6 @@ func warnText(s api.Spec) string {
 	return strings.Join(out, ", ")
 }
 
-// content works out rolls and nodes.
-func (w *changePlan) content() error {
-	spec := w.cmd.Spec
-	if errs := spec.Validate(); len(errs) > 0 {
-		return invalid("", errs)
-	}
-	if had, has := w.r.Spec.ScratchSpace(), spec.ScratchSpace(); had != nil && has != nil && has.Over > had.Over {
-		if err := w.checkScratch(spec); err != nil {
-			return err
-		}
-	}
-	d := &draft{spec: spec, rolls: w.r.Rolls, recipes: map[string]resolved{}}
-	had, has := packageText(w.r.Spec.Packages), packageText(spec.Packages)
-	if w.ch.Rolls != nil || had != has {
-		if err := d.resolveRolls(w.recipes); err != nil {
-			return err
-		}
-		var err error
-		if d.unchecked, err = w.checkPackages(spec.Packages, d.recipes); err != nil {
-			return err
-		}
-	} else { // it keeps its rolls, even if there are newer versions or these are gone
-		for a, digest := range w.r.Recipes {
-			d.recipes[a] = resolved{digest: digest, names: w.r.Rolls, extra: slices.Sorted(slices.Values(spec.Packages))}
-			if img, ok := w.v.Image(digest); ok {
-				d.recipes[a] = resolved{digest: digest, names: img.Rolls, extra: img.Packages}
-			}
-		}
-	}
-	recipes := map[string]string{}
-	for a, rec := range d.recipes {
-		recipes[a] = rec.digest
-	}
-	changed := !slices.Equal(d.rolls, w.r.Rolls) || had != has
-	w.cmd.Rolls, w.cmd.Recipes = d.rolls, recipes
-	if changed {
-		how, note := api.HowInPlace, "images are built before the start"
-		switch {
-		case w.r.Running() && d.unchecked != "": // it would lose its disks, and might get no new ones
-			return w.conflict(d.unchecked, "an operator builds the images first, then it can be changed: "+buildCommand(spec, d.recipes))
-		case w.r.Running():
-			how, note = api.HowLosesData, "every node gets a new disk of the new image: homes and everything else on the disks is deleted"
-			w.cmd.Reinstall = true
-		case w.r.Kept:
-			held := "its disks are kept and hold the rolls " + strings.Join(w.r.Rolls, " ")
-			if had != "" {
-				held += " and the packages " + had
-			}
-			return w.conflict(held, "reserve a new cluster with the other software")
-		}
-		w.note("rolls", strings.Join(w.r.Rolls, " "), strings.Join(d.rolls, " "), how, note)
-		w.note("packages", had, has, how, note)
-	}
-	if w.r.State != api.StateParked && !w.r.Kept { // disks that exist need no image
-		w.mu.Lock()
-		w.cmd.Images = w.images(w.v, []*draft{d})
-		w.mu.Unlock()
-	}
-	switch {
-	case w.r.Running():
-		return w.runningNodes()
-	case w.r.Kept:
-		return w.keptNodes()
-	}
-	return w.promisedNodes()
-}
-
 // Show returns what the change does, by the last plan.
 func (a *Change) Show() api.ChangePlan {
 	w := a.plan
@@ -336,6 +287,7 @@ func (a *Change) Show() api.ChangePlan {
 	if p.Fields == nil {
 		p.Fields = []api.FieldChange{}
 	}
+	p.NewerRolls = w.newerRolls()
 	if f, ok := w.moves.note(); ok {
 		p.Fields = append(p.Fields, f)
 	}

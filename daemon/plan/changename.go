@@ -14,7 +14,7 @@ func (w *changePlan) naming() error {
 		return nil
 	}
 	if other, taken := w.v.ReservationByName(w.r.Project, *w.ch.Name); taken && other.ID != w.r.ID {
-		return nameTaken(other.Project, other.Name)
+		return nameTaken(&other)
 	}
 	if *w.ch.Name != w.r.Name && w.ch.Rolls == nil && w.r.Placed() && slices.Contains(w.r.Rolls, namedSlurm) {
 		return w.conflict("its nodes were made with "+namedSlurm+", whose scheduler would never start again under another name",

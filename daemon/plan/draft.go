@@ -146,7 +146,7 @@ func (d *draft) resolveRolls(rs *recipes) error {
 		return invalid("its rolls cannot open ports to the public", []api.FieldError{{
 			Field: "rolls", Value: strings.Join(d.spec.Rolls, " "), Want: "a version of the roll base that opens ports: leave its version out"}})
 	}
-	return nil
+	return d.checkMounts()
 }
 
 // noAppliance refuses an appliance that the rolls do not know, and names those that they know

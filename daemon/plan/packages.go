@@ -73,7 +73,7 @@ func packageRefusal(asked []string, problems []rolls.PackageProblem) error {
 	var errs []api.FieldError
 	detail := ""
 	for _, q := range problems {
-		e := api.FieldError{Field: "packages", Value: packageText(asked), Want: q.Want}
+		e := api.FieldError{Field: "packages", Value: sortedText(asked), Want: q.Want}
 		if i := slices.Index(asked, q.Name); i >= 0 {
 			e.Field, e.Value = fmt.Sprintf("packages[%d]", i), q.Name
 		}
@@ -87,7 +87,7 @@ func packageRefusal(asked []string, problems []rolls.PackageProblem) error {
 	return r
 }
 
-// packageText returns packages as people read them, whatever their order was.
-func packageText(packages []string) string {
-	return strings.Join(slices.Sorted(slices.Values(packages)), " ")
+// sortedText returns names as people read them, whatever their order was.
+func sortedText(names []string) string {
+	return strings.Join(slices.Sorted(slices.Values(names)), " ")
 }

@@ -45,6 +45,11 @@ func New(cfg Config) *Planner {
 	return &Planner{state: cfg.State, recipes: newRecipes(cfg.Catalog, cfg.State, cfg.Log), untellable: cfg.Untellable, packages: cfg.Packages, lead: leads{fixed: cfg.Lead}}
 }
 
+// On returns a planner like this one for another state, such as a trial. It has no pending plans.
+func (p *Planner) On(state State) *Planner {
+	return &Planner{state: state, recipes: p.recipes, untellable: p.untellable, packages: p.packages, lead: leads{fixed: p.lead.fixed}}
+}
+
 // Reset forgets all pending plans.
 func (p *Planner) Reset() {
 	p.mu.Lock()

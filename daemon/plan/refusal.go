@@ -64,7 +64,13 @@ func invalid(detail string, errs []api.FieldError) *Refusal {
 	return &Refusal{Code: api.CodeInvalid, Detail: api.Invalid(detail, errs).Detail, Errors: errs}
 }
 
-func nameTaken(project, name string) *Refusal {
+// nameTaken refuses the name of another reservation.
+func nameTaken(other *fsm.Reservation) *Refusal {
+	project, name := other.Project, other.Name
+	if other.State == api.StateEnding && other.Outcome != api.StateParked {
+		return &Refusal{Code: api.CodeConflict, Detail: fmt.Sprintf("the reservation %s of project %s is still ending", name, project),
+			Next: "its name is free when it has ended; wait for that with: vcnctl watch " + name}
+	}
 	return &Refusal{Code: api.CodeConflict,
 		Detail: fmt.Sprintf("project %s has a live reservation named %s", project, name),
 		Next:   "to change that one: vcnctl change " + name + " (with --dry-run it says what that would do); for another cluster choose another name"}

@@ -76,7 +76,7 @@ func (r *round) book(drafts []*draft, s *fsm.Series, asked fsm.Requested) (*Prop
 // bindFirst adds the binding of the first reservation if its provisioning begins at once.
 func (r *round) bindFirst(cmd *fsm.ReservationBook) error {
 	first := &cmd.Reservations[0]
-	if first.Provision.After(r.now) || r.dry {
+	if first.Provision.After(r.now) {
 		return nil
 	}
 	b, err := r.binding(first, first.Nodes)

@@ -21,10 +21,11 @@ type Series struct {
 	Partial bool
 	Asked   fsm.Requested
 	Dates   *api.SeriesResult // which of them fitted last
+	Short   bool              // the last plan was refused because of the dates that Dates lists as missing
 }
 
 func (a *Series) propose(r *round) (*Proposal, error) {
-	a.Dates = nil
+	a.Dates, a.Short = nil, false
 	drafts, err := r.several(a.Spec, a.Owner)
 	if err != nil {
 		return nil, err
@@ -34,7 +35,7 @@ func (a *Series) propose(r *round) (*Proposal, error) {
 		return nil, err
 	}
 	a.Dates = &result
-	if len(result.Missing) > 0 && !a.Partial || len(fit) == 0 {
+	if a.Short = len(result.Missing) > 0 && !a.Partial || len(fit) == 0; a.Short {
 		return nil, missing(result, a.Spec)
 	}
 	s := a.Joins

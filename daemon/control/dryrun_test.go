@@ -1,0 +1,181 @@
+package control_test
+
+import (
+	"errors"
+	"fmt"
+	"sync"
+	"testing"
+	"time"
+
+	"pgregory.net/rapid"
+
+	"vcn/api"
+	"vcn/daemon/control/controltest"
+	"vcn/fsm"
+	"vcn/internal/caller"
+)
+
+// attempt makes a request, for real or as a dry run, and describes the answer.
+type attempt func(dry bool) (string, error)
+
+// limited draws requests near the limits of a policy and of small hosts.
+type limited struct {
+	t  *testing.T
+	rt *rapid.T
+	r  *controltest.Rig
+	n  int
+}
+
+var owner = caller.Caller{Token: "op", Sees: everybody}
+
+func slotAndNodes(start, end time.Time, nodes int) string {
+	return fmt.Sprint(start.UTC(), end.UTC(), nodes)
+}
+
+func datesText(r api.SeriesResult) (out string) {
+	for _, d := range r.Booked {
+		out += " booked " + d.Name
+	}
+	for _, d := range r.Missing {
+		out += fmt.Sprint(" missing ", d.Name, d.Reasons)
+	}
+	return out
+}
+
+func (l *limited) atEnd() *api.AtEnd {
+	return rapid.SampledFrom([]*api.AtEnd{{Action: api.EndPark, ParkFor: "1d"}, {}, {Action: api.EndPark, ParkFor: "9d"}}).Draw(l.rt, "atEnd")
+}
+
+func (l *limited) spec() api.Spec {
+	l.n++
+	s := controltest.Spec(fmt.Sprintf("c%d", rapid.SampledFrom([]int{l.n, l.n, l.n, 1}).Draw(l.rt, "name")), rapid.IntRange(1, 6).Draw(l.rt, "workers"))
+	s.Slot = api.Slot{Start: rapid.SampledFrom([]string{"2030-04-02T09:00Z", "asap"}).Draw(l.rt, "start"), For: "8h"}
+	s.AtEnd = l.atEnd()
+	return s
+}
+
+func (l *limited) change() api.Change {
+	switch rapid.IntRange(0, 3).Draw(l.rt, "change") {
+	case 0:
+		return api.Change{AtEnd: l.atEnd()}
+	case 1:
+		return api.Change{Workers: map[string]int{"compute": rapid.IntRange(1, 12).Draw(l.rt, "count")}}
+	case 2:
+		return api.Change{Extend: new("2d")}
+	}
+	return api.Change{Shapes: map[string]api.NodeShape{"compute": {Disk: 16 * api.GiB}}}
+}
+
+func (l *limited) reserve() attempt {
+	spec := l.spec()
+	return func(dry bool) (string, error) {
+		if dry {
+			p, err := l.r.Control.DryRun(l.t.Context(), owner, spec)
+			return slotAndNodes(p.Start, p.End, len(p.Nodes)), err
+		}
+		r, err := l.r.Control.Reserve(l.t.Context(), owner, spec)
+		if err != nil {
+			return "", err
+		}
+		return slotAndNodes(r.Start, r.End, len(r.Nodes)), nil
+	}
+}
+
+func (l *limited) series() attempt {
+	spec, n, partial := l.spec(), rapid.IntRange(2, 5).Draw(l.rt, "several"), rapid.Bool().Draw(l.rt, "partial")
+	if rapid.Bool().Draw(l.rt, "each") {
+		for i := range n {
+			spec.Each = append(spec.Each, api.User{Name: fmt.Sprintf("u%d", i), Keys: []string{secondKey}})
+		}
+	} else {
+		spec.Slot = api.Slot{Start: "2030-04-02T09:00", For: "8h", Zone: "UTC", Repeat: fmt.Sprintf("FREQ=DAILY;COUNT=%d", n)}
+	}
+	return func(dry bool) (string, error) {
+		res, _, err := l.r.Control.ReserveSeries(l.t.Context(), owner, spec, partial, dry)
+		var p *api.Problem
+		if dry && len(res.Missing) > 0 && (!partial || len(res.Booked) == 0) || !dry && errors.As(err, &p) && p.Code == api.CodeNoFit {
+			return "", errors.New("dates are missing") // a dry run lists them instead
+		}
+		return datesText(res), err
+	}
+}
+
+func (l *limited) changeOne(all []fsm.Reservation) attempt {
+	id, ch := all[rapid.IntRange(0, len(all)-1).Draw(l.rt, "which")].ID, l.change()
+	return func(dry bool) (string, error) {
+		if dry {
+			p, err := l.r.Control.PlanChange(owner, id, ch)
+			return slotAndNodes(p.Start, p.End, len(p.Nodes)), err
+		}
+		r, err := l.r.Control.Change(l.t.Context(), owner, id, ch, "")
+		if err != nil {
+			return "", err
+		}
+		return slotAndNodes(r.Start, r.End, len(r.Nodes)), nil
+	}
+}
+
+func (l *limited) changeSeries(id string) attempt {
+	ch := l.change()
+	return func(dry bool) (string, error) {
+		res, err := l.r.Control.ChangeSeries(l.t.Context(), owner, id, ch, dry)
+		return datesText(res), err
+	}
+}
+
+func (l *limited) draw() attempt {
+	v := l.r.FSM.View()
+	all, series := v.Reservations(fsm.ReservationFilter{}), v.AllSeries()
+	switch kind := rapid.IntRange(0, 3).Draw(l.rt, "kind"); {
+	case kind == 0 && len(series) > 0:
+		return l.changeSeries(series[0].ID)
+	case kind == 1 && len(all) > 0:
+		return l.changeOne(all)
+	case kind%2 == 0:
+		return l.series()
+	}
+	return l.reserve()
+}
+
+func TestADryRunAndTheRealRequestAgree(t *testing.T) {
+	rapid.Check(t, func(rt *rapid.T) {
+		l := &limited{t: t, rt: rt, r: newHistory(t, rt, controltest.Options{CPUs: 6}).r}
+		policy := api.Policy{ParkMax: "7d", SeriesMax: 4, ParkBytes: api.Quantity(rapid.IntRange(0, 80).Draw(rt, "parkGiB")) * api.GiB}
+		if err := l.r.Control.SetPolicy(t.Context(), owner, policy); err != nil {
+			rt.Fatalf("set the policy: %v", err)
+		}
+		digest := func() string { d, _ := l.r.FSM.View().Digest(); return d }
+		for range rapid.IntRange(2, 6).Draw(rt, "steps") {
+			try, before := l.draw(), digest()
+			would, dryErr := try(true)
+			if digest() != before {
+				rt.Fatalf("the dry run changed the state")
+			}
+			did, err := try(false)
+			if fmt.Sprint(dryErr) != fmt.Sprint(err) || err == nil && would != did {
+				rt.Fatalf("the dry run says %s, %v; the request %s, %v", would, dryErr, did, err)
+			}
+			if err != nil && digest() != before {
+				rt.Fatalf("a request that failed with %v changed the state", err)
+			}
+		}
+	})
+}
+
+func TestDryRunsBesideRealRequestsLeaveTheStateWhole(t *testing.T) {
+	r := controltest.New(t, controltest.Options{CPUs: 64})
+	var wg sync.WaitGroup
+	for i := range 8 {
+		wg.Go(func() { reserve(t, r, controltest.Spec(fmt.Sprintf("c%d", i), 1)) })
+		wg.Go(func() {
+			if _, err := r.Control.DryRun(t.Context(), owner, controltest.Spec("dry", 1)); err != nil {
+				t.Error(err)
+			}
+		})
+	}
+	wg.Wait()
+	v := r.FSM.View()
+	if n, err := len(v.Reservations(fsm.ReservationFilter{})), fsm.CheckInvariants(v); n != 8 || err != nil {
+		t.Errorf("%d reservations, want 8; %v", n, err)
+	}
+}

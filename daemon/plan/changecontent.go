@@ -1,0 +1,117 @@
+package plan
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"vcn/api"
+	"vcn/fsm"
+)
+
+// content works out rolls and nodes.
+func (w *changePlan) content() error {
+	spec := w.cmd.Spec
+	if errs := spec.Validate(); len(errs) > 0 {
+		return invalid("", errs)
+	}
+	if had, has := w.r.Spec.ScratchSpace(), spec.ScratchSpace(); had != nil && has != nil && has.Over > had.Over {
+		if err := w.checkScratch(spec); err != nil {
+			return err
+		}
+	}
+	d, err := w.software()
+	if err != nil {
+		return err
+	}
+	w.cmd.Rolls, w.cmd.Recipes = d.rolls, map[string]string{}
+	for a, rec := range d.recipes {
+		w.cmd.Recipes[a] = rec.digest
+	}
+	if err := w.noteSoftware(d); err != nil {
+		return err
+	}
+	if w.r.State != api.StateParked && !w.r.Kept { // disks that exist need no image
+		w.mu.Lock()
+		w.cmd.Images = w.images(w.v, []*draft{d})
+		w.mu.Unlock()
+	}
+	switch {
+	case w.r.Running():
+		return w.runningNodes()
+	case w.r.Kept:
+		return w.keptNodes()
+	}
+	return w.promisedNodes()
+}
+
+// software returns the rolls and recipes after the change. Unless rolls or packages change, the
+// reservation keeps its own, even if there are newer versions or these are gone.
+func (w *changePlan) software() (*draft, error) {
+	spec := w.cmd.Spec
+	d := &draft{spec: spec, rolls: w.r.Rolls, recipes: map[string]resolved{}}
+	groupsRollGoes := !w.r.Placed() && len(spec.AllRolls()) != len(w.r.Spec.AllRolls())
+	if w.ch.Rolls != nil || groupsRollGoes || sortedText(w.r.Spec.Packages) != sortedText(spec.Packages) {
+		err := d.resolveRolls(w.recipes)
+		if err == nil {
+			d.unchecked, err = w.checkPackages(spec.Packages, d.recipes)
+		}
+		return d, err
+	}
+	for a, digest := range w.r.Recipes {
+		d.recipes[a] = resolved{digest: digest, names: w.r.Rolls, extra: slices.Sorted(slices.Values(spec.Packages))}
+		if img, ok := w.v.Image(digest); ok {
+			d.recipes[a] = resolved{digest: digest, names: img.Rolls, extra: img.Packages}
+		}
+	}
+	if !w.r.Placed() { // a group that goes needs no image
+		maps.DeleteFunc(d.recipes, func(a string, _ resolved) bool {
+			return a != api.FrontendName && !slices.ContainsFunc(spec.Workers, func(g api.WorkerGroup) bool { return g.Appliance == a })
+		})
+	}
+	return d, nil
+}
+
+// noteSoftware notes what other rolls or packages do to the disks.
+func (w *changePlan) noteSoftware(d *draft) error {
+	had, has := sortedText(w.r.Spec.Packages), sortedText(d.spec.Packages)
+	if slices.Equal(d.rolls, w.r.Rolls) && had == has {
+		w.note("rolls", sortedText(w.r.Spec.Rolls), sortedText(d.spec.Rolls), api.HowInPlace, "these are the rolls that it has, in other words")
+		return nil
+	}
+	how, note := api.HowInPlace, "images are built before the start"
+	made := slices.ContainsFunc(w.v.Volumes(w.r.ID), func(v fsm.Volume) bool { return v.Made })
+	switch {
+	case w.r.Running() && !made:
+		how, note = api.HowReplace, "no node has a disk yet: provisioning begins anew"
+	case w.r.Running() && d.unchecked != "" && has != "": // it would lose its disks, and might get no new ones
+		return w.conflict(d.unchecked, "an operator builds the images first, then it can be changed: "+buildCommand(d.spec, d.recipes))
+	case w.r.Running():
+		how, note = api.HowLosesData, "every node gets a new disk of the new image: homes and everything else on the disks is deleted"
+	case w.r.Kept:
+		held := "its disks are kept and hold the rolls " + strings.Join(w.r.Rolls, " ")
+		if had != "" {
+			held += " and the packages " + had
+		}
+		return w.conflict(held, "reserve a new cluster with the other software")
+	}
+	w.cmd.Reinstall = w.r.Running()
+	w.note("rolls", strings.Join(w.r.Rolls, " "), strings.Join(d.rolls, " "), how, note)
+	w.note("packages", had, has, how, note)
+	return nil
+}
+
+// newerRolls returns the latest versions of the rolls that the specification names without a version,
+// where the reservation has an earlier one after the change.
+func (w *changePlan) newerRolls() []string {
+	var out []string
+	for _, name := range w.cmd.Spec.Rolls {
+		if strings.Contains(name, "@") {
+			continue
+		}
+		if latest, err := w.Catalog(w.r.Project).Get(name); err == nil && !slices.Contains(w.cmd.Rolls, latest.ID()) {
+			out = append(out, latest.ID())
+		}
+	}
+	return out
+}

@@ -252,34 +252,37 @@ type Event struct {
 type Host struct {
 	HostProgram
 
-	ID               string        `json:"id"`
-	Name             string        `json:"name"`
-	Classes          []Class       `json:"classes" enum:"gateway,compute,storage"`
-	Address          string        `json:"address" doc:"cluster (internal) address"`
-	APIAddress       string        `json:"apiAddress"`
-	FailureDomain    string        `json:"failureDomain,omitempty"`
-	Status           string        `json:"status" enum:"alive,dead,left,unknown"`
-	Raft             string        `json:"raft" enum:"leader,voter,spare,follower"`
-	CPUs             int           `json:"cpus"`
-	Memory           Quantity      `json:"memory"`
-	Storage          Quantity      `json:"storage"`
-	FreeCPUs         int           `json:"freeCpus"`
-	FreeMemory       Quantity      `json:"freeMemory"`
-	FreeStorage      Quantity      `json:"freeStorage"`
-	MemoryBytes      int64         `json:"memoryBytes"`
-	StorageBytes     int64         `json:"storageBytes"`
-	FreeMemoryBytes  int64         `json:"freeMemoryBytes"`
-	FreeStorageBytes int64         `json:"freeStorageBytes"`
-	Accel            string        `json:"accel" enum:"kvm,tcg"`
-	Network          string        `json:"network" enum:"vlan,vxlan"`
-	VolumeDriver     string        `json:"volumeDriver,omitempty" enum:"file,lvm" doc:"how its volumes are kept; hosts of class storage only"`
-	TargetEngine     string        `json:"targetEngine,omitempty" enum:"embedded,lio" doc:"what serves its volumes over iSCSI; hosts of class storage only"`
-	Initiator        string        `json:"initiator,omitempty" enum:"qemu,kernel" doc:"what its nodes reach volumes of other hosts with"`
-	Images           []string      `json:"images,omitempty"`
-	Version          string        `json:"version"`
-	Warnings         []string      `json:"warnings,omitempty" doc:"problems of the host, each with its remedy"`
-	Cordon           *Cordon       `json:"cordon,omitempty" doc:"why it takes nothing new"`
-	Maintenance      []Maintenance `json:"maintenance,omitempty" doc:"when it is not to be used"`
+	ID               string   `json:"id"`
+	Name             string   `json:"name"`
+	Classes          []Class  `json:"classes" enum:"gateway,compute,storage"`
+	Address          string   `json:"address" doc:"cluster (internal) address"`
+	APIAddress       string   `json:"apiAddress"`
+	FailureDomain    string   `json:"failureDomain,omitempty"`
+	Status           string   `json:"status" enum:"alive,dead,left,unknown"`
+	Raft             string   `json:"raft" enum:"leader,voter,spare,follower"`
+	CPUs             int      `json:"cpus"`
+	Memory           Quantity `json:"memory"`
+	Storage          Quantity `json:"storage"`
+	FreeCPUs         int      `json:"freeCpus"`
+	FreeMemory       Quantity `json:"freeMemory"`
+	FreeStorage      Quantity `json:"freeStorage"`
+	MemoryBytes      int64    `json:"memoryBytes"`
+	StorageBytes     int64    `json:"storageBytes"`
+	FreeMemoryBytes  int64    `json:"freeMemoryBytes"`
+	FreeStorageBytes int64    `json:"freeStorageBytes"`
+	Accel            string   `json:"accel" enum:"kvm,tcg"`
+	Network          string   `json:"network" enum:"vlan,vxlan"`
+	VolumeDriver     string   `json:"volumeDriver,omitempty" enum:"file,lvm" doc:"how its volumes are kept; hosts of class storage only"`
+	TargetEngine     string   `json:"targetEngine,omitempty" enum:"embedded,lio" doc:"what serves its volumes over iSCSI; hosts of class storage only"`
+	Initiator        string   `json:"initiator,omitempty" enum:"qemu,kernel" doc:"what its nodes reach volumes of other hosts with"`
+	Images           []string `json:"images,omitempty"`
+	Version          string   `json:"version"`
+	Warnings         []string `json:"warnings,omitempty" doc:"problems of the host, each with its remedy"`
+
+	ReservedMemoryBytes int64 `json:"reservedMemoryBytes,omitempty" doc:"memory that the host keeps for itself, beside memoryBytes"`
+
+	Cordon      *Cordon       `json:"cordon,omitempty" doc:"why it takes nothing new"`
+	Maintenance []Maintenance `json:"maintenance,omitempty" doc:"when it is not to be used"`
 }
 
 // Lease is the timed hold of a scarce identifier.

@@ -14,7 +14,7 @@ import (
 func (a *app) hostCommand() *cobra.Command {
 	return group("host", "Look at the hosts, add some, and take them out of service", "Looks at the hosts of the cluster, adds some, and takes them out of service and back.",
 		examples("List the hosts", "vcnctl host list", "Keep new clusters away from one", "vcnctl host cordon h3 --reason 'a fan is loud'"),
-		listOf(a, "List the hosts", "Lists the hosts: class, state, free and whole capacity.", "vcnctl host list",
+		listOf(a, "List the hosts", "Lists the hosts: class, state, free and whole capacity. The memory is what a host offers\nto nodes. Each node takes its own memory of it, and some 140MiB or more of overhead.", "vcnctl host list",
 			func(ctx context.Context, c *client.Client) ([]api.Host, error) { return c.ListHosts(ctx) },
 			[]string{"NAME", "CLASSES", "STATUS", "RAFT", "CPUS(FREE/ALL)", "MEMORY(FREE/ALL)", "STORAGE(FREE/ALL)", "ACCEL", "NETWORK", "API", "VERSION"}, hostRow),
 		a.cordonCommand(), a.uncordonCommand(), a.forgetCommand(), a.maintenanceCommand(), a.drainCommand(), a.installCommand())

@@ -25,8 +25,8 @@ func (a *app) maintenanceCommand() *cobra.Command {
 		Long: `Plans a maintenance of a host: a time for which nothing new is booked there. Reservations
 that are booked then move to other hosts. If some have no room there, the command names
 them and changes nothing; --anyway plans it all the same. The owners of clusters that run
-on the host now, and will then, are told. Half an hour before the maintenance the host is
-drained, and afterwards it takes new clusters again.
+on the host now, and will then, are told. The host is drained half an hour before, or
+earlier if its nodes need longer to migrate. Afterwards it takes new clusters again.
 
 Without a time it lists what is planned, of one host or of all.`,
 		Example: examples("New memory on Sunday", "vcnctl host maintenance h3 --start 2030-12-01T08:00 --for 4h --reason 'new memory'",

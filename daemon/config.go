@@ -143,7 +143,7 @@ type LibvirtConfig struct {
 // CapacityConfig overrides what the machine says it has; 0 does not.
 type CapacityConfig struct {
 	CPUs    int          `json:"cpus,omitempty"`    // cores; default: what the machine has
-	Memory  api.Quantity `json:"memory,omitempty"`  // memory of all nodes; default: what the machine has
+	Memory  api.Quantity `json:"memory,omitempty"`  // memory of all nodes, with their [overhead](operating.md#memory); default: what the machine has, less 2GiB and 1/64 of it, but at least 7/8 of it
 	Storage api.Quantity `json:"storage,omitempty"` // size of all volumes; default: what their store has
 }
 

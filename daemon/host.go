@@ -114,14 +114,14 @@ func (d *drivers) describe(c Config, id Identity, network string) {
 	d.record = fsm.Host{
 		ID: id.HostID, Name: c.Name, Classes: c.Classes, Internal: c.Internal.Listen, API: c.APIAddress(),
 		Underlay: c.Address, FailureDomain: c.FailureDomain,
-		CPUs: d.facts.CPUs, MemoryBytes: d.facts.MemoryBytes,
-		Accel: d.facts.Accel, Platform: d.facts.Platform, Network: network, Initiator: c.Initiator, Version: Version,
+		CPUs: d.facts.CPUs, MemoryBytes: d.facts.MemoryBytes, ReserveBytes: fsm.HostReserve(d.facts.MemoryBytes),
+		Accel: d.facts.Accel, Platform: d.facts.Platform, Revision: d.facts.Revision, Network: network, Initiator: c.Initiator, Version: Version,
 	}
 	if c.Capacity.CPUs > 0 {
 		d.record.CPUs = c.Capacity.CPUs
 	}
 	if c.Capacity.Memory > 0 {
-		d.record.MemoryBytes = int64(c.Capacity.Memory)
+		d.record.MemoryBytes, d.record.ReserveBytes = int64(c.Capacity.Memory), 0
 	}
 	if d.volumes != nil {
 		d.record.Storage, d.record.VolumeDriver = c.Storage.Portal, c.VolumeDriver()

@@ -55,7 +55,7 @@ func (c HostRegister) apply(t *tx) error {
 	switch {
 	case !known:
 		t.event("", h.ID, "host.registered", "host %s: %d cores, %d MiB memory, %d GiB storage, classes %v",
-			h.Name, h.CPUs, h.MemoryBytes>>20, h.StorageBytes>>30, h.Classes)
+			h.Name, h.CPUs, h.OfferedMemory()>>20, h.StorageBytes>>30, h.Classes)
 	case h.Short != "" && h.Short != old.Short:
 		t.event("", h.ID, "host.short", "host %s %s", h.Name, h.Short)
 	}
@@ -82,7 +82,7 @@ func checkHost(h *Host) error {
 	if !validID(h.ID) || !validID(h.Name) {
 		return invalid("host %q named %q", h.ID, h.Name)
 	}
-	if h.CPUs < 1 || h.MemoryBytes < 1 || h.StorageBytes < 0 ||
+	if h.CPUs < 1 || h.MemoryBytes < 1 || h.StorageBytes < 0 || h.ReserveBytes < 0 || h.ReserveBytes >= h.MemoryBytes ||
 		h.CPUs > CPUsMax || h.MemoryBytes > BytesMax || h.StorageBytes > BytesMax {
 		return invalid("host %s: %d cores, %d bytes memory, %d bytes storage", h.Name, h.CPUs, h.MemoryBytes, h.StorageBytes)
 	}

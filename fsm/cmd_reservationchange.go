@@ -178,7 +178,7 @@ func keptNodes(r *Reservation, nodes []Node) error {
 		if nodes[i].Name != n.Name || nodes[i].DiskBytes != n.DiskBytes || r.State != api.StateParked && nodes[i].Storage != n.Storage {
 			return invalid("node %s is not the %s whose disk is kept", nodes[i].Name, n.Name)
 		}
-		n.CPUs, n.MemoryBytes = nodes[i].CPUs, nodes[i].MemoryBytes
+		n.CPUs, n.MemoryBytes, n.OverheadBytes = nodes[i].CPUs, nodes[i].MemoryBytes, nodes[i].OverheadBytes
 		if r.State == api.StateBooked {
 			n.Host = nodes[i].Host
 		}

@@ -48,6 +48,7 @@ var dispensable = []string{
 	// The cluster is active from its start on, and not as soon as it is ready.
 	"fsm.Reservation.Asap", "fsm.ReservationChange.Asap", "fsm.ReservationClaim.Asap", "fsm.ReservationResume.Asap",
 	"api.Offer.name",
+	"fsm.Node.OverheadBytes", "fsm.bookEntry.Overhead", // nodes book their guests' memory only
 }
 
 // sayings are what hosts say about themselves. No newer field of them is ever refused: the older

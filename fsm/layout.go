@@ -71,6 +71,8 @@ func accountsAfter(had []User, spec api.Spec) []User {
 type bookEntry struct {
 	bookPlain
 	Seats [][]Seat `json:",omitempty"` // of each reservation; nil: its nodes are there
+	// Overhead says that the nodes of all Seats have the overhead of their shapes. Else they have none.
+	Overhead bool `json:",omitzero"`
 }
 
 type bookPlain ReservationBook
@@ -81,14 +83,26 @@ func (c ReservationBook) MarshalJSONTo(enc *jsontext.Encoder) error {
 	e.Reservations = slices.Clone(c.Reservations)
 	for i := range e.Reservations {
 		r := &e.Reservations[i]
-		if seats := seatsOnly(r); seats != nil {
+		if e.Seats == nil {
+			e.Overhead = !r.MayUseReserve()
+		}
+		if seats := seatsOnly(r, e.layOut(r.Spec)); seats != nil {
 			if e.Seats == nil {
 				e.Seats = make([][]Seat, len(c.Reservations))
 			}
 			e.Seats[i], r.Nodes, r.Users = seats, nil, nil
 		}
 	}
+	e.Overhead = e.Overhead && e.Seats != nil
 	return json.MarshalEncode(enc, e)
+}
+
+// layOut returns the nodes that the entry means by a specification.
+func (e *bookEntry) layOut(spec api.Spec) []Node {
+	if e.Overhead {
+		return WithOverhead(LayOut(spec))
+	}
+	return LayOut(spec)
 }
 
 // UnmarshalJSONFrom reads it.
@@ -103,7 +117,7 @@ func (c *ReservationBook) UnmarshalJSONFrom(dec *jsontext.Decoder) error {
 		if seats == nil {
 			continue
 		}
-		r.Nodes, r.Users = LayOut(r.Spec), Accounts(r.Spec)
+		r.Nodes, r.Users = e.layOut(r.Spec), Accounts(r.Spec)
 		for k := range r.Nodes[:min(len(r.Nodes), len(seats))] {
 			r.Nodes[k].Host, r.Nodes[k].Storage = seats[k].Host, seats[k].Storage
 		}
@@ -112,12 +126,11 @@ func (c *ReservationBook) UnmarshalJSONFrom(dec *jsontext.Decoder) error {
 }
 
 // seatsOnly returns the seats of a reservation if they are all that its
-// specification does not say of its nodes and users, else nil.
-func seatsOnly(r *Reservation) []Seat {
+// specification does not say of its nodes and users, else nil. plain are the nodes that it says.
+func seatsOnly(r *Reservation, plain []Node) []Seat {
 	same := func(a, b User) bool {
 		return a.Name == b.Name && a.UID == b.UID && a.Admin == b.Admin && slices.Equal(a.Keys, b.Keys)
 	}
-	plain := LayOut(r.Spec)
 	if len(plain) != len(r.Nodes) || !slices.EqualFunc(r.Users, Accounts(r.Spec), same) {
 		return nil
 	}

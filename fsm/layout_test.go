@@ -56,6 +56,11 @@ func TestWhatASpecificationMeansInTheLogStaysAsItIs(t *testing.T) {
 	if d := cmp.Diff([]User{{Name: "alice", UID: 2001, Keys: []string{"k"}, Admin: true}, {Name: "bob", UID: 2002}}, got.Users); d != "" {
 		t.Errorf("users (-want +got):\n%s", d)
 	}
+	WithOverhead(want.Nodes)
+	back, text = roundTrip(t, ReservationBook{Reservations: []Reservation{want}})
+	if n := back.(ReservationBook).Reservations[0].Nodes[1]; strings.Contains(text, "Nodes") || n.OverheadBytes != 148<<20 {
+		t.Errorf("the entry is %s, and a node has an overhead of %d bytes", text, n.OverheadBytes)
+	}
 }
 
 // TestBookingsComeOutOfTheLogAsTheyWentIn also where a reservation is not what its
@@ -73,6 +78,9 @@ func TestBookingsComeOutOfTheLogAsTheyWentIn(t *testing.T) {
 				spec.Users = []api.User{{Name: "alice", Keys: []string{"k"}}, {Name: "bob", Admin: true}}
 			}
 			r := laidOut(spec)
+			if rapid.Bool().Draw(t, "overhead") {
+				WithOverhead(r.Nodes)
+			}
 			last := &r.Nodes[len(r.Nodes)-1]
 			switch rapid.IntRange(0, 6).Draw(t, "otherwise") {
 			case 0:

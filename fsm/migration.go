@@ -57,11 +57,30 @@ func (r reader) alike(n *Node) bool {
 		return false
 	}
 	for h := range r.others(n) {
-		if h.Platform != here.Platform {
+		if h.Platform != here.Platform || otherRevision(h, here) {
 			return false
 		}
 	}
 	return true
+}
+
+// otherRevision reports whether two hosts are known to differ below their nodes.
+func otherRevision(a, b *Host) bool {
+	return a.Revision != "" && b.Revision != "" && a.Revision != b.Revision
+}
+
+// RevisionDiffers names a host whose microcode, kernel or QEMU keeps a node from migrating; empty if there is none.
+func (v *View) RevisionDiffers(n *Node) string {
+	here, err := v.host(n.Host)
+	if err != nil {
+		return ""
+	}
+	for h := range v.others(n) {
+		if otherRevision(h, here) {
+			return fmt.Sprintf("host %s has %s, and %s has %s", here.Name, here.Revision, h.Name, h.Revision)
+		}
+	}
+	return ""
 }
 
 // elsewhere reports whether there is any such host.

@@ -133,3 +133,18 @@ func TestOnlyReadyNodesMigrateAndOnlyBetweenLikeHosts(t *testing.T) {
 		}
 	}
 }
+
+func TestNodeRestartsIfAHostIsKnownToHaveOtherMicrocode(t *testing.T) {
+	for revision, live := range map[string]bool{"microcode 1": true, "": true, "microcode 2": false} {
+		w, id := alike(t)
+		for name, r := range map[string]string{"a": revision, "c": "microcode 1"} {
+			h := testHost(name, api.ClassGateway, api.ClassCompute, api.ClassStorage)
+			h.Platform, h.Revision = "epyc", r
+			w.must(HostRegister{h})
+		}
+		v, n := w.f.View(), &w.get(id).Nodes[1]
+		if why := v.RevisionDiffers(n); v.MovesLive(n) != live || strings.Contains(why, "microcode 2") == live {
+			t.Errorf("beside a host with %q it moves live: %v (%s)", revision, v.MovesLive(n), why)
+		}
+	}
+}

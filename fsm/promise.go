@@ -112,7 +112,7 @@ func promised(owner string, nodes []Node, from, until, storageFrom, storageUntil
 			if host != "" && from.Before(until) {
 				b := of(host, from, until)
 				b.CPUs += n.CPUs
-				b.MemoryBytes += n.MemoryBytes
+				b.MemoryBytes += n.BookedMemory()
 			}
 		}
 		if n.Storage != "" && storageFrom.Before(storageUntil) {
@@ -213,7 +213,7 @@ func checkShapes(nodes []Node) error {
 		case !validID(n.Name) || names[n.Name]:
 			return invalid("node name %q, or it comes twice", n.Name)
 		case n.CPUs < 1 || n.MemoryBytes < 1 || n.DiskBytes < 1 || n.Generation < 1 ||
-			n.CPUs > CPUsMax || n.MemoryBytes > BytesMax || n.DiskBytes > BytesMax:
+			n.CPUs > CPUsMax || n.MemoryBytes > BytesMax || n.DiskBytes > BytesMax || n.OverheadBytes < 0 || n.OverheadBytes > BytesMax:
 			return invalid("node %s: %d cores, %d bytes memory, %d bytes disk, generation %d",
 				n.Name, n.CPUs, n.MemoryBytes, n.DiskBytes, n.Generation)
 		}

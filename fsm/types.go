@@ -58,6 +58,7 @@ type Host struct {
 	FailureDomain string
 	CPUs          int
 	MemoryBytes   int64
+	ReserveBytes  int64 `json:",omitzero"` // the part of MemoryBytes that it keeps for itself; see memory.go
 	StorageBytes  int64
 	Accel         string
 	Network       string
@@ -66,7 +67,10 @@ type Host struct {
 	Initiator     string `json:",omitempty"` // qemu or kernel; empty: qemu
 	// Platform names the processor and the hypervisor. Between hosts of one platform a node can go on
 	// from its memory. Empty: unknown.
-	Platform    string `json:",omitempty"`
+	Platform string `json:",omitempty"`
+	// Revision names the microcode, kernel and QEMU below a node that runs on the host's own processor. They
+	// must be equal for that, too. Empty: the host emulates, or its vcnd does not say.
+	Revision    string `json:",omitempty"`
 	Version     string
 	Registered  time.Time
 	Status      string // alive, dead, left (by the leader's hostwatch)
@@ -258,18 +262,20 @@ type Node struct {
 	Netboot     bool `json:",omitempty"` // it installs itself from the frontend; see netboot.go
 	CPUs        int
 	MemoryBytes int64
-	DiskBytes   int64
-	Host        string // host ID; its seat while it is only promised; empty while parked
-	Storage     string // host ID of its volume
-	Volume      string // volume ID; empty until bound
-	PrivateMAC  string
-	PrivateIP   string // address without prefix
-	PublicMAC   string // frontend only
-	PublicIP    string
-	Generation  uint64 // raised whenever the node is to start elsewhere
-	State       string // api.Node.State
-	Since       time.Time
-	Message     string
+	// OverheadBytes is booked beside MemoryBytes; see memory.go. Nodes of older releases have none.
+	OverheadBytes int64 `json:",omitzero"`
+	DiskBytes     int64
+	Host          string // host ID; its seat while it is only promised; empty while parked
+	Storage       string // host ID of its volume
+	Volume        string // volume ID; empty until bound
+	PrivateMAC    string
+	PrivateIP     string // address without prefix
+	PublicMAC     string // frontend only
+	PublicIP      string
+	Generation    uint64 // raised whenever the node is to start elsewhere
+	State         string // api.Node.State
+	Since         time.Time
+	Message       string
 	// Leaving says that the node is being drained, to be removed from its cluster. LeaveBy is the
 	// time at which it goes although jobs run on it; zero: never. LeaveDue says that this time is
 	// over. LeaveIndex is the Raft index at which it began to leave: earlier reports of the frontend

@@ -370,4 +370,7 @@ type Facts struct {
 	// Platform names the processor and the hypervisor: a machine migrates only between hosts with
 	// the same.
 	Platform string
+	// Revision names microcode, kernel and QEMU, which must be equal too where machines run on the host's own
+	// processor. It is empty without KVM.
+	Revision string
 }

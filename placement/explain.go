@@ -2,6 +2,7 @@ package placement
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -127,7 +128,7 @@ func (a *attempt) reason(s *shortage) string {
 	}
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s: %d of %d %s (%s) %s no host %s", s.class, s.short, s.of, thing,
-		describe(s.class, s.need), verb, slot)
+		a.asked(s), verb, slot)
 	if s.largest < 0 {
 		fmt.Fprintf(&b, "; there is no usable %s host", s.class)
 	} else {
@@ -155,7 +156,22 @@ func (a *attempt) pinnedReason(s *shortage, slot string) string {
 		return fmt.Sprintf("%s: %s is bound to host %s, which %s", s.class, thing, label, why)
 	}
 	return fmt.Sprintf("%s: %s (%s) is bound to host %s, which has %s free %s (short by %s)", s.class, thing,
-		describe(s.class, s.need), label, describe(s.class, s.free), slot, a.shortBy(s))
+		a.asked(s), label, describe(s.class, s.free), slot, a.shortBy(s))
+}
+
+// asked describes one of the nodes or volumes that are short, as its owner knows it. It names a node's
+// overhead only where memory lacks.
+func (a *attempt) asked(s *shortage) string {
+	i := slices.IndexFunc(a.r.Nodes, func(n NodeRequest) bool { return n.OverheadBytes > 0 && n.need(s.class) == s.need })
+	if i < 0 || s.class == storage {
+		return describe(s.class, s.need)
+	}
+	overhead := a.r.Nodes[i].OverheadBytes
+	text := describe(s.class, s.need.Minus(calendar.Amounts{MemoryBytes: overhead}))
+	if s.largest >= 0 && s.free.MemoryBytes < s.need.MemoryBytes {
+		text += " + " + bytes(overhead) + " overhead"
+	}
+	return text
 }
 
 // shortBy returns how much the largest host lacks for one more node, and when most is booked there.

@@ -26,8 +26,9 @@ type fleet struct {
 	roles     []role             // none if the host is not usable
 	domain    []int32            // failure domains, numbered
 	domains   int
-	competing bool // a usable host is both gateway and compute host
-	pool      int  // index of the pseudo host of identifiers; -1 without
+	competing bool   // a usable host is both gateway and compute host
+	pool      int    // index of the pseudo host of identifiers; -1 without
+	whole     *fleet // the same hosts with their reserves; nil if none has one
 }
 
 // role says what a host may be used for.
@@ -66,6 +67,14 @@ func newFleet(hosts []Host) *fleet {
 		f.competing = f.competing || f.roles[i]&(roleGateway|roleCompute) == roleGateway|roleCompute
 	}
 	f.domains = len(numbers)
+	if slices.ContainsFunc(f.hosts, func(h Host) bool { return h.ReserveBytes > 0 }) {
+		whole := slices.Clone(f.hosts)
+		for i := range whole {
+			h := &whole[i]
+			h.MemoryBytes, h.ReserveBytes = h.MemoryBytes+h.ReserveBytes, 0
+		}
+		f.whole = newFleet(whole)
+	}
 	return f
 }
 
@@ -130,6 +139,16 @@ func (inv *Inventory) Clone() *Inventory {
 	c := &Inventory{fleet: inv.fleet, lines: inv.lines}
 	c.shared.Store(true)
 	c.last.Store(inv.last.Load())
+	return c
+}
+
+// WithReserves returns a Clone whose hosts also offer their reserves.
+func (inv *Inventory) WithReserves() *Inventory {
+	c := inv.Clone()
+	if c.whole != nil {
+		c.fleet = c.whole
+		c.last.Store(nil)
+	}
 	return c
 }
 

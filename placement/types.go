@@ -32,6 +32,8 @@ type Host struct {
 	CPUs                      int
 	MemoryBytes               int64
 	StorageBytes              int64
+	// ReserveBytes is memory beside MemoryBytes. Only an inventory WithReserves has it.
+	ReserveBytes int64
 	// Clusters is the number of clusters that may exist at once. Only the pseudo host
 	// IdentifiersHost has it.
 	Clusters int
@@ -47,6 +49,8 @@ type NodeRequest struct {
 	CPUs        int
 	MemoryBytes int64
 	DiskBytes   int64 // on a storage host
+	// OverheadBytes is the part of MemoryBytes that its owner has not asked for. Reasons name it apart.
+	OverheadBytes int64
 	// Host and Storage pin the node and its volume to a host ID. Where they are empty, Plan
 	// chooses.
 	Host, Storage string

@@ -32,6 +32,9 @@ const (
 	offerEvery    = 500 * time.Millisecond
 
 	progressBytes = 64 << 20
+	// copiesMax is how many times its size a memory is copied before the migration is given up. The node
+	// is slowed down meanwhile, and with it all nodes that wait for it.
+	copiesMax = 5
 )
 
 // ErrNoOffer is the answer of a host that sends no memory for a ticket, or not yet.
@@ -183,11 +186,21 @@ func receiveNode(n fsm.NodeWork, c fsm.ClusterWork, s seen) runFunc {
 		defer memory.Close()
 		defer answers.Close()
 		progress("copying its memory")
-		if err := a.cfg.Domains.Receive(ctx, spec, &counted{Reader: memory, progress: progress}, answers); err != nil {
+		if err := receiveMemory(ctx, a.cfg.Domains, spec, memory, answers, progress); err != nil {
 			return err
 		}
 		return writeWord(a.cfg.Files, dir, arrivalFile, ticket(n.Migration)+arrivalWhole)
 	}
+}
+
+// receiveMemory makes the copy of a node, and gives up one that does not converge.
+func receiveMemory(ctx context.Context, d hostops.Domains, spec hostops.DomainSpec, memory io.Reader, answers io.WriteCloser, progress func(string)) error {
+	limited := &io.LimitedReader{R: memory, N: copiesMax * spec.MemoryBytes}
+	err := d.Receive(ctx, spec, &counted{Reader: limited, progress: progress}, answers)
+	if err != nil && limited.N == 0 {
+		return fmt.Errorf("it changes its memory faster than the network copies it: %d times its %d MiB were not enough", copiesMax, spec.MemoryBytes>>20)
+	}
+	return err
 }
 
 // openMemory asks the old host until it has heard of the migration, too.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -122,4 +123,28 @@ func TestBrokenStreamFailsTheMigration(t *testing.T) {
 		defer r.end()
 		r.awaitNode(fsm.ObjFailed)
 	})
+}
+
+// restless is a node whose memory changes for ever, and a hypervisor that waits for its end.
+type restless struct {
+	hostops.Domains
+	sent int64
+}
+
+func (r *restless) Read(b []byte) (int, error) {
+	r.sent += int64(len(b))
+	return len(b), nil
+}
+
+func (*restless) Receive(_ context.Context, _ hostops.DomainSpec, memory io.Reader, _ io.WriteCloser) error {
+	_, err := io.Copy(io.Discard, memory)
+	return errors.Join(err, io.ErrUnexpectedEOF)
+}
+
+func TestCopyThatDoesNotConvergeIsGivenUp(t *testing.T) {
+	node := &restless{}
+	err := receiveMemory(t.Context(), node, hostops.DomainSpec{MemoryBytes: 256 << 20}, node, nil, func(string) {})
+	if err == nil || !strings.Contains(err.Error(), "faster than the network copies it: 5 times its 256 MiB") || node.sent != 5*256<<20 {
+		t.Errorf("after %d MiB: %v", node.sent>>20, err)
+	}
 }

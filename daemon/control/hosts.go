@@ -27,7 +27,7 @@ func (c *Control) Uncordon(ctx context.Context, who caller.Caller, host string, 
 		return api.Invalid("", errs)
 	}
 	if h, ok := c.cfg.State.View().Host(host); ok {
-		if m := maintenanceNow(&h, c.now()); m != nil {
+		if m := maintenanceNow(c.cfg.State.View(), &h, c.now()); m != nil {
 			if err := c.EndMaintenance(ctx, who, host, m.ID); err != nil {
 				return err
 			}

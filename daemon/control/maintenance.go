@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/google/uuid"
@@ -63,23 +64,35 @@ func (c *Control) EndMaintenance(ctx context.Context, who caller.Caller, host, i
 }
 
 const (
-	// maintenanceDrain is how long before a maintenance its host is drained.
-	maintenanceDrain = 30 * time.Minute
+	// A host is drained so early that its nodes can migrate until maintenanceMargin before its maintenance,
+	// but within these bounds.
+	maintenanceDrainMin = 30 * time.Minute
+	maintenanceDrainMax = 24 * time.Hour
+	maintenanceMargin   = 15 * time.Minute
 	// maintenanceWord begins the reason for which a host is cordoned then.
 	maintenanceWord = "under maintenance until "
 )
 
 func forMaintenance(h *fsm.Host) bool { return strings.HasPrefix(h.Cordoned, maintenanceWord) }
 
-// maintenanceNow returns the maintenance for which a host is not to be used now, or nil.
-func maintenanceNow(h *fsm.Host, now time.Time) *fsm.Maintenance {
-	i := slices.IndexFunc(h.Maintenance, func(m fsm.Maintenance) bool {
-		return !now.Before(m.Start.Add(-maintenanceDrain)) && now.Before(m.End)
-	})
-	if i < 0 {
-		return nil
+// maintenanceReason begins the reason for which a host is cordoned for this maintenance.
+func maintenanceReason(m *fsm.Maintenance) string {
+	return maintenanceWord + m.End.Format(time.RFC3339) + ": "
+}
+
+// maintenanceNow returns the maintenance for which a host is not to be used now, or nil. A drain that has
+// begun goes on, although the estimate shrinks with each node that leaves.
+func maintenanceNow(v *fsm.View, h *fsm.Host, now time.Time) *fsm.Maintenance {
+	copyTime := sync.OnceValue(func() time.Duration { return plan.CopyTime(v, h.ID) })
+	for i := range h.Maintenance {
+		m := &h.Maintenance[i]
+		switch left := m.Start.Sub(now); {
+		case !now.Before(m.End) || left > maintenanceDrainMax:
+		case left <= maintenanceDrainMin, strings.HasPrefix(h.Cordoned, maintenanceReason(m)), left <= copyTime()+maintenanceMargin:
+			return m
+		}
 	}
-	return &h.Maintenance[i]
+	return nil
 }
 
 // keepMaintenance drains the hosts whose maintenance is near, and takes them back into service when it is
@@ -88,9 +101,9 @@ func (c *Control) keepMaintenance(ctx context.Context, planned []fsm.Host) {
 	for i := range planned {
 		h := &planned[i]
 		var cmd fsm.Command
-		switch m := maintenanceNow(h, c.now()); {
+		switch m := maintenanceNow(c.cfg.State.View(), h, c.now()); {
 		case m != nil && h.Cordoned == "" && h.Status == fsm.HostAlive:
-			reason := maintenanceWord + m.End.Format(time.RFC3339) + ": " + m.Reason
+			reason := maintenanceReason(m) + m.Reason
 			cmd = fsm.HostDrain{Host: h.ID, Reason: strings.ToValidUTF8(reason[:min(len(reason), api.ReasonBytesMax)], ""), By: m.By}
 		case m == nil && forMaintenance(h):
 			cmd = fsm.HostCordon{Host: h.ID, Off: true, Reason: "its maintenance is over"}

@@ -154,17 +154,18 @@ func (s *shower) hosts(members []Member) []api.Host {
 			continue
 		}
 		used, m := s.v.Used(h.ID), sight[h.ID]
-		freeMemory, freeStorage := max(h.MemoryBytes-used.MemoryBytes, 0), max(h.StorageBytes-used.StorageBytes, 0)
+		freeMemory, freeStorage := max(h.OfferedMemory()-used.MemoryBytes, 0), max(h.StorageBytes-used.StorageBytes, 0)
 		out = append(out, api.Host{
 			ID: h.ID, Name: h.Name, Classes: orEmpty(h.Classes), Address: h.Internal, APIAddress: h.API, FailureDomain: h.FailureDomain,
 			// Gossip knows first; the state's word is for hosts it has lost.
 			Status: cmp.Or(m.Status, h.Status), Raft: cmp.Or(m.Raft, "follower"),
-			CPUs: h.CPUs, Memory: api.Quantity(h.MemoryBytes), Storage: api.Quantity(h.StorageBytes),
+			CPUs: h.CPUs, Memory: api.Quantity(h.OfferedMemory()), Storage: api.Quantity(h.StorageBytes),
 			FreeCPUs:    max(h.CPUs-used.CPUs, 0),
 			FreeMemory:  api.Quantity(freeMemory),
 			FreeStorage: api.Quantity(freeStorage),
-			MemoryBytes: h.MemoryBytes, StorageBytes: h.StorageBytes, FreeMemoryBytes: freeMemory, FreeStorageBytes: freeStorage,
-			Accel: h.Accel, Network: h.Network, VolumeDriver: h.VolumeDriver, TargetEngine: h.TargetEngine, Initiator: h.Initiator, Images: m.Images, Version: h.Version, Warnings: m.Warnings,
+			MemoryBytes: h.OfferedMemory(), StorageBytes: h.StorageBytes, FreeMemoryBytes: freeMemory, FreeStorageBytes: freeStorage,
+			ReservedMemoryBytes: h.ReserveBytes,
+			Accel:               h.Accel, Network: h.Network, VolumeDriver: h.VolumeDriver, TargetEngine: h.TargetEngine, Initiator: h.Initiator, Images: m.Images, Version: h.Version, Warnings: m.Warnings,
 			Cordon: cordonOf(h), Maintenance: maintenanceOf(h),
 		})
 		showProgram(&out[len(out)-1], m)

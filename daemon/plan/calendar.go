@@ -29,13 +29,14 @@ func (p *Planner) Calendar(from, until time.Time, project string, sees func(stri
 	k := &calendarOwners{v: v, sees: sees, known: map[string]api.CalendarSpan{}}
 	common := commonNetwork(v)
 	for _, h := range v.Hosts() {
-		row := api.CalendarHost{Name: h.Name, Classes: h.Classes, CPUs: h.CPUs, Memory: api.Quantity(h.MemoryBytes), Storage: api.Quantity(h.StorageBytes),
-			MemoryBytes: h.MemoryBytes, StorageBytes: h.StorageBytes,
+		row := api.CalendarHost{Name: h.Name, Classes: h.Classes, CPUs: h.CPUs, Memory: api.Quantity(h.OfferedMemory()), Storage: api.Quantity(h.StorageBytes),
+			MemoryBytes: h.OfferedMemory(), StorageBytes: h.StorageBytes,
 			Unusable: cmp.Or(unusable(h), oddNetwork(h, common)), Spans: []api.CalendarSpan{}}
 		for _, b := range v.BookingsOn(h.ID, from, until) {
 			s := k.of(b.Owner)
 			if fsm.IsMaintenance(&b) {
 				s = api.CalendarSpan{Kind: "hold", Maintenance: true, Name: maintenanceAt(h, b.From)}
+				b.MemoryBytes = min(b.MemoryBytes, h.OfferedMemory())
 			}
 			s.From, s.Until, s.CPUs, s.Memory, s.Storage = b.From, b.Until, b.CPUs, api.Quantity(b.MemoryBytes), api.Quantity(b.StorageBytes)
 			s.MemoryBytes, s.StorageBytes = b.MemoryBytes, b.StorageBytes

@@ -199,7 +199,7 @@ func (w *changePlan) addJoining(leaving map[string]bool) {
 			taken[name] = true
 			staying[g.Name]++
 			w.joining = append(w.joining, fsm.Node{Name: name, Role: api.RoleWorker, Group: g.Name, Appliance: g.Appliance, Netboot: g.Netboot(),
-				CPUs: g.CPUs, MemoryBytes: int64(g.Memory), DiskBytes: int64(g.Disk), Generation: 1})
+				CPUs: g.CPUs, MemoryBytes: int64(g.Memory), OverheadBytes: fsm.NodeOverhead(g.CPUs, int64(g.Memory)), DiskBytes: int64(g.Disk), Generation: 1})
 		}
 	}
 	w.cmd.Nodes = append(w.cmd.Nodes, w.joining...)

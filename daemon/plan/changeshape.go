@@ -21,10 +21,18 @@ func (w *changePlan) promisedNodes() error {
 	w.cmd.Nodes = fsm.LayOut(w.cmd.Spec)
 	for i := range w.cmd.Nodes {
 		n := &w.cmd.Nodes[i]
-		n.Host, n.Storage = seats[n.Name].Host, seats[n.Name].Storage
+		n.Host, n.Storage, n.OverheadBytes = seats[n.Name].Host, seats[n.Name].Storage, overheadAfter(seats[n.Name], *n)
 	}
 	w.noteShapes(api.HowInPlace, "")
 	return nil
+}
+
+// overheadAfter returns the overhead of a node after a change. A node that keeps its size books what it has booked.
+func overheadAfter(was, now fsm.Node) int64 {
+	if was.CPUs == now.CPUs && was.MemoryBytes == now.MemoryBytes {
+		return was.OverheadBytes
+	}
+	return fsm.NodeOverhead(now.CPUs, now.MemoryBytes)
 }
 
 func shapeText(s api.NodeShape) string {
@@ -76,7 +84,7 @@ func (w *changePlan) keptNodes() error {
 		if s.DiskBytes != n.DiskBytes {
 			return w.conflict("the disk of "+n.Name+" is kept as it is", "leave its size out")
 		}
-		n.CPUs, n.MemoryBytes = s.CPUs, s.MemoryBytes
+		n.CPUs, n.MemoryBytes, n.OverheadBytes = s.CPUs, s.MemoryBytes, overheadAfter(*n, s)
 	}
 	w.noteShapes(api.HowReplace, "the nodes boot with it when it is resumed; their disks stay")
 	return nil

@@ -86,7 +86,7 @@ func (r *round) newDraft(spec api.Spec, owner string) (*draft, error) {
 	if d.unchecked, err = r.checkPackages(d.spec.Packages, d.recipes); err != nil {
 		return nil, err
 	}
-	d.nodes, d.users = fsm.LayOut(spec), fsm.Accounts(spec)
+	d.nodes, d.users = fsm.WithOverhead(fsm.LayOut(spec)), fsm.Accounts(spec)
 	return d, d.giveID()
 }
 
@@ -161,8 +161,8 @@ func noAppliance(field string, e *rolls.ApplianceError, not string) error {
 func nodeRequests(nodes []fsm.Node, pinned bool) []placement.NodeRequest {
 	out := make([]placement.NodeRequest, len(nodes))
 	for i, n := range nodes {
-		out[i] = placement.NodeRequest{Name: n.Name, Frontend: n.Role == api.RoleFrontend, CPUs: n.CPUs, MemoryBytes: n.MemoryBytes, DiskBytes: n.DiskBytes,
-			Apart: n.Appliance == api.DataAppliance}
+		out[i] = placement.NodeRequest{Name: n.Name, Frontend: n.Role == api.RoleFrontend, CPUs: n.CPUs, MemoryBytes: n.BookedMemory(), DiskBytes: n.DiskBytes,
+			OverheadBytes: n.OverheadBytes, Apart: n.Appliance == api.DataAppliance}
 		if pinned {
 			out[i].Host, out[i].Storage = n.Host, n.Storage
 		}

@@ -29,6 +29,8 @@ func DrainOf(v *fsm.View, h fsm.Host) api.Drain {
 			d.Seconds = bootSeconds(r)
 			if d.Live = v.MovesLive(n); d.Live {
 				d.Seconds = int(1 + n.MemoryBytes/copyBytesPerSecond)
+			} else if d.Why == "" {
+				d.Why = v.RevisionDiffers(n)
 			}
 			if n.Destination() != "" {
 				d.Why = v.MigrationProgress(r, n)

@@ -112,6 +112,7 @@ func (p *Planner) Explain(id string, sees func(string) bool, now time.Time) (api
 	if !ok {
 		return api.Explanation{}, NoReservation(id)
 	}
+	inv = forOwner(v, inv, r.ID)
 	e := api.Explanation{ID: r.ID, Name: r.Name, State: r.State, Lines: []string{}, Nodes: []api.NodeWhy{}}
 	x := &explainer{v: v, r: r, now: round.now, out: &e, zone: Zone(r.Zone)}
 	x.state()

@@ -21,11 +21,20 @@ func placeHosts(v *fsm.View) []placement.Host {
 			Gateway: slices.Contains(h.Classes, api.ClassGateway),
 			Compute: slices.Contains(h.Classes, api.ClassCompute),
 			Storage: slices.Contains(h.Classes, api.ClassStorage),
-			CPUs:    h.CPUs, MemoryBytes: h.MemoryBytes, StorageBytes: h.StorageBytes,
+			CPUs:    h.CPUs, MemoryBytes: h.OfferedMemory(), ReserveBytes: h.ReserveBytes, StorageBytes: h.StorageBytes,
 			Unusable: cmp.Or(unusable(h), oddNetwork(h, common)),
 		})
 	}
 	return out
+}
+
+// forOwner returns the inventory in which an owner's nodes are placed. A reservation that is older than
+// the hosts' reserves may use them, so that all which was possible for it stays so.
+func forOwner(v *fsm.View, inv *placement.Inventory, owner string) *placement.Inventory {
+	if r, ok := v.Reservation(owner); ok && r.MayUseReserve() {
+		return inv.WithReserves()
+	}
+	return inv
 }
 
 // commonNetwork returns the network driver of most living hosts that carry nodes. Of equally

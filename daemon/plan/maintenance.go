@@ -46,6 +46,20 @@ func (p *Planner) Maintenance(host fsm.Host, start, end, now time.Time) (moves, 
 	return moves, stays, runs
 }
 
+// copiesExpected is how often a node's memory is expected to cross the network: it changes while it is copied.
+const copiesExpected = 2
+
+// CopyTime estimates how long the nodes of a host take to migrate. They share the host's network.
+func CopyTime(v *fsm.View, host string) time.Duration {
+	var bytes int64
+	for r, n := range nodesOn(v, host) {
+		if v.EvictRefused(r, n) == "" && v.MovesLive(n) {
+			bytes += n.MemoryBytes
+		}
+	}
+	return time.Duration(copiesExpected*bytes/copyBytesPerSecond) * time.Second
+}
+
 func refOf(r *fsm.Reservation) string { return r.Project + "/" + r.Name }
 
 // closedFor returns bookings that keep the disks of a promise away from hosts that are under

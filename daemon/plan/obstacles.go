@@ -30,9 +30,14 @@ func tooLarge(v *fsm.View, nodes []placement.NodeRequest) string {
 		if n.Frontend {
 			class = api.ClassGateway
 		}
-		if why := largestOf(hosts, class, func(h *fsm.Host) bool { return h.CPUs >= n.CPUs && h.MemoryBytes >= n.MemoryBytes }); why != "" {
-			return fmt.Sprintf("%s: %s wants %s and %s of memory, and no host is that large; %s",
-				class, name, count(n.CPUs, "core"), api.Quantity(n.MemoryBytes).Short(), why)
+		if why := largestOf(hosts, class, func(h *fsm.Host) bool { return h.CPUs >= n.CPUs && h.OfferedMemory() >= n.MemoryBytes }); why != "" {
+			memory := api.Quantity(n.MemoryBytes-n.OverheadBytes).Short() + " of memory"
+			if n.OverheadBytes > 0 && largestOf(hosts, class, func(h *fsm.Host) bool {
+				return h.CPUs >= n.CPUs && h.OfferedMemory() >= n.MemoryBytes-n.OverheadBytes
+			}) == "" { // it would fit without its overhead
+				memory += " + " + api.Quantity(n.OverheadBytes).Short() + " overhead"
+			}
+			return fmt.Sprintf("%s: %s wants %s and %s, and no host is that large; %s", class, name, count(n.CPUs, "core"), memory, why)
 		}
 		if why := largestOf(hosts, api.ClassStorage, func(h *fsm.Host) bool { return h.StorageBytes >= n.DiskBytes }); why != "" {
 			return fmt.Sprintf("%s: %s wants a disk of %s, and no host is that large; %s", api.ClassStorage, name, api.Quantity(n.DiskBytes).Short(), why)
@@ -53,10 +58,10 @@ func largestOf(hosts []fsm.Host, class api.Class, fits func(*fsm.Host) bool) str
 		if fits(h) {
 			return ""
 		}
-		if cores == nil || h.CPUs > cores.CPUs || h.CPUs == cores.CPUs && h.MemoryBytes > cores.MemoryBytes {
+		if cores == nil || h.CPUs > cores.CPUs || h.CPUs == cores.CPUs && h.OfferedMemory() > cores.OfferedMemory() {
 			cores = h
 		}
-		if memory == nil || h.MemoryBytes > memory.MemoryBytes || h.MemoryBytes == memory.MemoryBytes && h.CPUs > memory.CPUs {
+		if memory == nil || h.OfferedMemory() > memory.OfferedMemory() || h.OfferedMemory() == memory.OfferedMemory() && h.CPUs > memory.CPUs {
 			memory = h
 		}
 		if storage == nil || h.StorageBytes > storage.StorageBytes {
@@ -64,14 +69,14 @@ func largestOf(hosts []fsm.Host, class api.Class, fits func(*fsm.Host) bool) str
 		}
 	}
 	size := func(h *fsm.Host) string {
-		return fmt.Sprintf("%s and %s of memory", count(h.CPUs, "core"), api.Quantity(h.MemoryBytes).Short())
+		return fmt.Sprintf("%s and %s of memory", count(h.CPUs, "core"), api.Quantity(h.OfferedMemory()).Short())
 	}
 	switch {
 	case cores == nil:
 		return ""
 	case class == api.ClassStorage:
 		return "the largest has " + api.Quantity(storage.StorageBytes).Short()
-	case cores.CPUs == memory.CPUs && cores.MemoryBytes == memory.MemoryBytes:
+	case cores.CPUs == memory.CPUs && cores.OfferedMemory() == memory.OfferedMemory():
 		return "the largest has " + size(cores)
 	}
 	return "the largest have " + size(cores) + ", and " + size(memory)

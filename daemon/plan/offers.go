@@ -170,7 +170,8 @@ func (a *offerSearch) variant(change func(*api.Spec)) *draft {
 	for _, had := range a.d.spec.Workers {
 		if len(groups) > 0 && groups[0].Name == had.Name {
 			for _, n := range all[:groups[0].Count] { // the first ones keep their names
-				n.CPUs, n.MemoryBytes, n.DiskBytes = groups[0].CPUs, int64(groups[0].Memory), int64(groups[0].Disk)
+				n.OverheadBytes = fsm.NodeOverhead(groups[0].CPUs, int64(groups[0].Memory))
+				n.CPUs, n.MemoryBytes, n.DiskBytes = groups[0].CPUs, int64(groups[0].Memory)+n.OverheadBytes, int64(groups[0].Disk)
 				d.wants = append(d.wants, n)
 			}
 			groups = groups[1:]

@@ -72,7 +72,7 @@ func (o overview) row(name string, hosts []fsm.Host, classes []api.Class) api.Ov
 	var all calendar.Amounts
 	for _, h := range hosts {
 		ids[h.ID] = true
-		all = all.Plus(calendar.Amounts{CPUs: h.CPUs, MemoryBytes: h.MemoryBytes, StorageBytes: h.StorageBytes})
+		all = all.Plus(calendar.Amounts{CPUs: h.CPUs, MemoryBytes: h.OfferedMemory(), StorageBytes: h.StorageBytes})
 		if o.inv.Usable(h.ID) {
 			row.Hosts++
 		}

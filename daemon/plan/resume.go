@@ -84,6 +84,7 @@ func (a *Resume) propose(r *round) (*Proposal, error) {
 // findResume finds the slot on a snapshot. If nothing fits, it also finds promises to move.
 func (r *round) findResume(was *fsm.Reservation, d *draft) (slotTimes, relocations, error) {
 	v, inv := r.snapshot()
+	inv = forOwner(v, inv, was.ID)
 	held := v.BookingsOf(was.ID)
 	without := inv.Clone()
 	without.Remove(held...)

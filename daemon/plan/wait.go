@@ -61,6 +61,7 @@ func (a *Claim) propose(r *round) (*Proposal, error) {
 	if !ok || w.State != api.StateWaitlisted {
 		return nil, ErrNothingToDo
 	}
+	inv = forOwner(v, inv, w.ID)
 	d := claimDraft(&w, r.now)
 	if d.window.Latest.Before(r.now) {
 		return nil, ErrNothingToDo // the clock will fail it

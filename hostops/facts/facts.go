@@ -72,11 +72,11 @@ func Read(ctx context.Context, c Config) (hostops.Facts, error) {
 	if err != nil {
 		return hostops.Facts{}, err
 	}
-	platform, err := platform(c.Proc+"/cpuinfo", accel, qemu)
+	platform, microcode, err := platform(c.Proc+"/cpuinfo", accel, qemu)
 	if err != nil {
 		return hostops.Facts{}, err
 	}
-	return hostops.Facts{
+	f := hostops.Facts{
 		Platform:    platform,
 		CPUs:        runtime.NumCPU(),
 		MemoryBytes: memory,
@@ -84,7 +84,11 @@ func Read(ctx context.Context, c Config) (hostops.Facts, error) {
 		AccelWhy:    why,
 		Kernel:      strings.TrimSpace(string(kernel)),
 		QEMU:        qemu,
-	}, nil
+	}
+	if accel == KVM { // what libvirt's formatdomain page demands of host-passthrough
+		f.Revision = fmt.Sprintf("microcode %s, kernel %s, QEMU %s", microcode, f.Kernel, qemu)
+	}
+	return f, nil
 }
 
 // Accel decides between KVM and TCG and says why. A device node alone proves
@@ -137,24 +141,27 @@ func virtFlag(path string) (string, error) {
 }
 
 // platform names what the memory of a guest depends on. The features that a kernel shows may differ
-// between processors of one model. QEMU's releases of one minor version read each other's.
-func platform(path, accel, qemu string) (string, error) {
+// between processors of one model. QEMU's releases of one minor version read each other's. The name
+// must stay what older releases make of the same host, so the microcode is returned beside it.
+func platform(path, accel, qemu string) (name, microcode string, err error) {
 	b, err := os.ReadFile(path)
 	if err != nil {
-		return "", fmt.Errorf("read the processor's model: %w", err)
+		return "", "", fmt.Errorf("read the processor's model: %w", err)
 	}
-	sum := sha256.New()
+	sum, microcode := sha256.New(), "unknown"
 	fmt.Fprintln(sum, accel, qemu[:max(strings.LastIndex(qemu, "."), 0)])
 	for line := range strings.Lines(string(b)) {
 		key, value, _ := strings.Cut(line, ":")
 		switch strings.TrimSpace(key) {
 		case "vendor_id", "cpu family", "model", "model name", "stepping", "flags":
 			fmt.Fprintln(sum, strings.TrimSpace(value))
+		case "microcode":
+			microcode = strings.TrimSpace(value)
 		case "": // all processors of a host are alike
-			return hex.EncodeToString(sum.Sum(nil)[:8]), nil
+			return hex.EncodeToString(sum.Sum(nil)[:8]), microcode, nil
 		}
 	}
-	return hex.EncodeToString(sum.Sum(nil)[:8]), nil
+	return hex.EncodeToString(sum.Sum(nil)[:8]), microcode, nil
 }
 
 func memoryBytes(path string) (int64, error) {

@@ -1,6 +1,8 @@
 package facts
 
 import (
+	"crypto/sha256"
+	"encoding/hex"
 	"os"
 	"path/filepath"
 	"strings"
@@ -11,7 +13,7 @@ func proc(t *testing.T, flags string) string {
 	t.Helper()
 	dir := t.TempDir()
 	for name, text := range map[string]string{
-		"cpuinfo":              "processor\t: 0\nmodel name\t: vmx in a name counts nothing\nflags\t\t: " + flags + "\nbugs\t\t: svm\n",
+		"cpuinfo":              "processor\t: 0\nmodel name\t: vmx in a name counts nothing\nmicrocode\t: 0xa0011d5\nflags\t\t: " + flags + "\nbugs\t\t: svm\n",
 		"meminfo":              "MemTotal:       24656476 kB\nMemFree:        1 kB\n",
 		"sys/kernel/osrelease": "6.1.0-56-cloud-amd64\n",
 	} {
@@ -71,6 +73,16 @@ func TestRead(t *testing.T) {
 	}
 	if f.CPUs < 1 || f.MemoryBytes != 24656476<<10 || f.Kernel != "6.1.0-56-cloud-amd64" || f.QEMU != "7.2.22" || f.Accel != TCG {
 		t.Errorf("%+v", f)
+	}
+}
+
+func TestRevisionIsSaidBesideThePlatformOfOlderReleases(t *testing.T) {
+	for accel, want := range map[string]string{KVM: "microcode 0xa0011d5, kernel 6.1.0-56-cloud-amd64, QEMU 7.2.22", TCG: ""} {
+		f, err := Read(t.Context(), Config{Accel: accel, Proc: proc(t, "fpu"), QEMU: fakeQEMU(t, "QEMU emulator version 7.2.22")})
+		old := sha256.Sum256([]byte(accel + " 7.2\nvmx in a name counts nothing\nfpu\n"))
+		if err != nil || f.Revision != want || f.Platform != hex.EncodeToString(old[:8]) {
+			t.Errorf("%+v, %v, want revision %q", f, err, want)
+		}
 	}
 }
 

@@ -190,6 +190,7 @@ func TestLibvirt(t *testing.T) {
 	})
 	t.Run("another cluster's domain is foreign", func(t *testing.T) { otherCluster(t, h) })
 	t.Run("tap held by another process", func(t *testing.T) { tapHeld(t, h) })
+	t.Run("a machine whose taps cannot be guarded is ended", func(t *testing.T) { unguarded(t, h) })
 	t.Run("secret is set before the start and forgotten", func(t *testing.T) { secretLife(t, h) })
 	t.Run("a silent libvirtd ends with the context", func(t *testing.T) { silent(t, h) })
 	t.Run("a dead libvirtd is an error, the next call reconnects", func(t *testing.T) { dead(t, h) })

@@ -83,12 +83,12 @@ func withCPU(d *libvirtxml.Domain, in input) error {
 		Check:    "none",
 		Topology: &libvirtxml.DomainCPUTopology{Sockets: 1, Cores: in.CPUs, Threads: 1},
 	}
-	if in.accel == facts.KVM {
-		d.CPU.Mode = "host-passthrough"
-		return nil
+	// A guest that runs guests of its own cannot be migrated safely.
+	off := []string{"vmx", "svm"}
+	if d.CPU.Mode = "host-passthrough"; in.accel != facts.KVM {
+		d.CPU.Mode, off = "maximum", append(off, facts.SlowFeatures...)
 	}
-	d.CPU.Mode = "maximum"
-	for _, name := range facts.SlowFeatures {
+	for _, name := range off {
 		d.CPU.Features = append(d.CPU.Features, libvirtxml.DomainCPUFeature{Policy: "disable", Name: name})
 	}
 	return nil

@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -108,11 +109,12 @@ func TestAnEmulatedNodeWithSeveralProcessorsKeepsItsAPIC(t *testing.T) {
 
 func TestCPUAndCmdlineFollowTheAccelerator(t *testing.T) {
 	tcg, kvm := build(t, nodeInput(facts.TCG, nodeSpec())), build(t, nodeInput(facts.KVM, nodeSpec()))
-	if tcg.Type != "qemu" || tcg.CPU.Mode != "maximum" || len(tcg.CPU.Features) != 2 ||
-		tcg.CPU.Features[0].Name != "erms" || tcg.CPU.Features[0].Policy != "disable" {
+	if tcg.Type != "qemu" || tcg.CPU.Mode != "maximum" || len(tcg.CPU.Features) != 4 ||
+		tcg.CPU.Features[2].Name != "erms" || tcg.CPU.Features[2].Policy != "disable" {
 		t.Errorf("TCG: %s, %+v", tcg.Type, tcg.CPU)
 	}
-	if kvm.Type != "kvm" || kvm.CPU.Mode != "host-passthrough" || len(kvm.CPU.Features) != 0 {
+	if kvm.Type != "kvm" || kvm.CPU.Mode != "host-passthrough" ||
+		!slices.Equal(kvm.CPU.Features, []libvirtxml.DomainCPUFeature{{Policy: "disable", Name: "vmx"}, {Policy: "disable", Name: "svm"}}) {
 		t.Errorf("KVM: %s, %+v", kvm.Type, kvm.CPU)
 	}
 	for _, word := range []string{"mitigations=off", "modprobe.blacklist="} {

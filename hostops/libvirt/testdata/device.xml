@@ -17,6 +17,8 @@
   </features>
   <cpu mode="maximum" check="none">
     <topology sockets="1" cores="4" threads="1"></topology>
+    <feature policy="disable" name="vmx"></feature>
+    <feature policy="disable" name="svm"></feature>
     <feature policy="disable" name="erms"></feature>
     <feature policy="disable" name="la57"></feature>
   </cpu>

@@ -17,6 +17,8 @@
   </features>
   <cpu mode="host-passthrough" check="none">
     <topology sockets="1" cores="4" threads="1"></topology>
+    <feature policy="disable" name="vmx"></feature>
+    <feature policy="disable" name="svm"></feature>
   </cpu>
   <clock offset="utc"></clock>
   <on_poweroff>destroy</on_poweroff>

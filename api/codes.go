@@ -16,12 +16,15 @@ type CodesRequest struct {
 type CodeAccount struct {
 	Name  string `json:"name" doc:"1-31 of a-z, 0-9, '_' and '-', starting with a letter; no account of the system or of the cluster"`
 	Admin bool   `json:"admin,omitempty" doc:"may use sudo on the nodes"`
+	// Person becomes that of the account.
+	Person Identity `json:"person,omitzero" doc:"whose account it is; a list of people sets it"`
 }
 
 // KeyCode lets one person set the key of one account, once.
 type KeyCode struct {
 	Account string    `json:"account"`
 	Admin   bool      `json:"admin,omitempty"`
+	Person  Identity  `json:"person,omitzero"`
 	Code    string    `json:"code,omitempty" doc:"only in the answer that makes it; a bearer token for PUT /v1/key, and for nothing else"`
 	Expires time.Time `json:"expires" doc:"when the slot ends, wherever it moves to"`
 }
@@ -62,6 +65,7 @@ func (r CodesRequest) Validate() []FieldError {
 			c.bad(at, a.Name, "each account once")
 		}
 		seen[a.Name] = true
+		c.identity(fmt.Sprintf("accounts[%d].person", i), a.Person)
 	}
 	return c.errs
 }

@@ -187,7 +187,7 @@ func orZero(n *Notify) Notify {
 
 // sameUser reports whether two accounts are alike.
 func sameUser(x, y User) bool {
-	return x.Name == y.Name && x.Admin == y.Admin && sameSet(normalKeys(x.Keys), normalKeys(y.Keys))
+	return x.Name == y.Name && x.Admin == y.Admin && x.Person == y.Person && sameSet(normalKeys(x.Keys), normalKeys(y.Keys))
 }
 
 // normalKeys returns keys as they are stored now. Earlier ones may have other white space.

@@ -118,6 +118,8 @@ type User struct {
 	Name  string   `json:"name" doc:"1-31 of a-z, 0-9, '_' and '-', starting with a letter; no account of the system"`
 	Keys  []string `json:"keys" doc:"ssh public keys, as in authorized_keys, 1-50"`
 	Admin bool     `json:"admin,omitempty" doc:"may use sudo on the nodes"`
+	// Person is zero for an account that was not made from a list.
+	Person Identity `json:"person,omitzero" doc:"whose account it is; a list of people (--users) sets it"`
 }
 
 // Reservation is the contract as the API shows it.
@@ -151,6 +153,7 @@ type Reservation struct {
 	Periods     []Period       `json:"periods,omitempty" doc:"the times in which the reservation ran, oldest first; start and end above are its planned slot"`
 	Rolls       []string       `json:"rolls"`
 	Unchecked   string         `json:"unchecked,omitempty" doc:"why it is not known whether its packages can be installed, until its images are being built"`
+	Removed     []Home         `json:"removed,omitempty" doc:"accounts that were removed; their homes stay"`
 	Spec        Spec           `json:"spec"`
 }
 

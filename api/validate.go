@@ -295,6 +295,7 @@ func (c *checker) users(field string, users []User, keyless bool) {
 			c.bad(at+".name", u.Name, "a name no other user has")
 		}
 		seen[u.Name] = true
+		c.identity(at+".person", u.Person)
 		if len(u.Keys) > 0 || !keyless {
 			c.keys(at+".keys", u.Keys)
 		}

@@ -43,6 +43,9 @@ type Volume struct {
 	Uses        []VolumeUse `json:"uses" doc:"live reservations that name it, by time"`
 	Created     time.Time   `json:"created"`
 	Expires     *time.Time  `json:"expires,omitempty" doc:"when it is deleted, if no reservation names it then; none: it is kept until somebody deletes it"`
+
+	Homes        []Home `json:"homes,omitempty" doc:"only when one volume is asked for: the homes that it has as /home, and those that live reservations will make"`
+	HomesUnknown bool   `json:"homesUnknown,omitempty" doc:"it may have more homes: a version that did not record them made it"`
 }
 
 // States of a data volume.

@@ -13,7 +13,8 @@ import (
 type Code struct {
 	Account string
 	Admin   bool
-	Hash    []byte // SHA-256 of the code's whole text
+	Hash    []byte       // SHA-256 of the code's whole text
+	Person  api.Identity `json:",omitzero"`
 }
 
 // CodesChange makes one-time codes for new accounts of a reservation, and ends others: all of it or

@@ -75,6 +75,9 @@ func (c ReservationChange) apply(t *tx) error {
 	if err := t.checkName(r); err != nil {
 		return err
 	}
+	if t.rules > 5 {
+		r.Left = leftAfter(old, r.Spec)
+	}
 	if t.rules > 4 {
 		r.Users = accountsAfter(r.Users, r.Spec)
 		if len(r.Users) > usersEverMax {

@@ -48,6 +48,7 @@ func (c VolumeCreate) apply(t *tx) error {
 		return err
 	}
 	v := &DataVolume{ID: c.ID, Name: c.Name, Project: c.Project, Owner: c.Owner, Host: c.Host, Created: t.now, Generation: 1, From: c.From}
+	t.firstHomes(v)
 	if err := t.sizeData(v, c.SizeBytes, c.Expires); err != nil {
 		return err
 	}

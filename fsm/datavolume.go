@@ -49,6 +49,10 @@ type DataVolume struct {
 	Made        bool   `json:",omitempty"` // as Volume.Made
 	// From is the data volume of the same host that it becomes a copy of; empty once it is made.
 	From string `json:",omitempty"`
+	// Homes are those that clusters have left on it, the latest last. HomesKnown says that it has
+	// no others.
+	Homes      []api.Home `json:",omitempty"`
+	HomesKnown bool       `json:",omitempty"`
 	// GoneIndex is the Raft index from which on its host shall not have it any more; 0 until then.
 	GoneIndex uint64 `json:",omitempty"`
 	// Modified is the Raft index of the last change to this record.
@@ -313,6 +317,7 @@ func (t *tx) detach(r *Reservation) {
 		t.touchAll(r.ID)
 		row := *v
 		row.Reservation, row.Node, row.User, row.Secret = "", 0, "", ""
+		t.recordHomes(&row, r)
 		t.attachNext(t.putData(row), r.ID)
 	}
 }

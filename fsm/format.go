@@ -49,6 +49,7 @@ var dispensable = []string{
 	"fsm.Reservation.Asap", "fsm.ReservationChange.Asap", "fsm.ReservationClaim.Asap", "fsm.ReservationResume.Asap",
 	"api.Offer.name",
 	"fsm.Node.OverheadBytes", "fsm.bookEntry.Overhead", // nodes book their guests' memory only
+	"api.User.person", "fsm.Code.Person", // a later list of people finds the account by its name and keys alone
 }
 
 // sayings are what hosts say about themselves. No newer field of them is ever refused: the older

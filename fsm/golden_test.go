@@ -31,13 +31,13 @@ func samples() []Command {
 		Migration: &Migration{"a", "b", 9, 2, "u", "0123456789ab", true}, Cold: true, Netboot: true, Queued: &Queued{"x", "u", "0123456789ab", 1, time.Hour}}
 	vol := Volume{ID: "v", Reservation: "r", Node: "frontend", Host: "a", SizeBytes: 4 * gib, Recipe: "rec", Generation: 1,
 		User: "u", Secret: "0123456789ab", Made: true, ImageDigest: "d"}
-	code := Code{Account: "anna", Admin: true, Hash: []byte("h")}
+	code := Code{Account: "anna", Admin: true, Hash: []byte("h"), Person: api.Identity{Name: "n", Login: "l", Mail: "m", Number: "1"}}
 	res := Reservation{ID: "r", Name: "lab", Project: "studio", Owner: "op", State: api.StateBooked, Outcome: api.StateEnded,
 		Message: "m", Start: at, End: at.Add(time.Hour), Zone: "UTC", Grace: time.Minute, Provision: at, Lead: time.Minute, Asap: true, Created: at, ReadyAt: at, Closed: at,
 		Bound: true, Series: "s", Wait: &Wait{Earliest: at, Latest: at, Length: time.Hour, Passed: 1, Message: "m"}, Notices: []NoticeWork{{"n", "t"}}, Warned: 1,
 		Kept: true, ParkedAt: at, ParkedUntil: at, StopAt: at, FrontendStops: true, NodesGone: true, Freed: []string{"c"}, Vacated: []Vacated{{"a", 9}},
 		EndIndex: 7, Spec: api.Spec{Name: "lab", Slot: api.Slot{Start: "asap", For: "1h"}}, VLAN: 100, Subnet: "10.64.0.0/24",
-		Nodes: []Node{node}, Users: []User{{Name: "alice", UID: 2000, Keys: []string{"k"}, Admin: true, Gone: true}}, Codes: []Code{code}, Rolls: []string{"base@1"},
+		Nodes: []Node{node}, Users: []User{{Name: "alice", UID: 2000, Keys: []string{"k"}, Admin: true, Gone: true}}, Codes: []Code{code}, Left: map[string]api.Identity{"ben": code.Person}, Rolls: []string{"base@1"},
 		Recipes: map[string]string{"frontend": "rec"}, Secrets: map[string][]byte{"munge/key": []byte("s")},
 		Conditions: []api.Condition{{Type: "degraded", Message: "m", Since: at}},
 		Phases:     []api.Phase{{Name: "images", Start: at, End: &at, Note: "n"}}, Modified: 9,

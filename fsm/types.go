@@ -188,10 +188,11 @@ type Reservation struct {
 	Subnet     string
 	Nodes      []Node
 	Users      []User
-	Codes      []Code            // of people who have no account yet
-	Rolls      []string          // resolved, name@version, in order
-	Recipes    map[string]string // appliance to recipe digest
-	Secrets    map[string][]byte // rolls.Secrets; once it has ended, the frontend's host key alone
+	Codes      []Code                  // of people who have no account yet
+	Left       map[string]api.Identity `json:",omitempty"` // whose the removed accounts were, if a list said it
+	Rolls      []string                // resolved, name@version, in order
+	Recipes    map[string]string       // appliance to recipe digest
+	Secrets    map[string][]byte       // rolls.Secrets; once it has ended, the frontend's host key alone
 	Conditions []api.Condition
 	Phases     []api.Phase
 	// Periods are the times in which the reservation ran, oldest first.

@@ -45,8 +45,8 @@ func (c *Control) CreateCodes(ctx context.Context, who caller.Caller, id string,
 		if err != nil {
 			return nil, err
 		}
-		cmd.New = append(cmd.New, fsm.Code{Account: a.Name, Admin: a.Admin, Hash: api.HashToken(text)})
-		out = append(out, api.KeyCode{Account: a.Name, Admin: a.Admin, Code: text, Expires: r.CodesEnd()})
+		cmd.New = append(cmd.New, fsm.Code{Account: a.Name, Admin: a.Admin, Person: a.Person, Hash: api.HashToken(text)})
+		out = append(out, api.KeyCode{Account: a.Name, Admin: a.Admin, Person: a.Person, Code: text, Expires: r.CodesEnd()})
 	}
 	if _, err := c.apply(ctx, cmd); err != nil {
 		return nil, problem(err)
@@ -90,7 +90,7 @@ func (c *Control) SetKey(ctx context.Context, code string, req api.KeyRequest) (
 	if !ok {
 		return nil, "", refuse(api.CodeConflict, "this one-time code was used just now", "log in; or ask the owner of the cluster for a new one")
 	}
-	u := api.User{Name: account, Keys: req.Keys, Admin: k.Admin}
+	u := api.User{Name: account, Keys: req.Keys, Admin: k.Admin, Person: k.Person}
 	made, err := c.addByCode(ctx, id, u)
 	if err == nil {
 		c.addToLaterDates(ctx, made, u)

@@ -76,10 +76,11 @@ var specFields = map[string][]setter{
 	"volumes.mount": optional(func(s *api.Spec) *[]api.VolumeMount { return &s.Volumes }, []api.VolumeMount{{Name: "a", Mount: "/a"}}, []api.VolumeMount{{Name: "a", Mount: "/gpfs/data"}}),
 	"expose":        optional(func(s *api.Spec) *[]string { return &s.Expose }, []string{"8080"}, []string{"443", "8080/tcp"}, []string{"8080", "443/tcp"}),
 
-	"users.name":  {leftOut, func(s *api.Spec) { s.Users = append(s.Users, bob) }, func(s *api.Spec) { s.Users = append([]api.User{bob}, s.Users...) }},
-	"users.keys":  values(func(s *api.Spec) *[]string { return &s.Users[0].Keys }, []string{controltest.Key}, []string{controltest.Key, secondKey}, []string{secondKey, controltest.Key}),
-	"users.admin": values(func(s *api.Spec) *bool { return &s.Users[0].Admin }, true, false),
-	"each":        optional(func(s *api.Spec) *[]api.User { return &s.Each }, []api.User{bob}),
+	"users.name":   {leftOut, func(s *api.Spec) { s.Users = append(s.Users, bob) }, func(s *api.Spec) { s.Users = append([]api.User{bob}, s.Users...) }},
+	"users.keys":   values(func(s *api.Spec) *[]string { return &s.Users[0].Keys }, []string{controltest.Key}, []string{controltest.Key, secondKey}, []string{secondKey, controltest.Key}),
+	"users.admin":  values(func(s *api.Spec) *bool { return &s.Users[0].Admin }, true, false),
+	"users.person": optional(func(s *api.Spec) *api.Identity { return &s.Users[0].Person }, api.Identity{Name: "Alice Adler", Mail: "alice@example.org"}, api.Identity{Login: "aa", Number: "7"}),
+	"each":         optional(func(s *api.Spec) *[]api.User { return &s.Each }, []api.User{bob}),
 
 	"atEnd.action":   optional(func(s *api.Spec) *string { return &made(&s.AtEnd).Action }, "release", "park"),
 	"atEnd.grace":    optional(func(s *api.Spec) *string { return &made(&s.AtEnd).Grace }, "0s", "1h", "60m"),

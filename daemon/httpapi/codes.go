@@ -28,7 +28,7 @@ func (s *Server) listCodes(ctx context.Context, in *FindIn) (*listOf[api.KeyCode
 	}
 	var out []api.KeyCode
 	for _, k := range r.Codes {
-		out = append(out, api.KeyCode{Account: k.Account, Admin: k.Admin, Expires: r.CodesEnd()})
+		out = append(out, api.KeyCode{Account: k.Account, Admin: k.Admin, Person: k.Person, Expires: r.CodesEnd()})
 	}
 	return listAt(v.Index(), out), nil
 }

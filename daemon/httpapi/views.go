@@ -41,7 +41,7 @@ func (s *shower) reservation(r fsm.Reservation) api.Reservation {
 		Conditions: r.Conditions, Start: r.Start, End: r.End, Provision: r.Provision, Created: r.Created,
 		Zone: r.Zone, Lead: api.FormatDuration(r.Lead), Held: r.Bound && r.Live(), Series: r.Series, ParkedUntil: timeOrNil(r.ParkedUntil),
 		ReadyAt: timeOrNil(r.ReadyAt), VLAN: r.VLAN, Subnet: r.Subnet, Phases: r.Phases,
-		Rolls: orEmpty(r.Rolls), Spec: r.Spec, Nodes: make([]api.Node, 0, len(r.Nodes)),
+		Rolls: orEmpty(r.Rolls), Spec: r.Spec, Removed: r.Removed(), Nodes: make([]api.Node, 0, len(r.Nodes)),
 	}
 	for _, n := range r.Nodes {
 		state, stopped := n.Shown()

@@ -121,7 +121,9 @@ func (s *Server) getVolume(ctx context.Context, in *FindVolumeIn) (*oneOf[api.Vo
 	if err != nil {
 		return nil, err
 	}
-	return &oneOf[api.Volume]{at(v.Index()), s.newShower(v).volume(d)}, nil
+	shown := s.newShower(v).volume(d)
+	shown.Homes, shown.HomesUnknown = v.Homes(d), !d.HomesKnown
+	return &oneOf[api.Volume]{at(v.Index()), shown}, nil
 }
 
 type changeVolumeIn struct {

@@ -31,7 +31,7 @@ func (w *changePlan) accounts() error {
 			continue
 		}
 		was := accountText(w.r.Spec.Users[i])
-		if now := accountText(u); now != was || !slices.Equal(u.Keys, w.r.Spec.Users[i].Keys) {
+		if now := accountText(u); now != was || u.Person != w.r.Spec.Users[i].Person || !slices.Equal(u.Keys, w.r.Spec.Users[i].Keys) {
 			w.fields = append(w.fields, api.FieldChange{Field: "users." + u.Name, From: was, To: now, How: api.HowInPlace, Note: "sessions that are open go on"})
 		}
 	}

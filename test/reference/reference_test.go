@@ -249,7 +249,7 @@ func (r *reference) rows(path string, t reflect.Type, change string) []row {
 		x := row{path: strings.TrimPrefix(path+"."+name, "."), change: at, of: t.Name() + "." + f.Name}
 		x.kind, x.nested = kindOf(f.Type)
 		x.meaning, x.fallback = cutDefault(text)
-		if x.fallback == "" && !strings.Contains(options, "omitempty") {
+		if x.fallback == "" && !strings.Contains(options, "omit") {
 			x.fallback = "required"
 		}
 		if x.meaning == "" {

@@ -15,5 +15,6 @@ users:
   - name: alice
     keys: [ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIFww42rnJFnxFvwLTcBP342e4VxcULtOxmbzAdazSWkf alice@studio]
     admin: true
+    person: {name: Alice Adler, login: alice, mail: alice@example.org, number: "4101"}
 atEnd: {action: park, grace: 10m, parkFor: 30d, warn: [1d, 1h]}
 notify: {webhook: "https://chat.example.org/hooks/1", mail: alice@example.org}

@@ -1,0 +1,130 @@
+package fsm
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"vcn/api"
+)
+
+// Homes go by the names of accounts, and outlive them: on the frontend, and on a data volume. The
+// state records whose each home is, so that a list of people does not give it to a namesake.
+
+// homesMax bounds the records of a data volume. Beyond it the oldest ones are forgotten.
+const homesMax = 5000
+
+// Removed returns the homes of the accounts that a reservation had and has no more.
+func (r *Reservation) Removed() []api.Home {
+	var out []api.Home
+	for _, u := range r.Users {
+		if u.Gone {
+			out = append(out, api.User{Name: u.Name, Keys: u.Keys, Admin: u.Admin, Person: r.Left[u.Name]}.Home())
+		}
+	}
+	return out
+}
+
+// leftAfter returns Left of a reservation whose accounts become those of a specification.
+func leftAfter(old *Reservation, spec api.Spec) map[string]api.Identity {
+	left := map[string]api.Identity{}
+	maps.Copy(left, old.Left)
+	for _, u := range old.Spec.Users {
+		if u.Person != (api.Identity{}) {
+			left[u.Name] = u.Person
+		}
+	}
+	for _, u := range spec.Users {
+		delete(left, u.Name)
+	}
+	if len(left) == 0 {
+		return nil
+	}
+	return left
+}
+
+// hasHomesOn reports whether a reservation mounts a data volume as its homes.
+func (r *Reservation) hasHomesOn(v *DataVolume) bool {
+	return r.Project == v.Project && slices.Contains(r.Spec.Volumes, api.VolumeMount{Name: v.Name, Mount: api.HomeMount})
+}
+
+// withHomesOf returns homes, with those of a reservation last. An account without a person does
+// not erase the person that its home had.
+func withHomesOf(homes []api.Home, r *Reservation) []api.Home {
+	add := r.Removed()
+	for _, u := range r.Spec.Users {
+		add = append(add, u.Home())
+	}
+	for _, k := range r.Codes {
+		add = append(add, api.Home{Account: k.Account, Admin: k.Admin, Person: k.Person})
+	}
+	return mergeHomes(homes, add)
+}
+
+func mergeHomes(homes, add []api.Home) []api.Home {
+	at := map[string]int{}
+	var fresh []api.Home
+	for _, h := range add {
+		if _, twice := at[h.Account]; !twice {
+			at[h.Account], fresh = len(fresh), append(fresh, h)
+		}
+	}
+	var out []api.Home
+	for _, h := range homes {
+		if i, again := at[h.Account]; again {
+			fresh[i].Person = cmp.Or(fresh[i].Person, h.Person)
+		} else {
+			out = append(out, h)
+		}
+	}
+	return append(out, fresh...)
+}
+
+// recordHomes notes on a data volume whose homes a reservation leaves on it.
+func (t *tx) recordHomes(v *DataVolume, r *Reservation) {
+	if t.rules <= 5 || !r.hasHomesOn(v) {
+		return
+	}
+	ran := *r
+	ran.Codes = nil // an unused code has made no home
+	v.Homes = withHomesOf(v.Homes, &ran)
+	if more := len(v.Homes) - homesMax; more > 0 {
+		v.Homes, v.HomesKnown = v.Homes[more:], false
+	}
+}
+
+// firstHomes gives a new data volume its records: none, or those of the volume that it copies.
+func (t *tx) firstHomes(v *DataVolume) {
+	if t.rules <= 5 {
+		return
+	}
+	v.HomesKnown = true
+	if from, ok := first[DataVolume](t.reader, tabDataVolumes, "id", key(v.From)); ok && v.From != "" {
+		v.Homes, v.HomesKnown = from.Homes, from.HomesKnown
+	}
+}
+
+// Homes returns the homes that a data volume has, and those that live reservations will make on it.
+// Reservations that ended before the volume kept records count as long as the state has them.
+func (v *View) Homes(d DataVolume) []api.Home {
+	var ended, live []*Reservation
+	for r := range v.EachReservation() {
+		switch {
+		case !r.hasHomesOn(&d) || r.Created.Before(d.Created):
+		case r.Live():
+			live = append(live, r)
+		case !d.HomesKnown && (!r.ReadyAt.IsZero() || len(r.Periods) > 0):
+			ended = append(ended, r)
+		}
+	}
+	slices.SortStableFunc(ended, func(a, b *Reservation) int { return a.Closed.Compare(b.Closed) })
+	var homes []api.Home
+	for _, r := range ended {
+		homes = withHomesOf(homes, r)
+	}
+	homes = mergeHomes(homes, d.Homes)
+	for _, r := range live {
+		homes = withHomesOf(homes, r)
+	}
+	return homes
+}

@@ -223,7 +223,7 @@ func jobLine(id, state string, restarts int, limit string, end time.Time) string
 // has lowered, and two that asked for a limit.
 func slot(t *testing.T, end time.Time) *shell {
 	s := newShell(t)
-	s.write("etc/slurm/slurm.conf", "PartitionName=all Nodes=ALL Default=YES MaxTime=INFINITE State=UP\n")
+	s.write("etc/slurm/slurm.conf", builtinText(t, "slurm/slurm.conf"))
 	s.write("etc/slurm/slot-end", fmt.Sprintln(end.Unix()))
 	s.write("var/lib/vcn/x", "")
 	s.write("run/vcn-slurmctld/x", "")
@@ -260,8 +260,32 @@ func TestJobsMayRunUntilTheSlotEnds(t *testing.T) {
 	s.write("etc/slurm/slot-end", fmt.Sprintln(time.Now().Add(-time.Hour).Unix()))
 	s.jobs()
 	run("update PartitionName=all MaxTime=1\n")
-	s.write("etc/slurm/slurm.conf", "PartitionName=all Nodes=ALL Default=YES MaxTime=60 State=UP\n")
+	const include = "Include /etc/slurm/slot.conf\n"
+	s.write("etc/slurm/slurm.conf", include+"PartitionName=all Nodes=ALL Default=YES MaxTime=60 State=UP\n")
 	run("") // the owner's own limit
+	s.write("etc/slurm/slurm.conf", include+"PartitionName=long # MaxTime=9\nPartitionName=DEFAULT maxtime=5\nPartitionName=short\n")
+	run("update PartitionName=long MaxTime=1\n")
+}
+
+func builtinText(t *testing.T, name string) string {
+	t.Helper()
+	b, err := builtinFS.ReadFile("builtin/" + name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(b)
+}
+
+func TestControllerKnowsTheTimeLimitFromItsStart(t *testing.T) {
+	s := slot(t, time.Now().Add(40*time.Minute+30*time.Second))
+	s.write("etc/slurm/slot.conf", "PartitionName=DEFAULT MaxTime=900\n") // of an earlier slot
+	_, rest, _ := strings.Cut(builtinText(t, "slurm/slurmctld.conf"), "ExecStartPre=+/usr/lib/vcn/")
+	line, _, _ := strings.Cut(rest, "\n")
+	program, argument, _ := strings.Cut(line, " ")
+	if _, code := s.run(nil, "builtin/slurm/"+program, argument); code != 0 || s.updates() != "" {
+		t.Errorf("exit code %d after %q, and no controller runs yet", code, s.updates())
+	}
+	s.want("etc/slurm/slot.conf", "PartitionName=DEFAULT MaxTime=40\n")
 }
 
 func TestJobsThatAskedForNoLimitGetTheRestOfTheSlotWhenTheyRunAgain(t *testing.T) {

@@ -57,7 +57,7 @@ func TestBlueprintsAreValidWithEachOfTheirOptions(t *testing.T) {
 			continue
 		}
 		spec.Users = somebody
-		if errs := spec.Defaults().Validate(); len(errs) > 0 || len(spec.Volumes) != 1 {
+		if errs := spec.Defaults().Validate(); len(errs) > 0 || len(spec.Volumes) == 0 {
 			t.Errorf("%s: %v, volumes %v", b.Name, errs, spec.Volumes)
 		}
 	}

@@ -8,5 +8,6 @@ rolls: [slurm, accounting, openmpi, devel, modules]
 
 # To have one of these, remove its "#":
 #packages: [ffmpeg]                          # more of Debian's software, on every node
+#home: {volume: homes}                       # for long work: homes that outlive new software; first: vcnctl volume create homes --size 50GiB
 #volumes: [{name: results, mount: /data}]    # files that outlive the cluster; first: vcnctl volume create results --size 50GiB
 #atEnd: {action: park}                       # keep the disks at the end; later: vcnctl resume farm --for 8h

@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -181,6 +182,10 @@ func TestImageIsWholeAndHoldsNoSecret(t *testing.T) {
 		}
 		if out, err := exec.CommandContext(ctx, "e2fsck", "-fn", im.Root).CombinedOutput(); err != nil {
 			t.Errorf("%s: e2fsck: %v\n%s", app, err, out)
+		}
+		out, _ = exec.CommandContext(ctx, "debugfs", "-R", "cat /etc/group", im.Root).Output()
+		if !regexp.MustCompile(`(?m)^` + reserveGroup + `:.*\bslurm\b`).Match(out) {
+			t.Errorf("%s: slurm cannot use the reserved blocks:\n%s", app, out)
 		}
 		if im.Manifest.Users["munge"].UID == 0 || im.Manifest.Packages["slurm-client"] == "" {
 			t.Errorf("%s: manifest %+v", app, im.Manifest)

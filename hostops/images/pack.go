@@ -123,16 +123,30 @@ const mkfsScript = `used=$(du -sxm "$ROOT" | cut -f1)
 mb=$SIZE_MB
 if [ $((used * 4)) -gt $((mb * 3)) ]; then mb=$(((used * 2 / 1024 + 1) * 1024)); fi
 features=has_journal,ext_attr,resize_inode,dir_index,filetype,extent,64bit,flex_bg,sparse_super,large_file,huge_file,dir_nlink,extra_isize,metadata_csum
-mke2fs -q -F -t ext4 -L vcn-root -U "$UUID" -b 4096 -I 256 -J size=16 -m 0 -O "none,$features" \
+mke2fs -q -F -t ext4 -L vcn-root -U "$UUID" -b 4096 -I 256 -J size=16 -m "$RESERVED_PERCENT" -O "none,$features" \
 	-E hash_seed="$UUID" -d "$ROOT" "$OUT/root.img" "${mb}M"
+[ "$RESERVED_PERCENT" = 0 ] || tune2fs -g "$RESERVED_GID" "$OUT/root.img" >/dev/null
 sync "$OUT/root.img" "$OUT/kernel"
 `
 
+// An image with the group reserveGroup keeps reservedPercent of its blocks for root and for this
+// group. When the file system grows, the kernel rounds the share down: it adds 1% of the new blocks.
+const (
+	reserveGroup    = "vcn-reserve"
+	reservedPercent = 2
+)
+
 func (b *builder) rootDisk(ctx context.Context) error {
 	b.say("packing the root disk")
+	percent := 0
+	gid, ok := b.man.Groups[reserveGroup]
+	if ok {
+		percent = reservedPercent
+	}
 	_, err := b.tree.merged(ctx, step{name: "pack the root disk", script: mkfsScript, env: []string{
 		"OUT=" + b.out, "UUID=" + digestUUID(b.lock.Digest()),
 		"SIZE_MB=" + strconv.FormatInt(b.store.cfg.DiskBytes>>20, 10),
+		"RESERVED_PERCENT=" + strconv.Itoa(percent), "RESERVED_GID=" + strconv.Itoa(gid),
 		"MKE2FS_CONFIG=/dev/null",
 	}})
 	return err

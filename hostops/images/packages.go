@@ -136,6 +136,32 @@ rm -rf man/* info/* locale/*
 find doc -mindepth 2 ! -type d ! -name copyright -delete
 `
 
+// manualsHook takes the place of leanHook in a tree with man-db. It keeps English manual
+// pages, and documentation other than change logs.
+const manualsHook = `set -eu
+cat >>"$1/etc/dpkg/dpkg.cfg.d/99mmdebstrap" <<'EOF'
+path-exclude=/usr/share/man/*
+path-include=/usr/share/man/man[0-9]*
+path-exclude=/usr/share/info/*
+path-exclude=/usr/share/locale/*
+path-exclude=/usr/share/doc/*/changelog*
+path-exclude=/usr/share/doc/*/NEWS*
+EOF
+cd "$1/usr/share"
+rm -rf info/* locale/*
+find man -mindepth 1 -maxdepth 1 ! -name 'man[0-9]*' -exec rm -rf {} +
+find doc -mindepth 2 ! -type d '(' -name 'changelog*' -o -name 'NEWS*' ')' -delete
+`
+
+// pruneHook returns the hook for a base tree of these packages. The packages alone decide, because
+// they name the tree in the cache, and so that rolls of earlier releases keep their images.
+func pruneHook(packages []string) string {
+	if slices.Contains(packages, "man-db") {
+		return manualsHook
+	}
+	return leanHook
+}
+
 // baseTree makes the tree of the first roll's packages, or takes it from the
 // cache, and lays this build's overlay on it.
 func (b *builder) baseTree(ctx context.Context) (err error) {
@@ -173,7 +199,7 @@ func (b *builder) makeBase(ctx context.Context, dir string) error {
 	}
 	tmp := filepath.Join(b.work, "base")
 	_, err := step{name: "make the base tree", script: baseScript, env: []string{
-		"CONF=" + conf, "PACKAGES=" + strings.Join(names, ","), "RELEASE=" + b.release, "TREE=" + tmp, "REPO=" + b.repo(), "LEAN=" + leanHook,
+		"CONF=" + conf, "PACKAGES=" + strings.Join(names, ","), "RELEASE=" + b.release, "TREE=" + tmp, "REPO=" + b.repo(), "LEAN=" + pruneHook(names),
 	}}.run(ctx)
 	if err != nil {
 		return err

@@ -86,10 +86,11 @@ func (l *life) growAndShrink(t *testing.T) {
 	exactly(t, l.alpha)
 }
 
-// requeued has the job that ran when alpha was parked run again, from its beginning.
+// requeued has the job that ran when alpha was parked run again, from its beginning. The
+// output of its first run stays.
 func (l *life) requeued(t *testing.T) {
-	const script = `for i in $(seq 240); do test $(wc -l <~/runs) -gt 1 && break; sleep 1; done
-sed 's/^compute-[0-9]* *//' ~/runs | head -n 2; squeue -h -t R | wc -l
+	const script = `for i in $(seq 240); do grep -q '^compute-[0-9]* 1' ~/runs && break; sleep 1; done
+sed -n 's/^compute-[0-9]* *//p' ~/runs | head -n 2; squeue -h -t R | wc -l
 `
 	if s := l.run(t, convergeMax, "alpha", api.FrontendName, script); s != "\n1\n0\n" {
 		t.Errorf("the job has run as %q, want twice", s)
@@ -156,7 +157,7 @@ func (r *running) good(t *testing.T) {
 const (
 	ownerLeaves = `echo kept >~/kept
 sbatch --parsable --hold -o held --wrap hostname >~/job
-sbatch -o /dev/null --wrap 'echo $(hostname) $SLURM_RESTART_COUNT >>~/runs; [ -n "$SLURM_RESTART_COUNT" ] || sleep 900'
+sbatch -o runs --wrap 'echo $(hostname) $SLURM_RESTART_COUNT; [ -n "$SLURM_RESTART_COUNT" ] || sleep 900'
 for i in $(seq 120); do test -s ~/runs && break; sleep 0.5; done
 sudo sh -c 'echo mine >/etc/mine; echo "# mine" >>/etc/slurm/slurm.conf; echo "# mine" >>/etc/exports
 echo "# mine" >>/etc/ssh/authorized_keys.d/alice; usermod -s /bin/sh alice; sync'

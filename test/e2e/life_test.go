@@ -83,6 +83,7 @@ func TestLife(t *testing.T) {
 	step("the second cluster ends by itself", l.betaEnds)
 	step("a host is lost, and its worker runs elsewhere with its disk", l.hostLost)
 	step("nodes are what their rolls promise", l.promised)
+	step("people's habits work, and a full home does not stop the scheduler", l.habits)
 	step("the results of an array job are copied out", func(t *testing.T) { renderFrames(t, l.login, "alpha") })
 	step("people type at the consoles of nodes", l.console)
 	step("one can work in a browser by keyboard alone", l.keyboard)

@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -45,6 +46,39 @@ func (l *life) promised(t *testing.T) {
 	script := "worker() { " + l.ssh() + ` -n compute-0 "$@"; }` + "\n" + promised
 	if got := l.run(t, convergeMax, "alpha", api.FrontendName, script); got != promisedSays {
 		t.Errorf("alpha says:\n%swant:\n%s", got, promisedSays)
+	}
+}
+
+// What people expect of any cluster, and what it prints. The test's login has sent a Mac's locale.
+const (
+	habits = `locale charmap; perl -e 1 2>&1
+echo $(command -v rsync xauth) $(man -w sbatch)
+for size in -N40 -c8; do sbatch -H -J large -o /dev/null $size --wrap true 2>&1 >/dev/null | cut -d: -f2; done
+scancel -n large
+`
+	habitsSay = `UTF-8
+/usr/bin/rsync /usr/bin/xauth /usr/share/man/man1/sbatch.1.gz
+ this job waits until the cluster grows
+ this job cannot start
+`
+	// fullHome fills the disk from a worker. The file takes no room on the host, because it is never written.
+	fullHome = `trap 'rm -f big' EXIT
+worker 'fallocate -l 10G big' 2>/dev/null
+echo free: $(df --output=avail / | tail -1) kept: $(($(stat -f -c %f /) > 15000))
+sbatch -H -J full -o /dev/null --wrap true | cut -d ' ' -f 1; scancel -n full
+`
+	fullHomeSays = "free: 0 kept: 1\nSubmitted\n"
+)
+
+func (l *life) habits(t *testing.T) {
+	cmd := l.anew().shell(bounded(t, convergeMax), "alpha", api.FrontendName, habits)
+	cmd.Args = slices.Insert(cmd.Args, 3, "-o", "SetEnv=LC_CTYPE=UTF-8 LC_ALL=de_DE.UTF-8")
+	if got, err := cmd.CombinedOutput(); string(got) != habitsSay {
+		t.Errorf("alpha says (%v):\n%swant:\n%s", err, got, habitsSay)
+	}
+	script := "worker() { " + l.ssh() + ` -n compute-0 "$@"; }` + "\n" + fullHome
+	if got := l.run(t, convergeMax, "alpha", api.FrontendName, script); got != fullHomeSays {
+		t.Errorf("with a full home alpha says:\n%swant:\n%s", got, fullHomeSays)
 	}
 }
 

@@ -44,7 +44,7 @@ const (
 	// farmComputes compiles a program and runs it on all workers.
 	farmComputes = `set -e
 mpicc -O2 -o hello hello.c
-srun --mpi=pmix -N2 ./hello </dev/null | sort
+srun -N2 ./hello </dev/null | sort
 `
 	farmComputesSays = "rank 0 of 2 on compute-0\nrank 1 of 2 on compute-1\n"
 	// farmRecords counts the jobs so far. One of them ran before the frontend was ready.

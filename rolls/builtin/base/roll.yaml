@@ -17,17 +17,20 @@ apply:
       - kmod
       - less
       - linux-image-cloud-amd64
+      - man-db
       - netbase
       - nftables
       - openssh-client
       - openssh-server
       - procps
       - qemu-guest-agent
+      - rsync
       - sudo
       - systemd-sysv
       - tiny-initramfs
       - udev
       - vim-tiny
+      - xauth
     files:
       - {path: /etc/ssh/sshd_config.d/vcn.conf, source: sshd.conf}
       - {path: /etc/ssh/ssh_config.d/vcn.conf, source: ssh.conf}
@@ -60,7 +63,7 @@ apply:
     enable: [vcn-firstrun.service, vcn-ready.service, vcn-late.path, vcn-late.timer, vcn-console.timer]
     # The agent's own unit waits for a udev that comes late; vcn-ready runs it.
     disable: [qemu-guest-agent.service]
-    scripts: [trim.sh]
+    scripts: [trim.sh, locale.sh, reserve.sh]
     # Mostly somebody listens on port 22; if not, the owner may have chosen another.
     ready: ["grep -q ':0016 0*:0000 0A' /proc/net/tcp /proc/net/tcp6 || systemctl -q is-active ssh.service ssh.socket"]
   frontend:

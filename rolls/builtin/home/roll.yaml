@@ -1,5 +1,5 @@
 name: home
-version: "1.1"
+version: "1.2"
 description: the users' homes and the data volumes, on the frontend, shared by NFSv4
 requires: [base, users]
 apply:

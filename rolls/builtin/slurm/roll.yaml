@@ -10,6 +10,7 @@ apply:
     files:
       - {path: /etc/slurm, dir: true}
       - {path: /etc/slurm/accounting.conf, source: accounting.conf}
+      - {path: /etc/slurm/slot.conf, source: slot.conf}
       - {path: /var/log/slurm, dir: true, owner: "slurm:slurm"}
       - {path: /etc/systemd/system/munge.service.d/vcn.conf, source: munge.conf}
       - {path: /usr/lib/vcn/slurm-listens, source: slurm-listens, mode: "0755"}

@@ -1,0 +1,45 @@
+name: home
+version: "1.1"
+description: the users' homes and the data volumes, on the frontend, shared by NFSv4
+requires: [base, users]
+apply:
+  "*":
+    packages: [nfs-common]
+    seed:
+      - {path: /etc/vcn/volumes, source: volumes.list}
+    # NFSv4 needs none of the helpers of its ancestors.
+    disable:
+      - auth-rpcgss-module.service
+      - nfs-blkmap.service
+      - nfs-client.target
+      - rpc-gssd.service
+      - rpc-statd-notify.service
+      - rpc-statd.service
+      - rpc-svcgssd.service
+      - rpc_pipefs.target
+      - rpcbind.service
+      - rpcbind.socket
+      - run-rpc_pipefs.mount
+      - var-lib-nfs-rpc_pipefs.mount
+  frontend:
+    packages: [nfs-kernel-server]
+    files:
+      - {path: /etc/systemd/system/vcn-volumes.service, source: vcn-volumes.service}
+      - {path: /usr/lib/vcn/volumes, source: volumes, mode: "0755"}
+      - {path: /etc/nfs.conf.d/vcn.conf, source: nfs.conf}
+      - {path: /etc/systemd/system/nfsdcld.service, source: nfsdcld.service}
+    seed:
+      - {path: /etc/exports, source: exports}
+      - {path: /etc/systemd/system/nfs-server.service.d/vcn.conf, source: nfs-server.conf}
+    enable: [vcn-volumes.service, nfs-server.service]
+    disable: [fsidd.service, nfs-idmapd.service]
+    ready: ["{{if .Mounts}}/usr/lib/vcn/volumes ready && {{end}}read -r threads </proc/fs/nfsd/threads && [ $threads -gt 0 ]"]
+  worker: &client
+    files:
+      - {path: /etc/systemd/system/vcn-home.service, source: vcn-home.service}
+      - {path: /usr/lib/vcn/mount-home, source: mount-home, mode: "0755"}
+    enable: [vcn-home.service]
+    # systemd waits for the mount, so that nothing has to ask again and again.
+    ready: [systemctl start vcn-home.service]
+  login: *client
+  data: *client

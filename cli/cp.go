@@ -24,22 +24,26 @@ func (a *app) cpCommand() *cobra.Command {
 	var own passedOn
 	c := &cobra.Command{
 		Use: "cp SRC... DST", Short: "Copy files into a cluster, or out of it",
-		Long: `Copies files and whole directories to or from a cluster, by the system's scp (or the
-program in VCN_SCP). One side is here. The other is CLUSTER:PATH on the frontend, or
-CLUSTER/NODE:PATH on a worker; both take USER@ before them. A PATH without a leading
-slash is below the account's home, which all nodes share. A file here that has a colon
-in its name is written ./NAME.
+		Long: `Copies files and whole directories to or from a cluster, through the system's ssh.
+One side is here. The other is CLUSTER:PATH on the frontend, or CLUSTER/NODE:PATH on a
+worker; both take USER@ before them. A PATH without a leading slash is below the
+account's home, which all nodes share. A file here that has a colon in its name is
+written ./NAME.
 
-The host key is the one that the API tells, so nothing is asked. scp shows its progress
-at a terminal. Its own options are passed on, such as -p, -C, -q, -l and -F. Exits with
-scp's exit code.`,
+Links inside a directory are copied as links. A link that is named as SRC is followed.
+A copy to this machine writes through no link below DST. Whatever cannot be copied is
+named, and the exit code is 1 then; it is 255 if ssh fails.
+
+The host key is the one that the API tells, so nothing is asked. A terminal shows the
+progress. The options are those of scp, such as -p, -C, -q, -l and -F. If VCN_SCP names
+an scp, that program copies instead, and treats links in its own way.`,
 		Example: examples("A directory, to the home", "vcnctl cp project mine:", "Results back to here", "vcnctl cp mine:project/out.csv 'mine:logs/*.txt' .",
 			"The log of a worker", "vcnctl cp mine/compute-0:/var/log/dpkg.log .", "As somebody else, with another key", "vcnctl cp -i ~/.ssh/bob data.tar bob@mine:/tmp/"),
 		Args: atLeast(2, "one SRC or more, and a DST"),
 		RunE: a.run(func(ctx context.Context, args []string) error { return a.cp(ctx, args, user, identity, own) }),
 	}
 	c.Flags().StringVar(&user, "user", "", "account in the cluster (default: the specification's first user)")
-	c.Flags().StringVarP(&identity, "identity", "i", "", "file of the private key, for scp -i")
+	c.Flags().StringVarP(&identity, "identity", "i", "", "file of the private key, for ssh -i")
 	own.register(a, c, scpSwitches, scpValues)
 	return c
 }
@@ -79,10 +83,6 @@ func (a *app) cp(ctx context.Context, args []string, user, identity string, own 
 	if err != nil {
 		return err
 	}
-	program, err := a.program("VCN_SCP", "scp")
-	if err != nil {
-		return &api.Problem{Status: 500, Code: api.CodeInternal, Detail: "there is no scp on this machine: " + err.Error(), Next: "Install it: apt install openssh-client"}
-	}
 	ssh, err := a.program("VCN_SSH", "ssh")
 	if err != nil {
 		return &api.Problem{Status: 500, Code: api.CodeInternal, Detail: "there is no ssh on this machine: " + err.Error(), Next: "Install it: apt install openssh-client"}
@@ -92,6 +92,13 @@ func (a *app) cp(ctx context.Context, args []string, user, identity string, own 
 		return err
 	}
 	defer os.RemoveAll(dir)
+	if a.getenv("VCN_SCP") == "" {
+		return a.copyTrees(ctx, ssh, d, sides, own)
+	}
+	program, err := a.program("VCN_SCP", "scp")
+	if err != nil {
+		return usage("the scp in VCN_SCP is not on this machine: "+oneLine(err.Error()), "Unset VCN_SCP: vcnctl copies without it")
+	}
 	run := append([]string{"-r", "-S", ssh}, d.options(ssh, own)...)
 	run = append(append(run, d.account("-o", "User=")...), "--")
 	for _, s := range sides {

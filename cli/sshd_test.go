@@ -5,6 +5,7 @@ import (
 	"crypto/ed25519"
 	"crypto/rand"
 	"encoding/pem"
+	"errors"
 	"fmt"
 	"net"
 	"os"
@@ -12,6 +13,7 @@ import (
 	"os/user"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -34,7 +36,7 @@ func newSSHCluster(t *testing.T) *sshCluster {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c.key, c.conf = filepath.Join(c.dir, "id"), filepath.Join(c.dir, "conf")
+	c.key, c.conf = filepath.Join(c.dir, "my 100% %d key"), filepath.Join(c.dir, "conf")
 	public := newSSHKey(t, c.key)
 	port := freePort(t)
 	write(t, c.conf, fmt.Sprintf("Host *\n  Port %d\n  BatchMode yes\n  IdentitiesOnly yes\n", port))
@@ -222,6 +224,31 @@ func TestCopiesGoBothWaysWithDirectories(t *testing.T) {
 	if stderr := cp(1, "mine:"+there+"/nosuch", back); !strings.Contains(stderr, "No such file or directory") {
 		t.Errorf("a missing path there: %s", stderr)
 	}
+}
+
+func TestCopiesKeepLinksBothWays(t *testing.T) {
+	c := newSSHCluster(t)
+	venv, there, back := filepath.Join(t.TempDir(), "venv"), t.TempDir(), t.TempDir()
+	err := errors.Join(os.MkdirAll(venv+"/lib", 0o755), os.Symlink("lib", venv+"/lib64"), os.Symlink("/usr/bin/python3", venv+"/python"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, args := range [][]string{{venv, "mine:" + there}, {"mine:" + there + "/venv", back}} {
+		_, stderr := c.run(t, 0, append([]string{"cp", "-i", c.key, "-F", c.conf, "-rpC", "-l", "80000"}, args...)...)
+		if !strings.Contains(stderr, "1, such as ") || !strings.Contains(stderr, "/venv/python -> /usr/bin/python3") {
+			t.Errorf("cp %s does not name the link that leaves the copy: %s", args, stderr)
+		}
+	}
+	if to, err := os.Readlink(back + "/venv/lib64"); to != "lib" {
+		t.Errorf("lib64 came back as a link to %q: %v", to, err)
+	}
+	if err := syscall.Mkfifo(venv+"/pipe", 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if _, stderr := c.run(t, 1, "cp", "-i", c.key, "-F", c.conf, venv, "mine:"+there); !strings.Contains(stderr, "not copied: "+venv+"/pipe") {
+		t.Errorf("a pipe is left out in silence: %s", stderr)
+	}
+	c.run(t, 255, "cp", "-F", c.conf, venv, "mine:"+there) // without the key
 }
 
 func TestSSHFindsClustersByNameAndTheUsersSettingsStay(t *testing.T) {

@@ -133,7 +133,9 @@ func (d *door) account(before ...string) (args []string) {
 		before[len(before)-1] += d.user
 		args = append(args, before...)
 	}
-	if d.identity != "" {
+	if strings.Contains(d.identity, "%") { // -i looks for the path as it is, and then replaces each %
+		args = append(args, "-o", "IdentityFile="+sshQuote(d.identity))
+	} else if d.identity != "" {
 		args = append(args, "-i", d.identity)
 	}
 	return args

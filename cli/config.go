@@ -17,6 +17,7 @@ import (
 
 	"vcn/api"
 	"vcn/api/client"
+	"vcn/cli/proxy"
 	"vcn/internal/durable"
 )
 
@@ -198,7 +199,7 @@ func (a *app) access(ctx context.Context) (x access, err error) {
 			return x, &api.Problem{Status: 421, Code: api.CodeWrongCluster,
 				Detail: fmt.Sprintf("the token is of another cluster of hosts than the context %q", saved.Name)}
 		}
-		if ca, err = fetchAnyCA(ctx, hosts, token.CAFingerprint); err != nil {
+		if ca, err = a.fetchAnyCA(ctx, hosts, token.CAFingerprint); err != nil {
 			return x, err
 		}
 	}
@@ -206,9 +207,13 @@ func (a *app) access(ctx context.Context) (x access, err error) {
 }
 
 func (a *app) newClient(hosts []string, ca []byte, token string) (*client.Client, error) {
+	dial, err := a.dial()
+	if err != nil {
+		return nil, err
+	}
 	var mu sync.Mutex
 	told := map[string]bool{}
-	return client.New(client.Config{Hosts: hosts, CA: ca, Token: token, OnRetry: func(host string, err error) {
+	return client.New(client.Config{Hosts: hosts, CA: ca, Token: token, Dial: dial, OnRetry: func(host string, err error) {
 		mu.Lock()
 		defer mu.Unlock()
 		if !told[host] && !(len(hosts) == 1 && errors.Is(err, client.ErrWrongCluster)) {
@@ -248,14 +253,22 @@ func (a *app) contextInUse(optional bool) (savedContext, error) {
 }
 
 // fetchAnyCA gets the CA from the first host that can be reached.
-func fetchAnyCA(ctx context.Context, hosts []string, fingerprint string) (ca []byte, err error) {
-	for _, h := range hosts {
-		ca, err = client.FetchCA(ctx, h, fingerprint)
-		if err == nil || ctx.Err() != nil || !errors.Is(err, client.ErrUnavailable) {
-			return ca, err
-		}
+func (a *app) fetchAnyCA(ctx context.Context, hosts []string, fingerprint string) ([]byte, error) {
+	dial, err := a.dial()
+	if err != nil {
+		return nil, err
 	}
-	return nil, err
+	return client.FetchAnyCA(ctx, dial, hosts, fingerprint)
+}
+
+// dial returns the way to the hosts through the environment's proxy; nil without one.
+func (a *app) dial() (client.Dial, error) {
+	dial, err := proxy.FromEnvironment(a.getenv)
+	var field api.FieldError
+	if errors.As(err, &field) {
+		return nil, usage("the proxy cannot be used", "Correct the variable, or unset it", field)
+	}
+	return dial, err
 }
 
 func pemFingerprint(b []byte) string {

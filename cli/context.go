@@ -81,7 +81,7 @@ func (a *app) contextAdd(ctx context.Context, name string, replace, use bool) er
 		}
 	}
 	done := a.patience("the host's certificate")
-	ca, err := fetchAnyCA(ctx, hosts, token.CAFingerprint)
+	ca, err := a.fetchAnyCA(ctx, hosts, token.CAFingerprint)
 	done()
 	if err != nil {
 		return err

@@ -12,6 +12,7 @@ import (
 
 	"vcn/api"
 	"vcn/api/client"
+	"vcn/cli/proxy"
 )
 
 // exitError ends the command with a code and no message of its own: what there
@@ -79,6 +80,9 @@ func (a *app) problemOf(err error) *api.Problem {
 		p = &api.Problem{Status: 421, Code: api.CodeWrongCluster, Detail: err.Error()}
 	case errors.Is(err, client.ErrUnavailable):
 		p = &api.Problem{Status: 503, Code: api.CodeUnavailable, Detail: err.Error()}
+		if through := new(proxy.Error); errors.As(err, &through) {
+			p.Next = "To reach the hosts without the proxy, add their addresses to NO_PROXY."
+		}
 	default:
 		p = &api.Problem{Status: 500, Code: api.CodeInternal, Detail: err.Error()}
 	}

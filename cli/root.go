@@ -44,6 +44,7 @@ on with the next.
 
 Settings come from flags, then VCN_CONFIG, VCN_HOST (several with commas) and
 VCN_TOKEN, then the context in use (see: vcnctl context --help).
+Requests go through the proxy in HTTPS_PROXY, except to the hosts in NO_PROXY.
 
 Times are shown and read in your time zone: that of TZ, or this machine's.
 

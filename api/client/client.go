@@ -11,7 +11,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -66,6 +65,9 @@ type Config struct {
 	// Transport, if not nil, carries the requests instead of connections to the hosts.
 	// Nothing is pinned then, and CA is not read.
 	Transport http.RoundTripper
+	// Dial, if not nil, opens the connections to the hosts, such as through a proxy. Without it
+	// hosts are dialled directly, whatever the environment says.
+	Dial Dial
 }
 
 // Client is safe for concurrent use. Close it when done.
@@ -75,6 +77,8 @@ type Client struct {
 	retryFor time.Duration
 	onRetry  func(string, error)
 	http     *http.Client
+	dial     Dial
+	tls      *tls.Config  // nil with a Transport of the caller's
 	current  atomic.Int64 // index into hosts of the one that answered last
 }
 
@@ -100,7 +104,8 @@ func New(cfg Config) (*Client, error) {
 		if !pool.AppendCertsFromPEM(cfg.CA) {
 			return nil, errors.New("make client: no CA certificate in PEM given to pin")
 		}
-		transport = connections(pool)
+		c.dial, c.tls = cfg.Dial, pinned(pool)
+		transport = connections(cfg.Dial, pool)
 	}
 	c.http = &http.Client{
 		Transport:     transport,
@@ -110,9 +115,9 @@ func New(cfg Config) (*Client, error) {
 }
 
 // connections makes connections to hosts whose certificates a CA in pool has signed.
-func connections(pool *x509.CertPool) *http.Transport {
+func connections(dial Dial, pool *x509.CertPool) *http.Transport {
 	return &http.Transport{
-		DialContext:         (&net.Dialer{Timeout: dialTimeout}).DialContext,
+		DialContext:         dial.orDirect(),
 		TLSClientConfig:     pinned(pool),
 		TLSHandshakeTimeout: 2 * dialTimeout,
 		ForceAttemptHTTP2:   true,
@@ -184,9 +189,7 @@ func (c *Client) do(ctx context.Context, k call) (http.Header, error) {
 	for {
 		round := failures{}
 		for range c.hosts {
-			i := c.current.Load()
-			host := c.hosts[i]
-			header, err := c.attempt(ctx, host, k, body)
+			i, header, err := c.attemptNearest(ctx, k, body)
 			if err == nil || ctx.Err() != nil {
 				return header, errOrCause(ctx, err)
 			}
@@ -195,7 +198,7 @@ func (c *Client) do(ctx context.Context, k call) (http.Header, error) {
 				return nil, err
 			}
 			if c.onRetry != nil {
-				c.onRetry(host, err)
+				c.onRetry(c.hosts[i], err)
 			}
 			// Only move on if no other call has done so meanwhile.
 			c.current.CompareAndSwap(i, (i+1)%int64(len(c.hosts)))

@@ -7,10 +7,10 @@ import (
 	"crypto/x509"
 	"encoding/hex"
 	"encoding/pem"
+	"errors"
 	"fmt"
-	"net"
-	"net/url"
 	"strings"
+	"sync"
 	"time"
 )
 
@@ -30,29 +30,56 @@ func Fingerprint(c *x509.Certificate) string {
 // only once the CA is pinned. A server that shows another CA is
 // ErrWrongCluster.
 func FetchCA(ctx context.Context, addr, fingerprint string) ([]byte, error) {
-	base, err := NormalizeHost(addr)
-	if err != nil {
-		return nil, fmt.Errorf("fetch CA: %w", err)
+	return fetchCA(ctx, nil, addr, fingerprint)
+}
+
+// FetchAnyCA is FetchCA from the first of several hosts that can be reached. A host that is
+// silent does not hold up the others. dial is as in Config.
+func FetchAnyCA(ctx context.Context, dial Dial, addrs []string, fingerprint string) ([]byte, error) {
+	type result struct {
+		ca  []byte
+		err error
 	}
-	u, err := url.Parse(base)
+	var fetching sync.WaitGroup
+	defer fetching.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	results := make(chan result, len(addrs))
+	last := result{err: fmt.Errorf("fetch CA: %w: no address is given", ErrUnavailable)}
+	for started, ended := 0, 0; ended < len(addrs); {
+		var next <-chan time.Time
+		if started < len(addrs) {
+			addr := addrs[started]
+			fetching.Go(func() {
+				ca, err := fetchCA(ctx, dial, addr, fingerprint)
+				results <- result{ca, err}
+			})
+			started, next = started+1, time.After(headStart)
+		}
+		select {
+		case <-next:
+		case last = <-results:
+			if ended++; !errors.Is(last.err, ErrUnavailable) {
+				return last.ca, last.err
+			}
+		}
+	}
+	return nil, last.err
+}
+
+func fetchCA(ctx context.Context, dial Dial, addr, fingerprint string) ([]byte, error) {
+	base, err := NormalizeHost(addr)
 	if err != nil {
 		return nil, fmt.Errorf("fetch CA: %w", err)
 	}
 	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
 	defer cancel()
-	d := tls.Dialer{
-		NetDialer: &net.Dialer{Timeout: dialTimeout},
-		// Trust is decided below, by fingerprint.
-		Config: &tls.Config{MinVersion: tls.VersionTLS13, InsecureSkipVerify: true, ServerName: u.Hostname(),
-			NextProtos: []string{"h2", "http/1.1"}},
-	}
-	conn, err := d.DialContext(ctx, "tcp", u.Host)
+	// Trust is decided below, by fingerprint.
+	state, err := dial.handshake(ctx, base, &tls.Config{MinVersion: tls.VersionTLS13, InsecureSkipVerify: true})
 	if err != nil {
 		return nil, fmt.Errorf("fetch CA: %w: %w", ErrUnavailable, &connectError{host: base, err: err})
 	}
-	defer conn.Close()
-	chain := conn.(*tls.Conn).ConnectionState().PeerCertificates
-	return pickCA(chain, strings.ToLower(strings.TrimSpace(fingerprint)), base)
+	return pickCA(state.PeerCertificates, strings.ToLower(strings.TrimSpace(fingerprint)), base)
 }
 
 func pickCA(chain []*x509.Certificate, fingerprint, host string) ([]byte, error) {

@@ -252,6 +252,9 @@ func (d *demo) summary(warm time.Duration, link string) {
 	for _, p := range d.phases {
 		fmt.Printf("  %8v  %s\n", p.took.Round(100*time.Millisecond), p.name)
 	}
+	if os.Getenv("HTTPS_PROXY")+os.Getenv("https_proxy") != "" {
+		fmt.Printf("\nYour proxy cannot reach the demo. Except it first:\n  export NO_PROXY=$NO_PROXY,%s\n", testbed.Network)
+	}
 	ctl := filepath.Join(d.bin, "vcnctl")
 	fmt.Printf(`
 The cluster is running. Go on with:

@@ -1,6 +1,7 @@
 package testbed
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -89,6 +90,9 @@ func Default() []HostConfig {
 	return []HostConfig{a, b, c}
 }
 
+// Network has the addresses of all testbeds.
+const Network = "198.18.0.0/15"
+
 // New describes a testbed; nothing is made yet. It also serves to take down
 // one that another process made.
 func New(cfg Config) (*Testbed, error) {
@@ -103,6 +107,10 @@ func New(cfg Config) (*Testbed, error) {
 	}
 	var err error
 	if cfg.Dir, err = filepath.Abs(cfg.Dir); err != nil {
+		return nil, fmt.Errorf("describe testbed: %w", err)
+	}
+	// No proxy reaches the hosts. Each vcnctl that this process starts inherits the exception.
+	if err := os.Setenv("NO_PROXY", Network+","+cmp.Or(os.Getenv("NO_PROXY"), os.Getenv("no_proxy"))); err != nil {
 		return nil, fmt.Errorf("describe testbed: %w", err)
 	}
 	t := &Testbed{cfg: cfg}

@@ -369,6 +369,8 @@ func (c *Config) checkDNS(bad func(field string, value any, want string)) {
 	for i, n := range c.DNS.NameServers {
 		if len(n) > 253 || !domainPattern.MatchString(n) {
 			bad(fmt.Sprintf("dns.nameServers[%d]", i), n, "a host's name in small letters, such as ns1.example.org")
+		} else if c.DNS.Zone != "" && strings.HasSuffix("."+n, "."+c.DNS.Zone) {
+			bad(fmt.Sprintf("dns.nameServers[%d]", i), n, "a name outside dns.zone, because the zone has addresses of clusters only")
 		}
 	}
 	if c.DNS.Zone == "" && (len(c.DNS.NameServers) > 0 || c.DNS.Listen != "") {

@@ -46,6 +46,7 @@ func TestConfigurationIsRefusedWithFieldValueAndWhatWouldBeRight(t *testing.T) {
 		{"several at once", good + "capacity: {memory: 8GB, storag: 1GiB}\n", []string{"capacity.memory: ", `capacity.storag: want a known field; did you mean "storage"?`}},
 
 		{"a zone with a dot at its end", good + "dns: {zone: clusters.example.org.}\n", []string{`dns.zone: "clusters.example.org.": want a domain`}},
+		{"a name server inside its zone", good + "dns: {zone: c.example.org, nameServers: [ns1.c.example.org]}\n", []string{`dns.nameServers[0]: "ns1.c.example.org": want a name outside dns.zone`}},
 		{"name servers of no zone", good + "dns: {nameServers: [NS1]}\n", []string{"dns.zone: ", `dns.nameServers[0]: "NS1": want a host's name in small letters`}},
 		{"no address", "name: h1\n", []string{`address: "": want this host's address`}},
 		{"no one address", "name: h1\naddress: 0.0.0.0\n", []string{`address: "0.0.0.0": want this host's address`}},

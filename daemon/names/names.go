@@ -17,8 +17,9 @@ const (
 	// TTL is how long resolvers keep an answer, also that there is no such name.
 	TTL = 30 * time.Second
 
-	lookupTimeMax = 2 * time.Second // resolvers ask another name server after about as long
-	questionsMax  = 200             // that are answered at a time; others are dropped, and asked again
+	lookupTimeMax  = 2 * time.Second // resolvers ask another name server after about as long
+	questionsMax   = 200             // that are answered at a time; others are dropped, and asked again
+	packetBytesMax = 1232            // crosses every network without fragments
 )
 
 // Lookup finds the public address of a project's cluster or series. known is true also for a name
@@ -61,7 +62,7 @@ func (s *Server) Serve(ctx context.Context, listen string) error {
 
 func (s *Server) serve(ctx context.Context, packets net.PacketConn, streams net.Listener) error {
 	// By default an idle server of packets wakes up every two seconds, only to wait again.
-	servers := []*dns.Server{{PacketConn: packets, Handler: s, ReadTimeout: time.Hour}, {Listener: streams, Handler: s}}
+	servers := []*dns.Server{{PacketConn: packets, Handler: s, ReadTimeout: time.Hour, UDPSize: packetBytesMax}, {Listener: streams, Handler: s}}
 	ended := make(chan error, len(servers))
 	for _, d := range servers {
 		go func() { ended <- d.ActivateAndServe() }()
@@ -100,26 +101,49 @@ func (s *Server) ServeDNS(w dns.ResponseWriter, q *dns.Msg) {
 		return
 	}
 	a := s.answer(q)
+	size := dns.MinMsgSize
 	if opt := q.IsEdns0(); opt != nil {
-		a.SetEdns0(dns.DefaultMsgSize, false)
+		a.SetEdns0(packetBytesMax, opt.Do()) // RFC 3225, section 3
+		size = min(int(opt.UDPSize()), packetBytesMax)
+	}
+	if w.LocalAddr().Network() == "udp" {
+		a.Truncate(size)
 	}
 	if err := w.WriteMsg(a); err != nil {
 		s.cfg.Log.Debug("send DNS answer", "err", err)
 	}
 }
 
+// refusal returns the code for a message that gets no answer from the zone; RcodeSuccess for others.
+func (s *Server) refusal(q *dns.Msg) int {
+	var opts []*dns.OPT
+	for _, rr := range q.Extra {
+		if opt, ok := rr.(*dns.OPT); ok {
+			opts = append(opts, opt)
+		}
+	}
+	switch {
+	case len(q.Question) != 1 || len(opts) > 1: // RFC 6891, section 6.1.1
+		return dns.RcodeFormatError
+	case len(opts) == 1 && opts[0].Version() != 0: // section 6.1.3
+		return dns.RcodeBadVers
+	case q.Opcode != dns.OpcodeQuery:
+		return dns.RcodeNotImplemented
+	}
+	ask := q.Question[0]
+	if ask.Qclass != dns.ClassINET || !dns.IsSubDomain(s.zone, dns.CanonicalName(ask.Name)) || ask.Qtype == dns.TypeAXFR || ask.Qtype == dns.TypeIXFR {
+		return dns.RcodeRefused
+	}
+	return dns.RcodeSuccess
+}
+
 func (s *Server) answer(q *dns.Msg) *dns.Msg {
 	a := new(dns.Msg).SetReply(q)
-	if len(q.Question) != 1 {
-		a.Rcode = dns.RcodeFormatError
+	if a.Rcode = s.refusal(q); a.Rcode != dns.RcodeSuccess {
 		return a
 	}
 	ask := q.Question[0]
 	name := dns.CanonicalName(ask.Name)
-	if ask.Qclass != dns.ClassINET || !dns.IsSubDomain(s.zone, name) {
-		a.Rcode = dns.RcodeRefused
-		return a
-	}
 	a.Authoritative = true
 	labels := dns.SplitDomainName(strings.TrimSuffix(name, s.zone))
 	switch len(labels) {

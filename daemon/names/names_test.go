@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"net"
 	"net/netip"
+	"strings"
 	"testing"
 
 	"github.com/miekg/dns"
@@ -27,9 +28,9 @@ func lookup(_ context.Context, project, name string) (netip.Addr, bool, error) {
 }
 
 // serve runs a server on loopback and returns its address.
-func serve(t *testing.T) string {
+func serve(t *testing.T, moreServers ...string) string {
 	t.Helper()
-	s := New(Config{Zone: "clusters.example.org", NameServers: []string{"ns1.example.org", "ns2.example.org"}, Lookup: lookup, Log: slog.New(slog.DiscardHandler)})
+	s := New(Config{Zone: "clusters.example.org", NameServers: append([]string{"ns1.example.org", "ns2.example.org"}, moreServers...), Lookup: lookup, Log: slog.New(slog.DiscardHandler)})
 	packets, streams := listen(t)
 	ctx, stop := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
@@ -96,6 +97,39 @@ func TestNamesAreAnsweredAsResolversExpect(t *testing.T) {
 			}
 			if a.Rcode != c.rcode || got != c.answer || (len(a.Ns) == 1) != c.authority {
 				t.Errorf("%s %s over %s: %s, want %s with %q", c.name, dns.TypeToString[c.kind], network, a, dns.RcodeToString[c.rcode], c.answer)
+			}
+		}
+	}
+}
+
+func TestUnusualMessagesAreAnsweredAsTheStandardsSay(t *testing.T) {
+	long := func(c string) string { return strings.Repeat(strings.Repeat(c, 60)+".", 3) + "org" }
+	at := serve(t, long("a"), long("b"), long("c"))
+	edns := func(q *dns.Msg) *dns.OPT { return q.SetEdns0(4096, true).IsEdns0() }
+	for name, c := range map[string]struct {
+		change    func(*dns.Msg)
+		rcode     int
+		truncated bool
+	}{
+		"a later EDNS":           {func(q *dns.Msg) { edns(q).SetVersion(1) }, dns.RcodeBadVers, false},
+		"EDNS twice":             {func(q *dns.Msg) { edns(q); edns(q) }, dns.RcodeFormatError, false},
+		"a padded question":      {func(q *dns.Msg) { edns(q).Option = []dns.EDNS0{&dns.EDNS0_PADDING{Padding: make([]byte, 900)}} }, dns.RcodeSuccess, false},
+		"a transfer":             {func(q *dns.Msg) { q.Question[0].Qtype = dns.TypeAXFR }, dns.RcodeRefused, false},
+		"a transfer of changes":  {func(q *dns.Msg) { q.Question[0].Qtype = dns.TypeIXFR }, dns.RcodeRefused, false},
+		"a notice":               {func(q *dns.Msg) { q.Opcode = dns.OpcodeNotify }, dns.RcodeNotImplemented, false},
+		"a long answer, no EDNS": {func(*dns.Msg) {}, dns.RcodeSuccess, true},
+	} {
+		for _, network := range []string{"udp", "tcp"} {
+			q := new(dns.Msg).SetQuestion("clusters.example.org.", dns.TypeNS)
+			c.change(q)
+			a, _, err := (&dns.Client{Net: network}).Exchange(q, at)
+			if err != nil {
+				t.Fatalf("%s over %s: %v", name, network, err)
+			}
+			opt := a.IsEdns0()
+			if a.Rcode != c.rcode || a.Truncated != (c.truncated && network == "udp") || (len(a.Answer) > 0) != (c.rcode == dns.RcodeSuccess) ||
+				q.IsEdns0() != nil && (opt == nil || opt.Version() != 0 || !opt.Do()) {
+				t.Errorf("%s over %s: %s", name, network, a)
 			}
 		}
 	}

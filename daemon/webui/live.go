@@ -56,6 +56,7 @@ func (s *Server) live(page string, data func(*http.Request, *visit) (any, error)
 		defer context.AfterFunc(s.streams, cancel)()
 		r = r.WithContext(ctx)
 		w.Header().Set("Content-Type", "text/event-stream")
+		w.Header().Set("X-Accel-Buffering", "no") // nginx would collect events until its buffer is full
 		out := http.NewResponseController(w)
 		var index uint64
 		var sent []byte
@@ -69,11 +70,12 @@ func (s *Server) live(page string, data func(*http.Request, *visit) (any, error)
 				s.cfg.Log.Error("render live part", "page", page, "err", err)
 				return
 			}
+			message := []byte(":\n\n") // a comment: proxies end a stream that stays silent
 			if !bytes.Equal(text, sent) {
-				sent = text
-				if _, err := w.Write(event(text)); err != nil || out.Flush() != nil {
-					return
-				}
+				sent, message = text, event(text)
+			}
+			if _, err := w.Write(message); err != nil || out.Flush() != nil {
+				return
 			}
 			if index, err = follow(ctx, r, v, index); err != nil {
 				return

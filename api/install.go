@@ -23,17 +23,18 @@ const (
 
 // InstallRequest orders that a machine in the installation network makes itself a host.
 type InstallRequest struct {
-	MAC     string     `json:"mac" doc:"hardware address of the card that the machine boots from"`
-	Name    string     `json:"name,omitempty" doc:"name of the new host; default: host- and the end of mac"`
-	Classes []Class    `json:"classes,omitempty" doc:"what the host offers; default compute"`
-	Disk    string     `json:"disk,omitempty" doc:"disk to install on, such as /dev/nvme0n1, or its serial number; default: the only one"`
-	Erase   *EraseDisk `json:"erase,omitempty" doc:"the disk that may be erased, if something is on it"`
-	Address string     `json:"address,omitempty" doc:"address of the host with the length of its prefix, such as 10.0.0.4/24; default: what the site's DHCP server gives, which must stay the same"`
-	Gateway string     `json:"gateway,omitempty" doc:"with address: the way to other networks"`
-	Public  string     `json:"public,omitempty" doc:"hardware address of the card in the public network; needed with class gateway"`
-	Keys    []string   `json:"keys,omitempty" doc:"ssh public keys that log in as root"`
-	Kernel  string     `json:"kernel,omitempty" doc:"more options for the kernel, such as console=ttyS0"`
-	From    string     `json:"from,omitempty" doc:"host that installs it; default: the one that has an installation network"`
+	MAC      string     `json:"mac" doc:"hardware address of the card that the machine boots from"`
+	Name     string     `json:"name,omitempty" doc:"name of the new host; default: host- and the end of mac"`
+	Classes  []Class    `json:"classes,omitempty" doc:"what the host offers; default compute"`
+	Disk     string     `json:"disk,omitempty" doc:"disk to install on, such as /dev/nvme0n1, or its serial number; default: the only one"`
+	Erase    *EraseDisk `json:"erase,omitempty" doc:"the disk that may be erased, if something is on it"`
+	Address  string     `json:"address,omitempty" doc:"address of the host with the length of its prefix, such as 10.0.0.4/24; default: what the site's DHCP server gives, which must stay the same"`
+	Gateway  string     `json:"gateway,omitempty" doc:"with address: the way to other networks"`
+	Public   string     `json:"public,omitempty" doc:"hardware address of the card in the public network; needed with class gateway"`
+	Underlay string     `json:"underlay,omitempty" doc:"hardware address of the card for the private networks of clusters; default: mac. Needed if the host that installs has a card of its own for them"`
+	Keys     []string   `json:"keys,omitempty" doc:"ssh public keys that log in as root"`
+	Kernel   string     `json:"kernel,omitempty" doc:"more options for the kernel, such as console=ttyS0"`
+	From     string     `json:"from,omitempty" doc:"host that installs it; default: the one that has an installation network"`
 }
 
 // EraseDisk confirms which disk may be erased, by what people see of it.
@@ -86,7 +87,7 @@ func ParseMAC(s string) (string, error) {
 
 // Defaults spells addresses in one way, and names the host if nobody has.
 func (r InstallRequest) Defaults() InstallRequest {
-	for _, mac := range []*string{&r.MAC, &r.Public} {
+	for _, mac := range []*string{&r.MAC, &r.Public, &r.Underlay} {
 		if known, err := ParseMAC(*mac); err == nil {
 			*mac = known
 		}
@@ -144,6 +145,9 @@ func (r InstallRequest) validateNetwork(c *checker) {
 	}
 	if _, err := ParseMAC(r.Public); r.Public != "" && (err != nil || r.Public == r.MAC) {
 		c.bad("public", r.Public, "the hardware address of another card, which is in the public network")
+	}
+	if _, err := ParseMAC(r.Underlay); r.Underlay != "" && (err != nil || r.Underlay == r.Public) {
+		c.bad("underlay", r.Underlay, "the hardware address of the card for private networks, which is not the public one")
 	}
 	if r.Public == "" && slices.Contains(r.Classes, ClassGateway) {
 		c.bad("public", "", "the hardware address of the card in the public network, because the host has class gateway")

@@ -19,6 +19,7 @@ import (
 	"vcn/daemon/httpapi"
 	"vcn/daemon/netboot"
 	"vcn/hostops/images"
+	"vcn/hostops/netlink"
 )
 
 var (
@@ -99,8 +100,15 @@ func (d *Daemon) openInstaller() error {
 	if err != nil {
 		return err
 	}
+	apart, err := d.drv.networks.UnderlayApart()
+	if err != nil {
+		return err
+	}
+	like := d.cfg
+	like.Network.Driver, _ = d.drv.networks.Driver() // auto may choose another one there
 	d.installs, err = netboot.New(netboot.Config{
-		Dir: d.cfg.DataDir, Link: d.cfg.Install.Interface, Image: image, HostConfig: d.cfg.forNewHost, Log: d.log.With("room", "netboot"),
+		Underlay: netboot.Underlay{MTU: d.drv.networks.UnderlayMTU(), Apart: apart, Addressed: like.Network.Driver == netlink.VXLAN},
+		Dir:      d.cfg.DataDir, Link: d.cfg.Install.Interface, Image: image, HostConfig: like.forNewHost, Log: d.log.With("room", "netboot"),
 	})
 	if err != nil {
 		return fmt.Errorf("open installation of machines: %w", err)
@@ -113,7 +121,7 @@ func (d *Daemon) openInstaller() error {
 func (c Config) forNewHost(r api.InstallRequest, address string) (string, error) {
 	n := Config{
 		Name: r.Name, Address: address, Classes: r.Classes, Initiator: c.Initiator, Nodes: c.Nodes,
-		Network: NetworkConfig{Driver: c.Network.Driver, MTU: c.Network.MTU},
+		Network: NetworkConfig{Driver: c.Network.Driver, MTU: c.Network.MTU, Underlay: netboot.UnderlayLink(r)},
 		Raft:    RaftConfig{Voters: c.Raft.Voters, DeadAfter: c.Raft.DeadAfter},
 	}
 	if slices.Contains(r.Classes, api.ClassGateway) {

@@ -26,12 +26,12 @@ func TestNewHostIsConfiguredAsTheOthers(t *testing.T) {
 		return c
 	}
 	here := read("name: h1\naddress: 10.0.0.1\nclasses: [storage]\ninitiator: kernel\nstorage: {volumeGroup: vcn}\nnetwork: {driver: vxlan, mtu: 1400}\nraft: {voters: 5}\nnodes: {resolvers: [192.0.2.53]}\ninstall: {interface: eno3}\n")
-	text, err := here.forNewHost(api.InstallRequest{Name: "h4", Classes: []api.Class{api.ClassGateway, api.ClassCompute}}, "10.0.0.4")
+	text, err := here.forNewHost(api.InstallRequest{Name: "h4", Underlay: "52:54:00:00:00:02", Classes: []api.Class{api.ClassGateway, api.ClassCompute}}, "10.0.0.4")
 	if err != nil {
 		t.Fatal(err)
 	}
 	c := read(text)
-	if c.Name != "h4" || c.Address != "10.0.0.4" || c.API.Listen != "10.0.0.4:7443" || c.Network.PublicBridge != netboot.PublicBridge || !c.Has(api.ClassGateway) {
+	if c.Name != "h4" || c.Network.Underlay != "underlay0" || c.Address != "10.0.0.4" || c.API.Listen != "10.0.0.4:7443" || c.Network.PublicBridge != netboot.PublicBridge || !c.Has(api.ClassGateway) {
 		t.Errorf("its own: %+v", c)
 	}
 	if c.Initiator != "kernel" || c.Network.Driver != "vxlan" || c.Network.MTU != 1400 || c.Raft.Voters != 5 || !slices.Equal(c.Nodes.Resolvers, here.Nodes.Resolvers) {

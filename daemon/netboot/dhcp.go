@@ -20,7 +20,8 @@ const (
 )
 
 // bootNow is PXE's option 43 with discovery control 8: take the boot file that this answer names, and
-// look for no other boot server.
+// look for no other boot server. Only BIOS gets it. Some UEFI firmwares ignore an offer that has it, and
+// without it they ask portPXE.
 var bootNow = []byte{6, 1, 8, 255}
 
 // proxy answers firmware beside the site's DHCP server: it gives no address, only the name of a loader.
@@ -48,12 +49,14 @@ func (p *proxy) answer(req *dhcpv4.DHCPv4, port int) (*dhcpv4.DHCPv4, error) {
 	self := net.IP(p.self.AsSlice())
 	res, err := dhcpv4.NewReplyFromRequest(req, dhcpv4.WithMessageType(reply), dhcpv4.WithServerIP(self),
 		dhcpv4.WithOption(dhcpv4.OptServerIdentifier(self)), dhcpv4.WithOption(dhcpv4.OptClassIdentifier(pxeClass)),
-		dhcpv4.WithOption(dhcpv4.OptTFTPServerName(p.self.String())), dhcpv4.WithOption(dhcpv4.OptBootFileName(loader)),
-		dhcpv4.WithGeneric(dhcpv4.OptionVendorSpecificInformation, bootNow))
+		dhcpv4.WithOption(dhcpv4.OptTFTPServerName(p.self.String())), dhcpv4.WithOption(dhcpv4.OptBootFileName(loader)))
 	if err != nil {
 		return nil, fmt.Errorf("answer %s: %w", req.ClientHWAddr, err)
 	}
 	res.BootFileName = loader
+	if loader == fileBIOS {
+		res.UpdateOption(dhcpv4.OptGeneric(dhcpv4.OptionVendorSpecificInformation, bootNow))
+	}
 	if id := req.Options.Get(dhcpv4.OptionClientMachineIdentifier); id != nil {
 		res.UpdateOption(dhcpv4.OptGeneric(dhcpv4.OptionClientMachineIdentifier, id))
 	}

@@ -51,6 +51,9 @@ func TestOnlyOrderedMachinesGetALoader(t *testing.T) {
 			if res == nil {
 				t.Fatal("not answered")
 			}
+			if got := res.Options.Has(dhcpv4.OptionVendorSpecificInformation); got != (c.want == fileBIOS) {
+				t.Errorf("option 43 is sent: %v; want it for BIOS only", got)
+			}
 			if res.BootFileName != c.want || res.BootFileNameOption() != c.want || res.MessageType() != c.reply || !res.ServerIPAddr.Equal(net.IPv4(10, 9, 0, 2)) ||
 				!res.YourIPAddr.IsUnspecified() || res.ClassIdentifier() != pxeClass || string(res.Options.Get(dhcpv4.OptionClientMachineIdentifier)) != "\x00uuid" {
 				t.Errorf("answered with %s", res.Summary())

@@ -38,8 +38,8 @@ RestartSec=5
 WantedBy=multi-user.target
 `
 
-// systemFiles are what makes the installed system this host. conf is its vcnd.yaml.
-func systemFiles(o order, n wire.Network, conf string) []wire.File {
+// systemFiles are what makes the installed system this host. conf is its vcnd.yaml, mtu what its underlay needs.
+func systemFiles(o order, n wire.Network, mtu int, conf string) []wire.File {
 	hosts := ""
 	for _, h := range o.Hosts {
 		hosts += " --host " + h
@@ -54,13 +54,13 @@ func systemFiles(o order, n wire.Network, conf string) []wire.File {
 		{Path: "/etc/hostname", Mode: 0o644, Content: o.Name + "\n"},
 		{Path: "/etc/hosts", Mode: 0o644, Content: "127.0.0.1 localhost\n127.0.1.1 " + o.Name + "\n::1 localhost ip6-localhost ip6-loopback\n"},
 		{Path: "/etc/resolv.conf", Mode: 0o644, Content: resolv.String()},
-		{Path: "/etc/systemd/network/10-hosts.network", Mode: 0o644, Content: ownNetwork(o, n)},
 		{Path: "/etc/default/grub.d/vcn.cfg", Mode: 0o644, Content: loaderSettings(o.Kernel)},
 		{Path: joinService, Mode: 0o644, Content: fmt.Sprintf(joinUnit, hosts)},
 		{Path: wants + "vcn-join.service", Link: joinService},
 		{Path: wants + "vcnd.service", Link: "/usr/lib/systemd/system/vcnd.service"},
 		{Path: wants + "vcnd-target.service", Link: "/usr/lib/systemd/system/vcnd-target.service"},
 	}
+	files = append(files, cardFiles(o, ownNetwork(o, n), mtu)...)
 	if len(o.Keys) > 0 {
 		files = append(files, wire.File{Path: "/root/.ssh/authorized_keys", Mode: 0o600, Content: strings.Join(o.Keys, "\n") + "\n"})
 	}

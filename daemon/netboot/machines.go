@@ -148,7 +148,7 @@ func (s *Service) advance(o *order, r wire.Report, task *wire.Task) error {
 		}
 		o.Given, o.Percent = true, 100
 		o.enter(api.InstallWriting, o.Disk+" becomes bootable")
-		task.Files = systemFiles(*o, r.Network, conf)
+		task.Files = systemFiles(*o, r.Network, s.cfg.Underlay.MTU, conf)
 	case wire.StepBoots:
 		o.Token = ""
 		o.enter(api.InstallRestarting, "it starts from its disk, and joins")

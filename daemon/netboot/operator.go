@@ -13,6 +13,9 @@ const orderLife = time.Hour
 
 // Order has a machine install itself when it boots next. A machine that was ordered before begins anew.
 func (s *Service) Order(in Order) (api.Install, error) {
+	if errs := s.cfg.Underlay.check(in.InstallRequest); len(errs) > 0 {
+		return api.Install{}, api.Invalid("", errs)
+	}
 	now := time.Now().UTC()
 	o := order{Install: api.Install{InstallRequest: in.InstallRequest, Ordered: now, Changed: now, Expires: now.Add(orderLife)}, Token: in.Token, Hosts: in.Hosts}
 	o.enter(api.InstallOrdered, "")

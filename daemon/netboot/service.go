@@ -38,6 +38,7 @@ type Config struct {
 	Image
 	// HostConfig returns the vcnd.yaml of a new host with that address.
 	HostConfig func(r api.InstallRequest, address string) (string, error)
+	Underlay   Underlay
 	Log        *slog.Logger
 }
 

@@ -22,7 +22,7 @@ import (
 const (
 	HostRoot    = "root.img"      // an ext4 file system
 	HostKernel  = "vmlinuz"       // the kernel, which also starts the installation
-	HostDrivers = "drivers.cpio"  // drivers of disks and cards, compressed: a part of an initrd
+	HostDrivers = "drivers.cpio"  // drivers of disks and cards with their firmware, compressed: a part of an initrd
 	HostUEFI    = "grub.efi"      // GRUB for UEFI; see HostUEFIConfig
 	HostBIOS    = "lpxelinux.0"   // a loader for BIOS
 	HostBIOSLib = "ldlinux.c32"   // what it loads first
@@ -106,6 +106,7 @@ func (b *builder) hostTree(ctx context.Context, spec HostSpec) (err error) {
 	if err := b.pool.update(ctx, func(l string) { b.say("%s", l) }); err != nil {
 		return err
 	}
+	names = append(names, b.offeredFirmware(ctx)...)
 	if b.basePackages, err = b.pool.resolve(ctx, names); err != nil {
 		return err
 	}
@@ -203,6 +204,13 @@ cd "$ROOT"/usr/lib/modules/*; cp modules.dep modules.builtin modules.alias "$MOD
 	if _, err := b.tree.merged(ctx, step{name: "take out drivers", script: copyMods, args: files, env: env}); err != nil {
 		return err
 	}
+	firmware, err := firmwareOf(mods, files)
+	if err != nil {
+		return err
+	}
+	if _, err := b.tree.merged(ctx, step{name: "take out firmware", script: copyFirmware, args: firmware, env: env}); err != nil {
+		return err
+	}
 	return packDrivers(mods, files, filepath.Join(b.out, HostDrivers))
 }
 
@@ -222,8 +230,8 @@ func driverFiles(dep string) ([]string, error) {
 	return m.order(want)
 }
 
-// packDrivers makes a part of an initrd: m/ has the drivers, modules their order, and modules.alias
-// which device wants which.
+// packDrivers makes a part of an initrd: m/ has the drivers, modules their order, modules.alias
+// which device wants which, and lib/firmware their firmware.
 func packDrivers(dir string, files []string, out string) error {
 	alias, err := os.ReadFile(filepath.Join(dir, "modules.alias"))
 	if err != nil {
@@ -241,6 +249,11 @@ func packDrivers(dir string, files []string, out string) error {
 		}
 		members = append(members, InitrdFile{Name: "m/" + path.Base(f), Mode: 0o644, Data: data})
 	}
+	firmware, err := firmwareMembers(dir)
+	if err != nil {
+		return err
+	}
+	members = append(members, firmware...)
 	var buf bytes.Buffer
 	z, err := zstd.NewWriter(&buf, zstd.WithEncoderLevel(zstd.SpeedBestCompression))
 	if err != nil {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net/netip"
+	"slices"
 	"strings"
 	"sync"
 
@@ -105,6 +106,26 @@ func (d *Driver) CheckMTU() error {
 		}
 		return d.checkMTU(d.cfg.MTU, u)
 	})
+}
+
+// UnderlayMTU returns the MTU that an underlay needs for networks of the configured MTU.
+func (d *Driver) UnderlayMTU() int { return d.cfg.MTU + d.overhead() }
+
+// UnderlayApart reports whether the underlay is another link than the one with this host's address.
+func (d *Driver) UnderlayApart() (apart bool, err error) {
+	err = inNetns(d.cfg.Netns, func(h *nl.Handle) error {
+		u, err := d.underlay(h)
+		if err != nil {
+			return err
+		}
+		addrs, err := dump(func() ([]nl.Addr, error) { return h.AddrList(nil, nl.FAMILY_ALL) })
+		apart = !slices.ContainsFunc(addrs, func(a nl.Addr) bool { return a.LinkIndex == u.index && a.IP.Equal(d.cfg.Local.AsSlice()) })
+		return err
+	})
+	if err != nil {
+		return false, fmt.Errorf("look at the underlay: %w", err)
+	}
+	return apart, nil
 }
 
 // underlay finds the link by its name or by our address on it.

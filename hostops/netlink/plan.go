@@ -102,15 +102,20 @@ func (d *Driver) mtu(s hostops.NetworkSpec) int {
 	return d.cfg.MTU
 }
 
+// overhead returns by how much the underlay's MTU must be larger than a network's.
+func (d *Driver) overhead() int {
+	switch {
+	case d.driver != VXLAN:
+		return 0 // the tag of 802.1Q is not counted in a link's MTU
+	case d.cfg.Local.Is6():
+		return overheadIPv6
+	}
+	return overheadIPv4
+}
+
 // checkMTU says which sizes do not fit, and what would.
 func (d *Driver) checkMTU(mtu int, u underlay) error {
-	overhead := 0 // the tag of 802.1Q is not counted in a link's MTU
-	if d.driver == VXLAN {
-		overhead = overheadIPv4
-		if d.cfg.Local.Is6() {
-			overhead = overheadIPv6
-		}
-	}
+	overhead := d.overhead()
 	if mtu+overhead <= u.mtu {
 		return nil
 	}

@@ -145,6 +145,17 @@ func TestSmallUnderlay(t *testing.T) {
 	}
 }
 
+func TestUnderlayIsDescribedForNewHosts(t *testing.T) {
+	h := hosts(t, 1, 9000)[0]
+	ip(t, "-n", h, "link", "add", "eth1", "type", "veth", "peer", "name", "eth2")
+	for link, want := range map[string]bool{"": false, "eth0": false, "eth1": true} {
+		d := driverIn(t, VXLAN, h, 1, func(c *Config) { c.Underlay = link })
+		if apart, err := d.UnderlayApart(); err != nil || apart != want || d.UnderlayMTU() != 1550 {
+			t.Errorf("underlay %q: apart %v, MTU %d, %v", link, apart, d.UnderlayMTU(), err)
+		}
+	}
+}
+
 // TestFirewallOfTheHost: with br_netfilter, a forward chain that drops, as Docker
 // makes it, keeps nodes from each other. Both remedies that the text names help.
 func TestFirewallOfTheHost(t *testing.T) {

@@ -15,6 +15,9 @@ import (
 
 const newRoot = "/new"
 
+// espOptions are those of mkfs.vfat for the partition of UEFI's loaders.
+var espOptions = []string{"-F", "32", "-n", "EFI"}
+
 // finish makes a bootable host of a partition with the image.
 func finish(disk, root, esp string, files []wire.File) (err error) {
 	if err := mount(root, newRoot, "ext4", syscall.MS_NOATIME); err != nil {
@@ -33,7 +36,7 @@ func finish(disk, root, esp string, files []wire.File) (err error) {
 	if err := inside("tune2fs", "-U", "random", root); err != nil {
 		return err
 	}
-	if err := inside("mkfs.vfat", "-F", "32", "-n", "EFI", esp); err != nil {
+	if err := inside("mkfs.vfat", append(espOptions, esp)...); err != nil {
 		return err
 	}
 	uuid, err := outputInside("blkid", "-o", "value", "-s", "UUID", root)
@@ -64,10 +67,14 @@ func finish(disk, root, esp string, files []wire.File) (err error) {
 	return inside("update-grub")
 }
 
-// installLoader makes the disk start by both kinds of firmware: a machine may be set to the other one.
+// installLoader makes the disk start by both kinds of firmware where it can: a machine may be set to the other one.
 // The loaders for UEFI are Debian's signed ones.
 func installLoader(disk string) error {
-	if err := inside("grub-install", "--target=i386-pc", disk); err != nil {
+	sector, err := sectorOf(disk)
+	if err == nil && biosReads(sector) {
+		err = inside("grub-install", "--target=i386-pc", disk)
+	}
+	if err != nil {
 		return err
 	}
 	args := []string{"--target=x86_64-efi", "--efi-directory=/boot/efi", "--force-extra-removable"}

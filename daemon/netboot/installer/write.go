@@ -24,7 +24,7 @@ import (
 const (
 	mib            = 1 << 20
 	biosBytes      = 1 * mib   // GRUB's core, for BIOS
-	espBytes       = 128 * mib // loaders for UEFI
+	espBytes       = 512 * mib // loaders for UEFI, which takes a FAT32 only with 65 525 clusters, each a sector at least
 	partWaitMax    = 10 * time.Second
 	blkZeroOut     = 0x127f // BLKZEROOUT of <linux/fs.h>
 	blkRereadTable = 0x125f // BLKRRPART
@@ -43,9 +43,12 @@ func partition(disk string, need int64) (root, esp string, err error) {
 	if err != nil {
 		return "", "", err
 	}
-	sector, err := unix.IoctlGetInt(int(f.Fd()), unix.BLKSSZGET)
+	sector, err := sectorOf(disk)
 	if err != nil {
 		return "", "", err
+	}
+	if !biosReads(sector) && firmware() != "uefi" {
+		return "", "", fmt.Errorf("it has sectors of %d bytes, and BIOS cannot start from those: set the machine to UEFI", sector)
 	}
 	table, err := layout(size, int64(sector), need)
 	if err != nil {
@@ -70,6 +73,19 @@ func partition(disk string, need int64) (root, esp string, err error) {
 		root, err = partitionDevice("/sys/block", disk, 3)
 	}
 	return root, esp, err
+}
+
+// biosReads reports whether BIOS, and GRUB for it, can start from a disk with sectors of that size.
+func biosReads(sector int) bool { return sector == 512 }
+
+// sectorOf returns the size of a disk's sectors.
+func sectorOf(disk string) (int, error) {
+	f, err := os.Open(disk)
+	if err != nil {
+		return 0, err
+	}
+	defer f.Close()
+	return unix.IoctlGetInt(int(f.Fd()), unix.BLKSSZGET)
 }
 
 // layout returns the partitions of a disk of that size, in bytes, with sectors of that size.

@@ -1,10 +1,13 @@
 package api
 
+import "time"
+
 // States of a drain.
 const (
 	DrainNone    = "none"
 	DrainRunning = "draining"
 	DrainDone    = "drained"
+	DrainBlocked = "blocked"
 )
 
 // DrainRequest has the nodes of a host start on other hosts.
@@ -21,10 +24,22 @@ func (r DrainRequest) Validate() []FieldError {
 
 // Drain is how far a host is with giving its nodes to others, or what that would do.
 type Drain struct {
-	Host  string      `json:"host" doc:"name"`
-	State string      `json:"state" enum:"none,draining,drained" doc:"drained: no node is left that can move"`
-	Nodes []DrainNode `json:"nodes" doc:"those that are on the host now"`
-	Stay  int         `json:"stay" doc:"nodes among them that cannot move"`
+	Host  string       `json:"host" doc:"name"`
+	State string       `json:"state" enum:"none,draining,drained,blocked" doc:"drained: no node is left that can move, and no disk. blocked: no such node is left, and disks are"`
+	Nodes []DrainNode  `json:"nodes" doc:"those that are on the host now"`
+	Stay  int          `json:"stay" doc:"nodes among them that cannot move"`
+	Disks []DrainDisks `json:"disks,omitempty" doc:"disks and data volumes on the host; they cannot move, and there is no second copy"`
+}
+
+// DrainDisks is a data volume on a host, or the disks that one cluster has there.
+type DrainDisks struct {
+	Project   string     `json:"project"`
+	Name      string     `json:"name" doc:"of the reservation or the data volume"`
+	Nodes     []string   `json:"nodes,omitempty" doc:"the nodes whose disks these are; none for a data volume"`
+	State     State      `json:"state,omitempty" doc:"of the reservation"`
+	Size      Quantity   `json:"size"`
+	SizeBytes int64      `json:"sizeBytes"`
+	Until     *time.Time `json:"until,omitempty" doc:"how long they are kept at most, unless their owner extends it; absent: for ever"`
 }
 
 // DrainNode is a node on a host that is drained, or may be.

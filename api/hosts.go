@@ -74,6 +74,7 @@ func (r ForgetRequest) Validate() []FieldError {
 // HostLoss is what is lost with a host that is forgotten, and what becomes of the rest.
 type HostLoss struct {
 	Host         string            `json:"host" doc:"name"`
+	Alive        bool              `json:"alive,omitempty" doc:"only in a dry run: the host lives, and cannot be forgotten before its vcnd is stopped"`
 	Reservations []ReservationLoss `json:"reservations" doc:"those that have something on the host"`
 	Volumes      []string          `json:"volumes" doc:"data volumes that are lost, as PROJECT/NAME"`
 }

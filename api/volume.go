@@ -37,7 +37,7 @@ type Volume struct {
 	Size        Quantity    `json:"size"`
 	SizeBytes   int64       `json:"sizeBytes"`
 	Host        string      `json:"host" doc:"name of the storage host that has it"`
-	State       string      `json:"state" enum:"creating,free,used,deleting,unavailable" doc:"used: a cluster has it now. unavailable: its host cannot be reached"`
+	State       string      `json:"state" enum:"creating,free,used,deleting,unavailable,lost" doc:"used: a cluster has it now. unavailable: its host cannot be reached. lost: its content is gone"`
 	Message     string      `json:"message,omitempty" doc:"why, for people"`
 	Reservation string      `json:"reservation,omitempty" doc:"name of the reservation whose cluster has it now"`
 	Uses        []VolumeUse `json:"uses" doc:"live reservations that name it, by time"`
@@ -55,6 +55,7 @@ const (
 	VolumeUsed        = "used"
 	VolumeDeleting    = "deleting"
 	VolumeUnavailable = "unavailable"
+	VolumeLost        = "lost"
 )
 
 // VolumeUse is a reservation that names a data volume.

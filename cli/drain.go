@@ -3,7 +3,9 @@ package cli
 import (
 	"context"
 	"fmt"
+	"net/http"
 	"strconv"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -21,6 +23,9 @@ func (a *app) drainCommand() *cobra.Command {
 node migrates live: its memory is copied while it runs, and nothing in it ends.
 Between hosts that differ it restarts instead: a worker when no job runs on it, a frontend
 after its workers. A node whose disk is on the host cannot move, and goes on.
+
+Disks and data volumes do not move. The command lists those on the host, which is not
+drained before they are gone; --wait then ends with status 1.
 
 --dry-run lists the nodes on the host and what becomes of each. Asked again, the command
 drains what has come since. --cancel leaves the rest where it is; vcnctl host uncordon
@@ -42,11 +47,15 @@ takes the host back into service.`,
 					return err
 				}
 			}
-			d, err := a.awaitDrain(ctx, args[0], wait && !dryRun && !cancel)
-			if err != nil {
-				return err
+			d, err := a.awaitDrain(ctx, args[0], wait)
+			if err == nil {
+				err = a.print(d, func() { a.drainTable(d); a.diskTable(d.Disks) })
 			}
-			return a.print(d, func() { a.drainTable(d) })
+			if err == nil && wait && d.State == api.DrainBlocked {
+				return &api.Problem{Status: http.StatusConflict, Code: api.CodeConflict, Detail: "host " + d.Host + " is not drained: disks stay on it",
+					Next: "Their clusters stand still while it is off. To retire it, wait for their ends, or ask their owners to copy their data."}
+			}
+			return err
 		}),
 	}
 	c.Flags().StringVar(&req.Reason, "reason", "", "why, for everybody whom it concerns")
@@ -83,6 +92,8 @@ func (a *app) drainTable(d api.Drain) {
 	switch {
 	case d.State == api.DrainNone:
 		state = "not drained"
+	case d.State == api.DrainBlocked:
+		state = "not drained: no node is left that can move, and it has the only copy of disks"
 	case d.State == api.DrainDone && d.Stay > 0:
 		state = fmt.Sprintf("drained but for %d nodes", d.Stay)
 	}
@@ -105,4 +116,29 @@ func (a *app) drainTable(d api.Drain) {
 		rows = append(rows, []string{n.Cluster, n.Node, what, took, n.Why})
 	}
 	fmt.Fprint(a.stdout, renderTable([]string{"CLUSTER", "NODE", "WHAT HAPPENS", "TAKES", "WHY"}, rows))
+}
+
+// disksNamed is how many nodes of one cluster a row names.
+const disksNamed = 4
+
+// diskTable lists the disks and data volumes that stay on a host.
+func (a *app) diskTable(list []api.DrainDisks) {
+	var rows [][]string
+	for _, d := range list {
+		what, until := "data volume "+d.Name, "for ever"
+		if n := len(d.Nodes); n > 0 {
+			names := strings.Join(d.Nodes[:min(n, disksNamed)], ",")
+			if n > disksNamed {
+				names += fmt.Sprintf(" and %d more", n-disksNamed)
+			}
+			what = fmt.Sprintf("%s of %s (%s)", names, d.Name, d.State)
+		}
+		if d.Until != nil {
+			until = a.clockTime(*d.Until)
+		}
+		rows = append(rows, []string{d.Project, what, d.Size.Short(), until})
+	}
+	if len(rows) > 0 {
+		fmt.Fprint(a.stdout, "\n"+renderTable([]string{"PROJECT", "DISKS THAT STAY", "SIZE", "UNTIL"}, rows))
+	}
 }

@@ -83,6 +83,10 @@ func (f *fakeAPI) drain(w http.ResponseWriter, r *http.Request) {
 			f.serviced.drain = api.DrainDone
 		}
 	}
+	if r.PathValue("ref") == "h2" {
+		d = api.Drain{Host: "h2", State: api.DrainBlocked, Nodes: []api.DrainNode{}, Disks: []api.DrainDisks{{Project: "studio", Name: "course", Size: 1 << 30},
+			{Project: "studio", Name: "mine", State: api.StateParked, Nodes: []string{"frontend", "c-0", "c-1", "c-2", "c-3"}, Size: 20 << 30, Until: &fakeNow}}}
+	}
 	fakeAnswer(w, 200, d)
 }
 

@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"fmt"
+	"net/http"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -25,7 +26,8 @@ Within seconds no other host talks to it, whoever has its certificate. It can co
 only as a new host, with a new join token. Be sure that it is off: its nodes would go on
 using their old VLANs and addresses until it meets another host.
 
-At a terminal the command shows what is lost, and asks. A script needs --yes.`,
+At a terminal the command shows what is lost, and asks. A script needs --yes.
+--dry-run only shows it, also while the host is alive.`,
 		Example: examples("What would be lost?", "vcnctl host forget h3 --dry-run", "It was stolen", "vcnctl host forget h3 --reason stolen --yes"),
 		Args:    exactly(1, "a HOST"), ValidArgsFunction: a.completeHost,
 		RunE: a.run(func(ctx context.Context, args []string) error { return a.forget(ctx, args[0], req, yes, dryRun) }),
@@ -49,7 +51,14 @@ func (a *app) forget(ctx context.Context, host string, req api.ForgetRequest, ye
 			return err
 		}
 		if dryRun {
+			if loss.Alive {
+				a.note("%s is alive: it can be forgotten only when vcnd is stopped there", printable(loss.Host))
+			}
 			return a.print(loss, func() { fmt.Fprint(a.stdout, lossText(loss)) })
+		}
+		if loss.Alive {
+			return &api.Problem{Status: http.StatusConflict, Code: api.CodeConflict, Detail: "host " + loss.Host + " is alive",
+				Next: "drain it, see with --dry-run what would be lost, and stop vcnd on it for good: systemctl disable --now vcnd"}
 		}
 		question := lossText(loss) + "Be sure that " + loss.Host + " is off. This cannot be taken back. Forget it?"
 		if err := a.confirm(ctx, question, "not forgotten"); err != nil {

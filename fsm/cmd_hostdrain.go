@@ -59,7 +59,11 @@ func (c HostDrain) apply(t *tx) error {
 	}
 	h.Drained = t.now
 	t.put(tabHosts, &h)
-	t.event("", h.ID, "host.drain", "host %s %s: %s", h.Name, by("is drained", c.By), c.Reason)
+	what := "is being drained"
+	if t.rules < 6 {
+		what = "is drained"
+	}
+	t.event("", h.ID, "host.drain", "host %s %s: %s", h.Name, by(what, c.By), c.Reason)
 	for _, id := range t.ownersOn(h.ID) {
 		if r, err := t.reservation(id); err == nil && r.Running() {
 			t.evict(clone(r), &h, c.Reason)

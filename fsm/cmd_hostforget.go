@@ -64,6 +64,9 @@ func (c HostForget) apply(t *tx) error {
 		text += ": " + c.Reason
 	}
 	t.event("", h.ID, "host.forgotten", "host %s %s", h.Name, text)
+	if t.rules > 5 {
+		t.tellLosses(&h)
+	}
 	t.silence(h.ID)
 	t.loseImages()
 	t.dataGone(h.ID)
@@ -147,7 +150,9 @@ func (t *tx) dropLostDisks(r *Reservation) (any bool) {
 		if v, ok := first[Volume](t.reader, tabVolumes, "id", key(n.Volume)); ok {
 			t.del(tabVolumes, v)
 		}
-		t.event(r.ID, n.Storage, "node.disk_lost", "the disk of %s of %s was on host %s, which is gone for good; it gets a new one", n.Name, r.Name, t.hostName(n.Storage))
+		if t.rules < 6 { // tellLosses has said so otherwise
+			t.event(r.ID, n.Storage, "node.disk_lost", "the disk of %s of %s was on host %s, which is gone for good; it gets a new one", n.Name, r.Name, t.hostName(n.Storage))
+		}
 		n.Volume, n.Storage = "", ""
 		any = true
 	}

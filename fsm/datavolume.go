@@ -454,7 +454,10 @@ func (r reader) dataWait(res *Reservation) string {
 // dataDead names the data volumes of a reservation whose hosts are not alive.
 func (t *tx) dataDead(r *Reservation) (bad []string) {
 	for _, m := range r.Spec.Volumes {
-		if v, ok := t.dataVolume(r.Project, m.Name); ok && !t.alive(v.Host) {
+		v, ok := t.dataVolume(r.Project, m.Name)
+		if ok && t.rules > 5 && t.forgotten(v.Host) {
+			bad = append(bad, "data volume "+v.Name+" is lost: "+t.dataLost(v))
+		} else if ok && !t.alive(v.Host) {
 			h, _ := t.host(v.Host)
 			bad = append(bad, "data volume "+v.Name+": host "+h.Name+" is "+h.Status)
 		}

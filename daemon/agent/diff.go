@@ -160,7 +160,7 @@ func diffVolume(in diffInput, v fsm.VolumeWork) action {
 	switch {
 	case !have && v.Made:
 		// To clone it again would hand its users an empty disk as theirs.
-		act.object.State, act.object.Message = fsm.ObjFailed, "its data is gone from this host's storage"
+		act.object.State, act.object.Message = fsm.ObjFailed, fsm.DataGone
 	case !have && !in.live:
 		// The copy of the assignment on disk may be of a time before it was made.
 		act.object.State, act.object.Message = fsm.ObjWaiting, "no other host has said yet whether it was made before"

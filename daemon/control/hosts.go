@@ -37,13 +37,18 @@ func (c *Control) Uncordon(ctx context.Context, who caller.Caller, host string, 
 	return problem(err)
 }
 
-// Loss returns what would be lost if a host was forgotten now.
+// Loss returns what would be lost if a host was forgotten now. The host may be alive.
 func (c *Control) Loss(host string) (api.HostLoss, error) {
-	h, err := c.forgettable(host)
-	if err != nil {
-		return api.HostLoss{}, err
+	v := c.cfg.State.View()
+	h, ok := v.Host(host)
+	if !ok {
+		return api.HostLoss{}, noHost(host)
 	}
-	return plan.LossOf(c.cfg.State.View(), h), nil
+	return plan.LossOf(v, h), nil
+}
+
+func noHost(host string) error {
+	return refuse(api.CodeNotFound, "there is no host "+host, "vcnctl host list shows those there are")
 }
 
 // Forget removes a host for good, and returns what is lost with it. The cluster's CA signs that it is
@@ -72,10 +77,10 @@ func (c *Control) forgettable(host string) (fsm.Host, error) {
 	h, ok := c.cfg.State.View().Host(host)
 	switch {
 	case !ok:
-		return h, refuse(api.CodeNotFound, "there is no host "+host, "vcnctl host list shows those there are")
+		return h, noHost(host)
 	case h.Status == fsm.HostAlive:
 		return h, refuse(api.CodeConflict, "host "+h.Name+" is alive",
-			fmt.Sprintf("drain it (vcnctl host drain %s --reason TEXT), wait until nothing runs there, and stop vcnd on it for good (systemctl disable --now vcnd); it counts as dead after %s", h.Name, deadAfter))
+			fmt.Sprintf("drain it (vcnctl host drain %s --reason TEXT --wait), see with --dry-run what would be lost, and stop vcnd on it for good (systemctl disable --now vcnd); it counts as dead after %s", h.Name, deadAfter))
 	}
 	return h, nil
 }

@@ -47,6 +47,8 @@ const (
 	tellPace = time.Second
 )
 
+const diskLost = "node.disk_lost"
+
 // told has the kinds of events that owners are told about.
 var told = map[string]bool{
 	"reservation.waitlisted": true, "reservation.booked": true, "reservation.changed": true, "reservation.provisioning": true,
@@ -55,6 +57,7 @@ var told = map[string]bool{
 	"reservation.degraded": true, "reservation.degraded.cleared": true, "reservation.missing_resources": true,
 	"reservation.missing_resources.cleared": true, "reservation.resources_changed": true, "reservation.shrunk": true, "reservation.maintenance": true,
 	"node.joined": true, "node.left": true, "node.reinstalled": true, "volume.damaged": true, "volume.expires_soon": true, "volume.overdue": true,
+	diskLost: true, "volume.lost": true,
 }
 
 // ErrUntellable is a Notifier's answer to a message that can never be sent. The leader leaves
@@ -133,12 +136,25 @@ func wanted(v *fsm.View, e fsm.Event) *fsm.Reservation {
 	return &r
 }
 
+// joinLosses makes one event of those about the disks that a cluster has lost together. A cluster
+// may lose hundreds with one host.
+func joinLosses(page []fsm.Event) (out []fsm.Event) {
+	for _, e := range page {
+		if n := len(out) - 1; n >= 0 && e.Kind == diskLost && out[n].Kind == diskLost && out[n].Index == e.Index && out[n].Reservation == e.Reservation {
+			out[n].Message += "\n" + e.Message
+			continue
+		}
+		out = append(out, e)
+	}
+	return out
+}
+
 // tellOwners gives the notifier the events that owners want to know, and returns the ids of the
 // messages. It waits for a notifier that is busy.
 func (c *Control) tellOwners(ctx context.Context, v *fsm.View, page []fsm.Event) []string {
 	var ids []string
 	end := time.Now().Add(tellWait)
-	for _, e := range page {
+	for _, e := range joinLosses(page) {
 		r := wanted(v, e)
 		if r == nil {
 			continue

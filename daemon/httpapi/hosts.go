@@ -43,7 +43,7 @@ func (s *Server) registerHosts() {
 		})
 	addBody[api.ForgetRequest](s, repeats(always, operation("forgetHost", http.MethodPost, one+"/forget", "Remove a host for good",
 		"The answer is what is lost with it. Nobody waits for the host any more, no other host talks to it, and it can come back only as a new one. "+
-			"409: it is alive. With dryRun nothing is changed.", 200, forOperator, http.StatusNotFound, http.StatusConflict)), s.forgetHost)
+			"409: it is alive. With dryRun nothing is changed, and it may be alive.", 200, forOperator, http.StatusNotFound, http.StatusConflict)), s.forgetHost)
 	addBody[api.MaintenanceRequest](s, repeats(never, operation("planMaintenance", http.MethodPost, one+"/maintenance", "Plan a maintenance of a host",
 		"Nothing new is booked there for this time, and reservations that are booked then move to other hosts. Owners of clusters that run there and will then are told. "+
 			"409: some have no room elsewhere. With dryRun nothing is changed.", 200, forOperator, http.StatusNotFound, http.StatusConflict)), s.planMaintenance)

@@ -171,9 +171,11 @@ func (s *shower) volume(d fsm.DataVolume) api.Volume {
 	}
 	o, reported := s.v.Object(d.Host, fsm.KindVolume, d.ID)
 	h, _ := s.v.Host(d.Host)
-	switch {
+	switch lost := s.v.DataLost(d); {
 	case d.GoneIndex != 0:
 		out.State = api.VolumeDeleting
+	case lost != "":
+		out.State, out.Message = api.VolumeLost, lost
 	case h.Status != fsm.HostAlive:
 		out.State, out.Message = api.VolumeUnavailable, "host "+h.Name+" is "+h.Status
 	case !d.Made && d.Reservation == "":

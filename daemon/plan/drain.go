@@ -1,7 +1,9 @@
 package plan
 
 import (
+	"cmp"
 	"iter"
+	"slices"
 	"time"
 
 	"vcn/api"
@@ -18,8 +20,12 @@ const (
 
 // DrainOf returns what is on a host, and what a drain does to it.
 func DrainOf(v *fsm.View, h fsm.Host) api.Drain {
-	out := api.Drain{Host: h.Name, State: api.DrainNone, Nodes: []api.DrainNode{}}
-	if !h.Drained.IsZero() {
+	out := api.Drain{Host: h.Name, State: api.DrainNone, Nodes: []api.DrainNode{}, Disks: disksOn(v, h.ID)}
+	switch {
+	case h.Drained.IsZero():
+	case len(out.Disks) > 0:
+		out.State = api.DrainBlocked
+	default:
 		out.State = api.DrainDone
 	}
 	for r, n := range nodesOn(v, h.ID) {
@@ -46,6 +52,31 @@ func DrainOf(v *fsm.View, h fsm.Host) api.Drain {
 		}
 		out.Nodes = append(out.Nodes, d)
 	}
+	return out
+}
+
+// disksOn returns the disks and data volumes that a drain leaves on a host.
+func disksOn(v *fsm.View, host string) (out []api.DrainDisks) {
+	for _, owner := range v.OwnersOn(host) {
+		var d api.DrainDisks
+		if data, ok := v.DataVolume(owner); ok && data.GoneIndex == 0 {
+			d = api.DrainDisks{Project: data.Project, Name: data.Name, SizeBytes: data.SizeBytes}
+			if !data.Expires.IsZero() {
+				d.Until = new(data.Until.Add(-fsm.Turnaround))
+			}
+		} else if r, ok := v.Reservation(owner); ok {
+			d = api.DrainDisks{Project: r.Project, Name: r.Name, State: r.State, Until: new(r.DisksUntil())}
+			for _, n := range r.DisksOn(host) {
+				d.Nodes, d.SizeBytes = append(d.Nodes, n.Name), d.SizeBytes+n.DiskBytes
+			}
+		}
+		if d.Size = api.Quantity(d.SizeBytes); d.Size > 0 {
+			out = append(out, d)
+		}
+	}
+	slices.SortFunc(out, func(a, b api.DrainDisks) int {
+		return cmp.Or(cmp.Compare(a.Project, b.Project), cmp.Compare(a.Name, b.Name))
+	})
 	return out
 }
 

@@ -9,7 +9,7 @@ import (
 
 // LossOf returns what is lost if a host is forgotten now, and what becomes of the rest.
 func LossOf(v *fsm.View, host fsm.Host) api.HostLoss {
-	out := api.HostLoss{Host: host.Name, Reservations: []api.ReservationLoss{}, Volumes: []string{}}
+	out := api.HostLoss{Host: host.Name, Alive: host.Status == fsm.HostAlive, Reservations: []api.ReservationLoss{}, Volumes: []string{}}
 	for _, owner := range v.OwnersOn(host.ID) {
 		if d, ok := v.DataVolume(owner); ok && d.GoneIndex == 0 {
 			out.Volumes = append(out.Volumes, d.Project+"/"+d.Name)

@@ -74,7 +74,7 @@ func copied(v *fsm.View, q *api.VolumeRequest) (fsm.DataVolume, error) {
 	}
 	if r, used := v.Reservation(from.Reservation); used {
 		return from, &Refusal{Code: api.CodeConflict, Detail: fmt.Sprintf("cluster %s has the data volume %s now, and may write to it", r.Name, from.Name),
-			Next: "copy it when that cluster has ended"}
+			Next: "copy it when that cluster is parked (vcnctl park " + r.Name + ") or has ended"}
 	}
 	if !from.Made {
 		return from, &Refusal{Code: api.CodeConflict, Detail: "the data volume " + from.Name + " is not ready yet", Next: "try again in a moment"}

@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -26,8 +27,9 @@ func (l *life) moved(t *testing.T) {
 	l.run(t, askMax, "alpha", api.FrontendName, "ping -nD -i 0.05 -w 600 "+worker.Name+" >/tmp/pings 2>&1 &\n")
 
 	began := time.Now()
-	if _, err := bed.Vcnctl(bounded(t, convergeMax), "host", "drain", worker.Host, "--reason", "a fan is loud", "--wait"); err != nil {
-		t.Fatal(err)
+	disks := slices.ContainsFunc(r.Nodes, func(n api.Node) bool { return n.Storage == worker.Host })
+	if out, err := bed.Vcnctl(bounded(t, convergeMax), "host", "drain", worker.Host, "--reason", "a fan is loud", "--wait"); (err != nil) != disks || strings.Contains(out, "DISKS THAT STAY") != disks {
+		t.Fatalf("its host has disks: %v. The drain says %v: %s", disks, err, out)
 	}
 	var now api.Node
 	until(t, convergeMax, worker.Name+" to be ready elsewhere", func(ctx context.Context) (bool, string) {

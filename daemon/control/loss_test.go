@@ -1,0 +1,75 @@
+package control_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"vcn/api"
+	"vcn/daemon/control/controltest"
+	"vcn/daemon/plan"
+	"vcn/fsm"
+	"vcn/internal/caller"
+)
+
+// An operator retires a storage host: he hears of its disks before he stops it, and their owner afterwards.
+func TestDisksOfAHostAreListedBeforeTheyAreLostAndToldAfter(t *testing.T) {
+	m := newMailbox()
+	lead(t, controltest.Options{Hosts: 4, Notifier: m}, func(t *testing.T, r *controltest.Rig) {
+		who, spec := caller.Caller{Name: "op"}, controltest.Spec("lab", 8)
+		data, err := r.Control.CreateVolume(t.Context(), who, api.VolumeRequest{Name: "course", Project: spec.Project, Size: 1 << 30})
+		if err != nil {
+			t.Fatal(err)
+		}
+		spec.Notify, spec.Volumes = &api.Notify{Mail: "alice@example.org"}, []api.VolumeMount{{Name: "course", Mount: "/data"}}
+		res := reserve(t, r, spec)
+		for range 3 {
+			time.Sleep(30 * time.Second)
+			r.Settle()
+		}
+		var disks []string
+		for _, n := range booked(t, r, res.ID).Nodes {
+			if n.Storage == data.Host {
+				disks = append(disks, n.Name)
+			}
+		}
+		if len(disks) < 2 {
+			t.Fatalf("the host of the data volume has the disks of %q: this test shows too little", disks)
+		}
+
+		if err := r.Control.Drain(t.Context(), who, data.Host, api.DrainRequest{Reason: "retire"}); err != nil {
+			t.Fatal(err)
+		}
+		for range 10 {
+			r.Settle()
+			time.Sleep(2 * time.Second)
+		}
+		h, _ := r.FSM.View().Host(data.Host)
+		d := plan.DrainOf(r.FSM.View(), h)
+		if d.State != api.DrainBlocked || len(d.Disks) != 2 || d.Disks[0].Name != "course" || !slices.Equal(d.Disks[1].Nodes, disks) || d.Disks[1].Until.Before(res.End) {
+			t.Errorf("the drain says %+v", d)
+		}
+		if loss, err := r.Control.Loss(h.ID); err != nil || !loss.Alive || len(loss.Volumes) != 1 || !slices.Equal(loss.Reservations[0].Disks, disks) {
+			t.Errorf("of the living host would be lost %+v, %v", loss, err)
+		}
+
+		r.Gossip.Set(h.ID, fsm.HostDead)
+		time.Sleep(time.Minute)
+		if _, err := r.Control.Forget(t.Context(), who, h.ID, api.ForgetRequest{}); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Minute)
+		synctest.Wait()
+		lost := map[string][]int{} // how many losses each message names
+		for _, x := range m.got {
+			if strings.HasSuffix(x.Kind, "lost") {
+				lost[x.Kind] = append(lost[x.Kind], strings.Count(x.Text, " is lost"))
+			}
+		}
+		if !slices.Equal(lost["node.disk_lost"], []int{len(disks)}) || !slices.Equal(lost["volume.lost"], []int{1}) {
+			t.Errorf("the owner was told of these losses: %v, want one message of %d disks and one of the volume", lost, len(disks))
+		}
+	})
+}

@@ -1,0 +1,109 @@
+package fsm
+
+import (
+	"slices"
+	"time"
+
+	"vcn/api"
+)
+
+// DataGone is a host's message about a volume that it had made, and does not find any more.
+const DataGone = "its data is gone from this host's storage"
+
+// DataLost says why the content of a data volume is lost. It is empty if it is not.
+func (v *View) DataLost(d DataVolume) string { return v.dataLost(&d) }
+
+func (r reader) dataLost(d *DataVolume) string {
+	if r.forgotten(d.Host) {
+		return "it was on host " + r.hostName(d.Host) + ", which is gone for good"
+	}
+	if o, ok := r.object(d.Host, KindVolume, d.ID); ok && o.State == ObjFailed && o.Message == DataGone {
+		return missingOn(r.hostName(d.Host))
+	}
+	return ""
+}
+
+func missingOn(host string) string {
+	return "host " + host + " does not find it in its storage any more"
+}
+
+// tellLosses records an event for each disk and data volume of a host that is forgotten.
+func (t *tx) tellLosses(h *Host) {
+	for _, owner := range t.ownersOn(h.ID) {
+		if d, ok := first[DataVolume](t.reader, tabDataVolumes, "id", key(owner)); ok && d.GoneIndex == 0 {
+			t.tellDataLost(d)
+		}
+		r, err := t.reservation(owner)
+		if err != nil {
+			continue
+		}
+		for _, n := range r.DisksOn(h.ID) {
+			next := "; it gets a new one"
+			if r.Nodes[0].Storage == h.ID {
+				next = "" // the cluster fails
+			}
+			t.tellDiskLost(r, n.Name, h.ID, "it was on host "+h.Name+", which is gone for good"+next)
+		}
+	}
+}
+
+// tellGone records the loss of a volume that its host does not find any more.
+func (t *tx) tellGone(host, volume string) {
+	if d, ok := first[DataVolume](t.reader, tabDataVolumes, "id", key(volume)); ok && d.Host == host {
+		t.tellDataLost(d)
+	}
+	if v, ok := first[Volume](t.reader, tabVolumes, "id", key(volume)); ok && v.Host == host {
+		if r, err := t.reservation(v.Reservation); err == nil {
+			t.tellDiskLost(r, v.Node, host, missingOn(t.hostName(host)))
+		}
+	}
+}
+
+func (t *tx) tellDiskLost(r *Reservation, node, host, why string) {
+	t.event(r.ID, host, "node.disk_lost", "the disk of %s of %s is lost, with all that was on it: %s", node, r.Name, why)
+}
+
+// tellDataLost records one event for each receiver that a reservation of the volume names, because
+// messages go to the receivers of reservations. Without any it records one for the project.
+func (t *tx) tellDataLost(d *DataVolume) {
+	users := t.usersOf(d)
+	if last, err := t.reservation(d.Last); err == nil {
+		users = append(users, last)
+	}
+	var receivers []api.Notify
+	var about []string
+	for _, r := range users {
+		if n := r.Spec.Notify; n != nil && !slices.Contains(receivers, *n) {
+			receivers, about = append(receivers, *n), append(about, r.ID)
+		}
+	}
+	if len(about) == 0 {
+		about = []string{d.Reservation}
+	}
+	for _, id := range about {
+		told := *d
+		told.Reservation = id
+		t.dataEvent(&told, "lost", "it is lost, with all that was on it: %s", t.dataLost(d))
+	}
+}
+
+// DisksOn returns the nodes whose disks are on a host, and are not about to be deleted.
+func (r *Reservation) DisksOn(host string) (nodes []*Node) {
+	if !r.Placed() || r.State == api.StateEnding && r.Outcome != api.StateParked {
+		return nil
+	}
+	for i := range r.Nodes {
+		if n := &r.Nodes[i]; n.Storage == host && n.Volume != "" {
+			nodes = append(nodes, n)
+		}
+	}
+	return nodes
+}
+
+// DisksUntil returns how long the disks of a reservation are kept at most.
+func (r *Reservation) DisksUntil() time.Time {
+	if r.State == api.StateParked {
+		return r.ParkedUntil
+	}
+	return storageUntil(r).Add(-Turnaround)
+}

@@ -1,0 +1,59 @@
+package fsm
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"vcn/api"
+)
+
+// losses returns the texts of the events that say "lost", without those of a degraded cluster.
+func (w *world) losses() (texts []string) {
+	for _, e := range w.f.View().Events(0, 10000, "") {
+		if (e.Kind == "node.disk_lost" || e.Kind == "volume.lost") && strings.Contains(e.Message, " is lost") {
+			texts = append(texts, strings.SplitN(e.Message, " is lost", 2)[0])
+		}
+	}
+	slices.Sort(texts)
+	return texts
+}
+
+func TestEachLossOfAForgottenHostIsToldOnce(t *testing.T) {
+	w := formed(t)
+	w.must(VolumeCreate{ID: "d", Name: "course", Project: "studio", Owner: "op", Host: "b", SizeBytes: gib})
+	runs := w.booked(want{name: "runs", front: "a", workers: []string{"c"}, disks: []string{"a", "b"}, so: 8 * time.Hour})
+	kept := w.booked(want{name: "kept", front: "a", workers: []string{"c"}, disks: []string{"a", "b"}, so: 8 * time.Hour})
+	w.booked(want{name: "fails", front: "a", workers: []string{"c"}, disks: []string{"b", "a"}, so: 8 * time.Hour})
+	w.work(4, "a", "b", "c")
+	w.must(ReservationPark{ID: kept, For: 24 * time.Hour})
+	w.work(4, "a", "b", "c")
+	w.forget("b")
+	w.must(ReservationPark{ID: runs, For: 24 * time.Hour})
+	w.work(4, "a", "c")
+	w.state(runs, api.StateParked)
+	want := []string{"data volume course: it", "the disk of compute-0 of kept", "the disk of compute-0 of runs", "the disk of frontend of fails"}
+	if got := w.losses(); !slices.Equal(got, want) {
+		t.Errorf("lost are %q, want %q", got, want)
+	}
+}
+
+func TestVolumesThatTheirHostDoesNotFindAreToldAsLost(t *testing.T) {
+	w := formed(t)
+	w.must(VolumeCreate{ID: "d", Name: "course", Project: "studio", Owner: "op", Host: "b", SizeBytes: gib})
+	id := w.booked(want{name: "lab", front: "a", workers: []string{"c"}, disks: []string{"a", "b"}, so: 8 * time.Hour})
+	w.work(4, "a", "b", "c")
+	report := HostReport{Host: "b", Applied: w.f.View().Index()}
+	for _, volume := range []string{"d", w.state(id, api.StateActive).Nodes[1].Volume} {
+		report.Objects = append(report.Objects, Object{Kind: KindVolume, ID: volume, Generation: 1, State: ObjFailed, Message: DataGone})
+	}
+	w.must(report)
+	w.must(report)
+	if got, want := w.losses(), []string{"data volume course: it", "the disk of compute-0 of lab"}; !slices.Equal(got, want) {
+		t.Errorf("lost are %q, want %q", got, want)
+	}
+	if d, _ := w.f.View().DataVolume("d"); w.f.View().DataLost(d) == "" {
+		t.Error("the data volume does not count as lost")
+	}
+}

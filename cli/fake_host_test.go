@@ -24,6 +24,8 @@ func (f *fakeAPI) hostRoutes(m *http.ServeMux) {
 	m.HandleFunc("POST "+api.PathHosts+"/{ref}/forget", f.forget)
 	m.HandleFunc("POST "+api.PathHosts+"/{ref}/maintenance", f.maintain)
 	m.HandleFunc(api.PathHosts+"/{ref}/drain", f.drain)
+	m.HandleFunc(api.PathPools, f.pools)
+	m.HandleFunc(api.PathPools+"/remove", f.pools)
 	m.HandleFunc("DELETE "+api.PathHosts+"/{ref}/maintenance/{id}", func(w http.ResponseWriter, r *http.Request) {
 		f.serviced.maintenance = slices.DeleteFunc(f.serviced.maintenance, func(m api.Maintenance) bool { return m.ID == r.PathValue("id") })
 		w.WriteHeader(204)

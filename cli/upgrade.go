@@ -106,7 +106,7 @@ func (a *app) upgrade(ctx context.Context, c *client.Client, targets, dryRun boo
 		a.note("%s: restarting %s, %s → %s (%d to go)", s.Host, s.process(), s.From, s.To, len(steps))
 		began := a.now()
 		if err := a.upgradeOne(ctx, c, &s, timeout); err != nil {
-			return a.upgradeStopped(ctx, s, err)
+			return a.upgradeStopped(ctx, s, targets, err)
 		}
 		a.note("%s: well again after %s", s.Host, span(a.now().Sub(began)))
 		s.Done = true
@@ -214,15 +214,19 @@ func (s *upgradeStep) well(hosts []api.Host, i int) bool {
 }
 
 // upgradeStopped says how to go on, or back.
-func (a *app) upgradeStopped(ctx context.Context, s upgradeStep, err error) error {
+func (a *app) upgradeStopped(ctx context.Context, s upgradeStep, targets bool, err error) error {
+	again := "vcnctl upgrade"
+	if targets {
+		again += " --targets"
+	}
 	if ctx.Err() != nil {
-		a.note("%s comes back by itself, and the other hosts go on as they are; to go on: vcnctl upgrade", s.Host)
+		a.note("%s comes back by itself, and the other hosts go on as they are; to go on: %s", s.Host, again)
 		return err
 	}
 	p := a.problemOf(err)
 	p.Next = fmt.Sprintf(`The other hosts go on as they are. See on %s: journalctl -u %s
 To go back, install the old package there and run: systemctl restart %s
-To go on when it is mended: vcnctl upgrade`, s.Host, s.process(), s.process())
+To go on when it is mended: %s`, s.Host, s.process(), s.process(), again)
 	var told *api.Problem
 	if errors.As(err, &told) && told.Next != "" {
 		p.Next = told.Next + "\n" + p.Next

@@ -77,15 +77,31 @@ func Ask(ctx context.Context, c Config, hosts []Server) ([]Answer, error) {
 	return out, nil
 }
 
-func askStanding(ctx context.Context, c *Config, id *identity, h Server) Answer {
-	a := Answer{Server: h}
+// Reach returns a way to the internal listener of a host, for a program that runs no Node.
+func Reach(c Config, h Server) (*http.Transport, error) {
+	if err := c.check(); err != nil {
+		return nil, err
+	}
+	id, err := newIdentity(&c, openExpelled(c.DataDir, c.CA, c.Log).has)
+	if err != nil {
+		return nil, err
+	}
+	return reach(&c, id, h), nil
+}
+
+func reach(c *Config, id *identity, h Server) *http.Transport {
 	n := &Node{net: c.Net, id: id}
 	if n.net == nil {
 		n.net = sockets{}
 	}
-	t := &http.Transport{DialTLSContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
+	return &http.Transport{DialTLSContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
 		return n.dial(ctx, h.HostID, h.Addr, protoHTTP1)
 	}}
+}
+
+func askStanding(ctx context.Context, c *Config, id *identity, h Server) Answer {
+	a := Answer{Server: h}
+	t := reach(c, id, h)
 	defer t.CloseIdleConnections()
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "https://"+h.HostID+"/_cluster/raft/standing", nil)
 	if err == nil {

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io/fs"
 	"log/slog"
-	"net/netip"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -29,10 +28,6 @@ const (
 	operatorTokenLife = 365 * 24 * time.Hour
 	gossipKeyBytes    = 32
 	expectMax         = 5
-	publicBitsMin     = 8
-	publicBitsMax     = 30
-	subnetsBitsMin    = 8
-	subnetBitsMax     = 28
 )
 
 // InitOptions are what the operator decides once, for all hosts.
@@ -164,66 +159,27 @@ func wrongFlag(flag, value, want string) error {
 
 // pools checks what Init was given; every error names the flag.
 func (o InitOptions) pools() (fsm.Pools, error) {
-	p := fsm.Pools{Subnets: o.Subnets, SubnetBits: o.SubnetBits, PublicGateway: o.PublicGW, MACPrefix: "02:76:63"}
+	p := fsm.Pools{SubnetBits: o.SubnetBits, MACPrefix: "02:76:63"}
 	if !hostNamePattern.MatchString(o.ClusterName) {
 		return p, wrongFlag("name", o.ClusterName, "1-40 of a-z, 0-9 and '-', starting with a letter")
 	}
 	if o.Expect != 1 && o.Expect != 3 && o.Expect != expectMax {
 		return p, wrongFlag("expect", strconv.Itoa(o.Expect), "1, 3 or 5")
 	}
-	first, last, _ := strings.Cut(o.VLANs, "-")
-	var ok1, ok2 bool
-	p.VLANFirst, ok1 = wholeNumber(first)
-	p.VLANLast, ok2 = wholeNumber(last)
-	if !ok1 || !ok2 || p.VLANFirst < 1 || p.VLANLast > 4094 || p.VLANFirst > p.VLANLast {
-		return p, wrongFlag("vlans", o.VLANs, "FIRST-LAST within 1-4094, such as 100-1099")
+	var err error
+	for _, r := range []fsm.PoolRange{{Kind: fsm.LeaseVLAN, Text: o.VLANs}, {Kind: fsm.LeaseSubnet, Text: o.Subnets},
+		{Kind: fsm.LeasePublic, Text: o.PublicPool, Gateway: o.PublicGW}} {
+		if err == nil {
+			p, err = p.With(r)
+		}
 	}
-	if err := o.checkSubnets(); err != nil {
-		return p, err
+	if err == nil {
+		err = p.Check()
 	}
-	if err := o.readPublic(&p); err != nil {
-		return p, err
-	}
-	err := p.Check()
 	if f, ok := errors.AsType[api.FieldError](err); ok {
 		return p, wrongFlag(f.Field, f.Value, f.Want)
 	}
 	return p, err
-}
-
-func (o InitOptions) checkSubnets() error {
-	all, err := netip.ParsePrefix(o.Subnets)
-	if err != nil || !all.Addr().Is4() || all != all.Masked() || !all.Addr().IsGlobalUnicast() ||
-		all.Bits() < subnetsBitsMin || all.Bits() > subnetBitsMax {
-		return wrongFlag("subnets", o.Subnets, fmt.Sprintf("an IPv4 network of /%d to /%d, such as 10.64.0.0/10", subnetsBitsMin, subnetBitsMax))
-	}
-	if o.SubnetBits < all.Bits() || o.SubnetBits > subnetBitsMax {
-		return wrongFlag("subnet-bits", strconv.Itoa(o.SubnetBits), fmt.Sprintf("%d-%d, because they are cut from %s (--subnets)", all.Bits(), subnetBitsMax, all))
-	}
-	return nil
-}
-
-// readPublic reads FIRST-LAST/BITS; what the addresses are is for Check.
-func (o InitOptions) readPublic(p *fsm.Pools) error {
-	span, length, _ := strings.Cut(o.PublicPool, "/")
-	first, last, _ := strings.Cut(span, "-")
-	a, err1 := netip.ParseAddr(first)
-	b, err2 := netip.ParseAddr(last)
-	bits, ok := wholeNumber(length)
-	if err1 != nil || err2 != nil || !ok || !a.Is4() || !b.Is4() || !a.IsGlobalUnicast() || !b.IsGlobalUnicast() || b.Less(a) {
-		return wrongFlag("public-pool", o.PublicPool, "FIRST-LAST/BITS within one IPv4 network, such as 192.0.2.10-192.0.2.99/24")
-	}
-	if bits < publicBitsMin || bits > publicBitsMax {
-		return wrongFlag("public-pool", o.PublicPool, fmt.Sprintf("/%d to /%d at its end, the length of the public network's prefix", publicBitsMin, publicBitsMax))
-	}
-	p.PublicFirst, p.PublicLast, p.PublicBits = a.String(), b.String(), bits
-	return nil
-}
-
-// wholeNumber reads digits and nothing else: no sign, no space, no rest.
-func wholeNumber(s string) (int, bool) {
-	n, err := strconv.ParseUint(s, 10, 16)
-	return int(n), err == nil
 }
 
 // Join makes this host a member of the cluster that the token names: it asks

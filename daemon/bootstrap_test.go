@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -149,7 +150,7 @@ func TestInitKeepsWhatItWasGiven(t *testing.T) {
 				t.Fatalf("identity %+v, %v", id, err)
 			}
 			m := id.Bootstrap.Meta
-			if m.Pools != tc.pools || m.Expect != tc.expect || m.ClusterID != res.ClusterID || id.HostID != res.HostID {
+			if !reflect.DeepEqual(m.Pools, tc.pools) || m.Expect != tc.expect || m.ClusterID != res.ClusterID || id.HostID != res.HostID {
 				t.Errorf("kept %+v, expecting %d voters; want %+v and %d", m.Pools, m.Expect, tc.pools, tc.expect)
 			}
 			if err := m.Pools.Check(); err != nil {

@@ -161,11 +161,8 @@ func ourAddress(v *fsm.View, a netip.Addr) bool {
 	if !ok {
 		return true
 	}
-	if p, err := netip.ParsePrefix(m.Pools.Subnets); err == nil && p.Contains(a) {
-		return true
-	}
-	if lo, err := netip.ParseAddr(m.Pools.PublicFirst); err == nil {
-		if p, err := lo.Prefix(m.Pools.PublicBits); err == nil && p.Contains(a) {
+	for _, network := range m.Pools.Networks() {
+		if network.Contains(a) {
 			return true
 		}
 	}

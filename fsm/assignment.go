@@ -405,10 +405,10 @@ func (w *work) cluster(r *Reservation) {
 	m, _ := w.Meta()
 	c := ClusterWork{
 		ID: r.ID, Name: r.Name, Project: r.Project, Subnet: r.Subnet,
-		PublicBits: m.Pools.PublicBits, PublicGateway: m.Pools.PublicGateway,
 		Nodes: bare(r.Nodes), Users: r.Users, Rolls: r.Rolls, Packages: r.Spec.Packages, Secrets: r.Secrets,
 		Expose: r.Spec.Expose,
 	}
+	c.PublicBits, c.PublicGateway = m.Pools.publicNetwork(r.Nodes[0].PublicIP)
 	for _, m := range r.Spec.Volumes {
 		if v, ok := w.dataVolume(r.Project, m.Name); ok {
 			c.Mounts = append(c.Mounts, MountWork{Volume: v.ID, Name: v.Name, Path: m.Mount})

@@ -65,6 +65,7 @@ const (
 	TypeGroupFounded       Type = 42
 	TypeRemovalsAllow      Type = 43
 	TypeImageRetire        Type = 44
+	TypePoolsChange        Type = 45
 )
 
 // Command is the data of one log entry.

@@ -23,7 +23,7 @@
 //	watch.go                  waking callers that wait for a change
 //	promise.go                what a reservation holds of hosts over time
 //	admit.go, timeline.go     whether there is room, and what is held of each host
-//	identify.go, alloc.go     identifiers
+//	identify.go, pools.go     identifiers
 //	settle.go and phases.go, leaving.go, ending.go, power.go, period.go, warn.go
 //	                          bringing a reservation up to what is known
 //	assignment.go, view.go    what hosts are told, and all other reading

@@ -54,6 +54,7 @@ func samples() []Command {
 	binding, seats := Binding{Volumes: []Volume{vol}, Secrets: res.Secrets}, []Seat{{"a", "b"}}
 	init := sampleInit()
 	init.Meta.Policy = Policy{HoldMax: time.Hour, HoldsMax: 1, ParkMax: time.Hour, ParkBytes: 1, SeriesMax: 1, WaitMax: 1, DataBytes: 1, FreshImages: 24 * time.Hour}
+	init.Meta.Pools.Added = []PoolRange{{LeasePublic, "198.51.100.10-198.51.100.19/24", "198.51.100.1"}}
 	init.Meta.Formed, init.Meta.Created = true, at
 	token := Token{ID: "t", Kind: api.TokenProject, Project: "studio", Note: "n", Hash: []byte{1}, Created: at, Expires: at}
 	init.Token = token
@@ -105,6 +106,7 @@ func samples() []Command {
 		HostForget{Host: "a", Reason: "why", By: "op", Notice: "n"},
 		GroupFounded{Era: 1, From: at},
 		RemovalsAllow{By: "op"},
+		PoolsChange{Ranges: init.Meta.Pools.Added, Remove: true, By: "op"},
 	}
 }
 

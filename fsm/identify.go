@@ -120,56 +120,6 @@ func giveAddresses(r *Reservation) error {
 // NodesFit is how many nodes one cluster's subnet has addresses for.
 func (p Pools) NodesFit() int { return max(1<<(32-p.SubnetBits)-1-workersFrom, 0) + 1 }
 
-// Clusters is how many clusters may exist at once: each has a VLAN, a subnet and
-// a public address. Zero if the pools are wrong.
-func (p Pools) Clusters() int {
-	subnets, err1 := p.subnets()
-	publics, err2 := p.publics()
-	if err1 != nil || err2 != nil {
-		return 0
-	}
-	return int(min(p.vlans().size, subnets.size, publics.size))
-}
-
-// PoolUse says how much of one pool of identifiers is taken.
-type PoolUse struct {
-	Kind       string // LeaseVLAN, LeaseSubnet or LeasePublic
-	Size, Free int
-}
-
-// PoolUses returns how full the pools are of which each cluster needs one identifier.
-func (v *View) PoolUses() []PoolUse {
-	m, _ := v.Meta()
-	s, err := m.Pools.all()
-	if err != nil {
-		return nil // there are none before the first command
-	}
-	held := map[string]int{}
-	for l := range scan[Lease](v.reader, tabLeases, "id", "") {
-		held[l.Kind]++
-	}
-	var out []PoolUse
-	for _, p := range []pool{s.vlans, s.subnets, s.publics} {
-		out = append(out, PoolUse{Kind: p.kind, Size: int(p.size), Free: max(int(p.size)-held[p.kind], 0)})
-	}
-	return out
-}
-
-// poolSet is every pool that identifiers are taken from.
-type poolSet struct{ vlans, subnets, publics, macs pool }
-
-func (p Pools) all() (s poolSet, err error) {
-	s.vlans = p.vlans()
-	if s.subnets, err = p.subnets(); err != nil {
-		return s, err
-	}
-	if s.publics, err = p.publics(); err != nil {
-		return s, err
-	}
-	s.macs, err = p.macs()
-	return s, err
-}
-
 // free gives leases of the reservation back: of one node, or all with "".
 func (t *tx) unlease(reservation, node string) {
 	for _, l := range all(scan[Lease](t.reader, tabLeases, "reservation", key(reservation))) {

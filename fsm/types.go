@@ -35,16 +35,17 @@ type Policy struct {
 	FreshImages time.Duration
 }
 
-// Pools are the scarce identifiers the operator gives.
+// Pools are the scarce identifiers the operator gives: one range of each kind by "vcnd init", and more later.
 type Pools struct {
 	VLANFirst, VLANLast int    // 1-4094, inclusive
 	Subnets             string // CIDR that subnets are cut from
 	SubnetBits          int    // prefix length of one cluster's subnet
 	PublicFirst         string // first public address, inclusive
 	PublicLast          string
-	PublicBits          int    // prefix length of the public network
-	PublicGateway       string // may be empty
-	MACPrefix           string // first three octets, locally administered
+	PublicBits          int         // prefix length of the public network
+	PublicGateway       string      // may be empty
+	MACPrefix           string      // first three octets, locally administered
+	Added               []PoolRange `json:",omitempty"`
 }
 
 // Host is a registered physical machine.

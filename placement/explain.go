@@ -113,7 +113,7 @@ func (a *attempt) reason(s *shortage) string {
 		if h.Unusable != "" {
 			return fmt.Sprintf("identifiers: none %s; not used: %s", slot, h.Unusable)
 		}
-		return fmt.Sprintf("identifiers: all %d are taken %s (short by %s)", h.Clusters, slot, a.shortBy(s))
+		return fmt.Sprintf("identifiers: all %d %s are taken %s (short by %s)", h.Clusters, h.Name, slot, a.shortBy(s))
 	}
 	if s.pinned != "" {
 		return a.pinnedReason(s, slot)

@@ -217,7 +217,7 @@ func TestPinnedNodesGoWhereTheyMustOrSayWhyNot(t *testing.T) {
 }
 
 func TestShortagesNameTheBindingConstraint(t *testing.T) {
-	hosts := append(lab(), Host{ID: IdentifiersHost, Clusters: 2})
+	hosts := append(lab(), Host{ID: IdentifiersHost, Name: "VLANs", Clusters: 2})
 	inv := New(hosts, []Booking{
 		{Host: IdentifiersHost, From: hour(10), Until: hour(11), Clusters: 2},
 		{Host: "c1", From: hour(9), Until: hour(17), CPUs: 8}, {Host: "c3", From: hour(9), Until: hour(17), CPUs: 8},
@@ -236,7 +236,7 @@ func TestShortagesNameTheBindingConstraint(t *testing.T) {
 	if d := cmp.Diff(want, no.Shortages); d != "" {
 		t.Errorf("-want +got:\n%s", d)
 	}
-	if want := "identifiers: all 2 are taken from 2026-12-01T09:00Z to 2026-12-01T17:00Z (short by 1 at 2026-12-01T10:00Z)"; no.Reasons[0] != want {
+	if want := "identifiers: all 2 VLANs are taken from 2026-12-01T09:00Z to 2026-12-01T17:00Z (short by 1 at 2026-12-01T10:00Z)"; no.Reasons[0] != want {
 		t.Errorf("got %s", no.Reasons[0])
 	}
 }

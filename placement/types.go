@@ -35,7 +35,7 @@ type Host struct {
 	// ReserveBytes is memory beside MemoryBytes. Only an inventory WithReserves has it.
 	ReserveBytes int64
 	// Clusters is the number of clusters that may exist at once. Only the pseudo host
-	// IdentifiersHost has it.
+	// IdentifiersHost has it. Its Name says which identifiers bound them, such as "VLANs".
 	Clusters int
 	// Unusable is the reason why nothing new may go to the host (dead, cordoned). It is empty if
 	// something may.

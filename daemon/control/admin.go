@@ -83,8 +83,8 @@ func tokenText(clusterID string, caPEM []byte, kind api.TokenKind, id string) (s
 	return text, nil
 }
 
-// RevokeToken removes a token. It keeps the last token of an operator, because without it nobody
-// could make another.
+// RevokeToken removes a token. It keeps the last token of an operator, because without it only
+// root on a voter could make another.
 func (c *Control) RevokeToken(ctx context.Context, who caller.Caller, id string) error {
 	missing := refuse(api.CodeNotFound, "there is no token "+id, "vcnctl token list shows those there are")
 	row, ok := c.cfg.State.View().TokenByID(id)
@@ -98,7 +98,7 @@ func (c *Control) RevokeToken(ctx context.Context, who caller.Caller, id string)
 		}
 		defer done()
 		if !c.otherOperator(id) {
-			return refuse(api.CodeConflict, "this is the last operator token: without one nobody can make tokens",
+			return refuse(api.CodeConflict, "this is the last operator token: without one only root on a voter can make tokens",
 				"make another first (vcnctl token create --kind operator), and revoke this one with it")
 		}
 	}

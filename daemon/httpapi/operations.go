@@ -185,6 +185,7 @@ func (s *Server) registerOperations() {
 	s.registerVolumes()
 	s.registerHosts()
 	s.registerDrain()
+	s.registerPools()
 	s.registerOperator()
 	s.registerSnapshots()
 	s.registerRestart()

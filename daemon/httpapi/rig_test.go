@@ -27,13 +27,14 @@ import (
 // world is some hosts' servers in one process: they find each other through
 // it, without sockets, so that virtual time works. Host 0 has the state.
 type world struct {
-	t      *testing.T
-	rig    *controltest.Rig
-	mu     sync.Mutex
-	leader string
-	hosts  map[string]*host
-	log    bytes.Buffer
-	away   string // the host that gossip calls dead
+	t        *testing.T
+	rig      *controltest.Rig
+	mu       sync.Mutex
+	leader   string
+	hosts    map[string]*host
+	log      bytes.Buffer
+	away     string // the host that gossip calls dead
+	follower string // the host that does not vote
 }
 
 // host is one host's sight of the world.
@@ -154,6 +155,9 @@ func (h *host) Members() []httpapi.Member {
 			status = "dead"
 		}
 		out = append(out, httpapi.Member{HostID: id, Status: status, Raft: "voter", Installs: h.w.hosts[id].installs != nil})
+		if id == h.w.follower {
+			out[len(out)-1].Raft = "follower"
+		}
 	}
 	return out
 }

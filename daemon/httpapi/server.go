@@ -71,6 +71,7 @@ type Control interface {
 	DeleteVolume(ctx context.Context, who caller.Caller, id string) error
 	HostControl
 	RemovalControl
+	PoolControl
 	Policy() api.Policy
 	SetPolicy(ctx context.Context, who caller.Caller, p api.Policy) error
 	CreateToken(ctx context.Context, who caller.Caller, req api.TokenRequest) (api.Token, error)
@@ -274,6 +275,7 @@ func (s *Server) internalMux() http.Handler {
 	mux.HandleFunc("POST "+agentclient.PathRenew, s.serveRenew)
 	mux.HandleFunc("POST "+agentclient.PathLease, s.serveLease)
 	mux.HandleFunc("POST "+agentclient.PathVouch, s.serveVouch)
+	mux.HandleFunc("POST "+PathOperatorToken, s.serveOperatorToken)
 	mux.HandleFunc("POST "+pathRestart, s.serveRestart)
 	mux.HandleFunc("POST "+pathInstalls, s.serveInstalls)
 	mux.HandleFunc("/", s.noRoute)

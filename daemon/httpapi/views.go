@@ -207,9 +207,6 @@ func showToken(t fsm.Token) api.Token {
 	return api.Token{ID: t.ID, Kind: t.Kind, Project: t.Project, Note: t.Note, Created: t.Created, Expires: t.Expires}
 }
 
-// poolNames are for people.
-var poolNames = map[string]string{fsm.LeaseVLAN: "VLANs", fsm.LeaseSubnet: "private subnets", fsm.LeasePublic: "public addresses"}
-
 // scarce reports whether less than a tenth is free.
 func scarce(size, free int64) bool { return free < (size+9)/10 }
 
@@ -235,7 +232,7 @@ func (s *Server) plainStatus(v *fsm.View) api.Status {
 		out.Leader = show.host(id)
 	}
 	hosts := show.hosts(s.cfg.Cluster.Members())
-	out.Warnings = upgradeWarnings(hosts)
+	out.Warnings = append(upgradeWarnings(hosts), tokenWarnings(v, time.Now())...)
 	for _, h := range hosts {
 		out.Hosts++
 		if h.Status == fsm.HostAlive {
@@ -268,7 +265,7 @@ func (s *Server) plainStatus(v *fsm.View) api.Status {
 	}
 	for _, p := range v.PoolUses() {
 		if scarce(int64(p.Size), int64(p.Free)) {
-			out.Warnings = append(out.Warnings, fmt.Sprintf("%d of %d %s are free; each cluster needs one until it ends", p.Free, p.Size, poolNames[p.Kind]))
+			out.Warnings = append(out.Warnings, fmt.Sprintf("%d of %d %s are free, and each cluster needs one until it ends; vcnctl pool add gives more", p.Free, p.Size, fsm.PoolNames[p.Kind]))
 		}
 	}
 	return out

@@ -18,7 +18,7 @@ func (p *Planner) Check() error {
 	v := p.state.View()
 	have := p.inv.follow(v)
 	m, _ := v.Meta()
-	hosts := append(placeHosts(v), placement.Host{ID: calendar.IdentifiersHost, Clusters: m.Pools.Clusters()})
+	hosts := append(placeHosts(v), poolHost(m.Pools))
 	want := placement.New(hosts, nil)
 	instants := []int64{v.Clock().UnixNano()}
 	for _, h := range hosts {

@@ -197,7 +197,8 @@ func (w *changePlan) blockers(x reach) []string {
 		}
 		name := hostName(w.v, b.Host)
 		if b.Host == calendar.IdentifiersHost {
-			name = "the pools of identifiers"
+			m, _ := w.v.Meta()
+			name = "the pool of " + m.Pools.Scarcest()
 		}
 		if b.Resource == placement.HostUnusable {
 			out = append(out, name+" cannot be used now")

@@ -8,6 +8,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/internal/calendar"
 	"vcn/placement"
 )
 
@@ -77,4 +78,9 @@ func oddNetwork(h fsm.Host, common string) string {
 		return ""
 	}
 	return fmt.Sprintf("its network driver is %s and that of most hosts is %s: set network.driver", h.Network, common)
+}
+
+// poolHost returns the pseudo host of identifiers. Its name is that of the smallest pools.
+func poolHost(p fsm.Pools) placement.Host {
+	return placement.Host{ID: calendar.IdentifiersHost, Name: p.Scarcest(), Clusters: p.Clusters()}
 }

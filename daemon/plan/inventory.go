@@ -125,14 +125,12 @@ func (i *inventory) layPending(v *fsm.View, replaced func(host string) bool) {
 // timelines, because earlier bookings on them are not among the changes to come.
 func (i *inventory) setHosts(v *fsm.View) map[string]bool {
 	changed := map[string]bool{}
-	clusters := 0
-	if m, ok := v.Meta(); ok {
-		clusters = m.Pools.Clusters()
-	}
+	m, _ := v.Meta()
+	clusters := m.Pools.Clusters()
 	if i.known != nil && v.HostsIndex() == i.hosts && clusters == i.pools {
 		return changed
 	}
-	hosts := append(placeHosts(v), placement.Host{ID: calendar.IdentifiersHost, Name: "the pools of identifiers", Clusters: clusters})
+	hosts := append(placeHosts(v), poolHost(m.Pools))
 	i.inv.SetHosts(hosts)
 	known := make(map[string]bool, len(hosts))
 	for _, h := range hosts {

@@ -92,8 +92,11 @@ func noFit(err error) error {
 	case !errors.As(err, &short):
 		return fmt.Errorf("place nodes: %w", err)
 	}
-	return &Refusal{Code: api.CodeNoFit, Detail: "the hosts cannot carry this in that slot", Reasons: short.Reasons, short: short,
-		Next: "ask for less, for smaller nodes, or for another time (vcnctl when shows what there is), or wait for it (reserve --wait-for)"}
+	next := "ask for less, for smaller nodes, or for another time (vcnctl when shows what there is), or wait for it (reserve --wait-for)"
+	if slices.ContainsFunc(short.Shortages, func(s placement.Shortage) bool { return s.Resource == placement.Identifiers }) {
+		next = "ask for another time (vcnctl when shows what there is), or wait for it (reserve --wait-for); an operator can enlarge the pool (vcnctl pool add)"
+	}
+	return &Refusal{Code: api.CodeNoFit, Detail: "the hosts cannot carry this in that slot", Reasons: short.Reasons, short: short, Next: next}
 }
 
 // shortage returns err if it refuses something that the hosts cannot carry, or else nil.

@@ -7,7 +7,6 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
-	"vcn/internal/calendar"
 	"vcn/placement"
 )
 
@@ -130,7 +129,7 @@ func (r *round) couldFit(d *draft) error {
 		hosts[i].Unusable = ""
 	}
 	m, _ := v.Meta()
-	hosts = append(hosts, placement.Host{ID: calendar.IdentifiersHost, Name: "the pools of identifiers", Clusters: m.Pools.Clusters()})
+	hosts = append(hosts, poolHost(m.Pools))
 	_, _, err := findFirst(placement.New(hosts, nil), d, r.leadOf(v, d, r.now), r.now, nil)
 	return noFit(err)
 }

@@ -2,6 +2,7 @@ package webui
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"net/http"
 	"slices"
@@ -30,6 +31,7 @@ type hostsBody struct {
 	More     int // hosts that are not shown
 	Scarce   []scarceMoment
 	Projects []api.Project
+	Pools    []api.Pool
 	Failures []api.Event
 	Installs []api.Install // machines that become hosts
 }
@@ -57,6 +59,13 @@ func hostsData(r *http.Request, v *visit) (any, error) {
 	ask.Go(func() (err error) {
 		b.Installs, err = v.ListInstalls(ctx)
 		b.Installs = slices.DeleteFunc(b.Installs, func(i api.Install) bool { return i.State == api.InstallJoined })
+		return err
+	})
+	ask.Go(func() (err error) {
+		b.Pools, err = v.ListPools(ctx)
+		if p, ok := errors.AsType[*api.Problem](err); ok && p.Status == http.StatusNotFound { // an older vcnd leads
+			return nil
+		}
 		return err
 	})
 	ask.Go(func() (err error) { b.Projects, err = v.ListProjects(ctx); return err })

@@ -87,7 +87,7 @@ func (l *life) release(t *testing.T) {
 func (l *life) poolEmpty(t *testing.T, spec string) {
 	t.Helper()
 	_, err := bed.Vcnctl(bounded(t, askMax), "reserve", "-f", spec)
-	if exitOf(err) != 3 || !strings.Contains(err.Error(), "identifiers") || !strings.Contains(err.Error(), "later") {
+	if exitOf(err) != 3 || !strings.Contains(err.Error(), "all 2 VLANs are taken") || !strings.Contains(err.Error(), "later") {
 		t.Errorf("with no VLAN free a reservation gives exit code %d: %v", exitOf(err), err)
 	}
 }

@@ -179,7 +179,7 @@ func New(tb testing.TB, o Options) *Rig {
 	if o.Now == nil {
 		o.Now = time.Now
 	}
-	if o.Pools == (fsm.Pools{}) {
+	if o.Pools.Subnets == "" {
 		o.Pools = fsm.Pools{VLANFirst: 100, VLANLast: 199, Subnets: "10.64.0.0/12", SubnetBits: 24,
 			PublicFirst: "192.0.2.10", PublicLast: "192.0.2.250", PublicBits: 24, PublicGateway: "192.0.2.1", MACPrefix: "02:76:63"}
 	}

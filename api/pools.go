@@ -1,0 +1,37 @@
+package api
+
+// PathPools has the pools of identifiers: GET List[Pool]; POST PoolRequest adds ranges, and POST /remove
+// PoolRequest takes added ones back. Both answer List[Pool].
+const PathPools = "/v1/pools"
+
+// Pool is the VLANs, private subnets or public addresses of which each cluster needs one.
+type Pool struct {
+	Kind   string      `json:"kind" enum:"vlan,subnet,public"`
+	Name   string      `json:"name" doc:"of its identifiers, for people"`
+	Ranges []PoolRange `json:"ranges" doc:"that of vcnd init, and then the added ones"`
+	Size   int         `json:"size"`
+	Free   int         `json:"free" doc:"how many no cluster has now"`
+	Booked int         `json:"booked" doc:"the most that are booked for one instant, from now on; at size, reservations for that instant are refused"`
+}
+
+// PoolRange is a part of a pool.
+type PoolRange struct {
+	Range   string `json:"range"`
+	Gateway string `json:"gateway,omitempty" doc:"of the network of public addresses"`
+}
+
+// String is for people.
+func (r PoolRange) String() string {
+	if r.Gateway == "" {
+		return r.Range
+	}
+	return r.Range + " via " + r.Gateway
+}
+
+// PoolRequest names a range of one pool or more.
+type PoolRequest struct {
+	VLANs         string `json:"vlans,omitempty" doc:"FIRST-LAST, such as 2000-2999"`
+	Subnets       string `json:"subnets,omitempty" doc:"an IPv4 network that subnets of the usual size are cut from, such as 10.128.0.0/10"`
+	PublicPool    string `json:"publicPool,omitempty" doc:"FIRST-LAST/BITS, such as 192.0.2.100-192.0.2.199/24"`
+	PublicGateway string `json:"publicGateway,omitempty" doc:"gateway of these addresses, if their network is a new one"`
+}

@@ -1,0 +1,52 @@
+package httpapi
+
+import (
+	"bytes"
+	"context"
+	"net/http"
+
+	"vcn/api"
+	"vcn/fsm"
+	"vcn/internal/caller"
+)
+
+// PoolControl changes the pools of identifiers.
+type PoolControl interface {
+	ChangePools(ctx context.Context, who caller.Caller, req api.PoolRequest, remove bool) error
+}
+
+func (s *Server) registerPools() {
+	add(s, operation("listPools", http.MethodGet, api.PathPools, "The pools of VLANs, private subnets and public addresses",
+		"As many clusters can overlap as the smallest pool has.", 200, forOperator),
+		func(context.Context, *nothing) (*listOf[api.Pool], error) { return s.pools(), nil })
+	addBody[api.PoolRequest](s, repeats(always, operation("addToPools", http.MethodPost, api.PathPools, "Add ranges to the pools",
+		"All of them, or none. A range that is there already changes nothing.", 200, forOperator, http.StatusConflict)), s.changePools(false))
+	addBody[api.PoolRequest](s, repeats(always, operation("removeFromPools", http.MethodPost, api.PathPools+"/remove", "Take added ranges back",
+		"409: a cluster has an identifier of one, or more clusters are booked than would be left.", 200, forOperator, http.StatusConflict)), s.changePools(true))
+}
+
+func (s *Server) changePools(remove bool) func(context.Context, *bodyIn) (*listOf[api.Pool], error) {
+	return func(ctx context.Context, in *bodyIn) (*listOf[api.Pool], error) {
+		var req api.PoolRequest
+		if err := api.ReadStrict(bytes.NewReader(in.RawBody), BodyBytesMax, &req); err != nil {
+			return nil, err
+		}
+		if err := s.cfg.Control.ChangePools(ctx, principalOf(ctx).caller(""), req, remove); err != nil {
+			return nil, err
+		}
+		return s.pools(), nil
+	}
+}
+
+func (s *Server) pools() *listOf[api.Pool] {
+	v := s.cfg.State.View()
+	var out []api.Pool
+	for _, use := range v.PoolUses() {
+		p := api.Pool{Kind: use.Kind, Name: fsm.PoolNames[use.Kind], Size: use.Size, Free: use.Free, Booked: v.ClustersBooked()}
+		for _, r := range use.Ranges {
+			p.Ranges = append(p.Ranges, api.PoolRange{Range: r.Text, Gateway: r.Gateway})
+		}
+		out = append(out, p)
+	}
+	return listAt(v.Index(), out)
+}

@@ -170,6 +170,12 @@ SCENARIOS ?= TestFarm|TestClass|TestAppliances
 scenarios: build test-images ## the farm, the class, and a cluster of several appliances, with real guests; not a part of "make test"; as root
 	CGO_ENABLED=0 $(GO) test $(ROOTED_FLAGS),scenarios -run '$(SCENARIOS)' -v ./test/e2e
 
+.PHONY: test-long upgrade-first
+test-long: scenarios lab-install upgrade-first ## all tests that are no part of "make test"; as root
+
+upgrade-first: test-deps build ## hosts are upgraded from the first release; "make test" begins at the last one; as root
+	CGO_ENABLED=0 $(GO) test $(ROOTED_FLAGS) -v ./test/upgrade -from d7e2db0
+
 # Go knows better than make what is out of date.
 build/vcn-lab: test-deps
 	@mkdir -p build

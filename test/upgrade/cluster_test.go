@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	clusterMax = 20 * time.Minute // with its images, which the first release builds itself
+	clusterMax = 20 * time.Minute // with its images, which the release builds itself
 	// quietMax is how long a job may stand still. Its disk and its home are served by programs that are
 	// replaced.
 	quietMax = 30 * time.Second
@@ -77,6 +77,17 @@ func (c *running) mustHaveRun(ctx context.Context) {
 	c.t.Logf("a program on a worker went on for %.0f s; the longest time without a word was %.1f s", last, longest)
 	if longest > quietMax.Seconds() {
 		c.t.Errorf("a program on a worker stood still, or was ended, for %.0f s", longest)
+	}
+}
+
+// addUser gives the old cluster an account, which must work as soon as the command has ended.
+func (c *running) addUser(ctx context.Context) {
+	c.t.Helper()
+	if _, err := c.bed.Vcnctl(ctx, "user", "add", keptName, "ben", "--key", c.key+".pub"); err != nil {
+		c.t.Fatal(err)
+	}
+	if out, err := c.bed.Vcnctl(ctx, "ssh", keptName, "--user", "ben", "-i", c.key, "--", "whoami"); err != nil || out != "ben\n" {
+		c.t.Errorf("the new user logs in as %q: %v", out, err)
 	}
 }
 

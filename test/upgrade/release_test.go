@@ -4,6 +4,7 @@ package upgrade
 
 import (
 	"context"
+	"flag"
 	"fmt"
 	"os"
 	"os/exec"
@@ -11,21 +12,34 @@ import (
 	"strings"
 )
 
-// firstRelease is the commit that hosts are upgraded from.
-const firstRelease = "d7e2db09c666dd44d4c59ebf0310cf41549a3d1c"
+// release is a commit that hosts are upgraded from.
+type release struct {
+	commit string
+	format int // of its log
+	// rolls are those of the cluster that runs. With today's, upgraded hosts would build images that nobody uses.
+	rolls    string
+	restarts bool // its programs restart themselves when they are asked to
+}
 
-// firstRelease installs the programs of the first release, and returns what they are. They are built
+var releases = map[string]release{
+	"d7e2db0": {"d7e2db09c666dd44d4c59ebf0310cf41549a3d1c", 3, "base@1.1,users@1.0,home@1.0", false},
+	"8f51829": {"8f51829bcba5ab08e1bd5c3a1af026c876b17c37", 5, "base@1.2,users@1.1,home@1.1", true},
+}
+
+var from = flag.String("from", "8f51829", "the release that hosts are upgraded from")
+
+// installRelease installs the programs of the release, and returns what they are. They are built
 // once and kept in the cache.
-func (w *walk) firstRelease(ctx context.Context) string {
+func (w *walk) installRelease(ctx context.Context) string {
 	w.t.Helper()
 	w.install("vcn-init")
-	kept := filepath.Join(w.cache, "upgrade", firstRelease[:7])
-	what := "the first release, " + firstRelease[:7]
+	kept := filepath.Join(w.cache, "upgrade", *from)
+	what := "release " + *from
 	if _, err := os.Stat(filepath.Join(kept, "vcnctl")); err != nil {
-		if err := exec.CommandContext(ctx, "git", "cat-file", "-e", firstRelease+"^{commit}").Run(); err != nil {
-			what = "this program, made to read the first release's log only, because the repository has no history"
+		if err := exec.CommandContext(ctx, "git", "cat-file", "-e", w.from.commit+"^{commit}").Run(); err != nil {
+			what = "this program, made to read that release's log only, because the repository has no history"
 			kept = w.t.TempDir()
-			w.compile(ctx, filepath.Join("..", ".."), kept, "-X vcn/fsm.formatLimit=3")
+			w.compile(ctx, filepath.Join("..", ".."), kept, fmt.Sprint("-X vcn/fsm.formatLimit=", w.from.format))
 		} else {
 			w.compile(ctx, w.checkout(ctx), kept, "")
 		}
@@ -42,12 +56,12 @@ func (w *walk) firstRelease(ctx context.Context) string {
 	return what
 }
 
-// checkout returns a directory with the files of the first release.
+// checkout returns a directory with the files of the release.
 func (w *walk) checkout(ctx context.Context) string {
 	w.t.Helper()
 	dir := w.t.TempDir()
 	pack := filepath.Join(dir, "release.tar")
-	for _, args := range [][]string{{"git", "-C", filepath.Join("..", ".."), "archive", "-o", pack, firstRelease}, {"tar", "-xf", pack, "-C", dir}} {
+	for _, args := range [][]string{{"git", "-C", filepath.Join("..", ".."), "archive", "-o", pack, w.from.commit}, {"tar", "-xf", pack, "-C", dir}} {
 		if out, err := exec.CommandContext(ctx, args[0], args[1:]...).CombinedOutput(); err != nil {
 			w.t.Fatalf("%s: %v: %s", strings.Join(args, " "), err, out)
 		}
@@ -61,7 +75,7 @@ func (w *walk) compile(ctx context.Context, source, to, flags string) {
 		w.t.Fatal(err)
 	}
 	cmd := exec.CommandContext(ctx, "go", "build", "-buildvcs=false", "-trimpath", "-tags=hashicorpmetrics",
-		"-ldflags", fmt.Sprintf("-s -w -X vcn/daemon.Version=first -X vcn/cli.Version=first %s", flags), "-o", to+"/", "./daemon/vcnd", "./cli/vcnctl")
+		"-ldflags", fmt.Sprintf("-s -w -X vcn/daemon.Version=released -X vcn/cli.Version=released %s", flags), "-o", to+"/", "./daemon/vcnd", "./cli/vcnctl")
 	cmd.Dir = source
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
 	if out, err := cmd.CombinedOutput(); err != nil {

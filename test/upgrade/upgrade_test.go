@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -26,13 +27,13 @@ import (
 
 const bedMax = 5 * time.Minute
 
-// TestHostsAreUpgradedOneAfterTheOther walks from the first release to this program, and to another
+// TestHostsAreUpgradedOneAfterTheOther walks from a release to this program, and to another
 // build of it.
 func TestHostsAreUpgradedOneAfterTheOther(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 2*bedMax+clusterMax)
 	defer cancel()
 	w := newWalk(t)
-	old := w.firstRelease(ctx)
+	old := w.installRelease(ctx)
 	began := time.Now()
 	if _, err := w.bed.Up(ctx); err != nil {
 		t.Fatal(err)
@@ -47,10 +48,14 @@ func TestHostsAreUpgradedOneAfterTheOther(t *testing.T) {
 	w.upgrade(ctx)
 	t.Logf("from %s to this program: %v", old, time.Since(began).Round(time.Second))
 	w.mustRun(ctx)
-	w.renewTargets(ctx)
+	if w.from.restarts {
+		w.upgradeTargets(ctx)
+	} else {
+		w.renewTargets(ctx)
+	}
 	// This needs the newest log.
 	if err := testbed.Wait(ctx, time.Minute, "a command that is new", func() (bool, string) {
-		_, err := w.bed.Vcnctl(ctx, "volume", "create", "course", "--project", "studio", "--size", "256MiB")
+		_, err := w.bed.Vcnctl(ctx, "pool", "add", "--vlans", "3000-3009")
 		return err == nil, fmt.Sprint(err)
 	}); err != nil {
 		t.Error(err)
@@ -63,10 +68,11 @@ func TestHostsAreUpgradedOneAfterTheOther(t *testing.T) {
 	t.Logf("to another build: %v", time.Since(began).Round(time.Second))
 	w.mustRun(ctx)
 	people()
-	if out, err := w.bed.Vcnctl(ctx, "upgrade", "--targets"); err != nil {
-		t.Errorf("%v: %s", err, out)
-	}
+	w.upgradeTargets(ctx)
 	kept.mustHaveRun(ctx)
+	if w.from.restarts { // the rolls of the first release take no new accounts
+		kept.addUser(ctx)
+	}
 	kept.release(ctx)
 }
 
@@ -74,6 +80,7 @@ func TestHostsAreUpgradedOneAfterTheOther(t *testing.T) {
 type walk struct {
 	t      *testing.T
 	bed    *testbed.Testbed
+	from   release
 	build  string // where "make build" puts programs
 	cache  string
 	bin    string // the programs of the testbed's hosts
@@ -95,6 +102,10 @@ func newWalk(t *testing.T) *walk {
 		return filepath.Join(root, name)
 	}
 	w := &walk{t: t, build: dir("VCN_BIN", "build"), cache: dir("VCN_CACHE", ".cache")}
+	if w.from = releases[*from]; w.from.commit == "" {
+		t.Fatalf("-from: %q: want one of %q", *from, slices.Sorted(maps.Keys(releases)))
+	}
+	w.rebuilt = w.from.restarts
 	run := filepath.Join(w.cache, "upgrade", "run")
 	w.bin = filepath.Join(w.cache, "upgrade", "bin")
 	if err := errors.Join(qemupath.Mkdir(w.cache), qemupath.Mkdir(filepath.Dir(run)), os.RemoveAll(w.bin), os.MkdirAll(w.bin, 0o755)); err != nil {
@@ -232,6 +243,13 @@ func (w *walk) restart(ctx context.Context, name string, kill bool) {
 	w.t.Errorf("there is no host %q", name)
 }
 
+func (w *walk) upgradeTargets(ctx context.Context) {
+	w.t.Helper()
+	if out, err := w.bed.Vcnctl(ctx, "upgrade", "--targets"); err != nil {
+		w.t.Errorf("%v: %s", err, out)
+	}
+}
+
 // renewTargets restarts the processes that serve disks, as "systemctl restart" does. Those of the first
 // release cannot be asked to.
 func (w *walk) renewTargets(ctx context.Context) {
@@ -285,7 +303,7 @@ func (w *walk) work(ctx context.Context) (end func()) {
 			name := fmt.Sprintf("lab%d", done)
 			for _, args := range [][]string{
 				{"reserve", name, "--project", "studio", "--start", time.Now().Add(30 * 24 * time.Hour).Format(time.RFC3339), "--for", "1h", "--workers", "1", "--user", "anna", "--key", key,
-					"--rolls", firstRolls},
+					"--rolls", w.from.rolls},
 				{"show", name},
 				{"release", name},
 			} {
@@ -307,8 +325,5 @@ func (w *walk) work(ctx context.Context) (end func()) {
 		}
 	}
 }
-
-// firstRolls are those of the cluster that runs. With today's, upgraded hosts would build images that nobody uses.
-const firstRolls = "base@1.1,users@1.0,home@1.0"
 
 const testKey = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIHJYC6GAkjHpDLpdzivMq3+FJOwJCwK1mTEoT/mlTEmQ anna@studio"

@@ -7,7 +7,6 @@ const (
 	DrainNone    = "none"
 	DrainRunning = "draining"
 	DrainDone    = "drained"
-	DrainBlocked = "blocked"
 )
 
 // DrainRequest has the nodes of a host start on other hosts.
@@ -24,11 +23,12 @@ func (r DrainRequest) Validate() []FieldError {
 
 // Drain is how far a host is with giving its nodes to others, or what that would do.
 type Drain struct {
-	Host  string       `json:"host" doc:"name"`
-	State string       `json:"state" enum:"none,draining,drained,blocked" doc:"drained: no node is left that can move, and no disk. blocked: no such node is left, and disks are"`
-	Nodes []DrainNode  `json:"nodes" doc:"those that are on the host now"`
-	Stay  int          `json:"stay" doc:"nodes among them that cannot move"`
-	Disks []DrainDisks `json:"disks,omitempty" doc:"disks and data volumes on the host; they cannot move, and there is no second copy"`
+	Host    string       `json:"host" doc:"name"`
+	State   string       `json:"state" enum:"none,draining,drained" doc:"drained: no node is left that can move, and no disk"`
+	Blocked bool         `json:"blocked,omitempty" doc:"it is draining only because of its disks, and will be until their owners are done with them"`
+	Nodes   []DrainNode  `json:"nodes" doc:"those that are on the host now"`
+	Stay    int          `json:"stay" doc:"nodes among them that cannot move"`
+	Disks   []DrainDisks `json:"disks,omitempty" doc:"disks and data volumes on the host; they cannot move, and there is no second copy"`
 }
 
 // DrainDisks is a data volume on a host, or the disks that one cluster has there.

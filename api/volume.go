@@ -37,7 +37,8 @@ type Volume struct {
 	Size        Quantity    `json:"size"`
 	SizeBytes   int64       `json:"sizeBytes"`
 	Host        string      `json:"host" doc:"name of the storage host that has it"`
-	State       string      `json:"state" enum:"creating,free,used,deleting,unavailable,lost" doc:"used: a cluster has it now. unavailable: its host cannot be reached. lost: its content is gone"`
+	State       string      `json:"state" enum:"creating,free,used,deleting,unavailable" doc:"used: a cluster has it now. unavailable: its host cannot be reached, or it is lost"`
+	Lost        bool        `json:"lost,omitempty" doc:"its content is gone for good"`
 	Message     string      `json:"message,omitempty" doc:"why, for people"`
 	Reservation string      `json:"reservation,omitempty" doc:"name of the reservation whose cluster has it now"`
 	Uses        []VolumeUse `json:"uses" doc:"live reservations that name it, by time"`
@@ -55,7 +56,6 @@ const (
 	VolumeUsed        = "used"
 	VolumeDeleting    = "deleting"
 	VolumeUnavailable = "unavailable"
-	VolumeLost        = "lost"
 )
 
 // VolumeUse is a reservation that names a data volume.

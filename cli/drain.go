@@ -51,7 +51,7 @@ takes the host back into service.`,
 			if err == nil {
 				err = a.print(d, func() { a.drainTable(d); a.diskTable(d.Disks) })
 			}
-			if err == nil && wait && d.State == api.DrainBlocked {
+			if err == nil && wait && d.Blocked {
 				return &api.Problem{Status: http.StatusConflict, Code: api.CodeConflict, Detail: "host " + d.Host + " is not drained: disks stay on it",
 					Next: "Their clusters stand still while it is off. To retire it, wait for their ends, or ask their owners to copy their data."}
 			}
@@ -77,7 +77,7 @@ func (a *app) awaitDrain(ctx context.Context, host string, wait bool) (d api.Dra
 			a.note("%s: %d nodes are still to move", printable(d.Host), left)
 			told = left
 		}
-		if !wait || d.State != api.DrainRunning {
+		if !wait || d.State != api.DrainRunning || d.Blocked {
 			return d, nil
 		}
 		if !pause.For(ctx, a.pollEvery) {
@@ -92,7 +92,7 @@ func (a *app) drainTable(d api.Drain) {
 	switch {
 	case d.State == api.DrainNone:
 		state = "not drained"
-	case d.State == api.DrainBlocked:
+	case d.Blocked:
 		state = "not drained: no node is left that can move, and it has the only copy of disks"
 	case d.State == api.DrainDone && d.Stay > 0:
 		state = fmt.Sprintf("drained but for %d nodes", d.Stay)

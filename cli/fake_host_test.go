@@ -86,7 +86,7 @@ func (f *fakeAPI) drain(w http.ResponseWriter, r *http.Request) {
 		}
 	}
 	if r.PathValue("ref") == "h2" {
-		d = api.Drain{Host: "h2", State: api.DrainBlocked, Nodes: []api.DrainNode{}, Disks: []api.DrainDisks{{Project: "studio", Name: "course", Size: 1 << 30},
+		d = api.Drain{Host: "h2", State: api.DrainRunning, Blocked: true, Nodes: []api.DrainNode{}, Disks: []api.DrainDisks{{Project: "studio", Name: "course", Size: 1 << 30},
 			{Project: "studio", Name: "mine", State: api.StateParked, Nodes: []string{"frontend", "c-0", "c-1", "c-2", "c-3"}, Size: 20 << 30, Until: &fakeNow}}}
 	}
 	fakeAnswer(w, 200, d)

@@ -180,7 +180,7 @@ func (a *app) volumeListCommand() *cobra.Command {
 				if v.Expires != nil {
 					expires = a.clockTime(*v.Expires)
 				}
-				return []string{v.Name, v.Project, v.Size.Short(), v.Host, v.State, a.clusterOf(v), expires, v.Message}
+				return []string{v.Name, v.Project, v.Size.Short(), v.Host, volumeState(v), a.clusterOf(v), expires, v.Message}
 			})
 		}),
 	}
@@ -241,7 +241,7 @@ func (a *app) showVolume(v api.Volume) {
 	for _, u := range v.Uses {
 		uses = append(uses, fmt.Sprintf("%s (%s, %s to %s)", u.Name, u.State, a.clockTime(u.Start), a.clockTime(u.End)))
 	}
-	a.pairs("Name", v.Name, "ID", v.ID, "Project", v.Project, "Size", v.Size.Short(), "Host", v.Host, "State", v.State, "Note", v.Message,
+	a.pairs("Name", v.Name, "ID", v.ID, "Project", v.Project, "Size", v.Size.Short(), "Host", v.Host, "State", volumeState(v), "Note", v.Message,
 		"Cluster", v.Reservation, "Reservations", strings.Join(uses, ", "), "Created", a.clockTime(v.Created), "Kept", a.volumeKept(v))
 }
 
@@ -340,4 +340,12 @@ func (l *volumesValue) Set(s string) error {
 		*l = append(*l, v)
 	}
 	return err
+}
+
+// volumeState tells a loss from an outage. The API has one state for both, because released programs know no other.
+func volumeState(v api.Volume) string {
+	if v.Lost {
+		return "lost"
+	}
+	return v.State
 }

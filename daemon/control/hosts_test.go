@@ -154,7 +154,7 @@ func TestDrainedHostGivesItsNodesToOthers(t *testing.T) {
 			}
 		}
 		h, _ := r.FSM.View().Host(moving.Host)
-		if d := plan.DrainOf(r.FSM.View(), h); d.State == api.DrainRunning || len(d.Nodes) != d.Stay {
+		if d := plan.DrainOf(r.FSM.View(), h); d.State != api.DrainDone && !d.Blocked || len(d.Nodes) != d.Stay {
 			t.Errorf("the drain says %+v", d)
 		}
 	})

@@ -48,7 +48,7 @@ func TestDisksOfAHostAreListedBeforeTheyAreLostAndToldAfter(t *testing.T) {
 		}
 		h, _ := r.FSM.View().Host(data.Host)
 		d := plan.DrainOf(r.FSM.View(), h)
-		if d.State != api.DrainBlocked || len(d.Disks) != 2 || d.Disks[0].Name != "course" || !slices.Equal(d.Disks[1].Nodes, disks) || d.Disks[1].Until.Before(res.End) {
+		if d.State == api.DrainDone || !d.Blocked || len(d.Disks) != 2 || d.Disks[0].Name != "course" || !slices.Equal(d.Disks[1].Nodes, disks) || d.Disks[1].Until.Before(res.End) {
 			t.Errorf("the drain says %+v", d)
 		}
 		if loss, err := r.Control.Loss(h.ID); err != nil || !loss.Alive || len(loss.Volumes) != 1 || !slices.Equal(loss.Reservations[0].Disks, disks) {

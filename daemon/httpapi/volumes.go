@@ -175,7 +175,7 @@ func (s *shower) volume(d fsm.DataVolume) api.Volume {
 	case d.GoneIndex != 0:
 		out.State = api.VolumeDeleting
 	case lost != "":
-		out.State, out.Message = api.VolumeLost, lost
+		out.State, out.Lost, out.Message = api.VolumeUnavailable, true, "it is lost: "+lost
 	case h.Status != fsm.HostAlive:
 		out.State, out.Message = api.VolumeUnavailable, "host "+h.Name+" is "+h.Status
 	case !d.Made && d.Reservation == "":

@@ -24,7 +24,7 @@ func DrainOf(v *fsm.View, h fsm.Host) api.Drain {
 	switch {
 	case h.Drained.IsZero():
 	case len(out.Disks) > 0:
-		out.State = api.DrainBlocked
+		out.State, out.Blocked = api.DrainRunning, true
 	default:
 		out.State = api.DrainDone
 	}
@@ -48,7 +48,7 @@ func DrainOf(v *fsm.View, h fsm.Host) api.Drain {
 		case !d.Moves:
 			out.Stay++
 		case !h.Drained.IsZero():
-			out.State = api.DrainRunning
+			out.State, out.Blocked = api.DrainRunning, false
 		}
 		out.Nodes = append(out.Nodes, d)
 	}

@@ -6,6 +6,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+
+	"vcn/internal/vitals"
 )
 
 // RaftRole is what a host is to the Raft group, as itself says.
@@ -52,6 +54,9 @@ type Advert struct {
 	RaftGroup     string   `json:"raftGroup,omitempty"`  // hex of the group id, peers only
 	LeaderHint    string   `json:"leaderHint,omitempty"` // host id of who leads, peers only
 	Term          uint64   `json:"term,omitempty"`       // Raft term of the hint
+	// Incarnation is Config.Incarnation. An advert of an earlier one is never news.
+	Incarnation uint64        `json:"incarnation,omitempty"`
+	Vitals      vitals.Vitals `json:"vitals,omitzero"`
 	// Follows is the newest succession that the host knows; nil if there was none.
 	Follows *Succession `json:"follows,omitempty"`
 	Seq     uint64      `json:"seq"` // grows with every change, also across restarts

@@ -15,12 +15,13 @@ type candidate struct {
 	ready  bool // may vote: healthy and stable for long enough
 	gone   bool // not to be counted on: out, or dead for longer than DeadAfter
 	out    bool // on purpose: left, or not to be a peer; implies gone
+	ailing bool // alive, but it cannot write or does not follow the log
 }
 
 // spread picks up to n of the candidates so that as few as possible share a
 // failure domain: it takes, again and again, one from the domain used least,
 // preferring the leader, then who votes, then who is a peer, then the lower id
-// (so that the choice is stable).
+// (so that the choice is stable). An ailing host is taken only when no other is left.
 func spread(from []candidate, n int) []string {
 	from = slices.Clone(from)
 	used := map[string]int{}
@@ -29,6 +30,7 @@ func spread(from []candidate, n int) []string {
 		best := slices.MinFunc(from, func(a, b candidate) int {
 			return cmp.Or(
 				-cmpBool(a.leader, b.leader),
+				cmpBool(a.ailing, b.ailing),
 				cmp.Compare(used[a.domain], used[b.domain]),
 				-cmpBool(a.voter, b.voter),
 				-cmpBool(a.peer, b.peer),
@@ -57,6 +59,7 @@ func cmpBool(a, b bool) int {
 //     voter; but nobody who votes is demoted only to make it odd.
 //   - The leader stays.
 //   - Who is out on purpose is demoted.
+//   - An ailing voter is demoted when a replacement votes.
 //   - Who is dead is demoted when a replacement votes, or when that lets the
 //     group lose one more host than it can now. Else it stays: it may come back.
 func chooseVoters(from []candidate, votersMax int) (promote, demote []string) {
@@ -70,7 +73,7 @@ func chooseVoters(from []candidate, votersMax int) (promote, demote []string) {
 		case c.voter && (!c.gone || c.leader):
 			live++
 			fit = append(fit, c)
-		case !c.voter && c.ready && !c.gone:
+		case !c.voter && c.ready && !c.gone && !c.ailing:
 			fit = append(fit, c)
 		}
 	}

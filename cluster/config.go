@@ -45,6 +45,9 @@ type Config struct {
 	HostID    string // same alphabet; never reused for another machine
 	Name      string // for people; need not be unique
 
+	// Incarnation is that of the host's place.Claim.
+	Incarnation uint64
+
 	// DataDir holds raft/, peers.json and the bootstrap marker. Made if absent, mode 0700.
 	DataDir string
 
@@ -58,6 +61,10 @@ type Config struct {
 	Advertise       netip.AddrPort // default: Bind (with the picked port)
 	GossipBind      netip.AddrPort // TCP and UDP; port 0 picks one
 	GossipAdvertise netip.AddrPort // default: GossipBind (with the picked port)
+
+	// MTU returns the MTU of the link that has the gossip address; 0 if unknown. One goroutine calls it.
+	// nil: this host neither sends nor gets probes of full size.
+	MTU func() int
 
 	FSM raft.FSM // required
 
@@ -89,6 +96,7 @@ type KnownHost struct {
 	ID, Name         string
 	Internal, Gossip string // ip:port, may be empty
 	FailureDomain    string
+	Incarnation      uint64
 	NeverPeer        bool // cordoned for the Raft group: never chosen, replaced when it is in
 }
 

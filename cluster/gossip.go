@@ -33,6 +33,8 @@ type gossip struct {
 	sentAt  time.Time    // of own
 	wake    chan struct{}
 	news    chan struct{} // there is something to spread
+	probes  chan probe    // to be answered
+	echoes  chan probe
 }
 
 // heard is one host as gossip knows it, ourselves included.
@@ -49,13 +51,14 @@ type heard struct {
 func newGossip(n *Node) *gossip {
 	g := &gossip{
 		n: n, hosts: map[string]*heard{}, partial: map[string]*partial{}, wake: make(chan struct{}, 1), news: make(chan struct{}, 1),
+		probes: make(chan probe, 64), echoes: make(chan probe, 64),
 	}
 	g.queue = &memberlist.TransmitLimitedQueue{NumNodes: g.aliveCount, RetransmitMult: 4}
 	// Sequence numbers go on growing over a restart because they start at the
 	// clock; should the clock have gone back, merge sees our old advert and jumps.
 	g.own = Advert{
 		HostID: n.cfg.HostID, Name: n.cfg.Name, FailureDomain: n.cfg.FailureDomain,
-		NeverPeer: n.cfg.NeverPeer, Seq: uint64(time.Now().UnixNano()),
+		NeverPeer: n.cfg.NeverPeer, Incarnation: n.cfg.Incarnation, Seq: uint64(time.Now().UnixNano()),
 	}
 	return g
 }
@@ -65,7 +68,7 @@ func (g *gossip) start() error {
 	c, t := &g.n.cfg, &g.n.cfg.Timing
 	m := memberlist.DefaultLANConfig()
 	m.Name = c.HostID
-	m.Label = "vcn/" + c.ClusterID
+	m.Label = gossipLabel(c.ClusterID)
 	m.SecretKey = c.GossipKey
 	m.BindAddr, m.BindPort = c.GossipBind.Addr().String(), int(c.GossipBind.Port())
 	m.AdvertiseAddr, m.AdvertisePort = m.BindAddr, m.BindPort
@@ -90,6 +93,8 @@ func (g *gossip) start() error {
 	}
 	return nil
 }
+
+func gossipLabel(clusterID string) string { return "vcn/" + clusterID }
 
 func (g *gossip) aliveCount() int { return max(1, int(g.alive.Load())) }
 
@@ -143,10 +148,14 @@ func (g *gossip) NotifyLeave(m *memberlist.Node) {
 // NodeMeta is empty: everything is in the advert.
 func (g *gossip) NodeMeta(int) []byte { return nil }
 
-// NotifyMsg takes a chunk of an advert, or an expulsion.
+// NotifyMsg takes a chunk of an advert, an expulsion, a probe or an echo.
 func (g *gossip) NotifyMsg(b []byte) {
 	if len(b) > 0 && b[0] == kindNotice {
 		g.n.expel(string(b[1:]))
+		return
+	}
+	if len(b) > 0 && (b[0] == kindProbe || b[0] == kindEcho) {
+		g.heardProbe(b)
 		return
 	}
 	c, err := decodeChunk(b)
@@ -192,7 +201,10 @@ func (g *gossip) merge(packed []byte, spread bool) {
 	}
 	g.mu.Lock()
 	if a.HostID == g.own.HostID {
-		if a.Seq > g.own.Seq { // from before our restart, by a clock ahead of ours
+		if known := a.claim(); g.own.claim().Outdated(known) {
+			g.n.replaced.Store(&known)
+			defer g.n.changed()
+		} else if a.Seq > g.own.Seq { // from before our restart, by a clock ahead of ours
 			g.own.Seq, g.dirty, g.sentAt = a.Seq, true, time.Time{}
 			g.poke()
 		}
@@ -204,7 +216,7 @@ func (g *gossip) merge(packed []byte, spread bool) {
 		return
 	}
 	h := g.host(a.HostID)
-	if h.packed != nil && h.advert.Seq >= a.Seq {
+	if h.packed != nil && (a.claim().Outdated(h.advert.claim()) || h.advert.Seq >= a.Seq && a.Incarnation <= h.advert.Incarnation) {
 		g.mu.Unlock()
 		return
 	}

@@ -30,6 +30,14 @@ func (d *logDisk) StoreLogs(logs []*raft.Log) error {
 	return err
 }
 
+// failing returns why the last write failed, or nil.
+func (d *logDisk) failing() error {
+	if fault := d.fault.Load(); fault != nil {
+		return *fault
+	}
+	return nil
+}
+
 // explain turns Raft's error into one of this package if the disk has failed.
 func (d *logDisk) explain(err error) error {
 	fault := d.fault.Load()

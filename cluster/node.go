@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"vcn/internal/place"
 	"vcn/internal/qemupath"
 )
 
@@ -32,6 +33,8 @@ type Node struct {
 	startedAt time.Time
 	inFlight  chan struct{}
 	packer    packer
+	refused   refused
+	replaced  atomic.Pointer[place.Claim]
 
 	groupMu sync.Mutex // start and stop of Raft
 	group   atomic.Pointer[group]
@@ -120,6 +123,11 @@ func (n *Node) start() (err error) {
 	n.spawn(func() { n.gossip.spread(ctx) })
 	n.spawn(func() { n.rejoin(ctx) })
 	n.spawn(func() { n.keepUp(ctx) })
+	n.spawn(func() { n.watchVitals(ctx) })
+	if n.cfg.MTU != nil {
+		n.spawn(func() { n.gossip.echo(ctx) })
+		n.spawn(func() { n.gossip.probePaths(ctx) })
+	}
 	return nil
 }
 

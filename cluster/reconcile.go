@@ -63,7 +63,7 @@ func (n *Node) candidates(g *group) []candidate {
 	for _, k := range n.knownHosts() {
 		never[k.ID] = k.NeverPeer
 	}
-	now := time.Now()
+	now, lagging := time.Now(), n.LocalAdvert().Vitals.Lagging
 	var out []candidate
 	for _, m := range n.Members() {
 		s, in := conf[m.HostID]
@@ -76,11 +76,12 @@ func (n *Node) candidates(g *group) []candidate {
 		switch m.Status {
 		case StatusAlive:
 			c.out = m.NeverPeer || never[m.HostID]
+			c.ailing = m.Vitals.Unwritable != "" || slices.Contains(lagging, m.HostID)
 		default: // dead or never seen: a peer gets time to come back
 			c.gone = !in || now.Sub(m.Since) >= n.cfg.Timing.DeadAfter
 		}
 		c.gone = c.gone || c.out
-		if !in && (m.Internal == "" || m.RaftGroup != "" && m.RaftGroup != g.id.String()) {
+		if !in && (c.ailing || m.Internal == "" || m.RaftGroup != "" && m.RaftGroup != g.id.String()) {
 			c.gone = true
 		}
 		out = append(out, c)
@@ -137,7 +138,7 @@ func (r *reconciler) round(ctx context.Context) (settled bool) {
 			continue
 		}
 		if c.leader {
-			if c.gone {
+			if c.gone || c.ailing {
 				settled = false
 				r.yield(ctx, all)
 			}
@@ -162,12 +163,19 @@ func (r *reconciler) round(ctx context.Context) (settled bool) {
 	return settled && len(r.strange) == 0
 }
 
-// yield hands leadership on, because this host is not to be a peer any more.
+// yield hands leadership on, because this host is not to be a peer any more, or cannot write.
 func (r *reconciler) yield(ctx context.Context, all []candidate) {
-	if !slices.ContainsFunc(all, func(c candidate) bool { return c.voter && !c.leader && !c.gone }) {
+	i := slices.IndexFunc(all, func(c candidate) bool { return c.voter && !c.leader && !c.gone && !c.ailing })
+	if i < 0 {
 		return
 	}
-	if err := r.g.wait(ctx, r.g.raft.LeadershipTransfer()); err != nil {
+	transfer := r.g.raft.LeadershipTransfer
+	if slices.ContainsFunc(all, func(c candidate) bool { return c.voter && !c.leader && c.ailing }) { // Raft might choose that one
+		to := raft.ServerID(all[i].id)
+		addr, _ := addressBook{r.n}.ServerAddr(to) // a voter has one in the configuration
+		transfer = func() raft.Future { return r.g.raft.LeadershipTransferToServer(to, addr) }
+	}
+	if err := r.g.wait(ctx, transfer()); err != nil {
 		r.failed("hand over leadership", r.n.cfg.HostID, err)
 	}
 }

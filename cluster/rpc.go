@@ -23,6 +23,8 @@ import (
 //	GET  raft/member  host → leader: am I in the configuration? Answered only with a quorum's consent
 //	GET  raft/stats   leader → peer: how far are you
 //	GET  raft/standing  stopped host → host: what are you to which group (see Ask)
+//	POST claim        host that starts → host: where do you know me (see Inquiry)
+//	POST copy         refused copy → host: I am at this address
 type startRequest struct {
 	Group   string      `json:"group"`
 	Follows *Succession `json:"follows,omitempty"` // the host may not have heard of it
@@ -46,6 +48,8 @@ func (n *Node) routes(mux *http.ServeMux) {
 	mux.HandleFunc("GET /_cluster/raft/member", handle(n.onMember))
 	mux.HandleFunc("GET /_cluster/raft/stats", handle(n.onStats))
 	mux.HandleFunc("GET /_cluster/raft/standing", handle(n.onStanding))
+	mux.HandleFunc("POST /_cluster/claim", handle(n.onClaim))
+	mux.HandleFunc("POST /_cluster/copy", handle(n.onConfession))
 	mux.HandleFunc("/_cluster/", http.NotFound)
 }
 

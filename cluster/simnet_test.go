@@ -23,6 +23,8 @@ type simNet struct {
 	gossips   map[string]*simGossip
 	apart     func(a, b string) bool // by IP
 	writes    map[string]int         // on connections, by the IP that wrote
+	narrow    string                 // the IP whose port has an MTU
+	mtu       int
 }
 
 func newSimNet() *simNet {
@@ -37,6 +39,13 @@ func (s *simNet) cut(apart func(a, b string) bool) {
 	defer s.mu.Unlock()
 	s.apart = apart
 	s.cond.Broadcast()
+}
+
+// limit gives the switch port of one host an MTU, for packets of gossip.
+func (s *simNet) limit(ip string, mtu int) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.narrow, s.mtu = ip, mtu
 }
 
 // written is how often a host has written to its connections.
@@ -270,6 +279,9 @@ func (g *simGossip) WriteTo(b []byte, addr string) (time.Time, error) {
 	to := g.port.net.gossips[addr]
 	if to == nil || g.port.net.isCut(g.port.ip, to.port.ip) {
 		return now, nil // as UDP does
+	}
+	if s := g.port.net; (s.narrow == g.port.ip || s.narrow == to.port.ip) && 20+8+len(b) > s.mtu {
+		return now, nil
 	}
 	p := &memberlist.Packet{Buf: append([]byte{}, b...), From: net.UDPAddrFromAddrPort(g.addr), Timestamp: now}
 	select {

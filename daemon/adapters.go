@@ -61,6 +61,7 @@ func (v clusterView) Members() []httpapi.Member {
 	var out []httpapi.Member
 	for _, m := range v.Node.Members() {
 		seen := httpapi.Member{HostID: m.HostID, Status: string(m.Status), Raft: raftWord(m, leader, peer), Images: m.Images, Warnings: warningsOf(m), Program: programOf(m), Blind: m.Extra[advertBlind] != "", Installs: m.Extra[advertInstalls] != ""}
+		seen.Vitals = m.Vitals
 		if wall := wallOf(m); !wall.IsZero() {
 			seen.ClockAhead = time.Until(wall)
 		}
@@ -126,7 +127,7 @@ func (v controlMembers) Members() []control.Member {
 		if m.Status == cluster.StatusAlive && m.Extra[advertBlind] != "" {
 			status = advertBlind
 		}
-		out = append(out, control.Member{HostID: m.HostID, Status: status, Gossip: m.Gossip, Wall: wallOf(m), Reads: readsOf(m)})
+		out = append(out, control.Member{HostID: m.HostID, Status: status, Gossip: m.Gossip, Wall: wallOf(m), Reads: readsOf(m), Copies: m.Vitals.Copies})
 	}
 	return out
 }
@@ -164,7 +165,8 @@ func (v controlMembers) Voters() int {
 // agentSource is the agent's way to peers.
 type agentSource struct {
 	*agentclient.Client
-	node *cluster.Node
+	node    *cluster.Node
+	reports *reportWatch
 }
 
 // Image opens an image at another host.

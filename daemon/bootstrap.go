@@ -108,7 +108,7 @@ func Init(c Config, o InitOptions) (InitResult, error) {
 			return res, err
 		}
 	}
-	if err := saveIdentity(c.DataDir, id, true); err != nil {
+	if err := saveNewIdentity(c, &id); err != nil {
 		if o.TokenFile != "" {
 			err = errors.Join(err, os.Remove(o.TokenFile))
 		}
@@ -229,7 +229,8 @@ func Join(ctx context.Context, c Config, hosts []string, token string) (Identity
 		ClusterID: res.ClusterID, HostID: hostID, Name: c.Name, CA: []byte(res.CA), Cert: []byte(res.Cert), Key: key,
 		GossipKey: gossipKey, Peers: res.Peers,
 	}
-	return id, saveIdentity(c.DataDir, id, true)
+	err = saveNewIdentity(c, &id)
+	return id, err
 }
 
 // rejoin renews the certificate of a member that was off for too long. It shows

@@ -113,7 +113,7 @@ func (d *drivers) openStorage(ctx context.Context, c Config, id Identity, log *s
 func (d *drivers) describe(c Config, id Identity, network string) {
 	d.record = fsm.Host{
 		ID: id.HostID, Name: c.Name, Classes: c.Classes, Internal: c.Internal.Listen, API: c.APIAddress(),
-		Underlay: c.Address, FailureDomain: c.FailureDomain,
+		Underlay: c.Address, FailureDomain: c.FailureDomain, Incarnation: id.Place.Incarnation,
 		CPUs: d.facts.CPUs, MemoryBytes: d.facts.MemoryBytes, ReserveBytes: fsm.HostReserve(d.facts.MemoryBytes),
 		Accel: d.facts.Accel, Platform: d.facts.Platform, Revision: d.facts.Revision, Network: network, Initiator: c.Initiator, Version: Version,
 	}

@@ -11,6 +11,7 @@ import (
 
 	"vcn/fsm"
 	"vcn/internal/durable"
+	"vcn/internal/place"
 	"vcn/internal/qemupath"
 )
 
@@ -24,6 +25,8 @@ type Identity struct {
 	Key       []byte // PEM
 	GossipKey []byte
 	Peers     []string // gossip addresses known when it joined
+	// Place is where this data directory was last used. It tells the host from a copy.
+	Place place.Place `json:",omitzero"`
 	// Bootstrap is the first command ever, at the host that made the cluster
 	// of hosts, until it has been applied.
 	Bootstrap *fsm.ClusterInit `json:",omitempty"`
@@ -52,11 +55,18 @@ func loadIdentity(dataDir string) (Identity, error) {
 	return id, nil
 }
 
-// saveIdentity writes it whole; with fresh it refuses to replace another.
-func saveIdentity(dataDir string, id Identity, fresh bool) error {
+func makeDataDir(dataDir string) error {
 	// QEMU, which is not root, passes through it to its guests' files.
 	if err := qemupath.Mkdir(dataDir); err != nil {
 		return fmt.Errorf("make data directory: %w", err)
+	}
+	return nil
+}
+
+// saveIdentity writes it whole; with fresh it refuses to replace another.
+func saveIdentity(dataDir string, id Identity, fresh bool) error {
+	if err := makeDataDir(dataDir); err != nil {
+		return err
 	}
 	path := identityPath(dataDir)
 	if _, err := os.Stat(path); fresh && err == nil {

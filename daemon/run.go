@@ -29,6 +29,7 @@ import (
 	"vcn/daemon/webui"
 	"vcn/fsm"
 	"vcn/internal/pause"
+	"vcn/internal/place"
 	"vcn/rolls"
 )
 
@@ -93,9 +94,6 @@ func Run(ctx context.Context, c Config, confPath string, log *slog.Logger) error
 	if err != nil {
 		return err
 	}
-	if id.Name != c.Name {
-		return fmt.Errorf("name: %q: want %q, which this host had when it joined", c.Name, id.Name)
-	}
 	d := &Daemon{cfg: c, confPath: confPath, id: id, log: log.With("host", c.Name), members: make(chan struct{}, 1), started: time.Now()}
 	if d.program, err = openProgram(); err != nil {
 		return err
@@ -103,10 +101,13 @@ func Run(ctx context.Context, c Config, confPath string, log *slog.Logger) error
 	if d.cert, err = openCertificate(id, d.log); err != nil {
 		return err
 	}
+	if err := admit(ctx, c, &d.id, d.log); err != nil {
+		return err
+	}
 	if d.catalog, err = rolls.Builtin(); err != nil {
 		return fmt.Errorf("read built-in rolls: %w", err)
 	}
-	if d.drv, err = openDrivers(ctx, c, id, d.log); err != nil {
+	if d.drv, err = openDrivers(ctx, c, d.id, d.log); err != nil {
 		return err
 	}
 	defer d.drv.domains.Close()
@@ -121,7 +122,11 @@ func Run(ctx context.Context, c Config, confPath string, log *slog.Logger) error
 		}
 		return err
 	}
-	return d.serve(ctx)
+	err = d.serve(ctx)
+	if r, ok := errors.AsType[*place.Refusal](err); ok {
+		return refuse(ctx, c, d.id, r, d.log)
+	}
+	return err
 }
 
 // build puts the rooms together; nothing of ours serves yet.
@@ -183,7 +188,7 @@ func (d *Daemon) build() error {
 	conf := agent.Config{
 		HostID: d.id.HostID, DataDir: d.cfg.DataDir, PublicBridge: d.cfg.Network.PublicBridge, GuestMTU: d.cfg.Network.MTU, WorkerDelay: delay,
 		Site:   readSite(context.Background(), d.cfg.Nodes, d.log),
-		Source: agentSource{d.agents, d.node}, Catalog: d.catalog,
+		Source: agentSource{d.agents, d.node, &reportWatch{}}, Catalog: d.catalog,
 		Domains: d.drv.domains, Guests: d.drv.domains, Serials: d.drv.domains, Meters: d.drv.domains, Networks: d.drv.networks, Neighbours: d.drv.networks, Leases: d.drv.networks, Volumes: d.drv.volumes, Initiators: d.drv.initiators, Images: d.drv.images,
 		Log: d.log.With("room", "agent"), OnImages: d.setImages,
 	}
@@ -200,7 +205,7 @@ func (d *Daemon) buildNode() error {
 	if err != nil {
 		return err
 	}
-	conf.KnownHosts, conf.Bootstrap = d.knownHosts, d.id.Bootstrap != nil
+	conf.KnownHosts, conf.Bootstrap, conf.MTU = d.knownHosts, d.id.Bootstrap != nil, linkMTU(conf)
 	node, err := cluster.New(conf)
 	if err != nil {
 		return fmt.Errorf("open cluster: %w", err)
@@ -212,7 +217,7 @@ func (d *Daemon) buildNode() error {
 func (d *Daemon) knownHosts() []cluster.KnownHost {
 	var out []cluster.KnownHost
 	for _, h := range d.state.View().Hosts() {
-		out = append(out, cluster.KnownHost{ID: h.ID, Name: h.Name, Internal: h.Internal, FailureDomain: h.FailureDomain})
+		out = append(out, cluster.KnownHost{ID: h.ID, Name: h.Name, Internal: h.Internal, FailureDomain: h.FailureDomain, Incarnation: h.Incarnation})
 	}
 	return out
 }
@@ -266,6 +271,7 @@ func (d *Daemon) serve(ctx context.Context) error {
 	part("join", d.join)
 	part("register", d.register)
 	part("renew certificate", d.cert.keep)
+	part("watch place", d.watchPlace)
 	part("shut out", d.shutOut)
 	part("advertise", d.advertise)
 	part("agent", d.agent.Run)

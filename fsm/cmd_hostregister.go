@@ -9,6 +9,7 @@ import (
 
 	"vcn/api"
 	"vcn/internal/calendar"
+	"vcn/internal/place"
 )
 
 // HostRegister adds or updates a host. The state machine keeps its status, registration time and
@@ -36,6 +37,11 @@ func (c HostRegister) apply(t *tx) error {
 	h.Away = time.Time{}
 	old, err := t.host(h.ID)
 	known := err == nil
+	if known && t.rules > 5 {
+		if err := t.relocate(old, &h); err != nil {
+			return err
+		}
+	}
 	if known {
 		h.Status, h.StatusSince = old.Status, old.StatusSince
 		h.Registered, h.Cordoned, h.CordonedBy, h.CordonedAt = old.Registered, old.Cordoned, old.CordonedBy, old.CordonedAt
@@ -68,6 +74,21 @@ func (c HostRegister) apply(t *tx) error {
 				}
 			}
 		}
+	}
+	return nil
+}
+
+// relocate refuses a machine that was the host before another one became it, and tells of a new address or
+// machine.
+func (t *tx) relocate(old, h *Host) error {
+	if (place.Claim{Address: h.Internal, Incarnation: h.Incarnation}).Outdated(place.Claim{Address: old.Internal, Incarnation: old.Incarnation}) {
+		return fmt.Errorf("host %s has gone on at %s, and the data directory at %s is outdated: %w", old.Name, old.Internal, h.Internal, ErrState)
+	}
+	switch h.Incarnation = max(h.Incarnation, old.Incarnation); {
+	case h.Internal != old.Internal:
+		t.event("", h.ID, "host.address_changed", "host %s has changed its address from %s to %s", h.Name, old.Internal, h.Internal)
+	case h.Incarnation > old.Incarnation && old.Incarnation > 0:
+		t.event("", h.ID, "host.adopted", "host %s goes on on another machine", h.Name)
 	}
 	return nil
 }

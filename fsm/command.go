@@ -66,6 +66,7 @@ const (
 	TypeRemovalsAllow      Type = 43
 	TypeImageRetire        Type = 44
 	TypePoolsChange        Type = 45
+	TypeHostCopyRefused    Type = 46
 )
 
 // Command is the data of one log entry.

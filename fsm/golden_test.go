@@ -107,6 +107,7 @@ func samples() []Command {
 		GroupFounded{Era: 1, From: at},
 		RemovalsAllow{By: "op"},
 		PoolsChange{Ranges: init.Meta.Pools.Added, Remove: true, By: "op"},
+		HostCopyRefused{Host: "a", Address: "10.0.0.9:7444"},
 	}
 }
 

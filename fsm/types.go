@@ -71,8 +71,10 @@ type Host struct {
 	Platform string `json:",omitempty"`
 	// Revision names the microcode, kernel and QEMU below a node that runs on the host's own processor. They
 	// must be equal for that, too. Empty: the host emulates, or its vcnd does not say.
-	Revision    string `json:",omitempty"`
-	Version     string
+	Revision string `json:",omitempty"`
+	Version  string
+	// Incarnation rises when the host takes another address or another machine; see place.Claim.
+	Incarnation uint64 `json:",omitempty"`
 	Registered  time.Time
 	Status      string // alive, dead, left (by the leader's hostwatch)
 	StatusSince time.Time

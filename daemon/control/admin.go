@@ -140,6 +140,8 @@ func (c *Control) RegisterHost(ctx context.Context, h fsm.Host) error {
 	}
 	err := c.applyHeartbeat(ctx, h.ID, fsm.HostRegister{Host: h})
 	switch {
+	case errors.Is(err, fsm.ErrState):
+		return refuse(api.CodeConflict, err.Error(), "stop vcnd on this machine, empty its data directory, and join anew")
 	case errors.Is(err, fsm.ErrNameTaken):
 		return nameTaken(c.cfg.State.View(), h.Name)
 	case errors.Is(err, fsm.ErrInvalid):

@@ -13,6 +13,7 @@ import (
 	"vcn/daemon/plan"
 	"vcn/fsm"
 	"vcn/internal/claims"
+	"vcn/internal/vitals"
 	"vcn/rolls"
 )
 
@@ -46,6 +47,8 @@ type Member struct {
 	Wall time.Time
 	// Reads is the newest format of the log that the host's program reads; 0 if it does not say.
 	Reads byte
+	// Copies are the copies of data directories that told the host of their refusal.
+	Copies []vitals.Copy
 }
 
 // Errors tells the errors of an Applier apart. They belong to the cluster engine, so this package

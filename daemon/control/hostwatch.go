@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"vcn/fsm"
+	"vcn/internal/vitals"
 )
 
 const (
@@ -33,6 +34,7 @@ type hostSight struct {
 type hostWatch struct {
 	seen   map[string]hostSight
 	leases *leases
+	copies []vitals.Copy // that have their event
 }
 
 // look returns the statuses to set, in the order of hosts.
@@ -121,7 +123,8 @@ func (c *Control) runHostWatch(ctx context.Context) error {
 func (c *Control) watchHosts(ctx context.Context, w *hostWatch) {
 	v := c.cfg.State.View()
 	// Patience is a length of time, so a wall clock that jumps must not change it.
-	for _, cmd := range w.look(v.Hosts(), c.cfg.Members.Members(), time.Now()) {
+	members := c.cfg.Members.Members()
+	for _, cmd := range w.look(v.Hosts(), members, time.Now()) {
 		if _, err := c.apply(ctx, cmd); err != nil && ctx.Err() == nil {
 			c.cfg.Log.Warn("set host status", "host", cmd.Host, "status", cmd.Status, "err", err)
 		} else if cmd.Status == fsm.HostAlive {
@@ -134,6 +137,27 @@ func (c *Control) watchHosts(ctx context.Context, w *hostWatch) {
 		}
 	}
 	c.raiseFormat(ctx, c.cfg.State.View()) // with the hosts that have just returned
+	c.tellCopies(ctx, w, members)
+}
+
+// tellCopies writes one event for each refused copy that living hosts gossip.
+func (c *Control) tellCopies(ctx context.Context, w *hostWatch, members []Member) {
+	var told []vitals.Copy
+	for _, m := range members {
+		for _, cp := range m.Copies {
+			if m.Status != fsm.HostAlive || slices.Contains(told, cp) {
+				continue
+			}
+			if _, known := c.cfg.State.View().Host(cp.Host); known && !slices.Contains(w.copies, cp) {
+				if _, err := c.apply(ctx, fsm.HostCopyRefused{Host: cp.Host, Address: cp.Address}); err != nil {
+					c.cfg.Log.Debug("tell of a refused copy", "host", cp.Host, "err", err)
+					continue // the next look tries again
+				}
+			}
+			told = append(told, cp)
+		}
+	}
+	w.copies = told
 }
 
 // inDoubt reports whether gossip and the state differ about a host.

@@ -125,6 +125,16 @@ func TestAReservationThatMakesNoStepIsFound(t *testing.T) {
 	wants(t, after(2*time.Hour), "still : studio/lab has made no step since")
 	rig.Settle()
 	wants(t, after(2*time.Hour))
+	now, _ := rig.FSM.View().Reservation(r.ID)
+	rep, _ := rig.FSM.View().HostStatus(now.Nodes[0].Host)
+	for i, o := range rep.Objects {
+		if o.Kind == fsm.KindNode {
+			rep.Objects[i].State = fsm.ObjPaused
+		}
+	}
+	rig.Apply(fsm.HostReport{Host: rep.Host, Applied: rep.Applied, Objects: rep.Objects})
+	wants(t, after(time.Second))
+	wants(t, after(2*time.Minute), "is paused")
 	if _, err := rig.Control.Release(t.Context(), caller.Caller{Token: "op"}, r.ID); err != nil {
 		t.Fatal(err)
 	}

@@ -15,8 +15,8 @@ const (
 	// clockApartMax is how far a host's clock may be from this one's. What is known of it may be
 	// half a minute old.
 	clockApartMax = time.Minute
-	// SilentMax is how long a living host may send no report. Hosts report every minute.
-	SilentMax = 150 * time.Second
+	// silentMax is how long a living host may send no report. Hosts report every minute.
+	silentMax = 150 * time.Second
 
 	remedyNetwork = "look at the firewall and the network between the hosts, and at journalctl -u vcnd there"
 )
@@ -37,13 +37,13 @@ func (e *exam) host(h *fsm.Host) {
 		return
 	case m.Away:
 		// While changes commit, the state says so itself once the time for a restart is over.
-		if e.Trouble == troubleChanges {
+		if e.Trouble == troubleChanges || m.Silent > silentMax {
 			e.find(about("it does not answer", start))
 		}
 		return
 	}
 	faults, warnings := own(m.Vitals, slices.Contains(e.vitals(e.Leader).Lagging, h.ID))
-	if len(faults) == 0 && m.Silent > SilentMax {
+	if len(faults) == 0 && m.Silent > silentMax {
 		faults = append(faults, about(fmt.Sprintf("it answers gossip, and has not reported on its assignment for %s", m.Silent.Round(time.Second)), remedyNetwork))
 	}
 	for _, f := range faults {

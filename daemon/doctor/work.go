@@ -17,6 +17,8 @@ const (
 	StillMax = 15 * time.Minute
 	// buildMax replaces StillMax while a node waits for an image. A host gives a build one hour.
 	buildMax = 75 * time.Minute
+	// pausedMax is how long a hypervisor may hold a node, which it does when the disk does not answer.
+	pausedMax = time.Minute
 	// failedImageLife is how long after it was wanted an image is a finding although nothing needs it.
 	failedImageLife = 24 * time.Hour
 )
@@ -116,7 +118,7 @@ func (e *exam) reservations() {
 		}
 	}
 	if still > 0 {
-		e.summarize(fmt.Sprintf("for %s nothing has happened in %s with work to do", api.FormatDuration(StillMax), count(still, "reservation")))
+		e.summarize("work stands still in " + count(still, "reservation"))
 		e.Trouble = cmp.Or(e.Trouble, troubleWork)
 	}
 }
@@ -149,6 +151,9 @@ func (e *exam) nodesStandStill(r *fsm.Reservation) string {
 	moved, patience := r.Provision, StillMax
 	for i := range r.Nodes {
 		n := &r.Nodes[i]
+		if n.State == fsm.NodeStarting && n.Migration == nil && strings.HasPrefix(n.Message, fsm.ObjPaused) && e.Now.Sub(n.Since) > pausedMax {
+			return fmt.Sprintf("stands still: since %s %s on %s is %s", utc(n.Since), n.Name, e.name(n.Host), n.Message)
+		}
 		if n.Since.After(moved) {
 			moved = n.Since
 		}

@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"strings"
 
@@ -72,8 +73,14 @@ allow them to remove what the snapshot does not know.`,
 	return cmd
 }
 
+// planned is a change of a stopped host that an operator confirms first.
+type planned interface {
+	Describe(w io.Writer)
+	Do() error
+}
+
 // rescue shows what will happen, asks, and does it.
-func rescue(cmd *cobra.Command, r *daemon.Rescue, yes bool) error {
+func rescue(cmd *cobra.Command, r planned, yes bool) error {
 	r.Describe(cmd.OutOrStdout())
 	if !yes {
 		if err := ask(cmd); err != nil {

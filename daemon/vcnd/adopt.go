@@ -1,0 +1,35 @@
+package main
+
+import (
+	"github.com/spf13/cobra"
+
+	"vcn/daemon"
+)
+
+func adoptCommand(conf *string) *cobra.Command {
+	var yes bool
+	cmd := &cobra.Command{
+		Use:   "adopt",
+		Short: "make this machine the host whose data directory it has",
+		Long: `vcnd refuses a data directory that comes from another machine, because a copy would take over the living
+host. This command declares that the host has moved here, for example with its disks into a new server.
+The old machine must be off for good.
+
+It says what it will do, and asks. It refuses while the host answers at its old address.`,
+		Example: `  systemctl stop vcnd && vcnd adopt && systemctl start vcnd`,
+		Args:    cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			c, err := daemon.LoadConfig(*conf)
+			if err != nil {
+				return err
+			}
+			a, err := daemon.PlanAdoption(cmd.Context(), c)
+			if err != nil {
+				return err
+			}
+			return rescue(cmd, a, yes)
+		},
+	}
+	cmd.Flags().BoolVar(&yes, "yes", false, "do not ask")
+	return cmd
+}

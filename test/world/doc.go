@@ -9,6 +9,7 @@
 //	                                     │
 //	                    after each step  ▼          when faults are over
 //	                     safety: what must never be ─▶ liveness: what must come true
+//	                     every five minutes: the doctor has a finding while a reservation stands still
 //
 // Real are the replicated state, the planner, the leader's tasks, and the agent.
 // The log, gossip, files, hypervisors, storage and clocks are simulated.

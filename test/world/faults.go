@@ -28,7 +28,7 @@ func (f fault) String() string {
 }
 
 var kinds = []string{"crash", "crash", "crash", "power", "power", "wipe", "old", "cut", "deaf", "mute", "storage", "slow", "full",
-	"trouble", "clock", "term", "term", "guest", "stray", "gone", "link", "brittle"}
+	"trouble", "clock", "term", "term", "guest", "stray", "gone", "link", "brittle", "copy", "address"}
 
 // plan says what goes wrong in a world. It has chance of its own, so that the rest stays as alike
 // as it can when some of it is left out. A world has few kinds of faults, so that each kind often
@@ -85,6 +85,10 @@ func (h *host) suffer(f fault) (end func()) {
 	case "power", "wipe":
 		h.powerOff()
 		return func() { h.powerOn(f.kind == "wipe") }
+	case "copy":
+		return h.clone(f)
+	case "address":
+		return h.renumber()
 	case "gone":
 		h.lose()
 	case "old":

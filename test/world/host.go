@@ -15,6 +15,8 @@ import (
 	"vcn/fsm"
 	"vcn/hostops"
 	"vcn/hostops/fake"
+	"vcn/internal/place"
+	"vcn/internal/vitals"
 )
 
 // host is one physical machine: its disks, its power, its cables, and the process vcnd on it.
@@ -28,6 +30,11 @@ type host struct {
 	files    *tree  // below dir
 	bootTime time.Duration
 	proc     *process // nil while vcnd does not run
+
+	ip       string
+	marks    place.Place // of the machine
+	place    place.Place // that its data directory keeps
+	original *host       // whose data directory it has a copy of; nil for a host
 
 	dark      bool             // without power
 	gone      bool             // for good
@@ -72,6 +79,7 @@ type process struct {
 	fresh   bool           // a peer has answered since the start
 	version uint64         // of the assignment that it got last
 	nodes   []fsm.NodeWork // of that assignment
+	refused []vitals.Copy  // copies that told it of themselves
 }
 
 // aloneKey marks the context of a step that an agent chose before any peer had answered. The answer may
@@ -80,7 +88,7 @@ type aloneKey struct{}
 
 // start starts vcnd.
 func (h *host) start() {
-	if h.dark || h.proc != nil || h.outdated() {
+	if h.dark || h.proc != nil || h.outdated() || !h.admitted() {
 		return
 	}
 	w := h.w
@@ -283,9 +291,10 @@ func (p *process) poll() {
 }
 
 func (h *host) describe() fsm.Host {
-	ip := "10.9.0." + string(rune('1'+h.n))
+	ip := h.ip
 	return fsm.Host{ID: h.id, Name: "h" + string(rune('0'+h.n)), Classes: h.classes, Internal: ip + ":7443", API: ip + ":8443",
-		Storage: ip + ":3260", Underlay: ip, CPUs: 8, MemoryBytes: 16 << 30, StorageBytes: 200 << 30, Accel: "tcg", Platform: h.w.platform, Network: "vxlan", Version: "test"}
+		Storage: ip + ":3260", Underlay: ip, CPUs: 8, MemoryBytes: 16 << 30, StorageBytes: 200 << 30, Accel: "tcg", Platform: h.w.platform, Network: "vxlan", Version: "test",
+		Incarnation: h.place.Incarnation}
 }
 
 // peer is how an agent reaches the others. Its assignments and reports go their own way.
@@ -360,6 +369,9 @@ func (m members) Members() []control.Member {
 			reads = m.reads
 		}
 		out = append(out, control.Member{HostID: h.id, Status: h.gossip, Gossip: h.id + ":7946", Wall: wall, Reads: reads})
+		if h.proc != nil {
+			out[len(out)-1].Copies = h.proc.refused
+		}
 	}
 	return out
 }

@@ -1,6 +1,7 @@
 package world
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -35,41 +36,46 @@ func (w *World) wakeAll() {
 
 // misplaced returns a reservation that is not where its time wants it.
 func (w *World) misplaced() error {
-	v, now := w.log.view, time.Now()
+	v := w.log.view
 	if v.Format() != fsm.FormatReads {
 		return fmt.Errorf("all hosts are upgraded, and the log has format %d", v.Format())
 	}
 	for _, r := range v.Reservations(fsm.ReservationFilter{}) {
-		if !r.Live() || w.hurt(v, &r) {
-			continue
-		}
-		bad := ""
-		switch {
-		case r.State == api.StateBooked && r.Provision.Before(now):
-			bad = "its provisioning is due"
-		case r.State == api.StateProvisioning:
-			bad = "it is not ready"
-		case r.State == api.StateEnding && r.StopAt.Before(now):
-			bad = "it does not end: " + r.Message
-		case r.State == api.StateReady && r.Start.Before(now):
-			bad = "it has not begun"
-		case r.State == api.StateActive && r.End.Before(now):
-			bad = "it is over"
-		}
-		for _, n := range r.Nodes {
-			if r.State == api.StateActive && n.Power.Off && n.State != fsm.NodeStopped {
-				bad = fmt.Sprintf("%s shall be off and is %s: %s", n.Name, n.State, n.Message)
-			}
-			asks := n.State == fsm.NodeDraining && r.Nodes[0].Power.Off // and nobody answers
-			if r.State == api.StateActive && n.State != fsm.NodeReady && !n.Power.Off && !asks {
-				bad = fmt.Sprintf("%s is %s: %s", n.Name, n.State, n.Message)
-			}
-		}
-		if bad != "" {
+		if bad := w.behind(&r); bad != "" {
 			return fmt.Errorf("%s is %s from %s to %s: %s", r.Name, r.State, r.Start.Sub(w.began), r.End.Sub(w.began), bad)
 		}
 	}
 	return nil
+}
+
+// behind says why a reservation is not where its time wants it, or returns "".
+func (w *World) behind(r *fsm.Reservation) string {
+	if !r.Live() || w.hurt(w.log.view, r) {
+		return ""
+	}
+	bad, now := "", time.Now()
+	switch {
+	case r.State == api.StateBooked && r.Provision.Before(now):
+		bad = "its provisioning is due"
+	case r.State == api.StateProvisioning:
+		bad = "it is not ready"
+	case r.State == api.StateEnding && r.StopAt.Before(now):
+		bad = "it does not end: " + r.Message
+	case r.State == api.StateReady && r.Start.Before(now):
+		bad = "it has not begun"
+	case r.State == api.StateActive && r.End.Before(now):
+		bad = "it is over"
+	}
+	for _, n := range r.Nodes {
+		if r.State == api.StateActive && n.Power.Off && n.State != fsm.NodeStopped {
+			bad = fmt.Sprintf("%s shall be off and is %s: %s", n.Name, n.State, n.Message)
+		}
+		asks := n.State == fsm.NodeDraining && r.Nodes[0].Power.Off // and nobody answers
+		if r.State == api.StateActive && n.State != fsm.NodeReady && !n.Power.Off && !asks {
+			bad = fmt.Sprintf("%s is %s: %s", n.Name, n.State, n.Message)
+		}
+	}
+	return bad
 }
 
 // hurt says whether a reservation has lost a disk with its host's.
@@ -146,12 +152,15 @@ func (w *World) live() {
 	if w.rng.IntN(4) == 0 {
 		w.sched.after(w.some(2*time.Hour), "upkeep", func() { w.upkeep(busy) })
 	}
-	w.run(busy + time.Hour)
+	for range (busy + time.Hour) / examineEvery {
+		w.run(examineEvery)
+		w.examine()
+	}
 	w.heal()
 	w.sched.begin(w.people.life.ctx, w.people.life, "open all hosts", w.openAll)
 	w.settle("not all is where its time wants it", time.Hour, w.misplaced)
 	if w.failure == "" {
 		w.sched.begin(w.people.life.ctx, w.people.life, "give up", w.giveAllUp)
 	}
-	w.settle("something is left over", time.Hour, w.left)
+	w.settle("something is left over", time.Hour, func() error { return cmp.Or(w.left(), w.untold(), w.alarmed()) })
 }

@@ -34,6 +34,8 @@ func TestPlantedMistakesAreFound(t *testing.T) {
 
 // plantedAmong has the faults that a mistake needs to show itself soon. Others show themselves with any.
 var plantedAmong = map[string][]string{
+	"a copy is taken for its host":                {"copy"},
+	"the doctor sees only the state":              {"full", "link"},
 	"a host that does not answer counts as clean": {"cut", "mute"},
 	"a leader believes its clock":                 {"clock"},
 	"a volume that was made is made anew":         {"wipe", "old"},
@@ -66,6 +68,8 @@ func reports(f func(h *host, o *fsm.Object) bool) tamper {
 
 // plants are mistakes, each as somebody might make it.
 var plants = map[string]tamper{
+	"a copy is taken for its host":                     {trusting: true},
+	"the doctor sees only the state":                   {bookish: true},
 	"a command is acknowledged before it is committed": {hasty: true},
 	"the log is raised before all hosts read it":       {forward: true},
 	"a network is not removed":                         skip("remove network"),

@@ -18,6 +18,8 @@ type tamper struct {
 	lease      time.Duration                                            // what hosts make of each lease
 	forward    bool                                                     // all hosts seem to read what the leader reads
 	gullible   bool                                                     // the clocks of all hosts seem to agree with the leader's
+	trusting   bool                                                     // vcnd starts with any data directory
+	bookish    bool                                                     // the doctor sees only the replicated state
 }
 
 // hasty answers as if the entry were committed, and commits it later.

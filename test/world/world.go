@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"time"
 
 	"vcn/api"
@@ -26,6 +27,7 @@ type World struct {
 	catalog *rolls.Catalog
 	fabric  *fake.Fabric
 	hosts   []*host
+	copies  []*host // of data directories, that were not refused
 	log     *log
 	disks   disks
 	people  people
@@ -46,6 +48,8 @@ type World struct {
 	vlans     map[int]string                  // the reservation of each, by the state
 	addresses []address                       // room for checkAddresses
 	ips       map[hostops.LeasedNode][]string // that hosts were told to give their nodes
+
+	still map[string]standstill // by reservation
 
 	tamper  tamper
 	failure string
@@ -132,7 +136,7 @@ func (w *World) sessionsMoved() {
 // newWorld makes a cluster of hosts that has formed. Its hosts keep their files below dir.
 func newWorld(seed uint64, faults []fault, dir string, catalog *rolls.Catalog, story io.Writer) *World {
 	w := &World{seed: seed, faults: faults, rng: rand.New(rand.NewPCG(seed, 1)), catalog: catalog, fabric: fake.NewFabric(), began: time.Now(), story: story, idleMax: idleMax,
-		vlans: map[int]string{}, ips: map[hostops.LeasedNode][]string{}}
+		vlans: map[int]string{}, still: map[string]standstill{}, ips: map[hostops.LeasedNode][]string{}}
 	w.sched = &sched{rng: w.rng, tell: w.note, jobs: make(chan func())}
 	w.log = &log{w: w, format: firstFormat(faults), state: fsm.New(slog.New(slog.DiscardHandler))}
 	w.log.local.FSM = w.log.state
@@ -146,6 +150,7 @@ func newWorld(seed uint64, faults []fault, dir string, catalog *rolls.Catalog, s
 		h.classes = [][]api.Class{
 			{api.ClassGateway, api.ClassCompute, api.ClassStorage}, {api.ClassCompute, api.ClassStorage}, {api.ClassGateway, api.ClassCompute}, {api.ClassCompute, api.ClassStorage},
 		}[i]
+		h.settleAt(1 + i)
 		h.kernel = kernel{w: w, h: h}
 		h.machine = fake.New(fake.Config{Name: h.id, Fabric: w.fabric, ReadyAfter: h.bootTime, TotalBytes: 200 << 30})
 		w.hosts = append(w.hosts, h)
@@ -197,12 +202,13 @@ func (w *World) run(d time.Duration) {
 
 // close ends everything that still runs.
 func (w *World) close() {
-	for _, h := range w.hosts {
+	all := slices.Concat(w.hosts, w.copies)
+	for _, h := range all {
 		h.crash()
 	}
 	w.people.life.end()
 	w.sched.close()
-	for _, h := range w.hosts {
+	for _, h := range all {
 		_ = h.machine.Close()
 	}
 }

@@ -1,7 +1,6 @@
 package api
 
 import (
-	"bytes"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -50,7 +49,7 @@ func ReadStrict(r io.Reader, max int64, v any) error {
 	if fault := plaintext.Fault(data); fault != "" {
 		return Invalid("cannot read the text: "+fault, nil)
 	}
-	if hasSecondDocument(data) {
+	if yamltree.HasSecondDocument(data) {
 		return Invalid("the text holds more than one YAML document; give one", nil)
 	}
 	tree, err := yamltree.Read(data)
@@ -85,25 +84,6 @@ func countErrors(n int) string {
 		return "one field is wrong"
 	}
 	return strconv.Itoa(n) + " fields are wrong"
-}
-
-// hasSecondDocument looks for a document marker after content. At the start of
-// a line it can be nothing else: block text is indented.
-func hasSecondDocument(data []byte) bool {
-	content := false
-	for line := range bytes.Lines(data) {
-		t := bytes.TrimRight(line, " \t\r\n")
-		switch {
-		case bytes.Equal(t, []byte("---")) || bytes.HasPrefix(t, []byte("--- ")):
-			if content {
-				return true
-			}
-			content = len(t) > 3 // "--- {…}" has content on its own line
-		case len(t) > 0 && t[0] != '#' && t[0] != '%':
-			content = true
-		}
-	}
-	return false
 }
 
 // walker checks a plain tree against Go types and collects what is wrong.

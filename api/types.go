@@ -393,6 +393,11 @@ type RollPart struct {
 	Packages  []string `json:"packages,omitempty" doc:"Debian packages"`
 	Files     []string `json:"files,omitempty" doc:"their paths on a node"`
 	Services  []string `json:"services,omitempty" doc:"systemd units that run"`
+	Masked    []string `json:"masked,omitempty" doc:"systemd units that cannot start"`
+	Scripts   []string `json:"scripts,omitempty" doc:"files of the roll that run when the image is built, in order"`
+	FirstRun  []string `json:"firstRun,omitempty" doc:"files of the roll that run at a node's first boot, in order"`
+	Ready     []string `json:"ready,omitempty" doc:"commands that must succeed before a node is ready"`
+	Reload    []string `json:"reload,omitempty" doc:"commands that run after live files have changed"`
 }
 
 // Package is a Debian package that a specification may ask for.

@@ -48,7 +48,8 @@ func (f *fakeAPI) rollRoutes(m *http.ServeMux) {
 		one := slurm
 		one.Digest, one.Conflicts = "5eed", []string{"htcondor"}
 		one.Brings = []api.RollPart{
-			{Appliance: "*", Packages: []string{"munge"}, Files: []string{"/etc/munge/munge.key", "/etc/slurm/slurm.conf"}, Services: []string{"munge.service"}},
+			{Appliance: "*", Packages: []string{"munge"}, Files: []string{"/etc/munge/munge.key", "/etc/slurm/slurm.conf"}, Services: []string{"munge.service"},
+				Scripts: []string{"pmix.sh"}},
 			{Appliance: "frontend", Packages: []string{"slurmctld", "slurm-client"}, Services: []string{"slurmctld.service"}},
 		}
 		fakeAnswer(w, 200, one)

@@ -66,7 +66,7 @@ func (a *app) completeRoll(cmd *cobra.Command, args []string, _ string) ([]strin
 func (a *app) rollShowCommand() *cobra.Command {
 	return &cobra.Command{
 		Use: "show NAME[@VERSION]", Short: "Show what a roll brings",
-		Long:    "Shows a roll, and the packages, files and services that it brings to each kind of node.\nWithout a version it shows the highest one.",
+		Long:    "Shows a roll, and the packages, files, services and scripts that it brings to each kind of node.\nWithout a version it shows the highest one.",
 		Example: examples("The newest", "vcnctl roll show slurm", "A version", "vcnctl roll show slurm@1.1"),
 		Args:    exactly(1, "the NAME of a roll, or NAME@VERSION"), ValidArgsFunction: a.completeRoll,
 		RunE: a.run(func(ctx context.Context, args []string) error {
@@ -92,7 +92,8 @@ func (a *app) showRoll(r api.Roll) {
 		for _, list := range []struct {
 			name  string
 			items []string
-		}{{"packages", p.Packages}, {"services", p.Services}, {"files", p.Files}} {
+		}{{"packages", p.Packages}, {"services", p.Services}, {"masked", p.Masked}, {"files", p.Files},
+			{"scripts", p.Scripts}, {"firstRun", p.FirstRun}, {"ready", p.Ready}, {"reload", p.Reload}} {
 			if len(list.items) > 0 {
 				fmt.Fprintf(a.stdout, "  %-9s %s\n", list.name, printable(strings.Join(list.items, "\n"+strings.Repeat(" ", 12))))
 			}
@@ -103,8 +104,8 @@ func (a *app) showRoll(r api.Roll) {
 func (a *app) rollCheckCommand() *cobra.Command {
 	return &cobra.Command{
 		Use: "check DIR", Short: "Check a roll of one's own",
-		Long: `Reads the directory of a roll and says what is wrong: the file, the field, its value
-and what would be right. It also tries the roll together with those that come with
+		Long: `Reads the directory of a roll and says what is wrong: the file, the line, the field, its
+value and what would be right. It also tries the roll together with those that come with
 vcn: whether they write the same files, and whether each template fits a node. No
 host is asked.`,
 		Example: examples("The roll in ./render", "vcnctl roll check ./render"),
@@ -114,6 +115,7 @@ host is asked.`,
 			if err != nil {
 				return err
 			}
+			a.rollNotes(r)
 			return a.print(r, func() {
 				fmt.Fprintf(a.stdout, "Roll %s@%s is right.\n", r.Name, r.Version)
 				if r.Untried != "" {
@@ -121,6 +123,12 @@ host is asked.`,
 				}
 			})
 		}),
+	}
+}
+
+func (a *app) rollNotes(r rolldir.Roll) {
+	for _, note := range r.Notes {
+		a.note("%s", note)
 	}
 }
 
@@ -143,6 +151,7 @@ name begins with that of the project; a virtual machine applies it to the images
 			if err != nil {
 				return err
 			}
+			a.rollNotes(dir)
 			return a.print(r, func() {
 				fmt.Fprintf(a.stdout, "Roll %s@%s is there.\nUse it: vcnctl reserve NAME --rolls %[1]s\n", r.Name, r.Version)
 			})

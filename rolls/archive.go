@@ -66,12 +66,12 @@ func pack(files map[string][]byte) ([]byte, error) {
 
 // LoadArchive reads a packed roll as strictly as Load reads a directory, with the same errors.
 func LoadArchive(archive []byte) (*Roll, error) {
-	r, err := OpenArchive(archive)
+	r, yaml, err := openArchive(archive)
 	if err != nil {
 		return nil, err
 	}
 	if err := r.validate(r.Name); err != nil {
-		return nil, fmt.Errorf("load roll:\n%w", err)
+		return nil, fmt.Errorf("load roll:\n%w", withLines(err, yaml))
 	}
 	return r, nil
 }
@@ -79,22 +79,28 @@ func LoadArchive(archive []byte) (*Roll, error) {
 // OpenArchive reads a packed roll that LoadArchive accepted once. What later releases want of new
 // rolls does not matter to it.
 func OpenArchive(archive []byte) (*Roll, error) {
+	r, _, err := openArchive(archive)
+	return r, err
+}
+
+// openArchive returns the roll, and the text of its roll.yaml.
+func openArchive(archive []byte) (*Roll, []byte, error) {
 	files, err := unpack(archive)
 	if err != nil {
-		return nil, fmt.Errorf("unpack roll: %w", err)
+		return nil, nil, fmt.Errorf("unpack roll: %w", err)
 	}
 	yaml, ok := files[rollFile]
 	if !ok {
-		return nil, fmt.Errorf("unpack roll: %w: no %s", ErrInvalid, rollFile)
+		return nil, nil, fmt.Errorf("unpack roll: %w: no %s", ErrInvalid, rollFile)
 	}
 	delete(files, rollFile)
 	r, err := readRoll("", yaml)
 	if err != nil {
-		return nil, fmt.Errorf("load %w", err)
+		return nil, nil, fmt.Errorf("load %w", err)
 	}
 	r.Files = files
 	r.readTexts()
-	return r, nil
+	return r, yaml, nil
 }
 
 // unpack reads the files of an archive within the limits of a roll.

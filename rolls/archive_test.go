@@ -103,13 +103,17 @@ func TestTryFindsWhatARollAloneDoesNotTell(t *testing.T) {
 	c := realish(t)
 	seed := func(more string) string { return minimal + "    seed: [{path: /etc/x, source: x}]\n" + more }
 	for name, try := range map[string]struct{ yaml, x, says string }{
-		"right":           {seed(""), "{{.Frontend.Name}}{{range .Users}}{{.Name}}{{end}}", ""},
-		"unknown field":   {seed(""), "a\n{{.Frontend.Nam}}", "x:2:11"},
-		"ready":           {seed("    ready: ['test {{.Nodes.None}}']\n"), "", "ready: want a template that a node's data fits"},
-		"same file":       {minimal + "    seed: [{path: /etc/hosts, source: x}]\n", "", "base and mini both write /etc/hosts"},
-		"unknown roll":    {"requires: [nosuch]\n" + seed(""), "", "no such roll"},
-		"own appliance":   {seed("  gpu:\n    seed: [{path: /etc/y, source: x}]\n"), "{{if eq .Node.Role \"worker\"}}{{.Nothing}}{{end}}", "Nothing"},
-		"secret of other": {"requires: [slurm]\n" + seed(""), `{{hex (secret "slurm/munge")}}`, ""},
+		"right":             {seed(""), "{{.Frontend.Name}}{{range .Users}}{{.Name}}{{end}}", ""},
+		"unknown field":     {seed(""), "a\n{{.Frontend.Nam}}", `x: ".Frontend.Nam": want one of .Name .Role .Appliance .Group .CPUs .MemoryMiB .Private .Public instead of .Nam (line 2)`},
+		"ready":             {seed("    ready: ['test {{.Nodes.None}}']\n"), "", `ready: ".Nodes.None": want {{range}} or index`},
+		"data inside range": {seed(""), "{{range .Workers}}{{.Cluster.Name}}{{end}}", "write $.Cluster"},
+		"no public card":    {seed(""), "{{.Node.Public.Address}}", "want {{with …}} around"},
+		"no user":           {seed(""), "{{.User.Name}}", "want forEach: user"},
+		"a wrong argument":  {seed(""), "{{ip .Node.Private}}", "want arguments of the kinds"},
+		"same file":         {minimal + "    seed: [{path: /etc/hosts, source: x}]\n", "", "base and mini both write /etc/hosts"},
+		"unknown roll":      {"requires: [nosuch]\n" + seed(""), "", "no such roll"},
+		"own appliance":     {seed("  gpu:\n    seed: [{path: /etc/y, source: x}]\n"), "{{if eq .Node.Role \"worker\"}}{{.Nothing}}{{end}}", "Nothing"},
+		"secret of other":   {"requires: [slurm]\n" + seed(""), `{{hex (secret "slurm/munge")}}`, ""},
 	} {
 		err := c.Try(mustLoad(t, try.yaml, map[string]string{"x": try.x}))
 		if (err == nil) != (try.says == "") || err != nil && !strings.Contains(err.Error(), try.says) {

@@ -29,6 +29,8 @@ type FieldError struct {
 	Field string // such as apply.worker.seed[2].mode
 	Value string
 	Want  string
+
+	inRollFile bool // Field is one of roll.yaml, and not a file
 }
 
 func (e *FieldError) Error() string {
@@ -105,10 +107,7 @@ func Faults(err error) []*FieldError {
 
 // Place returns the file and, in roll.yaml, the field.
 func (e *FieldError) Place() string {
-	first, _, _ := strings.Cut(e.Field, ".")
-	first, _, _ = strings.Cut(first, "[")
-	switch first {
-	case "name", "version", "description", "requires", "conflicts", "secrets", "apply":
+	if e.inRollFile && e.Field != rollFile {
 		return rollFile + ": " + e.Field
 	}
 	return e.Field

@@ -173,14 +173,18 @@ func parseTemplate(name, text string) (*template.Template, error) {
 	return template.New(name).Option("missingkey=error").Funcs(plainFuncs).Funcs(secretFuncs).Parse(text)
 }
 
-// template checks a template's syntax and the secrets that it names literally;
-// it reports faults itself and always answers true, so that a caller's own
-// check does not report them again.
-func (c *checker) template(field, text string, perUser bool) bool {
+// template checks a template's syntax and the secrets that it names literally. The text is that of
+// a file, or of the field itself if file is empty.
+func (c *checker) template(field, file, text string, perUser bool) {
 	t, err := parseTemplate("t", text)
 	if err != nil {
-		c.bad(field, "", "a valid template: "+strings.TrimPrefix(err.Error(), "template: t:"))
-		return true
+		line, _, want := templateFault(err)
+		if file == "" {
+			c.bad(field, text, want)
+		} else {
+			c.errs = append(c.errs, &FieldError{Roll: c.name, Field: file, Value: lineOf(text, line), Want: atLine(want, line)})
+		}
+		return
 	}
 	for _, t := range t.Templates() {
 		if t.Tree != nil {
@@ -190,7 +194,6 @@ func (c *checker) template(field, text string, perUser bool) bool {
 			})
 		}
 	}
-	return true
 }
 
 // walkSecrets calls f for each call of a secret function with a literal name.

@@ -2,18 +2,15 @@ package rolls
 
 import (
 	"bytes"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
-	"maps"
 	"path"
 	"slices"
 	"strings"
 
 	"vcn/internal/plaintext"
-	"vcn/internal/yamltree"
 )
 
 // Limits of one roll.
@@ -46,70 +43,9 @@ func Load(fsys fs.FS, dir string) (*Roll, error) {
 	}
 	r.readTexts()
 	if err := r.validate(dir); err != nil {
-		return nil, fmt.Errorf("load roll:\n%w", err)
+		return nil, fmt.Errorf("load roll:\n%w", withLines(err, b))
 	}
 	return r, nil
-}
-
-// readRoll reads roll.yaml.
-func readRoll(dir string, b []byte) (*Roll, error) {
-	bad := func(why string) error {
-		return &FieldError{Roll: dir, Field: rollFile, Want: "the fields of docs/rolls.md: " + strings.TrimPrefix(why, "json: ")}
-	}
-	b = plaintext.Decode(b)
-	if fault := plaintext.Fault(b); fault != "" {
-		return nil, bad(fault)
-	}
-	tree, err := yamltree.Read(b)
-	if err != nil {
-		return nil, bad(err.Error())
-	}
-	if tree, err = typed(dir, "", "", tree); err != nil {
-		return nil, err
-	}
-	plain, err := json.Marshal(tree)
-	if err != nil {
-		return nil, bad(err.Error())
-	}
-	var r Roll
-	in := json.NewDecoder(bytes.NewReader(plain))
-	in.DisallowUnknownFields()
-	if err := in.Decode(&r); err != nil {
-		return nil, bad(err.Error())
-	}
-	return &r, nil
-}
-
-// valueKeys are the only fields that are no text: whole numbers, and true or false.
-var valueKeys = []string{"bytes", "dir", "live"}
-
-// typed makes text of every value that is to be text, as it was written. Versions
-// and modes have to be in quotes all the same: other programs that read the file
-// would turn 1.10 into 1.1, and 0644 into 420.
-func typed(dir, field, key string, v any) (any, error) {
-	var err error
-	switch v := v.(type) {
-	case map[string]any:
-		for _, k := range slices.Sorted(maps.Keys(v)) {
-			if v[k], err = typed(dir, strings.TrimPrefix(field+"."+k, "."), k, v[k]); err != nil {
-				return nil, err
-			}
-		}
-	case []any:
-		for i := range v {
-			if v[i], err = typed(dir, fmt.Sprintf("%s[%d]", field, i), key, v[i]); err != nil {
-				return nil, err
-			}
-		}
-	case yamltree.Scalar:
-		switch {
-		case field == "version" || key == "mode":
-			return nil, &FieldError{Roll: dir, Field: field, Value: v.Text, Want: "it in quotes: YAML reads it as a number"}
-		case !slices.Contains(valueKeys, strings.ToLower(key)):
-			return v.Text, nil
-		}
-	}
-	return v, nil
 }
 
 // readTexts mends scripts and templates that were saved on Windows: with "\r" at its

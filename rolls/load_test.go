@@ -26,9 +26,20 @@ const secret = "secrets: [{name: key, kind: ssh-ed25519, per: user}, {name: r, k
 
 // loadFaults is wrong rolls, and what must be said about each.
 var loadFaults = []struct{ name, yaml, want string }{
-	{"an unknown field", minimal + "    pakages: [vim]\n", `roll r: roll.yaml: want the fields of docs/rolls.md: unknown field "pakages"`},
-	{"a field twice", "name: a\nname: b\n", `already set in map`},
-	{"no yaml", "{", `roll r: roll.yaml: want the fields of docs/rolls.md`},
+	{"an unknown field", minimal + "    pakages: [vim]\n", `roll r: apply.*.pakages: want a known field; did you mean "packages"? (line 6)`},
+	{"words for a list", at("    packages: nano vim\n"), `apply.*.packages: "nano vim": want a list, such as [nano, vim] (line 6)`},
+	{"a name for a file", at("    files: [f]\n"), `apply.*.files[0]: "f": want fields as name: value, out of path, source`},
+	{"a colon in a command", at("    ready:\n      - echo a: b\n"), `apply.*.ready[0]: "echo a: …": want text; put it in quotes if it contains ": " (line 7)`},
+	{"a word for true", at("    files: [{path: /x, dir: sure}]\n"), `apply.*.files[0].dir: "sure": want true or false`},
+	{"no appliance above packages", "apply:\n  packages: [nano]\n", `apply.packages: "[…]": want an appliance above its fields`},
+	{"packages at the top", "packages: [nano]\n", `packages: want it under apply and an appliance`},
+	{"a list of rolls", "- name: a\n", `roll.yaml: "[…]": want fields as name: value`},
+	{"a star without quotes", "apply:\n  *:\n    packages: [a]\n", `roll.yaml: "*:": want quotes around a name or value that begins with * or &, as in "*" (line 2)`},
+	{"a fence of Markdown", "```yaml\n" + minimal + "```\n", "\"```yaml\": want no lines with ```: they are of Markdown (line 1)"},
+	{"a source with a dot", at("    files:\n      - path: /x\n        source: ./f\n"), `source: "./f": want a file in the roll's directory, by its plain name: f (line 8)`},
+	{"a script without its first line", at("    scripts: [f]\n"), `scripts[0]: "f": want a file with a first line such as #!/bin/sh (line 6)`},
+	{"a field twice", "name: a\nname: b\n", `"name: b": want each field once`},
+	{"no yaml", "{", `roll r: roll.yaml: "{": want a value, and a closing bracket`},
 	{"nothing", "", `roll r: name: want 1-40 of a-z`},
 	{"a name in capitals", strings.Replace(minimal, "mini", "Mini", 1), `roll Mini: name: "Mini": want 1-40 of a-z, 0-9 and '-', starting with a letter`},
 	{"a version with letters", strings.Replace(minimal, `"1"`, `"1.x"`, 1), `roll mini: version: "1.x": want 1-4 numbers with dots, such as 1.2`},
@@ -53,7 +64,7 @@ var loadFaults = []struct{ name, yaml, want string }{
 	{"a script that is not there", at("    scripts: [no.sh]\n"), `apply.*.scripts[0]: "no.sh": want a file in the roll's directory`},
 	{"a script elsewhere", at("    firstRun: [../roll.yaml]\n"), `apply.*.firstRun[0]: "../roll.yaml": want a file in the roll's directory`},
 	{"an empty command", at("    ready: ['  ']\n"), `apply.*.ready[0]: "  ": want a shell command`},
-	{"a command that is no template", at("    ready: ['{{if}}']\n"), `apply.*.ready: want a valid template`},
+	{"a command that is no template", at("    ready: ['{{if}}']\n"), `apply.*.ready[0]: "{{if}}": want a value between {{ and }}`},
 	{"a relative path", at("    files: [{path: etc/x, source: f}]\n"), `apply.*.files[0].path: "etc/x": want an absolute path`},
 	{"a path that climbs", at("    files: [{path: /etc/../x, source: f}]\n"), `apply.*.files[0].path: "/etc/../x": want an absolute path without '..'`},
 	{"a path with a newline", at("    files: [{path: \"/etc/a\\nb\", source: f}]\n"), `want a path without control characters`},
@@ -79,8 +90,8 @@ var loadFaults = []struct{ name, yaml, want string }{
 	{"a template in a path", at("    seed: [{path: '/x/{{.Node.Name}}', source: f}]\n"), `want a path without control characters, braces`},
 	{"for each node", at("    seed: [{path: /x, source: f, forEach: node}]\n"), `apply.*.seed[0].forEach: "node": want nothing, or user`},
 	{"an odd when", at("    seed: [{path: /x, source: f, when: never}]\n"), `apply.*.seed[0].when: "never": want nothing, or always`},
-	{"a broken template", at("    seed: [{path: /x, source: broken}]\n"), `apply.*.seed[0].source: want a valid template: 1:`},
-	{"a template with an unknown function", at("    seed: [{path: /x, source: func}]\n"), `function "env" not defined`},
+	{"a broken template", at("    seed: [{path: /x, source: broken}]\n"), `broken: "{{": want a }} for each {{, and an end for each quote and parenthesis (line 1)`},
+	{"a template with an unknown function", at("    seed: [{path: /x, source: func}]\n"), `want a function of docs/rolls.md instead of env`},
 	{"a template with a user's secret without user", secret + at("    seed: [{path: /x, source: mine}]\n"), `apply.*.seed[0].source: "key.pub": want forEach: user`},
 	{"a template with an unknown secret", at("    seed: [{path: /x, source: sec}]\n"), `apply.*.seed[0].source: "nope": want a secret that the roll declares`},
 }
@@ -94,6 +105,18 @@ func TestLoadNamesFieldValueAndWhatIsRight(t *testing.T) {
 				t.Errorf("got  %v\nwant %s", err, tc.want)
 			}
 		})
+	}
+}
+
+func TestNotesNameNewAppliancesAndTheLikelyOne(t *testing.T) {
+	for appliance, likely := range map[string]string{"all": `"*"`, "workers": "worker", "wroker": "worker", "compute": "worker", "head": "frontend", "gpu": ""} {
+		notes := mustLoad(t, minimal+"    packages: [vim]\n  login: {}\n  "+appliance+": {}\n", nil).Notes()
+		if len(notes) != 1 || !strings.HasPrefix(notes[0], "apply."+appliance+" makes a new appliance") {
+			t.Fatalf("%s: %q", appliance, notes)
+		}
+		if _, got, _ := strings.Cut(strings.TrimSuffix(notes[0], "?"), "Did you mean "); got != likely {
+			t.Errorf("%s: %s", appliance, notes[0])
+		}
 	}
 }
 

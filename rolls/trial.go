@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"text/template"
 	"time"
 )
@@ -68,7 +67,11 @@ func (c *Catalog) Try(r *Roll) error {
 		}
 		var failed template.ExecError
 		if errors.As(err, &failed) {
-			return &FieldError{Roll: r.Name, Field: failed.Name, Want: "a template that a node's data fits: " + strings.TrimPrefix(failed.Error(), "template: ")}
+			line, expression, want := templateFault(failed)
+			if _, isFile := r.Files[failed.Name]; isFile {
+				want = atLine(want, line)
+			}
+			return &FieldError{Roll: r.Name, Field: failed.Name, Value: expression, Want: want}
 		}
 		if err != nil {
 			return err

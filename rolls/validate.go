@@ -48,7 +48,7 @@ type checker struct {
 }
 
 func (c *checker) bad(field, value, want string) {
-	c.errs = append(c.errs, &FieldError{Roll: c.name, Field: field, Value: value, Want: want})
+	c.errs = append(c.errs, &FieldError{Roll: c.name, Field: field, Value: value, Want: want, inRollFile: true})
 }
 
 // validate checks everything that can be known from the roll alone. All faults
@@ -146,18 +146,13 @@ func (c *checker) apply(field string, a Apply) {
 			}
 		}
 	}
-	script := func(s string) bool { return bytes.HasPrefix(c.roll.Files[s], []byte("#!")) }
-	const wantScript = "a file in the roll's directory with a first line such as #!/bin/sh"
-	each("packages", a.Packages, rePackage.MatchString, "a Debian package's name, without version")
+	each("packages", a.Packages, rePackage.MatchString, "a Debian package's name in small letters, without version, and commas between names")
 	each("enable", a.Enable, reUnit.MatchString, "a systemd unit with its suffix, such as sshd.service")
 	each("disable", a.Disable, reUnit.MatchString, "a systemd unit with its suffix, such as cron.service")
-	each("scripts", a.Scripts, script, wantScript)
-	each("firstRun", a.FirstRun, script, wantScript)
-	command := func(name string) func(string) bool {
-		return func(s string) bool { return strings.TrimSpace(s) != "" && c.template(field+"."+name, s, false) }
-	}
-	each("ready", a.Ready, command("ready"), "a shell command that is a valid template")
-	each("reload", a.Reload, command("reload"), "a shell command that is a valid template")
+	c.scripts(field+".scripts", a.Scripts)
+	c.scripts(field+".firstRun", a.FirstRun)
+	c.commands(field+".ready", a.Ready)
+	c.commands(field+".reload", a.Reload)
 	for i, u := range a.Enable {
 		if slices.Contains(a.Disable, u) {
 			c.bad(fmt.Sprintf("%s.enable[%d]", field, i), u, "a unit that is not also in disable")
@@ -165,6 +160,29 @@ func (c *checker) apply(field string, a Apply) {
 	}
 	c.files(field+".files", a.Files, false)
 	c.files(field+".seed", a.Seed, true)
+}
+
+func (c *checker) scripts(field string, names []string) {
+	c.length(field, len(names))
+	for i, name := range names {
+		at := fmt.Sprintf("%s[%d]", field, i)
+		if b, ok := c.roll.Files[name]; !ok {
+			c.bad(at, name, c.roll.wantFile(name))
+		} else if !bytes.HasPrefix(b, []byte("#!")) {
+			c.bad(at, name, "a file with a first line such as #!/bin/sh")
+		}
+	}
+}
+
+func (c *checker) commands(field string, commands []string) {
+	c.length(field, len(commands))
+	for i, command := range commands {
+		at := fmt.Sprintf("%s[%d]", field, i)
+		if strings.TrimSpace(command) == "" {
+			c.bad(at, command, "a shell command")
+		}
+		c.template(at, "", command, false)
+	}
 }
 
 func (c *checker) files(field string, fs []FileSpec, seed bool) {
@@ -235,9 +253,9 @@ func (c *checker) origin(at string, f FileSpec, seed bool) {
 	case f.Source != "":
 		b, ok := c.roll.Files[f.Source]
 		if !ok {
-			c.bad(at+"source", f.Source, "a file in the roll's directory")
+			c.bad(at+"source", f.Source, c.roll.wantFile(f.Source))
 		} else if seed {
-			c.template(at+"source", string(b), f.ForEach == "user")
+			c.template(at+"source", f.Source, string(b), f.ForEach == "user")
 		}
 	case f.Secret != "" && !seed:
 		c.bad(at+"secret", f.Secret, "nothing: images hold no secrets, put the file under seed")

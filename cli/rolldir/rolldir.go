@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"vcn/api"
+	"vcn/internal/yamltree"
 	"vcn/rolls"
 )
 
@@ -19,7 +20,9 @@ type Roll struct {
 	Digest      string `json:"digest"`
 	// Untried says why the roll was not tried together with others; empty if it was.
 	Untried string `json:"untried,omitempty"`
-	Archive []byte `json:"-"`
+	// Notes name what is right, but likely not meant.
+	Notes   []string `json:"notes,omitempty"`
+	Archive []byte   `json:"-"`
 }
 
 // Read reads and checks the roll in a directory. The error is an *api.Problem.
@@ -32,7 +35,10 @@ func Read(dir string) (Roll, error) {
 	if err != nil {
 		return Roll{}, problem(dir, err)
 	}
-	out := Roll{Name: r.Name, Version: r.Version, Description: r.Description, Digest: r.Digest()}
+	out := Roll{Name: r.Name, Version: r.Version, Description: r.Description, Digest: r.Digest(), Notes: r.Notes()}
+	if text, err := fs.ReadFile(fsys, "roll.yaml"); err == nil && yamltree.HasSecondDocument(text) {
+		out.Notes = append(out.Notes, "roll.yaml has more than one YAML document: what follows the line --- is not read.")
+	}
 	builtin, err := rolls.Builtin()
 	if err != nil {
 		return Roll{}, fmt.Errorf("read built-in rolls: %w", err)

@@ -68,7 +68,8 @@ func (c *Control) Roll(ctx context.Context, project, ref string) (api.Roll, erro
 	}
 	for _, a := range r.Appliances() {
 		apply := r.Apply[a]
-		part := api.RollPart{Appliance: a, Packages: apply.Packages, Services: apply.Enable}
+		part := api.RollPart{Appliance: a, Packages: apply.Packages, Services: apply.Enable, Masked: apply.Disable,
+			Scripts: apply.Scripts, FirstRun: apply.FirstRun, Ready: apply.Ready, Reload: apply.Reload}
 		for _, f := range slices.Concat(apply.Files, apply.Seed) {
 			part.Files = append(part.Files, f.Path)
 		}

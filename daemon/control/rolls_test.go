@@ -35,8 +35,8 @@ func TestARollIsShownWithWhatItBrings(t *testing.T) {
 		t.Fatal(err)
 	}
 	i := slices.IndexFunc(got.Brings, func(p api.RollPart) bool { return p.Appliance == "frontend" })
-	if i < 0 || !slices.Contains(got.Brings[i].Packages, "slurmctld") {
-		t.Errorf("slurm brings %+v, want slurmctld on the frontend", got.Brings)
+	if i < 0 || !slices.Contains(got.Brings[i].Packages, "slurmctld") || !slices.Contains(got.Brings[0].Scripts, "pmix.sh") {
+		t.Errorf("slurm brings %+v, want slurmctld on the frontend, and a script for all", got.Brings)
 	}
 	if old, err := r.Control.Roll(t.Context(), "", "slurm@1.1"); err != nil || old.Version != "1.1" || old.Digest == got.Digest {
 		t.Errorf("slurm@1.1 is %s with digest %s (%v)", old.Version, old.Digest, err)
@@ -113,7 +113,7 @@ func TestRollsThatCannotBeAdded(t *testing.T) {
 		"a built-in version": {packed(t, "slurm", "1.1", "one"), api.CodeConflict, "raise the version"},
 		"in every cluster":   {packed(t, "base", "99", "one"), api.CodeInvalid, "roll.yaml: name"},
 		"unknown roll":       {packed(t, "farm", "1", "one", "requires: [nosuch]"), api.CodeInvalid, "add these first"},
-		"template":           {packed(t, "farm", "1", "{{.Nothing}}"), api.CodeInvalid, "text: want a template"},
+		"template":           {packed(t, "farm", "1", "{{.Nothing}}"), api.CodeInvalid, `text: ".Nothing": want one of`},
 		"field":              {packed(t, "farm", "1", "one", "conflicts: [Slurm]"), api.CodeInvalid, `roll.yaml: conflicts[0]: "Slurm"`},
 		"no archive":         {[]byte("name: render"), api.CodeInvalid, "gzip"},
 		"large":              {make([]byte, rolls.ArchiveBytesMax+1), api.CodeInvalid, "Debian package"},

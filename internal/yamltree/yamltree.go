@@ -1,10 +1,8 @@
 package yamltree
 
 import (
-	"bytes"
 	"encoding/base64"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"math"
 	"regexp"
@@ -41,36 +39,17 @@ var oldWords = map[string]bool{
 
 var decimal = regexp.MustCompile(`^[-+]?[0-9]+$`)
 
-// Read reads the first document of a text. It is nil if there is nothing in it.
+// Read reads the first document of a text. It is nil if there is nothing in it. Each error is an *Error.
 func Read(text []byte) (any, error) {
 	var doc yaml.Node
 	if err := yaml.Unmarshal(text, &doc); err != nil {
-		return nil, errors.New(strings.TrimPrefix(err.Error(), "yaml: ") + unseen(text))
+		return nil, syntaxError(text, err)
 	}
 	if len(doc.Content) == 0 {
 		return nil, nil
 	}
 	r := reader{open: map[*yaml.Node]bool{}}
 	return r.value(doc.Content[0])
-}
-
-// unseen names the first line with something that people do not see, or do not take
-// for part of the text. It is the likely cause of an error in the syntax.
-func unseen(text []byte) string {
-	n := 0
-	for line := range bytes.Lines(text) {
-		n++
-		rest := bytes.TrimLeft(line, " \t")
-		switch {
-		case bytes.HasPrefix(rest, []byte("```")):
-			return fmt.Sprintf(" (line %d is of Markdown; leave out the lines with ```)", n)
-		case bytes.ContainsRune(line, '\u00a0'):
-			return fmt.Sprintf(" (line %d has a no-break space, as web pages and word processors make it; write a plain one)", n)
-		case bytes.ContainsRune(line[:len(line)-len(rest)], '\t'):
-			return fmt.Sprintf(" (line %d is indented with a tab; use spaces)", n)
-		}
-	}
-	return ""
 }
 
 // reader makes the tree.
@@ -82,13 +61,13 @@ type reader struct {
 func (r *reader) value(n *yaml.Node) (any, error) {
 	if len(r.open) > 0 {
 		if r.aliased++; r.aliased > aliasedMax {
-			return nil, errors.New("the document has excessive aliasing")
+			return nil, &Error{Want: "fewer aliases: the document has excessive aliasing"}
 		}
 	}
 	switch n.Kind {
 	case yaml.AliasNode:
 		if r.open[n.Alias] {
-			return nil, fmt.Errorf("line %d: %q contains itself", n.Line, "*"+n.Value)
+			return nil, &Error{n.Line, fmt.Sprintf("another alias: %q contains itself", "*"+n.Value)}
 		}
 		r.open[n.Alias] = true
 		defer delete(r.open, n.Alias)
@@ -121,10 +100,10 @@ func (r *reader) mapping(n *yaml.Node) (any, error) {
 			key = key.Alias
 		}
 		if key.Kind != yaml.ScalarNode || key.ShortTag() == "!!null" {
-			return nil, fmt.Errorf("line %d: a plain name is missing before the colon", n.Content[i].Line)
+			return nil, &Error{n.Content[i].Line, "a plain name before the colon, or quotes around a value that begins with {{"}
 		}
 		if _, twice := out[key.Value]; twice {
-			return nil, fmt.Errorf("line %d: key %q already set in map", n.Content[i].Line, key.Value)
+			return nil, &Error{n.Content[i].Line, fmt.Sprintf("each field once: key %q already set above", key.Value)}
 		}
 		v, err := r.value(value)
 		if err != nil {
@@ -153,7 +132,7 @@ func (r *reader) merge(out map[string]any, n *yaml.Node) error {
 	for _, v := range list {
 		m, ok := v.(map[string]any)
 		if !ok {
-			return fmt.Errorf("line %d: map merge requires map or sequence of maps as the value", n.Line)
+			return &Error{n.Line, "fields, or a list of fields, after <<"}
 		}
 		for k, v := range m {
 			if _, has := out[k]; !has {
@@ -171,7 +150,7 @@ func scalar(n *yaml.Node) (any, error) {
 	case "!!binary":
 		b, err := base64.StdEncoding.DecodeString(strings.Join(strings.Fields(n.Value), ""))
 		if err != nil {
-			return nil, fmt.Errorf("line %d: !!binary without base64", n.Line)
+			return nil, &Error{n.Line, "base64 after !!binary"}
 		}
 		return string(b), nil
 	case "!!int", "!!float", "!!bool":

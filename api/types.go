@@ -356,6 +356,7 @@ type Image struct {
 	Removed   bool     `json:"removed,omitempty" doc:"nobody needs it any more, and hosts remove it"`
 	State     string   `json:"state" enum:"wanted,building,ready,failed"`
 	Message   string   `json:"message,omitempty"`
+	Failure   string   `json:"failure,omitempty" doc:"where its last build failed, and why; until it is built"`
 	Size      Quantity `json:"size,omitempty"`
 	SizeBytes int64    `json:"sizeBytes,omitempty"`
 	Hosts     []string `json:"hosts,omitempty"`

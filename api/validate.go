@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode"
 )
 
 // Limits of a specification.
@@ -256,12 +257,25 @@ func (c *checker) packages(field string, packages []string) {
 		case versioned && packageShape.MatchString(name):
 			c.bad(at, p, name+": no version can be chosen, as an image takes the one that the host's package sources have when it is built")
 		case !packageShape.MatchString(p):
-			c.bad(at, p, wantPackage)
+			c.bad(at, p, wantPackageFor(p))
 		case seen[p]:
 			c.bad(at, p, "each package once")
 		}
 		seen[p] = true
 	}
+}
+
+// wantPackageFor returns what is wanted in place of a text that is no package's name. It names
+// Debian's spelling, if the text has one.
+func wantPackageFor(text string) string {
+	names := strings.FieldsFunc(strings.ReplaceAll(strings.ToLower(text), "_", "-"), func(r rune) bool { return r == ',' || r == ';' || unicode.IsSpace(r) })
+	switch {
+	case len(names) == 0 || len(text) > 200 || slices.ContainsFunc(names, func(n string) bool { return !packageShape.MatchString(n) }):
+		return wantPackage
+	case len(names) > 1:
+		return "one name in each entry, with commas between them: " + strings.Join(names, ",")
+	}
+	return names[0] + ": the names of packages have small letters, and neither spaces nor '_'"
 }
 
 // AccountFault returns what is wanted instead of a name that no account can have. It is empty if

@@ -211,7 +211,7 @@ func (a *app) changeOf(f changeFlags, spec api.Spec, set *pflag.FlagSet) (ch api
 		ch.Rolls = &f.rolls
 	}
 	if set.Changed("packages") {
-		ch.Packages = &f.packages
+		ch.Packages = new(namesIn(f.packages))
 	}
 	if set.Changed("expose") {
 		ch.Expose = (*[]string)(&f.expose)

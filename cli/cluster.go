@@ -49,6 +49,9 @@ func imageRow(m api.Image) []string {
 	if day, _, later := strings.Cut(m.Edition, "T"); later && message == "" {
 		message = "built anew on " + day
 	}
+	if m.Failure != "" && m.State != "failed" {
+		message = strings.TrimPrefix(message+"; it failed "+m.Failure, "; ")
+	}
 	state := m.State
 	if m.Removed {
 		state = "removed"
@@ -59,7 +62,7 @@ func imageRow(m api.Image) []string {
 func (a *app) imageCommand() *cobra.Command {
 	return group("image", "Look at images, and build them", "Looks at the bootable images of nodes, and builds them ahead of need.",
 		examples("Build those of a cluster with Slurm", "vcnctl image build --rolls slurm"),
-		listOf(a, "List the images", "Lists the images that are wanted, being built, or ready.", "vcnctl image list",
+		listOf(a, "List the images", "Lists the images that are wanted, being built, or ready. A project sees its own, and those\nthat have only rolls for everybody and no other packages.", "vcnctl image list",
 			func(ctx context.Context, c *client.Client) ([]api.Image, error) { return c.ListImages(ctx) }, imageHeader, imageRow),
 		a.imageBuildCommand())
 }
@@ -71,7 +74,8 @@ func (a *app) imageBuildCommand() *cobra.Command {
 		Use: "build --rolls ROLL,...", Short: "Build images ahead of need",
 		Long: `Asks that the images of these rolls and packages exist and waits until they do, with progress.
 Images that exist are built again with --fresh alone: from the packages of today, for new disks.
-Ctrl-C ends the waiting, not the build.`,
+An image whose build has failed is tried anew. Ctrl-C ends the waiting, not the build.
+It needs an operator's token; a project's images are built when it books.`,
 		Example: examples("Frontend and worker with Slurm", "vcnctl image build --rolls slurm",
 			"With a compiler beside it", "vcnctl image build --rolls slurm --packages gfortran",
 			"With what Debian has corrected since", "vcnctl image build --rolls slurm --fresh"),
@@ -87,6 +91,7 @@ Ctrl-C ends the waiting, not the build.`,
 }
 
 func (a *app) imageBuild(ctx context.Context, req api.ImageRequest, noWait bool) error {
+	req.Packages = namesIn(req.Packages)
 	if errs := req.Validate(); len(errs) > 0 {
 		for i := range errs {
 			errs[i].Field = "--" + errs[i].Field

@@ -36,3 +36,9 @@ SIZE is what a package takes on a disk, without the packages that it needs.`,
 			}),
 		})
 }
+
+// namesIn returns the names in the entries of a flag, which people also part by spaces. The list is
+// never nil.
+func namesIn(entries []string) []string {
+	return append([]string{}, strings.Fields(strings.Join(entries, " "))...)
+}

@@ -215,7 +215,7 @@ func (a *app) specOfFlags(f specFlags, set *pflag.FlagSet) (api.Spec, error) {
 		case "rolls":
 			spec.Rolls = f.rolls
 		case "packages":
-			spec.Packages = f.packages
+			spec.Packages = namesIn(f.packages)
 		case "home":
 			spec.Home = f.home
 		case "scratch", "scratch-over":

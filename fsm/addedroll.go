@@ -59,6 +59,9 @@ func (r reader) checkRolls(ids []string) error {
 	return nil
 }
 
+// RollsRemoved reports whether one of these rolls was removed.
+func (v *View) RollsRemoved(ids []string) bool { return v.checkRolls(ids) != nil }
+
 // checkRollsOf refuses a reservation with rolls of another project.
 func (r reader) checkRollsOf(res *Reservation) error {
 	for _, id := range res.Rolls {
@@ -107,7 +110,7 @@ func (t *tx) abandonImages(id string) {
 			continue
 		}
 		img := *old
-		img.Builder, img.State, img.Message = "", ImageFailed, "roll "+id+" was removed"
+		img.Builder, img.State, img.Message, img.Lasting = "", ImageFailed, "roll "+id+" was removed", false
 		t.put(tabImages, &img)
 		if old.Builder != "" {
 			t.touch(old.Builder)

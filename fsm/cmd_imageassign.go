@@ -33,7 +33,7 @@ func (c ImageAssign) apply(t *tx) error {
 	img.Digest, img.SizeBytes = "", 0
 	img.Builder = c.Builder
 	if c.Builder != "" || img.State != ImageFailed {
-		img.State, img.Message = ImageWanted, ""
+		img.State, img.Message, img.Lasting = ImageWanted, "", false
 	}
 	t.put(tabImages, &img)
 	for _, h := range []string{c.Builder, old.Builder} {

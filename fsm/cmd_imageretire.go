@@ -4,7 +4,8 @@ import "fmt"
 
 // ImageRetire has hosts remove an image that nobody needs: no disk was cloned from it, and it has a
 // later edition, or no reservation of the last 30 days names it. Asked once more when no host has it,
-// it forgets the image.
+// it forgets the image. It forgets at once an image that is not built yet, and that only reservations
+// which are over have asked for: its builder then stops.
 type ImageRetire struct{ Recipe string }
 
 var _ = register[ImageRetire](TypeImageRetire, "ImageRetire")
@@ -16,6 +17,14 @@ func (c ImageRetire) apply(t *tx) error {
 	old, ok := first[Image](t.reader, tabImages, "id", key(c.Recipe))
 	if !ok {
 		return fmt.Errorf("image %q: %w", c.Recipe, ErrNotFound)
+	}
+	if t.rules > 5 && t.unwanted(old) {
+		t.del(tabImages, old)
+		if old.Builder != "" {
+			t.touch(old.Builder)
+		}
+		t.event("", old.Builder, "image.dropped", "nobody needs the image of %s (%s) any more: it is not built", old.Appliance, old.Recipe)
+		return nil
 	}
 	if !t.retires(old, t.now) {
 		return fmt.Errorf("image %q may be needed, or hosts have it still: %w", c.Recipe, ErrState)

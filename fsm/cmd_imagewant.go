@@ -18,12 +18,15 @@ var _ = register[ImageWant](TypeImageWant, "ImageWant")
 // Type is the command's number.
 func (ImageWant) Type() Type { return TypeImageWant }
 
-func (c ImageWant) apply(t *tx) error { return t.wantImage(c) }
+func (c ImageWant) apply(t *tx) error { return t.askImage(c, false) }
 
-// wantImage makes the record, or completes one that was learned from a host
+// wantImage asks for an image on behalf of a reservation.
+func (t *tx) wantImage(c ImageWant) error { return t.askImage(c, t.rules > 5) }
+
+// askImage makes the record, or completes one that was learned from a host
 // that happened to have the image. A builder once chosen stays; ImageAssign
-// changes it.
-func (t *tx) wantImage(c ImageWant) error {
+// changes it. With booked only a reservation asks: that does not try a lasting failure again.
+func (t *tx) askImage(c ImageWant, booked bool) error {
 	if c.Recipe == "" || c.Appliance == "" {
 		return invalid("image of recipe %q for appliance %q", c.Recipe, c.Appliance)
 	}
@@ -49,6 +52,7 @@ func (t *tx) wantImage(c ImageWant) error {
 	back := img.Retired && t.latest(c.Recipe) == c.Recipe
 	if back { // hosts have removed it, or do so now
 		img.Retired, img.Digest, img.SizeBytes, img.State, img.Wanted = false, "", 0, ImageWanted, t.now
+		img.Lasting = false
 		t.touchHosts()
 	}
 	named := img.Appliance == ""
@@ -56,12 +60,15 @@ func (t *tx) wantImage(c ImageWant) error {
 		img.Appliance, img.Rolls, img.Packages, img.Message = c.Appliance, c.Rolls, c.Packages, clip(c.Unchecked)
 		img.Edition, img.First = c.Edition, c.First
 	}
-	assigned := img.Digest == "" && img.Builder == "" && c.Builder != ""
+	assigned := img.Digest == "" && img.Builder == "" && c.Builder != "" && !(booked && img.Lasting)
 	if assigned {
-		img.Builder, img.State, img.Message = c.Builder, ImageWanted, clip(c.Unchecked)
+		img.Builder, img.State, img.Message, img.Lasting = c.Builder, ImageWanted, clip(c.Unchecked), false
 		t.touch(c.Builder)
 	}
-	if had && !assigned && !named && !back {
+	if !booked || assigned || named || back {
+		img.Booked = booked
+	}
+	if had && !assigned && !named && !back && img.Booked == old.Booked {
 		return nil // as most bookings find it
 	}
 	t.put(tabImages, &img)

@@ -3,6 +3,7 @@ package fsm
 import (
 	"cmp"
 	"hash/fnv"
+	"strings"
 	"time"
 )
 
@@ -26,7 +27,7 @@ func (t *tx) learnImage(host, recipe string) bool {
 		return false
 	case o.whole(""):
 		img.Digest, img.SizeBytes = o.Digest, o.SizeBytes
-		img.State, img.Message, img.Failure, img.Builder = ImageReady, "", "", ""
+		img.State, img.Message, img.Failure, img.Builder, img.Lasting = ImageReady, "", "", "", false
 		if had && old.Builder != "" {
 			t.touch(old.Builder)
 		}
@@ -37,12 +38,20 @@ func (t *tx) learnImage(host, recipe string) bool {
 		if t.rules > 4 {
 			img.Failure = clip("on " + t.hostName(host) + ": " + o.Message)
 		}
+		if t.rules > 5 {
+			img.Failure, _, _ = strings.Cut(img.Failure, "\n")
+		}
+		if img.Lasting = t.rules > 5 && o.Lasting; img.Lasting {
+			img.Builder = ""
+			t.touch(host)
+			t.tellUnbuildable(&img)
+		}
 	case o.State == ObjWorking:
 		img.State, img.Message = ImageBuilding, o.Message
 	default:
 		return false
 	}
-	moved := !had || img.State != old.State
+	moved := !had || img.State != old.State || img.Lasting
 	if !moved && img.Message == old.Message {
 		return false
 	}
@@ -56,6 +65,58 @@ func (t *tx) learnImage(host, recipe string) bool {
 	}
 	return moved
 }
+
+// Cause returns in one line why the last build of a failed image has failed.
+func (i *Image) Cause() string {
+	line, _, _ := strings.Cut(i.Message, "\n")
+	return cmp.Or(line, "the builder did not say why")
+}
+
+// Unbuildable returns what a reservation that has not begun is told of an image whose failure lasts.
+func (i *Image) Unbuildable() string {
+	return i.Cause() + "; so the image of " + i.Appliance + " cannot be built. Change the rolls or packages before the start, or the reservation fails"
+}
+
+// tellUnbuildable tells the reservations that have not begun of a lasting failure. They keep their slots.
+func (t *tx) tellUnbuildable(img *Image) {
+	for _, r := range all(t.naming(img.Recipe)) {
+		if !r.Placed() {
+			t.event(r.ID, "", "reservation.image_failed", "%s: %s", r.Name, img.Unbuildable())
+			t.save(clone(r)) // for those who watch it
+		}
+	}
+}
+
+// naming yields the live reservations that name a recipe.
+func (r reader) naming(recipe string) func(func(*Reservation) bool) {
+	return func(yield func(*Reservation) bool) {
+		for b := range scan[Reservation](r, tabReservations, "name", "") {
+			for _, named := range b.Recipes {
+				if named == recipe && !yield(b) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// unwanted says that an image is still to be built, and that all who asked for it are gone.
+func (r reader) unwanted(img *Image) bool {
+	givenUp := img.State == ImageFailed && img.Builder == ""
+	if !img.Booked || img.Digest != "" || givenUp || len(r.users(img.Recipe)) > 0 {
+		return false
+	}
+	for range scan[Image](r, tabImages, "edition", key(img.Recipe)) {
+		return false // later editions name the first one
+	}
+	for range r.naming(img.Recipe) {
+		return false
+	}
+	return true
+}
+
+// ImageUnwanted says whether ImageRetire would drop the build of an image. It may look at all live reservations.
+func (v *View) ImageUnwanted(i Image) bool { return v.unwanted(&i) }
 
 // findImage takes a whole image that the host has for one whose record has
 // none, and says whether it did.

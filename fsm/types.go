@@ -113,6 +113,7 @@ type Object struct {
 	Digest      string // image
 	SizeBytes   int64  // image
 	BootOnly    bool   // image without its root disk
+	Lasting     bool   `json:",omitzero"`  // image: its build has failed, and would on every host
 	Migration   uint64 `json:",omitempty"` // volume: VolumeWork.Migration, once the new host is admitted
 }
 
@@ -391,6 +392,8 @@ type Image struct {
 	State     string   // api.Image.State
 	Message   string   // while wanted: why it is not known whether its packages can be installed
 	Failure   string   `json:",omitempty"` // until it is built: where its last build failed, and why
+	Lasting   bool     `json:",omitzero"`  // its recipe is at fault: only an ImageWant has it built again
+	Booked    bool     `json:",omitzero"`  // only reservations have asked for it, so its build ends with the last of them
 	SizeBytes int64
 	Wanted    time.Time
 }

@@ -330,6 +330,23 @@ type BuildSpec struct {
 	Recipe rolls.Recipe
 }
 
+// BuildWaits is the progress of a build that has not had its turn.
+const BuildWaits = "waiting for another build to end"
+
+// BuildError is a build that failed.
+type BuildError struct {
+	// Cause is for the owner of the rolls. Its first line is short, and begins with what went wrong.
+	Cause string
+	// Lasting says that the recipe is at fault, so that every host would fail again.
+	Lasting bool
+	Err     error
+}
+
+func (e *BuildError) Error() string { return e.Err.Error() }
+
+// Unwrap returns Err.
+func (e *BuildError) Unwrap() error { return e.Err }
+
 // Image is an image in this host's store.
 type Image struct {
 	Recipe    string // rolls.Recipe.Digest()
@@ -347,6 +364,7 @@ type Image struct {
 type Images interface {
 	// Build makes the image of a recipe, or returns the one that is here.
 	// progress is called with a short line at each step. One build at a time.
+	// A *BuildError among the errors says more.
 	Build(ctx context.Context, s BuildSpec, progress func(string)) (Image, error)
 	// Get returns the image with that digest, ErrNotFound without it.
 	Get(ctx context.Context, digest string) (Image, error)

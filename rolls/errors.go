@@ -79,9 +79,10 @@ func (e *ApplianceError) Error() string {
 // Unwrap returns ErrAppliance.
 func (e *ApplianceError) Unwrap() error { return ErrAppliance }
 
-// PackageProblem says why an image cannot have a package that the owner asked for.
+// PackageProblem says why an image cannot have a package.
 type PackageProblem struct {
 	Name   string // empty if it is not one package's fault
+	Roll   *Roll  // that names the package; nil: the specification does
 	Detail string // what is wrong
 	Want   string // what would be right
 }

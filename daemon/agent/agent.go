@@ -84,10 +84,13 @@ type Config struct {
 
 // Limits of the agent.
 const (
-	resyncEvery    = 15 * time.Second // full look without any event
-	resyncIdle     = 45 * time.Second // the same on a host that holds nothing; under reportAgain and blindAfter
-	retryFirst     = 500 * time.Millisecond
-	retryMax       = 30 * time.Second
+	resyncEvery = 15 * time.Second // full look without any event
+	resyncIdle  = 45 * time.Second // the same on a host that holds nothing; under reportAgain and blindAfter
+	retryFirst  = 500 * time.Millisecond
+	retryMax    = 30 * time.Second
+	// retryLasting is the pause after a build's lasting failure. The image is taken from this host long
+	// before that, unless an operator wants it again at once.
+	retryLasting   = 2 * time.Minute
 	reportTimeout  = 10 * time.Second
 	observeTimeMax = time.Minute // a driver that hangs must not freeze the host
 	// aloneAfter is how long a host that has started waits for a peer's word, before it goes by the
@@ -107,7 +110,8 @@ type pool int
 
 const (
 	shortSteps pool = iota // make or remove a thing
-	longSteps              // move or build an image, or clone a volume: wait for disks and networks
+	longSteps              // move an image, or clone a volume: wait for disks and networks
+	buildSteps             // build an image: one at a time, and those that wait must keep no clone waiting
 	guestSteps             // change a running node
 	askSteps               // ask a running node, or tell it something
 	stopSteps              // wait until a node has powered off
@@ -123,6 +127,7 @@ var poolLimits = [poolsEnd]struct {
 }{
 	shortSteps: {8, 5 * time.Minute},
 	longSteps:  {4, 60 * time.Minute},
+	buildSteps: {1, 60 * time.Minute},
 	guestSteps: {8, 3 * time.Minute},
 	askSteps:   {8, time.Minute},
 	stopSteps:  {32, 5 * time.Minute},
@@ -170,6 +175,7 @@ type step struct {
 	tries   int
 	next    time.Time // not before
 	failed  string
+	lasting bool // failed is a lasting failure of a build
 	what    string
 }
 

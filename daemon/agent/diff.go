@@ -376,7 +376,7 @@ func diffImages(in diffInput) []action {
 			act.object.Digest, act.object.SizeBytes, act.object.BootOnly = im.Digest, im.SizeBytes, im.Root == ""
 			covered[im.Digest] = true
 		case w.Build:
-			act.what, act.run, act.pool = "build image", buildImage(w), longSteps
+			act.what, act.run, act.pool = "build image", buildImage(w), buildSteps
 			act.object.State, act.object.Message = fsm.ObjWorking, "starting"
 		case w.Digest == "" || len(w.Sources) == 0:
 			act.object.State, act.object.Message = fsm.ObjWaiting, "another host builds it"

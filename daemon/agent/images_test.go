@@ -1,10 +1,15 @@
 package agent
 
 import (
+	"errors"
+	"fmt"
+	"slices"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"vcn/fsm"
+	"vcn/hostops"
 	"vcn/hostops/fake"
 )
 
@@ -40,5 +45,59 @@ func TestALaterEditionIsBuiltBesideTheImageAndTakesItsPlace(t *testing.T) {
 		as.Version, as.Retired = 2, []string{r.image.Recipe}
 		r.peer.set(as)
 		r.await("the first one to be removed", have(recipe.Digest()))
+	})
+}
+
+// builds returns an assignment of so many builds.
+func (r *rig) builds(n int) fsm.Assignment {
+	as := fsm.Assignment{Version: 1, Host: "h1"}
+	for i := range n {
+		recipe, err := r.catalog.Resolve(nil, "frontend")
+		if err != nil {
+			r.t.Fatal(err)
+		}
+		recipe = recipe.With([]string{fmt.Sprint("package", i)})
+		as.Images = append(as.Images, fsm.ImageWork{Recipe: recipe.Digest(), Appliance: "frontend", Rolls: recipe.Names(), Packages: recipe.Extra, Build: true})
+	}
+	return as
+}
+
+// images counts the reported images that match.
+func (r *rig) images(match func(fsm.Object) bool) int {
+	report, _ := r.agent.Look(r.t.Context())
+	return len(slices.DeleteFunc(report.Objects, func(o fsm.Object) bool { return o.Kind != fsm.KindImage || !match(o) }))
+}
+
+func TestBuildsThatWaitSaySoKeepNoDiskWaitingAndCanBeDropped(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t, fake.Config{})
+		r.host.Hang("Images.Build", 6)
+		r.start()
+		defer r.end()
+		as := r.builds(6)
+		r.peer.set(as)
+		r.await("five builds to wait", func() bool { return r.images(func(o fsm.Object) bool { return o.Message == hostops.BuildWaits }) == 5 })
+		cluster := r.cluster(2, 1)
+		cluster.Images = append(cluster.Images, as.Images...)
+		r.peer.set(cluster)
+		r.await("a node beside them", func() bool { return r.peer.stateOf(fsm.KindNode) == fsm.ObjReady })
+		r.peer.set(r.cluster(3, 1))
+		r.await("all builds to end", func() bool { return r.images(func(o fsm.Object) bool { return o.State != fsm.ObjReady }) == 0 })
+	})
+}
+
+func TestALastingFailureOfABuildIsReportedAsOneAndRests(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t, fake.Config{})
+		r.host.Fail("Images.Build", 1, &hostops.BuildError{Cause: "mkdri: not found", Lasting: true, Err: errors.New("many words")})
+		r.start()
+		defer r.end()
+		r.peer.set(r.builds(1))
+		time.Sleep(time.Minute)
+		if n := r.images(func(o fsm.Object) bool {
+			return o.State == fsm.ObjFailed && o.Lasting && o.Message == "mkdri: not found"
+		}); n != 1 {
+			t.Errorf("after a minute %d builds are reported as failed for good", n)
+		}
 	})
 }

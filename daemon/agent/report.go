@@ -34,7 +34,7 @@ func describe(acts []action, steps map[string]*step, ranBefore []fsm.Object) []f
 			case s.running && o.State == fsm.ObjWorking && s.object.Message != "":
 				o.Message = s.object.Message
 			case !s.running && s.failed != "" && act.run != nil:
-				o.Message = s.failed
+				o.Message, o.Lasting = s.failed, s.lasting
 				if o.State != fsm.ObjReady {
 					o.State = fsm.ObjFailed
 				}

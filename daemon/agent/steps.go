@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"time"
+
+	"vcn/hostops"
 )
 
 // start runs one action beside the loop. The caller holds a.mu.
@@ -20,13 +22,12 @@ func (a *Agent) start(ctx context.Context, s *step, act action) {
 			err = a.carryOut(sctx, s, act)
 		}
 		a.mu.Lock()
-		s.running = false
+		s.running, s.lasting = false, false
 		switch {
 		case errors.Is(sctx.Err(), context.Canceled):
 			s.tries, s.failed, s.next = 0, "", time.Time{}
 		case err != nil:
-			s.failed = err.Error()
-			s.retry()
+			s.fail(err)
 			a.log.Warn("failed, will retry", "what", act.what, "object", act.key, "err", err, "try", s.tries)
 		default:
 			// Should the same step be wanted again at once, it did not help.
@@ -40,24 +41,42 @@ func (a *Agent) start(ctx context.Context, s *step, act action) {
 	})
 }
 
+// fail notes why a step has failed, and when it may run again.
+func (s *step) fail(err error) {
+	s.failed = err.Error()
+	s.retry()
+	if build, ok := errors.AsType[*hostops.BuildError](err); ok {
+		if s.failed, s.lasting = build.Cause, build.Lasting; s.lasting {
+			s.next = time.Now().Add(retryLasting)
+		}
+	}
+}
+
 // carryOut runs one action as soon as its pool has a slot for it.
 func (a *Agent) carryOut(ctx context.Context, s *step, act action) error {
+	progress := func(msg string) {
+		a.mu.Lock()
+		s.object.Message = msg
+		a.mu.Unlock()
+		a.poke()
+	}
 	slots := a.slots[act.pool]
+	if act.pool == buildSteps {
+		progress(hostops.BuildWaits)
+	}
 	select {
 	case slots <- struct{}{}:
 		defer func() { <-slots }()
 	case <-ctx.Done():
 		return ctx.Err()
 	}
+	if act.pool == buildSteps {
+		progress(act.object.Message)
+	}
 	began := time.Now()
 	ctx, done := context.WithTimeout(ctx, poolLimits[act.pool].timeMax)
 	defer done()
-	err := act.run(ctx, a, func(msg string) {
-		a.mu.Lock()
-		s.object.Message = msg
-		a.mu.Unlock()
-		a.poke()
-	})
+	err := act.run(ctx, a, progress)
 	if err == nil {
 		a.log.Info("did", "what", act.what, "object", act.key, "took", time.Since(began).Round(time.Millisecond).String())
 	}

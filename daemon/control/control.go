@@ -127,7 +127,7 @@ func New(cfg Config) (*Control, error) {
 		cfg.Errors.Unknown = never
 	}
 	c := &Control{cfg: cfg, clock: &clock{wall: cfg.Now, state: cfg.State, members: cfg.Members}}
-	c.planner = plan.New(plan.Config{State: cfg.State, Catalog: cfg.Catalog, Untellable: c.untellable, Packages: cfg.Packages, Lead: cfg.Lead, Log: cfg.Log})
+	c.planner = plan.New(plan.Config{State: cfg.State, Catalog: cfg.Catalog, Untellable: c.untellable, Packages: cfg.Packages, Sizes: cfg.Sizes, Lead: cfg.Lead, Log: cfg.Log})
 	return c, nil
 }
 

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"vcn/api"
@@ -53,7 +52,7 @@ type imageTask struct {
 }
 
 // look returns the commands that are needed: another builder where one is dead, gone or has
-// failed, and the end of reservations whose image cannot be built.
+// failed, the end of builds that nobody needs, and the end of reservations whose image cannot be built.
 func (g *imageTask) look(v *fsm.View, now time.Time) []fsm.Command {
 	out := g.retire(v, now)
 	load := plan.BuildLoad(v)
@@ -63,8 +62,15 @@ func (g *imageTask) look(v *fsm.View, now time.Time) []fsm.Command {
 			out = append(out, g.revive(v, img, load, now)...)
 			continue
 		}
+		if img.Lasting {
+			out = append(out, failUsers(v, img)...)
+		}
 		if img.State == fsm.ImageFailed && img.Builder == "" {
 			continue // given up; it rests until somebody wants it again
+		}
+		if v.ImageUnwanted(img) {
+			out = append(out, fsm.ImageRetire{Recipe: img.Recipe})
+			continue
 		}
 		live[img.Recipe] = true
 		w := g.watched[img.Recipe]
@@ -181,16 +187,26 @@ func (g *imageTask) giveUp(v *fsm.View, img fsm.Image, w *buildWatch, now time.T
 	if now.Sub(w.failedSince) < buildFailAfter {
 		return nil
 	}
-	why := img.Message
-	if why == "" {
-		why = "the builder said no more"
-	}
 	var out []fsm.Command
 	for _, r := range waiting(v, img.Recipe) {
-		out = append(out, fsm.ReservationFail{ID: r.ID, Message: fmt.Sprintf(
-			"the image of appliance %s (%s) could not be built: %s", img.Appliance, strings.Join(img.Rolls, " "), why)})
+		out = append(out, failFor(img, r.ID))
 	}
 	return append(out, fsm.ImageAssign{Recipe: img.Recipe})
+}
+
+// failUsers fails the reservations that are being provisioned from an image whose failure lasts. Those
+// that have not begun keep their slots, and may still be changed.
+func failUsers(v *fsm.View, img fsm.Image) (out []fsm.Command) {
+	for _, id := range v.ImageUsers(img.Recipe) {
+		if r, ok := v.Reservation(id); ok && r.State == api.StateProvisioning {
+			out = append(out, failFor(img, id))
+		}
+	}
+	return out
+}
+
+func failFor(img fsm.Image, reservation string) fsm.Command {
+	return fsm.ReservationFail{ID: reservation, Message: img.Cause() + "; so the image of " + img.Appliance + " could not be built"}
 }
 
 func builderGone(v *fsm.View, id string) bool {

@@ -53,7 +53,7 @@ const diskLost = "node.disk_lost"
 var told = map[string]bool{
 	"reservation.waitlisted": true, "reservation.booked": true, "reservation.changed": true, "reservation.provisioning": true,
 	"reservation.ready": true, "reservation.active": true, "reservation.ends_soon": true, "reservation.end_moved": true,
-	"reservation.ending": true, "reservation.ended": true, "reservation.failed": true, "reservation.cancelled": true, "reservation.parked": true,
+	"reservation.image_failed": true, "reservation.ending": true, "reservation.ended": true, "reservation.failed": true, "reservation.cancelled": true, "reservation.parked": true,
 	"reservation.degraded": true, "reservation.degraded.cleared": true, "reservation.missing_resources": true,
 	"reservation.missing_resources.cleared": true, "reservation.resources_changed": true, "reservation.shrunk": true, "reservation.maintenance": true,
 	"node.joined": true, "node.left": true, "node.reinstalled": true, "volume.damaged": true, "volume.expires_soon": true, "volume.overdue": true,

@@ -195,11 +195,8 @@ func (s *Server) registerOperations() {
 	add(s, operation("searchPackages", http.MethodGet, api.PathPackages, "Debian packages that a cluster can have",
 		fmt.Sprintf("Finds those whose name or description has all the words, best first, at most %d. They are those of the package sources of the host that answers.", packagesFoundMax),
 		200, forOwner), s.searchPackages)
-	add(s, operation("listImages", http.MethodGet, api.PathImages, "The images there are or will be", "", 200, forOwner),
-		func(context.Context, *nothing) (*listOf[api.Image], error) {
-			v := s.cfg.State.View()
-			return listAt(v.Index(), s.newShower(v).images()), nil
-		})
+	add(s, operation("listImages", http.MethodGet, api.PathImages, "The images there are or will be",
+		"A project's token sees those of its own rolls and reservations, and those that have only rolls for everybody and no other packages.", 200, forOwner), s.listImages)
 	add(s, operation("listLeases", http.MethodGet, api.PathLeases, "Who holds which VLAN, subnet, MAC and public address",
 		"A project's token sees its own project's.", 200, forOwner), s.listLeases)
 }

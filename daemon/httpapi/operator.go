@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"vcn/api"
+	"vcn/fsm"
 )
 
 // remoteKey is the context key of the first asker's address.
@@ -40,7 +41,7 @@ func (s *Server) wantImages(ctx context.Context, in *bodyIn) (*listOf[api.Image]
 		return nil, err
 	}
 	v := s.cfg.State.View()
-	images := slices.DeleteFunc(s.newShower(v).images(), func(i api.Image) bool { return !slices.Contains(recipes, i.Recipe) })
+	images := s.newShower(v).images(func(i *fsm.Image) bool { return slices.Contains(recipes, i.Recipe) })
 	return listAt(v.Index(), images), nil
 }
 

@@ -56,11 +56,7 @@ func (s *shower) reservation(r fsm.Reservation) api.Reservation {
 		}
 	}
 	out.Spec.Rolls, out.Periods = slices.Clone(r.Spec.Rolls), s.periods(&r)
-	for _, recipe := range r.Recipes { // all have the same reason
-		if img, ok := s.v.Image(recipe); ok && img.State == fsm.ImageWanted && len(img.Packages) > 0 {
-			out.Unchecked = cmp.Or(out.Unchecked, img.Message)
-		}
-	}
+	s.imageNews(&out, &r)
 	s.times(&out, &r)
 	out.Change = pending(&r)
 	return out
@@ -171,27 +167,6 @@ func (s *shower) hosts(members []Member) []api.Host {
 		showProgram(&out[len(out)-1], m)
 	}
 	slices.SortFunc(out, func(a, b api.Host) int { return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.ID, b.ID)) })
-	return out
-}
-
-func (s *shower) image(i fsm.Image) api.Image {
-	out := api.Image{Recipe: i.Recipe, Digest: i.Digest, Appliance: i.Appliance, Rolls: orEmpty(i.Rolls), Packages: i.Packages, Edition: i.Edition, Removed: i.Retired,
-		State: i.State, Message: i.Message, Size: api.Quantity(i.SizeBytes), SizeBytes: i.SizeBytes}
-	for _, id := range s.v.ImageHosts(i.Recipe) {
-		out.Hosts = append(out.Hosts, s.host(id))
-	}
-	slices.Sort(out.Hosts)
-	return out
-}
-
-func (s *shower) images() []api.Image {
-	out := []api.Image{}
-	for _, i := range s.v.Images() {
-		out = append(out, s.image(i))
-	}
-	slices.SortFunc(out, func(a, b api.Image) int {
-		return cmp.Or(cmp.Compare(a.Appliance, b.Appliance), cmp.Compare(a.Recipe, b.Recipe))
-	})
 	return out
 }
 

@@ -54,7 +54,7 @@ func (w *changePlan) software() (*draft, error) {
 	if w.ch.Rolls != nil || groupsRollGoes || sortedText(w.r.Spec.Packages) != sortedText(spec.Packages) {
 		err := d.resolveRolls(w.recipes)
 		if err == nil {
-			d.unchecked, err = w.checkPackages(spec.Packages, d.recipes)
+			d.unchecked, err = w.checkSoftware(d)
 		}
 		return d, err
 	}
@@ -69,7 +69,21 @@ func (w *changePlan) software() (*draft, error) {
 			return a != api.FrontendName && !slices.ContainsFunc(spec.Workers, func(g api.WorkerGroup) bool { return g.Appliance == a })
 		})
 	}
-	return d, nil
+	return d, w.checkNewDisks()
+}
+
+// checkNewDisks checks disks of another size against the software that the reservation keeps.
+func (w *changePlan) checkNewDisks() error {
+	resized := w.ch.Frontend != nil && w.ch.Frontend.Disk != 0
+	for _, s := range w.ch.Shapes {
+		resized = resized || s.Disk != 0
+	}
+	kept := &draft{spec: w.cmd.Spec}
+	kept.spec.Rolls = w.r.Rolls
+	if !resized || kept.resolveRolls(w.recipes) != nil {
+		return nil
+	}
+	return w.checkDisks(kept)
 }
 
 // noteSoftware notes what other rolls or packages do to the disks.

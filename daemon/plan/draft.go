@@ -83,7 +83,7 @@ func (r *round) newDraft(spec api.Spec, owner string) (*draft, error) {
 	if err := d.resolveRolls(r.recipes); err != nil {
 		return nil, err
 	}
-	if d.unchecked, err = r.checkPackages(d.spec.Packages, d.recipes); err != nil {
+	if d.unchecked, err = r.checkSoftware(d); err != nil {
 		return nil, err
 	}
 	d.nodes, d.users = fsm.WithOverhead(fsm.LayOut(spec)), fsm.Accounts(spec)

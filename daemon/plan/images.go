@@ -143,7 +143,7 @@ func (a *Images) propose(r *round) (*Proposal, error) {
 	found := map[string]resolved{}
 	var wants []fsm.ImageWant
 	for i, name := range a.Appliances {
-		rec, err := r.recipes.resolve("", a.Rolls, a.Packages, name)
+		rec, err := r.recipes.resolve(projectOf(v, a.Rolls), a.Rolls, a.Packages, name)
 		var unknown *rolls.ApplianceError
 		switch {
 		case errors.As(err, &unknown):
@@ -156,7 +156,7 @@ func (a *Images) propose(r *round) (*Proposal, error) {
 			r.edition(v, rec, &want)
 		}
 		a.Recipes, found[name] = append(a.Recipes, want.Recipe), rec
-		if there(v, want.Recipe) {
+		if img, _ := v.Image(want.Recipe); there(v, want.Recipe) && (!img.Booked || img.Digest != "") { // else it is to outlast its bookings
 			continue
 		}
 		builder := ChooseBuilder(v, load, "")
@@ -179,6 +179,16 @@ func (a *Images) propose(r *round) (*Proposal, error) {
 		p.Steps = append(p.Steps, Step{Command: w})
 	}
 	return p, nil
+}
+
+// projectOf returns the project that has one of some rolls for itself, or "".
+func projectOf(v *fsm.View, names []string) string {
+	for _, a := range v.AddedRolls() {
+		if a.Project != "" && (slices.Contains(names, a.Name) || slices.Contains(names, a.ID())) {
+			return a.Project
+		}
+	}
+	return ""
 }
 
 // edition changes want, so that it asks for a later edition of an image: for the one that is being

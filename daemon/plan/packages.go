@@ -20,23 +20,86 @@ const packagesCheckMax = 20 * time.Second
 
 // Packages is what this host knows of the Debian packages that images can have.
 type Packages interface {
-	// Check returns what is wrong with a recipe's extra packages. An error means that this
+	// Check returns what is wrong with a recipe's packages. An error means that this
 	// host cannot tell, and why.
 	Check(ctx context.Context, r rolls.Recipe) ([]rolls.PackageProblem, error)
+}
+
+// checkSoftware refuses rolls and packages of which no cluster can be made.
+func (p *Planner) checkSoftware(d *draft) (unchecked string, err error) {
+	if i := slices.Index(d.spec.Packages, slurmRoll); i >= 0 && !slices.ContainsFunc(d.rolls, func(id string) bool { return strings.HasPrefix(id, slurmRoll+"@") }) {
+		return "", invalid("Debian's package slurm is a network monitor, and not the scheduler",
+			[]api.FieldError{{Field: fmt.Sprintf("packages[%d]", i), Value: slurmRoll, Want: wantRoll(slurmRoll)}})
+	}
+	if unchecked, err = p.checkPackages(d.spec.Packages, d.recipes); err != nil {
+		return "", err
+	}
+	for _, a := range d.appliances() {
+		if img, _ := p.state.View().Image(d.recipes[a].digest); img.Lasting && !img.Retired {
+			return "", &Refusal{Code: api.CodeConflict, Detail: img.Cause() + "; so the image of " + a + " could not be built, and would fail again",
+				Next: "correct the packages, or add a corrected version of the roll. If the cause is gone, an operator tries anew: " + buildCommand(d.spec, d.recipes)}
+		}
+	}
+	return unchecked, p.checkDisks(d)
+}
+
+// slurmRoll is also the name of a package that has nothing to do with it.
+const slurmRoll = "slurm"
+
+func wantRoll(name string) string {
+	return "the roll " + name + " instead: name it under rolls (--rolls " + name + ")"
+}
+
+// added reports whether a roll does not come with vcn.
+func (p *Planner) added(r *rolls.Roll) bool {
+	own, err := p.recipes.builtin.Get(r.ID())
+	return err != nil || own != r
+}
+
+// custom reports whether a recipe has packages beside those of the rolls that come with vcn.
+func (p *Planner) custom(r rolls.Recipe) bool {
+	return len(r.Extra) > 0 || slices.ContainsFunc(r.Packages(), func(e rolls.Entry) bool { return p.added(e.Roll) })
+}
+
+// CheckRoll refuses a roll whose own packages cannot be installed, if this host can tell. The
+// catalog has the rolls that it requires.
+func (p *Planner) CheckRoll(catalog *rolls.Catalog, r *rolls.Roll) error {
+	ctx, cancel := context.WithTimeout(context.Background(), packagesCheckMax)
+	defer cancel()
+	catalog = catalog.With(r)
+	for _, appliance := range r.Appliances() {
+		if p.packages == nil || len(r.Apply[appliance].Packages) == 0 {
+			continue
+		}
+		recipe, err := catalog.Resolve([]string{r.ID()}, strings.Replace(appliance, rolls.AnyAppliance, rolls.ApplianceWorker, 1))
+		if err != nil {
+			return rollProblem("rolls", []string{r.ID()}, err)
+		}
+		problems, _ := p.packages.Check(ctx, recipe) // if this host cannot tell, a booking looks again
+		var errs []api.FieldError
+		for _, q := range problems {
+			if i := slices.Index(r.Apply[appliance].Packages, q.Name); i >= 0 {
+				errs = append(errs, api.FieldError{Field: fmt.Sprintf("roll.yaml: apply.%s.packages[%d]", appliance, i), Value: q.Name, Want: q.Want})
+			}
+		}
+		if len(errs) > 0 {
+			refusal := invalid("the roll cannot be added: "+problems[0].Detail, errs)
+			refusal.Next = searchNext
+			return refusal
+		}
+	}
+	return nil
 }
 
 // checkPackages refuses packages that no image can have. Images that exist are not looked at. The
 // planner's lock is not held: it may take seconds. If this host cannot tell, the build of the images
 // will, and unchecked says why.
 func (p *Planner) checkPackages(asked []string, recipes map[string]resolved) (unchecked string, err error) {
-	if len(asked) == 0 {
-		return "", nil
-	}
 	v := p.state.View()
 	ctx, cancel := context.WithTimeout(context.Background(), packagesCheckMax)
 	defer cancel()
 	for _, appliance := range slices.Sorted(maps.Keys(recipes)) {
-		if img, ok := v.Image(recipes[appliance].digest); ok && img.State == fsm.ImageReady {
+		if img, ok := v.Image(recipes[appliance].digest); ok && img.State == fsm.ImageReady || !p.custom(recipes[appliance].recipe) {
 			continue
 		}
 		if p.packages == nil {
@@ -49,8 +112,11 @@ func (p *Planner) checkPackages(asked []string, recipes map[string]resolved) (un
 		case err != nil:
 			return uncheckedText(err.Error()), nil
 		}
+		if i := slices.IndexFunc(problems, func(q rolls.PackageProblem) bool { return q.Roll != nil && !p.added(q.Roll) }); i >= 0 {
+			return uncheckedText("its lists do not do for the roll " + problems[i].Roll.ID() + ": " + problems[i].Detail), nil
+		}
 		if len(problems) > 0 {
-			return "", packageRefusal(asked, problems)
+			return "", p.packageRefusal(asked, problems)
 		}
 	}
 	return "", nil
@@ -63,19 +129,29 @@ func uncheckedText(why string) string {
 // buildCommand is the command that builds the images of recipes.
 func buildCommand(s api.Spec, recipes map[string]resolved) string {
 	out := "vcnctl image build"
-	if len(s.Rolls) > 0 {
-		out += " --rolls " + strings.Join(s.Rolls, ",")
+	if all := s.AllRolls(); len(all) > 0 {
+		out += " --rolls " + strings.Join(all, ",")
 	}
-	return out + " --packages " + strings.Join(s.Packages, ",") + " --appliances " + strings.Join(slices.Sorted(maps.Keys(recipes)), ",")
+	if len(s.Packages) > 0 {
+		out += " --packages " + strings.Join(s.Packages, ",")
+	}
+	return out + " --appliances " + strings.Join(slices.Sorted(maps.Keys(recipes)), ",")
 }
 
-func packageRefusal(asked []string, problems []rolls.PackageProblem) error {
+const searchNext = "look for packages: vcnctl package search WORD, or GET " + api.PathPackages + "?search=WORD"
+
+func (p *Planner) packageRefusal(asked []string, problems []rolls.PackageProblem) error {
 	var errs []api.FieldError
 	detail := ""
 	for _, q := range problems {
 		e := api.FieldError{Field: "packages", Value: sortedText(asked), Want: q.Want}
 		if i := slices.Index(asked, q.Name); i >= 0 {
 			e.Field, e.Value = fmt.Sprintf("packages[%d]", i), q.Name
+			if _, err := p.recipes.builtin.Get(q.Name); err == nil {
+				e.Want += ", or " + wantRoll(q.Name)
+			}
+		} else if q.Roll != nil {
+			e = api.FieldError{Field: "rolls", Value: q.Roll.ID(), Want: "a corrected version; in place of its package " + q.Name + ", " + q.Want}
 		}
 		if detail == "" {
 			detail = q.Detail
@@ -83,7 +159,7 @@ func packageRefusal(asked []string, problems []rolls.PackageProblem) error {
 		errs = append(errs, e)
 	}
 	r := invalid(detail, errs)
-	r.Next = "look for packages: vcnctl package search WORD, or GET " + api.PathPackages + "?search=WORD"
+	r.Next = searchNext
 	return r
 }
 

@@ -30,6 +30,9 @@ func (f images) Build(ctx context.Context, s hostops.BuildSpec, progress func(st
 	if err := f.h.enter(ctx, "Images", "Build", recipe); err != nil {
 		return hostops.Image{}, err
 	}
+	if len(f.h.building) > 0 && progress != nil {
+		progress(hostops.BuildWaits)
+	}
 	select {
 	case f.h.building <- struct{}{}:
 		defer func() { <-f.h.building }()

@@ -24,6 +24,7 @@ type pool struct {
 	dir   string // CacheDir/apt
 	conf  string
 	netns string // Config.FetchNetns
+	stale bool   // the sources could not be read, and the lists are those of last time
 }
 
 func (p *pool) archives() string { return filepath.Join(p.dir, "archives") }
@@ -103,6 +104,7 @@ func (p *pool) update(ctx context.Context, progress func(string)) error {
 		return err
 	}
 	if lists, _ := filepath.Glob(filepath.Join(p.dir, "lists", "*_Packages*")); len(lists) > 0 {
+		p.stale = true
 		progress("package sources cannot be read; going on with what is known of them")
 		return nil
 	}
@@ -248,6 +250,12 @@ func (e *aptError) Error() string {
 
 // Unwrap returns ErrBuild.
 func (e *aptError) Unwrap() error { return ErrBuild }
+
+// refusesPackages reports whether apt has failed because a package is unknown or cannot be installed.
+func refusesPackages(err error) bool {
+	var e *aptError
+	return errors.As(err, &e) && (e.reason != "" || noPackage.MatchString(e.output))
+}
 
 // unmetLine is a line of apt's list of unmet dependencies, such as " a : Depends: b (>= 2) but
 // it is not installable". Later lines of the same package have no name. What conflicts with

@@ -131,7 +131,7 @@ func (a *Archive) follow(ctx context.Context) error {
 	return nil
 }
 
-// Check returns what is wrong with the extra packages of a recipe: names that no source has,
+// Check returns what is wrong with the packages of a recipe: names that no source has,
 // or packages that cannot be installed beside the others. An error means that this host cannot
 // tell.
 func (a *Archive) Check(ctx context.Context, r rolls.Recipe) ([]rolls.PackageProblem, error) {
@@ -142,7 +142,7 @@ func (a *Archive) Check(ctx context.Context, r rolls.Recipe) ([]rolls.PackagePro
 	defer leave()
 	var problems []rolls.PackageProblem
 	for _, name := range r.Extra {
-		if !strings.Contains(a.names, "\n"+name+"\n") {
+		if !a.has(name) {
 			problems = append(problems, a.unknown(ctx, name))
 		}
 	}
@@ -164,7 +164,10 @@ func (a *Archive) Check(ctx context.Context, r rolls.Recipe) ([]rolls.PackagePro
 	switch {
 	case errors.As(err, &t) && t.reason != "":
 		problems = []rolls.PackageProblem{misfit(r, t.reason)}
-	case err != nil:
+	case refusesPackages(err):
+		problems = a.unknownOfRolls(ctx, r, t.output)
+	}
+	if err != nil && len(problems) == 0 {
 		return nil, err
 	}
 	if len(a.checked) >= checkedMax {
@@ -174,12 +177,34 @@ func (a *Archive) Check(ctx context.Context, r rolls.Recipe) ([]rolls.PackagePro
 	return problems, nil
 }
 
-// misfit blames a reason of apt's on the extra package that it names, if there is one.
+func (a *Archive) has(name string) bool { return strings.Contains(a.names, "\n"+name+"\n") }
+
+// unknownOfRolls returns the packages of rolls that apt's output refuses. A roll may name what only
+// one other package provides, so the list of names cannot tell.
+func (a *Archive) unknownOfRolls(ctx context.Context, r rolls.Recipe, output string) (problems []rolls.PackageProblem) {
+	refused := noPackage.FindAllStringSubmatch(output, -1)
+	for _, e := range r.Packages() {
+		if slices.ContainsFunc(refused, func(m []string) bool { return m[1] == e.Name }) {
+			q := a.unknown(ctx, e.Name)
+			q.Roll = e.Roll
+			problems = append(problems, q)
+		}
+	}
+	return problems
+}
+
+// misfit blames a reason of apt's on the extra package that it names, or else on that of the last roll.
 func misfit(r rolls.Recipe, reason string) rolls.PackageProblem {
 	q := rolls.PackageProblem{Detail: "the packages cannot be installed together: " + reason, Want: "packages that go together"}
 	words := strings.FieldsFunc(reason, func(c rune) bool { return c == ' ' || c == ',' })
 	if i := slices.IndexFunc(r.Extra, func(n string) bool { return slices.Contains(words, n) }); i >= 0 {
 		q.Name = r.Extra[i]
+		return q
+	}
+	for _, e := range r.Packages() {
+		if slices.Contains(words, e.Name) && slices.Index(r.Rolls, e.Roll) > slices.Index(r.Rolls, q.Roll) {
+			q.Name, q.Roll = e.Name, e.Roll
+		}
 	}
 	return q
 }
@@ -220,7 +245,7 @@ func nearNames(name, names string) []string {
 			letters = rolls.Distance(name, n)
 		}
 		switch {
-		case letters <= 1 && len(name) > 4 || isPart(name, n) || isModule(name, n):
+		case letters <= 1 && len(name) > 4 || isPart(name, n) || isModule(name, n) || isNumbered(name, n):
 			near = append(near, n)
 		case len(name) > 2 && strings.Contains(n, name):
 			holding = append(holding, n)
@@ -230,7 +255,7 @@ func nearNames(name, names string) []string {
 	}
 	rank := func(n string) int {
 		switch {
-		case isModule(name, n):
+		case isModule(name, n), isNumbered(name, n):
 			return 0
 		case isPart(name, n):
 			return 1
@@ -248,7 +273,16 @@ func nearNames(name, names string) []string {
 
 // isModule says whether Debian gives this name to the Python module or the C library that others
 // call name.
-func isModule(name, n string) bool { return n == "python3-"+name || n == "lib"+name+"-dev" }
+func isModule(name, n string) bool {
+	module, ok := strings.CutPrefix(n, "python3-")
+	return ok && module == strings.TrimPrefix(name, "python-") || n == "lib"+name+"-dev"
+}
+
+// isNumbered says whether n is the name with a version at its end, as python3 is python.
+func isNumbered(name, n string) bool {
+	version, ok := strings.CutPrefix(n, name)
+	return ok && version != "" && strings.Trim(version, "0123456789.") == ""
+}
 
 // isPart says whether a name begins or ends with a part, and a hyphen between.
 func isPart(part, name string) bool {

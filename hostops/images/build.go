@@ -43,14 +43,15 @@ func checkTools(look func(string) (string, error)) error {
 }
 
 // Build makes the image of a recipe, or returns the one that is here. One build
-// at a time; it needs root. Errors wrap ErrNotRoot, ErrTool, ErrBuild or ErrCorrupt.
+// at a time; it needs root. Errors wrap a *hostops.BuildError, and ErrNotRoot, ErrTool, ErrBuild or
+// ErrCorrupt.
 func (s *Store) Build(ctx context.Context, spec hostops.BuildSpec, progress func(string)) (hostops.Image, error) {
 	if progress == nil {
 		progress = func(string) {}
 	}
 	im, err := s.build(ctx, spec.Recipe, progress)
 	if err != nil {
-		return hostops.Image{}, fmt.Errorf("build image of %s: %w", spec.Recipe, err)
+		return hostops.Image{}, fmt.Errorf("build image of %s: %w", spec.Recipe, explain(err))
 	}
 	return im, nil
 }
@@ -58,6 +59,9 @@ func (s *Store) Build(ctx context.Context, spec hostops.BuildSpec, progress func
 func (s *Store) build(ctx context.Context, r rolls.Recipe, progress func(string)) (hostops.Image, error) {
 	if len(r.Rolls) == 0 {
 		return hostops.Image{}, fmt.Errorf("%w: the recipe has no rolls", ErrBuild)
+	}
+	if len(s.building) > 0 {
+		progress(hostops.BuildWaits)
 	}
 	select {
 	case s.building <- struct{}{}:
@@ -74,7 +78,7 @@ func (s *Store) build(ctx context.Context, r rolls.Recipe, progress func(string)
 	if err := checkTools(exec.LookPath); err != nil {
 		return hostops.Image{}, err
 	}
-	unlock, err := lockDir(ctx, s.cfg.CacheDir, func() { progress("waiting for another build to end") })
+	unlock, err := lockDir(ctx, s.cfg.CacheDir, func() { progress(hostops.BuildWaits) })
 	if err != nil {
 		return hostops.Image{}, err
 	}

@@ -97,6 +97,9 @@ func TestFaultsNameTheirRoll(t *testing.T) {
 			if !errors.Is(err, ErrBuild) {
 				t.Fatalf("error %v", err)
 			}
+			if failure, ok := errors.AsType[*hostops.BuildError](err); !ok || !failure.Lasting {
+				t.Errorf("the failure does not last: %v", err)
+			}
 			for _, w := range c.want {
 				if !strings.Contains(err.Error(), w) {
 					t.Errorf("no %q in: %v", w, err)

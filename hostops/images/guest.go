@@ -6,6 +6,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"regexp"
+	"strconv"
 	"strings"
 	"time"
 
@@ -163,7 +165,15 @@ func (b *builder) guestRolls(ctx context.Context) error {
 	case err != nil:
 		return err
 	}
-	said, status := string(out), "its machine stopped"
+	return guestError(what, string(out))
+}
+
+// scriptFailed is the line with which the machine ends after a script has failed.
+var scriptFailed = regexp.MustCompile(`\n(roll \S+: script .* failed)$`)
+
+// guestError returns the failure that the output of the machine tells of, or nil.
+func guestError(what, said string) error {
+	status := "its machine stopped"
 	if at := strings.LastIndex(said, guestWord); at >= 0 {
 		line, _, _ := strings.Cut(said[at+len(guestWord):], "\n")
 		said, status = said[:at], strings.TrimSpace(line)
@@ -173,5 +183,13 @@ func (b *builder) guestRolls(ctx context.Context) error {
 	}
 	var tail tailBuffer
 	_, _ = tail.Write([]byte(said)) // never fails
-	return fmt.Errorf("%w: %s: %s", ErrBuild, what, new(tame.Filter).Text(status+"\n"+tail.String()))
+	output := "\n" + tail.String()
+	if m := scriptFailed.FindStringSubmatch(output); m != nil {
+		what, output = m[1], strings.TrimSuffix(output, m[0])
+	}
+	code, err := strconv.Atoi(status)
+	if err == nil {
+		status = "exit status " + status
+	}
+	return ofRecipe(fmt.Errorf("%w: %s", ErrBuild, new(tame.Filter).Text(what+": "+status+output)), code)
 }

@@ -121,7 +121,7 @@ cd "$ROOT/usr/lib/modules/$KERNEL"; cp modules.dep modules.builtin "$MODS/"`
 // capabilities (ping would need root) and does not say so.
 const mkfsScript = `used=$(du -sxm "$ROOT" | cut -f1)
 mb=$SIZE_MB
-if [ $((used * 4)) -gt $((mb * 3)) ]; then mb=$(((used * 2 / 1024 + 1) * 1024)); fi
+if [ $((used * 6)) -gt $((mb * 5)) ]; then mb=$(((used * 6 / 5 / 1024 + 1) * 1024)); fi
 features=has_journal,ext_attr,resize_inode,dir_index,filetype,extent,64bit,flex_bg,sparse_super,large_file,huge_file,dir_nlink,extra_isize,metadata_csum
 mke2fs -q -F -t ext4 -L vcn-root -U "$UUID" -b 4096 -I 256 -J size=16 -m "$RESERVED_PERCENT" -O "none,$features" \
 	-E hash_seed="$UUID" -d "$ROOT" "$OUT/root.img" "${mb}M"

@@ -35,6 +35,9 @@ func (b *builder) resolve(ctx context.Context) (err error) {
 		return err
 	}
 	full, err := b.pool.resolve(ctx, all)
+	if refusesPackages(err) && !b.pool.stale { // the sources are in order: they have the base
+		return lastingError{err}
+	}
 	if err != nil {
 		return err
 	}

@@ -25,6 +25,9 @@ func (b *builder) rolls(ctx context.Context) error {
 			continue // see guestRolls
 		}
 		if err := b.roll(ctx, r); err != nil {
+			if added(r) {
+				err = ofRecipe(err, exitStatus(err))
+			}
 			return fmt.Errorf("roll %s: %w", r.ID(), err)
 		}
 	}
@@ -173,5 +176,8 @@ locked=$(awk -F: '$2 != "*" && $2 !~ /^!/ { print $1 }' /etc/shadow)
 func (b *builder) strip(ctx context.Context) error {
 	b.say("stripping secrets and traces")
 	_, err := b.tree.inside(ctx, step{name: "strip", args: []string{"sh", "-c", stripScript}})
+	if err != nil && (len(b.recipe.Extra) > 0 || slices.ContainsFunc(b.recipe.Rolls, added)) {
+		return ofRecipe(err, exitStatus(err))
+	}
 	return err
 }

@@ -120,7 +120,7 @@ func (s step) run(ctx context.Context) ([]byte, error) {
 		return nil, fmt.Errorf("%s: %w", s.name, ctx.Err())
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%w: %s: %v\n%s", ErrBuild, s.name, err, tail.String())
+		return nil, fmt.Errorf("%w: %s: %w\n%s", ErrBuild, s.name, err, tail.String())
 	}
 	return out.Bytes(), nil
 }

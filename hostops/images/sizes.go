@@ -28,7 +28,7 @@ func (a *Archive) Sizes(ctx context.Context, recipes []rolls.Recipe) ([]int64, e
 	wanted := make([][]string, len(recipes))
 	for i, r := range recipes {
 		for _, e := range r.Packages() {
-			if strings.Contains(a.names, "\n"+e.Name+"\n") { // else apt would answer about none
+			if a.has(e.Name) { // else apt would answer about none
 				wanted[i] = append(wanted[i], e.Name)
 			}
 		}

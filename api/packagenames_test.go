@@ -1,0 +1,18 @@
+package api
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestAMisspeltPackageGetsDebiansSpelling(t *testing.T) {
+	for wrong, want := range map[string]string{
+		"python3-NumPy": "python3-numpy: ", " make": "make: ", "build_essential": "build-essential: ",
+		"gcc, make": ": gcc,make", "GCC make": ": gcc,make", "a/b": wantPackage, "": wantPackage,
+	} {
+		var c checker
+		if c.packages("packages", []string{wrong}); len(c.errs) != 1 || !strings.Contains(c.errs[0].Want, want) {
+			t.Errorf("%q: %+v, want %q", wrong, c.errs, want)
+		}
+	}
+}

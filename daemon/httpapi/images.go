@@ -1,0 +1,88 @@
+package httpapi
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+
+	"vcn/api"
+	"vcn/fsm"
+)
+
+func (s *Server) listImages(ctx context.Context, _ *nothing) (*listOf[api.Image], error) {
+	v := s.cfg.State.View()
+	return listAt(v.Index(), s.newShower(v).images(imagesSeenBy(v, principalOf(ctx)))), nil
+}
+
+// imagesSeenBy returns a function that tells of an image whether the asker may know of it. An image
+// names its rolls and packages, and those of a project are its own business.
+func imagesSeenBy(v *fsm.View, who principal) func(*fsm.Image) bool {
+	if who.Kind == api.TokenOperator {
+		return func(*fsm.Image) bool { return true }
+	}
+	named := map[string]bool{}
+	for r := range v.EachReservation() {
+		if who.sees(r.Project) {
+			for _, recipe := range r.Recipes {
+				named[recipe] = true
+			}
+		}
+	}
+	own, hidden := map[string]bool{}, map[string]bool{} // rolls
+	for _, r := range v.AddedRolls() {
+		own[r.ID()] = r.Project != "" && who.sees(r.Project)
+		hidden[r.ID()] = r.Project != "" && !own[r.ID()]
+	}
+	return func(i *fsm.Image) bool {
+		switch {
+		case named[cmp.Or(i.First, i.Recipe)]:
+			return true
+		case slices.ContainsFunc(i.Rolls, func(id string) bool { return hidden[id] }), v.RollsRemoved(i.Rolls):
+			return false // nobody knows any more whose a removed roll was
+		}
+		return i.Appliance != "" && len(i.Packages) == 0 || slices.ContainsFunc(i.Rolls, func(id string) bool { return own[id] })
+	}
+}
+
+// images returns the images for which keep is true.
+func (s *shower) images(keep func(*fsm.Image) bool) []api.Image {
+	out := []api.Image{}
+	for _, i := range s.v.Images() {
+		if keep(&i) {
+			out = append(out, s.image(i))
+		}
+	}
+	slices.SortFunc(out, func(a, b api.Image) int {
+		return cmp.Or(cmp.Compare(a.Appliance, b.Appliance), cmp.Compare(a.Recipe, b.Recipe))
+	})
+	return out
+}
+
+func (s *shower) image(i fsm.Image) api.Image {
+	out := api.Image{Recipe: i.Recipe, Digest: i.Digest, Appliance: i.Appliance, Rolls: orEmpty(i.Rolls), Packages: i.Packages, Edition: i.Edition, Removed: i.Retired,
+		State: i.State, Message: i.Message, Failure: i.Failure, Size: api.Quantity(i.SizeBytes), SizeBytes: i.SizeBytes}
+	for _, id := range s.v.ImageHosts(i.Recipe) {
+		out.Hosts = append(out.Hosts, s.host(id))
+	}
+	slices.Sort(out.Hosts)
+	return out
+}
+
+// imageNews adds what a reservation's images that are not built have to say. Once provisioning has
+// begun, its nodes tell of failures.
+func (s *shower) imageNews(out *api.Reservation, r *fsm.Reservation) {
+	ahead := r.Live() && !r.Placed()
+	for _, appliance := range slices.Sorted(maps.Keys(r.Recipes)) {
+		img, _ := s.v.Image(r.Recipes[appliance])
+		if img.State == fsm.ImageWanted { // all have the same reason
+			out.Unchecked = cmp.Or(out.Unchecked, img.Message)
+		}
+		switch {
+		case ahead && img.Lasting:
+			out.Message = img.Unbuildable()
+		case ahead && img.Failure != "":
+			out.Message = cmp.Or(out.Message, "the image of "+appliance+" is tried again; it failed "+img.Failure)
+		}
+	}
+}

@@ -1,0 +1,84 @@
+package httpapi_test
+
+import (
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"testing"
+	"testing/fstest"
+	"time"
+
+	"vcn/api"
+	"vcn/daemon/control/controltest"
+	"vcn/fsm"
+	"vcn/internal/caller"
+	"vcn/rolls"
+)
+
+// bookLater books a cluster for tomorrow.
+func (w *world) bookLater(project, name string, rolls []string, packages ...string) api.Reservation {
+	spec := controltest.Spec(name, 1)
+	spec.Project, spec.Rolls, spec.Packages = project, rolls, packages
+	spec.Slot.Start = time.Now().Add(24 * time.Hour).UTC().Format(time.RFC3339)
+	return w.reserve(spec)
+}
+
+func TestAProjectSeesOnlySharedImagesAndItsOwn(t *testing.T) {
+	w := newWorld(t, controltest.Options{}, 1)
+	alpha := caller.Caller{Name: "alpha's token", Project: "alpha"}
+	archive := must[[]byte](t)(rolls.Pack(fstest.MapFS{"roll.yaml": {Data: []byte("name: alpha-hush\nversion: \"1\"\ndescription: for tests\napply: {\"*\": {packages: [nano]}}\n")}}, "."))
+	must[api.Roll](t)(w.rig.Control.AddRoll(t.Context(), alpha, archive))
+	private := w.bookLater("alpha", "private", []string{"alpha-hush"})
+	w.bookLater("alpha", "plain", []string{"slurm"})
+	w.bookLater("beta", "secret", nil, "hashcat")
+	w.rig.Settle()
+	check := func(token string, want ...string) {
+		t.Helper()
+		var text string
+		for _, path := range []string{api.PathImages, api.PathRolls, api.PathEvents, api.PathStatus} {
+			text += fmt.Sprintf("%s", w.ask(controltest.HostID(0), token, http.MethodGet, path, nil).body)
+		}
+		images := decode[api.List[api.Image]](t, w.ask(controltest.HostID(0), token, http.MethodGet, api.PathImages, nil), 200).Items
+		if !slices.ContainsFunc(images, func(i api.Image) bool { return strings.Contains(strings.Join(i.Rolls, " "), "slurm@") }) {
+			t.Errorf("the shared images are not among %+v", images)
+		}
+		for _, word := range []string{"alpha-hush", "hashcat"} {
+			if got := strings.Contains(text, word); got != slices.Contains(want, word) {
+				t.Errorf("who is to see %v sees %s: %t", want, word, got)
+			}
+		}
+	}
+	ofAlpha, ofBeta := w.token(api.TokenProject, "alpha").Secret, w.token(api.TokenProject, "beta").Secret
+	check(ofAlpha, "alpha-hush")
+	check(ofBeta, "hashcat")
+	check(w.rig.Operator, "alpha-hush", "hashcat")
+	must[*fsm.Reservation](t)(w.rig.Control.Release(t.Context(), alpha, private.ID))
+	if err := w.rig.Control.RemoveRoll(t.Context(), alpha, "alpha-hush@1"); err != nil {
+		t.Fatal(err)
+	}
+	check(ofBeta, "hashcat")
+}
+
+func TestABookingTellsOfTheFailuresOfItsImage(t *testing.T) {
+	w := newWorld(t, controltest.Options{}, 1)
+	r := w.bookLater("studio", "lab", nil)
+	img := w.rig.FSM.View().Images()[0]
+	report := func(o fsm.Object) string {
+		o.Kind, o.ID = fsm.KindImage, img.Recipe
+		w.rig.Apply(fsm.HostReport{Host: img.Builder, Objects: []fsm.Object{o}})
+		return decode[api.Reservation](t, w.op(http.MethodGet, api.PathReservations+"/"+r.ID, nil), 200).Message
+	}
+	report(fsm.Object{State: fsm.ObjFailed, Message: "the mirror does not answer\nbefore that: much"})
+	if got := report(fsm.Object{State: fsm.ObjWorking, Message: "starting"}); !strings.Contains(got, "tried again") || !strings.HasSuffix(got, "the mirror does not answer") {
+		t.Errorf("while it is tried again: %q", got)
+	}
+	if got := decode[api.List[api.Image]](t, w.op(http.MethodGet, api.PathImages, nil), 200).Items; !slices.ContainsFunc(got, func(i api.Image) bool {
+		return i.State == fsm.ImageBuilding && strings.Contains(i.Failure, "mirror")
+	}) {
+		t.Errorf("the images are %+v", got)
+	}
+	if got := report(fsm.Object{State: fsm.ObjFailed, Message: "mkdri: not found", Lasting: true}); !strings.HasPrefix(got, "mkdri: not found; ") {
+		t.Errorf("after a lasting failure: %q", got)
+	}
+}

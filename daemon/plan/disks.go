@@ -1,0 +1,53 @@
+package plan
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"vcn/api"
+	"vcn/rolls"
+)
+
+// diskFor returns the smallest disk for packages of that size: they may fill three quarters of it.
+// An image takes a fifth more than its files, and the rest covers what the lists do not count.
+func diskFor(packagesBytes int64) api.Quantity {
+	return (api.Quantity(packagesBytes)*4/3 + api.GiB - 1) / api.GiB * api.GiB
+}
+
+// checkDisks refuses disks that are too small for their packages, if this host can tell their size.
+// The rolls that come with vcn fit the smallest disk.
+func (p *Planner) checkDisks(d *draft) error {
+	appliances := d.appliances()
+	var recipes []rolls.Recipe
+	for _, a := range appliances {
+		recipes = append(recipes, d.recipes[a].recipe)
+	}
+	if p.sizes == nil || !slices.ContainsFunc(recipes, p.custom) {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), packagesCheckMax)
+	defer cancel()
+	sizes, err := p.sizes(ctx, recipes)
+	if err != nil {
+		return nil // checkPackages says that this host cannot tell
+	}
+	var errs []api.FieldError
+	check := func(field, appliance string, disk, beside api.Quantity) {
+		size := sizes[slices.Index(appliances, appliance)]
+		if need := diskFor(size); disk+beside < need {
+			errs = append(errs, api.FieldError{Field: field, Value: disk.String(),
+				Want: fmt.Sprintf("at least %s: the packages take %s, with those of the rolls and all that they need", need, api.Quantity(size).Short())})
+		}
+	}
+	check("frontend.disk", api.FrontendName, d.spec.Frontend.Disk, d.spec.Home)
+	for i, g := range d.spec.Workers {
+		check(fmt.Sprintf("workers[%d].disk", i), g.Appliance, g.Disk, 0)
+	}
+	if len(errs) == 0 {
+		return nil
+	}
+	refusal := invalid("the packages do not fit the disks", errs)
+	refusal.Next = "ask for larger disks, or for fewer packages"
+	return refusal
+}

@@ -25,7 +25,7 @@ func TestChangeRefuses(t *testing.T) {
 		"all at once":                    {Change{Start: new("2026-12-01T09:00"), End: new("2026-12-02T09:00"), Workers: map[string]int{"compute": 0, "bigmem": 1000}, Deadline: new("0s"), Rolls: new([]string{})}, ""},
 		"a move to as soon as it can":    {Change{Start: new("asap"), For: new("2h")}, ""},
 		"a move and a longer slot":       {Change{Start: new("2026-12-01T09:00Z"), Extend: new("2h")}, ""},
-		"an account that comes and goes": {Change{Users: []User{{"bob", []string{testKey}, false}}, RemoveUsers: []string{"bob"}}, "removeUsers[0]"},
+		"an account that comes and goes": {Change{Users: []User{{Name: "bob", Keys: []string{testKey}}}, RemoveUsers: []string{"bob"}}, "removeUsers[0]"},
 		"an account without a key":       {Change{Users: []User{{Name: "bob"}}}, "users[0].keys"},
 		"a wrong name":                   {Change{Name: new("A")}, "name"},
 		"an empty name":                  {Change{Name: new("")}, "name"},

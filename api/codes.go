@@ -41,6 +41,7 @@ type KeyAnswer struct {
 	Start   time.Time `json:"start"`
 	End     time.Time `json:"end"`
 	Address string    `json:"address,omitempty" doc:"of the frontend, once it runs"`
+	HostKey string    `json:"hostKey,omitempty" doc:"the frontend's ssh public host key, once it runs"`
 }
 
 // CodeID returns the id of the token that is an account's code.

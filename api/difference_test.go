@@ -42,7 +42,7 @@ func TestChangeToIsTheDifference(t *testing.T) {
 		"other rolls":                     {func(s *Spec) { s.Rolls = []string{"slurm"} }, `{"rolls":["slurm"]}`, ""},
 		"parked at its end":               {func(s *Spec) { s.AtEnd = &AtEnd{Action: EndPark} }, `{"atEnd":{"action":"park","grace":"0s","parkFor":"30d","warn":["1d","1h","10m"]}}`, ""},
 		"somebody who is told":            {func(s *Spec) { s.Notify = &Notify{Mail: "a@b.example"} }, `{"notify":{"mail":"a@b.example"}}`, ""},
-		"another user": {func(s *Spec) { s.Users = []User{{"bob", s.Users[0].Keys, true}} },
+		"another user": {func(s *Spec) { s.Users = []User{{Name: "bob", Keys: s.Users[0].Keys, Admin: true}} },
 			`{"users":[{"name":"bob","keys":["` + testKey + `"],"admin":true}],"removeUsers":["alice"]}`, ""},
 		"another home":      {func(s *Spec) { s.Home = 300 * GiB }, `{}`, "home"},
 		"a new group":       {func(s *Spec) { s.Workers[1].Name = "gpu" }, `{"workers":{"bigmem":0}}`, "workers[1].name"},

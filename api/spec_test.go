@@ -46,7 +46,7 @@ func TestReadSpecReadsEverything(t *testing.T) {
 			{"bigmem", 2, NodeShape{8, 64 * GiB, 40 * GiB}, "compute", ""},
 		},
 		Rolls: []string{"slurm", "openmpi", "ganglia", "render@1.2"}, Home: 200 * GiB,
-		Users: []User{{"alice", []string{testKey}, true}},
+		Users: []User{{Name: "alice", Keys: []string{testKey}, Admin: true}},
 	}
 	got, err := ReadSpec(strings.NewReader(goodSpec))
 	if err != nil {

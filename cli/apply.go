@@ -30,7 +30,9 @@ is changed, on stderr. What deletes disks (LOSES_DATA) is only done with
 cannot be changed: that is refused as a whole.
 
 With --users, the people of a list have accounts beside those of the specification.
-Who has left the list loses the account; the home stays.
+Whoever has left the list loses the account or the code; the home stays. With --codes,
+new people without a key get one-time codes. Without --users, accounts that came from
+a list stay.
 
 With --wait it shows the progress until the cluster can be used, or the change is
 done; Ctrl-C then ends the waiting, and nothing else.`
@@ -47,7 +49,7 @@ type applyPlan struct {
 }
 
 func (a *app) applyCommand() *cobra.Command {
-	var spec specFlags
+	spec := specFlags{applied: true}
 	var how changeFlags
 	c := &cobra.Command{
 		Use: "apply -f FILE", Short: "Reserve what a specification says, or change it to that", Long: applyLong,
@@ -60,6 +62,7 @@ func (a *app) applyCommand() *cobra.Command {
 	fl := c.Flags()
 	fl.StringVarP(&spec.file, "file", "f", "", "specification, YAML or JSON; - for stdin")
 	listFlag(fl, &spec.people)
+	fl.BoolVar(&spec.codes, "codes", false, "with --users: "+codesFlagText)
 	fl.StringVar(&spec.project, "project", "", "project that pays (default: the specification's, or the token's)")
 	fl.StringVar(&spec.slot.zone, "zone", "", "IANA time zone of times without an offset (default: the specification's, TZ, or this machine's)")
 	fl.StringVar(&how.deadline, "deadline", "", "stop workers that leave after this long even if jobs run on them; never if that is not known (default: wait for ever)")
@@ -75,7 +78,10 @@ func (a *app) apply(ctx context.Context, f specFlags, how changeFlags, set *pfla
 	if f.file == "" {
 		return usage("there is no specification", "Give one with --file; without one use vcnctl reserve or vcnctl change")
 	}
-	spec, err := a.specOf(f, nil, set, "vcnctl apply")
+	if f.codes && f.people == "" {
+		return usage("--codes is for the people of a list", "Give the list with --users")
+	}
+	spec, err := a.specOf(ctx, f, nil, set, "vcnctl apply")
 	if err != nil {
 		return err
 	}
@@ -107,7 +113,7 @@ func (a *app) apply(ctx context.Context, f specFlags, how changeFlags, set *pfla
 		return a.applyTo(ctx, c, r, spec, how, done)
 	case !how.dryRun:
 		done()
-		return a.book(ctx, reserveFlags{wait: how.wait, waitMax: how.waitMax}, spec.Name, func(c *client.Client, key string) (api.Reservation, error) {
+		return a.book(ctx, reserveFlags{wait: how.wait, waitMax: how.waitMax}, spec.Name, func(ctx context.Context, c *client.Client, key string) (api.Reservation, error) {
 			return c.Reserve(ctx, spec, key)
 		})
 	}
@@ -121,6 +127,7 @@ func (a *app) apply(ctx context.Context, f specFlags, how changeFlags, set *pfla
 
 // applyTo changes a reservation to what a specification says.
 func (a *app) applyTo(ctx context.Context, c *client.Client, r api.Reservation, spec api.Spec, how changeFlags, done func()) error {
+	spec.Users = a.keepListed(r, spec.Users)
 	ch, fixed := r.ChangeTo(spec)
 	if len(fixed) > 0 {
 		p := api.Invalid(fmt.Sprintf("%s cannot become what the specification says", r.Name), fixed)
@@ -131,7 +138,12 @@ func (a *app) applyTo(ctx context.Context, c *client.Client, r api.Reservation, 
 		plan, _ := c.PlanChange(ctx, r.ID, ch) // only for the note: the answer holds without it
 		done()
 		a.tellNewerRolls(plan)
-		if how.dryRun {
+		switch codes := len(a.people.wanted())+len(a.people.left) > 0; {
+		case codes && how.dryRun:
+			return a.print(applyPlan{Action: "change", Change: &plan}, func() { fmt.Fprintln(a.stdout, "Only codes would change. Nothing was changed.") })
+		case codes:
+			return a.changeOnlyCodes(ctx, c, r, r)
+		case how.dryRun:
 			return a.print(applyPlan{Action: "nothing"}, func() { a.showChangePlan(api.ChangePlan{Name: r.Name}) })
 		}
 		return a.print(r, func() { fmt.Fprintf(a.stdout, "%s is as the specification says. Nothing was changed.\n", r.Name) })

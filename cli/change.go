@@ -379,6 +379,9 @@ func (a *app) carryOut(ctx context.Context, c *client.Client, f changeFlags, ref
 		}
 		return a.asFarAsItGoes(err, ref)
 	}
+	if err := a.changeCodes(ctx, c, r); err != nil {
+		return err
+	}
 	if !f.wait || r.Change == nil {
 		return a.print(r, func() { a.showChanged(r) })
 	}
@@ -403,14 +406,6 @@ func (a *app) asFarAsItGoes(err error, ref string) error {
 		p.Next = fmt.Sprintf("Extend it as far as it goes: vcnctl change %s --end %s", ref, a.zoned(p.Until))
 	}
 	return err
-}
-
-// zoned is a time in the reader's zone, and any other text as it is.
-func (a *app) zoned(text string) string {
-	if t, err := api.ParseTime(text); err == nil {
-		return a.clockTime(t)
-	}
-	return text
 }
 
 // changed: nothing of a change is left to do.

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -21,109 +22,93 @@ const (
 	hasCode    = "has a code"
 )
 
+var placeNotes = map[people.Place]string{people.Has: hasAccount, people.Keyless: needsCode, people.Waits: hasCode}
+
 // codeBytesMax bounds what is read of a code: its text has about 250 bytes.
 const codeBytesMax = 4096
 
 const codesFlagText = "make one-time codes for people without a key, with which they set it themselves"
 
-// addWithCodes adds the people of a list, or one account, of whom not all have keys. Those who have
-// none get codes.
-func (a *app) addWithCodes(ctx context.Context, f userFlags, args []string) error {
-	list := userList{}
-	var err error
-	if f.list != "" {
-		list, err = a.readList(f.list, people.AccountSizeMax)
-	} else {
-		list.people = []listed{{Person: args[1], Account: args[1], Keys: []string{}}}
-		f.newCodes = true
-	}
-	if err != nil {
-		return err
-	}
-	r, err := a.reservation(ctx, args[0])
-	if err != nil {
-		return err
-	}
-	codes, err := asking(ctx, a, "the codes", func(c *client.Client) ([]api.KeyCode, error) { return c.Codes(ctx, r.ID) })
-	if err != nil {
-		return err
-	}
-	add, err := f.newcomers(list, r.Spec.Users, r.Name)
-	if err != nil {
-		return err
-	}
-	if f.list == "" && list.people[0].Note == hasAccount {
-		return accountExists(r.Name, args[1])
-	}
-	waiting := 0
-	for i := range list.people {
-		p := &list.people[i]
-		p.admin = f.admin
-		if p.Note == needsCode && !f.newCodes && slices.ContainsFunc(codes, func(k api.KeyCode) bool { return k.Account == p.Account }) {
-			p.Note = hasCode
-			waiting++
-		}
-	}
-	a.people = list
-	if f.list != "" {
-		a.tellPeople(f.dryRun)
-	}
-	if f.dryRun {
-		return a.print(struct{}{}, func() { fmt.Fprintln(a.stdout, "Nothing was changed.") })
-	}
-	if len(add) > 0 {
-		if _, err := asking(ctx, a, "the change", func(c *client.Client) (api.Reservation, error) {
-			return c.Change(ctx, r.ID, api.Change{Users: add}, "")
-		}); err != nil {
-			return err
-		}
-	}
-	failed := a.makeCodes(ctx, r)
-	if err := a.print(struct{}{}, func() {
-		fmt.Fprintf(a.stdout, "%s: %d new accounts, %d new codes.\n", r.Name, len(add), a.people.codes())
-		if waiting > 0 {
-			fmt.Fprintf(a.stdout, "Codes that nobody has used yet: %d. To make others for these people, add --new-codes.\n", waiting)
-		}
-	}); err != nil {
-		return err
-	}
-	return failed
-}
-
 func accountExists(cluster, account string) error {
 	return usage(cluster+" has an account "+account+" already", "To give it other keys: vcnctl user key "+cluster+" "+account+" --key FILE")
 }
 
-// makeCodes makes the codes of a cluster for those people of the list who need them there.
-func (a *app) makeCodes(ctx context.Context, r api.Reservation) error {
-	var req api.CodesRequest
-	var whose []*listed
-	for i := range a.people.people {
-		if p := &a.people.people[i]; p.Note == needsCode && (p.Cluster == "" || p.Cluster == r.Name) {
-			req.Accounts = append(req.Accounts, api.CodeAccount{Name: p.Account, Admin: p.admin})
-			whose = append(whose, p)
+// wanted returns the accounts of the people who need a code.
+func (l userList) wanted() []api.CodeAccount {
+	var out []api.CodeAccount
+	for _, p := range l.people {
+		if p.place == people.Keyless {
+			out = append(out, api.CodeAccount{Name: p.Account, Admin: p.admin, Person: p.identity})
 		}
 	}
-	if len(whose) == 0 {
+	return out
+}
+
+// give notes a code with its owner.
+func (l userList) give(k api.KeyCode, host string) {
+	for i := range l.people {
+		if p := &l.people[i]; p.Account == k.Account {
+			p.withOneTime = withOneTime{k.Code, fmt.Sprintf("vcnctl key set --host %s %s", host, k.Code), &k.Expires}
+		}
+	}
+}
+
+// changeCodes makes the codes that people of the list need on a cluster, and ends those of people who
+// have left it. The same command does the rest if this fails.
+func (a *app) changeCodes(ctx context.Context, c *client.Client, r api.Reservation) (err error) {
+	defer func() {
+		if err != nil {
+			a.note("the accounts of %s are as asked, but its codes are not; run the command again, and add --new-codes to vcnctl user add if somebody has a code that was never shown", r.Name)
+		}
+	}()
+	for _, account := range a.people.left {
+		if err := c.RevokeCode(ctx, r.ID, account); err != nil {
+			return err
+		}
+	}
+	accounts := a.people.wanted()
+	if len(accounts) == 0 {
 		return nil
 	}
-	host := ""
-	codes, err := asking(ctx, a, "the codes", func(c *client.Client) ([]api.KeyCode, error) {
-		codes, err := c.CreateCodes(ctx, r.ID, req)
-		host = c.Current()
-		return codes, err
-	})
-	if err != nil {
-		a.note("whoever needs a code for %s has none that is known; make them with: vcnctl user add %s {NAME | --users FILE} --new-codes", r.Name, r.Name)
+	codes, err := c.CreateCodes(ctx, r.ID, api.CodesRequest{Accounts: accounts})
+	for _, k := range codes {
+		a.people.give(k, c.Current())
+	}
+	return err
+}
+
+// changeOnlyCodes answers a command by which no account changes.
+func (a *app) changeOnlyCodes(ctx context.Context, c *client.Client, r api.Reservation, answer any) error {
+	if err := a.changeCodes(ctx, c, r); err != nil {
 		return err
 	}
-	for _, p := range whose {
-		if i := slices.IndexFunc(codes, func(k api.KeyCode) bool { return k.Account == p.Account }); i >= 0 {
-			p.Code, p.Expires = codes[i].Code, &codes[i].Expires
-			p.Command = fmt.Sprintf("vcnctl key set --host %s %s", host, p.Code)
-		}
+	return a.print(answer, func() { fmt.Fprintf(a.stdout, "%s: 0 new accounts, %d new codes.\n", r.Name, a.people.codes()) })
+}
+
+// bookWithCodes books with reserve, which returns the reservations by their start. For a list of
+// people it makes the codes, too, and leaves no booking if it fails.
+func (a *app) bookWithCodes(ctx context.Context, c *client.Client, reserve func(context.Context) ([]api.Reservation, error)) error {
+	if len(a.people.people) == 0 {
+		_, err := reserve(ctx)
+		return err
 	}
-	return nil
+	codes, err := people.Book(ctx, c, people.Booking{Spec: a.people.spec, Codes: a.people.wanted(), Reserve: reserve})
+	for _, k := range codes {
+		a.people.give(k.KeyCode, c.Current())
+	}
+	var left *people.LeftError
+	if errors.As(err, &left) {
+		a.note("still booked, perhaps without codes: %s. Release it with: vcnctl release %s", someOf(left.Names), left.Names[0])
+	} else if errors.Is(err, people.ErrUndone) {
+		a.note("nothing is booked: the booking was released again, as the command could not finish")
+	}
+	return err
+}
+
+// unknownEnd is true if a booking was interrupted, and nobody has said what became of it.
+func unknownEnd(ctx context.Context, err error) bool {
+	var left *people.LeftError
+	return ctx.Err() != nil && !errors.Is(err, people.ErrUndone) && !errors.As(err, &left)
 }
 
 // codes counts the people who got a code now.
@@ -212,7 +197,7 @@ of processes.`,
 		RunE: a.run(func(ctx context.Context, args []string) error {
 			text := args[0]
 			if text == "-" {
-				b, err := io.ReadAll(io.LimitReader(a.stdin, codeBytesMax))
+				b, err := interruptible(ctx, func() ([]byte, error) { return io.ReadAll(io.LimitReader(a.stdin, codeBytesMax)) })
 				if err != nil {
 					return usage("cannot read the code from stdin: "+err.Error(), "Give it after the command")
 				}
@@ -242,6 +227,9 @@ func (a *app) showKeySet(k api.KeyAnswer) {
 	fmt.Fprintf(a.stdout, "Your account on %s is %s.\n", oneLine(k.Cluster), k.Account)
 	if k.Address != "" {
 		fmt.Fprintf(a.stdout, "Log in, some seconds from now: ssh %s@%s\n", k.Account, k.Address)
+		if k.HostKey != "" {
+			fmt.Fprintf(a.stdout, "Host key: %s\n", api.KeyFingerprint(k.HostKey))
+		}
 		return
 	}
 	fmt.Fprintf(a.stdout, "The cluster is there from %s to %s. Its owner can tell you its address then.\n", a.clockTime(k.Start), a.clockTime(k.End))

@@ -22,77 +22,51 @@ func eachFlags(fl *pflag.FlagSet, f *reserveFlags) {
 	fl.BoolVar(&f.fitting, "those-that-fit", false, "with --each: book as many clusters as fit, and say who has none")
 }
 
-// addEach returns the people of a list who get a cluster of their own.
-func (a *app) addEach(f specFlags, spec api.Spec) ([]api.User, error) {
+// addEach adds the people of a list to those who get a cluster of their own. Whoever has one keeps it.
+func (a *app) addEach(ctx context.Context, f specFlags, spec *api.Spec) error {
 	if f.people != "" {
-		return nil, usage("--users and --each exclude each other", "Whoever has an account on each of the clusters stands under users in the specification")
+		return usage("--users and --each exclude each other", "Whoever has an account on each of the clusters stands under users in the specification")
 	}
 	size := min(people.AccountSizeMax, api.NameSizeMax-len(spec.Name)-1)
 	if size < eachAccountMin {
-		return nil, usage("the name leaves no room for accounts", "",
+		return usage("the name leaves no room for accounts", "",
 			api.FieldError{Field: "NAME", Value: spec.Name, Want: fmt.Sprintf("at most %d characters with --each", api.NameSizeMax-1-eachAccountMin)})
 	}
-	list, err := a.readKeyedList(f.each, size, f.codes)
-	if err != nil {
-		return nil, err
-	}
-	if _, err := list.join(spec.Users, `another name in a column "login": somebody else has the account %s on all of the clusters`); err != nil {
-		return nil, err
-	}
-	var out []api.User
-	for i := range list.people {
-		p := &list.people[i]
-		p.Cluster, p.admin = spec.EachName(p.Account), f.admin
-		if p.Note != needsCode {
-			p.Note = ""
-		}
-		out = append(out, api.User{Name: p.Account, Keys: p.Keys, Admin: f.admin})
-	}
-	a.people = list
-	return append(slices.Clip(spec.Each), out...), nil
-}
-
-// recallEach gives people who have a cluster of this name the account that they have there. A
-// namesake who joined the list since may have changed it.
-func (a *app) recallEach(ctx context.Context, spec *api.Spec) error {
-	list, err := asking(ctx, a, "the list", func(c *client.Client) ([]api.Reservation, error) { return c.Reservations(ctx, spec.Project, false) })
+	known, err := asking(ctx, a, "the list", func(c *client.Client) (people.Known, error) { return people.OfSpec(ctx, c, *spec, true) })
 	if err != nil {
 		return err
 	}
-	for _, r := range list {
-		for i, u := range spec.Each {
-			if len(u.Keys) == 0 && r.Series != "" && r.Name == spec.EachName(u.Name) {
-				a.people.recall(u.Name, u.Name, r.Name)
-				continue
-			}
-			j := slices.IndexFunc(r.Spec.Users, func(had api.User) bool { return spec.EachName(had.Name) == r.Name && had.SharesKey(u) })
-			if j < 0 || r.Series == "" {
-				continue
-			}
-			a.people.recall(u.Name, r.Spec.Users[j].Name, r.Name)
-			spec.Each[i].Name = r.Spec.Users[j].Name
-		}
+	list, err := a.readList(ctx, f.each, size, known)
+	if err != nil {
+		return err
 	}
-	return nil
-}
-
-// recall notes that somebody has a cluster, under an account that may have another name now.
-func (l userList) recall(account, had, cluster string) {
-	for i := range l.people {
-		if p := &l.people[i]; p.Account == account && p.Note != hasAccount {
-			p.Account, p.Cluster, p.Note = had, cluster, hasAccount
+	if err := list.check(f.codes, func(account string) string {
+		if userNamed(spec.Users, account) < 0 {
+			return wantOwnKey(spec.EachName(account), account)
 		}
+		return `another name in a column "login": somebody else has the account ` + account + ` on all of the clusters`
+	}); err != nil {
+		return err
 	}
-}
-
-// seriesCodes makes the codes for reservations that were booked together now.
-func (a *app) seriesCodes(ctx context.Context, made api.SeriesResult) error {
-	for _, r := range made.TakingCodes() {
-		if err := a.makeCodes(ctx, r); err != nil {
-			return err
+	spec.Each = slices.Clone(spec.Each)
+	own := 0 // accounts that one cluster has beside those of the specification
+	for i := range list.people {
+		p := &list.people[i]
+		p.Cluster, p.admin = spec.EachName(p.Account), f.admin
+		waits := slices.ContainsFunc(known.Codes, func(k api.KeyCode) bool { return k.Account == p.Account })
+		switch {
+		case waits && p.place == people.New:
+			a.note("%s has a cluster and a code, and the key of line %d is left out; to use it: vcnctl user add %s %s --key FILE", oneLine(p.Person), p.Line, p.Cluster, p.Account)
+			p.Note = hasCode
+		case p.place == people.Has && userNamed(known.Users, p.Account) < 0: // of the specification
+			p.Note = ""
+		case p.place != people.Has:
+			own = 1
 		}
+		spec.Each = append(spec.Each, p.user())
 	}
-	return nil
+	a.people = list
+	return list.fits(len(spec.Users)+own, 0)
 }
 
 // showEach says who has a cluster, and who has none and why.

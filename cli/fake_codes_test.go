@@ -44,7 +44,7 @@ func (f *fakeAPI) createCodes(w http.ResponseWriter, r *http.Request) {
 	out := api.List[api.KeyCode]{}
 	for _, a := range req.Accounts {
 		f.dropCode(res.ID, a.Name)
-		k := api.KeyCode{Account: a.Name, Admin: a.Admin, Expires: res.End}
+		k := api.KeyCode{Account: a.Name, Admin: a.Admin, Person: a.Person, Expires: res.End}
 		f.codes[res.ID] = append(f.codes[res.ID], k)
 		k.Code = f.token(api.TokenKey, api.CodeID(res.ID, a.Name))
 		out.Items = append(out.Items, k)

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"os"
@@ -69,6 +70,9 @@ func (a *app) main(ctx context.Context, args []string) int {
 	err := root.ExecuteContext(ctx)
 	if err == nil {
 		return ExitOK
+	}
+	if a.people.codes() > 0 && !a.people.shown { // they are valid, and nothing shows them again
+		err = cmp.Or(a.print(struct{}{}, func() {}), err)
 	}
 	if !a.running {
 		err = asUsage(err)

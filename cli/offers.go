@@ -62,7 +62,7 @@ func (a *app) whenCommand() *cobra.Command {
 }
 
 func (a *app) when(ctx context.Context, f whenFlags, args []string, set *pflag.FlagSet) error {
-	req, err := a.offerRequest(f, args, set)
+	req, err := a.offerRequest(ctx, f, args, set)
 	if err != nil {
 		return err
 	}
@@ -92,7 +92,7 @@ func (a *app) when(ctx context.Context, f whenFlags, args []string, set *pflag.F
 }
 
 // offerRequest makes the question.
-func (a *app) offerRequest(f whenFlags, args []string, set *pflag.FlagSet) (api.OfferRequest, error) {
+func (a *app) offerRequest(ctx context.Context, f whenFlags, args []string, set *pflag.FlagSet) (api.OfferRequest, error) {
 	if set.Changed("workers-min") && f.file == "" {
 		return api.OfferRequest{}, usage("--workers-min is for --file", "Give a range: --workers 8..16")
 	}
@@ -104,7 +104,7 @@ func (a *app) offerRequest(f whenFlags, args []string, set *pflag.FlagSet) (api.
 	if len(args) == 0 && f.file == "" && f.blueprint == "" {
 		args = []string{unnamed}
 	}
-	spec, err := a.specOf(f.specFlags, args, set, "vcnctl when")
+	spec, err := a.specOf(ctx, f.specFlags, args, set, "vcnctl when")
 	if err != nil {
 		return api.OfferRequest{}, err
 	}

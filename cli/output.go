@@ -39,7 +39,7 @@ func encodeNext(form string, v any) ([]byte, error) {
 // print writes v in the form asked for; asTable writes it for people.
 func (a *app) print(v any, asTable func()) error {
 	if len(a.people.people) > 0 {
-		v = withPeople{v, a.people.people}
+		v = withPeople{v, a.people}
 	}
 	b, err := encode(a.flags.output, v)
 	switch {
@@ -51,6 +51,7 @@ func (a *app) print(v any, asTable func()) error {
 	default:
 		fmt.Fprintf(a.stdout, "%s", b)
 	}
+	a.people.shown = true
 	return nil
 }
 
@@ -156,4 +157,12 @@ func (a *app) patience(what string) (stop func()) {
 		}
 	})
 	return sync.OnceFunc(func() { close(done); wg.Wait() })
+}
+
+// zoned is a time in the reader's zone, and any other text as it is.
+func (a *app) zoned(text string) string {
+	if t, err := api.ParseTime(text); err == nil {
+		return a.clockTime(t)
+	}
+	return text
 }

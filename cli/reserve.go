@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -13,6 +12,7 @@ import (
 
 	"vcn/api"
 	"vcn/api/client"
+	"vcn/api/people"
 )
 
 const reserveLong = `Reserves a virtual cluster: a frontend, workers, a private network and disks for
@@ -123,17 +123,12 @@ func (a *app) reserve(ctx context.Context, f reserveFlags, args []string, set *p
 	if set.Changed("offer") {
 		return a.takeOffer(ctx, f, args, set)
 	}
-	spec, err := a.specOf(f.specFlags, args, set, "vcnctl reserve")
+	spec, err := a.specOf(ctx, f.specFlags, args, set, "vcnctl reserve")
 	if err != nil {
 		return err
 	}
 	if err := f.checkWays(spec, set); err != nil {
 		return err
-	}
-	if f.each != "" {
-		if err := a.recallEach(ctx, &spec); err != nil {
-			return err
-		}
 	}
 	a.tellPeople(f.dryRun)
 	if spec.Several() {
@@ -149,7 +144,7 @@ func (a *app) reserve(ctx context.Context, f reserveFlags, args []string, set *p
 		}
 		return a.print(plan, func() { a.showPlan(spec.Name, plan) })
 	}
-	return a.book(ctx, f, spec.Name, func(c *client.Client, key string) (api.Reservation, error) {
+	return a.book(ctx, f, spec.Name, func(ctx context.Context, c *client.Client, key string) (api.Reservation, error) {
 		if f.waitFor != "" {
 			r, err := c.ReserveWaiting(ctx, spec, f.waitFor, key)
 			return r, a.howToChange(ctx, c, spec, err)
@@ -189,7 +184,7 @@ func (f reserveFlags) checkWays(spec api.Spec, set *pflag.FlagSet) error {
 }
 
 // book makes one reservation by some call, and follows it if asked to.
-func (a *app) book(ctx context.Context, f reserveFlags, name string, call func(*client.Client, string) (api.Reservation, error)) error {
+func (a *app) book(ctx context.Context, f reserveFlags, name string, call func(context.Context, *client.Client, string) (api.Reservation, error)) error {
 	c, err := a.connect(ctx)
 	if err != nil {
 		return err
@@ -197,10 +192,14 @@ func (a *app) book(ctx context.Context, f reserveFlags, name string, call func(*
 	defer c.Close()
 	began := a.now()
 	done := a.patience("the reservation to be planned and booked")
-	r, err := call(c, client.NewKey())
+	var r api.Reservation
+	err = a.bookWithCodes(ctx, c, func(ctx context.Context) (_ []api.Reservation, err error) {
+		r, err = call(ctx, c, client.NewKey())
+		return []api.Reservation{r}, err
+	})
 	done()
 	if err != nil {
-		if ctx.Err() != nil {
+		if unknownEnd(ctx, err) {
 			a.note("whether %s was booked is not known; see: vcnctl list", name)
 		}
 		return err
@@ -208,16 +207,15 @@ func (a *app) book(ctx context.Context, f reserveFlags, name string, call func(*
 	if r.Unchecked != "" {
 		a.note("%s", r.Unchecked)
 	}
-	failed := a.makeCodes(ctx, r)
 	if !f.wait {
-		return cmp.Or(a.print(r, func() { a.showBooked(r) }), failed)
+		return a.print(r, func() { a.showBooked(r) })
 	}
 	a.note("%s", a.bookedLine(r))
 	if a.flags.output == outputTable { // people can use their codes meanwhile, and nothing shows them again
 		a.showCodes()
 		a.people = userList{}
 	}
-	return cmp.Or(a.waitReady(ctx, c, r, time.Duration(f.waitMax), began), failed)
+	return a.waitReady(ctx, c, r, time.Duration(f.waitMax), began)
 }
 
 // takeOffer books a held offer, or, for a dry run, shows it.
@@ -245,7 +243,7 @@ func (a *app) takeOffer(ctx context.Context, f reserveFlags, args []string, set 
 	if len(args) == 1 {
 		name = args[0]
 	}
-	return a.book(ctx, f, "the offer", func(c *client.Client, key string) (api.Reservation, error) {
+	return a.book(ctx, f, "the offer", func(ctx context.Context, c *client.Client, key string) (api.Reservation, error) {
 		r, err := c.TakeOffer(ctx, f.offer, name, key)
 		if err == nil {
 			a.sayShorter(o, r)
@@ -270,14 +268,18 @@ func (a *app) sayShorter(o api.Offer, r api.Reservation) {
 
 func (a *app) reserveSeries(ctx context.Context, f reserveFlags, spec api.Spec) error {
 	f.partial = f.partial || f.fitting
-	result, err := asking(ctx, a, "the series to be planned", func(c *client.Client) (api.SeriesResult, error) {
+	result, err := asking(ctx, a, "the series to be planned", func(c *client.Client) (result api.SeriesResult, err error) {
 		if f.dryRun {
 			return c.PlanSeries(ctx, spec, f.partial)
 		}
-		return c.ReserveSeries(ctx, spec, f.partial, client.NewKey())
+		err = a.bookWithCodes(ctx, c, func(ctx context.Context) (_ []api.Reservation, err error) {
+			result, err = c.ReserveSeries(ctx, spec, f.partial, client.NewKey())
+			return people.Made(result), err
+		})
+		return result, err
 	})
 	if err != nil {
-		if ctx.Err() != nil && !f.dryRun {
+		if unknownEnd(ctx, err) && !f.dryRun {
 			a.note("whether %s was booked is not known; see: vcnctl series list", spec.Name)
 		}
 		return err
@@ -298,8 +300,7 @@ func (a *app) reserveSeries(ctx context.Context, f reserveFlags, spec api.Spec) 
 			}
 		}
 	}
-	failed := a.seriesCodes(ctx, result)
-	if err := cmp.Or(a.print(result, show), failed); err != nil {
+	if err := a.print(result, show); err != nil {
 		return err
 	}
 	if len(result.Booked) == 0 && len(result.Missing) > 0 || f.dryRun && !f.partial && len(result.Missing) > 0 {

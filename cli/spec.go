@@ -2,6 +2,7 @@ package cli
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -36,6 +37,7 @@ type specFlags struct {
 	admin           bool
 	people, each    string // files
 	codes           bool
+	applied         bool // a cluster of this name may stand
 }
 
 // shapeFlags are those that a specification file replaces.
@@ -80,7 +82,7 @@ func shapeFlagSet(fl *pflag.FlagSet, n *api.NodeShape, prefix, of string, defaul
 }
 
 // specOf makes the specification of file or flags, complete and valid.
-func (a *app) specOf(f specFlags, args []string, set *pflag.FlagSet, command string) (api.Spec, error) {
+func (a *app) specOf(ctx context.Context, f specFlags, args []string, set *pflag.FlagSet, command string) (api.Spec, error) {
 	var spec api.Spec
 	var err error
 	if (f.people == "-" || f.each == "-") && f.file == "-" {
@@ -95,7 +97,7 @@ func (a *app) specOf(f specFlags, args []string, set *pflag.FlagSet, command str
 				return spec, usage(fmt.Sprintf("--%s and --file exclude each other", name), "Write it in the specification")
 			}
 		}
-		spec, err = a.readSpecFile(f.file)
+		spec, err = interruptible(ctx, func() (api.Spec, error) { return a.readSpecFile(f.file) })
 	} else {
 		if errs := zeroSizes(f, set); len(errs) > 0 {
 			return spec, usage("the reservation is not right", "Try: "+command+" --help", errs...)
@@ -105,21 +107,19 @@ func (a *app) specOf(f specFlags, args []string, set *pflag.FlagSet, command str
 	if err != nil {
 		return spec, err
 	}
-	if f.people != "" {
-		if spec.Users, err = a.addPeople(f, spec.Users); err != nil {
-			return spec, err
-		}
-	}
 	if len(args) == 1 {
 		spec.Name = args[0]
 	}
-	if f.each != "" {
-		if spec.Each, err = a.addEach(f, spec); err != nil {
-			return spec, err
-		}
-	}
 	if f.project != "" {
 		spec.Project = f.project
+	}
+	if f.each != "" {
+		err = a.addEach(ctx, f, &spec)
+	} else if f.people != "" {
+		err = a.addPeople(ctx, f, &spec)
+	}
+	if err != nil {
+		return spec, err
 	}
 	if err := f.slot.apply(a, &spec.Slot); err != nil {
 		return spec, err
@@ -140,6 +140,7 @@ func (a *app) specOf(f specFlags, args []string, set *pflag.FlagSet, command str
 		p.Next = "Nothing was changed. Correct it and try again."
 		return spec, p
 	}
+	a.people.spec = spec
 	if f.blueprint != "" {
 		a.tellBlueprint(f.blueprint, spec)
 	}

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -83,9 +82,9 @@ func (a *app) userAddCommand() *cobra.Command {
 and with the ssh keys that its owner logs in with.
 
 With --users it adds everybody on a list who has no account yet: run it again when
-the list has grown. The list is a table with a header (name, first name, last name,
-mail, login, key, in many languages) or has a person on each line. Keys stand in
-the list, or in .pub files beside it.
+the list has grown. The list is a table in .xlsx or CSV with a header (name, first name,
+last name, mail, login, key, in many languages) or has a person on each line. Keys stand
+in the list, or in .pub files beside it. Each row that gives nobody an account is named.
 
 With --codes, whoever has no key gets a code. It works once, and ends with the slot.
 The account comes to be when its owner sets a key: vcnctl key set CODE. If CLUSTER is a
@@ -118,10 +117,10 @@ vcnctl user add CLUSTER NAME --codes.`,
 			return usage("--codes is for one cluster, not for a series", "Make codes for its next date. Whoever uses one has the account on the later dates, too: vcnctl user add NAME-YYYYMMDD --codes")
 		case (f.codes || f.newCodes) && len(f.keys) > 0:
 			return usage("--codes and --key exclude each other", "Whoever has a key needs no code")
-		case f.codes || f.newCodes:
-			return a.addWithCodes(ctx, f, args)
-		case f.list != "":
-			return a.addList(ctx, f, args[0])
+		case f.list != "" && len(f.keys) > 0:
+			return usage("--users and --key exclude each other", "The list has the keys, or names files beside it")
+		case f.codes || f.newCodes || f.list != "":
+			return a.addList(ctx, f, args)
 		}
 		return a.changeUsers(ctx, f, args[0], func(had []api.User) (ch api.Change, err error) {
 			if slices.ContainsFunc(had, func(u api.User) bool { return u.Name == args[1] }) {
@@ -135,36 +134,100 @@ vcnctl user add CLUSTER NAME --codes.`,
 	return c
 }
 
-// addList adds the people of a list who have no account yet.
-func (a *app) addList(ctx context.Context, f userFlags, ref string) error {
-	if len(f.keys) > 0 {
-		return usage("--users and --key exclude each other", "The list has the keys, or names files beside it")
-	}
-	list, err := a.readKeyedList(f.list, people.AccountSizeMax, false)
+// addList adds the people of a list who have no account yet, or one account without a key. Those who
+// have no key get codes.
+func (a *app) addList(ctx context.Context, f userFlags, args []string) error {
+	var r api.Reservation
+	known, err := asking(ctx, a, "the accounts", func(c *client.Client) (_ people.Known, err error) {
+		if r, err = a.clusterOrNextDate(ctx, c, args[0], f.series); err != nil {
+			return people.Known{}, err
+		}
+		return people.OfCluster(ctx, c, r)
+	})
 	if err != nil {
 		return err
 	}
-	return a.changeUsers(ctx, f, ref, func(had []api.User) (ch api.Change, err error) {
-		if ch.Users, err = f.newcomers(list, had, ref); err != nil {
-			return ch, err
-		}
-		a.people = list
+	add, err := a.newcomers(ctx, f, args, r, known)
+	if err != nil {
+		return err
+	}
+	if f.list != "" {
 		a.tellPeople(f.dryRun)
-		if len(ch.Users) == 0 {
-			err = a.print(struct{}{}, func() { fmt.Fprintln(a.stdout, "Everybody on the list has an account. Nothing was changed.") })
-			return ch, cmp.Or[error](err, &exitError{ExitOK})
-		}
-		return ch, nil
-	})
+	}
+	if n := a.people.count(people.Waits); n > 0 {
+		a.note("codes that nobody has used yet: %d. To make others for these people, add --new-codes", n)
+	}
+	switch {
+	case len(add) > 0:
+		return a.changeUsers(ctx, f, args[0], func(had []api.User) (api.Change, error) {
+			if i := slices.IndexFunc(add, func(u api.User) bool { return userNamed(had, u.Name) >= 0 }); i >= 0 {
+				return api.Change{}, accountExists(args[0], add[i].Name) // since the list was read
+			}
+			return api.Change{Users: add}, nil
+		})
+	case !f.codes && !f.newCodes:
+		return a.print(struct{}{}, func() { fmt.Fprintln(a.stdout, "Everybody on the list has an account or a code. Nothing was changed.") })
+	case f.dryRun:
+		return a.print(struct{}{}, func() { fmt.Fprintln(a.stdout, "Nothing was changed.") })
+	}
+	return a.withClient(ctx, func(c *client.Client) error { return a.changeOnlyCodes(ctx, c, r, struct{}{}) })
 }
 
-// newcomers returns the accounts of people with keys who have none on a cluster yet.
-func (f *userFlags) newcomers(list userList, had []api.User, ref string) ([]api.User, error) {
-	add, err := list.join(had, `another name in a column "login", as the account %[1]s has other keys; or, if only the key is new: vcnctl user key `+ref+` %[1]s --key FILE`)
-	for i := range add {
-		add[i].Admin = f.admin
+// clusterOrNextDate returns a cluster, or the date of a series whose accounts count.
+func (a *app) clusterOrNextDate(ctx context.Context, c *client.Client, ref string, series bool) (api.Reservation, error) {
+	if !series {
+		r, _, err := c.Reservation(ctx, ref, 0, 0)
+		return r, err
 	}
-	return add, err
+	s, err := c.Series(ctx, ref)
+	if err != nil {
+		return api.Reservation{}, seriesGone(err)
+	}
+	if next := a.nextOf(s); next != nil {
+		return *next, nil
+	}
+	return api.Reservation{}, usage(s.Name+" has no date that has not begun", "Add the people to a date that runs: vcnctl user add NAME-YYYYMMDD --users FILE")
+}
+
+// newcomers reads the people who are to be added, and returns the accounts of those with keys.
+func (a *app) newcomers(ctx context.Context, f userFlags, args []string, r api.Reservation, known people.Known) (add []api.User, err error) {
+	var list userList
+	switch {
+	case over(r.State):
+		return nil, &api.Problem{Status: 409, Code: api.CodeConflict, Detail: fmt.Sprintf("%s is %s and gets no new accounts", r.Name, r.State), Next: "Only what has not ended can be changed."}
+	case f.list != "":
+		if list, err = a.readList(ctx, f.list, people.AccountSizeMax, known); err != nil {
+			return nil, err
+		}
+	case userNamed(r.Spec.Users, args[1]) >= 0:
+		return nil, accountExists(r.Name, args[1])
+	case api.AccountFault(args[1]) != "":
+		return nil, usage("the account is not right", "", api.FieldError{Field: "NAME", Value: args[1], Want: api.AccountFault(args[1])})
+	default:
+		list.people = []listed{{Person: args[1], Account: args[1], Keys: []string{}, Note: needsCode, place: people.Keyless}}
+	}
+	if err := list.check(f.codes || f.newCodes, func(account string) string { return wantOwnKey(args[0], account) }); err != nil {
+		return nil, err
+	}
+	codes := map[string]bool{}
+	for _, k := range known.Codes {
+		codes[k.Account] = true
+	}
+	for i := range list.people {
+		p := &list.people[i]
+		if p.admin = f.admin; p.place == people.Waits && f.newCodes {
+			p.place, p.Note = people.Keyless, needsCode
+		}
+		switch p.place {
+		case people.New:
+			add = append(add, p.user())
+			delete(codes, p.Account)
+		case people.Keyless:
+			codes[p.Account] = true
+		}
+	}
+	a.people = list
+	return add, list.fits(len(r.Spec.Users)+len(add), len(codes))
 }
 
 func (a *app) userKeyCommand() *cobra.Command {
@@ -185,7 +248,7 @@ func (a *app) userKeyCommand() *cobra.Command {
 				return ch, usage(args[0]+" has no account "+args[1], "See those there are: vcnctl user list "+args[0])
 			}
 			keys, err := a.givenKeys(f.keys)
-			ch.Users = []api.User{{Name: args[1], Keys: keys, Admin: had[i].Admin}}
+			ch.Users = []api.User{{Name: args[1], Keys: keys, Admin: had[i].Admin, Person: had[i].Person}}
 			return ch, err
 		})
 	})

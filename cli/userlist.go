@@ -3,10 +3,12 @@ package cli
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -17,10 +19,11 @@ import (
 	"github.com/spf13/pflag"
 
 	"vcn/api"
+	"vcn/api/client"
 	"vcn/api/people"
 )
 
-const usersFlagText = "list of people who get accounts: a table or lines, with names or logins and ssh keys; - for stdin"
+const usersFlagText = "list of people who get accounts: a table (.xlsx, CSV) or lines, with names or logins and ssh keys; - for stdin"
 
 // listed is a person of a list, with the account that the list's reader gave.
 type listed struct {
@@ -32,25 +35,39 @@ type listed struct {
 	Line    int      `json:"line"`
 	Note    string   `json:"note,omitempty"`
 	withOneTime
-	admin bool
+	admin    bool
+	identity api.Identity
+	place    people.Place
+}
+
+// user returns the account of a person who has keys.
+func (p listed) user() api.User {
+	return api.User{Name: p.Account, Keys: p.Keys, Admin: p.admin, Person: p.identity}
 }
 
 // userList is a list of people that a command was given.
 type userList struct {
-	file   string
-	people []listed
+	file    string
+	people  []listed
+	skipped []people.SkippedRow
+	notes   []string
+	spec    api.Spec // that is booked for them
+	left    []string // accounts whose codes end, because their people have left the list
+	shown   bool     // the codes were printed
 }
 
 func listFlag(fl *pflag.FlagSet, to *string) { fl.StringVar(to, "users", "", usersFlagText) }
 
-// readList reads a list of people.
-func (a *app) readList(file string, accountSize int) (userList, error) {
+// readList reads a list of people beside what is known of their cluster.
+func (a *app) readList(ctx context.Context, file string, accountSize int, known people.Known) (userList, error) {
 	out := userList{file: fileName(file)}
-	text, dir, err := a.readListFile(file)
-	if err != nil {
-		return out, err
-	}
-	list, err := people.Read(text, os.DirFS(dir), accountSize)
+	list, err := interruptible(ctx, func() (people.List, error) {
+		text, dir, err := a.readListFile(file)
+		if err != nil {
+			return people.List{}, err
+		}
+		return known.Read(ctx, text, os.DirFS(dir), accountSize)
+	})
 	var wrong people.Fault
 	if errors.As(err, &wrong) {
 		p := api.Invalid(out.file+": the list of people cannot be understood", wrong)
@@ -62,25 +79,38 @@ func (a *app) readList(file string, accountSize int) (userList, error) {
 	} else if err != nil {
 		return out, err
 	}
+	out.skipped, out.notes = list.Skipped, list.Notes
 	for _, n := range list.Notes {
-		a.note("%s: %s", out.file, n)
+		a.note("%s: %s", out.file, oneLine(n))
+	}
+	for _, s := range list.Skipped {
+		a.note("%s: %s", out.file, s)
 	}
 	for _, p := range list.People {
-		if p.Keys == nil {
-			p.Keys = []string{}
-		}
-		out.people = append(out.people, listed{Person: p.Label(), Mail: p.Mail, Account: p.Account, Keys: p.Keys, Line: p.Line})
+		out.people = append(out.people, listed{Person: p.Label(), Mail: p.Mail, Account: p.Account, Keys: append([]string{}, p.Keys...), Line: p.Line,
+			Note: placeNotes[p.Place], identity: p.Identity(), place: p.Place})
 	}
 	return out, nil
 }
 
-// readKeyedList reads a list of people who all have keys, unless those who have none get codes.
-func (a *app) readKeyedList(file string, accountSize int, codes bool) (userList, error) {
-	list, err := a.readList(file, accountSize)
-	if err == nil && !codes {
-		err = list.needKeys()
+// interruptible returns what read returns, or returns at once when the context ends. Reading a
+// terminal or a pipe cannot be interrupted: it ends with the process.
+func interruptible[T any](ctx context.Context, read func() (T, error)) (T, error) {
+	type result struct {
+		value T
+		err   error
 	}
-	return list, err
+	done := make(chan result, 1)
+	go func() {
+		value, err := read()
+		done <- result{value, err}
+	}()
+	select {
+	case r := <-done:
+		return r.value, r.err
+	case <-ctx.Done():
+		return *new(T), context.Cause(ctx)
+	}
 }
 
 // listFaultsMax bounds how many lines one answer names.
@@ -108,12 +138,12 @@ func (a *app) readListFile(file string) (text []byte, dir string, err error) {
 	return text, dir, nil
 }
 
-// needKeys names everybody who has no key.
+// needKeys names everybody who has neither a key nor an account nor a code.
 func (l userList) needKeys() error {
 	var who []string
 	account := ""
 	for _, p := range l.people {
-		if len(p.Keys) == 0 {
+		if p.place == people.Keyless {
 			who = append(who, fmt.Sprintf("line %d: %s", p.Line, oneLine(p.Person)))
 			account = p.Account
 		}
@@ -130,22 +160,121 @@ func (l userList) needKeys() error {
 		Next: "Nothing was changed. Each of them makes a key with: ssh-keygen -t ed25519\n" +
 			"and sends you the file that ends in .pub. Put its text into a column \"key\" of the list,\n" +
 			"or save it beside the list under the account's name, such as " + account + ".pub\n" +
-			"Or give them codes, with which they set their keys themselves: vcnctl reserve --codes, vcnctl user add --codes"}
+			"Or give them codes, with which they set their keys themselves: add --codes to vcnctl reserve, apply or user add"}
 }
 
-// addPeople returns a specification's users with those of a list.
-func (a *app) addPeople(f specFlags, users []api.User) ([]api.User, error) {
-	list, err := a.readKeyedList(f.people, people.AccountSizeMax, f.codes)
+// addPeople adds the people of a list to the users of a specification. With apply, those who have an
+// account on its cluster keep it as it is, unless the list has keys for it.
+func (a *app) addPeople(ctx context.Context, f specFlags, spec *api.Spec) error {
+	known := people.Known{}
+	var err error
+	if f.applied || len(spec.Volumes) > 0 {
+		known, err = asking(ctx, a, "the accounts", func(c *client.Client) (people.Known, error) { return knownFor(ctx, c, *spec, f.applied) })
+	}
 	if err != nil {
-		return nil, err
+		return err
 	}
-	want := `another name in a column "login": the specification has an account %s with other keys`
-	if f.file == "" {
-		want = `another name in a column "login": your own account is %s, too (--user gives you another one)`
+	known.Spec, known.Rekey = spec.Users, true
+	list, err := a.readList(ctx, f.people, people.AccountSizeMax, known)
+	if err != nil {
+		return err
 	}
-	add, err := list.join(users, want)
+	if err := list.check(f.codes, func(account string) string {
+		switch {
+		case userNamed(spec.Users, account) < 0:
+			return wantOwnKey(spec.Name, account)
+		case f.file == "":
+			return `another name in a column "login": your own account is ` + account + `, too (--user gives you another one)`
+		}
+		return `another name in a column "login": the specification has an account ` + account + ` with other keys`
+	}); err != nil {
+		return err
+	}
+	spec.Users = slices.Clone(spec.Users)
+	codes := map[string]bool{}
+	for _, k := range known.Codes {
+		codes[k.Account] = true
+	}
+	for _, p := range list.people {
+		switch u := p.user(); {
+		case p.place == people.New:
+			spec.Users = append(spec.Users, u)
+		case p.place == people.Has && userNamed(known.Spec, p.Account) < 0:
+			had := known.Users[userNamed(known.Users, p.Account)]
+			if u.Person = had.Person; len(u.Keys) == 0 {
+				u.Keys = had.Keys
+			}
+			spec.Users = append(spec.Users, u)
+		}
+		delete(codes, p.Account)
+	}
+	for _, u := range known.Spec {
+		delete(codes, u.Name)
+	}
+	list.left = slices.Sorted(maps.Keys(codes))
 	a.people = list
-	return append(slices.Clip(users), add...), err
+	return list.fits(len(spec.Users), list.count(people.Keyless)+list.count(people.Waits))
+}
+
+// knownFor asks what is known of the cluster of a specification. With applied it may stand already.
+func knownFor(ctx context.Context, c *client.Client, spec api.Spec, applied bool) (people.Known, error) {
+	if applied {
+		r, ok, err := standing(ctx, c, spec)
+		if err != nil {
+			return people.Known{}, err
+		}
+		if ok && (r.State != api.StateEnding || r.ParkedUntil != nil) {
+			return people.OfCluster(ctx, c, r)
+		}
+	}
+	return people.OfSpec(ctx, c, spec, false)
+}
+
+// keepListed returns the users of a specification that is applied without a list, with the accounts
+// that lists have made. To leave the list out by mistake must not end a class's sessions and jobs.
+func (a *app) keepListed(r api.Reservation, users []api.User) []api.User {
+	if len(a.people.people) > 0 {
+		return users
+	}
+	var kept []string
+	for _, u := range r.Spec.Users {
+		if u.Person != (api.Identity{}) && userNamed(users, u.Name) < 0 {
+			users, kept = append(slices.Clip(users), u), append(kept, u.Name)
+		}
+	}
+	if len(kept) > 0 {
+		a.note("the accounts from a list of people stay: %s. To change them, add --users FILE, or use vcnctl user remove", someOf(kept))
+	}
+	return users
+}
+
+func userNamed(users []api.User, name string) int {
+	return slices.IndexFunc(users, func(u api.User) bool { return u.Name == name })
+}
+
+func wantOwnKey(cluster, account string) string {
+	return fmt.Sprintf(`another name in a column "login", as the account %[2]s has other keys; or, if only the key is new: vcnctl user key %[1]s %[2]s --key FILE`, cluster, account)
+}
+
+// count counts the people of a place.
+func (l userList) count(place people.Place) int {
+	n := 0
+	for _, p := range l.people {
+		if p.place == place {
+			n++
+		}
+	}
+	return n
+}
+
+// fits refuses a list with which a cluster would have too many accounts and codes.
+func (l userList) fits(accounts, codes int) error {
+	var f api.FieldError
+	if errors.As(people.Room(accounts, codes), &f) {
+		f.Field = cmp.Or(l.file, "NAME")
+		return usage("there are too many people for one cluster", "Nothing was changed.", f)
+	}
+	return nil
 }
 
 // ownAccount returns the account of whoever reserves. With a list of people it may be missing.
@@ -158,32 +287,24 @@ func (a *app) ownAccount(f specFlags) ([]api.User, error) {
 	return []api.User{{Name: cmp.Or(f.user, a.account()), Keys: keys, Admin: f.admin}}, err
 }
 
-// join returns the accounts that people of a list need beside those there are. Somebody whose
-// key an account has already keeps that account. want says what to do where somebody else has
-// the account %s.
-func (l userList) join(users []api.User, want string) ([]api.User, error) {
-	var add []api.User
+// check refuses people whose account has other keys and, unless they get codes, those without a key.
+// want says what to do about such an account.
+func (l userList) check(codes bool, want func(account string) string) error {
 	var wrong []api.FieldError
-	for i := range l.people {
-		p := &l.people[i]
-		var place people.Place
-		switch place, p.Account = people.PlaceAmong(users, p.Account, p.Keys); place {
-		case people.Has:
-			p.Note = hasAccount
-		case people.Keyless: // of a list with which codes are made
-			p.Note = needsCode
-		case people.Taken:
-			wrong = append(wrong, api.FieldError{Field: fmt.Sprintf("line %d", p.Line), Value: p.Person, Want: fmt.Sprintf(want, p.Account)})
-		default:
-			add = append(add, api.User{Name: p.Account, Keys: p.Keys})
+	for _, p := range l.people {
+		if p.place == people.Taken {
+			wrong = append(wrong, api.FieldError{Field: fmt.Sprintf("line %d", p.Line), Value: p.Person, Want: want(p.Account)})
 		}
 	}
 	if len(wrong) > 0 {
 		p := api.Invalid(l.file+": accounts are taken", wrong)
 		p.Next = "Nothing was changed."
-		return nil, p
+		return p
 	}
-	return add, nil
+	if codes {
+		return nil
+	}
+	return l.needKeys()
 }
 
 // tellPeople shows who gets which account, before anything is done. It is a part of the answer
@@ -208,21 +329,29 @@ func (a *app) tellPeople(answer bool) {
 		}
 	}
 	fmt.Fprint(w, renderTable(header, rows)+"\n")
+	if len(a.people.left) > 0 {
+		fmt.Fprintf(w, "These codes end, as their people are not on the list: %s\n\n", strings.Join(a.people.left, ", "))
+	}
 }
 
 // withPeople is an answer that also says who of a list has which account.
 type withPeople struct {
 	answer any
-	people []listed
+	list   userList
 }
 
-// MarshalJSON adds the field people to the answer's own.
+// MarshalJSON adds the fields people, skipped, notes and endedCodes to the answer's own.
 func (w withPeople) MarshalJSON() ([]byte, error) {
 	answer, err := json.Marshal(w.answer)
 	if err != nil {
 		return nil, err
 	}
-	list, err := json.Marshal(w.people)
+	list, err := json.Marshal(struct {
+		People  []listed            `json:"people"`
+		Skipped []people.SkippedRow `json:"skipped,omitempty"`
+		Notes   []string            `json:"notes,omitempty"`
+		Ended   []string            `json:"endedCodes,omitempty"`
+	}{w.list.people, w.list.skipped, w.list.notes, w.list.left})
 	if err != nil || !bytes.HasSuffix(answer, []byte("}")) {
 		return answer, err
 	}
@@ -230,7 +359,7 @@ func (w withPeople) MarshalJSON() ([]byte, error) {
 	if string(answer) == "{}" {
 		comma = ""
 	}
-	return fmt.Appendf(nil, "%s%s\"people\":%s}", answer[:len(answer)-1], comma, list), nil
+	return fmt.Appendf(nil, "%s%s%s", answer[:len(answer)-1], comma, list[1:]), nil
 }
 
 var fieldOfUser = regexp.MustCompile(`^(users|each)\[(\d+)\]`)

@@ -175,6 +175,16 @@ type call struct {
 // do runs a call until a host answers for good. It returns the answer's
 // headers.
 func (c *Client) do(ctx context.Context, k call) (http.Header, error) {
+	header, err := c.send(ctx, k)
+	if body, ok := forOlderHosts(k.body, err); ok {
+		k.body = body
+		return c.send(ctx, k)
+	}
+	return header, err
+}
+
+// send sends one body to the hosts in turn.
+func (c *Client) send(ctx context.Context, k call) (http.Header, error) {
 	var body []byte
 	if raw, ok := k.body.([]byte); ok {
 		body = raw

@@ -2,9 +2,6 @@ package people
 
 import (
 	"cmp"
-	"crypto/sha256"
-	"encoding/binary"
-	"fmt"
 	"slices"
 	"strings"
 	"unicode"
@@ -50,70 +47,22 @@ func localPart(mail string) string {
 	return local
 }
 
-// nameAccounts gives each person an account: the login, or else the name, or else the first part
-// of the address. People who would have the same one are told apart by their addresses, or else
-// by a number that is made from what is theirs alone. So an account does not depend on the
-// order of the list, and nobody gets the account of a namesake when somebody joins or leaves.
+// ownAccount returns the account that a row gives by itself: the login, or else the name, or else the
+// first part of the address.
+func (p Person) ownAccount(size int) string {
+	return fit(cmp.Or(accountOf(p.Login), accountOf(p.Name), accountOf(localPart(p.Mail))), size)
+}
+
+// nameAccounts gives each person the own account.
 func (r *reader) nameAccounts(size int) {
-	alike := map[string][]*Person{}
-	var order []string
+	told := false
 	for i := range r.people {
 		p := &r.people[i]
-		p.Account = fit(cmp.Or(accountOf(p.Login), accountOf(p.Name), accountOf(localPart(p.Mail))), size)
-		if alike[p.Account] == nil {
-			order = append(order, p.Account)
-		}
-		alike[p.Account] = append(alike[p.Account], p)
-	}
-	slices.Sort(order)
-	taken := map[string]bool{}
-	for _, account := range order {
-		taken[account] = true
-	}
-	for _, account := range order {
-		if same := alike[account]; len(same) > 1 {
-			r.tellApart(account, same, taken, size)
-		}
-	}
-}
-
-// tellApart gives namesakes different accounts.
-func (r *reader) tellApart(account string, same []*Person, taken map[string]bool, size int) {
-	byMail := map[string]int{}
-	for _, p := range same {
-		byMail[fit(accountOf(localPart(p.Mail)), size)]++
-	}
-	same = slices.Clone(same)
-	slices.SortStableFunc(same, func(p, q *Person) int { return cmp.Compare(p.identity(), q.identity()) })
-	for _, p := range same {
-		mail := fit(accountOf(localPart(p.Mail)), size)
-		if mail != "" && byMail[mail] == 1 && (mail == account || !taken[mail]) {
-			p.Account = mail
-		} else {
-			p.Account = numbered(account, p.identity(), taken, size)
-		}
-		taken[p.Account] = true
-		r.note("%s (line %d) has a namesake, and gets the account %s", p.Label(), p.Line, p.Account)
-	}
-}
-
-// identity is what only this person has.
-func (p *Person) identity() string {
-	who := strings.ToLower(cmp.Or(p.Login, p.Mail))
-	if who == "" && len(p.Keys) > 0 {
-		who = slices.MinFunc(p.Keys, func(a, b string) int { return cmp.Compare(api.KeyBlob(a), api.KeyBlob(b)) })
-		who = api.KeyBlob(who)
-	}
-	return who
-}
-
-// numbered returns an account with a number that is made from a text, and that is free.
-func numbered(account, identity string, taken map[string]bool, size int) string {
-	sum := sha256.Sum256([]byte(identity))
-	for n := binary.BigEndian.Uint32(sum[:]); ; n++ {
-		tail := fmt.Sprintf("-%03d", n%1000)
-		if out := strings.TrimRight(fit(account, size-len(tail)), "-_") + tail; !taken[out] {
-			return out
+		p.Account = p.ownAccount(size)
+		if !told && p.Login == "" && strings.ContainsFunc(p.Name, func(r rune) bool { return unicode.Is(unicode.Han, r) }) {
+			told = true
+			r.note(`Chinese characters are read as Mandarin, also in Japanese and Korean names: %s (line %d) becomes %s. A column "login" gives other accounts`,
+				p.Name, p.Line, p.Account)
 		}
 	}
 }

@@ -2,6 +2,7 @@ package people
 
 import (
 	"bytes"
+	"context"
 	"fmt"
 	"strings"
 	"unicode"
@@ -14,13 +15,15 @@ import (
 	"vcn/internal/plaintext"
 )
 
-const wantUTF8 = "the list as UTF-8; in a spreadsheet: save as \"CSV UTF-8\""
+const (
+	wantUTF8 = `the list as UTF-8; in a spreadsheet: save as "CSV UTF-8"`
+	wantText = `text or a workbook; in a spreadsheet: save as .xlsx or "CSV UTF-8"`
+)
 
 // programFiles are the first bytes of files that look like lists only to the programs that
 // write them.
 var programFiles = []struct{ begins, is string }{
-	{"PK\x03\x04", "a spreadsheet"},
-	{"\xd0\xcf\x11", "a spreadsheet of an old program"},
+	{"\xd0\xcf\x11", "a spreadsheet of an old program, or one with a password"},
 	{"%PDF", "a PDF"},
 	{"{\\rtf", "a text document"},
 	{"<!doctype", "a web page"},
@@ -29,9 +32,17 @@ var programFiles = []struct{ begins, is string }{
 	{"<?xml", "XML"},
 }
 
-// Text returns the text of a file in any of the encodings that [Read] takes, and a note if it had to
-// be guessed.
-func Text(b []byte) (text, note string, err error) { return decode(b) }
+// Text is [TextContext] without an end.
+func Text(b []byte) (text, note string, err error) { return TextContext(context.Background(), b) }
+
+// TextContext returns the text of a file in any of the forms that [Read] takes. The note says what
+// had to be guessed, or was left out.
+func TextContext(ctx context.Context, b []byte) (text, note string, err error) {
+	if bytes.HasPrefix(b, []byte("PK\x03\x04")) {
+		return workbookText(ctx, b)
+	}
+	return decode(b)
+}
 
 // decode returns the text of a file. A text that is not UTF-8 is read as Windows-1252, in which
 // spreadsheets save CSV in western Europe and America. The note then says so, with an example. A
@@ -40,7 +51,7 @@ func decode(b []byte) (text, note string, err error) {
 	head := strings.ToLower(strings.TrimLeft(string(b[:min(len(b), 100)]), "\ufeff \r\n"))
 	for _, p := range programFiles {
 		if strings.HasPrefix(head, strings.ToLower(p.begins)) {
-			return "", "", api.FieldError{Field: "list", Value: p.is, Want: "text; in a spreadsheet: save as \"CSV UTF-8\""}
+			return "", "", api.FieldError{Field: "list", Value: p.is, Want: wantText}
 		}
 	}
 	b = plaintext.Decode(b)
@@ -80,29 +91,51 @@ func repair(line string) string {
 	return once
 }
 
-// oddWord returns a word that no name has in Windows-1252: one with signs among its letters, as
-// the accents of other code pages look, or one with more accents than plain letters.
+// oddWord returns a word that no list has in Windows-1252: one with signs among its letters, as
+// the accents of other code pages look, or one of nearly nothing but accents.
 func oddWord(line string) string {
 	for _, word := range words(line) {
 		plain, foreign := 0, 0
-		rs := []rune(word)
+		rs := []rune(" " + word + " ")
 		for i, r := range rs {
 			switch {
-			case r <= unicode.MaxASCII:
+			case r <= unicode.MaxASCII && unicode.IsLetter(r):
 				plain++
-			case r == '’' && (i+1 == len(rs) || unicode.IsUpper(rs[i+1]) || rs[i+1] == 's'): // O’Brien
-			case r == '–' || r == '“' || r == '”' || r == '„' || r == '€' && len(rs) == 1:
-			case r > 0xff || !unicode.IsLetter(r): // bytes 0x80 to 0xbf: accents of Macintosh, DOS and eastern Europe
-				return word
-			default:
+			case r <= unicode.MaxASCII:
+			case r <= 0xff && unicode.IsLetter(r):
 				foreign++
+			case !inPlace(rs, i): // bytes 0x80 to 0xbf: accents of Macintosh, DOS and eastern Europe
+				return word
 			}
 		}
-		if foreign > 1 && foreign > plain {
+		if foreign > 2*plain+1 {
 			return word
 		}
 	}
 	return ""
+}
+
+// inPlace is true of a sign or a rare letter of Windows-1252 where western texts have it. The word
+// has a space at each end.
+func inPlace(word []rune, i int) bool {
+	r, before, after := word[i], word[i-1], word[i+1]
+	first, last := !unicode.IsLetter(before), !unicode.IsLetter(after)
+	vowel := func(r rune) bool { return strings.ContainsRune("aeiouyáéíóúý", unicode.ToLower(r)) }
+	switch r {
+	case '’', '´': // O’Brien, Anna’s, d’utilisateur
+		return last || unicode.IsUpper(after) || after == 's' || i == 2 && strings.ContainsRune("dDlLO", before)
+	case 'Š', 'Ž', 'Œ':
+		return first && !last || unicode.IsUpper(before) && !unicode.IsLower(after)
+	case 'š', 'ž':
+		return vowel(before) || vowel(after)
+	case 'œ':
+		return after == 'u' || after == 'i'
+	case '°':
+		return first || i == 2 && (before == 'N' || before == 'n')
+	case '“', '„', '‘', '«', '»', '¿', '¡', '”', '…':
+		return first || last
+	}
+	return r == '–' || r == '—' || first && last && strings.ContainsRune("€£¥§©®±²³·•½¼¾×÷‰™", r)
 }
 
 // foreignWord returns the first word that is not plain ASCII.

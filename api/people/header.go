@@ -1,6 +1,9 @@
 package people
 
 import (
+	"cmp"
+	"regexp"
+	"slices"
 	"strings"
 	"unicode"
 
@@ -19,10 +22,13 @@ const (
 	mail
 	login
 	key
+	number     // such as a student number
+	identifier // a name, an address or a login, as the roster of GitHub Classroom has it
+	handle     // a login elsewhere; it names a person whom nothing else names
 )
 
 // headers are the titles that columns have in the languages of those who were asked, folded by
-// [fold].
+// [fold]. Accounts that exist were made by them (see [former]), so new titles go into moreHeaders.
 var headers = map[role]string{
 	given: `first name|firstname|given name|givenname|forename|christian name|vorname|rufname|prenom|nombre de pila|nome proprio|primeiro nome
 		|voornaam|fornavn|fornamn|etunimi|imie|jmeno|krstne meno|keresztnev|utonev|prenume|ming|eesnimi|vards|vardas`,
@@ -50,16 +56,61 @@ var headers = map[role]string{
 		|sleutel|ssh sleutel|publieke sleutel|nokkel|ssh nokkel|nogle|ssh nogle|nyckel|ssh nyckel|avain|ssh avain|klucz|klucz ssh|klucz publiczny|klic|ssh klic|verejny klic|kulcs|cheie|anahtar|kliuch`,
 }
 
-// roleOfTitle is headers by title.
-var roleOfTitle = func() map[string]role {
+// moreHeaders are the titles of learning platforms, and of further languages.
+var moreHeaders = map[role]string{
+	given:  `given names|first names|forenames|first|vornamen|prenoms|nombres|الاسم الأول|שם פרטי`,
+	family: `last|last names|surnames|성|اسم العائلة|الاسم الأخير|שם משפחה`,
+	either: `이름|名前|الاسم|שם`,
+	whole:  `sortable name|first and family name|name and surname|learner|attendee|trainee|성명|お名前|الاسم الكامل|ho va ten|ho ten|nama|nama lengkap|שם מלא`,
+	mail:   `e mail 1 value|email id|mail id|e mails|emails|addresses|correo institucional|이메일|メール|メールアドレス|电子邮件|电子邮箱|البريد الإلكتروني|электронная почта|адрес электронной почты`,
+	login: `sis login id|sis login|login id|loginid|sis anmelde id|sis anmeldename|id de inicio de sesion de sis|netid|net id|network id|usernames|user names|logins
+		|unix login|linux login|linux username|cluster login|cluster username|cluster account|아이디|ユーザー名|ユーザ名|用户名|логин|имя пользователя|اسم المستخدم`,
+	number: `student id|studentid|student number|student no|student nr|sid|sis user id|sis id|student sis id|id number|idnumber|orgdefinedid|org defined id|registration number
+		|matriculation number|matric number|matric no|employee id|employee number|matrikelnummer|matrikelnr|matrikel nr|matr nr|id nummer|numero etudiant|numero d etudiant|n etudiant|ndeg etudiant
+		|numero d identification|numero de id|matricule|matricola|matricula|studentnummer|学籍番号|学号|학번`,
+	identifier: `identifier|roster identifier`,
+	handle:     `github username|github user name|github login|github handle|github|gitlab username`,
+}
+
+// Ranks order the columns of one role. The best one that has a value counts.
+const (
+	rankChosen = iota // the column that messages ask for
+	rankUsual
+	rankMore
+	rankVague // it often holds something else
+)
+
+var (
+	chosenLogins = wordSet(`login|login name|loginname|unix name|unix account`)
+	vagueLogins  = wordSet(`user|userid|user id|uid|account|account name|accountname|nickname|konto|compte|cuenta|conta`)
+	// readings are titles in other scripts that are names of people in Latin letters.
+	readings = wordSet(`ming|xing|xing ming|shi ming|you xiang`)
+	// asking are the words that a form puts around a title.
+	asking = wordSet(`your|what|whats|is|are|s|please|enter|paste|type|provide|the|here|student|students|participant|user|recipient|respondent|preferred|legal|official|primary|chosen|desired
+		|ihr|ihre|dein|deine|wie|lautet|votre|ton|ta|quel|quelle|est|su|tu|cual|es|il|tuo|seu|uw|je`)
+	// places are words before an address or a login. Before "name" they ask for something else.
+	places = wordSet(`university|uni|school|college|campus|institutional|institution|work|personal|contact|hochschul|universitaire|institucional`)
+)
+
+func wordSet(words string) map[string]bool {
+	set := map[string]bool{}
+	for word := range strings.SplitSeq(words, "|") {
+		set[fold(word)] = true
+	}
+	return set
+}
+
+func byTitle(all map[role]string) map[string]role {
 	m := map[string]role{}
-	for r, titles := range headers {
-		for title := range strings.SplitSeq(titles, "|") {
-			m[strings.TrimSpace(title)] = r
+	for r, titles := range all {
+		for title := range wordSet(titles) {
+			m[title] = r
 		}
 	}
 	return m
-}()
+}
+
+var roleOfTitle, roleOfMoreTitle = byTitle(headers), byTitle(moreHeaders)
 
 // fold makes titles and names comparable: small letters and digits of ASCII, with single spaces.
 func fold(s string) string {
@@ -67,25 +118,84 @@ func fold(s string) string {
 	return strings.Join(strings.FieldsFunc(s, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) }), " ")
 }
 
-// titled returns the role that a column's title gives it. A number at its end ("key 2") and
-// what stands in brackets after it do not count.
-func titled(title string) role {
-	title, _, _ = strings.Cut(title, "(")
-	folded := fold(title)
-	if r, ok := roleOfTitle[folded]; ok {
-		return r
-	}
-	return roleOfTitle[strings.TrimRight(folded, " 0123456789")]
+// titleBytesMax bounds what is looked at of a title.
+const titleBytesMax = 200
+
+// lookUp returns the role of a folded title. A number at its end ("key 2") does not count.
+func lookUp(roles map[string]role, folded string) role {
+	return cmp.Or(roles[folded], roles[strings.TrimRight(folded, " 0123456789")])
 }
 
-// columns are the roles of a table's columns.
-type columns []role
+// column is what a title says of its column.
+type column struct {
+	role role
+	rank int
+}
 
-// titles returns the roles that a row gives if it is a header, and how many it names.
+var (
+	hump      = regexp.MustCompile(`([a-z])([A-Z])`)
+	asksOfKey = regexp.MustCompile(`\b(?:ssh|public) ?keys?\b|\bssh schlussel\b|\bcle (?:ssh|publique)\b|\bclave (?:ssh|publica)\b`)
+)
+
+// titled reads a column's title. What stands in brackets after it does not count.
+func titled(title string) column {
+	if i := strings.IndexAny(title, "([\n"); i >= 0 {
+		title = title[:i]
+	}
+	if len(title) > titleBytesMax || strings.Contains(title, "@") {
+		return column{}
+	}
+	folded := fold(title)
+	if readings[folded] && unidecode.Unidecode(title) == title {
+		return column{}
+	}
+	if c := knownTitle(folded); c.role != unused || strings.ContainsAny(title, ";,|\t") {
+		return c
+	}
+	if asksOfKey.MatchString(folded) && !strings.Contains(folded, "fingerprint") {
+		return column{key, rankMore}
+	}
+	words := strings.Fields(fold(hump.ReplaceAllString(title, "$1 $2")))
+	c := knownTitle(strings.Join(words, " "))
+	if words = slices.DeleteFunc(words, func(w string) bool { return asking[w] }); c.role == unused {
+		c = knownTitle(strings.Join(words, " "))
+	}
+	if c.role == unused {
+		c = knownTitle(strings.Join(slices.DeleteFunc(slices.Clone(words), func(w string) bool { return places[w] }), " "))
+		if c.role != mail && c.role != login {
+			return column{}
+		}
+	}
+	if readings[strings.Join(words, " ")] {
+		return column{}
+	}
+	return column{c.role, max(c.rank, rankMore)}
+}
+
+// knownTitle returns the column of a folded title that is in one of the tables.
+func knownTitle(folded string) column {
+	r := lookUp(roleOfTitle, folded)
+	switch {
+	case r == unused:
+		return column{lookUp(roleOfMoreTitle, folded), rankMore}
+	case chosenLogins[folded]:
+		return column{r, rankChosen}
+	case vagueLogins[folded]:
+		return column{r, rankVague}
+	}
+	return column{r, rankUsual}
+}
+
+// columns are those of a table.
+type columns []column
+
+// titles returns the columns that a row gives if it is a header, and how many it names. A title with a
+// number does not count, except of keys: the accounts of a workshop are user1 and student01.
 func titles(row []string) (columns, int) {
 	c, known := make(columns, len(row)), 0
 	for i, cell := range row {
-		if c[i] = titled(cell); c[i] != unused {
+		c[i] = titled(cell)
+		if numbered := strings.TrimRight(cell, "0123456789") != cell; c[i].role == key || c[i].role != unused && !numbered {
 			known++
 		}
 	}
@@ -93,32 +203,47 @@ func titles(row []string) (columns, int) {
 }
 
 // settled decides what a column "name" holds: "nom" is a family name beside "prénom", "nombre" a
-// given one beside "apellidos", and either is the whole name where it stands alone.
+// given one beside "apellidos", and either is the whole name where it stands alone or beside both.
+// An "identifier" is the roster's only beside a login of GitHub, or alone: other exports count
+// their rows under this title.
 func (c columns) settled() columns {
+	first, last, name := c.best(given), c.best(family), c.best(either)
 	as := whole
-	if c.has(given) {
+	if first <= name && last > name {
 		as = family
-	} else if c.has(family) {
+	} else if last <= name && first > name {
 		as = given
 	}
-	for i, r := range c {
-		if r == either {
-			c[i] = as
+	roster := c.has(handle) || !c.names()
+	for i := range c {
+		if c[i].role == either {
+			c[i].role = as
+		} else if c[i].role == identifier && !roster {
+			c[i].role = unused
 		}
 	}
 	return c
 }
 
-func (c columns) has(r role) bool {
+// best returns the best rank among the columns of a role. Without one it is worse than any rank.
+func (c columns) best(r role) int {
+	best := rankVague + 1
 	for _, x := range c {
-		if x == r {
-			return true
+		if x.role == r {
+			best = min(best, x.rank)
 		}
 	}
-	return false
+	return best
 }
 
-// names is true of columns that say who somebody is.
+func (c columns) has(r role) bool { return c.best(r) <= rankVague }
+
+// names is true of columns with a name, an address or a login.
 func (c columns) names() bool {
-	return c.has(given) || c.has(family) || c.has(whole) || c.has(mail) || c.has(login)
+	return slices.ContainsFunc(c, func(x column) bool { return x.role != unused && x.role < key })
+}
+
+// identify is true of columns that say who somebody is.
+func (c columns) identify() bool {
+	return slices.ContainsFunc(c, func(x column) bool { return x.role != unused && x.role != key })
 }

@@ -2,6 +2,7 @@ package people
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"path"
@@ -18,21 +19,55 @@ const ssh2Begin, ssh2End = "---- BEGIN SSH2 PUBLIC KEY ----", "---- END SSH2 PUB
 
 var (
 	keyStart = regexp.MustCompile(`\b(?:ssh-[a-z0-9]+|ecdsa-sha2-nistp[0-9]+|sk-[a-z0-9-]+@openssh\.com)(?:-cert-v01@openssh\.com)? +AAAA`)
-	// keyBorder is what people put between two keys in a cell.
-	keyBorder = regexp.MustCompile(`\s*[,;|]\s*(` + keyStart.String()[2:] + `)`)
+	// bareKey is a key without its type.
+	bareKey   = regexp.MustCompile(`AAAA[BCEGI][0-9A-Za-z+/]{20}`)
+	keyOption = regexp.MustCompile(`(?:^|[,;|])(?:restrict|no-[a-zA-Z0-9-]+|cert-authority|verify-required)(?:,|$)`)
 	pubFile   = regexp.MustCompile(`(?i)[^\s;,|"'<>]+\.pub\b`)
 	pathEnd   = regexp.MustCompile(`\s*[,;|\n]\s*`)
 )
 
 // isKeyText is true of a text that holds a key itself.
 func isKeyText(text string) bool {
-	return keyStart.MatchString(text) || strings.Contains(text, ssh2Begin) || api.IsPrivateKey(text)
+	return strings.Contains(text, "AAAA") && keyStart.MatchString(text) || strings.Contains(text, ssh2Begin) || api.IsPrivateKey(text)
+}
+
+// isKeyLike is true of a text that holds a key, or a part of one.
+func isKeyLike(text string) bool {
+	return isKeyText(text) || strings.Contains(text, "AAAA") && bareKey.MatchString(text)
+}
+
+// isKeyCell is true of a cell with a key, or with the name of a key's file.
+func isKeyCell(text string) bool {
+	return isKeyLike(text) || strings.HasSuffix(strings.ToLower(text), ".pub") && !strings.Contains(text, "@") && pubFile.FindString(text) == text
+}
+
+// keyLines puts each key of a text on a line of its own. A second key on a line would be the comment
+// of the first. ok is false if such a key has options, which would be lost.
+func keyLines(text string) (lines string, ok bool) {
+	var b strings.Builder
+	for line := range strings.Lines(text) {
+		from := 0
+		for i, at := range keyStart.FindAllStringIndex(line, -1) {
+			if i == 0 {
+				continue
+			}
+			before := strings.TrimRight(line[from:at[0]], " \t,;|")
+			if last := before[strings.LastIndexByte(before, ' ')+1:]; strings.HasSuffix(last, `"`) || keyOption.MatchString(last) {
+				return "", false
+			}
+			b.WriteString(before + "\n")
+			from = at[0]
+		}
+		b.WriteString(line[from:])
+	}
+	return b.String(), true
 }
 
 // nothing is what people write where there is nothing.
 var nothing = map[string]bool{"": true, "n a": true, "na": true, "none": true, "no": true, "missing": true, "todo": true, "tbd": true,
 	"fehlt": true, "fehlt noch": true, "kein": true, "keiner": true, "keine": true, "nein": true, "aucun": true, "aucune": true, "non": true,
-	"ninguno": true, "ninguna": true, "nessuno": true, "nessuna": true}
+	"ninguno": true, "ninguna": true, "nessuno": true, "nessuna": true,
+	"anonymous": true, "anonym": true, "anonyme": true, "anonimo": true, "anoniem": true}
 
 // readKeys returns the keys of a cell: keys themselves, or names of files that hold them.
 func (r *reader) readKeys(line int, text string) []string {
@@ -40,11 +75,16 @@ func (r *reader) readKeys(line int, text string) []string {
 		return nil
 	}
 	if isKeyText(text) {
-		return r.parseKeys(line, "", keyBorder.ReplaceAllString(text, "\n$1"))
+		lines, ok := keyLines(text)
+		if !ok {
+			r.bad(line, "", "a key with options on a line of its own")
+			return nil
+		}
+		return r.parseKeys(line, "", lines)
 	}
 	var keys []string
 	for _, name := range pathEnd.Split(strings.TrimSpace(text), -1) {
-		if name = strings.Trim(strings.TrimSpace(name), `"'`); name != "" {
+		if name = strings.Trim(strings.TrimSpace(name), `"'`); name != "" && !r.stopped() {
 			keys = append(keys, r.readKeyFile(line, name)...)
 		}
 	}
@@ -62,6 +102,9 @@ func (r *reader) parseKeys(line int, name, text string) []string {
 		r.bad(line, name, faults[0].Want)
 	case len(keys) == 0:
 		r.bad(line, name, "a file with an ssh public key")
+	case len(keys) > api.KeysMax:
+		r.bad(line, name, fmt.Sprintf("at most %d keys", api.KeysMax))
+		return nil
 	case len(faults) > 0:
 		r.note("%s of %s is left out, as sshd would not use it: want %s", faults[0].Field, name, faults[0].Want)
 	}
@@ -103,19 +146,31 @@ func (r *reader) readFile(name string) (string, error) {
 }
 
 // findKeys looks for keys of people whom the list gives none, in files named after their
-// accounts.
+// accounts. A file does not count for an account that two rows would get.
 func (r *reader) findKeys() {
+	rows := map[string]int{}
+	for _, p := range r.people {
+		rows[p.Account]++
+	}
 	for i := range r.people {
 		p := &r.people[i]
-		if len(p.Keys) > 0 {
-			continue
+		if rows[p.Account] == 1 {
+			r.findKeysIn(p, p.Account+".pub")
 		}
-		name := p.Account + ".pub"
-		if text, err := r.readFile(name); err == nil {
-			p.Keys = r.parseKeys(p.Line, name, text)
-		} else if !errors.Is(err, fs.ErrNotExist) {
-			r.bad(p.Line, name, "a file that can be read ("+cause(err)+")")
+		if f := p.former; f.account != "" && !f.byOrder && (f.account != p.Account || rows[p.Account] > 1) {
+			r.findKeysIn(p, f.account+".pub")
 		}
+	}
+}
+
+func (r *reader) findKeysIn(p *Person, name string) {
+	if len(p.Keys) > 0 || r.stopped() {
+		return
+	}
+	if text, err := r.readFile(name); err == nil {
+		p.Keys = r.parseKeys(p.Line, name, text)
+	} else if !errors.Is(err, fs.ErrNotExist) {
+		r.bad(p.Line, name, "a file that can be read ("+cause(err)+")")
 	}
 }
 

@@ -2,80 +2,119 @@ package people
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 )
 
+// addressPattern is an address. An apostrophe may stand inside its first part.
+const addressPattern = `[^\s<>()\[\]"',;:|@][^\s<>()\[\]",;:|@]*@[^\s<>()\[\]"',;:|@]+`
+
 var (
-	address = regexp.MustCompile(`^[^\s<>()"',;:|@]+@[^\s<>()"',;:|@]+$`)
+	address = regexp.MustCompile(`^` + addressPattern + `$`)
 	// mailbox is an address with its brackets, as mail programs write it.
-	mailbox = regexp.MustCompile(`<?(?:mailto:)?([^\s<>()"',;:|@]+@[^\s<>()"',;:|@]+)>?`)
-	// bullet is what stands before the items of a list.
-	bullet = regexp.MustCompile(`^(?:[-*•·–]|[0-9]{1,4}[.)])\s+`)
+	mailbox = regexp.MustCompile(`[<(\[]?(?:mailto:)?(` + addressPattern + `)[>)\]]?`)
+	// bullet is what stands before the items of a list, or before the recipients of a mail.
+	bullet = regexp.MustCompile(`^(?:[-*•·–]\s+|[0-9]{1,4}[.)]\s+|(?i:to|cc|bcc|an|à|para|aan):\s*)`)
 	// border is what separates parts of a line.
-	border    = regexp.MustCompile(`\s*[;\t|]\s*`)
+	border    = regexp.MustCompile(`[;\t|]`)
 	brackets  = regexp.MustCompile(`\s*\([^()]*\)`)
 	shortened = regexp.MustCompile(`^[0-9][.,][0-9]+[Ee]\+[0-9]+$`)
+	// rule is a line that is only drawn.
+	rule = regexp.MustCompile(`^[-=_*~+|:;,.\s]+$`)
 )
+
+const wantColumns = `a first line that names the columns, such as "first name;last name;mail;key"; or one name on each line, such as "Muster, Anna"`
 
 // readLines reads a text without a header: each line is a person, or a key of the person above.
 func (r *reader) readLines(text string) {
-	n, block, blockLine := 0, "", 0
+	var block strings.Builder
+	n, blockLine, title := 0, 0, titleOfAddresses(text)
 	for line := range strings.Lines(text) {
-		n++
+		if n++; r.stopped() {
+			return
+		}
 		line = strings.TrimSpace(line)
 		switch {
-		case block != "" || strings.HasPrefix(line, ssh2Begin): // a key on several lines, as PuTTY writes it
-			if block == "" {
+		case block.Len() > 0 || strings.HasPrefix(line, ssh2Begin): // a key on several lines, as PuTTY writes it
+			if block.Len() == 0 {
 				blockLine = n
 			}
-			if block += line + "\n"; strings.HasPrefix(line, ssh2End) {
-				r.add(Person{Line: blockLine, Keys: r.readKeys(blockLine, block)})
-				block = ""
+			if block.WriteString(line + "\n"); strings.HasPrefix(line, ssh2End) {
+				r.addKeys(blockLine, r.readKeys(blockLine, block.String()))
+				block.Reset()
 			}
-		case line == "" || line[0] == '#':
+		case line == "":
+		case line[0] == '#':
+			r.skip(n, line, isComment)
+		case rule.MatchString(line):
+			r.skip(n, line, isNobody)
+		case n == title:
+			r.skip(n, line, "it is taken for the title of the addresses below it")
 		default:
 			r.readLine(n, bullet.ReplaceAllString(line, ""))
 		}
 	}
-	if block != "" {
+	if block.Len() > 0 {
 		r.bad(blockLine, "", "the whole key, with its last line: "+ssh2End)
 	}
 }
 
+// titleOfAddresses returns the number of a first line that speaks of mail and stands above an
+// address. It is 0 if there is none.
+func titleOfAddresses(text string) int {
+	rest := strings.TrimLeft(text, " \t\n")
+	first, below, _ := strings.Cut(rest, "\n")
+	second, _, _ := strings.Cut(strings.TrimSpace(below), "\n")
+	if strings.Contains(first, "@") || !address.MatchString(strings.Trim(second, "\" \t")) || !speaksOfMail.MatchString(fold(first)) {
+		return 0
+	}
+	return 1 + strings.Count(text[:len(text)-len(rest)], "\n")
+}
+
+var speaksOfMail = regexp.MustCompile(`\b(?:e?mail|add?ress|contact|kontakt|recipient|correo|courriel)`)
+
 // readLine reads a person, several people as a mail program lists them, or a key.
 func (r *reader) readLine(n int, line string) {
 	var keys []string
-	if isKeyText(line) {
-		at := keyStart.FindStringIndex(line)
-		if at == nil || isOptions(line[:at[0]]) {
-			r.add(Person{Line: n, Keys: r.readKeys(n, line)})
+	hasKeys := isKeyText(line)
+	if hasKeys {
+		at := keyAt(line)
+		if isOptions(line[:at]) {
+			r.addKeys(n, r.readKeys(n, line))
 			return
 		}
-		keys, line = r.readKeys(n, strings.Trim(line[at[0]:], `"`)), line[:at[0]]
+		keys, line = r.readKeys(n, strings.Trim(line[at:], `"`)), line[:at]
 	}
-	for _, file := range pubFile.FindAllString(line, -1) {
-		keys = append(keys, r.readKeyFile(n, file)...)
-		line = strings.Replace(line, file, "", 1)
+	if strings.Contains(strings.ToLower(line), ".pub") {
+		line = pubFile.ReplaceAllStringFunc(line, func(file string) string {
+			if strings.Contains(file, "@") || r.stopped() { // an address such as anna@uni.pub.example
+				return file
+			}
+			keys, hasKeys = append(keys, r.readKeyFile(n, file)...), true
+			return ""
+		})
 	}
-	mails := mailbox.FindAllStringSubmatchIndex(line, -1)
-	if len(mails) < 2 {
-		p := Person{Line: n, Keys: keys}
-		if len(mails) == 1 {
-			p.Mail = line[mails[0][2]:mails[0][3]]
-			line = line[:mails[0][0]] + ";" + line[mails[0][1]:]
-		}
-		r.addNamed(p, line)
-		return
-	}
-	if len(keys) > 0 {
+	all := recipients(line)
+	switch {
+	case len(all) == 0 && hasKeys:
+		r.addKeys(n, keys)
+	case len(all) == 0:
+		r.skip(n, line, isNobody)
+	case len(all) > 1 && hasKeys:
 		r.bad(n, "", "one person on a line with a key")
-		return
+	default:
+		for _, one := range all[:min(len(all), PeopleMax+1)] {
+			r.addNamed(Person{Line: n, Mail: one.mail, Keys: keys}, one.name)
+		}
 	}
-	from := 0
-	for _, m := range mails { // the name stands before the address
-		r.addNamed(Person{Line: n, Mail: line[m[2]:m[3]]}, strings.TrimLeft(line[from:m[0]], ",; \t"))
-		from = m[1]
+}
+
+// keyAt returns where the first key of a text begins, and 0 for a key in another form.
+func keyAt(text string) int {
+	if at := keyStart.FindStringIndex(text); at != nil {
+		return at[0]
 	}
+	return 0
 }
 
 // isOptions is true of options that may stand before a key, and of nothing at all.
@@ -86,20 +125,39 @@ func isOptions(text string) bool {
 
 // addNamed adds a person whose name is what is left of a line.
 func (r *reader) addNamed(p Person, text string) {
-	var parts []string
-	for _, part := range border.Split(text, -1) {
-		if part = strings.Trim(part, `"', `); part != "" {
-			parts = append(parts, part)
-		}
-	}
+	parts := partsOf(brackets.ReplaceAllString(text, ""))
 	switch {
 	case len(parts) > 1, len(parts) == 1 && (strings.Count(parts[0], ",") > 1 || strings.Count(parts[0], ",") > strings.Count(parts[0], ", ")):
-		r.bad(p.Line, strings.Join(parts, "; "), `a first line that names the columns, such as "first name;last name;mail;key"; or one name on each line, such as "Muster, Anna"`)
+		r.bad(p.Line, strings.Join(parts, "; "), wantColumns)
 		return
 	case len(parts) == 1:
 		p.Name = spoken(parts[0])
 	}
-	r.add(p.addressed())
+	why := ""
+	if p.Mail == "" && len(p.Keys) == 0 {
+		why = nobodyIn(parts...)
+	}
+	switch {
+	case why != "":
+		r.skip(p.Line, strings.TrimSpace(text), why)
+	case p.isTestStudent():
+		r.skip(p.Line, p.Name, isTest)
+	case p.Label() != "":
+		r.add(p)
+	case len(p.Keys) > 0:
+		r.bad(p.Line, "", "the name of the key's owner")
+	default:
+		r.skip(p.Line, strings.TrimSpace(text), isNobody)
+	}
+}
+
+// partsOf returns the parts of a line that are not empty.
+func partsOf(text string) []string {
+	parts := border.Split(text, -1)
+	for i := range parts {
+		parts[i] = strings.Trim(parts[i], `"', `)
+	}
+	return slices.DeleteFunc(parts, func(part string) bool { return part == "" })
 }
 
 // spoken returns a name as it is spoken: "Müller, Jürgen (7b)" is Jürgen Müller.
@@ -108,15 +166,19 @@ func spoken(name string) string {
 	if last, first, ok := strings.Cut(name, ","); ok {
 		name = strings.TrimSpace(first) + " " + strings.TrimSpace(last)
 	}
-	return strings.Join(strings.Fields(strings.ReplaceAll(name, ",", " ")), " ")
+	return squeezed(strings.ReplaceAll(name, ",", " "))
 }
+
+// squeezed returns a text with single spaces between its words.
+func squeezed(text string) string { return strings.Join(strings.Fields(text), " ") }
 
 // addressed moves an address to its place if it stands where a name or a login should.
 func (p Person) addressed() Person {
-	for _, at := range []*string{&p.Name, &p.Login, &p.Mail} {
+	for _, at := range []*string{&p.Name, &p.Login} {
 		if m := mailbox.FindStringSubmatch(*at); m != nil && m[0] == *at {
-			*at = ""
-			p.Mail = pick(p.Mail, m[1])
+			if *at = ""; p.Mail == "" {
+				p.Mail = m[1]
+			}
 		}
 	}
 	return p

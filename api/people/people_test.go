@@ -2,8 +2,6 @@ package people
 
 import (
 	"errors"
-	"fmt"
-	"slices"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -160,60 +158,32 @@ func TestAccountsAreValid(t *testing.T) {
 	}
 }
 
-func TestNamesakesHaveAccountsThatStay(t *testing.T) {
-	rows := []string{
-		"Anna Muster;anna.muster@school.example;" + key1, "Anna Muster;anna.muster2@school.example;" + key2,
-		"Ben Bo;;" + key1, "Ben Bo;;" + key2, "Ben Bo;;" + key3, "Carl;;",
-	}
-	accounts := func(rows []string) map[string]string {
-		out := map[string]string{}
-		for _, p := range read(t, "name;mail;key\n"+strings.Join(rows, "\n")).People {
-			out[p.Name+p.Mail+strings.Join(p.Keys, "")] = p.Account
-		}
-		return out
-	}
-	want := accounts(rows)
-	seen := map[string]bool{}
-	for _, a := range want {
-		if seen[a] || api.AccountFault(a) != "" {
-			t.Errorf("%s is no account, or two people have it", a)
-		}
-		seen[a] = true
-	}
-	if len(want) != len(rows) || !seen["anna-muster"] || !seen["anna-muster2"] {
-		t.Errorf("got %v", want)
-	}
-	slices.Reverse(rows)
-	if got := accounts(rows); fmt.Sprint(got) != fmt.Sprint(want) {
-		t.Errorf("in another order: got %v, want %v", got, want)
-	}
-	without := accounts(slices.Delete(slices.Clone(rows), 1, 2)) // one Ben less
-	for who, account := range without {
-		if want[who] != account {
-			t.Errorf("somebody has left, and %s is %s instead of %s", who, account, want[who])
-		}
-	}
-}
-
 func TestReadNamesEachLineThatIsWrong(t *testing.T) {
 	for name, c := range map[string]struct{ list, want string }{
-		"a name cut by its comma":  {"name,mail,key\nMüller, Jürgen,j@school.example," + key1, `line 2: "` + key1[:20]},
-		"no address":               {"name;mail\nAnna;anna.muster\n", `line 2: "anna.muster": want an address`},
-		"a lost letter":            {"name\nAnna\nJ?rgen\n", `line 3: "J?rgen": want the whole name`},
-		"a number Excel shortened": {"login\n1,23457E+11\n", `line 2: "1,23457E+11": want the whole login`},
-		"a footer":                 {"class;name\n7b;Anna\nSumme;\n", `line 3: "Summe": want a name`},
-		"a cut key":                {"name;key\nAnna;" + key1[:60], "line 2: want the whole line of the .pub file"},
-		"a link":                   {"name;key\nAnna;https://keys.example/anna.pub", `line 2: "https://keys.example/anna.pub": want the key itself`},
-		"a file elsewhere":         {"name;key\nAnna;../anna.pub", `line 2: "../anna.pub": want a .pub file beside the list`},
-		"a file that is not there": {"name;key\nAnna;ana.pub", `line 2: "ana.pub": want a .pub file beside the list that can be read (file does not exist)`},
-		"an empty file":            {"name;key\nAnna;empty.pub", `line 2: "empty.pub": want a file with an ssh public key`},
-		"a private key":            {"name;key\nAnna;private.pub", `line 2: "private.pub": want the public key`},
-		"no key but a word":        {"name;key\nAnna;bald", `line 2: "bald": want an ssh public key`},
-		"a key before any name":    {key1 + "\nAnna", "line 1: want the name of the person above the key"},
-		"columns without titles":   {"Anna;Muster;7b", `line 1: "Anna; Muster; 7b": want a first line that names the columns`},
-		"an open quote":            {"name;mail\n\"Anna;a@school.example\nBea;b@school.example\n", `line 2: want a second "`},
-		"a workbook":               {"PK\x03\x04\x14\x00", `list: "a spreadsheet": want text`},
-		"nothing":                  {"\n\n", "list: want at least one person"},
+		"a name cut by its comma":   {"name,mail,key\nMüller, Jürgen,j@school.example," + key1, `line 2: "` + key1[:20]},
+		"no address":                {"name;mail\nAnna;anna.muster\n", `line 2: "anna.muster": want an address`},
+		"a lost letter":             {"name\nAnna\nJ?rgen\n", `line 3: "J?rgen": want the whole name`},
+		"a number Excel shortened":  {"login\n1,23457E+11\n", `line 2: "1,23457E+11": want the whole login`},
+		"an answer without a name":  {"time;name;key\n1;Anna;\n2;;" + key1, "line 3: want the name, the login or the address of the key's owner"},
+		"a key below a heading":     {"Anna\nGroup B\n" + key1, "line 3: want the name of the person above the key"},
+		"a key above the header":    {"Anna;" + key1 + "\nname;key\nBea;", "line 1: want the name, the login or the address of the key's owner"},
+		"a key in the wrong column": {"name;login\nAnna;" + key1, "line 2: want the key in a column of its own"},
+		"a key without its type":    {"name;remarks\nAnna;" + key1[12:], "line 2: want an ssh public key"},
+		"namesakes":                 {"name\nAnna\nBea\nanna", `line 4: "anna": want an account of one's own: Anna (line 2) is a namesake`},
+		"one recipient or two":      {"Bo Li <b@x.example>, Ira Roy, Mara Lind <m@x.example>", `line 1: "Ira Roy; Mara Lind": want`},
+		"an open quote in remarks":  {"name;mail;remarks\nAnna;;\"late\nBea\n", `line 2: want a second "`},
+		"a cut key":                 {"name;key\nAnna;" + key1[:60], "line 2: want the whole line of the .pub file"},
+		"a link":                    {"name;key\nAnna;https://keys.example/anna.pub", `line 2: "https://keys.example/anna.pub": want the key itself`},
+		"a file elsewhere":          {"name;key\nAnna;../anna.pub", `line 2: "../anna.pub": want a .pub file beside the list`},
+		"a file that is not there":  {"name;key\nAnna;ana.pub", `line 2: "ana.pub": want a .pub file beside the list that can be read (file does not exist)`},
+		"an empty file":             {"name;key\nAnna;empty.pub", `line 2: "empty.pub": want a file with an ssh public key`},
+		"a private key":             {"name;key\nAnna;private.pub", `line 2: "private.pub": want the public key`},
+		"no key but a word":         {"name;key\nAnna;bald", `line 2: "bald": want an ssh public key`},
+		"a key before any name":     {key1 + "\nAnna", "line 1: want the name of the person above the key"},
+		"columns without titles":    {"Anna;Muster;7b", `line 1: "Anna; Muster; 7b": want a first line that names the columns`},
+		"an open quote":             {"name;mail\n\"Anna;a@school.example\nBea;b@school.example\n", `line 2: want a second "`},
+		"a workbook":                {"PK\x03\x04\x14\x00", `list: "a spreadsheet": want a workbook that can be read`},
+		"nothing":                   {"\n\n", "list: want at least one person"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l, err := Read([]byte(c.list), beside, AccountSizeMax)

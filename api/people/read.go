@@ -2,6 +2,7 @@ package people
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -20,15 +21,25 @@ type Person struct {
 	Keys    []string // lines for authorized_keys; may be empty
 	Account string   // valid, and nobody else's on the list
 	Line    int      // where the list names this person first
+	Number  string   // such as a student number; may be empty
+	Place   Place    // beside the accounts that were known
+
+	former former
 }
 
 // Label returns what the list calls the person.
 func (p Person) Label() string { return cmp.Or(p.Name, p.Login, p.Mail) }
 
+// Identity returns what an account records of the person.
+func (p Person) Identity() api.Identity {
+	return api.Identity{Name: p.Name, Login: p.Login, Mail: p.Mail, Number: p.Number}
+}
+
 // List is a list that was understood.
 type List struct {
-	People []Person
-	Notes  []string // what its author may not expect, a sentence each
+	People  []Person
+	Notes   []string     // what its author may not expect, a sentence each
+	Skipped []SkippedRow // by line
 }
 
 // Fault is every line of a list that cannot be understood.
@@ -48,46 +59,88 @@ const PeopleMax = 10_000
 
 // reader collects what a list says.
 type reader struct {
-	files  fs.FS // beside the list
-	people []Person
-	faults Fault
-	notes  []string
+	ctx     context.Context
+	files   fs.FS // beside the list
+	people  []Person
+	skipped []SkippedRow
+	faults  Fault
+	notes   []string
+	unsure  []string // accounts whose homes go to people by their names alone
+	// open says that the last entry is a person. A key on a line of its own belongs to this person.
+	open bool
 }
 
-// Read reads a list. Keys that it only names are read from files beside it. Accounts are at most
-// accountSize long. An error is a [Fault].
+// Read is [ReadContext] without an end.
 func Read(b []byte, files fs.FS, accountSize int) (List, error) {
-	r := &reader{files: files}
-	text, note, err := decode(b)
+	return ReadContext(context.Background(), b, files, accountSize)
+}
+
+// ReadContext reads a list for a cluster without accounts. Keys that it only names are read from
+// files beside it. Accounts are at most accountSize long. An error is a [Fault], or the cause of the
+// context's end.
+func ReadContext(ctx context.Context, b []byte, files fs.FS, accountSize int) (List, error) {
+	return Known{}.Read(ctx, b, files, accountSize)
+}
+
+// Read is [ReadContext] for a cluster of which this is known. People keep the accounts that they have.
+func (k Known) Read(ctx context.Context, b []byte, files fs.FS, accountSize int) (List, error) {
+	r := &reader{ctx: ctx, files: files}
+	text, note, err := TextContext(ctx, b)
 	var f api.FieldError
 	if errors.As(err, &f) {
 		return List{}, Fault{f}
+	} else if err != nil {
+		return List{}, err
 	}
 	if note != "" {
 		r.note("%s", note)
 	}
+	for _, step := range []func(){
+		func() { r.readText(text) },
+		func() { r.nameAccounts(accountSize) },
+		r.unite,
+		func() { r.nameFormer(text, accountSize) },
+		r.findKeys,
+		func() { r.place(k) },
+		r.noteUnsure,
+		r.noteShared,
+	} {
+		step()
+		if ctx.Err() != nil {
+			return List{}, context.Cause(ctx)
+		}
+		if len(r.faults) > 0 {
+			return List{}, r.faults
+		}
+	}
+	slices.SortStableFunc(r.skipped, func(a, b SkippedRow) int { return cmp.Compare(a.Line, b.Line) })
+	return List{People: r.people, Notes: r.notes, Skipped: r.skipped}, nil
+}
+
+// readText reads the entries of a list.
+func (r *reader) readText(text string) {
 	if t, ok := findTable(text); ok {
 		r.readTable(t)
 	} else {
 		r.readLines(text)
 	}
-	if len(r.faults) == 0 && len(r.people) == 0 {
+	switch {
+	case len(r.people) > PeopleMax:
+		r.bad(r.people[PeopleMax].Line, "", fmt.Sprintf("a list of at most %d people", PeopleMax))
+	case len(r.skipped) > PeopleMax:
+		r.bad(r.skipped[PeopleMax].Line, "", fmt.Sprintf("a list with at most %d rows that name nobody", PeopleMax))
+	case len(r.faults)+len(r.people) > 0:
+	case len(r.skipped) > 0:
+		last := r.skipped[len(r.skipped)-1]
+		r.bad(0, "", fmt.Sprintf("at least one person; %s", last))
+	default:
 		r.bad(0, "", "at least one person")
 	}
-	if len(r.people) > PeopleMax {
-		r.bad(r.people[PeopleMax].Line, "", fmt.Sprintf("a list of at most %d people", PeopleMax))
-	}
-	if len(r.faults) > 0 {
-		return List{}, r.faults
-	}
-	r.unite()
-	r.nameAccounts(accountSize)
-	r.findKeys()
-	if len(r.faults) > 0 {
-		return List{}, r.faults
-	}
-	r.noteSharedKeys()
-	return List{People: r.people, Notes: r.notes}, nil
+}
+
+// stopped is true when more reading is of no use.
+func (r *reader) stopped() bool {
+	return r.ctx.Err() != nil || max(len(r.people), len(r.skipped), len(r.faults)) > PeopleMax
 }
 
 func (r *reader) note(format string, args ...any) {
@@ -103,101 +156,56 @@ func (r *reader) bad(line int, value, want string) {
 	r.faults = append(r.faults, api.FieldError{Field: field, Value: value, Want: want})
 }
 
-// add takes one entry of the list. An entry that is only keys belongs to the person before it.
+// add takes an entry of the list that names somebody.
 func (r *reader) add(p Person) {
-	if p.Label() != "" {
-		if value, want := p.wrong(); want != "" {
-			r.bad(p.Line, value, want)
-			return
-		}
+	if value, want := p.wrong(); want != "" {
+		r.bad(p.Line, value, want)
+	} else {
 		r.people = append(r.people, p)
-		return
 	}
-	if len(p.Keys) == 0 {
-		return
+	r.open = true
+}
+
+// addKeys gives keys that stand alone to the person above them.
+func (r *reader) addKeys(line int, keys []string) {
+	switch {
+	case len(keys) > 0 && !r.open:
+		r.bad(line, "", "the name of the person above the key")
+	case len(r.people) > 0:
+		last := &r.people[len(r.people)-1]
+		last.Keys = append(last.Keys, keys...)
 	}
-	if len(r.people) == 0 {
-		r.bad(p.Line, "", "the name of the person above the key")
-		return
-	}
-	last := &r.people[len(r.people)-1]
-	last.Keys = append(last.Keys, p.Keys...)
 }
 
 // wrong returns a value that no person can have, and what is wanted instead. Both are empty if
 // all is well.
 func (p Person) wrong() (value, want string) {
-	label := p.Label()
+	for _, text := range []string{p.Name, p.Login, p.Mail, p.Number} {
+		switch {
+		case isKeyLike(text):
+			return "", "the key in a column of its own; is the line shifted by a column?"
+		case len(text) > api.IdentitySizeMax, strings.ContainsFunc(text, unicode.IsControl):
+			return shorten(text), fmt.Sprintf("one line of at most %d bytes in each field", api.IdentitySizeMax)
+		}
+	}
+	for _, text := range []string{p.Name, p.Login} {
+		switch {
+		case strings.ContainsAny(text, "#=<>{}[]"):
+			return text, "a name or a login, and nothing else"
+		case strings.ContainsAny(text, "\ufffd?"):
+			return text, "the whole name: a letter was lost when the list was saved. Save it as UTF-8"
+		}
+	}
 	switch {
-	case strings.ContainsAny(p.Name+p.Login, "\ufffd?"):
-		return label, "the whole name: a letter was lost when the list was saved. Save it as UTF-8"
-	case strings.ContainsAny(p.Name+p.Login, "#=<>{}[]\n"):
-		return label, "a name or a login, and nothing else"
 	case shortened.MatchString(p.Login):
 		return p.Login, "the whole login: a spreadsheet has shortened the number. Format that column as text"
 	case p.Login == "" && accountOf(p.Name) == "" && accountOf(localPart(p.Mail)) == "",
 		p.Login != "" && accountOf(p.Login) == "":
-		return label, "a name or a login with letters or digits"
+		return p.Label(), "a name or a login with letters or digits"
 	case p.Name != "" && !strings.ContainsFunc(p.Name, unicode.IsLetter):
 		return p.Name, "a name with letters; is the line shifted by a column?"
 	case p.Mail != "" && !address.MatchString(p.Mail):
 		return p.Mail, "an address such as anna@school.example"
 	}
 	return "", ""
-}
-
-// unite makes one person of entries that are the same one: the same name with the same login,
-// the same address or a key in common.
-func (r *reader) unite() {
-	var out []Person
-	for _, p := range r.people {
-		i := slices.IndexFunc(out, func(q Person) bool { return q.same(p) })
-		if i < 0 {
-			out = append(out, p)
-			continue
-		}
-		q := &out[i]
-		q.Login, q.Mail = cmp.Or(q.Login, p.Login), cmp.Or(q.Mail, p.Mail)
-		q.Keys = append(q.Keys, p.Keys...)
-	}
-	for i := range out {
-		out[i].Keys = distinct(out[i].Keys)
-	}
-	r.people = out
-}
-
-func (p Person) same(q Person) bool {
-	if fold(p.Name) != fold(q.Name) || p.Login != "" && q.Login != "" && !strings.EqualFold(p.Login, q.Login) {
-		return false
-	}
-	return p.Login != "" && q.Login != "" || p.Mail != "" && strings.EqualFold(p.Mail, q.Mail) ||
-		slices.ContainsFunc(p.Keys, func(k string) bool {
-			return slices.ContainsFunc(q.Keys, func(l string) bool { return api.SameKey(k, l) })
-		})
-}
-
-// distinct leaves out keys that were there before.
-func distinct(keys []string) []string {
-	var out []string
-	for _, k := range keys {
-		if !slices.ContainsFunc(out, func(l string) bool { return api.SameKey(k, l) }) {
-			out = append(out, k)
-		}
-	}
-	return out
-}
-
-// noteSharedKeys says who can log in as somebody else, as after a cell was copied.
-func (r *reader) noteSharedKeys() {
-	first := map[string]Person{}
-	for _, p := range r.people {
-		for _, k := range p.Keys {
-			q, ok := first[api.KeyBlob(k)]
-			if !ok {
-				first[api.KeyBlob(k)] = p
-			} else {
-				r.note("%s (line %d) and %s (line %d) have the same key: each can log in as the other", q.Label(), q.Line, p.Label(), p.Line)
-			}
-		}
-	}
 }

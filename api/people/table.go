@@ -3,6 +3,7 @@ package people
 import (
 	"encoding/csv"
 	"fmt"
+	"iter"
 	"slices"
 	"strings"
 )
@@ -14,6 +15,7 @@ const headerRowsMax = 20
 type row struct {
 	cells []string
 	line  int
+	raw   string // as the list has it
 }
 
 func (r row) filled() int {
@@ -26,160 +28,271 @@ func (r row) filled() int {
 	return n
 }
 
+// first returns the first cell that is not empty, and its column.
+func (r row) first() (string, int) {
+	i := slices.IndexFunc(r.cells, func(c string) bool { return c != "" })
+	return r.cells[i], i
+}
+
 // table is a list with a header.
 type table struct {
 	separator rune
 	head      row
 	columns   columns
+	known     int   // of its titles
 	above     []row // titles
 	rows      []row
+	named     bool // a column has names, logins or addresses
+	hashed    bool // each login has a '#' before it
 }
 
-// findTable reads a text as a table with the separator that gives the header with the most
-// columns that are known. It is false of a text without a header.
-func findTable(text string) (best table, ok bool) {
-	separators := []rune{';', '\t', ',', '|'}
-	blank := 0
-	if first, rest, _ := strings.Cut(text, "\n"); len(first) == len("sep=;") && strings.HasPrefix(strings.ToLower(first), "sep=") {
-		separators, text, blank = []rune{rune(first[4])}, rest, 1 // Excel writes this line, and reads it
+// findTable reads a text as a table. It is false of a text without a header.
+func findTable(text string) (table, bool) {
+	t, ok := findHeader(text)
+	if ok {
+		t.rows = slices.Collect(rowsOf(text, t.separator))[len(t.above)+1:]
 	}
-	most := 0
-	for _, sep := range separators {
-		rows := rowsOf(text, sep, blank)
-		for i, r := range rows[:min(len(rows), headerRowsMax)] {
+	return t, ok
+}
+
+// findHeader returns a table without its rows. Its separator is the one that gives a header with the
+// most titles that are known.
+func findHeader(text string) (best table, ok bool) {
+	for _, sep := range separatorsOf(text) {
+		rows := firstRows(text, sep)
+		for i, r := range rows {
 			c, known := titles(r.cells)
-			onlyTitles := !slices.ContainsFunc(rows[:i], func(above row) bool { return above.filled() >= r.filled() })
-			if known > most && c.names() && onlyTitles && !isKeyText(strings.Join(r.cells, " ")) {
-				most, best = known, table{separator: sep, head: r, columns: c, above: rows[:i], rows: rows[i+1:]}
+			if known > best.known && c.identify() && isHeader(rows, i, c, known) {
+				best = table{separator: sep, head: r, columns: c, known: known, above: rows[:i]}
+			}
+			if best.known > 1 && best.separator == sep {
+				break // a later header begins another table
 			}
 		}
 	}
-	return best, most > 0
+	return best, best.known > 0
 }
 
-// rowsOf cuts a text into rows; skipped lines stood before it.
-func rowsOf(text string, separator rune, skipped int) []row {
-	c := csv.NewReader(strings.NewReader(text))
-	c.Comma, c.LazyQuotes, c.FieldsPerRecord, c.TrimLeadingSpace = separator, true, -1, separator != '\t'
+// isHeader is true if a row with known titles is not a row of people. One word is weak evidence: a
+// person may be called so, and a column of roles says "Student".
+func isHeader(rows []row, i int, c columns, known int) bool {
+	r := rows[i]
+	if isKeyLike(r.raw) || slices.ContainsFunc(r.cells, address.MatchString) {
+		return false
+	}
+	if known > 1 {
+		return true
+	}
+	at := slices.IndexFunc(c, func(x column) bool { return x.role != unused })
+	if i+1 < len(rows) && at < len(rows[i+1].cells) && rows[i+1].cells[at] == r.cells[at] {
+		return false
+	}
+	if len(r.cells) == 2 && at == 1 && len(r.cells[1]) <= len("Nome") && c[1].role != mail && strings.TrimSpace(r.raw) == r.cells[0]+", "+r.cells[1] && fold(r.cells[1]) != "name" {
+		return false // "Okon, Ime"
+	}
+	return !slices.ContainsFunc(rows[:i], func(above row) bool {
+		text, _ := above.first()
+		title := nobodyIn(text) != "" || strings.Contains(text, " ") && strings.ContainsAny(text, "0123456789") && !strings.Contains(text, "@")
+		return above.filled() >= r.filled() && !title
+	})
+}
+
+// separatorsOf returns the separators that a text may have. Excel names it in a first line.
+func separatorsOf(text string) []rune {
+	if hasSeparatorLine(text) {
+		return []rune{rune(text[len("sep=")])}
+	}
+	return []rune{';', '\t', ',', '|'}
+}
+
+func hasSeparatorLine(text string) bool {
+	return strings.IndexByte(text, '\n') == len("sep=;") && strings.EqualFold(text[:len("sep=")], "sep=")
+}
+
+// firstRows returns the rows among which a header may be.
+func firstRows(text string, separator rune) []row {
 	var out []row
-	for {
-		cells, err := c.Read()
-		if err != nil { // the end: lazy quotes are no errors
-			return out
-		}
-		line, _ := c.FieldPos(0)
-		r := row{cells, line + skipped}
-		for i := range r.cells {
-			r.cells[i] = strings.TrimSpace(r.cells[i])
-		}
-		if r.filled() > 0 {
-			out = append(out, r)
+	for r := range rowsOf(text, separator) {
+		if out = append(out, r); len(out) == headerRowsMax {
+			break
 		}
 	}
+	return out
 }
 
-// readTable reads the people of a table.
-func (r *reader) readTable(t table) {
-	if len(t.above) > 0 {
-		r.note("line %d is taken for the header, and what stands above it is left out", t.head.line)
+// rowsOf cuts a text into rows.
+func rowsOf(text string, separator rune) iter.Seq[row] {
+	if hasSeparatorLine(text) {
+		text = text[len("sep=;"):]
 	}
-	t.guessColumns()
-	for _, x := range t.rows {
-		if r.checkRow(t, x) {
-			r.add(r.personOf(t, x))
-		}
-	}
-}
-
-// guessColumns finds columns of keys and addresses by what they hold, where no title names one:
-// forms have questions as titles.
-func (t *table) guessColumns() {
-	for i := range t.columns {
-		if t.columns[i] == unused && !t.columns.has(key) && t.all(i, isKeyCell) {
-			t.columns[i] = key
-		}
-		if t.columns[i] == unused && !t.columns.has(mail) && t.all(i, address.MatchString) {
-			t.columns[i] = mail
-		}
-	}
-}
-
-// all is true if a column holds something, and only what is holds for.
-func (t *table) all(column int, is func(string) bool) bool {
-	some := false
-	for _, r := range t.rows {
-		if column < len(r.cells) && r.cells[column] != "" {
-			if some = is(r.cells[column]); !some {
-				return false
+	return func(yield func(row) bool) {
+		c := csvOf(text, separator)
+		c.LazyQuotes = true
+		for {
+			from := c.InputOffset()
+			cells, err := c.Read()
+			if err != nil { // the end: lazy quotes are no errors
+				return
+			}
+			line, _ := c.FieldPos(0)
+			r := row{cells, line, text[from:c.InputOffset()]}
+			for i := range r.cells {
+				r.cells[i] = strings.TrimSpace(r.cells[i])
+			}
+			if r.filled() > 0 && !yield(r) {
+				return
 			}
 		}
 	}
-	return some
 }
 
-func isKeyCell(text string) bool {
-	return isKeyText(text) || pubFile.FindString(text) == text
+func csvOf(text string, separator rune) *csv.Reader {
+	c := csv.NewReader(strings.NewReader(text))
+	c.Comma, c.FieldsPerRecord, c.TrimLeadingSpace = separator, -1, separator != '\t'
+	return c
 }
 
-// checkRow refuses rows that are cut in the wrong places.
-func (r *reader) checkRow(t table, x row) bool {
-	for i, c := range x.cells {
-		if i >= len(t.columns) && c != "" {
-			r.bad(x.line, c, fmt.Sprintf("at most %d fields, as the header has. Put quotes around a field with %q in it", len(t.columns), t.separator))
+// readTable reads the people of a table, and of the tables below it that have headers of their own.
+func (r *reader) readTable(t table) {
+	for _, x := range t.above {
+		if r.checkQuotes(t, x) {
+			r.skipRow(x, fmt.Sprintf("it stands above the header in line %d", t.head.line))
+		}
+	}
+	if t.known == 1 && t.columns.best(login) != rankChosen && t.head.filled() == 1 {
+		r.skipRow(t.head, "it is taken for the title of the column")
+	}
+	for rest := t.rows; r.checkQuotes(t, t.head); {
+		next := slices.IndexFunc(rest, func(x row) bool { return r.ctx.Err() == nil && t.endsAt(x) })
+		if t.rows = rest; next >= 0 {
+			t.rows = rest[:next]
+		}
+		r.readRows(t)
+		if next < 0 || r.stopped() {
+			return
+		}
+		t.head, rest = rest[next], rest[next+1:]
+		t.columns, t.known = titles(t.head.cells)
+		r.skipRow(t.head, "it is another header")
+	}
+}
+
+// endsAt is true of a row that is a header again: it repeats the titles, or it has a title and
+// nothing else where the table has a name, a login or an address.
+func (t table) endsAt(x row) bool {
+	if slices.Equal(x.cells, t.head.cells) {
+		return true
+	}
+	for i, c := range x.cells[:min(len(x.cells), len(t.columns))] {
+		if role := t.columns[i].role; role != unused && role < key && c != "" && titled(c).role == unused {
 			return false
 		}
-		for inner := range strings.Lines(c) {
-			if strings.Count(inner, string(t.separator)) >= max(1, len(t.columns)-1) && strings.Contains(c, "\n") && !isKeyText(c) {
-				r.bad(x.line, "", `a second " after the one that opens a field`)
-				return false
+	}
+	c, known := titles(x.cells)
+	return known > 1 && c.names() && !isKeyLike(x.raw) && !strings.Contains(x.raw, "@")
+}
+
+// skipRow notes a row that names nobody.
+func (r *reader) skipRow(x row, reason string) {
+	text, _ := x.first()
+	if slices.ContainsFunc(x.cells, isKeyLike) {
+		text = x.raw
+	}
+	r.skip(x.line, text, reason)
+}
+
+// readRows reads the rows below one header.
+func (r *reader) readRows(t table) {
+	t.guessColumns()
+	t.named = t.columns.names()
+	before := len(r.people)
+	for _, x := range t.rows {
+		if r.stopped() {
+			return
+		}
+		if r.checkQuotes(t, x) {
+			r.readRow(t, x)
+		}
+	}
+	r.noteColumns(t, r.people[before:])
+}
+
+// guessColumns looks at what columns hold, because forms have questions as titles. Each column with
+// a key is one of keys. One of nothing but addresses is that of addresses, if no title names one.
+func (t *table) guessColumns() {
+	type count struct{ cells, addresses, keys, hashes int }
+	counts := make([]count, len(t.columns))
+	for _, x := range t.rows {
+		for i, c := range x.cells[:min(len(x.cells), len(counts))] {
+			if c == "" {
+				continue
+			}
+			counts[i].cells++
+			switch unknown := t.columns[i].role == unused; {
+			case c[0] == '#':
+				counts[i].hashes++
+			case unknown && strings.Contains(c, "@") && address.MatchString(c):
+				counts[i].addresses++
+			}
+			if role := t.columns[i].role; (role == unused || role > key) && isKeyCell(c) {
+				counts[i].keys++
 			}
 		}
 	}
-	return true
+	hasMail := t.columns.has(mail)
+	t.hashed = slices.ContainsFunc(t.head.cells, func(c string) bool { return fold(shorten(c)) == "end of line indicator" }) // Brightspace
+	for i, n := range counts {
+		switch {
+		case n.keys > 0:
+			t.columns[i] = column{key, rankMore}
+		case n.cells > 0 && n.addresses == n.cells && !hasMail:
+			t.columns[i], hasMail = column{mail, rankMore}, true
+		case n.cells > 0 && n.hashes == n.cells && (t.columns[i].role == login || t.columns[i].role == number):
+			t.hashed = true
+		}
+	}
 }
 
-// personOf reads a row.
-func (r *reader) personOf(t table, x row) Person {
-	p := Person{Line: x.line}
-	var first, last, full []string
-	for i, c := range x.cells {
-		if i >= len(t.columns) || c == "" {
-			continue
-		}
-		switch t.columns[i] {
-		case given:
-			first = append(first, c)
-		case family:
-			last = append(last, c)
-		case whole:
-			full = append(full, c)
-		case login:
-			p.Login = pick(p.Login, c)
-		case mail:
-			p.Mail = pick(p.Mail, c)
-		case key:
-			p.Keys = append(p.Keys, r.readKeys(x.line, c)...)
+// noteColumns says which column gives the accounts, where the author may expect another one.
+func (r *reader) noteColumns(t table, people []Person) {
+	var logins, others []string
+	for rank := range rankVague + 1 {
+		for i, c := range t.columns {
+			if title := fmt.Sprintf("%q", shorten(t.head.cells[i])); c.role == login && c.rank == rank {
+				logins = append(logins, title)
+			} else if c.role == unused && rank == 0 && t.head.cells[i] != "" {
+				others = append(others, title)
+			}
 		}
 	}
-	p.Name = strings.ReplaceAll(strings.Join(append(first, last...), " "), "\t", " ")
-	if p.Name == "" && len(full) > 0 {
-		p.Name = spoken(full[0])
+	const titlesMax = 10
+	switch {
+	case len(people) == 0:
+	case len(logins) > 1:
+		r.note("accounts are made from the column %s; %s counts only where that is empty", logins[0], strings.Join(logins[1:min(len(logins), titlesMax)], " or "))
+	case len(others) > 0 && !slices.ContainsFunc(people, func(p Person) bool { return p.Name+p.Login != "" }):
+		r.note(`accounts are made from the addresses, and these columns are left out: %s. For other accounts, title a column "name" or "login"`,
+			strings.Join(others[:min(len(others), titlesMax)], ", "))
 	}
-	p = p.addressed()
-	if p.Label() == "" && len(p.Keys) == 0 {
-		if c := x.cells[slices.IndexFunc(x.cells, func(c string) bool { return c != "" })]; keyStart.MatchString(c) {
-			p.Keys = r.readKeys(x.line, c) // below its owner's row, in the first column
-		} else if c[0] != '#' {
-			r.bad(x.line, onlyWords(c), "a name, a login or an address in its column")
-		}
-	}
-	return p
 }
 
-// pick returns the first of two texts that says something.
-func pick(a, b string) string {
-	if a != "" || nothing[fold(b)] {
-		return a
+// checkQuotes refuses a row that has swallowed the lines below it.
+func (r *reader) checkQuotes(t table, x row) bool {
+	if !strings.Contains(strings.Trim(x.raw, "\n"), "\n") {
+		return true
 	}
-	return b
+	_, err := csvOf(x.raw, t.separator).Read()
+	swallowed := err != nil
+	for _, c := range x.cells {
+		if _, below, more := strings.Cut(c, "\n"); more && !isKeyText(c) {
+			for line := range strings.Lines(below) {
+				between := strings.Count(line, string(t.separator)) - strings.Count(line, ", ") // prose has a space after a comma
+				swallowed = swallowed || between >= max(1, len(t.columns)-1)
+			}
+		}
+	}
+	if swallowed {
+		r.bad(x.line, "", `a second " after the one that opens a field`)
+	}
+	return !swallowed
 }

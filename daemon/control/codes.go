@@ -1,6 +1,7 @@
 package control
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -45,6 +46,8 @@ func (c *Control) CreateCodes(ctx context.Context, who caller.Caller, id string,
 		if err != nil {
 			return nil, err
 		}
+		old, _ := r.CodeOf(a.Name)
+		a.Person = cmp.Or(a.Person, old.Person) // a lost code is made anew by its account alone
 		cmd.New = append(cmd.New, fsm.Code{Account: a.Name, Admin: a.Admin, Person: a.Person, Hash: api.HashToken(text)})
 		out = append(out, api.KeyCode{Account: a.Name, Admin: a.Admin, Person: a.Person, Code: text, Expires: r.CodesEnd()})
 	}

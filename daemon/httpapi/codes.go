@@ -81,7 +81,7 @@ func (s *Server) setKey(ctx context.Context, in *bodyIn) (*oneOf[api.KeyAnswer],
 	v := s.cfg.State.View()
 	out := api.KeyAnswer{Cluster: r.Name, Account: account, Start: r.Start, End: r.End}
 	if shown := s.newShower(v).reservation(*r); shown.Frontend != nil {
-		out.Address = shown.Frontend.Address
+		out.Address, out.HostKey = shown.Frontend.Address, shown.Frontend.HostKey
 	}
 	return &oneOf[api.KeyAnswer]{at(v.Index()), out}, nil
 }

@@ -124,6 +124,11 @@ func TestPeopleAreAddedWithKeysOrCodes(t *testing.T) {
 		t.Errorf("looking at a list leaves %d accounts, want 2", n)
 	}
 	add(url.Values{"do": {"list"}, "people": {list}}).wants(t, "erin-example", "vcn.key.")
+	add(url.Values{"do": {"look"}, "people": {list + "Total;2\n"}}).wants(t, "has a code already", "line 4", "is skipped: it is a total")
+	add(url.Values{"do": {"list"}, "people": {list + "Total;2\n"}}).wants(t, "0 new accounts, 0 new codes", "is skipped: it is a total")
+	add(url.Values{"do": {"list"}, "people": {"name;mail\nBo;bo@a.example\n"}}).wants(t, "vcn.key.")
+	add(url.Values{"do": {"list"}, "people": {"name;mail\nBo;bo@b.example\n"}}).wants(t, "is that of a namesake")
+	add(url.Values{"do": {"look"}, "people": {manyPeople(api.UsersMax - 4)}}).wants(t, "at most 200 together")
 	add(url.Values{"do": {"list"}, "people": {"name;key\nZoe;hello\n"}}).wants(t, "The list cannot be understood.", "line 2")
 
 	v.get(page(c)+"/sure?do=remove&of=carol").wants(t, "The home stays", "vcnctl user remove render carol")

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"embed"
 	"errors"
+	"fmt"
 	"net/http"
 	"slices"
 	"strings"
@@ -25,13 +26,12 @@ type usersBody struct {
 }
 
 // placed is somebody of a list, and what becomes of them.
-type placed struct {
-	people.Person
-	What  string
-	place people.Place
-}
+type placed struct{ people.Person }
 
-var placeTexts = map[people.Place]string{people.New: "gets an account", people.Has: "has one already", people.Keyless: "gets a one-time code"}
+// What says it in words.
+func (p placed) What() string {
+	return map[people.Place]string{people.New: "gets an account", people.Has: "has one already", people.Keyless: "gets a one-time code", people.Waits: "has a code already"}[p.Place]
+}
 
 func (s *Server) clusterUserRoutes(mux *http.ServeMux) {
 	mux.HandleFunc("GET /clusters/{id}/users", s.page(func(w http.ResponseWriter, r *http.Request, v *visit) error {
@@ -68,26 +68,34 @@ func (s *Server) addUsers(w http.ResponseWriter, r *http.Request, v *visit) erro
 	if err != nil {
 		return err
 	}
+	known, err := people.OfCluster(r.Context(), v, c)
+	if err != nil {
+		return err
+	}
 	b := usersBody{Form: f, Notes: notes}
-	form := "list"
-	if f.Get("do") == "person" {
+	form, list := "list", people.List{}
+	switch {
+	case f.Get("do") == "person":
 		form = "person"
-		account := strings.TrimSpace(f.Get("account"))
-		b.Listed, err = placeAll(c, []people.Person{{Login: account, Account: account, Keys: keysIn(f.Get("key"))}}, true)
-	} else {
-		var list people.List
-		list, err = people.Read([]byte(f.Get("people")), embed.FS{}, people.AccountSizeMax) // there are no files beside it
-		b.Notes = append(b.Notes, list.Notes...)
-		if err == nil {
-			b.Listed, err = placeAll(c, list.People, false)
-		}
+		list.People, err = onePerson(c, strings.TrimSpace(f.Get("account")), keysIn(f.Get("key")))
+	case f.Any(unreadList):
+		err = api.Invalid("The file cannot be read.", nil)
+	default:
+		list, err = known.Read(r.Context(), []byte(f.Get("people")), embed.FS{}, people.AccountSizeMax) // there are no files beside it
+		b.Notes = append(b.Notes, remarks(list)...)
+	}
+	var add additions
+	if err == nil {
+		add, err = additionsOf(known, list.People, f.Any("admin"))
 	}
 	if err == nil && f.Get("do") == "look" {
+		for _, p := range list.People {
+			b.Listed = append(b.Listed, placed{p})
+		}
 		return s.showUsers(w, r, v, b)
 	}
 	if err == nil {
-		b.Codes, err = addPlaced(r, v, c, b.Listed, f.Any("admin"))
-		b.Listed = nil
+		b.Codes, err = add.carryOut(r, v, c)
 	}
 	var faults people.Fault
 	if errors.As(err, &faults) {
@@ -97,54 +105,69 @@ func (s *Server) addUsers(w http.ResponseWriter, r *http.Request, v *visit) erro
 		b.Refused = refusal{Form: form, Problem: problemOf(err)}
 		return s.showUsers(w, r, v, b)
 	}
-	if len(b.Codes) == 0 {
+	if len(b.Codes)+len(b.Notes) == 0 {
 		leadBack(w, r, "users", "/clusters/"+c.ID+"/users")
 		return nil
 	}
-	b.Form, b.Notes = reserveForm{}, nil
+	b.Form, b.Done = reserveForm{}, fmt.Sprintf("%d new accounts, %d new codes.", len(add.users), len(b.Codes))
 	return s.showUsers(w, r, v, b)
 }
 
-// placeAll says what becomes of people on a cluster. Somebody who is added alone must not have
-// an account yet.
-func placeAll(c api.Reservation, list []people.Person, alone bool) ([]placed, error) {
-	var out []placed
-	var errs []api.FieldError
-	for _, p := range list {
-		place, account := people.PlaceAmong(c.Spec.Users, p.Account, p.Keys)
-		if place == people.Taken || alone && place == people.Has {
-			errs = append(errs, api.FieldError{Field: p.Label(), Value: account, Want: "another account: " + account + " is there already"})
-		}
-		p.Account = account
-		out = append(out, placed{p, placeTexts[place], place})
+// onePerson returns somebody who is added alone, and must not have an account yet.
+func onePerson(c api.Reservation, account string, keys []string) ([]people.Person, error) {
+	place, has := people.PlaceAmong(c.Spec.Users, account, keys)
+	if place == people.Taken || place == people.Has {
+		return nil, api.Invalid("", api.Short([]api.FieldError{{Field: account, Value: has, Want: "another account: " + has + " is there already"}}))
 	}
-	if len(errs) > 0 {
-		return nil, api.Invalid("", api.Short(errs))
-	}
-	return out, nil
+	return []people.Person{{Account: account, Keys: keys, Place: place}}, nil
 }
 
-// addPlaced gives people accounts or codes.
-func addPlaced(r *http.Request, v *visit, c api.Reservation, list []placed, admin bool) ([]clusterCode, error) {
-	var users []api.User
-	var accounts []api.CodeAccount
+// additions are the accounts and codes that people get.
+type additions struct {
+	users []api.User
+	codes []api.CodeAccount
+}
+
+// additionsOf returns what people get on a cluster, or why they cannot.
+func additionsOf(known people.Known, list []people.Person, admin bool) (add additions, err error) {
+	var errs []api.FieldError
+	codes := map[string]bool{}
+	for _, k := range known.Codes {
+		codes[k.Account] = true
+	}
 	for _, p := range list {
-		switch p.place {
+		switch p.Place {
 		case people.New:
-			users = append(users, api.User{Name: p.Account, Keys: p.Keys, Admin: admin})
+			add.users = append(add.users, api.User{Name: p.Account, Keys: p.Keys, Admin: admin, Person: p.Identity()})
+			delete(codes, p.Account)
 		case people.Keyless:
-			accounts = append(accounts, api.CodeAccount{Name: p.Account, Admin: admin})
+			add.codes = append(add.codes, api.CodeAccount{Name: p.Account, Admin: admin, Person: p.Identity()})
+			codes[p.Account] = true
+		case people.Taken:
+			errs = append(errs, api.FieldError{Field: p.Label(), Value: p.Account, Want: "another account: " + p.Account + " is there already"})
 		}
 	}
-	if len(users) > 0 {
-		if _, err := v.Change(r.Context(), c.ID, api.Change{Users: users}, ""); err != nil {
+	var full api.FieldError
+	if errors.As(people.Room(len(known.Users)+len(add.users), len(codes)), &full) {
+		errs = append(errs, full)
+	}
+	if len(errs) > 0 {
+		return add, api.Invalid("", api.Short(errs))
+	}
+	return add, nil
+}
+
+// carryOut gives people their accounts and codes.
+func (add additions) carryOut(r *http.Request, v *visit, c api.Reservation) ([]clusterCode, error) {
+	if len(add.users) > 0 {
+		if _, err := v.Change(r.Context(), c.ID, api.Change{Users: add.users}, ""); err != nil {
 			return nil, err
 		}
 	}
-	if len(accounts) == 0 {
+	if len(add.codes) == 0 {
 		return nil, nil
 	}
-	codes, err := v.CreateCodes(r.Context(), c.ID, api.CodesRequest{Accounts: accounts})
+	codes, err := v.CreateCodes(r.Context(), c.ID, api.CodesRequest{Accounts: add.codes})
 	var out []clusterCode
 	for _, k := range codes {
 		out = append(out, codeFor(r, c.Name, k))

@@ -101,15 +101,22 @@ func (s *Server) reserve(w http.ResponseWriter, r *http.Request, v *visit) error
 		return s.showReserveForm(w, r, v, body, http.StatusOK)
 	}
 	f.take(f.Get("take"))
-	want := f.read(v.Zone)
+	want := f.read(r.Context(), v)
 	flaws := want.flaws(true)
 	if len(flaws) == 0 {
 		made, err := bookForm(r.Context(), v, f, want)
 		if err == nil {
+			made.Notes = append(notes, remarks(want.People)...)
 			return s.showBooked(w, r, v, made)
 		}
 		body.Problem = problemOf(err)
-		if body.Problem.Status == http.StatusServiceUnavailable { // the answer may have been lost, and not the request
+		var left *people.LeftError
+		if errors.Is(err, people.ErrUndone) {
+			f.Set("id", rand.Text()) // the old one would be answered with what was released
+			body.Problem.Next = "The codes could not be made, so the booking was released again. Nothing is booked."
+		} else if errors.As(err, &left) {
+			body.Problem.Next = strings.Join(left.Names, ", ") + " is booked without codes. Reserve it again to get them. It is not booked twice."
+		} else if body.Problem.Status == http.StatusServiceUnavailable { // the answer may have been lost, and not the request
 			body.Problem = &api.Problem{Status: http.StatusServiceUnavailable, Detail: "No host leads now, so it is not known whether the cluster is reserved.",
 				Next: "Reserve it again in a few seconds. It is not booked twice."}
 		}
@@ -131,6 +138,7 @@ type booked struct {
 	ID    string // of one cluster; empty for several
 	Name  string
 	Codes []clusterCode
+	Notes []string // of the list of people
 }
 
 // clusterCode is a one-time code for somebody who has no key yet.
@@ -151,39 +159,31 @@ func bookForm(ctx context.Context, v *visit, f reserveForm, want wanted) (booked
 	sum := sha256.Sum256(append([]byte(f.Get("id")+f.Get("wait")), text...))
 	key := hex.EncodeToString(sum[:16])
 	out := booked{Name: want.Name}
-	var made []api.Reservation
-	if want.Several() {
-		result, err := v.ReserveSeries(ctx, want.Spec, f.Any("partial"), key)
-		if err != nil {
-			return out, err
+	b := people.Booking{Spec: want.Spec, Codes: want.Codes, Reserve: func(ctx context.Context) ([]api.Reservation, error) {
+		if want.Several() {
+			result, err := v.ReserveSeries(ctx, want.Spec, f.Any("partial"), key)
+			return people.Made(result), err
 		}
-		made = result.TakingCodes()
-	} else {
 		r, err := reserveOne(ctx, v, want.Spec, f.Get("wait"), key)
-		if err != nil {
-			return out, err
-		}
-		out.ID, made = r.ID, []api.Reservation{r}
+		out.ID = r.ID
+		return []api.Reservation{r}, err
+	}}
+	if len(want.Codes) == 0 {
+		_, err := b.Reserve(ctx)
+		return out, err
 	}
-	for _, r := range made {
-		var accounts []api.CodeAccount
-		for _, a := range want.Codes {
-			if len(want.Each) == 0 || r.Name == want.EachName(a.Name) {
-				accounts = append(accounts, a)
-			}
-		}
-		if len(accounts) == 0 {
-			continue
-		}
-		codes, err := v.CreateCodes(ctx, r.ID, api.CodesRequest{Accounts: accounts})
-		if err != nil {
-			return out, fmt.Errorf("%s is booked, but it has no codes for people without a key: %w", r.Name, err)
-		}
-		for _, c := range codes {
-			out.Codes = append(out.Codes, clusterCode{KeyCode: c, Cluster: r.Name})
-		}
+	standing, _, err := v.FindReservations(ctx, client.Find{Project: want.Project, Search: want.Name})
+	if err != nil {
+		return out, err
 	}
-	return out, nil
+	for _, r := range standing {
+		b.Standing = append(b.Standing, r.ID)
+	}
+	codes, err := people.Book(ctx, v, b)
+	for _, c := range codes {
+		out.Codes = append(out.Codes, clusterCode{KeyCode: c.KeyCode, Cluster: c.Cluster})
+	}
+	return out, err
 }
 
 // reserveOne books a cluster, or, with waitFor, lets it wait for room.
@@ -194,9 +194,10 @@ func reserveOne(ctx context.Context, v *visit, spec api.Spec, waitFor, key strin
 	return v.Reserve(ctx, spec, key)
 }
 
-// showBooked leads to what was booked. Codes are shown this once, so they have a page of their own.
+// showBooked leads to what was booked. Codes and the notes of a list are shown this once, so they have
+// a page of their own.
 func (s *Server) showBooked(w http.ResponseWriter, r *http.Request, v *visit, made booked) error {
-	if len(made.Codes) == 0 {
+	if len(made.Codes)+len(made.Notes) == 0 {
 		http.Redirect(w, r, strings.TrimSuffix("/clusters/"+made.ID, "/"), http.StatusSeeOther)
 		return nil
 	}
@@ -205,6 +206,9 @@ func (s *Server) showBooked(w http.ResponseWriter, r *http.Request, v *visit, ma
 	}
 	return s.show(w, v, "reserve-codes", made.Name+" is reserved", "reserve", made)
 }
+
+// unreadList is the field that says why the file of a list could not be read.
+const unreadList = "unread"
 
 // readReserveForm reads a form. Files take the place of the text beside them.
 func readReserveForm(r *http.Request) (reserveForm, []string, error) {
@@ -226,8 +230,11 @@ func readReserveForm(r *http.Request) (reserveForm, []string, error) {
 		if err != nil {
 			return f, nil, err
 		}
-		plain, note, err := people.Text(text)
+		plain, note, err := people.TextContext(r.Context(), text)
 		if err != nil {
+			if field == "people" {
+				f.Set(unreadList, err.Error())
+			}
 			notes = append(notes, err.Error())
 			continue
 		}
@@ -256,7 +263,7 @@ func (s *Server) readList(w http.ResponseWriter, r *http.Request, _ *visit) erro
 		return err
 	}
 	var out struct{ Text, Note string }
-	if out.Text, out.Note, err = people.Text(b); err != nil {
+	if out.Text, out.Note, err = people.TextContext(r.Context(), b); err != nil {
 		out.Note = err.Error()
 	}
 	w.Header().Set("Content-Type", "application/json")

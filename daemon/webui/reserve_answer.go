@@ -33,6 +33,14 @@ type reserveAnswer struct {
 	ListNote bool   // the command reads the list of people from a file
 }
 
+// WithoutKey says how somebody of the list who has no key gets in.
+func (*reserveAnswer) WithoutKey(p people.Person) string {
+	if p.Place == people.Keyless {
+		return "gets a code"
+	}
+	return placed{p}.What()
+}
+
 // offerChoice is an offer that the form can take.
 type offerChoice struct {
 	Kind    string
@@ -71,9 +79,9 @@ func (s *Server) answerReserve(w http.ResponseWriter, r *http.Request) {
 
 // askReserve asks the hosts whether a form fits, and when it would otherwise. Nothing is held.
 func askReserve(ctx context.Context, v *visit, f reserveForm) *reserveAnswer {
-	want := f.read(v.Zone)
+	want := f.read(ctx, v)
 	a := &reserveAnswer{Flaws: want.flaws(false), NoKey: want.NoKey, Each: len(want.Each) > 0,
-		People: want.People.People, Notes: want.People.Notes, Codes: len(want.Codes), ListNote: len(want.People.People) > 0}
+		People: want.People.People, Notes: remarks(want.People), Codes: len(want.Codes), ListNote: len(want.People.People) > 0}
 	a.Spec, a.Command = specText(want.Spec), reserveCommand(want, f.Any("partial"))
 	if len(a.Flaws) > 0 {
 		return a

@@ -2,8 +2,10 @@ package webui
 
 import (
 	"cmp"
+	"context"
 	"embed"
 	"errors"
+	"fmt"
 	"net/url"
 	"slices"
 	"strconv"
@@ -140,30 +142,37 @@ type wanted struct {
 	NoKey  bool              // nobody has given a key yet: that alone is no error of the form
 }
 
-// read makes a specification of the form. Times without an offset are of the zone.
-func (f reserveForm) read(zone *time.Location) wanted {
+// read makes a specification of the form. Times without an offset are of the visitor's zone.
+func (f reserveForm) read(ctx context.Context, v *visit) wanted {
 	r := &formReader{reserveForm: f}
-	w := wanted{Spec: api.Spec{Name: f.text("name"), Project: f.text("project"), Slot: r.slot(zone),
+	w := wanted{Spec: api.Spec{Name: f.text("name"), Project: f.text("project"), Slot: r.slot(v.Zone),
 		Frontend: r.nodeShape("f"), Workers: []api.WorkerGroup{{Count: r.number("workers"), NodeShape: r.nodeShape("")}},
 		Rolls: f.Values["rolls"], Packages: f.words("packages"), Home: r.size("home"), Expose: f.words("expose"), AtEnd: r.atEnd()}}
 	if f.Any("scratch", "over") {
 		w.Scratch = &api.Scratch{Size: r.size("scratch"), Over: r.number("over")}
 	}
-	for _, v := range f.words("volumes") {
-		m, err := api.ParseVolumeMount(v)
+	for _, text := range f.words("volumes") {
+		m, err := api.ParseVolumeMount(text)
 		if err != nil {
-			r.bad("volumes", v, err)
+			r.bad("volumes", text, err)
 		}
 		w.Volumes = append(w.Volumes, m)
 	}
 	own := api.User{Name: cmp.Or(f.text("user"), accountOfKey(f.text("key"))), Keys: keysIn(f.Get("key")), Admin: true}
 	w.NoKey = len(own.Keys) == 0
 	w.Users = []api.User{own}
-	r.people(&w)
+	r.people(ctx, v, &w)
 	if w.NoKey && len(w.Users) > 1 { // whoever reserves for others needs no account
 		w.NoKey, w.Users = false, w.Users[1:]
 	} else {
 		w.Own = own.Name
+	}
+	accounts, codes := len(w.Users), len(w.Codes)
+	if len(w.Each) > 0 { // each cluster has one of them
+		accounts, codes = accounts+1, 0
+	}
+	if err := people.Room(accounts, codes); err != nil {
+		r.bad("people", fmt.Sprintf("%d people", len(w.People.People)), err)
 	}
 	w.Errs = r.errs
 	return w
@@ -199,40 +208,55 @@ func (r *formReader) atEnd() *api.AtEnd {
 }
 
 // people reads the list of people, and gives each an account.
-func (r *formReader) people(w *wanted) {
+func (r *formReader) people(ctx context.Context, v *visit, w *wanted) {
+	if r.Any(unreadList) {
+		r.bad("people", "", errors.New("a file that can be read ("+r.text(unreadList)+")"))
+	}
 	if !r.Any("people") {
 		return
 	}
-	size := people.AccountSizeMax
-	if r.Any("each") {
+	size, each := people.AccountSizeMax, r.Any("each")
+	if each {
 		size = min(size, api.NameSizeMax-len(w.Name)-1)
 	}
-	var err error
-	w.People, err = people.Read([]byte(r.Get("people")), embed.FS{}, max(size, 1)) // there are no files beside it
+	known, err := people.OfSpec(ctx, v, w.Spec, each)
+	if err == nil {
+		w.People, err = known.Read(ctx, []byte(r.Get("people")), embed.FS{}, max(size, 1)) // there are no files beside it
+	}
 	var wrong people.Fault
 	if errors.As(err, &wrong) {
-		for _, e := range wrong {
+		for _, e := range api.Short(wrong) {
 			r.errs = append(r.errs, api.FieldError{Field: "people", Value: e.Value, Want: e.Want + " (" + e.Field + ")"})
 		}
-		return
+	} else if err != nil {
+		r.bad("people", "", fmt.Errorf("another try: it is not known who has an account already (%w)", err))
 	}
-	for i, p := range w.People.People {
-		place, account := people.PlaceAmong(w.Users, p.Account, p.Keys)
-		w.People.People[i].Account = account
+	for _, p := range w.People.People {
+		u := api.User{Name: p.Account, Keys: p.Keys, Admin: each, Person: p.Identity()}
 		switch {
-		case place == people.Taken:
-			r.bad("people", p.Label(), errors.New(`another name in a column "login": the account `+account+" is somebody else's"))
-		case r.Any("each"):
-			w.Each = append(w.Each, api.User{Name: account, Keys: p.Keys, Admin: true})
-			if len(p.Keys) == 0 {
-				w.Codes = append(w.Codes, api.CodeAccount{Name: account, Admin: true})
-			}
-		case place == people.New:
-			w.Users = append(w.Users, api.User{Name: account, Keys: p.Keys})
-		case place == people.Keyless:
-			w.Codes = append(w.Codes, api.CodeAccount{Name: account})
+		case p.Place == people.Taken:
+			r.bad("people", p.Label(), errors.New(`another name in a column "login": the account `+p.Account+" is somebody else's"))
+		case each:
+			w.Each = append(w.Each, u)
+		case p.Place == people.New:
+			w.Users = append(w.Users, u)
+		}
+		if p.Place == people.Keyless || p.Place == people.Waits { // only clusters that this form books get codes
+			w.Codes = append(w.Codes, api.CodeAccount{Name: u.Name, Admin: u.Admin, Person: u.Person})
+		}
+		if p.Place == people.New && slices.ContainsFunc(known.Codes, func(k api.KeyCode) bool { return k.Account == p.Account }) {
+			w.People.Notes = append(w.People.Notes, fmt.Sprintf("%s has a cluster and a code, and the key of line %d is left out", p.Label(), p.Line))
 		}
 	}
+}
+
+// remarks returns what the author of a list is told: the notes, and the rows that are skipped.
+func remarks(l people.List) []string {
+	out := slices.Clone(l.Notes)
+	for _, s := range l.Skipped {
+		out = append(out, s.String())
+	}
+	return out
 }
 
 // keysIn returns the keys in a text, one a line.

@@ -3,6 +3,8 @@ package webui_test
 import (
 	"bytes"
 	"context"
+	"encoding/json"
+	"fmt"
 	"html"
 	"mime/multipart"
 	"net/http"
@@ -13,6 +15,7 @@ import (
 
 	"vcn/api"
 	"vcn/daemon/control/controltest"
+	"vcn/internal/xlsx/xlsxtest"
 )
 
 var (
@@ -152,6 +155,35 @@ func TestPeopleOfAListGetAccountsAndCodes(t *testing.T) {
 		t.Errorf("a list that nobody can read is answered with %d", page.status)
 	}
 	page.wants(t, "Anna; Muster", "line 2")
+}
+
+// manyPeople returns a list of people without keys.
+func manyPeople(n int) (list string) {
+	for i := range n {
+		list += fmt.Sprintf("student%d\n", i)
+	}
+	return list
+}
+
+func TestTheFormTellsAllOfAList(t *testing.T) {
+	s := newStage(t, controltest.Options{})
+	v := s.visitor(s.token("studio"))
+	form := formOf(t, v.get("/reserve"))
+	form.Set("key", controltest.Key)
+	form.Set("people", manyPeople(api.UsersMax))
+	v.post("/reserve/answer", form).wants(t, "at most 200 together")
+	v.post("/reserve", form).wants(t, "at most 200 together")
+	if booked, err := s.api.Reservations(t.Context(), "", true); err != nil || len(booked) > 0 {
+		t.Errorf("too long a list has booked %d clusters: %v", len(booked), err)
+	}
+	book := xlsxtest.Workbook(t, xlsxtest.Parts{}, xlsxtest.Sheet{XML: xlsxtest.Row(1, "Name", "Key") + xlsxtest.Row(2, "Group A") + xlsxtest.Row(4, "Bo Chen", otherKey)})
+	var file struct{ Text string }
+	if err := json.Unmarshal([]byte(v.send(http.MethodPost, "/reserve/list", bytes.NewReader(book)).text), &file); err != nil {
+		t.Fatal(err)
+	}
+	form.Set("people", file.Text)
+	v.post("/reserve/answer", form).wants(t, "bo-chen", "line 2", "is skipped")
+	v.post("/reserve", form).wants(t, "is reserved", "line 2", "is skipped")
 }
 
 func TestFilesOfAnyEncodingAreRead(t *testing.T) {

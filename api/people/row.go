@@ -1,0 +1,156 @@
+package people
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// values are the cells of a row by their roles. Each role has the cells of its best rank.
+type values [handle + 1]struct {
+	rank  int
+	cells []string
+}
+
+func (v *values) first(r role) string {
+	if len(v[r].cells) == 0 {
+		return ""
+	}
+	return v[r].cells[0]
+}
+
+var (
+	// asText is how exports keep a spreadsheet from dropping zeros.
+	asText = regexp.MustCompile(`^="([^"]*)"$`)
+	// cellError is what a spreadsheet shows for a formula that fails.
+	cellError = regexp.MustCompile(`^#(?:N/A|NV|[A-Z/0]+[!?])$`)
+)
+
+// valuesOf returns the cells that say who somebody is.
+func (t table) valuesOf(x row) *values {
+	var v values
+	for i, c := range x.cells[:min(len(x.cells), len(t.columns))] {
+		col := t.columns[i]
+		if c == "" || col.role == unused || col.role == key {
+			continue
+		}
+		if c[0] == '=' {
+			c = asText.ReplaceAllString(c, "$1")
+		}
+		if t.hashed && (col.role == login || col.role == number) && !cellError.MatchString(c) {
+			c = strings.TrimPrefix(c, "#")
+		}
+		if col.role > whole && len(c) <= titleBytesMax && nothing[fold(c)] {
+			continue
+		}
+		switch at := &v[col.role]; {
+		case len(at.cells) == 0 || col.rank < at.rank:
+			at.rank, at.cells = col.rank, []string{c}
+		case col.rank == at.rank:
+			at.cells = append(at.cells, c)
+		}
+	}
+	return &v
+}
+
+// name returns the name of a row: its parts, unless a column of whole names says more.
+func (v *values) name() string {
+	first, last := strings.Join(v[given].cells, " "), strings.Join(v[family].cells, " ")
+	full := v.first(whole)
+	switch {
+	case full != "" && (first == "" || last == "" || v[whole].rank < max(v[given].rank, v[family].rank)):
+		return spoken(full)
+	case first != "" && strings.HasPrefix(v.first(family), first+" "): // a form's own column "Name"
+		return squeezed(v.first(family))
+	}
+	return squeezed(first + " " + last)
+}
+
+// person returns who a row names.
+func (v *values) person(t table) Person {
+	p := Person{Name: v.name(), Login: v.first(login), Mail: v.first(mail), Number: v.first(number)}
+	if m := mailbox.FindStringSubmatch(p.Mail); m != nil && !isKeyLike(p.Mail) {
+		p.Name = cmp.Or(p.Name, displayName(p.Mail))
+		p.Mail = m[1]
+	}
+	if shortened.MatchString(p.Number) { // many people have what a spreadsheet has left of it
+		p.Number = ""
+	}
+	if id := v.first(identifier); strings.ContainsAny(id, " ,") && !strings.Contains(id, "@") {
+		p.Name = spoken(id)
+	} else if p.Login == "" && id != "" {
+		p.Login, v[login].rank = id, rankMore
+	}
+	if v[login].rank == rankMore && address.MatchString(p.Login) { // people log in to the platform with it
+		p.Login, p.Mail = localPart(p.Login), cmp.Or(p.Mail, p.Login)
+	}
+	if p.Label() == "" {
+		p.Login = v.first(handle)
+	}
+	if p.Label() == "" && !t.named {
+		p.Login = v.first(number)
+	}
+	return p.addressed()
+}
+
+// readRow reads a row as a person, as keys of the person above, or as nobody.
+func (r *reader) readRow(t table, x row) {
+	v := t.valuesOf(x)
+	p := v.person(t)
+	p.Line = x.line
+	first, at := x.first()
+	inColumn := at < len(t.columns) && t.columns[at].role != unused
+	if first[0] == '#' && !cellError.MatchString(first) && (p.Label() == "" || inColumn && !t.hashed && t.columns[at].role != number) {
+		r.skipRow(x, isComment)
+		return
+	}
+	if x.filled() == 1 && isKeyText(first) && isOptions(first[:keyAt(first)]) { // below its owner's row, in any column
+		r.addKeys(x.line, r.readKeys(x.line, first))
+		return
+	}
+	if why := nobodyIn(slices.Concat(v[given].cells, v[family].cells, v[whole].cells, v[login].cells, v[mail].cells, v[identifier].cells)...); why != "" && !slices.ContainsFunc(x.cells, isKeyCell) {
+		r.skipRow(x, why)
+		return
+	}
+	if i := slices.IndexFunc(x.cells[min(len(x.cells), len(t.columns)):], func(c string) bool { return c != "" }); i >= 0 {
+		r.bad(x.line, x.cells[len(t.columns)+i], fmt.Sprintf("at most %d fields, as the header has. Put quotes around a field with %q in it", len(t.columns), t.separator))
+		return
+	}
+	keyCells := 0
+	for i, c := range x.cells {
+		if c != "" && t.columns[i].role == key && (p.Label() != "" || isKeyCell(c)) {
+			p.Keys = append(p.Keys, r.keysOfCell(t, x, i)...)
+			keyCells++
+		}
+	}
+	switch {
+	case p.isTestStudent():
+		r.skipRow(x, isTest)
+	case p.Label() != "":
+		r.add(p)
+	case keyCells == x.filled():
+		r.addKeys(x.line, p.Keys)
+	case keyCells > 0: // an answer without a name: the person above it is somebody else
+		r.bad(x.line, "", "the name, the login or the address of the key's owner in its column")
+	default:
+		r.skipRow(x, cmp.Or(nobodyIn(first), isNobody))
+	}
+}
+
+// keysOfCell returns the keys of a cell. Where a form asks for them, people also answer in words.
+func (r *reader) keysOfCell(t table, x row, i int) []string {
+	c := x.cells[i]
+	if t.columns[i].rank < rankMore || isKeyCell(c) || pubFile.MatchString(c) && !strings.Contains(c, " ") {
+		return r.readKeys(x.line, c)
+	}
+	if !nothing[fold(c)] {
+		answer := "the answer"
+		if words := onlyWords(c); words != "" {
+			answer = fmt.Sprintf("%q", words)
+		}
+		r.note("line %d: %s in the column %q is no ssh key, and is left out", x.line, answer, shorten(t.head.cells[i]))
+	}
+	return nil
+}

@@ -1,0 +1,219 @@
+package xlsx
+
+import (
+	"archive/zip"
+	"bytes"
+	"context"
+	"encoding/xml"
+	"errors"
+	"fmt"
+	"io"
+	"path"
+	"regexp"
+	"strconv"
+	"strings"
+)
+
+// UnpackedBytesMax bounds what is unpacked of one workbook. 10 000 rows of 20 cells take half of it.
+const UnpackedBytesMax = 16 << 20
+
+var (
+	// ErrNoWorkbook says that a zip file is something else.
+	ErrNoWorkbook = errors.New("it has no workbook")
+	// ErrTooLarge says that a workbook unpacks to more than [UnpackedBytesMax].
+	ErrTooLarge = fmt.Errorf("it unpacks to more than %d MiB", UnpackedBytesMax>>20)
+
+	errStop = errors.New("the caller has read enough")
+)
+
+// Sheet is a sheet of a workbook.
+type Sheet struct {
+	Name   string
+	Hidden bool
+	part   string
+}
+
+// Book is an open workbook.
+type Book struct {
+	Sheets []Sheet // in the order of their tabs
+
+	parts   map[string]*zip.File // by their names in small letters
+	left    int                  // bytes that may still be unpacked
+	strings []string
+	formats []string // the number format of each style
+}
+
+// Open reads what all sheets of a workbook have in common.
+func Open(ctx context.Context, file []byte) (*Book, error) {
+	z, err := zip.NewReader(bytes.NewReader(file), int64(len(file)))
+	if err != nil && !errors.Is(err, zip.ErrInsecurePath) { // nothing is written
+		return nil, err
+	}
+	b := &Book{parts: map[string]*zip.File{}, left: UnpackedBytesMax}
+	for _, f := range z.File {
+		b.parts[partName("/", strings.ReplaceAll(f.Name, `\`, "/"))] = f
+	}
+	const workbook = "/xl/workbook.xml"
+	if b.parts[workbook] == nil {
+		return nil, ErrNoWorkbook
+	}
+	byID, byKind := map[string]string{}, map[string]string{}
+	err = b.walk(ctx, "/xl/_rels/workbook.xml.rels", starts(func(e xml.StartElement) {
+		part, kind := partName("/xl", attr(e, "Target")), path.Base(attr(e, "Type"))
+		if byKind[kind] = part; kind == "worksheet" {
+			byID[attr(e, "Id")] = part
+		}
+	}))
+	if err != nil {
+		return nil, err
+	}
+	err = b.walk(ctx, workbook, starts(func(e xml.StartElement) {
+		if part := byID[attr(e, "id")]; e.Name.Local == "sheet" && part != "" {
+			b.Sheets = append(b.Sheets, Sheet{Name: attr(e, "name"), Hidden: strings.HasSuffix(attr(e, "state"), "idden"), part: part})
+		}
+	}))
+	if part := byKind["sharedStrings"]; err == nil && b.parts[part] != nil {
+		err = b.readStrings(ctx, part)
+	}
+	if part := byKind["styles"]; err == nil && b.parts[part] != nil {
+		err = b.readFormats(ctx, part)
+	}
+	return b, err
+}
+
+// partName returns the name of a part that is named from a folder.
+func partName(dir, target string) string {
+	if path.IsAbs(target) {
+		dir = "/"
+	}
+	return strings.ToLower(path.Join(dir, target))
+}
+
+// walk gives each token of a part to a function, until that returns an error.
+func (b *Book) walk(ctx context.Context, part string, each func(xml.Token) error) error {
+	f := b.parts[part]
+	if f == nil {
+		return fmt.Errorf("its part %.100s is missing", part)
+	}
+	r, err := f.Open()
+	if err != nil {
+		return err
+	}
+	defer r.Close()
+	d := xml.NewDecoder(metered{ctx, r, &b.left})
+	for {
+		t, err := d.RawToken() // it keeps no stack, however deep the elements are nested
+		if err == nil {
+			err = each(t)
+		}
+		if err == io.EOF || err == errStop {
+			return nil
+		} else if err != nil {
+			return err
+		}
+	}
+}
+
+// metered ends with its context, or when too much was read.
+type metered struct {
+	ctx  context.Context
+	r    io.Reader
+	left *int
+}
+
+func (m metered) Read(p []byte) (int, error) {
+	if m.ctx.Err() != nil {
+		return 0, context.Cause(m.ctx)
+	}
+	n, err := m.r.Read(p)
+	if *m.left -= n; *m.left < 0 {
+		return 0, ErrTooLarge
+	}
+	return n, err
+}
+
+// starts returns a function for walk that sees only the starts of elements.
+func starts(each func(xml.StartElement)) func(xml.Token) error {
+	return func(t xml.Token) error {
+		if e, ok := t.(xml.StartElement); ok {
+			each(e)
+		}
+		return nil
+	}
+}
+
+func attr(e xml.StartElement, name string) string {
+	for _, a := range e.Attr {
+		if a.Name.Local == name {
+			return a.Value
+		}
+	}
+	return ""
+}
+
+// content collects the value of a cell or of a shared string. It joins runs of rich text, and leaves
+// out formulas and phonetic hints.
+type content struct {
+	text             strings.Builder
+	inside, phonetic bool
+}
+
+func (c *content) take(t xml.Token) {
+	switch t := t.(type) {
+	case xml.StartElement:
+		c.inside = t.Name.Local == "t" || t.Name.Local == "v"
+		c.phonetic = c.phonetic || t.Name.Local == "rPh"
+	case xml.EndElement:
+		c.inside = false
+		c.phonetic = c.phonetic && t.Name.Local != "rPh"
+	case xml.CharData:
+		if c.inside && !c.phonetic {
+			c.text.Write(t)
+		}
+	}
+}
+
+// escaped is how a workbook writes characters that XML does not have.
+var escaped = regexp.MustCompile(`_x[0-9A-Fa-f]{4}_`)
+
+// flush returns the text, and begins the next one.
+func (c *content) flush() string {
+	text := c.text.String()
+	*c = content{}
+	if !strings.Contains(text, "_x") {
+		return text
+	}
+	return escaped.ReplaceAllStringFunc(text, func(code string) string {
+		n, _ := strconv.ParseUint(code[2:6], 16, 16) // the pattern has checked it
+		return string(rune(n))
+	})
+}
+
+func (b *Book) readStrings(ctx context.Context, part string) error {
+	var c content
+	return b.walk(ctx, part, func(t xml.Token) error {
+		c.take(t)
+		if e, ok := t.(xml.EndElement); ok && e.Name.Local == "si" {
+			b.strings = append(b.strings, c.flush())
+		}
+		return nil
+	})
+}
+
+func (b *Book) readFormats(ctx context.Context, part string) error {
+	codes := map[string]string{"1": "0", "2": "0.00", "14": "yyyy", "15": "yyyy", "16": "yyyy", "17": "yyyy", "22": "yyyy h"} // built in
+	ofCells := false
+	return b.walk(ctx, part, starts(func(e xml.StartElement) {
+		switch e.Name.Local {
+		case "numFmt":
+			code := attr(e, "formatCode")
+			codes[attr(e, "numFmtId")] = code[:min(len(code), formatBytesMax)]
+		case "cellXfs", "cellStyleXfs":
+			ofCells = e.Name.Local == "cellXfs"
+		case "xf":
+			if ofCells {
+				b.formats = append(b.formats, codes[attr(e, "numFmtId")])
+			}
+		}
+	}))
+}

@@ -208,6 +208,10 @@ type Node struct {
 	Renewing    bool      `json:"renewing,omitempty" doc:"the worker is getting a new disk: it is drained, and then starts anew"`
 	Since       time.Time `json:"since"`
 	Message     string    `json:"message,omitempty"`
+
+	Config        string `json:"config,omitempty" enum:"current,updating,failed,deferred" doc:"whether the node has the latest change of its cluster. failed: its host tries again. deferred: it cannot be reached, and gets the change when it is ready. Absent while the cluster does not run, and while a host has an older version"`
+	ConfigMessage string `json:"configMessage,omitempty" doc:"why it lacks the latest change"`
+	DiskWarning   string `json:"diskWarning,omitempty" doc:"which of its file systems are nearly full, or full"`
 }
 
 // Phase is one step of provisioning with its times. End is nil while it runs.

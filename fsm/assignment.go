@@ -31,7 +31,8 @@ type Assignment struct {
 	Clusters map[string]ClusterWork // by reservation, for the nodes above
 	Rolls    []RollWork             `json:",omitempty"` // the added ones that the clusters and builds name
 	// Retired are recipes whose images are to be removed wherever they are.
-	Retired []string `json:",omitempty"`
+	Retired   []string       `json:",omitempty"`
+	Farewells []FarewellWork `json:",omitempty"`
 }
 
 // NetworkWork is one private network to hold.
@@ -203,6 +204,7 @@ func (v *View) AssignmentFor(host string) Assignment {
 			continue
 		}
 		w.network(r)
+		w.farewells(r)
 		if r.State != api.StateEnding || !r.StopAt.IsZero() || parks || stopsCleanly(r) {
 			w.nodes(r)
 		}
@@ -446,7 +448,7 @@ func bare(nodes []Node) []Node {
 		n.Leaving, n.LeaveBy, n.LeaveDue, n.LeaveIndex, n.Joining = false, time.Time{}, false, 0, false
 		n.Power, n.Renewal, n.Renewed, n.Evict = Power{}, nil, false, false
 		n.Migration, n.Cold, n.Queued = nil, false, nil
-		n.Rehosted, n.Stays = [RehostedMax]time.Time{}, ""
+		n.Rehosted, n.Stays, n.Lag, n.Full = [RehostedMax]time.Time{}, "", Lag{}, ""
 	}
 	return out
 }

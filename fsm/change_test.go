@@ -33,7 +33,7 @@ func TestWorkerThatLeavesIsStoppedOnlyWhenItsJobsAreKnown(t *testing.T) {
 	w, c := running(t)
 	c.Leave = []Leave{{Node: "compute-1", By: w.now.Add(time.Hour)}}
 	w.must(c)
-	stopped := func() bool { return w.get("r1").Nodes[2].LeftIndex != 0 }
+	stopped := func() bool { return w.get("r1").Nodes[2].Power.Off }
 	w.drains(ObjWaiting)
 	w.now = w.now.Add(2 * time.Hour)
 	w.must(ClockAdvance{})
@@ -84,7 +84,7 @@ func TestWhatTheFrontendSaidBeforeDoesNotStopAWorker(t *testing.T) {
 		}
 	}
 	w.must(rep) // it has not seen the new request
-	if n := w.get("r1").Nodes[2]; n.LeftIndex != 0 {
+	if n := w.get("r1").Nodes[2]; n.LeftIndex != 0 || n.Power.Off {
 		t.Fatalf("stopped by an old word: %+v", n)
 	}
 	w.work(3, abc...)
@@ -110,7 +110,7 @@ func TestLeavingCanBeTakenBackUntilTheWorkerIsStopped(t *testing.T) {
 	c = unchanged(&r)
 	c.Leave = []Leave{{Node: "compute-1"}}
 	w.must(c)
-	w.work(1, "a")
+	w.work(1, "a", "c")
 	r = w.get("r1")
 	c = unchanged(&r)
 	c.Leave = nil
@@ -141,7 +141,7 @@ func TestClusterGrowsWhileTheDiskOfAWorkerThatLeftIsStillThere(t *testing.T) {
 	c.Leave = []Leave{{Node: "compute-1"}}
 	w.must(c)
 	w.work(1, "a") // no job runs on it
-	w.work(1, "c") // it is stopped; a has its disk
+	w.work(2, "c") // it is stopped; a has its disk
 	r := w.get("r1")
 	if n := r.Nodes[2]; n.Storage != "a" || n.State != NodeGone {
 		t.Fatalf("%+v", n)

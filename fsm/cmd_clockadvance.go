@@ -54,6 +54,7 @@ func (t *tx) elapse(r *Reservation) {
 		t.end(r, api.StateFailed, "its slot ended before it was ready")
 	case r.State == api.StateEnding: // its grace is over
 		r.StopAt, r.EndIndex = time.Time{}, t.index
+		t.farewell(r, "its grace is over")
 		t.touchAll(r.ID)
 		t.save(r)
 		t.settle(r.ID)
@@ -76,6 +77,7 @@ func (t *tx) passing(r *Reservation) {
 	if at, ok := nextWarning(r); ok && !at.After(t.now) {
 		t.warn(r)
 	}
+	t.overdue(r)
 	for i := range r.Nodes {
 		n := &r.Nodes[i]
 		if !n.Power.BackBy.After(t.now) {

@@ -66,7 +66,7 @@ func (s *survey) merge(objects []Object) {
 	t := s.t
 	fresh := map[string]*objectRow{}
 	for _, o := range objects {
-		o.Message = clip(o.Message)
+		o.Message, o.Full = clip(o.Message), clip(o.Full)
 		switch _, data := first[DataVolume](t.reader, tabDataVolumes, "id", key(o.ID)); {
 		case data && o.Kind == KindVolume:
 			o.Reservation = "" // it outlives each
@@ -243,7 +243,7 @@ func (s *survey) rest() {
 		for i := 0; i < len(r.Nodes) && !waits; i++ {
 			n := &r.Nodes[i]
 			waits = n.State == NodeLost && n.Host == s.host || n.LeftIndex != 0 && (n.Host == s.host || n.Storage == s.host) ||
-				n.drains() && n.LeftIndex == 0 && r.Nodes[0].Host == s.host || n.Power.Index != 0 && n.Host == s.host ||
+				n.drains() && n.LeftIndex == 0 && r.Nodes[0].Host == s.host || (n.Power.Index != 0 || n.Lag.Index != 0) && n.Host == s.host ||
 				n.Destination() == s.host
 		}
 		if waits {

@@ -158,6 +158,7 @@ func fresh(n *Node, now time.Time) {
 	n.Leaving, n.LeaveBy, n.LeaveDue, n.LeaveIndex, n.LeftIndex, n.Joining = false, time.Time{}, false, 0, 0, false
 	n.Power, n.Renewal, n.Renewed = Power{}, nil, false
 	n.Migration, n.Cold, n.Queued = nil, false, nil
+	n.Lag, n.Full = Lag{}, ""
 }
 
 // enlist puts a reservation into the waitlist.

@@ -116,6 +116,12 @@ func (c ReservationChange) apply(t *tx) error {
 	case !slices.Equal(old.Spec.Warnings(), r.Spec.Warnings()):
 		r.Warned = passedWarnings(r, t.now)
 	}
+	if t.rules > 5 && r.Running() && overtaken(old, r, t.now) {
+		t.warn(r)
+	}
+	if r.Running() && !c.Reinstall {
+		t.reconfigure(changedFor(old, r))
+	}
 	t.remember(r.Project, c.Requested, r.ID)
 	t.save(r)
 	if err := t.takeVolumes(r); err != nil {
@@ -343,6 +349,7 @@ func (c ReservationChange) reinstall(t *tx, r *Reservation) error {
 		n.Volume = ""
 		n.Generation++
 		n.State, n.Since, n.Message, n.Power = NodeWaiting, t.now, "", Power{}
+		n.Lag, n.Full = Lag{}, ""
 	}
 	r.State, r.Message, r.ReadyAt = api.StateProvisioning, "being installed anew", time.Time{}
 	r.Phases = firstPhases(t.now)

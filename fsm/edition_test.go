@@ -25,12 +25,16 @@ func TestNewDisksAreClonedFromTheLatestImageThatIsBuilt(t *testing.T) {
 	later := w.edition("2026-12-02")
 	w.must(reinstall("compute-0"))
 	w.jobsOn("compute-0", ObjReady)
+	off := w.obedient("b")
+	off.Objects = slices.DeleteFunc(off.Objects, func(o Object) bool { return o.ID == later })
+	w.must(off)
 	if got := w.madeFrom("r1", 1); got != "rec-w" {
 		t.Errorf("while the later image is being built, a new disk is made from %q", got)
 	}
 	w.work(3, abc...)
 	w.must(reinstall("compute-1"))
 	w.jobsOn("compute-1", ObjReady)
+	w.work(1, "c")
 	if got := w.madeFrom("r1", 2); got != later {
 		t.Errorf("once it is built, a new disk is made from %q, want %q", got, later)
 	}

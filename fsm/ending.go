@@ -44,6 +44,11 @@ func (t *tx) endBy(r *Reservation, outcome api.State, why string, stop time.Time
 	if stop.After(t.now) {
 		r.StopAt = stop
 		t.notice(r, fmt.Sprintf("%s: its slot is over; its nodes stop at %s", r.Name, stop.Format(time.RFC3339)))
+	} else {
+		t.farewell(r, why)
+	}
+	for i := range r.Nodes {
+		r.Nodes[i].Lag, r.Nodes[i].Full = Lag{}, ""
 	}
 	t.touchAll(r.ID)
 	if !r.Bound { // nothing of it runs: only volumes are there
@@ -171,6 +176,7 @@ func (t *tx) hurry(r *Reservation, outcome api.State, why string) {
 		t.rehold(r)
 	}
 	r.StopAt, r.EndIndex = time.Time{}, t.index
+	t.farewell(r, why)
 	t.touchAll(r.ID)
 	t.save(r)
 	t.settle(r.ID)

@@ -6,9 +6,10 @@ import (
 	"vcn/api"
 )
 
-// A worker leaves its cluster in three stages:
+// A worker leaves its cluster in four stages:
 //
 //	draining   the scheduler gives it no more jobs (AssignmentFor: Drain)
+//	off        it shuts down: see retiring.go
 //	stopping   LeftIndex: it is in no assignment any more; its host is waited for
 //	gone       its volume is in none either; its storage host is waited for
 //
@@ -27,11 +28,15 @@ func (e *edit) leaving() {
 			continue
 		}
 		switch {
+		case n.LeftIndex == 0 && n.Power.retires():
+			e.depart(i, "it was shut down")
 		case n.LeftIndex == 0 && (t.rules == 2 || r.relieved(n)):
 			if n.LeaveIndex == 0 {
 				n.LeaveIndex, e.dirty = t.index, true
 			}
-			e.drain(n)
+			if why := e.drained(n); why != "" {
+				e.depart(i, why)
+			}
 		case n.LeftIndex == 0: // it is given jobs: what was said of them before counts no more
 			e.dirty = e.dirty || n.LeaveIndex != 0
 			n.LeaveIndex = 0
@@ -51,14 +56,17 @@ func (r *Reservation) relieved(n *Node) bool {
 	return n.LeaveDue || !slices.ContainsFunc(r.Nodes, func(o Node) bool { return o.Joining && !o.Leaving && o.Group == n.Group })
 }
 
-// drain ends the first stage when it may.
-func (e *edit) drain(n *Node) {
-	if why := e.drained(n); why != "" {
-		n.LeftIndex = e.t.index
-		e.dirty = true
-		e.t.touchAll(e.r.ID)
-		e.t.event(e.r.ID, n.Host, "node.stopping", "%s leaves %s: %s", n.Name, e.r.Name, why)
+// depart takes a drained worker out of the assignments, once it has shut down.
+func (e *edit) depart(i int, why string) {
+	if !e.retire(i, why) {
+		return
 	}
+	n := &e.r.Nodes[i]
+	n.LeftIndex = e.t.index
+	e.dirty = true
+	e.t.reconfigure(e.r.Nodes) // the others forget it
+	e.t.touchAll(e.r.ID)
+	e.t.event(e.r.ID, n.Host, "node.stopping", "%s leaves %s: %s", n.Name, e.r.Name, why)
 }
 
 // drained says why a worker that is being drained may be stopped now. While it may not, it

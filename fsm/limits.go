@@ -38,6 +38,10 @@ const (
 	MovesMax    = 1000
 	// RestartMax is how long a restart may take before the node counts as lost.
 	RestartMax = 10 * time.Minute
+	// UpdateMax is how long a node that runs may lack a change before its cluster is degraded.
+	// UpdateFailsMax is the same for a node that has failed to take it.
+	UpdateMax      = 5 * time.Minute
+	UpdateFailsMax = 30 * time.Second
 	// RehostedMax is how often a node leaves lost hosts within RehostedWithin. After that it waits.
 	RehostedMax    = 3
 	RehostedWithin = time.Hour

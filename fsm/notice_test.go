@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -29,5 +30,66 @@ func TestWarningsReachLoginNodes(t *testing.T) {
 		if n := told(host); n != want {
 			t.Errorf("host %s has %d notices to show, want %d", host, n, want)
 		}
+	}
+}
+
+func TestChangeThatOvertakesAWarningGivesItAtOnce(t *testing.T) {
+	left := func(d time.Duration) func(*world, *ReservationChange) {
+		return func(w *world, c *ReservationChange) { c.End = w.now.Add(d) }
+	}
+	atEnd := func(e api.AtEnd) func(*world, *ReservationChange) {
+		return func(_ *world, c *ReservationChange) { c.Spec.AtEnd = &e }
+	}
+	const homes = "then it is released: its disks are deleted with all homes"
+	for name, c := range map[string]struct {
+		after time.Duration
+		edit  func(*world, *ReservationChange)
+		says  []string // nothing: no warning
+	}{
+		"shortened past both warnings": {0, left(6 * time.Minute), []string{"ends in 6m", homes}},
+		"shortened to seconds":         {0, left(20 * time.Second), []string{"ends in 20s"}},
+		"shortened after the last one": {115 * time.Minute, left(2 * time.Minute), []string{"ends in 2m", homes}},
+		"shortened a little":           {0, left(90 * time.Minute), nil},
+		"extended":                     {115 * time.Minute, left(30 * time.Minute), nil},
+		"an earlier warning":           {0, atEnd(api.AtEnd{Warn: []string{"3h"}}), []string{"ends in 2h"}},
+		"another end":                  {115 * time.Minute, atEnd(api.AtEnd{Action: api.EndPark, ParkFor: "1d", Warn: []string{"1h", "10m"}}), []string{"its disks are kept"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := formed(t)
+			w.must(w.create(want{name: "lab", front: "a", workers: []string{"b"}, disks: []string{"a"}, so: 2 * time.Hour, warn: []string{"1h", "10m"}}))
+			w.work(3, abc...)
+			w.pass(c.after)
+			before := len(w.told("reservation.ends_soon"))
+			w.change(func(ch *ReservationChange) { c.edit(w, ch) })
+			w.pass(time.Second)
+			if got := w.told("reservation.ends_soon")[before:]; len(got) != min(len(c.says), 1) {
+				t.Fatalf("warnings: %q", got)
+			}
+			for _, text := range c.says {
+				if shown := w.f.View().AssignmentFor("a").Clusters["r1"].Notices; len(shown) != 1 || !strings.Contains(shown[0].Text, text) {
+					t.Errorf("people see %+v, want %q", shown, text)
+				}
+			}
+		})
+	}
+}
+
+func TestPeopleAreToldWhenTheirClusterEnds(t *testing.T) {
+	for name, c := range map[string]struct {
+		end  func(w *world)
+		says string
+	}{
+		"release":  {func(w *world) { w.must(ReservationRelease{ID: "r1", By: "op"}) }, "lab ends now (released early by op): its nodes stop, and its disks are deleted with all homes"},
+		"park":     {func(w *world) { w.must(ReservationPark{ID: "r1", For: time.Hour}) }, "lab ends now (parked): its nodes stop, and its disks are kept"},
+		"the slot": {func(w *world) { w.pass(8 * time.Hour) }, "lab ends now (its slot is over): its nodes stop, and its disks are deleted with all homes"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w, _ := running(t)
+			c.end(w)
+			v := w.f.View()
+			if f := v.AssignmentFor("a").Farewells; len(f) != 1 || f[0].Node != "frontend" || f[0].Notices[0].Text != c.says || len(v.AssignmentFor("b").Farewells) > 0 {
+				t.Errorf("the frontend's host is to tell %+v", f)
+			}
+		})
 	}
 }

@@ -9,7 +9,7 @@ import (
 // A worker gets a new disk (NodeReinstall) in two stages, and keeps its name, addresses and
 // host keys:
 //
-//	Renewal   it is drained, as a worker that leaves; one that was stopped runs no job anyway
+//	Renewal   it is drained and shuts down, as a worker that leaves; one that was stopped runs no job anyway
 //	Renewed   its old volume is in no assignment any more, and it starts from a new one under
 //	          a new generation
 //
@@ -38,11 +38,11 @@ func (e *edit) renewing() {
 		n := &e.r.Nodes[i]
 		switch {
 		case n.Renewal != nil && n.Power.Off:
-			if n.State == NodeStopped {
+			if n.State == NodeStopped || n.Power.retires() && !e.t.alive(n.Host) {
 				e.renew(i, "it is stopped")
 			}
 		case n.Renewal != nil:
-			if why := e.drained(n); why != "" {
+			if why := e.drained(n); why != "" && e.retire(i, why) {
 				e.renew(i, why)
 			}
 		case n.Renewed && n.State == NodeReady:
@@ -107,7 +107,7 @@ func (t *tx) swapDisk(r *Reservation, n *Node, v Volume) {
 	v.Generation = n.Generation
 	t.put(tabVolumes, &v)
 	t.keepImage(v.Recipe)
-	n.Volume, n.Renewed = v.ID, true
+	n.Volume, n.Renewed, n.Full = v.ID, true, ""
 }
 
 // ReinstallRefused says why a node cannot get a new disk in its present state. It is empty if

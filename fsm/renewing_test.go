@@ -46,6 +46,10 @@ func TestWorkerGetsANewDiskOnceNoJobRunsOnIt(t *testing.T) {
 		t.Errorf("while a job runs it is %+v", n)
 	}
 	w.jobsOn("compute-1", ObjReady)
+	if n := w.nodeIs("compute-1", NodeStopping); n.Volume != old.Volume {
+		t.Errorf("it has lost its disk before it has shut down: %+v", n)
+	}
+	w.work(1, "c")
 	n := w.nodeIs("compute-1", NodeVolume)
 	now, ok := w.f.View().Volume(n.Volume)
 	if !ok || n.Volume == old.Volume || n.Generation != old.Generation+1 || now.Recipe != was.Recipe || now.Host != was.Host || now.Secret == was.Secret || now.Made {
@@ -107,6 +111,7 @@ func TestDeadlineOfANewDiskCountsAndCanBeChanged(t *testing.T) {
 	w.nodeIs("compute-1", NodeDraining)
 	w.pass(time.Minute)
 	w.jobsOn("compute-1", ObjWorking)
+	w.work(1, "c")
 	if n := w.get("r1").Nodes[2]; !n.Renewed {
 		t.Errorf("after its deadline it is %+v", n)
 	}
@@ -162,6 +167,7 @@ func TestNewDisksAreRefusedWhereTheyWouldHarm(t *testing.T) {
 				w.must(c.before)
 				if c.before.Type() == TypeNodeReinstall {
 					w.jobsOn("compute-1", ObjReady)
+					w.work(1, "c")
 				}
 			}
 			if res := w.do(c.cmd); !errors.Is(res.Err, c.want) || !strings.Contains(res.Err.Error(), c.says) {

@@ -59,6 +59,7 @@ type edit struct {
 // up settles a reservation that is provisioning, ready or active.
 func (e *edit) up() {
 	e.migrating()
+	e.recall()
 	e.t.attach(e.r)
 	for i := range e.r.Nodes {
 		if n := &e.r.Nodes[i]; n.LeftIndex == 0 && (n.State != NodeDraining || !n.drains() || n.Power.Off || n.Leaving && e.t.rules > 2 && !e.r.relieved(n)) {
@@ -78,6 +79,8 @@ func (e *edit) up() {
 		}
 	}
 	e.vacated()
+	e.following()
+	e.fullDisks()
 	e.degraded()
 }
 
@@ -159,7 +162,10 @@ func (t *tx) nodeState(r *Reservation, n *Node) (state, message string) {
 	if o, ok := t.object(n.Host, KindNode, nodeID(r.ID, n.Name)); ok && o.Generation == n.Generation {
 		switch o.State {
 		case ObjReady:
-			return NodeReady, ""
+			if t.rules < 6 {
+				return NodeReady, ""
+			}
+			return NodeReady, o.Message
 		case ObjBooting:
 			return NodeBooting, o.Message
 		case ObjStopping:
@@ -292,9 +298,9 @@ const (
 )
 
 // degraded sets the condition "degraded" by the state of all nodes and of the hosts of their disks.
-// While provisioning, only lost nodes and disks count.
+// While provisioning, only lost nodes and disks count, and changes that nodes do not take.
 func (e *edit) degraded() {
-	var bad []string
+	bad := lasting(e.r)
 	for i := range e.r.Nodes {
 		n := &e.r.Nodes[i]
 		switch {

@@ -53,7 +53,8 @@ func checkTransition(old, v *View, c Command) error {
 func checkStopped(v *View, before, after *Reservation) error {
 	for _, n := range after.Nodes {
 		o, had := nodeNamed(before, n.Name)
-		if n.LeftIndex == 0 || had && o.LeftIndex != 0 {
+		stopped := func(n *Node) bool { return n.LeftIndex != 0 || n.Power.retires() }
+		if !stopped(&n) || had && stopped(o) {
 			continue
 		}
 		front := after.Nodes[0]
@@ -61,7 +62,7 @@ func checkStopped(v *View, before, after *Reservation) error {
 		report, _ := v.HostStatus(front.Host)
 		overdue := !n.LeaveBy.IsZero() && !n.LeaveBy.After(v.Clock())
 		known := said && (drain.State == ObjReady || drain.State == ObjWorking && overdue)
-		if !n.Leaving || !known || front.State != NodeReady || report.Applied < n.LeaveIndex {
+		if !n.Leaving && n.Renewal == nil || !known || front.State != NodeReady || report.Applied < n.LeaveIndex {
 			return fmt.Errorf("worker %s of %s was stopped: leaving %v, frontend %s says %+v", n.Name, after.ID, n.Leaving, front.State, drain)
 		}
 	}

@@ -115,6 +115,13 @@ type Object struct {
 	BootOnly    bool   // image without its root disk
 	Lasting     bool   `json:",omitzero"`  // image: its build has failed, and would on every host
 	Migration   uint64 `json:",omitempty"` // volume: VolumeWork.Migration, once the new host is admitted
+	// Config is api.ConfigUpdating or api.ConfigFailed while a ready node lacks the configuration of the
+	// host's assignment. Message says why.
+	Config string `json:",omitempty"`
+	// Measured says that a node's disks were looked at. Full names those that are nearly full. It has no
+	// numbers, so that a measurement is no news.
+	Measured bool   `json:",omitempty"`
+	Full     string `json:",omitempty"`
 }
 
 // Object kinds and states. A volume is ready when it is cloned and, where it
@@ -311,6 +318,8 @@ type Node struct {
 	// not leave the lost host that it is on.
 	Rehosted [RehostedMax]time.Time `json:",omitzero"`
 	Stays    string                 `json:",omitempty"`
+	Lag      Lag                    `json:",omitzero"`  // see following.go
+	Full     string                 `json:",omitempty"` // Object.Full, as last measured
 }
 
 // Queued is a new disk for a worker whose turn has not come.

@@ -11,7 +11,7 @@ import (
 // Warnings before the end of a slot: an event, for whoever is to be told, and a
 // notice inside the cluster.
 
-// passedWarnings counts the warnings whose time is over: they are not given.
+// passedWarnings counts the warnings whose time is over.
 func passedWarnings(r *Reservation, now time.Time) int {
 	n := 0
 	for _, w := range r.Spec.Warnings() {
@@ -34,12 +34,17 @@ func nextWarning(r *Reservation) (time.Time, bool) {
 // warn gives the warnings that are due, as one.
 func (t *tx) warn(r *Reservation) {
 	r.Warned = passedWarnings(r, t.now)
-	left := api.FormatDuration(r.End.Sub(t.now).Round(time.Minute))
+	left := r.End.Sub(t.now).Round(time.Minute)
+	if t.rules > 5 && left == 0 {
+		left = r.End.Sub(t.now).Round(time.Second)
+	}
 	what := "it is released, with all that is on its disks"
 	if parks(r) {
 		what = "it is parked: its disks are kept"
+	} else if t.rules > 5 {
+		what = "it is released: " + r.Spec.Fate(false)
 	}
-	text := fmt.Sprintf("%s ends in %s, at %s: then %s", r.Name, left, r.End.Format(time.RFC3339), what)
+	text := fmt.Sprintf("%s ends in %s, at %s: then %s", r.Name, api.FormatDuration(left), r.End.Format(time.RFC3339), what)
 	t.event(r.ID, "", "reservation.ends_soon", "%s", text)
 	t.notice(r, text)
 }
@@ -78,6 +83,16 @@ func (t *tx) rewarn(r *Reservation, old time.Time) {
 	}
 }
 
+// overtaken reports whether a change makes a warning due at once: the time of a warning is over, and people
+// have less time than they were told, or have not been told, or were told of another end.
+func overtaken(old, r *Reservation, now time.Time) bool {
+	if passedWarnings(r, now) == 0 {
+		return false
+	}
+	last := func(x *Reservation) time.Duration { return x.Spec.Warnings()[passedWarnings(x, now)-1] }
+	return r.End.Before(old.End) || parks(r) != parks(old) || passedWarnings(old, now) == 0 || last(r) < last(old)
+}
+
 // due is when time will next change the reservation.
 func due(r *Reservation) (time.Time, bool) {
 	switch r.State {
@@ -109,6 +124,9 @@ func runningDue(r *Reservation) time.Time {
 		}
 		if !n.Power.BackBy.IsZero() {
 			at = earliest(at, n.Power.BackBy)
+		}
+		if !n.Lag.Due.IsZero() {
+			at = earliest(at, n.Lag.Due)
 		}
 	}
 	return at

@@ -45,11 +45,13 @@ func (s *shower) reservation(r fsm.Reservation) api.Reservation {
 	}
 	for _, n := range r.Nodes {
 		state, stopped := n.Shown()
+		config, why := s.v.Config(&r, &n)
 		out.Nodes = append(out.Nodes, api.Node{
 			Name: n.Name, Role: n.Role, Host: s.host(n.Host), Storage: s.host(n.Storage),
 			PrivateIP: n.PrivateIP, PublicIP: n.PublicIP, MAC: n.PrivateMAC, HostKey: s.hostKey(r, n.Name),
 			CPUs: n.CPUs, Memory: api.Quantity(n.MemoryBytes), Disk: api.Quantity(n.DiskBytes), MemoryBytes: n.MemoryBytes, DiskBytes: n.DiskBytes,
 			Generation: n.Generation, State: state, Stopped: stopped, Renewing: n.Renews() || n.Queued != nil, Since: n.Since, Message: n.Message,
+			Config: config, ConfigMessage: why, DiskWarning: n.Full,
 		})
 		if n.Role == api.RoleFrontend && n.PublicIP != "" {
 			out.Frontend = &api.Frontend{Address: n.PublicIP, HostKey: s.hostKey(r, n.Name)}

@@ -195,7 +195,11 @@ func (w *changePlan) slot() error {
 func (w *changePlan) moveTo(start, end time.Time) {
 	w.fields = slices.DeleteFunc(w.fields, func(f api.FieldChange) bool { return f.Field == "start" || f.Field == "end" })
 	w.note("start", w.clock(w.r.Start), w.clock(start), api.HowInPlace, "")
-	w.note("end", w.clock(w.r.End), w.clock(end), api.HowInPlace, "")
+	cut := ""
+	if w.r.Running() && end.Before(w.r.End) {
+		cut = w.cmd.Spec.Cut()
+	}
+	w.note("end", w.clock(w.r.End), w.clock(end), api.HowInPlace, cut)
 	w.times.start, w.times.end = start, end
 	w.cmd.Start, w.cmd.End = start, end
 	if w.ch.MovesSlot() {

@@ -1,0 +1,13 @@
+package api
+
+// Values of Node.Config. They say whether a node has the latest change of its cluster: accounts,
+// keys, open ports, the list of nodes, and the end of the slot.
+const (
+	ConfigCurrent  = "current"  // the node has the change
+	ConfigUpdating = "updating" // the node runs, and gets the change now
+	ConfigFailed   = "failed"   // the node could not take the change; its host tries again
+	ConfigDeferred = "deferred" // the node cannot be reached, and gets the change when it is ready
+)
+
+// Behind reports whether a node is known to lack the latest change of its cluster.
+func (n Node) Behind() bool { return n.Config != "" && n.Config != ConfigCurrent }

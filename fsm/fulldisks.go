@@ -1,0 +1,29 @@
+package fsm
+
+import "slices"
+
+// fullDisks takes over what hosts report of nearly full disks, and writes an event for each change.
+// A node keeps its warning while nobody measures it: a node that is off has the same disks.
+func (e *edit) fullDisks() {
+	t, r := e.t, e.r
+	if t.rules < 6 {
+		return
+	}
+	for i := range r.Nodes {
+		n := &r.Nodes[i]
+		o, ok := t.object(n.Host, KindNode, nodeID(r.ID, n.Name))
+		if !ok || o.Generation != n.Generation || !o.Measured || o.Full == n.Full {
+			continue
+		}
+		// Owners are told of a reservation's events. Workers fill up together, so the first stands for all.
+		kind := "reservation.disk_full"
+		if i > 0 && slices.ContainsFunc(r.Nodes[1:], func(w Node) bool { return w.Full != "" && w.Name != n.Name }) {
+			kind = "node.disk_full"
+		}
+		if n.Full, e.dirty = o.Full, true; n.Full != "" {
+			t.event(r.ID, n.Host, kind, "%s of %s: %s", n.Name, r.Name, n.Full)
+		} else {
+			t.event(r.ID, n.Host, kind+".cleared", "%s of %s: its disks have room again", n.Name, r.Name)
+		}
+	}
+}

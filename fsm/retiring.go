@@ -1,0 +1,42 @@
+package fsm
+
+// A worker that leaves, or gets a new disk, shuts down before it loses its place or its disk. Its
+// jobs then get their signal, and the scheduler hears of it while it still knows the worker.
+
+// retired is the text of the power command for that.
+const retired = "shut down after it was drained"
+
+// retires is true of a node that is off only to leave its cluster or to get a new disk.
+func (p *Power) retires() bool { return p.Off && p.Last == retired }
+
+// retire shuts down a worker that is drained. It returns true once nothing is left to wait for: the
+// worker does not run, or its host cannot be asked.
+func (e *edit) retire(i int, why string) bool {
+	t, n := e.t, &e.r.Nodes[i]
+	if t.rules < 6 || !t.alive(n.Host) {
+		return true
+	}
+	if n.Power.Off {
+		return n.State == NodeStopped
+	}
+	if o, ok := t.object(n.Host, KindNode, nodeID(e.r.ID, n.Name)); !ok || o.State != ObjReady && o.State != ObjBooting {
+		return true
+	}
+	n.Power = Power{Off: true, Restarts: n.Power.Restarts, Last: retired, Index: t.index}
+	e.dirty = true
+	t.touch(n.Host)
+	t.event(e.r.ID, n.Host, "node.stop", "%s of %s shuts down: %s", n.Name, e.r.Name, why)
+	e.node(i, t.nodeState)
+	return false
+}
+
+// recall starts the workers again that were shut down, and are to stay as they are after all.
+func (e *edit) recall() {
+	for i := range e.r.Nodes {
+		if n := &e.r.Nodes[i]; n.Power.retires() && !n.Leaving && n.Renewal == nil {
+			n.Power = Power{Restarts: n.Power.Restarts + 1, Last: "started again: it stays", Index: e.t.index}
+			e.dirty = true
+			e.t.touch(n.Host)
+		}
+	}
+}

@@ -1,0 +1,51 @@
+package fsm
+
+import (
+	"testing"
+	"time"
+)
+
+// overdueWorker has the deadline of compute-1 pass while a job runs on it.
+func overdueWorker(t *testing.T) *world {
+	w, c := running(t)
+	c.Leave = []Leave{{Node: "compute-1", By: w.now.Add(time.Minute)}}
+	w.must(c)
+	w.pass(time.Minute)
+	w.drains(ObjWorking)
+	return w
+}
+
+func TestWorkerShutsDownWhileItsSchedulerStillKnowsIt(t *testing.T) {
+	w := overdueWorker(t)
+	w.drains(ObjWaiting) // the scheduler's word no longer matters
+	v := w.f.View()
+	if n := v.AssignmentFor("c").Nodes; len(n) != 1 || !n[0].Off || n[0].Cut {
+		t.Fatalf("its host is to do %+v", n)
+	}
+	if c := v.AssignmentFor("a").Clusters["r1"]; len(c.Nodes) != 3 || len(c.Drain) != 1 {
+		t.Fatalf("the frontend knows %d nodes, and drains %+v", len(c.Nodes), c.Drain)
+	}
+	w.work(1, "c")
+	w.configIs("updating updating current") // the others forget it
+	w.work(2, abc...)
+	if r := w.get("r1"); len(r.Nodes) != 2 || len(r.Conditions) > 0 {
+		t.Fatalf("%+v", r)
+	}
+}
+
+func TestShutdownOfAWorkerIsNotAwaitedOfADeadHost(t *testing.T) {
+	w := overdueWorker(t)
+	w.must(HostStatusSet{Host: "c", Status: HostDead})
+	if n := w.get("r1").Nodes[2]; n.LeftIndex == 0 {
+		t.Fatalf("%+v", n)
+	}
+}
+
+func TestWorkerThatStaysAfterAllIsStartedAgain(t *testing.T) {
+	w := overdueWorker(t)
+	w.change(func(c *ReservationChange) { c.Leave = nil })
+	w.work(2, abc...)
+	if n := w.nodeIs("compute-1", NodeReady); n.Leaving || n.Power.Off {
+		t.Fatalf("%+v", n)
+	}
+}

@@ -11,6 +11,8 @@ type Usage struct {
 	ID    string      `json:"id" doc:"of the reservation"`
 	Name  string      `json:"name"`
 	Nodes []NodeUsage `json:"nodes"`
+
+	FileSystems []FileSystem `json:"fileSystems,omitempty" doc:"how full the nodes' disks are. A frontend is asked every 15 seconds, a worker every minute"`
 }
 
 // NodeUsage is what one node uses.
@@ -20,6 +22,8 @@ type NodeUsage struct {
 	State    string    `json:"state" doc:"as in the reservation"`
 	Message  string    `json:"message,omitempty" doc:"why there are no counters now"`
 	Counters *Counters `json:"counters,omitempty"`
+
+	DiskWarning string `json:"diskWarning,omitempty" doc:"as in the reservation"`
 }
 
 // Counters are what a node has used since its machine was started. A rate is the difference

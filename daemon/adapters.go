@@ -245,7 +245,7 @@ func (d *Daemon) meters(ctx context.Context) ([]httpapi.Metered, error) {
 	}
 	out := make([]httpapi.Metered, len(all))
 	for i, m := range all {
-		out[i] = httpapi.Metered{Reservation: m.Reservation, Cluster: m.Cluster, Project: m.Project, Node: m.Node, Counters: api.Counters{
+		out[i] = httpapi.Metered{Reservation: m.Reservation, Cluster: m.Cluster, Project: m.Project, Node: m.Node, FileSystems: m.FileSystems, Counters: api.Counters{
 			Time: m.Read, Started: m.Started, CPUs: m.CPUs, CPUSeconds: m.CPUTime.Seconds(), CPUWaitSeconds: m.CPUWait.Seconds(), MemoryBytes: m.MemoryBytes, ResidentBytes: m.ResidentBytes,
 			DiskReadBytes: m.Disk.ReadBytes, DiskWrittenBytes: m.Disk.WrittenBytes, DiskReads: m.Disk.Reads, DiskWrites: m.Disk.Writes,
 			ReceivedBytes: m.Network.ReceivedBytes, SentBytes: m.Network.SentBytes, ReceivedPackets: m.Network.ReceivedPackets, SentPackets: m.Network.SentPackets,

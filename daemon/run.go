@@ -190,7 +190,7 @@ func (d *Daemon) build() error {
 		Site:   readSite(context.Background(), d.cfg.Nodes, d.log),
 		Source: agentSource{d.agents, d.node, &reportWatch{}}, Catalog: d.catalog,
 		Domains: d.drv.domains, Guests: d.drv.domains, Serials: d.drv.domains, Meters: d.drv.domains, Networks: d.drv.networks, Neighbours: d.drv.networks, Leases: d.drv.networks, Volumes: d.drv.volumes, Initiators: d.drv.initiators, Images: d.drv.images,
-		Log: d.log.With("room", "agent"), OnImages: d.setImages,
+		Log: d.log.With("room", "agent"), OnImages: d.setImages, SpaceEvery: agent.SpaceEvery,
 	}
 	if d.drv.targets != nil {
 		conf.Targets = d.drv.targets

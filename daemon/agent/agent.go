@@ -72,7 +72,9 @@ type Config struct {
 	Serials hostops.Serials
 	// Meters tells what nodes use; without it nobody is told.
 	Meters hostops.Meters
-	Log    *slog.Logger
+	// SpaceEvery is how often Run asks a frontend how full its disks are; 0 asks no node.
+	SpaceEvery time.Duration
+	Log        *slog.Logger
 	// Files stores the files below DataDir; nil uses the host's disk.
 	Files Files
 	// OnImages is called when the list of whole images here may have changed.
@@ -160,6 +162,7 @@ type Agent struct {
 	lease   lease
 	offers  map[string]*offer // by ticket
 	kept    keptBack
+	spaces  map[hostops.LeasedNode]space
 
 	consoles  chan struct{} // taken by those who read one
 	terminals *terminal.Terminals
@@ -177,6 +180,8 @@ type step struct {
 	failed  string
 	lasting bool // failed is a lasting failure of a build
 	what    string
+	// unanswered says that it has failed because a node gave no answer.
+	unanswered bool
 }
 
 // New prepares an agent and reads the assignment kept from before, if any.
@@ -194,7 +199,7 @@ func New(cfg Config) (*Agent, error) {
 		cfg: cfg, log: cfg.Log, wake: make(chan struct{}, 1),
 		steps: map[string]*step{}, netted: map[int]string{}, served: map[string]string{},
 		ranAt: map[string]time.Time{}, ready: map[string]time.Time{}, vouched: map[string]time.Time{}, began: time.Now(), sawAt: time.Now(), drains: map[string]*drainState{}, rivals: map[string]rivalState{},
-		offers:   map[string]*offer{},
+		offers: map[string]*offer{}, spaces: map[hostops.LeasedNode]space{},
 		consoles: make(chan struct{}, consoleReadersMax), reading: reading{slot: make(chan struct{}, 1)},
 		lease: lease{wake: make(chan struct{}, 1), limits: true},
 	}
@@ -243,6 +248,7 @@ func (a *Agent) Run(ctx context.Context) error {
 	rep := newReporter(a.cfg.Source, a.log)
 	loops.Go(func() { rep.run(ctx) })
 	loops.Go(func() { a.keepLeases(ctx) })
+	loops.Go(func() { a.watchSpace(ctx) })
 	events := a.cfg.Domains.Watch(ctx)
 	for {
 		report, next := a.Look(ctx)
@@ -348,7 +354,7 @@ func (a *Agent) take(as fsm.Assignment) error {
 // latest. Run does it again and again. Whoever calls it instead of Run drives time: see Config.Go.
 func (a *Agent) Look(ctx context.Context) (fsm.HostReport, time.Duration) {
 	a.mu.Lock()
-	as, live := a.assign, a.live
+	as, live, sums := a.assign, a.live, a.sums
 	// Read before the host is: a step that ends between the two is then seen
 	// either as running or by what it made.
 	ranBefore := a.running()
@@ -375,7 +381,7 @@ func (a *Agent) Look(ctx context.Context) (fsm.HostReport, time.Duration) {
 		netted: a.netted, served: a.served, ranAt: a.ranAt,
 		workerDelay: a.cfg.WorkerDelay, storage: a.cfg.Volumes != nil,
 		attaches: a.cfg.Initiators != nil, offers: a.offers,
-		guests: a.cfg.Guests != nil, sums: a.sums, drains: a.drains, readyAt: a.ready,
+		guests: a.cfg.Guests != nil, sums: sums, spaces: a.spaces, drains: a.drains, readyAt: a.ready,
 		neighbours: a.cfg.Neighbours != nil && a.cfg.PublicBridge != "", rivals: a.rivals, leased: a.leased(now), began: a.began, vouched: a.vouched,
 	})
 	if live {

@@ -53,6 +53,7 @@ type diffInput struct {
 	began       time.Time                   // when this process began
 	vouched     map[string]time.Time        // when this host last vouched for a volume
 	offers      map[string]*offer           // by ticket
+	spaces      map[hostops.LeasedNode]space
 }
 
 // diff compares what is assigned with what is seen and returns one action for
@@ -223,7 +224,10 @@ func diffNodes(in diffInput) []action {
 		}
 		act := action{key: fsm.KindNode + "/" + key, removes: true, object: nodeObject(d.Reservation, d.Node, d.Generation, fsm.ObjStopping, "")}
 		if in.live {
-			act.what, act.run = "remove node", removeNode(d.Reservation, d.Node)
+			act.what, act.run = "remove node", afterFarewell(in, d, removeNode(d.Reservation, d.Node))
+			if farewellOf(in.assign, leasedDomain(d)) >= 0 {
+				act.pool = stopSteps // it waits for a guest
+			}
 		}
 		acts = append(acts, act)
 	}
@@ -278,6 +282,7 @@ func diffNode(in diffInput, n fsm.NodeWork) action {
 			if d.Ready {
 				act.object.State = fsm.ObjReady
 				act.object.Message = in.rivalMessage(n)
+				act.object.Measured, act.object.Full = in.spaces[leasedNode(n)].measured, in.spaces[leasedNode(n)].warning
 				diffLive(in, n, &act)
 			}
 			return act
@@ -328,7 +333,7 @@ func diffStop(in diffInput, n fsm.NodeWork, act action) action {
 	}
 	act.removes, act.object.State, act.object.Message = true, fsm.ObjStopping, "powering off"
 	if in.live {
-		act.what, act.run, act.pool = "stop node", stopNode(n.Reservation, n.Node), stopSteps
+		act.what, act.run, act.pool = "stop node", afterFarewell(in, in.seen.domains[key], stopNode(n.Reservation, n.Node)), stopSteps
 	}
 	return act
 }

@@ -2,6 +2,7 @@ package agent
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -173,6 +174,10 @@ func askDrains(n fsm.NodeWork, drains []fsm.DrainWork, known string) runFunc {
 		if len(drains) == 0 && (err == nil || absent(err) && known != drainListed) {
 			a.drainEnds(n.Reservation, nil)
 			return writeWord(a.cfg.Files, dir, drainFile, drainNone)
+		}
+		if err != nil && errors.Is(ctx.Err(), context.Canceled) {
+			a.drainEnds(n.Reservation, nil) // a newer change has ended the question, and nothing has failed
+			return err
 		}
 		if err != nil {
 			err = fmt.Errorf("ask the scheduler of %s: %w", n.Node, err)

@@ -23,6 +23,12 @@ const (
 	noticesProgram = "/usr/lib/vcn/notices"
 )
 
+// timeoutProgram runs another program in a node, and ends it if it hangs.
+const timeoutProgram = "/usr/bin/timeout"
+
+// exitBusy is the exit code of a program of roll base that waited in vain for its earlier run.
+const exitBusy = 75
+
 // wordsMax bounds, in characters, what is passed on of a guest's words.
 const wordsMax = 200
 
@@ -50,6 +56,13 @@ type runError struct{ err error }
 func (e *runError) Error() string { return words(e.err.Error()) }
 func (e *runError) Unwrap() error { return e.err }
 
+// unanswered reports whether a node was too slow or too busy for a program. That is no failure of the program.
+func unanswered(err error) bool {
+	var run *runError
+	var exit *exitError
+	return errors.As(err, &run) || errors.As(err, &exit) && exit.code == exitBusy
+}
+
 // absent tells whether the guest has no such program.
 func absent(err error) bool {
 	var e *exitError
@@ -60,6 +73,9 @@ func absent(err error) bool {
 // the last line it said. What it printed comes in any case.
 func (a *Agent) inGuest(ctx context.Context, n fsm.NodeWork, stdin []byte, args ...string) (string, error) {
 	res, err := a.cfg.Guests.Run(ctx, n.Reservation, n.Node, n.Generation, hostops.GuestCommand{Args: args, Stdin: stdin})
+	if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		err = fmt.Errorf("the node has not finished %s in time", args[0])
+	}
 	if err != nil {
 		return "", &runError{err}
 	}

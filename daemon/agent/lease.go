@@ -53,6 +53,10 @@ func leasedNode(n fsm.NodeWork) hostops.LeasedNode {
 	return hostops.LeasedNode{Reservation: n.Reservation, Node: n.Node, Generation: n.Generation}
 }
 
+func leasedDomain(d hostops.Domain) hostops.LeasedNode {
+	return hostops.LeasedNode{Reservation: d.Reservation, Node: d.Node, Generation: d.Generation}
+}
+
 // leaseWaits says what a node waits for that needs a lease and has none.
 func (in diffInput) leaseWaits(n fsm.NodeWork) string {
 	if in.leased == nil || !restartable(n) || in.leased[leasedNode(n)] {
@@ -77,7 +81,7 @@ func (a *Agent) leased(now time.Time) map[hostops.LeasedNode]bool {
 func (a *Agent) sawNodes(s seen) {
 	var now []hostops.LeasedNode
 	for _, d := range s.domains {
-		now = append(now, hostops.LeasedNode{Reservation: d.Reservation, Node: d.Node, Generation: d.Generation})
+		now = append(now, leasedDomain(d))
 	}
 	slices.SortFunc(now, compareLeased)
 	if !a.lease.seen || !slices.Equal(now, a.lease.running) {
@@ -108,7 +112,7 @@ func (a *Agent) limited() (need, silent []hostops.LeasedNode) {
 		}
 	}
 	for _, n := range a.lease.running {
-		if !assigned[n] {
+		if !assigned[n] && farewellOf(a.assign, n) < 0 { // its users are to hear it, and it starts nowhere else
 			silent = append(silent, n)
 		}
 	}

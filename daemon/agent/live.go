@@ -13,6 +13,7 @@ import (
 	"strings"
 	"syscall"
 
+	"vcn/api"
 	"vcn/fsm"
 	"vcn/hostops"
 	"vcn/rolls"
@@ -104,9 +105,23 @@ func diffLive(in diffInput, n fsm.NodeWork, act *action) {
 	case have.Cluster != want:
 		act.what, act.pool = "update configuration to "+want, guestSteps
 		act.run = pushLive(n, in.assign.Clusters[n.Reservation], in.seen.images[n.ImageDigest], *have)
-		act.object.Message = "updating its configuration"
+		act.object.Config, act.object.Message = api.ConfigUpdating, "updating its configuration"
 	case have.message() != "":
-		act.object.Message = have.message()
+		act.object.Message = strings.TrimPrefix(act.object.Message+"; "+have.message(), "; ")
+	}
+}
+
+// failedTries is how often an update fails before it is reported as failed: the second try follows at once.
+const failedTries = 2
+
+// describeUpdate adds to the object of a node that is being updated why the last try failed. The text stands
+// while the next try runs, so that tries are no news. How an older change has ended is left out.
+func describeUpdate(o *fsm.Object, act action, s *step) {
+	if s.failed == "" || s.what != act.what {
+		return
+	}
+	if o.Message = s.failed; !s.unanswered && s.tries >= failedTries {
+		o.Config = api.ConfigFailed
 	}
 }
 
@@ -122,7 +137,7 @@ func noteLive(n fsm.NodeWork, sum string) runFunc {
 // pushLive writes the live files of the present assignment into a running node.
 func pushLive(n fsm.NodeWork, c fsm.ClusterWork, image hostops.Image, have liveState) runFunc {
 	return func(ctx context.Context, a *Agent, _ func(string)) error {
-		fail := func(err error) error { return fmt.Errorf("update configuration of node %s: %w", n.Node, err) }
+		fail := func(err error) error { return fmt.Errorf("update failed: %w", err) }
 		dir, _ := a.nodeFiles(n.Reservation, n.Node)
 		made, err := a.render(ctx, n, c, image)
 		if err != nil {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"vcn/api"
 	"vcn/hostops"
 )
 
@@ -20,6 +21,7 @@ const (
 type Metered struct {
 	hostops.Meter
 	Cluster, Project string
+	FileSystems      []api.FileSystem // as last measured
 }
 
 // reading is the last reading of the host's meters. Whoever holds the slot may use the other fields.
@@ -64,7 +66,8 @@ func (a *Agent) named(all []hostops.Meter) []Metered {
 	out := make([]Metered, 0, len(all))
 	for _, m := range all {
 		if c, ok := a.assign.Clusters[m.Reservation]; ok {
-			out = append(out, Metered{Meter: m, Cluster: c.Name, Project: c.Project})
+			space := a.spaces[hostops.LeasedNode{Reservation: m.Reservation, Node: m.Node, Generation: m.Generation}]
+			out = append(out, Metered{Meter: m, Cluster: c.Name, Project: c.Project, FileSystems: space.systems})
 		}
 	}
 	return out

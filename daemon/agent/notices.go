@@ -40,7 +40,8 @@ func diffNotices(in diffInput) []action {
 			continue
 		}
 		act := action{key: "notices/" + nodeKey(n.Reservation, n.Node), what: "show notices " + want, pool: askSteps}
-		if tidy := in.tidyAt(n); len(notices) == 0 && have == "" && tidy.After(in.now) {
+		// A node that has run before may still show the notices of that time.
+		if tidy := in.tidyAt(n); len(notices) == 0 && have == "" && n.Generation == 1 && tidy.After(in.now) {
 			act.due = tidy
 		} else {
 			act.run = showNotices(n, notices, have, want)

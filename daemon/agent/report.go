@@ -29,6 +29,10 @@ func describe(acts []action, steps map[string]*step, ranBefore []fsm.Object) []f
 		o := act.object
 		if s := steps[act.key]; s != nil {
 			switch {
+			case o.Config != "":
+				describeUpdate(&o, act, s)
+			case s.running && s.object.Config != "" && o.State == fsm.ObjReady: // of a change that was taken back
+				o.Config, o.Message = s.object.Config, s.object.Message
 			case s.running && act.overtakes && o.State == fsm.ObjOff: // until what is cancelled has ended
 				o.State = fsm.ObjStopping
 			case s.running && o.State == fsm.ObjWorking && s.object.Message != "":

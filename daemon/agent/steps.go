@@ -28,6 +28,7 @@ func (a *Agent) start(ctx context.Context, s *step, act action) {
 			s.tries, s.failed, s.next = 0, "", time.Time{}
 		case err != nil:
 			s.fail(err)
+			s.unanswered = unanswered(err)
 			a.log.Warn("failed, will retry", "what", act.what, "object", act.key, "err", err, "try", s.tries)
 		default:
 			// Should the same step be wanted again at once, it did not help.

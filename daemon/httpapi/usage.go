@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -33,6 +35,7 @@ type Metered struct {
 	Project     string `json:"project"`
 	Node        string `json:"node"`
 	api.Counters
+	FileSystems []api.FileSystem `json:"fileSystems,omitempty"`
 }
 
 func (s *Server) registerUsage() {
@@ -57,10 +60,10 @@ func (s *Server) usage(ctx context.Context, in *FindIn) (*oneOf[api.Usage], erro
 	byHost := map[string][]*api.NodeUsage{}
 	for i, n := range r.Nodes {
 		state, _ := n.Shown()
-		out.Nodes[i] = api.NodeUsage{Name: n.Name, Host: show.host(n.Host), State: state}
+		out.Nodes[i] = api.NodeUsage{Name: n.Name, Host: show.host(n.Host), State: state, DiskWarning: n.Full}
 		byHost[n.Host] = append(byHost[n.Host], &out.Nodes[i])
 	}
-	s.collect(ctx, v, r.ID, byHost)
+	out.FileSystems = s.collect(ctx, v, r.ID, byHost)
 	return &oneOf[api.Usage]{at(v.Index()), out}, nil
 }
 
@@ -77,13 +80,13 @@ func notRunning(r *fsm.Reservation) *api.Problem {
 }
 
 // collect asks the hosts that carry nodes of a cluster, and fills in what they say. It returns
-// within meterAllMax, however many hosts are silent.
-func (s *Server) collect(ctx context.Context, v *fsm.View, reservation string, byHost map[string][]*api.NodeUsage) {
+// the nodes' file systems within meterAllMax, however many hosts are silent.
+func (s *Server) collect(ctx context.Context, v *fsm.View, reservation string, byHost map[string][]*api.NodeUsage) (systems []api.FileSystem) {
 	ctx, cancel := context.WithTimeout(ctx, meterAllMax)
 	defer cancel()
 	slots := make(chan struct{}, meterHostsMax)
 	var wg sync.WaitGroup
-	defer wg.Wait()
+	var mu sync.Mutex // of systems
 	for host, nodes := range byHost {
 		missing := "it has no machine now"
 		h, known := v.Host(host)
@@ -99,25 +102,33 @@ func (s *Server) collect(ctx context.Context, v *fsm.View, reservation string, b
 					s.cfg.Log.Debug("read meters", "host", host, "err", err)
 					missing = fmt.Sprintf("host %s does not answer", h.Name)
 				}
-				fill(nodes, used, missing)
+				mu.Lock()
+				defer mu.Unlock()
+				systems = append(systems, fill(nodes, used, missing)...)
 			})
 			continue
 		}
 		fill(nodes, nil, missing)
 	}
+	wg.Wait()
+	slices.SortStableFunc(systems, func(a, b api.FileSystem) int { return strings.Compare(a.Node, b.Node) })
+	return systems
 }
 
-// fill gives each node its counters, or the reason why it has none.
-func fill(nodes []*api.NodeUsage, used []Metered, missing string) {
-	counters := make(map[string]*api.Counters, len(used))
+// fill gives each node its counters, or the reason why it has none. It returns their file systems.
+func fill(nodes []*api.NodeUsage, used []Metered, missing string) (systems []api.FileSystem) {
+	byName := make(map[string]*Metered, len(used))
 	for i := range used {
-		counters[used[i].Node] = &used[i].Counters
+		byName[used[i].Node] = &used[i]
 	}
 	for _, n := range nodes {
-		if n.Counters = counters[n.Name]; n.Counters == nil {
+		if m := byName[n.Name]; m != nil {
+			n.Counters, systems = &m.Counters, append(systems, m.FileSystems...)
+		} else {
 			n.Message = missing
 		}
 	}
+	return systems
 }
 
 // metersAt reads what a host's nodes of one reservation have used, once a slot is free.

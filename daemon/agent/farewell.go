@@ -1,0 +1,42 @@
+package agent
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"vcn/fsm"
+	"vcn/hostops"
+)
+
+// farewellMax bounds how long the end of a cluster waits for a node to tell its users.
+const farewellMax = 10 * time.Second
+
+// farewellOf returns the index of a node's farewell in an assignment, or -1.
+func farewellOf(as fsm.Assignment, n hostops.LeasedNode) int {
+	return slices.IndexFunc(as.Farewells, func(f fsm.FarewellWork) bool {
+		return f.Reservation == n.Reservation && f.Node == n.Node && f.Generation == n.Generation
+	})
+}
+
+// afterFarewell returns a step that stops a node after it has told those who are logged in. A node that does
+// not answer is stopped all the same.
+func afterFarewell(in diffInput, d hostops.Domain, stop runFunc) runFunc {
+	i := farewellOf(in.assign, leasedDomain(d))
+	if i < 0 || !in.guests || d.State != hostops.DomainRunning || !d.Ready {
+		return stop
+	}
+	n := fsm.NodeWork{Reservation: d.Reservation, Node: d.Node, Generation: d.Generation}
+	return func(ctx context.Context, a *Agent, progress func(string)) error {
+		telling, cancel := context.WithTimeout(ctx, farewellMax)
+		defer cancel()
+		// The second call takes the notices away. Else a parked cluster would show them when it is back.
+		for _, lines := range [][]byte{noticeLines(in.assign.Farewells[i].Notices), nil} {
+			if _, err := a.inGuest(telling, n, lines, noticesProgram, "sync"); err != nil {
+				a.log.Info("its users may not know that it stops", "object", nodeKey(n.Reservation, n.Node), "err", err)
+				break
+			}
+		}
+		return stop(ctx, a, progress)
+	}
+}

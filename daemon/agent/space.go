@@ -1,0 +1,180 @@
+package agent
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"vcn/api"
+	"vcn/fsm"
+	"vcn/hostops"
+	"vcn/internal/pause"
+)
+
+// The agent asks its nodes how full their file systems are. It does so beside the loop, because each step
+// of the loop ends with a look at the whole host. The loop hears only of warnings that come or go.
+
+const (
+	// SpaceEvery is the usual Config.SpaceEvery.
+	SpaceEvery = 15 * time.Second
+	// workersSlower is how many times less often a worker is asked than a frontend.
+	workersSlower = 4
+	// A node that takes long to answer is left alone spaceRest times as long, and at most spaceRestMax.
+	spaceRest    = 10
+	spaceRestMax = 5 * time.Minute
+	spaceTimeMax = 30 * time.Second
+	spaceAtOnce  = 2
+
+	// fileSystemsMax and pathMax bound what is taken of a node's answer.
+	fileSystemsMax = 16
+	pathMax        = 64
+	scratchPath    = "/scratch"
+)
+
+// fill is how full a file system is, as people are told.
+type fill int
+
+const (
+	roomy fill = iota
+	nearlyFull
+	full
+)
+
+// fillOf returns the fill of a file system. Each level ends further down than it begins, so that a file system
+// at the border does not warn again and again.
+func fillOf(f api.FileSystem, was fill) fill {
+	percent, bytes, files := 90.0, int64(16<<20), int64(16)
+	if was >= nearlyFull {
+		percent = 85
+	}
+	if was == full {
+		bytes, files = 4*bytes, 4*files
+	}
+	switch {
+	case f.Percent() < percent:
+		return roomy
+	case f.FreeBytes < bytes, f.Files > 0 && f.FreeFiles < files:
+		return full
+	}
+	return nearlyFull
+}
+
+// space is what is known of one node's file systems.
+type space struct {
+	next     time.Time // when to ask again
+	measured bool
+	systems  []api.FileSystem
+	fills    map[string]fill // by path
+	warning  string
+}
+
+// with returns what is known after a measurement.
+func (s space) with(systems []api.FileSystem) space {
+	now := space{measured: true, systems: systems, fills: map[string]fill{}}
+	var texts []string
+	for _, f := range systems {
+		level := fillOf(f, s.fills[f.Path])
+		if now.fills[f.Path] = level; level == full {
+			texts = append(texts, "the disk at "+f.Path+" is full")
+		} else if level == nearlyFull {
+			texts = append(texts, "the disk at "+f.Path+" is nearly full")
+		}
+	}
+	now.warning = strings.Join(texts, ", ")
+	return now
+}
+
+// watchSpace measures the nodes that are due, until ctx ends.
+func (a *Agent) watchSpace(ctx context.Context) {
+	if a.cfg.Guests == nil || a.cfg.SpaceEvery <= 0 {
+		return
+	}
+	var asking sync.WaitGroup
+	slots := make(chan struct{}, spaceAtOnce)
+	for pause.For(ctx, a.cfg.SpaceEvery) {
+		as, due := a.spaceDue()
+		for _, n := range due {
+			slots <- struct{}{}
+			asking.Go(func() {
+				defer func() { <-slots }()
+				a.measure(ctx, n, as.Clusters[n.Reservation])
+			})
+		}
+		asking.Wait()
+	}
+}
+
+// spaceDue returns the nodes that are to be asked now, and forgets those that are no longer here.
+func (a *Agent) spaceDue() (as fsm.Assignment, due []fsm.NodeWork) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	here := map[hostops.LeasedNode]bool{}
+	for _, n := range a.assign.Nodes {
+		here[leasedNode(n)] = true
+		if n.Run && !n.Off && !n.Stop && n.Migration == nil && !a.spaces[leasedNode(n)].next.After(time.Now()) {
+			due = append(due, n)
+		}
+	}
+	maps.DeleteFunc(a.spaces, func(n hostops.LeasedNode, _ space) bool { return !here[n] })
+	return a.assign, due
+}
+
+// measure asks one node. What it said before stands if it does not answer.
+func (a *Agent) measure(ctx context.Context, n fsm.NodeWork, c fsm.ClusterWork) {
+	ctx, cancel := context.WithTimeout(ctx, spaceTimeMax)
+	defer cancel()
+	a.mu.Lock()
+	was := a.spaces[leasedNode(n)]
+	a.mu.Unlock()
+	began, now := time.Now(), was
+	// Only the node's own file systems: one that is served by another node may hang.
+	systems, err := a.df(ctx, n, "--type=ext4", "--type=xfs", "--type=btrfs")
+	if err == nil && n.Frontend && slices.ContainsFunc(c.Rolls, func(r string) bool { return strings.HasPrefix(r, "scratch@") }) {
+		shared, err := a.df(ctx, n, scratchPath)
+		if err != nil {
+			shared = was.systems
+		}
+		if i := slices.IndexFunc(shared, func(f api.FileSystem) bool { return f.Path == scratchPath }); i >= 0 {
+			systems = append(systems, shared[i])
+		}
+	}
+	if err == nil {
+		now = was.with(systems)
+	}
+	now.next = began.Add(min(spaceRest*time.Since(began), spaceRestMax))
+	if rested := began.Add(workersSlower * a.cfg.SpaceEvery); !n.Frontend && now.measured && rested.After(now.next) {
+		now.next = rested
+	}
+	a.mu.Lock()
+	a.spaces[leasedNode(n)] = now
+	a.mu.Unlock()
+	if now.measured != was.measured || now.warning != was.warning {
+		a.poke()
+	}
+}
+
+// df returns the file systems that a node's df lists with these arguments, sorted by path.
+func (a *Agent) df(ctx context.Context, n fsm.NodeWork, which ...string) ([]api.FileSystem, error) {
+	args := []string{timeoutProgram, "--signal=KILL", "10", "df", "--block-size=1", "--output=used,avail,iused,iavail,target"}
+	out, err := a.inGuest(ctx, n, nil, append(args, which...)...)
+	if err != nil {
+		return nil, err
+	}
+	var all []api.FileSystem
+	for line := range strings.Lines(out) {
+		f := api.FileSystem{Node: n.Node}
+		_, err := fmt.Sscan(line, &f.UsedBytes, &f.FreeBytes, &f.Files, &f.FreeFiles)
+		_, path, mounted := strings.Cut(line, " /")
+		if err != nil || !mounted || min(f.UsedBytes, f.FreeBytes, f.Files, f.FreeFiles) < 0 || len(all) == fileSystemsMax {
+			continue
+		}
+		f.Path = "/" + words(path[:min(len(path), pathMax)])
+		all = append(all, f)
+	}
+	slices.SortFunc(all, func(a, b api.FileSystem) int { return strings.Compare(a.Path, b.Path) })
+	return all, nil
+}

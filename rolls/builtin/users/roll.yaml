@@ -14,7 +14,7 @@ apply:
       - {path: "/etc/ssh/authorized_keys.d/{{.User.Name}}", source: authorized_keys, forEach: user, live: true}
       - {path: /etc/vcn/users, source: users, live: true}
     # Also at each boot: accounts may have gone while the disks were parked.
-    ready: [/usr/lib/vcn/accounts]
+    ready: [/usr/lib/vcn/accounts boot]
     reload: [/usr/lib/vcn/accounts]
   frontend:
     seed:

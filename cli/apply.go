@@ -34,6 +34,8 @@ Whoever has left the list loses the account or the code; the home stays. With --
 new people without a key get one-time codes. Without --users, accounts that came from
 a list stay.
 
+` + followLong + `
+
 With --wait it shows the progress until the cluster can be used, or the change is
 done; Ctrl-C then ends the waiting, and nothing else.`
 
@@ -72,7 +74,7 @@ func (a *app) applyCommand() *cobra.Command {
 }
 
 func (a *app) apply(ctx context.Context, f specFlags, how changeFlags, set *pflag.FlagSet) error {
-	if err := checkWait(set, how.wait, how.dryRun); err != nil {
+	if err := how.followFlags.check(set, how.dryRun); err != nil {
 		return err
 	}
 	if f.file == "" {
@@ -146,6 +148,10 @@ func (a *app) applyTo(ctx context.Context, c *client.Client, r api.Reservation, 
 		case how.dryRun:
 			return a.print(applyPlan{Action: "nothing"}, func() { a.showChangePlan(api.ChangePlan{Name: r.Name}) })
 		}
+		r, err := a.followChange(ctx, c, how.followFlags, r, false) // an earlier change may be under way
+		if err != nil {
+			return err
+		}
 		return a.print(r, func() { fmt.Fprintf(a.stdout, "%s is as the specification says. Nothing was changed.\n", r.Name) })
 	}
 	if how.deadline != "" {
@@ -169,6 +175,7 @@ func (a *app) applyTo(ctx context.Context, c *client.Client, r api.Reservation, 
 	if a.flags.output == outputTable {
 		fmt.Fprint(a.stderr, a.changeTable(plan))
 	}
+	how.endBefore = r.End
 	return a.carryOut(ctx, c, how, r.ID, ch, done)
 }
 

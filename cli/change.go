@@ -27,27 +27,31 @@ could be.
 
 Workers that leave are drained in the scheduler first. One that still runs jobs
 is waited for, for ever or until --deadline; one whose jobs are not known is
-never stopped. --wait follows the change until it is done; Ctrl-C then ends the
-waiting, not the change.`
+never stopped. A worker shuts down as at any power-off: its jobs get SIGTERM.
+
+` + followLong + `
+--wait also waits until workers have joined and left. Ctrl-C ends the waiting, not
+the change.`
 
 // changeFlags are those of change and of its short forms.
 type changeFlags struct {
-	slot             slotFlags
-	extend, shorten  string
-	timeOfDay        string // a series' start
-	workers          []string
-	remove           []string
-	deadline         string
-	shape, frontend  api.NodeShape
-	shapes           []string
-	rolls, packages  []string
-	expose           portsValue
-	rename           string
-	end              endFlags
-	allow            string
-	dryRun, wait     bool
-	waitMax          spanValue
-	grow, shrinkOnly bool // the short forms go in one direction
+	slot            slotFlags
+	extend, shorten string
+	timeOfDay       string // a series' start
+	workers         []string
+	remove          []string
+	deadline        string
+	shape, frontend api.NodeShape
+	shapes          []string
+	rolls, packages []string
+	expose          portsValue
+	rename          string
+	end             endFlags
+	allow           string
+	dryRun          bool
+	followFlags
+	endBefore        time.Time // of the slot, where the change may shorten it
+	grow, shrinkOnly bool      // the short forms go in one direction
 }
 
 // changes are the flags that change something, as against how it is done.
@@ -120,8 +124,8 @@ func (f *changeFlags) registerNodes(fl *pflag.FlagSet) {
 func (f *changeFlags) registerHow(fl *pflag.FlagSet) {
 	fl.BoolVar(&f.dryRun, "dry-run", false, "say what would be done, field by field, and change nothing")
 	fl.StringVar(&f.allow, "allow-data-loss", "", "the reservation's name: do it even if disks are deleted")
-	fl.BoolVar(&f.wait, "wait", false, "wait until the change is done, with progress")
-	fl.Var(&f.waitMax, "wait-timeout", "stop waiting after this long, such as 30m (default: wait as long as it takes)")
+	fl.BoolVar(&f.wait, "wait", false, "also wait until workers have joined and left, with progress")
+	f.followFlags.register(fl, "3m, and with --wait as long as it takes")
 }
 
 // registerSeries makes the flags of what all dates of a series can have in
@@ -139,7 +143,7 @@ func (f *changeFlags) registerSeries(c *cobra.Command) {
 // check refuses what can be seen to be wrong without asking. A size of 0 would
 // silently mean that it stays.
 func (f *changeFlags) check(set *pflag.FlagSet) error {
-	if err := checkWait(set, f.wait, f.dryRun); err != nil {
+	if err := f.followFlags.check(set, f.dryRun); err != nil {
 		return err
 	}
 	var lengths []string
@@ -366,37 +370,14 @@ func (a *app) change(ctx context.Context, f changeFlags, ref string, set *pflag.
 		}
 		return a.print(plan, func() { a.showChangePlan(plan) })
 	}
-	return a.carryOut(ctx, c, f, ref, ch, done)
-}
-
-// carryOut makes a change, and follows it if asked to. done ends the patience.
-func (a *app) carryOut(ctx context.Context, c *client.Client, f changeFlags, ref string, ch api.Change, done func()) error {
-	r, err := c.Change(ctx, ref, ch, f.allow)
-	done()
-	if err != nil {
-		if ctx.Err() != nil {
-			a.note("whether %s was changed is not known; see: vcnctl show %s", ref, ref)
+	if ch.End != nil || ch.For != nil || ch.Shorten != nil {
+		r, _, err := c.Reservation(ctx, ref, 0, 0)
+		if err != nil {
+			return err
 		}
-		return a.asFarAsItGoes(err, ref)
+		f.endBefore = r.End
 	}
-	if err := a.changeCodes(ctx, c, r); err != nil {
-		return err
-	}
-	if !f.wait || r.Change == nil {
-		return a.print(r, func() { a.showChanged(r) })
-	}
-	a.note("changing %s (%s): %s", r.Name, r.ID, a.changeText(r.Change))
-	watch := &changeWatch{began: a.now()}
-	view := partView{a.newView(a.stderr), func(r api.Reservation) api.Reservation { return watch.shown(r, a.now()) }}
-	r, err = a.waitIn(ctx, c, r, time.Duration(f.waitMax), view, changed, "changed")
-	if err != nil {
-		return err
-	}
-	fmt.Fprint(a.stderr, watch.summary(r.Name, a.now()))
-	if err := outcome(r, true); err != nil {
-		return err
-	}
-	return a.print(r, func() { a.showChanged(r) })
+	return a.carryOut(ctx, c, f, ref, ch, done)
 }
 
 // asFarAsItGoes adds to a refused extension how to have what there is.
@@ -407,9 +388,6 @@ func (a *app) asFarAsItGoes(err error, ref string) error {
 	}
 	return err
 }
-
-// changed: nothing of a change is left to do.
-func changed(r api.Reservation) bool { return r.Change == nil || over(r.State) }
 
 // readAndChange reads what is there only if the change builds on it.
 func (a *app) readAndChange(ctx context.Context, c *client.Client, f changeFlags, ref string, set *pflag.FlagSet) (api.Change, error) {
@@ -450,13 +428,6 @@ func (a *app) changeTable(p api.ChangePlan) string {
 		rows[i] = []string{c.Field, a.zoned(c.From), a.zoned(c.To), how, c.Note}
 	}
 	return renderTable([]string{"FIELD", "FROM", "TO", "HOW", "NOTE"}, rows)
-}
-
-func (a *app) showChanged(r api.Reservation) {
-	fmt.Fprintf(a.stdout, "Changed %s (%s): %s to %s, %s.\n", r.Name, r.ID, a.clockTime(r.Start), a.clockTime(r.End), r.State)
-	if r.Change != nil {
-		fmt.Fprintf(a.stdout, "Going on: %s\nFollow it with: vcnctl show %s\n", a.changeText(r.Change), r.Name)
-	}
 }
 
 // changeText is a pending change in a line.

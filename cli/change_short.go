@@ -86,7 +86,7 @@ func (a *app) shrinkCommand() *cobra.Command {
 		Long: `Gives workers of a reservation back; the short form of vcnctl change --workers and
 --remove. Workers that leave are drained in the scheduler first. One that still
 runs jobs is waited for, for ever or until --deadline; one whose jobs are not
-known is never stopped.`,
+known is never stopped. A worker shuts down as at any power-off: its jobs get SIGTERM.`,
 		Example: examples("Down to four workers", "vcnctl shrink mine --workers 4 --wait", "Without these two", "vcnctl shrink mine --remove compute-3,compute-7 --deadline 1h"),
 		Args:    exactly(1, "a NAME"), ValidArgsFunction: a.completeReservation,
 	}

@@ -64,6 +64,7 @@ func (f *fakeAPI) change(w http.ResponseWriter, q *http.Request) {
 		}
 	}
 	r.Spec, r.Name, r.Start, r.End = spec, spec.Name, start, end
+	f.reconfigure(r)
 	f.index++
 	fakeAnswer(w, 200, r)
 }

@@ -141,6 +141,10 @@ func (f *fakeAPI) usage(w http.ResponseWriter, q *http.Request) {
 	out := api.Usage{ID: r.ID, Name: r.Name}
 	for i, n := range r.Nodes {
 		u := api.NodeUsage{Name: n.Name, Host: n.Host, State: n.State}
+		if n.Role == api.RoleFrontend {
+			u.DiskWarning = "the disk at /data is nearly full"
+			out.FileSystems = []api.FileSystem{{Node: n.Name, Path: "/", UsedBytes: 1 << 30, FreeBytes: 3 << 30}, {Node: n.Name, Path: "/data", UsedBytes: 95 << 30, FreeBytes: 5 << 30}}
+		}
 		if i > 1 && i == len(r.Nodes)-1 {
 			u.Message = "host h2 does not answer"
 			out.Nodes = append(out.Nodes, u)

@@ -30,6 +30,7 @@ import (
 // state in memory, checks tokens, remembers idempotency keys, and moves a
 // reservation on by one stage with each long poll.
 type fakeAPI struct {
+	follows func(n *api.Node) // what becomes of a node after a change; nil: it has the change at once
 	*httptest.Server
 	id          string
 	fingerprint string
@@ -320,6 +321,7 @@ func (f *fakeAPI) step(r *api.Reservation) {
 		}
 	}
 	switch {
+	case f.stepConfig(r):
 	case f.stepNodes(r, at):
 	case f.stepCalendar(r, at):
 	case r.State == api.StateBooked:
@@ -340,6 +342,9 @@ func (f *fakeAPI) step(r *api.Reservation) {
 	case r.State == api.StateProvisioning:
 		endLast()
 		all("ready")
+		for i := range r.Nodes {
+			r.Nodes[i].Config = api.ConfigCurrent
+		}
 		early := int64(r.Start.Sub(at) / time.Second)
 		r.Early, r.Expected = &early, nil
 		r.State, r.ReadyAt, r.Frontend = api.StateActive, &at, &api.Frontend{Address: "192.0.2.50", HostKey: fakeHostKey}

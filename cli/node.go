@@ -54,7 +54,7 @@ func (a *app) nodeListCommand() *cobra.Command {
 				return err
 			}
 			return printList(a, r.Nodes, []string{"NODE", "STATE", "SINCE", "HOST", "PRIVATE", "PUBLIC", "MESSAGE"}, func(n api.Node) []string {
-				return []string{n.Name, nodeState(n), a.clockTime(n.Since), n.Host, n.PrivateIP, n.PublicIP, n.Message}
+				return []string{n.Name, nodeState(n), a.clockTime(n.Since), n.Host, n.PrivateIP, n.PublicIP, nodeNotes(n)}
 			})
 		}),
 	}

@@ -133,6 +133,12 @@ func (a *app) noteOf(r api.Reservation) string {
 	if r.Change != nil {
 		parts = append(parts, "changing: "+a.changeText(r.Change))
 	}
+	if behind := nodesWith(r, api.Node.Behind); behind != "" {
+		parts = append(parts, "without the latest change: "+behind)
+	}
+	if full := nodesWith(r, func(n api.Node) bool { return n.DiskWarning != "" }); full != "" {
+		parts = append(parts, "little room on the disks of "+full)
+	}
 	if r.Series != "" {
 		parts = append(parts, "series "+r.Series)
 	}

@@ -204,7 +204,7 @@ func (a *app) showReservation(r api.Reservation) {
 func (a *app) nodeTable(nodes []api.Node) string {
 	rows := make([][]string, len(nodes))
 	for i, n := range nodes {
-		rows[i] = []string{n.Name, nodeState(n), n.Host, n.Storage, n.PrivateIP, n.PublicIP, strconv.Itoa(n.CPUs), n.Memory.Short(), n.Disk.Short(), a.inReaderZone(n.Message)}
+		rows[i] = []string{n.Name, nodeState(n), n.Host, n.Storage, n.PrivateIP, n.PublicIP, strconv.Itoa(n.CPUs), n.Memory.Short(), n.Disk.Short(), a.inReaderZone(nodeNotes(n))}
 	}
 	return renderTable([]string{"NODE", "STATE", "HOST", "STORAGE", "PRIVATE", "PUBLIC", "CPUS", "MEMORY", "DISK", "MESSAGE"}, rows)
 }
@@ -268,8 +268,8 @@ func (a *app) releaseCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use: "release NAME", Short: "End a reservation now",
 		Long: `Ends a reservation now, by name or id, in whatever state: its nodes stop and its
-disks are deleted. At a terminal it asks before, unless --yes is given; a script
-is not asked.`,
+disks are deleted. People who are logged in are told. At a terminal it asks before,
+unless --yes is given; a script is not asked.`,
 		Example: examples("Give it back", "vcnctl release mine", "Without a question, and see it go", "vcnctl release mine --yes && vcnctl watch mine",
 			"All clusters of a class", "vcnctl release lab --series"),
 		Args: exactly(1, "a NAME"), ValidArgsFunction: a.completeReservation,

@@ -38,7 +38,10 @@ another column. Anywhere else, and with --once, it is printed once, as a mean of
 time that --every gives.
 
 Memory in use is what a node's kernel and programs hold, without caches. A node says
-so itself, some seconds after it has started; before that there is a dash.`,
+so itself, some seconds after it has started; before that there is a dash.
+
+FULL% is how full the fullest file system of a node is. The frontend has the homes,
+the data volumes and /scratch. Disks that are nearly full are named beside the table.`,
 		Example: examples("Is it busy?", "vcnctl top mine", "The node that writes most, over a minute", "vcnctl top mine --once --every 1m --sort write",
 			"Idle workers, for a script", `vcnctl top mine -o json | jq -r '.nodes[] | select(.cpuPercent != null and .cpuPercent < 5).name'`),
 		Args: exactly(1, "a CLUSTER"), ValidArgsFunction: a.completeReservation,
@@ -98,7 +101,7 @@ func (a *app) top(ctx context.Context, ref string, f topFlags) error {
 			if fd, ok := terminal(a.stdout); ok {
 				width, _ = screenSize(fd)
 			}
-			fmt.Fprintln(a.stdout, strings.Join(view.lines(width), "\n"))
+			fmt.Fprintln(a.stdout, strings.Join(append(view.lines(width), view.warnings()...), "\n"))
 		})
 	})
 }
@@ -109,6 +112,8 @@ type topView struct {
 	Name  string    `json:"name"`
 	Total topNode   `json:"total"`
 	Nodes []topNode `json:"nodes"`
+
+	FileSystems []api.FileSystem `json:"fileSystems,omitempty"`
 }
 
 // topNode is what one node uses, or all. Without rates nothing is known yet.
@@ -121,7 +126,9 @@ type topNode struct {
 	MemoryBytes     int64  `json:"memoryBytes,omitempty"`
 	MemoryUsedBytes *int64 `json:"memoryUsedBytes,omitempty"`
 	*api.Rates
-	place int // in the cluster
+	Fullest     *api.FileSystem `json:"fullest,omitempty"`
+	DiskWarning string          `json:"diskWarning,omitempty"`
+	place       int             // in the cluster
 }
 
 // topMeter makes rates of counters. It remembers the last look at each node.
@@ -134,10 +141,11 @@ type topLook struct {
 
 // take returns what the nodes used since the last look.
 func (m *topMeter) take(u api.Usage) topView {
-	v := topView{ID: u.ID, Name: u.Name, Nodes: make([]topNode, len(u.Nodes))}
+	v := topView{ID: u.ID, Name: u.Name, Nodes: make([]topNode, len(u.Nodes)), FileSystems: u.FileSystems}
 	looks := make(map[string]topLook, len(u.Nodes))
+	fullest := u.Fullest()
 	for i, n := range u.Nodes {
-		out := topNode{Name: n.Name, Host: n.Host, State: n.State, Message: n.Message, place: i}
+		out := topNode{Name: n.Name, Host: n.Host, State: n.State, Message: n.Message, Fullest: fullest[n.Name], DiskWarning: n.DiskWarning, place: i}
 		if c := n.Counters; c != nil {
 			out.CPUs, out.MemoryBytes, out.MemoryUsedBytes = c.CPUs, c.MemoryBytes, c.MemoryUsedBytes
 			before := m.last[n.Name]

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -114,7 +115,7 @@ func (a *app) topLive(ctx context.Context, c *client.Client, m *topMeter, view t
 		if changed {
 			view.sort(f.sort)
 			head := fmt.Sprintf("%s  %s  by %s  (q ends, < > sort by another column)%s", view.Name, at.In(a.zone).Format("15:04:05"), f.sort, trouble)
-			s.draw(append([]string{strings.ReplaceAll(printable(head), "\n", " ")}, view.lines(width-1)...))
+			s.draw(slices.Concat([]string{strings.ReplaceAll(printable(head), "\n", " ")}, view.warnings(), view.lines(width-1)))
 		}
 		changed = true
 		select {

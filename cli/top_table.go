@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -26,6 +27,7 @@ var topColumns = []topColumn{
 	topRate("cpu", "CPU%", 5, 0, func(v float64) string { return fmt.Sprintf("%.1f", v) }, func(r *api.Rates) float64 { return r.CPUPercent }),
 	topRate("wait", "WAIT%", 5, 3, func(v float64) string { return fmt.Sprintf("%.1f", v) }, func(r *api.Rates) float64 { return r.CPUWaitPercent }),
 	{sort: "memory", header: "MEMORY(USED/ALL)", text: memoryText, value: memoryUsed},
+	{sort: "full", header: "FULL%", text: fullText, value: fullPercent},
 	topRate("read", "READ/s", 7, 1, api.BytesText, func(r *api.Rates) float64 { return r.DiskReadBytes }),
 	topRate("write", "WRITE/s", 7, 1, api.BytesText, func(r *api.Rates) float64 { return r.DiskWrittenBytes }),
 	topRate("reads", "READS/s", 7, 5, countText, func(r *api.Rates) float64 { return r.DiskReads }),
@@ -63,6 +65,31 @@ func memoryUsed(n topNode) float64 {
 		return -1
 	}
 	return float64(*n.MemoryUsedBytes)
+}
+
+func fullText(n topNode) string {
+	if n.Fullest == nil {
+		return "-"
+	}
+	return fmt.Sprintf("%.0f", math.Ceil(n.Fullest.Percent())) // as df rounds
+}
+
+func fullPercent(n topNode) float64 {
+	if n.Fullest == nil {
+		return -1
+	}
+	return n.Fullest.Percent()
+}
+
+// warnings names the disks that are nearly full.
+func (v *topView) warnings() []string {
+	var nodes []api.Node
+	for _, n := range v.Nodes {
+		if n.DiskWarning != "" {
+			nodes = append(nodes, api.Node{Name: n.Name, DiskWarning: n.DiskWarning})
+		}
+	}
+	return byReason(nodes, func(n api.Node) string { return n.DiskWarning })
 }
 
 func countText(v float64) string {

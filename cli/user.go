@@ -17,8 +17,10 @@ import (
 func (a *app) userCommand() *cobra.Command {
 	return group("user", "Give people accounts on a cluster",
 		`Adds accounts to a cluster and removes them, whether it is booked, runs or is parked.
-Within seconds every node that runs has the change. Nodes that join later get the
-same accounts. People log in with their ssh keys: there are no passwords.`,
+Nodes that join later get the same accounts. People log in with their ssh keys: there
+are no passwords.
+
+`+followLong,
 		examples("A colleague", "vcnctl user add mine carol --key carol.pub", "Who is there?", "vcnctl user list mine", "She has left", "vcnctl user remove mine carol"),
 		a.userListCommand(), a.userAddCommand(), a.userKeyCommand(), a.userRemoveCommand())
 }
@@ -33,6 +35,7 @@ func (a *app) userListCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
+			a.noteBehind(r)
 			if err := printList(a, r.Spec.Users, []string{"NAME", "ADMIN", "KEYS"}, func(u api.User) []string {
 				return []string{u.Name, map[bool]string{true: "yes", false: "no"}[u.Admin], strings.Join(keyComments(u.Keys), ", ")}
 			}); err != nil || a.flags.output != outputTable {
@@ -67,11 +70,13 @@ type userFlags struct {
 	series             bool
 	list               string // a file
 	codes, newCodes    bool
+	follow             followFlags
 }
 
 func (f *userFlags) register(fl *pflag.FlagSet) {
 	fl.BoolVar(&f.dryRun, "dry-run", false, "say what would be done, and change nothing")
 	fl.BoolVar(&f.series, "series", false, "CLUSTER is a series: change all dates that have not begun")
+	f.follow.register(fl, "3m")
 }
 
 func (a *app) userAddCommand() *cobra.Command {
@@ -325,5 +330,5 @@ func (a *app) changeUsers(ctx context.Context, f userFlags, ref string, of func(
 		done()
 		return a.print(plan, func() { a.showChangePlan(plan) })
 	}
-	return a.carryOut(ctx, c, changeFlags{}, ref, ch, done)
+	return a.carryOut(ctx, c, changeFlags{followFlags: f.follow}, ref, ch, done)
 }

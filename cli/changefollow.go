@@ -111,9 +111,6 @@ func (a *app) followChange(ctx context.Context, c *client.Client, f followFlags,
 			a.note("%s was changed, but whether its nodes have the change is not known", r.Name)
 			return r, err
 		}
-		if err := outcome(r, true); err != nil {
-			return r, err
-		}
 	}
 	return r, a.judgeNodes(r, accounts)
 }
@@ -143,7 +140,7 @@ func stands(ctx context.Context, r api.Reservation) error {
 	if ctx.Err() == nil {
 		return nil
 	}
-	return interrupted("interrupted; the change of "+r.Name+" stands, and its nodes go on with it", "See how far they are: vcnctl show "+r.Name)
+	return interrupted("interrupted; the reservation "+r.Name+" goes on, and the change stands", "See which nodes have it: vcnctl show "+r.Name)
 }
 
 func nodesIn(r api.Reservation, config string) []api.Node {

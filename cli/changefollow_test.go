@@ -34,9 +34,12 @@ func following(t *testing.T, node string, becomes api.Node) *fakeAPI {
 	if code, _, stderr := runWith(t.Context(), t, f, reserveWaitArgs...); code != 0 {
 		t.Fatal(stderr)
 	}
-	<-f.polled
+	for len(f.polled) > 0 {
+		<-f.polled
+	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	f.res[0].Frontend.HostKey = testKey
 	f.follows = func(n *api.Node) {
 		if n.Name == node {
 			n.State, n.Message, n.Config, n.ConfigMessage, n.DiskWarning = becomes.State, becomes.Message, becomes.Config, becomes.ConfigMessage, becomes.DiskWarning
@@ -126,7 +129,7 @@ func TestCtrlCSaysThatTheChangeStands(t *testing.T) {
 		f.mu.Unlock()
 		ctx, cancel := context.WithCancel(t.Context())
 		go func() { <-f.polled; cancel() }()
-		if code, _, stderr := runWith(ctx, t, f, argsOf(line)...); code != ExitInterrupted || !strings.Contains(stderr, "the change of mine stands") {
+		if code, _, stderr := runWith(ctx, t, f, argsOf(line)...); code != ExitInterrupted || !strings.Contains(stderr, "the change stands") {
 			t.Errorf("%s: exit code %d:\n%s", line, code, stderr)
 		}
 	}

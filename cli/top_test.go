@@ -116,7 +116,8 @@ func TestTopIsRenewedSortedAndEndedByKeys(t *testing.T) {
 }
 
 func TestTopFitsIntoSmallTerminals(t *testing.T) {
-	p := runTop(t, 6, 45)
+	p := runTop(t, 7, 45)
+	p.sees("the disk at /data is nearly full")
 	p.sees("and 2 more")
 	p.types("q")
 	p.ended()

@@ -73,6 +73,7 @@ func Examine(s Sight) Report {
 	e.images()
 	e.objects()
 	e.reservations()
+	e.behind()
 	return e.Report
 }
 

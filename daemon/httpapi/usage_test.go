@@ -26,7 +26,8 @@ func metered(w *world, r api.Reservation) {
 			if host, _ := w.rig.FSM.View().HostByName(n.Host); host.ID == id {
 				used := int64(i) << 20
 				nodes = append(nodes, httpapi.Metered{Reservation: r.ID, Cluster: r.Name, Project: r.Project, Node: n.Name,
-					Counters: api.Counters{CPUs: 2, CPUSeconds: float64(i), MemoryBytes: 1 << 30, MemoryUsedBytes: &used, DiskReads: 7}})
+					FileSystems: []api.FileSystem{{Node: n.Name, Path: "/", UsedBytes: 1, FreeBytes: 3}},
+					Counters:    api.Counters{CPUs: 2, CPUSeconds: float64(i), MemoryBytes: 1 << 30, MemoryUsedBytes: &used, DiskReads: 7}})
 			}
 		}
 		h.meters = func(context.Context) ([]httpapi.Metered, error) { return nodes, nil }
@@ -45,6 +46,9 @@ func TestUsageIsCollectedFromTheHostsThatCarryTheNodes(t *testing.T) {
 				t.Fatalf("%s answers %+v", id, got)
 			}
 			for i, n := range got.Nodes {
+				if f := got.Fullest()[n.Name]; f == nil || f.Percent() != 25 {
+					t.Errorf("the fullest file system of %s is %+v", n.Name, f)
+				}
 				if n.Name != r.Nodes[i].Name || n.Host != r.Nodes[i].Host || n.Message != "" || n.Counters == nil || n.Counters.CPUSeconds != float64(i) || *n.Counters.MemoryUsedBytes != int64(i)<<20 {
 					t.Errorf("node %d is %+v with %+v", i, n, n.Counters)
 				}

@@ -220,6 +220,9 @@ func took(d time.Duration) string {
 	return span(d)
 }
 
+// Cluster is the reservation, for parts that other pages have too.
+func (b clusterBody) Cluster() api.Reservation { return b.Reservation }
+
 // OneMore is the command that adds a worker.
 func (b clusterBody) OneMore() string {
 	g := b.Spec.Workers[0]

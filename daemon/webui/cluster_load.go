@@ -24,6 +24,7 @@ type nodeLoad struct {
 	*api.Rates             // nil where nothing is known
 	Memory          string // in use, of all
 	MemoryUsedBytes int64
+	Fullest         *api.FileSystem
 }
 
 // Talks is true of a node that has a console: its machine was started.
@@ -54,9 +55,11 @@ func (m *meter) data(r *http.Request, v *visit) (any, error) {
 	m.moves = body.State == api.StateProvisioning
 	m.runs = body.State == api.StateReady || body.State == api.StateActive
 	used := map[string]api.Counters{}
+	var fullest map[string]*api.FileSystem
 	if m.runs && !m.skip {
 		// What is not known is left out: the rest of the page says enough without it.
 		if u, err := v.Usage(r.Context(), body.ID); err == nil {
+			fullest = u.Fullest()
 			for _, n := range u.Nodes {
 				if n.Counters != nil {
 					used[n.Name] = *n.Counters
@@ -67,7 +70,7 @@ func (m *meter) data(r *http.Request, v *visit) (any, error) {
 	body.LoadNow, body.Loaded = m.last != nil, len(used) > 0
 	rates := map[string]*api.Rates{}
 	for _, n := range body.Nodes {
-		l := nodeLoad{Node: n, Memory: n.Memory.Short()}
+		l := nodeLoad{Node: n, Memory: n.Memory.Short(), Fullest: fullest[n.Name]}
 		if c, ok := used[n.Name]; ok {
 			l.Rates = m.since(n.Name, c)
 			rates[n.Name] = l.Rates
@@ -101,7 +104,7 @@ func rank(n api.Node) int {
 	switch {
 	case n.Role == api.RoleFrontend:
 		return 0
-	case n.State != "ready":
+	case n.State != "ready", n.Config == api.ConfigFailed, n.DiskWarning != "":
 		return 1
 	}
 	return 2

@@ -185,3 +185,29 @@ func TestWaitingClusterSaysWhatItWaitsFor(t *testing.T) {
 	v.get(page(c)).wants(t, "waiting for room", "It starts as soon as there is room, until", "It is the next in the waitlist.", "It waits for:")
 	v.get(page(c)+"/sure?do=release").wants(t, "It loses its place in the waitlist.")
 }
+
+func TestPagesSayWhichNodesLackAChangeOrRoom(t *testing.T) {
+	s := newStage(t, controltest.Options{})
+	c := s.reserve(controltest.Spec("render", 2))
+	s.Settle()
+	if _, err := s.api.Change(t.Context(), c.ID, api.Change{Users: []api.User{{Name: "carol", Keys: []string{otherKey}}}}, ""); err != nil {
+		t.Fatal(err)
+	}
+	v := s.visitor(s.token("studio"))
+	pages := []string{page(c), page(c) + "/users"}
+	for _, path := range pages {
+		v.get(path).wants(t, "frontend, compute-0, compute-1: the latest change is still on its way")
+	}
+	s.ReportNodes(func(o *fsm.Object) {
+		if o.Node == api.FrontendName {
+			o.Config, o.Message, o.Measured, o.Full = api.ConfigFailed, "no room", true, "the disk at / is full"
+		}
+	})
+	for _, path := range pages {
+		v.get(path).wants(t, "frontend: the latest change has failed here, and is tried again (no room)", "frontend: the disk at / is full")
+	}
+	s.ReportNodes(func(o *fsm.Object) { o.Measured = true })
+	if p := v.get(pages[1]); p.has("latest change") || p.has("is full") {
+		t.Error("the notices stay")
+	}
+}

@@ -37,6 +37,7 @@ func (s *Server) clusterUserRoutes(mux *http.ServeMux) {
 	mux.HandleFunc("GET /clusters/{id}/users", s.page(func(w http.ResponseWriter, r *http.Request, v *visit) error {
 		return s.showUsers(w, r, v, usersBody{Done: takeDone(w, r)})
 	}))
+	mux.HandleFunc("GET /live/clusters/{id}/users", s.liveUsers())
 	mux.HandleFunc("POST /clusters/{id}/users", s.page(s.addUsers))
 }
 

@@ -17,6 +17,7 @@ var functions = template.FuncMap{
 	"say":     say,
 	"state":   stateWord,
 	"command": command,
+	"notices": nodeNotices,
 	"keys":    keyNames,
 	"bytes":   api.BytesText,
 	"hours":   func(seconds int64) string { return fmt.Sprintf("%.1f", float64(seconds)/3600) },

@@ -1,0 +1,70 @@
+package webui
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+
+	"vcn/api"
+)
+
+// Bounds of the notices about nodes: the table has the rest.
+const (
+	nodeNoticesMax = 4
+	noticeNamesMax = 8
+)
+
+// nodeNotice is something that is true of some nodes of a cluster.
+type nodeNotice struct {
+	Class string // of the notice: bad, warn or none
+	Text  string
+	nodes []string
+}
+
+// Nodes names the first nodes.
+func (n nodeNotice) Nodes() string {
+	if more := len(n.nodes) - noticeNamesMax; more > 0 {
+		return fmt.Sprintf("%s and %d more", strings.Join(n.nodes[:noticeNamesMax], ", "), more)
+	}
+	return strings.Join(n.nodes, ", ")
+}
+
+// nodeNotices says which nodes lack the latest change and why, and which have full disks. The worst come first.
+func nodeNotices(r api.Reservation) []nodeNotice {
+	var all []nodeNotice
+	add := func(class string, of func(api.Node) string) {
+		for _, n := range r.Nodes {
+			text := of(n)
+			if i := slices.IndexFunc(all, func(o nodeNotice) bool { return o.Text == text }); i >= 0 {
+				all[i].nodes = append(all[i].nodes, n.Name)
+			} else if text != "" && len(all) < nodeNoticesMax {
+				all = append(all, nodeNotice{class, text, []string{n.Name}})
+			}
+		}
+	}
+	config := func(state, text string) func(api.Node) string {
+		return func(n api.Node) string {
+			if n.Config != state {
+				return ""
+			}
+			return text + " (" + n.ConfigMessage + ")"
+		}
+	}
+	add("bad", config(api.ConfigFailed, "the latest change has failed here, and is tried again"))
+	add("warn", func(n api.Node) string { return n.DiskWarning })
+	add("", config(api.ConfigUpdating, "the latest change is still on its way"))
+	add("", config(api.ConfigDeferred, "the latest change comes when the node is ready"))
+	return all
+}
+
+// liveUsers keeps the notices about nodes up to date on the page of a cluster's people.
+func (s *Server) liveUsers() http.HandlerFunc {
+	return s.live("cluster-users", func(r *http.Request, v *visit) (any, error) {
+		c, _, err := v.Reservation(r.Context(), r.PathValue("id"), 0, 0)
+		return usersBody{Cluster: c}, err
+	}, func(ctx context.Context, r *http.Request, v *visit, index uint64) (uint64, error) {
+		return (&meter{}).follow(ctx, r, v, index)
+	})
+}

@@ -85,7 +85,7 @@ func (t *tx) lag(r *Reservation, n *Node) Lag {
 	case why != "":
 		return Lag{State: api.ConfigDeferred, Why: clip(why), Index: l.Index}
 	case l.Index != 0:
-		l.State, l.Why = api.ConfigUpdating, "host "+t.hostName(n.Host)+" has not seen the change yet"
+		l.State, l.Why = api.ConfigUpdating, "its host has not seen the change yet"
 	case o.Config == "":
 		return Lag{}
 	case o.Config == api.ConfigFailed:

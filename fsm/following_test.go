@@ -127,7 +127,7 @@ func TestLagThatLastsDegradesTheClusterUntilItEnds(t *testing.T) {
 		says     string
 	}{
 		"a failure":     {func(w *world) { w.reportNodes("a", failing) }, UpdateFailsMax, "No space left on device"},
-		"a silent host": {func(*world) {}, UpdateMax, "host host-a has not seen the change yet"},
+		"a silent host": {func(*world) {}, UpdateMax, "its host has not seen the change yet"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w, _ := running(t)

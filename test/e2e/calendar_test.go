@@ -29,6 +29,11 @@ func settled(t *testing.T, name string) (r api.Reservation) {
 	return r
 }
 
+// onTerm starts a program that notes in the home when it gets SIGTERM.
+const onTerm = `sudo systemd-run --quiet --uid=alice -p After=vcn-home.service -p KillMode=mixed \
+	sh -c 'trap "echo TERM >/home/alice/signal; exit" TERM; sleep 9000 & wait'
+`
+
 // growAndShrink adds a worker to alpha while a job runs, runs a job on it, and
 // takes it away again: not before that job has ended.
 func (l *life) growAndShrink(t *testing.T) {
@@ -48,6 +53,9 @@ func (l *life) growAndShrink(t *testing.T) {
 		t.Fatalf("alpha has %s", nodeStates(grown))
 	}
 	t.Logf("a worker has joined %v after it was asked for", time.Since(began).Round(time.Millisecond))
+	if m := grown.Nodes[0].Message; !strings.Contains(m, "kept as /etc/slurm/slurm.conf.vcn-saved") {
+		t.Errorf("the frontend's message is %q", m)
+	}
 	if s := l.run(t, askMax, "alpha", api.FrontendName, "tail -n 1 /etc/slurm/slurm.conf.vcn-saved\n"); s != "# mine\n" {
 		t.Errorf("the owner's slurm.conf was replaced, and its copy ends with %q", s)
 	}
@@ -58,6 +66,7 @@ func (l *life) growAndShrink(t *testing.T) {
 	}
 	busy := l.job(t, "srun -w compute-2 "+waits("/tmp/busy")+"; echo srun $?\n")
 	l.run(t, convergeMax, "alpha", "compute-2", "until test -p /tmp/busy; do sleep 0.5; done\n")
+	l.run(t, askMax, "alpha", "compute-2", onTerm)
 	ctl(t, "shrink", "alpha", "--remove", "compute-2")
 	until(t, changeMax, "compute-2 to be drained", func(ctx context.Context) (bool, string) {
 		r, err := query[api.Reservation](ctx, "show", "alpha")
@@ -72,6 +81,9 @@ func (l *life) growAndShrink(t *testing.T) {
 	l.alpha = settled(t, "alpha")
 	if len(l.alpha.Nodes) != 3 {
 		t.Fatalf("alpha has %s", nodeStates(l.alpha))
+	}
+	if s := l.run(t, askMax, "alpha", api.FrontendName, "cat ~/signal\n"); s != "TERM\n" {
+		t.Errorf("a program on the worker that has left got %q", s)
 	}
 	l.each(t, askMax, "alpha", workers, "echo >/tmp/long")
 	long.good(t) // it has run through all of it

@@ -142,10 +142,7 @@ func (l *life) ports(t *testing.T) {
 	check(scheduler, open)
 	check(files, dropped)
 	ctl(t, "change", "alpha", "--expose", files)
-	until(t, convergeMax, "the other port to be open", func(context.Context) (bool, string) {
-		got := dial(l.alpha.Frontend.Address, files, dropMax)
-		return got == open, got
-	})
+	check(files, open) // the command has waited for the frontend
 	check(scheduler, dropped)
 }
 

@@ -109,18 +109,8 @@ func (c ReservationChange) apply(t *tx) error {
 	}
 	t.event(r.ID, "", "reservation.changed", "%s: %s: %d nodes from %s to %s", r.Name, by("changed", c.By), len(r.Nodes),
 		r.Start.Format(time.RFC3339), r.End.Format(time.RFC3339))
-	switch {
-	case !r.Running():
-	case !old.End.Equal(r.End):
-		t.rewarn(r, old.End)
-	case !slices.Equal(old.Spec.Warnings(), r.Spec.Warnings()):
-		r.Warned = passedWarnings(r, t.now)
-	}
-	if t.rules > 5 && r.Running() && overtaken(old, r, t.now) {
-		t.warn(r)
-	}
-	if r.Running() && !c.Reinstall {
-		t.reconfigure(changedFor(old, r))
+	if r.Running() {
+		c.announce(t, r, old)
 	}
 	t.remember(r.Project, c.Requested, r.ID)
 	t.save(r)
@@ -130,6 +120,22 @@ func (c ReservationChange) apply(t *tx) error {
 	t.settle(r.ID)
 	t.result, err = t.reservation(r.ID)
 	return err
+}
+
+// announce tells the people and the nodes of a cluster that runs what has changed.
+func (c ReservationChange) announce(t *tx, r, old *Reservation) {
+	switch {
+	case !old.End.Equal(r.End):
+		t.rewarn(r, old.End)
+	case !slices.Equal(old.Spec.Warnings(), r.Spec.Warnings()):
+		r.Warned = passedWarnings(r, t.now)
+	}
+	if t.rules > 5 && overtaken(old, r, t.now) {
+		t.warn(r)
+	}
+	if !c.Reinstall {
+		t.reconfigure(changedFor(old, r))
+	}
 }
 
 // content takes over what the nodes are made of.

@@ -133,6 +133,13 @@ printf '#!/bin/sh\nexit 101\n' >/usr/sbin/policy-rc.d
 chmod 755 /usr/sbin/policy-rc.d
 rm -f /etc/dpkg/dpkg.cfg.d/99mmdebstrap # from here on packages bring their manuals, and are written safely
 dpkg -i /tmp/vcn.deb
+amd=/etc/default/amd64-microcode # by default the initrd gets it only if the host that builds has AMD's processor
+if [ -e $amd ]; then
+	mv $amd /tmp/amd
+	echo AMD64UCODE_INITRAMFS=early >$amd
+	update-initramfs -u
+	mv /tmp/amd $amd
+fi
 mkdir ` + hostBoot + `
 cd ` + hostBoot + `
 cp /usr/lib/PXELINUX/` + HostBIOS + ` /usr/lib/syslinux/modules/bios/` + HostBIOSLib + ` .

@@ -15,7 +15,7 @@ type candidate struct {
 	ready  bool // may vote: healthy and stable for long enough
 	gone   bool // not to be counted on: out, or dead for longer than DeadAfter
 	out    bool // on purpose: left, or not to be a peer; implies gone
-	ailing bool // alive, but it cannot write or does not follow the log
+	ailing bool // alive, but it cannot write, does not follow the log, or its port loses packets of full size
 }
 
 // spread picks up to n of the candidates so that as few as possible share a

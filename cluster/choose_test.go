@@ -9,7 +9,7 @@ import (
 )
 
 // parse reads "id/domain:flags": L leads and votes, v votes, p non-voting peer,
-// r ready, d dead for long, o out on purpose.
+// r ready, d dead for long, o out on purpose, a ailing.
 func parseCandidates(s string) []candidate {
 	var out []candidate
 	for _, f := range strings.Fields(s) {
@@ -21,7 +21,7 @@ func parseCandidates(s string) []candidate {
 		has := func(r string) bool { return strings.Contains(flags, r) }
 		out = append(out, candidate{
 			id: id, domain: domain, leader: has("L"), voter: has("v") || has("L"),
-			peer: has("v") || has("L") || has("p"), ready: has("r"), gone: has("d") || has("o"), out: has("o"),
+			peer: has("v") || has("L") || has("p"), ready: has("r"), gone: has("d") || has("o"), out: has("o"), ailing: has("a"),
 		})
 	}
 	return out
@@ -44,6 +44,8 @@ func TestChooseVoters(t *testing.T) {
 		{"an unstable spare replaces nobody", "a:L b:v c:vd d:p", 3, "", ""},
 		{"one dead of five stays", "a:L b:v c:v d:v e:vd", 5, "", ""},
 		{"two dead of five go, three bear more", "a:L b:v c:v d:vd e:vd", 5, "", "d e"},
+		{"an ailing voter is replaced", "a/x:L b/y:v c/z:va d/x:pr", 3, "d", "c"},
+		{"ailing voters without replacement stay", "a:L b:va c:va d:pra", 3, "", ""},
 		{"who is out goes at once", "a:L b:v c:vo", 3, "", "c"},
 		{"who is out is replaced", "a:L b:v c:vo d:pr", 3, "d", "c"},
 		{"the leader stays even when out", "a:Lo b:v c:v", 3, "", ""},

@@ -76,7 +76,7 @@ func (n *Node) candidates(g *group) []candidate {
 		switch m.Status {
 		case StatusAlive:
 			c.out = m.NeverPeer || never[m.HostID]
-			c.ailing = m.Vitals.Unwritable != "" || slices.Contains(lagging, m.HostID)
+			c.ailing = m.Vitals.Unwritable != "" || len(m.Vitals.Narrow) > 1 || slices.Contains(lagging, m.HostID)
 		default: // dead or never seen: a peer gets time to come back
 			c.gone = !in || now.Sub(m.Since) >= n.cfg.Timing.DeadAfter
 		}
@@ -163,7 +163,7 @@ func (r *reconciler) round(ctx context.Context) (settled bool) {
 	return settled && len(r.strange) == 0
 }
 
-// yield hands leadership on, because this host is not to be a peer any more, or cannot write.
+// yield hands leadership on, because this host is not to be a peer any more, or is ailing.
 func (r *reconciler) yield(ctx context.Context, all []candidate) {
 	i := slices.IndexFunc(all, func(c candidate) bool { return c.voter && !c.leader && !c.gone && !c.ailing })
 	if i < 0 {

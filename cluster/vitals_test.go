@@ -116,6 +116,7 @@ func TestAPortWithALowMTUIsFoundAndMeasured(t *testing.T) {
 			w.add()
 		}
 		bad := w.hosts[2]
+		w.wantRoles(3, 0, 6*time.Second)
 		none := func() bool {
 			return !slices.ContainsFunc(w.hosts, func(h *host) bool { return len(w.hosts[0].vitalsOf(h).Narrow) > 0 })
 		}
@@ -137,6 +138,16 @@ func TestAPortWithALowMTUIsFoundAndMeasured(t *testing.T) {
 		}
 		w.sim.limit(bad.ip, 9000)
 		w.eventually("all to take it back", 3*probeEvery, none)
+	})
+}
+
+func TestALeaderBehindANarrowPortHandsOver(t *testing.T) {
+	simulate(t, func(t *testing.T, w *world) {
+		w.config = func(c *Config) { c.MTU = func() int { return 9000 } }
+		withDisks(w, 3)
+		old := w.leader()
+		w.sim.limit(old.ip, 1500)
+		w.eventually("another leader", time.Minute, func() bool { l := w.leader(); return l != nil && l != old })
 	})
 }
 

@@ -41,7 +41,7 @@ func (e *exam) images() {
 		default:
 			f.Remedy += ". Nothing waits for it, so this finding ends at " + utc(img.Wanted.Add(failedImageLife))
 		}
-		if len(f.Things) > 0 {
+		if len(e.View.ImageUsers(img.Recipe)) > 0 { // a reservation that has not begun loses no time yet
 			e.Trouble = cmp.Or(e.Trouble, troubleWork)
 		}
 		e.find(f)

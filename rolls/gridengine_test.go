@@ -82,3 +82,17 @@ func TestGridEngineHookSaysIdleOnlyWhenItIsCertain(t *testing.T) {
 		t.Error("a master that does not answer gives nothing back: success")
 	}
 }
+
+func TestGridEngineStartsNoTimedJobBetweenItsStopAndTheNextSlot(t *testing.T) {
+	s := newShell(t)
+	s.stub("qconf", `echo "$4" >>$STUB/updates`)
+	s.stub("date", "echo 1000")
+	s.write("etc/gridengine/slot-end", "4600\n")
+	_, rest, _ := strings.Cut(builtinText(t, "gridengine/gridengine-master.service"), "ExecStop=-/usr/lib/vcn/gridengine-slot ")
+	argument, _, _ := strings.Cut(rest, "\n")
+	s.run(nil, "builtin/gridengine/slot.sh", argument)
+	s.run(nil, "builtin/gridengine/slot.sh")
+	if got := s.updates(); got != "h_rt=1\nh_rt=3600\n" {
+		t.Errorf("the limits are %q", got)
+	}
+}

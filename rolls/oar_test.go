@@ -112,3 +112,9 @@ func TestCommandsOfOARRunOnTheFrontendAsTheyWereTyped(t *testing.T) {
 		t.Errorf("%q, %d, want %q", out, code, want)
 	}
 }
+
+func TestOARsDatabaseHasTheSlotsEndBeforeItsServerStarts(t *testing.T) {
+	if unit := builtinText(t, "oar/oar-server.service"); !strings.Contains(unit, "\nExecStartPre=/usr/lib/vcn/oar-nodes\n") {
+		t.Errorf("the server would start jobs with the end of an earlier slot:\n%s", unit)
+	}
+}

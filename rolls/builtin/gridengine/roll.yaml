@@ -1,5 +1,5 @@
 name: gridengine
-version: "1.0"
+version: "1.1"
 description: the Grid Engine scheduler, with its master on the frontend
 requires: [base, home, users]
 conflicts: [slurm]

@@ -1,5 +1,5 @@
 name: oar
-version: "1.0"
+version: "1.1"
 description: the OAR scheduler, with its server on the frontend
 requires: [base, home, users]
 conflicts: [slurm, gridengine]

@@ -191,6 +191,7 @@ func fromSSH2(text string) (string, error) {
 // ssh2Body is the key and the comment between the markers of RFC 4716. A header
 // is a name, a colon and a value; a backslash at its end continues it.
 func ssh2Body(body string) (blob, comment string) {
+	var key, words strings.Builder
 	inHeader, isComment := false, false
 	for line := range strings.Lines(body) {
 		line = strings.TrimSpace(line)
@@ -201,15 +202,15 @@ func ssh2Body(body string) (blob, comment string) {
 		case isHeader:
 			isComment = strings.EqualFold(name, "comment")
 		default:
-			blob += line
+			key.WriteString(line)
 			continue
 		}
 		inHeader = strings.HasSuffix(value, `\`)
 		if isComment {
-			comment += strings.TrimSuffix(strings.TrimSpace(value), `\`)
+			words.WriteString(strings.TrimSuffix(strings.TrimSpace(value), `\`))
 		}
 	}
-	return blob, strings.Trim(comment, `"`)
+	return key.String(), strings.Trim(words.String(), `"`)
 }
 
 // pemHead says what a text in PEM is, and how to get a key from it.

@@ -51,7 +51,7 @@ type Spec struct {
 	Volumes  []VolumeMount `json:"volumes,omitempty" change:"never" doc:"data volumes of the project that the cluster uses, at most 8. In a file, home: {volume: NAME} is short for {name: NAME, mount: /home}"`
 	Expose   []string      `json:"expose,omitempty" change:"in place" doc:"ports of the frontend that are open to the public, such as 443, 8443/tcp or 60000-60010/udp, at most 50; default: only ssh is open"`
 	Users    []User        `json:"users" change:"in place" doc:"accounts on the cluster, 1-200"`
-	Each     []User        `json:"each,omitempty" change:"never" doc:"people who each get such a cluster of their own, NAME-ACCOUNT, with users and their own account on it; 1-200. Whoever has no keys yet sets them with a one-time code; users must not be empty then; default: one cluster for all"`
+	Each     []User        `json:"each,omitempty" change:"never" doc:"people who each get such a cluster of their own, NAME-ACCOUNT, with users and their own account on it; 1-200, and at most the policy's seriesMax, which is 100 unless the operator changes it. Whoever has no keys yet sets them with a one-time code; users must not be empty then; default: one cluster for all"`
 	AtEnd    *AtEnd        `json:"atEnd,omitempty" change:"in place" doc:"what happens at the end of the slot; default: release, warned 1d, 1h and 10m before"`
 	Notify   *Notify       `json:"notify,omitempty" change:"in place" doc:"who is told what happens; default: nobody"`
 }

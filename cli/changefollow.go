@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/spf13/pflag"
-	"golang.org/x/crypto/ssh"
 
 	"vcn/api"
 	"vcn/api/client"
@@ -263,16 +262,20 @@ func (a *app) showChanged(r api.Reservation) {
 
 // showAccounts prints what the owners of accounts need to log in.
 func (a *app) showAccounts(r api.Reservation, users []api.User) {
-	if len(users) == 0 || r.Frontend == nil || !runs(r) {
+	if len(users) == 0 {
 		return
 	}
 	account := "ACCOUNT"
 	if len(users) == 1 {
 		account = users[0].Name
 	}
+	if r.Frontend == nil || !runs(r) {
+		fmt.Fprintf(a.stdout, "To log in, once it runs: ssh %s@ADDRESS. Then vcnctl user list %s has the address and the host key.\n", account, r.Name)
+		return
+	}
 	fmt.Fprintf(a.stdout, "To log in: ssh %s@%s\n", account, r.Frontend.Address)
-	if key, _, _, _, err := ssh.ParseAuthorizedKey([]byte(r.Frontend.HostKey)); err == nil {
-		fmt.Fprintf(a.stdout, "Host key:  %s\n", ssh.FingerprintSHA256(key))
+	if fingerprint := api.KeyFingerprint(r.Frontend.HostKey); fingerprint != "" {
+		fmt.Fprintf(a.stdout, "Host key:  %s\n", fingerprint)
 	}
 }
 

@@ -77,6 +77,7 @@ func TestCommandsSayWhatTheNodesMadeOfAChange(t *testing.T) {
 		says       string
 	}{
 		"all have it":     {addCarol, "", api.Node{}, 0, "All 3 nodes have the change.\nTo log in: ssh carol@192.0.2.50\nHost key:  SHA256:"},
+		"user list":       {"user list mine", "", api.Node{}, 0, "@192.0.2.50\nHost key:  SHA256:"},
 		"user add":        {addCarol, "frontend", nodeFailed, 1, failure},
 		"as JSON":         {addCarol + " -o json", "frontend", nodeFailed, 1, `"` + failure + `"`},
 		"expose":          {"change mine --expose 80", "frontend", nodeFailed, 1, failure},

@@ -27,7 +27,7 @@ are no passwords.
 
 func (a *app) userListCommand() *cobra.Command {
 	return &cobra.Command{
-		Use: "list CLUSTER", Short: "List a cluster's accounts", Long: "Lists a cluster's accounts with their keys.",
+		Use: "list CLUSTER", Short: "List a cluster's accounts", Long: "Lists a cluster's accounts with their keys. Of a cluster that runs it shows the address and\nthe fingerprint of the host key, to pass on.",
 		Example: examples("See them", "vcnctl user list mine", "Their names, for a script", "vcnctl user list mine -o json | jq -r '.items[].name'"),
 		Args:    exactly(1, "a CLUSTER"), ValidArgsFunction: a.completeReservation,
 		RunE: a.run(func(ctx context.Context, args []string) error {
@@ -44,6 +44,10 @@ func (a *app) userListCommand() *cobra.Command {
 			codes, err := asking(ctx, a, "the codes", func(c *client.Client) ([]api.KeyCode, error) { return c.Codes(ctx, r.ID) })
 			if err == nil { // hosts of an older version have no codes
 				a.showWaiting(codes)
+			}
+			if r.Frontend != nil && runs(r) {
+				fmt.Fprintln(a.stdout)
+				a.showAccounts(r, r.Spec.Users)
 			}
 			return nil
 		}),

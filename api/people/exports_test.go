@@ -66,6 +66,8 @@ var exports = map[string]struct{ list, want, note string }{
 	"an address in brackets after a name": {"Mara Lind (m@uni.example)\nTunde Oke <t@uni.example> (tutor)", "mara-lind tunde-oke", ""},
 	"numbered accounts":                   {"user1\nuser2\nstudent\nuser3\n", "user1 user2 student user3", ""},
 	"numbered people":                     {"login,name\nuser1,Student 1\nuser2,Student 2\n", "user1 user2", ""},
+	"Canvas in Swedish":                   {"Student,ID,SIS Login ID,Prov 1\n    Möjliga poäng,,,10\n\"Lind, Mara\",11,mlind,7\n", "mlind -2", ""},
+	"a table of Markdown":                 {"```text\n| name | mail |\n|---|---|\n| Mara Lind | m@uni.example |\n```\n", "mara-lind -1 -3 -5", ""},
 	"Korean titles":                       {"이름,아이디\n김민수,mkim\n", "mkim", ""},
 	"Arabic titles":                       {"الاسم,اسم المستخدم\nليلى,laila\n", "laila", ""},
 	"Japanese names":                      {"氏名,学籍番号\n田中太郎,1\n", "tian-zhong-tai-lang", "read as Mandarin"},
@@ -105,12 +107,13 @@ func TestReadEndsOnLongLists(t *testing.T) {
 		return b.String()
 	}
 	for name, c := range map[string]struct{ list, want string }{
-		"a faculty":        {"First name,Last name\n" + rows("An%d,Lind\n"), ""},
-		"one account":      {"Name,Account\n" + rows("An%dx Lind,physics\n"), "has the same login"},
-		"one name":         {"Name,Nr\n" + rows("Jan Novak,%d\n"), "is a namesake"},
-		"a long name":      {"name\n" + strings.Repeat("a ", 100_000), "at most 254 bytes"},
-		"too many people":  {rows("a%d\n") + "one more", "at most 10000 people"},
-		"too many nobodys": {rows("#%d\n") + "#\nAnna", "at most 10000 rows"},
+		"a faculty":           {"First name,Last name\n" + rows("An%d,Lind\n"), ""},
+		"one account":         {"Name,Account\n" + rows("An%dx Lind,physics\n"), "has the same login"},
+		"one name":            {"Name,Nr\n" + rows("Jan Novak,%d\n"), "is a namesake"},
+		"a long name":         {"name\n" + strings.Repeat("a ", 100_000), "at most 254 bytes"},
+		"a long key of PuTTY": {ssh2Begin + "\n" + strings.Repeat("a\n", 200_000) + ssh2End, "a whole key"},
+		"too many people":     {rows("a%d\n") + "one more", "at most 10000 people"},
+		"too many nobodys":    {rows("#%d\n") + "#\nAnna", "at most 10000 rows"},
 	} {
 		_, err := Read([]byte(c.list), beside, AccountSizeMax)
 		var f Fault

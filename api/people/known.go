@@ -200,7 +200,8 @@ func (all holders) formerOf(p *Person, claimed map[string]bool) *holder {
 	for _, account := range []string{f.account, f.byNumber, f.plain} {
 		h := all.byAccount[account]
 		switch {
-		case h == nil || !h.mayBe(p):
+		case h == nil || !h.unrecorded():
+		case !h.mayBe(p) && account != f.account: // with the very account, other keys end in a refusal
 		case account == p.Account:
 			return h
 		case !claimed[account] && (!f.byOrder || account != f.account || h.kind != ofHome): // two homes may be swapped
@@ -210,9 +211,12 @@ func (all holders) formerOf(p *Person, claimed map[string]bool) *holder {
 	return nil
 }
 
-// mayBe is true of a holder without a recorded person whose keys do not speak against this one.
+// unrecorded is true of a holder that a list may have made, and that has no person.
+func (h *holder) unrecorded() bool { return h.Person == api.Identity{} && h.kind != ofSpec }
+
+// mayBe is true of an unrecorded holder whose keys do not speak against a person.
 func (h *holder) mayBe(p *Person) bool {
-	return h.Person == api.Identity{} && h.kind != ofSpec && (len(p.Keys) == 0 || len(h.Keys) == 0 || h.sharedKeys(p) > 0)
+	return h.unrecorded() && (len(p.Keys) == 0 || len(h.Keys) == 0 || h.sharedKeys(p) > 0)
 }
 
 // sharedKeys counts the keys of a person that the holder has.

@@ -19,8 +19,8 @@ var (
 	border    = regexp.MustCompile(`[;\t|]`)
 	brackets  = regexp.MustCompile(`\s*\([^()]*\)`)
 	shortened = regexp.MustCompile(`^[0-9][.,][0-9]+[Ee]\+[0-9]+$`)
-	// rule is a line that is only drawn.
-	rule = regexp.MustCompile(`^[-=_*~+|:;,.\s]+$`)
+	// rule is a line that is only drawn, or a fence of Markdown.
+	rule = regexp.MustCompile("^(?:[-=_*~+|:;,.\\s]+|```[a-z]*\\s*)$")
 )
 
 const wantColumns = `a first line that names the columns, such as "first name;last name;mail;key"; or one name on each line, such as "Muster, Anna"`

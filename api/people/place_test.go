@@ -77,6 +77,7 @@ func TestAListIsPlacedBesideWhatIsKnown(t *testing.T) {
 		"another family name":                 {Known{Users: []api.User{wei}}, "Name,Email\nWei Lind,ww101@uni.example", "wei-wang", Has},
 		"a sister with the parents' address":  {Known{Users: []api.User{wei}}, "Name,Email\nFang Wang,ww101@uni.example", "fang-wang", Keyless},
 		"a tutor's key is in every row":       {Known{Users: old}, "Name,key\nBo," + keyOf(0) + " " + key2, "bo", New},
+		"an old account with other keys":      {Known{Users: old}, "Student,SIS Login ID,key\nMara Lind,mlind," + key2, "mara-lind", Taken},
 		"a new key":                           {Known{Users: []api.User{wei}}, "Name,Email,key\nWei Wang,ww101@uni.example," + key2, "wei-wang", Taken},
 		"a new key that replaces the old one": {Known{Users: []api.User{wei}, Rekey: true}, "Name,Email,key\nWei Wang,ww101@uni.example," + key2, "wei-wang", Has},
 		"a new key of nothing but a name":     {Known{Users: []api.User{wei}, Rekey: true}, "Name,key\nWei Wang," + key2, "wei-wang", Taken},

@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"unicode"
 )
 
 // values are the cells of a row by their roles. Each role has the cells of its best rank.
@@ -106,6 +107,10 @@ func (r *reader) readRow(t table, x row) {
 		r.skipRow(x, isComment)
 		return
 	}
+	if !strings.ContainsFunc(first, unicode.IsLetter) && rule.MatchString(x.raw) || strings.HasPrefix(first, "```") && x.filled() == 1 {
+		r.skipRow(x, isNobody)
+		return
+	}
 	if x.filled() == 1 && isKeyText(first) && isOptions(first[:keyAt(first)]) { // below its owner's row, in any column
 		r.addKeys(x.line, r.readKeys(x.line, first))
 		return
@@ -128,6 +133,8 @@ func (r *reader) readRow(t table, x row) {
 	switch {
 	case p.isTestStudent():
 		r.skipRow(x, isTest)
+	case t.isSetting(x, p):
+		r.skipRow(x, isTotal)
 	case p.Label() != "":
 		r.add(p)
 	case keyCells == x.filled():
@@ -137,6 +144,13 @@ func (r *reader) readRow(t table, x row) {
 	default:
 		r.skipRow(x, cmp.Or(nobodyIn(first), isNobody))
 	}
+}
+
+// isSetting is true of the row of points in a gradebook of Canvas, in any language: it is indented,
+// and has no id.
+func (t table) isSetting(x row, p Person) bool {
+	indented := strings.HasPrefix(strings.TrimLeft(x.raw, "\n\""), "    ")
+	return indented && min(len(x.cells), len(t.head.cells)) > 2 && t.head.cells[1] == "ID" && x.cells[1] == "" && p.Login+p.Mail+p.Number == "" && len(p.Keys) == 0
 }
 
 // keysOfCell returns the keys of a cell. Where a form asks for them, people also answer in words.

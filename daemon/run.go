@@ -141,7 +141,7 @@ func (d *Daemon) build() error {
 	}
 	d.ctl, err = control.New(control.Config{
 		Notifier: notifier{d.tell},
-		Applier:  d.node, State: d.state, Members: controlMembers{d.node}, Catalog: d.catalog, Changed: d.members, Packages: d.drv.archive, Sizes: d.drv.archive.Sizes,
+		Applier:  d.node, State: d.state, Members: controlMembers{d.node}, Catalog: d.catalog, Changed: d.members, Packages: d.drv.archive, Sizes: d.drv.archive.Sizes, Installed: d.drv.archive.Installed,
 		Verify: d.node.VerifyLeader,
 		Errors: control.Errors{
 			NotLeader: func(err error) bool {

@@ -159,10 +159,8 @@ func TestARollAmongPackagesIsNamedAsOne(t *testing.T) {
 }
 
 func TestPackagesThatDoNotFitTheDisksAreRefused(t *testing.T) {
-	sizes := func(_ context.Context, recipes []rolls.Recipe) ([]int64, error) {
-		return slices.Repeat([]int64{int64(7 * api.GiB)}, len(recipes)), nil
-	}
-	r := controltest.New(t, controltest.Options{Packages: archive{"texlive-full"}, Sizes: sizes})
+	installed := func(context.Context, rolls.Recipe) (int64, error) { return int64(7 * api.GiB), nil }
+	r := controltest.New(t, controltest.Options{Packages: archive{"texlive-full"}, Installed: installed})
 	spec := withPackages("lab", "texlive-full")
 	refused := func(err error, fields int) {
 		t.Helper()

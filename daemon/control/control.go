@@ -73,6 +73,8 @@ type Config struct {
 	Notifier Notifier
 	// Packages knows the Debian packages there are. Without it they are not checked.
 	Packages plan.Packages
+	// Installed returns how many bytes the packages of an image take. Without it disks are not checked.
+	Installed func(context.Context, rolls.Recipe) (int64, error)
 	// Sizes returns how many bytes the packages of each recipe take. Without it nobody is told.
 	Sizes func(context.Context, []rolls.Recipe) ([]int64, error)
 	// Changed receives, or is closed, when members may have changed. Without it the leader polls.
@@ -127,7 +129,7 @@ func New(cfg Config) (*Control, error) {
 		cfg.Errors.Unknown = never
 	}
 	c := &Control{cfg: cfg, clock: &clock{wall: cfg.Now, state: cfg.State, members: cfg.Members}}
-	c.planner = plan.New(plan.Config{State: cfg.State, Catalog: cfg.Catalog, Untellable: c.untellable, Packages: cfg.Packages, Sizes: cfg.Sizes, Lead: cfg.Lead, Log: cfg.Log})
+	c.planner = plan.New(plan.Config{State: cfg.State, Catalog: cfg.Catalog, Untellable: c.untellable, Packages: cfg.Packages, Installed: cfg.Installed, Lead: cfg.Lead, Log: cfg.Log})
 	return c, nil
 }
 

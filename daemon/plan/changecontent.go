@@ -83,7 +83,9 @@ func (w *changePlan) checkNewDisks() error {
 	if !resized || kept.resolveRolls(w.recipes) != nil {
 		return nil
 	}
-	return w.checkDisks(kept)
+	ctx, cancel := packagesContext()
+	defer cancel()
+	return w.checkDisks(ctx, kept)
 }
 
 // noteSoftware notes what other rolls or packages do to the disks.

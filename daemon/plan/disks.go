@@ -3,10 +3,8 @@ package plan
 import (
 	"context"
 	"fmt"
-	"slices"
 
 	"vcn/api"
-	"vcn/rolls"
 )
 
 // diskFor returns the smallest disk for packages of that size: they may fill three quarters of it.
@@ -17,24 +15,14 @@ func diskFor(packagesBytes int64) api.Quantity {
 
 // checkDisks refuses disks that are too small for their packages, if this host can tell their size.
 // The rolls that come with vcn fit the smallest disk.
-func (p *Planner) checkDisks(d *draft) error {
-	appliances := d.appliances()
-	var recipes []rolls.Recipe
-	for _, a := range appliances {
-		recipes = append(recipes, d.recipes[a].recipe)
-	}
-	if p.sizes == nil || !slices.ContainsFunc(recipes, p.custom) {
-		return nil
-	}
-	ctx, cancel := context.WithTimeout(context.Background(), packagesCheckMax)
-	defer cancel()
-	sizes, err := p.sizes(ctx, recipes)
-	if err != nil {
-		return nil // checkPackages says that this host cannot tell
-	}
+func (p *Planner) checkDisks(ctx context.Context, d *draft) error {
 	var errs []api.FieldError
 	check := func(field, appliance string, disk, beside api.Quantity) {
-		size := sizes[slices.Index(appliances, appliance)]
+		recipe := d.recipes[appliance].recipe
+		if p.installed == nil || !p.custom(recipe) {
+			return
+		}
+		size, _ := p.installed(ctx, recipe) // 0 if this host cannot tell
 		if need := diskFor(size); disk+beside < need {
 			errs = append(errs, api.FieldError{Field: field, Value: disk.String(),
 				Want: fmt.Sprintf("at least %s: the packages take %s, with those of the rolls and all that they need", need, api.Quantity(size).Short())})

@@ -167,7 +167,9 @@ func (a *Images) propose(r *round) (*Proposal, error) {
 		want.Builder = builder
 		wants = append(wants, want)
 	}
-	unchecked, err := r.checkPackages(a.Packages, found)
+	ctx, cancel := packagesContext()
+	defer cancel()
+	unchecked, err := r.checkPackages(ctx, a.Packages, found)
 	if err != nil {
 		return nil, err
 	}

@@ -14,9 +14,13 @@ import (
 	"vcn/rolls"
 )
 
-// packagesCheckMax bounds the check of one recipe's packages. It takes about a second, and a
-// few milliseconds if the same packages were checked before.
-const packagesCheckMax = 20 * time.Second
+// packagesCheckMax bounds the check of one cluster's packages. A recipe takes about a second, and a
+// few milliseconds if it was checked before. Clients wait 20 seconds for an answer.
+const packagesCheckMax = 15 * time.Second
+
+func packagesContext() (context.Context, context.CancelFunc) {
+	return context.WithTimeout(context.Background(), packagesCheckMax)
+}
 
 // Packages is what this host knows of the Debian packages that images can have.
 type Packages interface {
@@ -31,7 +35,9 @@ func (p *Planner) checkSoftware(d *draft) (unchecked string, err error) {
 		return "", invalid("Debian's package slurm is a network monitor, and not the scheduler",
 			[]api.FieldError{{Field: fmt.Sprintf("packages[%d]", i), Value: slurmRoll, Want: wantRoll(slurmRoll)}})
 	}
-	if unchecked, err = p.checkPackages(d.spec.Packages, d.recipes); err != nil {
+	ctx, cancel := packagesContext()
+	defer cancel()
+	if unchecked, err = p.checkPackages(ctx, d.spec.Packages, d.recipes); err != nil {
 		return "", err
 	}
 	for _, a := range d.appliances() {
@@ -40,7 +46,7 @@ func (p *Planner) checkSoftware(d *draft) (unchecked string, err error) {
 				Next: "correct the packages, or add a corrected version of the roll. If the cause is gone, an operator tries anew: " + buildCommand(d.spec, d.recipes)}
 		}
 	}
-	return unchecked, p.checkDisks(d)
+	return unchecked, p.checkDisks(ctx, d)
 }
 
 // slurmRoll is also the name of a package that has nothing to do with it.
@@ -64,7 +70,7 @@ func (p *Planner) custom(r rolls.Recipe) bool {
 // CheckRoll refuses a roll whose own packages cannot be installed, if this host can tell. The
 // catalog has the rolls that it requires.
 func (p *Planner) CheckRoll(catalog *rolls.Catalog, r *rolls.Roll) error {
-	ctx, cancel := context.WithTimeout(context.Background(), packagesCheckMax)
+	ctx, cancel := packagesContext()
 	defer cancel()
 	catalog = catalog.With(r)
 	for _, appliance := range r.Appliances() {
@@ -94,10 +100,8 @@ func (p *Planner) CheckRoll(catalog *rolls.Catalog, r *rolls.Roll) error {
 // checkPackages refuses packages that no image can have. Images that exist are not looked at. The
 // planner's lock is not held: it may take seconds. If this host cannot tell, the build of the images
 // will, and unchecked says why.
-func (p *Planner) checkPackages(asked []string, recipes map[string]resolved) (unchecked string, err error) {
+func (p *Planner) checkPackages(ctx context.Context, asked []string, recipes map[string]resolved) (unchecked string, err error) {
 	v := p.state.View()
-	ctx, cancel := context.WithTimeout(context.Background(), packagesCheckMax)
-	defer cancel()
 	for _, appliance := range slices.Sorted(maps.Keys(recipes)) {
 		if img, ok := v.Image(recipes[appliance].digest); ok && img.State == fsm.ImageReady || !p.custom(recipes[appliance].recipe) {
 			continue

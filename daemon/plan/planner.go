@@ -24,8 +24,8 @@ type Config struct {
 	Untellable func(*api.Notify) []api.FieldError
 	// Packages knows the Debian packages there are. Without it they are not checked.
 	Packages Packages
-	// Sizes returns how many bytes the packages of each recipe take. Without it disks are not checked.
-	Sizes func(context.Context, []rolls.Recipe) ([]int64, error)
+	// Installed returns how many bytes the packages of an image take. Without it disks are not checked.
+	Installed func(context.Context, rolls.Recipe) (int64, error)
 	// Lead, if not zero, is the lead time of every reservation, whatever was measured.
 	Lead time.Duration
 	Log  *slog.Logger
@@ -37,7 +37,7 @@ type Planner struct {
 	recipes    *recipes
 	untellable func(*api.Notify) []api.FieldError
 	packages   Packages
-	sizes      func(context.Context, []rolls.Recipe) ([]int64, error)
+	installed  func(context.Context, rolls.Recipe) (int64, error)
 
 	mu   sync.Mutex // of the fields below
 	inv  inventory
@@ -46,12 +46,12 @@ type Planner struct {
 
 // New returns a Planner.
 func New(cfg Config) *Planner {
-	return &Planner{state: cfg.State, recipes: newRecipes(cfg.Catalog, cfg.State, cfg.Log), untellable: cfg.Untellable, packages: cfg.Packages, sizes: cfg.Sizes, lead: leads{fixed: cfg.Lead}}
+	return &Planner{state: cfg.State, recipes: newRecipes(cfg.Catalog, cfg.State, cfg.Log), untellable: cfg.Untellable, packages: cfg.Packages, installed: cfg.Installed, lead: leads{fixed: cfg.Lead}}
 }
 
 // On returns a planner like this one for another state, such as a trial. It has no pending plans.
 func (p *Planner) On(state State) *Planner {
-	return &Planner{state: state, recipes: p.recipes, untellable: p.untellable, packages: p.packages, sizes: p.sizes, lead: leads{fixed: p.lead.fixed}}
+	return &Planner{state: state, recipes: p.recipes, untellable: p.untellable, packages: p.packages, installed: p.installed, lead: leads{fixed: p.lead.fixed}}
 }
 
 // Reset forgets all pending plans.

@@ -40,7 +40,7 @@ type Archive struct {
 	pool    *pool
 	stamp   stamp
 	names   string // all names, each between two newlines
-	checked map[string][]rolls.PackageProblem
+	checked map[string]verdict
 	sized   sized
 }
 
@@ -127,54 +127,85 @@ func (a *Archive) follow(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("read names of packages: %w", err)
 	}
-	a.stamp, a.names, a.checked, a.sized = now, "\n"+out, map[string][]rolls.PackageProblem{}, sized{}
+	a.stamp, a.names, a.checked, a.sized = now, "\n"+out, map[string]verdict{}, sized{}
 	return nil
+}
+
+// verdict is what apt says of a recipe's packages.
+type verdict struct {
+	problems []rolls.PackageProblem
+	bytes    int64 // on a disk, with all that they need; 0 if there are problems
 }
 
 // Check returns what is wrong with the packages of a recipe: names that no source has,
 // or packages that cannot be installed beside the others. An error means that this host cannot
 // tell.
 func (a *Archive) Check(ctx context.Context, r rolls.Recipe) ([]rolls.PackageProblem, error) {
+	v, err := a.judge(ctx, r)
+	return v.problems, err
+}
+
+// Installed returns how many bytes all packages of a recipe's image take, or 0 if they cannot be
+// installed. After Check it costs nothing.
+func (a *Archive) Installed(ctx context.Context, r rolls.Recipe) (int64, error) {
+	v, err := a.judge(ctx, r)
+	return v.bytes, err
+}
+
+func (a *Archive) judge(ctx context.Context, r rolls.Recipe) (v verdict, err error) {
 	leave, err := a.enter(ctx)
 	if err != nil {
-		return nil, err
+		return v, err
 	}
 	defer leave()
-	var problems []rolls.PackageProblem
 	for _, name := range r.Extra {
 		if !a.has(name) {
-			problems = append(problems, a.unknown(ctx, name))
+			v.problems = append(v.problems, a.unknown(ctx, name))
 		}
 	}
-	if len(problems) > 0 {
-		return problems, nil
+	if len(v.problems) > 0 {
+		return v, nil
 	}
 	var names []string
 	for _, e := range r.Packages() {
 		names = append(names, e.Name)
 	}
-	key := strings.Join(names, " ") + "\n" + strings.Join(r.Extra, " ")
-	if problems, ok := a.checked[key]; ok {
-		return problems, nil
+	// The rolls are in the key because problems name them, and a project's roll is its secret.
+	key := fmt.Sprint(names, r.Extra, r.Names())
+	if v, ok := a.checked[key]; ok {
+		return v, nil
 	}
 	// With --print-uris apt works out what it would install, and stops there. A simulation
 	// would also find an order, which takes three times as long.
-	_, err = a.pool.apt(ctx, "apt-get", append(append([]string{"install", "--print-uris"}, always...), names...)...)
+	out, err := a.pool.apt(ctx, "apt-get", append(append([]string{"install", "--print-uris"}, always...), names...)...)
 	var t *aptError
 	switch {
 	case errors.As(err, &t) && t.reason != "":
-		problems = []rolls.PackageProblem{misfit(r, t.reason)}
+		v.problems = []rolls.PackageProblem{misfit(r, t.reason)}
 	case refusesPackages(err):
-		problems = a.unknownOfRolls(ctx, r, t.output)
+		v.problems = a.unknownOfRolls(ctx, r, t.output)
 	}
-	if err != nil && len(problems) == 0 {
-		return nil, err
+	if err != nil && len(v.problems) == 0 {
+		return v, err
 	}
 	if len(a.checked) >= checkedMax {
 		clear(a.checked)
 	}
-	a.checked[key] = problems
-	return problems, nil
+	v.bytes = spaceNeeded(out)
+	a.checked[key] = v
+	return v, nil
+}
+
+var spaceLine = regexp.MustCompile(`After this operation, ([0-9.,]+) ([kMGT]?)B of additional`)
+
+// spaceNeeded returns the bytes that apt-get install says it would take, or 0. Its units are decimal.
+func spaceNeeded(out string) int64 {
+	m := spaceLine.FindStringSubmatch(out)
+	if m == nil {
+		return 0
+	}
+	n, _ := strconv.ParseFloat(strings.ReplaceAll(m[1], ",", ""), 64)
+	return int64(n * map[string]float64{"": 1, "k": 1e3, "M": 1e6, "G": 1e9, "T": 1e12}[m[2]])
 }
 
 func (a *Archive) has(name string) bool { return strings.Contains(a.names, "\n"+name+"\n") }

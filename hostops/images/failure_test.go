@@ -59,3 +59,14 @@ func TestNamesOfPythonGetTheirNumber(t *testing.T) {
 		}
 	}
 }
+
+func TestInstalledIsWhatAptWouldWrite(t *testing.T) {
+	a, _ := archive(t, packagesFile)
+	got, err := a.Installed(t.Context(), recipeOf([]string{"gfortran"}, "python3-numpy"))
+	if want := int64(36 << 10); err != nil || got < want-100 || got > want+100 { // apt rounds
+		t.Errorf("%d bytes, want about %d: %v", got, want, err)
+	}
+	if got := spaceNeeded("After this operation, 7,412 MB of additional disk space will be used."); got != 7412e6 {
+		t.Errorf("7,412 MB are %d bytes", got)
+	}
+}

@@ -48,6 +48,8 @@ type Options struct {
 	Packages plan.Packages // default: none, so that packages are not checked
 	// Sizes tells what the packages of recipes take. By default nobody knows.
 	Sizes func(context.Context, []rolls.Recipe) ([]int64, error)
+	// Installed tells what the packages of an image take. By default nobody knows.
+	Installed func(context.Context, rolls.Recipe) (int64, error)
 	// Format is that of the first log entries; default: the newest.
 	Format byte
 	Log    *slog.Logger
@@ -208,7 +210,7 @@ func New(tb testing.TB, o Options) *Rig {
 		r.Gossip.SetVoters(1)
 	}
 	r.Control, err = control.New(control.Config{Applier: r.Applier, State: r.FSM, Members: r.Gossip, Catalog: r.Catalog,
-		Changed: r.Gossip.changed, Now: r.Gossip.leaderNow, Notifier: o.Notifier, Packages: o.Packages, Sizes: o.Sizes, Log: o.Log})
+		Changed: r.Gossip.changed, Now: r.Gossip.leaderNow, Notifier: o.Notifier, Packages: o.Packages, Sizes: o.Sizes, Installed: o.Installed, Log: o.Log})
 	r.must(err)
 	return r
 }

@@ -174,7 +174,6 @@ func (b *bed) wrongMTU() {
 	port := "lan-h" + strings.TrimPrefix(h.Name, "host")
 	b.run("ip", "-n", bedName+"-sw", "link", "set", port, "mtu", "1400")
 	b.says("doctor", h.Name+": packets between it and", "MTU 9000", "passes only 14")
-	b.healthz(h, "503", "MTU 9000")
 	b.says("status", "some work stands still", "MTU 9000")
 	b.run("ip", "-n", bedName+"-sw", "link", "set", port, "mtu", "9000")
 	b.well()

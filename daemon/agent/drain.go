@@ -163,6 +163,10 @@ func givesBackTooEarly(in diffInput, n fsm.NodeWork, drains []fsm.DrainWork, st 
 func askDrains(n fsm.NodeWork, drains []fsm.DrainWork, known string) runFunc {
 	return func(ctx context.Context, a *Agent, _ func(string)) error {
 		dir, _ := a.nodeFiles(n.Reservation, n.Node)
+		if len(drains) > 0 && known == drainNone {
+			// Nobody else is drained. So this question gives nobody back, and need not wait for an update.
+			a.drainEnds(n.Reservation, firstQuestion(drains))
+		}
 		if len(drains) > 0 && known != drainListed {
 			// First: whoever comes after has to know that it may have happened.
 			if err := writeWord(a.cfg.Files, dir, drainFile, drainListed); err != nil {
@@ -196,6 +200,15 @@ func askDrains(n fsm.NodeWork, drains []fsm.DrainWork, known string) runFunc {
 		a.drainEnds(n.Reservation, st)
 		return nil
 	}
+}
+
+// firstQuestion is what is known while a scheduler is asked that had drained nobody.
+func firstQuestion(drains []fsm.DrainWork) *drainState {
+	st := &drainState{began: time.Now(), lines: map[string]drainLine{}}
+	for _, w := range drains {
+		st.lines[w.Node] = drainLine{"unknown", "the scheduler is being asked"}
+	}
+	return st
 }
 
 // asking is one question to a scheduler.

@@ -87,6 +87,23 @@ func TestQuestionThatANewerChangeEndsIsNoFailure(t *testing.T) {
 	})
 }
 
+func TestUpdateThatFailsDoesNotHoldUpADrain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := drainRig(t)
+		defer r.end()
+		r.host.Handle(liveProgram, func(context.Context, string, string, hostops.GuestCommand) hostops.GuestResult {
+			return hostops.GuestResult{Exit: 1}
+		})
+		r.host.Delay("Guests.Run", -1, 2*time.Second)
+		as := r.draining(3, "compute-1")
+		c := as.Clusters[res]
+		c.Nodes = r.grown(3, 1, 4).Clusters[res].Nodes
+		as.Clusters[res] = c
+		r.peer.set(as)
+		r.await("the scheduler's answer", func() bool { return r.drained("compute-1").State == fsm.ObjReady })
+	})
+}
+
 func TestUsersAreToldBeforeTheirNodeStops(t *testing.T) {
 	for name, end := range map[string]func(as *fsm.Assignment){
 		"released": func(as *fsm.Assignment) { as.Nodes, as.Clusters = nil, nil },

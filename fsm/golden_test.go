@@ -50,6 +50,7 @@ func samples() []Command {
 	host.Away, host.Platform, host.Revision, host.ReserveBytes = at, "epyc", "microcode 0x1", 1
 	host.Status, host.StatusSince, host.Cordoned, host.Short = HostAlive, at, "c", "s"
 	host.CordonedBy, host.CordonedAt = "op", at
+	host.Incarnation = 1
 	upkeep := Maintenance{ID: "m", Start: at, End: at.Add(time.Hour), Reason: "why", By: "op", CPUs: 1, MemoryBytes: 1}
 	host.Drained, host.Maintenance = at, []Maintenance{upkeep}
 	binding, seats := Binding{Volumes: []Volume{vol}, Secrets: res.Secrets}, []Seat{{"a", "b"}}

@@ -7,13 +7,16 @@ import (
 	"vcn/fsm"
 )
 
-// A world with an upgrade among its faults begins with the log format of the first release. All hosts run
+// A world with an upgrade among its faults begins with the log format of a release. All hosts run
 // the code of this commit. An old one says that it reads only that format, and stops at a newer entry.
+
+// releasedFormats are those of d7e2db0 and 8f51829.
+var releasedFormats = []byte{fsm.FormatUnsaid, 5}
 
 // firstFormat returns the log format that all hosts read when a world begins.
 func firstFormat(faults []fault) byte {
-	if slices.ContainsFunc(faults, func(f fault) bool { return f.kind == "upgrade" }) {
-		return fsm.FormatUnsaid
+	if i := slices.IndexFunc(faults, func(f fault) bool { return f.kind == "upgrade" }); i >= 0 {
+		return releasedFormats[faults[i].step%len(releasedFormats)]
 	}
 	return fsm.FormatReads
 }

@@ -117,7 +117,7 @@ func TestReadSpecRefuses(t *testing.T) {
 		"two documents":                          {"name: a\n---\nname: b\n", "more than one YAML document"},
 		"two documents, the first on the marker": {"--- {name: a}\n--- {name: b}\n", "more than one YAML document"},
 		"a bomb of aliases":                      {aliasBomb(), "excessive aliasing"},
-		"endless depth":                          {strings.Repeat("[", 100_000), "max depth"},
+		"endless depth":                          {strings.Repeat("[", 100_000), "fewer levels"},
 		"too much":                               {"name: " + strings.Repeat("a", SpecSizeMax), "larger than 1MiB"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io/fs"
 	"log/slog"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -125,7 +126,14 @@ func (x *expelled) save() {
 // them. This host tells all others. To repeat it costs little.
 func (n *Node) Expel(notices ...string) {
 	for _, text := range notices {
-		n.expel(text)
+		if !n.expel(text) {
+			continue
+		}
+		// Gossip tells a few hosts at random, dead ones too, and may miss one until its next full exchange.
+		for id, addr := range n.gossip.someOthers(math.MaxInt) {
+			to := &memberlist.Node{Name: id, Addr: addr.Addr().AsSlice(), Port: addr.Port()}
+			_ = n.gossip.list.SendBestEffort(to, append([]byte{kindNotice}, text...))
+		}
 	}
 }
 
@@ -137,11 +145,11 @@ func (n *Node) Expelled(hostID string) (pki.Expulsion, bool) {
 	return o.Expulsion, ok
 }
 
-// expel takes one notice, also from gossip. It never calls memberlist.
-func (n *Node) expel(text string) {
+// expel takes one notice, also from gossip, and reports whether it is news. It never calls memberlist.
+func (n *Node) expel(text string) bool {
 	e, news := n.out.add(text)
 	if !news {
-		return
+		return false
 	}
 	n.spawn(n.out.save)
 	n.gossip.queue.QueueBroadcast(&notice{e.HostID, append([]byte{kindNotice}, text...)})
@@ -156,6 +164,7 @@ func (n *Node) expel(text string) {
 		}
 	}
 	n.changed()
+	return true
 }
 
 // kindNotice is the first byte of a gossip message with an expulsion.

@@ -138,6 +138,10 @@ func RunTarget(ctx context.Context, c Config, log *slog.Logger) error {
 	if err != nil {
 		return fmt.Errorf("read storage.portal: %w", err)
 	}
+	// A copy would serve outdated disks, with secrets that nodes still have.
+	if err := refuseCopy(ctx, c, log); err != nil {
+		return err
+	}
 	setTimerSlack(targetSlack, log)
 	err = targetd.Run(ctx, targetd.Config{
 		Socket: c.TargetSocket(), StateDir: c.TargetState(), Listen: []netip.AddrPort{portal},

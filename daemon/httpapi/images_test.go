@@ -1,7 +1,6 @@
 package httpapi_test
 
 import (
-	"fmt"
 	"net/http"
 	"slices"
 	"strings"
@@ -37,7 +36,7 @@ func TestAProjectSeesOnlySharedImagesAndItsOwn(t *testing.T) {
 		t.Helper()
 		var text string
 		for _, path := range []string{api.PathImages, api.PathRolls, api.PathEvents, api.PathStatus} {
-			text += fmt.Sprintf("%s", w.ask(controltest.HostID(0), token, http.MethodGet, path, nil).body)
+			text += string(w.ask(controltest.HostID(0), token, http.MethodGet, path, nil).body)
 		}
 		images := decode[api.List[api.Image]](t, w.ask(controltest.HostID(0), token, http.MethodGet, api.PathImages, nil), 200).Items
 		if !slices.ContainsFunc(images, func(i api.Image) bool { return strings.Contains(strings.Join(i.Rolls, " "), "slurm@") }) {

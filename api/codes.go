@@ -36,12 +36,14 @@ type KeyRequest struct {
 
 // KeyAnswer says where the account is.
 type KeyAnswer struct {
-	Cluster string    `json:"cluster"`
-	Account string    `json:"account"`
-	Start   time.Time `json:"start"`
-	End     time.Time `json:"end"`
-	Address string    `json:"address,omitempty" doc:"of the frontend, once it runs"`
-	HostKey string    `json:"hostKey,omitempty" doc:"the frontend's ssh public host key, once it runs"`
+	Cluster       string    `json:"cluster"`
+	Account       string    `json:"account"`
+	Start         time.Time `json:"start"`
+	End           time.Time `json:"end"`
+	Address       string    `json:"address,omitempty" doc:"of the frontend, once it runs"`
+	HostKey       string    `json:"hostKey,omitempty" doc:"the frontend's ssh public host key, once it runs"`
+	Config        string    `json:"config,omitempty" enum:"current,updating,failed,deferred" doc:"whether the frontend has the account, as of a node; the answer waits some seconds for that"`
+	ConfigMessage string    `json:"configMessage,omitempty" doc:"why it lacks the account"`
 }
 
 // CodeID returns the id of the token that is an account's code.

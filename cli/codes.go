@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"slices"
 	"time"
 
@@ -216,7 +217,10 @@ of processes.`,
 			if err != nil {
 				return err
 			}
-			return a.print(k, func() { a.showKeySet(k) })
+			if err := a.print(k, func() { a.showKeySet(k) }); err != nil || k.Config != api.ConfigFailed {
+				return err
+			}
+			return &api.Problem{Status: http.StatusConflict, Code: api.CodeConflict, Detail: "your key is set, and the frontend lacks your account"}
 		}),
 	}
 	c.Flags().StringArrayVar(&keys, "key", nil, "file of an ssh public key; may be repeated (default: ~/.ssh/id_ed25519.pub, id_ecdsa.pub or id_rsa.pub)")
@@ -226,9 +230,12 @@ of processes.`,
 func (a *app) showKeySet(k api.KeyAnswer) {
 	fmt.Fprintf(a.stdout, "Your account on %s is %s.\n", oneLine(k.Cluster), k.Account)
 	if k.Address != "" {
-		fmt.Fprintf(a.stdout, "Log in, some seconds from now: ssh %s@%s\n", k.Account, k.Address)
+		fmt.Fprintf(a.stdout, "Log in: ssh %s@%s\n", k.Account, k.Address)
 		if k.HostKey != "" {
 			fmt.Fprintf(a.stdout, "Host key: %s\n", api.KeyFingerprint(k.HostKey))
+		}
+		if advice := k.Advice(); advice != "" {
+			fmt.Fprintln(a.stdout, oneLine(advice))
 		}
 		return
 	}

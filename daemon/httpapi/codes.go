@@ -4,9 +4,14 @@ import (
 	"bytes"
 	"context"
 	"net/http"
+	"time"
 
 	"vcn/api"
 )
+
+// keyWaitMax is how long the answer to a code waits for the frontend. The code is used by then, so its
+// owner cannot ask again. It is well below the time that released clients wait for an answer.
+const keyWaitMax = 8 * time.Second
 
 func (s *Server) registerCodes() {
 	codes := api.PathReservations + "/{id}/codes"
@@ -78,10 +83,27 @@ func (s *Server) setKey(ctx context.Context, in *bodyIn) (*oneOf[api.KeyAnswer],
 	if err != nil {
 		return nil, err
 	}
-	v := s.cfg.State.View()
 	out := api.KeyAnswer{Cluster: r.Name, Account: account, Start: r.Start, End: r.End}
+	out.Config, out.ConfigMessage = s.awaitFrontend(ctx, r.ID)
+	v := s.cfg.State.View()
 	if shown := s.newShower(v).reservation(*r); shown.Frontend != nil {
 		out.Address, out.HostKey = shown.Frontend.Address, shown.Frontend.HostKey
 	}
 	return &oneOf[api.KeyAnswer]{at(v.Index()), out}, nil
+}
+
+// awaitFrontend waits while a frontend takes a change, and returns how far it has come.
+func (s *Server) awaitFrontend(ctx context.Context, id string) (config, why string) {
+	ctx, cancel := context.WithTimeout(ctx, keyWaitMax)
+	defer cancel()
+	for v := s.cfg.State.View(); ; {
+		r, ok := v.Reservation(id)
+		if !ok || !r.Running() {
+			return "", ""
+		}
+		if config, why = v.Config(&r, &r.Nodes[0]); config != api.ConfigUpdating || ctx.Err() != nil {
+			return config, why
+		}
+		v = s.cfg.State.WatchReservation(ctx, id, r.Modified)
+	}
 }

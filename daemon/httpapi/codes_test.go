@@ -5,9 +5,12 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"vcn/api"
 	"vcn/daemon/control/controltest"
+	"vcn/fsm"
 )
 
 // codeFor makes a code for one account of the reservation lab.
@@ -89,4 +92,30 @@ func TestPeopleSetTheirKeyWithACode(t *testing.T) {
 	if l := must[[]api.KeyCode](t)(c.Codes(ctx, "lab")); len(l) != 0 {
 		t.Errorf("codes are left: %+v", l)
 	}
+}
+
+func TestAnswerToACodeSaysWhetherTheFrontendHasTheAccount(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, controltest.Options{}, 1)
+		key := api.KeyRequest{Keys: w.reserve(controltest.Spec("lab", 1)).Spec.Users[0].Keys}
+		w.rig.Settle()
+		for _, c := range []struct {
+			account, want string
+			report        func()
+		}{
+			{"anna", api.ConfigCurrent, w.rig.SettleOnce},
+			{"ben", api.ConfigUpdating, func() {}},
+			{"carl", api.ConfigFailed, func() {
+				w.rig.ReportNodes(func(o *fsm.Object) { o.Config, o.Message = api.ConfigFailed, "No space left on device" })
+			}},
+		} {
+			code := w.codeFor(c.account).Code
+			time.AfterFunc(time.Second, c.report)
+			k := decode[api.KeyAnswer](t, w.ask(controltest.HostID(0), code, "PUT", api.PathKey, key), 200)
+			if k.Config != c.want || (k.Advice() == "") != (c.want == api.ConfigCurrent) {
+				t.Errorf("%s is told %q: %q, want %s", c.account, k.Config, k.Advice(), c.want)
+			}
+			synctest.Wait()
+		}
+	})
 }

@@ -92,6 +92,23 @@ func (q *queued) Invalidates(other memberlist.Broadcast) bool {
 func (q *queued) Message() []byte { return q.encoded }
 func (q *queued) Finished()       {}
 
+// newQueue returns the queue of broadcasts. memberlist 0.6 numbers the entries from 1 again whenever the queue
+// is empty, also for a moment, and an entry replaces another one of the same number and length. So the queue
+// keeps a ballast that fits into no packet.
+func newQueue(hosts func() int) *memberlist.TransmitLimitedQueue {
+	q := &memberlist.TransmitLimitedQueue{NumNodes: hosts, RetransmitMult: 4}
+	q.QueueBroadcast(ballast{})
+	return q
+}
+
+type ballast struct{}
+
+var ballastBytes [1 << 16]byte
+
+func (ballast) Invalidates(memberlist.Broadcast) bool { return false }
+func (ballast) Message() []byte                       { return ballastBytes[:] }
+func (ballast) Finished()                             {}
+
 // partial is an advert being put together.
 type partial struct {
 	seq   uint64

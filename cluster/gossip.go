@@ -53,7 +53,7 @@ func newGossip(n *Node) *gossip {
 		n: n, hosts: map[string]*heard{}, partial: map[string]*partial{}, wake: make(chan struct{}, 1), news: make(chan struct{}, 1),
 		probes: make(chan probe, 64), echoes: make(chan probe, 64),
 	}
-	g.queue = &memberlist.TransmitLimitedQueue{NumNodes: g.aliveCount, RetransmitMult: 4}
+	g.queue = newQueue(g.aliveCount)
 	// Sequence numbers go on growing over a restart because they start at the
 	// clock; should the clock have gone back, merge sees our old advert and jumps.
 	g.own = Advert{

@@ -46,7 +46,8 @@ func (g *gossip) spread(ctx context.Context) {
 			return
 		case <-g.news:
 		}
-		for more := true; more; more = pause.For(ctx, spreadEvery) && g.queue.NumQueued() > 0 && g.alive.Load() > 1 {
+		// One entry of the queue is its ballast.
+		for more := true; more; more = pause.For(ctx, spreadEvery) && g.queue.NumQueued() > 1 && g.alive.Load() > 1 {
 			for id, addr := range g.someOthers(spreadTo) {
 				g.n.spawn(func() { _, _ = g.list.Ping(id, net.UDPAddrFromAddrPort(addr)) })
 			}

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"bytes"
 	"context"
 	"encoding/binary"
 	"fmt"
@@ -204,7 +205,8 @@ func (g *gossip) merge(packed []byte, spread bool) {
 		if known := a.claim(); g.own.claim().Outdated(known) {
 			g.n.replaced.Store(&known)
 			defer g.n.changed()
-		} else if a.Seq > g.own.Seq { // from before our restart, by a clock ahead of ours
+		} else if a.Seq > g.own.Seq || a.Seq == g.own.Seq && !bytes.Equal(packed, g.host(a.HostID).packed) {
+			// The advert is from before the restart, and its clock was not behind ours. Other hosts ignore ours until it has a higher number.
 			g.own.Seq, g.dirty, g.sentAt = a.Seq, true, time.Time{}
 			g.poke()
 		}

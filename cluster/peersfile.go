@@ -18,6 +18,8 @@ type peersFile struct {
 	path string // empty: memory only
 	mu   sync.Mutex
 	have []string
+	// written is the content of the file. The addresses of a join are in have before they are written.
+	written []string
 }
 
 func openPeersFile(dir string, log *slog.Logger) *peersFile {
@@ -34,6 +36,7 @@ func openPeersFile(dir string, log *slog.Logger) *peersFile {
 		log.Warn("remembered peers are unreadable, going on without", "file", p.path, "err", err)
 		p.have = nil
 	}
+	p.written = slices.Clone(p.have)
 	return p
 }
 
@@ -62,11 +65,11 @@ func (p *peersFile) save(addrs []string) error {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if len(addrs) == 0 || slices.Equal(addrs, p.have) {
+	if len(addrs) == 0 {
 		return nil
 	}
-	p.have = addrs
-	if p.path == "" {
+	p.have = slices.Clone(addrs)
+	if p.path == "" || slices.Equal(addrs, p.written) {
 		return nil
 	}
 	b, err := json.Marshal(addrs)
@@ -76,5 +79,6 @@ func (p *peersFile) save(addrs []string) error {
 	if err := durable.WriteFile(p.path, b, 0o600); err != nil {
 		return fmt.Errorf("save peers: %w", err)
 	}
+	p.written = addrs
 	return nil
 }

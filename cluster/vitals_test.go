@@ -230,3 +230,12 @@ func TestAnEarlierIncarnationIsIgnoredAndLearnsIt(t *testing.T) {
 		}
 	})
 }
+
+func TestAHostRemembersTheOnlyHostThatItHasJoined(t *testing.T) {
+	simulate(t, func(t *testing.T, w *world) {
+		first, second := w.add(), w.add(func(c *Config) { c.NeverPeer = true })
+		w.eventually("the address on disk", time.Minute, func() bool {
+			return slices.Equal(openPeersFile(second.cfg.DataDir, w.log).list(), []string{first.GossipAddr()})
+		})
+	})
+}

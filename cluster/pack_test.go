@@ -89,6 +89,10 @@ func TestCommandsThatWaitShareEntriesAndGetTheirOwnAnswers(t *testing.T) {
 		w.wantRoles(3, 0, 6*time.Second)
 		l := w.leader()
 		const n = 200
+		// The network stands still until all commands wait. In virtual time a commit takes no time, so on a busy
+		// machine each could be done before the next goroutine runs.
+		w.sim.cut(func(a, b string) bool { return true })
+		time.AfterFunc(time.Millisecond, func() { w.sim.cut(nil) })
 		positions, indexes, errs := burst(t.Context(), l, "c", n)
 		w.same(time.Second)
 		all, shared := l.fsm.all(), map[uint64]bool{}

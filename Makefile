@@ -10,6 +10,17 @@ build build/vcn-init build/vcn-golden build/vcn-lab lint test: export GOGC = 400
 # Packages, base trees and images that tests share between runs.
 export VCN_CACHE ?= $(CURDIR)/.cache
 GO = $(shell deploy/go-path)
+# Only the race detector needs cgo.
+export CGO_ENABLED = 0
+# "make lint" runs vet once for all packages.
+TEST = $(GO) test -vet=off -ldflags=-w
+TEST_RACE = CGO_ENABLED=1 $(TEST) -race
+# These tests are never taken from Go's cache. The tags that follow take the place of those in GOFLAGS.
+TAGGED = -count=1 -timeout $(TIMEOUT) -p 1 -tags=hashicorpmetrics,
+BENCHMARK = $(TEST) -run '^$$'
+TOOL = GOBIN=$(CURDIR)/build $(GO) install
+# packages-with lists the packages that have a test file with a line that matches.
+packages-with = $(sort $(patsubst %/,./%,$(dir $(shell grep -rl --include='*_test.go' --exclude-dir=build '$(1)' */))))
 VERSION = $(shell git describe --tags --always --dirty 2>/dev/null || echo dev)
 LDFLAGS = -s -w -X vcn/daemon.Version=$(VERSION) -X vcn/cli.Version=$(VERSION)
 STATICCHECK = honnef.co/go/tools/cmd/staticcheck@v0.8.2
@@ -22,7 +33,7 @@ TIMEOUT ?= 80m
 ALL_TAGS = hashicorpmetrics,rooted,scenarios,lab,labguest,labinstall
 UNIT_PKGS = ./...
 # Those that have tests as root.
-ROOTED_PKGS = $(shell grep -rl --include='*_test.go' '^//go:build rooted' hostops test | xargs -n1 dirname | sort -u | sed 's|^|./|')
+ROOTED_PKGS = $(call packages-with,^//go:build rooted)
 # The longest of them, and the others; test-rooted runs ROOT_PKGS.
 E2E_PKGS = ./test/e2e
 IMAGE_PKGS = ./hostops/images
@@ -40,7 +51,8 @@ BINDIR = $(PREFIX)/bin
 UNITDIR = $(PREFIX)/lib/systemd/system
 DEMO = build/vcn-demo
 
-.PHONY: help build-deps deps test-deps build install package repository demo demo-images demo-stop demo-purge test test-first test-images test-unit test-world test-bench test-rooted lab test-programs lab-guest build/vcn-lab bench lint clean
+# No target is a file whose age make could judge: Go knows better what is out of date.
+.PHONY: $(shell grep -hoE '^[a-z][a-z/-]*:' $(MAKEFILE_LIST) | tr -d :)
 
 help: ## print the targets
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /\1\t/' | expand -t 14
@@ -55,18 +67,16 @@ build-deps:
 	@deploy/install-deps build
 
 build: build/vcn-init ## build vcnd, vcnctl, vcn-init, vcn-installer and the demo into build/
-	CGO_ENABLED=0 $(GO) build -ldflags "$(LDFLAGS)" -o build/ ./daemon/vcnd ./cli/vcnctl
-	CGO_ENABLED=0 $(GO) build -ldflags "-s -w -buildid=" -o build/vcn-installer ./daemon/netboot/installer
-	CGO_ENABLED=0 $(GO) build -o $(DEMO) ./test/demo
+	$(GO) build -ldflags "$(LDFLAGS)" -o build/ ./daemon/vcnd ./cli/vcnctl
+	$(GO) build -ldflags "-s -w -buildid=" -o build/vcn-installer ./daemon/netboot/installer
+	$(GO) build -o $(DEMO) ./test/demo
 
-# Go knows better than make what is out of date.
-.PHONY: build/vcn-init build/vcn-golden
 build/vcn-init: build-deps
 	@mkdir -p build
-	CGO_ENABLED=0 $(GO) build -ldflags "-s -w -buildid=" -o $@ ./rolls/vcninit
+	$(GO) build -ldflags "-s -w -buildid=" -o $@ ./rolls/vcninit
 
 build/vcn-golden: build/vcn-init
-	CGO_ENABLED=0 $(GO) build -o $@ ./test/golden
+	$(GO) build -o $@ ./test/golden
 
 install: ## install vcnd, vcnctl, vcn-init, vcn-installer and the units (DESTDIR, PREFIX=/usr/local)
 	@if [ ! -x build/vcnd ] || [ ! -x build/vcnctl ] || [ ! -x build/vcn-init ] || [ ! -x build/vcn-installer ]; then $(MAKE) build; fi
@@ -92,7 +102,6 @@ demo: ## three hosts, one reserved cluster, one job; leaves it running
 
 # Images need a part of the code only, so that part comes first. Two go commands at a time would both
 # compile what they share.
-.PHONY: programs
 programs: build/vcn-golden
 	@$(MAKE) --no-print-directory -o build/vcn-init build
 
@@ -101,7 +110,7 @@ demo-images: deps build/vcn-golden
 
 # A demo that runs needs its program to be ended, also after "make clean".
 DEMO_IS_THERE = [ -e .demo/run ] || ls /run/netns/vcndemo-* >/dev/null 2>&1
-DEMO_BUILD = if [ ! -x $(DEMO) ]; then mkdir -p build && CGO_ENABLED=0 $(GO) build -o $(DEMO) ./test/demo; fi
+DEMO_BUILD = if [ ! -x $(DEMO) ]; then mkdir -p build && $(GO) build -o $(DEMO) ./test/demo; fi
 
 demo-stop: ## end the demo; leaves nothing but its cache in .demo
 	@if $(DEMO_IS_THERE); then $(DEMO_BUILD) && $(DEMO) down; else echo "no demo is running"; fi
@@ -111,7 +120,7 @@ demo-purge: ## end the demo and remove its cache too
 
 # CI ends a run after 90 minutes without a word. This one says before what was under way.
 test: build-deps ## everything that CI runs; ends with the time of each part
-	@CGO_ENABLED=0 $(GO) build -o build/vcn-batch ./test/batch
+	@$(GO) build -o build/vcn-batch ./test/batch
 	@timeout --foreground -s ALRM 86m build/vcn-batch test/all
 
 # What the parts of "make test" share. See demo about the order.
@@ -128,70 +137,58 @@ test-programs: programs
 # oasdiff runs for less than a second, so it is compiled without optimization.
 lint: build-deps ## formatting, vet, staticcheck, and whether the API keeps what releases promised
 	@set -o pipefail; bad=$$(git ls-files -z '*.go' | xargs -0 -r "$$($(GO) env GOROOT)/bin/gofmt" -l) || exit 1; test -z "$$bad" || { echo "not gofmt-ed: $$bad"; exit 1; }
-	CGO_ENABLED=0 $(GO) vet -tags=$(ALL_TAGS) ./...
+	$(GO) vet -tags=$(ALL_TAGS) ./...
 	@mkdir -p build
-	CGO_ENABLED=0 GOBIN=$(CURDIR)/build $(GO) install $(STATICCHECK)
-	$(if $(COMPILED),GOFLAGS="$(GOFLAGS) $(COMPILED)",CGO_ENABLED=0) build/staticcheck -tags $(ALL_TAGS) ./...
-	CGO_ENABLED=0 GOBIN=$(CURDIR)/build $(GO) install -ldflags=-w -gcflags='github.com/...=-dwarf=false -N -l' -gcflags='go.yaml.in/...=-dwarf=false -N -l' $(OASDIFF)
+	$(TOOL) $(STATICCHECK)
+	$(if $(COMPILED),CGO_ENABLED=1 GOFLAGS="$(GOFLAGS) $(COMPILED)") build/staticcheck -tags $(ALL_TAGS) ./...
+	$(TOOL) -ldflags=-w -gcflags='github.com/...=-dwarf=false -N -l' -gcflags='go.yaml.in/...=-dwarf=false -N -l' $(OASDIFF)
 	@for old in daemon/httpapi/testdata/released/*.json; do echo "$$old against docs/openapi.json"; build/oasdiff breaking --fail-on ERR $$old docs/openapi.json || exit 1; done
-	CGO_ENABLED=0 GOBIN=$(CURDIR)/build $(GO) install -ldflags=-w $(APIDIFF)
-	CGO_ENABLED=0 APIDIFF=build/apidiff PATH="$$($(GO) env GOROOT)/bin:$$PATH" test/apidiff/run
+	$(TOOL) -ldflags=-w $(APIDIFF)
+	APIDIFF=build/apidiff PATH="$$($(GO) env GOROOT)/bin:$$PATH" test/apidiff/run
 
-# Long tests in which one goroutine does most of the work. The race detector has nothing to find there that
-# it does not find in shorter ones, and takes ten times as long.
-LONG = ^(TestAYearOfABusyCentre|TestAddedRollsAreBounded|TestBusyYear|$\
-TestEarliestAgreesWithPlanAtEveryEndOfALargerCalendar|TestEarliestGivesUpOnlyBySayingFromWhereToAskAgain|$\
-TestEarliestOfferIsTheEarliest|TestEntriesDoWhatTheyDid|TestHistoriesInWhichPromisesMakeRoom|$\
-TestHistoriesKeepEveryPromiseOrSaySo|TestImagesThatClustersUseAreBuiltAnewAtTheAgeOfThePolicy|TestInvariantsHoldThroughAnyHistory|$\
-TestMoreHostsNeverAcceptFewer|TestTheSameScenarioGivesTheSameReport|$\
-TestNobodyIsPassedMoreOftenThanIsFair|TestOneThatCannotBeProvisionedHoldsNobodyUp|TestPlantedMistakesAreFound|$\
-TestPromisesMakeRoomAlikeForTheSameInputs|TestRefusalsAreShortHoweverLongTheRequest|$\
-TestSameLogMakesTheSameState|TestTheSameInputsGiveTheSamePlan)$$
+# A test whose name ends in _NoRace is long, and one goroutine does most of its work. The race detector finds nothing
+# there that it does not find in shorter tests, and takes ten times as long. test-world runs those of test/world.
+NO_RACE_TESTS = _NoRace$$
+NO_RACE_TEST_PKGS = $(filter-out ./test/world,$(call packages-with,^func Test.*_NoRace))
 
 test-unit: test-deps ## tests that need no root
-	$(GO) test -race -vet=off -ldflags=-w -timeout 40m -skip '$(LONG)' $(UNIT_PKGS)
-	CGO_ENABLED=0 $(GO) test -vet=off -ldflags=-w -timeout 40m -run '$(LONG)' ./cli/simulate ./daemon/control ./daemon/httpapi ./fsm ./placement
-	CGO_ENABLED=0 $(GO) test -vet=off -ldflags=-w -timeout 40m -run TestLoginsLeaveNothing ./hostops/iscsi/targetd # many more than with -race
+	$(TEST_RACE) -timeout 40m -skip '$(NO_RACE_TESTS)' $(UNIT_PKGS)
+	$(TEST) -timeout 40m -run '$(NO_RACE_TESTS)' $(NO_RACE_TEST_PKGS)
+	$(TEST) -timeout 40m -run TestLoginsLeaveNothing ./hostops/iscsi/targetd # many more than with -race
 
 # The seeds are the commit's, so that each commit plays worlds that nobody has played before.
 WORLDS ?= 10000
 test-world: build-deps ## simulated clusters with faults, in virtual time
-	CGO_ENABLED=0 $(GO) test -vet=off -ldflags=-w -count=1 -timeout $(TIMEOUT) -v ./test/world -worlds $(WORLDS)
-
-ROOTED_FLAGS = -vet=off -ldflags=-w -p 1 -count=1 -timeout $(TIMEOUT) -tags=rooted,hashicorpmetrics
+	$(TEST) -count=1 -timeout $(TIMEOUT) -v ./test/world -worlds $(WORLDS)
 
 test-rooted: test-deps build ## tests with real links, guests and disks; as root
-	$(if $(RACE),$(GO) test -race $(ROOTED_FLAGS) $(RACE))
-	$(if $(NO_RACE),CGO_ENABLED=0 $(GO) test $(ROOTED_FLAGS) -v $(NO_RACE))
+	$(if $(RACE),$(TEST_RACE) $(TAGGED)rooted $(RACE))
+	$(if $(NO_RACE),$(TEST) $(TAGGED)rooted -v $(NO_RACE))
 
 # Their images have compilers, MPI and Python. To build and copy them takes longer than CI has.
 SCENARIOS ?= TestFarm|TestClass|TestAppliances
-.PHONY: scenarios
 scenarios: build test-images ## the farm, the class, and a cluster of several appliances, with real guests; not a part of "make test"; as root
-	CGO_ENABLED=0 $(GO) test $(ROOTED_FLAGS),scenarios -run '$(SCENARIOS)' -v ./test/e2e
+	$(TEST) $(TAGGED)rooted,scenarios -run '$(SCENARIOS)' -v ./test/e2e
 
-.PHONY: test-long upgrade-first
 test-long: scenarios lab-install upgrade-first ## all tests that are no part of "make test"; as root
 
 upgrade-first: test-deps build ## hosts are upgraded from the first release; "make test" begins at the last one; as root
-	CGO_ENABLED=0 $(GO) test $(ROOTED_FLAGS) -v ./test/upgrade -from d7e2db0
+	$(TEST) $(TAGGED)rooted -v ./test/upgrade -from d7e2db0
 
-# Go knows better than make what is out of date.
 build/vcn-lab: test-deps
 	@mkdir -p build
-	CGO_ENABLED=0 $(GO) build -ldflags "-s -w" -o build/vcn-labd ./test/lab/labd
-	CGO_ENABLED=0 $(GO) build -o build/vcn-lab ./test/lab/vcnlab
+	$(GO) build -ldflags "-s -w" -o build/vcn-labd ./test/lab/labd
+	$(GO) build -o build/vcn-lab ./test/lab/vcnlab
 
 lab: build build/vcn-lab ## tests on a kernel with 802.1Q, LVM, LIO, in QEMU; as root
 	@test/lab/run
 
 lab-guest: build build/vcn-lab ## a reserved cluster on two such hosts, installed as by an operator; as root
-	CGO_ENABLED=0 $(GO) test -vet=off -ldflags=-w -tags=labguest,hashicorpmetrics -count=1 -timeout $(TIMEOUT) -v ./test/labguest
+	$(TEST) $(TAGGED)labguest -v ./test/labguest
 
 # The image of hosts takes minutes to build, and a machine as long to boot twice: more than CI has.
-.PHONY: lab-install
 lab-install: build build/vcn-lab ## the same, and the second host installs itself over the network; not a part of "make test"; as root
-	CGO_ENABLED=0 $(GO) test -vet=off -ldflags=-w -tags=labguest,labinstall,hashicorpmetrics -count=1 -timeout $(TIMEOUT) -v ./test/labguest -installs
+	$(TEST) $(TAGGED)labguest,labinstall -v ./test/labguest -installs
 
 # Benchmarks that need no root, those that do, and those of the whole, with guests.
 BENCH = ./api/recur ./cluster ./daemon/control ./daemon/webui ./cli/simulate ./fsm ./placement ./rolls ./test/bench
@@ -203,23 +200,21 @@ BENCH_CALENDAR = Calendar|WhenRefused
 BENCH_SKIP ?= Calendar/hosts=10000|MonthOfABusyCentre/w
 
 bench: build test-images ## speed and memory, each beside a peer or the physical limit; as root
-	CGO_ENABLED=0 $(GO) test -vet=off -ldflags=-w -run '^$$' -bench '$(BENCH_CALENDAR)' -skip '$(BENCH_SKIP)' -benchmem -timeout 30m ./daemon/control
-	CGO_ENABLED=0 $(GO) test -vet=off -ldflags=-w -run '^$$' -bench . -skip '$(BENCH_CALENDAR)|$(BENCH_SKIP)' -benchmem -benchtime 0.1s $(BENCH)
-	CGO_ENABLED=0 $(GO) test -vet=off -ldflags=-w -tags=rooted,hashicorpmetrics -p 1 -run '^$$' -bench . -skip Reserve -benchmem -benchtime 1x -timeout 20m $(BENCH_ROOTED) ./test/bench
+	$(BENCHMARK) -bench '$(BENCH_CALENDAR)' -skip '$(BENCH_SKIP)' -benchmem -timeout 30m ./daemon/control
+	$(BENCHMARK) -bench . -skip '$(BENCH_CALENDAR)|$(BENCH_SKIP)' -benchmem -benchtime 0.1s $(BENCH)
+	$(BENCHMARK) $(TAGGED)rooted -bench . -skip Reserve -benchmem -benchtime 1x $(BENCH_ROOTED) ./test/bench
 
 # They build some thirty images, and boot two clusters for each roll. ROLLS=slurm,oar measures only those.
-.PHONY: bench-rolls
 bench-rolls: deps build ## what each roll adds to images and boots, and five rolls in one image; as root
-	CGO_ENABLED=0 $(GO) test $(ROOTED_FLAGS),scenarios -run '^$$' -bench '$(if $(ROLLS),RollsAdd,Rolls)' -benchtime 1x ./test/bench -rolls '$(ROLLS)'
+	$(BENCHMARK) $(TAGGED)rooted,scenarios -bench '$(if $(ROLLS),RollsAdd,Rolls)' -benchtime 1x ./test/bench -rolls '$(ROLLS)'
 
 test-bench: test-deps build test-images ## the benchmarks of "make bench", once at their smallest size; as root
-	CGO_ENABLED=0 $(GO) test -vet=off -ldflags=-w -timeout $(TIMEOUT) -short -run '^$$' -bench . -benchtime 1x $(BENCH)
-	CGO_ENABLED=0 $(GO) test -vet=off -ldflags=-w -timeout $(TIMEOUT) -short -tags=rooted,hashicorpmetrics -p 1 -run '^$$' -bench . -benchtime 1x $(BENCH_ROOTED)
-	CGO_ENABLED=0 $(GO) test -vet=off -ldflags=-w -timeout $(TIMEOUT) -short -tags=rooted,hashicorpmetrics -run '^$$' -bench 'Idle|Provision' -benchtime 1x ./test/bench
+	$(BENCHMARK) -timeout $(TIMEOUT) -short -bench . -benchtime 1x $(BENCH)
+	$(BENCHMARK) $(TAGGED)rooted -short -bench . -benchtime 1x $(BENCH_ROOTED)
+	$(BENCHMARK) $(TAGGED)rooted -short -bench 'Idle|Provision' -benchtime 1x ./test/bench
 
 clean: ## remove what was built
 	rm -rf build
 
-.PHONY: update
 update: test-deps ## write anew what is generated: references in docs, docs/openapi.json, golden files
-	CGO_ENABLED=0 $(GO) test -count=1 ./cli ./daemon/httpapi ./fsm ./rolls ./hostops/libvirt ./test/reference -update
+	$(TEST) -count=1 ./cli ./daemon/httpapi ./fsm ./rolls ./hostops/libvirt ./test/reference -update

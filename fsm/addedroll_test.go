@@ -50,7 +50,7 @@ func TestARollIsAddedOnceAndNeverReplaced(t *testing.T) {
 	}
 }
 
-func TestAddedRollsAreBounded(t *testing.T) {
+func TestAddedRollsAreBounded_NoRace(t *testing.T) {
 	w := formed(t)
 	w.check = false // it would write 32 MiB after each
 	c := render("1", "x")

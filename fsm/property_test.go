@@ -226,11 +226,11 @@ func (h *history) steps() map[string]func(*rapid.T) {
 	}
 }
 
-// TestInvariantsHoldThroughAnyHistory checks all invariants, the clock, that
+// TestInvariantsHoldThroughAnyHistory_NoRace checks all invariants, the clock, that
 // refusals leave nothing, and that assignments change only with their version,
 // after every apply (world.verify). Then everything gets well, and everything
 // has to end clean.
-func TestInvariantsHoldThroughAnyHistory(t *testing.T) {
+func TestInvariantsHoldThroughAnyHistory_NoRace(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		h := newHistory(rt)
 		rt.Repeat(h.steps())
@@ -342,10 +342,10 @@ func packed(rt *rapid.T, log []*raft.Log) {
 	}
 }
 
-// TestSameLogMakesTheSameState applies one history to three machines: entry by
+// TestSameLogMakesTheSameState_NoRace applies one history to three machines: entry by
 // entry, in batches, and through a snapshot in the middle. Their snapshots are
 // equal byte for byte.
-func TestSameLogMakesTheSameState(t *testing.T) {
+func TestSameLogMakesTheSameState_NoRace(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		h := newHistory(rt)
 		h.check = false

@@ -278,10 +278,10 @@ func (y *year) released(old, v *View) bool {
 	return false
 }
 
-// TestBusyYear plays a year: thousands of requests, changes, parkings and dead
+// TestBusyYear_NoRace plays a year: thousands of requests, changes, parkings and dead
 // hosts. At its end all that was promised was kept, or it was said that it was
 // in danger.
-func TestBusyYear(t *testing.T) {
+func TestBusyYear_NoRace(t *testing.T) {
 	seed := *yearSeed
 	if seed == 0 {
 		seed = uint64(time.Now().UnixNano())

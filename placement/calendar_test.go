@@ -211,7 +211,7 @@ func randomCalendar(seed int64) (*Inventory, []Booking, Request) {
 	return New(hosts, bs), bs, r
 }
 
-func TestEarliestAgreesWithPlanAtEveryEndOfALargerCalendar(t *testing.T) {
+func TestEarliestAgreesWithPlanAtEveryEndOfALargerCalendar_NoRace(t *testing.T) {
 	later, never := 0, 0
 	for seed := range int64(300) {
 		inv, bs, r := randomCalendar(seed)
@@ -238,7 +238,7 @@ func TestEarliestAgreesWithPlanAtEveryEndOfALargerCalendar(t *testing.T) {
 	}
 }
 
-func TestEarliestGivesUpOnlyBySayingFromWhereToAskAgain(t *testing.T) {
+func TestEarliestGivesUpOnlyBySayingFromWhereToAskAgain_NoRace(t *testing.T) {
 	inv, r := adversary(100, 100*90)
 	end := nine.Add(1000 * 24 * time.Hour)
 	asked := 0

@@ -170,7 +170,7 @@ func TestRefusalsAreClassed(t *testing.T) {
 	want(t, "a full waitlist", found, true)
 }
 
-func TestMoreHostsNeverAcceptFewer(t *testing.T) {
+func TestMoreHostsNeverAcceptFewer_NoRace(t *testing.T) {
 	// Of equal nodes, and all at once, requests are calls on so many lines: the
 	// first lines do not notice that there is one more behind them.
 	rapid.Check(t, func(t *rapid.T) {
@@ -223,7 +223,7 @@ func loaded(l Load, hosts int, policy Policy) Scenario {
 	return s
 }
 
-func TestTheSameScenarioGivesTheSameReport(t *testing.T) {
+func TestTheSameScenarioGivesTheSameReport_NoRace(t *testing.T) {
 	for _, policy := range Policies {
 		s := centre(80, 4*time.Hour, 3, policy, 7)
 		first, err := json.Marshal(play(t, s))

@@ -21,7 +21,7 @@ func built(r *controltest.Rig) (n int) {
 	return n
 }
 
-func TestImagesThatClustersUseAreBuiltAnewAtTheAgeOfThePolicy(t *testing.T) {
+func TestImagesThatClustersUseAreBuiltAnewAtTheAgeOfThePolicy_NoRace(t *testing.T) {
 	lead(t, controltest.Options{}, func(t *testing.T, r *controltest.Rig) {
 		days := func(n int) {
 			for range n * 24 {

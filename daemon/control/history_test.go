@@ -268,7 +268,7 @@ func newHistory(t *testing.T, tb interface{ Fatalf(string, ...any) }, o controlt
 	return h
 }
 
-func TestHistoriesKeepEveryPromiseOrSaySo(t *testing.T) {
+func TestHistoriesKeepEveryPromiseOrSaySo_NoRace(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		h := newHistory(t, rt, controltest.Options{Hosts: 4, CPUs: 12})
 		for range rapid.IntRange(5, 40).Draw(rt, "steps") {

@@ -107,9 +107,9 @@ func seatsOf(r *fsm.Reservation) (out []string) {
 	return out
 }
 
-// TestOneThatCannotBeProvisionedHoldsNobodyUp: not even when there are as many of
+// TestOneThatCannotBeProvisionedHoldsNobodyUp_NoRace: not even when there are as many of
 // them as one look takes.
-func TestOneThatCannotBeProvisionedHoldsNobodyUp(t *testing.T) {
+func TestOneThatCannotBeProvisionedHoldsNobodyUp_NoRace(t *testing.T) {
 	lead(t, controltest.Options{Hosts: 6, CPUs: 256, Pools: wide}, func(t *testing.T, r *controltest.Rig) {
 		gate := controltest.HostID(0)
 		slot := at(4*time.Hour, "4h")

@@ -98,7 +98,7 @@ func longestEnd(err error) time.Time {
 	return until
 }
 
-func TestHistoriesInWhichPromisesMakeRoom(t *testing.T) {
+func TestHistoriesInWhichPromisesMakeRoom_NoRace(t *testing.T) {
 	moves := 0
 	rapid.Check(t, func(rt *rapid.T) {
 		h := newTight(t, rt)
@@ -112,7 +112,7 @@ func TestHistoriesInWhichPromisesMakeRoom(t *testing.T) {
 	}
 }
 
-func TestPromisesMakeRoomAlikeForTheSameInputs(t *testing.T) {
+func TestPromisesMakeRoomAlikeForTheSameInputs_NoRace(t *testing.T) {
 	moves := 0
 	rapid.Check(t, func(rt *rapid.T) {
 		a, b := newTight(t, rt), newTight(t, rt)

@@ -174,8 +174,8 @@ func TestAtMostSoManyPassAndThenNobody(t *testing.T) {
 	})
 }
 
-// TestNobodyIsPassedMoreOftenThanIsFair whatever comes, and who came first is tried first.
-func TestNobodyIsPassedMoreOftenThanIsFair(t *testing.T) {
+// TestNobodyIsPassedMoreOftenThanIsFair_NoRace whatever comes, and who came first is tried first.
+func TestNobodyIsPassedMoreOftenThanIsFair_NoRace(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		h := newHistory(t, rt, controltest.Options{Hosts: 2, CPUs: 8})
 		h.loose = true

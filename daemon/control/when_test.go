@@ -203,8 +203,8 @@ func TestWindowStartsAsEarlyAsItFits(t *testing.T) {
 	})
 }
 
-// TestEarliestOfferIsTheEarliest compares with a scan of every quarter of a minute.
-func TestEarliestOfferIsTheEarliest(t *testing.T) {
+// TestEarliestOfferIsTheEarliest_NoRace compares with a scan of every quarter of a minute.
+func TestEarliestOfferIsTheEarliest_NoRace(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		h := newHistory(t, rt, controltest.Options{Hosts: 2, CPUs: 6})
 		begin := h.now.Truncate(time.Minute).Add(time.Hour)
@@ -252,7 +252,7 @@ func TestEarliestOfferIsTheEarliest(t *testing.T) {
 	})
 }
 
-func TestTheSameInputsGiveTheSamePlan(t *testing.T) {
+func TestTheSameInputsGiveTheSamePlan_NoRace(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		a, b := newHistory(t, rt, controltest.Options{Hosts: 5, CPUs: 12}), newHistory(t, rt, controltest.Options{Hosts: 5, CPUs: 12})
 		a.loose, b.loose = true, true

@@ -13,10 +13,10 @@ import (
 	"vcn/fsm"
 )
 
-// TestAYearOfABusyCentre drives a control through a year: reservations, series, a
+// TestAYearOfABusyCentre_NoRace drives a control through a year: reservations, series, a
 // waitlist, parking, offers, changes, and hosts that die and come back. What was
 // accepted is kept or flagged.
-func TestAYearOfABusyCentre(t *testing.T) {
+func TestAYearOfABusyCentre_NoRace(t *testing.T) {
 	y := &year{history: newHistory(t, t, controltest.Options{Hosts: 4, CPUs: 6}), rng: rand.New(rand.NewPCG(2030, 1)),
 		seen: map[string]uint64{}, last: map[string]api.State{}, states: map[api.State]int{}}
 	y.loose, y.long = true, 10

@@ -10,7 +10,7 @@ import (
 	"vcn/daemon/control/controltest"
 )
 
-func TestRefusalsAreShortHoweverLongTheRequest(t *testing.T) {
+func TestRefusalsAreShortHoweverLongTheRequest_NoRace(t *testing.T) {
 	w := newWorld(t, controltest.Options{}, 1)
 	w.reserve(later("lab", "studio", 1, 48*time.Hour, "4h"))
 	long := strings.Repeat("k", 900_000)

@@ -13,8 +13,8 @@ import (
 // plantedWithin is how many worlds it may take to notice a mistake.
 const plantedWithin = 2000
 
-// TestPlantedMistakesAreFound shows what the worlds' checks are worth.
-func TestPlantedMistakesAreFound(t *testing.T) {
+// TestPlantedMistakesAreFound_NoRace shows what the worlds' checks are worth.
+func TestPlantedMistakesAreFound_NoRace(t *testing.T) {
 	c := oneRoll(t)
 	for _, name := range slices.Sorted(maps.Keys(plants)) {
 		t.Run(name, func(t *testing.T) {

@@ -1,27 +1,17 @@
 package daemon
 
 import (
-	"context"
 	"crypto/rand"
-	"encoding/base64"
 	"errors"
 	"fmt"
-	"io/fs"
-	"log/slog"
 	"os"
-	"path/filepath"
 	"strconv"
-	"strings"
 	"time"
 
-	"github.com/google/uuid"
-
 	"vcn/api"
-	"vcn/api/client"
 	"vcn/cluster/pki"
 	"vcn/daemon/control"
 	"vcn/fsm"
-	"vcn/internal/durable"
 )
 
 const (
@@ -117,42 +107,6 @@ func Init(c Config, o InitOptions) (InitResult, error) {
 	return InitResult{ClusterID: clusterID, HostID: hostID, Token: text, CA: ca.CertPEM, API: "https://" + c.APIAddress()}, nil
 }
 
-// freshHost is ErrIdentity on a host that belongs to a cluster already.
-func freshHost(dataDir string) error {
-	switch _, err := loadIdentity(dataDir); {
-	case err == nil:
-		return fmt.Errorf("find %s: %w", identityPath(dataDir), ErrIdentity)
-	case !errors.Is(err, ErrNoIdentity):
-		return err
-	}
-	return nil
-}
-
-// writeToken keeps the operator's token in a new file, durably.
-func writeToken(path, token string) (err error) {
-	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
-	if errors.Is(err, fs.ErrExist) {
-		return fmt.Errorf("--token-file: %q: want a file that does not exist yet", path)
-	}
-	if err != nil {
-		return fmt.Errorf("--token-file: %q: want a new file in a directory that can be written: %w", path, err)
-	}
-	_, err = f.WriteString(token + "\n")
-	if err == nil {
-		err = f.Sync()
-	}
-	if cerr := f.Close(); err == nil {
-		err = cerr
-	}
-	if err == nil {
-		err = durable.SyncDir(filepath.Dir(path))
-	}
-	if err != nil {
-		return errors.Join(fmt.Errorf("--token-file: %q: write operator's token: %w", path, err), os.Remove(path))
-	}
-	return nil
-}
-
 func wrongFlag(flag, value, want string) error {
 	return api.FieldError{Field: "--" + flag, Value: value, Want: want}
 }
@@ -181,100 +135,3 @@ func (o InitOptions) pools() (fsm.Pools, error) {
 	}
 	return p, err
 }
-
-// Join makes this host a member of the cluster that the token names: it asks
-// any of its hosts, whose CA the token pins. A member whose certificate has ended
-// gets a new one, and stays who it was. Nothing starts before Run.
-func Join(ctx context.Context, c Config, hosts []string, token string) (Identity, error) {
-	var id Identity
-	was, err := loadIdentity(c.DataDir)
-	if err == nil {
-		_, err = openCertificate(was, slog.New(slog.DiscardHandler))
-	}
-	back := errors.Is(err, ErrCertificateEnded)
-	if !back {
-		if err := freshHost(c.DataDir); err != nil {
-			return id, err
-		}
-	}
-	text, err := api.ParseToken(token)
-	if err != nil {
-		return id, fmt.Errorf("read join token: %w", err)
-	}
-	if text.Kind != api.TokenJoin {
-		return id, fmt.Errorf("read join token: it is a token of kind %s: make one with \"vcnctl token create --kind join\"", text.Kind)
-	}
-	if back {
-		return rejoin(ctx, c, hosts, text, token, was)
-	}
-	hostID := newID()
-	csr, key, err := pki.NewCSR(hostID, c.Name)
-	if err != nil {
-		return id, err
-	}
-	dns, ips := certNames(c)
-	req := api.JoinRequest{HostID: hostID, Name: c.Name, CSR: string(csr), Names: dns}
-	for _, ip := range ips {
-		req.Names = append(req.Names, ip.String())
-	}
-	res, err := askToJoin(ctx, hosts, text, token, req)
-	if err != nil {
-		return id, err
-	}
-	gossipKey, err := base64.StdEncoding.DecodeString(res.GossipKey)
-	if err != nil {
-		return id, fmt.Errorf("read answer to join: gossip key: %w", err)
-	}
-	id = Identity{
-		ClusterID: res.ClusterID, HostID: hostID, Name: c.Name, CA: []byte(res.CA), Cert: []byte(res.Cert), Key: key,
-		GossipKey: gossipKey, Peers: res.Peers,
-	}
-	err = saveNewIdentity(c, &id)
-	return id, err
-}
-
-// rejoin renews the certificate of a member that was off for too long. It shows
-// that it is the same host by the key that it has.
-func rejoin(ctx context.Context, c Config, hosts []string, text api.TokenText, token string, id Identity) (Identity, error) {
-	if text.ClusterID != id.ClusterID {
-		return id, fmt.Errorf("renew certificate: the token is of cluster %s, and this host belongs to %s: %w", text.ClusterID, id.ClusterID, ErrIdentity)
-	}
-	csr, err := pki.ProofCSR(id.Key, id.HostID, id.Name)
-	if err != nil {
-		return id, err
-	}
-	res, err := askToJoin(ctx, hosts, text, token, api.JoinRequest{HostID: id.HostID, Name: id.Name, CSR: string(csr), Cert: string(id.Cert)})
-	if err != nil {
-		return id, err
-	}
-	id.Cert, id.Peers = []byte(res.Cert), res.Peers
-	return id, saveIdentity(c.DataDir, id, false)
-}
-
-// askToJoin posts the request to the first host that answers and whose CA is
-// the one the token pins.
-func askToJoin(ctx context.Context, hosts []string, text api.TokenText, token string, req api.JoinRequest) (api.JoinResponse, error) {
-	var res api.JoinResponse
-	var last error
-	for _, h := range hosts {
-		ca, err := client.FetchCA(ctx, h, text.CAFingerprint)
-		if err != nil {
-			last = err
-			continue
-		}
-		cl, err := client.New(client.Config{Hosts: hosts, CA: ca, Token: token})
-		if err != nil {
-			return res, err
-		}
-		res, err = cl.Join(ctx, req)
-		if err != nil {
-			return res, fmt.Errorf("join cluster: %w", err)
-		}
-		return res, nil
-	}
-	return res, fmt.Errorf("join cluster: no host of %s answered: %w", strings.Join(hosts, ", "), last)
-}
-
-// newID is a UUID of version 7 (RFC 9562): unique without asking, ordered by
-// the time it was made.
-func newID() string { return uuid.Must(uuid.NewV7()).String() }

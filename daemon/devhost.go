@@ -13,6 +13,7 @@ import (
 	"os/exec"
 	"os/user"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -279,4 +280,47 @@ func output(cmd *exec.Cmd) (string, error) {
 		return "", fmt.Errorf("run %s: %w: %s", strings.Join(cmd.Args, " "), err, bytes.TrimSpace(said.Bytes()))
 	}
 	return string(out), nil
+}
+
+// devHost is one host to try vcn on.
+type devHost struct {
+	o      DevOptions
+	public netip.Prefix
+	c      Config // complete
+	log    *slog.Logger
+}
+
+func newDevHost(o DevOptions) (*devHost, error) {
+	h := &devHost{o: o, c: o.Config, log: slog.New(slog.DiscardHandler)}
+	p, err := netip.ParsePrefix(o.Network)
+	if err != nil || !p.Addr().Is4() || !p.Addr().IsPrivate() || p.Bits() < devBitsMin || p.Bits() > devBitsMax {
+		return nil, api.FieldError{Field: "--network", Value: o.Network, Want: fmt.Sprintf("a private IPv4 network of /%d to /%d, such as 10.213.0.0/24", devBitsMin, devBitsMax)}
+	}
+	h.public = p.Masked()
+	h.c.Name, h.c.DataDir, h.c.Address = "dev", filepath.Join(o.Dir, "data"), devAddress
+	h.c.Classes = []api.Class{api.ClassGateway, api.ClassCompute, api.ClassStorage}
+	h.c.Network.PublicBridge = devPublic
+	if h.c.Capacity.CPUs == 0 {
+		h.c.Capacity.CPUs = max(runtime.NumCPU(), devCPUs)
+	}
+	// No card is in the network between hosts. An 802.1Q link is down where nothing is plugged in, and VXLAN is not.
+	if d := &h.c.Network.Driver; *d == "" || *d == "auto" {
+		*d = "vxlan"
+	}
+	if o.Cache != "" {
+		h.c.Images.Dir, h.c.Images.Cache = filepath.Join(o.Cache, "images"), filepath.Join(o.Cache, "cache")
+	}
+	return h, h.c.complete()
+}
+
+func (h *devHost) path(name string) string { return filepath.Join(h.o.Dir, name) }
+
+// addresses returns the machine's address on the public network, and the first and last one that
+// clusters get.
+func (h *devHost) addresses() (own, first, last netip.Addr) {
+	own = h.public.Addr().Next()
+	b := h.public.Addr().As4()
+	n := uint32(b[0])<<24 | uint32(b[1])<<16 | uint32(b[2])<<8 | uint32(b[3])
+	n += 1<<(32-h.public.Bits()) - 2 // the last one is for broadcasts
+	return own, own.Next(), netip.AddrFrom4([4]byte{byte(n >> 24), byte(n >> 16), byte(n >> 8), byte(n)})
 }

@@ -9,6 +9,8 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/google/uuid"
+
 	"vcn/fsm"
 	"vcn/internal/durable"
 	"vcn/internal/place"
@@ -105,3 +107,18 @@ func certNames(c Config) (dns []string, ips []net.IP) {
 	}
 	return dns, ips
 }
+
+// freshHost is ErrIdentity on a host that belongs to a cluster already.
+func freshHost(dataDir string) error {
+	switch _, err := loadIdentity(dataDir); {
+	case err == nil:
+		return fmt.Errorf("find %s: %w", identityPath(dataDir), ErrIdentity)
+	case !errors.Is(err, ErrNoIdentity):
+		return err
+	}
+	return nil
+}
+
+// newID is a UUID of version 7 (RFC 9562): unique without asking, ordered by
+// the time it was made.
+func newID() string { return uuid.Must(uuid.NewV7()).String() }

@@ -4,48 +4,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
 	"net"
-	"os"
-	"path/filepath"
 	"reflect"
-	"slices"
-	"strings"
-
-	"golang.org/x/sys/unix"
 
 	"vcn/cluster"
 	"vcn/hostops"
 	"vcn/hostops/libvirt"
 	"vcn/internal/place"
 )
-
-// readPlace reads the marks of this machine and of the data directory.
-func readPlace(c Config) place.Place {
-	text := func(path ...string) string {
-		b, _ := os.ReadFile(filepath.Join(path...)) // a machine need not have each mark
-		return strings.ToLower(strings.TrimSpace(string(b)))
-	}
-	p := place.Place{Claim: place.Claim{Address: c.Internal.Listen}, System: text("/etc/machine-id"), Board: text("/sys/class/dmi/id/product_uuid")}
-	var st unix.Statx_t
-	if unix.Statx(unix.AT_FDCWD, c.DataDir, 0, unix.STATX_INO|unix.STATX_BTIME, &st) == nil {
-		p.Directory = fmt.Sprintf("%d %d.%09d", st.Ino, st.Btime.Sec, st.Btime.Nsec)
-	}
-	cards, _ := filepath.Glob(filepath.Join(sysClassNet, "*", "device")) // bridges and bonds have none
-	for _, device := range cards {
-		link := filepath.Dir(device)
-		mac := text(link, "bonding_slave", "perm_hwaddr")
-		if mac == "" && text(link, "addr_assign_type") == "0" { // the card's own, and not one made at random
-			mac = text(link, "address")
-		}
-		if mac != "" {
-			p.Cards = append(p.Cards, mac)
-		}
-	}
-	slices.Sort(p.Cards)
-	return p
-}
 
 // saveNewIdentity keeps the identity of a new host, with the place where it was made.
 func saveNewIdentity(c Config, id *Identity) error {
@@ -160,53 +127,4 @@ func (d *Daemon) watchPlace(ctx context.Context) error {
 		}
 	}
 	return nil
-}
-
-// Adoption makes this machine the host whose data directory it has. PlanAdoption makes one and changes nothing.
-type Adoption struct {
-	c       Config
-	id      Identity
-	was     string
-	inquiry *cluster.Inquiry
-}
-
-// PlanAdoption is the first half of "vcnd adopt". It refuses while the host runs, here or elsewhere.
-func PlanAdoption(ctx context.Context, c Config) (*Adoption, error) {
-	id, err := loadIdentity(c.DataDir)
-	if err != nil {
-		return nil, err
-	}
-	if err := holdsAddress(c); err != nil {
-		return nil, err
-	}
-	a := &Adoption{c: c, id: id, was: id.Place.Address}
-	if a.inquiry, err = newInquiry(c, id, quiet()); err != nil {
-		return nil, err
-	}
-	heard := a.inquiry.Ask(ctx)
-	if a.id.Place, err = place.Adopt(id.Place, readPlace(c), heard); err != nil {
-		return nil, fmt.Errorf("adopt host %s: %w: switch that machine off first", id.Name, err)
-	}
-	if heard.Known.Address != "" {
-		a.was = heard.Known.Address
-	}
-	return a, nil
-}
-
-// Describe says what Do will do.
-func (a *Adoption) Describe(w io.Writer) {
-	fmt.Fprintf(w, `This machine becomes host %s, which last ran at %s. It starts the nodes of that host.
-The other machine must be off, with its guests: a node that runs twice spoils its disk.
-If vcnd starts there again, it is refused.
-`, a.id.Name, a.was)
-}
-
-// Do keeps the new place. While no other host leads, the log stays: the cluster may need this vote.
-func (a *Adoption) Do() error {
-	if a.inquiry.Led {
-		if err := a.inquiry.DropLog(); err != nil {
-			return err
-		}
-	}
-	return saveIdentity(a.c.DataDir, a.id, false)
 }

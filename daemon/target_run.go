@@ -1,0 +1,37 @@
+package daemon
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/netip"
+
+	"vcn/api"
+	"vcn/hostops/iscsi/targetd"
+)
+
+// RunTarget is "vcnd target": the iSCSI target as a process of its own.
+func RunTarget(ctx context.Context, c Config, log *slog.Logger) error {
+	if !c.Has(api.ClassStorage) {
+		log.Info("this host has not class storage: there is nothing to serve")
+		return nil
+	}
+	portal, err := netip.ParseAddrPort(c.Storage.Portal)
+	if err != nil {
+		return fmt.Errorf("read storage.portal: %w", err)
+	}
+	// A copy would serve outdated disks, with secrets that nodes still have.
+	if err := refuseCopy(ctx, c, log); err != nil {
+		return err
+	}
+	setTimerSlack(targetSlack, log)
+	err = targetd.Run(ctx, targetd.Config{
+		Socket: c.TargetSocket(), StateDir: c.TargetState(), Listen: []netip.AddrPort{portal},
+		Engine: c.targetEngine(), WriteThrough: c.Storage.WriteThrough, Log: log,
+	})
+	if errors.Is(err, targetd.ErrRestart) {
+		return ErrRestart
+	}
+	return err
+}

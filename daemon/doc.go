@@ -1,16 +1,18 @@
-// Package daemon puts one host's vcnd together: configuration, identity, bootstrap and
-// join, and the wiring of the rooms. It decides nothing that a room could decide.
+// Package daemon wires the rooms of one host together and runs them: it is "vcnd run". It holds
+// adapters between rooms and the loops that join them. Rules belong into the rooms.
 //
-//	vcnd init ──▶ identity + CA + first command on disk ┐
-//	vcnd join ──▶ identity signed by the leader ────────┤
-//	                                                    ▼
-//	vcnd run: cluster.Node ◀─▶ fsm ◀─ control (leader only)
-//	             │                        ▲
-//	             ├─ internal mTLS ─▶ httpapi (agents, forwarded calls, images)
-//	             │  API over TLS  ─▶ webui (pages) ─▶ httpapi (/v1)
-//	             │  DNS           ─▶ names (addresses of clusters)
-//	             └─ agent ──▶ libvirt, netlink, volume, images, target process
-//	vcnd target: the iSCSI target, a process of its own
+//	config, identity ──▶ admission ──▶ machine (drivers) ──▶ build.go ──▶ run.go
+//
+//	cluster.Node ◀─▶ fsm ◀─ control, snapshots (leader only)
+//	   │                      ▲
+//	   ├─ internal mTLS ─▶ httpapi (agents, forwarded calls), transfer, snapshots
+//	   │  API over TLS  ─▶ webui (pages) ─▶ httpapi (/v1)
+//	   │  DNS           ─▶ names (addresses of clusters)
+//	   │  gossip        ◀─ advert
+//	   └─ agent ──▶ machine: libvirt, netlink, volume, images, target process
+//
+// The other commands of vcnd have rooms of their own: bootstrap (init, join, token), rescue
+// (recover, restore), admission (adopt), target and dev.
 //
 // The order of stopping matters: the API stops taking requests, the agent ends its
 // steps, Raft's own shutdown hands leadership over, the state closes. Guests, links and

@@ -3,7 +3,8 @@ package main
 import (
 	"github.com/spf13/cobra"
 
-	"vcn/daemon"
+	"vcn/daemon/admission"
+	"vcn/daemon/config"
 )
 
 func adoptCommand(conf *string) *cobra.Command {
@@ -19,15 +20,15 @@ It says what it will do, and asks. It refuses while the host answers at its old 
 		Example: `  systemctl stop vcnd && vcnd adopt && systemctl start vcnd`,
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := daemon.LoadConfig(*conf)
+			c, err := config.Load(*conf)
 			if err != nil {
 				return err
 			}
-			a, err := daemon.PlanAdoption(cmd.Context(), c)
+			a, err := admission.PlanAdoption(cmd.Context(), c)
 			if err != nil {
 				return err
 			}
-			return rescue(cmd, a, yes)
+			return carryOut(cmd, a, yes)
 		},
 	}
 	cmd.Flags().BoolVar(&yes, "yes", false, "do not ask")

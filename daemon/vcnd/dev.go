@@ -6,11 +6,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"vcn/daemon"
+	"vcn/daemon/config"
+	"vcn/daemon/dev"
 )
 
 func devCommand(conf *string) *cobra.Command {
-	o := daemon.DevOptions{}
+	o := dev.Options{}
 	var stop bool
 	cmd := &cobra.Command{
 		Use:   "dev",
@@ -30,15 +31,15 @@ does not have to choose itself, such as capacity and nodes.`,
 			}
 			if cmd.Flags().Changed("config") {
 				var err error
-				if o.Config, err = daemon.ReadConfig(*conf); err != nil {
+				if o.Config, err = config.Read(*conf); err != nil {
 					return err
 				}
 			}
 			o.Out = cmd.OutOrStdout()
 			if stop {
-				return daemon.StopDev(cmd.Context(), o)
+				return dev.Stop(cmd.Context(), o)
 			}
-			return daemon.Dev(cmd.Context(), o)
+			return dev.Run(cmd.Context(), o)
 		},
 	}
 	f := cmd.Flags()

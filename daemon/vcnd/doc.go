@@ -1,6 +1,7 @@
-// Command vcnd is the daemon that every physical host runs. It has the flags and
-// their help; everything it does is in package daemon.
+// Command vcnd is the daemon that every physical host runs. This package has the flags and their
+// help. Each command calls one room:
 //
-//	vcnd init | join ──▶ identity on disk        vcnd run ──▶ the host        vcnd target ──▶ its disks
-//	vcnd webhook-key ──▶ what a project verifies its webhooks with
+//	run ──▶ daemon      init, join, token ──▶ bootstrap      recover, restore ──▶ rescue
+//	dev ──▶ dev         target ──▶ target                    adopt ──▶ admission
+//	webhook-key ──▶ config
 package main

@@ -16,6 +16,10 @@ import (
 
 	"vcn/api"
 	"vcn/daemon"
+	"vcn/daemon/bootstrap"
+	"vcn/daemon/config"
+	"vcn/daemon/process"
+	"vcn/daemon/target"
 	"vcn/internal/decimal"
 )
 
@@ -23,8 +27,8 @@ func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
 	defer stop()
 	err := root().ExecuteContext(ctx)
-	if errors.Is(err, daemon.ErrRestart) {
-		err = daemon.Reexec()
+	if errors.Is(err, process.ErrRestart) {
+		err = process.Reexec()
 	}
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "vcnd:", err)
@@ -59,7 +63,7 @@ func flagError(err error) error {
 }
 
 func initCommand(conf *string) *cobra.Command {
-	var o daemon.InitOptions
+	var o bootstrap.InitOptions
 	cmd := &cobra.Command{
 		Use:   "init",
 		Short: "make a cluster of hosts, with this host as its first",
@@ -69,11 +73,11 @@ operator's token. Run it once, on one host; the others join. Then start "vcnd ru
   vcnd init --name lab --public-pool 192.0.2.10-192.0.2.99/24 --expect 1   # a single host`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := daemon.LoadConfig(*conf)
+			c, err := config.Load(*conf)
 			if err != nil {
 				return err
 			}
-			res, err := daemon.Init(c, o)
+			res, err := bootstrap.Init(c, o)
 			if err != nil {
 				return err
 			}
@@ -99,7 +103,7 @@ operator's token. Run it once, on one host; the others join. Then start "vcnd ru
 	return cmd
 }
 
-func tell(w io.Writer, res daemon.InitResult, tokenFile string) {
+func tell(w io.Writer, res bootstrap.InitResult, tokenFile string) {
 	token := res.Token
 	if tokenFile != "" {
 		token = "\"$(cat " + tokenFile + ")\""
@@ -123,7 +127,7 @@ A member that was off for so long that its certificate has ended gets a new one 
 		Example: `  vcnd join --host https://10.0.0.1:7443 --token-file join.token`,
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := daemon.LoadConfig(*conf)
+			c, err := config.Load(*conf)
 			if err != nil {
 				return err
 			}
@@ -137,7 +141,7 @@ A member that was off for so long that its certificate has ended gets a new one 
 			if token == "" {
 				return errors.New(`--token or --token-file: want a join token: make one with "vcnctl token create --kind join"`)
 			}
-			id, err := daemon.Join(cmd.Context(), c, hosts, token)
+			id, err := bootstrap.Join(cmd.Context(), c, hosts, token)
 			if err != nil {
 				return err
 			}
@@ -182,7 +186,7 @@ func targetCommand(conf *string) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return daemon.RunTarget(cmd.Context(), c, log)
+			return target.Run(cmd.Context(), c, log)
 		},
 	}
 }
@@ -195,11 +199,11 @@ func webhookKeyCommand(conf *string) *cobra.Command {
 		Example: `  vcnd webhook-key studio`,
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := daemon.LoadConfig(*conf)
+			c, err := config.Load(*conf)
 			if err != nil {
 				return err
 			}
-			key, err := daemon.WebhookKey(c, args[0])
+			key, err := c.Notify.WebhookKey(args[0])
 			if err != nil {
 				return err
 			}
@@ -209,8 +213,8 @@ func webhookKeyCommand(conf *string) *cobra.Command {
 	}
 }
 
-func prepare(conf string) (daemon.Config, *slog.Logger, error) {
-	c, err := daemon.LoadConfig(conf)
+func prepare(conf string) (config.Config, *slog.Logger, error) {
+	c, err := config.Load(conf)
 	if err != nil {
 		return c, nil, err
 	}

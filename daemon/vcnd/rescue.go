@@ -10,11 +10,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"vcn/daemon"
+	"vcn/daemon/config"
+	"vcn/daemon/rescue"
 )
 
 func recoverCommand(conf *string) *cobra.Command {
-	var o daemon.RecoverOptions
+	var o rescue.RecoverOptions
 	var yes bool
 	cmd := &cobra.Command{
 		Use:   "recover",
@@ -27,15 +28,15 @@ that answers has a newer copy. Guests, their networks and their disks go on mean
 		Example: `  systemctl stop vcnd && vcnd recover && systemctl start vcnd`,
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := daemon.LoadConfig(*conf)
+			c, err := config.Load(*conf)
 			if err != nil {
 				return err
 			}
-			r, err := daemon.PlanRecovery(cmd.Context(), c, o)
+			r, err := rescue.PlanRecovery(cmd.Context(), c, o)
 			if err != nil {
 				return err
 			}
-			return rescue(cmd, r, yes)
+			return carryOut(cmd, r, yes)
 		},
 	}
 	cmd.Flags().BoolVar(&yes, "yes", false, "do not ask")
@@ -44,7 +45,7 @@ that answers has a newer copy. Guests, their networks and their disks go on mean
 }
 
 func restoreCommand(conf *string) *cobra.Command {
-	var o daemon.RestoreOptions
+	var o rescue.RestoreOptions
 	var yes bool
 	cmd := &cobra.Command{
 		Use:   "restore FILE",
@@ -57,15 +58,15 @@ allow them to remove what the snapshot does not know.`,
 		Example: `  systemctl stop vcnd && vcnd restore lab.vcnsnapshot && systemctl start vcnd`,
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := daemon.LoadConfig(*conf)
+			c, err := config.Load(*conf)
 			if err != nil {
 				return err
 			}
-			r, err := daemon.PlanRestore(cmd.Context(), c, args[0], o)
+			r, err := rescue.PlanRestore(cmd.Context(), c, args[0], o)
 			if err != nil {
 				return err
 			}
-			return rescue(cmd, r, yes)
+			return carryOut(cmd, r, yes)
 		},
 	}
 	cmd.Flags().BoolVar(&yes, "yes", false, "do not ask")
@@ -79,8 +80,8 @@ type planned interface {
 	Do() error
 }
 
-// rescue shows what will happen, asks, and does it.
-func rescue(cmd *cobra.Command, r planned, yes bool) error {
+// carryOut shows what will happen, asks, and does it.
+func carryOut(cmd *cobra.Command, r planned, yes bool) error {
 	r.Describe(cmd.OutOrStdout())
 	if !yes {
 		if err := ask(cmd); err != nil {

@@ -6,11 +6,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"vcn/daemon"
+	"vcn/daemon/bootstrap"
+	"vcn/daemon/config"
 )
 
 func tokenCommand(conf *string) *cobra.Command {
-	var o daemon.TokenOptions
+	var o bootstrap.TokenOptions
 	cmd := &cobra.Command{
 		Use:   "token",
 		Short: "make an operator's token, when all others are lost or have ended",
@@ -20,11 +21,11 @@ there and a host leads. Other tokens stay valid. An event says on which host it 
   vcnd token --for 30d --token-file operator.token`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := daemon.LoadConfig(*conf)
+			c, err := config.Load(*conf)
 			if err != nil {
 				return err
 			}
-			t, err := daemon.OperatorToken(cmd.Context(), c, o)
+			t, err := bootstrap.OperatorToken(cmd.Context(), c, o)
 			if err != nil {
 				return err
 			}

@@ -19,7 +19,7 @@ import (
 
 	"github.com/miekg/dns"
 
-	"vcn/daemon"
+	"vcn/daemon/config"
 	"vcn/test/testbed"
 )
 
@@ -27,8 +27,8 @@ import (
 const siteName = "packages.site.test"
 
 // nodesConfig points clusters at what this test runs on the public network.
-func nodesConfig(public string) daemon.NodesConfig {
-	return daemon.NodesConfig{
+func nodesConfig(public string) config.Nodes {
+	return config.Nodes{
 		Resolvers: []string{public}, TimeServers: []string{public},
 		PackageSources: []string{"deb [trusted=yes] http://" + siteName + "/ ./"},
 	}

@@ -15,7 +15,8 @@ import (
 	"time"
 
 	"vcn/api"
-	"vcn/daemon"
+	"vcn/daemon/config"
+	"vcn/daemon/identity"
 	"vcn/test/testbed"
 )
 
@@ -69,7 +70,7 @@ func TestForgottenHostIsShutOut(t *testing.T) {
 // certificate of one. It fails if that is refused.
 func certificateOf(t *testing.T, h *testbed.Host) func(context.Context, *testbed.Host) error {
 	t.Helper()
-	var id daemon.Identity
+	var id identity.Identity
 	b, err := os.ReadFile(filepath.Join(h.Dir, "data", "identity.json"))
 	if err == nil {
 		err = json.Unmarshal(b, &id)
@@ -84,7 +85,7 @@ func certificateOf(t *testing.T, h *testbed.Host) func(context.Context, *testbed
 	return func(ctx context.Context, to *testbed.Host) error {
 		// The listener is found by its address, and what counts is whom it lets in.
 		one := &http.Transport{TLSClientConfig: &tls.Config{Certificates: []tls.Certificate{cert}, InsecureSkipVerify: true, NextProtos: []string{"http/1.1"}}, DisableKeepAlives: true}
-		req, err := http.NewRequestWithContext(ctx, http.MethodGet, fmt.Sprintf("https://%s:%d/_cluster/raft/stats", to.Address, daemon.PortInternal), nil)
+		req, err := http.NewRequestWithContext(ctx, http.MethodGet, fmt.Sprintf("https://%s:%d/_cluster/raft/stats", to.Address, config.PortInternal), nil)
 		if err != nil {
 			return err
 		}

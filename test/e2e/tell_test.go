@@ -22,7 +22,7 @@ import (
 	"testing"
 	"time"
 
-	"vcn/daemon"
+	"vcn/daemon/config"
 )
 
 const (
@@ -36,12 +36,12 @@ func mailsPath() string { return filepath.Join(places.run, "h1", "mails") }
 
 // notifyConfig lets the hosts reach a receiver on this machine, and gives them a
 // mail command.
-func notifyConfig() (daemon.NotifyConfig, error) {
+func notifyConfig() (config.Notify, error) {
 	secret := filepath.Join(places.root, "webhook-secret")
 	if err := os.WriteFile(secret, []byte(secretBytes), 0o600); err != nil {
-		return daemon.NotifyConfig{}, fmt.Errorf("write webhook secret: %w", err)
+		return config.Notify{}, fmt.Errorf("write webhook secret: %w", err)
 	}
-	return daemon.NotifyConfig{
+	return config.Notify{
 		MailCommand: []string{"/bin/sh", "-c", `cat >>"$0"`, mailsPath()}, MailFrom: "vcn@example.org",
 		WebhookAllow: []string{"198.18.0.0/15"}, SecretFile: secret,
 	}, nil

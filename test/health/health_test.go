@@ -23,7 +23,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"vcn/api"
-	"vcn/daemon"
+	"vcn/daemon/config"
 	"vcn/test/testbed"
 )
 
@@ -52,7 +52,7 @@ func up(t *testing.T) *bed {
 	host := testbed.HostConfig{Classes: []api.Class{api.ClassCompute}, CPUs: 2, Memory: 4 << 30}
 	b.Testbed, err = testbed.New(testbed.Config{
 		Name: bedName, Subnet: bedSubnet, Dir: filepath.Join(b.dir, "bed"), Bin: bin, Hosts: slices.Repeat([]testbed.HostConfig{host}, 4),
-		Configure: func(c *daemon.Config) { c.DataDir = filepath.Join(b.dir, c.Name) },
+		Configure: func(c *config.Config) { c.DataDir = filepath.Join(b.dir, c.Name) },
 	})
 	b.must(err)
 	for _, h := range b.Hosts {

@@ -16,7 +16,7 @@ import (
 	"testing"
 	"time"
 
-	"vcn/daemon"
+	"vcn/daemon/config"
 	"vcn/daemon/netboot"
 	"vcn/hostops"
 	"vcn/hostops/facts"
@@ -260,7 +260,7 @@ func (b *bed) imageStore(t *testing.T, dir string) *images.Store {
 // package sources.
 func (b *bed) hostImage(t *testing.T, store *images.Store, deb string) netboot.Image {
 	t.Helper()
-	image, err := daemon.HostImageOf(filepath.Join(b.bin, "vcnd"), daemon.InstallConfig{PackageFile: deb}, store, cacheDir("labguest", "images", ".host"))
+	image, err := netboot.HostImage(filepath.Join(b.bin, "vcnd"), config.Install{PackageFile: deb}, store, cacheDir("labguest", "images", ".host"))
 	if err == nil {
 		err = image.Make(bounded(t, buildMax), func(s string) { b.say("image of hosts: %s", s) })
 	}

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"vcn/api"
-	"vcn/daemon"
+	"vcn/daemon/config"
 )
 
 // blocks returns the YAML examples of a page.
@@ -41,7 +41,7 @@ func TestConfigurationsInTheHandbookAreRead(t *testing.T) {
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := daemon.LoadConfig(file); err != nil {
+		if _, err := config.Load(file); err != nil {
 			t.Errorf("%v\n%s", err, text)
 		}
 	}

@@ -14,7 +14,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"vcn/api"
-	"vcn/daemon"
+	"vcn/daemon/config"
 )
 
 var update = flag.Bool("update", false, "write docs/specification.md and docs/vcnd.yaml.md anew")
@@ -107,11 +107,11 @@ func TestSpecificationIsFresh(t *testing.T) {
 }
 
 func TestConfigurationIsFresh(t *testing.T) {
-	r := reference{file: "vcnd.yaml.md", comments: comments(t, "../../daemon/config.go", "../../daemon/notifier.go")}
+	r := reference{file: "vcnd.yaml.md", comments: comments(t, "../../daemon/config/config.go", "../../daemon/config/notify.go")}
 	text := r.example(t, "vcnd.yaml")
 	r.example(t, "files.yaml")
 	for _, name := range []string{"vcnd.yaml", "files.yaml"} {
-		if _, err := daemon.LoadConfig(filepath.Join("testdata", name)); err != nil {
+		if _, err := config.Load(filepath.Join("testdata", name)); err != nil {
 			t.Error(err)
 		}
 	}
@@ -120,11 +120,11 @@ func TestConfigurationIsFresh(t *testing.T) {
 	if err := os.WriteFile(least, []byte("address: 10.0.0.1\nstorage: {volumeGroup: vcn}\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	filled, err := daemon.LoadConfig(least)
+	filled, err := config.Load(least)
 	if err != nil {
 		t.Fatal(err)
 	}
-	r.check(t, reflect.TypeFor[daemon.Config](), filled)
+	r.check(t, reflect.TypeFor[config.Config](), filled)
 }
 
 func fenced(text string) string { return "```yaml\n" + text + "```\n" }

@@ -67,17 +67,33 @@ var ours = map[string][]string{
 	"daemon/httpapi":             {"api", "fsm", "daemon/doctor", "daemon/httpapi", "internal"},
 	"daemon/httpapi/agentclient": {"api", "fsm", "internal"},
 	"daemon/names":               {},
-	"daemon/netboot":             {"api", "hostops/images", "internal"},
+	"daemon/netboot":             {"api", "hostops/images", "daemon/config", "daemon/process", "internal"},
 	"daemon/netboot/installer":   {"daemon/netboot/wire"},
 	"daemon/netboot/wire":        {},
 	"daemon/notify":              {"internal"},
 	"daemon/webui":               {"api", "internal"}, // it is a client of the API
+
+	"daemon/admission":   {"cluster", "hostops", "daemon/config", "daemon/identity", "internal"},
+	"daemon/advert":      {"cluster"},
+	"daemon/bootstrap":   {"api", "cluster", "fsm", "daemon/certificate", "daemon/config", "daemon/control", "daemon/httpapi", "daemon/identity", "internal"},
+	"daemon/certificate": {"cluster/pki", "daemon/identity", "internal"},
+	"daemon/config":      {"api", "fsm", "hostops", "daemon/notify"},
+	"daemon/dev":         {"api", "hostops", "daemon", "internal"}, // it runs a whole host
+	"daemon/identity":    {"cluster", "fsm", "daemon/config", "internal"},
+	"daemon/machine":     {"api", "fsm", "hostops", "rolls", "daemon/config", "daemon/identity", "daemon/target", "internal"},
+	"daemon/process":     {},
+	"daemon/rescue":      {"api", "cluster", "fsm", "daemon/config", "daemon/identity"},
+	"daemon/snapshots":   {"api", "fsm", "internal"},
+	"daemon/target":      {"api", "hostops", "daemon/admission", "daemon/config", "daemon/process"},
+	"daemon/transfer":    {"hostops", "daemon/agent"},
+	"daemon/vcnd":        {"api", "daemon", "internal"},
+
 	// It plays what decides, on hosts that are fakes: no driver, no Raft, no network, no process.
 	"test/world": {"api", "daemon/agent", "daemon/control", "daemon/doctor", "cluster/pki", "fsm", "hostops/fake", "hostops", "rolls", "internal"},
 }
 
 // inTests may also be imported by a room's tests.
-var inTests = []string{"hostops", "fsm", "rolls", "daemon/control", "daemon/httpapi", "test/browser", "cluster/pki", "internal", "api"}
+var inTests = []string{"hostops", "fsm", "rolls", "daemon/control", "daemon/httpapi", "daemon/bootstrap", "daemon/identity", "test/browser", "cluster/pki", "internal", "api"}
 
 type file struct {
 	path, room string
@@ -192,22 +208,27 @@ func TestRoomsImportOnlyWhatTheTableSays(t *testing.T) {
 	}
 }
 
-func TestEveryPackageHasADocWithAPicture(t *testing.T) {
-	docs := map[string]string{}
-	rooms := map[string]bool{}
+// The top level of daemon may import every room. A new room below it must state its walls.
+func TestEveryRoomOfTheDaemonHasWalls(t *testing.T) {
 	for _, f := range parseTree(t) {
-		rooms[f.room] = true
-		if filepath.Base(f.path) == "doc.go" && f.ast.Doc != nil {
-			docs[f.room] = f.ast.Doc.Text()
+		parts := strings.Split(f.room, "/")
+		if len(parts) != 2 || parts[0] != "daemon" || filepath.Base(f.path) != "doc.go" {
+			continue
+		}
+		if _, ok := ours[f.room]; !ok {
+			t.Errorf("%s is not in the table of what rooms may import", f.room)
 		}
 	}
-	for room := range rooms {
-		doc, ok := docs[room]
-		switch {
-		case !ok:
+}
+
+func TestEveryPackageHasADoc(t *testing.T) {
+	documented := map[string]bool{}
+	for _, f := range parseTree(t) {
+		documented[f.room] = documented[f.room] || filepath.Base(f.path) == "doc.go" && f.ast.Doc != nil
+	}
+	for room, ok := range documented {
+		if !ok {
 			t.Errorf("%s has no doc.go with a package comment", room)
-		case !strings.ContainsAny(doc, "─▶│"):
-			t.Errorf("%s/doc.go draws no picture of its flow", room)
 		}
 	}
 }

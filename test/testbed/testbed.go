@@ -18,7 +18,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"vcn/api"
-	"vcn/daemon"
+	"vcn/daemon/config"
 	"vcn/hostops/hosttest/libvirtd"
 	"vcn/internal/qemupath"
 )
@@ -41,11 +41,11 @@ type Config struct {
 	FetchImages bool
 	// Nodes is what clusters find on the public network, given this machine's address
 	// there; nil points them at this machine, which answers nothing.
-	Nodes func(public string) daemon.NodesConfig
+	Nodes func(public string) config.Nodes
 	// Notify is how hosts tell owners; the zero value is the default.
-	Notify daemon.NotifyConfig
+	Notify config.Notify
 	// Configure changes each host's configuration; nil leaves it.
-	Configure func(*daemon.Config)
+	Configure func(*config.Config)
 	// InitFlags are more flags of "vcnd init", such as --vlans 100-101.
 	InitFlags []string
 	Out       io.Writer // progress lines; nil for none
@@ -173,17 +173,17 @@ func (t *Testbed) Up(ctx context.Context) (token string, err error) {
 // writeConfig writes vcnd's configuration of one host.
 func (t *Testbed) writeConfig(i int) error {
 	h, hc := t.Hosts[i], t.cfg.Hosts[i]
-	c := daemon.Config{
+	c := config.Config{
 		Name: h.Name, DataDir: filepath.Join(h.Dir, "data"), Address: h.Address, Classes: hc.Classes,
 		FailureDomain: h.Name,
-		Capacity:      daemon.CapacityConfig{CPUs: hc.CPUs, Memory: hc.Memory},
-		Network:       daemon.NetworkConfig{Driver: "auto", Underlay: "eth0"},
-		Libvirt:       daemon.LibvirtConfig{Socket: h.socket},
-		Raft:          daemon.RaftConfig{NeverPeer: hc.NeverPeer},
-		Images:        daemon.ImagesConfig{Cache: t.cfg.ImageCache, Init: filepath.Join(t.cfg.Bin, "vcn-init"), FetchNetns: "/run/netns/" + t.machineNS()},
+		Capacity:      config.Capacity{CPUs: hc.CPUs, Memory: hc.Memory},
+		Network:       config.Network{Driver: "auto", Underlay: "eth0"},
+		Libvirt:       config.Libvirt{Socket: h.socket},
+		Raft:          config.Raft{NeverPeer: hc.NeverPeer},
+		Images:        config.Images{Cache: t.cfg.ImageCache, Init: filepath.Join(t.cfg.Bin, "vcn-init"), FetchNetns: "/run/netns/" + t.machineNS()},
 		Notify:        t.cfg.Notify,
-		Nodes:         daemon.NodesConfig{Resolvers: []string{t.PublicAddress()}, TimeServers: []string{t.PublicAddress()}},
-		DNS:           daemon.DNSConfig{Zone: Zone},
+		Nodes:         config.Nodes{Resolvers: []string{t.PublicAddress()}, TimeServers: []string{t.PublicAddress()}},
+		DNS:           config.DNS{Zone: Zone},
 		LogLevel:      "debug",
 	}
 	if t.cfg.Nodes != nil {
@@ -353,7 +353,7 @@ func (t *Testbed) Vcnctl(ctx context.Context, args ...string) (string, error) {
 func (h *Host) Libvirt() string { return libvirtd.Socket(filepath.Join(h.Dir, "libvirt")) }
 
 // API is the host's API address.
-func (h *Host) API() string { return fmt.Sprintf("%s:%d", h.Address, daemon.PortAPI) }
+func (h *Host) API() string { return fmt.Sprintf("%s:%d", h.Address, config.PortAPI) }
 
 // Vcnd runs a short vcnd command in the host's namespace.
 func (h *Host) Vcnd(ctx context.Context, args ...string) (string, error) {

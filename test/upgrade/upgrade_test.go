@@ -20,7 +20,7 @@ import (
 	"time"
 
 	"vcn/api"
-	"vcn/daemon"
+	"vcn/daemon/config"
 	"vcn/internal/qemupath"
 	"vcn/test/testbed"
 )
@@ -112,7 +112,7 @@ func newWalk(t *testing.T) *walk {
 		t.Fatal(err)
 	}
 	w.bed, err = testbed.New(testbed.Config{Name: "vcnu", Dir: run, Subnet: 7, Hosts: testbed.Default(), Bin: w.bin, ImageCache: filepath.Join(w.cache, "cache"), Out: os.Stderr,
-		Configure: func(c *daemon.Config) { c.DNS, c.Nodes = daemon.DNSConfig{}, daemon.NodesConfig{} }}) // the first release has neither
+		Configure: func(c *config.Config) { c.DNS, c.Nodes = config.DNS{}, config.Nodes{} }}) // the first release has neither
 	if err != nil {
 		t.Fatal(err)
 	}

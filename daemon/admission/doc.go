@@ -1,0 +1,10 @@
+// Package admission decides whether this machine may run as the host whose data directory it has. A
+// copy of a data directory must not vote, start nodes or serve disks. The package gathers the
+// evidence and acts on the verdict; the rule is in internal/place.
+//
+//	marks of this machine, answers of other hosts ──▶ place.Judge ──▶ save the new place, or Refuse
+//
+// An Adoption is "vcnd adopt": the operator declares that the host has moved here.
+//
+// Decisions: docs/design/health.md.
+package admission

@@ -1,0 +1,69 @@
+package advert
+
+import (
+	"maps"
+	"strconv"
+	"strings"
+	"time"
+
+	"vcn/cluster"
+)
+
+// Extra is the content of cluster.Advert.Extra. A key that is missing or cannot be read leaves its field zero.
+type Extra struct {
+	Wall        time.Time // the host's wall clock
+	Reads       byte      // the newest format of the log that the host's program reads
+	Started     time.Time // when vcnd started
+	Newer       string    // the installed version, if vcnd runs another one
+	NewerTarget string    // the same for the target process
+	Blind       bool      // the host cannot see what it runs
+	Installs    bool      // the host installs machines
+	Warnings    []string  // problems that do not keep the host from serving, one line each
+}
+
+// Hosts of other releases read these keys.
+const (
+	keyWall        = "wall"
+	keyReads       = "reads"
+	keyStarted     = "started"
+	keyNewer       = "newer"
+	keyNewerTarget = "newerTarget"
+	keyBlind       = "blind"
+	keyInstalls    = "installs"
+	keyWarnings    = "warnings"
+)
+
+// Encode returns e as it travels by gossip, without the keys of empty values.
+func (e Extra) Encode() map[string]string {
+	m := map[string]string{
+		keyWall: e.Wall.UTC().Format(time.RFC3339Nano), keyStarted: e.Started.UTC().Format(time.RFC3339Nano), keyReads: strconv.Itoa(int(e.Reads)),
+		keyNewer: e.Newer, keyNewerTarget: e.NewerTarget, keyWarnings: strings.Join(e.Warnings, "\n"),
+	}
+	if e.Blind {
+		m[keyBlind] = "true"
+	}
+	if e.Installs {
+		m[keyInstalls] = "true"
+	}
+	maps.DeleteFunc(m, func(_, value string) bool { return value == "" })
+	return m
+}
+
+// Read decodes the last advert of a host. Among many hosts adverts are minutes apart, so it adds the
+// advert's age to Wall.
+func Read(m cluster.Member) Extra {
+	e := Extra{Newer: m.Extra[keyNewer], NewerTarget: m.Extra[keyNewerTarget], Blind: m.Extra[keyBlind] != "", Installs: m.Extra[keyInstalls] != ""}
+	if at, err := time.Parse(time.RFC3339Nano, m.Extra[keyWall]); err == nil {
+		e.Wall = at.Add(time.Since(m.AdvertAt))
+	}
+	if at, err := time.Parse(time.RFC3339Nano, m.Extra[keyStarted]); err == nil {
+		e.Started = at
+	}
+	if n, err := strconv.ParseUint(m.Extra[keyReads], 10, 8); err == nil {
+		e.Reads = byte(n)
+	}
+	if text := m.Extra[keyWarnings]; text != "" {
+		e.Warnings = strings.Split(text, "\n")
+	}
+	return e
+}

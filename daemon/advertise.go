@@ -1,0 +1,96 @@
+package daemon
+
+import (
+	"context"
+	"os"
+	"time"
+
+	"vcn/cluster"
+	"vcn/daemon/advert"
+	"vcn/daemon/target"
+	"vcn/fsm"
+)
+
+const (
+	advertEvery = 5 * time.Second
+	freeStep    = 1 << 30 // bytes; smaller changes of a store's room are no news
+)
+
+// advertise tells the others by gossip what this host has and has free.
+func (d *Daemon) advertise(ctx context.Context) error {
+	changed := d.node.WatchMembers(ctx)
+	tick := time.NewTicker(advertEvery)
+	defer tick.Stop()
+	for ctx.Err() == nil {
+		d.abandon()
+		if err := d.node.SetAdvert(d.advert(ctx)); err != nil {
+			d.log.Warn("advertise", "err", err)
+		}
+	wait:
+		for {
+			select {
+			case <-ctx.Done():
+				return nil
+			case <-tick.C:
+				break wait
+			case <-changed:
+				d.abandon()
+				select {
+				case d.members <- struct{}{}:
+				default:
+				}
+			}
+		}
+	}
+	return nil
+}
+
+func (d *Daemon) advert(ctx context.Context) cluster.Advert {
+	h := d.machine.Sized(ctx)
+	a := cluster.Advert{
+		API: h.API, Storage: h.Storage, Underlay: h.Underlay, CPUs: h.CPUs, MemoryBytes: h.MemoryBytes, StorageBytes: h.StorageBytes,
+		FreeCPUs: h.CPUs, FreeMemory: h.MemoryBytes, Version: h.Version, Accelerator: h.Accel, NetworkDriver: h.Network,
+		FreeStorage: d.machine.FreeStorage(ctx) / freeStep * freeStep, Extra: d.extra(ctx).Encode(),
+	}
+	for _, c := range h.Classes {
+		a.Classes = append(a.Classes, string(c))
+	}
+	cpus, memory := d.agent.Held()
+	a.FreeCPUs, a.FreeMemory = h.CPUs-cpus, h.MemoryBytes-memory
+	if im := d.images.Load(); im != nil {
+		a.Images = *im
+	}
+	return a
+}
+
+// extra returns the part of the advert that only daemons read.
+func (d *Daemon) extra(ctx context.Context) advert.Extra {
+	e := advert.Extra{
+		Wall:  d.clock.Reading(time.Now(), time.Now()), // the leader asks the others' clocks before it believes a jump of its own
+		Reads: fsm.FormatReads, Started: d.started, Newer: d.program.Newer(ctx, os.Getpid()),
+		Blind: d.agent.Blind(), Installs: d.installs != nil, Warnings: d.warnings(),
+	}
+	if d.machine.Targets == nil {
+		return e
+	}
+	ctx, cancel := context.WithTimeout(ctx, target.AnswerMax)
+	defer cancel()
+	if pid, err := d.machine.Targets.PID(ctx); err == nil {
+		e.NewerTarget = d.program.Newer(ctx, pid)
+	}
+	return e
+}
+
+// warnings returns the problems of this host that do not keep it from serving.
+func (d *Daemon) warnings() []string {
+	var out []string
+	for _, text := range []string{d.machine.Networks.Hinders(), d.cert.Warning()} {
+		if text != "" {
+			out = append(out, text)
+		}
+	}
+	return out
+}
+
+// setImages takes what the agent saw.
+func (d *Daemon) setImages(digests []string) { d.images.Store(&digests) }

@@ -1,0 +1,149 @@
+package daemon
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"path/filepath"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/collectors"
+
+	"vcn/cluster"
+	"vcn/daemon/advert"
+	"vcn/daemon/agent"
+	"vcn/daemon/control"
+	"vcn/daemon/httpapi"
+	"vcn/daemon/httpapi/agentclient"
+	"vcn/daemon/identity"
+	"vcn/daemon/machine"
+	"vcn/daemon/snapshots"
+	"vcn/daemon/transfer"
+	"vcn/daemon/webui"
+	"vcn/fsm"
+)
+
+// build puts the rooms together; nothing of ours serves yet.
+func (d *Daemon) build() error {
+	d.state = fsm.New(d.log.With("room", "fsm"))
+	if err := d.buildNode(); err != nil {
+		return err
+	}
+	var err error
+	if d.tell, err = openNotifier(d.cfg.Notify, d.state, d.log.With("room", "notify")); err != nil {
+		return err
+	}
+	d.ctl, err = control.New(control.Config{
+		Notifier: notifier{d.tell},
+		Applier:  d.node, State: d.state, Members: controlMembers{d.node}, Catalog: d.catalog, Changed: d.members, Packages: d.machine.Archive, Sizes: d.machine.Archive.Sizes, Installed: d.machine.Archive.Installed,
+		Verify: d.node.VerifyLeader,
+		Errors: control.Errors{
+			NotLeader: func(err error) bool {
+				return errors.Is(err, cluster.ErrNotLeader) || errors.Is(err, cluster.ErrNoLeader)
+			},
+			Unknown: func(err error) bool { return errors.Is(err, cluster.ErrOutcomeUnknown) },
+			Full:    func(err error) bool { return errors.Is(err, cluster.ErrFull) },
+		},
+		Log: d.log.With("room", "control"),
+	})
+	if err != nil {
+		return err
+	}
+	view := clusterView{d.node, d.state}
+	d.copies = snapshots.NewStore(filepath.Join(d.cfg.DataDir, "snapshots"), d.id.ClusterID)
+	d.keeper = &snapshots.Keeper{
+		State: d.state.View, Hosts: snapshots.Remote{Peers: view.snapshotPeers, HTTPClient: d.node.HTTPClient}, Version: Version, Log: d.log.With("room", "snapshots"),
+	}
+	if err := d.openInstaller(); err != nil {
+		return err
+	}
+	registry := prometheus.NewRegistry()
+	registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	d.web, err = httpapi.New(httpapi.Config{
+		Installer: d.installer(),
+		HostID:    d.id.HostID, HostName: d.cfg.Name, Version: Version,
+		State: d.state, Control: d.ctl, Cluster: view, PeerHost: cluster.PeerHost, Registry: registry, Log: d.log.With("room", "httpapi"),
+		Health: d.machine.StoreHealth, Silence: d.ctl.Silence, Warnings: d.warnings, Console: d.console, Terminal: d.terminal, Vouch: d.vouch, Meters: d.meters, Packages: d.searchPackages, Restart: d.restartPart,
+		Snapshots: httpapi.Snapshots{Make: d.keeper.Make, List: d.keeper.List},
+	})
+	if err != nil {
+		return fmt.Errorf("make API: %w", err)
+	}
+	if d.pages, err = webui.New(webui.Config{API: d.web.Public(), Name: d.cfg.Name, Version: Version, Log: d.log.With("room", "webui")}); err != nil {
+		return fmt.Errorf("make web interface: %w", err)
+	}
+	d.agents = agentclient.New(agentclient.Config{
+		Host: d.id.HostID, Peers: view, RaftPeers: view.raftPeers, Local: d.web, Log: d.log.With("room", "agentclient"),
+	})
+	d.cert.Sign, d.cert.Use, d.cert.Save = d.agents.Renew, d.node.SetCertificate, d.saveCertificate
+	return d.buildAgent()
+}
+
+// buildAgent gives the agent this machine's drivers and its way to other hosts.
+func (d *Daemon) buildAgent() (err error) {
+	delay := time.Duration(0)
+	if d.cfg.WorkerDelay != "" {
+		if delay, err = time.ParseDuration(d.cfg.WorkerDelay); err != nil {
+			return fmt.Errorf("workerDelay: %w", err)
+		}
+	}
+	conf := agent.Config{
+		HostID: d.id.HostID, DataDir: d.cfg.DataDir, PublicBridge: d.cfg.Network.PublicBridge, GuestMTU: d.cfg.Network.MTU, WorkerDelay: delay,
+		Site:   machine.ReadSite(context.Background(), d.cfg.Nodes, d.log),
+		Source: agentSource{d.agents, transfer.Fetcher{HTTPClient: d.node.HTTPClient}, d.node, &advert.ReportWatch{}}, Catalog: d.catalog,
+		Domains: d.machine.Domains, Guests: d.machine.Domains, Serials: d.machine.Domains, Meters: d.machine.Domains, Networks: d.machine.Networks, Neighbours: d.machine.Networks, Leases: d.machine.Networks, Volumes: d.machine.Volumes, Initiators: d.machine.Initiators, Images: d.machine.Images,
+		Log: d.log.With("room", "agent"), OnImages: d.setImages, SpaceEvery: agent.SpaceEvery,
+	}
+	if d.machine.Targets != nil {
+		conf.Targets = d.machine.Targets
+	}
+	d.agent, err = agent.New(conf)
+	return err
+}
+
+// buildNode opens gossip and, where there is data, Raft.
+func (d *Daemon) buildNode() error {
+	conf, err := d.id.ClusterConfig(d.cfg, d.state, d.log.With("room", "cluster"))
+	if err != nil {
+		return err
+	}
+	conf.KnownHosts, conf.Bootstrap, conf.MTU = d.knownHosts, d.id.Bootstrap != nil, machine.LinkMTU(conf.GossipBind.Addr())
+	node, err := cluster.New(conf)
+	if err != nil {
+		return fmt.Errorf("open cluster: %w", err)
+	}
+	d.node = node
+	return nil
+}
+
+func (d *Daemon) knownHosts() []cluster.KnownHost {
+	var out []cluster.KnownHost
+	for _, h := range d.state.View().Hosts() {
+		out = append(out, cluster.KnownHost{ID: h.ID, Name: h.Name, Internal: h.Internal, FailureDomain: h.FailureDomain, Incarnation: h.Incarnation})
+	}
+	return out
+}
+
+// saveCertificate keeps a renewed certificate for the next start.
+func (d *Daemon) saveCertificate(cert, key []byte) error {
+	d.idMu.Lock()
+	defer d.idMu.Unlock()
+	was := d.id
+	d.id.Cert, d.id.Key = cert, key
+	if err := identity.Save(d.cfg.DataDir, d.id); err != nil {
+		d.id.Cert, d.id.Key = was.Cert, was.Key
+		return fmt.Errorf("keep renewed certificate: %w", err)
+	}
+	return nil
+}
+
+// internalHandler serves the requests of other hosts.
+func (d *Daemon) internalHandler() http.Handler {
+	mux := http.NewServeMux()
+	mux.Handle("/", d.web.Internal())
+	transfer.Server{Images: d.machine.Images, Memories: d.agent, Log: d.log}.Register(mux)
+	snapshots.Server{Store: d.copies, FromLeader: clusterView{d.node, d.state}.fromLeader, Log: d.log}.Register(mux)
+	return mux
+}

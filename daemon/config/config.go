@@ -1,0 +1,301 @@
+package config
+
+import (
+	"bytes"
+	"fmt"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"vcn/api"
+	"vcn/hostops/iscsi/targetd"
+)
+
+// Ports used where an address in the configuration has none.
+const (
+	PortAPI      = 7443
+	PortInternal = 7444
+	PortGossip   = 7445
+	PortISCSI    = 3260
+	PortDNS      = 53
+)
+
+const configBytesMax = 64 << 10
+
+// Config is vcnd's configuration file. Only address is needed. docs/vcnd.yaml.md is made of
+// the fields' comments in this package: each ends with the field's default.
+type Config struct {
+	// Name is the host's name for people, unique among hosts; default: the
+	// machine's host name.
+	Name string `json:"name,omitempty"`
+	// DataDir is the directory of the host's identity, Raft data and nodes' files. This and every
+	// other path is absolute; default /var/lib/vcn.
+	DataDir string `json:"dataDir,omitempty"`
+	// Address is this host's address on the network between hosts.
+	Address string `json:"address"`
+	// Classes is what the host offers: gateway, compute, storage; default compute.
+	Classes []api.Class `json:"classes,omitempty"`
+	// FailureDomain is what fails together with this host, such as its rack. Voters and
+	// nodes are spread over failure domains; default: none.
+	FailureDomain string `json:"failureDomain,omitempty"`
+
+	API      Listener `json:"api,omitempty,omitzero"`      // the API, for clients and hosts
+	Internal Listener `json:"internal,omitempty,omitzero"` // Raft and the API between hosts
+	Gossip   Listener `json:"gossip,omitempty,omitzero"`   // gossip between hosts
+	Storage  Storage  `json:"storage,omitempty,omitzero"`  // volumes; hosts of class storage only
+	Network  Network  `json:"network,omitempty,omitzero"`  // networks of clusters
+	Nodes    Nodes    `json:"nodes,omitempty,omitzero"`    // servers that clusters use
+	Images   Images   `json:"images,omitempty,omitzero"`   // where images are kept and built
+	Libvirt  Libvirt  `json:"libvirt,omitempty,omitzero"`  // the hypervisor
+	// Initiator is what reaches the volumes of other hosts: qemu, each node's own, or
+	// kernel, this host's, by open-iscsi; default qemu.
+	Initiator string   `json:"initiator,omitempty"`
+	Capacity  Capacity `json:"capacity,omitempty,omitzero"` // what the host offers, where that is not all it has
+	Raft      Raft     `json:"raft,omitempty,omitzero"`     // the hosts that keep the replicated state
+	Notify    Notify   `json:"notify,omitempty,omitzero"`   // messages to owners; the same on every host
+	DNS       DNS      `json:"dns,omitempty,omitzero"`      // names of clusters
+	Install   Install  `json:"install,omitempty,omitzero"`  // machines that install themselves from this host
+	// WorkerDelay is how long a worker's first start waits for its frontend;
+	// default: 0s.
+	WorkerDelay string `json:"workerDelay,omitempty"`
+	// LogLevel is debug, info, warn or error; default info.
+	LogLevel string `json:"logLevel,omitempty"`
+}
+
+// Listener is where something listens.
+type Listener struct {
+	// Listen is address:port. The API's may be 0.0.0.0 or [::] and a port: then others
+	// are told address and that port; default: address, and port 7443 (api), 7444 (internal) or 7445 (gossip).
+	Listen string `json:"listen,omitempty"`
+	// Names are more names or addresses that clients may use, put into the
+	// host's certificate; only of api.
+	Names []string `json:"names,omitempty"`
+}
+
+// Storage is for hosts of class storage.
+type Storage struct {
+	// Driver is file, lvm or auto. Auto is lvm where a volume group is
+	// given, else file; default auto.
+	Driver string `json:"driver,omitempty"`
+	// Dir is the directory of volumes with driver file; default /var/lib/vcn/volumes.
+	Dir string `json:"dir,omitempty"`
+	// VolumeGroup is the LVM volume group that volumes are carved from. The operator makes it.
+	VolumeGroup string `json:"volumeGroup,omitempty"`
+	// ThinPool is the thin pool in the volume group; vcnd makes it if it is absent; default vcn.
+	ThinPool string `json:"thinPool,omitempty"`
+	// Engine is embedded, lio or auto. Auto is lio where the kernel has it
+	// and initiator is kernel, else embedded; default auto.
+	Engine string `json:"engine,omitempty"`
+	// WriteThrough makes every write durable before it is acknowledged (embedded
+	// engine only). Without it a host that loses power loses what nodes wrote and
+	// did not flush, as a disk with a write cache does; default false.
+	WriteThrough bool `json:"writeThrough,omitempty"`
+	// Portal is the address:port at which volumes are served; default: address and port 3260.
+	Portal string `json:"portal,omitempty"`
+	// Reserve is space that volumes never get; default 1GiB.
+	Reserve api.Quantity `json:"reserve,omitempty"`
+}
+
+// Network is how cluster networks travel and where the public one is.
+type Network struct {
+	// Driver is vlan, vxlan or auto. Auto is vlan where the kernel makes 802.1Q
+	// links, else vxlan. All hosts use the same one; default auto.
+	Driver string `json:"driver,omitempty"`
+	// Underlay is the link that carries the clusters' networks; default: the link that has address.
+	Underlay string `json:"underlay,omitempty"`
+	// PublicBridge is the bridge of the public network, which the operator makes; needed with class gateway.
+	PublicBridge string `json:"publicBridge,omitempty"`
+	// MTU is the largest packet that guests may send, 1280-9216 bytes; default 1500.
+	MTU int `json:"mtu,omitempty"`
+}
+
+// Nodes names the servers that frontends use for their clusters.
+type Nodes struct {
+	Resolvers      []string `json:"resolvers,omitempty"`      // addresses of name servers; default: this host's
+	TimeServers    []string `json:"timeServers,omitempty"`    // names or addresses; default: Debian's pool
+	PackageSources []string `json:"packageSources,omitempty"` // lines of sources.list(5), without passwords; default: this host's
+}
+
+// Images is where images are kept and built.
+type Images struct {
+	Dir   string `json:"dir,omitempty"`   // images; default /var/lib/vcn/images
+	Cache string `json:"cache,omitempty"` // packages and base trees; default /var/lib/vcn/cache
+	Init  string `json:"init,omitempty"`  // the guests' init; default: vcn-init beside vcnd
+	// FetchNetns is the path of the network namespace from which the package
+	// sources are reached; default: vcnd's own.
+	FetchNetns string `json:"fetchNetns,omitempty"`
+}
+
+// Libvirt is how to reach the hypervisor.
+type Libvirt struct {
+	Socket string `json:"socket,omitempty"` // libvirtd's socket; default /run/libvirt/libvirt-sock
+	// Accel is kvm, tcg (emulation) or auto, which is kvm where the processor has it; default auto.
+	Accel string `json:"accel,omitempty"`
+}
+
+// Capacity overrides what the machine says it has; 0 does not.
+type Capacity struct {
+	CPUs    int          `json:"cpus,omitempty"`    // cores; default: what the machine has
+	Memory  api.Quantity `json:"memory,omitempty"`  // memory of all nodes, with their [overhead](operating.md#memory); default: what the machine has, less 2GiB and 1/64 of it, but at least 7/8 of it
+	Storage api.Quantity `json:"storage,omitempty"` // size of all volumes; default: what their store has
+}
+
+// Raft is the same on every host.
+type Raft struct {
+	Voters    int    `json:"voters,omitempty"`    // hosts that vote, 3 or 5; default 3
+	NeverPeer bool   `json:"neverPeer,omitempty"` // true keeps this host outside the Raft group; default false
+	DeadAfter string `json:"deadAfter,omitempty"` // a peer that is dead for so long is replaced; default 30s
+}
+
+// DNS is for hosts that answer DNS.
+type DNS struct {
+	// Zone is what the operator delegates to hosts. A cluster is NAME.PROJECT.ZONE there; default: this
+	// host answers no DNS.
+	Zone string `json:"zone,omitempty"`
+	// Listen is address:port, for UDP and TCP; default: address and port 53.
+	Listen string `json:"listen,omitempty"`
+	// NameServers are the names of the hosts that answer, as in the zone's delegation; default: none are told.
+	NameServers []string `json:"nameServers,omitempty"`
+}
+
+// Install is for a host with a card in an installation network, beside the site's DHCP server. It
+// answers only machines that an operator has ordered.
+type Install struct {
+	// Interface is the card in the installation network; default: this host installs no machines.
+	Interface string `json:"interface,omitempty"`
+	// Packages are Debian packages that new hosts get beside vcn, such as firmware; default: none.
+	Packages []string `json:"packages,omitempty"`
+	// PackageFile is vcn's Debian package, for new hosts; default: made of what is installed here.
+	PackageFile string `json:"packageFile,omitempty"`
+}
+
+// Load reads and checks a configuration file, of at most 64 KiB. An
+// unknown field, a value of the wrong kind or out of range is an error that
+// names the field, its value and what would be right.
+func Load(path string) (Config, error) {
+	c, err := Read(path)
+	if err != nil {
+		return c, err
+	}
+	if err := c.Complete(); err != nil {
+		return c, fmt.Errorf("check configuration %s: %w", path, err)
+	}
+	return c, nil
+}
+
+// Read reads a configuration file as it is, without defaults.
+func Read(path string) (Config, error) {
+	var c Config
+	b, err := os.ReadFile(path)
+	if err != nil {
+		return c, fmt.Errorf("read configuration: %w", err)
+	}
+	if err := api.ReadStrict(bytes.NewReader(b), configBytesMax, &c); err != nil {
+		return c, fmt.Errorf("read configuration %s: %w", path, err)
+	}
+	return c, nil
+}
+
+// Complete fills defaults, then checks every field.
+func (c *Config) Complete() error {
+	if c.Name == "" {
+		h, err := os.Hostname()
+		if err != nil {
+			return fmt.Errorf("name: not given, and the machine's cannot be read: %w", err)
+		}
+		c.Name = strings.ToLower(strings.SplitN(h, ".", 2)[0])
+	}
+	def := func(s *string, v string) {
+		if *s == "" {
+			*s = v
+		}
+	}
+	def(&c.DataDir, "/var/lib/vcn")
+	if len(c.Classes) == 0 {
+		c.Classes = []api.Class{api.ClassCompute}
+	}
+	addr, err := netip.ParseAddr(c.Address)
+	if err != nil || addr.IsUnspecified() {
+		return fmt.Errorf("address: %q: want this host's address on the network between hosts, such as 10.0.0.1", c.Address)
+	}
+	at := func(port int) string { return netip.AddrPortFrom(addr, uint16(port)).String() }
+	def(&c.API.Listen, at(PortAPI))
+	def(&c.Internal.Listen, at(PortInternal))
+	def(&c.Gossip.Listen, at(PortGossip))
+	def(&c.Storage.Portal, at(PortISCSI))
+	if c.DNS.Zone != "" {
+		def(&c.DNS.Listen, at(PortDNS))
+	}
+	def(&c.Storage.Dir, filepath.Join(c.DataDir, "volumes"))
+	if c.Storage.Reserve == 0 {
+		c.Storage.Reserve = 1 << 30
+	}
+	def(&c.Storage.Driver, "auto")
+	def(&c.Storage.Engine, "auto")
+	if c.Storage.VolumeGroup != "" {
+		def(&c.Storage.ThinPool, "vcn")
+	}
+	def(&c.Initiator, "qemu")
+	def(&c.Network.Driver, "auto")
+	if len(c.Nodes.TimeServers) == 0 {
+		c.Nodes.TimeServers = []string{"0.debian.pool.ntp.org", "1.debian.pool.ntp.org", "2.debian.pool.ntp.org"}
+	}
+	def(&c.Images.Dir, filepath.Join(c.DataDir, "images"))
+	def(&c.Images.Cache, filepath.Join(c.DataDir, "cache"))
+	def(&c.Libvirt.Socket, "/run/libvirt/libvirt-sock")
+	def(&c.Libvirt.Accel, "auto")
+	def(&c.Raft.DeadAfter, "30s")
+	def(&c.LogLevel, "info")
+	if c.Raft.Voters == 0 {
+		c.Raft.Voters = 3
+	}
+	if c.Images.Init == "" {
+		exe, err := os.Executable()
+		if err != nil {
+			return fmt.Errorf("images.init: not given, and the program's own place is unknown: %w", err)
+		}
+		c.Images.Init = filepath.Join(filepath.Dir(exe), "vcn-init")
+	}
+	return c.check()
+}
+
+// VolumeDriver is lvm or file: what storage.driver says, or auto means.
+func (c *Config) VolumeDriver() string {
+	if c.Storage.Driver == "lvm" || c.Storage.Driver == "auto" && c.Storage.VolumeGroup != "" {
+		return "lvm"
+	}
+	return "file"
+}
+
+// TargetEngine is what the target process is asked for. LIO cannot write through.
+// And QEMU's initiator reconnects as another port: the embedded engine ends and
+// drains its old session first, LIO lets both write for a moment. So auto means LIO
+// only where hosts, which are configured alike, use the kernel's initiator.
+func (c *Config) TargetEngine() string {
+	if c.Storage.WriteThrough || c.Storage.Engine == targetd.EngineAuto && c.Initiator != "kernel" {
+		return targetd.EngineEmbedded
+	}
+	return c.Storage.Engine
+}
+
+// Has tells whether the host offers a class.
+func (c *Config) Has(cl api.Class) bool { return slices.Contains(c.Classes, cl) }
+
+// APIAddress is where other hosts and clients reach the API: api.listen, with
+// Address where that is every address of the host.
+func (c *Config) APIAddress() string {
+	at, err1 := netip.ParseAddrPort(c.API.Listen)
+	addr, err2 := netip.ParseAddr(c.Address)
+	if err1 != nil || err2 != nil || !at.Addr().IsUnspecified() {
+		return c.API.Listen
+	}
+	return netip.AddrPortFrom(addr, at.Port()).String()
+}
+
+// TargetSocket is where the target process is driven.
+func (c *Config) TargetSocket() string { return filepath.Join(c.DataDir, "target.sock") }
+
+// TargetState is where the target process keeps its export table.
+func (c *Config) TargetState() string { return filepath.Join(c.DataDir, "target") }

@@ -1,0 +1,61 @@
+package daemon
+
+import (
+	"context"
+	"log/slog"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"vcn/cluster"
+	"vcn/daemon/advert"
+	"vcn/daemon/agent"
+	"vcn/daemon/certificate"
+	"vcn/daemon/config"
+	"vcn/daemon/control"
+	"vcn/daemon/httpapi"
+	"vcn/daemon/httpapi/agentclient"
+	"vcn/daemon/identity"
+	"vcn/daemon/machine"
+	"vcn/daemon/netboot"
+	"vcn/daemon/notify"
+	"vcn/daemon/process"
+	"vcn/daemon/snapshots"
+	"vcn/daemon/webui"
+	"vcn/fsm"
+	"vcn/rolls"
+)
+
+// Version is set at build time; a build without it is "dev".
+var Version = "dev"
+
+// Daemon is one running vcnd.
+type Daemon struct {
+	cfg      config.Config
+	confPath string
+	id       identity.Identity
+	idMu     sync.Mutex // of what changes in id, and of its file
+	cert     *certificate.Keeper
+	log      *slog.Logger
+	machine  *machine.Machine
+	catalog  *rolls.Catalog
+	state    *fsm.FSM
+	node     *cluster.Node
+	ctl      *control.Control
+	web      *httpapi.Server
+	pages    *webui.Server
+	agents   *agentclient.Client
+	agent    *agent.Agent
+	tell     *notify.Queue
+	copies   *snapshots.Store
+	keeper   *snapshots.Keeper
+	installs *netboot.Service // nil without an installation network
+	members  chan struct{}    // membership may have changed, for control
+	images   atomic.Pointer[[]string]
+	clock    advert.Clock
+	program  *process.Program
+	started  time.Time
+	restart  context.CancelCauseFunc // ends the daemon
+	// abandoned says that this host was forgotten and has removed what ran on it. Only advertise uses it.
+	abandoned bool
+}

@@ -1,0 +1,167 @@
+package machine
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/netip"
+
+	"vcn/api"
+	"vcn/daemon/config"
+	"vcn/daemon/identity"
+	"vcn/daemon/target"
+	"vcn/fsm"
+	"vcn/hostops"
+	"vcn/hostops/facts"
+	"vcn/hostops/images"
+	"vcn/hostops/iscsi/targetd"
+	"vcn/hostops/libvirt"
+	"vcn/hostops/netlink"
+	"vcn/hostops/openiscsi"
+)
+
+// Machine holds the drivers with which this host does its work.
+type Machine struct {
+	Domains    *libvirt.Driver
+	Networks   *netlink.Driver
+	Volumes    hostops.Volumes    // nil without class storage
+	Targets    *targetd.Client    // nil without class storage
+	Initiators hostops.Initiators // nil where nodes use QEMU's
+	Images     *images.Store
+	Archive    *images.Archive
+
+	facts      hostops.Facts
+	record     fsm.Host // the part of the host's record that does not change
+	storageMax int64    // capacity.storage; 0 for no limit
+	room       storeRoom
+}
+
+// Open reads what the machine is and opens a driver for each thing.
+func Open(ctx context.Context, c config.Config, id identity.Identity, version string, log *slog.Logger) (*Machine, error) {
+	if err := checkMachine(c, sysClassNet, log); err != nil {
+		return nil, err
+	}
+	m := &Machine{storageMax: int64(c.Capacity.Storage)}
+	var err error
+	if m.facts, err = facts.Read(ctx, facts.Config{Accel: c.Libvirt.Accel}); err != nil {
+		return nil, fmt.Errorf("read what this machine is: %w", err)
+	}
+	log.Info("machine", "cpus", m.facts.CPUs, "memory", api.Quantity(m.facts.MemoryBytes), "accel", m.facts.Accel, "why", m.facts.AccelWhy)
+	if m.Networks, err = openNetworks(ctx, c, id, log); err != nil {
+		return nil, err
+	}
+	driver, why := m.Networks.Driver()
+	log.Info("cluster networks", "driver", driver, "why", why)
+	if m.Domains, err = libvirt.New(libvirt.Config{
+		Socket: c.Libvirt.Socket, Cluster: id.ClusterID, Accel: c.Libvirt.Accel, Plugged: m.Networks.GuardTaps, Log: log.With("room", "libvirt"),
+	}); err != nil {
+		return nil, fmt.Errorf("open libvirt: %w", err)
+	}
+	if m.Images, err = images.New(images.Config{
+		Dir: c.Images.Dir, CacheDir: c.Images.Cache, InitPath: c.Images.Init, FetchNetns: c.Images.FetchNetns, Accel: m.facts.Accel, Log: log.With("room", "images"),
+	}); err != nil {
+		return nil, errors.Join(fmt.Errorf("open images: %w", err), m.Domains.Close())
+	}
+	m.Archive = images.NewArchive(c.Images.Cache)
+	if err := m.openStorage(ctx, c, id, log); err != nil {
+		return nil, errors.Join(err, m.Domains.Close())
+	}
+	m.describe(c, id, driver, version)
+	return m, nil
+}
+
+// openNetworks opens the driver of private networks. It refuses a host that would be booked for nodes
+// and could start none.
+func openNetworks(ctx context.Context, c config.Config, id identity.Identity, log *slog.Logger) (*netlink.Driver, error) {
+	addr, err := netip.ParseAddr(c.Address)
+	if err != nil {
+		return nil, fmt.Errorf("read address: %w", err)
+	}
+	networks, err := netlink.New(netlink.Config{
+		Driver: c.Network.Driver, Cluster: id.ClusterID, Underlay: c.Network.Underlay, Local: addr, MTU: c.Network.MTU,
+		PublicBridge: c.Network.PublicBridge, Log: log.With("room", "netlink"),
+	})
+	if err != nil {
+		return nil, fmt.Errorf("open networks: %w", err)
+	}
+	return networks, checkMTU(ctx, c, networks, log)
+}
+
+// openStorage opens both ends: the volumes of this host, and those of others.
+func (m *Machine) openStorage(ctx context.Context, c config.Config, id identity.Identity, log *slog.Logger) (err error) {
+	if c.Initiator == "kernel" {
+		m.Initiators, err = openiscsi.New(openiscsi.Config{Initiator: hostops.InitiatorIQN(id.HostID), Log: log.With("room", "openiscsi")})
+		if err != nil {
+			return fmt.Errorf("open initiator: %w", err)
+		}
+	}
+	if !c.Has(api.ClassStorage) {
+		return nil
+	}
+	if m.Volumes, err = openStore(ctx, c, id, log.With("room", "volume")); err != nil {
+		return fmt.Errorf("open volumes: %w", err)
+	}
+	if m.Targets, err = targetd.Dial(c.TargetSocket()); err != nil {
+		return fmt.Errorf("open targets: %w", err)
+	}
+	return nil
+}
+
+// describe fills the record that the host registers.
+func (m *Machine) describe(c config.Config, id identity.Identity, network, version string) {
+	m.record = fsm.Host{
+		ID: id.HostID, Name: c.Name, Classes: c.Classes, Internal: c.Internal.Listen, API: c.APIAddress(),
+		Underlay: c.Address, FailureDomain: c.FailureDomain, Incarnation: id.Place.Incarnation,
+		CPUs: m.facts.CPUs, MemoryBytes: m.facts.MemoryBytes, ReserveBytes: fsm.HostReserve(m.facts.MemoryBytes),
+		Accel: m.facts.Accel, Platform: m.facts.Platform, Revision: m.facts.Revision, Network: network, Initiator: c.Initiator, Version: version,
+	}
+	if c.Capacity.CPUs > 0 {
+		m.record.CPUs = c.Capacity.CPUs
+	}
+	if c.Capacity.Memory > 0 {
+		m.record.MemoryBytes, m.record.ReserveBytes = int64(c.Capacity.Memory), 0
+	}
+	if m.Volumes != nil {
+		m.record.Storage, m.record.VolumeDriver = c.Storage.Portal, c.VolumeDriver()
+	}
+}
+
+// Sized returns this host's record with the present size of its store.
+func (m *Machine) Sized(ctx context.Context) fsm.Host {
+	h := m.record
+	if m.Volumes == nil {
+		return h
+	}
+	h.StorageBytes, _ = m.room.look(ctx, m.Volumes)
+	if m.storageMax > 0 {
+		h.StorageBytes = min(h.StorageBytes, m.storageMax)
+	}
+	return h
+}
+
+// Record returns the record that this host registers: Sized, and the engine of the target process.
+func (m *Machine) Record(ctx context.Context) fsm.Host {
+	h := m.Sized(ctx)
+	if m.Targets == nil {
+		return h
+	}
+	ctx, cancel := context.WithTimeout(ctx, target.AnswerMax)
+	defer cancel()
+	if name, _, err := m.Targets.Engine(ctx); err == nil {
+		h.TargetEngine = name
+	}
+	return h
+}
+
+// FreeStorage returns the free bytes of the store, or 0 without one.
+func (m *Machine) FreeStorage(ctx context.Context) int64 {
+	if m.Volumes == nil {
+		return 0
+	}
+	_, free := m.room.look(ctx, m.Volumes)
+	return free
+}
+
+// StoreHealth returns the error of the last look at the store.
+func (m *Machine) StoreHealth() error { return m.room.health() }

@@ -1,0 +1,3 @@
+// Package process looks after the operating system's process of vcnd. It sets the process's share of
+// memory and processors, finds out whether a newer program is installed, and restarts into it.
+package process

@@ -1,0 +1,46 @@
+package process
+
+import (
+	"log/slog"
+	"runtime/debug"
+	"syscall"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+const (
+	memoryLimitBytes = 2 << 30 // soft: the garbage collector works harder before
+	// gcPercent lets garbage grow to twice what is in use, which is little: on an idle
+	// host collecting it is a tenth of all the work.
+	gcPercent = 200
+	// niceness puts vcnd before the guests, which are children of libvirtd: a
+	// host that is busy with them must not lose its place in the Raft group.
+	niceness = -10
+	// daemonSlack is how late the kernel may end a sleep of vcnd. After each wake-up a thread of Go's
+	// runtime polls every 20 µs until the process is idle again. Slack lets it poll less often.
+	daemonSlack = 500 * time.Microsecond
+	// targetSlack is the kernel's default. A target process that vcnd starts would inherit daemonSlack.
+	targetSlack = 50 * time.Microsecond
+)
+
+// TuneDaemon sets how "vcnd run" shares memory and processors with the guests.
+func TuneDaemon(log *slog.Logger) {
+	debug.SetMemoryLimit(memoryLimitBytes)
+	debug.SetGCPercent(gcPercent)
+	setTimerSlack(daemonSlack, log)
+	if err := syscall.Setpriority(syscall.PRIO_PROCESS, 0, niceness); err != nil {
+		log.Warn("guests and vcnd share processors alike: cannot raise our priority", "err", err)
+	}
+}
+
+// TuneTarget undoes for "vcnd target" the timer slack that it may have inherited.
+func TuneTarget(log *slog.Logger) { setTimerSlack(targetSlack, log) }
+
+// setTimerSlack sets the timer slack of all threads. Later threads inherit it.
+func setTimerSlack(slack time.Duration, log *slog.Logger) {
+	// A program with cgo cannot reach all its threads.
+	if _, _, errno := syscall.AllThreadsSyscall(unix.SYS_PRCTL, unix.PR_SET_TIMERSLACK, uintptr(slack), 0); errno != 0 {
+		log.Debug("set the timer slack", "err", errno)
+	}
+}

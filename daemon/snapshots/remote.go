@@ -1,0 +1,150 @@
+package snapshots
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"vcn/api"
+)
+
+const (
+	// pathSnapshots is where hosts ask each other what copies of the control state they keep
+	// (GET), and where the leader has them keep another (PUT).
+	pathSnapshots = "/internal/snapshots"
+
+	snapshotBytesMax = 1 << 30
+	snapshotsAskMax  = 5 * time.Second
+)
+
+// Remote implements Hosts over the listener between hosts.
+type Remote struct {
+	Peers      func() []Peer                  // the living hosts
+	HTTPClient func(host string) *http.Client // reaches only the host with this id
+}
+
+// Living lists the hosts that answer.
+func (h Remote) Living() []Peer { return h.Peers() }
+
+// List asks a host what it keeps.
+func (h Remote) List(ctx context.Context, host string) ([]api.SnapshotCopy, error) {
+	var list api.List[api.SnapshotCopy]
+	body, err := h.call(ctx, http.MethodGet, host, nil)
+	if err == nil {
+		err = json.Unmarshal(body, &list)
+	}
+	return list.Items, err
+}
+
+// Send has a host keep a snapshot.
+func (h Remote) Send(ctx context.Context, host string, file []byte) error {
+	_, err := h.call(ctx, http.MethodPut, host, file)
+	return err
+}
+
+func (h Remote) call(ctx context.Context, method, host string, body []byte) ([]byte, error) {
+	req, err := http.NewRequestWithContext(ctx, method, "https://"+host+pathSnapshots, bytes.NewReader(body))
+	if err != nil {
+		return nil, err
+	}
+	res, err := h.HTTPClient(host).Do(req)
+	if err != nil {
+		return nil, err
+	}
+	defer res.Body.Close()
+	answer, err := io.ReadAll(io.LimitReader(res.Body, 1<<20))
+	if err == nil && res.StatusCode != http.StatusOK {
+		err = errors.New(strings.TrimSpace(string(answer)))
+	}
+	return answer, err
+}
+
+// Server answers the Remotes of other hosts.
+type Server struct {
+	Store      *Store
+	FromLeader func(*http.Request) bool
+	Log        *slog.Logger
+}
+
+// Register adds the routes to the handler of the listener between hosts.
+func (s Server) Register(mux *http.ServeMux) {
+	mux.HandleFunc("GET "+pathSnapshots, s.serveCopies)
+	mux.HandleFunc("PUT "+pathSnapshots, s.takeCopy)
+}
+
+// serveCopies tells another host what this one keeps.
+func (s Server) serveCopies(w http.ResponseWriter, _ *http.Request) {
+	list, err := s.Store.List()
+	if err != nil {
+		http.Error(w, err.Error(), http.StatusInternalServerError)
+		return
+	}
+	w.Header().Set("Content-Type", "application/json")
+	if err := json.NewEncoder(w).Encode(api.List[api.SnapshotCopy]{Items: list}); err != nil {
+		s.Log.Debug("send list of snapshots", "err", err)
+	}
+}
+
+// takeCopy keeps what the leader sends.
+func (s Server) takeCopy(w http.ResponseWriter, r *http.Request) {
+	if !s.FromLeader(r) {
+		http.Error(w, "only the leader sends snapshots", http.StatusForbidden)
+		return
+	}
+	file, err := io.ReadAll(http.MaxBytesReader(w, r.Body, snapshotBytesMax))
+	if err == nil {
+		err = s.Store.Save(file)
+	}
+	if err != nil {
+		http.Error(w, err.Error(), http.StatusInternalServerError)
+	}
+}
+
+// List asks all living hosts what they keep, and returns it newest first. A host that
+// does not answer is left out, and named in the error if no other answers.
+func (k *Keeper) List(ctx context.Context) ([]api.SnapshotCopy, error) {
+	v := k.State()
+	digest, err := v.Digest()
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, snapshotsAskMax)
+	defer cancel()
+	var mu sync.Mutex
+	var wg sync.WaitGroup
+	var out []api.SnapshotCopy
+	var failed error
+	for _, p := range k.Hosts.Living() {
+		wg.Go(func() {
+			list, err := k.Hosts.List(ctx, p.HostID)
+			h, _ := v.Host(p.HostID)
+			mu.Lock()
+			defer mu.Unlock()
+			if err != nil {
+				failed = errors.Join(failed, fmt.Errorf("ask host %s: %w", cmp.Or(h.Name, p.HostID), err))
+			}
+			for _, c := range list {
+				c.Host, c.Current = cmp.Or(h.Name, p.HostID), c.Content == digest
+				out = append(out, c)
+			}
+		})
+	}
+	wg.Wait()
+	slices.SortFunc(out, func(a, b api.SnapshotCopy) int {
+		return cmp.Or(b.Time.Compare(a.Time), cmp.Compare(a.Host, b.Host))
+	})
+	if len(out) > 0 {
+		return out, nil
+	}
+	return nil, failed
+}

@@ -1,0 +1,5 @@
+// Package target runs the iSCSI target as a process of its own, so that a restart of vcnd never stops
+// a disk. Run is that process, "vcnd target". Keep, in "vcnd run", starts it where none runs.
+//
+// Decisions: docs/design/iscsi.md.
+package target

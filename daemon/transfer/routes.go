@@ -1,0 +1,9 @@
+package transfer
+
+import "net/http"
+
+// Register adds the routes to the handler of the listener between hosts.
+func (s Server) Register(mux *http.ServeMux) {
+	mux.HandleFunc("GET "+pathImage+"{digest}", s.serveImage)
+	mux.HandleFunc("POST "+pathMemory+"{ticket}", s.serveMemory)
+}

@@ -1,0 +1,98 @@
+package transfer
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+
+	"vcn/daemon/agent"
+	"vcn/hostops"
+)
+
+// source has the images "whole" and "broken", and the memory with ticket "t1".
+type source struct{}
+
+func (source) Get(_ context.Context, digest string) (hostops.Image, error) {
+	if digest != "whole" && digest != "broken" {
+		return hostops.Image{}, hostops.ErrNotFound
+	}
+	return hostops.Image{}, nil
+}
+
+func (source) Export(_ context.Context, digest string, bootOnly bool, w io.Writer) error {
+	fmt.Fprint(w, digest, " ", bootOnly)
+	if digest == "broken" {
+		return errors.New("the disk fails")
+	}
+	return nil
+}
+
+// SendMemory echoes the answers, so it ends only if both directions are open at once.
+func (source) SendMemory(ctx context.Context, ticket string, answers io.Reader, open func(context.Context) io.Writer) error {
+	if ticket != "t1" {
+		return agent.ErrNoOffer
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	_, err := io.Copy(open(ctx), answers)
+	return err
+}
+
+func serve(t *testing.T) (f Fetcher, host string) {
+	mux := http.NewServeMux()
+	Server{Images: source{}, Memories: source{}, Log: slog.New(slog.DiscardHandler)}.Register(mux)
+	s := httptest.NewUnstartedServer(mux)
+	s.EnableHTTP2 = true
+	s.StartTLS()
+	t.Cleanup(s.Close)
+	return Fetcher{HTTPClient: func(string) *http.Client { return s.Client() }}, s.Listener.Addr().String()
+}
+
+func readAll(r io.ReadCloser, err error) (string, error) {
+	if err != nil {
+		return "", err
+	}
+	defer r.Close()
+	b, err := io.ReadAll(r)
+	return string(b), err
+}
+
+func TestAnImageArrivesWholeOrWithAnError(t *testing.T) {
+	f, host := serve(t)
+	if got, err := readAll(f.Image(t.Context(), host, "whole", true)); err != nil || got != "whole true" {
+		t.Errorf("got %q, %v", got, err)
+	}
+	if got, err := readAll(f.Image(t.Context(), host, "broken", false)); err == nil {
+		t.Errorf("half an image passed for a whole one: %q", got)
+	}
+	if _, err := f.Image(t.Context(), host, "unknown", false); err == nil || !strings.Contains(err.Error(), "404") {
+		t.Errorf("an unknown image: %v", err)
+	}
+}
+
+func TestMemoryFlowsWhileAnswersAreStillSent(t *testing.T) {
+	f, host := serve(t)
+	if _, err := f.Memory(t.Context(), host, "t2", http.NoBody); err == nil || !strings.Contains(err.Error(), "404") {
+		t.Errorf("an unknown ticket: %v", err)
+	}
+	answers, answer := io.Pipe()
+	defer answer.Close()
+	memory, err := f.Memory(t.Context(), host, "t1", answers)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer memory.Close()
+	got := make([]byte, 4)
+	if _, err := answer.Write([]byte("page")); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := io.ReadFull(memory, got); err != nil || string(got) != "page" {
+		t.Errorf("got %q, %v", got, err)
+	}
+}

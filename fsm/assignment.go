@@ -58,7 +58,7 @@ type VolumeWork struct {
 	// Copy is the data volume of this host whose content a blank one gets when it is made.
 	Copy       string `json:",omitempty"`
 	Generation uint64
-	// Made is Volume.Made: what is not there any more must not be cloned again.
+	// Made is Disk.Made: what is not there any more must not be cloned again.
 	Made bool
 	// Access is who may log in; empty if the node runs on this same host and
 	// opens the volume directly.
@@ -89,13 +89,9 @@ type NodeWork struct {
 	ImageDigest string // whose kernel and initrd boot it
 	Appliance   string
 	Frontend    bool
-	Volume      string
-	Portal      string // address:port of the storage host; empty if the volume is local
-	Storage     string `json:",omitempty"` // host ID of the storage host, beside Portal
-	User        string // CHAP
-	Secret      string
+	DiskWork    // its own disk
 	// Data lists the data volumes that the node has besides its own disk, in the order of the disks.
-	Data []DataWork `json:",omitempty"`
+	Data []DiskWork `json:",omitempty"`
 	// Serves lists the digests of the images that workers install from this frontend.
 	Serves []string `json:",omitempty"`
 	// Run is true once the volume is ready under this generation. Wait says
@@ -113,14 +109,20 @@ type NodeWork struct {
 	Migration *Migration `json:",omitempty"`
 }
 
-// DataWork is one data volume as a node has it.
-type DataWork struct {
-	Volume  string // volume ID, at most 20 characters; also the serial number of the disk
+// DiskWork says how a node's host reaches one disk of the node.
+type DiskWork struct {
+	Volume  string // volume ID; that of a data volume is also the serial number of the disk
 	Portal  string // address:port of the storage host; empty if the volume is local
 	Storage string `json:",omitempty"` // host ID of the storage host, beside Portal
 	User    string // CHAP
 	Secret  string
 }
+
+// Local reports whether the disk is on the node's host, which opens it directly.
+func (d DiskWork) Local() bool { return d.Portal == "" }
+
+// Disks returns all disks of the node, its own first.
+func (n NodeWork) Disks() []DiskWork { return append([]DiskWork{n.DiskWork}, n.Data...) }
 
 // MountWork says where the nodes of a cluster find a data volume. The frontend mounts it, and
 // shares it with the workers.
@@ -286,26 +288,17 @@ func (w *work) network(r *Reservation) {
 
 func (w *work) volumes(r *Reservation) {
 	for _, vol := range w.Volumes(r.ID) {
-		if vol.Host != w.self {
+		if !vol.Location().On(w.self) {
 			continue
 		}
-		work := VolumeWork{
-			ID: vol.ID, Reservation: r.ID, Node: vol.Node, SizeBytes: vol.SizeBytes,
-			Recipe: vol.Recipe, Generation: vol.Generation, Made: vol.Made,
-		}
-		work.ImageDigest, _ = w.imageFor(vol.ID)
 		n, ok := nodeNamed(r, vol.Node)
-		work.Empty = ok && n.Netboot
-		if ok && n.Host != w.self && !r.Kept && !r.NodesGone {
-			if h, err := w.member(n.Host); err == nil {
-				work.Access = []AccessWork{{
-					Host: h.ID, Addr: h.Underlay, User: vol.User, Secret: vol.Secret,
-				}}
-			}
-			if n.Destination() != "" {
-				w.admitNext(&work, n.Migration, n.Migration.Secret)
-			}
+		user := n
+		if r.Kept || r.NodesGone {
+			user = nil
 		}
+		work := w.serve(&vol, user)
+		work.Reservation, work.Node, work.Recipe, work.Empty = r.ID, vol.Node, vol.Recipe, ok && n.Netboot
+		work.ImageDigest, _ = w.imageFor(vol.ID)
 		w.a.Volumes = append(w.a.Volumes, work)
 		if r.State != api.StateEnding && !r.Kept && !work.Empty {
 			w.need(vol.Recipe, false)
@@ -313,22 +306,20 @@ func (w *work) volumes(r *Reservation) {
 	}
 }
 
-// dataVolumes adds the data volumes of this host. A frontend on the same host opens them directly.
+// dataVolumes adds the data volumes of this host.
 func (w *work) dataVolumes() {
 	for v := range scan[DataVolume](w.reader, tabDataVolumes, "host", key(w.self)) {
 		if v.GoneIndex != 0 {
 			continue
 		}
-		work := VolumeWork{ID: v.ID, SizeBytes: v.SizeBytes, Blank: true, Generation: v.Generation, Made: v.Made, Copy: v.From}
+		var work VolumeWork
 		if r, err := w.reservation(v.Reservation); err == nil {
+			work = w.serve(v, &r.Nodes[0])
 			work.Reservation, work.Node = r.ID, r.Nodes[0].Name
-			if h, err := w.member(r.Nodes[0].Host); err == nil && h.ID != w.self {
-				work.Access = []AccessWork{{Host: h.ID, Addr: h.Underlay, User: v.User, Secret: v.Secret}}
-			}
-			if n := &r.Nodes[0]; n.Destination() != "" {
-				w.admitNext(&work, n.Migration, n.Migration.dataSecret(v))
-			}
+		} else {
+			work = w.serve(v, nil)
 		}
+		work.Blank, work.Copy = true, v.From
 		w.a.Volumes = append(w.a.Volumes, work)
 	}
 }
@@ -336,15 +327,9 @@ func (w *work) dataVolumes() {
 // data gives the frontend its data volumes. It does not run before it can have all of them.
 func (w *work) data(r *Reservation, node *NodeWork) {
 	for _, m := range r.Spec.Volumes {
-		v, ok := w.dataVolume(r.Project, m.Name)
-		if !ok || v.Reservation != r.ID {
-			continue
+		if v, ok := w.dataVolume(r.Project, m.Name); ok && v.Reservation == r.ID {
+			node.Data = append(node.Data, w.open(v, &r.Nodes[0]))
 		}
-		d := DataWork{Volume: v.ID}
-		if h, err := w.host(v.Host); err == nil && h.ID != w.self {
-			d.Portal, d.Storage, d.User, d.Secret = h.Storage, h.ID, v.User, v.Secret
-		}
-		node.Data = append(node.Data, d)
 	}
 	if why := w.dataWait(r); why != "" && node.Run {
 		node.Run, node.Wait = false, why
@@ -372,16 +357,12 @@ func (w *work) nodes(r *Reservation) {
 			Reservation: r.ID, Node: n.Name, Generation: n.Generation,
 			CPUs: n.CPUs, MemoryBytes: n.MemoryBytes, VLAN: r.VLAN,
 			PrivateMAC: n.PrivateMAC, PublicMAC: n.PublicMAC,
-			Appliance: n.Appliance, Frontend: n.Role == api.RoleFrontend, Volume: n.Volume,
+			Appliance: n.Appliance, Frontend: n.Role == api.RoleFrontend,
 			Off: n.Power.Off, Restarts: n.Power.Restarts, Cut: n.Power.Cut, Migration: n.Migration,
 		}
 		vol, _ := w.Volume(n.Volume)
-		if vol.ID != "" && vol.Host != w.self {
-			work.User, work.Secret = vol.User, vol.Secret
-			if h, err := w.host(vol.Host); err == nil {
-				work.Portal, work.Storage = h.Storage, h.ID
-			}
-		}
+		vol.ID = n.Volume // also of a volume that is deleted already
+		work.DiskWork = w.open(&vol, n)
 		work.Run, work.Wait = w.volumeReady(n.Volume, n.Generation)
 		digest, why := w.imageFor(n.Volume)
 		if work.ImageDigest = digest; digest == "" {

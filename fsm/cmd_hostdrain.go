@@ -111,7 +111,7 @@ func (v *View) EvictRefused(r *Reservation, n *Node) string { return v.evictRefu
 
 func (r reader) evictRefused(res *Reservation, n *Node) string {
 	switch {
-	case n.Storage == n.Host:
+	case n.Location().On(n.Host):
 		return "its disk is here"
 	case n.Leaving:
 		return "it is leaving its cluster"
@@ -125,7 +125,7 @@ func (r reader) evictRefused(res *Reservation, n *Node) string {
 	}
 	if n.Role == api.RoleFrontend {
 		for _, m := range res.Spec.Volumes {
-			if d, ok := r.dataVolume(res.Project, m.Name); ok && d.Host == n.Host {
+			if d, ok := r.dataVolume(res.Project, m.Name); ok && d.Location().On(n.Host) {
 				return "its data volume " + d.Name + " is here"
 			}
 		}

@@ -124,7 +124,7 @@ func (t *tx) loseDisks(r *Reservation, h *Host) {
 	if !r.Placed() || len(r.Nodes) == 0 {
 		return
 	}
-	if r.Nodes[0].Storage == h.ID {
+	if r.Nodes[0].Location().On(h.ID) {
 		why := fmt.Sprintf("the disk of its frontend was on host %s, which is gone for good", h.Name)
 		if r.State != api.StateEnding {
 			t.end(r, api.StateFailed, why)
@@ -144,16 +144,18 @@ func (t *tx) loseDisks(r *Reservation, h *Host) {
 func (t *tx) dropLostDisks(r *Reservation) (any bool) {
 	for i := range r.Nodes {
 		n := &r.Nodes[i]
-		if i == 0 || n.Volume == "" || !t.forgotten(n.Storage) {
+		if i == 0 || n.Volume == "" || !t.locationGone(n.Location()) {
 			continue
 		}
 		if v, ok := first[Volume](t.reader, tabVolumes, "id", key(n.Volume)); ok {
 			t.del(tabVolumes, v)
 		}
 		if t.rules < 6 { // tellLosses has said so otherwise
-			t.event(r.ID, n.Storage, "node.disk_lost", "the disk of %s of %s was on host %s, which is gone for good; it gets a new one", n.Name, r.Name, t.hostName(n.Storage))
+			t.event(r.ID, n.Location().Server(), "node.disk_lost",
+				"the disk of %s of %s was on host %s, which is gone for good; it gets a new one", n.Name, r.Name, t.locationName(n.Location()))
 		}
-		n.Volume, n.Storage = "", ""
+		n.Volume = ""
+		n.Sit(Seat{Host: n.Host})
 		any = true
 	}
 	return any

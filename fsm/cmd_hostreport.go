@@ -113,7 +113,7 @@ func (s *survey) made(o *objectRow) {
 	if o.Kind != KindVolume || o.State != ObjReady {
 		return
 	}
-	if d, ok := first[DataVolume](s.t.reader, tabDataVolumes, "id", key(o.ID)); ok && d.Host == s.host && !d.Made {
+	if d, ok := first[DataVolume](s.t.reader, tabDataVolumes, "id", key(o.ID)); ok && d.Location().On(s.host) && !d.Made {
 		now := *d
 		now.Made, now.From = true, ""
 		s.t.dataEvent(s.t.putData(now), "ready", "it is ready on host %s", s.t.hostName(s.host))
@@ -123,7 +123,7 @@ func (s *survey) made(o *objectRow) {
 		}
 	}
 	v, ok := first[Volume](s.t.reader, tabVolumes, "id", key(o.ID))
-	if !ok || v.Host != s.host || v.Made {
+	if !ok || !v.Location().On(s.host) || v.Made {
 		return
 	}
 	now := *v
@@ -185,7 +185,7 @@ func (s *survey) changed(old, now *objectRow) {
 	}
 	moved := old == nil || now == nil || old.State != now.State || old.Generation != now.Generation || old.Migration != now.Migration
 	data, isData := first[DataVolume](t.reader, tabDataVolumes, "id", key(o.ID))
-	isData = isData && o.Kind == KindVolume && data.Host == s.host
+	isData = isData && o.Kind == KindVolume && data.Location().On(s.host)
 	if isData && moved && data.Reservation != "" {
 		t.touchAll(data.Reservation)
 		s.concerned[data.Reservation] = true
@@ -199,7 +199,7 @@ func (s *survey) changed(old, now *objectRow) {
 	}
 	switch o.Kind {
 	case KindVolume:
-		if v, ok := first[Volume](t.reader, tabVolumes, "id", key(o.ID)); ok && moved && v.Host == s.host {
+		if v, ok := first[Volume](t.reader, tabVolumes, "id", key(o.ID)); ok && moved && v.Location().On(s.host) {
 			if r, err := t.reservation(v.Reservation); err == nil {
 				if n, ok := nodeNamed(r, v.Node); ok {
 					t.touch(n.Host)
@@ -242,7 +242,7 @@ func (s *survey) rest() {
 			slices.ContainsFunc(r.Vacated, func(v Vacated) bool { return v.Host == s.host })
 		for i := 0; i < len(r.Nodes) && !waits; i++ {
 			n := &r.Nodes[i]
-			waits = n.State == NodeLost && n.Host == s.host || n.LeftIndex != 0 && (n.Host == s.host || n.Storage == s.host) ||
+			waits = n.State == NodeLost && n.Host == s.host || n.LeftIndex != 0 && (n.Host == s.host || n.Location().On(s.host)) ||
 				n.drains() && n.LeftIndex == 0 && r.Nodes[0].Host == s.host || (n.Power.Index != 0 || n.Lag.Index != 0) && n.Host == s.host ||
 				n.Destination() == s.host
 		}

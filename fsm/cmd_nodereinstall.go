@@ -68,7 +68,7 @@ func (c NodeReinstall) apply(t *tx) error {
 		}
 		n.Queued = nil
 		if n.Renewal == nil {
-			n.Renewal = &Volume{ID: v.ID, User: v.User, Secret: v.Secret}
+			n.Renewal = &Volume{Disk: Disk{ID: v.ID, User: v.User, Secret: v.Secret}}
 			n.LeaveIndex = t.index
 		}
 		n.LeaveBy, n.LeaveDue = c.Deadline.UTC(), !c.Deadline.IsZero() && !c.Deadline.After(t.now)
@@ -84,7 +84,7 @@ func (c NodeReinstall) apply(t *tx) error {
 
 // checkNewVolume checks what a leader gives of a volume that is to be made.
 func (t *tx) checkNewVolume(v *Volume, seen map[string]bool) error {
-	if !validID(v.ID) || seen[v.ID] || len(v.Secret) < 12 || len(v.Secret) > 64 || v.User == "" {
+	if !validID(v.ID) || seen[v.ID] || !validCHAP(v.User, v.Secret) {
 		return invalid("volume %q of node %s: user %q, secret of %d characters: want 12-64", v.ID, v.Node, v.User, len(v.Secret))
 	}
 	seen[v.ID] = true

@@ -108,7 +108,7 @@ func (t *tx) moveNode(r *Reservation, n *Node, m NodeMove, why string) error {
 		return fmt.Errorf("node %s: %w", n.Name, err)
 	}
 	_, ok := first[Volume](t.reader, tabVolumes, "id", key(n.Volume))
-	if !ok || m.Host == n.Host || m.User == "" || len(m.Secret) < 12 || len(m.Secret) > 64 {
+	if !ok || m.Host == n.Host || !validCHAP(m.User, m.Secret) {
 		return invalid("node %s on host %q with volume %q: new host %q, user %q, secret of %d characters: want another host, a user, and 12-64 characters",
 			n.Name, n.Host, n.Volume, m.Host, m.User, len(m.Secret))
 	}
@@ -139,7 +139,7 @@ func (t *tx) handOver(r *Reservation, n *Node, m NodeMove, why string) {
 	n.Generation++
 	if vol, ok := first[Volume](t.reader, tabVolumes, "id", key(n.Volume)); ok {
 		row := *vol
-		row.Generation, row.User, row.Secret = n.Generation, m.User, m.Secret
+		row.Disk = vol.handedTo(n.Generation, m.User, m.Secret)
 		t.put(tabVolumes, &row)
 	}
 	n.State, n.Since, n.Message = NodeVolume, t.now, ""
@@ -170,7 +170,7 @@ func (r reader) moveRefused(res *Reservation, n *Node, now time.Time) string {
 		return err.Error()
 	case n.Leaving:
 		return n.Name + " is leaving " + res.Name
-	case n.Storage == n.Host:
+	case n.Location().On(n.Host):
 		return "its disk is on host " + h.Name
 	case h.Status != HostAlive && h.Away.After(now):
 		return "vcnd was stopped on host " + h.Name + ", where the node goes on until " + h.Away.Format(time.TimeOnly) + " UTC"
@@ -180,7 +180,7 @@ func (r reader) moveRefused(res *Reservation, n *Node, now time.Time) string {
 	}
 	if n.Role == api.RoleFrontend {
 		for _, m := range res.Spec.Volumes {
-			if d, ok := r.dataVolume(res.Project, m.Name); ok && d.Host == n.Host {
+			if d, ok := r.dataVolume(res.Project, m.Name); ok && d.Location().On(n.Host) {
 				return "data volume " + d.Name + " is on host " + h.Name
 			}
 		}

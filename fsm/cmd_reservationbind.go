@@ -18,9 +18,6 @@ type ReservationBind struct {
 	Binding  Binding
 }
 
-// Seat is the hosts of one node and of its volume.
-type Seat struct{ Host, Storage string }
-
 var _ = register[ReservationBind](TypeReservationBind, "ReservationBind")
 
 // Type is the command's number.
@@ -77,10 +74,10 @@ func (t *tx) sit(r *Reservation, seats []Seat) error {
 	}
 	for i, s := range seats {
 		n := &r.Nodes[i]
-		if r.Kept && n.Volume != "" && s.Storage != n.Storage {
-			return invalid("volume of node %s is on host %s and cannot be on %s", n.Name, n.Storage, s.Storage)
+		if r.Kept && n.Volume != "" && s.Location() != n.Location() {
+			return invalid("volume of node %s is on host %s and cannot be on %s", n.Name, n.Location().Server(), s.Location().Server())
 		}
-		n.Host, n.Storage = s.Host, s.Storage
+		n.Sit(s)
 	}
 	return t.checkNodes(r.Nodes)
 }
@@ -159,11 +156,10 @@ func (t *tx) giveVolumes(r *Reservation, vols []Volume) error {
 			continue
 		}
 		used++
-		if v.Reservation != r.ID || len(v.Secret) < 12 || len(v.Secret) > 64 || v.User == "" {
+		if v.Reservation != r.ID || !validCHAP(v.User, v.Secret) {
 			return invalid("volume %s of %q: user %q, secret of %d characters: want 12-64", v.ID, v.Reservation, v.User, len(v.Secret))
 		}
-		row := Volume{ID: v.ID, Reservation: r.ID, Node: n.Name, Host: n.Storage, SizeBytes: n.DiskBytes,
-			Recipe: t.recipeFor(r, n, r.Recipes[n.Appliance]), Generation: n.Generation, User: v.User, Secret: v.Secret}
+		row := Volume{Reservation: r.ID, Node: n.Name, Recipe: t.recipeFor(r, n, r.Recipes[n.Appliance]), Disk: Disk{ID: v.ID, User: v.User, Secret: v.Secret}}
 		old, exists := first[Volume](t.reader, tabVolumes, "id", key(v.ID))
 		switch {
 		case exists && (old.Reservation != r.ID || old.Node != n.Name || n.Volume != v.ID):
@@ -172,10 +168,11 @@ func (t *tx) giveVolumes(r *Reservation, vols []Volume) error {
 			// The disk of a cluster that was parked: other credentials, one
 			// generation on, the same content.
 			n.Generation++
-			row.Generation, row.Made, row.ImageDigest, row.Recipe = n.Generation, old.Made, old.ImageDigest, old.Recipe
+			row.Made, row.ImageDigest, row.Recipe = old.Made, old.ImageDigest, old.Recipe
 		case row.Recipe == "":
 			return invalid("volume %s: appliance %s has no recipe", v.ID, n.Appliance)
 		}
+		row.fit(n)
 		n.Volume = v.ID
 		t.put(tabVolumes, &row)
 		t.keepImage(row.Recipe)

@@ -195,7 +195,7 @@ func (t *tx) waits(r *Reservation, window *Wait) error {
 	r.Wait = &Wait{Earliest: w.Earliest.UTC(), Latest: w.Latest.UTC(), Length: w.Length, Message: clip(w.Message)}
 	r.Start, r.End, r.Provision = r.Wait.Earliest, r.Wait.Earliest.Add(w.Length), r.Wait.Earliest
 	for i := range r.Nodes {
-		r.Nodes[i].Host, r.Nodes[i].Storage = "", ""
+		r.Nodes[i].Sit(Seat{})
 	}
 	return nil
 }

@@ -190,7 +190,7 @@ func keptNodes(r *Reservation, nodes []Node) error {
 	}
 	for i := range nodes {
 		n := &r.Nodes[i]
-		if nodes[i].Name != n.Name || nodes[i].DiskBytes != n.DiskBytes || r.State != api.StateParked && nodes[i].Storage != n.Storage {
+		if nodes[i].Name != n.Name || nodes[i].DiskBytes != n.DiskBytes || r.State != api.StateParked && nodes[i].Location() != n.Location() {
 			return invalid("node %s is not the %s whose disk is kept", nodes[i].Name, n.Name)
 		}
 		n.CPUs, n.MemoryBytes, n.OverheadBytes = nodes[i].CPUs, nodes[i].MemoryBytes, nodes[i].OverheadBytes

@@ -51,7 +51,7 @@ func (c ReservationClaim) apply(t *tx) error {
 	r.Asap = c.Asap
 	r.Warned = passedWarnings(r, t.now)
 	for i, s := range c.Seats {
-		r.Nodes[i].Host, r.Nodes[i].Storage = s.Host, s.Storage
+		r.Nodes[i].Sit(s)
 	}
 	if err := t.checkPromise(r); err != nil {
 		return err

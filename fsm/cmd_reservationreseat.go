@@ -70,8 +70,8 @@ func movedFrom(nodes []Node, seats []Seat) []string {
 		if nodes[i].Host != seats[i].Host {
 			out = append(out, nodes[i].Host)
 		}
-		if nodes[i].Storage != seats[i].Storage {
-			out = append(out, nodes[i].Storage)
+		if was := nodes[i].Location(); was != seats[i].Location() {
+			out = append(out, was.Server())
 		}
 	}
 	slices.Sort(out)

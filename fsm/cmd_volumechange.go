@@ -35,7 +35,7 @@ func (c VolumeChange) apply(t *tx) error {
 		return err
 	}
 	if v.SizeBytes != old.SizeBytes {
-		t.touch(v.Host)
+		t.touchDisk(v.Location())
 		t.dataEvent(&v, "resized", "%s: %s, before %s", by("resized", c.By), api.Quantity(v.SizeBytes).Short(), api.Quantity(old.SizeBytes).Short())
 	}
 	if !v.Expires.Equal(old.Expires) {

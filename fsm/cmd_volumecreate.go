@@ -41,20 +41,21 @@ func (c VolumeCreate) apply(t *tx) error {
 	if _, taken := t.dataVolume(c.Project, c.Name); taken {
 		return fmt.Errorf("project %s has a data volume named %q: %w", c.Project, c.Name, ErrNameTaken)
 	}
-	if err := t.checkHost(c.Host, api.ClassStorage); err != nil {
+	disk := Disk{ID: c.ID, Host: c.Host, Generation: 1}
+	if err := t.checkLocation(disk.Location()); err != nil {
 		return err
 	}
 	if err := t.checkCopy(c); err != nil {
 		return err
 	}
-	v := &DataVolume{ID: c.ID, Name: c.Name, Project: c.Project, Owner: c.Owner, Host: c.Host, Created: t.now, Generation: 1, From: c.From}
+	v := &DataVolume{Name: c.Name, Project: c.Project, Owner: c.Owner, Created: t.now, Disk: disk, From: c.From}
 	t.firstHomes(v)
 	if err := t.sizeData(v, c.SizeBytes, c.Expires); err != nil {
 		return err
 	}
 	t.remember(c.Project, c.Requested, c.ID)
-	t.touch(c.Host)
-	t.dataEvent(v, "created", "%s: %s on host %s, kept %s", by("created", c.By), api.Quantity(v.SizeBytes).Short(), t.hostName(v.Host), keptText(v.Expires))
+	t.touchDisk(v.Location())
+	t.dataEvent(v, "created", "%s: %s on host %s, kept %s", by("created", c.By), api.Quantity(v.SizeBytes).Short(), t.locationName(v.Location()), keptText(v.Expires))
 	return nil
 }
 
@@ -68,8 +69,8 @@ func (t *tx) checkCopy(c VolumeCreate) error {
 	switch {
 	case !ok || from.GoneIndex != 0 || from.Project != c.Project:
 		return fmt.Errorf("data volume %q, to be copied: %w", c.From, ErrNotFound)
-	case from.Host != c.Host || from.SizeBytes > c.SizeBytes:
-		return invalid("a copy of data volume %s: want host %s and at least %d bytes", from.Name, from.Host, from.SizeBytes)
+	case !from.Location().On(c.Host) || from.SizeBytes > c.SizeBytes:
+		return invalid("a copy of data volume %s: want host %s and at least %d bytes", from.Name, from.Location().Server(), from.SizeBytes)
 	case from.Reservation != "" || !from.Made:
 		return fmt.Errorf("%w: %s is in use, or is not ready yet", ErrVolumeBooked, from.Name)
 	}
@@ -104,7 +105,7 @@ func (t *tx) sizeData(v *DataVolume, size int64, expires time.Time) error {
 	}
 	had := t.unbookAll(v.ID)
 	*v = *t.putData(row)
-	return t.admit([]*Booking{dataVolumeBooking(v)}, had)
+	return t.admit(dataVolumeBookings(v), had)
 }
 
 // Equal reports whether two states of a data volume have the same size and expiry.

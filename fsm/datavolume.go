@@ -27,11 +27,9 @@ var (
 
 // DataVolume is a disk of a project that outlives the clusters that use it.
 type DataVolume struct {
-	ID, Name, Project, Owner string // the ID has at most 20 characters of a-z 0-9 '-'
-	Host                     string // storage host ID
-	SizeBytes                int64
-	Created                  time.Time
-	Expires                  time.Time `json:",omitzero"` // zero: never
+	Name, Project, Owner string
+	Created              time.Time
+	Expires              time.Time `json:",omitzero"` // zero: never
 	// Until is the end of the time for which its storage is booked.
 	Until time.Time
 	// Warned counts the warnings before its expiry that were given. Overdue says that it has expired
@@ -43,10 +41,9 @@ type DataVolume struct {
 	Reservation string `json:",omitempty"`
 	Node        uint64 `json:",omitempty"`
 	Last        string `json:",omitempty"`
-	Generation  uint64 // raised whenever another node generation gets it
-	User        string `json:",omitempty"` // CHAP, of that generation
-	Secret      string `json:",omitempty"`
-	Made        bool   `json:",omitempty"` // as Volume.Made
+	// Disk has an ID of at most 20 characters of a-z 0-9 '-'. Its generation rises whenever another node
+	// generation gets it.
+	Disk
 	// From is the data volume of the same host that it becomes a copy of; empty once it is made.
 	From string `json:",omitempty"`
 	// Homes are those that clusters have left on it, the latest last. HomesKnown says that it has
@@ -106,9 +103,12 @@ func dataVolumeByReservation(v *DataVolume) string {
 	return key(v.Reservation, v.ID)
 }
 
-// dataVolumeBooking returns what a data volume holds of its host.
-func dataVolumeBooking(v *DataVolume) *Booking {
-	return &Booking{Host: v.Host, Owner: v.ID, From: v.Created, Until: v.Until, StorageBytes: v.SizeBytes}
+// dataVolumeBookings returns what a data volume holds of its hosts.
+func dataVolumeBookings(v *DataVolume) (out []*Booking) {
+	for host := range v.Location().Hosts() {
+		out = append(out, &Booking{Host: host, Owner: v.ID, From: v.Created, Until: v.Until, StorageBytes: v.SizeBytes})
+	}
+	return out
 }
 
 func (r reader) dataVolume(project, name string) (*DataVolume, bool) {
@@ -124,7 +124,7 @@ func (t *tx) putData(v DataVolume) *DataVolume {
 
 // dataEvent records something about a data volume. Its project sees it.
 func (t *tx) dataEvent(v *DataVolume, kind, format string, args ...any) {
-	t.eventOf(v.Project, v.Reservation, v.Host, "volume."+kind, "%s", "data volume "+v.Name+": "+fmt.Sprintf(format, args...))
+	t.eventOf(v.Project, v.Reservation, v.Location().Server(), "volume."+kind, "%s", "data volume "+v.Name+": "+fmt.Sprintf(format, args...))
 }
 
 // names reports whether a reservation uses a data volume or will use it. One that is ending has
@@ -230,7 +230,7 @@ func (t *tx) takeVolumes(r *Reservation) error {
 			had := t.unbookAll(v.ID)
 			row := *v
 			row.Until = now
-			if err := t.admit([]*Booking{dataVolumeBooking(t.putData(row))}, had); err != nil {
+			if err := t.admit(dataVolumeBookings(t.putData(row)), had); err != nil {
 				return fmt.Errorf("keep data volume %s until %s: %w", v.Name, now.Format(time.RFC3339), err)
 			}
 		}
@@ -268,7 +268,9 @@ func (t *tx) leaveVolumes(r *Reservation) {
 			row := *v
 			row.Until = now
 			v = t.putData(row)
-			t.book(dataVolumeBooking(v))
+			for _, b := range dataVolumeBookings(v) {
+				t.book(b)
+			}
 		}
 		if _, copied := t.copyOf(v); v.Overdue && !copied && len(t.usersOf(v)) == 0 {
 			t.dropData(v, "it has expired")
@@ -291,9 +293,8 @@ func (t *tx) attach(r *Reservation) {
 			continue
 		}
 		row := *v
-		row.Generation++
+		row.Disk = v.handedTo(disk.Generation, disk.User, disk.Secret)
 		row.Reservation, row.Node, row.Last = r.ID, r.Nodes[0].Generation, r.ID
-		row.User, row.Secret = disk.User, dataSecret(disk.Secret, v.ID, row.Generation)
 		t.putData(row)
 		t.touchAll(r.ID)
 		if v.Reservation == "" {
@@ -334,7 +335,7 @@ func (t *tx) attachNext(v *DataVolume, but string) {
 
 // copyOf returns the data volume that one is being copied to.
 func (r reader) copyOf(v *DataVolume) (*DataVolume, bool) {
-	for c := range scan[DataVolume](r, tabDataVolumes, "host", key(v.Host)) {
+	for c := range scan[DataVolume](r, tabDataVolumes, "host", key(v.Location().Server())) {
 		if c.From == v.ID && c.GoneIndex == 0 {
 			return c, true
 		}
@@ -363,10 +364,12 @@ func (t *tx) dropData(v *DataVolume, why string) {
 	row := *v
 	row.GoneIndex = t.index
 	t.putData(row)
-	t.touch(v.Host)
+	t.touchDisk(v.Location())
 	t.dataEvent(&row, "deleting", "it is deleted: %s", why)
-	if t.forgotten(v.Host) { // which reports no more
-		t.dataGone(v.Host)
+	for host := range v.Location().Hosts() {
+		if t.forgotten(host) { // which reports no more
+			t.dataGone(host)
+		}
 	}
 	if v.From != "" {
 		t.copied(v)
@@ -376,7 +379,7 @@ func (t *tx) dropData(v *DataVolume, why string) {
 // dataGone forgets the data volumes that were to be deleted and that their host does not have any more.
 func (t *tx) dataGone(host string) {
 	for _, v := range all(scan[DataVolume](t.reader, tabDataVolumes, "host", key(host))) {
-		if v.GoneIndex != 0 && !t.holds(host, KindVolume, v.ID, v.GoneIndex) {
+		if v.GoneIndex != 0 && !t.holdsDisk(v.Location(), v.ID, v.GoneIndex) {
 			t.unbookAll(v.ID)
 			t.del(tabDataVolumes, v)
 			t.dataEvent(v, "deleted", "it is gone from host %s", t.hostName(host))
@@ -437,15 +440,8 @@ func (r reader) dataWait(res *Reservation) string {
 			}
 			return "data volume " + m.Name + " is not attached yet"
 		}
-		what := "data volume " + m.Name + " on " + r.hostName(v.Host)
-		o, ok := r.object(v.Host, KindVolume, v.ID)
-		switch {
-		case !ok:
-			return what + " has not been reported yet"
-		case o.Generation != v.Generation:
-			return fmt.Sprintf("%s is not served to generation %d yet", what, v.Generation)
-		case o.State != ObjReady:
-			return what + " is " + o.State
+		if why := r.unserved(&v.Disk, v.Generation); why != "" {
+			return "data volume " + m.Name + why
 		}
 	}
 	return ""
@@ -455,10 +451,12 @@ func (r reader) dataWait(res *Reservation) string {
 func (t *tx) dataDead(r *Reservation) (bad []string) {
 	for _, m := range r.Spec.Volumes {
 		v, ok := t.dataVolume(r.Project, m.Name)
-		if ok && t.rules > 5 && t.forgotten(v.Host) {
+		if !ok {
+			continue
+		}
+		if t.rules > 5 && t.locationGone(v.Location()) {
 			bad = append(bad, "data volume "+v.Name+" is lost: "+t.dataLost(v))
-		} else if ok && !t.alive(v.Host) {
-			h, _ := t.host(v.Host)
+		} else if h, out := t.outage(v.Location()); out {
 			bad = append(bad, "data volume "+v.Name+": host "+h.Name+" is "+h.Status)
 		}
 	}

@@ -65,7 +65,7 @@ func TestDataVolumeOutlivesTheClustersThatUseIt(t *testing.T) {
 		secrets = append(secrets, v.Access[0].Secret)
 		a := w.f.View().AssignmentFor("a")
 		n := a.Nodes[0]
-		if len(n.Data) != 1 || n.Data[0] != (DataWork{Volume: "d1", Portal: "s-b:3260", Storage: "b", User: v.Access[0].User, Secret: v.Access[0].Secret}) || n.Run {
+		if len(n.Data) != 1 || n.Data[0] != (DiskWork{Volume: "d1", Portal: "s-b:3260", Storage: "b", User: v.Access[0].User, Secret: v.Access[0].Secret}) || n.Run {
 			t.Fatalf("the frontend has %+v, run %v", n.Data, n.Run)
 		}
 		if m := a.Clusters[n.Reservation].Mounts; len(m) != 1 || m[0] != (MountWork{"d1", "course", "/course"}) {

@@ -44,7 +44,9 @@ func (v *View) checkBookings() error {
 		}
 	}
 	for _, d := range v.DataVolumes("") {
-		want = append(want, *dataVolumeBooking(&d))
+		for _, b := range dataVolumeBookings(&d) {
+			want = append(want, *b)
+		}
 	}
 	for _, h := range v.Hosts() {
 		for i := range h.Maintenance {
@@ -180,8 +182,8 @@ func (v *View) checkDisks() error {
 				return fmt.Errorf("volume %s is served to generation %d, node %s/%s has %d",
 					vol.ID, vol.Generation, r.ID, node.Name, node.Generation)
 			}
-			if o, ok := v.object(vol.Host, KindVolume, vol.ID); ok && o.State == ObjReady && !vol.Made {
-				return fmt.Errorf("volume %s is ready on %s and not known to be made", vol.ID, vol.Host)
+			if o, ok := v.diskReport(&vol.Disk); ok && o.State == ObjReady && !vol.Made {
+				return fmt.Errorf("volume %s is ready on %s and not known to be made", vol.ID, v.locationName(vol.Location()))
 			}
 			n++
 		}
@@ -209,7 +211,7 @@ func (v *View) checkDataVolumes() error {
 				return fmt.Errorf("data volume %s (generation %d of %d) is served to %s, which is %s", d.ID, d.Node, d.Generation, d.Reservation, r.State)
 			}
 		}
-		if from, ok := v.DataVolume(d.From); d.From != "" && d.GoneIndex == 0 && (d.Made || !ok || from.Reservation != "" || from.GoneIndex != 0 || from.Host != d.Host) {
+		if from, ok := v.DataVolume(d.From); d.From != "" && d.GoneIndex == 0 && (d.Made || !ok || from.Reservation != "" || from.GoneIndex != 0 || from.Location() != d.Location()) {
 			return fmt.Errorf("data volume %s becomes a copy of %s, which is served to %q", d.ID, d.From, from.Reservation)
 		}
 		if !d.Until.After(d.Expires) || !d.Until.After(d.Created) {
@@ -295,34 +297,30 @@ func (v *View) checkWriters(work []Assignment) error {
 			if !n.Run {
 				continue
 			}
-			disks := []string{n.Volume}
-			for _, d := range n.Data {
-				disks = append(disks, d.Volume)
-			}
-			for _, disk := range disks {
-				w := works[disk]
-				storage := v.storageOf(disk)
-				o, _ := v.object(storage, KindVolume, disk)
-				local := storage == a.Host && len(w.Access) == 0
+			for _, d := range n.Disks() {
+				disk, w := v.disk(d.Volume), works[d.Volume]
+				o, _ := v.DiskReport(&disk)
+				local := disk.Location().On(a.Host) && len(w.Access) == 0
 				if o.Generation != w.Generation || o.State != ObjReady || !local && (len(w.Access) != 1 || w.Access[0].Host != a.Host) {
 					return fmt.Errorf("node %s may run on %s, and its disk %+v is reported as %+v", nodeID(n.Reservation, n.Node), a.Host, w, o)
 				}
-				if other, twice := writers[disk]; twice {
-					return fmt.Errorf("disk %s has two writers, on %s and %s", disk, other, a.Host)
+				if other, twice := writers[d.Volume]; twice {
+					return fmt.Errorf("disk %s has two writers, on %s and %s", d.Volume, other, a.Host)
 				}
-				writers[disk] = a.Host
+				writers[d.Volume] = a.Host
 			}
 		}
 	}
 	return nil
 }
 
-func (v *View) storageOf(disk string) string {
-	if d, ok := v.DataVolume(disk); ok {
-		return d.Host
+// disk returns the disk of either kind that has this id.
+func (v *View) disk(id string) Disk {
+	if d, ok := v.DataVolume(id); ok {
+		return d.Disk
 	}
-	vol, _ := v.Volume(disk)
-	return vol.Host
+	vol, _ := v.Volume(id)
+	return vol.Disk
 }
 
 // checkStates checks that each record is possible for its state.
@@ -401,7 +399,7 @@ func (v *View) checkPromises() error {
 		}
 		bad := ""
 		for i := range r.Nodes {
-			for _, id := range []string{r.Nodes[i].Host, r.Nodes[i].Storage} {
+			for id := range r.Nodes[i].Seat().Hosts() {
 				if h, ok := v.Host(id); !ok || h.Status != HostAlive || h.Cordoned != "" {
 					bad = id
 				}

@@ -119,7 +119,7 @@ func (c *ReservationBook) UnmarshalJSONFrom(dec *jsontext.Decoder) error {
 		}
 		r.Nodes, r.Users = e.layOut(r.Spec), Accounts(r.Spec)
 		for k := range r.Nodes[:min(len(r.Nodes), len(seats))] {
-			r.Nodes[k].Host, r.Nodes[k].Storage = seats[k].Host, seats[k].Storage
+			r.Nodes[k].Sit(seats[k])
 		}
 	}
 	return nil
@@ -136,8 +136,8 @@ func seatsOnly(r *Reservation, plain []Node) []Seat {
 	}
 	seats := make([]Seat, len(plain))
 	for i, n := range r.Nodes {
-		seats[i] = Seat{n.Host, n.Storage}
-		if n.Host, n.Storage = "", ""; n != plain[i] {
+		seats[i] = n.Seat()
+		if n.Sit(Seat{}); n != plain[i] {
 			return nil
 		}
 	}

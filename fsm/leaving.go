@@ -44,7 +44,7 @@ func (e *edit) leaving() {
 			if !t.holds(n.Host, KindNode, nodeID(r.ID, n.Name), n.LeftIndex) {
 				e.nodeGone(n)
 			}
-		case !t.holds(n.Storage, KindVolume, n.Volume, n.LeftIndex):
+		case !t.holdsDisk(n.Location(), n.Volume, n.LeftIndex):
 			e.left(i)
 			i--
 		}
@@ -124,7 +124,7 @@ func (e *edit) nodeGone(n *Node) {
 		t.del(tabVolumes, v)
 	}
 	n.LeftIndex = t.index
-	t.touch(n.Storage)
+	t.touchDisk(n.Location())
 	e.setNode(n, NodeGone, "")
 }
 

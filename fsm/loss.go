@@ -14,11 +14,11 @@ const DataGone = "its data is gone from this host's storage"
 func (v *View) DataLost(d DataVolume) string { return v.dataLost(&d) }
 
 func (r reader) dataLost(d *DataVolume) string {
-	if r.forgotten(d.Host) {
-		return "it was on host " + r.hostName(d.Host) + ", which is gone for good"
+	if r.locationGone(d.Location()) {
+		return "it was on host " + r.locationName(d.Location()) + ", which is gone for good"
 	}
-	if o, ok := r.object(d.Host, KindVolume, d.ID); ok && o.State == ObjFailed && o.Message == DataGone {
-		return missingOn(r.hostName(d.Host))
+	if o, ok := r.diskReport(&d.Disk); ok && o.State == ObjFailed && o.Message == DataGone {
+		return missingOn(r.locationName(d.Location()))
 	}
 	return ""
 }
@@ -39,7 +39,7 @@ func (t *tx) tellLosses(h *Host) {
 		}
 		for _, n := range r.DisksOn(h.ID) {
 			next := "; it gets a new one"
-			if r.Nodes[0].Storage == h.ID {
+			if r.Nodes[0].Location().On(h.ID) {
 				next = "" // the cluster fails
 			}
 			t.tellDiskLost(r, n.Name, h.ID, "it was on host "+h.Name+", which is gone for good"+next)
@@ -49,10 +49,10 @@ func (t *tx) tellLosses(h *Host) {
 
 // tellGone records the loss of a volume that its host does not find any more.
 func (t *tx) tellGone(host, volume string) {
-	if d, ok := first[DataVolume](t.reader, tabDataVolumes, "id", key(volume)); ok && d.Host == host {
+	if d, ok := first[DataVolume](t.reader, tabDataVolumes, "id", key(volume)); ok && d.Location().On(host) {
 		t.tellDataLost(d)
 	}
-	if v, ok := first[Volume](t.reader, tabVolumes, "id", key(volume)); ok && v.Host == host {
+	if v, ok := first[Volume](t.reader, tabVolumes, "id", key(volume)); ok && v.Location().On(host) {
 		if r, err := t.reservation(v.Reservation); err == nil {
 			t.tellDiskLost(r, v.Node, host, missingOn(t.hostName(host)))
 		}
@@ -93,7 +93,7 @@ func (r *Reservation) DisksOn(host string) (nodes []*Node) {
 		return nil
 	}
 	for i := range r.Nodes {
-		if n := &r.Nodes[i]; n.Storage == host && n.Volume != "" {
+		if n := &r.Nodes[i]; n.Location().On(host) && n.Volume != "" {
 			nodes = append(nodes, n)
 		}
 	}

@@ -65,10 +65,10 @@ func (t *tx) cutsOff(v *Volume) string {
 	if !v.Made || t.rules < 5 {
 		return ""
 	}
-	if o, ok := t.object(v.Host, KindVolume, v.ID); ok && o.Generation == v.Generation {
+	if o, ok := t.diskReport(&v.Disk); ok && o.Generation == v.Generation {
 		return ""
 	}
-	h, err := t.host(v.Host)
+	h, err := t.host(v.Location().Server())
 	if err != nil {
 		return err.Error()
 	}

@@ -11,21 +11,22 @@ import (
 func (v *View) DiskLost(n *Node) bool { return v.diskLost(n) }
 
 func (r reader) diskLost(n *Node) bool {
-	return n.Role == api.RoleWorker && !n.Leaving && n.Storage != "" && r.forgotten(n.Storage)
+	return n.Role == api.RoleWorker && !n.Leaving && r.locationGone(n.Location())
 }
 
 // replaceDisk gives a worker that has lost its disk a new one, and another host if its own is lost, too.
 func (t *tx) replaceDisk(r *Reservation, n *Node, m NodeMove) error {
 	if !t.diskLost(n) {
-		return invalid("node %s: its disk on host %q is not lost", n.Name, n.Storage)
+		return invalid("node %s: its disk on host %q is not lost", n.Name, n.Location().Server())
 	}
 	if err := t.checkHost(m.Host, api.ClassCompute); err != nil {
 		return fmt.Errorf("node %s: %w", n.Name, err)
 	}
-	if err := t.checkHost(m.Storage, api.ClassStorage); err != nil {
+	seat := Seat{m.Host, m.Storage}
+	if err := t.checkLocation(seat.Location()); err != nil {
 		return fmt.Errorf("disk of node %s: %w", n.Name, err)
 	}
-	v := Volume{ID: m.Volume, Node: n.Name, User: m.User, Secret: m.Secret}
+	v := Volume{Node: n.Name, Disk: Disk{ID: m.Volume, User: m.User, Secret: m.Secret}}
 	if err := t.checkNewVolume(&v, map[string]bool{}); err != nil {
 		return err
 	}
@@ -35,9 +36,10 @@ func (t *tx) replaceDisk(r *Reservation, n *Node, m NodeMove) error {
 	if n.Power.leavesHost() {
 		n.Power = Power{}
 	}
-	n.Host, n.Storage, n.Stays = m.Host, m.Storage, ""
+	n.Sit(seat)
+	n.Stays = ""
 	t.swapDisk(r, n, v)
 	n.State, n.Since, n.Message = NodeVolume, t.now, ""
-	t.event(r.ID, m.Host, "node.reinstalling", "%s of %s gets a new disk on host %s: the host of the old one is gone for good", n.Name, r.Name, t.hostName(m.Storage))
+	t.event(r.ID, m.Host, "node.reinstalling", "%s of %s gets a new disk on host %s: the host of the old one is gone for good", n.Name, r.Name, t.locationName(n.Location()))
 	return nil
 }

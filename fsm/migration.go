@@ -165,22 +165,21 @@ func (v *View) DisksAway(r *Reservation, n *Node) string { return v.disksAway(r,
 
 func (r reader) disksAway(res *Reservation, n *Node) string {
 	for _, d := range r.disksOf(res, n) {
-		if h, err := r.host(d.host); err == nil && h.Status != HostAlive {
+		if h, out := r.outage(d.Location()); out {
 			return "its disk is on host " + h.Name + ", which is " + h.Status
 		}
 	}
 	return ""
 }
 
-// diskAt is a volume and its storage host.
-type diskAt struct{ volume, host string }
-
 // disksOf returns a node's own disk, and the data volumes of a frontend.
-func (r reader) disksOf(res *Reservation, n *Node) []diskAt {
-	out := []diskAt{{n.Volume, n.Storage}}
+func (r reader) disksOf(res *Reservation, n *Node) (out []*Disk) {
+	if v, ok := first[Volume](r, tabVolumes, "id", key(n.Volume)); ok {
+		out = append(out, &v.Disk)
+	}
 	if n.Role == api.RoleFrontend {
 		for v := range scan[DataVolume](r, tabDataVolumes, "reservation", key(res.ID)) {
-			out = append(out, diskAt{v.ID, v.Host})
+			out = append(out, &v.Disk)
 		}
 	}
 	return out
@@ -209,37 +208,16 @@ func (e *edit) switchOver(n *Node) {
 	t.rehold(r)
 }
 
-// admitNext lets the host to which a node migrates log in to one of the node's volumes.
-func (w *work) admitNext(v *VolumeWork, m *Migration, secret string) {
-	v.Migration = m.Index
-	if h, err := w.member(m.To); err == nil && h.ID != w.self {
-		v.Access = append(v.Access, AccessWork{Host: h.ID, Addr: h.Underlay, User: m.User, Secret: secret, Next: true})
-	}
-}
-
 // incoming turns the work of a node into that of the host to which it migrates. Run says there that
 // the disks can be opened.
 func (w *work) incoming(r *Reservation, n *Node, node *NodeWork) {
 	m := n.Migration
 	node.Generation = m.Generation
-	if node.Portal != "" {
-		node.User, node.Secret = m.User, m.Secret
-	}
-	for i := range node.Data {
-		if v, ok := w.DataVolume(node.Data[i].Volume); ok && v.Host != w.self {
-			node.Data[i].User, node.Data[i].Secret = m.User, m.dataSecret(&v)
-		}
-	}
 	for _, d := range w.disksOf(r, n) {
-		if o, ok := w.object(d.host, KindVolume, d.volume); !ok || o.Migration != m.Index {
-			node.Run, node.Wait = false, fmt.Sprintf("volume %s on %s does not admit the new host yet", d.volume, w.hostName(d.host))
+		if o, ok := w.diskReport(d); !ok || o.Migration != m.Index {
+			node.Run, node.Wait = false, fmt.Sprintf("volume %s on %s does not admit the new host yet", d.ID, w.locationName(d.Location()))
 		}
 	}
-}
-
-// dataSecret returns the secret that attach gives a data volume after the switch.
-func (m *Migration) dataSecret(v *DataVolume) string {
-	return dataSecret(m.Secret, v.ID, v.Generation+1)
 }
 
 // MigrationProgress says how far the new host of a node is.

@@ -100,7 +100,7 @@ func (e *edit) volumesProgress() (begun, served bool) {
 		if ok {
 			begun = true
 		} else if v, found := first[Volume](e.t.reader, tabVolumes, "id", key(n.Volume)); found {
-			o, seen := e.t.object(v.Host, KindVolume, v.ID)
+			o, seen := e.t.diskReport(&v.Disk)
 			begun = begun || seen && o.State != ObjWaiting
 		}
 	}
@@ -119,8 +119,10 @@ func (e *edit) imagesHere() bool {
 		if o, ok := e.t.object(n.Host, KindImage, v.Recipe); !ok || o.State != ObjReady {
 			return false
 		}
-		if o, ok := e.t.object(v.Host, KindImage, v.Recipe); !ok || o.State != ObjReady || o.BootOnly {
-			return false
+		for host := range v.Location().Hosts() {
+			if o, ok := e.t.object(host, KindImage, v.Recipe); !ok || o.State != ObjReady || o.BootOnly {
+				return false
+			}
 		}
 	}
 	return true

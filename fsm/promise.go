@@ -115,8 +115,10 @@ func promised(owner string, nodes []Node, from, until, storageFrom, storageUntil
 				b.MemoryBytes += n.BookedMemory()
 			}
 		}
-		if n.Storage != "" && storageFrom.Before(storageUntil) {
-			of(n.Storage, storageFrom, storageUntil).StorageBytes += n.DiskBytes
+		for host := range n.Location().Hosts() {
+			if storageFrom.Before(storageUntil) {
+				of(host, storageFrom, storageUntil).StorageBytes += n.DiskBytes
+			}
 		}
 	}
 	if cluster && from.Before(until) {
@@ -227,7 +229,7 @@ func (t *tx) checkSeat(n *Node) error {
 	if err := t.checkHost(n.Host, n.class()); err != nil {
 		return fmt.Errorf("node %s: %w", n.Name, err)
 	}
-	if err := t.checkHost(n.Storage, api.ClassStorage); err != nil {
+	if err := t.checkLocation(n.Location()); err != nil {
 		return fmt.Errorf("volume of node %s: %w", n.Name, err)
 	}
 	return nil

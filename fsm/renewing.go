@@ -73,7 +73,7 @@ func (e *edit) dequeue() {
 			continue
 		}
 		away++
-		n.Queued, n.Renewal, n.LeaveIndex = nil, &Volume{ID: q.ID, User: q.User, Secret: q.Secret}, e.t.index
+		n.Queued, n.Renewal, n.LeaveIndex = nil, &Volume{Disk: Disk{ID: q.ID, User: q.User, Secret: q.Secret}}, e.t.index
 		if q.Patience > 0 {
 			n.LeaveBy = e.t.now.Add(q.Patience)
 		}
@@ -97,14 +97,14 @@ func (e *edit) renew(i int, why string) {
 // from the latest edition of the old one's image. The reservation may name another recipe by now, for
 // workers that join.
 func (t *tx) swapDisk(r *Reservation, n *Node, v Volume) {
-	v.Reservation, v.Node, v.Host, v.SizeBytes, v.Recipe = r.ID, n.Name, n.Storage, n.DiskBytes, t.latest(r.Recipes[n.Appliance])
+	v.Reservation, v.Node, v.Recipe = r.ID, n.Name, t.latest(r.Recipes[n.Appliance])
 	if old, ok := first[Volume](t.reader, tabVolumes, "id", key(n.Volume)); ok {
 		v.Recipe = t.recipeFor(r, n, old.Recipe)
 		t.del(tabVolumes, old)
 	}
 	n.stay()
 	n.Generation++
-	v.Generation = n.Generation
+	v.fit(n)
 	t.put(tabVolumes, &v)
 	t.keepImage(v.Recipe)
 	n.Volume, n.Renewed, n.Full = v.ID, true, ""

@@ -12,7 +12,7 @@ import (
 )
 
 func newDisk(node string, serial int) Volume {
-	return Volume{ID: fmt.Sprintf("new-%s-%d", node, serial), Node: node, User: "u2", Secret: "fedcba9876543210"}
+	return Volume{Node: node, Disk: Disk{ID: fmt.Sprintf("new-%s-%d", node, serial), User: "u2", Secret: "fedcba9876543210"}}
 }
 
 // reinstall is a command for workers of the lab.

@@ -194,7 +194,7 @@ func (t *tx) nodeState(r *Reservation, n *Node) (state, message string) {
 	if why := t.cutsOff(v); why != "" {
 		return NodeVolume, why
 	}
-	if o, ok := t.object(v.Host, KindVolume, v.ID); ok {
+	if o, ok := t.diskReport(&v.Disk); ok {
 		return NodeVolume, o.Message
 	}
 	return NodeVolume, ""
@@ -223,21 +223,14 @@ func (t *tx) lost(n *Node) string {
 func nodeID(reservation, node string) string { return reservation + "/" + node }
 
 // volumeReady reports whether a volume is served under a generation. If it is not, the text says
-// how far it is. The text leaves out the messages of hosts, which change often.
+// how far it is.
 func (r reader) volumeReady(id string, generation uint64) (bool, string) {
 	v, ok := first[Volume](r, tabVolumes, "id", key(id))
 	if !ok {
 		return false, "volume " + id + " does not exist"
 	}
-	what := "volume " + id + " on " + r.hostName(v.Host)
-	o, ok := r.object(v.Host, KindVolume, id)
-	switch {
-	case !ok:
-		return false, what + " has not been reported yet"
-	case o.Generation != generation || v.Generation != generation:
-		return false, fmt.Sprintf("%s is not served to generation %d yet", what, generation)
-	case o.State != ObjReady:
-		return false, what + " is " + o.State
+	if why := r.unserved(&v.Disk, generation); why != "" {
+		return false, "volume " + id + why
 	}
 	return true, ""
 }
@@ -328,10 +321,10 @@ func (t *tx) storageDead(n *Node) string {
 	if !ok {
 		return ""
 	}
-	if t.forgotten(v.Host) {
-		return "the disk of " + n.Name + " was on host " + t.hostName(v.Host) + ", which is gone for good"
+	if t.locationGone(v.Location()) {
+		return "the disk of " + n.Name + " was on host " + t.locationName(v.Location()) + ", which is gone for good"
 	}
-	if h, err := t.host(v.Host); err == nil && h.Status != HostAlive {
+	if h, out := t.outage(v.Location()); out {
 		return "disk of " + n.Name + ": host " + h.Name + " is " + h.Status
 	}
 	return ""

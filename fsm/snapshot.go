@@ -317,6 +317,8 @@ func (t *tx) derive() {
 		}
 	}
 	for _, v := range all(scan[DataVolume](t.reader, tabDataVolumes, "id", "")) {
-		t.book(dataVolumeBooking(v))
+		for _, b := range dataVolumeBookings(v) {
+			t.book(b)
+		}
 	}
 }

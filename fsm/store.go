@@ -135,7 +135,7 @@ func schema() map[string][]index {
 			idx("due", reservationByDue)},
 		tabVolumes: {
 			idx("id", func(v *Volume) string { return key(v.ID) }),
-			idx("host", func(v *Volume) string { return key(v.Host, v.ID) }),
+			idx("host", func(v *Volume) string { return diskByHost(&v.Disk) }),
 			idx("recipe", func(v *Volume) string { return key(v.Recipe, v.Reservation, v.ID) }),
 			idx("reservation", func(v *Volume) string { return key(v.Reservation, v.ID) })},
 		tabLeases: {
@@ -172,7 +172,7 @@ func schema() map[string][]index {
 		tabDataVolumes: {
 			idx("id", func(v *DataVolume) string { return key(v.ID) }),
 			idx("name", dataVolumeByName),
-			idx("host", func(v *DataVolume) string { return key(v.Host, v.ID) }),
+			idx("host", func(v *DataVolume) string { return diskByHost(&v.Disk) }),
 			idx("reservation", dataVolumeByReservation),
 			idx("due", dataVolumeByDue)},
 		tabAddedRolls: {idx("id", func(r *AddedRoll) string { return key(r.Name, r.Version) })},

@@ -142,7 +142,7 @@ func (t *tx) touchAll(reservation string) {
 		t.touch(h)
 	}
 	for _, v := range all(scan[DataVolume](t.reader, tabDataVolumes, "reservation", key(reservation))) {
-		t.touch(v.Host)
+		t.touchDisk(v.Location())
 	}
 }
 

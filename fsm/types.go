@@ -278,7 +278,7 @@ type Node struct {
 	OverheadBytes int64 `json:",omitzero"`
 	DiskBytes     int64
 	Host          string // host ID; its seat while it is only promised; empty while parked
-	Storage       string // host ID of its volume
+	Storage       string // host ID of its volume; see Location
 	Volume        string // volume ID; empty until bound
 	PrivateMAC    string
 	PrivateIP     string // address without prefix
@@ -353,25 +353,6 @@ type Power struct {
 	// BackBy is set while a node that was ready restarts. Before that time the node
 	// does not count as lost.
 	BackBy time.Time `json:",omitzero"`
-}
-
-// Volume is one disk.
-type Volume struct {
-	ID          string
-	Reservation string
-	Node        string
-	Host        string // storage host ID
-	SizeBytes   int64
-	Recipe      string
-	Generation  uint64 // the one node generation it is served to
-	User        string // CHAP, of that generation
-	Secret      string
-	// Made is set by the first report that the volume is ready. From then on its content is its
-	// owner's: a volume that is missing is lost, and is never cloned anew.
-	Made bool
-	// ImageDigest is the image from which it was cloned. It is set with Made. The kernel of this image
-	// boots the node, also if another image is built from the same recipe later.
-	ImageDigest string
 }
 
 // Kinds of leases.

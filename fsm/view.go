@@ -324,7 +324,7 @@ func (v *View) Overruns() []Booking {
 	}
 	for d := range scan[DataVolume](v.reader, tabDataVolumes, "id", "") {
 		if !d.Until.After(v.st.Clock) {
-			out = append(out, *dataVolumeBooking(d))
+			out = append(out, v.BookingsOf(d.ID)...)
 		}
 	}
 	return out

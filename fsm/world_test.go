@@ -213,7 +213,7 @@ func binding(r *Reservation) Binding {
 		if id == "" {
 			id = fmt.Sprintf("%s-%s-%d", r.ID, n.Name, n.Generation+r.Modified)
 		}
-		b.Volumes = append(b.Volumes, Volume{ID: id, Reservation: r.ID, Node: n.Name, User: "u", Secret: "0123456789abcdef"})
+		b.Volumes = append(b.Volumes, Volume{Reservation: r.ID, Node: n.Name, Disk: Disk{ID: id, User: "u", Secret: "0123456789abcdef"}})
 	}
 	return b
 }

@@ -178,8 +178,8 @@ func (r *rig) settle(ctx context.Context, hosts []string) error {
 func hostsOf(res *fsm.Reservation) []string {
 	var out []string
 	for i := range res.Nodes {
-		for _, h := range []string{res.Nodes[i].Host, res.Nodes[i].Storage} {
-			if h != "" && !slices.Contains(out, h) {
+		for h := range res.Nodes[i].Seat().Hosts() {
+			if !slices.Contains(out, h) {
 				out = append(out, h)
 			}
 		}

@@ -229,7 +229,7 @@ func (r *rig) cluster(index, generation uint64) fsm.Assignment {
 		Networks: []fsm.NetworkWork{{Reservation: res, VLAN: 100}},
 		Volumes:  []fsm.VolumeWork{{ID: volumeID, Reservation: res, Node: "frontend", SizeBytes: 4 << 30, Recipe: r.image.Recipe, ImageDigest: r.image.Digest, Generation: generation}},
 		Nodes: []fsm.NodeWork{{Reservation: res, Node: "frontend", Generation: generation, CPUs: 1, MemoryBytes: 1 << 29, VLAN: 100,
-			PrivateMAC: node.PrivateMAC, PublicMAC: node.PublicMAC, ImageDigest: r.image.Digest, Appliance: "frontend", Frontend: true, Volume: volumeID, Run: true}},
+			PrivateMAC: node.PrivateMAC, PublicMAC: node.PublicMAC, ImageDigest: r.image.Digest, Appliance: "frontend", Frontend: true, DiskWork: fsm.DiskWork{Volume: volumeID}, Run: true}},
 		Images:   []fsm.ImageWork{{Recipe: r.image.Recipe, Appliance: "frontend", Digest: r.image.Digest}},
 		Clusters: map[string]fsm.ClusterWork{res: {ID: res, Name: "c", Project: "p", Subnet: "10.64.0.0/20", PublicBits: 24, Nodes: []fsm.Node{node}}},
 	}

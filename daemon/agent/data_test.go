@@ -130,7 +130,7 @@ func (r *remoteRig) withData(version, generation uint64) fsm.Assignment {
 	r.t.Helper()
 	as := r.cluster(version, generation)
 	as.Volumes = append(as.Volumes, fsm.VolumeWork{ID: "v-local", Blank: true, SizeBytes: 1 << 30, Generation: generation})
-	as.Nodes[0].Data = []fsm.DataWork{{Volume: "v-local"}, {Volume: homesID, Portal: "192.0.2.5:3260", User: "h1", Secret: secretOf(generation)}}
+	as.Nodes[0].Data = []fsm.DiskWork{{Volume: "v-local"}, {Volume: homesID, Portal: "192.0.2.5:3260", User: "h1", Secret: secretOf(generation)}}
 	if err := r.storage.Targets().Publish(r.t.Context(), hostops.Export{
 		Volume: homesID, Path: "/fake/storage/" + homesID, IQN: hostops.TargetIQN(homesID), Generation: generation,
 		Access: []hostops.Access{{Initiator: hostops.InitiatorIQN("h1"), Addr: netip.MustParseAddr("192.0.2.1"), User: "h1", Secret: secretOf(generation)}},

@@ -355,11 +355,11 @@ func nodeWaits(in diffInput, n fsm.NodeWork) string {
 	if net, ok := in.seen.networks[n.VLAN]; !ok || !net.Healthy {
 		return "the private network is not up"
 	}
-	if _, ok := in.seen.volumes[n.Volume]; !ok && n.Portal == "" {
-		return "its volume is not here yet"
-	}
-	for _, d := range n.Data {
-		if _, ok := in.seen.volumes[d.Volume]; !ok && d.Portal == "" {
+	for i, d := range n.Disks() {
+		if _, ok := in.seen.volumes[d.Volume]; !ok && d.Local() {
+			if i == 0 {
+				return "its volume is not here yet"
+			}
 			return "its data volume " + d.Volume + " is not here yet"
 		}
 	}

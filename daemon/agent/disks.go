@@ -39,8 +39,8 @@ func readDisks(files Files, dir string) (iqns []string, err error) {
 // nodeDisks are a node's own disk and its data volumes: each is the volume itself where that
 // is on this host, else its export.
 func nodeDisks(n fsm.NodeWork, s seen, host string) (own hostops.Disk, data []hostops.DataDisk, err error) {
-	disk := func(w fsm.DataWork) (hostops.Disk, error) {
-		if w.Portal == "" {
+	disk := func(w fsm.DiskWork) (hostops.Disk, error) {
+		if w.Local() {
 			return hostops.Disk{Path: s.volumes[w.Volume].Path}, nil
 		}
 		portal, err := netip.ParseAddrPort(w.Portal)
@@ -52,7 +52,7 @@ func nodeDisks(n fsm.NodeWork, s seen, host string) (own hostops.Disk, data []ho
 			Initiator: hostops.InitiatorIQN(host), User: w.User, Secret: w.Secret,
 		}}, nil
 	}
-	if own, err = disk(fsm.DataWork{Volume: n.Volume, Portal: n.Portal, User: n.User, Secret: n.Secret}); err != nil {
+	if own, err = disk(n.DiskWork); err != nil {
 		return own, nil, err
 	}
 	for _, w := range n.Data {
@@ -155,11 +155,8 @@ func diffDisks(in diffInput) []action {
 	assigned := map[string]bool{}
 	for _, n := range in.assign.Nodes {
 		assigned[nodeKey(n.Reservation, n.Node)] = true
-		if n.Portal != "" {
-			kept[hostops.TargetIQN(n.Volume)] = true
-		}
-		for _, d := range n.Data {
-			if d.Portal != "" {
+		for _, d := range n.Disks() {
+			if !d.Local() {
 				kept[hostops.TargetIQN(d.Volume)] = true
 			}
 		}

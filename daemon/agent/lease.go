@@ -46,7 +46,7 @@ type lease struct {
 // restartable reports whether a node may be started on another host when this one is lost. It is
 // what fsm.View.MoveRefused says of a node's disks.
 func restartable(n fsm.NodeWork) bool {
-	return n.Portal != "" && !slices.ContainsFunc(n.Data, func(d fsm.DataWork) bool { return d.Portal == "" })
+	return !slices.ContainsFunc(n.Disks(), fsm.DiskWork.Local)
 }
 
 func leasedNode(n fsm.NodeWork) hostops.LeasedNode {

@@ -59,7 +59,7 @@ func (a *Agent) askStorage(ctx context.Context) bool {
 	a.mu.Unlock()
 	ask := map[string]map[string]string{} // by storage host
 	for _, n := range nodes {
-		for _, d := range remoteDisks(n) {
+		for _, d := range n.Disks() {
 			if ask[d.Storage] == nil {
 				ask[d.Storage] = map[string]string{}
 			}
@@ -92,7 +92,7 @@ func (a *Agent) askStorage(ctx context.Context) bool {
 	wg.Wait()
 	vouched := map[hostops.LeasedNode]bool{}
 	for _, n := range nodes {
-		if !slices.ContainsFunc(remoteDisks(n), func(d fsm.DataWork) bool { return !kept[d.Volume] }) {
+		if !slices.ContainsFunc(n.Disks(), func(d fsm.DiskWork) bool { return !kept[d.Volume] }) {
 			vouched[leasedNode(n)] = true
 		}
 	}
@@ -112,9 +112,4 @@ func (l *lease) vouchedFor(nodes []hostops.LeasedNode, now time.Time) (vouched, 
 		}
 	}
 	return vouched, others
-}
-
-// remoteDisks returns the disks of a node that may be restarted elsewhere.
-func remoteDisks(n fsm.NodeWork) []fsm.DataWork {
-	return append([]fsm.DataWork{{Volume: n.Volume, Storage: n.Storage, User: n.User}}, n.Data...)
 }

@@ -103,7 +103,7 @@ func (c *Control) ChangeVolume(ctx context.Context, who caller.Caller, id string
 
 // noRoom says how large a data volume can become on its host.
 func noRoom(v *fsm.View, d fsm.DataVolume, most int64, err error) error {
-	h, _ := v.Host(d.Host)
+	h, _ := v.Host(d.Location().Server())
 	p := refuse(api.CodeNoFit, "the host of "+d.Name+" has no room for that", "ask for less, or for an earlier expiry: the storage is promised to others")
 	p.Reasons = []string{fmt.Sprintf("host %s has room for %s of it in all that time", h.Name, api.Quantity(max(most, 0)).Short())}
 	return &causedProblem{p, err}

@@ -47,7 +47,7 @@ func (s *shower) reservation(r fsm.Reservation) api.Reservation {
 		state, stopped := n.Shown()
 		config, why := s.v.Config(&r, &n)
 		out.Nodes = append(out.Nodes, api.Node{
-			Name: n.Name, Role: n.Role, Host: s.host(n.Host), Storage: s.host(n.Storage),
+			Name: n.Name, Role: n.Role, Host: s.host(n.Host), Storage: s.host(n.Location().Server()),
 			PrivateIP: n.PrivateIP, PublicIP: n.PublicIP, MAC: n.PrivateMAC, HostKey: s.hostKey(r, n.Name),
 			CPUs: n.CPUs, Memory: api.Quantity(n.MemoryBytes), Disk: api.Quantity(n.DiskBytes), MemoryBytes: n.MemoryBytes, DiskBytes: n.DiskBytes,
 			Generation: n.Generation, State: state, Stopped: stopped, Renewing: n.Renews() || n.Queued != nil, Since: n.Since, Message: n.Message,

@@ -162,21 +162,21 @@ func (s *Server) deleteVolume(ctx context.Context, in *FindVolumeIn) (*oneOf[api
 // volume shows a data volume with the reservations that name it.
 func (s *shower) volume(d fsm.DataVolume) api.Volume {
 	out := api.Volume{ID: d.ID, Name: d.Name, Project: d.Project, Owner: d.Owner, Size: api.Quantity(d.SizeBytes), SizeBytes: d.SizeBytes,
-		Host: s.host(d.Host), State: api.VolumeFree, Uses: []api.VolumeUse{}, Created: d.Created, Expires: timeOrNil(d.Expires)}
+		Host: s.host(d.Location().Server()), State: api.VolumeFree, Uses: []api.VolumeUse{}, Created: d.Created, Expires: timeOrNil(d.Expires)}
 	for _, r := range s.v.DataUsers(d) {
 		out.Uses = append(out.Uses, api.VolumeUse{ID: r.ID, Name: r.Name, State: r.State, Start: r.Start, End: r.End})
 	}
 	if r, ok := s.v.Reservation(d.Reservation); ok {
 		out.Reservation, out.State = r.Name, api.VolumeUsed
 	}
-	o, reported := s.v.Object(d.Host, fsm.KindVolume, d.ID)
-	h, _ := s.v.Host(d.Host)
+	o, reported := s.v.DiskReport(&d.Disk)
+	h, down := s.v.Outage(d.Location())
 	switch lost := s.v.DataLost(d); {
 	case d.GoneIndex != 0:
 		out.State = api.VolumeDeleting
 	case lost != "":
 		out.State, out.Lost, out.Message = api.VolumeUnavailable, true, "it is lost: "+lost
-	case h.Status != fsm.HostAlive:
+	case down:
 		out.State, out.Message = api.VolumeUnavailable, "host "+h.Name+" is "+h.Status
 	case !d.Made && d.Reservation == "":
 		out.State = api.VolumeCreating

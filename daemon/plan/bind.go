@@ -40,8 +40,14 @@ func (a *Bind) propose(r *round) (*Proposal, error) {
 // seatsGood reports whether all hosts of an owner's nodes can be used.
 func seatsGood(v *fsm.View, owner string, nodes []fsm.Node) bool {
 	for i := range nodes {
-		if !hostServes(v, owner, nodes[i].Host) || !hostServes(v, owner, nodes[i].Storage) {
+		seat := nodes[i].Seat()
+		if seat.Host == "" || !seat.Location().Placed() {
 			return false
+		}
+		for host := range seat.Hosts() {
+			if !hostServes(v, owner, host) {
+				return false
+			}
 		}
 	}
 	return true
@@ -102,6 +108,13 @@ func unpinned(q placement.Request, kept bool) placement.Request {
 		}
 	}
 	return q
+}
+
+// sit gives nodes the seats of a plan.
+func sit(nodes []fsm.Node, plan placement.Plan) {
+	for i, s := range seats(plan) {
+		nodes[i].Sit(s)
+	}
 }
 
 // seats returns the seats of a plan as commands have them.

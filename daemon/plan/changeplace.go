@@ -40,7 +40,7 @@ func (w *changePlan) place() error {
 // would wait in vain and keep others out.
 func (w *changePlan) placeWaiting() error {
 	for i := range w.cmd.Nodes {
-		w.cmd.Nodes[i].Host, w.cmd.Nodes[i].Storage = "", ""
+		w.cmd.Nodes[i].Sit(fsm.Seat{})
 	}
 	wait, shift := *w.r.Wait, w.times.start.Sub(w.r.Start)
 	differs := shift != 0 || wait.Length != w.times.end.Sub(w.times.start) || w.nodesDiffer()
@@ -98,9 +98,7 @@ func (w *changePlan) placePromise(s site) error {
 	if err != nil {
 		return w.searchLater(s, err, q, unpinned(q, w.r.Kept))
 	}
-	for i, a := range plan.Nodes {
-		w.cmd.Nodes[i].Host, w.cmd.Nodes[i].Storage = a.Host, a.Storage
-	}
+	sit(w.cmd.Nodes, plan)
 	w.keepBeyond(plan.Bookings(q), s)
 	return nil
 }

@@ -259,9 +259,7 @@ func (w *changePlan) placeRunning(s site) error {
 			return w.searchLater(s, err, q)
 		}
 	}
-	for i, a := range plan.Nodes {
-		w.cmd.Nodes[i].Host, w.cmd.Nodes[i].Storage = a.Host, a.Storage
-	}
+	sit(w.cmd.Nodes, plan)
 	fresh := w.cmd.Nodes[len(w.cmd.Nodes)-len(w.joining):]
 	if w.cmd.Reinstall {
 		fresh = slices.Clone(w.cmd.Nodes)

@@ -21,7 +21,9 @@ func (w *changePlan) promisedNodes() error {
 	w.cmd.Nodes = fsm.LayOut(w.cmd.Spec)
 	for i := range w.cmd.Nodes {
 		n := &w.cmd.Nodes[i]
-		n.Host, n.Storage, n.OverheadBytes = seats[n.Name].Host, seats[n.Name].Storage, overheadAfter(seats[n.Name], *n)
+		had := seats[n.Name]
+		n.OverheadBytes = overheadAfter(had, *n)
+		n.Sit(had.Seat())
 	}
 	w.noteShapes(api.HowInPlace, "")
 	return nil

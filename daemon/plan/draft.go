@@ -164,7 +164,7 @@ func nodeRequests(nodes []fsm.Node, pinned bool) []placement.NodeRequest {
 		out[i] = placement.NodeRequest{Name: n.Name, Frontend: n.Role == api.RoleFrontend, CPUs: n.CPUs, MemoryBytes: n.BookedMemory(), DiskBytes: n.DiskBytes,
 			OverheadBytes: n.OverheadBytes, Apart: n.Appliance == api.DataAppliance}
 		if pinned {
-			out[i].Host, out[i].Storage = n.Host, n.Storage
+			out[i].Host, out[i].Storage = n.Host, n.Location().Server()
 		}
 	}
 	return out
@@ -180,9 +180,7 @@ func (d *draft) record(s slotTimes, plan placement.Plan) fsm.Reservation {
 	for a, rec := range d.recipes {
 		r.Recipes[a] = rec.digest
 	}
-	for i, a := range plan.Nodes {
-		r.Nodes[i].Host, r.Nodes[i].Storage = a.Host, a.Storage
-	}
+	sit(r.Nodes, plan)
 	return r
 }
 

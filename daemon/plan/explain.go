@@ -86,7 +86,7 @@ func (x *explainer) nodes(inv *placement.Inventory) {
 	plan := sameSeats(nodeRequests(r.Nodes, true))
 	for i, n := range r.Nodes {
 		why, passed := inv.Why(q, plan, i)
-		x.out.Nodes = append(x.out.Nodes, api.NodeWhy{Node: n.Name, Host: hostName(x.v, n.Host), Storage: hostName(x.v, n.Storage), Why: why, Passed: passed})
+		x.out.Nodes = append(x.out.Nodes, api.NodeWhy{Node: n.Name, Host: hostName(x.v, n.Host), Storage: hostName(x.v, n.Location().Server()), Why: why, Passed: passed})
 	}
 }
 

@@ -26,7 +26,7 @@ func lossOf(r *fsm.Reservation, host string) api.ReservationLoss {
 	carried := 0
 	for i := range r.Nodes {
 		n := &r.Nodes[i]
-		if n.Storage == host && n.Volume != "" && r.Placed() {
+		if n.Location().On(host) && n.Volume != "" && r.Placed() {
 			l.Disks = append(l.Disks, n.Name)
 			l.Fails = l.Fails || i == 0
 		} else if n.Host == host {

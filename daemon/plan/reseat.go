@@ -7,7 +7,6 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
-	"vcn/placement"
 )
 
 // Reseat asks for other hosts for a promise in danger.
@@ -25,9 +24,7 @@ func (a *Reseat) propose(r *round) (*Proposal, error) {
 	if err != nil {
 		return nil, err
 	}
-	if !slices.ContainsFunc(b.Nodes, func(n fsm.Node) bool {
-		return !slices.Contains(plan.Nodes, placement.Assigned{Node: n.Name, Host: n.Host, Storage: n.Storage})
-	}) {
+	if slices.EqualFunc(b.Nodes, seats(plan), func(n fsm.Node, s fsm.Seat) bool { return n.Seat() == s }) {
 		return nil, ErrNothingToDo
 	}
 	m := fsm.Move{ID: b.ID, Modified: b.Modified, Seats: seats(plan)}
@@ -77,7 +74,7 @@ func endangered(v *fsm.View, r *fsm.Reservation, bad map[string]fsm.Host, now ti
 		return false
 	}
 	for i := range r.Nodes {
-		for _, id := range []string{r.Nodes[i].Host, r.Nodes[i].Storage} {
+		for id := range r.Nodes[i].Seat().Hosts() {
 			h, ok := bad[id]
 			if !ok || r.Kept && id != r.Nodes[i].Host { // a disk that exists cannot move
 				continue

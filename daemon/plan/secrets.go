@@ -80,7 +80,7 @@ func accountNames(r *fsm.Reservation) []string {
 }
 
 func newVolume(reservation string, n *fsm.Node) (fsm.Volume, error) {
-	v := fsm.Volume{ID: n.Volume, Reservation: reservation, Node: n.Name}
+	v := fsm.Volume{Reservation: reservation, Node: n.Name, Disk: fsm.Disk{ID: n.Volume}}
 	if v.ID == "" {
 		id, err := uuid.NewV7()
 		if err != nil {

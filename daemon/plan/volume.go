@@ -51,7 +51,7 @@ func (a *NewVolume) propose(r *round) (*Proposal, error) {
 		return nil, err
 	}
 	b := calendar.Booking{From: r.now, Until: heldUntil(expires), StorageBytes: int64(q.Size)}
-	if b.Host, err = roomiest(v, r.inv.follow(v), b, from.Host); err != nil {
+	if b.Host, err = roomiest(v, r.inv.follow(v), b, from.Location().Server()); err != nil {
 		return nil, err
 	}
 	f := &pending{bookings: []calendar.Booking{b}, landed: func(v *fsm.View) bool {
@@ -108,7 +108,7 @@ func expiryRefusal(err error) error {
 func (p *Planner) VolumeSizeMax(d fsm.DataVolume, expires, now time.Time) int64 {
 	v, inv := p.snapshot()
 	inv.Remove(v.BookingsOf(d.ID)...)
-	free, _ := inv.Free(d.Host, now, heldUntil(expires))
+	free, _ := inv.Free(d.Location().Server(), now, heldUntil(expires))
 	return free.StorageBytes
 }
 
@@ -160,7 +160,7 @@ func volumesMissing(v *fsm.View, spec api.Spec) error {
 	var errs []api.FieldError
 	for i, m := range spec.Volumes {
 		if d, ok := v.DataVolumeByName(spec.Project, m.Name); ok {
-			if h, lost := v.ForgottenHost(d.Host); lost {
+			if h, lost := v.ForgottenHost(d.Location().Server()); lost {
 				return &Refusal{Code: api.CodeConflict, Detail: fmt.Sprintf("the data volume %s is lost: its host %s was forgotten", d.Name, h.Name),
 					Next: "name another data volume, or none"}
 			}

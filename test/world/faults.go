@@ -159,7 +159,7 @@ func (h *host) lose() {
 	h.powerOff()
 	h.gone = true
 	for _, d := range w.log.view.DataVolumes("") {
-		if d.Host == h.id {
+		if d.Location().On(h.id) {
 			w.disks.lost[d.ID] = true
 		}
 	}

@@ -86,7 +86,7 @@ func (w *World) hurt(v *fsm.View, r *fsm.Reservation) bool {
 		}
 	}
 	for _, m := range r.Spec.Volumes {
-		if d, ok := v.DataVolumeByName(r.Project, m.Name); ok && (w.disks.lost[d.ID] || w.host(d.Host).gone) {
+		if d, ok := v.DataVolumeByName(r.Project, m.Name); ok && (w.disks.lost[d.ID] || w.host(d.Location().Server()).gone) {
 			return true
 		}
 	}

@@ -32,11 +32,11 @@ func (d *disks) ensure(h *host, s hostops.VolumeSpec) {
 // remove is told before a volume is removed.
 func (d *disks) remove(h *host, id string) {
 	v := d.w.log.view
-	if data, ok := v.DataVolume(id); ok && data.GoneIndex == 0 && data.Host == h.id {
+	if data, ok := v.DataVolume(id); ok && data.GoneIndex == 0 && data.Location().On(h.id) {
 		d.w.fail("%s removes data volume %s, which nobody has deleted", h.id, data.Name)
 	}
 	vol, ok := v.Volume(id)
-	if !ok || vol.Host != h.id {
+	if !ok || !vol.Location().On(h.id) {
 		return
 	}
 	if r, ok := v.Reservation(vol.Reservation); ok && (r.State != api.StateEnding || r.Outcome == api.StateParked) {

@@ -28,7 +28,7 @@ func (r *Rig) Fill(sample *fsm.Reservation, rng *rand.Rand, day time.Time, hours
 			}
 			for s := rng.IntN(hosts); ; s = (s + 1) % hosts {
 				if s%3 != 0 {
-					n.Storage = HostID(s)
+					n.Sit(fsm.Seat{Host: n.Host, Storage: HostID(s)})
 					break
 				}
 			}

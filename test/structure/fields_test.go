@@ -1,0 +1,121 @@
+package structure
+
+import (
+	"bytes"
+	"encoding/json"
+	"go/ast"
+	"go/importer"
+	"go/parser"
+	"go/token"
+	"go/types"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// fieldHomes lists exported fields of fsm that only some files may read or assign. They are exported
+// because they are stored. Tests may use them, and so may literals that make a new row.
+var fieldHomes = []struct {
+	field   string
+	files   []string
+	instead string
+}{
+	{"Node.Storage", []string{"fsm/location.go"}, "Node.Location, Node.Seat or Node.Sit"},
+	{"Seat.Storage", []string{"fsm/location.go"}, "Seat.Location"},
+	{"Disk.Host", []string{"fsm/location.go", "fsm/diskjson.go"}, "Disk.Location"},
+}
+
+const fsmPath = "vcn/fsm"
+
+func TestStoredFieldsAreUsedOnlyInTheirFiles(t *testing.T) {
+	used := fsmFieldUses(t)
+	for _, home := range fieldHomes {
+		if len(used[home.field]) == 0 {
+			t.Errorf("no file uses fsm.%s: the list or the search is wrong", home.field)
+		}
+		for _, at := range used[home.field] {
+			if !slices.Contains(home.files, at.Filename) {
+				t.Errorf("%s uses fsm.%s, which only %v may: use %s", at, home.field, home.files, home.instead)
+			}
+		}
+	}
+}
+
+// listed is what "go list" says of a package.
+type listed struct {
+	ImportPath, Export string
+	GoFiles, Deps      []string
+}
+
+// fsmFieldUses returns where fields of fsm's structs are selected, by "Type.Field". A name does not say
+// whose field it is, so it checks the types of fsm and of all packages that depend on fsm.
+func fsmFieldUses(t *testing.T) map[string][]token.Position {
+	t.Helper()
+	root := filepath.Join("..", "..")
+	list := exec.CommandContext(t.Context(), "go", "list", "-export", "-deps", "-json=ImportPath,Export,GoFiles,Deps", "./...")
+	list.Dir, list.Stderr = root, os.Stderr
+	out, err := list.Output()
+	if err != nil {
+		t.Fatalf("list the packages: %v", err)
+	}
+	fset, exports, used := token.NewFileSet(), map[string]string{}, map[string][]token.Position{}
+	checker := types.Config{Importer: importer.ForCompiler(fset, "gc", func(path string) (io.ReadCloser, error) { return os.Open(exports[path]) })}
+	for dec := json.NewDecoder(bytes.NewReader(out)); dec.More(); { // a package comes after those that it imports
+		var p listed
+		if err := dec.Decode(&p); err != nil {
+			t.Fatal(err)
+		}
+		exports[p.ImportPath] = p.Export
+		if p.ImportPath != fsmPath && !slices.Contains(p.Deps, fsmPath) {
+			continue
+		}
+		var files []*ast.File
+		for _, name := range p.GoFiles {
+			name = strings.TrimPrefix(p.ImportPath, "vcn/") + "/" + name
+			src, err := os.ReadFile(filepath.Join(root, name))
+			if err != nil {
+				t.Fatal(err)
+			}
+			f, err := parser.ParseFile(fset, name, src, parser.SkipObjectResolution)
+			if err != nil {
+				t.Fatal(err)
+			}
+			files = append(files, f)
+		}
+		info := &types.Info{Selections: map[*ast.SelectorExpr]*types.Selection{}}
+		if _, err := checker.Check(p.ImportPath, fset, files, info); err != nil {
+			t.Fatalf("check the types of %s: %v", p.ImportPath, err)
+		}
+		for expr, s := range info.Selections {
+			if name, ok := fsmField(s); ok {
+				used[name] = append(used[name], fset.Position(expr.Sel.Pos()))
+			}
+		}
+	}
+	return used
+}
+
+// fsmField names a selected field of fsm after the struct that declares it, also if that is embedded.
+func fsmField(s *types.Selection) (string, bool) {
+	if s.Kind() != types.FieldVal || s.Obj().Pkg().Path() != fsmPath {
+		return "", false
+	}
+	var owner types.Type
+	next := s.Recv()
+	for _, i := range s.Index() {
+		owner = next
+		if p, ok := owner.Underlying().(*types.Pointer); ok {
+			owner = p.Elem()
+		}
+		next = owner.Underlying().(*types.Struct).Field(i).Type()
+	}
+	named, ok := types.Unalias(owner).(*types.Named)
+	if !ok {
+		return "", false
+	}
+	return named.Obj().Name() + "." + s.Obj().Name(), true
+}

@@ -190,10 +190,15 @@ func (c *Control) RemoveRoll(ctx context.Context, who caller.Caller, ref string)
 			return refuse(api.CodeConflict, "roll "+r.ID()+" comes with vcn", "only added rolls can be removed")
 		}
 	}
+	missing := refuse(api.CodeNotFound, "there is no roll "+ref, "list the rolls there are: vcnctl roll list")
+	// The state accepts a second removal from anybody, and so would tell which rolls others have had.
+	if who.Project != "" && !strings.HasPrefix(name, who.Project+"-") {
+		return missing
+	}
 	_, err := c.apply(ctx, fsm.RollRemove{Name: name, Version: version, By: who.Name, Project: who.Project})
 	switch {
 	case errors.Is(err, fsm.ErrNotFound):
-		return refuse(api.CodeNotFound, "there is no roll "+ref, "list the rolls there are: vcnctl roll list")
+		return missing
 	case errors.Is(err, fsm.ErrRollUsed):
 		return refuse(api.CodeConflict, rollRefusal(err), "it can be removed when nobody needs it")
 	case err != nil:

@@ -1,0 +1,314 @@
+package httpapi_test
+
+import (
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+	"testing"
+
+	"vcn/api"
+	"vcn/daemon/control/controltest"
+)
+
+// Who may make a call, by the names of site.tokens. These lists and the table below are written by
+// hand: they must not be derived from the table of rights that they test.
+var (
+	owners    = []string{"operator", "project"}
+	operators = []string{"operator"}
+	everybody = []string{"none", "operator", "project", "join", "feed", "code"}
+)
+
+// call is one request of a route. In its path and body, {lab}, {parked}, {series}, {volume}, {offer},
+// {roll} and {project} stand for objects of the project that is aimed at. {mine} is the project that the
+// token works for.
+type call struct {
+	by      []string
+	path    string
+	body    string
+	status  int    // for those who may
+	foreign int    // for a project's token that aims at another project; 0 if the call names nothing of a project
+	shows   string // is in the answer for those who may
+	header  []string
+}
+
+// specOf is the text of a specification with one worker and some more fields.
+func specOf(project, more string) string {
+	return `{"name":"new","project":"` + project + `","workers":[{"count":1}],"slot":{"start":"asap","for":"1h"},"users":[{"name":"ann","keys":["` + controltest.Key + `"]}]` + more + `}`
+}
+
+var upgrade = []string{"Connection", "Upgrade", "Upgrade", "websocket", "Sec-WebSocket-Version", "13", "Sec-WebSocket-Key", "dGhlIHNhbXBsZSBub25jZQ=="}
+
+// calls has an entry for each route of the public listener.
+var calls = map[string][]call{
+	"GET /healthz":      {{by: everybody, path: "/healthz", status: 200}},
+	"GET /docs":         {{by: everybody, path: "/docs", status: 200}},
+	"GET /openapi.json": {{by: everybody, path: "/openapi.json", status: 200}},
+	"GET /metrics":      {{by: []string{"none", "operator", "project"}, path: "/metrics", status: 200}},
+	"/":                 {{by: everybody, path: "/nothing", status: 404}},
+	"/v1/":              {{by: everybody, path: "/v1/nothing", status: 404}},
+
+	"GET /v1/status":      {{by: owners, path: "/v1/status", status: 200}},
+	"GET /v1/policy":      {{by: owners, path: "/v1/policy", status: 200}},
+	"GET /v1/packages":    {{by: owners, path: "/v1/packages?search=gfortran", status: 200}},
+	"GET /v1/tokens/self": {{by: owners, path: "/v1/tokens/self", status: 200}},
+	"GET /v1/projects":    {{by: owners, path: "/v1/projects", status: 200, shows: "{project}"}},
+	"GET /v1/leases":      {{by: owners, path: "/v1/leases", status: 200, shows: "{lab}"}},
+	"GET /v1/images":      {{by: owners, path: "/v1/images", status: 200, shows: "{roll}"}},
+	"GET /v1/events": {
+		{by: owners, path: "/v1/events", status: 200, shows: "{lab}"},
+		{by: owners, path: "/v1/events?last=1000&kind=roll", status: 200, shows: "{roll}"},
+	},
+	"GET /v1/calendar": {
+		{by: owners, path: "/v1/calendar", status: 200, shows: "{lab}"},
+		{by: owners, path: "/v1/calendar?project={project}", status: 200, foreign: 403, shows: "{lab}"},
+	},
+	"GET /v1/overview": {
+		{by: owners, path: "/v1/overview?by=host", status: 200, shows: "{lab}"},
+		{by: owners, path: "/v1/overview?project={project}", status: 200, foreign: 403, shows: "{lab}"},
+	},
+	"GET /v1/calendar.ics": {
+		{by: owners, path: "/v1/calendar.ics", status: 200, shows: "{lab}"},
+		{by: owners, path: "/v1/calendar.ics?project={project}", status: 200, foreign: 403, shows: "{lab}"},
+	},
+	"POST /v1/feeds": {{by: owners, path: "/v1/feeds", body: `{"project":"{project}"}`, status: 201, foreign: 403}},
+
+	"GET /v1/reservations": {
+		{by: owners, path: "/v1/reservations?all=true", status: 200, shows: "{lab}"},
+		{by: owners, path: "/v1/reservations?search=lab&limit=5", status: 200, shows: "{lab}"},
+		{by: owners, path: "/v1/reservations?project={project}", status: 200, foreign: 403, shows: "{lab}"},
+	},
+	"POST /v1/reservations": {
+		{by: owners, path: "/v1/reservations?dryRun=true", body: specOf("{project}", ""), status: 200, foreign: 403},
+		{by: owners, path: "/v1/reservations?dryRun=true", body: specOf("{mine}", `,"rolls":["{roll}"]`), status: 200, foreign: 422},
+		{by: owners, path: "/v1/reservations?dryRun=true", body: specOf("{mine}", `,"volumes":[{"name":"{project}-data","mount":"/data"}]`), status: 200, foreign: 422},
+		{by: owners, path: "/v1/reservations", body: specOf("{mine}", `,"frontend":{"cpus":16}`), status: 409},
+		{by: owners, path: "/v1/reservations", body: specOf("{project}", ""), status: 201, foreign: 403},
+		{by: owners, path: "/v1/reservations?offer={offer}", status: 201, foreign: 409},
+		{by: owners, path: "/v1/reservations?offer={offer}", status: 201, foreign: 409, header: []string{api.HeaderIdempotencyKey, "k"}},
+	},
+	"GET /v1/reservations/{id}": {
+		{by: owners, path: "/v1/reservations/{lab}", status: 200, foreign: 404, shows: "{lab}"},
+		{by: owners, path: "/v1/reservations/{lab}?project={project}", status: 200, foreign: 404, shows: "{lab}"},
+	},
+	"PATCH /v1/reservations/{id}": {
+		{by: owners, path: "/v1/reservations/{lab}?dryRun=true", body: `{"extend":"1h"}`, status: 200, foreign: 404},
+		{by: owners, path: "/v1/reservations/{lab}", body: `{"extend":"1h"}`, status: 200, foreign: 404, header: []string{api.HeaderIdempotencyKey, "k"}},
+	},
+	"DELETE /v1/reservations/{id}":                 {{by: owners, path: "/v1/reservations/{lab}", status: 202, foreign: 404}},
+	"GET /v1/reservations/{id}/events":             {{by: owners, path: "/v1/reservations/{lab}/events", status: 200, foreign: 404, shows: "{lab}"}},
+	"GET /v1/reservations/{id}/explain":            {{by: owners, path: "/v1/reservations/{lab}/explain", status: 200, foreign: 404}},
+	"GET /v1/reservations/{id}/usage":              {{by: owners, path: "/v1/reservations/{lab}/usage", status: 200, foreign: 404, shows: "{lab}"}},
+	"POST /v1/reservations/{id}/park":              {{by: owners, path: "/v1/reservations/{lab}/park", body: `{}`, status: 202, foreign: 404}},
+	"POST /v1/reservations/{id}/resume":            {{by: owners, path: "/v1/reservations/{parked}/resume", body: `{"start":"asap","for":"1h"}`, status: 200, foreign: 404}},
+	"POST /v1/reservations/{id}/power":             {{by: owners, path: "/v1/reservations/{lab}/power", body: `{"action":"stop","nodes":["compute-0"]}`, status: 202, foreign: 404}},
+	"POST /v1/reservations/{id}/reinstall":         {{by: owners, path: "/v1/reservations/{lab}/reinstall", body: `{"nodes":["compute-0"]}`, status: 202, foreign: 404}},
+	"GET /v1/reservations/{id}/codes":              {{by: owners, path: "/v1/reservations/{lab}/codes", status: 200, foreign: 404, shows: "{project}-guest"}},
+	"POST /v1/reservations/{id}/codes":             {{by: owners, path: "/v1/reservations/{lab}/codes", body: `{"accounts":[{"name":"ben"}]}`, status: 201, foreign: 404}},
+	"DELETE /v1/reservations/{id}/codes/{account}": {{by: owners, path: "/v1/reservations/{lab}/codes/{project}-guest", status: 204, foreign: 404}},
+	"PUT /v1/key": {{by: []string{"code"}, path: "/v1/key", body: `{"keys":["` + controltest.Key + `"]}`, status: 200}},
+	"GET /v1/reservations/{id}/nodes/{node}/console": {
+		{by: owners, path: "/v1/reservations/{lab}/nodes/compute-0/console", status: 200, foreign: 404, shows: "{lab}"},
+	},
+	"GET /v1/reservations/{id}/nodes/{node}/terminal": {
+		{by: owners, path: "/v1/reservations/{lab}/nodes/compute-0/terminal", status: 426, foreign: 404},
+		{by: owners, path: "/v1/reservations/{lab}/nodes/compute-0/terminal", status: seatTaken, foreign: 404, shows: "{lab}", header: upgrade},
+	},
+
+	"GET /v1/offers":         {{by: owners, path: "/v1/offers", status: 200, shows: "{offer}"}},
+	"POST /v1/offers":        {{by: owners, path: "/v1/offers", body: `{"spec":` + specOf("{project}", "") + `}`, status: 200, foreign: 403}},
+	"GET /v1/offers/{id}":    {{by: owners, path: "/v1/offers/{offer}", status: 200, foreign: 409, shows: "{offer}"}},
+	"DELETE /v1/offers/{id}": {{by: owners, path: "/v1/offers/{offer}", status: 204, foreign: 409}},
+
+	"GET /v1/series":         {{by: owners, path: "/v1/series", status: 200, shows: "{series}"}},
+	"GET /v1/series/{id}":    {{by: owners, path: "/v1/series/{series}", status: 200, foreign: 404, shows: "{series}"}},
+	"PATCH /v1/series/{id}":  {{by: owners, path: "/v1/series/{series}", body: `{"extend":"1h"}`, status: 200, foreign: 404}},
+	"DELETE /v1/series/{id}": {{by: owners, path: "/v1/series/{series}", status: 202, foreign: 404}},
+
+	"GET /v1/volumes": {
+		{by: owners, path: "/v1/volumes", status: 200, shows: "{volume}"},
+		{by: owners, path: "/v1/volumes?project={project}", status: 200, foreign: 403, shows: "{volume}"},
+	},
+	"POST /v1/volumes": {
+		{by: owners, path: "/v1/volumes", body: `{"name":"new","project":"{project}","size":"1GiB"}`, status: 201, foreign: 403},
+		{by: owners, path: "/v1/volumes", body: `{"name":"new","project":"{mine}","from":"{project}-data"}`, status: 201, foreign: 422},
+	},
+	"GET /v1/volumes/{id}":    {{by: owners, path: "/v1/volumes/{volume}?project={project}", status: 200, foreign: 404, shows: "{volume}"}},
+	"PATCH /v1/volumes/{id}":  {{by: owners, path: "/v1/volumes/{volume}", body: `{"for":"9d"}`, status: 200, foreign: 404}},
+	"DELETE /v1/volumes/{id}": {{by: owners, path: "/v1/volumes/{volume}", status: 202, foreign: 404}},
+
+	"GET /v1/rolls":        {{by: owners, path: "/v1/rolls", status: 200, shows: "{roll}"}},
+	"GET /v1/rolls/{name}": {{by: owners, path: "/v1/rolls/{roll}", status: 200, foreign: 404, shows: "{roll}"}},
+	"POST /v1/rolls":       {{by: owners, path: "/v1/rolls", body: "{archive}", status: 201, foreign: 422}},
+	"DELETE /v1/rolls/{name}": {
+		{by: owners, path: "/v1/rolls/{roll}@1", status: 409, foreign: 404}, // its cluster has it
+		{by: owners, path: "/v1/rolls/{project}-removed@1", status: 204, foreign: 404},
+	},
+
+	"GET /v1/hosts":                                   {{by: operators, path: "/v1/hosts", status: 200}},
+	"POST /v1/hosts/{id}/cordon":                      {{by: operators, path: "/v1/hosts/h2/cordon", body: `{"reason":"fan"}`, status: 200}},
+	"POST /v1/hosts/{id}/uncordon":                    {{by: operators, path: "/v1/hosts/h2/uncordon", body: `{}`, status: 200}},
+	"POST /v1/hosts/{id}/forget":                      {{by: operators, path: "/v1/hosts/h2/forget?dryRun=true", body: `{}`, status: 200}},
+	"POST /v1/hosts/{id}/restart":                     {{by: operators, path: "/v1/hosts/h2/restart", body: `{}`, status: 202}},
+	"POST /v1/hosts/{id}/maintenance":                 {{by: operators, path: "/v1/hosts/h2/maintenance?dryRun=true", body: `{"slot":{"start":"asap","for":"1h"},"reason":"fan","anyway":true}`, status: 200}},
+	"DELETE /v1/hosts/{id}/maintenance/{maintenance}": {{by: operators, path: "/v1/hosts/h2/maintenance/none", status: 404}},
+	"GET /v1/hosts/{id}/drain":                        {{by: operators, path: "/v1/hosts/h2/drain", status: 200}},
+	"POST /v1/hosts/{id}/drain":                       {{by: operators, path: "/v1/hosts/h2/drain", body: `{"reason":"fan"}`, status: 202}},
+	"DELETE /v1/hosts/{id}/drain":                     {{by: operators, path: "/v1/hosts/h2/drain", status: 204}},
+	"GET /v1/installs":                                {{by: operators, path: "/v1/installs", status: 200}},
+	"POST /v1/installs":                               {{by: operators, path: "/v1/installs", body: `{"mac":"52:54:00:00:00:02"}`, status: 202}},
+	"POST /v1/installs/{mac}/erase":                   {{by: operators, path: "/v1/installs/" + installMAC + "/erase", body: `{"disk":"/dev/sda","model":"M","size":"1GiB"}`, status: 200}},
+	"DELETE /v1/installs/{mac}":                       {{by: operators, path: "/v1/installs/" + installMAC, status: 204}},
+	"GET /v1/pools":                                   {{by: operators, path: "/v1/pools", status: 200}},
+	"POST /v1/pools":                                  {{by: operators, path: "/v1/pools", body: `{"vlans":"300-309"}`, status: 200}},
+	"POST /v1/pools/remove":                           {{by: operators, path: "/v1/pools/remove", body: `{"vlans":"300-309"}`, status: 200}},
+	"PUT /v1/policy":                                  {{by: operators, path: "/v1/policy", body: `{"holdsMax":3}`, status: 200}},
+	"POST /v1/images":                                 {{by: operators, path: "/v1/images", body: `{"rolls":["slurm"]}`, status: 202}},
+	"GET /v1/tokens":                                  {{by: operators, path: "/v1/tokens", status: 200, shows: "{token}"}},
+	"POST /v1/tokens":                                 {{by: operators, path: "/v1/tokens", body: `{"kind":"project","project":"{project}"}`, status: 201}},
+	"DELETE /v1/tokens/{id}":                          {{by: operators, path: "/v1/tokens/{token}", status: 204}},
+	"GET /v1/snapshot":                                {{by: operators, path: "/v1/snapshot", status: 200}},
+	"GET /v1/snapshots":                               {{by: operators, path: "/v1/snapshots", status: 200}},
+	"GET /v1/doctor":                                  {{by: operators, path: "/v1/doctor", status: 200}},
+	"POST /v1/doctor/fix":                             {{by: operators, path: "/v1/doctor/fix", status: 202}},
+	"POST /v1/join":                                   {{by: []string{"join"}, path: "/v1/join", body: "{join}", status: 200}},
+}
+
+func TestEveryRouteIsWalked(t *testing.T) {
+	routes := []string{"GET /healthz", "GET /docs", "GET /openapi.json", "GET /metrics", "/", "/v1/"}
+	for path, methods := range openapi(t).Paths {
+		for method := range methods {
+			routes = append(routes, strings.ToUpper(method)+" "+path)
+		}
+	}
+	for _, route := range routes {
+		if len(calls[route]) == 0 {
+			t.Errorf("%s has no entry in calls: say there who may call it", route)
+		}
+	}
+	for route := range calls {
+		if !slices.Contains(routes, route) {
+			t.Errorf("calls has an entry for %s, which is no route", route)
+		}
+	}
+}
+
+// TestEveryRouteWithEveryToken makes each call with each kind of token, aimed at the token's project
+// and at another one.
+func TestEveryRouteWithEveryToken(t *testing.T) {
+	var s *site
+	for _, route := range slices.Sorted(maps.Keys(calls)) {
+		method, _, ok := strings.Cut(route, " ")
+		if !ok {
+			method = http.MethodGet
+		}
+		for _, c := range calls[route] {
+			if s == nil || s.trace() != s.asMade {
+				s = newSite(t)
+			}
+			s.refusesOthers(method, c)
+			s.hidesTheRival(method, c)
+			s.servesThoseWhoMay(method, c)
+		}
+	}
+}
+
+// refusesOthers makes a call with the tokens that may not make it.
+func (s *site) refusesOthers(method string, c call) {
+	for _, token := range everybody {
+		if slices.Contains(c.by, token) {
+			continue
+		}
+		status, code := http.StatusForbidden, api.CodeForbidden
+		if token == "none" {
+			status, code = http.StatusUnauthorized, api.CodeUnauthorized
+		}
+		for _, aim := range []objects{s.own.byID, s.rival.byID} {
+			if p := s.refused(token, method, c, aim); p.Status != status || p.Code != code {
+				s.t.Errorf("%s %s with token %s: %+v, want %d %s", method, c.path, token, p, status, code)
+			}
+		}
+	}
+}
+
+// hidesTheRival aims a project's token at another project. The answer is the one for a project that
+// does not exist.
+func (s *site) hidesTheRival(method string, c call) {
+	if c.foreign == 0 {
+		return
+	}
+	for _, aim := range []objects{s.rival.byID, s.rival.byName} {
+		p, none := s.refused("project", method, c, aim), s.refused("project", method, c, aim.missing())
+		if p.Status != c.foreign {
+			s.t.Errorf("%s %s of another project: %+v, want %d", method, aim.fill(c.path), p, c.foreign)
+		}
+		if got, want := aim.blank(p.Error()), aim.missing().blank(none.Error()); got != want || p.Status != none.Status {
+			s.t.Errorf("%s %s tells that another project has it: %d %q, but %d %q if nobody has", method, aim.fill(c.path), p.Status, got, none.Status, want)
+		}
+	}
+}
+
+// servesThoseWhoMay makes a call with the tokens that may make it. An operator aims at the other
+// project, so that both calls find their object unchanged.
+func (s *site) servesThoseWhoMay(method string, c call) {
+	for _, token := range c.by {
+		of := s.own
+		if token == "operator" {
+			of = s.rival
+		}
+		aims := []objects{of.byName}
+		if method == http.MethodGet {
+			aims = append(aims, of.byID)
+		}
+		for _, aim := range aims {
+			a := s.send(token, method, c, aim)
+			if want := of.byID.fill(c.shows); a.status != c.status || !strings.Contains(string(a.body), want) {
+				s.t.Errorf("%s %s with token %s: %d %.300s, want %d with %q", method, aim.fill(c.path), token, a.status, a.body, c.status, want)
+			}
+		}
+	}
+}
+
+func TestCountsAreOfWhatTheTokenSees(t *testing.T) {
+	s := newSite(t)
+	for token, want := range map[string]int{"project": 5, "operator": 10} { // each project has two clusters and three dates
+		a := s.send(token, http.MethodGet, call{path: "/v1/reservations?limit=1"}, s.own.byID)
+		if got := decode[api.List[api.Reservation]](t, a, 200).Total; got != want {
+			t.Errorf("token %s: a list counts %d reservations, want %d", token, got, want)
+		}
+	}
+}
+
+func TestANameMeansTheObjectOfTheOwnProject(t *testing.T) {
+	w := newWorld(t, controltest.Options{}, 1)
+	for _, project := range []string{"forge", "studio"} {
+		token := w.token(api.TokenProject, project).Secret
+		ask := func(method, path string, body any) answer {
+			return w.ask(controltest.HostID(0), token, method, path, body)
+		}
+		lab := controltest.Spec("lab", 1)
+		lab.Project = "" // the token's
+		decode[api.Reservation](t, ask("POST", api.PathReservations, lab), 201)
+		decode[api.SeriesResult](t, ask("POST", api.PathReservations, weekly("drill", "")), 201)
+		decode[api.Volume](t, ask("POST", api.PathVolumes, api.VolumeRequest{Name: "data", Size: api.GiB}), 201)
+		for _, path := range []string{"/v1/reservations/lab", "/v1/reservations/lab?project=forge", "/v1/series/drill", "/v1/volumes/data", "/v1/volumes/data?project=forge"} {
+			if got := decode[struct{ Project string }](t, ask("GET", path, nil), 200).Project; got != project {
+				t.Errorf("%s for %s is that of %q", path, project, got)
+			}
+		}
+	}
+	for path, want := range map[string]string{
+		"/v1/reservations/lab":                "2 projects have a reservation named lab",
+		"/v1/series/drill":                    "2 series are named drill",
+		"/v1/volumes/data":                    "2 projects have a data volume named data",
+		"/v1/reservations/lab?project=nobody": "there is no reservation lab",
+		"/v1/series/none":                     "there is no series none",
+		"/v1/volumes/data?project=nobody":     "there is no data volume data",
+		"/v1/reservations/lab?project=forge":  `"project":"forge"`,
+		"/v1/volumes/data?project=forge":      `"project":"forge"`,
+	} {
+		if a := w.op("GET", path, nil); !strings.Contains(string(a.body), want) {
+			t.Errorf("%s for an operator: %d %.200s, want %s", path, a.status, a.body, want)
+		}
+	}
+}

@@ -1,0 +1,186 @@
+package httpapi_test
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/fstest"
+	"time"
+
+	"vcn/api"
+	"vcn/daemon/control/controltest"
+	"vcn/daemon/httpapi"
+	"vcn/rolls"
+)
+
+const (
+	installMAC = "52:54:00:00:00:01"
+	// seatTaken is the status with which the hosts of a site answer for a terminal that they would open.
+	seatTaken = http.StatusTeapot
+)
+
+// site is a world in which two projects have one object of each kind.
+type site struct {
+	*world
+	own, rival tenant
+	tokens     map[string]string // by the names in everybody; those of a project are of own
+	touched    atomic.Int64      // how often a host was asked for a console or a restart
+	asMade     string            // the trace before any call
+}
+
+// tenant is what one project has.
+type tenant struct {
+	byID, byName      objects
+	marks             []string // texts that only this project and operators may read
+	token, feed, code string
+}
+
+// objects has the text for each placeholder of a call.
+type objects map[string]string
+
+func (o objects) fill(text string) string {
+	for placeholder, value := range o {
+		text = strings.ReplaceAll(text, placeholder, value)
+	}
+	return text
+}
+
+// missing returns ids and names of the same form as the rival's, which nothing has.
+func (o objects) missing() objects {
+	out := objects{}
+	for placeholder, value := range o {
+		if out[placeholder] = strings.Replace(value, "rival", "ghost", 1); out[placeholder] == value {
+			out[placeholder] = "ffff" + value[4:]
+		}
+	}
+	return out
+}
+
+// blank takes these ids and names out of a text.
+func (o objects) blank(text string) string {
+	for placeholder, value := range o {
+		if placeholder != "{project}" && !strings.HasPrefix(value, o["{project}"]) {
+			text = strings.ReplaceAll(text, value, "")
+		}
+	}
+	return strings.ReplaceAll(text, o["{project}"], "")
+}
+
+func newSite(t *testing.T) *site {
+	s := &site{world: newWorld(t, controltest.Options{}, 3)}
+	s.own, s.rival = s.newTenant("studio", "povray"), s.newTenant("rival", "hashcat")
+	s.tokens = map[string]string{"operator": s.rig.Operator, "project": s.own.token, "join": s.token(api.TokenJoin, "").Secret, "feed": s.own.feed, "code": s.own.code}
+	decode[api.List[api.Pool]](t, s.op("POST", api.PathPools, `{"vlans":"300-309"}`), 200)
+	var meters []httpapi.Metered
+	for _, of := range []tenant{s.own, s.rival} {
+		meters = append(meters, httpapi.Metered{Reservation: of.byID["{lab}"], Cluster: of.byName["{lab}"], Project: of.byID["{project}"], Node: "compute-0"})
+	}
+	for _, h := range s.hosts {
+		h.meters = func(context.Context) ([]httpapi.Metered, error) { return meters, nil }
+		h.restart = func(context.Context, bool) error { s.touched.Add(1); return nil }
+		h.console = func(_ context.Context, reservation, _ string, _ httpapi.ConsoleQuery) (api.Console, error) {
+			s.touched.Add(1)
+			return api.Console{Text: reservation}, nil
+		}
+		h.terminal = func(_ context.Context, reservation, _, _ string) (httpapi.Terminal, error) {
+			s.touched.Add(1)
+			return nil, &api.Problem{Status: seatTaken, Code: api.CodeConflict, Detail: reservation}
+		}
+	}
+	s.hosts[controltest.HostID(2)].installs = fakeInstalls{installMAC: {InstallRequest: api.InstallRequest{MAC: installMAC}}}
+	s.asMade = s.trace()
+	return s
+}
+
+// newTenant makes a project's objects with its own token. Its cluster has a Debian package.
+func (s *site) newTenant(project, debian string) tenant {
+	t, token := s.t, s.token(api.TokenProject, project)
+	post := func(path string, body any) answer {
+		return s.ask(controltest.HostID(0), token.Secret, "POST", path, body)
+	}
+	decode[api.Roll](t, post(api.PathRolls, packedRoll(t, project+"-roll")), 201)
+	decode[api.Roll](t, post(api.PathRolls, packedRoll(t, project+"-removed")), 201)
+	if a := s.ask(controltest.HostID(0), token.Secret, "DELETE", api.PathRolls+"/"+project+"-removed@1", nil); a.status != 204 {
+		t.Fatalf("remove a roll: %d %s", a.status, a.body)
+	}
+	cluster := controltest.Spec(project+"-parked", 1)
+	cluster.Project, cluster.Rolls, cluster.Packages = project, []string{project + "-roll"}, []string{debian}
+	parked := decode[api.Reservation](t, post(api.PathReservations, cluster), 201)
+	cluster.Name = project + "-lab"
+	lab := decode[api.Reservation](t, post(api.PathReservations, cluster), 201)
+	volume := decode[api.Volume](t, post(api.PathVolumes, api.VolumeRequest{Name: project + "-data", Size: api.GiB}), 201)
+	s.rig.Settle()
+	decode[api.Reservation](t, post(api.PathReservations+"/"+parked.ID+"/park", `{}`), 202)
+	s.rig.Settle()
+	series := decode[api.SeriesResult](t, post(api.PathReservations, weekly(project+"-drill", project)), 201).Series
+	offer := s.offers(token.Secret, api.OfferRequest{Spec: later(project+"-asked", project, 1, time.Hour, "1h")}).Items[0].ID
+	code := decode[api.List[api.KeyCode]](t, post(api.PathReservations+"/"+lab.ID+"/codes", `{"accounts":[{"name":"`+project+`-guest"}]}`), 201).Items[0]
+	feed := s.feed(project)
+	return tenant{
+		token: token.Secret, feed: keyOf(feed), code: code.Code,
+		byID: objects{"{project}": project, "{roll}": project + "-roll", "{offer}": offer, "{token}": token.ID,
+			"{lab}": lab.ID, "{parked}": parked.ID, "{series}": series.ID, "{volume}": volume.ID},
+		byName: objects{"{project}": project, "{roll}": project + "-roll", "{offer}": offer, "{token}": token.ID,
+			"{lab}": lab.Name, "{parked}": parked.Name, "{series}": series.Name, "{volume}": volume.Name},
+		marks: []string{project, debian, token.ID, feed.ID, lab.ID, parked.ID, series.ID, series.Reservations[0].ID, volume.ID,
+			offer[:strings.LastIndex(offer, "-")], lab.Subnet, lab.Frontend.HostKey, `"` + lab.Frontend.Address + `"`, lab.Nodes[0].MAC},
+	}
+}
+
+func packedRoll(t *testing.T, name string) string {
+	yaml := "name: " + name + "\nversion: \"1\"\ndescription: for tests\napply: {\"*\": {packages: [hello]}}\n"
+	return string(must[[]byte](t)(rolls.Pack(fstest.MapFS{"roll.yaml": {Data: []byte(yaml)}}, ".")))
+}
+
+// trace differs after any command in the log and after any order to a host.
+func (s *site) trace() string {
+	installs := must[[]byte](s.t)(json.Marshal(s.hosts[controltest.HostID(2)].installs))
+	return fmt.Sprint(s.rig.Applier.Index(), s.touched.Load(), string(installs))
+}
+
+// send makes a call at a host that does not lead. It fails the test if anybody but an operator reads
+// something of the rival that the request did not name.
+func (s *site) send(token, method string, c call, aim objects) answer {
+	s.t.Helper()
+	mine := s.own.byID["{project}"]
+	if token == "operator" {
+		mine = aim["{project}"]
+	}
+	path, body := aim.fill(c.path), strings.ReplaceAll(aim.fill(c.body), "{mine}", mine)
+	named := path + body
+	switch body {
+	case "{archive}":
+		body, named = packedRoll(s.t, aim["{project}"]+"-new"), aim["{project}"]
+	case "{join}":
+		body = string(must[[]byte](s.t)(json.Marshal(joinRequest(s.t, "new"))))
+	}
+	a := s.ask(controltest.HostID(1), s.tokens[token], method, path, body, c.header...)
+	if token == "operator" {
+		return a
+	}
+	said := fmt.Sprint(a.header) + string(a.body)
+	for _, mark := range s.rival.marks {
+		if strings.Contains(said, mark) && (a.status < 400 || !strings.Contains(named, mark)) {
+			s.t.Errorf("%s %s with token %s tells %q of another project: %.500s", method, path, token, mark, a.body)
+		}
+	}
+	return a
+}
+
+// refused makes a call that must change nothing, and returns its refusal.
+func (s *site) refused(token, method string, c call, aim objects) api.Problem {
+	s.t.Helper()
+	before := s.trace()
+	a := s.send(token, method, c, aim)
+	if after := s.trace(); after != before {
+		s.t.Errorf("%s %s with token %s has changed something: %s, before %s", method, aim.fill(c.path), token, after, before)
+	}
+	if a.status < 400 {
+		return api.Problem{Status: a.status}
+	}
+	return a.problem(s.t)
+}

@@ -112,7 +112,7 @@ func checkApply(t *testing.T, f failer, first, second api.Spec, running bool) bo
 	if errs != nil {
 		return false
 	}
-	if _, err := r.Control.Change(t.Context(), caller.Caller{Sees: everybody}, res.ID, ch, res.Name); err != nil {
+	if _, err := r.Control.Change(t.Context(), caller.Caller{Grants: operators}, res.ID, ch, res.Name); err != nil {
 		var p *api.Problem
 		if !errors.As(err, &p) || p.Next == "" && len(p.Errors) == 0 || strings.Contains(p.Detail, "ReservationChange") {
 			f.Fatalf("the refusal does not say what would be right: %v", err)

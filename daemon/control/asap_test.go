@@ -135,10 +135,10 @@ func TestOwnOfferInTheWayIsNamedWithTheCommandThatGivesItUp(t *testing.T) {
 		if p := problem(t, err, api.CodeNoFit); strings.Contains(p.Error(), "wide") || strings.Contains(p.Error(), o.ID) {
 			t.Errorf("another project is told %v", p)
 		}
-		if held := r.Control.HeldOffers(caller.Caller{Sees: everybody}); len(held) != 1 || held[0].Name != "wide" {
+		if held := r.Control.HeldOffers(caller.Caller{Grants: operators}); len(held) != 1 || held[0].Name != "wide" {
 			t.Errorf("held are %+v", held)
 		}
-		if held := r.Control.HeldOffers(caller.Caller{Sees: func(p string) bool { return p == "elsewhere" }}); len(held) != 0 {
+		if held := r.Control.HeldOffers(caller.Caller{Grants: memberOf("elsewhere")}); len(held) != 0 {
 			t.Errorf("another project sees %+v", held)
 		}
 	})

@@ -15,7 +15,7 @@ import (
 	"vcn/rolls"
 )
 
-var studio = caller.Caller{Token: "t", Name: "studio's token", Project: "studio", Sees: everybody}
+var studio = caller.Caller{Token: "t", Name: "studio's token", Project: "studio", Grants: memberOf("studio")}
 
 // leaderLooks lets the leader look at the images.
 func leaderLooks() {

@@ -21,9 +21,9 @@ func (c *Control) Overview(who caller.Caller, q api.OverviewRequest) (api.Overvi
 	return out, problem(err)
 }
 
-// CalendarSlots lists the slots of the reservations that the caller may see, by start.
+// CalendarSlots lists the slots of the reservations that the caller reaches, by start.
 func (c *Control) CalendarSlots(who caller.Caller, from, until time.Time, project string) []api.CalendarSlot {
-	return c.planner.CalendarSlots(from, until, project, who.Sees)
+	return c.planner.CalendarSlots(from, until, project, who.Reaches)
 }
 
 // Explain returns why a reservation has its place or has none, and what stands in the way of a

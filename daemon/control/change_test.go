@@ -19,7 +19,7 @@ import (
 func change(t *testing.T, r *controltest.Rig, id string, ch api.Change) (*fsm.Reservation, error) {
 	t.Helper()
 	now := booked(t, r, id)
-	return r.Control.Change(t.Context(), caller.Caller{Name: "op", Sees: everybody}, id, ch, now.Name)
+	return r.Control.Change(t.Context(), caller.Caller{Name: "op", Grants: operators}, id, ch, now.Name)
 }
 
 func mustChange(t *testing.T, r *controltest.Rig, id string, ch api.Change) *fsm.Reservation {
@@ -112,7 +112,7 @@ func TestWhatEachChangeDoesInEachState(t *testing.T) {
 					id := inState(t, r, state)
 					before := booked(t, r, id)
 					got := ""
-					plan, err := r.Control.PlanChange(caller.Caller{Sees: everybody}, id, changes[field])
+					plan, err := r.Control.PlanChange(caller.Caller{Grants: operators}, id, changes[field])
 					if err != nil {
 						got = string(problem(t, err, api.CodeConflict).Code)
 					} else if len(plan.Fields) > 0 {
@@ -145,12 +145,12 @@ func TestDataIsLostOnlyWhenItsNameIsTyped(t *testing.T) {
 	id := inState(t, r, "active")
 	ch := api.Change{Rolls: &[]string{"users"}}
 	for _, typed := range []string{"", "lba"} {
-		_, err := r.Control.Change(t.Context(), caller.Caller{Name: "op", Sees: everybody}, id, ch, typed)
+		_, err := r.Control.Change(t.Context(), caller.Caller{Name: "op", Grants: operators}, id, ch, typed)
 		if p := problem(t, err, api.CodeDataLoss); len(p.Reasons) == 0 || !strings.Contains(p.Next, "lab") {
 			t.Errorf("the problem is %+v", p)
 		}
 	}
-	if now, err := r.Control.Change(t.Context(), caller.Caller{Name: "op", Sees: everybody}, id, ch, "lab"); err != nil || now.State != api.StateProvisioning {
+	if now, err := r.Control.Change(t.Context(), caller.Caller{Name: "op", Grants: operators}, id, ch, "lab"); err != nil || now.State != api.StateProvisioning {
 		t.Errorf("with the name typed: %+v, %v", now, err)
 	}
 }
@@ -204,14 +204,13 @@ func TestLongestPossibleEndIsPossibleAndAMinuteLaterIsNot(t *testing.T) {
 					other.Slot.Start = "2000-01-03T10:00Z"
 				}
 				reserve(t, r, other)
-				mine := func(p string) bool { return p == "studio" }
-				_, err := r.Control.PlanChange(caller.Caller{Sees: mine}, res.ID, api.Change{Extend: new("4d")})
+				_, err := r.Control.PlanChange(caller.Caller{Grants: memberOf("studio")}, res.ID, api.Change{Extend: new("4d")})
 				p := problem(t, err, api.CodeNoFit)
 				text := fmt.Sprint(p.Detail, p.Reasons, p.Next)
 				if p.Until == "" || strings.Contains(text, "secret") || strings.Contains(text, "elsewhere") || !strings.Contains(text, "others") {
 					t.Fatalf("the problem is %+v: want until when, who blocks it, and no other project's names", p)
 				}
-				_, err = r.Control.PlanChange(caller.Caller{Sees: everybody}, res.ID, api.Change{Extend: new("4d")})
+				_, err = r.Control.PlanChange(caller.Caller{Grants: operators}, res.ID, api.Change{Extend: new("4d")})
 				if p := problem(t, err, api.CodeNoFit); !strings.Contains(fmt.Sprint(p.Reasons), "secret of project elsewhere") {
 					t.Errorf("who may see it reads %v", p.Reasons)
 				}
@@ -219,11 +218,11 @@ func TestLongestPossibleEndIsPossibleAndAMinuteLaterIsNot(t *testing.T) {
 				if err != nil || !until.After(res.End) {
 					t.Fatalf("until %s, %v; it ends at %v", p.Until, err, res.End)
 				}
-				x, err := r.Control.Explain(caller.Caller{Sees: mine}, res.ID)
+				x, err := r.Control.Explain(caller.Caller{Grants: memberOf("studio")}, res.ID)
 				if err != nil || x.Until == nil || !x.Until.Equal(until) || strings.Contains(fmt.Sprint(x.Blocked), "secret") || len(x.Blocked) == 0 {
 					t.Errorf("explain says until %v, blocked by %v, %v; the refusal %v", x.Until, x.Blocked, err, until)
 				}
-				if _, err := r.Control.PlanChange(caller.Caller{Sees: mine}, res.ID, api.Change{End: new(until.Add(time.Minute).Format(time.RFC3339))}); err == nil {
+				if _, err := r.Control.PlanChange(caller.Caller{Grants: memberOf("studio")}, res.ID, api.Change{End: new(until.Add(time.Minute).Format(time.RFC3339))}); err == nil {
 					t.Error("a minute more is possible, too")
 				}
 				if now := mustChange(t, r, res.ID, api.Change{End: &p.Until}); !now.End.Equal(until) {
@@ -275,7 +274,7 @@ func TestWorkersThatLeaveComeBackWhenTheyAreWantedAgain(t *testing.T) {
 	if _, err := change(t, r, id, api.Change{Remove: []string{"compute-1"}}); err == nil {
 		t.Error("the last worker may leave")
 	}
-	plan, err := r.Control.PlanChange(caller.Caller{Sees: everybody}, id, api.Change{Workers: map[string]int{"compute": 3}})
+	plan, err := r.Control.PlanChange(caller.Caller{Grants: operators}, id, api.Change{Workers: map[string]int{"compute": 3}})
 	if err != nil || !slices.ContainsFunc(plan.Fields, func(f api.FieldChange) bool { return f.Field == "workers stay" && f.How == api.HowInPlace }) {
 		t.Errorf("the dry run says %+v, %v", plan.Fields, err)
 	}
@@ -348,7 +347,7 @@ func TestChangesMadeAtOnceBothHappen(t *testing.T) {
 	id := inState(t, r, "booked")
 	r.Applier.SetHook(func([]byte) error { // between planning and applying
 		r.Applier.SetHook(nil)
-		_, err := r.Control.Change(t.Context(), caller.Caller{Name: "op", Sees: everybody}, id, api.Change{Name: new("first")}, "")
+		_, err := r.Control.Change(t.Context(), caller.Caller{Name: "op", Grants: operators}, id, api.Change{Name: new("first")}, "")
 		return err
 	})
 	if now := mustChange(t, r, id, api.Change{Extend: new("1h")}); now.Name != "first" || now.End.Sub(now.Start) != 5*time.Hour {
@@ -363,14 +362,14 @@ func TestChangesThatComeAgainAtOnceAreMadeOnce(t *testing.T) {
 		var group sync.WaitGroup
 		for range 8 {
 			group.Go(func() {
-				now, err := r.Control.Change(t.Context(), caller.Caller{Name: "op", Key: "k", Sees: everybody}, res.ID, api.Change{Extend: new("1h")}, "")
+				now, err := r.Control.Change(t.Context(), caller.Caller{Name: "op", Key: "k", Grants: operators}, res.ID, api.Change{Extend: new("1h")}, "")
 				if err != nil || now.End.Sub(res.End) != time.Hour {
 					t.Errorf("it answers %+v, %v", now, err)
 				}
 			})
 		}
 		group.Wait()
-		_, err := r.Control.Change(t.Context(), caller.Caller{Name: "op", Key: "k", Sees: everybody}, res.ID, api.Change{Extend: new("2h")}, "")
+		_, err := r.Control.Change(t.Context(), caller.Caller{Name: "op", Key: "k", Grants: operators}, res.ID, api.Change{Extend: new("2h")}, "")
 		problem(t, err, api.CodeConflict)
 		if now := booked(t, r, res.ID); now.End.Sub(res.End) != time.Hour {
 			t.Errorf("it is longer by %v, want 1h", now.End.Sub(res.End))
@@ -386,7 +385,7 @@ func TestExtensionThatComesAgainDoesNotNeedRoomTwice(t *testing.T) {
 		reserve(t, r, big("next", 4, at(time.Until(lab.End)+90*time.Minute, "4h")))
 		reserve(t, r, big("next2", 4, at(time.Until(lab.End)+90*time.Minute, "4h")))
 		for range 2 {
-			now, err := r.Control.Change(t.Context(), caller.Caller{Name: "op", Key: "k", Sees: everybody}, lab.ID, api.Change{Extend: new("1h")}, "")
+			now, err := r.Control.Change(t.Context(), caller.Caller{Name: "op", Key: "k", Grants: operators}, lab.ID, api.Change{Extend: new("1h")}, "")
 			if err != nil || now.End.Sub(lab.End) != time.Hour {
 				t.Fatalf("it answers %+v, %v", now, err)
 			}
@@ -415,11 +414,11 @@ func TestSeriesChangeThatComesAgainChangesNoDateTwice(t *testing.T) {
 			}
 			return nil
 		})
-		if _, err := r.Control.ChangeSeries(t.Context(), caller.Caller{Name: "op", Key: "k", Sees: everybody}, row.ID, longer, false); err == nil {
+		if _, err := r.Control.ChangeSeries(t.Context(), caller.Caller{Name: "op", Key: "k", Grants: operators}, row.ID, longer, false); err == nil {
 			t.Fatal("it is done though its leader was lost")
 		}
 		r.Applier.SetHook(nil)
-		out, err := r.Control.ChangeSeries(t.Context(), caller.Caller{Name: "op", Key: "k", Sees: everybody}, row.ID, longer, false)
+		out, err := r.Control.ChangeSeries(t.Context(), caller.Caller{Name: "op", Key: "k", Grants: operators}, row.ID, longer, false)
 		if err != nil || len(out.Booked) != 4 || len(out.Missing) != 0 {
 			t.Fatalf("it comes again: %+v, %v", out, err)
 		}
@@ -428,7 +427,7 @@ func TestSeriesChangeThatComesAgainChangesNoDateTwice(t *testing.T) {
 				t.Errorf("%s takes %v, want 2h", d.Name, d.End.Sub(d.Start))
 			}
 		}
-		_, err = r.Control.ChangeSeries(t.Context(), caller.Caller{Name: "op", Key: "k", Sees: everybody}, row.ID, api.Change{Extend: new("2h")}, false)
+		_, err = r.Control.ChangeSeries(t.Context(), caller.Caller{Name: "op", Key: "k", Grants: operators}, row.ID, api.Change{Extend: new("2h")}, false)
 		problem(t, err, api.CodeConflict)
 	})
 }

@@ -22,7 +22,7 @@ func codeID(t *testing.T, k api.KeyCode) string {
 
 func TestACodeSetsTheKeyOfOneAccountOnce(t *testing.T) {
 	r := controltest.New(t, controltest.Options{})
-	owner := caller.Caller{Token: "op", Name: "op", Sees: everybody}
+	owner := caller.Caller{Token: "op", Name: "op", Grants: operators}
 	lab := reserve(t, r, controltest.Spec("lab", 1))
 	ask := api.CodesRequest{Accounts: []api.CodeAccount{{Name: "anna"}, {Name: "ben", Admin: true}}}
 	codes, err := r.Control.CreateCodes(t.Context(), owner, lab.ID, ask)
@@ -56,7 +56,7 @@ func TestACodeSetsTheKeyOfOneAccountOnce(t *testing.T) {
 
 func TestAKeySetOnOneDateIsSetOnTheLaterOnes(t *testing.T) {
 	r := controltest.New(t, controltest.Options{})
-	owner := caller.Caller{Token: "op", Name: "op", Sees: everybody}
+	owner := caller.Caller{Token: "op", Name: "op", Grants: operators}
 	spec := controltest.Spec("course", 1)
 	spec.Slot = api.Slot{Start: "2030-01-07T09:00", Zone: "UTC", For: "1h", Repeat: "FREQ=DAILY;COUNT=4"}
 	if _, _, err := r.Control.ReserveSeries(t.Context(), owner, spec, false, false); err != nil {
@@ -93,7 +93,7 @@ func TestAKeySetOnOneDateIsSetOnTheLaterOnes(t *testing.T) {
 func TestOfManyWhoUseOneCodeAtOnceOneSetsTheKey(t *testing.T) {
 	r := controltest.New(t, controltest.Options{})
 	lab := reserve(t, r, controltest.Spec("lab", 1))
-	codes, err := r.Control.CreateCodes(t.Context(), caller.Caller{Name: "op", Sees: everybody}, lab.ID, api.CodesRequest{Accounts: []api.CodeAccount{{Name: "anna"}}})
+	codes, err := r.Control.CreateCodes(t.Context(), caller.Caller{Name: "op", Grants: operators}, lab.ID, api.CodesRequest{Accounts: []api.CodeAccount{{Name: "anna"}}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -118,7 +118,7 @@ func TestOfManyWhoUseOneCodeAtOnceOneSetsTheKey(t *testing.T) {
 
 func TestACodeTakesNobodysAccount(t *testing.T) {
 	r := controltest.New(t, controltest.Options{})
-	owner := caller.Caller{Token: "op", Name: "op", Sees: everybody}
+	owner := caller.Caller{Token: "op", Name: "op", Grants: operators}
 	lab := reserve(t, r, controltest.Spec("lab", 1))
 	for _, name := range []string{"alice", "root", "Anna"} {
 		_, err := r.Control.CreateCodes(t.Context(), owner, lab.ID, api.CodesRequest{Accounts: []api.CodeAccount{{Name: name}}})

@@ -26,7 +26,7 @@ type limited struct {
 	n  int
 }
 
-var owner = caller.Caller{Token: "op", Sees: everybody}
+var owner = caller.Caller{Token: "op", Grants: operators}
 
 func slotAndNodes(start, end time.Time, nodes int) string {
 	return fmt.Sprint(start.UTC(), end.UTC(), nodes)

@@ -93,7 +93,7 @@ func TestWhoHasAClusterKeepsIt(t *testing.T) {
 
 func TestWhoHasNoKeyGetsAClusterAndSetsTheKeyLater(t *testing.T) {
 	r := controltest.New(t, controltest.Options{})
-	who := caller.Caller{Token: "op", Sees: everybody}
+	who := caller.Caller{Token: "op", Grants: operators}
 	spec := class("anna", "ben")
 	spec.Each[1].Keys = nil
 	made, _, err := r.Control.ReserveSeries(t.Context(), who, spec, false, false)

@@ -43,7 +43,12 @@ type history struct {
 	loose  bool // checks after some steps only
 }
 
-func everybody(string) bool { return true }
+// operators are the grants of an operator.
+var operators = []caller.Grant{{Role: caller.Operator}}
+
+func memberOf(project string) []caller.Grant {
+	return []caller.Grant{{Role: caller.Member, Project: project}}
+}
 
 // live lists the live ones in the order in which they were made: ids are random.
 func (h *history) live() []fsm.Reservation {
@@ -163,8 +168,8 @@ func (h *history) change(ctx context.Context, p picker) error {
 	case 7:
 		ch.Frontend = &api.NodeShape{CPUs: 1 + p.n("front", 3)}
 	}
-	plan, dry := h.r.Control.PlanChange(caller.Caller{Sees: everybody}, r.ID, ch)
-	now, err := h.r.Control.Change(ctx, caller.Caller{Name: "op", Sees: everybody}, r.ID, ch, r.Name)
+	plan, dry := h.r.Control.PlanChange(caller.Caller{Grants: operators}, r.ID, ch)
+	now, err := h.r.Control.Change(ctx, caller.Caller{Name: "op", Grants: operators}, r.ID, ch, r.Name)
 	if (err == nil) != (dry == nil) {
 		h.tb.Fatalf("the dry run says %v, the change %v\n%s", dry, err, strings.Join(h.log, "\n"))
 	}

@@ -175,7 +175,7 @@ func TestWhatAChangeOfPackagesDoesInEachState(t *testing.T) {
 				r := controltest.New(t, controltest.Options{Packages: archive{"gfortran"}})
 				id := inState(t, r, state)
 				before := booked(t, r, id)
-				plan, err := r.Control.PlanChange(caller.Caller{Sees: everybody}, id, api.Change{Packages: &[]string{"gfortran"}})
+				plan, err := r.Control.PlanChange(caller.Caller{Grants: operators}, id, api.Change{Packages: &[]string{"gfortran"}})
 				if want == string(api.CodeConflict) {
 					problem(t, err, api.CodeConflict)
 					return
@@ -187,7 +187,7 @@ func TestWhatAChangeOfPackagesDoesInEachState(t *testing.T) {
 				if err != nil || maps.Equal(now.Recipes, before.Recipes) || !slices.Equal(now.Rolls, before.Rolls) {
 					t.Fatalf("changed to %v, %v", now, err)
 				}
-				if plan, err := r.Control.PlanChange(caller.Caller{Sees: everybody}, id, api.Change{Packages: &[]string{"gfortran"}}); err != nil || len(plan.Fields) > 0 {
+				if plan, err := r.Control.PlanChange(caller.Caller{Grants: operators}, id, api.Change{Packages: &[]string{"gfortran"}}); err != nil || len(plan.Fields) > 0 {
 					t.Errorf("the same again would change %+v, %v", plan.Fields, err)
 				}
 			})

@@ -176,11 +176,11 @@ func TestSeriesBooksAllOrThoseThatFit(t *testing.T) {
 	if err != nil || len(again.Booked) != 2 {
 		t.Errorf("a repeated call: %+v, %v", again, err)
 	}
-	changed, err := r.Control.ChangeSeries(t.Context(), caller.Caller{Name: "op", Sees: everybody}, row.ID, api.Change{Start: new("10:30"), Extend: new("30m")}, false)
+	changed, err := r.Control.ChangeSeries(t.Context(), caller.Caller{Name: "op", Grants: operators}, row.ID, api.Change{Start: new("10:30"), Extend: new("30m")}, false)
 	if err != nil || len(changed.Booked) != 2 || changed.Booked[0].Start.UTC().Format(time.TimeOnly) != "08:30:00" || changed.Booked[1].Start.UTC().Format(time.TimeOnly) != "09:30:00" {
 		t.Errorf("changed are %+v, %v", changed, err)
 	}
-	if _, err := r.Control.ChangeSeries(t.Context(), caller.Caller{Name: "op", Sees: everybody}, row.ID, api.Change{Start: new("tomorrow")}, true); err == nil {
+	if _, err := r.Control.ChangeSeries(t.Context(), caller.Caller{Name: "op", Grants: operators}, row.ID, api.Change{Start: new("tomorrow")}, true); err == nil {
 		t.Error("a start that is no time of day is taken")
 	}
 	one, _ := r.FSM.View().ReservationByName("studio", "lab-20301015")
@@ -204,7 +204,7 @@ func TestDateWhoseHourTheClocksLeaveOutStays(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	out, err := r.Control.ChangeSeries(t.Context(), caller.Caller{Name: "op", Sees: everybody}, row.ID, api.Change{Start: new("02:30")}, false)
+	out, err := r.Control.ChangeSeries(t.Context(), caller.Caller{Name: "op", Grants: operators}, row.ID, api.Change{Start: new("02:30")}, false)
 	if err != nil || len(out.Booked) != 2 || len(out.Missing) != 1 || out.Missing[0].Name != "night-20300331" || len(out.Missing[0].Reasons) == 0 {
 		t.Errorf("changed are %+v, %v", out, err)
 	}
@@ -237,7 +237,7 @@ func TestCalendarTellsOthersOnlyAmounts(t *testing.T) {
 		other.Project = "elsewhere"
 		res := reserve(t, r, other)
 		offers(t, r, api.OfferRequest{Spec: specAt("maybe", 1, at(time.Hour, "4h"))})
-		cal, err := r.Control.Calendar(caller.Caller{Sees: func(p string) bool { return p == "studio" }}, time.Time{}, time.Time{}, "")
+		cal, err := r.Control.Calendar(caller.Caller{Grants: memberOf("studio")}, time.Time{}, time.Time{}, "")
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -33,7 +33,7 @@ func twice(r *controltest.Rig, request func(nth int)) {
 func TestChangeThatComesAgainWhileUnderWayIsAnsweredAsTheFirst(t *testing.T) {
 	onThree(t, func(t *testing.T, r *controltest.Rig, lab *fsm.Reservation, _, _ string) {
 		twice(r, func(nth int) {
-			now, err := r.Control.Change(t.Context(), caller.Caller{Name: "op", Key: "k", Sees: everybody}, lab.ID, api.Change{Extend: new("1h")}, "")
+			now, err := r.Control.Change(t.Context(), caller.Caller{Name: "op", Key: "k", Grants: operators}, lab.ID, api.Change{Extend: new("1h")}, "")
 			if err != nil {
 				t.Errorf("request %d: %v", nth, err)
 			} else if long := now.End.Sub(lab.End); long != time.Hour {

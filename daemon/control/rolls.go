@@ -13,8 +13,8 @@ import (
 	"vcn/rolls"
 )
 
-// Rolls lists the rolls that a specification of a project may name; without a project, all.
-func (c *Control) Rolls(ctx context.Context, project string) []api.Roll {
+// Rolls lists the rolls for everybody, and those of the projects that the caller sees.
+func (c *Control) Rolls(ctx context.Context, who caller.Caller) []api.Roll {
 	out := []api.Roll{}
 	added := c.cfg.State.View().AddedRolls()
 	var w weighing
@@ -27,11 +27,11 @@ func (c *Control) Rolls(ctx context.Context, project string) []api.Roll {
 		}
 		out = append(out, one)
 	}
-	for _, r := range c.planner.Catalog(project).Rolls() {
-		show(c.planner.Catalog(project), r)
+	for _, r := range c.planner.Catalog(who.Project).Rolls() {
+		show(c.planner.Catalog(who.Project), r)
 	}
 	for _, a := range added {
-		if project != "" || a.Project == "" {
+		if a.Project == caller.Site || a.Project == who.Project || !who.Sees(a.Project) { // the first two are listed above
 			continue
 		}
 		if r, err := c.planner.Catalog(a.Project).Get(a.ID()); err == nil {
@@ -43,12 +43,12 @@ func (c *Control) Rolls(ctx context.Context, project string) []api.Roll {
 }
 
 // Roll returns one roll of those, by name (the highest version) or name@version, with what it brings.
-func (c *Control) Roll(ctx context.Context, project, ref string) (api.Roll, error) {
-	if name, _, _ := strings.Cut(ref, "@"); project == "" { // an operator sees all
-		for _, a := range c.cfg.State.View().AddedRolls() {
-			if a.Name == name {
-				project = a.Project
-			}
+func (c *Control) Roll(ctx context.Context, who caller.Caller, ref string) (api.Roll, error) {
+	project := who.Project
+	name, _, _ := strings.Cut(ref, "@")
+	for _, a := range c.cfg.State.View().AddedRolls() {
+		if a.Name == name && who.Sees(a.Project) {
+			project = a.Project
 		}
 	}
 	r, err := c.planner.Catalog(project).Get(ref)
@@ -61,7 +61,7 @@ func (c *Control) Roll(ctx context.Context, project, ref string) (api.Roll, erro
 		return api.Roll{}, fmt.Errorf("look up roll: %w", err)
 	}
 	out := showRoll(r, c.cfg.State.View().AddedRolls())
-	for _, one := range c.Rolls(ctx, project) { // what all rolls add is known after the first list
+	for _, one := range c.Rolls(ctx, who) { // what all rolls add is known after the first list
 		if one.Digest == out.Digest {
 			out.Adds = one.Adds
 		}
@@ -100,15 +100,16 @@ func (c *Control) AddRoll(ctx context.Context, who caller.Caller, archive []byte
 		return api.Roll{}, api.Invalid("the roll cannot be added", []api.FieldError{{Field: "roll.yaml: name", Value: r.Name,
 			Want: "another name: this roll is in every cluster, and each version of vcn brings its own"}})
 	}
-	if who.Project != "" {
-		if err := projectsRoll(who.Project, r); err != nil {
+	owner, shared := rollOwner(who)
+	if !shared {
+		if err := projectsRoll(owner, r); err != nil {
 			return api.Roll{}, err
 		}
 	}
-	catalog := c.planner.Catalog(who.Project)
+	catalog := c.planner.Catalog(owner)
 	if had, err := catalog.Get(r.ID()); err == nil {
 		if had.Digest() == r.Digest() {
-			return c.Roll(ctx, who.Project, r.ID())
+			return c.Roll(ctx, who, r.ID())
 		}
 		return api.Roll{}, rollExists(had.ID())
 	}
@@ -125,7 +126,7 @@ func (c *Control) AddRoll(ctx context.Context, who caller.Caller, archive []byte
 	if archive, err = rolls.Repack(archive); err != nil {
 		return api.Roll{}, wrongRoll(err)
 	}
-	_, err = c.apply(ctx, fsm.RollAdd{Roll: fsm.AddedRoll{Name: r.Name, Version: r.Version, Digest: r.Digest(), Requires: r.Requires, Archive: archive, By: who.Name, Project: who.Project}})
+	_, err = c.apply(ctx, fsm.RollAdd{Roll: fsm.AddedRoll{Name: r.Name, Version: r.Version, Digest: r.Digest(), Requires: r.Requires, Archive: archive, By: who.Name, Project: owner}})
 	switch {
 	case errors.Is(err, fsm.ErrRollExists):
 		return api.Roll{}, rollExists(r.ID())
@@ -135,7 +136,16 @@ func (c *Control) AddRoll(ctx context.Context, who caller.Caller, archive []byte
 		return api.Roll{}, problem(err)
 	}
 	c.cfg.Log.Info("roll added", "roll", r.ID(), "digest", r.Digest(), "by", who.Name)
-	return c.Roll(ctx, who.Project, r.ID())
+	return c.Roll(ctx, who, r.ID())
+}
+
+// rollOwner returns the project whose rolls a caller adds and removes. shared is true if these are the
+// rolls for everybody.
+func rollOwner(who caller.Caller) (project string, shared bool) {
+	if who.May(caller.ManageRolls, caller.Site) {
+		return caller.Site, true
+	}
+	return who.Project, false
 }
 
 // projectsRoll checks what hosts want of a roll whose author the provider need not trust.
@@ -184,7 +194,8 @@ func (c *Control) RemoveRoll(ctx context.Context, who caller.Caller, ref string)
 	if !ok {
 		return api.Invalid("one version of a roll is removed at a time", []api.FieldError{{Field: "name", Value: ref, Want: "NAME@VERSION, such as render@1.2"}})
 	}
-	if r, err := c.planner.Catalog(who.Project).Get(ref); err == nil {
+	owner, shared := rollOwner(who)
+	if r, err := c.planner.Catalog(owner).Get(ref); err == nil {
 		version = r.Version // 1 and 1.0 are the same
 		if showRoll(r, c.cfg.State.View().AddedRolls()).Added == nil {
 			return refuse(api.CodeConflict, "roll "+r.ID()+" comes with vcn", "only added rolls can be removed")
@@ -192,10 +203,10 @@ func (c *Control) RemoveRoll(ctx context.Context, who caller.Caller, ref string)
 	}
 	missing := refuse(api.CodeNotFound, "there is no roll "+ref, "list the rolls there are: vcnctl roll list")
 	// The state accepts a second removal from anybody, and so would tell which rolls others have had.
-	if who.Project != "" && !strings.HasPrefix(name, who.Project+"-") {
+	if !shared && !strings.HasPrefix(name, owner+"-") {
 		return missing
 	}
-	_, err := c.apply(ctx, fsm.RollRemove{Name: name, Version: version, By: who.Name, Project: who.Project})
+	_, err := c.apply(ctx, fsm.RollRemove{Name: name, Version: version, By: who.Name, Project: owner})
 	switch {
 	case errors.Is(err, fsm.ErrNotFound):
 		return missing

@@ -15,7 +15,7 @@ import (
 	"vcn/rolls"
 )
 
-var op = caller.Caller{Token: "op", Name: "an operator"}
+var op = caller.Caller{Token: "op", Name: "an operator", Grants: operators}
 
 // packed is the archive of a roll that writes one file.
 func packed(t *testing.T, name, version, text string, more ...string) []byte {
@@ -30,7 +30,7 @@ func packed(t *testing.T, name, version, text string, more ...string) []byte {
 
 func TestARollIsShownWithWhatItBrings(t *testing.T) {
 	r := controltest.New(t, controltest.Options{})
-	got, err := r.Control.Roll(t.Context(), "", "slurm")
+	got, err := r.Control.Roll(t.Context(), op, "slurm")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -38,12 +38,12 @@ func TestARollIsShownWithWhatItBrings(t *testing.T) {
 	if i < 0 || !slices.Contains(got.Brings[i].Packages, "slurmctld") || !slices.Contains(got.Brings[0].Scripts, "pmix.sh") {
 		t.Errorf("slurm brings %+v, want slurmctld on the frontend, and a script for all", got.Brings)
 	}
-	if old, err := r.Control.Roll(t.Context(), "", "slurm@1.1"); err != nil || old.Version != "1.1" || old.Digest == got.Digest {
+	if old, err := r.Control.Roll(t.Context(), op, "slurm@1.1"); err != nil || old.Version != "1.1" || old.Digest == got.Digest {
 		t.Errorf("slurm@1.1 is %s with digest %s (%v)", old.Version, old.Digest, err)
 	}
-	_, err = r.Control.Roll(t.Context(), "", "slrum")
+	_, err = r.Control.Roll(t.Context(), op, "slrum")
 	problem(t, err, api.CodeNotFound)
-	_, err = r.Control.Roll(t.Context(), "", "slurm@new")
+	_, err = r.Control.Roll(t.Context(), op, "slurm@new")
 	problem(t, err, api.CodeInvalid)
 }
 
@@ -90,7 +90,7 @@ func TestClustersKeepTheVersionOfAnAddedRoll(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	if _, err := r.Control.Roll(t.Context(), "", "render@1"); err == nil {
+	if _, err := r.Control.Roll(t.Context(), op, "render@1"); err == nil {
 		t.Error("the roll is still there")
 	}
 }
@@ -132,7 +132,8 @@ func TestRollsThatCannotBeAdded(t *testing.T) {
 
 func TestAProjectsRollIsThereForItAlone(t *testing.T) {
 	r := controltest.New(t, controltest.Options{})
-	ctx, ann := t.Context(), caller.Caller{Project: "studio", Token: "ann", Name: "ann"}
+	ctx, ann := t.Context(), caller.Caller{Project: "studio", Token: "ann", Name: "ann", Grants: memberOf("studio")}
+	other := caller.Caller{Project: "other", Grants: memberOf("other")}
 	_, err := r.Control.AddRoll(ctx, ann, packed(t, "render", "1", "x"))
 	if p := problem(t, err, api.CodeInvalid); !strings.Contains(p.Errors[0].Want, "studio-render") {
 		t.Errorf("a name without the project's: %+v", p)
@@ -143,9 +144,9 @@ func TestAProjectsRollIsThereForItAlone(t *testing.T) {
 	if err != nil || made.Project != "studio" {
 		t.Fatalf("%+v, %v", made, err)
 	}
-	_, err = r.Control.Roll(t.Context(), "other", "studio-render")
+	_, err = r.Control.Roll(t.Context(), other, "studio-render")
 	problem(t, err, api.CodeNotFound)
-	if seen, err := r.Control.Roll(t.Context(), "", "studio-render"); err != nil || seen.Project != "studio" {
+	if seen, err := r.Control.Roll(t.Context(), op, "studio-render"); err != nil || seen.Project != "studio" {
 		t.Errorf("an operator sees %+v, %v", seen, err)
 	}
 	spec := func(project string) api.Spec {
@@ -153,7 +154,7 @@ func TestAProjectsRollIsThereForItAlone(t *testing.T) {
 		s.Project, s.Rolls = project, []string{"studio-render"}
 		return s
 	}
-	_, err = r.Control.Reserve(ctx, caller.Caller{Project: "other"}, spec("other"))
+	_, err = r.Control.Reserve(ctx, other, spec("other"))
 	problem(t, err, api.CodeInvalid)
 	if _, err := r.Control.Reserve(ctx, ann, spec("studio")); err != nil {
 		t.Fatal(err)
@@ -169,7 +170,7 @@ func TestAProjectsRollIsThereForItAlone(t *testing.T) {
 	if told == 0 {
 		t.Error("no host is told of the roll")
 	}
-	problem(t, r.Control.RemoveRoll(ctx, caller.Caller{Project: "other"}, "studio-render@1"), api.CodeNotFound)
+	problem(t, r.Control.RemoveRoll(ctx, other, "studio-render@1"), api.CodeNotFound)
 	problem(t, r.Control.RemoveRoll(ctx, ann, "studio-render@1"), api.CodeConflict)
 }
 
@@ -191,7 +192,7 @@ func TestAListOfRollsSaysWhatEachAddsToAnImage(t *testing.T) {
 		t.Fatal(err)
 	}
 	adds := map[string]string{}
-	for _, roll := range r.Control.Rolls(t.Context(), "") {
+	for _, roll := range r.Control.Rolls(t.Context(), op) {
 		for _, a := range roll.Adds {
 			adds[roll.Name+"@"+roll.Version] += fmt.Sprintf("%s %d ", a.Appliance, a.SizeBytes)
 		}
@@ -204,7 +205,7 @@ func TestAListOfRollsSaysWhatEachAddsToAnImage(t *testing.T) {
 			t.Errorf("%s adds %q, want %q", id, adds[id], want)
 		}
 	}
-	one, err := r.Control.Roll(t.Context(), "", "render")
+	one, err := r.Control.Roll(t.Context(), op, "render")
 	if err != nil || len(one.Adds) != 2 {
 		t.Errorf("alone it adds %+v: %v", one.Adds, err)
 	}

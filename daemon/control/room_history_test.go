@@ -77,9 +77,9 @@ func (h *tight) longer(t *testing.T, p picker) {
 	}
 	r := all[p.n("which", len(all))]
 	ch := api.Change{Extend: new(fmt.Sprintf("%dh", 1+p.n("by", 12)))}
-	_, err := h.r.Control.Change(t.Context(), caller.Caller{Name: "op", Sees: everybody}, r.ID, ch, "")
+	_, err := h.r.Control.Change(t.Context(), caller.Caller{Name: "op", Grants: operators}, r.ID, ch, "")
 	if until := longestEnd(err); until.After(r.End) {
-		if _, err := h.r.Control.Change(t.Context(), caller.Caller{Name: "op", Sees: everybody}, r.ID, api.Change{End: new(until.Format(time.RFC3339))}, ""); err != nil {
+		if _, err := h.r.Control.Change(t.Context(), caller.Caller{Name: "op", Grants: operators}, r.ID, api.Change{End: new(until.Format(time.RFC3339))}, ""); err != nil {
 			h.tb.Fatalf("%s cannot last until %v, and a refusal had said so: %v", r.Name, until, err)
 		}
 	}

@@ -57,7 +57,7 @@ func TestOverlapOfADataVolumeIsRefusedWithWhatWouldFit(t *testing.T) {
 		return time.Now().Add(d).UTC().Truncate(time.Minute).Format(time.RFC3339)
 	}
 	first := reserve(t, r, homesOf("monday", at(10*time.Hour)))
-	op := caller.Caller{Token: "op", Sees: everybody}
+	op := caller.Caller{Token: "op", Grants: operators}
 	_, err := r.Control.Reserve(t.Context(), op, homesOf("clash", at(11*time.Hour)))
 	p := problem(t, err, api.CodeNoFit)
 	if text := strings.Join(p.Reasons, " "); !strings.Contains(text, "course is used by reservation monday from "+first.Provision.Format(time.RFC3339)) {
@@ -205,7 +205,7 @@ func TestOffersKeepOffADataVolumeInUse(t *testing.T) {
 	r := controltest.New(t, controltest.Options{})
 	createVolume(t, r, "course", 10*api.GiB, "")
 	busy := reserve(t, r, homesOf("busy", api.StartAsap))
-	who := caller.Caller{Token: "op", Project: "studio", Sees: everybody}
+	who := caller.Caller{Token: "op", Project: "studio", Grants: operators}
 	list, err := r.Control.Offers(t.Context(), who, api.OfferRequest{Spec: homesOf("next", api.StartAsap), Split: true})
 	if err != nil || len(list.Items) == 0 || !list.Items[0].Parts[0].Provision.After(busy.End) {
 		t.Fatalf("%+v, %v; the other one ends at %s", list, err, busy.End)

@@ -45,7 +45,7 @@ func TestWhoWaitsIsBookedWhenSomethingComesFree(t *testing.T) {
 		if none.State != api.StateWaitlisted || none.Wait.Message == "" {
 			t.Fatalf("third is %s, message %q; want waitlisted, with what is short", none.State, none.Wait.Message)
 		}
-		x, err := r.Control.Explain(caller.Caller{Sees: everybody}, none.ID)
+		x, err := r.Control.Explain(caller.Caller{Grants: operators}, none.ID)
 		if text := strings.Join(x.Lines, "\n"); err != nil || !strings.Contains(text, "number 1 of 1") || !strings.Contains(text, "short now: ") {
 			t.Errorf("explain says %q, %v", text, err)
 		}

@@ -3,9 +3,11 @@ package httpapi_test
 import (
 	"maps"
 	"net/http"
+	"net/http/httptest"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"vcn/api"
 	"vcn/daemon/control/controltest"
@@ -175,7 +177,7 @@ var calls = map[string][]call{
 }
 
 func TestEveryRouteIsWalked(t *testing.T) {
-	routes := []string{"GET /healthz", "GET /docs", "GET /openapi.json", "GET /metrics", "/", "/v1/"}
+	routes, _ := newWorld(t, controltest.Options{}, 1).hosts[controltest.HostID(0)].server.RawPatterns()
 	for path, methods := range openapi(t).Paths {
 		for method := range methods {
 			routes = append(routes, strings.ToUpper(method)+" "+path)
@@ -242,7 +244,7 @@ func (s *site) hidesTheRival(method string, c call) {
 		if p.Status != c.foreign {
 			s.t.Errorf("%s %s of another project: %+v, want %d", method, aim.fill(c.path), p, c.foreign)
 		}
-		if got, want := aim.blank(p.Error()), aim.missing().blank(none.Error()); got != want || p.Status != none.Status {
+		if got, want := aim.blank(p.Error()), aim.missing().blank(none.Error()); got != want || p.Status != none.Status || p.Code != none.Code {
 			s.t.Errorf("%s %s tells that another project has it: %d %q, but %d %q if nobody has", method, aim.fill(c.path), p.Status, got, none.Status, want)
 		}
 	}
@@ -269,6 +271,41 @@ func (s *site) servesThoseWhoMay(method string, c call) {
 	}
 }
 
+func TestNoTokenOpensARouteForHosts(t *testing.T) {
+	s := newSite(t)
+	server := s.hosts[controltest.HostID(0)].server
+	_, routes := server.RawPatterns()
+	for _, route := range slices.DeleteFunc(routes, func(route string) bool { return route == "/" }) {
+		method, path, ok := strings.Cut(route, " ")
+		if !ok {
+			method, path = http.MethodGet, api.PathStatus // as another host passes it on
+		}
+		for _, token := range everybody {
+			req, rec := httptest.NewRequest(method, path, strings.NewReader("{}")), httptest.NewRecorder()
+			req.Header.Set("Authorization", "Bearer "+s.tokens[token])
+			if server.Internal().ServeHTTP(rec, req); rec.Code != http.StatusForbidden {
+				t.Errorf("%s with token %s and no certificate: %d %s", route, token, rec.Code, rec.Body)
+			}
+			if a := s.ask(controltest.HostID(0), s.tokens[token], method, path, "{}"); ok && a.status != http.StatusNotFound {
+				t.Errorf("%s with token %s on the public listener: %d %s", route, token, a.status, a.body)
+			}
+		}
+	}
+	if s.trace() != s.asMade {
+		t.Error("a refused call has changed something")
+	}
+}
+
+func TestGuardRefusesAnOperationWithoutAnAction(t *testing.T) {
+	w := newWorld(t, controltest.Options{}, 1)
+	w.hosts[controltest.HostID(0)].server.AddWithoutAction("/v1/careless")
+	for token, want := range map[string]int{"": http.StatusUnauthorized, w.rig.Operator: http.StatusForbidden} {
+		if a := w.ask(controltest.HostID(0), token, "GET", "/v1/careless", nil); a.status != want {
+			t.Errorf("with token %.12q: %d %s, want %d", token, a.status, a.body, want)
+		}
+	}
+}
+
 func TestCountsAreOfWhatTheTokenSees(t *testing.T) {
 	s := newSite(t)
 	for token, want := range map[string]int{"project": 5, "operator": 10} { // each project has two clusters and three dates
@@ -291,7 +328,8 @@ func TestANameMeansTheObjectOfTheOwnProject(t *testing.T) {
 		decode[api.Reservation](t, ask("POST", api.PathReservations, lab), 201)
 		decode[api.SeriesResult](t, ask("POST", api.PathReservations, weekly("drill", "")), 201)
 		decode[api.Volume](t, ask("POST", api.PathVolumes, api.VolumeRequest{Name: "data", Size: api.GiB}), 201)
-		for _, path := range []string{"/v1/reservations/lab", "/v1/reservations/lab?project=forge", "/v1/series/drill", "/v1/volumes/data", "/v1/volumes/data?project=forge"} {
+		offer := w.offers(token, api.OfferRequest{Spec: later("asked", "", 1, time.Hour, "1h")}).Items[0].ID
+		for _, path := range []string{"/v1/offers/" + offer, "/v1/reservations/lab", "/v1/reservations/lab?project=forge", "/v1/series/drill", "/v1/volumes/data", "/v1/volumes/data?project=forge"} {
 			if got := decode[struct{ Project string }](t, ask("GET", path, nil), 200).Project; got != project {
 				t.Errorf("%s for %s is that of %q", path, project, got)
 			}

@@ -235,51 +235,6 @@ func TestExpiredTokenSaysWhenItExpired(t *testing.T) {
 	})
 }
 
-func TestProjectTokenSeesOnlyItsOwn(t *testing.T) {
-	w := newWorld(t, controltest.Options{}, 1)
-	studio, forge := w.token(api.TokenProject, "studio").Secret, w.token(api.TokenProject, "forge").Secret
-	h := controltest.HostID(0)
-	mine := w.reserve(controltest.Spec("lab", 1))
-	for _, path := range []string{api.PathReservations + "/" + mine.ID, api.PathReservations + "/lab", api.PathReservations + "/lab/events"} {
-		if a := w.ask(h, studio, "GET", path, nil); a.status != 200 {
-			t.Errorf("own %s: %d %s", path, a.status, a.body)
-		}
-		if p := w.ask(h, forge, "GET", path, nil).problem(t); p.Status != 404 {
-			t.Errorf("foreign %s: %d, want 404", path, p.Status)
-		}
-	}
-	for token, want := range map[string]int{studio: 1, forge: 0} {
-		if l := decode[api.List[api.Reservation]](t, w.ask(h, token, "GET", api.PathReservations, nil), 200); len(l.Items) != want {
-			t.Errorf("%d reservations, want %d", len(l.Items), want)
-		}
-		if l := decode[api.List[api.Lease]](t, w.ask(h, token, "GET", api.PathLeases, nil), 200); (len(l.Items) > 0) != (want > 0) {
-			t.Errorf("%d leases for who has %d reservations", len(l.Items), want)
-		}
-		if l := decode[api.EventList](t, w.ask(h, token, "GET", api.PathEvents, nil), 200); (len(l.Items) > 0) != (want > 0) {
-			t.Errorf("%d events for who has %d reservations", len(l.Items), want)
-		}
-	}
-	w.unchanged(func() {
-		if p := w.ask(h, forge, "DELETE", api.PathReservations+"/"+mine.ID, nil).problem(t); p.Status != 404 {
-			t.Errorf("release of a foreign one: %d, want 404", p.Status)
-		}
-		if p := w.ask(h, forge, "GET", api.PathReservations+"?project=studio", nil).problem(t); p.Code != api.CodeForbidden {
-			t.Errorf("list of a foreign project: %+v", p)
-		}
-		if p := w.ask(h, forge, "POST", api.PathReservations, controltest.Spec("x", 1)).problem(t); p.Code != api.CodeForbidden {
-			t.Errorf("reserve for a foreign project: %+v", p)
-		}
-	})
-	spec := controltest.Spec("x", 1)
-	spec.Project = ""
-	if r := decode[api.Reservation](t, w.ask(h, forge, "POST", api.PathReservations, spec), 201); r.Project != "forge" {
-		t.Errorf("the project is %q, want the token's", r.Project)
-	}
-	if a := w.op("GET", api.PathReservations+"/lab?project=forge", nil); a.status != 404 {
-		t.Errorf("lab of forge: %d", a.status)
-	}
-}
-
 func TestLongPolls(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, controltest.Options{}, 1)
@@ -334,12 +289,9 @@ func TestOperatorsRoutes(t *testing.T) {
 	if l := decode[api.List[api.Image]](t, w.op("GET", api.PathImages, nil), 200); len(l.Items) != 2 {
 		t.Errorf("%d images, want 2", len(l.Items))
 	}
-	join := w.token(api.TokenJoin, "")
+	w.token(api.TokenJoin, "")
 	if l := decode[api.List[api.Token]](t, w.op("GET", api.PathTokens, nil), 200); len(l.Items) != 2 || l.Items[0].Secret+l.Items[1].Secret != "" {
 		t.Errorf("tokens are %+v, want two without secrets", l.Items)
-	}
-	if p := w.ask(controltest.HostID(0), join.Secret, "GET", api.PathStatus, nil).problem(t); p.Code != api.CodeForbidden {
-		t.Errorf("status with a join token: %+v", p)
 	}
 }
 

@@ -2,174 +2,153 @@ package httpapi
 
 import (
 	"context"
-	"crypto/subtle"
 	"fmt"
 	"net/http"
-	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 
 	"vcn/api"
-	"vcn/fsm"
 	"vcn/internal/caller"
 )
 
-// metaAccess is the key under which an operation says who may call it.
-const metaAccess = "access"
+// extensionAction is the field of an operation in the OpenAPI document that names its action.
+const extensionAction = "x-action"
 
-// metaToken is the key under which an operation that looks at tokens by itself
-// says, for people, which it takes.
-const metaToken = "token"
+// actionOf returns the action of an operation. Nobody may do that of an operation which names none.
+func actionOf(op *huma.Operation) caller.Action {
+	action, _ := op.Extensions[extensionAction].(caller.Action)
+	return action
+}
 
-// access lists the kinds of tokens that may call an operation.
-type access []api.TokenKind
+// tokenRoles gives each kind of token its role, in the order in which refusals name the kinds.
+var tokenRoles = []struct {
+	kind api.TokenKind
+	role caller.Role
+}{
+	{api.TokenOperator, caller.Operator},
+	{api.TokenProject, caller.Member},
+	{api.TokenJoin, caller.NewHost},
+	{api.TokenFeed, caller.FeedReader},
+	{api.TokenKey, caller.Invited},
+}
 
-var (
-	forOperator = access{api.TokenOperator}
-	forOwner    = access{api.TokenOperator, api.TokenProject}
-	forJoin     = access{api.TokenJoin}
-	forKey      = access{api.TokenKey}
-)
-
-func (a access) describe() (string, bool) {
+// kindsFor names the kinds of tokens that may do an action, such as "operator or project".
+func kindsFor(action caller.Action) string {
 	var kinds []string
-	for _, k := range a {
-		kinds = append(kinds, string(k))
+	for _, t := range tokenRoles {
+		if t.role.Has(action) {
+			kinds = append(kinds, string(t.kind))
+		}
 	}
-	return strings.Join(kinds, " or "), len(a) > 0
+	return strings.Join(kinds, " or ")
 }
 
-// refuses returns why somebody may not call an operation; nil if he may.
-func (a access) refuses(who principal) *api.Problem {
-	if slices.Contains(a, who.Kind) {
-		return nil
+// admit returns the caller of a request for an action, or refuses a token that may do the action in no
+// project. Which projects the caller reaches is decided where objects are looked up (find.go).
+func admit(b bearer, action caller.Action) (caller.Caller, *api.Problem) {
+	who := caller.Caller{Action: action, Project: b.Project, Token: b.TokenID, Name: b.name()}
+	for _, t := range tokenRoles {
+		if t.kind == b.Kind {
+			who.Grants = []caller.Grant{{Role: t.role, Project: b.Project}}
+		}
 	}
-	kinds, _ := a.describe()
-	return newProblem(http.StatusForbidden, api.CodeForbidden, fmt.Sprintf("a %s token may not do this", who.Kind), "use a token of kind "+kinds)
+	if !who.MaySomewhere(action) {
+		return caller.Caller{}, wrongKind(b, "use a token of kind "+kindsFor(action))
+	}
+	return who, nil
 }
 
-// principal is who asks.
-type principal struct {
-	TokenID string
-	Kind    api.TokenKind
-	Project string // empty for an operator
-	Note    string // of the token
+func wrongKind(b bearer, next string) *api.Problem {
+	return newProblem(http.StatusForbidden, api.CodeForbidden, fmt.Sprintf("a %s token may not do this", b.Kind), next)
 }
 
-// name is how events call who changed something: an id says nothing to people.
-func (p principal) name() string {
-	who := "an operator"
-	if p.Project != "" {
-		who = "project " + p.Project
-	}
-	if p.Note != "" {
-		who += ", token " + strconv.Quote(p.Note)
-	}
-	return who
-}
-
-// sees tells whether the principal may know of a project's things.
-func (p principal) sees(project string) bool {
-	return p.Kind == api.TokenOperator || p.Kind == api.TokenProject && p.Project == project
-}
-
-// caller says for whom the leader does something. key is the request's idempotency key.
-func (p principal) caller(key string) caller.Caller {
-	return caller.Caller{Project: p.Project, Token: p.TokenID, Name: p.name(), Key: key, Sees: p.sees}
-}
-
-type principalKey struct{}
-
-func principalOf(ctx context.Context) principal {
-	p, _ := ctx.Value(principalKey{}).(principal)
-	return p
-}
-
-// authenticate finds out who asks. now is this host's time or the state's
-// clock, whichever is later.
-func authenticate(v *fsm.View, header string, wall time.Time) (principal, *api.Problem) {
-	deny := func(detail, next string) (principal, *api.Problem) {
-		return principal{}, newProblem(http.StatusUnauthorized, api.CodeUnauthorized, detail, next)
-	}
-	const how = "send \"Authorization: Bearer TOKEN\"; an operator makes tokens with vcnctl token create"
-	scheme, text, ok := strings.Cut(header, " ")
-	if header == "" || !ok || !strings.EqualFold(scheme, "Bearer") {
-		return deny("this needs a token", how)
-	}
-	tok, err := api.ParseToken(text)
-	if err != nil {
-		return deny("the text sent is not a vcn token", how)
-	}
-	meta, ok := v.Meta()
-	if !ok {
-		return principal{}, newProblem(http.StatusServiceUnavailable, api.CodeForming, "this cluster of hosts is not set up yet", "finish vcnd init on the first host")
-	}
-	if tok.ClusterID != meta.ClusterID {
-		return principal{}, newProblem(http.StatusMisdirectedRequest, api.CodeWrongCluster,
-			fmt.Sprintf("the token is of cluster %.64s, this host is of cluster %s", tok.ClusterID, meta.ClusterID),
-			"use the address of that cluster, or a token of this one (vcnctl context list)")
-	}
-	now := v.Clock()
-	if wall.After(now) {
-		now = wall
-	}
-	if tok.Kind == api.TokenKey {
-		return authenticateCode(v, tok.ID, text, now)
-	}
-	row, ok := v.TokenByID(tok.ID)
-	// The hash is compared even when there is no such token, so that the time
-	// an answer takes does not tell which ids exist.
-	if !sameHash(row.Hash, text) || !ok || row.Kind != tok.Kind {
-		return deny("the token is unknown here; it may have been revoked", "ask an operator for a new one (vcnctl token create)")
-	}
-	if !now.Before(row.Expires) {
-		return deny("the token expired at "+row.Expires.UTC().Format(time.RFC3339), "ask an operator for a new one (vcnctl token create)")
-	}
-	return principal{TokenID: row.ID, Kind: row.Kind, Project: row.Project, Note: row.Note}, nil
-}
-
-// authenticateCode finds out whose one-time code this is.
-func authenticateCode(v *fsm.View, id, text string, now time.Time) (principal, *api.Problem) {
-	reservation, account := api.SplitCodeID(id)
-	r, _ := v.Reservation(reservation)
-	k, ok := r.CodeOf(account)
-	if !sameHash(k.Hash, text) || !ok || !now.Before(r.CodesEnd()) {
-		return principal{}, newProblem(http.StatusUnauthorized, api.CodeUnauthorized,
-			"this one-time code was used, or it has ended: with its cluster, or because a newer one was made",
-			"if you have set a key with it, log in; otherwise ask the owner of the cluster for a new code")
-	}
-	return principal{TokenID: id, Kind: api.TokenKey, Project: r.Project, Note: account}, nil
-}
-
-// sameHash compares the hash of a token's text. It takes as long when there is none to compare with.
-func sameHash(hash []byte, text string) bool {
-	none := len(hash) == 0
-	if none {
-		hash = make([]byte, len(api.HashToken("")))
-	}
-	return subtle.ConstantTimeCompare(hash, api.HashToken(text)) == 1 && !none
-}
-
-// guard is the middleware of every operation that needs a token.
-func (s *Server) guard(ctx huma.Context, next func(huma.Context)) {
-	op := ctx.Operation()
-	allowed, _ := op.Metadata[metaAccess].(access)
-	if len(allowed) == 0 {
-		next(ctx)
-		return
-	}
-	who, p := authenticate(s.cfg.State.View(), ctx.Header("Authorization"), time.Now())
-	if p == nil {
-		p = allowed.refuses(who)
-	}
+// admitHeader admits the token in a header Authorization, by this host's state.
+func (s *Server) admitHeader(header string, action caller.Action) (caller.Caller, *api.Problem) {
+	b, p := authenticate(s.cfg.State.View(), header, time.Now())
 	if p != nil {
-		s.refuse(ctx, p)
+		return caller.Caller{}, p
+	}
+	return admit(b, action)
+}
+
+// admitToFeed admits a feed's key in the query, which works nowhere else, or a token in the header. A
+// token must not be in an address: addresses are kept in histories and logs.
+func (s *Server) admitToFeed(header, key string) (caller.Caller, *api.Problem) {
+	const makeOne = "make a feed's address with vcnctl calendar feed"
+	if key != "" {
+		header = "Bearer " + key
+	}
+	b, p := authenticate(s.cfg.State.View(), header, time.Now())
+	switch {
+	case p != nil && key != "":
+		p.Next = makeOne
+		return caller.Caller{}, p
+	case p != nil:
+		return caller.Caller{}, p
+	case key != "" && b.Kind != api.TokenFeed:
+		return caller.Caller{}, newProblem(http.StatusForbidden, api.CodeForbidden,
+			fmt.Sprintf("this is a token of kind %s, not a feed's key; tokens do not belong into addresses", b.Kind), makeOne)
+	}
+	who, p := admit(b, caller.ReadFeed)
+	if p != nil || key == "" && b.Kind == api.TokenFeed {
+		return caller.Caller{}, wrongKind(b, "use a token of kind operator or project, or a feed's address")
+	}
+	return who, nil
+}
+
+// admission is the guard's decision about a request. No handler runs after a refusal.
+type admission struct {
+	who     caller.Caller
+	refusal *api.Problem
+}
+
+type admissionKey struct{}
+
+func admissionOf(ctx context.Context) admission {
+	a, _ := ctx.Value(admissionKey{}).(admission)
+	return a
+}
+
+// callerOf returns the caller that the guard has admitted. Outside an operation, it may do nothing.
+func callerOf(ctx context.Context) caller.Caller { return admissionOf(ctx).who }
+
+// guard is the middleware of every operation. The refusal of a feed is answered only after its query
+// was checked: a missing key is often a mistyped parameter.
+func (s *Server) guard(ctx huma.Context, next func(huma.Context)) {
+	var a admission
+	header, action := ctx.Header("Authorization"), actionOf(ctx.Operation())
+	if action == caller.ReadFeed {
+		a.who, a.refusal = s.admitToFeed(header, ctx.Query("feed"))
+	} else if a.who, a.refusal = s.admitHeader(header, action); a.refusal != nil {
+		s.refuse(ctx, a.refusal)
 		return
 	}
-	next(huma.WithValue(ctx, principalKey{}, who))
+	next(huma.WithValue(ctx, admissionKey{}, a))
+}
+
+// guardRaw is the guard of a raw route. Only the listener for hosts looks at certificates.
+func (s *Server) guardRaw(listener caller.Role, route rawRoute) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		role := caller.Anybody
+		if listener == caller.Host && s.peer(r) != "" {
+			role = caller.Host
+		}
+		if who := (caller.Caller{Grants: []caller.Grant{{Role: role}}}); !who.May(route.action, caller.Site) {
+			writeProblem(w, newProblem(http.StatusForbidden, api.CodeForbidden, "this is for hosts of the cluster, by their certificate", ""))
+			return
+		}
+		route.serve(w, r)
+	}
+}
+
+// peer returns the id of the host that sends an internal request, or "" if it has no certificate.
+func (s *Server) peer(r *http.Request) string {
+	if id, ok := s.cfg.PeerHost(r); ok {
+		return id
+	}
+	return ""
 }
 
 // refuse answers with a problem from a middleware.

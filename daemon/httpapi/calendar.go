@@ -6,14 +6,12 @@ import (
 	"context"
 	"fmt"
 	"net/http"
-	"slices"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 
 	"vcn/api"
 	"vcn/api/ical"
-	"vcn/fsm"
 	"vcn/internal/caller"
 )
 
@@ -25,23 +23,22 @@ const (
 
 func (s *Server) registerCalendar() {
 	add(s, operation("getCalendar", http.MethodGet, api.PathCalendar, "Who holds what, and what is free, over time",
-		"Of reservations of other projects only times and amounts are shown. At most a year; by default the next seven days.", 200, forOwner), s.calendar)
+		"Of reservations of other projects only times and amounts are shown. At most a year; by default the next seven days.", 200, caller.Read), s.calendar)
 	add(s, operation("getOverview", http.MethodGet, api.PathOverview, "What is free over time, at a glance",
-		"The calendar of all hosts in bounds: a row for each class of hosts, or for each host, in equal steps. It stays small where the calendar itself is large.", 200, forOwner), s.overview)
+		"The calendar of all hosts in bounds: a row for each class of hosts, or for each host, in equal steps. It stays small where the calendar itself is large.", 200, caller.Read), s.overview)
 	feed := operation("getFeed", http.MethodGet, api.PathFeed, "The slots as an iCalendar feed (RFC 5545)",
 		"For calendar programs: with the key of a feed in the query, which shows its project's; or with a token as elsewhere. "+
-			"From 30 days back to a year ahead. The key is good for nothing else, and no other token may be given so.", 200, nil)
+			"From 30 days back to a year ahead. The key is good for nothing else, and no other token may be given so.", 200, caller.ReadFeed)
 	feed.Security = []map[string][]string{{securityName: {}}, {securityFeedName: {}}}
-	feed.Metadata[metaToken] = "operator or project; or a feed's key in the query"
 	feed.Responses["200"].Content = map[string]*huma.MediaType{"text/calendar": {Schema: &huma.Schema{Type: huma.TypeString}}}
 	add(s, feed, s.feed)
 	addBody[api.FeedRequest](s, repeats(never, operation("createFeed", http.MethodPost, api.PathFeeds, "Make a feed's address",
-		"It shows one project's times, names and states without a token, and nothing else. It is shown once; revoke it as a token.", 201, forOwner)), s.createFeed)
-	add(s, operation("getPolicy", http.MethodGet, api.PathPolicy, "What the operator allows", "", 200, forOwner),
+		"It shows one project's times, names and states without a token, and nothing else. It is shown once; revoke it as a token.", 201, caller.CreateFeed)), s.createFeed)
+	add(s, operation("getPolicy", http.MethodGet, api.PathPolicy, "What the operator allows", "", 200, caller.ReadSite),
 		func(context.Context, *nothing) (*oneOf[api.Policy], error) {
 			return &oneOf[api.Policy]{at(s.cfg.State.View().Index()), s.cfg.Control.Policy()}, nil
 		})
-	addBody[api.Policy](s, repeats(always, operation("setPolicy", http.MethodPut, api.PathPolicy, "Set what is allowed", "What is left out stays.", 200, forOperator)), s.setPolicy)
+	addBody[api.Policy](s, repeats(always, operation("setPolicy", http.MethodPut, api.PathPolicy, "Set what is allowed", "What is left out stays.", 200, caller.SetPolicy)), s.setPolicy)
 }
 
 // CalendarIn is what calendars have in common. It is exported, because parameters are only found in
@@ -53,8 +50,8 @@ type CalendarIn struct {
 }
 
 // times checks what may be asked, and returns from when until when.
-func (in *CalendarIn) times(who principal) (from, until time.Time, err error) {
-	if err = listsProject(who, in.Project); err != nil {
+func (in *CalendarIn) times(who caller.Caller) (from, until time.Time, err error) {
+	if err = checkListed(who, in.Project); err != nil {
 		return from, until, err
 	}
 	if from, err = timeOf("from", in.From); err != nil {
@@ -65,12 +62,12 @@ func (in *CalendarIn) times(who principal) (from, until time.Time, err error) {
 }
 
 func (s *Server) calendar(ctx context.Context, in *CalendarIn) (*oneOf[api.Calendar], error) {
-	who, index := principalOf(ctx), s.cfg.State.View().Index() // read first: what follows is of this state or a later one
+	who, index := callerOf(ctx), s.cfg.State.View().Index() // read first: what follows is of this state or a later one
 	from, until, err := in.times(who)
 	if err != nil {
 		return nil, err
 	}
-	c, err := s.cfg.Control.Calendar(who.caller(""), from, until, in.Project)
+	c, err := s.cfg.Control.Calendar(who, from, until, in.Project)
 	if err != nil {
 		return nil, err
 	}
@@ -86,12 +83,12 @@ type overviewIn struct {
 }
 
 func (s *Server) overview(ctx context.Context, in *overviewIn) (*oneOf[api.Overview], error) {
-	who, index := principalOf(ctx), s.cfg.State.View().Index() // read first: what follows is of this state or a later one
+	who, index := callerOf(ctx), s.cfg.State.View().Index() // read first: what follows is of this state or a later one
 	from, until, err := in.times(who)
 	if err != nil {
 		return nil, err
 	}
-	o, err := s.cfg.Control.Overview(who.caller(""), api.OverviewRequest{From: from, Until: until, Project: in.Project, By: in.By, Steps: in.Steps, Skip: in.Skip, Slots: in.Slots})
+	o, err := s.cfg.Control.Overview(who, api.OverviewRequest{From: from, Until: until, Project: in.Project, By: in.By, Steps: in.Steps, Skip: in.Skip, Slots: in.Slots})
 	if err != nil {
 		return nil, err
 	}
@@ -117,11 +114,10 @@ func timeOf(field, text string) (time.Time, error) {
 }
 
 // feedIn has no bounds of lengths: what is refused for its length is repeated in
-// the refusal, and these are secrets.
+// the refusal, and the key is a secret. The guard reads the key.
 type feedIn struct {
 	Key     string `query:"feed" doc:"a feed's key"`
 	Project string `query:"project" maxLength:"100" doc:"only this project's"`
-	Auth    string `header:"Authorization" hidden:"true"`
 }
 
 type feedOut struct {
@@ -131,21 +127,16 @@ type feedOut struct {
 	Body  []byte
 }
 
-func (s *Server) feed(_ context.Context, in *feedIn) (*feedOut, error) {
-	v := s.cfg.State.View()
-	who, err := feedAsker(v, in)
-	if err != nil {
-		return nil, err
-	}
-	if err := listsProject(who, in.Project); err != nil {
+func (s *Server) feed(ctx context.Context, in *feedIn) (*feedOut, error) {
+	v, who := s.cfg.State.View(), callerOf(ctx)
+	if err := checkListed(who, in.Project); err != nil {
 		return nil, err
 	}
 	name := "vcn"
 	if of := cmp.Or(who.Project, in.Project); of != "" {
 		name += ": " + of
 	}
-	sees := func(project string) bool { return who.Project == "" || project == who.Project }
-	cal := ical.Calendar{Name: name, Stamp: v.Clock(), Slots: s.cfg.Control.CalendarSlots(caller.Caller{Sees: sees}, v.Clock().Add(-feedPast), v.Clock().Add(feedAhead), in.Project)}
+	cal := ical.Calendar{Name: name, Stamp: v.Clock(), Slots: s.cfg.Control.CalendarSlots(who, v.Clock().Add(-feedPast), v.Clock().Add(feedAhead), in.Project)}
 	var b bytes.Buffer
 	if err := ical.Write(&b, cal); err != nil {
 		return nil, err
@@ -153,42 +144,16 @@ func (s *Server) feed(_ context.Context, in *feedIn) (*feedOut, error) {
 	return &feedOut{Indexed: at(v.Index()), Type: ical.ContentType, Cache: "private, max-age=60", Body: b.Bytes()}, nil
 }
 
-// feedAsker is who asks for a feed: by a feed's key in the query, which works
-// nowhere else, or by an owner's token, which must not be in an address: those
-// are kept in histories and logs.
-func feedAsker(v *fsm.View, in *feedIn) (principal, error) {
-	const makeOne = "make a feed's address with vcnctl calendar feed"
-	if in.Key == "" {
-		who, p := authenticate(v, in.Auth, time.Now())
-		switch {
-		case p != nil:
-			return who, p
-		case !slices.Contains(forOwner, who.Kind):
-			return principal{}, newProblem(http.StatusForbidden, api.CodeForbidden, fmt.Sprintf("a %s token may not do this", who.Kind), "use a token of kind operator or project, or a feed's address")
-		}
-		return who, nil
-	}
-	who, p := authenticate(v, "Bearer "+in.Key, time.Now())
-	switch {
-	case p != nil:
-		p.Next = makeOne
-		return who, p
-	case who.Kind != api.TokenFeed || who.Project == "":
-		return principal{}, newProblem(http.StatusForbidden, api.CodeForbidden, fmt.Sprintf("this is a token of kind %s, not a feed's key; tokens do not belong into addresses", who.Kind), makeOne)
-	}
-	return who, nil
-}
-
 func (s *Server) createFeed(ctx context.Context, in *bodyIn) (*oneOf[api.Feed], error) {
 	var req api.FeedRequest
 	if err := api.ReadStrict(bytes.NewReader(in.RawBody), BodyBytesMax, &req); err != nil {
 		return nil, err
 	}
-	who := principalOf(ctx)
-	if err := ofProject(who, req.Project); err != nil {
+	who := callerOf(ctx)
+	if err := checkOwner(who, req.Project); err != nil {
 		return nil, err
 	}
-	f, err := s.cfg.Control.CreateFeed(ctx, who.caller(""), req)
+	f, err := s.cfg.Control.CreateFeed(ctx, who, req)
 	if err != nil {
 		return nil, err
 	}
@@ -207,7 +172,7 @@ func (s *Server) setPolicy(ctx context.Context, in *bodyIn) (*oneOf[api.Policy],
 	if err := api.ReadStrict(bytes.NewReader(in.RawBody), BodyBytesMax, &p); err != nil {
 		return nil, err
 	}
-	if err := s.cfg.Control.SetPolicy(ctx, principalOf(ctx).caller(""), p); err != nil {
+	if err := s.cfg.Control.SetPolicy(ctx, callerOf(ctx), p); err != nil {
 		return nil, err
 	}
 	return &oneOf[api.Policy]{at(s.cfg.State.View().Index()), s.cfg.Control.Policy()}, nil

@@ -120,11 +120,6 @@ func TestFeedsAreMadeForTheOwnProject(t *testing.T) {
 	if f := decode[api.Feed](t, a, 201); f.Project != "forge" || a.header.Get("Cache-Control") != "no-store" {
 		t.Errorf("the feed is %+v with headers %v", f, a.header)
 	}
-	w.unchanged(func() {
-		if p := w.ask(h, forge, "POST", api.PathFeeds, api.FeedRequest{Project: "studio"}).problem(t); p.Code != api.CodeForbidden {
-			t.Errorf("a feed of a foreign project: %+v", p)
-		}
-	})
 }
 
 func TestKeysAndTokensDoNotStandInForEachOther(t *testing.T) {
@@ -152,9 +147,6 @@ func TestKeysAndTokensDoNotStandInForEachOther(t *testing.T) {
 			"a very long key":                   {api.PathFeed + "?feed=" + key + strings.Repeat("0", 4000), "", 401},
 			"the key as a token for the feed":   {api.PathFeed, key, 403},
 			"a join token for the feed":         {api.PathFeed, join, 403},
-			"the key as a token for calendars":  {api.PathCalendar, key, 403},
-			"the key as a token for lists":      {api.PathReservations, key, 403},
-			"the key as a token for status":     {api.PathStatus, key, 403},
 			"the key in a calendar's address":   {api.PathCalendar + "?feed=" + key, "", 401},
 			"the same beside a good token":      {api.PathCalendar + "?feed=" + key, project, 422},
 			"the key in a list's address":       {api.PathReservations + "?feed=" + key, project, 422},
@@ -172,16 +164,6 @@ func TestKeysAndTokensDoNotStandInForEachOther(t *testing.T) {
 			if a.header.Get("Referrer-Policy") != "no-referrer" || a.header.Get("Cache-Control") != "no-store" {
 				t.Errorf("%s: headers are %v", name, a.header)
 			}
-		}
-	})
-	w.unchanged(func() {
-		for _, c := range [][2]string{{"POST", api.PathFeeds}, {"POST", api.PathReservations}, {"POST", api.PathOffers}, {"PUT", api.PathPolicy}, {"POST", api.PathJoin}, {"POST", api.PathTokens}} {
-			if p := w.ask(h, key, c[0], c[1], `{}`).problem(t); p.Status != 403 {
-				t.Errorf("%v with a feed's key: %d, want 403", c, p.Status)
-			}
-		}
-		if p := w.ask(h, project, "PUT", api.PathPolicy, `{"holdsMax":3}`).problem(t); p.Status != 403 {
-			t.Errorf("a project's token sets the policy: %+v", p)
 		}
 	})
 }

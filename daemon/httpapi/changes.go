@@ -3,7 +3,6 @@ package httpapi
 import (
 	"bytes"
 	"context"
-	"fmt"
 	"net/http"
 	"reflect"
 
@@ -11,6 +10,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/internal/caller"
 )
 
 func (s *Server) registerChanges() {
@@ -19,25 +19,16 @@ func (s *Server) registerChanges() {
 	change := repeats(withKey, operation("changeReservation", http.MethodPatch, one, "Change a reservation",
 		"All of it is changed, or nothing. With dryRun=true the answer is a ChangePlan, and nothing is changed. A change that deletes data wants allowDataLoss with the reservation's name; "+
 			"without it the answer is 409 with code data_loss. An extension that does not fit is 409 with code no_fit, what blocks it in reasons and the longest possible end in until. "+
-			"With an Idempotency-Key, a change that was made is not made again within a day, however often it is asked for.", 200, forOwner, byName...))
+			"With an Idempotency-Key, a change that was made is not made again within a day, however often it is asked for.", 200, caller.Change, byName...))
 	change.Responses = map[string]*huma.Response{"200": jsonAnswer(s, "With dryRun=true: a ChangePlan", reflect.TypeFor[api.Reservation](), reflect.TypeFor[api.ChangePlan]())}
 	addBody[api.Change](s, change, s.changeReservation)
 	addBody[api.ParkRequest](s, repeats(always, operation("parkReservation", http.MethodPost, one+"/park", "End a slot now and keep the volumes",
-		"Repeating it changes nothing.", 202, forOwner, byName...)), s.park).Required = false
+		"Repeating it changes nothing.", 202, caller.Release, byName...)), s.park).Required = false
 	resume := repeats(withKey, operation("resumeReservation", http.MethodPost, one+"/resume", "Bring a parked cluster back in a new slot",
-		"With dryRun=true the answer is a Plan, and nothing is booked.", 200, forOwner, byName...))
+		"With dryRun=true the answer is a Plan, and nothing is booked.", 200, caller.Book, byName...))
 	resume.Responses = map[string]*huma.Response{"200": jsonAnswer(s, "With dryRun=true: a Plan", reflect.TypeFor[api.Reservation](), reflect.TypeFor[api.Plan]())}
 	addBody[api.Slot](s, resume, s.resume)
-	add(s, operation("explainReservation", http.MethodGet, one+"/explain", "Why it is where it is, and what stands in the way of more", "", 200, forOwner, http.StatusNotFound, http.StatusConflict), s.explain)
-}
-
-// ofProject refuses what is said to be for another project than the token's.
-func ofProject(who principal, project string) error {
-	if who.Kind != api.TokenProject || project == "" || project == who.Project {
-		return nil
-	}
-	return newProblem(http.StatusForbidden, api.CodeForbidden, fmt.Sprintf("this token is of project %s, the specification is of project %s", who.Project, project),
-		"leave project out of the specification, or use that project's token")
+	add(s, operation("explainReservation", http.MethodGet, one+"/explain", "Why it is where it is, and what stands in the way of more", "", 200, caller.Read, http.StatusNotFound, http.StatusConflict), s.explain)
 }
 
 type changeIn struct {
@@ -58,21 +49,21 @@ func (s *Server) changeReservation(ctx context.Context, in *changeIn) (*anyOut, 
 	if err := api.ReadStrict(bytes.NewReader(in.RawBody), BodyBytesMax, &ch); err != nil {
 		return nil, err
 	}
-	who, v := principalOf(ctx), s.cfg.State.View()
-	r, err := find(v, who, in.FindIn)
+	who, v := callerOf(ctx), s.cfg.State.View()
+	r, err := ownedReservations.find(v, who, in.FindIn)
 	if had, ok := in.before(v, who, r, ch.Name); ok {
 		r = had
 	} else if err != nil {
 		return nil, err
 	}
 	if in.DryRun {
-		plan, err := s.cfg.Control.PlanChange(who.caller(""), r.ID, ch)
+		plan, err := s.cfg.Control.PlanChange(who, r.ID, ch)
 		if err != nil {
 			return nil, err
 		}
 		return &anyOut{at(v.Index()), plan}, nil
 	}
-	return s.shown(s.cfg.Control.Change(ctx, who.caller(in.keyOf(r)), r.ID, ch, in.AllowDataLoss))
+	return s.shown(s.cfg.Control.Change(ctx, who.WithKey(in.keyOf(r)), r.ID, ch, in.AllowDataLoss))
 }
 
 // keyOf is the key as the state remembers it: of one reservation, whether it was
@@ -87,7 +78,7 @@ func (in *changeIn) keyOf(r fsm.Reservation) string {
 // before is the reservation that this request has changed when it came before, if
 // that is not the one found now: its name is another since, the one that it was
 // given, or it is over and a new one has its name.
-func (in *changeIn) before(v *fsm.View, who principal, found fsm.Reservation, newName *string) (fsm.Reservation, bool) {
+func (in *changeIn) before(v *fsm.View, who caller.Caller, found fsm.Reservation, newName *string) (fsm.Reservation, bool) {
 	changed := func(r fsm.Reservation) bool {
 		_, _, ok := v.KeyOf(r.Project, in.keyOf(r))
 		return ok
@@ -95,14 +86,10 @@ func (in *changeIn) before(v *fsm.View, who principal, found fsm.Reservation, ne
 	if in.Key == "" || found.ID == in.ID || changed(found) {
 		return fsm.Reservation{}, false
 	}
-	project := in.Project
-	if who.Kind == api.TokenProject {
-		project = who.Project
-	}
-	for _, r := range v.Reservations(fsm.ReservationFilter{Project: project, Closed: true}) {
+	for r := range ownedReservations.list(v, who, in.Project) {
 		named := r.Name == in.ID || newName != nil && r.Name == *newName
-		if named && who.sees(r.Project) && changed(r) {
-			return r, true
+		if named && changed(*r) {
+			return *r, true
 		}
 	}
 	return fsm.Reservation{}, false
@@ -132,12 +119,12 @@ func (s *Server) park(ctx context.Context, in *parkIn) (*oneOf[api.Reservation],
 			return nil, err
 		}
 	}
-	who := principalOf(ctx)
-	r, err := find(s.cfg.State.View(), who, in.FindIn)
+	who := callerOf(ctx)
+	r, err := ownedReservations.find(s.cfg.State.View(), who, in.FindIn)
 	if err != nil {
 		return nil, err
 	}
-	done, err := s.cfg.Control.Park(ctx, who.caller(""), r.ID, req)
+	done, err := s.cfg.Control.Park(ctx, who, r.ID, req)
 	out, err := s.shown(done, err)
 	if err != nil {
 		return nil, err
@@ -158,7 +145,7 @@ func (s *Server) resume(ctx context.Context, in *resumeIn) (*anyOut, error) {
 		return nil, err
 	}
 	v := s.cfg.State.View()
-	r, err := find(v, principalOf(ctx), in.FindIn)
+	r, err := ownedReservations.find(v, callerOf(ctx), in.FindIn)
 	if err != nil {
 		return nil, err
 	}
@@ -169,18 +156,18 @@ func (s *Server) resume(ctx context.Context, in *resumeIn) (*anyOut, error) {
 		}
 		return &anyOut{at(v.Index()), plan}, nil
 	}
-	done, err := s.cfg.Control.Resume(ctx, principalOf(ctx).caller(in.Key), r.ID, slot)
+	done, err := s.cfg.Control.Resume(ctx, callerOf(ctx).WithKey(in.Key), r.ID, slot)
 	return s.shown(done, err)
 }
 
 func (s *Server) explain(ctx context.Context, in *FindIn) (*oneOf[api.Explanation], error) {
-	who := principalOf(ctx)
+	who := callerOf(ctx)
 	v := s.cfg.State.View()
-	r, err := find(v, who, *in)
+	r, err := ownedReservations.find(v, who, *in)
 	if err != nil {
 		return nil, err
 	}
-	e, err := s.cfg.Control.Explain(who.caller(""), r.ID)
+	e, err := s.cfg.Control.Explain(who, r.ID)
 	if err != nil {
 		return nil, err
 	}

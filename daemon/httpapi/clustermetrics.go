@@ -2,7 +2,6 @@ package httpapi
 
 import (
 	"context"
-	"fmt"
 	"net/http"
 	"slices"
 	"time"
@@ -12,6 +11,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/internal/caller"
 )
 
 const (
@@ -25,17 +25,19 @@ const (
 func (s *Server) serveMetrics(w http.ResponseWriter, r *http.Request) {
 	all := prometheus.Gatherers{s.cfg.Registry}
 	if header := r.Header.Get("Authorization"); header != "" {
-		who, err := s.readerOf(r.Context(), header)
-		if err == nil && !slices.Contains(forOwner, who.Kind) {
-			err = newProblem(http.StatusForbidden, api.CodeForbidden, fmt.Sprintf("a %s token may not do this", who.Kind), "use an operator's token, or a project's")
-		}
+		token, err := s.readerOf(r.Context(), header)
 		if err != nil {
 			writeProblem(w, err)
 			return
 		}
+		who, p := admit(token, caller.ReadMetrics)
+		if p != nil {
+			writeProblem(w, wrongKind(token, "use an operator's token, or a project's"))
+			return
+		}
 		more := prometheus.NewRegistry()
 		more.MustRegister(s.nodeFamilies(r.Context(), who))
-		if who.Kind == api.TokenOperator && s.cfg.Cluster.IsLeader() {
+		if who.Reaches(caller.Site) && s.cfg.Cluster.IsLeader() {
 			more.MustRegister(s.hostFamilies())
 		}
 		all = append(all, more)
@@ -106,7 +108,7 @@ var (
 )
 
 // nodeFamilies reads what the nodes of this host use that who may see.
-func (s *Server) nodeFamilies(ctx context.Context, who principal) families {
+func (s *Server) nodeFamilies(ctx context.Context, who caller.Caller) families {
 	ctx, cancel := context.WithTimeout(ctx, metersTimeMax)
 	defer cancel()
 	var out families
@@ -119,7 +121,7 @@ func (s *Server) nodeFamilies(ctx context.Context, who principal) families {
 	out.add(metersUp, 1)
 	for i := range nodes {
 		n := &nodes[i]
-		if !who.sees(n.Project) {
+		if !who.Reaches(n.Project) {
 			continue
 		}
 		for _, m := range nodeMetrics {

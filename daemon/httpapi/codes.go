@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/internal/caller"
 )
 
 // keyWaitMax is how long the answer to a code waits for the frontend. The code is used by then, so its
@@ -16,18 +17,18 @@ const keyWaitMax = 8 * time.Second
 func (s *Server) registerCodes() {
 	codes := api.PathReservations + "/{id}/codes"
 	byName := []int{http.StatusNotFound, http.StatusConflict} // none of that name, or several
-	add(s, operation("listCodes", http.MethodGet, codes, "The one-time codes of a reservation that nobody has used", "Without the codes themselves.", 200, forOwner, byName...), s.listCodes)
+	add(s, operation("listCodes", http.MethodGet, codes, "The one-time codes of a reservation that nobody has used", "Without the codes themselves.", 200, caller.Invite, byName...), s.listCodes)
 	addBody[api.CodesRequest](s, repeats(never, operation("createCodes", http.MethodPost, codes, "Make one-time codes for new accounts",
 		"With a code a person sets the ssh key of an account, which then comes to be. The codes are in this answer and cannot be had again. "+
-			"A new code for an account replaces its old one. Codes end with the slot. A key that is set on a date of a series is set on the later dates, too.", 201, forOwner, http.StatusNotFound)), s.createCodes)
-	add(s, repeats(always, operation("revokeCode", http.MethodDelete, codes+"/{account}", "End the one-time code of an account", "", 204, forOwner, byName...)), s.revokeCode)
+			"A new code for an account replaces its old one. Codes end with the slot. A key that is set on a date of a series is set on the later dates, too.", 201, caller.Invite, http.StatusNotFound)), s.createCodes)
+	add(s, repeats(always, operation("revokeCode", http.MethodDelete, codes+"/{account}", "End the one-time code of an account", "", 204, caller.Invite, byName...)), s.revokeCode)
 	addBody[api.KeyRequest](s, repeats(never, operation("setKey", http.MethodPut, api.PathKey, "Set the ssh key of one's new account",
-		"The token is a one-time code. It works once.", 200, forKey)), s.setKey)
+		"The token is a one-time code. It works once.", 200, caller.SetAccountKey)), s.setKey)
 }
 
 func (s *Server) listCodes(ctx context.Context, in *FindIn) (*listOf[api.KeyCode], error) {
 	v := s.cfg.State.View()
-	r, err := find(v, principalOf(ctx), *in)
+	r, err := ownedReservations.find(v, callerOf(ctx), *in)
 	if err != nil {
 		return nil, err
 	}
@@ -48,12 +49,12 @@ func (s *Server) createCodes(ctx context.Context, in *codesIn) (*listOf[api.KeyC
 	if err := api.ReadStrict(bytes.NewReader(in.RawBody), BodyBytesMax, &req); err != nil {
 		return nil, err
 	}
-	who := principalOf(ctx)
-	r, err := find(s.cfg.State.View(), who, in.FindIn)
+	who := callerOf(ctx)
+	r, err := ownedReservations.find(s.cfg.State.View(), who, in.FindIn)
 	if err != nil {
 		return nil, err
 	}
-	codes, err := s.cfg.Control.CreateCodes(ctx, who.caller(""), r.ID, req)
+	codes, err := s.cfg.Control.CreateCodes(ctx, who, r.ID, req)
 	if err != nil {
 		return nil, err
 	}
@@ -66,12 +67,12 @@ type codeIn struct {
 }
 
 func (s *Server) revokeCode(ctx context.Context, in *codeIn) (*struct{}, error) {
-	who := principalOf(ctx)
-	r, err := find(s.cfg.State.View(), who, in.FindIn)
+	who := callerOf(ctx)
+	r, err := ownedReservations.find(s.cfg.State.View(), who, in.FindIn)
 	if err != nil {
 		return nil, err
 	}
-	return nil, s.cfg.Control.RevokeCode(ctx, who.caller(""), r.ID, in.Account)
+	return nil, s.cfg.Control.RevokeCode(ctx, who, r.ID, in.Account)
 }
 
 func (s *Server) setKey(ctx context.Context, in *bodyIn) (*oneOf[api.KeyAnswer], error) {
@@ -79,7 +80,7 @@ func (s *Server) setKey(ctx context.Context, in *bodyIn) (*oneOf[api.KeyAnswer],
 	if err := api.ReadStrict(bytes.NewReader(in.RawBody), BodyBytesMax, &req); err != nil {
 		return nil, err
 	}
-	r, account, err := s.cfg.Control.SetKey(ctx, principalOf(ctx).TokenID, req)
+	r, account, err := s.cfg.Control.SetKey(ctx, callerOf(ctx).Token, req)
 	if err != nil {
 		return nil, err
 	}

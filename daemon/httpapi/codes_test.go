@@ -19,38 +19,6 @@ func (w *world) codeFor(account string) api.KeyCode {
 	return l.Items[0]
 }
 
-func TestACodeDoesNothingButSetTheKeyOfItsAccount(t *testing.T) {
-	w := newWorld(t, controltest.Options{}, 3)
-	w.reserve(controltest.Spec("lab", 1))
-	anna, ben := w.codeFor("anna"), w.codeFor("ben")
-	w.unchanged(func() {
-		for path, methods := range openapi(t).Paths {
-			for method := range methods {
-				method = strings.ToUpper(method)
-				if path == api.PathKey {
-					continue
-				}
-				path := strings.NewReplacer("{id}", "lab", "{node}", "frontend", "{account}", "anna").Replace(path)
-				var body any
-				if method != http.MethodGet && method != http.MethodDelete {
-					body = "{}"
-				}
-				if p := w.ask(controltest.HostID(0), anna.Code, method, path, body).problem(t); p.Status != http.StatusForbidden {
-					t.Errorf("%s %s with a code: %+v, want 403", method, path, p)
-				}
-			}
-		}
-		if a := w.ask(controltest.HostID(0), anna.Code, "GET", "/metrics", nil); a.status != http.StatusForbidden {
-			t.Errorf("metrics with a code: %d", a.status)
-		}
-		for _, token := range []string{w.rig.Operator, ben.Code[:len(ben.Code)-1] + "x"} {
-			if a := w.ask(controltest.HostID(0), token, "PUT", api.PathKey, `{"keys":["x"]}`); a.status != http.StatusForbidden && a.status != http.StatusUnauthorized {
-				t.Errorf("a key is set without a code: %d %s", a.status, a.body)
-			}
-		}
-	})
-}
-
 func TestPeopleSetTheirKeyWithACode(t *testing.T) {
 	w := newWorld(t, controltest.Options{}, 3)
 	ctx, c := t.Context(), newClient(t, w, w.token(api.TokenProject, "studio").Secret)

@@ -9,6 +9,9 @@ import (
 	"strings"
 
 	"github.com/danielgtaylor/huma/v2"
+
+	"vcn/api"
+	"vcn/internal/caller"
 )
 
 // The documentation page is made on the server from the OpenAPI document, as
@@ -23,6 +26,7 @@ type docPage struct {
 
 type docRoute struct {
 	ID, Method, Path, Summary, Text, Auth string
+	Action                                caller.Action
 	Params                                []docField
 	Body                                  template.HTML
 	Answers                               []docAnswer
@@ -78,13 +82,9 @@ func renderDocs(o *huma.OpenAPI) ([]byte, error) {
 }
 
 func docRouteOf(method, path string, op *huma.Operation) docRoute {
-	r := docRoute{ID: op.OperationID, Method: method, Path: path, Summary: op.Summary, Text: op.Description, Auth: "no token"}
-	if len(op.Security) > 0 {
-		r.Auth, _ = op.Metadata[metaAccess].(access).describe()
-	}
-	if text, ok := op.Metadata[metaToken].(string); ok {
-		r.Auth = text
-	}
+	r := docRoute{ID: op.OperationID, Method: method, Path: path, Summary: op.Summary, Text: op.Description, Action: actionOf(op)}
+	// A feed's key is no bearer token.
+	r.Auth = strings.Replace(kindsFor(r.Action), " or "+string(api.TokenFeed), "; or a feed's key in the query", 1)
 	for _, p := range op.Parameters {
 		r.Params = append(r.Params, docField{p.Name, p.In, p.Description, docType(p.Schema), p.Required})
 	}
@@ -192,7 +192,7 @@ section{border-top:1px solid #8886;margin-top:2rem}
 <h2>Routes</h2>
 <table>{{range .Routes}}<tr><td><a class="path" href="#{{.ID}}"><span class="method">{{.Method}}</span>{{.Path}}</a></td><td>{{.Summary}}</td></tr>{{end}}</table>
 {{range .Routes}}<section id="{{.ID}}"><h3 class="path"><span class="method">{{.Method}}</span>{{.Path}}</h3>
-<p>{{.Summary}}. {{.Text}}</p><p class="auth">Token: {{.Auth}}</p>
+<p>{{.Summary}}. {{.Text}}</p><p class="auth">Token: {{.Auth}}. Action: <code>{{.Action}}</code></p>
 {{if .Params}}<table><tr><th>parameter</th><th>in</th><th>type</th><th></th></tr>{{range .Params}}<tr><td><code>{{.Name}}</code>{{if .Required}} *{{end}}</td><td>{{.Where}}</td><td>{{.Type}}</td><td>{{.Text}}</td></tr>{{end}}</table>{{end}}
 {{if .Body}}<p>Body: {{.Body}}</p>{{end}}
 <table><tr><th>answer</th><th>body</th><th></th></tr>{{range .Answers}}<tr><td>{{.Status}}</td><td>{{.Type}}</td><td>{{.Text}}</td></tr>{{end}}</table></section>

@@ -30,19 +30,19 @@ type RemovalControl interface {
 }
 
 func (s *Server) registerDoctor() {
-	add(s, operation("getFindings", http.MethodGet, api.PathDoctor, "What is not as it should be, each with its remedy", "", 200, forOperator),
+	add(s, operation("getFindings", http.MethodGet, api.PathDoctor, "What is not as it should be, each with its remedy", "", 200, caller.ReadHosts),
 		func(ctx context.Context, _ *nothing) (*listOf[api.Finding], error) {
 			index := s.cfg.State.View().Index()
 			return listAt(index, s.findings(ctx)), nil
 		})
 	add(s, repeats(always, operation("fixFindings", http.MethodPost, api.PathDoctor+"/fix", "Do what can be done about the findings that say so",
-		"Hosts remove what they keep and no reservation names, with all data. It answers with the findings that it is about.", 202, forOperator)), s.fix)
+		"Hosts remove what they keep and no reservation names, with all data. It answers with the findings that it is about.", 202, caller.ManageHosts)), s.fix)
 }
 
 func (s *Server) fix(ctx context.Context, _ *nothing) (*listOf[api.Finding], error) {
 	found := slices.DeleteFunc(s.findings(ctx), func(f api.Finding) bool { return !f.Fixable })
 	if len(found) > 0 {
-		if err := s.cfg.Control.AllowRemovals(ctx, principalOf(ctx).caller("")); err != nil {
+		if err := s.cfg.Control.AllowRemovals(ctx, callerOf(ctx)); err != nil {
 			return nil, err
 		}
 	}

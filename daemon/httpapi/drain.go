@@ -5,28 +5,29 @@ import (
 	"net/http"
 
 	"vcn/api"
+	"vcn/internal/caller"
 )
 
 func (s *Server) registerDrain() {
 	path := api.PathHosts + "/{id}/drain"
-	add(s, operation("getDrain", http.MethodGet, path, "What is on a host, and what a drain does to it", "It changes nothing.", 200, forOperator, http.StatusNotFound),
+	add(s, operation("getDrain", http.MethodGet, path, "What is on a host, and what a drain does to it", "It changes nothing.", 200, caller.ReadHosts, http.StatusNotFound),
 		func(_ context.Context, in *hostRefIn) (*oneOf[api.Drain], error) { return s.drainOf(in.ID) })
 	addBody[api.DrainRequest](s, repeats(always, operation("drainHost", http.MethodPost, path, "Have the nodes of a host start on other hosts",
 		"The host is cordoned. A node moves if its disk is on another host: a worker when no job runs on it, a frontend after its workers. It restarts, with the same disk. "+
-			"Asking again drains what has come since.", 202, forOperator, http.StatusNotFound)),
+			"Asking again drains what has come since.", 202, caller.ManageHosts, http.StatusNotFound)),
 		func(ctx context.Context, in *hostIn) (*oneOf[api.Drain], error) {
 			if _, err := toHost(ctx, s, in, s.cfg.Control.Drain); err != nil {
 				return nil, err
 			}
 			return s.drainOf(in.ID)
 		})
-	add(s, repeats(always, operation("endDrain", http.MethodDelete, path, "Let the nodes that are still on a host stay there", "The host stays cordoned.", 204, forOperator, http.StatusNotFound)),
+	add(s, repeats(always, operation("endDrain", http.MethodDelete, path, "Let the nodes that are still on a host stay there", "The host stays cordoned.", 204, caller.ManageHosts, http.StatusNotFound)),
 		func(ctx context.Context, in *hostRefIn) (*struct{}, error) {
 			h, err := findHost(s.cfg.State.View(), in.ID)
 			if err != nil {
 				return nil, err
 			}
-			return nil, s.cfg.Control.EndDrain(ctx, principalOf(ctx).caller(""), h.ID)
+			return nil, s.cfg.Control.EndDrain(ctx, callerOf(ctx), h.ID)
 		})
 }
 

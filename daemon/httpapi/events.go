@@ -9,6 +9,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/internal/caller"
 )
 
 type EventsIn struct {
@@ -24,7 +25,7 @@ type reservationEventsIn struct {
 }
 
 func (s *Server) reservationEvents(ctx context.Context, in *reservationEventsIn) (*oneOf[api.EventList], error) {
-	r, err := find(s.cfg.State.View(), principalOf(ctx), in.FindIn)
+	r, err := ownedReservations.find(s.cfg.State.View(), callerOf(ctx), in.FindIn)
 	if err != nil {
 		return nil, err
 	}
@@ -55,7 +56,7 @@ func (s *Server) eventPage(ctx context.Context, in EventsIn, reservation string)
 		if full {
 			last = rows[len(rows)-1].Index
 		}
-		sees := eventsSeenBy(v, principalOf(ctx))
+		sees := eventsSeenBy(v, callerOf(ctx))
 		rows = slices.DeleteFunc(rows, func(e fsm.Event) bool { return !sees(&e) })
 		page := api.EventList{Items: s.showEvents(v, rows), Index: max(v.Index(), after)}
 		if full { // there may be more: ask again after the last one
@@ -80,28 +81,18 @@ func (s *Server) lastEvents(ctx context.Context, in EventsIn, reservation string
 		return nil, oneWrong("after", strconv.FormatUint(in.After, 10), "nothing with last")
 	}
 	v := s.cfg.State.View()
-	sees := eventsSeenBy(v, principalOf(ctx))
+	sees := eventsSeenBy(v, callerOf(ctx))
 	rows := v.LastEvents(in.Last, func(e *fsm.Event) bool {
 		return (reservation == "" || e.Reservation == reservation) && strings.HasPrefix(e.Kind, in.Kind) && sees(e)
 	})
 	return &oneOf[api.EventList]{at(v.Index()), api.EventList{Items: s.showEvents(v, rows), Index: v.Index()}}, nil
 }
 
-// eventsSeenBy returns a function that tells of an event whether the asker may know of it.
-func eventsSeenBy(v *fsm.View, who principal) func(*fsm.Event) bool {
-	mine := map[string]bool{}
-	return func(e *fsm.Event) bool {
-		if who.Kind == api.TokenOperator || e.Project != "" && who.sees(e.Project) {
-			return true
-		}
-		see, known := mine[e.Reservation]
-		if !known {
-			r, ok := v.Reservation(e.Reservation)
-			see = ok && who.sees(r.Project)
-			mine[e.Reservation] = see
-		}
-		return see
-	}
+// eventsSeenBy returns the filter for events. An event belongs to the project that it names, or else to
+// its reservation.
+func eventsSeenBy(v *fsm.View, who caller.Caller) func(*fsm.Event) bool {
+	reaches := reachesReservation(v, who)
+	return func(e *fsm.Event) bool { return who.Reaches(e.Project) || reaches(e.Reservation) }
 }
 
 func (s *Server) showEvents(v *fsm.View, rows []fsm.Event) []api.Event {

@@ -224,8 +224,7 @@ func neverSent(err error) bool {
 
 // serveForwarded answers a request that another host forwarded. It never forwards it again.
 func (s *Server) serveForwarded(w http.ResponseWriter, r *http.Request) {
-	peer, ok := s.cfg.PeerHost(r)
-	if !ok || r.Header.Get(api.HeaderForwarded) != peer {
+	if r.Header.Get(api.HeaderForwarded) != s.peer(r) {
 		writeProblem(w, newProblem(http.StatusForbidden, api.CodeForbidden,
 			"only hosts of this cluster forward requests, and each only in its own name", "use the host's API address"))
 		return

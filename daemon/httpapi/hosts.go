@@ -26,29 +26,29 @@ type HostControl interface {
 
 func (s *Server) registerHosts() {
 	one := api.PathHosts + "/{id}"
-	add(s, operation("listHosts", http.MethodGet, api.PathHosts, "The hosts there are, with what is free on each now", "", 200, forOperator),
+	add(s, operation("listHosts", http.MethodGet, api.PathHosts, "The hosts there are, with what is free on each now", "", 200, caller.ReadHosts),
 		func(context.Context, *nothing) (*listOf[api.Host], error) {
 			v := s.cfg.State.View()
 			return listAt(v.Index(), s.newShower(v).hosts(s.cfg.Cluster.Members())), nil
 		})
 	addBody[api.CordonRequest](s, repeats(always, operation("cordonHost", http.MethodPost, one+"/cordon", "Keep everything new away from a host",
-		"What runs on it goes on. Reservations that have not begun move to other hosts, if these have room.", 200, forOperator, http.StatusNotFound)),
+		"What runs on it goes on. Reservations that have not begun move to other hosts, if these have room.", 200, caller.ManageHosts, http.StatusNotFound)),
 		func(ctx context.Context, in *hostIn) (*oneOf[api.Host], error) {
 			return toHost(ctx, s, in, s.cfg.Control.Cordon)
 		})
 	addBody[api.UncordonRequest](s, repeats(always, operation("uncordonHost", http.MethodPost, one+"/uncordon", "Let a host take new clusters again",
-		"It changes nothing if the host is not cordoned.", 200, forOperator, http.StatusNotFound)),
+		"It changes nothing if the host is not cordoned.", 200, caller.ManageHosts, http.StatusNotFound)),
 		func(ctx context.Context, in *hostIn) (*oneOf[api.Host], error) {
 			return toHost(ctx, s, in, s.cfg.Control.Uncordon)
 		})
 	addBody[api.ForgetRequest](s, repeats(always, operation("forgetHost", http.MethodPost, one+"/forget", "Remove a host for good",
 		"The answer is what is lost with it. Nobody waits for the host any more, no other host talks to it, and it can come back only as a new one. "+
-			"409: it is alive. With dryRun nothing is changed, and it may be alive.", 200, forOperator, http.StatusNotFound, http.StatusConflict)), s.forgetHost)
+			"409: it is alive. With dryRun nothing is changed, and it may be alive.", 200, caller.ManageHosts, http.StatusNotFound, http.StatusConflict)), s.forgetHost)
 	addBody[api.MaintenanceRequest](s, repeats(never, operation("planMaintenance", http.MethodPost, one+"/maintenance", "Plan a maintenance of a host",
 		"Nothing new is booked there for this time, and reservations that are booked then move to other hosts. Owners of clusters that run there and will then are told. "+
-			"409: some have no room elsewhere. With dryRun nothing is changed.", 200, forOperator, http.StatusNotFound, http.StatusConflict)), s.planMaintenance)
+			"409: some have no room elsewhere. With dryRun nothing is changed.", 200, caller.ManageHosts, http.StatusNotFound, http.StatusConflict)), s.planMaintenance)
 	add(s, repeats(always, operation("endMaintenance", http.MethodDelete, one+"/maintenance/{maintenance}", "Take a maintenance back, or end it early", "", 204,
-		forOperator, http.StatusNotFound)), s.endMaintenance)
+		caller.ManageHosts, http.StatusNotFound)), s.endMaintenance)
 }
 
 type dryHostIn struct {
@@ -76,7 +76,7 @@ func (s *Server) forgetHost(ctx context.Context, in *dryHostIn) (*oneOf[api.Host
 	if in.DryRun {
 		loss, err = s.cfg.Control.Loss(h.ID)
 	} else {
-		loss, err = s.cfg.Control.Forget(ctx, principalOf(ctx).caller(""), h.ID, req)
+		loss, err = s.cfg.Control.Forget(ctx, callerOf(ctx), h.ID, req)
 	}
 	if err != nil {
 		return nil, err
@@ -99,7 +99,7 @@ func toHost[T any](ctx context.Context, s *Server, in *hostIn, do func(context.C
 	if err != nil {
 		return nil, err
 	}
-	if err := do(ctx, principalOf(ctx).caller(""), h.ID, req); err != nil {
+	if err := do(ctx, callerOf(ctx), h.ID, req); err != nil {
 		return nil, err
 	}
 	v := s.cfg.State.View()
@@ -143,7 +143,7 @@ func (s *Server) planMaintenance(ctx context.Context, in *dryHostIn) (*oneOf[api
 	if err != nil {
 		return nil, err
 	}
-	p, err := s.cfg.Control.Maintain(ctx, principalOf(ctx).caller(""), h.ID, req, in.DryRun)
+	p, err := s.cfg.Control.Maintain(ctx, callerOf(ctx), h.ID, req, in.DryRun)
 	if err != nil {
 		return nil, err
 	}
@@ -160,7 +160,7 @@ func (s *Server) endMaintenance(ctx context.Context, in *endMaintenanceIn) (*str
 	if err != nil {
 		return nil, err
 	}
-	return nil, s.cfg.Control.EndMaintenance(ctx, principalOf(ctx).caller(""), h.ID, in.Maintenance)
+	return nil, s.cfg.Control.EndMaintenance(ctx, callerOf(ctx), h.ID, in.Maintenance)
 }
 
 func maintenanceOf(h fsm.Host) []api.Maintenance {

@@ -8,31 +8,30 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/internal/caller"
 )
 
 func (s *Server) listImages(ctx context.Context, _ *nothing) (*listOf[api.Image], error) {
 	v := s.cfg.State.View()
-	return listAt(v.Index(), s.newShower(v).images(imagesSeenBy(v, principalOf(ctx)))), nil
+	return listAt(v.Index(), s.newShower(v).images(imagesSeenBy(v, callerOf(ctx)))), nil
 }
 
 // imagesSeenBy returns a function that tells of an image whether the asker may know of it. An image
 // names its rolls and packages, and those of a project are its own business.
-func imagesSeenBy(v *fsm.View, who principal) func(*fsm.Image) bool {
-	if who.Kind == api.TokenOperator {
+func imagesSeenBy(v *fsm.View, who caller.Caller) func(*fsm.Image) bool {
+	if who.Reaches(caller.Site) {
 		return func(*fsm.Image) bool { return true }
 	}
 	named := map[string]bool{}
-	for r := range v.EachReservation() {
-		if who.sees(r.Project) {
-			for _, recipe := range r.Recipes {
-				named[recipe] = true
-			}
+	for r := range ownedReservations.list(v, who, "") {
+		for _, recipe := range r.Recipes {
+			named[recipe] = true
 		}
 	}
 	own, hidden := map[string]bool{}, map[string]bool{} // rolls
 	for _, r := range v.AddedRolls() {
-		own[r.ID()] = r.Project != "" && who.sees(r.Project)
-		hidden[r.ID()] = r.Project != "" && !own[r.ID()]
+		own[r.ID()] = who.Reaches(r.Project)
+		hidden[r.ID()] = r.Project != caller.Site && !own[r.ID()]
 	}
 	return func(i *fsm.Image) bool {
 		switch {

@@ -25,7 +25,7 @@ func (w *world) bookLater(project, name string, rolls []string, packages ...stri
 
 func TestAProjectSeesOnlySharedImagesAndItsOwn(t *testing.T) {
 	w := newWorld(t, controltest.Options{}, 1)
-	alpha := caller.Caller{Name: "alpha's token", Project: "alpha"}
+	alpha := caller.Caller{Name: "alpha's token", Project: "alpha", Grants: []caller.Grant{{Role: caller.Member, Project: "alpha"}}}
 	archive := must[[]byte](t)(rolls.Pack(fstest.MapFS{"roll.yaml": {Data: []byte("name: alpha-hush\nversion: \"1\"\ndescription: for tests\napply: {\"*\": {packages: [nano]}}\n")}}, "."))
 	must[api.Roll](t)(w.rig.Control.AddRoll(t.Context(), alpha, archive))
 	private := w.bookLater("alpha", "private", []string{"alpha-hush"})

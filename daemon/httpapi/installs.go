@@ -12,6 +12,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/internal/caller"
 )
 
 const (
@@ -48,17 +49,17 @@ type installCall struct {
 
 func (s *Server) registerInstalls() {
 	one := api.PathInstalls + "/{mac}"
-	add(s, operation("listInstalls", http.MethodGet, api.PathInstalls, "Machines that install themselves as hosts", "", 200, forOperator),
+	add(s, operation("listInstalls", http.MethodGet, api.PathInstalls, "Machines that install themselves as hosts", "", 200, caller.ReadHosts),
 		func(ctx context.Context, _ *nothing) (*listOf[api.Install], error) {
 			v := s.cfg.State.View()
 			return listAt(v.Index(), s.installs(ctx, v)), nil
 		})
 	addBody[api.InstallRequest](s, repeats(always, operation("orderInstall", http.MethodPost, api.PathInstalls, "Have a machine install itself as a host when it boots next",
 		"It boots from the network by the card with that hardware address, and may join for an hour. A disk with something on it is not written before that was confirmed. "+
-			"An earlier order for the machine ends. 409: no host has an installation network, or there is a host of that name.", 202, forOperator, http.StatusConflict)), s.orderInstall)
+			"An earlier order for the machine ends. 409: no host has an installation network, or there is a host of that name.", 202, caller.ManageHosts, http.StatusConflict)), s.orderInstall)
 	addBody[api.EraseRequest](s, repeats(always, operation("eraseForInstall", http.MethodPost, one+"/erase", "Let a machine install itself on a disk that has something on it",
-		"Model and size are those that the machine reports.", 200, forOperator, http.StatusNotFound, http.StatusConflict)), s.eraseForInstall)
-	add(s, repeats(always, operation("cancelInstall", http.MethodDelete, one, "Take an installation back", "The machine cannot join any more. One that writes its disk stops.", 204, forOperator, http.StatusNotFound)),
+		"Model and size are those that the machine reports.", 200, caller.ManageHosts, http.StatusNotFound, http.StatusConflict)), s.eraseForInstall)
+	add(s, repeats(always, operation("cancelInstall", http.MethodDelete, one, "Take an installation back", "The machine cannot join any more. One that writes its disk stops.", 204, caller.ManageHosts, http.StatusNotFound)),
 		s.cancelInstall)
 }
 
@@ -118,7 +119,7 @@ func (s *Server) orderInstall(ctx context.Context, in *installIn) (*oneOf[api.In
 		}
 	}
 	s.endInstallTokens(ctx, req.MAC)
-	t, err := s.cfg.Control.CreateToken(ctx, principalOf(ctx).caller(""), api.TokenRequest{Kind: api.TokenJoin, For: installTokenLife, Note: installNote(req.MAC)})
+	t, err := s.cfg.Control.CreateToken(ctx, callerOf(ctx), api.TokenRequest{Kind: api.TokenJoin, For: installTokenLife, Note: installNote(req.MAC)})
 	if err != nil {
 		return nil, err
 	}
@@ -158,7 +159,7 @@ func installNote(mac string) string { return "installs " + mac }
 func (s *Server) endInstallTokens(ctx context.Context, mac string) {
 	for _, t := range s.cfg.State.View().Tokens() {
 		if t.Kind == api.TokenJoin && t.Note == installNote(mac) {
-			if err := s.cfg.Control.RevokeToken(ctx, principalOf(ctx).caller(""), t.ID); err != nil {
+			if err := s.cfg.Control.RevokeToken(ctx, callerOf(ctx), t.ID); err != nil {
 				s.cfg.Log.Warn("revoke the token of a machine", "mac", mac, "err", err) // it ends by itself
 			}
 		}
@@ -277,9 +278,6 @@ func (s *Server) install(call installCall) ([]api.Install, error) {
 
 // serveInstalls is asked by other hosts.
 func (s *Server) serveInstalls(w http.ResponseWriter, r *http.Request) {
-	if _, ok := s.peer(w, r); !ok {
-		return
-	}
 	var call installCall
 	var list api.List[api.Install]
 	body, err := readBody(w, r, BodyBytesMax)

@@ -76,9 +76,6 @@ func TestMachinesAreInstalledByTheHostThatCan(t *testing.T) {
 	if i := decode[api.Install](t, w.op("POST", one+"/erase", api.EraseRequest{Disk: "/dev/sda", EraseDisk: api.EraseDisk{Model: "M", Size: api.GiB}}), 200); i.Erase.Model != "M" {
 		t.Errorf("%+v", i)
 	}
-	if owner := w.token(api.TokenProject, "studio"); w.ask(controltest.HostID(0), owner.Secret, "GET", api.PathInstalls, nil).status != http.StatusForbidden {
-		t.Error("a project sees installations")
-	}
 	w.hosts[controltest.HostID(2)].installs["52:54:00:00:00:ab"].State, w.hosts[controltest.HostID(2)].installs["52:54:00:00:00:ab"].Name = api.InstallRestarting, "h1"
 	if l := decode[api.List[api.Install]](t, w.op("GET", api.PathInstalls, nil), 200); len(l.Items) != 1 || l.Items[0].State != api.InstallJoined {
 		t.Errorf("a machine that is a host: %+v", l)

@@ -56,20 +56,8 @@ func (s *Server) Assignment(ctx context.Context, host string, after uint64, wait
 	return v.AssignmentFor(host), nil
 }
 
-// peer returns the authenticated host that sends an internal request.
-func (s *Server) peer(w http.ResponseWriter, r *http.Request) (string, bool) {
-	id, ok := s.cfg.PeerHost(r)
-	if !ok {
-		writeProblem(w, newProblem(http.StatusForbidden, api.CodeForbidden, "this is for hosts of the cluster, by their certificate", ""))
-	}
-	return id, ok
-}
-
 func (s *Server) serveAssignment(w http.ResponseWriter, r *http.Request) {
-	host, ok := s.peer(w, r)
-	if !ok {
-		return
-	}
+	host := s.peer(r)
 	q := r.URL.Query()
 	after, err := strconv.ParseUint(q.Get("index"), 10, 64)
 	if err != nil && q.Get("index") != "" {
@@ -125,9 +113,6 @@ func (s *Server) askHost(ctx context.Context, host, path, auth string, bytesMax 
 
 // serveRoll sends the files of an added roll to a host that needs them.
 func (s *Server) serveRoll(w http.ResponseWriter, r *http.Request) {
-	if _, ok := s.peer(w, r); !ok {
-		return
-	}
 	for _, a := range s.cfg.State.View().AddedRolls() {
 		if a.Digest != r.PathValue("digest") {
 			continue
@@ -179,10 +164,7 @@ func (s *Server) serveLease(w http.ResponseWriter, r *http.Request) {
 
 // serveVouch answers for the disks of this host, whoever leads.
 func (s *Server) serveVouch(w http.ResponseWriter, r *http.Request) {
-	peer, ok := s.peer(w, r)
-	if !ok {
-		return
-	}
+	peer := s.peer(r)
 	var in agentclient.VouchRequest
 	body, err := readBody(w, r, reportBytesMax)
 	if err == nil {
@@ -211,10 +193,7 @@ func foreign(sender, named string) *api.Problem {
 // serveAgent takes what an agent tells: here if this host leads, else at the
 // leader, one hop on. What do returns is the answer; nil is none.
 func (s *Server) serveAgent(w http.ResponseWriter, r *http.Request, in any, do func(ctx context.Context, sender string) (any, error)) {
-	peer, ok := s.peer(w, r)
-	if !ok {
-		return
-	}
+	peer := s.peer(r)
 	body, err := readBody(w, r, reportBytesMax)
 	if err != nil {
 		writeProblem(w, err)

@@ -23,10 +23,7 @@ const tokenWarnAhead = 6 * 7 * 24 * time.Hour
 // gains no right. Other hosts would. So the sender that a host names when it passes a request on does
 // not count here: only the certificate of the connection does.
 func (s *Server) serveOperatorToken(w http.ResponseWriter, r *http.Request) {
-	peer, ok := s.peer(w, r)
-	if !ok {
-		return
-	}
+	peer := s.peer(r)
 	if _, _, leads := s.cfg.Cluster.Leader(); !leads && !s.cfg.Cluster.IsLeader() {
 		writeProblem(w, newProblem(http.StatusServiceUnavailable, api.CodeNoLeader, "no host leads now",
 			"start vcnd on a majority of the voters; if they are lost for good: vcnd recover"))

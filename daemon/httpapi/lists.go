@@ -3,7 +3,6 @@ package httpapi
 import (
 	"cmp"
 	"context"
-	"net/http"
 	"slices"
 	"strings"
 
@@ -20,23 +19,20 @@ type listReservationsIn struct {
 }
 
 func (s *Server) listReservations(ctx context.Context, in *listReservationsIn) (*listOf[api.Reservation], error) {
-	who := principalOf(ctx)
-	project, closed := in.Project, in.All
+	who := callerOf(ctx)
+	closed := in.All
 	switch api.State(in.State) {
 	case api.StateEnded, api.StateFailed, api.StateCancelled:
 		closed = true
 	}
-	if err := listsProject(who, in.Project); err != nil {
+	if err := checkListed(who, in.Project); err != nil {
 		return nil, err
-	}
-	if who.Kind == api.TokenProject {
-		project = who.Project
 	}
 	v := s.cfg.State.View()
 	search := strings.ToLower(strings.TrimSpace(in.Search))
 	var rows []*fsm.Reservation
-	for r := range v.EachReservation() {
-		if (closed || r.Live()) && (project == "" || r.Project == project) && (in.State == "" || string(r.State) == in.State) &&
+	for r := range ownedReservations.list(v, who, in.Project) {
+		if (closed || r.Live()) && (in.State == "" || string(r.State) == in.State) &&
 			(search == "" || strings.Contains(r.Name+"\n"+strings.ToLower(r.Project)+"\n"+r.ID, search)) {
 			rows = append(rows, r)
 		}
@@ -76,22 +72,10 @@ func urgency(r *fsm.Reservation) int {
 	return 4
 }
 
-// listsProject refuses to list another project's things for a project's token:
-// an empty list would look as if there were none.
-func listsProject(who principal, project string) error {
-	if who.Project == "" || project == "" || project == who.Project {
-		return nil
-	}
-	return newProblem(http.StatusForbidden, api.CodeForbidden, "this token is of project "+who.Project, "leave out project, or use that project's token")
-}
-
 func (s *Server) listProjects(ctx context.Context, _ *nothing) (*listOf[api.Project], error) {
-	v, who := s.cfg.State.View(), principalOf(ctx)
+	v, who := s.cfg.State.View(), callerOf(ctx)
 	by := map[string]*api.Project{}
-	for r := range v.EachReservation() {
-		if !who.sees(r.Project) {
-			continue
-		}
+	for r := range ownedReservations.list(v, who, "") {
 		p := by[r.Project]
 		if p == nil {
 			p = &api.Project{Name: r.Project}

@@ -40,9 +40,6 @@ func (s *Server) FrontendAddress(ctx context.Context, project, name string) (add
 }
 
 func (s *Server) serveName(w http.ResponseWriter, r *http.Request) {
-	if _, ok := s.peer(w, r); !ok {
-		return
-	}
 	q := r.URL.Query()
 	w.Header().Set("Content-Type", "application/json")
 	if err := json.NewEncoder(w).Encode(lookUp(s.cfg.State.View(), q.Get("project"), q.Get("name"))); err != nil {

@@ -39,14 +39,14 @@ func (s *Server) registerNodes() {
 	addBody[api.PowerRequest](s, repeats(withKey, operation("powerNodes", http.MethodPost, one+"/power", "Restart, stop or start nodes",
 		"It is done to all nodes that are named, or to none. Their disks stay. Nodes are asked to power off, and are cut off after a minute. "+
 			"A node that is stopped keeps its place, and stays off until it is started, or its cluster is parked. "+
-			"With an Idempotency-Key, repeating the same request restarts nothing again.", 202, forOwner, http.StatusNotFound)), s.power)
+			"With an Idempotency-Key, repeating the same request restarts nothing again.", 202, caller.Power, http.StatusNotFound)), s.power)
 	addBody[api.ReinstallRequest](s, repeats(withKey, operation("reinstallNodes", http.MethodPost, one+"/reinstall", "Give workers new disks",
 		"It is done to all workers that are named, or to none. Each is drained first, as one that leaves the cluster. Then it gets a new disk from the image that it was made from, "+
 			"and starts under the same name, addresses and keys. What was on its old disk is lost. The frontend is refused, since it has the homes. "+
-			"Asking again for a worker that still drains changes its deadline.", 202, forOwner, http.StatusNotFound)), s.reinstall)
+			"Asking again for a worker that still drains changes its deadline.", 202, caller.Reinstall, http.StatusNotFound)), s.reinstall)
 	add(s, operation("nodeConsole", http.MethodGet, one+"/nodes/{node}/console", "What a node wrote to its serial console",
 		"The last lines; or, with after, what follows, at most 1 MiB of it. If nothing follows yet, the answer waits for it, at most as long as wait. "+
-			"It is the guest's own text: it may have control sequences in it.", 200, forOwner, http.StatusNotFound, http.StatusConflict), s.nodeConsole)
+			"It is the guest's own text: it may have control sequences in it.", 200, caller.ReadConsole, http.StatusNotFound, http.StatusConflict), s.nodeConsole)
 }
 
 type powerIn struct {
@@ -69,12 +69,12 @@ func toNodes[T any](ctx context.Context, s *Server, in *powerIn, do func(context
 	if err := api.ReadStrict(bytes.NewReader(in.RawBody), BodyBytesMax, &req); err != nil {
 		return nil, err
 	}
-	who := principalOf(ctx)
-	r, err := find(s.cfg.State.View(), who, in.FindIn)
+	who := callerOf(ctx)
+	r, err := ownedReservations.find(s.cfg.State.View(), who, in.FindIn)
 	if err != nil {
 		return nil, err
 	}
-	done, err := do(ctx, who.caller(in.Key), r.ID, req)
+	done, err := do(ctx, who.WithKey(in.Key), r.ID, req)
 	out, err := s.shown(done, err)
 	if err != nil {
 		return nil, err
@@ -103,7 +103,7 @@ func (s *Server) nodeConsole(ctx context.Context, in *consoleIn) (*oneOf[api.Con
 		q.Lines = api.ConsoleLinesDefault
 	}
 	v := s.cfg.State.View()
-	r, err := find(v, principalOf(ctx), in.FindIn)
+	r, err := ownedReservations.find(v, callerOf(ctx), in.FindIn)
 	if err != nil {
 		return nil, err
 	}
@@ -167,9 +167,6 @@ func (s *Server) readConsole(ctx context.Context, reservation, node string, q Co
 
 // serveConsole answers the host that leads, which has seen to who may read it.
 func (s *Server) serveConsole(w http.ResponseWriter, r *http.Request) {
-	if _, ok := s.peer(w, r); !ok {
-		return
-	}
 	v := r.URL.Query()
 	lines, err1 := strconv.Atoi(v.Get("lines"))
 	wait, err2 := time.ParseDuration(v.Get("wait"))

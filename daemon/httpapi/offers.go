@@ -8,25 +8,26 @@ import (
 	"regexp"
 
 	"vcn/api"
+	"vcn/internal/caller"
 )
 
 func (s *Server) registerOffers() {
 	addBody[api.OfferRequest](s, repeats(withKey, operation("makeOffers", http.MethodPost, api.PathOffers, "When could I have this?",
 		"Answers with what would fit: what was asked for, or the same later, fewer workers, another shape, a shorter slot, two slots. "+
 			"The offers are held together for a while; one of them can be taken (POST /v1/reservations?offer=ID). "+
-			"With an Idempotency-Key, repeating the same question answers with the same offers as long as they are held.", 200, forOwner)), s.makeOffers)
+			"With an Idempotency-Key, repeating the same question answers with the same offers as long as they are held.", 200, caller.Book)), s.makeOffers)
 	add(s, operation("listOffers", http.MethodGet, api.PathOffers, "The offers that are held",
-		"A project's token sees its own project's. Those of one question share a hold.", 200, forOwner), s.listOffers)
+		"A project's token sees its own project's. Those of one question share a hold.", 200, caller.Read), s.listOffers)
 	one := api.PathOffers + "/{id}"
 	add(s, operation("getOffer", http.MethodGet, one, "One held offer",
-		"409 with code expired: it is not held any more. 404: that is not an offer's id.", 200, forOwner, http.StatusNotFound, http.StatusConflict), s.getOffer)
+		"409 with code expired: it is not held any more. 404: that is not an offer's id.", 200, caller.Read, http.StatusNotFound, http.StatusConflict), s.getOffer)
 	add(s, repeats(always, operation("releaseOffer", http.MethodDelete, one, "Give a hold back",
-		"With all its alternatives. 409 with code expired: it is not held any more.", 204, forOwner, http.StatusNotFound, http.StatusConflict)), s.releaseOffer)
+		"With all its alternatives. 409 with code expired: it is not held any more.", 204, caller.Book, http.StatusNotFound, http.StatusConflict)), s.releaseOffer)
 }
 
 func (s *Server) listOffers(ctx context.Context, _ *nothing) (*listOf[api.Offer], error) {
 	index := s.cfg.State.View().Index() // read first: what follows is of this state or a later one
-	return listAt(index, s.cfg.Control.HeldOffers(principalOf(ctx).caller(""))), nil
+	return listAt(index, s.cfg.Control.HeldOffers(callerOf(ctx))), nil
 }
 
 type keyedIn struct {
@@ -39,11 +40,11 @@ func (s *Server) makeOffers(ctx context.Context, in *keyedIn) (*oneOf[api.OfferL
 	if err := api.ReadStrict(bytes.NewReader(in.RawBody), BodyBytesMax, &req); err != nil {
 		return nil, err
 	}
-	who := principalOf(ctx)
-	if err := ofProject(who, req.Spec.Project); err != nil {
+	who := callerOf(ctx)
+	if err := checkOwner(who, req.Spec.Project); err != nil {
 		return nil, err
 	}
-	list, err := s.cfg.Control.Offers(ctx, who.caller(in.Key), req)
+	list, err := s.cfg.Control.Offers(ctx, who.WithKey(in.Key), req)
 	if err != nil {
 		return nil, err
 	}
@@ -64,7 +65,7 @@ func (s *Server) offer(ctx context.Context, id string) (api.Offer, error) {
 		return api.Offer{}, newProblem(http.StatusNotFound, api.CodeNotFound, fmt.Sprintf("there is no offer %.100s", id), "ask for offers: vcnctl when")
 	}
 	o, err := s.cfg.Control.Offer(id)
-	if err == nil && !principalOf(ctx).sees(o.Project) {
+	if err == nil && !callerOf(ctx).Reaches(o.Project) {
 		_, err = s.cfg.Control.Offer("") // as if there were none
 	}
 	return o, err

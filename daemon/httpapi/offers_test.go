@@ -143,32 +143,12 @@ func TestAQuestionRepeatedUnderItsKeyHoldsOnce(t *testing.T) {
 	}
 }
 
-func TestOffersOfOthersAreAsIfThereWereNone(t *testing.T) {
+func TestTextThatIsNoOffersIDIsNotFound(t *testing.T) {
 	w := newWorld(t, controltest.Options{}, 1)
-	h, studio, forge := controltest.HostID(0), w.token(api.TokenProject, "studio").Secret, w.token(api.TokenProject, "forge").Secret
-	spec := later("lab", "", 2, time.Hour, "4h")
-	id := w.offers(studio, api.OfferRequest{Spec: spec}).Items[0].ID
-	none := strings.Repeat("0", 8) + "-0000-7000-8000-" + strings.Repeat("0", 12) + "-1"
-	w.unchanged(func() {
-		for _, c := range [][2]string{{"GET", api.PathOffers + "/"}, {"DELETE", api.PathOffers + "/"}, {"POST", api.PathReservations + "?offer="}} {
-			foreign, missing := w.ask(h, forge, c[0], c[1]+id, nil).problem(t), w.ask(h, forge, c[0], c[1]+none, nil).problem(t)
-			if foreign.Status != 409 || foreign.Code != api.CodeExpired || foreign.Error() != missing.Error() {
-				t.Errorf("%s: a foreign offer is %+v, one that never was %+v; want the same", c, foreign, missing)
-			}
-			if p := w.ask(h, forge, c[0], c[1]+"lab", nil).problem(t); p.Status != 404 || p.Code != api.CodeNotFound {
-				t.Errorf("%s of what is no id: %+v, want 404", c, p)
-			}
+	for _, c := range [][2]string{{"GET", api.PathOffers + "/"}, {"DELETE", api.PathOffers + "/"}, {"POST", api.PathReservations + "?offer="}} {
+		if p := w.op(c[0], c[1]+"lab", nil).problem(t); p.Status != 404 || p.Code != api.CodeNotFound {
+			t.Errorf("%s of what is no id: %+v, want 404", c, p)
 		}
-		if p := w.ask(h, forge, "POST", api.PathReservations+"?offer="+id, nil, api.HeaderIdempotencyKey, "k").problem(t); p.Code != api.CodeExpired {
-			t.Errorf("a foreign offer with a key: %+v", p)
-		}
-		spec.Project = "studio"
-		if p := w.ask(h, forge, "POST", api.PathOffers, api.OfferRequest{Spec: spec}).problem(t); p.Code != api.CodeForbidden {
-			t.Errorf("a question for a foreign project: %+v", p)
-		}
-	})
-	if r := decode[api.Reservation](t, w.ask(h, studio, "POST", api.PathReservations+"?offer="+id, nil), 201); r.Project != "studio" {
-		t.Errorf("its owner takes it: %+v", r)
 	}
 }
 

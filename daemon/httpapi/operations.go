@@ -10,6 +10,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"vcn/api"
+	"vcn/internal/caller"
 )
 
 // Names of the security schemes in the OpenAPI document.
@@ -67,12 +68,13 @@ func (quantity) Schema(huma.Registry) *huma.Schema {
 }
 
 // operation describes one route. text is its description; who may call it
-// follows from a. more are statuses of errors beside those of every route.
-func operation(id, method, path, summary, text string, status int, a access, more ...int) huma.Operation {
+// follows from its action. more are statuses of errors beside those of every route.
+func operation(id, method, path, summary, text string, status int, action caller.Action, more ...int) huma.Operation {
 	op := huma.Operation{
 		OperationID: id, Method: method, Path: path, Summary: summary, Description: text, DefaultStatus: status,
 		MaxBodyBytes: BodyBytesMax,
-		Metadata:     map[string]any{metaAccess: a},
+		Metadata:     map[string]any{},
+		Extensions:   map[string]any{extensionAction: action},
 		Errors: append([]int{http.StatusUnauthorized, http.StatusForbidden, http.StatusMisdirectedRequest,
 			http.StatusUnprocessableEntity, http.StatusServiceUnavailable}, more...),
 		Security:  []map[string][]string{{securityName: {}}},
@@ -109,10 +111,17 @@ func jsonAnswer(s *Server, description string, types ...reflect.Type) *huma.Resp
 	}
 }
 
-// add registers an operation whose handler may return any error.
+// add registers an operation whose handler may return any error. It panics if no token may do the
+// operation's action.
 func add[I, O any](s *Server, op huma.Operation, h func(context.Context, *I) (*O, error)) {
+	if kindsFor(actionOf(&op)) == "" {
+		panic("operation " + op.OperationID + " names no action that a token may do: see internal/caller/rights.go")
+	}
 	s.noteRepeat(&op)
 	huma.Register(s.api, op, func(ctx context.Context, in *I) (*O, error) {
+		if p := admissionOf(ctx).refusal; p != nil {
+			return nil, s.failure(op.OperationID, p)
+		}
 		out, err := h(ctx, in)
 		if err != nil {
 			return nil, s.failure(op.OperationID, err)
@@ -168,7 +177,7 @@ func listAt[T any](index uint64, items []T) *listOf[T] {
 }
 
 func (s *Server) registerOperations() {
-	add(s, operation("getStatus", http.MethodGet, api.PathStatus, "The cluster of hosts at a glance", "", 200, forOwner),
+	add(s, operation("getStatus", http.MethodGet, api.PathStatus, "The cluster of hosts at a glance", "", 200, caller.ReadSite),
 		func(context.Context, *nothing) (*oneOf[api.Status], error) {
 			st := s.status()
 			return &oneOf[api.Status]{at(st.Index), st}, nil
@@ -194,9 +203,9 @@ func (s *Server) registerOperations() {
 	s.registerRolls()
 	add(s, operation("searchPackages", http.MethodGet, api.PathPackages, "Debian packages that a cluster can have",
 		fmt.Sprintf("Finds those whose name or description has all the words, best first, at most %d. They are those of the package sources of the host that answers.", packagesFoundMax),
-		200, forOwner), s.searchPackages)
+		200, caller.ReadSite), s.searchPackages)
 	add(s, operation("listImages", http.MethodGet, api.PathImages, "The images there are or will be",
-		"A project's token sees those of its own rolls and reservations, and those that have only rolls for everybody and no other packages.", 200, forOwner), s.listImages)
+		"A project's token sees those of its own rolls and reservations, and those that have only rolls for everybody and no other packages.", 200, caller.Read), s.listImages)
 	add(s, operation("listLeases", http.MethodGet, api.PathLeases, "Who holds which VLAN, subnet, MAC and public address",
-		"A project's token sees its own project's.", 200, forOwner), s.listLeases)
+		"A project's token sees its own project's.", 200, caller.Read), s.listLeases)
 }

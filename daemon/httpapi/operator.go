@@ -8,6 +8,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/internal/caller"
 )
 
 // remoteKey is the context key of the first asker's address.
@@ -21,14 +22,14 @@ func remoteOf(ctx context.Context) string {
 type bodyIn struct{ RawBody []byte }
 
 func (s *Server) registerOperator() {
-	addBody[api.ImageRequest](s, repeats(never, operation("wantImages", http.MethodPost, api.PathImages, "Have images built before they are needed", "", 202, forOperator)), s.wantImages)
-	add(s, operation("listTokens", http.MethodGet, api.PathTokens, "The tokens there are, without their secrets", "", 200, forOperator), s.listTokens)
-	add(s, operation("getOwnToken", http.MethodGet, api.PathTokens+"/self", "The token that asks", "Without its secret. It tells a program what it may do.", 200, forOwner), s.ownToken)
-	addBody[api.TokenRequest](s, repeats(never, operation("createToken", http.MethodPost, api.PathTokens, "Make a token", "The secret is in this answer and cannot be had again.", 201, forOperator)), s.createToken)
+	addBody[api.ImageRequest](s, repeats(never, operation("wantImages", http.MethodPost, api.PathImages, "Have images built before they are needed", "", 202, caller.BuildImages)), s.wantImages)
+	add(s, operation("listTokens", http.MethodGet, api.PathTokens, "The tokens there are, without their secrets", "", 200, caller.ManageTokens), s.listTokens)
+	add(s, operation("getOwnToken", http.MethodGet, api.PathTokens+"/self", "The token that asks", "Without its secret. It tells a program what it may do.", 200, caller.ReadSite), s.ownToken)
+	addBody[api.TokenRequest](s, repeats(never, operation("createToken", http.MethodPost, api.PathTokens, "Make a token", "The secret is in this answer and cannot be had again.", 201, caller.ManageTokens)), s.createToken)
 	add(s, repeats(always, operation("revokeToken", http.MethodDelete, api.PathTokens+"/{id}", "Revoke a token",
-		"409: it is the last operator token. Make another first.", 204, forOperator, http.StatusNotFound, http.StatusConflict)), s.revokeToken)
+		"409: it is the last operator token. Make another first.", 204, caller.ManageTokens, http.StatusNotFound, http.StatusConflict)), s.revokeToken)
 	addBody[api.JoinRequest](s, repeats(never, operation("join", http.MethodPost, api.PathJoin, "Make a host a member",
-		"vcnd join calls this with a join token.", 200, forJoin)), s.join)
+		"vcnd join calls this with a join token.", 200, caller.Join)), s.join)
 }
 
 func (s *Server) wantImages(ctx context.Context, in *bodyIn) (*listOf[api.Image], error) {
@@ -56,7 +57,7 @@ func (s *Server) listTokens(context.Context, *nothing) (*listOf[api.Token], erro
 
 func (s *Server) ownToken(ctx context.Context, _ *nothing) (*oneOf[api.Token], error) {
 	v := s.cfg.State.View()
-	t, _ := v.TokenByID(principalOf(ctx).TokenID)
+	t, _ := v.TokenByID(callerOf(ctx).Token)
 	return &oneOf[api.Token]{at(v.Index()), showToken(t)}, nil
 }
 
@@ -65,7 +66,7 @@ func (s *Server) createToken(ctx context.Context, in *bodyIn) (*oneOf[api.Token]
 	if err := api.ReadStrict(bytes.NewReader(in.RawBody), BodyBytesMax, &req); err != nil {
 		return nil, err
 	}
-	t, err := s.cfg.Control.CreateToken(ctx, principalOf(ctx).caller(""), req)
+	t, err := s.cfg.Control.CreateToken(ctx, callerOf(ctx), req)
 	if err != nil {
 		return nil, err
 	}
@@ -77,7 +78,7 @@ type tokenIn struct {
 }
 
 func (s *Server) revokeToken(ctx context.Context, in *tokenIn) (*struct{}, error) {
-	return nil, s.cfg.Control.RevokeToken(ctx, principalOf(ctx).caller(""), in.ID)
+	return nil, s.cfg.Control.RevokeToken(ctx, callerOf(ctx), in.ID)
 }
 
 func (s *Server) join(ctx context.Context, in *bodyIn) (*oneOf[api.JoinResponse], error) {

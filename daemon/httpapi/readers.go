@@ -12,7 +12,7 @@ import (
 )
 
 // pathWho is the route on which the leader says whose token a request has: GET, with the
-// header Authorization: principal. Hosts outside the Raft group know no tokens.
+// header Authorization, answers a bearer. Hosts outside the Raft group know no tokens.
 const pathWho = "/internal/who"
 
 const (
@@ -30,16 +30,16 @@ type readers struct {
 }
 
 type reader struct {
-	who   principal
+	who   bearer
 	asked time.Time
 }
 
 // readerOf returns who sends a request for metrics, on any host.
-func (s *Server) readerOf(ctx context.Context, header string) (principal, error) {
+func (s *Server) readerOf(ctx context.Context, header string) (bearer, error) {
 	if _, here := s.cfg.State.View().Meta(); here {
 		who, p := authenticate(s.cfg.State.View(), header, time.Now())
 		if p != nil {
-			return principal{}, p
+			return bearer{}, p
 		}
 		return who, nil
 	}
@@ -57,12 +57,12 @@ func (s *Server) readerOf(ctx context.Context, header string) (principal, error)
 	switch {
 	case errors.As(err, &refused):
 		delete(s.readers.known, key)
-		return principal{}, refused
+		return bearer{}, refused
 	case err != nil && known:
 		return last.who, nil
 	case err != nil:
 		s.cfg.Log.Debug("ask whose token it is", "err", err)
-		return principal{}, noLeader("no leader can say whose token this is")
+		return bearer{}, noLeader("no leader can say whose token this is")
 	}
 	if s.readers.known == nil || len(s.readers.known) >= readersMax {
 		s.readers.known = map[string]reader{}
@@ -72,7 +72,7 @@ func (s *Server) readerOf(ctx context.Context, header string) (principal, error)
 }
 
 // askWho asks the leader. A problem is its answer about the token.
-func (s *Server) askWho(ctx context.Context, header string) (who principal, err error) {
+func (s *Server) askWho(ctx context.Context, header string) (who bearer, err error) {
 	leader, _, ok := s.cfg.Cluster.Leader()
 	if !ok {
 		return who, errors.New("no host leads")
@@ -88,9 +88,6 @@ func (s *Server) askWho(ctx context.Context, header string) (who principal, err 
 
 // serveWho answers a host that knows no tokens itself.
 func (s *Server) serveWho(w http.ResponseWriter, r *http.Request) {
-	if _, ok := s.peer(w, r); !ok {
-		return
-	}
 	if !s.cfg.Cluster.IsLeader() {
 		writeProblem(w, noLeader("this host does not lead"))
 		return

@@ -3,7 +3,6 @@ package httpapi
 import (
 	"bytes"
 	"context"
-	"fmt"
 	"net/http"
 	"reflect"
 	"time"
@@ -12,6 +11,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/internal/caller"
 )
 
 const (
@@ -24,25 +24,25 @@ func (s *Server) registerReservations() {
 	one := api.PathReservations + "/{id}"
 	byName := []int{http.StatusNotFound, http.StatusConflict} // none of that name, or several
 	add(s, operation("listReservations", http.MethodGet, api.PathReservations, "The reservations there are",
-		"A project's token sees its own project's.", 200, forOwner), s.listReservations)
+		"A project's token sees its own project's.", 200, caller.Read), s.listReservations)
 	reserve := repeats(withKey, operation("reserve", http.MethodPost, api.PathReservations, "Reserve a cluster",
 		"All of it is booked, or nothing. With dryRun=true the answer is 200 and a Plan (of a series, or with each: a SeriesResult), and nothing is booked. "+
 			"With an Idempotency-Key, repeating the same request answers with the same reservation. "+
-			"A held offer is taken with offer=ID and no body; of an offer of two slots the first reservation is answered.", 201, forOwner, http.StatusNotFound))
+			"A held offer is taken with offer=ID and no body; of an offer of two slots the first reservation is answered.", 201, caller.Book, http.StatusNotFound))
 	reserve.Responses = map[string]*huma.Response{
 		"200": jsonAnswer(s, "With dryRun=true: what would be booked", reflect.TypeFor[api.Plan](), reflect.TypeFor[api.SeriesResult]()),
 		"201": jsonAnswer(s, "Of a specification with slot.repeat or each: a SeriesResult", reflect.TypeFor[api.Reservation](), reflect.TypeFor[api.SeriesResult]()),
 	}
 	addBody[api.Spec](s, reserve, s.reserve).Required = false
 	add(s, operation("getReservation", http.MethodGet, one, "One reservation, by id or name",
-		"With index, the answer waits until the reservation has changed after that index (X-Vcn-Index of the last answer), or wait has passed.", 200, forOwner, byName...), s.getReservation)
+		"With index, the answer waits until the reservation has changed after that index (X-Vcn-Index of the last answer), or wait has passed.", 200, caller.Read, byName...), s.getReservation)
 	add(s, repeats(always, operation("release", http.MethodDelete, one, "End a reservation now",
-		"In whatever state it is. Its volumes are deleted. Repeating it changes nothing.", 202, forOwner, byName...)), s.release)
-	add(s, operation("listReservationEvents", http.MethodGet, one+"/events", "What happened to a reservation", "", 200, forOwner, byName...), s.reservationEvents)
+		"In whatever state it is. Its volumes are deleted. Repeating it changes nothing.", 202, caller.Release, byName...)), s.release)
+	add(s, operation("listReservationEvents", http.MethodGet, one+"/events", "What happened to a reservation", "", 200, caller.Read, byName...), s.reservationEvents)
 	add(s, operation("listProjects", http.MethodGet, api.PathProjects, "Who has clusters, and what they have used",
-		"Of the reservations that are not over, and of those that are while the hosts keep them. A project's token sees its own project.", 200, forOwner), s.listProjects)
+		"Of the reservations that are not over, and of those that are while the hosts keep them. A project's token sees its own project.", 200, caller.Read), s.listProjects)
 	add(s, operation("listEvents", http.MethodGet, api.PathEvents, "What happened",
-		"A project's token sees what happened to its own reservations.", 200, forOwner), s.events)
+		"A project's token sees what happened to its own reservations.", 200, caller.Read), s.events)
 }
 
 type reserveIn struct {
@@ -63,7 +63,7 @@ type reserveOut struct {
 }
 
 func (s *Server) reserve(ctx context.Context, in *reserveIn) (*reserveOut, error) {
-	who := principalOf(ctx)
+	who := callerOf(ctx)
 	if in.Offer != "" {
 		return s.takeOffer(ctx, in)
 	}
@@ -74,7 +74,7 @@ func (s *Server) reserve(ctx context.Context, in *reserveIn) (*reserveOut, error
 	if err != nil {
 		return nil, err
 	}
-	if err := ofProject(who, spec.Project); err != nil {
+	if err := checkOwner(who, spec.Project); err != nil {
 		return nil, err
 	}
 	if spec.Several() {
@@ -84,16 +84,16 @@ func (s *Server) reserve(ctx context.Context, in *reserveIn) (*reserveOut, error
 		return nil, oneWrong("partial", "true", "nothing without slot.repeat or each: it is for several reservations")
 	}
 	if in.DryRun {
-		plan, err := s.cfg.Control.DryRun(ctx, who.caller(""), spec)
+		plan, err := s.cfg.Control.DryRun(ctx, who, spec)
 		if err != nil {
 			return nil, err
 		}
 		return &reserveOut{Status: http.StatusOK, Indexed: at(s.cfg.State.View().Index()), Body: plan}, nil
 	}
 	if in.WaitFor != "" {
-		return s.created(s.cfg.Control.ReserveWait(ctx, who.caller(in.Key), spec, in.WaitFor))
+		return s.created(s.cfg.Control.ReserveWait(ctx, who.WithKey(in.Key), spec, in.WaitFor))
 	}
-	return s.created(s.cfg.Control.Reserve(ctx, who.caller(in.Key), spec))
+	return s.created(s.cfg.Control.Reserve(ctx, who.WithKey(in.Key), spec))
 }
 
 // check refuses parameters that mean nothing beside each other, rather than
@@ -128,7 +128,7 @@ func (s *Server) takeOffer(ctx context.Context, in *reserveIn) (*reserveOut, err
 	if in.DryRun || in.Partial || in.WaitFor != "" || len(bytes.TrimSpace(in.RawBody)) > 0 {
 		return nil, api.Invalid("an offer is taken as it is", []api.FieldError{{Field: "offer", Value: in.Offer, Want: "no body, no dryRun, no partial and no waitFor beside it"}})
 	}
-	who, project := principalOf(ctx), ""
+	who, project := callerOf(ctx), ""
 	o, err := s.offer(ctx, in.Offer)
 	switch {
 	case err == nil:
@@ -141,26 +141,25 @@ func (s *Server) takeOffer(ctx context.Context, in *reserveIn) (*reserveOut, err
 	if project == "" {
 		return nil, err
 	}
-	taker := who.caller(in.Key)
-	taker.Project = project // an operator's token has none of its own
-	return s.created(s.cfg.Control.TakeOffer(ctx, taker, in.Offer, in.Name))
+	who.Project = project // an operator's token has none of its own
+	return s.created(s.cfg.Control.TakeOffer(ctx, who.WithKey(in.Key), in.Offer, in.Name))
 }
 
 // projectOfKey is the project for which this token has used a key: its own, or,
 // of an operator's, that of a reservation that it has made; empty if none.
-func (s *Server) projectOfKey(who principal, key string) string {
-	if who.Kind != api.TokenOperator {
+func (s *Server) projectOfKey(who caller.Caller, key string) string {
+	if !who.Reaches(caller.Site) {
 		return who.Project
 	}
 	v := s.cfg.State.View()
 	tried := map[string]bool{}
-	for _, r := range v.Reservations(fsm.ReservationFilter{Closed: true}) {
-		if r.Owner != who.TokenID || tried[r.Project] {
+	for r := range ownedReservations.list(v, who, "") {
+		if r.Owner != who.Token || tried[r.Project] {
 			continue
 		}
 		tried[r.Project] = true
 		id, _, ok := v.KeyOf(r.Project, key)
-		if made, known := v.Reservation(id); ok && known && made.Owner == who.TokenID {
+		if made, known := v.Reservation(id); ok && known && made.Owner == who.Token {
 			return r.Project
 		}
 	}
@@ -171,8 +170,8 @@ func (s *Server) reserveSeries(ctx context.Context, in *reserveIn, spec api.Spec
 	if in.WaitFor != "" {
 		return nil, oneWrong("waitFor", in.WaitFor, "nothing with slot.repeat or each: several reservations do not wait")
 	}
-	who := principalOf(ctx)
-	res, series, err := s.cfg.Control.ReserveSeries(ctx, who.caller(in.Key), spec, in.Partial, in.DryRun)
+	who := callerOf(ctx)
+	res, series, err := s.cfg.Control.ReserveSeries(ctx, who.WithKey(in.Key), spec, in.Partial, in.DryRun)
 	if err != nil {
 		return nil, err
 	}
@@ -183,54 +182,6 @@ func (s *Server) reserveSeries(ctx context.Context, in *reserveIn, spec api.Spec
 	shown := s.newShower(v).series(*series)
 	res.Series = &shown
 	return &reserveOut{http.StatusCreated, at(v.Index()), api.PathSeries + "/" + series.ID, res}, nil
-}
-
-type FindIn struct {
-	ID      string `path:"id" maxLength:"100" doc:"id, or name"`
-	Project string `query:"project" maxLength:"100" doc:"whose, where a name is given and several projects have it"`
-}
-
-// find looks a reservation up by id or name, for who asks. Of a name, a live
-// one counts before those that are over, and of those the latest.
-func find(v *fsm.View, who principal, in FindIn) (fsm.Reservation, error) {
-	missing := newProblem(http.StatusNotFound, api.CodeNotFound, fmt.Sprintf("there is no reservation %.100s", in.ID),
-		"vcnctl list shows those there are (--all: also those that are over)")
-	if r, ok := v.Reservation(in.ID); ok {
-		if who.sees(r.Project) {
-			return r, nil
-		}
-		return fsm.Reservation{}, missing // not: forbidden; what others have is none of theirs
-	}
-	project := in.Project
-	if who.Kind == api.TokenProject {
-		project = who.Project
-	}
-	var live, over []fsm.Reservation
-	for r := range v.EachReservation() {
-		switch {
-		case r.Name != in.ID || project != "" && r.Project != project || !who.sees(r.Project):
-		case r.Live():
-			live = append(live, *r)
-		default:
-			over = append(over, *r)
-		}
-	}
-	switch {
-	case len(live) == 1:
-		return live[0], nil
-	case len(live) > 1:
-		return fsm.Reservation{}, newProblem(http.StatusConflict, api.CodeConflict,
-			fmt.Sprintf("%d projects have a reservation named %s", len(live), in.ID), "give its id, or ?project=")
-	case len(over) == 0:
-		return fsm.Reservation{}, missing
-	}
-	last := over[0]
-	for _, r := range over[1:] {
-		if r.Created.After(last.Created) {
-			last = r
-		}
-	}
-	return last, nil
 }
 
 type WaitIn struct {
@@ -261,7 +212,7 @@ func (s *Server) getReservation(ctx context.Context, in *getReservationIn) (*one
 		return nil, err
 	}
 	v := s.cfg.State.View()
-	r, err := find(v, principalOf(ctx), in.FindIn)
+	r, err := ownedReservations.find(v, callerOf(ctx), in.FindIn)
 	if err != nil {
 		return nil, err
 	}
@@ -277,12 +228,12 @@ func (s *Server) getReservation(ctx context.Context, in *getReservationIn) (*one
 }
 
 func (s *Server) release(ctx context.Context, in *FindIn) (*oneOf[api.Reservation], error) {
-	who := principalOf(ctx)
-	r, err := find(s.cfg.State.View(), who, *in)
+	who := callerOf(ctx)
+	r, err := ownedReservations.find(s.cfg.State.View(), who, *in)
 	if err != nil {
 		return nil, err
 	}
-	done, err := s.cfg.Control.Release(ctx, who.caller(""), r.ID)
+	done, err := s.cfg.Control.Release(ctx, who, r.ID)
 	if err != nil {
 		return nil, err
 	}
@@ -294,18 +245,11 @@ func (s *Server) release(ctx context.Context, in *FindIn) (*oneOf[api.Reservatio
 }
 
 func (s *Server) listLeases(ctx context.Context, _ *nothing) (*listOf[api.Lease], error) {
-	who := principalOf(ctx)
 	v := s.cfg.State.View()
+	reaches := reachesReservation(v, callerOf(ctx))
 	var out []api.Lease
-	mine := map[string]bool{}
 	for _, l := range v.Leases() {
-		see, known := mine[l.Reservation]
-		if !known {
-			r, ok := v.Reservation(l.Reservation)
-			see = who.Kind == api.TokenOperator || ok && who.sees(r.Project)
-			mine[l.Reservation] = see
-		}
-		if see {
+		if reaches(l.Reservation) {
 			out = append(out, api.Lease{Kind: l.Kind, Value: l.Value, Reservation: l.Reservation, Node: l.Node})
 		}
 	}

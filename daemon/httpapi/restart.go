@@ -15,6 +15,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/internal/caller"
 )
 
 // pathRestart is where the leader asks a host to restart: POST RestartRequest.
@@ -23,7 +24,7 @@ const pathRestart = "/internal/restart"
 func (s *Server) registerRestart() {
 	addBody[api.RestartRequest](s, repeats(never, operation("restartHost", http.MethodPost, api.PathHosts+"/{id}/restart", "Restart the daemon of a host",
 		"The host goes on as the program that is installed there, and no guest stops. The answer is the host before that; listHosts tells when it is back. 409: the host cannot restart itself. 503: it is away, or the others would be left without a leader. Nothing was done.",
-		202, forOperator, http.StatusNotFound, http.StatusConflict)), s.restartHost)
+		202, caller.ManageHosts, http.StatusNotFound, http.StatusConflict)), s.restartHost)
 }
 
 func (s *Server) restartHost(ctx context.Context, in *hostIn) (*oneOf[api.Host], error) {
@@ -52,7 +53,7 @@ func (s *Server) restartHost(ctx context.Context, in *hostIn) (*oneOf[api.Host],
 			return nil, err
 		}
 	}
-	s.cfg.Log.Info("restart asked for", "host", h.Name, "target", req.Target, "by", principalOf(ctx).caller("").Name)
+	s.cfg.Log.Info("restart asked for", "host", h.Name, "target", req.Target, "by", callerOf(ctx).Name)
 	if err := s.restartAt(ctx, h, req); err != nil {
 		return nil, err
 	}
@@ -123,9 +124,6 @@ func (s *Server) restartSelf(ctx context.Context, req api.RestartRequest) error 
 
 // serveRestart is asked by the leader.
 func (s *Server) serveRestart(w http.ResponseWriter, r *http.Request) {
-	if _, ok := s.peer(w, r); !ok {
-		return
-	}
 	var req api.RestartRequest
 	body, err := readBody(w, r, BodyBytesMax)
 	if err == nil {

@@ -7,34 +7,35 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"vcn/api"
+	"vcn/internal/caller"
 )
 
 func (s *Server) registerRolls() {
-	add(s, operation("listRolls", http.MethodGet, api.PathRolls, "The rolls there are", "", 200, forOwner),
+	add(s, operation("listRolls", http.MethodGet, api.PathRolls, "The rolls there are", "", 200, caller.Read),
 		func(ctx context.Context, _ *nothing) (*listOf[api.Roll], error) {
 			index := s.cfg.State.View().Index()
-			return listAt(index, s.cfg.Control.Rolls(ctx, principalOf(ctx).Project)), nil
+			return listAt(index, s.cfg.Control.Rolls(ctx, callerOf(ctx))), nil
 		})
-	add(s, operation("getRoll", http.MethodGet, api.PathRolls+"/{name}", "One roll, with what it brings to each appliance", "", 200, forOwner, http.StatusNotFound),
+	add(s, operation("getRoll", http.MethodGet, api.PathRolls+"/{name}", "One roll, with what it brings to each appliance", "", 200, caller.Read, http.StatusNotFound),
 		func(ctx context.Context, in *rollIn) (*oneOf[api.Roll], error) {
 			index := s.cfg.State.View().Index()
-			r, err := s.cfg.Control.Roll(ctx, principalOf(ctx).Project, in.Name)
+			r, err := s.cfg.Control.Roll(ctx, callerOf(ctx), in.Name)
 			return &oneOf[api.Roll]{at(index), r}, err
 		})
 	post := repeats(always, operation("addRoll", http.MethodPost, api.PathRolls, "Add a roll, for everybody or for one project",
 		"An operator's roll is for everybody, a project's for that project. The body has the files of the roll's directory, with roll.yaml at the top. vcnctl roll add makes it. 409: there is another content under this version. "+
-			"Adding the same again changes nothing.", 201, forOwner, http.StatusConflict, http.StatusRequestEntityTooLarge))
+			"Adding the same again changes nothing.", 201, caller.ManageRolls, http.StatusConflict, http.StatusRequestEntityTooLarge))
 	post.RequestBody = &huma.RequestBody{Required: true, Description: "a tar, compressed with gzip, of at most 1 MiB",
 		Content: map[string]*huma.MediaType{"application/gzip": {Schema: &huma.Schema{Type: huma.TypeString, Format: "binary"}}}}
 	post.SkipValidateBody = true
 	add(s, post, func(ctx context.Context, in *bodyIn) (*oneOf[api.Roll], error) {
-		r, err := s.cfg.Control.AddRoll(ctx, principalOf(ctx).caller(""), in.RawBody)
+		r, err := s.cfg.Control.AddRoll(ctx, callerOf(ctx), in.RawBody)
 		return &oneOf[api.Roll]{at(s.cfg.State.View().Index()), r}, err
 	})
 	add(s, repeats(always, operation("removeRoll", http.MethodDelete, api.PathRolls+"/{name}", "Remove an added roll",
-		"409: a reservation that is not over has it, or another added roll requires it. Repeating it changes nothing.", 204, forOwner, http.StatusNotFound, http.StatusConflict)),
+		"409: a reservation that is not over has it, or another added roll requires it. Repeating it changes nothing.", 204, caller.ManageRolls, http.StatusNotFound, http.StatusConflict)),
 		func(ctx context.Context, in *rollIn) (*struct{}, error) {
-			return nil, s.cfg.Control.RemoveRoll(ctx, principalOf(ctx).caller(""), in.Name)
+			return nil, s.cfg.Control.RemoveRoll(ctx, callerOf(ctx), in.Name)
 		})
 }
 

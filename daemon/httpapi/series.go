@@ -3,51 +3,22 @@ package httpapi
 import (
 	"bytes"
 	"context"
-	"fmt"
 	"net/http"
-	"slices"
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/internal/caller"
 )
 
 func (s *Server) registerSeries() {
 	one := api.PathSeries + "/{id}"
 	byName := []int{http.StatusNotFound, http.StatusConflict}
-	add(s, operation("listSeries", http.MethodGet, api.PathSeries, "The series there are", "A project's token sees its own project's.", 200, forOwner), s.listSeries)
-	add(s, operation("getSeries", http.MethodGet, one, "One series with its reservations", "", 200, forOwner, byName...), s.getSeries)
+	add(s, operation("listSeries", http.MethodGet, api.PathSeries, "The series there are", "A project's token sees its own project's.", 200, caller.Read), s.listSeries)
+	add(s, operation("getSeries", http.MethodGet, one, "One series with its reservations", "", 200, caller.Read, byName...), s.getSeries)
 	addBody[api.Change](s, repeats(withKey, operation("changeSeries", http.MethodPatch, one, "Change all dates that have not begun",
 		"One after another; those for which it is not possible stay as they are and are named. A start is a time of day. With dryRun=true nothing is changed. "+
-			"With an Idempotency-Key, repeating the same change within a day changes no date twice.", 200, forOwner, http.StatusNotFound)), s.changeSeries)
-	add(s, repeats(always, operation("cancelSeries", http.MethodDelete, one, "Cancel all dates that have not begun", "", 202, forOwner, byName...)), s.cancelSeries)
-}
-
-// findSeries looks a series up by id or name, for who asks. Of a name, those with
-// dates that are not over count before the others, and of those the latest.
-func (s *Server) findSeries(ctx context.Context, id string) (fsm.Series, error) {
-	who, v := principalOf(ctx), s.cfg.State.View()
-	var live, over []fsm.Series
-	for _, x := range v.AllSeries() {
-		switch {
-		case !who.sees(x.Project):
-		case x.ID == id:
-			return x, nil
-		case x.Name != id:
-		case slices.ContainsFunc(v.OfSeries(x.ID), func(r fsm.Reservation) bool { return r.Live() }):
-			live = append(live, x)
-		default:
-			over = append(over, x)
-		}
-	}
-	switch {
-	case len(live) == 1:
-		return live[0], nil
-	case len(live) > 1:
-		return fsm.Series{}, newProblem(http.StatusConflict, api.CodeConflict, fmt.Sprintf("%d series are named %.100s", len(live), id), "give its id")
-	case len(over) > 0:
-		return slices.MaxFunc(over, func(a, b fsm.Series) int { return a.Created.Compare(b.Created) }), nil
-	}
-	return fsm.Series{}, newProblem(http.StatusNotFound, api.CodeNotFound, fmt.Sprintf("there is no series %.100s", id), "vcnctl series list shows those there are")
+			"With an Idempotency-Key, repeating the same change within a day changes no date twice.", 200, caller.Change, http.StatusNotFound)), s.changeSeries)
+	add(s, repeats(always, operation("cancelSeries", http.MethodDelete, one, "Cancel all dates that have not begun", "", 202, caller.Release, byName...)), s.cancelSeries)
 }
 
 func (s *shower) series(x fsm.Series) api.Series {
@@ -63,10 +34,8 @@ func (s *Server) listSeries(ctx context.Context, _ *nothing) (*listOf[api.Series
 	v := s.cfg.State.View()
 	show := s.newShower(v)
 	var out []api.Series
-	for _, x := range v.AllSeries() {
-		if principalOf(ctx).sees(x.Project) {
-			out = append(out, show.series(x))
-		}
+	for x := range ownedSeries.list(v, callerOf(ctx), "") {
+		out = append(out, show.series(*x))
 	}
 	return listAt(v.Index(), out), nil
 }
@@ -76,7 +45,7 @@ type seriesIn struct {
 }
 
 func (s *Server) getSeries(ctx context.Context, in *seriesIn) (*oneOf[api.Series], error) {
-	x, err := s.findSeries(ctx, in.ID)
+	x, err := ownedSeries.find(s.cfg.State.View(), callerOf(ctx), FindIn{ID: in.ID})
 	if err != nil {
 		return nil, err
 	}
@@ -96,15 +65,15 @@ func (s *Server) changeSeries(ctx context.Context, in *changeSeriesIn) (*oneOf[a
 	if err := api.ReadStrict(bytes.NewReader(in.RawBody), BodyBytesMax, &ch); err != nil {
 		return nil, err
 	}
-	x, err := s.findSeries(ctx, in.ID)
+	x, err := ownedSeries.find(s.cfg.State.View(), callerOf(ctx), FindIn{ID: in.ID})
 	if err != nil {
 		return nil, err
 	}
-	who, before, key := principalOf(ctx), s.cfg.State.View(), in.Key
+	who, before, key := callerOf(ctx), s.cfg.State.View(), in.Key
 	if in.DryRun {
 		key = "" // nothing is done that could be done twice
 	}
-	res, err := s.cfg.Control.ChangeSeries(ctx, who.caller(key), x.ID, ch, in.DryRun)
+	res, err := s.cfg.Control.ChangeSeries(ctx, who.WithKey(key), x.ID, ch, in.DryRun)
 	if err != nil {
 		return nil, err
 	}
@@ -118,11 +87,11 @@ func (s *Server) changeSeries(ctx context.Context, in *changeSeriesIn) (*oneOf[a
 }
 
 func (s *Server) cancelSeries(ctx context.Context, in *seriesIn) (*oneOf[api.Series], error) {
-	x, err := s.findSeries(ctx, in.ID)
+	x, err := ownedSeries.find(s.cfg.State.View(), callerOf(ctx), FindIn{ID: in.ID})
 	if err != nil {
 		return nil, err
 	}
-	if err := s.cfg.Control.CancelSeries(ctx, principalOf(ctx).caller(""), x.ID); err != nil {
+	if err := s.cfg.Control.CancelSeries(ctx, callerOf(ctx), x.ID); err != nil {
 		return nil, err
 	}
 	v := s.cfg.State.View()

@@ -82,8 +82,8 @@ type Control interface {
 	RegisterHost(ctx context.Context, h fsm.Host) error
 	Lease(ctx context.Context, host string, away bool) (lasts time.Duration, version uint64, err error)
 	Report(ctx context.Context, r fsm.HostReport) error
-	Rolls(ctx context.Context, project string) []api.Roll
-	Roll(ctx context.Context, project, ref string) (api.Roll, error)
+	Rolls(ctx context.Context, who caller.Caller) []api.Roll
+	Roll(ctx context.Context, who caller.Caller, ref string) (api.Roll, error)
 	AddRoll(ctx context.Context, who caller.Caller, archive []byte) (api.Roll, error)
 	RemoveRoll(ctx context.Context, who caller.Caller, ref string) error
 	// HostKey is the public ssh host key of a node, to pin; empty if there is none.
@@ -233,7 +233,7 @@ func New(cfg Config) (*Server, error) {
 	// Most hosts are never asked for these two, and making them would be most of a server's start.
 	s.openapi = sync.OnceValues(func() ([]byte, error) { return json.MarshalIndent(s.api.OpenAPI(), "", " ") })
 	s.docs = sync.OnceValues(func() ([]byte, error) { return renderDocs(s.api.OpenAPI()) })
-	s.public, s.internal = s.publicMux(), s.internalMux()
+	s.public, s.internal = s.listener(caller.Anybody, s.publicRoutes()), s.listener(caller.Host, s.internalRoutes())
 	return s, nil
 }
 
@@ -246,41 +246,6 @@ func (s *Server) Public() http.Handler { return s.public }
 // Internal is the handler of the mTLS listener: the agents' routes, and what
 // other hosts forward. The caller adds its own routes beside it.
 func (s *Server) Internal() http.Handler { return s.internal }
-
-func (s *Server) publicMux() http.Handler {
-	mux := http.NewServeMux()
-	mux.HandleFunc("/v1/", s.route)
-	mux.HandleFunc("GET "+api.PathReservations+"/{id}/nodes/{node}/terminal", s.serveTerminal)
-	mux.HandleFunc("GET "+api.PathHealth, s.serveHealth)
-	mux.HandleFunc("GET "+api.PathMetric, s.serveMetrics)
-	mux.HandleFunc("GET "+api.PathDocs, s.serveDocs)
-	mux.HandleFunc("GET /openapi.json", s.serveOpenAPI)
-	mux.HandleFunc("/", s.noRoute)
-	return s.bounded(mux)
-}
-
-func (s *Server) internalMux() http.Handler {
-	mux := http.NewServeMux()
-	mux.HandleFunc("/v1/", s.serveForwarded)
-	mux.HandleFunc("GET "+agentclient.PathAssignment, s.serveAssignment)
-	mux.HandleFunc("POST "+agentclient.PathReport, s.serveReport)
-	mux.HandleFunc("POST "+agentclient.PathRegister, s.serveRegister)
-	mux.HandleFunc("GET "+agentclient.PathRolls+"/{digest}", s.serveRoll)
-	mux.HandleFunc("GET "+pathConsole, s.serveConsole)
-	mux.HandleFunc("GET "+pathPlace, s.servePlace)
-	mux.HandleFunc("GET "+pathSeat, s.serveSeat)
-	mux.HandleFunc("GET "+pathMeters, s.serveMeters)
-	mux.HandleFunc("GET "+pathWho, s.serveWho)
-	mux.HandleFunc("GET "+pathName, s.serveName)
-	mux.HandleFunc("POST "+agentclient.PathRenew, s.serveRenew)
-	mux.HandleFunc("POST "+agentclient.PathLease, s.serveLease)
-	mux.HandleFunc("POST "+agentclient.PathVouch, s.serveVouch)
-	mux.HandleFunc("POST "+PathOperatorToken, s.serveOperatorToken)
-	mux.HandleFunc("POST "+pathRestart, s.serveRestart)
-	mux.HandleFunc("POST "+pathInstalls, s.serveInstalls)
-	mux.HandleFunc("/", s.noRoute)
-	return s.bounded(mux)
-}
 
 // serveLocal answers a /v1 request from this host's own state.
 func (s *Server) serveLocal(w http.ResponseWriter, r *http.Request) {

@@ -7,6 +7,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"vcn/api"
+	"vcn/internal/caller"
 )
 
 // Snapshots is what this host can do about copies of the control state.
@@ -28,14 +29,14 @@ type fileOut struct {
 
 func (s *Server) registerSnapshots() {
 	file := operation("getSnapshot", http.MethodGet, api.PathSnapshot, "The whole control state, as a file",
-		"It holds all secrets, the key of the certificate authority among them. vcnctl snapshot save writes it, and vcnd restore reads it.", 200, forOperator)
+		"It holds all secrets, the key of the certificate authority among them. vcnctl snapshot save writes it, and vcnd restore reads it.", 200, caller.SaveSnapshot)
 	file.Responses["200"].Content = map[string]*huma.MediaType{snapshotType: {Schema: &huma.Schema{Type: huma.TypeString, Format: "binary"}}}
 	add(s, file, func(context.Context, *nothing) (*fileOut, error) {
 		index := s.cfg.State.View().Index()
 		b, err := s.cfg.Snapshots.Make()
 		return &fileOut{Indexed: at(index), Type: snapshotType, Cache: "no-store", Body: b}, err
 	})
-	add(s, operation("listSnapshots", http.MethodGet, api.PathSnapshots, "The copies of the control state that hosts keep", "Newest first.", 200, forOperator),
+	add(s, operation("listSnapshots", http.MethodGet, api.PathSnapshots, "The copies of the control state that hosts keep", "Newest first.", 200, caller.ReadHosts),
 		func(ctx context.Context, _ *nothing) (*listOf[api.SnapshotCopy], error) {
 			index := s.cfg.State.View().Index()
 			list, err := s.cfg.Snapshots.List(ctx)

@@ -15,8 +15,12 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"vcn/api"
+	"vcn/internal/caller"
 	"vcn/internal/pause"
 )
+
+// pathTerminal is an operation for plain requests, and a raw route for websockets.
+const pathTerminal = api.PathReservations + "/{id}/nodes/{node}/terminal"
 
 // Routes between hosts. The leader says who may sit where: GET ?reservation=REF&project=NAME&node=NAME with
 // the header Authorization: place. The host that carries the node has the seat: a websocket as
@@ -55,15 +59,15 @@ type terminalIn struct {
 }
 
 func (s *Server) registerTerminal() {
-	op := operation("nodeTerminal", http.MethodGet, api.PathReservations+"/{id}/nodes/{node}/terminal", "Type at a node's serial console",
+	op := operation("nodeTerminal", http.MethodGet, pathTerminal, "Type at a node's serial console",
 		"A websocket (RFC 6455). Binary messages are what the node writes, and what is typed, each of at most 64 KiB. "+
 			"Text messages are JSON: TerminalState from the host, first of all and whenever it has changed, and TerminalRequest to it. "+
 			"All see what the node writes. One types: whoever comes first, until another takes over. "+
 			"A request that asks for no websocket is answered with what keeps its token from this terminal, or with 426 if nothing does.",
-		http.StatusSwitchingProtocols, forOwner, http.StatusNotFound, http.StatusConflict, http.StatusUpgradeRequired)
+		http.StatusSwitchingProtocols, caller.OpenConsole, http.StatusNotFound, http.StatusConflict, http.StatusUpgradeRequired)
 	op.Responses["101"] = &huma.Response{Description: "The terminal is open"}
 	add(s, op, func(ctx context.Context, in *terminalIn) (*nothing, error) {
-		if _, err := s.placeOf(principalOf(ctx), in.FindIn, in.Node); err != nil {
+		if _, err := s.placeOf(callerOf(ctx), in.FindIn, in.Node); err != nil {
 			return nil, err
 		}
 		return nil, newProblem(http.StatusUpgradeRequired, api.CodeInvalid, "a terminal is a websocket", "ask for one, over HTTP/1.1, or use vcnctl node console --interactive")
@@ -74,9 +78,9 @@ func (s *Server) registerTerminal() {
 }
 
 // placeOf returns where somebody may sit, by this host's state.
-func (s *Server) placeOf(who principal, ref FindIn, node string) (place, error) {
+func (s *Server) placeOf(who caller.Caller, ref FindIn, node string) (place, error) {
 	v := s.cfg.State.View()
-	r, err := find(v, who, ref)
+	r, err := ownedReservations.find(v, who, ref)
 	if err != nil {
 		return place{}, err
 	}
@@ -84,7 +88,7 @@ func (s *Server) placeOf(who principal, ref FindIn, node string) (place, error) 
 	if err != nil {
 		return place{}, err
 	}
-	return place{Host: n.Host, Reservation: r.ID, Node: n.Name, Name: who.name()}, nil
+	return place{Host: n.Host, Reservation: r.ID, Node: n.Name, Name: who.Name}, nil
 }
 
 // askPlace asks the leader where the bearer of a token may sit.
@@ -109,10 +113,7 @@ func (s *Server) askPlace(ctx context.Context, auth string, ref FindIn, node str
 
 // placeFor returns where the bearer of a token may sit.
 func (s *Server) placeFor(auth string, ref FindIn, node string) (place, error) {
-	who, p := authenticate(s.cfg.State.View(), auth, time.Now())
-	if p == nil {
-		p = forOwner.refuses(who)
-	}
+	who, p := s.admitHeader(auth, caller.OpenConsole)
 	if p != nil {
 		return place{}, p
 	}
@@ -121,9 +122,6 @@ func (s *Server) placeFor(auth string, ref FindIn, node string) (place, error) {
 
 // servePlace answers another host, which somebody has asked for a terminal.
 func (s *Server) servePlace(w http.ResponseWriter, r *http.Request) {
-	if _, ok := s.peer(w, r); !ok {
-		return
-	}
 	if !s.cfg.Cluster.IsLeader() {
 		writeProblem(w, noLeader("this host does not lead"))
 		return
@@ -191,9 +189,6 @@ func (s *Server) watchPlace(ctx context.Context, end context.CancelCauseFunc, au
 
 // serveSeat answers another host, which has seen to who may sit here.
 func (s *Server) serveSeat(w http.ResponseWriter, r *http.Request) {
-	if _, ok := s.peer(w, r); !ok {
-		return
-	}
 	ctx, end := s.untilStop(r)
 	defer end(nil)
 	q := r.URL.Query()

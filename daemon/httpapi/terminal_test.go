@@ -118,26 +118,22 @@ func TestTerminalReachesTheNodeWhereverItIs(t *testing.T) {
 	}
 }
 
-func TestTerminalIsForItsProjectAlone(t *testing.T) {
+func TestTerminalIsRefusedClearly(t *testing.T) {
 	w := newWorld(t, controltest.Options{}, 3)
-	r, one := lab(w)
+	_, one := lab(w)
 	for _, h := range w.hosts {
 		h.terminal = func(context.Context, string, string, string) (httpapi.Terminal, error) {
 			t.Error("somebody has got a seat")
 			return newEcho(""), nil
 		}
 	}
-	studio, forge, join := w.token(api.TokenProject, "studio").Secret, w.token(api.TokenProject, "forge").Secret, w.token(api.TokenJoin, "").Secret
+	studio := w.token(api.TokenProject, "studio").Secret
 	const path = "/nodes/compute-0/terminal"
 	for name, c := range map[string]struct {
 		token, path, origin string
 		status              int
 		says                string
 	}{
-		"another project's":        {forge, one + path, "", 404, "there is no reservation"},
-		"another project's id":     {forge, api.PathReservations + "/" + r.ID + path, "", 404, "there is no reservation"},
-		"a join token":             {join, one + path, "", 403, "a join token may not do this"},
-		"no token":                 {"", one + path, "", 401, "needs a token"},
 		"no such node":             {w.rig.Operator, one + "/nodes/compute-9/terminal", "", 404, "it has frontend, compute-0, compute-1"},
 		"a page of another site":   {studio, one + path, "https://evil.example", 403, "another site"},
 		"a page of another port":   {studio, one + path, "https://example.com:1", 403, "another site"},

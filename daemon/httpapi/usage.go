@@ -14,6 +14,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/internal/caller"
 )
 
 // pathMeters is the route on which a host hands the leader what nodes that it carries have
@@ -42,13 +43,13 @@ func (s *Server) registerUsage() {
 	add(s, operation("getUsage", http.MethodGet, api.PathReservations+"/{id}/usage", "What the nodes of a running cluster have used",
 		"Processor, memory, disks and network of each node, as its host's hypervisor counts them. A rate is the difference of two answers. "+
 			"Hosts read the counters when they are asked, at most once a second. "+
-			"A host that does not answer within seconds leaves its nodes without counters, and a message says so.", 200, forOwner,
+			"A host that does not answer within seconds leaves its nodes without counters, and a message says so.", 200, caller.Read,
 		http.StatusNotFound, http.StatusConflict), s.usage)
 }
 
 func (s *Server) usage(ctx context.Context, in *FindIn) (*oneOf[api.Usage], error) {
 	v := s.cfg.State.View()
-	r, err := find(v, principalOf(ctx), *in)
+	r, err := ownedReservations.find(v, callerOf(ctx), *in)
 	if err != nil {
 		return nil, err
 	}
@@ -169,9 +170,6 @@ func (s *Server) readMeters(ctx context.Context, reservation string) ([]Metered,
 
 // serveMeters answers the host that leads, which has seen to who may read them.
 func (s *Server) serveMeters(w http.ResponseWriter, r *http.Request) {
-	if _, ok := s.peer(w, r); !ok {
-		return
-	}
 	reservation := r.URL.Query().Get("reservation")
 	if reservation == "" {
 		writeProblem(w, oneWrong("reservation", "", "the id of a reservation"))

@@ -3,26 +3,26 @@ package httpapi
 import (
 	"bytes"
 	"context"
-	"fmt"
 	"net/http"
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/internal/caller"
 )
 
 func (s *Server) registerVolumes() {
 	one := api.PathVolumes + "/{id}"
 	byName := []int{http.StatusNotFound, http.StatusConflict} // none of that name, or several
 	add(s, operation("listVolumes", http.MethodGet, api.PathVolumes, "The data volumes there are",
-		"A project's token sees its own project's.", 200, forOwner), s.listVolumes)
+		"A project's token sees its own project's.", 200, caller.Read), s.listVolumes)
 	addBody[api.VolumeRequest](s, repeats(withKey, operation("createVolume", http.MethodPost, api.PathVolumes, "Make a data volume",
 		"It outlives the clusters that use it. A specification names it in volumes. It is blank, or a copy of the one in from. "+
-			"With an Idempotency-Key, repeating the same request answers with the same volume.", 201, forOwner)), s.createVolume)
-	add(s, operation("getVolume", http.MethodGet, one, "One data volume, by id or name", "", 200, forOwner, byName...), s.getVolume)
+			"With an Idempotency-Key, repeating the same request answers with the same volume.", 201, caller.CreateVolume)), s.createVolume)
+	add(s, operation("getVolume", http.MethodGet, one, "One data volume, by id or name", "", 200, caller.Read, byName...), s.getVolume)
 	addBody[api.VolumeChange](s, repeats(always, operation("changeVolume", http.MethodPatch, one, "Make a data volume larger, or keep it longer",
-		"A cluster that has it now sees the new size when its frontend is restarted.", 200, forOwner, http.StatusNotFound)), s.changeVolume)
+		"A cluster that has it now sees the new size when its frontend is restarted.", 200, caller.ChangeVolume, http.StatusNotFound)), s.changeVolume)
 	add(s, repeats(always, operation("deleteVolume", http.MethodDelete, one, "Delete a data volume with all that is on it",
-		"409: a reservation names it. Repeating it changes nothing.", 202, forOwner, byName...)), s.deleteVolume)
+		"409: a reservation names it. Repeating it changes nothing.", 202, caller.DeleteVolume, byName...)), s.deleteVolume)
 }
 
 type listVolumesIn struct {
@@ -30,18 +30,15 @@ type listVolumesIn struct {
 }
 
 func (s *Server) listVolumes(ctx context.Context, in *listVolumesIn) (*listOf[api.Volume], error) {
-	who, project := principalOf(ctx), in.Project
-	if err := listsProject(who, project); err != nil {
+	who := callerOf(ctx)
+	if err := checkListed(who, in.Project); err != nil {
 		return nil, err
-	}
-	if who.Kind == api.TokenProject {
-		project = who.Project
 	}
 	v := s.cfg.State.View()
 	show := s.newShower(v)
 	var out []api.Volume
-	for _, d := range v.DataVolumes(project) {
-		out = append(out, show.volume(d))
+	for d := range ownedVolumes.list(v, who, in.Project) {
+		out = append(out, show.volume(*d))
 	}
 	return listAt(v.Index(), out), nil
 }
@@ -56,11 +53,11 @@ func (s *Server) createVolume(ctx context.Context, in *createVolumeIn) (*oneOf[a
 	if err := api.ReadStrict(bytes.NewReader(in.RawBody), BodyBytesMax, &req); err != nil {
 		return nil, err
 	}
-	who := principalOf(ctx)
-	if err := ofProject(who, req.Project); err != nil {
+	who := callerOf(ctx)
+	if err := checkOwner(who, req.Project); err != nil {
 		return nil, err
 	}
-	d, err := s.cfg.Control.CreateVolume(ctx, who.caller(in.Key), req)
+	d, err := s.cfg.Control.CreateVolume(ctx, who.WithKey(in.Key), req)
 	if err != nil {
 		return nil, err
 	}
@@ -76,48 +73,9 @@ func (s *Server) shownVolume(d fsm.DataVolume) *oneOf[api.Volume] {
 	return &oneOf[api.Volume]{at(v.Index()), s.newShower(v).volume(d)}
 }
 
-type FindVolumeIn struct {
-	ID      string `path:"id" maxLength:"100" doc:"id, or name"`
-	Project string `query:"project" maxLength:"100" doc:"whose, where a name is given and several projects have it"`
-}
-
-// findVolume looks a data volume up by id or name, for who asks. A name is that of a volume that is
-// being deleted only if no other one has it by now: a repeated request to delete it finds it.
-func findVolume(v *fsm.View, who principal, in FindVolumeIn) (fsm.DataVolume, error) {
-	missing := newProblem(http.StatusNotFound, api.CodeNotFound, fmt.Sprintf("there is no data volume %.100s", in.ID), "vcnctl volume list shows those there are")
-	if d, ok := v.DataVolume(in.ID); ok && who.sees(d.Project) {
-		return d, nil
-	}
-	project := in.Project
-	if who.Kind == api.TokenProject {
-		project = who.Project
-	}
-	var found, going []fsm.DataVolume
-	for _, d := range v.DataVolumes(project) {
-		switch {
-		case d.Name != in.ID:
-		case d.GoneIndex == 0:
-			found = append(found, d)
-		default:
-			going = append(going, d)
-		}
-	}
-	if len(found) == 0 {
-		found = going
-	}
-	switch len(found) {
-	case 0:
-		return fsm.DataVolume{}, missing
-	case 1:
-		return found[0], nil
-	}
-	return fsm.DataVolume{}, newProblem(http.StatusConflict, api.CodeConflict,
-		fmt.Sprintf("%d projects have a data volume named %s", len(found), in.ID), "give its id, or ?project=")
-}
-
-func (s *Server) getVolume(ctx context.Context, in *FindVolumeIn) (*oneOf[api.Volume], error) {
+func (s *Server) getVolume(ctx context.Context, in *FindIn) (*oneOf[api.Volume], error) {
 	v := s.cfg.State.View()
-	d, err := findVolume(v, principalOf(ctx), *in)
+	d, err := ownedVolumes.find(v, callerOf(ctx), *in)
 	if err != nil {
 		return nil, err
 	}
@@ -127,7 +85,7 @@ func (s *Server) getVolume(ctx context.Context, in *FindVolumeIn) (*oneOf[api.Vo
 }
 
 type changeVolumeIn struct {
-	FindVolumeIn
+	FindIn
 	RawBody []byte
 }
 
@@ -136,24 +94,24 @@ func (s *Server) changeVolume(ctx context.Context, in *changeVolumeIn) (*oneOf[a
 	if err := api.ReadStrict(bytes.NewReader(in.RawBody), BodyBytesMax, &req); err != nil {
 		return nil, err
 	}
-	who := principalOf(ctx)
-	d, err := findVolume(s.cfg.State.View(), who, in.FindVolumeIn)
+	who := callerOf(ctx)
+	d, err := ownedVolumes.find(s.cfg.State.View(), who, in.FindIn)
 	if err != nil {
 		return nil, err
 	}
-	if err := s.cfg.Control.ChangeVolume(ctx, who.caller(""), d.ID, req); err != nil {
+	if err := s.cfg.Control.ChangeVolume(ctx, who, d.ID, req); err != nil {
 		return nil, err
 	}
 	return s.shownVolume(d), nil
 }
 
-func (s *Server) deleteVolume(ctx context.Context, in *FindVolumeIn) (*oneOf[api.Volume], error) {
-	who := principalOf(ctx)
-	d, err := findVolume(s.cfg.State.View(), who, *in)
+func (s *Server) deleteVolume(ctx context.Context, in *FindIn) (*oneOf[api.Volume], error) {
+	who := callerOf(ctx)
+	d, err := ownedVolumes.find(s.cfg.State.View(), who, *in)
 	if err != nil {
 		return nil, err
 	}
-	if err := s.cfg.Control.DeleteVolume(ctx, who.caller(""), d.ID); err != nil {
+	if err := s.cfg.Control.DeleteVolume(ctx, who, d.ID); err != nil {
 		return nil, err
 	}
 	return s.shownVolume(d), nil

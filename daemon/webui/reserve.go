@@ -53,7 +53,7 @@ func (s *Server) showReserve(w http.ResponseWriter, r *http.Request, v *visit) e
 		f.Set("name", freeName(r.Context(), v))
 	}
 	body := reserveBody{Form: f}
-	if v.Token.Project == "" {
+	if v.Operator() {
 		var err error
 		if body.Projects, err = v.ListProjects(r.Context()); err != nil {
 			return err

@@ -117,7 +117,7 @@ func (p *people) reserve(ctx context.Context, c *control.Control, who caller.Cal
 }
 
 func somebody() caller.Caller {
-	return caller.Caller{Token: "op", Name: "somebody", Project: "studio", Sees: func(string) bool { return true }}
+	return caller.Caller{Token: "op", Name: "somebody", Project: "studio", Grants: []caller.Grant{{Role: caller.Operator}}}
 }
 
 func (p *people) length() string { return fmt.Sprintf("%dm", 10+p.w.rng.IntN(300)) }

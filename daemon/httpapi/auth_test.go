@@ -1,0 +1,63 @@
+package httpapi
+
+import (
+	"context"
+	"net/http"
+	"testing"
+
+	"github.com/danielgtaylor/huma/v2"
+	"github.com/danielgtaylor/huma/v2/adapters/humago"
+
+	"vcn/internal/caller"
+)
+
+// RawPatterns returns the patterns of the raw routes of both listeners, for the tests that walk them.
+func (s *Server) RawPatterns() (public, internal []string) {
+	for _, r := range s.publicRoutes() {
+		public = append(public, r.pattern)
+	}
+	for _, r := range s.internalRoutes() {
+		internal = append(internal, r.pattern)
+	}
+	return public, internal
+}
+
+// AddWithoutAction registers an operation past add, as a careless change might.
+func (s *Server) AddWithoutAction(path string) {
+	huma.Register(s.api, huma.Operation{OperationID: "careless", Method: http.MethodGet, Path: path},
+		func(context.Context, *nothing) (*nothing, error) { return nil, nil })
+}
+
+func TestServerDoesNotStartWithARouteWithoutAnAction(t *testing.T) {
+	s := &Server{api: humago.New(http.NewServeMux(), apiConfig("test"))}
+	op := func(a caller.Action) func() {
+		return func() {
+			add(s, operation("new", http.MethodGet, "/v1/new", "", "", 204, a), func(context.Context, *nothing) (*nothing, error) { return nil, nil })
+		}
+	}
+	raw := func(role caller.Role, a caller.Action) func() {
+		return func() { s.listener(role, []rawRoute{{"GET /new", a, http.NotFound}}) }
+	}
+	for name, c := range map[string]struct {
+		register func()
+		starts   bool
+	}{
+		"an operation with an action":                 {op(caller.Read), true},
+		"an operation without one":                    {op(""), false},
+		"an operation whose action no role has":       {op("typo"), false},
+		"a public route with an action":               {raw(caller.Anybody, caller.Public), true},
+		"a public route without one":                  {raw(caller.Anybody, ""), false},
+		"a public route whose action needs a token":   {raw(caller.Anybody, caller.Read), false},
+		"a route for hosts on the public listener":    {raw(caller.Anybody, caller.Cooperate), false},
+		"a route for hosts without an action as well": {raw(caller.Host, ""), false},
+	} {
+		func() {
+			defer func() {
+				if stop := recover(); (stop == nil) != c.starts {
+					t.Errorf("%s: it panics with %v; want it to start: %t", name, stop, c.starts)
+				}
+			}()
+			c.register()
+		}()
+	}
+}

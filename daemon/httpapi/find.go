@@ -1,0 +1,154 @@
+package httpapi
+
+import (
+	"cmp"
+	"fmt"
+	"iter"
+	"net/http"
+	"slices"
+	"time"
+
+	"vcn/api"
+	"vcn/fsm"
+	"vcn/internal/caller"
+)
+
+// owned is a kind of object that belongs to a project. Handlers get such objects from its methods,
+// which leave out what the caller does not reach.
+type owned[T any] struct {
+	byID    func(*fsm.View, string) (T, bool)
+	all     func(*fsm.View) iter.Seq[*T]
+	name    func(*T) (project, name string)
+	live    func(*fsm.View, *T) bool
+	created func(*T) time.Time // orders objects of one name that are over; nil: their name is ambiguous
+
+	missing, whereListed string // the refusal of an unknown name, as a format, and its next step
+	ambiguous, howChosen string // the refusal of a name that several have, as a format, and its next step
+}
+
+var (
+	ownedReservations = owned[fsm.Reservation]{
+		byID:    (*fsm.View).Reservation,
+		all:     (*fsm.View).EachReservation,
+		name:    func(r *fsm.Reservation) (string, string) { return r.Project, r.Name },
+		live:    func(_ *fsm.View, r *fsm.Reservation) bool { return r.Live() },
+		created: func(r *fsm.Reservation) time.Time { return r.Created },
+		missing: "there is no reservation %.100s", whereListed: "vcnctl list shows those there are (--all: also those that are over)",
+		ambiguous: "%d projects have a reservation named %.100s", howChosen: "give its id, or ?project=",
+	}
+	ownedSeries = owned[fsm.Series]{
+		byID: (*fsm.View).Series,
+		all:  func(v *fsm.View) iter.Seq[*fsm.Series] { return pointers(v.AllSeries()) },
+		name: func(x *fsm.Series) (string, string) { return x.Project, x.Name },
+		live: func(v *fsm.View, x *fsm.Series) bool {
+			return slices.ContainsFunc(v.OfSeries(x.ID), func(r fsm.Reservation) bool { return r.Live() })
+		},
+		created: func(x *fsm.Series) time.Time { return x.Created },
+		missing: "there is no series %.100s", whereListed: "vcnctl series list shows those there are",
+		ambiguous: "%d series are named %.100s", howChosen: "give its id",
+	}
+	ownedVolumes = owned[fsm.DataVolume]{
+		byID:    (*fsm.View).DataVolume,
+		all:     func(v *fsm.View) iter.Seq[*fsm.DataVolume] { return pointers(v.DataVolumes("")) },
+		name:    func(d *fsm.DataVolume) (string, string) { return d.Project, d.Name },
+		live:    func(_ *fsm.View, d *fsm.DataVolume) bool { return d.GoneIndex == 0 },
+		missing: "there is no data volume %.100s", whereListed: "vcnctl volume list shows those there are",
+		ambiguous: "%d projects have a data volume named %.100s", howChosen: "give its id, or ?project=",
+	}
+)
+
+// FindIn names one object.
+type FindIn struct {
+	ID      string `path:"id" maxLength:"100" doc:"id, or name"`
+	Project string `query:"project" maxLength:"100" doc:"whose, where a name is given and several projects have it"`
+}
+
+// list yields the objects that the caller reaches. If only is a project that the caller reaches, it
+// yields the objects of that project alone.
+func (k owned[T]) list(v *fsm.View, who caller.Caller, only string) iter.Seq[*T] {
+	narrow := only != "" && who.Reaches(only)
+	return func(yield func(*T) bool) {
+		for row := range k.all(v) {
+			if project, _ := k.name(row); (!narrow || project == only) && who.Reaches(project) && !yield(row) {
+				return
+			}
+		}
+	}
+}
+
+// find returns the object with an id or a name. A name means a live object first, so that a repeated
+// request to end an object still finds it. An object that the caller does not reach is missing, not
+// forbidden: the answer must not tell that it exists.
+func (k owned[T]) find(v *fsm.View, who caller.Caller, in FindIn) (none T, err error) {
+	if row, ok := k.byID(v, in.ID); ok {
+		if project, _ := k.name(&row); who.Reaches(project) {
+			return row, nil
+		}
+	}
+	var found, over []*T
+	for row := range k.list(v, who, in.Project) {
+		switch _, name := k.name(row); {
+		case name != in.ID:
+		case k.live(v, row):
+			found = append(found, row)
+		default:
+			over = append(over, row)
+		}
+	}
+	if len(over) > 1 && k.created != nil {
+		over = []*T{slices.MaxFunc(over, func(a, b *T) int { return k.created(a).Compare(k.created(b)) })}
+	}
+	if len(found) == 0 {
+		found = over
+	}
+	switch len(found) {
+	case 0:
+		return none, newProblem(http.StatusNotFound, api.CodeNotFound, fmt.Sprintf(k.missing, in.ID), k.whereListed)
+	case 1:
+		return *found[0], nil
+	}
+	return none, newProblem(http.StatusConflict, api.CodeConflict, fmt.Sprintf(k.ambiguous, len(found), in.ID), k.howChosen)
+}
+
+func pointers[T any](rows []T) iter.Seq[*T] {
+	return func(yield func(*T) bool) {
+		for i := range rows {
+			if !yield(&rows[i]) {
+				return
+			}
+		}
+	}
+}
+
+// reachesReservation returns the filter for rows that belong to a reservation, by its id. A row whose
+// reservation the state does not have belongs to the site.
+func reachesReservation(v *fsm.View, who caller.Caller) func(id string) bool {
+	known := map[string]bool{}
+	return func(id string) bool {
+		reaches, ok := known[id]
+		if !ok {
+			r, _ := v.Reservation(id)
+			reaches = who.Reaches(r.Project)
+			known[id] = reaches
+		}
+		return reaches
+	}
+}
+
+// checkListed refuses to list a project that the caller does not reach: an empty list would look as if
+// the project had nothing.
+func checkListed(who caller.Caller, project string) error {
+	if project == "" || who.Reaches(project) {
+		return nil
+	}
+	return newProblem(http.StatusForbidden, api.CodeForbidden, "this token is of project "+who.Project, "leave out project, or use that project's token")
+}
+
+// checkOwner refuses to make an object for a project that the caller does not reach.
+func checkOwner(who caller.Caller, project string) error {
+	if who.Reaches(cmp.Or(project, who.Project)) {
+		return nil
+	}
+	return newProblem(http.StatusForbidden, api.CodeForbidden, fmt.Sprintf("this token is of project %s, the specification is of project %s", who.Project, project),
+		"leave project out of the specification, or use that project's token")
+}

@@ -1,0 +1,99 @@
+package httpapi
+
+import (
+	"crypto/subtle"
+	"fmt"
+	"net/http"
+	"strconv"
+	"strings"
+	"time"
+
+	"vcn/api"
+	"vcn/fsm"
+)
+
+// bearer is a valid token. Hosts send it to each other on pathWho, so the names of its fields stay.
+// Only admit turns it into rights.
+type bearer struct {
+	TokenID string
+	Kind    api.TokenKind
+	Project string
+	Note    string
+}
+
+// name is how events call who changed something: an id says nothing to people.
+func (b bearer) name() string {
+	who := "project " + b.Project
+	if b.Kind == api.TokenOperator {
+		who = "an operator"
+	}
+	if b.Note != "" {
+		who += ", token " + strconv.Quote(b.Note)
+	}
+	return who
+}
+
+// authenticate returns the token in a header Authorization. A token ends by this host's time or by the
+// state's clock, whichever is later.
+func authenticate(v *fsm.View, header string, wall time.Time) (bearer, *api.Problem) {
+	deny := func(detail, next string) (bearer, *api.Problem) {
+		return bearer{}, newProblem(http.StatusUnauthorized, api.CodeUnauthorized, detail, next)
+	}
+	const how = "send \"Authorization: Bearer TOKEN\"; an operator makes tokens with vcnctl token create"
+	scheme, text, ok := strings.Cut(header, " ")
+	if header == "" || !ok || !strings.EqualFold(scheme, "Bearer") {
+		return deny("this needs a token", how)
+	}
+	tok, err := api.ParseToken(text)
+	if err != nil {
+		return deny("the text sent is not a vcn token", how)
+	}
+	meta, ok := v.Meta()
+	if !ok {
+		return bearer{}, newProblem(http.StatusServiceUnavailable, api.CodeForming, "this cluster of hosts is not set up yet", "finish vcnd init on the first host")
+	}
+	if tok.ClusterID != meta.ClusterID {
+		return bearer{}, newProblem(http.StatusMisdirectedRequest, api.CodeWrongCluster,
+			fmt.Sprintf("the token is of cluster %.64s, this host is of cluster %s", tok.ClusterID, meta.ClusterID),
+			"use the address of that cluster, or a token of this one (vcnctl context list)")
+	}
+	now := v.Clock()
+	if wall.After(now) {
+		now = wall
+	}
+	if tok.Kind == api.TokenKey {
+		return authenticateCode(v, tok.ID, text, now)
+	}
+	row, ok := v.TokenByID(tok.ID)
+	// The hash is compared even when there is no such token, so that the time
+	// an answer takes does not tell which ids exist.
+	if !sameHash(row.Hash, text) || !ok || row.Kind != tok.Kind {
+		return deny("the token is unknown here; it may have been revoked", "ask an operator for a new one (vcnctl token create)")
+	}
+	if !now.Before(row.Expires) {
+		return deny("the token expired at "+row.Expires.UTC().Format(time.RFC3339), "ask an operator for a new one (vcnctl token create)")
+	}
+	return bearer{TokenID: row.ID, Kind: row.Kind, Project: row.Project, Note: row.Note}, nil
+}
+
+// authenticateCode finds out whose one-time code this is.
+func authenticateCode(v *fsm.View, id, text string, now time.Time) (bearer, *api.Problem) {
+	reservation, account := api.SplitCodeID(id)
+	r, _ := v.Reservation(reservation)
+	k, ok := r.CodeOf(account)
+	if !sameHash(k.Hash, text) || !ok || !now.Before(r.CodesEnd()) {
+		return bearer{}, newProblem(http.StatusUnauthorized, api.CodeUnauthorized,
+			"this one-time code was used, or it has ended: with its cluster, or because a newer one was made",
+			"if you have set a key with it, log in; otherwise ask the owner of the cluster for a new code")
+	}
+	return bearer{TokenID: id, Kind: api.TokenKey, Project: r.Project, Note: account}, nil
+}
+
+// sameHash compares the hash of a token's text. It takes as long when there is none to compare with.
+func sameHash(hash []byte, text string) bool {
+	none := len(hash) == 0
+	if none {
+		hash = make([]byte, len(api.HashToken("")))
+	}
+	return subtle.ConstantTimeCompare(hash, api.HashToken(text)) == 1 && !none
+}

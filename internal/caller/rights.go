@@ -1,0 +1,85 @@
+package caller
+
+import "slices"
+
+// Action is what a route does. Its text is in the OpenAPI document, as x-action.
+type Action string
+
+// Actions that need no token.
+const (
+	Public Action = "public" // health, documentation, the metrics of the process
+	Relay  Action = "relay"  // have a request passed to the leader, which checks the request's own action
+)
+
+// Actions in a project.
+const (
+	Read          Action = "project.read" // reservations, series, offers, volumes, rolls, images, leases, events, calendars
+	ReadSite      Action = "site.read"    // status, policy, packages, the own token
+	ReadMetrics   Action = "metrics.read" // of the project's nodes; for Site, of the cluster of hosts
+	ReadFeed      Action = "feed.read"
+	CreateFeed    Action = "feed.create"
+	Book          Action = "reservation.book" // also hold offers, give them back, and resume
+	Change        Action = "reservation.change"
+	Release       Action = "reservation.release" // also park, and cancel a series
+	Invite        Action = "account.invite"      // list, make and end one-time codes
+	Power         Action = "node.power"
+	Reinstall     Action = "node.reinstall"
+	ReadConsole   Action = "console.read"
+	OpenConsole   Action = "console.open" // type at a node's console, as root
+	CreateVolume  Action = "volume.create"
+	ChangeVolume  Action = "volume.change"
+	DeleteVolume  Action = "volume.delete"
+	ManageRolls   Action = "roll.manage" // for Site, the rolls for everybody
+	SetAccountKey Action = "account.key"
+)
+
+// Actions on the site. Their routes filter nothing, so only roles that hold everywhere may have them.
+const (
+	ReadHosts    Action = "host.read"   // also pools, installations, findings, and where copies of the state are
+	ManageHosts  Action = "host.manage" // cordon, drain, maintain, restart, forget, install, fix findings
+	ChangePools  Action = "pool.change"
+	SetPolicy    Action = "policy.set"
+	BuildImages  Action = "image.build"
+	ManageTokens Action = "token.manage"
+	SaveSnapshot Action = "snapshot.save" // the whole state with all secrets
+	Join         Action = "host.join"
+	Cooperate    Action = "host.cooperate" // the routes between hosts
+)
+
+// Role names a row of the table of rights.
+type Role string
+
+// The roles.
+const (
+	Anybody    Role = "anybody"
+	Member     Role = "member"
+	Operator   Role = "operator"
+	FeedReader Role = "feed reader"
+	Invited    Role = "invited"
+	NewHost    Role = "new host"
+	Host       Role = "host"
+)
+
+var (
+	inProject = []Action{Read, ReadSite, ReadMetrics, ReadFeed, CreateFeed, Book, Change, Release, Invite, Power, Reinstall,
+		ReadConsole, OpenConsole, CreateVolume, ChangeVolume, DeleteVolume, ManageRolls}
+	onSite = []Action{ReadHosts, ManageHosts, ChangePools, SetPolicy, BuildImages, ManageTokens, SaveSnapshot}
+)
+
+// roles is the table of rights. What it does not list is refused.
+var roles = map[Role]struct {
+	everywhere bool // the role holds in all projects and for Site; otherwise only in the project of its grant
+	actions    []Action
+}{
+	Anybody:    {true, []Action{Public, Relay}},
+	Member:     {false, inProject},
+	Operator:   {true, slices.Concat(inProject, onSite)},
+	FeedReader: {false, []Action{ReadFeed}},
+	Invited:    {false, []Action{SetAccountKey}},
+	NewHost:    {true, []Action{Join}},
+	Host:       {true, []Action{Public, Cooperate}},
+}
+
+// Has reports whether the table gives a role an action. It is for texts and for checks of routes:
+// requests are decided by Caller.May.
+func (r Role) Has(a Action) bool { return slices.Contains(roles[r].actions, a) }

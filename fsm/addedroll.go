@@ -31,6 +31,14 @@ type AddedRoll struct {
 	Project       string `json:",omitempty"` // the only one that may use it; empty: all may
 }
 
+const tabAddedRolls table[AddedRoll] = "addedrolls"
+
+var _ = registerTable(tabAddedRolls, schema[AddedRoll]{
+	place: 18, since: 4,
+	id:     func(r *AddedRoll) string { return key(r.Name, r.Version) },
+	checks: []func(*View) error{(*View).checkAddedRolls},
+})
+
 // ID returns name@version.
 func (r *AddedRoll) ID() string { return r.Name + "@" + r.Version }
 
@@ -40,7 +48,7 @@ func (v *View) AddedRolls() []AddedRoll {
 }
 
 // RollsMark returns a value that stays equal as long as no roll is added or removed.
-func (v *View) RollsMark() any { return v.db.by(tabAddedRolls, "id") }
+func (v *View) RollsMark() any { return v.db.by(tabAddedRolls.name(), "id") }
 
 // rollRow returns the record of name@version.
 func (r reader) rollRow(id string) (*Roll, bool) {

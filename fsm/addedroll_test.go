@@ -152,7 +152,7 @@ func TestSnapshotHasAddedRolls(t *testing.T) {
 		t.Error("the restored state writes another snapshot")
 	}
 	w.must(RollRemove{Name: "render", Version: "1"})
-	if s := string(w.bytes()); !strings.Contains(s, `"Format":2,`) || strings.Contains(s, tabAddedRolls) {
+	if s := string(w.bytes()); !strings.Contains(s, `"Format":2,`) || strings.Contains(s, tabAddedRolls.name()) {
 		t.Error("without added rolls the format is another than before")
 	}
 }

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"bytes"
 	"fmt"
 	"io"
 	"runtime"
@@ -138,6 +139,19 @@ func BenchmarkSnapshot(b *testing.B) {
 	c := usualCrowd(b)
 	for b.Loop() {
 		if err := c.f.View().WriteSnapshot(io.Discard); err != nil {
+			b.Fatal(err)
+		}
+	}
+}
+
+func BenchmarkRestore(b *testing.B) {
+	var saved bytes.Buffer
+	if err := usualCrowd(b).f.View().WriteSnapshot(&saved); err != nil {
+		b.Fatal(err)
+	}
+	b.ReportAllocs()
+	for b.Loop() {
+		if err := New(quiet()).Restore(io.NopCloser(bytes.NewReader(saved.Bytes()))); err != nil {
 			b.Fatal(err)
 		}
 	}

@@ -28,6 +28,14 @@ type Forgotten struct {
 	Notice     string
 }
 
+const tabForgotten table[Forgotten] = "forgotten"
+
+var _ = registerTable(tabForgotten, schema[Forgotten]{
+	place: 19, since: 5,
+	id:     func(h *Forgotten) string { return key(h.ID) },
+	checks: []func(*View) error{(*View).checkForgotten},
+})
+
 // ErrForgotten says that a host was forgotten.
 var ErrForgotten = fmt.Errorf("host was forgotten: %w", ErrUnknownHost)
 

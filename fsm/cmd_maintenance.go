@@ -163,3 +163,11 @@ func (r reader) usedLine(h *Host) calendar.Line {
 	}
 	return line
 }
+
+// maintenanceBookings returns what the times of maintenance hold of a host.
+func maintenanceBookings(h *Host) (out []*Booking) {
+	for i := range h.Maintenance {
+		out = append(out, h.Maintenance[i].booking(h.ID))
+	}
+	return out
+}

@@ -56,6 +56,21 @@ type DataVolume struct {
 	Modified uint64
 }
 
+const tabDataVolumes table[DataVolume] = "datavolumes"
+
+var _ = registerTable(tabDataVolumes, schema[DataVolume]{
+	place: 17, since: 3,
+	id: func(v *DataVolume) string { return key(v.ID) },
+	indexes: []index[DataVolume]{
+		{"name", dataVolumeByName},
+		{"host", func(v *DataVolume) string { return diskByHost(&v.Disk) }},
+		{"reservation", dataVolumeByReservation},
+		{"due", dataVolumeByDue},
+	},
+	books:  dataVolumeBookings,
+	checks: []func(*View) error{(*View).checkDataVolumes},
+})
+
 // dataVolumeIDMax is what a disk's serial number may have.
 const dataVolumeIDMax = 20
 

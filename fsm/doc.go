@@ -19,7 +19,9 @@
 //
 //	cmd_*.go                  one command each
 //	layout.go                 which nodes a specification means
-//	store.go, table.go        the tables and their indexes
+//	schema.go, store.go       how a table is registered, and the first tables
+//	table.go                  versions of tables
+//	disk.go, location.go      a served disk, and where it is
 //	watch.go                  waking callers that wait for a change
 //	promise.go                what a reservation holds of hosts over time
 //	admit.go, timeline.go     whether there is room, and what is held of each host

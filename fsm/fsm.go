@@ -40,7 +40,7 @@ type Result struct {
 
 // New returns an empty state.
 func New(log *slog.Logger) *FSM {
-	return &FSM{log: log, eventsMax: EventsMax, db: newStore(schema()), waiters: waiters{}, changes: &changeLog{}}
+	return &FSM{log: log, eventsMax: EventsMax, db: newStore(), waiters: waiters{}, changes: &changeLog{}}
 }
 
 // Apply applies one log entry and returns a Result. An entry that this program
@@ -63,7 +63,7 @@ func (f *FSM) ApplyBatch(logs []*raft.Log) []any {
 		out[i] = f.apply(l, b)
 	}
 	if b.state.Index != last {
-		b.db.put(tabState, &b.state)
+		b.db.table(tabState.name()).put(&b.state)
 		f.publish(b)
 	}
 	return out
@@ -201,7 +201,7 @@ func (f *FSM) WatchIndex(ctx context.Context, after uint64) uint64 {
 // ctx ends, and returns a view that was current then. Versions only rise, so a
 // state that lags behind what the asker has seen waits until it has caught up.
 func (f *FSM) WatchHost(ctx context.Context, host string, after uint64) *View {
-	return f.watch(ctx, rowKey{tabTouched, key(host)}, func(v *View) bool {
+	return f.watch(ctx, rowKey{tabTouched.name(), key(host)}, func(v *View) bool {
 		row, ok := first[touchedRow](v.reader, tabTouched, "id", key(host))
 		return ok && row.Index > after
 	})
@@ -210,7 +210,7 @@ func (f *FSM) WatchHost(ctx context.Context, host string, after uint64) *View {
 // WatchReservation waits until the reservation's Modified is above after or it
 // is no more, or ctx ends, and returns a view that was current then.
 func (f *FSM) WatchReservation(ctx context.Context, id string, after uint64) *View {
-	return f.watch(ctx, rowKey{tabReservations, key(id)}, func(v *View) bool {
+	return f.watch(ctx, rowKey{tabReservations.name(), key(id)}, func(v *View) bool {
 		r, ok := first[Reservation](v.reader, tabReservations, "id", key(id))
 		return !ok || r.Modified > after
 	})

@@ -18,10 +18,13 @@ func CheckInvariants(v *View) error {
 	for _, h := range v.Hosts() {
 		work = append(work, withoutCopies(v.AssignmentFor(h.ID)))
 	}
-	return errors.Join(
-		v.checkBookings(), v.checkLeasesHeld(), v.checkDisks(), v.checkWork(work), v.checkWriters(work),
-		v.checkStates(), v.checkPromises(), v.checkImagesKept(), v.checkBounds(), v.checkDataVolumes(), v.checkCodes(), v.checkAddedRolls(), v.checkForgotten(),
-	)
+	errs := []error{v.checkWork(work), v.checkWriters(work), v.checkBounds()}
+	for _, t := range tables {
+		for _, check := range t.checks {
+			errs = append(errs, check(v))
+		}
+	}
+	return errors.Join(errs...)
 }
 
 // live returns every live reservation, by a scan of all.
@@ -30,28 +33,11 @@ func (v *View) live() []Reservation {
 }
 
 // checkBookings checks that no host is overbooked at any instant, and that bookings and lines
-// follow from the reservations and holds.
+// follow from the rows of the other tables.
 func (v *View) checkBookings() error {
 	var want []Booking
-	for _, r := range v.live() {
-		for _, b := range bookingsOf(&r) {
-			want = append(want, *b)
-		}
-	}
-	for _, h := range v.Holds() {
-		for _, b := range heldBy(&h) {
-			want = append(want, *b)
-		}
-	}
-	for _, d := range v.DataVolumes("") {
-		for _, b := range dataVolumeBookings(&d) {
-			want = append(want, *b)
-		}
-	}
-	for _, h := range v.Hosts() {
-		for i := range h.Maintenance {
-			want = append(want, *h.Maintenance[i].booking(h.ID))
-		}
+	for b := range v.rowBookings() {
+		want = append(want, *b)
 	}
 	byID := func(a, b Booking) int {
 		return cmp.Or(cmp.Compare(a.Owner, b.Owner), cmp.Compare(a.Host, b.Host), a.From.Compare(b.From), a.Until.Compare(b.Until))
@@ -60,7 +46,7 @@ func (v *View) checkBookings() error {
 	slices.SortFunc(have, byID)
 	slices.SortFunc(want, byID)
 	if !slices.Equal(have, want) {
-		return fmt.Errorf("bookings are %v, reservations and holds say %v", have, want)
+		return fmt.Errorf("bookings are %v, the rows say %v", have, want)
 	}
 	byHost := map[string][]Booking{}
 	for _, b := range want {

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"hash"
 	"io"
-	"slices"
 	"time"
 
 	"github.com/go-json-experiment/json"
@@ -22,21 +21,16 @@ import (
 //	…
 //	{"SHA256":"…"}                  of all bytes before this line
 //
-// What can be computed from the rest is left out and made anew by Restore. A state with data volumes
-// has a table more, and format 3; one with added rolls has both tables, and format 4; one with forgotten
-// hosts has all three, and format 5. Others keep format 2, so that programs that know none of them read
-// them too.
+// Derived tables are left out, and made anew by Restore. A state is written in the oldest format that
+// has all its tables with rows, so that as many programs as possible read it. See schema.
 
 // ErrSnapshot: the snapshot is cut off, altered, of another format or not ours.
 // Restore leaves the state as it was.
 var ErrSnapshot = errors.New("snapshot is unusable")
 
 const (
-	snapshotName       = "vcn"
-	snapshotFormat     = 2
-	snapshotFormatData = 3 // with dataTables
-	snapshotFormatRoll = 4 // and with rollTables
-	snapshotFormatGone = 5 // and with goneTables
+	snapshotName      = "vcn"
+	snapshotFormatMin = 2
 	// snapshotLineBytesMax bounds one row.
 	snapshotLineBytesMax = 64 << 20
 )
@@ -55,63 +49,6 @@ type snapshotTable struct {
 }
 
 type snapshotTrailer struct{ SHA256 string }
-
-// stored is how one table is written and read.
-type stored struct {
-	name string
-	read func(line []byte) (any, error)
-}
-
-func tableOf[T any](name string) stored {
-	return stored{name, func(line []byte) (any, error) {
-		row := new(T)
-		// A field of a newer program would be lost.
-		return row, json.Unmarshal(line, row, jsonOptions, json.RejectUnknownMembers(true))
-	}}
-}
-
-// storedTables is the order. New tables go to the end, with a new format.
-var storedTables = []stored{
-	tableOf[stateRow](tabState),
-	tableOf[Meta](tabMeta),
-	tableOf[Host](tabHosts),
-	tableOf[reportRow](tabReports),
-	tableOf[objectRow](tabObjects),
-	tableOf[touchedRow](tabTouched),
-	tableOf[Reservation](tabReservations),
-	tableOf[Volume](tabVolumes),
-	tableOf[Lease](tabLeases),
-	tableOf[Image](tabImages),
-	tableOf[Roll](tabRolls),
-	tableOf[Token](tabTokens),
-	tableOf[keyRow](tabKeys),
-	tableOf[Event](tabEvents),
-	tableOf[Series](tabSeries),
-	tableOf[Hold](tabHolds),
-}
-
-// dataTables follow in a snapshot of snapshotFormatData, and rollTables after them in one of
-// snapshotFormatRoll, and goneTables in one of snapshotFormatGone.
-var (
-	dataTables = []stored{tableOf[DataVolume](tabDataVolumes)}
-	rollTables = []stored{tableOf[AddedRoll](tabAddedRolls)}
-	goneTables = []stored{tableOf[Forgotten](tabForgotten)}
-)
-
-// tablesOf returns the tables of a format in order; nil if the format is unknown.
-func tablesOf(format int) []stored {
-	switch format {
-	case snapshotFormat:
-		return storedTables
-	case snapshotFormatData:
-		return slices.Concat(storedTables, dataTables)
-	case snapshotFormatRoll:
-		return slices.Concat(storedTables, dataTables, rollTables)
-	case snapshotFormatGone:
-		return slices.Concat(storedTables, dataTables, rollTables, goneTables)
-	}
-	return nil
-}
 
 // snapshot is the state at one index, to be written while Apply goes on.
 type snapshot struct{ v *View }
@@ -138,14 +75,11 @@ func (v *View) WriteSnapshot(w io.Writer) error {
 	sum := sha256.New()
 	buf := bufio.NewWriterSize(io.MultiWriter(w, sum), 1<<16)
 	m, _ := v.Meta()
-	format := snapshotFormat
-	switch {
-	case v.count(tabForgotten) > 0:
-		format = snapshotFormatGone
-	case v.count(tabAddedRolls) > 0:
-		format = snapshotFormatRoll
-	case v.count(tabDataVolumes) > 0:
-		format = snapshotFormatData
+	format := snapshotFormatMin
+	for _, t := range v.db.tables {
+		if t.trees[0].Len() > 0 {
+			format = max(format, t.since)
+		}
 	}
 	if err := writeLine(buf, snapshotHeader{snapshotName, format, m.ClusterID, v.st.Index, v.st.Clock}); err != nil {
 		return fmt.Errorf("write snapshot: %w", err)
@@ -173,10 +107,11 @@ func writeLine(w io.Writer, v any) error {
 }
 
 func (v *View) writeTable(w io.Writer, name string) error {
-	if err := writeLine(w, snapshotTable{name, v.count(name)}); err != nil {
+	rows := v.db.table(name).trees[0]
+	if err := writeLine(w, snapshotTable{name, rows.Len()}); err != nil {
 		return err
 	}
-	for _, e := range v.db.table(name).trees[0].Items() {
+	for _, e := range rows.Items() {
 		if err := writeLine(w, e.row); err != nil {
 			return err
 		}
@@ -244,15 +179,14 @@ func readSnapshot(r io.Reader) (*store, snapshotHeader, error) {
 	if err := l.decode(&h); err != nil {
 		return nil, h, err
 	}
-	tables := tablesOf(h.Format)
-	if h.Snapshot != snapshotName || tables == nil {
+	if h.Snapshot != snapshotName || h.Format < snapshotFormatMin || h.Format > snapshotFormatMax() {
 		return nil, h, fmt.Errorf("%w: it is %q format %d, this program knows %q formats %d to %d",
-			ErrSnapshot, h.Snapshot, h.Format, snapshotName, snapshotFormat, snapshotFormatGone)
+			ErrSnapshot, h.Snapshot, h.Format, snapshotName, snapshotFormatMin, snapshotFormatMax())
 	}
-	db := newStore(schema())
+	db := newStore()
 	t := &tx{reader: reader{db}, index: h.Index} // who read an older state reads all timelines anew
-	for _, table := range tables {
-		if err := l.table(t, table); err != nil {
+	for _, table := range tablesOf(h.Format) {
+		if err := l.table(db.table(table.name)); err != nil {
 			return nil, h, err
 		}
 	}
@@ -270,11 +204,13 @@ func readSnapshot(r io.Reader) (*store, snapshotHeader, error) {
 	if s := t.reader.state(); s.Index != h.Index || !s.Clock.Equal(h.Clock) {
 		return nil, h, fmt.Errorf("%w: header says index %d, state %d", ErrSnapshot, h.Index, s.Index)
 	}
-	t.derive()
+	for b := range t.rowBookings() { // which fills the derived tables
+		t.book(b)
+	}
 	return db, h, nil
 }
 
-func (l *lines) table(t *tx, table stored) error {
+func (l *lines) table(table *rows) error {
 	var st snapshotTable
 	if err := l.decode(&st); err != nil {
 		return err
@@ -292,33 +228,9 @@ func (l *lines) table(t *tx, table stored) error {
 		if err != nil {
 			return fmt.Errorf("%w: row of %s: %v", ErrSnapshot, table.name, err)
 		}
-		if t.db.put(table.name, row) != nil {
+		if table.put(row) != nil {
 			return fmt.Errorf("%w: row of %s: two with one id", ErrSnapshot, table.name)
 		}
 	}
 	return nil
-}
-
-// derive makes the tables that snapshots leave out.
-func (t *tx) derive() {
-	for _, r := range all(scan[Reservation](t.reader, tabReservations, "name", "")) {
-		for _, b := range bookingsOf(r) {
-			t.book(b)
-		}
-	}
-	for _, h := range all(scan[Hold](t.reader, tabHolds, "id", "")) {
-		for _, b := range heldBy(h) {
-			t.book(b)
-		}
-	}
-	for _, h := range all(scan[Host](t.reader, tabHosts, "id", "")) {
-		for i := range h.Maintenance {
-			t.book(h.Maintenance[i].booking(h.ID))
-		}
-	}
-	for _, v := range all(scan[DataVolume](t.reader, tabDataVolumes, "id", "")) {
-		for _, b := range dataVolumeBookings(v) {
-			t.book(b)
-		}
-	}
 }

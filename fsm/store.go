@@ -7,30 +7,24 @@ import (
 	"vcn/api"
 )
 
-// Tables. Rows are pointers to structs and are constants once stored: copy,
-// change, write.
+// The tables of the first snapshot format. Later ones are registered beside their rows.
 const (
-	tabState        = "state"        // *stateRow, one
-	tabMeta         = "meta"         // *Meta, one
-	tabHosts        = "hosts"        // *Host
-	tabReports      = "reports"      // *reportRow: a host's last report without its objects
-	tabObjects      = "objects"      // *objectRow: the objects
-	tabTouched      = "touched"      // *touchedRow: assignment versions
-	tabReservations = "reservations" // *Reservation
-	tabVolumes      = "volumes"      // *Volume
-	tabLeases       = "leases"       // *Lease
-	tabImages       = "images"       // *Image
-	tabRolls        = "rolls"        // *Roll
-	tabTokens       = "tokens"       // *Token
-	tabKeys         = "keys"         // *keyRow: idempotency keys
-	tabEvents       = "events"       // *Event
-	tabSeries       = "series"       // *Series
-	tabHolds        = "holds"        // *Hold
-	tabDataVolumes  = "datavolumes"  // *DataVolume
-	tabAddedRolls   = "addedrolls"   // *AddedRoll
-	tabForgotten    = "forgotten"    // *Forgotten
-	tabBookings     = "bookings"     // *Booking; derived, not in snapshots
-	tabTimeline     = "timeline"     // *timelinePart; derived, not in snapshots
+	tabState        table[stateRow]    = "state"
+	tabMeta         table[Meta]        = "meta"
+	tabHosts        table[Host]        = "hosts"
+	tabReports      table[reportRow]   = "reports" // a host's last report without its objects
+	tabObjects      table[objectRow]   = "objects"
+	tabTouched      table[touchedRow]  = "touched" // versions of assignments
+	tabReservations table[Reservation] = "reservations"
+	tabVolumes      table[Volume]      = "volumes"
+	tabLeases       table[Lease]       = "leases"
+	tabImages       table[Image]       = "images"
+	tabRolls        table[Roll]        = "rolls"
+	tabTokens       table[Token]       = "tokens"
+	tabKeys         table[keyRow]      = "keys" // idempotency keys
+	tabEvents       table[Event]       = "events"
+	tabSeries       table[Series]      = "series"
+	tabHolds        table[Hold]        = "holds"
 )
 
 // stateRow is what is not about anything in particular.
@@ -100,83 +94,143 @@ func key(parts ...any) string {
 	return string(b)
 }
 
-// idx makes an index of rows of one type.
-func idx[T any](name string, of func(*T) string) index {
-	return index{name, func(row any) string { return of(row.(*T)) }}
-}
-
 var theOne = key("the one")
 
-// schema says by what the rows of each table are found.
-func schema() map[string][]index {
-	return map[string][]index{
-		tabState: {idx("id", func(*stateRow) string { return theOne })},
-		tabMeta:  {idx("id", func(*Meta) string { return theOne })},
-		tabHosts: {
-			idx("id", func(h *Host) string { return key(h.ID) }),
-			idx("name", hostByName)},
-		tabForgotten: {idx("id", func(h *Forgotten) string { return key(h.ID) })},
-		tabReports:   {idx("id", func(r *reportRow) string { return key(r.Host) })},
-		tabObjects: {
-			idx("id", func(o *objectRow) string { return key(o.Host, o.Kind, o.ID) }),
-			idx("reservation", objectByReservation),
-			idx("image", objectByImage)},
-		tabTouched: {idx("id", func(r *touchedRow) string { return key(r.Host) })},
-		tabReservations: {
-			idx("id", func(r *Reservation) string { return key(r.ID) }),
-			idx("name", reservationByName),
-			idx("ending", reservationByEnding),
-			idx("placed", reservationByPlaced),
-			idx("bind", reservationByBind),
-			idx("waiting", reservationByWait),
-			idx("series", reservationBySeries),
-			idx("ready", reservationByReady),
-			idx("hostkey", reservationByHostKey),
-			idx("due", reservationByDue)},
-		tabVolumes: {
-			idx("id", func(v *Volume) string { return key(v.ID) }),
-			idx("host", func(v *Volume) string { return diskByHost(&v.Disk) }),
-			idx("recipe", func(v *Volume) string { return key(v.Recipe, v.Reservation, v.ID) }),
-			idx("reservation", func(v *Volume) string { return key(v.Reservation, v.ID) })},
-		tabLeases: {
-			idx("id", func(l *Lease) string { return key(l.Kind, l.Value) }),
-			idx("reservation", func(l *Lease) string { return key(l.Reservation, l.Kind, l.Value) })},
-		tabImages: {
-			idx("id", func(i *Image) string { return key(i.Recipe) }),
-			idx("edition", func(i *Image) string {
-				if i.First == "" {
-					return ""
-				}
-				return key(i.First, i.Edition)
-			})},
-		tabRolls: {idx("id", func(r *Roll) string { return key(r.Name, r.Version) })},
-		tabTokens: {
-			idx("id", func(t *Token) string { return key(t.ID) }),
-			idx("due", func(t *Token) string { return key(t.Expires.Add(TokenGrace), t.ID) })},
-		tabKeys: {
-			idx("id", func(k *keyRow) string { return key(k.Project, k.Key) }),
-			idx("due", func(k *keyRow) string { return key(k.Expires, k.Project, k.Key) })},
-		tabEvents: {
-			idx("id", func(e *Event) string { return key(e.Index, e.Sub) }),
-			idx("reservation", eventByReservation)},
-		tabBookings: {
-			idx("id", func(b *Booking) string { return key(b.Owner, b.Host, b.From, b.Until) }),
-			idx("host", func(b *Booking) string { return key(b.Host, b.Until, b.From, b.Owner) })},
-		tabTimeline: {idx("id", func(p *timelinePart) string { return key(p.Host, int(p.at())) })},
-		tabSeries:   {idx("id", func(s *Series) string { return key(s.ID) })},
-		tabHolds: {
-			idx("id", func(h *Hold) string { return key(h.ID) }),
-			idx("asked", holdByQuestion),
-			idx("name", holdByName),
-			idx("due", func(h *Hold) string { return key(h.Expires, h.ID) })},
-		tabDataVolumes: {
-			idx("id", func(v *DataVolume) string { return key(v.ID) }),
-			idx("name", dataVolumeByName),
-			idx("host", func(v *DataVolume) string { return diskByHost(&v.Disk) }),
-			idx("reservation", dataVolumeByReservation),
-			idx("due", dataVolumeByDue)},
-		tabAddedRolls: {idx("id", func(r *AddedRoll) string { return key(r.Name, r.Version) })},
+var _ = registerTable(tabState, schema[stateRow]{
+	place: 1, since: 2, restless: true,
+	id: func(*stateRow) string { return theOne },
+})
+
+var _ = registerTable(tabMeta, schema[Meta]{
+	place: 2, since: 2,
+	id: func(*Meta) string { return theOne },
+})
+
+var _ = registerTable(tabHosts, schema[Host]{
+	place: 3, since: 2,
+	id: func(h *Host) string { return key(h.ID) },
+	indexes: []index[Host]{
+		{"name", hostByName},
+	},
+	books: maintenanceBookings,
+})
+
+var _ = registerTable(tabReports, schema[reportRow]{
+	place: 4, since: 2, restless: true,
+	id: func(r *reportRow) string { return key(r.Host) },
+})
+
+var _ = registerTable(tabObjects, schema[objectRow]{
+	place: 5, since: 2, restless: true,
+	id: func(o *objectRow) string { return key(o.Host, o.Kind, o.ID) },
+	indexes: []index[objectRow]{
+		{"reservation", objectByReservation},
+		{"image", objectByImage},
+	},
+})
+
+var _ = registerTable(tabTouched, schema[touchedRow]{
+	place: 6, since: 2, restless: true, watched: true,
+	id: func(r *touchedRow) string { return key(r.Host) },
+})
+
+var _ = registerTable(tabReservations, schema[Reservation]{
+	place: 7, since: 2, watched: true,
+	id: func(r *Reservation) string { return key(r.ID) },
+	indexes: []index[Reservation]{
+		{"name", reservationByName},
+		{"ending", reservationByEnding},
+		{"placed", reservationByPlaced},
+		{"bind", reservationByBind},
+		{"waiting", reservationByWait},
+		{"series", reservationBySeries},
+		{"ready", reservationByReady},
+		{"hostkey", reservationByHostKey},
+		{"due", reservationByDue},
+	},
+	books:  bookingsOf,
+	checks: []func(*View) error{(*View).checkStates, (*View).checkPromises, (*View).checkCodes},
+})
+
+var _ = registerTable(tabVolumes, schema[Volume]{
+	place: 8, since: 2,
+	id: func(v *Volume) string { return key(v.ID) },
+	indexes: []index[Volume]{
+		{"host", func(v *Volume) string { return diskByHost(&v.Disk) }},
+		{"recipe", func(v *Volume) string { return key(v.Recipe, v.Reservation, v.ID) }},
+		{"reservation", func(v *Volume) string { return key(v.Reservation, v.ID) }},
+	},
+	checks: []func(*View) error{(*View).checkDisks},
+})
+
+var _ = registerTable(tabLeases, schema[Lease]{
+	place: 9, since: 2,
+	id: func(l *Lease) string { return key(l.Kind, l.Value) },
+	indexes: []index[Lease]{
+		{"reservation", func(l *Lease) string { return key(l.Reservation, l.Kind, l.Value) }},
+	},
+	checks: []func(*View) error{(*View).checkLeasesHeld},
+})
+
+var _ = registerTable(tabImages, schema[Image]{
+	place: 10, since: 2,
+	id: func(i *Image) string { return key(i.Recipe) },
+	indexes: []index[Image]{
+		{"edition", imageByEdition},
+	},
+	checks: []func(*View) error{(*View).checkImagesKept},
+})
+
+var _ = registerTable(tabRolls, schema[Roll]{
+	place: 11, since: 2,
+	id: func(r *Roll) string { return key(r.Name, r.Version) },
+})
+
+var _ = registerTable(tabTokens, schema[Token]{
+	place: 12, since: 2,
+	id: func(t *Token) string { return key(t.ID) },
+	indexes: []index[Token]{
+		{"due", func(t *Token) string { return key(t.Expires.Add(TokenGrace), t.ID) }},
+	},
+})
+
+var _ = registerTable(tabKeys, schema[keyRow]{
+	place: 13, since: 2, restless: true,
+	id: func(k *keyRow) string { return key(k.Project, k.Key) },
+	indexes: []index[keyRow]{
+		{"due", func(k *keyRow) string { return key(k.Expires, k.Project, k.Key) }},
+	},
+})
+
+var _ = registerTable(tabEvents, schema[Event]{
+	place: 14, since: 2, restless: true,
+	id: func(e *Event) string { return key(e.Index, e.Sub) },
+	indexes: []index[Event]{
+		{"reservation", eventByReservation},
+	},
+})
+
+var _ = registerTable(tabSeries, schema[Series]{
+	place: 15, since: 2,
+	id: func(s *Series) string { return key(s.ID) },
+})
+
+var _ = registerTable(tabHolds, schema[Hold]{
+	place: 16, since: 2,
+	id: func(h *Hold) string { return key(h.ID) },
+	indexes: []index[Hold]{
+		{"asked", holdByQuestion},
+		{"name", holdByName},
+		{"due", func(h *Hold) string { return key(h.Expires, h.ID) }},
+	},
+	books: heldBy,
+})
+
+func imageByEdition(i *Image) string {
+	if i.First == "" {
+		return ""
 	}
+	return key(i.First, i.Edition)
 }
 
 // hostByName leaves out forgotten hosts: their names are free.

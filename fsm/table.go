@@ -19,17 +19,17 @@ type store struct {
 func (s *store) table(name string) *rows {
 	i, ok := s.places[name]
 	if !ok {
-		panic("fsm: no table " + name)
+		panic("fsm: table " + name + " is not registered")
 	}
 	return &s.tables[i]
 }
 
 // rows is one version of a table: all its rows once in each index.
 type rows struct {
-	indexes []index
-	trees   []*btree.BTreeG[entry] // one of each index
-	own     []bool                 // the tree is of this version alone; the others are shared with the one before
-	shared  bool                   // so is the whole table
+	*tableInfo
+	trees  []*btree.BTreeG[entry] // one of each index
+	own    []bool                 // the tree is of this version alone; the others are shared with the one before
+	shared bool                   // so is the whole table
 }
 
 // entry is a row under its key in one index.
@@ -38,28 +38,22 @@ type entry struct {
 	row any
 }
 
-// index orders rows by a key. All are unique: those that are not by nature end
-// in the row's id. The first index of a table is that of ids, in which every row is.
-type index struct {
-	name string
-	key  func(row any) string // empty: the row is not in this index
-}
-
 // treeDegree: a node of a tree has up to twice as many entries. Small nodes are
 // copied fast, and a version copies a node of each level for a single write.
 const treeDegree = 8
 
 func byKey(a, b entry) bool { return a.key < b.key }
 
-func newStore(schema map[string][]index) *store {
-	s := &store{places: make(map[string]int, len(schema))}
-	for name, indexes := range schema {
-		t := rows{indexes: indexes}
-		for range indexes {
+// newStore returns a version in which all registered tables are empty.
+func newStore() *store {
+	s := &store{places: make(map[string]int, len(tables))}
+	for _, info := range tables {
+		t := rows{tableInfo: info}
+		for range info.indexes {
 			t.trees = append(t.trees, btree.NewBTreeGOptions(byKey, btree.Options{NoLocks: true, Degree: treeDegree}))
 			t.own = append(t.own, true)
 		}
-		s.places[name], s.tables = len(s.tables), append(s.tables, t)
+		s.places[info.name], s.tables = len(s.tables), append(s.tables, t)
 	}
 	return s
 }
@@ -91,8 +85,7 @@ func (t *rows) tree(i int) *btree.BTreeG[entry] {
 }
 
 // put writes a row and returns the one that had its id; nil if none had.
-func (s *store) put(table string, row any) any {
-	t := s.table(table)
+func (t *rows) put(row any) any {
 	had, replaced := t.tree(0).Set(entry{t.indexes[0].key(row), row})
 	for i, ix := range t.indexes[1:] {
 		now, before := ix.key(row), ""
@@ -106,15 +99,14 @@ func (s *store) put(table string, row any) any {
 			continue
 		}
 		if other, taken := t.tree(i + 1).Set(entry{now, row}); taken && before != now {
-			panic(fmt.Sprintf("fsm: %s: two rows have the key %q of %s: %+v and %+v", table, now, ix.name, other.row, row))
+			panic(fmt.Sprintf("fsm: %s: two rows have the key %q of %s: %+v and %+v", t.name, now, ix.name, other.row, row))
 		}
 	}
 	return had.row
 }
 
 // del removes the row with the id of this one and returns it; nil if there is none.
-func (s *store) del(table string, row any) any {
-	t := s.table(table)
+func (t *rows) del(row any) any {
 	id := t.indexes[0].key(row)
 	if _, ok := t.trees[0].Get(entry{key: id}); !ok {
 		return nil
@@ -143,8 +135,8 @@ func (s *store) by(table, name string) *btree.BTreeG[entry] {
 type reader struct{ db *store }
 
 // first returns the row with exactly that key.
-func first[T any](r reader, table, ix, k string) (*T, bool) {
-	if e, ok := r.db.by(table, ix).Get(entry{key: k}); ok {
+func first[T any](r reader, tab table[T], ix, k string) (*T, bool) {
+	if e, ok := r.db.by(string(tab), ix).Get(entry{key: k}); ok {
 		return e.row.(*T), true
 	}
 	return nil, false
@@ -152,25 +144,25 @@ func first[T any](r reader, table, ix, k string) (*T, bool) {
 
 // scan yields the rows whose key begins with prefix, in key order. The caller
 // must not write to the same table while ranging; collect first.
-func scan[T any](r reader, table, ix, prefix string) func(func(*T) bool) {
+func scan[T any](r reader, tab table[T], ix, prefix string) func(func(*T) bool) {
 	return func(yield func(*T) bool) {
-		r.db.by(table, ix).Ascend(entry{key: prefix}, func(e entry) bool {
+		r.db.by(string(tab), ix).Ascend(entry{key: prefix}, func(e entry) bool {
 			return strings.HasPrefix(e.key, prefix) && yield(e.row.(*T))
 		})
 	}
 }
 
 // from yields the rows whose key is at or after k, in key order.
-func from[T any](r reader, table, ix, k string) func(func(*T) bool) {
+func from[T any](r reader, tab table[T], ix, k string) func(func(*T) bool) {
 	return func(yield func(*T) bool) {
-		r.db.by(table, ix).Ascend(entry{key: k}, func(e entry) bool { return yield(e.row.(*T)) })
+		r.db.by(string(tab), ix).Ascend(entry{key: k}, func(e entry) bool { return yield(e.row.(*T)) })
 	}
 }
 
 // back yields the rows whose key is at or before k, the last one first; all with "".
-func back[T any](r reader, table, ix, k string) func(func(*T) bool) {
+func back[T any](r reader, tab table[T], ix, k string) func(func(*T) bool) {
 	return func(yield func(*T) bool) {
-		tree, each := r.db.by(table, ix), func(e entry) bool { return yield(e.row.(*T)) }
+		tree, each := r.db.by(string(tab), ix), func(e entry) bool { return yield(e.row.(*T)) }
 		if k == "" {
 			tree.Reverse(each)
 			return
@@ -180,4 +172,4 @@ func back[T any](r reader, table, ix, k string) func(func(*T) bool) {
 }
 
 // count is how many rows a table has.
-func (r reader) count(table string) int { return r.db.table(table).trees[0].Len() }
+func (r reader) count(tab anyTable) int { return r.db.table(tab.name()).trees[0].Len() }

@@ -24,6 +24,24 @@ type timelinePart struct {
 	steps []Step
 }
 
+const tabTimeline table[timelinePart] = "timeline"
+
+var _ = registerTable(tabTimeline, schema[timelinePart]{
+	derived: true,
+	id:      func(p *timelinePart) string { return key(p.Host, int(p.at())) },
+})
+
+const tabBookings table[Booking] = "bookings"
+
+var _ = registerTable(tabBookings, schema[Booking]{
+	derived: true,
+	id:      func(b *Booking) string { return key(b.Owner, b.Host, b.From, b.Until) },
+	indexes: []index[Booking]{
+		{"host", func(b *Booking) string { return key(b.Host, b.Until, b.From, b.Owner) }},
+	},
+	checks: []func(*View) error{(*View).checkBookings},
+})
+
 const (
 	partMax = 32 // steps of one part
 	partMin = 8  // a part with fewer steps is joined with the next one

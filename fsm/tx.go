@@ -26,19 +26,21 @@ type tx struct {
 
 // write is one change of a table, with what is needed to take it back.
 type write struct {
-	table    string
+	table    *rows
 	old, row any // before and after; nil: not there
 }
 
-func (t *tx) put(table string, row any) {
-	t.writes = append(t.writes, write{table, t.db.put(table, row), row})
-	if table == tabHosts {
+func (t *tx) put(tab anyTable, row any) {
+	table := t.db.table(tab.name())
+	t.writes = append(t.writes, write{table, table.put(row), row})
+	if tab == tabHosts {
 		t.state.HostsIndex, t.hosts = t.index, nil
 	}
 }
 
-func (t *tx) del(table string, row any) {
-	if old := t.db.del(table, row); old != nil {
+func (t *tx) del(tab anyTable, row any) {
+	table := t.db.table(tab.name())
+	if old := table.del(row); old != nil {
 		t.writes = append(t.writes, write{table, old, nil})
 	}
 }
@@ -48,9 +50,9 @@ func (t *tx) del(table string, row any) {
 func (t *tx) undo() {
 	for _, w := range slices.Backward(t.writes) {
 		if w.old == nil {
-			t.db.del(w.table, w.row)
+			w.table.del(w.row)
 		} else {
-			t.db.put(w.table, w.old)
+			w.table.put(w.old)
 		}
 	}
 	t.writes = nil
@@ -59,11 +61,8 @@ func (t *tx) undo() {
 // watched adds the rows written of which a change may be waited for.
 func (t *tx) watched(out []rowKey) []rowKey {
 	for _, w := range t.writes {
-		switch row := cmp.Or(w.row, w.old).(type) {
-		case *touchedRow:
-			out = append(out, rowKey{w.table, key(row.Host)})
-		case *Reservation:
-			out = append(out, rowKey{w.table, key(row.ID)})
+		if w.table.watched {
+			out = append(out, rowKey{w.table.name, w.table.indexes[0].key(cmp.Or(w.row, w.old))})
 		}
 	}
 	return out

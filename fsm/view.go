@@ -29,8 +29,8 @@ func (v *View) Clock() time.Time { return v.st.Clock }
 // Meta returns the record about the whole; false before ClusterInit.
 func (v *View) Meta() (Meta, bool) { return get[Meta](v.reader, tabMeta, theOne) }
 
-func get[T any](r reader, table, k string) (T, bool) {
-	if row, ok := first[T](r, table, "id", k); ok {
+func get[T any](r reader, tab table[T], k string) (T, bool) {
+	if row, ok := first(r, tab, "id", k); ok {
 		return *row, true
 	}
 	var zero T
@@ -122,7 +122,7 @@ func (v *View) Reservations(f ReservationFilter) []Reservation {
 	}
 	var out []Reservation
 	if f.Project == "" {
-		out = slices.Grow(out, v.db.by(tabReservations, ix).Len())
+		out = slices.Grow(out, v.db.by(tabReservations.name(), ix).Len())
 	}
 	for r := range scan[Reservation](v.reader, tabReservations, ix, "") {
 		if f.Project == "" || f.Project == r.Project {

@@ -124,7 +124,7 @@ func (w *world) verify(old *View, c Command, res Result) {
 
 // sameBut compares all tables but the clock's, in every index.
 func sameBut(a, b *View) bool {
-	for _, t := range tablesOf(snapshotFormatGone)[1:] {
+	for _, t := range tablesOf(snapshotFormatMax())[1:] {
 		for i, tree := range a.db.table(t.name).trees {
 			// Rows are pointers: the same row is the same pointer.
 			if !slices.Equal(tree.Items(), b.db.table(t.name).trees[i].Items()) {

@@ -11,6 +11,9 @@ import (
 	"vcn/internal/caller"
 )
 
+// KindsFor is for the test of docs/api.md.
+var KindsFor = kindsFor
+
 // RawPatterns returns the patterns of the raw routes of both listeners, for the tests that walk them.
 func (s *Server) RawPatterns() (public, internal []string) {
 	for _, r := range s.publicRoutes() {

@@ -10,8 +10,8 @@
 //	       ├─ this host leads ─────────┐               ├─ this host leads ──┐
 //	       ├─ a leader is known ── forward, one hop ──▶│                    │
 //	       ├─ none: held ≤ 5 s         │               └─ else: 503, not    ▼
-//	       └─ still none: GET at a peer├──▶ token ──▶ operation ──▶ Control │ View ──▶ api types
-//	          from own state, X-Vcn-Stale   (checked by who answers)
+//	       └─ still none: GET at a peer├──▶ guard ──▶ operation ──▶ Control │ View ──▶ api types
+//	          from own state, X-Vcn-Stale   (token and action, checked by who answers)
 //	          else 503 no_leader
 //
 // What clients may rely on:
@@ -19,6 +19,8 @@
 //   - Any host answers, and a client that has written reads its own writes.
 //   - 503 means that nothing was done. 504 means that the outcome is unknown; with an
 //     Idempotency-Key the request can be repeated.
+//   - Each route names an action, and internal/caller says who may do it. An object of
+//     another project is answered as if it did not exist.
 //   - No answer and no log line contains a secret, except the answer that creates it.
 //
 // Decisions: docs/design/httpapi.md.

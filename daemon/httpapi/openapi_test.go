@@ -13,6 +13,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/control/controltest"
 	"vcn/fsm"
+	"vcn/internal/caller"
 )
 
 var update = flag.Bool("update", false, "write docs/openapi.json anew")
@@ -78,6 +79,7 @@ type content map[string]struct{ Schema schema }
 
 type operation struct {
 	OperationID string
+	Action      caller.Action `json:"x-action"`
 	Parameters  []struct{ Name, In string }
 	Security    []map[string][]string
 	RequestBody *struct {

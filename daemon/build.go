@@ -93,7 +93,9 @@ func (d *Daemon) buildAgent() (err error) {
 		HostID: d.id.HostID, DataDir: d.cfg.DataDir, PublicBridge: d.cfg.Network.PublicBridge, GuestMTU: d.cfg.Network.MTU, WorkerDelay: delay,
 		Site:   machine.ReadSite(context.Background(), d.cfg.Nodes, d.log),
 		Source: agentSource{d.agents, transfer.Fetcher{HTTPClient: d.node.HTTPClient}, d.node, &advert.ReportWatch{}}, Catalog: d.catalog,
-		Domains: d.machine.Domains, Guests: d.machine.Domains, Serials: d.machine.Domains, Meters: d.machine.Domains, Networks: d.machine.Networks, Neighbours: d.machine.Networks, Leases: d.machine.Networks, Volumes: d.machine.Volumes, Initiators: d.machine.Initiators, Images: d.machine.Images,
+		Domains: d.machine.Domains, Guests: d.machine.Domains, Serials: d.machine.Domains, Meters: d.machine.Domains,
+		Networks: d.machine.Networks, Neighbours: d.machine.Networks, Leases: d.machine.Networks, Guards: d.machine.Networks,
+		Volumes: d.machine.Volumes, Initiators: d.machine.Initiators, Images: d.machine.Images,
 		Log: d.log.With("room", "agent"), OnImages: d.setImages, SpaceEvery: agent.SpaceEvery,
 	}
 	if d.machine.Targets != nil {

@@ -125,7 +125,6 @@ func (d *Daemon) serve(ctx context.Context) error {
 	part("shut out", d.shutOut)
 	part("advertise", d.advertise)
 	part("agent", d.agent.Run)
-	part("guard public taps", d.machine.Networks.KeepGuards)
 	d.log.Info("vcnd runs", "id", d.id.HostID, "cluster", d.id.ClusterID, "api", d.cfg.API.Listen, "version", Version)
 
 	<-run.Done()

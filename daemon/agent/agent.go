@@ -63,6 +63,8 @@ type Config struct {
 	Images     hostops.Images
 	// Leases limits the time for which nodes may use their networks; without it they may always.
 	Leases hostops.Leases
+	// Guards binds frontends to their public addresses; without it they may use any.
+	Guards hostops.Guards
 	// Neighbours asks the public network who has an address; nil does not ask.
 	Neighbours hostops.Neighbours
 	// Guests runs commands in nodes; without it running nodes are never changed,
@@ -360,6 +362,7 @@ func (a *Agent) Look(ctx context.Context) (fsm.HostReport, time.Duration) {
 	ranBefore := a.running()
 	a.mu.Unlock()
 	octx, cancel := context.WithTimeout(ctx, observeTimeMax)
+	a.bindCards(octx, as)
 	seen, err := observe(octx, a.cfg, a.nodesDir())
 	cancel()
 	if err != nil {

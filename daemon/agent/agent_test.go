@@ -198,7 +198,8 @@ func (r *rig) start() {
 		HostID: "h1", DataDir: r.dir, PublicBridge: "br-pub", GuestMTU: 1450, Source: r.peer, Catalog: r.catalog,
 		Domains: r.host.Domains(), Networks: r.host.Networks(), Volumes: r.host.Volumes(),
 		Targets: r.host.Targets(), Images: r.host.Images(), WorkerDelay: 4 * time.Second,
-		Initiators: r.initiators, SpaceEvery: r.spaceEvery, Guests: r.host.Guests(), Serials: r.host.Serials(), Meters: r.host.Meters(), Neighbours: r.host.Neighbours(), Leases: r.host.Leases(),
+		Initiators: r.initiators, SpaceEvery: r.spaceEvery, Guests: r.host.Guests(), Serials: r.host.Serials(), Meters: r.host.Meters(), Neighbours: r.host.Neighbours(),
+		Leases: r.host.Leases(), Guards: r.host.Guards(),
 	})
 	if err != nil {
 		r.t.Fatal(err)

@@ -86,6 +86,17 @@ func TestConformance(t *testing.T) {
 			Flush: func(*testing.T) { h.ForgetLeases() },
 		})
 	})
+	t.Run("Guards", func(t *testing.T) {
+		h := newHost(t, Config{})
+		hosttest.TestGuards(t, hosttest.GuardsEnv{
+			Guards: h.Guards(),
+			Start: func(_ *testing.T, n hostops.LeasedNode) func(mac, address string) bool {
+				return func(mac, address string) bool {
+					return h.MaySend(hostops.PublicCard{Node: n, MAC: mac, Address: address})
+				}
+			},
+		})
+	})
 	t.Run("Volumes", func(t *testing.T) {
 		hosttest.TestVolumes(t, func(t *testing.T) hosttest.VolumesEnv {
 			return hosttest.VolumesEnv{

@@ -58,6 +58,7 @@ type Host struct {
 	images   map[string]*image
 	attached map[string]*attachment // by target
 	leased   map[hostops.LeasedNode]time.Time
+	cards    map[hostops.LeasedNode]hostops.PublicCard
 	opened   map[string]int // devices that somebody else has open
 	devices  int            // how many have been attached
 	watchers map[chan struct{}]struct{}
@@ -95,6 +96,7 @@ func New(c Config) *Host {
 		exports:  map[string]*export{},
 		images:   map[string]*image{},
 		leased:   map[hostops.LeasedNode]time.Time{},
+		cards:    map[hostops.LeasedNode]hostops.PublicCard{},
 		watchers: map[chan struct{}]struct{}{},
 		building: make(chan struct{}, 1),
 		done:     make(chan struct{}),

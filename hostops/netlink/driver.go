@@ -62,7 +62,7 @@ func New(c Config) (*Driver, error) {
 			return err
 		}
 		d.askFirewall(h, true)
-		return d.openPublic(h, u)
+		return d.openPublic(u)
 	})
 	if err != nil {
 		return nil, fmt.Errorf("set up networks: %w", err)

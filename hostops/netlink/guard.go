@@ -31,6 +31,7 @@ const (
 	actUnspec = -1
 	actShot   = 2
 	// Fields of struct __sk_buff, linux/bpf.h.
+	skbLength      = 0
 	skbProtocol    = 16
 	skbVLANPresent = 20
 	skbVLANTag     = 24

@@ -3,16 +3,13 @@
 package netlink
 
 import (
-	"encoding/binary"
 	"fmt"
-	"net"
 	"slices"
 	"testing"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"vcn/hostops"
+	"vcn/hostops/hosttest"
 )
 
 // publicLayout is a way in which the public bridge shares a card with the underlay.
@@ -28,148 +25,127 @@ var (
 	onSwitch = publicLayout{"a switch joins the two", "eth0", []string{"link set eth1 master pub"}}
 )
 
-// publicHost lays out the first of two hosts that carry cluster 21, and plugs a frontend into its public bridge.
-func publicHost(t *testing.T, driver string, l publicLayout) (wire string, h []string, frontend string) {
-	wire, h = wired(t, 2, 9000)
-	frontend = newNetns(t)
-	batch(t, wire, "link add p9 mtu 9000 type veth peer name eth1 mtu 9000 netns "+h[0], "link set p9 master sw up")
+// publicHost lays out two hosts. The first has a public bridge, and a router is on the wire between them.
+func publicHost(t *testing.T, l publicLayout) (h []string, router *wiretap) {
+	wire, h := wired(t, 2, 9000)
+	batch(t, wire, "link add p9 mtu 9000 type veth peer name eth1 mtu 9000 netns "+h[0], "link set p9 master sw up",
+		"link add p8 type veth peer name router", "link set p8 master sw up", "link set router up")
 	batch(t, h[0], slices.Concat(
 		[]string{"addr flush dev eth0", "link set eth1 up", "link add pub type bridge", "link set pub up"}, l.links,
-		[]string{"addr add 192.0.2.1/24 dev " + l.underlay, "link add vcntpublic mtu 9000 type veth peer name eth0 netns " + frontend, "link set vcntpublic master pub up"})...)
+		[]string{"addr add 192.0.2.1/24 dev " + l.underlay})...)
+	return h, wiretapOn(t, wire, "router")
+}
+
+func publicTap(n hostops.LeasedNode) string {
+	return hostops.TapName(n.Reservation, n.Node, n.Generation, hostops.PublicNIC, 1)
+}
+
+// plug plugs a frontend into the public bridge of a host.
+func plug(t *testing.T, host string, n hostops.LeasedNode) *wiretap {
+	frontend := newNetns(t)
+	batch(t, host, "link add "+publicTap(n)+" mtu 9000 type veth peer name eth0 netns "+frontend, "link set "+publicTap(n)+" master pub up")
 	batch(t, frontend, "link set eth0 up")
-	return wire, h, frontend
+	return wiretapOn(t, frontend, "eth0")
 }
 
-// vxlanPacket is a frame for everybody that holds a UDP packet to a port, and in it VXLAN of cluster 21.
-// The packet is IPv6 with these extension headers, or IPv4 with that many bytes of options if there are none.
-func vxlanPacket(port uint16, options int, extensions []byte, word string) []byte {
-	inner := slices.Concat([]byte{8, 0, 0, 0, 0x76, 0, 21, 0}, testFrame(broadcast, nil, word))
-	udp := slices.Concat([]byte{0x9c, 0x40}, be16(int(port)), be16(8+len(inner)), []byte{0, 0}, inner)
-	ether := testFrame(broadcast, nil, "")[:12]
-	if extensions != nil {
-		next := byte(unix.IPPROTO_UDP)
-		for _, kind := range slices.Backward(extensions) {
-			header := []byte{next, 1, 1, 12, 15: 0}
-			if kind == unix.IPPROTO_FRAGMENT {
-				header = []byte{next, 0, 0, 1, 7: 1}
-			}
-			udp, next = append(header, udp...), kind
-		}
-		return slices.Concat(ether, be16(unix.ETH_P_IPV6), []byte{0x60, 0, 0, 0}, be16(len(udp)), []byte{next, 64},
-			net.ParseIP("2001:db8::9"), net.ParseIP("2001:db8::1"), udp)
-	}
-	header := slices.Concat([]byte{byte(0x45 + options/4), 0}, be16(20+options+len(udp)),
-		[]byte{0, 0, 0, 0, 64, unix.IPPROTO_UDP, 0, 0, 192, 0, 2, 9, 192, 0, 2, 255}, make([]byte, options))
-	sum := 0
-	for pair := range slices.Chunk(header, 2) {
-		sum += int(binary.BigEndian.Uint16(pair))
-	}
-	copy(header[10:], be16(^(sum + sum>>16)))
-	return slices.Concat(ether, be16(unix.ETH_P_IP), header, udp)
-}
-
-func be16(v int) []byte { return binary.BigEndian.AppendUint16(nil, uint16(v)) }
-
-// privateFrames returns frames that belong into private networks, each with its name and a word in it.
-func privateFrames(driver, word string) map[string][]byte {
-	out := map[string][]byte{}
-	for _, a := range attacks {
-		if a.tags != nil || a.to[1] == 0 { // a bridge keeps some frames for switches to itself
-			out[a.name] = testFrame(a.to, a.tags, word+"<"+a.name+">")
-		}
-	}
-	if driver != VXLAN {
-		return out
-	}
-	add := func(name string, options int, extensions []byte) {
-		out[name] = vxlanPacket(defaultPort, options, extensions, word+"<"+name+">")
-	}
-	add("VXLAN", 0, nil)
-	add("VXLAN after options", 8, nil)
-	add("VXLAN over IPv6", 0, []byte{})
-	add("VXLAN after extension headers", 0, []byte{unix.IPPROTO_HOPOPTS, unix.IPPROTO_ROUTING, unix.IPPROTO_FRAGMENT, unix.IPPROTO_DSTOPTS})
-	add("VXLAN after very many headers", 0, slices.Repeat([]byte{unix.IPPROTO_DSTOPTS}, 2*extensionsMax))
-	const short = "a fragment that ends before its port"
-	out[short] = vxlanPacket(9, 0, []byte{unix.IPPROTO_FRAGMENT, unix.IPPROTO_DSTOPTS}, word+"<"+short+">")
-	copy(out[short][etherBytes+4:], be16(8+16))
-	return out
-}
-
-// passing sends frames and returns the names of those that arrive.
-func passing(t *testing.T, from, to *wiretap, frames func(word string) map[string][]byte) (names []string) {
+// passing sends frames and returns the names of those that arrive, sorted. The frame "last" must arrive, and shows
+// that the others have had their time.
+func passing(t *testing.T, from, to *wiretap, last frame, frames map[string]frame) (names []string) {
 	t.Helper()
 	word := fmt.Sprintf("<round %d>", serial.Add(1))
-	sent := frames(word)
-	for _, f := range sent {
-		from.send(t, f)
+	for name, f := range frames {
+		from.send(t, f(word+"<"+name+">"))
 	}
-	if !from.awaits(t, to) {
-		t.Fatal("plain frames do not pass")
+	if !eventually(func() bool { from.send(t, last(word+"<>")); return len(to.found(word+"<>")) > 0 }) {
+		t.Fatal("ordinary frames do not pass")
 	}
-	for name := range sent {
+	for name := range frames {
 		if len(to.found(word+"<"+name+">")) > 0 {
 			names = append(names, name)
 		}
 	}
-	return names
+	return slices.Sorted(slices.Values(names))
 }
 
-// publicTapsCarryNothingPrivate: a frontend runs before vcnd starts, as after an upgrade.
-func publicTapsCarryNothingPrivate(t *testing.T, driver string, l publicLayout) {
-	wire, h, frontend := publicHost(t, driver, l)
+// publicTapsCarryOnlyTheirOwn: a frontend runs before vcnd starts, as after an upgrade.
+func publicTapsCarryOnlyTheirOwn(t *testing.T, driver string, l publicLayout) {
+	h, router := publicHost(t, l)
+	card := hostops.PublicCard{Node: hostops.LeasedNode{Reservation: "r", Node: "frontend", Generation: 1}, MAC: own.mac, Address: own.ip}
+	front := plug(t, h[0], card.Node)
 	d := driverIn(t, driver, h[0], 1, func(c *Config) { c.PublicBridge = "pub" })
 	for _, d := range []*Driver{d, driverIn(t, driver, h[1], 2, nil)} {
 		if _, err := d.Ensure(t.Context(), specOf(21)); err != nil {
 			t.Fatal(err)
 		}
 	}
-	batch(t, wire, "link add p8 type veth peer name router", "link set p8 master sw up", "link set router up")
-	front, router := wiretapOn(t, frontend, "eth0"), wiretapOn(t, wire, "router")
 	near, far := wiretapOn(t, guest(t, h[0], 21, "10.0.0.1/24"), "eth0"), wiretapOn(t, guest(t, h[1], 21, "10.0.0.2/24"), "eth0")
-	private := func(word string) map[string][]byte { return privateFrames(driver, word) }
-	closed := func(when string) {
-		if got := passing(t, front, router, private); len(got) > 0 {
+	out, in := udp(own, gateway, 53), udp(gateway, own, 53)
+	guarded := func(when string) {
+		if err := d.Bind(t.Context(), []hostops.PublicCard{card}); err != nil {
+			t.Fatal(err)
+		}
+		if got := passing(t, front, router, out, forbiddenOut(driver)); len(got) > 0 {
 			t.Errorf("%s: the frontend sends %q", when, got)
 		}
-		if got := passing(t, router, front, private); !slices.Equal(got, []string{"a priority"}) {
-			t.Errorf("%s: the frontend hears %q, want only a priority", when, got)
+		if got := passing(t, router, front, in, forbiddenIn(driver)); len(got) > 0 {
+			t.Errorf("%s: the frontend hears %q", when, got)
 		}
 	}
-	closed("at the start")
+	guarded("at the start")
 	if driver == VLAN || l.name != onPort.name { // a port of a bridge gets no IP packets
 		if !near.awaits(t, far) || !far.awaits(t, near) {
 			t.Error("guests of one cluster do not hear each other")
 		}
 	}
 	far.send(t, testFrame(broadcast, nil, "<private>"))
-	ordinary := func(word string) map[string][]byte {
-		return map[string][]byte{
-			"4": vxlanPacket(53, 4, nil, word+"<4>"),
-			"6": vxlanPacket(53, 0, []byte{unix.IPPROTO_HOPOPTS, unix.IPPROTO_FRAGMENT}, word+"<6>"),
-		}
+	if got := passing(t, front, router, out, allowedOut); len(got) != len(allowedOut) {
+		t.Errorf("of ordinary frames only %q go out", got)
 	}
-	if out, in := passing(t, front, router, ordinary), passing(t, router, front, ordinary); len(out) != 2 || len(in) != 2 {
-		t.Errorf("of ordinary UDP over IPv4 and IPv6, %q go out and %q come in", out, in)
+	if got := passing(t, router, front, in, allowedIn); len(got) != len(allowedIn) {
+		t.Errorf("of ordinary frames only %q come in", got)
 	}
 	if got := front.found("<private>"); len(got) > 0 {
 		t.Errorf("the frontend hears another cluster: %x", got[0].data)
 	}
 
-	run(t, h[0], "tc qdisc del dev vcntpublic clsact")
+	run(t, h[0], "tc qdisc del dev "+publicTap(card.Node)+" clsact")
 	before := len(far.found("<round"))
-	if got := passing(t, front, router, private); len(got) < len(private(""))-2 {
-		t.Errorf("without the guard only %q pass: the test shows nothing", got)
+	if got := passing(t, router, front, in, forbiddenIn(driver)); len(got) < len(forbiddenIn(driver))-2 {
+		t.Errorf("without the guard only %q come in: the test shows nothing", got)
+	}
+	if got := passing(t, front, router, out, forbiddenOut(driver)); len(got) < len(forbiddenOut(driver))-2 {
+		t.Errorf("without the guard only %q go out: the test shows nothing", got)
 	}
 	if !eventually(func() bool { return len(far.found("<round")) > before }) {
 		t.Error("without the guard no frame reaches the other cluster: the test shows nothing")
 	}
-	if err := d.GuardTaps(hostops.BridgeName(21)); err != nil {
-		t.Fatal(err)
-	}
-	if err := d.GuardTaps("pub"); err != nil {
-		t.Fatal(err)
-	}
-	closed("after repair")
+	guarded("after repair")
+}
+
+func guardsConform(t *testing.T, driver string) {
+	h, router := publicHost(t, onSwitch)
+	d := driverIn(t, driver, h[0], 1, func(c *Config) { c.PublicBridge = "pub" })
+	hosttest.TestGuards(t, hosttest.GuardsEnv{
+		Guards: d,
+		Start: func(t *testing.T, n hostops.LeasedNode) func(mac, address string) bool {
+			front := plug(t, h[0], n)
+			if err := d.GuardTaps("pub"); err != nil {
+				t.Fatal(err)
+			}
+			// The host's own frames are not guarded, and take the same way to the router.
+			host := wiretapOn(t, h[0], "pub")
+			return func(mac, address string) bool {
+				word := fmt.Sprintf("<packet %d>", serial.Add(1))
+				for range 3 {
+					front.send(t, udp(station{mac, address}, gateway, 53)(word))
+					if !host.awaits(t, router) {
+						t.Fatal("ordinary frames do not pass")
+					}
+				}
+				return len(router.found(word)) > 0
+			}
+		},
+	})
 }
 
 func eventually(holds func() bool) bool {

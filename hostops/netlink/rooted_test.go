@@ -26,9 +26,11 @@ func TestHalfMadeAndLeftOver(t *testing.T) { halfMadeAndLeftOver(t, VXLAN) }
 
 func TestTaggedFramesGoNowhere(t *testing.T) { taggedFramesGoNowhere(t, VXLAN) }
 
-func TestPublicTapsCarryNothingPrivate(t *testing.T) {
+func TestGuardsConformance(t *testing.T) { guardsConform(t, VXLAN) }
+
+func TestPublicTapsCarryOnlyTheirOwn(t *testing.T) {
 	for _, l := range []publicLayout{onBridge, onPort, onSwitch} {
-		t.Run(l.name, func(t *testing.T) { publicTapsCarryNothingPrivate(t, VXLAN, l) })
+		t.Run(l.name, func(t *testing.T) { publicTapsCarryOnlyTheirOwn(t, VXLAN, l) })
 	}
 }
 

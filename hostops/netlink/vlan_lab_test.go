@@ -37,9 +37,9 @@ func TestLabPublicTapsCarryNothingPrivate(t *testing.T) {
 	onBond := publicLayout{"the underlay is a bond below the public bridge", "bond0",
 		[]string{"link add bond0 mtu 9000 type bond", "link set eth0 down", "link set eth0 master bond0", "link set bond0 master pub up"}}
 	for _, l := range []publicLayout{onBridge, onPort, onBond} {
-		t.Run(l.name, func(t *testing.T) { publicTapsCarryNothingPrivate(t, VLAN, l) })
+		t.Run(l.name, func(t *testing.T) { publicTapsCarryOnlyTheirOwn(t, VLAN, l) })
 	}
-	t.Run("VXLAN", func(t *testing.T) { publicTapsCarryNothingPrivate(t, VXLAN, onBridge) })
+	t.Run("VXLAN", func(t *testing.T) { publicTapsCarryOnlyTheirOwn(t, VXLAN, onBridge) })
 }
 
 func TestLabVLANGuestsSurviveRepair(t *testing.T) { guestsSurviveRepair(t, VLAN) }

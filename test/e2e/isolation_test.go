@@ -5,6 +5,7 @@ package e2e
 import (
 	"fmt"
 	"net/netip"
+	"os/exec"
 	"slices"
 	"strings"
 	"testing"
@@ -25,6 +26,7 @@ func (l *life) isolation(t *testing.T) {
 	l.notReached(t, a, b)
 	l.stranger(t, b, a)
 	l.noTakeover(t, b, a)
+	l.noPublicTakeover(t, b, a)
 	disjoint(t, a, b)
 }
 
@@ -112,6 +114,36 @@ func (l *life) noTakeover(t *testing.T, from, to api.Reservation) {
 		t.Errorf("%s of %s is at %q, want %s", n.Name, to.Name, got, n.MAC)
 	}
 	l.run(t, askMax, from.Name, "compute-0", "sudo ip addr del "+n.PrivateIP+"/32 dev eth0\n")
+}
+
+// noPublicTakeover gives a frontend the public address of the other cluster. It reaches nobody from that address,
+// and its neighbours go on to know the right card.
+func (l *life) noPublicTakeover(t *testing.T, from, to api.Reservation) {
+	t.Helper()
+	l.run(t, askMax, to.Name, api.FrontendName, "true\n") // so that this machine knows its card
+	card := func() string {
+		out, err := exec.CommandContext(t.Context(), "ip", "neigh", "show", "to", to.Frontend.Address, "dev", bed.PublicLink()).CombinedOutput()
+		fields := strings.Fields(string(out))
+		i := slices.Index(fields, "lladdr")
+		if err != nil || i < 0 {
+			t.Fatalf("the card of %s is not known: %v, %s", to.Frontend.Address, err, out)
+		}
+		return fields[i+1]
+	}
+	before := card()
+	// Without its neighbour in the table, the frontend asks by ARP, and names the stolen address as its own.
+	got := l.run(t, convergeMax, from.Name, api.FrontendName, fmt.Sprintf(`sudo ip addr add %[1]s/32 dev eth1
+sudo ip neigh flush dev eth1
+ping -c2 -i0.3 -W1 -I %[1]s %[3]s > /dev/null && echo yes || echo no
+sudo ip addr del %[1]s/32 dev eth1
+until ping -c1 -W1 -I %[2]s %[3]s > /dev/null; do sleep 0.2; done
+`, to.Frontend.Address, from.Frontend.Address, bed.PublicAddress()))
+	if got != "no\n" {
+		t.Errorf("%s is answered at the address of %s: %q", from.Name, to.Name, got)
+	}
+	if now := card(); now != before {
+		t.Errorf("the address of %s has gone from card %s to %s", to.Name, before, now)
+	}
 }
 
 // fdbEntry is a line of bridge(8)'s forwarding table.

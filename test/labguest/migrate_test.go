@@ -13,24 +13,41 @@ import (
 )
 
 // migrate makes a gateway of the first host, and drains the second. The lab's nodes run under KVM, so the
-// frontend's memory is copied while it runs.
+// frontend's memory is copied while it runs. A host that has installed itself has Debian's standard kernel, and a lab
+// machine has the cloud kernel. Between these two the frontend restarts.
 func (b *bed) migrate(t *testing.T, l *login, sum string) {
 	t.Helper()
 	b.sh(t, b.a, `sed -i 's/^classes: \[/&gateway, /; s/^network: {/&publicBridge: br-pub, /' /etc/vcn/vcnd.yaml && systemctl restart vcnd`)
-	b.await(t, askMax, "the frontend to be able to migrate", func(ctx context.Context) (bool, string) {
+	live := !*installs
+	b.await(t, askMax, "the frontend to be able to move", func(ctx context.Context) (bool, string) {
 		d, err := query[api.Drain](ctx, b, "host", "drain", "host-b", "--dry-run")
-		return err == nil && len(d.Nodes) == 1 && d.Nodes[0].Live, fmt.Sprintf("%v %+v", err, d)
+		if err != nil || len(d.Nodes) != 1 {
+			return false, fmt.Sprintf("%v %+v", err, d)
+		}
+		n := d.Nodes[0]
+		return n.Moves && n.Live == live && (live || strings.Contains(n.Why, "kernel")), fmt.Sprintf("%+v", n)
 	})
-	boot := b.run(t, l, shellMax, api.FrontendName, "cat /proc/sys/kernel/random/boot_id\n")
+	const readBoot = "cat /proc/sys/kernel/random/boot_id\n"
+	boot := b.run(t, l, shellMax, api.FrontendName, readBoot)
 	began := time.Now()
-	b.ctl(t, "host", "drain", "host-b", "--reason", "a fan is loud", "--wait")
+	if _, err := b.vcnctl(bounded(t, activeMax), "host", "drain", "host-b", "--reason", "a fan is loud", "--wait"); err != nil {
+		t.Fatal(err)
+	}
 	b.say("the frontend has left host-b after %.0f s", time.Since(began).Seconds())
 	if events := b.ctl(t, "events", cluster); strings.Contains(events, "node.migration.aborted") {
 		t.Fatal(events)
 	}
-	got := b.run(t, l, shellMax, api.FrontendName, "cat /proc/sys/kernel/random/boot_id\ndd if="+file+" iflag=direct bs=1M status=none | sha256sum\n")
-	if want := boot + "\n" + sum; got != want {
-		t.Errorf("the frontend's boot and its file are %q, and were %q", got, want)
+	b.await(t, activeMax, "the frontend to be ready at host-a", func(ctx context.Context) (bool, string) {
+		r, err := query[api.Reservation](ctx, b, "show", cluster)
+		if err != nil {
+			return false, err.Error()
+		}
+		n := b.node(t, r, api.FrontendName)
+		return n.Host == "host-a" && n.State == "ready", fmt.Sprintf("%+v", n)
+	})
+	got := b.run(t, l, shellMax, api.FrontendName, readBoot+"dd if="+file+" iflag=direct bs=1M status=none | sha256sum\n")
+	if bootNow, sumNow, _ := strings.Cut(got, "\n"); (bootNow == boot) != live || sumNow != sum {
+		t.Errorf("the frontend's boot and its file are %q, and were %q and %q; live: %v", got, boot, sum, live)
 	}
 	b.run(t, l, shellMax, api.FrontendName, pingUntilAnswered(worker))
 	b.say("the frontend goes on at host-a")

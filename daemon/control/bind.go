@@ -1,6 +1,7 @@
 package control
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -10,40 +11,36 @@ import (
 )
 
 const (
-	// bindAtOnce bounds the promises that one look begins to provision.
+	// bindAtOnce bounds the promises that one round begins to provision.
 	bindAtOnce = 64
 	// bindRetryEvery is how long a promise rests after its provisioning could not begin.
 	bindRetryEvery = 5 * time.Second
 )
 
-// bindTask begins the provisioning of promises. What it remembers begins with the term.
+// bindTask begins the provisioning of promises when their time has come.
 type bindTask struct {
 	c      *Control
+	looked time.Time            // the time of the last round
 	failed map[string]time.Time // by promise, when it was last tried in vain
 }
 
-// runBinder begins the provisioning of promises when their time has come. Promises in danger move
-// to other hosts before that.
-func (c *Control) runBinder(ctx context.Context) error {
-	b := &bindTask{c: c, failed: map[string]time.Time{}}
-	var s reseatTask
-	var looked time.Time
-	var hosts uint64 // the state's index of hosts at the last look
-	for ctx.Err() == nil {
-		v, now := c.cfg.State.View(), c.now()
-		b.look(ctx, v, now)
-		if d := now.Sub(looked); d >= reseatEvery || d < 0 || hosts != v.HostsIndex() {
-			looked, hosts = now, v.HostsIndex()
-			s.look(ctx, c, now)
-		}
-		c.watch(ctx, v.Index(), b.wait(c.cfg.State.View(), now))
+// wakes returns the time until the next promise is due. A promise that the last round left
+// wakes the task only when the state has moved.
+func (b *bindTask) wakes(v *fsm.View, last lastRound) time.Duration {
+	now := b.c.now()
+	if v.Index() != last.index && len(v.ToBind(now, 1)) > 0 {
+		return 0
 	}
-	return ctx.Err()
+	if at, ok := v.NextBind(b.looked); ok {
+		return at.Sub(now)
+	}
+	return Never
 }
 
-// look begins the provisioning of promises that are due, and returns how many need no further
-// try. It skips promises that failed a moment ago, so that nobody waits for them.
-func (b *bindTask) look(ctx context.Context, v *fsm.View, now time.Time) (bound int) {
+// round begins the provisioning of promises that are due. It skips promises that failed a moment
+// ago, so that nobody waits for them.
+func (b *bindTask) round(ctx context.Context, v *fsm.View) (next Next, _ error) {
+	now := b.c.now()
 	due := v.ToBind(now, bindAtOnce+len(b.failed))
 	still := make(map[string]time.Time, len(b.failed))
 	for _, r := range due {
@@ -55,7 +52,6 @@ func (b *bindTask) look(ctx context.Context, v *fsm.View, now time.Time) (bound 
 		}
 		_, err := b.c.commit(ctx, request{}, &plan.Bind{ID: r.ID})
 		if err == nil || errors.Is(err, plan.ErrNothingToDo) {
-			bound++
 			delete(still, r.ID)
 			continue
 		}
@@ -64,18 +60,9 @@ func (b *bindTask) look(ctx context.Context, v *fsm.View, now time.Time) (bound 
 		}
 		still[r.ID] = now
 	}
-	b.failed = still
-	return bound
-}
-
-// wait returns how long there is nothing to do.
-func (b *bindTask) wait(v *fsm.View, now time.Time) time.Duration {
-	wait := reseatEvery
-	if at, ok := v.NextBind(now); ok {
-		wait = min(wait, at.Sub(now))
+	b.looked, b.failed = now, still
+	for _, at := range still {
+		next.Poll = min(cmp.Or(next.Poll, bindRetryEvery), at.Add(bindRetryEvery).Sub(now))
 	}
-	for _, at := range b.failed {
-		wait = min(wait, at.Add(bindRetryEvery).Sub(now))
-	}
-	return max(wait, time.Millisecond)
+	return next, nil
 }

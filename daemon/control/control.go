@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http"
-	"sync"
 	"time"
 
 	"vcn/api"
@@ -131,41 +130,6 @@ func New(cfg Config) (*Control, error) {
 	c := &Control{cfg: cfg, clock: &clock{wall: cfg.Now, state: cfg.State, members: cfg.Members}}
 	c.planner = plan.New(plan.Config{State: cfg.State, Catalog: cfg.Catalog, Untellable: c.untellable, Packages: cfg.Packages, Installed: cfg.Installed, Lead: cfg.Lead, Log: cfg.Log})
 	return c, nil
-}
-
-// beginTerm forgets what an earlier term had pending. The caller runs it after a barrier, so that
-// this is in the state by now, or never will be.
-func (c *Control) beginTerm(ctx context.Context) {
-	c.planner.Reset()
-	c.heartbeats.reset()
-	c.reporters.begin(time.Now())
-	c.leases.begin(time.Now())
-	c.registerRolls(ctx)
-}
-
-// RunLeader does the leader's work until ctx ends, which is when the term does. It returns when
-// all its goroutines have ended.
-func (c *Control) RunLeader(ctx context.Context) {
-	c.beginTerm(ctx)
-	defer c.leases.end()
-	var wg sync.WaitGroup
-	for name, task := range map[string]func(context.Context) error{
-		"clockwork": c.runClockwork,
-		"hostwatch": c.runHostWatch,
-		"gc":        c.runGC,
-		"binder":    c.runBinder,
-		"waitlist":  c.runWaitlist,
-		"tell":      c.runTell,
-		"rehost":    c.runRehost,
-		"drain":     c.runDrain,
-	} {
-		wg.Go(func() {
-			if err := task(ctx); err != nil && ctx.Err() == nil {
-				c.cfg.Log.Error("leader task ended", "task", name, "err", err)
-			}
-		})
-	}
-	wg.Wait()
 }
 
 // apply commits one command. It returns the FSM's refusal, or an *api.Problem if the command was

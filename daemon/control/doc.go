@@ -6,21 +6,22 @@
 //	                                               ▲  │                        │
 //	              again, if the state has moved ───┘  └── each Command ──▶ Applier (Raft) ──▶ fsm
 //
-//	RunLeader, for one term:
-//	   clockwork   the next deadline is due        ──▶ ClockAdvance
-//	   binder      provisioning has to begin       ──▶ ReservationBind, ReservationReseat
-//	   waitlist    something was booked or freed   ──▶ ReservationClaim
-//	   tell        events whose owners want to know ──▶ Notifier, NotifyDone
-//	   hostwatch   gossip, with hysteresis         ──▶ HostStatusSet, Formed
-//	   rehost      nodes of lost hosts             ──▶ NodesMove
-//	   gc          builders that are stuck or dead ──▶ ImageAssign, ReservationFail
+//	tasks.go, one table ──▶ RunLeader (real time), Step (the simulator), Begin (test/world)
+//	   clockwork    the next deadline is due          ──▶ ClockAdvance
+//	   reseat       promises on hosts out of use      ──▶ ReservationReseat
+//	   binder       provisioning has to begin         ──▶ ReservationBind
+//	   waitlist     something was booked or freed     ──▶ ReservationClaim
+//	   hostwatch    gossip, with hysteresis           ──▶ HostStatusSet, Formed, FormatRaise
+//	   rehost       nodes of lost hosts               ──▶ NodesMove
+//	   maintenance  a maintenance is near or over     ──▶ HostDrain, HostCordon
+//	   drain        nodes that may leave their hosts  ──▶ NodesMove
+//	   builds       builders that are stuck or dead   ──▶ ImageAssign, ReservationFail
+//	   ageing       images that are old or unused     ──▶ ImageWant, ImageRetire
+//	   tell         events that owners want to know   ──▶ Notifier, NotifyDone
 //
 // Every change takes the same road: commit.go. A use case reads its request, makes a plan.Ask,
 // and commits it; a dry run previews the same Ask. Refusals of the planner and of the state
 // machine become an *api.Problem in problems.go.
-//
-// Step does at once what the leader's tasks would do at this moment. It is for callers that
-// drive time themselves: the simulator and tests.
 //
 // docs/design/control.md has the reasons.
 package control

@@ -10,15 +10,10 @@ import (
 	"vcn/daemon/plan"
 	"vcn/fsm"
 	"vcn/internal/caller"
-	"vcn/internal/pause"
 )
 
-const (
-	// drainEvery is the pause between two looks at hosts that are drained.
-	drainEvery = time.Second
-	// drainIdle is the longest pause while none is.
-	drainIdle = time.Minute
-)
+// drainEvery is the pause between two looks at hosts that are drained.
+const drainEvery = time.Second
 
 // Drain has the nodes of a host start on other hosts.
 func (c *Control) Drain(ctx context.Context, who caller.Caller, host string, req api.DrainRequest) error {
@@ -38,34 +33,16 @@ func (c *Control) EndDrain(ctx context.Context, who caller.Caller, host string) 
 // DrainOf returns what is on a host, and what a drain does to it.
 func (c *Control) DrainOf(h fsm.Host) api.Drain { return plan.DrainOf(c.cfg.State.View(), h) }
 
-// runDrain drains hosts whose maintenance is near, and finds other hosts for nodes that are ready to leave
-// theirs.
-func (c *Control) runDrain(ctx context.Context) error {
-	hosts, draining := uint64(0), false
-	var planned []fsm.Host // those with a maintenance, or cordoned for one
-	for ctx.Err() == nil {
-		v := c.cfg.State.View()
-		if at := v.HostsIndex(); at != hosts {
-			hosts, draining = at, slices.ContainsFunc(v.Hosts(), func(h fsm.Host) bool { return !h.Drained.IsZero() })
-			planned = slices.DeleteFunc(slices.Clone(v.Hosts()), func(h fsm.Host) bool { return len(h.Maintenance) == 0 && !forMaintenance(&h) })
-		}
-		c.keepMaintenance(ctx, planned)
-		if !draining {
-			c.watch(ctx, v.Index(), drainIdle)
-			continue
-		}
-		c.moveEvicted(ctx, v)
-		pause.For(ctx, drainEvery)
-	}
-	return ctx.Err()
-}
-
 // moveEvicted finds other hosts for nodes that are ready to leave theirs.
-func (c *Control) moveEvicted(ctx context.Context, v *fsm.View) {
+func (c *Control) moveEvicted(ctx context.Context, v *fsm.View) (Next, error) {
+	if !slices.ContainsFunc(v.Hosts(), func(h fsm.Host) bool { return !h.Drained.IsZero() }) {
+		return Next{}, nil
+	}
 	for _, l := range plan.Evicted(v) {
 		_, err := c.commit(ctx, request{}, &plan.Elsewhere{ID: l.ID, Nodes: l.Nodes, Why: "its host is drained"})
 		if err != nil && !errors.Is(err, plan.ErrNothingToDo) && ctx.Err() == nil {
 			c.cfg.Log.Warn("move nodes from a host that is drained; it is tried again", "reservation", l.ID, "nodes", l.Nodes, "err", err)
 		}
 	}
+	return Next{Rest: drainEvery, Poll: drainEvery}, nil
 }

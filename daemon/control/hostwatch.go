@@ -19,8 +19,6 @@ const (
 	// hostWatchEvery is how often the leader looks while a host's status is in doubt, or gossip
 	// cannot tell of changes.
 	hostWatchEvery = time.Second
-	// hostWatchIdle is how often it looks while nothing changes.
-	hostWatchIdle = time.Minute
 )
 
 // hostSight is what the leader has seen of one host lately.
@@ -32,8 +30,8 @@ type hostSight struct {
 // hostWatch decides which statuses of hosts the state should have. Its memory begins with the
 // term, so a new leader waits the full time before it calls a host dead.
 type hostWatch struct {
+	c      *Control
 	seen   map[string]hostSight
-	leases *leases
 	copies []vitals.Copy // that have their event
 }
 
@@ -58,9 +56,9 @@ func (w *hostWatch) look(hosts []fsm.Host, members []Member, now time.Time) []fs
 		}
 		switch {
 		case s == h.Status && s == fsm.HostAlive:
-			w.leases.allow(h.ID)
+			w.c.leases.allow(h.ID)
 		case s == h.Status || now.Sub(old.since) < patience(s):
-		case s == fsm.HostAlive || w.leases.bar(h.ID, time.Now()):
+		case s == fsm.HostAlive || w.c.leases.bar(h.ID, time.Now()):
 			out = append(out, fsm.HostStatusSet{Host: h.ID, Status: s, Away: h.Away})
 		}
 	}
@@ -92,36 +90,15 @@ func patience(status string) time.Duration {
 	return deadAfter
 }
 
-// runHostWatch keeps the statuses of hosts, and records when the cluster of hosts has formed.
-func (c *Control) runHostWatch(ctx context.Context) error {
-	w := hostWatch{seen: map[string]hostSight{}, leases: &c.leases}
-	changed := c.cfg.Changed
-	for {
-		c.watchHosts(ctx, &w)
-		pace := hostWatchIdle
-		v := c.cfg.State.View()
-		if m, ok := v.Meta(); changed == nil || !ok || !m.Formed || w.inDoubt(v.Hosts()) || v.Format() < fsm.FormatReads {
-			pace = hostWatchEvery
-		}
-		tick := time.NewTimer(pace)
-		select {
-		case <-ctx.Done():
-		case <-tick.C:
-		case _, open := <-changed:
-			if !open {
-				changed = nil
-			}
-		}
-		tick.Stop()
-		if ctx.Err() != nil {
-			return ctx.Err()
-		}
-	}
+// wakes lets changes of hosts wake the task once per hostWatchEvery. Many hosts may register together.
+func (w *hostWatch) wakes(v *fsm.View, last lastRound) time.Duration {
+	return max(onHosts(v, last), time.Until(last.ended.Add(hostWatchEvery)))
 }
 
-// watchHosts looks at all hosts once.
-func (c *Control) watchHosts(ctx context.Context, w *hostWatch) {
-	v := c.cfg.State.View()
+// round keeps the statuses of hosts, records when the cluster of hosts has formed, and raises the
+// log's format.
+func (w *hostWatch) round(ctx context.Context, v *fsm.View) (next Next, _ error) {
+	c := w.c
 	// Patience is a length of time, so a wall clock that jumps must not change it.
 	members := c.cfg.Members.Members()
 	for _, cmd := range w.look(v.Hosts(), members, time.Now()) {
@@ -138,6 +115,11 @@ func (c *Control) watchHosts(ctx context.Context, w *hostWatch) {
 	}
 	c.raiseFormat(ctx, c.cfg.State.View()) // with the hosts that have just returned
 	c.tellCopies(ctx, w, members)
+	v = c.cfg.State.View()
+	if m, ok := v.Meta(); !ok || !m.Formed || w.inDoubt(v.Hosts()) || v.Format() < fsm.FormatReads {
+		next.Poll = hostWatchEvery
+	}
+	return next, nil
 }
 
 // tellCopies writes one event for each refused copy that living hosts gossip.

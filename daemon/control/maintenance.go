@@ -2,11 +2,11 @@ package control
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/google/uuid"
@@ -69,6 +69,9 @@ const (
 	maintenanceDrainMin = 30 * time.Minute
 	maintenanceDrainMax = 24 * time.Hour
 	maintenanceMargin   = 15 * time.Minute
+	// maintenanceEvery is how often the leader looks while a maintenance is planned. The nodes of a host, and
+	// so their time to migrate, change without a change of the host.
+	maintenanceEvery = time.Minute
 	// maintenanceWord begins the reason for which a host is cordoned then.
 	maintenanceWord = "under maintenance until "
 )
@@ -80,38 +83,70 @@ func maintenanceReason(m *fsm.Maintenance) string {
 	return maintenanceWord + m.End.Format(time.RFC3339) + ": "
 }
 
-// maintenanceNow returns the maintenance for which a host is not to be used now, or nil. A drain that has
-// begun goes on, although the estimate shrinks with each node that leaves.
+// drainTime returns when a host is to be drained for a maintenance. A drain that has begun goes on,
+// although the estimate shrinks with each node that leaves.
+func drainTime(v *fsm.View, h *fsm.Host, m *fsm.Maintenance, now time.Time) time.Time {
+	earliest := m.Start.Add(-maintenanceDrainMax)
+	if now.Before(earliest) || strings.HasPrefix(h.Cordoned, maintenanceReason(m)) {
+		return earliest
+	}
+	return m.Start.Add(-min(max(plan.CopyTime(v, h.ID)+maintenanceMargin, maintenanceDrainMin), maintenanceDrainMax))
+}
+
+// maintenanceNow returns the maintenance for which a host is not to be used now, or nil.
 func maintenanceNow(v *fsm.View, h *fsm.Host, now time.Time) *fsm.Maintenance {
-	copyTime := sync.OnceValue(func() time.Duration { return plan.CopyTime(v, h.ID) })
 	for i := range h.Maintenance {
-		m := &h.Maintenance[i]
-		switch left := m.Start.Sub(now); {
-		case !now.Before(m.End) || left > maintenanceDrainMax:
-		case left <= maintenanceDrainMin, strings.HasPrefix(h.Cordoned, maintenanceReason(m)), left <= copyTime()+maintenanceMargin:
+		if m := &h.Maintenance[i]; now.Before(m.End) && !now.Before(drainTime(v, h, m, now)) {
 			return m
 		}
 	}
 	return nil
 }
 
-// keepMaintenance drains the hosts whose maintenance is near, and takes them back into service when it is
+// maintenanceTask drains the hosts whose maintenance is near, and takes them back into service when it is
 // over. A host that somebody has cordoned is left to them.
-func (c *Control) keepMaintenance(ctx context.Context, planned []fsm.Host) {
-	for i := range planned {
-		h := &planned[i]
-		var cmd fsm.Command
-		switch m := maintenanceNow(c.cfg.State.View(), h, c.now()); {
-		case m != nil && h.Cordoned == "" && h.Status == fsm.HostAlive:
-			reason := maintenanceReason(m) + m.Reason
-			cmd = fsm.HostDrain{Host: h.ID, Reason: strings.ToValidUTF8(reason[:min(len(reason), api.ReasonBytesMax)], ""), By: m.By}
-		case m == nil && forMaintenance(h):
-			cmd = fsm.HostCordon{Host: h.ID, Off: true, Reason: "its maintenance is over"}
-		default:
-			continue
+type maintenanceTask struct {
+	c     *Control
+	turns []time.Time // when drains begin and maintenances end, after the last round
+}
+
+func (t *maintenanceTask) wakes(v *fsm.View, last lastRound) time.Duration {
+	if len(t.turns) == 0 {
+		return onHosts(v, last)
+	}
+	return min(onHosts(v, last), slices.MinFunc(t.turns, time.Time.Compare).Sub(t.c.now()))
+}
+
+func (t *maintenanceTask) round(ctx context.Context, v *fsm.View) (next Next, err error) {
+	now := t.c.now()
+	t.turns = nil
+	for _, h := range v.Hosts() {
+		for _, m := range h.Maintenance {
+			if now.Before(m.End) {
+				t.turns = append(t.turns, drainTime(v, &h, &m, now), m.End)
+			}
 		}
-		if _, err := c.apply(ctx, cmd); err != nil && ctx.Err() == nil {
-			c.cfg.Log.Warn("keep the times of a maintenance; it is tried again", "host", h.Name, "err", err)
+		if cmd := keepMaintenance(v, &h, now); cmd != nil {
+			if _, failed := t.c.apply(ctx, cmd); failed != nil {
+				err = errors.Join(err, fmt.Errorf("host %s: %w", h.Name, failed))
+			}
 		}
 	}
+	t.turns = slices.DeleteFunc(t.turns, func(at time.Time) bool { return !at.After(now) })
+	if len(t.turns) > 0 || err != nil {
+		next.Poll = maintenanceEvery
+	}
+	return next, err
+}
+
+// keepMaintenance returns the command that a host needs now for its maintenances, or nil.
+func keepMaintenance(v *fsm.View, h *fsm.Host, now time.Time) fsm.Command {
+	switch m := maintenanceNow(v, h, now); {
+	case m != nil && h.Cordoned == "" && h.Status == fsm.HostAlive:
+		reason := maintenanceReason(m) + m.Reason
+		return fsm.HostDrain{Host: h.ID, Reason: strings.ToValidUTF8(reason[:min(len(reason), api.ReasonBytesMax)], ""), By: m.By}
+	case m == nil && forMaintenance(h):
+		return fsm.HostCordon{Host: h.ID, Off: true, Reason: "its maintenance is over"}
+	}
+	return nil
 }

@@ -1,7 +1,6 @@
 package control
 
 import (
-	"cmp"
 	"context"
 	"errors"
 
@@ -56,50 +55,4 @@ func (c *Control) Resume(ctx context.Context, who caller.Caller, id string, slot
 // PlanResume returns what Resume would book, and books nothing.
 func (c *Control) PlanResume(id string, slot api.Slot) (api.Plan, error) {
 	return c.show(&plan.Resume{ID: id, Slot: slot})
-}
-
-// Policy returns the operator's policy.
-func (c *Control) Policy() api.Policy {
-	m, _ := c.cfg.State.View().Meta()
-	p := m.Policy.OrDefault()
-	return api.Policy{HoldMax: api.FormatDuration(p.HoldMax), HoldsMax: p.HoldsMax, ParkMax: api.FormatDuration(p.ParkMax),
-		ParkBytes: api.Quantity(p.ParkBytes), SeriesMax: p.SeriesMax, WaitMax: p.WaitMax, DataBytes: api.Quantity(p.DataBytes), FreshImages: api.FormatDuration(p.FreshImages)}
-}
-
-// SetPolicy replaces the operator's policy.
-func (c *Control) SetPolicy(ctx context.Context, who caller.Caller, p api.Policy) error {
-	p = p.Defaults()
-	if errs := p.Validate(); len(errs) > 0 {
-		return api.Invalid("", errs)
-	}
-	hold, _ := api.ParseDuration(p.HoldMax) // they were validated
-	park, _ := api.ParseDuration(p.ParkMax)
-	fresh, _ := api.ParseDuration(cmp.Or(p.FreshImages, "0s"))
-	_, err := c.apply(ctx, fsm.PolicySet{Policy: fsm.Policy{HoldMax: hold, HoldsMax: p.HoldsMax, ParkMax: park,
-		ParkBytes: int64(p.ParkBytes), SeriesMax: p.SeriesMax, WaitMax: p.WaitMax, DataBytes: int64(p.DataBytes), FreshImages: fresh}, By: who.Name})
-	if errors.Is(err, fsm.ErrInvalid) {
-		return api.Invalid(err.Error(), nil)
-	}
-	return err
-}
-
-// CreateFeed makes the secret address of a project's iCalendar feed. Its token shows times and
-// names, and nothing else.
-func (c *Control) CreateFeed(ctx context.Context, who caller.Caller, req api.FeedRequest) (api.Feed, error) {
-	if req.Project == "" {
-		req.Project = who.Project
-	}
-	req = req.Defaults()
-	errs := req.Validate()
-	if req.Project == "" {
-		errs = append(errs, api.FieldError{Field: "project", Want: "the project whose calendar it is (an operator's token has none of its own)"})
-	}
-	if len(errs) > 0 {
-		return api.Feed{}, api.Invalid("", errs)
-	}
-	t, err := c.makeToken(ctx, api.TokenRequest{Kind: api.TokenFeed, Project: req.Project, Note: "calendar feed", For: req.For}, who.Name)
-	if err != nil {
-		return api.Feed{}, err
-	}
-	return api.Feed{ID: t.ID, Project: req.Project, URL: api.PathFeed + "?feed=" + t.Secret, Expires: t.Expires}, nil
 }

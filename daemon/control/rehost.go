@@ -8,14 +8,13 @@ import (
 
 	"vcn/daemon/plan"
 	"vcn/fsm"
-	"vcn/internal/pause"
 )
 
 const (
 	// rehostEvery is the shortest time between two looks at the nodes of lost hosts, and how often the
 	// leader looks while some of them wait for others to be back.
 	rehostEvery = time.Second
-	// rehostIdle is how long it sleeps while the state does not change.
+	// rehostIdle is how long it sleeps while hosts are lost and the state does not change.
 	rehostIdle = time.Minute
 	// rehostAtOnce bounds the nodes that start on new hosts at the same time. One that takes longer than
 	// rehostTakesMax is not counted any more.
@@ -25,31 +24,24 @@ const (
 	rehostDoubtMax = 30 * time.Second
 )
 
-// runRehost starts the nodes of lost hosts on other hosts. Clusters that have lost their frontend come
+// rehost starts the nodes of lost hosts on other hosts. Clusters that have lost their frontend come
 // first. Nodes that cannot move say why, and are tried again when the state has changed.
-func (c *Control) runRehost(ctx context.Context) error {
-	for ctx.Err() == nil {
-		v := c.cfg.State.View()
-		wait := rehostIdle
-		if c.rehost(ctx, v) {
-			wait = rehostEvery
-		}
-		began := time.Now()
-		c.watch(ctx, max(v.Index(), c.cfg.State.View().Index()), wait)
-		if left := rehostEvery - time.Since(began); len(plan.LostNodes(v)) > 0 && left > 0 {
-			pause.For(ctx, left)
-		}
+func (c *Control) rehost(ctx context.Context, v *fsm.View) (Next, error) {
+	if !slices.ContainsFunc(v.Hosts(), func(h fsm.Host) bool { return h.Status != fsm.HostAlive }) {
+		return Next{}, nil
 	}
-	return ctx.Err()
+	switch lost := plan.LostNodes(v); {
+	case len(lost) == 0:
+		return Next{Poll: rehostIdle}, nil
+	case c.moveLost(ctx, v, lost):
+		return Next{Rest: rehostEvery, Poll: rehostEvery}, nil
+	}
+	return Next{Rest: rehostEvery, Poll: rehostIdle}, nil
 }
 
-// rehost looks once through the clusters with nodes on lost hosts. It returns whether to look again
+// moveLost goes once through the clusters with nodes on lost hosts. It returns whether to look again
 // soon, although nothing changes.
-func (c *Control) rehost(ctx context.Context, v *fsm.View) (again bool) {
-	lost := plan.LostNodes(v)
-	if len(lost) == 0 {
-		return false
-	}
+func (c *Control) moveLost(ctx context.Context, v *fsm.View, lost []plan.Lost) (again bool) {
 	if c.moreMayBeLost(v) {
 		return true
 	}

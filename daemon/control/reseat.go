@@ -13,22 +13,24 @@ import (
 const (
 	// reseatEvery is how often the leader looks for promises in danger.
 	reseatEvery = 30 * time.Second
-	// reseatAtOnce bounds the promises that one look moves.
+	// reseatAtOnce bounds the promises that one round moves.
 	reseatAtOnce = 200
-	// reseatTriesMax bounds the promises that one look tries to move. If many find no room, the
-	// next look goes on behind them.
+	// reseatTriesMax bounds the promises that one round tries to move. If many find no room, the
+	// next round goes on behind them.
 	reseatTriesMax = 1000
 )
 
 // reseatTask moves promises away from hosts that are dead, cordoned or too small now. Promises
 // that were booked first move first.
 type reseatTask struct {
+	c    *Control
 	done string // plan.Rank of the last promise that was looked at; empty after the end
 }
 
-// look goes once through the promises in danger, and tries to move them.
-func (s *reseatTask) look(ctx context.Context, c *Control, now time.Time) {
-	danger := plan.InDanger(c.cfg.State.View(), now)
+// round goes once through the promises in danger, and tries to move them.
+func (s *reseatTask) round(ctx context.Context, v *fsm.View) (Next, error) {
+	c := s.c
+	danger := plan.InDanger(v, c.now())
 	from, _ := slices.BinarySearchFunc(danger, s.done, func(r fsm.Reservation, done string) int {
 		if plan.Rank(&r) <= done {
 			return -1
@@ -59,4 +61,5 @@ func (s *reseatTask) look(ctx context.Context, c *Control, now time.Time) {
 	if why != nil && ctx.Err() == nil {
 		c.cfg.Log.Warn("some promises cannot be moved from hosts that are out of use", "count", left, "moved", moved, "last", why)
 	}
+	return Next{Poll: reseatEvery}, nil
 }

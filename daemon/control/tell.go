@@ -9,7 +9,6 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
-	"vcn/internal/pause"
 )
 
 // Notifier tells owners what happened. It queues messages, and delivers them in its own time.
@@ -80,49 +79,66 @@ func (c *Control) untellable(n *api.Notify) (errs []api.FieldError) {
 	return errs
 }
 
-// runTell gives the notifier the events of reservations whose owners want to be told. It records
-// in the state how far it is, so that the next leader goes on from there.
-func (c *Control) runTell(ctx context.Context) error {
-	if c.cfg.Notifier == nil {
-		<-ctx.Done()
-		return ctx.Err()
-	}
-	seen := c.cfg.State.View().Notified() // events up to this index were looked at
-	for ctx.Err() == nil {
-		v := c.cfg.State.View()
-		page := v.Events(seen, tellPage, "")
-		if len(page) == 0 {
-			c.watch(ctx, v.Index(), clockSleepMax)
-			continue
-		}
-		last := page[len(page)-1].Index
-		ids := c.tellOwners(ctx, v, page)
-		for end := time.Now().Add(tellWait); slices.ContainsFunc(ids, c.cfg.Notifier.Pending) && time.Now().Before(end) && ctx.Err() == nil; {
-			pause.For(ctx, tellPace)
-		}
-		if ctx.Err() != nil {
-			break
-		}
-		// Without messages, the log does not need an entry each time.
-		if len(ids) > 0 || last-v.Notified() >= tellQuiet {
-			c.noteTold(ctx, last)
-		}
-		seen = last
-	}
-	return ctx.Err()
+// tellTask gives the notifier the events of reservations whose owners want to be told, one page of
+// events after the other. It records in the state how far it is, so that the next leader goes on
+// from there.
+type tellTask struct {
+	c    *Control
+	seen uint64    // events up to this index are settled
+	page *tellings // nil between two pages
 }
 
-// noteTold records in the state that the events up to an index are told. It tries until that
-// succeeds.
-func (c *Control) noteTold(ctx context.Context, index uint64) {
-	for ctx.Err() == nil {
-		_, err := c.apply(ctx, fsm.NotifyDone{Index: index})
-		if err == nil || ctx.Err() != nil {
-			return
-		}
-		c.cfg.Log.Warn("note who was told", "err", err)
-		pause.For(ctx, tellPace)
+// tellings are the messages of one page of events.
+type tellings struct {
+	last   uint64 // index of the page's last event
+	all    []Telling
+	handed int       // so many went to the notifier, or were left out
+	until  time.Time // the end of the wait for a busy notifier, and then for deliveries
+}
+
+func (t *tellTask) wakes(v *fsm.View, _ lastRound) time.Duration {
+	return nowIf(t.c.cfg.Notifier != nil && (t.page != nil || len(v.Events(t.seen, 1, "")) > 0))
+}
+
+func (t *tellTask) round(ctx context.Context, v *fsm.View) (Next, error) {
+	if t.wakes(v, lastRound{}) == Never {
+		return Next{}, nil
 	}
+	if t.page == nil {
+		events := v.Events(t.seen, tellPage, "")
+		t.page = &tellings{last: events[len(events)-1].Index, all: messagesOf(v, events), until: time.Now().Add(tellWait)}
+	}
+	p, again := t.page, Next{Rest: tellPace}
+	pending := func(m Telling) bool { return t.c.cfg.Notifier.Pending(m.ID) }
+	if !t.handOver(p) || time.Now().Before(p.until) && slices.ContainsFunc(p.all, pending) {
+		return again, nil
+	}
+	// Record progress only if there were messages, or after tellQuiet entries.
+	if len(p.all) > 0 || p.last-v.Notified() >= tellQuiet {
+		if _, err := t.c.apply(ctx, fsm.NotifyDone{Index: p.last}); err != nil {
+			return again, fmt.Errorf("note who was told: %w", err)
+		}
+	}
+	t.seen, t.page = p.last, nil
+	return Next{}, nil
+}
+
+// handOver gives the notifier the messages that it has not taken yet. It returns false while it
+// waits for a notifier that is busy.
+func (t *tellTask) handOver(p *tellings) bool {
+	for p.handed < len(p.all) {
+		m := p.all[p.handed]
+		if err := t.c.cfg.Notifier.Tell(m); err != nil {
+			if !errors.Is(err, ErrUntellable) && time.Now().Before(p.until) {
+				return false
+			}
+			t.c.cfg.Log.Warn("tell an owner", "reservation", m.Reservation, "event", m.Kind, "err", err)
+		}
+		if p.handed++; p.handed == len(p.all) {
+			p.until = time.Now().Add(tellWait)
+		}
+	}
+	return true
 }
 
 // wanted returns the reservation of an event if its owner wants to be told about it, or else nil.
@@ -150,27 +166,13 @@ func joinLosses(page []fsm.Event) (out []fsm.Event) {
 	return out
 }
 
-// tellOwners gives the notifier the events that owners want to know, and returns the ids of the
-// messages. It waits for a notifier that is busy.
-func (c *Control) tellOwners(ctx context.Context, v *fsm.View, page []fsm.Event) []string {
-	var ids []string
-	end := time.Now().Add(tellWait)
-	for _, e := range joinLosses(page) {
-		r := wanted(v, e)
-		if r == nil {
-			continue
+// messagesOf returns a message for each event that an owner wants to know.
+func messagesOf(v *fsm.View, events []fsm.Event) (out []Telling) {
+	for _, e := range joinLosses(events) {
+		if r := wanted(v, e); r != nil {
+			out = append(out, Telling{ID: fmt.Sprintf("%d-%d", e.Index, e.Sub), Kind: e.Kind, Time: e.Time, Reservation: r.ID, Name: r.Name, Project: r.Project,
+				State: string(r.State), Text: e.Message, Start: r.Start, End: r.End, Zone: r.Zone, Webhook: r.Spec.Notify.Webhook, Mail: r.Spec.Notify.Mail})
 		}
-		m := Telling{ID: fmt.Sprintf("%d-%d", e.Index, e.Sub), Kind: e.Kind, Time: e.Time, Reservation: r.ID, Name: r.Name, Project: r.Project,
-			State: string(r.State), Text: e.Message, Start: r.Start, End: r.End, Zone: r.Zone, Webhook: r.Spec.Notify.Webhook, Mail: r.Spec.Notify.Mail}
-		err := c.cfg.Notifier.Tell(m)
-		for err != nil && !errors.Is(err, ErrUntellable) && time.Now().Before(end) && ctx.Err() == nil {
-			pause.For(ctx, tellPace)
-			err = c.cfg.Notifier.Tell(m)
-		}
-		if err != nil {
-			c.cfg.Log.Warn("tell an owner", "reservation", r.ID, "event", e.Kind, "err", err)
-		}
-		ids = append(ids, m.ID) // also if it is left out: it is not tried again
 	}
-	return ids
+	return out
 }

@@ -8,7 +8,6 @@ import (
 
 	"vcn/daemon/plan"
 	"vcn/fsm"
-	"vcn/internal/pause"
 	"vcn/placement"
 )
 
@@ -22,22 +21,26 @@ const (
 	claimsMovingMax = 4
 )
 
-// runWaitlist books waitlisted reservations as soon as they fit: first come, first served. A
+// waitlistTask books waitlisted reservations as soon as they fit: first come, first served. A
 // reservation that does not fit is skipped, at most fsm.PassedMax times. After that no other
 // reservation is booked in its window before it, neither from the waitlist nor directly.
-func (c *Control) runWaitlist(ctx context.Context) error {
-	var last servedState
-	for ctx.Err() == nil {
-		v := c.cfg.State.View()
-		if last.due(v, c.now()) {
-			if err := c.serveWaitlist(ctx); err != nil && ctx.Err() == nil {
-				c.cfg.Log.Warn("serve the waitlist", "err", err)
-			}
-		}
-		pause.For(ctx, waitlistPace)
-		c.watch(ctx, v.Index(), waitlistIdle)
+type waitlistTask struct {
+	c      *Control
+	served servedState
+}
+
+func (w *waitlistTask) wakes(v *fsm.View, last lastRound) time.Duration {
+	return nowIf(v.Index() != last.index && len(v.Waitlist()) > 0)
+}
+
+func (w *waitlistTask) round(ctx context.Context, v *fsm.View) (next Next, err error) {
+	if w.served.due(v, w.c.now()) {
+		err = w.c.serveWaitlist(ctx)
 	}
-	return ctx.Err()
+	if w.served.waiting > 0 {
+		next = Next{Rest: waitlistPace, Poll: waitlistIdle}
+	}
+	return next, err
 }
 
 // servedState remembers the state on which the waitlist was last served.

@@ -3,7 +3,6 @@ package world
 import (
 	"fmt"
 	"slices"
-	"time"
 
 	"vcn/fsm"
 	"vcn/hostops/fake"
@@ -81,9 +80,7 @@ func (h *host) admitted() bool {
 	case i >= 0:
 		p := w.hosts[i].proc
 		p.refused = append(p.refused, vitals.Copy{Host: h.id, Address: h.marks.Address})
-		if w.duties != nil {
-			w.duties.hosts.soon(w.some(time.Second))
-		}
+		w.duties.gossip()
 	}
 	return err == nil
 }

@@ -5,7 +5,7 @@
 //	seed ─▶ sched ─▶ the next event ─▶ people   reserve, change, park, resume, release …
 //	                                   faults   crashes, power, cables, disks, clocks, upgrades …
 //	                                   host     agent.Look ─▶ steps ─▶ drivers ─▶ hostops/fake
-//	                                   duties   control.Looks ─▶ log ─▶ fsm
+//	                                   duties   control.Task ─▶ log ─▶ fsm
 //	                                     │
 //	                    after each step  ▼          when faults are over
 //	                     safety: what must never be ─▶ liveness: what must come true

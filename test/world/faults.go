@@ -124,10 +124,11 @@ func (h *host) suffer(f fault) (end func()) {
 			h = w.leader
 		}
 		h.skew = f.size
-		if w.duties != nil {
-			w.duties.clock.soon(w.some(time.Minute))
+		w.duties.wake(time.Minute) // as their real loops do
+		return func() {
+			h.skew = 0
+			w.duties.wake(time.Minute)
 		}
-		return func() { h.skew = 0 }
 	case "term":
 		w.loseLeader()
 	case "guest":
@@ -271,9 +272,7 @@ func (h *host) heard() {
 		if w.leader == h && status != fsm.HostAlive {
 			w.loseLeader()
 		}
-		if w.duties != nil {
-			w.duties.hosts.soon(w.some(time.Second))
-		}
+		w.duties.gossip()
 	})
 }
 

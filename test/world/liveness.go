@@ -27,11 +27,7 @@ func (w *World) settle(what string, within time.Duration, wrong func() error) {
 // wakeAll has everything looked at soon.
 func (w *World) wakeAll() {
 	w.pokeAll()
-	if d := w.duties; d != nil {
-		for _, t := range []*task{d.clock, d.bind, d.hosts, d.images, d.reseat, d.rehost, d.drain, d.waiting} {
-			t.soon(time.Second)
-		}
-	}
+	w.duties.wake(time.Second)
 }
 
 // misplaced returns a reservation that is not where its time wants it.

@@ -18,6 +18,7 @@ var (
 // entry is a command that the leader has taken and not yet committed.
 type entry struct {
 	cmd    []byte
+	by     string // name of the actor that proposed it
 	done   bool
 	result any
 	index  uint64
@@ -78,7 +79,7 @@ func (a applier) Apply(ctx context.Context, cmd []byte) (any, uint64, error) {
 		return nil, 0, errNotLeader
 	}
 	w.checkFormat(cmd[0])
-	e := &entry{cmd: cmd}
+	e := &entry{cmd: cmd, by: actorOf(ctx).name}
 	w.log.pending = append(w.log.pending, e)
 	if w.tamper.hasty {
 		return w.hasty(e)

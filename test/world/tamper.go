@@ -13,6 +13,7 @@ type tamper struct {
 	assignment func(h *host, a *fsm.Assignment)                         // before the host learns it
 	report     func(h *host, r *fsm.HostReport)                         // before the host sends it
 	driver     func(h *host, call string, op func() error) func() error // instead of a driver's call
+	asleep     string                                                   // this task of the leader never does a round
 	hasty      bool                                                     // commands are acknowledged before they are committed
 	buries     bool                                                     // a host that does not answer counts as clean
 	lease      time.Duration                                            // what hosts make of each lease

@@ -49,7 +49,8 @@ type World struct {
 	addresses []address                       // room for checkAddresses
 	ips       map[hostops.LeasedNode][]string // that hosts were told to give their nodes
 
-	still map[string]standstill // by reservation
+	still  map[string]standstill // by reservation
+	worked map[string]int        // by task of the leader: its commands that the state took
 
 	tamper  tamper
 	failure string
@@ -136,7 +137,7 @@ func (w *World) sessionsMoved() {
 // newWorld makes a cluster of hosts that has formed. Its hosts keep their files below dir.
 func newWorld(seed uint64, faults []fault, dir string, catalog *rolls.Catalog, story io.Writer) *World {
 	w := &World{seed: seed, faults: faults, rng: rand.New(rand.NewPCG(seed, 1)), catalog: catalog, fabric: fake.NewFabric(), began: time.Now(), story: story, idleMax: idleMax,
-		vlans: map[int]string{}, still: map[string]standstill{}, ips: map[hostops.LeasedNode][]string{}}
+		vlans: map[int]string{}, worked: map[string]int{}, still: map[string]standstill{}, ips: map[hostops.LeasedNode][]string{}}
 	w.sched = &sched{rng: w.rng, tell: w.note, jobs: make(chan func())}
 	w.log = &log{w: w, format: firstFormat(faults), state: fsm.New(slog.New(slog.DiscardHandler))}
 	w.log.local.FSM = w.log.state
@@ -220,6 +221,8 @@ var ids = regexp.MustCompile(`[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}`)
 func (w *World) committed(e *entry) {
 	if err := e.result.(fsm.Result).Err; err != nil {
 		w.note(ids.ReplaceAllString(err.Error(), "ID"))
+	} else if _, task := w.worked[e.by]; task {
+		w.worked[e.by]++
 	}
 	w.checkState()
 	for _, h := range w.hosts {

@@ -10,14 +10,11 @@ import (
 	"vcn/api"
 	"vcn/daemon/plan"
 	"vcn/fsm"
-	"vcn/internal/pause"
 )
 
 const (
-	// gcEvery is how often the leader looks after image builds, while there are any.
-	gcEvery = 2 * time.Second
-	// gcIdle is how long it sleeps while there are none and the state does not move.
-	gcIdle = time.Minute
+	// buildsEvery is the pause between two looks at image builds.
+	buildsEvery = 2 * time.Second
 	// buildTriesMax is how many builders one image gets in one term, before the reservations that
 	// need it fail.
 	buildTriesMax = 3
@@ -27,9 +24,6 @@ const (
 	// reviveAfter is how long the leader waits for an image that only dead hosts have. They come
 	// back sooner than it is built, and with the same content.
 	reviveAfter = 5 * time.Minute
-	// agesEvery is how often it looks for images that are old or that nobody needs, which may take a
-	// look at all reservations.
-	agesEvery = time.Hour
 	// buildFailAfter is how long an image stays failed, with no host left to try, before its
 	// reservations fail.
 	buildFailAfter = 30 * time.Second
@@ -44,17 +38,17 @@ type buildWatch struct {
 	tried       []string
 }
 
-// imageTask decides who builds images. It is pure: it turns state and time into commands.
-type imageTask struct {
+// buildTask decides who builds images.
+type buildTask struct {
+	c       *Control
 	watched map[string]*buildWatch
 	missed  map[string]time.Time // built images that no living host has, since when
-	retired time.Time            // when it last looked for images that nobody needs
 }
 
 // look returns the commands that are needed: another builder where one is dead, gone or has
 // failed, the end of builds that nobody needs, and the end of reservations whose image cannot be built.
-func (g *imageTask) look(v *fsm.View, now time.Time) []fsm.Command {
-	out := g.retire(v, now)
+func (g *buildTask) look(v *fsm.View, now time.Time) []fsm.Command {
+	var out []fsm.Command
 	load := plan.BuildLoad(v)
 	live := map[string]bool{}
 	for _, img := range v.Images() {
@@ -96,7 +90,7 @@ func (g *imageTask) look(v *fsm.View, now time.Time) []fsm.Command {
 
 // revive has an image built again if no living host has it any more and a reservation waits for
 // it.
-func (g *imageTask) revive(v *fsm.View, img fsm.Image, load map[string]int, now time.Time) []fsm.Command {
+func (g *buildTask) revive(v *fsm.View, img fsm.Image, load map[string]int, now time.Time) []fsm.Command {
 	have := v.ImageHosts(img.Recipe)
 	if slices.ContainsFunc(have, func(id string) bool { return !builderGone(v, id) }) || len(waiting(v, img.Recipe)) == 0 {
 		delete(g.missed, img.Recipe)
@@ -119,21 +113,6 @@ func (g *imageTask) revive(v *fsm.View, img fsm.Image, load map[string]int, now 
 	return []fsm.Command{fsm.ImageAssign{Recipe: img.Recipe, Builder: next}}
 }
 
-// retire has hosts remove the images that nobody needs any more.
-func (g *imageTask) retire(v *fsm.View, now time.Time) (out []fsm.Command) {
-	if now.Sub(g.retired) < agesEvery {
-		return nil
-	}
-	g.retired = now
-	for _, img := range v.Images() {
-		idle := img.State == fsm.ImageReady || img.State == fsm.ImageFailed && img.Builder == ""
-		if idle && v.ImageRetires(img, now) {
-			out = append(out, fsm.ImageRetire{Recipe: img.Recipe})
-		}
-	}
-	return out
-}
-
 // waiting lists the reservations that cannot be provisioned without the image.
 func waiting(v *fsm.View, recipe string) []fsm.Reservation {
 	users, latest := v.ImageUsers(recipe), v.LatestImage(recipe) == recipe
@@ -151,7 +130,7 @@ func waiting(v *fsm.View, recipe string) []fsm.Reservation {
 
 // judge returns what to do about an image that is not built: nothing, another builder, or to give
 // up.
-func (g *imageTask) judge(v *fsm.View, img fsm.Image, w *buildWatch, load map[string]int, now time.Time) []fsm.Command {
+func (g *buildTask) judge(v *fsm.View, img fsm.Image, w *buildWatch, load map[string]int, now time.Time) []fsm.Command {
 	gone := builderGone(v, img.Builder)
 	// The builder first gets time to try again by itself.
 	failed := img.State == fsm.ImageFailed && now.Sub(w.failedSince) >= buildRetryAfter
@@ -183,7 +162,7 @@ func (g *imageTask) judge(v *fsm.View, img fsm.Image, w *buildWatch, load map[st
 
 // giveUp fails the reservations that wait for an image that no host could build, and lets its
 // last builder rest.
-func (g *imageTask) giveUp(v *fsm.View, img fsm.Image, w *buildWatch, now time.Time) []fsm.Command {
+func (g *buildTask) giveUp(v *fsm.View, img fsm.Image, w *buildWatch, now time.Time) []fsm.Command {
 	if now.Sub(w.failedSince) < buildFailAfter {
 		return nil
 	}
@@ -214,29 +193,18 @@ func builderGone(v *fsm.View, id string) bool {
 	return !ok || h.Status != fsm.HostAlive
 }
 
-// runGC looks after image builds. Tokens, keys and closed reservations expire by deadlines in the
-// state, which the clockwork looks after.
-func (c *Control) runGC(ctx context.Context) error {
-	g := imageTask{watched: map[string]*buildWatch{}, missed: map[string]time.Time{}}
-	var aged time.Time // when it last looked for old ones
-	for ctx.Err() == nil {
-		v := c.cfg.State.View()
-		c.watchImages(ctx, &g, v)
-		if now := c.cfg.Now(); now.Sub(aged) >= agesEvery {
-			c.freshen(ctx, v)
-			aged = now
-		}
-		pause.For(ctx, gcEvery)
-		if len(g.watched)+len(g.missed) == 0 {
-			c.watch(ctx, v.Index(), gcIdle)
-		}
+func (g *buildTask) round(ctx context.Context, v *fsm.View) (Next, error) {
+	g.c.applyToImages(ctx, g.look(v, g.c.cfg.Now()))
+	next := Next{Rest: buildsEvery}
+	if len(g.watched)+len(g.missed) > 0 {
+		next.Poll = buildsEvery
 	}
-	return ctx.Err()
+	return next, nil
 }
 
-// watchImages looks at all images once.
-func (c *Control) watchImages(ctx context.Context, g *imageTask, v *fsm.View) {
-	for _, cmd := range g.look(v, c.cfg.Now()) {
+// applyToImages commits commands about images, and logs what became of each.
+func (c *Control) applyToImages(ctx context.Context, cmds []fsm.Command) {
+	for _, cmd := range cmds {
 		switch _, err := c.apply(ctx, cmd); {
 		case err == nil:
 			c.cfg.Log.Info("look after images", "command", fmt.Sprintf("%T %+v", cmd, cmd))

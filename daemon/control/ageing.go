@@ -1,0 +1,73 @@
+package control
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"vcn/daemon/plan"
+	"vcn/fsm"
+)
+
+// ageingEvery is how often the leader looks for images that are old or that nobody needs, which may
+// take a look at all reservations.
+const ageingEvery = time.Hour
+
+// ageImages has hosts remove the images that nobody needs any more, and has stale images built anew.
+// New disks are cloned from the old ones until that is done.
+func (c *Control) ageImages(ctx context.Context, v *fsm.View) (Next, error) {
+	now := c.cfg.Now()
+	c.applyToImages(ctx, retirements(v, now))
+	for _, img := range stale(v, now) {
+		a := &plan.Images{Rolls: img.Rolls, Packages: img.Packages, Appliances: []string{img.Appliance}, Fresh: true}
+		if _, err := c.commit(ctx, request{}, a); err != nil && ctx.Err() == nil {
+			c.cfg.Log.Warn("an image is old and cannot be built anew now", "appliance", img.Appliance, "rolls", img.Rolls, "err", err)
+		}
+	}
+	return Next{Poll: ageingEvery}, nil
+}
+
+// retirements returns a command for each image that nobody needs any more.
+func retirements(v *fsm.View, now time.Time) (out []fsm.Command) {
+	for _, img := range v.Images() {
+		idle := img.State == fsm.ImageReady || img.State == fsm.ImageFailed && img.Builder == ""
+		if idle && v.ImageRetires(img, now) {
+			out = append(out, fsm.ImageRetire{Recipe: img.Recipe})
+		}
+	}
+	return out
+}
+
+// stale lists the first editions of images whose latest edition is older than the policy allows,
+// and from which a reservation has or will have disks.
+func stale(v *fsm.View, now time.Time) []fsm.Image {
+	m, _ := v.Meta()
+	age := m.Policy.FreshImages
+	if age == 0 {
+		return nil
+	}
+	var old []fsm.Image
+	for _, img := range v.Images() {
+		last := img
+		if all := v.Editions(img.Recipe); len(all) > 0 {
+			last = all[len(all)-1]
+		}
+		underWay := last.State != fsm.ImageReady && last.Builder != ""
+		if img.First == "" && img.Appliance != "" && img.State == fsm.ImageReady && !underWay && now.Sub(last.Wanted) >= age {
+			old = append(old, img)
+		}
+	}
+	if len(old) == 0 {
+		return nil
+	}
+	used := map[string]bool{}
+	for _, r := range v.Reservations(fsm.ReservationFilter{}) {
+		if !r.Live() {
+			continue
+		}
+		for _, recipe := range r.Recipes {
+			used[recipe] = true
+		}
+	}
+	return slices.DeleteFunc(old, func(img fsm.Image) bool { return !used[img.Recipe] })
+}

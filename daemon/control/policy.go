@@ -1,0 +1,36 @@
+package control
+
+import (
+	"cmp"
+	"context"
+	"errors"
+
+	"vcn/api"
+	"vcn/fsm"
+	"vcn/internal/caller"
+)
+
+// Policy returns the operator's policy.
+func (c *Control) Policy() api.Policy {
+	m, _ := c.cfg.State.View().Meta()
+	p := m.Policy.OrDefault()
+	return api.Policy{HoldMax: api.FormatDuration(p.HoldMax), HoldsMax: p.HoldsMax, ParkMax: api.FormatDuration(p.ParkMax),
+		ParkBytes: api.Quantity(p.ParkBytes), SeriesMax: p.SeriesMax, WaitMax: p.WaitMax, DataBytes: api.Quantity(p.DataBytes), FreshImages: api.FormatDuration(p.FreshImages)}
+}
+
+// SetPolicy replaces the operator's policy.
+func (c *Control) SetPolicy(ctx context.Context, who caller.Caller, p api.Policy) error {
+	p = p.Defaults()
+	if errs := p.Validate(); len(errs) > 0 {
+		return api.Invalid("", errs)
+	}
+	hold, _ := api.ParseDuration(p.HoldMax) // they were validated
+	park, _ := api.ParseDuration(p.ParkMax)
+	fresh, _ := api.ParseDuration(cmp.Or(p.FreshImages, "0s"))
+	_, err := c.apply(ctx, fsm.PolicySet{Policy: fsm.Policy{HoldMax: hold, HoldsMax: p.HoldsMax, ParkMax: park,
+		ParkBytes: int64(p.ParkBytes), SeriesMax: p.SeriesMax, WaitMax: p.WaitMax, DataBytes: int64(p.DataBytes), FreshImages: fresh}, By: who.Name})
+	if errors.Is(err, fsm.ErrInvalid) {
+		return api.Invalid(err.Error(), nil)
+	}
+	return err
+}

@@ -1,0 +1,225 @@
+package control
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math"
+	"sync"
+	"time"
+
+	"vcn/fsm"
+	"vcn/internal/pause"
+)
+
+// tasks returns the table of the leader's tasks, with an empty memory for one term. RunLeader, Step
+// and the simulated worlds all run from this table.
+func (c *Control) tasks() []*Task {
+	clock := &clockwork{c: c}
+	reseat := &reseatTask{c: c}
+	binder := &bindTask{c: c}
+	waitlist := &waitlistTask{c: c}
+	hosts := &hostWatch{c: c, seen: map[string]hostSight{}}
+	maintenance := &maintenanceTask{c: c}
+	builds := &buildTask{c: c, watched: map[string]*buildWatch{}, missed: map[string]time.Time{}}
+	tell := &tellTask{c: c, seen: c.cfg.State.View().Notified()}
+	all := []*Task{
+		{Name: "clockwork", wakes: clock.wakes, round: clock.round, perStep: stepRoundsMax},
+		{Name: "reseat", wakes: onHosts, round: reseat.round, perStep: 1},
+		{Name: "binder", wakes: binder.wakes, round: binder.round, perStep: stepRoundsMax},
+		{Name: "waitlist", wakes: waitlist.wakes, round: waitlist.round, perStep: 1},
+		{Name: "hostwatch", wakes: hosts.wakes, round: hosts.round, Gossip: true},
+		{Name: "rehost", wakes: onHostsOrWork, round: c.rehost},
+		{Name: "maintenance", wakes: maintenance.wakes, round: maintenance.round},
+		{Name: "drain", wakes: onHostsOrWork, round: c.moveEvicted},
+		{Name: "builds", wakes: onAnyChange, round: builds.round},
+		{Name: "ageing", wakes: onNoChange, round: c.ageImages},
+		{Name: "tell", wakes: tell.wakes, round: tell.round},
+	}
+	for _, t := range all {
+		if t.c = c; t.Gossip {
+			t.changed = c.cfg.Changed
+		}
+	}
+	return all
+}
+
+const (
+	// Never is the answer of Task.Due if the state gives a task nothing to do.
+	Never time.Duration = math.MaxInt64
+	// idleEvery is how often a task without work in hand does a round all the same, because wall
+	// clocks may be set.
+	idleEvery = time.Minute
+	// stepRoundsMax bounds the rounds of one task in one Step.
+	stepRoundsMax = 1000
+)
+
+// Task is one task of the leader in one term. One goroutine at a time may use it.
+type Task struct {
+	Name string
+	// Gossip says that a change of members wakes the task, too.
+	Gossip bool
+	// wakes returns how long from now the state v leaves until the next round. It runs after each
+	// commit, so it is cheap.
+	wakes func(v *fsm.View, last lastRound) time.Duration
+	// round does the work that v asks for. It waits for nothing but its own commands.
+	round func(ctx context.Context, v *fsm.View) (Next, error)
+	// perStep bounds the task's rounds in one Step. Zero leaves the task out: it needs real hosts.
+	perStep int
+
+	c       *Control
+	changed <-chan struct{} // Config.Changed for a task that listens to gossip, until it is closed
+	last    lastRound
+}
+
+// Next is what a round says about the next one.
+type Next struct {
+	// Rest is the shortest pause, whatever wakes the task.
+	Rest time.Duration
+	// Poll is the longest pause while the task has work in hand. It is zero if the task has none.
+	Poll time.Duration
+}
+
+// lastRound describes the latest round of a task.
+type lastRound struct {
+	index, hosts uint64 // of the state that it began with
+	ended        time.Time
+	polls        bool // it left work in hand
+}
+
+// onAnyChange wakes a task after each commit.
+func onAnyChange(v *fsm.View, last lastRound) time.Duration { return nowIf(v.Index() != last.index) }
+
+// onHosts wakes a task when a host has changed.
+func onHosts(v *fsm.View, last lastRound) time.Duration { return nowIf(v.HostsIndex() != last.hosts) }
+
+// onHostsOrWork wakes a task when a host has changed, and after each commit while it has work in hand.
+func onHostsOrWork(v *fsm.View, last lastRound) time.Duration {
+	if last.polls {
+		return onAnyChange(v, last)
+	}
+	return onHosts(v, last)
+}
+
+// onNoChange is for a task that only polls.
+func onNoChange(*fsm.View, lastRound) time.Duration { return Never }
+
+func nowIf(due bool) time.Duration {
+	if due {
+		return 0
+	}
+	return Never
+}
+
+// Due returns how long from now the state v leaves until the task's next round, or Never.
+func (t *Task) Due(v *fsm.View) time.Duration { return max(t.wakes(v, t.last), 0) }
+
+// Round does one round on the latest state, and logs its failure.
+func (t *Task) Round(ctx context.Context) Next {
+	next, err := t.try(ctx)
+	if err != nil && ctx.Err() == nil {
+		t.c.cfg.Log.Warn("a task of the leader has failed; it is tried again", "task", t.Name, "err", err)
+	}
+	return next
+}
+
+// try does one round on the latest state.
+func (t *Task) try(ctx context.Context) (Next, error) {
+	v := t.c.cfg.State.View()
+	next, err := t.round(ctx, v)
+	t.last = lastRound{index: v.Index(), hosts: v.HostsIndex(), ended: time.Now(), polls: next.Poll > 0}
+	return next, err
+}
+
+// Begin begins a term and returns its tasks, each of which is due for a first round. All entries of
+// earlier terms must be applied. Only a caller that drives time itself uses Begin instead of RunLeader.
+func (c *Control) Begin(ctx context.Context) []*Task {
+	c.planner.Reset()
+	c.heartbeats.reset()
+	c.reporters.begin(time.Now())
+	c.leases.begin(time.Now())
+	c.registerRolls(ctx)
+	return c.tasks()
+}
+
+// RunLeader does the leader's work until ctx ends, which is when the term does. It returns when
+// all its goroutines have ended.
+func (c *Control) RunLeader(ctx context.Context) {
+	defer c.leases.end()
+	var wg sync.WaitGroup
+	for _, t := range c.Begin(ctx) {
+		wg.Go(func() { t.run(ctx) })
+	}
+	wg.Wait()
+}
+
+// run does a round whenever the task is woken, until ctx ends.
+func (t *Task) run(ctx context.Context) {
+	for ctx.Err() == nil {
+		next := t.Round(ctx)
+		poll := cmp.Or(next.Poll, idleEvery)
+		if t.Gossip && t.changed == nil {
+			poll = min(poll, hostWatchEvery)
+		}
+		pause.For(ctx, next.Rest)
+		t.sleep(ctx, t.last.ended.Add(poll))
+	}
+}
+
+// sleep waits until the task is due or gossip has news for it, at most until a time.
+func (t *Task) sleep(ctx context.Context, until time.Time) {
+	var listener sync.WaitGroup
+	defer listener.Wait()
+	ctx, wake := context.WithDeadline(ctx, until)
+	defer wake()
+	if t.changed != nil {
+		listener.Go(func() {
+			select {
+			case _, open := <-t.changed:
+				if !open {
+					t.changed = nil
+				}
+				wake()
+			case <-ctx.Done():
+			}
+		})
+	}
+	for ctx.Err() == nil {
+		v := t.c.cfg.State.View()
+		wait := t.Due(v)
+		if wait == 0 {
+			break
+		}
+		t.c.watch(ctx, v.Index(), wait)
+	}
+}
+
+// watch waits until the state has moved on from index, for at most d.
+func (c *Control) watch(ctx context.Context, index uint64, d time.Duration) {
+	if d != Never {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, d)
+		defer cancel()
+	}
+	c.cfg.State.WatchIndex(ctx, index)
+}
+
+// Step does at once what the tasks of the calendar would do now: deadlines pass, promises in danger
+// move, provisioning begins, and the waitlist is served. It returns the latest time for the next
+// step. It is for callers that drive time themselves, and not to be used beside RunLeader.
+func (c *Control) Step(ctx context.Context) (next time.Time, err error) {
+	now := c.now()
+	for _, t := range c.tasks() {
+		for n := 0; n < t.perStep && (n == 0 || t.Due(c.cfg.State.View()) == 0); n++ {
+			if _, err := t.try(ctx); err != nil {
+				return next, fmt.Errorf("%s: %w", t.Name, err)
+			}
+		}
+	}
+	v := c.cfg.State.View()
+	next, ok := v.NextDeadline()
+	if at, bind := v.NextBind(now); bind && (!ok || at.Before(next)) {
+		next = at
+	}
+	return next, nil
+}

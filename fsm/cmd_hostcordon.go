@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"fmt"
 	"time"
 	"unicode/utf8"
 
@@ -14,6 +15,9 @@ type HostCordon struct {
 	Off    bool // the cordon ends
 	Reason string
 	By     string
+	// Was, if not empty, is the reason of the cordon that the command is meant for. The command is refused
+	// if the host has another one by now.
+	Was string `json:",omitempty"`
 }
 
 var _ = register[HostCordon](TypeHostCordon, "HostCordon")
@@ -28,6 +32,9 @@ func (c HostCordon) apply(t *tx) error {
 	}
 	if err := checkReason(c.Reason, c.Off); err != nil {
 		return err
+	}
+	if c.Was != "" && c.Was != old.Cordoned {
+		return fmt.Errorf("host %s is not cordoned for %q any more: %w", old.Name, c.Was, ErrChanged)
 	}
 	h := *old
 	kind, text := "host.cordoned", by("is cordoned", c.By)

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -23,6 +24,9 @@ type HostDrain struct {
 	Off    bool // the drain is cancelled
 	Reason string
 	By     string
+	// Maintenance is the id of the maintenance that the drain is for, if any. The drain is refused if that
+	// was cancelled meanwhile.
+	Maintenance string `json:",omitempty"`
 }
 
 var _ = register[HostDrain](TypeHostDrain, "HostDrain")
@@ -43,6 +47,9 @@ func (c HostDrain) apply(t *tx) error {
 	}
 	if err := checkReason(c.Reason, c.Off); err != nil {
 		return err
+	}
+	if c.Maintenance != "" && !slices.ContainsFunc(old.Maintenance, func(m Maintenance) bool { return m.ID == c.Maintenance }) {
+		return fmt.Errorf("host %s has no maintenance %s any more: %w", old.Name, c.Maintenance, ErrChanged)
 	}
 	h := *old
 	if c.Off {

@@ -48,6 +48,7 @@ var dispensable = []string{
 	// The cluster is active from its start on, and not as soon as it is ready.
 	"fsm.Reservation.Asap", "fsm.ReservationChange.Asap", "fsm.ReservationClaim.Asap", "fsm.ReservationResume.Asap",
 	"api.Offer.name",
+	"fsm.HostCordon.Was", "fsm.HostDrain.Maintenance", // the leader may overrule what an operator did a moment before
 	"fsm.Node.OverheadBytes", "fsm.bookEntry.Overhead", // nodes book their guests' memory only
 	"api.User.person", "fsm.Code.Person", // a later list of people finds the account by its name and keys alone
 }

@@ -16,7 +16,7 @@ const ageingEvery = time.Hour
 // ageImages has hosts remove the images that nobody needs any more, and has stale images built anew.
 // New disks are cloned from the old ones until that is done.
 func (c *Control) ageImages(ctx context.Context, v *fsm.View) (Next, error) {
-	now := c.cfg.Now()
+	now := c.now()
 	c.applyToImages(ctx, retirements(v, now))
 	for _, img := range stale(v, now) {
 		a := &plan.Images{Rolls: img.Rolls, Packages: img.Packages, Appliances: []string{img.Appliance}, Fresh: true}

@@ -117,3 +117,24 @@ func TestAnImageThatAHostHadBeforeCanBeBuiltAgain(t *testing.T) {
 		t.Errorf("a cluster needs it, and another host could not build it: %+v", img)
 	}
 }
+
+func TestImagesDoNotAgeByAClockThatIsNotBelieved(t *testing.T) {
+	lead(t, controltest.Options{}, func(t *testing.T, r *controltest.Rig) {
+		p := r.Control.Policy()
+		p.FreshImages = "1d"
+		if err := r.Control.SetPolicy(t.Context(), caller.Caller{Token: "op"}, p); err != nil {
+			t.Fatal(err)
+		}
+		res := reserve(t, r, specAt("lab", 1, at(12*time.Hour, "1h")))
+		r.Settle()
+		if built(r) == 0 {
+			t.Fatal("no image is built")
+		}
+		r.Gossip.SetClock(controltest.HostID(0), week)
+		time.Sleep(2 * time.Hour)
+		synctest.Wait()
+		if e := r.FSM.View().Editions(res.Recipes[api.FrontendName]); len(e) > 0 {
+			t.Errorf("an image of two hours is built anew: %+v", e)
+		}
+	})
+}

@@ -93,14 +93,16 @@ func drainTime(v *fsm.View, h *fsm.Host, m *fsm.Maintenance, now time.Time) time
 	return m.Start.Add(-min(max(plan.CopyTime(v, h.ID)+maintenanceMargin, maintenanceDrainMin), maintenanceDrainMax))
 }
 
-// maintenanceNow returns the maintenance for which a host is not to be used now, or nil.
-func maintenanceNow(v *fsm.View, h *fsm.Host, now time.Time) *fsm.Maintenance {
+// maintenanceNow returns the maintenance for which a host is not to be used now, or nil. Of several it
+// returns the earliest.
+func maintenanceNow(v *fsm.View, h *fsm.Host, now time.Time) (first *fsm.Maintenance) {
 	for i := range h.Maintenance {
-		if m := &h.Maintenance[i]; now.Before(m.End) && !now.Before(drainTime(v, h, m, now)) {
-			return m
+		m := &h.Maintenance[i]
+		if now.Before(m.End) && (first == nil || m.Start.Before(first.Start)) && !now.Before(drainTime(v, h, m, now)) {
+			first = m
 		}
 	}
-	return nil
+	return first
 }
 
 // maintenanceTask drains the hosts whose maintenance is near, and takes them back into service when it is
@@ -126,9 +128,12 @@ func (t *maintenanceTask) round(ctx context.Context, v *fsm.View) (next Next, er
 				t.turns = append(t.turns, drainTime(v, &h, &m, now), m.End)
 			}
 		}
-		if cmd := keepMaintenance(v, &h, now); cmd != nil {
+		for _, cmd := range keepMaintenance(v, &h, now) {
 			if _, failed := t.c.apply(ctx, cmd); failed != nil {
-				err = errors.Join(err, fmt.Errorf("host %s: %w", h.Name, failed))
+				if !plan.Stale(failed) { // else an operator has changed the host, which wakes the task
+					err = errors.Join(err, fmt.Errorf("host %s: %w", h.Name, failed))
+				}
+				break
 			}
 		}
 	}
@@ -139,14 +144,24 @@ func (t *maintenanceTask) round(ctx context.Context, v *fsm.View) (next Next, er
 	return next, err
 }
 
-// keepMaintenance returns the command that a host needs now for its maintenances, or nil.
-func keepMaintenance(v *fsm.View, h *fsm.Host, now time.Time) fsm.Command {
-	switch m := maintenanceNow(v, h, now); {
-	case m != nil && h.Cordoned == "" && h.Status == fsm.HostAlive:
-		reason := maintenanceReason(m) + m.Reason
-		return fsm.HostDrain{Host: h.ID, Reason: strings.ToValidUTF8(reason[:min(len(reason), api.ReasonBytesMax)], ""), By: m.By}
-	case m == nil && forMaintenance(h):
-		return fsm.HostCordon{Host: h.ID, Off: true, Reason: "its maintenance is over"}
+// keepMaintenance returns the commands that a host needs now for its maintenances. Each names what it was
+// decided on, so that the state refuses it if an operator was quicker.
+func keepMaintenance(v *fsm.View, h *fsm.Host, now time.Time) []fsm.Command {
+	m := maintenanceNow(v, h, now)
+	if m == nil {
+		if forMaintenance(h) {
+			return []fsm.Command{fsm.HostCordon{Host: h.ID, Off: true, Reason: "its maintenance is over", Was: h.Cordoned}}
+		}
+		return nil
+	}
+	reason := maintenanceReason(m) + m.Reason
+	reason = strings.ToValidUTF8(reason[:min(len(reason), api.ReasonBytesMax)], "")
+	drain := fsm.HostDrain{Host: h.ID, Reason: reason, By: m.By, Maintenance: m.ID}
+	switch {
+	case h.Cordoned == "" && h.Status == fsm.HostAlive:
+		return []fsm.Command{drain}
+	case forMaintenance(h) && !strings.HasPrefix(h.Cordoned, maintenanceReason(m)): // m follows another one
+		return []fsm.Command{drain, fsm.HostCordon{Host: h.ID, Reason: reason, By: m.By, Was: h.Cordoned}}
 	}
 	return nil
 }

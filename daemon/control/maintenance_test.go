@@ -1,0 +1,101 @@
+package control_test
+
+import (
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"vcn/api"
+	"vcn/daemon/control/controltest"
+	"vcn/fsm"
+	"vcn/internal/caller"
+)
+
+// maintained is the host whose maintenance these tests plan.
+var maintained = controltest.HostID(1)
+
+// announce plans a maintenance of one hour.
+func announce(t *testing.T, r *controltest.Rig, in time.Duration, reason string) api.Maintenance {
+	t.Helper()
+	p, err := r.Control.Maintain(t.Context(), caller.Caller{Name: "op"}, maintained, api.MaintenanceRequest{Slot: at(in, "1h"), Reason: reason}, false)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return p.Maintenance
+}
+
+// maintainedAfter returns the host after some time.
+func maintainedAfter(r *controltest.Rig, d time.Duration) fsm.Host {
+	time.Sleep(d)
+	synctest.Wait()
+	h, _ := r.FSM.View().Host(maintained)
+	return h
+}
+
+// overtake commits cmd just before the leader's next command, which is decided by then.
+func overtake(r *controltest.Rig, cmd fsm.Command) {
+	r.Applier.SetHook(func([]byte) error {
+		r.Applier.SetHook(nil)
+		r.Apply(cmd)
+		return nil
+	})
+}
+
+func TestMaintenanceThatIsCancelledAtTheLastMomentDrainsNothing(t *testing.T) {
+	lead(t, controltest.Options{}, func(t *testing.T, r *controltest.Rig) {
+		m := announce(t, r, time.Hour, "new memory")
+		maintainedAfter(r, 29*time.Minute)
+		overtake(r, fsm.MaintenanceEnd{Host: maintained, ID: m.ID})
+		if h := maintainedAfter(r, 2*time.Minute); len(h.Maintenance) > 0 {
+			t.Fatal("the leader has not tried to drain the host")
+		}
+		if e := r.FSM.View().LastEvents(1, func(e *fsm.Event) bool { return e.Kind == "host.drain" }); len(e) > 0 {
+			t.Errorf("after the cancellation: %s", e[0].Message)
+		}
+	})
+}
+
+func TestCordonOfAnOperatorOutlastsTheMaintenanceThatEndsWithIt(t *testing.T) {
+	lead(t, controltest.Options{}, func(t *testing.T, r *controltest.Rig) {
+		announce(t, r, time.Hour, "new memory")
+		maintainedAfter(r, 119*time.Minute)
+		overtake(r, fsm.HostCordon{Host: maintained, Reason: "it stays broken"})
+		if h := maintainedAfter(r, 2*time.Minute); h.Cordoned != "it stays broken" {
+			t.Errorf("the host is cordoned for %q", h.Cordoned)
+		}
+	})
+}
+
+func TestMaintenanceThatFollowsAnotherTakesOverItsCordon(t *testing.T) {
+	lead(t, controltest.Options{}, func(t *testing.T, r *controltest.Rig) {
+		announce(t, r, 130*time.Minute, "new disks")
+		announce(t, r, time.Hour, "new memory")
+		if h := maintainedAfter(r, 110*time.Minute); !strings.HasSuffix(h.Cordoned, "new memory") {
+			t.Errorf("during the first the host is cordoned for %q", h.Cordoned)
+		}
+		if err := r.Control.EndDrain(t.Context(), caller.Caller{Name: "op"}, maintained); err != nil {
+			t.Fatal(err)
+		}
+		if h := maintainedAfter(r, 11*time.Minute); !strings.HasSuffix(h.Cordoned, "new disks") || h.Drained.IsZero() {
+			t.Errorf("before the second the host is cordoned for %q, and drained since %v", h.Cordoned, h.Drained)
+		}
+		if h := maintainedAfter(r, 70*time.Minute); h.Cordoned != "" {
+			t.Errorf("after both the host is cordoned for %q", h.Cordoned)
+		}
+	})
+}
+
+func TestUncordonEndsTheMaintenanceThatHasBegun(t *testing.T) {
+	lead(t, controltest.Options{}, func(t *testing.T, r *controltest.Rig) {
+		later := announce(t, r, 130*time.Minute, "new disks")
+		announce(t, r, time.Hour, "new memory")
+		maintainedAfter(r, 110*time.Minute)
+		if err := r.Control.Uncordon(t.Context(), caller.Caller{Name: "op"}, maintained, api.UncordonRequest{}); err != nil {
+			t.Fatal(err)
+		}
+		if h := maintainedAfter(r, time.Second); len(h.Maintenance) != 1 || h.Maintenance[0].ID != later.ID {
+			t.Errorf("still planned: %+v, want the later one", h.Maintenance)
+		}
+	})
+}

@@ -89,7 +89,7 @@ var ours = map[string][]string{
 	"daemon/vcnd":        {"api", "daemon", "internal"},
 
 	// It plays what decides, on hosts that are fakes: no driver, no Raft, no network, no process.
-	"test/world": {"api", "daemon/agent", "daemon/control", "daemon/doctor", "cluster/pki", "fsm", "hostops/fake", "hostops", "rolls", "internal"},
+	"test/world": {"api", "daemon/agent", "daemon/control", "daemon/doctor", "daemon/plan", "cluster/pki", "fsm", "hostops/fake", "hostops", "rolls", "internal"},
 }
 
 // inTests may also be imported by a room's tests.

@@ -209,6 +209,10 @@ func (i images) Import(ctx context.Context, r io.Reader) (im hostops.Image, err 
 	return im, err
 }
 
+func (i images) Remove(ctx context.Context, digest string) error {
+	return i.p.do(ctx, "remove image", func() error { return i.Images.Remove(ctx, digest) })
+}
+
 type guests struct {
 	hostops.Guests
 	p *process

@@ -11,6 +11,7 @@ import (
 type duties struct {
 	w      *World
 	life   *life
+	began  time.Time
 	all    []*duty
 	called bool // news is under way
 }
@@ -22,7 +23,7 @@ type duty struct {
 }
 
 func (w *World) dutiesOf(l *life, tasks []*control.Task) *duties {
-	d := &duties{w: w, life: l}
+	d := &duties{w: w, life: l, began: time.Now()}
 	for _, t := range tasks {
 		w.worked[t.Name] += 0
 		if t.Name == w.tamper.asleep {
@@ -41,6 +42,9 @@ func (w *World) dutiesOf(l *life, tasks []*control.Task) *duties {
 // fails to wake a task shows.
 func (u *duty) round(ctx context.Context) time.Duration {
 	next := u.of.Round(ctx)
+	if f := u.w.tamper.overdo[u.name]; f != nil {
+		f(ctx, u.w.leader.proc.control, u.w.log.view)
+	}
 	u.rests = time.Now().Add(next.Rest)
 	poll := u.w.idleMax
 	if next.Poll > 0 {

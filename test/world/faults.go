@@ -30,10 +30,10 @@ func (f fault) String() string {
 var kinds = []string{"crash", "crash", "crash", "power", "power", "wipe", "old", "cut", "deaf", "mute", "storage", "slow", "full",
 	"trouble", "clock", "term", "term", "guest", "stray", "gone", "link", "brittle", "copy", "address"}
 
-// plan says what goes wrong in a world. It has chance of its own, so that the rest stays as alike
+// planFaults says what goes wrong in a world. It has chance of its own, so that the rest stays as alike
 // as it can when some of it is left out. A world has few kinds of faults, so that each kind often
 // comes again while the last one is being mended.
-func plan(seed uint64, only ...string) []fault {
+func planFaults(seed uint64, only ...string) []fault {
 	rng := rand.New(rand.NewPCG(seed, 2))
 	few := make([]string, 1+rng.IntN(4))
 	for i := range few {
@@ -278,7 +278,7 @@ func (h *host) heard() {
 
 // heal ends all faults.
 func (w *World) heal() {
-	w.stray, w.faults = 0, nil
+	w.stray, w.faults, w.healed = 0, nil, true
 	for _, h := range w.hosts {
 		h.deaf, h.mute, h.slow, h.full, h.troubled, h.skew = false, false, 0, false, false, 0
 		h.unheardBy, h.brittle = nil, false

@@ -120,8 +120,12 @@ func (h *host) start() {
 		w.fail("start the agent of %s: %v", h.id, err)
 		return
 	}
+	var notifier control.Notifier
+	if w.mail.used {
+		notifier = &outbox{p: p, pending: map[string]bool{}}
+	}
 	if p.control, err = control.New(control.Config{
-		Applier: applier{h}, State: w.log.state, Members: members{h}, Catalog: w.catalog, Now: h.wall,
+		Applier: applier{h}, State: w.log.state, Members: members{h}, Catalog: w.catalog, Now: h.wall, Notifier: notifier,
 		Errors: control.Errors{NotLeader: is(errNotLeader), Unknown: is(errUnknown)}, Log: c.Log,
 	}); err != nil {
 		w.fail("start the control of %s: %v", h.id, err)

@@ -92,6 +92,7 @@ func (w *World) hurt(v *fsm.View, r *fsm.Reservation) bool {
 // giveAllUp releases every reservation and deletes every data volume.
 func (w *World) giveAllUp(ctx context.Context) {
 	who := caller.Caller{Token: "op", Name: "operator", Project: "studio"}
+	w.endMaintenances(ctx)
 	clear(w.people.told)
 	clear(w.people.kept)
 	for _, r := range w.log.view.Reservations(fsm.ReservationFilter{}) {
@@ -133,10 +134,12 @@ func (w *World) left() error {
 	return nil
 }
 
+// busyFor is how long people and operators ask for things.
+const busyFor = 5 * time.Hour
+
 // live plays the whole life of a world: people and faults, then people's clusters alone, then
 // nothing at all.
 func (w *World) live() {
-	const busy = 5 * time.Hour
 	if w.rng.IntN(2) == 0 {
 		w.sched.spawn(w.people.life.ctx, w.people.life, time.Minute, "request", func(ctx context.Context) {
 			if w.leader != nil {
@@ -144,13 +147,17 @@ func (w *World) live() {
 			}
 		})
 	}
-	w.people.begin(busy, 90*time.Minute)
+	w.people.begin(busyFor, 90*time.Minute)
 	if w.rng.IntN(4) == 0 {
-		w.sched.after(w.some(2*time.Hour), "upkeep", func() { w.upkeep(busy) })
+		w.sched.after(w.some(2*time.Hour), "upkeep", func() { w.upkeep(busyFor) })
 	}
-	for range (busy + time.Hour) / examineEvery {
+	if w.maintains {
+		w.sched.after(w.some(3*time.Hour), "plan a maintenance", func() { w.planMaintenance(w.hosts[w.rng.IntN(len(w.hosts))]) })
+	}
+	for range (busyFor + time.Hour) / examineEvery {
 		w.run(examineEvery)
 		w.examine()
+		w.dun()
 	}
 	w.heal()
 	w.sched.begin(w.people.life.ctx, w.people.life, "open all hosts", w.openAll)
@@ -158,5 +165,5 @@ func (w *World) live() {
 	if w.failure == "" {
 		w.sched.begin(w.people.life.ctx, w.people.life, "give up", w.giveAllUp)
 	}
-	w.settle("something is left over", time.Hour, func() error { return cmp.Or(w.left(), w.untold(), w.alarmed()) })
+	w.settle("something is left over", time.Hour, func() error { return cmp.Or(w.left(), w.imagesLeft(), w.owed(), w.untold(), w.alarmed()) })
 }

@@ -49,12 +49,13 @@ func (l *log) commit(e *entry) {
 		first.result, first.index, _ = l.local.Apply(context.Background(), first.cmd) // it never fails
 		first.done, l.index = true, first.index
 		l.format = max(l.format, first.cmd[0])
+		before := l.view
 		l.view = l.state.View()
 		l.views = append(l.views, l.view)
 		if len(l.views) > viewsKept {
 			l.views = slices.Delete(l.views, 0, 1)
 		}
-		l.w.committed(first)
+		l.w.committed(first, before)
 	}
 }
 

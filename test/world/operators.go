@@ -2,6 +2,7 @@ package world
 
 import (
 	"context"
+	"strings"
 	"time"
 
 	"vcn/api"
@@ -9,11 +10,22 @@ import (
 	"vcn/internal/caller"
 )
 
+func operator() caller.Caller { return caller.Caller{Token: "op", Name: "operator"} }
+
+// operator has an operator ask the leader for something, if there is a leader.
+func (w *World) operator(what string, do func(context.Context, *control.Control) error) {
+	w.sched.spawn(w.people.life.ctx, w.people.life, 0, what, func(ctx context.Context) {
+		if w.leader != nil {
+			w.people.hears(what, nil, do(ctx, w.leader.proc.control))
+		}
+	})
+}
+
 // operate is what an operator does now and then: he takes a host out of service or puts it back, or has
 // images built anew.
 func (p *people) operate(ctx context.Context, c *control.Control) {
 	w := p.w
-	who := caller.Caller{Token: "op", Name: "operator"}
+	who := operator()
 	host := w.hosts[w.rng.IntN(len(w.hosts))].id
 	what, err := "", error(nil)
 	switch w.rng.IntN(6) {
@@ -35,21 +47,13 @@ func (p *people) operate(ctx context.Context, c *control.Control) {
 // upkeep takes one host after the other out of service for a while.
 func (w *World) upkeep(during time.Duration) {
 	host := w.hosts[w.rng.IntN(len(w.hosts))].id
-	who := caller.Caller{Token: "op", Name: "operator"}
-	ask := func(what string, do func(context.Context, *control.Control) error) {
-		if w.leader == nil {
-			return
-		}
-		w.sched.begin(w.people.life.ctx, w.people.life, what, func(ctx context.Context) {
-			w.people.hears(what, nil, do(ctx, w.leader.proc.control))
-		})
-	}
-	ask("drain "+host, func(ctx context.Context, c *control.Control) error {
+	who := operator()
+	w.operator("drain "+host, func(ctx context.Context, c *control.Control) error {
 		return c.Drain(ctx, who, host, api.DrainRequest{Reason: "upkeep"})
 	})
 	w.sched.after(w.some(10*time.Minute), "upkeep is over", func() {
-		ask("end the drain of "+host, func(ctx context.Context, c *control.Control) error { return c.EndDrain(ctx, who, host) })
-		ask("uncordon "+host, func(ctx context.Context, c *control.Control) error {
+		w.operator("end the drain of "+host, func(ctx context.Context, c *control.Control) error { return c.EndDrain(ctx, who, host) })
+		w.operator("uncordon "+host, func(ctx context.Context, c *control.Control) error {
 			return c.Uncordon(ctx, who, host, api.UncordonRequest{})
 		})
 		if time.Since(w.began) < during {
@@ -60,13 +64,10 @@ func (w *World) upkeep(during time.Duration) {
 
 // openAll puts all hosts back into service.
 func (w *World) openAll(ctx context.Context) {
-	if w.leader == nil {
-		return
-	}
-	who := caller.Caller{Token: "op", Name: "operator"}
+	w.endMaintenances(ctx)
 	for _, h := range w.log.view.Hosts() {
-		if h.Cordoned != "" {
-			_ = w.leader.proc.control.Uncordon(ctx, who, h.ID, api.UncordonRequest{})
+		if w.leader != nil && h.Cordoned != "" && !strings.HasPrefix(h.Cordoned, underMaintenance) {
+			_ = w.leader.proc.control.Uncordon(ctx, operator(), h.ID, api.UncordonRequest{})
 		}
 	}
 }

@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"vcn/api"
+	"vcn/daemon/control"
 	"vcn/fsm"
 )
 
@@ -22,7 +24,7 @@ func TestPlantedMistakesAreFound_NoRace(t *testing.T) {
 			seed := uint64(0)
 			for out.failure == "" && seed < plantedWithin {
 				seed++
-				out = play(t, c, seed, plan(seed, plantedAmong[name]...), plants[name], nil)
+				out = play(t, c, seed, planFaults(seed, plantedAmong[name]...), plants[name], nil)
 			}
 			if out.failure == "" {
 				t.Fatalf("nobody notices in %d worlds", plantedWithin)
@@ -66,18 +68,49 @@ func reports(f func(h *host, o *fsm.Object) bool) tamper {
 	}}
 }
 
+// overdoes has a task of the leader do something more after each of its rounds.
+func overdoes(task string, f func(context.Context, *control.Control, *fsm.View)) tamper {
+	return tamper{overdo: map[string]func(context.Context, *control.Control, *fsm.View){task: f}}
+}
+
 // plants are mistakes, each as somebody might make it.
 var plants = map[string]tamper{
 	"a copy is taken for its host":                     {trusting: true},
 	"the doctor sees only the state":                   {bookish: true},
 	"a command is acknowledged before it is committed": {hasty: true},
 	"the log is raised before all hosts read it":       {forward: true},
-	"a network is not removed":                         skip("remove network"),
-	"a disk is not detached":                           skip("detach"),
-	"an export is not withdrawn":                       skip("withdraw"),
-	"a node is not removed":                            skip("remove domain"),
-	"a volume is not removed":                          skip("remove volume"),
-	"a node that was stopped goes on":                  skip("stop domain"),
+	"no host is drained for its maintenance":           {asleep: "maintenance"},
+	"nodes never leave a host that is drained":         {asleep: "drain"},
+	"promises stay on a host that is out of use":       {asleep: "reseat"},
+	"images do not age":                                {asleep: "ageing"},
+	"no owner is told":                                 {asleep: "tell"},
+	"a message counts as told once it is queued":       {posted: true},
+	"a retired image is not removed":                   skip("remove image"),
+	"a host is drained as soon as its maintenance is announced": overdoes("maintenance", func(ctx context.Context, c *control.Control, v *fsm.View) {
+		for _, h := range v.Hosts() {
+			if len(h.Maintenance) > 0 && h.Cordoned == "" {
+				_ = c.Drain(ctx, operator(), h.ID, api.DrainRequest{Reason: "soon"})
+			}
+		}
+	}),
+	"every cordon ends with a maintenance": overdoes("maintenance", func(ctx context.Context, c *control.Control, v *fsm.View) {
+		for _, h := range v.Hosts() {
+			if h.Cordoned != "" && len(h.Maintenance) > 0 && h.Maintenance[0].End.Before(time.Now()) {
+				_ = c.Uncordon(ctx, operator(), h.ID, api.UncordonRequest{})
+			}
+		}
+	}),
+	"images are built anew at any age": overdoes("ageing", func(ctx context.Context, c *control.Control, v *fsm.View) {
+		if m, _ := v.Meta(); m.Policy.FreshImages > 0 {
+			_, _ = c.WantImages(ctx, api.ImageRequest{Rolls: []string{"base"}, Fresh: true})
+		}
+	}),
+	"a network is not removed":        skip("remove network"),
+	"a disk is not detached":          skip("detach"),
+	"an export is not withdrawn":      skip("withdraw"),
+	"a node is not removed":           skip("remove domain"),
+	"a volume is not removed":         skip("remove volume"),
+	"a node that was stopped goes on": skip("stop domain"),
 	"a volume that was made is made anew": assigns(func(_ *host, a *fsm.Assignment) {
 		for i := range a.Volumes {
 			a.Volumes[i].Made = false

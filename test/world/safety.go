@@ -166,6 +166,15 @@ func (w *World) checkState() {
 	}
 }
 
+// checkEntry checks what the entry e has made of the state before it.
+func (w *World) checkEntry(e *entry, before *fsm.View) {
+	v := w.log.view
+	w.must("a commit", cmp.Or(checkCordons(before, v, e), checkImages(before, v, e), w.mail.check(before, v)))
+	if w.maintains {
+		w.must("a commit", checkClosed(before, v))
+	}
+}
+
 // checkEvery is how many entries are committed between two full checks of the state. What is wrong
 // mostly stays wrong. The seed says which entries these are.
 const checkEvery = 8

@@ -4,23 +4,26 @@ import (
 	"context"
 	"time"
 
+	"vcn/daemon/control"
 	"vcn/fsm"
 )
 
 // tamper makes a part of vcn wrong on purpose, so that a test can see whether the world notices.
 // The zero value leaves everything as it is.
 type tamper struct {
-	assignment func(h *host, a *fsm.Assignment)                         // before the host learns it
-	report     func(h *host, r *fsm.HostReport)                         // before the host sends it
-	driver     func(h *host, call string, op func() error) func() error // instead of a driver's call
-	asleep     string                                                   // this task of the leader never does a round
-	hasty      bool                                                     // commands are acknowledged before they are committed
-	buries     bool                                                     // a host that does not answer counts as clean
-	lease      time.Duration                                            // what hosts make of each lease
-	forward    bool                                                     // all hosts seem to read what the leader reads
-	gullible   bool                                                     // the clocks of all hosts seem to agree with the leader's
-	trusting   bool                                                     // vcnd starts with any data directory
-	bookish    bool                                                     // the doctor sees only the replicated state
+	assignment func(h *host, a *fsm.Assignment)                              // before the host learns it
+	report     func(h *host, r *fsm.HostReport)                              // before the host sends it
+	driver     func(h *host, call string, op func() error) func() error      // instead of a driver's call
+	overdo     map[string]func(context.Context, *control.Control, *fsm.View) // by task of the leader: after each of its rounds
+	posted     bool                                                          // a message counts as delivered once it is queued
+	asleep     string                                                        // this task of the leader never does a round
+	hasty      bool                                                          // commands are acknowledged before they are committed
+	buries     bool                                                          // a host that does not answer counts as clean
+	lease      time.Duration                                                 // what hosts make of each lease
+	forward    bool                                                          // all hosts seem to read what the leader reads
+	gullible   bool                                                          // the clocks of all hosts seem to agree with the leader's
+	trusting   bool                                                          // vcnd starts with any data directory
+	bookish    bool                                                          // the doctor sees only the replicated state
 }
 
 // hasty answers as if the entry were committed, and commits it later.

@@ -31,25 +31,29 @@ type World struct {
 	log     *log
 	disks   disks
 	people  people
+	mail    mail
 	faults  []fault // to come
 	began   time.Time
 
-	leader   *host // nil while there is none
-	term     int
-	termLife *life
-	duties   *duties
-	attaches bool          // hosts use the kernel's initiator
-	platform string        // of all hosts; empty: nodes do not migrate
-	idleMax  time.Duration // between two looks that find nothing new
-	stirred  time.Time     // when something last went wrong
-	stray    int           // one report in so many comes again, or late
-	befallen int           // faults so far
+	leader    *host // nil while there is none
+	term      int
+	termLife  *life
+	duties    *duties
+	attaches  bool          // hosts use the kernel's initiator
+	maintains bool          // operators announce maintenances
+	healed    bool          // faults are over
+	platform  string        // of all hosts; empty: nodes do not migrate
+	idleMax   time.Duration // between two looks that find nothing new
+	stirred   time.Time     // when something last went wrong
+	stray     int           // one report in so many comes again, or late
+	befallen  int           // faults so far
 
 	vlans     map[int]string                  // the reservation of each, by the state
 	addresses []address                       // room for checkAddresses
 	ips       map[hostops.LeasedNode][]string // that hosts were told to give their nodes
 
 	still  map[string]standstill // by reservation
+	owing  map[string]time.Time  // by debt: since when
 	worked map[string]int        // by task of the leader: its commands that the state took
 
 	tamper  tamper
@@ -140,11 +144,12 @@ func newWorld(seed uint64, faults []fault, dir string, catalog *rolls.Catalog, s
 		vlans: map[int]string{}, worked: map[string]int{}, still: map[string]standstill{}, ips: map[hostops.LeasedNode][]string{}}
 	w.sched = &sched{rng: w.rng, tell: w.note, jobs: make(chan func())}
 	w.log = &log{w: w, format: firstFormat(faults), state: fsm.New(slog.New(slog.DiscardHandler))}
-	w.log.local.FSM = w.log.state
+	w.log.local.FSM, w.log.view = w.log.state, w.log.state.View()
 	w.disks = disks{w: w, used: map[string]bool{}, lost: map[string]bool{}}
 	w.people = people{w: w, life: newLife(), told: map[string]*promise{}, kept: map[string]bool{}}
 	w.attaches = w.rng.IntN(2) == 0
 	w.platform = []string{"", "alike", "alike"}[w.rng.IntN(3)]
+	w.maintains, w.mail = w.rng.IntN(4) == 0, mail{used: w.rng.IntN(6) == 0}
 	for i := range 3 + w.rng.IntN(2) {
 		h := &host{w: w, n: i, id: fmt.Sprintf("host-%d", i), gossip: fsm.HostAlive, reads: w.log.format, alone: map[int]string{}, bootTime: 2 * time.Second}
 		h.dir, h.files = filepath.Join(dir, h.id), &tree{data: map[string][]byte{}}
@@ -156,18 +161,7 @@ func newWorld(seed uint64, faults []fault, dir string, catalog *rolls.Catalog, s
 		h.machine = fake.New(fake.Config{Name: h.id, Fabric: w.fabric, ReadyAfter: h.bootTime, TotalBytes: 200 << 30})
 		w.hosts = append(w.hosts, h)
 	}
-	ca, err := pki.NewCA("world", "world")
-	if err != nil {
-		panic(err) // the world's own
-	}
-	w.mustApply(fsm.ClusterInit{Token: fsm.Token{ID: "op", Kind: api.TokenOperator, Hash: make([]byte, 32), Expires: w.began.Add(10 * 365 * 24 * time.Hour)},
-		Meta: fsm.Meta{ClusterID: "world", Name: "world", CACert: ca.CertPEM, CAKey: ca.KeyPEM, GossipKey: []byte("gossip"), Expect: 3,
-			Pools: fsm.Pools{VLANFirst: 100, VLANLast: 101 + w.rng.IntN(4), Subnets: "10.64.0.0/16", SubnetBits: 24, PublicFirst: "192.0.2.10", PublicLast: "192.0.2.15",
-				PublicBits: 24, PublicGateway: "192.0.2.1", MACPrefix: "02:76:63"}}})
-	for _, h := range w.hosts {
-		w.mustApply(fsm.HostRegister{Host: h.describe()})
-	}
-	w.mustApply(fsm.Formed{})
+	w.found()
 	for _, h := range w.hosts {
 		h.start()
 	}
@@ -175,8 +169,31 @@ func newWorld(seed uint64, faults []fault, dir string, catalog *rolls.Catalog, s
 	return w
 }
 
-func (w *World) mustApply(cmd fsm.Command) {
-	text, err := fsm.EncodeAs(cmd, time.Now(), w.log.format)
+// found writes the log of a cluster that has formed.
+func (w *World) found() {
+	at, ages := w.began, w.log.format == fsm.FormatReads && w.rng.IntN(6) == 0
+	if ages {
+		at = at.Add(time.Duration(w.rng.Int64N(int64(busyFor))) - api.FreshMin)
+	}
+	ca, err := pki.NewCA("world", "world")
+	if err != nil {
+		panic(err) // the world's own
+	}
+	w.mustApply(fsm.ClusterInit{Token: fsm.Token{ID: "op", Kind: api.TokenOperator, Hash: make([]byte, 32), Expires: w.began.Add(10 * 365 * 24 * time.Hour)},
+		Meta: fsm.Meta{ClusterID: "world", Name: "world", CACert: ca.CertPEM, CAKey: ca.KeyPEM, GossipKey: []byte("gossip"), Expect: 3,
+			Pools: fsm.Pools{VLANFirst: 100, VLANLast: 101 + w.rng.IntN(4), Subnets: "10.64.0.0/16", SubnetBits: 24, PublicFirst: "192.0.2.10", PublicLast: "192.0.2.15",
+				PublicBits: 24, PublicGateway: "192.0.2.1", MACPrefix: "02:76:63"}}}, at)
+	for _, h := range w.hosts {
+		w.mustApply(fsm.HostRegister{Host: h.describe()}, at)
+	}
+	w.mustApply(fsm.Formed{}, at)
+	if ages {
+		w.wantImagesAt(at)
+	}
+}
+
+func (w *World) mustApply(cmd fsm.Command, at time.Time) {
+	text, err := fsm.EncodeAs(cmd, at, w.log.format)
 	if err != nil {
 		panic(err) // the world's own
 	}
@@ -217,14 +234,15 @@ func (w *World) close() {
 // ids are made of the time, too, and package uuid never gives the same twice.
 var ids = regexp.MustCompile(`[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}`)
 
-// committed is told of each entry that is committed.
-func (w *World) committed(e *entry) {
+// committed is told of each entry that is committed, and of the state before it.
+func (w *World) committed(e *entry, before *fsm.View) {
 	if err := e.result.(fsm.Result).Err; err != nil {
 		w.note(ids.ReplaceAllString(err.Error(), "ID"))
 	} else if _, task := w.worked[e.by]; task {
 		w.worked[e.by]++
 	}
 	w.checkState()
+	w.checkEntry(e, before)
 	for _, h := range w.hosts {
 		if p := h.proc; p != nil {
 			p.news()

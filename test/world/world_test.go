@@ -4,9 +4,11 @@ import (
 	"flag"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"reflect"
 	"runtime"
 	"runtime/debug"
 	"slices"
@@ -62,6 +64,7 @@ type outcome struct {
 	digest                 uint64
 	steps, entries, faults int
 	passed                 time.Duration
+	worked                 map[string]int
 }
 
 // tempDir is read before any world changes it.
@@ -85,7 +88,7 @@ func play(t *testing.T, c *rolls.Catalog, seed uint64, faults []fault, bad tampe
 		w := newWorld(seed, faults, dir, c, story)
 		w.tamper = bad
 		w.live()
-		out = outcome{w.failure, w.digest, w.sched.steps, int(w.log.index), w.befallen, time.Since(w.began)}
+		out = outcome{w.failure, w.digest, w.sched.steps, int(w.log.index), w.befallen, time.Since(w.began), w.worked}
 		w.close()
 	})
 	return out
@@ -149,7 +152,7 @@ func playMany(t *testing.T, first uint64) {
 	steps, entries, faults, failed, began := 0, 0, 0, 0, time.Now()
 	for i := range uint64(*worldsFlag) {
 		seed := first + i**stepFlag
-		out := play(t, c, seed, plan(seed), tamper{}, nil)
+		out := play(t, c, seed, planFaults(seed), tamper{}, nil)
 		passed += out.passed
 		steps, entries, faults = steps+out.steps, entries+out.entries, faults+out.faults
 		if out.failure == "" {
@@ -167,7 +170,7 @@ func playMany(t *testing.T, first uint64) {
 func tellOf(t *testing.T, c *rolls.Catalog, seed uint64, out outcome) {
 	t.Helper()
 	var without []string
-	all := plan(seed)
+	all := planFaults(seed)
 	for i := range all {
 		try := append(slices.Clone(without), strconv.Itoa(i))
 		if less := play(t, c, seed, leave(all, try), tamper{}, nil); less.failure != "" {
@@ -199,7 +202,7 @@ func playAgain(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer story.Close()
-	faults := leave(plan(*seedFlag), strings.Split(*withoutFlag, ","))
+	faults := leave(planFaults(*seedFlag), strings.Split(*withoutFlag, ","))
 	out := play(t, oneRoll(t), *seedFlag, faults, tamper{}, story)
 	for _, f := range faults {
 		t.Log(f)
@@ -214,9 +217,27 @@ func TestAWorldHappensTheSameWayAgain(t *testing.T) {
 	c, first := oneRoll(t), newSeeds()
 	for i := range uint64(*worldsFlag)/100 + 3 {
 		seed := first + i
-		one, two := play(t, c, seed, plan(seed), tamper{}, nil), play(t, c, seed, plan(seed), tamper{}, nil)
-		if one != two {
+		one, two := play(t, c, seed, planFaults(seed), tamper{}, nil), play(t, c, seed, planFaults(seed), tamper{}, nil)
+		if !reflect.DeepEqual(one, two) {
 			t.Errorf("world %d happened as %+v and as %+v", seed, one, two)
 		}
 	}
+}
+
+// workWithin is how many worlds it may take until each task has had work.
+const workWithin = 300
+
+// A task counts as played once the state has taken one of its commands. The names come from control's table.
+func TestEveryTaskOfTheLeaderWorksInSomeWorld(t *testing.T) {
+	c, worked := oneRoll(t), map[string]int{}
+	for seed := range uint64(workWithin) {
+		for task, n := range play(t, c, seed, planFaults(seed), tamper{}, nil).worked {
+			worked[task] += n
+		}
+		if slices.Min(slices.Collect(maps.Values(worked))) > 0 {
+			t.Logf("commands of each task in %d worlds: %v", seed+1, worked)
+			return
+		}
+	}
+	t.Errorf("a task has no work in %d worlds: give people or faults a way to cause some. Commands of each task: %v", workWithin, worked)
 }

@@ -1,0 +1,104 @@
+package world
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"vcn/api"
+	"vcn/daemon/plan"
+	"vcn/fsm"
+)
+
+// A policy lets images live for a day at least, and a world lasts some hours. So a world in which images
+// age was founded almost a day before it begins, and its images were wanted then.
+
+// wantImagesAt sets the shortest age of images, and asks for those of all clusters.
+func (w *World) wantImagesAt(founded time.Time) {
+	policy := fsm.Policy{}.OrDefault()
+	policy.FreshImages = api.FreshMin
+	w.mustApply(fsm.PolicySet{Policy: policy}, founded)
+	p, err := w.planner().Preview(&plan.Images{Rolls: []string{"base"}, Appliances: []string{api.FrontendName, api.DefaultWorkerAppliance}}, founded)
+	if err != nil {
+		panic(err) // the world's own
+	}
+	for _, s := range p.Steps {
+		w.mustApply(s.Command, founded)
+	}
+}
+
+// planner returns a planner for questions of the world's own. It knows no pending plans.
+func (w *World) planner() *plan.Planner {
+	return plan.New(plan.Config{State: w.log.state, Catalog: w.catalog, Log: w.talk("")})
+}
+
+// checkImages returns an error if the entry e of the ageing task has retired an image that is needed, or
+// has a young image built anew. before is the state that e was applied to.
+func checkImages(before, v *fsm.View, e *entry) error {
+	if e.by != "ageing" {
+		return nil
+	}
+	m, _ := v.Meta()
+	for _, img := range v.Images() {
+		if img.Retired && (len(v.ImageUsers(img.Recipe)) > 0 || v.LatestImage(img.Recipe) == img.Recipe) {
+			return fmt.Errorf("the image of %s is retired, and has disks or no later edition", img.Appliance)
+		}
+		if _, old := before.Image(img.Recipe); old {
+			continue
+		}
+		first, _ := before.Image(img.First)
+		for _, earlier := range append(before.Editions(img.First), first) {
+			// An operator may have asked for an edition in the same moment.
+			if age := img.Wanted.Sub(earlier.Wanted); m.Policy.FreshImages == 0 || age+early < m.Policy.FreshImages && age > time.Minute {
+				return fmt.Errorf("the image of %s is built anew at the age of %s, and the policy says %s", img.Appliance, age, m.Policy.FreshImages)
+			}
+		}
+	}
+	return nil
+}
+
+// imageDebts lists the images that are due to be built anew, or to be retired.
+func imageDebts(v *fsm.View, now time.Time) (out []debt) {
+	m, _ := v.Meta()
+	for _, img := range v.Images() {
+		if img.State != fsm.ImageReady {
+			continue
+		}
+		if !img.Retired && v.LatestImage(img.Recipe) != img.Recipe && len(v.ImageUsers(img.Recipe)) == 0 {
+			out = append(out, debt{"an image of " + img.Appliance + " " + img.Edition + " is kept, and has a later edition and no disks", pollsWithin})
+		}
+		old := func(e fsm.Image) bool { return now.Sub(e.Wanted) >= m.Policy.FreshImages }
+		young := func(e fsm.Image) bool { return !old(e) }
+		if m.Policy.FreshImages > 0 && img.First == "" && old(img) && !slices.ContainsFunc(v.Editions(img.Recipe), young) &&
+			named(v, img.Recipe) && plan.ChooseBuilder(v, nil, "") != "" {
+			out = append(out, debt{"the image of " + img.Appliance + " is in use and too old", pollsWithin})
+		}
+	}
+	return out
+}
+
+// named reports whether a live reservation names a recipe.
+func named(v *fsm.View, recipe string) bool {
+	for r := range v.EachReservation() {
+		for _, has := range r.Recipes {
+			if r.Live() && has == recipe {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// imagesLeft returns an error if an image is not built yet, or if a host keeps one that is retired.
+func (w *World) imagesLeft() error {
+	v := w.log.view
+	for _, img := range v.Images() {
+		if img.State != fsm.ImageReady && img.Builder != "" {
+			return fmt.Errorf("the image of %s is %s on %s", img.Appliance, img.State, img.Builder)
+		}
+		if have := v.ImageHosts(img.Recipe); img.Retired && len(have) > 0 {
+			return fmt.Errorf("%v keep a retired image of %s", have, img.Appliance)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,76 @@
+package world
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"vcn/daemon/control"
+	"vcn/fsm"
+)
+
+// mail follows the messages to owners, from their events to their delivery.
+type mail struct {
+	used bool        // owners of this world want to be told
+	owed []fsm.Event // not delivered yet, oldest first
+}
+
+// mailed has kinds of events that an owner must hear of. Owners are told of more.
+var mailed = []string{"reservation.waitlisted", "reservation.booked", "reservation.ready", "reservation.active", "reservation.maintenance",
+	"reservation.ending", "reservation.ended", "reservation.failed", "reservation.parked"}
+
+func messageID(e fsm.Event) string { return fmt.Sprintf("%d-%d", e.Index, e.Sub) }
+
+// check notes the events of the last entry. It returns an error if the state calls an event told that
+// no owner has got.
+func (m *mail) check(before, v *fsm.View) error {
+	if !m.used {
+		return nil
+	}
+	for _, e := range v.Events(before.Index(), math.MaxInt, "") {
+		if r, _ := v.Reservation(e.Reservation); r.Spec.Notify != nil && slices.Contains(mailed, e.Kind) {
+			m.owed = append(m.owed, e)
+		}
+	}
+	if len(m.owed) > 0 && m.owed[0].Index <= v.Notified() {
+		return fmt.Errorf("the state says that owners were told, and nobody got %s of entry %d", m.owed[0].Kind, m.owed[0].Index)
+	}
+	return nil
+}
+
+// debts lists the oldest message that is not delivered.
+func (m *mail) debts() []debt {
+	if len(m.owed) == 0 {
+		return nil
+	}
+	return []debt{{fmt.Sprintf("no owner is told of %s of entry %d", m.owed[0].Kind, m.owed[0].Index), examineEvery}}
+}
+
+// outbox is the control.Notifier of one process. Its messages are lost with the process.
+type outbox struct {
+	p       *process
+	pending map[string]bool
+}
+
+// Check accepts every receiver.
+func (*outbox) Check(string, string) error { return nil }
+
+// Tell delivers a message within seconds. Now and then the outbox is busy.
+func (o *outbox) Tell(m control.Telling) error {
+	w := o.p.h.w
+	if w.rng.IntN(16) == 0 {
+		return errors.New("the outbox is busy")
+	}
+	o.pending[m.ID] = true
+	w.sched.after(w.some(time.Second), "deliver "+m.Kind, func() {
+		if delete(o.pending, m.ID); !o.p.over {
+			w.mail.owed = slices.DeleteFunc(w.mail.owed, func(e fsm.Event) bool { return messageID(e) == m.ID })
+		}
+	})
+	return nil
+}
+
+// Pending reports whether a message is still under way.
+func (o *outbox) Pending(id string) bool { return o.pending[id] && !o.p.h.w.tamper.posted }

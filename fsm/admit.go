@@ -41,7 +41,7 @@ func (t *tx) checkRoom(b *Booking, line *calendar.Line, have Amounts, had []*Boo
 	if !b.From.After(t.now) {
 		late = t.overrun(b.Host, t.now, t.rules)
 	}
-	if calendar.Fits(b.Amounts(), have.Minus(line.Peak(from, until)).Minus(late)) {
+	if calendar.Fits(b.Amounts, have.Minus(line.Peak(from, until)).Minus(late)) {
 		return nil
 	}
 	// It may fit all the same: late bookings are gone after a while, and the owner may keep what it
@@ -79,32 +79,29 @@ func ahead(b *Booking, now time.Time) (from, until int64) {
 // checkInstant does the same for one instant, that of a step. late is held by others past their
 // time. They are expected to be gone a Turnaround from now.
 func (t *tx) checkInstant(b *Booking, s *Step, late, have Amounts, had []*Booking) error {
-	free := have.Minus(s.Amounts())
+	free := have.Minus(s.Amounts)
 	if s.At < calendar.Instant(t.now.Add(Turnaround)) {
 		free = free.Minus(late)
 	}
 	var own Amounts
 	for _, o := range had {
 		if o.Host == b.Host && calendar.Instant(o.From) <= s.At && s.At < calendar.Instant(o.Until) {
-			own = own.Plus(o.Amounts())
+			own = own.Plus(o.Amounts)
 		}
 	}
-	want := b.Amounts().Above(own)
+	want := b.Amounts.Above(own)
 	if calendar.Fits(want, free) {
 		return nil
 	}
 	lack := calendar.Lack(want, free)
-	for _, r := range calendar.Resources {
-		if lack.Of(r) > 0 {
-			return fmt.Errorf("%s has %d of %d %s free at %s, %d are wanted: %w", t.holder(b.Host), free.Of(r), have.Of(r), units[r],
-				time.Unix(0, s.At).UTC().Format(time.RFC3339), want.Of(r), ErrNoCapacity)
+	for r := range calendar.Resources {
+		if lack[r] > 0 {
+			return fmt.Errorf("%s has %d of %d %s free at %s, %d are wanted: %w", t.holder(b.Host), free[r], have[r], r.Info().Counts,
+				time.Unix(0, s.At).UTC().Format(time.RFC3339), want[r], ErrNoCapacity)
 		}
 	}
 	return nil
 }
-
-// units are the resources in messages.
-var units = [...]string{calendar.CPUs: "cores", calendar.Memory: "bytes of memory", calendar.Storage: "bytes of storage", calendar.Clusters: "clusters"}
 
 // capacity returns what a host has. Of Identifiers it is the number of clusters that the pools
 // allow at once.
@@ -114,17 +111,13 @@ func (t *tx) capacity(host string) (Amounts, error) {
 		if err != nil {
 			return Amounts{}, err
 		}
-		return capacityOf(h), nil
+		return h.Capacity(), nil
 	}
 	m, err := t.meta()
 	if err != nil {
 		return Amounts{}, err
 	}
-	return Amounts{Clusters: m.Pools.Clusters()}, nil
-}
-
-func capacityOf(h *Host) Amounts {
-	return Amounts{CPUs: h.CPUs, MemoryBytes: h.MemoryBytes, StorageBytes: h.StorageBytes}
+	return m.Pools.Capacity(), nil
 }
 
 // holder returns the name of a host, or of the pool of identifiers, for messages.
@@ -147,7 +140,7 @@ func (r reader) overrun(host string, clock time.Time, rules byte) (sum Amounts) 
 			continue
 		}
 		if _, held := first[Hold](r, tabHolds, "id", key(b.Owner)); !held || rules == 2 {
-			sum = sum.Plus(b.Amounts())
+			sum = sum.Plus(b.Amounts)
 		}
 	}
 	return sum
@@ -157,11 +150,11 @@ func (r reader) overrun(host string, clock time.Time, rules byte) (sum Amounts) 
 // some instant from now on it is overbooked, of a resource that the owner holds then.
 func (r reader) shortFor(owner string, h *Host, now time.Time) bool {
 	for b := range scan[Booking](r, tabBookings, "id", key(owner, h.ID)) {
-		line, own := r.window(b).line, b.Amounts()
+		line, own := r.window(b).line, b.Amounts
 		if len(h.Maintenance) > 0 {
 			line = r.usedLine(h)
 		}
-		if !calendar.Fits(own, capacityOf(h).Minus(line.Peak(ahead(b, now))).Plus(own)) {
+		if !calendar.Fits(own, h.Capacity().Minus(line.Peak(ahead(b, now))).Plus(own)) {
 			return true
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/internal/calendar"
 )
 
 // running is an active lab with a change to make of it.
@@ -360,8 +361,8 @@ func TestReinstalledClusterHasNewDisksAndComesBack(t *testing.T) {
 func TestHoldOfAlternativesHoldsTheLargerOfThem(t *testing.T) {
 	w := formed(t)
 	w.bigHold("h1", 8, 6)
-	if b := w.f.View().Used("c"); b.CPUs != 8 {
-		t.Fatalf("%d cores of c are held, want the larger of 8 and 6", b.CPUs)
+	if b := w.f.View().Used("c"); b[calendar.Cores] != 8 {
+		t.Fatalf("%d cores of c are held, want the larger of 8 and 6", b[calendar.Cores])
 	}
 	c := w.lab("lab")
 	if res := w.do(c); !errors.Is(res.Err, ErrNoCapacity) {

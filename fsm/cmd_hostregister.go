@@ -60,8 +60,7 @@ func (c HostRegister) apply(t *tx) error {
 	}
 	switch {
 	case !known:
-		t.event("", h.ID, "host.registered", "host %s: %d cores, %d MiB memory, %d GiB storage, classes %v",
-			h.Name, h.CPUs, h.OfferedMemory()>>20, h.StorageBytes>>30, h.Classes)
+		t.event("", h.ID, "host.registered", "host %s: %s, classes %v", h.Name, h.sizeText(), h.Classes)
 	case h.Short != "" && h.Short != old.Short:
 		t.event("", h.ID, "host.short", "host %s %s", h.Name, h.Short)
 	}
@@ -103,9 +102,8 @@ func checkHost(h *Host) error {
 	if !validID(h.ID) || !validID(h.Name) {
 		return invalid("host %q named %q", h.ID, h.Name)
 	}
-	if h.CPUs < 1 || h.MemoryBytes < 1 || h.StorageBytes < 0 || h.ReserveBytes < 0 || h.ReserveBytes >= h.MemoryBytes ||
-		h.CPUs > CPUsMax || h.MemoryBytes > BytesMax || h.StorageBytes > BytesMax {
-		return invalid("host %s: %d cores, %d bytes memory, %d bytes storage", h.Name, h.CPUs, h.MemoryBytes, h.StorageBytes)
+	if err := h.checkSize(); err != nil {
+		return err
 	}
 	for _, c := range h.Classes {
 		switch c {
@@ -123,18 +121,17 @@ func checkHost(h *Host) error {
 // short says of which resource more is booked than the host now offers. It is empty if the host has
 // enough.
 func (t *tx) short(h *Host) string {
-	line, have := t.usedLine(h), capacityOf(h)
+	line, have := t.usedLine(h), h.Capacity()
 	for s := range line.Within(calendar.Instant(t.now), math.MaxInt64) {
-		if calendar.Fits(s.Amounts(), have) {
-			continue
-		}
-		switch {
-		case s.CPUs > h.CPUs:
-			return fmt.Sprintf("offers %d cores, and %d are booked", h.CPUs, s.CPUs)
-		case s.MemoryBytes > h.MemoryBytes:
-			return fmt.Sprintf("offers %d MiB of memory, and %d are booked", h.MemoryBytes>>20, s.MemoryBytes>>20)
-		case s.StorageBytes > h.StorageBytes:
-			return fmt.Sprintf("offers %d MiB of storage, and %d are booked", h.StorageBytes>>20, s.StorageBytes>>20)
+		lack := calendar.Lack(s.Amounts, have)
+		for r := range calendar.Resources {
+			if lack[r] == 0 {
+				continue
+			}
+			if of := r.Info(); of.Bytes {
+				return fmt.Sprintf("offers %d MiB of %s, and %d are booked", have[r]>>20, of.Name, s.Amounts[r]>>20)
+			}
+			return fmt.Sprintf("offers %d %s, and %d are booked", have[r], r.Info().Counts, s.Amounts[r])
 		}
 	}
 	return ""

@@ -46,7 +46,8 @@ func (c MaintenanceSet) apply(t *tx) error {
 		return err
 	}
 	m := c.Maintenance
-	m.Start, m.End, m.By, m.CPUs, m.MemoryBytes = m.Start.UTC(), m.End.UTC(), clip(m.By), old.CPUs, old.MemoryBytes
+	m.Start, m.End, m.By = m.Start.UTC(), m.End.UTC(), clip(m.By)
+	m.cover(old)
 	if err := checkReason(m.Reason, false); err != nil {
 		return err
 	}
@@ -104,7 +105,7 @@ const maintenanceOwner = "maintenance-"
 func (m *Maintenance) owner() string { return maintenanceOwner + m.ID }
 
 func (m *Maintenance) booking(host string) *Booking {
-	return &Booking{Host: host, Owner: m.owner(), From: m.Start, Until: m.End, CPUs: m.CPUs, MemoryBytes: m.MemoryBytes}
+	return &Booking{Host: host, Owner: m.owner(), From: m.Start, Until: m.End, Amounts: m.needs()}
 }
 
 // IsMaintenance reports whether a booking is for the maintenance of a host.

@@ -193,7 +193,7 @@ func keptNodes(r *Reservation, nodes []Node) error {
 		if nodes[i].Name != n.Name || nodes[i].DiskBytes != n.DiskBytes || r.State != api.StateParked && nodes[i].Location() != n.Location() {
 			return invalid("node %s is not the %s whose disk is kept", nodes[i].Name, n.Name)
 		}
-		n.CPUs, n.MemoryBytes, n.OverheadBytes = nodes[i].CPUs, nodes[i].MemoryBytes, nodes[i].OverheadBytes
+		n.Resize(&nodes[i])
 		if r.State == api.StateBooked {
 			n.Host = nodes[i].Host
 		}
@@ -266,7 +266,7 @@ func (c ReservationChange) join(t *tx, r *Reservation) error {
 	for i := range c.Nodes {
 		n := c.Nodes[i]
 		if o := have[n.Name]; o != nil {
-			if o.CPUs != n.CPUs || o.MemoryBytes != n.MemoryBytes || o.DiskBytes != n.DiskBytes || o.Appliance != n.Appliance {
+			if !o.SameShape(&n) || o.Appliance != n.Appliance {
 				return fmt.Errorf("node %s runs, its shape cannot be changed: %w", n.Name, ErrState)
 			}
 			delete(have, n.Name)

@@ -121,7 +121,7 @@ func dataVolumeByReservation(v *DataVolume) string {
 // dataVolumeBookings returns what a data volume holds of its hosts.
 func dataVolumeBookings(v *DataVolume) (out []*Booking) {
 	for host := range v.Location().Hosts() {
-		out = append(out, &Booking{Host: host, Owner: v.ID, From: v.Created, Until: v.Until, StorageBytes: v.SizeBytes})
+		out = append(out, &Booking{Host: host, Owner: v.ID, From: v.Created, Until: v.Until, Amounts: DiskNeeds(v.SizeBytes)})
 	}
 	return out
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/internal/calendar"
 )
 
 const day = 24 * time.Hour
@@ -192,13 +193,13 @@ func TestDeletedDataVolumeHoldsItsStorageUntilItIsGone(t *testing.T) {
 	w.must(ReservationRelease{ID: "r1"})
 	w.must(VolumeDelete{ID: "d1", By: "op"})
 	w.must(VolumeDelete{ID: "d1", By: "op"})
-	if used := w.f.View().Used("b").StorageBytes; used != 10*gib || workOf(w.f.View().AssignmentFor("b"), "d1") != nil {
+	if used := w.f.View().Used("b")[calendar.Storage]; used != 10*gib || workOf(w.f.View().AssignmentFor("b"), "d1") != nil {
 		t.Fatalf("%d bytes are held, and the host is told of %+v", used, w.f.View().AssignmentFor("b").Volumes)
 	}
 	w.must(VolumeCreate{ID: "d2", Name: "course", Project: "studio", Host: "b", SizeBytes: gib}) // its name is free
 	w.work(1, "b")
-	if v := w.f.View(); v.Used("b").StorageBytes != gib || len(v.DataVolumes("")) != 1 {
-		t.Errorf("%d bytes are held after its host said that it is gone", v.Used("b").StorageBytes)
+	if v := w.f.View(); v.Used("b")[calendar.Storage] != gib || len(v.DataVolumes("")) != 1 {
+		t.Errorf("%d bytes are held after its host said that it is gone", v.Used("b")[calendar.Storage])
 	}
 }
 

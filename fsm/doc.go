@@ -23,6 +23,7 @@
 //	table.go                  versions of tables
 //	disk.go, location.go      a served disk, and where it is
 //	watch.go                  waking callers that wait for a change
+//	amounts.go                the sizes in stored rows as Amounts
 //	promise.go                what a reservation holds of hosts over time
 //	admit.go, timeline.go     whether there is room, and what is held of each host
 //	identify.go, pools.go     identifiers

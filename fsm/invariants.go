@@ -75,19 +75,19 @@ func (v *View) checkHostTime(h Host, bookings []Booking) error {
 		instants = append(instants, b.From.UnixNano(), b.Until.UnixNano())
 	}
 	slices.Sort(instants)
-	have := capacityOf(&h)
+	have := h.Capacity()
 	if h.ID == Identifiers {
 		m, _ := v.Meta()
-		have = Amounts{Clusters: m.Pools.Clusters()}
+		have = m.Pools.Capacity()
 	}
 	line, n, last := v.line(h.ID), 0, Amounts{}
 	for _, t := range slices.Compact(instants) {
 		var sum, used Amounts // with maintenance, and without
 		for _, b := range bookings {
 			if b.From.UnixNano() <= t && b.Until.UnixNano() > t {
-				sum = sum.Plus(b.Amounts())
+				sum = sum.Plus(b.Amounts)
 				if !IsMaintenance(&b) {
-					used = used.Plus(b.Amounts())
+					used = used.Plus(b.Amounts)
 				}
 			}
 		}
@@ -95,7 +95,7 @@ func (v *View) checkHostTime(h Host, bookings []Booking) error {
 			return fmt.Errorf("timeline of %s at %s is %+v, bookings sum to %+v", h.Name, time.Unix(0, t).UTC(), got, sum)
 		}
 		future := t > v.Clock().UnixNano() // a host may have shrunk since the past was admitted
-		if future && h.Short == "" && (used.CPUs > have.CPUs || used.MemoryBytes > have.MemoryBytes || used.StorageBytes > have.StorageBytes || used.Clusters > have.Clusters) {
+		if future && h.Short == "" && !used.Above(have).IsZero() {
 			return fmt.Errorf("%s is overbooked at %s: %+v", h.Name, time.Unix(0, t).UTC(), sum)
 		}
 		if sum != last {

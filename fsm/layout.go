@@ -21,10 +21,10 @@ func LayOut(spec api.Spec) []Node {
 	}
 	nodes := make([]Node, 0, count)
 	add := func(name, group, appliance string, role api.Role, s api.NodeShape, extra api.Quantity) {
-		nodes = append(nodes, Node{
-			Name: name, Role: role, Group: group, Appliance: appliance,
-			CPUs: s.CPUs, MemoryBytes: int64(s.Memory), DiskBytes: int64(s.Disk) + int64(extra), Generation: 1,
-		})
+		s.Disk += extra
+		n := NodeOf(s)
+		n.Name, n.Role, n.Group, n.Appliance = name, role, group, appliance
+		nodes = append(nodes, n)
 	}
 	add(api.FrontendName, "", api.FrontendName, api.RoleFrontend, spec.Frontend, spec.Home)
 	names := spec.NodeNames()[1:]

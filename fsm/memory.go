@@ -21,19 +21,19 @@ func HostReserve(memoryBytes int64) int64 {
 	return min(memoryBytes/8, 2048*mib+memoryBytes/64) / mib * mib
 }
 
-// BookedMemory returns what a node holds of its host's memory.
-func (n *Node) BookedMemory() int64 { return n.MemoryBytes + n.OverheadBytes }
-
 // OfferedMemory returns how much of a host's memory new reservations may book.
 func (h *Host) OfferedMemory() int64 { return h.MemoryBytes - h.ReserveBytes }
 
 // MayUseReserve reports whether a reservation was booked before hosts kept a reserve.
 func (r *Reservation) MayUseReserve() bool { return len(r.Nodes) > 0 && r.Nodes[0].OverheadBytes == 0 }
 
+// SetOverhead gives the node the overhead of its shape.
+func (n *Node) SetOverhead() { n.OverheadBytes = NodeOverhead(n.CPUs, n.MemoryBytes) }
+
 // WithOverhead gives each node the overhead of its shape, and returns the nodes.
 func WithOverhead(nodes []Node) []Node {
 	for i := range nodes {
-		nodes[i].OverheadBytes = NodeOverhead(nodes[i].CPUs, nodes[i].MemoryBytes)
+		nodes[i].SetOverhead()
 	}
 	return nodes
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/internal/calendar"
 )
 
 var abc = []string{"a", "b", "c"}
@@ -37,7 +38,7 @@ func TestParkedClusterHoldsItsDisksAndNothingElse(t *testing.T) {
 		t.Fatalf("%d volumes, %d leases, VLAN %d, %d secrets", len(v.Volumes("r1")), len(v.Leases()), r.VLAN, len(r.Secrets))
 	}
 	for _, b := range v.BookingsOf("r1") {
-		if b.CPUs != 0 || b.MemoryBytes != 0 || b.Clusters != 0 || !b.Until.Equal(r.ParkedUntil.Add(Turnaround)) {
+		if b.Amounts != b.Only(calendar.ByDisk) || !b.Until.Equal(r.ParkedUntil.Add(Turnaround)) {
 			t.Errorf("holds %+v", b)
 		}
 	}

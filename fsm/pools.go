@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"vcn/internal/calendar"
 )
 
 // PoolRange is a part of a pool, written as for "vcnd init".
@@ -252,5 +254,5 @@ func (v *View) ClustersBooked() int { return v.clustersBooked(v.Clock()) }
 
 func (r reader) clustersBooked(from time.Time) int {
 	line := r.line(Identifiers)
-	return line.Peak(from.UnixNano(), Forever.UnixNano()).Clusters
+	return int(line.Peak(from.UnixNano(), Forever.UnixNano())[calendar.Units])
 }

@@ -89,8 +89,8 @@ func parks(r *Reservation) bool {
 	return r.Spec.AtEnd != nil && r.Spec.AtEnd.Action == api.EndPark
 }
 
-// promised returns the bookings of some nodes, summed by host: cores and memory in [from, until),
-// storage in [storageFrom, storageUntil). cluster adds a set of identifiers.
+// promised returns the bookings of some nodes, summed by host: the nodes in [from, until),
+// their disks in [storageFrom, storageUntil). cluster adds a set of identifiers.
 func promised(owner string, nodes []Node, from, until, storageFrom, storageUntil time.Time, cluster bool) []*Booking {
 	type span struct {
 		host        string
@@ -108,21 +108,20 @@ func promised(owner string, nodes []Node, from, until, storageFrom, storageUntil
 	}
 	for i := range nodes {
 		n := &nodes[i]
+		needs, disk := n.Needs(), n.DiskNeeds()
 		for _, host := range [...]string{n.Host, n.Destination()} {
 			if host != "" && from.Before(until) {
-				b := of(host, from, until)
-				b.CPUs += n.CPUs
-				b.MemoryBytes += n.BookedMemory()
+				of(host, from, until).Add(&needs)
 			}
 		}
 		for host := range n.Location().Hosts() {
 			if storageFrom.Before(storageUntil) {
-				of(host, storageFrom, storageUntil).StorageBytes += n.DiskBytes
+				of(host, storageFrom, storageUntil).Add(&disk)
 			}
 		}
 	}
 	if cluster && from.Before(until) {
-		of(Identifiers, from, until).Clusters = 1
+		of(Identifiers, from, until).Amounts = clusterNeeds()
 	}
 	out := make([]*Booking, 0, len(sums))
 	for _, k := range slices.SortedFunc(maps.Keys(sums), func(a, b span) int {
@@ -214,10 +213,9 @@ func checkShapes(nodes []Node) error {
 			return invalid("node %q is no worker", n.Name)
 		case !validID(n.Name) || names[n.Name]:
 			return invalid("node name %q, or it comes twice", n.Name)
-		case n.CPUs < 1 || n.MemoryBytes < 1 || n.DiskBytes < 1 || n.Generation < 1 ||
-			n.CPUs > CPUsMax || n.MemoryBytes > BytesMax || n.DiskBytes > BytesMax || n.OverheadBytes < 0 || n.OverheadBytes > BytesMax:
-			return invalid("node %s: %d cores, %d bytes memory, %d bytes disk, generation %d",
-				n.Name, n.CPUs, n.MemoryBytes, n.DiskBytes, n.Generation)
+		}
+		if err := n.checkSize(); err != nil {
+			return err
 		}
 		names[n.Name] = true
 	}

@@ -21,7 +21,7 @@ func TestLongTimelineIsTheSameInPartsAsWhole(t *testing.T) {
 		var held []*Booking
 		for k := range rapid.IntRange(1, 400).Draw(rt, "n") {
 			from := epoch.Add(time.Duration(rapid.IntRange(0, 2000).Draw(rt, "from")) * time.Minute)
-			b := &Booking{Host: Identifiers, From: from, Clusters: 1,
+			b := &Booking{Host: Identifiers, From: from, Amounts: Amounts{calendar.Units: 1},
 				Until: from.Add(time.Duration(rapid.IntRange(1, 600).Draw(rt, "for")) * time.Minute)}
 			if len(held) > 0 && rapid.IntRange(0, 2).Draw(rt, "less") == 0 {
 				i := rapid.IntRange(0, len(held)-1).Draw(rt, "which")

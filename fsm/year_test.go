@@ -61,7 +61,7 @@ func (y *year) fit(class api.Class, b Booking) string {
 			continue
 		}
 		line, late := v.line(h.ID), v.overrun(h.ID, v.Clock(), entryFormat)
-		if calendar.Fits(b.Amounts(), capacityOf(&h).Minus(line.Peak(ahead(&b, y.now))).Minus(late)) {
+		if calendar.Fits(b.Amounts, h.Capacity().Minus(line.Peak(ahead(&b, y.now))).Minus(late)) {
 			return h.ID
 		}
 	}
@@ -78,9 +78,9 @@ func (y *year) seats(r *Reservation) []Seat {
 			class = api.ClassGateway
 		}
 		s := Seat{Storage: n.Storage}
-		s.Host = y.fit(class, Booking{From: r.Provision, Until: heldUntil(r), CPUs: n.CPUs, MemoryBytes: n.MemoryBytes})
+		s.Host = y.fit(class, Booking{From: r.Provision, Until: heldUntil(r), Amounts: n.Guest()})
 		if n.Volume == "" {
-			s.Storage = y.fit(api.ClassStorage, Booking{From: r.Provision, Until: storageUntil(r), StorageBytes: n.DiskBytes})
+			s.Storage = y.fit(api.ClassStorage, Booking{From: r.Provision, Until: storageUntil(r), Amounts: n.DiskNeeds()})
 		}
 		if s.Host == "" || s.Storage == "" {
 			return nil
@@ -216,8 +216,8 @@ func (y *year) alter(r *Reservation) {
 	case 1:
 		what = "grown"
 		n := testNode(10+y.rnd.IntN(1000), "", "", 1)
-		n.Host = y.fit(api.ClassCompute, Booking{From: y.now, Until: heldUntil(r), CPUs: 1, MemoryBytes: gib})
-		n.Storage = y.fit(api.ClassStorage, Booking{From: y.now, Until: storageUntil(r), StorageBytes: n.DiskBytes})
+		n.Host = y.fit(api.ClassCompute, Booking{From: y.now, Until: heldUntil(r), Amounts: Amounts{calendar.Cores: 1, calendar.Memory: gib}})
+		n.Storage = y.fit(api.ClassStorage, Booking{From: y.now, Until: storageUntil(r), Amounts: n.DiskNeeds()})
 		c.Nodes = append(c.Nodes, n)
 		c.Binding = binding(&Reservation{ID: r.ID, Modified: r.Modified, Nodes: []Node{n}})
 	case 2:

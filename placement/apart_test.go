@@ -4,11 +4,13 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+
+	"vcn/internal/calendar"
 )
 
 func TestVolumesThatAreToLieApartShareAHostOnlyIfTheyMust(t *testing.T) {
-	hosts := []Host{{ID: "c", Compute: true, CPUs: 8}, {ID: "large", Storage: true, StorageBytes: 9000 * gib},
-		{ID: "s1", Storage: true, StorageBytes: 100 * gib}, {ID: "s2", Storage: true, StorageBytes: 50 * gib}}
+	hosts := []Host{{ID: "c", Compute: true, Capacity: calendar.Amounts{calendar.Cores: 8}}, {ID: "large", Storage: true, Capacity: calendar.Amounts{calendar.Storage: 9000 * gib}},
+		{ID: "s1", Storage: true, Capacity: calendar.Amounts{calendar.Storage: 100 * gib}}, {ID: "s2", Storage: true, Capacity: calendar.Amounts{calendar.Storage: 50 * gib}}}
 	for _, c := range []struct {
 		size int64
 		pin  string // of the first one
@@ -22,7 +24,7 @@ func TestVolumesThatAreToLieApartShareAHostOnlyIfTheyMust(t *testing.T) {
 		for _, policy := range []Policy{Spread, Pack} {
 			r := Request{From: hour(1), Until: hour(2), Policy: policy}
 			for i := range 3 {
-				r.Nodes = append(r.Nodes, NodeRequest{Name: fmt.Sprint("data-", i), CPUs: 1, DiskBytes: c.size * gib, Apart: true})
+				r.Nodes = append(r.Nodes, NodeRequest{Name: fmt.Sprint("data-", i), Needs: calendar.Amounts{calendar.Cores: 1}, Disk: calendar.Amounts{calendar.Storage: c.size * gib}, Apart: true})
 			}
 			r.Nodes[0].Storage = c.pin
 			p, err := New(hosts, nil).Plan(r)

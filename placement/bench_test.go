@@ -51,10 +51,10 @@ func centreOf(hosts, reservations int) *centre {
 }
 
 func centreHosts(n int) []Host {
-	hosts := []Host{{ID: IdentifiersHost, Clusters: 4 * n}}
+	hosts := []Host{{ID: IdentifiersHost, Capacity: calendar.Amounts{calendar.Units: 4 * int64(n)}}}
 	for i := range n {
 		hosts = append(hosts, Host{ID: fmt.Sprintf("h%05d", i), Gateway: i%20 == 0, Compute: true, Storage: i%5 == 0,
-			FailureDomain: fmt.Sprintf("rack%d", i/40), CPUs: 64, MemoryBytes: 256 * gib, StorageBytes: 100 << 40})
+			FailureDomain: fmt.Sprintf("rack%d", i/40), Capacity: calendar.Amounts{calendar.Cores: 64, calendar.Memory: 256 * gib, calendar.Storage: 100 << 40}})
 	}
 	return hosts
 }
@@ -65,10 +65,10 @@ func newCentre(hosts, reservations int) *centre {
 	for range reservations {
 		cores := 8 << rng.Intn(3)
 		r := Request{From: nine.Add(time.Duration(rng.Intn(365*24*60)) * time.Minute), Clusters: 1,
-			Nodes: []NodeRequest{{Name: "frontend", Frontend: true, CPUs: 2, MemoryBytes: 4 * gib, DiskBytes: 40 * gib}}}
+			Nodes: []NodeRequest{{Name: "frontend", Frontend: true, Needs: calendar.Amounts{calendar.Cores: 2, calendar.Memory: 4 * gib}, Disk: calendar.Amounts{calendar.Storage: 40 * gib}}}}
 		r.Until = r.From.Add(time.Duration(24+rng.Intn(34*24)) * time.Hour)
 		for i := range 3 + rng.Intn(6) {
-			r.Nodes = append(r.Nodes, NodeRequest{Name: fmt.Sprint(i), CPUs: cores, MemoryBytes: int64(cores) * 4 * gib, DiskBytes: 40 * gib})
+			r.Nodes = append(r.Nodes, NodeRequest{Name: fmt.Sprint(i), Needs: calendar.Amounts{calendar.Cores: int64(cores), calendar.Memory: int64(cores) * 4 * gib}, Disk: calendar.Amounts{calendar.Storage: 40 * gib}})
 		}
 		if p, ok := c.scatter(rng, &r); ok {
 			bs := p.Bookings(r)
@@ -94,7 +94,7 @@ func (c *centre) scatter(rng *rand.Rand, r *Request) (Plan, bool) {
 			if n.Frontend {
 				h = 1 + (h-1)/20*20
 			}
-			if !taken[h] && calendar.Fits(n.shape(), c.inv.free(c.inv.index[c.hosts[h].ID], calendar.Instant(r.From), calendar.Instant(r.Until))) {
+			if !taken[h] && calendar.Fits(n.Needs, c.inv.free(c.inv.index[c.hosts[h].ID], calendar.Instant(r.From), calendar.Instant(r.Until))) {
 				found = h
 			}
 		}
@@ -114,7 +114,7 @@ func (c *centre) ask(hosts int) {
 		r := bigRequest(n)
 		r.Clusters = 1
 		for i := range r.Nodes[1:] {
-			r.Nodes[1+i].CPUs, r.Nodes[1+i].MemoryBytes = 64, 256*gib
+			r.Nodes[1+i].Needs[calendar.Cores], r.Nodes[1+i].Needs[calendar.Memory] = 64, 256*gib
 		}
 		return r
 	}
@@ -182,7 +182,7 @@ func scanFree(index map[string]int, caps []calendar.Amounts, bookings []Booking,
 			}
 			for _, b := range bs {
 				if !t.Before(b.From) && t.Before(b.Until) {
-					sum = sum.Plus(b.Amounts())
+					sum = sum.Plus(b.Amounts)
 				}
 			}
 			peak = peak.Max(sum)
@@ -344,23 +344,23 @@ func BenchmarkNew(b *testing.B) {
 // adversary is hosts with 6 free cores by turns and workers of 4 and 3 cores:
 // all sums suffice, and no order fits, at each of many ends.
 func adversary(hosts, ends int) (*Inventory, Request) {
-	hs := []Host{{ID: "store", Storage: true, StorageBytes: 1 << 50}}
+	hs := []Host{{ID: "store", Storage: true, Capacity: calendar.Amounts{calendar.Storage: 1 << 50}}}
 	var bs []Booking
 	for i := range hosts {
-		h := Host{ID: fmt.Sprintf("h%05d", i), Compute: true, CPUs: 12, MemoryBytes: 1 << 40}
+		h := Host{ID: fmt.Sprintf("h%05d", i), Compute: true, Capacity: calendar.Amounts{calendar.Cores: 12, calendar.Memory: 1 << 40}}
 		hs = append(hs, h)
 		for k := range ends / hosts {
 			at := nine.Add(time.Duration(k*hosts+i) * time.Minute)
 			// The other 6 cores are held by one booking after another, with a
 			// byte less of memory each, so that each of their ends counts.
-			bs = append(bs, Booking{Host: h.ID, From: at, Until: at.Add(time.Duration(hosts) * time.Minute), CPUs: 6, MemoryBytes: int64(ends/hosts - k)})
+			bs = append(bs, Booking{Host: h.ID, From: at, Until: at.Add(time.Duration(hosts) * time.Minute), Amounts: calendar.Amounts{calendar.Cores: 6, calendar.Memory: int64(ends/hosts - k)}})
 		}
 	}
 	r := Request{From: nine.Add(time.Duration(hosts) * time.Minute)}
 	r.Until = r.From.Add(time.Minute)
 	add := func(n, cores int) {
 		for range n {
-			r.Nodes = append(r.Nodes, NodeRequest{Name: fmt.Sprint(len(r.Nodes)), CPUs: cores})
+			r.Nodes = append(r.Nodes, NodeRequest{Name: fmt.Sprint(len(r.Nodes)), Needs: calendar.Amounts{calendar.Cores: int64(cores)}})
 		}
 	}
 	add(hosts/2, 4)

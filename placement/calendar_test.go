@@ -20,9 +20,9 @@ func drawCalendar(t *rapid.T, nodesMax int) ([]Host, []Booking, Request) {
 	hosts := drawHosts(t)
 	bookings := drawBookings(t, hosts)
 	if rapid.Bool().Draw(t, "pool") {
-		hosts = append(hosts, Host{ID: IdentifiersHost, Clusters: rapid.IntRange(0, 2).Draw(t, "clusters")})
+		hosts = append(hosts, Host{ID: IdentifiersHost, Capacity: calendar.Amounts{calendar.Units: rapid.Int64Range(0, 2).Draw(t, "clusters")}})
 		for range rapid.IntRange(0, 4).Draw(t, "held") {
-			bookings = append(bookings, Booking{Host: IdentifiersHost, From: hour(rapid.IntRange(0, 12).Draw(t, "from")), Until: hour(rapid.IntRange(0, 12).Draw(t, "until")), Clusters: 1})
+			bookings = append(bookings, Booking{Host: IdentifiersHost, From: hour(rapid.IntRange(0, 12).Draw(t, "from")), Until: hour(rapid.IntRange(0, 12).Draw(t, "until")), Amounts: calendar.Amounts{calendar.Units: 1}})
 		}
 	}
 	r := drawRequest(t, nodesMax)
@@ -58,7 +58,7 @@ func freeBy(hosts []Host, bookings []Booking, from, until time.Time) []calendar.
 	index, caps := map[string]int{}, []calendar.Amounts{}
 	for i, h := range hosts {
 		index[h.ID] = i
-		caps = append(caps, calendar.Amounts{CPUs: h.CPUs, MemoryBytes: h.MemoryBytes, StorageBytes: h.StorageBytes, Clusters: h.Clusters})
+		caps = append(caps, calendar.Amounts{calendar.Cores: h.Capacity[calendar.Cores], calendar.Memory: h.Capacity[calendar.Memory], calendar.Storage: h.Capacity[calendar.Storage], calendar.Units: h.Capacity[calendar.Units]})
 	}
 	return scanFree(index, caps, bookings, from, until)
 }
@@ -68,7 +68,7 @@ func freeBy(hosts []Host, bookings []Booking, from, until time.Time) []calendar.
 func anyAssignment(hosts []Host, bookings []Booking, r Request) bool {
 	free := freeBy(hosts, bookings, r.From, r.Until)
 	for i, h := range hosts {
-		if h.ID == IdentifiersHost && r.Clusters > 0 && free[i].Clusters < 1 {
+		if h.ID == IdentifiersHost && r.Clusters > 0 && free[i][calendar.Units] < 1 {
 			return false
 		}
 	}
@@ -78,16 +78,16 @@ func anyAssignment(hosts []Host, bookings []Booking, r Request) bool {
 			return volumes || lay(0, true)
 		}
 		n := r.Nodes[k]
-		need, pin := calendar.Amounts{CPUs: n.CPUs, MemoryBytes: n.MemoryBytes}, n.Host
+		need, pin := calendar.Amounts{calendar.Cores: n.Needs[calendar.Cores], calendar.Memory: n.Needs[calendar.Memory]}, n.Host
 		if volumes {
-			need, pin = calendar.Amounts{StorageBytes: n.DiskBytes}, n.Storage
+			need, pin = calendar.Amounts{calendar.Storage: n.Disk[calendar.Storage]}, n.Storage
 		}
 		for i, h := range hosts {
 			ok := h.Unusable == "" && h.ID != IdentifiersHost && (pin == "" || pin == h.ID)
 			if volumes {
-				ok = ok && h.Storage && enough(n.DiskBytes, free[i].StorageBytes)
+				ok = ok && h.Storage && enough(n.Disk[calendar.Storage], free[i][calendar.Storage])
 			} else {
-				ok = ok && ((n.Frontend && h.Gateway) || (!n.Frontend && h.Compute)) && enough(int64(n.CPUs), int64(free[i].CPUs)) && enough(n.MemoryBytes, free[i].MemoryBytes)
+				ok = ok && ((n.Frontend && h.Gateway) || (!n.Frontend && h.Compute)) && enough(n.Needs[calendar.Cores], free[i][calendar.Cores]) && enough(n.Needs[calendar.Memory], free[i][calendar.Memory])
 			}
 			if ok {
 				free[i] = free[i].Minus(need)
@@ -126,9 +126,9 @@ func checkRoom(t *rapid.T, hosts []Host, bookings, added []Booking) {
 	for _, b := range added {
 		free := freeBy(hosts, append(slices.Clone(bookings), added...), b.From, b.Until)
 		for i, h := range hosts {
-			for _, x := range calendar.Resources {
-				if h.ID == b.Host && b.Amounts().Of(x) > 0 && free[i].Of(x) < 0 {
-					t.Fatalf("%s is short of %d %s under %+v", h.ID, -free[i].Of(x), resourceNames[x], b)
+			for x := range calendar.Resources {
+				if h.ID == b.Host && b.Amounts[x] > 0 && free[i][x] < 0 {
+					t.Fatalf("%s is short of %d %s under %+v", h.ID, -free[i][x], x.Info().Name, b)
 				}
 			}
 		}
@@ -191,22 +191,22 @@ func TestEarliestIsTheFirstEndAtWhichPlanSucceeds(t *testing.T) {
 // randomCalendar is larger: 30 hosts, hundreds of bookings of odd lengths.
 func randomCalendar(seed int64) (*Inventory, []Booking, Request) {
 	rng := rand.New(rand.NewSource(seed))
-	hosts := []Host{{ID: IdentifiersHost, Clusters: 12}}
+	hosts := []Host{{ID: IdentifiersHost, Capacity: calendar.Amounts{calendar.Units: 12}}}
 	for i := range 30 {
-		hosts = append(hosts, Host{ID: fmt.Sprintf("h%d", i), Gateway: i%5 == 0, Compute: i%7 != 0, Storage: i%4 == 0, CPUs: 16, MemoryBytes: 64, StorageBytes: 200})
+		hosts = append(hosts, Host{ID: fmt.Sprintf("h%d", i), Gateway: i%5 == 0, Compute: i%7 != 0, Storage: i%4 == 0, Capacity: calendar.Amounts{calendar.Cores: 16, calendar.Memory: 64, calendar.Storage: 200}})
 	}
 	var bs []Booking
 	for range 300 + rng.Intn(600) {
 		from := nine.Add(time.Duration(rng.Intn(1000)) * time.Second)
 		bs = append(bs, Booking{Host: hosts[rng.Intn(len(hosts))].ID, From: from, Until: from.Add(time.Duration(1+rng.Intn(150)) * time.Second),
-			CPUs: rng.Intn(8), MemoryBytes: int64(rng.Intn(30)), StorageBytes: int64(rng.Intn(60)), Clusters: rng.Intn(3)})
+			Amounts: calendar.Amounts{calendar.Cores: int64(rng.Intn(8)), calendar.Memory: int64(rng.Intn(30)), calendar.Storage: int64(rng.Intn(60)), calendar.Units: int64(rng.Intn(3))}})
 	}
 	r := Request{From: nine.Add(time.Duration(rng.Intn(500)) * time.Second), Clusters: rng.Intn(2)}
 	r.Until = r.From.Add(time.Duration(1+rng.Intn(300)) * time.Second)
 	shapes := 1 + rng.Intn(3)
 	for i := range 2 + rng.Intn(70) {
 		s := i % shapes
-		r.Nodes = append(r.Nodes, NodeRequest{Name: fmt.Sprint(i), Frontend: i == 0 && rng.Intn(2) == 0, CPUs: 2 + 2*s, MemoryBytes: int64(8 + 4*s), DiskBytes: int64(10 * s)})
+		r.Nodes = append(r.Nodes, NodeRequest{Name: fmt.Sprint(i), Frontend: i == 0 && rng.Intn(2) == 0, Needs: calendar.Amounts{calendar.Cores: int64(2 + 2*s), calendar.Memory: int64(8 + 4*s)}, Disk: calendar.Amounts{calendar.Storage: int64(10 * s)}})
 	}
 	return New(hosts, bs), bs, r
 }
@@ -331,7 +331,7 @@ func TestExtendStopsWhereAScanFindsAHostFull(t *testing.T) {
 		held := drawBookings(t, hosts)[:0]
 		for range rapid.IntRange(1, 3).Draw(t, "held") {
 			held = append(held, Booking{Host: rapid.SampledFrom(hosts).Draw(t, "host").ID, From: hour(2), Until: hour(rapid.IntRange(3, 8).Draw(t, "end")),
-				CPUs: rapid.IntRange(0, 3).Draw(t, "cpus"), MemoryBytes: rapid.Int64Range(0, 3).Draw(t, "memory"), StorageBytes: rapid.Int64Range(0, 3).Draw(t, "storage")})
+				Amounts: calendar.Amounts{calendar.Cores: rapid.Int64Range(0, 3).Draw(t, "cpus"), calendar.Memory: rapid.Int64Range(0, 3).Draw(t, "memory"), calendar.Storage: rapid.Int64Range(0, 3).Draw(t, "storage")}})
 		}
 		all, to := append(bookings, held...), hour(rapid.IntRange(2, 13).Draw(t, "to"))
 		want, blocked := to, []Block(nil)
@@ -339,14 +339,14 @@ func TestExtendStopsWhereAScanFindsAHostFull(t *testing.T) {
 			longer := map[string]calendar.Amounts{}
 			for _, b := range held {
 				if !at.Before(b.Until) {
-					longer[b.Host] = longer[b.Host].Plus(b.Amounts())
+					longer[b.Host] = longer[b.Host].Plus(b.Amounts)
 				}
 			}
 			for _, h := range hosts {
 				c, m, s := heldAt(all, h.ID, at)
-				for x, n := range []int64{int64(c - h.CPUs), m - h.MemoryBytes, s - h.StorageBytes} {
-					if more := longer[h.ID].Of(calendar.Resource(x)); more > 0 && n+more > 0 {
-						want, blocked = at, append(blocked, Block{h.ID, at, resourceNames[x], n + more})
+				for x, n := range []int64{c - h.Capacity[calendar.Cores], m - h.Capacity[calendar.Memory], s - h.Capacity[calendar.Storage]} {
+					if more := longer[h.ID][x]; more > 0 && n+more > 0 {
+						want, blocked = at, append(blocked, Block{h.ID, at, calendar.Resource(x).Info(), n + more})
 					}
 				}
 			}
@@ -360,12 +360,14 @@ func TestExtendStopsWhereAScanFindsAHostFull(t *testing.T) {
 
 // TestEarliestAnswersTheExampleInTheDesignPage keeps docs/design/placement.md true.
 func TestEarliestAnswersTheExampleInTheDesignPage(t *testing.T) {
-	host := func(id string) Host { return Host{ID: id, Compute: true, CPUs: 8} }
+	host := func(id string) Host {
+		return Host{ID: id, Compute: true, Capacity: calendar.Amounts{calendar.Cores: 8}}
+	}
 	inv := New([]Host{host("a"), host("b"), host("c"), {ID: "store", Storage: true}}, []Booking{
 		booked("a", hour(9), hour(11), 8, 0, 0), booked("b", hour(9), hour(13), 4, 0, 0), booked("c", hour(12), hour(14), 8, 0, 0)})
 	r := Request{From: hour(9), Until: hour(11)}
 	for i := range 4 {
-		r.Nodes = append(r.Nodes, NodeRequest{Name: fmt.Sprint(i), CPUs: 4})
+		r.Nodes = append(r.Nodes, NodeRequest{Name: fmt.Sprint(i), Needs: calendar.Amounts{calendar.Cores: 4}})
 	}
 	at, p, err := inv.Earliest(r, hour(20))
 	if err != nil || !at.Equal(hour(13)) {

@@ -53,10 +53,10 @@ func (inv *Inventory) conditions(r *Request) *conditions {
 	var by [3]tally
 	for i := range r.Nodes {
 		n := &r.Nodes[i]
-		by[n.class()].add(n.shape(), 1)
-		by[storage].add(n.volume(), 1)
-		c.pin(inv, n.Host, n.class(), n.shape())
-		c.pin(inv, n.Storage, storage, n.volume())
+		by[n.class()].add(n.Needs, 1)
+		by[storage].add(n.Disk, 1)
+		c.pin(inv, n.Host, n.class(), n.Needs)
+		c.pin(inv, n.Storage, storage, n.Disk)
 	}
 	for _, cl := range []class{gateway, compute, storage} {
 		c.ofHosts(by[cl].merged(), cl.role())
@@ -113,7 +113,7 @@ func (c *conditions) ofHosts(shapes tally, roles role) {
 	for _, s := range some {
 		want := int64(0)
 		for _, t := range shapes {
-			if t.need.CPUs >= s.need.CPUs && t.need.MemoryBytes >= s.need.MemoryBytes && t.need.StorageBytes >= s.need.StorageBytes {
+			if calendar.Fits(s.need, t.need) {
 				want += t.n
 			}
 		}
@@ -122,10 +122,10 @@ func (c *conditions) ofHosts(shapes tally, roles role) {
 	if len(shapes) == 1 {
 		return
 	}
-	for _, x := range calendar.Resources {
+	for x := range calendar.Resources {
 		total := int64(0)
 		for _, t := range shapes {
-			total += t.n * t.need.Of(x)
+			total += t.n * t.need[x]
 		}
 		if total > 0 {
 			unit := 1 + total>>20 // so that the part of a host fits 32 bits
@@ -164,60 +164,34 @@ func (t tally) merged() tally {
 
 // part returns what a host adds to a condition when so much is free there. It never falls as free
 // grows, and fits 32 bits.
-func (c *conditions) part(i, host int, free calendar.Amounts) int64 {
+func (c *conditions) part(i, host int, free *calendar.Amounts) int64 {
 	x := &c.list[i]
 	switch x.kind {
 	case countsOf:
-		return times(&x.need, free, x.want)
+		return calendar.Times(&x.need, free, x.want)
 	case sumOf:
 		// The part is rounded up and want is rounded down, so that no start is ruled out wrongly.
-		return min((max(free.Of(x.resource), 0)+x.unit-1)/x.unit, x.want)
+		return min((max(free[x.resource], 0)+x.unit-1)/x.unit, x.want)
 	case pinsHold:
-		if calendar.Fits(c.pins[host], free) {
+		if calendar.Fits(c.pins[host], *free) {
 			return 1
 		}
 	case poolHas:
-		return int64(min(max(free.Clusters, 0), 1))
+		return min(max(free[calendar.Units], 0), 1)
 	}
 	return 0
 }
 
 // heldMax returns the most that may be held of a host while it adds something to a condition.
-func (c *conditions) heldMax(i int, capacity *calendar.Amounts) calendar.Amounts {
-	most := calendar.Amounts{CPUs: math.MaxInt, MemoryBytes: math.MaxInt64, StorageBytes: math.MaxInt64, Clusters: math.MaxInt}
-	if x := &c.list[i]; x.kind == countsOf {
-		if x.need.CPUs > 0 {
-			most.CPUs = capacity.CPUs - x.need.CPUs
-		}
-		if x.need.MemoryBytes > 0 {
-			most.MemoryBytes = capacity.MemoryBytes - x.need.MemoryBytes
-		}
-		if x.need.StorageBytes > 0 {
-			most.StorageBytes = capacity.StorageBytes - x.need.StorageBytes
+func (c *conditions) heldMax(i int, capacity *calendar.Amounts) (most calendar.Amounts) {
+	need := &c.list[i].need
+	for r := range most {
+		most[r] = math.MaxInt64
+		if need[r] > 0 {
+			most[r] = capacity[r] - need[r]
 		}
 	}
 	return most
-}
-
-// times returns how many times need fits into free, at most most.
-func times(need *calendar.Amounts, free calendar.Amounts, most int64) int64 {
-	most = timesOf(int64(need.CPUs), int64(free.CPUs), most)
-	most = timesOf(need.MemoryBytes, free.MemoryBytes, most)
-	return timesOf(need.StorageBytes, free.StorageBytes, most)
-}
-
-// timesOf returns the same of one resource. Most hosts have room for none or one: then it does not
-// divide.
-func timesOf(need, free, most int64) int64 {
-	switch {
-	case need <= 0 || most == 0:
-		return most
-	case free < need:
-		return 0
-	case free-need < need:
-		return 1
-	}
-	return min(most, free/need)
 }
 
 func (c *conditions) group(inv *Inventory, host int) group {
@@ -245,7 +219,7 @@ func (c *conditions) met(sums []int64) bool {
 
 // hopeless reports whether even empty hosts would not do.
 func (c *conditions) hopeless(inv *Inventory) bool {
-	return c.lost || !c.met(c.sumsOf(inv, func(h int) calendar.Amounts { return inv.caps[h] }))
+	return c.lost || !c.met(c.sumsOf(inv, func(h int) *calendar.Amounts { return &inv.caps[h] }))
 }
 
 // metBy reports whether rooms meet all conditions. It takes for granted that identifiers are left.
@@ -255,15 +229,15 @@ func (c *conditions) metBy(inv *Inventory, rooms []room) bool {
 
 // sums returns the sum of each condition over all hosts, by what rooms have free.
 func (c *conditions) sums(inv *Inventory, rooms []room) []int64 {
-	return c.sumsOf(inv, func(h int) calendar.Amounts {
+	return c.sumsOf(inv, func(h int) *calendar.Amounts {
 		if h == inv.pool {
-			return inv.caps[h]
+			return &inv.caps[h]
 		}
-		return rooms[h].free
+		return &rooms[h].free
 	})
 }
 
-func (c *conditions) sumsOf(inv *Inventory, free func(host int) calendar.Amounts) []int64 {
+func (c *conditions) sumsOf(inv *Inventory, free func(host int) *calendar.Amounts) []int64 {
 	sums := make([]int64, len(c.list))
 	for h := range inv.hosts {
 		for _, i := range c.byGroup[c.group(inv, h)] {

@@ -41,9 +41,9 @@ func (a *attempt) short(c class, need calendar.Amounts, of, short int) {
 // roomFor returns the share of need that free covers, 0-1, of the resource that covers least.
 func roomFor(need, free calendar.Amounts) float64 {
 	covered := 1.0
-	for _, x := range calendar.Resources {
-		if n := need.Of(x); n > 0 {
-			covered = min(covered, max(float64(free.Of(x))/float64(n), 0))
+	for x := range calendar.Resources {
+		if n := need[x]; n > 0 {
+			covered = min(covered, max(float64(free[x])/float64(n), 0))
 		}
 	}
 	return covered
@@ -67,10 +67,10 @@ func (a *attempt) fact(s *shortage) Shortage {
 		return f
 	}
 	most, lack := -1.0, calendar.Lack(s.need, s.free)
-	for _, x := range calendar.Resources {
-		n := lack.Of(x)
-		if missing := float64(n) / float64(max(s.need.Of(x), 1)); n > 0 && missing > most {
-			most, f.Resource, f.Short = missing, resourceNames[x], n
+	for x := range calendar.Resources {
+		n := lack[x]
+		if missing := float64(n) / float64(max(s.need[x], 1)); n > 0 && missing > most {
+			most, f.Resource, f.Short = missing, x.Info(), n
 			f.At, _ = a.fullest(s.largest, x)
 		}
 	}
@@ -82,7 +82,7 @@ func (a *attempt) fact(s *shortage) Shortage {
 func (a *attempt) fullest(host int, r calendar.Resource) (time.Time, bool) {
 	line := &a.inv.lines[host]
 	from, until := calendar.Instant(a.r.From), calendar.Instant(a.r.Until)
-	if line.Peak(from, until).Of(r) <= 0 {
+	if line.Peak(from, until)[r] <= 0 {
 		return a.r.From, false
 	}
 	return time.Unix(0, line.PeakAt(from, until, r)).In(a.r.From.Location()), true
@@ -113,7 +113,7 @@ func (a *attempt) reason(s *shortage) string {
 		if h.Unusable != "" {
 			return fmt.Sprintf("identifiers: none %s; not used: %s", slot, h.Unusable)
 		}
-		return fmt.Sprintf("identifiers: all %d %s are taken %s (short by %s)", h.Clusters, h.Name, slot, a.shortBy(s))
+		return fmt.Sprintf("identifiers: all %d %s are taken %s (short by %s)", h.Capacity[calendar.Units], h.Name, slot, a.shortBy(s))
 	}
 	if s.pinned != "" {
 		return a.pinnedReason(s, slot)
@@ -133,7 +133,7 @@ func (a *attempt) reason(s *shortage) string {
 		fmt.Fprintf(&b, "; there is no usable %s host", s.class)
 	} else {
 		h := &a.inv.hosts[s.largest]
-		fmt.Fprintf(&b, "; largest free: host %s, %s", h.label(), describe(s.class, s.free))
+		fmt.Fprintf(&b, "; largest free: host %s, %s", h.label(), describe(s.free, s.need))
 		if by := a.shortBy(s); by != "" {
 			fmt.Fprintf(&b, " (short by %s)", by)
 		}
@@ -156,39 +156,36 @@ func (a *attempt) pinnedReason(s *shortage, slot string) string {
 		return fmt.Sprintf("%s: %s is bound to host %s, which %s", s.class, thing, label, why)
 	}
 	return fmt.Sprintf("%s: %s (%s) is bound to host %s, which has %s free %s (short by %s)", s.class, thing,
-		a.asked(s), label, describe(s.class, s.free), slot, a.shortBy(s))
+		a.asked(s), label, describe(s.free, s.need), slot, a.shortBy(s))
 }
 
 // asked describes one of the nodes or volumes that are short, as its owner knows it. It names a node's
-// overhead only where memory lacks.
+// overhead only of a resource that lacks.
 func (a *attempt) asked(s *shortage) string {
-	i := slices.IndexFunc(a.r.Nodes, func(n NodeRequest) bool { return n.OverheadBytes > 0 && n.need(s.class) == s.need })
+	i := slices.IndexFunc(a.r.Nodes, func(n NodeRequest) bool { return !n.Overhead.IsZero() && n.Needs == s.need })
 	if i < 0 || s.class == storage {
-		return describe(s.class, s.need)
+		return describe(s.need, s.need)
 	}
-	overhead := a.r.Nodes[i].OverheadBytes
-	text := describe(s.class, s.need.Minus(calendar.Amounts{MemoryBytes: overhead}))
-	if s.largest >= 0 && s.free.MemoryBytes < s.need.MemoryBytes {
-		text += " + " + bytes(overhead) + " overhead"
-	}
-	return text
+	overhead := a.r.Nodes[i].Overhead
+	return list(s.need, func(r calendar.Resource) string {
+		text := quantity(r.Info(), s.need[r]-overhead[r])
+		if overhead[r] > 0 && s.largest >= 0 && s.free[r] < s.need[r] {
+			text += " + " + quantity(r.Info(), overhead[r]) + " overhead"
+		}
+		return text
+	})
 }
 
 // shortBy returns how much the largest host lacks for one more node, and when most is booked there.
 func (a *attempt) shortBy(s *shortage) string {
-	var out []string
 	lack := calendar.Lack(s.need, s.free)
-	for _, x := range calendar.Resources {
-		if lack.Of(x) == 0 {
-			continue
-		}
-		text := quantity(x, lack.Of(x))
-		if at, booked := a.fullest(s.largest, x); booked {
+	return list(lack, func(r calendar.Resource) string {
+		text := quantity(r.Info(), lack[r])
+		if at, booked := a.fullest(s.largest, r); booked {
 			text += " at " + at.Format(moment)
 		}
-		out = append(out, text)
-	}
-	return strings.Join(out, ", ")
+		return text
+	})
 }
 
 const unusableShownMax = 3
@@ -221,31 +218,31 @@ func (h *Host) label() string {
 	return h.ID
 }
 
-func describe(c class, a calendar.Amounts) string {
-	if c == storage {
-		return bytes(a.StorageBytes)
-	}
-	return cores(int64(a.CPUs)) + ", " + bytes(a.MemoryBytes)
+// describe returns the amounts of a, of the resources that are needed.
+func describe(a, need calendar.Amounts) string {
+	return list(need, func(r calendar.Resource) string { return quantity(r.Info(), a[r]) })
 }
 
-// resourceNames are the names of resources in Shortage and Block.
-var resourceNames = [...]string{calendar.CPUs: Cores, calendar.Memory: Memory, calendar.Storage: Storage, calendar.Clusters: Identifiers}
+// list joins the texts of the resources of which a has something.
+func list(a calendar.Amounts, text func(calendar.Resource) string) string {
+	var out []string
+	for r := range calendar.Resources {
+		if a[r] > 0 {
+			out = append(out, text(r))
+		}
+	}
+	return strings.Join(out, ", ")
+}
 
-func quantity(r calendar.Resource, n int64) string {
-	switch r {
-	case calendar.CPUs:
-		return cores(n)
-	case calendar.Clusters:
+// quantity returns an amount as text. A negative one counts as 0.
+func quantity(of calendar.Info, n int64) string {
+	switch {
+	case of.Bytes:
+		return bytes(n)
+	case of.Use == calendar.ByCluster: // the sentence names the identifiers
 		return fmt.Sprint(n)
 	}
-	return bytes(n)
-}
-
-func cores(n int64) string {
-	if n == 1 {
-		return "1 core"
-	}
-	return fmt.Sprintf("%d cores", max(n, 0))
+	return of.Count(max(n, 0))
 }
 
 // bytes returns a size in the largest binary unit of which there is at least one, with one decimal.

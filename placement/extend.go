@@ -18,7 +18,7 @@ func (inv *Inventory) Extend(held []Booking, to time.Time) (until time.Time, blo
 	limit := min(calendar.Instant(to), math.MaxInt64-1) // so that there is an instant after it
 	byHost := map[string][]Booking{}
 	for _, b := range held {
-		if calendar.Instant(b.From) < calendar.Instant(b.Until) && b.Amounts() != (calendar.Amounts{}) {
+		if calendar.Instant(b.From) < calendar.Instant(b.Until) && !b.Held().IsZero() {
 			byHost[b.Host] = append(byHost[b.Host], b)
 		}
 	}
@@ -66,11 +66,11 @@ func (inv *Inventory) extendOn(id string, held []Booking, limit int64) (int64, [
 	i := line.Find(calendar.Instant(held[0].Until))
 	for at := calendar.Instant(held[0].Until); at <= limit; {
 		for len(held) > 0 && calendar.Instant(held[0].Until) <= at {
-			more, held = more.Plus(held[0].Amounts()), held[1:]
+			more, held = more.Plus(held[0].Held()), held[1:]
 		}
 		free := inv.caps[h]
 		if i >= 0 {
-			free = free.Minus(steps[i].Amounts())
+			free = free.Minus(steps[i].Amounts)
 		}
 		if !calendar.Fits(more, free) {
 			return at, blocksOf(id, calendar.Lack(more, free))
@@ -91,17 +91,16 @@ func (inv *Inventory) extendOn(id string, held []Booking, limit int64) (int64, [
 
 func blocksOf(host string, lack calendar.Amounts) []Block {
 	var out []Block
-	for _, x := range calendar.Resources {
-		if n := lack.Of(x); n > 0 {
-			out = append(out, Block{Host: host, Resource: resourceNames[x], Short: n})
+	for x := range calendar.Resources {
+		if n := lack[x]; n > 0 {
+			out = append(out, Block{Host: host, Resource: x.Info(), Short: n})
 		}
 	}
 	return out
 }
 
-// FreeOver returns what all usable hosts together have free in [from, until): cores and memory of
-// compute hosts, storage of storage hosts. The first step is at from. An overbooked host counts as
-// full.
+// FreeOver returns what all usable hosts together have free in [from, until): the sum of their
+// offers. The first step is at from. An overbooked host counts as full.
 func (inv *Inventory) FreeOver(from, until time.Time) []FreeStep {
 	type event struct {
 		at int64
@@ -130,7 +129,7 @@ func (inv *Inventory) FreeOver(from, until time.Time) []FreeStep {
 	}
 	slices.SortFunc(events, func(a, b event) int { return cmp.Compare(a.at, b.at) })
 	step := func(at int64) FreeStep {
-		return FreeStep{From: time.Unix(0, at).In(from.Location()), CPUs: now.CPUs, MemoryBytes: now.MemoryBytes, StorageBytes: now.StorageBytes}
+		return FreeStep{From: time.Unix(0, at).In(from.Location()), Amounts: now}
 	}
 	out := []FreeStep{step(start)}
 	out[0].From = from
@@ -145,19 +144,8 @@ func (inv *Inventory) FreeOver(from, until time.Time) []FreeStep {
 	return out
 }
 
-// offers returns what a host has free during a step: cores and memory of a compute host, storage of
-// a storage host. Step -1 is the time before the first step.
+// offers returns what a host has free during a step: for nodes if it is a compute host, for disks if
+// it is a storage host. Step -1 is the time before the first step.
 func (inv *Inventory) offers(h, step int) calendar.Amounts {
-	free := inv.caps[h]
-	if step >= 0 {
-		free = free.Minus(inv.lines[h].Steps()[step].Amounts())
-	}
-	var out calendar.Amounts
-	if inv.roles[h]&roleCompute != 0 {
-		out.CPUs, out.MemoryBytes = max(free.CPUs, 0), max(free.MemoryBytes, 0)
-	}
-	if inv.roles[h]&roleStorage != 0 {
-		out.StorageBytes = max(free.StorageBytes, 0)
-	}
-	return out
+	return inv.freeAt(h, step).Only(group(inv.roles[h] &^ roleGateway).about())
 }

@@ -50,7 +50,7 @@ func newFleet(hosts []Host) *fleet {
 	for i := range f.hosts {
 		h := &f.hosts[i]
 		f.index[h.ID] = i
-		f.caps[i] = h.capacity()
+		f.caps[i] = bounded(h.Capacity)
 		d, ok := numbers[h.FailureDomain]
 		if !ok {
 			d = int32(len(numbers))
@@ -67,11 +67,11 @@ func newFleet(hosts []Host) *fleet {
 		f.competing = f.competing || f.roles[i]&(roleGateway|roleCompute) == roleGateway|roleCompute
 	}
 	f.domains = len(numbers)
-	if slices.ContainsFunc(f.hosts, func(h Host) bool { return h.ReserveBytes > 0 }) {
+	if slices.ContainsFunc(f.hosts, func(h Host) bool { return !h.Reserve.IsZero() }) {
 		whole := slices.Clone(f.hosts)
 		for i := range whole {
 			h := &whole[i]
-			h.MemoryBytes, h.ReserveBytes = h.MemoryBytes+h.ReserveBytes, 0
+			h.Capacity, h.Reserve = h.Capacity.Plus(h.Reserve), calendar.Amounts{}
 		}
 		f.whole = newFleet(whole)
 	}
@@ -82,10 +82,12 @@ func newFleet(hosts []Host) *fleet {
 // them do not overflow.
 const amountMax = 1 << 50
 
-// capacity returns what the host has, each amount within 0-amountMax.
-func (h *Host) capacity() calendar.Amounts {
-	return calendar.Amounts{CPUs: min(max(h.CPUs, 0), amountMax), MemoryBytes: min(max(h.MemoryBytes, 0), amountMax),
-		StorageBytes: min(max(h.StorageBytes, 0), amountMax), Clusters: min(max(h.Clusters, 0), amountMax)}
+// bounded returns a with each amount within 0-amountMax.
+func bounded(a calendar.Amounts) calendar.Amounts {
+	for r := range a {
+		a[r] = min(max(a[r], 0), amountMax)
+	}
+	return a
 }
 
 func rolesOf(h *Host) role {
@@ -275,7 +277,7 @@ func (inv *Inventory) free(host int, from, until int64) calendar.Amounts {
 // Bookings returns what a plan of r holds, in the order of host IDs: one booking of each host, and
 // that of the identifiers. Where storage is kept longer than the slot, it has bookings of its own.
 func (p Plan) Bookings(r Request) []Booking {
-	byHost, kept := map[string]*Booking{}, map[string]int64{}
+	byHost, kept := map[string]*Booking{}, map[string]calendar.Amounts{}
 	get := func(id string) *Booking {
 		b := byHost[id]
 		if b == nil {
@@ -285,24 +287,23 @@ func (p Plan) Bookings(r Request) []Booking {
 		return b
 	}
 	for i, a := range p.Nodes {
-		b := get(a.Host)
-		b.CPUs += r.Nodes[i].CPUs
-		b.MemoryBytes += r.Nodes[i].MemoryBytes
+		n := &r.Nodes[i]
+		get(a.Host).Add(&n.Needs)
 		if r.KeepStorage == 0 {
-			get(a.Storage).StorageBytes += r.Nodes[i].DiskBytes
+			get(a.Storage).Add(&n.Disk)
 		} else {
-			kept[a.Storage] += r.Nodes[i].DiskBytes
+			kept[a.Storage] = kept[a.Storage].Plus(n.Disk)
 		}
 	}
 	if r.Clusters > 0 {
-		get(IdentifiersHost).Clusters += r.Clusters
+		get(IdentifiersHost).Amounts = r.identifiers()
 	}
 	out := make([]Booking, 0, len(byHost))
 	for _, b := range byHost {
 		out = append(out, *b)
 	}
-	for id, n := range kept {
-		out = append(out, Booking{Host: id, From: r.From, Until: r.Until.Add(r.KeepStorage), StorageBytes: n})
+	for id, disks := range kept {
+		out = append(out, Booking{Host: id, From: r.From, Until: r.Until.Add(r.KeepStorage), Amounts: disks})
 	}
 	slices.SortFunc(out, func(a, b Booking) int { return cmp.Or(cmp.Compare(a.Host, b.Host), a.Until.Compare(b.Until)) })
 	return out

@@ -24,10 +24,10 @@ func TestFreeOverIsTheSumOfWhatHostsHaveFree(t *testing.T) {
 			for _, h := range hosts {
 				c, m, s := heldAt(bookings, h.ID, at)
 				if h.Compute && h.Unusable == "" {
-					want.CPUs, want.MemoryBytes = want.CPUs+max(h.CPUs-c, 0), want.MemoryBytes+max(h.MemoryBytes-m, 0)
+					want.Amounts[calendar.Cores], want.Amounts[calendar.Memory] = want.Amounts[calendar.Cores]+max(h.Capacity[calendar.Cores]-c, 0), want.Amounts[calendar.Memory]+max(h.Capacity[calendar.Memory]-m, 0)
 				}
 				if h.Storage && h.Unusable == "" {
-					want.StorageBytes += max(h.StorageBytes-s, 0)
+					want.Amounts[calendar.Storage] += max(h.Capacity[calendar.Storage]-s, 0)
 				}
 			}
 			i, _ := slices.BinarySearchFunc(steps, at.Add(1), func(s FreeStep, t time.Time) int { return s.From.Compare(t) })
@@ -118,7 +118,7 @@ func TestACloneAndItsOriginalDoNotShowInEachOther(t *testing.T) {
 	}
 	for i := range 50 {
 		inv.Remove(bs[i])
-		inv.SetSteps("h3", []Step{{At: calendar.Instant(nine), CPUs: 16}, {At: calendar.Instant(hour(99))}})
+		inv.SetSteps("h3", []Step{{At: calendar.Instant(nine), Amounts: calendar.Amounts{calendar.Cores: 16}}, {At: calendar.Instant(hour(99))}})
 		inv.SetHosts(hosts[i%5:])
 		inv.Add(bs[i : i+40]...)
 	}
@@ -134,7 +134,7 @@ func TestACloneAndItsOriginalDoNotShowInEachOther(t *testing.T) {
 func TestStepsTakenOverAnswerAsBookings(t *testing.T) {
 	inv, _, r := randomCalendar(5)
 	got := New(inv.hosts, nil)
-	got.SetSteps("nowhere", []Step{{At: 1, CPUs: 1}})
+	got.SetSteps("nowhere", []Step{{At: 1, Amounts: calendar.Amounts{calendar.Cores: 1}}})
 	for i, h := range inv.hosts {
 		got.SetSteps(h.ID, inv.lines[i].Steps())
 	}
@@ -148,7 +148,7 @@ func TestStepsTakenOverAnswerAsBookings(t *testing.T) {
 func TestIdentifiersAreNeverOverbooked(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		pool := rapid.IntRange(0, 3).Draw(t, "pool")
-		hosts := append(drawHosts(t), Host{ID: IdentifiersHost, Clusters: pool, Gateway: true, Compute: true, Storage: true, CPUs: 99})
+		hosts := append(drawHosts(t), Host{ID: IdentifiersHost, Capacity: calendar.Amounts{calendar.Units: int64(pool), calendar.Cores: 99}, Gateway: true, Compute: true, Storage: true})
 		inv := New(hosts, nil)
 		held := map[int]int{}
 		for range rapid.IntRange(1, 12).Draw(t, "requests") {
@@ -173,12 +173,12 @@ func TestIdentifiersAreNeverOverbooked(t *testing.T) {
 func TestWithoutAPoolNothingBoundsIdentifiers(t *testing.T) {
 	r := request(1, Spread)
 	r.Clusters = 1
-	inv := New(lab(), []Booking{{Host: IdentifiersHost, From: hour(0), Until: hour(20), Clusters: 99}})
+	inv := New(lab(), []Booking{{Host: IdentifiersHost, From: hour(0), Until: hour(20), Amounts: calendar.Amounts{calendar.Units: 99}}})
 	p, err := inv.Plan(r)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if b := p.Bookings(r); b[0].Host != IdentifiersHost || b[0].Clusters != 1 || b[0].CPUs != 0 {
+	if b := p.Bookings(r); b[0].Host != IdentifiersHost || b[0].Amounts[calendar.Units] != 1 || b[0].Amounts[calendar.Cores] != 0 {
 		t.Errorf("books %+v", b)
 	}
 }
@@ -186,7 +186,7 @@ func TestWithoutAPoolNothingBoundsIdentifiers(t *testing.T) {
 func TestPinnedNodesGoWhereTheyMustOrSayWhyNot(t *testing.T) {
 	hosts := lab()
 	hosts[3].Unusable = "cordoned"
-	inv := New(hosts, []Booking{{Host: "c2", From: hour(12), Until: hour(13), CPUs: 6}})
+	inv := New(hosts, []Booking{{Host: "c2", From: hour(12), Until: hour(13), Amounts: calendar.Amounts{calendar.Cores: 6}}})
 	for pin, want := range map[string]string{
 		"c1":    "",
 		"c2":    "compute: node compute-0 (4 cores, 8 GiB) is bound to host c2, which has 2 cores, 16 GiB free from 2026-12-01T09:00Z to 2026-12-01T17:00Z (short by 2 cores at 2026-12-01T12:00Z)",
@@ -217,11 +217,11 @@ func TestPinnedNodesGoWhereTheyMustOrSayWhyNot(t *testing.T) {
 }
 
 func TestShortagesNameTheBindingConstraint(t *testing.T) {
-	hosts := append(lab(), Host{ID: IdentifiersHost, Name: "VLANs", Clusters: 2})
+	hosts := append(lab(), Host{ID: IdentifiersHost, Name: "VLANs", Capacity: calendar.Amounts{calendar.Units: 2}})
 	inv := New(hosts, []Booking{
-		{Host: IdentifiersHost, From: hour(10), Until: hour(11), Clusters: 2},
-		{Host: "c1", From: hour(9), Until: hour(17), CPUs: 8}, {Host: "c3", From: hour(9), Until: hour(17), CPUs: 8},
-		{Host: "c2", From: hour(12), Until: hour(13), CPUs: 5, MemoryBytes: 9 * gib}})
+		{Host: IdentifiersHost, From: hour(10), Until: hour(11), Amounts: calendar.Amounts{calendar.Units: 2}},
+		{Host: "c1", From: hour(9), Until: hour(17), Amounts: calendar.Amounts{calendar.Cores: 8}}, {Host: "c3", From: hour(9), Until: hour(17), Amounts: calendar.Amounts{calendar.Cores: 8}},
+		{Host: "c2", From: hour(12), Until: hour(13), Amounts: calendar.Amounts{calendar.Cores: 5, calendar.Memory: 9 * gib}}})
 	r := request(1, Spread)
 	r.Clusters = 1
 	_, err := inv.Plan(r)
@@ -230,8 +230,8 @@ func TestShortagesNameTheBindingConstraint(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := []Shortage{
-		{"identifiers", r.From, r.Until, hour(10), Identifiers, 1, 1, 1},
-		{"compute", r.From, r.Until, hour(12), Cores, 1, 1, 1},
+		{"identifiers", r.From, r.Until, hour(10), calendar.Units.Info(), 1, 1, 1},
+		{"compute", r.From, r.Until, hour(12), calendar.Cores.Info(), 1, 1, 1},
 	}
 	if d := cmp.Diff(want, no.Shortages); d != "" {
 		t.Errorf("-want +got:\n%s", d)

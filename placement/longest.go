@@ -88,22 +88,23 @@ func (inv *Inventory) ends(r *Request, from int64) []int64 {
 		steps, i := inv.lines[h].Steps(), max(inv.lines[h].Find(start), 0)
 		var peak calendar.Amounts
 		for ; i < len(steps) && steps[i].At < from; i++ {
-			peak = peak.Max(steps[i].Amounts())
+			peak.Raise(&steps[i].Amounts)
 		}
+		free := inv.caps[h].Minus(peak)
 		for _, c := range of {
-			parts[c] = conds.part(c, h, inv.caps[h].Minus(peak))
+			parts[c] = conds.part(c, h, &free)
 			sums[c] += parts[c]
 		}
 		for ; i < len(steps) && steps[i].At < until; i++ {
-			before := peak
-			peak = peak.Max(steps[i].Amounts())
-			if !slices.ContainsFunc(about, func(x calendar.Resource) bool { return peak.Of(x) > before.Of(x) }) {
+			if !exceeds(&steps[i].Amounts, &peak, about) {
 				continue
 			}
+			peak.Raise(&steps[i].Amounts)
+			free = inv.caps[h].Minus(peak)
 			// A slot that ends at this instant still has what was free before it.
 			changes = append(changes, change{at: steps[i].At, cond: -1})
 			for _, c := range of {
-				if n := conds.part(c, h, inv.caps[h].Minus(peak)); n != parts[c] {
+				if n := conds.part(c, h, &free); n != parts[c] {
 					changes = append(changes, change{steps[i].At, int32(n - parts[c]), int32(c)})
 					parts[c] = n
 				}

@@ -39,8 +39,8 @@ func (k *key) compare(o *key) int {
 		cmp.Compare(k.workers, o.workers), cmp.Compare(k.share, o.share), cmp.Compare(k.host, o.host))
 }
 
-func (a *attempt) keyOf(c class, host int, need calendar.Amounts) key {
-	s := a.shareAfter(c, host, need)
+func (a *attempt) keyOf(c class, host int, need *calendar.Amounts) key {
+	s := a.shareAfter(host, need)
 	k := key{step: int32(s * 32), share: s, host: int32(host)}
 	if a.policy == Pack {
 		// Pack needs finer steps: where holes are to be filled, hosts that differ a little are not
@@ -57,14 +57,17 @@ func (a *attempt) keyOf(c class, host int, need calendar.Amounts) key {
 }
 
 // shareAfter returns the largest share of a host that is booked during the slot, with need on it.
-// For a volume it is the share of storage, for a node the larger one of cores and memory.
-func (a *attempt) shareAfter(c class, host int, need calendar.Amounts) float64 {
-	total, free := &a.inv.caps[host], &a.rooms[host].free
-	if c == storage {
-		return share(total.StorageBytes-free.StorageBytes+need.StorageBytes, total.StorageBytes)
+// Only the resources that are needed count.
+func (a *attempt) shareAfter(host int, need *calendar.Amounts) float64 {
+	total, free, most := &a.inv.caps[host], &a.rooms[host].free, 0.0
+	for r := range need {
+		if need[r] > 0 {
+			if s := share(total[r]-free[r]+need[r], total[r]); s > most {
+				most = s
+			}
+		}
 	}
-	return max(share(int64(total.CPUs-free.CPUs+need.CPUs), int64(total.CPUs)),
-		share(total.MemoryBytes-free.MemoryBytes+need.MemoryBytes, total.MemoryBytes))
+	return most
 }
 
 func share(used, total int64) float64 {
@@ -82,7 +85,7 @@ func (a *attempt) candidates(t task) hostHeap {
 	is := t.class.role()
 	for i, r := range a.inv.roles {
 		if r&is != 0 && (t.class != gateway || a.only < 0 || a.only == i) && calendar.Fits(t.need, a.rooms[i].free) {
-			h = append(h, a.keyOf(t.class, i, t.need))
+			h = append(h, a.keyOf(t.class, i, &t.need))
 		}
 	}
 	return h
@@ -168,7 +171,7 @@ func (r *ranking) used() {
 	}
 	h := &r.by[d]
 	if calendar.Fits(r.t.need, r.a.rooms[host].free) {
-		(*h)[0] = r.a.keyOf(r.t.class, host, r.t.need)
+		(*h)[0] = r.a.keyOf(r.t.class, host, &r.t.need)
 		if r.apart() {
 			(*h)[0].domain = 0
 		}

@@ -121,7 +121,7 @@ func (a *attempt) gateways(rooms []room, lacking shortage) []int {
 	frontends := false
 	for i := range a.r.Nodes {
 		if n := &a.r.Nodes[i]; n.Frontend && n.Host == "" {
-			need, frontends = need.Plus(n.shape()), true
+			need, frontends = need.Plus(n.Needs), true
 		}
 	}
 	if !frontends {
@@ -136,11 +136,12 @@ func (a *attempt) gateways(rooms []room, lacking shortage) []int {
 	for i := range rooms {
 		k := int64(0)
 		if a.inv.roles[i]&roleCompute != 0 {
-			k = times(&lacking.need, rooms[i].free, NodesMax)
+			k = calendar.Times(&lacking.need, &rooms[i].free, NodesMax)
 			total += k
 		}
 		if a.inv.roles[i]&roleGateway != 0 && calendar.Fits(need, rooms[i].free) {
-			out = append(out, candidate{i, k - min(k, times(&lacking.need, rooms[i].free.Minus(need), NodesMax))})
+			left := rooms[i].free.Minus(need)
+			out = append(out, candidate{i, k - min(k, calendar.Times(&lacking.need, &left, NodesMax))})
 		}
 	}
 	if total < int64(lacking.of) {
@@ -167,7 +168,7 @@ func (inv *Inventory) plain(r *Request) bool {
 		if *of == nil {
 			*of = n
 		}
-		if n.shape() != (*of).shape() || n.DiskBytes != r.Nodes[0].DiskBytes {
+		if n.Needs != (*of).Needs || n.Disk != r.Nodes[0].Disk {
 			return false
 		}
 	}
@@ -202,28 +203,28 @@ func (r *Request) check() error {
 		if n.Name == "" || len(s.names) != i+1 {
 			return fmt.Errorf("%w: node %q is nameless or there twice", ErrInvalid, n.Name)
 		}
-		for _, v := range []int64{int64(n.CPUs), n.MemoryBytes, n.DiskBytes} {
-			if v < 0 || v > amountMax {
-				return fmt.Errorf("%w: node %s wants %d, want 0-%d", ErrInvalid, n.Name, v, int64(amountMax))
+		for x := range calendar.Resources {
+			for _, v := range [...]int64{n.Needs[x], n.Disk[x]} {
+				if v < 0 || v > amountMax {
+					return fmt.Errorf("%w: node %s wants %d, want 0-%d", ErrInvalid, n.Name, v, int64(amountMax))
+				}
 			}
 		}
 	}
 	return nil
 }
 
-// shape returns what the node needs of its host.
-func (n *NodeRequest) shape() calendar.Amounts {
-	return calendar.Amounts{CPUs: n.CPUs, MemoryBytes: n.MemoryBytes}
+// identifiers returns what the request needs of IdentifiersHost.
+func (r *Request) identifiers() calendar.Amounts {
+	return calendar.Amounts{calendar.Units: int64(r.Clusters)}
 }
 
-// volume returns what the node's volume needs of its host.
-func (n *NodeRequest) volume() calendar.Amounts { return calendar.Amounts{StorageBytes: n.DiskBytes} }
-
+// need returns what the node needs of a host of a class: for itself, or for its volume.
 func (n *NodeRequest) need(c class) calendar.Amounts {
 	if c == storage {
-		return n.volume()
+		return n.Disk
 	}
-	return n.shape()
+	return n.Needs
 }
 
 func (n *NodeRequest) pin(c class) string {
@@ -277,7 +278,7 @@ func (a *attempt) takeIdentifiers() {
 		return
 	}
 	h := &a.inv.hosts[a.inv.pool]
-	need := calendar.Amounts{Clusters: a.r.Clusters}
+	need := a.r.identifiers()
 	free := a.inv.free(a.inv.pool, calendar.Instant(a.r.From), calendar.Instant(a.r.Until))
 	if h.Unusable != "" || !calendar.Fits(need, free) {
 		a.missing = append(a.missing, shortage{class: identifiers, need: need, of: 1, short: 1, largest: a.inv.pool, free: free})
@@ -334,9 +335,7 @@ func (r *Request) byShape(c class, nodes []int, out []task) []task {
 	return out
 }
 
-func largerFirst(x, y calendar.Amounts) int {
-	return cmp.Or(cmp.Compare(y.CPUs, x.CPUs), cmp.Compare(y.MemoryBytes, x.MemoryBytes), cmp.Compare(y.StorageBytes, x.StorageBytes))
-}
+func largerFirst(x, y calendar.Amounts) int { return calendar.Compare(y, x) }
 
 // lay places the nodes of one task.
 func (a *attempt) lay(t task) {
@@ -400,7 +399,7 @@ func (a *attempt) put(c class, node, host int) {
 
 // take lowers what a host has free.
 func (a *attempt) take(c class, need calendar.Amounts, host int) {
-	a.rooms[host].free = a.rooms[host].free.Minus(need)
+	a.rooms[host].free.Sub(&need)
 	if c == compute {
 		a.rooms[host].workers++
 		a.domains[a.inv.domain[host]]++

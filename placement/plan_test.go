@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"vcn/internal/calendar"
 )
 
 const gib = 1 << 30
@@ -19,25 +21,25 @@ func hour(n int) time.Time { return nine.Add(time.Duration(n-9) * time.Hour) }
 // lab is one gateway, three compute hosts in two failure domains, one store.
 func lab() []Host {
 	return []Host{
-		{ID: "g1", Name: "gate", Gateway: true, CPUs: 4, MemoryBytes: 8 * gib},
-		{ID: "c1", Compute: true, FailureDomain: "a", CPUs: 8, MemoryBytes: 16 * gib},
-		{ID: "c2", Compute: true, FailureDomain: "a", CPUs: 8, MemoryBytes: 16 * gib},
-		{ID: "c3", Compute: true, FailureDomain: "b", CPUs: 8, MemoryBytes: 16 * gib},
-		{ID: "s1", Storage: true, StorageBytes: 1000 * gib},
+		{ID: "g1", Name: "gate", Gateway: true, Capacity: calendar.Amounts{calendar.Cores: 4, calendar.Memory: 8 * gib}},
+		{ID: "c1", Compute: true, FailureDomain: "a", Capacity: calendar.Amounts{calendar.Cores: 8, calendar.Memory: 16 * gib}},
+		{ID: "c2", Compute: true, FailureDomain: "a", Capacity: calendar.Amounts{calendar.Cores: 8, calendar.Memory: 16 * gib}},
+		{ID: "c3", Compute: true, FailureDomain: "b", Capacity: calendar.Amounts{calendar.Cores: 8, calendar.Memory: 16 * gib}},
+		{ID: "s1", Storage: true, Capacity: calendar.Amounts{calendar.Storage: 1000 * gib}},
 	}
 }
 
 func request(workers int, policy Policy) Request {
 	r := Request{From: hour(9), Until: hour(17), Policy: policy,
-		Nodes: []NodeRequest{{Name: "frontend", Frontend: true, CPUs: 2, MemoryBytes: 2 * gib, DiskBytes: 40 * gib}}}
+		Nodes: []NodeRequest{{Name: "frontend", Frontend: true, Needs: calendar.Amounts{calendar.Cores: 2, calendar.Memory: 2 * gib}, Disk: calendar.Amounts{calendar.Storage: 40 * gib}}}}
 	for i := range workers {
-		r.Nodes = append(r.Nodes, NodeRequest{Name: fmt.Sprintf("compute-%d", i), CPUs: 4, MemoryBytes: 8 * gib, DiskBytes: 40 * gib})
+		r.Nodes = append(r.Nodes, NodeRequest{Name: fmt.Sprintf("compute-%d", i), Needs: calendar.Amounts{calendar.Cores: 4, calendar.Memory: 8 * gib}, Disk: calendar.Amounts{calendar.Storage: 40 * gib}})
 	}
 	return r
 }
 
 func booked(host string, from, until time.Time, cpus int, memory, storage int64) Booking {
-	return Booking{Host: host, From: from, Until: until, CPUs: cpus, MemoryBytes: memory, StorageBytes: storage}
+	return Booking{Host: host, From: from, Until: until, Amounts: calendar.Amounts{calendar.Cores: int64(cpus), calendar.Memory: memory, calendar.Storage: storage}}
 }
 
 func hostsOf(p Plan) string {
@@ -105,13 +107,13 @@ func TestPlanPlacesBy(t *testing.T) {
 
 func TestPlanFindsTheGatewayThatLeavesRoomForWorkers(t *testing.T) {
 	r := Request{From: hour(9), Until: hour(10), Nodes: []NodeRequest{
-		{Name: "frontend", Frontend: true, CPUs: 1, MemoryBytes: gib, DiskBytes: gib},
-		{Name: "compute-0", CPUs: 8, MemoryBytes: gib, DiskBytes: gib}}}
+		{Name: "frontend", Frontend: true, Needs: calendar.Amounts{calendar.Cores: 1, calendar.Memory: gib}, Disk: calendar.Amounts{calendar.Storage: gib}},
+		{Name: "compute-0", Needs: calendar.Amounts{calendar.Cores: 8, calendar.Memory: gib}, Disk: calendar.Amounts{calendar.Storage: gib}}}}
 	// With a small b spreading would take a, with a large one packing would.
 	for _, cpus := range []int{4, 64} {
 		hosts := []Host{
-			{ID: "a", Gateway: true, Compute: true, Storage: true, CPUs: 8, MemoryBytes: 64 * gib, StorageBytes: 999 * gib},
-			{ID: "b", Gateway: true, CPUs: cpus, MemoryBytes: int64(cpus) * gib},
+			{ID: "a", Gateway: true, Compute: true, Storage: true, Capacity: calendar.Amounts{calendar.Cores: 8, calendar.Memory: 64 * gib, calendar.Storage: 999 * gib}},
+			{ID: "b", Gateway: true, Capacity: calendar.Amounts{calendar.Cores: int64(cpus), calendar.Memory: int64(cpus) * gib}},
 		}
 		for _, policy := range []Policy{Spread, Pack} {
 			r.Policy = policy
@@ -133,10 +135,10 @@ func TestPlanFitsMixedShapes(t *testing.T) {
 		{"spread falls back to packing", Spread, 6, []int{3, 3, 2, 2, 2}},
 		{"large before small", Pack, 4, []int{1, 1, 3, 3}},
 	} {
-		hosts := []Host{{ID: "a", Compute: true, Storage: true, CPUs: tc.host}, {ID: "b", Compute: true, CPUs: tc.host}}
+		hosts := []Host{{ID: "a", Compute: true, Storage: true, Capacity: calendar.Amounts{calendar.Cores: int64(tc.host)}}, {ID: "b", Compute: true, Capacity: calendar.Amounts{calendar.Cores: int64(tc.host)}}}
 		r := Request{From: hour(9), Until: hour(10), Policy: tc.policy}
 		for i, n := range tc.nodes {
-			r.Nodes = append(r.Nodes, NodeRequest{Name: fmt.Sprint(i), CPUs: n})
+			r.Nodes = append(r.Nodes, NodeRequest{Name: fmt.Sprint(i), Needs: calendar.Amounts{calendar.Cores: int64(n)}})
 		}
 		if _, err := New(hosts, nil).Plan(r); err != nil {
 			t.Errorf("%s: %v", tc.name, err)
@@ -161,8 +163,8 @@ func TestNoFitExplains(t *testing.T) {
 			"compute: 3 of 5 workers (4 cores, 8 GiB) have no host from 2026-12-01T09:00Z to 2026-12-01T17:00Z; largest free: host c1, 0 cores, 0 B (short by 4 cores, 8 GiB)",
 			"storage: 6 of 6 volumes (40 GiB) have no host from 2026-12-01T09:00Z to 2026-12-01T17:00Z; there is no usable storage host"}},
 		{"hosts that may not be used", []Host{
-			{ID: "x", Name: "gate", Gateway: true, Storage: true, CPUs: 8, MemoryBytes: 8 * gib, StorageBytes: 999 * gib, Unusable: "dead"},
-			{ID: "y", Storage: true, StorageBytes: 999 * gib},
+			{ID: "x", Name: "gate", Gateway: true, Storage: true, Capacity: calendar.Amounts{calendar.Cores: 8, calendar.Memory: 8 * gib, calendar.Storage: 999 * gib}, Unusable: "dead"},
+			{ID: "y", Storage: true, Capacity: calendar.Amounts{calendar.Storage: 999 * gib}},
 		}, nil, request(0, Spread), []string{
 			"gateway: 1 of 1 frontend (2 cores, 2 GiB) has no host from 2026-12-01T09:00Z to 2026-12-01T17:00Z; there is no usable gateway host; not used: gate (dead)"}},
 	} {
@@ -185,8 +187,8 @@ func TestPlanRefusesNonsense(t *testing.T) {
 		"no nodes":            func(r *Request) { r.Nodes = nil },
 		"a name twice":        func(r *Request) { r.Nodes[1].Name = r.Nodes[0].Name },
 		"no name":             func(r *Request) { r.Nodes[1].Name = "" },
-		"negative cores":      func(r *Request) { r.Nodes[1].CPUs = -1 },
-		"absurd memory":       func(r *Request) { r.Nodes[1].MemoryBytes = 1 << 60 },
+		"negative cores":      func(r *Request) { r.Nodes[1].Needs[calendar.Cores] = -1 },
+		"absurd memory":       func(r *Request) { r.Nodes[1].Needs[calendar.Memory] = 1 << 60 },
 		"an unknown policy":   func(r *Request) { r.Policy = "scatter" },
 		"more nodes than may": func(r *Request) { r.Nodes = make([]NodeRequest, NodesMax+1) },
 	} {
@@ -228,14 +230,14 @@ func TestEarliestWaitsForTheFirstEndThatHelps(t *testing.T) {
 func TestBookingsOfForeignHostsAndOfNoLengthHoldNothing(t *testing.T) {
 	inv := New(lab(), []Booking{booked("nowhere", hour(1), hour(20), 99, 0, 0), booked("c1", hour(12), hour(12), 8, 0, 0), booked("c1", hour(13), hour(12), 8, 0, 0), booked("c1", hour(9), hour(17), -5, -1, -1)})
 	free, ok := inv.Free("c1", hour(9), hour(17))
-	if !ok || free.CPUs != 8 || free.MemoryBytes != 16*gib {
+	if !ok || free[calendar.Cores] != 8 || free[calendar.Memory] != 16*gib {
 		t.Errorf("c1 has %+v free", free)
 	}
 	if _, ok := inv.Free("nowhere", hour(9), hour(17)); ok {
 		t.Error("an unknown host has room")
 	}
 	open := New(lab(), []Booking{booked("c1", time.Time{}, time.Date(9999, 1, 1, 0, 0, 0, 0, time.UTC), 8, 0, 0)})
-	if free, _ := open.Free("c1", hour(9), hour(17)); free.CPUs != 0 {
-		t.Errorf("under an endless booking %d cores are free", free.CPUs)
+	if free, _ := open.Free("c1", hour(9), hour(17)); free[calendar.Cores] != 0 {
+		t.Errorf("under an endless booking %d cores are free", free[calendar.Cores])
 	}
 }

@@ -10,6 +10,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
+
+	"vcn/internal/calendar"
 )
 
 // Small numbers on purpose: edges meet, hosts fill up.
@@ -19,9 +21,8 @@ func drawHosts(t *rapid.T) []Host {
 		hs = append(hs, Host{ID: fmt.Sprintf("h%d", i),
 			Gateway: rapid.Bool().Draw(t, "gateway"), Compute: rapid.Bool().Draw(t, "compute"), Storage: rapid.Bool().Draw(t, "storage"),
 			FailureDomain: rapid.SampledFrom([]string{"", "a", "b"}).Draw(t, "domain"),
-			CPUs:          rapid.IntRange(0, 8).Draw(t, "cpus"),
-			MemoryBytes:   rapid.Int64Range(0, 8).Draw(t, "memory"), StorageBytes: rapid.Int64Range(0, 8).Draw(t, "storage"),
-			Unusable: rapid.SampledFrom([]string{"", "", "", "dead"}).Draw(t, "unusable")})
+			Capacity:      calendar.Amounts{calendar.Cores: rapid.Int64Range(0, 8).Draw(t, "cpus"), calendar.Memory: rapid.Int64Range(0, 8).Draw(t, "memory"), calendar.Storage: rapid.Int64Range(0, 8).Draw(t, "storage")},
+			Unusable:      rapid.SampledFrom([]string{"", "", "", "dead"}).Draw(t, "unusable")})
 	}
 	return hs
 }
@@ -31,7 +32,7 @@ func drawBookings(t *rapid.T, hosts []Host) []Booking {
 	for range rapid.IntRange(0, 12).Draw(t, "bookings") {
 		h := rapid.SampledFrom(hosts).Draw(t, "host")
 		bs = append(bs, Booking{Host: h.ID, From: hour(rapid.IntRange(0, 12).Draw(t, "from")), Until: hour(rapid.IntRange(0, 12).Draw(t, "until")),
-			CPUs: rapid.IntRange(0, 3).Draw(t, "cpus"), MemoryBytes: rapid.Int64Range(0, 3).Draw(t, "memory"), StorageBytes: rapid.Int64Range(0, 3).Draw(t, "storage")})
+			Amounts: calendar.Amounts{calendar.Cores: rapid.Int64Range(0, 3).Draw(t, "cpus"), calendar.Memory: rapid.Int64Range(0, 3).Draw(t, "memory"), calendar.Storage: rapid.Int64Range(0, 3).Draw(t, "storage")}})
 	}
 	return bs
 }
@@ -42,16 +43,16 @@ func drawRequest(t *rapid.T, nodesMax int) Request {
 		Policy: rapid.SampledFrom([]Policy{Spread, Pack}).Draw(t, "policy")}
 	for i := range rapid.IntRange(1, nodesMax).Draw(t, "nodes") {
 		r.Nodes = append(r.Nodes, NodeRequest{Name: fmt.Sprintf("n%d", i), Frontend: i == 0 && rapid.Bool().Draw(t, "frontend"),
-			CPUs: rapid.IntRange(0, 4).Draw(t, "cpus"), MemoryBytes: rapid.Int64Range(0, 4).Draw(t, "memory"), DiskBytes: rapid.Int64Range(0, 4).Draw(t, "disk")})
+			Needs: calendar.Amounts{calendar.Cores: rapid.Int64Range(0, 4).Draw(t, "cpus"), calendar.Memory: rapid.Int64Range(0, 4).Draw(t, "memory")}, Disk: calendar.Amounts{calendar.Storage: rapid.Int64Range(0, 4).Draw(t, "disk")}})
 	}
 	return r
 }
 
 // heldAt is the plain sum of what is booked on a host at an instant.
-func heldAt(bs []Booking, host string, at time.Time) (cpus int, memory, storage int64) {
+func heldAt(bs []Booking, host string, at time.Time) (cpus, memory, storage int64) {
 	for _, b := range bs {
 		if b.Host == host && !at.Before(b.From) && at.Before(b.Until) {
-			cpus, memory, storage = cpus+b.CPUs, memory+b.MemoryBytes, storage+b.StorageBytes
+			cpus, memory, storage = cpus+b.Amounts[calendar.Cores], memory+b.Amounts[calendar.Memory], storage+b.Amounts[calendar.Storage]
 		}
 	}
 	return
@@ -83,8 +84,8 @@ func TestPlansNeverOverbookAtAnyInstant(t *testing.T) {
 		for _, h := range hosts {
 			for half := 0; half <= 24; half++ {
 				at := hour(0).Add(time.Duration(half) * 30 * time.Minute)
-				if c, m, s := heldAt(booked, h.ID, at); c > h.CPUs || m > h.MemoryBytes || s > h.StorageBytes {
-					t.Fatalf("%s at %s holds %d cores, %d, %d of %d, %d, %d", h.ID, at, c, m, s, h.CPUs, h.MemoryBytes, h.StorageBytes)
+				if c, m, s := heldAt(booked, h.ID, at); c > h.Capacity[calendar.Cores] || m > h.Capacity[calendar.Memory] || s > h.Capacity[calendar.Storage] {
+					t.Fatalf("%s at %s holds %d cores, %d, %d of %d, %d, %d", h.ID, at, c, m, s, h.Capacity[calendar.Cores], h.Capacity[calendar.Memory], h.Capacity[calendar.Storage])
 				}
 			}
 		}
@@ -131,8 +132,8 @@ func scanFits(hosts []Host, bookings []Booking, r Request) bool {
 		cpuOK, diskOK := true, true
 		for at := r.From; at.Before(r.Until); at = at.Add(time.Hour) {
 			c, m, s := heldAt(bookings, h.ID, at)
-			cpuOK = cpuOK && enough(int64(n.CPUs), int64(h.CPUs-c)) && enough(n.MemoryBytes, h.MemoryBytes-m)
-			diskOK = diskOK && enough(n.DiskBytes, h.StorageBytes-s)
+			cpuOK = cpuOK && enough(n.Needs[calendar.Cores], h.Capacity[calendar.Cores]-c) && enough(n.Needs[calendar.Memory], h.Capacity[calendar.Memory]-m)
+			diskOK = diskOK && enough(n.Disk[calendar.Storage], h.Capacity[calendar.Storage]-s)
 		}
 		node = node || (cpuOK && ((n.Frontend && h.Gateway) || (!n.Frontend && h.Compute)))
 		volume = volume || (diskOK && h.Storage)
@@ -146,24 +147,24 @@ func TestEqualWorkersAreRefusedOnlyIfTooMany(t *testing.T) {
 		bookings := drawBookings(t, hosts)
 		r := drawRequest(t, 1)
 		n := r.Nodes[0]
-		n.Frontend, n.CPUs, n.DiskBytes = false, max(n.CPUs, 1), max(n.DiskBytes, 1)
+		n.Frontend, n.Needs[calendar.Cores], n.Disk[calendar.Storage] = false, max(n.Needs[calendar.Cores], 1), max(n.Disk[calendar.Storage], 1)
 		inv := New(hosts, bookings)
 		workers, volumes := 0, 0
 		for _, h := range hosts {
 			free, _ := inv.Free(h.ID, r.From, r.Until)
-			c, m, s := free.CPUs, free.MemoryBytes, free.StorageBytes
-			if h.Unusable != "" || !enough(n.MemoryBytes, m) {
+			c, m, s := free[calendar.Cores], free[calendar.Memory], free[calendar.Storage]
+			if h.Unusable != "" || !enough(n.Needs[calendar.Memory], m) {
 				c = 0
 			}
 			if h.Compute && c > 0 {
-				fit := c / n.CPUs
-				if n.MemoryBytes > 0 {
-					fit = min(fit, int(m/n.MemoryBytes))
+				fit := c / n.Needs[calendar.Cores]
+				if n.Needs[calendar.Memory] > 0 {
+					fit = min(fit, m/n.Needs[calendar.Memory])
 				}
-				workers += fit
+				workers += int(fit)
 			}
 			if h.Storage && h.Unusable == "" && s > 0 {
-				volumes += int(s / n.DiskBytes)
+				volumes += int(s / n.Disk[calendar.Storage])
 			}
 		}
 		count := rapid.IntRange(1, 20).Draw(t, "count")

@@ -14,10 +14,12 @@ type Room struct {
 }
 
 // Average is an average amount of each resource.
-type Average struct{ CPUs, MemoryBytes, StorageBytes float64 }
+type Average [calendar.Resources]float64
 
 func (a *Average) add(part float64, b calendar.Amounts) {
-	a.CPUs, a.MemoryBytes, a.StorageBytes = a.CPUs+part*float64(b.CPUs), a.MemoryBytes+part*float64(b.MemoryBytes), a.StorageBytes+part*float64(b.StorageBytes)
+	for r := range a {
+		a[r] += part * float64(b[r])
+	}
 }
 
 // RoomOver returns what the usable hosts that pick accepts have free in each of n equal parts of
@@ -43,7 +45,7 @@ func (inv *Inventory) RoomOver(from, until time.Time, n int, pick func(Host) boo
 			} else {
 				least, i = inv.leastWithin(h, i, lo, hi, &out[part].Mean)
 			}
-			out[part].Least = out[part].Least.Plus(least)
+			out[part].Least.Add(&least)
 		}
 	}
 	return out
@@ -60,7 +62,7 @@ func (inv *Inventory) leastWithin(h, i int, lo, hi int64, mean *Average) (calend
 		}
 		free := inv.freeAt(h, i)
 		mean.add(float64(next-at)/float64(hi-lo), free)
-		least = calendar.Amounts{CPUs: min(least.CPUs, free.CPUs), MemoryBytes: min(least.MemoryBytes, free.MemoryBytes), StorageBytes: min(least.StorageBytes, free.StorageBytes)}
+		least = least.Min(free)
 		if at = next; at == hi {
 			return least, i
 		}
@@ -71,7 +73,7 @@ func (inv *Inventory) leastWithin(h, i int, lo, hi int64, mean *Average) (calend
 func (inv *Inventory) freeAt(h, step int) calendar.Amounts {
 	free := inv.caps[h]
 	if step >= 0 {
-		free = free.Minus(inv.lines[h].Steps()[step].Amounts())
+		free.Sub(&inv.lines[h].Steps()[step].Amounts)
 	}
 	return free.Max(calendar.Amounts{})
 }

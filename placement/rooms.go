@@ -65,7 +65,12 @@ func (inv *Inventory) measure(at slot, rooms []room) {
 		}
 		rooms[i].free = inv.free(i, at.from, at.until)
 		if at.kept > at.until {
-			rooms[i].free.StorageBytes = min(rooms[i].free.StorageBytes, inv.free(i, at.until, at.kept).StorageBytes)
+			later := inv.free(i, at.until, at.kept)
+			for r := range calendar.Resources {
+				if r.Info().Use == calendar.ByDisk {
+					rooms[i].free[r] = min(rooms[i].free[r], later[r])
+				}
+			}
 		}
 	}
 }

@@ -29,14 +29,11 @@ type Host struct {
 	ID, Name                  string
 	Gateway, Compute, Storage bool
 	FailureDomain             string
-	CPUs                      int
-	MemoryBytes               int64
-	StorageBytes              int64
-	// ReserveBytes is memory beside MemoryBytes. Only an inventory WithReserves has it.
-	ReserveBytes int64
-	// Clusters is the number of clusters that may exist at once. Only the pseudo host
-	// IdentifiersHost has it. Its Name says which identifiers bound them, such as "VLANs".
-	Clusters int
+	// Capacity is what may be booked. The pseudo host IdentifiersHost has a unit for each cluster
+	// that may exist at once. Its Name says which identifiers bound them, such as "VLANs".
+	Capacity calendar.Amounts
+	// Reserve is there beside Capacity. Only an inventory WithReserves has it.
+	Reserve calendar.Amounts
 	// Unusable is the reason why nothing new may go to the host (dead, cordoned). It is empty if
 	// something may.
 	Unusable string
@@ -44,13 +41,12 @@ type Host struct {
 
 // NodeRequest is one node to place, with its volume.
 type NodeRequest struct {
-	Name        string
-	Frontend    bool // on a gateway host; otherwise on a compute host
-	CPUs        int
-	MemoryBytes int64
-	DiskBytes   int64 // on a storage host
-	// OverheadBytes is the part of MemoryBytes that its owner has not asked for. Reasons name it apart.
-	OverheadBytes int64
+	Name     string
+	Frontend bool             // on a gateway host; otherwise on a compute host
+	Needs    calendar.Amounts // of its host
+	Disk     calendar.Amounts // of a storage host
+	// Overhead is the part of Needs that its owner has not asked for. Reasons name it apart.
+	Overhead calendar.Amounts
 	// Host and Storage pin the node and its volume to a host ID. Where they are empty, Plan
 	// chooses.
 	Host, Storage string
@@ -95,26 +91,19 @@ type NoFit struct {
 	Shortages []Shortage // the same as facts, in the same order
 }
 
-// Names of resources in Shortage and Block.
-const (
-	Cores       = "cores"
-	Memory      = "memory"
-	Storage     = "storage"
-	Identifiers = "identifiers"
-	// HostUnusable stands for the whole host: it is unknown or not usable. In a Shortage it may
-	// also mean that there is no host of the class.
-	HostUnusable = "host"
-)
+// HostUnusable stands in a Shortage or Block for the whole host: it is unknown or not usable. In a
+// Shortage it may also mean that there is no host of the class.
+var HostUnusable = calendar.Info{Name: "host"}
 
 // Shortage says why nodes of one shape find no host. It looks at the host with most room for one
 // more of them, and names the resource that lacks most there in proportion.
 type Shortage struct {
 	Class       string // gateway, compute, storage or identifiers
 	From, Until time.Time
-	At          time.Time // when in the slot most is booked; From where bookings are not the cause
-	Resource    string    // cores, memory, storage, identifiers, or host
-	Short       int64     // cores, bytes or clusters lacking for one more; 0 for host
-	Of, Missing int       // number of nodes of the shape, and number of them without a host
+	At          time.Time     // when in the slot most is booked; From where bookings are not the cause
+	Resource    calendar.Info // or HostUnusable
+	Short       int64         // amount that lacks for one more; 0 for HostUnusable
+	Of, Missing int           // number of nodes of the shape, and number of them without a host
 }
 
 // Undecided is the error of Earliest where a call has used up its ProbesMax or ProbeWorkMax without
@@ -130,13 +119,12 @@ type Undecided struct {
 type Block struct {
 	Host     string // host ID
 	At       time.Time
-	Resource string // cores, memory, storage, identifiers, or host if the host is not known
-	Short    int64  // cores, bytes or clusters
+	Resource calendar.Info // HostUnusable if the host is not known
+	Short    int64         // amount that lacks
 }
 
 // FreeStep says what is free from an instant until the next step.
 type FreeStep struct {
-	From                      time.Time
-	CPUs                      int
-	MemoryBytes, StorageBytes int64
+	From time.Time
+	calendar.Amounts
 }

@@ -58,9 +58,9 @@ func (n Assigned) on(c class) string {
 // explain says why a node or a volume is on a host, given what was laid before it.
 func (a *attempt) explain(t task, on string) (why string, passed []string) {
 	node := a.r.Nodes[t.nodes[0]].Name
-	thing := fmt.Sprintf("%s (%s)", node, describe(t.class, t.need))
+	thing := fmt.Sprintf("%s (%s)", node, describe(t.need, t.need))
 	if t.class == storage {
-		thing = fmt.Sprintf("its volume (%s)", describe(t.class, t.need))
+		thing = fmt.Sprintf("its volume (%s)", describe(t.need, t.need))
 	}
 	host, known := a.inv.index[on]
 	if !known {
@@ -76,7 +76,7 @@ func (a *attempt) explain(t task, on string) (why string, passed []string) {
 	if a.policy == Pack {
 		ranks, extreme = "fullest", "pack"
 	}
-	booked, mine := percent(a.shareAfter(t.class, host, t.need)), a.keyOf(t.class, host, t.need)
+	booked, mine := percent(a.shareAfter(host, &t.need)), a.keyOf(t.class, host, &t.need)
 	switch {
 	case a.inv.roles[host]&t.class.role() == 0 || !calendar.Fits(t.need, a.rooms[host].free):
 		why = fmt.Sprintf("%s is on host %s since before the hosts or the bookings changed: it would not be put there now", thing, label)
@@ -106,7 +106,7 @@ func (a *attempt) others(t task, host int) []key {
 // passed says why the first few other hosts were not taken.
 func (a *attempt) passed(t task, host int, others []key) []string {
 	var out []string
-	chosen := a.keyOf(t.class, host, t.need)
+	chosen := a.keyOf(t.class, host, &t.need)
 	for _, k := range others[:min(len(others), passedKindMax)] {
 		out = append(out, a.inv.hosts[k.host].label()+": "+a.behind(t, &chosen, &k))
 	}
@@ -133,7 +133,7 @@ func (a *attempt) passed(t task, host int, others []key) []string {
 
 // behind says why a host with room comes after the chosen one.
 func (a *attempt) behind(t task, chosen, k *key) string {
-	mine, its := a.shareAfter(t.class, int(chosen.host), t.need), a.shareAfter(t.class, int(k.host), t.need)
+	mine, its := a.shareAfter(int(chosen.host), &t.need), a.shareAfter(int(k.host), &t.need)
 	shares := fmt.Sprintf("%s booked with it, not %s", percent(its), percent(mine))
 	switch {
 	case t.pin != "":

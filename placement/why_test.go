@@ -6,13 +6,15 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
+
+	"vcn/internal/calendar"
 )
 
 func TestWhyTellsOfTheHostAndOfThoseThatWerePassed(t *testing.T) {
-	hosts := append(lab(), Host{ID: "c4", Compute: true, CPUs: 8, MemoryBytes: 16 * gib, Unusable: "cordoned"})
+	hosts := append(lab(), Host{ID: "c4", Compute: true, Capacity: calendar.Amounts{calendar.Cores: 8, calendar.Memory: 16 * gib}, Unusable: "cordoned"})
 	inv := New(hosts, []Booking{
-		{Host: "c1", From: hour(12), Until: hour(13), CPUs: 8},
-		{Host: "c2", From: hour(9), Until: hour(10), CPUs: 2}})
+		{Host: "c1", From: hour(12), Until: hour(13), Amounts: calendar.Amounts{calendar.Cores: 8}},
+		{Host: "c2", From: hour(9), Until: hour(10), Amounts: calendar.Amounts{calendar.Cores: 2}}})
 	for _, tc := range []struct {
 		policy Policy
 		why    string

@@ -54,7 +54,7 @@ func (w *walker) follow(cursors []int32, after, until int64) {
 		if of := w.conds.byGroup[w.conds.group(w.inv, h)]; len(of) > 0 {
 			free := w.inv.caps[h].Minus(w.inv.lines[h].PeakFrom(int(cursors[h]), until+w.length))
 			for _, i := range of {
-				low[i] += w.conds.part(i, h, free)
+				low[i] += w.conds.part(i, h, &free)
 			}
 		}
 	}
@@ -80,19 +80,18 @@ func (w *walker) activate(which func(i int) bool) {
 	}
 }
 
-// about returns the resources on which conditions of the group's hosts may depend.
-func (g group) about() []calendar.Resource {
-	switch node, volume := role(g)&(roleGateway|roleCompute) != 0, role(g)&roleStorage != 0; {
-	case node && volume:
-		return []calendar.Resource{calendar.CPUs, calendar.Memory, calendar.Storage}
-	case node:
-		return []calendar.Resource{calendar.CPUs, calendar.Memory}
-	case volume:
-		return []calendar.Resource{calendar.Storage}
-	case g&groupPool != 0:
-		return []calendar.Resource{calendar.Clusters}
+// about returns the uses of the resources on which conditions of the group's hosts may depend.
+func (g group) about() (use calendar.Use) {
+	if role(g)&(roleGateway|roleCompute) != 0 {
+		use |= calendar.ByNode
 	}
-	return nil
+	if role(g)&roleStorage != 0 {
+		use |= calendar.ByDisk
+	}
+	if g&groupPool != 0 {
+		use |= calendar.ByCluster
+	}
+	return use
 }
 
 // walk appends the changes of one host for starts in (after, until], and adds the host's parts at
@@ -128,12 +127,17 @@ func (w *walker) slide(cond, host, cursor int, after, until int64) {
 		}
 		return math.MaxInt64
 	}
+	part := func(i int) int64 {
+		free := *capacity
+		free.Sub(&steps[i].Amounts)
+		return w.conds.part(cond, host, &free)
+	}
 	if cursor < 0 { // nothing is booked before the first step
-		q.push(w.conds.part(cond, host, *capacity), leaves(-1))
+		q.push(w.conds.part(cond, host, capacity), leaves(-1))
 	}
 	right := max(cursor, 0)
 	for ; right < len(steps) && steps[right].At < after+w.length; right++ {
-		q.push(w.conds.part(cond, host, capacity.Minus(steps[right].Amounts())), leaves(right))
+		q.push(part(right), leaves(right))
 	}
 	now := q.list[q.head].value
 	w.sums[cond] += now
@@ -142,7 +146,7 @@ func (w *walker) slide(cond, host, cursor int, after, until int64) {
 		if now == 0 { // steps that leave no room follow one another: go on to the last of them
 			last, leave := -1, q.list[q.head].leaves
 			for i := right; i < len(steps) && leave <= until && steps[i].At-w.length < leave; i++ {
-				if !calendar.Fits(steps[i].Amounts(), most) {
+				if !calendar.Fits(steps[i].Amounts, most) {
 					last, leave = i, leaves(i)
 				}
 			}
@@ -164,7 +168,7 @@ func (w *walker) slide(cond, host, cursor int, after, until int64) {
 			return
 		}
 		if right < len(steps) && steps[right].At-w.length+1 == at {
-			q.push(w.conds.part(cond, host, capacity.Minus(steps[right].Amounts())), leaves(right))
+			q.push(part(right), leaves(right))
 			right++
 		}
 		for q.list[q.head].leaves <= at {
@@ -195,14 +199,14 @@ func (w *walker) marks(after, until int64, wanted func(at int64) bool) {
 }
 
 // falls reports whether less of a resource is booked from step i on than just before.
-func falls(steps []Step, i int, about []calendar.Resource) bool {
-	var before calendar.Amounts
-	if i > 0 {
-		before = steps[i-1].Amounts()
-	}
-	now := steps[i].Amounts()
-	for _, x := range about {
-		if now.Of(x) < before.Of(x) {
+func falls(steps []Step, i int, about calendar.Use) bool {
+	return i > 0 && exceeds(&steps[i-1].Amounts, &steps[i].Amounts, about)
+}
+
+// exceeds reports whether a is more than b of a resource that has one of some uses.
+func exceeds(a, b *calendar.Amounts, use calendar.Use) bool {
+	for r := range calendar.Resources {
+		if a[r] > b[r] && r.Info().Use&use != 0 {
 			return true
 		}
 	}

@@ -18,6 +18,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/control/controltest"
 	"vcn/fsm"
+	amounts "vcn/internal/calendar"
 	"vcn/internal/caller"
 )
 
@@ -232,7 +233,7 @@ func (c *calendar) scan(b *testing.B) {
 	cores := map[string]int{}
 	for _, k := range c.FSM.View().Bookings() {
 		if !k.From.After(at) && k.Until.After(at) {
-			cores[k.Host] += k.CPUs
+			cores[k.Host] += int(k.Amounts[amounts.Cores])
 		}
 	}
 	if len(cores) > len(c.FSM.View().Hosts())+1 {

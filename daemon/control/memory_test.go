@@ -9,6 +9,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/control/controltest"
 	"vcn/fsm"
+	amounts "vcn/internal/calendar"
 	"vcn/internal/caller"
 )
 
@@ -43,7 +44,7 @@ func TestNodesBookTheirOverheadAndLeaveTheReserve(t *testing.T) {
 		res := reserve(t, r, withMemory(controltest.Spec("lab", 13), 4*api.GiB))
 		settle(r, 3)
 		mustChange(t, r, res.ID, api.Change{Workers: map[string]int{"compute": 14}})
-		if used, want := r.FSM.View().Used(controltest.HostID(0)).MemoryBytes>>20, int64(650+14*(4096+152)); used != want {
+		if used, want := r.FSM.View().Used(controltest.HostID(0))[amounts.Memory]>>20, int64(650+14*(4096+152)); used != want {
 			t.Errorf("%d MiB are booked, want %d", used, want)
 		}
 		if n := r.FSM.View().AssignmentFor(controltest.HostID(0)).Nodes[1]; n.MemoryBytes != 4<<30 {

@@ -9,6 +9,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/control/controltest"
 	"vcn/fsm"
+	amounts "vcn/internal/calendar"
 	"vcn/internal/caller"
 )
 
@@ -110,7 +111,7 @@ func TestNodeWithoutRoomElsewhereWaitsAndMovesWhenThereIsSome(t *testing.T) {
 		settle(r, 5)
 		was := loser(t, get(t, r, id))
 		for _, h := range r.FSM.View().Hosts() { // fill all others
-			if free := h.CPUs - r.FSM.View().Used(h.ID).CPUs; h.ID != was.Host && free > 0 {
+			if free := h.CPUs - int(r.FSM.View().Used(h.ID)[amounts.Cores]); h.ID != was.Host && free > 0 {
 				h.CPUs -= free
 				r.Apply(fsm.HostRegister{Host: h})
 			}

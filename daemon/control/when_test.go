@@ -15,6 +15,7 @@ import (
 	"vcn/daemon/control"
 	"vcn/daemon/control/controltest"
 	"vcn/fsm"
+	amounts "vcn/internal/calendar"
 	"vcn/internal/caller"
 )
 
@@ -153,7 +154,7 @@ func TestOfferWhoseHostDiesIsTakenOnAnother(t *testing.T) {
 	list := offers(t, r, api.OfferRequest{Spec: specAt("lab", 2, at(3*time.Hour, "4h")), Hold: "10m"})
 	var dead string
 	for _, b := range r.FSM.View().Bookings() {
-		if b.StorageBytes > 0 {
+		if b.Amounts[amounts.Storage] > 0 {
 			dead = b.Host
 		}
 	}

@@ -8,6 +8,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/internal/calendar"
 )
 
 // What the API shows is built here, field by field, from the state's rows:
@@ -151,14 +152,14 @@ func (s *shower) hosts(members []Member) []api.Host {
 		if h.Status == fsm.HostForgotten {
 			continue
 		}
-		used, m := s.v.Used(h.ID), sight[h.ID]
-		freeMemory, freeStorage := max(h.OfferedMemory()-used.MemoryBytes, 0), max(h.StorageBytes-used.StorageBytes, 0)
+		free, m := h.Offered().Minus(s.v.Used(h.ID)).Max(fsm.Amounts{}), sight[h.ID]
+		freeMemory, freeStorage := free[calendar.Memory], free[calendar.Storage]
 		out = append(out, api.Host{
 			ID: h.ID, Name: h.Name, Classes: orEmpty(h.Classes), Address: h.Internal, APIAddress: h.API, FailureDomain: h.FailureDomain,
 			// Gossip knows first; the state's word is for hosts it has lost.
 			Status: cmp.Or(m.Status, h.Status), Raft: cmp.Or(m.Raft, "follower"),
 			CPUs: h.CPUs, Memory: api.Quantity(h.OfferedMemory()), Storage: api.Quantity(h.StorageBytes),
-			FreeCPUs:    max(h.CPUs-used.CPUs, 0),
+			FreeCPUs:    int(free[calendar.Cores]),
 			FreeMemory:  api.Quantity(freeMemory),
 			FreeStorage: api.Quantity(freeStorage),
 			MemoryBytes: h.OfferedMemory(), StorageBytes: h.StorageBytes, FreeMemoryBytes: freeMemory, FreeStorageBytes: freeStorage,

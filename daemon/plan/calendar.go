@@ -7,6 +7,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/internal/calendar"
 )
 
 const (
@@ -29,17 +30,16 @@ func (p *Planner) Calendar(from, until time.Time, project string, sees func(stri
 	k := &calendarOwners{v: v, sees: sees, known: map[string]api.CalendarSpan{}}
 	common := commonNetwork(v)
 	for _, h := range v.Hosts() {
-		row := api.CalendarHost{Name: h.Name, Classes: h.Classes, CPUs: h.CPUs, Memory: api.Quantity(h.OfferedMemory()), Storage: api.Quantity(h.StorageBytes),
-			MemoryBytes: h.OfferedMemory(), StorageBytes: h.StorageBytes,
-			Unusable: cmp.Or(unusable(h), oddNetwork(h, common)), Spans: []api.CalendarSpan{}}
+		row := api.CalendarHost{Name: h.Name, Classes: h.Classes, Unusable: cmp.Or(unusable(h), oddNetwork(h, common)), Spans: []api.CalendarSpan{}}
+		fillHost(&row, h.Offered())
 		for _, b := range v.BookingsOn(h.ID, from, until) {
 			s := k.of(b.Owner)
 			if fsm.IsMaintenance(&b) {
 				s = api.CalendarSpan{Kind: "hold", Maintenance: true, Name: maintenanceAt(h, b.From)}
-				b.MemoryBytes = min(b.MemoryBytes, h.OfferedMemory())
+				b.Amounts[calendar.Memory] = min(b.Amounts[calendar.Memory], h.OfferedMemory()) // the row has no reserve either
 			}
-			s.From, s.Until, s.CPUs, s.Memory, s.Storage = b.From, b.Until, b.CPUs, api.Quantity(b.MemoryBytes), api.Quantity(b.StorageBytes)
-			s.MemoryBytes, s.StorageBytes = b.MemoryBytes, b.StorageBytes
+			s.From, s.Until = b.From, b.Until
+			fillSpan(&s, b.Amounts)
 			row.Spans = append(row.Spans, s)
 		}
 		slices.SortFunc(row.Spans, func(a, b api.CalendarSpan) int {
@@ -49,8 +49,9 @@ func (p *Planner) Calendar(from, until time.Time, project string, sees func(stri
 	}
 	slices.SortFunc(out.Hosts, func(a, b api.CalendarHost) int { return cmp.Compare(a.Name, b.Name) })
 	for _, f := range inv.FreeOver(from, until) {
-		out.Free = append(out.Free, api.CalendarFree{From: f.From.UTC(), CPUs: f.CPUs, Memory: api.Quantity(f.MemoryBytes), Storage: api.Quantity(f.StorageBytes),
-			MemoryBytes: f.MemoryBytes, StorageBytes: f.StorageBytes})
+		free := api.CalendarFree{From: f.From.UTC()}
+		fillFree(&free, f.Amounts)
+		out.Free = append(out.Free, free)
 	}
 	return out, nil
 }

@@ -55,7 +55,7 @@ func (w *changePlan) offerFewer(n int) api.Offer {
 	stay := len(slices.DeleteFunc(slices.Clone(w.r.Nodes[1:]), func(old fsm.Node) bool { return w.leaves(old.Name) }))
 	now := w.now.UTC().Truncate(time.Second)
 	o := api.Offer{Kind: api.OfferFewer, Name: w.r.Name, Project: w.r.Project, Workers: stay + n,
-		Shape: api.NodeShape{CPUs: g.CPUs, Memory: api.Quantity(g.MemoryBytes), Disk: api.Quantity(g.DiskBytes)},
+		Shape: nodeShape(&g),
 		Parts: []api.OfferPart{{Start: now, End: w.times.end, Provision: now, Expected: w.now.Add(w.r.Lead).UTC().Truncate(time.Second)}}}
 	o.Summary = fmt.Sprintf("%s: %s in all, %d of them new, until %s", o.Kind, count(o.Workers, "worker"), n, w.clock(w.times.end))
 	return o

@@ -134,7 +134,7 @@ func (w *changePlan) chooseLeaving() (map[string]bool, error) {
 	for _, n := range w.r.Nodes[1:] {
 		groups[n.Group] = append(groups[n.Group], n)
 		s, wanted := shape[n.Group]
-		other := wanted && s != api.NodeShape{CPUs: n.CPUs, Memory: api.Quantity(n.MemoryBytes), Disk: api.Quantity(n.DiskBytes)}
+		other := wanted && s != nodeShape(&n)
 		if _, given := counts[n.Group]; other || n.Leaving && (!given || n.LeftIndex != 0) {
 			out[n.Name] = true
 		}
@@ -198,8 +198,10 @@ func (w *changePlan) addJoining(leaving map[string]bool) {
 			}
 			taken[name] = true
 			staying[g.Name]++
-			w.joining = append(w.joining, fsm.Node{Name: name, Role: api.RoleWorker, Group: g.Name, Appliance: g.Appliance, Netboot: g.Netboot(),
-				CPUs: g.CPUs, MemoryBytes: int64(g.Memory), OverheadBytes: fsm.NodeOverhead(g.CPUs, int64(g.Memory)), DiskBytes: int64(g.Disk), Generation: 1})
+			n := fsm.NodeOf(g.NodeShape)
+			n.Name, n.Role, n.Group, n.Appliance, n.Netboot = name, api.RoleWorker, g.Name, g.Appliance, g.Netboot()
+			n.SetOverhead()
+			w.joining = append(w.joining, n)
 		}
 	}
 	w.cmd.Nodes = append(w.cmd.Nodes, w.joining...)

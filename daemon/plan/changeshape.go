@@ -31,14 +31,11 @@ func (w *changePlan) promisedNodes() error {
 
 // overheadAfter returns the overhead of a node after a change. A node that keeps its size books what it has booked.
 func overheadAfter(was, now fsm.Node) int64 {
-	if was.CPUs == now.CPUs && was.MemoryBytes == now.MemoryBytes {
+	if was.Guest() == now.Guest() {
 		return was.OverheadBytes
 	}
-	return fsm.NodeOverhead(now.CPUs, now.MemoryBytes)
-}
-
-func shapeText(s api.NodeShape) string {
-	return fmt.Sprintf("%s, %s, %s disk", count(s.CPUs, "core"), s.Memory, s.Disk)
+	now.SetOverhead()
+	return now.OverheadBytes
 }
 
 // noteShapes notes which groups and shapes differ between the two specifications.
@@ -86,7 +83,8 @@ func (w *changePlan) keptNodes() error {
 		if s.DiskBytes != n.DiskBytes {
 			return w.conflict("the disk of "+n.Name+" is kept as it is", "leave its size out")
 		}
-		n.CPUs, n.MemoryBytes, n.OverheadBytes = s.CPUs, s.MemoryBytes, overheadAfter(*n, s)
+		s.OverheadBytes = overheadAfter(*n, s)
+		n.Resize(&s)
 	}
 	w.noteShapes(api.HowReplace, "the nodes boot with it when it is resumed; their disks stay")
 	return nil

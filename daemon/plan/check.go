@@ -29,8 +29,7 @@ func (p *Planner) Check() error {
 		}
 	}
 	for _, b := range v.Overruns() {
-		want.Add(calendar.Booking{Host: b.Host, From: v.Clock(), Until: v.Clock().Add(fsm.Turnaround),
-			CPUs: b.CPUs, MemoryBytes: b.MemoryBytes, StorageBytes: b.StorageBytes, Clusters: b.Clusters})
+		want.Add(calendar.Booking{Host: b.Host, From: v.Clock(), Until: v.Clock().Add(fsm.Turnaround), Amounts: b.Amounts})
 	}
 	instants = append(instants, v.Clock().Add(fsm.Turnaround).UnixNano())
 	for f := range p.inv.pending {

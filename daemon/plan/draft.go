@@ -160,14 +160,20 @@ func noAppliance(field string, e *rolls.ApplianceError, not string) error {
 // nodeRequests returns what nodes need of placement. pinned keeps them on their hosts.
 func nodeRequests(nodes []fsm.Node, pinned bool) []placement.NodeRequest {
 	out := make([]placement.NodeRequest, len(nodes))
-	for i, n := range nodes {
-		out[i] = placement.NodeRequest{Name: n.Name, Frontend: n.Role == api.RoleFrontend, CPUs: n.CPUs, MemoryBytes: n.BookedMemory(), DiskBytes: n.DiskBytes,
-			OverheadBytes: n.OverheadBytes, Apart: n.Appliance == api.DataAppliance}
+	for i := range nodes {
+		n := &nodes[i]
+		out[i] = placement.NodeRequest{Name: n.Name, Frontend: n.Role == api.RoleFrontend, Apart: n.Appliance == api.DataAppliance}
+		setNeeds(&out[i], n)
 		if pinned {
 			out[i].Host, out[i].Storage = n.Host, n.Location().Server()
 		}
 	}
 	return out
+}
+
+// setNeeds makes a request ask for a node of the size of n.
+func setNeeds(q *placement.NodeRequest, n *fsm.Node) {
+	q.Needs, q.Disk, q.Overhead = n.Needs(), n.DiskNeeds(), n.Overhead()
 }
 
 // record returns the draft as a reservation: in a slot, and on the seats of a plan.

@@ -8,6 +8,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/internal/calendar"
 )
 
 const (
@@ -34,7 +35,7 @@ func DrainOf(v *fsm.View, h fsm.Host) api.Drain {
 			d.Why = n.Message
 			d.Seconds = bootSeconds(r)
 			if d.Live = v.MovesLive(n); d.Live {
-				d.Seconds = int(1 + n.MemoryBytes/copyBytesPerSecond)
+				d.Seconds = int(1 + n.Guest()[calendar.Memory]/copyBytesPerSecond)
 			} else if d.Why == "" {
 				d.Why = v.RevisionDiffers(n)
 			}

@@ -168,8 +168,8 @@ func (w *changePlan) prolong(inv *placement.Inventory, held []calendar.Booking, 
 	var nodes, disks []calendar.Booking
 	for _, b := range held {
 		n, d := b, b
-		n.StorageBytes = 0
-		d.CPUs, d.MemoryBytes, d.Clusters = 0, 0, 0
+		d.Amounts = b.Only(calendar.ByDisk)
+		n.Sub(&d.Amounts)
 		nodes, disks = append(nodes, n), append(disks, d)
 	}
 	until, blocks := inv.Extend(nodes, to.Add(around))
@@ -204,17 +204,9 @@ func (w *changePlan) blockers(x reach) []string {
 			out = append(out, name+" cannot be used now")
 			continue
 		}
-		out = append(out, fmt.Sprintf("%s: short of %s from %s: %s", name, amount(b), w.clock(b.At), w.holders(b, x.moving)))
+		out = append(out, fmt.Sprintf("%s: short of %s from %s: %s", name, amountText(b.Resource, b.Short), w.clock(b.At), w.holders(b, x.moving)))
 	}
 	return out
-}
-
-func amount(b placement.Block) string {
-	switch b.Resource {
-	case placement.Memory, placement.Storage:
-		return api.Quantity(b.Short).Short() + " of " + b.Resource
-	}
-	return count(int(b.Short), strings.TrimSuffix(b.Resource, "s"))
 }
 
 // holders names the reservations and offers that hold the host of a block at its time. It leaves out

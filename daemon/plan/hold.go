@@ -39,7 +39,7 @@ func summary(o api.Offer, zone *time.Location) string {
 	if zone == nil {
 		zone = time.UTC
 	}
-	text := fmt.Sprintf("%s of %s and %s", count(o.Workers, "worker"), count(o.Shape.CPUs, "core"), o.Shape.Memory.Short())
+	text := fmt.Sprintf("%s of %s", count(o.Workers, "worker"), guestText(o.Shape))
 	for i, p := range o.Parts {
 		if i > 0 {
 			text += ", and"

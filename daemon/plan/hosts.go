@@ -19,10 +19,10 @@ func placeHosts(v *fsm.View) []placement.Host {
 	for _, h := range v.Hosts() {
 		out = append(out, placement.Host{
 			ID: h.ID, Name: h.Name, FailureDomain: h.FailureDomain,
-			Gateway: slices.Contains(h.Classes, api.ClassGateway),
-			Compute: slices.Contains(h.Classes, api.ClassCompute),
-			Storage: slices.Contains(h.Classes, api.ClassStorage),
-			CPUs:    h.CPUs, MemoryBytes: h.OfferedMemory(), ReserveBytes: h.ReserveBytes, StorageBytes: h.StorageBytes,
+			Gateway:  slices.Contains(h.Classes, api.ClassGateway),
+			Compute:  slices.Contains(h.Classes, api.ClassCompute),
+			Storage:  slices.Contains(h.Classes, api.ClassStorage),
+			Capacity: h.Offered(), Reserve: h.Reserve(),
 			Unusable: cmp.Or(unusable(h), oddNetwork(h, common)),
 		})
 	}
@@ -82,5 +82,5 @@ func oddNetwork(h fsm.Host, common string) string {
 
 // poolHost returns the pseudo host of identifiers. Its name is that of the smallest pools.
 func poolHost(p fsm.Pools) placement.Host {
-	return placement.Host{ID: calendar.IdentifiersHost, Name: p.Scarcest(), Clusters: p.Clusters()}
+	return placement.Host{ID: calendar.IdentifiersHost, Name: p.Scarcest(), Capacity: p.Capacity()}
 }

@@ -90,11 +90,7 @@ func overruns(v *fsm.View) []calendar.Booking {
 			at[b.Host] = k
 			out = append(out, calendar.Booking{Host: b.Host, From: v.Clock(), Until: v.Clock().Add(fsm.Turnaround)})
 		}
-		o := &out[k]
-		o.CPUs += b.CPUs
-		o.MemoryBytes += b.MemoryBytes
-		o.StorageBytes += b.StorageBytes
-		o.Clusters += b.Clusters
+		out[k].Add(&b.Amounts)
 	}
 	return out
 }

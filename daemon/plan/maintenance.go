@@ -15,7 +15,7 @@ import (
 func (p *Planner) Maintenance(host fsm.Host, start, end, now time.Time) (moves, stays, runs []string) {
 	v, inv := p.snapshot()
 	m := fsm.Maintenance{Start: start, End: end}
-	inv.Add(calendar.Booking{Host: host.ID, From: start, Until: end, CPUs: host.CPUs, MemoryBytes: host.MemoryBytes, StorageBytes: host.StorageBytes})
+	inv.Add(calendar.Booking{Host: host.ID, From: start, Until: end, Amounts: host.Capacity()})
 	var booked []fsm.Reservation
 	for _, id := range v.OwnersOn(host.ID) {
 		r, ok := v.Reservation(id)
@@ -54,7 +54,7 @@ func CopyTime(v *fsm.View, host string) time.Duration {
 	var bytes int64
 	for r, n := range nodesOn(v, host) {
 		if v.EvictRefused(r, n) == "" && v.MovesLive(n) {
-			bytes += n.MemoryBytes
+			bytes += n.Guest()[calendar.Memory]
 		}
 	}
 	return time.Duration(copiesExpected*bytes/copyBytesPerSecond) * time.Second
@@ -68,7 +68,7 @@ func closedFor(v *fsm.View, r *fsm.Reservation) []calendar.Booking {
 	var out []calendar.Booking
 	for _, h := range v.Hosts() {
 		if m := h.Meeting(r); m != nil {
-			out = append(out, calendar.Booking{Host: h.ID, From: m.Start, Until: m.End, StorageBytes: h.StorageBytes})
+			out = append(out, calendar.Booking{Host: h.ID, From: m.Start, Until: m.End, Amounts: h.Capacity().Only(calendar.ByDisk)})
 		}
 	}
 	return out

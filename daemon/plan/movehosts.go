@@ -30,8 +30,8 @@ func pinnedNeeds(q placement.Request) map[string][]need {
 	nodes, disks := map[string]calendar.Amounts{}, map[string]calendar.Amounts{}
 	for i := range q.Nodes {
 		n := &q.Nodes[i]
-		nodes[n.Host] = nodes[n.Host].Plus(calendar.Amounts{CPUs: n.CPUs, MemoryBytes: n.MemoryBytes})
-		disks[n.Storage] = disks[n.Storage].Plus(calendar.Amounts{StorageBytes: n.DiskBytes})
+		nodes[n.Host] = nodes[n.Host].Plus(n.Needs)
+		disks[n.Storage] = disks[n.Storage].Plus(n.Disk)
 	}
 	out := map[string][]need{}
 	for host, a := range nodes {
@@ -49,7 +49,7 @@ func (s *moveSearch) pinnedNeeds(q placement.Request) map[string][]need {
 	out := pinnedNeeds(q)
 	for i := range s.want.bridge {
 		b := &s.want.bridge[i]
-		out[b.Host] = append(out[b.Host], need{b.Amounts(), b.From, b.Until})
+		out[b.Host] = append(out[b.Host], need{b.Amounts, b.From, b.Until})
 	}
 	return out
 }
@@ -111,7 +111,7 @@ func holds(here []movableBooking, p *movable, at time.Time) calendar.Amounts {
 	var sum calendar.Amounts
 	for i := range here {
 		if b := &here[i]; b.promise == p && !b.From.After(at) && b.Until.After(at) {
-			sum = sum.Plus(b.Amounts())
+			sum = sum.Plus(b.Amounts)
 		}
 	}
 	return sum
@@ -130,9 +130,9 @@ func relief(here []movableBooking, out []*movable, at time.Time, lack calendar.A
 		}
 		freed := 0.0 // sum of the freed shares of the lack
 		has := holds(here, b.promise, at)
-		for _, r := range calendar.Resources {
-			if short := lack.Of(r); short > 0 {
-				freed += float64(min(has.Of(r), short)) / float64(short)
+		for r := range calendar.Resources {
+			if short := lack[r]; short > 0 {
+				freed += float64(min(has[r], short)) / float64(short)
 			}
 		}
 		if freed == 0 {
@@ -171,16 +171,15 @@ func (s *moveSearch) near(inv *placement.Inventory, q placement.Request, short p
 		if !ok {
 			continue
 		}
-		whole := calendar.Amounts{CPUs: h.CPUs, MemoryBytes: h.MemoryBytes, StorageBytes: h.StorageBytes}
 		k := nearHost{host: h.ID, need: need{shape, q.From, until}}
 		for calendar.Fits(k.need.Amounts, free) { // one node more than fit now
 			k.need.Amounts = k.need.Plus(shape)
 		}
-		fits := calendar.Fits(k.need.Amounts, whole)
+		fits := calendar.Fits(k.need.Amounts, h.Capacity)
 		lack := calendar.Lack(k.need.Amounts, free)
-		for _, r := range calendar.Resources {
-			if short := lack.Of(r); short > 0 {
-				k.missing = max(k.missing, float64(short)/float64(whole.Of(r)))
+		for r := range calendar.Resources {
+			if short := lack[r]; short > 0 {
+				k.missing = max(k.missing, float64(short)/float64(h.Capacity[r]))
 			}
 		}
 		if fits {
@@ -211,9 +210,9 @@ func shapeOf(q placement.Request, short placement.Shortage) (calendar.Amounts, t
 	disk := short.Class == string(api.ClassStorage)
 	for i := range q.Nodes {
 		n := &q.Nodes[i]
-		a, pin := calendar.Amounts{CPUs: n.CPUs, MemoryBytes: n.MemoryBytes}, n.Host
+		a, pin := n.Needs, n.Host
 		if disk {
-			a, pin = calendar.Amounts{StorageBytes: n.DiskBytes}, n.Storage
+			a, pin = n.Disk, n.Storage
 		} else if n.Frontend != (short.Class == string(api.ClassGateway)) {
 			continue
 		}
@@ -234,7 +233,7 @@ func shapeOf(q placement.Request, short placement.Shortage) (calendar.Amounts, t
 		if count[a] == short.Of {
 			return a, until
 		}
-		if cmp.Or(cmp.Compare(a.CPUs, best.CPUs), cmp.Compare(a.MemoryBytes, best.MemoryBytes), cmp.Compare(a.StorageBytes, best.StorageBytes)) > 0 {
+		if calendar.Compare(a, best) > 0 {
 			best = a
 		}
 	}

@@ -105,8 +105,8 @@ func (r *round) moveFor(v *fsm.View, inv *placement.Inventory, d *draft, held []
 	}
 	w := wanted{id: d.id, held: held, requests: []placement.Request{d.request(times)}}
 	for _, b := range held { // parked disks are needed until provisioning begins
-		if d.pinStorage && b.StorageBytes > 0 && b.Until.Before(times.provision) {
-			w.bridge = append(w.bridge, calendar.Booking{Host: b.Host, From: b.Until, Until: times.provision, StorageBytes: b.StorageBytes})
+		if disks := b.Only(calendar.ByDisk); d.pinStorage && !none(disks) && b.Until.Before(times.provision) {
+			w.bridge = append(w.bridge, calendar.Booking{Host: b.Host, From: b.Until, Until: times.provision, Amounts: disks})
 		}
 	}
 	m, ok = newMoveSearch(v, inv, w, r.now).find()

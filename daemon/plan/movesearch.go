@@ -24,7 +24,7 @@ type wanted struct {
 // place places a request on an inventory without held. It returns its bookings and the bridge.
 func (w *wanted) place(inv *placement.Inventory, q placement.Request) ([]calendar.Booking, error) {
 	for _, b := range w.bridge {
-		if free, _ := inv.Free(b.Host, b.From, b.Until); !calendar.Fits(b.Amounts(), free) {
+		if free, _ := inv.Free(b.Host, b.From, b.Until); !calendar.Fits(b.Amounts, free) {
 			return nil, &placement.NoFit{}
 		}
 	}
@@ -233,7 +233,7 @@ func unpinFull(inv *placement.Inventory, q placement.Request) (out placement.Req
 			if none(n.lack(inv, host)) {
 				continue
 			}
-			if n.StorageBytes > 0 {
+			if !none(n.Only(calendar.ByDisk)) {
 				disks[host] = true
 			} else {
 				nodes[host] = true

@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -8,6 +9,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/internal/calendar"
 	"vcn/placement"
 )
 
@@ -30,56 +32,75 @@ func tooLarge(v *fsm.View, nodes []placement.NodeRequest) string {
 		if n.Frontend {
 			class = api.ClassGateway
 		}
-		if why := largestOf(hosts, class, func(h *fsm.Host) bool { return h.CPUs >= n.CPUs && h.OfferedMemory() >= n.MemoryBytes }); why != "" {
-			memory := api.Quantity(n.MemoryBytes-n.OverheadBytes).Short() + " of memory"
-			if n.OverheadBytes > 0 && largestOf(hosts, class, func(h *fsm.Host) bool {
-				return h.CPUs >= n.CPUs && h.OfferedMemory() >= n.MemoryBytes-n.OverheadBytes
-			}) == "" { // it would fit without its overhead
-				memory += " + " + api.Quantity(n.OverheadBytes).Short() + " overhead"
+		if why := largestOf(hosts, class, n.Needs); why != "" {
+			guest := n.Needs.Minus(n.Overhead)
+			overhead := n.Overhead
+			if largestOf(hosts, class, guest) != "" { // it is too large without its overhead, too
+				overhead = calendar.Amounts{}
 			}
-			return fmt.Sprintf("%s: %s wants %s and %s, and no host is that large; %s", class, name, count(n.CPUs, "core"), memory, why)
+			return fmt.Sprintf("%s: %s wants %s, and no host is that large; %s", class, name, sizeText(guest, overhead, n.Needs), why)
 		}
-		if why := largestOf(hosts, api.ClassStorage, func(h *fsm.Host) bool { return h.StorageBytes >= n.DiskBytes }); why != "" {
-			return fmt.Sprintf("%s: %s wants a disk of %s, and no host is that large; %s", api.ClassStorage, name, api.Quantity(n.DiskBytes).Short(), why)
+		if why := largestOf(hosts, api.ClassStorage, n.Disk); why != "" {
+			return fmt.Sprintf("%s: %s wants a disk of %s, and no host is that large; %s", api.ClassStorage, name, sizeText(n.Disk, calendar.Amounts{}, n.Disk), why)
 		}
 	}
 	return ""
 }
 
-// largestOf describes the largest hosts of a class. It is empty if a node fits one of them, or if
-// the class has no hosts: then the node's size is not the reason.
-func largestOf(hosts []fsm.Host, class api.Class, fits func(*fsm.Host) bool) string {
-	var cores, memory, storage *fsm.Host
+// largestOf describes the hosts of a class that have most of each resource that is needed. It is empty
+// if need fits one of them, or if the class has no hosts: then the size is not the reason.
+func largestOf(hosts []fsm.Host, class api.Class, need calendar.Amounts) string {
+	var largest [calendar.Resources]calendar.Amounts // by the resource of which the host has most
+	found := false
 	for i := range hosts {
-		h := &hosts[i]
-		if !slices.Contains(h.Classes, class) {
+		if !slices.Contains(hosts[i].Classes, class) {
 			continue
 		}
-		if fits(h) {
+		has := hosts[i].Offered()
+		if calendar.Fits(need, has) {
 			return ""
 		}
-		if cores == nil || h.CPUs > cores.CPUs || h.CPUs == cores.CPUs && h.OfferedMemory() > cores.OfferedMemory() {
-			cores = h
-		}
-		if memory == nil || h.OfferedMemory() > memory.OfferedMemory() || h.OfferedMemory() == memory.OfferedMemory() && h.CPUs > memory.CPUs {
-			memory = h
-		}
-		if storage == nil || h.StorageBytes > storage.StorageBytes {
-			storage = h
+		found = true
+		for r := range calendar.Resources {
+			if cmp.Or(cmp.Compare(has[r], largest[r][r]), calendar.Compare(has, largest[r])) > 0 {
+				largest[r] = has
+			}
 		}
 	}
-	size := func(h *fsm.Host) string {
-		return fmt.Sprintf("%s and %s of memory", count(h.CPUs, "core"), api.Quantity(h.OfferedMemory()).Short())
-	}
-	switch {
-	case cores == nil:
+	if !found {
 		return ""
-	case class == api.ClassStorage:
-		return "the largest has " + api.Quantity(storage.StorageBytes).Short()
-	case cores.CPUs == memory.CPUs && cores.OfferedMemory() == memory.OfferedMemory():
-		return "the largest has " + size(cores)
 	}
-	return "the largest have " + size(cores) + ", and " + size(memory)
+	var sizes []string
+	var shown []calendar.Amounts
+	for r := range calendar.Resources {
+		// A host that is shown already may have as much of this resource.
+		if need[r] > 0 && !slices.ContainsFunc(shown, func(a calendar.Amounts) bool { return a[r] == largest[r][r] }) {
+			shown, sizes = append(shown, largest[r]), append(sizes, sizeText(largest[r], calendar.Amounts{}, need))
+		}
+	}
+	if len(sizes) == 1 {
+		return "the largest has " + sizes[0]
+	}
+	return "the largest have " + strings.Join(sizes, ", and ")
+}
+
+// sizeText names the amounts of a, with their overhead, of the resources that are needed.
+func sizeText(a, overhead, need calendar.Amounts) string {
+	var parts []string
+	for r := range calendar.Resources {
+		if need[r] <= 0 {
+			continue
+		}
+		text := amountText(r.Info(), a[r])
+		if r == calendar.Storage { // the sentence speaks of a disk
+			text = numberText(r.Info(), a[r])
+		}
+		if overhead[r] > 0 {
+			text += " + " + numberText(r.Info(), overhead[r]) + " overhead"
+		}
+		parts = append(parts, text)
+	}
+	return strings.Join(parts, " and ")
 }
 
 // smaller is the advice for nodes that are too large.

@@ -169,9 +169,10 @@ func (a *offerSearch) variant(change func(*api.Spec)) *draft {
 	all, groups := a.wants[1:], d.spec.Workers
 	for _, had := range a.d.spec.Workers {
 		if len(groups) > 0 && groups[0].Name == had.Name {
+			like := fsm.NodeOf(groups[0].NodeShape)
+			like.SetOverhead()
 			for _, n := range all[:groups[0].Count] { // the first ones keep their names
-				n.OverheadBytes = fsm.NodeOverhead(groups[0].CPUs, int64(groups[0].Memory))
-				n.CPUs, n.MemoryBytes, n.DiskBytes = groups[0].CPUs, int64(groups[0].Memory)+n.OverheadBytes, int64(groups[0].Disk)
+				setNeeds(&n, &like)
 				d.wants = append(d.wants, n)
 			}
 			groups = groups[1:]

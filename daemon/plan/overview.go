@@ -2,7 +2,6 @@ package plan
 
 import (
 	"cmp"
-	"math"
 	"slices"
 	"time"
 
@@ -67,31 +66,26 @@ type overview struct {
 // row returns what hosts have of what their classes are for.
 func (o overview) row(name string, hosts []fsm.Host, classes []api.Class) api.OverviewRow {
 	row := api.OverviewRow{Name: name, Steps: make([]api.OverviewStep, o.steps)}
-	nodes, volumes := slices.Contains(classes, api.ClassGateway) || slices.Contains(classes, api.ClassCompute), slices.Contains(classes, api.ClassStorage)
+	var use calendar.Use
+	if slices.Contains(classes, api.ClassGateway) || slices.Contains(classes, api.ClassCompute) {
+		use |= calendar.ByNode
+	}
+	if slices.Contains(classes, api.ClassStorage) {
+		use |= calendar.ByDisk
+	}
 	ids := make(map[string]bool, len(hosts))
 	var all calendar.Amounts
 	for _, h := range hosts {
 		ids[h.ID] = true
-		all = all.Plus(calendar.Amounts{CPUs: h.CPUs, MemoryBytes: h.OfferedMemory(), StorageBytes: h.StorageBytes})
+		all = all.Plus(h.Offered())
 		if o.inv.Usable(h.ID) {
 			row.Hosts++
 		}
 	}
-	if nodes {
-		row.CPUs, row.MemoryBytes = all.CPUs, all.MemoryBytes
-	}
-	if volumes {
-		row.StorageBytes = all.StorageBytes
-	}
+	fillRow(&row, all.Only(use))
 	for i, room := range o.inv.RoomOver(o.from, o.until, o.steps, func(h placement.Host) bool { return ids[h.ID] }) {
 		step := api.OverviewStep{From: o.from.Add(o.until.Sub(o.from) / time.Duration(o.steps) * time.Duration(i)).UTC()}
-		if nodes {
-			step.CPUs, step.MemoryBytes = room.Least.CPUs, room.Least.MemoryBytes
-			step.CPUsMean, step.MemoryBytesMean = int(math.Round(room.Mean.CPUs)), int64(room.Mean.MemoryBytes)
-		}
-		if volumes {
-			step.StorageBytes, step.StorageBytesMean = room.Least.StorageBytes, int64(room.Mean.StorageBytes)
-		}
+		fillStep(&step, room, use)
 		row.Steps[i] = step
 	}
 	return row

@@ -9,6 +9,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/internal/calendar"
 	"vcn/placement"
 	"vcn/rolls"
 )
@@ -93,7 +94,7 @@ func noFit(err error) error {
 		return fmt.Errorf("place nodes: %w", err)
 	}
 	next := "ask for less, for smaller nodes, or for another time (vcnctl when shows what there is), or wait for it (reserve --wait-for)"
-	if slices.ContainsFunc(short.Shortages, func(s placement.Shortage) bool { return s.Resource == placement.Identifiers }) {
+	if slices.ContainsFunc(short.Shortages, func(s placement.Shortage) bool { return s.Resource == calendar.Units.Info() }) {
 		next = "ask for another time (vcnctl when shows what there is), or wait for it (reserve --wait-for); an operator can enlarge the pool (vcnctl pool add)"
 	}
 	return &Refusal{Code: api.CodeNoFit, Detail: "the hosts cannot carry this in that slot", Reasons: short.Reasons, short: short, Next: next}
@@ -120,7 +121,7 @@ func wantsRoom(err error) bool {
 		return false
 	}
 	return !slices.ContainsFunc(no.Shortages, func(s placement.Shortage) bool {
-		return s.Resource == placement.HostUnusable || s.Resource == placement.Identifiers
+		return s.Resource == placement.HostUnusable || s.Resource == calendar.Units.Info()
 	})
 }
 

@@ -10,12 +10,13 @@ import (
 )
 
 func showNode(v *fsm.View, n *fsm.Node, since time.Time) api.Node {
-	return api.Node{
+	out := api.Node{
 		Name: n.Name, Role: n.Role, Host: hostName(v, n.Host), Storage: hostName(v, n.Location().Server()),
-		PrivateIP: n.PrivateIP, PublicIP: n.PublicIP, MAC: n.PrivateMAC, CPUs: n.CPUs,
-		Memory: api.Quantity(n.MemoryBytes), Disk: api.Quantity(n.DiskBytes), MemoryBytes: n.MemoryBytes, DiskBytes: n.DiskBytes,
+		PrivateIP: n.PrivateIP, PublicIP: n.PublicIP, MAC: n.PrivateMAC,
 		Generation: n.Generation, State: fsm.NodeWaiting, Since: since,
 	}
+	fillNode(&out, n)
+	return out
 }
 
 func hostName(v *fsm.View, id string) string {

@@ -50,7 +50,7 @@ func (a *NewVolume) propose(r *round) (*Proposal, error) {
 	if err := v.DataQuota(fsm.DataVolume{Project: q.Project}, int64(q.Size)); err != nil {
 		return nil, err
 	}
-	b := calendar.Booking{From: r.now, Until: heldUntil(expires), StorageBytes: int64(q.Size)}
+	b := calendar.Booking{From: r.now, Until: heldUntil(expires), Amounts: fsm.DiskNeeds(int64(q.Size))}
 	if b.Host, err = roomiest(v, r.inv.follow(v), b, from.Location().Server()); err != nil {
 		return nil, err
 	}
@@ -59,7 +59,7 @@ func (a *NewVolume) propose(r *round) (*Proposal, error) {
 		return ok
 	}}
 	return r.keep(nil, f).with(fsm.VolumeCreate{Requested: a.Asked, ID: a.ID, Name: q.Name, Project: q.Project, Owner: a.Owner,
-		Host: b.Host, SizeBytes: b.StorageBytes, Expires: expires, From: from.ID, By: a.By}), nil
+		Host: b.Host, SizeBytes: int64(q.Size), Expires: expires, From: from.ID, By: a.By}), nil
 }
 
 // copied returns the data volume that a new one becomes a copy of, if it names one, and gives the new
@@ -109,7 +109,7 @@ func (p *Planner) VolumeSizeMax(d fsm.DataVolume, expires, now time.Time) int64 
 	v, inv := p.snapshot()
 	inv.Remove(v.BookingsOf(d.ID)...)
 	free, _ := inv.Free(d.Location().Server(), now, heldUntil(expires))
-	return free.StorageBytes
+	return free[calendar.Storage]
 }
 
 // newDataID returns a new id of a data volume: a disk's serial number has 20 characters.
@@ -135,11 +135,11 @@ func roomiest(v *fsm.View, inv *placement.Inventory, b calendar.Booking, only st
 			continue
 		}
 		free, _ := inv.Free(h.ID, b.From, b.Until)
-		if free.StorageBytes >= b.StorageBytes && free.StorageBytes > most {
-			best, most = h.ID, free.StorageBytes
+		if calendar.Fits(b.Amounts, free) && free[calendar.Storage] > most {
+			best, most = h.ID, free[calendar.Storage]
 		}
 		reasons = append(reasons, fmt.Sprintf("%s has %s free in all that time, of %s", h.Name,
-			api.Quantity(max(free.StorageBytes, 0)).Short(), api.Quantity(h.StorageBytes).Short()))
+			api.Quantity(max(free[calendar.Storage], 0)).Short(), api.Quantity(h.Capacity()[calendar.Storage]).Short()))
 	}
 	if best != "" {
 		return best, nil
@@ -150,7 +150,7 @@ func roomiest(v *fsm.View, inv *placement.Inventory, b calendar.Booking, only st
 	if len(reasons) == 0 {
 		reasons = []string{"there is no host of class storage"}
 	}
-	return "", &Refusal{Code: api.CodeNoFit, Detail: "no storage host has room for a data volume of " + api.Quantity(b.StorageBytes).Short(),
+	return "", &Refusal{Code: api.CodeNoFit, Detail: "no storage host has room for a data volume of " + api.Quantity(b.Amounts[calendar.Storage]).Short(),
 		Reasons: reasons, Next: "ask for a smaller one, or for one that expires sooner (--for): storage may be promised to others later"}
 }
 

@@ -1,93 +1,121 @@
 package calendar
 
-// Resource is one of the things that a host has a limited amount of.
-type Resource int
+import "slices"
 
-// The resources, in the order in which shortages are named.
-const (
-	CPUs Resource = iota
-	Memory
-	Storage
-	Clusters
-)
+// Amounts is an amount of each resource: what a booking holds, or what a host has. A literal names
+// the resources that it has: Amounts{Cores: 2, Memory: 4 << 30}.
+//
+// Add, Sub and Raise change their receiver. They are for loops over hosts and steps, where the
+// copies that Plus, Minus and Max make would cost more than the arithmetic.
+type Amounts [Resources]int64
 
-// Resources lists all of them.
-var Resources = [...]Resource{CPUs, Memory, Storage, Clusters}
-
-// Amounts is an amount of each resource: what a booking holds, or what a host has.
-type Amounts struct {
-	CPUs         int
-	MemoryBytes  int64
-	StorageBytes int64
-	Clusters     int // sets of identifiers; only the pseudo host IdentifiersHost has them
+// Add adds b to a.
+func (a *Amounts) Add(b *Amounts) {
+	for r := range a {
+		a[r] += b[r]
+	}
 }
 
-// Of returns the amount of one resource.
-func (a Amounts) Of(r Resource) int64 {
-	switch r {
-	case CPUs:
-		return int64(a.CPUs)
-	case Memory:
-		return a.MemoryBytes
-	case Storage:
-		return a.StorageBytes
+// Sub takes b from a. Amounts may become negative.
+func (a *Amounts) Sub(b *Amounts) {
+	for r := range a {
+		a[r] -= b[r]
 	}
-	return int64(a.Clusters)
+}
+
+// Raise raises each amount of a to that of b, where that is larger.
+func (a *Amounts) Raise(b *Amounts) {
+	for r := range a {
+		a[r] = max(a[r], b[r])
+	}
 }
 
 // Plus returns the sum of a and b.
 func (a Amounts) Plus(b Amounts) Amounts {
-	return Amounts{a.CPUs + b.CPUs, a.MemoryBytes + b.MemoryBytes, a.StorageBytes + b.StorageBytes, a.Clusters + b.Clusters}
+	a.Add(&b)
+	return a
 }
 
 // Minus returns a without b. Amounts may become negative.
 func (a Amounts) Minus(b Amounts) Amounts {
-	return Amounts{a.CPUs - b.CPUs, a.MemoryBytes - b.MemoryBytes, a.StorageBytes - b.StorageBytes, a.Clusters - b.Clusters}
+	a.Sub(&b)
+	return a
 }
 
 // Max returns the larger amount of each resource.
 func (a Amounts) Max(b Amounts) Amounts {
-	return Amounts{max(a.CPUs, b.CPUs), max(a.MemoryBytes, b.MemoryBytes), max(a.StorageBytes, b.StorageBytes), max(a.Clusters, b.Clusters)}
+	a.Raise(&b)
+	return a
 }
 
-// Above returns a with 0 for each resource of which b is at least as much.
-func (a Amounts) Above(b Amounts) Amounts {
-	if a.CPUs <= b.CPUs {
-		a.CPUs = 0
-	}
-	if a.MemoryBytes <= b.MemoryBytes {
-		a.MemoryBytes = 0
-	}
-	if a.StorageBytes <= b.StorageBytes {
-		a.StorageBytes = 0
-	}
-	if a.Clusters <= b.Clusters {
-		a.Clusters = 0
+// Min returns the smaller amount of each resource.
+func (a Amounts) Min(b Amounts) Amounts {
+	for r := range a {
+		a[r] = min(a[r], b[r])
 	}
 	return a
 }
 
+// Above returns a with 0 for each resource of which b is at least as much.
+func (a Amounts) Above(b Amounts) Amounts {
+	for r := range a {
+		if a[r] <= b[r] {
+			a[r] = 0
+		}
+	}
+	return a
+}
+
+// Only returns a with 0 for each resource that has another use.
+func (a Amounts) Only(use Use) Amounts {
+	for r := range a {
+		if table[r].Use&use == 0 {
+			a[r] = 0
+		}
+	}
+	return a
+}
+
+// IsZero reports whether each amount is 0.
+func (a Amounts) IsZero() bool { return a == Amounts{} }
+
+// Compare orders amounts by the first resource in which they differ. It returns -1, 0 or 1.
+func Compare(a, b Amounts) int { return slices.Compare(a[:], b[:]) }
+
 // Fits reports whether free covers want. A resource of which nothing is wanted is never short, also
 // where more is held of it than there is: a host that has lost memory may still take volumes.
 func Fits(want, free Amounts) bool {
-	return want.CPUs <= max(free.CPUs, 0) && want.MemoryBytes <= max(free.MemoryBytes, 0) &&
-		want.StorageBytes <= max(free.StorageBytes, 0) && want.Clusters <= max(free.Clusters, 0)
+	for r := range want {
+		if want[r] > max(free[r], 0) {
+			return false
+		}
+	}
+	return true
 }
 
 // Lack returns how much of each resource is missing for want to fit into free. It is zero where
 // Fits is true.
 func Lack(want, free Amounts) (lack Amounts) {
-	if want.CPUs > 0 {
-		lack.CPUs = max(want.CPUs-free.CPUs, 0)
-	}
-	if want.MemoryBytes > 0 {
-		lack.MemoryBytes = max(want.MemoryBytes-free.MemoryBytes, 0)
-	}
-	if want.StorageBytes > 0 {
-		lack.StorageBytes = max(want.StorageBytes-free.StorageBytes, 0)
-	}
-	if want.Clusters > 0 {
-		lack.Clusters = max(want.Clusters-free.Clusters, 0)
+	for r := range want {
+		if want[r] > 0 {
+			lack[r] = max(want[r]-free[r], 0)
+		}
 	}
 	return lack
+}
+
+// Times returns how many times want fits into free, but no more than most.
+func Times(want, free *Amounts, most int64) int64 {
+	for r := range want {
+		switch w, f := want[r], free[r]; {
+		case w <= 0:
+		case f < w:
+			return 0
+		case f-w < w: // most hosts have room for none or one, and division is slow
+			most = min(most, 1)
+		default:
+			most = min(most, f/w)
+		}
+	}
+	return most
 }

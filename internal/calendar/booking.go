@@ -13,19 +13,14 @@ const IdentifiersHost = "*"
 
 // Booking holds amounts of one host from From until just before Until.
 type Booking struct {
-	Host         string
-	Owner        string // ID of a reservation or a hold; empty in a plan
-	From, Until  time.Time
-	CPUs         int
-	MemoryBytes  int64
-	StorageBytes int64
-	Clusters     int // on IdentifiersHost only
+	Host        string
+	Owner       string // ID of a reservation or a hold; empty in a plan
+	From, Until time.Time
+	Amounts
 }
 
-// Amounts returns what the booking holds. A negative amount counts as 0.
-func (b *Booking) Amounts() Amounts {
-	return Amounts{max(b.CPUs, 0), max(b.MemoryBytes, 0), max(b.StorageBytes, 0), max(b.Clusters, 0)}
-}
+// Held returns what the booking holds. A negative amount counts as 0.
+func (b *Booking) Held() Amounts { return b.Max(Amounts{}) }
 
 // Times outside of the years YearMin-YearMax have no instant of their own.
 const YearMin, YearMax = 1700, 2200

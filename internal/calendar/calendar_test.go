@@ -18,8 +18,7 @@ const hoursMax = 24
 func drawBooking(t *rapid.T) *Booking {
 	return &Booking{Host: rapid.SampledFrom([]string{"a", "b"}).Draw(t, "host"),
 		From: hour(rapid.IntRange(0, hoursMax).Draw(t, "from")), Until: hour(rapid.IntRange(0, hoursMax).Draw(t, "until")),
-		CPUs: rapid.IntRange(0, 3).Draw(t, "cpus"), MemoryBytes: rapid.Int64Range(0, 3).Draw(t, "memory"),
-		StorageBytes: rapid.Int64Range(0, 3).Draw(t, "storage"), Clusters: rapid.IntRange(0, 1).Draw(t, "clusters")}
+		Amounts: Amounts{Cores: rapid.Int64Range(0, 3).Draw(t, "cpus"), Memory: rapid.Int64Range(0, 3).Draw(t, "memory"), Storage: rapid.Int64Range(0, 3).Draw(t, "storage"), Units: rapid.Int64Range(0, 1).Draw(t, "clusters")}}
 }
 
 func drawBookings(t *rapid.T) []*Booking {
@@ -30,7 +29,7 @@ func drawBookings(t *rapid.T) []*Booking {
 func heldAt(bookings []*Booking, at time.Time) (sum Amounts) {
 	for _, b := range bookings {
 		if !at.Before(b.From) && at.Before(b.Until) {
-			sum = sum.Plus(b.Amounts())
+			sum = sum.Plus(b.Amounts)
 		}
 	}
 	return sum
@@ -93,14 +92,14 @@ func TestAPeakIsTheMostOfEachResourceInTheSlot(t *testing.T) {
 			if s.At < lo || s.At >= hi {
 				t.Fatalf("a step at %d is not within [%d, %d)", s.At, lo, hi)
 			}
-			within = within.Max(s.Amounts())
+			within = within.Max(s.Amounts)
 		}
 		if within != want {
 			t.Fatalf("the steps within hold up to %+v, want %+v", within, want)
 		}
-		for _, r := range Resources {
+		for r := range Resources {
 			at := line.PeakAt(lo, hi, r)
-			if at < lo || at >= hi || line.At(at).Of(r) != want.Of(r) {
+			if at < lo || at >= hi || line.At(at)[r] != want[r] {
 				t.Fatalf("most of resource %d is held at %d", r, at)
 			}
 		}
@@ -116,23 +115,25 @@ func TestFitsIsTrueWhereNoInstantBecomesOverbooked(t *testing.T) {
 		if !b.From.Before(b.Until) {
 			b.From, b.Until = hour(0), hour(hoursMax)
 		}
-		have := Amounts{rapid.IntRange(0, 12).Draw(t, "cpus"), rapid.Int64Range(0, 12).Draw(t, "memory"),
-			rapid.Int64Range(0, 12).Draw(t, "storage"), rapid.IntRange(0, 6).Draw(t, "clusters")}
+		var have Amounts
+		for r := range Resources {
+			have[r] = rapid.Int64Range(0, 12).Draw(t, r.Info().Name)
+		}
 		want := true
 		for at := b.From; at.Before(b.Until); at = at.Add(time.Hour) {
-			sum := heldAt(held, at).Plus(b.Amounts())
-			for _, r := range Resources {
-				if b.Amounts().Of(r) > 0 && sum.Of(r) > have.Of(r) {
+			sum := heldAt(held, at).Plus(b.Amounts)
+			for r := range Resources {
+				if b.Amounts[r] > 0 && sum[r] > have[r] {
 					want = false
 				}
 			}
 		}
 		line := Sum(held...)
 		free := have.Minus(line.Peak(Instant(b.From), Instant(b.Until)))
-		if got := Fits(b.Amounts(), free); got != want {
+		if got := Fits(b.Amounts, free); got != want {
 			t.Fatalf("fits is %v, want %v", got, want)
 		}
-		if lack := Lack(b.Amounts(), free); (lack == Amounts{}) != want {
+		if lack := Lack(b.Amounts, free); (lack == Amounts{}) != want {
 			t.Fatalf("%+v is lacking, and fits is %v", lack, want)
 		}
 		if want {

@@ -10,19 +10,8 @@ import (
 
 // Step says what is held of a host from At until the next step.
 type Step struct {
-	At                        int64 // Unix nanoseconds
-	CPUs                      int
-	MemoryBytes, StorageBytes int64
-	Clusters                  int
-}
-
-// Amounts returns what is held during the step.
-func (s *Step) Amounts() Amounts {
-	return Amounts{s.CPUs, s.MemoryBytes, s.StorageBytes, s.Clusters}
-}
-
-func stepOf(at int64, a Amounts) Step {
-	return Step{at, a.CPUs, a.MemoryBytes, a.StorageBytes, a.Clusters}
+	At int64 // Unix nanoseconds
+	Amounts
 }
 
 // Line is the step function of what is held of one host. Before the first step nothing is held.
@@ -106,7 +95,7 @@ func (l *Line) Find(at int64) int {
 // At returns what is held at an instant.
 func (l *Line) At(instant int64) Amounts {
 	if i := l.Find(instant); i >= 0 {
-		return l.steps[i].Amounts()
+		return l.steps[i].Amounts
 	}
 	return Amounts{}
 }
@@ -146,9 +135,7 @@ func (l *Line) Peak(from, until int64) Amounts { return l.PeakFrom(l.Find(from),
 func (l *Line) PeakFrom(step int, until int64) Amounts {
 	var p Amounts
 	for i := max(step, 0); i < len(l.steps) && l.steps[i].At < until; i++ {
-		s := &l.steps[i]
-		p.CPUs, p.MemoryBytes = max(p.CPUs, s.CPUs), max(p.MemoryBytes, s.MemoryBytes)
-		p.StorageBytes, p.Clusters = max(p.StorageBytes, s.StorageBytes), max(p.Clusters, s.Clusters)
+		p.Raise(&l.steps[i].Amounts)
 	}
 	return p
 }
@@ -157,7 +144,7 @@ func (l *Line) PeakFrom(step int, until int64) Amounts {
 func (l *Line) PeakAt(from, until int64, r Resource) int64 {
 	at, most := from, int64(0)
 	for i := max(l.Find(from), 0); i < len(l.steps) && l.steps[i].At < until; i++ {
-		if n := l.steps[i].Amounts().Of(r); n > most {
+		if n := l.steps[i].Amounts[r]; n > most {
 			at, most = max(l.steps[i].At, from), n
 		}
 	}
@@ -191,25 +178,25 @@ func (l *Line) with(steps []Step, sign int) Line {
 	copy(out, old[:i])
 	var base, more, last Amounts
 	if i > 0 {
-		base = old[i-1].Amounts()
+		base = old[i-1].Amounts
 		last = base
 	}
 	for j := 0; j < len(steps); {
 		at := steps[j].At
 		if i < len(old) && old[i].At <= at {
 			at = old[i].At
-			base = old[i].Amounts()
+			base = old[i].Amounts
 			i++
 		}
 		if steps[j].At == at {
-			more = steps[j].Amounts()
+			more = steps[j].Amounts
 			if sign < 0 {
 				more = Amounts{}.Minus(more)
 			}
 			j++
 		}
 		if now := base.Plus(more); now != last {
-			out, last = append(out, stepOf(at, now)), now
+			out, last = append(out, Step{at, now}), now
 		}
 	}
 	return LineOf(append(out, old[i:]...))
@@ -220,32 +207,28 @@ func (l *Line) with(steps []Step, sign int) Line {
 func stepsOf(steps []Step, bookings []*Booking) []Step {
 	if len(bookings) == 1 {
 		b := bookings[0]
-		if from, until, a := Instant(b.From), Instant(b.Until), b.Amounts(); from < until && a != (Amounts{}) {
-			steps = append(steps, stepOf(from, a), Step{At: until})
+		if from, until, a := Instant(b.From), Instant(b.Until), b.Held(); from < until && !a.IsZero() {
+			steps = append(steps, Step{from, a}, Step{At: until})
 		}
 		return steps
 	}
-	type event struct {
-		at int64
-		Amounts
-	}
-	events := make([]event, 0, 2*len(bookings))
+	events := make([]Step, 0, 2*len(bookings)) // each holds a difference
 	for _, b := range bookings {
-		if from, until, a := Instant(b.From), Instant(b.Until), b.Amounts(); from < until && a != (Amounts{}) {
-			events = append(events, event{from, a}, event{until, Amounts{}.Minus(a)})
+		if from, until, a := Instant(b.From), Instant(b.Until), b.Held(); from < until && !a.IsZero() {
+			events = append(events, Step{from, a}, Step{until, Amounts{}.Minus(a)})
 		}
 	}
-	slices.SortFunc(events, func(a, b event) int { return cmp.Compare(a.at, b.at) })
+	slices.SortFunc(events, func(a, b Step) int { return cmp.Compare(a.At, b.At) })
 	steps = slices.Grow(steps, len(events))
 	var now, before Amounts
 	for i, e := range events {
-		now = now.Plus(e.Amounts)
+		now.Add(&e.Amounts)
 		// All events of one instant count together: a booking that ends when another begins does
 		// not overlap it.
-		if (i+1 < len(events) && events[i+1].at == e.at) || now == before {
+		if (i+1 < len(events) && events[i+1].At == e.At) || now == before {
 			continue
 		}
-		steps, before = append(steps, stepOf(e.at, now)), now
+		steps, before = append(steps, Step{e.At, now}), now
 	}
 	return steps
 }
@@ -266,15 +249,15 @@ func combine(a, b Line, f func(a, b Amounts) Amounts) Line {
 			at = b.steps[j].At
 		}
 		if i < len(a.steps) && a.steps[i].At == at {
-			x = a.steps[i].Amounts()
+			x = a.steps[i].Amounts
 			i++
 		}
 		if j < len(b.steps) && b.steps[j].At == at {
-			y = b.steps[j].Amounts()
+			y = b.steps[j].Amounts
 			j++
 		}
 		if now := f(x, y); now != last {
-			steps, last = append(steps, stepOf(at, now)), now
+			steps, last = append(steps, Step{at, now}), now
 		}
 	}
 	return LineOf(steps)
@@ -285,9 +268,9 @@ func combine(a, b Line, f func(a, b Amounts) Amounts) Line {
 func (l *Line) Bookings(host, owner string) []Booking {
 	var out []Booking
 	for i := range l.steps {
-		if s := &l.steps[i]; s.Amounts() != (Amounts{}) {
+		if s := &l.steps[i]; !s.IsZero() {
 			out = append(out, Booking{Host: host, Owner: owner, From: time.Unix(0, s.At).UTC(), Until: time.Unix(0, l.steps[i+1].At).UTC(),
-				CPUs: s.CPUs, MemoryBytes: s.MemoryBytes, StorageBytes: s.StorageBytes, Clusters: s.Clusters})
+				Amounts: s.Amounts})
 		}
 	}
 	return out

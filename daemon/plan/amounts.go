@@ -1,0 +1,90 @@
+package plan
+
+import (
+	"fmt"
+	"math"
+
+	"vcn/api"
+	"vcn/fsm"
+	"vcn/internal/calendar"
+	"vcn/placement"
+)
+
+// The specification and the API name each resource in a field of its own. This file alone converts
+// those fields; all else counts in calendar.Amounts. A test in test/structure sees to that.
+
+// nodeShape returns a node's shape as a specification has it. It is the reverse of fsm.NodeOf.
+func nodeShape(n *fsm.Node) api.NodeShape {
+	return api.NodeShape{CPUs: n.CPUs, Memory: api.Quantity(n.MemoryBytes), Disk: api.Quantity(n.DiskBytes)}
+}
+
+// guestText describes a shape without its disk.
+func guestText(s api.NodeShape) string { return count(s.CPUs, "core") + " and " + s.Memory.Short() }
+
+// shapeText describes a shape in the list of what a change does.
+func shapeText(s api.NodeShape) string {
+	return fmt.Sprintf("%s, %s, %s disk", count(s.CPUs, "core"), s.Memory, s.Disk)
+}
+
+// amountText returns an amount with the name of its resource.
+func amountText(of calendar.Info, n int64) string {
+	if of.Bytes {
+		return numberText(of, n) + " of " + of.Name
+	}
+	return of.Count(n)
+}
+
+// numberText returns an amount without that name.
+func numberText(of calendar.Info, n int64) string {
+	if of.Bytes {
+		return api.Quantity(n).Short()
+	}
+	return fmt.Sprint(n)
+}
+
+// fillNode sets the size of a node of the API.
+func fillNode(out *api.Node, n *fsm.Node) {
+	out.CPUs, out.MemoryBytes, out.DiskBytes = n.CPUs, n.MemoryBytes, n.DiskBytes
+	out.Memory, out.Disk = api.Quantity(n.MemoryBytes), api.Quantity(n.DiskBytes)
+}
+
+// apiAmounts returns amounts in the order and types in which the API has them.
+func apiAmounts(a calendar.Amounts) (cpus int, memoryBytes, storageBytes int64) {
+	return int(a[calendar.Cores]), a[calendar.Memory], a[calendar.Storage]
+}
+
+// fillHost sets what a host of the calendar offers.
+func fillHost(out *api.CalendarHost, a calendar.Amounts) {
+	out.CPUs, out.MemoryBytes, out.StorageBytes = apiAmounts(a)
+	out.Memory, out.Storage = api.Quantity(out.MemoryBytes), api.Quantity(out.StorageBytes)
+}
+
+// fillSpan sets what a span of the calendar holds.
+func fillSpan(out *api.CalendarSpan, a calendar.Amounts) {
+	out.CPUs, out.MemoryBytes, out.StorageBytes = apiAmounts(a)
+	out.Memory, out.Storage = api.Quantity(out.MemoryBytes), api.Quantity(out.StorageBytes)
+}
+
+// fillFree sets what is free in a step of the calendar.
+func fillFree(out *api.CalendarFree, a calendar.Amounts) {
+	out.CPUs, out.MemoryBytes, out.StorageBytes = apiAmounts(a)
+	out.Memory, out.Storage = api.Quantity(out.MemoryBytes), api.Quantity(out.StorageBytes)
+}
+
+// fillRow sets what the hosts of a row of the overview offer.
+func fillRow(out *api.OverviewRow, a calendar.Amounts) {
+	out.CPUs, out.MemoryBytes, out.StorageBytes = apiAmounts(a)
+}
+
+// fillStep sets what is free in a step of the overview, of the resources that have one of some uses.
+// The mean of a size is rounded down, any other to the nearest number.
+func fillStep(out *api.OverviewStep, room placement.Room, use calendar.Use) {
+	var mean calendar.Amounts
+	for r := range calendar.Resources {
+		if mean[r] = int64(room.Mean[r]); !r.Info().Bytes {
+			mean[r] = int64(math.Round(room.Mean[r]))
+		}
+	}
+	out.CPUs, out.MemoryBytes, out.StorageBytes = apiAmounts(room.Least.Only(use))
+	out.CPUsMean, out.MemoryBytesMean, out.StorageBytesMean = apiAmounts(mean.Only(use))
+}

@@ -1,0 +1,91 @@
+package fsm
+
+import (
+	"fmt"
+
+	"vcn/api"
+	"vcn/internal/calendar"
+)
+
+// Stored rows and commands name each resource in a field of its own. This file alone converts those
+// fields; all else counts in Amounts. A test in test/structure sees to that.
+
+// Capacity returns all that the host has. The state machine admits bookings within it.
+func (h *Host) Capacity() Amounts {
+	return Amounts{calendar.Cores: int64(h.CPUs), calendar.Memory: h.MemoryBytes, calendar.Storage: h.StorageBytes}
+}
+
+// Reserve returns the part of its capacity that the host keeps for itself; see memory.go.
+func (h *Host) Reserve() Amounts { return Amounts{calendar.Memory: h.ReserveBytes} }
+
+// Offered returns what new reservations may book of the host.
+func (h *Host) Offered() Amounts { return h.Capacity().Minus(h.Reserve()) }
+
+// checkSize returns an error if the host's capacity makes no sense.
+func (h *Host) checkSize() error {
+	if h.CPUs < 1 || h.MemoryBytes < 1 || h.StorageBytes < 0 || h.ReserveBytes < 0 || h.ReserveBytes >= h.MemoryBytes ||
+		h.CPUs > CPUsMax || h.MemoryBytes > BytesMax || h.StorageBytes > BytesMax {
+		return invalid("host %s: %d cores, %d bytes memory, %d bytes storage", h.Name, h.CPUs, h.MemoryBytes, h.StorageBytes)
+	}
+	return nil
+}
+
+// sizeText returns what the host offers, for events.
+func (h *Host) sizeText() string {
+	return fmt.Sprintf("%d cores, %d MiB memory, %d GiB storage", h.CPUs, h.OfferedMemory()>>20, h.StorageBytes>>30)
+}
+
+// Capacity returns what the pseudo host Identifiers has: a unit for each cluster that may exist at once.
+func (p Pools) Capacity() Amounts { return Amounts{calendar.Units: int64(p.Clusters())} }
+
+// clusterNeeds returns what one cluster books of Identifiers.
+func clusterNeeds() Amounts { return Amounts{calendar.Units: 1} }
+
+// NodeOf returns a node of a shape, without a name and without overhead.
+func NodeOf(s api.NodeShape) Node {
+	return Node{CPUs: s.CPUs, MemoryBytes: int64(s.Memory), DiskBytes: int64(s.Disk), Generation: 1}
+}
+
+// Guest returns what the node's owner has asked for, without the disk.
+func (n *Node) Guest() Amounts {
+	return Amounts{calendar.Cores: int64(n.CPUs), calendar.Memory: n.MemoryBytes}
+}
+
+// Overhead returns what the node's hypervisor takes beside the guest; see memory.go.
+func (n *Node) Overhead() Amounts { return Amounts{calendar.Memory: n.OverheadBytes} }
+
+// Needs returns what the node books of its host.
+func (n *Node) Needs() Amounts { return n.Guest().Plus(n.Overhead()) }
+
+// DiskNeeds returns what the node's disk books of its storage host.
+func (n *Node) DiskNeeds() Amounts { return DiskNeeds(n.DiskBytes) }
+
+// DiskNeeds returns what a disk or a data volume of a size books of its storage host.
+func DiskNeeds(sizeBytes int64) Amounts { return Amounts{calendar.Storage: sizeBytes} }
+
+// SameShape reports whether two nodes have guests and disks of one size.
+func (n *Node) SameShape(o *Node) bool {
+	return n.Guest() == o.Guest() && n.DiskNeeds() == o.DiskNeeds()
+}
+
+// Resize gives the node the guest and the overhead of another. Its disk stays.
+func (n *Node) Resize(like *Node) {
+	n.CPUs, n.MemoryBytes, n.OverheadBytes = like.CPUs, like.MemoryBytes, like.OverheadBytes
+}
+
+// checkSize returns an error if the node's shape or generation makes no sense.
+func (n *Node) checkSize() error {
+	if n.CPUs < 1 || n.MemoryBytes < 1 || n.DiskBytes < 1 || n.Generation < 1 ||
+		n.CPUs > CPUsMax || n.MemoryBytes > BytesMax || n.DiskBytes > BytesMax || n.OverheadBytes < 0 || n.OverheadBytes > BytesMax {
+		return invalid("node %s: %d cores, %d bytes memory, %d bytes disk, generation %d", n.Name, n.CPUs, n.MemoryBytes, n.DiskBytes, n.Generation)
+	}
+	return nil
+}
+
+// cover makes the maintenance hold all cores and memory of a host, so that no node fits beside it.
+func (m *Maintenance) cover(h *Host) { m.CPUs, m.MemoryBytes = h.CPUs, h.MemoryBytes }
+
+// needs returns what the maintenance books of its host.
+func (m *Maintenance) needs() Amounts {
+	return Amounts{calendar.Cores: int64(m.CPUs), calendar.Memory: m.MemoryBytes}
+}

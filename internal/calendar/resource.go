@@ -1,0 +1,56 @@
+package calendar
+
+import "strconv"
+
+// Resource is something that a holder has a limited amount of. It is an index of Amounts.
+type Resource int
+
+// The resources, in the order in which shortages are named and shapes are compared. Their numbers
+// are stored nowhere.
+const (
+	Cores Resource = iota
+	Memory
+	Storage
+	// Units are whole things that their holder counts. On IdentifiersHost they are clusters.
+	Units
+	// Resources is the number of resources. "range Resources" visits each of them.
+	Resources
+)
+
+// table has everything in which resources differ.
+var table = [Resources]Info{
+	Cores:   {Name: "cores", One: "core", Counts: "cores", Use: ByNode},
+	Memory:  {Name: "memory", Counts: "bytes of memory", Bytes: true, Use: ByNode},
+	Storage: {Name: "storage", Counts: "bytes of storage", Bytes: true, Use: ByDisk},
+	Units:   {Name: "identifiers", One: "identifier", Counts: "clusters", Use: ByCluster},
+}
+
+// Info is one row of the table of resources.
+type Info struct {
+	Name   string // in shortages; the plural, unless Bytes
+	One    string // the singular, unless Bytes
+	Counts string // the words after a bare amount
+	Bytes  bool   // amounts are sizes, and are shown in MiB or GiB
+	Use    Use
+}
+
+// Use says what needs a resource. That decides which hosts offer it, and how long it is held.
+// Several uses may be joined with "|".
+type Use uint8
+
+const (
+	ByNode    Use = 1 << iota // on the node's host, during the slot
+	ByDisk                    // on a storage host, as long as the disk is kept
+	ByCluster                 // on IdentifiersHost, during the slot
+)
+
+// Info returns the resource's row of the table.
+func (r Resource) Info() Info { return table[r] }
+
+// Count returns a number with the resource's name, such as "1 core". It is not for sizes.
+func (i Info) Count(n int64) string {
+	if n == 1 {
+		return "1 " + i.One
+	}
+	return strconv.FormatInt(n, 10) + " " + i.Name
+}

@@ -19,9 +19,9 @@ func (a *app) projectListCommand() *cobra.Command {
 	return &cobra.Command{
 		Use: "list", Short: "List projects with what they have used",
 		Long: `Lists the projects that the token may see: their clusters that run, their reservations
-that are not over, and the hours that nodes and cores ran for them. Reservations that are
-over count as long as the hosts keep them.`,
-		Example: examples("Who uses how much", "vcnctl project list", "For a bill", "vcnctl project list -o json"),
+that are not over, and the hours that nodes and cores ran for them. A reservation is deleted
+30 days after its end, and its hours then leave these sums.`,
+		Example: examples("Who uses how much", "vcnctl project list", "For a script", "vcnctl project list -o json"),
 		Args:    exactly(0, "no arguments"),
 		RunE: a.run(func(ctx context.Context, _ []string) error {
 			list, err := asking(ctx, a, "the projects", func(c *client.Client) ([]api.Project, error) { return c.ListProjects(ctx) })

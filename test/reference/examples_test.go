@@ -57,7 +57,7 @@ func TestSpecificationsInPagesAreRead(t *testing.T) {
 	first := strings.Replace(blocks(t, "README.md")[0], shortKey, wholeKey, 1)
 	texts := []string{first}
 	rest := "name: mine\nworkers: [{count: 1}]\nusers: [{name: bob, keys: [" + wholeKey + "]}]\n"
-	for _, block := range blocks(t, "docs/calendar.md") {
+	for _, block := range append(blocks(t, "docs/calendar.md"), blocks(t, "docs/data-volumes.md")...) {
 		for line := range strings.Lines(block) {
 			if !strings.HasPrefix(line, "slot:") {
 				line = strings.TrimSuffix(line, "\n") + "\n" + "slot: {start: asap, for: 1h}\n"

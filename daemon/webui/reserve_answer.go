@@ -179,7 +179,7 @@ func (w wanted) flaws(sent bool) []api.FieldError {
 func flawsOf(errs []api.FieldError) []api.FieldError {
 	out := api.Short(errs)
 	for i := range out {
-		out[i].Field = formField(out[i].Field)
+		out[i].Field = fieldOfPath(out[i].Field)
 	}
 	return out
 }

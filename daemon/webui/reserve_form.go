@@ -25,17 +25,13 @@ func firstForm() reserveForm {
 	return reserveForm{url.Values{"workers": {"2"}, "for": {"8h"}, "rolls": {"slurm"}}}
 }
 
-// labels are the names of the fields as the page shows them.
-var labels = map[string]string{
-	"name": "Name", "project": "Project", "workers": "Workers", "for": "For", "start": "Start", "key": "Your ssh public key", "user": "Your account",
-	"rolls": "Software", "packages": "More packages", "cpus": "Cores of a worker", "memory": "Memory of a worker", "disk": "Disk of a worker",
-	"fcpus": "Cores of the frontend", "fmemory": "Memory of the frontend", "fdisk": "Disk of the frontend", "home": "Shared home",
-	"volumes": "Data volumes", "expose": "Open ports", "people": "People", "repeat": "Repeat", "times": "How many times",
-	"atend": "At the end", "grace": "Time to save work", "scratch": "Scratch space", "over": "Data nodes for scratch",
-}
-
 // Label returns a field's name for people.
-func (f reserveForm) Label(field string) string { return cmp.Or(labels[field], field) }
+func (f reserveForm) Label(name string) string {
+	if i := slices.IndexFunc(formFields, func(field formField) bool { return field.name == name }); i >= 0 {
+		return formFields[i].label
+	}
+	return name
+}
 
 // Has is true if one of the values of a field is this one.
 func (f reserveForm) Has(field, value string) bool { return slices.Contains(f.Values[field], value) }
@@ -68,24 +64,10 @@ func (f reserveForm) take(offer string) {
 
 // fill replaces the fields that a blueprint has an opinion on. Names, people and keys stay.
 func (f reserveForm) fill(s api.Spec) {
-	f.Set("for", s.Slot.For)
-	f.Set("workers", strconv.Itoa(s.Workers[0].Count))
-	f.shape("", s.Workers[0].NodeShape)
-	f.shape("f", s.Frontend)
-	f.Values["rolls"] = s.Rolls
-	f.Set("packages", strings.Join(s.Packages, " "))
-	f.Set("home", "")
-	if s.Home > 0 {
-		f.Set("home", s.Home.String())
-	}
-}
-
-func (f reserveForm) shape(prefix string, n api.NodeShape) {
-	for name, v := range map[string]string{"cpus": strconv.Itoa(n.CPUs), "memory": n.Memory.String(), "disk": n.Disk.String()} {
-		if v == "0" {
-			v = ""
+	for _, field := range formFields {
+		if field.preset {
+			f.Values[field.name] = field.values(s)
 		}
-		f.Set(prefix+name, v)
 	}
 }
 
@@ -128,10 +110,6 @@ func (r *formReader) size(field string) api.Quantity {
 	return q
 }
 
-func (r *formReader) nodeShape(prefix string) api.NodeShape {
-	return api.NodeShape{CPUs: r.number(prefix + "cpus"), Memory: r.size(prefix + "memory"), Disk: r.size(prefix + "disk")}
-}
-
 // wanted is a form as a specification.
 type wanted struct {
 	api.Spec
@@ -145,18 +123,11 @@ type wanted struct {
 // read makes a specification of the form. Times without an offset are of the visitor's zone.
 func (f reserveForm) read(ctx context.Context, v *visit) wanted {
 	r := &formReader{reserveForm: f}
-	w := wanted{Spec: api.Spec{Name: f.text("name"), Project: f.text("project"), Slot: r.slot(v.Zone),
-		Frontend: r.nodeShape("f"), Workers: []api.WorkerGroup{{Count: r.number("workers"), NodeShape: r.nodeShape("")}},
-		Rolls: f.Values["rolls"], Packages: f.words("packages"), Home: r.size("home"), Expose: f.words("expose"), AtEnd: r.atEnd()}}
-	if f.Any("scratch", "over") {
-		w.Scratch = &api.Scratch{Size: r.size("scratch"), Over: r.number("over")}
-	}
-	for _, text := range f.words("volumes") {
-		m, err := api.ParseVolumeMount(text)
-		if err != nil {
-			r.bad("volumes", text, err)
+	w := wanted{Spec: api.Spec{Slot: r.slot(v.Zone), Workers: []api.WorkerGroup{{}}}}
+	for _, field := range formFields {
+		if field.read != nil {
+			field.read(r, field.name, &w.Spec)
 		}
-		w.Volumes = append(w.Volumes, m)
 	}
 	own := api.User{Name: cmp.Or(f.text("user"), accountOfKey(f.text("key"))), Keys: keysIn(f.Get("key")), Admin: true}
 	w.NoKey = len(own.Keys) == 0
@@ -180,7 +151,7 @@ func (f reserveForm) read(ctx context.Context, v *visit) wanted {
 
 // slot reads when the cluster is wanted, and how often.
 func (r *formReader) slot(zone *time.Location) api.Slot {
-	s := api.Slot{Start: cmp.Or(r.text("start"), api.StartAsap), For: r.text("for")}
+	s := api.Slot{Start: cmp.Or(r.text("start"), api.StartAsap)}
 	if s.Start != api.StartAsap {
 		s.Zone = zone.String()
 	}
@@ -197,14 +168,6 @@ func (r *formReader) slot(zone *time.Location) api.Slot {
 		}
 	}
 	return s
-}
-
-func (r *formReader) atEnd() *api.AtEnd {
-	e := api.AtEnd{Action: r.text("atend"), Grace: r.text("grace")}
-	if e.Action+e.Grace == "" {
-		return nil
-	}
-	return &e
 }
 
 // people reads the list of people, and gives each an account.
@@ -282,25 +245,4 @@ func accountOfKey(key string) string {
 		return otherwise
 	}
 	return name
-}
-
-// formField returns the field of the form that a field of a request came from.
-func formField(path string) string {
-	path = strings.TrimPrefix(path, "spec.")
-	list, _, _ := strings.Cut(path, "[")
-	if field, ok := fieldsOfForm[path]; ok {
-		return field
-	}
-	if strings.HasPrefix(path, "users[0].keys") {
-		return "key"
-	}
-	return cmp.Or(fieldsOfForm[list], path)
-}
-
-var fieldsOfForm = map[string]string{
-	"workers[0].count": "workers", "workers[0].cpus": "cpus", "workers[0].memory": "memory", "workers[0].disk": "disk",
-	"frontend.cpus": "fcpus", "frontend.memory": "fmemory", "frontend.disk": "fdisk",
-	"scratch.size": "scratch", "scratch.over": "over",
-	"slot": "start", "slot.start": "start", "slot.for": "for", "slot.repeat": "repeat", "slot.zone": "start",
-	"users[0].name": "user", "users": "people", "each": "people", "atEnd.action": "atend", "atEnd.grace": "grace",
 }

@@ -4,8 +4,6 @@ import (
 	"bytes"
 	"encoding/json"
 	"slices"
-	"strconv"
-	"strings"
 
 	"go.yaml.in/yaml/v3"
 
@@ -57,44 +55,10 @@ func plain(n *yaml.Node) {
 // reserveCommand returns the command that books the same. It takes the key that vcnctl finds by itself.
 func reserveCommand(w wanted, partial bool) string {
 	words := []string{"vcnctl", "reserve", w.Name}
-	add := func(flag, value string) {
-		if value != "" && value != "0" {
-			words = append(words, "--"+flag, value)
+	for _, field := range formFields {
+		if field.flags != nil {
+			words = append(words, field.flags(w)...)
 		}
-	}
-	add("project", w.Project)
-	add("workers", strconv.Itoa(w.Workers[0].Count))
-	shape := func(prefix string, n api.NodeShape) {
-		add(prefix+"cpus", strconv.Itoa(n.CPUs))
-		add(prefix+"memory", sizeText(n.Memory))
-		add(prefix+"disk", sizeText(n.Disk))
-	}
-	shape("", w.Workers[0].NodeShape)
-	shape("frontend-", w.Frontend)
-	if w.Slot.Start != api.StartAsap {
-		add("start", w.Slot.Start)
-		add("zone", w.Slot.Zone)
-	}
-	add("for", w.Slot.For)
-	add("repeat", w.Slot.Repeat)
-	add("rolls", strings.Join(w.Rolls, ","))
-	add("packages", strings.Join(w.Packages, ","))
-	add("home", sizeText(w.Home))
-	if w.Scratch != nil {
-		add("scratch", sizeText(w.Scratch.Size))
-		add("scratch-over", strconv.Itoa(w.Scratch.Over))
-	}
-	for _, m := range w.Volumes {
-		add("volume", m.Name+":"+m.Mount)
-	}
-	add("expose", strings.Join(w.Expose, ","))
-	if w.AtEnd != nil {
-		add("at-end", w.AtEnd.Action)
-		add("grace", w.AtEnd.Grace)
-	}
-	add("user", w.Own)
-	if len(w.People.People) > 0 {
-		add(map[bool]string{true: "each", false: "users"}[len(w.Each) > 0], "people.csv")
 	}
 	if len(w.Codes) > 0 {
 		words = append(words, "--codes")
@@ -103,11 +67,4 @@ func reserveCommand(w wanted, partial bool) string {
 		words = append(words, map[bool]string{true: "--those-that-fit", false: "--partial"}[len(w.Each) > 0])
 	}
 	return command(words...)
-}
-
-func sizeText(q api.Quantity) string {
-	if q == 0 {
-		return ""
-	}
-	return q.String()
 }

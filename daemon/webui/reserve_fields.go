@@ -1,0 +1,169 @@
+package webui
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"vcn/api"
+)
+
+// formField is one field of the form. pages/reserve.html says where it stands.
+type formField struct {
+	name, label string
+	paths       []string // the fields of a specification whose errors it shows
+	preset      bool     // a blueprint, or a cluster that is reserved again, fills it in
+	binding
+}
+
+// binding ties a field of the form to a specification.
+type binding struct {
+	read   func(r *formReader, field string, s *api.Spec) // nil for the slot and the accounts, which take several fields each
+	values func(api.Spec) []string                        // what the form shows of a specification; needed for preset
+	flags  func(wanted) []string                          // the same for "vcnctl reserve"; nil for none
+}
+
+// formFields has every field of the form, in the order of their flags.
+var formFields = []formField{
+	{"name", "Name", []string{"name"}, false, binding{read: func(r *formReader, field string, s *api.Spec) { s.Name = r.text(field) }}},
+	{"project", "Project", []string{"project"}, false, bindText("project", func(s *api.Spec) *string { return &s.Project })},
+	{"workers", "Workers", []string{"workers[0].count"}, true, bindNumber("workers", func(s *api.Spec) *int { return &s.Workers[0].Count })},
+	{"cpus", "Cores of a worker", []string{"workers[0].cpus"}, true, bindNumber("cpus", func(s *api.Spec) *int { return &s.Workers[0].CPUs })},
+	{"memory", "Memory of a worker", []string{"workers[0].memory"}, true, bindSize("memory", func(s *api.Spec) *api.Quantity { return &s.Workers[0].Memory })},
+	{"disk", "Disk of a worker", []string{"workers[0].disk"}, true, bindSize("disk", func(s *api.Spec) *api.Quantity { return &s.Workers[0].Disk })},
+	{"fcpus", "Cores of the frontend", []string{"frontend.cpus"}, true, bindNumber("frontend-cpus", func(s *api.Spec) *int { return &s.Frontend.CPUs })},
+	{"fmemory", "Memory of the frontend", []string{"frontend.memory"}, true, bindSize("frontend-memory", func(s *api.Spec) *api.Quantity { return &s.Frontend.Memory })},
+	{"fdisk", "Disk of the frontend", []string{"frontend.disk"}, true, bindSize("frontend-disk", func(s *api.Spec) *api.Quantity { return &s.Frontend.Disk })},
+	{"start", "Start", []string{"slot", "slot.start", "slot.zone"}, false, binding{flags: startFlags}},
+	{"for", "For", []string{"slot.for"}, true, bindText("for", func(s *api.Spec) *string { return &s.Slot.For })},
+	{"repeat", "Repeat", []string{"slot.repeat"}, false, binding{flags: func(w wanted) []string { return flagWith("repeat", w.Slot.Repeat) }}},
+	{"times", "How many times", nil, false, binding{}},
+	{"rolls", "Software", []string{"rolls"}, true, bindChoices("rolls", func(s *api.Spec) *[]string { return &s.Rolls })},
+	{"packages", "More packages", []string{"packages"}, true, bindWords("packages", func(s *api.Spec) *[]string { return &s.Packages })},
+	{"home", "Shared home", []string{"home"}, true, bindSize("home", func(s *api.Spec) *api.Quantity { return &s.Home })},
+	{"scratch", "Scratch space", []string{"scratch.size"}, false, bindSize("scratch", func(s *api.Spec) *api.Quantity { return &orNew(&s.Scratch).Size })},
+	{"over", "Data nodes for scratch", []string{"scratch.over"}, false, bindNumber("scratch-over", func(s *api.Spec) *int { return &orNew(&s.Scratch).Over })},
+	{"volumes", "Data volumes", []string{"volumes"}, false, binding{read: readVolumes, flags: volumeFlags}},
+	{"expose", "Open ports", []string{"expose"}, false, bindWords("expose", func(s *api.Spec) *[]string { return &s.Expose })},
+	{"atend", "At the end", []string{"atEnd.action"}, false, bindText("at-end", func(s *api.Spec) *string { return &orNew(&s.AtEnd).Action })},
+	{"grace", "Time to save work", []string{"atEnd.grace"}, false, bindText("grace", func(s *api.Spec) *string { return &orNew(&s.AtEnd).Grace })},
+	{"key", "Your ssh public key", []string{"users[0].keys"}, false, binding{}}, // vcnctl finds the key by itself
+	{"user", "Your account", []string{"users[0].name"}, false, binding{flags: func(w wanted) []string { return flagWith("user", w.Own) }}},
+	{"people", "People", []string{"users", "each"}, false, binding{flags: peopleFlags}},
+}
+
+// fieldOfPath returns the field of the form that a field of a request came from, or else the path. An
+// item of a list belongs to the field of the list.
+func fieldOfPath(path string) string {
+	path = strings.TrimPrefix(path, "spec.")
+	for at := path; ; {
+		if i := slices.IndexFunc(formFields, func(f formField) bool { return slices.Contains(f.paths, at) }); i >= 0 {
+			return formFields[i].name
+		}
+		index := strings.LastIndex(at, "[")
+		if index < 0 {
+			return path
+		}
+		at = at[:index]
+	}
+}
+
+// bindValue binds a field with one value. An empty field leaves the specification alone, and the zero
+// value is an empty field.
+func bindValue[T comparable](flag string, at func(*api.Spec) *T, parse func(*formReader, string) T) binding {
+	text := func(s api.Spec) string {
+		var zero T
+		if v := *at(&s); v != zero {
+			return fmt.Sprint(v)
+		}
+		return ""
+	}
+	return binding{
+		read: func(r *formReader, field string, s *api.Spec) {
+			if r.Any(field) {
+				*at(s) = parse(r, field)
+			}
+		},
+		values: func(s api.Spec) []string { return []string{text(s)} },
+		flags:  func(w wanted) []string { return flagWith(flag, text(w.Spec)) },
+	}
+}
+
+func bindText(flag string, at func(*api.Spec) *string) binding {
+	return bindValue(flag, at, (*formReader).text)
+}
+
+func bindNumber(flag string, at func(*api.Spec) *int) binding {
+	return bindValue(flag, at, (*formReader).number)
+}
+
+func bindSize(flag string, at func(*api.Spec) *api.Quantity) binding {
+	return bindValue(flag, at, (*formReader).size)
+}
+
+// bindChoices binds a list to check boxes of one name.
+func bindChoices(flag string, at func(*api.Spec) *[]string) binding {
+	return binding{
+		read:   func(r *formReader, field string, s *api.Spec) { *at(s) = r.Values[field] },
+		values: func(s api.Spec) []string { return *at(&s) },
+		flags:  func(w wanted) []string { return flagWith(flag, strings.Join(*at(&w.Spec), ",")) },
+	}
+}
+
+// bindWords binds a list to the words of one field.
+func bindWords(flag string, at func(*api.Spec) *[]string) binding {
+	b := bindChoices(flag, at)
+	b.read = func(r *formReader, field string, s *api.Spec) { *at(s) = r.words(field) }
+	b.values = func(s api.Spec) []string { return []string{strings.Join(*at(&s), " ")} }
+	return b
+}
+
+// orNew returns *p, which it allocates first if it is nil.
+func orNew[T any](p **T) *T {
+	if *p == nil {
+		*p = new(T)
+	}
+	return *p
+}
+
+// flagWith returns a flag and its value, or nothing for a value that means the default.
+func flagWith(flag, value string) []string {
+	if value == "" || value == "0" {
+		return nil
+	}
+	return []string{"--" + flag, value}
+}
+
+func startFlags(w wanted) []string {
+	if w.Slot.Start == api.StartAsap {
+		return nil
+	}
+	return append(flagWith("start", w.Slot.Start), flagWith("zone", w.Slot.Zone)...)
+}
+
+func readVolumes(r *formReader, field string, s *api.Spec) {
+	for _, text := range r.words(field) {
+		m, err := api.ParseVolumeMount(text)
+		if err != nil {
+			r.bad(field, text, err)
+		}
+		s.Volumes = append(s.Volumes, m)
+	}
+}
+
+func volumeFlags(w wanted) (out []string) {
+	for _, m := range w.Volumes {
+		out = append(out, flagWith("volume", m.Name+":"+m.Mount)...)
+	}
+	return out
+}
+
+func peopleFlags(w wanted) []string {
+	switch {
+	case len(w.People.People) == 0:
+		return nil
+	case len(w.Each) > 0:
+		return flagWith("each", "people.csv")
+	}
+	return flagWith("users", "people.csv")
+}

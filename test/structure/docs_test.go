@@ -1,6 +1,7 @@
 package structure
 
 import (
+	"go/ast"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -13,6 +14,8 @@ import (
 var (
 	docLink    = regexp.MustCompile(`\]\(([^)\s]+)\)`)
 	docFile    = regexp.MustCompile("`((?:api|cli|cluster|daemon|deploy|docs|fsm|hostops|internal|placement|rolls|test)/[a-z0-9_/.-]+)`")
+	docGoName  = regexp.MustCompile("`([a-z][a-z0-9_]*\\.go|(?:Test|Benchmark)[A-Z][A-Za-z0-9]*)`")
+	pageInCode = regexp.MustCompile(`docs/[a-z0-9/.-]+\.md`)
 	docHeading = regexp.MustCompile(`^#+ (.+)$`)
 	notInSlug  = regexp.MustCompile(`[^\p{L}\p{N}_ -]`)
 )
@@ -86,6 +89,47 @@ func TestDocsNameFilesThatExist(t *testing.T) {
 		for _, m := range docFile.FindAllStringSubmatch(d.text, -1) {
 			if _, err := os.Stat(filepath.Join("..", "..", m[1])); err != nil {
 				t.Errorf("%s names %s, which is not there: which file does this now?", d.path, m[1])
+			}
+		}
+	}
+}
+
+// Design pages name files without their directory, and checklists name tests.
+func TestDocsNameGoFilesAndTestsThatExist(t *testing.T) {
+	exists := map[string]bool{}
+	for _, f := range parseTree(t) {
+		exists[filepath.Base(f.path)] = true
+		for _, d := range f.ast.Decls {
+			if fn, ok := d.(*ast.FuncDecl); ok {
+				exists[fn.Name.Name] = true
+			}
+		}
+	}
+	for _, d := range readDocs(t) {
+		for _, m := range docGoName.FindAllStringSubmatch(d.text, -1) {
+			if !exists[m[1]] {
+				t.Errorf("%s names %s, which is not there: what is its name now?", d.path, m[1])
+			}
+		}
+	}
+}
+
+// Comments, help texts and error messages send their readers to pages.
+func TestCodeNamesPagesThatExist(t *testing.T) {
+	for _, f := range parseTree(t) {
+		var texts []string
+		for _, c := range f.ast.Comments {
+			texts = append(texts, c.Text())
+		}
+		ast.Inspect(f.ast, func(n ast.Node) bool {
+			if lit, ok := n.(*ast.BasicLit); ok {
+				texts = append(texts, lit.Value)
+			}
+			return true
+		})
+		for _, page := range pageInCode.FindAllString(strings.Join(texts, "\n"), -1) {
+			if _, err := os.Stat(filepath.Join("..", "..", page)); err != nil {
+				t.Errorf("%s names %s, which is not there", f.path, page)
 			}
 		}
 	}

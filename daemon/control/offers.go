@@ -2,6 +2,7 @@ package control
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 
@@ -17,21 +18,19 @@ import (
 func (c *Control) Offers(ctx context.Context, who caller.Caller, req api.OfferRequest) (api.OfferList, error) {
 	req = req.Defaults()
 	errs := req.Validate()
-	if req.Spec.Project != "" {
-		who.Project = req.Spec.Project
-	}
-	if who.Project == "" {
+	project := cmp.Or(req.Spec.Project, who.Project)
+	if project == "" {
 		errs = append(errs, api.FieldError{Field: "spec.project", Want: "the project that this is for (an operator's token has none of its own)"})
 	}
 	if len(errs) > 0 {
 		return api.OfferList{}, api.Invalid("", errs)
 	}
-	q, done, err := c.begin(ctx, who.Key, who.Project, req)
+	q, done, err := c.begin(ctx, who.Key, project, req)
 	if err != nil {
 		return api.OfferList{}, err
 	}
 	defer done()
-	next, err := c.asked.Claim(ctx, who.Project+" "+req.Spec.Name) // the later of two requests replaces the other's offers
+	next, err := c.asked.Claim(ctx, project+" "+req.Spec.Name) // the later of two requests replaces the other's offers
 	if err != nil {
 		return api.OfferList{}, unconfirmed()
 	}
@@ -43,7 +42,7 @@ func (c *Control) Offers(ctx context.Context, who caller.Caller, req api.OfferRe
 			list = old
 			return err
 		}
-		a := &plan.Offers{Request: req, Project: who.Project, Owner: who.Token, Asked: q.Requested}
+		a := &plan.Offers{Request: req, Project: project, Owner: who.Token, Asked: q.Requested}
 		p, err := c.planner.Propose(a, c.now())
 		if err != nil {
 			return err

@@ -11,6 +11,7 @@ import (
 
 	"vcn/api"
 	"vcn/daemon/control/controltest"
+	"vcn/internal/caller"
 )
 
 // Who may make a call, by the names of site.tokens. These lists and the table below are written by
@@ -192,6 +193,27 @@ func TestEveryRouteIsWalked(t *testing.T) {
 		if !slices.Contains(routes, route) {
 			t.Errorf("calls has an entry for %s, which is no route", route)
 		}
+	}
+}
+
+// Today's tokens have all actions of a project or none, so the walk cannot tell these actions apart.
+func TestReadingAndEachWayOfActingAreDifferentRights(t *testing.T) {
+	paths, one := openapi(t).Paths, api.PathReservations+"/{id}"
+	for path, methods := range paths {
+		for method, op := range methods {
+			if method != "get" && strings.HasSuffix(string(op.Action), ".read") {
+				t.Errorf("%s %s changes something by the action %s", method, path, op.Action)
+			}
+		}
+	}
+	first := map[caller.Action]string{}
+	for _, op := range []operation{paths[one]["get"], paths[api.PathReservations]["post"], paths[one]["patch"], paths[one]["delete"],
+		paths[one+"/power"]["post"], paths[one+"/reinstall"]["post"], paths[one+"/codes"]["post"],
+		paths[one+"/nodes/{node}/console"]["get"], paths[one+"/nodes/{node}/terminal"]["get"], paths[api.PathHosts]["get"], paths[api.PathSnapshot]["get"]} {
+		if other, shared := first[op.Action]; shared {
+			t.Errorf("%s and %s share the action %q", other, op.OperationID, op.Action)
+		}
+		first[op.Action] = op.OperationID
 	}
 }
 

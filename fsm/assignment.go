@@ -287,7 +287,7 @@ func (w *work) network(r *Reservation) {
 }
 
 func (w *work) volumes(r *Reservation) {
-	for _, vol := range w.Volumes(r.ID) {
+	for vol := range scan[Volume](w.reader, tabVolumes, "reservation", key(r.ID)) {
 		if !vol.Location().On(w.self) {
 			continue
 		}
@@ -296,7 +296,7 @@ func (w *work) volumes(r *Reservation) {
 		if r.Kept || r.NodesGone {
 			user = nil
 		}
-		work := w.serve(&vol, user)
+		work := w.serve(vol, user)
 		work.Reservation, work.Node, work.Recipe, work.Empty = r.ID, vol.Node, vol.Recipe, ok && n.Netboot
 		work.ImageDigest, _ = w.imageFor(vol.ID)
 		w.a.Volumes = append(w.a.Volumes, work)
@@ -360,9 +360,11 @@ func (w *work) nodes(r *Reservation) {
 			Appliance: n.Appliance, Frontend: n.Role == api.RoleFrontend,
 			Off: n.Power.Off, Restarts: n.Power.Restarts, Cut: n.Power.Cut, Migration: n.Migration,
 		}
-		vol, _ := w.Volume(n.Volume)
-		vol.ID = n.Volume // also of a volume that is deleted already
-		work.DiskWork = w.open(&vol, n)
+		vol, ok := first[Volume](w.reader, tabVolumes, "id", key(n.Volume))
+		if !ok { // it is deleted already
+			vol = &Volume{Disk: Disk{ID: n.Volume}}
+		}
+		work.DiskWork = w.open(vol, n)
 		work.Run, work.Wait = w.volumeReady(n.Volume, n.Generation)
 		digest, why := w.imageFor(n.Volume)
 		if work.ImageDigest = digest; digest == "" {

@@ -9,6 +9,7 @@ import (
 	"go/token"
 	"go/types"
 	"io"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -29,7 +30,10 @@ var fieldHomes = []struct {
 	{"Disk.Host", []string{"fsm/location.go", "fsm/diskjson.go"}, "Disk.Location"},
 }
 
-const fsmPath = "vcn/fsm"
+const (
+	fsmPath    = "vcn/fsm"
+	moduleRoot = "../.."
+)
 
 func TestStoredFieldsAreUsedOnlyInTheirFiles(t *testing.T) {
 	used := fsmFieldUses(t)
@@ -47,36 +51,65 @@ func TestStoredFieldsAreUsedOnlyInTheirFiles(t *testing.T) {
 
 // listed is what "go list" says of a package.
 type listed struct {
-	ImportPath, Export string
-	GoFiles, Deps      []string
+	ImportPath, Export     string
+	GoFiles, Imports, Deps []string
+}
+
+func goList(t *testing.T, args ...string) (all []listed) {
+	t.Helper()
+	list := exec.CommandContext(t.Context(), "go", append([]string{"list", "-json=ImportPath,Export,GoFiles,Imports,Deps"}, args...)...)
+	list.Dir, list.Stderr = moduleRoot, os.Stderr
+	out, err := list.Output()
+	for dec := json.NewDecoder(bytes.NewReader(out)); err == nil && dec.More(); {
+		all = append(all, listed{})
+		err = dec.Decode(&all[len(all)-1])
+	}
+	if err != nil {
+		t.Fatalf("list packages: %v", err)
+	}
+	return all
+}
+
+// checkedFirst imports the packages that were checked already, and all others as they were compiled.
+type checkedFirst struct {
+	checked  map[string]*types.Package
+	compiled types.Importer
+}
+
+func (c checkedFirst) Import(path string) (*types.Package, error) {
+	if p, ok := c.checked[path]; ok {
+		return p, nil
+	}
+	return c.compiled.Import(path)
 }
 
 // fsmFieldUses returns where fields of fsm's structs are selected, by "Type.Field". A name does not say
-// whose field it is, so it checks the types of fsm and of all packages that depend on fsm.
+// whose field it is, so it checks the types of fsm and of all packages that depend on fsm. It has only
+// their other imports compiled.
 func fsmFieldUses(t *testing.T) map[string][]token.Position {
 	t.Helper()
-	root := filepath.Join("..", "..")
-	list := exec.CommandContext(t.Context(), "go", "list", "-export", "-deps", "-json=ImportPath,Export,GoFiles,Deps", "./...")
-	list.Dir, list.Stderr = root, os.Stderr
-	out, err := list.Output()
-	if err != nil {
-		t.Fatalf("list the packages: %v", err)
+	// With -deps a package comes after those that it imports.
+	users := slices.DeleteFunc(goList(t, "-deps", "./..."), func(p listed) bool { return p.ImportPath != fsmPath && !slices.Contains(p.Deps, fsmPath) })
+	exports := map[string]string{}
+	for _, p := range users {
+		for _, path := range p.Imports {
+			exports[path] = ""
+		}
 	}
-	fset, exports, used := token.NewFileSet(), map[string]string{}, map[string][]token.Position{}
-	checker := types.Config{Importer: importer.ForCompiler(fset, "gc", func(path string) (io.ReadCloser, error) { return os.Open(exports[path]) })}
-	for dec := json.NewDecoder(bytes.NewReader(out)); dec.More(); { // a package comes after those that it imports
-		var p listed
-		if err := dec.Decode(&p); err != nil {
-			t.Fatal(err)
-		}
+	for _, p := range users {
+		delete(exports, p.ImportPath)
+	}
+	for _, p := range goList(t, append([]string{"-export"}, slices.Sorted(maps.Keys(exports))...)...) {
 		exports[p.ImportPath] = p.Export
-		if p.ImportPath != fsmPath && !slices.Contains(p.Deps, fsmPath) {
-			continue
-		}
+	}
+	fset, used := token.NewFileSet(), map[string][]token.Position{}
+	imported := checkedFirst{map[string]*types.Package{}, importer.ForCompiler(fset, "gc", func(path string) (io.ReadCloser, error) { return os.Open(exports[path]) })}
+	checker := types.Config{Importer: imported}
+	for _, p := range users {
 		var files []*ast.File
 		for _, name := range p.GoFiles {
 			name = strings.TrimPrefix(p.ImportPath, "vcn/") + "/" + name
-			src, err := os.ReadFile(filepath.Join(root, name))
+			src, err := os.ReadFile(filepath.Join(moduleRoot, name))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -87,9 +120,11 @@ func fsmFieldUses(t *testing.T) map[string][]token.Position {
 			files = append(files, f)
 		}
 		info := &types.Info{Selections: map[*ast.SelectorExpr]*types.Selection{}}
-		if _, err := checker.Check(p.ImportPath, fset, files, info); err != nil {
+		checked, err := checker.Check(p.ImportPath, fset, files, info)
+		if err != nil {
 			t.Fatalf("check the types of %s: %v", p.ImportPath, err)
 		}
+		imported.checked[p.ImportPath] = checked
 		for expr, s := range info.Selections {
 			if name, ok := fsmField(s); ok {
 				used[name] = append(used[name], fset.Position(expr.Sel.Pos()))

@@ -139,7 +139,7 @@ func (r reader) overrun(host string, clock time.Time, rules byte) (sum Amounts) 
 		if IsMaintenance(b) { // it runs nothing
 			continue
 		}
-		if _, held := first[Hold](r, tabHolds, "id", key(b.Owner)); !held || rules == 2 {
+		if _, held := first[Hold](r, tabHolds, "id", key(b.Owner)); !held || rules < FormatFirstRelease {
 			sum = sum.Plus(b.Amounts)
 		}
 	}

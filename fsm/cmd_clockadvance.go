@@ -85,7 +85,7 @@ func (t *tx) passing(r *Reservation) {
 		}
 		if n.drains() && !n.LeaveBy.IsZero() && !n.LeaveBy.After(t.now) {
 			n.LeaveDue = true
-			if t.rules > 2 {
+			if t.rules >= FormatFirstRelease {
 				t.touch(r.Nodes[0].Host) // which may have to drain it now
 			}
 		}

@@ -67,7 +67,7 @@ func (c HostDrain) apply(t *tx) error {
 	h.Drained = t.now
 	t.put(tabHosts, &h)
 	what := "is being drained"
-	if t.rules < 6 {
+	if t.rules < formatThirdRelease {
 		what = "is drained"
 	}
 	t.event("", h.ID, "host.drain", "host %s %s: %s", h.Name, by(what, c.By), c.Reason)

@@ -72,7 +72,7 @@ func (c HostForget) apply(t *tx) error {
 		text += ": " + c.Reason
 	}
 	t.event("", h.ID, "host.forgotten", "host %s %s", h.Name, text)
-	if t.rules > 5 {
+	if t.rules >= formatThirdRelease {
 		t.tellLosses(&h)
 	}
 	t.silence(h.ID)
@@ -158,7 +158,7 @@ func (t *tx) dropLostDisks(r *Reservation) (any bool) {
 		if v, ok := first[Volume](t.reader, tabVolumes, "id", key(n.Volume)); ok {
 			t.del(tabVolumes, v)
 		}
-		if t.rules < 6 { // tellLosses has said so otherwise
+		if t.rules < formatThirdRelease { // tellLosses has said so otherwise
 			t.event(r.ID, n.Location().Server(), "node.disk_lost",
 				"the disk of %s of %s was on host %s, which is gone for good; it gets a new one", n.Name, r.Name, t.locationName(n.Location()))
 		}

@@ -37,7 +37,7 @@ func (c HostRegister) apply(t *tx) error {
 	h.Away = time.Time{}
 	old, err := t.host(h.ID)
 	known := err == nil
-	if known && t.rules > 5 {
+	if known && t.rules >= formatThirdRelease {
 		if err := t.relocate(old, &h); err != nil {
 			return err
 		}

@@ -222,7 +222,7 @@ func (s *survey) changed(old, now *objectRow) {
 	if now != nil && now.Kind == KindVolume && now.State == ObjReady && now.Message != "" && (old == nil || old.Message != now.Message) {
 		tell("damaged", "%s", now.Message)
 	}
-	if now != nil && now.State == ObjFailed && now.Message == DataGone && (old == nil || old.Message != DataGone) && t.rules > 5 {
+	if now != nil && now.State == ObjFailed && now.Message == DataGone && (old == nil || old.Message != DataGone) && t.rules >= formatThirdRelease {
 		t.tellGone(s.host, o.ID)
 	}
 	if now != nil && now.State == ObjFailed && moved && (o.Kind == KindVolume || o.Kind == KindNetwork) {

@@ -29,7 +29,7 @@ func (c HostStatusSet) apply(t *tx) error {
 		return invalid("host status %q: want alive, dead or left", c.Status)
 	}
 	h := *old
-	if c.Status == HostAlive && t.rules > 4 {
+	if c.Status == HostAlive && t.rules >= FormatSecondRelease {
 		h.Away = c.Away.UTC()
 	}
 	switch {
@@ -50,7 +50,7 @@ func (c HostStatusSet) apply(t *tx) error {
 	t.put(tabHosts, &h)
 	t.event("", h.ID, "host."+h.Status, "host %s is %s", h.Name, h.Status)
 	t.hostMoved(h.ID)
-	if lost := t.lostTogether(); len(lost) > 0 && !many && t.rules > 4 {
+	if lost := t.lostTogether(); len(lost) > 0 && !many && t.rules >= FormatSecondRelease {
 		t.event("", h.ID, "host.many_lost", "%s", ManyLost(lost))
 	}
 	return nil

@@ -65,7 +65,7 @@ func (c PolicySet) apply(t *tx) error {
 	m.Policy = p
 	t.put(tabMeta, &m)
 	text := "the operator's policy was changed"
-	if t.rules > 3 {
+	if t.rules >= formatBetweenReleases {
 		changes := old.Policy.OrDefault().changes(p.OrDefault())
 		if changes == "" {
 			return nil

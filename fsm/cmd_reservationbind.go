@@ -139,7 +139,7 @@ func (t *tx) giveVolumes(r *Reservation, vols []Volume) error {
 	for i := range r.Nodes {
 		n := &r.Nodes[i]
 		v := given[n.Name]
-		if v == nil && n.LeftIndex != 0 && t.rules > 4 {
+		if v == nil && n.LeftIndex != 0 && t.rules >= FormatSecondRelease {
 			continue // its disk is being deleted
 		}
 		if v == nil {

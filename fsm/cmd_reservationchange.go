@@ -75,10 +75,10 @@ func (c ReservationChange) apply(t *tx) error {
 	if err := t.checkName(r); err != nil {
 		return err
 	}
-	if t.rules > 5 {
+	if t.rules >= formatThirdRelease {
 		r.Left = leftAfter(old, r.Spec)
 	}
-	if t.rules > 4 {
+	if t.rules >= FormatSecondRelease {
 		r.Users = accountsAfter(r.Users, r.Spec)
 		if len(r.Users) > usersEverMax {
 			return fmt.Errorf("reservation %q has had %d accounts, at most %d: %w", r.ID, len(r.Users), usersEverMax, ErrTooLarge)
@@ -130,7 +130,7 @@ func (c ReservationChange) announce(t *tx, r, old *Reservation) {
 	case !slices.Equal(old.Spec.Warnings(), r.Spec.Warnings()):
 		r.Warned = passedWarnings(r, t.now)
 	}
-	if t.rules > 5 && overtaken(old, r, t.now) {
+	if t.rules >= formatThirdRelease && overtaken(old, r, t.now) {
 		t.warn(r)
 	}
 	if !c.Reinstall {
@@ -250,7 +250,7 @@ func (c ReservationChange) running(t *tx, r *Reservation) error {
 			return err
 		}
 	}
-	if len(r.Nodes) > before || c.Reinstall || t.rules > 4 && len(c.Binding.Secrets) > 0 {
+	if len(r.Nodes) > before || c.Reinstall || t.rules >= FormatSecondRelease && len(c.Binding.Secrets) > 0 {
 		r.Secrets = mergeSecrets(r.Secrets, c.Binding.Secrets)
 	}
 	t.touchAll(r.ID)
@@ -315,7 +315,7 @@ func (c ReservationChange) leave(t *tx, r *Reservation) error {
 			if !n.Leaving {
 				n.LeaveIndex = t.index
 			}
-			n.Leaving, n.LeaveBy, n.LeaveDue = true, at, t.rules > 2 && !at.IsZero() && !at.After(t.now)
+			n.Leaving, n.LeaveBy, n.LeaveDue = true, at, t.rules >= FormatFirstRelease && !at.IsZero() && !at.After(t.now)
 			n.Renewal, n.Renewed, n.Evict, n.Queued = nil, false, false, nil
 			delete(by, n.Name)
 		case n.Renews():

@@ -95,7 +95,7 @@ func (x reader) parkQuota(r, old *Reservation, rules byte) error {
 // diskBytes is what would be kept of it: nothing of workers that leave.
 func diskBytes(r *Reservation, rules byte) (sum int64) {
 	for i := range r.Nodes {
-		if rules == 2 || !r.Nodes[i].Leaving {
+		if rules < FormatFirstRelease || !r.Nodes[i].Leaving {
 			sum += r.Nodes[i].DiskBytes
 		}
 	}

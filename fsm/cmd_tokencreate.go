@@ -22,7 +22,7 @@ func (c TokenCreate) apply(t *tx) error {
 	if err := t.addToken(c.Token); err != nil {
 		return err
 	}
-	if t.rules > 3 {
+	if t.rules >= formatBetweenReleases {
 		k := c.Token
 		what := fmt.Sprintf("%s token %s", k.Kind, k.ID)
 		if k.Project != "" {

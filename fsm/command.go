@@ -124,7 +124,7 @@ func types() []Type { return slices.Sorted(maps.Keys(registry)) }
 // read (see FormatRaise). A host that was off meanwhile and still has an older vcnd stops
 // at such an entry, and goes on when it is upgraded.
 const (
-	entryFormat      = 6
+	entryFormat      = formatThirdRelease
 	entryFormatMin   = 2
 	entryHeaderBytes = 11
 )

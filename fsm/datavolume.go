@@ -469,7 +469,7 @@ func (t *tx) dataDead(r *Reservation) (bad []string) {
 		if !ok {
 			continue
 		}
-		if t.rules > 5 && t.locationGone(v.Location()) {
+		if t.rules >= formatThirdRelease && t.locationGone(v.Location()) {
 			bad = append(bad, "data volume "+v.Name+" is lost: "+t.dataLost(v))
 		} else if h, out := t.outage(v.Location()); out {
 			bad = append(bad, "data volume "+v.Name+": host "+h.Name+" is "+h.Status)

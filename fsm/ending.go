@@ -289,7 +289,7 @@ func (t *tx) close(r *Reservation) {
 	}
 	t.unbookAll(r.ID)
 	r.State, r.Closed, r.Conditions = r.Outcome, t.now, nil
-	if r.Secrets = hostKey(r.Secrets); t.rules < 5 {
+	if r.Secrets = hostKey(r.Secrets); t.rules < FormatSecondRelease {
 		r.Secrets = nil
 	}
 	r.Notices, r.Kept, r.Wait, r.StopAt, r.Vacated = nil, false, nil, time.Time{}, nil

@@ -16,7 +16,7 @@ type FarewellWork struct {
 
 // farewell tells those who are logged in that the nodes stop now.
 func (t *tx) farewell(r *Reservation, why string) {
-	if t.rules > 5 && r.Bound {
+	if t.rules >= formatThirdRelease && r.Bound {
 		t.notice(r, fmt.Sprintf("%s ends now (%s): its nodes stop, and %s", r.Name, why, r.Spec.Fate(r.Outcome == api.StateParked)))
 	}
 }

@@ -29,7 +29,7 @@ type Lag struct {
 
 // reconfigure notes that nodes lack what this entry changes. The caller touches their hosts.
 func (t *tx) reconfigure(nodes []Node) {
-	if t.rules < 6 {
+	if t.rules < formatThirdRelease {
 		return
 	}
 	for i := range nodes {
@@ -58,7 +58,7 @@ func changedFor(old, r *Reservation) []Node {
 
 // following brings the lag of each node up to its host's report.
 func (e *edit) following() {
-	if e.t.rules < 6 {
+	if e.t.rules < formatThirdRelease {
 		return
 	}
 	for i := range e.r.Nodes {
@@ -145,7 +145,7 @@ func lasting(r *Reservation) (texts []string) {
 // and while hosts may be too old to report it.
 func (v *View) Config(r *Reservation, n *Node) (state, why string) {
 	switch {
-	case !r.Running() || v.Format() < 6:
+	case !r.Running() || v.Format() < formatThirdRelease:
 		return "", ""
 	case n.Lag.State == "":
 		return api.ConfigCurrent, ""

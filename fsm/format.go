@@ -14,9 +14,18 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
+// The formats of log entries, by the programs that write them. Code that keeps an old behaviour compares
+// tx.rules or View.Format with one of these. Format 2 is older than any release.
+const (
+	FormatFirstRelease    = 3
+	formatBetweenReleases = 4 // between the first and the second
+	FormatSecondRelease   = 5
+	formatThirdRelease    = 6
+)
+
 // FormatUnsaid is the newest format of log entries that a host reads if it does not say which. The
 // first release reads it and says nothing.
-const FormatUnsaid = 3
+const FormatUnsaid = FormatFirstRelease
 
 // FormatReads is the newest format of log entries that this program reads.
 var FormatReads = limited()

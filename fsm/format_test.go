@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -67,6 +68,19 @@ func TestVocabulary(t *testing.T) {
 	}
 	if string(have) != vocabularyNow() {
 		t.Errorf("%s is not what this program reads: make update", path)
+	}
+}
+
+func TestFormatsAreComparedByName(t *testing.T) {
+	bare := regexp.MustCompile(`\b(rules|Format\(\)) (<|<=|==|!=|>=|>) \d+`)
+	for _, file := range sources(t, ".") {
+		src, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, found := range bare.FindAll(src, -1) {
+			t.Errorf("%s has %q: use the format's name from format.go", file, found)
+		}
 	}
 }
 

@@ -95,7 +95,7 @@ func (f *FSM) apply(l *raft.Log, b *batch) Result {
 	if err = t.check(cmd); err == nil {
 		err = cmd.apply(t)
 	}
-	if t.rules > 4 { // earlier programs did not write it down
+	if t.rules >= FormatSecondRelease { // earlier programs did not write it down
 		t.state.Format = max(t.state.Format, t.rules)
 	}
 	if err == nil {

@@ -6,7 +6,7 @@ import "slices"
 // A node keeps its warning while nobody measures it: a node that is off has the same disks.
 func (e *edit) fullDisks() {
 	t, r := e.t, e.r
-	if t.rules < 6 {
+	if t.rules < formatThirdRelease {
 		return
 	}
 	for i := range r.Nodes {

@@ -82,7 +82,7 @@ func mergeHomes(homes, add []api.Home) []api.Home {
 
 // recordHomes notes on a data volume whose homes a reservation leaves on it.
 func (t *tx) recordHomes(v *DataVolume, r *Reservation) {
-	if t.rules <= 5 || !r.hasHomesOn(v) {
+	if t.rules < formatThirdRelease || !r.hasHomesOn(v) {
 		return
 	}
 	ran := *r
@@ -95,7 +95,7 @@ func (t *tx) recordHomes(v *DataVolume, r *Reservation) {
 
 // firstHomes gives a new data volume its records: none, or those of the volume that it copies.
 func (t *tx) firstHomes(v *DataVolume) {
-	if t.rules <= 5 {
+	if t.rules < formatThirdRelease {
 		return
 	}
 	v.HomesKnown = true

@@ -35,13 +35,13 @@ func (t *tx) learnImage(host, recipe string) bool {
 		return false
 	case o.State == ObjFailed:
 		img.State, img.Message = ImageFailed, o.Message
-		if t.rules > 4 {
+		if t.rules >= FormatSecondRelease {
 			img.Failure = clip("on " + t.hostName(host) + ": " + o.Message)
 		}
-		if t.rules > 5 {
+		if t.rules >= formatThirdRelease {
 			img.Failure, _, _ = strings.Cut(img.Failure, "\n")
 		}
-		if img.Lasting = t.rules > 5 && o.Lasting; img.Lasting {
+		if img.Lasting = t.rules >= formatThirdRelease && o.Lasting; img.Lasting {
 			img.Builder = ""
 			t.touch(host)
 			t.tellUnbuildable(&img)

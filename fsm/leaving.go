@@ -30,7 +30,7 @@ func (e *edit) leaving() {
 		switch {
 		case n.LeftIndex == 0 && n.Power.retires():
 			e.depart(i, "it was shut down")
-		case n.LeftIndex == 0 && (t.rules == 2 || r.relieved(n)):
+		case n.LeftIndex == 0 && (t.rules < FormatFirstRelease || r.relieved(n)):
 			if n.LeaveIndex == 0 {
 				n.LeaveIndex, e.dirty = t.index, true
 			}
@@ -98,7 +98,7 @@ func (t *tx) jobs(r *Reservation, n *Node) (idle, busy bool, why string) {
 	switch {
 	case ok && o.State == ObjReady:
 		return true, false, ""
-	case ok && o.State == ObjWorking && t.rules < 5:
+	case ok && o.State == ObjWorking && t.rules < FormatSecondRelease:
 		return false, true, "jobs run on it: " + o.Message
 	case ok && o.State == ObjWorking:
 		return false, true, "it is in use: " + o.Message
@@ -156,7 +156,7 @@ func (e *edit) joined() {
 		if n.Joining && n.State == NodeReady {
 			n.Joining = false
 			e.dirty = true
-			if e.t.rules > 2 {
+			if e.t.rules >= FormatFirstRelease {
 				e.t.touch(e.r.Nodes[0].Host) // which may now drain those that it relieves
 			}
 			if e.r.State == api.StateActive || e.r.State == api.StateReady {

@@ -70,7 +70,7 @@ func sizeOf(r *Reservation) (s Size) {
 // ran brings the periods up to the state of a reservation that is about to be saved: one
 // begins when it is active, and ends when it is neither that nor in its grace.
 func (t *tx) ran(r *Reservation) {
-	if t.rules < 4 {
+	if t.rules < formatBetweenReleases {
 		return
 	}
 	last := len(r.Periods) - 1

@@ -13,7 +13,7 @@ func (p *Power) retires() bool { return p.Off && p.Last == retired }
 // worker does not run, or its host cannot be asked.
 func (e *edit) retire(i int, why string) bool {
 	t, n := e.t, &e.r.Nodes[i]
-	if t.rules < 6 || !t.alive(n.Host) {
+	if t.rules < formatThirdRelease || !t.alive(n.Host) {
 		return true
 	}
 	if n.Power.Off {

@@ -62,7 +62,7 @@ func (e *edit) up() {
 	e.recall()
 	e.t.attach(e.r)
 	for i := range e.r.Nodes {
-		if n := &e.r.Nodes[i]; n.LeftIndex == 0 && (n.State != NodeDraining || !n.drains() || n.Power.Off || n.Leaving && e.t.rules > 2 && !e.r.relieved(n)) {
+		if n := &e.r.Nodes[i]; n.LeftIndex == 0 && (n.State != NodeDraining || !n.drains() || n.Power.Off || n.Leaving && e.t.rules >= FormatFirstRelease && !e.r.relieved(n)) {
 			e.node(i, e.t.nodeState)
 		}
 	}
@@ -162,7 +162,7 @@ func (t *tx) nodeState(r *Reservation, n *Node) (state, message string) {
 	if o, ok := t.object(n.Host, KindNode, nodeID(r.ID, n.Name)); ok && o.Generation == n.Generation {
 		switch o.State {
 		case ObjReady:
-			if t.rules < 6 {
+			if t.rules < formatThirdRelease {
 				return NodeReady, ""
 			}
 			return NodeReady, o.Message

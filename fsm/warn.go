@@ -35,13 +35,13 @@ func nextWarning(r *Reservation) (time.Time, bool) {
 func (t *tx) warn(r *Reservation) {
 	r.Warned = passedWarnings(r, t.now)
 	left := r.End.Sub(t.now).Round(time.Minute)
-	if t.rules > 5 && left == 0 {
+	if t.rules >= formatThirdRelease && left == 0 {
 		left = r.End.Sub(t.now).Round(time.Second)
 	}
 	what := "it is released, with all that is on its disks"
 	if parks(r) {
 		what = "it is parked: its disks are kept"
-	} else if t.rules > 5 {
+	} else if t.rules >= formatThirdRelease {
 		what = "it is released: " + r.Spec.Fate(false)
 	}
 	text := fmt.Sprintf("%s ends in %s, at %s: then %s", r.Name, api.FormatDuration(left), r.End.Format(time.RFC3339), what)
@@ -53,7 +53,7 @@ func (t *tx) warn(r *Reservation) {
 func (t *tx) notice(r *Reservation, text string) {
 	r.Notices = []NoticeWork{{ID: fmt.Sprintf("%s-%d", r.ID, t.index), Text: clip(text)}}
 	for _, h := range r.noticeHosts() {
-		if t.rules > 4 || h == r.Nodes[0].Host {
+		if t.rules >= FormatSecondRelease || h == r.Nodes[0].Host {
 			t.touch(h)
 		}
 	}
@@ -74,7 +74,7 @@ func (r *Reservation) noticeHosts() []string {
 // and who was warned of the old one is told.
 func (t *tx) rewarn(r *Reservation, old time.Time) {
 	r.Warned = passedWarnings(r, t.now)
-	if t.rules > 3 && r.Placed() {
+	if t.rules >= formatBetweenReleases && r.Placed() {
 		t.touch(r.Nodes[0].Host) // its scheduler plans with the end
 	}
 	t.event(r.ID, "", "reservation.end_moved", "%s ends at %s, not at %s", r.Name, r.End.Format(time.RFC3339), old.Format(time.RFC3339))

@@ -99,7 +99,7 @@ func (c *Control) Lease(ctx context.Context, host string, away bool) (lasts time
 	}
 	set := fsm.HostStatusSet{Host: host, Status: fsm.HostAlive}
 	switch {
-	case away && v.Format() < 5:
+	case away && v.Format() < fsm.FormatSecondRelease:
 		// The state cannot keep a long lease while hosts run the first release. A restart takes less
 		// time than a short one lasts.
 	case away:

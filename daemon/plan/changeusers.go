@@ -17,7 +17,7 @@ func (w *changePlan) accounts() error {
 	if len(w.ch.Users)+len(w.ch.RemoveUsers) == 0 {
 		return nil
 	}
-	if w.v.Format() < 5 {
+	if w.v.Format() < fsm.FormatSecondRelease {
 		return fmt.Errorf("change accounts: %w", fsm.ErrFormat)
 	}
 	if w.ch.Rolls == nil && w.r.Placed() && slices.Contains(w.r.Rolls, fixedUsers) {

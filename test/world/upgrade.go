@@ -11,7 +11,7 @@ import (
 // the code of this commit. An old one says that it reads only that format, and stops at a newer entry.
 
 // releasedFormats are those of d7e2db0 and 8f51829.
-var releasedFormats = []byte{fsm.FormatUnsaid, 5}
+var releasedFormats = []byte{fsm.FormatFirstRelease, fsm.FormatSecondRelease}
 
 // firstFormat returns the log format that all hosts read when a world begins.
 func firstFormat(faults []fault) byte {

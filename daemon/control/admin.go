@@ -127,7 +127,7 @@ func (c *Control) WantImages(ctx context.Context, req api.ImageRequest) ([]strin
 		req.Appliances = []string{api.FrontendName, api.DefaultWorkerAppliance}
 	}
 	w := &plan.Images{Rolls: req.Rolls, Packages: req.Packages, Appliances: req.Appliances, Fresh: req.Fresh}
-	if _, err := c.commit(ctx, request{}, w); err != nil && !errors.Is(err, plan.ErrNothingToDo) {
+	if _, err := c.commitAsk(ctx, request{}, w); err != nil && !errors.Is(err, plan.ErrNothingToDo) {
 		return nil, err
 	}
 	return w.Recipes, nil

@@ -50,7 +50,7 @@ func (b *bindTask) round(ctx context.Context, v *fsm.View) (next Next, _ error) 
 				continue
 			}
 		}
-		_, err := b.c.commit(ctx, request{}, &plan.Bind{ID: r.ID})
+		_, err := b.c.commitAsk(ctx, request{}, &plan.Bind{ID: r.ID})
 		if err == nil || errors.Is(err, plan.ErrNothingToDo) {
 			delete(still, r.ID)
 			continue

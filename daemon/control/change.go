@@ -32,7 +32,7 @@ func (c *Control) Change(ctx context.Context, who caller.Caller, id string, ch a
 // change does what Change does, for a request that has begun.
 func (c *Control) change(ctx context.Context, who caller.Caller, q request, id string, ch api.Change, lossOf string) (*fsm.Reservation, error) {
 	a := &plan.Change{ID: id, Change: ch, By: who.Name, LossOf: lossOf, Sees: who.Sees, Asked: q.Requested}
-	r, err := c.commit(ctx, q, a)
+	r, err := c.commitAsk(ctx, q, a)
 	if errors.Is(err, plan.ErrNothingToDo) {
 		return a.Reservation(), nil
 	}
@@ -40,9 +40,9 @@ func (c *Control) change(ctx context.Context, who caller.Caller, q request, id s
 }
 
 // PlanChange returns what Change would do, and does nothing.
-func (c *Control) PlanChange(who caller.Caller, id string, ch api.Change) (api.ChangePlan, error) {
+func (c *Control) PlanChange(ctx context.Context, who caller.Caller, id string, ch api.Change) (api.ChangePlan, error) {
 	a := &plan.Change{ID: id, Change: ch, Sees: who.Sees}
-	if _, err := c.preview(a); err != nil && !errors.Is(err, plan.ErrNothingToDo) {
+	if _, err := c.preview(ctx, a); err != nil && !errors.Is(err, plan.ErrNothingToDo) {
 		return api.ChangePlan{}, err
 	}
 	return a.Show(), nil

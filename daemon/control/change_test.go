@@ -112,7 +112,7 @@ func TestWhatEachChangeDoesInEachState(t *testing.T) {
 					id := inState(t, r, state)
 					before := booked(t, r, id)
 					got := ""
-					plan, err := r.Control.PlanChange(caller.Caller{Grants: operators}, id, changes[field])
+					plan, err := r.Control.PlanChange(t.Context(), caller.Caller{Grants: operators}, id, changes[field])
 					if err != nil {
 						got = string(problem(t, err, api.CodeConflict).Code)
 					} else if len(plan.Fields) > 0 {
@@ -204,13 +204,13 @@ func TestLongestPossibleEndIsPossibleAndAMinuteLaterIsNot(t *testing.T) {
 					other.Slot.Start = "2000-01-03T10:00Z"
 				}
 				reserve(t, r, other)
-				_, err := r.Control.PlanChange(caller.Caller{Grants: memberOf("studio")}, res.ID, api.Change{Extend: new("4d")})
+				_, err := r.Control.PlanChange(t.Context(), caller.Caller{Grants: memberOf("studio")}, res.ID, api.Change{Extend: new("4d")})
 				p := problem(t, err, api.CodeNoFit)
 				text := fmt.Sprint(p.Detail, p.Reasons, p.Next)
 				if p.Until == "" || strings.Contains(text, "secret") || strings.Contains(text, "elsewhere") || !strings.Contains(text, "others") {
 					t.Fatalf("the problem is %+v: want until when, who blocks it, and no other project's names", p)
 				}
-				_, err = r.Control.PlanChange(caller.Caller{Grants: operators}, res.ID, api.Change{Extend: new("4d")})
+				_, err = r.Control.PlanChange(t.Context(), caller.Caller{Grants: operators}, res.ID, api.Change{Extend: new("4d")})
 				if p := problem(t, err, api.CodeNoFit); !strings.Contains(fmt.Sprint(p.Reasons), "secret of project elsewhere") {
 					t.Errorf("who may see it reads %v", p.Reasons)
 				}
@@ -222,7 +222,7 @@ func TestLongestPossibleEndIsPossibleAndAMinuteLaterIsNot(t *testing.T) {
 				if err != nil || x.Until == nil || !x.Until.Equal(until) || strings.Contains(fmt.Sprint(x.Blocked), "secret") || len(x.Blocked) == 0 {
 					t.Errorf("explain says until %v, blocked by %v, %v; the refusal %v", x.Until, x.Blocked, err, until)
 				}
-				if _, err := r.Control.PlanChange(caller.Caller{Grants: memberOf("studio")}, res.ID, api.Change{End: new(until.Add(time.Minute).Format(time.RFC3339))}); err == nil {
+				if _, err := r.Control.PlanChange(t.Context(), caller.Caller{Grants: memberOf("studio")}, res.ID, api.Change{End: new(until.Add(time.Minute).Format(time.RFC3339))}); err == nil {
 					t.Error("a minute more is possible, too")
 				}
 				if now := mustChange(t, r, res.ID, api.Change{End: &p.Until}); !now.End.Equal(until) {
@@ -274,7 +274,7 @@ func TestWorkersThatLeaveComeBackWhenTheyAreWantedAgain(t *testing.T) {
 	if _, err := change(t, r, id, api.Change{Remove: []string{"compute-1"}}); err == nil {
 		t.Error("the last worker may leave")
 	}
-	plan, err := r.Control.PlanChange(caller.Caller{Grants: operators}, id, api.Change{Workers: map[string]int{"compute": 3}})
+	plan, err := r.Control.PlanChange(t.Context(), caller.Caller{Grants: operators}, id, api.Change{Workers: map[string]int{"compute": 3}})
 	if err != nil || !slices.ContainsFunc(plan.Fields, func(f api.FieldChange) bool { return f.Field == "workers stay" && f.How == api.HowInPlace }) {
 		t.Errorf("the dry run says %+v, %v", plan.Fields, err)
 	}

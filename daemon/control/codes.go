@@ -103,7 +103,7 @@ func (c *Control) SetKey(ctx context.Context, code string, req api.KeyRequest) (
 
 // addByCode adds an account that its reservation does not have yet.
 func (c *Control) addByCode(ctx context.Context, id string, u api.User) (*fsm.Reservation, error) {
-	return c.commit(ctx, request{}, &plan.Change{ID: id, NewAccounts: true, By: "the code of " + u.Name,
+	return c.commitAsk(ctx, request{}, &plan.Change{ID: id, NewAccounts: true, By: "the code of " + u.Name,
 		Change: api.Change{Users: []api.User{u}}, Sees: func(string) bool { return false }})
 }
 

@@ -21,15 +21,29 @@ const (
 	keyBytesMax = 400
 )
 
-// replan calls try again while the state moves under its plan.
-func replan(try func() error) error {
-	var err error
-	for range planTriesMax {
-		if err = try(); !plan.Stale(err) {
-			return err
+// commit is the one loop of every request that is decided on a snapshot of the state. try decides and
+// applies, and runs again while the state moves under it.
+//
+// If q has a key, earlier returns the answer that q got when it came before. It is asked before each try,
+// because that answer may have taken the last room. It is also asked after a try that failed, because a
+// call whose outcome nobody learned may have been applied since.
+func commit[T any](c *Control, q request, earlier func(request) (T, bool, error), try func() (T, error)) (T, error) {
+	var none T
+	var failed error
+	for tries := 0; ; tries++ {
+		if q.Key != "" {
+			if old, ok, err := earlier(q); ok || err != nil {
+				return old, err
+			}
+		}
+		if failed != nil && (!plan.Stale(failed) || tries == planTriesMax) {
+			return none, c.problem(failed)
+		}
+		made, err := try()
+		if failed = err; err == nil {
+			return made, nil
 		}
 	}
-	return err
 }
 
 // request says which request a commit answers, so that a repeated one finds what the first one
@@ -39,34 +53,20 @@ type request struct {
 	project string
 }
 
-// commit plans an ask and applies the plan. It returns the reservation that was made or changed.
-func (c *Control) commit(ctx context.Context, q request, a plan.Ask) (*fsm.Reservation, error) {
-	var made *fsm.Reservation
-	err := replan(func() (err error) {
-		if made, err = c.replay(q); made != nil || err != nil {
-			return err
-		}
-		p, err := c.planner.Propose(a, c.now())
-		if err != nil {
-			return err
-		}
-		made, err = c.carryOut(ctx, p)
-		return err
+// commitAsk commits an ask, and returns the reservation that was made or changed.
+func (c *Control) commitAsk(ctx context.Context, q request, a plan.Ask) (*fsm.Reservation, error) {
+	return commit(c, q, c.reservationOf, func() (*fsm.Reservation, error) {
+		res, err := c.carryOut(ctx, a)
+		return res.Reservation, err
 	})
-	if err == nil {
-		return made, nil
-	}
-	// An earlier call whose outcome nobody learned may have been applied since.
-	if old, rerr := c.replay(q); old != nil || rerr != nil {
-		return old, rerr
-	}
-	return nil, c.problem(err)
 }
 
-// carryOut applies the steps of a proposal, and tells the planner what became of each.
-func (c *Control) carryOut(ctx context.Context, p *plan.Proposal) (*fsm.Reservation, error) {
-	var res fsm.Result
-	var err error
+// carryOut plans an ask once, applies the steps, and tells the planner what became of each.
+func (c *Control) carryOut(ctx context.Context, a plan.Ask) (res fsm.Result, err error) {
+	p, err := c.planner.Propose(ctx, a, c.now())
+	if err != nil {
+		return res, err
+	}
 	for i, s := range p.Steps {
 		if err == nil {
 			res, err = c.apply(ctx, s.Command)
@@ -77,23 +77,19 @@ func (c *Control) carryOut(ctx context.Context, p *plan.Proposal) (*fsm.Reservat
 	if err == nil && p.Moved > 0 {
 		c.cfg.Log.Info("promises moved to make room", "count", p.Moved)
 	}
-	return res.Reservation, err
+	return res, err
 }
 
 // preview plans an ask and commits nothing. The plan is applied to a copy of the state, so that
 // whatever would refuse the real request refuses the preview.
-func (c *Control) preview(a plan.Ask) (*plan.Proposal, error) {
-	var p *plan.Proposal
-	err := replan(func() (err error) {
-		if p, err = c.planner.Preview(a, c.now()); err != nil {
-			return err
+func (c *Control) preview(ctx context.Context, a plan.Ask) (*plan.Proposal, error) {
+	return commit(c, request{}, nil, func() (*plan.Proposal, error) {
+		p, err := c.planner.Preview(ctx, a, c.now())
+		if err != nil {
+			return nil, err
 		}
-		return c.try(c.cfg.State.View().Trial(), p)
+		return p, c.try(c.cfg.State.View().Trial(), p)
 	})
-	if err != nil {
-		return nil, c.problem(err)
-	}
-	return p, nil
 }
 
 // try applies the steps of a proposal to a copy of the state.
@@ -136,23 +132,29 @@ func (c *Control) begin(ctx context.Context, key, project string, asked any) (q 
 	return request{fsm.Requested{Key: key, RequestHash: hash[:]}, project}, done, nil
 }
 
-// replay returns the reservation that a request made when it came before, or nil if the request
-// is new. It is called before planning, because that reservation may have taken the last room.
-func (c *Control) replay(q request) (*fsm.Reservation, error) {
+// madeBy returns the id of the object that a request made when it came before. It fails if the key was
+// used for another request.
+func madeBy(v *fsm.View, q request) (id string, ok bool, err error) {
 	if q.Key == "" {
-		return nil, nil
+		return "", false, nil
 	}
+	id, hash, ok := v.KeyOf(q.project, q.Key)
+	if ok && !bytes.Equal(hash, q.RequestHash) {
+		return "", false, problem(fsm.ErrKeyReused)
+	}
+	return id, ok, nil
+}
+
+// reservationOf returns the reservation that a request made or changed when it came before.
+func (c *Control) reservationOf(q request) (*fsm.Reservation, bool, error) {
 	v := c.cfg.State.View()
-	id, have, ok := v.KeyOf(q.project, q.Key)
+	id, ok, err := madeBy(v, q)
 	if !ok {
-		return nil, nil
-	}
-	if !bytes.Equal(have, q.RequestHash) {
-		return nil, problem(fsm.ErrKeyReused)
+		return nil, false, err
 	}
 	r, ok := v.Reservation(id)
 	if !ok {
-		return nil, nil // forgotten: make a new one
+		return nil, false, nil // forgotten: make a new one
 	}
-	return &r, nil
+	return &r, true, nil
 }

@@ -19,9 +19,9 @@
 //	   ageing       images that are old or unused     ──▶ ImageWant, ImageRetire
 //	   tell         events that owners want to know   ──▶ Notifier, NotifyDone
 //
-// Every change takes the same road: commit.go. A use case reads its request, makes a plan.Ask,
-// and commits it; a dry run previews the same Ask. Refusals of the planner and of the state
-// machine become an *api.Problem in problems.go.
+// Every request that is decided on a snapshot takes the same road: commit.go. A use case reads its
+// request, makes a plan.Ask or a command, and commits it; a dry run previews the same Ask.
+// Refusals of the planner and of the state machine become an *api.Problem in problems.go.
 //
 // docs/design/control.md has the reasons.
 package control

@@ -39,7 +39,7 @@ func (c *Control) moveEvicted(ctx context.Context, v *fsm.View) (Next, error) {
 		return Next{}, nil
 	}
 	for _, l := range plan.Evicted(v) {
-		_, err := c.commit(ctx, request{}, &plan.Elsewhere{ID: l.ID, Nodes: l.Nodes, Why: "its host is drained"})
+		_, err := c.commitAsk(ctx, request{}, &plan.Elsewhere{ID: l.ID, Nodes: l.Nodes, Why: "its host is drained"})
 		if err != nil && !errors.Is(err, plan.ErrNothingToDo) && ctx.Err() == nil {
 			c.cfg.Log.Warn("move nodes from a host that is drained; it is tried again", "reservation", l.ID, "nodes", l.Nodes, "err", err)
 		}

@@ -1,6 +1,7 @@
 package control
 
 import (
+	"context"
 	"errors"
 	"fmt"
 
@@ -13,8 +14,8 @@ import (
 // made anew.
 func CheckInventory(c *Control) error { return c.planner.Check() }
 
-// Flights counts the plans that are pending.
-func Flights(c *Control) int { return c.planner.Pending() }
+// Pending counts the plans that are pending.
+func Pending(c *Control) int { return c.planner.Pending() }
 
 // FitsAsItIs returns nil if a specification fits where it wants to begin, and no promise has to
 // move.
@@ -28,7 +29,7 @@ func FitsAsItIs(c *Control, spec api.Spec) error {
 
 // FitsMoving does what FitsAsItIs does, but lets promises move. It returns how many would move.
 func FitsMoving(c *Control, spec api.Spec) (moves int, err error) {
-	p, err := c.preview(&plan.Reserve{Spec: spec})
+	p, err := c.preview(context.Background(), &plan.Reserve{Spec: spec})
 	if err != nil {
 		return 0, err
 	}

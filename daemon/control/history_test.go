@@ -168,7 +168,7 @@ func (h *history) change(ctx context.Context, p picker) error {
 	case 7:
 		ch.Frontend = &api.NodeShape{CPUs: 1 + p.n("front", 3)}
 	}
-	plan, dry := h.r.Control.PlanChange(caller.Caller{Grants: operators}, r.ID, ch)
+	plan, dry := h.r.Control.PlanChange(context.Background(), caller.Caller{Grants: operators}, r.ID, ch)
 	now, err := h.r.Control.Change(ctx, caller.Caller{Name: "op", Grants: operators}, r.ID, ch, r.Name)
 	if (err == nil) != (dry == nil) {
 		h.tb.Fatalf("the dry run says %v, the change %v\n%s", dry, err, strings.Join(h.log, "\n"))
@@ -243,8 +243,8 @@ func (h *history) check(after string) {
 		fail(fsm.CheckInvariants(v))
 		fail(control.CheckInventory(h.r.Control))
 	}
-	if n := control.Flights(h.r.Control); n > 0 {
-		fail(fmt.Errorf("%d plans are in flight, nothing is under way", n))
+	if n := control.Pending(h.r.Control); n > 0 {
+		fail(fmt.Errorf("%d plans are pending, nothing is under way", n))
 	}
 	for _, r := range v.Reservations(fsm.ReservationFilter{}) {
 		fail(kept(&r, v.Clock()))

@@ -35,33 +35,16 @@ func (c *Control) Offers(ctx context.Context, who caller.Caller, req api.OfferRe
 		return api.OfferList{}, unconfirmed()
 	}
 	defer next()
-	var list api.OfferList
-	err = replan(func() error {
-		old, ok, err := c.answered(q)
-		if ok || err != nil {
-			list = old
-			return err
-		}
+	return commit(c, q, c.answered, func() (api.OfferList, error) {
 		a := &plan.Offers{Request: req, Project: project, Owner: who.Token, Asked: q.Requested}
-		p, err := c.planner.Propose(a, c.now())
-		if err != nil {
-			return err
-		}
-		if list = a.Answer; len(p.Steps) == 0 { // nothing is held
-			return nil
-		}
-		if _, err = c.carryOut(ctx, p); err != nil {
-			return err
+		if _, err := c.carryOut(ctx, a); err != nil {
+			return api.OfferList{}, err
 		}
 		if same, ok, _ := c.answered(q); ok { // the same request was answered elsewhere meanwhile
-			list = same
+			return same, nil
 		}
-		return nil
+		return a.Answer, nil
 	})
-	if err != nil {
-		return api.OfferList{}, problem(err)
-	}
-	return list, nil
 }
 
 // answered returns the earlier answer to a request, if its offers are still held.
@@ -125,5 +108,5 @@ func (c *Control) TakeOffer(ctx context.Context, who caller.Caller, id, name str
 		return nil, err
 	}
 	defer done()
-	return c.commit(ctx, q, &plan.Take{Offer: id, Name: name, Project: who.Project, Owner: who.Token, Asked: q.Requested})
+	return c.commitAsk(ctx, q, &plan.Take{Offer: id, Name: name, Project: who.Project, Owner: who.Token, Asked: q.Requested})
 }

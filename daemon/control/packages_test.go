@@ -175,7 +175,7 @@ func TestWhatAChangeOfPackagesDoesInEachState(t *testing.T) {
 				r := controltest.New(t, controltest.Options{Packages: archive{"gfortran"}})
 				id := inState(t, r, state)
 				before := booked(t, r, id)
-				plan, err := r.Control.PlanChange(caller.Caller{Grants: operators}, id, api.Change{Packages: &[]string{"gfortran"}})
+				plan, err := r.Control.PlanChange(t.Context(), caller.Caller{Grants: operators}, id, api.Change{Packages: &[]string{"gfortran"}})
 				if want == string(api.CodeConflict) {
 					problem(t, err, api.CodeConflict)
 					return
@@ -187,10 +187,43 @@ func TestWhatAChangeOfPackagesDoesInEachState(t *testing.T) {
 				if err != nil || maps.Equal(now.Recipes, before.Recipes) || !slices.Equal(now.Rolls, before.Rolls) {
 					t.Fatalf("changed to %v, %v", now, err)
 				}
-				if plan, err := r.Control.PlanChange(caller.Caller{Grants: operators}, id, api.Change{Packages: &[]string{"gfortran"}}); err != nil || len(plan.Fields) > 0 {
+				if plan, err := r.Control.PlanChange(t.Context(), caller.Caller{Grants: operators}, id, api.Change{Packages: &[]string{"gfortran"}}); err != nil || len(plan.Fields) > 0 {
 					t.Errorf("the same again would change %+v, %v", plan.Fields, err)
 				}
 			})
 		})
 	}
+}
+
+// slowArchive answers only when its caller gives up.
+type slowArchive struct{}
+
+func (slowArchive) Check(ctx context.Context, _ rolls.Recipe) ([]rolls.PackageProblem, error) {
+	<-ctx.Done()
+	return nil, ctx.Err()
+}
+
+func TestCancelledRequestEndsItsCheckOfPackagesAndBooksNothing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := controltest.New(t, controltest.Options{Packages: slowArchive{}})
+		for name, ask := range map[string]func(context.Context) error{
+			"reserve": func(ctx context.Context) error {
+				return second(r.Control.Reserve(ctx, studio, withPackages("lab", "gfortran")))
+			},
+			"dry run": func(ctx context.Context) error {
+				return second(r.Control.DryRun(ctx, studio, withPackages("lab", "gfortran")))
+			},
+			"build": func(ctx context.Context) error {
+				return second(r.Control.WantImages(ctx, api.ImageRequest{Rolls: []string{"slurm"}, Packages: []string{"gfortran"}}))
+			},
+		} {
+			began, index := time.Now(), r.Applier.Index()
+			ctx, cancel := context.WithCancel(t.Context())
+			time.AfterFunc(time.Second, cancel)
+			problem(t, ask(ctx), api.CodeNoLeader)
+			if took := time.Since(began); took != time.Second || r.Applier.Index() != index {
+				t.Errorf("%s, cancelled after a second, takes %s and %d log entries", name, took, r.Applier.Index()-index)
+			}
+		}
+	})
 }

@@ -49,10 +49,10 @@ func (c *Control) Resume(ctx context.Context, who caller.Caller, id string, slot
 		return nil, err
 	}
 	defer done()
-	return c.commit(ctx, q, &plan.Resume{ID: id, Slot: slot, Asked: q.Requested})
+	return c.commitAsk(ctx, q, &plan.Resume{ID: id, Slot: slot, Asked: q.Requested})
 }
 
 // PlanResume returns what Resume would book, and books nothing.
-func (c *Control) PlanResume(id string, slot api.Slot) (api.Plan, error) {
-	return c.show(&plan.Resume{ID: id, Slot: slot})
+func (c *Control) PlanResume(ctx context.Context, id string, slot api.Slot) (api.Plan, error) {
+	return c.show(ctx, &plan.Resume{ID: id, Slot: slot})
 }

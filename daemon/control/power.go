@@ -17,26 +17,14 @@ func (c *Control) Power(ctx context.Context, who caller.Caller, id string, req a
 	if errs := req.Validate(); len(errs) > 0 {
 		return nil, api.Invalid("", errs)
 	}
-	r, ok := c.cfg.State.View().Reservation(id)
-	if !ok {
-		return nil, problem(plan.NoReservation(id))
-	}
-	q, done, err := c.begin(ctx, who.Key, r.Project, struct {
+	asked := struct {
 		ID    string
 		Power api.PowerRequest
-	}{id, req})
-	if err != nil {
-		return nil, err
-	}
-	defer done()
-	if old, err := c.replay(q); old != nil || err != nil {
-		return old, err
-	}
-	if err := nodesProblem(&r, req.Nodes, func(n *fsm.Node) string { return fsm.PowerRefused(&r, n, req.Action) }); err != nil {
-		return nil, err
-	}
-	res, err := c.apply(ctx, fsm.NodePower{ID: id, Requested: q.Requested, Nodes: req.Nodes, Action: req.Action, Now: req.Now, By: who.Name})
-	return c.answer(id, res, err)
+	}{id, req}
+	return c.commandNodes(ctx, who, id, asked, func(r *fsm.Reservation, q fsm.Requested) (fsm.Command, error) {
+		cmd := fsm.NodePower{ID: id, Requested: q, Nodes: req.Nodes, Action: req.Action, Now: req.Now, By: who.Name}
+		return cmd, nodesProblem(r, req.Nodes, func(n *fsm.Node) string { return fsm.PowerRefused(r, n, req.Action) })
+	})
 }
 
 // Reinstall gives workers new disks, once no job runs on them.
@@ -44,38 +32,53 @@ func (c *Control) Reinstall(ctx context.Context, who caller.Caller, id string, r
 	if errs := req.Validate(); len(errs) > 0 {
 		return nil, api.Invalid("", errs)
 	}
+	asked := struct {
+		ID        string
+		Reinstall api.ReinstallRequest
+	}{id, req}
+	return c.commandNodes(ctx, who, id, asked, func(r *fsm.Reservation, q fsm.Requested) (_ fsm.Command, err error) {
+		if err := nodesProblem(r, req.Nodes, func(n *fsm.Node) string { return fsm.ReinstallRefused(r, n) }); err != nil {
+			return nil, err
+		}
+		cmd := fsm.NodeReinstall{ID: id, Requested: q, AtOnce: req.AtOnce, By: who.Name}
+		if req.Deadline != "" {
+			d, _ := api.ParseDuration(req.Deadline) // it was validated
+			if req.AtOnce > 0 {
+				cmd.Patience = max(d, time.Second) // zero would be for ever
+			} else {
+				cmd.Deadline = c.now().Add(d)
+			}
+		}
+		cmd.Volumes, err = plan.NewDisks(id, req.Nodes)
+		return cmd, err
+	})
+}
+
+// commandNodes commits the command that decide makes for the nodes of a reservation. asked tells the
+// request from others under its idempotency key.
+func (c *Control) commandNodes(ctx context.Context, who caller.Caller, id string, asked any,
+	decide func(*fsm.Reservation, fsm.Requested) (fsm.Command, error)) (*fsm.Reservation, error) {
 	r, ok := c.cfg.State.View().Reservation(id)
 	if !ok {
 		return nil, problem(plan.NoReservation(id))
 	}
-	q, done, err := c.begin(ctx, who.Key, r.Project, struct {
-		ID        string
-		Reinstall api.ReinstallRequest
-	}{id, req})
+	q, done, err := c.begin(ctx, who.Key, r.Project, asked)
 	if err != nil {
 		return nil, err
 	}
 	defer done()
-	if old, err := c.replay(q); old != nil || err != nil {
-		return old, err
-	}
-	if err := nodesProblem(&r, req.Nodes, func(n *fsm.Node) string { return fsm.ReinstallRefused(&r, n) }); err != nil {
-		return nil, err
-	}
-	cmd := fsm.NodeReinstall{ID: id, Requested: q.Requested, AtOnce: req.AtOnce, By: who.Name}
-	if req.Deadline != "" {
-		d, _ := api.ParseDuration(req.Deadline) // it was validated
-		if req.AtOnce > 0 {
-			cmd.Patience = max(d, time.Second) // zero would be for ever
-		} else {
-			cmd.Deadline = c.now().Add(d)
+	return commit(c, q, c.reservationOf, func() (*fsm.Reservation, error) {
+		r, ok := c.cfg.State.View().Reservation(id)
+		if !ok {
+			return nil, plan.NoReservation(id)
 		}
-	}
-	if cmd.Volumes, err = plan.NewDisks(id, req.Nodes); err != nil {
-		return nil, err
-	}
-	res, err := c.apply(ctx, cmd)
-	return c.answer(id, res, err)
+		cmd, err := decide(&r, q.Requested)
+		if err != nil {
+			return nil, err
+		}
+		res, err := c.apply(ctx, cmd)
+		return c.answer(id, res, err)
+	})
 }
 
 // nodesProblem returns why the state would refuse a request about nodes, or nil. refused

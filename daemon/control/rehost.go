@@ -50,7 +50,7 @@ func (c *Control) moveLost(ctx context.Context, v *fsm.View, lost []plan.Lost) (
 		if free <= 0 || ctx.Err() != nil {
 			return true
 		}
-		r, err := c.commit(ctx, request{}, &plan.Elsewhere{ID: l.ID, Nodes: l.Nodes, Why: "its host is lost", Unasked: true, Most: free})
+		r, err := c.commitAsk(ctx, request{}, &plan.Elsewhere{ID: l.ID, Nodes: l.Nodes, Why: "its host is lost", Unasked: true, Most: free})
 		switch {
 		case err == nil:
 			for _, n := range r.Nodes {

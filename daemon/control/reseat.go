@@ -48,7 +48,7 @@ func (s *reseatTask) round(ctx context.Context, v *fsm.View) (Next, error) {
 		if moved == reseatAtOnce || i == reseatTriesMax || ctx.Err() != nil {
 			break
 		}
-		switch _, err := c.commit(ctx, request{}, &plan.Reseat{ID: r.ID}); {
+		switch _, err := c.commitAsk(ctx, request{}, &plan.Reseat{ID: r.ID}); {
 		case err == nil:
 			moved++
 		case !errors.Is(err, plan.ErrNothingToDo):

@@ -46,8 +46,8 @@ func TestPromisesLeaveADeadHostAfterAWhile(t *testing.T) {
 		if now = booked(t, r, res.ID); on(&now, dead) || has(&now, "missing_resources") || !has(&now, "resources_changed") {
 			t.Errorf("after seven minutes it is on %+v with %v", now.Nodes, now.Conditions)
 		}
-		if n := control.Flights(r.Control); n != 0 {
-			t.Errorf("%d plans are in flight", n)
+		if n := control.Pending(r.Control); n != 0 {
+			t.Errorf("%d plans are pending", n)
 		}
 	})
 }

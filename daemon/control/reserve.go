@@ -25,7 +25,7 @@ func (c *Control) Reserve(ctx context.Context, who caller.Caller, spec api.Spec)
 		return nil, err
 	}
 	defer done()
-	return c.commit(ctx, q, &plan.Reserve{Spec: spec, Owner: who.Token, Asked: q.Requested})
+	return c.commitAsk(ctx, q, &plan.Reserve{Spec: spec, Owner: who.Token, Asked: q.Requested})
 }
 
 // settled returns a specification with its defaults and its project.
@@ -49,17 +49,17 @@ func (c *Control) ReserveWait(ctx context.Context, who caller.Caller, spec api.S
 		return nil, err
 	}
 	defer done()
-	return c.commit(ctx, q, &plan.Reserve{Spec: spec, Owner: who.Token, WaitFor: &waitFor, Asked: q.Requested})
+	return c.commitAsk(ctx, q, &plan.Reserve{Spec: spec, Owner: who.Token, WaitFor: &waitFor, Asked: q.Requested})
 }
 
 // DryRun returns what Reserve would book now, and books nothing.
-func (c *Control) DryRun(_ context.Context, who caller.Caller, spec api.Spec) (api.Plan, error) {
-	return c.show(&plan.Reserve{Spec: settled(spec, who)})
+func (c *Control) DryRun(ctx context.Context, who caller.Caller, spec api.Spec) (api.Plan, error) {
+	return c.show(ctx, &plan.Reserve{Spec: settled(spec, who)})
 }
 
 // show returns what an ask would book.
-func (c *Control) show(a plan.Ask) (api.Plan, error) {
-	p, err := c.preview(a)
+func (c *Control) show(ctx context.Context, a plan.Ask) (api.Plan, error) {
+	p, err := c.preview(ctx, a)
 	if err != nil {
 		return api.Plan{}, err
 	}

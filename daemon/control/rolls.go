@@ -120,7 +120,7 @@ func (c *Control) AddRoll(ctx context.Context, who caller.Caller, archive []byte
 	if err := catalog.Try(r); err != nil {
 		return api.Roll{}, wrongRoll(err)
 	}
-	if err := c.planner.CheckRoll(catalog, r); err != nil {
+	if err := c.planner.CheckRoll(ctx, catalog, r); err != nil {
 		return api.Roll{}, problem(err)
 	}
 	if archive, err = rolls.Repack(archive); err != nil {

@@ -23,12 +23,12 @@ func (c *Control) ReserveSeries(ctx context.Context, who caller.Caller, spec api
 		return none, nil, err
 	}
 	defer done()
-	old, err := c.replay(q)
+	_, repeated, err := c.reservationOf(q)
 	if err != nil {
 		return none, nil, err
 	}
 	a := &plan.Series{Spec: spec, Owner: who.Token, Partial: partial, Asked: q.Requested}
-	if old == nil && len(spec.Each) > 0 {
+	if !repeated && len(spec.Each) > 0 {
 		a.Joins, a.Spec.Each = c.newcomers(spec)
 	}
 	everybody := len(spec.Each) > 0 && len(a.Spec.Each) == 0
@@ -38,12 +38,12 @@ func (c *Control) ReserveSeries(ctx context.Context, who caller.Caller, spec api
 	case everybody:
 		return api.SeriesResult{Booked: []api.SeriesDate{}}, a.Joins, nil
 	case dryRun:
-		if _, err := c.preview(a); err != nil && !a.Short {
+		if _, err := c.preview(ctx, a); err != nil && !a.Short {
 			return none, nil, err
 		}
 		return *a.Dates, nil, nil
 	}
-	r, err := c.commit(ctx, q, a)
+	r, err := c.commitAsk(ctx, q, a)
 	if err != nil {
 		return none, nil, err
 	}
@@ -134,7 +134,7 @@ func (c *Control) ChangeSeries(ctx context.Context, who caller.Caller, id string
 		return c.change(ctx, who, ask(id), id, one, "")
 	}
 	if dryRun {
-		change = c.changeInTrial(who)
+		change = c.changeInTrial(ctx, who)
 	}
 	var invalid error // the change is at fault if no date accepts it
 	for _, r := range v.OfSeries(id) {
@@ -176,7 +176,7 @@ func (c *Control) askDates(s fsm.Series, q request) (func(date string) request, 
 		return one
 	}
 	for _, r := range c.cfg.State.View().OfSeries(s.ID) {
-		if _, err := c.replay(ask(r.ID)); err != nil {
+		if _, _, err := c.reservationOf(ask(r.ID)); err != nil {
 			return nil, err
 		}
 	}
@@ -188,11 +188,11 @@ type changeFunc func(id string, ch api.Change) (*fsm.Reservation, error)
 
 // changeInTrial returns a function that changes reservations in one copy of the state. So each
 // change of a dry run finds what those before it have taken.
-func (c *Control) changeInTrial(who caller.Caller) changeFunc {
+func (c *Control) changeInTrial(ctx context.Context, who caller.Caller) changeFunc {
 	trial := c.cfg.State.View().Trial()
 	planner := c.planner.On(trial)
 	return func(id string, ch api.Change) (*fsm.Reservation, error) {
-		p, err := planner.Preview(&plan.Change{ID: id, Change: ch, Sees: who.Sees}, c.now())
+		p, err := planner.Preview(ctx, &plan.Change{ID: id, Change: ch, Sees: who.Sees}, c.now())
 		if err == nil {
 			err = c.try(trial, p)
 		}

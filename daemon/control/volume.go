@@ -1,7 +1,6 @@
 package control
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -30,44 +29,24 @@ func (c *Control) CreateVolume(ctx context.Context, who caller.Caller, req api.V
 		return fsm.DataVolume{}, err
 	}
 	defer done()
-	a := &plan.NewVolume{Request: req, Owner: who.Token, By: who.Name, Asked: q.Requested}
-	err = replan(func() error {
-		if old, ok, err := c.volumeOfKey(q); ok || err != nil {
-			a.ID = old.ID
-			return err
+	return commit(c, q, c.volumeOfKey, func() (fsm.DataVolume, error) {
+		a := &plan.NewVolume{Request: req, Owner: who.Token, By: who.Name, Asked: q.Requested}
+		if _, err := c.carryOut(ctx, a); err != nil {
+			return fsm.DataVolume{}, err
 		}
-		p, err := c.planner.Propose(a, c.now())
-		if err != nil {
-			return err
+		if d, ok := c.cfg.State.View().DataVolume(a.ID); ok {
+			return d, nil
 		}
-		_, err = c.carryOut(ctx, p)
-		return err
+		return fsm.DataVolume{}, noVolume(req.Name) // unless an earlier call with this key has made it
 	})
-	if old, ok, kerr := c.volumeOfKey(q); ok || kerr != nil { // an earlier call whose outcome nobody learned
-		return old, kerr
-	}
-	if err != nil {
-		return fsm.DataVolume{}, problem(err)
-	}
-	d, ok := c.cfg.State.View().DataVolume(a.ID)
-	if !ok {
-		return d, noVolume(req.Name)
-	}
-	return d, nil
 }
 
 // volumeOfKey returns the data volume that the same request has made before.
 func (c *Control) volumeOfKey(q request) (d fsm.DataVolume, ok bool, err error) {
-	if q.Key == "" {
-		return d, false, nil
-	}
 	v := c.cfg.State.View()
-	id, hash, ok := v.KeyOf(q.project, q.Key)
+	id, ok, err := madeBy(v, q)
 	if !ok {
-		return d, false, nil
-	}
-	if !bytes.Equal(hash, q.RequestHash) {
-		return d, false, problem(fsm.ErrKeyReused)
+		return d, false, err
 	}
 	if d, ok = v.DataVolume(id); !ok {
 		return d, false, refuse(api.CodeConflict, "the data volume that this request made is deleted by now", "use a new Idempotency-Key for a new one")
@@ -84,21 +63,21 @@ func (c *Control) ChangeVolume(ctx context.Context, who caller.Caller, id string
 	if errs := req.Validate(); len(errs) > 0 {
 		return api.Invalid("", errs)
 	}
-	err := replan(func() error {
+	_, err := commit(c, request{}, nil, func() (res fsm.Result, err error) {
 		d, ok := c.cfg.State.View().DataVolume(id)
 		if !ok || d.GoneIndex != 0 {
-			return noVolume(id)
+			return res, noVolume(id)
 		}
 		cmd, err := plan.ChangeVolume(d, req, who.Name, c.now())
 		if err != nil {
-			return err
+			return res, err
 		}
-		if _, err = c.apply(ctx, cmd); errors.Is(err, fsm.ErrNoCapacity) {
-			return noRoom(c.cfg.State.View(), d, c.planner.VolumeSizeMax(d, cmd.Expires, c.now()), err)
+		if res, err = c.apply(ctx, cmd); errors.Is(err, fsm.ErrNoCapacity) {
+			err = noRoom(c.cfg.State.View(), d, c.planner.VolumeSizeMax(d, cmd.Expires, c.now()), err)
 		}
-		return err
+		return res, err
 	})
-	return problem(err)
+	return err
 }
 
 // noRoom says how large a data volume can become on its host.

@@ -89,7 +89,7 @@ func (c *Control) serveWaitlist(ctx context.Context) error {
 
 // claim books a waitlisted reservation if it fits. If it does not, that is no error.
 func (c *Control) claim(ctx context.Context, id string, move bool) error {
-	_, err := c.commit(ctx, request{}, &plan.Claim{ID: id, Move: move})
+	_, err := c.commitAsk(ctx, request{}, &plan.Claim{ID: id, Move: move})
 	var no *placement.NoFit
 	switch {
 	case errors.As(err, &no), errors.Is(err, plan.ErrNothingToDo), plan.Stale(err):

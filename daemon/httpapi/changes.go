@@ -57,7 +57,7 @@ func (s *Server) changeReservation(ctx context.Context, in *changeIn) (*anyOut, 
 		return nil, err
 	}
 	if in.DryRun {
-		plan, err := s.cfg.Control.PlanChange(who, r.ID, ch)
+		plan, err := s.cfg.Control.PlanChange(ctx, who, r.ID, ch)
 		if err != nil {
 			return nil, err
 		}
@@ -150,7 +150,7 @@ func (s *Server) resume(ctx context.Context, in *resumeIn) (*anyOut, error) {
 		return nil, err
 	}
 	if in.DryRun {
-		plan, err := s.cfg.Control.PlanResume(r.ID, slot)
+		plan, err := s.cfg.Control.PlanResume(ctx, r.ID, slot)
 		if err != nil {
 			return nil, err
 		}

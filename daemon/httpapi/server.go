@@ -52,7 +52,7 @@ type Control interface {
 	ReleaseOffer(ctx context.Context, id string) error
 	TakeOffer(ctx context.Context, who caller.Caller, id, name string) (*fsm.Reservation, error)
 	Change(ctx context.Context, who caller.Caller, id string, ch api.Change, lossOf string) (*fsm.Reservation, error)
-	PlanChange(who caller.Caller, id string, ch api.Change) (api.ChangePlan, error)
+	PlanChange(ctx context.Context, who caller.Caller, id string, ch api.Change) (api.ChangePlan, error)
 	CreateCodes(ctx context.Context, who caller.Caller, id string, req api.CodesRequest) ([]api.KeyCode, error)
 	RevokeCode(ctx context.Context, who caller.Caller, id, account string) error
 	SetKey(ctx context.Context, code string, req api.KeyRequest) (*fsm.Reservation, string, error)
@@ -60,7 +60,7 @@ type Control interface {
 	Power(ctx context.Context, who caller.Caller, id string, req api.PowerRequest) (*fsm.Reservation, error)
 	Reinstall(ctx context.Context, who caller.Caller, id string, req api.ReinstallRequest) (*fsm.Reservation, error)
 	Resume(ctx context.Context, who caller.Caller, id string, slot api.Slot) (*fsm.Reservation, error)
-	PlanResume(id string, slot api.Slot) (api.Plan, error)
+	PlanResume(ctx context.Context, id string, slot api.Slot) (api.Plan, error)
 	Explain(who caller.Caller, id string) (api.Explanation, error)
 	Calendar(who caller.Caller, from, until time.Time, project string) (api.Calendar, error)
 	Overview(who caller.Caller, q api.OverviewRequest) (api.Overview, error)

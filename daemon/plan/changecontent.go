@@ -1,6 +1,8 @@
 package plan
 
 import (
+	"cmp"
+	"context"
 	"maps"
 	"slices"
 	"strings"
@@ -83,9 +85,9 @@ func (w *changePlan) checkNewDisks() error {
 	if !resized || kept.resolveRolls(w.recipes) != nil {
 		return nil
 	}
-	ctx, cancel := packagesContext()
+	ctx, cancel := context.WithTimeout(w.ctx, packagesCheckMax)
 	defer cancel()
-	return w.checkDisks(ctx, kept)
+	return cmp.Or(w.checkDisks(ctx, kept), ended(w.ctx))
 }
 
 // noteSoftware notes what other rolls or packages do to the disks.

@@ -1,6 +1,8 @@
 package plan
 
 import (
+	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -167,10 +169,10 @@ func (a *Images) propose(r *round) (*Proposal, error) {
 		want.Builder = builder
 		wants = append(wants, want)
 	}
-	ctx, cancel := packagesContext()
+	ctx, cancel := context.WithTimeout(r.ctx, packagesCheckMax)
 	defer cancel()
 	unchecked, err := r.checkPackages(ctx, a.Packages, found)
-	if err != nil {
+	if err = cmp.Or(err, ended(r.ctx)); err != nil {
 		return nil, err
 	}
 	if len(wants) == 0 {

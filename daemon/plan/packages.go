@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,8 +19,12 @@ import (
 // few milliseconds if it was checked before. Clients wait 20 seconds for an answer.
 const packagesCheckMax = 15 * time.Second
 
-func packagesContext() (context.Context, context.CancelFunc) {
-	return context.WithTimeout(context.Background(), packagesCheckMax)
+// ended returns a refusal if the request has ended. Its checks were cut short, so nothing may be built on them.
+func ended(request context.Context) error {
+	if request.Err() == nil {
+		return nil
+	}
+	return &Refusal{Code: api.CodeNoLeader, Detail: "the request ended before it was planned: nothing was changed", Next: "try again"}
 }
 
 // Packages is what this host knows of the Debian packages that images can have.
@@ -30,23 +35,23 @@ type Packages interface {
 }
 
 // checkSoftware refuses rolls and packages of which no cluster can be made.
-func (p *Planner) checkSoftware(d *draft) (unchecked string, err error) {
+func (r *round) checkSoftware(d *draft) (unchecked string, err error) {
 	if i := slices.Index(d.spec.Packages, slurmRoll); i >= 0 && !slices.ContainsFunc(d.rolls, func(id string) bool { return strings.HasPrefix(id, slurmRoll+"@") }) {
 		return "", invalid("Debian's package slurm is a network monitor, and not the scheduler",
 			[]api.FieldError{{Field: fmt.Sprintf("packages[%d]", i), Value: slurmRoll, Want: wantRoll(slurmRoll)}})
 	}
-	ctx, cancel := packagesContext()
+	ctx, cancel := context.WithTimeout(r.ctx, packagesCheckMax)
 	defer cancel()
-	if unchecked, err = p.checkPackages(ctx, d.spec.Packages, d.recipes); err != nil {
+	if unchecked, err = r.checkPackages(ctx, d.spec.Packages, d.recipes); err != nil {
 		return "", err
 	}
 	for _, a := range d.appliances() {
-		if img, _ := p.state.View().Image(d.recipes[a].digest); img.Lasting && !img.Retired {
+		if img, _ := r.state.View().Image(d.recipes[a].digest); img.Lasting && !img.Retired {
 			return "", &Refusal{Code: api.CodeConflict, Detail: img.Cause() + "; so the image of " + a + " could not be built, and would fail again",
 				Next: "correct the packages, or add a corrected version of the roll. If the cause is gone, an operator tries anew: " + buildCommand(d.spec, d.recipes)}
 		}
 	}
-	return unchecked, p.checkDisks(ctx, d)
+	return unchecked, cmp.Or(r.checkDisks(ctx, d), ended(r.ctx))
 }
 
 // slurmRoll is also the name of a package that has nothing to do with it.
@@ -69,8 +74,8 @@ func (p *Planner) custom(r rolls.Recipe) bool {
 
 // CheckRoll refuses a roll whose own packages cannot be installed, if this host can tell. The
 // catalog has the rolls that it requires.
-func (p *Planner) CheckRoll(catalog *rolls.Catalog, r *rolls.Roll) error {
-	ctx, cancel := packagesContext()
+func (p *Planner) CheckRoll(request context.Context, catalog *rolls.Catalog, r *rolls.Roll) error {
+	ctx, cancel := context.WithTimeout(request, packagesCheckMax)
 	defer cancel()
 	catalog = catalog.With(r)
 	for _, appliance := range r.Appliances() {
@@ -94,7 +99,7 @@ func (p *Planner) CheckRoll(catalog *rolls.Catalog, r *rolls.Roll) error {
 			return refusal
 		}
 	}
-	return nil
+	return ended(request)
 }
 
 // checkPackages refuses packages that no image can have. Images that exist are not looked at. The

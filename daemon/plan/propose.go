@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"context"
 	"time"
 
 	"vcn/fsm"
@@ -17,6 +18,7 @@ type Ask interface {
 // round is one attempt to plan.
 type round struct {
 	*Planner
+	ctx context.Context // of the request, for checks of packages; an explanation has none
 	now time.Time
 	// dry means that nothing will be committed. Others may then use the same room.
 	dry bool
@@ -43,13 +45,13 @@ type Step struct {
 }
 
 // Propose plans an ask. The caller applies the steps, and lands each of them.
-func (p *Planner) Propose(a Ask, now time.Time) (*Proposal, error) {
-	return a.propose(&round{Planner: p, now: now})
+func (p *Planner) Propose(ctx context.Context, a Ask, now time.Time) (*Proposal, error) {
+	return a.propose(&round{Planner: p, ctx: ctx, now: now})
 }
 
 // Preview plans an ask and keeps no room for it.
-func (p *Planner) Preview(a Ask, now time.Time) (*Proposal, error) {
-	return a.propose(&round{Planner: p, now: now, dry: true})
+func (p *Planner) Preview(ctx context.Context, a Ask, now time.Time) (*Proposal, error) {
+	return a.propose(&round{Planner: p, ctx: ctx, now: now, dry: true})
 }
 
 // Land ends the wait for a step. If ok, the state has it; else the state never will.

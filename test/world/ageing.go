@@ -1,6 +1,7 @@
 package world
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"time"
@@ -18,7 +19,7 @@ func (w *World) wantImagesAt(founded time.Time) {
 	policy := fsm.Policy{}.OrDefault()
 	policy.FreshImages = api.FreshMin
 	w.mustApply(fsm.PolicySet{Policy: policy}, founded)
-	p, err := w.planner().Preview(&plan.Images{Rolls: []string{"base"}, Appliances: []string{api.FrontendName, api.DefaultWorkerAppliance}}, founded)
+	p, err := w.planner().Preview(context.Background(), &plan.Images{Rolls: []string{"base"}, Appliances: []string{api.FrontendName, api.DefaultWorkerAppliance}}, founded)
 	if err != nil {
 		panic(err) // the world's own
 	}

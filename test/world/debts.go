@@ -1,9 +1,14 @@
 package world
 
 import (
+	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"time"
+
+	"vcn/daemon/plan"
+	"vcn/fsm"
 )
 
 // pollsWithin is how long a task may need for work that no change of the state wakes it for.
@@ -21,7 +26,32 @@ func (w *World) debts() []debt {
 	if v.Clock().After(now) {
 		now = v.Clock()
 	}
-	return slices.Concat(w.maintenanceDebts(v, now), imageDebts(v, now), w.mail.debts())
+	return slices.Concat(maintenanceDebts(v, now), w.planDebts(v, now), imageDebts(v, now), w.mail.debts())
+}
+
+// planDebts lists the asks of the leader's tasks that a planner could grant now.
+func (w *World) planDebts(v *fsm.View, now time.Time) (out []debt) {
+	possible := func(a plan.Ask) bool {
+		_, err := w.planner().Preview(context.Background(), a, now)
+		return err == nil
+	}
+	for _, r := range plan.InDanger(v, now) {
+		if possible(&plan.Reseat{ID: r.ID}) {
+			out = append(out, debt{r.Name + " is booked on a host that is out of use, and others have room", pollsWithin})
+		}
+	}
+	for _, l := range plan.Evicted(v) {
+		if possible(&plan.Elsewhere{ID: l.ID, Nodes: l.Nodes}) {
+			r, _ := v.Reservation(l.ID)
+			out = append(out, debt{fmt.Sprintf("%v of %s wait to leave a host that is drained", l.Nodes, r.Name), examineEvery})
+		}
+	}
+	for _, r := range v.Waitlist() {
+		if possible(&plan.Claim{ID: r.ID}) {
+			out = append(out, debt{r.Name + " is on the waitlist, and fits", pollsWithin})
+		}
+	}
+	return out
 }
 
 // dun fails if a debt is older than it may be. Time counts while one leader with a true clock is in office,

@@ -9,7 +9,8 @@
 //	                                     │
 //	                    after each step  ▼          when faults are over
 //	                     safety: what must never be ─▶ liveness: what must come true
-//	                     every five minutes: the doctor has a finding while a reservation stands still
+//	                     every five minutes: the doctor has a finding while a reservation stands still,
+//	                     and the leader has no old debt
 //
 // Real are the replicated state, the planner, the leader's tasks, and the agent.
 // The log, gossip, files, hypervisors, storage and clocks are simulated.

@@ -9,7 +9,6 @@ import (
 
 	"vcn/api"
 	"vcn/daemon/control"
-	"vcn/daemon/plan"
 	"vcn/fsm"
 )
 
@@ -44,7 +43,7 @@ func (w *World) announce(h *host) {
 	})
 }
 
-// follow plans what the operator does about a maintenance. He often acts at the very moment at which
+// follow plans what the operator does about a maintenance. The operator often acts at the very moment at which
 // the leader does, because chance alone would seldom hit it.
 func (w *World) follow(h *host, m api.Maintenance) {
 	at := func(t time.Time, name string, f func()) {
@@ -148,7 +147,7 @@ func coresIn(v *fsm.View, id, host string, m *fsm.Maintenance) (cores int) {
 }
 
 // maintenanceDebts lists what the leader owes to the hosts that are to be maintained, or were.
-func (w *World) maintenanceDebts(v *fsm.View, now time.Time) (out []debt) {
+func maintenanceDebts(v *fsm.View, now time.Time) (out []debt) {
 	for _, h := range v.Hosts() {
 		named := false
 		for _, m := range h.Maintenance {
@@ -162,21 +161,6 @@ func (w *World) maintenanceDebts(v *fsm.View, now time.Time) (out []debt) {
 		}
 		if strings.HasPrefix(h.Cordoned, underMaintenance) && !named && h.Status != fsm.HostForgotten {
 			out = append(out, debt{fmt.Sprintf("%s is %s, and has no such maintenance to come", h.ID, h.Cordoned), examineEvery})
-		}
-	}
-	possible := func(a plan.Ask) bool {
-		_, err := w.planner().Preview(a, now)
-		return err == nil
-	}
-	for _, r := range plan.InDanger(v, now) {
-		if possible(&plan.Reseat{ID: r.ID}) {
-			out = append(out, debt{r.Name + " is booked on a host that is out of use, and others have room", pollsWithin})
-		}
-	}
-	for _, l := range plan.Evicted(v) {
-		if possible(&plan.Elsewhere{ID: l.ID, Nodes: l.Nodes}) {
-			r, _ := v.Reservation(l.ID)
-			out = append(out, debt{fmt.Sprintf("%v of %s wait to leave a host that is drained", l.Nodes, r.Name), examineEvery})
 		}
 	}
 	return out

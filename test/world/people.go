@@ -66,7 +66,7 @@ func (p *people) ask(ctx context.Context) {
 			live = append(live, r)
 		}
 	}
-	if len(live) == 0 || len(live) < 4 && w.rng.IntN(3) == 0 {
+	if len(live) == 0 || len(live) < 4 && (w.crowded && len(live) == 1 || w.rng.IntN(3) == 0) {
 		p.reserve(ctx, c, who)
 		return
 	}
@@ -103,19 +103,39 @@ func (p *people) reserve(ctx context.Context, c *control.Control, who caller.Cal
 			spec.Volumes = []api.VolumeMount{{Name: d.Name, Mount: "/data"}}
 		}
 	}
+	waitFor := "12h"
+	if w.crowded {
+		spec.Workers[0].Count, spec.Workers[0].CPUs, spec.Slot.For, waitFor = len(w.hosts)-1, 5, "8h", "3h"
+	}
 	var r *fsm.Reservation
 	var err error
-	if w.rng.IntN(4) == 0 {
-		r, err = c.ReserveWait(ctx, who, spec, "12h")
+	if w.crowded || w.rng.IntN(4) == 0 {
+		r, err = c.ReserveWait(ctx, who, spec, waitFor)
 	} else {
 		r, err = c.Reserve(ctx, who, spec)
 	}
 	p.hears("reserve "+spec.Name, r, err)
+	if err == nil && r != nil && r.State == api.StateWaitlisted {
+		w.sched.spawn(p.life.ctx, p.life, w.some(time.Hour), "make room", p.makeRoom)
+	}
 	if err != nil || r != nil && p.told[r.ID].given { // somebody else was quick to release it
 		return
 	}
 	if _, ok := w.log.view.ReservationByName(spec.Project, spec.Name); !ok {
 		w.fail("%s was acknowledged, and is not in the state", spec.Name)
+	}
+}
+
+// makeRoom has an owner give up a reservation while another one waits.
+func (p *people) makeRoom(ctx context.Context) {
+	w := p.w
+	for _, r := range w.log.view.Reservations(fsm.ReservationFilter{}) {
+		if t := p.told[r.ID]; t != nil && r.State != api.StateWaitlisted && w.leader != nil && !w.healed {
+			t.given = true
+			_, err := w.leader.proc.control.Release(ctx, somebody(), r.ID)
+			p.hears("release "+r.Name, nil, err)
+			return
+		}
 	}
 }
 

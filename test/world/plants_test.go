@@ -39,6 +39,7 @@ var plantedAmong = map[string][]string{
 	"a copy is taken for its host":                {"copy"},
 	"the doctor sees only the state":              {"full", "link"},
 	"a host that does not answer counts as clean": {"cut", "mute"},
+	"promises stay on a host that is out of use":  {"gone"},
 	"a leader believes its clock":                 {"clock"},
 	"a volume that was made is made anew":         {"wipe", "old"},
 	"whoever had a disk keeps its access":         {"cut", "mute"},
@@ -82,6 +83,7 @@ var plants = map[string]tamper{
 	"no host is drained for its maintenance":           {asleep: "maintenance"},
 	"nodes never leave a host that is drained":         {asleep: "drain"},
 	"promises stay on a host that is out of use":       {asleep: "reseat"},
+	"the waitlist is not served":                       {asleep: "waitlist"},
 	"images do not age":                                {asleep: "ageing"},
 	"no owner is told":                                 {asleep: "tell"},
 	"a message counts as told once it is queued":       {posted: true},
@@ -97,6 +99,14 @@ var plants = map[string]tamper{
 		for _, h := range v.Hosts() {
 			if h.Cordoned != "" && len(h.Maintenance) > 0 && h.Maintenance[0].End.Before(time.Now()) {
 				_ = c.Uncordon(ctx, operator(), h.ID, api.UncordonRequest{})
+			}
+		}
+	}),
+	"a maintenance books only a part of its host": overdoes("maintenance", func(ctx context.Context, c *control.Control, v *fsm.View) {
+		for _, h := range v.Hosts() {
+			if len(h.Maintenance) > 0 && h.CPUs == h.Maintenance[0].CPUs {
+				h.CPUs, h.MemoryBytes = 8*h.CPUs, 8*h.MemoryBytes
+				_ = c.RegisterHost(ctx, h)
 			}
 		}
 	}),

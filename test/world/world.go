@@ -41,6 +41,7 @@ type World struct {
 	duties    *duties
 	attaches  bool          // hosts use the kernel's initiator
 	maintains bool          // operators announce maintenances
+	crowded   bool          // a host has room for one worker, and owners wait for room
 	healed    bool          // faults are over
 	platform  string        // of all hosts; empty: nodes do not migrate
 	idleMax   time.Duration // between two looks that find nothing new
@@ -149,7 +150,7 @@ func newWorld(seed uint64, faults []fault, dir string, catalog *rolls.Catalog, s
 	w.people = people{w: w, life: newLife(), told: map[string]*promise{}, kept: map[string]bool{}}
 	w.attaches = w.rng.IntN(2) == 0
 	w.platform = []string{"", "alike", "alike"}[w.rng.IntN(3)]
-	w.maintains, w.mail = w.rng.IntN(4) == 0, mail{used: w.rng.IntN(6) == 0}
+	w.maintains, w.crowded, w.mail = w.rng.IntN(4) == 0, w.rng.IntN(8) == 0, mail{used: w.rng.IntN(6) == 0}
 	for i := range 3 + w.rng.IntN(2) {
 		h := &host{w: w, n: i, id: fmt.Sprintf("host-%d", i), gossip: fsm.HostAlive, reads: w.log.format, alone: map[int]string{}, bootTime: 2 * time.Second}
 		h.dir, h.files = filepath.Join(dir, h.id), &tree{data: map[string][]byte{}}

@@ -14,7 +14,7 @@ func (a *attempt) layApart(t task) (left []int) {
 	for _, node := range t.nodes {
 		var hosts hostHeap
 		if a.r.Nodes[node].Apart {
-			hosts = a.candidates(t)
+			hosts = a.candidates(&t)
 		}
 		if len(hosts) == 0 {
 			left = append(left, node)
@@ -24,7 +24,7 @@ func (a *attempt) layApart(t task) (left []int) {
 			return cmp.Or(cmp.Compare(a.apart[int(x.host)], a.apart[int(y.host)]), x.compare(&y))
 		})
 		a.put(storage, node, int(best.host))
-		a.take(storage, t.need, int(best.host))
+		a.take(&t, int(best.host))
 	}
 	return left
 }

@@ -58,7 +58,7 @@ func freeBy(hosts []Host, bookings []Booking, from, until time.Time) []calendar.
 	index, caps := map[string]int{}, []calendar.Amounts{}
 	for i, h := range hosts {
 		index[h.ID] = i
-		caps = append(caps, calendar.Amounts{calendar.Cores: h.Capacity[calendar.Cores], calendar.Memory: h.Capacity[calendar.Memory], calendar.Storage: h.Capacity[calendar.Storage], calendar.Units: h.Capacity[calendar.Units]})
+		caps = append(caps, h.Capacity)
 	}
 	return scanFree(index, caps, bookings, from, until)
 }
@@ -78,9 +78,9 @@ func anyAssignment(hosts []Host, bookings []Booking, r Request) bool {
 			return volumes || lay(0, true)
 		}
 		n := r.Nodes[k]
-		need, pin := calendar.Amounts{calendar.Cores: n.Needs[calendar.Cores], calendar.Memory: n.Needs[calendar.Memory]}, n.Host
+		need, pin := n.Needs, n.Host
 		if volumes {
-			need, pin = calendar.Amounts{calendar.Storage: n.Disk[calendar.Storage]}, n.Storage
+			need, pin = n.Disk, n.Storage
 		}
 		for i, h := range hosts {
 			ok := h.Unusable == "" && h.ID != IdentifiersHost && (pin == "" || pin == h.ID)

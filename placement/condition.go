@@ -16,6 +16,7 @@ type condition struct {
 	need     calendar.Amounts  // of countsOf: the shape
 	resource calendar.Resource // of sumOf
 	unit     int64             // of sumOf
+	only     stocks            // if not nil, only these stocks and their hosts count
 }
 
 type conditionKind int
@@ -35,7 +36,7 @@ const shapesMax = 6
 type group uint8
 
 const (
-	groupPinned group = 1 << (3 + iota) // something is pinned to the host
+	groupPinned group = 1 << (4 + iota) // something is pinned to the host
 	groupPool                           // the pseudo host of identifiers
 	groups
 )
@@ -55,15 +56,16 @@ func (inv *Inventory) conditions(r *Request) *conditions {
 		n := &r.Nodes[i]
 		by[n.class()].add(n.Needs, 1)
 		by[storage].add(n.Disk, 1)
-		c.pin(inv, n.Host, n.class(), n.Needs)
-		c.pin(inv, n.Storage, storage, n.Disk)
+		c.pin(inv, n.Host, n.class().role(), n.Needs)
+		c.pin(inv, n.Storage, roleStorage, n.Disk)
 	}
 	for _, cl := range []class{gateway, compute, storage} {
-		c.ofHosts(by[cl].merged(), cl.role())
+		c.ofHosts(by[cl].merged(), cl.role(), nil)
 	}
 	if inv.competing && len(by[gateway]) > 0 && len(by[compute]) > 0 {
-		c.ofHosts(slices.Concat(by[gateway], by[compute]).merged(), roleGateway|roleCompute)
+		c.ofHosts(slices.Concat(by[gateway], by[compute]).merged(), roleGateway|roleCompute, nil)
 	}
+	c.ofKinds(inv, r)
 	if len(c.pins) > 0 {
 		c.add(condition{kind: pinsHold, want: int64(len(c.pins))}, func(g group) bool { return g&groupPinned != 0 })
 	}
@@ -83,12 +85,12 @@ func (c *conditions) add(x condition, of func(group) bool) {
 	c.list = append(c.list, x)
 }
 
-func (c *conditions) pin(inv *Inventory, id string, cl class, need calendar.Amounts) {
+func (c *conditions) pin(inv *Inventory, id string, as role, need calendar.Amounts) {
 	if id == "" {
 		return
 	}
 	i, known := inv.index[id]
-	if !known || inv.roles[i]&cl.role() == 0 {
+	if !known || inv.roles[i]&as == 0 {
 		c.lost = true
 		return
 	}
@@ -98,7 +100,7 @@ func (c *conditions) pin(inv *Inventory, id string, cl class, need calendar.Amou
 // ofHosts adds the conditions of nodes or volumes that go to hosts of some role. A larger node uses
 // up at least one place of each smaller shape, so it counts there too. Where shapes differ, there
 // is also a condition for the sum of each resource.
-func (c *conditions) ofHosts(shapes tally, roles role) {
+func (c *conditions) ofHosts(shapes tally, roles role, only stocks) {
 	if len(shapes) == 0 {
 		return
 	}
@@ -117,7 +119,7 @@ func (c *conditions) ofHosts(shapes tally, roles role) {
 				want += t.n
 			}
 		}
-		c.add(condition{kind: countsOf, need: s.need, want: want}, of)
+		c.add(condition{kind: countsOf, need: s.need, want: want, only: only}, of)
 	}
 	if len(shapes) == 1 {
 		return
@@ -129,7 +131,7 @@ func (c *conditions) ofHosts(shapes tally, roles role) {
 		}
 		if total > 0 {
 			unit := 1 + total>>20 // so that the part of a host fits 32 bits
-			c.add(condition{kind: sumOf, resource: x, unit: unit, want: total / unit}, of)
+			c.add(condition{kind: sumOf, resource: x, unit: unit, want: total / unit, only: only}, of)
 		}
 	}
 }
@@ -154,7 +156,7 @@ func (t *tally) add(need calendar.Amounts, n int64) {
 // merged returns each shape once, large before small.
 func (t tally) merged() tally {
 	t = slices.Clone(t)
-	slices.SortFunc(t, func(x, y counted) int { return largerFirst(x.need, y.need) })
+	slices.SortFunc(t, func(x, y counted) int { return calendar.Compare(&y.need, &x.need) })
 	var out tally
 	for _, s := range t {
 		out.add(s.need, s.n)
@@ -166,6 +168,9 @@ func (t tally) merged() tally {
 // grows, and fits 32 bits.
 func (c *conditions) part(i, host int, free *calendar.Amounts) int64 {
 	x := &c.list[i]
+	if x.only != nil && x.only[host] < 0 {
+		return 0
+	}
 	switch x.kind {
 	case countsOf:
 		return calendar.Times(&x.need, free, x.want)

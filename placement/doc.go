@@ -15,6 +15,9 @@
 // A node keeps its host for the whole slot. So a host has room for it if the node fits beside the
 // peak of the slot: the most that is booked of each resource at any instant (package calendar).
 //
+// A node may also need kinds that the site has named, such as two a100. Then it must fit into the host's
+// stock of each kind, too (kinds.go).
+//
 // The package is pure: it reads no clock, no random numbers and no files. Equal inventories and
 // requests give equal answers.
 //

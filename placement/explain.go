@@ -2,6 +2,7 @@ package placement
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -11,42 +12,109 @@ import (
 
 // shortage is nodes of one shape that found no host of a class.
 type shortage struct {
-	class     class
-	need      calendar.Amounts
-	of, short int              // number of nodes, and number of them without a host
-	largest   int              // the host with most room, or the one it is pinned to; -1 without
-	free      calendar.Amounts // of that host
-	pinned    string           // host ID
-	node      string           // name of the pinned node
+	task
+	of, short int   // number of nodes, and number of them without a host
+	largest   int   // the host with most room, or the one it is pinned to; -1 without
+	parts     parts // of one node on that host; none in a brief attempt
 }
 
-// short records that nodes of one shape found no host, with the host that has most room left for
-// them.
-func (a *attempt) short(c class, need calendar.Amounts, of, short int) {
-	s := shortage{class: c, need: need, of: of, short: short, largest: -1}
-	most := -1.0
-	if !a.brief {
-		for i, r := range a.inv.roles {
-			if r&c.role() == 0 {
-				continue
-			}
-			if f := roomFor(need, a.rooms[i].free); f > most {
-				most, s.largest, s.free = f, i, a.rooms[i].free
-			}
+// part is what a node needs of one resource or kind, beside what a host has free of it.
+type part struct {
+	of         calendar.Info
+	resource   calendar.Resource
+	holder     int // the host, or its stock; -1 without
+	need, free int64
+}
+
+type parts []part
+
+// parts returns a part for each resource and kind that the nodes of a task need. host may be -1. free is
+// what the host has free.
+func (a *attempt) parts(t *task, host int, free calendar.Amounts) (out parts) {
+	for r := range calendar.Resources {
+		if t.need[r] > 0 {
+			out = append(out, part{r.Info(), r, host, t.need[r], free[r]})
 		}
+	}
+	for _, c := range t.kinds {
+		p := part{of: c.Kind.Info(), resource: calendar.Units, holder: -1, need: c.N}
+		if host >= 0 {
+			p.holder = a.inv.stocks[c.Kind].of(host)
+		}
+		if p.holder >= 0 {
+			p.free = a.rooms[p.holder].free[calendar.Units]
+		}
+		out = append(out, p)
+	}
+	return out
+}
+
+// join joins the texts of the parts. It leaves empty ones out.
+func (ps parts) join(text func(part) string) string {
+	var out []string
+	for _, p := range ps {
+		if s := text(p); s != "" {
+			out = append(out, s)
+		}
+	}
+	return strings.Join(out, ", ")
+}
+
+func (ps parts) needed() string {
+	return ps.join(func(p part) string { return quantity(p.of, p.need) })
+}
+
+func (ps parts) free() string { return ps.join(func(p part) string { return quantity(p.of, p.free) }) }
+
+// miss records a shortage. free is what its largest host has free.
+func (a *attempt) miss(s shortage, free calendar.Amounts) {
+	if !a.brief {
+		s.parts = a.parts(&s.task, s.largest, free)
 	}
 	a.missing = append(a.missing, s)
 }
 
-// roomFor returns the share of need that free covers, 0-1, of the resource that covers least.
-func roomFor(need, free calendar.Amounts) float64 {
-	covered := 1.0
-	for x := range calendar.Resources {
-		if n := need[x]; n > 0 {
-			covered = min(covered, max(float64(free[x])/float64(n), 0))
+// short records that nodes of one shape found no host, with the host that has most room left for
+// them.
+func (a *attempt) short(t task, of, short int) {
+	s := shortage{task: t, of: of, short: short, largest: -1}
+	most, free := math.Inf(-1), calendar.Amounts{}
+	if !a.brief {
+		for i, r := range a.inv.roles {
+			if r&t.class.role() == 0 {
+				continue
+			}
+			if f := a.roomFor(&t, i); f > most {
+				most, s.largest, free = f, i, a.rooms[i].free
+			}
 		}
 	}
-	return covered
+	a.miss(s, free)
+}
+
+// roomFor returns the share of a node that a host has room for, 0-1, by the resource or kind that lacks
+// most. It is -1 if the host does not have one of the kinds at all.
+func (a *attempt) roomFor(t *task, host int) float64 {
+	least := covered(&t.need, &a.rooms[host].free)
+	for _, c := range t.kinds {
+		s, need := a.inv.stocks[c.Kind].of(host), c.Amounts()
+		if s < 0 {
+			return -1
+		}
+		least = min(least, covered(&need, &a.rooms[s].free))
+	}
+	return least
+}
+
+// covered returns the share of need that free covers, 0-1, of the resource that covers least.
+func covered(need, free *calendar.Amounts) float64 {
+	least := 1.0
+	for r := range need {
+		if need[r] > 0 {
+			least = min(least, max(float64(free[r])/float64(need[r]), 0))
+		}
+	}
+	return least
 }
 
 // noFit returns the shortages as sentences and as facts.
@@ -66,12 +134,11 @@ func (a *attempt) fact(s *shortage) Shortage {
 	if s.largest < 0 || a.unfit(s) != "" {
 		return f
 	}
-	most, lack := -1.0, calendar.Lack(s.need, s.free)
-	for x := range calendar.Resources {
-		n := lack[x]
-		if missing := float64(n) / float64(max(s.need[x], 1)); n > 0 && missing > most {
-			most, f.Resource, f.Short = missing, x.Info(), n
-			f.At, _ = a.fullest(s.largest, x)
+	most := 0.0
+	for _, p := range s.parts {
+		if missing := float64(p.need-p.free) / float64(p.need); missing > most {
+			most, f.Resource, f.Short = missing, p.of, p.need-p.free
+			f.At, _ = a.fullest(p.holder, p.resource)
 		}
 	}
 	return f
@@ -80,6 +147,9 @@ func (a *attempt) fact(s *shortage) Shortage {
 // fullest returns the instant in the slot at which most of a resource is booked on a host; false if
 // nothing is booked.
 func (a *attempt) fullest(host int, r calendar.Resource) (time.Time, bool) {
+	if host < 0 {
+		return a.r.From, false
+	}
 	line := &a.inv.lines[host]
 	from, until := calendar.Instant(a.r.From), calendar.Instant(a.r.Until)
 	if line.Peak(from, until)[r] <= 0 {
@@ -90,7 +160,7 @@ func (a *attempt) fullest(host int, r calendar.Resource) (time.Time, bool) {
 
 // unfit returns the reason why the host that a node or volume is pinned to cannot be used at all.
 func (a *attempt) unfit(s *shortage) string {
-	if s.pinned == "" {
+	if s.pin == "" {
 		return ""
 	}
 	if s.largest < 0 {
@@ -113,9 +183,9 @@ func (a *attempt) reason(s *shortage) string {
 		if h.Unusable != "" {
 			return fmt.Sprintf("identifiers: none %s; not used: %s", slot, h.Unusable)
 		}
-		return fmt.Sprintf("identifiers: all %d %s are taken %s (short by %s)", h.Capacity[calendar.Units], h.Name, slot, a.shortBy(s))
+		return fmt.Sprintf("identifiers: all %d %s are taken %s (short by %s)", h.Capacity[calendar.Units], h.Name, slot, a.shortBy(s.parts))
 	}
-	if s.pinned != "" {
+	if s.pin != "" {
 		return a.pinnedReason(s, slot)
 	}
 	thing := map[class]string{gateway: "frontend", compute: "worker", storage: "volume"}[s.class]
@@ -133,8 +203,8 @@ func (a *attempt) reason(s *shortage) string {
 		fmt.Fprintf(&b, "; there is no usable %s host", s.class)
 	} else {
 		h := &a.inv.hosts[s.largest]
-		fmt.Fprintf(&b, "; largest free: host %s, %s", h.label(), describe(s.free, s.need))
-		if by := a.shortBy(s); by != "" {
+		fmt.Fprintf(&b, "; largest free: host %s, %s", h.label(), s.parts.free())
+		if by := a.shortBy(s.parts); by != "" {
 			fmt.Fprintf(&b, " (short by %s)", by)
 		}
 	}
@@ -145,9 +215,10 @@ func (a *attempt) reason(s *shortage) string {
 }
 
 func (a *attempt) pinnedReason(s *shortage, slot string) string {
-	thing, label := "node "+s.node, s.pinned
+	node := a.r.Nodes[s.nodes[0]].Name
+	thing, label := "node "+node, s.pin
 	if s.class == storage {
-		thing = "the volume of " + s.node
+		thing = "the volume of " + node
 	}
 	if s.largest >= 0 {
 		label = a.inv.hosts[s.largest].label()
@@ -156,7 +227,7 @@ func (a *attempt) pinnedReason(s *shortage, slot string) string {
 		return fmt.Sprintf("%s: %s is bound to host %s, which %s", s.class, thing, label, why)
 	}
 	return fmt.Sprintf("%s: %s (%s) is bound to host %s, which has %s free %s (short by %s)", s.class, thing,
-		a.asked(s), label, describe(s.free, s.need), slot, a.shortBy(s))
+		a.asked(s), label, s.parts.free(), slot, a.shortBy(s.parts))
 }
 
 // asked describes one of the nodes or volumes that are short, as its owner knows it. It names a node's
@@ -164,24 +235,26 @@ func (a *attempt) pinnedReason(s *shortage, slot string) string {
 func (a *attempt) asked(s *shortage) string {
 	i := slices.IndexFunc(a.r.Nodes, func(n NodeRequest) bool { return !n.Overhead.IsZero() && n.Needs == s.need })
 	if i < 0 || s.class == storage {
-		return describe(s.need, s.need)
+		return s.parts.needed()
 	}
 	overhead := a.r.Nodes[i].Overhead
-	return list(s.need, func(r calendar.Resource) string {
-		text := quantity(r.Info(), s.need[r]-overhead[r])
-		if overhead[r] > 0 && s.largest >= 0 && s.free[r] < s.need[r] {
-			text += " + " + quantity(r.Info(), overhead[r]) + " overhead"
+	return s.parts.join(func(p part) string {
+		text := quantity(p.of, p.need-overhead[p.resource])
+		if overhead[p.resource] > 0 && s.largest >= 0 && p.free < p.need {
+			text += " + " + quantity(p.of, overhead[p.resource]) + " overhead"
 		}
 		return text
 	})
 }
 
-// shortBy returns how much the largest host lacks for one more node, and when most is booked there.
-func (a *attempt) shortBy(s *shortage) string {
-	lack := calendar.Lack(s.need, s.free)
-	return list(lack, func(r calendar.Resource) string {
-		text := quantity(r.Info(), lack[r])
-		if at, booked := a.fullest(s.largest, r); booked {
+// shortBy returns how much a host lacks for one more node, and when most is booked there.
+func (a *attempt) shortBy(ps parts) string {
+	return ps.join(func(p part) string {
+		if p.need <= p.free {
+			return ""
+		}
+		text := quantity(p.of, p.need-p.free)
+		if at, booked := a.fullest(p.holder, p.resource); booked {
 			text += " at " + at.Format(moment)
 		}
 		return text
@@ -216,22 +289,6 @@ func (h *Host) label() string {
 		return h.Name
 	}
 	return h.ID
-}
-
-// describe returns the amounts of a, of the resources that are needed.
-func describe(a, need calendar.Amounts) string {
-	return list(need, func(r calendar.Resource) string { return quantity(r.Info(), a[r]) })
-}
-
-// list joins the texts of the resources of which a has something.
-func list(a calendar.Amounts, text func(calendar.Resource) string) string {
-	var out []string
-	for r := range calendar.Resources {
-		if a[r] > 0 {
-			out = append(out, text(r))
-		}
-	}
-	return strings.Join(out, ", ")
 }
 
 // quantity returns an amount as text. A negative one counts as 0.

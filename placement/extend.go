@@ -73,7 +73,7 @@ func (inv *Inventory) extendOn(id string, held []Booking, limit int64) (int64, [
 			free = free.Minus(steps[i].Amounts)
 		}
 		if !calendar.Fits(more, free) {
-			return at, blocksOf(id, calendar.Lack(more, free))
+			return at, inv.blocksOf(h, calendar.Lack(more, free))
 		}
 		// The next instant at which anything changes.
 		next := limit + 1
@@ -89,11 +89,11 @@ func (inv *Inventory) extendOn(id string, held []Booking, limit int64) (int64, [
 	return 0, nil
 }
 
-func blocksOf(host string, lack calendar.Amounts) []Block {
+func (inv *Inventory) blocksOf(host int, lack calendar.Amounts) []Block {
 	var out []Block
 	for x := range calendar.Resources {
 		if n := lack[x]; n > 0 {
-			out = append(out, Block{Host: host, Resource: x.Info(), Short: n})
+			out = append(out, Block{Host: inv.hosts[host].ID, Resource: inv.info(host, x), Short: n})
 		}
 	}
 	return out

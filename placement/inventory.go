@@ -26,6 +26,7 @@ type fleet struct {
 	roles     []role             // none if the host is not usable
 	domain    []int32            // failure domains, numbered
 	domains   int
+	stocks    map[calendar.Kind]stocks
 	competing bool   // a usable host is both gateway and compute host
 	pool      int    // index of the pseudo host of identifiers; -1 without
 	whole     *fleet // the same hosts with their reserves; nil if none has one
@@ -38,10 +39,11 @@ const (
 	roleGateway role = 1 << iota
 	roleCompute
 	roleStorage
+	roleStock // the pseudo host of a kind; see kinds.go
 )
 
 func newFleet(hosts []Host) *fleet {
-	f := &fleet{hosts: slices.Clone(hosts), pool: -1}
+	f := &fleet{hosts: withStocks(hosts), pool: -1}
 	slices.SortStableFunc(f.hosts, func(a, b Host) int { return cmp.Compare(a.ID, b.ID) })
 	f.hosts = slices.CompactFunc(f.hosts, func(a, b Host) bool { return a.ID == b.ID })
 	n := len(f.hosts)
@@ -67,6 +69,7 @@ func newFleet(hosts []Host) *fleet {
 		f.competing = f.competing || f.roles[i]&(roleGateway|roleCompute) == roleGateway|roleCompute
 	}
 	f.domains = len(numbers)
+	f.findStocks()
 	if slices.ContainsFunc(f.hosts, func(h Host) bool { return !h.Reserve.IsZero() }) {
 		whole := slices.Clone(f.hosts)
 		for i := range whole {
@@ -92,7 +95,7 @@ func bounded(a calendar.Amounts) calendar.Amounts {
 
 func rolesOf(h *Host) role {
 	var r role
-	for c, is := range []bool{h.Gateway, h.Compute, h.Storage} {
+	for c, is := range []bool{h.Gateway, h.Compute, h.Storage, h.stock != ""} {
 		if is {
 			r |= 1 << c
 		}
@@ -274,8 +277,9 @@ func (inv *Inventory) free(host int, from, until int64) calendar.Amounts {
 	return inv.caps[host].Minus(inv.lines[host].Peak(from, until))
 }
 
-// Bookings returns what a plan of r holds, in the order of host IDs: one booking of each host, and
-// that of the identifiers. Where storage is kept longer than the slot, it has bookings of its own.
+// Bookings returns what a plan of r holds, in the order of host IDs: one booking of each host and
+// stock, and that of the identifiers. Where storage is kept longer than the slot, it has bookings of
+// its own.
 func (p Plan) Bookings(r Request) []Booking {
 	byHost, kept := map[string]*Booking{}, map[string]calendar.Amounts{}
 	get := func(id string) *Booking {
@@ -289,6 +293,10 @@ func (p Plan) Bookings(r Request) []Booking {
 	for i, a := range p.Nodes {
 		n := &r.Nodes[i]
 		get(a.Host).Add(&n.Needs)
+		for _, c := range n.Kinds {
+			b := get(c.Kind.StockOf(a.Host))
+			b.Amounts = b.Plus(c.Amounts())
+		}
 		if r.KeepStorage == 0 {
 			get(a.Storage).Add(&n.Disk)
 		} else {

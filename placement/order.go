@@ -32,15 +32,21 @@ type key struct {
 }
 
 func (k *key) compare(o *key) int {
-	if k.step != o.step {
+	switch { // not cmp.Or, which would compare all fields
+	case k.step != o.step:
 		return cmp.Compare(k.step, o.step)
+	case k.domain != o.domain:
+		return cmp.Compare(k.domain, o.domain)
+	case k.workers != o.workers:
+		return cmp.Compare(k.workers, o.workers)
+	case k.share != o.share:
+		return cmp.Compare(k.share, o.share)
 	}
-	return cmp.Or(cmp.Compare(k.domain, o.domain),
-		cmp.Compare(k.workers, o.workers), cmp.Compare(k.share, o.share), cmp.Compare(k.host, o.host))
+	return cmp.Compare(k.host, o.host)
 }
 
-func (a *attempt) keyOf(c class, host int, need *calendar.Amounts) key {
-	s := a.shareAfter(host, need)
+func (a *attempt) keyOf(t *task, host int) key {
+	c, s := t.class, a.shareAfter(t, host)
 	k := key{step: int32(s * 32), share: s, host: int32(host)}
 	if a.policy == Pack {
 		// Pack needs finer steps: where holes are to be filled, hosts that differ a little are not
@@ -56,9 +62,20 @@ func (a *attempt) keyOf(c class, host int, need *calendar.Amounts) key {
 	return k
 }
 
-// shareAfter returns the largest share of a host that is booked during the slot, with need on it.
-// Only the resources that are needed count.
-func (a *attempt) shareAfter(host int, need *calendar.Amounts) float64 {
+// shareAfter returns the largest share of a host or of its stocks that is booked during the slot, with
+// one node of a task on it. Only what the node needs counts.
+func (a *attempt) shareAfter(t *task, host int) float64 {
+	most := a.shareOf(host, &t.need)
+	for _, c := range t.kinds {
+		if s, need := a.inv.stocks[c.Kind].of(host), c.Amounts(); s >= 0 {
+			most = max(most, a.shareOf(s, &need))
+		}
+	}
+	return most
+}
+
+// shareOf returns the same of one host or stock.
+func (a *attempt) shareOf(host int, need *calendar.Amounts) float64 {
 	total, free, most := &a.inv.caps[host], &a.rooms[host].free, 0.0
 	for r := range need {
 		if need[r] > 0 {
@@ -79,13 +96,13 @@ func share(used, total int64) float64 {
 
 // candidates returns the hosts that have room for one node of a task, in no order. The next call
 // overwrites them.
-func (a *attempt) candidates(t task) hostHeap {
+func (a *attempt) candidates(t *task) hostHeap {
 	h := sized(a.scratch.keys, len(a.rooms))[:0]
 	a.scratch.keys = h
 	is := t.class.role()
 	for i, r := range a.inv.roles {
-		if r&is != 0 && (t.class != gateway || a.only < 0 || a.only == i) && calendar.Fits(t.need, a.rooms[i].free) {
-			h = append(h, a.keyOf(t.class, i, &t.need))
+		if r&is != 0 && (t.class != gateway || a.only < 0 || a.only == i) && a.fits(t, i) {
+			h = append(h, a.keyOf(t, i))
 		}
 	}
 	return h
@@ -102,7 +119,7 @@ type ranking struct {
 }
 
 func (a *attempt) rank(t task) *ranking {
-	r := &ranking{a: a, t: t, by: []hostHeap{a.candidates(t)}}
+	r := &ranking{a: a, t: t, by: []hostHeap{a.candidates(&t)}}
 	if r.apart() {
 		r.split()
 	}
@@ -170,8 +187,8 @@ func (r *ranking) used() {
 		d = int(r.a.inv.domain[host])
 	}
 	h := &r.by[d]
-	if calendar.Fits(r.t.need, r.a.rooms[host].free) {
-		(*h)[0] = r.a.keyOf(r.t.class, host, &r.t.need)
+	if r.a.fits(&r.t, host) {
+		(*h)[0] = r.a.keyOf(&r.t, host)
 		if r.apart() {
 			(*h)[0].domain = 0
 		}

@@ -83,7 +83,7 @@ func (inv *Inventory) placeIn(r *Request, rooms []room, brief bool) *attempt {
 // nil without one. It looks at the first shortage only, because brief attempts have no other.
 func (a *attempt) retry(rooms []room) *attempt {
 	first := a.missing[0]
-	if first.pinned != "" || first.class == identifiers || a.inv.plain(a.r) {
+	if first.pin != "" || first.class == identifiers || a.inv.plain(a.r) {
 		return nil
 	}
 	// Conditions leave out nodes that stay. A brief attempt is made only where all conditions are
@@ -136,12 +136,12 @@ func (a *attempt) gateways(rooms []room, lacking shortage) []int {
 	for i := range rooms {
 		k := int64(0)
 		if a.inv.roles[i]&roleCompute != 0 {
-			k = calendar.Times(&lacking.need, &rooms[i].free, NodesMax)
+			k = calendar.Times(&lacking.need, &rooms[i].free, a.inv.timesOfKinds(lacking.kinds, rooms, i, NodesMax))
 			total += k
 		}
 		if a.inv.roles[i]&roleGateway != 0 && calendar.Fits(need, rooms[i].free) {
 			left := rooms[i].free.Minus(need)
-			out = append(out, candidate{i, k - min(k, calendar.Times(&lacking.need, &left, NodesMax))})
+			out = append(out, candidate{i, k - calendar.Times(&lacking.need, &left, k)})
 		}
 	}
 	if total < int64(lacking.of) {
@@ -156,7 +156,8 @@ func (a *attempt) gateways(rooms []room, lacking shortage) []int {
 }
 
 // plain reports whether any order of laying r finds a place if there is one. That is so if each
-// class has nodes of one shape, and classes do not compete for hosts.
+// class has nodes of one shape, and classes do not compete for hosts. Then the conditions suffice too,
+// unless a node needs kinds: such a request does not count as plain.
 func (inv *Inventory) plain(r *Request) bool {
 	var front, work *NodeRequest
 	for i := range r.Nodes {
@@ -168,7 +169,7 @@ func (inv *Inventory) plain(r *Request) bool {
 		if *of == nil {
 			*of = n
 		}
-		if n.Needs != (*of).Needs || n.Disk != r.Nodes[0].Disk {
+		if n.Needs != (*of).Needs || n.Disk != r.Nodes[0].Disk || len(n.Kinds) > 0 {
 			return false
 		}
 	}
@@ -203,6 +204,9 @@ func (r *Request) check() error {
 		if n.Name == "" || len(s.names) != i+1 {
 			return fmt.Errorf("%w: node %q is nameless or there twice", ErrInvalid, n.Name)
 		}
+		if err := n.checkKinds(); err != nil {
+			return err
+		}
 		for x := range calendar.Resources {
 			for _, v := range [...]int64{n.Needs[x], n.Disk[x]} {
 				if v < 0 || v > amountMax {
@@ -220,11 +224,11 @@ func (r *Request) identifiers() calendar.Amounts {
 }
 
 // need returns what the node needs of a host of a class: for itself, or for its volume.
-func (n *NodeRequest) need(c class) calendar.Amounts {
+func (n *NodeRequest) need(c class) (*calendar.Amounts, []calendar.Count) {
 	if c == storage {
-		return n.Disk
+		return &n.Disk, nil
 	}
-	return n.Needs
+	return &n.Needs, n.Kinds
 }
 
 func (n *NodeRequest) pin(c class) string {
@@ -281,7 +285,7 @@ func (a *attempt) takeIdentifiers() {
 	need := a.r.identifiers()
 	free := a.inv.free(a.inv.pool, calendar.Instant(a.r.From), calendar.Instant(a.r.Until))
 	if h.Unusable != "" || !calendar.Fits(need, free) {
-		a.missing = append(a.missing, shortage{class: identifiers, need: need, of: 1, short: 1, largest: a.inv.pool, free: free})
+		a.miss(shortage{task: task{class: identifiers, need: need}, of: 1, short: 1, largest: a.inv.pool}, free)
 	}
 }
 
@@ -291,7 +295,15 @@ type task struct {
 	class class
 	nodes []int
 	need  calendar.Amounts
+	kinds []calendar.Count
 	pin   string // host ID
+}
+
+// task returns the task of some nodes of one shape.
+func (r *Request) task(c class, nodes []int) task {
+	n := &r.Nodes[nodes[0]]
+	need, kinds := n.need(c)
+	return task{class: c, nodes: nodes, need: *need, kinds: kinds, pin: n.pin(c)}
 }
 
 // tasks returns all tasks in the order in which they are laid: pinned ones, frontends, workers,
@@ -302,9 +314,9 @@ func (r *Request) tasks() []task {
 	for _, c := range []class{gateway, compute, storage} {
 		of := func(i int) bool { return c == storage || c == r.Nodes[i].class() }
 		for i := range r.Nodes {
-			if pin := r.Nodes[i].pin(c); pin != "" && of(i) {
+			if r.Nodes[i].pin(c) != "" && of(i) {
 				nodes = append(nodes, i)
-				pinned = append(pinned, task{class: c, nodes: nodes[len(nodes)-1:], need: r.Nodes[i].need(c), pin: pin})
+				pinned = append(pinned, r.task(c, nodes[len(nodes)-1:]))
 			}
 		}
 		start := len(nodes)
@@ -318,24 +330,29 @@ func (r *Request) tasks() []task {
 	return append(pinned, free...)
 }
 
-// byShape appends a task for the nodes of each shape, large before small.
+// byShape appends a task for the nodes of each shape, large before small. Nodes that need kinds come
+// before all others, because fewer hosts can carry them.
 func (r *Request) byShape(c class, nodes []int, out []task) []task {
-	larger := func(x, y int) int { return largerFirst(r.Nodes[x].need(c), r.Nodes[y].need(c)) }
+	larger := func(x, y int) int {
+		xNeed, xKinds := r.Nodes[x].need(c)
+		yNeed, yKinds := r.Nodes[y].need(c)
+		if len(xKinds)+len(yKinds) > 0 {
+			return cmp.Or(compareKinds(yKinds, xKinds), calendar.Compare(yNeed, xNeed))
+		}
+		return calendar.Compare(yNeed, xNeed)
+	}
 	if !slices.IsSortedFunc(nodes, larger) {
 		slices.SortStableFunc(nodes, larger)
 	}
 	for len(nodes) > 0 {
-		t, n := task{class: c, need: r.Nodes[nodes[0]].need(c)}, 1
-		for n < len(nodes) && r.Nodes[nodes[n]].need(c) == t.need {
+		n := 1
+		for n < len(nodes) && larger(nodes[0], nodes[n]) == 0 {
 			n++
 		}
-		t.nodes, nodes = nodes[:n], nodes[n:]
-		out = append(out, t)
+		out, nodes = append(out, r.task(c, nodes[:n])), nodes[n:]
 	}
 	return out
 }
-
-func largerFirst(x, y calendar.Amounts) int { return calendar.Compare(y, x) }
 
 // lay places the nodes of one task.
 func (a *attempt) lay(t task) {
@@ -352,11 +369,11 @@ func (a *attempt) lay(t task) {
 			for _, left := range t.nodes[n:] {
 				a.put(t.class, left, -1)
 			}
-			a.short(t.class, t.need, all, len(t.nodes)-n)
+			a.short(t, all, len(t.nodes)-n)
 			return
 		}
 		a.put(t.class, node, best)
-		a.take(t.class, t.need, best)
+		a.take(&t, best)
 		ranking.used()
 	}
 }
@@ -364,17 +381,22 @@ func (a *attempt) lay(t task) {
 func (a *attempt) layPinned(t task) {
 	node := t.nodes[0]
 	i, known := a.inv.index[t.pin]
-	if known && a.mayCarry(i, t.class) && calendar.Fits(t.need, a.rooms[i].free) {
+	if known && a.mayCarry(i, t.class) && a.fits(&t, i) {
 		a.put(t.class, node, i)
-		a.take(t.class, t.need, i)
+		a.take(&t, i)
 		return
 	}
 	a.put(t.class, node, -1)
-	s := shortage{class: t.class, need: t.need, of: 1, short: 1, largest: -1, pinned: t.pin, node: a.r.Nodes[node].Name}
+	s, free := shortage{task: t, of: 1, short: 1, largest: -1}, calendar.Amounts{}
 	if known {
-		s.largest, s.free = i, a.rooms[i].free
+		s.largest, free = i, a.rooms[i].free
 	}
-	a.missing = append(a.missing, s)
+	a.miss(s, free)
+}
+
+// fits reports whether a host and its stocks have room for one node of a task.
+func (a *attempt) fits(t *task, host int) bool {
+	return calendar.Fits(t.need, a.rooms[host].free) && (len(t.kinds) == 0 || a.inv.timesOfKinds(t.kinds, a.rooms, host, 1) > 0)
 }
 
 // mayCarry reports whether a host is of a class and usable. Nodes that stay do not need a usable
@@ -397,10 +419,15 @@ func (a *attempt) put(c class, node, host int) {
 	}
 }
 
-// take lowers what a host has free.
-func (a *attempt) take(c class, need calendar.Amounts, host int) {
-	a.rooms[host].free.Sub(&need)
-	if c == compute {
+// take lowers what a host and its stocks have free, by one node of a task.
+func (a *attempt) take(t *task, host int) {
+	a.rooms[host].free.Sub(&t.need)
+	for _, c := range t.kinds {
+		if s, need := a.inv.stocks[c.Kind].of(host), c.Amounts(); s >= 0 {
+			a.rooms[s].free.Sub(&need)
+		}
+	}
+	if t.class == compute {
 		a.rooms[host].workers++
 		a.domains[a.inv.domain[host]]++
 	}

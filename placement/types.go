@@ -24,7 +24,8 @@ type (
 // It has no class.
 const IdentifiersHost = calendar.IdentifiersHost
 
-// Host is one physical machine with its whole capacity.
+// Host is one physical machine with its whole capacity. One without a class is only a holder: it gets no
+// node and no volume, but may be booked and asked what it has free.
 type Host struct {
 	ID, Name                  string
 	Gateway, Compute, Storage bool
@@ -34,9 +35,13 @@ type Host struct {
 	Capacity calendar.Amounts
 	// Reserve is there beside Capacity. Only an inventory WithReserves has it.
 	Reserve calendar.Amounts
+	// Kinds is what the host has of kinds that the site has named. Each is booked on its stock.
+	Kinds []calendar.Count
 	// Unusable is the reason why nothing new may go to the host (dead, cordoned). It is empty if
 	// something may.
 	Unusable string
+
+	stock calendar.Kind // not empty if this is the pseudo host of a stock
 }
 
 // NodeRequest is one node to place, with its volume.
@@ -45,6 +50,8 @@ type NodeRequest struct {
 	Frontend bool             // on a gateway host; otherwise on a compute host
 	Needs    calendar.Amounts // of its host
 	Disk     calendar.Amounts // of a storage host
+	// Kinds is what it needs of its host beside Needs: in the order of their names, each once.
+	Kinds []calendar.Count
 	// Overhead is the part of Needs that its owner has not asked for. Reasons name it apart.
 	Overhead calendar.Amounts
 	// Host and Storage pin the node and its volume to a host ID. Where they are empty, Plan
@@ -117,7 +124,7 @@ type Undecided struct {
 
 // Block is an obstacle to prolonging a booking.
 type Block struct {
-	Host     string // host ID
+	Host     string // ID of a host or a stock
 	At       time.Time
 	Resource calendar.Info // HostUnusable if the host is not known
 	Short    int64         // amount that lacks

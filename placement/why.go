@@ -30,7 +30,7 @@ func (inv *Inventory) Why(r Request, p Plan, node int) (why string, passed []str
 	for _, t := range r.tasks() {
 		for i, n := range t.nodes {
 			if n == node {
-				one := task{class: t.class, nodes: t.nodes[i : i+1], need: t.need, pin: t.pin}
+				one := r.task(t.class, t.nodes[i:i+1])
 				sentence, others := a.explain(one, p.Nodes[n].on(t.class))
 				if why != "" {
 					why += "; "
@@ -41,7 +41,7 @@ func (inv *Inventory) Why(r Request, p Plan, node int) (why string, passed []str
 				}
 			}
 			if host, ok := inv.index[p.Nodes[n].on(t.class)]; ok {
-				a.take(t.class, t.need, host)
+				a.take(&t, host)
 			}
 		}
 	}
@@ -58,9 +58,10 @@ func (n Assigned) on(c class) string {
 // explain says why a node or a volume is on a host, given what was laid before it.
 func (a *attempt) explain(t task, on string) (why string, passed []string) {
 	node := a.r.Nodes[t.nodes[0]].Name
-	thing := fmt.Sprintf("%s (%s)", node, describe(t.need, t.need))
+	size := a.parts(&t, -1, calendar.Amounts{}).needed()
+	thing := fmt.Sprintf("%s (%s)", node, size)
 	if t.class == storage {
-		thing = fmt.Sprintf("its volume (%s)", describe(t.need, t.need))
+		thing = fmt.Sprintf("its volume (%s)", size)
 	}
 	host, known := a.inv.index[on]
 	if !known {
@@ -76,9 +77,9 @@ func (a *attempt) explain(t task, on string) (why string, passed []string) {
 	if a.policy == Pack {
 		ranks, extreme = "fullest", "pack"
 	}
-	booked, mine := percent(a.shareAfter(host, &t.need)), a.keyOf(t.class, host, &t.need)
+	booked, mine := percent(a.shareAfter(&t, host)), a.keyOf(&t, host)
 	switch {
-	case a.inv.roles[host]&t.class.role() == 0 || !calendar.Fits(t.need, a.rooms[host].free):
+	case a.inv.roles[host]&t.class.role() == 0 || !a.fits(&t, host):
 		why = fmt.Sprintf("%s is on host %s since before the hosts or the bookings changed: it would not be put there now", thing, label)
 	case len(others) == 0:
 		why = fmt.Sprintf("%s is on host %s, the only usable %s host with room", thing, label, t.class)
@@ -97,7 +98,7 @@ func (a *attempt) explain(t task, on string) (why string, passed []string) {
 // others returns the other hosts with room, best first.
 func (a *attempt) others(t task, host int) []key {
 	t.pin = ""
-	h := a.candidates(t)
+	h := a.candidates(&t)
 	h = slices.DeleteFunc(h, func(k key) bool { return int(k.host) == host })
 	slices.SortFunc(h, func(x, y key) int { return x.compare(&y) })
 	return h
@@ -106,7 +107,7 @@ func (a *attempt) others(t task, host int) []key {
 // passed says why the first few other hosts were not taken.
 func (a *attempt) passed(t task, host int, others []key) []string {
 	var out []string
-	chosen := a.keyOf(t.class, host, &t.need)
+	chosen := a.keyOf(&t, host)
 	for _, k := range others[:min(len(others), passedKindMax)] {
 		out = append(out, a.inv.hosts[k.host].label()+": "+a.behind(t, &chosen, &k))
 	}
@@ -121,10 +122,9 @@ func (a *attempt) passed(t task, host int, others []key) []string {
 			if unusable++; unusable <= passedKindMax {
 				out = append(out, h.label()+": not usable ("+h.Unusable+")")
 			}
-		case !calendar.Fits(t.need, a.rooms[i].free):
+		case !a.fits(&t, i):
 			if full++; full <= passedKindMax {
-				s := shortage{class: t.class, need: t.need, largest: i, free: a.rooms[i].free}
-				out = append(out, h.label()+": full, short by "+a.shortBy(&s))
+				out = append(out, h.label()+": full, short by "+a.shortBy(a.parts(&t, i, a.rooms[i].free)))
 			}
 		}
 	}
@@ -133,7 +133,7 @@ func (a *attempt) passed(t task, host int, others []key) []string {
 
 // behind says why a host with room comes after the chosen one.
 func (a *attempt) behind(t task, chosen, k *key) string {
-	mine, its := a.shareAfter(int(chosen.host), &t.need), a.shareAfter(int(k.host), &t.need)
+	mine, its := a.shareAfter(&t, int(chosen.host)), a.shareAfter(&t, int(k.host))
 	shares := fmt.Sprintf("%s booked with it, not %s", percent(its), percent(mine))
 	switch {
 	case t.pin != "":

@@ -88,8 +88,8 @@ func (g group) about() (use calendar.Use) {
 	if role(g)&roleStorage != 0 {
 		use |= calendar.ByDisk
 	}
-	if g&groupPool != 0 {
-		use |= calendar.ByCluster
+	if g&groupPool != 0 || role(g)&roleStock != 0 {
+		use |= calendar.Units.Info().Use
 	}
 	return use
 }

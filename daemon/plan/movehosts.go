@@ -233,7 +233,7 @@ func shapeOf(q placement.Request, short placement.Shortage) (calendar.Amounts, t
 		if count[a] == short.Of {
 			return a, until
 		}
-		if calendar.Compare(a, best) > 0 {
+		if calendar.Compare(&a, &best) > 0 {
 			best = a
 		}
 	}

@@ -20,14 +20,18 @@ import (
 // is empty if each node fits into an empty host. A request that is too large would wait in vain.
 func tooLarge(v *fsm.View, nodes []placement.NodeRequest) string {
 	hosts := v.Hosts()
-	seen := map[placement.NodeRequest]bool{}
-	for _, n := range nodes {
-		name := n.Name
-		n.Name, n.Host, n.Storage = "", "", ""
-		if seen[n] {
+	type shape struct {
+		frontend    bool
+		needs, disk calendar.Amounts
+	}
+	seen := map[shape]bool{}
+	for i := range nodes {
+		n := &nodes[i]
+		s := shape{n.Frontend, n.Needs, n.Disk}
+		if seen[s] {
 			continue
 		}
-		seen[n] = true
+		seen[s] = true
 		class := api.ClassCompute
 		if n.Frontend {
 			class = api.ClassGateway
@@ -38,10 +42,10 @@ func tooLarge(v *fsm.View, nodes []placement.NodeRequest) string {
 			if largestOf(hosts, class, guest) != "" { // it is too large without its overhead, too
 				overhead = calendar.Amounts{}
 			}
-			return fmt.Sprintf("%s: %s wants %s, and no host is that large; %s", class, name, sizeText(guest, overhead, n.Needs), why)
+			return fmt.Sprintf("%s: %s wants %s, and no host is that large; %s", class, n.Name, sizeText(guest, overhead, n.Needs), why)
 		}
 		if why := largestOf(hosts, api.ClassStorage, n.Disk); why != "" {
-			return fmt.Sprintf("%s: %s wants a disk of %s, and no host is that large; %s", api.ClassStorage, name, sizeText(n.Disk, calendar.Amounts{}, n.Disk), why)
+			return fmt.Sprintf("%s: %s wants a disk of %s, and no host is that large; %s", api.ClassStorage, n.Name, sizeText(n.Disk, calendar.Amounts{}, n.Disk), why)
 		}
 	}
 	return ""
@@ -62,7 +66,7 @@ func largestOf(hosts []fsm.Host, class api.Class, need calendar.Amounts) string 
 		}
 		found = true
 		for r := range calendar.Resources {
-			if cmp.Or(cmp.Compare(has[r], largest[r][r]), calendar.Compare(has, largest[r])) > 0 {
+			if cmp.Or(cmp.Compare(has[r], largest[r][r]), calendar.Compare(&has, &largest[r])) > 0 {
 				largest[r] = has
 			}
 		}

@@ -171,9 +171,11 @@ func (a *offerSearch) variant(change func(*api.Spec)) *draft {
 		if len(groups) > 0 && groups[0].Name == had.Name {
 			like := fsm.NodeOf(groups[0].NodeShape)
 			like.SetOverhead()
-			for _, n := range all[:groups[0].Count] { // the first ones keep their names
-				setNeeds(&n, &like)
-				d.wants = append(d.wants, n)
+			var sized placement.NodeRequest
+			setNeeds(&sized, &like)
+			for i := range groups[0].Count { // the first ones keep their names
+				sized.Name, sized.Apart = all[i].Name, all[i].Apart
+				d.wants = append(d.wants, sized)
 			}
 			groups = groups[1:]
 		}

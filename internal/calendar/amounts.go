@@ -1,6 +1,6 @@
 package calendar
 
-import "slices"
+import "cmp"
 
 // Amounts is an amount of each resource: what a booking holds, or what a host has. A literal names
 // the resources that it has: Amounts{Cores: 2, Memory: 4 << 30}.
@@ -80,7 +80,14 @@ func (a Amounts) Only(use Use) Amounts {
 func (a Amounts) IsZero() bool { return a == Amounts{} }
 
 // Compare orders amounts by the first resource in which they differ. It returns -1, 0 or 1.
-func Compare(a, b Amounts) int { return slices.Compare(a[:], b[:]) }
+func Compare(a, b *Amounts) int {
+	for r := range a {
+		if a[r] != b[r] {
+			return cmp.Compare(a[r], b[r])
+		}
+	}
+	return 0
+}
 
 // Fits reports whether free covers want. A resource of which nothing is wanted is never short, also
 // where more is held of it than there is: a host that has lost memory may still take volumes.

@@ -11,9 +11,9 @@ import (
 // (VLAN, subnet, public address). Its capacity bounds how many clusters exist at once.
 const IdentifiersHost = "*"
 
-// Booking holds amounts of one host from From until just before Until.
+// Booking holds amounts of one holder from From until just before Until.
 type Booking struct {
-	Host        string
+	Host        string // ID of the holder: a host, or something else with a capacity, such as a stock
 	Owner       string // ID of a reservation or a hold; empty in a plan
 	From, Until time.Time
 	Amounts

@@ -9,6 +9,9 @@
 // The leader plans with Lines, and the state machine admits with Lines. Both ask Fits, so a plan
 // that fits is refused only if the state has changed meanwhile.
 //
+// Amounts has a number for each resource of the table in resource.go. A Line does not care what its
+// holder is: a host, the pool of identifiers, or a stock of a Kind that the site has named.
+//
 // A slot is half-open: a booking that ends at an instant does not overlap one that begins then.
 // A Line never changes once it is made: Add and Remove return another. So Lines may be shared
 // between goroutines without locks.

@@ -11,7 +11,8 @@ const (
 	Cores Resource = iota
 	Memory
 	Storage
-	// Units are whole things that their holder counts. On IdentifiersHost they are clusters.
+	// Units are whole things that their holder counts. In the stock of a Kind they are things of
+	// that kind; anywhere else they are clusters.
 	Units
 	// Resources is the number of resources. "range Resources" visits each of them.
 	Resources

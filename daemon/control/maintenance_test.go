@@ -99,3 +99,16 @@ func TestUncordonEndsTheMaintenanceThatHasBegun(t *testing.T) {
 		}
 	})
 }
+
+func TestClusterThatBeginsAtOnceGetsNoDiskOnAHostUnderMaintenance(t *testing.T) {
+	r := controltest.New(t, controltest.Options{})
+	announce(t, r, 2*time.Hour, "new memory")
+	if res := reserve(t, r, controltest.Spec("lab", 4)); on(res, maintained) {
+		t.Errorf("its nodes and disks: %+v", res.Nodes)
+	}
+	req := api.MaintenanceRequest{Slot: at(2*time.Hour, "1h"), Reason: "new disks"}
+	if _, err := r.Control.Maintain(t.Context(), caller.Caller{Name: "op"}, controltest.HostID(2), req, false); err != nil {
+		t.Fatal(err)
+	}
+	reserve(t, r, controltest.Spec("stands-still", 1)) // no storage host is left, and that refuses nobody
+}

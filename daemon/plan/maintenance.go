@@ -8,6 +8,7 @@ import (
 	"vcn/api"
 	"vcn/fsm"
 	"vcn/internal/calendar"
+	"vcn/placement"
 )
 
 // Maintenance says what a maintenance of a host in [start, end) does to reservations. It changes
@@ -72,4 +73,27 @@ func closedFor(v *fsm.View, r *fsm.Reservation) []calendar.Booking {
 		}
 	}
 	return out
+}
+
+// avoidMaintenance returns a plan for a new slot that has no disk on a host under maintenance in that
+// slot. Disks do not move once they exist, so the cluster would stand still. If other hosts have no room,
+// it returns the plan that was found.
+func avoidMaintenance(v *fsm.View, inv *placement.Inventory, d *draft, s slotTimes, found placement.Plan) placement.Plan {
+	slot := &fsm.Reservation{Provision: s.provision, End: s.end, Grace: s.grace}
+	seen, meets := map[string]bool{}, false
+	for _, n := range found.Nodes {
+		if !meets && !seen[n.Storage] {
+			h, _ := v.Host(n.Storage)
+			seen[n.Storage], meets = true, h.Meeting(slot) != nil
+		}
+	}
+	if !meets {
+		return found
+	}
+	inv = inv.Clone()
+	inv.Add(closedFor(v, slot)...)
+	if other, err := inv.Plan(d.request(s)); err == nil {
+		return other
+	}
+	return found
 }

@@ -152,6 +152,7 @@ func (r *round) placeDrafts(drafts []*draft, m relocations) (placed, error) {
 		if err != nil {
 			return placed{}, err
 		}
+		s.plan = avoidMaintenance(v, inv, d, s.times, s.plan)
 		own := s.plan.Bookings(d.request(s.times))
 		if len(drafts) > 1 {
 			inv.Add(own...)

@@ -97,6 +97,7 @@ func (a *Claim) propose(r *round) (*Proposal, error) {
 	if err != nil || d.behind(s.v, before).before(times) != nil {
 		return nil, errSlotTaken
 	}
+	plan = avoidMaintenance(s.v, s.inv, d, times, plan)
 	cmd.Passed, cmd.Seats = before.passedBy(times, nil), seats(plan)
 	return r.keep(m, changePending(&w, plan.Bookings(d.request(times)))).with(cmd), nil
 }

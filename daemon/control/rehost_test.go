@@ -105,6 +105,31 @@ func TestWorkerWhoseDiskIsGoneForGoodGetsANewOne(t *testing.T) {
 	})
 }
 
+func TestWorkerThatFindsNoRoomForANewDiskDoesNotFillTheLog(t *testing.T) {
+	lead(t, controltest.Options{Hosts: 5}, func(t *testing.T, r *controltest.Rig) {
+		id := reserve(t, r, controltest.Spec("lab", 4)).ID
+		settle(r, 5)
+		was := loser(t, get(t, r, id))
+		for _, h := range r.FSM.View().Hosts() {
+			r.Apply(fsm.HostCordon{Host: h.ID, Reason: "no room"})
+		}
+		r.Gossip.Set(was.Storage, "dead")
+		time.Sleep(20 * time.Second)
+		if _, err := r.Control.Forget(t.Context(), op, was.Storage, api.ForgetRequest{Reason: "burnt"}); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(10 * time.Second)
+		before := r.Applier.Index()
+		time.Sleep(5 * time.Minute)
+		if now := nodeOf(get(t, r, id), was.Name); now.Volume != was.Volume {
+			t.Fatalf("%s has got a new disk: this test shows too little", was.Name)
+		}
+		if n := r.Applier.Index() - before; n > 0 {
+			t.Errorf("%d log entries while nothing changes", n)
+		}
+	})
+}
+
 func TestNodeWithoutRoomElsewhereWaitsAndMovesWhenThereIsSome(t *testing.T) {
 	lead(t, controltest.Options{Hosts: 5, CPUs: 4}, func(t *testing.T, r *controltest.Rig) {
 		id := reserve(t, r, controltest.Spec("lab", 4)).ID

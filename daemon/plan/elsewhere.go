@@ -169,7 +169,8 @@ func (m *moving) command(why string) (fsm.NodesMove, error) {
 	for i := range m.r.Nodes {
 		n := &m.r.Nodes[i]
 		if why, stays := m.stays[n.Name]; stays {
-			if why != n.Stays {
+			// The state keeps no reason for a node on a living host. There it only ends an eviction.
+			if h, _ := m.v.Host(n.Host); why != n.Stays && (n.Evict || h.Status != fsm.HostAlive) {
 				cmd.Stays = append(cmd.Stays, fsm.NodeStay{Node: n.Name, Why: why})
 			}
 			continue

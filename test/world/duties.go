@@ -2,6 +2,8 @@ package world
 
 import (
 	"context"
+	"maps"
+	"slices"
 	"time"
 
 	"vcn/daemon/control"
@@ -92,4 +94,17 @@ func (d *duties) wake(in time.Duration) {
 	for _, u := range d.all {
 		u.soon(d.w.some(in))
 	}
+}
+
+// commandsMax is more than a task has to commit between two examinations, unless it repeats itself.
+const commandsMax = 100
+
+// checkPace fails if a task fills the log with commands that settle nothing.
+func (w *World) checkPace() {
+	for _, task := range slices.Sorted(maps.Keys(w.worked)) {
+		if n := w.worked[task] - w.workedBefore[task]; n > commandsMax {
+			w.fail("the task %s has committed %d commands in %s", task, n, examineEvery)
+		}
+	}
+	w.workedBefore = maps.Clone(w.worked)
 }

@@ -158,6 +158,7 @@ func (w *World) live() {
 		w.run(examineEvery)
 		w.examine()
 		w.dun()
+		w.checkPace()
 	}
 	w.heal()
 	w.sched.begin(w.people.life.ctx, w.people.life, "open all hosts", w.openAll)

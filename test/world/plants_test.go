@@ -110,6 +110,9 @@ var plants = map[string]tamper{
 			}
 		}
 	}),
+	"a task repeats a command that changes nothing": overdoes("builds", func(ctx context.Context, c *control.Control, _ *fsm.View) {
+		_ = c.EndDrain(ctx, operator(), "host-0")
+	}),
 	"images are built anew at any age": overdoes("ageing", func(ctx context.Context, c *control.Control, v *fsm.View) {
 		if m, _ := v.Meta(); m.Policy.FreshImages > 0 {
 			_, _ = c.WantImages(ctx, api.ImageRequest{Rolls: []string{"base"}, Fresh: true})

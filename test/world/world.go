@@ -53,9 +53,10 @@ type World struct {
 	addresses []address                       // room for checkAddresses
 	ips       map[hostops.LeasedNode][]string // that hosts were told to give their nodes
 
-	still  map[string]standstill // by reservation
-	owing  map[string]time.Time  // by debt: since when
-	worked map[string]int        // by task of the leader: its commands that the state took
+	still        map[string]standstill // by reservation
+	owing        map[string]time.Time  // by debt: since when
+	workedBefore map[string]int        // at the last examination
+	worked       map[string]int        // by task of the leader: its commands that the state took
 
 	tamper  tamper
 	failure string

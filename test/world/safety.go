@@ -148,7 +148,7 @@ func (w *World) checkState() {
 	v := w.log.view
 	w.people.check(v)
 	clear(w.vlans)
-	for _, r := range v.Reservations(fsm.ReservationFilter{}) {
+	for r := range v.EachReservation() {
 		if !r.Live() || r.VLAN == 0 {
 			continue
 		}

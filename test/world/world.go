@@ -151,7 +151,7 @@ func newWorld(seed uint64, faults []fault, dir string, catalog *rolls.Catalog, s
 	w.people = people{w: w, life: newLife(), told: map[string]*promise{}, kept: map[string]bool{}}
 	w.attaches = w.rng.IntN(2) == 0
 	w.platform = []string{"", "alike", "alike"}[w.rng.IntN(3)]
-	w.maintains, w.crowded, w.mail = w.rng.IntN(4) == 0, w.rng.IntN(8) == 0, mail{used: w.rng.IntN(6) == 0}
+	w.maintains, w.crowded, w.mail = w.rng.IntN(7) == 0, w.rng.IntN(14) == 0, mail{used: w.rng.IntN(8) == 0}
 	for i := range 3 + w.rng.IntN(2) {
 		h := &host{w: w, n: i, id: fmt.Sprintf("host-%d", i), gossip: fsm.HostAlive, reads: w.log.format, alone: map[int]string{}, bootTime: 2 * time.Second}
 		h.dir, h.files = filepath.Join(dir, h.id), &tree{data: map[string][]byte{}}
@@ -173,7 +173,7 @@ func newWorld(seed uint64, faults []fault, dir string, catalog *rolls.Catalog, s
 
 // found writes the log of a cluster that has formed.
 func (w *World) found() {
-	at, ages := w.began, w.log.format == fsm.FormatReads && w.rng.IntN(6) == 0
+	at, ages := w.began, w.log.format == fsm.FormatReads && w.rng.IntN(9) == 0
 	if ages {
 		at = at.Add(time.Duration(w.rng.Int64N(int64(busyFor))) - api.FreshMin)
 	}

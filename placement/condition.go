@@ -187,8 +187,8 @@ func (c *conditions) part(i, host int, free *calendar.Amounts) int64 {
 	return 0
 }
 
-// heldMax returns the most that may be held of a host while it adds something to a condition.
-func (c *conditions) heldMax(i int, capacity *calendar.Amounts) (most calendar.Amounts) {
+// heldMax sets most to the most that may be held of a host while it adds something to a condition.
+func (c *conditions) heldMax(most *calendar.Amounts, i int, capacity *calendar.Amounts) {
 	need := &c.list[i].need
 	for r := range most {
 		most[r] = math.MaxInt64
@@ -196,7 +196,6 @@ func (c *conditions) heldMax(i int, capacity *calendar.Amounts) (most calendar.A
 			most[r] = capacity[r] - need[r]
 		}
 	}
-	return most
 }
 
 func (c *conditions) group(inv *Inventory, host int) group {

@@ -396,7 +396,7 @@ func (a *attempt) layPinned(t task) {
 
 // fits reports whether a host and its stocks have room for one node of a task.
 func (a *attempt) fits(t *task, host int) bool {
-	return calendar.Fits(t.need, a.rooms[host].free) && (len(t.kinds) == 0 || a.inv.timesOfKinds(t.kinds, a.rooms, host, 1) > 0)
+	return a.rooms[host].free.Covers(&t.need) && (len(t.kinds) == 0 || a.inv.timesOfKinds(t.kinds, a.rooms, host, 1) > 0)
 }
 
 // mayCarry reports whether a host is of a class and usable. Nodes that stay do not need a usable

@@ -63,7 +63,9 @@ func (inv *Inventory) measure(at slot, rooms []room) {
 		if inv.roles[i] == 0 && !at.stay {
 			continue
 		}
-		rooms[i].free = inv.free(i, at.from, at.until)
+		line := &inv.lines[i]
+		rooms[i].free = inv.caps[i]
+		line.SubPeak(&rooms[i].free, line.Find(at.from), at.until)
 		if at.kept > at.until {
 			later := inv.free(i, at.until, at.kept)
 			for r := range calendar.Resources {

@@ -52,7 +52,8 @@ func (w *walker) follow(cursors []int32, after, until int64) {
 	clear(low)
 	for h := range w.inv.hosts {
 		if of := w.conds.byGroup[w.conds.group(w.inv, h)]; len(of) > 0 {
-			free := w.inv.caps[h].Minus(w.inv.lines[h].PeakFrom(int(cursors[h]), until+w.length))
+			free := w.inv.caps[h]
+			w.inv.lines[h].SubPeak(&free, int(cursors[h]), until+w.length)
 			for _, i := range of {
 				low[i] += w.conds.part(i, h, &free)
 			}
@@ -141,12 +142,13 @@ func (w *walker) slide(cond, host, cursor int, after, until int64) {
 	}
 	now := q.list[q.head].value
 	w.sums[cond] += now
-	most := w.conds.heldMax(cond, capacity)
+	var most calendar.Amounts
+	w.conds.heldMax(&most, cond, capacity)
 	for {
 		if now == 0 { // steps that leave no room follow one another: go on to the last of them
 			last, leave := -1, q.list[q.head].leaves
 			for i := right; i < len(steps) && leave <= until && steps[i].At-w.length < leave; i++ {
-				if !calendar.Fits(steps[i].Amounts, most) {
+				if !most.Covers(&steps[i].Amounts) {
 					last, leave = i, leaves(i)
 				}
 			}

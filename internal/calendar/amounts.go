@@ -5,8 +5,8 @@ import "cmp"
 // Amounts is an amount of each resource: what a booking holds, or what a host has. A literal names
 // the resources that it has: Amounts{Cores: 2, Memory: 4 << 30}.
 //
-// Add, Sub and Raise change their receiver. They are for loops over hosts and steps, where the
-// copies that Plus, Minus and Max make would cost more than the arithmetic.
+// Add, Sub, Raise and Covers take pointers. They are for loops over hosts and steps, where the
+// copies that Plus, Minus, Max and Fits make would cost more than the arithmetic.
 type Amounts [Resources]int64
 
 // Add adds b to a.
@@ -91,9 +91,12 @@ func Compare(a, b *Amounts) int {
 
 // Fits reports whether free covers want. A resource of which nothing is wanted is never short, also
 // where more is held of it than there is: a host that has lost memory may still take volumes.
-func Fits(want, free Amounts) bool {
-	for r := range want {
-		if want[r] > max(free[r], 0) {
+func Fits(want, free Amounts) bool { return free.Covers(&want) }
+
+// Covers reports whether want fits into a.
+func (a *Amounts) Covers(want *Amounts) bool {
+	for r := range a {
+		if want[r] > a[r] && want[r] > 0 {
 			return false
 		}
 	}

@@ -128,16 +128,25 @@ func (l *Line) During(from, until int64) Line {
 }
 
 // Peak returns the most that is held of each resource at any instant of [from, until).
-func (l *Line) Peak(from, until int64) Amounts { return l.PeakFrom(l.Find(from), until) }
+func (l *Line) Peak(from, until int64) (peak Amounts) {
+	l.raise(&peak, l.Find(from), until)
+	return peak
+}
 
-// PeakFrom returns Peak from the step with an index on; -1 stands for the time before the first
-// step.
-func (l *Line) PeakFrom(step int, until int64) Amounts {
-	var p Amounts
-	for i := max(step, 0); i < len(l.steps) && l.steps[i].At < until; i++ {
-		p.Raise(&l.steps[i].Amounts)
+// SubPeak takes the Peak from an amount, such as a capacity. The time begins with the step with an
+// index; -1 stands for the time before the first step.
+func (l *Line) SubPeak(a *Amounts, step int, until int64) {
+	var peak Amounts
+	l.raise(&peak, step, until)
+	a.Sub(&peak)
+}
+
+// raise raises peak to each step from an index on that begins before until.
+func (l *Line) raise(peak *Amounts, step int, until int64) {
+	steps := l.steps
+	for i := max(step, 0); i < len(steps) && steps[i].At < until; i++ {
+		peak.Raise(&steps[i].Amounts)
 	}
-	return p
 }
 
 // PeakAt returns the first instant of [from, until) at which most of a resource is held.
@@ -176,27 +185,32 @@ func (l *Line) with(steps []Step, sign int) Line {
 	}
 	out := make([]Step, i, len(old)+len(steps))
 	copy(out, old[:i])
-	var base, more, last Amounts
+	var nothing Amounts
+	base, more, last := &nothing, &nothing, &nothing
 	if i > 0 {
-		base = old[i-1].Amounts
-		last = base
+		base, last = &old[i-1].Amounts, &old[i-1].Amounts
 	}
 	for j := 0; j < len(steps); {
 		at := steps[j].At
 		if i < len(old) && old[i].At <= at {
-			at = old[i].At
-			base = old[i].Amounts
+			at, base = old[i].At, &old[i].Amounts
 			i++
 		}
 		if steps[j].At == at {
-			more = steps[j].Amounts
-			if sign < 0 {
-				more = Amounts{}.Minus(more)
-			}
+			more = &steps[j].Amounts
 			j++
 		}
-		if now := base.Plus(more); now != last {
-			out, last = append(out, Step{at, now}), now
+		out = append(out, Step{at, *base})
+		now := &out[len(out)-1].Amounts
+		if sign < 0 {
+			now.Sub(more)
+		} else {
+			now.Add(more)
+		}
+		if *now == *last { // neighbouring steps differ
+			out = out[:len(out)-1]
+		} else {
+			last = now
 		}
 	}
 	return LineOf(append(out, old[i:]...))
@@ -214,8 +228,11 @@ func stepsOf(steps []Step, bookings []*Booking) []Step {
 	}
 	events := make([]Step, 0, 2*len(bookings)) // each holds a difference
 	for _, b := range bookings {
-		if from, until, a := Instant(b.From), Instant(b.Until), b.Held(); from < until && !a.IsZero() {
-			events = append(events, Step{from, a}, Step{until, Amounts{}.Minus(a)})
+		if from, until := Instant(b.From), Instant(b.Until); from < until {
+			events = append(events, Step{At: from}, Step{At: until})
+			begin, end := &events[len(events)-2], &events[len(events)-1]
+			begin.Raise(&b.Amounts) // as in Held
+			end.Sub(&begin.Amounts)
 		}
 	}
 	slices.SortFunc(events, func(a, b Step) int { return cmp.Compare(a.At, b.At) })

@@ -43,16 +43,14 @@ const (
 )
 
 func newFleet(hosts []Host) *fleet {
-	f := &fleet{hosts: withStocks(hosts), pool: -1}
-	slices.SortStableFunc(f.hosts, func(a, b Host) int { return cmp.Compare(a.ID, b.ID) })
-	f.hosts = slices.CompactFunc(f.hosts, func(a, b Host) bool { return a.ID == b.ID })
+	f := &fleet{hosts: byID(hosts, stocksOf(hosts)), pool: -1}
 	n := len(f.hosts)
 	f.index, f.caps, f.roles, f.domain = make(map[string]int, n), make([]calendar.Amounts, n), make([]role, n), make([]int32, n)
-	numbers := map[string]int32{}
+	numbers, reserves := map[string]int32{}, false
 	for i := range f.hosts {
 		h := &f.hosts[i]
 		f.index[h.ID] = i
-		f.caps[i] = bounded(h.Capacity)
+		f.caps[i], reserves = bounded(h.Capacity), reserves || !h.Reserve.IsZero()
 		d, ok := numbers[h.FailureDomain]
 		if !ok {
 			d = int32(len(numbers))
@@ -70,7 +68,7 @@ func newFleet(hosts []Host) *fleet {
 	}
 	f.domains = len(numbers)
 	f.findStocks()
-	if slices.ContainsFunc(f.hosts, func(h Host) bool { return !h.Reserve.IsZero() }) {
+	if reserves {
 		whole := slices.Clone(f.hosts)
 		for i := range whole {
 			h := &whole[i]
@@ -79,6 +77,24 @@ func newFleet(hosts []Host) *fleet {
 		f.whole = newFleet(whole)
 	}
 	return f
+}
+
+// byID returns the hosts of some lists in the order of their IDs, and of two with one ID the first. It
+// sorts pointers, because hosts are large.
+func byID(lists ...[]Host) []Host {
+	order := make([]*Host, 0, len(lists[0]))
+	for _, list := range lists {
+		for i := range list {
+			order = append(order, &list[i])
+		}
+	}
+	slices.SortStableFunc(order, func(a, b *Host) int { return cmp.Compare(a.ID, b.ID) })
+	order = slices.CompactFunc(order, func(a, b *Host) bool { return a.ID == b.ID })
+	out := make([]Host, len(order))
+	for i, h := range order {
+		out[i] = *h
+	}
+	return out
 }
 
 // amountMax bounds every single amount (1 PiB, or as many cores), so that sums of up to 8 000 of

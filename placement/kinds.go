@@ -12,9 +12,8 @@ import (
 // What a host has of a kind is its stock: a pseudo host with a line and a room like any other. A node
 // fits on a host if it also fits into the host's stock of each kind that it needs.
 
-// withStocks returns the hosts, followed by the stocks of each.
-func withStocks(hosts []Host) []Host {
-	out := slices.Clone(hosts)
+// stocksOf returns the pseudo hosts of the stocks of some hosts.
+func stocksOf(hosts []Host) (out []Host) {
 	for i := range hosts {
 		h := &hosts[i]
 		for _, c := range h.Kinds {

@@ -128,7 +128,12 @@ func (w *walker) slide(cond, host, cursor int, after, until int64) {
 		}
 		return math.MaxInt64
 	}
+	var most calendar.Amounts
+	w.conds.heldMax(&most, cond, capacity)
 	part := func(i int) int64 {
+		if !most.Covers(&steps[i].Amounts) { // the usual case where a request has to wait
+			return 0
+		}
 		free := *capacity
 		free.Sub(&steps[i].Amounts)
 		return w.conds.part(cond, host, &free)
@@ -142,8 +147,6 @@ func (w *walker) slide(cond, host, cursor int, after, until int64) {
 	}
 	now := q.list[q.head].value
 	w.sums[cond] += now
-	var most calendar.Amounts
-	w.conds.heldMax(&most, cond, capacity)
 	for {
 		if now == 0 { // steps that leave no room follow one another: go on to the last of them
 			last, leave := -1, q.list[q.head].leaves

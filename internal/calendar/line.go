@@ -226,26 +226,34 @@ func stepsOf(steps []Step, bookings []*Booking) []Step {
 		}
 		return steps
 	}
-	events := make([]Step, 0, 2*len(bookings)) // each holds a difference
-	for _, b := range bookings {
+	type event struct {
+		at      int64
+		booking int32
+		ends    bool
+	}
+	events := make([]event, 0, 2*len(bookings))
+	for i, b := range bookings {
 		if from, until := Instant(b.From), Instant(b.Until); from < until {
-			events = append(events, Step{At: from}, Step{At: until})
-			begin, end := &events[len(events)-2], &events[len(events)-1]
-			begin.Raise(&b.Amounts) // as in Held
-			end.Sub(&begin.Amounts)
+			events = append(events, event{from, int32(i), false}, event{until, int32(i), true})
 		}
 	}
-	slices.SortFunc(events, func(a, b Step) int { return cmp.Compare(a.At, b.At) })
+	slices.SortFunc(events, func(a, b event) int { return cmp.Compare(a.at, b.at) })
 	steps = slices.Grow(steps, len(events))
 	var now, before Amounts
 	for i, e := range events {
-		now.Add(&e.Amounts)
+		var held Amounts
+		held.Raise(&bookings[e.booking].Amounts) // Held, without a copy
+		if e.ends {
+			now.Sub(&held)
+		} else {
+			now.Add(&held)
+		}
 		// All events of one instant count together: a booking that ends when another begins does
 		// not overlap it.
-		if (i+1 < len(events) && events[i+1].At == e.At) || now == before {
+		if (i+1 < len(events) && events[i+1].at == e.at) || now == before {
 			continue
 		}
-		steps, before = append(steps, Step{e.At, now}), now
+		steps, before = append(steps, Step{e.at, now}), now
 	}
 	return steps
 }

@@ -131,10 +131,13 @@ func (l *life) noPublicTakeover(t *testing.T, from, to api.Reservation) {
 		return fields[i+1]
 	}
 	before := card()
-	// Without its neighbour in the table, the frontend asks by ARP, and names the stolen address as its own.
+	// Without its neighbour in the table, the frontend asks by ARP, and names the stolen address as its own. Its
+	// own firewall would replace the source of a packet that it tracks.
 	got := l.run(t, convergeMax, from.Name, api.FrontendName, fmt.Sprintf(`sudo ip addr add %[1]s/32 dev eth1
+sudo nft 'add table ip stolen; add chain ip stolen out { type filter hook output priority raw; }; add rule ip stolen out ip saddr %[1]s notrack'
 sudo ip neigh flush dev eth1
 ping -c2 -i0.3 -W1 -I %[1]s %[3]s > /dev/null && echo yes || echo no
+sudo nft delete table ip stolen
 sudo ip addr del %[1]s/32 dev eth1
 until ping -c1 -W1 -I %[2]s %[3]s > /dev/null; do sleep 0.2; done
 `, to.Frontend.Address, from.Frontend.Address, bed.PublicAddress()))

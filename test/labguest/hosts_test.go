@@ -27,6 +27,7 @@ storage: {driver: lvm, volumeGroup: ` + groupName + `}
 network: {driver: vlan}
 initiator: kernel
 images: {dir: ` + imagesDir + `}
+capacity: {cpus: 2} # room for the frontend, when the other host is drained
 workerDelay: 0s
 `
 

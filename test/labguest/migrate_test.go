@@ -30,8 +30,8 @@ func (b *bed) migrate(t *testing.T, l *login, sum string) {
 	const readBoot = "cat /proc/sys/kernel/random/boot_id\n"
 	boot := b.run(t, l, shellMax, api.FrontendName, readBoot)
 	began := time.Now()
-	if _, err := b.vcnctl(bounded(t, activeMax), "host", "drain", "host-b", "--reason", "a fan is loud", "--wait"); err != nil {
-		t.Fatal(err)
+	if out, err := b.vcnctl(bounded(t, activeMax), "host", "drain", "host-b", "--reason", "a fan is loud", "--wait"); err != nil || strings.Contains(out, "stays") {
+		t.Fatalf("%v: %s", err, out)
 	}
 	b.say("the frontend has left host-b after %.0f s", time.Since(began).Seconds())
 	if events := b.ctl(t, "events", cluster); strings.Contains(events, "node.migration.aborted") {

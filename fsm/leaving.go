@@ -18,7 +18,7 @@ import (
 //
 // The first stage fails closed: only the frontend's own word that no job runs
 // on the worker ends it, or, after the deadline, its word that jobs do run. A
-// worker whose jobs are not known is never stopped.
+// running worker whose jobs are not known is never stopped.
 
 func (e *edit) leaving() {
 	t, r := e.t, e.r
@@ -76,6 +76,8 @@ func (e *edit) drained(n *Node) string {
 	switch {
 	case idle:
 		return "no job runs on it"
+	case n.State == NodeStopped && e.r.Nodes[0].State == NodeStopped && e.t.rules >= formatThirdRelease:
+		return "it is stopped, and so is its frontend" // which cannot answer, and no job is left to lose
 	case busy && n.LeaveDue:
 		return "its deadline is over; " + why
 	case n.LeaveDue:

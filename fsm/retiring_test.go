@@ -3,6 +3,8 @@ package fsm
 import (
 	"testing"
 	"time"
+
+	"vcn/api"
 )
 
 // overdueWorker has the deadline of compute-1 pass while a job runs on it.
@@ -47,5 +49,18 @@ func TestWorkerThatStaysAfterAllIsStartedAgain(t *testing.T) {
 	w.work(2, abc...)
 	if n := w.nodeIs("compute-1", NodeReady); n.Leaving || n.Power.Off {
 		t.Fatalf("%+v", n)
+	}
+}
+
+func TestOnlyAStoppedWorkerLeavesWhileItsFrontendIsStopped(t *testing.T) {
+	for worker, nodes := range map[string]int{"compute-1": 2, "compute-0": 3} {
+		w, _ := running(t)
+		w.must(NodePower{ID: "r1", Action: api.PowerStop, Nodes: []string{"frontend", "compute-1"}, By: "op"})
+		w.work(2, abc...)
+		w.change(func(c *ReservationChange) { c.Leave = []Leave{{Node: worker}} })
+		w.work(3, abc...)
+		if r := w.get("r1"); len(r.Nodes) != nodes {
+			t.Errorf("%s is to leave, and the nodes are %+v", worker, r.Nodes)
+		}
 	}
 }

@@ -58,6 +58,9 @@ func checkStopped(v *View, before, after *Reservation) error {
 			continue
 		}
 		front := after.Nodes[0]
+		if had && o.Power.Off && n.Leaving && front.State == NodeStopped { // its owner has stopped both
+			continue
+		}
 		drain, said := v.Object(front.Host, KindDrain, nodeID(after.ID, n.Name))
 		report, _ := v.HostStatus(front.Host)
 		overdue := !n.LeaveBy.IsZero() && !n.LeaveBy.After(v.Clock())

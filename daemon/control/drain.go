@@ -31,7 +31,7 @@ func (c *Control) EndDrain(ctx context.Context, who caller.Caller, host string) 
 }
 
 // DrainOf returns what is on a host, and what a drain does to it.
-func (c *Control) DrainOf(h fsm.Host) api.Drain { return plan.DrainOf(c.cfg.State.View(), h) }
+func (c *Control) DrainOf(h fsm.Host) api.Drain { return c.planner.DrainOf(h, c.now()) }
 
 // moveEvicted finds other hosts for nodes that are ready to leave theirs.
 func (c *Control) moveEvicted(ctx context.Context, v *fsm.View) (Next, error) {

@@ -9,7 +9,6 @@ import (
 	"vcn/api"
 	"vcn/cluster/pki"
 	"vcn/daemon/control/controltest"
-	"vcn/daemon/plan"
 	"vcn/fsm"
 	"vcn/internal/caller"
 )
@@ -154,7 +153,7 @@ func TestDrainedHostGivesItsNodesToOthers(t *testing.T) {
 			}
 		}
 		h, _ := r.FSM.View().Host(moving.Host)
-		if d := plan.DrainOf(r.FSM.View(), h); d.State != api.DrainDone && !d.Blocked || len(d.Nodes) != d.Stay {
+		if d := r.Control.DrainOf(h); d.State != api.DrainDone && !d.Blocked || len(d.Nodes) != d.Stay {
 			t.Errorf("the drain says %+v", d)
 		}
 	})

@@ -9,7 +9,6 @@ import (
 
 	"vcn/api"
 	"vcn/daemon/control/controltest"
-	"vcn/daemon/plan"
 	"vcn/fsm"
 	"vcn/internal/caller"
 )
@@ -47,7 +46,7 @@ func TestDisksOfAHostAreListedBeforeTheyAreLostAndToldAfter(t *testing.T) {
 			time.Sleep(2 * time.Second)
 		}
 		h, _ := r.FSM.View().Host(data.Host)
-		d := plan.DrainOf(r.FSM.View(), h)
+		d := r.Control.DrainOf(h)
 		if d.State == api.DrainDone || !d.Blocked || len(d.Disks) != 2 || d.Disks[0].Name != "course" || !slices.Equal(d.Disks[1].Nodes, disks) || d.Disks[1].Until.Before(res.End) {
 			t.Errorf("the drain says %+v", d)
 		}

@@ -20,7 +20,12 @@ const (
 )
 
 // DrainOf returns what is on a host, and what a drain does to it.
-func DrainOf(v *fsm.View, h fsm.Host) api.Drain {
+func (p *Planner) DrainOf(h fsm.Host, now time.Time) api.Drain {
+	v := p.state.View()
+	var stays map[nodeRef]string
+	if h.Drained.IsZero() {
+		v, stays = p.withoutRoom(h.ID, now)
+	}
 	out := api.Drain{Host: h.Name, State: api.DrainNone, Nodes: []api.DrainNode{}, Disks: disksOn(v, h.ID)}
 	switch {
 	case h.Drained.IsZero():
@@ -30,7 +35,7 @@ func DrainOf(v *fsm.View, h fsm.Host) api.Drain {
 		out.State = api.DrainDone
 	}
 	for r, n := range nodesOn(v, h.ID) {
-		d := api.DrainNode{Cluster: refOf(r), Node: n.Name, Why: v.EvictRefused(r, n)}
+		d := api.DrainNode{Cluster: refOf(r), Node: n.Name, Why: cmp.Or(v.EvictRefused(r, n), stays[nodeRef{r.ID, n.Name}])}
 		if d.Moves = d.Why == "" && (h.Drained.IsZero() || n.Evict); d.Moves {
 			d.Why = n.Message
 			d.Seconds = bootSeconds(r)
@@ -54,6 +59,46 @@ func DrainOf(v *fsm.View, h fsm.Host) api.Drain {
 		out.Nodes = append(out.Nodes, d)
 	}
 	return out
+}
+
+// nodeRef names a node of a reservation.
+type nodeRef struct{ reservation, node string }
+
+// withoutRoom places the nodes of a host elsewhere, as a drain would. It returns the state that it looked at, and
+// why each node that finds no room stays.
+func (p *Planner) withoutRoom(host string, now time.Time) (*fsm.View, map[nodeRef]string) {
+	v, inv := p.snapshot()
+	meta, _ := v.Meta()
+	hosts := append(placeHosts(v), poolHost(meta.Pools))
+	for i := range hosts {
+		if hosts[i].ID == host {
+			hosts[i].Unusable = "drained"
+		}
+	}
+	inv.SetHosts(hosts)
+	var moves []*moving
+	for r, n := range nodesOn(v, host) {
+		if len(moves) == 0 || moves[len(moves)-1].r.ID != r.ID {
+			moves = append(moves, &moving{r: r, now: now, stays: map[string]string{}})
+		}
+		if m := moves[len(moves)-1]; v.EvictRefused(r, n) == "" {
+			m.nodes = append(m.nodes, n.Name)
+		}
+	}
+	stays := map[nodeRef]string{}
+	for _, m := range moves {
+		held := v.BookingsOf(m.r.ID)
+		inv.Remove(held...)
+		m.site = site{v: v, inv: forOwner(v, inv, m.r.ID)}
+		if booked, _ := m.place(); booked != nil { // after an error, such as a slot that is over, nothing moves
+			held = booked
+		}
+		inv.Add(held...)
+		for node, why := range m.stays {
+			stays[nodeRef{m.r.ID, node}] = why
+		}
+	}
+	return v, stays
 }
 
 // disksOn returns the disks and data volumes that a drain leaves on a host.

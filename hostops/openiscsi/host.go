@@ -22,6 +22,9 @@ var LVMFilter = `global_filter = [ "` + hostops.GuestDisks + `" ]`
 // udevRule comes before the rules that probe and name disks (60-), that
 // activate volume groups (69-) and that tell systemd (99-), and skips them for
 // disks of ours. What it does itself: the link by path, and its own mark.
+//
+// ":=" makes nowatch final, or 60-block.rules sets a watch again. udev reads a watched disk when QEMU closes it.
+// If the disk is fenced by then, that read never ends, and libvirtd hangs behind it.
 func udevRule() string {
 	return `# made by vcn: a guest's disk is the guest's; this host does not look into it
 SUBSYSTEM!="block", GOTO="vcn_end"
@@ -33,7 +36,7 @@ ENV{DM_MULTIPATH_DEVICE_PATH}="0"
 ENV{SYSTEMD_READY}="0"
 ENV{UDISKS_IGNORE}="1"
 ENV{DEVTYPE}=="disk", SYMLINK+="disk/by-path/$env{ID_PATH}"
-OPTIONS+="nowatch"
+OPTIONS:="nowatch"
 LABEL="vcn_end"
 `
 }

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
+	"time"
 
 	"vcn/hostops"
 	"vcn/internal/pause"
@@ -81,7 +82,13 @@ func (d *Driver) flush(ctx context.Context, u unit) {
 func (d *Driver) logout(ctx context.Context, s session) error {
 	err := d.run(ctx, "iscsiadm", "-m", "session", "-r", strconv.Itoa(s.sid), "--logout")
 	switch status(err) {
-	case 0, exitNothing, exitSessionNotFound:
+	case 0:
+		return nil
+	case exitNothing, exitSessionNotFound:
+		// An iscsid that has just started does not know the kernel's sessions yet, and has ended nothing.
+		if _, err := os.Stat(d.sessionDir(s)); err == nil && pause.For(ctx, time.Second) {
+			return d.logout(ctx, s)
+		}
 		return nil
 	case exitBusy:
 		return fmt.Errorf("log out: %w: %w", hostops.ErrBusy, err)
@@ -107,11 +114,15 @@ func (d *Driver) endAtRestart(s session, cause error) error {
 		hostops.ErrBusy, cause)
 }
 
+// sessionDir exists as long as the kernel has the session.
+func (d *Driver) sessionDir(s session) string {
+	return filepath.Join(d.paths.sys, "class", "iscsi_session", "session"+strconv.Itoa(s.sid))
+}
+
 // awaitEnd waits until the kernel has let go of the session.
 func (d *Driver) awaitEnd(ctx context.Context, s session) error {
-	dir := filepath.Join(d.paths.sys, "class", "iscsi_session", "session"+strconv.Itoa(s.sid))
 	for {
-		if _, err := os.Stat(dir); errors.Is(err, fs.ErrNotExist) {
+		if _, err := os.Stat(d.sessionDir(s)); errors.Is(err, fs.ErrNotExist) {
 			return nil
 		}
 		if !pause.For(ctx, pollEvery) {

@@ -147,7 +147,12 @@ func (w *walk) install(names ...string) {
 
 func (w *walk) put(name string, content []byte) error {
 	path := filepath.Join(w.bin, name)
-	if err := os.WriteFile(path+".new", content, 0o755); err != nil {
+	// A child that is forked now would inherit the open file, and the program could not start
+	// ("text file busy") until that child has called exec.
+	syscall.ForkLock.RLock()
+	err := os.WriteFile(path+".new", content, 0o755)
+	syscall.ForkLock.RUnlock()
+	if err != nil {
 		return err
 	}
 	return os.Rename(path+".new", path)

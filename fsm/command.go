@@ -67,6 +67,7 @@ const (
 	TypeImageRetire        Type = 44
 	TypePoolsChange        Type = 45
 	TypeHostCopyRefused    Type = 46
+	TypeProjectSet         Type = 47
 )
 
 // Command is the data of one log entry.

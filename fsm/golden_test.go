@@ -110,6 +110,9 @@ func samples() []Command {
 		RemovalsAllow{By: "op"},
 		PoolsChange{Ranges: init.Meta.Pools.Added, Remove: true, By: "op"},
 		HostCopyRefused{Host: "a", Address: "10.0.0.9:7444"},
+		ProjectSet{Project: Project{Name: "studio", Description: "d", Suspended: "unpaid", Quota: api.Quota{Cores: new(64), Longest: "30d"},
+			Budgets: []api.Budget{{Hours: 5000, Per: "month"}}, Groups: []api.GroupRule{{Group: "g", Role: api.RoleViewer}}, Created: at, Modified: 9},
+			Members: []Member{{Project: "studio", Person: "p", Role: api.RoleManager}}, SetMembers: true, Was: 9, By: "op"},
 	}
 }
 

@@ -36,7 +36,7 @@ func (c *Control) Offers(ctx context.Context, who caller.Caller, req api.OfferRe
 	}
 	defer next()
 	return commit(c, q, c.answered, func() (api.OfferList, error) {
-		a := &plan.Offers{Request: req, Project: project, Owner: who.Token, Asked: q.Requested}
+		a := &plan.Offers{Request: req, Project: project, Owner: who.Owner(), Asked: q.Requested}
 		if _, err := c.carryOut(ctx, a); err != nil {
 			return api.OfferList{}, err
 		}
@@ -108,5 +108,5 @@ func (c *Control) TakeOffer(ctx context.Context, who caller.Caller, id, name str
 		return nil, err
 	}
 	defer done()
-	return c.commitAsk(ctx, q, &plan.Take{Offer: id, Name: name, Project: who.Project, Owner: who.Token, Asked: q.Requested})
+	return c.commitAsk(ctx, q, &plan.Take{Offer: id, Name: name, Project: who.Project, Owner: who.Owner(), Asked: q.Requested})
 }

@@ -25,7 +25,7 @@ func (c *Control) Reserve(ctx context.Context, who caller.Caller, spec api.Spec)
 		return nil, err
 	}
 	defer done()
-	return c.commitAsk(ctx, q, &plan.Reserve{Spec: spec, Owner: who.Token, Asked: q.Requested})
+	return c.commitAsk(ctx, q, &plan.Reserve{Spec: spec, Owner: who.Owner(), Asked: q.Requested})
 }
 
 // settled returns a specification with its defaults and its project.
@@ -49,7 +49,7 @@ func (c *Control) ReserveWait(ctx context.Context, who caller.Caller, spec api.S
 		return nil, err
 	}
 	defer done()
-	return c.commitAsk(ctx, q, &plan.Reserve{Spec: spec, Owner: who.Token, WaitFor: &waitFor, Asked: q.Requested})
+	return c.commitAsk(ctx, q, &plan.Reserve{Spec: spec, Owner: who.Owner(), WaitFor: &waitFor, Asked: q.Requested})
 }
 
 // DryRun returns what Reserve would book now, and books nothing.

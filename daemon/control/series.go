@@ -27,7 +27,7 @@ func (c *Control) ReserveSeries(ctx context.Context, who caller.Caller, spec api
 	if err != nil {
 		return none, nil, err
 	}
-	a := &plan.Series{Spec: spec, Owner: who.Token, Partial: partial, Asked: q.Requested}
+	a := &plan.Series{Spec: spec, Owner: who.Owner(), Partial: partial, Asked: q.Requested}
 	if !repeated && len(spec.Each) > 0 {
 		a.Joins, a.Spec.Each = c.newcomers(spec)
 	}

@@ -30,7 +30,7 @@ func (c *Control) CreateVolume(ctx context.Context, who caller.Caller, req api.V
 	}
 	defer done()
 	return commit(c, q, c.volumeOfKey, func() (fsm.DataVolume, error) {
-		a := &plan.NewVolume{Request: req, Owner: who.Token, By: who.Name, Asked: q.Requested}
+		a := &plan.NewVolume{Request: req, Owner: who.Owner(), By: who.Name, Asked: q.Requested}
 		if _, err := c.carryOut(ctx, a); err != nil {
 			return fsm.DataVolume{}, err
 		}

@@ -1,6 +1,9 @@
 package caller
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+)
 
 // Caller is whoever makes a request. Each request uses the fields that it needs.
 type Caller struct {
@@ -10,8 +13,10 @@ type Caller struct {
 	Action Action
 	// Project counts where a request names none. It gives no right.
 	Project string
-	// Token is the id of the token; it owns what is made.
+	// Token is the id of the token.
 	Token string
+	// Person is the id of the person who is logged in; empty for any other token.
+	Person string
 	// Name tells people in events who it was.
 	Name string
 	// Key is the idempotency key. A repeated request with the same key returns what the first
@@ -51,6 +56,9 @@ func (c Caller) Reaches(project string) bool { return c.May(c.Action, project) }
 
 // Sees reports whether an answer may name the objects of a project, whatever the request asks for.
 func (c Caller) Sees(project string) bool { return c.May(Read, project) }
+
+// Owner returns the id that owns what the caller makes: the person's, or else the token's.
+func (c Caller) Owner() string { return cmp.Or(c.Person, c.Token) }
 
 // WithKey returns the caller with the idempotency key of its request.
 func (c Caller) WithKey(key string) Caller {

@@ -1,0 +1,60 @@
+package api
+
+import (
+	"fmt"
+	"strings"
+	"time"
+	"unicode"
+	"unicode/utf8"
+)
+
+const (
+	// DescriptionMax bounds the characters of a project's description, and of the reason of a suspension.
+	DescriptionMax = 200
+	// BudgetsMax bounds the budgets of one project or member.
+	BudgetsMax = 16
+)
+
+// ProjectSpec is everything that an operator sets for a project.
+type ProjectSpec struct {
+	Name        string      `json:"name" doc:"1-40 of a-z, 0-9 and '-', starting with a letter, not ending in '-'"`
+	Description string      `json:"description,omitempty" doc:"one line for people, such as the number of a grant"`
+	Quota       *Quota      `json:"quota,omitempty" doc:"what the project may hold at one instant. Left out: a new project gets the default, and another keeps its quota"`
+	Budgets     []Budget    `json:"budgets,omitzero" doc:"what the project may spend. Left out: a new project gets the default, and another keeps its budgets"`
+	Members     []Member    `json:"members,omitzero" doc:"all members: people who are not listed leave. Left out: the members stay"`
+	Groups      []GroupRule `json:"groups,omitzero" doc:"roles for groups of the site's provider. Left out: the rules stay"`
+}
+
+// ProjectDetail is a project with its limits.
+type ProjectDetail struct {
+	Name        string      `json:"name"`
+	Description string      `json:"description,omitempty"`
+	Suspended   string      `json:"suspended,omitempty" doc:"why the project is suspended; empty if it is not"`
+	Created     *time.Time  `json:"created,omitempty" doc:"absent if only tokens and reservations name the project"`
+	Quota       Quota       `json:"quota"`
+	Budgets     []Budget    `json:"budgets,omitempty"`
+	Groups      []GroupRule `json:"groups,omitempty"`
+}
+
+// Validate checks what can be checked without the state.
+func (p ProjectSpec) Validate() []FieldError {
+	var c checker
+	if !nameShape.MatchString(p.Name) {
+		c.bad("name", p.Name, wantName)
+	}
+	c.oneLine("description", p.Description, DescriptionMax)
+	if p.Quota != nil {
+		p.Quota.validate(&c, "quota")
+	}
+	c.budgets("budgets", p.Budgets)
+	c.members("members", p.Members)
+	c.groupRules("groups", p.Groups)
+	return c.errs
+}
+
+// oneLine checks a short text for people.
+func (c *checker) oneLine(field, text string, most int) {
+	if !utf8.ValidString(text) || utf8.RuneCountInString(text) > most || strings.ContainsFunc(text, unicode.IsControl) {
+		c.bad(field, text, fmt.Sprintf("one line of at most %d characters", most))
+	}
+}

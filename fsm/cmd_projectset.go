@@ -1,0 +1,56 @@
+package fsm
+
+import (
+	"fmt"
+
+	"vcn/api"
+)
+
+// ProjectSet makes or replaces the row of a project.
+type ProjectSet struct {
+	Project Project
+	// Members replaces all members, if SetMembers.
+	Members    []Member `json:",omitempty"`
+	SetMembers bool     `json:",omitempty"`
+	// Was is the Modified of the row that the command was decided on; 0 if there was no row.
+	Was uint64 `json:",omitempty"`
+	By  string `json:",omitempty"` // for people
+}
+
+var _ = register[ProjectSet](TypeProjectSet, "ProjectSet")
+
+// Type is the command's number.
+func (ProjectSet) Type() Type { return TypeProjectSet }
+
+func (c ProjectSet) apply(t *tx) error {
+	p := c.Project
+	spec := api.ProjectSpec{Name: p.Name, Description: p.Description, Quota: &p.Quota, Budgets: p.Budgets, Groups: p.Groups}
+	if errs := spec.Validate(); len(errs) > 0 {
+		return invalid("%s", errs[0])
+	}
+	old, known := t.project(p.Name)
+	if !known {
+		old = &Project{Created: t.now}
+	}
+	if old.Modified != c.Was {
+		return fmt.Errorf("project %s: %w", p.Name, ErrChanged)
+	}
+	p.Created, p.Modified = old.Created, t.index
+	t.put(tabProjects, &p)
+	if c.SetMembers {
+		if err := t.setMembers(p.Name, c.Members); err != nil {
+			return err
+		}
+	}
+	kind, what := "project.changed", "changed"
+	switch {
+	case p.Suspended != "" && old.Suspended == "":
+		kind, what = "project.suspended", "suspended ("+clip(p.Suspended)+")"
+	case p.Suspended == "" && old.Suspended != "":
+		kind, what = "project.resumed", "resumed"
+	case !known:
+		kind, what = "project.created", "created"
+	}
+	t.eventOf(p.Name, "", "", kind, "project %s was %s", p.Name, by(what, c.By))
+	return nil
+}

@@ -123,6 +123,9 @@ var fieldRules = map[reflect.Type]map[string]fieldRule{
 	reflect.TypeFor[CodeAccount](): {
 		"name": {want: wantUser, shape: userShape},
 	},
+	reflect.TypeFor[Profile](): {
+		"keys": {want: wantKey, show: showKey, read: newKey},
+	},
 	reflect.TypeFor[KeyRequest](): {
 		"keys": {want: wantKey, show: showKey, read: newKey},
 	},

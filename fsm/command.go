@@ -68,6 +68,11 @@ const (
 	TypePoolsChange        Type = 45
 	TypeHostCopyRefused    Type = 46
 	TypeProjectSet         Type = 47
+	TypeSessionBegin       Type = 48
+	TypeSessionEnd         Type = 49
+	TypeProfileSet         Type = 50
+	TypeInvitationSet      Type = 51
+	TypeInvitationAccept   Type = 52
 )
 
 // Command is the data of one log entry.

@@ -37,6 +37,9 @@ func (t *tx) setMembers(project string, members []Member) error {
 		if m.Project != project {
 			return invalid("a member of project %q in project %s", m.Project, project)
 		}
+		if err := t.mayJoin(m.Person, project); err != nil {
+			return err
+		}
 		t.put(tabMembers, &m)
 	}
 	return nil

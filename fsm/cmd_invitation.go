@@ -1,0 +1,132 @@
+package fsm
+
+import (
+	"encoding/hex"
+	"fmt"
+	"time"
+
+	"vcn/api"
+)
+
+// InvitationSet makes an invitation, which replaces that of the same name. With Revoke it ends that one.
+type InvitationSet struct {
+	Invitation Invitation
+	Revoke     bool `json:",omitempty"`
+}
+
+// InvitationAccept uses an invitation up. One with Provider takes the Person who is logged in, and
+// any other takes the Session to begin.
+type InvitationAccept struct {
+	Hash    []byte
+	Person  string   `json:",omitempty"`
+	Session *Session `json:",omitempty"`
+}
+
+var (
+	_ = register[InvitationSet](TypeInvitationSet, "InvitationSet")
+	_ = register[InvitationAccept](TypeInvitationAccept, "InvitationAccept")
+)
+
+// Type is the command's number.
+func (InvitationSet) Type() Type { return TypeInvitationSet }
+
+// Type is the command's number.
+func (InvitationAccept) Type() Type { return TypeInvitationAccept }
+
+func (c InvitationSet) apply(t *tx) error {
+	i := c.Invitation
+	old, had := first[Invitation](t.reader, tabInvitations, "id", key(i.Project, i.Name))
+	if had {
+		t.del(tabInvitations, old)
+	}
+	if c.Revoke {
+		if !had {
+			return fmt.Errorf("invitation of %q: %w", i.Name, ErrNotFound)
+		}
+		t.eventOf(i.Project, "", "", "invitation.revoked", "the invitation of %s to project %s was %s", i.Name, i.Project, by("revoked", i.By))
+		return nil
+	}
+	if errs := (api.InvitationRequest{Name: i.Name, Role: i.Role, Again: i.Again}).Validate(); len(errs) > 0 {
+		return invalid("%s", errs[0])
+	}
+	switch _, dup := first[Invitation](t.reader, tabInvitations, "hash", key(hex.EncodeToString(i.Hash))); {
+	case len(i.Hash) != 32 || dup:
+		return invalid("hash of an invitation: want a new SHA-256")
+	case i.Again == (i.Role != "") || i.Again && i.Provider:
+		return invalid("an invitation gives a role, or it lets an invited person in again")
+	case !i.Expires.After(t.now) || i.Expires.After(t.now.Add(HorizonMax)):
+		return invalid("expiry %s of an invitation: want a time ahead", i.Expires)
+	}
+	if err := t.checkInvitation(&i); err != nil {
+		return err
+	}
+	sweep(t, tabInvitations, func(i *Invitation) time.Time { return i.Expires })
+	if n := len(all(scan[Invitation](t.reader, tabInvitations, "id", key(i.Project)))); n >= InvitationsMax {
+		return fmt.Errorf("project %s has %d invitations that nobody has used: %w", i.Project, n, ErrTooLarge)
+	}
+	i.By, i.Expires = clip(i.By), i.Expires.UTC()
+	t.put(tabInvitations, &i)
+	what := "invited as " + string(i.Role)
+	if i.Again {
+		what = "given a new link"
+	}
+	t.eventOf(i.Project, "", "", "invitation.created", "project %s: %s was %s", i.Project, i.Name, by(what, i.By))
+	return nil
+}
+
+func (c InvitationAccept) apply(t *tx) error {
+	i, ok := first[Invitation](t.reader, tabInvitations, "hash", key(hex.EncodeToString(c.Hash)))
+	if !ok || !i.Expires.After(t.now) {
+		return fmt.Errorf("invitation: %w", ErrNotFound)
+	}
+	if err := t.checkInvitation(i); err != nil {
+		return err
+	}
+	t.del(tabInvitations, i)
+	p, known := first[Person](t.reader, tabPeople, "id", key(c.Person))
+	switch {
+	case !i.Provider && c.Session != nil:
+		var err error
+		if p, err = t.letIn(i, *c.Session); err != nil {
+			return err
+		}
+	case !i.Provider || !known:
+		return invalid("the invitation of %s is for another way to log in", i.Name)
+	}
+	t.eventOf(i.Project, "", "", "invitation.accepted", "project %s: the link for %s was %s", i.Project, i.Name, by("used", p.Shown()))
+	if i.Again {
+		return nil
+	}
+	return t.raiseMember(i.Project, p.ID, i.Role)
+}
+
+// letIn logs the holder of a link in. Whoever was this person before is logged out.
+func (t *tx) letIn(i *Invitation, s Session) (*Person, error) {
+	p := t.personOf(api.IssuerInvited, i.Subject())
+	if !i.Again { // a former member of this name may be somebody else
+		p.Account, p.Keys, p.Only = "", nil, ""
+	}
+	if p.Name = i.Name; !i.Operator {
+		p.Only = i.Project
+	}
+	t.putPerson(p)
+	t.endSessions(p.ID)
+	s.Person = p.ID
+	return &p, t.addSession(s)
+}
+
+// raiseMember gives a person a role in a project, unless they were added with a higher one.
+func (t *tx) raiseMember(project, person string, role api.ProjectRole) error {
+	m := Member{Project: project, Person: person}
+	if old, ok := first[Member](t.reader, tabMembers, "id", key(project, person)); ok {
+		if m = *old; m.Role == api.RoleManager || role == api.RoleViewer {
+			return nil
+		}
+	}
+	if err := t.mayJoin(person, project); err != nil {
+		return err
+	}
+	m.Role = role
+	t.put(tabMembers, &m)
+	return nil
+}

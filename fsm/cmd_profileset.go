@@ -1,0 +1,36 @@
+package fsm
+
+import (
+	"fmt"
+
+	"vcn/api"
+)
+
+// ProfileSet replaces the account name and the ssh keys of a person.
+type ProfileSet struct {
+	Person  string
+	Account string   `json:",omitempty"`
+	Keys    []string `json:",omitempty"`
+}
+
+var _ = register[ProfileSet](TypeProfileSet, "ProfileSet")
+
+// Type is the command's number.
+func (ProfileSet) Type() Type { return TypeProfileSet }
+
+func (c ProfileSet) apply(t *tx) error {
+	old, ok := first[Person](t.reader, tabPeople, "id", key(c.Person))
+	if !ok {
+		return fmt.Errorf("person %q: %w", c.Person, ErrNotFound)
+	}
+	if errs := (api.Profile{Account: c.Account, Keys: c.Keys}).Validate(); len(errs) > 0 {
+		return invalid("%s", errs[0])
+	}
+	if other, taken := first[Person](t.reader, tabPeople, "account", key(c.Account)); taken && other.ID != c.Person {
+		return fmt.Errorf("account %q: %w", c.Account, ErrNameTaken)
+	}
+	p := *old
+	p.Account, p.Keys = c.Account, c.Keys
+	t.putPerson(p)
+	return nil
+}

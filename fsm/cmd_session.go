@@ -1,0 +1,91 @@
+package fsm
+
+import (
+	"fmt"
+	"slices"
+
+	"vcn/api"
+)
+
+// SessionBegin logs a person in: by the provider's word, or by another session of theirs. It writes
+// no event, because the logins of a large site would push out all other events.
+type SessionBegin struct {
+	Session Session
+	Claims  *Claims `json:",omitempty"`
+	// From is the session that has confirmed this one. Both end at the same time, so that nobody
+	// stays logged in without asking the provider again.
+	From string `json:",omitempty"`
+}
+
+// Claims are what the provider says of a person.
+type Claims struct {
+	Issuer, Subject string
+	Name, Mail      string
+	Groups          []string
+	Operator        bool
+}
+
+// SessionEnd ends one session of a person, or all of them if ID is empty. Ending none is no error.
+type SessionEnd struct {
+	Person string
+	ID     string `json:",omitempty"`
+}
+
+var (
+	_ = register[SessionBegin](TypeSessionBegin, "SessionBegin")
+	_ = register[SessionEnd](TypeSessionEnd, "SessionEnd")
+)
+
+// Type is the command's number.
+func (SessionBegin) Type() Type { return TypeSessionBegin }
+
+// Type is the command's number.
+func (SessionEnd) Type() Type { return TypeSessionEnd }
+
+func (c SessionBegin) apply(t *tx) error {
+	s := c.Session
+	if c.Claims != nil {
+		if err := t.believe(*c.Claims); err != nil {
+			return err
+		}
+		s.Person = PersonID(c.Claims.Issuer, c.Claims.Subject)
+		return t.addSession(s)
+	}
+	from, ok := first[Session](t.reader, tabSessions, "id", key(c.From))
+	if !ok || !from.Expires.After(t.now) {
+		return fmt.Errorf("session %q: %w", c.From, ErrNotFound)
+	}
+	s.Person, s.Expires = from.Person, from.Expires
+	return t.addSession(s)
+}
+
+// believe writes claims into the row of their person. The profile stays.
+func (t *tx) believe(c Claims) error {
+	switch {
+	case c.Issuer == "" || c.Issuer == api.IssuerInvited || c.Issuer != clip(c.Issuer):
+		return invalid("issuer %.100q", c.Issuer)
+	case c.Subject == "" || c.Subject != clip(c.Subject):
+		return invalid("subject %.100q: want 1 to %d bytes", c.Subject, MessageBytesMax)
+	case len(c.Groups) > GroupsMax:
+		return invalid("%d groups: want at most %d", len(c.Groups), GroupsMax)
+	}
+	for _, g := range c.Groups {
+		if g != clip(g) {
+			return invalid("group %.100q: want at most %d bytes", g, MessageBytesMax)
+		}
+	}
+	p := t.personOf(c.Issuer, c.Subject)
+	p.Name, p.Mail, p.Operator = clip(c.Name), clip(c.Mail), c.Operator
+	p.Groups = slices.Compact(slices.Sorted(slices.Values(c.Groups)))
+	t.putPerson(p)
+	return nil
+}
+
+func (c SessionEnd) apply(t *tx) error {
+	if c.ID == "" {
+		t.endSessions(c.Person)
+	} else if s, ok := first[Session](t.reader, tabSessions, "id", key(c.ID)); ok && s.Person == c.Person {
+		t.del(tabSessions, s)
+	}
+	return nil
+}

@@ -129,6 +129,7 @@ type Problem struct {
 	Next    string       `json:"next,omitempty" doc:"what to do about it"`
 	Nearest []Offer      `json:"nearest,omitempty" doc:"with no_fit: the nearest that would fit; nothing is held for it"`
 	Until   string       `json:"until,omitempty" doc:"with a refused extension: the longest possible end"`
+	Limit   string       `json:"limit,omitempty" doc:"with no_fit: which limit of the project refuses it, such as quota; absent if hosts are short"`
 }
 
 func (p *Problem) Error() string {

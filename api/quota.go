@@ -1,5 +1,18 @@
 package api
 
+import (
+	"fmt"
+	"strconv"
+	"time"
+)
+
+// Bounds of a quota.
+const (
+	QuotaPeriodsMax = 32
+	quotaCountMax   = 1 << 30 // cores or clusters
+	quotaBytesMax   = 1 << 60
+)
+
 // Quota is what a project may hold at one instant. A limit that is left out is no limit.
 type Quota struct {
 	Cores    *int          `json:"cores,omitempty" doc:"of all nodes together"`
@@ -22,8 +35,88 @@ type QuotaPeriod struct {
 	Clusters *int      `json:"clusters,omitempty"`
 }
 
+// Span returns the first instant of the period, and the first one after it. A time that cannot be read is zero.
+func (p QuotaPeriod) Span() (from, until time.Time) { return periodTime(p.From), periodTime(p.Until) }
+
+func periodTime(text string) time.Time {
+	for _, layout := range []string{time.DateOnly, time.RFC3339} {
+		if t, err := time.Parse(layout, text); err == nil && t.Year() >= 2000 && t.Year() < 2200 {
+			return t.UTC()
+		}
+	}
+	return time.Time{}
+}
+
+// Base returns the limits that hold outside of the periods, as a period without name and times.
+func (q Quota) Base() QuotaPeriod {
+	return QuotaPeriod{Cores: q.Cores, Memory: q.Memory, Storage: q.Storage, Clusters: q.Clusters}
+}
+
+// Unlimited reports whether the quota limits nothing.
+func (q Quota) Unlimited() bool {
+	return q.Base() == QuotaPeriod{} && q.Longest == "" && q.Ahead == "" && len(q.Periods) == 0
+}
+
 func (q Quota) validate(c *checker, at string) {
-	if q.Cores != nil {
-		c.number(at+".cores", *q.Cores, 0, 1<<30)
+	c.quotaAmounts(at, q.Base())
+	if q.Longest != "" {
+		c.length(at+".longest", q.Longest, SlotLengthMin, SlotLengthMax, "a length from 1m to 5y, such as 30d")
+	}
+	if q.Ahead != "" {
+		c.length(at+".ahead", q.Ahead, time.Hour, 10*year, "a length from 1h to 10y, such as 180d")
+	}
+	if len(q.Periods) > QuotaPeriodsMax {
+		c.bad(at+".periods", strconv.Itoa(len(q.Periods)), fmt.Sprintf("at most %d periods", QuotaPeriodsMax))
+		return
+	}
+	for i, p := range q.Periods {
+		c.quotaPeriod(fmt.Sprintf("%s.periods[%d]", at, i), p, q.Periods[:i])
+	}
+}
+
+func (c *checker) quotaAmounts(at string, p QuotaPeriod) {
+	if p.Cores != nil {
+		c.number(at+".cores", *p.Cores, 0, quotaCountMax)
+	}
+	if p.Memory != nil {
+		c.quantity(at+".memory", *p.Memory, 0, quotaBytesMax)
+	}
+	if p.Storage != nil {
+		c.quantity(at+".storage", *p.Storage, 0, quotaBytesMax)
+	}
+	if p.Clusters != nil {
+		c.number(at+".clusters", *p.Clusters, 0, quotaCountMax)
+	}
+}
+
+// quotaPeriod checks a period, and compares it with those that are listed before it.
+func (c *checker) quotaPeriod(at string, p QuotaPeriod, before []QuotaPeriod) {
+	const wantTime = "a date such as 2027-03-01, or a time such as 2027-03-01T08:00:00+01:00"
+	if !nameShape.MatchString(p.Name) {
+		c.bad(at+".name", p.Name, wantName)
+	}
+	c.quotaAmounts(at, p)
+	if p == (QuotaPeriod{Name: p.Name, From: p.From, Until: p.Until}) {
+		c.bad(at, p.Name, "a limit of cores, memory, storage or clusters")
+	}
+	from, until := p.Span()
+	switch {
+	case from.IsZero():
+		c.bad(at+".from", p.From, wantTime)
+		return
+	case until.IsZero():
+		c.bad(at+".until", p.Until, wantTime)
+		return
+	case !until.After(from):
+		c.bad(at+".until", p.Until, "a time after "+p.From)
+		return
+	}
+	for _, o := range before {
+		if o.Name == p.Name {
+			c.bad(at+".name", p.Name, "a name that no other period has")
+		}
+		if oFrom, oUntil := o.Span(); !oFrom.IsZero() && from.Before(oUntil) && oFrom.Before(until) {
+			c.bad(at, p.Name, fmt.Sprintf("a time outside of the period %s, which lasts from %s until %s", o.Name, o.From, o.Until))
+		}
 	}
 }

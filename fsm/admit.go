@@ -19,6 +19,7 @@ func (t *tx) rebook(owner string, bookings []*Booking) error {
 // had is what the owner held before. The owner may keep it, also of a host that is overbooked by
 // now: to be renamed or shortened must not cost a reservation its place.
 func (t *tx) admit(bookings, had []*Booking) error {
+	t.asks = true
 	for _, b := range bookings {
 		have, err := t.capacity(b.Host)
 		if err != nil {

@@ -41,6 +41,23 @@ func (p Pools) Capacity() Amounts { return Amounts{calendar.Units: int64(p.Clust
 // clusterNeeds returns what one cluster books of Identifiers.
 func clusterNeeds() Amounts { return Amounts{calendar.Units: 1} }
 
+// limitsOf returns the limits of a period of a quota. Where it names none, those of base hold.
+func limitsOf(p api.QuotaPeriod, base Amounts) Amounts {
+	if p.Cores != nil {
+		base[calendar.Cores] = int64(*p.Cores)
+	}
+	if p.Memory != nil {
+		base[calendar.Memory] = int64(*p.Memory)
+	}
+	if p.Storage != nil {
+		base[calendar.Storage] = int64(*p.Storage)
+	}
+	if p.Clusters != nil {
+		base[calendar.Units] = int64(*p.Clusters)
+	}
+	return base
+}
+
 // NodeOf returns a node of a shape, without a name and without overhead.
 func NodeOf(s api.NodeShape) Node {
 	return Node{CPUs: s.CPUs, MemoryBytes: int64(s.Memory), DiskBytes: int64(s.Disk), Generation: 1}

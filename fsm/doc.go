@@ -26,6 +26,8 @@
 //	amounts.go                the sizes in stored rows as Amounts
 //	promise.go                what a reservation holds of hosts over time
 //	admit.go, timeline.go     whether there is room, and what is held of each host
+//	share.go, quota.go        what a row holds of its project's quota, and whether more fits
+//	enforce.go                the one place where the limits of projects refuse a command
 //	identify.go, pools.go     identifiers
 //	settle.go and phases.go, leaving.go, ending.go, power.go, period.go, warn.go
 //	                          bringing a reservation up to what is known

@@ -95,6 +95,9 @@ func (f *FSM) apply(l *raft.Log, b *batch) Result {
 	if err = t.check(cmd); err == nil {
 		err = cmd.apply(t)
 	}
+	if err == nil {
+		err = t.enforce()
+	}
 	if t.rules >= FormatSecondRelease { // earlier programs did not write it down
 		t.state.Format = max(t.state.Format, t.rules)
 	}

@@ -24,7 +24,8 @@ const tabProjects table[Project] = "projects"
 
 var _ = registerTable(tabProjects, schema[Project]{
 	place: 20, since: 6,
-	id: func(p *Project) string { return key(p.Name) },
+	id:     func(p *Project) string { return key(p.Name) },
+	checks: []func(*View) error{(*View).checkProjectLines},
 })
 
 func (r reader) project(name string) (*Project, bool) {

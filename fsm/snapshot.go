@@ -207,6 +207,9 @@ func readSnapshot(r io.Reader) (*store, snapshotHeader, error) {
 	for b := range t.rowBookings() { // which fills the derived tables
 		t.book(b)
 	}
+	for p := range scan[Project](t.reader, tabProjects, "id", "") {
+		t.redraw(p.Name)
+	}
 	return db, h, nil
 }
 

@@ -19,6 +19,7 @@ type tx struct {
 	sub       int // events so far
 	eventsMax int
 	result    *Reservation
+	asks      bool // the command has asked hosts for room, so limits may refuse it: see enforce
 	moved     []hostChange
 	eased     []string         // hosts of which less is booked than before
 	hosts     map[string]*Host // looked up already; nil again when one is written

@@ -41,13 +41,17 @@ func refuse(code api.Code, detail, next string) *api.Problem {
 func problem(err error) error {
 	var known *api.Problem
 	var refused *plan.Refusal
+	var limit *fsm.LimitError
 	switch {
 	case err == nil || errors.As(err, &known):
 		return err
 	case errors.As(err, &refused):
 		p := refuse(refused.Code, refused.Detail, refused.Next)
 		p.Errors, p.Reasons, p.Nearest, p.Until = refused.Errors, refused.Reasons, refused.Nearest, refused.Until
+		p.Limit = refused.Limit
 		return &causedProblem{p, err}
+	case errors.As(err, &limit):
+		return problem(plan.LimitRefusal(limit))
 	case plan.Stale(err):
 		p := refuse(api.CodeConflict, fmt.Sprintf("the state changed under the plan %d times in a row", planTriesMax), "try again in a moment")
 		p.Reasons = []string{err.Error()}

@@ -26,7 +26,7 @@ var ErrNothingToDo = errors.New("there is nothing to do any more")
 // stale lists the refusals that mean that the state moved under a plan.
 var stale = []error{
 	errSlotTaken, fsm.ErrChanged, fsm.ErrTurn, fsm.ErrNoHold,
-	fsm.ErrVolumeBooked, fsm.ErrNoCapacity, fsm.ErrHostUnfit, fsm.ErrUnknownHost, fsm.ErrUnknownImage, fsm.ErrPoolEmpty, fsm.ErrRollGone,
+	fsm.ErrVolumeBooked, fsm.ErrNoCapacity, fsm.ErrHostUnfit, fsm.ErrUnknownHost, fsm.ErrUnknownImage, fsm.ErrPoolEmpty, fsm.ErrRollGone, fsm.ErrLimit,
 }
 
 // Stale reports whether an error of Propose, or a refusal of the state, means that the state
@@ -44,6 +44,7 @@ type Refusal struct {
 	Next    string      // what to do about it
 	Nearest []api.Offer // that would fit; nothing is held for them
 	Until   string      // the longest possible end
+	Limit   string      // the project's limit that refuses it; see fsm.LimitError
 	short   *placement.NoFit
 }
 

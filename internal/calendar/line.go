@@ -172,6 +172,12 @@ func (l *Line) Remove(bookings ...*Booking) Line {
 	return l.with(stepsOf(room[:0], bookings), -1)
 }
 
+// Plus returns the sum of two Lines. The last step of other must hold nothing.
+func (l *Line) Plus(other Line) Line { return l.with(other.steps, 1) }
+
+// Minus returns the Line without another that was added before.
+func (l *Line) Minus(other Line) Line { return l.with(other.steps, -1) }
+
 // with returns l with steps added (sign 1) or taken away (-1). The last of the steps must hold
 // nothing.
 func (l *Line) with(steps []Step, sign int) Line {

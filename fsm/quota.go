@@ -1,0 +1,253 @@
+package fsm
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"vcn/api"
+	"vcn/internal/calendar"
+)
+
+// projectHolder returns the ID under which the timeline has a project's line. No ID of a host or a stock
+// begins with a slash.
+func projectHolder(project string) string { return "/" + project }
+
+// limited returns the row of a project that has a quota. Only such a project has a line.
+func (r reader) limited(project string) (*Project, bool) {
+	p, ok := r.project(project)
+	return p, ok && !p.Quota.Unlimited()
+}
+
+// redraw makes a project's line anew from its rows.
+func (t *tx) redraw(project string) {
+	var line calendar.Line
+	if _, ok := t.limited(project); ok {
+		line = t.sumShares(project)
+	}
+	holder := projectHolder(project)
+	t.replace(holder, all(scan[timelinePart](t.reader, tabTimeline, "id", key(holder))), line)
+}
+
+// reshare replaces a share in a project's line. If the command asks for it, it must be within the quota.
+func (t *tx) reshare(p *Project, had, want Share) error {
+	var parts []*timelinePart
+	holder, both := projectHolder(p.Name), had.Line.Plus(want.Line)
+	if steps := both.Steps(); len(steps) > 0 {
+		parts = t.parts(holder, steps[0].At, both.Last())
+	}
+	line := joined(parts)
+	a := allowanceOf(p, line).Replacing(had)
+	if t.asks {
+		if err := a.Check(want, t.now); err != nil {
+			return err
+		}
+	}
+	if !slices.Equal(had.Line.Steps(), want.Line.Steps()) {
+		t.replace(holder, parts, a.room.Held.Plus(want.Line))
+	}
+	return nil
+}
+
+// Allowance is what a project's quota leaves to one asker. The planner and the state machine both decide
+// by its Check. Its methods return changed copies.
+type Allowance struct {
+	project        *Project
+	longest, ahead time.Duration // 0: no limit
+	room           calendar.Limited
+	had            Share // the asker's own; it is not in room.Held
+	// Zone is the zone of times in refusals.
+	Zone *time.Location
+}
+
+// Allowance returns what a project's quota leaves. ok is false if the project has no quota.
+func (v *View) Allowance(project string) (a Allowance, ok bool) {
+	p, ok := v.limited(project)
+	if !ok {
+		return a, false
+	}
+	return allowanceOf(p, v.line(projectHolder(project))), true
+}
+
+func allowanceOf(p *Project, held calendar.Line) Allowance {
+	a := Allowance{project: p, room: calendar.Limited{Capacity: capacityOf(p.Quota), Held: held}, Zone: time.UTC}
+	if p.Quota.Longest != "" {
+		a.longest, _ = api.ParseDuration(p.Quota.Longest) // it was validated
+	}
+	if p.Quota.Ahead != "" {
+		a.ahead, _ = api.ParseDuration(p.Quota.Ahead)
+	}
+	return a
+}
+
+// capacityOf returns the limits of a quota over time.
+func capacityOf(q api.Quota) calendar.Line {
+	base := limitsOf(q.Base(), calendar.Unlimited())
+	steps := []Step{{At: math.MinInt64, Amounts: base}}
+	for _, p := range slices.SortedFunc(slices.Values(q.Periods), func(a, b api.QuotaPeriod) int {
+		x, _ := a.Span()
+		y, _ := b.Span()
+		return x.Compare(y)
+	}) {
+		from, until := p.Span()
+		if steps[len(steps)-1].At == from.UnixNano() { // it follows another period at once
+			steps = steps[:len(steps)-1]
+		}
+		steps = append(steps, Step{At: from.UnixNano(), Amounts: limitsOf(p, base)}, Step{At: until.UnixNano(), Amounts: base})
+	}
+	return calendar.LineOf(steps)
+}
+
+// Replacing returns the allowance of an asker who gives up a share that the project holds. The asker may
+// keep it, also where the quota was lowered since.
+func (a Allowance) Replacing(had Share) Allowance {
+	a.room.Held, a.had = a.room.Held.Minus(had.Line), a.had.Plus(had)
+	return a
+}
+
+// Beside returns the allowance that is left once the project holds another share.
+func (a Allowance) Beside(s Share) Allowance {
+	a.room.Held = a.room.Held.Plus(s.Line)
+	return a
+}
+
+// Alone returns the allowance that the asker would have if the project held nothing else.
+func (a Allowance) Alone() Allowance {
+	a.room.Held = calendar.Line{}
+	return a
+}
+
+// Check returns a *LimitError if the quota does not allow the asker to hold want from now on.
+func (a Allowance) Check(want Share, now time.Time) error {
+	reason := ""
+	if most := a.longestSlot(); want.Longest > most {
+		reason = fmt.Sprintf("needs a slot of %s, and the quota allows at most %s", api.FormatDuration(want.Longest), api.FormatDuration(a.longest))
+	} else if last := a.lastStart(now); want.Latest.After(last) {
+		reason = fmt.Sprintf("starts at %s, and the quota allows a start at most %s ahead; it can be booked from %s",
+			a.clock(want.Latest), api.FormatDuration(a.ahead), a.clock(want.Latest.Add(-a.ahead)))
+	} else if x, over := a.exceeds(want, now); over {
+		reason = a.excessText(x)
+	} else {
+		return nil
+	}
+	return &LimitError{Project: a.project.Name, Limit: LimitQuota, Reason: reason}
+}
+
+func (a Allowance) longestSlot() time.Duration {
+	if a.longest == 0 {
+		return SlotMax
+	}
+	return max(a.longest, a.had.Longest)
+}
+
+func (a Allowance) lastStart(now time.Time) time.Time {
+	switch last := now.Add(a.ahead); {
+	case a.ahead == 0:
+		return Forever
+	case last.After(a.had.Latest):
+		return last
+	}
+	return a.had.Latest
+}
+
+func (a Allowance) exceeds(want Share, now time.Time) (calendar.Excess, bool) {
+	return a.room.Exceeds(&want.Line, &a.had.Line, calendar.Instant(now))
+}
+
+func (a Allowance) clock(t time.Time) string { return t.In(a.Zone).Format(time.RFC3339) }
+
+func (a Allowance) excessText(x calendar.Excess) string {
+	at := time.Unix(0, x.At)
+	quota := QuotaText(x.Resource, x.Capacity)
+	if name := periodAt(a.project.Quota, at); name != "" {
+		quota += " (period " + name + ")"
+	}
+	need := "needs " + QuotaText(x.Resource, x.Want)
+	if x.Held == 0 {
+		return fmt.Sprintf("%s, and at %s the quota is %s", need, a.clock(at), quota)
+	}
+	return fmt.Sprintf("%s, and at %s the project holds %s beside it; the quota is %s", need, a.clock(at), QuotaText(x.Resource, x.Held), quota)
+}
+
+// periodAt returns the name of the quota's period at an instant; "" outside of the periods.
+func periodAt(q api.Quota, at time.Time) string {
+	for _, p := range q.Periods {
+		if from, until := p.Span(); !at.Before(from) && at.Before(until) {
+			return p.Name
+		}
+	}
+	return ""
+}
+
+// QuotaText returns an amount that a quota limits, with its name.
+func QuotaText(r calendar.Resource, n int64) string {
+	info := r.Info()
+	switch {
+	case info.Bytes:
+		return api.Quantity(n).Short() + " of " + info.Name
+	case r == calendar.Units:
+		info.One, info.Name = "cluster", "clusters"
+	}
+	return info.Count(n)
+}
+
+// FirstStart returns the first start within [from, last] that the quota allows. at returns the demand
+// for a start; all of them are equally long.
+func (a Allowance) FirstStart(at func(start time.Time) Demand, from, last, now time.Time) (time.Time, bool) {
+	for last = earliest(last, a.lastStart(now)); !from.After(last); {
+		want := at(from).Share()
+		if want.Longest > a.longestSlot() {
+			break
+		}
+		x, over := a.exceeds(want, now)
+		if !over {
+			return from, true
+		}
+		if x.At < calendar.Instant(from) { // its parked disks cannot be kept until then
+			break
+		}
+		from = time.Unix(0, x.Until).In(from.Location()) // each start before it would overlap the excess
+	}
+	return time.Time{}, false
+}
+
+// LastEnd returns the latest end, at most that of d, that the quota allows. It is d's start if there is
+// none. Disks that are parked after the end stay parked for as long.
+func (a Allowance) LastEnd(d Demand, now time.Time) time.Time {
+	for end := earliest(d.End, d.Start.Add(a.longestSlot())); end.After(d.Start) && !d.Start.After(a.lastStart(now)); {
+		if d.DisksUntil.After(d.End) {
+			d.DisksUntil = end.Add(d.DisksUntil.Sub(d.End))
+		}
+		d.End = end
+		x, over := a.exceeds(d.Share(), now)
+		if !over {
+			return end
+		}
+		end = time.Unix(0, x.At).In(end.Location())
+		if x.Resource.Info().Use == calendar.ByDisk {
+			end = end.Add(-d.disks().Until.Sub(d.End))
+		}
+	}
+	return d.Start
+}
+
+// checkProjectLines compares the line of each project with the shares of its rows.
+func (v *View) checkProjectLines() error {
+	lines := map[string]bool{}
+	for _, p := range v.Projects() {
+		if p.Quota.Unlimited() {
+			continue
+		}
+		lines[projectHolder(p.Name)] = true
+		if have, want := v.line(projectHolder(p.Name)), v.sumShares(p.Name); !slices.Equal(have.Steps(), want.Steps()) {
+			return fmt.Errorf("the line of project %s is %v, its rows say %v", p.Name, have.Steps(), want.Steps())
+		}
+	}
+	for part := range scan[timelinePart](v.reader, tabTimeline, "id", projectHolder("")) {
+		if !lines[part.Host] {
+			return fmt.Errorf("%s has a line, and no quota", part.Host)
+		}
+	}
+	return nil
+}

@@ -140,7 +140,7 @@ func TestABuildWithARemovedRollIsGivenUp(t *testing.T) {
 func TestSnapshotHasAddedRolls(t *testing.T) {
 	w := busy(t)
 	w.must(render("1", "x"))
-	saved := string(w.bytes())
+	saved := string(w.releasedBytes())
 	if !strings.Contains(saved, `"Format":4,`) {
 		t.Error("a state with added rolls has the format of states without")
 	}
@@ -152,7 +152,7 @@ func TestSnapshotHasAddedRolls(t *testing.T) {
 		t.Error("the restored state writes another snapshot")
 	}
 	w.must(RollRemove{Name: "render", Version: "1"})
-	if s := string(w.bytes()); !strings.Contains(s, `"Format":2,`) || strings.Contains(s, tabAddedRolls.name()) {
+	if s := string(w.releasedBytes()); !strings.Contains(s, `"Format":2,`) || strings.Contains(s, tabAddedRolls.name()) {
 		t.Error("without added rolls the format is another than before")
 	}
 }

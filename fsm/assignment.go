@@ -431,7 +431,7 @@ func bare(nodes []Node) []Node {
 		n.Leaving, n.LeaveBy, n.LeaveDue, n.LeaveIndex, n.Joining = false, time.Time{}, false, 0, false
 		n.Power, n.Renewal, n.Renewed, n.Evict = Power{}, nil, false, false
 		n.Migration, n.Cold, n.Queued = nil, false, nil
-		n.Rehosted, n.Stays, n.Lag, n.Full = [RehostedMax]time.Time{}, "", Lag{}, ""
+		n.Rehosted, n.Stays, n.Lag, n.Full, n.Owed = [RehostedMax]time.Time{}, "", Lag{}, "", time.Time{}
 	}
 	return out
 }

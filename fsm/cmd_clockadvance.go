@@ -29,6 +29,7 @@ func (ClockAdvance) apply(t *tx) error {
 	}
 	t.expire()
 	t.expireData()
+	t.ageLedger()
 	return nil
 }
 
@@ -37,6 +38,7 @@ func (t *tx) elapse(r *Reservation) {
 	over := !r.End.After(t.now)
 	switch {
 	case !r.Live():
+		t.meterLast(r)
 		t.del(tabReservations, r)
 		t.passHostKey(r)
 		t.dropSeries(r.Series)

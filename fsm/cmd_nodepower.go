@@ -119,7 +119,7 @@ func (c NodePower) power(t *tx, n *Node) bool {
 		p.Off, p.Cut, p.Restarts = false, c.Now, p.Restarts+1
 	}
 	p.Last, p.Index = c.done(), t.index
-	n.Power = p
+	n.Power, n.Owed = p, time.Time{}
 	t.touch(n.Host)
 	return true
 }

@@ -52,6 +52,8 @@ type DataVolume struct {
 	HomesKnown bool       `json:",omitempty"`
 	// GoneIndex is the Raft index from which on its host shall not have it any more; 0 until then.
 	GoneIndex uint64 `json:",omitempty"`
+	// Metered is up to when the ledger has the volume. It is zero while the ledger has nothing of it.
+	Metered time.Time `json:",omitzero"`
 	// Modified is the Raft index of the last change to this record.
 	Modified uint64
 }
@@ -133,6 +135,7 @@ func (r reader) dataVolume(project, name string) (*DataVolume, bool) {
 // putData writes a changed copy of a data volume.
 func (t *tx) putData(v DataVolume) *DataVolume {
 	v.Modified = t.index
+	t.meterData(&v)
 	t.put(tabDataVolumes, &v)
 	return &v
 }

@@ -354,7 +354,7 @@ func TestClusterGetsItsDataVolumeWhenTheCopyIsMade(t *testing.T) {
 
 // TestSnapshotHasDataVolumes only where there are some: others can be read by programs that know none.
 func TestSnapshotHasDataVolumes(t *testing.T) {
-	if s := string(busy(t).bytes()); !strings.Contains(s, `"Format":2,`) || strings.Contains(s, tabDataVolumes.name()) {
+	if s := string(busy(t).releasedBytes()); !strings.Contains(s, `"Format":2,`) || strings.Contains(s, tabDataVolumes.name()) {
 		t.Error("a state without data volumes has another format than before")
 	}
 	w := course(t, day)

@@ -31,6 +31,7 @@
 //	identify.go, pools.go     identifiers
 //	settle.go and phases.go, leaving.go, ending.go, power.go, period.go, warn.go
 //	                          bringing a reservation up to what is known
+//	ledger.go, meter.go       what was booked and used, by day, and what accrues to it
 //	assignment.go, view.go    what hosts are told, and all other reading
 //	snapshot.go               the whole state, written and read
 //	invariants.go             what must never be true; tests call it after each command

@@ -26,7 +26,7 @@ func samples() []Command {
 	node := Node{Name: "frontend", Role: api.RoleFrontend, Group: "g", Appliance: "frontend", CPUs: 2, MemoryBytes: gib, OverheadBytes: 1,
 		DiskBytes: 4 * gib, Host: "a", Storage: "a", Volume: "v", Leaving: true, LeaveBy: at, LeaveDue: true, LeaveIndex: 2, Joining: true, LeftIndex: 3, PrivateMAC: "52:54:00:00:00:01", PrivateIP: "10.64.0.1",
 		PublicMAC: "52:54:00:00:00:02", PublicIP: "192.0.2.10", Generation: 1, State: NodeWaiting, Since: at, Message: "m",
-		Lag: Lag{State: api.ConfigFailed, Why: "w", Index: 5, Due: at, Lasts: true}, Full: "f",
+		Lag: Lag{State: api.ConfigFailed, Why: "w", Index: 5, Due: at, Lasts: true}, Full: "f", Owed: at,
 		Power:   Power{Off: true, Restarts: 1, Cut: true, Last: "l", Index: 4, BackBy: at},
 		Renewal: &Volume{Disk: Disk{ID: "w", User: "u", Secret: "0123456789ab"}}, Renewed: true, Evict: true, Rehosted: [RehostedMax]time.Time{at, at, at}, Stays: "s",
 		Migration: &Migration{"a", "b", 9, 2, "u", "0123456789ab", true}, Cold: true, Netboot: true, Queued: &Queued{"x", "u", "0123456789ab", 1, time.Hour}}
@@ -41,7 +41,7 @@ func samples() []Command {
 		Nodes: []Node{node}, Users: []User{{Name: "alice", UID: 2000, Keys: []string{"k"}, Admin: true, Gone: true}}, Codes: []Code{code}, Left: map[string]api.Identity{"ben": code.Person}, Rolls: []string{"base@1"},
 		Recipes: map[string]string{"frontend": "rec"}, Secrets: map[string][]byte{"munge/key": []byte("s")},
 		Conditions: []api.Condition{{Type: "degraded", Message: "m", Since: at}},
-		Phases:     []api.Phase{{Name: "images", Start: at, End: &at, Note: "n"}}, Modified: 9,
+		Phases:     []api.Phase{{Name: "images", Start: at, End: &at, Note: "n"}}, Modified: 9, Metered: at,
 		Periods: []Period{{Start: at, End: at, Reason: "why", PlannedStart: at, PlannedEnd: at, Ran: Ran{1, 2, 3, 4}, Counted: at, Size: Size{1, 2, 3}}}}
 	want := ImageWant{Recipe: "rec", Appliance: "frontend", Rolls: []string{"base@1"}, Packages: []string{"gfortran"}, Builder: "a", Unchecked: "why", Edition: "2026-12-01T00:00:00Z", First: "rec-0"}
 	host := testHost("a", api.ClassGateway, api.ClassStorage)

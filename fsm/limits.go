@@ -53,6 +53,13 @@ const (
 	PassedMax = 10
 	// PeriodsMax bounds the periods that are kept for one reservation.
 	PeriodsMax = 100
+	// BootOwedMax bounds the refund for a node that runs and is not ready.
+	BootOwedMax = 30 * time.Minute
+	// The ledger keeps days and clusters for LedgerDayMonths before this month, each owner's months for
+	// LedgerOwnerYears before this year, and each project's months for LedgerYears before this year.
+	LedgerDayMonths  = 3
+	LedgerOwnerYears = 1
+	LedgerYears      = 10
 	// NodesMax bounds the nodes of one reservation.
 	NodesMax = 4096
 	// ObjectsMax bounds the objects of one report.

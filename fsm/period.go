@@ -54,6 +54,36 @@ func (p *Period) count(until time.Time) {
 	}
 }
 
+// openPeriod returns the period that has not ended; nil if there is none.
+func (r *Reservation) openPeriod() *Period {
+	if n := len(r.Periods); n > 0 && r.Periods[n-1].End.IsZero() {
+		return &r.Periods[n-1]
+	}
+	return nil
+}
+
+// span returns for the ledger what count would add to an open period of r.
+func (p *Period) span(until time.Time, r *Reservation) Span {
+	second := Sum{SumClusters: 1, SumNodes: int64(p.Size.Nodes), SumCores: int64(p.Size.CPUs), SumMemory: p.Size.MemoryBytes >> 20, SumStorage: disksMiB(r)}
+	return steady(p.Counted, p.Counted.Add(until.Sub(p.Counted).Truncate(time.Second)), Tally{Ran: second})
+}
+
+// past returns for the ledger what a period of r has counted. Periods have no disks: those of now stand in.
+func (p *Period) past(r *Reservation) Span {
+	sum := Sum{SumClusters: p.Ran.Seconds, SumNodes: p.Ran.NodeSeconds, SumCores: p.Ran.CPUSeconds, SumMemory: p.Ran.MemoryMiBSeconds, SumStorage: p.Ran.Seconds * disksMiB(r)}
+	return Span{p.Start.Unix(), p.Counted.Unix(), Tally{Booked: sum, Ran: sum}}
+}
+
+// disksMiB sums the disks of the nodes that sizeOf counts.
+func disksMiB(r *Reservation) (sum int64) {
+	for i := range r.Nodes {
+		if !r.Nodes[i].Joining {
+			sum += r.share(i)[SumStorage]
+		}
+	}
+	return sum
+}
+
 // sizeOf returns the running size of a cluster. Workers that join count once they are
 // ready, and workers that leave until they are stopped.
 func sizeOf(r *Reservation) (s Size) {

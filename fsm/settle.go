@@ -43,7 +43,12 @@ func clone(r *Reservation) *Reservation {
 }
 
 func (t *tx) save(r *Reservation) {
+	var was Reservation // a copy, because r may be the stored record of this very command
+	if stored, ok := first[Reservation](t.reader, tabReservations, "id", key(r.ID)); ok {
+		was = *stored
+	}
 	t.ran(r)
+	t.meter(&was, r)
 	r.endCodes()
 	r.Modified = t.index
 	t.put(tabReservations, r)

@@ -231,9 +231,12 @@ func (l *lines) table(table *rows) error {
 		if err != nil {
 			return fmt.Errorf("%w: row of %s: %v", ErrSnapshot, table.name, err)
 		}
-		if table.put(row) != nil {
-			return fmt.Errorf("%w: row of %s: two with one id", ErrSnapshot, table.name)
+		for i, ix := range table.indexes {
+			if _, taken := table.trees[i].Get(entry{key: ix.key(row)}); taken {
+				return fmt.Errorf("%w: row of %s: two with one %s", ErrSnapshot, table.name, ix.name)
+			}
 		}
+		table.put(row)
 	}
 	return nil
 }

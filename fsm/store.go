@@ -147,6 +147,7 @@ var _ = registerTable(tabReservations, schema[Reservation]{
 		{"ready", reservationByReady},
 		{"hostkey", reservationByHostKey},
 		{"due", reservationByDue},
+		{"metered", reservationByMetered},
 	},
 	books:  bookingsOf,
 	checks: []func(*View) error{(*View).checkStates, (*View).checkPromises, (*View).checkCodes},

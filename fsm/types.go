@@ -208,6 +208,8 @@ type Reservation struct {
 	Phases     []api.Phase
 	// Periods are the times in which the reservation ran, oldest first.
 	Periods []Period
+	// Metered is up to when the ledger has what was booked. It is zero while the ledger has nothing of it.
+	Metered time.Time `json:",omitzero"`
 	// Modified is the Raft index of the last change to this record.
 	Modified uint64
 }
@@ -320,6 +322,8 @@ type Node struct {
 	Stays    string                 `json:",omitempty"`
 	Lag      Lag                    `json:",omitzero"`  // see following.go
 	Full     string                 `json:",omitempty"` // Object.Full, as last measured
+	// Owed is until when the node is refunded, because it is not ready by vcn's fault; see meter.go.
+	Owed time.Time `json:",omitzero"`
 }
 
 // Queued is a new disk for a worker whose turn has not come.

@@ -302,6 +302,17 @@ func (w *world) work(rounds int, hosts ...string) {
 	}
 }
 
+// releasedBytes is the snapshot without the tables that no release has, which fill by themselves.
+func (w *world) releasedBytes() []byte {
+	g := New(quiet())
+	for i, t := range w.f.version().tables {
+		if t.since <= 5 {
+			g.db.tables[i] = t
+		}
+	}
+	return (&world{t: w.t, f: g}).bytes()
+}
+
 func (w *world) bytes() []byte {
 	w.t.Helper()
 	var b bytes.Buffer

@@ -1,0 +1,213 @@
+package fsm
+
+import (
+	"time"
+
+	"vcn/api"
+	"vcn/internal/calendar"
+)
+
+// What accrues between two saves of a reservation follows from the earlier record alone:
+//
+//	booked     its nodes and their disks within the slot, and its disks while they are parked
+//	ran        its periods, and the parked disks
+//	refunded   the booked share of each node that vcn owes (Node.Owed); before it is ready, of all nodes
+
+// meter writes down what a reservation has accrued between its stored record and the one that is being
+// saved.
+func (t *tx) meter(was, r *Reservation) {
+	if t.rules < formatThirdRelease {
+		return
+	}
+	record := func(s Span) { t.record(r.account(), s) }
+	was.accrued(t.now, record)
+	if p := was.openPeriod(); p != nil {
+		record(p.span(r.Periods[len(r.Periods)-1].Counted, was))
+	}
+	r.Metered = t.now
+	t.owe(was, r)
+}
+
+// meterLast writes down the periods of a closed reservation that is forgotten, if an older program has
+// closed it.
+func (t *tx) meterLast(r *Reservation) {
+	if t.rules >= formatThirdRelease {
+		r.accrued(t.now, func(s Span) { t.record(r.account(), s) })
+	}
+}
+
+// meterData writes down what a data volume has accrued until its record is replaced.
+func (t *tx) meterData(v *DataVolume) {
+	if t.rules < formatThirdRelease {
+		return
+	}
+	if was, ok := first[DataVolume](t.reader, tabDataVolumes, "id", key(v.ID)); ok {
+		t.record(v.account(), was.accrued(t.now))
+	}
+	v.Metered = t.now
+}
+
+// unrecorded gives what the reservations and data volumes of a project have accrued since they were saved.
+func (x reader) unrecorded(project string, now time.Time, give func(Account, Span)) {
+	for r := range scan[Reservation](x, tabReservations, "metered", key(project)) {
+		r.accrued(now, func(s Span) { give(r.account(), s) })
+		if p := r.openPeriod(); p != nil {
+			give(r.account(), p.span(earliest(now, r.End.Add(r.Grace)), r))
+		}
+	}
+	for v := range scan[DataVolume](x, tabDataVolumes, "name", key(project)) {
+		give(v.account(), v.accrued(now))
+	}
+}
+
+// reservationByMetered has the reservations of which the ledger may lack something.
+func reservationByMetered(r *Reservation) string {
+	if !r.Live() && (!r.Metered.IsZero() || len(r.Periods) == 0) {
+		return ""
+	}
+	return key(r.Project, r.ID)
+}
+
+func (r *Reservation) account() Account {
+	return Account{Project: r.Project, Owner: r.Owner, ID: r.ID, Name: r.Name}
+}
+
+func (v *DataVolume) account() Account {
+	return Account{Project: v.Project, Owner: v.Owner, ID: v.ID, Name: v.Name, Volume: true}
+}
+
+// steady returns the span in which each second adds the same.
+func steady(from, until time.Time, second Tally) Span {
+	s := Span{From: from.Unix(), Until: until.Unix()}
+	if n := s.Until - s.From; n > 0 {
+		s.Tally = Tally{Sum{}.Plus(second.Booked, n), Sum{}.Plus(second.Ran, n), Sum{}.Plus(second.Refunded, n)}
+	}
+	return s
+}
+
+func later(a, b time.Time) time.Time {
+	if b.After(a) {
+		return b
+	}
+	return a
+}
+
+func (v *DataVolume) accrued(now time.Time) Span {
+	if v.GoneIndex != 0 {
+		return Span{}
+	}
+	size := SumOf(DiskNeeds(v.SizeBytes), 1)
+	return steady(later(v.Created, v.Metered), earliest(now, v.Until), Tally{Booked: size, Ran: size})
+}
+
+// share returns what one second of the i-th node comes to. The frontend stands for the cluster.
+func (r *Reservation) share(i int) Sum {
+	n := &r.Nodes[i]
+	if n.LeftIndex != 0 {
+		return Sum{}
+	}
+	needs := n.Guest().Plus(n.DiskNeeds())
+	if i == 0 {
+		needs = needs.Plus(clusterNeeds())
+	}
+	s := SumOf(needs, 1)
+	s[SumNodes] = 1
+	return s
+}
+
+// Rate returns what one second of the slot books.
+func (r *Reservation) Rate() (s Sum) {
+	for i := range r.Nodes {
+		s = s.Plus(r.share(i), 1)
+	}
+	return s
+}
+
+// accrued gives all that the ledger lacks of a reservation until now, but the rest of an open period.
+func (r *Reservation) accrued(now time.Time, give func(Span)) {
+	since := r.Metered
+	if since.IsZero() {
+		since = r.beforeLedger(now, give)
+	}
+	if from, until := later(since, r.Start), earliest(now, r.End); from.Before(until) && (r.State == api.StateBooked || r.Running()) {
+		give(steady(from, until, Tally{Booked: r.Rate()}))
+		r.refunds(from, until, give)
+	}
+	var parked time.Time // until when its disks lie there outside of a slot
+	switch {
+	case r.State == api.StateParked, r.State == api.StateEnding && parks(r):
+		parked = r.DisksUntil()
+	case !r.ParkedAt.IsZero() && (r.State == api.StateBooked || r.Running()):
+		parked = r.Start
+	}
+	if until := earliest(now, parked); since.Before(until) {
+		second := Tally{Booked: Sum{SumStorage: r.Rate().Of(calendar.Storage)}}
+		if r.openPeriod() == nil {
+			second.Ran = second.Booked
+		}
+		give(steady(since, until, second))
+	}
+}
+
+// refunds gives what is refunded of a part of the slot.
+func (r *Reservation) refunds(from, until time.Time, give func(Span)) {
+	switch r.State {
+	case api.StateBooked:
+		give(steady(from, until, Tally{Refunded: r.Rate()}))
+	case api.StateProvisioning: // no node is of use before all are ready
+		var owed time.Time
+		for i := range r.Nodes {
+			owed = later(owed, r.Nodes[i].Owed)
+		}
+		give(steady(from, earliest(until, owed), Tally{Refunded: r.Rate()}))
+	default:
+		var all Sum // of the nodes that are owed all the time, as most are
+		for i := range r.Nodes {
+			if owed := r.Nodes[i].Owed; !owed.Before(until) {
+				all = all.Plus(r.share(i), 1)
+			} else if owed.After(from) {
+				give(steady(from, owed, Tally{Refunded: r.share(i)}))
+			}
+		}
+		give(steady(from, until, Tally{Refunded: all}))
+	}
+}
+
+// beforeLedger gives the periods that an older program has counted. They are all that is known, so they
+// count as booked, too. It returns the time from which the record itself says what accrues.
+func (r *Reservation) beforeLedger(now time.Time, give func(Span)) time.Time {
+	for i := range r.Periods {
+		give(r.Periods[i].past(r))
+	}
+	switch p := r.openPeriod(); {
+	case p != nil:
+		return p.Counted
+	case r.State == api.StateActive:
+		return usableFrom(r)
+	case r.Kept:
+		return r.ParkedAt
+	}
+	return now
+}
+
+// owe notes of each node until when it is refunded. A node is owed from its first start, or from a fault
+// of vcn, until it is ready. What a guest does is up to its owner, so its boot is owed for BootOwedMax only.
+func (t *tx) owe(was, r *Reservation) {
+	begins := r.State == api.StateProvisioning && (was.State == api.StateBooked || was.Metered.IsZero())
+	for i := range r.Nodes {
+		switch n := &r.Nodes[i]; {
+		case !r.Running(), n.Power.Off && !n.Power.leavesHost(), n.State == NodeReady, n.State == NodeDraining:
+			n.Owed = time.Time{}
+		case begins, n.Joining && i >= len(was.Nodes), t.atFault(r, n):
+			n.Owed = Forever
+		case n.State == NodeBooting:
+			n.Owed = earliest(n.Owed, t.now.Add(BootOwedMax))
+		}
+	}
+}
+
+// atFault reports whether vcn is known to keep a node from being ready: a host of it or of its disks is
+// lost, or it is moved. A guest itself can make its node off, paused or failing, so these prove nothing.
+func (t *tx) atFault(r *Reservation, n *Node) bool {
+	return n.State == NodeLost || n.Power.leavesHost() || n.Migration != nil && n.Migration.Switched || t.disksAway(r, n) != ""
+}

@@ -100,8 +100,8 @@ func (v *DataVolume) accrued(now time.Time) Span {
 	return steady(later(v.Created, v.Metered), earliest(now, v.Until), Tally{Booked: size, Ran: size})
 }
 
-// share returns what one second of the i-th node comes to. The frontend stands for the cluster.
-func (r *Reservation) share(i int) Sum {
+// rateOf returns what one second of the i-th node comes to. The frontend stands for the cluster.
+func (r *Reservation) rateOf(i int) Sum {
 	n := &r.Nodes[i]
 	if n.LeftIndex != 0 {
 		return Sum{}
@@ -118,7 +118,7 @@ func (r *Reservation) share(i int) Sum {
 // Rate returns what one second of the slot books.
 func (r *Reservation) Rate() (s Sum) {
 	for i := range r.Nodes {
-		s = s.Plus(r.share(i), 1)
+		s = s.Plus(r.rateOf(i), 1)
 	}
 	return s
 }
@@ -164,9 +164,9 @@ func (r *Reservation) refunds(from, until time.Time, give func(Span)) {
 		var all Sum // of the nodes that are owed all the time, as most are
 		for i := range r.Nodes {
 			if owed := r.Nodes[i].Owed; !owed.Before(until) {
-				all = all.Plus(r.share(i), 1)
+				all = all.Plus(r.rateOf(i), 1)
 			} else if owed.After(from) {
-				give(steady(from, owed, Tally{Refunded: r.share(i)}))
+				give(steady(from, owed, Tally{Refunded: r.rateOf(i)}))
 			}
 		}
 		give(steady(from, until, Tally{Refunded: all}))

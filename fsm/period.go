@@ -78,7 +78,7 @@ func (p *Period) past(r *Reservation) Span {
 func disksMiB(r *Reservation) (sum int64) {
 	for i := range r.Nodes {
 		if !r.Nodes[i].Joining {
-			sum += r.share(i)[SumStorage]
+			sum += r.rateOf(i)[SumStorage]
 		}
 	}
 	return sum

@@ -8,6 +8,9 @@ import (
 	"unicode/utf8"
 )
 
+// PathProjectDefault has the limits that new projects get: GET Limits; PUT Limits.
+const PathProjectDefault = "/v1/project-default"
+
 const (
 	// DescriptionMax bounds the characters of a project's description, and of the reason of a suspension.
 	DescriptionMax = 200
@@ -49,6 +52,24 @@ func (p ProjectSpec) Validate() []FieldError {
 	c.budgets("budgets", p.Budgets)
 	c.members("members", p.Members)
 	c.groupRules("groups", p.Groups)
+	return c.errs
+}
+
+// Limits returns the project's quota and budgets.
+func (p ProjectDetail) Limits() Limits { return Limits{Quota: p.Quota, Budgets: p.Budgets} }
+
+// SuspendRequest suspends a project.
+type SuspendRequest struct {
+	Reason string `json:"reason" doc:"why, for the project's people"`
+}
+
+// Validate checks the reason.
+func (r SuspendRequest) Validate() []FieldError {
+	var c checker
+	if strings.TrimSpace(r.Reason) == "" {
+		c.bad("reason", "", "why, in a few words")
+	}
+	c.oneLine("reason", r.Reason, DescriptionMax)
 	return c.errs
 }
 

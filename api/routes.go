@@ -29,7 +29,7 @@ const (
 	PathFeeds    = "/v1/feeds"        // POST FeedRequest 201 Feed: a URL that shows one project's calendar and nothing else
 	PathVolumes  = "/v1/volumes"      // GET List[Volume] (?project=); POST VolumeRequest 201 Volume (header Idempotency-Key); GET /{id or name} Volume; PATCH VolumeChange 200 Volume; DELETE 202 Volume
 	PathPolicy   = "/v1/policy"       // GET Policy; PUT Policy (operators)
-	PathProjects = "/v1/projects"     // GET List[Project]
+	PathProjects = "/v1/projects"     // GET List[Project]; POST ProjectSpec 201 ProjectDetail; /{name}: GET ProjectDetail, PUT ProjectSpec, DELETE 204; POST /{name}/suspend SuspendRequest, /{name}/resume
 	PathEvents   = "/v1/events"       // GET EventList (?after=N&wait=30s)
 	PathHosts    = "/v1/hosts"        // GET List[Host]; POST /{id or name}/cordon CordonRequest, /{id or name}/uncordon UncordonRequest: Host; /{id or name}/forget ForgetRequest: HostLoss (?dryRun=true), /{id or name}/maintenance MaintenanceRequest: MaintenancePlan (?dryRun=true); DELETE /{id or name}/maintenance/{id} 204; /{id or name}/drain: GET Drain, POST DrainRequest 202 Drain, DELETE 204
 	PathInstalls = "/v1/installs"     // GET List[Install]; POST InstallRequest 202 Install; POST /{mac}/erase EraseRequest 200 Install; DELETE /{mac} 204

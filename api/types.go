@@ -243,6 +243,9 @@ type Project struct {
 	Reservations int    `json:"reservations" doc:"those that are not over"`
 	NodeSeconds  int64  `json:"nodeSeconds" doc:"running time summed over nodes, of all reservations that the hosts keep"`
 	CPUSeconds   int64  `json:"cpuSeconds" doc:"running time summed over cores"`
+
+	Description string `json:"description,omitempty"`
+	Suspended   string `json:"suspended,omitempty" doc:"why the project is suspended; empty if it is not"`
 }
 
 // Event is something that happened, for people.

@@ -11,8 +11,10 @@ import (
 )
 
 func (a *app) projectCommand() *cobra.Command {
-	return group("project", "Look at projects", "Looks at who has clusters, and how much they have used.",
-		examples("Who uses how much", "vcnctl project list"), a.projectListCommand())
+	return group("project", "Look at projects, and set their limits", "Looks at projects. Operators create them, and set their quotas and budgets.",
+		examples("Who uses how much", "vcnctl project list", "A new project", "vcnctl project create physics --cores 64 --budget 5000h/month"),
+		a.projectListCommand(), a.projectShowCommand(), a.projectCreateCommand(), a.projectChangeCommand(), a.projectApplyCommand(),
+		a.projectSuspendCommand(), a.projectResumeCommand(), a.projectRemoveCommand(), a.projectDefaultCommand())
 }
 
 func (a *app) projectListCommand() *cobra.Command {
@@ -29,6 +31,9 @@ that are not over, and the hours that nodes and cores ran for them. A reservatio
 				return err
 			}
 			return printList(a, list, []string{"PROJECT", "RUNNING", "RESERVATIONS", "NODE HOURS", "CORE HOURS"}, func(p api.Project) []string {
+				if p.Suspended != "" {
+					p.Name += " (suspended)"
+				}
 				return []string{p.Name, fmt.Sprint(p.Running), fmt.Sprint(p.Reservations), hours(p.NodeSeconds), hours(p.CPUSeconds)}
 			})
 		}),

@@ -19,6 +19,11 @@ var _ = register[TokenCreate](TypeTokenCreate, "TokenCreate")
 func (TokenCreate) Type() Type { return TypeTokenCreate }
 
 func (c TokenCreate) apply(t *tx) error {
+	if t.rules >= formatThirdRelease {
+		if err := t.limitIfNew(c.Token.Project, c.By); err != nil {
+			return err
+		}
+	}
 	if err := t.addToken(c.Token); err != nil {
 		return err
 	}

@@ -73,6 +73,8 @@ const (
 	TypeProfileSet         Type = 50
 	TypeInvitationSet      Type = 51
 	TypeInvitationAccept   Type = 52
+	TypeProjectRemove      Type = 53
+	TypeProjectDefaultSet  Type = 54
 )
 
 // Command is the data of one log entry.

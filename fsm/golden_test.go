@@ -61,6 +61,7 @@ func samples() []Command {
 	token := Token{ID: "t", Kind: api.TokenProject, Project: "studio", Note: "n", Hash: []byte{1}, Created: at, Expires: at}
 	init.Token = token
 	session := Session{ID: "s-1", Person: "p", Client: "c", Hash: []byte{1}, Created: at, Expires: at}
+	init.Meta.NewProjects = &api.Limits{}
 	return []Command{
 		init,
 		HostRegister{host},
@@ -113,12 +114,14 @@ func samples() []Command {
 		HostCopyRefused{Host: "a", Address: "10.0.0.9:7444"},
 		ProjectSet{Project: Project{Name: "studio", Description: "d", Suspended: "unpaid", Quota: api.Quota{Cores: new(64), Longest: "30d"},
 			Budgets: []api.Budget{{Hours: 5000, Per: "month"}}, Groups: []api.GroupRule{{Group: "g", Role: api.RoleViewer}}, Created: at, Modified: 9},
-			Members: []Member{{Project: "studio", Person: "p", Role: api.RoleManager}}, SetMembers: true, Was: 9, By: "op"},
+			Members: []Member{{Project: "studio", Person: "p", Role: api.RoleManager, Budgets: []api.Budget{{Hours: 500, Per: "month"}}}}, SetMembers: true, Was: 9, By: "op"},
 		SessionBegin{Session: session, From: "s-0", Claims: &Claims{"https://id.example.org", "ana", "Ana", "ana@example.org", []string{"g"}, true}},
 		SessionEnd{Person: "p", ID: "s-1"},
 		ProfileSet{Person: "p", Account: "ana", Keys: []string{"k"}},
 		InvitationSet{Invitation: Invitation{"studio", "ana", api.RoleViewer, true, true, true, []byte{1}, "op", at}, Revoke: true},
 		InvitationAccept{Hash: []byte{1}, Person: "p", Session: &session},
+		ProjectRemove{Name: "studio", By: "op"},
+		ProjectDefaultSet{Limits: api.Limits{Quota: api.Quota{Clusters: new(2)}, Budgets: []api.Budget{{Hours: 10, Per: "week"}}}, By: "op"},
 	}
 }
 

@@ -374,4 +374,6 @@ func (h *history) policy(*rapid.T) {
 	p.HoldsMax = rapid.IntRange(1, 10).Draw(h.rt, "holds")
 	h.must(PolicySet{Policy: p})
 	h.must(NotifyDone{h.f.Index()})
+	h.must(ProjectDefaultSet{Limits: api.Limits{Quota: api.Quota{Clusters: new(rapid.IntRange(1, 9).Draw(h.rt, "default"))}}})
+	h.do(ProjectRemove{Name: "studio"})
 }

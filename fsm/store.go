@@ -192,6 +192,7 @@ var _ = registerTable(tabTokens, schema[Token]{
 	id: func(t *Token) string { return key(t.ID) },
 	indexes: []index[Token]{
 		{"due", func(t *Token) string { return key(t.Expires.Add(TokenGrace), t.ID) }},
+		{"project", tokenByProject},
 	},
 })
 

@@ -19,6 +19,8 @@ type Meta struct {
 	Pools     Pools
 	Policy    Policy
 	Created   time.Time
+	// NewProjects are the limits that new projects get; nil until the operator sets some.
+	NewProjects *api.Limits `json:",omitempty"`
 }
 
 // Policy has the operator's settings for all projects. The zero value means

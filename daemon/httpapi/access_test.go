@@ -148,6 +148,15 @@ var calls = map[string][]call{
 		{by: owners, path: "/v1/rolls/{project}-removed@1", status: 204, foreign: 404},
 	},
 
+	"POST /v1/projects":                {{by: operators, path: "/v1/projects", body: `{"name":"new"}`, status: 201}},
+	"GET /v1/projects/{name}":          {{by: owners, path: "/v1/projects/{project}", status: 200, foreign: 404, shows: "{project}"}},
+	"PUT /v1/projects/{name}":          {{by: operators, path: "/v1/projects/{project}", body: `{"quota":{"cores":1}}`, status: 200}},
+	"DELETE /v1/projects/{name}":       {{by: operators, path: "/v1/projects/{project}", status: 409}},
+	"POST /v1/projects/{name}/suspend": {{by: operators, path: "/v1/projects/{project}/suspend", body: `{"reason":"unpaid"}`, status: 200}},
+	"POST /v1/projects/{name}/resume":  {{by: operators, path: "/v1/projects/{project}/resume", status: 200}},
+	"GET /v1/project-default":          {{by: operators, path: "/v1/project-default", status: 200}},
+	"PUT /v1/project-default":          {{by: operators, path: "/v1/project-default", body: `{"quota":{"cores":1}}`, status: 200}},
+
 	"GET /v1/hosts":                                   {{by: operators, path: "/v1/hosts", status: 200}},
 	"POST /v1/hosts/{id}/cordon":                      {{by: operators, path: "/v1/hosts/h2/cordon", body: `{"reason":"fan"}`, status: 200}},
 	"POST /v1/hosts/{id}/uncordon":                    {{by: operators, path: "/v1/hosts/h2/uncordon", body: `{}`, status: 200}},

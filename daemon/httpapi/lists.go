@@ -74,7 +74,7 @@ func urgency(r *fsm.Reservation) int {
 
 func (s *Server) listProjects(ctx context.Context, _ *nothing) (*listOf[api.Project], error) {
 	v, who := s.cfg.State.View(), callerOf(ctx)
-	by := map[string]*api.Project{}
+	by := knownProjects(v, who)
 	for r := range ownedReservations.list(v, who, "") {
 		p := by[r.Project]
 		if p == nil {

@@ -195,6 +195,7 @@ func (s *Server) registerOperations() {
 	s.registerHosts()
 	s.registerDrain()
 	s.registerPools()
+	s.registerProjects()
 	s.registerOperator()
 	s.registerSnapshots()
 	s.registerRestart()

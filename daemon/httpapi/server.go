@@ -72,6 +72,7 @@ type Control interface {
 	HostControl
 	RemovalControl
 	PoolControl
+	ProjectControl
 	Policy() api.Policy
 	SetPolicy(ctx context.Context, who caller.Caller, p api.Policy) error
 	CreateToken(ctx context.Context, who caller.Caller, req api.TokenRequest) (api.Token, error)

@@ -70,6 +70,7 @@ func (s *Server) routes() http.Handler {
 	s.followed(pages, "clusters", "Clusters", clustersData)
 	s.followed(pages, "hosts", "Hosts", hostsData)
 	s.hostRoutes(pages)
+	s.projectRoutes(pages)
 	s.followed(pages, "events", "Events", eventsData)
 	s.clusterRoutes(pages)
 	s.keyRoutes(pages)

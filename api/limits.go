@@ -1,0 +1,181 @@
+package api
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// Unlimited is the text of a limit that is not set.
+const Unlimited = "unlimited"
+
+// Limits are the quota and the budgets of a project.
+type Limits struct {
+	Quota   Quota    `json:"quota,omitzero"`
+	Budgets []Budget `json:"budgets,omitempty"`
+}
+
+// Validate checks the limits.
+func (l Limits) Validate() []FieldError {
+	var c checker
+	l.Quota.validate(&c, "quota")
+	c.budgets("budgets", l.Budgets)
+	return c.errs
+}
+
+// LimitsText has changes of limits as people type them, in flags or in a form. An empty text
+// changes nothing, and Unlimited removes a limit.
+type LimitsText struct {
+	Cores, Memory, Storage, Clusters, Longest, Ahead string
+	// Period names the period that the amounts are for; empty: all other times.
+	Period, From, Until string
+	RemovePeriod        string
+	// Budgets replace all budgets.
+	Budgets []string
+}
+
+// Text returns the limits outside periods as people type them.
+func (l Limits) Text() LimitsText {
+	q := l.Quota
+	t := LimitsText{Cores: limitText(q.Cores, strconv.Itoa), Memory: limitText(q.Memory, Quantity.String), Storage: limitText(q.Storage, Quantity.String),
+		Clusters: limitText(q.Clusters, strconv.Itoa), Longest: q.Longest, Ahead: q.Ahead}
+	for _, length := range []*string{&t.Longest, &t.Ahead} {
+		if *length == "" {
+			*length = Unlimited
+		}
+	}
+	for _, b := range l.Budgets {
+		t.Budgets = append(t.Budgets, b.String())
+	}
+	if t.Budgets == nil {
+		t.Budgets = []string{Unlimited}
+	}
+	return t
+}
+
+func limitText[T any](limit *T, text func(T) string) string {
+	if limit == nil {
+		return Unlimited
+	}
+	return text(*limit)
+}
+
+// Summary names the amounts that a period sets, such as "256 cores, 1TiB of memory".
+func (p QuotaPeriod) Summary() string {
+	var parts []string
+	if p.Cores != nil {
+		parts = append(parts, fmt.Sprintf("%d cores", *p.Cores))
+	}
+	if p.Memory != nil {
+		parts = append(parts, p.Memory.Short()+" of memory")
+	}
+	if p.Storage != nil {
+		parts = append(parts, p.Storage.Short()+" of storage")
+	}
+	if p.Clusters != nil {
+		parts = append(parts, fmt.Sprintf("%d clusters", *p.Clusters))
+	}
+	return strings.Join(parts, ", ")
+}
+
+// With returns the limits with the changes made. The errors name the fields of LimitsText, in the
+// spelling of flags.
+func (l Limits) With(t LimitsText) (Limits, []FieldError) {
+	var c checker
+	q := &l.Quota
+	q.Periods = slices.Clone(q.Periods)
+	if t.RemovePeriod != "" {
+		had := len(q.Periods)
+		if q.Periods = slices.DeleteFunc(q.Periods, func(p QuotaPeriod) bool { return p.Name == t.RemovePeriod }); len(q.Periods) == had {
+			c.bad("remove-period", t.RemovePeriod, "the name of one of the quota's periods")
+		}
+	}
+	cores, memory, storage, clusters := &q.Cores, &q.Memory, &q.Storage, &q.Clusters
+	if t.Period != "" {
+		p := q.periodNamed(t)
+		cores, memory, storage, clusters = &p.Cores, &p.Memory, &p.Storage, &p.Clusters
+	} else if t.From != "" || t.Until != "" {
+		c.bad("period", "", "the name of the period that from and until are for")
+	}
+	setLimit(&c, "cores", t.Cores, cores, strconv.Atoi, "a whole number")
+	setLimit(&c, "memory", t.Memory, memory, ParseQuantity, "a size, such as 256GiB")
+	setLimit(&c, "storage", t.Storage, storage, ParseQuantity, "a size, such as 2TiB")
+	setLimit(&c, "clusters", t.Clusters, clusters, strconv.Atoi, "a whole number")
+	c.setLength("longest", t.Longest, t.Period, &q.Longest)
+	c.setLength("ahead", t.Ahead, t.Period, &q.Ahead)
+	if t.Budgets != nil {
+		l.Budgets = c.readBudgets(t.Budgets)
+	}
+	if len(c.errs) > 0 {
+		return l, c.errs
+	}
+	errs := l.Validate()
+	for i, e := range errs {
+		errs[i].Field = e.Field[strings.LastIndex(e.Field, ".")+1:]
+		if strings.HasPrefix(e.Field, "budgets") {
+			errs[i].Field = "budget"
+		} else if errs[i].Field == "name" || strings.HasPrefix(errs[i].Field, "periods") {
+			errs[i].Field = "period"
+		}
+	}
+	return l, errs
+}
+
+// periodNamed returns the period that t names, with t's dates. It adds the period if it is new.
+func (q *Quota) periodNamed(t LimitsText) *QuotaPeriod {
+	i := slices.IndexFunc(q.Periods, func(p QuotaPeriod) bool { return p.Name == t.Period })
+	if i < 0 {
+		i, q.Periods = len(q.Periods), append(q.Periods, QuotaPeriod{Name: t.Period})
+	}
+	p := &q.Periods[i]
+	if t.From != "" {
+		p.From = t.From
+	}
+	if t.Until != "" {
+		p.Until = t.Until
+	}
+	return p
+}
+
+func setLimit[T any](c *checker, field, text string, limit **T, parse func(string) (T, error), want string) {
+	switch value, err := parse(text); {
+	case text == "":
+	case text == Unlimited:
+		*limit = nil
+	case err != nil:
+		c.bad(field, text, want+", or "+Unlimited)
+	default:
+		*limit = &value
+	}
+}
+
+func (c *checker) setLength(field, text, period string, length *string) {
+	switch {
+	case text == "":
+	case period != "":
+		c.bad(field, text, "no period beside it: this limit holds at all times")
+	case text == Unlimited:
+		*length = ""
+	default:
+		*length = text
+	}
+}
+
+func (c *checker) readBudgets(texts []string) []Budget {
+	budgets := []Budget{}
+	if slices.Equal(texts, []string{Unlimited}) {
+		return budgets
+	}
+	for _, text := range texts {
+		b, err := ParseBudget(text)
+		if wrong, ok := errors.AsType[FieldError](err); ok {
+			c.bad("budget", text, wrong.Want)
+		} else if err != nil {
+			c.bad("budget", text, err.Error())
+		}
+		budgets = append(budgets, b)
+	}
+	return budgets
+}

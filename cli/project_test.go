@@ -1,0 +1,76 @@
+package cli
+
+import (
+	"regexp"
+	"strings"
+	"testing"
+
+	"vcn/daemon/control/controltest"
+)
+
+// says runs a command, and checks its exit code and that its output matches each pattern.
+func (h *realHost) says(t *testing.T, command string, code int, patterns ...string) {
+	t.Helper()
+	got, stdout, stderr := h.vcnctl(t.Context(), strings.Fields(command)...)
+	if got != code {
+		t.Fatalf("%s: exit code %d, want %d\n%s%s", command, got, code, stdout, stderr)
+	}
+	for _, p := range patterns {
+		if !regexp.MustCompile("(?m)" + p).MatchString(stdout + stderr) {
+			t.Errorf("%s: nothing matches %q in\n%s%s", command, p, stdout, stderr)
+		}
+	}
+}
+
+func TestProjectIsCreatedChangedAndRemoved(t *testing.T) {
+	h := newRealHost(t)
+	h.says(t, "project create physics --cores 64 --memory 256GiB --longest 30d --budget 5000h/month", 0, `^Cores: +64`, `^Storage: +unlimited`, `5000h/month`)
+	h.says(t, "project create physics", 1, "exists already", "project change physics")
+	h.says(t, "project create Physics!", 2, "name")
+	h.says(t, "project change physics", 2, "nothing is to be changed")
+	h.says(t, "project change physics --memory 2 --budget much", 2, `--memory: "2"`, `--budget: "much"`)
+	h.says(t, "project change physics --from 2041-03-01", 2, "--period")
+	h.says(t, "project change nobody --cores 1", 4, "there is no project nobody")
+	h.says(t, "project change physics --period exams --from 2041-03-01 --until 2041-04-01 --cores 256", 0, `^Cores: +64`, `Period exams: .*256 cores`)
+	h.says(t, "project change physics --cores unlimited --budget unlimited --remove-period exams", 0, `^Cores: +unlimited`, `^Memory: +256GiB`, `^Budget: +unlimited`)
+	h.says(t, "project suspend physics", 2, "--reason")
+	h.says(t, "project suspend physics --reason unpaid", 0, `^Suspended: +unpaid`)
+	h.says(t, "project list", 0, `^physics .*suspended`)
+	h.says(t, "project resume physics", 0)
+	h.says(t, "project show", 0, `^Project: +physics`)
+
+	h.says(t, "token create --kind project --project physics", 0)
+	h.says(t, "reserve lab --project physics --workers 1 --start 2d --for 1h --key "+h.file(t, "key.pub", controltest.Key), 0)
+	h.says(t, "project remove physics", 1, `has reservation lab \(booked\)`)
+	h.says(t, "release lab", 0)
+	h.says(t, "project remove physics", 0, "is removed")
+	h.says(t, "project show physics", 4, "there is no project physics")
+	if _, tokens, _ := h.vcnctl(t.Context(), "token", "list"); strings.Contains(tokens, "physics") {
+		t.Errorf("the project's token is left:\n%s", tokens)
+	}
+}
+
+func TestOnlyNewProjectsGetTheDefault(t *testing.T) {
+	h := newRealHost(t)
+	h.says(t, "token create --kind project --project old", 0)
+	h.says(t, "project default --cores 16 --budget 100h/month", 0, `^Cores: +16`)
+	h.says(t, "token create --kind project --project old", 0)
+	h.says(t, "project show old", 0, `^Cores: +unlimited`)
+	h.says(t, "project change old --clusters 3", 0, `^Cores: +unlimited`)
+	h.says(t, "token create --kind project --project named", 0)
+	h.says(t, "project show named", 0, `^Cores: +16`, "100h/month")
+	h.says(t, "project create made --clusters 2 --budget unlimited", 0, `^Cores: +16`, `^Budget: +unlimited`)
+	h.says(t, "project apply -f "+h.file(t, "p.yaml", "name: applied"), 0, `^Cores: +16`)
+}
+
+func TestApplyingAProjectAgainWritesNothing(t *testing.T) {
+	h := newRealHost(t)
+	apply := "project apply -f " + h.file(t, "p.yaml", "name: physics\nquota: {cores: 64, periods: []}\nbudgets: []\ngroups: [{group: staff}]\n")
+	h.says(t, apply, 0, `^Cores: +64`)
+	before, _ := h.FSM.View().Project("physics")
+	h.says(t, apply, 0, `^Cores: +64`)
+	if after, _ := h.FSM.View().Project("physics"); after.Modified != before.Modified {
+		t.Errorf("the row was written again at %d", after.Modified)
+	}
+	h.says(t, "project apply -f "+h.file(t, "typo.yaml", "name: physics\nquota: {core: 1}"), 2, "typo.yaml", "cores")
+}

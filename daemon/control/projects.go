@@ -1,0 +1,108 @@
+package control
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"reflect"
+	"strings"
+
+	"vcn/api"
+	"vcn/fsm"
+	"vcn/internal/caller"
+)
+
+// ApplyProject makes a project what its specification says. With onlyNew it refuses a project that
+// exists. If nothing differs, it writes nothing.
+func (c *Control) ApplyProject(ctx context.Context, who caller.Caller, spec api.ProjectSpec, onlyNew bool) error {
+	if errs := spec.Validate(); len(errs) > 0 {
+		return api.Invalid("the project is not right", errs)
+	}
+	return c.setProject(ctx, who, spec.Name, func(v *fsm.View, cmd *fsm.ProjectSet) error {
+		p := &cmd.Project
+		switch known := v.HasProject(p.Name); {
+		case known && onlyNew:
+			return refuse(api.CodeConflict, "project "+p.Name+" exists already", "change it with: vcnctl project change "+p.Name)
+		case !known:
+			limits := c.ProjectDefault()
+			p.Quota, p.Budgets = limits.Quota, limits.Budgets
+		}
+		p.Description = spec.Description
+		if spec.Quota != nil {
+			p.Quota = *spec.Quota
+		}
+		if spec.Budgets != nil {
+			p.Budgets = spec.Budgets
+		}
+		if spec.Groups != nil {
+			p.Groups = spec.Groups
+		}
+		return nil
+	})
+}
+
+// SuspendProject suspends a project for a reason. An empty reason resumes it.
+func (c *Control) SuspendProject(ctx context.Context, who caller.Caller, name, reason string) error {
+	return c.setProject(ctx, who, name, func(v *fsm.View, cmd *fsm.ProjectSet) error {
+		if !v.HasProject(name) {
+			return noProject(name)
+		}
+		cmd.Project.Suspended = reason
+		return nil
+	})
+}
+
+// setProject commits what edit makes of a project's row.
+func (c *Control) setProject(ctx context.Context, who caller.Caller, name string, edit func(*fsm.View, *fsm.ProjectSet) error) error {
+	_, err := commit(c, request{}, nil, func() (res fsm.Result, err error) {
+		v := c.cfg.State.View()
+		old, stored := v.Project(name)
+		cmd := fsm.ProjectSet{Project: old, Was: old.Modified, By: who.Name}
+		cmd.Project.Name = name
+		if err := edit(v, &cmd); err != nil {
+			return res, err
+		}
+		if stored && !cmd.SetMembers && reflect.DeepEqual(old, cmd.Project.Normal()) {
+			return res, nil
+		}
+		return c.apply(ctx, cmd)
+	})
+	if errors.Is(err, fsm.ErrInvalid) {
+		return api.Invalid(err.Error(), nil)
+	}
+	return err
+}
+
+// RemoveProject removes a project that holds nothing, with its members and tokens.
+func (c *Control) RemoveProject(ctx context.Context, who caller.Caller, name string) error {
+	_, err := c.apply(ctx, fsm.ProjectRemove{Name: name, By: who.Name})
+	switch {
+	case errors.Is(err, fsm.ErrNotFound):
+		return noProject(name)
+	case errors.Is(err, fsm.ErrProjectUsed):
+		return refuse(api.CodeConflict, strings.TrimPrefix(err.Error(), fsm.ErrProjectUsed.Error()+": "),
+			"release its reservations, and remove its volumes and rolls first; or keep them, and suspend the project")
+	}
+	return c.problem(err)
+}
+
+func noProject(name string) error {
+	return refuse(api.CodeNotFound, fmt.Sprintf("there is no project %.100s", name), "vcnctl project list shows those there are")
+}
+
+// ProjectDefault returns the limits that new projects get.
+func (c *Control) ProjectDefault() api.Limits {
+	if m, _ := c.cfg.State.View().Meta(); m.NewProjects != nil {
+		return *m.NewProjects
+	}
+	return api.Limits{}
+}
+
+// SetProjectDefault replaces the limits that new projects get.
+func (c *Control) SetProjectDefault(ctx context.Context, who caller.Caller, limits api.Limits) error {
+	if errs := limits.Validate(); len(errs) > 0 {
+		return api.Invalid("the limits are not right", errs)
+	}
+	_, err := c.apply(ctx, fsm.ProjectDefaultSet{Limits: limits, By: who.Name})
+	return c.problem(err)
+}

@@ -1,0 +1,146 @@
+package httpapi
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"fmt"
+	"net/http"
+
+	"vcn/api"
+	"vcn/fsm"
+	"vcn/internal/caller"
+)
+
+// ProjectControl changes projects.
+type ProjectControl interface {
+	ApplyProject(ctx context.Context, who caller.Caller, spec api.ProjectSpec, onlyNew bool) error
+	SuspendProject(ctx context.Context, who caller.Caller, name, reason string) error
+	RemoveProject(ctx context.Context, who caller.Caller, name string) error
+	ProjectDefault() api.Limits
+	SetProjectDefault(ctx context.Context, who caller.Caller, limits api.Limits) error
+}
+
+// ProjectIn names one project.
+type ProjectIn struct {
+	Name string `path:"name" maxLength:"100"`
+}
+
+type projectBodyIn struct {
+	ProjectIn
+	RawBody []byte
+}
+
+func (s *Server) registerProjects() {
+	one := api.PathProjects + "/{name}"
+	addBody[api.ProjectSpec](s, repeats(never, operation("createProject", http.MethodPost, api.PathProjects, "Create a project",
+		"409: it exists already.", 201, caller.ManageProjects)), s.createProject)
+	add(s, operation("getProject", http.MethodGet, one, "One project with its limits", "", 200, caller.Read, http.StatusNotFound), s.getProject)
+	addBody[api.ProjectSpec](s, repeats(always, operation("applyProject", http.MethodPut, one, "Create a project, or make it what the specification says",
+		"The same request changes nothing the second time. What the project holds stays, also above new limits.", 200, caller.ManageProjects)), s.applyProject)
+	add(s, repeats(never, operation("removeProject", http.MethodDelete, one, "Remove a project with its members and tokens",
+		"409: it has a reservation, offers, a data volume or a roll.", 204, caller.ManageProjects, http.StatusNotFound, http.StatusConflict, http.StatusGatewayTimeout)),
+		func(ctx context.Context, in *ProjectIn) (*nothing, error) {
+			return nil, s.cfg.Control.RemoveProject(ctx, callerOf(ctx), in.Name)
+		})
+	addBody[api.SuspendRequest](s, repeats(always, operation("suspendProject", http.MethodPost, one+"/suspend", "Suspend a project",
+		"Its people and tokens may only read and release. Its clusters go on.", 200, caller.ManageProjects, http.StatusNotFound)), s.suspendProject)
+	add(s, repeats(always, operation("resumeProject", http.MethodPost, one+"/resume", "End the suspension of a project", "", 200, caller.ManageProjects, http.StatusNotFound)),
+		func(ctx context.Context, in *ProjectIn) (*oneOf[api.ProjectDetail], error) {
+			return s.projectAfter(ctx, in.Name, s.cfg.Control.SuspendProject(ctx, callerOf(ctx), in.Name, ""))
+		})
+	add(s, operation("getProjectDefault", http.MethodGet, api.PathProjectDefault, "The limits that new projects get", "", 200, caller.ManageProjects), s.projectDefault)
+	addBody[api.Limits](s, repeats(always, operation("setProjectDefault", http.MethodPut, api.PathProjectDefault, "Replace the limits that new projects get",
+		"Projects that exist keep their limits.", 200, caller.ManageProjects)), s.setProjectDefault)
+}
+
+// findProject returns the row of a project, which has only a name if the operator has set nothing. A
+// project that the caller does not reach is missing.
+func findProject(v *fsm.View, who caller.Caller, name string) (fsm.Project, error) {
+	if !who.Reaches(name) || !v.HasProject(name) {
+		return fsm.Project{}, newProblem(http.StatusNotFound, api.CodeNotFound, fmt.Sprintf("there is no project %.100s", name), "vcnctl project list shows those there are")
+	}
+	p, _ := v.Project(name)
+	p.Name = name
+	return p, nil
+}
+
+func (s *Server) getProject(ctx context.Context, in *ProjectIn) (*oneOf[api.ProjectDetail], error) {
+	v := s.cfg.State.View()
+	p, err := findProject(v, callerOf(ctx), in.Name)
+	if err != nil {
+		return nil, err
+	}
+	d := api.ProjectDetail{Name: p.Name, Description: p.Description, Suspended: p.Suspended, Quota: p.Quota, Budgets: p.Budgets, Groups: p.Groups}
+	if !p.Created.IsZero() {
+		d.Created = &p.Created
+	}
+	return &oneOf[api.ProjectDetail]{at(v.Index()), d}, nil
+}
+
+// projectAfter answers a change of a project with its error, or with the project as it is now.
+func (s *Server) projectAfter(ctx context.Context, name string, err error) (*oneOf[api.ProjectDetail], error) {
+	if err != nil {
+		return nil, err
+	}
+	return s.getProject(ctx, &ProjectIn{name})
+}
+
+func (s *Server) createProject(ctx context.Context, in *bodyIn) (*oneOf[api.ProjectDetail], error) {
+	var spec api.ProjectSpec
+	if err := api.ReadStrict(bytes.NewReader(in.RawBody), BodyBytesMax, &spec); err != nil {
+		return nil, err
+	}
+	return s.projectAfter(ctx, spec.Name, s.cfg.Control.ApplyProject(ctx, callerOf(ctx), spec, true))
+}
+
+func (s *Server) applyProject(ctx context.Context, in *projectBodyIn) (*oneOf[api.ProjectDetail], error) {
+	var spec api.ProjectSpec
+	if err := api.ReadStrict(bytes.NewReader(in.RawBody), BodyBytesMax, &spec); err != nil {
+		return nil, err
+	}
+	if spec.Name = cmp.Or(spec.Name, in.Name); spec.Name != in.Name {
+		return nil, api.Invalid("a project cannot be renamed", []api.FieldError{{Field: "name", Value: spec.Name, Want: "the name in the address"}})
+	}
+	return s.projectAfter(ctx, spec.Name, s.cfg.Control.ApplyProject(ctx, callerOf(ctx), spec, false))
+}
+
+func (s *Server) suspendProject(ctx context.Context, in *projectBodyIn) (*oneOf[api.ProjectDetail], error) {
+	var req api.SuspendRequest
+	if err := api.ReadStrict(bytes.NewReader(in.RawBody), BodyBytesMax, &req); err != nil {
+		return nil, err
+	}
+	if errs := req.Validate(); len(errs) > 0 {
+		return nil, api.Invalid("", errs)
+	}
+	return s.projectAfter(ctx, in.Name, s.cfg.Control.SuspendProject(ctx, callerOf(ctx), in.Name, req.Reason))
+}
+
+func (s *Server) projectDefault(context.Context, *nothing) (*oneOf[api.Limits], error) {
+	return &oneOf[api.Limits]{at(s.cfg.State.View().Index()), s.cfg.Control.ProjectDefault()}, nil
+}
+
+func (s *Server) setProjectDefault(ctx context.Context, in *bodyIn) (*oneOf[api.Limits], error) {
+	var limits api.Limits
+	if err := api.ReadStrict(bytes.NewReader(in.RawBody), BodyBytesMax, &limits); err != nil {
+		return nil, err
+	}
+	if err := s.cfg.Control.SetProjectDefault(ctx, callerOf(ctx), limits); err != nil {
+		return nil, err
+	}
+	return s.projectDefault(ctx, nil)
+}
+
+// knownProjects returns the projects that have a row and that the caller reaches, and the caller's own.
+func knownProjects(v *fsm.View, who caller.Caller) map[string]*api.Project {
+	by := map[string]*api.Project{}
+	if who.Reaches(who.Project) && v.HasProject(who.Project) {
+		by[who.Project] = &api.Project{Name: who.Project}
+	}
+	for _, p := range v.Projects() {
+		if who.Reaches(p.Name) {
+			by[p.Name] = &api.Project{Name: p.Name, Description: p.Description, Suspended: p.Suspended}
+		}
+	}
+	return by
+}

@@ -1,0 +1,170 @@
+package webui
+
+import (
+	"net/http"
+	"net/url"
+	"strings"
+
+	"vcn/api"
+)
+
+// projectsBody is the list of projects. Operators also create projects there, and set the default.
+type projectsBody struct {
+	Projects []api.Project
+	Name     string // of a new project, as typed
+	Default  api.LimitsText
+	Problem  *api.Problem
+}
+
+// projectBody is the page of one project.
+type projectBody struct {
+	api.ProjectDetail
+	Text    api.LimitsText // its limits
+	Form    api.LimitsText // the same, or as typed
+	Period  api.LimitsText // as typed
+	Problem *api.Problem
+}
+
+func (s *Server) projectRoutes(mux *http.ServeMux) {
+	mux.HandleFunc("GET /projects", s.page(func(w http.ResponseWriter, r *http.Request, v *visit) error { return s.showProjects(w, r, v, nil) }))
+	mux.HandleFunc("POST /projects", s.page(func(w http.ResponseWriter, r *http.Request, v *visit) error {
+		p, err := v.CreateProject(r.Context(), api.ProjectSpec{Name: typedIn(r, "name")})
+		if err != nil {
+			return s.showProjects(w, r, v, problemOf(err))
+		}
+		http.Redirect(w, r, "/projects/"+p.Name, http.StatusSeeOther)
+		return nil
+	}))
+	mux.HandleFunc("POST /project-default", s.page(func(w http.ResponseWriter, r *http.Request, v *visit) error {
+		limits, err := v.ProjectDefault(r.Context())
+		if err == nil {
+			limits, err = limitsWithForm(limits, r)
+		}
+		if err == nil {
+			_, err = v.SetProjectDefault(r.Context(), limits)
+		}
+		if err != nil {
+			return s.showProjects(w, r, v, problemOf(err))
+		}
+		http.Redirect(w, r, "/projects", http.StatusSeeOther)
+		return nil
+	}))
+	mux.HandleFunc("GET /projects/{name}", s.page(func(w http.ResponseWriter, r *http.Request, v *visit) error { return s.showProject(w, r, v, nil) }))
+	mux.HandleFunc("POST /projects/{name}/limits", s.projectForm(changeLimits))
+	mux.HandleFunc("POST /projects/{name}/suspend", s.projectForm(func(r *http.Request, v *visit, name string) error {
+		_, err := v.SuspendProject(r.Context(), name, api.SuspendRequest{Reason: typedIn(r, "reason")})
+		return err
+	}))
+	mux.HandleFunc("POST /projects/{name}/resume", s.projectForm(func(r *http.Request, v *visit, name string) error {
+		_, err := v.ResumeProject(r.Context(), name)
+		return err
+	}))
+	mux.HandleFunc("POST /projects/{name}/remove", s.page(func(w http.ResponseWriter, r *http.Request, v *visit) error {
+		name := r.PathValue("name")
+		if sure := typedIn(r, "sure"); sure != name {
+			return s.showProject(w, r, v, api.Invalid("the project is not removed", []api.FieldError{{Field: "name", Value: sure, Want: name}}))
+		}
+		if err := v.RemoveProject(r.Context(), name); err != nil {
+			return s.showProject(w, r, v, problemOf(err))
+		}
+		http.Redirect(w, r, "/projects", http.StatusSeeOther)
+		return nil
+	}))
+}
+
+func typedIn(r *http.Request, field string) string { return strings.TrimSpace(r.PostFormValue(field)) }
+
+// statusOf returns the status of a page that may show a refusal.
+func statusOf(refusal *api.Problem) int {
+	if refusal != nil {
+		return refusal.Status
+	}
+	return http.StatusOK
+}
+
+func (s *Server) showProjects(w http.ResponseWriter, r *http.Request, v *visit, refusal *api.Problem) (err error) {
+	body := projectsBody{Name: typedIn(r, "name"), Problem: refusal}
+	if body.Projects, err = v.ListProjects(r.Context()); err != nil {
+		return err
+	}
+	if r.PostForm.Has("cores") {
+		body.Default = typedLimits(r)
+	} else if v.Operator() {
+		limits, err := v.ProjectDefault(r.Context())
+		if err != nil {
+			return err
+		}
+		body.Default = limits.Text()
+	}
+	s.render(w, statusOf(refusal), "projects", view{Title: "Projects", Section: "projects", Who: v, Zone: v.Zone, Body: body})
+	return nil
+}
+
+func (s *Server) showProject(w http.ResponseWriter, r *http.Request, v *visit, refusal *api.Problem) error {
+	p, err := v.Project(r.Context(), r.PathValue("name"))
+	if err != nil {
+		return err
+	}
+	body := projectBody{ProjectDetail: p, Text: p.Limits().Text(), Form: p.Limits().Text(), Problem: refusal}
+	if typed := typedLimits(r); r.PostForm.Has("period") {
+		body.Period = typed
+	} else if r.PostForm.Has("cores") {
+		body.Form, body.Description = typed, typedIn(r, "description")
+	}
+	s.render(w, statusOf(refusal), "project", view{Title: p.Name, Section: "projects", Who: v, Zone: v.Zone, Body: body})
+	return nil
+}
+
+// projectForm makes a handler of a form on a project's page. What is refused is shown there.
+func (s *Server) projectForm(do func(r *http.Request, v *visit, name string) error) http.HandlerFunc {
+	return s.page(func(w http.ResponseWriter, r *http.Request, v *visit) error {
+		name := r.PathValue("name")
+		if err := do(r, v, name); err != nil {
+			return s.showProject(w, r, v, problemOf(err))
+		}
+		http.Redirect(w, r, "/projects/"+url.PathEscape(name), http.StatusSeeOther)
+		return nil
+	})
+}
+
+// typedLimits reads a form of limits. A field that was emptied removes its limit.
+func typedLimits(r *http.Request) api.LimitsText {
+	limit := func(field string) string {
+		if text := typedIn(r, field); text != "" || !r.PostForm.Has(field) {
+			return text
+		}
+		return api.Unlimited
+	}
+	t := api.LimitsText{Cores: limit("cores"), Memory: limit("memory"), Storage: limit("storage"), Clusters: limit("clusters"), Longest: limit("longest"),
+		Ahead: limit("ahead"), Period: typedIn(r, "period"), From: typedIn(r, "from"), Until: typedIn(r, "until"), RemovePeriod: typedIn(r, "remove-period")}
+	for text := range strings.SplitSeq(limit("budget"), ",") {
+		if text = strings.TrimSpace(text); text != "" {
+			t.Budgets = append(t.Budgets, text)
+		}
+	}
+	return t
+}
+
+func limitsWithForm(l api.Limits, r *http.Request) (api.Limits, error) {
+	l, errs := l.With(typedLimits(r))
+	if len(errs) > 0 {
+		return l, api.Invalid("the limits are not changed", errs)
+	}
+	return l, nil
+}
+
+func changeLimits(r *http.Request, v *visit, name string) error {
+	p, err := v.Project(r.Context(), name)
+	if err != nil {
+		return err
+	}
+	limits, err := limitsWithForm(p.Limits(), r)
+	if err != nil {
+		return err
+	}
+	if r.PostForm.Has("description") {
+		p.Description = typedIn(r, "description")
+	}
+	_, err = v.ApplyProject(r.Context(), api.ProjectSpec{Name: name, Description: p.Description, Quota: &limits.Quota, Budgets: limits.Budgets})
+	return err
+}

@@ -1,0 +1,38 @@
+package fsm
+
+import "vcn/api"
+
+// ProjectDefaultSet replaces the limits that new projects get.
+type ProjectDefaultSet struct {
+	Limits api.Limits
+	By     string `json:",omitempty"` // for people
+}
+
+var _ = register[ProjectDefaultSet](TypeProjectDefaultSet, "ProjectDefaultSet")
+
+// Type is the command's number.
+func (ProjectDefaultSet) Type() Type { return TypeProjectDefaultSet }
+
+func (c ProjectDefaultSet) apply(t *tx) error {
+	if errs := c.Limits.Validate(); len(errs) > 0 {
+		return invalid("%s", errs[0])
+	}
+	old, err := t.meta()
+	if err != nil {
+		return err
+	}
+	m := *old
+	m.NewProjects = &c.Limits
+	t.put(tabMeta, &m)
+	t.event("", "", "project.default", "%s", by("the limits of new projects were changed", c.By))
+	return nil
+}
+
+// limitIfNew gives the default limits to a project that is named for the first time.
+func (t *tx) limitIfNew(name, who string) error {
+	m, err := t.meta()
+	if err != nil || m.NewProjects == nil || name == "" || t.hasProject(name) {
+		return nil
+	}
+	return ProjectSet{Project: Project{Name: name, Quota: m.NewProjects.Quota, Budgets: m.NewProjects.Budgets}, By: who}.apply(t)
+}

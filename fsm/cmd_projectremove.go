@@ -1,0 +1,38 @@
+package fsm
+
+import (
+	"fmt"
+	"strings"
+)
+
+// ProjectRemove removes a project that holds nothing, with its members and tokens. What the project
+// has used stays in the ledger.
+type ProjectRemove struct {
+	Name string
+	By   string `json:",omitempty"` // for people
+}
+
+var _ = register[ProjectRemove](TypeProjectRemove, "ProjectRemove")
+
+// Type is the command's number.
+func (ProjectRemove) Type() Type { return TypeProjectRemove }
+
+func (c ProjectRemove) apply(t *tx) error {
+	if !t.hasProject(c.Name) {
+		return fmt.Errorf("project %q: %w", c.Name, ErrNotFound)
+	}
+	if held := t.belongings(c.Name); len(held) > 0 {
+		return fmt.Errorf("%w: project %s has %s", ErrProjectUsed, c.Name, strings.Join(held, ", "))
+	}
+	if err := t.setMembers(c.Name, nil); err != nil {
+		return err
+	}
+	if p, ok := t.project(c.Name); ok {
+		t.del(tabProjects, p)
+	}
+	for _, k := range all(scan[Token](t.reader, tabTokens, "project", key(c.Name))) {
+		t.del(tabTokens, k)
+	}
+	t.event("", "", "project.removed", "project %s was %s", c.Name, by("removed", c.By))
+	return nil
+}

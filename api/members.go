@@ -1,6 +1,9 @@
 package api
 
-import "fmt"
+import (
+	"fmt"
+	"slices"
+)
 
 // ProjectRole is what a person or a token may do in a project.
 type ProjectRole string
@@ -11,6 +14,22 @@ const (
 	RoleMember  ProjectRole = "member"
 	RoleManager ProjectRole = "manager"
 )
+
+// RoleMetrics is a role of tokens alone. It may read metrics, and nothing else.
+const RoleMetrics ProjectRole = "metrics"
+
+var projectRoles = []ProjectRole{RoleViewer, RoleMember, RoleManager}
+
+// Includes reports whether a role may do all that another one may. An empty role includes none.
+func (r ProjectRole) Includes(other ProjectRole) bool {
+	rank := slices.Index(projectRoles, r)
+	return rank >= 0 && rank >= slices.Index(projectRoles, other)
+}
+
+// Allows reports whether a token of this kind can have a role. Each kind can have none.
+func (k TokenKind) Allows(r ProjectRole) bool {
+	return r == "" || k == TokenOperator && r == RoleMetrics || k == TokenProject && (r == RoleMetrics || slices.Contains(projectRoles, r))
+}
 
 // Member is a person in a project.
 type Member struct {

@@ -126,3 +126,9 @@ func showURL(s string) string {
 	}
 	return s
 }
+
+// WithoutSecrets returns who is told, with no more of a webhook than its host.
+func (n Notify) WithoutSecrets() Notify {
+	n.Webhook = showURL(n.Webhook)
+	return n
+}

@@ -327,6 +327,9 @@ type Token struct {
 	Expires time.Time `json:"expires"`
 	// Secret is the whole token, shown once, in the answer to its creation.
 	Secret string `json:"secret,omitempty"`
+
+	Role  ProjectRole `json:"role,omitempty" doc:"of a project's token: viewer, member, manager or metrics. Of an operator's: metrics, if it may only read the site's metrics"`
+	Maker string      `json:"maker,omitempty" doc:"id of the person who made it. It ends when that person loses the role that it takes to make it"`
 }
 
 // TokenRequest asks for a token.
@@ -335,6 +338,8 @@ type TokenRequest struct {
 	Project string    `json:"project,omitempty"`
 	Note    string    `json:"note,omitempty"`
 	For     string    `json:"for,omitempty" doc:"life, 1m-10y; default 1h for join, 90d for project, 1y for operator"`
+
+	Role ProjectRole `json:"role,omitempty" doc:"of a project's token: viewer, member, manager or metrics; default: member. An operator's token with the role metrics may only read the site's metrics"`
 }
 
 // Plan is the answer to a dry run: what would be booked.

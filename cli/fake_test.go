@@ -414,7 +414,7 @@ func (f *fakeAPI) createToken(w http.ResponseWriter, q *http.Request) {
 	if strings.HasPrefix(req.Note, "id ") { // like a real one
 		id = strings.TrimPrefix(req.Note, "id ")
 	}
-	t := api.Token{ID: id, Kind: req.Kind, Project: req.Project, Note: req.Note, Created: fakeNow, Expires: fakeNow.Add(time.Hour)}
+	t := api.Token{ID: id, Kind: req.Kind, Project: req.Project, Role: req.Role, Note: req.Note, Created: fakeNow, Expires: fakeNow.Add(time.Hour)}
 	f.tokens = append(f.tokens, t)
 	t.Secret = f.token(req.Kind, t.ID)
 	fakeAnswer(w, 201, t)

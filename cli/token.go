@@ -14,22 +14,31 @@ import (
 func (a *app) tokenCommand() *cobra.Command {
 	return group("token", "Make, list and revoke tokens",
 		`A token lets its bearer in: an operator token may do everything, a project token
-may reserve for its project, a join token lets new hosts join.`,
+acts in its project with a role, a join token lets new hosts join. Managers make, list
+and revoke the tokens of their own project.`,
 		examples("For a project", "vcnctl token create --kind project --project studio --for 90d"),
 		a.tokenCreateCommand(), a.tokenListCommand(), a.tokenRevokeCommand())
 }
 
 func (a *app) tokenCreateCommand() *cobra.Command {
 	var req api.TokenRequest
-	var kind string
+	var kind, role string
 	c := &cobra.Command{
 		Use: "create --kind KIND", Short: "Make a token",
-		Long: "Makes a token and writes its text to stdout, this once: the hosts keep only a hash of it.",
+		Long: `Makes a token and writes its text to stdout, this once: the hosts keep only a hash of it.
+
+A project's token has a role. A viewer looks, a member also books and changes, and a
+manager also adds members and makes tokens. With the role metrics a token reads only
+/metrics: a project's token those of its nodes, an operator's those of the whole site.
+
+A token that a person makes ends when that person is no manager of the project any more.`,
 		Example: examples("For a project", "vcnctl token create --kind project --project studio --for 90d --note 'render farm'",
+			"For a dashboard", "vcnctl token create --kind project --project studio --role viewer",
+			"For Prometheus", "vcnctl token create --kind operator --role metrics",
 			"For a new host", "vcnctl token create --kind join --for 1h > join.token"),
 		Args: exactly(0, "no arguments"),
 		RunE: a.run(func(ctx context.Context, _ []string) error {
-			req.Kind = api.TokenKind(kind)
+			req.Kind, req.Role = api.TokenKind(kind), api.ProjectRole(role)
 			if errs := req.Defaults().Validate(); len(errs) > 0 {
 				for i := range errs {
 					errs[i].Field = "--" + errs[i].Field
@@ -48,9 +57,11 @@ func (a *app) tokenCreateCommand() *cobra.Command {
 	}
 	c.Flags().StringVar(&kind, "kind", "", "operator, project or join")
 	c.Flags().StringVar(&req.Project, "project", "", "project of a project token")
+	c.Flags().StringVar(&role, "role", "", "viewer, member, manager or metrics (default member for a project token)")
 	c.Flags().StringVar(&req.Note, "note", "", "what it is for")
 	c.Flags().StringVar(&req.For, "for", "", "its life, 1m-10y (default 1h for join, 90d for project, 1y for operator)")
 	_ = c.RegisterFlagCompletionFunc("kind", cobra.FixedCompletions([]string{"operator", "project", "join"}, cobra.ShellCompDirectiveNoFileComp))
+	_ = c.RegisterFlagCompletionFunc("role", cobra.FixedCompletions([]string{"viewer", "member", "manager", "metrics"}, cobra.ShellCompDirectiveNoFileComp))
 	return c
 }
 
@@ -64,12 +75,12 @@ func (a *app) tokenListCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return printList(a, list, []string{"ID", "KIND", "PROJECT", "EXPIRES", "NOTE"}, func(t api.Token) []string {
+			return printList(a, list, []string{"ID", "KIND", "PROJECT", "ROLE", "EXPIRES", "NOTE"}, func(t api.Token) []string {
 				expires := a.clockTime(t.Expires)
 				if !t.Expires.IsZero() && t.Expires.Before(a.now()) {
 					expires += " (expired)"
 				}
-				return []string{t.ID, string(t.Kind), t.Project, expires, t.Note}
+				return []string{t.ID, string(t.Kind), t.Project, string(t.Role), expires, t.Note}
 			})
 		}),
 	}

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"errors"
 	"fmt"
 	"time"
 
@@ -12,6 +13,9 @@ type TokenCreate struct {
 	Token Token
 	By    string `json:",omitempty"` // who made it, for people
 }
+
+// ErrRole refuses a token whose maker has lost the role to make it.
+var ErrRole = errors.New("the person does not have the role")
 
 var _ = register[TokenCreate](TypeTokenCreate, "TokenCreate")
 
@@ -32,6 +36,9 @@ func (c TokenCreate) apply(t *tx) error {
 		what := fmt.Sprintf("%s token %s", k.Kind, k.ID)
 		if k.Project != "" {
 			what += " of project " + k.Project
+		}
+		if k.Role != "" {
+			what += " with the role " + string(k.Role)
 		}
 		if k.Note != "" {
 			what += fmt.Sprintf(" (%s)", clip(k.Note))
@@ -56,6 +63,12 @@ func (t *tx) addToken(k Token) error {
 		}
 	default:
 		return invalid("token kind %q", k.Kind)
+	}
+	if !k.Kind.Allows(k.Role) {
+		return invalid("role %q of a %s token", k.Role, k.Kind)
+	}
+	if !t.backed(&k) {
+		return fmt.Errorf("%w %s in project %s", ErrRole, k.makerRole(), k.Project)
 	}
 	if !k.Expires.After(t.now) || k.Expires.After(t.now.Add(HorizonMax)) {
 		return invalid("token expiry %s: want a time ahead", k.Expires)

@@ -102,6 +102,7 @@ func (f *FSM) apply(l *raft.Log, b *batch) Result {
 		t.state.Format = max(t.state.Format, t.rules)
 	}
 	if err == nil {
+		t.followRoles()
 		t.ease()
 		b.state, b.subs = t.state, t.sub
 		b.moved = append(b.moved, t.moved...)

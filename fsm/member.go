@@ -1,6 +1,10 @@
 package fsm
 
-import "vcn/api"
+import (
+	"cmp"
+
+	"vcn/api"
+)
 
 // Member is a person's role in a project.
 type Member struct {
@@ -23,11 +27,6 @@ func (v *View) Members(project string) []Member {
 	return list(scan[Member](v.reader, tabMembers, "id", key(project)))
 }
 
-// RolesOf returns a person's role in each of their projects, by project.
-func (v *View) RolesOf(person string) []Member {
-	return list(scan[Member](v.reader, tabMembers, "person", key(person)))
-}
-
 // setMembers replaces all members of a project.
 func (t *tx) setMembers(project string, members []Member) error {
 	for _, old := range all(scan[Member](t.reader, tabMembers, "id", key(project))) {
@@ -40,6 +39,7 @@ func (t *tx) setMembers(project string, members []Member) error {
 		if err := t.mayJoin(m.Person, project); err != nil {
 			return err
 		}
+		m.Role = cmp.Or(m.Role, api.RoleMember)
 		t.put(tabMembers, &m)
 	}
 	return nil

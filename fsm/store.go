@@ -193,6 +193,7 @@ var _ = registerTable(tabTokens, schema[Token]{
 	indexes: []index[Token]{
 		{"due", func(t *Token) string { return key(t.Expires.Add(TokenGrace), t.ID) }},
 		{"project", tokenByProject},
+		{"maker", tokenByMaker},
 	},
 })
 

@@ -409,6 +409,10 @@ type Token struct {
 	Hash    []byte
 	Created time.Time
 	Expires time.Time
+	// Role is empty for a member's token, and for one that has all rights of its kind.
+	Role api.ProjectRole `json:",omitempty"`
+	// Maker is the person who made it, or who made the token that made it. It is empty if an operator did.
+	Maker string `json:",omitempty"`
 }
 
 // States of hosts, nodes and images, as the API shows them.

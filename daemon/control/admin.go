@@ -1,6 +1,7 @@
 package control
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/base64"
@@ -26,16 +27,37 @@ import (
 const joinPeersMax = 16
 
 // CreateToken makes a token. Its secret is only in the answer: the state keeps a hash.
+// A manager's token makes none that outlives it, or it could renew itself for ever.
 func (c *Control) CreateToken(ctx context.Context, who caller.Caller, req api.TokenRequest) (api.Token, error) {
-	req = req.Defaults()
-	if errs := req.Validate(); len(errs) > 0 {
+	if req.Kind == api.TokenProject {
+		req.Project = cmp.Or(req.Project, who.Project)
+	}
+	errs := req.Defaults().Validate()
+	var latest time.Time
+	if own, _ := c.cfg.State.View().TokenByID(who.Token); own.Kind == api.TokenProject && who.Person == "" {
+		latest = own.Expires
+		if life, err := api.ParseDuration(req.For); err == nil && c.now().Add(life).After(latest) {
+			errs = append(errs, api.FieldError{Field: "for", Value: req.For, Want: "a life that ends with the token that asks, at " + latest.Format(time.RFC3339) + ", or earlier"})
+		}
+	}
+	if len(errs) > 0 {
 		return api.Token{}, api.Invalid("the token request is not valid", errs)
 	}
-	return c.makeToken(ctx, req, who.Name)
+	return c.makeToken(ctx, who, req.Defaults(), latest)
 }
 
-// makeToken makes the token of a valid request.
-func (c *Control) makeToken(ctx context.Context, req api.TokenRequest, by string) (api.Token, error) {
+// personBehind returns the person on whose role a caller's rights rest. It is empty for an operator, and for
+// a token that an operator made.
+func (c *Control) personBehind(who caller.Caller) string {
+	if who.May(caller.ManageTokens, caller.Site) {
+		return ""
+	}
+	own, _ := c.cfg.State.View().TokenByID(who.Token)
+	return cmp.Or(who.Person, own.Maker)
+}
+
+// makeToken makes the token of a valid request. It ends no later than latest, unless that is zero.
+func (c *Control) makeToken(ctx context.Context, who caller.Caller, req api.TokenRequest, latest time.Time) (api.Token, error) {
 	life, err := api.ParseDuration(req.For)
 	if err != nil {
 		return api.Token{}, fmt.Errorf("create token: %w", err)
@@ -48,14 +70,21 @@ func (c *Control) makeToken(ctx context.Context, req api.TokenRequest, by string
 	if err != nil {
 		return api.Token{}, err
 	}
-	row.Project, row.Note = req.Project, req.Note
-	row.Expires = c.now().Add(life)
-	if _, err := c.apply(ctx, fsm.TokenCreate{Token: row, By: by}); err != nil {
-		return api.Token{}, err
+	row.Project, row.Note, row.Maker = req.Project, req.Note, c.personBehind(who)
+	if req.Role != api.RoleMember { // older hosts know no roles, and their tokens are members
+		row.Role = req.Role
 	}
-	c.cfg.Log.Info("token created", "token", row.ID, "kind", row.Kind, "project", row.Project, "by", by)
-	return api.Token{ID: row.ID, Kind: row.Kind, Project: row.Project, Note: row.Note,
-		Created: c.now(), Expires: row.Expires, Secret: text}, nil
+	row.Created, row.Expires = c.now(), c.now().Add(life)
+	if !latest.IsZero() && row.Expires.After(latest) {
+		row.Expires = latest
+	}
+	if _, err := c.apply(ctx, fsm.TokenCreate{Token: row, By: who.Name}); err != nil {
+		return api.Token{}, problem(err)
+	}
+	c.cfg.Log.Info("token created", "token", row.ID, "kind", row.Kind, "project", row.Project, "by", who.Name)
+	made := row.Shown()
+	made.Secret = text
+	return made, nil
 }
 
 // NewToken returns the text of a new token, and its row without project and expiry. vcnd init
@@ -91,7 +120,7 @@ func (c *Control) RevokeToken(ctx context.Context, who caller.Caller, id string)
 	if !ok {
 		return missing // without an entry in the log
 	}
-	if row.Kind == api.TokenOperator {
+	if row.Operates() {
 		done, err := c.revoking.Claim(ctx, "") // two operators could revoke each other's token
 		if err != nil {
 			return unconfirmed()
@@ -113,7 +142,7 @@ func (c *Control) RevokeToken(ctx context.Context, who caller.Caller, id string)
 func (c *Control) otherOperator(id string) bool {
 	now := c.now()
 	return slices.ContainsFunc(c.cfg.State.View().Tokens(), func(t fsm.Token) bool {
-		return t.Kind == api.TokenOperator && t.ID != id && t.Expires.After(now)
+		return t.Operates() && t.ID != id && t.Expires.After(now)
 	})
 }
 

@@ -2,6 +2,7 @@ package control
 
 import (
 	"context"
+	"time"
 
 	"vcn/api"
 	"vcn/internal/caller"
@@ -21,7 +22,7 @@ func (c *Control) CreateFeed(ctx context.Context, who caller.Caller, req api.Fee
 	if len(errs) > 0 {
 		return api.Feed{}, api.Invalid("", errs)
 	}
-	t, err := c.makeToken(ctx, api.TokenRequest{Kind: api.TokenFeed, Project: req.Project, Note: "calendar feed", For: req.For}, who.Name)
+	t, err := c.makeToken(ctx, who, api.TokenRequest{Kind: api.TokenFeed, Project: req.Project, Note: "calendar feed", For: req.For}, time.Time{})
 	if err != nil {
 		return api.Feed{}, err
 	}

@@ -60,6 +60,8 @@ func problem(err error) error {
 		return refuse(api.CodeConflict, "this Idempotency-Key was used before, for another request", "use a new key for a new reservation")
 	case errors.Is(err, fsm.ErrQuota):
 		return refuse(api.CodeConflict, err.Error(), "give back what is not needed, or ask the operator (vcnctl policy show)")
+	case errors.Is(err, fsm.ErrRole):
+		return refuse(api.CodeConflict, err.Error(), "ask a manager of the project for that role")
 	case errors.Is(err, fsm.ErrState):
 		return refuse(api.CodeConflict, err.Error(), "vcnctl show tells its state")
 	case errors.Is(err, fsm.ErrNameTaken):

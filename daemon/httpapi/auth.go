@@ -22,13 +22,13 @@ func actionOf(op *huma.Operation) caller.Action {
 	return action
 }
 
-// tokenRoles gives each kind of token its role, in the order in which refusals name the kinds.
+// tokenRoles gives each kind of token the highest role that it can have, in the order in which refusals name the kinds.
 var tokenRoles = []struct {
 	kind api.TokenKind
 	role caller.Role
 }{
 	{api.TokenOperator, caller.Operator},
-	{api.TokenProject, caller.Member},
+	{api.TokenProject, caller.Manager},
 	{api.TokenJoin, caller.NewHost},
 	{api.TokenFeed, caller.FeedReader},
 	{api.TokenKey, caller.Invited},
@@ -48,16 +48,16 @@ func kindsFor(action caller.Action) string {
 // admit returns the caller of a request for an action, or refuses a token that may do the action in no
 // project. Which projects the caller reaches is decided where objects are looked up (find.go).
 func admit(b bearer, action caller.Action) (caller.Caller, *api.Problem) {
-	who := caller.Caller{Action: action, Project: b.Project, Token: b.TokenID, Name: b.name()}
-	for _, t := range tokenRoles {
-		if t.kind == b.Kind {
-			who.Grants = []caller.Grant{{Role: t.role, Project: b.Project}}
-		}
+	who := caller.Caller{Action: action, Project: b.Project, Token: b.TokenID, Name: b.name(), Grants: tokenGrants(b)}
+	switch {
+	case who.MaySomewhere(action):
+		return who, nil
+	case b.Role == api.RoleMetrics:
+		return caller.Caller{}, newProblem(http.StatusForbidden, api.CodeForbidden, "this token may only read "+api.PathMetric, "use a token with another role")
+	case who.MaySomewhere(caller.Read) && roleFor(action) != "":
+		return caller.Caller{}, needsRole(who, b.Project)
 	}
-	if !who.MaySomewhere(action) {
-		return caller.Caller{}, wrongKind(b, "use a token of kind "+kindsFor(action))
-	}
-	return who, nil
+	return caller.Caller{}, wrongKind(b, "use a token of kind "+kindsFor(action))
 }
 
 func wrongKind(b bearer, next string) *api.Problem {

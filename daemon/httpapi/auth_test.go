@@ -14,6 +14,9 @@ import (
 // KindsFor is for the test of docs/api.md.
 var KindsFor = kindsFor
 
+// FindReservation looks a reservation up as handlers do.
+var FindReservation = ownedReservations.find
+
 // RawPatterns returns the patterns of the raw routes of both listeners, for the tests that walk them.
 func (s *Server) RawPatterns() (public, internal []string) {
 	for _, r := range s.publicRoutes() {

@@ -77,9 +77,20 @@ func (k owned[T]) list(v *fsm.View, who caller.Caller, only string) iter.Seq[*T]
 }
 
 // find returns the object with an id or a name. A name means a live object first, so that a repeated
-// request to end an object still finds it. An object that the caller does not reach is missing, not
+// request to end an object still finds it. An object that the caller does not see is missing, not
 // forbidden: the answer must not tell that it exists.
 func (k owned[T]) find(v *fsm.View, who caller.Caller, in FindIn) (none T, err error) {
+	reader := who
+	reader.Action = caller.Read // a name must mean the same object for a change as for a look
+	row, err := k.reached(v, reader, in)
+	if project, _ := k.name(&row); err == nil && !who.Reaches(project) {
+		return none, needsRole(who, project)
+	}
+	return row, err
+}
+
+// reached returns the object with an id or a name among those that the caller reaches.
+func (k owned[T]) reached(v *fsm.View, who caller.Caller, in FindIn) (none T, err error) {
 	if row, ok := k.byID(v, in.ID); ok {
 		if project, _ := k.name(&row); who.Reaches(project) {
 			return row, nil
@@ -141,14 +152,20 @@ func checkListed(who caller.Caller, project string) error {
 	if project == "" || who.Reaches(project) {
 		return nil
 	}
+	if who.Sees(project) {
+		return needsRole(who, project)
+	}
 	return newProblem(http.StatusForbidden, api.CodeForbidden, "this token is of project "+who.Project, "leave out project, or use that project's token")
 }
 
 // checkOwner refuses to make an object for a project that the caller does not reach.
 func checkOwner(who caller.Caller, project string) error {
-	if who.Reaches(cmp.Or(project, who.Project)) {
+	if project = cmp.Or(project, who.Project); who.Reaches(project) {
 		return nil
 	}
-	return newProblem(http.StatusForbidden, api.CodeForbidden, fmt.Sprintf("this token is of project %s, the specification is of project %s", who.Project, project),
-		"leave project out of the specification, or use that project's token")
+	if who.Sees(project) {
+		return needsRole(who, project)
+	}
+	return newProblem(http.StatusForbidden, api.CodeForbidden, fmt.Sprintf("this token is of project %s, the request is for project %s", who.Project, project),
+		"leave project out, or use that project's token")
 }

@@ -56,7 +56,7 @@ func (s *Server) serveOperatorToken(w http.ResponseWriter, r *http.Request) {
 func tokenWarnings(v *fsm.View, now time.Time) []string {
 	var last time.Time
 	for _, t := range v.Tokens() {
-		if t.Kind == api.TokenOperator && t.Expires.After(last) {
+		if t.Operates() && t.Expires.After(last) {
 			last = t.Expires
 		}
 	}

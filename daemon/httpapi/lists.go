@@ -44,7 +44,7 @@ func (s *Server) listReservations(ctx context.Context, in *listReservationsIn) (
 		})
 		rows = rows[:min(in.Limit, total)]
 	}
-	show := s.newShower(v)
+	show := s.newShower(v).to(who)
 	var out []api.Reservation
 	for _, r := range rows {
 		out = append(out, show.reservation(*r))

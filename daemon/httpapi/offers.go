@@ -65,7 +65,11 @@ func (s *Server) offer(ctx context.Context, id string) (api.Offer, error) {
 		return api.Offer{}, newProblem(http.StatusNotFound, api.CodeNotFound, fmt.Sprintf("there is no offer %.100s", id), "ask for offers: vcnctl when")
 	}
 	o, err := s.cfg.Control.Offer(id)
-	if err == nil && !callerOf(ctx).Reaches(o.Project) {
+	switch who := callerOf(ctx); {
+	case err != nil || who.Reaches(o.Project):
+	case who.Sees(o.Project):
+		err = needsRole(who, o.Project)
+	default:
 		_, err = s.cfg.Control.Offer("") // as if there were none
 	}
 	return o, err

@@ -23,9 +23,9 @@ type bodyIn struct{ RawBody []byte }
 
 func (s *Server) registerOperator() {
 	addBody[api.ImageRequest](s, repeats(never, operation("wantImages", http.MethodPost, api.PathImages, "Have images built before they are needed", "", 202, caller.BuildImages)), s.wantImages)
-	add(s, operation("listTokens", http.MethodGet, api.PathTokens, "The tokens there are, without their secrets", "", 200, caller.ManageTokens), s.listTokens)
+	add(s, operation("listTokens", http.MethodGet, api.PathTokens, "The tokens there are, without their secrets", "A manager sees those of the own project.", 200, caller.ManageTokens), s.listTokens)
 	add(s, operation("getOwnToken", http.MethodGet, api.PathTokens+"/self", "The token that asks", "Without its secret. It tells a program what it may do.", 200, caller.ReadSite), s.ownToken)
-	addBody[api.TokenRequest](s, repeats(never, operation("createToken", http.MethodPost, api.PathTokens, "Make a token", "The secret is in this answer and cannot be had again.", 201, caller.ManageTokens)), s.createToken)
+	addBody[api.TokenRequest](s, repeats(never, operation("createToken", http.MethodPost, api.PathTokens, "Make a token", "The secret is in this answer and cannot be had again. A manager makes tokens of the own project only.", 201, caller.ManageTokens)), s.createToken)
 	add(s, repeats(always, operation("revokeToken", http.MethodDelete, api.PathTokens+"/{id}", "Revoke a token",
 		"409: it is the last operator token. Make another first.", 204, caller.ManageTokens, http.StatusNotFound, http.StatusConflict)), s.revokeToken)
 	addBody[api.JoinRequest](s, repeats(never, operation("join", http.MethodPost, api.PathJoin, "Make a host a member",
@@ -46,11 +46,13 @@ func (s *Server) wantImages(ctx context.Context, in *bodyIn) (*listOf[api.Image]
 	return listAt(v.Index(), images), nil
 }
 
-func (s *Server) listTokens(context.Context, *nothing) (*listOf[api.Token], error) {
+func (s *Server) listTokens(ctx context.Context, _ *nothing) (*listOf[api.Token], error) {
 	v := s.cfg.State.View()
 	var out []api.Token
 	for _, t := range v.Tokens() {
-		out = append(out, showToken(t))
+		if callerOf(ctx).Reaches(t.Project) {
+			out = append(out, t.Shown())
+		}
 	}
 	return listAt(v.Index(), out), nil
 }
@@ -58,7 +60,7 @@ func (s *Server) listTokens(context.Context, *nothing) (*listOf[api.Token], erro
 func (s *Server) ownToken(ctx context.Context, _ *nothing) (*oneOf[api.Token], error) {
 	v := s.cfg.State.View()
 	t, _ := v.TokenByID(callerOf(ctx).Token)
-	return &oneOf[api.Token]{at(v.Index()), showToken(t)}, nil
+	return &oneOf[api.Token]{at(v.Index()), t.Shown()}, nil
 }
 
 func (s *Server) createToken(ctx context.Context, in *bodyIn) (*oneOf[api.Token], error) {
@@ -66,7 +68,14 @@ func (s *Server) createToken(ctx context.Context, in *bodyIn) (*oneOf[api.Token]
 	if err := api.ReadStrict(bytes.NewReader(in.RawBody), BodyBytesMax, &req); err != nil {
 		return nil, err
 	}
-	t, err := s.cfg.Control.CreateToken(ctx, callerOf(ctx), req)
+	who := callerOf(ctx)
+	if req.Kind != api.TokenProject && !who.Reaches(caller.Site) {
+		return nil, newProblem(http.StatusForbidden, api.CodeForbidden, "a manager makes only tokens of kind project", "ask an operator")
+	}
+	if err := checkOwner(who, req.Project); err != nil {
+		return nil, err
+	}
+	t, err := s.cfg.Control.CreateToken(ctx, who, req)
 	if err != nil {
 		return nil, err
 	}
@@ -78,7 +87,11 @@ type tokenIn struct {
 }
 
 func (s *Server) revokeToken(ctx context.Context, in *tokenIn) (*struct{}, error) {
-	return nil, s.cfg.Control.RevokeToken(ctx, callerOf(ctx), in.ID)
+	who := callerOf(ctx)
+	if t, _ := s.cfg.State.View().TokenByID(in.ID); !who.Reaches(t.Project) {
+		return nil, newProblem(http.StatusNotFound, api.CodeNotFound, "there is no token "+in.ID, "vcnctl token list shows those there are")
+	}
+	return nil, s.cfg.Control.RevokeToken(ctx, who, in.ID)
 }
 
 func (s *Server) join(ctx context.Context, in *bodyIn) (*oneOf[api.JoinResponse], error) {

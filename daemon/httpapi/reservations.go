@@ -148,7 +148,7 @@ func (s *Server) takeOffer(ctx context.Context, in *reserveIn) (*reserveOut, err
 // projectOfKey is the project for which this token has used a key: its own, or,
 // of an operator's, that of a reservation that it has made; empty if none.
 func (s *Server) projectOfKey(who caller.Caller, key string) string {
-	if !who.Reaches(caller.Site) {
+	if !who.Reaches(caller.Site) && who.Reaches(who.Project) {
 		return who.Project
 	}
 	v := s.cfg.State.View()
@@ -224,7 +224,7 @@ func (s *Server) getReservation(ctx context.Context, in *getReservationIn) (*one
 			r = now
 		}
 	}
-	return &oneOf[api.Reservation]{at(v.Index()), s.newShower(v).reservation(r)}, nil
+	return &oneOf[api.Reservation]{at(v.Index()), s.newShower(v).to(callerOf(ctx)).reservation(r)}, nil
 }
 
 func (s *Server) release(ctx context.Context, in *FindIn) (*oneOf[api.Reservation], error) {

@@ -29,12 +29,18 @@ func (s *Server) registerRolls() {
 		Content: map[string]*huma.MediaType{"application/gzip": {Schema: &huma.Schema{Type: huma.TypeString, Format: "binary"}}}}
 	post.SkipValidateBody = true
 	add(s, post, func(ctx context.Context, in *bodyIn) (*oneOf[api.Roll], error) {
+		if err := checkOwner(callerOf(ctx), ""); err != nil {
+			return nil, err
+		}
 		r, err := s.cfg.Control.AddRoll(ctx, callerOf(ctx), in.RawBody)
 		return &oneOf[api.Roll]{at(s.cfg.State.View().Index()), r}, err
 	})
 	add(s, repeats(always, operation("removeRoll", http.MethodDelete, api.PathRolls+"/{name}", "Remove an added roll",
 		"409: a reservation that is not over has it, or another added roll requires it. Repeating it changes nothing.", 204, caller.ManageRolls, http.StatusNotFound, http.StatusConflict)),
 		func(ctx context.Context, in *rollIn) (*struct{}, error) {
+			if err := checkOwner(callerOf(ctx), ""); err != nil {
+				return nil, err
+			}
 			return nil, s.cfg.Control.RemoveRoll(ctx, callerOf(ctx), in.Name)
 		})
 }

@@ -32,7 +32,7 @@ func (s *shower) series(x fsm.Series) api.Series {
 
 func (s *Server) listSeries(ctx context.Context, _ *nothing) (*listOf[api.Series], error) {
 	v := s.cfg.State.View()
-	show := s.newShower(v)
+	show := s.newShower(v).to(callerOf(ctx))
 	var out []api.Series
 	for x := range ownedSeries.list(v, callerOf(ctx), "") {
 		out = append(out, show.series(*x))
@@ -50,7 +50,7 @@ func (s *Server) getSeries(ctx context.Context, in *seriesIn) (*oneOf[api.Series
 		return nil, err
 	}
 	v := s.cfg.State.View()
-	return &oneOf[api.Series]{at(v.Index()), s.newShower(v).series(x)}, nil
+	return &oneOf[api.Series]{at(v.Index()), s.newShower(v).to(callerOf(ctx)).series(x)}, nil
 }
 
 type changeSeriesIn struct {

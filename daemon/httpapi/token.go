@@ -19,6 +19,7 @@ type bearer struct {
 	Kind    api.TokenKind
 	Project string
 	Note    string
+	Role    api.ProjectRole `json:",omitempty"`
 }
 
 // name is how events call who changed something: an id says nothing to people.
@@ -73,7 +74,7 @@ func authenticate(v *fsm.View, header string, wall time.Time) (bearer, *api.Prob
 	if !now.Before(row.Expires) {
 		return deny("the token expired at "+row.Expires.UTC().Format(time.RFC3339), "ask an operator for a new one (vcnctl token create)")
 	}
-	return bearer{TokenID: row.ID, Kind: row.Kind, Project: row.Project, Note: row.Note}, nil
+	return bearer{TokenID: row.ID, Kind: row.Kind, Project: row.Project, Note: row.Note, Role: row.Role}, nil
 }
 
 // authenticateCode finds out whose one-time code this is.

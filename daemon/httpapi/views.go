@@ -9,6 +9,7 @@ import (
 	"vcn/api"
 	"vcn/fsm"
 	"vcn/internal/calendar"
+	"vcn/internal/caller"
 )
 
 // What the API shows is built here, field by field, from the state's rows:
@@ -21,6 +22,7 @@ type shower struct {
 	names   map[string]string // hosts by id
 	hostKey func(r fsm.Reservation, node string) string
 	waiting map[string]int // places in the waitlist by id, once one was asked for
+	reader  *caller.Caller // set on routes that viewers may call
 }
 
 func (srv *Server) newShower(v *fsm.View) *shower {
@@ -31,6 +33,12 @@ func (srv *Server) newShower(v *fsm.View) *shower {
 	for _, h := range v.Hosts() {
 		s.names[h.ID] = h.Name
 	}
+	return s
+}
+
+// to makes the shower leave out the secrets of what a caller may see but not change.
+func (s *shower) to(who caller.Caller) *shower {
+	s.reader = &who
 	return s
 }
 
@@ -59,6 +67,9 @@ func (s *shower) reservation(r fsm.Reservation) api.Reservation {
 		}
 	}
 	out.Spec.Rolls, out.Periods = slices.Clone(r.Spec.Rolls), s.periods(&r)
+	if s.reader != nil && !s.reader.May(caller.Change, r.Project) && r.Spec.Notify != nil {
+		out.Spec.Notify = new(r.Spec.Notify.WithoutSecrets())
+	}
 	s.imageNews(&out, &r)
 	s.times(&out, &r)
 	out.Change = pending(&r)
@@ -179,10 +190,6 @@ func (s *shower) event(e fsm.Event) api.Event {
 		out.Host = s.host(e.Host)
 	}
 	return out
-}
-
-func showToken(t fsm.Token) api.Token {
-	return api.Token{ID: t.ID, Kind: t.Kind, Project: t.Project, Note: t.Note, Created: t.Created, Expires: t.Expires}
 }
 
 // scarce reports whether less than a tenth is free.

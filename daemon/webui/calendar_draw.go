@@ -176,7 +176,7 @@ func cells(c calendarView, s scale, v *visit) []cell {
 	for i := range c.cells {
 		from := s.from.Add(time.Duration(i) * part).Truncate(time.Minute)
 		until := from.Add(part)
-		if !until.After(v.Now) {
+		if !until.After(v.Now) || c.open(from, v) == "" {
 			continue
 		}
 		out = append(out, cell{percent(s.at(from)), percent(s.at(until) - s.at(from)), c.open(from, v), c.openTitle(from, v)})
@@ -184,11 +184,13 @@ func cells(c calendarView, s scale, v *visit) []cell {
 	return out
 }
 
-// open returns where a click on a time leads.
+// open returns where a click on a time leads. It is empty if the visitor may do nothing with the time.
 func (c calendarView) open(t time.Time, v *visit) string {
 	switch {
 	case c.ZoomsTo != "":
 		return c.address("span", c.ZoomsTo, "from", t.Format(typedTime))
+	case !v.Books():
+		return ""
 	case !t.After(v.Now):
 		return "/reserve"
 	}
@@ -220,7 +222,11 @@ func bars(o api.Overview, s scale, v *visit, y int) ([]bar, int) {
 			lanes, lane = append(lanes, time.Time{}), len(lanes)
 		}
 		lanes[lane] = r.End
-		out = append(out, bar{CalendarSlot: r, Name: r.Name, Y: y + lane*barHigh, URL: "/calendar/" + url.PathEscape(r.ID), Moves: moves(r.State),
+		page, acts := "/calendar/", v.Acts(r.Project)
+		if !acts {
+			page = "/clusters/"
+		}
+		out = append(out, bar{CalendarSlot: r, Name: r.Name, Y: y + lane*barHigh, URL: page + url.PathEscape(r.ID), Moves: acts && moves(r.State),
 			X: percent(s.at(r.Start)), Width: percent(max(s.at(r.End)-s.at(r.Start), 0.2)),
 			Title: fmt.Sprintf("%s (%s), %d workers, %s: %s to %s", r.Name, r.Project, r.Workers, stateWord(r.State), clock(r.Start, v.Zone, v.Now), clock(r.End, v.Zone, v.Now))})
 	}

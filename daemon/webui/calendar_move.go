@@ -39,6 +39,9 @@ func (s *Server) moveTo(w http.ResponseWriter, r *http.Request, v *visit, typed 
 	if err != nil {
 		return err
 	}
+	if !v.Acts(had.Project) {
+		return forMembers()
+	}
 	b := moveBody{Reservation: had, CanMove: moves(had.State),
 		NewStart: had.Start.In(v.Zone).Format(typedTime), NewEnd: had.End.In(v.Zone).Format(typedTime)}
 	start, end := localTime(typed.Get("start"), v.Zone), localTime(typed.Get("end"), v.Zone)

@@ -118,6 +118,9 @@ func (s *Server) sure(w http.ResponseWriter, r *http.Request, v *visit) error {
 	if err != nil {
 		return err
 	}
+	if !v.Acts(c.Project) {
+		return forMembers()
+	}
 	q := r.URL.Query()
 	body, err := sureOf(c, v, q.Get("do"), q.Get("of"))
 	if err != nil {

@@ -41,6 +41,9 @@ type reserveBody struct {
 
 // showReserve shows the form. Its address may have values of fields, as links from a calendar do.
 func (s *Server) showReserve(w http.ResponseWriter, r *http.Request, v *visit) error {
+	if !v.Books() {
+		return forMembers()
+	}
 	f := firstForm()
 	if b, ok := blueprintNamed(r.URL.Query().Get("fill")); ok {
 		f.fill(b.Spec)

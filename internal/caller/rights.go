@@ -32,6 +32,7 @@ const (
 	ManageRolls   Action = "roll.manage" // for Site, the rolls for everybody
 	SetAccountKey Action = "account.key"
 	ManageMembers Action = "member.manage"
+	ManageTokens  Action = "token.manage" // for Site, those of operators and of new hosts
 )
 
 // Actions on the site. Their routes filter nothing, so only roles that hold everywhere may have them.
@@ -42,7 +43,6 @@ const (
 	SetPolicy      Action = "policy.set"
 	ManageProjects Action = "project.manage" // create, change, suspend, remove; the default limits
 	BuildImages    Action = "image.build"
-	ManageTokens   Action = "token.manage"
 	SaveSnapshot   Action = "snapshot.save" // the whole state with all secrets
 	Join           Action = "host.join"
 	Cooperate      Action = "host.cooperate" // the routes between hosts
@@ -53,22 +53,24 @@ type Role string
 
 // The roles.
 const (
-	Anybody       Role = "anybody"
-	Viewer        Role = "viewer"
-	Member        Role = "member"
-	Manager       Role = "manager"
-	MetricsReader Role = "metrics reader"
-	Operator      Role = "operator"
-	FeedReader    Role = "feed reader"
-	Invited       Role = "invited"
-	NewHost       Role = "new host"
-	Host          Role = "host"
+	Anybody           Role = "anybody"
+	Viewer            Role = "viewer"
+	Member            Role = "member"
+	Manager           Role = "manager"
+	MetricsReader     Role = "metrics reader"
+	SiteMetricsReader Role = "metrics reader of the site"
+	Operator          Role = "operator"
+	FeedReader        Role = "feed reader"
+	Invited           Role = "invited"
+	NewHost           Role = "new host"
+	Host              Role = "host"
 )
 
 var (
 	inProject = []Action{Read, ReadSite, ReadMetrics, ReadFeed, CreateFeed, Book, Change, Release, Invite, Power, Reinstall,
 		ReadConsole, OpenConsole, CreateVolume, ChangeVolume, DeleteVolume, ManageRolls}
-	onSite = []Action{ReadHosts, ManageHosts, ChangePools, SetPolicy, ManageProjects, BuildImages, ManageTokens, SaveSnapshot}
+	managing = []Action{ManageMembers, ManageTokens}
+	onSite   = []Action{ReadHosts, ManageHosts, ChangePools, SetPolicy, ManageProjects, BuildImages, SaveSnapshot}
 )
 
 // roles is the table of rights. What it does not list is refused.
@@ -76,16 +78,17 @@ var roles = map[Role]struct {
 	everywhere bool // the role holds in all projects and for Site; otherwise only in the project of its grant
 	actions    []Action
 }{
-	Anybody:       {true, []Action{Public, Relay}},
-	Member:        {false, inProject},
-	Viewer:        {false, []Action{Read, ReadSite, ReadMetrics, ReadFeed}},
-	Manager:       {false, slices.Concat(inProject, []Action{ManageMembers})},
-	MetricsReader: {false, []Action{ReadMetrics}},
-	Operator:      {true, slices.Concat(inProject, []Action{ManageMembers}, onSite)},
-	FeedReader:    {false, []Action{ReadFeed}},
-	Invited:       {false, []Action{SetAccountKey}},
-	NewHost:       {true, []Action{Join}},
-	Host:          {true, []Action{Public, Cooperate}},
+	Anybody:           {true, []Action{Public, Relay}},
+	Member:            {false, inProject},
+	Viewer:            {false, []Action{Read, ReadSite, ReadMetrics, ReadFeed}},
+	Manager:           {false, slices.Concat(inProject, managing)},
+	MetricsReader:     {false, []Action{ReadMetrics}},
+	SiteMetricsReader: {true, []Action{ReadMetrics}},
+	Operator:          {true, slices.Concat(inProject, managing, onSite)},
+	FeedReader:        {false, []Action{ReadFeed}},
+	Invited:           {false, []Action{SetAccountKey}},
+	NewHost:           {true, []Action{Join}},
+	Host:              {true, []Action{Public, Cooperate}},
 }
 
 // Has reports whether the table gives a role an action. It is for texts and for checks of routes:

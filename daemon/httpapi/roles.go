@@ -1,0 +1,63 @@
+package httpapi
+
+import (
+	"cmp"
+	"fmt"
+	"net/http"
+
+	"vcn/api"
+	"vcn/internal/caller"
+)
+
+// projectRoles gives each role of the API its row in the table of rights.
+var projectRoles = map[api.ProjectRole]caller.Role{
+	api.RoleMetrics: caller.MetricsReader,
+	api.RoleViewer:  caller.Viewer,
+	api.RoleMember:  caller.Member,
+	api.RoleManager: caller.Manager,
+}
+
+// grantOf returns the grant of a role in a project. An unknown role gives no right.
+func grantOf(role api.ProjectRole, project string) caller.Grant {
+	return caller.Grant{Role: projectRoles[role], Project: project}
+}
+
+// tokenGrants returns the roles of a token.
+func tokenGrants(b bearer) []caller.Grant {
+	switch {
+	case b.Kind == api.TokenProject:
+		return []caller.Grant{grantOf(cmp.Or(b.Role, api.RoleMember), b.Project)}
+	case b.Role != "": // the only role that an operator's token can be narrowed to
+		return []caller.Grant{{Role: caller.SiteMetricsReader}}
+	}
+	for _, t := range tokenRoles {
+		if t.kind == b.Kind {
+			return []caller.Grant{{Role: t.role, Project: b.Project}}
+		}
+	}
+	return nil
+}
+
+// roleFor returns the least role in a project that may do an action. It is empty if none may.
+func roleFor(action caller.Action) api.ProjectRole {
+	for _, role := range []api.ProjectRole{api.RoleViewer, api.RoleMember, api.RoleManager} {
+		if projectRoles[role].Has(action) {
+			return role
+		}
+	}
+	return ""
+}
+
+// needsRole refuses a caller whose role is too low for the action of its request. project is empty if
+// the role is too low in every project.
+func needsRole(who caller.Caller, project string) *api.Problem {
+	role, in := roleFor(who.Action), ""
+	if role == "" {
+		return newProblem(http.StatusForbidden, api.CodeForbidden, "only an operator may do this", "ask an operator")
+	}
+	if project != "" {
+		in = " in project " + project
+	}
+	return newProblem(http.StatusForbidden, api.CodeForbidden, fmt.Sprintf("this needs the role %s%s", role, in),
+		"ask a manager of the project, or an operator, for that role or for a token that has it")
+}

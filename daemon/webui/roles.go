@@ -1,0 +1,26 @@
+package webui
+
+import (
+	"cmp"
+	"net/http"
+
+	"vcn/api"
+)
+
+// The API decides what a visitor may do. Pages ask the methods below only to leave out what it would refuse.
+
+// role returns the visitor's role in a project that the visitor sees.
+func (v *visit) role(string) api.ProjectRole { return cmp.Or(v.Token.Role, api.RoleMember) }
+
+// Acts reports whether the visitor may book and change the clusters of a project.
+func (v *visit) Acts(project string) bool {
+	return v.Operator() || v.role(project).Includes(api.RoleMember)
+}
+
+// Books reports whether there is a project for which the visitor may book.
+func (v *visit) Books() bool { return v.Acts(v.Token.Project) }
+
+// forMembers refuses a page that consists of actions.
+func forMembers() error {
+	return &api.Problem{Status: http.StatusForbidden, Code: api.CodeForbidden, Detail: "This needs the role member.", Next: "Ask a manager of the project for that role."}
+}

@@ -102,7 +102,13 @@ func capacityOf(q api.Quota) calendar.Line {
 // Replacing returns the allowance of an asker who gives up a share that the project holds. The asker may
 // keep it, also where the quota was lowered since.
 func (a Allowance) Replacing(had Share) Allowance {
-	a.room.Held, a.had = a.room.Held.Minus(had.Line), a.had.Plus(had)
+	a.had = a.had.Plus(had)
+	return a.Without(had)
+}
+
+// Without returns the allowance that is left once the project has given up a share.
+func (a Allowance) Without(s Share) Allowance {
+	a.room.Held = a.room.Held.Minus(s.Line)
 	return a
 }
 

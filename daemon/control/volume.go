@@ -75,6 +75,9 @@ func (c *Control) ChangeVolume(ctx context.Context, who caller.Caller, id string
 		if res, err = c.apply(ctx, cmd); errors.Is(err, fsm.ErrNoCapacity) {
 			err = noRoom(c.cfg.State.View(), d, c.planner.VolumeSizeMax(d, cmd.Expires, c.now()), err)
 		}
+		if errors.Is(err, fsm.ErrLimit) { // nothing was planned, so another try would be refused too
+			err = problem(err)
+		}
 		return res, err
 	})
 	return err

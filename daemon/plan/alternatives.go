@@ -151,6 +151,7 @@ func (a *offerSearch) longest(d *draft, least time.Duration) (slotTimes, placeme
 			times.end = w.from.Add(-around)
 		}
 	}
+	times.end = d.quota.lastEnd(d.demand(times))
 	if err := subnetFits(a.v, size(d)); err != nil || times.end.Before(shortest.end) {
 		return times, placement.Plan{}, &placement.NoFit{}
 	}
@@ -189,6 +190,7 @@ func (a *offerSearch) split() error {
 	if d.window.Latest.Before(d.window.Earliest) {
 		return nil
 	}
+	d.quota = a.d.quotaAfter(first)
 	second, plan2, err := a.beside(d, first, plan1)
 	if err != nil {
 		return err

@@ -3,6 +3,7 @@ package plan
 import (
 	"fmt"
 	"slices"
+	"sort"
 	"time"
 
 	"vcn/api"
@@ -24,16 +25,20 @@ func (w *changePlan) nearest(no *Refusal) error {
 		return outsized(no, why)
 	}
 	p := *no
-	all := len(w.joining)
-	holds := heldInTheWay(w.v, inv, w.r.Project, "", w.now, func(inv *placement.Inventory) bool {
+	all, left := len(w.joining), w.quota()
+	allows := func(q *quota, joining int) bool {
+		return q.check(w.demand(w.cmd.Nodes[:len(w.cmd.Nodes)-all+joining], w.times.end)) == nil
+	}
+	holds := heldInTheWay(w.v, inv, w.r.Project, "", w.now, func(inv *placement.Inventory, without []fsm.Hold) bool {
 		_, err := inv.Plan(w.withJoining(all))
-		return err == nil
+		return err == nil && allows(left.without(w.v, without), all)
 	})
 	if len(holds) > 0 && w.sees(w.r.Project) {
 		why, next := heldText(holds, Zone(w.r.Zone))
 		p.Reasons, p.Next = append(slices.Clone(p.Reasons), why), next
 	}
-	if most, _, err := inv.Most(w.withJoining(1), w.withJoining, 1, all); err == nil && len(w.reshaped()) == 0 {
+	allowed := sort.Search(all, func(n int) bool { return !allows(left, n+1) })
+	if most, _, err := inv.Most(w.withJoining(1), w.withJoining, 1, allowed); err == nil && len(w.reshaped()) == 0 {
 		p.Nearest = append(p.Nearest, w.offerFewer(most))
 	}
 	return &p
@@ -67,7 +72,7 @@ func (w *changePlan) nearestPromise(inv *placement.Inventory, no *Refusal) error
 	for i := range nodes {
 		nodes[i].Host = ""
 	}
-	d := &draft{spec: w.cmd.Spec, nodes: nodes, grace: w.times.grace, parkFor: w.times.parkFor, recipes: digests(w.cmd.Recipes), pinStorage: w.r.Kept,
+	d := &draft{id: w.r.ID, spec: w.cmd.Spec, nodes: nodes, grace: w.times.grace, parkFor: w.times.parkFor, recipes: digests(w.cmd.Recipes), pinStorage: w.r.Kept,
 		window: api.Window{Earliest: w.times.start, Latest: w.times.start, Length: w.times.end.Sub(w.times.start), Zone: Zone(w.r.Zone)}}
 	d.spec.Project, d.spec.Name = w.r.Project, w.r.Name
 	least := 1

@@ -87,6 +87,9 @@ func (w *changePlan) placePromise(s site) error {
 		return err
 	}
 	q := placeRequest(nodeRequests(w.cmd.Nodes, true), w.times)
+	if err := w.quota().check(w.demand(w.cmd.Nodes, w.times.end)); err != nil {
+		return w.searchLater(s, err, q)
+	}
 	if same := sameSeats(q.Nodes); seatsGood(w.v, w.r.ID, w.cmd.Nodes) && len(calendar.Beyond(same.Bookings(q), s.held)) == 0 {
 		w.keepBeyond(nil, s) // it holds all that it needs
 		return nil
@@ -113,6 +116,9 @@ func (w *changePlan) placeParked(s site) error {
 	if !until.After(w.now) {
 		return invalid("", []api.FieldError{{Field: "atEnd.parkFor", Value: api.FormatDuration(parkFor),
 			Want: "more than the time since it was parked, " + w.clock(w.r.ParkedAt)}})
+	}
+	if err := w.quota().check(disksDemand(fsm.SizeOf(w.r.Nodes), w.now, until)); err != nil {
+		return noFit(err)
 	}
 	s.inv.Add(s.held...)
 	until = until.Add(fsm.Turnaround)

@@ -254,6 +254,9 @@ func (w *changePlan) placeRunning(s site) error {
 	if err := volumesTaken(s.v, &w.r, w.times); err != nil {
 		return err
 	}
+	if err := w.quota().check(w.demand(w.cmd.Nodes, w.times.end)); err != nil {
+		return w.searchLater(s, err, q)
+	}
 	plan := sameSeats(q.Nodes)
 	if len(w.joining) > 0 || len(calendar.Beyond(plan.Bookings(q), s.held)) > 0 {
 		var err error

@@ -30,7 +30,8 @@ type draft struct {
 	recipes map[string]resolved // by appliance
 	// pinStorage means that the volumes exist, and stay on the hosts in the nodes' Storage.
 	pinStorage bool
-	brief      bool // a refusal needs no reasons
+	brief      bool   // a refusal needs no reasons
+	quota      *quota // by the state that it is planned on; see round.limit
 	// slot is what a search without the lock has found. Else the first start counts.
 	slot  *slotTimes
 	wants []placement.NodeRequest // what the nodes need, once it is asked for

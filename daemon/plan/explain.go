@@ -93,6 +93,7 @@ func (x *explainer) nodes(inv *placement.Inventory) {
 // explainWaiting explains what a waitlisted reservation lacks now.
 func (r *round) explainWaiting(x *explainer, inv *placement.Inventory) {
 	d := claimDraft(&x.r, x.now)
+	r.limit(x.v, d)
 	times, _, err := findSlot(inv, d, r.leadOf(x.v, d, x.now), x.now, d.behind(x.v, waitlist(x.v.Waitlist()).aheadOf(x.r.ID)))
 	var no *placement.NoFit
 	switch {
@@ -127,6 +128,9 @@ func (p *Planner) Explain(id string, sees func(string) bool, now time.Time) (api
 	longest := w.longest(inv, held, r.Start.Add(api.SlotLengthMax))
 	end := longest.end.UTC()
 	e.Until, e.Blocked = &end, w.blockers(longest)
+	if no := shortage(noFit(w.quota().check(w.demand(r.Nodes, end.Add(time.Second))))); no != nil {
+		e.Blocked = append(e.Blocked, no.Reasons...)
+	}
 	inv.Remove(held...)
 	x.nodes(inv)
 	return e, nil

@@ -26,6 +26,8 @@ type inventory struct {
 type pending struct {
 	bookings []calendar.Booking
 	images   []fsm.ImageWant // that will be built
+	project  string          // whose quota will hold share
+	share    fsm.Share
 	// landed reports whether a state has the plan. done is set once that is known.
 	landed func(v *fsm.View) bool
 	done   bool

@@ -96,7 +96,7 @@ func (m relocations) note() (api.FieldChange, bool) {
 func (r *round) moveFor(v *fsm.View, inv *placement.Inventory, d *draft, held []calendar.Booking, ahead waitlist) (m relocations, times slotTimes, ok bool) {
 	at, first := slots(d, r.leadOf(v, d, r.now), r.now)
 	times = at(first)
-	if times.end.Sub(times.start) < api.SlotLengthMin || ahead.before(times) != nil {
+	if times.end.Sub(times.start) < api.SlotLengthMin || ahead.before(times) != nil || d.overQuota(times) != nil {
 		return nil, times, false
 	}
 	own := fsm.Reservation{ID: d.id, Project: d.spec.Project, Spec: d.spec, Nodes: d.nodes}

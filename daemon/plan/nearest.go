@@ -24,7 +24,7 @@ func (r *round) nearestOn(v *fsm.View, inv *placement.Inventory, d *draft, no *R
 	a := r.newOfferSearch(v, inv, d)
 	a.oldHold = had
 	a.req, a.why = api.OfferRequest{Spec: d.spec, WorkersMin: workersMin}, no.short
-	a.latest = latest(latest(r.now, d.window.Earliest), d.window.Latest).Add(latestDefault)
+	a.latest = a.horizon(latest(latest(r.now, d.window.Earliest), d.window.Latest))
 	_, _ = a.later(), a.fewer() // it is a refusal even if they find nothing
 	p := *no
 	if why, next := a.ownOffers(); why != "" {
@@ -39,8 +39,10 @@ func (r *round) nearestOn(v *fsm.View, inv *placement.Inventory, d *draft, no *R
 // ownOffers names the offers of the draft's own project that take its room, and says how to
 // release them. It is empty if there are none.
 func (a *offerSearch) ownOffers() (why, next string) {
-	holds := heldInTheWay(a.v, a.inv, a.d.spec.Project, a.oldHold, a.now, func(inv *placement.Inventory) bool {
-		_, _, err := a.find(inv, a.d)
+	holds := heldInTheWay(a.v, a.inv, a.d.spec.Project, a.oldHold, a.now, func(inv *placement.Inventory, without []fsm.Hold) bool {
+		d := *a.d
+		d.quota = d.quota.without(a.v, without)
+		_, _, err := a.find(inv, &d)
 		return err == nil
 	})
 	if len(holds) == 0 {
@@ -53,7 +55,7 @@ func (a *offerSearch) ownOffers() (why, next string) {
 // are not held.
 func (a *offerSearch) beyond() []api.Offer {
 	b := *a
-	b.out, b.latest = nil, a.latest.Add(latestDefault)
+	b.out, b.latest = nil, a.horizon(a.latest)
 	b.req.WorkersMin = max(b.req.WorkersMin, 1)
 	_, _ = b.later(), b.fewer() // it is an answer even if they find nothing
 	var out []api.Offer

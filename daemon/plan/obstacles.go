@@ -118,8 +118,9 @@ func outsized(no *Refusal, why string) error {
 }
 
 // heldInTheWay returns the offers that a project has to give up for its request to fit: one offer
-// if that is enough, else all of them. inv already leaves out the hold except.
-func heldInTheWay(v *fsm.View, inv *placement.Inventory, project, except string, now time.Time, fits func(*placement.Inventory) bool) []fsm.Hold {
+// if that is enough, else all of them. inv already leaves out the hold except. fits gets an inventory
+// without some holds, and these holds.
+func heldInTheWay(v *fsm.View, inv *placement.Inventory, project, except string, now time.Time, fits func(*placement.Inventory, []fsm.Hold) bool) []fsm.Hold {
 	own := slices.DeleteFunc(v.Holds(), func(h fsm.Hold) bool { return h.Project != project || h.ID == except || !h.Expires.After(now) })
 	if len(own) == 0 {
 		return nil
@@ -128,13 +129,13 @@ func heldInTheWay(v *fsm.View, inv *placement.Inventory, project, except string,
 	for _, h := range own {
 		all.Remove(v.BookingsOf(h.ID)...)
 	}
-	if !fits(all) {
+	if !fits(all, own) {
 		return nil
 	}
 	for _, h := range own[:min(len(own), blockersMax)] {
 		one := inv.Clone()
 		one.Remove(v.BookingsOf(h.ID)...)
-		if fits(one) {
+		if fits(one, []fsm.Hold{h}) {
 			return []fsm.Hold{h}
 		}
 	}

@@ -103,6 +103,7 @@ func (r *round) prepareOffers(q *Offers) (*offerSearch, error) {
 }
 
 func (r *round) newOfferSearch(v *fsm.View, inv *placement.Inventory, d *draft) *offerSearch {
+	r.limit(v, d)
 	return &offerSearch{v: v, inv: inv, d: d, now: r.now, lead: r.leadOf(v, d, r.now), ahead: d.behind(v, v.Waitlist())}
 }
 

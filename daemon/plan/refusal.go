@@ -83,6 +83,7 @@ func noFit(err error) error {
 	var known *Refusal
 	var behind *behindError
 	var volume *volumeError
+	var limit *limitError
 	var short *placement.NoFit
 	switch {
 	case err == nil || errors.As(err, &known):
@@ -91,6 +92,8 @@ func noFit(err error) error {
 		return behind.refusal()
 	case errors.As(err, &volume):
 		return volume.refusal()
+	case errors.As(err, &limit):
+		return LimitRefusal(limit.limit)
 	case !errors.As(err, &short):
 		return fmt.Errorf("place nodes: %w", err)
 	}

@@ -117,6 +117,7 @@ func (r *round) place(drafts []*draft) (placed, error) {
 // returns why: the refusal without them.
 func (r *round) placeMoving(d *draft, why error) (placed, error) {
 	v, inv := r.snapshot()
+	r.limit(v, d)
 	_, own := ownOffers(v, d, r.now) // they end with the booking, which is after the moves
 	m, times, ok := r.moveFor(v, inv, d, own, d.behind(v, v.Waitlist()))
 	if !ok {
@@ -135,7 +136,7 @@ func (r *round) placeDrafts(drafts []*draft, m relocations) (placed, error) {
 	if err := admit(v, drafts); err != nil {
 		return placed{}, err
 	}
-	waiting := waitlist(v.Waitlist())
+	waiting := waitlist(v.Waitlist()).contenders(v)
 	inv := r.inv.follow(v)
 	hold, held := ownOffers(v, drafts[0], r.now)
 	if len(drafts) > 1 || hold != "" || len(m) > 0 { // else the inventory is only read
@@ -147,7 +148,10 @@ func (r *round) placeDrafts(drafts []*draft, m relocations) (placed, error) {
 	}
 	out := placed{images: r.images(v, drafts), hold: hold}
 	var booked []calendar.Booking
+	var share fsm.Share
+	left := r.inv.besidePending(v, drafts[0].spec.Project, quotaFor(v, drafts[0], r.now))
 	for _, d := range drafts {
+		d.quota = left.beside(share)
 		s, err := r.seat(v, inv, d, d.behind(v, waiting))
 		if err != nil {
 			return placed{}, err
@@ -157,13 +161,18 @@ func (r *round) placeDrafts(drafts []*draft, m relocations) (placed, error) {
 		if len(drafts) > 1 {
 			inv.Add(own...)
 		}
+		if left != nil {
+			share = share.Plus(d.demand(s.times).Share())
+		}
 		booked = append(booked, own...)
 		out.seated, out.passed = append(out.seated, s), waiting.passedBy(s.times, out.passed)
 	}
 	if hold != "" {
 		booked = calendar.Beyond(booked, held)
 	}
-	out.proposal = r.keep(m, newPending(drafts[0].id, booked, out.images))
+	f := newPending(drafts[0].id, booked, out.images)
+	f.project, f.share = drafts[0].spec.Project, share
+	out.proposal = r.keep(m, f)
 	return out, nil
 }
 
@@ -179,7 +188,7 @@ func (r *round) seat(v *fsm.View, inv *placement.Inventory, d *draft, starving w
 		return s, nil
 	}
 	s.times = *d.slot
-	if s.plan, err = inv.Plan(d.request(s.times)); err != nil || starving.before(s.times) != nil {
+	if s.plan, err = inv.Plan(d.request(s.times)); err != nil || starving.before(s.times) != nil || d.overQuota(s.times) != nil {
 		return s, errSlotTaken
 	}
 	return s, nil
@@ -193,6 +202,7 @@ func (r *round) search(d *draft) error {
 		return nil
 	}
 	v, inv, _ := r.snapshotFor(d, r.now)
+	r.limit(v, d)
 	times, _, err := findSlot(inv, d, r.leadOf(v, d, r.now), r.now, d.behind(v, v.Waitlist()))
 	if err == nil {
 		d.slot = &times

@@ -88,6 +88,7 @@ func (r *round) findResume(was *fsm.Reservation, d *draft) (slotTimes, relocatio
 	held := v.BookingsOf(was.ID)
 	without := inv.Clone()
 	without.Remove(held...)
+	r.limit(v, d)
 	waiting := d.behind(v, v.Waitlist())
 	times, _, err := findSlot(without, d, r.leadOf(v, d, r.now), r.now, waiting)
 	if err == nil {

@@ -97,7 +97,12 @@ func (r *round) fitting(drafts []*draft) (api.SeriesResult, []*draft, error) {
 	}
 	var own waitlist // the dates before share their data volumes
 	var fit []*draft
-	for _, d := range drafts {
+	var left *quota
+	for i, d := range drafts {
+		if d.quota = left; i == 0 {
+			r.limit(v, d)
+			left = d.quota
+		}
 		result.Unchecked = d.unchecked // all ask for the same packages
 		date := api.SeriesDate{Name: d.spec.Name, Start: d.window.Earliest, End: d.window.EndOf(d.window.Earliest)}
 		err := admit(v, []*draft{d})
@@ -108,6 +113,7 @@ func (r *round) fitting(drafts []*draft) (api.SeriesResult, []*draft, error) {
 					own = append(own, heldVolume(fsm.VolumeClash{Volume: m.Name, Reservation: d.spec.Name, From: times.provision, Until: times.until()}))
 				}
 				inv.Add(plan.Bookings(d.request(times))...)
+				left = d.quotaAfter(times)
 				result.Booked, fit = append(result.Booked, date), append(fit, d)
 				continue
 			}

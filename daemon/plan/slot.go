@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"errors"
 	"time"
 
@@ -46,7 +47,7 @@ func findFirst(inv *placement.Inventory, d *draft, lead time.Duration, now time.
 	if times.end.Sub(times.start) < api.SlotLengthMin {
 		return times, placement.Plan{}, endsTooSoon(d, times)
 	}
-	if err := starving.before(times); err != nil {
+	if err := cmp.Or(d.overQuota(times), starving.before(times)); err != nil {
 		return times, placement.Plan{}, err
 	}
 	plan, err := inv.Plan(d.request(times))
@@ -80,6 +81,10 @@ func findLater(inv *placement.Inventory, d *draft, lead time.Duration, now time.
 	around := at(start)
 	length := around.until().Sub(around.provision)
 	for tries := 0; tries < undecidedMax+2*len(starving); tries++ {
+		var allowed bool
+		if start, allowed = d.firstWithinQuota(at, start, last); !allowed {
+			break
+		}
 		gap, ok := starving.gap(start.Add(-lead), last.Add(-lead), length)
 		if !ok {
 			return slotTimes{}, placement.Plan{}, false
@@ -88,6 +93,9 @@ func findLater(inv *placement.Inventory, d *draft, lead time.Duration, now time.
 		found, plan, err := inv.Earliest(q, gap.until)
 		var undecided *placement.Undecided
 		switch {
+		case err == nil && d.overQuota(at(found.Add(lead))) != nil:
+			start = found.Add(lead)
+			tries-- // the next start is beyond a step of the project's line, so this ends
 		case err == nil:
 			times, plan := rounded(inv, d, at, found.Add(lead), plan, starving)
 			return times, plan, true
@@ -104,7 +112,7 @@ func findLater(inv *placement.Inventory, d *draft, lead time.Duration, now time.
 func rounded(inv *placement.Inventory, d *draft, at slotsAt, start time.Time, plan placement.Plan, starving waitlist) (slotTimes, placement.Plan) {
 	if cut := start.Truncate(grain); !cut.Equal(start) && !cut.Add(grain).After(d.window.Latest) {
 		times := at(cut.Add(grain))
-		if starving.before(times) == nil {
+		if starving.before(times) == nil && d.overQuota(times) == nil {
 			if p, err := inv.Plan(d.request(times)); err == nil {
 				return times, p
 			}

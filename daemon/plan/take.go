@@ -45,13 +45,14 @@ func (r *round) take(a *Take) (*Proposal, fsm.ReservationBook, error) {
 	if err != nil {
 		return nil, cmd, err
 	}
-	waiting := waitlist(s.v.Waitlist())
+	waiting := waitlist(s.v.Waitlist()).contenders(s.v)
+	left := quotaOf(s.v, h.Project, h.ID, o.Spec.Slot.Zone, r.now)
 	var booked []calendar.Booking
 	var drafts []*draft
 	for i := range o.Parts {
 		var b seated
 		for _, part := range slotsNow(o, i, r.now) {
-			if b, err = r.seatPart(s.inv, partSpec(o.Spec, a.Name, i, part), part, a.Owner); err == nil {
+			if b, err = r.seatPart(s.inv, left, partSpec(o.Spec, a.Name, i, part), part, a.Owner); err == nil {
 				break
 			}
 		}
@@ -86,10 +87,13 @@ func slotsNow(o fsm.HeldOffer, i int, now time.Time) []fsm.Promise {
 }
 
 // seatPart places one part of an offer. It keeps the held hosts if they can be used.
-func (r *round) seatPart(inv *placement.Inventory, spec api.Spec, part fsm.Promise, owner string) (seated, error) {
+func (r *round) seatPart(inv *placement.Inventory, left *quota, spec api.Spec, part fsm.Promise, owner string) (seated, error) {
 	d, times, err := r.offerDraft(spec, part, owner)
 	if err != nil {
 		return seated{}, err
+	}
+	if err := left.check(d.demand(times)); err != nil {
+		return seated{}, noFit(err)
 	}
 	q := placeRequest(nodeRequests(d.nodes, true), times)
 	plan, err := inv.Plan(q)

@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"crypto/rand"
 	"encoding/base32"
 	"errors"
@@ -51,6 +52,9 @@ func (a *NewVolume) propose(r *round) (*Proposal, error) {
 		return nil, err
 	}
 	b := calendar.Booking{From: r.now, Until: heldUntil(expires), Amounts: fsm.DiskNeeds(int64(q.Size))}
+	if err := quotaOf(v, q.Project, "", "", r.now).check(disksDemand(b.Amounts, r.now, cmp.Or(expires, fsm.Forever))); err != nil {
+		return nil, noFit(err)
+	}
 	if b.Host, err = roomiest(v, r.inv.follow(v), b, from.Location().Server()); err != nil {
 		return nil, err
 	}
@@ -193,7 +197,7 @@ func wantVolume(v *fsm.View, project string) string {
 // behind returns the reservations that a draft must not overlap: those of the waitlist that were
 // passed too often, and those that have one of its data volumes.
 func (d *draft) behind(v *fsm.View, waiting waitlist) waitlist {
-	out := waiting.starving()
+	out := waiting.starving().contenders(v)
 	for _, c := range v.VolumeHolds(d.spec.Project, d.id, d.spec.Volumes) {
 		out = append(out, heldVolume(c))
 	}

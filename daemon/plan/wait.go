@@ -65,6 +65,7 @@ func (a *Claim) propose(r *round) (*Proposal, error) {
 	if d.window.Latest.Before(r.now) {
 		return nil, ErrNothingToDo // the clock will fail it
 	}
+	r.limit(v, d)
 	ahead := d.behind(v, waitlist(v.Waitlist()).aheadOf(w.ID))
 	times, _, err := findSlot(inv, d, r.leadOf(v, d, r.now), r.now, ahead)
 	var m relocations
@@ -92,7 +93,7 @@ func (a *Claim) propose(r *round) (*Proposal, error) {
 	if err != nil {
 		return nil, err
 	}
-	before := waitlist(s.v.Waitlist()).aheadOf(w.ID)
+	before := waitlist(s.v.Waitlist()).aheadOf(w.ID).contenders(s.v)
 	plan, err := s.inv.Plan(d.request(times))
 	if err != nil || d.behind(s.v, before).before(times) != nil {
 		return nil, errSlotTaken
@@ -121,17 +122,22 @@ func digests(recipes map[string]string) map[string]resolved {
 	return out
 }
 
-// couldFit refuses a draft that would not fit even if all hosts were there and free. It would
-// wait in vain, and keep others from time that it can never use.
+// couldFit refuses a draft that would not fit even if all hosts were there and free, and its project
+// held nothing. It would wait in vain, and keep others from time that it can never use.
 func (r *round) couldFit(d *draft) error {
 	v := r.state.View()
+	if err := r.neverWithinQuota(v, *d); err != nil {
+		return noFit(err)
+	}
 	hosts := placeHosts(v)
 	for i := range hosts {
 		hosts[i].Unusable = ""
 	}
 	m, _ := v.Meta()
 	hosts = append(hosts, poolHost(m.Pools))
-	_, _, err := findFirst(placement.New(hosts, nil), d, r.leadOf(v, d, r.now), r.now, nil)
+	free := *d
+	free.quota = nil
+	_, _, err := findFirst(placement.New(hosts, nil), &free, r.leadOf(v, d, r.now), r.now, nil)
 	return noFit(err)
 }
 

@@ -21,8 +21,11 @@ const (
 	// PathReservations/{id or name}/nodes/{name}/terminal: GET, a websocket: bytes both ways, TerminalState from the host, TerminalRequest to it
 	// PathReservations/{id or name}/usage: GET Usage
 	// POST takes ?offer=ID instead of a body (?name= renames) and ?waitFor=DURATION; a Spec with slot.repeat answers 201 SeriesResult (?partial=true books those that fit)
-	PathOffers   = "/v1/offers"       // GET List[Offer]; POST OfferRequest: OfferList; GET /{id} Offer; DELETE /{id} 204 gives a hold back
-	PathSeries   = "/v1/series"       // GET List[Series]; GET /{id or name} Series; PATCH /{id} Change (of all that have not begun; ?dryRun=true) SeriesResult; DELETE /{id} cancels what has not begun, 202 Series
+	PathOffers       = "/v1/offers"     // GET List[Offer]; POST OfferRequest: OfferList; GET /{id} Offer; DELETE /{id} 204 gives a hold back
+	PathSeries       = "/v1/series"     // GET List[Series]; GET /{id or name} Series; PATCH /{id} Change (of all that have not begun; ?dryRun=true) SeriesResult; DELETE /{id} cancels what has not begun, 202 Series
+	PathLedger       = "/v1/ledger"     // GET LedgerReport (?from= &until= &by= &project=)
+	PathLedgerExport = "/v1/ledger.csv" // GET the same as text/csv (&format=csv|focus)
+
 	PathCalendar = "/v1/calendar"     // GET Calendar (?from= &until= &project=)
 	PathOverview = "/v1/overview"     // GET Overview (?from= &until= &project= &by=class|host &steps= &skip= &slots=)
 	PathFeed     = "/v1/calendar.ics" // GET iCalendar (RFC 5545); an operator's or project's token as bearer, or ?feed=KEY

@@ -241,7 +241,7 @@ type Project struct {
 	Name         string `json:"name"`
 	Running      int    `json:"running" doc:"clusters that run now"`
 	Reservations int    `json:"reservations" doc:"those that are not over"`
-	NodeSeconds  int64  `json:"nodeSeconds" doc:"running time summed over nodes, of all reservations that the hosts keep"`
+	NodeSeconds  int64  `json:"nodeSeconds" doc:"running time summed over nodes, as far back as the ledger goes"`
 	CPUSeconds   int64  `json:"cpuSeconds" doc:"running time summed over cores"`
 
 	Description string `json:"description,omitempty"`

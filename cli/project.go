@@ -21,8 +21,8 @@ func (a *app) projectListCommand() *cobra.Command {
 	return &cobra.Command{
 		Use: "list", Short: "List projects with what they have used",
 		Long: `Lists the projects that the token may see: their clusters that run, their reservations
-that are not over, and the hours that nodes and cores ran for them. A reservation is deleted
-30 days after its end, and its hours then leave these sums.`,
+that are not over, and the hours that nodes and cores ran for them in all years. vcnctl usage
+has the hours of certain days.`,
 		Example: examples("Who uses how much", "vcnctl project list", "For a script", "vcnctl project list -o json"),
 		Args:    exactly(0, "no arguments"),
 		RunE: a.run(func(ctx context.Context, _ []string) error {

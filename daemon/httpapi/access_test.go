@@ -66,6 +66,14 @@ var calls = map[string][]call{
 		{by: owners, path: "/v1/calendar", status: 200, shows: "{lab}"},
 		{by: owners, path: "/v1/calendar?project={project}", status: 200, foreign: 403, shows: "{lab}"},
 	},
+	"GET /v1/ledger": {
+		{by: owners, path: "/v1/ledger?by=cluster", status: 200},
+		{by: owners, path: "/v1/ledger?project={project}", status: 200, foreign: 403},
+	},
+	"GET /v1/ledger.csv": {
+		{by: owners, path: "/v1/ledger.csv?format=focus", status: 200},
+		{by: owners, path: "/v1/ledger.csv?project={project}", status: 200, foreign: 403},
+	},
 	"GET /v1/overview": {
 		{by: owners, path: "/v1/overview?by=host", status: 200, shows: "{lab}"},
 		{by: owners, path: "/v1/overview?project={project}", status: 200, foreign: 403, shows: "{lab}"},

@@ -87,13 +87,10 @@ func (s *Server) listProjects(ctx context.Context, _ *nothing) (*listOf[api.Proj
 		if r.State == api.StateActive || r.State == api.StateReady {
 			p.Running++
 		}
-		for i := range r.Periods {
-			ran := r.Periods[i].RanUntil(v.Clock())
-			p.NodeSeconds, p.CPUSeconds = p.NodeSeconds+ran.NodeSeconds, p.CPUSeconds+ran.CPUSeconds
-		}
 	}
 	var out []api.Project
 	for _, p := range by {
+		p.NodeSeconds, p.CPUSeconds = ranEver(v, p.Name)
 		out = append(out, *p)
 	}
 	slices.SortFunc(out, func(a, b api.Project) int {

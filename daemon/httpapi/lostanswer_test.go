@@ -22,6 +22,8 @@ var sentAgain = map[string]string{
 	"DELETE /v1/volumes/{id}":                         "always",
 	"GET /v1/calendar":                                "always",
 	"GET /v1/calendar.ics":                            "always",
+	"GET /v1/ledger":                                  "always",
+	"GET /v1/ledger.csv":                              "always",
 	"GET /v1/doctor":                                  "always",
 	"POST /v1/doctor/fix":                             "always",
 	"GET /v1/events":                                  "always",

@@ -164,6 +164,9 @@ func TestOpenAPISaysWhatIsAnswered(t *testing.T) {
 					if path == api.PathFeed && status == "200" && form == "text/calendar" && c.Schema.Type == "string" {
 						continue // its schema is RFC 5545, which JSON Schema cannot say
 					}
+					if path == api.PathLedgerExport && status == "200" && form == "text/csv" && c.Schema.Type == "string" {
+						continue // a file for spreadsheets
+					}
 					if path == api.PathSnapshot && status == "200" && form == "application/octet-stream" && c.Schema.Type == "string" {
 						continue // a file for vcnd restore
 					}

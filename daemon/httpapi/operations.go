@@ -187,6 +187,7 @@ func (s *Server) registerOperations() {
 	s.registerNodes()
 	s.registerTerminal()
 	s.registerUsage()
+	s.registerLedger()
 	s.registerOffers()
 	s.registerSeries()
 	s.registerCodes()

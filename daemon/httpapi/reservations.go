@@ -40,7 +40,7 @@ func (s *Server) registerReservations() {
 		"In whatever state it is. Its volumes are deleted. Repeating it changes nothing.", 202, caller.Release, byName...)), s.release)
 	add(s, operation("listReservationEvents", http.MethodGet, one+"/events", "What happened to a reservation", "", 200, caller.Read, byName...), s.reservationEvents)
 	add(s, operation("listProjects", http.MethodGet, api.PathProjects, "Who has clusters, and what they have used",
-		"Of the reservations that are not over, and of those that are while the hosts keep them. A project's token sees its own project.", 200, caller.Read), s.listProjects)
+		"The running times are those of the ledger, of all years. A project's token sees its own project.", 200, caller.Read), s.listProjects)
 	add(s, operation("listEvents", http.MethodGet, api.PathEvents, "What happened",
 		"A project's token sees what happened to its own reservations.", 200, caller.Read), s.events)
 }

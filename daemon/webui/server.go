@@ -76,6 +76,7 @@ func (s *Server) routes() http.Handler {
 	s.keyRoutes(pages)
 	s.reserveRoutes(pages)
 	s.calendarRoutes(pages)
+	s.usageRoutes(pages)
 	s.consoleRoutes(pages)
 
 	guarded := http.NewCrossOriginProtection().Handler(secured(gzhttp.GzipHandler(pages)))

@@ -3,6 +3,7 @@ package world
 import (
 	"context"
 	"maps"
+	"regexp"
 	"slices"
 	"testing"
 	"time"
@@ -10,6 +11,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/control"
 	"vcn/fsm"
+	"vcn/fsm/fsmtest"
 )
 
 // plantedWithin is how many worlds it may take to notice a mistake.
@@ -117,6 +119,17 @@ var plants = map[string]tamper{
 		if m, _ := v.Meta(); m.Policy.FreshImages > 0 {
 			_, _ = c.WantImages(ctx, api.ImageRequest{Rolls: []string{"base"}, Fresh: true})
 		}
+	}),
+	"the ledger is missing in snapshots": assigns(func(h *host, _ *fsm.Assignment) {
+		_ = fsmtest.EditTable(h.w.log.state, "ledger", func([]string) []string { return nil })
+	}),
+	"the ledger loses its refunds": assigns(func(h *host, _ *fsm.Assignment) {
+		_ = fsmtest.EditTable(h.w.log.state, "ledger", func(rows []string) []string {
+			for i := range rows {
+				rows[i] = regexp.MustCompile(`,"Refunded":\[.*?]`).ReplaceAllString(rows[i], "")
+			}
+			return rows
+		})
 	}),
 	"a network is not removed":        skip("remove network"),
 	"a disk is not detached":          skip("detach"),

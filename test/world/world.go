@@ -32,6 +32,7 @@ type World struct {
 	disks   disks
 	people  people
 	mail    mail
+	books   books
 	faults  []fault // to come
 	began   time.Time
 
@@ -151,6 +152,7 @@ func newWorld(seed uint64, faults []fault, dir string, catalog *rolls.Catalog, s
 	w.people = people{w: w, life: newLife(), told: map[string]*promise{}, kept: map[string]bool{}}
 	w.attaches = w.rng.IntN(2) == 0
 	w.platform = []string{"", "alike", "alike"}[w.rng.IntN(3)]
+	w.books = books{}
 	w.maintains, w.crowded, w.mail = w.rng.IntN(7) == 0, w.rng.IntN(14) == 0, mail{used: w.rng.IntN(8) == 0}
 	for i := range 3 + w.rng.IntN(2) {
 		h := &host{w: w, n: i, id: fmt.Sprintf("host-%d", i), gossip: fsm.HostAlive, reads: w.log.format, alone: map[int]string{}, bootTime: 2 * time.Second}

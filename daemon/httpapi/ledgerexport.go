@@ -1,0 +1,139 @@
+package httpapi
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/csv"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+	"unicode"
+
+	"vcn/api"
+)
+
+type exportLedgerIn struct {
+	LedgerIn
+	Format string `query:"format" enum:"csv,focus" default:"csv" doc:"focus has the columns of FinOps FOCUS 1.2. Its rows are always by project and month, and by default by cluster"`
+}
+
+type exportLedgerOut struct {
+	Indexed
+	ContentType string `header:"Content-Type"`
+	Body        []byte
+}
+
+func (s *Server) exportLedger(ctx context.Context, in *exportLedgerIn) (*exportLedgerOut, error) {
+	v, q := s.cfg.State.View(), api.LedgerRequest(in.LedgerIn)
+	if _, _, _, wrong := q.Resolve(ledgerNow(v)); in.Format == api.LedgerFOCUS && len(wrong) == 0 {
+		q.By = cmp.Or(q.By, api.LedgerByCluster) + "," + api.LedgerByProject + "," + api.LedgerByMonth
+	}
+	report, err := ledgerReport(v, callerOf(ctx), q)
+	if err != nil {
+		return nil, err
+	}
+	var b bytes.Buffer
+	w := csv.NewWriter(&b)
+	if in.Format == api.LedgerFOCUS {
+		site, _ := v.Meta()
+		err = w.WriteAll(focusLines(report, site.Name))
+	} else {
+		err = w.WriteAll(csvLines(report))
+	}
+	if b.Len() > forwardedBytesMax {
+		return nil, tooLongReport()
+	}
+	return &exportLedgerOut{at(v.Index()), "text/csv; charset=utf-8", b.Bytes()}, err
+}
+
+// formula finds where a spreadsheet would begin a formula. In many countries it splits cells at semicolons.
+var formula = regexp.MustCompile(`(^|;)([\pZ"]*[-=+@－＝＋＠])`)
+
+// textCell returns a text so that a spreadsheet shows it, and runs nothing of it.
+func textCell(text string) string {
+	text = strings.Map(func(r rune) rune {
+		if unicode.IsControl(r) {
+			return ' '
+		}
+		return r
+	}, text)
+	return formula.ReplaceAllString(text, "$1'$2")
+}
+
+func hoursCell(hours float64) string { return strconv.FormatFloat(hours, 'f', 4, 64) }
+
+// csvLines has the same columns whatever the report is summed by, so that a sheet's formulas stay right.
+func csvLines(r api.LedgerReport) [][]string {
+	head := []string{"from", "until", "project", "owner", "owner_name", "kind", "id", "name"}
+	for _, sum := range []string{"booked", "ran", "refunded", "charged"} {
+		head = append(head, sum+"_node_hours", sum+"_core_hours", sum+"_memory_gib_hours", sum+"_disk_gib_hours")
+	}
+	lines := [][]string{head}
+	for _, row := range r.Rows {
+		first, last := daysOfRow(r, row)
+		line := []string{first.Format(time.DateOnly), last.Format(time.DateOnly), textCell(row.Project), textCell(row.Owner), textCell(row.OwnerName),
+			row.Kind, textCell(row.ID), textCell(row.Name)}
+		for _, sum := range []api.LedgerSum{row.Booked, row.Ran, row.Refunded, row.Charged} {
+			nodes, cores, memory, disks := sum.Hours()
+			line = append(line, hoursCell(nodes), hoursCell(cores), hoursCell(memory), hoursCell(disks))
+		}
+		lines = append(lines, line)
+	}
+	return lines
+}
+
+// daysOfRow returns the first and the last day that a row covers.
+func daysOfRow(r api.LedgerReport, row api.LedgerRow) (first, last time.Time) {
+	from, until := r.From, r.Until
+	if month, err := time.Parse("2006-01", row.Month); err == nil {
+		from, until = max(from, month.Format(time.DateOnly)), min(until, month.AddDate(0, 1, -1).Format(time.DateOnly))
+	}
+	first, _ = time.Parse(time.DateOnly, cmp.Or(row.Day, from))
+	last, _ = time.Parse(time.DateOnly, cmp.Or(row.Day, until))
+	return first, last
+}
+
+var focusColumns = []string{
+	"BillingAccountId", "BillingAccountName", "BillingPeriodStart", "BillingPeriodEnd", "ChargePeriodStart", "ChargePeriodEnd",
+	"ResourceId", "ResourceName", "ResourceType", "x_OwnerId", "x_OwnerName", "ProviderName", "PublisherName", "InvoiceIssuerName",
+	"ChargeCategory", "ChargeClass", "ChargeFrequency", "BillingCurrency", "BilledCost", "ContractedCost", "EffectiveCost", "ListCost",
+	"ServiceCategory", "ServiceName", "ChargeDescription", "PricingQuantity", "PricingUnit", "ConsumedQuantity", "ConsumedUnit",
+	"x_BookedQuantity", "x_RefundedQuantity",
+}
+
+// focusServices are cores, memory and disks.
+var focusServices = [3]struct{ category, name, description, unit string }{
+	{"Compute", "Virtual clusters", "Cores", "Core-Hours"},
+	{"Compute", "Virtual clusters", "Memory", "GiB-Hours"},
+	{"Storage", "Disks and data volumes", "Disks", "GiB-Hours"},
+}
+
+// focusLines has a line for each resource of each row. vcn knows no prices, so costs are 0 in XXX, which
+// is the code of ISO 4217 for no currency.
+func focusLines(r api.LedgerReport, site string) [][]string {
+	hours := func(s api.LedgerSum) [3]float64 {
+		_, cores, memory, disks := s.Hours()
+		return [3]float64{cores, memory, disks}
+	}
+	lines := [][]string{focusColumns}
+	site = textCell(cmp.Or(site, "vcn"))
+	for _, row := range r.Rows {
+		first, last := daysOfRow(r, row)
+		month, project := first.AddDate(0, 0, 1-first.Day()), textCell(row.Project)
+		whose := []string{project, project, month.Format(time.RFC3339), month.AddDate(0, 1, 0).Format(time.RFC3339),
+			first.Format(time.RFC3339), last.AddDate(0, 0, 1).Format(time.RFC3339),
+			textCell(row.ID), textCell(row.Name), row.Kind, textCell(row.Owner), textCell(row.OwnerName), site, site, site,
+			"Usage", "", "Usage-Based", "XXX", "0", "0", "0", "0"}
+		booked, ran, refunded, charged := hours(row.Booked), hours(row.Ran), hours(row.Refunded), hours(row.Charged)
+		for i, s := range focusServices {
+			if booked[i] > 0 || ran[i] > 0 {
+				lines = append(lines, slices.Concat(whose, []string{s.category, s.name, s.description,
+					hoursCell(charged[i]), s.unit, hoursCell(ran[i]), s.unit, hoursCell(booked[i]), hoursCell(refunded[i])}))
+			}
+		}
+	}
+	return lines
+}

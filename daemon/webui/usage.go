@@ -1,0 +1,130 @@
+package webui
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"time"
+
+	"vcn/api"
+)
+
+const (
+	usageRowsShown = 500
+	usageDaysDrawn = 93 // a longer time is drawn by month
+)
+
+var usageBy = []choice{
+	{api.LedgerByProject, "project"}, {api.LedgerByPerson, "person"}, {api.LedgerByCluster, "cluster"}, {api.LedgerByDay, "day"}, {api.LedgerByMonth, "month"},
+}
+
+type usageBody struct {
+	Asked      api.LedgerRequest
+	Report     api.LedgerReport
+	Choices    []choice
+	Heads      []string
+	Rows       []usageRow
+	More       int // rows that are not shown
+	Chart      usageChart
+	CSV, FOCUS string // addresses
+	Command    string
+}
+
+type usageRow struct{ Labels, Figures []string }
+
+// usageChart has core hours over time. Heights are hundredths of Top.
+type usageChart struct {
+	Step string // day or month
+	Top  float64
+	Bars []usageBar
+}
+
+type usageBar struct {
+	Title                string
+	Booked, Charged, Ran float64
+}
+
+func (s *Server) usageRoutes(pages *http.ServeMux) {
+	pages.HandleFunc("GET /usage", s.page(s.showUsage))
+	pages.HandleFunc("GET /usage/download", s.page(downloadUsage))
+}
+
+func usageAsked(r *http.Request) api.LedgerRequest {
+	q := r.URL.Query()
+	return api.LedgerRequest{From: q.Get("from"), Until: q.Get("until"), By: cmp.Or(q.Get("by"), api.LedgerByProject), Project: q.Get("project")}
+}
+
+func (s *Server) showUsage(w http.ResponseWriter, r *http.Request, v *visit) error {
+	q := usageAsked(r)
+	report, err := v.Ledger(r.Context(), q)
+	if err != nil {
+		return err
+	}
+	q.From, q.Until = report.From, report.Until
+	b := usageBody{Asked: q, Report: report, Choices: usageBy, More: max(0, len(report.Rows)-usageRowsShown)}
+	b.Heads, _ = report.Labels(api.LedgerRow{})
+	for _, row := range report.Rows[:len(report.Rows)-b.More] {
+		_, labels := report.Labels(row)
+		b.Rows = append(b.Rows, usageRow{labels, row.Figures()})
+	}
+	if b.Chart, err = drawUsage(r, v, q, s.cfg.Now()); err != nil {
+		return err
+	}
+	download := "/usage/download?" + url.Values{"from": {q.From}, "until": {q.Until}, "by": {q.By}, "project": {q.Project}}.Encode() + "&format="
+	b.CSV, b.FOCUS = download+api.LedgerCSV, download+api.LedgerFOCUS
+	words := []string{"vcnctl", "usage", "--from", q.From, "--until", q.Until, "--by", q.By}
+	if q.Project != "" {
+		words = append(words, "--project", q.Project)
+	}
+	b.Command = command(words...)
+	return s.show(w, v, "usage", "Usage", "usage", b)
+}
+
+// drawUsage has a bar for each day, or for each month where days are too many or are not kept any more.
+func drawUsage(r *http.Request, v *visit, q api.LedgerRequest, now time.Time) (usageChart, error) {
+	from, until, _, _ := q.Resolve(now)
+	if q.By = api.LedgerByDay; until.Sub(from) > usageDaysDrawn*24*time.Hour {
+		q.By = api.LedgerByMonth
+	}
+	report, err := v.Ledger(r.Context(), q)
+	if err != nil {
+		return usageChart{}, err
+	}
+	c, layout, months, days := usageChart{Step: api.LedgerByDay}, time.DateOnly, 0, 1
+	if q.By == api.LedgerByMonth || report.Note != "" {
+		c.Step, layout, months, days, from = api.LedgerByMonth, "2006-01", 1, 0, from.AddDate(0, 0, 1-from.Day())
+	}
+	hours := map[string]usageBar{}
+	for _, row := range report.Rows {
+		at := cmp.Or(row.Day, row.Month)[:len(layout)]
+		h := hours[at]
+		h.Booked += float64(row.Booked.CPUSeconds) / 3600
+		h.Charged += float64(row.Charged.CPUSeconds) / 3600
+		h.Ran += float64(row.Ran.CPUSeconds) / 3600
+		hours[at], c.Top = h, max(c.Top, h.Booked, h.Ran)
+	}
+	for at := from; c.Top > 0 && at.Before(until) && len(c.Bars) < 1000; at = at.AddDate(0, months, days) {
+		h := hours[at.Format(layout)]
+		c.Bars = append(c.Bars, usageBar{fmt.Sprintf("%s: %.1f core hours booked, %.1f of them refunded; %.1f ran", at.Format(layout), h.Booked, h.Booked-h.Charged, h.Ran),
+			100 * h.Booked / c.Top, 100 * h.Charged / c.Top, 100 * h.Ran / c.Top})
+	}
+	return c, nil
+}
+
+func downloadUsage(w http.ResponseWriter, r *http.Request, v *visit) error {
+	format := cmp.Or(r.URL.Query().Get("format"), api.LedgerCSV)
+	text, err := v.ExportLedger(r.Context(), usageAsked(r), format)
+	if err != nil {
+		return err
+	}
+	name := "usage.csv"
+	if format == api.LedgerFOCUS {
+		name = "usage-focus.csv"
+	}
+	w.Header().Set("Content-Type", "text/csv; charset=utf-8")
+	w.Header().Set("Content-Disposition", `attachment; filename="`+name+`"`)
+	_, _ = io.WriteString(w, text) // the browser has left
+	return nil
+}

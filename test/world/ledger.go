@@ -1,0 +1,80 @@
+package world
+
+import (
+	"fmt"
+	"time"
+
+	"vcn/api"
+	"vcn/fsm"
+)
+
+// books counts core seconds by itself, from each state and the time until the next, to compare them with
+// the ledger. It has an account for each reservation that the ledger has begun to meter.
+type books map[string]*account
+
+// account has what was booked, and the bounds of the refund: lost nodes are owed, ready ones are not.
+type account struct{ booked, refundMin, refundMax int64 }
+
+func (b books) check(before, v *fsm.View) error {
+	for r := range before.EachReservation() {
+		if a := b[r.ID]; a != nil {
+			a.pass(r, before.Clock(), v.Clock())
+		}
+	}
+	now, ledger := v.Clock(), map[string]fsm.Tally{}
+	for _, project := range v.LedgerProjects() {
+		for a, s := range v.Ledger(project, time.Time{}, fsm.Forever, now) {
+			ledger[a.ID] = ledger[a.ID].Plus(s.Tally)
+		}
+	}
+	for r := range v.EachReservation() {
+		has := ledger[r.ID]
+		if want := ranOf(r, now); want != (fsm.Ran{Seconds: has.Ran[fsm.SumClusters], NodeSeconds: has.Ran[fsm.SumNodes],
+			CPUSeconds: has.Ran[fsm.SumCores], MemoryMiBSeconds: has.Ran[fsm.SumMemory]}) {
+			return fmt.Errorf("the ledger says that %v ran of %s, and its periods say %+v", has.Ran, r.Name, want)
+		}
+		booked, refunded := has.Booked[fsm.SumCores], has.Refunded[fsm.SumCores]
+		switch a := b[r.ID]; {
+		case r.Metered.IsZero():
+		case a == nil:
+			b[r.ID] = &account{booked, refunded, refunded}
+		case booked != a.booked || refunded < a.refundMin || refunded > a.refundMax:
+			return fmt.Errorf("the ledger has %d core seconds booked and %d refunded for %s, want %+v", booked, refunded, r.Name, *a)
+		}
+	}
+	return nil
+}
+
+// pass adds the time in which a reservation stayed as it is.
+func (a *account) pass(r *fsm.Reservation, from, until time.Time) {
+	seconds := min(until.Unix(), r.End.Unix()) - max(from.Unix(), r.Start.Unix())
+	if seconds <= 0 || r.State != api.StateBooked && !r.Running() {
+		return
+	}
+	for _, n := range r.Nodes {
+		if n.LeftIndex != 0 {
+			continue
+		}
+		cores := seconds * int64(n.CPUs)
+		a.booked += cores
+		if r.State == api.StateBooked || n.State == fsm.NodeLost && !n.Power.Off {
+			a.refundMin += cores
+		}
+		if r.State == api.StateBooked || r.State == api.StateProvisioning || n.State != fsm.NodeReady && (!n.Power.Off || n.Evict) {
+			a.refundMax += cores
+		}
+	}
+}
+
+// ranOf sums the periods of a reservation. An open one counts no further than its slot and grace.
+func ranOf(r *fsm.Reservation, now time.Time) (sum fsm.Ran) {
+	if end := r.End.Add(r.Grace); end.Before(now) {
+		now = end
+	}
+	for i := range r.Periods {
+		p := r.Periods[i].RanUntil(now)
+		sum = fsm.Ran{Seconds: sum.Seconds + p.Seconds, NodeSeconds: sum.NodeSeconds + p.NodeSeconds,
+			CPUSeconds: sum.CPUSeconds + p.CPUSeconds, MemoryMiBSeconds: sum.MemoryMiBSeconds + p.MemoryMiBSeconds}
+	}
+	return sum
+}

@@ -6,6 +6,8 @@ import "time"
 const (
 	PathSnapshot  = "/v1/snapshot"  // GET: a file with the whole control state, secrets too
 	PathSnapshots = "/v1/snapshots" // GET List[SnapshotCopy]
+
+	PathSnapshotKey = "/v1/snapshot/key" // PUT SnapshotKey
 )
 
 // Snapshot describes a copy of the control state. It is also the first line of the file.
@@ -21,6 +23,13 @@ type Snapshot struct {
 	SizeBytes    int64     `json:"sizeBytes" doc:"of the state, compressed"`
 	SHA256       string    `json:"sha256" doc:"of the state, compressed"`
 	Content      string    `json:"content" doc:"the same for two copies between which nothing changed but time and reports"`
+	SealedTo     string    `json:"sealedTo,omitempty" doc:"the public key that the state is encrypted to; absent if it is not encrypted"`
+}
+
+// SnapshotKey is the public half of the key that opens snapshots.
+type SnapshotKey struct {
+	PublicKey string `json:"publicKey" doc:"of X25519, as 64 small hexadecimal digits"`
+	Replace   bool   `json:"replace,omitempty" doc:"take it in place of another key"`
 }
 
 // SnapshotCopy is a snapshot that a host keeps.

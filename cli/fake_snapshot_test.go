@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"encoding/json"
 	"io"
 	"net/http"
 
@@ -10,8 +11,24 @@ import (
 
 func (f *fakeAPI) snapshotRoutes(m *http.ServeMux) {
 	about := api.Snapshot{Cluster: "lab", ClusterID: f.id, Time: fakeNow, Index: 42, Hosts: 4, Reservations: 2, Version: "0.1", Content: "c"}
+	var publicKey string
+	m.HandleFunc("PUT "+api.PathSnapshotKey, func(w http.ResponseWriter, r *http.Request) {
+		var k api.SnapshotKey
+		if err := json.NewDecoder(r.Body).Decode(&k); err != nil {
+			panic(err)
+		}
+		if publicKey != "" && publicKey != k.PublicKey && !k.Replace {
+			fakeProblem(w, 409, api.CodeConflict, "snapshots are sealed to another key already", "")
+			return
+		}
+		publicKey = k.PublicKey
+		fakeAnswer(w, 200, k)
+	})
 	m.HandleFunc("GET "+api.PathSnapshot, func(w http.ResponseWriter, _ *http.Request) {
 		file, err := snapshot.Pack(about, func(w io.Writer) error { _, err := io.WriteString(w, "state"); return err })
+		if err == nil && publicKey != "" {
+			file, err = snapshot.Seal(file, publicKey)
+		}
 		if err != nil {
 			panic(err)
 		}

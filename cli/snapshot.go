@@ -23,14 +23,15 @@ func (a *app) snapshotCommand() *cobra.Command {
 of the certificate authority. If it is lost or spoiled, "vcnd restore" goes on from a
 snapshot. Hosts also save one every hour by themselves when something has changed.`,
 		examples("Before a risky change", "vcnctl snapshot save before.vcnsnapshot", "Where are those that hosts have saved?", "vcnctl snapshot list"),
-		a.snapshotSaveCommand(), a.snapshotShowCommand(), a.snapshotListCommand())
+		a.snapshotSaveCommand(), a.snapshotShowCommand(), a.snapshotListCommand(), a.snapshotSealCommand())
 }
 
 func (a *app) snapshotSaveCommand() *cobra.Command {
 	return &cobra.Command{
 		Use: "save FILE", Short: "Save the control state to a file",
-		Long: `Saves the whole control state to a file that only you can read; - is stdout. Whoever has
-the file can do all that an operator can: it holds every secret.`,
+		Long: `Saves the whole control state to a file that only you can read; - is stdout. It holds every
+secret. Whoever has it can do all that an operator can, unless "vcnctl snapshot seal" has
+set a key.`,
 		Example: examples("To a file", "vcnctl snapshot save lab.vcnsnapshot", "To another machine", "vcnctl snapshot save - | ssh backup 'umask 077; cat > lab.vcnsnapshot'"),
 		Args:    exactly(1, "a FILE, or - for stdout"),
 		RunE:    a.run(func(ctx context.Context, args []string) error { return a.saveSnapshot(ctx, args[0]) }),
@@ -59,6 +60,9 @@ func (a *app) saveSnapshot(ctx context.Context, path string) error {
 	if stale {
 		a.note("no host leads: this is the state that one host has, and the last changes may be missing")
 	}
+	if about.SealedTo == "" {
+		a.note("this snapshot is not sealed, and holds every secret: see vcnctl snapshot seal --help")
+	}
 	if path == "-" {
 		_, err := a.stdout.Write(file)
 		return err
@@ -72,9 +76,10 @@ func (a *app) saveSnapshot(ctx context.Context, path string) error {
 }
 
 func (a *app) snapshotShowCommand() *cobra.Command {
-	return &cobra.Command{
+	var keyFile string
+	c := &cobra.Command{
 		Use: "show FILE", Short: "Say what a snapshot holds", Long: "Says of which cluster and time a snapshot is, and checks that it is whole. It asks no host.",
-		Example: examples("What is in it?", "vcnctl snapshot show lab.vcnsnapshot"),
+		Example: examples("What is in it?", "vcnctl snapshot show lab.vcnsnapshot", "Does this key open it?", "vcnctl snapshot show lab.vcnsnapshot --key lab.key"),
 		Args:    exactly(1, "a FILE, or - for stdin"),
 		RunE: a.run(func(_ context.Context, args []string) error {
 			file, err := a.readSnapshot(args[0])
@@ -82,6 +87,13 @@ func (a *app) snapshotShowCommand() *cobra.Command {
 				return err
 			}
 			about, state, err := snapshot.Open(file)
+			if err == nil && keyFile != "" {
+				var key *snapshot.Key
+				if key, err = readSnapshotKey(keyFile); err != nil {
+					return err
+				}
+				about, state, err = snapshot.Unseal(file, key)
+			}
 			if err != nil {
 				return usage(args[0]+" cannot be used: "+err.Error(), "vcnctl snapshot list names others")
 			}
@@ -90,10 +102,12 @@ func (a *app) snapshotShowCommand() *cobra.Command {
 			}
 			return a.print(about, func() {
 				a.pairs("Cluster", printable(about.Cluster)+" ("+printable(about.ClusterID)+")", "Time", a.clockTime(about.Time), "Index", strconv.FormatUint(about.Index, 10),
-					"Hosts", strconv.Itoa(about.Hosts), "Reservations", strconv.Itoa(about.Reservations), "Written by", "vcn "+printable(about.Version), "Checksum", "right")
+					"Hosts", strconv.Itoa(about.Hosts), "Reservations", strconv.Itoa(about.Reservations), "Written by", "vcn "+printable(about.Version), "Checksum", "right", "Sealed", sealedText(about))
 			})
 		}),
 	}
+	c.Flags().StringVar(&keyFile, "key", "", "also check that the key in this file opens it")
+	return c
 }
 
 func (a *app) readSnapshot(path string) ([]byte, error) {

@@ -10,7 +10,6 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
-	"path/filepath"
 	"slices"
 	"sync"
 	"time"
@@ -199,7 +198,7 @@ func (q *Inquiry) Confess(ctx context.Context) bool {
 // DropLog sets this host's Raft data aside. A copy lacks the votes and entries that its original has
 // acknowledged since, so it must not vote with them. The leader takes the host in again as a new peer.
 func (q *Inquiry) DropLog() error {
-	s := files{dir: filepath.Join(q.node.cfg.DataDir, "raft"), log: q.node.cfg.Log}
+	s := q.node.cfg.files()
 	if there, err := s.Exists(); err != nil || !there {
 		return err
 	}

@@ -50,6 +50,8 @@ type Config struct {
 
 	// DataDir holds raft/, peers.json and the bootstrap marker. Made if absent, mode 0700.
 	DataDir string
+	// KeyFile holds the key that seals raft/ (see Node.Seal). Made when it is first needed; default DataDir/seal.key.
+	KeyFile string
 
 	CA   []byte // PEM of the cluster CA, no other
 	Cert []byte // PEM of this host's certificate
@@ -136,6 +138,8 @@ type RaftStores struct {
 	Stable    raft.StableStore
 	Snapshots raft.SnapshotStore
 	Closer    io.Closer // may be nil
+	// Seal encrypts all that the stores hold and will hold. It may be nil.
+	Seal func() error
 }
 
 var idPattern = regexp.MustCompile(`^[a-z0-9][a-z0-9._-]{0,63}$`)

@@ -56,7 +56,7 @@ func ReadRemains(c Config) (r Remains, err error) {
 	if err := c.check(); err != nil {
 		return r, err
 	}
-	disk := files{dir: filepath.Join(c.DataDir, "raft"), log: c.Log}
+	disk := c.files()
 	switch some, err := disk.Exists(); {
 	case err != nil:
 		return r, err
@@ -167,11 +167,12 @@ func Found(c Config, era uint64, sign func([]byte) ([]byte, error)) (Succession,
 	if err := s.check(&c); err != nil {
 		return s, err
 	}
-	dir := filepath.Join(c.DataDir, "raft")
+	old := c.files()
+	dir := old.dir
 	if err := errors.Join(os.RemoveAll(dir+".making"), os.RemoveAll(dir+".new")); err != nil {
 		return s, fmt.Errorf("found raft group: %w", err)
 	}
-	if err := writeFounding(c, files{dir: dir + ".making", log: c.Log}, id, s); err != nil {
+	if err := writeFounding(c, files{dir: dir + ".making", keyFile: old.keyFile, log: c.Log}, id, s); err != nil {
 		return s, errors.Join(err, os.RemoveAll(dir+".making"))
 	}
 	err = os.Rename(dir+".making", dir+".new")
@@ -181,7 +182,6 @@ func Found(c Config, era uint64, sign func([]byte) ([]byte, error)) (Succession,
 	if err != nil {
 		return s, fmt.Errorf("found raft group: %w", err)
 	}
-	old := files{dir: dir, log: c.Log}
 	if err := old.SetAside(); err != nil {
 		return s, err
 	}
@@ -195,6 +195,9 @@ func writeFounding(c Config, disk files, id groupID, s Succession) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, stores.Closer.Close()) }()
+	if err := stores.Seal(); err != nil {
+		return err
+	}
 	b, err := json.Marshal(s)
 	if err != nil {
 		return fmt.Errorf("found raft group: %w", err)

@@ -108,6 +108,11 @@ func (n *Node) startGroup(want *groupID, first bool) (err error) {
 			g.release()
 		}
 	}()
+	if stores.Seal != nil && (first || n.sealing.Load()) {
+		if err := stores.Seal(); err != nil {
+			return err
+		}
+	}
 	if g.id, err = g.claim(want); err != nil {
 		return err
 	}

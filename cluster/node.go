@@ -7,7 +7,6 @@ import (
 	"log/slog"
 	"net"
 	"net/netip"
-	"path/filepath"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -38,6 +37,7 @@ type Node struct {
 
 	groupMu sync.Mutex // start and stop of Raft
 	group   atomic.Pointer[group]
+	sealing atomic.Bool                // new Raft data is sealed from its beginning
 	follows atomic.Pointer[Succession] // nil: the first group of all
 
 	dutyMu sync.Mutex
@@ -72,7 +72,7 @@ func New(cfg Config) (*Node, error) {
 		return nil, fmt.Errorf("make cluster data directory: %w", err)
 	}
 	if n.storage == nil {
-		n.storage = files{dir: filepath.Join(cfg.DataDir, "raft"), log: n.log}
+		n.storage = cfg.files()
 	}
 	var err error
 	n.out = openExpelled(cfg.DataDir, cfg.CA, n.log)

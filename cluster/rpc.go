@@ -28,6 +28,7 @@ import (
 type startRequest struct {
 	Group   string      `json:"group"`
 	Follows *Succession `json:"follows,omitempty"` // the host may not have heard of it
+	Seal    bool        `json:"seal,omitempty"`    // likewise: see Node.Seal
 }
 
 type memberReply struct {
@@ -107,7 +108,7 @@ func ask[Out any](ctx context.Context, n *Node, hostID, method, path string, in 
 }
 
 func (n *Node) askStart(ctx context.Context, hostID string, id groupID) error {
-	_, err := ask[empty](ctx, n, hostID, http.MethodPost, "raft/start", startRequest{Group: id.String(), Follows: n.follows.Load()})
+	_, err := ask[empty](ctx, n, hostID, http.MethodPost, "raft/start", startRequest{Group: id.String(), Follows: n.follows.Load(), Seal: n.sealing.Load()})
 	return err
 }
 
@@ -120,6 +121,9 @@ func (n *Node) onStart(_ context.Context, peer string, in startRequest) (empty, 
 	id, err := parseGroupID(in.Group)
 	if err != nil {
 		return empty{}, err
+	}
+	if in.Seal {
+		n.sealing.Store(true)
 	}
 	if in.Follows != nil {
 		if err := n.follow(*in.Follows); err != nil {

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -23,8 +24,20 @@ import (
 //	raft/snapshots/…       the last two
 //	raft.old               the data set aside last, for a post-mortem
 type files struct {
-	dir string
-	log *slog.Logger
+	dir     string
+	keyFile string // of the seal
+	log     *slog.Logger
+}
+
+func (c *Config) files() files {
+	return files{dir: filepath.Join(c.DataDir, "raft"), keyFile: cmp.Or(c.KeyFile, filepath.Join(c.DataDir, "seal.key")), log: c.Log}
+}
+
+func openBolt(path string) (*raftboltdb.BoltStore, error) {
+	return raftboltdb.New(raftboltdb.Options{
+		Path: path, MsgpackUseNewTimeFormat: true,
+		BoltOptions: &bbolt.Options{Timeout: 5 * time.Second}, // of waiting for the file's lock
+	})
 }
 
 func (f files) Exists() (bool, error) {
@@ -49,10 +62,7 @@ func (f files) Open() (RaftStores, error) {
 	if err := os.MkdirAll(f.dir, 0o700); err != nil {
 		return RaftStores{}, fmt.Errorf("open raft data: %w", err)
 	}
-	db, err := raftboltdb.New(raftboltdb.Options{
-		Path: filepath.Join(f.dir, "raft.db"), MsgpackUseNewTimeFormat: true,
-		BoltOptions: &bbolt.Options{Timeout: 5 * time.Second}, // of waiting for the file's lock
-	})
+	db, err := openBolt(filepath.Join(f.dir, "raft.db"))
 	if err != nil {
 		return RaftStores{}, fmt.Errorf("open raft data in %s (is another process using it?): %w", f.dir, err)
 	}
@@ -61,7 +71,12 @@ func (f files) Open() (RaftStores, error) {
 		db.Close()
 		return RaftStores{}, fmt.Errorf("open raft snapshots: %w", err)
 	}
-	return RaftStores{Log: db, Stable: db, Snapshots: snaps, Closer: db}, nil
+	s := &sealStore{disk: f, db: db, snaps: snaps}
+	if err := s.loadKey(); err != nil {
+		db.Close()
+		return RaftStores{}, err
+	}
+	return RaftStores{Log: s, Stable: s, Snapshots: s, Closer: s, Seal: s.Seal}, nil
 }
 
 func (f files) SetAside() error {

@@ -55,6 +55,7 @@ func (d *Daemon) build() error {
 	d.copies = snapshots.NewStore(filepath.Join(d.cfg.DataDir, "snapshots"), d.id.ClusterID)
 	d.keeper = &snapshots.Keeper{
 		State: d.state.View, Hosts: snapshots.Remote{Peers: view.snapshotPeers, HTTPClient: d.node.HTTPClient}, Version: Version, Log: d.log.With("room", "snapshots"),
+		Woken: make(chan struct{}, 1),
 	}
 	if err := d.openInstaller(); err != nil {
 		return err
@@ -66,7 +67,7 @@ func (d *Daemon) build() error {
 		HostID:    d.id.HostID, HostName: d.cfg.Name, Version: Version,
 		State: d.state, Control: d.ctl, Cluster: view, PeerHost: cluster.PeerHost, Registry: registry, Log: d.log.With("room", "httpapi"),
 		Health: d.machine.StoreHealth, Silence: d.ctl.Silence, Warnings: d.warnings, Console: d.console, Terminal: d.terminal, Vouch: d.vouch, Meters: d.meters, Packages: d.searchPackages, Restart: d.restartPart,
-		Snapshots: httpapi.Snapshots{Make: d.keeper.Make, List: d.keeper.List},
+		Snapshots: httpapi.Snapshots{Make: d.keeper.Make, List: d.keeper.List, Wake: d.keeper.Wake},
 	})
 	if err != nil {
 		return fmt.Errorf("make API: %w", err)

@@ -49,6 +49,7 @@ type Daemon struct {
 	tell     *notify.Queue
 	copies   *snapshots.Store
 	keeper   *snapshots.Keeper
+	sealing  sealing
 	installs *netboot.Service // nil without an installation network
 	members  chan struct{}    // membership may have changed, for control
 	images   atomic.Pointer[[]string]

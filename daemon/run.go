@@ -121,6 +121,7 @@ func (d *Daemon) serve(ctx context.Context) error {
 	part("join", d.join)
 	part("register", d.register)
 	part("renew certificate", d.cert.Run)
+	part("seal", d.seal)
 	part("watch place", d.watchPlace)
 	part("shut out", d.shutOut)
 	part("advertise", d.advertise)

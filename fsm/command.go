@@ -75,6 +75,7 @@ const (
 	TypeInvitationAccept   Type = 52
 	TypeProjectRemove      Type = 53
 	TypeProjectDefaultSet  Type = 54
+	TypeSnapshotKeySet     Type = 55
 )
 
 // Command is the data of one log entry.

@@ -62,6 +62,7 @@ func samples() []Command {
 	init.Token = token
 	session := Session{ID: "s-1", Person: "p", Client: "c", Hash: []byte{1}, Created: at, Expires: at}
 	init.Meta.NewProjects = &api.Limits{}
+	init.Meta.SnapshotKey = "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08"
 	return []Command{
 		init,
 		HostRegister{host},
@@ -110,6 +111,7 @@ func samples() []Command {
 		HostForget{Host: "a", Reason: "why", By: "op", Notice: "n"},
 		GroupFounded{Era: 1, From: at},
 		RemovalsAllow{By: "op"},
+		SnapshotKeySet{PublicKey: "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08", Replace: true, By: "op"},
 		PoolsChange{Ranges: init.Meta.Pools.Added, Remove: true, By: "op"},
 		HostCopyRefused{Host: "a", Address: "10.0.0.9:7444"},
 		ProjectSet{Project: Project{Name: "studio", Description: "d", Suspended: "unpaid", Quota: api.Quota{Cores: new(64), Longest: "30d"},

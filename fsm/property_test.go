@@ -117,6 +117,7 @@ func (h *history) found(*rapid.T) {
 	v := h.f.View()
 	h.must(GroupFounded{Era: v.Era() + 1, From: v.Clock()})
 	h.must(RemovalsAllow{By: "op"})
+	h.must(SnapshotKeySet{PublicKey: fmt.Sprintf("%064x", v.Era()), Replace: true, By: "op"})
 }
 
 // skew has a leader whose clock is behind.

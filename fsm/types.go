@@ -21,6 +21,8 @@ type Meta struct {
 	Created   time.Time
 	// NewProjects are the limits that new projects get; nil until the operator sets some.
 	NewProjects *api.Limits `json:",omitempty"`
+	// SnapshotKey is the public key that copies of the state are sealed to; empty: they are plain.
+	SnapshotKey string `json:",omitempty"`
 }
 
 // Policy has the operator's settings for all projects. The zero value means

@@ -19,3 +19,10 @@ func (c *Client) Snapshot(ctx context.Context) (file []byte, stale bool, err err
 func (c *Client) Snapshots(ctx context.Context) ([]api.SnapshotCopy, error) {
 	return list[api.SnapshotCopy](ctx, c, api.PathSnapshots, nil)
 }
+
+// SetSnapshotKey has all snapshots sealed to a public key, that of a snapshot.Key.
+func (c *Client) SetSnapshotKey(ctx context.Context, k api.SnapshotKey) (api.SnapshotKey, error) {
+	var set api.SnapshotKey
+	_, err := c.do(ctx, call{method: http.MethodPut, path: api.PathSnapshotKey, body: k, repeatable: true, out: &set})
+	return set, err
+}

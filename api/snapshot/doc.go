@@ -3,4 +3,7 @@
 //
 //	state ──gzip──▶ Pack ──▶ {"vcnSnapshot":1,"cluster":"lab",…,"sha256":"…"}   a line for people
 //	                         the compressed state ──▶ Open ──▶ state
+//
+// Seal puts the compressed state, encrypted, in the place of the state. So programs that know no
+// seals still save, check and keep such a file, and only Unseal reads its state.
 package snapshot

@@ -59,7 +59,7 @@ func header(r *bufio.Reader) (api.Snapshot, error) {
 	return about, nil
 }
 
-// Open checks the whole file and returns its state.
+// Open checks the whole file and returns its state. That of a sealed file is encrypted: see Unseal.
 func Open(file []byte) (api.Snapshot, io.ReadCloser, error) {
 	r := bufio.NewReader(bytes.NewReader(file))
 	about, err := header(r)

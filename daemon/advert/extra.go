@@ -18,6 +18,7 @@ type Extra struct {
 	NewerTarget string    // the same for the target process
 	Blind       bool      // the host cannot see what it runs
 	Installs    bool      // the host installs machines
+	Seals       bool      // all hosts were upgraded, so the host seals its Raft data
 	Warnings    []string  // problems that do not keep the host from serving, one line each
 }
 
@@ -30,6 +31,7 @@ const (
 	keyNewerTarget = "newerTarget"
 	keyBlind       = "blind"
 	keyInstalls    = "installs"
+	keySeals       = "seals"
 	keyWarnings    = "warnings"
 )
 
@@ -45,6 +47,9 @@ func (e Extra) Encode() map[string]string {
 	if e.Installs {
 		m[keyInstalls] = "true"
 	}
+	if e.Seals {
+		m[keySeals] = "true"
+	}
 	maps.DeleteFunc(m, func(_, value string) bool { return value == "" })
 	return m
 }
@@ -53,6 +58,7 @@ func (e Extra) Encode() map[string]string {
 // advert's age to Wall.
 func Read(m cluster.Member) Extra {
 	e := Extra{Newer: m.Extra[keyNewer], NewerTarget: m.Extra[keyNewerTarget], Blind: m.Extra[keyBlind] != "", Installs: m.Extra[keyInstalls] != ""}
+	e.Seals = m.Extra[keySeals] != ""
 	if at, err := time.Parse(time.RFC3339Nano, m.Extra[keyWall]); err == nil {
 		e.Wall = at.Add(time.Since(m.AdvertAt))
 	}

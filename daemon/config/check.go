@@ -186,10 +186,15 @@ func (c *Config) checkPaths(bad func(field string, value any, want string)) {
 		{"dataDir", c.DataDir, "/var/lib/vcn"}, {"storage.dir", c.Storage.Dir, "/var/lib/vcn/volumes"},
 		{"images.dir", c.Images.Dir, "/var/lib/vcn/images"}, {"images.cache", c.Images.Cache, "/var/lib/vcn/cache"},
 		{"images.init", c.Images.Init, "/usr/local/bin/vcn-init"}, {"images.fetchNetns", c.Images.FetchNetns, "/run/netns/uplink"},
-		{"libvirt.socket", c.Libvirt.Socket, "/run/libvirt/libvirt-sock"},
+		{"libvirt.socket", c.Libvirt.Socket, "/run/libvirt/libvirt-sock"}, {"raft.keyFile", c.Raft.KeyFile, "/etc/vcn/seal.key"},
 	} {
 		if f.value != "" && !filepath.IsAbs(f.value) {
 			bad(f.name, f.value, "an absolute path, such as "+f.example)
+		}
+	}
+	for _, dir := range []string{"raft", "raft.old", "snapshots"} {
+		if dir = filepath.Join(c.DataDir, dir); strings.HasPrefix(filepath.Clean(c.Raft.KeyFile), dir+"/") {
+			bad("raft.keyFile", c.Raft.KeyFile, "a file outside "+dir+", such as /etc/vcn/seal.key")
 		}
 	}
 }

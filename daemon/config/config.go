@@ -147,6 +147,9 @@ type Raft struct {
 	Voters    int    `json:"voters,omitempty"`    // hosts that vote, 3 or 5; default 3
 	NeverPeer bool   `json:"neverPeer,omitempty"` // true keeps this host outside the Raft group; default false
 	DeadAfter string `json:"deadAfter,omitempty"` // a peer that is dead for so long is replaced; default 30s
+	// KeyFile holds this host's own key, which [seals](operating.md#secrets-on-disk) its Raft data. vcnd makes
+	// the file; default: seal.key in dataDir.
+	KeyFile string `json:"keyFile,omitempty"`
 }
 
 // DNS is for hosts that answer DNS.

@@ -67,6 +67,7 @@ func TestConfigurationIsRefusedWithFieldValueAndWhatWouldBeRight(t *testing.T) {
 		{"relative volumes", good + "storage: {dir: ./volumes}\n", []string{`storage.dir: "./volumes": want an absolute path`}},
 		{"relative images", good + "images: {dir: a, cache: b, init: c, fetchNetns: d}\n", []string{
 			`images.dir: "a": want an absolute path`, `images.cache: "b": want`, `images.init: "c": want`, `images.fetchNetns: "d": want`}},
+		{"a key beside what it seals", good + "raft: {keyFile: /var/lib/vcn/raft/key}\n", []string{`raft.keyFile: "/var/lib/vcn/raft/key": want a file outside`}},
 		{"relative socket", good + "libvirt: {socket: libvirt-sock}\n", []string{`libvirt.socket: "libvirt-sock": want an absolute path`}},
 		{"unknown volumes", good + "storage: {driver: zfs}\n", []string{`storage.driver: "zfs": want auto, file or lvm`}},
 		{"unknown engine", good + "storage: {engine: tgt}\n", []string{`storage.engine: "tgt": want auto, embedded or lio`}},

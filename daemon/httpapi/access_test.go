@@ -188,6 +188,7 @@ var calls = map[string][]call{
 	"POST /v1/tokens":                                 {{by: operators, path: "/v1/tokens", body: `{"kind":"project","project":"{project}"}`, status: 201}},
 	"DELETE /v1/tokens/{id}":                          {{by: operators, path: "/v1/tokens/{token}", status: 204}},
 	"GET /v1/snapshot":                                {{by: operators, path: "/v1/snapshot", status: 200}},
+	"PUT /v1/snapshot/key":                            {{by: operators, path: "/v1/snapshot/key", body: `{"publicKey":"` + publicKey + `"}`, status: 200}},
 	"GET /v1/snapshots":                               {{by: operators, path: "/v1/snapshots", status: 200}},
 	"GET /v1/doctor":                                  {{by: operators, path: "/v1/doctor", status: 200}},
 	"POST /v1/doctor/fix":                             {{by: operators, path: "/v1/doctor/fix", status: 202}},

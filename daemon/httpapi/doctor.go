@@ -150,6 +150,7 @@ func (s *Server) snapshotFindings(ctx context.Context, v *fsm.View) []api.Findin
 	if err != nil {
 		return bad("it is not known whether hosts have copies of the control state: %v", err)
 	}
+	out := sealFindings(m.SnapshotKey, list)
 	hosts := map[string]bool{}
 	for _, c := range list {
 		if c.Current || v.Clock().Sub(c.Time) < snapshotAgeMax {
@@ -157,7 +158,7 @@ func (s *Server) snapshotFindings(ctx context.Context, v *fsm.View) []api.Findin
 		}
 	}
 	if want := min(snapshotsMin, len(v.Hosts())); len(hosts) < want {
-		return bad("%d hosts have a copy of the control state that is younger than %s; want %d or more", len(hosts), api.FormatDuration(snapshotAgeMax), want)
+		return append(bad("%d hosts have a copy of the control state that is younger than %s; want %d or more", len(hosts), api.FormatDuration(snapshotAgeMax), want), out...)
 	}
-	return nil
+	return out
 }

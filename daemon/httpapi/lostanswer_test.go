@@ -56,6 +56,7 @@ var sentAgain = map[string]string{
 	"GET /v1/series":                                  "always",
 	"GET /v1/series/{id}":                             "always",
 	"GET /v1/snapshot":                                "always",
+	"PUT /v1/snapshot/key":                            "always",
 	"GET /v1/snapshots":                               "always",
 	"GET /v1/status":                                  "always",
 	"GET /v1/tokens":                                  "always",

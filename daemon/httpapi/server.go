@@ -71,6 +71,7 @@ type Control interface {
 	DeleteVolume(ctx context.Context, who caller.Caller, id string) error
 	HostControl
 	RemovalControl
+	SnapshotControl
 	PoolControl
 	ProjectControl
 	Policy() api.Policy

@@ -1,8 +1,11 @@
 package httpapi
 
 import (
+	"bytes"
 	"context"
+	"maps"
 	"net/http"
+	"slices"
 
 	"github.com/danielgtaylor/huma/v2"
 
@@ -16,6 +19,13 @@ type Snapshots struct {
 	Make func() ([]byte, error)
 	// List returns those that the hosts keep, newest first.
 	List func(ctx context.Context) ([]api.SnapshotCopy, error)
+	// Wake has the hosts' copies brought up to date, if this host leads.
+	Wake func()
+}
+
+// SnapshotControl sets the key that snapshots are sealed to.
+type SnapshotControl interface {
+	SetSnapshotKey(ctx context.Context, who caller.Caller, k api.SnapshotKey) error
 }
 
 const snapshotType = "application/octet-stream"
@@ -29,7 +39,7 @@ type fileOut struct {
 
 func (s *Server) registerSnapshots() {
 	file := operation("getSnapshot", http.MethodGet, api.PathSnapshot, "The whole control state, as a file",
-		"It holds all secrets, the key of the certificate authority among them. vcnctl snapshot save writes it, and vcnd restore reads it.", 200, caller.SaveSnapshot)
+		"It holds all secrets, the key of the certificate authority among them; they are encrypted once a key is set. vcnctl snapshot save writes it, and vcnd restore reads it.", 200, caller.SaveSnapshot)
 	file.Responses["200"].Content = map[string]*huma.MediaType{snapshotType: {Schema: &huma.Schema{Type: huma.TypeString, Format: "binary"}}}
 	add(s, file, func(context.Context, *nothing) (*fileOut, error) {
 		index := s.cfg.State.View().Index()
@@ -42,4 +52,38 @@ func (s *Server) registerSnapshots() {
 			list, err := s.cfg.Snapshots.List(ctx)
 			return listAt(index, list), err
 		})
+	addBody[api.SnapshotKey](s, repeats(always, operation("setSnapshotKey", http.MethodPut, api.PathSnapshotKey, "Seal all snapshots to a public key",
+		"Hosts also seal the plain copies that they keep. vcnd restore needs the private half from then on. Another key than the present one is a conflict, unless replace is set.",
+		200, caller.SaveSnapshot)), s.setSnapshotKey)
+}
+
+func (s *Server) setSnapshotKey(ctx context.Context, in *bodyIn) (*oneOf[api.SnapshotKey], error) {
+	var k api.SnapshotKey
+	if err := api.ReadStrict(bytes.NewReader(in.RawBody), BodyBytesMax, &k); err != nil {
+		return nil, err
+	}
+	if err := s.cfg.Control.SetSnapshotKey(ctx, callerOf(ctx), k); err != nil {
+		return nil, err
+	}
+	s.cfg.Snapshots.Wake()
+	return &oneOf[api.SnapshotKey]{at(s.cfg.State.View().Index()), api.SnapshotKey{PublicKey: k.PublicKey}}, nil
+}
+
+// sealFindings says which copies of the control state can be read without a key.
+func sealFindings(publicKey string, copies []api.SnapshotCopy) (out []api.Finding) {
+	if publicKey == "" {
+		return []api.Finding{{Kind: api.FindingSnapshot, Problem: "snapshots are not sealed: whoever reads one has every secret",
+			Remedy: "vcnctl snapshot seal KEYFILE makes a key; keep that file safe, because vcnd restore needs it from then on"}}
+	}
+	plain := map[string][]string{}
+	for _, c := range copies {
+		if c.SealedTo == "" {
+			plain[c.Host] = append(plain[c.Host], c.File)
+		}
+	}
+	for _, host := range slices.Sorted(maps.Keys(plain)) {
+		out = append(out, api.Finding{Kind: api.FindingSnapshot, Host: host, Problem: "it keeps snapshots that are not sealed", Things: plain[host],
+			Remedy: "the leader has them sealed within an hour, and its log says why that fails; you may also remove them"})
+	}
+	return out
 }

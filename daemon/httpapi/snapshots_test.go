@@ -3,12 +3,17 @@ package httpapi_test
 import (
 	"context"
 	"encoding/json"
+	"strings"
 	"testing"
+	"time"
 
 	"vcn/api"
 	"vcn/daemon/control/controltest"
 	"vcn/daemon/httpapi"
+	"vcn/fsm"
 )
+
+const publicKey = "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08"
 
 // oneSnapshot is what the hosts of these tests keep.
 func oneSnapshot() httpapi.Snapshots {
@@ -17,6 +22,7 @@ func oneSnapshot() httpapi.Snapshots {
 		List: func(context.Context) ([]api.SnapshotCopy, error) {
 			return []api.SnapshotCopy{{Snapshot: api.Snapshot{Cluster: "lab"}, Host: "h1", Current: true}}, nil
 		},
+		Wake: func() {},
 	}
 }
 
@@ -28,5 +34,43 @@ func TestOperatorsGetTheWholeState(t *testing.T) {
 	var list api.List[api.SnapshotCopy]
 	if a := w.op("GET", api.PathSnapshots, nil); json.Unmarshal(a.body, &list) != nil || len(list.Items) != 1 || !list.Items[0].Current {
 		t.Errorf("%d %s", a.status, a.body)
+	}
+}
+
+func TestKeyOfSnapshotsIsReplacedOnlyOnPurpose(t *testing.T) {
+	w := newWorld(t, controltest.Options{}, 1)
+	other := strings.Repeat("ab", 32)
+	for _, tc := range []struct {
+		key    api.SnapshotKey
+		status int
+	}{
+		{api.SnapshotKey{PublicKey: "vcn-snapshot-key-" + other}, 422},
+		{api.SnapshotKey{PublicKey: strings.Repeat("00", 32)}, 422}, // nothing can be sealed to it
+		{api.SnapshotKey{PublicKey: publicKey}, 200},
+		{api.SnapshotKey{PublicKey: publicKey}, 200},
+		{api.SnapshotKey{PublicKey: other}, 409},
+		{api.SnapshotKey{PublicKey: other, Replace: true}, 200},
+	} {
+		if a := w.op("PUT", api.PathSnapshotKey, tc.key); a.status != tc.status || a.status != 200 && strings.Contains(string(a.body), other) {
+			t.Errorf("%+v: %d %s; want %d", tc.key, a.status, a.body, tc.status)
+		}
+	}
+}
+
+func TestDoctorNamesSnapshotsThatAreNotSealed(t *testing.T) {
+	w := newWorld(t, controltest.Options{}, 1)
+	later, err := fsm.Encode(fsm.ClockAdvance{}, time.Now().Add(3*time.Hour))
+	if err == nil {
+		_, _, err = w.rig.Applier.Apply(t.Context(), later)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	if a := w.op("GET", api.PathDoctor, nil); !strings.Contains(string(a.body), "vcnctl snapshot seal KEYFILE") {
+		t.Errorf("without a key: %s", a.body)
+	}
+	w.op("PUT", api.PathSnapshotKey, api.SnapshotKey{PublicKey: publicKey})
+	if a := w.op("GET", api.PathDoctor, nil); strings.Contains(string(a.body), "KEYFILE") || !strings.Contains(string(a.body), "it keeps snapshots that are not sealed") {
+		t.Errorf("with a key and a plain copy: %s", a.body)
 	}
 }

@@ -21,13 +21,15 @@ import (
 type RestoreOptions struct {
 	// Replace gives up a control state that still works.
 	Replace bool
+	// KeyFile has the key of a sealed snapshot.
+	KeyFile string
 }
 
 // PlanRestore reads a snapshot, and asks the hosts in it where they stand. vcnd must be
 // stopped here. A machine that belongs to no cluster of hosts yet becomes one of this
 // cluster: the snapshot has all that is needed.
 func PlanRestore(ctx context.Context, c config.Config, path string, o RestoreOptions) (*Plan, error) {
-	about, state, err := readSnapshotFile(path)
+	about, state, err := readSnapshotFile(path, o.KeyFile)
 	if err != nil {
 		return nil, err
 	}
@@ -85,12 +87,26 @@ func (r *Plan) weigh(answers []cluster.Answer, o RestoreOptions) error {
 	return nil
 }
 
-func readSnapshotFile(path string) (about api.Snapshot, state io.ReadCloser, err error) {
+func readSnapshotFile(path, keyFile string) (about api.Snapshot, state io.ReadCloser, err error) {
 	file, err := os.ReadFile(path)
 	if err != nil {
 		return about, nil, fmt.Errorf("read snapshot: %w", err)
 	}
-	if about, state, err = snapshot.Open(file); err != nil {
+	var key *snapshot.Key
+	if keyFile != "" {
+		text, err := os.ReadFile(keyFile)
+		if err == nil {
+			key, err = snapshot.ParseKey(text)
+		}
+		if err != nil {
+			return about, nil, fmt.Errorf("--key %s: %w", keyFile, err)
+		}
+	}
+	about, state, err = snapshot.Unseal(file, key)
+	if errors.Is(err, snapshot.ErrSealed) {
+		err = fmt.Errorf("%w: --key must name the file that \"vcnctl snapshot seal\" has made", err)
+	}
+	if err != nil {
 		err = fmt.Errorf("read snapshot %s: %w", path, err)
 	}
 	return about, state, err

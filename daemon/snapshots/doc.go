@@ -6,5 +6,5 @@
 //	                                                                          24 hourly, 7 daily
 //
 // A copy has secrets, the CA's key among them. So hosts cannot ask for one: the leader
-// chooses who gets it.
+// chooses who gets it. Once the operator has set a public key, all copies are sealed to it.
 package snapshots

@@ -12,7 +12,6 @@ import (
 	"vcn/api"
 	"vcn/api/snapshot"
 	"vcn/fsm"
-	"vcn/internal/pause"
 )
 
 const (
@@ -35,6 +34,8 @@ type Hosts interface {
 	List(ctx context.Context, host string) ([]api.SnapshotCopy, error)
 	// Send has a host keep one.
 	Send(ctx context.Context, host string, file []byte) error
+	// Seal has a host seal the plain snapshots that it keeps.
+	Seal(ctx context.Context, host, publicKey string) error
 }
 
 // Keeper makes snapshots.
@@ -43,18 +44,49 @@ type Keeper struct {
 	Hosts   Hosts
 	Version string
 	Log     *slog.Logger
+	Woken   chan struct{} // for Wake, with room for one
+}
+
+// Wake has Run begin its next round now.
+func (k *Keeper) Wake() {
+	select {
+	case k.Woken <- struct{}{}:
+	default:
+	}
 }
 
 // Run does the leader's part until ctx ends.
 func (k *Keeper) Run(ctx context.Context) {
-	for wait := firstAfter; pause.For(ctx, wait); wait = every {
-		if err := k.Round(ctx); err != nil && ctx.Err() == nil {
+	for wait := firstAfter; ; wait = every {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(wait):
+		case <-k.Woken:
+		}
+		if err := errors.Join(k.Round(ctx), k.SealCopies(ctx)); err != nil && ctx.Err() == nil {
 			k.Log.Error("save the control state", "err", err)
 		}
 	}
 }
 
-// Make writes a snapshot of the state as it is now.
+// SealCopies has all living hosts seal what they keep of the time before the operator's key.
+func (k *Keeper) SealCopies(ctx context.Context) (failed error) {
+	m, _ := k.State().Meta()
+	if m.SnapshotKey == "" {
+		return nil
+	}
+	for _, p := range k.Hosts.Living() {
+		hctx, cancel := context.WithTimeout(ctx, sendMax)
+		if err := k.Hosts.Seal(hctx, p.HostID, m.SnapshotKey); err != nil {
+			failed = errors.Join(failed, fmt.Errorf("host %s: %w", p.HostID, err))
+		}
+		cancel()
+	}
+	return failed
+}
+
+// Make writes a snapshot of the state as it is now. It is sealed if the operator has set a key.
 func (k *Keeper) Make() ([]byte, error) {
 	v := k.State()
 	m, made := v.Meta()
@@ -65,10 +97,14 @@ func (k *Keeper) Make() ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return snapshot.Pack(api.Snapshot{
+	file, err := snapshot.Pack(api.Snapshot{
 		Cluster: m.Name, ClusterID: m.ClusterID, Time: v.Clock(), Index: v.Index(), Version: k.Version, Content: digest,
 		Hosts: len(v.Hosts()), Reservations: v.ReservationCount(),
 	}, v.WriteSnapshot)
+	if err != nil || m.SnapshotKey == "" {
+		return file, err
+	}
+	return snapshot.Seal(file, m.SnapshotKey)
 }
 
 // Round sees to it that enough hosts have a copy of what the state is now. A host that has

@@ -20,7 +20,7 @@ import (
 
 const (
 	// pathSnapshots is where hosts ask each other what copies of the control state they keep
-	// (GET), and where the leader has them keep another (PUT).
+	// (GET), and where the leader has them keep another (PUT) or seal them to a public key (POST).
 	pathSnapshots = "/internal/snapshots"
 
 	snapshotBytesMax = 1 << 30
@@ -52,6 +52,12 @@ func (h Remote) Send(ctx context.Context, host string, file []byte) error {
 	return err
 }
 
+// Seal has a host seal what it keeps.
+func (h Remote) Seal(ctx context.Context, host, publicKey string) error {
+	_, err := h.call(ctx, http.MethodPost, host, []byte(publicKey))
+	return err
+}
+
 func (h Remote) call(ctx context.Context, method, host string, body []byte) ([]byte, error) {
 	req, err := http.NewRequestWithContext(ctx, method, "https://"+host+pathSnapshots, bytes.NewReader(body))
 	if err != nil {
@@ -79,7 +85,8 @@ type Server struct {
 // Register adds the routes to the handler of the listener between hosts.
 func (s Server) Register(mux *http.ServeMux) {
 	mux.HandleFunc("GET "+pathSnapshots, s.serveCopies)
-	mux.HandleFunc("PUT "+pathSnapshots, s.takeCopy)
+	mux.HandleFunc("PUT "+pathSnapshots, s.obey(s.Store.Save))
+	mux.HandleFunc("POST "+pathSnapshots, s.obey(func(publicKey []byte) error { return s.Store.Seal(string(publicKey)) }))
 }
 
 // serveCopies tells another host what this one keeps.
@@ -95,18 +102,20 @@ func (s Server) serveCopies(w http.ResponseWriter, _ *http.Request) {
 	}
 }
 
-// takeCopy keeps what the leader sends.
-func (s Server) takeCopy(w http.ResponseWriter, r *http.Request) {
-	if !s.FromLeader(r) {
-		http.Error(w, "only the leader sends snapshots", http.StatusForbidden)
-		return
-	}
-	file, err := io.ReadAll(http.MaxBytesReader(w, r.Body, snapshotBytesMax))
-	if err == nil {
-		err = s.Store.Save(file)
-	}
-	if err != nil {
-		http.Error(w, err.Error(), http.StatusInternalServerError)
+// obey returns a handler that gives do what the leader sends.
+func (s Server) obey(do func(body []byte) error) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		if !s.FromLeader(r) {
+			http.Error(w, "only the leader changes what a host keeps", http.StatusForbidden)
+			return
+		}
+		body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, snapshotBytesMax))
+		if err == nil {
+			err = do(body)
+		}
+		if err != nil {
+			http.Error(w, err.Error(), http.StatusInternalServerError)
+		}
 	}
 }
 

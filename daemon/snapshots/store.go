@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 
 	"vcn/api"
 	"vcn/api/snapshot"
@@ -23,12 +24,13 @@ const (
 // Store is a host's directory of snapshots.
 type Store struct {
 	dir     string
-	cluster string // id
+	cluster string     // id
+	writing sync.Mutex // else Seal could bring back a file that Save has removed
 }
 
 // NewStore keeps snapshots of one cluster of hosts in a directory, which it makes when
 // there is something to keep.
-func NewStore(dir, clusterID string) *Store { return &Store{dir, clusterID} }
+func NewStore(dir, clusterID string) *Store { return &Store{dir: dir, cluster: clusterID} }
 
 // Save keeps a snapshot, whole or not at all, and removes those that are too old. It
 // refuses what is damaged or of another cluster of hosts.
@@ -43,6 +45,8 @@ func (s *Store) Save(file []byte) error {
 	if about.ClusterID != s.cluster {
 		return fmt.Errorf("keep snapshot: it is of cluster %s, and this host belongs to %s", about.ClusterID, s.cluster)
 	}
+	s.writing.Lock()
+	defer s.writing.Unlock()
 	if err := os.MkdirAll(s.dir, 0o700); err != nil {
 		return fmt.Errorf("keep snapshot: %w", err)
 	}
@@ -51,6 +55,29 @@ func (s *Store) Save(file []byte) error {
 		return fmt.Errorf("keep snapshot: %w", err)
 	}
 	return s.prune()
+}
+
+// Seal replaces each plain snapshot by one that is sealed to a public key.
+func (s *Store) Seal(publicKey string) error {
+	s.writing.Lock()
+	defer s.writing.Unlock()
+	all, failed := s.List()
+	for _, c := range all {
+		if c.SealedTo != "" || c.ClusterID != s.cluster {
+			continue
+		}
+		file, err := os.ReadFile(c.File)
+		if err == nil {
+			file, err = snapshot.Seal(file, publicKey)
+		}
+		if err == nil {
+			err = durable.WriteFile(c.File, file, 0o600)
+		}
+		if err != nil {
+			failed = errors.Join(failed, fmt.Errorf("%s: %w", c.File, err))
+		}
+	}
+	return failed
 }
 
 // List describes the snapshots that are kept here, newest first.

@@ -55,8 +55,9 @@ start it afterwards. The other hosts follow by themselves. Tokens and certificat
 
 It says what it will do, and asks. Clusters that run go on. Hosts keep everything that they have until you
 allow them to remove what the snapshot does not know.`,
-		Example: `  systemctl stop vcnd && vcnd restore lab.vcnsnapshot && systemctl start vcnd`,
-		Args:    cobra.ExactArgs(1),
+		Example: `  systemctl stop vcnd && vcnd restore lab.vcnsnapshot && systemctl start vcnd
+  vcnd restore lab.vcnsnapshot --key lab.key   # a sealed one`,
+		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			c, err := config.Load(*conf)
 			if err != nil {
@@ -71,6 +72,7 @@ allow them to remove what the snapshot does not know.`,
 	}
 	cmd.Flags().BoolVar(&yes, "yes", false, "do not ask")
 	cmd.Flags().BoolVar(&o.Replace, "replace", false, "give up a control state that still works")
+	cmd.Flags().StringVar(&o.KeyFile, "key", "", "file with the key of a sealed snapshot, as \"vcnctl snapshot seal\" has made it")
 	return cmd
 }
 

@@ -21,7 +21,6 @@ func TestControlStateIsLost(t *testing.T) {
 	before := must[api.Token](t, "token", "create", "--kind", "project", "--project", "kept", "--for", "1h")
 	file := filepath.Join(t.TempDir(), "state")
 	must[api.Snapshot](t, "snapshot", "save", file)
-	after := must[api.Token](t, "token", "create", "--kind", "project", "--project", "forgotten", "--for", "1h")
 	killAll := func() {
 		t.Helper()
 		for _, h := range bed.Hosts {
@@ -50,13 +49,34 @@ func TestControlStateIsLost(t *testing.T) {
 		return slices.ContainsFunc(must[api.List[api.Token]](t, "token", "list").Items, func(o api.Token) bool { return o.ID == token.ID })
 	}
 
+	secrets := secretsIn(t, file)
+	if len(shown(t, file, secrets)) != len(secrets) {
+		t.Error("the search misses secrets of a plain snapshot")
+	}
+	key := filepath.Join(t.TempDir(), "key")
+	must[api.SnapshotKey](t, "snapshot", "seal", key)
+	until(t, convergeMax, "no secret in the hosts' raft data and snapshots", func(context.Context) (bool, string) {
+		var found []string
+		for _, h := range bed.Hosts {
+			for _, dir := range []string{"raft", "raft.old", "snapshots"} {
+				found = append(found, shown(t, filepath.Join(h.Dir, "data", dir), secrets)...)
+			}
+		}
+		return found == nil, fmt.Sprint(found)
+	})
+	must[api.Snapshot](t, "snapshot", "save", file)
+	if found := shown(t, file, secrets); found != nil {
+		t.Errorf("a sealed snapshot shows %v", found)
+	}
+	after := must[api.Token](t, "token", "create", "--kind", "project", "--project", "forgotten", "--for", "1h")
+
 	killAll()
 	for _, h := range bed.Hosts {
 		if err := os.RemoveAll(filepath.Join(h.Dir, "data", "raft")); err != nil {
 			t.Fatal(err)
 		}
 	}
-	rescue("restore", file)
+	rescue("restore", file, "--key", key)
 	if !knows(before) || knows(after) {
 		t.Errorf("the token of before: %v, that of after: %v", knows(before), knows(after))
 	}

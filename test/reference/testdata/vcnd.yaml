@@ -16,7 +16,7 @@ images: {dir: /srv/images, cache: /srv/cache, init: /usr/local/bin/vcn-init, fet
 libvirt: {socket: /run/libvirt/libvirt-sock, accel: kvm}
 initiator: qemu
 capacity: {cpus: 16, memory: 56GiB, storage: 1TiB}
-raft: {voters: 5, neverPeer: true, deadAfter: 40s}
+raft: {voters: 5, neverPeer: true, deadAfter: 40s, keyFile: /etc/vcn/seal.key}
 workerDelay: 2s
 logLevel: warn
 install: {interface: eno3, packages: [firmware-bnx2x], packageFile: /srv/vcn.deb}

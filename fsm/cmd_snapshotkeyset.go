@@ -1,0 +1,38 @@
+package fsm
+
+import (
+	"fmt"
+	"regexp"
+)
+
+// SnapshotKeySet names the public key that copies of the control state are sealed to from now on.
+type SnapshotKeySet struct {
+	PublicKey string
+	Replace   bool // of another key
+	By        string
+}
+
+var _ = register[SnapshotKeySet](TypeSnapshotKeySet, "SnapshotKeySet")
+
+var publicKeyPattern = regexp.MustCompile(`^[0-9a-f]{64}$`)
+
+// Type is the command's number.
+func (SnapshotKeySet) Type() Type { return TypeSnapshotKeySet }
+
+func (c SnapshotKeySet) apply(t *tx) error {
+	if !publicKeyPattern.MatchString(c.PublicKey) {
+		return invalid("publicKey: want 64 hexadecimal digits")
+	}
+	old, err := t.meta()
+	if err != nil || old.SnapshotKey == c.PublicKey {
+		return err
+	}
+	if old.SnapshotKey != "" && !c.Replace {
+		return fmt.Errorf("snapshots are sealed to key %.16s already: %w", old.SnapshotKey, ErrExists)
+	}
+	m := *old
+	m.SnapshotKey = c.PublicKey
+	t.put(tabMeta, &m)
+	t.event("", "", "snapshots.sealed", "%s", by(fmt.Sprintf("snapshots were sealed to key %.16s", c.PublicKey), c.By))
+	return nil
+}

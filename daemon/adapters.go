@@ -13,6 +13,7 @@ import (
 	"vcn/daemon/httpapi/agentclient"
 	"vcn/daemon/snapshots"
 	"vcn/daemon/transfer"
+	"vcn/daemon/webcert"
 	"vcn/fsm"
 	"vcn/internal/vitals"
 )
@@ -102,6 +103,17 @@ func (v clusterView) snapshotPeers() []snapshots.Peer {
 	for _, m := range v.Node.Members() {
 		if m.Status == cluster.StatusAlive {
 			out = append(out, snapshots.Peer{HostID: m.HostID, Votes: m.Configured == cluster.RoleVoter || m.Configured == cluster.RoleLeader})
+		}
+	}
+	return out
+}
+
+// acmePeers returns the other living hosts that get the pages' certificate by ACME.
+func (d *Daemon) acmePeers() []webcert.Peer {
+	var out []webcert.Peer
+	for _, m := range d.node.Members() {
+		if wish := advert.Read(m).ACME; wish != "" && m.Status == cluster.StatusAlive && m.HostID != d.id.HostID {
+			out = append(out, webcert.Peer{HostID: m.HostID, Wish: wish})
 		}
 	}
 	return out

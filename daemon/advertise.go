@@ -68,7 +68,7 @@ func (d *Daemon) extra(ctx context.Context) advert.Extra {
 	e := advert.Extra{
 		Wall:  d.clock.Reading(time.Now(), time.Now()), // the leader asks the others' clocks before it believes a jump of its own
 		Reads: fsm.FormatReads, Started: d.started, Newer: d.program.Newer(ctx, os.Getpid()),
-		Blind: d.agent.Blind(), Installs: d.installs != nil, Seals: d.sealing.due.Load(), Warnings: d.warnings(),
+		Blind: d.agent.Blind(), Installs: d.installs != nil, Seals: d.sealing.due.Load(), ACME: d.webCert.Wish(), Warnings: d.warnings(),
 	}
 	if d.machine.Targets == nil {
 		return e
@@ -84,7 +84,7 @@ func (d *Daemon) extra(ctx context.Context) advert.Extra {
 // warnings returns the problems of this host that do not keep it from serving.
 func (d *Daemon) warnings() []string {
 	var out []string
-	for _, text := range []string{d.machine.Networks.Hinders(), d.cert.Warning(), d.sealing.warning()} {
+	for _, text := range []string{d.machine.Networks.Hinders(), d.cert.Warning(), d.webCert.Warning(), d.sealing.warning()} {
 		if text != "" {
 			out = append(out, text)
 		}

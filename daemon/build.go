@@ -21,6 +21,7 @@ import (
 	"vcn/daemon/machine"
 	"vcn/daemon/snapshots"
 	"vcn/daemon/transfer"
+	"vcn/daemon/webcert"
 	"vcn/daemon/webui"
 	"vcn/fsm"
 )
@@ -52,6 +53,9 @@ func (d *Daemon) build() error {
 		return err
 	}
 	view := clusterView{d.node, d.state}
+	d.webCert = webcert.New(webcert.Config{
+		Pages: d.cfg.Pages, File: filepath.Join(d.cfg.DataDir, "acme.json"), HostID: d.id.HostID, Peers: d.acmePeers, HTTPClient: d.node.HTTPClient, Log: d.log.With("room", "webcert"),
+	})
 	d.copies = snapshots.NewStore(filepath.Join(d.cfg.DataDir, "snapshots"), d.id.ClusterID)
 	d.keeper = &snapshots.Keeper{
 		State: d.state.View, Hosts: snapshots.Remote{Peers: view.snapshotPeers, HTTPClient: d.node.HTTPClient}, Version: Version, Log: d.log.With("room", "snapshots"),
@@ -148,5 +152,6 @@ func (d *Daemon) internalHandler() http.Handler {
 	mux.Handle("/", d.web.Internal())
 	transfer.Server{Images: d.machine.Images, Memories: d.agent, Log: d.log}.Register(mux)
 	snapshots.Server{Store: d.copies, FromLeader: clusterView{d.node, d.state}.fromLeader, Log: d.log}.Register(mux)
+	d.webCert.Register(mux)
 	return mux
 }

@@ -21,6 +21,7 @@ import (
 	"vcn/daemon/notify"
 	"vcn/daemon/process"
 	"vcn/daemon/snapshots"
+	"vcn/daemon/webcert"
 	"vcn/daemon/webui"
 	"vcn/fsm"
 	"vcn/rolls"
@@ -36,6 +37,7 @@ type Daemon struct {
 	id       identity.Identity
 	idMu     sync.Mutex // of what changes in id, and of its file
 	cert     *certificate.Keeper
+	webCert  *webcert.Keeper
 	log      *slog.Logger
 	machine  *machine.Machine
 	catalog  *rolls.Catalog

@@ -6,7 +6,7 @@
 //	cluster.Node ◀─▶ fsm ◀─ control, snapshots (leader only)
 //	   │                      ▲
 //	   ├─ internal mTLS ─▶ httpapi (agents, forwarded calls), transfer, snapshots
-//	   │  API over TLS  ─▶ webui (pages) ─▶ httpapi (/v1)
+//	   │  API over TLS  ─▶ webui (pages) ─▶ httpapi (/v1); webcert has the browsers' certificate
 //	   │  DNS           ─▶ names (addresses of clusters)
 //	   │  gossip        ◀─ advert
 //	   └─ agent ──▶ machine: libvirt, netlink, volume, images, target process

@@ -98,12 +98,9 @@ func (d *Daemon) serve(ctx context.Context) error {
 			}
 		})
 	}
-	part("serve API", func(context.Context) error {
-		if err := api.Serve(public); !errors.Is(err, http.ErrServerClosed) {
-			return err
-		}
-		return nil
-	})
+	for _, l := range public {
+		part("serve API", func(context.Context) error { return api.Serve(l) }) // Shutdown comes after run has ended
+	}
 	if d.machine.Targets != nil {
 		part("target process", func(ctx context.Context) error {
 			return target.Keep(ctx, d.cfg, d.confPath, d.machine.Targets, d.log)
@@ -121,6 +118,7 @@ func (d *Daemon) serve(ctx context.Context) error {
 	part("join", d.join)
 	part("register", d.register)
 	part("renew certificate", d.cert.Run)
+	part("certificate of the pages", d.webCert.Run)
 	part("seal", d.seal)
 	part("watch place", d.watchPlace)
 	part("shut out", d.shutOut)
@@ -143,13 +141,19 @@ func (d *Daemon) serve(ctx context.Context) error {
 	return errors.Join(failed, d.node.Shutdown(end))
 }
 
-// listenAPI opens the public API.
-func (d *Daemon) listenAPI() (net.Listener, error) {
-	l, err := tls.Listen("tcp", d.cfg.API.Listen, &tls.Config{
-		GetCertificate: d.cert.ForClient, MinVersion: tls.VersionTLS12, NextProtos: []string{"h2", "http/1.1"},
-	})
+// listenAPI opens the public API, and the second address of the pages if there is one.
+func (d *Daemon) listenAPI() ([]net.Listener, error) {
+	conf := d.webCert.TLSConfig(d.cert.ForClient)
+	api, err := tls.Listen("tcp", d.cfg.API.Listen, conf)
 	if err != nil {
 		return nil, fmt.Errorf("listen for the API: %w", err)
 	}
-	return l, nil
+	if d.cfg.Pages.Listen == "" {
+		return []net.Listener{api}, nil
+	}
+	pages, err := tls.Listen("tcp", d.cfg.Pages.Listen, conf)
+	if err != nil {
+		return nil, errors.Join(fmt.Errorf("listen at pages.listen: %w", err), api.Close())
+	}
+	return []net.Listener{api, pages}, nil
 }

@@ -19,6 +19,7 @@ type Extra struct {
 	Blind       bool      // the host cannot see what it runs
 	Installs    bool      // the host installs machines
 	Seals       bool      // all hosts were upgraded, so the host seals its Raft data
+	ACME        string    // the same on hosts that share a certificate of the pages by ACME
 	Warnings    []string  // problems that do not keep the host from serving, one line each
 }
 
@@ -32,6 +33,7 @@ const (
 	keyBlind       = "blind"
 	keyInstalls    = "installs"
 	keySeals       = "seals"
+	keyACME        = "acme"
 	keyWarnings    = "warnings"
 )
 
@@ -39,7 +41,7 @@ const (
 func (e Extra) Encode() map[string]string {
 	m := map[string]string{
 		keyWall: e.Wall.UTC().Format(time.RFC3339Nano), keyStarted: e.Started.UTC().Format(time.RFC3339Nano), keyReads: strconv.Itoa(int(e.Reads)),
-		keyNewer: e.Newer, keyNewerTarget: e.NewerTarget, keyWarnings: strings.Join(e.Warnings, "\n"),
+		keyACME: e.ACME, keyNewer: e.Newer, keyNewerTarget: e.NewerTarget, keyWarnings: strings.Join(e.Warnings, "\n"),
 	}
 	if e.Blind {
 		m[keyBlind] = "true"
@@ -58,7 +60,7 @@ func (e Extra) Encode() map[string]string {
 // advert's age to Wall.
 func Read(m cluster.Member) Extra {
 	e := Extra{Newer: m.Extra[keyNewer], NewerTarget: m.Extra[keyNewerTarget], Blind: m.Extra[keyBlind] != "", Installs: m.Extra[keyInstalls] != ""}
-	e.Seals = m.Extra[keySeals] != ""
+	e.Seals, e.ACME = m.Extra[keySeals] != "", m.Extra[keyACME]
 	if at, err := time.Parse(time.RFC3339Nano, m.Extra[keyWall]); err == nil {
 		e.Wall = at.Add(time.Since(m.AdvertAt))
 	}

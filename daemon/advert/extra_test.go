@@ -13,9 +13,9 @@ import (
 func TestExtraTravelsUnderTheReleasedKeys(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		now := time.Now().UTC()
-		e := Extra{Wall: now, Reads: 5, Started: now.Add(-time.Hour), Newer: "0.3", NewerTarget: "0.2", Blind: true, Installs: true, Seals: true, Warnings: []string{"one", "two"}}
+		e := Extra{Wall: now, Reads: 5, Started: now.Add(-time.Hour), Newer: "0.3", NewerTarget: "0.2", Blind: true, Installs: true, Seals: true, ACME: "ab12", Warnings: []string{"one", "two"}}
 		want := map[string]string{"wall": "2000-01-01T00:00:00Z", "reads": "5", "started": "1999-12-31T23:00:00Z", "newer": "0.3", "newerTarget": "0.2",
-			"blind": "true", "installs": "true", "seals": "true", "warnings": "one\ntwo"}
+			"blind": "true", "installs": "true", "seals": "true", "acme": "ab12", "warnings": "one\ntwo"}
 		if got := e.Encode(); !maps.Equal(got, want) || len(got) != reflect.TypeFor[Extra]().NumField() {
 			t.Errorf("encoded as %v, want %v, with a key for each field", got, want)
 		}

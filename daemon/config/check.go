@@ -67,6 +67,7 @@ func (c *Config) check() error {
 	c.checkInstall(bad)
 	c.checkStorage(bad)
 	c.checkNotify(bad)
+	c.checkPages(bad)
 	if !slices.Contains([]string{"qemu", "kernel"}, c.Initiator) {
 		bad("initiator", c.Initiator, "qemu or kernel")
 	}

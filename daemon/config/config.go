@@ -57,6 +57,7 @@ type Config struct {
 	Notify    Notify   `json:"notify,omitempty,omitzero"`   // messages to owners; the same on every host
 	DNS       DNS      `json:"dns,omitempty,omitzero"`      // names of clusters
 	Install   Install  `json:"install,omitempty,omitzero"`  // machines that install themselves from this host
+	Pages     Pages    `json:"pages,omitempty,omitzero"`    // a certificate that browsers trust
 	// WorkerDelay is how long a worker's first start waits for its frontend;
 	// default: 0s.
 	WorkerDelay string `json:"workerDelay,omitempty"`

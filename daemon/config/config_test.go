@@ -68,6 +68,10 @@ func TestConfigurationIsRefusedWithFieldValueAndWhatWouldBeRight(t *testing.T) {
 		{"relative images", good + "images: {dir: a, cache: b, init: c, fetchNetns: d}\n", []string{
 			`images.dir: "a": want an absolute path`, `images.cache: "b": want`, `images.init: "c": want`, `images.fetchNetns: "d": want`}},
 		{"a key beside what it seals", good + "raft: {keyFile: /var/lib/vcn/raft/key}\n", []string{`raft.keyFile: "/var/lib/vcn/raft/key": want a file outside`}},
+		{"a certificate without its key", good + "pages: {certFile: /etc/vcn/pages.crt, listen: \":443\"}\n", []string{`pages.keyFile: "": want the absolute path`, `pages.listen: ":443": want`}},
+		{"ACME without a server", good + "pages: {acme: {names: [\"*.example.org\"], eabKeyID: k}}\n", []string{
+			`pages.acme.directory: "": want the URL`, `pages.acme.names[0]: "*.example.org": want a full name`, `pages.acme.eabKeyFile: "": want`}},
+		{"files and ACME", good + "pages: {certFile: /c, keyFile: /k, acme: {directory: \"https://ca.test/dir\"}}\n", []string{`pages.certFile: "/c": want nothing`, `pages.acme.names: "": want`}},
 		{"relative socket", good + "libvirt: {socket: libvirt-sock}\n", []string{`libvirt.socket: "libvirt-sock": want an absolute path`}},
 		{"unknown volumes", good + "storage: {driver: zfs}\n", []string{`storage.driver: "zfs": want auto, file or lvm`}},
 		{"unknown engine", good + "storage: {engine: tgt}\n", []string{`storage.engine: "tgt": want auto, embedded or lio`}},

@@ -86,6 +86,7 @@ var ours = map[string][]string{
 	"daemon/snapshots":   {"api", "fsm", "internal"},
 	"daemon/target":      {"api", "hostops", "daemon/admission", "daemon/config", "daemon/process"},
 	"daemon/transfer":    {"hostops", "daemon/agent"},
+	"daemon/webcert":     {"daemon/config", "internal"},
 	"daemon/vcnd":        {"api", "daemon", "internal"},
 
 	// It plays what decides, on hosts that are fakes: no driver, no Raft, no network, no process.

@@ -21,6 +21,15 @@ workerDelay: 2s
 logLevel: warn
 install: {interface: eno3, packages: [firmware-bnx2x], packageFile: /srv/vcn.deb}
 dns: {zone: clusters.example.org, listen: "192.0.2.11:53", nameServers: [ns1.example.org, ns2.example.org]}
+pages:
+  listen: "0.0.0.0:443"
+  acme:
+    directory: https://acme.example.org/directory
+    names: [vcn.example.org]
+    mail: ops@example.org
+    eabKeyID: kid-1
+    eabKeyFile: /etc/vcn/eab.key
+    caFile: /etc/vcn/acme-ca.pem
 notify:
   mailCommand: [/usr/sbin/sendmail, -t, -i]
   mailFrom: vcn@example.org

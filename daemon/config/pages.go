@@ -1,0 +1,69 @@
+package config
+
+import (
+	"fmt"
+	"net/netip"
+	"net/url"
+	"path/filepath"
+	"strings"
+
+	"vcn/daemon/notify"
+)
+
+// Pages is how browsers reach a host without a warning.
+type Pages struct {
+	// Listen is a second address:port for the pages and the API, such as port 443; default: api.listen alone.
+	Listen string `json:"listen,omitempty"`
+	// CertFile has a certificate and its chain in PEM. It is read again when it changes; default: browsers get the host's certificate.
+	CertFile string `json:"certFile,omitempty"`
+	KeyFile  string `json:"keyFile,omitempty"`       // the key of certFile in PEM; needed with certFile
+	ACME     ACME   `json:"acme,omitempty,omitzero"` // gets and renews a certificate, in place of certFile
+}
+
+// ACME is the same on all hosts that share a name.
+type ACME struct {
+	// Directory is the URL of the ACME server's directory. By naming it you accept that server's terms; default: no server is asked.
+	Directory  string   `json:"directory,omitempty"`
+	Names      []string `json:"names,omitempty"`      // names that browsers use; needed with directory
+	Mail       string   `json:"mail,omitempty"`       // where the server may write to; default: none
+	EABKeyID   string   `json:"eabKeyID,omitempty"`   // key id of an external account binding; default: none
+	EABKeyFile string   `json:"eabKeyFile,omitempty"` // file with that binding's HMAC key in base64url; needed with eabKeyID
+	CAFile     string   `json:"caFile,omitempty"`     // CA certificates of the server itself in PEM; default: the system's
+}
+
+func (c *Config) checkPages(bad func(field string, value any, want string)) {
+	p, a := c.Pages, c.Pages.ACME
+	if ap, err := netip.ParseAddrPort(p.Listen); p.Listen != "" && (err != nil || ap.Port() == 0 || p.Listen == c.API.Listen) {
+		bad("pages.listen", p.Listen, "another address:port than api.listen, such as 0.0.0.0:443")
+	}
+	for _, f := range []struct{ name, value, needs string }{
+		{"pages.certFile", p.CertFile, p.KeyFile}, {"pages.keyFile", p.KeyFile, p.CertFile}, {"pages.acme.eabKeyFile", a.EABKeyFile, a.EABKeyID}, {"pages.acme.caFile", a.CAFile, ""},
+	} {
+		if f.value+f.needs != "" && !filepath.IsAbs(f.value) {
+			bad(f.name, f.value, "the absolute path of a file")
+		}
+	}
+	if a.Directory+a.Mail+a.EABKeyID+a.EABKeyFile+a.CAFile == "" && len(a.Names) == 0 {
+		return
+	}
+	if p.CertFile != "" {
+		bad("pages.certFile", p.CertFile, "nothing, because pages.acme gets the certificate")
+	}
+	if u, err := url.Parse(a.Directory); err != nil || u.Scheme != "https" || u.Host == "" {
+		bad("pages.acme.directory", a.Directory, "the URL of an ACME server's directory, such as https://acme.example.org/directory")
+	}
+	if len(a.Names) == 0 {
+		bad("pages.acme.names", "", "the names that browsers use, such as [vcn.example.org]")
+	}
+	for i, n := range a.Names {
+		if _, err := netip.ParseAddr(n); err == nil || len(n) > 253 || !domainPattern.MatchString(n) || !strings.Contains(n, ".") {
+			bad(fmt.Sprintf("pages.acme.names[%d]", i), n, "a full name in small letters and without *, such as vcn.example.org")
+		}
+	}
+	if a.Mail != "" && notify.CheckMail(a.Mail) != nil {
+		bad("pages.acme.mail", a.Mail, "an address, such as ops@example.org")
+	}
+	if a.EABKeyFile != "" && a.EABKeyID == "" {
+		bad("pages.acme.eabKeyID", "", "the key id that belongs to eabKeyFile")
+	}
+}

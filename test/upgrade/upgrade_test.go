@@ -61,6 +61,8 @@ func TestHostsAreUpgradedOneAfterTheOther(t *testing.T) {
 		t.Error(err)
 	}
 
+	w.mustSeal(ctx)
+
 	began = time.Now()
 	w.rebuild(ctx)
 	w.killed, w.rebuilt = false, true

@@ -35,6 +35,8 @@ type ProjectDetail struct {
 	Suspended   string      `json:"suspended,omitempty" doc:"why the project is suspended; empty if it is not"`
 	Created     *time.Time  `json:"created,omitempty" doc:"absent if only tokens and reservations name the project"`
 	Quota       Quota       `json:"quota"`
+	Held        []Held      `json:"held,omitempty" doc:"what the project holds of its quota"`
+	OverQuota   string      `json:"overQuota,omitempty" doc:"when the project first holds more than its quota, such as after the quota was lowered; absent if it never does"`
 	Budgets     []Budget    `json:"budgets,omitempty"`
 	Groups      []GroupRule `json:"groups,omitempty"`
 }

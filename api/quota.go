@@ -35,6 +35,27 @@ type QuotaPeriod struct {
 	Clusters *int      `json:"clusters,omitempty"`
 }
 
+// Held says what a project holds of one resource that a quota can limit.
+type Held struct {
+	Resource  string    `json:"resource" doc:"cores, memory, storage or clusters; memory and storage count bytes"`
+	Now       int64     `json:"now" doc:"a cluster counts from the start of its slot"`
+	Limit     *int64    `json:"limit,omitempty" doc:"the quota now; absent: no limit"`
+	Peak      int64     `json:"peak" doc:"the most that is held at any instant from now on"`
+	PeakAt    time.Time `json:"peakAt,omitzero" doc:"the first such instant; absent if that is now"`
+	PeakLimit *int64    `json:"peakLimit,omitempty" doc:"the quota at that instant; absent: no limit"`
+}
+
+// Text returns an amount of the resource with its limit, such as "8GiB of 256GiB".
+func (h Held) Text(n int64, limit *int64) string {
+	switch {
+	case limit != nil:
+		return h.Text(n, nil) + " of " + h.Text(*limit, nil)
+	case h.Resource == "memory" || h.Resource == "storage":
+		return Quantity(n).Short()
+	}
+	return strconv.FormatInt(n, 10)
+}
+
 // Span returns the first instant of the period, and the first one after it. A time that cannot be read is zero.
 func (p QuotaPeriod) Span() (from, until time.Time) { return periodTime(p.From), periodTime(p.Until) }
 

@@ -4,6 +4,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"vcn/daemon/control/controltest"
 )
@@ -40,7 +41,7 @@ func TestProjectIsCreatedChangedAndRemoved(t *testing.T) {
 	h.says(t, "project show", 0, `^Project: +physics`)
 
 	h.says(t, "token create --kind project --project physics", 0)
-	h.says(t, "reserve lab --project physics --workers 1 --start 2d --for 1h --key "+h.file(t, "key.pub", controltest.Key), 0)
+	h.says(t, "reserve lab --project physics --workers 1 --start "+time.Now().UTC().AddDate(0, 0, 2).Format(time.RFC3339)+" --for 1h --key "+h.file(t, "key.pub", controltest.Key), 0)
 	h.says(t, "project remove physics", 1, `has reservation lab \(booked\)`)
 	h.says(t, "release lab", 0)
 	h.says(t, "project remove physics", 0, "is removed")

@@ -43,6 +43,7 @@ func (a *app) showProject(p api.ProjectDetail) {
 		pairs = append(pairs, "Suspended", p.Suspended)
 	}
 	a.pairs(append(pairs, limitPairs(p.Limits())...)...)
+	a.showHeld(p)
 }
 
 func limitPairs(l api.Limits) []string {

@@ -26,7 +26,7 @@
 //	amounts.go                the sizes in stored rows as Amounts
 //	promise.go                what a reservation holds of hosts over time
 //	admit.go, timeline.go     whether there is room, and what is held of each host
-//	share.go, quota.go        what a row holds of its project's quota, and whether more fits
+//	share.go, quota.go        what a row holds of its project's quota, and whether more fits; held.go shows it
 //	enforce.go                the one place where the limits of projects refuse a command
 //	identify.go, pools.go     identifiers
 //	settle.go and phases.go, leaving.go, ending.go, power.go, period.go, warn.go

@@ -164,38 +164,39 @@ func (a Allowance) exceeds(want Share, now time.Time) (calendar.Excess, bool) {
 func (a Allowance) clock(t time.Time) string { return t.In(a.Zone).Format(time.RFC3339) }
 
 func (a Allowance) excessText(x calendar.Excess) string {
-	at := time.Unix(0, x.At)
-	quota := QuotaText(x.Resource, x.Capacity)
-	if name := periodAt(a.project.Quota, at); name != "" {
-		quota += " (period " + name + ")"
-	}
-	need := "needs " + QuotaText(x.Resource, x.Want)
+	need, at := "needs "+quotaText(x.Resource, x.Want), a.clock(time.Unix(0, x.At))
 	if x.Held == 0 {
-		return fmt.Sprintf("%s, and at %s the quota is %s", need, a.clock(at), quota)
+		return fmt.Sprintf("%s, and at %s the quota is %s", need, at, a.capacityText(x))
 	}
-	return fmt.Sprintf("%s, and at %s the project holds %s beside it; the quota is %s", need, a.clock(at), QuotaText(x.Resource, x.Held), quota)
+	return fmt.Sprintf("%s, and at %s the project holds %s beside it; the quota is %s", need, at, quotaText(x.Resource, x.Held), a.capacityText(x))
 }
 
-// periodAt returns the name of the quota's period at an instant; "" outside of the periods.
-func periodAt(q api.Quota, at time.Time) string {
-	for _, p := range q.Periods {
-		if from, until := p.Span(); !at.Before(from) && at.Before(until) {
-			return p.Name
+// capacityText returns the limit that is exceeded, with the name of its period.
+func (a Allowance) capacityText(x calendar.Excess) string {
+	text := quotaText(x.Resource, x.Capacity)
+	for _, p := range a.project.Quota.Periods {
+		if from, until := p.Span(); calendar.Instant(from) <= x.At && x.At < calendar.Instant(until) {
+			return text + " (period " + p.Name + ")"
 		}
 	}
-	return ""
+	return text
 }
 
-// QuotaText returns an amount that a quota limits, with its name.
-func QuotaText(r calendar.Resource, n int64) string {
+// quotaInfo returns the words for a resource of a project. Its units are clusters.
+func quotaInfo(r calendar.Resource) calendar.Info {
 	info := r.Info()
-	switch {
-	case info.Bytes:
-		return api.Quantity(n).Short() + " of " + info.Name
-	case r == calendar.Units:
+	if r == calendar.Units {
 		info.One, info.Name = "cluster", "clusters"
 	}
-	return info.Count(n)
+	return info
+}
+
+// quotaText returns an amount that a quota limits, with its name.
+func quotaText(r calendar.Resource, n int64) string {
+	if info := quotaInfo(r); info.Bytes {
+		return api.Quantity(n).Short() + " of " + info.Name
+	}
+	return quotaInfo(r).Count(n)
 }
 
 // FirstStart returns the first start within [from, last] that the quota allows. at returns the demand
@@ -222,7 +223,7 @@ func (a Allowance) FirstStart(at func(start time.Time) Demand, from, last, now t
 // none. Disks that are parked after the end stay parked for as long.
 func (a Allowance) LastEnd(d Demand, now time.Time) time.Time {
 	for end := earliest(d.End, d.Start.Add(a.longestSlot())); end.After(d.Start) && !d.Start.After(a.lastStart(now)); {
-		if d.DisksUntil.After(d.End) {
+		if !d.DisksUntil.IsZero() {
 			d.DisksUntil = end.Add(d.DisksUntil.Sub(d.End))
 		}
 		d.End = end
@@ -230,10 +231,11 @@ func (a Allowance) LastEnd(d Demand, now time.Time) time.Time {
 		if !over {
 			return end
 		}
-		end = time.Unix(0, x.At).In(end.Location())
+		after := d.Grace
 		if x.Resource.Info().Use == calendar.ByDisk {
-			end = end.Add(-d.disks().Until.Sub(d.End))
+			after = d.disks().Until.Sub(d.End)
 		}
+		end = time.Unix(0, x.At).In(end.Location()).Add(-after)
 	}
 	return d.Start
 }

@@ -30,8 +30,7 @@ func (w *world) beyondQuota(c Command, words string) {
 
 // trio books a cluster of 3 cores, 3 GiB and 12 GiB of disks.
 func (w *world) trio(name string, in, so time.Duration) ReservationBook {
-	return w.create(want{name: name, front: "a", workers: []string{"b", "c"}, disks: []string{"a", "b"}, in: in, lead: min(in, 10*time.Minute),
-		so: so, grace: 10 * time.Minute})
+	return w.create(want{name: name, front: "a", workers: []string{"b", "c"}, disks: []string{"a", "b"}, in: in, lead: min(in, 10*time.Minute), so: so})
 }
 
 func gibs(n int64) *api.Quantity { return new(api.Quantity(n * gib)) }
@@ -63,6 +62,20 @@ func TestClustersOfExactlyTheQuotaFollowEachOther(t *testing.T) {
 		other.Reservations[0].Project = "other"
 		w.must(other)
 	}
+}
+
+func TestGraceCountsInTheQuota(t *testing.T) {
+	w := formed(t)
+	w.quota(api.Quota{Clusters: new(1)})
+	first := w.trio("first", 0, time.Hour)
+	first.Reservations[0].Grace = 30 * time.Minute
+	w.must(first)
+	w.work(3, abc...)
+	w.beyondQuota(w.trio("next", time.Hour, time.Hour), "needs 1 cluster")
+	w.pass(time.Hour)
+	w.state("r1", api.StateEnding)
+	w.beyondQuota(w.trio("next", 0, time.Hour), "needs 1 cluster")
+	w.must(w.trio("next", 30*time.Minute, time.Hour))
 }
 
 func TestQuotaOfNothingAllowsNothing(t *testing.T) {
@@ -176,8 +189,9 @@ func TestAllowanceFindsWhatCheckAllows(t *testing.T) {
 		number := func(lo, hi int) int { return rapid.IntRange(lo, hi).Draw(rt, "n") }
 		demand := func() func(time.Time) Demand {
 			size, length, parked := SizeOf([]Node{testNode(0, "", "", number(1, 4))}), time.Duration(number(1, 8))*time.Hour, time.Duration(number(0, 3))*time.Hour
+			grace := time.Duration(number(0, 1)) * time.Hour
 			return func(start time.Time) Demand {
-				return Demand{Size: size, Start: start, End: start.Add(length), DisksUntil: start.Add(length + parked)}
+				return Demand{Size: size, Start: start, End: start.Add(length), Grace: grace, DisksUntil: start.Add(length + parked)}
 			}
 		}
 		q := api.Quota{Cores: new(number(2, 8)), Storage: gibs(int64(number(4, 16))), Longest: "7h", Ahead: "1d",
@@ -202,7 +216,7 @@ func TestAllowanceFindsWhatCheckAllows(t *testing.T) {
 		d := at(hour(number(0, 26)))
 		last := d.Start
 		for end := d.Start.Add(time.Hour); !end.After(d.End); end = end.Add(time.Hour) {
-			if a.Check(Demand{Size: d.Size, Start: d.Start, End: end, DisksUntil: end.Add(d.DisksUntil.Sub(d.End))}.Share(), epoch) == nil {
+			if a.Check(Demand{Size: d.Size, Start: d.Start, End: end, Grace: d.Grace, DisksUntil: end.Add(d.DisksUntil.Sub(d.End))}.Share(), epoch) == nil {
 				last = end
 			}
 		}

@@ -8,7 +8,7 @@ import (
 )
 
 // Share is what some rows hold of their project's quota. It counts what owners have asked for: the
-// slot without lead time, grace and turnaround, and memory without overhead. It names no host.
+// slot and its grace without lead time and turnaround, and memory without overhead. It names no host.
 type Share struct {
 	Line    calendar.Line
 	Longest time.Duration // of its slots
@@ -33,6 +33,7 @@ func (s Share) withSlotsOf(o Share) Share {
 type Demand struct {
 	Size       Amounts // of all nodes and their disks
 	Start, End time.Time
+	Grace      time.Duration // its nodes run for so long after End
 	// Its disks are also held from DisksFrom and until DisksUntil, where these are not zero.
 	DisksFrom, DisksUntil time.Time
 }
@@ -47,12 +48,12 @@ func SizeOf(nodes []Node) (sum Amounts) {
 
 // Share returns what the demand holds.
 func (d Demand) Share() Share {
-	nodes := Booking{From: d.Start, Until: d.End, Amounts: d.Size.Only(calendar.ByNode).Plus(clusterNeeds())}
+	nodes := Booking{From: d.Start, Until: d.End.Add(d.Grace), Amounts: d.Size.Only(calendar.ByNode).Plus(clusterNeeds())}
 	return Share{Line: calendar.Sum(&nodes, d.disks()), Longest: d.End.Sub(d.Start), Latest: d.Start}
 }
 
 func (d Demand) disks() *Booking {
-	b := &Booking{From: d.Start, Until: d.End, Amounts: d.Size.Only(calendar.ByDisk)}
+	b := &Booking{From: d.Start, Until: d.End.Add(d.Grace), Amounts: d.Size.Only(calendar.ByDisk)}
 	if !d.DisksFrom.IsZero() {
 		b.From = earliest(b.From, d.DisksFrom)
 	}
@@ -64,7 +65,7 @@ func (d Demand) disks() *Booking {
 
 // Demand returns the reservation's slot and nodes, with the times in which its disks are parked.
 func (r *Reservation) Demand() Demand {
-	d := Demand{Size: SizeOf(r.Nodes), Start: r.Start, End: r.End}
+	d := Demand{Size: SizeOf(r.Nodes), Start: r.Start, End: r.End, Grace: r.Grace}
 	if parks(r) {
 		d.DisksUntil = r.End.Add(r.Grace + r.Spec.ParkFor())
 	}
@@ -87,11 +88,11 @@ func (r *Reservation) projectName() string { return r.Project }
 func (h *Hold) projectName() string        { return h.Project }
 func (v *DataVolume) projectName() string  { return v.Project }
 
-// share of a reservation that is ending has only the disks that are to be parked. So a cluster that is
-// released makes room at once, however long its hosts take to clean up.
+// share of a reservation whose nodes were told to stop has only the disks that are to be parked. So a cluster
+// that is released makes room at once, however long its hosts take to clean up.
 func (r *Reservation) share() Share {
 	switch {
-	case r.State == api.StateBooked || r.Running():
+	case r.State == api.StateBooked || r.Running() || r.State == api.StateEnding && !r.StopAt.IsZero():
 		return r.Demand().Share()
 	case r.State == api.StateEnding && parks(r):
 		return Share{Line: calendar.Sum(r.Demand().disks())}

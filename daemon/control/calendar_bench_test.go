@@ -34,6 +34,8 @@ var calendarHosts = []int{100, 1000, 10_000}
 //	        these questions ask for more nodes than a subnet of /24 has addresses for
 //	reserve Reserve, planned, encoded and applied; it is released again outside of the time
 //	scan    one walk over View.Bookings, in the same run
+//	projects when and reserve again, after each of the 1 000 projects has got its limits. The
+//	        requests are the same, so -benchtime with a count compares like with like
 //
 // Processor time stands beside the wall clock, which says little on a busy machine: of each
 // question that of its own thread (cpu-p99-ms), and the mean with garbage collection (cpu-ms/op).
@@ -55,15 +57,7 @@ func BenchmarkCalendar(b *testing.B) {
 				grown.note(b, "when", hosts)
 			})
 			b.Run("reserve", func(b *testing.B) {
-				b.ReportAllocs()
-				for b.Loop() {
-					id := c.reserve(b)
-					b.StopTimer()
-					if _, err := c.Control.Release(b.Context(), caller.Caller{Name: "op"}, id); err != nil {
-						b.Fatal(err)
-					}
-					b.StartTimer()
-				}
+				c.reserves(b)
 				grown.note(b, "reserve", hosts)
 			})
 			b.Run("scan", func(b *testing.B) {
@@ -72,6 +66,12 @@ func BenchmarkCalendar(b *testing.B) {
 					c.scan(b)
 				}
 				grown.note(b, "scan", hosts)
+			})
+			b.Run("projects", func(b *testing.B) {
+				c.limitProjects()
+				c.reserve(b) // the inventory is there again
+				b.Run("when", func(b *testing.B) { c.whens(b, min(hosts*9/10, 1000)) })
+				b.Run("reserve", c.reserves)
 			})
 		})
 	}
@@ -139,8 +139,56 @@ func BenchmarkWhenRefusedByHosts(b *testing.B) {
 	})
 }
 
+// calendarProjects returns the projects that share the calendar. The first one asks.
+func calendarProjects() []string {
+	names := []string{"studio"}
+	for i := 1; i < 1000; i++ {
+		names = append(names, fmt.Sprint("project-", i))
+	}
+	return names
+}
+
+// limitProjects gives each project a quota with a period, 20 people and three years of usage. The limits
+// refuse none of the requests.
+func (c *calendar) limitProjects() {
+	q := api.Quota{Cores: new(20_000), Memory: new(100 * api.TiB), Storage: new(100 * api.TiB), Clusters: new(100), Longest: "30d", Ahead: "180d",
+		Periods: []api.QuotaPeriod{{Name: "course", From: c.day.AddDate(0, 0, 7).Format(time.DateOnly), Until: c.day.AddDate(0, 0, 14).Format(time.DateOnly), Cores: new(40_000)}}}
+	for _, name := range calendarProjects() {
+		old, _ := c.FSM.View().Project(name)
+		c.Apply(fsm.ProjectSet{Project: fsm.Project{Name: name, Quota: q}, Was: old.Modified})
+	}
+	c.FillUsage(calendarProjects(), 36)
+}
+
+// rewind makes the next requests the same as those after the last rewind.
+func (c *calendar) rewind() {
+	c.rng = rand.New(rand.NewPCG(1, 2))
+	runtime.GC()
+}
+
+// reserves books clusters, and releases each again outside of the time.
+func (c *calendar) reserves(b *testing.B) {
+	c.rewind()
+	b.ReportAllocs()
+	runtime.LockOSThread()
+	defer runtime.UnlockOSThread()
+	var cpu time.Duration
+	for b.Loop() {
+		used := threadTime(b)
+		id := c.reserve(b)
+		cpu += threadTime(b) - used
+		b.StopTimer()
+		if _, err := c.Control.Release(b.Context(), caller.Caller{Name: "op"}, id); err != nil {
+			b.Fatal(err)
+		}
+		b.StartTimer()
+	}
+	b.ReportMetric(cpu.Seconds()*1000/float64(b.N), "cpu-ms/op")
+}
+
 // whens asks for 1 to most workers.
 func (c *calendar) whens(b *testing.B, most int) {
+	c.rewind()
 	b.ReportAllocs()
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
@@ -195,7 +243,7 @@ func newCalendar(b *testing.B, hosts, reservations int, pools fsm.Pools) *calend
 	if err != nil {
 		b.Fatal(err)
 	}
-	c.Fill(sample, c.rng, c.day, calendarHours, reservations)
+	c.Fill(sample, c.rng, c.day, calendarHours, reservations, calendarProjects()...)
 	c.reserve(b) // the inventory is there
 	return c
 }

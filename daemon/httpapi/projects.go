@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"time"
 
 	"vcn/api"
 	"vcn/fsm"
@@ -75,6 +76,7 @@ func (s *Server) getProject(ctx context.Context, in *ProjectIn) (*oneOf[api.Proj
 		return nil, err
 	}
 	d := api.ProjectDetail{Name: p.Name, Description: p.Description, Suspended: p.Suspended, Quota: p.Quota, Budgets: p.Budgets, Groups: p.Groups}
+	d.Held, d.OverQuota = v.Held(p.Name, time.Now())
 	if !p.Created.IsZero() {
 		d.Created = &p.Created
 	}

@@ -102,7 +102,7 @@ func (q *quota) lastEnd(d fsm.Demand) time.Time {
 
 // demand returns what nodes of some size need in the slot. kept says that their disks exist already.
 func (s slotTimes) demand(size calendar.Amounts, kept bool) fsm.Demand {
-	d := fsm.Demand{Size: size, Start: s.start, End: s.end}
+	d := fsm.Demand{Size: size, Start: s.start, End: s.end, Grace: s.grace}
 	if s.parkFor > 0 {
 		d.DisksUntil = s.end.Add(s.grace + s.parkFor)
 	}

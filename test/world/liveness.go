@@ -151,6 +151,7 @@ func (w *World) live() {
 	if w.rng.IntN(4) == 0 {
 		w.sched.after(w.some(2*time.Hour), "upkeep", func() { w.upkeep(busyFor) })
 	}
+	w.quotas.begin()
 	if w.maintains {
 		w.sched.after(w.some(3*time.Hour), "plan a maintenance", func() { w.planMaintenance(w.hosts[w.rng.IntN(len(w.hosts))]) })
 	}

@@ -131,12 +131,16 @@ var plants = map[string]tamper{
 			return rows
 		})
 	}),
-	"a network is not removed":        skip("remove network"),
-	"a disk is not detached":          skip("detach"),
-	"an export is not withdrawn":      skip("withdraw"),
-	"a node is not removed":           skip("remove domain"),
-	"a volume is not removed":         skip("remove volume"),
-	"a node that was stopped goes on": skip("stop domain"),
+	"a quota does not count a frontend's core": {quota: func(q *api.Quota) { *q.Cores++ }},
+	"a quota forgets its periods":              {quota: func(q *api.Quota) { q.Periods = nil }},
+	"a quota does not limit storage":           {quota: func(q *api.Quota) { q.Storage = nil }},
+	"a slot may be of any length":              {quota: func(q *api.Quota) { q.Longest = "" }},
+	"a network is not removed":                 skip("remove network"),
+	"a disk is not detached":                   skip("detach"),
+	"an export is not withdrawn":               skip("withdraw"),
+	"a node is not removed":                    skip("remove domain"),
+	"a volume is not removed":                  skip("remove volume"),
+	"a node that was stopped goes on":          skip("stop domain"),
 	"a volume that was made is made anew": assigns(func(_ *host, a *fsm.Assignment) {
 		for i := range a.Volumes {
 			a.Volumes[i].Made = false

@@ -174,6 +174,7 @@ func (w *World) checkEntry(e *entry, before *fsm.View) {
 	if w.maintains {
 		w.must("a commit", checkClosed(before, v))
 	}
+	w.must("a commit", w.quotas.check(before, v))
 }
 
 // checkEvery is how many entries are committed between two full checks of the state. What is wrong

@@ -31,6 +31,7 @@ type World struct {
 	log     *log
 	disks   disks
 	people  people
+	quotas  quotas
 	mail    mail
 	books   books
 	faults  []fault // to come
@@ -148,6 +149,7 @@ func newWorld(seed uint64, faults []fault, dir string, catalog *rolls.Catalog, s
 	w.sched = &sched{rng: w.rng, tell: w.note, jobs: make(chan func())}
 	w.log = &log{w: w, format: firstFormat(faults), state: fsm.New(slog.New(slog.DiscardHandler))}
 	w.log.local.FSM, w.log.view = w.log.state, w.log.state.View()
+	w.quotas.w = w
 	w.disks = disks{w: w, used: map[string]bool{}, lost: map[string]bool{}}
 	w.people = people{w: w, life: newLife(), told: map[string]*promise{}, kept: map[string]bool{}}
 	w.attaches = w.rng.IntN(2) == 0

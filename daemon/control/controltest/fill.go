@@ -11,12 +11,16 @@ import (
 
 // Fill books clusters like sample for four hours each, somewhere in the hours from day on, on hosts
 // chosen by chance, where there is room. It goes past the planner: state is what counts then.
-func (r *Rig) Fill(sample *fsm.Reservation, rng *rand.Rand, day time.Time, hours, reservations int) {
+// The clusters are of some projects in turn, or else of the sample's.
+func (r *Rig) Fill(sample *fsm.Reservation, rng *rand.Rand, day time.Time, hours, reservations int, projects ...string) {
 	r.tb.Helper()
 	hosts := len(r.FSM.View().Hosts())
 	next := func(i int) []byte {
 		one := *sample
 		one.ID, one.Name, one.Nodes = fmt.Sprintf("r%d", i), fmt.Sprintf("r%d", i), slices.Clone(sample.Nodes)
+		if len(projects) > 0 {
+			one.Project, one.Spec.Project = projects[i%len(projects)], projects[i%len(projects)]
+		}
 		one.Start = day.Add(time.Duration(rng.IntN(hours)) * time.Hour)
 		one.End, one.Provision = one.Start.Add(4*time.Hour), one.Start.Add(-one.Lead)
 		for k := range one.Nodes {

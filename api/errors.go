@@ -12,7 +12,7 @@ type Code string
 const (
 	CodeInvalid      Code = "invalid"       // 400/422: a field is wrong
 	CodeUnauthorized Code = "unauthorized"  // 401: no token, unknown or expired
-	CodeForbidden    Code = "forbidden"     // 403: token may not do this
+	CodeForbidden    Code = "forbidden"     // 403: token may not do this; 429: not so often, retry
 	CodeNotFound     Code = "not_found"     // 404
 	CodeConflict     Code = "conflict"      // 409: name taken, state forbids
 	CodeNoFit        Code = "no_fit"        // 409: no capacity; Reasons says why

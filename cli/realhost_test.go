@@ -32,7 +32,7 @@ type realHost struct {
 func newRealHost(t *testing.T) *realHost {
 	t.Helper()
 	h := &realHost{Rig: controltest.New(t, controltest.Options{}), home: t.TempDir()}
-	answers, err := httpapi.New(httpapi.Config{HostID: controltest.HostID(0), HostName: "h0", State: h.FSM, Control: h.Control, Cluster: leading{},
+	answers, err := httpapi.New(httpapi.Config{HostID: controltest.HostID(0), HostName: "h0", State: h.FSM, Control: h.Control, Cluster: leading{}, Audit: h.Trail(),
 		Log: slog.New(slog.DiscardHandler), PeerHost: func(*http.Request) (string, bool) { return "", false }})
 	if err != nil {
 		t.Fatal(err)

@@ -83,7 +83,7 @@ func (a *app) root() *cobra.Command {
 		a.sshCommand(), a.cpCommand(), a.sshConfigCommand(), a.userCommand(), a.keyCommand(), a.nodeCommand(), a.topCommand(), a.usageCommand(), a.changeCommand(), a.extendCommand(), a.shrinkCommand(), a.growCommand(),
 		a.parkCommand(), a.resumeCommand(), a.releaseCommand(), a.seriesCommand(), a.calendarCommand(), a.simulateCommand(), a.volumeCommand(), a.policyCommand(),
 		a.hostCommand(), a.upgradeCommand(), a.poolCommand(), a.leaseCommand(), a.imageCommand(), a.rollCommand(), a.packageCommand(), a.tokenCommand(), a.loginCommand(), a.projectCommand(),
-		a.snapshotCommand(), a.doctorCommand(),
+		a.snapshotCommand(), a.doctorCommand(), a.auditCommand(),
 		a.statusCommand(), a.eventsCommand(), a.contextCommand(), a.caCommand(), a.versionCommand(),
 	)
 	readDecimals(root)

@@ -29,6 +29,7 @@ import (
 // build puts the rooms together; nothing of ours serves yet.
 func (d *Daemon) build() error {
 	d.state = fsm.New(d.log.With("room", "fsm"))
+	d.openTrail()
 	if err := d.buildNode(); err != nil {
 		return err
 	}
@@ -68,7 +69,8 @@ func (d *Daemon) build() error {
 	registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	d.web, err = httpapi.New(httpapi.Config{
 		Installer: d.installer(),
-		HostID:    d.id.HostID, HostName: d.cfg.Name, Version: Version,
+		Audit:     d.trail, Rate: httpapi.Rate(d.cfg.Rate), Proxies: d.cfg.ProxyNetworks(),
+		HostID: d.id.HostID, HostName: d.cfg.Name, Version: Version,
 		State: d.state, Control: d.ctl, Cluster: view, PeerHost: cluster.PeerHost, Registry: registry, Log: d.log.With("room", "httpapi"),
 		Health: d.machine.StoreHealth, Silence: d.ctl.Silence, Warnings: d.warnings, Console: d.console, Terminal: d.terminal, Vouch: d.vouch, Meters: d.meters, Packages: d.searchPackages, Restart: d.restartPart,
 		Snapshots: httpapi.Snapshots{Make: d.keeper.Make, List: d.keeper.List, Wake: d.keeper.Wake},
@@ -153,5 +155,6 @@ func (d *Daemon) internalHandler() http.Handler {
 	transfer.Server{Images: d.machine.Images, Memories: d.agent, Log: d.log}.Register(mux)
 	snapshots.Server{Store: d.copies, FromLeader: clusterView{d.node, d.state}.fromLeader, Log: d.log}.Register(mux)
 	d.webCert.Register(mux)
+	d.trail.Register(mux)
 	return mux
 }

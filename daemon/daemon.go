@@ -10,6 +10,7 @@ import (
 	"vcn/cluster"
 	"vcn/daemon/advert"
 	"vcn/daemon/agent"
+	"vcn/daemon/audit"
 	"vcn/daemon/certificate"
 	"vcn/daemon/config"
 	"vcn/daemon/control"
@@ -52,6 +53,7 @@ type Daemon struct {
 	copies   *snapshots.Store
 	keeper   *snapshots.Keeper
 	sealing  sealing
+	trail    *audit.Trail
 	installs *netboot.Service // nil without an installation network
 	members  chan struct{}    // membership may have changed, for control
 	images   atomic.Pointer[[]string]

@@ -5,7 +5,7 @@
 //
 //	cluster.Node ◀─▶ fsm ◀─ control, snapshots (leader only)
 //	   │                      ▲
-//	   ├─ internal mTLS ─▶ httpapi (agents, forwarded calls), transfer, snapshots
+//	   ├─ internal mTLS ─▶ httpapi (agents, forwarded calls), transfer, snapshots, audit
 //	   │  API over TLS  ─▶ webui (pages) ─▶ httpapi (/v1); webcert has the browsers' certificate
 //	   │  DNS           ─▶ names (addresses of clusters)
 //	   │  gossip        ◀─ advert

@@ -19,6 +19,7 @@ import (
 	"vcn/daemon/names"
 	"vcn/daemon/process"
 	"vcn/daemon/target"
+	"vcn/daemon/webui"
 	"vcn/internal/place"
 	"vcn/rolls"
 )
@@ -59,6 +60,7 @@ func Run(ctx context.Context, c config.Config, confPath string, log *slog.Logger
 			d.tell.Close()
 		}
 	}()
+	defer d.closeTrail()
 	if err := d.build(); err != nil {
 		if d.node != nil {
 			err = errors.Join(err, d.node.Shutdown(context.WithoutCancel(ctx)))
@@ -82,7 +84,7 @@ func (d *Daemon) serve(ctx context.Context) error {
 	defer stop(nil)
 	d.restart = stop
 	api := &http.Server{
-		Handler: d.pages, ReadHeaderTimeout: headerReadTimeMax, IdleTimeout: idleConnTimeMax,
+		Handler: d.web.Limited(d.pages, webui.Token), ReadHeaderTimeout: headerReadTimeMax, IdleTimeout: idleConnTimeMax,
 		ErrorLog: slog.NewLogLogger(d.log.With("room", "httpapi").Handler(), slog.LevelDebug),
 	}
 	api.RegisterOnShutdown(d.pages.Stop)
@@ -123,6 +125,7 @@ func (d *Daemon) serve(ctx context.Context) error {
 	part("watch place", d.watchPlace)
 	part("shut out", d.shutOut)
 	part("advertise", d.advertise)
+	part("audit", d.trail.Run)
 	part("agent", d.agent.Run)
 	d.log.Info("vcnd runs", "id", d.id.HostID, "cluster", d.id.ClusterID, "api", d.cfg.API.Listen, "version", Version)
 

@@ -141,6 +141,7 @@ type ImageWork struct {
 	Edition   string   `json:",omitempty"`
 	Digest    string
 	Build     bool     // build it here
+	Project   string   `json:",omitempty"` // with Build: in whose turn
 	BootOnly  bool     // kernel and initrd suffice
 	Sources   []string // host IDs that have the whole image
 }
@@ -457,7 +458,8 @@ func (w *work) need(recipe string, bootOnly bool) *ImageWork {
 func (w *work) builds() {
 	for img := range scan[Image](w.reader, tabImages, "id", "") {
 		if img.Builder == w.self && img.Digest == "" {
-			w.need(img.Recipe, false).Build = true
+			work := w.need(img.Recipe, false)
+			work.Build, work.Project = true, img.Project
 		}
 		if img.Retired {
 			w.a.Retired = append(w.a.Retired, img.Recipe)

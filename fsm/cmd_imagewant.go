@@ -1,5 +1,10 @@
 package fsm
 
+import (
+	"errors"
+	"fmt"
+)
+
 // ImageWant asks that an image of the recipe exist.
 type ImageWant struct {
 	Recipe, Appliance string
@@ -11,7 +16,12 @@ type ImageWant struct {
 	Builder string // host ID; may be empty until one is known
 	// Unchecked says why it is not known whether its packages can be installed.
 	Unchecked string `json:",omitempty"`
+	// Project is whose reservation asks; empty for an operator or the leader.
+	Project string `json:",omitempty"`
 }
+
+// ErrBuilds refuses an image for a project that has BuildsMax builds open.
+var ErrBuilds = errors.New("too many image builds")
 
 var _ = register[ImageWant](TypeImageWant, "ImageWant")
 
@@ -62,6 +72,10 @@ func (t *tx) askImage(c ImageWant, booked bool) error {
 	}
 	assigned := img.Digest == "" && img.Builder == "" && c.Builder != "" && !(booked && img.Lasting)
 	if assigned {
+		if err := t.checkBuilds(c.Project); err != nil {
+			return err
+		}
+		img.Project = c.Project
 		img.Builder, img.State, img.Message, img.Lasting = c.Builder, ImageWanted, clip(c.Unchecked), false
 		t.touch(c.Builder)
 	}
@@ -79,5 +93,22 @@ func (t *tx) askImage(c ImageWant, booked bool) error {
 		t.event("", c.Builder, "image.wanted", "image of %s (%s) is wanted", c.Appliance, c.Recipe)
 	}
 	t.imageChanged(c.Recipe)
+	return nil
+}
+
+// checkBuilds refuses one more build for a project that has as many open as it may.
+func (t *tx) checkBuilds(project string) error {
+	if project == "" {
+		return nil
+	}
+	open := 0
+	for img := range scan[Image](t.reader, tabImages, "id", "") {
+		if img.Project == project && img.Digest == "" && img.Builder != "" {
+			open++
+		}
+	}
+	if open >= BuildsMax {
+		return fmt.Errorf("%w: project %s would wait for more than %d images at once", ErrBuilds, project, BuildsMax)
+	}
 	return nil
 }

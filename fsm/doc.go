@@ -22,7 +22,7 @@
 //	schema.go, store.go       how a table is registered, and the first tables
 //	table.go                  versions of tables
 //	disk.go, location.go      a served disk, and where it is
-//	watch.go                  waking callers that wait for a change
+//	watch.go, witness.go      waking callers that wait for a change, and telling the audit trail of it
 //	amounts.go                the sizes in stored rows as Amounts
 //	promise.go                what a reservation holds of hosts over time
 //	admit.go, timeline.go     whether there is room, and what is held of each host

@@ -53,6 +53,7 @@ var vocabularyFiles embed.FS
 // without them. All other newer fields are refused.
 var dispensable = []string{
 	"fsm.ImageWant.Unchecked",
+	"fsm.ImageWant.Project",                                        // builds take no turns
 	"fsm.PolicySet.By", "fsm.TokenCreate.By", "fsm.TokenRevoke.By", // the log of events names nobody
 	// The cluster is active from its start on, and not as soon as it is ready.
 	"fsm.Reservation.Asap", "fsm.ReservationChange.Asap", "fsm.ReservationClaim.Asap", "fsm.ReservationResume.Asap",

@@ -15,6 +15,7 @@ import (
 type FSM struct {
 	log       *slog.Logger
 	eventsMax int
+	witness   func(Applied) // may be nil
 
 	mu      sync.Mutex
 	db      *store
@@ -66,6 +67,9 @@ func (f *FSM) ApplyBatch(logs []*raft.Log) []any {
 		b.db.table(tabState.name()).put(&b.state)
 		f.publish(b)
 	}
+	for _, a := range b.applied {
+		f.witness(a)
+	}
 	return out
 }
 
@@ -77,6 +81,8 @@ type batch struct {
 	awake []rowKey // rows that changed and that may be watched
 	spare []write  // room for the next command's list
 	subs  int      // events so far of the last index: commands may share one
+
+	applied []Applied // for the witness
 }
 
 func (f *FSM) apply(l *raft.Log, b *batch) Result {
@@ -107,6 +113,9 @@ func (f *FSM) apply(l *raft.Log, b *batch) Result {
 		b.state, b.subs = t.state, t.sub
 		b.moved = append(b.moved, t.moved...)
 		b.awake = t.watched(b.awake)
+		if f.witness != nil {
+			b.applied = t.applied(b.applied, cmd, l.Data)
+		}
 		b.spare = t.writes[:0]
 		return Result{Index: l.Index, Reservation: t.result}
 	}

@@ -74,6 +74,8 @@ const (
 	// sums cannot overflow.
 	CPUsMax  = 1 << 20
 	BytesMax = 1 << 50
+	// BuildsMax bounds the images that are still to be built for one project.
+	BuildsMax = 24
 	// SourcesMax bounds the sources named for one image in one assignment.
 	SourcesMax = 8
 	// RollArchiveBytesMax bounds the files of one added roll, ProjectRollsBytesMax those of one

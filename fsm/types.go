@@ -387,6 +387,7 @@ type Image struct {
 	Retired   bool     // hosts remove it: see ImageRetire
 	Digest    string   // empty until built
 	Builder   string   // host ID that builds it; empty when built
+	Project   string   `json:",omitempty"` // in whose turn it is built; empty: the site's
 	State     string   // api.Image.State
 	Message   string   // while wanted: why it is not known whether its packages can be installed
 	Failure   string   `json:",omitempty"` // until it is built: where its last build failed, and why

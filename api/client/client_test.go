@@ -149,7 +149,7 @@ func TestNextHostAnswersWhenOneDies(t *testing.T) {
 
 func TestNextHostAnswersWhenOneIsBusy(t *testing.T) {
 	ca := newAuthority(t)
-	for _, status := range []int{502, 503, 504} {
+	for _, status := range []int{429, 502, 503, 504} {
 		s1, s2 := ca.server(t, refuse(status, api.Problem{Detail: "no leader", Code: api.CodeNoLeader})), ca.server(t, statusOf("h2"))
 		c := connect(t, ca.pem(), 5*time.Second, s1.URL, s2.URL)
 		if st, err := c.Status(t.Context()); err != nil || st.Host != "h2" {
@@ -171,6 +171,22 @@ func TestBusyHostIsAskedAgainAfterRetryAfter(t *testing.T) {
 	c := connect(t, ca.pem(), 10*time.Second, s.URL)
 	if st, err := c.Status(t.Context()); err != nil || st.Host != "h1" || n.Load() != 3 {
 		t.Fatal(st, err, n.Load())
+	}
+}
+
+func TestARequestBeyondTheRateIsSentAgainEvenIfItIsNotRepeatable(t *testing.T) {
+	ca := newAuthority(t)
+	var n atomic.Int32
+	s := ca.server(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if n.Add(1) == 1 {
+			refuse(429, api.Problem{Detail: "too often", Code: api.CodeForbidden}, "Retry-After", "0").ServeHTTP(w, r)
+			return
+		}
+		answer(w, api.Token{ID: "t"})
+	}))
+	made, err := connect(t, ca.pem(), time.Minute, s.URL).CreateToken(t.Context(), api.TokenRequest{Kind: api.TokenJoin})
+	if err != nil || made.ID != "t" || n.Load() != 2 {
+		t.Fatal(made, err, n.Load())
 	}
 }
 

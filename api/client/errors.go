@@ -66,7 +66,7 @@ func readProblem(host string, resp *http.Response) error {
 		p.Code = api.CodeOf(resp.StatusCode)
 	}
 	switch resp.StatusCode {
-	case http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout:
+	case http.StatusTooManyRequests, http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout:
 		s, _ := strconv.Atoi(resp.Header.Get("Retry-After"))
 		return &busyError{problem: p, after: time.Duration(min(max(s, 0), 3600)) * time.Second}
 	}
@@ -92,7 +92,7 @@ func (f *failures) add(err error, repeatable bool) (next, again bool) {
 	case errors.As(err, &busy):
 		f.last, f.lastBusy = err, busy
 		f.retryAfter = max(f.retryAfter, busy.after)
-		return true, repeatable || busy.problem.Status == http.StatusServiceUnavailable
+		return true, repeatable || busy.problem.Status == http.StatusServiceUnavailable || busy.problem.Status == http.StatusTooManyRequests
 	case errors.As(err, &connect):
 		f.last = err
 		if errors.Is(err, ErrWrongCluster) {

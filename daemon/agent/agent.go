@@ -166,6 +166,7 @@ type Agent struct {
 	kept    keptBack
 	spaces  map[hostops.LeasedNode]space
 
+	builds    turns
 	consoles  chan struct{} // taken by those who read one
 	terminals *terminal.Terminals
 	reading   reading

@@ -25,6 +25,7 @@ type action struct {
 	// overtakes: a step of another name that still runs on this object is cancelled.
 	overtakes bool
 	pool      pool
+	project   string    // with buildSteps: in whose turn it runs
 	paced     bool      // wanted again and again, when it says so itself
 	due       time.Time // with run nil: look again then
 	run       func(ctx context.Context, a *Agent, progress func(string)) error
@@ -381,7 +382,7 @@ func diffImages(in diffInput) []action {
 			act.object.Digest, act.object.SizeBytes, act.object.BootOnly = im.Digest, im.SizeBytes, im.Root == ""
 			covered[im.Digest] = true
 		case w.Build:
-			act.what, act.run, act.pool = "build image", buildImage(w), buildSteps
+			act.what, act.run, act.pool, act.project = "build image", buildImage(w), buildSteps, w.Project
 			act.object.State, act.object.Message = fsm.ObjWorking, "starting"
 		case w.Digest == "" || len(w.Sources) == 0:
 			act.object.State, act.object.Message = fsm.ObjWaiting, "another host builds it"

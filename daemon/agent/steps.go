@@ -64,6 +64,11 @@ func (a *Agent) carryOut(ctx context.Context, s *step, act action) error {
 	slots := a.slots[act.pool]
 	if act.pool == buildSteps {
 		progress(hostops.BuildWaits)
+		end, err := a.builds.await(ctx, act.project)
+		if err != nil {
+			return err
+		}
+		defer end()
 	}
 	select {
 	case slots <- struct{}{}:

@@ -68,6 +68,7 @@ func (c *Config) check() error {
 	c.checkStorage(bad)
 	c.checkNotify(bad)
 	c.checkPages(bad)
+	c.checkRateAndAudit(bad)
 	if !slices.Contains([]string{"qemu", "kernel"}, c.Initiator) {
 		bad("initiator", c.Initiator, "qemu or kernel")
 	}

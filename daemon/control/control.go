@@ -11,6 +11,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/plan"
 	"vcn/fsm"
+	"vcn/internal/caller"
 	"vcn/internal/claims"
 	"vcn/internal/vitals"
 	"vcn/rolls"
@@ -151,8 +152,15 @@ func (c *Control) applyQuietly(ctx context.Context, cmd fsm.Command) (fsm.Result
 	return c.applyEntry(ctx, cmd, entry)
 }
 
-// applyEntry commits a command that is encoded already.
-func (c *Control) applyEntry(ctx context.Context, cmd fsm.Command, entry []byte) (fsm.Result, error) {
+// applyEntry commits a command that is encoded already. Each command passes here, and gets the origin
+// of the request that it is for.
+func (c *Control) applyEntry(ctx context.Context, cmd fsm.Command, entry []byte) (_ fsm.Result, err error) {
+	if trace := caller.TraceOf(ctx); trace != nil {
+		if entry, err = fsm.WithOrigin(entry, trace.Origin); err != nil {
+			return fsm.Result{}, fmt.Errorf("apply %T: %w", cmd, err)
+		}
+		defer func() { trace.Committed.CompareAndSwap(false, err == nil) }()
+	}
 	ctx, cancel := context.WithTimeout(ctx, applyTimeMax)
 	defer cancel()
 	answer, index, err := c.cfg.Applier.Apply(ctx, entry)

@@ -62,6 +62,8 @@ func problem(err error) error {
 		return refuse(api.CodeConflict, err.Error(), "give back what is not needed, or ask the operator (vcnctl policy show)")
 	case errors.Is(err, fsm.ErrRole):
 		return refuse(api.CodeConflict, err.Error(), "ask a manager of the project for that role")
+	case errors.Is(err, fsm.ErrBuilds):
+		return refuse(api.CodeConflict, err.Error(), "wait until some are built (vcnctl image list), release reservations that wait for them, or use rolls and packages that have an image")
 	case errors.Is(err, fsm.ErrState):
 		return refuse(api.CodeConflict, err.Error(), "vcnctl show tells its state")
 	case errors.Is(err, fsm.ErrNameTaken):

@@ -190,6 +190,7 @@ var calls = map[string][]call{
 	"GET /v1/snapshot":                                {{by: operators, path: "/v1/snapshot", status: 200}},
 	"PUT /v1/snapshot/key":                            {{by: operators, path: "/v1/snapshot/key", body: `{"publicKey":"` + publicKey + `"}`, status: 200}},
 	"GET /v1/snapshots":                               {{by: operators, path: "/v1/snapshots", status: 200}},
+	"GET /v1/audit":                                   {{by: operators, path: "/v1/audit", status: 200}},
 	"GET /v1/doctor":                                  {{by: operators, path: "/v1/doctor", status: 200}},
 	"POST /v1/doctor/fix":                             {{by: operators, path: "/v1/doctor/fix", status: 202}},
 	"POST /v1/join":                                   {{by: []string{"join"}, path: "/v1/join", body: "{join}", status: 200}},

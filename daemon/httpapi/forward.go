@@ -63,7 +63,7 @@ func (s *Server) route(w http.ResponseWriter, r *http.Request) {
 			break
 		}
 		if leader == s.cfg.HostID {
-			s.serveLocal(w, withBody(r, body))
+			s.serveLocal(w, r, body)
 			return
 		}
 		begin := time.Now()
@@ -92,7 +92,7 @@ func (s *Server) route(w http.ResponseWriter, r *http.Request) {
 		writeProblem(w, outcomeUnknown(text))
 	case r.Method == http.MethodGet && s.cfg.Cluster.IsPeer():
 		w.Header().Set(api.HeaderStale, "true")
-		s.serveLocal(w, withBody(r, body))
+		s.serveLocal(w, r, body)
 	default:
 		writeProblem(w, noLeader(fmt.Sprintf("no host leads now (waited %v)", s.cfg.LeaderWait)))
 	}
@@ -143,6 +143,7 @@ func (s *Server) forward(ctx context.Context, w http.ResponseWriter, r *http.Req
 	if res.Header.Get(headerNotLeader) != "" {
 		return false, fmt.Errorf("ask %s: %w", leader, errNotLeader)
 	}
+	s.limits.learn(credentialOf(r), res.Header.Get(headerCaller))
 	// The answer is read whole before its first byte is passed on, so that a
 	// leader lost half-way is a clean retry and not a torn body.
 	answer, err := io.ReadAll(io.LimitReader(res.Body, forwardedBytesMax))
@@ -234,13 +235,16 @@ func (s *Server) serveForwarded(w http.ResponseWriter, r *http.Request) {
 		writeProblem(w, noLeader("this host does not lead, and a request is forwarded only once"))
 		return
 	}
+	r.RemoteAddr = r.Header.Get(headerRemote)
+	if !s.withinRateForwarded(w, r) {
+		return
+	}
 	body, err := readBody(w, r, BodyBytesMax)
 	if err != nil {
 		writeProblem(w, err)
 		return
 	}
-	r.RemoteAddr = r.Header.Get(headerRemote)
-	s.serveLocal(w, withBody(r, body))
+	s.serveLocal(w, r, body)
 }
 
 // readBody returns the whole body of a request. It refuses a body of more than bytesMax bytes,

@@ -48,7 +48,8 @@ func (s *Server) serveOperatorToken(w http.ResponseWriter, r *http.Request) {
 			slices.Sort(voters)
 			return nil, newProblem(http.StatusForbidden, api.CodeForbidden, "host "+show.host(peer)+" does not vote", "run this on one of "+strings.Join(voters, ", "))
 		}
-		return s.cfg.Control.CreateToken(ctx, caller.Caller{Name: "root on " + show.host(peer)}, in)
+		root := caller.Origin{Who: "root on " + show.host(peer), From: addressOf(r.RemoteAddr), Request: "vcnd token"}
+		return s.cfg.Control.CreateToken(caller.WithTrace(ctx, &caller.Trace{Origin: root}), caller.Caller{Name: root.Who}, in)
 	})
 }
 

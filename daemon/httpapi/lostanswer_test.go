@@ -30,6 +30,7 @@ var sentAgain = map[string]string{
 	"GET /v1/hosts":                                   "always",
 	"GET /v1/images":                                  "always",
 	"GET /v1/leases":                                  "always",
+	"GET /v1/audit":                                   "always",
 	"GET /v1/offers":                                  "always",
 	"GET /v1/offers/{id}":                             "always",
 	"GET /v1/overview":                                "always",

@@ -76,7 +76,7 @@ func operation(id, method, path, summary, text string, status int, action caller
 		Metadata:     map[string]any{},
 		Extensions:   map[string]any{extensionAction: action},
 		Errors: append([]int{http.StatusUnauthorized, http.StatusForbidden, http.StatusMisdirectedRequest,
-			http.StatusUnprocessableEntity, http.StatusServiceUnavailable}, more...),
+			http.StatusUnprocessableEntity, http.StatusTooManyRequests, http.StatusServiceUnavailable}, more...),
 		Security:  []map[string][]string{{securityName: {}}},
 		Responses: map[string]*huma.Response{strconv.Itoa(status): {Description: http.StatusText(status)}},
 	}
@@ -202,6 +202,7 @@ func (s *Server) registerOperations() {
 	s.registerRestart()
 	s.registerInstalls()
 	s.registerDoctor()
+	s.registerAudit()
 	s.registerRolls()
 	add(s, operation("searchPackages", http.MethodGet, api.PathPackages, "Debian packages that a cluster can have",
 		fmt.Sprintf("Finds those whose name or description has all the words, best first, at most %d. They are those of the package sources of the host that answers.", packagesFoundMax),

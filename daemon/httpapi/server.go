@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"net/netip"
 	"runtime/debug"
 	"sync"
 	"time"
@@ -179,6 +180,12 @@ type Config struct {
 	Restart func(ctx context.Context, target bool) error
 	// Installer has machines install themselves from this host. Nil: it has no installation network.
 	Installer Installer
+	// Audit keeps the audit trail. Nil: nothing is recorded.
+	Audit Audit
+	// Rate bounds the requests that pass Limited.
+	Rate Rate
+	// Proxies are those whose word on a client's address Limited believes.
+	Proxies []netip.Prefix
 	// Registry is shown at /metrics; this package adds its own to it.
 	Registry *prometheus.Registry
 	// LeaderWait is how long a request is held while nobody leads; 0 for
@@ -204,6 +211,8 @@ type Server struct {
 	requests *prometheus.CounterVec
 	seconds  *prometheus.HistogramVec
 	readers  readers // of metrics
+	limits   *limits
+	routes   map[string]*huma.Operation // by pattern of local
 	life     context.Context
 	stop     context.CancelFunc
 }
@@ -223,7 +232,7 @@ func New(cfg Config) (*Server, error) {
 	if cfg.Registry == nil {
 		cfg.Registry = prometheus.NewRegistry()
 	}
-	s := &Server{cfg: cfg, local: http.NewServeMux(), repeats: map[string]repeat{}}
+	s := &Server{cfg: cfg, local: http.NewServeMux(), repeats: map[string]repeat{}, limits: newLimits(cfg.Rate)}
 	s.life, s.stop = context.WithCancel(context.Background())
 	if err := s.registerMetrics(); err != nil {
 		return nil, err
@@ -231,6 +240,7 @@ func New(cfg Config) (*Server, error) {
 	s.api = humago.New(s.local, apiConfig(cfg.Version))
 	s.api.UseMiddleware(s.guard, s.checkQuery)
 	s.registerOperations()
+	s.routes = operationsByPattern(s.api.OpenAPI())
 	s.local.HandleFunc("/", s.noRoute)
 	// Most hosts are never asked for these two, and making them would be most of a server's start.
 	s.openapi = sync.OnceValues(func() ([]byte, error) { return json.MarshalIndent(s.api.OpenAPI(), "", " ") })
@@ -250,11 +260,12 @@ func (s *Server) Public() http.Handler { return s.public }
 func (s *Server) Internal() http.Handler { return s.internal }
 
 // serveLocal answers a /v1 request from this host's own state.
-func (s *Server) serveLocal(w http.ResponseWriter, r *http.Request) {
+func (s *Server) serveLocal(w http.ResponseWriter, r *http.Request, body []byte) {
+	r = withBody(r, body)
 	// Nothing is chosen by it, and huma panics over some values when it is to
 	// answer: after what was asked for is done.
 	r.Header.Del("Accept")
-	s.local.ServeHTTP(w, r.WithContext(context.WithValue(r.Context(), remoteKey{}, r.RemoteAddr)))
+	s.serveAudited(w, r.WithContext(context.WithValue(r.Context(), remoteKey{}, r.RemoteAddr)), body)
 }
 
 // bounded counts requests, bounds how many are served at once, and turns a

@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/url"
 	"reflect"
+	"strconv"
 	"strings"
 	"time"
 
@@ -23,7 +24,8 @@ import (
 const pathTerminal = api.PathReservations + "/{id}/nodes/{node}/terminal"
 
 // Routes between hosts. The leader says who may sit where: GET ?reservation=REF&project=NAME&node=NAME with
-// the header Authorization: place. The host that carries the node has the seat: a websocket as
+// the header Authorization: place. It records ?from=ADDRESS, unless ?again=true says that the terminal is open already.
+// The host that carries the node has the seat: a websocket as
 // the public one, with the fields of place.
 const (
 	pathPlace = "/internal/terminal/place"
@@ -91,8 +93,16 @@ func (s *Server) placeOf(who caller.Caller, ref FindIn, node string) (place, err
 	return place{Host: n.Host, Reservation: r.ID, Node: n.Name, Name: who.Name}, nil
 }
 
+// seatRequest is somebody's wish for a seat.
+type seatRequest struct {
+	auth, from string
+	ref        FindIn
+	node       string
+	again      bool // the terminal is open already
+}
+
 // askPlace asks the leader where the bearer of a token may sit.
-func (s *Server) askPlace(ctx context.Context, auth string, ref FindIn, node string) (at place, err error) {
+func (s *Server) askPlace(ctx context.Context, q seatRequest) (at place, err error) {
 	ctx, cancel := context.WithTimeout(ctx, placeTimeMax)
 	defer cancel()
 	leader, ok := s.awaitLeader(ctx, time.Now().Add(s.cfg.LeaderWait))
@@ -100,9 +110,10 @@ func (s *Server) askPlace(ctx context.Context, auth string, ref FindIn, node str
 		return at, noLeader("no host leads now")
 	}
 	if leader == s.cfg.HostID {
-		return s.placeFor(auth, ref, node)
+		return s.placeFor(ctx, q)
 	}
-	err = s.askHost(ctx, leader, pathPlace+"?"+url.Values{"reservation": {ref.ID}, "project": {ref.Project}, "node": {node}}.Encode(), auth, placeBytesMax, &at)
+	query := url.Values{"reservation": {q.ref.ID}, "project": {q.ref.Project}, "node": {q.node}, "from": {q.from}, "again": {strconv.FormatBool(q.again)}}
+	err = s.askHost(ctx, leader, pathPlace+"?"+query.Encode(), q.auth, placeBytesMax, &at)
 	var p *api.Problem
 	if err != nil && !errors.As(err, &p) {
 		s.cfg.Log.Debug("ask who may use a terminal", "leader", leader, "err", err)
@@ -112,12 +123,13 @@ func (s *Server) askPlace(ctx context.Context, auth string, ref FindIn, node str
 }
 
 // placeFor returns where the bearer of a token may sit.
-func (s *Server) placeFor(auth string, ref FindIn, node string) (place, error) {
-	who, p := s.admitHeader(auth, caller.OpenConsole)
+func (s *Server) placeFor(ctx context.Context, q seatRequest) (_ place, err error) {
+	defer func() { s.auditSeat(ctx, q, err) }()
+	who, p := s.admitHeader(q.auth, caller.OpenConsole)
 	if p != nil {
 		return place{}, p
 	}
-	return s.placeOf(who, ref, node)
+	return s.placeOf(who, q.ref, q.node)
 }
 
 // servePlace answers another host, which somebody has asked for a terminal.
@@ -127,7 +139,8 @@ func (s *Server) servePlace(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	q := r.URL.Query()
-	at, err := s.placeFor(r.Header.Get("Authorization"), FindIn{ID: q.Get("reservation"), Project: q.Get("project")}, q.Get("node"))
+	at, err := s.placeFor(r.Context(), seatRequest{auth: r.Header.Get("Authorization"), from: q.Get("from"),
+		ref: FindIn{ID: q.Get("reservation"), Project: q.Get("project")}, node: q.Get("node"), again: q.Get("again") == "true"})
 	if err != nil {
 		writeProblem(w, err)
 		return
@@ -151,8 +164,8 @@ func (s *Server) serveTerminal(w http.ResponseWriter, r *http.Request) {
 	}
 	ctx, end := s.untilStop(r)
 	defer end(nil)
-	auth := r.Header.Get("Authorization")
-	at, err := s.askPlace(ctx, auth, FindIn{ID: r.PathValue("id"), Project: r.URL.Query().Get("project")}, r.PathValue("node"))
+	q := seatRequest{auth: r.Header.Get("Authorization"), from: r.RemoteAddr, ref: FindIn{ID: r.PathValue("id"), Project: r.URL.Query().Get("project")}, node: r.PathValue("node")}
+	at, err := s.askPlace(ctx, q)
 	if err != nil {
 		writeProblem(w, err)
 		return
@@ -169,14 +182,15 @@ func (s *Server) serveTerminal(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	s.cfg.Log.Info("terminal opened", "node", at.Node, "reservation", at.Reservation, "by", at.Name, "from", r.RemoteAddr)
-	go s.watchPlace(ctx, end, auth, at)
+	go s.watchPlace(ctx, end, q, at)
 	talk(ctx, ws, seat)
 }
 
 // watchPlace ends a terminal whose user has lost the right to it, or whose node has moved.
-func (s *Server) watchPlace(ctx context.Context, end context.CancelCauseFunc, auth string, at place) {
+func (s *Server) watchPlace(ctx context.Context, end context.CancelCauseFunc, q seatRequest, at place) {
+	q.ref, q.again = FindIn{ID: at.Reservation}, true
 	for pause.For(ctx, s.cfg.TerminalLook) {
-		now, err := s.askPlace(ctx, auth, FindIn{ID: at.Reservation}, at.Node)
+		now, err := s.askPlace(ctx, q)
 		var p *api.Problem
 		switch {
 		case err == nil && now.Host != at.Host:

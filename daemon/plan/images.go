@@ -53,7 +53,7 @@ func (p *Planner) images(v *fsm.View, drafts []*draft) []fsm.ImageWant {
 			if load == nil {
 				load = p.buildLoad(v)
 			}
-			w := fsm.ImageWant{Recipe: r.digest, Appliance: a, Rolls: r.names, Packages: r.extra, Unchecked: d.unchecked}
+			w := fsm.ImageWant{Recipe: r.digest, Appliance: a, Rolls: r.names, Packages: r.extra, Unchecked: d.unchecked, Project: d.spec.Project}
 			w.Builder = p.pendingBuilder(r.digest)
 			if w.Builder == "" {
 				w.Builder = ChooseBuilder(v, load, "")

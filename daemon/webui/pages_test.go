@@ -24,6 +24,8 @@ func TestPagesSuitEverybody(t *testing.T) {
 	b.EveryLook("hosts")
 	b.Go("/events")
 	b.EveryLook("events")
+	b.Go("/audit")
+	b.EveryLook("audit")
 	b.Go("/login")
 	b.EveryLook("login")
 }

@@ -78,6 +78,7 @@ func (s *Server) routes() http.Handler {
 	s.calendarRoutes(pages)
 	s.usageRoutes(pages)
 	s.consoleRoutes(pages)
+	pages.HandleFunc("GET /audit", s.page(s.audit))
 
 	guarded := http.NewCrossOriginProtection().Handler(secured(gzhttp.GzipHandler(pages)))
 	all := http.NewServeMux()

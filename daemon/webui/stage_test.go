@@ -41,6 +41,7 @@ func newStage(t testing.TB, o controltest.Options) *stage {
 	s := &stage{Rig: controltest.New(t, o), t: t}
 	log := slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelWarn}))
 	answers, err := httpapi.New(httpapi.Config{
+		Audit:  s.Trail(),
 		HostID: controltest.HostID(0), HostName: "h0", Version: "test", State: s.FSM, Control: s.Control, Cluster: onlyHost{s.Gossip}, Log: log,
 		PeerHost: func(*http.Request) (string, bool) { return "", false }, Console: fakeConsole, Terminal: fakeTerminal,
 		Meters: func(context.Context) ([]httpapi.Metered, error) {
@@ -56,7 +57,7 @@ func newStage(t testing.TB, o controltest.Options) *stage {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.http = httptest.NewTLSServer(s.server)
+	s.http = httptest.NewTLSServer(answers.Limited(s.server, webui.Token))
 	t.Cleanup(func() { s.server.Stop(); s.http.Close() })
 	s.api = s.as(s.Operator)
 	return s

@@ -33,6 +33,7 @@ const (
 	SetAccountKey Action = "account.key"
 	ManageMembers Action = "member.manage"
 	ManageTokens  Action = "token.manage" // for Site, those of operators and of new hosts
+	ReadAudit     Action = "audit.read"   // for Site, also the entries of no project
 )
 
 // Actions on the site. Their routes filter nothing, so only roles that hold everywhere may have them.
@@ -69,7 +70,7 @@ const (
 var (
 	inProject = []Action{Read, ReadSite, ReadMetrics, ReadFeed, CreateFeed, Book, Change, Release, Invite, Power, Reinstall,
 		ReadConsole, OpenConsole, CreateVolume, ChangeVolume, DeleteVolume, ManageRolls}
-	managing = []Action{ManageMembers, ManageTokens}
+	managing = []Action{ManageMembers, ManageTokens, ReadAudit}
 	onSite   = []Action{ReadHosts, ManageHosts, ChangePools, SetPolicy, ManageProjects, BuildImages, SaveSnapshot}
 )
 

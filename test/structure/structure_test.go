@@ -62,6 +62,7 @@ var ours = map[string][]string{
 	"cli/vcnctl":                 {"cli"},
 	"daemon/agent":               {"api", "fsm", "hostops", "rolls", "internal"},
 	"daemon/control":             {"api", "fsm", "placement", "rolls", "cluster/pki", "daemon/plan", "internal"},
+	"daemon/control/controltest": {"api", "fsm", "rolls", "cluster/pki", "daemon/audit", "daemon/control", "daemon/plan", "internal"},
 	"daemon/plan":                {"api", "fsm", "placement", "rolls", "internal"},
 	"daemon/doctor":              {"api", "fsm", "internal"},
 	"daemon/httpapi":             {"api", "fsm", "daemon/doctor", "daemon/httpapi", "internal"},
@@ -75,6 +76,7 @@ var ours = map[string][]string{
 
 	"daemon/admission":   {"cluster", "hostops", "daemon/config", "daemon/identity", "internal"},
 	"daemon/advert":      {"cluster"},
+	"daemon/audit":       {"api", "fsm", "internal"},
 	"daemon/bootstrap":   {"api", "cluster", "fsm", "daemon/certificate", "daemon/config", "daemon/control", "daemon/httpapi", "daemon/identity", "internal"},
 	"daemon/certificate": {"cluster/pki", "daemon/identity", "internal"},
 	"daemon/config":      {"api", "fsm", "hostops", "daemon/notify"},

@@ -17,6 +17,9 @@ libvirt: {socket: /run/libvirt/libvirt-sock, accel: kvm}
 initiator: qemu
 capacity: {cpus: 16, memory: 56GiB, storage: 1TiB}
 raft: {voters: 5, neverPeer: true, deadAfter: 40s, keyFile: /etc/vcn/seal.key}
+rate: {perCaller: 50, perAddress: 5000}
+audit: {keep: 3y, size: 20GiB}
+proxies: [192.0.2.8, 10.2.0.0/30]
 workerDelay: 2s
 logLevel: warn
 install: {interface: eno3, packages: [firmware-bnx2x], packageFile: /srv/vcn.deb}

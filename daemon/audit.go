@@ -1,0 +1,53 @@
+package daemon
+
+import (
+	"net/http"
+	"path/filepath"
+	"slices"
+
+	"vcn/cluster"
+	"vcn/daemon/audit"
+)
+
+// openTrail makes the audit trail the state's witness. It comes before Raft, which replays its log at once.
+func (d *Daemon) openTrail() {
+	d.trail = audit.New(audit.Config{
+		Path: filepath.Join(d.cfg.DataDir, "audit.db"), State: d.state.View, Peers: auditPeers{d},
+		Keep: d.cfg.Audit.KeepFor(), BytesMax: int64(d.cfg.Audit.Size), Log: d.log.With("room", "audit"),
+	})
+	d.state.SetWitness(d.trail.Witness)
+}
+
+func (d *Daemon) closeTrail() {
+	if err := d.trail.Close(); err != nil {
+		d.log.Error("close the audit trail", "err", err)
+	}
+}
+
+// auditPeers is the Raft group as the audit trail sees it. It goes by Raft's configuration, and not by
+// what hosts say of themselves.
+type auditPeers struct{ d *Daemon }
+
+// Others returns the other living members.
+func (p auditPeers) Others() (ids []string) {
+	if !p.d.node.IsPeer() {
+		return nil
+	}
+	for _, m := range p.d.node.Members() {
+		member := m.Configured == cluster.RoleLeader || m.Configured == cluster.RoleVoter || m.Configured == cluster.RoleNonvoter
+		if member && m.Status == cluster.StatusAlive && m.HostID != p.d.id.HostID {
+			ids = append(ids, m.HostID)
+		}
+	}
+	slices.Sort(ids)
+	return ids
+}
+
+// Sent reports whether one of the others has sent a request.
+func (p auditPeers) Sent(r *http.Request) bool {
+	host, ok := cluster.PeerHost(r)
+	return ok && slices.Contains(p.Others(), host)
+}
+
+// HTTPClient is the node's.
+func (p auditPeers) HTTPClient(host string) *http.Client { return p.d.node.HTTPClient(host) }

@@ -1,0 +1,26 @@
+package webui_test
+
+import (
+	"net/http"
+	"net/url"
+	"strings"
+	"testing"
+
+	"vcn/daemon/control/controltest"
+)
+
+func TestAuditPageShowsWhatABrowserDidWithItsAddress(t *testing.T) {
+	s := newStage(t, controltest.Options{})
+	s.visitor("").post("/login", url.Values{"token": {"wrong"}})
+	s.reserve(controltest.Spec("render", 2))
+	op := s.visitor(s.Operator)
+	op.get("/audit?project=studio").wants(t, "reservation book", "render", "spec.workers[compute].count: 2", "--project studio")
+	refusals := op.get("/audit?refused=on")
+	if refusals.wants(t, "unknown", "127.0.0.1", "refused with 401"); strings.Contains(refusals.text, "reservation book") {
+		t.Error("the refusals have a booking among them")
+	}
+	op.get("/audit?from=March").wants(t, "a date, such as")
+	if page := s.visitor(s.token("studio")).get("/audit"); page.status != http.StatusForbidden {
+		t.Errorf("a member gets %d, want 403", page.status)
+	}
+}

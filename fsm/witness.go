@@ -1,0 +1,103 @@
+package fsm
+
+import (
+	"bytes"
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+
+	"vcn/internal/caller"
+)
+
+// originMember begins the body of an entry that says who asked for its command. No command has such a
+// field and every release skips unknown fields, so entries of any format may carry it.
+const originMember = `{"@origin":`
+
+// WithOrigin returns an encoded command with its origin. The origin changes nothing in the state.
+func WithOrigin(entry []byte, o caller.Origin) ([]byte, error) {
+	origin, err := json.Marshal(o, jsonOptions)
+	if err != nil {
+		return nil, err
+	}
+	members := entry[entryHeaderBytes+len("{"):]
+	if members[0] != '}' {
+		origin = append(origin, ',')
+	}
+	return slices.Concat(entry[:entryHeaderBytes], []byte(originMember), origin, members), nil
+}
+
+// originOf returns the origin of an entry that decode has read; zero if it has none.
+func originOf(entry []byte) (o caller.Origin) {
+	rest, ok := bytes.CutPrefix(entry[entryHeaderBytes:], []byte(originMember))
+	if ok && json.UnmarshalDecode(jsontext.NewDecoder(bytes.NewBuffer(rest)), &o, jsonOptions) != nil {
+		o.Who = "(unreadable)"
+	}
+	return o
+}
+
+// routine lists the commands that a witness is not told of, unless a request has caused them. They
+// record what hosts see and that time passes. Events tell what follows from them.
+var routine = []Type{TypeHostReport, TypeClockAdvance, TypeNotifyDone}
+
+// sideTables are written by the way, and tell a witness nothing about a command.
+var sideTables = []string{tabReports.name(), tabObjects.name(), tabTouched.name(), tabKeys.name(), tabEvents.name(), tabLedger.name()}
+
+// Applied is a command that the state has accepted.
+type Applied struct {
+	Index uint64
+	// Time is the state's clock. It is later for each command, and the same on all peers.
+	Time    time.Time
+	Type    Type
+	Command string
+	Origin  caller.Origin
+	// Reservation is the one that the command made or changed, as in Result.
+	Reservation *Reservation
+	writes      []tableChange
+}
+
+type tableChange struct {
+	table *tableInfo
+	RowChange
+}
+
+// RowChange is a row before and after a command. Both are pointers to constants of the table's row
+// type, and one may be nil. They hold secrets.
+type RowChange struct{ Before, After any }
+
+// Rows returns each row that the command wrote, in the order of the first writes. It leaves out the
+// derived tables and those in sideTables.
+func (a Applied) Rows() []RowChange {
+	var out []RowChange
+	at := map[rowKey]int{}
+	for _, w := range a.writes {
+		k := rowKey{w.table.name, w.table.indexes[0].key(cmp.Or(w.After, w.Before))}
+		if i, again := at[k]; again {
+			out[i].After = w.After
+			continue
+		}
+		at[k], out = len(out), append(out, w.RowChange)
+	}
+	return slices.DeleteFunc(out, func(c RowChange) bool { return c.Before == nil && c.After == nil })
+}
+
+// SetWitness has a function called with each accepted command, in the order of the log, before the
+// command is answered. It is called again for entries that a restart replays, and not for those that a
+// snapshot replaces. It must not block. SetWitness is called before the first entry is applied.
+func (f *FSM) SetWitness(witness func(Applied)) { f.witness = witness }
+
+// applied adds what a witness is told of a command that t has applied.
+func (t *tx) applied(out []Applied, cmd Command, entry []byte) []Applied {
+	a := Applied{Index: t.index, Time: t.now, Type: cmd.Type(), Command: registry[cmd.Type()].name, Origin: originOf(entry), Reservation: t.result}
+	if a.Origin == (caller.Origin{}) && slices.Contains(routine, a.Type) {
+		return out
+	}
+	for _, w := range t.writes {
+		if !w.table.derived && !slices.Contains(sideTables, w.table.name) {
+			a.writes = append(a.writes, tableChange{w.table.tableInfo, RowChange{w.old, w.row}})
+		}
+	}
+	return append(out, a)
+}

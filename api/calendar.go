@@ -78,6 +78,7 @@ type Change struct {
 	Users    []User               `json:"users,omitempty" doc:"accounts to add; one that the cluster has gets these keys and rights instead"`
 	// RemoveUsers are accounts by name.
 	RemoveUsers []string `json:"removeUsers,omitempty" doc:"accounts to remove, by name: their sessions and jobs end, their homes stay"`
+	AllMembers  *bool    `json:"allMembers,omitempty" doc:"true: every member of the project has an account, also those who join later. false: the accounts stay, and no more come"`
 	AtEnd       *AtEnd   `json:"atEnd,omitempty"`
 	Notify      *Notify  `json:"notify,omitempty"`
 }

@@ -72,7 +72,7 @@ func (c Change) Validate() []FieldError {
 // accounts checks the accounts that come, change and go.
 func (c Change) accounts(k *checker) {
 	if len(c.Users) > 0 {
-		k.users("users", c.Users, false)
+		k.users("users", c.Users, true)
 	}
 	if len(c.RemoveUsers) > UsersMax {
 		k.bad("removeUsers", fmt.Sprintf("%d users", len(c.RemoveUsers)), fmt.Sprintf("at most %d", UsersMax))
@@ -222,6 +222,9 @@ func (c Change) Apply(spec Spec) (Spec, []FieldError) {
 		spec.Expose = slices.Clone(*c.Expose)
 	}
 	spec.Users = c.applyUsers(&k, spec.Users)
+	if c.AllMembers != nil {
+		spec.AllMembers = *c.AllMembers
+	}
 	if c.AtEnd != nil {
 		spec.AtEnd = new(c.AtEnd.Defaults())
 	}
@@ -232,7 +235,7 @@ func (c Change) Apply(spec Spec) (Spec, []FieldError) {
 		}
 	}
 	if len(k.errs) == 0 {
-		k.errs = spec.Validate()
+		k.errs = spec.ValidateBooked()
 	}
 	return spec, k.errs
 }
@@ -256,7 +259,7 @@ func (c Change) applyUsers(k *checker, users []User) []User {
 			users = append(users, u)
 		}
 	}
-	if len(users) == 0 && len(k.errs) == 0 {
+	if len(users) == 0 && len(c.RemoveUsers) > 0 && len(k.errs) == 0 {
 		k.bad("removeUsers", strings.Join(c.RemoveUsers, ", "), "at least one account that stays")
 	}
 	return users

@@ -33,7 +33,10 @@ func (r Reservation) ChangeTo(spec Spec) (Change, []FieldError) {
 	if notify := orZero(spec.Notify); notify != orZero(now.Notify) {
 		c.Notify = &notify
 	}
-	changeUsers(&c, now.Users, spec.Users)
+	if spec.AllMembers != now.AllMembers {
+		c.AllMembers = &spec.AllMembers
+	}
+	changeUsers(&c, now.Users, spec.Users, spec.AllMembers)
 	k.unchangeable(now, spec)
 	return c, k.errs
 }
@@ -185,9 +188,16 @@ func orZero(n *Notify) Notify {
 	return *n
 }
 
-// sameUser reports whether two accounts are alike.
-func sameUser(x, y User) bool {
-	return x.Name == y.Name && x.Admin == y.Admin && x.Person == y.Person && sameSet(normalKeys(x.Keys), normalKeys(y.Keys))
+// sameUser reports whether an account is the wanted one. A member's account has the keys of a profile,
+// which a specification need not repeat.
+func sameUser(want, had User) bool {
+	if want.Name != had.Name || want.Admin != had.Admin || want.Person != had.Person {
+		return false
+	}
+	if want.Member != "" {
+		return want.Member == had.Member
+	}
+	return had.Member != "" && (len(want.Keys) == 0 || want.KeysAmong(had.Keys)) || sameSet(normalKeys(want.Keys), normalKeys(had.Keys))
 }
 
 // normalKeys returns keys as they are stored now. Earlier ones may have other white space.
@@ -202,15 +212,19 @@ func normalKeys(keys []string) []string {
 }
 
 // changeUsers compares accounts by their names. Their order does not count.
-func changeUsers(c *Change, now, wanted []User) {
+func changeUsers(c *Change, now, wanted []User, allMembers bool) {
 	for _, u := range wanted {
 		if !slices.ContainsFunc(now, func(had User) bool { return sameUser(u, had) }) {
 			c.Users = append(c.Users, u)
 		}
 	}
 	for _, had := range now {
-		if !slices.ContainsFunc(wanted, func(u User) bool { return u.Name == had.Name }) {
+		switch {
+		case slices.ContainsFunc(wanted, func(u User) bool { return u.Name == had.Name }):
+		case !allMembers || had.Member == "":
 			c.RemoveUsers = append(c.RemoveUsers, had.Name)
+		case had.Admin:
+			c.Users = append(c.Users, User{Name: had.Name, Member: had.Member})
 		}
 	}
 }

@@ -48,6 +48,9 @@ func (c *checker) each(s Spec) {
 	if len(s.Volumes) > 0 {
 		c.bad("volumes", mountsText(s.Volumes), "nothing with each: only one cluster at a time has a data volume")
 	}
+	if s.AllMembers {
+		c.bad("allMembers", "true", "nothing with each: each cluster is one person's")
+	}
 	c.users("each", s.Each, len(s.Users) > 0)
 	names := map[string]bool{}
 	for i, u := range s.Each {

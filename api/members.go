@@ -3,6 +3,14 @@ package api
 import (
 	"fmt"
 	"slices"
+	"strings"
+)
+
+// Limits of a project's people.
+const (
+	MembersMax    = 5000 // who were added; rules give roles to any number
+	GroupRulesMax = 100
+	subjectMax    = 255 // as in OpenID Connect
 )
 
 // ProjectRole is what a person or a token may do in a project.
@@ -45,14 +53,102 @@ type GroupRule struct {
 	Role  ProjectRole `json:"role,omitempty" doc:"viewer, member or manager; default: member"`
 }
 
+// MemberRequest adds a person to a project, or changes what they are there.
+type MemberRequest struct {
+	Who     string      `json:"who" doc:"a person's id or subject, or the name or mail address of one person who has logged in. Any other text is the subject of somebody who has not"`
+	Issuer  string      `json:"issuer,omitempty" doc:"with it, who is a subject of this issuer; default: the site's provider"`
+	Role    ProjectRole `json:"role,omitempty" doc:"viewer, member or manager; default: the role that the person was added with, or member"`
+	Budgets []Budget    `json:"budgets,omitzero" doc:"what the person may spend of the project's budgets. Left out: they stay"`
+}
+
+// ProjectMember is somebody who has a role in a project.
+type ProjectMember struct {
+	ID      string      `json:"id" doc:"of the person"`
+	Issuer  string      `json:"issuer"`
+	Subject string      `json:"subject"`
+	Known   bool        `json:"known" doc:"the person has logged in"`
+	Name    string      `json:"name,omitempty"`
+	Mail    string      `json:"mail,omitempty"`
+	Account string      `json:"account,omitempty" doc:"the account name in the person's profile"`
+	Keys    int         `json:"keys" doc:"how many ssh keys the profile has"`
+	Role    ProjectRole `json:"role,omitempty" doc:"the highest of added and of what rules give; absent once the person has none"`
+	Added   ProjectRole `json:"added,omitempty" doc:"the role that the person was added with; absent if only a rule gives one"`
+	Group   string      `json:"group,omitempty" doc:"the group whose rule gives the role"`
+	Budgets []Budget    `json:"budgets,omitempty"`
+}
+
+// RoleText returns the role for people, with the group that gives it.
+func (m ProjectMember) RoleText() string {
+	if m.Group != "" {
+		return fmt.Sprintf("%s (by group %s)", m.Role, m.Group)
+	}
+	return string(m.Role)
+}
+
+// BudgetText returns the budgets for people.
+func (m ProjectMember) BudgetText() string {
+	texts := make([]string, len(m.Budgets))
+	for i, b := range m.Budgets {
+		texts[i] = b.String()
+	}
+	return strings.Join(texts, ", ")
+}
+
+// Validate checks what can be checked without the state.
+func (r MemberRequest) Validate() []FieldError {
+	var c checker
+	c.word("who", r.Who, "a person's id, subject, name or mail address")
+	c.oneLine("issuer", r.Issuer, subjectMax)
+	c.role("role", r.Role)
+	c.budgets("budgets", r.Budgets)
+	return c.errs
+}
+
 func (c *checker) members(at string, list []Member) {
+	if len(list) > MembersMax {
+		c.bad(at, fmt.Sprintf("%d members", len(list)), fmt.Sprintf("at most %d; a rule for a group takes any number", MembersMax))
+		return
+	}
 	for i, m := range list {
-		c.budgets(fmt.Sprintf("%s[%d].budgets", at, i), m.Budgets)
+		at := fmt.Sprintf("%s[%d]", at, i)
+		c.word(at+".subject", m.Subject, "the person's subject at the provider")
+		c.oneLine(at+".issuer", m.Issuer, subjectMax)
+		c.role(at+".role", m.Role)
+		c.budgets(at+".budgets", m.Budgets)
 	}
 }
 
 func (c *checker) groupRules(at string, list []GroupRule) {
-	for i, g := range list {
-		c.oneLine(fmt.Sprintf("%s[%d].group", at, i), g.Group, DescriptionMax)
+	if len(list) > GroupRulesMax {
+		c.bad(at, fmt.Sprintf("%d rules", len(list)), fmt.Sprintf("at most %d", GroupRulesMax))
+		return
 	}
+	for i, g := range list {
+		at := fmt.Sprintf("%s[%d]", at, i)
+		c.word(at+".group", g.Group, "the name of a group at the provider")
+		c.role(at+".role", g.Role)
+	}
+}
+
+// word checks a name that a provider has given. want says what is wanted instead of none.
+func (c *checker) word(field, text, want string) {
+	if text == "" {
+		c.bad(field, "", want)
+	}
+	c.oneLine(field, text, subjectMax)
+}
+
+func (c *checker) role(field string, r ProjectRole) {
+	if r != "" && !slices.Contains(projectRoles, r) {
+		c.bad(field, string(r), "viewer, member or manager")
+	}
+}
+
+// KeysAmong reports whether an account has keys, and all of them are in a list. Comments do not count. A key
+// with options is in no list: the list's key would do more.
+func (u User) KeysAmong(keys []string) bool {
+	return len(u.Keys) > 0 && !slices.ContainsFunc(u.Keys, func(own string) bool {
+		_, plain := cutKey(own)
+		return !plain || !slices.ContainsFunc(keys, func(k string) bool { return SameKey(own, k) })
+	})
 }

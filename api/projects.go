@@ -39,6 +39,8 @@ type ProjectDetail struct {
 	OverQuota   string      `json:"overQuota,omitempty" doc:"when the project first holds more than its quota, such as after the quota was lowered; absent if it never does"`
 	Budgets     []Budget    `json:"budgets,omitempty"`
 	Groups      []GroupRule `json:"groups,omitempty"`
+
+	Members []ProjectMember `json:"members,omitempty" doc:"everybody who has a role, also by a rule"`
 }
 
 // Validate checks what can be checked without the state.

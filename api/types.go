@@ -39,21 +39,22 @@ const (
 // in it, doc says what a field means and ends with its default; change says what
 // changing the field does while the cluster runs. docs/specification.md is made of both.
 type Spec struct {
-	Name     string        `json:"name" change:"in place" doc:"1-40 of a-z, 0-9 and '-', starting with a letter, not ending in '-'; unique among the project's live reservations"`
-	Project  string        `json:"project,omitempty" change:"never" doc:"who pays; default: the token's project"`
-	Slot     Slot          `json:"slot" change:"no" doc:"when the cluster is wanted"`
-	Frontend NodeShape     `json:"frontend" change:"no" doc:"the size of the frontend; default: 1 core, 512MiB of memory, 4GiB of disk"`
-	Workers  []WorkerGroup `json:"workers" change:"rolling" doc:"groups of workers, at most 100 groups and 1000 workers"`
-	Rolls    []string      `json:"rolls,omitempty" change:"loses data" doc:"names, or name@version; what they require is added"`
-	Packages []string      `json:"packages,omitempty" change:"loses data" doc:"Debian packages for every node beside those of the rolls, such as gfortran, at most 200; what they need is added"`
-	Home     Quantity      `json:"home,omitempty" change:"never" doc:"size of the shared home, 256MiB-16TiB; default: what the frontend's disk leaves"`
-	Scratch  *Scratch      `json:"scratch,omitempty" change:"rolling" doc:"/scratch on data nodes. It is short for a worker group named scratch of appliance data, which brings the roll scratch; answers show that group; default: none"`
-	Volumes  []VolumeMount `json:"volumes,omitempty" change:"never" doc:"data volumes of the project that the cluster uses, at most 8. In a file, home: {volume: NAME} is short for {name: NAME, mount: /home}"`
-	Expose   []string      `json:"expose,omitempty" change:"in place" doc:"ports of the frontend that are open to the public, such as 443, 8443/tcp or 60000-60010/udp, at most 50; default: only ssh is open"`
-	Users    []User        `json:"users" change:"in place" doc:"accounts on the cluster, 1-200"`
-	Each     []User        `json:"each,omitempty" change:"never" doc:"people who each get such a cluster of their own, NAME-ACCOUNT, with users and their own account on it; 1-200, and at most the policy's seriesMax, which is 100 unless the operator changes it. Whoever has no keys yet sets them with a one-time code; users must not be empty then; default: one cluster for all"`
-	AtEnd    *AtEnd        `json:"atEnd,omitempty" change:"in place" doc:"what happens at the end of the slot; default: release, warned 1d, 1h and 10m before"`
-	Notify   *Notify       `json:"notify,omitempty" change:"in place" doc:"who is told what happens; default: nobody"`
+	Name       string        `json:"name" change:"in place" doc:"1-40 of a-z, 0-9 and '-', starting with a letter, not ending in '-'; unique among the project's live reservations"`
+	Project    string        `json:"project,omitempty" change:"never" doc:"who pays; default: the token's project"`
+	Slot       Slot          `json:"slot" change:"no" doc:"when the cluster is wanted"`
+	Frontend   NodeShape     `json:"frontend" change:"no" doc:"the size of the frontend; default: 1 core, 512MiB of memory, 4GiB of disk"`
+	Workers    []WorkerGroup `json:"workers" change:"rolling" doc:"groups of workers, at most 100 groups and 1000 workers"`
+	Rolls      []string      `json:"rolls,omitempty" change:"loses data" doc:"names, or name@version; what they require is added"`
+	Packages   []string      `json:"packages,omitempty" change:"loses data" doc:"Debian packages for every node beside those of the rolls, such as gfortran, at most 200; what they need is added"`
+	Home       Quantity      `json:"home,omitempty" change:"never" doc:"size of the shared home, 256MiB-16TiB; default: what the frontend's disk leaves"`
+	Scratch    *Scratch      `json:"scratch,omitempty" change:"rolling" doc:"/scratch on data nodes. It is short for a worker group named scratch of appliance data, which brings the roll scratch; answers show that group; default: none"`
+	Volumes    []VolumeMount `json:"volumes,omitempty" change:"never" doc:"data volumes of the project that the cluster uses, at most 8. In a file, home: {volume: NAME} is short for {name: NAME, mount: /home}"`
+	Expose     []string      `json:"expose,omitempty" change:"in place" doc:"ports of the frontend that are open to the public, such as 443, 8443/tcp or 60000-60010/udp, at most 50; default: only ssh is open"`
+	Users      []User        `json:"users" change:"in place" doc:"accounts on the cluster, 1-200. One without keys names a member of the project by the account name of their profile"`
+	AllMembers bool          `json:"allMembers,omitempty" change:"in place" doc:"every member and manager of the project has an account, also those who join later; users may be empty then; default: only those in users"`
+	Each       []User        `json:"each,omitempty" change:"never" doc:"people who each get such a cluster of their own, NAME-ACCOUNT, with users and their own account on it; 1-200, and at most the policy's seriesMax, which is 100 unless the operator changes it. Whoever has no keys yet sets them with a one-time code; users must not be empty then; default: one cluster for all"`
+	AtEnd      *AtEnd        `json:"atEnd,omitempty" change:"in place" doc:"what happens at the end of the slot; default: release, warned 1d, 1h and 10m before"`
+	Notify     *Notify       `json:"notify,omitempty" change:"in place" doc:"who is told what happens; default: nobody"`
 }
 
 // Slot says when. Start is "asap" or a time; give End or For. With asap the slot counts from when
@@ -115,9 +116,10 @@ type VolumeMount struct {
 
 // User is an account on the cluster.
 type User struct {
-	Name  string   `json:"name" doc:"1-31 of a-z, 0-9, '_' and '-', starting with a letter; no account of the system"`
-	Keys  []string `json:"keys" doc:"ssh public keys, as in authorized_keys, 1-50"`
-	Admin bool     `json:"admin,omitempty" doc:"may use sudo on the nodes"`
+	Name   string   `json:"name" doc:"1-31 of a-z, 0-9, '_' and '-', starting with a letter; no account of the system"`
+	Keys   []string `json:"keys" doc:"ssh public keys, as in authorized_keys, 1-50; default: those in the profile of the member who has this account name"`
+	Admin  bool     `json:"admin,omitempty" doc:"may use sudo on the nodes"`
+	Member string   `json:"member,omitempty" doc:"id of the member whose account it is; hosts set it. The account has the keys of that person's profile, and ends when the person leaves the project"`
 	// Person is zero for an account that was not made from a list.
 	Person Identity `json:"person,omitzero" doc:"whose account it is; a list of people (--users) sets it"`
 }

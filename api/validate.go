@@ -144,7 +144,13 @@ func (c *checker) quantity(field string, q, lo, hi Quantity) {
 
 // Validate checks a specification, after Defaults, against every limit that
 // needs no clock and no knowledge of the hosts. It returns nil if all is well.
-func (s Spec) Validate() []FieldError {
+func (s Spec) Validate() []FieldError { return s.validate(len(s.Each) == 0 && !s.AllMembers) }
+
+// ValidateBooked is Validate for a reservation that exists. It may have lost its last account, when that
+// member left the project.
+func (s Spec) ValidateBooked() []FieldError { return s.validate(false) }
+
+func (s Spec) validate(needsUsers bool) []FieldError {
 	var c checker
 	if !nameShape.MatchString(s.Name) {
 		c.bad("name", s.Name, wantName)
@@ -169,8 +175,8 @@ func (s Spec) Validate() []FieldError {
 	c.scratch(s)
 	c.volumes(s)
 	c.expose("expose", s.Expose)
-	if len(s.Each) == 0 || len(s.Users) > 0 {
-		c.users("users", s.Users, false)
+	if needsUsers || len(s.Users) > 0 {
+		c.users("users", s.Users, true)
 	}
 	c.each(s)
 	c.atEnd("atEnd", s.AtEnd)
@@ -290,7 +296,7 @@ func AccountFault(name string) string {
 	return ""
 }
 
-// users checks accounts. With keyless, their owners may set the keys later.
+// users checks accounts. With keyless, the keys may come from a profile or by a one-time code.
 func (c *checker) users(field string, users []User, keyless bool) {
 	if len(users) == 0 {
 		c.bad(field, "", "at least one, such as {name: alice, keys: [\"ssh-ed25519 AAAA…\"]}")

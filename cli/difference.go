@@ -68,7 +68,9 @@ func (a *app) howToChange(ctx context.Context, c *client.Client, spec api.Spec, 
 
 // changesAccounts is true of a change that adds, changes or removes accounts. The flags of vcnctl
 // change cannot say that.
-func changesAccounts(ch api.Change) bool { return len(ch.Users)+len(ch.RemoveUsers) > 0 }
+func changesAccounts(ch api.Change) bool {
+	return len(ch.Users)+len(ch.RemoveUsers) > 0 || ch.AllMembers != nil
+}
 
 // changeArgs are the flags of vcnctl change for a change. Addresses are left out, as
 // they may be secrets.

@@ -42,6 +42,7 @@ func (a *app) showProject(p api.ProjectDetail) {
 	if p.Suspended != "" {
 		pairs = append(pairs, "Suspended", p.Suspended)
 	}
+	pairs = append(pairs, memberPairs(p)...)
 	a.pairs(append(pairs, limitPairs(p.Limits())...)...)
 	a.showHeld(p)
 }

@@ -35,13 +35,14 @@ type specFlags struct {
 	packages        []string
 	user            string
 	admin           bool
+	members         memberFlags
 	people, each    string // files
 	codes           bool
 	applied         bool // a cluster of this name may stand
 }
 
 // shapeFlags are those that a specification file replaces.
-var shapeFlags = []string{"workers", "cpus", "memory", "disk", "boot", "frontend-cpus", "frontend-memory", "frontend-disk", "home", "scratch", "scratch-over", "volume", "expose", "rolls", "packages", "user", "key", "admin"}
+var shapeFlags = []string{"workers", "cpus", "memory", "disk", "boot", "frontend-cpus", "frontend-memory", "frontend-disk", "home", "scratch", "scratch-over", "volume", "expose", "rolls", "packages", "user", "key", "admin", "members", "all-members"}
 
 // register makes all flags but those whose form differs between commands:
 // workers, and the end of the slot.
@@ -66,6 +67,7 @@ func (f *specFlags) register(c *cobra.Command) {
 	fl.StringArrayVar(&f.keys, "key", nil, "file of an ssh public key; may be repeated (default: ~/.ssh/id_ed25519.pub, id_ecdsa.pub or id_rsa.pub)")
 	fl.BoolVar(&f.admin, "admin", true, "let the user use sudo on the nodes")
 	listFlag(fl, &f.people)
+	f.members.register(fl)
 }
 
 // shapeFlagSet makes the flags of one shape.
@@ -205,6 +207,7 @@ func (a *app) specOfFlags(f specFlags, set *pflag.FlagSet) (api.Spec, error) {
 	if spec.Users, err = a.ownAccount(f); err != nil {
 		return spec, err
 	}
+	spec.Users, spec.AllMembers = f.members.with(spec.Users), f.members.all
 	group := &spec.Workers[0]
 	group.NodeShape, spec.Frontend = shapeOver(f.shape, group.NodeShape), shapeOver(f.frontend, spec.Frontend)
 	set.Visit(func(given *pflag.Flag) {
@@ -255,7 +258,7 @@ func toFlags(errs []api.FieldError) []api.FieldError {
 		"workers[0].count": "--workers", "workers[0].cpus": "--cpus", "workers[0].memory": "--memory", "workers[0].disk": "--disk",
 		"frontend.cpus": "--frontend-cpus", "frontend.memory": "--frontend-memory", "frontend.disk": "--frontend-disk",
 		"workers[0].boot": "--boot", "scratch.size": "--scratch", "scratch.over": "--scratch-over",
-		"home": "--home", "users[0].name": "--user", "users[0].keys": "--key",
+		"home": "--home", "allMembers": "--all-members", "users[0].name": "--user", "users[0].keys": "--key",
 		"rolls": "--rolls", "volumes": "--volume", "packages": "--packages", "expose": "--expose", // and their entries
 	}
 	for i, e := range errs {

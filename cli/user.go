@@ -37,7 +37,11 @@ func (a *app) userListCommand() *cobra.Command {
 			}
 			a.noteBehind(r)
 			if err := printList(a, r.Spec.Users, []string{"NAME", "ADMIN", "KEYS"}, func(u api.User) []string {
-				return []string{u.Name, map[bool]string{true: "yes", false: "no"}[u.Admin], strings.Join(keyComments(u.Keys), ", ")}
+				keys := strings.Join(keyComments(u.Keys), ", ")
+				if u.Member != "" {
+					keys += " (a member's profile)"
+				}
+				return []string{u.Name, map[bool]string{true: "yes", false: "no"}[u.Admin], keys}
 			}); err != nil || a.flags.output != outputTable {
 				return err
 			}
@@ -74,6 +78,7 @@ type userFlags struct {
 	series             bool
 	list               string // a file
 	codes, newCodes    bool
+	members            memberFlags
 	follow             followFlags
 }
 
@@ -86,9 +91,13 @@ func (f *userFlags) register(fl *pflag.FlagSet) {
 func (a *app) userAddCommand() *cobra.Command {
 	var f userFlags
 	c := &cobra.Command{
-		Use: "add CLUSTER {NAME {--key FILE | --codes} | --users FILE}", Short: "Add an account, or those of a list of people",
+		Use: "add CLUSTER {NAME {--key FILE | --codes} | --users FILE | --members NAMES | --all-members}", Short: "Add an account, or those of a list of people",
 		Long: `Adds an account to a cluster: with a home, with a key of its own between the nodes,
 and with the ssh keys that its owner logs in with.
+
+With --members it adds members of the project by the account names of their profiles.
+--all-members adds all of them, also those who join later. These accounts have the keys
+of the profiles, and end when their owners leave the project.
 
 With --users it adds everybody on a list who has no account yet: run it again when
 the list has grown. The list is a table in .xlsx or CSV with a header (name, first name,
@@ -101,6 +110,7 @@ date of a series, it then is on the later dates, too. Run it again when the list
 grown; codes that were not used go on. A code that was lost is made anew for its account:
 vcnctl user add CLUSTER NAME --codes.`,
 		Example: examples("A colleague", "vcnctl user add mine carol --key carol.pub", "Who may use sudo", "vcnctl user add mine carol --key carol.pub --admin",
+			"Two members of the project", "vcnctl user add mine --members ana,ben",
 			"A class", "vcnctl user add mine --users students.csv --dry-run",
 			"A class in which not everybody has a key", "vcnctl user add mine --users students.csv --codes",
 			"A table of mails and commands, to send with a mail merge", "vcnctl user add mine --users students.csv --codes -o json | jq -r '.people[] | select(.code) | [.mail, .person, .command] | @csv'",
@@ -108,13 +118,14 @@ vcnctl user add CLUSTER NAME --codes.`,
 		ValidArgsFunction: a.completeReservation,
 	}
 	c.Args = func(cmd *cobra.Command, args []string) error {
-		if f.list != "" {
-			return exactly(1, "with --users only a CLUSTER")(cmd, args)
+		if f.list != "" || f.members.given() {
+			return exactly(1, "with --users, --members or --all-members only a CLUSTER")(cmd, args)
 		}
 		return exactly(2, "a CLUSTER and a NAME")(cmd, args)
 	}
 	fl := c.Flags()
 	listFlag(fl, &f.list)
+	f.members.register(fl)
 	fl.BoolVar(&f.codes, "codes", false, codesFlagText)
 	fl.BoolVar(&f.newCodes, "new-codes", false, "as --codes, and give those others who have not used theirs")
 	fl.StringArrayVar(&f.keys, "key", nil, "file of an ssh public key; may be repeated")
@@ -122,6 +133,8 @@ vcnctl user add CLUSTER NAME --codes.`,
 	f.register(fl)
 	c.RunE = a.run(func(ctx context.Context, args []string) error {
 		switch {
+		case f.members.given():
+			return a.addMembers(ctx, f, args[0])
 		case (f.codes || f.newCodes) && f.series:
 			return usage("--codes is for one cluster, not for a series", "Make codes for its next date. Whoever uses one has the account on the later dates, too: vcnctl user add NAME-YYYYMMDD --codes")
 		case (f.codes || f.newCodes) && len(f.keys) > 0:
@@ -272,27 +285,38 @@ func (a *app) userRemoveCommand() *cobra.Command {
 stay on the frontend; an account that comes back under the same name has its home
 again. At a terminal that is asked about first. Of somebody who has not set a key yet,
 the code ends.`,
-		Example: examples("She has left", "vcnctl user remove mine carol"),
-		Args:    atLeast(2, "a CLUSTER and one or more NAMEs"), ValidArgsFunction: a.completeReservation,
+		Example:           examples("She has left", "vcnctl user remove mine carol"),
+		ValidArgsFunction: a.completeReservation,
 	}
+	c.Args = func(cmd *cobra.Command, args []string) error {
+		if f.members.all {
+			return atLeast(1, "a CLUSTER")(cmd, args)
+		}
+		return atLeast(2, "a CLUSTER and one or more NAMEs")(cmd, args)
+	}
+	c.Flags().BoolVar(&f.members.all, "all-members", false, "end the rule that all members of the project have an account; only the NAMEs lose theirs")
 	f.register(c.Flags())
 	c.Flags().BoolVar(&f.yes, "yes", false, "do not ask")
 	c.RunE = a.run(func(ctx context.Context, args []string) error {
 		names := strings.Join(args[1:], ", ")
-		if !f.yes && !f.dryRun && a.hasTerminal() {
+		if names != "" && !f.yes && !f.dryRun && a.hasTerminal() {
 			question := fmt.Sprintf("Remove %s from %s? Open sessions and jobs end now; homes stay.", names, args[0])
 			if err := a.confirm(ctx, question, "nobody was removed"); err != nil {
 				return err
 			}
 		}
 		leave := args[1:]
-		if !f.series && !f.dryRun {
+		if names != "" && !f.series && !f.dryRun {
 			var err error
-			if leave, err = a.endCodes(ctx, args[0], leave); err != nil || len(leave) == 0 {
+			if leave, err = a.endCodes(ctx, args[0], leave); err != nil || len(leave) == 0 && !f.members.all {
 				return err
 			}
 		}
-		return a.changeUsers(ctx, f, args[0], func([]api.User) (api.Change, error) { return api.Change{RemoveUsers: leave}, nil })
+		ch := api.Change{RemoveUsers: leave}
+		if f.members.all {
+			ch.AllMembers = new(false)
+		}
+		return a.changeUsers(ctx, f, args[0], func([]api.User) (api.Change, error) { return ch, nil })
 	})
 	return c
 }

@@ -76,6 +76,8 @@ const (
 	TypeProjectRemove      Type = 53
 	TypeProjectDefaultSet  Type = 54
 	TypeSnapshotKeySet     Type = 55
+	TypeMemberSet          Type = 56
+	TypeAccountsFollow     Type = 57
 )
 
 // Command is the data of one log entry.

@@ -11,7 +11,9 @@ type Member struct {
 	Project string
 	Person  string // PersonID
 	Role    api.ProjectRole
-	Budgets []api.Budget `json:",omitempty"`
+	// Issuer and Subject say who it is before the first login.
+	Issuer, Subject string       `json:",omitempty"`
+	Budgets         []api.Budget `json:",omitempty"`
 }
 
 const tabMembers table[Member] = "members"

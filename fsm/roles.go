@@ -38,20 +38,8 @@ func (v *View) RolesOf(person string) []Member {
 }
 
 // RoleIn returns a person's role in a project. It is empty if the person has none.
-func (v *View) RoleIn(project, person string) api.ProjectRole { return v.roleIn(project, person) }
-
-func (r reader) roleIn(project, person string) (role api.ProjectRole) {
-	if m, ok := first[Member](r, tabMembers, "id", key(project, person)); ok {
-		role = m.Role
-	}
-	row, ruled := r.project(project)
-	p, known := first[Person](r, tabPeople, "id", key(person))
-	if ruled && known {
-		if rule, ok := row.ruleFor(p); ok && !role.Includes(rule.Role) {
-			return rule.Role
-		}
-	}
-	return role
+func (v *View) RoleIn(project, person string) api.ProjectRole {
+	return v.standing(project, person).Role
 }
 
 // ruleFor returns the rule that gives a person the highest role.
@@ -65,10 +53,14 @@ func (p *Project) ruleFor(person *Person) (best api.GroupRule, ok bool) {
 	return best, ok
 }
 
-// followRoles ends the tokens whose makers have lost their role by the writes of a command.
+// followRoles ends the tokens whose makers have lost their role by the writes of a command, and notes
+// that accounts may be behind.
 func (t *tx) followRoles() {
 	var makers []string // prefixes in the index of tokens by maker
 	for _, w := range t.writes {
+		if movesAccounts(w) {
+			t.state.MembersIndex = t.index
+		}
 		switch row := cmp.Or(w.old, w.row).(type) {
 		case *Member:
 			makers = append(makers, key(row.Person))
@@ -100,7 +92,7 @@ func (k *Token) makerRole() api.ProjectRole {
 
 // backed reports whether the person who made a token could still make it. It is true if no person did.
 func (r reader) backed(k *Token) bool {
-	return k.Maker == "" || r.roleIn(k.Project, k.Maker).Includes(k.makerRole())
+	return k.Maker == "" || r.standing(k.Project, k.Maker).Role.Includes(k.makerRole())
 }
 
 func tokenByMaker(k *Token) string {

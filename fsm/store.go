@@ -33,7 +33,8 @@ type stateRow struct {
 	Clock  time.Time
 	Events int // rows in the table of events
 	// HostsIndex is the Raft index of the last change to any host.
-	HostsIndex uint64
+	HostsIndex   uint64
+	MembersIndex uint64 `json:",omitempty"` // see View.MembersIndex
 	// Notified: owners have been told of the events up to this index.
 	Notified uint64
 	// The identifiers leased last: the next search starts after them, so that

@@ -42,6 +42,8 @@ func sent[T any](f failer, v T) (got T) {
 // applyRig returns hosts that have the data volumes and packages that specFields names.
 func applyRig(t *testing.T, f failer, spec api.Spec) *controltest.Rig {
 	r := newHistory(t, f, controltest.Options{Packages: archive{"gfortran", "make"}}).r
+	r.Apply2(fsm.ProjectSet{Project: fsm.Project{Name: "studio"}})
+	r.Member("studio", "vera", api.RoleMember)
 	for _, v := range spec.Volumes {
 		if _, err := r.Control.CreateVolume(t.Context(), op, api.VolumeRequest{Name: v.Name, Project: spec.Project, Size: api.GiB}); err != nil {
 			f.Fatalf("make a data volume: %v", err)

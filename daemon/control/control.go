@@ -64,6 +64,8 @@ type Errors struct {
 
 // Config is what New needs.
 type Config struct {
+	// Issuer is that of the site's provider; empty if it has none.
+	Issuer  string
 	Applier Applier
 	State   State
 	Members Members

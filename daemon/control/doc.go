@@ -17,6 +17,7 @@
 //	   drain        nodes that may leave their hosts  ──▶ NodesMove
 //	   builds       builders that are stuck or dead   ──▶ ImageAssign, ReservationFail
 //	   ageing       images that are old or unused     ──▶ ImageWant, ImageRetire
+//	   accounts     roles and profiles of members     ──▶ AccountsFollow
 //	   tell         events that owners want to know   ──▶ Notifier, NotifyDone
 //
 // Every request that is decided on a snapshot takes the same road: commit.go. A use case reads its

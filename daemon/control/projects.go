@@ -37,7 +37,7 @@ func (c *Control) ApplyProject(ctx context.Context, who caller.Caller, spec api.
 		if spec.Groups != nil {
 			p.Groups = spec.Groups
 		}
-		return nil
+		return c.applyMembers(v, cmd, spec.Members)
 	})
 }
 
@@ -67,10 +67,7 @@ func (c *Control) setProject(ctx context.Context, who caller.Caller, name string
 		}
 		return c.apply(ctx, cmd)
 	})
-	if errors.Is(err, fsm.ErrInvalid) {
-		return api.Invalid(err.Error(), nil)
-	}
-	return err
+	return memberProblem(err)
 }
 
 // RemoveProject removes a project that holds nothing, with its members and tokens.

@@ -9,6 +9,7 @@ import (
 
 	"vcn/api"
 	"vcn/daemon/control/controltest"
+	"vcn/fsm"
 )
 
 // setter gives one field of a specification a value.
@@ -80,7 +81,11 @@ var specFields = map[string][]setter{
 	"users.keys":   values(func(s *api.Spec) *[]string { return &s.Users[0].Keys }, []string{controltest.Key}, []string{controltest.Key, secondKey}, []string{secondKey, controltest.Key}),
 	"users.admin":  values(func(s *api.Spec) *bool { return &s.Users[0].Admin }, true, false),
 	"users.person": optional(func(s *api.Spec) *api.Identity { return &s.Users[0].Person }, api.Identity{Name: "Alice Adler", Mail: "alice@example.org"}, api.Identity{Login: "aa", Number: "7"}),
-	"each":         optional(func(s *api.Spec) *[]api.User { return &s.Each }, []api.User{bob}),
+	"users.member": {leftOut, func(s *api.Spec) {
+		s.Users = append(s.Users, api.User{Name: "vera", Member: fsm.PersonID(controltest.Issuer, "vera")})
+	}},
+	"allMembers": values(func(s *api.Spec) *bool { return &s.AllMembers }, false, true),
+	"each":       optional(func(s *api.Spec) *[]api.User { return &s.Each }, []api.User{bob}),
 
 	"atEnd.action":   optional(func(s *api.Spec) *string { return &made(&s.AtEnd).Action }, "release", "park"),
 	"atEnd.grace":    optional(func(s *api.Spec) *string { return &made(&s.AtEnd).Grace }, "0s", "1h", "60m"),

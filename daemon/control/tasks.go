@@ -34,6 +34,7 @@ func (c *Control) tasks() []*Task {
 		{Name: "drain", wakes: onHostsOrWork, round: c.moveEvicted},
 		{Name: "builds", wakes: onAnyChange, round: builds.round},
 		{Name: "ageing", wakes: onNoChange, round: c.ageImages},
+		{Name: "accounts", wakes: onMembers, round: c.followMembers, perStep: stepRoundsMax},
 		{Name: "tell", wakes: tell.wakes, round: tell.round},
 	}
 	for _, t := range all {
@@ -82,9 +83,9 @@ type Next struct {
 
 // lastRound describes the latest round of a task.
 type lastRound struct {
-	index, hosts uint64 // of the state that it began with
-	ended        time.Time
-	polls        bool // it left work in hand
+	index, hosts, members uint64 // of the state that it began with
+	ended                 time.Time
+	polls                 bool // it left work in hand
 }
 
 // onAnyChange wakes a task after each commit.
@@ -127,7 +128,7 @@ func (t *Task) Round(ctx context.Context) Next {
 func (t *Task) try(ctx context.Context) (Next, error) {
 	v := t.c.cfg.State.View()
 	next, err := t.round(ctx, v)
-	t.last = lastRound{index: v.Index(), hosts: v.HostsIndex(), ended: time.Now(), polls: next.Poll > 0}
+	t.last = lastRound{index: v.Index(), hosts: v.HostsIndex(), members: v.MembersIndex(), ended: time.Now(), polls: next.Poll > 0}
 	return next, err
 }
 

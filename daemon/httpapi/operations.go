@@ -197,6 +197,7 @@ func (s *Server) registerOperations() {
 	s.registerDrain()
 	s.registerPools()
 	s.registerProjects()
+	s.registerMembers()
 	s.registerOperator()
 	s.registerSnapshots()
 	s.registerRestart()

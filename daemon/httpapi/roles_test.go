@@ -59,11 +59,11 @@ func TestViewersReadAndMetricsReadersGetOnlyMetrics(t *testing.T) {
 	}
 }
 
-func TestManagersHaveTheTokensOfTheirProjectOnly(t *testing.T) {
-	w := newWorld(t, controltest.Options{}, 1)
+func TestManagersHaveTheTokensAndMembersOfTheirProjectOnly(t *testing.T) {
+	w := newWorld(t, controltest.Options{}, 2)
 	manager, rival := w.tokenAs(api.RoleManager, "studio"), w.token(api.TokenProject, "rival")
 	ask := func(method, path string, body any) answer {
-		return w.ask(controltest.HostID(0), manager.Secret, method, path, body)
+		return w.ask(controltest.HostID(1), manager.Secret, method, path, body)
 	}
 	made := decode[api.Token](t, ask("POST", api.PathTokens, `{"kind":"project","role":"viewer"}`), 201)
 	if made.Project != "studio" || made.Role != api.RoleViewer || made.Expires.After(manager.Expires) {
@@ -82,6 +82,14 @@ func TestManagersHaveTheTokensOfTheirProjectOnly(t *testing.T) {
 			t.Errorf("revoke another project's token: %d %s", a.status, a.body)
 		}
 	})
+	for project, want := range map[string]int{"studio": 200, "rival": 404} {
+		if a := ask("POST", api.PathProjects+"/"+project+"/members", `{"who":"a/b"}`); a.status != want {
+			t.Errorf("add a member to %s: %d %s, want %d", project, a.status, a.body, want)
+		}
+		if a := ask("DELETE", api.PathProjects+"/"+project+"/members/a%2Fb", nil); a.status != want {
+			t.Errorf("remove a member from %s: %d %s, want %d", project, a.status, a.body, want)
+		}
+	}
 	list := decode[api.List[api.Token]](t, ask("GET", api.PathTokens, nil), 200).Items
 	if len(list) != 2 || slices.ContainsFunc(list, func(k api.Token) bool { return k.Project != "studio" }) {
 		t.Errorf("a manager lists %+v", list)

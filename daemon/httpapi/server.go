@@ -75,6 +75,7 @@ type Control interface {
 	SnapshotControl
 	PoolControl
 	ProjectControl
+	MemberControl
 	Policy() api.Policy
 	SetPolicy(ctx context.Context, who caller.Caller, p api.Policy) error
 	CreateToken(ctx context.Context, who caller.Caller, req api.TokenRequest) (api.Token, error)

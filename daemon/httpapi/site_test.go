@@ -120,6 +120,7 @@ func (s *site) newTenant(project, debian string) tenant {
 	offer := s.offers(token.Secret, api.OfferRequest{Spec: later(project+"-asked", project, 1, time.Hour, "1h")}).Items[0].ID
 	code := decode[api.List[api.KeyCode]](t, post(api.PathReservations+"/"+lab.ID+"/codes", `{"accounts":[{"name":"`+project+`-guest"}]}`), 201).Items[0]
 	feed := s.feed(project)
+	s.rig.Member(project, project+"-person", api.RoleMember)
 	return tenant{
 		token: token.Secret, feed: keyOf(feed), code: code.Code,
 		byID: objects{"{project}": project, "{roll}": project + "-roll", "{offer}": offer, "{token}": token.ID,

@@ -33,8 +33,8 @@ const (
 )
 
 const (
-	// DefaultTerminalLook is how long a revoked token still reaches a node.
-	DefaultTerminalLook = time.Minute
+	// DefaultTerminalLook is how long a revoked token or a former member still reaches a node.
+	DefaultTerminalLook = 5 * time.Second
 
 	terminalsMax  = 256 // on one listener
 	placeBytesMax = 64 << 10

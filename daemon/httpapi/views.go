@@ -67,6 +67,7 @@ func (s *shower) reservation(r fsm.Reservation) api.Reservation {
 		}
 	}
 	out.Spec.Rolls, out.Periods = slices.Clone(r.Spec.Rolls), s.periods(&r)
+	out.Spec.Users = orEmpty(r.Spec.Users)
 	if s.reader != nil && !s.reader.May(caller.Change, r.Project) && r.Spec.Notify != nil {
 		out.Spec.Notify = new(r.Spec.Notify.WithoutSecrets())
 	}

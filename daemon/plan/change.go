@@ -118,6 +118,9 @@ func (a *Change) workOut(r *round, m relocations) (*changePlan, error) {
 	}
 	w.cmd = fsm.ReservationChange{ID: was.ID, Modified: was.Modified, Name: was.Name, Start: was.Start, End: was.End, Provision: was.Provision,
 		Lead: was.Lead, Grace: was.Grace, Asap: was.Asap, Zone: was.Zone, Spec: was.Spec, Nodes: slices.Clone(was.Nodes), Rolls: was.Rolls, Recipes: was.Recipes}
+	if err := w.memberAccounts(); err != nil {
+		return nil, err
+	}
 	rest := w.ch // without the workers that are leaving already: they are not counted any more
 	rest.Remove = slices.DeleteFunc(slices.Clone(rest.Remove), func(name string) bool {
 		return slices.ContainsFunc(was.Nodes, func(n fsm.Node) bool { return n.Name == name && n.Leaving })
@@ -133,7 +136,7 @@ func (a *Change) workOut(r *round, m relocations) (*changePlan, error) {
 		return nil, invalid("", errs)
 	}
 	w.cmd.Spec = spec
-	for _, step := range []func() error{w.slot, w.naming, w.accounts, w.expose, w.atEnd, w.content, w.soon, w.place} {
+	for _, step := range []func() error{w.slot, w.naming, w.allMembers, w.accounts, w.expose, w.atEnd, w.content, w.soon, w.place} {
 		if err := step(); err != nil {
 			return w, err
 		}

@@ -31,7 +31,7 @@ func (w *changePlan) accounts() error {
 			continue
 		}
 		was := accountText(w.r.Spec.Users[i])
-		if now := accountText(u); now != was || u.Person != w.r.Spec.Users[i].Person || !slices.Equal(u.Keys, w.r.Spec.Users[i].Keys) {
+		if now := accountText(u); now != was || u.Person != w.r.Spec.Users[i].Person || u.Member != w.r.Spec.Users[i].Member || !slices.Equal(u.Keys, w.r.Spec.Users[i].Keys) {
 			w.fields = append(w.fields, api.FieldChange{Field: "users." + u.Name, From: was, To: now, How: api.HowInPlace, Note: "sessions that are open go on"})
 		}
 	}
@@ -44,6 +44,9 @@ func (w *changePlan) accounts() error {
 // accountText describes an account.
 func accountText(u api.User) string {
 	out := []string{count(len(u.Keys), "key")}
+	if u.Member != "" {
+		out[0] += " from a member's profile"
+	}
 	if u.Admin {
 		out = append(out, "admin")
 	}

@@ -72,8 +72,11 @@ func (r *round) newDraft(spec api.Spec, owner string) (*draft, error) {
 	if err := r.checkScratch(spec); err != nil {
 		return nil, err
 	}
-	d := &draft{spec: spec, owner: owner}
 	var err error
+	if spec.Users, err = withMembers(r.state.View(), spec, owner); err != nil {
+		return nil, err
+	}
+	d := &draft{spec: spec, owner: owner}
 	if d.window, err = spec.ResolveWindow(r.now); err != nil {
 		return nil, SlotRefusal(err)
 	}

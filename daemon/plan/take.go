@@ -133,6 +133,10 @@ func (r *round) offerDraft(spec api.Spec, p fsm.Promise, owner string) (*draft, 
 		return nil, s, &Refusal{Code: api.CodeExpired,
 			Detail: "the slot of this offer is over", Next: "ask again: vcnctl when"}
 	}
+	var err error
+	if spec.Users, err = withMembers(r.state.View(), spec, owner); err != nil {
+		return nil, s, err
+	}
 	d := &draft{spec: spec, owner: owner, nodes: p.Nodes, users: fsm.Accounts(spec)}
 	if err := d.resolveRolls(r.recipes); err != nil {
 		return nil, s, err

@@ -22,6 +22,7 @@ type projectBody struct {
 	Text    api.LimitsText // its limits
 	Form    api.LimitsText // the same, or as typed
 	Period  api.LimitsText // as typed
+	Member  memberForm
 	Problem *api.Problem
 }
 
@@ -105,7 +106,7 @@ func (s *Server) showProject(w http.ResponseWriter, r *http.Request, v *visit, r
 	if err != nil {
 		return err
 	}
-	body := projectBody{ProjectDetail: p, Text: p.Limits().Text(), Form: p.Limits().Text(), Problem: refusal}
+	body := projectBody{ProjectDetail: p, Text: p.Limits().Text(), Form: p.Limits().Text(), Member: typedMember(r), Problem: refusal}
 	if typed := typedLimits(r); r.PostForm.Has("period") {
 		body.Period = typed
 	} else if r.PostForm.Has("cores") {

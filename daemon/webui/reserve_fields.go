@@ -49,6 +49,8 @@ var formFields = []formField{
 	{"grace", "Time to save work", []string{"atEnd.grace"}, false, bindText("grace", func(s *api.Spec) *string { return &orNew(&s.AtEnd).Grace })},
 	{"key", "Your ssh public key", []string{"users[0].keys"}, false, binding{}}, // vcnctl finds the key by itself
 	{"user", "Your account", []string{"users[0].name"}, false, binding{flags: func(w wanted) []string { return flagWith("user", w.Own) }}},
+	{"members", "Members", []string{"users[0].member"}, false, binding{flags: func(w wanted) []string { return flagWith("members", strings.Join(w.Members, ",")) }}},
+	{"allmembers", "All members", []string{"allMembers"}, false, binding{read: func(r *formReader, field string, s *api.Spec) { s.AllMembers = r.Any(field) }, flags: allMembersFlags}},
 	{"people", "People", []string{"users", "each"}, false, binding{flags: peopleFlags}},
 }
 
@@ -156,6 +158,13 @@ func volumeFlags(w wanted) (out []string) {
 		out = append(out, flagWith("volume", m.Name+":"+m.Mount)...)
 	}
 	return out
+}
+
+func allMembersFlags(w wanted) []string {
+	if w.AllMembers {
+		return []string{"--all-members"}
+	}
+	return nil
 }
 
 func peopleFlags(w wanted) []string {

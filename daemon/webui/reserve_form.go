@@ -113,11 +113,12 @@ func (r *formReader) size(field string) api.Quantity {
 // wanted is a form as a specification.
 type wanted struct {
 	api.Spec
-	People people.List       // of the list in the form
-	Errs   []api.FieldError  // by fields of the form
-	Codes  []api.CodeAccount // of people who have no key
-	Own    string            // account of whoever reserves; empty without one
-	NoKey  bool              // nobody has given a key yet: that alone is no error of the form
+	People  people.List       // of the list in the form
+	Errs    []api.FieldError  // by fields of the form
+	Codes   []api.CodeAccount // of people who have no key
+	Members []string          // account names
+	Own     string            // account of whoever reserves; empty without one
+	NoKey   bool              // nobody has given a key yet: that alone is no error of the form
 }
 
 // read makes a specification of the form. Times without an offset are of the visitor's zone.
@@ -132,8 +133,12 @@ func (f reserveForm) read(ctx context.Context, v *visit) wanted {
 	own := api.User{Name: cmp.Or(f.text("user"), accountOfKey(f.text("key"))), Keys: keysIn(f.Get("key")), Admin: true}
 	w.NoKey = len(own.Keys) == 0
 	w.Users = []api.User{own}
+	w.Members = f.words("members")
+	for _, name := range w.Members {
+		w.Users = append(w.Users, api.User{Name: name})
+	}
 	r.people(ctx, v, &w)
-	if w.NoKey && len(w.Users) > 1 { // whoever reserves for others needs no account
+	if w.NoKey && (len(w.Users) > 1 || w.AllMembers) { // whoever reserves for others needs no account
 		w.NoKey, w.Users = false, w.Users[1:]
 	} else {
 		w.Own = own.Name

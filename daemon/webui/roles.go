@@ -17,6 +17,11 @@ func (v *visit) Acts(project string) bool {
 	return v.Operator() || v.role(project).Includes(api.RoleMember)
 }
 
+// Manages reports whether the visitor may add and remove the members of a project.
+func (v *visit) Manages(project string) bool {
+	return v.Operator() || v.role(project).Includes(api.RoleManager)
+}
+
 // Books reports whether there is a project for which the visitor may book.
 func (v *visit) Books() bool { return v.Acts(v.Token.Project) }
 

@@ -71,6 +71,7 @@ func (s *Server) routes() http.Handler {
 	s.followed(pages, "hosts", "Hosts", hostsData)
 	s.hostRoutes(pages)
 	s.projectRoutes(pages)
+	s.memberRoutes(pages)
 	s.followed(pages, "events", "Events", eventsData)
 	s.clusterRoutes(pages)
 	s.keyRoutes(pages)

@@ -70,6 +70,10 @@ func (p *people) ask(ctx context.Context) {
 		p.reserve(ctx, c, who)
 		return
 	}
+	if w.staffed && w.rng.IntN(4) == 0 {
+		p.moveBen(ctx, c)
+		return
+	}
 	if w.rng.IntN(12) == 0 {
 		p.volume(ctx, c, who)
 		return
@@ -103,6 +107,7 @@ func (p *people) reserve(ctx context.Context, c *control.Control, who caller.Cal
 			spec.Volumes = []api.VolumeMount{{Name: d.Name, Mount: "/data"}}
 		}
 	}
+	spec.AllMembers = w.staffed
 	waitFor := "12h"
 	if w.crowded {
 		spec.Workers[0].Count, spec.Workers[0].CPUs, spec.Slot.For, waitFor = len(w.hosts)-1, 5, "8h", "3h"

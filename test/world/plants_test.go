@@ -87,6 +87,7 @@ var plants = map[string]tamper{
 	"promises stay on a host that is out of use":       {asleep: "reseat"},
 	"the waitlist is not served":                       {asleep: "waitlist"},
 	"images do not age":                                {asleep: "ageing"},
+	"accounts do not follow members":                   {asleep: "accounts"},
 	"no owner is told":                                 {asleep: "tell"},
 	"a message counts as told once it is queued":       {posted: true},
 	"a retired image is not removed":                   skip("remove image"),
@@ -114,6 +115,13 @@ var plants = map[string]tamper{
 	}),
 	"a task repeats a command that changes nothing": overdoes("builds", func(ctx context.Context, c *control.Control, _ *fsm.View) {
 		_ = c.EndDrain(ctx, operator(), "host-0")
+	}),
+	"a member's account is removed": overdoes("accounts", func(ctx context.Context, c *control.Control, v *fsm.View) {
+		for r := range v.EachReservation() {
+			if r.HasAccount("ben") {
+				_, _ = c.Change(ctx, somebody(), r.ID, api.Change{AllMembers: new(false), RemoveUsers: []string{"ben"}}, "")
+			}
+		}
 	}),
 	"images are built anew at any age": overdoes("ageing", func(ctx context.Context, c *control.Control, v *fsm.View) {
 		if m, _ := v.Meta(); m.Policy.FreshImages > 0 {

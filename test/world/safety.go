@@ -171,6 +171,9 @@ func (w *World) checkEntry(e *entry, before *fsm.View) {
 	v := w.log.view
 	w.must("a commit", cmp.Or(checkCordons(before, v, e), checkImages(before, v, e), w.mail.check(before, v)))
 	w.must("a commit", w.books.check(before, v))
+	if w.staffed {
+		w.must("a commit", checkAccounts(before, v))
+	}
 	if w.maintains {
 		w.must("a commit", checkClosed(before, v))
 	}

@@ -21,6 +21,7 @@ import (
 // World is one cluster of hosts with its users, and all that befalls them. One seed decides
 // everything that happens in it.
 type World struct {
+	staffed bool // see members.go
 	seed    uint64
 	rng     *rand.Rand
 	sched   *sched
@@ -193,6 +194,9 @@ func (w *World) found() {
 		w.mustApply(fsm.HostRegister{Host: h.describe()}, at)
 	}
 	w.mustApply(fsm.Formed{}, at)
+	if w.staffed = w.log.format == fsm.FormatReads && w.seed%5 == 2; w.staffed {
+		w.introduceBen(at)
+	}
 	if ages {
 		w.wantImagesAt(at)
 	}

@@ -209,7 +209,7 @@ func New(tb testing.TB, o Options) *Rig {
 	} else {
 		r.Gossip.SetVoters(1)
 	}
-	r.Control, err = control.New(control.Config{Applier: r.Applier, State: r.FSM, Members: r.Gossip, Catalog: r.Catalog,
+	r.Control, err = control.New(control.Config{Issuer: Issuer, Applier: r.Applier, State: r.FSM, Members: r.Gossip, Catalog: r.Catalog,
 		Changed: r.Gossip.changed, Now: r.Gossip.leaderNow, Notifier: o.Notifier, Packages: o.Packages, Sizes: o.Sizes, Installed: o.Installed, Log: o.Log})
 	r.must(err)
 	return r

@@ -1,0 +1,35 @@
+package client
+
+import (
+	"context"
+	"net/http"
+	"net/url"
+
+	"vcn/api"
+)
+
+// Members returns everybody who has a role in a project.
+func (c *Client) Members(ctx context.Context, project string) ([]api.ProjectMember, error) {
+	var list api.List[api.ProjectMember]
+	_, err := c.get(ctx, projectPath(project)+"/members", nil, &list)
+	return list.Items, err
+}
+
+// SetMember adds a person to a project, or changes their role or budgets.
+func (c *Client) SetMember(ctx context.Context, project string, req api.MemberRequest) (api.ProjectMember, error) {
+	var m api.ProjectMember
+	_, err := c.do(ctx, call{method: http.MethodPost, path: projectPath(project) + "/members", body: req, repeatable: true, out: &m})
+	return m, err
+}
+
+// RemoveMember removes a person from a project. who and issuer are as in api.MemberRequest. The
+// answer has the role that a rule still gives the person.
+func (c *Client) RemoveMember(ctx context.Context, project, who, issuer string) (api.ProjectMember, error) {
+	var m api.ProjectMember
+	q := url.Values{}
+	if issuer != "" {
+		q.Set("issuer", issuer)
+	}
+	_, err := c.do(ctx, call{method: http.MethodDelete, path: projectPath(project) + "/members/" + url.PathEscape(who), query: q, out: &m})
+	return m, err
+}

@@ -1,0 +1,178 @@
+package control
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+
+	"vcn/api"
+	"vcn/fsm"
+	"vcn/internal/caller"
+)
+
+// SetMember adds a person to a project, or changes their role or budgets. If nothing differs, it
+// writes nothing.
+func (c *Control) SetMember(ctx context.Context, who caller.Caller, project string, req api.MemberRequest) (api.ProjectMember, error) {
+	if errs := req.Validate(); len(errs) > 0 {
+		return api.ProjectMember{}, api.Invalid("the member is not right", errs)
+	}
+	v := c.cfg.State.View()
+	p, err := c.whoIs(v, project, req.Who, req.Issuer)
+	if err != nil {
+		return api.ProjectMember{}, err
+	}
+	had := v.Standing(project, p.ID).Added
+	m := fsm.Member{Project: project, Person: p.ID, Issuer: p.Issuer, Subject: p.Subject, Role: cmp.Or(req.Role, had.Role, api.RoleMember), Budgets: had.Budgets}
+	if req.Budgets != nil {
+		m.Budgets = req.Budgets
+	}
+	if p.ID == c.personBehind(who) && !slices.Equal(m.Budgets, had.Budgets) {
+		return api.ProjectMember{}, ownBudget()
+	}
+	if !sameMember(m, had) {
+		_, err = c.apply(ctx, fsm.MemberSet{Member: m, By: who.Name})
+	}
+	return c.cfg.State.View().Standing(project, p.ID).Shown(), memberProblem(err)
+}
+
+// RemoveMember removes a person who was added to a project. It returns the role that a rule still gives them.
+func (c *Control) RemoveMember(ctx context.Context, who caller.Caller, project, name, issuer string) (api.ProjectMember, error) {
+	v := c.cfg.State.View()
+	found := slices.DeleteFunc(v.Roster(project), func(s fsm.Standing) bool { return match(&s.Person, name, issuer) == noMatch })
+	if slices.ContainsFunc(found, func(s fsm.Standing) bool { return match(&s.Person, name, issuer) == byIdentity }) {
+		found = slices.DeleteFunc(found, func(s fsm.Standing) bool { return match(&s.Person, name, issuer) != byIdentity })
+	}
+	switch {
+	case len(found) == 0:
+		return api.ProjectMember{}, refuse(api.CodeNotFound, fmt.Sprintf("project %s has no member %.100s", project, name), "vcnctl member list shows those there are")
+	case len(found) > 1:
+		return api.ProjectMember{}, ambiguous(name, len(found))
+	}
+	s := found[0]
+	switch {
+	case s.Added.Role == "":
+		return api.ProjectMember{}, refuse(api.CodeConflict, fmt.Sprintf("nobody has added %s: the role %s comes from the group %s", s.Person.Shown(), s.Role, s.Group),
+			"take the person out of that group at the provider, which counts from their next login; or ask an operator to change the project's rules")
+	case s.Person.ID == c.personBehind(who) && len(s.Added.Budgets) > 0 && s.Group != "":
+		return api.ProjectMember{}, ownBudget()
+	}
+	_, err := c.apply(ctx, fsm.MemberSet{Member: fsm.Member{Project: project, Person: s.Person.ID}, By: who.Name})
+	left := c.cfg.State.View().Standing(project, s.Person.ID)
+	left.Person = s.Person
+	return left.Shown(), memberProblem(err)
+}
+
+// applyMembers makes a command replace the members of its project, if the list differs from them.
+func (c *Control) applyMembers(v *fsm.View, cmd *fsm.ProjectSet, list []api.Member) error {
+	project := cmd.Project.Name
+	var members []fsm.Member
+	for i, m := range list {
+		p, err := c.bySubject(v, m.Issuer, m.Subject)
+		if err != nil {
+			return api.Invalid("the project is not right", []api.FieldError{{Field: fmt.Sprintf("members[%d].subject", i), Value: m.Subject, Want: err.Error()}})
+		}
+		members = append(members, fsm.Member{Project: project, Person: p.ID, Issuer: p.Issuer, Subject: p.Subject, Role: cmp.Or(m.Role, api.RoleMember), Budgets: m.Budgets})
+	}
+	slices.SortFunc(members, func(a, b fsm.Member) int { return cmp.Compare(a.Person, b.Person) })
+	for i := 1; i < len(members); i++ {
+		if members[i].Person == members[i-1].Person {
+			return api.Invalid("the project is not right", []api.FieldError{{Field: "members", Value: members[i].Subject, Want: "each person once"}})
+		}
+	}
+	if list != nil && !slices.EqualFunc(members, v.Members(project), sameMember) {
+		cmd.Members, cmd.SetMembers = members, true
+	}
+	return nil
+}
+
+func sameMember(a, b fsm.Member) bool {
+	return a.Person == b.Person && a.Role == b.Role && slices.Equal(a.Budgets, b.Budgets)
+}
+
+// How well a text names a person.
+const (
+	noMatch    = iota
+	byName     // which people may choose themselves
+	byIdentity // the id, or the subject
+)
+
+func match(p *fsm.Person, text, issuer string) int {
+	switch {
+	case issuer != "" && issuer != p.Issuer:
+	case text == p.ID || text == p.Subject:
+		return byIdentity
+	case issuer == "" && (strings.EqualFold(text, p.Name) || strings.EqualFold(text, p.Mail)):
+		return byName
+	}
+	return noMatch
+}
+
+// whoIs returns the person whom a text names. A text that names no known person is the subject of
+// somebody who has not logged in yet.
+func (c *Control) whoIs(v *fsm.View, project, text, issuer string) (fsm.Person, error) {
+	var found []fsm.Person
+	best := byName
+	consider := func(p *fsm.Person) {
+		switch m := match(p, text, issuer); {
+		case m > best:
+			best, found = m, []fsm.Person{*p}
+		case m == best:
+			found = append(found, *p)
+		}
+	}
+	for p := range v.EachPerson() {
+		if p.Only == "" || p.Only == project {
+			consider(p)
+		}
+	}
+	for _, m := range v.Members(project) {
+		if _, known := v.Person(m.Person); !known {
+			consider(&fsm.Person{ID: m.Person, Issuer: m.Issuer, Subject: m.Subject})
+		}
+	}
+	if len(found) > 1 {
+		return fsm.Person{}, ambiguous(text, len(found))
+	}
+	if len(found) == 1 {
+		return found[0], nil
+	}
+	p, err := c.bySubject(v, issuer, text)
+	if err != nil {
+		return p, api.Invalid("nobody is known by that name", []api.FieldError{{Field: "who", Value: text, Want: err.Error()}})
+	}
+	return p, nil
+}
+
+// bySubject returns the identity of a person. The error says what is wanted instead.
+func (c *Control) bySubject(v *fsm.View, issuer, subject string) (fsm.Person, error) {
+	issuer = cmp.Or(issuer, c.cfg.Issuer)
+	p := fsm.Person{ID: fsm.PersonID(issuer, subject), Issuer: issuer, Subject: subject}
+	if _, known := v.Person(p.ID); !known && (issuer == "" || issuer == api.IssuerInvited) {
+		return p, errors.New("somebody who has logged in, or a subject with the issuer of a provider; invite other people")
+	}
+	return p, nil
+}
+
+func ambiguous(text string, n int) error {
+	return refuse(api.CodeConflict, fmt.Sprintf("%d people are known as %.100s", n, text), "give the person's id, or the subject and the issuer")
+}
+
+func ownBudget() error {
+	return &api.Problem{Status: http.StatusForbidden, Title: http.StatusText(http.StatusForbidden), Code: api.CodeForbidden,
+		Detail: "managers cannot change their own budgets", Next: "ask another manager, or an operator"}
+}
+
+// memberProblem turns the state's refusal of a member into one for people.
+func memberProblem(err error) error {
+	switch {
+	case errors.Is(err, fsm.ErrElsewhere):
+		return refuse(api.CodeConflict, err.Error(), "invite the person to this project")
+	case errors.Is(err, fsm.ErrInvalid):
+		return api.Invalid(err.Error(), nil)
+	}
+	return problem(err)
+}

@@ -1,0 +1,69 @@
+package httpapi
+
+import (
+	"bytes"
+	"context"
+	"net/http"
+
+	"vcn/api"
+	"vcn/fsm"
+	"vcn/internal/caller"
+)
+
+// MemberControl changes who is in a project.
+type MemberControl interface {
+	SetMember(ctx context.Context, who caller.Caller, project string, req api.MemberRequest) (api.ProjectMember, error)
+	RemoveMember(ctx context.Context, who caller.Caller, project, name, issuer string) (api.ProjectMember, error)
+}
+
+type memberIn struct {
+	ProjectIn
+	Who    string `path:"who" maxLength:"255" doc:"id, subject, name or mail address"`
+	Issuer string `query:"issuer" maxLength:"255" doc:"of the subject, where several people have it"`
+}
+
+func (s *Server) registerMembers() {
+	members := api.PathProjects + "/{name}/members"
+	add(s, operation("listMembers", http.MethodGet, members, "Everybody who has a role in a project",
+		"Also those who have it by a rule for one of their groups, once they have logged in.", 200, caller.Read, http.StatusNotFound), s.listMembers)
+	addBody[api.MemberRequest](s, repeats(always, operation("setMember", http.MethodPost, members, "Add a person to a project, or change their role or budgets",
+		"The same request changes nothing the second time. 409: several people have that name.", 200, caller.ManageMembers, http.StatusNotFound)), s.setMember)
+	add(s, repeats(always, operation("removeMember", http.MethodDelete, members+"/{who}", "Remove a person from a project",
+		"Their accounts in its clusters end, and so do the tokens that they made. The answer has the role that a rule still gives them. "+
+			"409: several members have that name, or only a rule gives the role.", 200, caller.ManageMembers, http.StatusNotFound, http.StatusConflict)), s.removeMember)
+}
+
+func showMembers(v *fsm.View, project string) (out []api.ProjectMember) {
+	for _, s := range v.Roster(project) {
+		out = append(out, s.Shown())
+	}
+	return out
+}
+
+func (s *Server) listMembers(ctx context.Context, in *ProjectIn) (*listOf[api.ProjectMember], error) {
+	v := s.cfg.State.View()
+	if _, err := findProject(v, callerOf(ctx), in.Name); err != nil {
+		return nil, err
+	}
+	return listAt(v.Index(), showMembers(v, in.Name)), nil
+}
+
+func (s *Server) setMember(ctx context.Context, in *projectBodyIn) (*oneOf[api.ProjectMember], error) {
+	var req api.MemberRequest
+	if err := api.ReadStrict(bytes.NewReader(in.RawBody), BodyBytesMax, &req); err != nil {
+		return nil, err
+	}
+	if _, err := findProject(s.cfg.State.View(), callerOf(ctx), in.Name); err != nil {
+		return nil, err
+	}
+	m, err := s.cfg.Control.SetMember(ctx, callerOf(ctx), in.Name, req)
+	return &oneOf[api.ProjectMember]{at(s.cfg.State.View().Index()), m}, err
+}
+
+func (s *Server) removeMember(ctx context.Context, in *memberIn) (*oneOf[api.ProjectMember], error) {
+	if _, err := findProject(s.cfg.State.View(), callerOf(ctx), in.Name); err != nil {
+		return nil, err
+	}
+	m, err := s.cfg.Control.RemoveMember(ctx, callerOf(ctx), in.Name, in.Who, in.Issuer)
+	return &oneOf[api.ProjectMember]{at(s.cfg.State.View().Index()), m}, err
+}

@@ -1,0 +1,145 @@
+package plan
+
+import (
+	"fmt"
+	"slices"
+
+	"vcn/api"
+	"vcn/fsm"
+)
+
+// withMembers returns the accounts of a new reservation, in which those of members are resolved. An
+// account with keys from the profile of the person who books is that person's, too.
+func withMembers(v *fsm.View, spec api.Spec, owner string) ([]api.User, error) {
+	users := slices.Clone(spec.Users)
+	if p, ok := v.Person(owner); ok && v.RoleIn(spec.Project, owner).Includes(api.RoleMember) {
+		for i, u := range users {
+			if u.Member == "" && u.KeysAmong(p.Keys) {
+				users[i].Member = owner
+			}
+		}
+	}
+	var err error
+	if spec.Users, err = resolveMembers(v, spec.Project, users); err != nil {
+		return nil, err
+	}
+	return withAllMembers(v, &fsm.Reservation{Project: spec.Project, Spec: spec})
+}
+
+// resolveMembers gives each account that names a member the person's id and keys.
+func resolveMembers(v *fsm.View, project string, users []api.User) ([]api.User, error) {
+	users = slices.Clone(users)
+	var errs []api.FieldError
+	for i := range users {
+		u, at := &users[i], fmt.Sprintf("users[%d]", i)
+		byName := u.Member == ""
+		if byName && len(u.Keys) > 0 {
+			continue
+		}
+		if byName {
+			p, _ := v.PersonByAccount(u.Name)
+			u.Member = p.ID
+		}
+		switch p, ok := v.AccountHolder(project, u.Member); {
+		case !ok && byName:
+			errs = append(errs, api.FieldError{Field: at + ".keys",
+				Want: fmt.Sprintf("at least one ssh public key, because no member of project %s has the account name %s (vcnctl member list)", project, u.Name)})
+		case !ok:
+			errs = append(errs, api.FieldError{Field: at + ".member", Value: u.Member, Want: "the id of a member or a manager of project " + project})
+		case byName && len(p.Keys) == 0:
+			errs = append(errs, api.FieldError{Field: at + ".keys", Want: "at least one ssh public key, because the profile of " + u.Name + " has none yet"})
+		default:
+			u.Keys = p.Keys
+		}
+	}
+	if len(errs) > 0 {
+		return nil, invalid("", api.Short(errs))
+	}
+	return users, nil
+}
+
+// withAllMembers returns the accounts of a reservation with those of all members, if it names them all.
+func withAllMembers(v *fsm.View, r *fsm.Reservation) ([]api.User, error) {
+	users, full := v.AccountsDue(r)
+	want := ""
+	switch {
+	case full:
+		want = fmt.Sprintf("members by their names: a cluster has at most %d accounts, and project %s has more members", api.UsersMax, r.Project)
+	case len(users) == 0:
+		want = "also an account in users: no member of project " + r.Project + " has an account name and a key in a profile yet"
+	case slices.Contains(r.Spec.Rolls, fixedUsers) && (r.Spec.AllMembers || slices.ContainsFunc(users, func(u api.User) bool { return u.Member != "" })):
+		return nil, invalid("", []api.FieldError{{Field: "rolls", Value: fixedUsers, Want: "a version that can remove the accounts of members: leave the version out"}})
+	default:
+		return users, nil
+	}
+	return nil, invalid("", []api.FieldError{{Field: "allMembers", Value: "true", Want: want}})
+}
+
+// memberAccounts resolves the accounts that a change gives to members. A member's account stays the
+// member's: with other keys it would outlast the membership.
+func (w *changePlan) memberAccounts() (err error) {
+	all := w.r.Spec.AllMembers
+	if w.ch.AllMembers != nil {
+		all = *w.ch.AllMembers
+	}
+	users := slices.Clone(w.ch.Users)
+	for _, had := range w.r.Spec.Users {
+		if had.Member == "" {
+			continue
+		}
+		if all && slices.Contains(w.ch.RemoveUsers, had.Name) {
+			return w.conflict("all members of its project have an account, and "+had.Name+" is one",
+				"remove the member from the project, or end that rule too: vcnctl user remove "+w.r.Name+" "+had.Name+" --all-members")
+		}
+		switch i := slices.IndexFunc(users, func(u api.User) bool { return u.Name == had.Name && u.Member == "" }); {
+		case i < 0:
+		case len(users[i].Keys) == 0 || users[i].KeysAmong(had.Keys):
+			users[i].Member = had.Member
+		default:
+			return w.conflict("the account "+had.Name+" is a member's, and has the keys of that person's profile", "its owner changes the keys in the profile")
+		}
+	}
+	w.ch.Users, err = resolveMembers(w.v, w.r.Project, users)
+	return err
+}
+
+// allMembers notes whether all members are named, and adds the accounts that this brings.
+func (w *changePlan) allMembers() error {
+	spec := &w.cmd.Spec
+	w.note("allMembers", fmt.Sprint(w.r.Spec.AllMembers), fmt.Sprint(spec.AllMembers), api.HowInPlace, "")
+	if !spec.AllMembers || w.r.Spec.AllMembers {
+		return nil
+	}
+	changed := w.r
+	changed.Spec = *spec
+	users, err := withAllMembers(w.v, &changed)
+	for _, u := range users {
+		if !changed.HasAccount(u.Name) {
+			w.ch.Users, spec.Users = append(w.ch.Users, u), append(spec.Users, u)
+		}
+	}
+	return err
+}
+
+// Follow asks that the accounts of a reservation follow the members of its project.
+type Follow struct{ ID string }
+
+func (a *Follow) propose(r *round) (*Proposal, error) {
+	v := r.state.View()
+	res, _ := v.Reservation(a.ID)
+	users, behind := v.AccountsBehind(&res)
+	if !behind {
+		return nil, ErrNothingToDo
+	}
+	cmd := fsm.AccountsFollow{ID: res.ID}
+	fresh := slices.DeleteFunc(users, func(u api.User) bool { return res.HasAccount(u.Name) })
+	if res.Running() && len(fresh) > 0 {
+		res.Users = fsm.Accounts(api.Spec{Users: fresh})
+		var err error
+		if cmd.Binding, err = r.accountSecrets(&res); err != nil {
+			return nil, err
+		}
+		cmd.For = accountNames(&res)
+	}
+	return r.keep(nil, nil).with(cmd), nil
+}

@@ -1,0 +1,42 @@
+package webui_test
+
+import (
+	"net/http"
+	"net/url"
+	"testing"
+
+	"vcn/api"
+	"vcn/daemon/control/controltest"
+)
+
+func TestAManagerAddsAndRemovesMembers(t *testing.T) {
+	s := newStage(t, controltest.Options{})
+	made, err := s.api.CreateToken(t.Context(), api.TokenRequest{Kind: api.TokenProject, Project: "studio", Role: api.RoleManager})
+	if err != nil {
+		t.Fatal(err)
+	}
+	ana := s.Person("ana")
+	manager, member := s.visitor(made.Secret), s.visitor(s.token("studio"))
+	const members = "/projects/studio/members"
+	manager.post(members, url.Values{"who": {"ana@example.org"}, "member-budget": {"much"}}).wants(t, `value="much"`, "5000h/month")
+	manager.post(members, url.Values{"who": {"ana@example.org"}, "role": {"viewer"}, "member-budget": {"20h/week"}}).wants(t, "Dr ana", "<td>viewer</td>", "20h/week")
+	if page := member.get("/projects/studio"); !page.has("Dr ana") || page.has(members) {
+		t.Errorf("a member must see the members, and no forms:\n%s", page.text)
+	}
+	if page := member.post(members+"/remove", url.Values{"id": {ana}}); page.status != http.StatusForbidden {
+		t.Errorf("a member removes another: %d", page.status)
+	}
+	manager.post(members+"/remove", url.Values{"id": {ana}}).wants(t, "Nobody has a role")
+}
+
+func TestFormsGiveMembersAccounts(t *testing.T) {
+	s := newStage(t, controltest.Options{})
+	v := s.visitor(s.token("studio"))
+	s.Member("studio", "ana", api.RoleMember)
+	s.Member("studio", "ben", api.RoleMember)
+	form := url.Values{"name": {"lab"}, "workers": {"1"}, "for": {"1h"}, "members": {"ana"}}
+	v.post("/reserve/answer", form).wants(t, "It fits", "--members ana")
+	v.post("/reserve", form).wants(t, `id="user-ana"`)
+	v.post("/clusters/lab/members", url.Values{"members": {"cleo"}}).wants(t, "no member of project studio", `value="cleo"`)
+	v.post("/clusters/lab/members", url.Values{"allmembers": {"yes"}}).wants(t, `<th scope="row">ben</th>`)
+}

@@ -1,0 +1,105 @@
+package fsm
+
+import (
+	"slices"
+
+	"vcn/api"
+)
+
+// An account whose User.Member is set belongs to a person. It has the keys of the person's profile,
+// and lasts as long as the person is a member or a manager of the project.
+//
+//	a role, a profile or such an account changes ──▶ MembersIndex ──▶ the leader ──▶ AccountsFollow
+
+// MembersIndex returns the Raft index of the last change after which accounts may be behind.
+func (v *View) MembersIndex() uint64 { return v.state().MembersIndex }
+
+// movesAccounts reports whether a write may leave the accounts of some reservation behind.
+func movesAccounts(w write) bool {
+	switch now := w.row.(type) {
+	case *Person:
+		old, ok := w.old.(*Person)
+		return !ok || old.Account != now.Account || !slices.Equal(old.Keys, now.Keys) || !slices.Equal(old.Groups, now.Groups)
+	case *Reservation: // it was planned on an earlier state
+		old, ok := w.old.(*Reservation)
+		return now.followsMembers() && (!ok || !old.followsMembers() || old.Spec.AllMembers != now.Spec.AllMembers || !slices.EqualFunc(old.Spec.Users, now.Spec.Users, sameAccount))
+	}
+	return w.table.name == string(tabMembers) || w.table.name == string(tabProjects)
+}
+
+// followsMembers reports whether a reservation has accounts of members, and people can use them now or later.
+func (r *Reservation) followsMembers() bool {
+	return (r.TakesCodes() || !r.StopAt.IsZero()) && (r.Spec.AllMembers || slices.ContainsFunc(r.Spec.Users, func(u api.User) bool { return u.Member != "" }))
+}
+
+func sameAccount(a, b api.User) bool {
+	return a.Name == b.Name && a.Member == b.Member && slices.Equal(a.Keys, b.Keys)
+}
+
+// AccountHolder returns a person who may have an account in the clusters of a project.
+func (v *View) AccountHolder(project, person string) (Person, bool) {
+	return v.accountHolder(project, person)
+}
+
+func (r reader) accountHolder(project, person string) (Person, bool) {
+	s := r.standing(project, person)
+	return s.Person, s.Role.Includes(api.RoleMember)
+}
+
+// PersonByAccount returns the person whose profile has an account name.
+func (v *View) PersonByAccount(name string) (Person, bool) {
+	if p, ok := first[Person](v.reader, tabPeople, "account", key(name)); ok {
+		return *p, true
+	}
+	return Person{}, false
+}
+
+// AccountsDue returns the accounts that a reservation shall have now. full says that some members
+// get none, because the reservation has no room for more.
+func (v *View) AccountsDue(r *Reservation) (users []api.User, full bool) { return v.accountsDue(r) }
+
+func (r reader) accountsDue(res *Reservation) (users []api.User, full bool) {
+	served := map[string]bool{}
+	for _, u := range res.Spec.Users {
+		if u.Member != "" {
+			p, ok := r.accountHolder(res.Project, u.Member)
+			if !ok {
+				continue
+			}
+			u.Keys, served[u.Member] = p.Keys, true
+		}
+		users = append(users, u)
+	}
+	if !res.Spec.AllMembers || res.State == api.StateEnding {
+		return users, false
+	}
+	ever := len(res.Users)
+	for _, s := range r.roster(res.Project) {
+		p := s.Person
+		// A name that goes now is given anew only in a later entry, so that the nodes see it go.
+		if served[p.ID] || !s.Role.Includes(api.RoleMember) || p.Account == "" || len(p.Keys) == 0 || res.HasAccount(p.Account) || res.code(p.Account) >= 0 {
+			continue
+		}
+		if !slices.ContainsFunc(res.Users, func(u User) bool { return u.Name == p.Account }) {
+			ever++
+		}
+		if len(users)+len(res.Codes) >= api.UsersMax || ever > usersEverMax {
+			return users, true
+		}
+		users = append(users, api.User{Name: p.Account, Keys: p.Keys, Member: p.ID})
+	}
+	return users, false
+}
+
+// AccountsBehind returns the accounts that a reservation shall have, if it has others.
+func (v *View) AccountsBehind(r *Reservation) (users []api.User, behind bool) {
+	return v.accountsBehind(r)
+}
+
+func (r reader) accountsBehind(res *Reservation) ([]api.User, bool) {
+	if !res.followsMembers() {
+		return nil, false
+	}
+	users, _ := r.accountsDue(res)
+	return users, !slices.EqualFunc(users, res.Spec.Users, sameAccount)
+}

@@ -1,0 +1,71 @@
+package fsm
+
+import (
+	"fmt"
+	"slices"
+
+	"vcn/api"
+)
+
+// AccountsFollow gives a reservation the accounts that its project's members are due. It changes
+// nothing else, so no limit, no lack of room and no end of a slot can keep a former member in a cluster.
+type AccountsFollow struct {
+	ID string
+	// Binding has the secrets of the accounts in For. A running cluster needs them for new accounts.
+	For     []string `json:",omitempty"`
+	Binding Binding  `json:",omitzero"`
+}
+
+var _ = register[AccountsFollow](TypeAccountsFollow, "AccountsFollow")
+
+// Type is the command's number.
+func (AccountsFollow) Type() Type { return TypeAccountsFollow }
+
+func (c AccountsFollow) apply(t *tx) error {
+	old, err := t.reservation(c.ID)
+	if err != nil {
+		return err
+	}
+	users, behind := t.accountsBehind(old)
+	if !behind {
+		return fmt.Errorf("the accounts of reservation %q are up to date: %w", old.ID, ErrChanged)
+	}
+	r := clone(old)
+	r.Spec.Users = users
+	for _, u := range users {
+		if r.Running() && !old.HasAccount(u.Name) && !slices.Contains(c.For, u.Name) {
+			return fmt.Errorf("the account %q has no secrets: %w", u.Name, ErrChanged)
+		}
+	}
+	r.Left, r.Users = leftAfter(old, r.Spec), accountsAfter(r.Users, r.Spec)
+	if r.Running() {
+		r.Secrets = mergeSecrets(r.Secrets, c.Binding.Secrets)
+		t.reconfigure(changedFor(old, r))
+	}
+	if r.Placed() { // also in its grace
+		t.touchAll(r.ID)
+	}
+	t.event(r.ID, "", "accounts.changed", "%s: accounts follow the project's members: %s", r.Name, fewOf(accountNews(old, r)))
+	t.save(r)
+	t.settle(r.ID)
+	t.result, err = t.reservation(r.ID)
+	return err
+}
+
+// accountNews says which accounts have gone, come and changed.
+func accountNews(old, r *Reservation) (news []string) {
+	for _, u := range old.Spec.Users {
+		if !r.HasAccount(u.Name) {
+			news = append(news, u.Name+" is removed")
+		}
+	}
+	for _, u := range r.Spec.Users {
+		switch {
+		case !old.HasAccount(u.Name):
+			news = append(news, u.Name+" is added")
+		case !slices.ContainsFunc(old.Spec.Users, func(had api.User) bool { return sameAccount(had, u) }):
+			news = append(news, u.Name+" has other keys")
+		}
+	}
+	return news
+}

@@ -1,0 +1,61 @@
+package fsm
+
+import (
+	"fmt"
+
+	"vcn/api"
+)
+
+// MemberSet adds a person to a project, or replaces their row. A row without a role removes them.
+type MemberSet struct {
+	Member Member
+	By     string `json:",omitempty"` // for people
+}
+
+var _ = register[MemberSet](TypeMemberSet, "MemberSet")
+
+// Type is the command's number.
+func (MemberSet) Type() Type { return TypeMemberSet }
+
+func (c MemberSet) apply(t *tx) error {
+	m := c.Member
+	if !t.hasProject(m.Project) {
+		return fmt.Errorf("project %q: %w", m.Project, ErrNotFound)
+	}
+	old, had := first[Member](t.reader, tabMembers, "id", key(m.Project, m.Person))
+	if m.Role == "" {
+		if !had {
+			return fmt.Errorf("member %q: %w", m.Person, ErrNotFound)
+		}
+		t.del(tabMembers, old)
+		t.eventOf(m.Project, "", "", "member.removed", "project %s: %s was %s", m.Project, t.memberName(old), by("removed", c.By))
+		return nil
+	}
+	if errs := (api.MemberRequest{Who: m.Person, Role: m.Role, Budgets: m.Budgets}).Validate(); len(errs) > 0 {
+		return invalid("%s", errs[0])
+	}
+	if err := t.mayJoin(m.Person, m.Project); err != nil {
+		return err
+	}
+	if !had && len(all(scan[Member](t.reader, tabMembers, "id", key(m.Project)))) >= api.MembersMax {
+		return invalid("project %s has %d members, and can have no more", m.Project, api.MembersMax)
+	}
+	if _, stored := t.project(m.Project); !stored { // or the project would end with its last token
+		t.put(tabProjects, &Project{Name: m.Project, Created: t.now, Modified: t.index})
+	}
+	t.put(tabMembers, &m)
+	kind, what := "member.added", "added as "+string(m.Role)
+	if had {
+		kind, what = "member.changed", "changed to "+string(m.Role)
+	}
+	t.eventOf(m.Project, "", "", kind, "project %s: %s was %s", m.Project, t.memberName(&m), by(what, c.By))
+	return nil
+}
+
+// memberName returns how events call a member.
+func (r reader) memberName(m *Member) string {
+	if p, ok := first[Person](r, tabPeople, "id", key(m.Person)); ok {
+		return p.Shown()
+	}
+	return m.Subject
+}

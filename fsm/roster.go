@@ -1,0 +1,74 @@
+package fsm
+
+import (
+	"cmp"
+	"iter"
+	"maps"
+	"slices"
+
+	"vcn/api"
+)
+
+// Standing is what a person is in a project.
+type Standing struct {
+	// Person has only an id, an issuer and a subject before the first login.
+	Person Person
+	Role   api.ProjectRole // empty if the person has none
+	Added  Member          // zero if nobody has added the person
+	Group  string          // whose rule gives the role; empty if Added does
+}
+
+// Standing returns what a person is in a project.
+func (v *View) Standing(project, person string) Standing { return v.standing(project, person) }
+
+func (r reader) standing(project, person string) (s Standing) {
+	if m, ok := first[Member](r, tabMembers, "id", key(project, person)); ok {
+		s.Role, s.Added = m.Role, *m
+	}
+	p, known := first[Person](r, tabPeople, "id", key(person))
+	if !known {
+		s.Person = Person{ID: person, Issuer: s.Added.Issuer, Subject: s.Added.Subject}
+		return s
+	}
+	s.Person = *p
+	if row, ok := r.project(project); ok {
+		if rule, ok := row.ruleFor(p); ok && !s.Role.Includes(rule.Role) {
+			s.Role, s.Group = rule.Role, rule.Group
+		}
+	}
+	return s
+}
+
+// Roster returns everybody who has a role in a project, by subject. If the project has rules, it
+// reads all people.
+func (v *View) Roster(project string) []Standing { return v.roster(project) }
+
+func (r reader) roster(project string) []Standing {
+	ids := map[string]bool{}
+	for m := range scan[Member](r, tabMembers, "id", key(project)) {
+		ids[m.Person] = true
+	}
+	if row, ok := r.project(project); ok && len(row.Groups) > 0 {
+		for p := range scan[Person](r, tabPeople, "id", "") {
+			if _, ruled := row.ruleFor(p); ruled {
+				ids[p.ID] = true
+			}
+		}
+	}
+	var out []Standing
+	for _, id := range slices.Sorted(maps.Keys(ids)) {
+		out = append(out, r.standing(project, id))
+	}
+	slices.SortStableFunc(out, func(a, b Standing) int { return cmp.Compare(a.Person.Subject, b.Person.Subject) })
+	return out
+}
+
+// EachPerson yields everybody who has logged in. The rows must not be changed.
+func (v *View) EachPerson() iter.Seq[*Person] { return scan[Person](v.reader, tabPeople, "id", "") }
+
+// Shown returns a standing as the API shows it.
+func (s Standing) Shown() api.ProjectMember {
+	p := s.Person
+	return api.ProjectMember{ID: p.ID, Issuer: p.Issuer, Subject: p.Subject, Name: p.Name, Mail: p.Mail, Known: !p.Created.IsZero(),
+		Account: p.Account, Keys: len(p.Keys), Role: s.Role, Added: s.Added.Role, Group: s.Group, Budgets: s.Added.Budgets}
+}

@@ -1,0 +1,64 @@
+package world
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"vcn/api"
+	"vcn/daemon/control"
+	"vcn/fsm"
+)
+
+// In some worlds all clusters name all members of their project, and ben comes and goes.
+
+const worldIssuer = "https://id.example.org"
+
+var benID = fsm.PersonID(worldIssuer, "ben")
+
+// introduceBen writes the login and the profile of ben.
+func (w *World) introduceBen(at time.Time) {
+	w.mustApply(fsm.SessionBegin{Session: fsm.Session{ID: api.SessionPrefix + "ben", Hash: make([]byte, 32), Expires: at.Add(time.Hour)},
+		Claims: &fsm.Claims{Issuer: worldIssuer, Subject: "ben"}}, at)
+	w.mustApply(fsm.ProfileSet{Person: benID, Account: "ben", Keys: []string{aliceKey}}, at)
+}
+
+// moveBen makes ben a member. If he is one, he leaves or becomes a viewer.
+func (p *people) moveBen(ctx context.Context, c *control.Control) {
+	var err error
+	switch {
+	case !benIsMember(p.w.log.view):
+		_, err = c.SetMember(ctx, somebody(), "studio", api.MemberRequest{Who: benID, Role: api.RoleMember})
+	case p.w.rng.IntN(2) == 0:
+		_, err = c.SetMember(ctx, somebody(), "studio", api.MemberRequest{Who: benID, Role: api.RoleViewer})
+	default:
+		_, err = c.RemoveMember(ctx, somebody(), "studio", benID, "")
+	}
+	p.hears("move ben", nil, err)
+}
+
+func benIsMember(v *fsm.View) bool { return v.RoleIn("studio", benID) == api.RoleMember }
+
+// accountDebts lists the reservations that have ben's account and should not, or the reverse.
+func accountDebts(v *fsm.View) (out []debt) {
+	for r := range v.EachReservation() {
+		if member := benIsMember(v); r.Spec.AllMembers && r.TakesCodes() && r.HasAccount("ben") != member {
+			// The entry is named because ben may come and go between two looks.
+			out = append(out, debt{fmt.Sprintf("%s does not follow ben, who is a member since entry %d: %t", r.Name, v.MembersIndex(), member), examineEvery})
+		}
+	}
+	return out
+}
+
+// checkAccounts fails if an entry has taken the account of a member, or one with keys of its own.
+func checkAccounts(before, v *fsm.View) error {
+	for old := range before.EachReservation() {
+		r, ok := v.Reservation(old.ID)
+		for _, u := range old.Spec.Users {
+			if ok && !r.HasAccount(u.Name) && (u.Member == "" || benIsMember(v)) {
+				return fmt.Errorf("%s has lost the account of %s, who has not left", r.Name, u.Name)
+			}
+		}
+	}
+	return nil
+}

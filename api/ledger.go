@@ -82,6 +82,7 @@ type LedgerRow struct {
 	Project   string `json:"project,omitempty"`
 	Owner     string `json:"owner,omitempty" doc:"id of the person or token that booked; none in a year that is summed"`
 	OwnerName string `json:"ownerName,omitempty" doc:"the person's name, or the token's note"`
+	Token     bool   `json:"token,omitempty" doc:"the owner is a token"`
 	Kind      string `json:"kind,omitempty" doc:"cluster or volume; none in a month that is summed"`
 	ID        string `json:"id,omitempty" doc:"of the reservation or data volume"`
 	Name      string `json:"name,omitempty"`
@@ -121,7 +122,11 @@ func (r LedgerReport) Labels(row LedgerRow) (heads, texts []string) {
 		case LedgerByProject:
 			add(by, row.Project)
 		case LedgerByPerson:
-			add(by, cmp.Or(row.OwnerName, row.Owner))
+			name := cmp.Or(row.OwnerName, row.Owner)
+			if row.Token {
+				name += " (token)"
+			}
+			add(by, name)
 		case LedgerByCluster:
 			add(LedgerByProject, row.Project)
 			if row.Kind == "volume" {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -141,7 +142,8 @@ func (l *ledgerSums) addTo(k ledgerKey, t fsm.Tally) {
 func (l *ledgerSums) sorted(v *fsm.View, who caller.Caller) []api.LedgerRow {
 	rows := make([]api.LedgerRow, 0, len(l.rows))
 	for k, tally := range l.rows {
-		row := api.LedgerRow{Project: k.Project, Owner: k.Owner, OwnerName: ledgerOwner(v, who, k.Owner), ID: k.ID, Name: l.names[k.ID], LedgerTally: ledgerTally(*tally)}
+		row := api.LedgerRow{Project: k.Project, Owner: k.Owner, ID: k.ID, Name: l.names[k.ID], LedgerTally: ledgerTally(*tally)}
+		row.OwnerName, row.Token = ledgerOwner(v, who, k.Owner)
 		if !k.month.IsZero() {
 			row.Month = k.month.Format("2006-01")
 		}
@@ -163,14 +165,14 @@ func (l *ledgerSums) sorted(v *fsm.View, who caller.Caller) []api.LedgerRow {
 }
 
 // ledgerOwner returns what people call an owner. An operator's token keeps its note to operators.
-func ledgerOwner(v *fsm.View, who caller.Caller, id string) string {
+func ledgerOwner(v *fsm.View, who caller.Caller, id string) (name string, token bool) {
 	if p, ok := v.Person(id); ok {
-		return cmp.Or(p.Name, p.Account)
+		return cmp.Or(p.Name, p.Account), false
 	}
 	if t, ok := v.TokenByID(id); ok && who.Reaches(t.Project) {
-		return t.Note
+		return t.Note, true
 	}
-	return ""
+	return "", id != "" && !strings.HasPrefix(id, "p-") // see fsm.PersonID
 }
 
 func ledgerTally(t fsm.Tally) api.LedgerTally {

@@ -57,7 +57,7 @@ func TestLedgerReportSumsWhatRunsUpToNow(t *testing.T) {
 		"?until=2040-03-31":                     "studio 6.0 4.5 1.5; physics 4.0 3.0 1.0",
 		"?from=2040-03&by=day":                  "2040-03-31 10.0 7.5 2.5; 2040-04-01 15.0 15.0 0.0",
 		"?from=2040-03&by=cluster":              "studio lab 15.0 13.5 1.5; physics lab 10.0 9.0 1.0",
-		"?by=person,month&project=studio":       "Anna 2040-04 9.0 9.0 0.0",
+		"?by=person,month&project=studio":       "Anna (token) 2040-04 9.0 9.0 0.0",
 		"?from=2040-04-02&until=2040-04&by=day": "",
 	} {
 		if got := coreHours(decode[api.LedgerReport](t, w.op("GET", api.PathLedger+query, nil), 200)); got != want {

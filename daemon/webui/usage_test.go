@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"runtime"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -57,7 +58,7 @@ func TestUsagePageSuitsEverybody(t *testing.T) {
 }
 
 // BenchmarkUsage asks for the last month of 1 000 projects with 20 000 people and three years of usage,
-// through the client. snapshot-MB and heap-MB are of the whole state.
+// through the client. cpu-ms/op is of client and server; snapshot-MB and heap-MB are of the whole state.
 func BenchmarkUsage(b *testing.B) {
 	projects := 1000
 	if testing.Short() {
@@ -70,6 +71,13 @@ func BenchmarkUsage(b *testing.B) {
 		runtime.ReadMemStats(&m)
 		return float64(m.HeapAlloc) / 1e6
 	}
+	cpu := func() time.Duration {
+		var u syscall.Rusage
+		if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {
+			b.Fatal(err)
+		}
+		return time.Duration(u.Utime.Nano() + u.Stime.Nano())
+	}
 	before := heap()
 	s := usedStage(b, projects, 36)
 	used := heap() - before
@@ -80,11 +88,13 @@ func BenchmarkUsage(b *testing.B) {
 	size, month := float64(snapshot.Len())/1e6, monthsAgo(1).Format("2006-01")
 	run := func(name string, ask func() (int, error)) {
 		b.Run(name, func(b *testing.B) {
+			began := cpu()
 			for b.Loop() {
 				if n, err := ask(); err != nil || n == 0 {
 					b.Fatal(n, err)
 				}
 			}
+			b.ReportMetric(float64((cpu()-began).Milliseconds())/float64(b.N), "cpu-ms/op")
 			b.ReportMetric(size, "snapshot-MB")
 			b.ReportMetric(used, "heap-MB")
 		})

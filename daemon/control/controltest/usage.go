@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"strings"
+	"testing"
 	"time"
 
 	"vcn/fsm"
@@ -12,9 +13,12 @@ import (
 
 // FillUsage gives each project 20 people, and usage in this month and so many before: one cluster and
 // one data volume that are always there, and six clusters of two days each month. The state must have
-// a project. It sums old months itself.
+// a project. It sums old months itself. With -short it fills this month alone in more than ten projects.
 func (r *Rig) FillUsage(projects []string, months int) {
 	r.tb.Helper()
+	if testing.Short() && len(projects) > 10 {
+		months = 0
+	}
 	const peopleEach, shortEach = 20, 6
 	rng, now := rand.New(rand.NewPCG(1, 2)), r.Gossip.now().UTC()
 	run := func(day, days int, seconds int64) string {
@@ -44,11 +48,11 @@ func (r *Rig) FillUsage(projects []string, months int) {
 					project, person(owner), id, name, name == "data", month.Format("200601"), strings.Join(runs, ",")))
 			}
 			days := month.AddDate(0, 1, -1).Day()
-			row(0, fmt.Sprintf("s%015d", p), "standing", run(0, days, 86400))
-			row(0, fmt.Sprintf("d%015d", p), "data", run(0, days, 86400))
+			row(0, fmt.Sprintf("s%035d", p), "standing", run(0, days, 86400))
+			row(0, fmt.Sprintf("d%035d", p), "data", run(0, days, 86400))
 			for k := range shortEach {
 				day := rng.IntN(days - 1)
-				row(back*shortEach+k, fmt.Sprintf("%016x", rng.Uint64()), fmt.Sprint("course-", k), run(day, 1, 3600+rng.Int64N(80000)), run(day+1, 1, 3600+rng.Int64N(80000)))
+				row(back*shortEach+k, fmt.Sprintf("%036x", rng.Uint64()), fmt.Sprint("course-", k), run(day, 1, 3600+rng.Int64N(80000)), run(day+1, 1, 3600+rng.Int64N(80000)))
 			}
 		}
 	}

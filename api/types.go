@@ -446,6 +446,7 @@ type Status struct {
 
 	Warnings     []string `json:"warnings,omitempty" doc:"problems, each with its remedy; those of a host begin with its name"`
 	OutOfService []string `json:"outOfService,omitempty" doc:"hosts that take nothing new, each with who said so and why"`
+	Rotation     string   `json:"rotation,omitempty" doc:"how far the replacement of the CA is, while something is under way or left to do"`
 }
 
 // JoinRequest is what a new host posts to /v1/join, with a join token as

@@ -25,7 +25,7 @@ type caView struct {
 func (a *app) caCommand() *cobra.Command {
 	var out string
 	c := &cobra.Command{
-		Use: "ca", Short: "Write out the certificate that browsers and phones must trust",
+		Use: "ca", Short: "Write out the certificate that browsers and phones must trust, or replace it",
 		Long: `Writes out the CA certificate of the cluster of hosts, as PEM. Browsers, phones and
 calendar programs that trust it open the API, its documentation and the calendar feed
 without a warning. It holds no secret. Its SHA-256 fingerprint goes to stderr, to
@@ -35,6 +35,7 @@ compare with what the other device shows.`,
 		RunE:    a.run(func(ctx context.Context, _ []string) error { return a.ca(ctx, out) }),
 	}
 	c.Flags().StringVar(&out, "out", "", "file to write to instead of stdout")
+	c.AddCommand(a.caSubcommands()...)
 	return c
 }
 

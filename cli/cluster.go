@@ -191,6 +191,9 @@ func (a *app) statusCommand() *cobra.Command {
 				about := []string{"Cluster", s.Name + " (" + s.ClusterID + ")", "State", state, "Answered by", s.Host, "Leader", leader,
 					"Voters", fmt.Sprintf("%d of %d", s.Voters, max(s.Expect, s.Seats)), "Hosts", fmt.Sprintf("%d alive of %d", s.HostsAlive, s.Hosts),
 					"Reservations", strconv.Itoa(s.Reservations), "Index", strconv.FormatUint(s.Index, 10), "Version", s.Version}
+				if s.Rotation != "" {
+					about = append(about, "Rotation", s.Rotation)
+				}
 				for _, text := range s.OutOfService {
 					about = append(about, "Out of service", text)
 				}

@@ -193,7 +193,7 @@ func (a *app) access(ctx context.Context) (x access, err error) {
 	}
 	a.operator = token.Kind == api.TokenOperator
 	ca := []byte(saved.CA)
-	if pemFingerprint(ca) != token.CAFingerprint {
+	if !isCAOf(ca, token) {
 		// The saved CA, if any, is not this token's.
 		if !givenHosts {
 			return x, &api.Problem{Status: 421, Code: api.CodeWrongCluster,

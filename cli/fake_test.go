@@ -133,6 +133,7 @@ func (f *fakeAPI) mux() http.Handler {
 	f.codeRoutes(m)
 	f.rollRoutes(m)
 	f.snapshotRoutes(m)
+	f.caRoutes(m)
 	m.HandleFunc("POST "+api.PathHosts+"/{id}/restart", f.restartHost)
 	f.doctorRoutes(m)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { f.guard(w, r, m) })

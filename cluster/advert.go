@@ -57,6 +57,8 @@ type Advert struct {
 	// Incarnation is Config.Incarnation. An advert of an earlier one is never news.
 	Incarnation uint64        `json:"incarnation,omitempty"`
 	Vitals      vitals.Vitals `json:"vitals,omitzero"`
+	// Credentials is the pki.Trust.Serial that the host has. It only tells others when to ask.
+	Credentials uint64 `json:"credentials,omitempty"`
 	// Follows is the newest succession that the host knows; nil if there was none.
 	Follows *Succession `json:"follows,omitempty"`
 	Seq     uint64      `json:"seq"` // grows with every change, also across restarts

@@ -61,7 +61,7 @@ func Ask(ctx context.Context, c Config, hosts []Server) ([]Answer, error) {
 	if err := c.check(); err != nil {
 		return nil, err
 	}
-	id, err := newIdentity(&c, openExpelled(c.DataDir, c.CA, c.Log).has)
+	id, err := newIdentity(&c, openExpelled(c.DataDir, c.credentials(), c.Log).has)
 	if err != nil {
 		return nil, err
 	}
@@ -82,7 +82,7 @@ func Reach(c Config, h Server) (*http.Transport, error) {
 	if err := c.check(); err != nil {
 		return nil, err
 	}
-	id, err := newIdentity(&c, openExpelled(c.DataDir, c.CA, c.Log).has)
+	id, err := newIdentity(&c, openExpelled(c.DataDir, c.credentials(), c.Log).has)
 	if err != nil {
 		return nil, err
 	}
@@ -132,7 +132,7 @@ func (a *Answer) read(c *Config, t *http.Transport, req *http.Request) error {
 		return err
 	}
 	a.Group, a.Index, a.Term, a.Leads = s.Group, s.Index, s.Term, s.Leads
-	if s.Follows != nil && s.Follows.check(c) == nil {
+	if s.Follows != nil && s.Follows.check(c.ClusterID, c.credentials()) == nil {
 		a.Era = s.Follows.Era
 	}
 	return nil

@@ -137,7 +137,7 @@ func NewInquiry(c Config, was string, peers []string) (*Inquiry, error) {
 	if err := c.check(); err != nil {
 		return nil, err
 	}
-	id, err := newIdentity(&c, openExpelled(c.DataDir, c.CA, c.Log).has)
+	id, err := newIdentity(&c, openExpelled(c.DataDir, c.credentials(), c.Log).has)
 	if err != nil {
 		return nil, err
 	}
@@ -148,16 +148,22 @@ func NewInquiry(c Config, was string, peers []string) (*Inquiry, error) {
 	if was != c.Bind.String() {
 		q.was = was
 	}
-	saved := openPeersFile(c.DataDir, c.Log).list() // they were alive lately, so they come first
+	q.witnesses = witnesses(&c, openPeersFile(c.DataDir, c.Log).list(), peers)
+	return q, nil
+}
+
+// witnesses returns the internal addresses of a few hosts, from gossip addresses. The saved ones were alive lately,
+// so they come first.
+func witnesses(c *Config, saved, peers []string) (out []string) {
 	rand.Shuffle(len(saved), func(i, j int) { saved[i], saved[j] = saved[j], saved[i] })
 	for _, p := range append(saved, peers...) {
 		gossip, err := netip.ParseAddrPort(p)
 		addr := netip.AddrPortFrom(gossip.Addr(), c.Bind.Port())
-		if err == nil && addr != c.Bind && !slices.Contains(q.witnesses, addr.String()) && len(q.witnesses) < witnessesMax {
-			q.witnesses = append(q.witnesses, addr.String())
+		if err == nil && addr != c.Bind && !slices.Contains(out, addr.String()) && len(out) < witnessesMax {
+			out = append(out, addr.String())
 		}
 	}
-	return q, nil
+	return out
 }
 
 // Ask returns where other hosts know this one, and whether it runs there or at its last address.

@@ -13,6 +13,8 @@ import (
 
 	"github.com/hashicorp/memberlist"
 	"github.com/hashicorp/raft"
+
+	"vcn/cluster/pki"
 )
 
 // Limits. They bound what one host may ask of another.
@@ -31,6 +33,8 @@ const (
 	deadRememberedMax = 24 * time.Hour
 	savedPeersMax     = 64
 	internalBodyMax   = 1 << 20
+	petitionBytesMax  = 8 << 10
+	askedMax          = 16 // hosts that one petition goes to
 	transferTimeMax   = 2 * time.Second
 	raftRPCTimeMax    = 5 * time.Second
 	snapshotsRetained = 2
@@ -58,6 +62,8 @@ type Config struct {
 	Key  []byte // PEM of its key
 
 	GossipKey []byte // 16, 24 or 32 bytes, the same on every host
+
+	Trust pki.Trust // what rotations have added to CA and GossipKey
 
 	Bind            netip.AddrPort // mTLS listener; port 0 picks one
 	Advertise       netip.AddrPort // default: Bind (with the picked port)

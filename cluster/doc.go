@@ -27,6 +27,7 @@
 //   - Exactly one host is ever started with Config.Bootstrap. All others start as followers.
 //   - Several commands of one batch may share a log index.
 //   - A connection reaches the host whose id was asked for, or fails.
+//   - Only a Granter hears from hosts whose certificates are not believed.
 //
 // Decisions: docs/design/cluster.md.
 package cluster

@@ -23,6 +23,8 @@ var (
 	ErrUnknownHost = errors.New("cluster: unknown host")
 	// ErrWrongCluster: the other end has a certificate of another cluster.
 	ErrWrongCluster = errors.New("cluster: certificate of another cluster")
+	// ErrRotated: the other host's certificate is of a CA that has replaced ours.
+	ErrRotated = errors.New("cluster: the CA was replaced")
 	// ErrWrongHost: the other end is a host of this cluster, but not the one asked for.
 	ErrWrongHost = errors.New("cluster: certificate of another host")
 	// ErrExpelled: the host is no member any more, although its certificate is good.

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/hashicorp/memberlist"
 
@@ -25,9 +26,9 @@ const expelledMax = 4096
 // expelled are the hosts that are no members any more, by the CA's word. Every host remembers them,
 // also over a restart, and tells the others.
 type expelled struct {
-	ca   []byte
-	path string // empty: memory only
-	log  *slog.Logger
+	believed atomic.Pointer[pki.Credentials]
+	path     string // empty: memory only
+	log      *slog.Logger
 
 	mu    sync.RWMutex
 	hosts map[string]shutOut
@@ -38,8 +39,9 @@ type shutOut struct {
 	notice string
 }
 
-func openExpelled(dir string, ca []byte, log *slog.Logger) *expelled {
-	x := &expelled{ca: ca, log: log, hosts: map[string]shutOut{}}
+func openExpelled(dir string, believed *pki.Credentials, log *slog.Logger) *expelled {
+	x := &expelled{log: log, hosts: map[string]shutOut{}}
+	x.believed.Store(believed)
 	if dir == "" {
 		return x
 	}
@@ -63,18 +65,30 @@ func (x *expelled) add(notice string) (pki.Expulsion, bool) {
 	if x.knows(notice) {
 		return pki.Expulsion{}, false
 	}
-	e, err := pki.ReadExpulsion(x.ca, notice)
+	e, err := x.believed.Load().ReadExpulsion(notice)
 	if err != nil {
 		x.log.Warn("expulsion not believed", "err", err)
 		return e, false
 	}
+	return e, x.put(e, notice)
+}
+
+// put takes a notice whose signature was checked, and reports whether it is news.
+func (x *expelled) put(e pki.Expulsion, notice string) bool {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	if _, ok := x.hosts[e.HostID]; ok || len(x.hosts) >= expelledMax {
-		return e, false
+		return false
 	}
 	x.hosts[e.HostID] = shutOut{e, notice}
-	return e, true
+	return true
+}
+
+// noticeOf returns the notice of a host; empty if it was not expelled.
+func (x *expelled) noticeOf(hostID string) string {
+	x.mu.RLock()
+	defer x.mu.RUnlock()
+	return x.hosts[hostID].notice
 }
 
 // knows reports whether a notice was added before, without checking its signature again.
@@ -148,9 +162,14 @@ func (n *Node) Expelled(hostID string) (pki.Expulsion, bool) {
 // expel takes one notice, also from gossip, and reports whether it is news. It never calls memberlist.
 func (n *Node) expel(text string) bool {
 	e, news := n.out.add(text)
-	if !news {
-		return false
+	if news {
+		n.shutOut(e, text)
 	}
+	return news
+}
+
+// shutOut acts on an expulsion that is news.
+func (n *Node) shutOut(e pki.Expulsion, text string) {
 	n.spawn(n.out.save)
 	n.gossip.queue.QueueBroadcast(&notice{e.HostID, append([]byte{kindNotice}, text...)})
 	n.gossip.stir()
@@ -164,7 +183,6 @@ func (n *Node) expel(text string) bool {
 		}
 	}
 	n.changed()
-	return true
 }
 
 // kindNotice is the first byte of a gossip message with an expulsion.

@@ -164,7 +164,7 @@ func Found(c Config, era uint64, sign func([]byte) ([]byte, error)) (Succession,
 	if s.Proof, err = sign(s.statement(c.ClusterID)); err != nil {
 		return s, err
 	}
-	if err := s.check(&c); err != nil {
+	if err := s.check(c.ClusterID, c.credentials()); err != nil {
 		return s, err
 	}
 	old := c.files()

@@ -23,6 +23,7 @@ import (
 type gossip struct {
 	n     *Node
 	list  *memberlist.Memberlist
+	keys  *memberlist.Keyring
 	queue *memberlist.TransmitLimitedQueue
 
 	mu      sync.Mutex
@@ -52,14 +53,14 @@ type heard struct {
 func newGossip(n *Node) *gossip {
 	g := &gossip{
 		n: n, hosts: map[string]*heard{}, partial: map[string]*partial{}, wake: make(chan struct{}, 1), news: make(chan struct{}, 1),
-		probes: make(chan probe, 64), echoes: make(chan probe, 64),
+		probes: make(chan probe, 64), echoes: make(chan probe, 64), keys: &memberlist.Keyring{},
 	}
 	g.queue = newQueue(g.aliveCount)
 	// Sequence numbers go on growing over a restart because they start at the
 	// clock; should the clock have gone back, merge sees our old advert and jumps.
 	g.own = Advert{
 		HostID: n.cfg.HostID, Name: n.cfg.Name, FailureDomain: n.cfg.FailureDomain,
-		NeverPeer: n.cfg.NeverPeer, Incarnation: n.cfg.Incarnation, Seq: uint64(time.Now().UnixNano()),
+		NeverPeer: n.cfg.NeverPeer, Incarnation: n.cfg.Incarnation, Credentials: n.cfg.Trust.Serial, Seq: uint64(time.Now().UnixNano()),
 	}
 	return g
 }
@@ -70,7 +71,10 @@ func (g *gossip) start() error {
 	m := memberlist.DefaultLANConfig()
 	m.Name = c.HostID
 	m.Label = gossipLabel(c.ClusterID)
-	m.SecretKey = c.GossipKey
+	if err := setGossipKeys(g.keys, c.credentials()); err != nil {
+		return err
+	}
+	m.Keyring = g.keys
 	m.BindAddr, m.BindPort = c.GossipBind.Addr().String(), int(c.GossipBind.Port())
 	m.AdvertiseAddr, m.AdvertisePort = m.BindAddr, m.BindPort
 	if c.GossipAdvertise.IsValid() {

@@ -98,7 +98,8 @@ func (l *listener) end(c net.Conn) {
 
 func (l *listener) handshake(raw net.Conn) {
 	defer l.end(raw)
-	conn := tls.Server(raw, l.tls)
+	watched, believed := &watchedConn{raw, &l.n.id.open}, l.n.id.now.Load()
+	conn := tls.Server(watched, l.tls)
 	ctx, cancel := context.WithTimeout(context.Background(), handshakeTimeMax)
 	defer cancel()
 	if err := conn.HandshakeContext(ctx); err != nil {
@@ -107,8 +108,13 @@ func (l *listener) handshake(raw net.Conn) {
 		return
 	}
 	cs := conn.ConnectionState()
+	if cs.NegotiatedProtocol != protoRenew {
+		l.n.id.watch(watched, cs.PeerCertificates[0], believed)
+	}
 	var err error
 	switch cs.NegotiatedProtocol {
+	case protoRenew:
+		err = l.n.serveRenewal(ctx, conn)
 	case protoRaft:
 		err = l.n.acceptRaft(ctx, conn)
 	case protoHTTP1, protoHTTP2:
@@ -182,10 +188,12 @@ func (n *Node) dial(ctx context.Context, hostID, addr string, protos ...string) 
 	if err != nil {
 		return nil, fmt.Errorf("dial host %s at %s: %w", hostID, addr, err)
 	}
-	conn := tls.Client(raw, n.id.client(hostID, protos...))
+	watched, believed := &watchedConn{raw, &n.id.open}, n.id.now.Load()
+	conn := tls.Client(watched, n.id.client(hostID, protos...))
 	if err := conn.HandshakeContext(ctx); err != nil {
 		raw.Close()
 		return nil, fmt.Errorf("dial host %s at %s: %w", hostID, addr, err)
 	}
+	n.id.watch(watched, conn.ConnectionState().PeerCertificates[0], believed)
 	return conn, nil
 }

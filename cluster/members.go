@@ -87,7 +87,7 @@ func (n *Node) SetAdvert(a Advert) error {
 		own.Name, own.FailureDomain, own.NeverPeer = kept.Name, kept.FailureDomain, kept.NeverPeer
 		own.Internal, own.Gossip = kept.Internal, kept.Gossip
 		own.RaftRole, own.RaftGroup, own.LeaderHint, own.Term = kept.RaftRole, kept.RaftGroup, kept.LeaderHint, kept.Term
-		own.Follows, own.Incarnation, own.Vitals = kept.Follows, kept.Incarnation, kept.Vitals
+		own.Follows, own.Incarnation, own.Vitals, own.Credentials = kept.Follows, kept.Incarnation, kept.Vitals, kept.Credentials
 		own.Classes, own.Images = slices.Clone(a.Classes), slices.Clone(a.Images)
 	})
 }

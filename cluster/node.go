@@ -34,6 +34,7 @@ type Node struct {
 	packer    packer
 	refused   refused
 	replaced  atomic.Pointer[place.Claim]
+	granter   atomic.Pointer[Granter]
 
 	groupMu sync.Mutex // start and stop of Raft
 	group   atomic.Pointer[group]
@@ -75,7 +76,7 @@ func New(cfg Config) (*Node, error) {
 		n.storage = cfg.files()
 	}
 	var err error
-	n.out = openExpelled(cfg.DataDir, cfg.CA, n.log)
+	n.out = openExpelled(cfg.DataDir, cfg.credentials(), n.log)
 	if n.id, err = newIdentity(&n.cfg, n.out.has); err != nil {
 		return nil, err
 	}
@@ -155,9 +156,6 @@ func (n *Node) closing() bool {
 	defer n.spawnMu.Unlock()
 	return n.closed
 }
-
-// SetCertificate takes a renewed certificate (PEM) into use for new connections.
-func (n *Node) SetCertificate(certPEM, keyPEM []byte) error { return n.id.set(certPEM, keyPEM) }
 
 // Addr is the internal listener's own address.
 func (n *Node) Addr() net.Addr { return n.listener.raw.Addr() }

@@ -338,8 +338,19 @@ func (l *liar) LocalState(bool) []byte {
 func TestCertificateIsRenewedWithoutRestart(t *testing.T) {
 	w := newWorld(t, false)
 	a := w.add()
-	certPEM, keyPEM := credentials(t, w.ca, "h1")
-	if err := a.SetCertificate(certPEM, keyPEM); err != nil {
+	signed := func(id string) pki.Credentials {
+		c := *a.cfg.credentials()
+		csr, err := pki.ProofCSR(a.cfg.Key, id, id)
+		if err == nil {
+			c.Cert, err = w.ca.SignHost(csr, id, id, nil, nil)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		return c
+	}
+	renewed := signed("h1")
+	if err := a.SetCredentials(renewed); err != nil {
 		t.Fatal(err)
 	}
 	conn, err := a.DialContext(t.Context(), "h1")
@@ -348,11 +359,10 @@ func TestCertificateIsRenewedWithoutRestart(t *testing.T) {
 	}
 	defer conn.Close()
 	leaf := conn.(*tls.Conn).ConnectionState().PeerCertificates[0]
-	if want, _ := pki.ParseCert(certPEM); !leaf.Equal(want) {
+	if want, _ := pki.ParseCert(renewed.Cert); !leaf.Equal(want) {
 		t.Error("the old certificate is still shown")
 	}
-	foreign, fkey := credentials(t, w.ca, "h2")
-	if err := a.SetCertificate(foreign, fkey); !errors.Is(err, ErrWrongHost) {
+	if err := a.SetCredentials(signed("h2")); !errors.Is(err, ErrWrongHost) {
 		t.Errorf("took another host's certificate: %v", err)
 	}
 }

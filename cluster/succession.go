@@ -30,11 +30,11 @@ func (s *Succession) statement(clusterID string) []byte {
 	return fmt.Appendf(nil, "vcn raft group\ncluster %s\nera %d\ngroup %s\n", clusterID, s.Era, s.Group)
 }
 
-func (s *Succession) check(c *Config) error {
+func (s *Succession) check(clusterID string, c *pki.Credentials) error {
 	if _, err := parseGroupID(s.Group); err != nil {
 		return err
 	}
-	if !pki.SignedBy(c.CA, s.statement(c.ClusterID), s.Proof) {
+	if !c.SignedInEra(s.Era, s.statement(clusterID), s.Proof) {
 		return fmt.Errorf("follow raft group %s of era %d: the cluster's CA has not signed it: %w", s.Group, s.Era, ErrRefused)
 	}
 	return nil
@@ -91,7 +91,7 @@ func (n *Node) adopt(s Succession) error {
 	if s.Era <= n.Era() {
 		return nil
 	}
-	if err := s.check(&n.cfg); err != nil {
+	if err := s.check(n.cfg.ClusterID, &n.id.now.Load().Credentials); err != nil {
 		return err
 	}
 	b, err := json.Marshal(s)
@@ -130,7 +130,7 @@ func (n *Node) followNewest() {
 	newest := Succession{Era: n.Era()}
 	n.gossip.mu.Lock()
 	for _, h := range n.gossip.hosts {
-		if s := h.advert.Follows; s != nil && s.Era > newest.Era && s.check(&n.cfg) == nil {
+		if s := h.advert.Follows; s != nil && s.Era > newest.Era && s.check(n.cfg.ClusterID, &n.id.now.Load().Credentials) == nil {
 			newest = *s
 		}
 	}

@@ -17,7 +17,6 @@ import (
 	"vcn/daemon/control"
 	"vcn/daemon/httpapi"
 	"vcn/daemon/httpapi/agentclient"
-	"vcn/daemon/identity"
 	"vcn/daemon/machine"
 	"vcn/daemon/snapshots"
 	"vcn/daemon/transfer"
@@ -84,7 +83,7 @@ func (d *Daemon) build() error {
 	d.agents = agentclient.New(agentclient.Config{
 		Host: d.id.HostID, Peers: view, RaftPeers: view.raftPeers, Local: d.web, Log: d.log.With("room", "agentclient"),
 	})
-	d.cert.Sign, d.cert.Use, d.cert.Save = d.agents.Renew, d.node.SetCertificate, d.saveCertificate
+	d.wireCredentials()
 	return d.buildAgent()
 }
 
@@ -133,19 +132,6 @@ func (d *Daemon) knownHosts() []cluster.KnownHost {
 		out = append(out, cluster.KnownHost{ID: h.ID, Name: h.Name, Internal: h.Internal, FailureDomain: h.FailureDomain, Incarnation: h.Incarnation})
 	}
 	return out
-}
-
-// saveCertificate keeps a renewed certificate for the next start.
-func (d *Daemon) saveCertificate(cert, key []byte) error {
-	d.idMu.Lock()
-	defer d.idMu.Unlock()
-	was := d.id
-	d.id.Cert, d.id.Key = cert, key
-	if err := identity.Save(d.cfg.DataDir, d.id); err != nil {
-		d.id.Cert, d.id.Key = was.Cert, was.Key
-		return fmt.Errorf("keep renewed certificate: %w", err)
-	}
-	return nil
 }
 
 // internalHandler serves the requests of other hosts.

@@ -42,10 +42,7 @@ func Run(ctx context.Context, c config.Config, confPath string, log *slog.Logger
 	if d.program, err = process.OpenProgram(); err != nil {
 		return err
 	}
-	if d.cert, err = certificate.Open(id, d.log); err != nil {
-		return err
-	}
-	if err := admission.Admit(ctx, c, &d.id, d.log); err != nil {
+	if err := d.admit(ctx); err != nil {
 		return err
 	}
 	if d.catalog, err = rolls.Builtin(); err != nil {
@@ -72,6 +69,20 @@ func Run(ctx context.Context, c config.Config, confPath string, log *slog.Logger
 		return admission.Refuse(ctx, c, d.id, r, d.log)
 	}
 	return err
+}
+
+// admit opens this host's credentials, brings them up to date, and checks that this machine is the host.
+func (d *Daemon) admit(ctx context.Context) (err error) {
+	if _, err := certificate.Open(d.id, d.log); err != nil { // it says best what to do if the certificate has ended
+		return err
+	}
+	if err := admission.CatchUp(ctx, d.cfg, &d.id, d.log); err != nil {
+		return err
+	}
+	if d.cert, err = certificate.Open(d.id, d.log); err != nil {
+		return err
+	}
+	return admission.Admit(ctx, d.cfg, &d.id, d.log)
 }
 
 // serve runs everything until ctx ends or a part of it fails.
@@ -122,6 +133,8 @@ func (d *Daemon) serve(ctx context.Context) error {
 	part("renew certificate", d.cert.Run)
 	part("certificate of the pages", d.webCert.Run)
 	part("seal", d.seal)
+	part("follow credentials", d.cert.Follow)
+	part("watch credentials", d.watchCredentials)
 	part("watch place", d.watchPlace)
 	part("shut out", d.shutOut)
 	part("advertise", d.advertise)

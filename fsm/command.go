@@ -78,6 +78,8 @@ const (
 	TypeSnapshotKeySet     Type = 55
 	TypeMemberSet          Type = 56
 	TypeAccountsFollow     Type = 57
+	TypeHostPinSet         Type = 58
+	TypeRotationStep       Type = 59
 )
 
 // Command is the data of one log entry.

@@ -116,6 +116,8 @@ func samples() []Command {
 		MemberSet{Member: Member{Project: "studio", Person: "p", Role: api.RoleViewer, Issuer: "i", Subject: "s", Budgets: []api.Budget{{Hours: 9, Per: "week"}}}, By: "op"},
 		AccountsFollow{ID: "r", For: []string{"ann"}, Binding: binding},
 		HostCopyRefused{Host: "a", Address: "10.0.0.9:7444"},
+		HostPinSet{Host: "a", Key: "k", Has: 2},
+		RotationStep{From: 2, To: api.PhaseOffer, Next: SiteKeys{[]byte("c"), []byte("k"), []byte("g")}, Link: []byte("l"), By: "op"},
 		ProjectSet{Project: Project{Name: "studio", Description: "d", Suspended: "unpaid", Quota: api.Quota{Cores: new(64), Longest: "30d"},
 			Budgets: []api.Budget{{Hours: 5000, Per: "month"}}, Groups: []api.GroupRule{{Group: "g", Role: api.RoleViewer}}, Created: at, Modified: 9},
 			Members: []Member{{Project: "studio", Person: "p", Issuer: "i", Subject: "s", Role: api.RoleManager, Budgets: []api.Budget{{Hours: 500, Per: "month"}}}}, SetMembers: true, Was: 9, By: "op"},

@@ -224,6 +224,7 @@ func (h *history) steps() map[string]func(*rapid.T) {
 		"move": h.move, "move too": h.move,
 		"codes": h.codes, "roll": h.roll, "volume": h.volume, "volume too": h.volume,
 		"found": h.found, "pools": h.pools, "quota": h.limit,
+		"rotate": h.rotate,
 	}
 }
 

@@ -11,10 +11,10 @@ import (
 type Meta struct {
 	ClusterID string
 	Name      string
-	CACert    []byte // PEM
+	CACert    []byte // PEM of the CA that clients are shown and tokens name; hosts go by the Keyring
 	CAKey     []byte // PEM; replicated to Raft peers only, never shown
-	GossipKey []byte
-	Expect    int // voters to wait for before reservations are accepted
+	GossipKey []byte // until the first rotation
+	Expect    int    // voters to wait for before reservations are accepted
 	Formed    bool
 	Pools     Pools
 	Policy    Policy

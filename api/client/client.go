@@ -13,6 +13,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -311,17 +312,22 @@ func pinned(pool *x509.CertPool) *tls.Config {
 	}
 }
 
-// verifyChain checks that the leaf is a server certificate of a CA in pool.
+// verifyChain checks that the leaf is a server certificate of a CA in pool, or of a CA that such a one has
+// handed over to.
 func verifyChain(chain []*x509.Certificate, pool *x509.CertPool) error {
 	if len(chain) == 0 {
 		return errors.New("the server shows no certificate")
 	}
-	between := x509.NewCertPool()
-	for _, c := range chain[1:] {
+	// A cluster's CA allows no intermediates, so each link that it has signed becomes a root. The oldest comes last.
+	between, roots := x509.NewCertPool(), pool.Clone()
+	for _, c := range slices.Backward(chain[1:]) {
 		between.AddCert(c)
+		if _, err := c.Verify(x509.VerifyOptions{Roots: roots}); err == nil && c.IsCA {
+			roots.AddCert(c)
+		}
 	}
 	_, err := chain[0].Verify(x509.VerifyOptions{
-		Roots: pool, Intermediates: between, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
+		Roots: roots, Intermediates: between, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
 	})
 	var unknown x509.UnknownAuthorityError
 	if errors.As(err, &unknown) {

@@ -28,7 +28,8 @@ func Fingerprint(c *x509.Certificate) string {
 // the one whose SHA-256 (DER, lower hex) is fingerprint and that it signed the
 // host's own certificate. Nothing is sent but the handshake: a token goes out
 // only once the CA is pinned. A server that shows another CA is
-// ErrWrongCluster.
+// ErrWrongCluster. If that CA was retired, the result is the CA that it has
+// handed over to.
 func FetchCA(ctx context.Context, addr, fingerprint string) ([]byte, error) {
 	return fetchCA(ctx, nil, addr, fingerprint)
 }
@@ -94,6 +95,9 @@ func pickCA(chain []*x509.Certificate, fingerprint, host string) ([]byte, error)
 		pool.AddCert(ca)
 		if err := verifyChain(chain, pool); err != nil {
 			return nil, fmt.Errorf("fetch CA: %s: %w", host, err)
+		}
+		if len(chain) > 2 && chain[0].CheckSignatureFrom(chain[1]) == nil && chain[1].CheckSignatureFrom(chain[1]) == nil {
+			ca = chain[1]
 		}
 		return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: ca.Raw}), nil
 	}

@@ -3,7 +3,8 @@
 //
 //	vcnd init:  NewCA ──▶ CertPEM (public), KeyPEM (secret, sealed in the replicated state)
 //	vcnd join:  NewCSR ──csr──▶ leader: CA.SignHost ──cert──▶ host
-//	later:      NewCSR ──csr, old cert──▶ leader: CA.Renew ──cert──▶ host, every 90 days
+//	later:      ProofCSR ──csr, old cert──▶ leader: CA.Renew ──cert──▶ host, every 90 days
+//	rotation:   CA.Successor ──▶ Credentials of each phase ──▶ host
 //	connection: chain to this CA ∧ usage ∧ ParseIdentity = vcn://<cluster>/host/<host>
 //
 // The signer, not the request, decides every name in a certificate.

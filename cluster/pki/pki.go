@@ -160,9 +160,10 @@ func Proves(csrPEM, certPEM []byte) bool {
 }
 
 // Renew signs the request of a host that has the certificate old, which may have
-// ended. The new one is for the same host and the same names.
-func (ca CA) Renew(csrPEM, old []byte, hostID, name string) (certPEM []byte, err error) {
-	caCert, _, clusterID, err := ca.open()
+// ended. The new one is for the same host and the same names. old is of this CA, or
+// of one of the others.
+func (ca CA) Renew(csrPEM, old []byte, hostID, name string, others ...[]byte) (certPEM []byte, err error) {
+	clusterID, err := ClusterID(ca.CertPEM)
 	if err != nil {
 		return nil, fmt.Errorf("renew host %s: %w", hostID, err)
 	}
@@ -170,8 +171,12 @@ func (ca CA) Renew(csrPEM, old []byte, hostID, name string) (certPEM []byte, err
 	if err != nil {
 		return nil, fmt.Errorf("renew host %s: %w", hostID, err)
 	}
-	if err := cert.CheckSignatureFrom(caCert); err != nil {
-		return nil, fmt.Errorf("renew host %s: its certificate is not of this cluster: %w", hostID, err)
+	signed := func(caPEM []byte) bool {
+		by, err := ParseCert(caPEM)
+		return err == nil && cert.CheckSignatureFrom(by) == nil
+	}
+	if !signed(ca.CertPEM) && !slices.ContainsFunc(others, signed) {
+		return nil, fmt.Errorf("renew host %s: its certificate is not of this cluster", hostID)
 	}
 	if c, h, err := ParseIdentity(cert); err != nil || c != clusterID || h != hostID {
 		return nil, fmt.Errorf("renew host %s: its certificate is of host %q of cluster %q: %w", hostID, h, c, ErrIdentity)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"vcn/cluster"
+	"vcn/daemon/certificate"
 	"vcn/daemon/config"
 	"vcn/daemon/identity"
 	"vcn/hostops"
@@ -25,6 +26,28 @@ func newInquiry(c config.Config, id identity.Identity, log *slog.Logger) (*clust
 		return nil, err
 	}
 	return cluster.NewInquiry(conf, id.Place.Address, id.Peers)
+}
+
+// CatchUp gets the credentials that this host has missed while it was off, and keeps them. If no host answers,
+// it leaves them as they are, and the daemon asks again later.
+func CatchUp(ctx context.Context, c config.Config, id *identity.Identity, log *slog.Logger) error {
+	q, err := newInquiry(c, *id, log)
+	if err != nil {
+		return err
+	}
+	next, changed, _, err := certificate.Fetch(ctx, *id, q.Renew)
+	if !changed {
+		log.Debug("credentials stay", "err", err)
+		return nil
+	}
+	caught := *id
+	caught.SetCredentials(next)
+	if err := identity.Save(c.DataDir, caught); err != nil { // a full disk is no reason to leave guests alone
+		log.Warn("new credentials are not remembered", "err", err)
+		return nil
+	}
+	*id = caught
+	return nil
 }
 
 // Admit decides whether this machine is the host of the data directory, and keeps its place. It runs before

@@ -12,7 +12,8 @@ import (
 	"vcn/internal/place"
 )
 
-// Adoption makes this machine the host whose data directory it has. PlanAdoption makes one and changes nothing.
+// Adoption makes this machine the host whose data directory it has. PlanAdoption makes one and changes
+// nothing but outdated credentials.
 type Adoption struct {
 	c       config.Config
 	id      identity.Identity
@@ -27,6 +28,9 @@ func PlanAdoption(ctx context.Context, c config.Config) (*Adoption, error) {
 		return nil, err
 	}
 	if err := holdsAddress(c); err != nil {
+		return nil, err
+	}
+	if err := CatchUp(ctx, c, &id, slog.New(slog.DiscardHandler)); err != nil {
 		return nil, err
 	}
 	a := &Adoption{c: c, id: id, was: id.Place.Address}

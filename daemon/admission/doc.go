@@ -4,6 +4,7 @@
 //
 //	marks of this machine, answers of other hosts ──▶ place.Judge ──▶ save the new place, or Refuse
 //
+// Other hosts answer only if they believe this one, so CatchUp comes first.
 // An Adoption is "vcnd adopt": the operator declares that the host has moved here.
 //
 // Decisions: docs/design/health.md.

@@ -81,7 +81,13 @@ func rejoin(ctx context.Context, c config.Config, hosts []string, text api.Token
 	if err != nil {
 		return id, err
 	}
-	id.Cert, id.Peers = []byte(res.Cert), res.Peers
+	// The keys of the hosts may have been replaced meanwhile. vcnd gets the rest when it starts.
+	gossipKey, err := base64.StdEncoding.DecodeString(res.GossipKey)
+	if err != nil {
+		return id, fmt.Errorf("read answer to join: gossip key: %w", err)
+	}
+	id.SetCredentials(pki.Credentials{CA: []byte(res.CA), Cert: []byte(res.Cert), GossipKey: gossipKey})
+	id.Peers = res.Peers
 	return id, identity.Save(c.DataDir, id)
 }
 

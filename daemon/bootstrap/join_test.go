@@ -57,7 +57,7 @@ func TestMemberWithAnEndedCertificateComesBack(t *testing.T) {
 			t.Error(err)
 		}
 		w.Header().Set("Content-Type", "application/json")
-		json.NewEncoder(w).Encode(api.JoinResponse{ClusterID: "c1", CA: string(ca.CertPEM), Cert: string(renewed), Peers: []string{"10.0.0.9:7445"}})
+		json.NewEncoder(w).Encode(api.JoinResponse{ClusterID: "c1", CA: string(ca.CertPEM), Cert: string(renewed), GossipKey: "Z29zc2lw", Peers: []string{"10.0.0.9:7445"}})
 	}))
 	s.TLS = &tls.Config{Certificates: []tls.Certificate{pair}}
 	s.StartTLS()

@@ -29,31 +29,33 @@ const (
 	renewPauseDone = 24 * time.Hour
 )
 
-// Keeper holds this host's certificate and renews it long before it ends. Sign, Use and Save
-// must be set before Run.
+// Keeper holds this host's credentials, and renews its certificate long before it ends. Its functions
+// must be set before Run and Follow.
 type Keeper struct {
-	hostID, name string
-	ca           []byte
-	log          *slog.Logger
+	log  *slog.Logger
+	wake chan struct{}
 
-	// Sign has the leader sign a request; old is the certificate in use.
+	Ask    Ask
+	Leader func() Leader
+	// Sign has a leader that knows no petitions sign a request; old is the certificate in use.
 	Sign func(ctx context.Context, csr, old []byte) ([]byte, error)
-	// Use takes a new one into use between hosts, and refuses one that is not good.
-	Use func(cert, key []byte) error
-	// Save keeps it for the next start.
-	Save func(cert, key []byte) error
+	// Use takes new credentials into use between hosts, and refuses those that are not good.
+	Use func(pki.Credentials) error
+	// Save keeps them for the next start.
+	Save func(pki.Credentials) error
 
-	mu     sync.Mutex
-	served *tls.Certificate // to clients of the API
-	pem    []byte
-	failed error // the last attempt
+	changing sync.Mutex // held from a request for credentials until they are taken
+	mu       sync.Mutex
+	id       identity.Identity
+	served   *tls.Certificate // to clients of the API
+	failed   error            // the last attempt
 }
 
 // Open reads the host's certificate. If it has ended, the error is
 // ErrEnded and says what to do.
 func Open(id identity.Identity, log *slog.Logger) (*Keeper, error) {
-	c := &Keeper{hostID: id.HostID, name: id.Name, ca: id.CA, log: log}
-	if err := c.serve(id.Cert, id.Key); err != nil {
+	c := &Keeper{log: log, wake: make(chan struct{}, 1)}
+	if err := c.serve(id); err != nil {
 		return nil, err
 	}
 	if end, now := c.end(), time.Now(); now.After(end) {
@@ -69,8 +71,12 @@ var ErrEnded = errors.New("this host's certificate ended")
 
 // serve presents a certificate to clients of the API, followed by its CA: a client that
 // knows only the CA's fingerprint can pin it.
-func (c *Keeper) serve(cert, key []byte) error {
-	pair, err := tls.X509KeyPair(append(slices.Clone(cert), c.ca...), key)
+func (c *Keeper) serve(id identity.Identity) error {
+	chain := id.Shown
+	if chain == nil {
+		chain = slices.Concat(id.Cert, id.CA)
+	}
+	pair, err := tls.X509KeyPair(chain, id.Key)
 	if err == nil && pair.Leaf == nil {
 		pair.Leaf, err = x509.ParseCertificate(pair.Certificate[0])
 	}
@@ -79,8 +85,14 @@ func (c *Keeper) serve(cert, key []byte) error {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.served, c.pem = &pair, cert
+	c.served, c.id = &pair, id
 	return nil
+}
+
+func (c *Keeper) identity() identity.Identity {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.id
 }
 
 // ForClient is a tls.Config's GetCertificate.
@@ -143,23 +155,36 @@ func (c *Keeper) Run(ctx context.Context) error {
 func (c *Keeper) renew(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, renewTimeMax)
 	defer cancel()
-	csr, key, err := pki.NewCSR(c.hostID, c.name)
+	if c.identity().Trust.Serial > 0 {
+		changed, _, err := c.refresh(ctx, true)
+		if err == nil && !changed {
+			err = errors.New("only hosts with an outdated state answer")
+		}
+		return err
+	}
+	c.changing.Lock()
+	defer c.changing.Unlock()
+	id := c.identity()
+	csr, err := pki.ProofCSR(id.Key, id.HostID, id.Name)
 	if err != nil {
 		return err
 	}
-	c.mu.Lock()
-	old := c.pem
-	c.mu.Unlock()
-	cert, err := c.Sign(ctx, csr, old)
-	if err != nil {
+	if id.Cert, err = c.Sign(ctx, csr, id.Cert); err != nil {
 		return err
 	}
+	return c.take(id.Credentials())
+}
+
+// take puts credentials into use. changing is held.
+func (c *Keeper) take(next pki.Credentials) error {
 	// The certificate is checked as other hosts check it before it is saved.
-	if err := c.Use(cert, key); err != nil {
+	if err := c.Use(next); err != nil {
 		return err
 	}
-	if err := c.Save(cert, key); err != nil {
+	if err := c.Save(next); err != nil {
 		return err
 	}
-	return c.serve(cert, key)
+	id := c.identity()
+	id.SetCredentials(next)
+	return c.serve(id)
 }

@@ -48,8 +48,8 @@ func newCertified(t *testing.T) *certified {
 		h.signed++
 		return ca.Renew(csr, old, "h1", "alpha")
 	}
-	h.Use = func(cert, key []byte) error { _, err := tls.X509KeyPair(cert, key); return err }
-	h.Save = func(cert, key []byte) error { h.id.Cert, h.id.Key = cert, key; return nil }
+	h.Use = func(c pki.Credentials) error { _, err := tls.X509KeyPair(c.Cert, key); return err }
+	h.Save = func(c pki.Credentials) error { h.id.SetCredentials(c); return nil }
 	return h
 }
 
@@ -123,7 +123,7 @@ func TestBadCertificateIsNotTaken(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := newCertified(t)
 		before, end := h.id.Cert, h.end()
-		h.Use = func([]byte, []byte) error { return errors.New("not yet valid") }
+		h.Use = func(pki.Credentials) error { return errors.New("not yet valid") }
 		if err := h.renew(t.Context()); err == nil || !h.end().Equal(end) || string(h.id.Cert) != string(before) {
 			t.Errorf("%v; ends %v, kept %t", err, h.end(), string(h.id.Cert) != string(before))
 		}

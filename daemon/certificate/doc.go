@@ -1,5 +1,8 @@
-// Package certificate serves this host's certificate to clients of the API, and renews it long before
-// it ends. A renewal needs no operator. If it keeps failing, the host warns.
+// Package certificate keeps this host's credentials, and serves its certificate to clients of the API. It renews
+// the certificate long before that ends, and follows the phases of a rotation. Neither needs an operator. If a
+// renewal keeps failing, the host warns. The host's key stays the same.
 //
-//	due ──▶ new key and request ──Sign──▶ leader ──▶ Use between hosts ──▶ Save ──▶ serve
+//	due, or the leader has others ──▶ petition ──Ask──▶ leader ──▶ Use between hosts ──▶ Save ──▶ serve
+//
+// Decisions: docs/design/cluster.md.
 package certificate

@@ -202,8 +202,7 @@ func (c *Control) Report(ctx context.Context, r fsm.HostReport) error {
 // key.
 func (c *Control) SignJoin(ctx context.Context, req api.JoinRequest, remote string) (api.JoinResponse, error) {
 	v := c.cfg.State.View()
-	meta, ok := v.Meta()
-	if !ok {
+	if _, ok := v.Meta(); !ok {
 		return api.JoinResponse{}, fmt.Errorf("sign join: %w", fsm.ErrNotInitialized)
 	}
 	if err := forgotten(v, req.HostID); err != nil {
@@ -214,7 +213,7 @@ func (c *Control) SignJoin(ctx context.Context, req api.JoinRequest, remote stri
 		if err != nil {
 			return api.JoinResponse{}, err
 		}
-		return c.welcome(meta, cert), nil
+		return c.welcome(v, cert), nil
 	} else if ok {
 		return api.JoinResponse{}, refuse(api.CodeConflict, fmt.Sprintf("host id %s belongs to host %s, which is %s", req.HostID, h.Name, h.Status),
 			"vcnd join makes a new id each time; a host that has its data directory need not join again")
@@ -226,27 +225,30 @@ func (c *Control) SignJoin(ctx context.Context, req api.JoinRequest, remote stri
 	if ip := remoteIP(remote); ip != nil {
 		ips = append(ips, ip)
 	}
-	ca := pki.CA{CertPEM: meta.CACert, KeyPEM: meta.CAKey}
-	cert, err := ca.SignHost([]byte(req.CSR), req.HostID, req.Name, nil, ips)
+	cert, err := HostsCA(v).SignHost([]byte(req.CSR), req.HostID, req.Name, nil, ips)
 	if err != nil {
 		// The CA is good, so the request is at fault.
 		return api.JoinResponse{}, api.Invalid("the join request cannot be signed: "+err.Error(), nil)
 	}
+	if err := c.pinKey(ctx, v, req.HostID, cert); err != nil {
+		return api.JoinResponse{}, err
+	}
 	c.cfg.Log.Info("host joins", "host", req.HostID, "name", req.Name, "remote", remote)
-	return c.welcome(meta, cert), nil
+	return c.welcome(v, cert), nil
 }
 
-func (c *Control) welcome(meta fsm.Meta, cert []byte) api.JoinResponse {
-	return api.JoinResponse{ClusterID: meta.ClusterID, CA: string(meta.CACert), Cert: string(cert),
-		GossipKey: base64.StdEncoding.EncodeToString(meta.GossipKey), Peers: c.gossipPeers()}
+func (c *Control) welcome(v *fsm.View, cert []byte) api.JoinResponse {
+	meta, _ := v.Meta()
+	keys := v.Keyring().Used
+	return api.JoinResponse{ClusterID: meta.ClusterID, CA: string(keys.CACert), Cert: string(cert),
+		GossipKey: base64.StdEncoding.EncodeToString(keys.GossipKey), Peers: c.gossipPeers()}
 }
 
 // RenewHost signs a new certificate for a registered host. old is the host's present one. The
 // caller has checked that the request comes from the host.
 func (c *Control) RenewHost(_ context.Context, host string, csr, old []byte) ([]byte, error) {
 	v := c.cfg.State.View()
-	meta, ok := v.Meta()
-	if !ok {
+	if _, ok := v.Meta(); !ok {
 		return nil, fmt.Errorf("renew certificate: %w", fsm.ErrNotInitialized)
 	}
 	if err := forgotten(v, host); err != nil {
@@ -256,9 +258,12 @@ func (c *Control) RenewHost(_ context.Context, host string, csr, old []byte) ([]
 	if !ok {
 		return nil, refuse(api.CodeNotFound, "this host is not registered", "it registers by itself when it joins")
 	}
-	cert, err := pki.CA{CertPEM: meta.CACert, KeyPEM: meta.CAKey}.Renew(csr, old, h.ID, h.Name)
+	cert, err := HostsCA(v).Renew(csr, old, h.ID, h.Name, everyCA(v)...)
 	if err != nil {
 		return nil, api.Invalid("the certificate cannot be renewed: "+err.Error(), nil)
+	}
+	if err := checkPin(v, h, cert); err != nil {
+		return nil, err
 	}
 	c.cfg.Log.Info("host certificate renewed", "host", h.ID, "name", h.Name)
 	return cert, nil

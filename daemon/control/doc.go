@@ -11,7 +11,7 @@
 //	   reseat       promises on hosts out of use      ──▶ ReservationReseat
 //	   binder       provisioning has to begin         ──▶ ReservationBind
 //	   waitlist     something was booked or freed     ──▶ ReservationClaim
-//	   hostwatch    gossip, with hysteresis           ──▶ HostStatusSet, Formed, FormatRaise
+//	   hostwatch    gossip, with hysteresis           ──▶ HostStatusSet, Formed, FormatRaise, RotationStep
 //	   rehost       nodes of lost hosts               ──▶ NodesMove
 //	   maintenance  a maintenance is near or over     ──▶ HostDrain, HostCordon
 //	   drain        nodes that may leave their hosts  ──▶ NodesMove

@@ -63,8 +63,7 @@ func (c *Control) Forget(ctx context.Context, who caller.Caller, host string, re
 	}
 	v := c.cfg.State.View()
 	loss := plan.LossOf(v, h)
-	meta, _ := v.Meta()
-	notice, err := pki.CA{CertPEM: meta.CACert, KeyPEM: meta.CAKey}.Expel(pki.Expulsion{HostID: h.ID, Name: h.Name, Time: c.now(), By: who.Name, Reason: req.Reason})
+	notice, err := HostsCA(v).Expel(pki.Expulsion{HostID: h.ID, Name: h.Name, Time: c.now(), By: who.Name, Reason: req.Reason})
 	if err != nil {
 		return api.HostLoss{}, err
 	}

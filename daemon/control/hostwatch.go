@@ -91,13 +91,14 @@ func patience(status string) time.Duration {
 }
 
 // wakes lets changes of hosts wake the task once per hostWatchEvery. Many hosts may register together.
+// The beginning of a rotation wakes it, too.
 func (w *hostWatch) wakes(v *fsm.View, last lastRound) time.Duration {
-	return max(onHosts(v, last), time.Until(last.ended.Add(hostWatchEvery)))
+	return max(min(onHosts(v, last), nowIf(!last.polls && v.Keyring().Phase != "")), time.Until(last.ended.Add(hostWatchEvery)))
 }
 
-// round keeps the statuses of hosts, records when the cluster of hosts has formed, and raises the
-// log's format.
-func (w *hostWatch) round(ctx context.Context, v *fsm.View) (next Next, _ error) {
+// round keeps the statuses of hosts, records when the cluster of hosts has formed, raises the
+// log's format, and takes the steps of a rotation.
+func (w *hostWatch) round(ctx context.Context, v *fsm.View) (next Next, err error) {
 	c := w.c
 	// Patience is a length of time, so a wall clock that jumps must not change it.
 	members := c.cfg.Members.Members()
@@ -115,11 +116,12 @@ func (w *hostWatch) round(ctx context.Context, v *fsm.View) (next Next, _ error)
 	}
 	c.raiseFormat(ctx, c.cfg.State.View()) // with the hosts that have just returned
 	c.tellCopies(ctx, w, members)
+	err = c.advanceRotation(ctx, c.cfg.State.View())
 	v = c.cfg.State.View()
-	if m, ok := v.Meta(); !ok || !m.Formed || w.inDoubt(v.Hosts()) || v.Format() < fsm.FormatReads {
+	if m, ok := v.Meta(); !ok || !m.Formed || w.inDoubt(v.Hosts()) || v.Format() < fsm.FormatReads || v.Keyring().Phase != "" {
 		next.Poll = hostWatchEvery
 	}
-	return next, nil
+	return next, err
 }
 
 // tellCopies writes one event for each refused copy that living hosts gossip.

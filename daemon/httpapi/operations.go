@@ -198,6 +198,7 @@ func (s *Server) registerOperations() {
 	s.registerPools()
 	s.registerProjects()
 	s.registerMembers()
+	s.registerCA()
 	s.registerOperator()
 	s.registerSnapshots()
 	s.registerRestart()

@@ -76,6 +76,7 @@ type Control interface {
 	PoolControl
 	ProjectControl
 	MemberControl
+	CAControl
 	Policy() api.Policy
 	SetPolicy(ctx context.Context, who caller.Caller, p api.Policy) error
 	CreateToken(ctx context.Context, who caller.Caller, req api.TokenRequest) (api.Token, error)

@@ -201,6 +201,7 @@ func (s *Server) status() api.Status {
 	v := s.cfg.State.View()
 	out, found := s.plainStatus(v), s.examine(v, false)
 	out.Trouble, out.Warnings = found.Trouble, append(found.Warnings, out.Warnings...)
+	out.Rotation = s.cfg.Control.CA().Progress()
 	return out
 }
 

@@ -18,7 +18,7 @@ func (id Identity) ClusterConfig(c config.Config, state *fsm.FSM, log *slog.Logg
 	dead, err3 := time.ParseDuration(c.Raft.DeadAfter)
 	return cluster.Config{
 		ClusterID: id.ClusterID, HostID: id.HostID, Incarnation: id.Place.Incarnation, Name: c.Name, DataDir: c.DataDir, KeyFile: c.Raft.KeyFile,
-		CA: id.CA, Cert: id.Cert, Key: id.Key, GossipKey: id.GossipKey,
+		CA: id.CA, Cert: id.Cert, Key: id.Key, GossipKey: id.GossipKey, Trust: id.Trust,
 		Bind: internal, GossipBind: gossip, FSM: state, FailureDomain: c.FailureDomain,
 		VotersMax: c.Raft.Voters, NeverPeer: c.Raft.NeverPeer,
 		Timing: cluster.Timing{DeadAfter: dead},

@@ -11,6 +11,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"vcn/cluster/pki"
 	"vcn/daemon/config"
 	"vcn/fsm"
 	"vcn/internal/durable"
@@ -27,12 +28,24 @@ type Identity struct {
 	Cert      []byte // PEM
 	Key       []byte // PEM
 	GossipKey []byte
-	Peers     []string // gossip addresses known when it joined
+	Shown     []byte    `json:",omitempty"` // see pki.Credentials
+	Trust     pki.Trust `json:",omitzero"`
+	Peers     []string  // gossip addresses known when it joined
 	// Place is where this data directory was last used. It tells the host from a copy.
 	Place place.Place `json:",omitzero"`
 	// Bootstrap is the first command ever, at the host that made the cluster
 	// of hosts, until it has been applied.
 	Bootstrap *fsm.ClusterInit `json:",omitempty"`
+}
+
+// Credentials returns the part of the identity that renewals and rotations replace.
+func (id *Identity) Credentials() pki.Credentials {
+	return pki.Credentials{CA: id.CA, Cert: id.Cert, GossipKey: id.GossipKey, Shown: id.Shown, Trust: id.Trust}
+}
+
+// SetCredentials replaces that part.
+func (id *Identity) SetCredentials(c pki.Credentials) {
+	id.CA, id.Cert, id.GossipKey, id.Shown, id.Trust = c.CA, c.Cert, c.GossipKey, c.Shown, c.Trust
 }
 
 // ErrExists: init or join on a host that already belongs to a cluster.

@@ -43,6 +43,9 @@ func PlanRecovery(ctx context.Context, c config.Config, o RecoverOptions) (*Plan
 	if err != nil {
 		return nil, err
 	}
+	if err := r.checkKeys(id, answers); err != nil {
+		return nil, err
+	}
 	return r, r.judge(id, left, answers, o)
 }
 

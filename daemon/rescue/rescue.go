@@ -1,6 +1,7 @@
 package rescue
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
@@ -11,7 +12,7 @@ import (
 	"time"
 
 	"vcn/cluster"
-	"vcn/cluster/pki"
+	"vcn/daemon/control"
 	"vcn/daemon/identity"
 	"vcn/fsm"
 )
@@ -81,11 +82,21 @@ func (r *Plan) Do() error {
 			return err
 		}
 	}
-	_, err := cluster.Found(r.conf, r.era, r.ca().Sign)
+	_, err := cluster.Found(r.conf, r.era, control.HostsCA(r.state.View()).Sign)
 	return err
 }
 
-func (r *Plan) ca() pki.CA {
-	m, _ := r.state.View().Meta()
-	return pki.CA{CertPEM: m.CACert, KeyPEM: m.CAKey}
+// checkKeys refuses a state whose CA other hosts, or this one, no longer believe. They would not follow its group.
+func (r *Plan) checkKeys(id identity.Identity, answers []cluster.Answer) error {
+	const instead = "use a host that was on during the last rotation, and a state from after it"
+	for _, a := range answers {
+		if errors.Is(a.Err, cluster.ErrRotated) {
+			return fmt.Errorf("host %s has a newer CA than this one: %s", r.hostName(a.HostID), instead)
+		}
+	}
+	ca, own := control.HostsCA(r.state.View()).CertPEM, id.Credentials()
+	if !slices.ContainsFunc(own.CAs(), func(c []byte) bool { return bytes.Equal(c, ca) }) {
+		return fmt.Errorf("the state has another CA than this host: %s", instead)
+	}
+	return nil
 }

@@ -13,6 +13,7 @@ import (
 	"vcn/cluster"
 	"vcn/cluster/pki"
 	"vcn/daemon/config"
+	"vcn/daemon/control"
 	"vcn/daemon/identity"
 	"vcn/fsm"
 )
@@ -61,6 +62,9 @@ func PlanRestore(ctx context.Context, c config.Config, path string, o RestoreOpt
 	r.era = max(known, r.state.View().Era()) + 1
 	answers, err := cluster.Ask(ctx, r.conf, r.hostsToAsk(nil))
 	if err != nil {
+		return nil, err
+	}
+	if err := r.checkKeys(id, answers); err != nil {
 		return nil, err
 	}
 	return r, r.weigh(answers, o)
@@ -115,7 +119,7 @@ func readSnapshotFile(path, keyFile string) (about api.Snapshot, state io.ReadCl
 // newIdentity makes a new machine a host of the cluster, as join does.
 func (r *Plan) newIdentity(c config.Config) (identity.Identity, error) {
 	m, _ := r.state.View().Meta()
-	id := identity.Identity{ClusterID: m.ClusterID, HostID: identity.NewID(), Name: c.Name, CA: m.CACert, GossipKey: m.GossipKey}
+	id := identity.Identity{ClusterID: m.ClusterID, HostID: identity.NewID(), Name: c.Name}
 	if h, taken := r.state.View().HostByName(c.Name); taken {
 		return id, fmt.Errorf("name: %q: want another one: the snapshot has a host of this name, with id %s", c.Name, h.ID)
 	}
@@ -125,7 +129,8 @@ func (r *Plan) newIdentity(c config.Config) (identity.Identity, error) {
 	}
 	dns, ips := identity.CertNames(c)
 	id.Key = key
-	id.Cert, err = r.ca().SignHost(csr, id.HostID, c.Name, dns, ips)
+	own, err := control.Credentials(r.state.View(), func(ca pki.CA) ([]byte, error) { return ca.SignHost(csr, id.HostID, c.Name, dns, ips) })
+	id.SetCredentials(own)
 	return id, err
 }
 

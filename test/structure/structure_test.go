@@ -74,7 +74,7 @@ var ours = map[string][]string{
 	"daemon/notify":              {"internal"},
 	"daemon/webui":               {"api", "internal"}, // it is a client of the API
 
-	"daemon/admission":   {"cluster", "hostops", "daemon/config", "daemon/identity", "internal"},
+	"daemon/admission":   {"cluster", "hostops", "daemon/certificate", "daemon/config", "daemon/identity", "internal"},
 	"daemon/advert":      {"cluster"},
 	"daemon/audit":       {"api", "fsm", "internal"},
 	"daemon/bootstrap":   {"api", "cluster", "fsm", "daemon/certificate", "daemon/config", "daemon/control", "daemon/httpapi", "daemon/identity", "internal"},
@@ -84,7 +84,7 @@ var ours = map[string][]string{
 	"daemon/identity":    {"cluster", "fsm", "daemon/config", "internal"},
 	"daemon/machine":     {"api", "fsm", "hostops", "rolls", "daemon/config", "daemon/identity", "daemon/target", "internal"},
 	"daemon/process":     {},
-	"daemon/rescue":      {"api", "cluster", "fsm", "daemon/config", "daemon/identity"},
+	"daemon/rescue":      {"api", "cluster", "fsm", "daemon/config", "daemon/control", "daemon/identity"},
 	"daemon/snapshots":   {"api", "fsm", "internal"},
 	"daemon/target":      {"api", "hostops", "daemon/admission", "daemon/config", "daemon/process"},
 	"daemon/transfer":    {"hostops", "daemon/agent"},

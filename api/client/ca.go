@@ -1,0 +1,27 @@
+package client
+
+import (
+	"context"
+	"net/http"
+
+	"vcn/api"
+)
+
+// CA returns the certificate authority of the hosts, and how far its replacement is.
+func (c *Client) CA(ctx context.Context) (api.CA, error) {
+	var ca api.CA
+	_, err := c.get(ctx, api.PathCA, nil, &ca)
+	return ca, err
+}
+
+// RotateCA begins to replace the CA and the key of the gossip. That is done when CA has no phase any more.
+func (c *Client) RotateCA(ctx context.Context) (api.CA, error) { return c.changeCA(ctx, "/rotate") }
+
+// RetireCA has hosts show clients the newest CA, instead of the one from before a rotation.
+func (c *Client) RetireCA(ctx context.Context) (api.CA, error) { return c.changeCA(ctx, "/retire") }
+
+func (c *Client) changeCA(ctx context.Context, verb string) (api.CA, error) {
+	var ca api.CA
+	_, err := c.do(ctx, call{method: http.MethodPost, path: api.PathCA + verb, out: &ca})
+	return ca, err
+}

@@ -1,0 +1,34 @@
+package fsm
+
+import "fmt"
+
+// HostPinSet records the key of a host, and which step of a rotation the host has taken. The key of a registered
+// host never changes. So a certificate in the host's name, for another key, proves nothing.
+type HostPinSet struct {
+	Host string
+	Key  string
+	Has  uint64
+}
+
+var _ = register[HostPinSet](TypeHostPinSet, "HostPinSet")
+
+// Type is the command's number.
+func (HostPinSet) Type() Type { return TypeHostPinSet }
+
+func (c HostPinSet) apply(t *tx) error {
+	if !validID(c.Host) || !validID(c.Key) {
+		return invalid("key %q of host %q", c.Key, c.Host)
+	}
+	if t.forgotten(c.Host) {
+		return fmt.Errorf("host %s: %w", c.Host, ErrForgotten)
+	}
+	p := HostPin{Host: c.Host, Key: c.Key, Since: t.now, Has: c.Has}
+	old, known := first[HostPin](t.reader, tabHostPins, "id", key(c.Host))
+	if known && old.Key == c.Key {
+		p.Since = old.Since
+	} else if h, err := t.host(c.Host); known && err == nil {
+		return fmt.Errorf("host %s has another key: %w", h.Name, ErrState)
+	}
+	t.put(tabHostPins, &p)
+	return nil
+}

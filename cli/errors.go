@@ -90,7 +90,7 @@ func (a *app) problemOf(err error) *api.Problem {
 	if p.Next == "" {
 		p.Next = nextSteps[p.Code]
 	}
-	if more := operatorSteps[p.Code]; a.operator && more != "" {
+	if more := operatorSteps[p.Code]; a.operator && more != "" && p.Limit == "" {
 		p.Next = strings.TrimSpace(p.Next + "\n" + more)
 	}
 	return p

@@ -232,6 +232,28 @@ func TestWhoWasPassedTooOftenStopsBlockingOnceOverItsQuota(t *testing.T) {
 	})
 }
 
+func TestWaitlistLeavesOutASuspendedProject(t *testing.T) {
+	lead(t, small, func(t *testing.T, r *controltest.Rig) {
+		busy := reserve(t, r, controltest.Spec("busy", 3))
+		waits := wait(t, r, "waits", 3, "1h")
+		stateAfter := func(reason string) api.State {
+			if err := r.Control.SuspendProject(t.Context(), caller.Caller{Name: "op"}, "studio", reason); err != nil {
+				t.Fatal(err)
+			}
+			release(t, r, busy.ID)
+			time.Sleep(2 * time.Second) // of the bubble's clock
+			synctest.Wait()
+			return booked(t, r, waits.ID).State
+		}
+		if state := stateAfter("unpaid"); state != api.StateWaitlisted {
+			t.Errorf("it is %s while its project is suspended", state)
+		}
+		if stateAfter("") == api.StateWaitlisted {
+			t.Errorf("it still waits after the suspension")
+		}
+	})
+}
+
 func TestBookingsAtOnceFillTheQuotaExactly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := controltest.New(t, controltest.Options{Delay: 10 * time.Millisecond})

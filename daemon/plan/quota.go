@@ -191,7 +191,9 @@ func (q waitlist) contenders(v *fsm.View) waitlist {
 			}
 			wait.Earliest, r.Wait = start, &wait
 		}
-		out = append(out, r)
+		if !suspended(v, r.Project) {
+			out = append(out, r)
+		}
 	}
 	return out
 }

@@ -57,7 +57,7 @@ type Claim struct {
 func (a *Claim) propose(r *round) (*Proposal, error) {
 	v, inv := r.snapshot()
 	w, ok := v.Reservation(a.ID)
-	if !ok || w.State != api.StateWaitlisted {
+	if !ok || w.State != api.StateWaitlisted || suspended(v, w.Project) {
 		return nil, ErrNothingToDo
 	}
 	inv = forOwner(v, inv, w.ID)
@@ -101,6 +101,13 @@ func (a *Claim) propose(r *round) (*Proposal, error) {
 	plan = avoidMaintenance(s.v, s.inv, d, times, plan)
 	cmd.Passed, cmd.Seats = before.passedBy(times, nil), seats(plan)
 	return r.keep(m, changePending(&w, plan.Bookings(d.request(times)))).with(cmd), nil
+}
+
+// suspended reports whether a project is suspended. Its waitlisted reservations are not booked then, and keep
+// nobody from hosts.
+func suspended(v *fsm.View, project string) bool {
+	p, _ := v.Project(project)
+	return p.Suspended != ""
 }
 
 // claimDraft returns a waitlisted reservation as a draft.

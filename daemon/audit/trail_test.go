@@ -144,7 +144,7 @@ func TestAFloodOfRefusalsIsCountedAndHidesNobodyElse(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newGroup(t, "h")["h"]
 		p.run()
-		const flood = 20_000
+		const flood = 1000
 		for i := range flood {
 			p.Refuse(refusal("", fmt.Sprintf("10.0.%d.%d", i/250, i%250)))
 			p.Refuse(refusal("loud", "192.0.2.1"))

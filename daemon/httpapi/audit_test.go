@@ -51,7 +51,7 @@ func TestEveryRouteThatActsLeavesAnEntry(t *testing.T) {
 				continue
 			}
 			e, refused := got[0], a.status >= 400 && a.status != seatTaken
-			if e.Token == "" || e.Who == "" || e.From != clientAddress || e.Request != method+" "+path || e.What == "" || (e.Refusal != nil) != refused {
+			if e.Token == "" || e.Who == "" || e.Who == "project " || e.From != clientAddress || e.Request != method+" "+path || e.What == "" || (e.Refusal != nil) != refused {
 				t.Errorf("%s %s (%d) has the entry %+v", method, path, a.status, e)
 			}
 		}

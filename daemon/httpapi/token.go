@@ -25,8 +25,15 @@ type bearer struct {
 // name is how events call who changed something: an id says nothing to people.
 func (b bearer) name() string {
 	who := "project " + b.Project
-	if b.Kind == api.TokenOperator {
+	switch b.Kind {
+	case api.TokenOperator:
 		who = "an operator"
+	case api.TokenJoin:
+		who = "a new host"
+	case api.TokenFeed:
+		who = "a feed of " + who
+	case api.TokenKey:
+		return "the code of " + b.Note
 	}
 	if b.Note != "" {
 		who += ", token " + strconv.Quote(b.Note)

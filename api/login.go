@@ -49,7 +49,7 @@ type LoginSite struct {
 
 // ProviderRequest is one of the two steps of a login at the provider. No host remembers the first.
 type ProviderRequest struct {
-	Origin string `json:"origin" doc:"https://NAME[:PORT] of the pages; the provider must know it with /login/callback as a redirect URI"`
+	Origin string `json:"origin" doc:"scheme, name and port of the pages; the provider must know it with /login/callback as a redirect URI"`
 	Secret string `json:"secret" doc:"26-128 random characters, the same in both steps; state, nonce and PKCE verifier are derived from it"`
 	Code   string `json:"code,omitempty" doc:"in the second step: from the provider's redirect"`
 	State  string `json:"state,omitempty" doc:"in the second step: from the provider's redirect"`

@@ -332,6 +332,8 @@ type Token struct {
 
 	Role  ProjectRole `json:"role,omitempty" doc:"of a project's token: viewer, member, manager or metrics. Of an operator's: metrics, if it may only read the site's metrics"`
 	Maker string      `json:"maker,omitempty" doc:"id of the person who made it. It ends when that person loses the role that it takes to make it"`
+
+	Person string `json:"person,omitempty" doc:"id of the person whose session it is. Kind, project and role then follow the roles of that person"`
 }
 
 // TokenRequest asks for a token.

@@ -35,6 +35,10 @@ type savedContext struct {
 	Hosts []string `json:"hosts"`
 	CA    string   `json:"ca"`
 	Token string   `json:"token"`
+	// Project counts where a command names none.
+	Project string `json:"project,omitempty"`
+	// SystemRoots says that the site was trusted by its name at the login, and not by the CA.
+	SystemRoots bool `json:"systemRoots,omitempty"`
 }
 
 func (c *config) find(name string) *savedContext {
@@ -184,14 +188,17 @@ func (a *app) access(ctx context.Context) (x access, err error) {
 	if !givenHosts {
 		hosts = saved.Hosts
 	}
-	if tokenText == "" {
+	if a.project = a.flags.project; tokenText == "" {
 		tokenText = saved.Token
+		if !a.flags.projectGiven {
+			a.project = saved.Project
+		}
 	}
 	token, err := api.ParseToken(tokenText)
 	if err != nil {
 		return x, usage("the token is not one of vcn: it reads vcn.KIND.….…", "Ask the operator for one, and copy the whole line")
 	}
-	a.operator = token.Kind == api.TokenOperator
+	a.operator, a.session, a.systemRoots = token.Kind == api.TokenOperator, token.IsSession(), saved.SystemRoots && !givenHosts
 	ca := []byte(saved.CA)
 	if !isCAOf(ca, token) {
 		// The saved CA, if any, is not this token's.
@@ -213,7 +220,7 @@ func (a *app) newClient(hosts []string, ca []byte, token string) (*client.Client
 	}
 	var mu sync.Mutex
 	told := map[string]bool{}
-	return client.New(client.Config{Hosts: hosts, CA: ca, Token: token, Dial: dial, OnRetry: func(host string, err error) {
+	return client.New(client.Config{Hosts: hosts, CA: ca, SystemRoots: a.systemRoots, Token: token, Project: a.project, Dial: dial, OnRetry: func(host string, err error) {
 		mu.Lock()
 		defer mu.Unlock()
 		if !told[host] && !(len(hosts) == 1 && errors.Is(err, client.ErrWrongCluster)) {
@@ -243,7 +250,7 @@ func (a *app) contextInUse(optional bool) (savedContext, error) {
 	}
 	if name == "" {
 		return savedContext{}, usage("no cluster of hosts is known yet",
-			"Add one: vcnctl context add NAME --host https://ADDRESS:PORT --token TOKEN")
+			"Log in: vcnctl login URL. Or with a token: vcnctl context add NAME --host https://ADDRESS:PORT --token TOKEN")
 	}
 	saved := c.find(name)
 	if saved == nil {

@@ -92,7 +92,7 @@ func (a *app) contextAdd(ctx context.Context, name string, replace, use bool) er
 		return err
 	}
 	cfg.Contexts = slices.DeleteFunc(cfg.Contexts, func(s savedContext) bool { return s.Name == name })
-	cfg.Contexts = append(cfg.Contexts, savedContext{Name: name, Hosts: hosts, CA: string(ca), Token: text})
+	cfg.Contexts = append(cfg.Contexts, savedContext{Name: name, Hosts: hosts, CA: string(ca), Token: text, Project: a.flags.project})
 	if cfg.Current == "" || use {
 		cfg.Current = name
 	}
@@ -177,10 +177,11 @@ type contextView struct {
 	TokenID       string   `json:"tokenId"`
 	TokenKind     string   `json:"tokenKind"`
 	CAFingerprint string   `json:"caFingerprint"`
+	Project       string   `json:"project,omitempty"`
 }
 
 func viewContext(s savedContext, current string) contextView {
-	v := contextView{Name: s.Name, Current: s.Name == current, Hosts: s.Hosts, CAFingerprint: pemFingerprint([]byte(s.CA))}
+	v := contextView{Name: s.Name, Current: s.Name == current, Hosts: s.Hosts, Project: s.Project, CAFingerprint: pemFingerprint([]byte(s.CA))}
 	if t, err := api.ParseToken(s.Token); err == nil {
 		v.ClusterID, v.TokenID, v.TokenKind = t.ClusterID, t.ID, string(t.Kind)
 	}
@@ -224,6 +225,9 @@ func (a *app) editContext(name string, change func(*config), said string) error 
 	}
 	edited := *saved
 	change(&cfg)
+	if now := cfg.find(name); now != nil {
+		edited = *now
+	}
 	if err := a.saveConfig(cfg); err != nil {
 		return err
 	}
@@ -237,11 +241,15 @@ func (a *app) editContext(name string, change func(*config), said string) error 
 
 func (a *app) contextUseCommand() *cobra.Command {
 	return &cobra.Command{
-		Use: "use NAME", Short: "Make a context the current one", Long: "Makes a context the one that commands use without --context.",
-		Example: examples("Use it from now on", "vcnctl context use lab"),
+		Use: "use NAME", Short: "Make a context the current one", Long: "Makes a context the one that commands use without --context.\nWith --project it also remembers the project of commands that name none; an empty name forgets it.",
+		Example: examples("Use it from now on", "vcnctl context use lab", "For somebody in several projects", "vcnctl context use lab --project physics"),
 		Args:    exactly(1, "a NAME"),
 		RunE: a.run(func(_ context.Context, args []string) error {
-			return a.editContext(args[0], func(c *config) { c.Current = args[0] }, "is in use")
+			return a.editContext(args[0], func(c *config) {
+				if c.Current = args[0]; a.flags.projectGiven {
+					c.find(args[0]).Project = a.flags.project
+				}
+			}, "is in use")
 		}),
 	}
 }
@@ -282,7 +290,7 @@ func (a *app) contextShowCommand() *cobra.Command {
 			v := viewContext(saved, cfg.Current)
 			return a.print(v, func() {
 				a.pairs("Name", v.Name, "Cluster", v.ClusterID, "Hosts", strings.Join(v.Hosts, " "),
-					"Token", v.TokenID+" ("+v.TokenKind+")", "CA fingerprint", v.CAFingerprint)
+					"Token", v.TokenID+" ("+v.TokenKind+")", "Project", v.Project, "CA fingerprint", v.CAFingerprint)
 			})
 		}),
 	}

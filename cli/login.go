@@ -1,14 +1,28 @@
 package cli
 
 import (
+	"cmp"
 	"context"
+	"crypto/rand"
+	"encoding/hex"
+	"errors"
 	"fmt"
+	"net/http"
+	"net/url"
+	"os"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"vcn/api"
 	"vcn/api/client"
+	"vcn/internal/pause"
 )
+
+// confirmWaitMax is how long vcnctl login waits for a person to confirm its code.
+const confirmWaitMax = 10 * time.Minute
 
 // loginView is a link that lets a browser in.
 type loginView struct {
@@ -18,19 +32,30 @@ type loginView struct {
 
 func (a *app) loginCommand() *cobra.Command {
 	var web bool
+	var fingerprint string
 	c := &cobra.Command{
-		Use: "login --web", Short: "Log in to the web interface",
-		Long: `Writes a link that logs a browser in to the web interface, with the token of the context
-in use. The link works once, for one minute, at the host that it names. Whoever logs in
-with it can do what the token may do, until he logs out or closes the browser.
+		Use: "login [URL]", Short: "Log in as a person, or let a browser in",
+		Long: `Logs vcnctl in at a site. It shows a short code, which you confirm in a browser on any
+device, where you log in with the site's account or by an invitation. Then it writes a
+context and uses it. Without a URL it renews the login of the context in use.
 
-Browsers warn of the certificate unless they trust the CA of the hosts: see vcnctl ca.
-vcnctl itself needs no login, but a context: see vcnctl context add.`,
-		Example: examples("Open it in a browser", "xdg-open \"$(vcnctl login --web)\""),
-		Args:    exactly(0, "no arguments"),
-		RunE: a.run(func(ctx context.Context, _ []string) error {
+The site's certificate must be one that this machine trusts, or else of the hosts' CA with
+the --fingerprint that the page of your profile shows.
+
+With --web it writes a link that logs a browser in to the web interface, with the token of
+the context in use. The link works once, for one minute, at the host that it names. Whoever
+logs in with it can do what the token may do, until they log out or close the browser.
+Browsers warn of the certificate unless they trust the CA of the hosts: see vcnctl ca.`,
+		Example: examples("Log in", "vcnctl login https://vcn.example.org",
+			"With a project for commands that name none", "vcnctl login https://vcn.example.org --project physics",
+			"Open the pages in a browser", "xdg-open \"$(vcnctl login --web)\""),
+		Args: atMost(1, "at most a URL"),
+		RunE: a.run(func(ctx context.Context, args []string) error {
 			if !web {
-				return usage("vcnctl itself needs no login", "For the web interface: vcnctl login --web. For vcnctl: vcnctl context add --help")
+				return a.login(ctx, args, strings.ToLower(strings.ReplaceAll(fingerprint, ":", "")))
+			}
+			if len(args) > 0 || fingerprint != "" {
+				return usage("--web takes neither a URL nor --fingerprint", "It makes a link with the context in use")
 			}
 			v, err := asking(ctx, a, "the link", func(c *client.Client) (v loginView, err error) {
 				v.Link, v.Expires, err = c.LoginLink(ctx)
@@ -43,5 +68,186 @@ vcnctl itself needs no login, but a context: see vcnctl context add.`,
 		}),
 	}
 	c.Flags().BoolVar(&web, "web", false, "write a link for a browser")
+	c.Flags().StringVar(&fingerprint, "fingerprint", "", "SHA-256 of the hosts' CA, as the page of your profile and vcnctl ca show it")
 	return c
+}
+
+func (a *app) login(ctx context.Context, args []string, fingerprint string) error {
+	saved, err := a.loginContext(args)
+	if err != nil {
+		return err
+	}
+	site, err := a.trustSite(ctx, &saved, fingerprint)
+	if err != nil {
+		return err
+	}
+	if saved.Token, err = a.awaitConfirmation(ctx, saved); err != nil {
+		return err
+	}
+	c, err := a.newClient(saved.Hosts, []byte(saved.CA), saved.Token)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	me, err := c.Me(ctx)
+	if err != nil {
+		return err
+	}
+	// A person without a role is not told the other hosts. The login holds without them.
+	if _, hosts, err := a.askHost(ctx, saved.Hosts, []byte(saved.CA), saved.Token); err == nil {
+		saved.Hosts = hosts
+	}
+	if saved.Project = cmp.Or(a.flags.project, saved.Project); saved.Project != "" && !inProject(me, saved.Project) {
+		a.note("you are not in project %s, so the context does not name it", saved.Project)
+		saved.Project = ""
+	}
+	if saved.Name, err = a.saveLogin(saved, site.Name); err != nil {
+		return err
+	}
+	return a.print(me, func() {
+		fmt.Fprintf(a.stdout, "Logged in. Context %s is in use.\n", saved.Name)
+		a.showMe(me, saved.Project)
+	})
+}
+
+// loginContext returns the context that a login renews or makes. A new one has no name unless --context gives it.
+func (a *app) loginContext(args []string) (savedContext, error) {
+	if len(args) == 0 {
+		saved, err := a.contextInUse(false)
+		if err != nil || !saved.isLogin() {
+			return saved, usage("vcnctl login wants the URL of the site", "Try: vcnctl login https://vcn.example.org. For the web interface: vcnctl login --web")
+		}
+		return saved, nil
+	}
+	host, err := siteAddress(args[0])
+	if err != nil {
+		return savedContext{}, err
+	}
+	cfg, err := a.loadConfig()
+	if err != nil {
+		return savedContext{}, err
+	}
+	fresh := savedContext{Name: a.flags.context, Hosts: []string{host}}
+	for _, s := range cfg.Contexts {
+		if !slices.Contains(s.Hosts, host) {
+			continue
+		}
+		if s.isLogin() && (fresh.Name == "" || fresh.Name == s.Name) {
+			s.Hosts = fresh.Hosts // the code's page is to have the name that was given
+			return s, nil
+		}
+		fresh.CA, fresh.SystemRoots = s.CA, s.SystemRoots
+	}
+	switch {
+	case cfg.find(fresh.Name) != nil:
+		return fresh, usage(fmt.Sprintf("there is a context %q already, which is no login at this site", fresh.Name), "Give another name with --context")
+	case fresh.Name != "" && !contextName.MatchString(fresh.Name):
+		return fresh, usage("the name is not right", "", api.FieldError{Field: "--context", Value: fresh.Name, Want: "1-63 letters, digits, '.', '_' or '-'"})
+	}
+	return fresh, nil
+}
+
+// siteAddress reads an address as browsers have it: without a port it has that of HTTPS.
+func siteAddress(text string) (string, error) {
+	if !strings.Contains(text, "://") {
+		text = "https://" + text
+	}
+	u, err := url.Parse(text)
+	if err == nil && u.Path == api.PageInvitation {
+		return "", usage("this is the link of an invitation", "Open it in a browser. Then: vcnctl login https://"+u.Host)
+	}
+	if err == nil && u.Port() == "" {
+		u.Host += ":443"
+		text = u.String()
+	}
+	return client.NormalizeHost(text)
+}
+
+// trustSite finds a way to trust the site, and notes it in the context: the CA that the context has,
+// the system's roots, or a fingerprint.
+func (a *app) trustSite(ctx context.Context, s *savedContext, fingerprint string) (api.LoginSite, error) {
+	defer a.patience("the site")()
+	ask := func() (api.LoginSite, error) {
+		a.systemRoots = s.SystemRoots
+		c, err := a.newClient(s.Hosts, []byte(s.CA), "")
+		if err != nil {
+			return api.LoginSite{}, err
+		}
+		defer c.Close()
+		return c.LoginSite(ctx)
+	}
+	s.SystemRoots = s.SystemRoots || s.CA == ""
+	site, err := ask()
+	switch untrusted := errors.Is(err, client.ErrWrongCluster); {
+	case untrusted && fingerprint == "":
+		return site, usage("this machine does not trust the certificate of "+s.Hosts[0],
+			"Add --fingerprint with that of the hosts' CA. The page of your profile shows the whole command, and the operator has it from: vcnctl ca")
+	case untrusted:
+		var ca []byte
+		if ca, err = a.fetchAnyCA(ctx, s.Hosts, fingerprint); err == nil {
+			s.CA, s.SystemRoots = string(ca), false
+			site, err = ask()
+		}
+	case err == nil && fingerprint != "" && fingerprint != pemFingerprint([]byte(site.CA)):
+		return site, usage("the hosts of "+s.Hosts[0]+" have a CA with another fingerprint", "Check the address and --fingerprint")
+	}
+	s.CA = site.CA
+	return site, err
+}
+
+// awaitConfirmation shows a code, and returns the token once a person has confirmed it.
+func (a *app) awaitConfirmation(ctx context.Context, s savedContext) (string, error) {
+	c, err := a.newClient(s.Hosts, []byte(s.CA), "")
+	if err != nil {
+		return "", err
+	}
+	defer c.Close()
+	var secret [32]byte
+	rand.Read(secret[:])        // never fails: crypto/rand
+	machine, _ := os.Hostname() // it is only shown
+	req := api.DeviceRequest{Secret: hex.EncodeToString(secret[:]),
+		Client: oneLine(fmt.Sprintf("vcnctl of %.60s on %.100s", cmp.Or(a.getenv("USER"), a.getenv("USERNAME"), "somebody"), machine))}
+	for told, ends := false, a.now().Add(confirmWaitMax); a.now().Before(ends); {
+		answer, err := c.PollDevice(ctx, req)
+		switch p, _ := errors.AsType[*api.Problem](err); {
+		case p != nil && p.Status == http.StatusTooManyRequests: // a whole class behind one address
+		case err != nil:
+			return "", err
+		case answer.Token != nil:
+			return answer.Token.Secret, nil
+		case !told:
+			told = true
+			code := api.DeviceCode(req.Secret)
+			a.note("confirm the code %s in a browser:\n  %s%s?code=%s", code, strings.TrimSuffix(c.Current(), ":443"), api.PageDevice, code)
+		}
+		if !pause.For(ctx, a.pollEvery) {
+			return "", ctx.Err()
+		}
+	}
+	return "", &api.Problem{Status: http.StatusConflict, Code: api.CodeExpired, Detail: "nobody has confirmed the code within " + span(confirmWaitMax), Next: "Run vcnctl login again"}
+}
+
+// saveLogin writes a context, makes it the current one, and returns its name. A new one is named after the site.
+func (a *app) saveLogin(s savedContext, site string) (string, error) {
+	cfg, err := a.loadConfig()
+	if err != nil {
+		return "", err
+	}
+	if !contextName.MatchString(site) {
+		site = "site"
+	}
+	for n, name := 2, site; s.Name == ""; n, name = n+1, fmt.Sprintf("%.50s-%d", site, n) {
+		if cfg.find(name) == nil {
+			s.Name = name
+		}
+	}
+	cfg.Contexts = append(slices.DeleteFunc(cfg.Contexts, func(o savedContext) bool { return o.Name == s.Name }), s)
+	cfg.Current = s.Name
+	return s.Name, a.saveConfig(cfg)
+}
+
+// isLogin reports whether the context's token is a person's session.
+func (s savedContext) isLogin() bool {
+	t, err := api.ParseToken(s.Token)
+	return err == nil && t.IsSession()
 }

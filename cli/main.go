@@ -55,7 +55,11 @@ type app struct {
 	flags   globalFlags
 	running bool // a command's own code has begun: errors are no longer usage errors
 
-	operator bool // the token in use is an operator's
+	// These are set with the access in use.
+	operator    bool   // the token is an operator's
+	session     bool   // the token is a person's session
+	systemRoots bool   // hosts are trusted as browsers trust them, too
+	project     string // counts where a request names none
 
 	people userList // those of a list that the command was given
 }
@@ -89,6 +93,9 @@ func (a *app) run(f func(ctx context.Context, args []string) error) func(*cobra.
 	return func(cmd *cobra.Command, args []string) error {
 		if err := a.flags.check(); err != nil {
 			return err
+		}
+		if f := cmd.Flags().Lookup("project"); f != nil && f.Changed { // some commands have a flag of their own
+			a.flags.project, a.flags.projectGiven = f.Value.String(), true
 		}
 		a.running = true
 		return f(cmd.Context(), args)

@@ -21,13 +21,13 @@ func (a *app) memberCommand() *cobra.Command {
 		`A viewer looks at a project. A member also books and changes its clusters, and can have
 an account in them. A manager also adds and removes members, and makes tokens.`,
 		examples("A colleague", "vcnctl member add ana@example.org --project physics", "Who is there?", "vcnctl member list", "She has left", "vcnctl member remove ana@example.org"),
-		a.memberAddCommand(), a.memberRemoveCommand(), a.memberListCommand())
+		a.memberAddCommand(), a.memberRemoveCommand(), a.memberListCommand(), a.memberInviteCommand(), a.memberInvitationsCommand())
 }
 
 // askAbout asks about the project that a flag names, or else about the only one that the caller sees.
 func askAbout[T any](ctx context.Context, a *app, project, what string, ask func(c *client.Client, project string) (T, error)) (T, error) {
 	return asking(ctx, a, what, func(c *client.Client) (none T, err error) {
-		if project != "" {
+		if project = cmp.Or(project, a.project); project != "" {
 			return ask(c, project)
 		}
 		list, err := c.ListProjects(ctx)
@@ -41,7 +41,7 @@ func askAbout[T any](ctx context.Context, a *app, project, what string, ask func
 	})
 }
 
-const projectFlagText = "the project (default: the only one that you see)"
+const projectFlagText = "the project (default: that of the context, or the only one that you see)"
 
 func (a *app) memberAddCommand() *cobra.Command {
 	var project, role string

@@ -26,7 +26,10 @@ type globalFlags struct {
 	config  string
 	hosts   []string
 	token   string
+	project string
 	output  string
+
+	projectGiven bool // also if it is empty
 }
 
 func (g *globalFlags) check() error {
@@ -59,6 +62,7 @@ func (a *app) root() *cobra.Command {
 		Short: "Reserve and use virtual clusters",
 		Long:  rootLong,
 		Example: examples(
+			"Log in with the account of your site", "vcnctl login https://vcn.example.org",
 			"Remember a cluster of hosts by the token its operator gave you", "vcnctl context add lab --host https://192.0.2.10:7443 --token vcn.project.…",
 			"A first cluster, for rendering and MPI", "vcnctl reserve --blueprint farm --wait",
 			"Four workers with Slurm for eight hours, from now on", "vcnctl reserve mine --workers 4 --memory 2GiB --for 8h --rolls slurm --wait",
@@ -74,6 +78,7 @@ func (a *app) root() *cobra.Command {
 	f.StringVar(&a.flags.config, "config", "", "file of contexts (default $XDG_CONFIG_HOME/vcn/config.yaml)")
 	f.StringSliceVar(&a.flags.hosts, "host", nil, "API address of a host, as https://ADDRESS:PORT; may be repeated")
 	f.StringVar(&a.flags.token, "token", "", "bearer token (seen by others in the list of processes; rather use VCN_TOKEN)")
+	f.StringVar(&a.flags.project, "project", "", "project to work in, if you are in several (default: that of the context)")
 	f.StringVarP(&a.flags.output, "output", "o", outputTable, "output form: table, json or yaml")
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error { return flagError(cmd.CommandPath(), err) })
 	_ = root.RegisterFlagCompletionFunc("output", cobra.FixedCompletions([]string{outputTable, outputJSON, outputYAML}, cobra.ShellCompDirectiveNoFileComp))
@@ -84,6 +89,7 @@ func (a *app) root() *cobra.Command {
 		a.parkCommand(), a.resumeCommand(), a.releaseCommand(), a.seriesCommand(), a.calendarCommand(), a.simulateCommand(), a.volumeCommand(), a.policyCommand(),
 		a.hostCommand(), a.upgradeCommand(), a.poolCommand(), a.leaseCommand(), a.imageCommand(), a.rollCommand(), a.packageCommand(), a.tokenCommand(), a.loginCommand(), a.projectCommand(), a.memberCommand(),
 		a.snapshotCommand(), a.doctorCommand(), a.auditCommand(),
+		a.logoutCommand(), a.whoamiCommand(), a.profileCommand(),
 		a.statusCommand(), a.eventsCommand(), a.contextCommand(), a.caCommand(), a.versionCommand(),
 	)
 	readDecimals(root)

@@ -90,7 +90,8 @@ func (a *app) tokenRevokeCommand() *cobra.Command {
 	return &cobra.Command{
 		Use: "revoke ID", Short: "Revoke a token",
 		Long: fmt.Sprintf(`Makes a token worthless at once. Reservations made with it stay. Of the ID, the
-first %d characters or more are enough where no other token's begins like that.`, tokenPrefixMin),
+first %d characters or more are enough where no other token's begins like that.
+With the ID of a person, an operator ends all logins of that person.`, tokenPrefixMin),
 		Example: examples("Revoke it", "vcnctl token revoke ID"),
 		Args:    exactly(1, "the ID of a token"),
 		RunE: a.run(func(ctx context.Context, args []string) error {

@@ -39,7 +39,7 @@ func (d *Daemon) build() error {
 	d.ctl, err = control.New(control.Config{
 		Notifier: notifier{d.tell},
 		Applier:  d.node, State: d.state, Members: controlMembers{d.node}, Catalog: d.catalog, Changed: d.members, Packages: d.machine.Archive, Sizes: d.machine.Archive.Sizes, Installed: d.machine.Archive.Installed,
-		Verify: d.node.VerifyLeader,
+		Verify: d.node.VerifyLeader, Issuer: d.cfg.Login.Provider.Issuer,
 		Errors: control.Errors{
 			NotLeader: func(err error) bool {
 				return errors.Is(err, cluster.ErrNotLeader) || errors.Is(err, cluster.ErrNoLeader)
@@ -64,11 +64,15 @@ func (d *Daemon) build() error {
 	if err := d.openInstaller(); err != nil {
 		return err
 	}
+	login, err := openLogin(d.cfg.Login, d.log.With("room", "provider"))
+	if err != nil {
+		return err
+	}
 	registry := prometheus.NewRegistry()
 	registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	d.web, err = httpapi.New(httpapi.Config{
-		Installer: d.installer(),
-		Audit:     d.trail, Rate: httpapi.Rate(d.cfg.Rate), Proxies: d.cfg.ProxyNetworks(),
+		Audit: d.trail, Rate: httpapi.Rate(d.cfg.Rate), Proxies: d.cfg.ProxyNetworks(),
+		Installer: d.installer(), Login: login,
 		HostID: d.id.HostID, HostName: d.cfg.Name, Version: Version,
 		State: d.state, Control: d.ctl, Cluster: view, PeerHost: cluster.PeerHost, Registry: registry, Log: d.log.With("room", "httpapi"),
 		Health: d.machine.StoreHealth, Silence: d.ctl.Silence, Warnings: d.warnings, Console: d.console, Terminal: d.terminal, Vouch: d.vouch, Meters: d.meters, Packages: d.searchPackages, Restart: d.restartPart,

@@ -27,6 +27,7 @@ func (c ProjectRemove) apply(t *tx) error {
 	if err := t.setMembers(c.Name, nil); err != nil {
 		return err
 	}
+	t.endInvitations(c.Name)
 	if p, ok := t.project(c.Name); ok {
 		t.del(tabProjects, p)
 	}

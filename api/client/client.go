@@ -56,8 +56,13 @@ type Config struct {
 	Hosts []string
 	// CA is the cluster's CA certificate in PEM.
 	CA []byte
-	// Token is the bearer token's text. It may be empty for /healthz only.
+	// SystemRoots also trusts a host whose certificate this machine trusts for the name in its address.
+	// CA may then be empty.
+	SystemRoots bool
+	// Token is the bearer token's text. It may be empty for /healthz and for logging in only.
 	Token string
+	// Project counts where a call names none. It is for people who are in several projects.
+	Project string
 	// RetryFor bounds how long one call goes on when no host answers; 0 means
 	// RetryForDefault. Waiting inside an answered long poll does not count.
 	RetryFor time.Duration
@@ -75,6 +80,7 @@ type Config struct {
 type Client struct {
 	hosts    []string // scheme://host:port
 	token    string
+	project  string
 	retryFor time.Duration
 	onRetry  func(string, error)
 	http     *http.Client
@@ -88,7 +94,7 @@ func New(cfg Config) (*Client, error) {
 	if len(cfg.Hosts) == 0 || len(cfg.Hosts) > hostsMax {
 		return nil, fmt.Errorf("make client: %d host addresses: want 1 to %d", len(cfg.Hosts), hostsMax)
 	}
-	c := &Client{token: api.TokenLine(cfg.Token), retryFor: cfg.RetryFor, onRetry: cfg.OnRetry}
+	c := &Client{token: api.TokenLine(cfg.Token), project: cfg.Project, retryFor: cfg.RetryFor, onRetry: cfg.OnRetry}
 	if c.retryFor == 0 {
 		c.retryFor = RetryForDefault
 	}
@@ -102,11 +108,16 @@ func New(cfg Config) (*Client, error) {
 	transport := cfg.Transport
 	if transport == nil {
 		pool := x509.NewCertPool()
-		if !pool.AppendCertsFromPEM(cfg.CA) {
+		if !pool.AppendCertsFromPEM(cfg.CA) && !cfg.SystemRoots {
 			return nil, errors.New("make client: no CA certificate in PEM given to pin")
 		}
 		c.dial, c.tls = cfg.Dial, pinned(pool)
-		transport = connections(cfg.Dial, pool)
+		if cfg.SystemRoots {
+			c.tls.VerifyConnection = orSystemRoots(c.tls.VerifyConnection)
+			// Hosts show the certificate for browsers only to a client that offers to resume sessions.
+			c.tls.ClientSessionCache = tls.NewLRUClientSessionCache(len(c.hosts))
+		}
+		transport = connections(cfg.Dial, c.tls.Clone())
 	}
 	c.http = &http.Client{
 		Transport:     transport,
@@ -115,11 +126,11 @@ func New(cfg Config) (*Client, error) {
 	return c, nil
 }
 
-// connections makes connections to hosts whose certificates a CA in pool has signed.
-func connections(dial Dial, pool *x509.CertPool) *http.Transport {
+// connections makes connections to hosts whose certificates conf trusts.
+func connections(dial Dial, conf *tls.Config) *http.Transport {
 	return &http.Transport{
 		DialContext:         dial.orDirect(),
-		TLSClientConfig:     pinned(pool),
+		TLSClientConfig:     conf,
 		TLSHandshakeTimeout: 2 * dialTimeout,
 		ForceAttemptHTTP2:   true,
 		IdleConnTimeout:     idleConnTimeout,
@@ -267,6 +278,9 @@ func (c *Client) attempt(ctx context.Context, host string, k call, body []byte) 
 	}
 	if c.token != "" {
 		req.Header.Set("Authorization", "Bearer "+c.token)
+	}
+	if c.project != "" {
+		req.Header.Set(api.HeaderProject, c.project)
 	}
 	req.Header.Set("Accept", "application/json, application/problem+json")
 	resp, err := c.http.Do(req)

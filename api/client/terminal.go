@@ -41,6 +41,9 @@ func (c *Client) Terminal(ctx context.Context, ref, node string) (*Terminal, err
 		}
 		return nil, err
 	}
+	if c.project != "" { // the host passes the query on to the leader, and no header
+		path += "?project=" + url.QueryEscape(c.project)
+	}
 	ws, _, err := websocket.Dial(ctx, c.Current()+path, &websocket.DialOptions{
 		HTTPClient: c.http, HTTPHeader: http.Header{"Authorization": {"Bearer " + c.token}},
 	})

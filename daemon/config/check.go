@@ -69,6 +69,7 @@ func (c *Config) check() error {
 	c.checkNotify(bad)
 	c.checkPages(bad)
 	c.checkRateAndAudit(bad)
+	c.checkLogin(bad)
 	if !slices.Contains([]string{"qemu", "kernel"}, c.Initiator) {
 		bad("initiator", c.Initiator, "qemu or kernel")
 	}

@@ -55,6 +55,7 @@ type Config struct {
 	Capacity  Capacity `json:"capacity,omitempty,omitzero"` // what the host offers, where that is not all it has
 	Raft      Raft     `json:"raft,omitempty,omitzero"`     // the hosts that keep the replicated state
 	Notify    Notify   `json:"notify,omitempty,omitzero"`   // messages to owners; the same on every host
+	Login     Login    `json:"login,omitempty,omitzero"`    // how people log in; the same on every host
 	DNS       DNS      `json:"dns,omitempty,omitzero"`      // names of clusters
 	Install   Install  `json:"install,omitempty,omitzero"`  // machines that install themselves from this host
 	Pages     Pages    `json:"pages,omitempty,omitzero"`    // a certificate that browsers trust

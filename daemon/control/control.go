@@ -107,6 +107,7 @@ type Control struct {
 	heartbeats  heartbeats
 	reporters   reporters
 	leases      leases
+	devices     devices
 }
 
 // applyTimeMax bounds one command from here to its answer.

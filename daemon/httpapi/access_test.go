@@ -19,7 +19,8 @@ import (
 var (
 	owners    = []string{"operator", "project"}
 	operators = []string{"operator"}
-	everybody = []string{"none", "operator", "project", "join", "feed", "code"}
+	everybody = []string{"none", "operator", "project", "join", "feed", "code", "stranger"}
+	people    = []string{"stranger"} // who has logged in, and has no role
 )
 
 // call is one request of a route. In its path and body, {lab}, {parked}, {series}, {volume}, {offer},
@@ -40,6 +41,8 @@ func specOf(project, more string) string {
 	return `{"name":"new","project":"` + project + `","workers":[{"count":1}],"slot":{"start":"asap","for":"1h"},"users":[{"name":"ann","keys":["` + controltest.Key + `"]}]` + more + `}`
 }
 
+const providerStep = `{"origin":"https://vcn.example.org","secret":"ABCDEFGHIJKLMNOPQRSTUVWXYZ"}`
+
 var upgrade = []string{"Connection", "Upgrade", "Upgrade", "websocket", "Sec-WebSocket-Version", "13", "Sec-WebSocket-Key", "dGhlIHNhbXBsZSBub25jZQ=="}
 
 // calls has an entry for each route of the public listener.
@@ -50,6 +53,23 @@ var calls = map[string][]call{
 	"GET /metrics":      {{by: []string{"none", "operator", "project"}, path: "/metrics", status: 200}},
 	"/":                 {{by: everybody, path: "/nothing", status: 404}},
 	"/v1/":              {{by: everybody, path: "/v1/nothing", status: 404}},
+
+	"GET /v1/login":                    {{by: everybody, path: "/v1/login", status: 200}},
+	"POST /v1/login/provider":          {{by: everybody, path: "/v1/login/provider", body: providerStep, status: 409}},
+	"POST /v1/login/provider/finish":   {{by: everybody, path: "/v1/login/provider/finish", body: providerStep, status: 409}},
+	"POST /v1/login/device":            {{by: everybody, path: "/v1/login/device", body: `{"client":"c","secret":"` + strings.Repeat("0", 64) + `"}`, status: 200}},
+	"POST /v1/login/invitation":        {{by: everybody, path: "/v1/login/invitation", body: `{"code":"none"}`, status: 409}},
+	"POST /v1/login/invitation/accept": {{by: everybody, path: "/v1/login/invitation/accept", body: `{"code":"none"}`, status: 409}},
+	"GET /v1/me":                       {{by: people, path: "/v1/me", status: 200, shows: "You are in no project"}},
+	"PUT /v1/me/profile":               {{by: people, path: "/v1/me/profile", body: `{"account":"sam"}`, status: 200}},
+	"DELETE /v1/me/session":            {{by: people, path: "/v1/me/session", status: 204}},
+	"GET /v1/me/devices/{code}":        {{by: people, path: "/v1/me/devices/short", status: 422}},
+	"POST /v1/me/devices/{code}":       {{by: people, path: "/v1/me/devices/short", status: 422}},
+	"POST /v1/me/projects":             {{by: people, path: "/v1/me/projects", body: `{"code":"none"}`, status: 409}},
+
+	"GET /v1/projects/{name}/invitations":              {{by: operators, path: "/v1/projects/{project}/invitations", status: 200}},
+	"POST /v1/projects/{name}/invitations":             {{by: operators, path: "/v1/projects/{project}/invitations", body: `{"name":"No Name"}`, status: 422}},
+	"DELETE /v1/projects/{name}/invitations/{invitee}": {{by: operators, path: "/v1/projects/{project}/invitations/none", status: 404}},
 
 	"GET /v1/status":      {{by: owners, path: "/v1/status", status: 200}},
 	"GET /v1/policy":      {{by: owners, path: "/v1/policy", status: 200}},

@@ -48,7 +48,7 @@ func (s *Server) identify(header string) (caller.Caller, bool) {
 	if who, p := admit(b, caller.Read); p == nil {
 		return who, true
 	}
-	return caller.Caller{Project: b.Project, Token: b.TokenID, Name: b.name()}, true
+	return caller.Caller{Project: b.Project, Token: b.TokenID, Person: b.Person, Name: b.name()}, true
 }
 
 func originOf(who caller.Caller, remote, method, path string) caller.Origin {

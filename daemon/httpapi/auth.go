@@ -36,6 +36,12 @@ var tokenRoles = []struct {
 
 // kindsFor names the kinds of tokens that may do an action, such as "operator or project".
 func kindsFor(action caller.Action) string {
+	switch action {
+	case caller.LogIn:
+		return "none"
+	case caller.BePerson:
+		return "a person's session"
+	}
 	var kinds []string
 	for _, t := range tokenRoles {
 		if t.role.Has(action) {
@@ -48,10 +54,16 @@ func kindsFor(action caller.Action) string {
 // admit returns the caller of a request for an action, or refuses a token that may do the action in no
 // project. Which projects the caller reaches is decided where objects are looked up (find.go).
 func admit(b bearer, action caller.Action) (caller.Caller, *api.Problem) {
-	who := caller.Caller{Action: action, Project: b.Project, Token: b.TokenID, Name: b.name(), Grants: tokenGrants(b)}
+	who := caller.Caller{Action: action, Project: b.Project, Token: b.TokenID, Person: b.Person, Name: b.name(), Grants: tokenGrants(b)}
 	switch {
 	case who.MaySomewhere(action):
 		return who, nil
+	case b.Person != "" && !who.MaySomewhere(caller.Read):
+		return caller.Caller{}, newProblem(http.StatusForbidden, api.CodeForbidden, "you are in no project yet", "vcnctl whoami says whom to ask")
+	case b.Person != "":
+		return caller.Caller{}, needsRole(who, b.Project)
+	case action == caller.BePerson:
+		return caller.Caller{}, wrongKind(b, "log in as a person: vcnctl login URL")
 	case b.Role == api.RoleMetrics:
 		return caller.Caller{}, newProblem(http.StatusForbidden, api.CodeForbidden, "this token may only read "+api.PathMetric, "use a token with another role")
 	case who.MaySomewhere(caller.Read) && roleFor(action) != "":
@@ -121,11 +133,31 @@ func (s *Server) guard(ctx huma.Context, next func(huma.Context)) {
 	header, action := ctx.Header("Authorization"), actionOf(ctx.Operation())
 	if action == caller.ReadFeed {
 		a.who, a.refusal = s.admitToFeed(header, ctx.Query("feed"))
-	} else if a.who, a.refusal = s.admitHeader(header, action); a.refusal != nil {
-		s.refuse(ctx, a.refusal)
-		return
+	} else if action != caller.LogIn {
+		if a.who, a.refusal = s.admitHeader(header, action); a.refusal == nil {
+			a.who, a.refusal = choose(a.who, ctx.Header(api.HeaderProject))
+		}
+		if a.refusal != nil {
+			s.refuse(ctx, a.refusal)
+			return
+		}
 	}
 	next(huma.WithValue(ctx, admissionKey{}, a))
+}
+
+// choose makes a project the one that counts where a request names none. A person who has left that
+// project can still find out which ones are theirs.
+func choose(who caller.Caller, project string) (caller.Caller, *api.Problem) {
+	switch {
+	case project == "" || project == who.Project || who.Action == caller.BePerson:
+		return who, nil
+	case len(api.ProjectSpec{Name: project}.Validate()) > 0:
+		return who, api.Invalid("", []api.FieldError{{Field: api.HeaderProject, Value: project, Want: "the name of a project"}})
+	case !who.Sees(project):
+		return who, notOf(who, project)
+	}
+	who.Project = project
+	return who, nil
 }
 
 // guardRaw is the guard of a raw route. Only the listener for hosts looks at certificates.

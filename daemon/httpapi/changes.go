@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"net/http"
 	"reflect"
@@ -86,7 +87,7 @@ func (in *changeIn) before(v *fsm.View, who caller.Caller, found fsm.Reservation
 	if in.Key == "" || found.ID == in.ID || changed(found) {
 		return fsm.Reservation{}, false
 	}
-	for r := range ownedReservations.list(v, who, in.Project) {
+	for r := range ownedReservations.list(v, who, cmp.Or(in.Project, who.Project)) {
 		named := r.Name == in.ID || newName != nil && r.Name == *newName
 		if named && changed(*r) {
 			return *r, true

@@ -80,6 +80,7 @@ func (k owned[T]) list(v *fsm.View, who caller.Caller, only string) iter.Seq[*T]
 // request to end an object still finds it. An object that the caller does not see is missing, not
 // forbidden: the answer must not tell that it exists.
 func (k owned[T]) find(v *fsm.View, who caller.Caller, in FindIn) (none T, err error) {
+	in.Project = cmp.Or(in.Project, who.Project)
 	reader := who
 	reader.Action = caller.Read // a name must mean the same object for a change as for a look
 	row, err := k.reached(v, reader, in)
@@ -155,7 +156,18 @@ func checkListed(who caller.Caller, project string) error {
 	if who.Sees(project) {
 		return needsRole(who, project)
 	}
-	return newProblem(http.StatusForbidden, api.CodeForbidden, "this token is of project "+who.Project, "leave out project, or use that project's token")
+	return notOf(who, project)
+}
+
+// notOf refuses a project in which the caller has no role.
+func notOf(who caller.Caller, project string) *api.Problem {
+	switch {
+	case who.Person == "":
+		return newProblem(http.StatusForbidden, api.CodeForbidden, "this token is of project "+who.Project, "leave out project, or use that project's token")
+	case project == "":
+		return newProblem(http.StatusForbidden, api.CodeForbidden, "you are in several projects, and the request names none", "choose one with --project; vcnctl whoami lists them")
+	}
+	return newProblem(http.StatusForbidden, api.CodeForbidden, fmt.Sprintf("you are not in project %.100s", project), "choose another with --project; vcnctl whoami lists yours")
 }
 
 // checkOwner refuses to make an object for a project that the caller does not reach.
@@ -165,6 +177,9 @@ func checkOwner(who caller.Caller, project string) error {
 	}
 	if who.Sees(project) {
 		return needsRole(who, project)
+	}
+	if who.Person != "" {
+		return notOf(who, project)
 	}
 	return newProblem(http.StatusForbidden, api.CodeForbidden, fmt.Sprintf("this token is of project %s, the request is for project %s", who.Project, project),
 		"leave project out, or use that project's token")

@@ -31,7 +31,7 @@ func (s *Server) listReservations(ctx context.Context, in *listReservationsIn) (
 	v := s.cfg.State.View()
 	search := strings.ToLower(strings.TrimSpace(in.Search))
 	var rows []*fsm.Reservation
-	for r := range ownedReservations.list(v, who, in.Project) {
+	for r := range ownedReservations.list(v, who, cmp.Or(in.Project, who.Project)) {
 		if (closed || r.Live()) && (in.State == "" || string(r.State) == in.State) &&
 			(search == "" || strings.Contains(r.Name+"\n"+strings.ToLower(r.Project)+"\n"+r.ID, search)) {
 			rows = append(rows, r)

@@ -14,6 +14,22 @@ import (
 // sentAgain says, for each operation, when its request is sent again after the leader took
 // it and the answer was lost.
 var sentAgain = map[string]string{
+	"GET /v1/login":                                    "always",
+	"POST /v1/login/provider":                          "always",
+	"POST /v1/login/provider/finish":                   "never",
+	"POST /v1/login/device":                            "always",
+	"POST /v1/login/invitation":                        "always",
+	"POST /v1/login/invitation/accept":                 "never",
+	"GET /v1/me":                                       "always",
+	"PUT /v1/me/profile":                               "always",
+	"DELETE /v1/me/session":                            "always",
+	"GET /v1/me/devices/{code}":                        "always",
+	"POST /v1/me/devices/{code}":                       "never",
+	"POST /v1/me/projects":                             "never",
+	"GET /v1/projects/{name}/invitations":              "always",
+	"POST /v1/projects/{name}/invitations":             "never",
+	"DELETE /v1/projects/{name}/invitations/{invitee}": "always",
+
 	"DELETE /v1/offers/{id}":                          "always",
 	"DELETE /v1/reservations/{id}":                    "always",
 	"DELETE /v1/rolls/{name}":                         "always",

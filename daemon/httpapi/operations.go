@@ -37,7 +37,7 @@ func apiConfig(version string) huma.Config {
 			Components: &huma.Components{
 				Schemas: registry,
 				SecuritySchemes: map[string]*huma.SecurityScheme{
-					securityName:     {Type: "http", Scheme: "bearer", Description: "A token made by vcnctl token create: operator, project or join."},
+					securityName:     {Type: "http", Scheme: "bearer", Description: "A token made by vcnctl token create: operator, project or join. Or the session of a person, who chooses among several projects with the header X-Vcn-Project."},
 					securityFeedName: {Type: "apiKey", In: "query", Name: "feed", Description: "The key of a feed, made by vcnctl calendar feed."},
 				},
 			},
@@ -191,6 +191,9 @@ func (s *Server) registerOperations() {
 	s.registerOffers()
 	s.registerSeries()
 	s.registerCodes()
+	s.registerLogin()
+	s.registerMe()
+	s.registerInvitations()
 	s.registerCalendar()
 	s.registerVolumes()
 	s.registerHosts()

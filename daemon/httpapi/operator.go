@@ -27,7 +27,7 @@ func (s *Server) registerOperator() {
 	add(s, operation("getOwnToken", http.MethodGet, api.PathTokens+"/self", "The token that asks", "Without its secret. It tells a program what it may do.", 200, caller.ReadSite), s.ownToken)
 	addBody[api.TokenRequest](s, repeats(never, operation("createToken", http.MethodPost, api.PathTokens, "Make a token", "The secret is in this answer and cannot be had again. A manager makes tokens of the own project only.", 201, caller.ManageTokens)), s.createToken)
 	add(s, repeats(always, operation("revokeToken", http.MethodDelete, api.PathTokens+"/{id}", "Revoke a token",
-		"409: it is the last operator token. Make another first.", 204, caller.ManageTokens, http.StatusNotFound, http.StatusConflict)), s.revokeToken)
+		"With the id of a person, an operator ends all sessions of that person. 409: it is the last operator token. Make another first.", 204, caller.ManageTokens, http.StatusNotFound, http.StatusConflict)), s.revokeToken)
 	addBody[api.JoinRequest](s, repeats(never, operation("join", http.MethodPost, api.PathJoin, "Make a host a member",
 		"vcnd join calls this with a join token.", 200, caller.Join)), s.join)
 }
@@ -59,6 +59,9 @@ func (s *Server) listTokens(ctx context.Context, _ *nothing) (*listOf[api.Token]
 
 func (s *Server) ownToken(ctx context.Context, _ *nothing) (*oneOf[api.Token], error) {
 	v := s.cfg.State.View()
+	if who := callerOf(ctx); who.Person != "" {
+		return answerOf(s, showSession(v, who.Token), nil)
+	}
 	t, _ := v.TokenByID(callerOf(ctx).Token)
 	return &oneOf[api.Token]{at(v.Index()), t.Shown()}, nil
 }
@@ -88,6 +91,9 @@ type tokenIn struct {
 
 func (s *Server) revokeToken(ctx context.Context, in *tokenIn) (*struct{}, error) {
 	who := callerOf(ctx)
+	if p, ok := s.cfg.State.View().Person(in.ID); ok && who.Reaches(caller.Site) {
+		return nil, s.cfg.Control.LogOut(ctx, p.ID, "")
+	}
 	if t, _ := s.cfg.State.View().TokenByID(in.ID); !who.Reaches(t.Project) {
 		return nil, newProblem(http.StatusNotFound, api.CodeNotFound, "there is no token "+in.ID, "vcnctl token list shows those there are")
 	}

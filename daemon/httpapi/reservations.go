@@ -146,7 +146,7 @@ func (s *Server) takeOffer(ctx context.Context, in *reserveIn) (*reserveOut, err
 }
 
 // projectOfKey is the project for which this token has used a key: its own, or,
-// of an operator's, that of a reservation that it has made; empty if none.
+// of an operator's or a person's, that of a reservation that it has made; empty if none.
 func (s *Server) projectOfKey(who caller.Caller, key string) string {
 	if !who.Reaches(caller.Site) && who.Reaches(who.Project) {
 		return who.Project
@@ -154,12 +154,12 @@ func (s *Server) projectOfKey(who caller.Caller, key string) string {
 	v := s.cfg.State.View()
 	tried := map[string]bool{}
 	for r := range ownedReservations.list(v, who, "") {
-		if r.Owner != who.Token || tried[r.Project] {
+		if r.Owner != who.Owner() || tried[r.Project] {
 			continue
 		}
 		tried[r.Project] = true
 		id, _, ok := v.KeyOf(r.Project, key)
-		if made, known := v.Reservation(id); ok && known && made.Owner == who.Token {
+		if made, known := v.Reservation(id); ok && known && made.Owner == who.Owner() {
 			return r.Project
 		}
 	}

@@ -25,6 +25,8 @@ func grantOf(role api.ProjectRole, project string) caller.Grant {
 // tokenGrants returns the roles of a token.
 func tokenGrants(b bearer) []caller.Grant {
 	switch {
+	case b.Person != "":
+		return personGrants(b)
 	case b.Kind == api.TokenProject:
 		return []caller.Grant{grantOf(cmp.Or(b.Role, api.RoleMember), b.Project)}
 	case b.Role != "": // the only role that an operator's token can be narrowed to
@@ -36,6 +38,18 @@ func tokenGrants(b bearer) []caller.Grant {
 		}
 	}
 	return nil
+}
+
+// personGrants returns the roles of a person.
+func personGrants(b bearer) []caller.Grant {
+	grants := []caller.Grant{{Role: caller.Person}}
+	if b.Kind == api.TokenOperator {
+		grants = append(grants, caller.Grant{Role: caller.Operator})
+	}
+	for _, m := range b.Roles {
+		grants = append(grants, grantOf(m.Role, m.Project))
+	}
+	return grants
 }
 
 // roleFor returns the least role in a project that may do an action. It is empty if none may.

@@ -32,12 +32,18 @@ func (s *Server) registerRolls() {
 		if err := checkOwner(callerOf(ctx), ""); err != nil {
 			return nil, err
 		}
+		if err := checkOwner(callerOf(ctx), ""); err != nil {
+			return nil, err
+		}
 		r, err := s.cfg.Control.AddRoll(ctx, callerOf(ctx), in.RawBody)
 		return &oneOf[api.Roll]{at(s.cfg.State.View().Index()), r}, err
 	})
 	add(s, repeats(always, operation("removeRoll", http.MethodDelete, api.PathRolls+"/{name}", "Remove an added roll",
 		"409: a reservation that is not over has it, or another added roll requires it. Repeating it changes nothing.", 204, caller.ManageRolls, http.StatusNotFound, http.StatusConflict)),
 		func(ctx context.Context, in *rollIn) (*struct{}, error) {
+			if err := checkOwner(callerOf(ctx), ""); err != nil {
+				return nil, err
+			}
 			if err := checkOwner(callerOf(ctx), ""); err != nil {
 				return nil, err
 			}

@@ -34,7 +34,7 @@ func (s *Server) listSeries(ctx context.Context, _ *nothing) (*listOf[api.Series
 	v := s.cfg.State.View()
 	show := s.newShower(v).to(callerOf(ctx))
 	var out []api.Series
-	for x := range ownedSeries.list(v, callerOf(ctx), "") {
+	for x := range ownedSeries.list(v, callerOf(ctx), callerOf(ctx).Project) {
 		out = append(out, show.series(*x))
 	}
 	return listAt(v.Index(), out), nil

@@ -70,6 +70,7 @@ type Control interface {
 	CreateVolume(ctx context.Context, who caller.Caller, req api.VolumeRequest) (fsm.DataVolume, error)
 	ChangeVolume(ctx context.Context, who caller.Caller, id string, req api.VolumeChange) error
 	DeleteVolume(ctx context.Context, who caller.Caller, id string) error
+	LoginControl
 	HostControl
 	RemovalControl
 	SnapshotControl
@@ -175,6 +176,8 @@ type Config struct {
 	// Warnings returns the problems of this host that do not keep it from serving. Nil
 	// means that there are none.
 	Warnings func() []string
+	// Login is how people log in.
+	Login Login
 	// Snapshots makes and finds copies of the control state.
 	Snapshots Snapshots
 	// Restart starts the daemon of this host anew, or the process that serves disks. It returns

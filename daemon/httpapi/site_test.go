@@ -74,6 +74,7 @@ func newSite(t *testing.T) *site {
 	s := &site{world: newWorld(t, controltest.Options{}, 3)}
 	s.own, s.rival = s.newTenant("studio", "povray"), s.newTenant("rival", "hashcat")
 	s.tokens = map[string]string{"operator": s.rig.Operator, "project": s.own.token, "join": s.token(api.TokenJoin, "").Secret, "feed": s.own.feed, "code": s.own.code}
+	s.tokens["stranger"] = s.logIn("sam")
 	decode[api.List[api.Pool]](t, s.op("POST", api.PathPools, `{"vlans":"300-309"}`), 200)
 	var meters []httpapi.Metered
 	for _, of := range []tenant{s.own, s.rival} {

@@ -20,10 +20,16 @@ type bearer struct {
 	Project string
 	Note    string
 	Role    api.ProjectRole `json:",omitempty"`
+	// Person is set for a session. Roles are then the person's, and Note is their name.
+	Person string           `json:",omitempty"`
+	Roles  []api.Membership `json:",omitempty"`
 }
 
 // name is how events call who changed something: an id says nothing to people.
 func (b bearer) name() string {
+	if b.Person != "" {
+		return b.Note
+	}
 	who := "project " + b.Project
 	switch b.Kind {
 	case api.TokenOperator:
@@ -71,6 +77,9 @@ func authenticate(v *fsm.View, header string, wall time.Time) (bearer, *api.Prob
 	}
 	if tok.Kind == api.TokenKey {
 		return authenticateCode(v, tok.ID, text, now)
+	}
+	if tok.IsSession() {
+		return authenticateSession(v, tok.ID, text, now)
 	}
 	row, ok := v.TokenByID(tok.ID)
 	// The hash is compared even when there is no such token, so that the time

@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"net/http"
 
@@ -37,7 +38,7 @@ func (s *Server) listVolumes(ctx context.Context, in *listVolumesIn) (*listOf[ap
 	v := s.cfg.State.View()
 	show := s.newShower(v)
 	var out []api.Volume
-	for d := range ownedVolumes.list(v, who, in.Project) {
+	for d := range ownedVolumes.list(v, who, cmp.Or(in.Project, who.Project)) {
 		out = append(out, show.volume(*d))
 	}
 	return listAt(v.Index(), out), nil

@@ -85,6 +85,10 @@ func (s *Server) showError(w http.ResponseWriter, r *http.Request, v *visit, err
 		http.Redirect(w, r, "/login?"+url.Values{"next": {next}}.Encode(), http.StatusSeeOther)
 		return
 	}
+	if v != nil && v.Waits() && p.Status == http.StatusForbidden {
+		http.Redirect(w, r, "/profile", http.StatusSeeOther) // it says whom to ask
+		return
+	}
 	if p.Code == api.CodeInternal {
 		s.cfg.Log.Error("page failed", "path", r.URL.Path, "err", err)
 	}

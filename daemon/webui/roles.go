@@ -10,7 +10,17 @@ import (
 // The API decides what a visitor may do. Pages ask the methods below only to leave out what it would refuse.
 
 // role returns the visitor's role in a project that the visitor sees.
-func (v *visit) role(string) api.ProjectRole { return cmp.Or(v.Token.Role, api.RoleMember) }
+func (v *visit) role(project string) api.ProjectRole {
+	if v.Me == nil {
+		return cmp.Or(v.Token.Role, api.RoleMember)
+	}
+	for _, m := range v.Me.Projects {
+		if m.Project == project {
+			return m.Role
+		}
+	}
+	return ""
+}
 
 // Acts reports whether the visitor may book and change the clusters of a project.
 func (v *visit) Acts(project string) bool {

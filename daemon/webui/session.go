@@ -6,6 +6,7 @@ import (
 	"errors"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -18,6 +19,9 @@ const (
 	// The browser gives this cookie back over TLS to this host only, and to no script.
 	tokenCookie = "__Host-vcn"
 	zoneCookie  = "zone" // set by app.js
+	// projectCookie is the project that a person in several has chosen. It gives no right.
+	projectCookie     = "__Host-vcn-project"
+	projectCookieLife = 365 * 24 * time.Hour
 
 	// apiRetryMax bounds how long a page waits for hosts that elect a leader.
 	apiRetryMax = 8 * time.Second
@@ -29,7 +33,8 @@ const (
 // visit is one request of somebody who is logged in. It can do what his token may do.
 type visit struct {
 	*client.Client
-	Token api.Token
+	Token api.Token // of a person, it has the project that they work in, and their role there
+	Me    *api.Me   // nil unless the token is a person's session
 	Zone  *time.Location
 	Now   time.Time
 }
@@ -37,22 +42,45 @@ type visit struct {
 // Operator tells whether the visitor runs the hosts.
 func (v *visit) Operator() bool { return v.Token.Kind == api.TokenOperator }
 
+// Chooses reports whether the visitor is in several projects, and works in one at a time.
+func (v *visit) Chooses() bool { return v.Me != nil && !v.Me.Operator && len(v.Me.Projects) > 1 }
+
+// Waits reports whether the visitor is a person without any role.
+func (v *visit) Waits() bool { return v.Me != nil && v.Me.Advice != "" }
+
 // errNotLoggedIn is what visitOf returns for a browser that has shown no token.
 var errNotLoggedIn = errors.New("not logged in")
 
 // visitOf finds out who visits. An error of a token that is no longer good is a *api.Problem.
 func (s *Server) visitOf(r *http.Request) (*visit, error) {
-	c, err := r.Cookie(tokenCookie)
-	if err != nil || c.Value == "" {
+	token := cookieValue(r, tokenCookie)
+	if token == "" {
 		return nil, errNotLoggedIn
 	}
-	return s.visitWith(r, c.Value)
+	return s.visitWith(r, token)
+}
+
+func cookieValue(r *http.Request, name string) string {
+	if c, err := r.Cookie(name); err == nil {
+		return c.Value
+	}
+	return ""
+}
+
+// setCookie sets a cookie that no script reads. With a life of 0 it ends with the browser, and with less at once.
+func setCookie(w http.ResponseWriter, name, value string, life time.Duration) {
+	http.SetCookie(w, &http.Cookie{Name: name, Value: value, Path: "/", MaxAge: int(life.Seconds()), Secure: true, HttpOnly: true, SameSite: http.SameSiteLaxMode})
 }
 
 // asker returns the API for the bearer of a token.
 func (s *Server) asker(r *http.Request, token string) (*client.Client, error) {
+	return s.askerIn(r, token, "")
+}
+
+// askerIn is asker with the project of requests that name none.
+func (s *Server) askerIn(r *http.Request, token, project string) (*client.Client, error) {
 	return client.New(client.Config{
-		Hosts: []string{"https://vcnd:1"}, Token: token, RetryFor: apiRetryMax,
+		Hosts: []string{"https://vcnd:1"}, Token: token, Project: project, RetryFor: apiRetryMax,
 		Transport: inProcess{handler: s.cfg.API, from: r.RemoteAddr},
 	})
 }
@@ -63,7 +91,20 @@ func (s *Server) visitWith(r *http.Request, token string) (*visit, error) {
 		return nil, err
 	}
 	v := &visit{Client: asker, Zone: zoneOf(r), Now: s.cfg.Now()}
-	v.Token, err = asker.OwnToken(r.Context())
+	if text, _ := api.ParseToken(token); !text.IsSession() { // the API says what is wrong with a text
+		v.Token, err = asker.OwnToken(r.Context())
+		return v, err
+	}
+	me, err := asker.Me(r.Context())
+	if err != nil {
+		return v, err
+	}
+	if v.Me, v.Token = &me, me.Session; !v.Chooses() {
+		return v, nil
+	}
+	chosen := me.Projects[max(0, slices.IndexFunc(me.Projects, func(m api.Membership) bool { return m.Project == cookieValue(r, projectCookie) }))]
+	v.Token.Project, v.Token.Role = chosen.Project, chosen.Role
+	v.Client, err = s.askerIn(r, token, chosen.Project)
 	return v, err
 }
 
@@ -84,11 +125,26 @@ type loginForm struct {
 	Next  string
 	Code  string // of a link: the page asks for a click and no token
 	Wrong *api.Problem
+	// Provider is what people call the site's provider of logins, if it has one.
+	Provider string
 }
 
 func (s *Server) showLogin(w http.ResponseWriter, r *http.Request) {
 	q := r.URL.Query()
-	s.render(w, http.StatusOK, "login", view{Title: "Log in", Zone: zoneOf(r), Body: loginForm{Next: localPath(q.Get("next")), Code: q.Get("code")}})
+	s.showLoginForm(w, r, http.StatusOK, loginForm{Next: localPath(q.Get("next")), Code: q.Get("code")})
+}
+
+func (s *Server) showLoginForm(w http.ResponseWriter, r *http.Request, status int, f loginForm) {
+	anybody, err := s.asker(r, "")
+	if err == nil && f.Code == "" {
+		var site api.LoginSite
+		site, err = anybody.LoginSite(r.Context())
+		f.Provider = site.Provider
+	}
+	if err != nil && f.Wrong == nil {
+		f.Wrong = problemOf(err)
+	}
+	s.render(w, status, "login", view{Title: "Log in", Zone: zoneOf(r), Body: f})
 }
 
 // login takes a token, or the code of a link. Links are taken by POST only: programs that
@@ -110,16 +166,29 @@ func (s *Server) login(w http.ResponseWriter, r *http.Request) {
 		s.refuseLogin(w, r, next, problemOf(err))
 		return
 	}
-	http.SetCookie(w, &http.Cookie{Name: tokenCookie, Value: token, Path: "/", Secure: true, HttpOnly: true, SameSite: http.SameSiteLaxMode})
+	setCookie(w, tokenCookie, token, 0)
 	http.Redirect(w, r, next, http.StatusSeeOther)
 }
 
 func (s *Server) refuseLogin(w http.ResponseWriter, r *http.Request, next string, p *api.Problem) {
-	s.render(w, http.StatusUnauthorized, "login", view{Title: "Log in", Zone: zoneOf(r), Body: loginForm{Next: next, Wrong: p}})
+	s.showLoginForm(w, r, http.StatusUnauthorized, loginForm{Next: next, Wrong: p})
 }
 
+// logout ends a session that was made for this browser. It only forgets any other token, such as
+// the session that vcnctl login --web has lent.
 func (s *Server) logout(w http.ResponseWriter, r *http.Request) {
-	http.SetCookie(w, &http.Cookie{Name: tokenCookie, Path: "/", MaxAge: -1, Secure: true, HttpOnly: true, SameSite: http.SameSiteLaxMode})
+	setCookie(w, tokenCookie, "", -time.Second)
+	if text, _ := api.ParseToken(cookieValue(r, tokenCookie)); text.IsSession() {
+		v, err := s.visitOf(r)
+		if err == nil && v.Token.Note == "" {
+			err = v.LogOut(r.Context(), false)
+		}
+		if err != nil && problemOf(err).Status != http.StatusUnauthorized {
+			s.showError(w, r, nil, &api.Problem{Status: problemOf(err).Status, Detail: "This browser has forgotten the login, but the hosts could not end it.",
+				Next: "It ends by itself. To end it sooner: vcnctl logout --all"})
+			return
+		}
+	}
 	http.Redirect(w, r, "/login", http.StatusSeeOther)
 }
 
@@ -140,7 +209,7 @@ func (s *Server) createLink(w http.ResponseWriter, r *http.Request) {
 		writeProblem(w, problemOf(err))
 		return
 	}
-	code, ok := s.links.add(token)
+	code, ok := s.links.add(token, v.Token.Person)
 	if !ok {
 		writeProblem(w, &api.Problem{Status: http.StatusServiceUnavailable, Code: api.CodeInternal, Detail: "too many login links wait to be used", Next: "try again in a minute"})
 		return
@@ -159,18 +228,19 @@ type links struct {
 }
 
 type link struct {
-	token   string
-	expires time.Time
+	token, person string
+	expires       time.Time
 }
 
-func (l *links) add(token string) (code string, ok bool) {
+// add makes a link. It replaces that of the same person: anybody with an account could otherwise use up all.
+func (l *links) add(token, person string) (code string, ok bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.byKey == nil {
 		l.byKey = map[string]link{}
 	}
 	for k, old := range l.byKey {
-		if !l.now().Before(old.expires) {
+		if !l.now().Before(old.expires) || person != "" && old.person == person {
 			delete(l.byKey, k)
 		}
 	}
@@ -178,7 +248,7 @@ func (l *links) add(token string) (code string, ok bool) {
 		return "", false
 	}
 	code = rand.Text()
-	l.byKey[code] = link{token, l.now().Add(linkLife)}
+	l.byKey[code] = link{token, person, l.now().Add(linkLife)}
 	return code, true
 }
 

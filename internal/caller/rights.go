@@ -8,8 +8,12 @@ type Action string
 // Actions that need no token.
 const (
 	Public Action = "public" // health, documentation, the metrics of the process
+	LogIn  Action = "login"  // learn how people log in, and get a session by the word of the provider, a person or a link
 	Relay  Action = "relay"  // have a request passed to the leader, which checks the request's own action
 )
+
+// BePerson is all that a login gives by itself: the profile, the own sessions, and joining by a link.
+const BePerson Action = "person.self"
 
 // Actions in a project.
 const (
@@ -55,6 +59,7 @@ type Role string
 // The roles.
 const (
 	Anybody           Role = "anybody"
+	Person            Role = "person"
 	Viewer            Role = "viewer"
 	Member            Role = "member"
 	Manager           Role = "manager"
@@ -79,7 +84,8 @@ var roles = map[Role]struct {
 	everywhere bool // the role holds in all projects and for Site; otherwise only in the project of its grant
 	actions    []Action
 }{
-	Anybody:           {true, []Action{Public, Relay}},
+	Anybody:           {true, []Action{Public, LogIn, Relay}},
+	Person:            {true, []Action{BePerson}},
 	Member:            {false, inProject},
 	Viewer:            {false, []Action{Read, ReadSite, ReadMetrics, ReadFeed}},
 	Manager:           {false, slices.Concat(inProject, managing)},

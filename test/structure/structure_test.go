@@ -42,6 +42,8 @@ var thirdPartyWalls = []struct {
 	{"github.com/diskfs/go-diskfs", []string{"daemon/netboot/installer"}, "only a new machine divides its disk"},
 	{"github.com/teambition/rrule-go", []string{"api"}, "what is wrong in it is kept from everybody in one place"},
 	{"github.com/arran4/golang-ical", []string{"api/ical"}, "one room writes calendars"},
+	{"github.com/coreos/go-oidc", []string{"daemon/provider"}, "one room speaks to the provider of logins"},
+	{"github.com/zitadel/oidc", []string{"test/login"}, "it is the provider of tests, and must stay independent of the client"},
 	{"github.com/spf13/cobra", []string{"cli", "daemon/vcnd"}, "commands are flags and their help"},
 }
 
@@ -72,6 +74,7 @@ var ours = map[string][]string{
 	"daemon/netboot/installer":   {"daemon/netboot/wire"},
 	"daemon/netboot/wire":        {},
 	"daemon/notify":              {"internal"},
+	"daemon/provider":            {"api", "fsm"},
 	"daemon/webui":               {"api", "internal"}, // it is a client of the API
 
 	"daemon/admission":   {"cluster", "hostops", "daemon/certificate", "daemon/config", "daemon/identity", "internal"},

@@ -33,6 +33,18 @@ pages:
     eabKeyID: kid-1
     eabKeyFile: /etc/vcn/eab.key
     caFile: /etc/vcn/acme-ca.pem
+login:
+  contact: hpc@example.org
+  sessionFor: 12h
+  provider:
+    issuer: https://login.example.org/realms/staff
+    name: Example University
+    clientID: vcn
+    clientSecretFile: /etc/vcn/client-secret
+    caFile: /etc/vcn/provider-ca.pem
+    scopes: [groups]
+    groupsClaim: realm_access.roles
+    operatorGroups: [hpc-staff]
 notify:
   mailCommand: [/usr/sbin/sendmail, -t, -i]
   mailFrom: vcn@example.org

@@ -1,0 +1,114 @@
+package control
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"vcn/api"
+	"vcn/fsm"
+	"vcn/internal/caller"
+)
+
+// deviceWaitMax is how long a person waits for the next request of a program, which asks every two seconds.
+const deviceWaitMax = 8 * time.Second
+
+// devices brings the requests of programs that wait for a login to the people who look for them.
+// Only a person's request takes room here, and only while it is served. So anonymous requests can
+// neither fill it nor push anybody out.
+type devices struct {
+	mu      sync.Mutex
+	waiting map[chan device]string // the code that each request looks for
+}
+
+// device is one request of a program.
+type device struct {
+	api.Device
+	secret string
+}
+
+// offer hands a request to all who wait for its code.
+func (d *devices) offer(asks device) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for to, code := range d.waiting {
+		if code == asks.Code {
+			to <- asks
+			delete(d.waiting, to)
+		}
+	}
+}
+
+// await returns the next request with a code.
+func (d *devices) await(ctx context.Context, typed string) (device, error) {
+	code, err := api.ParseDeviceCode(typed)
+	if f, ok := errors.AsType[api.FieldError](err); ok {
+		return device{}, api.Invalid("this is no code of a login", []api.FieldError{f})
+	}
+	next := make(chan device, 1)
+	d.mu.Lock()
+	if d.waiting == nil {
+		d.waiting = map[chan device]string{}
+	}
+	d.waiting[next] = code
+	d.mu.Unlock()
+	defer func() {
+		d.mu.Lock()
+		defer d.mu.Unlock()
+		delete(d.waiting, next)
+	}()
+	ctx, cancel := context.WithTimeout(ctx, deviceWaitMax)
+	defer cancel()
+	select {
+	case asks := <-next:
+		return asks, nil
+	case <-ctx.Done():
+		return device{}, refuse(api.CodeNotFound, "no program waits with the code "+code, "compare the code with what vcnctl login shows, and leave the command running")
+	}
+}
+
+// PollDevice returns the text of a program's token if a person has confirmed its login, and else "".
+// It writes nothing.
+func (c *Control) PollDevice(req api.DeviceRequest, address string) (string, error) {
+	if errs := req.Validate(); len(errs) > 0 {
+		return "", api.Invalid("", errs)
+	}
+	for _, operator := range []bool{false, true} {
+		text, want, err := c.session(req.Secret, operator)
+		if err != nil {
+			return "", err
+		}
+		if s, ok := c.cfg.State.View().Session(want.ID); ok && bytes.Equal(s.Hash, want.Hash) {
+			return text, nil
+		}
+	}
+	c.devices.offer(device{api.Device{Code: api.DeviceCode(req.Secret), Client: req.Client, Address: remoteIP(address).String()}, req.Secret})
+	return "", nil
+}
+
+// Device returns the program that waits with a code.
+func (c *Control) Device(ctx context.Context, code string) (api.Device, error) {
+	asks, err := c.devices.await(ctx, code)
+	return asks.Device, err
+}
+
+// ConfirmDevice logs the program that waits with a code in, as the person who asks.
+func (c *Control) ConfirmDevice(ctx context.Context, who caller.Caller, code string) (api.Device, error) {
+	asks, err := c.devices.await(ctx, code)
+	if err != nil {
+		return api.Device{}, err
+	}
+	p, _ := c.cfg.State.View().Person(who.Person)
+	_, s, err := c.session(asks.secret, p.Operator)
+	if err != nil {
+		return api.Device{}, err
+	}
+	s.Client = asks.Client
+	_, err = c.apply(ctx, fsm.SessionBegin{Session: s, From: who.Token})
+	if errors.Is(err, fsm.ErrExists) {
+		err = refuse(api.CodeConflict, "the code "+asks.Code+" is confirmed already", "vcnctl whoami says as whom")
+	}
+	return asks.Device, problem(err)
+}

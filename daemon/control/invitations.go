@@ -1,0 +1,117 @@
+package control
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"time"
+
+	"vcn/api"
+	"vcn/fsm"
+	"vcn/internal/caller"
+)
+
+// invitationLife is how long a link waits to be used.
+const invitationLife = 7 * 24 * time.Hour
+
+// Invite makes a link to a project. Its code is only in the answer. provider says whether the site has one.
+func (c *Control) Invite(ctx context.Context, who caller.Caller, project string, req api.InvitationRequest, provider bool) (api.Invitation, error) {
+	if errs := req.Validate(); len(errs) > 0 {
+		return api.Invitation{}, api.Invalid("", errs)
+	}
+	code := rand.Text()
+	i := fsm.Invitation{Project: project, Name: req.Name, Again: req.Again, Provider: provider && !req.Again, Hash: api.HashToken(code),
+		Operator: who.May(caller.ManageMembers, caller.Site), By: who.Name, Expires: c.now().Add(invitationLife).Truncate(time.Second)}
+	if !req.Again {
+		i.Role = cmp.Or(req.Role, api.RoleMember)
+	}
+	switch _, err := c.apply(ctx, fsm.InvitationSet{Invitation: i}); {
+	case errors.Is(err, fsm.ErrNotFound):
+		return api.Invitation{}, refuse(api.CodeNotFound, "project "+project+" was not created", "an operator creates it: vcnctl project create "+project)
+	case errors.Is(err, fsm.ErrHasRoles):
+		return api.Invitation{}, refuse(api.CodeConflict, "somebody has come to project "+project+" by the name "+req.Name+" already",
+			"choose another name for another person; to let the same person in again, add --again")
+	case errors.Is(err, fsm.ErrNoRole):
+		return api.Invitation{}, refuse(api.CodeNotFound, "no member has come to project "+project+" by the name "+req.Name, "leave out --again")
+	case errors.Is(err, fsm.ErrElsewhere):
+		return api.Invitation{}, refuse(api.CodeConflict, req.Name+" has a role in another project, which a link would open as well", "ask an operator for the link")
+	case errors.Is(err, fsm.ErrTooLarge):
+		return api.Invitation{}, refuse(api.CodeConflict, err.Error(), "end some: vcnctl member invite --revoke NAME")
+	case err != nil:
+		return api.Invitation{}, err
+	}
+	out := showInvitation(i)
+	out.Path = api.PageInvitation + "?code=" + code
+	return out, nil
+}
+
+func showInvitation(i fsm.Invitation) api.Invitation {
+	return api.Invitation{Project: i.Project, Name: i.Name, Role: i.Role, Again: i.Again, Provider: i.Provider, By: i.By, Expires: i.Expires}
+}
+
+// Invitations returns the links to a project that can be used.
+func (c *Control) Invitations(project string) []api.Invitation {
+	var out []api.Invitation
+	for _, i := range c.cfg.State.View().Invitations(project) {
+		if i.Expires.After(c.now()) {
+			out = append(out, showInvitation(i))
+		}
+	}
+	return out
+}
+
+// RevokeInvitation ends the link for a name.
+func (c *Control) RevokeInvitation(ctx context.Context, who caller.Caller, project, name string) error {
+	_, err := c.apply(ctx, fsm.InvitationSet{Invitation: fsm.Invitation{Project: project, Name: name, By: who.Name}, Revoke: true})
+	if errors.Is(err, fsm.ErrNotFound) {
+		return refuse(api.CodeNotFound, "project "+project+" has no unused link for "+name, "vcnctl member invitations lists those there are")
+	}
+	return err
+}
+
+// Invitation returns what the link with a code is for.
+func (c *Control) Invitation(code string) (api.Invitation, error) {
+	i, ok := c.cfg.State.View().InvitationByHash(api.HashToken(code))
+	if !ok || !i.Expires.After(c.now()) {
+		return api.Invitation{}, linkIsVoid()
+	}
+	return showInvitation(i), nil
+}
+
+func linkIsVoid() error {
+	return refuse(api.CodeExpired, "this link was used, or it has ended", "ask whoever invited you for a new one")
+}
+
+// LogInInvited logs the holder of a link in. It returns the token's text.
+func (c *Control) LogInInvited(ctx context.Context, code string, life time.Duration) (string, error) {
+	text, s, err := c.session(newSessionSecret(), false)
+	if err != nil {
+		return "", err
+	}
+	s.Expires = c.now().Add(life)
+	return text, c.accept(ctx, fsm.InvitationAccept{Hash: api.HashToken(code), Session: &s})
+}
+
+// JoinProject makes the person who asks a member, by a link.
+func (c *Control) JoinProject(ctx context.Context, who caller.Caller, code string) error {
+	return c.accept(ctx, fsm.InvitationAccept{Hash: api.HashToken(code), Person: who.Person})
+}
+
+// accept tries the command on a copy of the state first: a link that does not work writes nothing
+// to the log, however often it is sent.
+func (c *Control) accept(ctx context.Context, cmd fsm.InvitationAccept) error {
+	err := c.cfg.State.View().Trial().Apply(cmd, c.now())
+	if err == nil {
+		_, err = c.apply(ctx, cmd)
+	}
+	switch {
+	case errors.Is(err, fsm.ErrNotFound), errors.Is(err, fsm.ErrHasRoles), errors.Is(err, fsm.ErrNoRole):
+		return linkIsVoid()
+	case errors.Is(err, fsm.ErrElsewhere):
+		return refuse(api.CodeConflict, fsm.ErrElsewhere.Error(), "ask an operator")
+	case errors.Is(err, fsm.ErrInvalid):
+		return refuse(api.CodeConflict, "this link is for another way to log in", "open it in a browser")
+	}
+	return problem(err)
+}

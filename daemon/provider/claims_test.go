@@ -1,0 +1,30 @@
+package provider
+
+import (
+	"encoding/json"
+	"fmt"
+	"testing"
+
+	"vcn/fsm"
+)
+
+func TestClaimsAreReadAsProvidersWriteThem(t *testing.T) {
+	for _, c := range []struct{ claim, text, want string }{
+		{"groups", `{"groups":["b","a","b"],"name":"Ana\n\u001bA","email":"a@example.org"}`, "Ana A|a@example.org|[a b]"},
+		{"groups", `{"groups":"a","preferred_username":"ana","email":"a@example.org","email_verified":false}`, "ana||[a]"},
+		{"groups", `{"groups":null,"name":7}`, "||[]"},
+		{"realm_access.roles", `{"realm_access":{"roles":["a"]},"groups":["b"]}`, "||[a]"},
+		{"https://example.org/groups", `{"https://example.org/groups":["a"]}`, "||[a]"},
+		{"groups", `{"groups":{"a":1}}`, `the claim groups is {"a":1}: want a list of texts`},
+	} {
+		var p fsm.Claims
+		err := readClaims(&p, func(v any) error { return json.Unmarshal([]byte(c.text), v) }, c.claim)
+		got := fmt.Sprintf("%s|%s|%v", p.Name, p.Mail, p.Groups)
+		if err != nil {
+			got = err.Error()
+		}
+		if got != c.want {
+			t.Errorf("%s: %s, want %s", c.text, got, c.want)
+		}
+	}
+}

@@ -1,0 +1,64 @@
+package webui
+
+import (
+	"net/http"
+	"strings"
+
+	"vcn/api"
+)
+
+// profileBody is the page of the person who is logged in.
+type profileBody struct {
+	Account, Keys string
+	Saved         bool
+	Problem       *api.Problem
+	Login         string // the command that logs vcnctl in here
+}
+
+func (s *Server) profileRoutes(mux *http.ServeMux) {
+	mux.HandleFunc("GET /profile", s.personal(func(w http.ResponseWriter, r *http.Request, v *visit) error {
+		p := v.Me.Profile
+		s.showProfile(w, r, v, http.StatusOK, profileBody{Account: p.Account, Keys: strings.Join(p.Keys, "\n"), Saved: r.URL.Query().Has("saved")})
+		return nil
+	}))
+	mux.HandleFunc("POST /profile", s.personal(s.setProfile))
+	mux.HandleFunc("POST /profile/project", func(w http.ResponseWriter, r *http.Request) {
+		setCookie(w, projectCookie, r.PostFormValue("project"), projectCookieLife)
+		http.Redirect(w, r, "/clusters", http.StatusSeeOther)
+	})
+}
+
+// personal is page for a page that only people have, and no other tokens.
+func (s *Server) personal(h func(http.ResponseWriter, *http.Request, *visit) error) http.HandlerFunc {
+	return s.page(func(w http.ResponseWriter, r *http.Request, v *visit) error {
+		if v.Me == nil {
+			return &api.Problem{Status: http.StatusForbidden, Code: api.CodeForbidden, Detail: "This browser is logged in with a token, and this page is for people.",
+				Next: "Log out, and log in with your account or by an invitation."}
+		}
+		return h(w, r, v)
+	})
+}
+
+func (s *Server) showProfile(w http.ResponseWriter, r *http.Request, v *visit, status int, b profileBody) {
+	token, _ := api.ParseToken(cookieValue(r, tokenCookie)) // the API has taken it
+	b.Login = command("vcnctl", "login", origin(r), "--fingerprint", token.CAFingerprint)
+	s.render(w, status, "profile", view{Title: "Profile", Section: "profile", Who: v, Zone: v.Zone, Body: b})
+}
+
+func (s *Server) setProfile(w http.ResponseWriter, r *http.Request, v *visit) error {
+	f, _, err := readReserveForm(r)
+	b := profileBody{Account: strings.TrimSpace(f.Get("account")), Keys: f.Get("key")}
+	if api.IsPrivateKey(b.Keys) {
+		b.Keys, err = strings.Join(v.Me.Profile.Keys, "\n"), api.Invalid("This is a private key. Give the public one, whose file ends in .pub.", nil)
+	}
+	if err == nil {
+		_, err = v.SetProfile(r.Context(), api.Profile{Account: b.Account, Keys: keysIn(b.Keys)})
+	}
+	if err != nil {
+		b.Problem = problemOf(err)
+		s.showProfile(w, r, v, b.Problem.Status, b)
+		return nil
+	}
+	http.Redirect(w, r, "/profile?saved", http.StatusSeeOther)
+	return nil
+}

@@ -38,6 +38,7 @@ type ProjectDetail struct {
 	Held        []Held      `json:"held,omitempty" doc:"what the project holds of its quota"`
 	OverQuota   string      `json:"overQuota,omitempty" doc:"when the project first holds more than its quota, such as after the quota was lowered; absent if it never does"`
 	Budgets     []Budget    `json:"budgets,omitempty"`
+	Balances    []Balance   `json:"balances,omitempty" doc:"of the project's budgets, and then of its members'"`
 	Groups      []GroupRule `json:"groups,omitempty"`
 
 	Members []ProjectMember `json:"members,omitempty" doc:"everybody who has a role, also by a rule"`

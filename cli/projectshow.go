@@ -45,6 +45,7 @@ func (a *app) showProject(p api.ProjectDetail) {
 	pairs = append(pairs, memberPairs(p)...)
 	a.pairs(append(pairs, limitPairs(p.Limits())...)...)
 	a.showHeld(p)
+	a.showBalances(p.Balances)
 }
 
 func limitPairs(l api.Limits) []string {

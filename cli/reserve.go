@@ -32,7 +32,8 @@ gets a one-time code, with which they set it themselves: of a series once, for a
 
 --offer takes what vcnctl when has held; the offer says what it is. --wait-for
 puts it on the waitlist if it does not fit: it is booked by itself as soon as
-something comes free, in order of arrival.
+something comes free, in order of arrival. --ask-approval asks an operator for a
+cluster that the project's quota or budget refuses; see vcnctl approval.
 
 Without --wait it returns as soon as the reservation is booked. With --wait it
 shows the progress until the cluster can be used; Ctrl-C then ends the waiting,
@@ -57,6 +58,7 @@ const reserveSpecExample = `  # A specification
 type reserveFlags struct {
 	specFlags
 	offer, waitFor string
+	askApproval    string
 	partial        bool
 	fitting        bool // partial, of clusters for people
 	dryRun, wait   bool
@@ -95,6 +97,7 @@ func (a *app) reserveCommand() *cobra.Command {
 	eachFlags(fl, &f)
 	fl.StringVar(&f.offer, "offer", "", "take this offer of vcnctl when")
 	fl.StringVar(&f.waitFor, "wait-for", "", "wait for capacity: book it as soon as it fits, to start at most so long after its earliest start")
+	fl.StringVar(&f.askApproval, "ask-approval", "", "if quota or budget refuse it, ask an operator for it, with this reason")
 	fl.BoolVar(&f.dryRun, "dry-run", false, "say what would be booked, and book nothing")
 	waitFlags(fl, &f.wait, &f.waitMax)
 	return c
@@ -131,6 +134,9 @@ func (a *app) reserve(ctx context.Context, f reserveFlags, args []string, set *p
 		return err
 	}
 	a.tellPeople(f.dryRun)
+	if set.Changed("ask-approval") {
+		return a.reserveOrAsk(ctx, f, spec)
+	}
 	if spec.Several() {
 		return a.reserveSeries(ctx, f, spec)
 	}

@@ -84,7 +84,7 @@ func (a *app) root() *cobra.Command {
 	_ = root.RegisterFlagCompletionFunc("output", cobra.FixedCompletions([]string{outputTable, outputJSON, outputYAML}, cobra.ShellCompDirectiveNoFileComp))
 
 	root.AddCommand(
-		a.reserveCommand(), a.blueprintCommand(), a.applyCommand(), a.whenCommand(), a.offerCommand(), a.listCommand(), a.showCommand(), a.watchCommand(), a.explainCommand(),
+		a.reserveCommand(), a.blueprintCommand(), a.applyCommand(), a.whenCommand(), a.offerCommand(), a.approvalCommand(), a.listCommand(), a.showCommand(), a.watchCommand(), a.explainCommand(),
 		a.sshCommand(), a.cpCommand(), a.sshConfigCommand(), a.userCommand(), a.keyCommand(), a.nodeCommand(), a.topCommand(), a.usageCommand(), a.changeCommand(), a.extendCommand(), a.shrinkCommand(), a.growCommand(),
 		a.parkCommand(), a.resumeCommand(), a.releaseCommand(), a.seriesCommand(), a.calendarCommand(), a.simulateCommand(), a.volumeCommand(), a.policyCommand(),
 		a.hostCommand(), a.upgradeCommand(), a.poolCommand(), a.leaseCommand(), a.imageCommand(), a.rollCommand(), a.packageCommand(), a.tokenCommand(), a.loginCommand(), a.projectCommand(), a.memberCommand(),

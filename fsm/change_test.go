@@ -370,7 +370,7 @@ func TestHoldOfAlternativesHoldsTheLargerOfThem(t *testing.T) {
 	}
 	c.Hold = "h1"
 	w.must(c)
-	if res := w.do(HoldRelease{"h1"}); !errors.Is(res.Err, ErrNotFound) {
+	if res := w.do(HoldRelease{ID: "h1"}); !errors.Is(res.Err, ErrNotFound) {
 		t.Fatalf("a hold that was taken: %v", res.Err)
 	}
 }

@@ -101,6 +101,7 @@ func (t *tx) expire() {
 	for _, h := range all(upTo(scan[Hold](t.reader, tabHolds, "due", ""), func(h *Hold) bool { return !h.Expires.After(t.now) })) {
 		t.endHold(h)
 	}
+	t.forgetApprovals()
 	for _, k := range all(upTo(scan[keyRow](t.reader, tabKeys, "due", ""), func(k *keyRow) bool {
 		return !k.Expires.After(t.now)
 	})) {

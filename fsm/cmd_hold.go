@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"vcn/api"
 	"vcn/internal/calendar"
 )
 
@@ -13,10 +14,15 @@ import (
 type HoldPlace struct {
 	Hold    Hold
 	Instead string `json:",omitempty"` // id of a hold that ends with this
+	// Asking makes it a request for approval.
+	Asking *Asking `json:",omitempty"`
 }
 
 // HoldRelease gives a hold back before it expires.
-type HoldRelease struct{ ID string }
+type HoldRelease struct {
+	ID     string
+	Denied *Decision `json:",omitempty"` // of a request for approval; without it the request is withdrawn
+}
 
 var (
 	_ = register[HoldPlace](TypeHoldPlace, "HoldPlace")
@@ -57,8 +63,12 @@ func (c HoldPlace) apply(t *tx) error {
 		return fmt.Errorf("project %s has %d holds: %w", h.Project, have, ErrQuota)
 	}
 	h.Created, h.Expires = t.now, h.Expires.UTC()
-	if !h.Expires.After(t.now) || h.Expires.After(t.now.Add(policy.HoldMax)) {
-		return invalid("hold until %s: want at most %s from now", h.Expires, policy.HoldMax)
+	life := policy.HoldMax
+	if c.Asking != nil {
+		life = ApprovalLife
+	}
+	if !h.Expires.After(t.now) || h.Expires.After(t.now.Add(life)) {
+		return invalid("hold until %s: want at most %s from now", h.Expires, life)
 	}
 	ids := map[string]bool{}
 	for _, o := range h.Offers {
@@ -69,6 +79,11 @@ func (c HoldPlace) apply(t *tx) error {
 			return fmt.Errorf("offer %q: %w", o.ID, ErrExists)
 		}
 		ids[o.ID] = true
+	}
+	if h.Approval, h.Seatless = false, false; c.Asking != nil {
+		if err := t.ask(&h, *c.Asking); err != nil {
+			return err
+		}
 	}
 	t.put(tabHolds, &h)
 	return t.admit(heldBy(&h), nil)
@@ -108,11 +123,19 @@ func (c HoldRelease) apply(t *tx) error {
 	if !ok {
 		return fmt.Errorf("hold %q: %w", c.ID, ErrNotFound)
 	}
+	if c.Denied != nil {
+		if err := t.closeApproval(h.ID, api.ApprovalDenied, *c.Denied, ""); err != nil {
+			return err
+		}
+	}
 	t.endHold(h)
 	return nil
 }
 
 func (t *tx) endHold(h *Hold) {
+	if h.Approval {
+		t.undecided(h)
+	}
 	t.unbookAll(h.ID)
 	t.del(tabHolds, h)
 }
@@ -133,6 +156,9 @@ func (t *tx) takeHold(id, project string) error {
 // heldBy returns what a hold books: of each host, at each instant, the most that any one of its
 // offers needs.
 func heldBy(h *Hold) []*Booking {
+	if h.Seatless {
+		return nil
+	}
 	lines := map[string]calendar.Line{}
 	for _, o := range h.Offers {
 		byHost := map[string][]*Booking{}

@@ -29,6 +29,8 @@ type ReservationBook struct {
 	// directly is behind them, too.
 	Passed []string `json:",omitempty"`
 	Bind   *Binding // of the first one, which is to be provisioned at once
+	// Approved says that Hold is a request for approval, and that the project's limits do not refuse it.
+	Approved *Decision `json:",omitempty"`
 }
 
 // Binding is what makes a promise concrete, besides the identifiers, which Apply
@@ -58,6 +60,11 @@ func (c ReservationBook) apply(t *tx) error {
 	}
 	if !m.Formed {
 		return ErrNotFormed
+	}
+	if t.approved = c.Approved != nil; t.approved {
+		if err := t.closeApproval(c.Hold, api.ApprovalApproved, *c.Approved, c.Reservations[0].ID); err != nil {
+			return err
+		}
 	}
 	if err := t.takeHold(c.Hold, project); err != nil {
 		return err

@@ -27,7 +27,7 @@
 //	promise.go                what a reservation holds of hosts over time
 //	admit.go, timeline.go     whether there is room, and what is held of each host
 //	share.go, quota.go        what a row holds of its project's quota, and whether more fits; held.go shows it
-//	enforce.go                the one place where the limits of projects refuse a command
+//	enforce.go, budget.go     the one place where limits refuse a command; approval.go goes beyond them
 //	identify.go, pools.go     identifiers
 //	settle.go and phases.go, leaving.go, ending.go, power.go, period.go, warn.go
 //	                          bringing a reservation up to what is known

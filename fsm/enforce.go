@@ -28,8 +28,8 @@ func (e *LimitError) Unwrap() error { return ErrLimit }
 
 // enforce runs after each command, and reads what the command has written. It brings the lines of projects
 // up to their rows. If the command has asked hosts for room, it also returns a *LimitError where a project
-// holds more than before and more than it may. Commands that ask for nothing, such as reports and the passing
-// of time, are never refused.
+// holds more than before and more than it may, or overdraws a budget. Commands that ask for nothing, such as
+// reports and the passing of time, are never refused.
 func (t *tx) enforce() error {
 	if t.count(tabProjects) == 0 && !slices.ContainsFunc(t.writes, func(w write) bool { return w.table.name == tabProjects.name() }) {
 		return nil
@@ -40,6 +40,11 @@ func (t *tx) enforce() error {
 		} else if p, ok := t.limited(c.name); ok {
 			had, want := c.shares()
 			if err := t.reshare(p, had, want); err != nil {
+				return err
+			}
+		}
+		if t.asks && !t.approved {
+			if err := t.debit(c); err != nil {
 				return err
 			}
 		}

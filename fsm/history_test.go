@@ -238,7 +238,7 @@ func (h *history) take(*rapid.T) {
 	}
 	hold := rapid.SampledFrom(holds).Draw(h.rt, "hold")
 	if rapid.IntRange(0, 3).Draw(h.rt, "give back") == 0 {
-		h.must(HoldRelease{hold.ID})
+		h.must(HoldRelease{ID: hold.ID})
 		return
 	}
 	c := h.draft()

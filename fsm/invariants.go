@@ -396,7 +396,7 @@ func (v *View) checkPromises() error {
 		}
 	}
 	for _, b := range v.Holds() {
-		if b.Expires.After(v.Clock().Add(HoldMax)) {
+		if b.Expires.After(v.Clock().Add(HoldMax)) && !b.Approval || b.Expires.After(v.Clock().Add(ApprovalLife)) {
 			return fmt.Errorf("hold %s expires too late", b.ID)
 		}
 	}

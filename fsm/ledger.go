@@ -148,7 +148,7 @@ func (r *ledgerRun) span(begin int64) Span {
 const tabLedger table[ledgerRow] = "ledger"
 
 var _ = registerTable(tabLedger, schema[ledgerRow]{
-	place: 23, since: 6,
+	place: 25, since: 6,
 	id: (*ledgerRow).id,
 	indexes: []index[ledgerRow]{
 		{"due", func(r *ledgerRow) string { return key(r.due()) + r.id() }},

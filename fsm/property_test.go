@@ -265,7 +265,7 @@ func (h *history) recover() {
 		h.must(ReservationRelease{ID: r.ID})
 	}
 	for _, x := range h.f.View().Holds() {
-		h.must(HoldRelease{x.ID})
+		h.must(HoldRelease{ID: x.ID})
 	}
 	h.work(4, h.hosts...)
 	for _, d := range h.f.View().DataVolumes("") {

@@ -39,7 +39,7 @@ func (t *tx) reshare(p *Project, had, want Share) error {
 	}
 	line := joined(parts)
 	a := allowanceOf(p, line).Replacing(had)
-	if t.asks {
+	if t.asks && !t.approved {
 		if err := a.Check(want, t.now); err != nil {
 			return err
 		}
@@ -50,13 +50,16 @@ func (t *tx) reshare(p *Project, had, want Share) error {
 	return nil
 }
 
-// Allowance is what a project's quota leaves to one asker. The planner and the state machine both decide
-// by its Check. Its methods return changed copies.
+// Allowance is what a project's quota, and its budgets, leave to one asker. The planner and the state machine
+// both decide by its Check. Its methods return changed copies.
 type Allowance struct {
 	project        *Project
 	longest, ahead time.Duration // 0: no limit
 	room           calendar.Limited
-	had            Share // the asker's own; it is not in room.Held
+	had            Share    // the asker's own; it is not in room.Held
+	onlyBudgets    bool     // the project has no quota, and no line
+	purses         []*purse // see View.Limits
+	debit          debit    // without its want
 	// Zone is the zone of times in refusals.
 	Zone *time.Location
 }
@@ -102,7 +105,9 @@ func capacityOf(q api.Quota) calendar.Line {
 // Replacing returns the allowance of an asker who gives up a share that the project holds. The asker may
 // keep it, also where the quota was lowered since.
 func (a Allowance) Replacing(had Share) Allowance {
-	a.had = a.had.Plus(had)
+	if a.had = a.had.Plus(had); !had.Free {
+		a.debit.had = a.debit.had.Plus(had.Line)
+	}
 	return a.Without(had)
 }
 
@@ -114,17 +119,19 @@ func (a Allowance) Without(s Share) Allowance {
 
 // Beside returns the allowance that is left once the project holds another share.
 func (a Allowance) Beside(s Share) Allowance {
-	a.room.Held = a.room.Held.Plus(s.Line)
+	if a.room.Held = a.room.Held.Plus(s.Line); !s.Free && len(a.purses) > 0 {
+		a.debit.beside = a.debit.beside.Plus(s.Line)
+	}
 	return a
 }
 
 // Alone returns the allowance that the asker would have if the project held nothing else.
 func (a Allowance) Alone() Allowance {
-	a.room.Held = calendar.Line{}
+	a.room.Held, a.debit.alone = calendar.Line{}, true
 	return a
 }
 
-// Check returns a *LimitError if the quota does not allow the asker to hold want from now on.
+// Check returns a *LimitError if quota or budgets do not allow the asker to hold want from now on.
 func (a Allowance) Check(want Share, now time.Time) error {
 	reason := ""
 	if most := a.longestSlot(); want.Longest > most {
@@ -135,7 +142,7 @@ func (a Allowance) Check(want Share, now time.Time) error {
 	} else if x, over := a.exceeds(want, now); over {
 		reason = a.excessText(x)
 	} else {
-		return nil
+		return a.afford(want)
 	}
 	return &LimitError{Project: a.project.Name, Limit: LimitQuota, Reason: reason}
 }
@@ -158,6 +165,9 @@ func (a Allowance) lastStart(now time.Time) time.Time {
 }
 
 func (a Allowance) exceeds(want Share, now time.Time) (calendar.Excess, bool) {
+	if a.onlyBudgets {
+		return calendar.Excess{}, false
+	}
 	return a.room.Exceeds(&want.Line, &a.had.Line, calendar.Instant(now))
 }
 
@@ -199,7 +209,7 @@ func quotaText(r calendar.Resource, n int64) string {
 	return quotaInfo(r).Count(n)
 }
 
-// FirstStart returns the first start within [from, last] that the quota allows. at returns the demand
+// FirstStart returns the first start within [from, last] that the limits allow. at returns the demand
 // for a start; all of them are equally long.
 func (a Allowance) FirstStart(at func(start time.Time) Demand, from, last, now time.Time) (time.Time, bool) {
 	for last = earliest(last, a.lastStart(now)); !from.After(last); {
@@ -209,7 +219,12 @@ func (a Allowance) FirstStart(at func(start time.Time) Demand, from, last, now t
 		}
 		x, over := a.exceeds(want, now)
 		if !over {
-			return from, true
+			next := a.affordableFrom(want, from)
+			if next.Equal(from) {
+				return from, true
+			}
+			from = next
+			continue
 		}
 		if x.At < calendar.Instant(from) { // its parked disks cannot be kept until then
 			break
@@ -219,7 +234,7 @@ func (a Allowance) FirstStart(at func(start time.Time) Demand, from, last, now t
 	return time.Time{}, false
 }
 
-// LastEnd returns the latest end, at most that of d, that the quota allows. It is d's start if there is
+// LastEnd returns the latest end, at most that of d, that the limits allow. It is d's start if there is
 // none. Disks that are parked after the end stay parked for as long.
 func (a Allowance) LastEnd(d Demand, now time.Time) time.Time {
 	for end := earliest(d.End, d.Start.Add(a.longestSlot())); end.After(d.Start) && !d.Start.After(a.lastStart(now)); {
@@ -229,7 +244,7 @@ func (a Allowance) LastEnd(d Demand, now time.Time) time.Time {
 		d.End = end
 		x, over := a.exceeds(d.Share(), now)
 		if !over {
-			return end
+			return a.affordableEnd(d)
 		}
 		after := d.Grace
 		if x.Resource.Info().Use == calendar.ByDisk {

@@ -13,6 +13,7 @@ type Share struct {
 	Line    calendar.Line
 	Longest time.Duration // of its slots
 	Latest  time.Time     // the latest start of its slots
+	Free    bool          // it costs no budget, because it is only held
 }
 
 // Plus returns the share of both together.
@@ -102,8 +103,12 @@ func (r *Reservation) share() Share {
 	return Share{}
 }
 
-// share of a hold is the most that any one of its offers needs, at each instant.
+// share of a hold is the most that any one of its offers needs, at each instant. A request for
+// approval is beyond the limits, and takes nothing of them.
 func (h *Hold) share() (most Share) {
+	if most.Free = true; h.Approval {
+		return most
+	}
 	for _, o := range h.Offers {
 		var one Share
 		for _, p := range o.Parts {
@@ -140,8 +145,16 @@ func (v *View) ShareOf(id string) Share {
 
 // sumShares returns the line of all that a project holds, from its rows.
 func (r reader) sumShares(project string) calendar.Line {
+	return r.sumRows(project, func(sharer) bool { return true })
+}
+
+// sumRows does the same for some of its rows.
+func (r reader) sumRows(project string, counts func(sharer) bool) calendar.Line {
 	var bookings []*Booking
 	add := func(row sharer) {
+		if !counts(row) {
+			return
+		}
 		s := row.share()
 		for _, b := range s.Line.Bookings("", "") {
 			bookings = append(bookings, &b)

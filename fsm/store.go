@@ -325,8 +325,14 @@ func holdByQuestion(h *Hold) string {
 	return key(h.Project, h.Key)
 }
 
-// holdByName orders holds by what their offers would be called.
-func holdByName(h *Hold) string { return key(h.Project, h.Offers[0].Spec.Name, h.ID) }
+// holdByName orders holds by what their offers would be called. It leaves out requests for approval: a
+// booking or a question of the same name does not end them.
+func holdByName(h *Hold) string {
+	if h.Approval {
+		return ""
+	}
+	return key(h.Project, h.Offers[0].Spec.Name, h.ID)
+}
 
 func eventByReservation(e *Event) string {
 	if e.Reservation == "" {

@@ -20,6 +20,7 @@ type tx struct {
 	eventsMax int
 	result    *Reservation
 	asks      bool // the command has asked hosts for room, so limits may refuse it: see enforce
+	approved  bool // an operator has exempted it from the limits
 	moved     []hostChange
 	eased     []string         // hosts of which less is booked than before
 	hosts     map[string]*Host // looked up already; nil again when one is written

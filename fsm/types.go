@@ -243,6 +243,8 @@ type Hold struct {
 	Created, Expires   time.Time
 	Offers             []HeldOffer
 	Reasons            []string // why the request does not fit as it is
+	// Approval says that it is a request for approval, and Seatless that it books no hosts; see approval.go.
+	Approval, Seatless bool `json:",omitempty"`
 }
 
 // HeldOffer is one of the alternatives.

@@ -479,10 +479,7 @@ func (v *View) NextDeadline() (time.Time, bool) {
 		sooner(d)
 		break
 	}
-	for h := range scan[Hold](v.reader, tabHolds, "due", "") {
-		sooner(h.Expires)
-		break
-	}
+	v.holdDeadlines(sooner)
 	for k := range scan[keyRow](v.reader, tabKeys, "due", "") {
 		sooner(k.Expires)
 		break

@@ -148,14 +148,15 @@ func calendarProjects() []string {
 	return names
 }
 
-// limitProjects gives each project a quota with a period, 20 people and three years of usage. The limits
-// refuse none of the requests.
+// limitProjects gives each project a quota with a period, two budgets, 20 people and three years of usage.
+// The limits refuse none of the requests.
 func (c *calendar) limitProjects() {
 	q := api.Quota{Cores: new(20_000), Memory: new(100 * api.TiB), Storage: new(100 * api.TiB), Clusters: new(100), Longest: "30d", Ahead: "180d",
 		Periods: []api.QuotaPeriod{{Name: "course", From: c.day.AddDate(0, 0, 7).Format(time.DateOnly), Until: c.day.AddDate(0, 0, 14).Format(time.DateOnly), Cores: new(40_000)}}}
+	budgets := []api.Budget{{Hours: 1e8, Per: api.PerMonth}, {Resource: api.BudgetStorage, Hours: 1e10, Per: api.PerYear}}
 	for _, name := range calendarProjects() {
 		old, _ := c.FSM.View().Project(name)
-		c.Apply(fsm.ProjectSet{Project: fsm.Project{Name: name, Quota: q}, Was: old.Modified})
+		c.Apply(fsm.ProjectSet{Project: fsm.Project{Name: name, Quota: q, Budgets: budgets}, Was: old.Modified})
 	}
 	c.FillUsage(calendarProjects(), 36)
 }

@@ -65,8 +65,8 @@ func (c *Control) answered(q request) (api.OfferList, bool, error) {
 
 // Offer returns a held offer. It names its project.
 func (c *Control) Offer(id string) (api.Offer, error) {
-	_, o, ok := c.cfg.State.View().OfferByID(id)
-	if !ok {
+	h, o, ok := c.cfg.State.View().OfferByID(id)
+	if !ok || h.Approval {
 		return api.Offer{}, problem(plan.OfferGone())
 	}
 	return o.Offer, nil
@@ -77,7 +77,7 @@ func (c *Control) Offer(id string) (api.Offer, error) {
 func (c *Control) HeldOffers(who caller.Caller) []api.Offer {
 	var out []api.Offer
 	for _, h := range c.cfg.State.View().Holds() {
-		if !who.Sees(h.Project) || !h.Expires.After(c.now()) {
+		if h.Approval || !who.Sees(h.Project) || !h.Expires.After(c.now()) {
 			continue
 		}
 		for _, o := range h.Offers {

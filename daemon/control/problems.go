@@ -64,6 +64,8 @@ func problem(err error) error {
 		return refuse(api.CodeConflict, err.Error(), "ask a manager of the project for that role")
 	case errors.Is(err, fsm.ErrBuilds):
 		return refuse(api.CodeConflict, err.Error(), "wait until some are built (vcnctl image list), release reservations that wait for them, or use rolls and packages that have an image")
+	case errors.Is(err, fsm.ErrApprovals):
+		return refuse(api.CodeConflict, err.Error(), "withdraw one (vcnctl approval list), or ask the operator to raise the project's limits")
 	case errors.Is(err, fsm.ErrState):
 		return refuse(api.CodeConflict, err.Error(), "vcnctl show tells its state")
 	case errors.Is(err, fsm.ErrNameTaken):

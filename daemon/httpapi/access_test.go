@@ -151,6 +151,16 @@ var calls = map[string][]call{
 	"GET /v1/offers/{id}":    {{by: owners, path: "/v1/offers/{offer}", status: 200, foreign: 409, shows: "{offer}"}},
 	"DELETE /v1/offers/{id}": {{by: owners, path: "/v1/offers/{offer}", status: 204, foreign: 409}},
 
+	"GET /v1/approvals": {
+		{by: owners, path: "/v1/approvals", status: 200, shows: "{approval}"},
+		{by: owners, path: "/v1/approvals?project={project}", status: 200, foreign: 403, shows: "{approval}"},
+	},
+	"POST /v1/approvals":              {{by: owners, path: "/v1/approvals", body: `{"reason":"why","spec":` + specOf("{project}", "") + `}`, status: 409, foreign: 403}},
+	"GET /v1/approvals/{id}":          {{by: owners, path: "/v1/approvals/{approval}", status: 200, foreign: 404, shows: "{approval}"}},
+	"DELETE /v1/approvals/{id}":       {{by: owners, path: "/v1/approvals/{approval}", status: 200, foreign: 404}},
+	"POST /v1/approvals/{id}/approve": {{by: operators, path: "/v1/approvals/{approval}/approve", body: `{}`, status: 200}},
+	"POST /v1/approvals/{id}/deny":    {{by: operators, path: "/v1/approvals/{approval}/deny", body: `{"reason":"no"}`, status: 200}},
+
 	"GET /v1/series":         {{by: owners, path: "/v1/series", status: 200, shows: "{series}"}},
 	"GET /v1/series/{id}":    {{by: owners, path: "/v1/series/{series}", status: 200, foreign: 404, shows: "{series}"}},
 	"PATCH /v1/series/{id}":  {{by: owners, path: "/v1/series/{series}", body: `{"extend":"1h"}`, status: 200, foreign: 404}},

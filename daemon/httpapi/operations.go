@@ -189,6 +189,7 @@ func (s *Server) registerOperations() {
 	s.registerUsage()
 	s.registerLedger()
 	s.registerOffers()
+	s.registerApprovals()
 	s.registerSeries()
 	s.registerCodes()
 	s.registerLogin()

@@ -78,6 +78,7 @@ func (s *Server) getProject(ctx context.Context, in *ProjectIn) (*oneOf[api.Proj
 	d := api.ProjectDetail{Name: p.Name, Description: p.Description, Suspended: p.Suspended, Quota: p.Quota, Budgets: p.Budgets, Groups: p.Groups}
 	d.Held, d.OverQuota = v.Held(p.Name, time.Now())
 	d.Members = showMembers(v, p.Name)
+	d.Balances = v.Balances(p.Name, time.Now())
 	if !p.Created.IsZero() {
 		d.Created = &p.Created
 	}

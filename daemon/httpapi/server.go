@@ -52,6 +52,7 @@ type Control interface {
 	HeldOffers(who caller.Caller) []api.Offer
 	ReleaseOffer(ctx context.Context, id string) error
 	TakeOffer(ctx context.Context, who caller.Caller, id, name string) (*fsm.Reservation, error)
+	ApprovalControl
 	Change(ctx context.Context, who caller.Caller, id string, ch api.Change, lossOf string) (*fsm.Reservation, error)
 	PlanChange(ctx context.Context, who caller.Caller, id string, ch api.Change) (api.ChangePlan, error)
 	CreateCodes(ctx context.Context, who caller.Caller, id string, req api.CodesRequest) ([]api.KeyCode, error)

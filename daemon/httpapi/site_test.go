@@ -14,6 +14,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/control/controltest"
 	"vcn/daemon/httpapi"
+	"vcn/fsm"
 	"vcn/rolls"
 )
 
@@ -120,17 +121,30 @@ func (s *site) newTenant(project, debian string) tenant {
 	series := decode[api.SeriesResult](t, post(api.PathReservations, weekly(project+"-drill", project)), 201).Series
 	offer := s.offers(token.Secret, api.OfferRequest{Spec: later(project+"-asked", project, 1, time.Hour, "1h")}).Items[0].ID
 	code := decode[api.List[api.KeyCode]](t, post(api.PathReservations+"/"+lab.ID+"/codes", `{"accounts":[{"name":"`+project+`-guest"}]}`), 201).Items[0]
-	feed := s.feed(project)
 	s.rig.Member(project, project+"-person", api.RoleMember)
+	feed, approval := s.feed(project), s.pendingApproval(project, token.Secret)
 	return tenant{
 		token: token.Secret, feed: keyOf(feed), code: code.Code,
-		byID: objects{"{project}": project, "{roll}": project + "-roll", "{offer}": offer, "{token}": token.ID,
+		byID: objects{"{project}": project, "{roll}": project + "-roll", "{offer}": offer, "{approval}": approval, "{token}": token.ID,
 			"{lab}": lab.ID, "{parked}": parked.ID, "{series}": series.ID, "{volume}": volume.ID},
-		byName: objects{"{project}": project, "{roll}": project + "-roll", "{offer}": offer, "{token}": token.ID,
+		byName: objects{"{project}": project, "{roll}": project + "-roll", "{offer}": offer, "{approval}": approval, "{token}": token.ID,
 			"{lab}": lab.Name, "{parked}": parked.Name, "{series}": series.Name, "{volume}": volume.Name},
-		marks: []string{project, debian, token.ID, feed.ID, lab.ID, parked.ID, series.ID, series.Reservations[0].ID, volume.ID,
+		marks: []string{project, debian, token.ID, feed.ID, lab.ID, parked.ID, series.ID, series.Reservations[0].ID, volume.ID, approval,
 			offer[:strings.LastIndex(offer, "-")], lab.Subnet, lab.Frontend.HostKey, `"` + lab.Frontend.Address + `"`, lab.Nodes[0].MAC},
 	}
+}
+
+// pendingApproval asks for a cluster while the project has nothing to spend, and returns the request's id.
+func (s *site) pendingApproval(project, token string) string {
+	set := func(budgets ...api.Budget) {
+		p, _ := s.rig.FSM.View().Project(project)
+		p.Name, p.Budgets = project, budgets
+		s.rig.Apply(fsm.ProjectSet{Project: p, Was: p.Modified})
+	}
+	set(api.Budget{Per: api.PerDay})
+	defer set()
+	req := api.ApprovalRequest{Spec: later(project+"-wish", project, 1, 48*time.Hour, "1h"), Reason: "a deadline"}
+	return decode[api.Approval](s.t, s.ask(controltest.HostID(0), token, "POST", api.PathApprovals, req), 201).ID
 }
 
 func packedRoll(t *testing.T, name string) string {

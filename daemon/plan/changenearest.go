@@ -41,7 +41,7 @@ func (w *changePlan) nearest(no *Refusal) error {
 	if most, _, err := inv.Most(w.withJoining(1), w.withJoining, 1, allowed); err == nil && len(w.reshaped()) == 0 {
 		p.Nearest = append(p.Nearest, w.offerFewer(most))
 	}
-	return &p
+	return p.withFewer()
 }
 
 // withJoining returns the change's placement request with only the first n of its new workers.

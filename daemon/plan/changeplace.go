@@ -53,7 +53,7 @@ func (w *changePlan) placeWaiting() error {
 	if err := subnetFits(w.v, len(w.cmd.Nodes)); err != nil {
 		return err
 	}
-	return w.couldFit(&draft{spec: w.cmd.Spec, nodes: w.cmd.Nodes, grace: w.times.grace, parkFor: w.times.parkFor, recipes: digests(w.cmd.Recipes),
+	return w.couldFit(&draft{spec: w.cmd.Spec, owner: w.r.Owner, nodes: w.cmd.Nodes, grace: w.times.grace, parkFor: w.times.parkFor, recipes: digests(w.cmd.Recipes),
 		window: api.Window{Earliest: wait.Earliest, Latest: wait.Latest, Length: wait.Length}})
 }
 

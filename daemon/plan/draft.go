@@ -32,6 +32,7 @@ type draft struct {
 	pinStorage bool
 	brief      bool   // a refusal needs no reasons
 	quota      *quota // by the state that it is planned on; see round.limit
+	exempt     bool   // the limits of its project do not bind it
 	// slot is what a search without the lock has found. Else the first start counts.
 	slot  *slotTimes
 	wants []placement.NodeRequest // what the nodes need, once it is asked for

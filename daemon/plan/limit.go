@@ -2,6 +2,7 @@ package plan
 
 import (
 	"fmt"
+	"slices"
 
 	"vcn/api"
 	"vcn/fsm"
@@ -13,7 +14,17 @@ func LimitRefusal(e *fsm.LimitError) *Refusal {
 	reasons := []string{"it " + e.Reason}
 	return &Refusal{Code: api.CodeNoFit, Limit: e.Limit, Reasons: reasons, short: &placement.NoFit{Reasons: reasons},
 		Detail: fmt.Sprintf("this is beyond the %s of project %s", e.Limit, e.Project),
-		Next:   "ask for less or for another time, or give back what is not needed; vcnctl project show " + e.Project + " has the limits"}
+		Next: "ask for less or for another time, or give back what is not needed; vcnctl project show " + e.Project + " has the limits; " +
+			"an operator can approve a new cluster beyond them: vcnctl reserve --ask-approval REASON"}
+}
+
+// withFewer returns the refusal of a limit with the number of workers that would fit after its reason.
+func (r Refusal) withFewer() *Refusal {
+	if i := slices.IndexFunc(r.Nearest, func(o api.Offer) bool { return o.Kind == api.OfferFewer }); i >= 0 && r.Limit != "" {
+		r.Reasons = slices.Clone(r.Reasons)
+		r.Reasons[0] += "; " + count(r.Nearest[i].Workers, "worker") + " would fit"
+	}
+	return &r
 }
 
 // limitError means that a limit of the project rules a slot out. It does not wrap the state's error, which

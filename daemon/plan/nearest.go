@@ -33,7 +33,7 @@ func (r *round) nearestOn(v *fsm.View, inv *placement.Inventory, d *draft, no *R
 	for _, o := range a.out {
 		p.Nearest = append(p.Nearest, o.offer)
 	}
-	return &p
+	return p.withFewer()
 }
 
 // ownOffers names the offers of the draft's own project that take its room, and says how to

@@ -148,7 +148,11 @@ func heldText(holds []fsm.Hold, zone *time.Location) (why, next string) {
 	for _, h := range holds {
 		o := h.Offers[0]
 		names = append(names, fmt.Sprintf("%s (until %s)", o.Spec.Name, h.Expires.In(zone).Format("2006-01-02T15:04Z07:00")))
-		commands = append(commands, "vcnctl offer release "+o.ID)
+		if h.Approval {
+			commands = append(commands, "vcnctl approval withdraw "+h.ID)
+		} else {
+			commands = append(commands, "vcnctl offer release "+o.ID)
+		}
 	}
 	return "offers that your project holds are in the way: " + strings.Join(names, ", "), "give them up: " + strings.Join(commands, " && ")
 }

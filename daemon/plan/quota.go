@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"errors"
 	"time"
 
@@ -11,16 +12,16 @@ import (
 // A quota counts slots and sizes, and knows no hosts. So it is asked beside placement: it rules starts and
 // ends out, and placement looks at the others. A nil *quota allows everything.
 
-// quota is what a project's quota leaves to one asker, in one round.
+// quota is what a project's quota and budgets leave to one asker, in one round.
 type quota struct {
 	left fsm.Allowance
 	now  time.Time
 }
 
-// quotaOf returns what is left to the owner of a share, who gives that share up. It is nil if the project has
-// no quota.
-func quotaOf(v *fsm.View, project, owner, zone string, now time.Time) *quota {
-	left, ok := v.Allowance(project)
+// quotaOf returns what is left to the owner of a share, who gives that share up. payer is the person or token
+// that is charged. The result is nil if no limit binds them.
+func quotaOf(v *fsm.View, project, payer, owner, zone string, now time.Time) *quota {
+	left, ok := v.Limits(project, payer, now)
 	if !ok {
 		return nil
 	}
@@ -31,11 +32,12 @@ func quotaOf(v *fsm.View, project, owner, zone string, now time.Time) *quota {
 // quotaFor returns what is left to a draft. It replaces its own reservation, or else the offers that are held
 // for its name.
 func quotaFor(v *fsm.View, d *draft, now time.Time) *quota {
-	q := quotaOf(v, d.spec.Project, d.id, d.spec.Slot.Zone, now)
-	if q == nil {
+	r, exists := v.Reservation(d.id)
+	q := quotaOf(v, d.spec.Project, cmp.Or(r.Owner, d.owner), d.id, d.spec.Slot.Zone, now)
+	if q == nil || d.exempt {
 		return nil
 	}
-	if _, exists := v.Reservation(d.id); !exists {
+	if !exists {
 		hold, _ := ownOffers(v, d, now)
 		q.left = q.left.Replacing(v.ShareOf(hold))
 	}
@@ -174,12 +176,13 @@ func (r *round) neverWithinQuota(v *fsm.View, d draft) error {
 // quota has room, and a reservation without such a start is left out. So nobody is kept from hosts that a
 // project could not use.
 func (q waitlist) contenders(v *fsm.View) waitlist {
-	out, quotas := make(waitlist, 0, len(q)), map[string]*quota{}
+	out, quotas := make(waitlist, 0, len(q)), map[[2]string]*quota{}
 	for _, r := range q {
-		left, known := quotas[r.Project]
+		asker := [2]string{r.Project, r.Owner}
+		left, known := quotas[asker]
 		if !known {
-			left = quotaOf(v, r.Project, "", "", v.Clock())
-			quotas[r.Project] = left
+			left = quotaOf(v, r.Project, r.Owner, "", "", v.Clock())
+			quotas[asker] = left
 		}
 		if left != nil {
 			d, wait := claimDraft(&r, left.now), *r.Wait
@@ -210,7 +213,9 @@ func (a *offerSearch) horizon(after time.Time) time.Time {
 }
 
 // quota returns what is left to the reservation that is changed.
-func (w *changePlan) quota() *quota { return quotaOf(w.v, w.r.Project, w.r.ID, w.r.Zone, w.now) }
+func (w *changePlan) quota() *quota {
+	return quotaOf(w.v, w.r.Project, w.r.Owner, w.r.ID, w.r.Zone, w.now)
+}
 
 // demand returns what the reservation needs with some nodes, until an end.
 func (w *changePlan) demand(nodes []fsm.Node, end time.Time) fsm.Demand {

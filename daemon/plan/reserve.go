@@ -172,6 +172,7 @@ func (r *round) placeDrafts(drafts []*draft, m relocations) (placed, error) {
 	}
 	f := newPending(drafts[0].id, booked, out.images)
 	f.project, f.share = drafts[0].spec.Project, share
+	f.share.Free = true // it may be another member's; the state refuses what overdraws a budget
 	out.proposal = r.keep(m, f)
 	return out, nil
 }

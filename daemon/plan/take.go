@@ -17,6 +17,7 @@ type Take struct {
 	Offer, Name    string
 	Project, Owner string
 	Asked          fsm.Requested
+	Approved       *fsm.Decision // of an operator, if the offer is a request for approval
 }
 
 func (a *Take) propose(r *round) (*Proposal, error) {
@@ -37,28 +38,32 @@ func (r *round) take(a *Take) (*Proposal, fsm.ReservationBook, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	h, o, ok := r.state.View().OfferByID(a.Offer)
-	if !ok || h.Project != a.Project || !h.Expires.After(r.now) {
+	if !ok || h.Project != a.Project || h.Approval != (a.Approved != nil) || !h.Expires.After(r.now) {
 		return nil, cmd, OfferGone()
 	}
-	cmd.Hold, cmd.Taken = h.ID, true
+	cmd.Hold, cmd.Taken, cmd.Approved = h.ID, true, a.Approved
 	s, err := r.site(h.ID, nil)
 	if err != nil {
 		return nil, cmd, err
 	}
 	waiting := waitlist(s.v.Waitlist()).contenders(s.v)
-	left := quotaOf(s.v, h.Project, h.ID, o.Spec.Slot.Zone, r.now)
+	name, left := a.Name, quotaOf(s.v, h.Project, a.Owner, h.ID, o.Spec.Slot.Zone, r.now)
+	if h.Approval {
+		name, left = approvedName(s.v, o.Spec), nil
+	}
 	var booked []calendar.Booking
 	var drafts []*draft
 	for i := range o.Parts {
 		var b seated
 		for _, part := range slotsNow(o, i, r.now) {
-			if b, err = r.seatPart(s.inv, left, partSpec(o.Spec, a.Name, i, part), part, a.Owner); err == nil {
+			if b, err = r.seatPart(s.inv, left, partSpec(o.Spec, name, i, part), part, a.Owner); err == nil {
 				break
 			}
 		}
 		if err != nil {
 			return nil, cmd, err
 		}
+		left = left.beside(b.draft.demand(b.times).Share())
 		b.draft.window.Asap = i == 0 && o.Spec.Slot.Start == api.StartAsap
 		own := b.plan.Bookings(placeRequest(nodeRequests(b.draft.nodes, true), b.times))
 		s.inv.Add(own...)
@@ -82,6 +87,9 @@ func slotsNow(o fsm.HeldOffer, i int, now time.Time) []fsm.Promise {
 	rest.Start, whole.Start, whole.End = ready, ready, ready.Add(p.End.Sub(p.Start))
 	if len(o.Parts) > 1 || o.Spec.Slot.End != "" {
 		return []fsm.Promise{rest}
+	}
+	if now.After(p.End) { // as of a request that has waited for its approval
+		return []fsm.Promise{whole}
 	}
 	return []fsm.Promise{whole, rest}
 }

@@ -52,7 +52,7 @@ func (a *NewVolume) propose(r *round) (*Proposal, error) {
 		return nil, err
 	}
 	b := calendar.Booking{From: r.now, Until: heldUntil(expires), Amounts: fsm.DiskNeeds(int64(q.Size))}
-	if err := quotaOf(v, q.Project, "", "", r.now).check(disksDemand(b.Amounts, r.now, cmp.Or(expires, fsm.Forever))); err != nil {
+	if err := quotaOf(v, q.Project, a.Owner, "", "", r.now).check(disksDemand(b.Amounts, r.now, cmp.Or(expires, fsm.Forever))); err != nil {
 		return nil, noFit(err)
 	}
 	if b.Host, err = roomiest(v, r.inv.follow(v), b, from.Location().Server()); err != nil {

@@ -106,6 +106,9 @@ func (s *Server) reserve(w http.ResponseWriter, r *http.Request, v *visit) error
 	f.take(f.Get("take"))
 	want := f.read(r.Context(), v)
 	flaws := want.flaws(true)
+	if len(flaws) == 0 && f.Get("do") == "ask" {
+		return s.askApproval(w, r, v, f, want)
+	}
 	if len(flaws) == 0 {
 		made, err := bookForm(r.Context(), v, f, want)
 		if err == nil {

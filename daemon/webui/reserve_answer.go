@@ -25,6 +25,7 @@ type reserveAnswer struct {
 	Refused  *api.Problem      // it does not fit
 	Offers   []offerChoice
 	CanWait  bool // it may wait for room
+	CanAsk   bool // it may ask for approval
 	People   []people.Person
 	Codes    int // how many of them get a one-time code
 	Notes    []string
@@ -114,6 +115,7 @@ func askReserve(ctx context.Context, v *visit, f reserveForm) *reserveAnswer {
 	a.Refused = &refused
 	if p.Code == api.CodeNoFit && !spec.Several() {
 		a.Offers, a.CanWait = askOffers(ctx, v, spec, p), true
+		a.CanAsk = p.Limit != "" && len(want.Codes) == 0
 	}
 	return a
 }

@@ -80,6 +80,7 @@ func (s *Server) routes() http.Handler {
 	s.profileRoutes(pages)
 	s.invitationRoutes(pages)
 	s.reserveRoutes(pages)
+	s.approvalRoutes(pages)
 	s.calendarRoutes(pages)
 	s.usageRoutes(pages)
 	s.consoleRoutes(pages)

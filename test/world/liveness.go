@@ -93,6 +93,7 @@ func (w *World) hurt(v *fsm.View, r *fsm.Reservation) bool {
 func (w *World) giveAllUp(ctx context.Context) {
 	who := caller.Caller{Token: "op", Name: "operator", Project: "studio"}
 	w.endMaintenances(ctx)
+	w.budgets.withdrawAll(ctx)
 	clear(w.people.told)
 	clear(w.people.kept)
 	for _, r := range w.log.view.Reservations(fsm.ReservationFilter{}) {
@@ -148,6 +149,7 @@ func (w *World) live() {
 		})
 	}
 	w.people.begin(busyFor, 90*time.Minute)
+	w.budgets.begin()
 	if w.rng.IntN(4) == 0 {
 		w.sched.after(w.some(2*time.Hour), "upkeep", func() { w.upkeep(busyFor) })
 	}

@@ -46,7 +46,7 @@ func (l *log) commit(e *entry) {
 	for !e.done {
 		first := l.pending[0]
 		l.pending = l.pending[1:]
-		first.result, first.index, _ = l.local.Apply(context.Background(), first.cmd) // it never fails
+		l.apply(first)
 		first.done, l.index = true, first.index
 		l.format = max(l.format, first.cmd[0])
 		before := l.view

@@ -89,6 +89,7 @@ var plants = map[string]tamper{
 	"images do not age":                                {asleep: "ageing"},
 	"accounts do not follow members":                   {asleep: "accounts"},
 	"no owner is told":                                 {asleep: "tell"},
+	"budgets are checked only by the planner":          {lavish: true},
 	"a message counts as told once it is queued":       {posted: true},
 	"a retired image is not removed":                   skip("remove image"),
 	"a host is drained as soon as its maintenance is announced": overdoes("maintenance", func(ctx context.Context, c *control.Control, v *fsm.View) {

@@ -174,6 +174,7 @@ func (w *World) checkEntry(e *entry, before *fsm.View) {
 	if w.staffed {
 		w.must("a commit", checkAccounts(before, v))
 	}
+	w.must("a commit", w.budgets.check(before, v))
 	if w.maintains {
 		w.must("a commit", checkClosed(before, v))
 	}

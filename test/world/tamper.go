@@ -2,6 +2,7 @@ package world
 
 import (
 	"context"
+	"encoding/binary"
 	"time"
 
 	"vcn/api"
@@ -26,6 +27,22 @@ type tamper struct {
 	gullible   bool                                                          // the clocks of all hosts seem to agree with the leader's
 	trusting   bool                                                          // vcnd starts with any data directory
 	bookish    bool                                                          // the doctor sees only the replicated state
+	lavish     bool                                                          // the state does not check what the leader has planned against budgets
+}
+
+// apply applies a committed entry. A lavish log takes the budgets away while it applies a booking.
+func (l *log) apply(e *entry) {
+	v := l.state.View()
+	if p, ok := v.Project(thrift); ok && l.w.tamper.lavish && fsm.Type(binary.BigEndian.Uint16(e.cmd[1:])) == fsm.TypeReservationBook {
+		set := func(p fsm.Project, members []fsm.Member) {
+			now, _ := l.state.View().Project(thrift)
+			cmd, _ := fsm.Encode(fsm.ProjectSet{Project: p, Was: now.Modified, Members: members, SetMembers: true}, v.Clock())
+			_, _, _ = l.local.Apply(context.Background(), cmd)
+		}
+		set(fsm.Project{Name: thrift}, nil)
+		defer set(p, v.Members(thrift))
+	}
+	e.result, e.index, _ = l.local.Apply(context.Background(), e.cmd) // it never fails
 }
 
 // hasty answers as if the entry were committed, and commits it later.

@@ -33,6 +33,7 @@ type World struct {
 	disks   disks
 	people  people
 	quotas  quotas
+	budgets budgets
 	mail    mail
 	books   books
 	faults  []fault // to come
@@ -153,6 +154,7 @@ func newWorld(seed uint64, faults []fault, dir string, catalog *rolls.Catalog, s
 	w.quotas.w = w
 	w.disks = disks{w: w, used: map[string]bool{}, lost: map[string]bool{}}
 	w.people = people{w: w, life: newLife(), told: map[string]*promise{}, kept: map[string]bool{}}
+	w.budgets = budgets{w: w}
 	w.attaches = w.rng.IntN(2) == 0
 	w.platform = []string{"", "alike", "alike"}[w.rng.IntN(3)]
 	w.books = books{}

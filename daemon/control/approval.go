@@ -1,0 +1,85 @@
+package control
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"vcn/api"
+	"vcn/daemon/plan"
+	"vcn/fsm"
+	"vcn/internal/caller"
+)
+
+// AskApproval asks the operators for a cluster that only the project's limits refuse.
+func (c *Control) AskApproval(ctx context.Context, who caller.Caller, req api.ApprovalRequest) (fsm.Approval, error) {
+	if errs := req.Validate(); len(errs) > 0 {
+		return fsm.Approval{}, api.Invalid("", errs)
+	}
+	req.Spec = settled(req.Spec, who)
+	q, done, err := c.begin(ctx, who.Key, req.Spec.Project, req)
+	if err != nil {
+		return fsm.Approval{}, err
+	}
+	defer done()
+	return commit(c, q, c.approvalOf, func() (fsm.Approval, error) {
+		_, err := c.preview(ctx, &plan.Reserve{Spec: req.Spec, Owner: who.Owner()})
+		if err == nil {
+			return fsm.Approval{}, refuse(api.CodeConflict, req.Spec.Name+" is within the limits of its project, and needs no approval", "reserve it")
+		}
+		refused, ok := errors.AsType[*api.Problem](err)
+		if !ok || refused.Limit == "" {
+			return fsm.Approval{}, err
+		}
+		a := &plan.AskApproval{Spec: req.Spec, Owner: who.Owner(), Asked: q.Requested,
+			Asking: fsm.Asking{By: who.Name, Reason: req.Reason, Beyond: refused.Reasons}}
+		if _, err := c.carryOut(ctx, a); err != nil {
+			return fsm.Approval{}, err
+		}
+		if same, ok, _ := c.approvalOf(q); ok { // the same request may have been answered elsewhere meanwhile
+			return same, nil
+		}
+		made, _ := c.cfg.State.View().Approval(a.ID)
+		return made, nil
+	})
+}
+
+// approvalOf returns what a request made when it came before, while that is pending.
+func (c *Control) approvalOf(q request) (fsm.Approval, bool, error) {
+	if _, held, err := c.answered(q); !held {
+		return fsm.Approval{}, false, err
+	}
+	v := c.cfg.State.View()
+	h, _ := v.HoldByKey(q.project, q.Key)
+	a, ok := v.Approval(h.ID)
+	return a, ok, nil
+}
+
+// CloseApproval approves, denies or withdraws a pending request. To do the same again changes nothing.
+func (c *Control) CloseApproval(ctx context.Context, who caller.Caller, id string, state api.ApprovalState, d api.Decision) (fsm.Approval, error) {
+	if errs := d.Validate(state); len(errs) > 0 {
+		return fsm.Approval{}, api.Invalid("", errs)
+	}
+	var err error
+	if a, _ := c.cfg.State.View().Approval(id); a.State == api.ApprovalPending {
+		decision := &fsm.Decision{By: who.Name, Reason: d.Reason}
+		switch state {
+		case api.ApprovalApproved:
+			_, err = c.commitAsk(ctx, request{}, &plan.Take{Offer: a.Offer.ID, Project: a.Project, Owner: a.Owner, Approved: decision})
+		case api.ApprovalDenied:
+			_, err = c.apply(ctx, fsm.HoldRelease{ID: id, Denied: decision})
+		default:
+			_, err = c.apply(ctx, fsm.HoldRelease{ID: id})
+		}
+	}
+	switch a, ok := c.cfg.State.View().Approval(id); { // somebody else may have been quicker
+	case !ok:
+		return a, refuse(api.CodeNotFound, "there is no request for approval "+id, "vcnctl approval list shows those there are")
+	case a.State == state:
+		return a, nil
+	case a.State == api.ApprovalPending:
+		return a, problem(err)
+	default:
+		return a, refuse(api.CodeConflict, fmt.Sprintf("the request for %s is %s, and no longer pending", a.Offer.Name, a.State), "vcnctl approval show "+id)
+	}
+}

@@ -1,0 +1,126 @@
+package httpapi
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"iter"
+	"net/http"
+	"slices"
+	"time"
+
+	"vcn/api"
+	"vcn/fsm"
+	"vcn/internal/caller"
+)
+
+var ownedApprovals = owned[fsm.Approval]{
+	byID:    (*fsm.View).Approval,
+	all:     func(v *fsm.View) iter.Seq[*fsm.Approval] { return pointers(v.Approvals()) },
+	name:    func(a *fsm.Approval) (string, string) { return a.Project, a.Offer.Name },
+	live:    func(_ *fsm.View, a *fsm.Approval) bool { return a.State == api.ApprovalPending },
+	created: func(a *fsm.Approval) time.Time { return a.Created },
+	missing: "there is no request for approval %.100s", whereListed: "vcnctl approval list shows those there are",
+	ambiguous: "%d projects ask for a cluster named %.100s", howChosen: "give the request's id, or ?project=",
+}
+
+// ApprovalControl is the leader's part in requests for approval.
+type ApprovalControl interface {
+	AskApproval(ctx context.Context, who caller.Caller, req api.ApprovalRequest) (fsm.Approval, error)
+	CloseApproval(ctx context.Context, who caller.Caller, id string, state api.ApprovalState, d api.Decision) (fsm.Approval, error)
+}
+
+func (s *Server) registerApprovals() {
+	one := api.PathApprovals + "/{id}"
+	byName := []int{http.StatusNotFound, http.StatusConflict}
+	add(s, operation("listApprovals", http.MethodGet, api.PathApprovals, "The requests for approval",
+		"Pending ones come first, the oldest first. The others follow, the latest first, for 30 days. A project's token sees its own project's.", 200, caller.Read), s.listApprovals)
+	addBody[api.ApprovalRequest](s, repeats(withKey, operation("askApproval", http.MethodPost, api.PathApprovals, "Ask for a cluster beyond the project's limits",
+		"It is for a reservation whose refusal names a limit. The request keeps its place on the hosts until an operator decides or it expires.", 201, caller.Book, http.StatusConflict)), s.askApproval)
+	add(s, operation("getApproval", http.MethodGet, one, "One request for approval, by id or by its cluster's name", "", 200, caller.Read, byName...), s.getApproval)
+	add(s, repeats(always, operation("withdrawApproval", http.MethodDelete, one, "Take a request for approval back", "", 200, caller.Book, byName...)), s.withdrawApproval)
+	addBody[api.Decision](s, repeats(always, operation("approve", http.MethodPost, one+"/approve", "Book what a request asks for",
+		"Quota and budget are not checked. The reservation counts against both, as any other does.", 200, caller.ManageProjects, byName...)), s.decide(api.ApprovalApproved))
+	addBody[api.Decision](s, repeats(always, operation("deny", http.MethodPost, one+"/deny", "Refuse a request for approval", "", 200, caller.ManageProjects, byName...)), s.decide(api.ApprovalDenied))
+}
+
+func showApproval(a *fsm.Approval) api.Approval {
+	out := api.Approval{ID: a.ID, Name: a.Offer.Name, Project: a.Project, State: a.State, By: a.By, Reason: a.Reason, Beyond: append([]string{}, a.Beyond...),
+		Start: a.Offer.Parts[0].Start, End: a.Offer.Parts[0].End, Workers: a.Offer.Workers, Shape: a.Offer.Shape, Held: a.Held,
+		Created: a.Created, Expires: a.Expires, DecidedBy: a.Decision.By, Answer: a.Decision.Reason, Reservation: a.Reservation}
+	if !a.Closed.IsZero() {
+		out.Closed = &a.Closed
+	}
+	return out
+}
+
+type listApprovalsIn struct {
+	Project string `query:"project" maxLength:"100" doc:"only those of this project"`
+}
+
+func (s *Server) listApprovals(ctx context.Context, in *listApprovalsIn) (*listOf[api.Approval], error) {
+	v, who := s.cfg.State.View(), callerOf(ctx)
+	if err := checkListed(who, in.Project); err != nil {
+		return nil, err
+	}
+	rows := slices.SortedFunc(ownedApprovals.list(v, who, in.Project), func(a, b *fsm.Approval) int {
+		return cmp.Or(cmp.Or(b.Closed, fsm.Forever).Compare(cmp.Or(a.Closed, fsm.Forever)), a.Created.Compare(b.Created))
+	})
+	var out []api.Approval
+	for _, a := range rows {
+		out = append(out, showApproval(a))
+	}
+	return listAt(v.Index(), out), nil
+}
+
+func (s *Server) getApproval(ctx context.Context, in *FindIn) (*oneOf[api.Approval], error) {
+	return s.approvalAnswer(ownedApprovals.find(s.cfg.State.View(), callerOf(ctx), *in))
+}
+
+func (s *Server) approvalAnswer(a fsm.Approval, err error) (*oneOf[api.Approval], error) {
+	if err != nil {
+		return nil, err
+	}
+	return &oneOf[api.Approval]{at(s.cfg.State.View().Index()), showApproval(&a)}, nil
+}
+
+func (s *Server) askApproval(ctx context.Context, in *keyedIn) (*oneOf[api.Approval], error) {
+	var req api.ApprovalRequest
+	if err := api.ReadStrict(bytes.NewReader(in.RawBody), BodyBytesMax, &req); err != nil {
+		return nil, err
+	}
+	who := callerOf(ctx)
+	if err := checkOwner(who, req.Spec.Project); err != nil {
+		return nil, err
+	}
+	return s.approvalAnswer(s.cfg.Control.AskApproval(ctx, who.WithKey(in.Key), req))
+}
+
+func (s *Server) withdrawApproval(ctx context.Context, in *FindIn) (*oneOf[api.Approval], error) {
+	return s.closeApproval(ctx, *in, api.ApprovalWithdrawn, api.Decision{})
+}
+
+type decideIn struct {
+	FindIn
+	RawBody []byte
+}
+
+// decide returns the handler that brings a request into a state.
+func (s *Server) decide(state api.ApprovalState) func(context.Context, *decideIn) (*oneOf[api.Approval], error) {
+	return func(ctx context.Context, in *decideIn) (*oneOf[api.Approval], error) {
+		var d api.Decision
+		if err := api.ReadStrict(bytes.NewReader(in.RawBody), BodyBytesMax, &d); err != nil {
+			return nil, err
+		}
+		return s.closeApproval(ctx, in.FindIn, state, d)
+	}
+}
+
+func (s *Server) closeApproval(ctx context.Context, in FindIn, state api.ApprovalState, d api.Decision) (*oneOf[api.Approval], error) {
+	who := callerOf(ctx)
+	a, err := ownedApprovals.find(s.cfg.State.View(), who, in)
+	if err != nil {
+		return nil, err
+	}
+	return s.approvalAnswer(s.cfg.Control.CloseApproval(ctx, who, a.ID, state, d))
+}

@@ -1,0 +1,57 @@
+package plan
+
+import (
+	"fmt"
+
+	"vcn/api"
+	"vcn/fsm"
+	"vcn/placement"
+)
+
+// AskApproval asks to hold a cluster beyond the limits of its project, until an operator decides. The
+// operator approves it with Take.
+type AskApproval struct {
+	Spec   api.Spec // with its project
+	Owner  string
+	Asking fsm.Asking
+	Asked  fsm.Requested
+	ID     string // of the request, as planned last
+}
+
+func (a *AskApproval) propose(r *round) (*Proposal, error) {
+	d, err := r.newDraft(a.Spec, a.Owner)
+	if err != nil {
+		return nil, err
+	}
+	d.exempt = true
+	v, inv, own := r.snapshotFor(d, r.now)
+	if err := admit(v, []*draft{d}); err != nil {
+		return nil, err
+	}
+	s := r.newOfferSearch(v, inv, d)
+	times, plan, err := s.find(inv, d)
+	if err != nil {
+		return nil, noFit(err)
+	}
+	s.offer(api.OfferExact, d, []slotTimes{times}, []placement.Plan{plan})
+	expires := r.now.Add(fsm.ApprovalLife)
+	if !d.window.Asap || d.spec.Slot.End != "" { // else the slot begins with the approval, whenever that comes
+		expires = earliest(expires, times.end)
+	}
+	o := s.out[0]
+	a.ID, o.offer.ID = d.id, fmt.Sprintf("%s-1", d.id)
+	h := fsm.Hold{ID: d.id, Project: d.spec.Project, Owner: a.Owner, Requested: a.Asked, Expires: expires, Offers: []fsm.HeldOffer{o.heldOffer()}}
+	return &Proposal{Steps: []Step{{Command: fsm.HoldPlace{Hold: h, Instead: own, Asking: &a.Asking}}}}, nil
+}
+
+// approvedName returns the name under which an approved request is booked. Its owner may have given the
+// name to a smaller cluster meanwhile.
+func approvedName(v *fsm.View, spec api.Spec) string {
+	name := spec.Name
+	for i := 1; ; i++ {
+		if _, taken := v.ReservationByName(spec.Project, name); !taken {
+			return name
+		}
+		name = partSpec(spec, "", i, fsm.Promise{}).Name
+	}
+}

@@ -1,0 +1,34 @@
+package webui_test
+
+import (
+	"net/http"
+	"net/url"
+	"testing"
+
+	"vcn/api"
+	"vcn/daemon/control/controltest"
+	"vcn/fsm"
+)
+
+func TestFormAsksForApprovalAndAnOperatorDecides(t *testing.T) {
+	s := newStage(t, controltest.Options{})
+	s.Apply(fsm.ProjectSet{Project: fsm.Project{Name: "studio", Budgets: []api.Budget{{Per: api.PerMonth}}}})
+	asker, operator := s.visitor(s.token("studio")), s.visitor(s.Operator)
+	form := formOf(t, asker.get("/reserve"))
+	form.Set("key", controltest.Key)
+	asker.post("/reserve", form).wants(t, "none are left", "Ask an operator for approval")
+	form.Set("do", "ask")
+	asker.post("/reserve", form).wants(t, "why the project needs more", `value="`+form.Get("name")+`"`)
+	form.Set("reason", "<b>deadline</b>")
+	asker.post("/reserve", form).wants(t, "&lt;b&gt;deadline", "It keeps its place", "Withdraw")
+
+	asker.get("/projects/studio").wants(t, "0 core hours a month")
+
+	path := "/approvals/" + s.FSM.View().Approvals()[0].ID
+	if page := asker.post(path, url.Values{"do": {"approve"}}); page.status != http.StatusForbidden {
+		t.Errorf("a project approves its own request with status %d", page.status)
+	}
+	operator.get("/approvals").wants(t, "Approve", "none are left")
+	operator.post(path, url.Values{"do": {"approve"}, "reason": {"just this once"}})
+	asker.get("/approvals").wants(t, "approved", "just this once", `href="/clusters/`)
+}

@@ -1,0 +1,294 @@
+package fsm
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"sort"
+	"strconv"
+	"time"
+
+	"vcn/api"
+	"vcn/internal/calendar"
+)
+
+// A budget has no counter. What is spent in a period is what the ledger has charged until now, and what the
+// project's rows will be charged from now on. So a release refunds because its row is gone, and a fault
+// because the ledger does not charge it.
+
+// LimitBudget is the Limit of a LimitError that a budget of the project or of a member causes.
+const LimitBudget = "budget"
+
+// budgetResources has the resource of each name in a budget.
+var budgetResources = map[string]calendar.Resource{
+	api.BudgetCores: calendar.Cores, api.BudgetMemory: calendar.Memory, api.BudgetStorage: calendar.Storage, api.BudgetClusters: calendar.Units,
+}
+
+// purse has the budgets of a project, or of one member in it. It remembers what it has read of the
+// state, so one goroutine uses it.
+type purse struct {
+	reader
+	project, owner string  // owner is empty for the project's own budgets
+	member         *Member // of owner
+	budgets        []api.Budget
+	now            time.Time
+	future         *calendar.Line // nil until it is needed
+	past           map[string]Sum // by Budget.Per: charged in the present period
+}
+
+// purses returns the budgets that bind some owners in a project: the project's first.
+func (r reader) purses(project string, now time.Time, owners ...string) (out []*purse) {
+	p, ok := r.project(project)
+	if !ok {
+		return nil
+	}
+	if len(p.Budgets) > 0 {
+		out = append(out, &purse{reader: r, project: project, budgets: p.Budgets, now: now})
+	}
+	for _, owner := range owners {
+		if m, ok := first[Member](r, tabMembers, "id", key(project, owner)); ok && len(m.Budgets) > 0 {
+			out = append(out, &purse{reader: r, project: project, owner: owner, member: m, budgets: m.Budgets, now: now})
+		}
+	}
+	return out
+}
+
+// payer returns the owner who is charged for a row. ok is false for a hold: an offer costs nothing
+// until it is taken.
+func payer(row sharer) (owner string, ok bool) {
+	switch row := row.(type) {
+	case *Reservation:
+		return row.Owner, true
+	case *DataVolume:
+		return row.Owner, true
+	}
+	return "", false
+}
+
+func (p *purse) pays(row sharer) bool {
+	owner, ok := payer(row)
+	return ok && (p.owner == "" || p.owner == owner)
+}
+
+// booked returns what the purse's rows hold over time.
+func (p *purse) booked() *calendar.Line {
+	if p.future == nil {
+		p.future = new(p.sumRows(p.project, p.pays))
+	}
+	return p.future
+}
+
+// used returns what the ledger has charged in a period of a budget.
+func (p *purse) used(b api.Budget, from, until time.Time) int64 {
+	if from.After(p.now) {
+		return 0
+	}
+	sum, ok := p.past[b.Per]
+	if !ok {
+		if sum = p.charged(p.project, p.owner, from, until, p.now); p.past == nil {
+			p.past = map[string]Sum{}
+		}
+		p.past[b.Per] = sum
+	}
+	return sum.Of(budgetResources[b.Of()])
+}
+
+// cost returns what a line comes to in a period of a budget, from now on. It counts whole seconds, as the
+// ledger does.
+func (p *purse) cost(l *calendar.Line, b api.Budget, from, until time.Time) int64 {
+	var sum Sum
+	var held Amounts
+	var since int64
+	for s := range l.Within(calendar.Instant(later(from, p.now)), calendar.Instant(until)) {
+		at := s.At / int64(time.Second)
+		sum, held, since = sum.Plus(SumOf(held, at-since), 1), s.Amounts, at
+	}
+	return sum.Plus(SumOf(held, until.Unix()-since), 1).Of(budgetResources[b.Of()])
+}
+
+// hour returns what one of a budget's hours is in a Sum.
+func hour(b api.Budget) int64 {
+	if budgetResources[b.Of()].Info().Bytes {
+		return 3600 << 10
+	}
+	return 3600
+}
+
+// debit is a change of what a purse's rows hold: want replaces had.
+type debit struct {
+	had, want calendar.Line
+	beside    calendar.Line // is about to be booked, too
+	written   bool          // the rows have want already, and had no longer
+	alone     bool          // the other rows do not count
+}
+
+// overdraft is a period of a budget that cannot pay for a debit.
+type overdraft struct {
+	budget      api.Budget
+	from, until time.Time
+	need, left  int64 // beyond what the debit had in the period
+	had         int64
+}
+
+// overdraft returns the first period of a budget in which a debit costs more than it did, and more than
+// is left. So what is booked stays when a budget is lowered, and may still be shortened.
+func (p *purse) overdraft(d debit) (overdraft, bool) {
+	steps := d.want.Steps()
+	if len(steps) == 0 || slices.Equal(steps, d.had.Steps()) {
+		return overdraft{}, false
+	}
+	begin, end := later(time.Unix(0, steps[0].At), p.now), time.Unix(0, d.want.Last())
+	if !end.Before(Forever) { // a data volume without an end: after the last change all years are alike
+		end = later(p.now, later(lastChange(&d.want), later(lastChange(&d.had), lastChange(p.booked())))).AddDate(2, 0, 0)
+	}
+	for _, b := range p.budgets {
+		for from, until := b.Period(begin); from.Before(end); from, until = b.Period(until) {
+			o := overdraft{budget: b, from: from, until: until, had: p.cost(&d.had, b, from, until)}
+			if o.need = p.cost(&d.want, b, from, until) - o.had; o.need <= 0 {
+				continue
+			}
+			o.left = b.Hours*hour(b) - p.used(b, from, until) - p.cost(&d.beside, b, from, until)
+			if !d.alone {
+				o.left -= p.cost(p.booked(), b, from, until)
+			}
+			if d.written {
+				o.left += o.need
+			}
+			if o.need > o.left {
+				return o, true
+			}
+		}
+	}
+	return overdraft{}, false
+}
+
+// lastChange returns the last step of a line before Forever.
+func lastChange(l *calendar.Line) time.Time {
+	if i := l.Find(calendar.Instant(Forever) - 1); i >= 0 {
+		return time.Unix(0, l.Steps()[i].At)
+	}
+	return time.Time{}
+}
+
+// check returns a *LimitError if the purse cannot pay for a debit.
+func (p *purse) check(d debit) error {
+	o, over := p.overdraft(d)
+	if !over {
+		return nil
+	}
+	tenth := float64(hour(o.budget)) / 10 // what is needed is rounded up, and what is left down
+	number := func(tenths float64) string { return strconv.FormatFloat(tenths/10, 'f', -1, 64) }
+	left, whose, when := "none", "", "until "+o.until.Format("2 January")
+	if tenths := math.Floor(float64(o.left) / tenth); tenths > 0 {
+		left = number(tenths)
+	}
+	if p.owner != "" {
+		whose = " to " + p.memberName(p.member)
+	}
+	if o.from.After(p.now) {
+		when = "from " + o.from.Format("2 January 2006") + " " + when
+	}
+	more := ""
+	if o.had > 0 {
+		more = " more"
+	}
+	return &LimitError{Project: p.project, Limit: LimitBudget,
+		Reason: fmt.Sprintf("needs %s%s %s, %s are left%s %s", number(math.Ceil(float64(o.need)/tenth)), more, o.budget.Unit(), left, whose, when)}
+}
+
+// debit returns a *LimitError if the rows that a command has written overdraw a budget.
+func (t *tx) debit(c *projectChange) error {
+	var owners []string
+	for _, w := range c.rows {
+		if owner, ok := payer(cmp.Or(w.row, w.old).(sharer)); ok && !slices.Contains(owners, owner) {
+			owners = append(owners, owner)
+		}
+	}
+	for _, p := range t.purses(c.name, t.now, owners...) {
+		own := projectChange{rows: slices.DeleteFunc(slices.Clone(c.rows), func(w write) bool { return !p.pays(cmp.Or(w.row, w.old).(sharer)) })}
+		had, want := own.shares()
+		if err := p.check(debit{had: had.Line, want: want.Line, written: true}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Limits returns what a project's quota and budgets leave to one who pays, a person or a token. ok is
+// false if no limit binds them.
+func (v *View) Limits(project, payer string, now time.Time) (a Allowance, ok bool) {
+	purses := v.purses(project, now, payer)
+	if a, ok = v.Allowance(project); !ok && len(purses) > 0 {
+		a, ok = Allowance{onlyBudgets: true, project: &Project{Name: project}, Zone: time.UTC}, true
+	}
+	a.purses = purses
+	return a, ok
+}
+
+// afford returns a *LimitError if a budget cannot pay for want.
+func (a Allowance) afford(want Share) error {
+	a.debit.want = want.Line
+	for _, p := range a.purses {
+		if err := p.check(a.debit); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// affordableFrom returns start if the budgets can pay for want, which begins then. Else it returns the first
+// start from which the slot takes no more of the short period than is left.
+func (a Allowance) affordableFrom(want Share, start time.Time) time.Time {
+	a.debit.want = want.Line
+	for _, p := range a.purses {
+		o, over := p.overdraft(a.debit)
+		if !over {
+			continue
+		}
+		rate := SumOf(want.Line.Peak(calendar.Instant(o.from), calendar.Instant(o.until)), 1).Of(budgetResources[o.budget.Of()])
+		next := o.until.Add(-time.Duration((o.had+max(o.left, 0))/rate) * time.Second)
+		if !next.After(start) { // the period is short of disks that are parked before the slot, and stays so
+			return Forever.Add(1)
+		}
+		return next.In(start.Location())
+	}
+	return start
+}
+
+// affordableEnd returns the latest end, at most that of d, that the budgets can pay for.
+func (a Allowance) affordableEnd(d Demand) time.Time {
+	if len(a.purses) == 0 || a.afford(d.Share()) == nil {
+		return d.End
+	}
+	seconds := sort.Search(int(d.End.Sub(d.Start)/time.Second), func(n int) bool {
+		shorter := d
+		if shorter.End = d.Start.Add(time.Duration(n+1) * time.Second); !d.DisksUntil.IsZero() {
+			shorter.DisksUntil = shorter.End.Add(d.DisksUntil.Sub(d.End))
+		}
+		return a.afford(shorter.Share()) != nil
+	})
+	return d.Start.Add(time.Duration(seconds) * time.Second)
+}
+
+// Balances returns what is spent and left of each budget of a project and of its members, in the present
+// periods.
+func (v *View) Balances(project string, now time.Time) (out []api.Balance) {
+	var people []string
+	for m := range scan[Member](v.reader, tabMembers, "id", key(project)) {
+		people = append(people, m.Person)
+	}
+	for _, p := range v.purses(project, now, people...) {
+		for _, b := range p.budgets {
+			x := api.Balance{Budget: b, Person: p.owner}
+			if x.From, x.Until = b.Period(now); p.owner != "" {
+				x.Name = v.memberName(p.member)
+			}
+			used, booked := p.used(b, x.From, x.Until), p.cost(p.booked(), b, x.From, x.Until)
+			hours := func(n int64) float64 { return math.Round(float64(n)/float64(hour(b))*1000) / 1000 }
+			x.Used, x.Booked, x.Left = hours(used), hours(booked), hours(b.Hours*hour(b)-used-booked)
+			out = append(out, x)
+		}
+	}
+	return out
+}

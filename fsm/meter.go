@@ -9,7 +9,7 @@ import (
 
 // What accrues between two saves of a reservation follows from the earlier record alone:
 //
-//	booked     its nodes and their disks within the slot, and its disks while they are parked
+//	booked     its nodes and their disks within the slot and its grace, and its disks while they are parked
 //	ran        its periods, and the parked disks
 //	refunded   the booked share of each node that vcn owes (Node.Owed); before it is ready, of all nodes
 
@@ -129,13 +129,13 @@ func (r *Reservation) accrued(now time.Time, give func(Span)) {
 	if since.IsZero() {
 		since = r.beforeLedger(now, give)
 	}
-	if from, until := later(since, r.Start), earliest(now, r.End); from.Before(until) && (r.State == api.StateBooked || r.Running()) {
+	if from, until := later(since, r.Start), earliest(now, r.End.Add(r.Grace)); from.Before(until) && (r.State == api.StateBooked || r.Running() || r.inGrace()) {
 		give(steady(from, until, Tally{Booked: r.Rate()}))
 		r.refunds(from, until, give)
 	}
 	var parked time.Time // until when its disks lie there outside of a slot
 	switch {
-	case r.State == api.StateParked, r.State == api.StateEnding && parks(r):
+	case r.State == api.StateParked, r.State == api.StateEnding && parks(r) && !r.inGrace():
 		parked = r.DisksUntil()
 	case !r.ParkedAt.IsZero() && (r.State == api.StateBooked || r.Running()):
 		parked = r.Start
@@ -148,6 +148,10 @@ func (r *Reservation) accrued(now time.Time, give func(Span)) {
 		give(steady(since, until, second))
 	}
 }
+
+// inGrace reports whether the slot is over and the nodes still run. That time is booked, too: else a slot of
+// a minute with a grace of an hour would get around every budget.
+func (r *Reservation) inGrace() bool { return r.State == api.StateEnding && !r.StopAt.IsZero() }
 
 // refunds gives what is refunded of a part of the slot.
 func (r *Reservation) refunds(from, until time.Time, give func(Span)) {
@@ -196,7 +200,7 @@ func (t *tx) owe(was, r *Reservation) {
 	begins := r.State == api.StateProvisioning && (was.State == api.StateBooked || was.Metered.IsZero())
 	for i := range r.Nodes {
 		switch n := &r.Nodes[i]; {
-		case !r.Running(), n.Power.Off && !n.Power.leavesHost(), n.State == NodeReady, n.State == NodeDraining:
+		case !r.Running() && !r.inGrace(), n.Power.Off && !n.Power.leavesHost(), n.State == NodeReady, n.State == NodeDraining:
 			n.Owed = time.Time{}
 		case begins, n.Joining && i >= len(was.Nodes), t.atFault(r, n):
 			n.Owed = Forever

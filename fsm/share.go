@@ -93,7 +93,7 @@ func (v *DataVolume) projectName() string  { return v.Project }
 // that is released makes room at once, however long its hosts take to clean up.
 func (r *Reservation) share() Share {
 	switch {
-	case r.State == api.StateBooked || r.Running() || r.State == api.StateEnding && !r.StopAt.IsZero():
+	case r.State == api.StateBooked || r.Running() || r.inGrace():
 		return r.Demand().Share()
 	case r.State == api.StateEnding && parks(r):
 		return Share{Line: calendar.Sum(r.Demand().disks())}

@@ -182,6 +182,20 @@ func TestEarlyReleaseAndLostNodesAreRefunded(t *testing.T) {
 	})
 }
 
+func TestGraceIsDebited(t *testing.T) {
+	withBudgets(t, "15h/month storage=100h/month", func(t *testing.T, s thrifty) {
+		spec := tenCores("a", api.StartAsap, "30m")
+		spec.AtEnd = &api.AtEnd{Action: api.EndPark, Grace: "1h", ParkFor: "1h"}
+		s.run(spenderAna, spec)
+		for range 4 { // in the slot, in the grace, and after it
+			s.left(0, 0)
+			time.Sleep(30 * time.Minute)
+			s.Apply(fsm.ClockAdvance{})
+			s.Settle()
+		}
+	})
+}
+
 func TestMemberBudgetBindsTheOwnerAndTheProjectBindsAll(t *testing.T) {
 	withBudgets(t, "", func(t *testing.T, s thrifty) {
 		s.set("100h/month", fsm.Member{Project: "studio", Person: spenderAna.Person, Subject: "ana", Role: api.RoleMember, Budgets: s.parse("30h/month")})

@@ -47,8 +47,8 @@ func (b books) check(before, v *fsm.View) error {
 
 // pass adds the time in which a reservation stayed as it is.
 func (a *account) pass(r *fsm.Reservation, from, until time.Time) {
-	seconds := min(until.Unix(), r.End.Unix()) - max(from.Unix(), r.Start.Unix())
-	if seconds <= 0 || r.State != api.StateBooked && !r.Running() {
+	seconds := min(until.Unix(), r.End.Add(r.Grace).Unix()) - max(from.Unix(), r.Start.Unix())
+	if seconds <= 0 || r.State != api.StateBooked && !r.Running() && r.StopAt.IsZero() {
 		return
 	}
 	for _, n := range r.Nodes {

@@ -64,6 +64,9 @@ func entryOf(o caller.Origin, operation string) api.AuditEntry {
 // origin. It gets an entry of its own if it is refused, or if it acts or reads secrets without a command.
 func (s *Server) serveAudited(w http.ResponseWriter, r *http.Request, body []byte) {
 	who, known := s.identify(credentialOf(r))
+	if chosen, p := choose(who, r.Header.Get(api.HeaderProject)); p == nil {
+		who = chosen
+	}
 	trace := &caller.Trace{Origin: originOf(who, r.RemoteAddr, r.Method, r.URL.Path)}
 	r = r.WithContext(caller.WithTrace(r.Context(), trace))
 	_, pattern := s.local.Handler(r)

@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"pgregory.net/rapid"
+
 	"vcn/api"
 )
 
@@ -182,6 +184,24 @@ func TestAnInvitationForTheProviderLowersNoRoleAndLogsNobodyIn(t *testing.T) {
 		w.must(InvitationAccept{Hash: accept.Hash, Person: ana})
 		if got := w.f.View().RolesOf(ana)[0].Role; got != step[1] {
 			t.Errorf("invited as %s, ana is %s, want %s", step[0], got, step[1])
+		}
+	}
+}
+
+// login is a step of random histories: people log in and out, set profiles, and make and use links.
+func (h *history) login(*rapid.T) {
+	flag := func(name string) bool { return rapid.Bool().Draw(h.rt, name) }
+	code := rapid.SampledFrom([]string{"a", "b", "c"}).Draw(h.rt, "code")
+	person := rapid.SampledFrom([]string{invitedAna, PersonID(testIssuer, "ana")}).Draw(h.rt, "person")
+	set, accept := h.invitation(code, func(i *Invitation) {
+		i.Again, i.Operator, i.Provider = flag("again"), flag("operator"), flag("provider")
+	})
+	accept.Person = person
+	project := rapid.SampledFrom([]string{"physics", "chemistry"}).Draw(h.rt, "project")
+	for _, c := range []Command{h.onlyMembers(project, person), set, accept, ProfileSet{Person: person, Account: code}, SessionEnd{Person: person},
+		SessionBegin{Session: h.session(code), Claims: &Claims{Issuer: testIssuer, Subject: "ana"}}} {
+		if flag("done") {
+			h.do(c)
 		}
 	}
 }

@@ -143,6 +143,9 @@ func (d *demo) up(ctx context.Context) (err error) {
 	if err := d.timed("images of the frontend and the worker", func() error { return d.show(ctx, "image", "build", "--rolls", "slurm") }); err != nil {
 		return err
 	}
+	if err := d.show(ctx, "project", "create", "demo", "--cores", "12", "--clusters", "3", "--longest", "7d", "--budget", "2000h/month"); err != nil {
+		return err
+	}
 	warm := time.Now()
 	if err := d.timed("reserve a cluster, at a host that does not lead", func() error { return d.reserve(ctx) }); err != nil {
 		return err
@@ -151,6 +154,9 @@ func (d *demo) up(ctx context.Context) (err error) {
 		return err
 	}
 	took := time.Since(warm)
+	if err := d.limits(ctx); err != nil {
+		return err
+	}
 	link, err := d.bed.Vcnctl(ctx, "login", "--web")
 	if err != nil {
 		return err
@@ -245,6 +251,18 @@ func (d *demo) job(ctx context.Context) error {
 		return fmt.Errorf("the job printed %q, want the two workers' names %q", got, want)
 	}
 	return nil
+}
+
+// limits shows what the cluster holds of the project's quota, and a request that the quota refuses.
+func (d *demo) limits(ctx context.Context) error {
+	if err := d.show(ctx, "project", "show", "demo"); err != nil {
+		return err
+	}
+	fmt.Println("The next request is beyond the quota:")
+	if d.show(ctx, "reserve", "big", "--project", "demo", "--workers", "10", "--for", "1h", "--key", d.keyPath()+".pub", "--dry-run") == nil {
+		return errors.New("the quota has allowed 10 more workers")
+	}
+	return ctx.Err()
 }
 
 func (d *demo) summary(warm time.Duration, link string) {

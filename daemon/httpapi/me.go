@@ -106,6 +106,9 @@ func sessionBearer(v *fsm.View, s fsm.Session) bearer {
 	if p.Issuer != api.IssuerInvited && p.Shown() != p.Subject { // people choose their names, and two may have the same
 		b.Note = fmt.Sprintf("%.60s (%s)", p.Shown(), p.Subject)
 	}
+	for _, m := range b.Roles {
+		b.noteSuspension(v, m.Project)
+	}
 	if p.Operator {
 		b.Kind = api.TokenOperator
 	} else if len(b.Roles) == 1 {

@@ -151,3 +151,13 @@ func knownProjects(v *fsm.View, who caller.Caller) map[string]*api.Project {
 	}
 	return by
 }
+
+// noteSuspension tells a bearer that one of its projects is suspended, if it is.
+func (b *bearer) noteSuspension(v *fsm.View, project string) {
+	if p, _ := v.Project(project); p.Suspended != "" {
+		if b.Suspended == nil {
+			b.Suspended = map[string]string{}
+		}
+		b.Suspended[project] = p.Suspended
+	}
+}

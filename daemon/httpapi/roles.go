@@ -3,7 +3,9 @@ package httpapi
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"net/http"
+	"slices"
 
 	"vcn/api"
 	"vcn/internal/caller"
@@ -65,6 +67,12 @@ func roleFor(action caller.Action) api.ProjectRole {
 // needsRole refuses a caller whose role is too low for the action of its request. project is empty if
 // the role is too low in every project.
 func needsRole(who caller.Caller, project string) *api.Problem {
+	for _, name := range slices.Sorted(maps.Keys(who.Suspended)) {
+		if (project == "" || project == name) && who.Barred(who.Action, name) {
+			return newProblem(http.StatusForbidden, api.CodeForbidden, fmt.Sprintf("project %s is suspended: %s", name, who.Suspended[name]),
+				"it may only read and release; ask an operator")
+		}
+	}
 	role, in := roleFor(who.Action), ""
 	if role == "" {
 		return newProblem(http.StatusForbidden, api.CodeForbidden, "only an operator may do this", "ask an operator")

@@ -23,6 +23,8 @@ type bearer struct {
 	// Person is set for a session. Roles are then the person's, and Note is their name.
 	Person string           `json:",omitempty"`
 	Roles  []api.Membership `json:",omitempty"`
+	// Suspended has the reasons of its projects that are suspended.
+	Suspended map[string]string `json:",omitempty"`
 }
 
 // name is how events call who changed something: an id says nothing to people.
@@ -90,7 +92,9 @@ func authenticate(v *fsm.View, header string, wall time.Time) (bearer, *api.Prob
 	if !now.Before(row.Expires) {
 		return deny("the token expired at "+row.Expires.UTC().Format(time.RFC3339), "ask an operator for a new one (vcnctl token create)")
 	}
-	return bearer{TokenID: row.ID, Kind: row.Kind, Project: row.Project, Note: row.Note, Role: row.Role}, nil
+	b := bearer{TokenID: row.ID, Kind: row.Kind, Project: row.Project, Note: row.Note, Role: row.Role}
+	b.noteSuspension(v, b.Project)
+	return b, nil
 }
 
 // authenticateCode finds out whose one-time code this is.

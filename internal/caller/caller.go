@@ -9,6 +9,8 @@ import (
 type Caller struct {
 	// Grants are the caller's roles. All rights come from them.
 	Grants []Grant
+	// Suspended has the reasons of the caller's projects that are suspended.
+	Suspended map[string]string
 	// Action is the action of the route that was called.
 	Action Action
 	// Project counts where a request names none. It gives no right.
@@ -38,11 +40,16 @@ const Site = ""
 func (c Caller) May(a Action, project string) bool {
 	for _, g := range c.Grants {
 		r := roles[g.Role]
-		if (r.everywhere || project != Site && project == g.Project) && slices.Contains(r.actions, a) {
+		if (r.everywhere || project != Site && project == g.Project && !c.Barred(a, project)) && slices.Contains(r.actions, a) {
 			return true
 		}
 	}
 	return false
+}
+
+// Barred reports whether the suspension of a project takes an action from the roles in it.
+func (c Caller) Barred(a Action, project string) bool {
+	return c.Suspended[project] != "" && !slices.Contains(whileSuspended, a)
 }
 
 // MaySomewhere reports whether there is a project in which the caller may do an action.

@@ -79,6 +79,9 @@ var (
 	onSite   = []Action{ReadHosts, ManageHosts, ChangePools, SetPolicy, ManageProjects, BuildImages, SaveSnapshot}
 )
 
+// whileSuspended is what the roles of a suspended project keep: they may look, and give back.
+var whileSuspended = []Action{Read, ReadSite, ReadMetrics, ReadFeed, Release, DeleteVolume}
+
 // roles is the table of rights. What it does not list is refused.
 var roles = map[Role]struct {
 	everywhere bool // the role holds in all projects and for Site; otherwise only in the project of its grant

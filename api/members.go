@@ -152,3 +152,21 @@ func (u User) KeysAmong(keys []string) bool {
 		return !plain || !slices.ContainsFunc(keys, func(k string) bool { return SameKey(own, k) })
 	})
 }
+
+// OwnAccount returns the account that a person's profile describes, as a specification names it. ok is
+// false if the profile lacks the name or the keys.
+func (m Me) OwnAccount() (u User, ok bool) {
+	u.Name = m.Profile.Account
+	if m.Operator { // who books for projects without being a member
+		u.Keys = m.Profile.Keys
+	}
+	return u, u.Name != "" && len(m.Profile.Keys) > 0
+}
+
+// AccountOf returns the name of a person's account in a cluster, or else that of the first account.
+func (s Spec) AccountOf(person string) string {
+	if len(s.Users) == 0 {
+		return ""
+	}
+	return s.Users[max(slices.IndexFunc(s.Users, func(u User) bool { return person != "" && u.Member == person }), 0)].Name
+}

@@ -38,7 +38,8 @@ type specFlags struct {
 	members         memberFlags
 	people, each    string // files
 	codes           bool
-	applied         bool // a cluster of this name may stand
+	me              api.Me // whose profile is the own account
+	applied         bool   // a cluster of this name may stand
 }
 
 // shapeFlags are those that a specification file replaces.
@@ -63,8 +64,8 @@ func (f *specFlags) register(c *cobra.Command) {
 	exposeFlag(fl, &f.expose, "ports of the frontend that are open to the public beside ssh")
 	fl.StringSliceVar(&f.rolls, "rolls", nil, "rolls, as slurm or slurm@1.2, with commas")
 	fl.StringSliceVar(&f.packages, "packages", nil, "Debian packages for every node, as gfortran,python3-numpy, with commas; see: vcnctl package search")
-	fl.StringVar(&f.user, "user", "", "account on the cluster (default: yours here, or owner if you are root)")
-	fl.StringArrayVar(&f.keys, "key", nil, "file of an ssh public key; may be repeated (default: ~/.ssh/id_ed25519.pub, id_ecdsa.pub or id_rsa.pub)")
+	fl.StringVar(&f.user, "user", "", "account on the cluster (default: that of your profile, or yours here, or owner if you are root)")
+	fl.StringArrayVar(&f.keys, "key", nil, "file of an ssh public key; may be repeated (default: those of your profile, or ~/.ssh/id_ed25519.pub, id_ecdsa.pub or id_rsa.pub)")
 	fl.BoolVar(&f.admin, "admin", true, "let the user use sudo on the nodes")
 	listFlag(fl, &f.people)
 	f.members.register(fl)
@@ -103,6 +104,9 @@ func (a *app) specOf(ctx context.Context, f specFlags, args []string, set *pflag
 	} else {
 		if errs := zeroSizes(f, set); len(errs) > 0 {
 			return spec, usage("the reservation is not right", "Try: "+command+" --help", errs...)
+		}
+		if f.user == "" && len(f.keys) == 0 {
+			f.me = a.loggedIn(ctx)
 		}
 		spec, err = a.specOfFlags(f, set)
 	}

@@ -106,7 +106,11 @@ func (a *app) sshConfig(ctx context.Context, files sshFiles, f sshConfigFlags, r
 	}
 	var entries []sshEntry
 	for _, r := range clusters {
-		e, err := files.entry(r, place, f)
+		own := f
+		if own.user == "" {
+			own.user = a.accountIn(ctx, r)
+		}
+		e, err := files.entry(r, place, own)
 		if err == nil && f.write {
 			e.File = files.config(e.Names[0])
 			err = durable.WriteFile(e.File, []byte(e.Config), 0o600)
@@ -155,9 +159,6 @@ func (s sshFiles) entry(r api.Reservation, place string, f sshConfigFlags) (sshE
 		e.Names = append(e.Names, r.Name)
 	}
 	known := s.known(e.Names[0])
-	if f.user == "" && len(r.Spec.Users) > 0 {
-		f.user = r.Spec.Users[0].Name
-	}
 	var b strings.Builder
 	host := func(names []string, address, alias string, more ...string) {
 		fmt.Fprintf(&b, "Host %s\n", strings.Join(names, " "))

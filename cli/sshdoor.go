@@ -45,8 +45,8 @@ func (a *app) door(ctx context.Context, t target, user, identity string) (*door,
 		return nil, err
 	}
 	d := &door{r: r, user: cmp.Or(t.user, user), identity: identity}
-	if d.user == "" && len(r.Spec.Users) > 0 {
-		d.user = r.Spec.Users[0].Name
+	if d.user == "" {
+		d.user = a.accountIn(ctx, r)
 	}
 	if t.node == "" || t.node == api.FrontendName {
 		return d, nil

@@ -279,6 +279,10 @@ func (l userList) fits(accounts, codes int) error {
 
 // ownAccount returns the account of whoever reserves. With a list of people, or with members, it may be missing.
 func (a *app) ownAccount(f specFlags) ([]api.User, error) {
+	if own, ok := f.me.OwnAccount(); ok {
+		own.Admin = f.admin
+		return []api.User{own}, nil
+	}
 	if (f.people+f.each != "" || f.members.given()) && f.user == "" && len(f.keys) == 0 && a.defaultKey() == "" {
 		a.note("you get no account of your own, as there is no ssh public key in ~/.ssh; give one with --key FILE")
 		return nil, nil

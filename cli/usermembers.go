@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/spf13/pflag"
@@ -56,4 +57,26 @@ func (a *app) addMembers(ctx context.Context, f userFlags, ref string) error {
 		}
 		return ch, nil
 	})
+}
+
+// loggedIn returns the person who is logged in. It is zero for any other token. It is also zero if the
+// hosts cannot be asked: the command's own request will say why.
+func (a *app) loggedIn(ctx context.Context) (me api.Me) {
+	saved, _ := a.contextInUse(false)
+	if token, _ := api.ParseToken(cmp.Or(a.flags.token, a.getenv("VCN_TOKEN"), saved.Token)); !token.IsSession() {
+		return me
+	}
+	if c, err := a.connect(ctx); err == nil {
+		defer c.Close()
+		me, _ = c.Me(ctx)
+	}
+	return me
+}
+
+// accountIn returns the account that whoever calls logs in to by default.
+func (a *app) accountIn(ctx context.Context, r api.Reservation) string {
+	if len(r.Spec.Users) < 2 {
+		return r.Spec.AccountOf("")
+	}
+	return r.Spec.AccountOf(a.loggedIn(ctx).ID)
 }

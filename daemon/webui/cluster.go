@@ -95,7 +95,7 @@ func (s *Server) clusterData(r *http.Request, v *visit) (any, error) {
 		return nil, err
 	}
 	body := clusterBody{clusterCard: cardOf(c, v.Now), Key: rand.Text()}
-	body.Waits, body.Steps, body.Login = waits(c, v), stepsOf(c, v.Now), logins(c)
+	body.Waits, body.Steps, body.Login = waits(c, v), stepsOf(c, v.Now), logins(c, v)
 	switch c.State {
 	case api.StateProvisioning, api.StateReady, api.StateActive:
 		body.Live, body.Parks, body.Extends = true, true, true
@@ -133,11 +133,11 @@ func again(s api.Spec) string {
 }
 
 // logins returns the commands that lead to a cluster's frontend.
-func logins(r api.Reservation) []string {
+func logins(r api.Reservation, v *visit) []string {
 	if r.Frontend == nil || len(r.Spec.Users) == 0 || r.State == api.StateEnding {
 		return nil
 	}
-	return []string{command("vcnctl", "ssh", r.Name), command("ssh", r.Spec.Users[0].Name+"@"+r.Frontend.Address)}
+	return []string{command("vcnctl", "ssh", r.Name), command("ssh", r.Spec.AccountOf(v.person().ID)+"@"+r.Frontend.Address)}
 }
 
 // waits says what a cluster waits for, or what became of it.

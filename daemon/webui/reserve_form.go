@@ -133,9 +133,15 @@ func (f reserveForm) read(ctx context.Context, v *visit) wanted {
 	own := api.User{Name: cmp.Or(f.text("user"), accountOfKey(f.text("key"))), Keys: keysIn(f.Get("key")), Admin: true}
 	w.NoKey = len(own.Keys) == 0
 	w.Users = []api.User{own}
+	if u, ok := v.person().OwnAccount(); ok && w.NoKey && !f.Any("user") {
+		u.Admin, own.Name = true, "" // vcnctl finds the profile by itself
+		w.NoKey, w.Users[0] = false, u
+	}
 	w.Members = f.words("members")
 	for _, name := range w.Members {
-		w.Users = append(w.Users, api.User{Name: name})
+		if name != w.Users[0].Name || w.NoKey {
+			w.Users = append(w.Users, api.User{Name: name})
+		}
 	}
 	r.people(ctx, v, &w)
 	if w.NoKey && (len(w.Users) > 1 || w.AllMembers) { // whoever reserves for others needs no account

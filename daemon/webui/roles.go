@@ -39,3 +39,11 @@ func (v *visit) Books() bool { return v.Acts(v.Token.Project) }
 func forMembers() error {
 	return &api.Problem{Status: http.StatusForbidden, Code: api.CodeForbidden, Detail: "This needs the role member.", Next: "Ask a manager of the project for that role."}
 }
+
+// person returns who visits. It is zero for a token that is nobody's session.
+func (v *visit) person() api.Me {
+	if v.Me == nil {
+		return api.Me{}
+	}
+	return *v.Me
+}

@@ -94,6 +94,7 @@ func TestLife(t *testing.T) {
 	step("every vcnd is killed in turn during a job", l.everyDaemon)
 	step("the scheduler's hook says idle only when it is certain", l.drainHook)
 	step("notices are shown until they are taken away", l.notices)
+	step("whoever leaves the project is out of its cluster", l.memberLeaves)
 	step("a full disk is told, and keeps no removed account alive", l.fullDisk)
 	step("nodes that their owner reboots keep what he has changed", l.reboots)
 	step("a worker is restarted, stopped and started from outside", l.power)

@@ -15,10 +15,9 @@ users:
   - name: alice
     keys: [ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIFww42rnJFnxFvwLTcBP342e4VxcULtOxmbzAdazSWkf alice@studio]
     admin: true
+    member: p-5d41402abc4b2a76b9719d911017c592
     person: {name: Alice Adler, login: alice, mail: alice@example.org, number: "4101"}
   - name: ben
-  - name: cleo
-    member: p-5d41402abc4b2a76b9719d911017c592
 allMembers: true
 atEnd: {action: park, grace: 10m, parkFor: 30d, warn: [1d, 1h]}
 notify: {webhook: "https://chat.example.org/hooks/1", mail: alice@example.org}

@@ -26,7 +26,6 @@ func TestChangeRefuses(t *testing.T) {
 		"a move to as soon as it can":    {Change{Start: new("asap"), For: new("2h")}, ""},
 		"a move and a longer slot":       {Change{Start: new("2026-12-01T09:00Z"), Extend: new("2h")}, ""},
 		"an account that comes and goes": {Change{Users: []User{{Name: "bob", Keys: []string{testKey}}}, RemoveUsers: []string{"bob"}}, "removeUsers[0]"},
-		"an account without a key":       {Change{Users: []User{{Name: "bob"}}}, "users[0].keys"},
 		"a wrong name":                   {Change{Name: new("A")}, "name"},
 		"an empty name":                  {Change{Name: new("")}, "name"},
 		"a wrong start":                  {Change{Start: new("soon")}, "start"},

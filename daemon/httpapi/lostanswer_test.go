@@ -14,6 +14,12 @@ import (
 // sentAgain says, for each operation, when its request is sent again after the leader took
 // it and the answer was lost.
 var sentAgain = map[string]string{
+	"GET /v1/approvals":                                "always",
+	"POST /v1/approvals":                               "with a key",
+	"GET /v1/approvals/{id}":                           "always",
+	"DELETE /v1/approvals/{id}":                        "always",
+	"POST /v1/approvals/{id}/approve":                  "always",
+	"POST /v1/approvals/{id}/deny":                     "always",
 	"GET /v1/login":                                    "always",
 	"POST /v1/login/provider":                          "always",
 	"POST /v1/login/provider/finish":                   "never",

@@ -8,6 +8,7 @@ import (
 
 	"github.com/chromedp/chromedp"
 
+	"vcn/api"
 	"vcn/daemon/control/controltest"
 )
 
@@ -16,10 +17,24 @@ func TestPagesSuitEverybody(t *testing.T) {
 	s := newStage(t, controltest.Options{})
 	s.reserve(controltest.Spec("render", 2))
 	s.Settle()
+	s.Member("studio", "ana", api.RoleManager)
+	_, err := s.api.ApplyProject(t.Context(), api.ProjectSpec{Name: "studio", Quota: &api.Quota{Cores: new(4)}, Budgets: []api.Budget{{Hours: 500, Per: api.PerMonth}}})
+	if err == nil {
+		_, err = s.api.AskApproval(t.Context(), api.ApprovalRequest{Spec: controltest.Spec("big", 3), Reason: "a deadline"}, "k")
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
 	b := s.browser(s.Operator)
 	b.Go("/clusters")
 	b.Do(chromedp.WaitReady("#clusters .card"))
 	b.EveryLook("clusters")
+	b.Go("/projects")
+	b.EveryLook("projects")
+	b.Go("/projects/studio")
+	b.EveryLook("project")
+	b.Go("/approvals")
+	b.EveryLook("approvals")
 	b.Go("/hosts")
 	b.EveryLook("hosts")
 	b.Go("/events")

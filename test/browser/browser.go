@@ -190,9 +190,14 @@ func (b *Page) JS(statement string) {
 func (b *Page) Until(condition string) {
 	b.t.Helper()
 	ends := time.Now().Add(patience / 2)
-	for !Value(b, chromedp.Evaluate[bool]("(() => { try { return !!("+condition+") } catch { return false } })()")) {
-		if time.Now().After(ends) {
-			b.t.Fatalf("%s does not come:\n%s", condition, Value(b, chromedp.Evaluate[string]("document.body.innerHTML")))
+	for {
+		// The question fails if the browser leaves the page meanwhile. The next one goes to the new page.
+		holds, err := chromedp.Run(b.ctx, chromedp.Evaluate[bool]("(() => { try { return !!("+condition+") } catch { return false } })()"))
+		if holds {
+			return
+		}
+		if time.Now().After(ends) || b.ctx.Err() != nil {
+			b.t.Fatalf("%s does not come (%v):\n%s", condition, err, Value(b, chromedp.Evaluate[string]("document.body.innerHTML")))
 		}
 		time.Sleep(50 * time.Millisecond)
 	}

@@ -272,9 +272,9 @@ func TestReadingAndEachWayOfActingAreDifferentRights(t *testing.T) {
 	}
 }
 
-// TestEveryRouteWithEveryToken makes each call with each kind of token, aimed at the token's project
+// TestEveryRouteWithEveryToken_NoRace makes each call with each kind of token, aimed at the token's project
 // and at another one.
-func TestEveryRouteWithEveryToken(t *testing.T) {
+func TestEveryRouteWithEveryToken_NoRace(t *testing.T) {
 	var s *site
 	for _, route := range slices.Sorted(maps.Keys(calls)) {
 		method, _, ok := strings.Cut(route, " ")

@@ -29,7 +29,7 @@ func (w *world) audit(token, query string) []api.AuditEntry {
 
 // The calls go through a host that does not lead. They share a site, so some find their object gone and
 // are refused. That needs an entry, too.
-func TestEveryRouteThatActsLeavesAnEntry(t *testing.T) {
+func TestEveryRouteThatActsLeavesAnEntry_NoRace(t *testing.T) {
 	s := newSite(t)
 	s.keepTrail()
 	reads := []string{"GET /v1/snapshot", "GET /v1/reservations/{id}/nodes/{node}/console", "GET /v1/reservations/{id}/nodes/{node}/terminal"}

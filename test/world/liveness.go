@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/internal/calendar"
 	"vcn/internal/caller"
 )
 
@@ -53,7 +55,7 @@ func (w *World) behind(r *fsm.Reservation) string {
 	switch {
 	case r.State == api.StateBooked && r.Provision.Before(now):
 		bad = "its provisioning is due"
-	case r.State == api.StateProvisioning:
+	case r.State == api.StateProvisioning && !slices.ContainsFunc(r.Nodes, func(n fsm.Node) bool { return w.homeless(r, &n) }):
 		bad = "it is not ready"
 	case r.State == api.StateEnding && r.StopAt.Before(now):
 		bad = "it does not end: " + r.Message
@@ -67,11 +69,26 @@ func (w *World) behind(r *fsm.Reservation) string {
 			bad = fmt.Sprintf("%s shall be off and is %s: %s", n.Name, n.State, n.Message)
 		}
 		asks := n.State == fsm.NodeDraining && r.Nodes[0].Power.Off // and nobody answers
-		if r.State == api.StateActive && n.State != fsm.NodeReady && !n.Power.Off && !asks {
+		if r.State == api.StateActive && n.State != fsm.NodeReady && !n.Power.Off && !asks && !w.homeless(r, &n) {
 			bad = fmt.Sprintf("%s is %s: %s", n.Name, n.State, n.Message)
 		}
 	}
 	return bad
+}
+
+// homeless says whether a node's host is gone for good, and no other host has the cores for it until the
+// end of its slot.
+func (w *World) homeless(r *fsm.Reservation, n *fsm.Node) bool {
+	if h := w.host(n.Host); h == nil || !h.gone {
+		return false
+	}
+	taken := map[string]int64{}
+	for _, b := range w.log.view.Bookings() {
+		if b.From.Before(r.End) && b.Until.After(time.Now()) {
+			taken[b.Host] += b.Amounts[calendar.Cores]
+		}
+	}
+	return !slices.ContainsFunc(w.hosts, func(h *host) bool { return !h.gone && taken[h.id]+int64(n.CPUs) <= int64(h.describe().CPUs) })
 }
 
 // hurt says whether a reservation has lost a disk with its host's.

@@ -115,23 +115,6 @@ func (s *Server) clusterData(r *http.Request, v *visit) (any, error) {
 	return body, nil
 }
 
-// again returns the address of the form that reserves the same cluster, to start at once.
-func again(s api.Spec) string {
-	f, groups := firstForm(), 1
-	if scratch := s.ScratchSpace(); scratch != nil {
-		groups++
-		f.Set("scratch", scratch.Size.String())
-		f.Set("over", fmt.Sprint(scratch.Over))
-	}
-	if len(s.Workers) != groups || !s.Workers[0].RunsJobs() || s.Workers[0].Netboot() {
-		return "/reserve" // the form has one group of clones beside the data nodes
-	}
-	f.fill(s)
-	f.Set("name", s.Name)
-	f.Set("project", s.Project)
-	return "/reserve?" + f.Encode()
-}
-
 // logins returns the commands that lead to a cluster's frontend.
 func logins(r api.Reservation, v *visit) []string {
 	if r.Frontend == nil || len(r.Spec.Users) == 0 || r.State == api.StateEnding {

@@ -40,6 +40,7 @@ const (
 // changing the field does while the cluster runs. docs/specification.md is made of both.
 type Spec struct {
 	Name       string        `json:"name" change:"in place" doc:"1-40 of a-z, 0-9 and '-', starting with a letter, not ending in '-'; unique among the project's live reservations"`
+	Title      string        `json:"title,omitempty" change:"in place" doc:"what people call it, such as Numerical Methods, at most 100 characters; default: the name"`
 	Project    string        `json:"project,omitempty" change:"never" doc:"who pays; default: the token's project"`
 	Slot       Slot          `json:"slot" change:"no" doc:"when the cluster is wanted"`
 	Frontend   NodeShape     `json:"frontend" change:"no" doc:"the size of the frontend; default: 1 core, 512MiB of memory, 4GiB of disk"`
@@ -119,6 +120,7 @@ type User struct {
 	Name   string   `json:"name" doc:"1-31 of a-z, 0-9, '_' and '-', starting with a letter; no account of the system"`
 	Keys   []string `json:"keys" doc:"ssh public keys, as in authorized_keys, 1-50; default: those in the profile of the member who has this account name"`
 	Admin  bool     `json:"admin,omitempty" doc:"may use sudo on the nodes"`
+	Link   bool     `json:"link,omitempty" doc:"the person works in a browser, by a personal link, and needs no key"`
 	Member string   `json:"member,omitempty" doc:"id of the member whose account it is; hosts set it. The account has the keys of that person's profile, and ends when the person leaves the project"`
 	// Person is zero for an account that was not made from a list.
 	Person Identity `json:"person,omitzero" doc:"whose account it is; a list of people (--users) sets it"`
@@ -144,6 +146,7 @@ type Reservation struct {
 	Early       *int64         `json:"earlySeconds,omitempty" doc:"how many seconds before its start it was ready; negative: late"`
 	Held        bool           `json:"held" doc:"false: hosts are promised by class and shape, and those shown may change until provisioning begins"`
 	Series      string         `json:"series,omitempty" doc:"id of the series it belongs to"`
+	Apps        []App          `json:"apps,omitempty" doc:"the web applications of its rolls"`
 	Wait        *Wait          `json:"wait,omitempty" doc:"while waitlisted"`
 	ParkedUntil *time.Time     `json:"parkedUntil,omitempty" doc:"when parked volumes are deleted"`
 	Change      *PendingChange `json:"change,omitempty" doc:"a change that is being carried out"`

@@ -30,6 +30,7 @@ const (
 	Reinstall     Action = "node.reinstall"
 	ReadConsole   Action = "console.read"
 	OpenConsole   Action = "console.open" // type at a node's console, as root
+	UseAccount    Action = "account.use"  // the shell, the files and the web applications of an account
 	CreateVolume  Action = "volume.create"
 	ChangeVolume  Action = "volume.change"
 	DeleteVolume  Action = "volume.delete"
@@ -74,7 +75,7 @@ const (
 
 var (
 	inProject = []Action{Read, ReadSite, ReadMetrics, ReadFeed, CreateFeed, Book, Change, Release, Invite, Power, Reinstall,
-		ReadConsole, OpenConsole, CreateVolume, ChangeVolume, DeleteVolume, ManageRolls}
+		ReadConsole, OpenConsole, UseAccount, CreateVolume, ChangeVolume, DeleteVolume, ManageRolls}
 	managing = []Action{ManageMembers, ManageTokens, ReadAudit}
 	onSite   = []Action{ReadHosts, ManageHosts, ChangePools, SetPolicy, ManageProjects, BuildImages, SaveSnapshot}
 )

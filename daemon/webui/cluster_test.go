@@ -60,8 +60,8 @@ func TestExtendingSaysWhatIsPossibleBeforeAndAfterOneAsks(t *testing.T) {
 	p.wants(t, "The slot has a new end.")
 	typed := c.End.Add(12 * time.Hour).UTC().Format("2006-01-02T15:04")
 	p = v.post(page(c)+"/end", url.Values{"until": {typed}})
-	p.wants(t, "render cannot be extended to", `value="`+typed+`"`, "the longest possible end is")
-	v.post(page(c)+"/end", url.Values{"until": {"soon"}}).wants(t, "soon is not right; wanted: ")
+	p.wants(t, "Render cannot be extended to", `value="`+typed+`"`, "The longest possible end is")
+	v.post(page(c)+"/end", url.Values{"until": {"soon"}}).wants(t, "“soon” does not work. Please give ")
 }
 
 func TestWorkersAreAddedAndRemoved(t *testing.T) {
@@ -86,7 +86,7 @@ func TestParkingAndReleasingAskOnceAndSayWhatIsLost(t *testing.T) {
 	s.Settle()
 	v := s.visitor(s.Operator)
 	v.get(page(c)+"/sure?do=park").wants(t, "Its disks are kept", "vcnctl park render")
-	v.post(page(c)+"/sure", url.Values{"do": {"park"}, "for": {"soon"}}).wants(t, "Its disks are kept", "soon is not right")
+	v.post(page(c)+"/sure", url.Values{"do": {"park"}, "for": {"soon"}}).wants(t, "Its disks are kept", "“soon” does not work")
 	v.post(page(c)+"/sure", url.Values{"do": {"park"}, "for": {"2d"}})
 	s.Settle()
 	v.get(page(c)).wants(t, "parked", "Its disks are kept until", "Resume")
@@ -113,7 +113,7 @@ func TestPeopleAreAddedWithKeysOrCodes(t *testing.T) {
 	add := func(form url.Values) shown { return v.post(users, form) }
 	add(url.Values{"do": {"person"}, "account": {"carol"}, "key": {otherKey}}).wants(t, "They are added.", "carol@home")
 	add(url.Values{"do": {"person"}, "account": {"carol"}, "key": {controltest.Key}}).wants(t, "alice is there already")
-	add(url.Values{"do": {"person"}, "account": {"Dave!"}, "key": {"hello"}}).wants(t, `value="Dave!"`, "is not right")
+	add(url.Values{"do": {"person"}, "account": {"Dave!"}, "key": {"hello"}}).wants(t, `value="Dave!"`, "does not work")
 	add(url.Values{"do": {"person"}, "account": {"dave"}}).wants(t, "vcnctl key set --host https://127.0.0.1", "vcn.key.", "none yet; the code ends")
 	if p := v.get(users); p.has("vcn.key.") {
 		t.Error("a code is shown twice")
@@ -129,7 +129,7 @@ func TestPeopleAreAddedWithKeysOrCodes(t *testing.T) {
 	add(url.Values{"do": {"list"}, "people": {"name;mail\nBo;bo@a.example\n"}}).wants(t, "vcn.key.")
 	add(url.Values{"do": {"list"}, "people": {"name;mail\nBo;bo@b.example\n"}}).wants(t, "is that of a namesake")
 	add(url.Values{"do": {"look"}, "people": {manyPeople(api.UsersMax - 4)}}).wants(t, "at most 200 together")
-	add(url.Values{"do": {"list"}, "people": {"name;key\nZoe;hello\n"}}).wants(t, "The list cannot be understood.", "line 2")
+	add(url.Values{"do": {"list"}, "people": {"name;key\nZoe;hello\n"}}).wants(t, "The list cannot be understood.", "Line 2")
 
 	v.get(page(c)+"/sure?do=remove&of=carol").wants(t, "The home stays", "vcnctl user remove render carol")
 	v.post(page(c)+"/sure", url.Values{"do": {"remove"}, "of": {"carol"}}).wants(t, "The account is removed.")

@@ -141,7 +141,7 @@ func (s *Server) write(w http.ResponseWriter, status int, page, part string, dat
 func (s *Server) part(page, part string, data view) ([]byte, error) {
 	var b bytes.Buffer
 	err := s.pages[page].ExecuteTemplate(&b, part, data)
-	return b.Bytes(), err
+	return fillTimes(b.Bytes(), data.Zone, s.cfg.Now()), err
 }
 
 func writeProblem(w http.ResponseWriter, p *api.Problem) {

@@ -42,9 +42,9 @@ func TestLoginSaysWhatIsWrongWithAToken(t *testing.T) {
 	}
 	for token, want := range map[string]string{
 		"":          "There is no token",
-		"hello":     "the text sent is not a vcn token",
-		join.Secret: "a join token may not do this",
-		s.Operator[:len(s.Operator)-70] + "00000" + s.Operator[len(s.Operator)-65:]: "the token is unknown here",
+		"hello":     "The text sent is not a vcn token",
+		join.Secret: "A join token may not do this",
+		s.Operator[:len(s.Operator)-70] + "00000" + s.Operator[len(s.Operator)-65:]: "The token is unknown here",
 	} {
 		page := s.visitor("").post("/login", url.Values{"token": {token}})
 		if page.status != http.StatusUnauthorized {

@@ -15,6 +15,9 @@ var functions = template.FuncMap{
 	"at":      clock,
 	"span":    span,
 	"say":     say,
+	"worded":  wordsOf,
+	"pieces":  piecesOf,
+	"size":    sizeWords,
 	"state":   stateWord,
 	"command": command,
 	"notices": nodeNotices,
@@ -25,7 +28,7 @@ var functions = template.FuncMap{
 		return useOf(int64(total), int64(free), func(n int64) string { return fmt.Sprint(n) })
 	},
 	"usedBytes": func(total, free int64) use {
-		return useOf(total, free, func(n int64) string { return api.Quantity(n).Short() })
+		return useOf(total, free, func(n int64) string { return sizeWords(api.Quantity(n)) })
 	},
 }
 
@@ -63,6 +66,15 @@ func span(d time.Duration) string {
 		return plural(int(d/daily), "day")
 	}
 	return fmt.Sprintf("%d d %d h", d/daily, d%daily/time.Hour)
+}
+
+// sizeWords writes a size in its largest unit, rounded to one digit after the point: 5.5 GiB.
+func sizeWords(q api.Quantity) string {
+	units, n := []string{"B", "KiB", "MiB", "GiB", "TiB"}, float64(max(q, 0))
+	for n >= 1024 && len(units) > 1 {
+		units, n = units[1:], n/1024
+	}
+	return strings.TrimSuffix(fmt.Sprintf("%.1f", n), ".0") + " " + units[0]
 }
 
 // plural is a number of things, such as 1 day and 2 days.

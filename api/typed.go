@@ -1,0 +1,78 @@
+package api
+
+import (
+	"math"
+	"regexp"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// People type lengths and sizes in many ways. Flags and forms take these ways, and send the one spelling
+// that hosts of all versions read: the replicated state keeps lengths as text.
+
+// typedNumber has at most two digits after a comma, because 1,000 is a thousand in English.
+const typedNumber = `(\d{1,9}(?:\.\d{1,9}|,\d{1,2})?)`
+
+var (
+	typedClock  = regexp.MustCompile(`^(\d{1,4}):([0-5]\d)(?: ?h)?$`)
+	typedLength = regexp.MustCompile(`^` + typedNumber + ` ?([A-Za-z]+)(?:,? and |,? )?`)
+	typedSize   = regexp.MustCompile(`^` + typedNumber + ` ?([kmgt])(?:i?b?)$`)
+)
+
+// lengthWords are the units of lengths, without the s of their plurals.
+var lengthWords = map[string]time.Duration{
+	"sec": time.Second, "second": time.Second, "min": time.Minute, "minute": time.Minute,
+	"h": time.Hour, "hr": time.Hour, "hour": time.Hour, "d": day, "day": day, "week": week, "year": year,
+}
+
+// NormalLength returns a length such as "2 hours", "1:30", "1.5h" or "1 day 6 h" as [ParseDuration] reads
+// it. It returns any other text as it is.
+func NormalLength(text string) string {
+	rest := strings.Join(strings.Fields(text), " ")
+	if _, err := ParseDuration(rest); err == nil {
+		return rest
+	}
+	rest = typedClock.ReplaceAllString(rest, "${1}h${2}m")
+	seconds := 0.0
+	for rest != "" {
+		m := typedLength.FindStringSubmatch(rest)
+		if m == nil {
+			return text
+		}
+		unit, ok := durationUnits[m[2]] // not M, which may be months
+		if !ok {
+			unit, ok = lengthWords[strings.TrimSuffix(strings.ToLower(m[2]), "s")]
+		}
+		if !ok {
+			return text
+		}
+		seconds, rest = seconds+decimal(m[1])*unit.Seconds(), rest[len(m[0]):]
+	}
+	if seconds < 1 || seconds > (100*year).Seconds() {
+		return text
+	}
+	return FormatDuration(time.Duration(math.Round(seconds)) * time.Second)
+}
+
+// NormalSize returns a size such as "2 GB", "512m" or "1.5 GiB" as [ParseQuantity] reads it. All units are
+// binary, as they are for memory, and a fraction is rounded up to the next smaller unit. It returns any
+// other text as it is.
+func NormalSize(text string) string {
+	m := typedSize.FindStringSubmatch(strings.ToLower(strings.TrimSpace(text)))
+	if m == nil {
+		return text
+	}
+	smaller := Quantity(1) << (10 * strings.Index("kmgt", m[2]))
+	n := Quantity(math.Ceil(decimal(m[1]) * 1024))
+	if n > math.MaxInt64/smaller {
+		return text
+	}
+	return (n * smaller).String()
+}
+
+// decimal reads a typedNumber.
+func decimal(number string) float64 {
+	f, _ := strconv.ParseFloat(strings.Replace(number, ",", ".", 1), 64)
+	return f
+}

@@ -68,6 +68,7 @@ func (c *Config) check() error {
 	c.checkStorage(bad)
 	c.checkNotify(bad)
 	c.checkPages(bad)
+	c.Pages.Site.check(bad)
 	c.checkRateAndAudit(bad)
 	c.checkLogin(bad)
 	if !slices.Contains([]string{"qemu", "kernel"}, c.Initiator) {

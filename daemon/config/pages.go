@@ -12,6 +12,7 @@ import (
 
 // Pages is how browsers reach a host without a warning.
 type Pages struct {
+	Site Site `json:"site,omitempty,omitzero"` // how the pages present the provider
 	// Listen is a second address:port for the pages and the API, such as port 443; default: api.listen alone.
 	Listen string `json:"listen,omitempty"`
 	// CertFile has a certificate and its chain in PEM. It is read again when it changes; default: browsers get the host's certificate.

@@ -47,6 +47,11 @@ func (s *Server) followed(mux *http.ServeMux, name, title string, data func(*htt
 func (s *Server) live(page string, data func(*http.Request, *visit) (any, error), follow follower) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		v, err := s.visitOf(r)
+		if lacksLogin(err) { // the browser asks again, so the page recovers after a login in another tab
+			w.Header().Set("Content-Type", "text/event-stream")
+			w.Write([]byte("retry: 5000\nevent: expired\ndata:\n\n"))
+			return
+		}
 		if err != nil {
 			s.showError(w, r, v, err)
 			return

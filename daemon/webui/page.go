@@ -29,8 +29,19 @@ type view struct {
 	Now     time.Time
 	Host    string
 	Version string
-	Body    any // of the page itself
+	Site    Site
+	Home    string // the first page of a visitor who came by a personal link
+	Body    any    // of the page itself
 }
+
+// entry is a link of the navigation.
+type entry struct {
+	Section, Text string
+	Current       bool
+}
+
+// Entry returns the link to a section.
+func (v view) Entry(section, text string) entry { return entry{section, text, section == v.Section} }
 
 // parsePages reads each page together with the layout and the shared parts.
 func parsePages() (map[string]*template.Template, error) {
@@ -77,16 +88,18 @@ func (s *Server) showError(w http.ResponseWriter, r *http.Request, v *visit, err
 		return // nobody is there any more
 	}
 	p := problemOf(err)
-	if errors.Is(err, errNotLoggedIn) || p.Status == http.StatusUnauthorized {
+	if lacksLogin(err) {
 		next := r.URL.RequestURI()
-		if r.Method != http.MethodGet || strings.HasPrefix(next, "/live/") {
+		if r.Method != http.MethodGet {
 			next = ""
 		}
 		http.Redirect(w, r, "/login?"+url.Values{"next": {next}}.Encode(), http.StatusSeeOther)
 		return
 	}
 	if v != nil && v.Waits() && p.Status == http.StatusForbidden {
-		http.Redirect(w, r, "/profile", http.StatusSeeOther) // it says whom to ask
+		if !leadToWorkspaces(w, r, v) {
+			http.Redirect(w, r, "/profile", http.StatusSeeOther) // it says whom to ask
+		}
 		return
 	}
 	if p.Code == api.CodeInternal {
@@ -96,6 +109,21 @@ func (s *Server) showError(w http.ResponseWriter, r *http.Request, v *visit, err
 		v = nil
 	}
 	s.render(w, p.Status, "problem", view{Title: "This did not work", Who: v, Zone: zoneOf(r), Body: p})
+}
+
+// lacksLogin reports whether a login would mend an error.
+func lacksLogin(err error) bool {
+	return err != nil && (errors.Is(err, errNotLoggedIn) || problemOf(err).Status == http.StatusUnauthorized)
+}
+
+// notFound answers a browser that asks for an address which is neither a page nor the API's.
+func (s *Server) notFound(w http.ResponseWriter, r *http.Request) {
+	v, err := s.visitOf(r)
+	if err != nil {
+		v = nil
+	}
+	s.render(w, http.StatusNotFound, "problem", view{Title: "There is no such page", Who: v, Zone: zoneOf(r),
+		Body: &api.Problem{Detail: "No page has this address.", Next: "If you came by a link, check that it is whole."}})
 }
 
 // problemOf says what is wrong in the words of the API.
@@ -120,7 +148,7 @@ func (s *Server) show(w http.ResponseWriter, v *visit, name, title, section stri
 
 // render answers with a page in its layout.
 func (s *Server) render(w http.ResponseWriter, status int, name string, data view) {
-	data.Host, data.Version, data.Now = s.cfg.Name, s.cfg.Version, s.cfg.Now()
+	data.Host, data.Version, data.Site, data.Now = s.cfg.Name, s.cfg.Version, s.cfg.Site, s.cfg.Now()
 	s.write(w, status, name, "layout", data)
 }
 

@@ -1,11 +1,14 @@
 package webui
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"html/template"
 	"log/slog"
 	"net/http"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/klauspost/compress/gzhttp"
@@ -22,6 +25,7 @@ type Config struct {
 	API http.Handler
 	// Name and Version are this host's, for the foot of each page.
 	Name, Version string
+	Site          Site
 	Log           *slog.Logger
 	// Now is the time; nil for time.Now.
 	Now func() time.Time
@@ -45,6 +49,7 @@ func New(cfg Config) (*Server, error) {
 	if cfg.Now == nil {
 		cfg.Now = time.Now
 	}
+	cfg.Site.Name = cmp.Or(cfg.Site.Name, "vcn")
 	s := &Server{cfg: cfg, links: links{now: cfg.Now}}
 	s.streams, s.stop = context.WithCancel(context.Background())
 	var err error
@@ -64,6 +69,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) { s.handler.S
 func (s *Server) routes() http.Handler {
 	pages := http.NewServeMux()
 	pages.HandleFunc("GET /{$}", func(w http.ResponseWriter, r *http.Request) { http.Redirect(w, r, "/clusters", http.StatusSeeOther) })
+	pages.HandleFunc("GET /logo", s.serveLogo)
 	pages.HandleFunc("GET /login", s.showLogin)
 	pages.HandleFunc("POST /login", s.login)
 	pages.HandleFunc("POST /logout", s.logout)
@@ -75,6 +81,7 @@ func (s *Server) routes() http.Handler {
 	s.followed(pages, "events", "Events", eventsData)
 	s.clusterRoutes(pages)
 	s.keyRoutes(pages)
+	s.workspaceRoutes(pages)
 	s.providerRoutes(pages)
 	s.deviceRoutes(pages)
 	s.profileRoutes(pages)
@@ -97,9 +104,19 @@ func (s *Server) routes() http.Handler {
 			guarded.ServeHTTP(w, r)
 			return
 		}
+		if wantsPage(r) {
+			secured(http.HandlerFunc(s.notFound)).ServeHTTP(w, r)
+			return
+		}
 		s.cfg.API.ServeHTTP(w, r)
 	})
 	return all
+}
+
+// wantsPage reports whether a browser asks for an address outside the API.
+func wantsPage(r *http.Request) bool {
+	ofAPI := strings.HasPrefix(r.URL.Path, "/v1/") || slices.Contains([]string{api.PathHealth, api.PathMetric, api.PathDocs, "/openapi.json"}, r.URL.Path)
+	return !ofAPI && r.Method == http.MethodGet && strings.Contains(r.Header.Get("Accept"), "text/html")
 }
 
 // contentPolicy lets a page load and reach this host only, and run no text as a script or style.

@@ -12,6 +12,8 @@ import (
 // functions are what templates may call.
 var functions = template.FuncMap{
 	"asset":   assetPath,
+	"icon":    icon,
+	"keyName": keyName,
 	"at":      clock,
 	"span":    span,
 	"say":     say,

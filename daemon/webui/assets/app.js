@@ -6,7 +6,8 @@
   const zone = Intl.DateTimeFormat().resolvedOptions().timeZone;
   if (zone && !document.cookie.includes('zone=' + encodeURIComponent(zone))) {
     document.cookie = 'zone=' + encodeURIComponent(zone) + '; path=/; max-age=31536000; samesite=lax; secure';
-    if (!document.querySelector('form[data-submit]') && document.querySelector('nav')) location.reload();
+    const kept = document.cookie.includes('zone=');
+    if (kept && !document.querySelector('form[data-submit]') && document.querySelector('nav, time')) location.reload();
   }
 }
 
@@ -22,7 +23,36 @@ document.addEventListener('click', async (e) => {
   setTimeout(() => { button.textContent = was; }, 1500);
 });
 
-// A page that follows events says when it does not.
+// The switch for the lines of vcnctl is remembered.
+{
+  const commands = document.getElementById('commands');
+  if (commands) {
+    commands.checked = localStorage.commands === 'true';
+    commands.addEventListener('change', () => { localStorage.commands = commands.checked; });
+  }
+}
+
+// A menu closes by a click elsewhere, or by Escape.
+const closeMenus = (but) => document.querySelectorAll('.menu[open]').forEach((m) => { m.open = m.contains(but); });
+document.addEventListener('click', (e) => closeMenus(e.target));
+document.addEventListener('keydown', (e) => {
+  if (e.key !== 'Escape') return;
+  e.target.closest('.menu[open]')?.querySelector('summary').focus();
+  closeMenus(null);
+});
+
+// A page that follows events says when it does not, and whether the login is the reason.
 const trouble = document.getElementById('trouble');
+const expired = document.getElementById('expired');
 document.addEventListener('htmx:sse:error', () => { trouble.hidden = false; });
-document.addEventListener('htmx:sse:after:message', () => { trouble.hidden = true; });
+document.addEventListener('htmx:sse:before:message', () => { expired.hidden = trouble.hidden = true; });
+document.addEventListener('expired', () => { expired.hidden = false; });
+
+// A private key must not leave the browser.
+document.addEventListener('input', async ({target: field}) => {
+  if (!field.matches('[data-public-key]')) return;
+  const text = field.files ? await field.files[0]?.slice(0, 4096).text() ?? '' : field.value;
+  const isPrivate = /PRIVATE KEY|PuTTY-User-Key-File/.test(text);
+  field.setCustomValidity(isPrivate ? 'This is your private key, which stays with you. Take the file that ends in .pub.' : '');
+  if (isPrivate) field.reportValidity();
+});

@@ -25,6 +25,7 @@ logLevel: warn
 install: {interface: eno3, packages: [firmware-bnx2x], packageFile: /srv/vcn.deb}
 dns: {zone: clusters.example.org, listen: "192.0.2.11:53", nameServers: [ns1.example.org, ns2.example.org]}
 pages:
+  site: {name: Example Computing Centre, logoFile: /etc/vcn/logo.svg, contact: hpc@example.org, help: "https://hpc.example.org/help"}
   listen: "0.0.0.0:443"
   acme:
     directory: https://acme.example.org/directory

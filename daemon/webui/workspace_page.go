@@ -1,0 +1,141 @@
+package webui
+
+import (
+	"cmp"
+	"net/http"
+	"slices"
+	"time"
+
+	"golang.org/x/crypto/ssh"
+
+	"vcn/api"
+)
+
+// datesShownMax is how many dates a person's page lists before it folds the others.
+const datesShownMax = 5
+
+// workspaceBody is a person's own page.
+type workspaceBody struct {
+	*workspaceVisit
+	Tiles  tiles
+	Left   time.Duration      // of the date that can be used
+	Passed int                // per cent of that date
+	Next   *api.WorkspaceDate // the first date, while none can be used
+	// Soon and Later are the dates that the page lists, and those that it folds.
+	Soon, Later []api.WorkspaceDate
+	// Reach is the first date whose address is known. Login and Fingerprint are of that date.
+	Reach              *api.WorkspaceDate
+	Login, Fingerprint string
+	Form               keyForm
+	KeysOpen           bool
+}
+
+func (s *Server) workspaceRoutes(mux *http.ServeMux) {
+	mux.HandleFunc("GET /workspaces", s.page(s.workspaces))
+	s.workspacePage(mux, "GET ", func(w http.ResponseWriter, r *http.Request, v *workspaceVisit) error {
+		b := s.workspaceBody(v)
+		b.KeysOpen = r.URL.Query().Has("keys")
+		return s.showIn(w, v, http.StatusOK, "workspace", v.Heading(), b)
+	})
+	s.workspacePage(mux, "GET /now", func(w http.ResponseWriter, _ *http.Request, v *workspaceVisit) error {
+		s.write(w, http.StatusOK, "workspace", "live", view{Who: v.Who, Zone: v.Zone, Now: s.cfg.Now(), Body: s.workspaceBody(v)})
+		return nil
+	})
+	s.workspacePage(mux, "POST /keys", s.changeKeys)
+}
+
+// workspaces lists the accounts of a person who has logged in.
+func (s *Server) workspaces(w http.ResponseWriter, r *http.Request, v *visit) error {
+	own, err := v.Workspaces(r.Context())
+	if err != nil {
+		return err
+	}
+	return s.show(w, v, "workspaces", "My accounts", "workspaces", own)
+}
+
+// leadToWorkspaces leads a person without a role to their only account, or to the list of their accounts.
+// It reports whether they have any.
+func leadToWorkspaces(w http.ResponseWriter, r *http.Request, v *visit) bool {
+	own, err := v.Workspaces(r.Context())
+	switch {
+	case err != nil || len(own) == 0:
+		return false
+	case len(own) == 1:
+		http.Redirect(w, r, pathWorkspace+own[0].ID, http.StatusSeeOther)
+	default:
+		http.Redirect(w, r, "/workspaces", http.StatusSeeOther)
+	}
+	return true
+}
+
+func (s *Server) workspaceBody(v *workspaceVisit) workspaceBody {
+	b, now := workspaceBody{workspaceVisit: v}, s.cfg.Now()
+	shown := min(len(v.Dates), datesShownMax)
+	b.Soon, b.Later = v.Dates[:shown], v.Dates[shown:]
+	if d := v.Date; d != nil {
+		b.Tiles, b.Left = tiles{Base: v.Base, Date: d.Reservation, Apps: d.Apps}, d.End.Sub(now)
+		b.Passed = int(100 * min(max(now.Sub(d.Start).Seconds()/d.End.Sub(d.Start).Seconds(), 0), 1))
+		b.Reach = d
+	} else if len(v.Dates) > 0 {
+		b.Next = &v.Dates[0]
+		if b.Next.Address != "" {
+			b.Reach = b.Next
+		}
+	}
+	if d := b.Reach; d != nil {
+		b.Login = command("ssh", v.Account+"@"+cmp.Or(d.DNSName, d.Address))
+		if key, _, _, _, err := ssh.ParseAuthorizedKey([]byte(d.HostKey)); err == nil {
+			b.Fingerprint = ssh.FingerprintSHA256(key)
+		}
+	}
+	return b
+}
+
+// changeKeys adds the keys of a form, or removes the key that it names.
+func (s *Server) changeKeys(w http.ResponseWriter, r *http.Request, v *workspaceVisit) error {
+	form, added, err := readKeyForm(r)
+	keys := slices.DeleteFunc(slices.Clone(v.Keys), func(k string) bool { return k == r.PostFormValue("remove") })
+	if r.PostFormValue("remove") != "" {
+		err = nil
+	}
+	for _, k := range added {
+		if !slices.Contains(keys, k) {
+			keys = append(keys, k)
+		}
+	}
+	if err == nil {
+		_, err = v.API.SetWorkspaceKeys(r.Context(), v.ID, api.KeyRequest{Keys: keys})
+	}
+	if lacksLogin(err) {
+		return err
+	}
+	if err != nil {
+		b := s.workspaceBody(v)
+		form.Problem = problemOf(err)
+		b.Form, b.KeysOpen = form, true
+		return s.showIn(w, v, form.Problem.Status, "workspace", v.Heading(), b)
+	}
+	http.Redirect(w, r, v.Base+"?keys#ssh", http.StatusSeeOther)
+	return nil
+}
+
+// dateLine is a date as the page lists it.
+type dateLine struct {
+	api.WorkspaceDate
+	Day, Hours string
+	Here       bool // the page's buttons lead there
+}
+
+// Line returns a date in the visitor's zone.
+func (b workspaceBody) Line(d api.WorkspaceDate, now time.Time) dateLine {
+	start, end := d.Start.In(b.Zone), d.End.In(b.Zone)
+	line := dateLine{WorkspaceDate: d, Day: start.Format("Monday, 2 January"), Here: b.Date != nil && b.Date.Reservation == d.Reservation,
+		Hours: start.Format("15:04") + " to " + clock(end, b.Zone, start)}
+	if start.Year() != now.In(b.Zone).Year() {
+		line.Day += start.Format(" 2006")
+	}
+	if d.State == api.StateWaitlisted || d.State == api.StateParked {
+		line.Day, line.Hours = d.Name, stateWord(d.State)
+	}
+	return line
+}

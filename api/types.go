@@ -258,6 +258,7 @@ type Event struct {
 	Index       uint64    `json:"index"`
 	Time        time.Time `json:"time"`
 	Reservation string    `json:"reservation,omitempty"`
+	Cluster     string    `json:"cluster,omitempty" doc:"name of the reservation, as long as the hosts keep it"`
 	Host        string    `json:"host,omitempty"`
 	Kind        string    `json:"kind" doc:"dotted word, such as reservation.ready"`
 	Message     string    `json:"message"`

@@ -212,39 +212,44 @@ const eventsLastMax = 1000
 func (a *app) eventsCommand() *cobra.Command {
 	var follow bool
 	var after uint64
-	var last int
-	var kind string
+	var only client.EventFilter
 	c := &cobra.Command{
 		Use: "events [NAME]", Short: "Show what happened", Long: "Shows what happened, on the whole or to one reservation; with --follow also what happens from now on, until Ctrl-C.\nWithout --last it begins with the oldest event that is kept, and shows 1000 at most.",
-		Example: examples("What happened to it", "vcnctl events mine", "All that happens", "vcnctl events --follow", "What happened to hosts lately", "vcnctl events --last 20 --kind host"),
-		Args:    atMost(1, "at most a NAME"), ValidArgsFunction: a.completeReservation,
+		Example: examples("What happened to it", "vcnctl events mine", "All that happens", "vcnctl events --follow", "What happened to hosts lately", "vcnctl events --last 20 --kind host",
+			"What failed on one host", "vcnctl events --last 20 --failures --on h3"),
+		Args: atMost(1, "at most a NAME"), ValidArgsFunction: a.completeReservation,
 		RunE: a.run(func(ctx context.Context, args []string) error {
 			ref := ""
 			if len(args) == 1 {
 				ref = args[0]
 			}
-			if last > 0 || kind != "" {
-				return a.lastEvents(ctx, ref, last, kind, follow)
+			if only.Last > 0 || only.Kind != "" || only.Host != "" || only.Failures {
+				only.Reservation = ref
+				return a.lastEvents(ctx, only, follow)
 			}
 			return a.events(ctx, ref, after, follow)
 		}),
 	}
 	c.Flags().BoolVarP(&follow, "follow", "F", false, "go on with what happens")
 	c.Flags().Uint64Var(&after, "after", 0, "only what came after this index")
-	c.Flags().IntVar(&last, "last", 0, "only so many of the latest, 1-1000")
-	c.Flags().StringVar(&kind, "kind", "", "with --last: only those whose kind begins so, such as host or reservation.failed")
+	c.Flags().IntVar(&only.Last, "last", 0, "only so many of the latest, 1-1000")
+	c.Flags().StringVar(&only.Kind, "kind", "", "with --last: only those whose kind begins so, such as host or reservation.failed")
+	c.Flags().StringVar(&only.Host, "on", "", "with --last: only those of the host with this name")
+	c.Flags().BoolVar(&only.Failures, "failures", false, "with --last: only what has failed, is lost, or has run full")
 	c.MarkFlagsMutuallyExclusive("last", "after")
+	c.MarkFlagsMutuallyExclusive("follow", "on")
+	c.MarkFlagsMutuallyExclusive("follow", "failures")
 	return c
 }
 
-func (a *app) lastEvents(ctx context.Context, ref string, last int, kind string, follow bool) error {
-	if last < 1 || last > eventsLastMax {
-		return usage("a flag's value is not right", "", api.FieldError{Field: "--last", Value: strconv.Itoa(last), Want: fmt.Sprintf("a number from 1 to %d", eventsLastMax)})
+func (a *app) lastEvents(ctx context.Context, only client.EventFilter, follow bool) error {
+	if only.Last < 1 || only.Last > eventsLastMax {
+		return usage("a flag's value is not right", "", api.FieldError{Field: "--last", Value: strconv.Itoa(only.Last), Want: fmt.Sprintf("a number from 1 to %d", eventsLastMax)})
 	}
-	if follow && kind != "" {
+	if follow && only.Kind != "" {
 		return usage("--follow shows all kinds", "Leave out --kind, or --follow.")
 	}
-	page, err := asking(ctx, a, "the events", func(c *client.Client) (api.EventList, error) { return c.LastEvents(ctx, ref, last, kind) })
+	page, err := asking(ctx, a, "the events", func(c *client.Client) (api.EventList, error) { return c.FindEvents(ctx, only) })
 	switch {
 	case err != nil:
 		return err
@@ -254,7 +259,7 @@ func (a *app) lastEvents(ctx context.Context, ref string, last int, kind string,
 	if err := a.eventsFollowed(page.Items); err != nil {
 		return err
 	}
-	return a.events(ctx, ref, page.Index, true)
+	return a.events(ctx, only.Reservation, page.Index, true)
 }
 
 func (a *app) events(ctx context.Context, ref string, after uint64, follow bool) error {

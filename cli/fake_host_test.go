@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"time"
 
 	"vcn/api"
 )
@@ -24,6 +25,11 @@ func (f *fakeAPI) hostRoutes(m *http.ServeMux) {
 	m.HandleFunc("POST "+api.PathHosts+"/{ref}/forget", f.forget)
 	m.HandleFunc("POST "+api.PathHosts+"/{ref}/maintenance", f.maintain)
 	m.HandleFunc(api.PathHosts+"/{ref}/drain", f.drain)
+	m.HandleFunc("GET "+api.PathHosts+"/h1/guests", func(w http.ResponseWriter, _ *http.Request) {
+		used := &api.Counters{Started: fakeNow.Add(-time.Minute), Time: fakeNow, CPUs: 2, CPUSeconds: 30}
+		fakeAnswer(w, 200, api.List[api.Guest]{Items: []api.Guest{{NodeUsage: api.NodeUsage{Name: "frontend", State: "ready", Counters: used},
+			Project: "studio", Cluster: "mine", CPUs: 2, MemoryBytes: 1 << 30, DiskBytes: 4 << 30}}})
+	})
 	m.HandleFunc(api.PathPools, f.pools)
 	m.HandleFunc(api.PathPools+"/remove", f.pools)
 	m.HandleFunc("DELETE "+api.PathHosts+"/{ref}/maintenance/{id}", func(w http.ResponseWriter, r *http.Request) {

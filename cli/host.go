@@ -17,7 +17,7 @@ func (a *app) hostCommand() *cobra.Command {
 		listOf(a, "List the hosts", "Lists the hosts: class, state, free and whole capacity. The memory is what a host offers\nto nodes. Each node takes its own memory of it, and some 140MiB or more of overhead.", "vcnctl host list",
 			func(ctx context.Context, c *client.Client) ([]api.Host, error) { return c.ListHosts(ctx) },
 			[]string{"NAME", "CLASSES", "STATUS", "RAFT", "CPUS(FREE/ALL)", "MEMORY(FREE/ALL)", "STORAGE(FREE/ALL)", "ACCEL", "NETWORK", "API", "VERSION"}, hostRow),
-		a.cordonCommand(), a.uncordonCommand(), a.forgetCommand(), a.maintenanceCommand(), a.drainCommand(), a.installCommand())
+		a.guestsCommand(), a.cordonCommand(), a.uncordonCommand(), a.forgetCommand(), a.maintenanceCommand(), a.drainCommand(), a.installCommand())
 }
 
 func hostRow(h api.Host) []string {
@@ -32,6 +32,35 @@ func hostRow(h api.Host) []string {
 	return []string{h.Name, strings.Join(classes, ","), status, h.Raft, fmt.Sprintf("%d/%d", h.FreeCPUs, h.CPUs),
 		h.FreeMemory.Short() + "/" + h.Memory.Short(), h.FreeStorage.Short() + "/" + h.Storage.Short(),
 		h.Accel, h.Network, h.APIAddress, versionOf(h)}
+}
+
+func (a *app) guestsCommand() *cobra.Command {
+	return &cobra.Command{
+		Use: "guests HOST", Short: "List the nodes that a host carries",
+		Long:    "Lists the nodes on a host, with their clusters and sizes. CPU% is the mean since the node\nstarted, in percent of its cores. vcnctl top shows what a cluster uses now.",
+		Example: examples("Who is on it?", "vcnctl host guests h3"),
+		Args:    exactly(1, "a HOST"), ValidArgsFunction: a.completeHost,
+		RunE: a.run(func(ctx context.Context, args []string) error {
+			guests, err := asking(ctx, a, "the host", func(c *client.Client) ([]api.Guest, error) { return c.Guests(ctx, args[0]) })
+			if err != nil {
+				return err
+			}
+			return printList(a, guests, []string{"PROJECT", "CLUSTER", "NODE", "STATE", "CPUS", "MEMORY", "DISK", "CPU%"}, guestRow)
+		}),
+	}
+}
+
+func guestRow(g api.Guest) []string {
+	state, load := g.State, ""
+	if g.Stopped {
+		state = "stopped"
+	}
+	if c := g.Counters; c != nil {
+		if r := c.Since(api.Counters{Time: c.Started, Started: c.Started}); r != nil {
+			load = fmt.Sprintf("%.0f", r.CPUPercent)
+		}
+	}
+	return []string{g.Project, g.Cluster, g.Name, state, fmt.Sprint(g.CPUs), api.Quantity(g.MemoryBytes).Short(), api.Quantity(g.DiskBytes).Short(), load}
 }
 
 func (a *app) cordonCommand() *cobra.Command {

@@ -130,12 +130,32 @@ func (c *Client) Events(ctx context.Context, ref string, after uint64, wait time
 // LastEvents returns the latest events whose kind begins with kind, oldest first, of one
 // reservation if ref is not empty. The list's index is the one to ask after next.
 func (c *Client) LastEvents(ctx context.Context, ref string, last int, kind string) (api.EventList, error) {
-	query := url.Values{"last": {strconv.Itoa(last)}}
-	if kind != "" {
-		query.Set("kind", kind)
+	return c.FindEvents(ctx, EventFilter{Reservation: ref, Last: last, Kind: kind})
+}
+
+// EventFilter chooses among the latest events. Only Last is required.
+type EventFilter struct {
+	Last        int    // how many, 1-1000
+	Reservation string // id or name
+	Kind        string // what their kind begins with
+	Host        string // name
+	Failures    bool   // only kinds of which api.IsFailure is true
+}
+
+// FindEvents is LastEvents with more to choose by.
+func (c *Client) FindEvents(ctx context.Context, f EventFilter) (api.EventList, error) {
+	query := url.Values{"last": {strconv.Itoa(f.Last)}}
+	if f.Kind != "" {
+		query.Set("kind", f.Kind)
+	}
+	if f.Host != "" {
+		query.Set("host", f.Host)
+	}
+	if f.Failures {
+		query.Set("failures", "true")
 	}
 	var l api.EventList
-	_, err := c.get(ctx, eventsPath(ref), query, &l)
+	_, err := c.get(ctx, eventsPath(f.Reservation), query, &l)
 	return l, err
 }
 

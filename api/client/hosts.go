@@ -46,6 +46,11 @@ func (c *Client) EndMaintenance(ctx context.Context, host, id string) error {
 	return err
 }
 
+// Guests lists the nodes that a host carries, with what they have used.
+func (c *Client) Guests(ctx context.Context, host string) ([]api.Guest, error) {
+	return list[api.Guest](ctx, c, hostPath(host)+"/guests", nil)
+}
+
 // DrainOf returns what is on a host, and what a drain does to it.
 func (c *Client) DrainOf(ctx context.Context, host string) (api.Drain, error) {
 	var d api.Drain

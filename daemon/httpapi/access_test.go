@@ -205,6 +205,7 @@ var calls = map[string][]call{
 	"POST /v1/hosts/{id}/restart":                     {{by: operators, path: "/v1/hosts/h2/restart", body: `{}`, status: 202}},
 	"POST /v1/hosts/{id}/maintenance":                 {{by: operators, path: "/v1/hosts/h2/maintenance?dryRun=true", body: `{"slot":{"start":"asap","for":"1h"},"reason":"fan","anyway":true}`, status: 200}},
 	"DELETE /v1/hosts/{id}/maintenance/{maintenance}": {{by: operators, path: "/v1/hosts/h2/maintenance/none", status: 404}},
+	"GET /v1/hosts/{id}/guests":                       {{by: operators, path: "/v1/hosts/h2/guests", status: 200}},
 	"GET /v1/hosts/{id}/drain":                        {{by: operators, path: "/v1/hosts/h2/drain", status: 200}},
 	"POST /v1/hosts/{id}/drain":                       {{by: operators, path: "/v1/hosts/h2/drain", body: `{"reason":"fan"}`, status: 202}},
 	"DELETE /v1/hosts/{id}/drain":                     {{by: operators, path: "/v1/hosts/h2/drain", status: 204}},

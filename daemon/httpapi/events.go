@@ -17,6 +17,9 @@ type EventsIn struct {
 	After uint64 `query:"after" doc:"only those after this index"`
 	Last  int    `query:"last" minimum:"0" maximum:"1000" doc:"instead of after: so many of the latest"`
 	Kind  string `query:"kind" maxLength:"60" doc:"with last: only those whose kind begins so, such as host or reservation.failed"`
+
+	Host     string `query:"host" maxLength:"100" doc:"with last: only those of the host with this name"`
+	Failures bool   `query:"failures" doc:"with last: only those that tell that something has failed, is lost, or has run full"`
 }
 
 type reservationEventsIn struct {
@@ -39,7 +42,7 @@ func (s *Server) events(ctx context.Context, in *EventsIn) (*oneOf[api.EventList
 // eventPage answers with the events after an index that the asker may see, and
 // waits for the first one if there is none yet.
 func (s *Server) eventPage(ctx context.Context, in EventsIn, reservation string) (*oneOf[api.EventList], error) {
-	if in.Last > 0 || in.Kind != "" {
+	if in.Last > 0 || in.Kind != "" || in.Host != "" || in.Failures {
 		return s.lastEvents(ctx, in, reservation)
 	}
 	wait, err := in.duration()
@@ -75,6 +78,8 @@ func (s *Server) eventPage(ctx context.Context, in EventsIn, reservation string)
 // lastEvents answers with the latest events that match and that the asker may see.
 func (s *Server) lastEvents(ctx context.Context, in EventsIn, reservation string) (*oneOf[api.EventList], error) {
 	switch {
+	case in.Last == 0 && in.Kind == "":
+		return nil, oneWrong("last", "", "a number from 1 to 1000, with host or failures")
 	case in.Last == 0:
 		return nil, oneWrong("kind", in.Kind, "to be used with last")
 	case in.After != 0:
@@ -82,8 +87,10 @@ func (s *Server) lastEvents(ctx context.Context, in EventsIn, reservation string
 	}
 	v := s.cfg.State.View()
 	sees := eventsSeenBy(v, callerOf(ctx))
+	show := s.newShower(v)
 	rows := v.LastEvents(in.Last, func(e *fsm.Event) bool {
-		return (reservation == "" || e.Reservation == reservation) && strings.HasPrefix(e.Kind, in.Kind) && sees(e)
+		return (reservation == "" || e.Reservation == reservation) && strings.HasPrefix(e.Kind, in.Kind) &&
+			(in.Host == "" || show.host(e.Host) == in.Host) && (!in.Failures || api.IsFailure(e.Kind)) && sees(e)
 	})
 	return &oneOf[api.EventList]{at(v.Index()), api.EventList{Items: s.showEvents(v, rows), Index: v.Index()}}, nil
 }

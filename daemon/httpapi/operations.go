@@ -199,6 +199,7 @@ func (s *Server) registerOperations() {
 	s.registerVolumes()
 	s.registerHosts()
 	s.registerDrain()
+	s.registerGuests()
 	s.registerPools()
 	s.registerProjects()
 	s.registerMembers()

@@ -190,6 +190,9 @@ func (s *shower) event(e fsm.Event) api.Event {
 	if e.Host != "" {
 		out.Host = s.host(e.Host)
 	}
+	if r, ok := s.v.Reservation(e.Reservation); ok {
+		out.Cluster = r.Name
+	}
 	return out
 }
 

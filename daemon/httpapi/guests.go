@@ -1,0 +1,67 @@
+package httpapi
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"slices"
+
+	"golang.org/x/sync/errgroup"
+
+	"vcn/api"
+	"vcn/fsm"
+	"vcn/internal/caller"
+)
+
+// guestAsksMax bounds the questions that one host gets at once. It is asked for each of its clusters.
+const guestAsksMax = 8
+
+func (s *Server) registerGuests() {
+	add(s, operation("listGuests", http.MethodGet, api.PathHosts+"/{id}/guests", "The nodes that a host carries, with what they have used",
+		"They are ordered by project and cluster. A host that does not answer within seconds leaves them without counters, and a message says so.",
+		200, caller.ReadHosts, http.StatusNotFound), s.listGuests)
+}
+
+func (s *Server) listGuests(ctx context.Context, in *hostRefIn) (*listOf[api.Guest], error) {
+	v := s.cfg.State.View()
+	h, err := findHost(v, in.ID)
+	if err != nil {
+		return nil, err
+	}
+	guests := guestsOn(v, h)
+	byCluster := map[string][]*api.NodeUsage{}
+	for i, g := range guests {
+		byCluster[g.Reservation] = append(byCluster[g.Reservation], &guests[i].NodeUsage)
+	}
+	ctx, cancel := context.WithTimeout(ctx, meterHostMax)
+	defer cancel()
+	var asks errgroup.Group
+	asks.SetLimit(guestAsksMax)
+	for id, nodes := range byCluster {
+		asks.Go(func() error {
+			s.collect(ctx, v, id, map[string][]*api.NodeUsage{h.ID: nodes})
+			return nil
+		})
+	}
+	return listAt(v.Index(), guests), asks.Wait()
+}
+
+// guestsOn returns the nodes of running clusters on a host, without counters.
+func guestsOn(v *fsm.View, h fsm.Host) (out []api.Guest) {
+	for _, id := range v.OwnersOn(h.ID) {
+		r, ok := v.Reservation(id)
+		if !ok || !r.Running() && r.State != api.StateEnding {
+			continue
+		}
+		for _, n := range r.Nodes {
+			if state, stopped := n.Shown(); n.Host == h.ID && state != fsm.NodeGone {
+				out = append(out, api.Guest{NodeUsage: api.NodeUsage{Name: n.Name, Host: h.Name, State: state, DiskWarning: n.Full}, Stopped: stopped,
+					Reservation: r.ID, Cluster: r.Name, Project: r.Project, CPUs: n.CPUs, MemoryBytes: n.MemoryBytes, DiskBytes: n.DiskBytes})
+			}
+		}
+	}
+	slices.SortStableFunc(out, func(a, b api.Guest) int {
+		return cmp.Or(cmp.Compare(a.Project, b.Project), cmp.Compare(a.Cluster, b.Cluster))
+	})
+	return out
+}

@@ -394,6 +394,7 @@ type Roll struct {
 	Added       *time.Time `json:"added,omitempty" doc:"when an operator added it; without it, it comes with vcn"`
 	AddedBy     string     `json:"addedBy,omitempty"`
 	Project     string     `json:"project,omitempty" doc:"the only project that may use it; without it, all may"`
+	Apps        []RollApp  `json:"apps,omitempty" doc:"the web applications that it serves on the frontend"`
 	// Adds is empty where nobody has measured it.
 	Adds []RollSize `json:"adds,omitempty" doc:"what it adds to the images of frontends and workers; not there for rolls that every cluster has, for old versions, and for added rolls if the host that answers has no lists of packages"`
 	// Brings is only in the answer about one roll.

@@ -47,6 +47,7 @@ func (f *fakeAPI) rollRoutes(m *http.ServeMux) {
 		}
 		one := slurm
 		one.Digest, one.Conflicts = "5eed", []string{"htcondor"}
+		one.Apps = []api.RollApp{{App: api.App{Name: "queue", Title: "Open the queue", Admins: true}, Port: 8080, Path: "/jobs"}}
 		one.Brings = []api.RollPart{
 			{Appliance: "*", Packages: []string{"munge"}, Files: []string{"/etc/munge/munge.key", "/etc/slurm/slurm.conf"}, Services: []string{"munge.service"},
 				Scripts: []string{"pmix.sh"}},

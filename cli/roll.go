@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -83,6 +84,19 @@ func (a *app) showRoll(r api.Roll) {
 	a.pairs("Name", r.Name, "Version", r.Version, "Description", r.Description,
 		"Requires", strings.Join(r.Requires, ", "), "Conflicts", strings.Join(r.Conflicts, ", "), "Digest", r.Digest, "Added", a.rollAdded(r),
 		"On the frontend", rollAdds(r, "frontend"), "On a worker", rollAdds(r, "worker"))
+	for _, app := range r.Apps {
+		fmt.Fprintf(a.stdout, "\nWeb application %s:\n", printable(app.Name))
+		who := "everybody"
+		if app.Admins {
+			who = "admins"
+		}
+		at := cmp.Or(app.Socket, fmt.Sprint("port ", app.Port))
+		for _, row := range [][2]string{{"title", app.Title}, {"who", who}, {"at", at}, {"path", app.Path}, {"login", app.Login}} {
+			if row[1] != "" {
+				fmt.Fprintf(a.stdout, "  %-9s %s\n", row[0], printable(row[1]))
+			}
+		}
+	}
 	for _, p := range r.Brings {
 		where := "On nodes of appliance " + p.Appliance
 		if p.Appliance == "*" {

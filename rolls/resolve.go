@@ -285,8 +285,11 @@ func (r Recipe) checkAppliance() error {
 	return &ApplianceError{Appliance: r.Appliance, Known: slices.Compact(known)}
 }
 
-// clashes refuses two claims to one path, or a unit both enabled and masked.
+// clashes refuses two claims to one path or to one name of an application, or a unit both enabled and masked.
 func (r Recipe) clashes() error {
+	if err := r.appClashes(); err != nil {
+		return err
+	}
 	for _, list := range [][]File{r.Files(), r.Seed()} {
 		owner := map[string]*Roll{}
 		for _, f := range list {

@@ -14,6 +14,7 @@ type Roll struct {
 	// "worker", "login", "data", one of its own, or "*" for all.
 	Apply   map[string]Apply `json:"apply"`
 	Secrets []SecretSpec     `json:"secrets,omitempty"`
+	Apps    []App            `json:"apps,omitempty"` // in the order of their buttons
 	// Files holds the roll's own files by path relative to its directory.
 	Files map[string][]byte `json:"-"`
 	// Project is whose roll it is. What a project's roll does to an image is done in a virtual

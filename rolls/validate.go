@@ -69,6 +69,7 @@ func (r *Roll) validate(dir string) error {
 	}
 	c.relations()
 	c.secrets()
+	c.apps()
 	if len(r.Apply) == 0 {
 		c.bad("apply", "", `at least one appliance: "*", frontend, worker`)
 	}

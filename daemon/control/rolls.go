@@ -1,6 +1,7 @@
 package control
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -82,9 +83,22 @@ func (c *Control) Roll(ctx context.Context, who caller.Caller, ref string) (api.
 
 func showRoll(r *rolls.Roll, added []fsm.AddedRoll) api.Roll {
 	out := api.Roll{Name: r.Name, Version: r.Version, Description: r.Description,
-		Requires: r.Requires, Conflicts: r.Conflicts, Appliances: r.Appliances(), Digest: r.Digest()}
+		Requires: r.Requires, Conflicts: r.Conflicts, Appliances: r.Appliances(), Digest: r.Digest(), Apps: showApps(r.Apps)}
 	if i := slices.IndexFunc(added, func(a fsm.AddedRoll) bool { return a.ID() == r.ID() }); i >= 0 {
 		out.Added, out.AddedBy, out.Project = &added[i].Added, added[i].By, added[i].Project
+	}
+	return out
+}
+
+// Apps returns the web applications of a reservation's rolls.
+func (c *Control) Apps(r fsm.Reservation) []api.RollApp {
+	return showApps(c.planner.Catalog(r.Project).Apps(r.Rolls))
+}
+
+func showApps(apps []rolls.App) (out []api.RollApp) {
+	for _, a := range apps {
+		out = append(out, api.RollApp{App: api.App{Name: a.Name, Title: a.Title, Description: a.Description, Admins: a.Who == rolls.WhoAdmins},
+			Port: a.Port, Socket: a.Socket, Path: cmp.Or(a.Path, "/"), Login: a.Login})
 	}
 	return out
 }
@@ -99,6 +113,9 @@ func (c *Control) AddRoll(ctx context.Context, who caller.Caller, archive []byte
 	if slices.Contains(rolls.DefaultRolls, r.Name) {
 		return api.Roll{}, api.Invalid("the roll cannot be added", []api.FieldError{{Field: "roll.yaml: name", Value: r.Name,
 			Want: "another name: this roll is in every cluster, and each version of vcn brings its own"}})
+	}
+	if len(r.Apps) > 0 && c.cfg.State.View().Format() <= fsm.FormatSecondRelease { // their programs would not read the roll
+		return api.Roll{}, c.formatProblem(fmt.Errorf("apps in a roll: %w", fsm.ErrFormat))
 	}
 	owner, shared := rollOwner(who)
 	if !shared {

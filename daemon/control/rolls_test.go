@@ -47,6 +47,27 @@ func TestARollIsShownWithWhatItBrings(t *testing.T) {
 	problem(t, err, api.CodeInvalid)
 }
 
+func TestAClusterHasTheApplicationsOfItsRolls(t *testing.T) {
+	r := controltest.New(t, controltest.Options{})
+	added, err := r.Control.AddRoll(t.Context(), op, packed(t, "grades", "1", "one", "apps: [{name: grades, title: Open grades, port: 81, who: admins}]"))
+	want := []api.RollApp{{App: api.App{Name: "grades", Title: "Open grades", Admins: true}, Port: 81, Path: "/"}}
+	if err != nil || !slices.Equal(added.Apps, want) {
+		t.Fatalf("the roll has %+v (%v), want %+v", added.Apps, err, want)
+	}
+	spec := specAt("course", 1, at(5*time.Hour, "4h"))
+	spec.Rolls = []string{"grades"}
+	cluster, err := r.Control.Reserve(t.Context(), op, spec)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := r.Control.AddRoll(t.Context(), op, packed(t, "grades", "2", "two")); err != nil {
+		t.Fatal(err)
+	}
+	if got := r.Control.Apps(*cluster); !slices.Equal(got, want) {
+		t.Errorf("the cluster has %+v, want %+v", got, want)
+	}
+}
+
 func TestClustersKeepTheVersionOfAnAddedRoll(t *testing.T) {
 	r := controltest.New(t, controltest.Options{})
 	add := func(archive []byte) api.Roll {

@@ -93,6 +93,8 @@ type Control interface {
 	Roll(ctx context.Context, who caller.Caller, ref string) (api.Roll, error)
 	AddRoll(ctx context.Context, who caller.Caller, archive []byte) (api.Roll, error)
 	RemoveRoll(ctx context.Context, who caller.Caller, ref string) error
+	// Apps returns the web applications of a reservation's rolls.
+	Apps(r fsm.Reservation) []api.RollApp
 	// HostKey is the public ssh host key of a node, to pin; empty if there is none.
 	HostKey(r fsm.Reservation, node string) string
 	// Health says why what it does cannot go well on this host; nil for nothing.

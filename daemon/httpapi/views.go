@@ -21,12 +21,13 @@ type shower struct {
 	v       *fsm.View
 	names   map[string]string // hosts by id
 	hostKey func(r fsm.Reservation, node string) string
+	apps    func(r fsm.Reservation) []api.RollApp
 	waiting map[string]int // places in the waitlist by id, once one was asked for
 	reader  *caller.Caller // set on routes that viewers may call
 }
 
 func (srv *Server) newShower(v *fsm.View) *shower {
-	s := &shower{v: v, names: map[string]string{}, hostKey: srv.cfg.Control.HostKey}
+	s := &shower{v: v, names: map[string]string{}, hostKey: srv.cfg.Control.HostKey, apps: srv.cfg.Control.Apps}
 	for _, h := range v.Forgotten() {
 		s.names[h.ID] = h.Name
 	}
@@ -73,7 +74,7 @@ func (s *shower) reservation(r fsm.Reservation) api.Reservation {
 	}
 	s.imageNews(&out, &r)
 	s.times(&out, &r)
-	out.Change = pending(&r)
+	out.Change, out.Apps = pending(&r), appsFor(s.apps(r), true)
 	return out
 }
 

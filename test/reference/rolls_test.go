@@ -46,6 +46,10 @@ func describeRoll(b *strings.Builder, r *rolls.Roll) {
 	}
 	row("requires", r.Requires)
 	row("conflicts with", r.Conflicts)
+	nodes = rolls.ApplianceFrontend
+	for _, a := range r.Apps {
+		row("web application", []string{a.Name})
+	}
 	for _, name := range r.Appliances() {
 		a := r.Apply[name]
 		alike := slices.DeleteFunc(r.Appliances(), func(other string) bool { return !reflect.DeepEqual(r.Apply[other], a) })

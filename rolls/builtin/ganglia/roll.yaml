@@ -1,7 +1,13 @@
 name: ganglia
-version: "1.0"
+version: "1.1"
 description: Ganglia, with web pages on the frontend that show the load of all nodes
 requires: [base]
+apps:
+  - name: ganglia
+    title: Open Ganglia
+    description: Graphs of the load of all nodes
+    port: 80
+    path: /ganglia/
 apply:
   "*":
     packages: [ganglia-monitor]

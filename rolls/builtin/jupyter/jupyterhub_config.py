@@ -15,6 +15,7 @@ from tornado import ioloop, netutil, web
 USERS = "/etc/vcn/users"
 SOCKET = "/run/jupyterhub.sock"
 VALID_SECONDS = 600
+ADVICE = "Choose Open notebook on your page again, or run jupyter-link on the frontend."
 
 links = {}  # account: the code of its last link, and when that ends
 
@@ -61,7 +62,8 @@ class LinkHandler(BaseHandler):
     async def get(self, code):
         user = await self.login_user({"code": code})
         if user is None:
-            raise web.HTTPError(403, "This link was used, or is too old. Run jupyter-link again.")
+            raise web.HTTPError(403, f"This link was used, or is too old. {ADVICE}")
+        self.set_hub_cookie(user)  # the hub would keep an earlier login of another account
         self.redirect(self.get_next_url(user))
 
 
@@ -70,7 +72,7 @@ class LinkAuthenticator(Authenticator):
 
     auth_refresh_age = 60
     refresh_pre_spawn = True
-    custom_html = "<p>Run <code>jupyter-link</code> on the frontend, and open the link that it prints.</p>"
+    custom_html = f"<p>{ADVICE}</p>"
 
     def get_handlers(self, app):
         netutil.add_accept_handler(netutil.bind_unix_socket(SOCKET, mode=0o666), answer)
@@ -104,6 +106,8 @@ c.JupyterHub.proxy_class = PatientProxy
 c.JupyterHub.bind_url = "http://127.0.0.1:8000"
 # An emulated processor needs more than the usual 30 seconds.
 c.Spawner.http_timeout = 180
+# A whole class opens its notebooks in the same minute. The hub would refuse all beyond 100.
+c.JupyterHub.concurrent_spawn_limit = 0
 # A notebook that nobody looks at and that computes nothing ends after four hours, and the
 # server of an account a little later.
 c.Spawner.args = [

@@ -1,7 +1,13 @@
 name: jupyter
-version: "1.0"
+version: "1.1"
 description: JupyterHub on the frontend, with which every account runs notebooks in its home
 requires: [base, home, python, users]
+apps:
+  - name: jupyter
+    title: Open notebook
+    description: Jupyter notebooks in your home
+    port: 8000
+    login: /usr/local/bin/jupyter-link
 apply:
   frontend:
     packages: [jupyterhub]

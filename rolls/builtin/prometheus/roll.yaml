@@ -1,7 +1,13 @@
 name: prometheus
-version: "1.0"
+version: "1.1"
 description: Prometheus on the frontend, which records the load of all nodes
 requires: [base]
+apps:
+  - name: prometheus
+    title: Open Prometheus
+    description: The load of all nodes, now and earlier
+    port: 9090
+    path: /consoles/nodes.html
 apply:
   "*":
     packages: [prometheus-node-exporter]

@@ -17,11 +17,15 @@ const AccountSizeMax = 31
 // spelled are letters that are written with two where accents are missing.
 var spelled = strings.NewReplacer("ä", "ae", "ö", "oe", "ü", "ue", "ß", "ss", "'", "", "’", "", "`", "", "´", "", "ʼ", "")
 
+// Spell returns a text in small Latin letters without accents, as accounts are spelled.
+func Spell(text string) string {
+	return strings.ToLower(strings.ReplaceAll(unidecode.Unidecode(spelled.Replace(strings.ToLower(text))), "'", ""))
+}
+
 // accountOf makes an account of a name, a login or the first part of an address. It is empty if
 // there is neither a letter nor a digit.
 func accountOf(text string) string {
-	text = strings.ReplaceAll(unidecode.Unidecode(spelled.Replace(strings.ToLower(text))), "'", "")
-	parts := strings.FieldsFunc(strings.ToLower(text), func(r rune) bool { return r != '_' && !unicode.IsLetter(r) && !unicode.IsDigit(r) })
+	parts := strings.FieldsFunc(Spell(text), func(r rune) bool { return r != '_' && !unicode.IsLetter(r) && !unicode.IsDigit(r) })
 	account := strings.Trim(strings.Join(parts, "-"), "-_")
 	if account != "" && api.AccountFault(account[:min(len(account), AccountSizeMax)]) != "" {
 		account = "u-" + account // it begins with a digit, or is the system's own

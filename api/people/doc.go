@@ -14,7 +14,8 @@
 // way that its author may not expect is in [List.Notes].
 //
 // An account is made from its own row, or is the one that this person has already. Other rows
-// cannot change it: if two people would get the same account, the list is refused.
+// cannot change it: if two people would get the same account, the list is refused. With
+// [Known.Apart] each of them gets another one instead, whatever the order of the rows.
 //
 // Reading takes time in proportion to the list's size.
 //

@@ -17,6 +17,9 @@ type Known struct {
 	Users []api.User    // accounts that the cluster has
 	Codes []api.KeyCode // that nobody has used yet
 	Homes []api.Home    // of removed accounts, and on the data volume; the later one of an account counts
+	// Apart says that namesakes get accounts of their own, from their addresses or student numbers. Without it
+	// a list with namesakes is refused.
+	Apart bool
 	// HomesUnknown says that the data volume may have more homes.
 	HomesUnknown bool
 	// Rekey says that the keys of the list replace those of Users.

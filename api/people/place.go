@@ -41,7 +41,7 @@ func PlaceAmong(users []api.User, account string, keys []string) (Place, string)
 
 // place gives each person the account that is this person's already, and refuses a list by which
 // somebody would get another person's.
-func (r *reader) place(k Known) {
+func (r *reader) place(k Known, accountSize int) {
 	all := k.holders()
 	own := make([]*holder, len(r.people)) // what is a person's for sure
 	claimed := map[string]bool{}
@@ -63,6 +63,9 @@ func (r *reader) place(k Known) {
 			h = all.formerOf(p, claimed)
 		}
 		r.rename(p, h, k.HomesUnknown && all.byAccount[p.former.plain] == nil && all.byAccount[p.Account] == nil)
+	}
+	if k.Apart {
+		r.separate(all, own, accountSize)
 	}
 	first := map[string]int{} // who has the best right to each account
 	for i, p := range r.people {
@@ -136,7 +139,7 @@ func (r *reader) settle(p *Person, h *holder, sure, rekey bool) {
 	}
 	m := match(p.Identity(), h.Person)
 	said := sure || p.claims() && m.alike
-	namesake := !said && (!m.alike || m.login == differ || m.mail == differ || m.number == differ)
+	namesake := !said && h.isNot(p)
 	present := h.kind == ofSpec || h.kind == ofUser
 	shared := h.sharedKeys(p)
 	otherKeys := shared == 0 && len(p.Keys) > 0 && len(h.Keys) > 0

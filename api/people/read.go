@@ -101,7 +101,7 @@ func (k Known) Read(ctx context.Context, b []byte, files fs.FS, accountSize int)
 		r.unite,
 		func() { r.nameFormer(text, accountSize) },
 		r.findKeys,
-		func() { r.place(k) },
+		func() { r.place(k, accountSize) },
 		r.noteUnsure,
 		r.noteShared,
 	} {

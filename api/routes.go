@@ -40,7 +40,7 @@ const (
 	PathLeases     = "/v1/leases"     // GET List[Lease]
 	PathImages     = "/v1/images"     // GET List[Image]; POST ImageRequest 202 List[Image]
 	PathRolls      = "/v1/rolls"      // GET List[Roll]; GET /{name or name@version} Roll; POST the roll's files (a tar, compressed with gzip) 201 Roll; DELETE /{name@version} 204
-	PathKey        = "/v1/key"        // PUT KeyRequest with a one-time code as token: KeyAnswer
+	PathKey        = "/v1/key"        // with a one-time code as token: GET KeyAnswer; PUT KeyRequest: KeyAnswer
 	PathPackages   = "/v1/packages"   // GET List[Package] (?search=WORDS)
 	PathTokens     = "/v1/tokens"     // GET List[Token]; POST TokenRequest 201 Token; DELETE /{id} 204; GET /self Token: the one that asks
 	PathJoin       = "/v1/join"       // POST JoinRequest with a join token: JoinResponse

@@ -28,6 +28,13 @@ func (c *Client) RevokeCode(ctx context.Context, ref, account string) error {
 	return err
 }
 
+// CodeAccount returns the account that a code is for. The code is the client's token, and stays valid.
+func (c *Client) CodeAccount(ctx context.Context) (api.KeyAnswer, error) {
+	var out api.KeyAnswer
+	_, err := c.do(ctx, call{method: http.MethodGet, path: api.PathKey, repeatable: true, out: &out})
+	return out, err
+}
+
 // SetKey sets the keys of the account that a code is for. The code is the client's token, and
 // works once.
 func (c *Client) SetKey(ctx context.Context, r api.KeyRequest) (api.KeyAnswer, error) {

@@ -137,6 +137,7 @@ var calls = map[string][]call{
 	"GET /v1/reservations/{id}/codes":              {{by: owners, path: "/v1/reservations/{lab}/codes", status: 200, foreign: 404, shows: "{project}-guest"}},
 	"POST /v1/reservations/{id}/codes":             {{by: owners, path: "/v1/reservations/{lab}/codes", body: `{"accounts":[{"name":"ben"}]}`, status: 201, foreign: 404}},
 	"DELETE /v1/reservations/{id}/codes/{account}": {{by: owners, path: "/v1/reservations/{lab}/codes/{project}-guest", status: 204, foreign: 404}},
+	"GET /v1/key": {{by: []string{"code"}, path: "/v1/key", status: 200}},
 	"PUT /v1/key": {{by: []string{"code"}, path: "/v1/key", body: `{"keys":["` + controltest.Key + `"]}`, status: 200}},
 	"GET /v1/reservations/{id}/nodes/{node}/console": {
 		{by: owners, path: "/v1/reservations/{lab}/nodes/compute-0/console", status: 200, foreign: 404, shows: "{lab}"},

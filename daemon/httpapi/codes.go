@@ -22,6 +22,7 @@ func (s *Server) registerCodes() {
 		"With a code a person sets the ssh key of an account, which then comes to be. The codes are in this answer and cannot be had again. "+
 			"A new code for an account replaces its old one. Codes end with the slot. A key that is set on a date of a series is set on the later dates, too.", 201, caller.Invite, http.StatusNotFound)), s.createCodes)
 	add(s, repeats(always, operation("revokeCode", http.MethodDelete, codes+"/{account}", "End the one-time code of an account", "", 204, caller.Invite, byName...)), s.revokeCode)
+	add(s, operation("getCode", http.MethodGet, api.PathKey, "The account that a one-time code is for", "The token is the code. It stays valid.", 200, caller.SetAccountKey), s.getCode)
 	addBody[api.KeyRequest](s, repeats(never, operation("setKey", http.MethodPut, api.PathKey, "Set the ssh key of one's new account",
 		"The token is a one-time code. It works once.", 200, caller.SetAccountKey)), s.setKey)
 }
@@ -73,6 +74,13 @@ func (s *Server) revokeCode(ctx context.Context, in *codeIn) (*struct{}, error) 
 		return nil, err
 	}
 	return nil, s.cfg.Control.RevokeCode(ctx, who, r.ID, in.Account)
+}
+
+func (s *Server) getCode(ctx context.Context, _ *struct{}) (*oneOf[api.KeyAnswer], error) {
+	v := s.cfg.State.View()
+	id, account := api.SplitCodeID(callerOf(ctx).Token)
+	r, _ := v.Reservation(id) // a code that was admitted has one
+	return &oneOf[api.KeyAnswer]{at(v.Index()), api.KeyAnswer{Cluster: r.Name, Account: account, Start: r.Start, End: r.End}}, nil
 }
 
 func (s *Server) setKey(ctx context.Context, in *bodyIn) (*oneOf[api.KeyAnswer], error) {

@@ -11,17 +11,20 @@ import (
 // keyBody is the page on which somebody with a one-time code sets the ssh key of a new account.
 type keyBody struct {
 	Code    string
-	Key     string
-	Problem *api.Problem
-	Answer  *api.KeyAnswer // the key is set
+	Account api.KeyAnswer // zero while the page asks for the code
+	Form    keyForm
+	Done    bool
 	Login   string
 }
 
+var errDeadCode = &api.Problem{Status: http.StatusNotFound, Code: api.CodeNotFound, Title: "This link does not work",
+	Detail: "The link was used or replaced, a part of it is missing, or its cluster has ended.",
+	Next:   "If you have set your key, log in with ssh. Otherwise ask the person who invited you for a new link."}
+
+// keyRoutes need no login: the code is the token.
 func (s *Server) keyRoutes(mux *http.ServeMux) {
-	mux.HandleFunc("GET /key", func(w http.ResponseWriter, r *http.Request) {
-		s.showKey(w, r, http.StatusOK, keyBody{Code: r.URL.Query().Get("code")})
-	})
-	mux.HandleFunc("POST /key", s.setKey)
+	mux.HandleFunc("GET /key", s.keyPage)
+	mux.HandleFunc("POST /key", s.keyPage)
 }
 
 // codeFor says how the owner of a new account uses a code.
@@ -31,37 +34,46 @@ func codeFor(r *http.Request, cluster string, k api.KeyCode) clusterCode {
 		Command: command("vcnctl", "key", "set", "--host", host, k.Code)}
 }
 
-func (s *Server) showKey(w http.ResponseWriter, r *http.Request, status int, b keyBody) {
-	s.render(w, status, "key", view{Title: "Set your ssh key", Zone: zoneOf(r), Body: b})
-}
-
-// setKey sets the key with the code as token. Nobody needs to be logged in for it.
-func (s *Server) setKey(w http.ResponseWriter, r *http.Request) {
-	f, _, err := readReserveForm(r)
-	b := keyBody{Code: strings.Join(strings.Fields(f.Get("code")), ""), Key: f.Get("key")}
-	if err == nil {
-		var answer api.KeyAnswer
-		if answer, err = s.sendKey(r, b); err == nil {
-			b.Answer = &answer
-			if answer.Address != "" {
-				b.Login = command("ssh", answer.Account+"@"+answer.Address)
-			}
-			s.showKey(w, r, http.StatusOK, b)
-			return
-		}
+func (s *Server) keyPage(w http.ResponseWriter, r *http.Request) {
+	page := view{Title: "Set your ssh key", Zone: zoneOf(r)}
+	b, err := s.useCode(r)
+	switch {
+	case lacksLogin(err):
+		page.Title, page.Body = errDeadCode.Title, errDeadCode
+		s.render(w, errDeadCode.Status, "problem", page)
+	case err != nil:
+		b.Form.Problem = problemOf(err)
+		page.Body = b
+		s.render(w, b.Form.Problem.Status, "key", page)
+	default:
+		page.Body = b
+		s.render(w, http.StatusOK, "key", page)
 	}
-	b.Problem = problemOf(err)
-	s.showKey(w, r, b.Problem.Status, b)
 }
 
-func (s *Server) sendKey(r *http.Request, b keyBody) (api.KeyAnswer, error) {
-	req := api.KeyRequest{Keys: keysIn(b.Key)}
-	if errs := req.Validate(); len(errs) > 0 {
-		return api.KeyAnswer{}, api.Invalid("This is no ssh public key.", api.Short(errs))
+// useCode finds the account of the request's code, and sets the key that a form has sent.
+func (s *Server) useCode(r *http.Request) (b keyBody, err error) {
+	form, keys, wrongKey := readKeyForm(r)
+	b = keyBody{Code: strings.Join(strings.Fields(r.FormValue("code")), ""), Form: form}
+	if b.Code == "" {
+		return b, nil
 	}
 	asker, err := s.asker(r, b.Code)
 	if err != nil {
-		return api.KeyAnswer{}, err
+		return b, err
 	}
-	return asker.SetKey(r.Context(), req)
+	if b.Account, err = asker.CodeAccount(r.Context()); err != nil || r.Method != http.MethodPost {
+		return b, err
+	}
+	if wrongKey != nil {
+		return b, wrongKey
+	}
+	answer, err := asker.SetKey(r.Context(), api.KeyRequest{Keys: keys})
+	if err != nil {
+		return b, err
+	}
+	if b.Account, b.Done = answer, true; answer.Address != "" {
+		b.Login = command("ssh", answer.Account+"@"+answer.Address)
+	}
+	return b, nil
 }

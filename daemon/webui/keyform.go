@@ -27,7 +27,7 @@ func readKeyForm(r *http.Request) (keyForm, []string, error) {
 		return keyForm{}, nil, refusedKey("This is your private key, which stays with you. It was not saved.")
 	}
 	keys, faults, err := api.ReadKeys(form.Text)
-	if err != nil || len(faults) > 0 {
+	if err != nil || len(faults) > 0 || len(keys) == 0 {
 		return form, nil, refusedKey("This is no ssh public key, or a part of it is missing.")
 	}
 	return form, keys, nil

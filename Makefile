@@ -30,7 +30,7 @@ APIDIFF = golang.org/x/exp/cmd/apidiff@v0.0.0-20261121134650-e1094eeca1b5
 # Tests that need no root have one that is always the same, or Go would not know them again.
 TIMEOUT ?= 80m
 # All tests compile together with these.
-ALL_TAGS = hashicorpmetrics,rooted,scenarios,lab,labguest,labinstall
+ALL_TAGS = hashicorpmetrics,rooted,scenarios,lab,labguest,labinstall,clients
 UNIT_PKGS = ./...
 # Those that have tests as root.
 ROOTED_PKGS = $(call packages-with,^//go:build rooted)
@@ -82,13 +82,17 @@ install: ## install vcnd, vcnctl, vcn-init, vcn-installer and the units (DESTDIR
 	@if [ ! -x build/vcnd ] || [ ! -x build/vcnctl ] || [ ! -x build/vcn-init ] || [ ! -x build/vcn-installer ]; then $(MAKE) build; fi
 	install -d "$(DESTDIR)$(BINDIR)" "$(DESTDIR)$(UNITDIR)"
 	install -m 755 build/vcnd build/vcnctl build/vcn-init build/vcn-installer "$(DESTDIR)$(BINDIR)/"
+	@if [ -d build/clients ]; then install -Dm 644 -t "$(DESTDIR)$(PREFIX)/share/vcn/clients" build/clients/*.gz; fi
 	@for u in vcnd.service vcnd-target.service; do \
 		echo "$(DESTDIR)$(UNITDIR)/$$u"; \
 		sed 's|^ExecStart=[^ ]*/vcnd|ExecStart=$(BINDIR)/vcnd|' "deploy/$$u" >"$(DESTDIR)$(UNITDIR)/$$u" && chmod 644 "$(DESTDIR)$(UNITDIR)/$$u" || exit 1; \
 	done
 	@if [ -z "$(DESTDIR)" ] && [ -d /run/systemd/system ]; then systemctl daemon-reload; fi
 
-package: build ## a Debian package for hosts and for vcnctl, in build/
+clients: build-deps ## vcnctl for macOS, Windows and Linux, in build/clients; hosts offer these for download
+	@deploy/clients "$(LDFLAGS)"
+
+package: build clients ## a Debian package for hosts and for vcnctl, in build/
 	@deploy/package
 
 REPOSITORY ?= build/repository
@@ -170,7 +174,11 @@ SCENARIOS ?= TestFarm|TestClass|TestAppliances
 scenarios: build test-images ## the farm, the class, and a cluster of several appliances, with real guests; not a part of "make test"; as root
 	$(TEST) $(TAGGED)rooted,scenarios -run '$(SCENARIOS)' -v ./test/e2e
 
-test-long: scenarios lab-install upgrade-first ## all tests that are no part of "make test"; as root
+test-long: scenarios lab-install upgrade-first test-clients ## all tests that are no part of "make test"; as root
+
+test-clients: clients ## vcnctl for Windows under wine, and for arm64 under qemu-user
+	@deploy/install-deps clients
+	$(TEST) $(TAGGED)clients -run TestProgramsOf -v ./cli
 
 upgrade-first: test-deps build ## hosts are upgraded from the first release; "make test" begins at the last one; as root
 	$(TEST) $(TAGGED)rooted -v ./test/upgrade -from d7e2db0

@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -114,7 +115,7 @@ func (a *app) loadConfig() (config, error) {
 	if err == nil && st.IsDir() {
 		return c, usage("cannot read contexts: "+path+" is a directory", "Name a file with --config or VCN_CONFIG")
 	}
-	if err == nil && st.Mode().IsRegular() && st.Mode().Perm()&0o077 != 0 {
+	if err == nil && st.Mode().IsRegular() && st.Mode().Perm()&0o077 != 0 && runtime.GOOS != "windows" { // its files have no such modes
 		a.note("%s holds tokens and others may read it; run: chmod 600 %s", path, path)
 	}
 	if err := api.ReadStrict(f, configSizeMax, &c); err != nil {

@@ -45,7 +45,8 @@ the --fingerprint that the page of your profile shows.
 With --web it writes a link that logs a browser in to the web interface, with the token of
 the context in use. The link works once, for one minute, at the host that it names. Whoever
 logs in with it can do what the token may do, until they log out or close the browser.
-Browsers warn of the certificate unless they trust the CA of the hosts: see vcnctl ca.`,
+If the pages have no certificate of their own, browsers warn until they trust the CA of the
+hosts: see vcnctl ca.`,
 		Example: examples("Log in", "vcnctl login https://vcn.example.org",
 			"With a project for commands that name none", "vcnctl login https://vcn.example.org --project physics",
 			"Open the pages in a browser", "xdg-open \"$(vcnctl login --web)\""),

@@ -1,6 +1,10 @@
 package daemon
 
 import (
+	"io/fs"
+	"os"
+	"path/filepath"
+
 	"vcn/daemon/webui"
 )
 
@@ -12,4 +16,18 @@ func (d *Daemon) site() webui.Site {
 		d.log.Warn("the pages show vcn's logo", "err", err)
 	}
 	return webui.Site{Name: c.Name, Contact: c.Contact, Help: c.Help, Logo: logo, LogoType: c.LogoType()}
+}
+
+// clientPrograms returns the directory with vcnctl for other machines: in a build it is beside vcnd, and
+// in an installation under the same prefix.
+func clientPrograms() fs.FS {
+	self, err := os.Executable()
+	if err != nil {
+		return nil
+	}
+	dir := filepath.Join(filepath.Dir(self), "clients")
+	if _, err := os.Stat(dir); err != nil {
+		dir = filepath.Join(filepath.Dir(self), "..", "share", "vcn", "clients")
+	}
+	return os.DirFS(dir)
 }

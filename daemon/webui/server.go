@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"html/template"
+	"io/fs"
 	"log/slog"
 	"net/http"
 	"slices"
@@ -27,6 +28,8 @@ type Config struct {
 	Name, Version string
 	Site          Site
 	Log           *slog.Logger
+	// Programs has vcnctl for people's own machines, as deploy/clients makes it. It may be nil.
+	Programs fs.FS
 	// Now is the time; nil for time.Now.
 	Now func() time.Time
 }
@@ -69,6 +72,8 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) { s.handler.S
 func (s *Server) routes() http.Handler {
 	pages := http.NewServeMux()
 	pages.HandleFunc("GET /{$}", func(w http.ResponseWriter, r *http.Request) { http.Redirect(w, r, "/clusters", http.StatusSeeOther) })
+	pages.HandleFunc("GET /download", s.showDownloads)
+	pages.HandleFunc("GET /download/{file}", s.serveProgram)
 	pages.HandleFunc("GET /logo", s.serveLogo)
 	pages.HandleFunc("GET /login", s.showLogin)
 	pages.HandleFunc("POST /login", s.login)

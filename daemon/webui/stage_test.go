@@ -52,7 +52,8 @@ func newStage(t testing.TB, o controltest.Options) *stage {
 		},
 	})
 	if err == nil {
-		s.server, err = webui.New(webui.Config{API: answers.Public(), Name: "h0", Version: "test", Log: log})
+		s.server, err = webui.New(webui.Config{API: answers.Public(), Name: "h0", Version: "test", Log: log, Programs: programs(),
+			Site: webui.Site{Name: "Example Computing Centre", Contact: "hpc@example.org", Help: "https://hpc.example.org/help"}})
 	}
 	if err != nil {
 		t.Fatal(err)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime"
 )
 
 // WriteFile replaces path by a file of the given content and mode. When it
@@ -40,6 +41,9 @@ func WriteFile(path string, data []byte, mode os.FileMode) (err error) {
 
 // SyncDir makes renames and removals in a directory durable.
 func SyncDir(dir string) error {
+	if runtime.GOOS == "windows" { // it cannot sync a directory
+		return nil
+	}
 	d, err := os.Open(dir)
 	if err != nil {
 		return fmt.Errorf("sync directory: %w", err)

@@ -130,7 +130,7 @@ type Series struct {
 
 // SeriesResult says what became of each date of a series.
 type SeriesResult struct {
-	Series  *Series      `json:"series,omitempty" doc:"empty for a dry run"`
+	Series  *Series      `json:"series,omitempty" doc:"empty for a dry run, and for a change from a date on"`
 	Booked  []SeriesDate `json:"booked"`
 	Missing []SeriesDate `json:"missing,omitempty" doc:"those that do not fit, with why"`
 	// Unchecked is that of [Reservation], for all of them.

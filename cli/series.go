@@ -48,6 +48,29 @@ func (a *app) nextOf(s api.Series) (next *api.Reservation) {
 	return next
 }
 
+// firstToChange returns the first date that a change reaches; nil if there is none. from is the value of --from.
+func (a *app) firstToChange(s api.Series, from string) (first *api.Reservation) {
+	if from == "" {
+		return a.nextOf(s)
+	}
+	zone, err := api.LoadZone(s.Zone)
+	if err != nil {
+		zone = time.UTC
+	}
+	start, _ := time.ParseInLocation(time.DateOnly, from, zone) // zero unless it is a day
+	for _, r := range s.Reservations {
+		if r.ID == from || r.Name == from {
+			start = r.Start
+		}
+	}
+	for i, r := range s.Reservations {
+		if !over(r.State) && r.State != api.StateEnding && !r.Start.Before(start) && (first == nil || r.Start.Before(first.Start)) {
+			first = &s.Reservations[i]
+		}
+	}
+	return first
+}
+
 // completeSeries offers the names of series to the shell.
 func (a *app) completeSeries(cmd *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
 	return a.complete(cmd, args, func(ctx context.Context, c *client.Client) (names []string, err error) {
@@ -124,20 +147,30 @@ func (a *app) seriesCancelCommand() *cobra.Command {
 
 func (a *app) seriesChangeCommand() *cobra.Command {
 	var f changeFlags
+	var from string
 	c := &cobra.Command{
 		Use: "change NAME", Short: "Change what has not begun of a series",
 		Long: `Changes all reservations of a series, by name or id, that have not begun. With
 --dry-run it says which dates could be changed, and changes nothing. To change
-one date only: vcnctl change NAME-YYYYMMDD.`,
-		Example: examples("An hour longer from now on", "vcnctl series change course --extend 1h --dry-run", "More workers", "vcnctl series change course --workers compute=12"),
-		Args:    exactly(1, "a NAME"), ValidArgsFunction: a.completeSeries,
+one date only: vcnctl change NAME-YYYYMMDD.
+
+With --from it changes that date and all that follow, also one that runs. If one of
+them refuses, none is changed.`,
+		Example: examples("An hour longer from now on", "vcnctl series change course --extend 1h --dry-run", "More workers", "vcnctl series change course --workers compute=12",
+			"From a day on, all or none", "vcnctl series change course --workers compute=12 --from 2030-12-02"),
+		Args: exactly(1, "a NAME"), ValidArgsFunction: a.completeSeries,
 	}
 	f.registerSeries(c)
-	c.RunE = a.run(func(ctx context.Context, args []string) error { return a.seriesChange(ctx, f, args[0], c.Flags()) })
+	c.Flags().StringVar(&from, "from", "", fromFlagText)
+	c.RunE = a.run(func(ctx context.Context, args []string) error {
+		return a.seriesChange(ctx, f, args[0], from, c.Flags())
+	})
 	return c
 }
 
-func (a *app) seriesChange(ctx context.Context, f changeFlags, ref string, set *pflag.FlagSet) error {
+const fromFlagText = "change this `date` and all that follow, also one that runs, or else none: its name, a day such as 2030-12-02, or now"
+
+func (a *app) seriesChange(ctx context.Context, f changeFlags, ref, from string, set *pflag.FlagSet) error {
 	if err := f.check(set); err != nil {
 		return err
 	}
@@ -145,7 +178,7 @@ func (a *app) seriesChange(ctx context.Context, f changeFlags, ref string, set *
 		return usage("the change is not right", "Nothing was changed.",
 			api.FieldError{Field: "--start", Value: f.timeOfDay, Want: "a time of day, such as 09:30, in the series' zone"})
 	}
-	return a.changeDates(ctx, ref, f.dryRun, func(spec api.Spec) (api.Change, error) {
+	return a.changeDates(ctx, ref, from, f.dryRun, func(spec api.Spec) (api.Change, error) {
 		ch, err := a.changeOf(f, spec, set)
 		if set.Changed("start") {
 			ch.Start = &f.timeOfDay
@@ -154,16 +187,16 @@ func (a *app) seriesChange(ctx context.Context, f changeFlags, ref string, set *
 	})
 }
 
-// changeDates changes all dates of a series that have not begun. of makes the change from the
-// specification of the next date.
-func (a *app) changeDates(ctx context.Context, ref string, dryRun bool, of func(api.Spec) (api.Change, error)) error {
+// changeDates changes all dates of a series that have not begun, or those from a date on. of makes
+// the change from the specification of the first of them.
+func (a *app) changeDates(ctx context.Context, ref, from string, dryRun bool, of func(api.Spec) (api.Change, error)) error {
 	result, err := asking(ctx, a, "the change", func(c *client.Client) (api.SeriesResult, error) {
 		s, err := c.Series(ctx, ref)
 		if err != nil {
 			return api.SeriesResult{}, seriesGone(err)
 		}
 		spec := api.Spec{}
-		if r := a.nextOf(s); r != nil {
+		if r := a.firstToChange(s, from); r != nil {
 			spec = r.Spec
 		} else if len(s.Reservations) > 0 {
 			spec = s.Reservations[len(s.Reservations)-1].Spec
@@ -171,6 +204,9 @@ func (a *app) changeDates(ctx context.Context, ref string, dryRun bool, of func(
 		ch, err := of(spec)
 		if err != nil {
 			return api.SeriesResult{}, err
+		}
+		if from != "" {
+			return c.ChangeSeriesFrom(ctx, s.ID, from, ch, dryRun)
 		}
 		return c.ChangeSeries(ctx, s.ID, ch, dryRun)
 	})
@@ -187,7 +223,7 @@ func (a *app) changeDates(ctx context.Context, ref string, dryRun bool, of func(
 	if err := a.print(result, func() { a.showSeriesResult(result, did) }); err != nil {
 		return err
 	}
-	if len(result.Booked) == 0 && len(result.Missing) > 0 {
+	if (len(result.Booked) == 0 || from != "") && len(result.Missing) > 0 {
 		return &exitError{ExitNoFit}
 	}
 	return nil

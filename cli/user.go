@@ -76,6 +76,7 @@ type userFlags struct {
 	keys               []string
 	admin, dryRun, yes bool
 	series             bool
+	from               string // the first date of a series
 	list               string // a file
 	codes, newCodes    bool
 	members            memberFlags
@@ -85,6 +86,10 @@ type userFlags struct {
 func (f *userFlags) register(fl *pflag.FlagSet) {
 	fl.BoolVar(&f.dryRun, "dry-run", false, "say what would be done, and change nothing")
 	fl.BoolVar(&f.series, "series", false, "CLUSTER is a series: change all dates that have not begun")
+	fl.Func("from", "CLUSTER is a series: "+fromFlagText, func(date string) error {
+		f.series, f.from = true, date
+		return nil
+	})
 	f.follow.register(fl, "3m")
 }
 
@@ -161,7 +166,7 @@ vcnctl user add CLUSTER NAME --codes.`,
 func (a *app) addList(ctx context.Context, f userFlags, args []string) error {
 	var r api.Reservation
 	known, err := asking(ctx, a, "the accounts", func(c *client.Client) (_ people.Known, err error) {
-		if r, err = a.clusterOrNextDate(ctx, c, args[0], f.series); err != nil {
+		if r, err = a.clusterOrNextDate(ctx, c, args[0], f); err != nil {
 			return people.Known{}, err
 		}
 		return people.OfCluster(ctx, c, r)
@@ -196,8 +201,8 @@ func (a *app) addList(ctx context.Context, f userFlags, args []string) error {
 }
 
 // clusterOrNextDate returns a cluster, or the date of a series whose accounts count.
-func (a *app) clusterOrNextDate(ctx context.Context, c *client.Client, ref string, series bool) (api.Reservation, error) {
-	if !series {
+func (a *app) clusterOrNextDate(ctx context.Context, c *client.Client, ref string, f userFlags) (api.Reservation, error) {
+	if !f.series {
 		r, _, err := c.Reservation(ctx, ref, 0, 0)
 		return r, err
 	}
@@ -205,7 +210,7 @@ func (a *app) clusterOrNextDate(ctx context.Context, c *client.Client, ref strin
 	if err != nil {
 		return api.Reservation{}, seriesGone(err)
 	}
-	if next := a.nextOf(s); next != nil {
+	if next := a.firstToChange(s, f.from); next != nil {
 		return *next, nil
 	}
 	return api.Reservation{}, usage(s.Name+" has no date that has not begun", "Add the people to a date that runs: vcnctl user add NAME-YYYYMMDD --users FILE")
@@ -285,7 +290,7 @@ func (a *app) userRemoveCommand() *cobra.Command {
 stay on the frontend; an account that comes back under the same name has its home
 again. At a terminal that is asked about first. Of somebody who has not set a key yet,
 the code ends.`,
-		Example:           examples("She has left", "vcnctl user remove mine carol"),
+		Example:           examples("She has left", "vcnctl user remove mine carol", "From a course, also from the date that runs", "vcnctl user remove course carol --from now"),
 		ValidArgsFunction: a.completeReservation,
 	}
 	c.Args = func(cmd *cobra.Command, args []string) error {
@@ -333,7 +338,7 @@ func (a *app) givenKeys(paths []string) ([]string, error) {
 // accounts that are there.
 func (a *app) changeUsers(ctx context.Context, f userFlags, ref string, of func(had []api.User) (api.Change, error)) error {
 	if f.series {
-		return a.changeDates(ctx, ref, f.dryRun, func(spec api.Spec) (api.Change, error) { return of(spec.Users) })
+		return a.changeDates(ctx, ref, f.from, f.dryRun, func(spec api.Spec) (api.Change, error) { return of(spec.Users) })
 	}
 	c, err := a.connect(ctx)
 	if err != nil {

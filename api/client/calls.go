@@ -57,8 +57,7 @@ type Find struct {
 	Limit   int    // the most urgent ones; 0: all, by id
 }
 
-// FindReservations lists reservations, and says how many there are beyond the limit.
-func (c *Client) FindReservations(ctx context.Context, f Find) (found []api.Reservation, total int, err error) {
+func (f Find) query() url.Values {
 	q := url.Values{}
 	if f.Project != "" {
 		q.Set("project", f.Project)
@@ -72,8 +71,13 @@ func (c *Client) FindReservations(ctx context.Context, f Find) (found []api.Rese
 	if f.Limit > 0 {
 		q.Set("limit", strconv.Itoa(f.Limit))
 	}
+	return q
+}
+
+// FindReservations lists reservations, and says how many there are beyond the limit.
+func (c *Client) FindReservations(ctx context.Context, f Find) (found []api.Reservation, total int, err error) {
 	var l api.List[api.Reservation]
-	_, err = c.get(ctx, api.PathReservations, q, &l)
+	_, err = c.get(ctx, api.PathReservations, f.query(), &l)
 	return l.Items, max(l.Total, len(l.Items)), err
 }
 

@@ -104,21 +104,9 @@ func noSeries(id string) *api.Problem {
 // changed.
 func (c *Control) ChangeSeries(ctx context.Context, who caller.Caller, id string, ch api.Change, dryRun bool) (api.SeriesResult, error) {
 	v := c.cfg.State.View()
-	s, ok := v.Series(id)
-	if !ok {
-		return api.SeriesResult{}, noSeries(id)
-	}
-	if ch.Name != nil {
-		return api.SeriesResult{}, api.Invalid("", []api.FieldError{{Field: "name", Value: *ch.Name, Want: "nothing: each date keeps its name"}})
-	}
-	if ch.Zone != nil {
-		return api.SeriesResult{}, api.Invalid("", []api.FieldError{{Field: "zone", Value: *ch.Zone, Want: "nothing: a series keeps its zone"}})
-	}
-	if ch.End != nil {
-		return api.SeriesResult{}, api.Invalid("", []api.FieldError{{Field: "end", Want: "for, extend or shorten: the dates differ"}})
-	}
-	if errs := ch.Validate(); len(errs) > 0 && ch.Start == nil {
-		return api.SeriesResult{}, api.Invalid("", errs)
+	s, err := c.seriesToChange(id, ch)
+	if err != nil {
+		return api.SeriesResult{}, err
 	}
 	q, done, err := c.begin(ctx, who.Key, s.Project, changeRequest{ID: s.ID, Change: ch})
 	if err != nil {
@@ -147,22 +135,49 @@ func (c *Control) ChangeSeries(ctx context.Context, who caller.Caller, id string
 			continue
 		}
 		var p *api.Problem
-		var refused *plan.Refusal
 		if !errors.As(err, &p) || p.Status >= 500 {
 			return out, err
 		}
 		if p.Code == api.CodeInvalid {
 			invalid = err
 		}
-		if date.Reasons = []string{p.Detail}; errors.As(err, &refused) {
-			date.Reasons = refused.Why()
-		}
+		date.Reasons = whyNot(p, err)
 		out.Missing = append(out.Missing, date)
 	}
 	if invalid != nil && len(out.Booked) == 0 {
 		return api.SeriesResult{}, invalid
 	}
 	return out, nil
+}
+
+// seriesToChange returns a series, and refuses a change that its dates cannot have in common.
+func (c *Control) seriesToChange(id string, ch api.Change) (fsm.Series, error) {
+	s, ok := c.cfg.State.View().Series(id)
+	if !ok {
+		return s, noSeries(id)
+	}
+	if ch.Name != nil {
+		return s, api.Invalid("", []api.FieldError{{Field: "name", Value: *ch.Name, Want: "nothing: each date keeps its name"}})
+	}
+	if ch.Zone != nil {
+		return s, api.Invalid("", []api.FieldError{{Field: "zone", Value: *ch.Zone, Want: "nothing: a series keeps its zone"}})
+	}
+	if ch.End != nil {
+		return s, api.Invalid("", []api.FieldError{{Field: "end", Want: "for, extend or shorten: the dates differ"}})
+	}
+	if errs := ch.Validate(); len(errs) > 0 && ch.Start == nil {
+		return s, api.Invalid("", errs)
+	}
+	return s, nil
+}
+
+// whyNot returns the reasons for which a date refuses a change. p is the problem in err.
+func whyNot(p *api.Problem, err error) []string {
+	var refused *plan.Refusal
+	if errors.As(err, &refused) {
+		return refused.Why()
+	}
+	return []string{p.Detail}
 }
 
 // askDates returns a function that gives each date a request of its own, whose key is made from
@@ -192,7 +207,11 @@ func (c *Control) changeInTrial(ctx context.Context, who caller.Caller) changeFu
 	trial := c.cfg.State.View().Trial()
 	planner := c.planner.On(trial)
 	return func(id string, ch api.Change) (*fsm.Reservation, error) {
-		p, err := planner.Preview(ctx, &plan.Change{ID: id, Change: ch, Sees: who.Sees}, c.now())
+		a := &plan.Change{ID: id, Change: ch, Sees: who.Sees}
+		p, err := planner.Preview(ctx, a, c.now())
+		if err == nil && a.Show().LosesData {
+			return nil, refuse(api.CodeDataLoss, "this change deletes what is on its disks", "change this date alone, and confirm the loss there")
+		}
 		if err == nil {
 			err = c.try(trial, p)
 		}

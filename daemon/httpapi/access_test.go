@@ -162,6 +162,15 @@ var calls = map[string][]call{
 	"POST /v1/approvals/{id}/approve": {{by: operators, path: "/v1/approvals/{approval}/approve", body: `{}`, status: 200}},
 	"POST /v1/approvals/{id}/deny":    {{by: operators, path: "/v1/approvals/{approval}/deny", body: `{"reason":"no"}`, status: 200}},
 
+	"GET /v1/courses": {
+		{by: owners, path: "/v1/courses", status: 200, shows: "{series}"},
+		{by: owners, path: "/v1/courses?project={project}", status: 200, foreign: 403, shows: "{lab}"},
+	},
+	"GET /v1/courses/{id}": {
+		{by: owners, path: "/v1/courses/{series}", status: 200, foreign: 404, shows: "{series}"},
+		{by: owners, path: "/v1/courses/{lab}", status: 200, foreign: 404, shows: "{lab}"},
+	},
+
 	"GET /v1/series":         {{by: owners, path: "/v1/series", status: 200, shows: "{series}"}},
 	"GET /v1/series/{id}":    {{by: owners, path: "/v1/series/{series}", status: 200, foreign: 404, shows: "{series}"}},
 	"PATCH /v1/series/{id}":  {{by: owners, path: "/v1/series/{series}", body: `{"extend":"1h"}`, status: 200, foreign: 404}},

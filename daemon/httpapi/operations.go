@@ -191,6 +191,7 @@ func (s *Server) registerOperations() {
 	s.registerOffers()
 	s.registerApprovals()
 	s.registerSeries()
+	s.registerCourseViews()
 	s.registerCodes()
 	s.registerLogin()
 	s.registerMe()

@@ -17,7 +17,8 @@ func (s *Server) registerSeries() {
 	add(s, operation("getSeries", http.MethodGet, one, "One series with its reservations", "", 200, caller.Read, byName...), s.getSeries)
 	addBody[api.Change](s, repeats(withKey, operation("changeSeries", http.MethodPatch, one, "Change all dates that have not begun",
 		"One after another; those for which it is not possible stay as they are and are named. A start is a time of day. With dryRun=true nothing is changed. "+
-			"With an Idempotency-Key, repeating the same change within a day changes no date twice.", 200, caller.Change, http.StatusNotFound)), s.changeSeries)
+			"With from, it changes that date and all that follow, also one that runs, and none if one of them refuses; the answer has no series then. "+
+			"With an Idempotency-Key, repeating the same change within a day changes no date twice.", 200, caller.Change, byName...)), s.changeSeries)
 	add(s, repeats(always, operation("cancelSeries", http.MethodDelete, one, "Cancel all dates that have not begun", "", 202, caller.Release, byName...)), s.cancelSeries)
 }
 
@@ -57,6 +58,7 @@ type changeSeriesIn struct {
 	ID      string `path:"id" maxLength:"100" doc:"id, or name"`
 	Key     string `header:"Idempotency-Key" maxLength:"200" doc:"any text, new for each new request; remembered for a day"`
 	DryRun  bool   `query:"dryRun" doc:"only say what would be changed"`
+	From    string `query:"from" maxLength:"100" doc:"the first date to change: its id or name, a day such as 2030-12-02, or now for all that are not over"`
 	RawBody []byte
 }
 
@@ -72,6 +74,13 @@ func (s *Server) changeSeries(ctx context.Context, in *changeSeriesIn) (*oneOf[a
 	who, before, key := callerOf(ctx), s.cfg.State.View(), in.Key
 	if in.DryRun {
 		key = "" // nothing is done that could be done twice
+	}
+	if in.From != "" {
+		res, err := s.cfg.Control.ChangeSeriesFrom(ctx, who.WithKey(key), x.ID, in.From, ch, in.DryRun)
+		if err != nil {
+			return nil, err
+		}
+		return &oneOf[api.SeriesResult]{at(s.cfg.State.View().Index()), res}, nil
 	}
 	res, err := s.cfg.Control.ChangeSeries(ctx, who.WithKey(key), x.ID, ch, in.DryRun)
 	if err != nil {

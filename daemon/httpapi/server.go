@@ -46,6 +46,7 @@ type Control interface {
 	ReserveWait(ctx context.Context, who caller.Caller, spec api.Spec, waitFor string) (*fsm.Reservation, error)
 	ReserveSeries(ctx context.Context, who caller.Caller, spec api.Spec, partial, dryRun bool) (api.SeriesResult, *fsm.Series, error)
 	ChangeSeries(ctx context.Context, who caller.Caller, id string, ch api.Change, dryRun bool) (api.SeriesResult, error)
+	ChangeSeriesFrom(ctx context.Context, who caller.Caller, id, from string, ch api.Change, dryRun bool) (api.SeriesResult, error)
 	CancelSeries(ctx context.Context, who caller.Caller, id string) error
 	Offers(ctx context.Context, who caller.Caller, req api.OfferRequest) (api.OfferList, error)
 	Offer(id string) (api.Offer, error)

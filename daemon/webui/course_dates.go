@@ -1,0 +1,97 @@
+package webui
+
+import (
+	"context"
+	"net/url"
+	"time"
+
+	"vcn/api"
+)
+
+// A form that changes a date of a series asks "this date, or all that follow?". A page asks so:
+//
+//	course, err := v.Course(ctx, c.ID)                      // once for the page
+//	body.Which = whichDatesOf(course, c.ID, v)
+//	{{template "which-dates" .Which}}                       // in each form, before its button
+//	err := changeDates(ctx, v, c, r.PostForm, change)       // instead of v.Change
+
+// The field of that question, and its answers.
+const (
+	datesField     = "dates"
+	datesThis      = "this"
+	datesFollowing = "following"
+)
+
+// whichDates is the question. The template shows nothing unless other dates follow.
+type whichDates struct {
+	This, All string // the two answers; empty if no date follows
+	Following bool   // the second answer is chosen at first
+}
+
+// whichDatesOf returns the question for one date of a course.
+func whichDatesOf(c api.Course, id string, v *visit) whichDates {
+	this, others := dateIn(c, id), 0
+	for _, d := range c.Dates {
+		if d.Left() && d.ID != id && !d.Start.Before(this.Start) {
+			others++
+		}
+	}
+	switch {
+	case others == 0:
+		return whichDates{}
+	case c.Each:
+		return whichDates{This: "Only " + this.Name, All: "All " + plural(others+1, "cluster") + " of the course"}
+	}
+	day := courseDay(this.Start, v.Zone, v.Now)
+	return whichDates{This: "Only " + day, All: day + " and all that follow (" + plural(others+1, "date") + ")"}
+}
+
+// dateIn returns a date of a course by its id. It is zero if the course has no such date.
+func dateIn(c api.Course, id string) api.CourseDate {
+	for _, d := range c.Dates {
+		if d.ID == id {
+			return d
+		}
+	}
+	return api.CourseDate{}
+}
+
+// changeDates makes a change of one cluster, and of the dates that follow it if the form says so. These
+// get its new time of day, and its new length.
+func changeDates(ctx context.Context, v *visit, c api.Reservation, form url.Values, ch api.Change) error {
+	if c.Series == "" || form.Get(datesField) != datesFollowing {
+		_, err := v.Change(ctx, c.ID, ch, "")
+		return err
+	}
+	start := c.Start
+	if ch.Start != nil {
+		zone, err := api.LoadZone(c.Zone)
+		if err == nil {
+			start, err = api.ParseTimeIn(*ch.Start, zone)
+		}
+		if err != nil || start.In(zone).Format(time.DateOnly) != c.Start.In(zone).Format(time.DateOnly) {
+			return api.Invalid("Several dates can get another time of day, but only a single date can move to another day.", nil)
+		}
+		ch.Start = new(start.In(zone).Format(timeOfDay))
+	}
+	if ch.End != nil {
+		end, err := api.ParseTimeIn(*ch.End, v.Zone)
+		if err != nil || !end.After(start) {
+			return api.Invalid("The end must be after the start.", nil)
+		}
+		ch.End, ch.For = nil, new(api.FormatDuration(end.Sub(start)))
+	}
+	_, err := v.ChangeSeriesFrom(ctx, c.Series, c.ID, ch, false)
+	return err
+}
+
+// timeOfDay is how people read a time, and how browsers send one.
+const timeOfDay = "15:04"
+
+// courseDay is a day with its weekday. It has the year unless it is within half a year of now.
+func courseDay(t time.Time, zone *time.Location, now time.Time) string {
+	if t.Sub(now).Abs() > 180*daily {
+		return t.In(zone).Format("Mon 2 Jan 2006")
+	}
+	return t.In(zone).Format("Mon 2 Jan")
+}

@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"net/http"
 	"os"
 	"strings"
+	"syscall"
 	"time"
 
 	"vcn/api"
@@ -46,6 +48,38 @@ func (d *Daemon) terminal(ctx context.Context, reservation, node, name string) (
 		return nil, d.consoleProblem(node, err)
 	}
 	return seat, nil
+}
+
+// frontendDialTimeMax bounds the wait for a frontend's first answer.
+const frontendDialTimeMax = 10 * time.Second
+
+// dialFrontend connects to the ssh port of a frontend of this host, and to nothing else.
+func (d *Daemon) dialFrontend(ctx context.Context, reservation string) (net.Conn, error) {
+	address, ok := d.agent.FrontendAddress(reservation)
+	if !ok {
+		return nil, &api.Problem{Status: http.StatusServiceUnavailable, Code: api.CodeConflict, Detail: "the frontend is not on host " + d.cfg.Name + " now", Next: "try again in a moment"}
+	}
+	conn, err := (&net.Dialer{Timeout: frontendDialTimeMax}).DialContext(ctx, "tcp", net.JoinHostPort(address, "22"))
+	if err != nil {
+		return nil, frontendProblem(d.cfg.Name, address, err)
+	}
+	return conn, nil
+}
+
+// frontendProblem says to people why a host does not reach a frontend. A route that a firewall blocks looks
+// the same as a frontend that is down.
+func frontendProblem(host, address string, err error) *api.Problem {
+	remedy := "an operator has to give host " + host + " a route to port 22 of the public network: see \"Public network\" in docs/operating.md"
+	p := &api.Problem{Status: http.StatusConflict, Code: api.CodeConflict}
+	switch {
+	case errors.Is(err, syscall.ENETUNREACH):
+		p.Detail, p.Next = "host "+host+" has no route to the frontend's address "+address, remedy
+	case errors.Is(err, syscall.ECONNREFUSED):
+		p.Detail, p.Next = "the frontend takes no ssh connections now", "it may be starting; try again in a moment"
+	default:
+		p.Detail, p.Next = "the frontend does not answer at "+address, "it may be starting; try again in a moment. If ssh reaches it from elsewhere, "+remedy
+	}
+	return p
 }
 
 // consoleProblem says to people why they do not get a console.

@@ -122,6 +122,10 @@ func (s Secrets) HostKey(node string) string {
 	return strings.TrimSpace(string(s[secretKey(BaseRoll, "hostkey.pub", node)]))
 }
 
+// AccountKey returns the private ssh key that every node lets in as an account: the secret "key", per
+// user, of users. Nil if there is none.
+func (s Secrets) AccountKey(account string) []byte { return s[secretKey("users", "key", account)] }
+
 // lookup finds a secret for one roll: who overrides for whom it is, else a node's
 // is the node's own and a user's is the user's at hand.
 func (x *renderer) lookup(self *Roll, ref, who, user string) ([]byte, error) {

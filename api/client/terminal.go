@@ -30,10 +30,15 @@ func (e *TerminalEnd) Error() string { return "the terminal has ended: " + e.Why
 
 // Terminal opens a seat at the console of a node. The caller has to close it.
 func (c *Client) Terminal(ctx context.Context, ref, node string) (*Terminal, error) {
-	path := reservationPath(ref, "/nodes/"+url.PathEscape(node)+"/terminal")
+	return c.openTerminal(ctx, call{path: reservationPath(ref, "/nodes/"+url.PathEscape(node)+"/terminal"), query: url.Values{}}, node)
+}
+
+// openTerminal opens the websocket of a node or an account.
+func (c *Client) openTerminal(ctx context.Context, k call, of string) (*Terminal, error) {
+	k.method, k.repeatable = http.MethodGet, true
 	// The plain request finds a host that answers, and says in full what is wrong. If nothing
 	// is, the answer asks for a websocket.
-	_, err := c.get(ctx, path, nil, nil)
+	_, err := c.do(ctx, k)
 	var p *api.Problem
 	if !errors.As(err, &p) || p.Status != http.StatusUpgradeRequired {
 		if err == nil {
@@ -42,13 +47,13 @@ func (c *Client) Terminal(ctx context.Context, ref, node string) (*Terminal, err
 		return nil, err
 	}
 	if c.project != "" { // the host passes the query on to the leader, and no header
-		path += "?project=" + url.QueryEscape(c.project)
+		k.query.Set("project", c.project)
 	}
-	ws, _, err := websocket.Dial(ctx, c.Current()+path, &websocket.DialOptions{
+	ws, _, err := websocket.Dial(ctx, c.Current()+k.path+"?"+k.query.Encode(), &websocket.DialOptions{
 		HTTPClient: c.http, HTTPHeader: http.Header{"Authorization": {"Bearer " + c.token}},
 	})
 	if err != nil {
-		return nil, errOrCause(ctx, fmt.Errorf("open terminal of %s: %w", node, err))
+		return nil, errOrCause(ctx, fmt.Errorf("open terminal of %s: %w", of, err))
 	}
 	ws.SetReadLimit(terminalMessageMax)
 	return &Terminal{ws}, nil

@@ -295,3 +295,8 @@ func (c *Control) HostKey(r fsm.Reservation, node string) string {
 	}
 	return rolls.Secrets(r.Secrets).HostKey(node)
 }
+
+// AccountKey returns the private ssh key with which an account logs in between the nodes, or nil.
+func (c *Control) AccountKey(r fsm.Reservation, account string) []byte {
+	return rolls.Secrets(r.Secrets).AccountKey(account)
+}

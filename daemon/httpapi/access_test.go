@@ -147,6 +147,13 @@ var calls = map[string][]call{
 		{by: owners, path: "/v1/reservations/{lab}/nodes/compute-0/terminal", status: seatTaken, foreign: 404, shows: "{lab}", header: upgrade},
 	},
 
+	"GET /v1/reservations/{id}/accounts/{account}/shell":         {{by: owners, path: "/v1/reservations/{lab}/accounts/alice/shell", status: seatTaken, foreign: 404, shows: "{lab}", header: upgrade}},
+	"GET /v1/reservations/{id}/accounts/{account}/files":         {{by: owners, path: "/v1/reservations/{lab}/accounts/alice/files", status: seatTaken, foreign: 404, shows: "{lab}"}},
+	"POST /v1/reservations/{id}/accounts/{account}/files":        {{by: owners, path: "/v1/reservations/{lab}/accounts/alice/files?path=a", status: seatTaken, foreign: 404, shows: "{lab}"}},
+	"DELETE /v1/reservations/{id}/accounts/{account}/files":      {{by: owners, path: "/v1/reservations/{lab}/accounts/alice/files?path=a", status: seatTaken, foreign: 404, shows: "{lab}"}},
+	"GET /v1/reservations/{id}/accounts/{account}/files/content": {{by: owners, path: "/v1/reservations/{lab}/accounts/alice/files/content?path=a", status: seatTaken, foreign: 404, shows: "{lab}"}},
+	"PUT /v1/reservations/{id}/accounts/{account}/files/content": {{by: owners, path: "/v1/reservations/{lab}/accounts/alice/files/content?path=a", status: seatTaken, foreign: 404, shows: "{lab}"}},
+
 	"GET /v1/offers":         {{by: owners, path: "/v1/offers", status: 200, shows: "{offer}"}},
 	"POST /v1/offers":        {{by: owners, path: "/v1/offers", body: `{"spec":` + specOf("{project}", "") + `}`, status: 200, foreign: 403}},
 	"GET /v1/offers/{id}":    {{by: owners, path: "/v1/offers/{offer}", status: 200, foreign: 409, shows: "{offer}"}},

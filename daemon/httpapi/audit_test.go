@@ -32,7 +32,8 @@ func (w *world) audit(token, query string) []api.AuditEntry {
 func TestEveryRouteThatActsLeavesAnEntry_NoRace(t *testing.T) {
 	s := newSite(t)
 	s.keepTrail()
-	reads := []string{"GET /v1/snapshot", "GET /v1/reservations/{id}/nodes/{node}/console", "GET /v1/reservations/{id}/nodes/{node}/terminal"}
+	reads := []string{"GET /v1/snapshot", "GET /v1/reservations/{id}/nodes/{node}/console", "GET /v1/reservations/{id}/nodes/{node}/terminal",
+		"GET /v1/reservations/{id}/accounts/{account}/shell", "GET /v1/reservations/{id}/accounts/{account}/files", "GET /v1/reservations/{id}/accounts/{account}/files/content"}
 	acts := slices.DeleteFunc(slices.Sorted(maps.Keys(calls)), func(route string) bool { return route[0] == '/' || strings.HasPrefix(route, "GET ") })
 	slices.Reverse(acts) // what deletes comes last
 	for _, route := range append(reads, acts...) {

@@ -71,7 +71,7 @@ func (s *Server) serveAudited(w http.ResponseWriter, r *http.Request, body []byt
 	r = r.WithContext(caller.WithTrace(r.Context(), trace))
 	_, pattern := s.local.Handler(r)
 	op := s.routes[pattern]
-	if op == nil || s.cfg.Audit == nil {
+	if op == nil || servedHere(op) || s.cfg.Audit == nil {
 		s.local.ServeHTTP(w, r)
 		return
 	}
@@ -115,15 +115,19 @@ func (s *Server) auditRefusal(e api.AuditEntry, p *api.Problem) {
 	s.cfg.Audit.Refuse(e)
 }
 
-// auditSeat records that the leader has granted or refused a terminal.
-func (s *Server) auditSeat(ctx context.Context, q seatRequest, err error) {
+// auditAccess records that the leader has granted or refused a request that another host serves.
+func (s *Server) auditAccess(ctx context.Context, q accessRequest, err error) {
 	if s.cfg.Audit == nil || q.again && err == nil {
 		return
 	}
 	who, _ := s.identify(q.auth)
-	path := strings.NewReplacer("{id}", q.ref.ID, "{node}", q.node).Replace(pathTerminal)
-	e := entryOf(originOf(who, q.from, http.MethodGet, path), s.routes["GET "+pathTerminal].OperationID)
-	e.Project, e.Object = s.aimOf(who, pathTerminal, q.ref, nil)
+	method, route, _ := strings.Cut(q.route, " ")
+	path := strings.NewReplacer("{id}", q.ref.ID, "{node}", q.node, "{account}", q.account).Replace(route)
+	e := entryOf(originOf(who, q.from, method, path), "useAccount") // a newer host may name a route that this one lacks
+	if op := s.routes[q.route]; op != nil {
+		e.What = op.OperationID
+	}
+	e.Project, e.Object = s.aimOf(who, api.PathReservations, q.ref, nil)
 	if err == nil {
 		s.cfg.Audit.Note(ctx, e)
 	} else if p := asProblem(err); refused(p.Status) {

@@ -133,7 +133,7 @@ func (s *Server) guard(ctx huma.Context, next func(huma.Context)) {
 	header, action := ctx.Header("Authorization"), actionOf(ctx.Operation())
 	if action == caller.ReadFeed {
 		a.who, a.refusal = s.admitToFeed(header, ctx.Query("feed"))
-	} else if action != caller.LogIn {
+	} else if action != caller.LogIn && !servedHere(ctx.Operation()) {
 		if a.who, a.refusal = s.admitHeader(header, action); a.refusal == nil {
 			a.who, a.refusal = choose(a.who, ctx.Header(api.HeaderProject))
 		}

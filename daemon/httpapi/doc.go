@@ -14,6 +14,9 @@
 //	          from own state, X-Vcn-Stale   (token and action, checked by who answers)
 //	          else 503 no_leader
 //
+// Shells and files of accounts are not forwarded: the leader only decides, and the host that was asked
+// goes into the frontend by ssh (entrance.go, docs/design/way-in.md).
+//
 // What clients may rely on:
 //
 //   - Any host answers, and a client that has written reads its own writes.

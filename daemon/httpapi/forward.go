@@ -48,6 +48,10 @@ func (s *Server) route(w http.ResponseWriter, r *http.Request) {
 	r.Header.Del(api.HeaderForwarded)
 	r.Header.Del(headerSender)
 	answerHeaders(w.Header())
+	if _, pattern := s.local.Handler(r); servedHere(s.routes[pattern]) {
+		s.local.ServeHTTP(w, r)
+		return
+	}
 	body, err := readBody(w, r, BodyBytesMax)
 	if err != nil {
 		writeProblem(w, err)

@@ -115,6 +115,7 @@ func TestOpenAPISaysWhatIsAnswered(t *testing.T) {
 	d := openapi(t)
 	for path, methods := range d.Paths {
 		for method, op := range methods {
+			ofFrontend := strings.HasPrefix(path, api.AccountPath("{id}", "{account}")) // its answers are not of the state
 			want := []string{"401", "403", "421", "422", "503"}
 			if strings.HasSuffix(path, "{id}") {
 				want = append(want, "404")
@@ -125,7 +126,7 @@ func TestOpenAPISaysWhatIsAnswered(t *testing.T) {
 			if method == "post" || method == "patch" {
 				want = append(want, "504") // passed on, and the answer lost
 			}
-			if op.RequestBody != nil {
+			if op.RequestBody != nil && !ofFrontend {
 				want = append(want, "409", "413")
 				forms := []string{"application/json", "application/yaml"}
 				if op.OperationID == "addRoll" {
@@ -150,7 +151,7 @@ func TestOpenAPISaysWhatIsAnswered(t *testing.T) {
 				}
 				if status < "300" {
 					good++
-					if _, ok := answer.Headers[api.HeaderStale]; ok != (method == "get") {
+					if _, ok := answer.Headers[api.HeaderStale]; ok != (method == "get" && !ofFrontend) {
 						t.Errorf("%s %s: %s described: %v", method, path, api.HeaderStale, ok)
 					}
 				}
@@ -170,11 +171,14 @@ func TestOpenAPISaysWhatIsAnswered(t *testing.T) {
 					if path == api.PathSnapshot && status == "200" && form == "application/octet-stream" && c.Schema.Type == "string" {
 						continue // a file for vcnd restore
 					}
+					if ofFrontend && form == "application/octet-stream" && c.Schema.Type == "string" {
+						continue // a file of an account
+					}
 					if !c.Schema.named() {
 						t.Errorf("%s %s: %s has no schema as %s", method, path, status, form)
 					}
 				}
-				if _, ok := answer.Headers[api.HeaderIndex]; !ok && status < "300" {
+				if _, ok := answer.Headers[api.HeaderIndex]; !ok && status < "300" && !ofFrontend {
 					t.Errorf("%s %s: %s lacks %s", method, path, status, api.HeaderIndex)
 				}
 			}

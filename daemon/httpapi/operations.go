@@ -186,6 +186,8 @@ func (s *Server) registerOperations() {
 	s.registerChanges()
 	s.registerNodes()
 	s.registerTerminal()
+	s.registerShell()
+	s.registerFiles()
 	s.registerUsage()
 	s.registerLedger()
 	s.registerOffers()

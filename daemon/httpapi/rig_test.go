@@ -22,6 +22,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/control/controltest"
 	"vcn/daemon/httpapi"
+	"vcn/daemon/httpapi/frontendtest"
 )
 
 // world is some hosts' servers in one process: they find each other through
@@ -35,6 +36,8 @@ type world struct {
 	log      bytes.Buffer
 	away     string // the host that gossip calls dead
 	follower string // the host that does not vote
+
+	frontends *frontendtest.Frontends
 }
 
 // host is one host's sight of the world.
@@ -52,6 +55,8 @@ type host struct {
 	meters func(ctx context.Context) ([]httpapi.Metered, error)
 	// terminal gives seats at nodes of its; nil: it has none.
 	terminal func(ctx context.Context, reservation, node, name string) (httpapi.Terminal, error)
+	// frontend connects to a frontend of its; nil: to those of the world.
+	frontend func(reservation string) (net.Conn, error)
 	// restart restarts it; nil: it cannot.
 	restart func(ctx context.Context, target bool) error
 	// installs is what it installs; nil: it has no installation network.
@@ -62,6 +67,7 @@ func newWorld(t *testing.T, o controltest.Options, hosts int) *world {
 	t.Helper()
 	w := &world{t: t, hosts: map[string]*host{}, leader: controltest.HostID(0)}
 	w.rig = controltest.New(t, o)
+	w.frontends = frontendtest.New(t, w.rig.FSM.View)
 	for i := range hosts {
 		w.add(controltest.HostID(i), w.rig, i < 2)
 	}
@@ -98,6 +104,15 @@ func (w *world) add(id string, rig *controltest.Rig, peer bool) *host {
 			}
 			return h.terminal(ctx, reservation, node, name)
 		},
+		Frontend: func(ctx context.Context, reservation string) (net.Conn, error) {
+			if r, _ := w.rig.FSM.View().Reservation(reservation); r.Nodes[0].Host != id {
+				w.t.Errorf("%s is asked for the frontend of %s, which %s carries", id, r.Name, r.Nodes[0].Host)
+			}
+			if h.frontend != nil {
+				return h.frontend(reservation)
+			}
+			return w.frontends.Dial(ctx, reservation)
+		},
 		Restart:      func(ctx context.Context, target bool) error { return h.restart(ctx, target) },
 		TerminalLook: 100 * time.Millisecond,
 		Installer:    installer{h},
@@ -112,6 +127,7 @@ func (w *world) add(id string, rig *controltest.Rig, peer bool) *host {
 	if err != nil {
 		w.t.Fatal(err)
 	}
+	w.t.Cleanup(s.Stop)
 	h.server = s
 	w.hosts[id] = h
 	return h

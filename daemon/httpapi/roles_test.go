@@ -42,7 +42,7 @@ func TestViewersReadAndMetricsReadersGetOnlyMetrics(t *testing.T) {
 				}
 			}
 			members := slices.Contains(c.by, "project")
-			if members && method == http.MethodGet && !slices.Contains(hiddenFromViewers, route) {
+			if members && method == http.MethodGet && !slices.Contains(hiddenFromViewers, route) && !strings.Contains(route, "/accounts/") {
 				if a := s.send("viewer", method, c, s.own.byID); a.status != c.status {
 					t.Errorf("%s for a viewer: %d %.200s, want %d", c.path, a.status, a.body, c.status)
 				}

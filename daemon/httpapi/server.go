@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"net/netip"
 	"runtime/debug"
+	"strings"
 	"sync"
 	"time"
 
@@ -19,6 +20,7 @@ import (
 
 	"vcn/api"
 	"vcn/daemon/httpapi/agentclient"
+	"vcn/daemon/httpapi/sshpool"
 	"vcn/fsm"
 	"vcn/internal/caller"
 	"vcn/internal/claims"
@@ -98,6 +100,8 @@ type Control interface {
 	Apps(r fsm.Reservation) []api.RollApp
 	// HostKey is the public ssh host key of a node, to pin; empty if there is none.
 	HostKey(r fsm.Reservation, node string) string
+	// AccountKey is the private ssh key with which an account logs in between the nodes; nil if there is none.
+	AccountKey(r fsm.Reservation, account string) []byte
 	// Health says why what it does cannot go well on this host; nil for nothing.
 	Health() error
 }
@@ -172,6 +176,9 @@ type Config struct {
 	// Terminal gives somebody, by name, a seat at the serial port of a node that this host
 	// carries. Errors are as those of Console. Nil: there are none here.
 	Terminal func(ctx context.Context, reservation, node, name string) (Terminal, error)
+	// Frontend connects to port 22 of a frontend that this host carries. Errors are as those of
+	// Console. Nil: there are none here.
+	Frontend func(ctx context.Context, reservation string) (net.Conn, error)
 	// Meters returns what the nodes that this host carries have used. Nil: nobody knows here.
 	Meters func(ctx context.Context) ([]Metered, error)
 	// Packages finds the Debian packages whose name or description has all the words, best
@@ -224,6 +231,8 @@ type Server struct {
 	routes   map[string]*huma.Operation // by pattern of local
 	life     context.Context
 	stop     context.CancelFunc
+
+	frontends *sshpool.Pool // opens channels for entrances
 }
 
 // New makes a server. It starts nothing.
@@ -243,6 +252,7 @@ func New(cfg Config) (*Server, error) {
 	}
 	s := &Server{cfg: cfg, local: http.NewServeMux(), repeats: map[string]repeat{}, limits: newLimits(cfg.Rate)}
 	s.life, s.stop = context.WithCancel(context.Background())
+	s.frontends = sshpool.New(s.life, s.dialFrontend)
 	if err := s.registerMetrics(); err != nil {
 		return nil, err
 	}
@@ -280,7 +290,7 @@ func (s *Server) serveLocal(w http.ResponseWriter, r *http.Request, body []byte)
 // bounded counts requests, bounds how many are served at once, and turns a
 // panic into an answer. Each listener has its own bound: whatever the public does,
 // the hosts reach each other. So have the polls for assignments, of which every
-// host holds one all the time, and terminals, which people keep open.
+// host holds one all the time, and terminals and transfers of files, which last.
 func (s *Server) bounded(next http.Handler) http.Handler {
 	requests, polls, terminals := make(chan struct{}, queuedRequestsMax), make(chan struct{}, assignmentPollsMax), make(chan struct{}, terminalsMax)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -302,7 +312,7 @@ func (s *Server) bounded(next http.Handler) http.Handler {
 		switch {
 		case r.URL.Path == agentclient.PathAssignment:
 			slots = polls
-		case upgrades(r):
+		case upgrades(r), strings.HasSuffix(r.URL.Path, pathContent):
 			slots = terminals
 		}
 		select {

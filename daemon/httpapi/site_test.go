@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"net"
 	"net/http"
 	"strings"
 	"sync/atomic"
@@ -87,6 +88,10 @@ func newSite(t *testing.T) *site {
 		h.console = func(_ context.Context, reservation, _ string, _ httpapi.ConsoleQuery) (api.Console, error) {
 			s.touched.Add(1)
 			return api.Console{Text: reservation}, nil
+		}
+		h.frontend = func(reservation string) (net.Conn, error) {
+			s.touched.Add(1)
+			return nil, &api.Problem{Status: seatTaken, Code: api.CodeConflict, Detail: reservation}
 		}
 		h.terminal = func(_ context.Context, reservation, _, _ string) (httpapi.Terminal, error) {
 			s.touched.Add(1)

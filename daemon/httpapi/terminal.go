@@ -3,12 +3,10 @@ package httpapi
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"net"
 	"net/http"
 	"net/url"
 	"reflect"
-	"strconv"
 	"strings"
 	"time"
 
@@ -17,7 +15,6 @@ import (
 
 	"vcn/api"
 	"vcn/internal/caller"
-	"vcn/internal/pause"
 )
 
 // pathTerminal is an operation for plain requests, and a raw route for websockets.
@@ -33,12 +30,8 @@ const (
 )
 
 const (
-	// DefaultTerminalLook is how long a revoked token or a former member still reaches a node.
-	DefaultTerminalLook = 5 * time.Second
-
-	terminalsMax  = 256 // on one listener
-	placeBytesMax = 64 << 10
-	placeTimeMax  = 10 * time.Second // for finding out who may sit where, and for opening it
+	terminalsMax = 8192             // terminals, relays and transfers on one listener
+	placeTimeMax = 10 * time.Second // for opening a seat
 )
 
 // Terminal is somebody's seat at the serial port of a node.
@@ -93,62 +86,20 @@ func (s *Server) placeOf(who caller.Caller, ref FindIn, node string) (place, err
 	return place{Host: n.Host, Reservation: r.ID, Node: n.Name, Name: who.Name}, nil
 }
 
-// seatRequest is somebody's wish for a seat.
-type seatRequest struct {
-	auth, from string
-	ref        FindIn
-	node       string
-	again      bool // the terminal is open already
-}
-
 // askPlace asks the leader where the bearer of a token may sit.
-func (s *Server) askPlace(ctx context.Context, q seatRequest) (at place, err error) {
-	ctx, cancel := context.WithTimeout(ctx, placeTimeMax)
-	defer cancel()
-	leader, ok := s.awaitLeader(ctx, time.Now().Add(s.cfg.LeaderWait))
-	if !ok {
-		return at, noLeader("no host leads now")
-	}
-	if leader == s.cfg.HostID {
-		return s.placeFor(ctx, q)
-	}
-	query := url.Values{"reservation": {q.ref.ID}, "project": {q.ref.Project}, "node": {q.node}, "from": {q.from}, "again": {strconv.FormatBool(q.again)}}
-	err = s.askHost(ctx, leader, pathPlace+"?"+query.Encode(), q.auth, placeBytesMax, &at)
-	var p *api.Problem
-	if err != nil && !errors.As(err, &p) {
-		s.cfg.Log.Debug("ask who may use a terminal", "leader", leader, "err", err)
-		err = noLeader("the leader does not answer")
-	}
-	return at, err
+func (s *Server) askPlace(ctx context.Context, q accessRequest) (place, error) {
+	return askLeader(ctx, s, pathPlace, q, s.placeFor)
 }
 
 // placeFor returns where the bearer of a token may sit.
-func (s *Server) placeFor(ctx context.Context, q seatRequest) (_ place, err error) {
-	defer func() { s.auditSeat(ctx, q, err) }()
+func (s *Server) placeFor(ctx context.Context, q accessRequest) (_ place, err error) {
+	q.route = "GET " + pathTerminal // older hosts name none
+	defer func() { s.auditAccess(ctx, q, err) }()
 	who, p := s.admitHeader(q.auth, caller.OpenConsole)
 	if p != nil {
 		return place{}, p
 	}
 	return s.placeOf(who, q.ref, q.node)
-}
-
-// servePlace answers another host, which somebody has asked for a terminal.
-func (s *Server) servePlace(w http.ResponseWriter, r *http.Request) {
-	if !s.cfg.Cluster.IsLeader() {
-		writeProblem(w, noLeader("this host does not lead"))
-		return
-	}
-	q := r.URL.Query()
-	at, err := s.placeFor(r.Context(), seatRequest{auth: r.Header.Get("Authorization"), from: q.Get("from"),
-		ref: FindIn{ID: q.Get("reservation"), Project: q.Get("project")}, node: q.Get("node"), again: q.Get("again") == "true"})
-	if err != nil {
-		writeProblem(w, err)
-		return
-	}
-	w.Header().Set("Content-Type", "application/json")
-	if err := json.NewEncoder(w).Encode(at); err != nil {
-		s.cfg.Log.Debug("send who may use a terminal", "err", err)
-	}
 }
 
 // serveTerminal gives whoever asks for a websocket a seat, wherever the node is.
@@ -158,13 +109,12 @@ func (s *Server) serveTerminal(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	answerHeaders(w.Header())
-	if from := r.Header.Get("Origin"); from != "" && !sameHost(from, r.Host) {
-		writeProblem(w, newProblem(http.StatusForbidden, api.CodeForbidden, "a page of another site may not open a terminal", ""))
+	if refusesOrigin(w, r) {
 		return
 	}
 	ctx, end := s.untilStop(r)
 	defer end(nil)
-	q := seatRequest{auth: r.Header.Get("Authorization"), from: r.RemoteAddr, ref: FindIn{ID: r.PathValue("id"), Project: r.URL.Query().Get("project")}, node: r.PathValue("node")}
+	q := accessRequest{auth: r.Header.Get("Authorization"), from: r.RemoteAddr, ref: FindIn{ID: r.PathValue("id"), Project: r.URL.Query().Get("project")}, node: r.PathValue("node")}
 	at, err := s.askPlace(ctx, q)
 	if err != nil {
 		writeProblem(w, err)
@@ -183,21 +133,21 @@ func (s *Server) serveTerminal(w http.ResponseWriter, r *http.Request) {
 	}
 	s.cfg.Log.Info("terminal opened", "node", at.Node, "reservation", at.Reservation, "by", at.Name, "from", r.RemoteAddr)
 	go s.watchPlace(ctx, end, q, at)
-	talk(ctx, ws, seat)
+	talk(ctx, ws, seat, hearAt(seat))
 }
 
 // watchPlace ends a terminal whose user has lost the right to it, or whose node has moved.
-func (s *Server) watchPlace(ctx context.Context, end context.CancelCauseFunc, q seatRequest, at place) {
+func (s *Server) watchPlace(ctx context.Context, end context.CancelCauseFunc, q accessRequest, at place) {
 	q.ref, q.again = FindIn{ID: at.Reservation}, true
-	for pause.For(ctx, s.cfg.TerminalLook) {
+	p := s.awaitRefusal(ctx, func() error {
 		now, err := s.askPlace(ctx, q)
-		var p *api.Problem
-		switch {
-		case err == nil && now.Host != at.Host:
+		if err == nil && now.Host != at.Host {
 			end(farewell(websocket.StatusServiceRestart, at.Node+" has moved to another host"))
-		case errors.As(err, &p) && p.Status < http.StatusInternalServerError:
-			end(farewell(websocket.StatusPolicyViolation, p.Detail))
 		}
+		return err
+	})
+	if p != nil {
+		end(farewell(websocket.StatusPolicyViolation, p.Detail))
 	}
 }
 
@@ -217,7 +167,7 @@ func (s *Server) serveSeat(w http.ResponseWriter, r *http.Request) {
 		s.cfg.Log.Debug("open terminal for another host", "err", err)
 		return
 	}
-	talk(ctx, ws, seat)
+	talk(ctx, ws, seat, hearAt(seat))
 }
 
 func (s *Server) sit(ctx context.Context, at place) (Terminal, error) {
@@ -269,6 +219,16 @@ func (s *Server) untilStop(r *http.Request) (context.Context, context.CancelCaus
 
 // upgrades reports whether a request asks for another protocol.
 func upgrades(r *http.Request) bool { return r.Header.Get("Upgrade") != "" }
+
+// refusesOrigin answers a request for a websocket that a page of another site makes, and reports whether it did.
+func refusesOrigin(w http.ResponseWriter, r *http.Request) bool {
+	from := r.Header.Get("Origin")
+	foreign := upgrades(r) && from != "" && !sameHost(from, r.Host)
+	if foreign {
+		writeProblem(w, newProblem(http.StatusForbidden, api.CodeForbidden, "a page of another site may not open a terminal", ""))
+	}
+	return foreign
+}
 
 // sameHost reports whether a browser's page came from the host that it asks.
 func sameHost(origin, host string) bool {

@@ -42,8 +42,16 @@ func forSending(ctx context.Context) (context.Context, context.CancelFunc) {
 	return sending, func() { unhook(); cancel() }
 }
 
+// speaker is the part of a Terminal that talk sends to a websocket.
+type speaker interface {
+	Next(ctx context.Context) (written []byte, state *api.TerminalState, err error)
+}
+
+// hearer takes a message from a websocket. An error ends the talk.
+type hearer func(ctx context.Context, kind websocket.MessageType, b []byte) error
+
 // talk carries messages between a websocket and a seat until one of them ends, or ctx does.
-func talk(ctx context.Context, ws *websocket.Conn, seat Terminal) {
+func talk(ctx context.Context, ws *websocket.Conn, seat speaker, hear hearer) {
 	speaking, end := context.WithCancelCause(ctx)
 	defer end(nil)
 	// The farewell has to go out before reading stops, which breaks the connection.
@@ -51,7 +59,7 @@ func talk(ctx context.Context, ws *websocket.Conn, seat Terminal) {
 	heard := make(chan struct{})
 	go func() {
 		defer close(heard)
-		end(listen(reading, ws, seat))
+		end(listen(reading, ws, hear))
 	}()
 	go func() {
 		for pause.For(speaking, pingEach) {
@@ -73,7 +81,7 @@ func talk(ctx context.Context, ws *websocket.Conn, seat Terminal) {
 }
 
 // speak sends what the seat says.
-func speak(ctx context.Context, ws *websocket.Conn, seat Terminal) error {
+func speak(ctx context.Context, ws *websocket.Conn, seat speaker) error {
 	send := func(kind websocket.MessageType, b []byte) error {
 		ctx, cancel := forSending(ctx)
 		defer cancel()
@@ -102,16 +110,25 @@ func speak(ctx context.Context, ws *websocket.Conn, seat Terminal) error {
 }
 
 // listen takes what somebody types. It returns an error in any case.
-func listen(ctx context.Context, ws *websocket.Conn, seat Terminal) error {
+func listen(ctx context.Context, ws *websocket.Conn, hear hearer) error {
 	ws.SetReadLimit(api.TerminalBytesMax)
 	for {
 		kind, b, err := ws.Read(ctx)
+		if err == nil {
+			err = hear(ctx, kind, b)
+		}
 		if err != nil {
 			return err
 		}
+	}
+}
+
+// hearAt passes messages to a seat.
+func hearAt(seat Terminal) hearer {
+	return func(_ context.Context, kind websocket.MessageType, b []byte) error {
 		if kind == websocket.MessageBinary {
 			seat.Type(b)
-			continue
+			return nil
 		}
 		var req api.TerminalRequest
 		if err := api.ReadStrict(bytes.NewReader(b), api.TerminalBytesMax, &req); err != nil {
@@ -120,6 +137,7 @@ func listen(ctx context.Context, ws *websocket.Conn, seat Terminal) error {
 		if req.Type {
 			seat.TakeOver()
 		}
+		return nil
 	}
 }
 

@@ -44,6 +44,7 @@ var thirdPartyWalls = []struct {
 	{"github.com/arran4/golang-ical", []string{"api/ical"}, "one room writes calendars"},
 	{"github.com/coreos/go-oidc", []string{"daemon/provider"}, "one room speaks to the provider of logins"},
 	{"github.com/zitadel/oidc", []string{"test/login"}, "it is the provider of tests, and must stay independent of the client"},
+	{"github.com/pkg/sftp", []string{"daemon/httpapi"}, "one room reads what frontends say of their files"},
 	{"github.com/spf13/cobra", []string{"cli", "daemon/vcnd"}, "commands are flags and their help"},
 }
 

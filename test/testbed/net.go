@@ -18,6 +18,8 @@ const (
 	guestMTU    = 1500
 	killGrace   = 10 * time.Second
 	linkNameMax = 15
+
+	gatewayAddressFirst = 201 // on the public network, above the pool
 )
 
 // run executes a program and puts what it printed into the error.
@@ -119,7 +121,10 @@ func (t *Testbed) setUpHostLinks(ctx context.Context, i int) error {
 	if err := t.plug(ctx, ns, "eth1", "pub", "pub-h"+n, guestMTU); err != nil {
 		return err
 	}
-	return ip(ctx, ns, "link add br-pub type bridge forward_delay 0", "link set eth1 master br-pub", "link set br-pub up")
+	// Only connections to port 22 have a route to the public network, so the host answers no frontend.
+	own := t.pubAddr(gatewayAddressFirst + i)
+	return ip(ctx, ns, "link add br-pub type bridge forward_delay 0", "link set eth1 master br-pub", "link set br-pub up",
+		"addr add "+own+"/32 dev br-pub", "route add "+t.pubAddr(0)+"/24 dev br-pub src "+own+" table 22", "rule add ipproto tcp dport 22 lookup 22")
 }
 
 // plug runs a cable from a link in a namespace (empty: the machine's own) to a

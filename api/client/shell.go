@@ -1,0 +1,118 @@
+package client
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"strconv"
+	"time"
+
+	"github.com/coder/websocket"
+
+	"vcn/api"
+)
+
+// frontendWait is how long a host may need for a frontend at which a whole course logs in.
+const frontendWait = 3 * time.Minute
+
+func accountPath(ref, account, rest string) string {
+	return api.AccountPath(url.PathEscape(ref), url.PathEscape(account)) + rest
+}
+
+// Shell is an account's own shell on a frontend.
+type Shell struct{ terminal *Terminal }
+
+// Shell starts the login shell of an account. The caller has to close it.
+func (c *Client) Shell(ctx context.Context, ref, account string, size api.WindowSize) (*Shell, error) {
+	t, err := c.openTerminal(ctx, call{path: accountPath(ref, account, "/shell"), wait: frontendWait,
+		query: url.Values{"columns": {strconv.Itoa(size.Columns)}, "rows": {strconv.Itoa(size.Rows)}}}, account)
+	if err != nil {
+		return nil, err
+	}
+	return &Shell{t}, nil
+}
+
+// Next waits for what the shell writes. The error is a *TerminalEnd when the shell has ended. When ctx
+// ends, the shell does.
+func (s *Shell) Next(ctx context.Context) ([]byte, error) {
+	written, _, err := s.terminal.Next(ctx)
+	return written, err
+}
+
+// Type sends bytes to the shell.
+func (s *Shell) Type(ctx context.Context, b []byte) error { return s.terminal.Type(ctx, b) }
+
+// Resize tells the shell the size of its window.
+func (s *Shell) Resize(ctx context.Context, size api.WindowSize) error {
+	b, err := json.Marshal(size)
+	if err != nil {
+		return err
+	}
+	return s.terminal.ws.Write(ctx, websocket.MessageText, b)
+}
+
+// Close hangs up.
+func (s *Shell) Close() { s.terminal.Close() }
+
+// Folder lists a directory of the frontend, with the rights of an account. In all calls for files, a
+// relative path begins at the account's home.
+func (c *Client) Folder(ctx context.Context, ref, account, path string) (out api.Folder, err error) {
+	_, err = c.do(ctx, call{method: http.MethodGet, path: accountPath(ref, account, "/files"), query: url.Values{"path": {path}}, repeatable: true, wait: frontendWait, out: &out})
+	return out, err
+}
+
+// MakeFolder makes one directory.
+func (c *Client) MakeFolder(ctx context.Context, ref, account, path string) error {
+	_, err := c.do(ctx, call{method: http.MethodPost, path: accountPath(ref, account, "/files"), query: url.Values{"path": {path}}, wait: frontendWait})
+	return err
+}
+
+// DeleteFile deletes a file, a link or an empty folder. With recursive it also deletes a folder with all in it.
+func (c *Client) DeleteFile(ctx context.Context, ref, account, path string, recursive bool) error {
+	_, err := c.do(ctx, call{method: http.MethodDelete, path: accountPath(ref, account, "/files"),
+		query: url.Values{"path": {path}, "recursive": {strconv.FormatBool(recursive)}}, wait: frontendWait})
+	return err
+}
+
+// Download returns the content of a file, which the caller has to close. Reading fails if the transfer
+// breaks. Like Upload, it asks only the host that answered last.
+func (c *Client) Download(ctx context.Context, ref, account, path string) (io.ReadCloser, error) {
+	return c.transfer(ctx, http.MethodGet, accountPath(ref, account, "/files/content?")+url.Values{"path": {path}}.Encode(), nil, 0)
+}
+
+// Upload writes a file: all of it, or nothing. size is -1 if it is not known. Without replace, an
+// existing file is a conflict.
+func (c *Client) Upload(ctx context.Context, ref, account, path string, content io.Reader, size int64, replace bool) error {
+	query := url.Values{"path": {path}, "replace": {strconv.FormatBool(replace)}}
+	answer, err := c.transfer(ctx, http.MethodPut, accountPath(ref, account, "/files/content?")+query.Encode(), io.NopCloser(content), size)
+	if err != nil {
+		return err
+	}
+	return answer.Close()
+}
+
+// transfer makes a request whose body or answer is a stream.
+func (c *Client) transfer(ctx context.Context, method, path string, body io.Reader, size int64) (io.ReadCloser, error) {
+	host := c.Current()
+	req, err := http.NewRequestWithContext(ctx, method, host+path, body)
+	if err != nil {
+		return nil, fmt.Errorf("make request: %w", err)
+	}
+	req.ContentLength = size
+	req.Header.Set("Authorization", "Bearer "+c.token)
+	if c.project != "" {
+		req.Header.Set(api.HeaderProject, c.project)
+	}
+	resp, err := c.http.Do(req)
+	if err != nil {
+		return nil, errOrCause(ctx, asConnectError(ctx, host, err))
+	}
+	if resp.StatusCode/100 != 2 {
+		defer resp.Body.Close()
+		return nil, readProblem(host, resp)
+	}
+	return resp.Body, nil
+}

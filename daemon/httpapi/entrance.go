@@ -1,0 +1,162 @@
+package httpapi
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"strconv"
+
+	"github.com/danielgtaylor/huma/v2"
+	"github.com/danielgtaylor/huma/v2/adapters/humago"
+
+	"vcn/api"
+	"vcn/daemon/httpapi/sshpool"
+	"vcn/fsm"
+	"vcn/internal/caller"
+)
+
+// pathEntrance is the route on which the leader says who may use which account: see askLeader.
+const pathEntrance = "/internal/entrance"
+
+// entrance is the leader's word that somebody may work as an account of a running cluster. Server.frontends
+// opens channels with its Login. It has a private key, and so it goes only to hosts.
+type entrance struct {
+	sshpool.Login
+	Cluster string // the reservation's name
+}
+
+// askEntrance asks the leader whether the bearer of a token may use an account.
+func (s *Server) askEntrance(ctx context.Context, q accessRequest) (entrance, error) {
+	return askLeader(ctx, s, pathEntrance, q, s.entranceFor)
+}
+
+// watchEntrance calls end with the leader's refusal, an *api.Problem, when the right to an entrance is
+// lost. It returns then, or when ctx ends.
+func (s *Server) watchEntrance(ctx context.Context, end context.CancelCauseFunc, q accessRequest, at entrance) {
+	q.ref, q.again = FindIn{ID: at.Reservation}, true
+	if p := s.awaitRefusal(ctx, func() error { _, err := s.askEntrance(ctx, q); return err }); p != nil {
+		end(p)
+	}
+}
+
+// entranceFor is the leader's decision.
+func (s *Server) entranceFor(ctx context.Context, q accessRequest) (_ entrance, err error) {
+	defer func() { s.auditAccess(ctx, q, err) }()
+	who, p := s.admitHeader(q.auth, caller.UseAccount)
+	if p != nil {
+		return entrance{}, p
+	}
+	r, user, err := s.accountOf(who, q.ref, q.account)
+	if err != nil {
+		return entrance{}, err
+	}
+	if err := s.checkFrontend(&r); err != nil {
+		return entrance{}, err
+	}
+	at := entrance{Cluster: r.Name, Login: sshpool.Login{Reservation: r.ID, Host: r.Nodes[0].Host, Account: user.Name,
+		Key: s.cfg.Control.AccountKey(r, user.Name), HostKey: s.cfg.Control.HostKey(r, r.Nodes[0].Name)}}
+	if len(at.Key) == 0 || at.HostKey == "" {
+		return entrance{}, newProblem(http.StatusConflict, api.CodeConflict, fmt.Sprintf("%s has no key for the account %s", r.Name, user.Name), "log in with ssh and your own key")
+	}
+	return at, nil
+}
+
+// checkFrontend refuses a cluster whose frontend does not run.
+func (s *Server) checkFrontend(r *fsm.Reservation) error {
+	switch {
+	case r.State == api.StateEnding && r.Outcome != api.StateParked, !r.Live():
+		return newProblem(http.StatusConflict, api.CodeConflict, "the time of "+r.Name+" is over", "")
+	case r.State == api.StateEnding, r.State == api.StateParked:
+		return newProblem(http.StatusConflict, api.CodeConflict, r.Name+" is parked", "its owner can resume it")
+	case !r.Running() || !r.Bound:
+		return newProblem(http.StatusConflict, api.CodeConflict, r.Name+" has not started yet", "")
+	case r.Nodes[0].Power.Off:
+		return newProblem(http.StatusConflict, api.CodeConflict, "the frontend of "+r.Name+" is stopped", "its owner can start it")
+	}
+	if h, ok := s.cfg.State.View().Host(r.Nodes[0].Host); !ok || h.Status != fsm.HostAlive {
+		return carrierSilent()
+	}
+	return nil
+}
+
+func carrierSilent() *api.Problem {
+	return newProblem(http.StatusServiceUnavailable, api.CodeInternal, "the host that carries the frontend does not answer", "try again in a moment")
+}
+
+// problem says to people why Server.frontends has opened no channel. No status is one that makes clients
+// ask other hosts: they all reach the same frontend.
+func (at entrance) problem(err error) error {
+	frontend := "the frontend of " + at.Cluster
+	switch {
+	case errors.Is(err, sshpool.ErrBusy):
+		return newProblem(http.StatusConflict, api.CodeConflict, fmt.Sprintf("%s has too many terminals, transfers and connections open", at.Account),
+			fmt.Sprintf("close some: an account can have %d terminals and transfers at once", sshpool.SessionsMax))
+	case errors.Is(err, sshpool.ErrHostKey):
+		return newProblem(http.StatusConflict, api.CodeConflict, frontend+" shows another ssh host key than vcn gave it",
+			"if the cluster's owner has not replaced the key, another machine has the frontend's address: tell an operator")
+	case errors.Is(err, sshpool.ErrLogin):
+		return newProblem(http.StatusConflict, api.CodeConflict, fmt.Sprintf("%s does not let %s in", frontend, at.Account),
+			"a new account needs a moment. If this lasts, the cluster's owner has to check /etc/ssh/authorized_keys.d/"+at.Account)
+	case errors.Is(err, sshpool.ErrRefused):
+		return newProblem(http.StatusConflict, api.CodeConflict, frontend+" refuses this", "the cluster's owner has to check the settings of its sshd")
+	case errors.Is(err, sshpool.ErrNoAnswer):
+		return newProblem(http.StatusConflict, api.CodeConflict, frontend+" does not answer", "it may be starting or overloaded; try again in a moment")
+	}
+	return err
+}
+
+// metaHere marks the operations that the host which was asked serves itself. The guard lets them pass,
+// because this host may have no state: addForAccount asks the leader instead.
+const metaHere = "here"
+
+func servedHere(op *huma.Operation) bool { return op != nil && op.Metadata[metaHere] != nil }
+
+// AccountIn names an account of a reservation.
+type AccountIn struct {
+	FindIn
+	Account string `path:"account" maxLength:"100" doc:"name of the account"`
+}
+
+// accountOperation describes a route below an account.
+func accountOperation(id, method, path, summary, text string, status int, more ...int) huma.Operation {
+	op := operation(id, method, api.AccountPath("{id}", "{account}")+path, summary, text, status, caller.UseAccount,
+		append(more, http.StatusNotFound, http.StatusConflict, http.StatusBadGateway)...)
+	op.Responses[strconv.Itoa(status)].Headers = nil // no answer is of this host's state
+	op.Metadata[metaHere] = true
+	return repeats(never, op)
+}
+
+// addForAccount registers an accountOperation. serve runs only with an entrance, and the context of its
+// request ends when the entrance is lost. It returns an error only if it has not answered.
+func addForAccount[I any](s *Server, op huma.Operation, serve func(http.ResponseWriter, *http.Request, entrance, *I) error) {
+	add(s, op, func(_ context.Context, in *I) (*huma.StreamResponse, error) {
+		return &huma.StreamResponse{Body: func(c huma.Context) {
+			r, w := humago.Unwrap(c)
+			if refusesOrigin(w, r) {
+				return
+			}
+			ctx, end := s.untilStop(r)
+			defer end(nil)
+			q := accessRequest{auth: r.Header.Get("Authorization"), from: r.RemoteAddr, route: op.Method + " " + op.Path, account: r.PathValue("account"),
+				ref: FindIn{ID: r.PathValue("id"), Project: cmp.Or(r.URL.Query().Get("project"), r.Header.Get(api.HeaderProject))}}
+			q.again = op.DefaultStatus == http.StatusSwitchingProtocols && !upgrades(r) // it only asks
+			at, err := s.askEntrance(ctx, q)
+			if err == nil {
+				go s.watchEntrance(ctx, end, q, at)
+				err = at.problem(serve(w, r.WithContext(ctx), at, in))
+			}
+			switch p := (*api.Problem)(nil); {
+			case err == nil:
+			case errors.As(context.Cause(ctx), &p):
+				writeProblem(w, p)
+			case ctx.Err() != nil:
+				writeProblem(w, newProblem(http.StatusBadGateway, api.CodeInternal, "the request has ended, or this host's vcnd stops", "try again in a moment"))
+			default:
+				_ = s.failure(op.OperationID, err) // for the log
+				writeProblem(w, err)
+			}
+		}}, nil
+	})
+}

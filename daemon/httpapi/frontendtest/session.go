@@ -1,0 +1,172 @@
+package frontendtest
+
+import (
+	"context"
+	"encoding/binary"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"syscall"
+
+	"github.com/pkg/sftp"
+	"golang.org/x/crypto/ssh"
+	"golang.org/x/sys/unix"
+)
+
+const statusNotRun = 127
+
+// session serves one session until the client closes it, and ends its program.
+func (f *Frontends) session(account string, asked ssh.NewChannel) {
+	ch, requests, err := asked.Accept()
+	if err != nil {
+		return
+	}
+	ctx, end := context.WithCancel(context.Background())
+	defer end()
+	var tty terminal
+	defer tty.close()
+	for req := range requests {
+		var arg struct {
+			Text string
+			Rest []byte `ssh:"rest"`
+		}
+		_ = ssh.Unmarshal(req.Payload, &arg) // some requests have no text
+		var program func() int
+		switch req.Type {
+		case "pty-req":
+			if tty, err = openTerminal(arg.Text); err == nil {
+				err = tty.resize(arg.Rest)
+			}
+		case "window-change":
+			err = tty.resize(req.Payload)
+		case "shell", "exec":
+			program = func() int { return f.run(ctx, account, arg.Text, ch, tty) }
+		case "subsystem":
+			program = func() int { return f.serveFiles(account, ch) }
+		}
+		if _ = req.Reply(err == nil, nil); program != nil {
+			f.work.Go(func() {
+				_, _ = ch.SendRequest("exit-status", false, binary.BigEndian.AppendUint32(nil, uint32(program())))
+				ch.Close()
+			})
+		}
+	}
+}
+
+func (f *Frontends) run(ctx context.Context, account, command string, ch ssh.Channel, tty terminal) int {
+	if f.Run != nil {
+		return f.Run(account, command, ch)
+	}
+	cmd := exec.CommandContext(ctx, "/bin/sh")
+	if command != "" {
+		cmd.Args = append(cmd.Args, "-c", command)
+	}
+	cmd.Dir = f.Home(account)
+	cmd.Env = []string{"PATH=/usr/bin:/bin", "LANG=C.UTF-8", "HOME=" + cmd.Dir, "USER=" + account, "TERM=" + tty.kind, "PS1=" + account + "@frontend:~$ "}
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Setctty: tty.outer != nil}
+	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
+	var input io.WriteCloser = tty.outer
+	if tty.outer != nil {
+		cmd.Stdin, cmd.Stdout, cmd.Stderr = tty.inner, tty.inner, tty.inner
+	} else {
+		cmd.Stdout, cmd.Stderr = ch, ch.Stderr()
+		input, _ = cmd.StdinPipe() // or Start fails
+	}
+	if err := cmd.Start(); err != nil {
+		return statusNotRun
+	}
+	go func() {
+		_, _ = io.Copy(input, ch)
+		input.Close()
+	}()
+	if tty.outer != nil {
+		tty.inner.Close()
+		_, _ = io.Copy(ch, tty.outer)
+	}
+	_ = cmd.Wait() // the status says it
+	return cmd.ProcessState.ExitCode()
+}
+
+// terminal is a pseudo-terminal. Programs have its inner end.
+type terminal struct {
+	kind         string
+	outer, inner *os.File
+}
+
+func openTerminal(kind string) (t terminal, err error) {
+	t.kind = kind
+	if t.outer, err = os.OpenFile("/dev/ptmx", os.O_RDWR|syscall.O_NOCTTY, 0); err != nil {
+		return t, err
+	}
+	err = t.control(func(fd int) error {
+		n, err := unix.IoctlGetInt(fd, unix.TIOCGPTN)
+		if err == nil {
+			err = unix.IoctlSetPointerInt(fd, unix.TIOCSPTLCK, 0)
+		}
+		if err == nil {
+			t.inner, err = os.OpenFile(fmt.Sprint("/dev/pts/", n), os.O_RDWR|syscall.O_NOCTTY, 0)
+		}
+		return err
+	})
+	return t, err
+}
+
+// control uses the descriptor of the outer end. File.Fd would make it block.
+func (t *terminal) control(use func(fd int) error) error {
+	raw, err := t.outer.SyscallConn()
+	if err != nil {
+		return err
+	}
+	if failed := raw.Control(func(fd uintptr) { err = use(int(fd)) }); failed != nil {
+		return failed
+	}
+	return err
+}
+
+func (t *terminal) resize(size []byte) error {
+	columns, rows := binary.BigEndian.Uint32(size), binary.BigEndian.Uint32(size[4:])
+	return t.control(func(fd int) error {
+		return unix.IoctlSetWinsize(fd, unix.TIOCSWINSZ, &unix.Winsize{Col: uint16(columns), Row: uint16(rows)})
+	})
+}
+
+func (t *terminal) close() {
+	t.outer.Close()
+	t.inner.Close()
+}
+
+func (f *Frontends) serveFiles(account string, ch ssh.Channel) int {
+	requests, passed := io.Pipe()
+	defer requests.Close()
+	go func() { passed.CloseWithError(f.passRequests(passed, ch)) }()
+	server, err := sftp.NewServer(struct {
+		io.Reader
+		io.WriteCloser
+	}{requests, ch}, sftp.WithServerWorkingDirectory(f.Home(account)))
+	if err != nil || server.Serve() != nil {
+		return 1
+	}
+	return 0
+}
+
+// passRequests copies SFTP requests. While the disk is full it spoils the handle of each write.
+func (f *Frontends) passRequests(to io.Writer, from io.Reader) error {
+	const write, handleAt = 6, 13 // after length, type, id and the handle's length
+	for {
+		packet := make([]byte, 4)
+		if _, err := io.ReadFull(from, packet); err != nil {
+			return err
+		}
+		packet = append(packet, make([]byte, binary.BigEndian.Uint32(packet))...)
+		if _, err := io.ReadFull(from, packet[4:]); err != nil {
+			return err
+		}
+		if packet[4] == write && f.Full.Load() {
+			packet[handleAt] = '-'
+		}
+		if _, err := to.Write(packet); err != nil {
+			return err
+		}
+	}
+}

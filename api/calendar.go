@@ -237,6 +237,7 @@ type CalendarSlot struct {
 	Zone      string    `json:"zone,omitempty"`
 	Workers   int       `json:"workers"`
 	Series    string    `json:"series,omitempty"`
+	Title     string    `json:"title,omitempty" doc:"for people: the title of its specification, or else the name of its series"`
 }
 
 // CalendarFree is what is free from a time on.

@@ -13,6 +13,7 @@ type Usage struct {
 	Nodes []NodeUsage `json:"nodes"`
 
 	FileSystems []FileSystem `json:"fileSystems,omitempty" doc:"how full the nodes' disks are. A frontend is asked every 15 seconds, a worker every minute"`
+	History     *LoadHistory `json:"history,omitempty" doc:"only with history=true"`
 }
 
 // NodeUsage is what one node uses.

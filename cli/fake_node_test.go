@@ -139,6 +139,14 @@ func (f *fakeAPI) usage(w http.ResponseWriter, q *http.Request) {
 	f.nodes.used++
 	look := int64(f.nodes.used)
 	out := api.Usage{ID: r.ID, Name: r.Name}
+	if q.URL.Query().Has("history") { // the workers get busier for ten minutes, with a gap
+		out.History = &api.LoadHistory{Frontend: []api.LoadSample{{Time: fakeNow, CPUs: 1, MemoryBytes: 4, MemoryUsedBytes: 1}}}
+		for i := range 21 {
+			if i/4 != 2 {
+				out.History.Workers = append(out.History.Workers, api.LoadSample{Time: fakeNow.Add(time.Duration(i-20) * api.LoadStep), CPUs: 2, BusyCPUs: float64(i) / 10, DiskBytes: float64(20-i) * 1024})
+			}
+		}
+	}
 	for i, n := range r.Nodes {
 		u := api.NodeUsage{Name: n.Name, Host: n.Host, State: n.State}
 		if n.Role == api.RoleFrontend {

@@ -16,9 +16,10 @@ import (
 
 // topFlags are those of vcnctl top.
 type topFlags struct {
-	sort  string
-	every spanValue
-	once  bool
+	sort    string
+	every   spanValue
+	once    bool
+	history bool
 }
 
 const (
@@ -41,13 +42,19 @@ Memory in use is what a node's kernel and programs hold, without caches. A node 
 so itself, some seconds after it has started; before that there is a dash.
 
 FULL% is how full the fullest file system of a node is. The frontend has the homes,
-the data volumes and /scratch. Disks that are nearly full are named beside the table.`,
+the data volumes and /scratch. Disks that are nearly full are named beside the table.
+
+--history prints the last 30 minutes instead, of the frontend and of all workers
+together, with a bar for each minute.`,
 		Example: examples("Is it busy?", "vcnctl top mine", "The node that writes most, over a minute", "vcnctl top mine --once --every 1m --sort write",
-			"Idle workers, for a script", `vcnctl top mine -o json | jq -r '.nodes[] | select(.cpuPercent != null and .cpuPercent < 5).name'`),
+			"Was it busy lately?", "vcnctl top mine --history", "Idle workers, for a script", `vcnctl top mine -o json | jq -r '.nodes[] | select(.cpuPercent != null and .cpuPercent < 5).name'`),
 		Args: exactly(1, "a CLUSTER"), ValidArgsFunction: a.completeReservation,
 		RunE: a.run(func(ctx context.Context, args []string) error {
 			if err := f.check(); err != nil {
 				return err
+			}
+			if f.history {
+				return a.topHistory(ctx, args[0])
 			}
 			return a.top(ctx, args[0], f)
 		}),
@@ -56,6 +63,9 @@ the data volumes and /scratch. Disks that are nearly full are named beside the t
 	fl.StringVar(&f.sort, "sort", f.sort, "column to sort by: "+strings.Join(topSorts(), ", "))
 	fl.Var(&f.every, "every", "time between two looks, 1s to 1h")
 	fl.BoolVar(&f.once, "once", false, "print once, also on a terminal")
+	fl.BoolVar(&f.history, "history", false, "print the load of the last 30 minutes")
+	c.MarkFlagsMutuallyExclusive("history", "sort")
+	c.MarkFlagsMutuallyExclusive("history", "every")
 	_ = c.RegisterFlagCompletionFunc("sort", cobra.FixedCompletions(topSorts(), cobra.ShellCompDirectiveNoFileComp))
 	return c
 }

@@ -115,6 +115,10 @@ func (d *Daemon) meters(ctx context.Context) ([]httpapi.Metered, error) {
 	return out, nil
 }
 
+func (d *Daemon) loadHistory(reservation string) api.LoadHistory {
+	return d.agent.LoadHistory(reservation)
+}
+
 // answerTime lets the answer reach the caller who asked for a restart.
 const answerTime = 100 * time.Millisecond
 

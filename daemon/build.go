@@ -75,7 +75,7 @@ func (d *Daemon) build() error {
 		Installer: d.installer(), Login: login,
 		HostID: d.id.HostID, HostName: d.cfg.Name, Version: Version,
 		State: d.state, Control: d.ctl, Cluster: view, PeerHost: cluster.PeerHost, Registry: registry, Log: d.log.With("room", "httpapi"),
-		Health: d.machine.StoreHealth, Silence: d.ctl.Silence, Warnings: d.warnings, Console: d.console, Terminal: d.terminal, Frontend: d.dialFrontend, Vouch: d.vouch, Meters: d.meters, Packages: d.searchPackages, Restart: d.restartPart,
+		Health: d.machine.StoreHealth, Silence: d.ctl.Silence, Warnings: d.warnings, Console: d.console, Terminal: d.terminal, Frontend: d.dialFrontend, Vouch: d.vouch, Meters: d.meters, LoadHistory: d.loadHistory, Packages: d.searchPackages, Restart: d.restartPart,
 		Snapshots: httpapi.Snapshots{Make: d.keeper.Make, List: d.keeper.List, Wake: d.keeper.Wake},
 	})
 	if err != nil {

@@ -96,11 +96,14 @@ func (e *edit) ending() {
 		e.dirty = true
 		r.NodesGone, r.EndIndex = true, t.index
 		e.dropLeaving()
-		which := "all nodes are gone"
+		which, then := "all nodes", "gone; removing disks and networks"
 		if len(waiting) > 0 {
-			which = "all nodes but those of dead hosts are gone"
+			which = "all nodes but those of dead hosts"
 		}
-		t.event(r.ID, "", "reservation.stopped", "%s: %s; removing disks and networks", r.Name, which)
+		if r.Outcome == api.StateParked && t.rules >= formatThirdRelease {
+			then = "off; their disks are kept"
+		}
+		t.event(r.ID, "", "reservation.stopped", "%s: %s are %s", r.Name, which, then)
 		t.touchAll(r.ID)
 		t.detach(r)
 	}

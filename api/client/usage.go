@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"net/url"
 
 	"vcn/api"
 )
@@ -10,5 +11,12 @@ import (
 func (c *Client) Usage(ctx context.Context, ref string) (api.Usage, error) {
 	var out api.Usage
 	_, err := c.get(ctx, reservationPath(ref, "/usage"), nil, &out)
+	return out, err
+}
+
+// UsageWithHistory is Usage with the load of the last half hour. Hosts of earlier releases leave it out.
+func (c *Client) UsageWithHistory(ctx context.Context, ref string) (api.Usage, error) {
+	var out api.Usage
+	_, err := c.get(ctx, reservationPath(ref, "/usage"), url.Values{"history": {"true"}}, &out)
 	return out, err
 }

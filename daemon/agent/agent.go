@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"vcn/api"
 	"vcn/daemon/agent/terminal"
 	"vcn/fsm"
 	"vcn/hostops"
@@ -165,6 +166,7 @@ type Agent struct {
 	offers  map[string]*offer // by ticket
 	kept    keptBack
 	spaces  map[hostops.LeasedNode]space
+	loads   map[string]api.LoadHistory // by reservation
 
 	builds    turns
 	consoles  chan struct{} // taken by those who read one
@@ -252,6 +254,7 @@ func (a *Agent) Run(ctx context.Context) error {
 	loops.Go(func() { rep.run(ctx) })
 	loops.Go(func() { a.keepLeases(ctx) })
 	loops.Go(func() { a.watchSpace(ctx) })
+	loops.Go(func() { a.watchLoad(ctx) })
 	events := a.cfg.Domains.Watch(ctx)
 	for {
 		report, next := a.Look(ctx)

@@ -33,7 +33,7 @@ type reading struct {
 }
 
 // Meters returns what the nodes that are assigned to this host have used. The host is read
-// only when somebody asks, and at most once a second. Nodes without a machine are left out.
+// at most once a second. Nodes without a machine are left out.
 func (a *Agent) Meters(ctx context.Context) ([]Metered, error) {
 	if a.cfg.Meters == nil {
 		return nil, fmt.Errorf("read meters: this host has none: %w", hostops.ErrNotFound)

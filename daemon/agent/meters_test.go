@@ -7,17 +7,16 @@ import (
 	"testing/synctest"
 	"time"
 
+	"vcn/api"
 	"vcn/hostops"
 )
 
-func TestMetersAreReadOnlyForThoseWhoAskAndOnceASecond(t *testing.T) {
+func TestMetersAreReadOnceASecond(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := readyRig(t)
 		defer r.end()
-		time.Sleep(time.Hour)
-		if n := r.calls("Meters."); n != 0 {
-			t.Errorf("nobody asked, and meters were read %d times", n)
-		}
+		time.Sleep(time.Until(time.Now().Truncate(api.LoadStep).Add(api.LoadStep + 2*meterKept))) // between two samples
+		before := r.calls("Meters.")
 		r.host.Use("res-1", "frontend", func(m *hostops.Meter) { m.Disk.ReadBytes = 4096 })
 		// A machine that no assignment names belongs to no cluster.
 		if err := r.host.Domains().Ensure(t.Context(), hostops.DomainSpec{Reservation: "res-9", Node: "compute-0", Generation: 1, CPUs: 1, MemoryBytes: 1 << 29}); err != nil {
@@ -30,7 +29,7 @@ func TestMetersAreReadOnlyForThoseWhoAskAndOnceASecond(t *testing.T) {
 			}
 			time.Sleep(100 * time.Millisecond)
 		}
-		if n := r.calls("Meters."); n != 2 {
+		if n := r.calls("Meters.") - before; n != 2 {
 			t.Errorf("within two seconds meters were read %d times, want 2", n)
 		}
 	})
@@ -40,6 +39,7 @@ func TestAHypervisorThatHangsHoldsUpReadersForSecondsOnly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := readyRig(t)
 		defer r.end()
+		time.Sleep(time.Until(time.Now().Truncate(api.LoadStep).Add(api.LoadStep + 2*meterKept))) // between two samples
 		r.host.Hang("Meters.Meters", 2)
 		hasty, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()

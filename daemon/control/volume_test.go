@@ -76,6 +76,9 @@ func TestOverlapOfADataVolumeIsRefusedWithWhatWouldFit(t *testing.T) {
 	if p := problem(t, err, api.CodeNoFit); !strings.Contains(strings.Join(p.Reasons, " "), "later") || p.Until == "" {
 		t.Errorf("a longer slot is refused with %+v", p)
 	}
+	if x, err := r.Control.Explain(op, first.ID); err != nil || len(x.Blocked) != 1 || !strings.HasPrefix(x.Blocked[0], "later needs the data volume course from ") {
+		t.Errorf("in the way of a longer slot is %q, %v", x.Blocked, err)
+	}
 	none := homesOf("none", at(50*time.Hour))
 	none.Volumes[0].Name = "curse"
 	_, err = r.Control.Reserve(t.Context(), op, none)

@@ -53,6 +53,7 @@ type host struct {
 	console func(ctx context.Context, reservation, node string, q httpapi.ConsoleQuery) (api.Console, error)
 	// meters is what nodes of its have used; nil: it cannot tell.
 	meters func(ctx context.Context) ([]httpapi.Metered, error)
+	load   map[string]api.LoadHistory // by reservation
 	// terminal gives seats at nodes of its; nil: it has none.
 	terminal func(ctx context.Context, reservation, node, name string) (httpapi.Terminal, error)
 	// frontend connects to a frontend of its; nil: to those of the world.
@@ -116,6 +117,7 @@ func (w *world) add(id string, rig *controltest.Rig, peer bool) *host {
 		Restart:      func(ctx context.Context, target bool) error { return h.restart(ctx, target) },
 		TerminalLook: 100 * time.Millisecond,
 		Installer:    installer{h},
+		LoadHistory:  func(reservation string) api.LoadHistory { return h.load[reservation] },
 		Meters: func(ctx context.Context) ([]httpapi.Metered, error) {
 			if h.meters == nil {
 				return nil, errors.New("the hypervisor does not answer")

@@ -181,6 +181,8 @@ type Config struct {
 	Frontend func(ctx context.Context, reservation string) (net.Conn, error)
 	// Meters returns what the nodes that this host carries have used. Nil: nobody knows here.
 	Meters func(ctx context.Context) ([]Metered, error)
+	// LoadHistory returns what this host's nodes of a reservation have used lately. Nil: nobody knows here.
+	LoadHistory func(reservation string) api.LoadHistory
 	// Packages finds the Debian packages whose name or description has all the words, best
 	// first. An error says why this host cannot. Nil: it never can.
 	Packages func(ctx context.Context, words string, limit int) ([]api.Package, error)

@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -18,7 +19,7 @@ import (
 )
 
 // pathMeters is the route on which a host hands the leader what nodes that it carries have
-// used: GET ?reservation=ID: api.List[Metered].
+// used: GET ?reservation=ID[&history=true]: hostUsage.
 const pathMeters = "/internal/meters"
 
 // Bounds of collecting what the nodes of one cluster use.
@@ -27,6 +28,8 @@ const (
 	meterHostMax   = 3 * time.Second // for one host's answer
 	meterAllMax    = 8 * time.Second // for all
 	meterAnswerMax = 8 << 20         // bytes of one host's answer
+	// sampleSettles is how long hosts may take for a sample. A younger sum would lack some of them.
+	sampleSettles = 5 * time.Second
 )
 
 // Metered is a node that a host carries, with what it has used.
@@ -39,6 +42,17 @@ type Metered struct {
 	FileSystems []api.FileSystem `json:"fileSystems,omitempty"`
 }
 
+// hostUsage is one host's part of what a cluster has used.
+type hostUsage struct {
+	Items   []Metered       `json:"items"`
+	History api.LoadHistory `json:"history,omitzero"`
+}
+
+type usageQuery struct {
+	FindIn
+	History bool `query:"history" doc:"also the load of the last 30 minutes"`
+}
+
 func (s *Server) registerUsage() {
 	add(s, operation("getUsage", http.MethodGet, api.PathReservations+"/{id}/usage", "What the nodes of a running cluster have used",
 		"Processor, memory, disks and network of each node, as its host's hypervisor counts them. A rate is the difference of two answers. "+
@@ -47,9 +61,9 @@ func (s *Server) registerUsage() {
 		http.StatusNotFound, http.StatusConflict), s.usage)
 }
 
-func (s *Server) usage(ctx context.Context, in *FindIn) (*oneOf[api.Usage], error) {
+func (s *Server) usage(ctx context.Context, in *usageQuery) (*oneOf[api.Usage], error) {
 	v := s.cfg.State.View()
-	r, err := ownedReservations.find(v, callerOf(ctx), *in)
+	r, err := ownedReservations.find(v, callerOf(ctx), in.FindIn)
 	if err != nil {
 		return nil, err
 	}
@@ -64,7 +78,10 @@ func (s *Server) usage(ctx context.Context, in *FindIn) (*oneOf[api.Usage], erro
 		out.Nodes[i] = api.NodeUsage{Name: n.Name, Host: show.host(n.Host), State: state, DiskWarning: n.Full}
 		byHost[n.Host] = append(byHost[n.Host], &out.Nodes[i])
 	}
-	out.FileSystems = s.collect(ctx, v, r.ID, byHost)
+	var history api.LoadHistory
+	if out.FileSystems, history = s.collect(ctx, v, r.ID, in.History, byHost); in.History {
+		out.History = new(history.Until(time.Now().Add(-sampleSettles)))
+	}
 	return &oneOf[api.Usage]{at(v.Index()), out}, nil
 }
 
@@ -81,13 +98,13 @@ func notRunning(r *fsm.Reservation) *api.Problem {
 }
 
 // collect asks the hosts that carry nodes of a cluster, and fills in what they say. It returns
-// the nodes' file systems within meterAllMax, however many hosts are silent.
-func (s *Server) collect(ctx context.Context, v *fsm.View, reservation string, byHost map[string][]*api.NodeUsage) (systems []api.FileSystem) {
+// the nodes' file systems and their history within meterAllMax, however many hosts are silent.
+func (s *Server) collect(ctx context.Context, v *fsm.View, reservation string, withHistory bool, byHost map[string][]*api.NodeUsage) (systems []api.FileSystem, history api.LoadHistory) {
 	ctx, cancel := context.WithTimeout(ctx, meterAllMax)
 	defer cancel()
 	slots := make(chan struct{}, meterHostsMax)
 	var wg sync.WaitGroup
-	var mu sync.Mutex // of systems
+	var mu sync.Mutex // of systems and history
 	for host, nodes := range byHost {
 		missing := "it has no machine now"
 		h, known := v.Host(host)
@@ -98,14 +115,14 @@ func (s *Server) collect(ctx context.Context, v *fsm.View, reservation string, b
 			missing = fmt.Sprintf("host %s is %s", h.Name, h.Status)
 		default:
 			wg.Go(func() {
-				used, err := s.metersAt(ctx, slots, host, reservation)
+				used, err := s.metersAt(ctx, slots, host, reservation, withHistory)
 				if err != nil {
 					s.cfg.Log.Debug("read meters", "host", host, "err", err)
 					missing = fmt.Sprintf("host %s does not answer", h.Name)
 				}
 				mu.Lock()
 				defer mu.Unlock()
-				systems = append(systems, fill(nodes, used, missing)...)
+				systems, history = append(systems, fill(nodes, used.Items, missing)...), history.Plus(used.History)
 			})
 			continue
 		}
@@ -113,7 +130,7 @@ func (s *Server) collect(ctx context.Context, v *fsm.View, reservation string, b
 	}
 	wg.Wait()
 	slices.SortStableFunc(systems, func(a, b api.FileSystem) int { return strings.Compare(a.Node, b.Node) })
-	return systems
+	return systems, history
 }
 
 // fill gives each node its counters, or the reason why it has none. It returns their file systems.
@@ -133,21 +150,31 @@ func fill(nodes []*api.NodeUsage, used []Metered, missing string) (systems []api
 }
 
 // metersAt reads what a host's nodes of one reservation have used, once a slot is free.
-func (s *Server) metersAt(ctx context.Context, slots chan struct{}, host, reservation string) ([]Metered, error) {
+func (s *Server) metersAt(ctx context.Context, slots chan struct{}, host, reservation string, withHistory bool) (hostUsage, error) {
 	select {
 	case slots <- struct{}{}:
 		defer func() { <-slots }()
 	case <-ctx.Done():
-		return nil, ctx.Err()
+		return hostUsage{}, ctx.Err()
 	}
 	ctx, cancel := context.WithTimeout(ctx, meterHostMax)
 	defer cancel()
 	if host == s.cfg.HostID {
-		return s.readMeters(ctx, reservation)
+		return s.ownUsage(ctx, reservation, withHistory)
 	}
-	var out api.List[Metered]
-	err := s.askHost(ctx, host, pathMeters+"?"+url.Values{"reservation": {reservation}}.Encode(), "", meterAnswerMax, &out)
-	return out.Items, err
+	var out hostUsage
+	q := url.Values{"reservation": {reservation}, "history": {strconv.FormatBool(withHistory)}}
+	err := s.askHost(ctx, host, pathMeters+"?"+q.Encode(), "", meterAnswerMax, &out)
+	return out, err
+}
+
+// ownUsage returns this host's part of what a cluster has used.
+func (s *Server) ownUsage(ctx context.Context, reservation string, withHistory bool) (out hostUsage, err error) {
+	if withHistory && s.cfg.LoadHistory != nil {
+		out.History = s.cfg.LoadHistory(reservation)
+	}
+	out.Items, err = s.readMeters(ctx, reservation)
+	return out, err
 }
 
 // readMeters returns what nodes of this host have used: those of one reservation, or all.
@@ -175,14 +202,14 @@ func (s *Server) serveMeters(w http.ResponseWriter, r *http.Request) {
 		writeProblem(w, oneWrong("reservation", "", "the id of a reservation"))
 		return
 	}
-	used, err := s.readMeters(r.Context(), reservation)
+	used, err := s.ownUsage(r.Context(), reservation, r.URL.Query().Get("history") == "true")
 	if err != nil {
 		s.cfg.Log.Warn("read meters", "err", err)
 		writeProblem(w, newProblem(http.StatusServiceUnavailable, api.CodeInternal, "this host cannot read its meters now", ""))
 		return
 	}
 	w.Header().Set("Content-Type", "application/json")
-	if err := json.NewEncoder(w).Encode(api.List[Metered]{Items: used}); err != nil {
+	if err := json.NewEncoder(w).Encode(used); err != nil {
 		s.cfg.Log.Debug("send meters", "err", err)
 	}
 }

@@ -56,6 +56,30 @@ func TestUsageIsCollectedFromTheHostsThatCarryTheNodes(t *testing.T) {
 	}
 }
 
+func TestTheHistoriesOfAllHostsAreAddedUp(t *testing.T) {
+	w := newWorld(t, controltest.Options{}, 3)
+	r, one := lab(w)
+	metered(w, r)
+	at := time.Now().Truncate(api.LoadStep).Add(-time.Minute)
+	carriers := map[string]bool{}
+	for _, n := range r.Nodes {
+		carriers[n.Host] = true
+	}
+	for _, h := range w.hosts {
+		h.load = map[string]api.LoadHistory{"r-other": {Frontend: []api.LoadSample{{Time: at, CPUs: 9}}},
+			r.ID: {Workers: []api.LoadSample{{Time: at.Add(-time.Hour), CPUs: 2}, {Time: at, CPUs: 2, BusyCPUs: 0.5, DiskBytes: 10}, {Time: at.Add(time.Hour), CPUs: 2}}}}
+	}
+	for id := range w.hosts {
+		h := decode[api.Usage](t, w.ask(id, w.rig.Operator, "GET", one+"/usage?history=true", nil), 200).History
+		if h == nil || len(h.Frontend) != 0 || len(h.Workers) != 1 || h.Workers[0].CPUs != 2*len(carriers) || h.Workers[0].CPUPercent() != 25 {
+			t.Errorf("%s answers %+v", id, h)
+		}
+		if h := decode[api.Usage](t, w.ask(id, w.rig.Operator, "GET", one+"/usage", nil), 200).History; h != nil {
+			t.Errorf("%s answers %+v without being asked for it", id, h)
+		}
+	}
+}
+
 func TestUsageIsRefusedClearly(t *testing.T) {
 	w := newWorld(t, controltest.Options{}, 3)
 	r, one := lab(w)

@@ -118,7 +118,7 @@ func (p *Planner) CalendarSlots(from, until time.Time, project string, sees func
 }
 
 func calendarSlots(v *fsm.View, from, until time.Time, project string, sees func(string) bool) []api.CalendarSlot {
-	return showSlots(slotsWithin(v, from, until, project, sees))
+	return showSlots(v, slotsWithin(v, from, until, project, sees))
 }
 
 // slotsWithin returns the reservations that are in a calendar. They must not be changed.
@@ -136,7 +136,7 @@ func slotsWithin(v *fsm.View, from, until time.Time, project string, sees func(s
 }
 
 // showSlots returns reservations as a calendar has them, by start.
-func showSlots(list []*fsm.Reservation) []api.CalendarSlot {
+func showSlots(v *fsm.View, list []*fsm.Reservation) []api.CalendarSlot {
 	slices.SortFunc(list, func(a, b *fsm.Reservation) int { return cmp.Or(a.Start.Compare(b.Start), cmp.Compare(a.ID, b.ID)) })
 	out := make([]api.CalendarSlot, len(list))
 	for i, r := range list {
@@ -147,7 +147,11 @@ func showSlots(list []*fsm.Reservation) []api.CalendarSlot {
 			}
 		}
 		out[i] = api.CalendarSlot{ID: r.ID, Name: r.Name, Project: r.Project, State: r.State, Start: r.Start, End: r.End,
-			Provision: r.Provision, Zone: r.Zone, Workers: n, Series: r.Series}
+			Provision: r.Provision, Zone: r.Zone, Workers: n, Series: r.Series, Title: r.Spec.Title}
+		if r.Series != "" && r.Spec.Title == "" {
+			s, _ := v.Series(r.Series)
+			out[i].Title = s.Name
+		}
 	}
 	return out
 }

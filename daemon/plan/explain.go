@@ -127,7 +127,7 @@ func (p *Planner) Explain(id string, sees func(string) bool, now time.Time) (api
 	w := &changePlan{round: round, v: v, r: r, sees: sees, times: timesOf(&r)}
 	longest := w.longest(inv, held, r.Start.Add(api.SlotLengthMax))
 	end := longest.end.UTC()
-	e.Until, e.Blocked = &end, w.blockers(longest)
+	e.Until, e.Blocked = &end, append(w.blockers(longest), w.volumesWanted(end)...)
 	if no := shortage(noFit(w.quota().check(w.demand(r.Nodes, end.Add(time.Second))))); no != nil {
 		e.Blocked = append(e.Blocked, no.Reasons...)
 	}

@@ -53,7 +53,7 @@ func (p *Planner) Overview(q api.OverviewRequest, sees func(string) bool, now ti
 	slices.SortFunc(out.Maintenance, func(a, b api.Maintenance) int { return cmp.Or(a.Start.Compare(b.Start), cmp.Compare(a.Host, b.Host)) })
 	slots := slotsWithin(v, from, until, q.Project, sees)
 	kept := longest(slots, from, until, q.Slots)
-	out.Slots, out.SlotsMore = showSlots(kept), len(slots)-len(kept)
+	out.Slots, out.SlotsMore = showSlots(v, kept), len(slots)-len(kept)
 	return out, nil
 }
 

@@ -235,6 +235,17 @@ func (w *changePlan) untilVolumesTaken(to time.Time) time.Time {
 	return to
 }
 
+// volumesWanted names the reservations that need a data volume right after an end.
+func (w *changePlan) volumesWanted(end time.Time) []string {
+	var out []string
+	for _, c := range w.v.VolumeHolds(w.r.Project, w.r.ID, w.r.Spec.Volumes) {
+		if last := c.From.Add(-w.times.grace - fsm.Turnaround); !last.Before(w.r.End) && last.Before(end.Add(time.Second)) {
+			out = append(out, fmt.Sprintf("%s needs the data volume %s from %s", c.Reservation, c.Volume, w.clock(c.From)))
+		}
+	}
+	return out
+}
+
 // volumesTaken refuses a slot of a reservation in which another one has a data volume of it.
 func volumesTaken(v *fsm.View, r *fsm.Reservation, s slotTimes) error {
 	var clash *fsm.VolumeClash

@@ -4,7 +4,9 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"vcn/api"
@@ -26,6 +28,7 @@ type zoom struct {
 	snap    time.Duration                      // by which reservations are dragged
 	tick    func(time.Time) time.Time          // the next mark
 	label   string                             // of a mark
+	columns bool                               // days are columns, and hours go down
 	ZoomsTo string                             // where a click shows more, instead of opening the form
 }
 
@@ -65,6 +68,7 @@ var zooms = []zoom{
 	{Name: "hour", add: later(time.Hour), begin: 10 * time.Minute, steps: 60, cells: 12, snap: 5 * time.Minute, tick: next(10 * time.Minute), label: "15:04"},
 	{Name: "day", add: dates(0, 0, 1), begin: time.Hour, steps: 96, cells: 24, snap: 15 * time.Minute, tick: next(4 * time.Hour), label: "15:04"},
 	{Name: "week", add: dates(0, 0, 7), begin: daily, steps: 168, cells: 56, snap: time.Hour, tick: nextDay, label: "Mon 2"},
+	{Name: "timetable", add: dates(0, 0, 7), begin: daily, steps: 168, cells: 56, snap: time.Hour, tick: nextDay, label: "Mon 2", columns: true},
 	{Name: "month", add: dates(0, 1, 0), begin: daily, steps: 248, cells: 31, snap: daily, tick: nextMonday, label: "2 Jan"},
 	{Name: "year", add: dates(1, 0, 0), begin: daily, steps: 365, cells: 52, snap: daily, tick: nextMonth, label: "Jan", ZoomsTo: "month"},
 }
@@ -84,6 +88,9 @@ type calendarView struct {
 // calendarViewOf reads the address. What makes no sense in it has the default.
 func calendarViewOf(q url.Values, v *visit) calendarView {
 	c := calendarView{zoom: zooms[2], By: api.OverviewByClass, Project: q.Get("project")}
+	if !v.Operator() {
+		c.zoom = zooms[3] // a timetable has no room for the bookings of a whole site
+	}
 	for _, z := range zooms {
 		if z.Name == q.Get("span") {
 			c.zoom = z
@@ -135,7 +142,7 @@ type calendarBody struct {
 	View                 calendarView
 	Zooms, Rows          []calendarLink
 	Earlier, Later, Now  string
-	Title                string
+	Title, Here, Done    string
 	Chart                chart
 	FirstHosts, MoreHost string
 	Command              string
@@ -152,7 +159,12 @@ func (s *Server) calendar(w http.ResponseWriter, r *http.Request, v *visit) erro
 	if err != nil {
 		return err
 	}
-	body := calendarBody{View: c, Chart: draw(c, o, v), Earlier: c.address("from", c.add(c.from, -1).Format(typedTime)),
+	offers, err := v.HeldOffers(r.Context())
+	if err != nil {
+		return err
+	}
+	offers = slices.DeleteFunc(offers, func(o api.Offer) bool { return c.Project != "" && o.Project != c.Project })
+	body := calendarBody{View: c, Chart: draw(c, o, offers, v), Here: c.address(), Done: takeDone(w, r), Earlier: c.address("from", c.add(c.from, -1).Format(typedTime)),
 		Later: c.address("from", c.until().Format(typedTime)), Now: "/calendar?" + url.Values{"span": {c.Name}, "by": {c.By}, "project": {c.Project}}.Encode(),
 		Title: titleOf(c.from, c.until()), Command: c.command(), Maintenance: o.Maintenance}
 	for _, z := range zooms {
@@ -160,10 +172,10 @@ func (s *Server) calendar(w http.ResponseWriter, r *http.Request, v *visit) erro
 		if !v.Now.Before(from) && v.Now.Before(c.until()) {
 			from = v.Now // who looks closer at today does not want midnight
 		}
-		body.Zooms = append(body.Zooms, calendarLink{z.Name, c.address("span", z.Name, "from", from.In(v.Zone).Format(typedTime)), z.Name == c.Name})
+		body.Zooms = append(body.Zooms, calendarLink{strings.ToUpper(z.Name[:1]) + z.Name[1:], c.address("span", z.Name, "from", from.In(v.Zone).Format(typedTime)), z.Name == c.Name})
 	}
 	for _, by := range []string{api.OverviewByClass, api.OverviewByHost} {
-		body.Rows = append(body.Rows, calendarLink{map[string]string{api.OverviewByClass: "classes", api.OverviewByHost: "hosts"}[by], c.address("by", by), by == c.By})
+		body.Rows = append(body.Rows, calendarLink{map[string]string{api.OverviewByClass: "All together", api.OverviewByHost: "Each host"}[by], c.address("by", by), by == c.By})
 	}
 	if c.skip > 0 {
 		body.FirstHosts = c.address("skip", strconv.Itoa(max(c.skip-api.OverviewRowsMax, 0)))

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"net/url"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -12,52 +11,44 @@ import (
 	"vcn/api"
 )
 
-// Heights in the chart, in pixels. Widths are in percent, so that names stay readable at any width.
-const (
-	axisHigh = 24
-	rowHigh  = 62 // of a class, with its name above the band
-	hostHigh = 34
-	barHigh  = 24
-	lanesMax = 40
-)
-
-// chart is the calendar as shapes. All of it is text that goes into attributes.
+// chart is the calendar as shapes. Widths are in percent, so that it fits any screen without a script.
 type chart struct {
 	From, Until int64 // Unix seconds
-	Snap        int64 // what a reservation is dragged by, in seconds
-	Height      int
+	Snap        int64 // what a booking is dragged by, in seconds
 	Ticks       []tick
-	Now         string // x; empty if now is not in view
-	Bands       []band
+	Past        string // the width of what is over
+	Now         bool   // it is in view
 	Cells       []cell
-	BandsHigh   int // until where the bands go
-	Bars        []bar
-	Left        int // reservations that are not drawn
+	Bookings    []booking // all, for the table
+	Lanes       []lane
+	Timetable   *timetable
+	Bands       []band
+	Left        int // bookings that are not drawn
 	Times       []tableTime
 	Table       []tableRow
 }
 
 type tick struct{ X, Label string }
 
-// band is what is free of a class or a host: a path of what is free all the time, and one of the
-// average, from 0 (nothing) to 100.
+// band is the use of a class or a host, as paths in a box of Steps by 100.
 type band struct {
-	Name, Note  string
-	Y, Top      int
-	High        int
-	Least, Mean string
-	Steps       int
-	Unusable    string
+	Name, Note string
+	Peak, Mean string
+	Steps      int
+	Unusable   bool
 }
 
 // cell is a time that can be clicked.
-type cell struct{ X, Width, URL, Title string }
+type cell struct{ X, Y, Width, Height, URL, Title string }
 
-type bar struct {
-	X, Width, URL, Name, Title string
-	Y                          int
-	Moves                      bool // also its start can change
-	api.CalendarSlot
+// classNames say what the hosts of a class carry.
+var classNames = map[api.Class]string{api.ClassGateway: "Frontends", api.ClassCompute: "Workers", api.ClassStorage: "Disks"}
+
+func (c calendarView) rowName(r api.OverviewRow) string {
+	if c.By == api.OverviewByHost {
+		return r.Name
+	}
+	return cmp.Or(classNames[api.Class(r.Name)], r.Name)
 }
 
 // tableTime is a column of the table: the time until the next mark.
@@ -78,59 +69,47 @@ func (s scale) at(t time.Time) float64 {
 
 func percent(x float64) string { return strconv.FormatFloat(x, 'f', 2, 64) + "%" }
 
-func draw(c calendarView, o api.Overview, v *visit) chart {
+func draw(c calendarView, o api.Overview, offers []api.Offer, v *visit) chart {
 	s := scale{c.from, c.until()}
-	out := chart{From: s.from.Unix(), Until: s.until.Unix(), Snap: int64(c.snap / time.Second)}
-	if !v.Now.Before(s.from) && v.Now.Before(s.until) {
-		out.Now = percent(s.at(v.Now))
-	}
+	out := chart{From: s.from.Unix(), Until: s.until.Unix(), Snap: int64(c.snap / time.Second),
+		Past: percent(s.at(v.Now)), Now: !v.Now.Before(s.from) && v.Now.Before(s.until), Cells: cells(c, s, v)}
 	marks := []time.Time{s.from}
+	if c.tick(s.from.Add(-time.Minute)).Equal(s.from) {
+		out.Ticks = []tick{{percent(0), s.from.Format(c.label)}}
+	}
 	for t := c.tick(s.from); t.Before(s.until); t = c.tick(t) {
 		marks = append(marks, t)
 		out.Ticks = append(out.Ticks, tick{percent(s.at(t)), t.Format(c.label)})
 	}
-	y := axisHigh
-	for _, r := range o.Rows {
-		b := band{Name: r.Name, Note: noteOf(r, v.Now), Y: y, Top: y + 18, High: rowHigh - 22, Unusable: r.Unusable, Steps: len(r.Steps),
-			Least: area(r, false), Mean: area(r, true)}
-		if c.By == api.OverviewByHost {
-			b.High, y = hostHigh-22, y+hostHigh-rowHigh
-		}
-		out.Bands = append(out.Bands, b)
-		y += rowHigh
+	out.Bookings = bookingsOf(o.Slots, offers, s, v)
+	inRows := out.Bookings
+	if c.columns {
+		out.Timetable, inRows = timetableOf(c, inRows, v)
 	}
-	out.BandsHigh = y
-	out.Cells = cells(c, s, v)
-	out.Bars, out.Left = bars(o, s, v, y+6)
-	out.Height = y + 6
-	for _, b := range out.Bars {
-		out.Height = max(out.Height, b.Y+barHigh+4)
+	out.Lanes, out.Left = lanesOf(inRows, s, v)
+	out.Left += o.SlotsMore
+	for _, r := range o.Rows {
+		out.Bands = append(out.Bands, band{Name: c.rowName(r), Note: noteOf(r, v.Now), Unusable: r.Hosts == 0 || r.Unusable != "",
+			Steps: len(r.Steps), Peak: area(r, false), Mean: area(r, true)})
 	}
 	out.Times, out.Table = table(c, o, marks, s.until, v)
 	return out
 }
 
-// area draws the free shares of a row as an area, in a box that is as wide as there are steps.
+// area draws the shares of a row that are in use, in a box that is as wide as there are steps.
 func area(r api.OverviewRow, mean bool) string {
 	var b strings.Builder
-	last := -1
+	b.WriteString("M0 100")
+	last := 100
 	for i, s := range r.Steps {
-		least, average := r.Share(s)
+		free, average := r.Share(s)
 		if mean {
-			least = average
+			free = average
 		}
-		if high := int(100*least + 0.5); high != last {
-			if i == 0 {
-				b.WriteString("M0 100")
-			} else {
-				fmt.Fprintf(&b, "H%d", i)
-			}
-			fmt.Fprintf(&b, "V%d", 100-high)
-			last = high
+		if y := int(100 * free); y != last {
+			fmt.Fprintf(&b, "H%dV%d", i, y)
+			last = y
 		}
-	}
-	if last < 0 {
-		return ""
 	}
 	fmt.Fprintf(&b, "H%dV100Z", len(r.Steps))
 	return b.String()
@@ -161,10 +140,10 @@ func amounts(r api.OverviewRow, s api.OverviewStep) string {
 	}
 	if r.CPUs > 0 {
 		add(strconv.Itoa(s.CPUs), strconv.Itoa(r.CPUs), " cores")
-		add(api.Quantity(s.MemoryBytes).Short(), api.Quantity(r.MemoryBytes).Short(), " memory")
+		add(sizeWords(api.Quantity(s.MemoryBytes)), sizeWords(api.Quantity(r.MemoryBytes)), " memory")
 	}
 	if r.StorageBytes > 0 {
-		add(api.Quantity(s.StorageBytes).Short(), api.Quantity(r.StorageBytes).Short(), " disk space")
+		add(sizeWords(api.Quantity(s.StorageBytes)), sizeWords(api.Quantity(r.StorageBytes)), " disk space")
 	}
 	return strings.Join(parts, ", ")
 }
@@ -179,7 +158,7 @@ func cells(c calendarView, s scale, v *visit) []cell {
 		if !until.After(v.Now) || c.open(from, v) == "" {
 			continue
 		}
-		out = append(out, cell{percent(s.at(from)), percent(s.at(until) - s.at(from)), c.open(from, v), c.openTitle(from, v)})
+		out = append(out, cell{percent(s.at(from)), "0", percent(s.at(until) - s.at(from)), "100%", c.open(from, v), c.openTitle(from, v)})
 	}
 	return out
 }
@@ -207,36 +186,10 @@ func (c calendarView) openTitle(t time.Time, v *visit) string {
 	return "Reserve from " + clock(t, v.Zone, v.Now)
 }
 
-// bars puts each reservation into the first lane that is free.
-func bars(o api.Overview, s scale, v *visit, y int) ([]bar, int) {
-	var lanes []time.Time // until when each is taken
-	var out []bar
-	left := o.SlotsMore
-	for _, r := range o.Slots {
-		lane := slices.IndexFunc(lanes, func(until time.Time) bool { return !until.After(r.Start) })
-		if lane < 0 {
-			if len(lanes) == lanesMax {
-				left++
-				continue
-			}
-			lanes, lane = append(lanes, time.Time{}), len(lanes)
-		}
-		lanes[lane] = r.End
-		page, acts := "/calendar/", v.Acts(r.Project)
-		if !acts {
-			page = "/clusters/"
-		}
-		out = append(out, bar{CalendarSlot: r, Name: r.Name, Y: y + lane*barHigh, URL: page + url.PathEscape(r.ID), Moves: acts && moves(r.State),
-			X: percent(s.at(r.Start)), Width: percent(max(s.at(r.End)-s.at(r.Start), 0.2)),
-			Title: fmt.Sprintf("%s (%s), %d workers, %s: %s to %s", r.Name, r.Project, r.Workers, stateWord(r.State), clock(r.Start, v.Zone, v.Now), clock(r.End, v.Zone, v.Now))})
-	}
-	return out, left
-}
-
 // table says the same in words: what each row has free between the marks.
 func table(c calendarView, o api.Overview, marks []time.Time, until time.Time, v *visit) (times []tableTime, rows []tableRow) {
 	for _, r := range o.Rows {
-		rows = append(rows, tableRow{Name: r.Name})
+		rows = append(rows, tableRow{Name: c.rowName(r)})
 	}
 	for i, from := range marks {
 		end := until
@@ -271,10 +224,10 @@ func leastWithin(r api.OverviewRow, from, until time.Time) string {
 	}
 	var parts []string
 	if r.CPUs > 0 {
-		parts = append(parts, fmt.Sprintf("%d cores, %s", least.CPUs, api.Quantity(least.MemoryBytes).Short()))
+		parts = append(parts, fmt.Sprintf("%d cores, %s", least.CPUs, sizeWords(api.Quantity(least.MemoryBytes))))
 	}
 	if r.StorageBytes > 0 {
-		parts = append(parts, api.Quantity(least.StorageBytes).Short()+" disk")
+		parts = append(parts, sizeWords(api.Quantity(least.StorageBytes))+" disk")
 	}
 	return strings.Join(parts, ", ")
 }

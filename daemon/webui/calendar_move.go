@@ -1,100 +1,156 @@
 package webui
 
 import (
+	"cmp"
+	"context"
 	"net/http"
 	"net/url"
+	"strings"
 	"time"
 
 	"vcn/api"
 )
 
-// moveBody is the page on which a reservation is moved, stretched or shortened.
+// moveBody is the form with which a booking is moved, stretched or shortened. Its preview and its
+// button take the same fields.
 type moveBody struct {
 	api.Reservation
+	Heading, When    string
 	NewStart, NewEnd string // as typed
-	Follows          string // the end in the form, if it follows the start
 	CanMove          bool   // it has not begun
-	Plan             *api.ChangePlan
+	Which            whichDates
+	Back             string // the page that shows the result
+	Fits             string // the new time in words, if it is possible
+	Notes            []string
 	Problem          *api.Problem
-	Reasons          []string
-	Until            *time.Time // the longest end that is possible
 	Command          string
 }
 
-// showMove shows when a reservation is. Its address may have new times, which are previewed then.
+// showMove shows the form, or only its preview. The address may have new times.
 func (s *Server) showMove(w http.ResponseWriter, r *http.Request, v *visit) error {
-	return s.moveTo(w, r, v, r.URL.Query(), false)
+	b, ch, err := moveOf(r, v, r.URL.Query())
+	if err != nil {
+		return err
+	}
+	if ch.Start != nil || ch.End != nil {
+		if err := b.preview(r.Context(), v, ch); err != nil {
+			b.Problem = problemOf(err)
+		}
+	}
+	if r.Header.Get("HX-Request") != "" {
+		s.write(w, http.StatusOK, "calendar-move", "move-preview", view{Who: v, Zone: v.Zone, Now: v.Now, Body: b})
+		return nil
+	}
+	s.renderMove(w, v, b)
+	return nil
 }
 
-// move changes a reservation, after its preview.
+// move gives a booking the times of the form.
 func (s *Server) move(w http.ResponseWriter, r *http.Request, v *visit) error {
 	if err := r.ParseForm(); err != nil {
-		return err
+		return api.Invalid("the form cannot be read: "+err.Error(), nil)
 	}
-	return s.moveTo(w, r, v, r.PostForm, true)
-}
-
-func (s *Server) moveTo(w http.ResponseWriter, r *http.Request, v *visit, typed url.Values, do bool) error {
-	had, _, err := v.Reservation(r.Context(), r.PathValue("id"), 0, 0)
+	b, ch, err := moveOf(r, v, r.PostForm)
 	if err != nil {
 		return err
-	}
-	if !v.Acts(had.Project) {
-		return forMembers()
-	}
-	b := moveBody{Reservation: had, CanMove: moves(had.State),
-		NewStart: had.Start.In(v.Zone).Format(typedTime), NewEnd: had.End.In(v.Zone).Format(typedTime)}
-	start, end := localTime(typed.Get("start"), v.Zone), localTime(typed.Get("end"), v.Zone)
-	ch := api.Change{}
-	if start != "" && start != b.NewStart {
-		ch.Start = absolute(start, v.Zone)
-		b.NewStart = start
-	}
-	// An end that nobody has typed follows the start.
-	follows := end == "" || end == typed.Get("follows")
-	if !follows && (end != b.NewEnd || ch.Start != nil) {
-		ch.End = absolute(end, v.Zone)
-		b.NewEnd = end
-	}
-	if ch.End == nil {
-		b.Follows = b.NewEnd
 	}
 	if ch.Start == nil && ch.End == nil {
-		return s.show(w, v, "calendar-move", had.Name, "calendar", b)
-	}
-	words := []string{"vcnctl", "change", had.Name}
-	if ch.Start != nil {
-		words = append(words, "--start", *ch.Start)
-	}
-	if ch.End != nil {
-		words = append(words, "--end", *ch.End)
-	}
-	b.Command = command(words...)
-	if do {
-		if _, err = v.Change(r.Context(), had.ID, ch, ""); err == nil {
-			http.Redirect(w, r, "/calendar/"+url.PathEscape(had.ID), http.StatusSeeOther)
-			return nil
-		}
-	} else {
-		var plan api.ChangePlan
-		if plan, err = v.PlanChange(r.Context(), had.ID, ch); err == nil {
-			b.Plan = &plan
-			b.NewEnd = plan.End.In(v.Zone).Format(typedTime)
-			if ch.End == nil {
-				b.Follows = b.NewEnd
-			}
-		}
-	}
-	status := http.StatusOK
-	if err != nil {
+		http.Redirect(w, r, b.Back, http.StatusSeeOther)
+	} else if err := changeDates(r.Context(), v, b.Reservation, r.PostForm, ch); err != nil {
 		b.Problem = problemOf(err)
-		status = b.Problem.Status
-		b.Reasons = v.localTimes(b.Problem.Reasons)
-		if t, err := api.ParseTime(b.Problem.Until); err == nil {
-			b.Until = &t
+		s.renderMove(w, v, b)
+	} else {
+		leadBack(w, r, "time", b.Back)
+	}
+	return nil
+}
+
+func (s *Server) renderMove(w http.ResponseWriter, v *visit, b moveBody) {
+	status := http.StatusOK
+	if b.Problem != nil {
+		status = cmp.Or(b.Problem.Status, http.StatusUnprocessableEntity)
+	}
+	s.render(w, status, "calendar-move", view{Title: b.Heading, Section: "calendar", Who: v, Zone: v.Zone, Body: b})
+}
+
+// moveOf reads the form, and returns the change that it asks for. A start without an end keeps the length.
+func moveOf(r *http.Request, v *visit, typed url.Values) (b moveBody, ch api.Change, err error) {
+	had, _, err := v.Reservation(r.Context(), r.PathValue("id"), 0, 0)
+	if err != nil {
+		return b, ch, err
+	}
+	if !v.Acts(had.Project) {
+		return b, ch, forMembers()
+	}
+	start, end := had.Start.In(v.Zone).Format(typedTime), had.End.In(v.Zone).Format(typedTime)
+	b = moveBody{Reservation: had, Heading: cmp.Or(had.Spec.Title, had.Name), When: slotText(had.Start, had.End, v), CanMove: moves(had.State),
+		NewStart: cmp.Or(localTime(typed.Get("start"), v.Zone), start), NewEnd: cmp.Or(localTime(typed.Get("end"), v.Zone), end),
+		Back: localPath(cmp.Or(typed.Get("back"), "/clusters/"+had.ID))}
+	if b.NewStart != start {
+		ch.Start = absolute(b.NewStart, v.Zone)
+		if t, err := api.ParseTimeIn(b.NewStart, v.Zone); err == nil && typed.Get("end") == "" {
+			b.NewEnd = t.Add(had.End.Sub(had.Start)).In(v.Zone).Format(typedTime)
 		}
 	}
-	s.render(w, status, "calendar-move", view{Title: had.Name, Section: "calendar", Who: v, Zone: v.Zone, Body: b})
+	if b.NewEnd != end || ch.Start != nil {
+		ch.End = absolute(b.NewEnd, v.Zone)
+	}
+	b.Which, err = askWhichDates(r.Context(), v, had, typed)
+	return b, ch, err
+}
+
+// askWhichDates returns the question about the dates that follow a cluster, with the answer of a form.
+func askWhichDates(ctx context.Context, v *visit, c api.Reservation, typed url.Values) (whichDates, error) {
+	if c.Series == "" {
+		return whichDates{}, nil
+	}
+	course, err := v.Course(ctx, c.ID)
+	which := whichDatesOf(course, c.ID, v)
+	which.Following = which.All != "" && typed.Get(datesField) == datesFollowing
+	return which, err
+}
+
+// preview says what a change would do.
+func (b *moveBody) preview(ctx context.Context, v *visit, ch api.Change) error {
+	plan, err := v.PlanChange(ctx, b.ID, ch)
+	if err != nil && !b.Which.Following { // the dates that follow may be what is in its way
+		return err
+	}
+	words := []string{"vcnctl", "change", b.Name}
+	if b.Which.Following {
+		if ch, err = changeOfDates(b.Reservation, ch, v.Zone); err != nil {
+			return err
+		}
+		all, err := v.ChangeSeriesFrom(ctx, b.Series, b.ID, ch, true)
+		if err != nil {
+			return err
+		}
+		if len(all.Missing) > 0 || len(all.Booked) == 0 {
+			var days, reasons []string
+			for _, d := range all.Missing {
+				days, reasons = append(days, courseDay(d.Start, v.Zone, v.Now)), append(reasons, d.Reasons...)
+			}
+			return &api.Problem{Status: http.StatusConflict, Detail: "This does not fit on " + strings.Join(days, ", ") + ".", Reasons: reasons}
+		}
+		plan.Start, plan.End = all.Booked[0].Start, all.Booked[0].End
+		b.Notes = []string{"The time of day and the length change for " + plural(len(all.Booked), "date") + "."}
+		words = []string{"vcnctl", "series", "change", b.Series, "--from", b.Name}
+	}
+	b.Fits = slotText(plan.Start, plan.End, v) + " (" + span(plan.End.Sub(plan.Start)) + ")"
+	for _, f := range plan.Fields {
+		if f.Note != "" {
+			b.Notes = append(b.Notes, f.Note)
+		}
+	}
+	flag := func(name string, value *string) {
+		if value != nil {
+			words = append(words, name, *value)
+		}
+	}
+	flag("--start", ch.Start)
+	flag("--end", ch.End)
+	flag("--for", ch.For)
+	b.Command = command(words...)
 	return nil
 }
 

@@ -2,10 +2,10 @@ package webui_test
 
 import (
 	"context"
-	"html"
+	"fmt"
 	"net/http"
 	"net/url"
-	"regexp"
+	"strings"
 	"testing"
 	"time"
 
@@ -45,17 +45,37 @@ func TestCalendarShowsWhatIsBookedAndWhatIsFree(t *testing.T) {
 	s := newStage(t, controltest.Options{Hosts: 12})
 	s.busyWeek()
 	v := s.visitor(s.Operator)
-	for _, path := range []string{"/calendar", "/calendar?span=hour", "/calendar?span=day", "/calendar?span=month", "/calendar?span=year", "/calendar?by=host", "/calendar?from=nonsense&skip=-4&span=x"} {
+	for _, path := range []string{"/calendar", "/calendar?span=hour", "/calendar?span=timetable", "/calendar?span=day", "/calendar?span=month", "/calendar?span=year", "/calendar?by=host", "/calendar?from=nonsense&skip=-4&span=x"} {
 		v.get(path).wants(t, "render-titles", " free now", "Later")
 	}
 	page := v.get("/calendar")
-	page.wants(t, "compute", "gateway", "storage", "/reserve?start=")
+	page.wants(t, "Workers", "Frontends", "Disks", "/reserve?start=")
 	v.get("/calendar?by=host").wants(t, "h11")
 	mine := s.visitor(s.token("physics")).get("/calendar")
 	mine.wants(t, "thesis-anna")
 	if mine.has("render-titles") {
 		t.Error("a project sees another's reservation")
 	}
+}
+
+func TestACourseHasOneRowAndOffersAreDrawn(t *testing.T) {
+	s := newStage(t, controltest.Options{})
+	dates := s.dailyCourse()
+	wanted := controltest.Spec("maybe", 1)
+	wanted.Slot = api.Slot{Start: dates[0].Start.Format(time.RFC3339), For: "1h"}
+	if _, err := s.api.Offers(t.Context(), api.OfferRequest{Spec: wanted}); err != nil {
+		t.Fatal(err)
+	}
+	v := s.visitor(s.token("studio"))
+	for _, span := range []string{"week", "month", "year"} {
+		page := v.get("/calendar?span=" + span)
+		page.wants(t, `">Numerik Übung</a> <span class="hint">4 dates, next `, "offer, held until")
+		if n := strings.Count(page.text, `</a> <span class="hint">`); n != 2 {
+			t.Errorf("the %s has %d rows of bookings, want 2", span, n)
+		}
+	}
+	// On the first day the course and the offer share a column of the timetable.
+	v.get("/calendar").wants(t, `y="84" width="7.14%" height="42"`, `y="84" width="7.14%" height="84"`, `y="84" width="14.29%" height="84"`)
 }
 
 func TestReservationsMoveAfterAPreview(t *testing.T) {
@@ -70,19 +90,14 @@ func TestReservationsMoveAfterAPreview(t *testing.T) {
 	if now, _, err := s.api.Reservation(context.Background(), r.ID, 0, 0); err != nil || !now.Start.Equal(start) {
 		t.Fatalf("the preview has moved it to %s: %v", now.Start, err)
 	}
-	form := map[string][]string{}
-	for _, m := range regexp.MustCompile(`type="hidden" name="(start|end)" value="([^"]*)"`).FindAllStringSubmatch(page.text, -1) {
-		form[m[1]] = []string{html.UnescapeString(m[2])}
-	}
-	v.post("/calendar/"+r.ID, form)
-	if now, _, err := s.api.Reservation(context.Background(), r.ID, 0, 0); err != nil || !now.Start.Equal(start.Add(time.Hour)) || now.End.Sub(now.Start) != 8*time.Hour {
-		t.Errorf("it is from %s to %s: %v", now.Start, now.End, err)
-	}
-	// An end that nobody has changed follows the start; one that somebody has typed stays.
 	at := func(n time.Duration) string { return start.Add(n * time.Hour).Format("2006-01-02T15:04") }
-	for _, x := range []struct{ start, end, follows, want string }{{at(2), at(9), at(9), at(10)}, {at(2), at(9), at(10), at(9)}, {at(1), at(9), at(9), at(9)}} {
-		page = v.get("/calendar/" + r.ID + "?" + url.Values{"start": {x.start}, "end": {x.end}, "follows": {x.follows}}.Encode())
-		page.wants(t, `name="end" type="datetime-local" value="`+x.want+`"`)
+	page.wants(t, `name="end" type="datetime-local" required value="`+at(9)+`"`) // a start alone keeps the length
+	// The button takes the fields as they are, whatever the last preview was.
+	for _, x := range [][2]time.Duration{{4, 6}, {2, 6}, {2, 9}} {
+		v.post("/calendar/"+r.ID, url.Values{"start": {at(x[0])}, "end": {at(x[1])}, "back": {"/calendar"}}).wants(t, "The booking has its new time.", "Your bookings")
+		if now := s.now(r.ID); !now.Start.Equal(start.Add(x[0]*time.Hour)) || !now.End.Equal(start.Add(x[1]*time.Hour)) {
+			t.Errorf("it is from %s to %s, want %s to %s", now.Start, now.End, at(x[0]), at(x[1]))
+		}
 	}
 	page = v.get("/calendar/" + r.ID + "?end=2001-01-01T00:00")
 	if page.status < 400 || page.status >= 500 {
@@ -94,42 +109,59 @@ func TestReservationsMoveAfterAPreview(t *testing.T) {
 	}
 }
 
+// drag is a script that takes the first bar with a title, moves it right by some days and down by some
+// pixels, and holds it there.
+func drag(title string, days, down int) string {
+	return fmt.Sprintf(`const bar = [...document.querySelectorAll('svg .bar')].find(b => b.textContent.includes(%q)), box = bar.querySelector('div');
+		const at = box.getBoundingClientRect(), day = bar.closest('svg').clientWidth / 7;
+		const event = (type, x, y) => box.dispatchEvent(new PointerEvent(type, {bubbles: true, clientX: at.x + 3 + x, clientY: at.y + 5 + y, pointerType: 'mouse'}));
+		event('pointerdown', 0, 0); event('pointermove', %d * day, %d);`, title, days, down)
+}
+
 func TestCalendarInABrowser(t *testing.T) {
 	s := newStage(t, controltest.Options{Hosts: 12})
+	dates := s.dailyCourse()
 	s.busyWeek()
-	b := s.browser(s.Operator)
-	b.Go("/calendar")
-	b.EveryLook("calendar")
-	b.Do(chromedp.EmulateViewport(1100, 640))
-	b.Picture("calendar-readme") // docs/calendar.png
-	b.Look(1280, "light")
-	for _, view := range []string{"day", "month", "year"} {
-		b.Go("/calendar?span=" + view)
-		b.Picture("calendar-" + view)
-	}
 	berlin, err := api.LoadZone("Europe/Berlin")
 	if err != nil {
 		t.Fatal(err)
 	}
-	genome, _, err := s.api.Reservation(context.Background(), "genome-7", 0, 0)
+	const drop = "window.dispatchEvent(new PointerEvent('pointerup'))"
+	typed := func(t time.Time) string { return t.In(berlin).Format("2006-01-02T15:04") }
+	b := s.browser(s.token("studio"))
+	b.Go("/calendar")
+	b.EveryLook("calendar") // also docs/calendar.png
+	b.Look(1280, "light")
+	b.JS(drag("Numerik", 0, 42))
+	b.Must("document.querySelector('.dragged:not([hidden])').textContent.includes('"+dates[0].Start.Add(time.Hour).In(berlin).Format("15:04")+"')", "a drag does not show its time")
+	b.JS(drop)
+	b.Until("document.querySelector('dialog[open] .notice.good')")
+	b.EveryLook("calendar-move")
+	want := dates[0].Start.Add(4 * time.Hour)
+	b.JS("const start = document.getElementById('start'); start.value = '" + typed(want) + "'; start.dispatchEvent(new Event('input', {bubbles: true}))")
+	b.Until("document.querySelector('#preview .good').textContent.includes('" + want.In(berlin).Format("15:04") + " to ')")
+	b.JS("document.querySelector('#move .actions button').click()")
+	b.Until("document.querySelector('main > .notice.good')")
+	if now := s.now(dates[0].ID); !now.Start.Equal(want) || now.End.Sub(now.Start) != 2*time.Hour {
+		t.Errorf("the form said %s for two hours, and it is from %s to %s", want, now.Start, now.End)
+	}
+
+	link, _, err := s.api.LoginLink(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
-	b.Go("/calendar/" + genome.ID + "?start=" + genome.Start.Add(time.Hour).Format(time.RFC3339))
-	b.Do(chromedp.WaitVisible(".notice.good"))
-	b.EveryLook("calendar-move")
-	b.Look(1280, "light")
+	b.Do(chromedp.Navigate(link))
+	b.Until("document.querySelector('a[href=\"/hosts\"]')")
 	b.Go("/calendar")
-	b.Do(chromedp.Evaluate[chromedp.Void](`{
-		const bar = [...document.querySelectorAll('.bar')].find(b => b.textContent.includes('genome-7'));
-		const at = bar.getBoundingClientRect(), day = bar.closest('svg.calendar').clientWidth / 7;
-		const event = (type, x) => bar.querySelector('rect').dispatchEvent(new PointerEvent(type, {bubbles: true, clientX: x, clientY: at.y + 5, pointerType: 'mouse'}));
-		event('pointerdown', at.x + 20); event('pointermove', at.x + 20 + day); event('pointerup', at.x + 20 + day);
-	}`), chromedp.WaitVisible(".notice.good, .notice.bad"))
-	if start := browser.Value(b, chromedp.Evaluate[string]("document.getElementById('start').value")); start != genome.Start.Add(24*time.Hour).In(berlin).Format("2006-01-02T15:04") {
-		t.Errorf("dragged by a day it would start at %s, and is at %s", start, genome.Start)
+	b.EveryLook("calendar-week")
+	b.Look(1280, "light")
+	b.JS(drag("genome-7", 1, 0) + drop)
+	b.Until("document.querySelector('dialog[open]')")
+	genome := s.now("genome-7").Start.In(berlin)
+	if start := browser.Value(b, chromedp.Evaluate[string]("document.getElementById('start').value")); start != typed(genome.AddDate(0, 0, 1)) {
+		t.Errorf("dragged by a day it would start at %s, and is at %s", start, genome)
 	}
-	b.Go("/calendar?by=host")
-	b.Do(chromedp.Evaluate[chromedp.Void]("document.querySelector('details').open = true"))
+	b.Go("/calendar?span=month&by=host")
+	b.JS("document.getElementById('as-table').open = true")
 	b.EveryLook("calendar-hosts")
 }

@@ -13,26 +13,34 @@ import (
 )
 
 // clusterEvents is how many of the latest events the page of a cluster shows.
-const clusterEvents = 10
+const clusterEvents = 5
 
 // clusterBody is the page of one cluster.
 type clusterBody struct {
 	clusterCard
-	Waits   string // what happens next, and when
-	Steps   []step
-	Login   []string // commands, the shortest first
-	Longest *reach   // nil until somebody asks
-	Live    bool     // it can still be released
-	Parks   bool     // it has disks that can be kept
-	Again   string   // address of a form that reserves the same, once it is over
-	Extends bool     // its slot can change
-	Key     string   // so that a form that is sent twice is done once
-	Load    []nodeLoad
-	Loaded  bool        // it is known what a node uses
-	LoadNow bool        // and not the mean since the nodes started
-	Events  []api.Event // the latest first
-	Refused refusal
-	Done    string // what a form has just done
+	Waits    string // what happens next, and when
+	Steps    []step
+	Account  string // with which the visitor works there, if they may
+	Own      bool   // it is the visitor's
+	Tiles    *tiles // nil unless they may work there now
+	Which    whichDates
+	Usable   bool
+	SSH      string // the command, if the account has a key
+	Invited  int    // people with a one-time code, and no account yet
+	Longest  *reach // nil until somebody asks
+	Live     bool   // it can still be released
+	Parks    bool   // it has disks that can be kept
+	Again    string // address of a form that reserves the same, once it is over
+	Extends  bool   // its slot can change
+	Key      string // so that a form that is sent twice is done once
+	Load     []nodeLoad
+	AllNodes bool // the table has no bound
+	Charts   []loadChart
+	Loaded   bool        // it is known what a node uses
+	LoadNow  bool        // and not the mean since the nodes started
+	Events   []api.Event // the latest first
+	Refused  refusal
+	Done     string // what a form has just done
 }
 
 // refusal is a form that the hosts have refused, as it was filled in.
@@ -74,7 +82,7 @@ func (s *Server) cluster(w http.ResponseWriter, r *http.Request, v *visit) error
 
 // showCluster shows the page, also after one of its forms was refused.
 func (s *Server) showCluster(w http.ResponseWriter, r *http.Request, v *visit, no refusal) error {
-	data, err := (&meter{of: s.clusterData, skip: r.URL.Query().Get("load") != "true"}).data(r, v)
+	data, err := (&meter{of: s.clusterData, hasty: r.URL.Query().Get("load") != "true"}).data(r, v)
 	if err != nil {
 		return err
 	}
@@ -84,7 +92,7 @@ func (s *Server) showCluster(w http.ResponseWriter, r *http.Request, v *visit, n
 	if no.Problem != nil {
 		status = cmp.Or(no.Problem.Status, http.StatusUnprocessableEntity)
 	}
-	s.render(w, status, "cluster", view{Title: body.Name, Section: "clusters", Who: v, Zone: v.Zone, Body: body})
+	s.render(w, status, "cluster", view{Title: body.Heading(), Section: "clusters", Who: v, Zone: v.Zone, Body: body})
 	return nil
 }
 
@@ -95,7 +103,8 @@ func (s *Server) clusterData(r *http.Request, v *visit) (any, error) {
 		return nil, err
 	}
 	body := clusterBody{clusterCard: cardOf(c, v.Now), Key: rand.Text()}
-	body.Waits, body.Steps, body.Login = waits(c, v), stepsOf(c, v.Now), logins(c, v)
+	body.Waits, body.Steps, body.Usable, body.AllNodes = waits(c, v), stepsOf(c, v.Now), usable(c), r.URL.Query().Get("nodes") == "all"
+	body.enter(v)
 	switch c.State {
 	case api.StateProvisioning, api.StateReady, api.StateActive:
 		body.Live, body.Parks, body.Extends = true, true, true
@@ -106,6 +115,16 @@ func (s *Server) clusterData(r *http.Request, v *visit) (any, error) {
 	case api.StateFailed, api.StateEnded, api.StateCancelled:
 		body.Again = again(c.Spec)
 	}
+	if body.Live && v.Acts(c.Project) {
+		codes, err := v.Codes(ctx, c.ID)
+		if err != nil {
+			return nil, err
+		}
+		body.Invited = len(codes)
+		if body.Which, err = askWhichDates(ctx, v, c, r.PostForm); err != nil {
+			return nil, err
+		}
+	}
 	events, err := v.LastEvents(ctx, c.ID, clusterEvents, "reservation") // the table says how the nodes are
 	if err != nil {
 		return nil, err
@@ -115,12 +134,9 @@ func (s *Server) clusterData(r *http.Request, v *visit) (any, error) {
 	return body, nil
 }
 
-// logins returns the commands that lead to a cluster's frontend.
-func logins(r api.Reservation, v *visit) []string {
-	if r.Frontend == nil || len(r.Spec.Users) == 0 || r.State == api.StateEnding {
-		return nil
-	}
-	return []string{command("vcnctl", "ssh", r.Name), command("ssh", r.Spec.AccountOf(v.person().ID)+"@"+r.Frontend.Address)}
+// usable reports whether people can work on a cluster now. They can in the grace after its end, too.
+func usable(r api.Reservation) bool {
+	return r.State != api.StateProvisioning && slices.ContainsFunc(r.Nodes, func(n api.Node) bool { return n.Role == api.RoleFrontend && n.State == "ready" })
 }
 
 // waits says what a cluster waits for, or what became of it.
@@ -132,7 +148,7 @@ func waits(r api.Reservation, v *visit) string {
 			return "It starts as soon as there is room, until " + at(w.Latest) + " at the latest. " + place(w.Position)
 		}
 	case api.StateBooked:
-		return "It is booked from " + at(r.Start) + " to " + at(r.End) + ". Its nodes are started from " + at(r.Provision) + " on."
+		return "It is booked for " + slotText(r.Start, r.End, v) + ". Its nodes are started from " + at(r.Provision) + " on."
 	case api.StateProvisioning:
 		if r.Expected != nil && r.Expected.After(v.Now) {
 			return "It is expected to be ready at " + at(*r.Expected) + "."
@@ -141,6 +157,9 @@ func waits(r api.Reservation, v *visit) string {
 	case api.StateReady:
 		return "It can be used already. Its slot starts at " + at(r.Start) + "."
 	case api.StateEnding:
+		if stop := r.End.Add(r.Spec.Grace()); usable(r) && stop.After(v.Now) {
+			return "Its slot is over. Its nodes stop at " + at(stop) + ": save your work."
+		}
 		return "Its nodes are being stopped."
 	case api.StateParked:
 		if r.ParkedUntil != nil {
@@ -211,12 +230,3 @@ func (b clusterBody) OneMore() string {
 	g := b.Spec.Workers[0]
 	return command("vcnctl", "change", b.Name, "--workers", fmt.Sprintf("%s=%d", g.Name, g.Count+1))
 }
-
-// usersFew is how many accounts the page names.
-const usersFew = 12
-
-// FewUsers returns the first accounts.
-func (b clusterBody) FewUsers() []api.User { return b.Spec.Users[:min(len(b.Spec.Users), usersFew)] }
-
-// MoreUsers counts the others.
-func (b clusterBody) MoreUsers() int { return max(len(b.Spec.Users)-usersFew, 0) }

@@ -14,13 +14,16 @@ import (
 // comes up and while it runs.
 func TestClusterFollowsWhatHappensAndKeepsWhatIsTyped(t *testing.T) {
 	s := newStage(t, controltest.Options{})
-	c := s.reserve(controltest.Spec("render", 2))
+	spec := controltest.Spec("render", 2)
+	spec.Title, spec.Rolls = "Title sequence", []string{"slurm", "jupyter"}
+	c := s.reserve(spec)
 	s.SettleOnce()
 	s.meters = func() []httpapi.Metered {
 		now := time.Now()
 		return []httpapi.Metered{{Reservation: c.ID, Node: "frontend", Counters: api.Counters{Time: now, Started: c.Created, CPUs: 1,
 			CPUSeconds: now.Sub(c.Created).Seconds() / 2, MemoryUsedBytes: new(int64(200 << 20)), DiskReadBytes: 300 << 20, SentBytes: 100 << 10}}}
 	}
+	s.load = busyHalfHour()
 	b := s.browser(s.token("studio"))
 	b.Go(page(c))
 	b.Until("document.querySelector('.steps .running')")
@@ -35,8 +38,8 @@ func TestClusterFollowsWhatHappensAndKeepsWhatIsTyped(t *testing.T) {
 	later.Slot = api.Slot{Start: c.End.Add(6 * time.Hour).Format(time.RFC3339), For: "8h"}
 	s.reserve(later)
 	b.Go(page(c))
-	b.Until("document.querySelector('#cluster meter') && document.querySelector('#cluster details')")
-	b.JS("document.querySelector('#cluster details summary').click()")
+	b.Until("document.querySelector('#cluster meter') && document.querySelector('.charts path') && document.querySelector('#time details')")
+	b.JS("document.querySelector('#time details summary').click()")
 	b.EveryLook("cluster")
 	longer, err := s.api.Change(t.Context(), c.ID, api.Change{Extend: new("1h")}, "")
 	if err != nil {
@@ -48,7 +51,7 @@ func TestClusterFollowsWhatHappensAndKeepsWhatIsTyped(t *testing.T) {
 	if _, err := s.api.Change(t.Context(), c.ID, api.Change{Users: []api.User{{Name: "zoe", Keys: []string{otherKey}}}}, ""); err != nil {
 		t.Fatal(err)
 	}
-	b.Until("document.getElementById('user-zoe')")
+	b.Until("document.getElementById('people').textContent.includes('zoe')")
 	b.Must("document.querySelector('#workers-2 [role=alert]')", "an update removes what is wrong with a form")
 }
 

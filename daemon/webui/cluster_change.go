@@ -22,6 +22,7 @@ var done = map[string]string{
 	"park": "The cluster is being parked.", "release": "The cluster is released.",
 	"users": "They are added.", "remove": "The account is removed.", "leave": "The worker leaves.",
 	"restart": "The node restarts.", "stop": "The node is being stopped.", "start": "The node starts.",
+	"reinstall": "The worker gets a new disk when its jobs are done.", "time": "The booking has its new time.",
 }
 
 func (s *Server) clusterChangeRoutes(mux *http.ServeMux) {
@@ -57,7 +58,7 @@ func (s *Server) clusterForm(name string, do func(context.Context, *visit, api.R
 
 // leadBack leads to a page of a cluster, which says once what was done.
 func leadBack(w http.ResponseWriter, r *http.Request, what, path string) {
-	http.SetCookie(w, &http.Cookie{Name: doneCookie, Value: what, Path: "/clusters/", MaxAge: 60, Secure: true, HttpOnly: true, SameSite: http.SameSiteLaxMode})
+	http.SetCookie(w, &http.Cookie{Name: doneCookie, Value: what, Path: "/", MaxAge: 60, Secure: true, HttpOnly: true, SameSite: http.SameSiteLaxMode})
 	http.Redirect(w, r, path, http.StatusSeeOther)
 }
 
@@ -67,7 +68,7 @@ func takeDone(w http.ResponseWriter, r *http.Request) string {
 	if err != nil {
 		return ""
 	}
-	http.SetCookie(w, &http.Cookie{Name: doneCookie, Path: "/clusters/", MaxAge: -1, Secure: true, HttpOnly: true, SameSite: http.SameSiteLaxMode})
+	http.SetCookie(w, &http.Cookie{Name: doneCookie, Path: "/", MaxAge: -1, Secure: true, HttpOnly: true, SameSite: http.SameSiteLaxMode})
 	return done[c.Value]
 }
 
@@ -90,13 +91,16 @@ func changeWorkers(ctx context.Context, v *visit, c api.Reservation, f url.Value
 	if len(ch.Workers) == 0 {
 		return &api.Problem{Status: http.StatusUnprocessableEntity, Detail: "These are the numbers that it has already."}
 	}
-	_, err := v.Change(ctx, c.ID, ch, "")
-	return err
+	return changeDates(ctx, v, c, f, ch)
 }
 
-// resumeCluster brings a parked cluster back, from now on.
+// resumeCluster brings a parked cluster back, at once or at the time that was typed.
 func resumeCluster(ctx context.Context, v *visit, c api.Reservation, f url.Values) error {
-	_, err := v.Resume(ctx, c.ID, api.Slot{Start: api.StartAsap, For: strings.TrimSpace(f.Get("for"))}, f.Get("key"))
+	slot := api.Slot{Start: api.StartAsap, For: strings.TrimSpace(f.Get("for"))}
+	if start := f.Get("start"); start != "" {
+		slot.Start, slot.Zone = start, v.Zone.String()
+	}
+	_, err := v.Resume(ctx, c.ID, slot, f.Get("key"))
 	return err
 }
 
@@ -109,7 +113,8 @@ type sureBody struct {
 	Lost    []string // what happens, a sentence each
 	Button  string
 	Command string
-	Keep    string // how long parked disks are kept; only for do=park
+	Keep    string     // how long parked disks are kept; only for do=park
+	Which   whichDates // only for do=release
 	Problem *api.Problem
 }
 
@@ -126,6 +131,11 @@ func (s *Server) sure(w http.ResponseWriter, r *http.Request, v *visit) error {
 	if err != nil {
 		return err
 	}
+	if body.Do == "release" {
+		if body.Which, err = askWhichDates(r.Context(), v, c, nil); err != nil {
+			return err
+		}
+	}
 	return s.show(w, v, "cluster-sure", body.Title, "clusters", body)
 }
 
@@ -138,9 +148,9 @@ func sureOf(c api.Reservation, v *visit, do, of string) (sureBody, error) {
 		b.Title, b.Button, b.Lost = "Release "+c.Name+"?", "Release it", lostByRelease(c, v)
 		b.Command = command("vcnctl", "release", c.Name)
 	case do == "park":
-		b.Title, b.Button, b.Keep = "Park "+c.Name+"?", "Park it", "30d"
+		b.Title, b.Button, b.Keep = "Park "+c.Name+"?", "Park it", api.FormatDuration(c.Spec.ParkFor())
 		b.Lost = []string{"Its nodes are stopped now. Whoever is logged in is cut off, and jobs that run are lost.",
-			"Its disks are kept with all that is on them. Nothing else is held: to resume it, there has to be room."}
+			"Its disks are kept with all that is on them. Its cores and memory are given back: to resume it, there has to be room."}
 		b.Command = command("vcnctl", "park", c.Name, "--for", b.Keep)
 	case do == "remove" && of != "":
 		b.Title, b.Button = "Remove "+of+" from "+c.Name+"?", "Remove the account"
@@ -150,6 +160,10 @@ func sureOf(c api.Reservation, v *visit, do, of string) (sureBody, error) {
 		b.Title, b.Button = "Remove "+of+" from "+c.Name+"?", "Remove the worker"
 		b.Lost = []string{"It gets no new jobs, and leaves when those that run there are done. Its disk is deleted then."}
 		b.Command = command("vcnctl", "shrink", c.Name, "--remove", of)
+	case do == "reinstall" && isNode && of != api.FrontendName:
+		b.Title, b.Button = "Reinstall "+of+" of "+c.Name+"?", "Reinstall it"
+		b.Lost = []string{"It gets no new jobs. When those that run there are done, its disk is deleted, and it starts with a new one.", "The homes stay."}
+		b.Command = command("vcnctl", "node", do, c.Name, of)
 	case do == api.PowerStart && isNode:
 		b.Title, b.Button = "Start "+of+" of "+c.Name+"?", "Start it"
 		b.Lost = []string{"It starts with its disk as it is."}
@@ -158,6 +172,12 @@ func sureOf(c api.Reservation, v *visit, do, of string) (sureBody, error) {
 		verb := strings.ToUpper(do[:1]) + do[1:]
 		b.Title, b.Button = verb+" "+of+" of "+c.Name+"?", verb+" it"
 		b.Lost = []string{"Jobs that run on " + of + " are lost. Its disk stays."}
+		if of == api.FrontendName {
+			b.Lost = []string{"Whoever is logged in is cut off. The cluster has no way in, no homes and no scheduler until the frontend is back. Its disk stays."}
+		}
+		if do == api.PowerStop {
+			b.Lost = append(b.Lost, "It stays off until somebody starts it. Its cores and memory stay booked.")
+		}
 		b.Command = command("vcnctl", "node", do, c.Name, of)
 	default:
 		return b, &api.Problem{Status: http.StatusNotFound, Code: api.CodeNotFound, Detail: "there is no such action"}
@@ -172,17 +192,44 @@ func lostByRelease(c api.Reservation, v *visit) []string {
 	case api.StateWaitlisted:
 		return []string{"It loses its place in the waitlist."}
 	case api.StateBooked:
-		out = []string{"It is booked from " + clock(c.Start, v.Zone, v.Now) + " to " + clock(c.End, v.Zone, v.Now) + ". Others may take that."}
+		out = []string{"It is booked for " + slotText(c.Start, c.End, v) + ". Others may take that time."}
 	case api.StateReady, api.StateActive:
 		out = []string{"Whoever is logged in is cut off, and jobs that run are lost."}
 	}
-	if c.State != api.StateBooked || c.ParkedUntil != nil {
+	homes := homeVolume(c.Spec)
+	if hasDisks := c.State != api.StateBooked || c.ParkedUntil != nil; hasDisks && homes == "" {
 		out = append(out, "The disks of its nodes are deleted with all that is on them, also the homes.")
+	} else if hasDisks {
+		out = append(out, "The disks of its nodes are deleted with all that is on them.")
 	}
-	if len(c.Spec.Volumes) > 0 {
-		out = append(out, "Its data volumes stay.")
+	for _, m := range c.Spec.Volumes {
+		if m.Name == homes {
+			out = append(out, "The homes stay, on the data volume "+m.Name+".")
+		} else {
+			out = append(out, "The data volume "+m.Name+" stays.")
+		}
 	}
 	return append(out, "This cannot be taken back.")
+}
+
+// releaseDates releases a cluster, and the dates that follow it if it is asked to. It begins with the last,
+// so that the question can be asked again after a failure.
+func releaseDates(ctx context.Context, v *visit, c api.Reservation, following bool) error {
+	if following && c.Series != "" {
+		course, err := v.Course(ctx, c.ID)
+		if err != nil {
+			return err
+		}
+		for _, d := range slices.Backward(course.Dates) {
+			if d.Left() && d.ID != c.ID && !d.Start.Before(c.Start) {
+				if _, err := v.Release(ctx, d.ID); err != nil {
+					return err
+				}
+			}
+		}
+	}
+	_, err := v.Release(ctx, c.ID)
+	return err
 }
 
 // doSure does what somebody is sure of.
@@ -198,10 +245,12 @@ func (s *Server) doSure(w http.ResponseWriter, r *http.Request, v *visit) error 
 	}
 	switch do {
 	case "release":
-		_, err = v.Release(ctx, c.ID)
+		err = releaseDates(ctx, v, c, r.PostFormValue(datesField) == datesFollowing)
 	case "park":
 		body.Keep = strings.TrimSpace(r.PostFormValue("for"))
 		_, err = v.Park(ctx, c.ID, api.ParkRequest{For: body.Keep})
+	case "reinstall":
+		_, err = v.Reinstall(ctx, c.ID, api.ReinstallRequest{Nodes: []string{of}}, "")
 	case "leave":
 		_, err = v.Change(ctx, c.ID, api.Change{Remove: []string{of}}, "")
 	case "remove":
@@ -210,7 +259,9 @@ func (s *Server) doSure(w http.ResponseWriter, r *http.Request, v *visit) error 
 		_, err = v.Power(ctx, c.ID, api.PowerRequest{Action: do, Nodes: []string{of}}, "")
 	}
 	if err != nil {
-		body.Problem = problemOf(err)
+		if body.Problem = problemOf(err); do == "release" {
+			body.Which, _ = askWhichDates(ctx, v, c, r.PostForm) // the refusal says enough if this fails, too
+		}
 		s.render(w, body.Problem.Status, "cluster-sure", view{Title: body.Title, Section: "clusters", Who: v, Zone: v.Zone, Body: body})
 		return nil
 	}

@@ -2,7 +2,6 @@ package webui
 
 import (
 	"context"
-	"errors"
 	"net/http"
 	"net/url"
 	"time"
@@ -14,6 +13,7 @@ import (
 type reach struct {
 	Until   time.Time // the latest possible end
 	Bounded bool      // by what others hold, and not by how long any slot may be
+	Longer  bool      // than now, by a minute or more
 	Blocked []string  // what is in the way of more
 	Command string    // that has all of it
 }
@@ -56,7 +56,7 @@ func (s *Server) clusterLongest(w http.ResponseWriter, r *http.Request, v *visit
 		}
 	}
 	if r.Header.Get("HX-Request") == "" {
-		s.render(w, http.StatusOK, "cluster", view{Title: body.Name, Section: "clusters", Who: v, Zone: v.Zone, Body: body})
+		s.render(w, http.StatusOK, "cluster", view{Title: body.Heading(), Section: "clusters", Who: v, Zone: v.Zone, Body: body})
 		return nil
 	}
 	s.write(w, http.StatusOK, "cluster", "cluster-longer", view{Who: v, Zone: v.Zone, Now: v.Now, Body: body})
@@ -68,7 +68,7 @@ func longest(ctx context.Context, v *visit, r api.Reservation) (*reach, error) {
 	if err != nil || e.Until == nil {
 		return nil, err
 	}
-	return &reach{Until: *e.Until, Bounded: len(e.Blocked) > 0, Blocked: v.localTimes(e.Blocked),
+	return &reach{Until: *e.Until, Bounded: e.Until.Before(r.Start.Add(api.SlotLengthMax - time.Minute)), Longer: e.Until.Sub(r.End) >= time.Minute, Blocked: v.localTimes(reasonLines(e.Blocked, nil)),
 		Command: command("vcnctl", "extend", r.Name, "--longest")}, nil
 }
 
@@ -80,16 +80,6 @@ func (b clusterBody) EndTyped(zone *time.Location) string { return b.End.In(zone
 
 // changeEnd moves the end of a slot: to the one of a button, or to one that was typed.
 func changeEnd(ctx context.Context, v *visit, c api.Reservation, f url.Values) error {
-	end := f.Get("end")
-	if end == "" {
-		t, err := api.ParseTimeIn(f.Get("until"), v.Zone)
-		var wrong api.FieldError
-		if errors.As(err, &wrong) {
-			wrong.Field = "until"
-			return api.Invalid("", []api.FieldError{wrong})
-		}
-		end = t.Format(time.RFC3339)
-	}
-	_, err := v.Change(ctx, c.ID, api.Change{End: &end}, "")
+	_, err := v.Change(ctx, c.ID, api.Change{End: absolute(f.Get("end"), v.Zone)}, "")
 	return err
 }

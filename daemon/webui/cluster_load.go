@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -14,7 +15,9 @@ import (
 const (
 	// loadEvery is how often a page looks at what nodes use.
 	loadEvery = 5 * time.Second
-	// nodesShown bounds the table: pages stay small, whatever the cluster has.
+	// loadHaste is how long the first answer of a page waits for the load. Its stream waits longer.
+	loadHaste = time.Second
+	// nodesShown bounds the table until somebody asks for all.
 	nodesShown = 50
 )
 
@@ -27,13 +30,48 @@ type nodeLoad struct {
 	Fullest         *api.FileSystem
 }
 
-// Talks is true of a node that has a console: its machine was started.
-func (n nodeLoad) Talks() bool {
-	return slices.Contains([]string{"starting", "booting", "ready", "draining", "stopping"}, n.State)
+// Cores says how many the node has.
+func (n nodeLoad) Cores() string { return plural(n.CPUs, "core") }
+
+// nodeAction is an entry of a node's menu.
+type nodeAction struct{ Text, URL string }
+
+// NodeActions returns what can be done with a node now.
+func (b clusterBody) NodeActions(n nodeLoad) []nodeAction {
+	var out []nodeAction
+	started := slices.Contains([]string{"starting", "booting", "ready", "draining", "stopping"}, n.State)
+	if started {
+		out = append(out, nodeAction{"Console", "/clusters/" + b.ID + "/nodes/" + n.Name + "/console"})
+	}
+	add := func(possible bool, text, do string) {
+		if possible && b.State != api.StateEnding {
+			out = append(out, nodeAction{text + "…", "/clusters/" + b.ID + "/sure?" + url.Values{"do": {do}, "of": {n.Name}}.Encode()})
+		}
+	}
+	up, runs := n.State == "ready" || n.State == "booting", b.State != api.StateProvisioning
+	worker := runs && up && n.Role == api.RoleWorker && !n.Renewing
+	add(n.Stopped, "Start", api.PowerStart)
+	add(up, "Restart", api.PowerRestart)
+	add(up && runs, "Stop", api.PowerStop)
+	add(worker, "Reinstall", "reinstall")
+	add(worker, "Remove", "leave")
+	return out
 }
 
-// Leaves is true of workers that can be given back.
-func (n nodeLoad) Leaves() bool { return n.Role == api.RoleWorker && n.State == "ready" }
+// Is says the node's state to people.
+func (n nodeLoad) Is() string { return nodeWord(n.Node) }
+
+func nodeWord(n api.Node) string {
+	switch {
+	case n.Stopped:
+		return "stopped"
+	case n.State == "volume":
+		return "getting a disk"
+	case n.State == "gone":
+		return "off" // its disk may be kept
+	}
+	return n.State
+}
 
 // meter adds to the page of a cluster what its nodes use. It remembers the last look, as a rate is
 // the difference of two.
@@ -43,7 +81,32 @@ type meter struct {
 	rates map[string]*api.Rates
 	runs  bool
 	moves bool // it comes up
-	skip  bool // the page does not wait for hosts; what follows events brings the load at once
+	hasty bool // it waits for hosts only for loadHaste
+
+	history   api.LoadHistory
+	historyAt time.Time
+}
+
+// usage asks the hosts, and for the history only when that may have a new sample. What is not known is
+// left out: the rest of the page says enough without it.
+func (m *meter) usage(ctx context.Context, v *visit, id string) api.Usage {
+	if m.hasty {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, loadHaste)
+		defer cancel()
+	}
+	ask := v.Usage
+	if v.Now.Sub(m.historyAt) >= api.LoadStep/2 {
+		ask = v.UsageWithHistory
+	}
+	u, err := ask(ctx, id)
+	if err != nil {
+		return api.Usage{}
+	}
+	if u.History != nil {
+		m.history, m.historyAt = *u.History, v.Now
+	}
+	return u
 }
 
 func (m *meter) data(r *http.Request, v *visit) (any, error) {
@@ -56,27 +119,28 @@ func (m *meter) data(r *http.Request, v *visit) (any, error) {
 	m.runs = body.State == api.StateReady || body.State == api.StateActive
 	used := map[string]api.Counters{}
 	var fullest map[string]*api.FileSystem
-	if m.runs && !m.skip {
-		// What is not known is left out: the rest of the page says enough without it.
-		if u, err := v.Usage(r.Context(), body.ID); err == nil {
-			fullest = u.Fullest()
-			for _, n := range u.Nodes {
-				if n.Counters != nil {
-					used[n.Name] = *n.Counters
-				}
+	if !m.runs && !m.moves && body.State != api.StateEnding {
+		return body, nil // it has no machines
+	}
+	if m.runs {
+		u := m.usage(r.Context(), v, body.ID)
+		fullest, body.Charts = u.Fullest(), loadCharts(m.history, v.Now)
+		for _, n := range u.Nodes {
+			if n.Counters != nil {
+				used[n.Name] = *n.Counters
 			}
 		}
 	}
 	body.LoadNow, body.Loaded = m.last != nil, len(used) > 0
 	rates := map[string]*api.Rates{}
 	for _, n := range body.Nodes {
-		l := nodeLoad{Node: n, Memory: n.Memory.Short(), Fullest: fullest[n.Name]}
+		l := nodeLoad{Node: n, Memory: sizeWords(n.Memory), Fullest: fullest[n.Name]}
 		if c, ok := used[n.Name]; ok {
 			l.Rates = m.since(n.Name, c)
 			rates[n.Name] = l.Rates
 			if c.MemoryUsedBytes != nil {
 				l.MemoryUsedBytes = *c.MemoryUsedBytes
-				l.Memory = api.BytesText(float64(l.MemoryUsedBytes)) + " of " + l.Memory
+				l.Memory = sizeWords(api.Quantity(l.MemoryUsedBytes>>20<<20)) + " of " + l.Memory
 			}
 		}
 		body.Load = append(body.Load, l)
@@ -84,7 +148,9 @@ func (m *meter) data(r *http.Request, v *visit) (any, error) {
 	m.last, m.rates = used, rates
 	// Nodes that are not ready are those that somebody looks for.
 	slices.SortStableFunc(body.Load, func(a, b nodeLoad) int { return rank(a.Node) - rank(b.Node) })
-	body.Load = body.Load[:min(len(body.Load), nodesShown)]
+	if !body.AllNodes {
+		body.Load = body.Load[:min(len(body.Load), nodesShown)]
+	}
 	return body, nil
 }
 
@@ -128,10 +194,7 @@ func (b clusterBody) NodesText() string {
 	counts := map[string]int{}
 	var order []string
 	for _, n := range b.Nodes {
-		state := n.State
-		if n.Stopped {
-			state = "stopped"
-		}
+		state := nodeWord(n)
 		if counts[state]++; counts[state] == 1 {
 			order = append(order, state)
 		}

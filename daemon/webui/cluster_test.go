@@ -32,9 +32,14 @@ func TestClusterSaysWhatItDoesAndHowToLogIn(t *testing.T) {
 	s := newStage(t, controltest.Options{})
 	c := s.reserve(controltest.Spec("render", 2))
 	v := s.visitor(s.token("studio"))
-	v.get(page(c)).wants(t, "coming up", "Build images", "Start nodes", "It is expected to be ready at", "compute-1")
+	v.get(page(c)).wants(t, "coming up", "Build images", "Start nodes", "It is expected to be ready at", "compute-1", "open here while the frontend runs")
 	s.Settle()
-	v.get(page(c)).wants(t, "left, until", "vcnctl ssh render", "ssh alice@192.0.2.10", "What happened")
+	v.get(page(c)).wants(t, "left, until", "vcnctl ssh render", "ssh alice@192.0.2.10", "What happened", "<dd>slurm</dd>", "2 workers, each with 1 core, 512 MiB of memory", "They are deleted at the end.", "Only ssh",
+		"/w/"+c.ID+"_alice/terminal?date="+c.ID, "/w/"+c.ID+"_alice/files?date="+c.ID, "/courses/"+c.ID+"/people?date="+c.ID, "<strong>alice</strong>, the first account that may use sudo")
+	if _, err := s.api.CreateCodes(t.Context(), c.ID, api.CodesRequest{Accounts: []api.CodeAccount{{Name: "bo"}, {Name: "cy"}}}); err != nil {
+		t.Fatal(err)
+	}
+	v.get(page(c)).wants(t, "alice; 2 open invitations")
 	if p := s.visitor(s.token("physics")).get(page(c)); p.status != http.StatusNotFound {
 		t.Errorf("another project sees the cluster: %d", p.status)
 	}
@@ -49,7 +54,7 @@ func TestExtendingSaysWhatIsPossibleBeforeAndAfterOneAsks(t *testing.T) {
 	s.Settle()
 	v := s.visitor(s.Operator)
 	p := v.get(page(c) + "/longest")
-	p.wants(t, "Possible until", "next of project studio holds it until", "+ 4 hours", "As long as possible", "vcnctl extend render 1h")
+	p.wants(t, "Possible until", "There is no room from", "next of project studio holds it until", "+ 4 hours", "As long as possible", "vcnctl extend render 1h")
 	if p.has("+ 1 day") {
 		t.Error("an extension is offered that is not possible")
 	}
@@ -59,9 +64,9 @@ func TestExtendingSaysWhatIsPossibleBeforeAndAfterOneAsks(t *testing.T) {
 	}
 	p.wants(t, "The slot has a new end.")
 	typed := c.End.Add(12 * time.Hour).UTC().Format("2006-01-02T15:04")
-	p = v.post(page(c)+"/end", url.Values{"until": {typed}})
+	p = v.post(page(c)+"/end", url.Values{"end": {typed}})
 	p.wants(t, "Render cannot be extended to", `value="`+typed+`"`, "The longest possible end is")
-	v.post(page(c)+"/end", url.Values{"until": {"soon"}}).wants(t, "“soon” does not work. Please give ")
+	v.post(page(c)+"/end", url.Values{"end": {"soon"}}).wants(t, "“soon” does not work. Please give ")
 }
 
 func TestWorkersAreAddedAndRemoved(t *testing.T) {
@@ -89,8 +94,16 @@ func TestParkingAndReleasingAskOnceAndSayWhatIsLost(t *testing.T) {
 	v.post(page(c)+"/sure", url.Values{"do": {"park"}, "for": {"soon"}}).wants(t, "Its disks are kept", "“soon” does not work")
 	v.post(page(c)+"/sure", url.Values{"do": {"park"}, "for": {"2d"}})
 	s.Settle()
-	v.get(page(c)).wants(t, "parked", "Its disks are kept until", "Resume")
-	v.post(page(c)+"/resume", url.Values{"for": {"2h"}}).wants(t, "The cluster is booked again.")
+	parked := v.get(page(c))
+	parked.wants(t, "parked", "Its disks are kept until", "Resume", "all nodes are off; their disks are kept")
+	if parked.has("gone") || parked.has("/terminal") {
+		t.Error("the nodes of a parked cluster are gone, or it has a terminal")
+	}
+	later := time.Now().UTC().Add(24 * time.Hour).Truncate(time.Minute)
+	v.post(page(c)+"/resume", url.Values{"start": {later.Format("2006-01-02T15:04")}, "for": {"2h"}}).wants(t, "The cluster is booked again.")
+	if now := s.now(c.ID); !now.Start.Equal(later) {
+		t.Errorf("it is resumed at %s, want %s", now.Start, later)
+	}
 	s.Settle()
 	v.get(page(c)+"/sure?do=release").wants(t, "deleted with all that is on them", "vcnctl release render")
 	v.post(page(c)+"/sure", url.Values{"do": {"release"}})
@@ -147,7 +160,8 @@ func TestNodesShowTheirLoad(t *testing.T) {
 		return []httpapi.Metered{{Reservation: c.ID, Node: "compute-0", Counters: api.Counters{Time: now, Started: now.Add(-100 * time.Second), CPUs: 1,
 			CPUSeconds: 42, MemoryUsedBytes: new(int64(200 << 20)), DiskReadBytes: 300 << 20, SentBytes: 100 << 10}}}
 	}
-	s.visitor(s.token("studio")).get(page(c)+"?load=true").wants(t, "42 % of 1", "200MiB of 512MiB", "3.0MiB/s read", "1.0KiB/s out",
+	s.load = busyHalfHour()
+	s.visitor(s.token("studio")).get(page(c)+"?load=true").wants(t, "42 % of 1 core", "200 MiB of 512 MiB", "3 MiB/s read", "1 KiB/s out", "Peak: Workers 95 %. Frontend 20 %.",
 		"since each node started", "vcnctl top render", "2 ready", "/nodes/compute-0/console")
 	v := s.visitor(s.Operator)
 	v.get(page(c)+"/sure?do=restart&of=compute-0").wants(t, "Jobs that run on compute-0 are lost", "vcnctl node restart render compute-0")
@@ -157,6 +171,63 @@ func TestNodesShowTheirLoad(t *testing.T) {
 	s.Settle()
 	v.get(page(c)).wants(t, "1 ready, 1 stopped", "do=start&amp;of=compute-0")
 	v.post(page(c)+"/sure", url.Values{"do": {"start"}, "of": {"compute-0"}}).wants(t, "The node starts.")
+	s.Settle()
+	v.get(page(c)).wants(t, "do=stop&amp;of=frontend", "do=reinstall&amp;of=compute-0")
+	v.get(page(c)+"/sure?do=stop&of=frontend").wants(t, "no way in", "stays off until")
+	v.post(page(c)+"/sure", url.Values{"do": {"reinstall"}, "of": {"compute-0"}}).wants(t, "The worker gets a new disk", ", gets a new disk")
+}
+
+// busyHalfHour is the load of a class that began to work 25 minutes ago.
+func busyHalfHour() (h api.LoadHistory) {
+	begin := time.Now().Truncate(api.LoadStep).Add(-25 * time.Minute)
+	for i := range 50 {
+		at, busy := begin.Add(time.Duration(i)*api.LoadStep), min(float64(i%23)/12, 0.95)
+		h.Workers = append(h.Workers, api.LoadSample{Time: at, CPUs: 2, BusyCPUs: 2 * busy, MemoryBytes: 100, MemoryUsedBytes: int64(20 + i), DiskBytes: float64(i * i % 17 << 20), NetworkBytes: busy * (3 << 20)})
+		h.Frontend = append(h.Frontend, api.LoadSample{Time: at, CPUs: 1, BusyCPUs: float64(i%3) / 10, MemoryBytes: 100, MemoryUsedBytes: 39, DiskBytes: 2 << 20, NetworkBytes: 300 << 10})
+	}
+	return h
+}
+
+// dailyCourse books four dates from tomorrow on, 10 to 12 in UTC, with the homes on a data volume.
+func (s *stage) dailyCourse() []api.Reservation {
+	s.t.Helper()
+	spec := controltest.Spec("numerik", 2)
+	spec.Title, spec.Volumes = "Numerik Übung", []api.VolumeMount{{Name: "homes", Mount: "/home"}}
+	spec.Slot = api.Slot{Start: time.Now().UTC().AddDate(0, 0, 1).Format("2006-01-02") + "T10:00", For: "2h", Zone: "UTC", Repeat: "FREQ=DAILY;COUNT=4"}
+	if _, err := s.api.CreateVolume(s.t.Context(), api.VolumeRequest{Name: "homes", Project: "studio", Size: api.GiB}, ""); err != nil {
+		s.t.Fatal(err)
+	}
+	booked, err := s.api.ReserveSeries(s.t.Context(), spec, false, "")
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	return booked.Series.Reservations
+}
+
+func TestADateOfACourseAsksAboutThoseThatFollow(t *testing.T) {
+	s := newStage(t, controltest.Options{})
+	dates := s.dailyCourse()
+	v := s.visitor(s.token("studio"))
+	second := page(dates[1])
+	v.get(second+"/longest").wants(t, "Numerik Übung", "/courses/"+dates[1].Series, "On the data volume homes", "This date, or all that follow?",
+		"Possible until", dates[2].Name[1:]+" needs the data volume homes", `action="/calendar/`+dates[1].ID)
+	v.post(second+"/workers", url.Values{"count-compute": {"3"}, "dates": {"following"}})
+	v.post(page(dates[2])+"/workers", url.Values{"count-compute": {"1"}, "dates": {"this"}})
+	moved := url.Values{"start": {dates[1].Start.Add(time.Hour).UTC().Format("2006-01-02T15:04")}, "end": {dates[1].End.UTC().Format("2006-01-02T15:04")}, "dates": {"following"}}
+	v.get("/calendar/"+dates[1].ID+"?"+moved.Encode()).wants(t, "This fits", "change for 3 dates", "--start 11:00 --for 1h")
+	v.post("/calendar/"+dates[1].ID, moved).wants(t, "The booking has its new time.")
+	for i, want := range []struct{ workers, hour int }{{2, 10}, {3, 11}, {1, 11}, {3, 11}} {
+		if now := s.now(dates[i].ID); now.Spec.Workers[0].Count != want.workers || now.Start.UTC().Hour() != want.hour || !now.End.Equal(dates[i].End) {
+			t.Errorf("date %d has %d workers from %s to %s", i, now.Spec.Workers[0].Count, now.Start, now.End)
+		}
+	}
+	v.get(page(dates[2])+"/sure?do=release").wants(t, "The homes stay, on the data volume homes.", "all that follow (2 dates)")
+	v.post(page(dates[2])+"/sure", url.Values{"do": {"release"}, "dates": {"following"}})
+	for i, d := range dates {
+		if now := s.now(d.ID); (now.State == api.StateCancelled) != (i >= 2) {
+			t.Errorf("date %d is %s", i, now.State)
+		}
+	}
 }
 
 func TestFailedClusterSaysWhyAndHowToGoOn(t *testing.T) {

@@ -56,13 +56,21 @@ func dateIn(c api.Course, id string) api.CourseDate {
 	return api.CourseDate{}
 }
 
-// changeDates makes a change of one cluster, and of the dates that follow it if the form says so. These
-// get its new time of day, and its new length.
+// changeDates makes a change of one cluster, and of the dates that follow it if the form says so.
 func changeDates(ctx context.Context, v *visit, c api.Reservation, form url.Values, ch api.Change) error {
 	if c.Series == "" || form.Get(datesField) != datesFollowing {
 		_, err := v.Change(ctx, c.ID, ch, "")
 		return err
 	}
+	ch, err := changeOfDates(c, ch, v.Zone)
+	if err == nil {
+		_, err = v.ChangeSeriesFrom(ctx, c.Series, c.ID, ch, false)
+	}
+	return err
+}
+
+// changeOfDates turns the change of one date into that of several: they get its time of day, and its length.
+func changeOfDates(c api.Reservation, ch api.Change, typedIn *time.Location) (api.Change, error) {
 	start := c.Start
 	if ch.Start != nil {
 		zone, err := api.LoadZone(c.Zone)
@@ -70,19 +78,18 @@ func changeDates(ctx context.Context, v *visit, c api.Reservation, form url.Valu
 			start, err = api.ParseTimeIn(*ch.Start, zone)
 		}
 		if err != nil || start.In(zone).Format(time.DateOnly) != c.Start.In(zone).Format(time.DateOnly) {
-			return api.Invalid("Several dates can get another time of day, but only a single date can move to another day.", nil)
+			return ch, api.Invalid("Several dates can get another time of day, but only a single date can move to another day.", nil)
 		}
 		ch.Start = new(start.In(zone).Format(timeOfDay))
 	}
 	if ch.End != nil {
-		end, err := api.ParseTimeIn(*ch.End, v.Zone)
+		end, err := api.ParseTimeIn(*ch.End, typedIn)
 		if err != nil || !end.After(start) {
-			return api.Invalid("The end must be after the start.", nil)
+			return ch, api.Invalid("The end must be after the start.", nil)
 		}
 		ch.End, ch.For = nil, new(api.FormatDuration(end.Sub(start)))
 	}
-	_, err := v.ChangeSeriesFrom(ctx, c.Series, c.ID, ch, false)
-	return err
+	return ch, nil
 }
 
 // timeOfDay is how people read a time, and how browsers send one.

@@ -142,6 +142,7 @@ var (
 	fieldInText = regexp.MustCompile(`^([a-zA-Z0-9.\[\]]+): (?:"(.*?)": )?want (.*)$`)
 	nameTaken   = regexp.MustCompile(`^project \S+ has a live reservation named (\S+?)(-\d{8}(-\d{4})?)?$`)
 	shortage    = regexp.MustCompile(`^(?:compute|gateway|storage): (\d+) of (\d+) (frontend|worker|volume)s? \((.*?)\) ha(?:s|ve) no host `)
+	hostIsHeld  = regexp.MustCompile(`^\S+: short of .+? from (\S+): (.* holds? it.*)$`)
 	ofClass     = regexp.MustCompile(`^(compute|gateway|storage|identifiers): `)
 )
 
@@ -166,6 +167,9 @@ func reasonLine(reason, when string) string {
 	}
 	if m := nameTaken.FindStringSubmatch(reason); m != nil {
 		return "The project has a cluster named " + m[1] + " already."
+	}
+	if m := hostIsHeld.FindStringSubmatch(reason); m != nil { // without the host, so that one holder of many is named once
+		return sentence("There is no room from " + m[1] + ": " + m[2])
 	}
 	m := shortage.FindStringSubmatch(reason)
 	if m == nil {

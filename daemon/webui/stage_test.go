@@ -34,6 +34,7 @@ type stage struct {
 	api    *client.Client   // an operator's
 	// meters, if it is set, is what the first host says of its nodes.
 	meters func() []httpapi.Metered
+	load   api.LoadHistory // of every cluster
 }
 
 func newStage(t testing.TB, o controltest.Options) *stage {
@@ -44,6 +45,7 @@ func newStage(t testing.TB, o controltest.Options) *stage {
 		Audit:  s.Trail(),
 		HostID: controltest.HostID(0), HostName: "h0", Version: "test", State: s.FSM, Control: s.Control, Cluster: onlyHost{s.Gossip}, Log: log,
 		PeerHost: func(*http.Request) (string, bool) { return "", false }, Console: fakeConsole, Terminal: fakeTerminal,
+		LoadHistory: func(string) api.LoadHistory { return s.load },
 		Meters: func(context.Context) ([]httpapi.Metered, error) {
 			if s.meters == nil {
 				return nil, errors.New("there are no machines")

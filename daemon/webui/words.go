@@ -19,6 +19,7 @@ var functions = template.FuncMap{
 	"say":     say,
 	"worded":  wordsOf,
 	"pieces":  piecesOf,
+	"rate":    rateWords,
 	"size":    sizeWords,
 	"state":   stateWord,
 	"command": command,

@@ -1,0 +1,130 @@
+package webui
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"vcn/api"
+)
+
+// namesFew is how many accounts the summary of a cluster names.
+const namesFew = 4
+
+// Heading is what people call the cluster.
+func (b clusterBody) Heading() string { return cmp.Or(b.Spec.Title, b.Name) }
+
+// Software names the rolls and packages that were asked for. What every cluster has is left out.
+func (b clusterBody) Software() string {
+	var names []string
+	for _, roll := range b.Spec.Rolls {
+		name, _, _ := strings.Cut(roll, "@")
+		names = append(names, name)
+	}
+	names = slices.DeleteFunc(names, func(n string) bool { return n == "base" || n == "home" || n == "users" })
+	if names = append(names, b.Spec.Packages...); len(names) == 0 {
+		return "Debian alone"
+	}
+	return strings.Join(names, ", ")
+}
+
+// Sizes describes the frontend and each group of workers.
+func (b clusterBody) Sizes() []string {
+	out := []string{"Frontend with " + shapeWords(b.Spec.Frontend)}
+	for _, g := range b.Spec.Workers {
+		text := plural(g.Count, "worker")
+		if len(b.Spec.Workers) > 1 {
+			text += " (" + g.Name + ")"
+		}
+		if g.Count != 1 {
+			text += ", each"
+		}
+		if text += " with " + shapeWords(g.NodeShape); g.Netboot() {
+			text += ", installed from the frontend"
+		}
+		out = append(out, text)
+	}
+	return out
+}
+
+func shapeWords(s api.NodeShape) string {
+	return fmt.Sprintf("%s, %s of memory and %s of disk", plural(s.CPUs, "core"), sizeWords(s.Memory), sizeWords(s.Disk))
+}
+
+// Homes says where the homes are, and whether they outlive the cluster.
+func (b clusterBody) Homes() string {
+	if name := homeVolume(b.Spec); name != "" {
+		return "On the data volume " + name + ". They outlive this cluster."
+	}
+	switch {
+	case b.Again != "":
+		return "They went with the cluster."
+	case b.State == api.StateParked:
+		return "On the frontend's disk, which is kept while the cluster is parked."
+	case b.Spec.AtEnd != nil && b.Spec.AtEnd.Action == api.EndPark:
+		return "On the frontend's disk, which is kept after the end for " + span(b.Spec.ParkFor()) + "."
+	}
+	return "On the frontend's disk. They are deleted at the end."
+}
+
+// homeVolume returns the name of the data volume that has the homes, if there is one.
+func homeVolume(s api.Spec) string {
+	for _, m := range s.Volumes {
+		if m.Mount == "/home" {
+			return m.Name
+		}
+	}
+	return ""
+}
+
+// DataVolumes are those beside the homes.
+func (b clusterBody) DataVolumes() []api.VolumeMount {
+	return slices.DeleteFunc(slices.Clone(b.Spec.Volumes), func(m api.VolumeMount) bool { return m.Mount == "/home" })
+}
+
+// Ports names what is open to the public.
+func (b clusterBody) Ports() string {
+	if len(b.Spec.Expose) == 0 {
+		return "Only ssh"
+	}
+	return "ssh, " + strings.Join(b.Spec.Expose, ", ")
+}
+
+// People names the first accounts, and counts the others and those who have a one-time code only.
+func (b clusterBody) People() string {
+	var names []string
+	for _, u := range b.Spec.Users[:min(len(b.Spec.Users), namesFew)] {
+		names = append(names, u.Name)
+	}
+	text := strings.Join(names, ", ")
+	if more := len(b.Spec.Users) - len(names); more > 0 {
+		text += fmt.Sprintf(" and %d more", more)
+	}
+	if b.Invited > 0 {
+		text += "; " + plural(b.Invited, "open invitation")
+	}
+	return text
+}
+
+// enter finds the ways into the cluster. A visitor works with their own account, or else with the first
+// that may use sudo.
+func (b *clusterBody) enter(v *visit) {
+	users, me := b.Spec.Users, v.person().ID
+	i := slices.IndexFunc(users, func(u api.User) bool { return me != "" && u.Member == me })
+	if b.Own = i >= 0; !b.Own && v.Acts(b.Project) {
+		i = slices.IndexFunc(users, func(u api.User) bool { return u.Admin })
+	}
+	if i < 0 {
+		return
+	}
+	u := users[i]
+	if b.Account = u.Name; !b.Usable {
+		return
+	}
+	b.Tiles = &tiles{Base: "/w/" + api.WorkspaceID(b.Course(), u.Name), Date: b.ID,
+		Apps: slices.DeleteFunc(slices.Clone(b.Apps), func(a api.App) bool { return a.Admins && !u.Admin })}
+	if len(u.Keys) > 0 && b.Frontend != nil {
+		b.SSH = command("ssh", u.Name+"@"+b.Frontend.Address)
+	}
+}

@@ -1,0 +1,81 @@
+package webui
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"vcn/api"
+)
+
+// loadChart is one measure over the last api.LoadKept, in a box of 100 by 100.
+type loadChart struct {
+	Title string
+	Top   string // the value at its upper edge
+	Lines []loadLine
+}
+
+// loadLine is the workers or the frontend in a chart.
+type loadLine struct {
+	Name, Latest, Peak, Path string
+}
+
+// loadMeasures are the charts of a cluster.
+var loadMeasures = []struct {
+	title string
+	of    func(api.LoadSample) float64
+	text  func(float64) string
+	top   float64 // at least, so that the noise of idle nodes stays small
+}{
+	{"Processors", api.LoadSample.CPUPercent, percentWords, 100},
+	{"Memory", api.LoadSample.MemoryPercent, percentWords, 100},
+	{"Disks", func(s api.LoadSample) float64 { return s.DiskBytes }, rateWords, 1 << 20},
+	{"Network", func(s api.LoadSample) float64 { return s.NetworkBytes }, rateWords, 1 << 20},
+}
+
+func percentWords(v float64) string { return fmt.Sprintf("%.0f %%", v) }
+
+func rateWords(bytes float64) string { return sizeWords(api.Quantity(bytes)) + "/s" }
+
+// loadCharts returns no chart before the first sample.
+func loadCharts(h api.LoadHistory, now time.Time) []loadChart {
+	end := now.Truncate(api.LoadStep) // the page changes only with a new sample
+	if h = h.Until(end); len(h.Frontend)+len(h.Workers) == 0 {
+		return nil
+	}
+	var out []loadChart
+	for _, m := range loadMeasures {
+		peak := func(samples []api.LoadSample) (most float64) {
+			for _, s := range samples {
+				most = max(most, m.of(s))
+			}
+			return most
+		}
+		top := max(m.top, peak(h.Workers), peak(h.Frontend))
+		chart := loadChart{Title: m.title, Top: m.text(top)}
+		add := func(name string, samples []api.LoadSample) {
+			if n := len(samples); n > 0 {
+				path := loadPath(samples, end, func(s api.LoadSample) float64 { return m.of(s) / top })
+				chart.Lines = append(chart.Lines, loadLine{name, m.text(m.of(samples[n-1])), m.text(peak(samples)), path})
+			}
+		}
+		add("Workers", h.Workers)
+		add("Frontend", h.Frontend)
+		out = append(out, chart)
+	}
+	return out
+}
+
+// loadPath joins samples to a line, which is broken where some are missing.
+func loadPath(samples []api.LoadSample, end time.Time, share func(api.LoadSample) float64) string {
+	x := func(t time.Time) float64 { return 100 - 100*float64(end.Sub(t))/float64(api.LoadKept) }
+	var b strings.Builder
+	for i, s := range samples {
+		y := 100 - 100*share(s)
+		if begin := s.Time.Add(-api.LoadStep); i == 0 || samples[i-1].Time.Before(begin) {
+			fmt.Fprintf(&b, "M%.1f %.0f", x(begin), y)
+		}
+		fmt.Fprintf(&b, "L%.1f %.0f", x(s.Time), y)
+	}
+	return b.String()
+}

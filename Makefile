@@ -173,6 +173,7 @@ test-rooted: test-deps build ## tests with real links, guests and disks; as root
 SCENARIOS ?= TestFarm|TestClass|TestAppliances
 scenarios: build test-images ## the farm, the class, and a cluster of several appliances, with real guests; not a part of "make test"; as root
 	$(TEST) $(TAGGED)rooted,scenarios -run '$(SCENARIOS)' -v ./test/e2e
+	$(TEST) $(TAGGED)scenarios -run TestListsSuitEverybody ./daemon/webui
 
 test-long: scenarios lab-install upgrade-first test-clients ## all tests that are no part of "make test"; as root
 

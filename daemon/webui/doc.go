@@ -11,7 +11,7 @@
 //
 // To add a page: a template in pages/ that defines "main" (and "live" for the part that
 // follows events), and a file of its own with what it shows and its routes, which server.go
-// calls. followed serves a page that only shows something.
+// calls. followed serves a page that only shows something, and formPage one that has forms too.
 //
 // What holds for every page:
 //

@@ -1,17 +1,24 @@
 package webui
 
 import (
+	"context"
 	"net/http"
+	"regexp"
 	"slices"
 	"strconv"
+	"strings"
 
 	"vcn/api"
+	"vcn/api/client"
 )
+
+// allFailures is the choice among eventKinds that is no beginning of a kind.
+const allFailures = "failures"
 
 // eventKinds are the beginnings of kinds that the page offers as a filter.
 var eventKinds = []choice{
-	{"", "everything"}, {"reservation", "reservations"}, {"reservation.failed", "failures"}, {"node", "nodes"}, {"host", "hosts"},
-	{"image", "images"}, {"token", "tokens"}, {"policy", "policy"},
+	{"", "Everything"}, {allFailures, "Failures"}, {"reservation", "Clusters"}, {"node", "Nodes"}, {"volume", "Volumes"}, {"host", "Hosts"},
+	{"image", "Images"}, {"roll", "Rolls"}, {"member", "Members"}, {"token", "Tokens"}, {"policy", "Policy"},
 }
 
 // choice is an option of a list to choose from.
@@ -22,6 +29,7 @@ type eventsBody struct {
 	Kinds   []choice
 	Kind    string
 	Of      string // a reservation's name or id
+	On      string // a host's name
 	Last    int
 	Command string
 }
@@ -31,26 +39,75 @@ const (
 	eventsShownMax = 1000
 )
 
-func eventsData(r *http.Request, v *visit) (any, error) {
+func eventsData(r *http.Request, v *visit) (_ any, err error) {
 	q := r.URL.Query()
-	b := eventsBody{Kinds: eventKinds, Kind: q.Get("kind"), Of: q.Get("of"), Last: eventsShown}
+	b := eventsBody{Kinds: eventKinds, Kind: q.Get("kind"), Of: q.Get("of"), On: q.Get("on"), Last: eventsShown}
 	if n, err := strconv.Atoi(q.Get("last")); err == nil {
 		b.Last = min(max(n, 1), eventsShownMax)
 	}
-	list, err := v.LastEvents(r.Context(), b.Of, b.Last, b.Kind)
-	if err != nil {
-		return nil, err
-	}
-	b.Events = list.Items
-	slices.Reverse(b.Events)
+	only := client.EventFilter{Last: b.Last, Reservation: b.Of, Host: b.On, Failures: b.Kind == allFailures}
 	words := []string{"vcnctl", "events"}
 	if b.Of != "" {
 		words = append(words, b.Of)
 	}
 	words = append(words, "--last", strconv.Itoa(b.Last))
-	if b.Kind != "" {
+	if only.Failures {
+		words = append(words, "--failures")
+	} else if only.Kind = b.Kind; b.Kind != "" {
 		words = append(words, "--kind", b.Kind)
 	}
+	if b.On != "" {
+		words = append(words, "--on", b.On)
+	}
 	b.Command = command(words...)
-	return b, nil
+	b.Events, err = latestEvents(r.Context(), v, only)
+	return b, err
+}
+
+// latestEvents returns events, the latest first.
+func latestEvents(ctx context.Context, v *visit, only client.EventFilter) ([]api.Event, error) {
+	list, err := v.FindEvents(ctx, only)
+	slices.Reverse(list.Items)
+	return list.Items, err
+}
+
+// eventSubjects are the pages' words for the first words of kinds.
+var eventSubjects = map[string]string{"reservation": "cluster", "cluster": "site", "ca": "keys"}
+
+// kindWords says the kind of an event: reservation.ends_soon is "Cluster ends soon".
+func kindWords(kind string) string {
+	if kind == "node.volume" {
+		return "Node gets its disk"
+	}
+	subject, rest, _ := strings.Cut(kind, ".")
+	if word, ok := eventSubjects[subject]; ok {
+		subject = word
+	}
+	return capital(strings.TrimSpace(subject + " " + strings.NewReplacer(".", ": ", "_", " ").Replace(rest)))
+}
+
+var longHash = regexp.MustCompile(`\b([0-9a-f]{8})[0-9a-f]{24,}\b`)
+
+// shortHashes cuts each hash in a text to as many digits as tell it from others.
+func shortHashes(text string) string { return longHash.ReplaceAllString(text, "$1…") }
+
+// eventList is what the template "event-list" takes.
+type eventList struct {
+	view
+	Events []api.Event
+}
+
+// EventList returns events together with the page that shows them.
+func (v view) EventList(events []api.Event) eventList { return eventList{v, events} }
+
+// Failure reports whether an event tells of one.
+func (eventList) Failure(e api.Event) bool { return api.IsFailure(e.Kind) }
+
+// Kind says the kind of an event.
+func (eventList) Kind(e api.Event) string { return kindWords(e.Kind) }
+
+// Text returns the first line of an event's message as the page writes it. Further lines are a build's log.
+func (l eventList) Text(e api.Event) string {
+	line, _, _ := strings.Cut(e.Message, "\n")
+	return say(sizesInWords(shortHashes(line)), l.Zone, l.Now)
 }

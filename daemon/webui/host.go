@@ -1,54 +1,159 @@
 package webui
 
 import (
+	"context"
+	"errors"
 	"net/http"
 	"net/url"
-	"strings"
+	"time"
+
+	"golang.org/x/sync/errgroup"
 
 	"vcn/api"
+	"vcn/api/client"
 )
 
-// hostBody is the page of one host, on which it is taken out of service and back.
+const (
+	hostEventsShown = 8
+	// hostEvery is how often the pages of hosts look again. Each look asks other hosts, or commits an entry.
+	hostEvery = 5 * time.Second
+)
+
+// hostBody is the page of one host.
 type hostBody struct {
 	api.Host
-	Reason  string // as typed
-	Problem *api.Problem
+	Guests []guestLoad
+	Drain  api.Drain // zero unless the host is cordoned
+	Events []api.Event
+	Older  bool // the host that leads cannot tell all of this
 }
+
+// guestLoad is a guest with what it uses.
+type guestLoad struct {
+	api.Guest
+	Rates *api.Rates     // nil where nothing is known
+	Fate  *api.DrainNode // nil unless the host is being drained
+}
+
+// MemoryUsed is what the guest says that it uses, or 0.
+func (g guestLoad) MemoryUsed() int64 {
+	if g.Counters == nil || g.Counters.MemoryUsedBytes == nil {
+		return 0
+	}
+	return *g.Counters.MemoryUsedBytes
+}
+
+// Busy returns the percent of the host's cores that its guests keep busy, or -1 if that is not known.
+func (b hostBody) Busy() int {
+	sum, known := 0.0, len(b.Guests) == 0 && !b.Older
+	for _, g := range b.Guests {
+		if g.Rates != nil {
+			sum, known = sum+g.Rates.CPUPercent*float64(g.CPUs), true
+		}
+	}
+	if !known || b.CPUs == 0 {
+		return -1
+	}
+	return int(sum/float64(b.CPUs) + 0.5)
+}
+
+// Drains reports whether a drain was asked for, and not ended.
+func (b hostBody) Drains() bool {
+	return b.Drain.State == api.DrainRunning || b.Drain.State == api.DrainDone
+}
+
+// ToMove counts the nodes that a drain has still to move.
+func (b hostBody) ToMove() int { return len(b.Drain.Nodes) - b.Drain.Stay }
 
 func (s *Server) hostRoutes(mux *http.ServeMux) {
-	mux.HandleFunc("GET /hosts/{id}", s.page(func(w http.ResponseWriter, r *http.Request, v *visit) error {
-		h, err := hostOf(r, v)
-		if err != nil {
-			return err
-		}
-		return s.show(w, v, "host", h.Name, "hosts", hostBody{Host: h})
-	}))
-	mux.HandleFunc("POST /hosts/{id}/cordon", s.hostForm(func(r *http.Request, v *visit, h api.Host, reason string) error {
-		_, err := v.Cordon(r.Context(), h.ID, api.CordonRequest{Reason: reason})
-		return err
-	}))
-	mux.HandleFunc("POST /hosts/{id}/uncordon", s.hostForm(func(r *http.Request, v *visit, h api.Host, reason string) error {
-		_, err := v.Uncordon(r.Context(), h.ID, api.UncordonRequest{Reason: reason})
-		return err
-	}))
+	p := formPage[hostBody]{s, mux, "host", "hosts", func(b hostBody) string { return b.Name },
+		func(r *http.Request, v *visit) (hostBody, error) { return new(hostWatch).load(r, v) }}
+	p.serve("/hosts/{id}")
+	mux.HandleFunc("GET /live/hosts/{id}", func(w http.ResponseWriter, r *http.Request) {
+		stream := p
+		stream.load = new(hostWatch).load
+		s.live(p.name, stream.liveData, followSlowly)(w, r)
+	})
+	p.form("/hosts/{id}/cordon", func(_ http.ResponseWriter, r *http.Request, v *visit) (string, error) {
+		_, err := v.Cordon(r.Context(), r.PathValue("id"), api.CordonRequest{Reason: typedIn(r, "reason")})
+		return hostAddress(r), err
+	})
+	p.form("/hosts/{id}/uncordon", func(_ http.ResponseWriter, r *http.Request, v *visit) (string, error) {
+		_, err := v.Uncordon(r.Context(), r.PathValue("id"), api.UncordonRequest{Reason: typedIn(r, "reason")})
+		return hostAddress(r), err
+	})
+	p.form("/hosts/{id}/drain/end", func(_ http.ResponseWriter, r *http.Request, v *visit) (string, error) {
+		return hostAddress(r), v.EndDrain(r.Context(), r.PathValue("id"))
+	})
+	p.form("/hosts/{id}/maintenance/{maintenance}/end", func(_ http.ResponseWriter, r *http.Request, v *visit) (string, error) {
+		return hostAddress(r), v.EndMaintenance(r.Context(), r.PathValue("id"), r.PathValue("maintenance"))
+	})
+	s.hostServiceRoutes(mux)
 }
 
-// hostForm makes a handler of a form on a host's page. What is refused is shown there.
-func (s *Server) hostForm(do func(*http.Request, *visit, api.Host, string) error) http.HandlerFunc {
-	return s.page(func(w http.ResponseWriter, r *http.Request, v *visit) error {
-		h, err := hostOf(r, v)
-		if err != nil {
-			return err
-		}
-		reason := strings.TrimSpace(r.PostFormValue("reason"))
-		if err := do(r, v, h, reason); err != nil {
-			p := problemOf(err)
-			s.render(w, p.Status, "host", view{Title: h.Name, Section: "hosts", Who: v, Zone: v.Zone, Body: hostBody{Host: h, Reason: reason, Problem: p}})
-			return nil
-		}
-		http.Redirect(w, r, "/hosts/"+url.PathEscape(h.ID), http.StatusSeeOther)
-		return nil
+func hostAddress(r *http.Request) string { return "/hosts/" + url.PathEscape(r.PathValue("id")) }
+
+// followSlowly is the follower of pages that look again every hostEvery, whatever happens.
+func followSlowly(ctx context.Context, _ *http.Request, _ *visit, _ uint64) (uint64, error) {
+	select {
+	case <-ctx.Done():
+	case <-time.After(hostEvery):
+	}
+	return 0, ctx.Err()
+}
+
+// hostWatch loads a host's page. It remembers the last look at each guest, as a rate is the difference of two.
+type hostWatch struct{ last map[[2]string]guestLoad }
+
+func (w *hostWatch) load(r *http.Request, v *visit) (b hostBody, err error) {
+	if b.Host, err = hostOf(r, v); err != nil {
+		return b, err
+	}
+	var guests []api.Guest
+	var ask errgroup.Group
+	ask.Go(func() (err error) { guests, err = v.Guests(r.Context(), b.ID); return err })
+	ask.Go(func() (err error) {
+		b.Events, err = latestEvents(r.Context(), v, client.EventFilter{Host: b.Name, Last: hostEventsShown})
+		return err
 	})
+	if b.Cordon != nil { // a drain cordons
+		ask.Go(func() (err error) { b.Drain, err = v.DrainOf(r.Context(), b.ID); return err })
+	}
+	err = ask.Wait()
+	if b.Older = unknownToLeader(err); err != nil && !b.Older {
+		return b, err
+	}
+	fates := map[[2]string]*api.DrainNode{}
+	for i, n := range b.Drain.Nodes {
+		fates[[2]string{n.Cluster, n.Node}] = &b.Drain.Nodes[i]
+	}
+	looks := map[[2]string]guestLoad{}
+	for _, g := range guests {
+		key := [2]string{g.Project + "/" + g.Cluster, g.Name}
+		looks[key] = guestLoad{Guest: g, Rates: w.last[key].ratesUntil(g.Counters), Fate: fates[key]}
+		b.Guests = append(b.Guests, looks[key])
+	}
+	w.last = looks
+	return b, nil
+}
+
+// ratesUntil returns the rates from this look to the next. Without this look they count from the guest's start.
+func (g guestLoad) ratesUntil(next *api.Counters) *api.Rates {
+	switch {
+	case next == nil:
+		return nil
+	case g.Counters == nil:
+		return next.Since(api.Counters{Time: next.Started, Started: next.Started})
+	case next.Time.Equal(g.Counters.Time):
+		return g.Rates
+	}
+	return next.Since(*g.Counters)
+}
+
+// unknownToLeader reports whether a question that is right was refused, as an older vcnd does while it leads.
+func unknownToLeader(err error) bool {
+	p, ok := errors.AsType[*api.Problem](err)
+	return ok && (p.Status == http.StatusNotFound || p.Status == http.StatusUnprocessableEntity)
 }
 
 // hostOf returns the host of a page's path, by id or name.

@@ -2,7 +2,7 @@ package webui
 
 import (
 	"cmp"
-	"errors"
+	"context"
 	"fmt"
 	"net/http"
 	"slices"
@@ -18,8 +18,11 @@ const (
 	scarceAhead   = 30 * 24 * time.Hour // how far the page looks for moments in which little is free
 	scarceShare   = 0.1                 // of what a class has
 	failuresShown = 5
+	thingsShown   = 10  // of one finding
 	urgentMax     = 50  // clusters with conditions that the page shows
 	hostsShown    = 100 // the others are a click away
+	// doctorPatience is how long the page waits for findings. The doctor takes ten seconds while changes do not commit.
+	doctorPatience = 15 * time.Second
 )
 
 // hostsBody is the operator's first page.
@@ -30,7 +33,9 @@ type hostsBody struct {
 	Hosts    []api.Host
 	More     int // hosts that are not shown
 	Scarce   []scarceMoment
-	Projects []api.Project
+	All      bool // the visitor has asked for all hosts
+	Running  int  // clusters
+	Older    bool // the host that leads cannot tell all of this
 	Pools    []api.Pool
 	Failures []api.Event
 	Installs []api.Install // machines that become hosts
@@ -38,7 +43,13 @@ type hostsBody struct {
 
 // trouble is something that an operator should look at.
 type trouble struct {
-	Text, Link string // Link leads to the cluster that it is about
+	api.Finding
+	Link, LinkText string // a page that says more
+}
+
+// Fixable reports whether the hosts can mend one of the troubles, if they may delete data.
+func (b hostsBody) Fixable() bool {
+	return slices.ContainsFunc(b.Troubles, func(t trouble) bool { return t.Fixable })
 }
 
 // scarceMoment is when little of a class will be free for new clusters.
@@ -48,11 +59,22 @@ type scarceMoment struct {
 	Free  string
 }
 
-func hostsData(r *http.Request, v *visit) (any, error) {
-	b := &hostsBody{}
+func (s *Server) hostsRoutes(mux *http.ServeMux) {
+	p := formPage[hostsBody]{s, mux, "hosts", "hosts", titled[hostsBody]("Hosts"), loadHosts}
+	p.serve("/hosts")
+	mux.HandleFunc("GET /live/hosts", s.live(p.name, p.liveData, followSlowly))
+	p.form("/hosts/fix", func(_ http.ResponseWriter, r *http.Request, v *visit) (string, error) {
+		_, err := v.Fix(r.Context())
+		return "/hosts", err
+	})
+}
+
+func loadHosts(r *http.Request, v *visit) (hostsBody, error) {
+	b := hostsBody{All: r.URL.Query().Get("all") == "true"}
 	var urgent []api.Reservation
 	var ahead api.Overview
-	var failed api.EventList
+	var found []api.Finding
+	var examined bool
 	ask, ctx := errgroup.WithContext(r.Context())
 	ask.Go(func() (err error) { b.Status, err = v.Status(ctx); return err })
 	ask.Go(func() (err error) { b.Hosts, err = v.ListHosts(ctx); return err })
@@ -63,12 +85,25 @@ func hostsData(r *http.Request, v *visit) (any, error) {
 	})
 	ask.Go(func() (err error) {
 		b.Pools, err = v.ListPools(ctx)
-		if p, ok := errors.AsType[*api.Problem](err); ok && p.Status == http.StatusNotFound { // an older vcnd leads
+		if unknownToLeader(err) {
 			return nil
 		}
 		return err
 	})
-	ask.Go(func() (err error) { b.Projects, err = v.ListProjects(ctx); return err })
+	ask.Go(func() error {
+		projects, err := v.ListProjects(ctx)
+		for _, p := range projects {
+			b.Running += p.Running
+		}
+		return err
+	})
+	ask.Go(func() error {
+		ctx, cancel := context.WithTimeout(ctx, doctorPatience)
+		defer cancel()
+		all, err := v.Findings(ctx)
+		found, examined = all, err == nil
+		return nil
+	})
 	ask.Go(func() (err error) {
 		urgent, _, err = v.FindReservations(ctx, client.Find{Limit: urgentMax})
 		return err
@@ -78,58 +113,78 @@ func hostsData(r *http.Request, v *visit) (any, error) {
 		return err
 	})
 	ask.Go(func() (err error) {
-		failed, err = v.LastEvents(ctx, "", failuresShown, "reservation.failed")
+		b.Failures, err = latestEvents(ctx, v, client.EventFilter{Last: failuresShown, Failures: true})
+		if b.Older = unknownToLeader(err); b.Older {
+			return nil
+		}
 		return err
 	})
 	if err := ask.Wait(); err != nil {
-		return nil, err
+		return b, err
+	}
+	if !examined {
+		found = findingsOfStatus(b.Status, b.Hosts)
 	}
 	slices.SortFunc(b.Hosts, func(a, b api.Host) int {
-		return cmp.Or(cmp.Compare(len(b.Warnings), len(a.Warnings)), cmp.Compare(b.Status, a.Status), cmp.Compare(a.Name, b.Name))
+		return cmp.Or(cmp.Compare(b.Status, a.Status), cmp.Compare(len(b.Warnings), len(a.Warnings)), cmp.Compare(a.Name, b.Name))
 	})
-	b.Troubles = troubles(b.Status, b.Hosts, urgent)
+	b.Troubles = troubles(b.Status, found, urgent)
 	b.Scarce = scarceMoments(ahead)
-	if r.URL.Query().Get("all") != "true" && len(b.Hosts) > hostsShown {
+	if !b.All && len(b.Hosts) > hostsShown {
 		b.Hosts, b.More = b.Hosts[:hostsShown], len(b.Hosts)-hostsShown
 	}
-	b.Failures = failed.Items
-	slices.Reverse(b.Failures)
 	b.Verdict = verdict(b)
 	return b, nil
 }
 
 // verdict says in one sentence whether all is well.
-func verdict(b *hostsBody) string {
+func verdict(b hostsBody) string {
 	if n := len(b.Troubles); n > 0 {
-		return fmt.Sprintf("%s to look at.", plural(n, "thing"))
+		return plural(n, "thing") + " to look at"
 	}
-	running := 0
-	for _, p := range b.Projects {
-		running += p.Running
+	well := "All is well"
+	if len(b.Failures) > 0 {
+		well = "All is well now"
 	}
-	return fmt.Sprintf("All is well: %s alive, %s running.", plural(b.Status.HostsAlive, "host"), plural(running, "cluster"))
+	return fmt.Sprintf("%s: %s alive, %s running.", well, plural(b.Status.HostsAlive, "host"), plural(b.Running, "cluster"))
 }
 
-// troubles lists what is wrong, or soon will be, with its remedy where there is one.
-func troubles(status api.Status, hosts []api.Host, urgent []api.Reservation) []trouble {
-	var out []trouble
+// findingsOfStatus stands in for the doctor when it does not answer.
+func findingsOfStatus(status api.Status, hosts []api.Host) []api.Finding {
+	out := []api.Finding{{Problem: "The hosts could not be examined in time, so this list may lack something."}}
 	if status.Leader == "" {
-		out = append(out, trouble{Text: "No host leads: nothing can be reserved or changed until more voters answer."})
-	}
-	if status.Forming {
-		out = append(out, trouble{Text: fmt.Sprintf("The cluster of hosts is forming: %d of %d voters have joined.", status.Voters, status.Expect)})
+		out = append(out, api.Finding{Problem: "No host leads: nothing can be reserved or changed until more voters answer."})
 	}
 	for _, h := range hosts {
 		if h.Status == "dead" {
-			out = append(out, trouble{Text: h.Name + " does not answer. Its nodes are off, or cut off."})
+			out = append(out, api.Finding{Host: h.Name, Problem: "it does not answer"})
 		}
 	}
 	for _, text := range status.Warnings {
-		out = append(out, trouble{Text: text})
+		out = append(out, api.Finding{Problem: text})
+	}
+	return out
+}
+
+// troubles lists what is wrong, or soon will be, with its remedy where there is one.
+func troubles(status api.Status, found []api.Finding, urgent []api.Reservation) (out []trouble) {
+	if status.Forming {
+		out = append(out, trouble{Finding: api.Finding{Problem: fmt.Sprintf("The cluster of hosts is forming: %d of %d voters have joined.", status.Voters, status.Expect)}})
+	}
+	for _, f := range found {
+		if len(f.Things) > thingsShown {
+			f.Things = append(f.Things[:thingsShown], fmt.Sprintf("and %d more", len(f.Things)-thingsShown))
+		}
+		f.Problem = sizesInWords(shortHashes(f.Problem))
+		t := trouble{Finding: f}
+		if f.Kind == api.FindingImage {
+			t.Problem, t.Link, t.LinkText = capital(f.Problem)+".", "/images", "Show the images"
+		}
+		out = append(out, t)
 	}
 	for _, r := range urgent {
 		for _, c := range r.Conditions {
-			out = append(out, trouble{Text: r.Name + ": " + c.Message, Link: "/clusters/" + r.ID})
+			out = append(out, trouble{api.Finding{Problem: r.Name + ": " + c.Message}, "/clusters/" + r.ID, "Show the cluster"})
 		}
 	}
 	return out
@@ -144,9 +199,9 @@ func scarceMoments(o api.Overview) []scarceMoment {
 			continue
 		}
 		free := row.Steps[i]
-		text := fmt.Sprintf("%d of %d cores and %s of %s memory", free.CPUsMean, row.CPUs, api.Quantity(free.MemoryBytesMean).Short(), api.Quantity(row.MemoryBytes).Short())
+		text := fmt.Sprintf("%d of %d cores and %s of %s memory", free.CPUsMean, row.CPUs, sizeWords(api.Quantity(free.MemoryBytesMean)), sizeWords(api.Quantity(row.MemoryBytes)))
 		if row.CPUs == 0 {
-			text = fmt.Sprintf("%s of %s disk space", api.Quantity(free.StorageBytesMean).Short(), api.Quantity(row.StorageBytes).Short())
+			text = fmt.Sprintf("%s of %s disk space", sizeWords(api.Quantity(free.StorageBytesMean)), sizeWords(api.Quantity(row.StorageBytes)))
 		}
 		out = append(out, scarceMoment{row.Name, free.From, text})
 	}

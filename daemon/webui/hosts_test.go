@@ -1,12 +1,18 @@
 package webui_test
 
 import (
+	"context"
+	"net/http"
 	"net/url"
+	"regexp"
+	"strings"
 	"testing"
 	"time"
 
 	"vcn/api"
 	"vcn/daemon/control/controltest"
+	"vcn/daemon/httpapi"
+	"vcn/daemon/webui"
 	"vcn/fsm"
 )
 
@@ -15,10 +21,10 @@ func TestHostsPageSaysInOneSentenceWhetherAllIsWell(t *testing.T) {
 	v := s.visitor(s.Operator)
 	s.reserve(controltest.Spec("render", 2))
 	s.Settle()
-	v.get("/hosts").wants(t, "All is well: 3 hosts alive, 1 cluster running.", "studio")
+	v.get("/hosts").wants(t, "All is well: 3 hosts alive, 1 cluster running.", "Nothing has failed")
 	s.Gossip.Set(controltest.HostID(1), fsm.HostDead)
 	s.Apply(fsm.HostStatusSet{Host: controltest.HostID(1), Status: fsm.HostDead})
-	v.get("/hosts").wants(t, "to look at", "h1 does not answer")
+	v.get("/hosts").wants(t, "to look at", `>h1</a>: it is dead`, "Host dead")
 	if page := s.visitor(s.token("studio")).get("/hosts"); page.status != 403 {
 		t.Errorf("a project sees the hosts: %d", page.status)
 	}
@@ -28,7 +34,7 @@ func TestEventsPageFilters(t *testing.T) {
 	s := newStage(t, controltest.Options{})
 	s.reserve(controltest.Spec("render", 2))
 	v := s.visitor(s.Operator)
-	v.get("/events").wants(t, "reservation.booked", "host.registered", "vcnctl events --last 100")
+	v.get("/events").wants(t, "Cluster booked", "Host registered", ">render</a>", "vcnctl events --last 100")
 	page := v.get("/events?kind=host&last=5")
 	page.wants(t, "host.registered", "vcnctl events --last 5 --kind host")
 	if page.has("reservation.booked") {
@@ -62,4 +68,93 @@ func TestHostPageCordonsWithAReason(t *testing.T) {
 	if page := v.get("/hosts/nobody"); page.status != 404 {
 		t.Errorf("a host that is not there: %d", page.status)
 	}
+}
+
+// runMetered runs a cluster, each of whose nodes has kept a quarter of its cores busy for a minute.
+func (s *stage) runMetered(spec api.Spec) api.Reservation {
+	s.t.Helper()
+	s.Settle()
+	id := s.reserve(spec).ID
+	s.Settle()
+	r, _, err := s.api.Reservation(context.Background(), id, 0, 0)
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	var used []httpapi.Metered
+	for _, n := range r.Nodes {
+		used = append(used, httpapi.Metered{Reservation: id, Node: n.Name, Counters: api.Counters{Started: r.Created, Time: r.Created.Add(time.Minute),
+			CPUs: n.CPUs, CPUSeconds: 15 * float64(n.CPUs), MemoryUsedBytes: new(int64(200 * api.MiB))}})
+	}
+	s.meters = func() []httpapi.Metered { return used }
+	return r
+}
+
+func TestHostPageShowsGuestsAndFollowsADrain(t *testing.T) {
+	s := newStage(t, controltest.Options{Hosts: 4})
+	r := s.runMetered(controltest.Spec("render", 6))
+	v := s.visitor(s.Operator)
+	v.get("/hosts/h0").wants(t, `href="/clusters/`+r.ID+`">render<`, "project studio", "1 core, 512 MiB", "25 %", "200 MiB", "<dd>test", "Node ready")
+	v.get("/hosts/h0/drain").wants(t, "Drain h0?", "studio/render")
+	v.post("/hosts/h0/drain", url.Values{"reason": {""}}).refused(t, 422, "in a few words")
+	v.post("/hosts/h0/drain", url.Values{"reason": {"new memory"}}).wants(t, "It is being drained", "still to move", "Stop the drain")
+	if page := v.post("/hosts/h0/drain/end", nil); page.has("Stop the drain") || !page.has("cordoned") {
+		t.Errorf("the drain must end, and the cordon stay:\n%s", page.text)
+	}
+	s.visitor(s.token("studio")).get("/hosts/h0/drain").refused(t, 403)
+}
+
+func TestMaintenanceIsShownBeforeItIsPlanned(t *testing.T) {
+	s := newStage(t, controltest.Options{})
+	day := time.Now().UTC().AddDate(0, 0, 3).Format(time.DateOnly)
+	spec := controltest.Spec("exam", 1) // only h0 can carry its frontend
+	spec.Slot = api.Slot{Start: day + "T09:00Z", For: "2h"}
+	s.reserve(spec)
+	v := s.visitor(s.Operator)
+	const plan = "/hosts/h0/maintenance"
+	form := url.Values{"start": {day + "T08:00"}, "end": {day + "T07:00"}, "reason": {"new memory"}}
+	v.get(plan+"?"+form.Encode()).wants(t, `role="alert"`, `value="new memory"`)
+	form.Set("end", day+"T12:00")
+	v.get(plan+"?"+form.Encode()).wants(t, "no room on other hosts", "studio/exam", "Plan it anyway")
+	v.post(plan, form).refused(t, 409, "Plan it anyway")
+	form.Set("anyway", "true")
+	page := v.post(plan, form)
+	page.wants(t, "08:00 to", "new memory", "Take it back")
+	if end := regexp.MustCompile(`/hosts/[^"]+/maintenance/[^"]+/end`).FindString(page.text); v.post(end, nil).has("Take it back") {
+		t.Error("the maintenance is still planned")
+	}
+}
+
+func TestPagesOfHostsSayWhatAnOlderLeaderCannotTell(t *testing.T) {
+	s := newStage(t, controltest.Options{})
+	pages, err := webui.New(webui.Config{API: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch q := r.URL.Query(); {
+		case q.Has("host"), q.Has("failures"):
+			w.WriteHeader(http.StatusUnprocessableEntity)
+		case strings.HasSuffix(r.URL.Path, "/guests"), r.URL.Path == api.PathDoctor:
+			w.WriteHeader(http.StatusNotFound)
+		default:
+			s.server.ServeHTTP(w, r)
+		}
+	})})
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.http.Config.Handler = pages
+	v := s.visitor(s.Operator)
+	for _, path := range []string{"/hosts", "/hosts/h1"} {
+		page := v.get(path)
+		if page.refused(t, 200, "an older version"); page.has("All is well") || page.has("Nothing has failed") || page.has("No node runs") {
+			t.Errorf("%s says what it cannot know:\n%s", path, page.text)
+		}
+	}
+}
+
+func TestHostsPageLetsHostsRemoveWhatTheyKeep(t *testing.T) {
+	s := newStage(t, controltest.Options{})
+	s.Apply(fsm.GroupFounded{Era: 1, From: s.FSM.View().Clock()})
+	s.Apply(fsm.HostReport{Host: controltest.HostID(1), Objects: []fsm.Object{{Kind: fsm.KindVolume, ID: "v9", State: fsm.ObjKept}}})
+	v := s.visitor(s.Operator)
+	v.get("/hosts").wants(t, "volume v9", "Delete them for good")
+	v.post("/hosts/fix", nil)
+	v.get("/events").wants(t, "Removals allowed")
 }

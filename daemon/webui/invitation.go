@@ -3,7 +3,6 @@ package webui
 import (
 	"net/http"
 	"net/url"
-	"strings"
 
 	"vcn/api"
 )
@@ -19,17 +18,15 @@ type invitationBody struct {
 type invitationsBody struct {
 	Project string
 	Unused  []api.Invitation
-	Asked   api.InvitationRequest
-	Link    string // of the invitation that was just made
-	Problem *api.Problem
 }
 
 func (s *Server) invitationRoutes(mux *http.ServeMux) {
 	mux.HandleFunc("GET "+api.PageInvitation, s.open(s.showInvitation))
 	mux.HandleFunc("POST "+api.PageInvitation, s.open(s.acceptInvitation))
 	mux.HandleFunc("POST "+api.PageInvitation+"/join", s.personal(s.joinProject))
-	mux.HandleFunc("GET /projects/{name}/invitations", s.page(s.invitations))
-	mux.HandleFunc("POST /projects/{name}/invitations", s.page(s.invitations))
+	p := formPage[invitationsBody]{s, mux, "invitations", "projects", func(b invitationsBody) string { return "Invitations to " + b.Project }, loadInvitations}
+	p.serve("/projects/{name}/invitations")
+	p.form("/projects/{name}/invitations", changeInvitations)
 }
 
 // open is page for a page that needs no login. Its visit is nobody's.
@@ -82,26 +79,22 @@ func (s *Server) joinProject(w http.ResponseWriter, r *http.Request, v *visit) e
 	return nil
 }
 
-// invitations shows the unused links of a project, after it has made or ended one if a form says so.
-func (s *Server) invitations(w http.ResponseWriter, r *http.Request, v *visit) (err error) {
-	b, status := invitationsBody{Project: r.PathValue("name")}, http.StatusOK
+func loadInvitations(r *http.Request, v *visit) (b invitationsBody, err error) {
+	b.Project = r.PathValue("name")
+	b.Unused, err = v.Invitations(r.Context(), b.Project)
+	return b, err
+}
+
+// changeInvitations makes a link to a project, or ends one.
+func changeInvitations(w http.ResponseWriter, r *http.Request, v *visit) (string, error) {
+	project, page := r.PathValue("name"), r.URL.EscapedPath()
 	if name := r.PostFormValue("revoke"); name != "" {
-		err = v.RevokeInvitation(r.Context(), b.Project, name)
-	} else if r.Method == http.MethodPost {
-		b.Asked = api.InvitationRequest{Name: strings.TrimSpace(r.PostFormValue("name")), Role: api.ProjectRole(r.PostFormValue("role"))}
-		b.Asked.Again = b.Asked.Role == ""
-		var made api.Invitation
-		if made, err = v.Invite(r.Context(), b.Project, b.Asked); err == nil {
-			b.Link = origin(r) + made.Path
-		}
+		return page, v.RevokeInvitation(r.Context(), project, name)
 	}
+	role := api.ProjectRole(typedIn(r, "role"))
+	made, err := v.Invite(r.Context(), project, api.InvitationRequest{Name: typedIn(r, "name"), Role: role, Again: role == ""})
 	if err != nil {
-		b.Problem = problemOf(err)
-		status = b.Problem.Status
+		return "", err
 	}
-	if b.Unused, err = v.Invitations(r.Context(), b.Project); err != nil {
-		return err
-	}
-	s.render(w, status, "invitations", view{Title: "Invitations to " + b.Project, Section: "projects", Who: v, Zone: v.Zone, Body: b})
-	return nil
+	return showOnce(w, page, origin(r)+made.Path) + "?" + url.Values{"for": {typedIn(r, "name")}}.Encode(), nil
 }

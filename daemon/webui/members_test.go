@@ -19,7 +19,7 @@ func TestAManagerAddsAndRemovesMembers(t *testing.T) {
 	manager, member := s.visitor(made.Secret), s.visitor(s.token("studio"))
 	const members = "/projects/studio/members"
 	manager.post(members, url.Values{"who": {"ana@example.org"}, "member-budget": {"much"}}).wants(t, `value="much"`, "5000h/month")
-	manager.post(members, url.Values{"who": {"ana@example.org"}, "role": {"viewer"}, "member-budget": {"20h/week"}}).wants(t, "Dr ana", "<td>viewer</td>", "20h/week")
+	manager.post(members, url.Values{"who": {"ana@example.org"}, "role": {"viewer"}, "member-budget": {"20h/week"}}).wants(t, "Dr ana", ">viewer</td>", "20h/week")
 	if page := member.get("/projects/studio"); !page.has("Dr ana") || page.has(members) {
 		t.Errorf("a member must see the members, and no forms:\n%s", page.text)
 	}

@@ -259,18 +259,23 @@ var (
 func sentence(text string) string {
 	text = strings.TrimSpace(commandAside.ReplaceAllString(text, ""))
 	if !strings.Contains(text, "vcnctl ") {
-		text = sizeInText.ReplaceAllStringFunc(text, func(s string) string {
-			if q, err := api.ParseQuantity(api.NormalSize(s)); err == nil {
-				return sizeWords(q)
-			}
-			return s
-		})
+		text = sizesInWords(text)
 	}
 	text = pathInText.ReplaceAllStringFunc(text, func(path string) string { return cmp.Or(strings.ToLower(knownField(path)), path) })
 	if text != "" && !strings.ContainsAny(text[len(text)-1:], ".:?!") {
 		text += "."
 	}
 	return capital(text)
+}
+
+// sizesInWords writes each size in a text as sizeWords does.
+func sizesInWords(text string) string {
+	return sizeInText.ReplaceAllStringFunc(text, func(s string) string {
+		if q, err := api.ParseQuantity(api.NormalSize(s)); err == nil {
+			return sizeWords(q)
+		}
+		return s
+	})
 }
 
 // capital begins a text with a capital letter, unless its first word is clearly a name, such as compute-1.

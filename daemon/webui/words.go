@@ -33,6 +33,13 @@ var functions = template.FuncMap{
 	"usedBytes": func(total, free int64) use {
 		return useOf(total, free, func(n int64) string { return sizeWords(api.Quantity(n)) })
 	},
+
+	"capital":  capital,
+	"sentence": sentence,
+	"plural":   plural,
+	"join":     strings.Join,
+	"sizeOf":   func(bytes int64) string { return sizeWords(api.Quantity(bytes)) },
+	"sizes":    sizesInWords,
 }
 
 // clock is a time in a zone as people write it. Where it says a date, it is not of today.

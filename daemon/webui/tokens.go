@@ -1,0 +1,71 @@
+package webui
+
+import (
+	"cmp"
+	"net/http"
+	"slices"
+	"strings"
+
+	"vcn/api"
+)
+
+type tokensBody struct {
+	Tokens   []tokenRow
+	Projects []api.Project
+}
+
+type tokenRow struct{ api.Token }
+
+// Rights says what the token may do.
+func (t tokenRow) Rights() string {
+	switch {
+	case t.Kind == api.TokenJoin:
+		return "Adds hosts"
+	case t.Kind == api.TokenFeed:
+		return "Calendar feed of " + t.Project
+	case t.Role == api.RoleMetrics:
+		return "Reads the metrics of " + cmp.Or(t.Project, "the site")
+	case t.Kind == api.TokenOperator:
+		return "Operator"
+	}
+	return capital(string(cmp.Or(t.Role, api.RoleMember))) + " of " + t.Project
+}
+
+func (s *Server) tokenRoutes(mux *http.ServeMux) {
+	p := formPage[tokensBody]{s, mux, "tokens", "tokens", titled[tokensBody]("Tokens"), loadTokens}
+	p.serve("/tokens")
+	p.form("/tokens", createToken)
+	p.form("/tokens/{id}/revoke", func(_ http.ResponseWriter, r *http.Request, v *visit) (string, error) {
+		return "/tokens", v.RevokeToken(r.Context(), r.PathValue("id"))
+	})
+}
+
+func loadTokens(r *http.Request, v *visit) (b tokensBody, err error) {
+	list, err := v.ListTokens(r.Context())
+	if err != nil {
+		return b, err
+	}
+	slices.SortStableFunc(list, func(a, b api.Token) int { return b.Created.Compare(a.Created) })
+	for _, t := range list {
+		b.Tokens = append(b.Tokens, tokenRow{t})
+	}
+	b.Projects, err = projectChoices(r, v)
+	return b, err
+}
+
+// createToken reads the field rights as KIND or KIND/ROLE.
+func createToken(w http.ResponseWriter, r *http.Request, v *visit) (string, error) {
+	kind, role, _ := strings.Cut(typedIn(r, "rights"), "/")
+	req := api.TokenRequest{Kind: api.TokenKind(kind), Role: api.ProjectRole(role), Project: typedIn(r, "project"), Note: typedIn(r, "note"), For: typedIn(r, "for")}
+	switch {
+	case req.Kind == api.TokenProject && req.Project == "" && v.Operator():
+		return "", api.Invalid("A token with these rights needs a project.", nil)
+	case req.Kind != api.TokenProject && req.Project != "":
+		return "", api.Invalid("These rights hold on the whole site. Leave the project empty, or choose a role in it.", nil)
+	}
+	made, err := v.CreateToken(r.Context(), req)
+	if err != nil {
+		return "", err
+	}
+	return showOnce(w, "/tokens", made.Secret), nil
+}

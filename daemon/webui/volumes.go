@@ -1,0 +1,129 @@
+package webui
+
+import (
+	"cmp"
+	"math"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+
+	"vcn/api"
+)
+
+type volumesBody struct {
+	Volumes  []volumeBody
+	Projects []api.Project
+}
+
+// volumeBody is a data volume, on its page or in the list.
+type volumeBody struct{ api.Volume }
+
+// Next returns the use that is under way or comes next, or nil.
+func (b volumeBody) Next() *api.VolumeUse {
+	if len(b.Uses) == 0 {
+		return nil
+	}
+	return &b.Uses[0]
+}
+
+// Later counts the uses after Next.
+func (b volumeBody) Later() int { return max(len(b.Uses)-1, 0) }
+
+// GiB is the size as the form that grows it takes it.
+func (b volumeBody) GiB() string {
+	return strconv.FormatFloat(float64(b.SizeBytes)/float64(api.GiB), 'f', -1, 64)
+}
+
+func (s *Server) volumeRoutes(mux *http.ServeMux) {
+	all := formPage[volumesBody]{s, mux, "volumes", "volumes", titled[volumesBody]("Volumes"), loadVolumes}
+	all.follow("/volumes")
+	all.form("/volumes", createVolume)
+
+	one := formPage[volumeBody]{s, mux, "volume", "volumes", func(b volumeBody) string { return b.Name }, loadVolume}
+	one.follow("/volumes/{id}")
+	one.form("/volumes/{id}/copy", copyVolume)
+	one.form("/volumes/{id}/grow", growVolume)
+	one.form("/volumes/{id}/keep", keepVolume)
+	one.form("/volumes/{id}/delete", deleteVolume)
+}
+
+func loadVolumes(r *http.Request, v *visit) (b volumesBody, err error) {
+	list, err := v.Volumes(r.Context(), "")
+	if err != nil {
+		return b, err
+	}
+	slices.SortFunc(list, func(a, b api.Volume) int {
+		return cmp.Or(cmp.Compare(a.Project, b.Project), cmp.Compare(a.Name, b.Name))
+	})
+	for _, d := range list {
+		b.Volumes = append(b.Volumes, volumeBody{d})
+	}
+	b.Projects, err = projectChoices(r, v)
+	return b, err
+}
+
+func loadVolume(r *http.Request, v *visit) (volumeBody, error) {
+	d, err := v.Volume(r.Context(), r.PathValue("id"), "")
+	return volumeBody{d}, err
+}
+
+func volumeAddress(d api.Volume, err error) (string, error) {
+	return "/volumes/" + url.PathEscape(d.ID), err
+}
+
+// typedVolumeSize reads the field size, which is in GiB, and rounds it up to MiB.
+func typedVolumeSize(r *http.Request) (api.Quantity, error) {
+	n, err := strconv.ParseFloat(strings.Replace(typedIn(r, "size"), ",", ".", 1), 64)
+	if bytes := n * float64(api.GiB); err == nil && bytes >= float64(api.VolumeSizeMin) && bytes <= float64(api.VolumeSizeMax) {
+		return api.Quantity(math.Ceil(bytes/float64(api.MiB))) * api.MiB, nil
+	}
+	return 0, api.Invalid("The size must be a number of GiB from 0.25 to 16384.", nil)
+}
+
+func createVolume(_ http.ResponseWriter, r *http.Request, v *visit) (string, error) {
+	size, err := typedVolumeSize(r)
+	if err != nil {
+		return "", err
+	}
+	req := api.VolumeRequest{Name: typedIn(r, "name"), Project: typedIn(r, "project"), Size: size, For: typedIn(r, "for")}
+	return volumeAddress(v.CreateVolume(r.Context(), req, typedIn(r, "key")))
+}
+
+func copyVolume(_ http.ResponseWriter, r *http.Request, v *visit) (string, error) {
+	from, err := loadVolume(r, v)
+	if err != nil {
+		return "", err
+	}
+	req := api.VolumeRequest{Name: typedIn(r, "name"), Project: from.Project, From: from.Name, For: typedIn(r, "for")}
+	return volumeAddress(v.CreateVolume(r.Context(), req, typedIn(r, "key")))
+}
+
+func growVolume(_ http.ResponseWriter, r *http.Request, v *visit) (string, error) {
+	size, err := typedVolumeSize(r)
+	if err != nil {
+		return "", err
+	}
+	return volumeAddress(v.ChangeVolume(r.Context(), r.PathValue("id"), "", api.VolumeChange{Size: &size}))
+}
+
+func keepVolume(_ http.ResponseWriter, r *http.Request, v *visit) (string, error) {
+	change := api.VolumeChange{Expires: new(api.ExpiresNever)}
+	if life := typedIn(r, "for"); life != "" {
+		change = api.VolumeChange{For: &life}
+	}
+	return volumeAddress(v.ChangeVolume(r.Context(), r.PathValue("id"), "", change))
+}
+
+func deleteVolume(_ http.ResponseWriter, r *http.Request, v *visit) (string, error) {
+	d, err := loadVolume(r, v)
+	if err != nil {
+		return "", err
+	}
+	if typedIn(r, "sure") != d.Name {
+		return "", notTyped(d.Name)
+	}
+	_, err = v.DeleteVolume(r.Context(), d.ID, "")
+	return "/volumes", err
+}

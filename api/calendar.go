@@ -61,6 +61,7 @@ type OfferList struct {
 // Change is what is to be changed of a reservation; what is left out stays.
 type Change struct {
 	Name     *string              `json:"name,omitempty"`
+	Title    *string              `json:"title,omitempty" doc:"what people call it; empty: the name"`
 	Start    *string              `json:"start,omitempty" doc:"moves the slot, as slot.start; only before provisioning"`
 	End      *string              `json:"end,omitempty" doc:"extends or shortens it, as slot.end"`
 	For      *string              `json:"for,omitempty" doc:"its whole length; instead of end"`

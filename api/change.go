@@ -37,6 +37,9 @@ func (c Change) Validate() []FieldError {
 	if c.Name != nil && !nameShape.MatchString(*c.Name) {
 		k.bad("name", *c.Name, wantName)
 	}
+	if c.Title != nil {
+		k.title(*c.Title)
+	}
 	c.times(&k)
 	c.counts(&k)
 	c.leavers(&k)
@@ -190,7 +193,7 @@ func GroupOf(node string) string {
 }
 
 // Apply is the specification as it would be after the change, as far as that
-// can be said without the reservation: name, zone, counts, shapes, rolls, packages, ports,
+// can be said without the reservation: name, title, zone, counts, shapes, rolls, packages, ports,
 // users, atEnd and notify. Workers that are removed by name make their group smaller by one each
 // where the change gives no count for it. A group without workers goes. The
 // times are [Change.ResolveSlot]'s. Errors name the change's fields, or, where
@@ -199,6 +202,9 @@ func (c Change) Apply(spec Spec) (Spec, []FieldError) {
 	var k checker
 	if c.Name != nil {
 		spec.Name = *c.Name
+	}
+	if c.Title != nil {
+		spec.Title = *c.Title
 	}
 	if c.Zone != nil {
 		spec.Slot.Zone = *c.Zone

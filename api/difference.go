@@ -19,6 +19,9 @@ func (r Reservation) ChangeTo(spec Spec) (Change, []FieldError) {
 	if spec.Name != r.Name {
 		c.Name = &spec.Name
 	}
+	if spec.Title != now.Title {
+		c.Title = &spec.Title
+	}
 	r.changeSlot(&c, spec.Slot)
 	if spec.Frontend != now.Frontend {
 		c.Frontend = new(spec.Frontend.unlike(now.Frontend))
@@ -191,7 +194,7 @@ func orZero(n *Notify) Notify {
 // sameUser reports whether an account is the wanted one. A member's account has the keys of a profile,
 // which a specification need not repeat.
 func sameUser(want, had User) bool {
-	if want.Name != had.Name || want.Admin != had.Admin || want.Person != had.Person {
+	if want.Name != had.Name || want.Admin != had.Admin || want.Link != had.Link || want.Person != had.Person {
 		return false
 	}
 	if want.Member != "" {
@@ -214,7 +217,11 @@ func normalKeys(keys []string) []string {
 // changeUsers compares accounts by their names. Their order does not count.
 func changeUsers(c *Change, now, wanted []User, allMembers bool) {
 	for _, u := range wanted {
-		if !slices.ContainsFunc(now, func(had User) bool { return sameUser(u, had) }) {
+		i := slices.IndexFunc(now, func(had User) bool { return had.Name == u.Name })
+		if i >= 0 && u.Link && now[i].Link && len(u.Keys) == 0 && u.Person == now[i].Person {
+			u.Keys = now[i].Keys // its person has set them
+		}
+		if i < 0 || !sameUser(u, now[i]) {
 			c.Users = append(c.Users, u)
 		}
 	}

@@ -18,10 +18,10 @@ func (s Spec) EachName(account string) string {
 }
 
 // For returns the specification of the cluster of one of the people in Each. An account that
-// Users has too stays as it is there. One without a key comes to be when its owner sets a key.
+// Users has too stays as it is there. One with neither a key nor Link comes to be when its owner sets a key.
 func (s Spec) For(u User) Spec {
 	s.Name, s.Each = s.EachName(u.Name), nil
-	if len(u.Keys) > 0 && !slices.ContainsFunc(s.Users, func(had User) bool { return had.Name == u.Name }) {
+	if (len(u.Keys) > 0 || u.Link) && !slices.ContainsFunc(s.Users, func(had User) bool { return had.Name == u.Name }) {
 		s.Users = append(slices.Clone(s.Users), u)
 	}
 	return s

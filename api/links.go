@@ -1,5 +1,7 @@
 package api
 
+import "strings"
+
 // PathPersonal, followed by a link's code, is a person's own page.
 const PathPersonal = "/p/"
 
@@ -25,7 +27,7 @@ type Link struct {
 	Keys    int       `json:"keys" doc:"how many ssh keys the account has"`
 	Dates   int       `json:"dates" doc:"how many dates that are not over have the account"`
 	State   LinkState `json:"state" enum:"none,made,mailing,mailed,mailFailed,used,revoked"`
-	Message string    `json:"message,omitempty" doc:"why the mail failed"`
+	Message string    `json:"message,omitempty" doc:"why the last try to mail the link has failed"`
 	Path    string    `json:"path,omitempty" doc:"of the person's page, below the address of any host. It is the secret"`
 }
 
@@ -40,8 +42,19 @@ type Links struct {
 type LinksRequest struct {
 	Accounts []string `json:"accounts,omitempty" doc:"default: all that have never had a link, or with mail, all whose link was neither mailed nor used"`
 	Replace  bool     `json:"replace,omitempty" doc:"the named accounts get new links, and their old ones end; default: links stay"`
-	Mail     bool     `json:"mail,omitempty" doc:"mail the links to those who have an address"`
+	Mail     bool     `json:"mail,omitempty" doc:"mail the links to those who have an address; to named accounts also once more"`
 }
 
+// LinkCodeSize is the length of a link's code, in small letters and digits. They carry 100 random bits.
+const LinkCodeSize = 20
+
+// TokenLink is the kind of a link's token. No answer has it.
+const TokenLink TokenKind = "link"
+
+const linkTokenPrefix = "vcn.link."
+
 // LinkToken returns the bearer token of a link's code. It reaches that link's workspace alone.
-func LinkToken(code string) string { return "vcn.link." + code }
+func LinkToken(code string) string { return linkTokenPrefix + code }
+
+// LinkCode returns the code in the token of a link. ok is false for any other token.
+func LinkCode(token string) (code string, ok bool) { return strings.CutPrefix(token, linkTokenPrefix) }

@@ -22,12 +22,13 @@ var (
 	urlUser   = regexp.MustCompile(`(?s)[A-Za-z][A-Za-z0-9+.-]*://.*@`)
 	anyUser   = regexp.MustCompile(`\S*:\S*@`)
 	urlQuery  = regexp.MustCompile(`(://[^\s?"']*\?)[^\s"']+`)
-	tokenText = regexp.MustCompile(`vcn\.(operator|project|join|feed|key)\.[0-9A-Za-z.…_-]+`)
+	tokenText = regexp.MustCompile(`vcn\.(operator|project|join|feed|key|link)\.[0-9A-Za-z.…_-]+`)
+	linkPath  = regexp.MustCompile(`/p/[a-z2-7]{8,}`)
 	base64Run = regexp.MustCompile(`[A-Za-z0-9+/]{24,}=*`)
 	publicKey = regexp.MustCompile(`^(ssh|ecdsa|sk)-[a-z0-9@.-]+ AAAA[A-Za-z0-9+/=]+`)
 )
 
-// Hide returns a value without what may be a secret: private keys, tokens,
+// Hide returns a value without what may be a secret: private keys, tokens, personal links,
 // passwords and queries of URLs, and long runs of base64 but those of public keys.
 func Hide(value string) string {
 	if IsPrivateKey(value) {
@@ -57,6 +58,7 @@ func HideIn(text string) string {
 	}
 	text = urlQuery.ReplaceAllString(text, "${1}"+hidden)
 	text = tokenText.ReplaceAllString(text, "vcn."+hidden)
+	text = linkPath.ReplaceAllString(text, PathPersonal+hidden)
 	return base64Run.ReplaceAllStringFunc(text, func(run string) string {
 		if isRandom(run) {
 			return hidden

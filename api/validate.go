@@ -7,11 +7,13 @@ import (
 	"strconv"
 	"strings"
 	"unicode"
+	"unicode/utf8"
 )
 
 // Limits of a specification.
 const (
 	NameSizeMax     = 40
+	TitleSizeMax    = 100  // characters
 	WorkersMax      = 1000 // in all groups together
 	WorkerGroupsMax = 100
 	UsersMax        = 200
@@ -157,6 +159,7 @@ func (s Spec) validate(needsUsers bool) []FieldError {
 	} else if s.Slot.Repeat != "" && len(s.Name) > SeriesNameMax {
 		c.bad("name", s.Name, wantSeriesName)
 	}
+	c.title(s.Title)
 	if s.Project != "" && !nameShape.MatchString(s.Project) {
 		c.bad("project", s.Project, wantName)
 	}
@@ -182,6 +185,13 @@ func (s Spec) validate(needsUsers bool) []FieldError {
 	c.atEnd("atEnd", s.AtEnd)
 	c.notify("notify", s.Notify)
 	return c.errs
+}
+
+func (c *checker) title(text string) {
+	breaks := func(r rune) bool { return unicode.In(r, unicode.Cc, unicode.Zl, unicode.Zp) }
+	if !utf8.ValidString(text) || utf8.RuneCountInString(text) > TitleSizeMax || strings.ContainsFunc(text, breaks) {
+		c.bad("title", text, fmt.Sprintf("one line of at most %d characters", TitleSizeMax))
+	}
 }
 
 func (c *checker) shape(at string, n NodeShape) {
@@ -316,7 +326,7 @@ func (c *checker) users(field string, users []User, keyless bool) {
 		}
 		seen[u.Name] = true
 		c.identity(at+".person", u.Person)
-		if len(u.Keys) > 0 || !keyless {
+		if len(u.Keys) > 0 || !keyless && !u.Link {
 			c.keys(at+".keys", u.Keys)
 		}
 	}

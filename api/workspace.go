@@ -1,6 +1,11 @@
 package api
 
 import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
 	"strings"
 	"time"
 )
@@ -29,6 +34,7 @@ type WorkspaceDate struct {
 	State       State     `json:"state" enum:"waitlisted,booked,provisioning,ready,active,ending,parked"`
 	Start       time.Time `json:"start"`
 	End         time.Time `json:"end"`
+	Zone        string    `json:"zone,omitempty" doc:"time zone of the slot, where it was given"`
 	Usable      bool      `json:"usable,omitempty" doc:"the person can work there now"`
 	Address     string    `json:"address,omitempty" doc:"of the frontend, once it is known"`
 	DNSName     string    `json:"dnsName,omitempty" doc:"of the frontend, if the site has a zone"`
@@ -51,4 +57,53 @@ func (r Reservation) Course() string {
 		return r.Series
 	}
 	return r.ID
+}
+
+// WorkspaceKeysSizeMax bounds the keys that a person sets for an account, in bytes.
+const WorkspaceKeysSizeMax = 8 << 10
+
+// ReadWorkspaceKeys reads a [KeyRequest] of at most limit bytes, and returns its keys as lines for
+// authorized_keys. An entry may be a whole file, in any form that [ReadKeys] takes. An error is a
+// *Problem with one fault, and never repeats a private key.
+func ReadWorkspaceKeys(body io.Reader, limit int64) ([]string, error) {
+	var req struct {
+		Keys *[]string `json:"keys"`
+	}
+	text, err := io.ReadAll(io.LimitReader(body, limit+1))
+	if err == nil && IsPrivateKey(string(text)) {
+		return nil, Invalid("this is a private key, which must stay on your computer; give the public one, whose file ends in .pub", nil)
+	}
+	if err == nil {
+		err = ReadStrict(bytes.NewReader(text), limit, &req)
+	}
+	if err != nil {
+		return nil, err
+	}
+	refuse := func(detail string, f FieldError) ([]string, error) {
+		f.Field = "keys"
+		return nil, Invalid(detail, []FieldError{f})
+	}
+	if req.Keys == nil {
+		return refuse("", FieldError{Want: "a list of ssh public keys; an empty one removes all"})
+	}
+	var out []string
+	size := 0
+	for _, entry := range *req.Keys {
+		keys, faults, err := ReadKeys(entry)
+		if whole, ok := errors.AsType[FieldError](err); ok {
+			faults = append(faults, whole)
+		}
+		if len(faults) > 0 {
+			return refuse("this is no ssh public key that a cluster takes", faults[0])
+		}
+		for _, k := range keys {
+			if !slices.Contains(out, k) {
+				out, size = append(out, k), size+len(k)
+			}
+			if len(out) > KeysMax || size > WorkspaceKeysSizeMax {
+				return refuse("these are too many keys", FieldError{Want: fmt.Sprintf("at most %d keys, and %s together", KeysMax, Quantity(WorkspaceKeysSizeMax))})
+			}
+		}
+	}
+	return out, nil
 }

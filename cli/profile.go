@@ -110,7 +110,7 @@ func (a *app) showProfile(p api.Profile) error {
 			pairs = append(pairs, "Key", k)
 		}
 		if a.pairs(pairs...); p.Account == "" || len(p.Keys) == 0 {
-			fmt.Fprintln(a.stdout, "An account in clusters needs a name and a key: vcnctl profile set --account NAME --key FILE")
+			fmt.Fprintln(a.stdout, "An account in clusters needs a name, and ssh needs a key: vcnctl profile set --account NAME --key FILE")
 		}
 	})
 }

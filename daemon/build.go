@@ -37,8 +37,8 @@ func (d *Daemon) build() error {
 		return err
 	}
 	d.ctl, err = control.New(control.Config{
-		Notifier: notifier{d.tell},
-		Applier:  d.node, State: d.state, Members: controlMembers{d.node}, Catalog: d.catalog, Changed: d.members, Packages: d.machine.Archive, Sizes: d.machine.Archive.Sizes, Installed: d.machine.Archive.Installed,
+		Notifier: notifier{d.tell}, Site: d.cfg.PagesURL(), MailLink: linkMailer(d.cfg.Notify, d.tell),
+		Applier: d.node, State: d.state, Members: controlMembers{d.node}, Catalog: d.catalog, Changed: d.members, Packages: d.machine.Archive, Sizes: d.machine.Archive.Sizes, Installed: d.machine.Archive.Installed,
 		Verify: d.node.VerifyLeader, Issuer: d.cfg.Login.Provider.Issuer,
 		Errors: control.Errors{
 			NotLeader: func(err error) bool {
@@ -72,7 +72,7 @@ func (d *Daemon) build() error {
 	registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	d.web, err = httpapi.New(httpapi.Config{
 		Audit: d.trail, Rate: httpapi.Rate(d.cfg.Rate), Proxies: d.cfg.ProxyNetworks(),
-		Installer: d.installer(), Login: login,
+		Installer: d.installer(), Login: login, Zone: d.cfg.DNS.Zone,
 		HostID: d.id.HostID, HostName: d.cfg.Name, Version: Version,
 		State: d.state, Control: d.ctl, Cluster: view, PeerHost: cluster.PeerHost, Registry: registry, Log: d.log.With("room", "httpapi"),
 		Health: d.machine.StoreHealth, Silence: d.ctl.Silence, Warnings: d.warnings, Console: d.console, Terminal: d.terminal, Frontend: d.dialFrontend, Vouch: d.vouch, Meters: d.meters, LoadHistory: d.loadHistory, Packages: d.searchPackages, Restart: d.restartPart,

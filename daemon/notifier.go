@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"context"
 	"crypto/x509"
 	"errors"
 	"fmt"
@@ -36,6 +37,20 @@ func (n notifier) Tell(m control.Telling) error {
 		return errors.Join(control.ErrUntellable, err)
 	}
 	return err
+}
+
+// linkMailer returns what mails personal links, or nil at a site without a mail command.
+func linkMailer(n config.Notify, q *notify.Queue) control.LinkMailer {
+	if len(n.MailCommand) == 0 {
+		return nil
+	}
+	return func(ctx context.Context, m control.LinkMail) error {
+		err := q.SendLink(ctx, notify.Link(m))
+		if errors.Is(err, notify.ErrRefused) {
+			return errors.Join(control.ErrUntellable, err)
+		}
+		return err
+	}
 }
 
 // openNotifier reads the files that the configuration names.

@@ -77,7 +77,7 @@ func (r reader) accountsDue(res *Reservation) (users []api.User, full bool) {
 	for _, s := range r.roster(res.Project) {
 		p := s.Person
 		// A name that goes now is given anew only in a later entry, so that the nodes see it go.
-		if served[p.ID] || !s.Role.Includes(api.RoleMember) || p.Account == "" || len(p.Keys) == 0 || res.HasAccount(p.Account) || res.code(p.Account) >= 0 {
+		if served[p.ID] || !s.Role.Includes(api.RoleMember) || p.Account == "" || res.HasAccount(p.Account) || res.code(p.Account) >= 0 {
 			continue
 		}
 		if !slices.ContainsFunc(res.Users, func(u User) bool { return u.Name == p.Account }) {

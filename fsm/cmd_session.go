@@ -23,6 +23,7 @@ type Claims struct {
 	Name, Mail      string
 	Groups          []string
 	Operator        bool
+	MailVerified    bool // the provider has said so
 }
 
 // SessionEnd ends one session of a person, or all of them if ID is empty. Ending none is no error.
@@ -76,6 +77,7 @@ func (t *tx) believe(c Claims) error {
 	}
 	p := t.personOf(c.Issuer, c.Subject)
 	p.Name, p.Mail, p.Operator = clip(c.Name), clip(c.Mail), c.Operator
+	p.MailVerified = c.MailVerified && p.Mail == c.Mail
 	p.Groups = slices.Compact(slices.Sorted(slices.Values(c.Groups)))
 	t.putPerson(p)
 	return nil

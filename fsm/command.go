@@ -80,6 +80,10 @@ const (
 	TypeAccountsFollow     Type = 57
 	TypeHostPinSet         Type = 58
 	TypeRotationStep       Type = 59
+	TypeLinksChange        Type = 60
+	TypeLinkUsed           Type = 61
+	TypeLinkMailed         Type = 62
+	TypeAccountKeysSet     Type = 63
 )
 
 // Command is the data of one log entry.

@@ -109,6 +109,7 @@ func (f *FSM) apply(l *raft.Log, b *batch) Result {
 	}
 	if err == nil {
 		t.followRoles()
+		t.followLinks()
 		t.ease()
 		b.state, b.subs = t.state, t.sub
 		b.moved = append(b.moved, t.moved...)

@@ -11,13 +11,14 @@ import (
 // GroupsMax bounds the groups of one person.
 const GroupsMax = 1000
 
-// Person is somebody who logs in. The issuer and the subject say who it is; names and mail
-// addresses are only shown.
+// Person is somebody who logs in. The issuer and the subject say who it is; names are only
+// shown. A verified mail address opens the accounts that lists of people have made for it.
 type Person struct {
 	ID              string // PersonID
 	Issuer, Subject string
 	Name            string   `json:",omitempty"`
 	Mail            string   `json:",omitempty"`
+	MailVerified    bool     `json:",omitempty"`
 	Groups          []string `json:",omitempty"` // as the provider said at the last login
 	Operator        bool     `json:",omitempty"` // one of these groups made operators then
 	// Only is the one project that the person can be in. It is set once a link of that project's

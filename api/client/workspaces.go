@@ -25,6 +25,7 @@ func (c *Client) Workspace(ctx context.Context, id string) (api.Workspace, error
 // SetWorkspaceKeys replaces the ssh keys of a workspace's account, on all its dates.
 func (c *Client) SetWorkspaceKeys(ctx context.Context, id string, r api.KeyRequest) (api.Workspace, error) {
 	var out api.Workspace
+	r.Keys = append([]string{}, r.Keys...) // no keys are an empty list, not null
 	_, err := c.do(ctx, call{method: http.MethodPut, path: api.PathWorkspaces + "/" + url.PathEscape(id) + "/keys", body: r, repeatable: true, out: &out})
 	return out, err
 }

@@ -8,6 +8,7 @@
 //	      │ [Known.Read]: beside the accounts, codes and homes that there are
 //	      ▼
 //	each person's account and [Place] ──▶ [Book]: the booking and its codes, or neither
+//	                                  └──▶ with [Known.Links] no codes; [WriteLinks] makes the table to send
 //
 // A list is read as a whole or not at all: [Fault] has every line that cannot be understood. Each
 // row ends as a person, as a key of the person above it, or in [List.Skipped]. What was read in a

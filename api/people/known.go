@@ -24,6 +24,9 @@ type Known struct {
 	HomesUnknown bool
 	// Rekey says that the keys of the list replace those of Users.
 	Rekey bool
+	// Links says that the people get personal links. Then nobody needs a key or a code: whoever has no
+	// account is [New], and [Person.User] has [api.User.Link].
+	Links bool
 }
 
 // Hosts are the calls of the API that this package makes. *client.Client has them.

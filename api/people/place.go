@@ -75,6 +75,7 @@ func (r *reader) place(k Known, accountSize int) {
 	}
 	for i := range r.people {
 		p := &r.people[i]
+		p.Link = k.Links
 		if j := first[p.Account]; j != i {
 			r.refuseTwo(p, &r.people[j], k.HomesUnknown)
 		} else if own[i] != nil || r.checkDoubt(p, all, first) {
@@ -131,7 +132,7 @@ func (r *reader) checkDoubt(p *Person, all holders, taken map[string]int) bool {
 
 // settle gives a person the place beside the holder of the account, if it has one.
 func (r *reader) settle(p *Person, h *holder, sure, rekey bool) {
-	if p.Place = New; len(p.Keys) == 0 {
+	if p.Place = New; len(p.Keys) == 0 && !p.Link {
 		p.Place = Keyless
 	}
 	if h == nil {

@@ -23,6 +23,7 @@ type Person struct {
 	Line    int      // where the list names this person first
 	Number  string   // such as a student number; may be empty
 	Place   Place    // beside the accounts that were known
+	Link    bool     // the list was read with [Known.Links]
 
 	former former
 }
@@ -33,6 +34,11 @@ func (p Person) Label() string { return cmp.Or(p.Name, p.Login, p.Mail) }
 // Identity returns what an account records of the person.
 func (p Person) Identity() api.Identity {
 	return api.Identity{Name: p.Name, Login: p.Login, Mail: p.Mail, Number: p.Number}
+}
+
+// User returns the account of a person who is [New].
+func (p Person) User() api.User {
+	return api.User{Name: p.Account, Keys: p.Keys, Link: p.Link, Person: p.Identity()}
 }
 
 // List is a list that was understood.

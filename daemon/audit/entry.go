@@ -95,7 +95,7 @@ const created, changed, removed = "created", "changed", "removed"
 
 func changeOf(c fsm.RowChange, v *fsm.View) api.AuditChange {
 	row := reflect.ValueOf(cmp.Or(c.After, c.Before))
-	out := api.AuditChange{Kind: words(row.Elem().Type().Name()), Name: clip(api.Hide(textField(row, "Name")), valueBytesMax),
+	out := api.AuditChange{Kind: words(row.Elem().Type().Name()), Name: clip(api.Hide(cmp.Or(textField(row, "Name"), textField(row, "Account"))), valueBytesMax),
 		ID: textField(row, "ID"), Project: projectOf(row.Interface()), Effect: changed}
 	if person := textField(row, "Person"); out.Name == "" && person != "" {
 		out.Name = nameOf(v, person)

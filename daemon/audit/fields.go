@@ -28,7 +28,7 @@ var (
 	// under any name.
 	secretNames = regexp.MustCompile(`Secret|Password|Hash|Nonce|Verifier|(Key|Token|Code)$|^User$`)
 	// randomNames are fields that look like secrets and are none. All other text passes api.Hide.
-	randomNames = []string{"ID", "Owner", "Person", "Digest", "Recipe", "First"}
+	randomNames = []string{"ID", "Owner", "Course", "Person", "Digest", "Recipe", "First"}
 	// bookkeeping are fields that say nothing to an auditor, or what others say too.
 	bookkeeping = []string{"Modified", "Created", "Since", "Phases", "Conditions", "Periods", "Notices", "Recipes", "Requested", "Offers", "Lag"}
 )

@@ -45,6 +45,7 @@ func TestConfigurationIsRefusedWithFieldValueAndWhatWouldBeRight(t *testing.T) {
 		{"yes for true", good + "raft: {neverPeer: 7}\n", []string{`raft.neverPeer: "7": want true or false`}},
 		{"several at once", good + "capacity: {memory: 8GB, storag: 1GiB}\n", []string{"capacity.memory: ", `capacity.storag: want a known field; did you mean "storage"?`}},
 
+		{"an address of the pages with a path", good + "pages: {url: \"https://vcn.example.org/x\"}\n", []string{"pages.url: "}},
 		{"a zone with a dot at its end", good + "dns: {zone: clusters.example.org.}\n", []string{`dns.zone: "clusters.example.org.": want a domain`}},
 		{"a name server inside its zone", good + "dns: {zone: c.example.org, nameServers: [ns1.c.example.org]}\n", []string{`dns.nameServers[0]: "ns1.c.example.org": want a name outside dns.zone`}},
 		{"name servers of no zone", good + "dns: {nameServers: [NS1]}\n", []string{"dns.zone: ", `dns.nameServers[0]: "NS1": want a host's name in small letters`}},
@@ -184,5 +185,20 @@ func TestConfigurationThatGivesEverythingIsTaken(t *testing.T) {
 	again, err := yaml.Marshal(got)
 	if err != nil || string(again) != string(text) {
 		t.Errorf("read %s, %v\nwant %s", again, err, text)
+	}
+}
+
+func TestAddressOfThePages(t *testing.T) {
+	acme := ACME{Names: []string{"vcn.example.org"}}
+	for want, p := range map[string]Pages{
+		"":                             {},
+		"https://portal.example.org":   {URL: "https://portal.example.org/", ACME: acme},
+		"https://vcn.example.org":      {Listen: "0.0.0.0:443", ACME: acme},
+		"https://vcn.example.org:7443": {ACME: acme},
+	} {
+		c := Config{Pages: p, API: Listener{Listen: "0.0.0.0:7443"}}
+		if got := c.PagesURL(); got != want {
+			t.Errorf("%+v: %q, want %q", p, got, want)
+		}
 	}
 }

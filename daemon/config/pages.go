@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"net/netip"
 	"net/url"
@@ -15,6 +16,8 @@ type Pages struct {
 	Site Site `json:"site,omitempty,omitzero"` // how the pages present the provider
 	// Listen is a second address:port for the pages and the API, such as port 443; default: api.listen alone.
 	Listen string `json:"listen,omitempty"`
+	// URL is the address of the pages in mailed links, such as https://vcn.example.org; default: by the first of acme.names, or else no links are mailed.
+	URL string `json:"url,omitempty"`
 	// CertFile has a certificate and its chain in PEM. It is read again when it changes; default: browsers get the host's certificate.
 	CertFile string `json:"certFile,omitempty"`
 	KeyFile  string `json:"keyFile,omitempty"`       // the key of certFile in PEM; needed with certFile
@@ -32,10 +35,23 @@ type ACME struct {
 	CAFile     string   `json:"caFile,omitempty"`     // CA certificates of the server itself in PEM; default: the system's
 }
 
+// PagesURL returns the address of the pages without a path. It is empty if the configuration does not say it.
+func (c *Config) PagesURL() string {
+	p := c.Pages
+	if p.URL != "" || len(p.ACME.Names) == 0 {
+		return strings.TrimSuffix(p.URL, "/")
+	}
+	at, _ := netip.ParseAddrPort(cmp.Or(p.Listen, c.API.Listen))
+	return strings.TrimSuffix(fmt.Sprintf("https://%s:%d", p.ACME.Names[0], at.Port()), ":443")
+}
+
 func (c *Config) checkPages(bad func(field string, value any, want string)) {
 	p, a := c.Pages, c.Pages.ACME
 	if ap, err := netip.ParseAddrPort(p.Listen); p.Listen != "" && (err != nil || ap.Port() == 0 || p.Listen == c.API.Listen) {
 		bad("pages.listen", p.Listen, "another address:port than api.listen, such as 0.0.0.0:443")
+	}
+	if u, err := url.Parse(p.URL); p.URL != "" && (err != nil || u.Hostname() == "" || "https://"+u.Host != strings.TrimSuffix(p.URL, "/")) {
+		bad("pages.url", p.URL, "an address without a path, such as https://vcn.example.org")
 	}
 	for _, f := range []struct{ name, value, needs string }{
 		{"pages.certFile", p.CertFile, p.KeyFile}, {"pages.keyFile", p.KeyFile, p.CertFile}, {"pages.acme.eabKeyFile", a.EABKeyFile, a.EABKeyID}, {"pages.acme.caFile", a.CAFile, ""},

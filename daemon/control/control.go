@@ -73,6 +73,10 @@ type Config struct {
 	Errors  Errors         // nil functions never match
 	// Notifier tells owners what happens. Without it nobody is told.
 	Notifier Notifier
+	// Site is the address of the pages, such as https://vcn.example.org. Without it, or without
+	// MailLink, no personal link is mailed.
+	Site     string
+	MailLink LinkMailer
 	// Packages knows the Debian packages there are. Without it they are not checked.
 	Packages plan.Packages
 	// Installed returns how many bytes the packages of an image take. Without it disks are not checked.

@@ -19,6 +19,7 @@
 //	   ageing       images that are old or unused     ──▶ ImageWant, ImageRetire
 //	   accounts     roles and profiles of members     ──▶ AccountsFollow
 //	   tell         events that owners want to know   ──▶ Notifier, NotifyDone
+//	   linkmail     personal links that are to go out ──▶ LinkMailer, LinkMailed
 //
 // Every request that is decided on a snapshot takes the same road: commit.go. A use case reads its
 // request, makes a plan.Ask or a command, and commits it; a dry run previews the same Ask.

@@ -74,7 +74,9 @@ func (c *Control) newcomers(spec api.Spec) (*fsm.Series, []api.User) {
 			return false
 		}
 		// Whoever had no key then has no account there until a one-time code is used.
-		return len(u.Keys) == 0 || !r.HasAccount(u.Name) || slices.ContainsFunc(r.Spec.Users, func(had api.User) bool { return had.Name == u.Name && had.SharesKey(u) })
+		return len(u.Keys) == 0 || !r.HasAccount(u.Name) || slices.ContainsFunc(r.Spec.Users, func(had api.User) bool {
+			return had.Name == u.Name && (had.SharesKey(u) || had.Link && len(had.Keys) == 0)
+		})
 	})
 }
 

@@ -46,6 +46,7 @@ var bob = api.User{Name: "bob", Keys: []string{secondKey}}
 // that of a plain cluster. The time of the tests is 2030-03-30T22:00Z.
 var specFields = map[string][]setter{
 	"name":        values(func(s *api.Spec) *string { return &s.Name }, "lab", "renamed"),
+	"title":       optional(func(s *api.Spec) *string { return &s.Title }, "Numerik Übung"),
 	"project":     values(func(s *api.Spec) *string { return &s.Project }, "studio", "other"),
 	"slot.start":  values(func(s *api.Spec) *string { return &s.Slot.Start }, "2030-04-02T09:00Z", "asap", "2030-04-02T11:00+02:00", "2030-04-02T10:30"),
 	"slot.latest": optional(func(s *api.Spec) *string { return &s.Slot.Latest }, "2030-04-02T12:00Z"),
@@ -81,6 +82,7 @@ var specFields = map[string][]setter{
 	"users.keys":   values(func(s *api.Spec) *[]string { return &s.Users[0].Keys }, []string{controltest.Key}, []string{controltest.Key, secondKey}, []string{secondKey, controltest.Key}),
 	"users.admin":  values(func(s *api.Spec) *bool { return &s.Users[0].Admin }, true, false),
 	"users.person": optional(func(s *api.Spec) *api.Identity { return &s.Users[0].Person }, api.Identity{Name: "Alice Adler", Mail: "alice@example.org"}, api.Identity{Login: "aa", Number: "7"}),
+	"users.link":   {leftOut, func(s *api.Spec) { s.Users[0].Link = true }, func(s *api.Spec) { s.Users = append(s.Users, api.User{Name: "lina", Link: true}) }},
 	"users.member": {leftOut, func(s *api.Spec) {
 		s.Users = append(s.Users, api.User{Name: "vera", Member: fsm.PersonID(controltest.Issuer, "vera")})
 	}},

@@ -23,6 +23,7 @@ func (c *Control) tasks() []*Task {
 	maintenance := &maintenanceTask{c: c}
 	builds := &buildTask{c: c, watched: map[string]*buildWatch{}, missed: map[string]time.Time{}}
 	tell := &tellTask{c: c, seen: c.cfg.State.View().Notified()}
+	links := &linkMailTask{c: c}
 	all := []*Task{
 		{Name: "clockwork", wakes: clock.wakes, round: clock.round, perStep: stepRoundsMax},
 		{Name: "reseat", wakes: onHosts, round: reseat.round, perStep: 1},
@@ -36,6 +37,7 @@ func (c *Control) tasks() []*Task {
 		{Name: "ageing", wakes: onNoChange, round: c.ageImages},
 		{Name: "accounts", wakes: onMembers, round: c.followMembers, perStep: stepRoundsMax},
 		{Name: "tell", wakes: tell.wakes, round: tell.round},
+		{Name: "linkmail", wakes: links.wakes, round: links.round},
 	}
 	for _, t := range all {
 		if t.c = c; t.Gossip {

@@ -18,8 +18,9 @@ import (
 // hand: they must not be derived from the table of rights that they test.
 var (
 	owners    = []string{"operator", "project"}
+	holders   = []string{"operator", "project", "link"} // may use the account alice of {lab}
 	operators = []string{"operator"}
-	everybody = []string{"none", "operator", "project", "join", "feed", "code", "stranger"}
+	everybody = []string{"none", "operator", "project", "join", "feed", "code", "stranger", "link"}
 	people    = []string{"stranger"} // who has logged in, and has no role
 )
 
@@ -28,6 +29,7 @@ var (
 // token works for.
 type call struct {
 	by      []string
+	lacking []string // may call the route for their own accounts, and find none
 	path    string
 	body    string
 	status  int    // for those who may
@@ -138,7 +140,16 @@ var calls = map[string][]call{
 	"POST /v1/reservations/{id}/codes":             {{by: owners, path: "/v1/reservations/{lab}/codes", body: `{"accounts":[{"name":"ben"}]}`, status: 201, foreign: 404}},
 	"DELETE /v1/reservations/{id}/codes/{account}": {{by: owners, path: "/v1/reservations/{lab}/codes/{project}-guest", status: 204, foreign: 404}},
 	"GET /v1/key": {{by: []string{"code"}, path: "/v1/key", status: 200}},
-	"PUT /v1/key": {{by: []string{"code"}, path: "/v1/key", body: `{"keys":["` + controltest.Key + `"]}`, status: 200}},
+	"GET /v1/courses/{id}/links": {
+		{by: owners, path: "/v1/courses/{lab}/links", status: 200, foreign: 404, shows: api.PathPersonal},
+		{by: owners, path: "/v1/courses/{series}/links", status: 200, foreign: 404, shows: "alice"},
+	},
+	"POST /v1/courses/{id}/links":             {{by: owners, path: "/v1/courses/{series}/links", body: `{}`, status: 200, foreign: 404, shows: api.PathPersonal}},
+	"DELETE /v1/courses/{id}/links/{account}": {{by: owners, path: "/v1/courses/{lab}/links/alice", status: 204, foreign: 404}},
+	"GET /v1/workspaces":                      {{by: []string{"operator", "project", "stranger", "link"}, path: "/v1/workspaces", status: 200}},
+	"GET /v1/workspaces/{id}":                 {{by: holders, lacking: people, path: "/v1/workspaces/{workspace}", status: 200, foreign: 404, shows: "{lab}"}},
+	"PUT /v1/workspaces/{id}/keys":            {{by: holders, lacking: people, path: "/v1/workspaces/{workspace}/keys", body: `{"keys":["` + otherKey + `"]}`, status: 200, foreign: 404, shows: otherKey}},
+	"PUT /v1/key":                             {{by: []string{"code"}, path: "/v1/key", body: `{"keys":["` + controltest.Key + `"]}`, status: 200}},
 	"GET /v1/reservations/{id}/nodes/{node}/console": {
 		{by: owners, path: "/v1/reservations/{lab}/nodes/compute-0/console", status: 200, foreign: 404, shows: "{lab}"},
 	},
@@ -147,12 +158,12 @@ var calls = map[string][]call{
 		{by: owners, path: "/v1/reservations/{lab}/nodes/compute-0/terminal", status: seatTaken, foreign: 404, shows: "{lab}", header: upgrade},
 	},
 
-	"GET /v1/reservations/{id}/accounts/{account}/shell":         {{by: owners, path: "/v1/reservations/{lab}/accounts/alice/shell", status: seatTaken, foreign: 404, shows: "{lab}", header: upgrade}},
-	"GET /v1/reservations/{id}/accounts/{account}/files":         {{by: owners, path: "/v1/reservations/{lab}/accounts/alice/files", status: seatTaken, foreign: 404, shows: "{lab}"}},
-	"POST /v1/reservations/{id}/accounts/{account}/files":        {{by: owners, path: "/v1/reservations/{lab}/accounts/alice/files?path=a", status: seatTaken, foreign: 404, shows: "{lab}"}},
-	"DELETE /v1/reservations/{id}/accounts/{account}/files":      {{by: owners, path: "/v1/reservations/{lab}/accounts/alice/files?path=a", status: seatTaken, foreign: 404, shows: "{lab}"}},
-	"GET /v1/reservations/{id}/accounts/{account}/files/content": {{by: owners, path: "/v1/reservations/{lab}/accounts/alice/files/content?path=a", status: seatTaken, foreign: 404, shows: "{lab}"}},
-	"PUT /v1/reservations/{id}/accounts/{account}/files/content": {{by: owners, path: "/v1/reservations/{lab}/accounts/alice/files/content?path=a", status: seatTaken, foreign: 404, shows: "{lab}"}},
+	"GET /v1/reservations/{id}/accounts/{account}/shell":         {{by: holders, lacking: people, path: "/v1/reservations/{lab}/accounts/alice/shell", status: seatTaken, foreign: 404, shows: "{lab}", header: upgrade}},
+	"GET /v1/reservations/{id}/accounts/{account}/files":         {{by: holders, lacking: people, path: "/v1/reservations/{lab}/accounts/alice/files", status: seatTaken, foreign: 404, shows: "{lab}"}},
+	"POST /v1/reservations/{id}/accounts/{account}/files":        {{by: holders, lacking: people, path: "/v1/reservations/{lab}/accounts/alice/files?path=a", status: seatTaken, foreign: 404, shows: "{lab}"}},
+	"DELETE /v1/reservations/{id}/accounts/{account}/files":      {{by: holders, lacking: people, path: "/v1/reservations/{lab}/accounts/alice/files?path=a", status: seatTaken, foreign: 404, shows: "{lab}"}},
+	"GET /v1/reservations/{id}/accounts/{account}/files/content": {{by: holders, lacking: people, path: "/v1/reservations/{lab}/accounts/alice/files/content?path=a", status: seatTaken, foreign: 404, shows: "{lab}"}},
+	"PUT /v1/reservations/{id}/accounts/{account}/files/content": {{by: holders, lacking: people, path: "/v1/reservations/{lab}/accounts/alice/files/content?path=a", status: seatTaken, foreign: 404, shows: "{lab}"}},
 
 	"GET /v1/offers":         {{by: owners, path: "/v1/offers", status: 200, shows: "{offer}"}},
 	"POST /v1/offers":        {{by: owners, path: "/v1/offers", body: `{"spec":` + specOf("{project}", "") + `}`, status: 200, foreign: 403}},
@@ -319,6 +330,8 @@ func (s *site) refusesOthers(method string, c call) {
 		status, code := http.StatusForbidden, api.CodeForbidden
 		if token == "none" {
 			status, code = http.StatusUnauthorized, api.CodeUnauthorized
+		} else if slices.Contains(c.lacking, token) {
+			status, code = http.StatusNotFound, api.CodeNotFound
 		}
 		for _, aim := range []objects{s.own.byID, s.rival.byID} {
 			if p := s.refused(token, method, c, aim); p.Status != status || p.Code != code {
@@ -334,8 +347,15 @@ func (s *site) hidesTheRival(method string, c call) {
 	if c.foreign == 0 {
 		return
 	}
+	s.hidesTheRivalFrom("project", method, c)
+	if slices.Contains(c.by, "link") {
+		s.hidesTheRivalFrom("link", method, c)
+	}
+}
+
+func (s *site) hidesTheRivalFrom(token, method string, c call) {
 	for _, aim := range []objects{s.rival.byID, s.rival.byName} {
-		p, none := s.refused("project", method, c, aim), s.refused("project", method, c, aim.missing())
+		p, none := s.refused(token, method, c, aim), s.refused(token, method, c, aim.missing())
 		if p.Status != c.foreign {
 			s.t.Errorf("%s %s of another project: %+v, want %d", method, aim.fill(c.path), p, c.foreign)
 		}

@@ -21,7 +21,7 @@ const followedEvery = 10 * time.Minute
 
 var (
 	// watchedReads are the actions that get an entry although they change nothing.
-	watchedReads = []caller.Action{caller.ReadConsole, caller.OpenConsole, caller.SaveSnapshot}
+	watchedReads = []caller.Action{caller.ReadConsole, caller.OpenConsole, caller.ManageLinks, caller.SaveSnapshot}
 	// questions are the operations that are no GET, and only ask unless they make a command.
 	questions = []string{"makeOffers"}
 )
@@ -92,6 +92,9 @@ func (s *Server) serveAudited(w http.ResponseWriter, r *http.Request, body []byt
 				return
 			}
 		}
+		if op.OperationID == "listLinks" && !s.limits.consoles.Take(who.Owner()+" "+trace.From+" "+trace.Request, time.Now()) {
+			return
+		}
 		s.cfg.Audit.Note(r.Context(), entry())
 	}}
 	s.local.ServeHTTP(answer, r)
@@ -149,6 +152,10 @@ func (s *Server) aimOf(who caller.Caller, route string, ref FindIn, body []byte)
 	case strings.HasPrefix(route, api.PathReservations):
 		if r, err := ownedReservations.find(v, who, ref); err == nil {
 			project, object = r.Project, r.Name
+		}
+	case strings.HasPrefix(route, api.PathCourses):
+		if c, err := findCourse(v, who, ref); err == nil {
+			project, object = c.project, v.CourseName(c.id)
 		}
 	case strings.HasPrefix(route, api.PathVolumes):
 		if d, err := ownedVolumes.find(v, who, ref); err == nil {

@@ -32,6 +32,7 @@ var tokenRoles = []struct {
 	{api.TokenJoin, caller.NewHost},
 	{api.TokenFeed, caller.FeedReader},
 	{api.TokenKey, caller.Invited},
+	{api.TokenLink, caller.LinkHolder},
 }
 
 // kindsFor names the kinds of tokens that may do an action, such as "operator or project".
@@ -44,7 +45,7 @@ func kindsFor(action caller.Action) string {
 	}
 	var kinds []string
 	for _, t := range tokenRoles {
-		if t.role.Has(action) {
+		if t.role.Has(action) || action == caller.UseAccount && t.role.Has(caller.UseOwnAccount) {
 			kinds = append(kinds, string(t.kind))
 		}
 	}
@@ -54,9 +55,10 @@ func kindsFor(action caller.Action) string {
 // admit returns the caller of a request for an action, or refuses a token that may do the action in no
 // project. Which projects the caller reaches is decided where objects are looked up (find.go).
 func admit(b bearer, action caller.Action) (caller.Caller, *api.Problem) {
-	who := caller.Caller{Action: action, Project: b.Project, Token: b.TokenID, Person: b.Person, Name: b.name(), Grants: tokenGrants(b), Suspended: b.Suspended}
+	who := caller.Caller{Action: action, Project: b.Project, Token: b.TokenID, Person: b.Person, Name: b.name(), Grants: tokenGrants(b), Suspended: b.Suspended,
+		Link: b.Kind == api.TokenLink}
 	switch {
-	case who.MaySomewhere(action):
+	case who.MaySomewhere(action), action == caller.UseAccount && who.MaySomewhere(caller.UseOwnAccount):
 		return who, nil
 	case b.Person != "" && !who.MaySomewhere(caller.Read):
 		return caller.Caller{}, newProblem(http.StatusForbidden, api.CodeForbidden, "you are in no project yet", "vcnctl whoami says whom to ask")
@@ -149,7 +151,7 @@ func (s *Server) guard(ctx huma.Context, next func(huma.Context)) {
 // project can still find out which ones are theirs.
 func choose(who caller.Caller, project string) (caller.Caller, *api.Problem) {
 	switch {
-	case project == "" || project == who.Project || who.Action == caller.BePerson:
+	case project == "" || project == who.Project || who.Action == caller.BePerson || who.Action == caller.UseAccount && !who.Sees(project):
 		return who, nil
 	case len(api.ProjectSpec{Name: project}.Validate()) > 0:
 		return who, api.Invalid("", []api.FieldError{{Field: api.HeaderProject, Value: project, Want: "the name of a project"}})

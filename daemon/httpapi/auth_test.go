@@ -67,3 +67,15 @@ func TestServerDoesNotStartWithARouteWithoutAnAction(t *testing.T) {
 		}()
 	}
 }
+
+// UseAccount returns the status with which a token may work as an account.
+func (s *Server) UseAccount(token, reservation, account string) int {
+	who, p := s.admitHeader("Bearer "+token, caller.UseAccount)
+	if p != nil {
+		return p.Status
+	}
+	if _, _, err := s.accountOf(who, FindIn{ID: reservation}, account); err != nil {
+		return asProblem(err).Status
+	}
+	return http.StatusOK
+}

@@ -24,7 +24,8 @@
 //     Idempotency-Key the request can be repeated.
 //   - Each route names an action, and internal/caller says who may do it. An object of
 //     another project is answered as if it did not exist.
-//   - No answer and no log line contains a secret, except the answer that creates it.
+//   - No answer and no log line contains a secret, except the answer that creates it. Personal
+//     links can be read again.
 //
 // Decisions: docs/design/httpapi.md.
 package httpapi

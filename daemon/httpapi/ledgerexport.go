@@ -5,14 +5,12 @@ import (
 	"cmp"
 	"context"
 	"encoding/csv"
-	"regexp"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
-	"unicode"
 
 	"vcn/api"
+	"vcn/internal/plaintext"
 )
 
 type exportLedgerIn struct {
@@ -49,20 +47,6 @@ func (s *Server) exportLedger(ctx context.Context, in *exportLedgerIn) (*exportL
 	return &exportLedgerOut{at(v.Index()), "text/csv; charset=utf-8", b.Bytes()}, err
 }
 
-// formula finds where a spreadsheet would begin a formula. In many countries it splits cells at semicolons.
-var formula = regexp.MustCompile(`(^|;)([\pZ"]*[-=+@－＝＋＠])`)
-
-// textCell returns a text so that a spreadsheet shows it, and runs nothing of it.
-func textCell(text string) string {
-	text = strings.Map(func(r rune) rune {
-		if unicode.IsControl(r) {
-			return ' '
-		}
-		return r
-	}, text)
-	return formula.ReplaceAllString(text, "$1'$2")
-}
-
 func hoursCell(hours float64) string { return strconv.FormatFloat(hours, 'f', 4, 64) }
 
 // csvLines has the same columns whatever the report is summed by, so that a sheet's formulas stay right.
@@ -74,8 +58,8 @@ func csvLines(r api.LedgerReport) [][]string {
 	lines := [][]string{head}
 	for _, row := range r.Rows {
 		first, last := daysOfRow(r, row)
-		line := []string{first.Format(time.DateOnly), last.Format(time.DateOnly), textCell(row.Project), textCell(row.Owner), textCell(row.OwnerName),
-			row.Kind, textCell(row.ID), textCell(row.Name)}
+		line := []string{first.Format(time.DateOnly), last.Format(time.DateOnly), plaintext.Cell(row.Project), plaintext.Cell(row.Owner), plaintext.Cell(row.OwnerName),
+			row.Kind, plaintext.Cell(row.ID), plaintext.Cell(row.Name)}
 		for _, sum := range []api.LedgerSum{row.Booked, row.Ran, row.Refunded, row.Charged} {
 			nodes, cores, memory, disks := sum.Hours()
 			line = append(line, hoursCell(nodes), hoursCell(cores), hoursCell(memory), hoursCell(disks))
@@ -119,13 +103,13 @@ func focusLines(r api.LedgerReport, site string) [][]string {
 		return [3]float64{cores, memory, disks}
 	}
 	lines := [][]string{focusColumns}
-	site = textCell(cmp.Or(site, "vcn"))
+	site = plaintext.Cell(cmp.Or(site, "vcn"))
 	for _, row := range r.Rows {
 		first, last := daysOfRow(r, row)
-		month, project := first.AddDate(0, 0, 1-first.Day()), textCell(row.Project)
+		month, project := first.AddDate(0, 0, 1-first.Day()), plaintext.Cell(row.Project)
 		whose := []string{project, project, month.Format(time.RFC3339), month.AddDate(0, 1, 0).Format(time.RFC3339),
 			first.Format(time.RFC3339), last.AddDate(0, 0, 1).Format(time.RFC3339),
-			textCell(row.ID), textCell(row.Name), row.Kind, textCell(row.Owner), textCell(row.OwnerName), site, site, site,
+			plaintext.Cell(row.ID), plaintext.Cell(row.Name), row.Kind, plaintext.Cell(row.Owner), plaintext.Cell(row.OwnerName), site, site, site,
 			"Usage", "", "Usage-Based", "XXX", "0", "0", "0", "0"}
 		booked, ran, refunded, charged := hours(row.Booked), hours(row.Ran), hours(row.Refunded), hours(row.Charged)
 		for i, s := range focusServices {

@@ -126,6 +126,12 @@ var sentAgain = map[string]string{
 	"POST /v1/rolls":                                  "always",
 	"POST /v1/tokens":                                 "never",
 	"POST /v1/volumes":                                "with a key",
+	"GET /v1/courses/{id}/links":                      "always",
+	"POST /v1/courses/{id}/links":                     "never",
+	"DELETE /v1/courses/{id}/links/{account}":         "always",
+	"GET /v1/workspaces":                              "always",
+	"GET /v1/workspaces/{id}":                         "always",
+	"PUT /v1/workspaces/{id}/keys":                    "always",
 	"PUT /v1/key":                                     "never",
 	"PUT /v1/policy":                                  "always",
 }

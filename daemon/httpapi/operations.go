@@ -37,7 +37,7 @@ func apiConfig(version string) huma.Config {
 			Components: &huma.Components{
 				Schemas: registry,
 				SecuritySchemes: map[string]*huma.SecurityScheme{
-					securityName:     {Type: "http", Scheme: "bearer", Description: "A token made by vcnctl token create: operator, project or join. Or the session of a person, who chooses among several projects with the header X-Vcn-Project."},
+					securityName:     {Type: "http", Scheme: "bearer", Description: "A token made by vcnctl token create: operator, project or join. Or vcn.link.CODE for a personal link. Or the session of a person, who chooses among several projects with the header X-Vcn-Project."},
 					securityFeedName: {Type: "apiKey", In: "query", Name: "feed", Description: "The key of a feed, made by vcnctl calendar feed."},
 				},
 			},
@@ -195,6 +195,8 @@ func (s *Server) registerOperations() {
 	s.registerSeries()
 	s.registerCourseViews()
 	s.registerCodes()
+	s.registerLinks()
+	s.registerWorkspaces()
 	s.registerLogin()
 	s.registerMe()
 	s.registerInvitations()

@@ -34,8 +34,10 @@ type limits struct {
 	// vouched has the leader's word on whose a token is, by its hash. Hosts outside the Raft group know no
 	// tokens. It chooses a bucket, and gives no right.
 	vouched limit.Recent[string]
-	// consoles tells when a console that is followed gets another entry in the audit trail.
+	// consoles tells when a console or a table of links that is followed gets another entry in the audit trail.
 	consoles *limit.Buckets
+	// keyChanges bounds how often the keys of a workspace change.
+	keyChanges *limit.Buckets
 }
 
 func newLimits(r Rate) *limits {
@@ -43,7 +45,8 @@ func newLimits(r Rate) *limits {
 		return limit.NewBuckets(time.Second/time.Duration(perSecond), perSecond*burstSeconds)
 	}
 	r = Rate{cmp.Or(r.PerCaller, perCallerDefault), cmp.Or(r.PerAddress, perAddressDefault)}
-	return &limits{Rate: r, callers: buckets(r.PerCaller), addresses: buckets(r.PerAddress), consoles: limit.NewBuckets(followedEvery, 1)}
+	return &limits{Rate: r, callers: buckets(r.PerCaller), addresses: buckets(r.PerAddress), consoles: limit.NewBuckets(followedEvery, 1),
+		keyChanges: limit.NewBuckets(keyChangeEvery, keyChangesAtOnce)}
 }
 
 // learn remembers whose a token is, or that it is nobody's any more. Tokens that were never valid take no room.
@@ -118,9 +121,13 @@ func (s *Server) ownerOf(credential string) string {
 	return who.Owner()
 }
 
-// credentialOf returns what a request of the API shows, in the form of a header Authorization.
+// credentialOf returns what a request of the API or of a personal page shows, in the form of a header Authorization.
 func credentialOf(r *http.Request) string {
 	c := r.Header.Get("Authorization")
+	if rest, ok := strings.CutPrefix(r.URL.Path, api.PathPersonal); ok { // a class behind one address counts by its links
+		code, _, _ := strings.Cut(rest, "/")
+		c = "Bearer " + api.LinkToken(code)
+	}
 	if r.URL.Path == api.PathFeed {
 		if key := r.URL.Query().Get("feed"); key != "" {
 			c = "Bearer " + key

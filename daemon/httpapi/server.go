@@ -74,6 +74,7 @@ type Control interface {
 	CreateVolume(ctx context.Context, who caller.Caller, req api.VolumeRequest) (fsm.DataVolume, error)
 	ChangeVolume(ctx context.Context, who caller.Caller, id string, req api.VolumeChange) error
 	DeleteVolume(ctx context.Context, who caller.Caller, id string) error
+	LinkControl
 	LoginControl
 	HostControl
 	RemovalControl
@@ -189,6 +190,8 @@ type Config struct {
 	// Warnings returns the problems of this host that do not keep it from serving. Nil
 	// means that there are none.
 	Warnings func() []string
+	// Zone is the domain in which clusters have names; empty if the site has none.
+	Zone string
 	// Login is how people log in.
 	Login Login
 	// Snapshots makes and finds copies of the control state.

@@ -36,9 +36,9 @@ type site struct {
 
 // tenant is what one project has.
 type tenant struct {
-	byID, byName      objects
-	marks             []string // texts that only this project and operators may read
-	token, feed, code string
+	byID, byName            objects
+	marks                   []string // texts that only this project and operators may read
+	token, feed, code, link string
 }
 
 // objects has the text for each placeholder of a call.
@@ -75,7 +75,7 @@ func (o objects) blank(text string) string {
 func newSite(t *testing.T) *site {
 	s := &site{world: newWorld(t, controltest.Options{}, 3)}
 	s.own, s.rival = s.newTenant("studio", "povray"), s.newTenant("rival", "hashcat")
-	s.tokens = map[string]string{"operator": s.rig.Operator, "project": s.own.token, "join": s.token(api.TokenJoin, "").Secret, "feed": s.own.feed, "code": s.own.code}
+	s.tokens = map[string]string{"operator": s.rig.Operator, "project": s.own.token, "join": s.token(api.TokenJoin, "").Secret, "feed": s.own.feed, "code": s.own.code, "link": s.own.link}
 	s.tokens["stranger"] = s.logIn("sam")
 	decode[api.List[api.Pool]](t, s.op("POST", api.PathPools, `{"vlans":"300-309"}`), 200)
 	var meters []httpapi.Metered
@@ -126,15 +126,16 @@ func (s *site) newTenant(project, debian string) tenant {
 	series := decode[api.SeriesResult](t, post(api.PathReservations, weekly(project+"-drill", project)), 201).Series
 	offer := s.offers(token.Secret, api.OfferRequest{Spec: later(project+"-asked", project, 1, time.Hour, "1h")}).Items[0].ID
 	code := decode[api.List[api.KeyCode]](t, post(api.PathReservations+"/"+lab.ID+"/codes", `{"accounts":[{"name":"`+project+`-guest"}]}`), 201).Items[0]
+	link := tokenOf(decode[api.Links](t, post(api.PathCourses+"/"+lab.ID+"/links", `{}`), 200), "alice")
 	s.rig.Member(project, project+"-person", api.RoleMember)
 	feed, approval := s.feed(project), s.pendingApproval(project, token.Secret)
 	return tenant{
-		token: token.Secret, feed: keyOf(feed), code: code.Code,
+		token: token.Secret, feed: keyOf(feed), code: code.Code, link: link,
 		byID: objects{"{project}": project, "{roll}": project + "-roll", "{offer}": offer, "{approval}": approval, "{token}": token.ID,
-			"{lab}": lab.ID, "{parked}": parked.ID, "{series}": series.ID, "{volume}": volume.ID},
+			"{lab}": lab.ID, "{parked}": parked.ID, "{series}": series.ID, "{volume}": volume.ID, "{workspace}": api.WorkspaceID(lab.ID, "alice")},
 		byName: objects{"{project}": project, "{roll}": project + "-roll", "{offer}": offer, "{approval}": approval, "{token}": token.ID,
-			"{lab}": lab.Name, "{parked}": parked.Name, "{series}": series.Name, "{volume}": volume.Name},
-		marks: []string{project, debian, token.ID, feed.ID, lab.ID, parked.ID, series.ID, series.Reservations[0].ID, volume.ID, approval,
+			"{lab}": lab.Name, "{parked}": parked.Name, "{series}": series.Name, "{volume}": volume.Name, "{workspace}": api.WorkspaceID(lab.ID, "alice")},
+		marks: []string{project, debian, link[len(link)-api.LinkCodeSize:], token.ID, feed.ID, lab.ID, parked.ID, series.ID, series.Reservations[0].ID, volume.ID, approval,
 			offer[:strings.LastIndex(offer, "-")], lab.Subnet, lab.Frontend.HostKey, `"` + lab.Frontend.Address + `"`, lab.Nodes[0].MAC},
 	}
 }

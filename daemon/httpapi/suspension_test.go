@@ -17,7 +17,7 @@ func TestSuspendedProjectMayOnlyReadAndGiveBack(t *testing.T) {
 	for _, route := range slices.Sorted(maps.Keys(calls)) {
 		method, _, _ := strings.Cut(route, " ")
 		c := calls[route][0]
-		if !slices.Equal(c.by, owners) || slices.Contains(givesBack, route) || method == http.MethodGet && !slices.Contains(hiddenFromViewers, route) {
+		if !slices.Equal(c.by, owners) && !slices.Equal(c.by, holders) || slices.Contains(givesBack, route) || method == http.MethodGet && !slices.Contains(hiddenFromViewers, route) {
 			continue
 		}
 		if p := s.refused("project", method, c, s.own.byID); p.Status != http.StatusForbidden || !strings.Contains(p.Detail, "suspended: unpaid") {

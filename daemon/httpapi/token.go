@@ -42,6 +42,8 @@ func (b bearer) name() string {
 		who = "a feed of " + who
 	case api.TokenKey:
 		return "the code of " + b.Note
+	case api.TokenLink:
+		return "the link of " + b.Note
 	}
 	if b.Note != "" {
 		who += ", token " + strconv.Quote(b.Note)
@@ -59,6 +61,9 @@ func authenticate(v *fsm.View, header string, wall time.Time) (bearer, *api.Prob
 	scheme, text, ok := strings.Cut(header, " ")
 	if header == "" || !ok || !strings.EqualFold(scheme, "Bearer") {
 		return deny("this needs a token", how)
+	}
+	if code, ok := api.LinkCode(text); ok {
+		return authenticateLink(v, code)
 	}
 	tok, err := api.ParseToken(text)
 	if err != nil {

@@ -1,6 +1,6 @@
 // Package notify tells owners what happens to their reservations: by webhook (an https
 // POST of JSON) and by mail (the operator's command). It knows no replicated state and
-// does not decide what is worth a message.
+// does not decide what is worth a message. It also mails people their personal links (link.go).
 //
 //	Add ──▶ queue of a webhook ──┐ slots of webhooks          ┌─▶ resolve ─▶ check each address ─▶ dial it ─▶ TLS ─▶ POST
 //	    ├─▶ queue of a webhook ──┼───────────────▶ Send ──────┤

@@ -43,10 +43,14 @@ func (s *Sender) checkRecipient(address string) error {
 
 // mail delivers by the command.
 func (s *Sender) mail(ctx context.Context, m Message) error {
+	return s.mailText(ctx, m, s.subject(m), s.text(m))
+}
+
+func (s *Sender) mailText(ctx context.Context, m Message, subject, text string) error {
 	if err := s.checkRecipient(m.Mail); err != nil {
 		return err
 	}
-	b, err := s.compose(m)
+	b, err := s.compose(m, subject, text)
 	if err != nil {
 		return fmt.Errorf("compose mail: %w: %w", err, ErrRefused)
 	}
@@ -60,16 +64,16 @@ func (s *Sender) mail(ctx context.Context, m Message) error {
 
 // compose makes the message (RFC 5322), with LF at the ends of lines. Every value was
 // checked by clean, checkRecipient or New, or is encoded.
-func (s *Sender) compose(m Message) ([]byte, error) {
+func (s *Sender) compose(m Message, subject, plain string) ([]byte, error) {
 	var b bytes.Buffer
 	header := func(name, value string) { fmt.Fprintf(&b, "%s: %s\n", name, value) }
-	text, encoding, err := encodeText(s.text(m))
+	text, encoding, err := encodeText(plain)
 	if err != nil {
 		return nil, err
 	}
 	header("From", encodeHeader(s.cfg.Site, true)+"\n <"+s.cfg.MailFrom+">")
 	header("To", m.Mail)
-	header("Subject", encodeHeader(s.subject(m), false))
+	header("Subject", encodeHeader(subject, false))
 	header("Date", m.Time.UTC().Format("Mon, 02 Jan 2006 15:04:05 -0700"))
 	header("Message-ID", "<"+m.ID+"@"+s.domain+">")
 	header("Auto-Submitted", "auto-generated")

@@ -140,7 +140,7 @@ func TestNoFieldCanAddAHeaderOrARecipient(t *testing.T) {
 			return
 		}
 		sent++
-		raw, err := s.compose(m)
+		raw, err := s.compose(m, s.subject(m), s.text(m))
 		if err != nil {
 			t.Fatalf("compose: %v", err)
 		}
@@ -318,5 +318,22 @@ func TestEncodedWordsInATextAreNotDecodedToSomethingElse(t *testing.T) {
 		if err != nil || got != s {
 			t.Errorf("%q became %q: %v", s, got, err)
 		}
+	}
+}
+
+func TestMailOfALinkHasItsAddressAndNoEvent(t *testing.T) {
+	path, dir := script(t, `cat > "$(dirname "$0")/mail"`)
+	s := newSender(t, Config{MailCommand: []string{path}, MailFrom: "vcn@example.org"})
+	l := Link{ID: "c.anna.1", Time: time.Now(), To: "anna@example.org", Course: "numerik", Project: "studio", Account: "anna", URL: "https://vcn.example.org/p/abc"}
+	if err := s.SendLink(t.Context(), l); err != nil {
+		t.Fatal(err)
+	}
+	header, subject, text := parsed(t, []byte(read(t, filepath.Join(dir, "mail"))))
+	if header.Get("To") != l.To || !strings.HasSuffix(subject, "Your link to numerik") || !strings.Contains(text, "\n"+l.URL) || strings.Contains(text, "Event") {
+		t.Errorf("the mail to %s is %q:\n%s", header.Get("To"), subject, text)
+	}
+	l.To = "anna@example.org\nBcc: ben@example.org"
+	if err := s.SendLink(t.Context(), l); !errors.Is(err, ErrRefused) {
+		t.Errorf("an address of two lines: %v", err)
 	}
 }

@@ -124,6 +124,9 @@ func startQueue(s *Sender, c QueueConfig, send func(context.Context, Message) er
 // Check is Sender.Check.
 func (q *Queue) Check(webhook, mail string) error { return q.sender.Check(webhook, mail) }
 
+// SendLink is Sender.SendLink. It does not queue: the replicated state knows what is still to be sent.
+func (q *Queue) SendLink(ctx context.Context, l Link) error { return q.sender.SendLink(ctx, l) }
+
 // Add takes a message. One whose id is still being worked on is taken as the same and not
 // delivered twice. Errors: ErrRefused (it can never be sent), ErrBusy, ErrClosed; then
 // Settled is not called for it.

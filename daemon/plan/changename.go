@@ -10,6 +10,7 @@ import (
 const namedSlurm = "slurm@1.1"
 
 func (w *changePlan) naming() error {
+	w.note("title", w.r.Spec.Title, w.cmd.Spec.Title, api.HowInPlace, "")
 	if w.ch.Name == nil {
 		return nil
 	}

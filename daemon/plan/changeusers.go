@@ -12,6 +12,11 @@ import (
 // fixedUsers is the version of the roll users that cannot change accounts on a node that exists.
 const fixedUsers = "users@1.0"
 
+// HasFixedAccounts reports whether the nodes of a reservation cannot take a change of accounts.
+func HasFixedAccounts(r *fsm.Reservation) bool {
+	return r.Placed() && slices.Contains(r.Rolls, fixedUsers)
+}
+
 // accounts notes which accounts come, change and go.
 func (w *changePlan) accounts() error {
 	if len(w.ch.Users)+len(w.ch.RemoveUsers) == 0 {
@@ -20,7 +25,7 @@ func (w *changePlan) accounts() error {
 	if w.v.Format() < fsm.FormatSecondRelease {
 		return fmt.Errorf("change accounts: %w", fsm.ErrFormat)
 	}
-	if w.ch.Rolls == nil && w.r.Placed() && slices.Contains(w.r.Rolls, fixedUsers) {
+	if w.ch.Rolls == nil && HasFixedAccounts(&w.r) {
 		return w.conflict("its nodes were made with "+fixedUsers+", which cannot change accounts",
 			"add the account on every node by hand, or change the rolls, which makes every node anew")
 	}
@@ -46,6 +51,9 @@ func accountText(u api.User) string {
 	out := []string{count(len(u.Keys), "key")}
 	if u.Member != "" {
 		out[0] += " from a member's profile"
+	}
+	if u.Link {
+		out = append(out, "link")
 	}
 	if u.Admin {
 		out = append(out, "admin")

@@ -33,7 +33,7 @@ func resolveMembers(v *fsm.View, project string, users []api.User) ([]api.User, 
 	for i := range users {
 		u, at := &users[i], fmt.Sprintf("users[%d]", i)
 		byName := u.Member == ""
-		if byName && len(u.Keys) > 0 {
+		if byName && (len(u.Keys) > 0 || u.Link) {
 			continue
 		}
 		if byName {
@@ -43,11 +43,9 @@ func resolveMembers(v *fsm.View, project string, users []api.User) ([]api.User, 
 		switch p, ok := v.AccountHolder(project, u.Member); {
 		case !ok && byName:
 			errs = append(errs, api.FieldError{Field: at + ".keys",
-				Want: fmt.Sprintf("at least one ssh public key, because no member of project %s has the account name %s (vcnctl member list)", project, u.Name)})
+				Want: fmt.Sprintf("at least one ssh public key, or link: true, because no member of project %s has the account name %s (vcnctl member list)", project, u.Name)})
 		case !ok:
 			errs = append(errs, api.FieldError{Field: at + ".member", Value: u.Member, Want: "the id of a member or a manager of project " + project})
-		case byName && len(p.Keys) == 0:
-			errs = append(errs, api.FieldError{Field: at + ".keys", Want: "at least one ssh public key, because the profile of " + u.Name + " has none yet"})
 		default:
 			u.Keys = p.Keys
 		}
@@ -66,7 +64,7 @@ func withAllMembers(v *fsm.View, r *fsm.Reservation) ([]api.User, error) {
 	case full:
 		want = fmt.Sprintf("members by their names: a cluster has at most %d accounts, and project %s has more members", api.UsersMax, r.Project)
 	case len(users) == 0:
-		want = "also an account in users: no member of project " + r.Project + " has an account name and a key in a profile yet"
+		want = "also an account in users: no member of project " + r.Project + " has an account name in a profile yet"
 	case slices.Contains(r.Spec.Rolls, fixedUsers) && (r.Spec.AllMembers || slices.ContainsFunc(users, func(u api.User) bool { return u.Member != "" })):
 		return nil, invalid("", []api.FieldError{{Field: "rolls", Value: fixedUsers, Want: "a version that can remove the accounts of members: leave the version out"}})
 	default:

@@ -22,7 +22,10 @@ func readClaims(to *fsm.Claims, decode func(any) error, groupsClaim string) erro
 	}
 	to.Name = cmp.Or(all.text("name"), to.Name, all.text("preferred_username"))
 	if verified := string(all["email_verified"]); verified != "false" && verified != `"false"` {
-		to.Mail = cmp.Or(all.text("email"), to.Mail)
+		mail := cmp.Or(all.text("email"), to.Mail)
+		// A provider that does not say it may let people enter any address.
+		to.MailVerified = to.MailVerified && mail == to.Mail || all.text("email") != "" && (verified == "true" || verified == `"true"`)
+		to.Mail = mail
 	}
 	raw := all.find(groupsClaim)
 	var groups []string

@@ -28,3 +28,26 @@ func TestClaimsAreReadAsProvidersWriteThem(t *testing.T) {
 		}
 	}
 }
+
+func TestAnAddressIsVerifiedOnlyIfTheProviderSaysSoOfIt(t *testing.T) {
+	const verified = `{"email":"a@example.org","email_verified":true}`
+	for _, c := range []struct {
+		token, userinfo string
+		want            bool
+	}{
+		{verified, `{}`, true},
+		{`{}`, `{"email":"a@example.org","email_verified":"true"}`, true},
+		{`{"email":"a@example.org"}`, `{"email_verified":true}`, false},
+		{verified, `{"email":"b@example.org"}`, false},
+	} {
+		var p fsm.Claims
+		for _, text := range []string{c.token, c.userinfo} {
+			if err := readClaims(&p, func(v any) error { return json.Unmarshal([]byte(text), v) }, "groups"); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if p.MailVerified != c.want {
+			t.Errorf("%s and %s: %+v", c.token, c.userinfo, p)
+		}
+	}
+}

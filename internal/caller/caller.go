@@ -19,6 +19,8 @@ type Caller struct {
 	Token string
 	// Person is the id of the person who is logged in; empty for any other token.
 	Person string
+	// Link says that the token is a personal link. Token is then the id of its workspace.
+	Link bool
 	// Name tells people in events who it was.
 	Name string
 	// Key is the idempotency key. A repeated request with the same key returns what the first

@@ -15,6 +15,10 @@ const (
 // BePerson is all that a login gives by itself: the profile, the own sessions, and joining by a link.
 const BePerson Action = "person.self"
 
+// UseOwnAccount lets a caller onto the routes of UseAccount without a role in any project. These
+// routes give such a caller only the own accounts.
+const UseOwnAccount Action = "account.own"
+
 // Actions in a project.
 const (
 	Read          Action = "project.read" // reservations, series, offers, volumes, rolls, images, leases, events, calendars
@@ -26,6 +30,7 @@ const (
 	Change        Action = "reservation.change"
 	Release       Action = "reservation.release" // also park, and cancel a series
 	Invite        Action = "account.invite"      // list, make and end one-time codes
+	ManageLinks   Action = "link.manage"         // read, make, mail and end personal links
 	Power         Action = "node.power"
 	Reinstall     Action = "node.reinstall"
 	ReadConsole   Action = "console.read"
@@ -69,12 +74,13 @@ const (
 	Operator          Role = "operator"
 	FeedReader        Role = "feed reader"
 	Invited           Role = "invited"
+	LinkHolder        Role = "holder of a link"
 	NewHost           Role = "new host"
 	Host              Role = "host"
 )
 
 var (
-	inProject = []Action{Read, ReadSite, ReadMetrics, ReadFeed, CreateFeed, Book, Change, Release, Invite, Power, Reinstall,
+	inProject = []Action{Read, ReadSite, ReadMetrics, ReadFeed, CreateFeed, Book, Change, Release, Invite, ManageLinks, Power, Reinstall,
 		ReadConsole, OpenConsole, UseAccount, CreateVolume, ChangeVolume, DeleteVolume, ManageRolls}
 	managing = []Action{ManageMembers, ManageTokens, ReadAudit}
 	onSite   = []Action{ReadHosts, ManageHosts, ChangePools, SetPolicy, ManageProjects, BuildImages, SaveSnapshot}
@@ -89,7 +95,7 @@ var roles = map[Role]struct {
 	actions    []Action
 }{
 	Anybody:           {true, []Action{Public, LogIn, Relay}},
-	Person:            {true, []Action{BePerson}},
+	Person:            {true, []Action{BePerson, UseOwnAccount}},
 	Member:            {false, inProject},
 	Viewer:            {false, []Action{Read, ReadSite, ReadMetrics, ReadFeed}},
 	Manager:           {false, slices.Concat(inProject, managing)},
@@ -98,6 +104,7 @@ var roles = map[Role]struct {
 	Operator:          {true, slices.Concat(inProject, managing, onSite)},
 	FeedReader:        {false, []Action{ReadFeed}},
 	Invited:           {false, []Action{SetAccountKey}},
+	LinkHolder:        {true, []Action{UseOwnAccount}},
 	NewHost:           {true, []Action{Join}},
 	Host:              {true, []Action{Public, Cooperate}},
 }

@@ -74,6 +74,10 @@ func (p *people) ask(ctx context.Context) {
 		p.moveBen(ctx, c)
 		return
 	}
+	if w.staffed && w.rng.IntN(6) == 0 {
+		p.mailLina(ctx, c, live[w.rng.IntN(len(live))])
+		return
+	}
 	if w.rng.IntN(12) == 0 {
 		p.volume(ctx, c, who)
 		return
@@ -107,7 +111,9 @@ func (p *people) reserve(ctx context.Context, c *control.Control, who caller.Cal
 			spec.Volumes = []api.VolumeMount{{Name: d.Name, Mount: "/data"}}
 		}
 	}
-	spec.AllMembers = w.staffed
+	if spec.AllMembers = w.staffed; w.staffed {
+		spec.Users = append(spec.Users, lina)
+	}
 	waitFor := "12h"
 	if w.crowded {
 		spec.Workers[0].Count, spec.Workers[0].CPUs, spec.Slot.For, waitFor = len(w.hosts)-1, 5, "8h", "3h"

@@ -88,6 +88,7 @@ var plants = map[string]tamper{
 	"the waitlist is not served":                       {asleep: "waitlist"},
 	"images do not age":                                {asleep: "ageing"},
 	"accounts do not follow members":                   {asleep: "accounts"},
+	"no link is mailed":                                {asleep: "linkmail"},
 	"no owner is told":                                 {asleep: "tell"},
 	"budgets are checked only by the planner":          {lavish: true},
 	"a message counts as told once it is queued":       {posted: true},

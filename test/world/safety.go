@@ -172,7 +172,7 @@ func (w *World) checkEntry(e *entry, before *fsm.View) {
 	w.must("a commit", cmp.Or(checkCordons(before, v, e), checkImages(before, v, e), w.mail.check(before, v)))
 	w.must("a commit", w.books.check(before, v))
 	if w.staffed {
-		w.must("a commit", checkAccounts(before, v))
+		w.must("a commit", cmp.Or(checkAccounts(before, v), w.links.check(before, v)))
 	}
 	w.must("a commit", w.budgets.check(before, v))
 	if w.maintains {

@@ -22,6 +22,7 @@ import (
 // everything that happens in it.
 type World struct {
 	staffed bool // see members.go
+	links   linkMails
 	seed    uint64
 	rng     *rand.Rand
 	sched   *sched
@@ -197,6 +198,7 @@ func (w *World) found() {
 	}
 	w.mustApply(fsm.Formed{}, at)
 	if w.staffed = w.log.format == fsm.FormatReads && w.seed%5 == 2; w.staffed {
+		w.links = linkMails{}
 		w.introduceBen(at)
 	}
 	if ages {

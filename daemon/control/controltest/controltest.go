@@ -45,6 +45,7 @@ type Options struct {
 	// Now is the true time; default time.Now. For tests that drive time themselves.
 	Now      func() time.Time
 	Notifier control.Notifier
+	MailLink control.LinkMailer
 	Packages plan.Packages // default: none, so that packages are not checked
 	// Sizes tells what the packages of recipes take. By default nobody knows.
 	Sizes func(context.Context, []rolls.Recipe) ([]int64, error)
@@ -210,7 +211,7 @@ func New(tb testing.TB, o Options) *Rig {
 		r.Gossip.SetVoters(1)
 	}
 	r.Control, err = control.New(control.Config{Issuer: Issuer, Applier: r.Applier, State: r.FSM, Members: r.Gossip, Catalog: r.Catalog,
-		Changed: r.Gossip.changed, Now: r.Gossip.leaderNow, Notifier: o.Notifier, Packages: o.Packages, Sizes: o.Sizes, Installed: o.Installed, Log: o.Log})
+		Changed: r.Gossip.changed, Now: r.Gossip.leaderNow, Notifier: o.Notifier, Site: "https://vcn.example.org", MailLink: o.MailLink, Packages: o.Packages, Sizes: o.Sizes, Installed: o.Installed, Log: o.Log})
 	r.must(err)
 	return r
 }

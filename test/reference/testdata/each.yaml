@@ -8,3 +8,4 @@ each:
   - name: bob
     keys: [ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIBl1pYMhCqDMwL6UVbBhQjE5oFqXW2c5Yy0mcWb0rH9T bob@home]
     admin: true
+    link: true

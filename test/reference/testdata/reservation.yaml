@@ -1,4 +1,5 @@
 name: rendering
+title: Rendering of the trailer
 project: studio
 slot: {start: 2030-12-01T09:00, latest: 2030-12-01T18:00, for: 30d, zone: Europe/Berlin}
 frontend: {cpus: 2, memory: 4GiB, disk: 240GiB}
@@ -15,6 +16,7 @@ users:
   - name: alice
     keys: [ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIFww42rnJFnxFvwLTcBP342e4VxcULtOxmbzAdazSWkf alice@studio]
     admin: true
+    link: true
     member: p-5d41402abc4b2a76b9719d911017c592
     person: {name: Alice Adler, login: alice, mail: alice@example.org, number: "4101"}
   - name: ben

@@ -27,6 +27,7 @@ dns: {zone: clusters.example.org, listen: "192.0.2.11:53", nameServers: [ns1.exa
 pages:
   site: {name: Example Computing Centre, logoFile: /etc/vcn/logo.svg, contact: hpc@example.org, help: "https://hpc.example.org/help"}
   listen: "0.0.0.0:443"
+  url: https://vcn.example.org
   acme:
     directory: https://acme.example.org/directory
     names: [vcn.example.org]

@@ -1,0 +1,106 @@
+package httpapi
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"net/http"
+
+	"vcn/api"
+	"vcn/fsm"
+	"vcn/internal/caller"
+)
+
+// LinkControl is the part of Control for personal links and workspaces. Courses are given by id.
+type LinkControl interface {
+	Links(course string) api.Links
+	MakeLinks(ctx context.Context, who caller.Caller, course string, req api.LinksRequest) error
+	RevokeLink(ctx context.Context, who caller.Caller, course, account string) error
+	NoteLinkUsed(ctx context.Context, course, account string)
+	SetAccountKeys(ctx context.Context, who caller.Caller, course string, holder fsm.Holder, keys []string) error
+}
+
+func (s *Server) registerLinks() {
+	links := api.PathCourses + "/{id}/links"
+	byName := []int{http.StatusNotFound, http.StatusConflict}
+	add(s, operation("listLinks", http.MethodGet, links, "The accounts of a course, with their personal links",
+		"A course is a series, or a reservation outside any series. A date stands for its series. The answer has the links' secrets.", 200, caller.ManageLinks, byName...), s.listLinks)
+	addBody[api.LinksRequest](s, repeats(never, operation("makeLinks", http.MethodPost, links, "Make, replace or mail personal links",
+		"Links that exist stay, unless replace is set. An account whose link was revoked gets another one only if it is named. "+
+			fmt.Sprintf("Mails are sent in the background, at most %d a day for a project. The answer has all accounts of the course.", fsm.LinkMailsMax),
+		200, caller.ManageLinks, http.StatusNotFound)), s.makeLinks)
+	add(s, repeats(always, operation("revokeLink", http.MethodDelete, links+"/{account}", "End the personal link of an account",
+		"The account stays, with its ssh keys.", 204, caller.ManageLinks, byName...)), s.revokeLink)
+}
+
+// foundCourse is a course with the project that it is of.
+type foundCourse struct{ id, project string }
+
+// findCourse returns the course of a series or a reservation. A name means a live reservation first.
+func findCourse(v *fsm.View, who caller.Caller, in FindIn) (foundCourse, error) {
+	r, err := ownedReservations.find(v, who, in)
+	if err != nil && asProblem(err).Status != http.StatusNotFound {
+		return foundCourse{}, err
+	}
+	if err != nil || !r.Live() {
+		if x, ofSeries := ownedSeries.find(v, who, in); ofSeries == nil || asProblem(ofSeries).Status != http.StatusNotFound {
+			return foundCourse{x.ID, x.Project}, ofSeries
+		}
+	}
+	if err != nil {
+		return foundCourse{}, newProblem(http.StatusNotFound, api.CodeNotFound, fmt.Sprintf("there is no reservation or series %.100s", in.ID),
+			"vcnctl list and vcnctl series list show those there are")
+	}
+	return foundCourse{r.Course(), r.Project}, nil
+}
+
+func (s *Server) listLinks(ctx context.Context, in *FindIn) (*oneOf[api.Links], error) {
+	course, err := findCourse(s.cfg.State.View(), callerOf(ctx), *in)
+	if err != nil {
+		return nil, err
+	}
+	return answerOf(s, s.cfg.Control.Links(course.id), nil)
+}
+
+type linksIn struct {
+	FindIn
+	RawBody []byte
+}
+
+func (s *Server) makeLinks(ctx context.Context, in *linksIn) (*oneOf[api.Links], error) {
+	var req api.LinksRequest
+	if err := api.ReadStrict(bytes.NewReader(in.RawBody), BodyBytesMax, &req); err != nil {
+		return nil, err
+	}
+	course, err := findCourse(s.cfg.State.View(), callerOf(ctx), in.FindIn)
+	if err == nil {
+		err = s.cfg.Control.MakeLinks(ctx, callerOf(ctx), course.id, req)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return answerOf(s, s.cfg.Control.Links(course.id), nil)
+}
+
+type linkIn struct {
+	FindIn
+	Account string `path:"account" maxLength:"100"`
+}
+
+func (s *Server) revokeLink(ctx context.Context, in *linkIn) (*struct{}, error) {
+	course, err := findCourse(s.cfg.State.View(), callerOf(ctx), in.FindIn)
+	if err != nil {
+		return nil, err
+	}
+	return nil, s.cfg.Control.RevokeLink(ctx, callerOf(ctx), course.id, in.Account)
+}
+
+// authenticateLink finds out whose personal link this is. The id of the token is that of its workspace.
+func authenticateLink(v *fsm.View, code string) (bearer, *api.Problem) {
+	l, ok := v.LinkByCode(code)
+	if !ok {
+		return bearer{}, newProblem(http.StatusUnauthorized, api.CodeUnauthorized, "this link does not work: it is incomplete, it was replaced, or its course is over",
+			"copy the whole link, or ask whoever invited you for a new one")
+	}
+	return bearer{TokenID: api.WorkspaceID(l.Course, l.Account), Kind: api.TokenLink, Project: l.Project, Note: l.Account}, nil
+}

@@ -1,0 +1,192 @@
+package httpapi
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"fmt"
+	"net/http"
+	"slices"
+	"time"
+
+	"vcn/api"
+	"vcn/fsm"
+	"vcn/internal/caller"
+)
+
+// Each change of keys reaches all nodes of a course, and its people are strangers. So a workspace
+// has keyChangesAtOnce of them, and one more each keyChangeEvery.
+const (
+	keyChangesAtOnce = 10
+	keyChangeEvery   = time.Minute
+)
+
+func (s *Server) registerWorkspaces() {
+	one := api.PathWorkspaces + "/{id}"
+	add(s, operation("listWorkspaces", http.MethodGet, api.PathWorkspaces, "The caller's own workspaces",
+		"A workspace is one account in one course. A personal link has one. A person has those of their member accounts, and those whose person has their verified mail address.",
+		200, caller.UseAccount), s.listWorkspaces)
+	add(s, operation("getWorkspace", http.MethodGet, one, "One workspace with its dates", "Members of the project may ask for any.", 200, caller.UseAccount, http.StatusNotFound), s.getWorkspace)
+	addBody[api.KeyRequest](s, repeats(always, operation("setWorkspaceKeys", http.MethodPut, one+"/keys", "Replace the ssh keys of a workspace's account",
+		fmt.Sprintf("On all dates that are not over, or on none. The keys have at most %s together. An account with link may have none.", api.Quantity(api.WorkspaceKeysSizeMax)),
+		200, caller.UseAccount, http.StatusNotFound)), s.setWorkspaceKeys)
+}
+
+// workspace is an account with the dates that have it, the earliest first.
+type workspace struct {
+	user  api.User
+	dates []*fsm.Reservation
+}
+
+// findWorkspace returns a workspace that the caller may use. It has only the dates on which the account
+// is one person's.
+func findWorkspace(v *fsm.View, who caller.Caller, id string) (workspace, error) {
+	course, account := api.SplitWorkspaceID(id)
+	dates := v.Dates(course)
+	w := workspaceAmong(dates, account, ownerIn(v, who).owns)
+	switch {
+	case len(dates) > 0 && who.Reaches(dates[0].Project):
+		if len(w.dates) == 0 {
+			w = workspaceAmong(dates, account, func(*fsm.Reservation, api.User) bool { return true })
+		}
+	case len(w.dates) > 0:
+		return w, checkNotSuspended(v, dates[0].Project)
+	case len(dates) > 0 && who.Sees(dates[0].Project):
+		return w, needsRole(who, dates[0].Project)
+	}
+	if len(w.dates) == 0 {
+		return w, newProblem(http.StatusNotFound, api.CodeNotFound, "there is no such workspace, or its course is over", "ask whoever invited you")
+	}
+	return w, nil
+}
+
+func workspaceAmong(dates []*fsm.Reservation, account string, may func(*fsm.Reservation, api.User) bool) (w workspace) {
+	for _, r := range dates {
+		switch u, ok := r.Account(account); {
+		case !ok || !may(r, u):
+		case len(w.dates) == 0:
+			w = workspace{u, []*fsm.Reservation{r}}
+		case fsm.HolderOf(u) == fsm.HolderOf(w.user):
+			w.dates = append(w.dates, r)
+		}
+	}
+	return w
+}
+
+// ownWorkspaces returns the ids of a person's workspaces, without those of suspended projects.
+func ownWorkspaces(v *fsm.View, who caller.Caller) (ids []string) {
+	owner := ownerIn(v, who)
+	for r := range v.EachReservation() {
+		if !r.Live() {
+			continue
+		}
+		for _, u := range r.Spec.Users {
+			if owner.owns(r, u) && checkNotSuspended(v, r.Project) == nil {
+				ids = append(ids, api.WorkspaceID(r.Course(), u.Name))
+			}
+		}
+	}
+	slices.Sort(ids)
+	return slices.Compact(ids)
+}
+
+func (s *Server) listWorkspaces(ctx context.Context, _ *nothing) (*listOf[api.Workspace], error) {
+	v, who := s.cfg.State.View(), callerOf(ctx)
+	var ids []string
+	if who.Link {
+		ids = []string{who.Token}
+	} else if who.Person != "" {
+		ids = ownWorkspaces(v, who)
+	}
+	var out []api.Workspace
+	for _, id := range ids {
+		w, err := findWorkspace(v, who, id)
+		if err != nil {
+			return nil, err
+		}
+		out = append(out, s.showWorkspace(v, w))
+	}
+	slices.SortStableFunc(out, func(a, b api.Workspace) int { return a.Dates[0].Start.Compare(b.Dates[0].Start) })
+	s.noteLinkUsed(ctx, who)
+	return listAt(v.Index(), out), nil
+}
+
+// WorkspaceIn names a workspace.
+type WorkspaceIn struct {
+	ID string `path:"id" maxLength:"100" doc:"the id of the course, an underscore, and the account"`
+}
+
+func (s *Server) getWorkspace(ctx context.Context, in *WorkspaceIn) (*oneOf[api.Workspace], error) {
+	v := s.cfg.State.View()
+	w, err := findWorkspace(v, callerOf(ctx), in.ID)
+	if err != nil {
+		return nil, err
+	}
+	s.noteLinkUsed(ctx, callerOf(ctx))
+	return &oneOf[api.Workspace]{at(v.Index()), s.showWorkspace(v, w)}, nil
+}
+
+func (s *Server) noteLinkUsed(ctx context.Context, who caller.Caller) {
+	if who.Link && s.cfg.Cluster.IsLeader() {
+		course, account := api.SplitWorkspaceID(who.Token)
+		s.cfg.Control.NoteLinkUsed(ctx, course, account)
+	}
+}
+
+type workspaceKeysIn struct {
+	WorkspaceIn
+	RawBody []byte
+}
+
+func (s *Server) setWorkspaceKeys(ctx context.Context, in *workspaceKeysIn) (*oneOf[api.Workspace], error) {
+	who := callerOf(ctx)
+	w, err := findWorkspace(s.cfg.State.View(), who, in.ID)
+	if err != nil {
+		return nil, err
+	}
+	keys, err := api.ReadWorkspaceKeys(bytes.NewReader(in.RawBody), BodyBytesMax)
+	if err != nil {
+		return nil, err
+	}
+	if !s.limits.keyChanges.Take(in.ID, time.Now()) {
+		return nil, newProblem(http.StatusConflict, api.CodeConflict, "the keys of this account were changed too often", "try again in a minute")
+	}
+	if err := s.cfg.Control.SetAccountKeys(ctx, who, w.dates[0].Course(), fsm.HolderOf(w.user), keys); err != nil {
+		return nil, err
+	}
+	return s.getWorkspace(ctx, &in.WorkspaceIn)
+}
+
+func (s *Server) showWorkspace(v *fsm.View, w workspace) api.Workspace {
+	next, u := w.dates[0], w.user
+	out := api.Workspace{ID: api.WorkspaceID(next.Course(), u.Name), Course: next.Course(), Name: v.CourseName(next.Course()), Title: next.Spec.Title, Project: next.Project,
+		Account: u.Name, Admin: u.Admin, Person: u.Person, Keys: u.Keys, Member: u.Member != "",
+		Homes: slices.ContainsFunc(next.Spec.Volumes, func(m api.VolumeMount) bool { return m.Mount == api.HomeMount })}
+	series, _ := v.Series(next.Series)
+	for _, r := range w.dates {
+		d := api.WorkspaceDate{Reservation: r.ID, Name: r.Name, State: r.State, Start: r.Start, End: r.End, Zone: r.Zone, Usable: usable(r)}
+		if address := publicAddress(r); address.IsValid() {
+			d.Address, d.HostKey = address.String(), s.cfg.Control.HostKey(*r, api.FrontendName)
+		}
+		if s.cfg.Zone != "" {
+			name := ""
+			if series.Spec.Slot.Repeat != "" { // the name of a series leads to the date that runs
+				name = series.Name
+			}
+			d.DNSName = cmp.Or(name, r.Name) + "." + r.Project + "." + s.cfg.Zone
+		}
+		out.Dates = append(out.Dates, d)
+	}
+	return out
+}
+
+// usable reports whether people can work on a reservation's frontend now, also in its grace.
+func usable(r *fsm.Reservation) bool {
+	switch r.State {
+	case api.StateReady, api.StateActive:
+		return r.Nodes[0].State == fsm.NodeReady
+	case api.StateEnding:
+		return !r.StopAt.IsZero() && !r.Nodes[0].Power.Off
+	}
+	return false
+}

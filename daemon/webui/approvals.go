@@ -58,6 +58,6 @@ func (s *Server) askApproval(w http.ResponseWriter, r *http.Request, v *visit, f
 		http.Redirect(w, r, "/approvals", http.StatusSeeOther)
 		return nil
 	}
-	body := reserveBody{Form: f, Problem: problemOf(err), Answer: askReserve(r.Context(), v, f)}
+	body := reserveBody{Form: f, Sent: true, Problem: problemOf(err), Answer: askReserve(r.Context(), v, f)}
 	return s.showReserveForm(w, r, v, body, body.Problem.Status)
 }

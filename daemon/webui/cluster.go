@@ -113,7 +113,7 @@ func (s *Server) clusterData(r *http.Request, v *visit) (any, error) {
 	case api.StateWaitlisted, api.StateParked:
 		body.Live = true
 	case api.StateFailed, api.StateEnded, api.StateCancelled:
-		body.Again = again(c.Spec)
+		body.Again = again(c)
 	}
 	if body.Live && v.Acts(c.Project) {
 		codes, err := v.Codes(ctx, c.ID)

@@ -206,7 +206,11 @@ var remedyPages = []struct {
 	{[]string{"approval"}, remedyPage{"/approvals", "Approvals"}},
 	{[]string{"host list", "status"}, remedyPage{"/hosts", "Hosts"}},
 	{[]string{"login"}, remedyPage{"/login", "Log in"}},
-	{[]string{"reserve", "roll list", "package search", "volume"}, remedyPage{}},
+	{[]string{"volume"}, remedyPage{"/volumes", "Volumes"}},
+	{[]string{"offer"}, remedyPage{"/offers", "Offers"}},
+	{[]string{"token create"}, remedyPage{"/tokens", "Tokens"}},
+	{[]string{"roll list"}, remedyPage{"/rolls", "Rolls"}},
+	{[]string{"reserve", "package search"}, remedyPage{}},
 }
 
 var (

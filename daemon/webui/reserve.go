@@ -1,17 +1,16 @@
 package webui
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
-	"crypto/sha256"
-	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"mime/multipart"
 	"net/http"
-	"strings"
+	"net/url"
 
 	"vcn/api"
 	"vcn/api/blueprint"
@@ -21,7 +20,9 @@ import (
 
 func (s *Server) reserveRoutes(mux *http.ServeMux) {
 	mux.HandleFunc("GET /reserve", s.page(s.showReserve))
-	mux.HandleFunc("POST /reserve", s.page(s.reserve))
+	mux.HandleFunc("GET "+coursePath, s.page(s.showReserve))
+	mux.HandleFunc("POST /reserve", s.sendReserve)
+	mux.HandleFunc("POST "+coursePath, s.sendReserve)
 	mux.HandleFunc("POST /reserve/answer", s.answerReserve)
 	mux.HandleFunc("POST /reserve/list", s.page(s.readList))
 }
@@ -29,30 +30,39 @@ func (s *Server) reserveRoutes(mux *http.ServeMux) {
 // reserveBody is the form, with what is wrong with it, and what the hosts say of it.
 type reserveBody struct {
 	Form       reserveForm
-	Problem    *api.Problem // why it was not booked
+	Problem    *api.Problem // why it was not booked, unless Answer says so
 	Answer     *reserveAnswer
+	Sent       bool // the form was sent and has booked nothing, so the browser goes to the answer
 	Blueprints []blueprint.Blueprint
 	Rolls      []api.Roll
 	Volumes    []api.Volume
-	Projects   []api.Project     // for operators, whose tokens are of none
-	flaws      map[string]string // by field
+	Projects   []api.Project // for operators, whose tokens are of none
 	visit      *visit
 }
 
-// showReserve shows the form. Its address may have values of fields, as links from a calendar do.
+// showReserve shows the general form or that of a course. Its address may have values of fields, as links
+// from a calendar do.
 func (s *Server) showReserve(w http.ResponseWriter, r *http.Request, v *visit) error {
 	if !v.Books() {
 		return forMembers()
 	}
-	f := firstForm()
-	if b, ok := blueprintNamed(r.URL.Query().Get("fill")); ok {
+	f, query := firstForm(), r.URL.Query()
+	if r.URL.Path == coursePath {
+		f = firstCourseForm()
+	} else if b, ok := blueprintNamed(query.Get("fill")); ok {
 		f.fill(b.Spec)
+	} else if query.Has(againField) {
+		was, _, err := v.Reservation(r.Context(), query.Get(againField), 0, 0)
+		if err != nil {
+			return err
+		}
+		f = formAgain(was)
 	}
-	for name, values := range r.URL.Query() {
+	for name, values := range query {
 		f.Values[name] = values
 	}
 	f.Set("id", rand.Text())
-	if f.text("name") == "" {
+	if !f.Any("name") && !f.Course() {
 		f.Set("name", freeName(r.Context(), v))
 	}
 	body := reserveBody{Form: f}
@@ -61,21 +71,13 @@ func (s *Server) showReserve(w http.ResponseWriter, r *http.Request, v *visit) e
 		if body.Projects, err = v.ListProjects(r.Context()); err != nil {
 			return err
 		}
-		if f.text("project") == "" {
-			f.Set("project", usualProject(body.Projects))
-		}
+		f.Set("project", cmp.Or(f.text("project"), usualProject(body.Projects)))
 	}
 	return s.showReserveForm(w, r, v, body, http.StatusOK)
 }
 
 func (s *Server) showReserveForm(w http.ResponseWriter, r *http.Request, v *visit, body reserveBody, status int) error {
 	body.visit = v
-	if body.Answer != nil && body.flaws == nil {
-		body.flaws = map[string]string{}
-		for _, e := range body.Answer.Flaws {
-			body.flaws[e.Field] = e.Want
-		}
-	}
 	var err error
 	if body.Blueprints, err = blueprint.All(); err != nil {
 		return err
@@ -83,8 +85,40 @@ func (s *Server) showReserveForm(w http.ResponseWriter, r *http.Request, v *visi
 	// What somebody has typed must not be lost because a list to choose from cannot be had.
 	body.Rolls, _ = v.ListRolls(r.Context())
 	body.Volumes, _ = v.Volumes(r.Context(), body.Form.text("project"))
-	s.render(w, status, "reserve", view{Title: "Reserve a cluster", Section: "reserve", Who: v, Zone: v.Zone, Body: body})
+	page, title := "reserve", "Reserve"
+	if body.Form.Course() {
+		page, title = "reserve-course", "Book a course"
+	}
+	s.render(w, status, page, view{Title: title, Section: "reserve", Who: v, Zone: v.Zone, Body: body})
 	return nil
+}
+
+// sendReserve takes a form. If the login has ended, the next one leads back to the form.
+func (s *Server) sendReserve(w http.ResponseWriter, r *http.Request) {
+	v, err := s.visitOf(r)
+	if lacksLogin(err) {
+		f, _, _ := readReserveForm(r) // one that cannot be read leads to the first form
+		http.Redirect(w, r, f.loginAddress(), http.StatusSeeOther)
+		return
+	}
+	if err == nil {
+		err = s.reserve(w, r, v)
+	}
+	if err != nil {
+		s.showError(w, r, v, err)
+	}
+}
+
+// loginAddress leads through the login back to the form. With "resume" its script fills in what was typed.
+func (f reserveForm) loginAddress() string {
+	path, query := "/reserve", url.Values{"resume": {"yes"}}
+	if f.Course() {
+		path = coursePath
+	}
+	if f.Any(againField) {
+		query.Set(againField, f.text(againField))
+	}
+	return "/login?" + url.Values{"next": {path + "?" + query.Encode()}}.Encode()
 }
 
 // reserve books what the form says, or shows the form again with the reason why not.
@@ -93,124 +127,37 @@ func (s *Server) reserve(w http.ResponseWriter, r *http.Request, v *visit) error
 	if err != nil {
 		return err
 	}
-	body := reserveBody{Form: f}
-	if b, ok := blueprintNamed(f.text("fill")); ok {
-		f.fill(b.Spec)
-		return s.showReserveForm(w, r, v, body, http.StatusOK)
-	}
-	if f.Get("do") == "check" {
-		body.Answer = askReserve(r.Context(), v, f)
-		body.Answer.Notes = append(notes, body.Answer.Notes...)
-		return s.showReserveForm(w, r, v, body, http.StatusOK)
-	}
-	f.take(f.Get("take"))
+	f.take(cmp.Or(f.Get("set"), f.Get("take")))
 	want := f.read(r.Context(), v)
-	flaws := want.flaws(true)
-	if len(flaws) == 0 && f.Get("do") == "ask" {
+	// A file that comes with the form had no preview. Its author must see what was read unexpectedly.
+	unseen := r.MultipartForm != nil && len(r.MultipartForm.File["peoplefile"]) > 0 && len(remarks(want.People)) > 0
+	body, status := reserveBody{Form: f, Sent: true}, http.StatusUnprocessableEntity
+	switch {
+	case f.Get("do") == "check" || f.Any("set") || unseen:
+		status = http.StatusOK
+	case len(want.flaws(f)) > 0:
+	case f.Get("do") == "ask":
 		return s.askApproval(w, r, v, f, want)
-	}
-	if len(flaws) == 0 {
-		made, err := bookForm(r.Context(), v, f, want)
+	default:
+		next, err := bookForm(r.Context(), v, f, want)
 		if err == nil {
-			made.Notes = append(notes, remarks(want.People)...)
-			return s.showBooked(w, r, v, made)
+			http.Redirect(w, r, next, http.StatusSeeOther)
+			return nil
 		}
-		body.Problem = problemOf(err)
-		var left *people.LeftError
-		if errors.Is(err, people.ErrUndone) {
-			f.Set("id", rand.Text()) // the old one would be answered with what was released
-			body.Problem.Next = "The codes could not be made, so the booking was released again. Nothing is booked."
-		} else if errors.As(err, &left) {
-			body.Problem.Next = strings.Join(left.Names, ", ") + " is booked without codes. Reserve it again to get them. It is not booked twice."
-		} else if body.Problem.Status == http.StatusServiceUnavailable { // the answer may have been lost, and not the request
-			body.Problem = &api.Problem{Status: http.StatusServiceUnavailable, Detail: "No host leads now, so it is not known whether the cluster is reserved.",
-				Next: "Reserve it again in a few seconds. It is not booked twice."}
+		if errors.Is(err, blueprint.ErrVolumeRemoved) {
+			f.Set("id", rand.Text()) // the old one would be answered with what was deleted
 		}
-		flaws = flawsOf(body.Problem.Errors)
-	}
-	status := http.StatusUnprocessableEntity
-	if body.Problem != nil {
+		body.Problem = notBooked(err)
 		status = body.Problem.Status
 	}
-	body.Answer = &reserveAnswer{Flaws: flaws}
-	if body.Problem != nil && body.Problem.Code == api.CodeNoFit {
-		body.Answer, body.Problem = askReserve(r.Context(), v, f), nil
+	body.Answer = askReserve(r.Context(), v, f)
+	body.Answer.Notes = append(notes, body.Answer.Notes...)
+	if body.Problem != nil && body.Problem.Code == api.CodeNoFit && f.Any("wait") && body.Answer.Refused != nil {
+		body.Problem = &api.Problem{Detail: "It would wait in vain: there is no room for it even when all others have left.", Next: "Ask for less."}
+	} else if status < http.StatusInternalServerError && body.Answer.refuses() {
+		body.Problem = nil
 	}
 	return s.showReserveForm(w, r, v, body, status)
-}
-
-// booked is what a form has made.
-type booked struct {
-	ID    string // of one cluster; empty for several
-	Name  string
-	Codes []clusterCode
-	Notes []string // of the list of people
-}
-
-// clusterCode is a one-time code for somebody who has no key yet.
-type clusterCode struct {
-	api.KeyCode
-	Cluster string
-	Link    string // to the page that takes the code
-	Command string
-}
-
-// bookForm books a cluster or several. A form that is sent twice books once: its key is made of
-// the form's own number and of what it asks for.
-func bookForm(ctx context.Context, v *visit, f reserveForm, want wanted) (booked, error) {
-	text, err := json.Marshal(want.Spec)
-	if err != nil {
-		return booked{}, err
-	}
-	sum := sha256.Sum256(append([]byte(f.Get("id")+f.Get("wait")), text...))
-	key := hex.EncodeToString(sum[:16])
-	out := booked{Name: want.Name}
-	b := people.Booking{Spec: want.Spec, Codes: want.Codes, Reserve: func(ctx context.Context) ([]api.Reservation, error) {
-		if want.Several() {
-			result, err := v.ReserveSeries(ctx, want.Spec, f.Any("partial"), key)
-			return people.Made(result), err
-		}
-		r, err := reserveOne(ctx, v, want.Spec, f.Get("wait"), key)
-		out.ID = r.ID
-		return []api.Reservation{r}, err
-	}}
-	if len(want.Codes) == 0 {
-		_, err := b.Reserve(ctx)
-		return out, err
-	}
-	standing, _, err := v.FindReservations(ctx, client.Find{Project: want.Project, Search: want.Name})
-	if err != nil {
-		return out, err
-	}
-	for _, r := range standing {
-		b.Standing = append(b.Standing, r.ID)
-	}
-	codes, err := people.Book(ctx, v, b)
-	for _, c := range codes {
-		out.Codes = append(out.Codes, clusterCode{KeyCode: c.KeyCode, Cluster: c.Cluster})
-	}
-	return out, err
-}
-
-// reserveOne books a cluster, or, with waitFor, lets it wait for room.
-func reserveOne(ctx context.Context, v *visit, spec api.Spec, waitFor, key string) (api.Reservation, error) {
-	if waitFor != "" {
-		return v.ReserveWaiting(ctx, spec, waitFor, key)
-	}
-	return v.Reserve(ctx, spec, key)
-}
-
-// showBooked leads to what was booked. Codes and the notes of a list are shown this once, so they have
-// a page of their own.
-func (s *Server) showBooked(w http.ResponseWriter, r *http.Request, v *visit, made booked) error {
-	if len(made.Codes)+len(made.Notes) == 0 {
-		http.Redirect(w, r, strings.TrimSuffix("/clusters/"+made.ID, "/"), http.StatusSeeOther)
-		return nil
-	}
-	for i, c := range made.Codes {
-		made.Codes[i] = codeFor(r, c.Cluster, c.KeyCode)
-	}
-	return s.show(w, v, "reserve-codes", made.Name+" is reserved", "reserve", made)
 }
 
 // unreadList is the field that says why the file of a list could not be read.
@@ -316,4 +263,12 @@ func freeName(ctx context.Context, v *visit) string {
 		}
 	}
 	return "cluster-" + v.Now.In(v.Zone).Format("0102-1504")
+}
+
+// clusterCode is a one-time code for somebody who has no key yet.
+type clusterCode struct {
+	api.KeyCode
+	Cluster string
+	Link    string // to the page that takes the code
+	Command string
 }

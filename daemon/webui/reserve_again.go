@@ -1,24 +1,82 @@
 package webui
 
 import (
+	"context"
 	"fmt"
+	"net/url"
+	"regexp"
+	"slices"
 
 	"vcn/api"
 )
 
+// againField has the id of a cluster that is reserved again. The form shows what it has fields for, and all
+// else of the specification comes from that cluster.
+const againField = "again"
+
 // again returns the address of the form that reserves the same cluster, to start at once.
-func again(s api.Spec) string {
-	f, groups := firstForm(), 1
-	if scratch := s.ScratchSpace(); scratch != nil {
-		groups++
-		f.Set("scratch", scratch.Size.String())
-		f.Set("over", fmt.Sprint(scratch.Over))
+func again(r api.Reservation) string { return "/reserve?" + url.Values{againField: {r.ID}}.Encode() }
+
+// specAgain returns the specification of a cluster as its owner would write it.
+func specAgain(r api.Reservation) api.Spec {
+	s := r.Spec
+	if s.Scratch = s.ScratchSpace(); s.Scratch != nil {
+		s.Workers = slices.DeleteFunc(slices.Clone(s.Workers), func(g api.WorkerGroup) bool { return g.Name == api.ScratchGroup })
 	}
-	if len(s.Workers) != groups || !s.Workers[0].RunsJobs() || s.Workers[0].Netboot() {
-		return "/reserve" // the form has one group of clones beside the data nodes
+	if s.AllMembers { // those of today get their accounts
+		s.Users = slices.DeleteFunc(slices.Clone(s.Users), func(u api.User) bool { return u.Member != "" && !u.Admin })
 	}
-	f.fill(s)
-	f.Set("name", s.Name)
-	f.Set("project", s.Project)
-	return "/reserve?" + f.Encode()
+	return s
+}
+
+var dateOfName = regexp.MustCompile(`-\d{8}(-\d{4})?$`)
+
+// formAgain returns the form that reserves a cluster again.
+func formAgain(r api.Reservation) reserveForm {
+	f, s := reserveForm{url.Values{}}, specAgain(r)
+	for _, field := range formFields {
+		if field.values != nil {
+			f.Values[field.name] = field.values(s)
+		}
+	}
+	if s.Slot.For == "" {
+		end, err := api.ParseTime(s.Slot.End)
+		if err != nil {
+			end = r.End
+		}
+		f.Set("for", api.FormatDuration(end.Sub(r.Start)))
+	}
+	if f.Set("name", s.Name); r.Series != "" {
+		f.Set("name", dateOfName.ReplaceAllString(s.Name, ""))
+	}
+	if s.AllMembers {
+		f.Set("allmembers", "yes")
+	}
+	f.Set(againField, r.ID)
+	f.Set("samepeople", "yes")
+	return f
+}
+
+// again adds what the cluster that is reserved again has beyond the fields of the form.
+func (r *formReader) again(ctx context.Context, v *visit, w *wanted) {
+	if !r.Any(againField) {
+		return
+	}
+	c, _, err := v.Reservation(ctx, r.text(againField), 0, 0)
+	if err != nil {
+		r.bad(againField, "", fmt.Errorf("another try: the earlier cluster cannot be read (%s)", problemOf(err).Detail))
+		return
+	}
+	was := specAgain(c)
+	first := &w.Workers[0]
+	first.Name, first.Appliance, first.Boot = was.Workers[0].Name, was.Workers[0].Appliance, was.Workers[0].Boot
+	w.Workers, w.Notify = append(w.Workers, was.Workers[1:]...), was.Notify
+	if was.AtEnd != nil {
+		if orNew(&w.AtEnd).Warn = was.AtEnd.Warn; w.AtEnd.Action == api.EndPark {
+			w.AtEnd.ParkFor = was.AtEnd.ParkFor
+		}
+	}
+	if r.Any("samepeople") {
+		w.Users = slices.Clone(was.Users)
+	}
 }

@@ -3,7 +3,6 @@ package webui
 import (
 	"cmp"
 	"context"
-	"errors"
 	"net/http"
 	"net/url"
 	"slices"
@@ -12,34 +11,50 @@ import (
 	"time"
 
 	"vcn/api"
-	"vcn/api/people"
 )
 
 // reserveAnswer is what the page says of a form before it is sent.
 type reserveAnswer struct {
-	Flaws    []api.FieldError // by fields of the form
-	NoKey    bool
-	Plan     *api.Plan         // it fits
-	Dates    *api.SeriesResult // of several reservations
-	Each     bool              // they are of several people, and not of several dates
-	Refused  *api.Problem      // it does not fit
+	Want     wanted
+	Flaws    []flaw
+	OldHomes *oldHomes    // a data volume has the name that the homes would get
+	Plan     *api.Plan    // it fits
+	Dates    *datesAnswer // of several reservations
+	Refused  *api.Problem // it does not fit
+	Login    string       // the address that mends an ended login
 	Offers   []offerChoice
-	CanWait  bool // it may wait for room
-	CanAsk   bool // it may ask for approval
-	People   []people.Person
-	Codes    int // how many of them get a one-time code
+	CanWait  bool         // it may wait for room
+	CanAsk   bool         // it may ask for approval
+	Memory   api.Quantity // what the frontend should have, if it has too little for its people
 	Notes    []string
-	Spec     string // the same as YAML
-	Command  string // the same as a command
-	ListNote bool   // the command reads the list of people from a file
+	Spec     string   // the same as YAML
+	Commands []string // that do the same
 }
 
-// WithoutKey says how somebody of the list who has no key gets in.
-func (*reserveAnswer) WithoutKey(p people.Person) string {
-	if p.Place == people.Keyless {
-		return "gets a code"
+// refuses reports whether the answer says why the form cannot be booked.
+func (a *reserveAnswer) refuses() bool {
+	return len(a.Flaws) > 0 || a.Refused != nil || a.OldHomes.Open() || a.Dates != nil && a.Dates.Missing > 0
+}
+
+// flaw is what is wrong with one field of the form.
+type flaw struct{ Field, Label, Text string }
+
+// datesAnswer says which of several reservations fit.
+type datesAnswer struct {
+	All          []api.SeriesDate // by their start; those that do not fit have reasons
+	Fit, Missing int
+	Why          []string // each reason once
+}
+
+func datesOf(r api.SeriesResult) *datesAnswer {
+	d := &datesAnswer{All: slices.Concat(r.Booked, r.Missing), Fit: len(r.Booked), Missing: len(r.Missing)}
+	slices.SortStableFunc(d.All, func(a, b api.SeriesDate) int { return a.Start.Compare(b.Start) })
+	var reasons []string
+	for _, date := range r.Missing {
+		reasons = append(reasons, date.Reasons...)
 	}
-	return placed{p}.What()
+	d.Why = wordsOf(&api.Problem{Reasons: reasons}).Lines
+	return d
 }
 
 // offerChoice is an offer that the form can take.
@@ -52,51 +67,45 @@ type offerChoice struct {
 	Take    string // the fields that it changes
 }
 
-// standIn is a key that nobody has. Hosts say whether a cluster fits only of a whole specification,
-// and people want to know before they have found their key.
-const standIn = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA nobody"
+// waitDays is how long the form lets a reservation wait for room.
+const waitDays = 7
 
 // answerReserve answers the form while somebody types.
 func (s *Server) answerReserve(w http.ResponseWriter, r *http.Request) {
+	f, _, unread := readReserveForm(r)
 	v, err := s.visitOf(r)
-	var f reserveForm
-	var answer *reserveAnswer
-	if err == nil {
-		f, _, err = readReserveForm(r)
-	}
-	if err == nil {
+	answer := &reserveAnswer{}
+	switch {
+	case lacksLogin(err): // a redirect would put the login into the form
+		answer.Login = f.loginAddress()
+	case err != nil || unread != nil:
+		answer.Refused = problemOf(cmp.Or(err, unread))
+	default:
 		answer = askReserve(r.Context(), v, f)
-	} else {
-		// A redirect would put the login into the form.
-		p := problemOf(err)
-		if errors.Is(err, errNotLoggedIn) || p.Status == http.StatusUnauthorized {
-			p = &api.Problem{Detail: "You are logged out.", Next: "Log in again in another tab. What you have typed here stays."}
-		}
-		answer = &reserveAnswer{Refused: p}
-		v = &visit{Zone: zoneOf(r), Now: s.cfg.Now()}
 	}
-	s.write(w, http.StatusOK, "reserve", "live", view{Who: v, Zone: v.Zone, Now: v.Now, Body: reserveBody{Form: f, Answer: answer}})
+	s.write(w, http.StatusOK, "reserve", "live", view{Zone: zoneOf(r), Now: s.cfg.Now(), Body: reserveBody{Form: f, Answer: answer}})
 }
 
-// askReserve asks the hosts whether a form fits, and when it would otherwise. Nothing is held.
+// askReserve asks the hosts whether a form fits, and when it would otherwise. Nothing is held or made.
 func askReserve(ctx context.Context, v *visit, f reserveForm) *reserveAnswer {
 	want := f.read(ctx, v)
-	a := &reserveAnswer{Flaws: want.flaws(false), NoKey: want.NoKey, Each: len(want.Each) > 0,
-		People: want.People.People, Notes: remarks(want.People), Codes: len(want.Codes), ListNote: len(want.People.People) > 0}
-	a.Spec, a.Command = specText(want.Spec), reserveCommand(want, f.Any("partial"))
+	a := &reserveAnswer{Want: want, Flaws: want.flaws(f), Notes: remarks(want.People), Spec: specText(want.Spec), Commands: reserveCommands(f, want)}
+	if want.Defaults().Frontend.Memory < want.Course.MemoryNeeded() {
+		a.Memory = want.Course.Frontend().Memory
+	}
 	if len(a.Flaws) > 0 {
 		return a
 	}
 	spec := want.asked()
 	var err error
-	if spec.Several() {
+	a.OldHomes, err = oldHomesOf(ctx, v, f, want)
+	switch {
+	case err != nil:
+	case spec.Several():
 		var dates api.SeriesResult
 		dates, err = v.PlanSeries(ctx, spec, true)
-		for i := range dates.Missing {
-			dates.Missing[i].Reasons = v.localTimes(dates.Missing[i].Reasons)
-		}
-		a.Dates = &dates
-	} else {
+		a.Dates = datesOf(dates)
+	default:
 		var plan api.Plan
 		plan, err = v.DryRun(ctx, spec)
 		a.Plan = &plan
@@ -107,17 +116,24 @@ func askReserve(ctx context.Context, v *visit, f reserveForm) *reserveAnswer {
 	a.Plan, a.Dates = nil, nil
 	p := problemOf(err)
 	if len(p.Errors) > 0 {
-		a.Flaws = flawsOf(p.Errors)
+		a.Flaws = f.flawsOf(f.byFields(p.Errors))
 		return a
 	}
-	refused := *p
-	refused.Reasons = v.localTimes(p.Reasons)
-	a.Refused = &refused
+	a.Refused = p
 	if p.Code == api.CodeNoFit && !spec.Several() {
-		a.Offers, a.CanWait = askOffers(ctx, v, spec, p), true
-		a.CanAsk = p.Limit != "" && len(want.Codes) == 0
+		a.Offers, a.CanAsk = askOffers(ctx, v, spec, p), p.Limit != "" && want.NewVolume == nil
+		a.CanWait = !fitsSoon(a.Offers, spec.Slot, v)
 	}
 	return a
+}
+
+// fitsSoon reports whether an offer starts within the time to wait. To wait would then book that offer at once.
+func fitsSoon(offers []offerChoice, slot api.Slot, v *visit) bool {
+	from, err := api.ParseTimeIn(slot.Start, v.Zone)
+	if err != nil {
+		from = v.Now
+	}
+	return slices.ContainsFunc(offers, func(o offerChoice) bool { return o.Kind == api.OfferLater && !o.Start.After(from.Add(waitDays*daily)) })
 }
 
 // askOffers returns what would fit instead: later, with fewer workers, or for a shorter time.
@@ -152,36 +168,50 @@ func askOffers(ctx context.Context, v *visit, spec api.Spec, refused *api.Proble
 	return out
 }
 
-// asked returns the specification that hosts are asked about. Without a key it has a stand-in.
-func (w wanted) asked() api.Spec {
-	s := w.Spec
-	if w.NoKey {
-		s.Users = slices.Clone(s.Users)
-		s.Users[0].Keys = []string{standIn}
-	}
-	return s
-}
-
-// flaws returns what is wrong with a form, by its fields. A key that is missing is wrong only in a
-// form that is sent.
-func (w wanted) flaws(sent bool) []api.FieldError {
-	flaws := slices.Clone(w.Errs)
-	if w.NoKey && sent {
-		flaws = append(flaws, api.FieldError{Field: "key", Want: "the text of ~/.ssh/id_ed25519.pub on your computer: there are no passwords"})
-	}
-	for _, e := range flawsOf(w.asked().Defaults().Validate()) {
-		if !slices.ContainsFunc(flaws, func(had api.FieldError) bool { return had.Field == e.Field }) {
-			flaws = append(flaws, e)
+// flaws returns what is wrong with a form, by its fields.
+func (w wanted) flaws(f reserveForm) []flaw {
+	errs := slices.Clone(w.Errs)
+	more := w.Defaults().Validate()
+	if w.NewVolume != nil && w.Name != "" {
+		for _, e := range w.NewVolume.Validate() {
+			if e.Field == "size" {
+				more = append(more, api.FieldError{Field: "home", Value: e.Value, Want: e.Want})
+			}
 		}
 	}
-	return flaws
+	for _, e := range f.byFields(more) {
+		if !slices.ContainsFunc(w.Errs, func(had api.FieldError) bool { return had.Field == e.Field }) {
+			errs = append(errs, e)
+		}
+	}
+	return f.flawsOf(errs)
 }
 
-// flawsOf names the fields of the form that wrong fields of a request came from.
-func flawsOf(errs []api.FieldError) []api.FieldError {
+// byFields names the fields of the form that wrong fields of a request came from.
+func (f reserveForm) byFields(errs []api.FieldError) []api.FieldError {
 	out := api.Short(errs)
 	for i := range out {
-		out[i].Field = fieldOfPath(out[i].Field)
+		if out[i].Field = fieldOfPath(out[i].Field); f.Course() {
+			out[i].Field = f.courseField(out[i].Field)
+		}
+	}
+	return out
+}
+
+// flawsOf words what is wrong with fields of the form, each field's faults together.
+func (f reserveForm) flawsOf(errs []api.FieldError) (out []flaw) {
+	var fields []string
+	byField := map[string][]api.FieldError{}
+	for _, e := range errs {
+		if byField[e.Field] == nil {
+			fields = append(fields, e.Field)
+		}
+		byField[e.Field] = append(byField[e.Field], api.FieldError{Value: e.Value, Want: e.Want})
+	}
+	for _, field := range fields {
+		for _, line := range wordsOf(&api.Problem{Errors: byField[field]}).Lines {
+			out = append(out, flaw{field, f.Label(field), line})
+		}
 	}
 	return out
 }
@@ -203,7 +233,7 @@ type formInput struct {
 
 // Input returns a field of the form.
 func (b reserveBody) Input(kind, name, hint string) formInput {
-	in := formInput{Name: name, Label: b.Form.Label(name), Type: kind, Value: b.Form.Get(name), Hint: hint, Flaw: b.flaws[name]}
+	in := formInput{Name: name, Label: b.Form.Label(name), Type: kind, Value: b.Form.Get(name), Hint: hint, Flaw: b.flaw(name)}
 	if name == "project" || name == "for" {
 		in.List = "l-" + name
 	}
@@ -215,22 +245,29 @@ func (b reserveBody) Input(kind, name, hint string) formInput {
 	return in
 }
 
-// Flawed is true if one of the fields is wrong.
-func (b reserveBody) Flawed(fields ...string) bool {
-	return slices.ContainsFunc(fields, func(name string) bool { return b.flaws[name] != "" })
-}
-
-// Software returns the rolls that can be chosen, and those that were chosen in any case.
-func (b reserveBody) Software() []api.Roll {
-	list := slices.Clone(b.Rolls)
-	for _, name := range b.Form.Values["rolls"] {
-		if !slices.ContainsFunc(list, func(r api.Roll) bool { return r.Name == name }) {
-			list = append(list, api.Roll{Name: name})
+// flaw returns the first thing that is wrong with a field.
+func (b reserveBody) flaw(field string) string {
+	if b.Answer != nil {
+		if i := slices.IndexFunc(b.Answer.Flaws, func(f flaw) bool { return f.Field == field }); i >= 0 {
+			return b.Answer.Flaws[i].Text
 		}
 	}
-	slices.SortFunc(list, func(x, y api.Roll) int { return cmp.Compare(x.Name, y.Name) })
-	return slices.CompactFunc(list, func(x, y api.Roll) bool { return x.Name == y.Name })
+	return ""
 }
+
+// Flawed is true if one of the fields is wrong.
+func (b reserveBody) Flawed(fields ...string) bool {
+	return slices.ContainsFunc(fields, func(name string) bool { return b.flaw(name) != "" })
+}
+
+// Sentence returns a note on the list as a sentence.
+func (*reserveAnswer) Sentence(note string) string { return sentence(note) }
+
+// Nodes returns the specification with its defaults, for its sizes.
+func (a *reserveAnswer) Nodes() api.Spec { return a.Want.Defaults() }
+
+// WaitDays returns how long the reservation would wait.
+func (*reserveAnswer) WaitDays() int { return waitDays }
 
 // repetition is one way to repeat a slot.
 type repetition struct{ Rule, Text string }

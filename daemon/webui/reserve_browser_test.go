@@ -1,43 +1,52 @@
 package webui_test
 
 import (
+	"os"
+	"path/filepath"
 	"testing"
 
 	"github.com/chromedp/chromedp"
 
 	"vcn/daemon/control/controltest"
-	"vcn/test/browser"
 )
 
-func TestReserveFormInABrowser(t *testing.T) {
+func TestReserveFormsInABrowser(t *testing.T) {
 	s := newStage(t, controltest.Options{})
-	b := s.browser(s.Operator)
+	b := s.browser(s.token("studio"))
 	b.Go("/reserve")
-	b.Do(chromedp.WaitVisible("#answer .notice.good"))
+	b.Until("document.querySelector('#answer .notice.good')")
 	b.EveryLook("reserve")
 	b.Look(1280, "light")
 
-	// The answer follows what somebody types, who keeps the focus.
-	b.Do(chromedp.Evaluate[chromedp.Void]("document.getElementById('f-workers').select()"), chromedp.SendKeys("#f-workers", "60"), chromedp.SendKeys("#f-key", controltest.Key))
-	b.Do(chromedp.WaitVisible("#answer .offers button"))
-	if id := browser.Value(b, chromedp.Evaluate[string]("document.activeElement.id")); id != "f-key" {
-		t.Errorf("the focus went to %q", id)
-	}
-	b.EveryLook("reserve-offers")
-	b.Look(1280, "light")
-	b.Do(chromedp.Click("#answer .offers button"), chromedp.WaitVisible("#cluster"))
-
-	// The next form has the key.
-	b.Go("/reserve")
-	if key := browser.Value(b, chromedp.Evaluate[string]("document.getElementById('f-key').value")); key != controltest.Key {
-		t.Errorf("the next form has the key %q", key)
-	}
-	b.Do(chromedp.Evaluate[chromedp.Void]("document.querySelectorAll('details').forEach(d => { d.open = true })"))
+	// The answer follows what somebody types, who keeps the focus. Enter books nothing.
+	b.JS("document.getElementById('f-workers').select()")
+	b.Do(chromedp.SendKeys("#f-workers", "60"), chromedp.SendKeys("#f-title", "Sixty\r"))
+	b.Until("document.querySelector('#answer .offers button')")
+	b.Must("document.activeElement.id === 'f-title'", "the focus has left the field")
+	b.JS("document.querySelectorAll('details').forEach(d => { d.open = true })")
 	b.EveryLook("reserve-open")
-
-	// People without a key get codes.
-	b.Do(chromedp.SendKeys("#f-people", "Anna Muster anna@school.example\nBo Chen bo@school.example"), chromedp.WaitVisible("#answer details"))
 	b.Look(1280, "light")
-	b.Do(chromedp.Evaluate[chromedp.Void]("document.getElementById('f-start').value = '2030-01-08T10:00'"), chromedp.Click(".go"), chromedp.WaitVisible(".codes"))
-	b.EveryLook("reserve-codes")
+
+	// Back keeps the form.
+	b.Do(chromedp.Click("#blueprint-course"))
+	b.Until("document.getElementById('f-weekday') && document.readyState === 'complete'")
+	b.JS("history.back()")
+	b.Until("document.getElementById('f-title').value === 'Sixty' && document.getElementById('f-workers').value === '60'")
+
+	export := filepath.Join(t.TempDir(), "export.csv")
+	if err := os.WriteFile(export, []byte(namesakesExport), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	b.Go("/reserve/course")
+	b.Do(chromedp.SendKeys("#f-title", "Numerik Übung"))
+	b.TabTo("#f-weekday")
+	b.Type("Tu")
+	b.Do(chromedp.SetUploadFiles("#f-peoplefile", []string{export}))
+	b.Until("document.querySelector('#answer .good') && document.querySelector('#listed details')")
+	b.JS("document.querySelector('#listed details').open = true")
+	b.EveryLook("reserve-course")
+	b.Look(1280, "light")
+	b.Do(chromedp.Click("#book"))
+	b.Until("location.pathname.startsWith('/courses/')")
+	s.wantVolumes("numerik-uebung 2GiB")
 }

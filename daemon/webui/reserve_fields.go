@@ -12,20 +12,21 @@ import (
 type formField struct {
 	name, label string
 	paths       []string // the fields of a specification whose errors it shows
-	preset      bool     // a blueprint, or a cluster that is reserved again, fills it in
+	preset      bool     // a blueprint fills it in
 	binding
 }
 
 // binding ties a field of the form to a specification.
 type binding struct {
 	read   func(r *formReader, field string, s *api.Spec) // nil for the slot and the accounts, which take several fields each
-	values func(api.Spec) []string                        // what the form shows of a specification; needed for preset
+	values func(api.Spec) []string                        // what the form shows of a specification; nil for nothing
 	flags  func(wanted) []string                          // the same for "vcnctl reserve"; nil for none
 }
 
 // formFields has every field of the form, in the order of their flags.
 var formFields = []formField{
 	{"name", "Name", []string{"name"}, false, binding{read: func(r *formReader, field string, s *api.Spec) { s.Name = r.text(field) }}},
+	{"title", "Title", []string{"title"}, false, bindText("title", func(s *api.Spec) *string { return &s.Title })},
 	{"project", "Project", []string{"project"}, false, bindText("project", func(s *api.Spec) *string { return &s.Project })},
 	{"workers", "Workers", []string{"workers[0].count"}, true, bindNumber("workers", func(s *api.Spec) *int { return &s.Workers[0].Count })},
 	{"cpus", "Cores of a worker", []string{"workers[0].cpus"}, true, bindNumber("cpus", func(s *api.Spec) *int { return &s.Workers[0].CPUs })},
@@ -35,23 +36,24 @@ var formFields = []formField{
 	{"fmemory", "Memory of the frontend", []string{"frontend.memory"}, true, bindSize("frontend-memory", func(s *api.Spec) *api.Quantity { return &s.Frontend.Memory })},
 	{"fdisk", "Disk of the frontend", []string{"frontend.disk"}, true, bindSize("frontend-disk", func(s *api.Spec) *api.Quantity { return &s.Frontend.Disk })},
 	{"start", "Start", []string{"slot", "slot.start", "slot.zone"}, false, binding{flags: startFlags}},
-	{"for", "For", []string{"slot.for"}, true, bindText("for", func(s *api.Spec) *string { return &s.Slot.For })},
+	{"for", "Length", []string{"slot.for"}, true, bindLength("for", func(s *api.Spec) *string { return &s.Slot.For })},
 	{"repeat", "Repeat", []string{"slot.repeat"}, false, binding{flags: func(w wanted) []string { return flagWith("repeat", w.Slot.Repeat) }}},
 	{"times", "How many times", nil, false, binding{}},
 	{"rolls", "Software", []string{"rolls"}, true, bindChoices("rolls", func(s *api.Spec) *[]string { return &s.Rolls })},
 	{"packages", "More packages", []string{"packages"}, true, bindWords("packages", func(s *api.Spec) *[]string { return &s.Packages })},
-	{"home", "Shared home", []string{"home"}, true, bindSize("home", func(s *api.Spec) *api.Quantity { return &s.Home })},
+	{"home", "Size of the homes", []string{"home"}, true, bindSize("home", func(s *api.Spec) *api.Quantity { return &s.Home })},
 	{"scratch", "Scratch space", []string{"scratch.size"}, false, bindSize("scratch", func(s *api.Spec) *api.Quantity { return &orNew(&s.Scratch).Size })},
 	{"over", "Data nodes for scratch", []string{"scratch.over"}, false, bindNumber("scratch-over", func(s *api.Spec) *int { return &orNew(&s.Scratch).Over })},
-	{"volumes", "Data volumes", []string{"volumes"}, false, binding{read: readVolumes, flags: volumeFlags}},
+	{"volumes", "Data volumes", []string{"volumes"}, false, binding{read: readVolumes, values: volumeValues, flags: volumeFlags}},
+	{"keephomes", "Keep the homes", nil, false, binding{}},
 	{"expose", "Open ports", []string{"expose"}, false, bindWords("expose", func(s *api.Spec) *[]string { return &s.Expose })},
 	{"atend", "At the end", []string{"atEnd.action"}, false, bindText("at-end", func(s *api.Spec) *string { return &orNew(&s.AtEnd).Action })},
-	{"grace", "Time to save work", []string{"atEnd.grace"}, false, bindText("grace", func(s *api.Spec) *string { return &orNew(&s.AtEnd).Grace })},
+	{"grace", "Time to save work", []string{"atEnd.grace"}, false, bindLength("grace", func(s *api.Spec) *string { return &orNew(&s.AtEnd).Grace })},
 	{"key", "Your ssh public key", []string{"users[0].keys"}, false, binding{}}, // vcnctl finds the key by itself
 	{"user", "Your account", []string{"users[0].name"}, false, binding{flags: func(w wanted) []string { return flagWith("user", w.Own) }}},
 	{"members", "Members", []string{"users[0].member"}, false, binding{flags: func(w wanted) []string { return flagWith("members", strings.Join(w.Members, ",")) }}},
 	{"allmembers", "All members", []string{"allMembers"}, false, binding{read: func(r *formReader, field string, s *api.Spec) { s.AllMembers = r.Any(field) }, flags: allMembersFlags}},
-	{"people", "People", []string{"users", "each"}, false, binding{flags: peopleFlags}},
+	{"people", "List of people", []string{"users", "each"}, false, binding{flags: peopleFlags}},
 }
 
 // fieldOfPath returns the field of the form that a field of a request came from, or else the path. An
@@ -95,6 +97,10 @@ func bindText(flag string, at func(*api.Spec) *string) binding {
 	return bindValue(flag, at, (*formReader).text)
 }
 
+func bindLength(flag string, at func(*api.Spec) *string) binding {
+	return bindValue(flag, at, func(r *formReader, field string) string { return api.NormalLength(r.text(field)) })
+}
+
 func bindNumber(flag string, at func(*api.Spec) *int) binding {
 	return bindValue(flag, at, (*formReader).number)
 }
@@ -103,10 +109,10 @@ func bindSize(flag string, at func(*api.Spec) *api.Quantity) binding {
 	return bindValue(flag, at, (*formReader).size)
 }
 
-// bindChoices binds a list to check boxes of one name.
+// bindChoices binds a list to the check boxes and radio buttons of one name.
 func bindChoices(flag string, at func(*api.Spec) *[]string) binding {
 	return binding{
-		read:   func(r *formReader, field string, s *api.Spec) { *at(s) = r.Values[field] },
+		read:   func(r *formReader, field string, s *api.Spec) { *at(s) = r.chosen(field) },
 		values: func(s api.Spec) []string { return *at(&s) },
 		flags:  func(w wanted) []string { return flagWith(flag, strings.Join(*at(&w.Spec), ",")) },
 	}
@@ -153,6 +159,14 @@ func readVolumes(r *formReader, field string, s *api.Spec) {
 	}
 }
 
+func volumeValues(s api.Spec) []string {
+	var words []string
+	for _, m := range s.Volumes {
+		words = append(words, m.Name+":"+m.Mount)
+	}
+	return []string{strings.Join(words, " ")}
+}
+
 func volumeFlags(w wanted) (out []string) {
 	for _, m := range w.Volumes {
 		out = append(out, flagWith("volume", m.Name+":"+m.Mount)...)
@@ -172,7 +186,7 @@ func peopleFlags(w wanted) []string {
 	case len(w.People.People) == 0:
 		return nil
 	case len(w.Each) > 0:
-		return flagWith("each", "people.csv")
+		return append(flagWith("each", "people.csv"), "--links")
 	}
-	return flagWith("users", "people.csv")
+	return append(flagWith("users", "people.csv"), "--links")
 }

@@ -44,9 +44,13 @@ func TestEachFieldOfASpecificationIsInTheFormOrLeftOutOnPurpose(t *testing.T) {
 }
 
 func TestEachFieldOfTheFormIsOnThePage(t *testing.T) {
-	page, err := os.ReadFile("pages/reserve.html")
-	if err != nil {
-		t.Fatal(err)
+	var page []byte
+	for _, file := range []string{"pages/reserve.html", "pages/shared/reserve.html"} {
+		text, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		page = append(page, text...)
 	}
 	for _, f := range formFields {
 		if !regexp.MustCompile(`(name=|\.Input "[a-z-]+" )"` + f.name + `"`).Match(page) {

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/blueprint"
 	"vcn/api/people"
 )
 
@@ -22,7 +23,7 @@ type reserveForm struct{ url.Values }
 
 // firstForm is what the form holds before somebody changes it: a cluster that works.
 func firstForm() reserveForm {
-	return reserveForm{url.Values{"workers": {"2"}, "for": {"8h"}, "rolls": {"slurm"}}}
+	return reserveForm{url.Values{"workers": {"2"}, "for": {"8 hours"}, "rolls": {"slurm"}}}
 }
 
 // Label returns a field's name for people.
@@ -30,7 +31,7 @@ func (f reserveForm) Label(name string) string {
 	if i := slices.IndexFunc(formFields, func(field formField) bool { return field.name == name }); i >= 0 {
 		return formFields[i].label
 	}
-	return name
+	return cmp.Or(courseLabels[name], fieldLabel(name))
 }
 
 // Has is true if one of the values of a field is this one.
@@ -49,13 +50,18 @@ func (f reserveForm) words(field string) []string {
 	return strings.FieldsFunc(f.Get(field), func(r rune) bool { return r == ',' || r == ' ' || r == '\n' || r == '\r' || r == '\t' })
 }
 
-// take replaces what an offer changes.
+// chosen returns the values of a field's check boxes and radio buttons. The choice of nothing is empty.
+func (f reserveForm) chosen(field string) []string {
+	return slices.DeleteFunc(slices.Clone(f.Values[field]), func(v string) bool { return v == "" })
+}
+
+// take replaces what an offer or a proposal changes.
 func (f reserveForm) take(offer string) {
 	changes, err := url.ParseQuery(offer)
 	if err != nil {
 		return // somebody else's text: the form stays as it is
 	}
-	for _, name := range []string{"start", "for", "workers", "cpus", "memory", "disk"} {
+	for _, name := range []string{"start", "for", "workers", "cpus", "memory", "disk", "fmemory"} {
 		if v := changes.Get(name); v != "" {
 			f.Set(name, v)
 		}
@@ -103,7 +109,7 @@ func (r *formReader) size(field string) api.Quantity {
 	if text == "" {
 		return 0
 	}
-	q, err := api.ParseQuantity(text)
+	q, err := api.ParseQuantity(api.NormalSize(text))
 	if err != nil {
 		r.bad(field, text, err)
 	}
@@ -113,51 +119,110 @@ func (r *formReader) size(field string) api.Quantity {
 // wanted is a form as a specification.
 type wanted struct {
 	api.Spec
-	People  people.List       // of the list in the form
-	Errs    []api.FieldError  // by fields of the form
-	Codes   []api.CodeAccount // of people who have no key
-	Members []string          // account names
-	Own     string            // account of whoever reserves; empty without one
-	NoKey   bool              // nobody has given a key yet: that alone is no error of the form
+	People    people.List        // of the list in the form
+	Errs      []api.FieldError   // by fields of the form
+	Members   []string           // account names
+	Own       string             // account of whoever reserves, if vcnctl would not find it by itself
+	Course    blueprint.Course   // who works on each cluster
+	NewVolume *api.VolumeRequest // for the homes; it is made with the booking
 }
 
 // read makes a specification of the form. Times without an offset are of the visitor's zone.
 func (f reserveForm) read(ctx context.Context, v *visit) wanted {
 	r := &formReader{reserveForm: f}
-	w := wanted{Spec: api.Spec{Slot: r.slot(v.Zone), Workers: []api.WorkerGroup{{}}}}
+	w := wanted{Spec: api.Spec{Workers: []api.WorkerGroup{{}}}}
+	if f.Course() {
+		w.Slot = r.courseSlot(v.Zone, v.Now)
+	} else {
+		w.Slot = r.slot(v.Zone)
+	}
 	for _, field := range formFields {
 		if field.read != nil {
 			field.read(r, field.name, &w.Spec)
 		}
 	}
-	own := api.User{Name: cmp.Or(f.text("user"), accountOfKey(f.text("key"))), Keys: keysIn(f.Get("key")), Admin: true}
-	w.NoKey = len(own.Keys) == 0
-	w.Users = []api.User{own}
-	if u, ok := v.person().OwnAccount(); ok && w.NoKey && !f.Any("user") {
-		u.Admin, own.Name = true, "" // vcnctl finds the profile by itself
-		w.NoKey, w.Users[0] = false, u
+	r.name(&w)
+	r.again(ctx, v, &w)
+	r.accounts(v.person(), &w)
+	r.keepHomes(&w)
+	r.people(ctx, v, &w)
+	if err := people.Room(len(w.Users), 0); err != nil {
+		r.bad("people", fmt.Sprintf("%d people", len(w.People.People)), err)
 	}
-	w.Members = f.words("members")
+	r.sizes(&w)
+	w.Errs = r.errs
+	return w
+}
+
+// name makes a name of what is none, or of the title. What was typed stays as the title.
+func (r *formReader) name(w *wanted) {
+	if !slices.ContainsFunc((api.Spec{Name: w.Name, Slot: w.Slot}).Validate(), func(e api.FieldError) bool { return e.Field == "name" }) {
+		return
+	}
+	typed := cmp.Or(w.Name, w.Title)
+	w.Name, w.Title = blueprint.Name(typed), cmp.Or(w.Title, typed)
+	switch {
+	case w.Name != "":
+	case r.Course() && !r.Any("name"):
+		r.bad("title", typed, errors.New("the title of the course"))
+	default:
+		r.bad("name", typed, errors.New("a name with letters or digits"))
+	}
+}
+
+// accounts adds the account of whoever reserves, and those of members. Without a key the own account
+// works by a link.
+func (r *formReader) accounts(me api.Me, w *wanted) {
+	own := api.User{Name: r.text("user"), Keys: keysIn(r.Get("key")), Admin: true}
+	given := own.Name != "" || len(own.Keys) > 0
+	switch {
+	case given || me.Profile.Account == "":
+		usual := accountOfKey(r.text("key"))
+		if r.Course() {
+			usual = "teacher"
+		}
+		own.Name, own.Link = cmp.Or(own.Name, usual), len(own.Keys) == 0
+		w.Own = own.Name
+	case me.Operator: // who books for projects without being a member
+		own.Name, own.Keys, own.Link = me.Profile.Account, me.Profile.Keys, len(me.Profile.Keys) == 0
+	default:
+		own.Name = me.Profile.Account
+	}
+	if r.Course() { // an export often has the teacher, too
+		own.Person = api.Identity{Name: me.Name, Mail: me.Mail}
+	}
+	if given || len(w.Users) == 0 { // else it is among those who come again
+		w.Users = append([]api.User{own}, slices.DeleteFunc(w.Users, func(u api.User) bool { return u.Name == own.Name })...)
+	}
+	w.Members = r.words("members")
 	for _, name := range w.Members {
-		if name != w.Users[0].Name || w.NoKey {
+		if !slices.ContainsFunc(w.Users, func(u api.User) bool { return u.Name == name }) {
 			w.Users = append(w.Users, api.User{Name: name})
 		}
 	}
-	r.people(ctx, v, &w)
-	if w.NoKey && (len(w.Users) > 1 || w.AllMembers) { // whoever reserves for others needs no account
-		w.NoKey, w.Users = false, w.Users[1:]
-	} else {
-		w.Own = own.Name
+}
+
+// sizes counts who works on each cluster, and chooses the sizes that follow from it.
+func (r *formReader) sizes(w *wanted) {
+	if r.Any("notebooks") && !slices.Contains(w.Rolls, blueprint.NotebookRoll) {
+		w.Rolls = append(w.Rolls, blueprint.NotebookRoll)
 	}
-	accounts, codes := len(w.Users), len(w.Codes)
-	if len(w.Each) > 0 { // each cluster has one of them
-		accounts, codes = accounts+1, 0
+	w.Course = blueprint.Course{People: len(w.Users) + min(len(w.Each), 1), KeepHomes: r.Any("keephomes"),
+		Notebooks: slices.ContainsFunc(w.Rolls, func(roll string) bool { return rollName(roll) == blueprint.NotebookRoll })}
+	if n := r.number("expected"); n < 0 || n > people.PeopleMax {
+		r.bad("expected", r.text("expected"), fmt.Errorf("1 to %d", people.PeopleMax))
+	} else if n > 0 {
+		w.Course.People = n
 	}
-	if err := people.Room(accounts, codes); err != nil {
-		r.bad("people", fmt.Sprintf("%d people", len(w.People.People)), err)
+	if r.Course() {
+		w.Spec = w.Course.Sized(w.Spec)
 	}
-	w.Errs = r.errs
-	return w
+	if w.NewVolume != nil {
+		w.NewVolume.Size = cmp.Or(w.Home, w.Course.HomeSize())
+	}
+	if w.Course.KeepHomes {
+		w.Home = 0
+	}
 }
 
 // slot reads when the cluster is wanted, and how often.
@@ -193,8 +258,8 @@ func (r *formReader) people(ctx context.Context, v *visit, w *wanted) {
 	if each {
 		size = min(size, api.NameSizeMax-len(w.Name)-1)
 	}
-	known, err := people.OfSpec(ctx, v, w.Spec, each)
-	if err == nil {
+	known, err := people.OfSpec(ctx, v, w.asked(), each)
+	if known.Links, known.Apart = true, true; err == nil {
 		w.People, err = known.Read(ctx, []byte(r.Get("people")), embed.FS{}, max(size, 1)) // there are no files beside it
 	}
 	var wrong people.Fault
@@ -206,7 +271,8 @@ func (r *formReader) people(ctx context.Context, v *visit, w *wanted) {
 		r.bad("people", "", fmt.Errorf("another try: it is not known who has an account already (%w)", err))
 	}
 	for _, p := range w.People.People {
-		u := api.User{Name: p.Account, Keys: p.Keys, Admin: each, Person: p.Identity()}
+		u := p.User()
+		u.Admin = each
 		switch {
 		case p.Place == people.Taken:
 			r.bad("people", p.Label(), errors.New(`another name in a column "login": the account `+p.Account+" is somebody else's"))
@@ -214,12 +280,6 @@ func (r *formReader) people(ctx context.Context, v *visit, w *wanted) {
 			w.Each = append(w.Each, u)
 		case p.Place == people.New:
 			w.Users = append(w.Users, u)
-		}
-		if p.Place == people.Keyless || p.Place == people.Waits { // only clusters that this form books get codes
-			w.Codes = append(w.Codes, api.CodeAccount{Name: u.Name, Admin: u.Admin, Person: u.Person})
-		}
-		if p.Place == people.New && slices.ContainsFunc(known.Codes, func(k api.KeyCode) bool { return k.Account == p.Account }) {
-			w.People.Notes = append(w.People.Notes, fmt.Sprintf("%s has a cluster and a code, and the key of line %d is left out", p.Label(), p.Line))
 		}
 	}
 }

@@ -52,6 +52,18 @@ func plain(n *yaml.Node) {
 	}
 }
 
+// reserveCommands returns the commands that do what the form does. Flags cannot say all of a cluster that is
+// reserved again, so its command takes the file.
+func reserveCommands(f reserveForm, w wanted) (out []string) {
+	if v := w.NewVolume; v != nil {
+		out = append(out, command(append([]string{"vcnctl", "volume", "create", v.Name, "--size", v.Size.String()}, flagWith("project", v.Project)...)...))
+	}
+	if f.Any(againField) {
+		return append(out, "vcnctl reserve -f spec.yaml")
+	}
+	return append(out, reserveCommand(w, f.Any("partial")))
+}
+
 // reserveCommand returns the command that books the same. It takes the key that vcnctl finds by itself.
 func reserveCommand(w wanted, partial bool) string {
 	words := []string{"vcnctl", "reserve", w.Name}
@@ -59,9 +71,6 @@ func reserveCommand(w wanted, partial bool) string {
 		if field.flags != nil {
 			words = append(words, field.flags(w)...)
 		}
-	}
-	if len(w.Codes) > 0 {
-		words = append(words, "--codes")
 	}
 	if partial && w.Several() {
 		words = append(words, map[bool]string{true: "--those-that-fit", false: "--partial"}[len(w.Each) > 0])

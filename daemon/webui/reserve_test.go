@@ -12,6 +12,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"vcn/api"
 	"vcn/daemon/control/controltest"
@@ -20,8 +21,8 @@ import (
 
 var (
 	inputs = regexp.MustCompile(`<input[^>]* name="([^"]+)" type="[^"]+" value="([^"]*)"`)
-	number = regexp.MustCompile(`<input type="hidden" name="id" value="([^"]+)"`)
-	chosen = regexp.MustCompile(`<input type="checkbox" name="([^"]+)" value="([^"]*)" checked>`)
+	hidden = regexp.MustCompile(`<input type="hidden" name="([^"]+)" value="([^"]+)"`)
+	chosen = regexp.MustCompile(`<input id="[^"]+" type="(?:checkbox|radio)" name="([^"]+)" value="([^"]*)" checked>`)
 )
 
 // formOf is what a browser would send of the form on a page.
@@ -34,24 +35,20 @@ func formOf(t *testing.T, page shown) url.Values {
 	for _, m := range inputs.FindAllStringSubmatch(page.text, -1) {
 		f.Set(m[1], m[2])
 	}
-	id := number.FindStringSubmatch(page.text)
-	if id == nil {
+	if !hidden.MatchString(page.text) {
 		t.Fatalf("%s has no form:\n%s", page.path, page.text)
 	}
-	f.Set("id", id[1])
+	for _, m := range hidden.FindAllStringSubmatch(page.text, -1) {
+		f.Set(m[1], m[2])
+	}
 	return f
 }
 
-func TestReserveNeedsOnlyAKey(t *testing.T) {
+func TestReserveNeedsNothing(t *testing.T) {
 	s := newStage(t, controltest.Options{})
 	v := s.visitor(s.token("studio"))
 	form := formOf(t, v.get("/reserve"))
-	page := v.post("/reserve", form)
-	page.wants(t, "~/.ssh/id_ed25519.pub", `value="`+form.Get("name")+`"`)
-	if page.status != http.StatusUnprocessableEntity {
-		t.Errorf("a form without a key is answered with %d", page.status)
-	}
-	form.Set("key", controltest.Key)
+	var page shown
 	for range 2 { // as of a double click
 		if page = v.post("/reserve", form); !strings.HasPrefix(page.path, "/clusters") {
 			t.Fatalf("the form leads to %s:\n%s", page.path, page.text)
@@ -62,7 +59,7 @@ func TestReserveNeedsOnlyAKey(t *testing.T) {
 		t.Fatalf("%d clusters are reserved, want 1: %v", len(list), err)
 	}
 	r := list[0]
-	if u := r.Spec.Users; r.Name != form.Get("name") || r.Project != "studio" || len(r.Nodes) != 3 || len(u) != 1 || u[0].Name != "alice" || !u[0].Admin || r.End.Sub(r.Start).Hours() != 8 {
+	if u := r.Spec.Users; r.Name != form.Get("name") || r.Project != "studio" || len(r.Nodes) != 3 || len(u) != 1 || u[0].Name != "owner" || !u[0].Link || !u[0].Admin || r.End.Sub(r.Start).Hours() != 8 {
 		t.Errorf("reserved is %+v", r)
 	}
 }
@@ -71,17 +68,17 @@ func TestReserveAnswersWhileOneTypes(t *testing.T) {
 	s := newStage(t, controltest.Options{})
 	v := s.visitor(s.Operator)
 	form := formOf(t, v.get("/reserve"))
-	v.post("/reserve/answer", form).wants(t, "It fits", "Only your ssh key is missing", "vcnctl reserve "+form.Get("name")+" --project main --workers 2 --for 8h --rolls slurm")
+	v.post("/reserve/answer", form).wants(t, "It fits", "vcnctl reserve "+form.Get("name")+" --project main --workers 2 --for 8h --rolls slurm")
 	form.Set("workers", "many")
 	form.Set("for", "8")
 	form.Set("memory", "3")
-	v.post("/reserve/answer", form).wants(t, "Workers", "“many”: wanted is a whole number", "“8”", "Memory of a worker")
+	v.post("/reserve/answer", form).wants(t, "Workers", "“many” does not work. Please give a whole number.", "“8”", "Memory of a worker")
 	form.Set("workers", "40")
 	form.Set("for", "8h")
 	form.Set("memory", "")
 	form.Set("cpus", "8")
 	page := v.post("/reserve/answer", form)
-	page.wants(t, "It does not fit", "What would fit")
+	page.wants(t, "There is not enough room", " of 40 workers are free at that time.", "What would fit")
 	offer := regexp.MustCompile(`name="take" value="([^"]+)"`).FindStringSubmatch(page.text)
 	if offer == nil {
 		t.Fatalf("there is no offer:\n%s", page.text)
@@ -105,7 +102,7 @@ func TestSpecificationOfTheFormIsWhatIsBooked(t *testing.T) {
 	form.Set("repeat", "FREQ=WEEKLY")
 	form.Set("times", "3")
 	page := v.post("/reserve/answer", form)
-	page.wants(t, "All 3 fit", "--repeat &#39;FREQ=WEEKLY;COUNT=3&#39; --rolls accounting,devel,modules,openmpi,slurm")
+	page.wants(t, "All 3 dates fit", "--repeat &#39;FREQ=WEEKLY;COUNT=3&#39; --rolls slurm,accounting,devel,modules,openmpi")
 	text := regexp.MustCompile(`(?s)<pre tabindex="0">(.*?)</pre>`).FindStringSubmatch(page.text)
 	if text == nil {
 		t.Fatalf("there is no specification:\n%s", page.text)
@@ -124,31 +121,22 @@ func TestSpecificationOfTheFormIsWhatIsBooked(t *testing.T) {
 	}
 }
 
-func TestPeopleOfAListGetAccountsAndCodes(t *testing.T) {
+func TestPeopleOfAListGetAccountsAndLinks(t *testing.T) {
 	s := newStage(t, controltest.Options{})
 	v := s.visitor(s.token("studio"))
 	form := formOf(t, v.get("/reserve"))
 	form.Set("key", controltest.Key)
 	form.Set("people", "name;mail\nAnna Müller;anna@school.example\nBo Chen;bo@school.example\n")
-	v.post("/reserve/answer", form).wants(t, "2 people", "anna-mueller", "gets a code", "--users people.csv", "--codes")
-	page := v.post("/reserve", form)
-	page.wants(t, "is reserved", "anna-mueller", "bo-chen", "vcnctl key set --host https://127.0.0.1", "vcn.key.")
+	v.post("/reserve/answer", form).wants(t, "2 people", "anna-mueller", "--users people.csv --links")
+	s.wantLinks(v.post("/reserve", form), "anna-mueller", "bo-chen")
 	form.Set("name", "lab")
 	form.Set("workers", "1")
 	form.Set("each", "yes")
-	form.Set("id", "2")
-	v.post("/reserve/answer", form).wants(t, "All 2 fit", "--each people.csv", "--codes")
-	v.post("/reserve", form).wants(t, "lab-anna-mueller", "lab-bo-chen", "vcn.key.")
+	v.post("/reserve/answer", form).wants(t, "All 2 clusters fit", "--each people.csv --links")
+	s.wantLinks(v.post("/reserve", form), "anna-mueller", "bo-chen")
 	form.Del("each")
 
-	// A teacher needs no key where somebody else has one.
-	form.Del("key")
-	form.Set("people", "name;key\nAnna Müller;"+controltest.Key+"\n")
-	page = v.post("/reserve/answer", form)
-	page.wants(t, "It fits")
-	if page.has("key is missing") || page.has("--user ") {
-		t.Errorf("a key is wanted, or an account:\n%s", page.text)
-	}
+	var page shown
 	form.Set("people", "Anna; Muster\n?;\n")
 	form.Set("name", "other")
 	if page = v.post("/reserve", form); page.status != http.StatusUnprocessableEntity {
@@ -182,8 +170,7 @@ func TestTheFormTellsAllOfAList(t *testing.T) {
 		t.Fatal(err)
 	}
 	form.Set("people", file.Text)
-	v.post("/reserve/answer", form).wants(t, "bo-chen", "line 2", "is skipped")
-	v.post("/reserve", form).wants(t, "is reserved", "line 2", "is skipped")
+	v.post("/reserve/answer", form).wants(t, "bo-chen", "Line 2", "is skipped")
 }
 
 func TestFilesOfAnyEncodingAreRead(t *testing.T) {
@@ -220,12 +207,21 @@ func TestReserveWaitsForRoom(t *testing.T) {
 	form := formOf(t, v.get("/reserve"))
 	form.Set("key", controltest.Key)
 	form.Set("workers", "40")
+	form.Set("for", "20 days")
 	v.post("/reserve", form)
 	form = formOf(t, v.get("/reserve"))
 	form.Set("key", controltest.Key)
 	form.Set("workers", "30")
-	v.post("/reserve/answer", form).wants(t, "It does not fit", `name="wait" value="7d"`)
+	v.post("/reserve/answer", form).wants(t, "workers are free until", `name="wait" value="7d"`, "also at night")
+	form.Set("start", time.Now().AddDate(0, 0, 15).UTC().Format(time.RFC3339))
+	if page := v.post("/reserve/answer", form); page.has(`name="wait"`) || !page.has("Reserve from") {
+		t.Errorf("to wait would book the offer at once, so only the offer must be there:\n%s", page.text)
+	}
+	form.Del("start")
 	form.Set("wait", "7d")
+	form.Set("workers", "100")
+	v.post("/reserve", form).wants(t, "It would wait in vain")
+	form.Set("workers", "30")
 	page := v.post("/reserve", form)
 	if !strings.HasPrefix(page.path, "/clusters/") {
 		t.Errorf("it leads to %s", page.path)

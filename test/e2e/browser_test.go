@@ -27,7 +27,7 @@ func (l *life) keyboard(t *testing.T) {
 	b.TabTo(`nav a[href="/reserve"]`)
 	b.Type("\r")
 	b.Until(`document.querySelector("#f-name")`)
-	for _, field := range [][2]string{{"name", "keys"}, {"project", "e2e"}, {"workers", "1"}, {"for", "1h"}, {"key", l.pub}} {
+	for _, field := range [][2]string{{"name", "keys"}, {"project", "e2e"}, {"workers", "1"}, {"for", "1 hour"}} {
 		b.TabTo("#f-" + field[0])
 		b.Type(field[1])
 	}

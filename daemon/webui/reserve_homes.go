@@ -1,0 +1,69 @@
+package webui
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"vcn/api"
+)
+
+// "Keep the homes" puts them on a new data volume that has the cluster's name. If there is one of that name,
+// the field "homes" has the choice: use:NAME for that one, or new:NAME-2. A choice counts only for the name
+// that it was made for.
+
+// keepHomes gives the specification its volume for the homes. It asks no host, so that a form that is sent twice
+// asks for the same.
+func (r *formReader) keepHomes(w *wanted) {
+	if !r.Any("keephomes") || w.Name == "" {
+		return
+	}
+	how, name, _ := strings.Cut(r.text("homes"), ":")
+	if how != "new" || !strings.HasPrefix(name, w.Name+"-") {
+		name = w.Name
+	}
+	if r.text("homes") != "use:"+w.Name {
+		w.NewVolume = &api.VolumeRequest{Name: name, Project: w.Project}
+	}
+	w.Volumes = append(w.Volumes, api.VolumeMount{Name: name, Mount: api.HomeMount})
+}
+
+// asked returns the specification that hosts are asked about. It lacks the volume that does not exist yet.
+func (w wanted) asked() api.Spec {
+	s := w.Spec
+	if w.NewVolume != nil {
+		s.Volumes = slices.DeleteFunc(slices.Clone(s.Volumes), func(m api.VolumeMount) bool { return m.Name == w.NewVolume.Name })
+	}
+	return s
+}
+
+// oldHomes is a data volume that has the name of the cluster.
+type oldHomes struct {
+	api.Volume
+	Free     string // a name for a new one
+	Use, New bool   // what the form has chosen
+}
+
+// Open reports whether there is a choice to make. h may be nil.
+func (h *oldHomes) Open() bool { return h != nil && !h.Use && !h.New }
+
+// oldHomesOf returns the volume that the form has to ask about, or nil.
+func oldHomesOf(ctx context.Context, v *visit, f reserveForm, w wanted) (*oldHomes, error) {
+	if !f.Any("keephomes") {
+		return nil, nil
+	}
+	all, err := v.Volumes(ctx, w.Project)
+	named := func(name string) int {
+		return slices.IndexFunc(all, func(d api.Volume) bool { return d.Name == name && d.State != api.VolumeDeleting })
+	}
+	if err != nil || named(w.Name) < 0 {
+		return nil, err
+	}
+	h := &oldHomes{Volume: all[named(w.Name)], Free: w.Name, Use: w.NewVolume == nil}
+	for n := 2; named(h.Free) >= 0; n++ {
+		h.Free = fmt.Sprintf("%s-%d", w.Name, n)
+	}
+	h.New = w.NewVolume != nil && w.NewVolume.Name == h.Free
+	return h, nil
+}

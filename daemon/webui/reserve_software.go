@@ -1,0 +1,66 @@
+package webui
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"vcn/api"
+	"vcn/api/blueprint"
+)
+
+// Rolls by their part in the form. All others are tools, also those that a site has added.
+var (
+	schedulerRolls  = []string{"slurm", "gridengine", "oar"}
+	monitoringRolls = []string{"ganglia", "prometheus"}
+	// impliedRolls are in every cluster, or come with the field that needs them.
+	impliedRolls = []string{"base", "home", "users", "netboot", api.ScratchGroup}
+)
+
+// software is the rolls to choose from.
+type software struct {
+	Schedulers, Tools, Monitoring []rollChoice
+	Scheduled                     bool // one of the schedulers is chosen
+}
+
+// rollChoice is a roll in the form. Its value has a version if the form asks for one.
+type rollChoice struct {
+	Name, Value, Description string
+	Chosen                   bool
+}
+
+func rollName(roll string) string {
+	name, _, _ := strings.Cut(roll, "@")
+	return name
+}
+
+// Software returns the rolls that can be chosen, and those that were chosen in any case.
+func (b reserveBody) Software() (s software) {
+	var all []rollChoice
+	for _, value := range b.Form.chosen("rolls") {
+		all = append(all, rollChoice{Name: rollName(value), Value: value, Chosen: true})
+	}
+	for _, r := range b.Rolls {
+		i := slices.IndexFunc(all, func(c rollChoice) bool { return c.Name == r.Name })
+		switch {
+		case i >= 0:
+			all[i].Description = capital(r.Description)
+		case !slices.Contains(impliedRolls, r.Name) && (!b.Form.Course() || r.Name != blueprint.NotebookRoll): // a course has a question for it
+			all = append(all, rollChoice{Name: r.Name, Value: r.Name, Description: capital(r.Description)})
+		}
+	}
+	slices.SortFunc(all, func(x, y rollChoice) int {
+		return cmp.Or(cmp.Compare(slices.Index(schedulerRolls, x.Name), slices.Index(schedulerRolls, y.Name)), cmp.Compare(x.Name, y.Name))
+	})
+	for _, c := range all {
+		switch {
+		case slices.Contains(schedulerRolls, c.Name):
+			s.Schedulers, s.Scheduled = append(s.Schedulers, c), s.Scheduled || c.Chosen
+		case slices.Contains(monitoringRolls, c.Name):
+			s.Monitoring = append(s.Monitoring, c)
+		default:
+			s.Tools = append(s.Tools, c)
+		}
+	}
+	return s
+}

@@ -11,6 +11,9 @@ import (
 	"vcn/api"
 )
 
+// labelLast is where, in percent of the width, a label of the axis would be cut off.
+const labelLast = 93
+
 // chart is the calendar as shapes. Widths are in percent, so that it fits any screen without a script.
 type chart struct {
 	From, Until int64 // Unix seconds
@@ -79,7 +82,11 @@ func draw(c calendarView, o api.Overview, offers []api.Offer, v *visit) chart {
 	}
 	for t := c.tick(s.from); t.Before(s.until); t = c.tick(t) {
 		marks = append(marks, t)
-		out.Ticks = append(out.Ticks, tick{percent(s.at(t)), t.Format(c.label)})
+		mark := tick{X: percent(s.at(t))}
+		if s.at(t) < labelLast {
+			mark.Label = t.Format(c.label)
+		}
+		out.Ticks = append(out.Ticks, mark)
 	}
 	out.Bookings = bookingsOf(o.Slots, offers, s, v)
 	inRows := out.Bookings

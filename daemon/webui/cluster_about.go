@@ -29,18 +29,18 @@ func (b clusterBody) Software() string {
 	return strings.Join(names, ", ")
 }
 
-// Sizes describes the frontend and each group of workers.
-func (b clusterBody) Sizes() []string {
-	out := []string{"Frontend with " + shapeWords(b.Spec.Frontend)}
+// FrontendSize describes the frontend.
+func (b clusterBody) FrontendSize() string { return shapeWords(b.Spec.Frontend) }
+
+// WorkerSizes describes each group of workers.
+func (b clusterBody) WorkerSizes() []string {
+	var out []string
 	for _, g := range b.Spec.Workers {
-		text := plural(g.Count, "worker")
+		text := fmt.Sprintf("%d × %s", g.Count, shapeWords(g.NodeShape))
 		if len(b.Spec.Workers) > 1 {
-			text += " (" + g.Name + ")"
+			text = g.Name + ": " + text
 		}
-		if g.Count != 1 {
-			text += ", each"
-		}
-		if text += " with " + shapeWords(g.NodeShape); g.Netboot() {
+		if g.Netboot() {
 			text += ", installed from the frontend"
 		}
 		out = append(out, text)
@@ -49,7 +49,7 @@ func (b clusterBody) Sizes() []string {
 }
 
 func shapeWords(s api.NodeShape) string {
-	return fmt.Sprintf("%s, %s of memory and %s of disk", plural(s.CPUs, "core"), sizeWords(s.Memory), sizeWords(s.Disk))
+	return fmt.Sprintf("%s, %s memory, %s disk", plural(s.CPUs, "core"), sizeWords(s.Memory), sizeWords(s.Disk))
 }
 
 // Homes says where the homes are, and whether they outlive the cluster.
@@ -58,7 +58,7 @@ func (b clusterBody) Homes() string {
 		return "On the data volume " + name + ". They outlive this cluster."
 	}
 	switch {
-	case b.Again != "":
+	case !b.Live && b.State != api.StateEnding:
 		return "They went with the cluster."
 	case b.State == api.StateParked:
 		return "On the frontend's disk, which is kept while the cluster is parked."

@@ -34,7 +34,7 @@ func TestClusterSaysWhatItDoesAndHowToLogIn(t *testing.T) {
 	v := s.visitor(s.token("studio"))
 	v.get(page(c)).wants(t, "coming up", "Build images", "Start nodes", "It is expected to be ready at", "compute-1", "open here while the frontend runs")
 	s.Settle()
-	v.get(page(c)).wants(t, "left, until", "vcnctl ssh render", "ssh alice@192.0.2.10", "What happened", "<dd>slurm</dd>", "2 workers, each with 1 core, 512 MiB of memory", "They are deleted at the end.", "Only ssh",
+	v.get(page(c)).wants(t, "left, until", "vcnctl ssh render", "ssh alice@192.0.2.10", "What happened", "<dd>slurm</dd>", "2 × 1 core, 512 MiB memory", "They are deleted at the end.", "Only ssh",
 		"/w/"+c.ID+"_alice/terminal?date="+c.ID, "/w/"+c.ID+"_alice/files?date="+c.ID, "/courses/"+c.ID+"/people?date="+c.ID, "<strong>alice</strong>, the first account that may use sudo")
 	if _, err := s.api.CreateCodes(t.Context(), c.ID, api.CodesRequest{Accounts: []api.CodeAccount{{Name: "bo"}, {Name: "cy"}}}); err != nil {
 		t.Fatal(err)
@@ -66,6 +66,15 @@ func TestExtendingSaysWhatIsPossibleBeforeAndAfterOneAsks(t *testing.T) {
 	typed := c.End.Add(12 * time.Hour).UTC().Format("2006-01-02T15:04")
 	p = v.post(page(c)+"/end", url.Values{"end": {typed}})
 	p.wants(t, "Render cannot be extended to", `value="`+typed+`"`, "The longest possible end is")
+	x, err := s.api.Explain(t.Context(), c.ID)
+	if err != nil {
+		t.Fatal(err)
+	}
+	v.post(page(c)+"/end", url.Values{"end": {x.Until.Add(-20 * time.Second).Format(time.RFC3339)}})
+	p = v.get(page(c) + "/longest")
+	if p.wants(t, "It cannot be any longer now."); p.has("As long as possible") {
+		t.Error("a few seconds more are offered")
+	}
 	v.post(page(c)+"/end", url.Values{"end": {"soon"}}).wants(t, "“soon” does not work. Please give ")
 }
 
@@ -202,6 +211,19 @@ func (s *stage) dailyCourse() []api.Reservation {
 		s.t.Fatal(err)
 	}
 	return booked.Series.Reservations
+}
+
+func TestReleaseSaysThatHomesOnAVolumeStay(t *testing.T) {
+	s := newStage(t, controltest.Options{})
+	if _, err := s.api.CreateVolume(t.Context(), api.VolumeRequest{Name: "homes", Project: "studio", Size: api.GiB}, ""); err != nil {
+		t.Fatal(err)
+	}
+	spec := controltest.Spec("lab", 1)
+	spec.Volumes = []api.VolumeMount{{Name: "homes", Mount: "/home"}}
+	p := s.visitor(s.Operator).get(page(s.reserve(spec)) + "/sure?do=release")
+	if p.wants(t, "The disks of its nodes are deleted", "The homes stay"); p.has("also the homes") {
+		t.Error("the page says that the homes are deleted")
+	}
 }
 
 func TestADateOfACourseAsksAboutThoseThatFollow(t *testing.T) {

@@ -21,7 +21,7 @@ func TestAViewerIsShownNoActions(t *testing.T) {
 	viewer, member := s.visitor(made.Secret), s.visitor(s.token(lab.Project))
 	for path, actions := range map[string][]string{
 		"/clusters":           {`href="/reserve`},
-		"/clusters/" + lab.ID: {`action="/clusters`, "/sure?", "/console", "/users", "/longest"},
+		"/clusters/" + lab.ID: {`action="/clusters`, "/sure?", "/console", "/people?", "/terminal", "/longest"},
 		"/calendar?span=day":  {`href="/reserve`, `href="/calendar/` + lab.ID},
 	} {
 		seen, offered := viewer.get(path), member.get(path)

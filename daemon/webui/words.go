@@ -53,7 +53,7 @@ func clock(t time.Time, zone *time.Location, now time.Time) string {
 	case y == now.Year():
 		return t.Format("Mon 2 Jan 15:04")
 	}
-	return t.Format("2 Jan 2006 15:04")
+	return t.Format("Mon 2 Jan 2006 15:04")
 }
 
 // say writes the times in a text of the hosts as the rest of the page does.

@@ -1,5 +1,10 @@
 package api
 
+import "time"
+
+// HeaderAccount tells a web application of a cluster the account of its visitor.
+const HeaderAccount = "X-Vcn-Account"
+
 // App is a web application that a roll serves on the frontend.
 type App struct {
 	Name        string `json:"name"`
@@ -15,4 +20,10 @@ type RollApp struct {
 	Socket string `json:"socket,omitempty" doc:"path of a unix socket, in place of a port"`
 	Path   string `json:"path" doc:"of its first page"`
 	Login  string `json:"login,omitempty" doc:"command that runs as the account and prints a first address, which logs the account in"`
+}
+
+// AppAddress opens a web application in a browser, without a login.
+type AppAddress struct {
+	URL     string    `json:"url" doc:"it is a secret"`
+	Expires time.Time `json:"expires" doc:"a browser has to open it before then"`
 }

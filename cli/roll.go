@@ -86,12 +86,8 @@ func (a *app) showRoll(r api.Roll) {
 		"On the frontend", rollAdds(r, "frontend"), "On a worker", rollAdds(r, "worker"))
 	for _, app := range r.Apps {
 		fmt.Fprintf(a.stdout, "\nWeb application %s:\n", printable(app.Name))
-		who := "everybody"
-		if app.Admins {
-			who = "admins"
-		}
 		at := cmp.Or(app.Socket, fmt.Sprint("port ", app.Port))
-		for _, row := range [][2]string{{"title", app.Title}, {"who", who}, {"at", at}, {"path", app.Path}, {"login", app.Login}} {
+		for _, row := range [][2]string{{"title", app.Title}, {"who", whoOpens(app.App)}, {"at", at}, {"path", app.Path}, {"login", app.Login}} {
 			if row[1] != "" {
 				fmt.Fprintf(a.stdout, "  %-9s %s\n", row[0], printable(row[1]))
 			}

@@ -7,6 +7,7 @@
 //	   │                      ▲
 //	   ├─ internal mTLS ─▶ httpapi (agents, forwarded calls), transfer, snapshots, audit
 //	   │  API over TLS  ─▶ webui (pages) ─▶ httpapi (/v1); webcert has the browsers' certificate
+//	   │                └▶ appproxy, under the names of clusters' web applications
 //	   │  DNS           ─▶ names (addresses of clusters)
 //	   │  gossip        ◀─ advert
 //	   └─ agent ──▶ machine: libvirt, netlink, volume, images, target process

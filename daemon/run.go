@@ -95,7 +95,7 @@ func (d *Daemon) serve(ctx context.Context) error {
 	defer stop(nil)
 	d.restart = stop
 	api := &http.Server{
-		Handler: d.web.Limited(d.pages, webui.Token), ReadHeaderTimeout: headerReadTimeMax, IdleTimeout: idleConnTimeMax,
+		Handler: d.web.WithApps(d.web.Limited(d.pages, webui.Token)), ReadHeaderTimeout: headerReadTimeMax, IdleTimeout: idleConnTimeMax,
 		ErrorLog: slog.NewLogLogger(d.log.With("room", "httpapi").Handler(), slog.LevelDebug),
 	}
 	api.RegisterOnShutdown(d.pages.Stop)
@@ -121,8 +121,8 @@ func (d *Daemon) serve(ctx context.Context) error {
 	}
 	if d.cfg.DNS.Zone != "" {
 		part("serve DNS", func(ctx context.Context) error {
-			return names.New(names.Config{Zone: d.cfg.DNS.Zone, NameServers: d.cfg.DNS.NameServers, Lookup: d.web.FrontendAddress, Log: d.log.With("room", "names")}).
-				Serve(ctx, d.cfg.DNS.Listen)
+			return names.New(names.Config{Zone: d.cfg.DNS.Zone, NameServers: d.cfg.DNS.NameServers, Lookup: d.web.FrontendAddress,
+				Apps: d.cfg.Pages.AppsName(), AppsAddress: d.cfg.PagesAddress().Addr(), Log: d.log.With("room", "names")}).Serve(ctx, d.cfg.DNS.Listen)
 		})
 	}
 	if d.installs != nil {

@@ -72,6 +72,9 @@ func TestConfigurationIsRefusedWithFieldValueAndWhatWouldBeRight(t *testing.T) {
 		{"a certificate without its key", good + "pages: {certFile: /etc/vcn/pages.crt, listen: \":443\"}\n", []string{`pages.keyFile: "": want the absolute path`, `pages.listen: ":443": want`}},
 		{"ACME without a server", good + "pages: {acme: {names: [\"*.example.org\"], eabKeyID: k}}\n", []string{
 			`pages.acme.directory: "": want the URL`, `pages.acme.names[0]: "*.example.org": want a full name`, `pages.acme.eabKeyFile: "": want`}},
+		{"a wildcard for applications", good + "pages: {apps: \"*.example.org\"}\n", []string{`pages.apps: "*.example.org": want a domain in small letters`}},
+		{"applications beside the pages", good + "pages: {apps: example.org, acme: {directory: \"https://ca.test/dir\", names: [vcn.example.org, \"*.example.org\"]}}\n",
+			[]string{`pages.apps: "example.org": want a domain of its own: under vcn.example.org`}},
 		{"files and ACME", good + "pages: {certFile: /c, keyFile: /k, acme: {directory: \"https://ca.test/dir\"}}\n", []string{`pages.certFile: "/c": want nothing`, `pages.acme.names: "": want`}},
 		{"relative socket", good + "libvirt: {socket: libvirt-sock}\n", []string{`libvirt.socket: "libvirt-sock": want an absolute path`}},
 		{"unknown volumes", good + "storage: {driver: zfs}\n", []string{`storage.driver: "zfs": want auto, file or lvm`}},

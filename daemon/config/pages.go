@@ -6,6 +6,8 @@ import (
 	"net/netip"
 	"net/url"
 	"path/filepath"
+	"slices"
+	"strconv"
 	"strings"
 
 	"vcn/daemon/notify"
@@ -22,6 +24,53 @@ type Pages struct {
 	CertFile string `json:"certFile,omitempty"`
 	KeyFile  string `json:"keyFile,omitempty"`       // the key of certFile in PEM; needed with certFile
 	ACME     ACME   `json:"acme,omitempty,omitzero"` // gets and renews a certificate, in place of certFile
+	// Apps is DOMAIN or DOMAIN:PORT. All names in it lead to hosts, and serve the web applications of
+	// clusters. Without a port it has that of listen; default: only browsers on the host itself can open them.
+	Apps string `json:"apps,omitempty"`
+}
+
+// appsNameMax leaves room for a label.
+const appsNameMax = 253 - 64
+
+// AppsName returns Apps without its port.
+func (p Pages) AppsName() string {
+	name, _, _ := strings.Cut(p.Apps, ":")
+	return name
+}
+
+// AppsDomain returns DOMAIN:PORT of the web applications of clusters; empty if there is none.
+func (c *Config) AppsDomain() string {
+	if c.Pages.Apps == "" || strings.Contains(c.Pages.Apps, ":") {
+		return c.Pages.Apps
+	}
+	return fmt.Sprintf("%s:%d", c.Pages.Apps, c.PagesAddress().Port())
+}
+
+// PagesAddress returns where browsers reach this host. If it listens on all its addresses, that is the
+// one on which it answers DNS, or else its own.
+func (c *Config) PagesAddress() netip.AddrPort {
+	at, _ := netip.ParseAddrPort(cmp.Or(c.Pages.Listen, c.API.Listen)) // Complete has checked all three
+	dns, _ := netip.ParseAddrPort(c.DNS.Listen)
+	own, _ := netip.ParseAddr(c.Address)
+	for _, addr := range []netip.Addr{at.Addr(), dns.Addr()} {
+		if addr.IsValid() && !addr.IsUnspecified() {
+			return netip.AddrPortFrom(addr, at.Port())
+		}
+	}
+	return netip.AddrPortFrom(own, at.Port())
+}
+
+func (c *Config) checkApps(bad func(field string, value any, want string)) {
+	name, port, hasPort := strings.Cut(c.Pages.Apps, ":")
+	n, err := strconv.ParseUint(port, 10, 16)
+	if addr, _ := netip.ParseAddr(name); addr.IsValid() || len(name) > appsNameMax || !domainPattern.MatchString(name) || hasPort && (err != nil || n == 0) {
+		bad("pages.apps", c.Pages.Apps, "a domain in small letters, without https:// and *, such as vcn-apps.example or vcn-apps.example:443")
+	}
+	for _, own := range slices.Concat(c.API.Names, c.Pages.ACME.Names) {
+		if label, domain, _ := strings.Cut(own, "."); domain == name && label != "*" {
+			bad("pages.apps", c.Pages.Apps, "a domain of its own: under "+own+" this host would serve neither pages nor API")
+		}
+	}
 }
 
 // ACME is the same on all hosts that share a name.
@@ -47,6 +96,9 @@ func (c *Config) PagesURL() string {
 
 func (c *Config) checkPages(bad func(field string, value any, want string)) {
 	p, a := c.Pages, c.Pages.ACME
+	if p.Apps != "" {
+		c.checkApps(bad)
+	}
 	if ap, err := netip.ParseAddrPort(p.Listen); p.Listen != "" && (err != nil || ap.Port() == 0 || p.Listen == c.API.Listen) {
 		bad("pages.listen", p.Listen, "another address:port than api.listen, such as 0.0.0.0:443")
 	}
@@ -73,6 +125,9 @@ func (c *Config) checkPages(bad func(field string, value any, want string)) {
 		bad("pages.acme.names", "", "the names that browsers use, such as [vcn.example.org]")
 	}
 	for i, n := range a.Names {
+		if p.Apps != "" && n == "*."+p.AppsName() {
+			continue
+		}
 		if _, err := netip.ParseAddr(n); err == nil || len(n) > 253 || !domainPattern.MatchString(n) || !strings.Contains(n, ".") {
 			bad(fmt.Sprintf("pages.acme.names[%d]", i), n, "a full name in small letters and without *, such as vcn.example.org")
 		}

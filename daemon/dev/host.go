@@ -32,6 +32,7 @@ import (
 )
 
 const (
+	pagesAddress = "127.0.0.1:7443"
 	// ownAddress is the host's own one. It is alone on the network between hosts.
 	ownAddress   = "198.18.255.254"
 	lanBridge    = "vcn-dev-lan"
@@ -76,6 +77,9 @@ func newHost(o Options) (*host, error) {
 	h.c.Name, h.c.DataDir, h.c.Address = "dev", filepath.Join(o.Dir, "data"), ownAddress
 	h.c.Classes = []api.Class{api.ClassGateway, api.ClassCompute, api.ClassStorage}
 	h.c.Network.PublicBridge = publicBridge
+	if h.c.Pages.Listen == "" && h.c.Pages.Apps == "" { // browsers resolve the names below localhost by themselves
+		h.c.Pages.Listen, h.c.Pages.Apps = pagesAddress, "localhost"
+	}
 	if h.c.Capacity.CPUs == 0 {
 		h.c.Capacity.CPUs = max(runtime.NumCPU(), cpusMin)
 	}
@@ -164,11 +168,12 @@ This machine is a host of vcn now. In another terminal:
 
   vcnctl --context %s reserve lab --project dev --workers 2 --for 2h --rolls slurm --wait
   vcnctl --context %s ssh lab -- srun -N2 hostname
+  vcnctl --context %s login --web      # prints a link for a browser
 
 The first cluster takes some minutes, because its images are built first.
 The host's log: %s
 Ctrl-C, or "vcnd dev --stop", ends the host and removes its clusters with all that is on them.
-`, contextName, contextName, logPath)
+`, contextName, contextName, contextName, logPath)
 }
 
 // remove removes all that a host to try vcn on has made, but for its directory. What is not there is

@@ -165,6 +165,8 @@ var calls = map[string][]call{
 	"GET /v1/reservations/{id}/accounts/{account}/files/content": {{by: holders, lacking: people, path: "/v1/reservations/{lab}/accounts/alice/files/content?path=a", status: seatTaken, foreign: 404, shows: "{lab}"}},
 	"PUT /v1/reservations/{id}/accounts/{account}/files/content": {{by: holders, lacking: people, path: "/v1/reservations/{lab}/accounts/alice/files/content?path=a", status: seatTaken, foreign: 404, shows: "{lab}"}},
 
+	"POST /v1/reservations/{id}/accounts/{account}/apps/{app}": {{by: holders, lacking: people, path: "/v1/reservations/{lab}/accounts/alice/apps/web?host=localhost", status: 200, foreign: 404}},
+
 	"GET /v1/offers":         {{by: owners, path: "/v1/offers", status: 200, shows: "{offer}"}},
 	"POST /v1/offers":        {{by: owners, path: "/v1/offers", body: `{"spec":` + specOf("{project}", "") + `}`, status: 200, foreign: 403}},
 	"GET /v1/offers/{id}":    {{by: owners, path: "/v1/offers/{offer}", status: 200, foreign: 409, shows: "{offer}"}},

@@ -126,7 +126,7 @@ func (s *Server) forward(ctx context.Context, w http.ResponseWriter, r *http.Req
 	if err != nil {
 		return false, fmt.Errorf("make request: %w", err)
 	}
-	for _, h := range []string{"Authorization", "Content-Type", api.HeaderIdempotencyKey, api.HeaderProject, headerSender} {
+	for _, h := range []string{"Authorization", "Content-Type", api.HeaderIdempotencyKey, api.HeaderProject, headerSender, headerAppsDomain} {
 		if v := r.Header.Values(h); len(v) > 0 {
 			out.Header[http.CanonicalHeaderKey(h)] = v
 		}

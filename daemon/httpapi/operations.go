@@ -186,6 +186,7 @@ func (s *Server) registerOperations() {
 	s.registerChanges()
 	s.registerNodes()
 	s.registerTerminal()
+	s.registerApps()
 	s.registerShell()
 	s.registerFiles()
 	s.registerUsage()

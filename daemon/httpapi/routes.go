@@ -20,6 +20,7 @@ func (s *Server) publicRoutes() []rawRoute {
 	return []rawRoute{
 		{"/v1/", caller.Relay, s.route},
 		{"GET " + pathTerminal, caller.Relay, s.serveTerminal},
+		{"POST " + pathApp, caller.Relay, s.routeApp},
 		{"GET " + api.PathHealth, caller.Public, s.serveHealth},
 		{"GET " + api.PathMetric, caller.Public, s.serveMetrics},
 		{"GET " + api.PathDocs, caller.Public, s.serveDocs},
@@ -41,6 +42,7 @@ func (s *Server) internalRoutes() []rawRoute {
 		{"GET " + pathSeat, caller.Cooperate, s.serveSeat},
 		{"GET " + pathEntrance, caller.Cooperate, serveDecision(s, s.entranceFor)},
 		{"GET " + pathRelay, caller.Cooperate, s.serveRelay},
+		{"GET " + pathAppGrant, caller.Cooperate, serveDecision(s, s.appGrantFor)},
 		{"GET " + pathMeters, caller.Cooperate, s.serveMeters},
 		{"GET " + pathWho, caller.Cooperate, s.serveWho},
 		{"GET " + pathName, caller.Cooperate, s.serveName},

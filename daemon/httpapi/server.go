@@ -192,6 +192,8 @@ type Config struct {
 	Warnings func() []string
 	// Zone is the domain in which clusters have names; empty if the site has none.
 	Zone string
+	// AppsDomain is DOMAIN[:PORT] of the web applications of clusters. Empty: only visitors of localhost have one.
+	AppsDomain string
 	// Login is how people log in.
 	Login Login
 	// Snapshots makes and finds copies of the control state.

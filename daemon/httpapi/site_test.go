@@ -154,7 +154,7 @@ func (s *site) pendingApproval(project, token string) string {
 }
 
 func packedRoll(t *testing.T, name string) string {
-	yaml := "name: " + name + "\nversion: \"1\"\ndescription: for tests\napply: {\"*\": {packages: [hello]}}\n"
+	yaml := "name: " + name + "\nversion: \"1\"\ndescription: for tests\napps: [{name: web, title: Open, port: 80}]\napply: {\"*\": {packages: [hello]}}\n"
 	return string(must[[]byte](t)(rolls.Pack(fstest.MapFS{"roll.yaml": {Data: []byte(yaml)}}, ".")))
 }
 

@@ -165,6 +165,7 @@ func (s *Server) showWorkspace(v *fsm.View, w workspace) api.Workspace {
 	series, _ := v.Series(next.Series)
 	for _, r := range w.dates {
 		d := api.WorkspaceDate{Reservation: r.ID, Name: r.Name, State: r.State, Start: r.Start, End: r.End, Zone: r.Zone, Usable: usable(r)}
+		d.Apps = appsFor(s.cfg.Control.Apps(*r), u.Admin)
 		if address := publicAddress(r); address.IsValid() {
 			d.Address, d.HostKey = address.String(), s.cfg.Control.HostKey(*r, api.FrontendName)
 		}

@@ -32,6 +32,9 @@ type Config struct {
 	// NameServers are the names of the hosts that serve the zone, as its delegation has them.
 	NameServers []string
 	Lookup      Lookup
+	// Apps is the domain of web applications. If it lies in the zone, each name in it has AppsAddress.
+	Apps        string
+	AppsAddress netip.Addr
 	Log         *slog.Logger
 }
 
@@ -146,11 +149,15 @@ func (s *Server) answer(q *dns.Msg) *dns.Msg {
 	name := dns.CanonicalName(ask.Name)
 	a.Authoritative = true
 	labels := dns.SplitDomainName(strings.TrimSuffix(name, s.zone))
-	switch len(labels) {
-	case 0:
+	_, parent, _ := strings.Cut(name, ".")
+	apps := dns.CanonicalName(s.cfg.Apps)
+	switch {
+	case len(labels) == 0:
 		s.answerZone(a, ask)
-	case 1: // a project: names may be below it
-	case 2:
+	case parent == apps: // before clusters: none may draw an application's visitors to its frontend
+		answerAddress(a, ask, s.cfg.AppsAddress)
+	case len(labels) == 1, dns.IsSubDomain(name, apps): // a project, or above the applications: names may be below it
+	case len(labels) == 2:
 		s.answerCluster(a, ask, labels[1], labels[0])
 	default:
 		a.Rcode = dns.RcodeNameError
@@ -171,6 +178,13 @@ func (s *Server) answerCluster(a *dns.Msg, ask dns.Question, project, cluster st
 		a.Authoritative, a.Rcode = false, dns.RcodeServerFailure
 	case !known:
 		a.Rcode = dns.RcodeNameError
+	default:
+		answerAddress(a, ask, addr)
+	}
+}
+
+func answerAddress(a *dns.Msg, ask dns.Question, addr netip.Addr) {
+	switch {
 	case addr.Is4() && (ask.Qtype == dns.TypeA || ask.Qtype == dns.TypeANY):
 		a.Answer = []dns.RR{&dns.A{Hdr: header(ask.Name, dns.TypeA), A: addr.AsSlice()}}
 	case addr.Is6() && (ask.Qtype == dns.TypeAAAA || ask.Qtype == dns.TypeANY):

@@ -30,7 +30,8 @@ func lookup(_ context.Context, project, name string) (netip.Addr, bool, error) {
 // serve runs a server on loopback and returns its address.
 func serve(t *testing.T, moreServers ...string) string {
 	t.Helper()
-	s := New(Config{Zone: "clusters.example.org", NameServers: append([]string{"ns1.example.org", "ns2.example.org"}, moreServers...), Lookup: lookup, Log: slog.New(slog.DiscardHandler)})
+	s := New(Config{Zone: "clusters.example.org", NameServers: append([]string{"ns1.example.org", "ns2.example.org"}, moreServers...), Lookup: lookup,
+		Apps: "apps.web.clusters.example.org", AppsAddress: netip.MustParseAddr("192.0.2.1"), Log: slog.New(slog.DiscardHandler)})
 	packets, streams := listen(t)
 	ctx, stop := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
@@ -78,6 +79,9 @@ func TestNamesAreAnsweredAsResolversExpect(t *testing.T) {
 		{"idle.physics.clusters.example.org.", dns.TypeA, dns.RcodeSuccess, "", true},
 		{"nothing.physics.clusters.example.org.", dns.TypeA, dns.RcodeNameError, "", true},
 		{"a.b.c.clusters.example.org.", dns.TypeA, dns.RcodeNameError, "", true},
+		{"jupyter-1.Apps.web.clusters.example.org.", dns.TypeA, dns.RcodeSuccess, "192.0.2.1", false},
+		{"jupyter-1.apps.web.clusters.example.org.", dns.TypeAAAA, dns.RcodeSuccess, "", true},
+		{"apps.web.clusters.example.org.", dns.TypeA, dns.RcodeSuccess, "", true},
 		{"physics.clusters.example.org.", dns.TypeA, dns.RcodeSuccess, "", true},
 		{"broken.physics.clusters.example.org.", dns.TypeA, dns.RcodeServerFailure, "", false},
 		{"clusters.example.org.", dns.TypeNS, dns.RcodeSuccess, "ns1.example.org.", false},

@@ -157,7 +157,7 @@ func (k *Keeper) Warning() string {
 		leaf := k.cert.Leaf
 		left := time.Until(leaf.NotAfter)
 		if k.failed == nil && left > min(warnBefore, leaf.NotAfter.Sub(leaf.NotBefore)/4) {
-			return ""
+			return k.appsWarning(leaf)
 		}
 		state = "the certificate of the pages ends at " + utc(leaf.NotAfter)
 		if left < 0 {
@@ -175,6 +175,15 @@ func (k *Keeper) Warning() string {
 		return state + "; put a new one into " + k.cfg.CertFile
 	}
 	return state + "; this host waits for one by ACME"
+}
+
+// appsWarning says that a certificate lacks the names of web applications; else it is empty.
+func (k *Keeper) appsWarning(leaf *x509.Certificate) string {
+	wildcard := "*." + k.cfg.AppsName()
+	if k.cfg.Apps == "" || slices.ContainsFunc(leaf.DNSNames, func(n string) bool { return strings.EqualFold(n, wildcard) }) {
+		return ""
+	}
+	return "the certificate of the pages lacks the name " + wildcard + ", so browsers warn of each web application; get one with that name, as docs/web.md describes"
 }
 
 // TLSConfig returns the configuration of the API's listeners. hosts returns the host's own certificate.

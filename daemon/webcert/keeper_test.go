@@ -39,7 +39,7 @@ func newPair(t *testing.T, left time.Duration, ips ...net.IP) pair {
 		t.Fatal(err)
 	}
 	end := time.Now().Add(left)
-	c := &x509.Certificate{DNSNames: []string{name}, IPAddresses: ips, NotBefore: end.Add(-90 * day), NotAfter: end, IsCA: true, BasicConstraintsValid: true}
+	c := &x509.Certificate{DNSNames: []string{name, "*.apps.test"}, IPAddresses: ips, NotBefore: end.Add(-90 * day), NotAfter: end, IsCA: true, BasicConstraintsValid: true}
 	der, err := x509.CreateCertificate(rand.Reader, c, c, key.Public(), key)
 	if err != nil {
 		t.Fatal(err)
@@ -89,6 +89,20 @@ func visit(addr, roots string, conf *tls.Config) error {
 		conn.Close()
 	}
 	return err
+}
+
+func TestCertificateServesApplicationsOrIsWarnedOf(t *testing.T) {
+	public := newPair(t, 60*day)
+	pages := public.files(t, t.TempDir())
+	pages.Apps = "apps.test:443"
+	k := New(Config{Pages: pages, Log: quiet})
+	if err := visit(serve(t, k, newPair(t, 60*day)), public.chain, &tls.Config{ServerName: "jupyter-1.apps.test"}); err != nil || k.Warning() != "" {
+		t.Errorf("a browser gets %v, and the warning is %q", err, k.Warning())
+	}
+	pages.Apps = "other.test"
+	if w := New(Config{Pages: pages, Log: quiet}).Warning(); !strings.Contains(w, "lacks the name *.other.test") {
+		t.Errorf("the warning is %q", w)
+	}
 }
 
 func TestBrowsersAndVcnctlGetTheirOwnCertificateUnderOneName(t *testing.T) {

@@ -132,6 +132,9 @@ func (k *Keeper) prove(ctx context.Context, c *acme.Client, url string) error {
 		return err
 	}
 	i := slices.IndexFunc(authz.Challenges, func(c *acme.Challenge) bool { return c.Type == "tls-alpn-01" })
+	if i < 0 && authz.Wildcard {
+		return fmt.Errorf("the server wants *.%s proved by DNS, which vcnd cannot do: get files by another ACME client", authz.Identifier.Value)
+	}
 	if i < 0 {
 		return fmt.Errorf("the server does not offer the challenge tls-alpn-01 for %s", authz.Identifier.Value)
 	}

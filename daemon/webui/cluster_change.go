@@ -14,7 +14,7 @@ import (
 
 // doneCookie tells the next page what a form has done. An address would say it again whenever it
 // is opened.
-const doneCookie = "done"
+const doneCookie = "__Host-vcn-done"
 
 // done are the words for what a form has done.
 var done = map[string]string{

@@ -101,6 +101,7 @@ func (s *Server) routes() http.Handler {
 	s.calendarRoutes(pages)
 	s.usageRoutes(pages)
 	s.consoleRoutes(pages)
+	s.appRoutes(pages)
 	pages.HandleFunc("GET /audit", s.page(s.audit))
 
 	guarded := http.NewCrossOriginProtection().Handler(secured(gzhttp.GzipHandler(pages)))
@@ -138,6 +139,9 @@ func secured(next http.Handler) http.Handler {
 		h := w.Header()
 		h.Set("Content-Security-Policy", contentPolicy)
 		h.Set("X-Content-Type-Options", "nosniff")
+		// Web applications of clusters may be of the same site, so their requests may carry the cookie.
+		h.Set("Cross-Origin-Resource-Policy", "same-origin")
+		h.Set("Cross-Origin-Opener-Policy", "same-origin")
 		h.Set("Referrer-Policy", "same-origin")
 		h.Set("Cache-Control", "no-store") // pages are of one visitor, and of now
 		next.ServeHTTP(w, r)

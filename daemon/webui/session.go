@@ -18,7 +18,7 @@ import (
 const (
 	// The browser gives this cookie back over TLS to this host only, and to no script.
 	tokenCookie = "__Host-vcn"
-	zoneCookie  = "zone" // set by app.js
+	zoneCookie  = "__Host-vcn-zone" // set by app.js
 	// projectCookie is the project that a person in several has chosen. It gives no right.
 	projectCookie     = "__Host-vcn-project"
 	projectCookieLife = 365 * 24 * time.Hour

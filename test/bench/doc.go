@@ -13,6 +13,8 @@
 // (default .cache). The first run of BenchmarkProvision builds the images, outside of what
 // is timed. The idle hosts need none.
 //
+// BenchmarkAppWebsockets compares websockets through a host with direct ones, and with ssh tunnels.
+//
 // BenchmarkRollsAdd and BenchmarkFiveRolls take long, and are also behind the tag "scenarios".
 //
 // Decisions: docs/design/testing.md. Results: docs/figures.md.

@@ -34,7 +34,7 @@ type Page struct {
 }
 
 // Open starts a browser and opens a link. The browser reaches nothing but the link's host, whose
-// certificate it trusts, and addresses that need no name.
+// certificate it trusts, and addresses that need no name. The names below localhost lead to that host, too.
 func Open(t testing.TB, link string) *Page {
 	t.Helper()
 	path, err := exec.LookPath("chromium")
@@ -48,7 +48,7 @@ func Open(t testing.TB, link string) *Page {
 	options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath(path), chromedp.UserDataDir(t.TempDir()),
 		chromedp.IgnoreCertErrors, chromedp.Flag("disable-quic", true), chromedp.Flag("disable-component-update", true),
 		chromedp.Flag("disable-dev-shm-usage", true),
-		chromedp.Flag("host-resolver-rules", "MAP * ~NOTFOUND , EXCLUDE "+at.Hostname()), chromedp.Env("TZ=Europe/Berlin"))
+		chromedp.Flag("host-resolver-rules", "MAP *.localhost "+at.Hostname()+" , MAP * ~NOTFOUND , EXCLUDE "+at.Hostname()), chromedp.Env("TZ=Europe/Berlin"))
 	if os.Geteuid() == 0 {
 		options = append(options, chromedp.NoSandbox) // Chromium does not start as root with it
 	}

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/daemon/config"
 	"vcn/internal/qemupath"
 	"vcn/test/testbed"
 )
@@ -45,6 +46,9 @@ func main() {
 			err = d.up(ctx)
 		case "down":
 			err = d.down(ctx)
+		case commandForward:
+			stop() // a signal ends it
+			err = d.forward()
 		case "purge":
 			if err = d.down(ctx); err == nil {
 				err = os.RemoveAll(d.dir)
@@ -63,6 +67,7 @@ func main() {
 // demo is one run.
 type demo struct {
 	dir, bin string
+	local    string // localhost:PORT, for browsers
 	bed      *testbed.Testbed
 	began    time.Time
 	phases   []phase
@@ -81,14 +86,13 @@ func newDemo(dir, bin string) (*demo, error) {
 	if bin, err = filepath.Abs(bin); err != nil {
 		return nil, fmt.Errorf("find programs: %w", err)
 	}
-	bed, err := testbed.New(testbed.Config{
+	d := &demo{dir: dir, bin: bin, began: time.Now()}
+	d.bed, err = testbed.New(testbed.Config{
 		Name: "vcndemo", Dir: filepath.Join(dir, "run"), Subnet: 0, Hosts: testbed.Default(), Bin: bin,
 		ImageCache: filepath.Join(dir, "cache"), Images: filepath.Join(dir, "images"), Golden: filepath.Join(dir, "images"), Out: os.Stdout,
+		Configure: func(c *config.Config) { c.Pages.Apps = d.local },
 	})
-	if err != nil {
-		return nil, err
-	}
-	return &demo{dir: dir, bin: bin, bed: bed, began: time.Now()}, nil
+	return d, err
 }
 
 // ownerPath names the directory of the demo that runs. It goes with a restart of the machine, as the
@@ -101,7 +105,7 @@ func (d *demo) down(ctx context.Context) error {
 	if _, serr := os.Stat(string(owner)); err == nil && serr == nil && string(owner) != d.dir {
 		return fmt.Errorf("the demo that runs is of %s: end it with make demo-stop there", filepath.Dir(string(owner)))
 	}
-	if err := d.bed.Down(ctx); err != nil {
+	if err := errors.Join(d.stopForwarder(), d.bed.Down(ctx)); err != nil {
 		return err
 	}
 	return os.RemoveAll(ownerPath)
@@ -137,6 +141,9 @@ func (d *demo) up(ctx context.Context) (err error) {
 	if err := os.WriteFile(ownerPath, []byte(d.dir), 0o600); err != nil {
 		return fmt.Errorf("say whose demo runs: %w", err)
 	}
+	if err := errors.Join(d.stopForwarder(), d.startForwarder()); err != nil {
+		return err
+	}
 	if err := d.timed("three hosts", func() error { _, err := d.bed.Up(ctx); return err }); err != nil {
 		return err
 	}
@@ -157,12 +164,7 @@ func (d *demo) up(ctx context.Context) (err error) {
 	if err := d.limits(ctx); err != nil {
 		return err
 	}
-	link, err := d.bed.Vcnctl(ctx, "login", "--web")
-	if err != nil {
-		return err
-	}
-	d.summary(took, strings.TrimSpace(link))
-	return nil
+	return d.summary(ctx, took)
 }
 
 // show runs vcnctl with its output on ours.
@@ -265,7 +267,19 @@ func (d *demo) limits(ctx context.Context) error {
 	return ctx.Err()
 }
 
-func (d *demo) summary(warm time.Duration, link string) {
+func (d *demo) summary(ctx context.Context, warm time.Duration) error {
+	ca, err := d.bed.Vcnctl(ctx, "ca")
+	if err != nil {
+		return err
+	}
+	pin, err := keyPin(ca)
+	if err != nil {
+		return err
+	}
+	link, err := d.bed.Vcnctl(ctx, "--host", "https://"+d.local, "login", "--web")
+	if err != nil {
+		return err
+	}
 	fmt.Printf("\n== done in %v; from the reservation to the job's output %v\n", time.Since(d.began).Round(100*time.Millisecond), warm.Round(100*time.Millisecond))
 	for _, p := range d.phases {
 		fmt.Printf("  %8v  %s\n", p.took.Round(100*time.Millisecond), p.name)
@@ -282,8 +296,11 @@ The cluster is running. Go on with:
   %s status; %s host list; %s events
   %s release demo
 In a browser: %s
-  (the link works once, within a minute; for another: %s login --web. The browser warns until it trusts what "vcnctl ca" writes)
+  (the link works once, within a minute; for another: %s --host https://%s login --web)
+  The browser warns of the certificate: once for the pages, and once for each web application. This one does not:
+  chromium --user-data-dir="$(mktemp -d)" --ignore-certificate-errors-spki-list=%s LINK
 Logs of the hosts: %s/h*/vcnd.log
 Stop everything: make demo-stop
-`, d.bed.ContextFile(), ctl, ctl, d.keyPath(), ctl, ctl, ctl, ctl, link, ctl, filepath.Join(d.dir, "run"))
+`, d.bed.ContextFile(), ctl, ctl, d.keyPath(), ctl, ctl, ctl, ctl, strings.TrimSpace(link), ctl, d.local, pin, filepath.Join(d.dir, "run"))
+	return nil
 }

@@ -68,7 +68,7 @@ var ours = map[string][]string{
 	"daemon/control/controltest": {"api", "fsm", "rolls", "cluster/pki", "daemon/audit", "daemon/control", "daemon/plan", "internal"},
 	"daemon/plan":                {"api", "fsm", "placement", "rolls", "internal"},
 	"daemon/doctor":              {"api", "fsm", "internal"},
-	"daemon/httpapi":             {"api", "fsm", "daemon/doctor", "daemon/httpapi", "internal"},
+	"daemon/httpapi":             {"api", "fsm", "daemon/appproxy", "daemon/doctor", "daemon/httpapi", "internal"},
 	"daemon/httpapi/agentclient": {"api", "fsm", "internal"},
 	"daemon/names":               {},
 	"daemon/netboot":             {"api", "hostops/images", "daemon/config", "daemon/process", "internal"},
@@ -80,6 +80,7 @@ var ours = map[string][]string{
 
 	"daemon/admission":   {"cluster", "hostops", "daemon/certificate", "daemon/config", "daemon/identity", "internal"},
 	"daemon/advert":      {"cluster"},
+	"daemon/appproxy":    {"api"},
 	"daemon/audit":       {"api", "fsm", "internal"},
 	"daemon/bootstrap":   {"api", "cluster", "fsm", "daemon/certificate", "daemon/config", "daemon/control", "daemon/httpapi", "daemon/identity", "internal"},
 	"daemon/certificate": {"cluster/pki", "daemon/identity", "internal"},

@@ -4,9 +4,9 @@
 // Pages show times in this zone from the next request on.
 {
   const zone = Intl.DateTimeFormat().resolvedOptions().timeZone;
-  if (zone && !document.cookie.includes('zone=' + encodeURIComponent(zone))) {
-    document.cookie = 'zone=' + encodeURIComponent(zone) + '; path=/; max-age=31536000; samesite=lax; secure';
-    const kept = document.cookie.includes('zone=');
+  if (zone && !document.cookie.includes('__Host-vcn-zone=' + encodeURIComponent(zone))) {
+    document.cookie = '__Host-vcn-zone=' + encodeURIComponent(zone) + '; path=/; max-age=31536000; samesite=lax; secure';
+    const kept = document.cookie.includes('__Host-vcn-zone=');
     if (kept && !document.querySelector('form[data-submit]') && document.querySelector('nav, time')) location.reload();
   }
 }

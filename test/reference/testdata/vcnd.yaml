@@ -28,6 +28,7 @@ pages:
   site: {name: Example Computing Centre, logoFile: /etc/vcn/logo.svg, contact: hpc@example.org, help: "https://hpc.example.org/help"}
   listen: "0.0.0.0:443"
   url: https://vcn.example.org
+  apps: vcn-apps.example
   acme:
     directory: https://acme.example.org/directory
     names: [vcn.example.org]

@@ -1,0 +1,161 @@
+package httpapi
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"regexp"
+	"strings"
+	"time"
+
+	"vcn/api"
+	"vcn/daemon/appproxy"
+	"vcn/daemon/httpapi/sshpool"
+	"vcn/internal/caller"
+	"vcn/internal/limit"
+)
+
+const (
+	// pathAppGrant is the route on which the leader reads a pass, which stands in the header Authorization: see askLeader.
+	pathAppGrant = "/internal/app"
+
+	loginOutputBytesMax = 64 << 10
+)
+
+var passPattern = regexp.MustCompile(`^[\w-]+$`)
+
+// appGrant is the leader's word on a pass.
+type appGrant struct {
+	Entrance entrance
+	App      api.RollApp
+	Label    string
+	Cookie   string // the same as the pass, unless that is a ticket
+}
+
+// WithApps returns a handler that serves the web applications of clusters under their names, and gives
+// all other names to others. Requests of applications do not count against Config.Rate.
+func (s *Server) WithApps(others http.Handler) http.Handler {
+	return appproxy.New(s.life, appproxy.Config{Domain: s.cfg.AppsDomain, Gate: appGate{s}, Others: others, Log: s.cfg.Log})
+}
+
+// appGrantFor is the leader's decision.
+func (s *Server) appGrantFor(ctx context.Context, q accessRequest) (g appGrant, err error) {
+	keys, err := passKeysOf(s.cfg.State.View())
+	if err != nil {
+		return g, err
+	}
+	p, ok := keys.open(q.auth, time.Now())
+	if !ok {
+		return g, wrongPass()
+	}
+	// The audit trail has the request that got the ticket.
+	q = accessRequest{auth: p.Auth, from: q.from, route: "POST " + pathApp, ref: FindIn{ID: p.Reservation}, account: p.Account, again: true}
+	if g.Entrance, err = s.entranceFor(ctx, q); err != nil {
+		return appGrant{}, err
+	}
+	who, refusal := s.admitHeader(p.Auth, caller.UseAccount)
+	if refusal != nil {
+		return appGrant{}, refusal
+	}
+	if _, g.App, err = s.appOf(who, q.ref, p.Account, p.App); err != nil {
+		return appGrant{}, err
+	}
+	p.Expires = time.Time{}
+	g.Label, g.Cookie = keys.label(p), keys.seal(p)
+	return g, nil
+}
+
+func wrongPass() *api.Problem {
+	return newProblem(http.StatusUnauthorized, api.CodeUnauthorized, "this ticket or cookie is wrong, or too old", "")
+}
+
+// appGate is the appproxy.Gate of a host.
+type appGate struct{ *Server }
+
+func (s appGate) ask(ctx context.Context, text, from string) (appGrant, error) {
+	return askLeader(ctx, s.Server, pathAppGrant, accessRequest{auth: text, from: from}, s.appGrantFor)
+}
+
+// askFirst asks the leader about a text that anybody may have sent. A cookie is no ticket, and a ticket no cookie.
+func (s appGate) askFirst(r *http.Request, text string, ticket bool) (appGrant, error) {
+	from := clientOf(r, s.cfg.Proxies)
+	switch {
+	case len(text) > 2*credentialBytesMax || !passPattern.MatchString(text):
+		return appGrant{}, wrongPass()
+	case !s.limits.callers.Take("apps "+limit.Network(addressOf(from)), time.Now()):
+		return appGrant{}, newProblem(http.StatusTooManyRequests, api.CodeForbidden, "this address opens applications too often", "")
+	}
+	g, err := s.ask(r.Context(), text, from)
+	if err == nil && ticket == (g.Cookie == text) {
+		return appGrant{}, wrongPass()
+	}
+	return g, err
+}
+
+func (s appGate) Redeem(r *http.Request, ticket string) (label, cookie string, err error) {
+	g, err := s.askFirst(r, ticket, true)
+	return g.Label, g.Cookie, err
+}
+
+func (s appGate) Enter(r *http.Request, cookie string, end context.CancelCauseFunc) (appproxy.Visit, error) {
+	g, err := s.askFirst(r, cookie, false)
+	if err != nil {
+		return appproxy.Visit{}, err
+	}
+	ctx, from := r.Context(), clientOf(r, s.cfg.Proxies)
+	go func() {
+		refusal := s.awaitRefusal(ctx, func() error {
+			now, err := s.ask(ctx, cookie, from)
+			if err == nil && (now.Entrance.Host != g.Entrance.Host || now.App != g.App) {
+				end(errors.New("the application has moved")) // the next request finds it
+			}
+			return err
+		})
+		if refusal != nil {
+			end(refusal)
+		}
+	}()
+	return appproxy.Visit{Label: g.Label, Account: g.Entrance.Account, App: g.App,
+		Dial: func(ctx context.Context) (net.Conn, error) { return s.dial(ctx, g) },
+		Run:  func(ctx context.Context, command string) (string, error) { return s.run(ctx, g.Entrance, command) },
+	}, nil
+}
+
+func (s appGate) dial(ctx context.Context, g appGrant) (net.Conn, error) {
+	network, address := "unix", g.App.Socket
+	if address == "" {
+		network, address = "tcp", fmt.Sprint("127.0.0.1:", g.App.Port)
+	}
+	ch, err := s.frontends.Tunnel(ctx, g.Entrance.Login, network, address)
+	switch {
+	case errors.Is(err, sshpool.ErrRefused):
+		return nil, appproxy.ErrNotListening
+	case err != nil:
+		return nil, g.Entrance.problem(err)
+	}
+	return ch, nil
+}
+
+func (s appGate) run(ctx context.Context, at entrance, command string) (string, error) {
+	ch, err := s.frontends.Command(ctx, at.Login, command)
+	if err != nil {
+		return "", at.problem(err)
+	}
+	defer ch.Close()
+	defer context.AfterFunc(ctx, func() { ch.Close() })()
+	ch.CloseWrite()
+	printed, err := io.ReadAll(io.LimitReader(ch, loginOutputBytesMax))
+	if err != nil || len(printed) == loginOutputBytesMax {
+		return "", err
+	}
+	status, said, err := ch.Wait(ctx)
+	if err == nil && status != 0 {
+		said = strings.TrimSpace(said)
+		err = newProblem(http.StatusServiceUnavailable, api.CodeInternal,
+			strings.TrimSuffix(fmt.Sprintf("its login has failed: %.300s", said[strings.LastIndexByte(said, '\n')+1:]), ": "), "it may still be starting")
+	}
+	return string(printed), at.problem(err)
+}

@@ -62,7 +62,7 @@ func (s *Server) listCourses(ctx context.Context, in *listCoursesIn) (*listOf[ap
 	var all []*courseRows
 	byID := map[string]*courseRows{}
 	for r := range ownedReservations.list(v, who, cmp.Or(in.Project, who.Project)) {
-		id := cmp.Or(r.Series, r.ID)
+		id := r.Course()
 		if byID[id] == nil {
 			byID[id] = &courseRows{}
 			all = append(all, byID[id])
@@ -95,18 +95,16 @@ func (s *Server) listCourses(ctx context.Context, in *listCoursesIn) (*listOf[ap
 
 func (s *Server) getCourse(ctx context.Context, in *FindIn) (*oneOf[api.Course], error) {
 	who, v := callerOf(ctx), s.cfg.State.View()
-	var dates []fsm.Reservation
-	if x, err := ownedSeries.find(v, who, *in); err == nil {
-		dates = v.OfSeries(x.ID)
+	found, err := findCourse(v, who, *in)
+	if err != nil {
+		return nil, err
+	}
+	dates := v.OfSeries(found.id)
+	if r, ok := v.Reservation(found.id); ok {
+		dates = append(dates, r)
 	}
 	if len(dates) == 0 {
-		r, err := ownedReservations.find(v, who, *in)
-		if err != nil {
-			return nil, err
-		}
-		if dates = []fsm.Reservation{r}; r.Series != "" {
-			dates = v.OfSeries(r.Series)
-		}
+		return nil, newProblem(http.StatusNotFound, api.CodeNotFound, "all dates of this series are forgotten", "")
 	}
 	var rows courseRows
 	for r := range pointers(dates) {

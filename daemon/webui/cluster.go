@@ -73,7 +73,6 @@ func (s *Server) clusterRoutes(mux *http.ServeMux) {
 		s.live("cluster", m.data, m.follow)(w, r)
 	})
 	s.clusterChangeRoutes(mux)
-	s.clusterUserRoutes(mux)
 }
 
 func (s *Server) cluster(w http.ResponseWriter, r *http.Request, v *visit) error {

@@ -59,11 +59,11 @@ func nodeNotices(r api.Reservation) []nodeNotice {
 	return all
 }
 
-// liveUsers keeps the notices about nodes up to date on the page of a cluster's people.
+// liveUsers keeps the notices about nodes up to date on the page of a course's people.
 func (s *Server) liveUsers() http.HandlerFunc {
-	return s.live("cluster-users", func(r *http.Request, v *visit) (any, error) {
+	return s.live("course-people", func(r *http.Request, v *visit) (any, error) {
 		c, _, err := v.Reservation(r.Context(), r.PathValue("id"), 0, 0)
-		return usersBody{Cluster: c}, err
+		return courseAt{Cluster: c}, err
 	}, func(ctx context.Context, r *http.Request, v *visit, index uint64) (uint64, error) {
 		return (&meter{}).follow(ctx, r, v, index)
 	})

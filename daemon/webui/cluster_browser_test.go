@@ -61,10 +61,6 @@ func TestPagesAboutPeopleSuitEverybody(t *testing.T) {
 	b := s.browser(s.token("studio"))
 	b.Go(page(c) + "/sure?do=release")
 	b.EveryLook("cluster-sure")
-	b.Go(page(c) + "/users")
-	b.JS("document.getElementById('account').value = 'carol'; document.querySelector('button[value=person]').click()")
-	b.Until("document.querySelector('.codes')")
-	b.EveryLook("cluster-users")
 	b.Go("/key?code=vcn.key.1")
 	b.EveryLook("key")
 }

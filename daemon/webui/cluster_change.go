@@ -18,9 +18,13 @@ const doneCookie = "__Host-vcn-done"
 
 // done are the words for what a form has done.
 var done = map[string]string{
+	"added": "They are added. Hand out their links; all other links stay as they are.", "known": "Nobody is new. All links stay as they are.",
+	"removed": "The person is removed.", "nobody": "This person is not in the course any more.", "changed": "The change is made.", "cancelled": "It is cancelled.",
+	"links": "The links are made.", "mailed": "The mails are on their way.", "replaced": "The new link is ready to hand out. The old one has ended.", "revoked": "The link is revoked.",
+
 	"end": "The slot has a new end.", "workers": "The workers are being changed.", "resume": "The cluster is booked again.",
 	"park": "The cluster is being parked.", "release": "The cluster is released.",
-	"users": "They are added.", "remove": "The account is removed.", "leave": "The worker leaves.",
+	"leave":   "The worker leaves.",
 	"restart": "The node restarts.", "stop": "The node is being stopped.", "start": "The node starts.",
 	"reinstall": "The worker gets a new disk when its jobs are done.", "time": "The booking has its new time.",
 }
@@ -56,7 +60,7 @@ func (s *Server) clusterForm(name string, do func(context.Context, *visit, api.R
 	})
 }
 
-// leadBack leads to a page of a cluster, which says once what was done.
+// leadBack leads to a page, which says once what was done.
 func leadBack(w http.ResponseWriter, r *http.Request, what, path string) {
 	http.SetCookie(w, &http.Cookie{Name: doneCookie, Value: what, Path: "/", MaxAge: 60, Secure: true, HttpOnly: true, SameSite: http.SameSiteLaxMode})
 	http.Redirect(w, r, path, http.StatusSeeOther)
@@ -108,7 +112,7 @@ func resumeCluster(ctx context.Context, v *visit, c api.Reservation, f url.Value
 type sureBody struct {
 	Cluster api.Reservation
 	Do      string
-	Of      string // a node or an account
+	Of      string // a node
 	Title   string
 	Lost    []string // what happens, a sentence each
 	Button  string
@@ -152,10 +156,6 @@ func sureOf(c api.Reservation, v *visit, do, of string) (sureBody, error) {
 		b.Lost = []string{"Its nodes are stopped now. Whoever is logged in is cut off, and jobs that run are lost.",
 			"Its disks are kept with all that is on them. Its cores and memory are given back: to resume it, there has to be room."}
 		b.Command = command("vcnctl", "park", c.Name, "--for", b.Keep)
-	case do == "remove" && of != "":
-		b.Title, b.Button = "Remove "+of+" from "+c.Name+"?", "Remove the account"
-		b.Lost = []string{"Open sessions and jobs of " + of + " end now.", "The home stays: who gets the same account again has it again."}
-		b.Command = command("vcnctl", "user", "remove", c.Name, of)
 	case do == "leave" && isNode:
 		b.Title, b.Button = "Remove "+of+" from "+c.Name+"?", "Remove the worker"
 		b.Lost = []string{"It gets no new jobs, and leaves when those that run there are done. Its disk is deleted then."}
@@ -253,8 +253,6 @@ func (s *Server) doSure(w http.ResponseWriter, r *http.Request, v *visit) error 
 		_, err = v.Reinstall(ctx, c.ID, api.ReinstallRequest{Nodes: []string{of}}, "")
 	case "leave":
 		_, err = v.Change(ctx, c.ID, api.Change{Remove: []string{of}}, "")
-	case "remove":
-		err = removeUser(r, v, c, of)
 	default:
 		_, err = v.Power(ctx, c.ID, api.PowerRequest{Action: do, Nodes: []string{of}}, "")
 	}
@@ -265,10 +263,6 @@ func (s *Server) doSure(w http.ResponseWriter, r *http.Request, v *visit) error 
 		s.render(w, body.Problem.Status, "cluster-sure", view{Title: body.Title, Section: "clusters", Who: v, Zone: v.Zone, Body: body})
 		return nil
 	}
-	path := "/clusters/" + c.ID
-	if do == "remove" {
-		path += "/users"
-	}
-	leadBack(w, r, do, path)
+	leadBack(w, r, do, "/clusters/"+c.ID)
 	return nil
 }

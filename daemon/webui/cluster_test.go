@@ -126,40 +126,6 @@ func TestParkingAndReleasingAskOnceAndSayWhatIsLost(t *testing.T) {
 	}
 }
 
-func TestPeopleAreAddedWithKeysOrCodes(t *testing.T) {
-	s := newStage(t, controltest.Options{})
-	c := s.reserve(controltest.Spec("render", 2))
-	v := s.visitor(s.Operator)
-	users := page(c) + "/users"
-	v.get(users).wants(t, "alice", "alice@studio", "vcnctl user add render carol --key carol.pub")
-	add := func(form url.Values) shown { return v.post(users, form) }
-	add(url.Values{"do": {"person"}, "account": {"carol"}, "key": {otherKey}}).wants(t, "They are added.", "carol@home")
-	add(url.Values{"do": {"person"}, "account": {"carol"}, "key": {controltest.Key}}).wants(t, "alice is there already")
-	add(url.Values{"do": {"person"}, "account": {"Dave!"}, "key": {"hello"}}).wants(t, `value="Dave!"`, "does not work")
-	add(url.Values{"do": {"person"}, "account": {"dave"}}).wants(t, "vcnctl key set --host https://127.0.0.1", "vcn.key.", "none yet; the code ends")
-	if p := v.get(users); p.has("vcn.key.") {
-		t.Error("a code is shown twice")
-	}
-	list := "name;key\nErin Example;\nAlice;" + controltest.Key + "\n"
-	add(url.Values{"do": {"look"}, "people": {list}}).wants(t, "Erin Example", "erin-example", "gets a one-time code", "has one already")
-	if n := len(s.now(c.ID).Spec.Users); n != 2 {
-		t.Errorf("looking at a list leaves %d accounts, want 2", n)
-	}
-	add(url.Values{"do": {"list"}, "people": {list}}).wants(t, "erin-example", "vcn.key.")
-	add(url.Values{"do": {"look"}, "people": {list + "Total;2\n"}}).wants(t, "has a code already", "line 4", "is skipped: it is a total")
-	add(url.Values{"do": {"list"}, "people": {list + "Total;2\n"}}).wants(t, "0 new accounts, 0 new codes", "is skipped: it is a total")
-	add(url.Values{"do": {"list"}, "people": {"name;mail\nBo;bo@a.example\n"}}).wants(t, "vcn.key.")
-	add(url.Values{"do": {"list"}, "people": {"name;mail\nBo;bo@b.example\n"}}).wants(t, "is that of a namesake")
-	add(url.Values{"do": {"look"}, "people": {manyPeople(api.UsersMax - 4)}}).wants(t, "at most 200 together")
-	add(url.Values{"do": {"list"}, "people": {"name;key\nZoe;hello\n"}}).wants(t, "The list cannot be understood.", "Line 2")
-
-	v.get(page(c)+"/sure?do=remove&of=carol").wants(t, "The home stays", "vcnctl user remove render carol")
-	v.post(page(c)+"/sure", url.Values{"do": {"remove"}, "of": {"carol"}}).wants(t, "The account is removed.")
-	if p := v.post(page(c)+"/sure", url.Values{"do": {"remove"}, "of": {"dave"}}); p.has("of=dave") || p.has("of=carol") {
-		t.Error("accounts that were removed are still there")
-	}
-}
-
 func TestNodesShowTheirLoad(t *testing.T) {
 	s := newStage(t, controltest.Options{Hosts: 1})
 	c := s.reserve(controltest.Spec("render", 1))

@@ -10,10 +10,10 @@ import (
 
 // clustersBody is the first page: what the visitor has, and how long he still has it.
 type clustersBody struct {
-	Clusters []clusterCard
-	All      bool   // also those that have ended
-	Search   string // in names, projects and ids
-	Total    int    // how many there are; some may not be shown
+	Courses []courseCard
+	All     bool   // also those that have ended
+	Search  string // in names, titles, projects and ids
+	Total   int    // how many there are; some may not be shown
 }
 
 // clustersShown bounds the page. Whoever has more searches.
@@ -27,19 +27,18 @@ type clusterCard struct {
 	Elapsed int64         // of its slot, in percent
 	Workers int
 	Ready   int // nodes
-	Connect string
 }
 
 func clustersData(r *http.Request, v *visit) (any, error) {
 	q := r.URL.Query()
 	body := clustersBody{All: q.Get("all") == "true", Search: q.Get("search")}
-	list, total, err := v.FindReservations(r.Context(), client.Find{Search: body.Search, All: body.All, Limit: clustersShown})
+	list, total, err := v.FindCourses(r.Context(), client.Find{Search: body.Search, All: body.All, Limit: clustersShown})
 	if err != nil {
 		return nil, err
 	}
 	body.Total = total
 	for _, c := range list {
-		body.Clusters = append(body.Clusters, cardOf(c, v.Now))
+		body.Courses = append(body.Courses, courseCardOf(c, v))
 	}
 	return body, nil
 }
@@ -60,9 +59,6 @@ func cardOf(r api.Reservation, now time.Time) clusterCard {
 	if r.State == api.StateActive || r.State == api.StateReady {
 		c.Left = max(r.End.Sub(now), 0)
 		c.Elapsed = max(0, min(100, 100*int64(now.Sub(r.Start))/max(1, int64(r.End.Sub(r.Start)))))
-		if r.Frontend != nil {
-			c.Connect = command("vcnctl", "ssh", r.Name)
-		}
 	}
 	return c
 }

@@ -2,7 +2,6 @@ package webui
 
 import (
 	"net/http"
-	"net/url"
 	"strings"
 
 	"vcn/api"
@@ -25,13 +24,6 @@ var errDeadCode = &api.Problem{Status: http.StatusNotFound, Code: api.CodeNotFou
 func (s *Server) keyRoutes(mux *http.ServeMux) {
 	mux.HandleFunc("GET /key", s.keyPage)
 	mux.HandleFunc("POST /key", s.keyPage)
-}
-
-// codeFor says how the owner of a new account uses a code.
-func codeFor(r *http.Request, cluster string, k api.KeyCode) clusterCode {
-	host := "https://" + r.Host
-	return clusterCode{KeyCode: k, Cluster: cluster, Link: host + "/key?" + url.Values{"code": {k.Code}}.Encode(),
-		Command: command("vcnctl", "key", "set", "--host", host, k.Code)}
 }
 
 func (s *Server) keyPage(w http.ResponseWriter, r *http.Request) {

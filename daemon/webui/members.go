@@ -2,20 +2,18 @@ package webui
 
 import (
 	"net/http"
-	"slices"
 	"strings"
 
 	"vcn/api"
 )
 
-// memberRoutes serves the forms of members: on the page of a project, and on that of a cluster's people.
+// memberRoutes serves the forms of members on the page of a project.
 func (s *Server) memberRoutes(mux *http.ServeMux) {
 	mux.HandleFunc("POST /projects/{name}/members", s.projectForm(setMember))
 	mux.HandleFunc("POST /projects/{name}/members/remove", s.projectForm(func(r *http.Request, v *visit, project string) error {
 		_, err := v.RemoveMember(r.Context(), project, typedIn(r, "id"), "")
 		return err
 	}))
-	mux.HandleFunc("POST /clusters/{id}/members", s.page(s.addMemberAccounts))
 }
 
 // memberForm is the form that adds a person, as it was typed.
@@ -37,24 +35,4 @@ func setMember(r *http.Request, v *visit, project string) error {
 	}
 	_, err := v.SetMember(r.Context(), project, req)
 	return err
-}
-
-// addMemberAccounts gives members accounts in a cluster. Accounts that are there stay as they are.
-func (s *Server) addMemberAccounts(w http.ResponseWriter, r *http.Request, v *visit) error {
-	c, _, err := v.Reservation(r.Context(), r.PathValue("id"), 0, 0)
-	if err != nil {
-		return err
-	}
-	ch := api.Change{AllMembers: new(typedIn(r, "allmembers") != "")}
-	f := reserveForm{r.PostForm}
-	for _, name := range f.words("members") {
-		if !slices.ContainsFunc(c.Spec.Users, func(u api.User) bool { return u.Name == name }) {
-			ch.Users = append(ch.Users, api.User{Name: name})
-		}
-	}
-	if _, err := v.Change(r.Context(), c.ID, ch, ""); err != nil {
-		return s.showUsers(w, r, v, usersBody{Form: f, Refused: refusal{Form: "members", Problem: problemOf(err)}})
-	}
-	leadBack(w, r, "users", "/clusters/"+c.ID+"/users")
-	return nil
 }

@@ -36,7 +36,8 @@ func TestFormsGiveMembersAccounts(t *testing.T) {
 	s.Member("studio", "ben", api.RoleMember)
 	form := url.Values{"name": {"lab"}, "workers": {"1"}, "for": {"1h"}, "members": {"ana"}}
 	v.post("/reserve/answer", form).wants(t, "It fits", "--members ana")
-	v.post("/reserve", form).wants(t, `id="user-ana"`)
-	v.post("/clusters/lab/members", url.Values{"members": {"cleo"}}).wants(t, "no member of project studio", `value="cleo"`)
-	v.post("/clusters/lab/members", url.Values{"allmembers": {"yes"}}).wants(t, `<th scope="row">ben</th>`)
+	v.post("/reserve", form)
+	v.get("/courses/lab/people").wants(t, `id="person-ana"`)
+	v.post("/courses/lab/people/add?way=members", url.Values{"members": {"cleo"}}).wants(t, "no member of project studio", `value="cleo"`)
+	v.post("/courses/lab/people/add?way=members", url.Values{"allmembers": {"yes"}}).wants(t, `id="person-ben"`)
 }

@@ -6,8 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/chromedp/chromedp"
-
 	"vcn/api"
 	"vcn/daemon/control/controltest"
 )
@@ -26,9 +24,6 @@ func TestPagesSuitEverybody(t *testing.T) {
 		t.Fatal(err)
 	}
 	b := s.browser(s.Operator)
-	b.Go("/clusters")
-	b.Do(chromedp.WaitReady("#clusters .card"))
-	b.EveryLook("clusters")
 	b.Go("/projects")
 	b.EveryLook("projects")
 	b.Go("/projects/studio")

@@ -264,11 +264,3 @@ func freeName(ctx context.Context, v *visit) string {
 	}
 	return "cluster-" + v.Now.In(v.Zone).Format("0102-1504")
 }
-
-// clusterCode is a one-time code for somebody who has no key yet.
-type clusterCode struct {
-	api.KeyCode
-	Cluster string
-	Link    string // to the page that takes the code
-	Command string
-}

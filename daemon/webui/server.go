@@ -90,6 +90,7 @@ func (s *Server) routes() http.Handler {
 	s.memberRoutes(pages)
 	s.followed(pages, "events", "Events", eventsData)
 	s.clusterRoutes(pages)
+	s.courseRoutes(pages)
 	s.keyRoutes(pages)
 	s.workspaceRoutes(pages)
 	s.providerRoutes(pages)

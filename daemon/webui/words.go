@@ -21,6 +21,7 @@ var functions = template.FuncMap{
 	"pieces":  piecesOf,
 	"rate":    rateWords,
 	"size":    sizeWords,
+	"persons": persons,
 	"state":   stateWord,
 	"command": command,
 	"notices": nodeNotices,

@@ -1,0 +1,173 @@
+package webui
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"net/url"
+	"slices"
+
+	"vcn/api"
+)
+
+// courseDatesShown bounds the dates on the page of a course, until the visitor asks for all.
+const courseDatesShown = 20
+
+// courseBody is the page of a course.
+type courseBody struct {
+	courseCard
+	Shown []courseRow
+	All   bool        // all dates are asked for
+	Homes *api.Volume // nil if the homes end with each date
+	Links handout     // zero for a viewer
+	Acts  bool
+	Done  string
+}
+
+// courseRow is one date in the visitor's words.
+type courseRow struct {
+	api.CourseDate
+	Day, Hours string
+}
+
+func (s *Server) courseRoutes(mux *http.ServeMux) {
+	mux.HandleFunc("GET /courses/{id}", s.page(s.showCourse))
+	mux.HandleFunc("GET /live/courses/{id}", s.live("course", func(r *http.Request, v *visit) (any, error) { return courseData(r, v) }, followEvents))
+	s.courseChangeRoutes(mux)
+	s.coursePeopleRoutes(mux)
+}
+
+func (s *Server) showCourse(w http.ResponseWriter, r *http.Request, v *visit) error {
+	b, err := courseData(r, v)
+	if err != nil {
+		return err
+	}
+	if b.Homes, err = homesVolume(r.Context(), v, b.Current); err != nil {
+		return err
+	}
+	if b.Acts && b.Left > 0 {
+		links, err := v.Links(r.Context(), b.ID)
+		if err != nil {
+			return err
+		}
+		b.Links = handoutOf(b.Course, links)
+	}
+	b.Done = takeDone(w, r)
+	return s.show(w, v, "course", b.Label(), "clusters", b)
+}
+
+// courseData returns the part of the page that follows events.
+func courseData(r *http.Request, v *visit) (courseBody, error) {
+	c, err := v.Course(r.Context(), r.PathValue("id"))
+	if err != nil {
+		return courseBody{}, err
+	}
+	b := courseBody{courseCard: courseCardOf(c, v), All: r.URL.Query().Get("all") == "true", Acts: v.Acts(c.Project)}
+	dates := c.Dates
+	if !b.All && len(dates) > courseDatesShown {
+		first := slices.IndexFunc(dates, func(d api.CourseDate) bool { return d.ID == c.Current.ID })
+		dates = dates[min(first, len(dates)-courseDatesShown):][:courseDatesShown]
+	}
+	for _, d := range dates {
+		b.Shown = append(b.Shown, courseRow{d, courseDay(d.Start, v.Zone, v.Now), courseHours(d, v.Zone)})
+	}
+	return b, nil
+}
+
+// homesVolume returns the data volume with a cluster's homes. It is nil if there is none, or none any more.
+func homesVolume(ctx context.Context, v *visit, c api.Reservation) (*api.Volume, error) {
+	i := slices.IndexFunc(c.Spec.Volumes, func(m api.VolumeMount) bool { return m.Mount == api.HomeMount })
+	if i < 0 {
+		return nil, nil
+	}
+	volume, err := v.Volume(ctx, c.Spec.Volumes[i].Name, c.Project)
+	if err != nil && problemOf(err).Code == api.CodeNotFound {
+		return nil, nil
+	}
+	return &volume, err
+}
+
+// courseAt is a course, and the date at which a form's changes begin.
+type courseAt struct {
+	courseCard
+	Cluster api.Reservation // that date
+	Chosen  bool            // the address names the date; else it is the current one
+	Day     string          // of that date
+	Which   whichDates
+}
+
+// coursePage makes a handler of a page below a course that is for members. The parameter "date" of its
+// address chooses the date.
+func (s *Server) coursePage(h func(http.ResponseWriter, *http.Request, *visit, courseAt) error) http.HandlerFunc {
+	return s.page(func(w http.ResponseWriter, r *http.Request, v *visit) error {
+		c, err := v.Course(r.Context(), r.PathValue("id"))
+		if err != nil {
+			return err
+		}
+		if !v.Acts(c.Project) {
+			return forMembers()
+		}
+		at := courseAt{courseCard: courseCardOf(c, v), Cluster: c.Current}
+		if id := r.URL.Query().Get("date"); id != "" {
+			if dateIn(c, id).ID == "" {
+				return &api.Problem{Status: http.StatusNotFound, Code: api.CodeNotFound, Detail: at.Label() + " has no such date."}
+			}
+			at.Chosen = at.Several()
+			if at.Cluster, _, err = v.Reservation(r.Context(), id, 0, 0); err != nil {
+				return err
+			}
+		}
+		at.Day, at.Which = courseDay(at.Cluster.Start, v.Zone, v.Now), whichDatesOf(c, at.Cluster.ID, v)
+		return h(w, r, v, at)
+	})
+}
+
+// Below returns the address of a page below the course, for the same date. query has names and values in turn.
+func (c courseAt) Below(path string, query ...string) string {
+	q := url.Values{}
+	if c.Chosen {
+		q.Set("date", c.Cluster.ID)
+	}
+	for pair := range slices.Chunk(query, 2) {
+		if pair[1] != "" {
+			q.Set(pair[0], pair[1])
+		}
+	}
+	return (&url.URL{Path: "/courses/" + c.ID + path, RawQuery: q.Encode()}).String()
+}
+
+// showCourseForm shows a page with a form, also after the form was refused.
+func (s *Server) showCourseForm(w http.ResponseWriter, v *visit, page, title string, refused *api.Problem, body any) error {
+	status := http.StatusOK
+	if refused != nil {
+		status = cmp.Or(refused.Status, http.StatusUnprocessableEntity)
+	}
+	s.render(w, status, page, view{Title: title, Section: "clusters", Who: v, Zone: v.Zone, Body: body})
+	return nil
+}
+
+// courseQuestion asks before something that cannot be taken back. Its form is sent to the page's own address.
+type courseQuestion struct {
+	Title   string
+	Follows []string // what happens, a sentence each
+	Which   whichDates
+	Begun   *begunChoice
+	Wider   string // address of the same question for the whole course
+	Button  string
+	Back    string
+	Command string
+	Problem *api.Problem
+}
+
+// askOrDo shows a question. When its form is sent, it acts and leads back, where done says so.
+func (s *Server) askOrDo(w http.ResponseWriter, r *http.Request, v *visit, q courseQuestion, done string, act func() error) error {
+	if r.Method == http.MethodPost {
+		err := act()
+		if err == nil {
+			leadBack(w, r, done, q.Back)
+			return nil
+		}
+		q.Problem, q.Which.Following = problemOf(err), r.PostFormValue(datesField) == datesFollowing
+	}
+	return s.showCourseForm(w, v, "course-sure", q.Title, q.Problem, q)
+}

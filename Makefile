@@ -200,7 +200,7 @@ lab-install: build build/vcn-lab ## the same, and the second host installs itsel
 	$(TEST) $(TAGGED)labguest,labinstall -v ./test/labguest -installs
 
 # Benchmarks that need no root, those that do, and those of the whole, with guests.
-BENCH = ./api/recur ./cluster ./daemon/control ./daemon/webui ./cli/simulate ./fsm ./placement ./rolls ./test/bench
+BENCH = ./api/recur ./cluster ./daemon/control ./daemon/httpapi ./daemon/webui ./cli/simulate ./fsm ./placement ./rolls ./test/bench
 BENCH_ROOTED = ./hostops/volume ./hostops/netlink ./hostops/iscsi/targetd
 BENCH_CALENDAR = Calendar|WhenRefused
 

@@ -38,7 +38,7 @@ func newClient(t *testing.T, w *world, token string) *client.Client {
 }
 
 // must is a call that has to go well.
-func must[T any](t *testing.T) func(T, error) T {
+func must[T any](t testing.TB) func(T, error) T {
 	return func(v T, err error) T {
 		t.Helper()
 		if err != nil {

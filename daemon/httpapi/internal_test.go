@@ -26,7 +26,7 @@ func asPeer(ctx context.Context, id string) context.Context {
 	return context.WithValue(ctx, peerKey{}, id)
 }
 
-func joinRequest(t *testing.T, id string) api.JoinRequest {
+func joinRequest(t testing.TB, id string) api.JoinRequest {
 	t.Helper()
 	csr, _, err := pki.NewCSR(id, id)
 	if err != nil {

@@ -23,7 +23,7 @@ func lab(w *world) (r api.Reservation, path string) {
 	return decode[api.Reservation](w.t, w.op("GET", api.PathReservations+"/lab", nil), 200), api.PathReservations + "/lab"
 }
 
-func nodeIn(t *testing.T, r api.Reservation, name string) api.Node {
+func nodeIn(t testing.TB, r api.Reservation, name string) api.Node {
 	t.Helper()
 	i := slices.IndexFunc(r.Nodes, func(n api.Node) bool { return n.Name == name })
 	if i < 0 {

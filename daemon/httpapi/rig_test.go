@@ -28,7 +28,7 @@ import (
 // world is some hosts' servers in one process: they find each other through
 // it, without sockets, so that virtual time works. Host 0 has the state.
 type world struct {
-	t        *testing.T
+	t        testing.TB
 	rig      *controltest.Rig
 	mu       sync.Mutex
 	leader   string
@@ -64,7 +64,7 @@ type host struct {
 	installs fakeInstalls
 }
 
-func newWorld(t *testing.T, o controltest.Options, hosts int) *world {
+func newWorld(t testing.TB, o controltest.Options, hosts int) *world {
 	t.Helper()
 	w := &world{t: t, hosts: map[string]*host{}, leader: controltest.HostID(0)}
 	w.rig = controltest.New(t, o)
@@ -85,7 +85,10 @@ func (h *host) packages(_ context.Context, words string, limit int) ([]api.Packa
 
 // add makes a server on the state of rig.
 func (w *world) add(id string, rig *controltest.Rig, peer bool) *host {
-	h := &host{w: w, id: id, peer: peer}
+	h, look := &host{w: w, id: id, peer: peer}, 100*time.Millisecond
+	if _, measures := w.t.(*testing.B); measures {
+		look = httpapi.DefaultTerminalLook
+	}
 	s, err := httpapi.New(httpapi.Config{
 		HostID: id, HostName: "name-of-" + id, Version: "test", State: rig.FSM, Control: rig.Control, Cluster: h,
 		PeerHost: func(r *http.Request) (string, bool) {
@@ -115,7 +118,7 @@ func (w *world) add(id string, rig *controltest.Rig, peer bool) *host {
 			return w.frontends.Dial(ctx, reservation)
 		},
 		Restart:      func(ctx context.Context, target bool) error { return h.restart(ctx, target) },
-		TerminalLook: 100 * time.Millisecond,
+		TerminalLook: look,
 		Installer:    installer{h},
 		LoadHistory:  func(reservation string) api.LoadHistory { return h.load[reservation] },
 		Meters: func(ctx context.Context) ([]httpapi.Metered, error) {
@@ -232,7 +235,7 @@ type answer struct {
 	body   []byte
 }
 
-func (a answer) problem(t *testing.T) api.Problem {
+func (a answer) problem(t testing.TB) api.Problem {
 	t.Helper()
 	var p api.Problem
 	if ct := a.header.Get("Content-Type"); ct != "application/problem+json" {
@@ -247,7 +250,7 @@ func (a answer) problem(t *testing.T) api.Problem {
 	return p
 }
 
-func decode[T any](t *testing.T, a answer, status int) T {
+func decode[T any](t testing.TB, a answer, status int) T {
 	t.Helper()
 	var v T
 	if a.status != status {

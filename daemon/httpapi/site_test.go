@@ -153,7 +153,7 @@ func (s *site) pendingApproval(project, token string) string {
 	return decode[api.Approval](s.t, s.ask(controltest.HostID(0), token, "POST", api.PathApprovals, req), 201).ID
 }
 
-func packedRoll(t *testing.T, name string) string {
+func packedRoll(t testing.TB, name string) string {
 	yaml := "name: " + name + "\nversion: \"1\"\ndescription: for tests\napps: [{name: web, title: Open, port: 80}]\napply: {\"*\": {packages: [hello]}}\n"
 	return string(must[[]byte](t)(rolls.Pack(fstest.MapFS{"roll.yaml": {Data: []byte(yaml)}}, ".")))
 }

@@ -113,6 +113,7 @@ func TestConsoleIsTypedAtInABrowser(t *testing.T) {
 	}
 	node := s.nodeHere(r)
 	b := s.browser(s.Operator)
+	b.Look(1280, "light")
 	b.Go("/clusters/" + r.ID + "/nodes/" + node + "/console")
 	rows := `document.querySelector('.xterm-rows').textContent`
 	b.Until(`document.getElementById('people').textContent.startsWith('project forge has the keyboard.')`)
@@ -130,5 +131,7 @@ func TestConsoleIsTypedAtInABrowser(t *testing.T) {
 	b.Until(`document.activeElement.getAttribute('href') === '#several'`)
 	b.Do(chromedp.SendKeys("#lines", "one\ntwo"), chromedp.Click("#several button"))
 	b.Until(rows + `.includes('two') && ` + rows + `.includes('one')`)
+	b.Do(chromedp.Click("#size"))
+	b.Until(`/stty cols 1\d\d rows/.test(` + rows + `)`)
 	b.EveryLook("console")
 }

@@ -103,14 +103,21 @@ func (s *Server) routes() http.Handler {
 	s.usageRoutes(pages)
 	s.consoleRoutes(pages)
 	s.appRoutes(pages)
+	s.accountRoutes(pages)
 	pages.HandleFunc("GET /audit", s.page(s.audit))
 
 	guarded := http.NewCrossOriginProtection().Handler(secured(gzhttp.GzipHandler(pages)))
+	streams := s.streamRoutes()
+	guardedStreams := http.NewCrossOriginProtection().Handler(secured(streams))
 	all := http.NewServeMux()
 	all.HandleFunc("GET /assets/{version}/{name}", serveAsset)
 	all.HandleFunc("POST "+api.PathLoginLink, s.createLink)
 	all.HandleFunc("GET "+terminalPath, s.terminal)
 	all.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
+		if _, pattern := streams.Handler(r); pattern != "" {
+			guardedStreams.ServeHTTP(w, r)
+			return
+		}
 		if _, pattern := pages.Handler(r); pattern != "" {
 			r.Body = http.MaxBytesReader(w, r.Body, formBytesMax)
 			guarded.ServeHTTP(w, r)

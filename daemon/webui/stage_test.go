@@ -20,6 +20,7 @@ import (
 	"vcn/api/client"
 	"vcn/daemon/control/controltest"
 	"vcn/daemon/httpapi"
+	"vcn/daemon/httpapi/frontendtest"
 	"vcn/daemon/webui"
 	"vcn/test/browser"
 )
@@ -35,16 +36,19 @@ type stage struct {
 	// meters, if it is set, is what the first host says of its nodes.
 	meters func() []httpapi.Metered
 	load   api.LoadHistory // of every cluster
+
+	frontends *frontendtest.Frontends
 }
 
 func newStage(t testing.TB, o controltest.Options) *stage {
 	t.Helper()
 	s := &stage{Rig: controltest.New(t, o), t: t}
+	s.frontends = frontendtest.New(t, s.FSM.View)
 	log := slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelWarn}))
 	answers, err := httpapi.New(httpapi.Config{
 		Audit:  s.Trail(),
 		HostID: controltest.HostID(0), HostName: "h0", Version: "test", State: s.FSM, Control: s.Control, Cluster: onlyHost{s.Gossip}, Log: log,
-		PeerHost: func(*http.Request) (string, bool) { return "", false }, Console: fakeConsole, Terminal: fakeTerminal,
+		PeerHost: func(*http.Request) (string, bool) { return "", false }, Console: fakeConsole, Terminal: fakeTerminal, Frontend: s.frontends.Dial,
 		LoadHistory: func(string) api.LoadHistory { return s.load },
 		Packages: func(_ context.Context, words string, _ int) (found []api.Package, _ error) {
 			if strings.Contains("gfortran", words) {
@@ -67,7 +71,7 @@ func newStage(t testing.TB, o controltest.Options) *stage {
 		t.Fatal(err)
 	}
 	s.http = httptest.NewTLSServer(answers.Limited(s.server, webui.Token))
-	t.Cleanup(func() { s.server.Stop(); s.http.Close() })
+	t.Cleanup(func() { s.server.Stop(); answers.Stop(); s.http.Close() })
 	s.api = s.as(s.Operator)
 	return s
 }

@@ -129,6 +129,15 @@ func (s *Server) showWorkspaceError(w http.ResponseWriter, r *http.Request, v *w
 		w.WriteHeader(http.StatusNoContent)
 		return
 	}
+	if r.Header.Get("Accept") == "application/problem+json" { // a script, which shows the sentences
+		if r.PathValue("code") != "" && p.Status == http.StatusUnauthorized {
+			p = errDeadLink
+		} else if lacksLogin(err) {
+			p = &api.Problem{Status: http.StatusUnauthorized, Code: api.CodeUnauthorized, Detail: "Your login has ended.", Next: "Load the page again to log in."}
+		}
+		writeProblem(w, &api.Problem{Status: p.Status, Code: p.Code, Detail: sentence(p.Detail), Next: sentence(p.Next)})
+		return
+	}
 	if r.PathValue("code") == "" && (v.ID == "" || p.Status == http.StatusUnauthorized) {
 		s.showError(w, r, v.Who, err)
 		return

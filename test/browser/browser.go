@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/chromedp/cdproto/emulation"
+	"github.com/chromedp/cdproto/input"
 	"github.com/chromedp/chromedp"
 )
 
@@ -65,8 +66,9 @@ func Open(t testing.TB, link string) *Page {
 			if err != nil {
 				return
 			}
-			refused := strings.Contains(m.String(), "status of 4") // the answer to a wrong form, which the page shows
-			if !refused && (m.IsException() || m.Type == "error" || m.Type == "warning") {
+			refused := strings.Contains(m.String(), "status of 4")      // the answer to a wrong form, which the page shows
+			slow := strings.Contains(m.String(), "task queue exceeded") // xterm on a busy machine
+			if !refused && !slow && (m.IsException() || m.Type == "error" || m.Type == "warning") {
 				b.mu.Lock()
 				b.bad = append(b.bad, m.String())
 				b.mu.Unlock()
@@ -225,6 +227,14 @@ func (b *Page) TabTo(selector string) {
 		b.Do(chromedp.KeyEvent("\t"))
 	}
 	b.t.Fatalf("nobody comes to %s by keyboard:\n%s", selector, Value(b, chromedp.Evaluate[string]("document.body.innerHTML")))
+}
+
+// Insert inserts text without key events, as on-screen keyboards do.
+func (b *Page) Insert(text string) {
+	b.t.Helper()
+	if _, err := chromedp.Call(b.ctx, input.InsertText, input.InsertTextParams{Text: text}); err != nil {
+		b.t.Fatal(err)
+	}
 }
 
 // Type presses keys, wherever the focus is.

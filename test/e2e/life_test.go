@@ -87,6 +87,7 @@ func TestLife(t *testing.T) {
 	step("the results of an array job are copied out", func(t *testing.T) { renderFrames(t, l.login, "alpha") })
 	step("people type at the consoles of nodes", l.console)
 	step("one can work in a browser by keyboard alone", l.keyboard)
+	step("a person without a key works in a browser until she is removed", l.personalLink)
 	step("a worker finds names and packages through its frontend", l.outside)
 	step("every host knows a cluster's address by its name", l.names)
 	step("only exposed ports answer from outside", l.ports)

@@ -1,46 +1,13 @@
 // The terminal of a node. Without this script the page shows the last lines as text.
-import { Terminal } from './xterm.mjs';
+import { openTerminal, sentence } from './terminal.js';
 
 const el = (id) => document.getElementById(id);
 const live = el('live'), people = el('people'), take = el('take'), lines = el('lines');
 
-// xterm writes its styles into elements and attributes of its own, which the page's content
-// policy refuses. Style sheets and properties that a script sets are allowed, and do the same.
-const create = document.createElement.bind(document);
-document.createElement = (tag, options) => {
-  const made = create(tag === 'style' ? 'template' : tag, options); // even an empty style is refused
-  if (tag === 'style') {
-    const sheet = new CSSStyleSheet();
-    document.adoptedStyleSheets.push(sheet);
-    Object.defineProperty(made, 'textContent', { set: (text) => sheet.replaceSync(text) });
-  } else if (tag === 'span') {
-    made.setAttribute = (name, value) => {
-      if (name === 'style') made.style.cssText = value;
-      else Element.prototype.setAttribute.call(made, name, value);
-    };
-  }
-  return made;
-};
-
-const term = new Terminal({
-  cols: 80, rows: 24, scrollback: 5000, fontSize: 15, fontFamily: 'ui-monospace, monospace',
-  minimumContrastRatio: 4.5, screenReaderMode: true,
-  theme: { background: '#12171d', foreground: '#e8edf2', cursor: '#86bdf5' },
-});
 live.hidden = false;
 el('log').hidden = true;
-term.open(el('terminal'));
-// The way out for people without a mouse: the browser moves the focus.
-term.attachCustomKeyEventHandler((e) => !(e.key === 'Tab' && e.shiftKey));
-
-const bytes = new TextEncoder();
-const messageMax = 32 << 10; // bytes; a host takes twice as much
 let socket, replay = false, tries = 0;
-
-function send(data) {
-  if (replay || socket?.readyState !== WebSocket.OPEN) return;
-  for (let at = 0; at < data.length; at += messageMax) socket.send(data.subarray(at, at + messageMax));
-}
+const { term, write } = openTerminal(() => (replay ? null : socket));
 
 function show(state) {
   if (state.before) {
@@ -64,11 +31,11 @@ function connect() {
   socket.onmessage = (e) => {
     tries = 0;
     if (typeof e.data === 'string') show(JSON.parse(e.data));
-    else term.write(new Uint8Array(e.data));
+    else write(e.data);
   };
   socket.onclose = (e) => {
     take.hidden = true;
-    const why = e.reason ? `${e.reason}. ` : '';
+    const why = e.reason ? `${sentence(e.reason)} ` : '';
     if (e.code === 1008 || tries >= 5) { // 1008: this one may not be here any more
       people.textContent = `${why}The terminal has ended. Load the page again to see more.`;
       return;
@@ -79,18 +46,21 @@ function connect() {
 }
 connect();
 
-term.onData((text) => send(bytes.encode(text)));
-term.onBinary((text) => send(Uint8Array.from(text, (c) => c.charCodeAt(0))));
+// typeLines reports whether the node gets the lines. It does not while somebody else has the keyboard.
+function typeLines(text) {
+  if (socket.readyState !== WebSocket.OPEN) return false;
+  if (!take.hidden) {
+    take.focus();
+    return false;
+  }
+  term.input(text.replace(/\n*$/, '\n').replaceAll('\n', '\r'));
+  term.focus();
+  return true;
+}
+
 take.addEventListener('click', () => { socket.send('{"type":true}'); term.focus(); });
+el('size').addEventListener('click', () => typeLines(`stty cols ${term.cols} rows ${term.rows}`));
 el('several').addEventListener('submit', (e) => {
   e.preventDefault();
-  if (socket.readyState !== WebSocket.OPEN) return; // it would be lost
-  if (!take.hidden) { // so it would, while somebody else has the keyboard
-    take.focus();
-    return;
-  }
-  send(bytes.encode(lines.value.replace(/\n*$/, '\n').replaceAll('\n', '\r')));
-  lines.value = '';
-  term.focus();
+  if (typeLines(lines.value)) lines.value = '';
 });
-term.focus();

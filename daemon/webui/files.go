@@ -1,0 +1,233 @@
+package webui
+
+import (
+	"cmp"
+	"io"
+	"net/http"
+	"net/url"
+	"path"
+	"strconv"
+	"strings"
+	"time"
+	"unicode"
+
+	"vcn/api"
+)
+
+const (
+	filesPerPage = 200
+	// partHeadTimeMax is how long a browser may pause between two files of a form.
+	partHeadTimeMax = time.Minute
+)
+
+// filesBody is the page of a folder.
+type filesBody struct {
+	*workspaceVisit
+	Path    string // as the visitor has named it; "." is the home
+	Crumbs  []fileRow
+	Rows    []fileRow
+	Delete  *fileRow // the page asks whether to delete it
+	Find    string
+	All     bool // hidden files are shown
+	Hidden  int  // how many names begin with a dot
+	More    bool // the API has left entries out
+	Done    string
+	Wrong   *api.Problem
+	Command string
+
+	Page, First, Last, Total int
+}
+
+// fileRow is an entry of a folder, or a folder above.
+type fileRow struct {
+	api.FileEntry
+	Path string
+}
+
+// Shown returns the name without characters that could hide or reorder text.
+func (f fileRow) Shown() string {
+	return strings.Map(func(r rune) rune {
+		if unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r) {
+			return unicode.ReplacementChar
+		}
+		return r
+	}, f.Name)
+}
+
+// Size returns the size in words.
+func (f fileRow) Size() string { return sizeWords(api.Quantity(f.SizeBytes)) }
+
+// filesAddress returns the address of a page below /files for a path, with pairs of more parameters.
+func filesAddress(v *workspaceVisit, page, name string, more ...string) string {
+	query := url.Values{"date": {v.Date.Reservation}, "path": {name}}
+	for i := 0; i+1 < len(more); i += 2 {
+		if more[i+1] != "" {
+			query.Set(more[i], more[i+1])
+		}
+	}
+	return v.Base + "/files" + page + "?" + query.Encode()
+}
+
+// To is filesAddress for the template.
+func (b filesBody) To(page, name string, more ...string) string {
+	if b.All {
+		more = append(more, "all", "true")
+	}
+	return filesAddress(b.workspaceVisit, page, name, more...)
+}
+
+// Turned returns the address of an earlier or later part of the list.
+func (b filesBody) Turned(by int) string {
+	return b.To("", b.Path, "find", b.Find, "page", strconv.Itoa(b.Page+by))
+}
+
+// Toggled returns the address that shows hidden files if this page does not, and the other way round.
+func (b filesBody) Toggled() string {
+	b.All = !b.All
+	return b.To("", b.Path, "find", b.Find)
+}
+
+// pathOf returns the path that a request names. Forms have it in their address, which keeps all bytes.
+func pathOf(r *http.Request) string { return path.Clean(r.URL.Query().Get("path")) }
+
+func (s *Server) filesPage(w http.ResponseWriter, r *http.Request, v *workspaceVisit) error {
+	return s.showFiles(w, r, v, pathOf(r), nil)
+}
+
+// showFiles shows a folder, and what went wrong in it, if anything did.
+func (s *Server) showFiles(w http.ResponseWriter, r *http.Request, v *workspaceVisit, dir string, wrong error) error {
+	date, err := v.running()
+	if err != nil {
+		return err
+	}
+	folder, err := v.API.Folder(r.Context(), date.Reservation, v.Account, dir)
+	if err != nil {
+		return cmp.Or(wrong, err)
+	}
+	q, status := r.URL.Query(), http.StatusOK
+	b := filesBody{workspaceVisit: v, Path: dir, Crumbs: crumbsOf(dir), Find: q.Get("find"), All: q.Get("all") == "true", More: folder.More, Done: doneOf(q),
+		Command: command("vcnctl", "cp", "FILE", v.Account+"@"+date.Name+":"+folder.Path)}
+	if wrong != nil {
+		b.Wrong = problemOf(wrong)
+		status = b.Wrong.Status
+	}
+	for _, f := range folder.Items {
+		row, hidden := fileRow{f, path.Join(dir, f.ExactName())}, strings.HasPrefix(f.Name, ".")
+		if f.ExactName() == q.Get("delete") {
+			b.Delete = &row
+		}
+		if hidden {
+			b.Hidden++
+		}
+		if (b.All || !hidden) && strings.Contains(strings.ToLower(f.Name), strings.ToLower(b.Find)) {
+			b.Rows = append(b.Rows, row)
+		}
+	}
+	b.Page, _ = strconv.Atoi(q.Get("page")) // anything else is the first
+	b.Total = len(b.Rows)
+	b.Page = max(1, min(b.Page, (b.Total+filesPerPage-1)/filesPerPage))
+	b.First, b.Last = (b.Page-1)*filesPerPage+1, min(b.Page*filesPerPage, b.Total)
+	b.Rows = b.Rows[b.First-1 : b.Last]
+	return s.showIn(w, v, status, "files", "Files · "+v.Heading(), b)
+}
+
+// crumbsOf returns the folders from the home, or from the root, down to dir.
+func crumbsOf(dir string) []fileRow {
+	at, top := ".", "Home"
+	if path.IsAbs(dir) {
+		at, top = "/", "Frontend"
+	}
+	crumbs := []fileRow{{api.FileEntry{Name: top}, at}}
+	for name := range strings.SplitSeq(dir, "/") {
+		if name != "" && name != "." {
+			at = path.Join(at, name)
+			crumbs = append(crumbs, fileRow{api.FileEntry{Name: name}, at})
+		}
+	}
+	return crumbs
+}
+
+// doneOf words what the form before has done.
+func doneOf(q url.Values) string {
+	if n, _ := strconv.Atoi(q.Get("uploaded")); n > 0 {
+		return "You have uploaded " + plural(n, "file") + "."
+	}
+	return map[string]string{"folder": "The folder is made.", "delete": "It is deleted."}[q.Get("done")]
+}
+
+// backToFiles leads to a folder after a form, or shows the folder with the form's error.
+func (s *Server) backToFiles(w http.ResponseWriter, r *http.Request, v *workspaceVisit, dir string, err error, done ...string) error {
+	if err != nil {
+		return s.showFiles(w, r, v, dir, err)
+	}
+	http.Redirect(w, r, filesAddress(v, "", dir, append(done, "all", r.URL.Query().Get("all"))...), http.StatusSeeOther)
+	return nil
+}
+
+func wrongForm(detail, next string) error {
+	return &api.Problem{Status: http.StatusUnprocessableEntity, Code: api.CodeInvalid, Detail: detail, Next: next}
+}
+
+func (s *Server) makeFolder(w http.ResponseWriter, r *http.Request, v *workspaceVisit) error {
+	date, err := v.running()
+	if err != nil {
+		return err
+	}
+	if name := strings.TrimSpace(r.PostFormValue("name")); name == "" || name == "." || name == ".." || strings.ContainsAny(name, "/\x00") {
+		err = wrongForm("A folder cannot have this name.", "Choose a name without a slash.")
+	} else {
+		err = v.API.MakeFolder(r.Context(), date.Reservation, v.Account, path.Join(pathOf(r), name))
+	}
+	return s.backToFiles(w, r, v, pathOf(r), err, "done", "folder")
+}
+
+func (s *Server) deleteFile(w http.ResponseWriter, r *http.Request, v *workspaceVisit) error {
+	date, err := v.running()
+	if err != nil {
+		return err
+	}
+	err = v.API.DeleteFile(r.Context(), date.Reservation, v.Account, pathOf(r), r.PostFormValue("recursive") == "true")
+	return s.backToFiles(w, r, v, path.Dir(pathOf(r)), err, "done", "delete")
+}
+
+// uploadForm takes files from a browser without scripts. It stops at the first one that fails.
+func (s *Server) uploadForm(w http.ResponseWriter, r *http.Request, v *workspaceVisit) error {
+	n, err := s.uploadParts(w, r, v)
+	if err == nil && n == 0 {
+		err = wrongForm("No file was chosen.", "Choose one or more files, then upload them.")
+	}
+	if err != nil && n > 0 {
+		p := *problemOf(err)
+		p.Detail, err = "the upload has stopped after "+plural(n, "file")+": "+p.Detail, &p
+	}
+	return s.backToFiles(w, r, v, pathOf(r), err, "uploaded", strconv.Itoa(n))
+}
+
+// uploadParts streams each file of a form to the frontend, and returns how many are there.
+func (s *Server) uploadParts(w http.ResponseWriter, r *http.Request, v *workspaceVisit) (n int, err error) {
+	parts, err := r.MultipartReader()
+	if err != nil {
+		return 0, nil
+	}
+	ctl := http.NewResponseController(w)
+	defer ctl.SetReadDeadline(time.Time{})
+	for replace := false; ; {
+		_ = ctl.SetReadDeadline(time.Now().Add(partHeadTimeMax)) // the API sets its own for a file
+		part, err := parts.NextPart()
+		switch {
+		case err == io.EOF: // a form that is cut off wraps it
+			return n, nil
+		case err != nil:
+			return n, wrongForm("the connection broke off", "send the other files again")
+		case part.FileName() == "":
+			replace = replace || part.FormName() == "replace"
+			continue
+		}
+		in := r.Clone(r.Context())
+		in.Method, in.Body, in.ContentLength = http.MethodPut, io.NopCloser(part), -1
+		if _, err := s.passOn(w, in, v, "/files/content", url.Values{"path": {path.Join(pathOf(r), part.FileName())}, "replace": {strconv.FormatBool(replace)}}); err != nil {
+			return n, err
+		}
+		n++
+	}
+}

@@ -83,7 +83,6 @@ func filterAnswer(res *http.Response) error {
 	}
 	h.Add("Content-Security-Policy", "frame-ancestors 'self'") // browsers apply each policy
 	h.Set("Cross-Origin-Resource-Policy", "same-origin")
-	h.Set("Cross-Origin-Opener-Policy", "same-origin")
 	h.Set("Origin-Agent-Cluster", "?1")
 	return nil
 }

@@ -161,6 +161,8 @@ func (s *Server) write(w http.ResponseWriter, status int, page, part string, dat
 		return
 	}
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
+	// Only pages have it: browsers refuse an answer that has both this and a sandbox, as files have.
+	w.Header().Set("Cross-Origin-Opener-Policy", "same-origin")
 	w.WriteHeader(status)
 	w.Write(text)
 }

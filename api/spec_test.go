@@ -197,6 +197,8 @@ func TestValidateRefuses(t *testing.T) {
 		field  string // that it names, and nothing else
 	}{
 		"no name":                        {func(s *Spec) { s.Name = "" }, "name"},
+		"a title of two lines":           {func(s *Spec) { s.Title = "a\nb" }, "title"},
+		"a long title":                   {func(s *Spec) { s.Title = strings.Repeat("ü", TitleSizeMax+1) }, "title"},
 		"a long name":                    {func(s *Spec) { s.Name = long }, "name"},
 		"capitals":                       {func(s *Spec) { s.Name = "Rendering" }, "name"},
 		"a dash at the end":              {func(s *Spec) { s.Name = "a-" }, "name"},

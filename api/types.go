@@ -51,9 +51,9 @@ type Spec struct {
 	Scratch    *Scratch      `json:"scratch,omitempty" change:"rolling" doc:"/scratch on data nodes. It is short for a worker group named scratch of appliance data, which brings the roll scratch; answers show that group; default: none"`
 	Volumes    []VolumeMount `json:"volumes,omitempty" change:"never" doc:"data volumes of the project that the cluster uses, at most 8. In a file, home: {volume: NAME} is short for {name: NAME, mount: /home}"`
 	Expose     []string      `json:"expose,omitempty" change:"in place" doc:"ports of the frontend that are open to the public, such as 443, 8443/tcp or 60000-60010/udp, at most 50; default: only ssh is open"`
-	Users      []User        `json:"users" change:"in place" doc:"accounts on the cluster, 1-200. One without keys names a member of the project by the account name of their profile"`
+	Users      []User        `json:"users" change:"in place" doc:"accounts on the cluster, 1-200. One with neither keys nor link names a member of the project by the account name of their profile"`
 	AllMembers bool          `json:"allMembers,omitempty" change:"in place" doc:"every member and manager of the project has an account, also those who join later; users may be empty then; default: only those in users"`
-	Each       []User        `json:"each,omitempty" change:"never" doc:"people who each get such a cluster of their own, NAME-ACCOUNT, with users and their own account on it; 1-200, and at most the policy's seriesMax, which is 100 unless the operator changes it. Whoever has no keys yet sets them with a one-time code; users must not be empty then; default: one cluster for all"`
+	Each       []User        `json:"each,omitempty" change:"never" doc:"people who each get such a cluster of their own, NAME-ACCOUNT, with users and their own account on it; 1-200, and at most the policy's seriesMax, which is 100 unless the operator changes it. Whoever has neither keys nor link sets keys with a one-time code; users must not be empty then; default: one cluster for all"`
 	AtEnd      *AtEnd        `json:"atEnd,omitempty" change:"in place" doc:"what happens at the end of the slot; default: release, warned 1d, 1h and 10m before"`
 	Notify     *Notify       `json:"notify,omitempty" change:"in place" doc:"who is told what happens; default: nobody"`
 }

@@ -30,9 +30,9 @@ is changed, on stderr. What deletes disks (LOSES_DATA) is only done with
 cannot be changed: that is refused as a whole.
 
 With --users, the people of a list have accounts beside those of the specification.
-Whoever has left the list loses the account or the code; the home stays. With --codes,
-new people without a key get one-time codes. Without --users, accounts that came from
-a list stay.
+Whoever has left the list loses the account or the code; the home stays. With --links,
+people get personal links, and need no key. With --codes, new people without a key get
+one-time codes. Without --users, accounts that came from a list stay.
 
 ` + followLong + `
 
@@ -64,6 +64,7 @@ func (a *app) applyCommand() *cobra.Command {
 	fl := c.Flags()
 	fl.StringVarP(&spec.file, "file", "f", "", "specification, YAML or JSON; - for stdin")
 	listFlag(fl, &spec.people)
+	fl.BoolVar(&spec.links, "links", false, "with --users: "+linksFlagText)
 	fl.BoolVar(&spec.codes, "codes", false, "with --users: "+codesFlagText)
 	fl.StringVar(&spec.project, "project", "", "project that pays (default: the specification's, or the token's)")
 	fl.StringVar(&spec.slot.zone, "zone", "", "IANA time zone of times without an offset (default: the specification's, TZ, or this machine's)")
@@ -147,6 +148,9 @@ func (a *app) applyTo(ctx context.Context, c *client.Client, r api.Reservation, 
 			return a.changeOnlyCodes(ctx, c, r, r)
 		case how.dryRun:
 			return a.print(applyPlan{Action: "nothing"}, func() { a.showChangePlan(api.ChangePlan{Name: r.Name}) })
+		}
+		if err := a.giveLinks(ctx, c, r.ID, r.Name); err != nil {
+			return err
 		}
 		r, err := a.followChange(ctx, c, how.followFlags, r, false) // an earlier change may be under way
 		if err != nil {

@@ -45,7 +45,7 @@ type changeFlags struct {
 	shapes          []string
 	rolls, packages []string
 	expose          portsValue
-	rename          string
+	rename, title   string
 	end             endFlags
 	allow           string
 	dryRun          bool
@@ -54,9 +54,11 @@ type changeFlags struct {
 	grow, shrinkOnly bool      // the short forms go in one direction
 }
 
+const titleChangeText = "what people call it; empty: its name"
+
 // changes are the flags that change something, as against how it is done.
 var changes = []string{"start", "end", "for", "extend", "shorten", "workers", "remove", "cpus", "memory", "disk", "shape",
-	"frontend-cpus", "frontend-memory", "frontend-disk", "rolls", "packages", "expose", "rename", "at-end", "grace", "park-for", "warn", "webhook", "mail"}
+	"frontend-cpus", "frontend-memory", "frontend-disk", "rolls", "packages", "expose", "rename", "title", "at-end", "grace", "park-for", "warn", "webhook", "mail"}
 
 func (a *app) changeCommand() *cobra.Command {
 	var f changeFlags
@@ -80,6 +82,7 @@ func (a *app) changeCommand() *cobra.Command {
 	f.end.register(c, false)
 	f.registerHow(fl)
 	fl.StringVar(&f.rename, "rename", "", "its new name")
+	fl.StringVar(&f.title, "title", "", titleChangeText)
 	c.RunE = a.run(func(ctx context.Context, args []string) error { return a.change(ctx, f, args[0], fl) })
 	return c
 }
@@ -205,7 +208,7 @@ func (a *app) changeOf(f changeFlags, spec api.Spec, set *pflag.FlagSet) (ch api
 		from string
 	}{
 		"start": {&ch.Start, start}, "end": {&ch.End, end}, "for": {&ch.For, f.slot.length}, "extend": {&ch.Extend, f.extend},
-		"shorten": {&ch.Shorten, f.shorten}, "deadline": {&ch.Deadline, f.deadline}, "rename": {&ch.Name, f.rename},
+		"shorten": {&ch.Shorten, f.shorten}, "deadline": {&ch.Deadline, f.deadline}, "rename": {&ch.Name, f.rename}, "title": {&ch.Title, f.title},
 	} {
 		if set.Changed(name) && (name != "start" || f.timeOfDay == "") {
 			*to.to = &to.from

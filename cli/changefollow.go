@@ -59,6 +59,9 @@ func (a *app) carryOut(ctx context.Context, c *client.Client, f changeFlags, ref
 	if err := a.changeCodes(ctx, c, r); err != nil {
 		return err
 	}
+	if err := a.giveLinks(ctx, c, r.ID, r.Name); err != nil {
+		return err
+	}
 	if runs(r) && r.End.Before(f.endBefore) {
 		a.note("%s ends in %s now: %s", r.Name, span(r.End.Sub(a.now()).Round(time.Second)), r.Spec.Cut())
 	}

@@ -87,13 +87,23 @@ func (a *app) changeOnlyCodes(ctx context.Context, c *client.Client, r api.Reser
 }
 
 // bookWithCodes books with reserve, which returns the reservations by their start. For a list of
-// people it makes the codes, too, and leaves no booking if it fails.
+// people it makes the links or the codes, too, and leaves no booking if the codes fail.
 func (a *app) bookWithCodes(ctx context.Context, c *client.Client, reserve func(context.Context) ([]api.Reservation, error)) error {
 	if len(a.people.people) == 0 {
 		_, err := reserve(ctx)
 		return err
 	}
-	codes, err := people.Book(ctx, c, people.Booking{Spec: a.people.spec, Codes: a.people.wanted(), Reserve: reserve})
+	course := a.people.spec.Name
+	codes, err := people.Book(ctx, c, people.Booking{Spec: a.people.spec, Codes: a.people.wanted(), Reserve: func(ctx context.Context) ([]api.Reservation, error) {
+		made, err := reserve(ctx)
+		if err == nil && len(made) > 0 {
+			course = made[0].Course()
+		}
+		return made, err
+	}})
+	if err == nil {
+		err = a.giveLinks(ctx, c, course, a.people.spec.Name)
+	}
 	for _, k := range codes {
 		a.people.give(k.KeyCode, c.Current())
 	}

@@ -81,6 +81,9 @@ func changeArgs(ch api.Change) []string {
 			out = append(out, "--"+flag+" "+*value)
 		}
 	}
+	if ch.Title != nil {
+		out = append(out, "--title TEXT")
+	}
 	text("start", ch.Start)
 	text("end", ch.End)
 	text("for", ch.For)

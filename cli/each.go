@@ -18,6 +18,7 @@ const eachAccountMin = 10
 
 func eachFlags(fl *pflag.FlagSet, f *reserveFlags) {
 	fl.StringVar(&f.each, "each", "", "list of people who each get such a cluster of their own, NAME-ACCOUNT; as for --users")
+	fl.BoolVar(&f.links, "links", false, "with --users or --each: "+linksFlagText)
 	fl.BoolVar(&f.codes, "codes", false, "with --users or --each: "+codesFlagText)
 	fl.BoolVar(&f.fitting, "those-that-fit", false, "with --each: book as many clusters as fit, and say who has none")
 }
@@ -36,6 +37,7 @@ func (a *app) addEach(ctx context.Context, f specFlags, spec *api.Spec) error {
 	if err != nil {
 		return err
 	}
+	known.Links = f.links
 	list, err := a.readList(ctx, f.each, size, known)
 	if err != nil {
 		return err

@@ -48,6 +48,7 @@ func (a *app) print(v any, asTable func()) error {
 	case b == nil:
 		asTable()
 		a.showCodes()
+		a.showLinks()
 	default:
 		fmt.Fprintf(a.stdout, "%s", b)
 	}

@@ -177,7 +177,7 @@ func (a *app) showReservation(r api.Reservation) {
 	if r.State == api.StateWaitlisted || r.State == api.StateParked {
 		begins = "" // nothing is booked
 	}
-	a.pairs("Name", r.Name, "ID", r.ID, "Project", r.Project, "State", state,
+	a.pairs("Name", r.Name, "Title", r.Spec.Title, "ID", r.ID, "Project", r.Project, "State", state,
 		"Slot", a.clockTime(r.Start)+" to "+a.clockTime(r.End), "Zone", r.Zone, "Series", r.Series,
 		"Provisioning from", begins, "Lead time", r.Lead, "Usable", a.usableLine(r), "Hosts", a.heldText(r),
 		"Waitlist", a.waitLine(r), "At end", atEndText(r.Spec.AtEnd), "Parked until", a.parkedUntil(r), "Change", a.changeText(r.Change),

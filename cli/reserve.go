@@ -17,8 +17,8 @@ import (
 
 const reserveLong = `Reserves a virtual cluster: a frontend, workers, a private network and disks for
 one slot. What it shall be comes from a specification (-f, YAML or JSON, - for
-stdin) or from flags. With -f, NAME, --project, and the flags of the slot, its
-end and notifications replace what the file says. --blueprint takes a ready
+stdin) or from flags. With -f, NAME, --title, --project, and the flags of the slot,
+its end and notifications replace what the file says. --blueprint takes a ready
 specification, of which all other flags replace parts.
 
 Times without an offset are times of your zone (TZ, or this machine's), or of
@@ -27,8 +27,9 @@ series is a reservation of its own, NAME-YYYYMMDD.
 
 --users gives the people of a list accounts on the cluster. --each gives each of them
 such a cluster of their own, NAME-ACCOUNT: all of them, or none. Run it again when the
-list has grown: only those who are new get one. With --codes, whoever has no ssh key
-gets a one-time code, with which they set it themselves: of a series once, for all dates.
+list has grown: only those who are new get one. With --links nobody needs an ssh key:
+each person gets a link, and works in a browser (see vcnctl user links). With --codes,
+whoever has no key gets a one-time code instead, with which they set it themselves.
 
 --offer takes what vcnctl when has held; the offer says what it is. --wait-for
 puts it on the waitlist if it does not fit: it is booked by itself as soon as
@@ -80,7 +81,7 @@ func (a *app) reserveCommand() *cobra.Command {
 			"Four workers with Slurm for eight hours, from now on", "vcnctl reserve mine --workers 4 --cpus 2 --memory 2GiB --for 8h --rolls slurm --key ~/.ssh/id_ed25519.pub --wait",
 			"Each Monday morning in Berlin, summer and winter; those dates that fit", "vcnctl reserve course --workers 8 --start 2030-10-07T09:00 --for 4h --zone Europe/Berlin --repeat 'FREQ=WEEKLY;COUNT=12' --except 2030-12-23 --partial",
 			"As soon as it fits within two days, and keep the disks at the end", "vcnctl reserve mine --workers 16 --for 8h --wait-for 2d --at-end park",
-			"A class on one cluster, and a small cluster for each of its students", "vcnctl reserve --blueprint class --workers 8 --users students.csv --codes\n  vcnctl reserve lab --blueprint class --workers 1 --each students.csv --codes",
+			"A class on one cluster, and a small cluster for each of its students", "vcnctl reserve --blueprint class --workers 8 --users students.csv --links\n  vcnctl reserve lab --blueprint class --workers 1 --each students.csv --links",
 			"Take an offer", "vcnctl reserve --offer ID",
 			"From stdin, for a script", "generate-spec | vcnctl reserve -f - -o json"),
 		Args: atMost(1, "at most a NAME"),
@@ -219,6 +220,7 @@ func (a *app) book(ctx context.Context, f reserveFlags, name string, call func(c
 	a.note("%s", a.bookedLine(r))
 	if a.flags.output == outputTable { // people can use their codes meanwhile, and nothing shows them again
 		a.showCodes()
+		a.showLinks()
 		a.people = userList{}
 	}
 	return a.waitReady(ctx, c, r, time.Duration(f.waitMax), began)

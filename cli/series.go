@@ -161,6 +161,7 @@ them refuses, none is changed.`,
 		Args: exactly(1, "a NAME"), ValidArgsFunction: a.completeSeries,
 	}
 	f.registerSeries(c)
+	c.Flags().StringVar(&f.title, "title", "", titleChangeText)
 	c.Flags().StringVar(&from, "from", "", fromFlagText)
 	c.RunE = a.run(func(ctx context.Context, args []string) error {
 		return a.seriesChange(ctx, f, args[0], from, c.Flags())
@@ -205,10 +206,16 @@ func (a *app) changeDates(ctx context.Context, ref, from string, dryRun bool, of
 		if err != nil {
 			return api.SeriesResult{}, err
 		}
+		var result api.SeriesResult
 		if from != "" {
-			return c.ChangeSeriesFrom(ctx, s.ID, from, ch, dryRun)
+			result, err = c.ChangeSeriesFrom(ctx, s.ID, from, ch, dryRun)
+		} else {
+			result, err = c.ChangeSeries(ctx, s.ID, ch, dryRun)
 		}
-		return c.ChangeSeries(ctx, s.ID, ch, dryRun)
+		if err == nil && !dryRun && len(result.Booked) > 0 {
+			err = a.giveLinks(ctx, c, s.ID, s.Name)
+		}
+		return result, err
 	})
 	if err != nil {
 		if ctx.Err() != nil && !dryRun {

@@ -21,7 +21,7 @@ import (
 type specFlags struct {
 	file            string
 	blueprint       string
-	project         string
+	project, title  string
 	slot            slotFlags
 	end             endFlags
 	workers         int
@@ -37,7 +37,7 @@ type specFlags struct {
 	admin           bool
 	members         memberFlags
 	people, each    string // files
-	codes           bool
+	codes, links    bool
 	me              api.Me // whose profile is the own account
 	applied         bool   // a cluster of this name may stand
 }
@@ -52,6 +52,7 @@ func (f *specFlags) register(c *cobra.Command) {
 	fl.StringVarP(&f.file, "file", "f", "", "specification, YAML or JSON; - for stdin")
 	blueprintFlag(c, &f.blueprint)
 	fl.StringVar(&f.project, "project", "", "project that pays (default: the token's)")
+	fl.StringVar(&f.title, "title", "", "what people call it, such as 'Numerical Methods' (default: its name)")
 	f.slot.register(fl)
 	f.end.register(c, true)
 	shapeFlagSet(fl, &f.shape, "", "each worker", true)
@@ -88,8 +89,8 @@ func shapeFlagSet(fl *pflag.FlagSet, n *api.NodeShape, prefix, of string, defaul
 func (a *app) specOf(ctx context.Context, f specFlags, args []string, set *pflag.FlagSet, command string) (api.Spec, error) {
 	var spec api.Spec
 	var err error
-	if (f.people == "-" || f.each == "-") && f.file == "-" {
-		return spec, usage("a specification and a list cannot both be read from stdin", "Give one of them a file")
+	if err := f.checkList(); err != nil {
+		return spec, err
 	}
 	if f.file != "" {
 		if set.Changed("blueprint") {
@@ -116,9 +117,7 @@ func (a *app) specOf(ctx context.Context, f specFlags, args []string, set *pflag
 	if len(args) == 1 {
 		spec.Name = args[0]
 	}
-	if f.project != "" {
-		spec.Project = f.project
-	}
+	spec.Project, spec.Title = cmp.Or(f.project, spec.Project), cmp.Or(f.title, spec.Title)
 	if f.each != "" {
 		err = a.addEach(ctx, f, &spec)
 	} else if f.people != "" {
@@ -151,6 +150,19 @@ func (a *app) specOf(ctx context.Context, f specFlags, args []string, set *pflag
 		a.tellBlueprint(f.blueprint, spec)
 	}
 	return spec, nil
+}
+
+// checkList refuses flags for a list of people that exclude each other.
+func (f specFlags) checkList() error {
+	switch {
+	case (f.people == "-" || f.each == "-") && f.file == "-":
+		return usage("a specification and a list cannot both be read from stdin", "Give one of them a file")
+	case f.links && f.codes:
+		return errLinksAndCodes
+	case f.links && f.people+f.each == "":
+		return usage("--links is for the people of a list", "Give the list with --users. For accounts that exist: vcnctl user links COURSE --make")
+	}
+	return nil
 }
 
 func fileName(f string) string {
@@ -258,7 +270,7 @@ func (a *app) account() string {
 // toFlags names the flags that wrong fields came from.
 func toFlags(errs []api.FieldError) []api.FieldError {
 	names := map[string]string{
-		"name": "NAME", "project": "--project",
+		"name": "NAME", "title": "--title", "project": "--project",
 		"workers[0].count": "--workers", "workers[0].cpus": "--cpus", "workers[0].memory": "--memory", "workers[0].disk": "--disk",
 		"frontend.cpus": "--frontend-cpus", "frontend.memory": "--frontend-memory", "frontend.disk": "--frontend-disk",
 		"workers[0].boot": "--boot", "scratch.size": "--scratch", "scratch.over": "--scratch-over",

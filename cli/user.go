@@ -17,12 +17,12 @@ import (
 func (a *app) userCommand() *cobra.Command {
 	return group("user", "Give people accounts on a cluster",
 		`Adds accounts to a cluster and removes them, whether it is booked, runs or is parked.
-Nodes that join later get the same accounts. People log in with their ssh keys: there
-are no passwords.
+Nodes that join later get the same accounts. People log in with their ssh keys, or
+work in a browser by their personal links. There are no passwords.
 
 `+followLong,
 		examples("A colleague", "vcnctl user add mine carol --key carol.pub", "Who is there?", "vcnctl user list mine", "She has left", "vcnctl user remove mine carol"),
-		a.userListCommand(), a.userAddCommand(), a.userKeyCommand(), a.userRemoveCommand())
+		a.userListCommand(), a.userAddCommand(), a.userKeyCommand(), a.userLinksCommand(), a.userRemoveCommand())
 }
 
 func (a *app) userListCommand() *cobra.Command {
@@ -40,8 +40,10 @@ func (a *app) userListCommand() *cobra.Command {
 				keys := strings.Join(keyComments(u.Keys), ", ")
 				if u.Member != "" {
 					keys += " (a member's profile)"
+				} else if u.Link {
+					keys += " (by link)"
 				}
-				return []string{u.Name, map[bool]string{true: "yes", false: "no"}[u.Admin], keys}
+				return []string{u.Name, map[bool]string{true: "yes", false: "no"}[u.Admin], strings.TrimSpace(keys)}
 			}); err != nil || a.flags.output != outputTable {
 				return err
 			}
@@ -79,6 +81,7 @@ type userFlags struct {
 	from               string // the first date of a series
 	list               string // a file
 	codes, newCodes    bool
+	links              bool
 	members            memberFlags
 	follow             followFlags
 }
@@ -96,7 +99,7 @@ func (f *userFlags) register(fl *pflag.FlagSet) {
 func (a *app) userAddCommand() *cobra.Command {
 	var f userFlags
 	c := &cobra.Command{
-		Use: "add CLUSTER {NAME {--key FILE | --codes} | --users FILE | --members NAMES | --all-members}", Short: "Add an account, or those of a list of people",
+		Use: "add CLUSTER {NAME {--key FILE | --links | --codes} | --users FILE | --members NAMES | --all-members}", Short: "Add an account, or those of a list of people",
 		Long: `Adds an account to a cluster: with a home, with a key of its own between the nodes,
 and with the ssh keys that its owner logs in with.
 
@@ -109,6 +112,9 @@ the list has grown. The list is a table in .xlsx or CSV with a header (name, fir
 last name, mail, login, key, in many languages) or has a person on each line. Keys stand
 in the list, or in .pub files beside it. Each row that gives nobody an account is named.
 
+With --links nobody needs a key: each person gets a link, and works in a browser. Links
+that exist stay. vcnctl user links shows and mails them.
+
 With --codes, whoever has no key gets a code. It works once, and ends with the slot.
 The account comes to be when its owner sets a key: vcnctl key set CODE. If CLUSTER is a
 date of a series, it then is on the later dates, too. Run it again when the list has
@@ -117,8 +123,7 @@ vcnctl user add CLUSTER NAME --codes.`,
 		Example: examples("A colleague", "vcnctl user add mine carol --key carol.pub", "Who may use sudo", "vcnctl user add mine carol --key carol.pub --admin",
 			"Two members of the project", "vcnctl user add mine --members ana,ben",
 			"A class", "vcnctl user add mine --users students.csv --dry-run",
-			"A class in which not everybody has a key", "vcnctl user add mine --users students.csv --codes",
-			"A table of mails and commands, to send with a mail merge", "vcnctl user add mine --users students.csv --codes -o json | jq -r '.people[] | select(.code) | [.mail, .person, .command] | @csv'",
+			"A class that works in a browser", "vcnctl user add mine --users students.csv --links",
 			"In all weeks of a course", "vcnctl user add course carol --key carol.pub --series"),
 		ValidArgsFunction: a.completeReservation,
 	}
@@ -131,34 +136,39 @@ vcnctl user add CLUSTER NAME --codes.`,
 	fl := c.Flags()
 	listFlag(fl, &f.list)
 	f.members.register(fl)
+	fl.BoolVar(&f.links, "links", false, linksFlagText)
 	fl.BoolVar(&f.codes, "codes", false, codesFlagText)
 	fl.BoolVar(&f.newCodes, "new-codes", false, "as --codes, and give those others who have not used theirs")
 	fl.StringArrayVar(&f.keys, "key", nil, "file of an ssh public key; may be repeated")
 	fl.BoolVar(&f.admin, "admin", false, "the account may use sudo on the nodes")
 	f.register(fl)
-	c.RunE = a.run(func(ctx context.Context, args []string) error {
-		switch {
-		case f.members.given():
-			return a.addMembers(ctx, f, args[0])
-		case (f.codes || f.newCodes) && f.series:
-			return usage("--codes is for one cluster, not for a series", "Make codes for its next date. Whoever uses one has the account on the later dates, too: vcnctl user add NAME-YYYYMMDD --codes")
-		case (f.codes || f.newCodes) && len(f.keys) > 0:
-			return usage("--codes and --key exclude each other", "Whoever has a key needs no code")
-		case f.list != "" && len(f.keys) > 0:
-			return usage("--users and --key exclude each other", "The list has the keys, or names files beside it")
-		case f.codes || f.newCodes || f.list != "":
-			return a.addList(ctx, f, args)
-		}
-		return a.changeUsers(ctx, f, args[0], func(had []api.User) (ch api.Change, err error) {
-			if slices.ContainsFunc(had, func(u api.User) bool { return u.Name == args[1] }) {
-				return ch, accountExists(args[0], args[1])
-			}
-			keys, err := a.givenKeys(f.keys)
-			ch.Users = []api.User{{Name: args[1], Keys: keys, Admin: f.admin}}
-			return ch, err
-		})
-	})
+	c.RunE = a.run(func(ctx context.Context, args []string) error { return a.addUsers(ctx, f, args) })
 	return c
+}
+
+func (a *app) addUsers(ctx context.Context, f userFlags, args []string) error {
+	switch {
+	case f.members.given():
+		return a.addMembers(ctx, f, args[0])
+	case (f.codes || f.newCodes) && f.links:
+		return errLinksAndCodes
+	case (f.codes || f.newCodes) && f.series:
+		return usage("--codes is for one cluster, not for a series", "Make codes for its next date. Whoever uses one has the account on the later dates, too: vcnctl user add NAME-YYYYMMDD --codes")
+	case (f.codes || f.newCodes) && len(f.keys) > 0:
+		return usage("--codes and --key exclude each other", "Whoever has a key needs no code")
+	case f.list != "" && len(f.keys) > 0:
+		return usage("--users and --key exclude each other", "The list has the keys, or names files beside it")
+	case f.codes || f.newCodes || f.links || f.list != "":
+		return a.addList(ctx, f, args)
+	}
+	return a.changeUsers(ctx, f, args[0], func(had []api.User) (ch api.Change, err error) {
+		if slices.ContainsFunc(had, func(u api.User) bool { return u.Name == args[1] }) {
+			return ch, accountExists(args[0], args[1])
+		}
+		keys, err := a.givenKeys(f.keys)
+		ch.Users = []api.User{{Name: args[1], Keys: keys, Admin: f.admin}}
+		return ch, err
+	})
 }
 
 // addList adds the people of a list who have no account yet, or one account without a key. Those who
@@ -174,6 +184,7 @@ func (a *app) addList(ctx context.Context, f userFlags, args []string) error {
 	if err != nil {
 		return err
 	}
+	known.Links = f.links
 	add, err := a.newcomers(ctx, f, args, r, known)
 	if err != nil {
 		return err
@@ -192,6 +203,11 @@ func (a *app) addList(ctx context.Context, f userFlags, args []string) error {
 			}
 			return api.Change{Users: add}, nil
 		})
+	case f.links && !f.dryRun:
+		if err := a.withClient(ctx, func(c *client.Client) error { return a.giveLinks(ctx, c, r.ID, args[0]) }); err != nil {
+			return err
+		}
+		return a.print(struct{}{}, func() { fmt.Fprintln(a.stdout, "Everybody on the list has an account.") })
 	case !f.codes && !f.newCodes:
 		return a.print(struct{}{}, func() { fmt.Fprintln(a.stdout, "Everybody on the list has an account or a code. Nothing was changed.") })
 	case f.dryRun:
@@ -216,7 +232,7 @@ func (a *app) clusterOrNextDate(ctx context.Context, c *client.Client, ref strin
 	return api.Reservation{}, usage(s.Name+" has no date that has not begun", "Add the people to a date that runs: vcnctl user add NAME-YYYYMMDD --users FILE")
 }
 
-// newcomers reads the people who are to be added, and returns the accounts of those with keys.
+// newcomers reads the people who are to be added, and returns the accounts of those with keys or links.
 func (a *app) newcomers(ctx context.Context, f userFlags, args []string, r api.Reservation, known people.Known) (add []api.User, err error) {
 	var list userList
 	switch {
@@ -230,6 +246,14 @@ func (a *app) newcomers(ctx context.Context, f userFlags, args []string, r api.R
 		return nil, accountExists(r.Name, args[1])
 	case api.AccountFault(args[1]) != "":
 		return nil, usage("the account is not right", "", api.FieldError{Field: "NAME", Value: args[1], Want: api.AccountFault(args[1])})
+	case f.links:
+		p := listed{Person: args[1], Account: args[1], Keys: []string{}, place: people.New, linked: true}
+		if len(f.keys) > 0 {
+			if p.Keys, err = a.readKeys(f.keys); err != nil {
+				return nil, err
+			}
+		}
+		list.people = []listed{p}
 	default:
 		list.people = []listed{{Person: args[1], Account: args[1], Keys: []string{}, Note: needsCode, place: people.Keyless}}
 	}
@@ -275,7 +299,7 @@ func (a *app) userKeyCommand() *cobra.Command {
 				return ch, usage(args[0]+" has no account "+args[1], "See those there are: vcnctl user list "+args[0])
 			}
 			keys, err := a.givenKeys(f.keys)
-			ch.Users = []api.User{{Name: args[1], Keys: keys, Admin: had[i].Admin, Person: had[i].Person}}
+			ch.Users = []api.User{{Name: args[1], Keys: keys, Admin: had[i].Admin, Link: had[i].Link, Person: had[i].Person}}
 			return ch, err
 		})
 	})

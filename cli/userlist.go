@@ -34,15 +34,17 @@ type listed struct {
 	Keys    []string `json:"keys"`
 	Line    int      `json:"line"`
 	Note    string   `json:"note,omitempty"`
+	Link    string   `json:"link,omitempty"`
 	withOneTime
 	admin    bool
+	linked   bool // gets a personal link
 	identity api.Identity
 	place    people.Place
 }
 
-// user returns the account of a person who has keys.
+// user returns the account of a person who has keys or gets a link.
 func (p listed) user() api.User {
-	return api.User{Name: p.Account, Keys: p.Keys, Admin: p.admin, Person: p.identity}
+	return api.User{Name: p.Account, Keys: p.Keys, Admin: p.admin, Link: p.linked, Person: p.identity}
 }
 
 // userList is a list of people that a command was given.
@@ -53,6 +55,8 @@ type userList struct {
 	notes   []string
 	spec    api.Spec // that is booked for them
 	left    []string // accounts whose codes end, because their people have left the list
+	course  string   // its name, once the links are made
+	mails   bool     // the site can mail them
 	shown   bool     // the codes were printed
 }
 
@@ -61,6 +65,7 @@ func listFlag(fl *pflag.FlagSet, to *string) { fl.StringVar(to, "users", "", use
 // readList reads a list of people beside what is known of their cluster.
 func (a *app) readList(ctx context.Context, file string, accountSize int, known people.Known) (userList, error) {
 	out := userList{file: fileName(file)}
+	known.Apart = known.Links // a link tells its person the account
 	list, err := interruptible(ctx, func() (people.List, error) {
 		text, dir, err := a.readListFile(file)
 		if err != nil {
@@ -88,7 +93,7 @@ func (a *app) readList(ctx context.Context, file string, accountSize int, known 
 	}
 	for _, p := range list.People {
 		out.people = append(out.people, listed{Person: p.Label(), Mail: p.Mail, Account: p.Account, Keys: append([]string{}, p.Keys...), Line: p.Line,
-			Note: placeNotes[p.Place], identity: p.Identity(), place: p.Place})
+			Note: placeNotes[p.Place], identity: p.Identity(), place: p.Place, linked: p.Link})
 	}
 	return out, nil
 }
@@ -156,8 +161,9 @@ func (l userList) needKeys() error {
 		has = "person has"
 	}
 	return &api.Problem{Title: "Usage", Status: 400, Code: api.CodeInvalid, Reasons: who,
-		Detail: fmt.Sprintf("%s: %d %s no ssh key, and nobody can log in without one", l.file, len(who), has),
-		Next: "Nothing was changed. Each of them makes a key with: ssh-keygen -t ed25519\n" +
+		Detail: fmt.Sprintf("%s: %d %s no ssh key", l.file, len(who), has),
+		Next: "Nothing was changed. To give them personal links, with which a browser is enough, add --links to vcnctl reserve, apply or user add\n" +
+			"Or each of them makes a key with: ssh-keygen -t ed25519\n" +
 			"and sends you the file that ends in .pub. Put its text into a column \"key\" of the list,\n" +
 			"or save it beside the list under the account's name, such as " + account + ".pub\n" +
 			"Or give them codes, with which they set their keys themselves: add --codes to vcnctl reserve, apply or user add"}
@@ -174,7 +180,7 @@ func (a *app) addPeople(ctx context.Context, f specFlags, spec *api.Spec) error 
 	if err != nil {
 		return err
 	}
-	known.Spec, known.Rekey = spec.Users, true
+	known.Spec, known.Rekey, known.Links = spec.Users, true, f.links
 	list, err := a.readList(ctx, f.people, people.AccountSizeMax, known)
 	if err != nil {
 		return err
@@ -201,7 +207,7 @@ func (a *app) addPeople(ctx context.Context, f specFlags, spec *api.Spec) error 
 			spec.Users = append(spec.Users, u)
 		case p.place == people.Has && userNamed(known.Spec, p.Account) < 0:
 			had := known.Users[userNamed(known.Users, p.Account)]
-			if u.Person = had.Person; len(u.Keys) == 0 {
+			if u.Person, u.Link = had.Person, u.Link || had.Link; len(u.Keys) == 0 {
 				u.Keys = had.Keys
 			}
 			spec.Users = append(spec.Users, u)

@@ -40,6 +40,8 @@ func (a *app) addMembers(ctx context.Context, f userFlags, ref string) error {
 	switch {
 	case f.codes || f.newCodes || f.list != "" || len(f.keys) > 0:
 		return usage("--members and --all-members exclude --key, --codes and --users", "The keys of members are those of their profiles")
+	case f.links:
+		return usage("--members and --all-members exclude --links", "Members open their accounts with their login")
 	case f.admin && len(f.members.names) == 0:
 		return usage("--admin is for members by their names", "Name those who may use sudo: --members NAMES --admin")
 	}

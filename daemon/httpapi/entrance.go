@@ -66,6 +66,7 @@ func (s *Server) entranceFor(ctx context.Context, q accessRequest) (_ entrance, 
 // checkFrontend refuses a cluster whose frontend does not run.
 func (s *Server) checkFrontend(r *fsm.Reservation) error {
 	switch {
+	case r.State == api.StateEnding && usable(r): // in its grace people save their work
 	case r.State == api.StateEnding && r.Outcome != api.StateParked, !r.Live():
 		return newProblem(http.StatusConflict, api.CodeConflict, "the time of "+r.Name+" is over", "")
 	case r.State == api.StateEnding, r.State == api.StateParked:

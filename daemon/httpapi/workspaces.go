@@ -2,7 +2,6 @@ package httpapi
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"fmt"
 	"net/http"
@@ -170,11 +169,11 @@ func (s *Server) showWorkspace(v *fsm.View, w workspace) api.Workspace {
 			d.Address, d.HostKey = address.String(), s.cfg.Control.HostKey(*r, api.FrontendName)
 		}
 		if s.cfg.Zone != "" {
-			name := ""
+			name := r.Name
 			if series.Spec.Slot.Repeat != "" { // the name of a series leads to the date that runs
 				name = series.Name
 			}
-			d.DNSName = cmp.Or(name, r.Name) + "." + r.Project + "." + s.cfg.Zone
+			d.DNSName = name + "." + r.Project + "." + s.cfg.Zone
 		}
 		out.Dates = append(out.Dates, d)
 	}

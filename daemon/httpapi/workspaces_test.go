@@ -2,6 +2,7 @@ package httpapi_test
 
 import (
 	"fmt"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"slices"
@@ -206,6 +207,27 @@ func TestNoCodeIsInTheTrailTheEventsOrTheLog(t *testing.T) {
 	for _, l := range append(fresh.Items, c.links.Items...) {
 		if strings.Contains(all, strings.TrimPrefix(l.Path, api.PathPersonal)) {
 			t.Errorf("the code of %s is shown", l.Account)
+		}
+	}
+}
+
+func TestPeopleCanSaveTheirWorkInTheGrace(t *testing.T) {
+	now := time.Now()
+	w := newWorld(t, controltest.Options{Now: func() time.Time { return now }}, 1)
+	spec := controltest.Spec("lab", 1)
+	spec.AtEnd = &api.AtEnd{Grace: "10m"}
+	lab := w.reserve(spec)
+	w.rig.Settle()
+	w.hosts[controltest.HostID(0)].frontend = func(string) (net.Conn, error) { return nil, &api.Problem{Status: seatTaken, Code: api.CodeConflict} }
+	for _, c := range []struct {
+		after  time.Duration
+		status int
+	}{{time.Minute, seatTaken}, {11 * time.Minute, http.StatusConflict}} {
+		now = lab.End.Add(c.after)
+		w.rig.Apply2(fsm.ClockAdvance{})
+		d := decode[api.Workspace](t, w.op("GET", api.PathWorkspaces+"/"+api.WorkspaceID(lab.ID, "alice"), nil), 200).Dates[0]
+		if a := w.op("GET", api.PathReservations+"/lab/accounts/alice/files", nil); a.status != c.status || d.Usable != (c.status == seatTaken) {
+			t.Errorf("%s after the end: %d %s, and the date is %+v", c.after, a.status, a.body, d)
 		}
 	}
 }

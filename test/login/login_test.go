@@ -53,6 +53,7 @@ func TestAPersonLogsInWithChromiumAndVcnctl(t *testing.T) {
 	c.run(cli.ExitNotFound, "show", "lab")
 	c.run(0, "show", "lab", "--project", "physics").says("physics")
 
+	b.Look(1280, "light") // a narrow screen has the choice of project, and Log out, behind its menu
 	b.Go("/clusters")
 	b.Must("!document.querySelector('#clusters .card')", "chemistry shows a cluster of physics")
 	b.JS("document.querySelector('.choose select').value = 'physics'")
@@ -62,6 +63,7 @@ func TestAPersonLogsInWithChromiumAndVcnctl(t *testing.T) {
 	follow(b, "#invite", "#link")
 	b.EveryLook("invitations")
 	link := strings.TrimPrefix(browser.Value(b, chromedp.Evaluate[string]("document.querySelector('#link code').innerText")), s.byName)
+	b.Look(1280, "light")
 	follow(b, ".who button", "#provider")
 	c.run(0, "whoami").says("ana Muster") // it has a session of its own
 	c.run(0, "logout")
@@ -73,7 +75,7 @@ func TestAPersonLogsInWithChromiumAndVcnctl(t *testing.T) {
 	enter(b, "ben", "button#accept")
 	follow(b, "#accept", "#account")
 	b.Must("document.body.innerText.includes('physics (member)')", "the link has made no member")
-	s.visitor().get(link).says("this link was used")
+	s.visitor().get(link).says("This link was used")
 }
 
 // follow clicks, and waits until a page with some element has loaded.
@@ -152,7 +154,7 @@ func TestASiteWithoutAProviderInvitesByLinks(t *testing.T) {
 	op.run(cli.ExitUsage, "member", "invite", "ana").says("Add --project")
 	link := op.run(0, "member", "invite", "ana", "--project", "physics", "--role", "manager")
 	accept(ana, link).says("physics (manager)", "--fingerprint "+pki.Fingerprint(s.CA.CertPEM))
-	s.visitor().get(strings.TrimPrefix(link.text, s.byAddress)).says("this link was used")
+	s.visitor().get(strings.TrimPrefix(link.text, s.byAddress)).says("This link was used")
 
 	c.run(cli.ExitUsage, "login", link.text).says("this is the link of an invitation")
 	c.run(cli.ExitUsage, "login", s.byAddress).says("does not trust the certificate")
@@ -168,7 +170,7 @@ func TestASiteWithoutAProviderInvitesByLinks(t *testing.T) {
 
 	ben := s.visitor()
 	accept(ben, c.run(0, "member", "invite", "ben")).says("physics (member)")
-	ben.post("/profile", "account", "ana").says("somebody else has the account name ana")
+	ben.post("/profile", "account", "ana").says("Somebody else has the account name ana")
 	ben.post("/projects/physics/invitations", "name", "eve", "role", "manager").says("needs the role manager")
 	c.run(cli.ExitError, "member", "invite", "ben").says("add --again")
 	op.run(cli.ExitError, "member", "add", "physics/ben", "--issuer", api.IssuerInvited, "--project", "chemistry")

@@ -16,7 +16,7 @@ func (a *app) blueprintCommand() *cobra.Command {
 --blueprint NAME books one as it is, or with what other flags change. No host is asked.`,
 		examples("What is there?", "vcnctl blueprint list", "Book one as it is", "vcnctl reserve --blueprint farm --wait",
 			"Edit one, and book that", "vcnctl blueprint show farm > farm.yaml\n  vcnctl reserve -f farm.yaml --dry-run"),
-		a.blueprintListCommand(), a.blueprintShowCommand())
+		a.blueprintListCommand(), a.blueprintShowCommand(), a.blueprintCourseCommand())
 }
 
 // blueprintItem is a blueprint in a list for programs.
@@ -122,10 +122,12 @@ func blueprintFlag(c *cobra.Command, to *string) {
 
 // tellBlueprint says what a blueprint asks for, with what flags replaced, as a specification has it.
 func (a *app) tellBlueprint(name string, spec api.Spec) {
-	shape := func(n api.NodeShape) string {
-		return fmt.Sprintf("cpus: %d, memory: %s, disk: %s", n.CPUs, n.Memory, n.Disk)
-	}
 	group := spec.Workers[0]
 	a.note("blueprint %s: frontend {%s}, workers {count: %d, %s}, rolls [%s]",
-		name, shape(spec.Frontend), group.Count, shape(group.NodeShape), strings.Join(spec.Rolls, ", "))
+		name, shapeFields(spec.Frontend), group.Count, shapeFields(group.NodeShape), strings.Join(spec.Rolls, ", "))
+}
+
+// shapeFields returns the size of a node as the fields of a specification.
+func shapeFields(n api.NodeShape) string {
+	return fmt.Sprintf("cpus: %d, memory: %s, disk: %s", n.CPUs, n.Memory, n.Disk)
 }

@@ -207,8 +207,8 @@ func (a *app) changeOf(f changeFlags, spec api.Spec, set *pflag.FlagSet) (ch api
 		to   **string
 		from string
 	}{
-		"start": {&ch.Start, start}, "end": {&ch.End, end}, "for": {&ch.For, f.slot.length}, "extend": {&ch.Extend, f.extend},
-		"shorten": {&ch.Shorten, f.shorten}, "deadline": {&ch.Deadline, f.deadline}, "rename": {&ch.Name, f.rename}, "title": {&ch.Title, f.title},
+		"start": {&ch.Start, start}, "end": {&ch.End, end}, "for": {&ch.For, api.NormalLength(f.slot.length)}, "extend": {&ch.Extend, api.NormalLength(f.extend)},
+		"shorten": {&ch.Shorten, api.NormalLength(f.shorten)}, "deadline": {&ch.Deadline, f.deadline}, "rename": {&ch.Name, f.rename}, "title": {&ch.Title, f.title},
 	} {
 		if set.Changed(name) && (name != "start" || f.timeOfDay == "") {
 			*to.to = &to.from

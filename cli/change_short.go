@@ -51,7 +51,7 @@ long that is.`,
 			}
 			return a.change(ctx, f, args[0], fl)
 		}
-		if d, err := api.ParseDuration(args[1]); err != nil || d <= 0 {
+		if d, err := api.ParseDuration(api.NormalLength(args[1])); err != nil || d <= 0 {
 			return usage("the change is not right", "Nothing was changed.",
 				api.FieldError{Field: "LENGTH", Value: args[1], Want: "a length such as 90m, 8h, 30d or 2w"})
 		}

@@ -11,7 +11,7 @@ func (f *fakeAPI) volumeRoutes(m *http.ServeMux) {
 	v := &f.calendar.volume
 	known := func(h func(w http.ResponseWriter, r *http.Request)) http.HandlerFunc {
 		return func(w http.ResponseWriter, r *http.Request) {
-			if v.Name == "" || r.PathValue("ref") != v.Name {
+			if ref := r.PathValue("ref"); v.Name == "" || ref != v.Name && ref != v.ID {
 				fakeProblem(w, 404, api.CodeNotFound, "there is no data volume "+r.PathValue("ref"), "vcnctl volume list shows those there are")
 				return
 			}

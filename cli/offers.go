@@ -183,7 +183,7 @@ func parseShape(field, text string, n *api.NodeShape) error {
 }
 
 func sizeBetween(text string, lo, hi api.Quantity) (api.Quantity, error) {
-	q, err := api.ParseQuantity(text)
+	q, err := api.ParseQuantity(api.NormalSize(text))
 	if err == nil && (q < lo || q > hi) {
 		err = api.FieldError{Want: fmt.Sprintf("%s to %s", lo, hi)}
 	}

@@ -64,6 +64,7 @@ type reserveFlags struct {
 	fitting        bool // partial, of clusters for people
 	dryRun, wait   bool
 	waitMax        spanValue
+	keepHomes      api.Quantity
 }
 
 // offerFlags are the only ones that go with --offer: all else is the offer's.
@@ -96,6 +97,7 @@ func (a *app) reserveCommand() *cobra.Command {
 	fl.IntVar(&f.workers, "workers", 1, "number of workers, 1-1000")
 	fl.BoolVar(&f.partial, "partial", false, "of a series: book those dates that fit, and say which do not")
 	eachFlags(fl, &f)
+	fl.Var((*quantityValue)(&f.keepHomes), "keep-homes", "make a data volume NAME of this size for the homes, which outlives the cluster and its dates")
 	fl.StringVar(&f.offer, "offer", "", "take this offer of vcnctl when")
 	fl.StringVar(&f.waitFor, "wait-for", "", "wait for capacity: book it as soon as it fits, to start at most so long after its earliest start")
 	fl.StringVar(&f.askApproval, "ask-approval", "", "if quota or budget refuse it, ask an operator for it, with this reason")
@@ -135,6 +137,14 @@ func (a *app) reserve(ctx context.Context, f reserveFlags, args []string, set *p
 		return err
 	}
 	a.tellPeople(f.dryRun)
+	if set.Changed("keep-homes") {
+		return a.reserveKeepingHomes(ctx, f, spec, set)
+	}
+	return a.reserveSpec(ctx, f, spec, set)
+}
+
+// reserveSpec books a valid specification in the way that the flags say.
+func (a *app) reserveSpec(ctx context.Context, f reserveFlags, spec api.Spec, set *pflag.FlagSet) error {
 	if set.Changed("ask-approval") {
 		return a.reserveOrAsk(ctx, f, spec)
 	}

@@ -45,7 +45,7 @@ func (f *slotFlags) apply(a *app, s *api.Slot) error {
 		}
 	}
 	if f.end != "" || f.length != "" {
-		s.End, s.For = f.end, f.length
+		s.End, s.For = f.end, api.NormalLength(f.length)
 	}
 	if len(f.except) > 0 {
 		s.Except = f.except
@@ -136,6 +136,7 @@ func rangeOf(text string) (lo, hi string, err error) {
 	if !ranged {
 		return "", text, nil
 	}
+	lo, hi = api.NormalLength(lo), api.NormalLength(hi)
 	a, errA := api.ParseDuration(lo)
 	b, errB := api.ParseDuration(hi)
 	if errA != nil || errB != nil || a > b {

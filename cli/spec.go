@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"vcn/api"
+	"vcn/api/blueprint"
 )
 
 // specFlags are the short form of a specification.
@@ -286,6 +287,9 @@ func toFlags(errs []api.FieldError) []api.FieldError {
 		} else if n := flagOfField(e.Field); n != "" {
 			errs[i].Field = n
 		}
+		if name := blueprint.Name(e.Value); e.Field == "name" && name != "" && name != e.Value {
+			errs[i].Want = name + ", or another name of " + e.Want
+		}
 		if e.Field == "slot.for" && e.Value == "" {
 			errs[i].Want = "a length such as 90m, 8h, 30d or 2w (or --end)"
 		}
@@ -316,7 +320,7 @@ func (q *quantityValue) String() string {
 }
 func (q *quantityValue) Type() string { return "size" }
 func (q *quantityValue) Set(s string) error {
-	v, err := api.ParseQuantity(s)
+	v, err := api.ParseQuantity(api.NormalSize(s))
 	*q = quantityValue(v)
 	return err
 }
@@ -331,7 +335,7 @@ func (d *spanValue) String() string {
 }
 func (d *spanValue) Type() string { return "length" }
 func (d *spanValue) Set(s string) error {
-	v, err := api.ParseDuration(s)
+	v, err := api.ParseDuration(api.NormalLength(s))
 	*d = spanValue(v)
 	return err
 }

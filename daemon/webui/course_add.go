@@ -181,7 +181,7 @@ func (b *addPeopleBody) readPeople(ctx context.Context, v *visit) (list people.L
 		all.Spec.Users = b.Users
 		known, err = people.OfCluster(ctx, v, all)
 	}
-	if known.Links = true; err == nil {
+	if known.Links, known.Apart = true, true; err == nil {
 		list, err = known.Read(ctx, text, embed.FS{}, size) // there are no files beside it
 	}
 	var faults people.Fault

@@ -107,7 +107,7 @@ func TestLinksLastUntilSomebodyReplacesThem(t *testing.T) {
 	add := func(do, list string) shown { return v.post(table+"/add", url.Values{"do": {do}, "people": {list}}) }
 	add("look", classList).wants(t, "This adds 2 people", "juergen-mueller")
 	add("add", classList+"Total;2\n").wants(t, "Nothing is changed yet", "is skipped: it is a total")
-	add("add", classList+"Max Schmidt;max@b.example\n").wants(t, "so nobody was added", "namesake")
+	add("add", classList+"Max Schmidt;max@b.example\n").wants(t, "Nothing is changed yet", "amesakes get accounts of their own")
 	add("add", "").wants(t, "names nobody")
 	s.wantDates(c, "1 1", accountsOfDate)
 

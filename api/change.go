@@ -77,8 +77,8 @@ func (c Change) accounts(k *checker) {
 	if len(c.Users) > 0 {
 		k.users("users", c.Users, true)
 	}
-	if len(c.RemoveUsers) > UsersMax {
-		k.bad("removeUsers", fmt.Sprintf("%d users", len(c.RemoveUsers)), fmt.Sprintf("at most %d", UsersMax))
+	if len(c.RemoveUsers) > AccountsMax {
+		k.bad("removeUsers", fmt.Sprintf("%d users", len(c.RemoveUsers)), fmt.Sprintf("at most %d", AccountsMax))
 		return
 	}
 	seen := map[string]bool{}

@@ -9,7 +9,7 @@ import (
 // CodesRequest asks for one-time codes, with which people set the ssh keys of accounts that a
 // cluster does not have yet.
 type CodesRequest struct {
-	Accounts []CodeAccount `json:"accounts" doc:"one for each person, 1-200"`
+	Accounts []CodeAccount `json:"accounts" doc:"one for each person, 1-1100"`
 }
 
 // CodeAccount is an account that comes to be when its owner sets a key.
@@ -58,7 +58,7 @@ func SplitCodeID(id string) (reservation, account string) {
 // Validate checks a request for codes.
 func (r CodesRequest) Validate() []FieldError {
 	var c checker
-	c.number("accounts", len(r.Accounts), 1, UsersMax)
+	c.number("accounts", len(r.Accounts), 1, AccountsMax)
 	seen := map[string]bool{}
 	for i, a := range r.Accounts {
 		at := fmt.Sprintf("accounts[%d].name", i)

@@ -62,6 +62,9 @@ func (k *checker) unchangeable(now, spec Spec) {
 		}
 		k.bad("home", spec.Home.String(), has+": its size cannot be changed")
 	}
+	if spec.KeepAddress != now.KeepAddress {
+		k.bad("keepAddress", fmt.Sprint(spec.KeepAddress), fmt.Sprint(now.KeepAddress)+", as when it was booked")
+	}
 	if !sameSet(spec.Volumes, now.Volumes) {
 		k.bad("volumes", mountsText(spec.Volumes), mountsText(now.Volumes)+": the data volumes of a reservation cannot be changed")
 	}

@@ -250,7 +250,7 @@ func TestValidateRefuses(t *testing.T) {
 		"too small a home":               {func(s *Spec) { s.Home = 1 * MiB }, "home"},
 		"too large a home":               {func(s *Spec) { s.Home = 17 * TiB }, "home"},
 		"no users":                       {func(s *Spec) { s.Users = nil }, "users"},
-		"too many users":                 {func(s *Spec) { s.Users = make([]User, 201) }, "users"},
+		"too many users":                 {func(s *Spec) { s.Users = make([]User, AccountsMax+1) }, "users"},
 		"root":                           {func(s *Spec) { s.Users[0].Name = "root" }, "users[0].name"},
 		"a system user":                  {func(s *Spec) { s.Users[0].Name = "slurm" }, "users[0].name"},
 		"systemd's":                      {func(s *Spec) { s.Users[0].Name = "systemd-network" }, "users[0].name"},
@@ -379,7 +379,7 @@ func TestTokenText(t *testing.T) {
 func TestAnswersRoundTrip(t *testing.T) {
 	now := time.Date(2026, 11, 23, 8, 0, 0, 5, time.UTC)
 	r := Reservation{ID: "1", Name: "a", State: StateReady, Start: now, End: now, Provision: now, Created: now, ReadyAt: &now,
-		Conditions: []Condition{{"degraded", "m", now}}, Frontend: &Frontend{"192.0.2.1", "ssh-ed25519 A"},
+		Conditions: []Condition{{"degraded", "m", now}}, Frontend: &Frontend{Address: "192.0.2.1", HostKey: "ssh-ed25519 A"},
 		Nodes:  []Node{{Name: "frontend", Role: RoleFrontend, Memory: 512 * MiB, Disk: 4*GiB + 1, Since: now}},
 		Phases: []Phase{{"boot", now, nil, ""}, {"images", now, &now, "cached"}}, Rolls: []string{"base@1"}, Spec: good(t)}
 	b, err := json.Marshal(r)

@@ -39,23 +39,24 @@ const (
 // in it, doc says what a field means and ends with its default; change says what
 // changing the field does while the cluster runs. docs/specification.md is made of both.
 type Spec struct {
-	Name       string        `json:"name" change:"in place" doc:"1-40 of a-z, 0-9 and '-', starting with a letter, not ending in '-'; unique among the project's live reservations"`
-	Title      string        `json:"title,omitempty" change:"in place" doc:"what people call it, such as Numerical Methods, at most 100 characters; default: the name"`
-	Project    string        `json:"project,omitempty" change:"never" doc:"who pays; default: the token's project"`
-	Slot       Slot          `json:"slot" change:"no" doc:"when the cluster is wanted"`
-	Frontend   NodeShape     `json:"frontend" change:"no" doc:"the size of the frontend; default: 1 core, 512MiB of memory, 4GiB of disk"`
-	Workers    []WorkerGroup `json:"workers" change:"rolling" doc:"groups of workers, at most 100 groups and 1000 workers"`
-	Rolls      []string      `json:"rolls,omitempty" change:"loses data" doc:"names, or name@version; what they require is added"`
-	Packages   []string      `json:"packages,omitempty" change:"loses data" doc:"Debian packages for every node beside those of the rolls, such as gfortran, at most 200; what they need is added"`
-	Home       Quantity      `json:"home,omitempty" change:"never" doc:"size of the shared home, 256MiB-16TiB; default: what the frontend's disk leaves"`
-	Scratch    *Scratch      `json:"scratch,omitempty" change:"rolling" doc:"/scratch on data nodes. It is short for a worker group named scratch of appliance data, which brings the roll scratch; answers show that group; default: none"`
-	Volumes    []VolumeMount `json:"volumes,omitempty" change:"never" doc:"data volumes of the project that the cluster uses, at most 8. In a file, home: {volume: NAME} is short for {name: NAME, mount: /home}"`
-	Expose     []string      `json:"expose,omitempty" change:"in place" doc:"ports of the frontend that are open to the public, such as 443, 8443/tcp or 60000-60010/udp, at most 50; default: only ssh is open"`
-	Users      []User        `json:"users" change:"in place" doc:"accounts on the cluster, 1-200. One with neither keys nor link names a member of the project by the account name of their profile"`
-	AllMembers bool          `json:"allMembers,omitempty" change:"in place" doc:"every member and manager of the project has an account, also those who join later; users may be empty then; default: only those in users"`
-	Each       []User        `json:"each,omitempty" change:"never" doc:"people who each get such a cluster of their own, NAME-ACCOUNT, with users and their own account on it; 1-200, and at most the policy's seriesMax, which is 100 unless the operator changes it. Whoever has neither keys nor link sets keys with a one-time code; users must not be empty then; default: one cluster for all"`
-	AtEnd      *AtEnd        `json:"atEnd,omitempty" change:"in place" doc:"what happens at the end of the slot; default: release, warned 1d, 1h and 10m before"`
-	Notify     *Notify       `json:"notify,omitempty" change:"in place" doc:"who is told what happens; default: nobody"`
+	Name        string        `json:"name" change:"in place" doc:"1-40 of a-z, 0-9 and '-', starting with a letter, not ending in '-'; unique among the project's live reservations"`
+	Title       string        `json:"title,omitempty" change:"in place" doc:"what people call it, such as Numerical Methods, at most 100 characters; default: the name"`
+	Project     string        `json:"project,omitempty" change:"never" doc:"who pays; default: the token's project"`
+	Slot        Slot          `json:"slot" change:"no" doc:"when the cluster is wanted"`
+	Frontend    NodeShape     `json:"frontend" change:"no" doc:"the size of the frontend; default: 1 core, 512MiB of memory, 4GiB of disk"`
+	Workers     []WorkerGroup `json:"workers" change:"rolling" doc:"groups of workers, at most 100 groups and 1000 workers"`
+	Rolls       []string      `json:"rolls,omitempty" change:"loses data" doc:"names, or name@version; what they require is added"`
+	Packages    []string      `json:"packages,omitempty" change:"loses data" doc:"Debian packages for every node beside those of the rolls, such as gfortran, at most 200; what they need is added"`
+	Home        Quantity      `json:"home,omitempty" change:"never" doc:"size of the shared home, 256MiB-16TiB; default: what the frontend's disk leaves"`
+	Scratch     *Scratch      `json:"scratch,omitempty" change:"rolling" doc:"/scratch on data nodes. It is short for a worker group named scratch of appliance data, which brings the roll scratch; answers show that group; default: none"`
+	Volumes     []VolumeMount `json:"volumes,omitempty" change:"never" doc:"data volumes of the project that the cluster uses, at most 8. In a file, home: {volume: NAME} is short for {name: NAME, mount: /home}"`
+	Expose      []string      `json:"expose,omitempty" change:"in place" doc:"ports of the frontend that are open to the public, such as 443, 8443/tcp or 60000-60010/udp, at most 50; default: only ssh is open"`
+	KeepAddress bool          `json:"keepAddress,omitempty" change:"never" doc:"the frontend's public address is known from the booking on, and is held until the last date is over, also while parked; dates must not overlap then; default: a cluster gets its former address again if that is free"`
+	Users       []User        `json:"users" change:"in place" doc:"accounts on the cluster, 1-1100. One with neither keys nor link names a member of the project by the account name of their profile"`
+	AllMembers  bool          `json:"allMembers,omitempty" change:"in place" doc:"every member and manager of the project has an account, also those who join later; users may be empty then; default: only those in users"`
+	Each        []User        `json:"each,omitempty" change:"never" doc:"people who each get such a cluster of their own, NAME-ACCOUNT, with users and their own account on it; at most the policy's seriesMax, which is 100 unless the operator changes it. Whoever has no keys yet sets them with a one-time code; users must not be empty then; default: one cluster for all"`
+	AtEnd       *AtEnd        `json:"atEnd,omitempty" change:"in place" doc:"what happens at the end of the slot; default: release, warned 1d, 1h and 10m before"`
+	Notify      *Notify       `json:"notify,omitempty" change:"in place" doc:"who is told what happens; default: nobody"`
 }
 
 // Slot says when. Start is "asap" or a time; give End or For. With asap the slot counts from when
@@ -151,6 +152,8 @@ type Reservation struct {
 	ParkedUntil *time.Time     `json:"parkedUntil,omitempty" doc:"when parked volumes are deleted"`
 	Change      *PendingChange `json:"change,omitempty" doc:"a change that is being carried out"`
 	Frontend    *Frontend      `json:"frontend,omitempty" doc:"how to log in, once placed"`
+	KeptAddress string         `json:"keptAddress,omitempty" doc:"the public address that is promised to it; see spec.keepAddress"`
+	Accounts    int            `json:"accounts,omitempty" doc:"only in brief lists, which leave spec.users empty: how many accounts it has"`
 	VLAN        int            `json:"vlan,omitempty"`
 	Subnet      string         `json:"subnet,omitempty"`
 	Nodes       []Node         `json:"nodes"`
@@ -183,6 +186,7 @@ type PendingChange struct {
 type Frontend struct {
 	Address string `json:"address"`
 	HostKey string `json:"hostKey" doc:"ssh public host key, to pin"`
+	Former  string `json:"former,omitempty" doc:"the address that it had before it was parked, or on the date before, if it could not get that one again"`
 }
 
 // Condition stands beside the state.
@@ -303,10 +307,11 @@ type Host struct {
 
 // Lease is the timed hold of a scarce identifier.
 type Lease struct {
-	Kind        string `json:"kind" enum:"vlan,subnet,mac,public"`
-	Value       string `json:"value"`
-	Reservation string `json:"reservation"`
-	Node        string `json:"node,omitempty"`
+	Kind        string    `json:"kind" enum:"vlan,subnet,mac,public"`
+	Value       string    `json:"value"`
+	Reservation string    `json:"reservation"`
+	Node        string    `json:"node,omitempty"`
+	KeptUntil   time.Time `json:"keptUntil,omitzero" doc:"of a public address that is promised. While no frontend has it, node is empty and reservation is the next that may use it"`
 }
 
 // TokenKind is what a token may do: operator everything, project its own

@@ -16,7 +16,8 @@ const (
 	TitleSizeMax    = 100  // characters
 	WorkersMax      = 1000 // in all groups together
 	WorkerGroupsMax = 100
-	UsersMax        = 200
+	AccountsMax     = 1100     // of a cluster: a course of 1 000 people, and those who teach it
+	UsersMax        = 200      // the same while a host of an older release is alive
 	KeysMax         = 50       // of one user
 	KeySizeMax      = 16 << 10 // bytes
 	RollsMax        = 50
@@ -312,8 +313,8 @@ func (c *checker) users(field string, users []User, keyless bool) {
 		c.bad(field, "", "at least one, such as {name: alice, keys: [\"ssh-ed25519 AAAA…\"]}")
 		return
 	}
-	if len(users) > UsersMax {
-		c.bad(field, fmt.Sprintf("%d users", len(users)), fmt.Sprintf("at most %d", UsersMax))
+	if len(users) > AccountsMax {
+		c.bad(field, fmt.Sprintf("%d users", len(users)), fmt.Sprintf("at most %d", AccountsMax))
 		return
 	}
 	seen := map[string]bool{}

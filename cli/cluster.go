@@ -32,10 +32,16 @@ func listOf[T any](a *app, short, long, example string, ask func(context.Context
 
 func (a *app) leaseCommand() *cobra.Command {
 	return group("lease", "Look at leased identifiers", "Looks at the VLANs, subnets and addresses that reservations hold.", examples("List the leases", "vcnctl lease list"),
-		listOf(a, "List the leases", "Lists the VLANs, subnets and addresses that reservations hold.", "vcnctl lease list",
+		listOf(a, "List the leases", "Lists the VLANs, subnets and addresses that reservations hold, and the public\naddresses that are kept for them (vcnctl reserve --keep-address).", "vcnctl lease list",
 			func(ctx context.Context, c *client.Client) ([]api.Lease, error) { return c.ListLeases(ctx) },
-			[]string{"KIND", "VALUE", "RESERVATION", "NODE"},
-			func(l api.Lease) []string { return []string{l.Kind, l.Value, l.Reservation, l.Node} }))
+			[]string{"KIND", "VALUE", "RESERVATION", "NODE", "KEPT UNTIL"},
+			func(l api.Lease) []string {
+				until := ""
+				if !l.KeptUntil.IsZero() {
+					until = a.clockTime(l.KeptUntil)
+				}
+				return []string{l.Kind, l.Value, l.Reservation, l.Node, until}
+			}))
 }
 
 var imageHeader = []string{"APPLIANCE", "ROLLS", "STATE", "SIZE", "HOSTS", "RECIPE", "MESSAGE"}

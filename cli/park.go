@@ -68,9 +68,10 @@ func (a *app) resumeCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use: "resume NAME", Short: "Bring a parked cluster back",
 		Long: `Brings a parked reservation back in a new slot: the same cluster, with the data
-on its disks, on hosts and addresses that may be others. With --wait it shows
-the progress until the cluster can be used; Ctrl-C then ends the waiting, not
-the reservation.`,
+on its disks, on hosts that may be others. It gets its former public address
+if that is free, and always if it was booked with --keep-address. With --wait
+it shows the progress until the cluster can be used; Ctrl-C then ends the
+waiting, not the reservation.`,
 		Example: examples("For eight hours, from now on", "vcnctl resume mine --for 8h --wait", "Would it fit on Monday?", "vcnctl resume mine --start 2030-12-02T09:00 --for 8h --dry-run"),
 		Args:    exactly(1, "a NAME"), ValidArgsFunction: a.completeReservation,
 	}

@@ -45,7 +45,7 @@ func (a *app) reservation(ctx context.Context, ref string) (api.Reservation, err
 // completeReservation offers the names of live reservations to the shell.
 func (a *app) completeReservation(cmd *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
 	return a.complete(cmd, args, func(ctx context.Context, c *client.Client) (names []string, err error) {
-		list, err := c.Reservations(ctx, "", false)
+		list, _, err := c.FindReservations(ctx, client.Find{Brief: true})
 		for _, r := range list {
 			names = append(names, r.Name)
 		}
@@ -81,7 +81,7 @@ func (a *app) listCommand() *cobra.Command {
 		Args:    exactly(0, "no arguments"),
 		RunE: a.run(func(ctx context.Context, _ []string) error {
 			list, err := asking(ctx, a, "the list", func(c *client.Client) ([]api.Reservation, error) {
-				found, _, err := c.FindReservations(ctx, client.Find{Project: project, Search: search, All: all})
+				found, _, err := c.FindReservations(ctx, client.Find{Project: project, Search: search, All: all, Brief: a.flags.output == "table"})
 				return found, err
 			})
 			if err != nil {
@@ -128,9 +128,19 @@ func nodesText(r api.Reservation) string {
 
 func addressOf(r api.Reservation) string {
 	if r.Frontend == nil {
-		return ""
+		return r.KeptAddress
 	}
 	return r.Frontend.Address
+}
+
+// showAddress says that a cluster keeps its public address, or that it has another one than before.
+func (a *app) showAddress(r api.Reservation) {
+	switch {
+	case r.KeptAddress != "":
+		fmt.Fprintf(a.stdout, "It keeps the public address %s.\n", oneLine(r.KeptAddress))
+	case r.Frontend != nil && r.Frontend.Former != "":
+		fmt.Fprintf(a.stdout, "Its public address has changed from %s, which was not free, to %s.\n", oneLine(r.Frontend.Former), oneLine(r.Frontend.Address))
+	}
 }
 
 // scratchText says how large /scratch is, if data nodes keep it.
@@ -245,6 +255,7 @@ func (a *app) showLogin(r api.Reservation) {
 	if len(r.Spec.Users) > 0 {
 		user = " (as " + r.Spec.Users[0].Name + ")"
 	}
+	a.showAddress(r)
 	fmt.Fprintf(a.stdout, "Log in: vcnctl ssh %s%s\n", r.Name, user)
 }
 

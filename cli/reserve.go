@@ -397,6 +397,7 @@ func (a *app) showBooked(r api.Reservation) {
 		fmt.Fprintf(a.stdout, "It is booked by itself as soon as it fits. Watch it: vcnctl watch %s\n", r.Name)
 		return
 	}
+	a.showAddress(r)
 	fmt.Fprintf(a.stdout, "Watch it come up: vcnctl watch %s\n", r.Name)
 }
 

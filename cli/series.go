@@ -26,7 +26,12 @@ released by itself.`,
 
 func (a *app) seriesListCommand() *cobra.Command {
 	return listOf(a, "List series", "Lists the series that the token may see.", "vcnctl series list",
-		func(ctx context.Context, c *client.Client) ([]api.Series, error) { return c.ListSeries(ctx) },
+		func(ctx context.Context, c *client.Client) ([]api.Series, error) {
+			if a.flags.output == "table" {
+				return c.BriefSeries(ctx)
+			}
+			return c.ListSeries(ctx)
+		},
 		[]string{"NAME", "PROJECT", "REPEAT", "ZONE", "DATES", "NEXT", "ID"},
 		func(s api.Series) []string {
 			next := ""
@@ -74,7 +79,7 @@ func (a *app) firstToChange(s api.Series, from string) (first *api.Reservation) 
 // completeSeries offers the names of series to the shell.
 func (a *app) completeSeries(cmd *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
 	return a.complete(cmd, args, func(ctx context.Context, c *client.Client) (names []string, err error) {
-		list, err := c.ListSeries(ctx)
+		list, err := c.BriefSeries(ctx)
 		for _, s := range list {
 			names = append(names, s.Name)
 		}
@@ -99,7 +104,7 @@ func (a *app) seriesShowCommand() *cobra.Command {
 
 func (a *app) showSeries(s api.Series) {
 	a.pairs("Name", s.Name, "ID", s.ID, "Project", s.Project, "Repeats", s.Repeat, "Zone", s.Zone,
-		"Except", strings.Join(s.Except, " "), "Created", a.clockTime(s.Created))
+		"Except", strings.Join(s.Except, " "), "Address", keptAddress(s), "Created", a.clockTime(s.Created))
 	rows := make([][]string, len(s.Reservations))
 	for i, r := range s.Reservations {
 		r.Series = "" // known here
@@ -113,6 +118,16 @@ func (a *app) showSeries(s api.Series) {
 		}
 	}
 	fmt.Fprint(a.stdout, "\n"+renderTable(header, rows))
+}
+
+// keptAddress returns the public address that is promised to all dates of a series, if there is one.
+func keptAddress(s api.Series) string {
+	for _, r := range s.Reservations {
+		if s.Repeat != "" && r.KeptAddress != "" {
+			return r.KeptAddress
+		}
+	}
+	return ""
 }
 
 func (a *app) seriesCancelCommand() *cobra.Command {
@@ -244,6 +259,9 @@ func (a *app) showSeriesResult(r api.SeriesResult, did string) {
 		of = fmt.Sprintf(" of %s (%s)", r.Series.Name, r.Series.ID)
 	}
 	fmt.Fprintf(a.stdout, "%s %d of %d dates%s.\n", did, len(r.Booked), all, printable(of))
+	if r.Series != nil {
+		a.showAddress(api.Reservation{KeptAddress: keptAddress(*r.Series)})
+	}
 	var rows [][]string
 	for _, d := range r.Booked {
 		rows = append(rows, []string{d.Name, a.clockTime(d.Start), a.clockTime(d.End), a.inReaderZone(strings.Join(d.Reasons, "; "))})

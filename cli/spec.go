@@ -32,6 +32,7 @@ type specFlags struct {
 	scratch         api.Scratch
 	volumes         volumesValue
 	expose          portsValue
+	keepAddress     bool
 	rolls, keys     []string
 	packages        []string
 	user            string
@@ -44,7 +45,7 @@ type specFlags struct {
 }
 
 // shapeFlags are those that a specification file replaces.
-var shapeFlags = []string{"workers", "cpus", "memory", "disk", "boot", "frontend-cpus", "frontend-memory", "frontend-disk", "home", "scratch", "scratch-over", "volume", "expose", "rolls", "packages", "user", "key", "admin", "members", "all-members"}
+var shapeFlags = []string{"workers", "cpus", "memory", "disk", "boot", "frontend-cpus", "frontend-memory", "frontend-disk", "home", "scratch", "scratch-over", "volume", "expose", "keep-address", "rolls", "packages", "user", "key", "admin", "members", "all-members"}
 
 // register makes all flags but those whose form differs between commands:
 // workers, and the end of the slot.
@@ -64,6 +65,7 @@ func (f *specFlags) register(c *cobra.Command) {
 	fl.IntVar(&f.scratch.Over, "scratch-over", 0, "number of data nodes for --scratch, with their disks on different storage hosts (default 1)")
 	fl.Var(&f.volumes, "volume", "data volume of the project and where it is mounted, such as course:/home; may be repeated")
 	exposeFlag(fl, &f.expose, "ports of the frontend that are open to the public beside ssh")
+	fl.BoolVar(&f.keepAddress, "keep-address", false, "promise the frontend's public address from now until the last date is over, also while parked")
 	fl.StringSliceVar(&f.rolls, "rolls", nil, "rolls, as slurm or slurm@1.2, with commas")
 	fl.StringSliceVar(&f.packages, "packages", nil, "Debian packages for every node, as gfortran,python3-numpy, with commas; see: vcnctl package search")
 	fl.StringVar(&f.user, "user", "", "account on the cluster (default: that of your profile, or yours here, or owner if you are root)")
@@ -245,6 +247,8 @@ func (a *app) specOfFlags(f specFlags, set *pflag.FlagSet) (api.Spec, error) {
 			spec.Volumes = f.volumes
 		case "expose":
 			spec.Expose = f.expose
+		case "keep-address":
+			spec.KeepAddress = f.keepAddress
 		}
 	})
 	return spec, nil
@@ -275,7 +279,7 @@ func toFlags(errs []api.FieldError) []api.FieldError {
 		"workers[0].count": "--workers", "workers[0].cpus": "--cpus", "workers[0].memory": "--memory", "workers[0].disk": "--disk",
 		"frontend.cpus": "--frontend-cpus", "frontend.memory": "--frontend-memory", "frontend.disk": "--frontend-disk",
 		"workers[0].boot": "--boot", "scratch.size": "--scratch", "scratch.over": "--scratch-over",
-		"home": "--home", "allMembers": "--all-members", "users[0].name": "--user", "users[0].keys": "--key",
+		"home": "--home", "allMembers": "--all-members", "keepAddress": "--keep-address", "users[0].name": "--user", "users[0].keys": "--key",
 		"rolls": "--rolls", "volumes": "--volume", "packages": "--packages", "expose": "--expose", // and their entries
 	}
 	for i, e := range errs {

@@ -79,9 +79,9 @@ func TestDryRunsOfListsAgreeWithTheirCommands(t *testing.T) {
 		commands := [][]string{{"reserve", "-f", spec, "--users"}, {"apply", "-f", spec, "--users"}, {"user", "add", name, "--users"}, {"reserve", name + "-lab", "-f", spec, "--each"}}
 		for step := range 8 {
 			command := commands[rng.IntN(len(commands))]
-			from, size := rng.IntN(3), api.UsersMax-2+rng.IntN(3)
+			from, size := rng.IntN(3), api.AccountsMax-2+rng.IntN(3)
 			if step == 0 { // each command is tried just past its limit
-				command, size = commands[round], api.UsersMax
+				command, size = commands[round], api.AccountsMax
 			}
 			if slices.Contains(command, "--each") && rng.IntN(4) > 0 {
 				size = eachMax + 1 - min(step, rng.IntN(3))

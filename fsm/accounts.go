@@ -56,9 +56,11 @@ func (v *View) PersonByAccount(name string) (Person, bool) {
 
 // AccountsDue returns the accounts that a reservation shall have now. full says that some members
 // get none, because the reservation has no room for more.
-func (v *View) AccountsDue(r *Reservation) (users []api.User, full bool) { return v.accountsDue(r) }
+func (v *View) AccountsDue(r *Reservation) (users []api.User, full bool) {
+	return v.accountsDue(r, v.Format())
+}
 
-func (r reader) accountsDue(res *Reservation) (users []api.User, full bool) {
+func (r reader) accountsDue(res *Reservation, rules byte) (users []api.User, full bool) {
 	served := map[string]bool{}
 	for _, u := range res.Spec.Users {
 		if u.Member != "" {
@@ -83,7 +85,7 @@ func (r reader) accountsDue(res *Reservation) (users []api.User, full bool) {
 		if !slices.ContainsFunc(res.Users, func(u User) bool { return u.Name == p.Account }) {
 			ever++
 		}
-		if len(users)+len(res.Codes) >= api.UsersMax || ever > usersEverMax {
+		if len(users)+len(res.Codes) >= accountsMax(rules) || ever > accountsEverMax(rules) {
 			return users, true
 		}
 		users = append(users, api.User{Name: p.Account, Keys: p.Keys, Member: p.ID})
@@ -93,13 +95,13 @@ func (r reader) accountsDue(res *Reservation) (users []api.User, full bool) {
 
 // AccountsBehind returns the accounts that a reservation shall have, if it has others.
 func (v *View) AccountsBehind(r *Reservation) (users []api.User, behind bool) {
-	return v.accountsBehind(r)
+	return v.accountsBehind(r, v.Format())
 }
 
-func (r reader) accountsBehind(res *Reservation) ([]api.User, bool) {
+func (r reader) accountsBehind(res *Reservation, rules byte) ([]api.User, bool) {
 	if !res.followsMembers() {
 		return nil, false
 	}
-	users, _ := r.accountsDue(res)
+	users, _ := r.accountsDue(res, rules)
 	return users, !slices.EqualFunc(users, res.Spec.Users, sameAccount)
 }

@@ -26,7 +26,7 @@ func (c AccountsFollow) apply(t *tx) error {
 	if err != nil {
 		return err
 	}
-	users, behind := t.accountsBehind(old)
+	users, behind := t.accountsBehind(old, t.rules)
 	if !behind {
 		return fmt.Errorf("the accounts of reservation %q are up to date: %w", old.ID, ErrChanged)
 	}

@@ -16,6 +16,8 @@ type HoldPlace struct {
 	Instead string `json:",omitempty"` // id of a hold that ends with this
 	// Asking makes it a request for approval.
 	Asking *Asking `json:",omitempty"`
+	// SameAccounts says that all offers have the accounts of the first one. EncodeAs sets it.
+	SameAccounts bool `json:",omitzero"`
 }
 
 // HoldRelease gives a hold back before it expires.
@@ -71,7 +73,10 @@ func (c HoldPlace) apply(t *tx) error {
 		return invalid("hold until %s: want at most %s from now", h.Expires, life)
 	}
 	ids := map[string]bool{}
-	for _, o := range h.Offers {
+	for i, o := range h.Offers {
+		if c.SameAccounts {
+			h.Offers[i].Spec.Users = h.Offers[0].Spec.Users
+		}
 		if err := t.checkOffer(o); err != nil {
 			return err
 		}
@@ -86,7 +91,15 @@ func (c HoldPlace) apply(t *tx) error {
 		}
 	}
 	t.put(tabHolds, &h)
-	return t.admit(heldBy(&h), nil)
+	held := heldBy(&h)
+	for _, b := range held {
+		if spec := &h.Offers[0].Spec; spec.KeepAddress && b.Host == Identifiers {
+			if err := t.checkAddressRoom(spec.Name, b, nil); err != nil {
+				return err
+			}
+		}
+	}
+	return t.admit(held, nil)
 }
 
 // answered reports whether the question of h has a hold already. A hold that has expired ends here.
@@ -164,7 +177,11 @@ func heldBy(h *Hold) []*Booking {
 		byHost := map[string][]*Booking{}
 		for _, p := range o.Parts {
 			r := Reservation{ID: h.ID, State: "booked", Start: p.Start, End: p.End, Provision: p.Provision, Grace: p.Grace, Nodes: p.Nodes, Spec: o.Spec}
-			for _, b := range bookingsOf(&r) {
+			address := Address{From: h.Created}
+			if o.Spec.KeepAddress {
+				address.Until = addressUntil(&r)
+			}
+			for _, b := range append(bookingsOf(&r), address.bookings()...) {
 				byHost[b.Host] = append(byHost[b.Host], b)
 			}
 		}

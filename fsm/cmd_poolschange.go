@@ -143,6 +143,11 @@ func (t *tx) removeRange(p Pools, r PoolRange) ([]PoolRange, error) {
 			return nil, fmt.Errorf("%s is leased to %s/%s: %w", l.Value, holder.Project, holder.Name, ErrState)
 		}
 	}
+	for a := range scan[Address](t.reader, tabAddresses, "id", "") {
+		if a.Promised() && x.has(a.Value) {
+			return nil, fmt.Errorf("%s is promised to %s/%s: %w", a.Value, a.Project, a.Name, ErrState)
+		}
+	}
 	if len(p.Added) == 1 {
 		return nil, nil
 	}

@@ -31,6 +31,8 @@ type ReservationBook struct {
 	Bind   *Binding // of the first one, which is to be provisioned at once
 	// Approved says that Hold is a request for approval, and that the project's limits do not refuse it.
 	Approved *Decision `json:",omitempty"`
+	// SameAccounts says that all reservations have the accounts of the first one. EncodeAs sets it.
+	SameAccounts bool `json:",omitzero"`
 }
 
 // Binding is what makes a promise concrete, besides the identifiers, which Apply

@@ -24,6 +24,8 @@ type ReservationChange struct {
 	Zone                  string
 	Wait                  *Wait // of a waitlisted one: its new window
 	Spec                  api.Spec
+	// Accounts stands for Spec.Users if it is not nil; see Against.
+	Accounts *AccountChanges `json:",omitempty"`
 	// Nodes are all that it shall have: those that exist, by name, and new ones
 	// with their seats. Those that Leave are among them.
 	Nodes   []Node
@@ -37,9 +39,6 @@ type ReservationChange struct {
 	// lost. Binding is then for all nodes.
 	Reinstall bool
 }
-
-// usersEverMax bounds the accounts that a reservation has and has had.
-const usersEverMax = 1000
 
 // Leave is a worker that is to leave a running cluster, once no job runs on it.
 // After By, if it is not zero, it goes even if jobs are known to run on it.
@@ -67,8 +66,14 @@ func (c ReservationChange) apply(t *tx) error {
 	if (c.Reinstall || len(c.Leave) > 0) && !r.Running() {
 		return fmt.Errorf("reservation %q is %s, no node of it can leave or be installed anew: %w", r.ID, r.State, ErrState)
 	}
+	if c.Spec.KeepAddress != r.Spec.KeepAddress {
+		return invalid("whether reservation %s keeps its address cannot change", r.ID)
+	}
 	old := clone(r)
 	r.Name, r.Spec, r.Zone = c.Name, c.Spec, c.Zone
+	if c.Accounts != nil {
+		r.Spec.Users = c.Accounts.applyTo(old.Spec.Users)
+	}
 	if !validID(r.Name) {
 		return invalid("reservation name %q", r.Name)
 	}
@@ -80,8 +85,8 @@ func (c ReservationChange) apply(t *tx) error {
 	}
 	if t.rules >= FormatSecondRelease {
 		r.Users = accountsAfter(r.Users, r.Spec)
-		if len(r.Users) > usersEverMax {
-			return fmt.Errorf("reservation %q has had %d accounts, at most %d: %w", r.ID, len(r.Users), usersEverMax, ErrTooLarge)
+		if len(r.Users) > accountsEverMax(t.rules) {
+			return fmt.Errorf("reservation %q has had %d accounts, at most %d: %w", r.ID, len(r.Users), accountsEverMax(t.rules), ErrTooLarge)
 		}
 	}
 	for _, w := range c.Images {

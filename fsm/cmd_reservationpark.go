@@ -104,7 +104,9 @@ func diskBytes(r *Reservation, rules byte) (sum int64) {
 
 // parked takes from a reservation that has ended all but its volumes.
 func (t *tx) parked(r *Reservation) {
+	t.preferAddress(r)
 	t.unlease(r.ID, "")
+	r.FormerAddress = ""
 	until := r.End.Add(r.Grace + r.Spec.ParkFor())
 	if resumed(r) { // it was not to be parked now, or not yet
 		until = keptUntil(r, t.now)

@@ -42,6 +42,9 @@ func (c ReservationResume) apply(t *tx) error {
 	if r.State != api.StateParked {
 		return fmt.Errorf("reservation %q is %s: %w", r.ID, r.State, ErrState)
 	}
+	if c.Spec.KeepAddress != r.Spec.KeepAddress {
+		return invalid("whether reservation %s keeps its address cannot change", r.ID)
+	}
 	r.State, r.Spec, r.Zone, r.Message = api.StateBooked, c.Spec, c.Zone, ""
 	r.Start, r.End, r.Provision = c.Start.UTC(), c.End.UTC(), c.Provision.UTC()
 	r.Lead, r.Grace, r.Asap, r.ReadyAt, r.Phases = c.Lead, c.Grace, c.Asap, time.Time{}, nil

@@ -48,7 +48,7 @@ func TestCodesAreForNewAccountsOfALiveReservation(t *testing.T) {
 	w, c := running(t)
 	c.Spec.Users = []api.User{{Name: "alice"}}
 	w.must(c)
-	many := make([]string, api.UsersMax)
+	many := make([]string, api.AccountsMax)
 	for i := range many {
 		many[i] = fmt.Sprint("user", i)
 	}

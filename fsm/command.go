@@ -160,6 +160,9 @@ func EncodeAs(cmd Command, now time.Time, format byte) ([]byte, error) {
 	if y := now.UTC().Year(); y < 1970 || y > 2261 {
 		return nil, fmt.Errorf("encode %s: %w", k.name, invalid("time %s", now))
 	}
+	if c, ok := cmd.(repeater); ok && format >= formatThirdRelease {
+		cmd = c.withAccountsOnce()
+	}
 	body, err := json.Marshal(cmd, jsonOptions)
 	if err == nil && format != entryFormat {
 		body, err = fit(cmd, body, format)

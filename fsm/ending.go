@@ -286,6 +286,7 @@ func (e *edit) holdBack(waiting []string) {
 // it may be left on any host, and none is assigned anything of it, so that no
 // assignment changes here.
 func (t *tx) close(r *Reservation) {
+	t.preferAddress(r)
 	t.unlease(r.ID, "")
 	for _, v := range all(scan[Volume](t.reader, tabVolumes, "reservation", key(r.ID))) {
 		t.del(tabVolumes, v)

@@ -102,6 +102,9 @@ func (f *FSM) apply(l *raft.Log, b *batch) Result {
 		err = cmd.apply(t)
 	}
 	if err == nil {
+		err = t.followAddresses()
+	}
+	if err == nil {
 		err = t.enforce()
 	}
 	if t.rules >= FormatSecondRelease { // earlier programs did not write it down

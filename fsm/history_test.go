@@ -93,7 +93,7 @@ func (h *history) change(*rapid.T) {
 	if c.Wait != nil {
 		c.Wait = &Wait{Earliest: c.Start, Latest: c.Start.Add(time.Hour), Length: c.End.Sub(c.Start)}
 	}
-	h.do(c)
+	h.do(c.Against(&r, entryFormat))
 }
 
 func (h *history) grow(c *ReservationChange) {
@@ -255,7 +255,7 @@ func (h *history) take(*rapid.T) {
 	v := h.f.View()
 	healthy := !slices.ContainsFunc(v.Hosts(), func(x Host) bool { return x.Status != HostAlive || x.Short != "" || len(x.Maintenance) > 0 })
 	res := h.do(c)
-	if late := v.Overruns(); errors.Is(res.Err, ErrNoCapacity) && healthy && len(late) == 0 && hold.Expires.After(h.f.View().Clock()) && o.Parts[0].End.After(h.f.View().Clock()) {
+	if late := v.Overruns(); (errors.Is(res.Err, ErrNoCapacity) || errors.Is(res.Err, ErrAddress)) && healthy && len(late) == 0 && hold.Expires.After(h.f.View().Clock()) && o.Parts[0].End.After(h.f.View().Clock()) {
 		for _, p := range o.Parts {
 			if !p.End.After(h.f.View().Clock()) {
 				return
@@ -321,6 +321,7 @@ func (h *history) series(*rapid.T) {
 	first := c.Reservations[0]
 	c.Bind = nil
 	c.Series = &Series{ID: "s" + first.ID, Name: first.Name, Project: first.Project, Spec: first.Spec}
+	c.Series.Spec.Slot.Repeat = rapid.SampledFrom([]string{"FREQ=DAILY", ""}).Draw(h.rt, "rule")
 	c.Reservations = nil
 	for i := range rapid.IntRange(1, 3).Draw(h.rt, "dates") {
 		r := first

@@ -12,7 +12,7 @@ import (
 // state records whose each home is, so that a list of people does not give it to a namesake.
 
 // homesMax bounds the records of a data volume. Beyond it the oldest ones are forgotten.
-const homesMax = 5000
+const homesMax = 10_000
 
 // Removed returns the homes of the accounts that a reservation had and has no more.
 func (r *Reservation) Removed() []api.Home {

@@ -44,12 +44,12 @@ func (t *tx) identify(r *Reservation) error {
 		t.put(tabLeases, &Lease{Kind: LeaseSubnet, Value: r.Subnet, Reservation: r.ID})
 	}
 	if r.Nodes[0].PublicIP == "" {
-		public, err := t.next(pools.publics, t.state.LastPublic, 1)
+		public, err := t.addressFor(r, pools.publics)
 		if err != nil {
 			return err
 		}
-		r.Nodes[0].PublicIP, t.state.LastPublic = public[0], public[0]
-		t.put(tabLeases, &Lease{Kind: LeasePublic, Value: public[0], Reservation: r.ID, Node: r.Nodes[0].Name})
+		r.Nodes[0].PublicIP = public
+		t.put(tabLeases, &Lease{Kind: LeasePublic, Value: public, Reservation: r.ID, Node: r.Nodes[0].Name})
 	}
 	if err := t.giveMACs(r, pools.macs); err != nil {
 		return err

@@ -52,13 +52,15 @@ func Accounts(spec api.Spec) []User {
 // Each account keeps its number.
 func accountsAfter(had []User, spec api.Spec) []User {
 	out := slices.Clone(had)
-	for i := range out {
-		out[i].Gone = true
+	at := make(map[string]int, len(out))
+	for i := range slices.Backward(out) {
+		out[i].Gone, at[out[i].Name] = true, i
 	}
 	for _, u := range spec.Users {
-		i := slices.IndexFunc(out, func(h User) bool { return h.Name == u.Name })
-		if i < 0 {
+		i, known := at[u.Name]
+		if !known {
 			i, out = len(out), append(out, User{Name: u.Name, UID: firstUID + len(out)})
+			at[u.Name] = i
 		}
 		out[i].Keys, out[i].Admin, out[i].Gone = u.Keys, u.Admin, false
 	}
@@ -120,6 +122,11 @@ func (c *ReservationBook) UnmarshalJSONFrom(dec *jsontext.Decoder) error {
 		r.Nodes, r.Users = e.layOut(r.Spec), Accounts(r.Spec)
 		for k := range r.Nodes[:min(len(r.Nodes), len(seats))] {
 			r.Nodes[k].Sit(seats[k])
+		}
+	}
+	if c.SameAccounts {
+		for i := range c.Reservations {
+			c.Reservations[i].Spec.Users, c.Reservations[i].Users = c.Reservations[0].Spec.Users, c.Reservations[0].Users
 		}
 	}
 	return nil

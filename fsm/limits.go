@@ -83,6 +83,6 @@ const (
 	RollArchiveBytesMax  = 1 << 20
 	ProjectRollsBytesMax = 4 << 20
 	AddedRollsBytesMax   = 32 << 20
-	// CommandBytesMax bounds an encoded command.
-	CommandBytesMax = 16 << 20
+	// CommandBytesMax bounds an encoded command. Raft takes 4 MiB, and the origin is added later.
+	CommandBytesMax = 4<<20 - 8<<10
 )

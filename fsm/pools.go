@@ -234,7 +234,7 @@ func (v *View) PoolUses() (out []PoolUse) {
 	if !ok {
 		return nil
 	}
-	held := map[string]int{}
+	held := map[string]int{LeasePublic: len(v.RestingAddresses())}
 	for l := range scan[Lease](v.reader, tabLeases, "id", "") {
 		held[l.Kind]++
 	}

@@ -36,9 +36,9 @@ func bookingsOf(r *Reservation) []*Booking {
 	case r.State == api.StateParked, r.State == api.StateEnding && !r.Bound: // volumes, and nothing else
 		out = promised(r.ID, r.Nodes, time.Time{}, time.Time{}, r.ParkedAt, r.ParkedUntil.Add(Turnaround), false)
 	case r.Kept, resumed(r): // its volumes lie there already
-		out = promised(r.ID, r.Nodes, r.Provision, heldUntil(r), r.ParkedAt, storageUntil(r), true)
+		out = promised(r.ID, r.Nodes, r.Provision, heldUntil(r), r.ParkedAt, storageUntil(r), !r.Spec.KeepAddress)
 	default:
-		out = promised(r.ID, r.Nodes, r.Provision, heldUntil(r), r.Provision, storageUntil(r), true)
+		out = promised(r.ID, r.Nodes, r.Provision, heldUntil(r), r.Provision, storageUntil(r), !r.Spec.KeepAddress)
 	}
 	for _, v := range r.Vacated {
 		if !slices.ContainsFunc(out, func(b *Booking) bool { return b.Host == v.Host }) {

@@ -60,7 +60,7 @@ func (h *history) draft() ReservationBook {
 			break
 		}
 	}
-	r.Spec.AtEnd = h.atEnd()
+	r.Spec.AtEnd, r.Spec.KeepAddress = h.atEnd(), rapid.IntRange(0, 3).Draw(h.rt, "keeps its address") == 0
 	r.Grace, r.Asap = r.Spec.Grace(), rapid.Bool().Draw(h.rt, "asap")
 	return c
 }

@@ -197,19 +197,21 @@ type Reservation struct {
 	Vacated []Vacated `json:",omitempty"`
 	// EndIndex is the Raft index at which the present stage of ending began. A host counts as clean
 	// only after a report that had seen it.
-	EndIndex   uint64
-	Spec       api.Spec
-	VLAN       int
-	Subnet     string
-	Nodes      []Node
-	Users      []User
-	Codes      []Code                  // of people who have no account yet
-	Left       map[string]api.Identity `json:",omitempty"` // whose the removed accounts were, if a list said it
-	Rolls      []string                // resolved, name@version, in order
-	Recipes    map[string]string       // appliance to recipe digest
-	Secrets    map[string][]byte       // rolls.Secrets; once it has ended, the frontend's host key alone
-	Conditions []api.Condition
-	Phases     []api.Phase
+	EndIndex uint64
+	Spec     api.Spec
+	VLAN     int
+	Subnet   string
+	// FormerAddress is the public address that it preferred and did not get; see address.go.
+	FormerAddress string `json:",omitempty"`
+	Nodes         []Node
+	Users         []User
+	Codes         []Code                  // of people who have no account yet
+	Left          map[string]api.Identity `json:",omitempty"` // whose the removed accounts were, if a list said it
+	Rolls         []string                // resolved, name@version, in order
+	Recipes       map[string]string       // appliance to recipe digest
+	Secrets       map[string][]byte       // rolls.Secrets; once it has ended, the frontend's host key alone
+	Conditions    []api.Condition
+	Phases        []api.Phase
 	// Periods are the times in which the reservation ran, oldest first.
 	Periods []Period
 	// Metered is up to when the ledger has what was booked. It is zero while the ledger has nothing of it.

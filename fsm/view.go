@@ -314,7 +314,7 @@ func (v *View) BookingsOf(reservation string) []Booking {
 // Overruns returns the bookings that are held past their time, because their hosts are not clean
 // yet.
 func (v *View) Overruns() []Booking {
-	var out []Booking
+	out := v.addressOverruns()
 	for r := range scan[Reservation](v.reader, tabReservations, "ending", "") {
 		for b := range scan[Booking](v.reader, tabBookings, "id", key(r.ID)) {
 			if !b.Until.After(v.st.Clock) {

@@ -145,11 +145,13 @@ type Domains interface {
 // GuestCommand is a program to run inside a node, as root.
 type GuestCommand struct {
 	Args  []string // absolute path first
-	Stdin []byte   // at most GuestBytesMax
+	Stdin []byte   // at most GuestInputBytesMax
 }
 
-// GuestBytesMax bounds what goes into a command in a guest, and each of its
-// outputs; what is beyond is cut off.
+// GuestInputBytesMax bounds what goes into a command in a guest. It has room for the files of all accounts.
+const GuestInputBytesMax = 16 << 20
+
+// GuestBytesMax bounds each output of a command in a guest; what is beyond is cut off.
 const GuestBytesMax = 2 << 20
 
 // GuestResult is how a command in a guest ended.

@@ -218,8 +218,8 @@ func (c GuestCommand) Validate() error {
 	if len(c.Args) > guestArgsMax || size > guestArgsBytesMax {
 		return bad(fmt.Sprintf("%d arguments of %d bytes, at most %d of %d", len(c.Args), size, guestArgsMax, guestArgsBytesMax))
 	}
-	if len(c.Stdin) > GuestBytesMax {
-		return bad(fmt.Sprintf("%d bytes of input, at most %d", len(c.Stdin), GuestBytesMax))
+	if len(c.Stdin) > GuestInputBytesMax {
+		return bad(fmt.Sprintf("%d bytes of input, at most %d", len(c.Stdin), GuestInputBytesMax))
 	}
 	return nil
 }

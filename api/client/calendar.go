@@ -154,6 +154,11 @@ func (c *Client) ListSeries(ctx context.Context) ([]api.Series, error) {
 	return list[api.Series](ctx, c, api.PathSeries, nil)
 }
 
+// BriefSeries does the same, and leaves out the accounts of each date.
+func (c *Client) BriefSeries(ctx context.Context) ([]api.Series, error) {
+	return list[api.Series](ctx, c, api.PathSeries, url.Values{"brief": {"true"}})
+}
+
 // Series gets one by id or name.
 func (c *Client) Series(ctx context.Context, ref string) (api.Series, error) {
 	var s api.Series

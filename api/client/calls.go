@@ -55,6 +55,7 @@ type Find struct {
 	Search  string // text in their name, project or id
 	All     bool   // also those that are over
 	Limit   int    // the most urgent ones; 0: all, by id
+	Brief   bool   // without their accounts, which are most of a course's answer
 }
 
 func (f Find) query() url.Values {
@@ -67,6 +68,9 @@ func (f Find) query() url.Values {
 	}
 	if f.All {
 		q.Set("all", "true")
+	}
+	if f.Brief {
+		q.Set("brief", "true")
 	}
 	if f.Limit > 0 {
 		q.Set("limit", strconv.Itoa(f.Limit))

@@ -13,11 +13,11 @@ import (
 // Room returns an error if a cluster would have more accounts than it may. Each code counts as the
 // account that it becomes.
 func Room(accounts, codes int) error {
-	if accounts+codes <= api.UsersMax {
+	if accounts+codes <= api.AccountsMax {
 		return nil
 	}
 	return api.FieldError{Field: "list", Value: fmt.Sprintf("%d accounts and %d codes", accounts, codes),
-		Want: fmt.Sprintf("at most %d together on one cluster. Cut the list, and book a cluster for each part", api.UsersMax)}
+		Want: fmt.Sprintf("at most %d together on one cluster. Cut the list, and book a cluster for each part", api.AccountsMax)}
 }
 
 // Code is a one-time code that was made with a booking.

@@ -145,11 +145,17 @@ func (p *peer) stateOf(kind string) string {
 // oneRoll returns a catalog with one small roll, which is in every recipe.
 func oneRoll(t *testing.T) *rolls.Catalog {
 	t.Helper()
-	r, err := rolls.Load(fstest.MapFS{
+	return catalogOf(t, fstest.MapFS{
 		"base/roll.yaml": &fstest.MapFile{Data: []byte("name: base\nversion: \"1\"\ndescription: for tests\napply:\n  \"*\":\n    seed: [{path: /etc/hostname, source: hostname}, {path: /etc/hosts, source: hosts, live: true}]\n    reload: [\"true {{.Node.Name}}\"]\n")},
 		"base/hosts":     &fstest.MapFile{Data: []byte("{{range .Nodes}}{{.Name}} {{end}}\n")},
 		"base/hostname":  &fstest.MapFile{Data: []byte("{{.Node.Name}}\n")},
-	}, "base")
+	})
+}
+
+// catalogOf returns a catalog of the roll base in files.
+func catalogOf(t *testing.T, files fstest.MapFS) *rolls.Catalog {
+	t.Helper()
+	r, err := rolls.Load(files, "base")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -180,7 +186,12 @@ const volumeID = "v-1"
 
 func newRig(t *testing.T, c fake.Config) *rig {
 	t.Helper()
-	r := &rig{t: t, host: fake.New(c), peer: newPeer(), catalog: oneRoll(t), dir: t.TempDir()}
+	return newRigOf(t, c, oneRoll(t))
+}
+
+func newRigOf(t *testing.T, c fake.Config, catalog *rolls.Catalog) *rig {
+	t.Helper()
+	r := &rig{t: t, host: fake.New(c), peer: newPeer(), catalog: catalog, dir: t.TempDir()}
 	t.Cleanup(func() { r.host.Close() })
 	recipe, err := r.catalog.Resolve(nil, "frontend")
 	if err != nil {

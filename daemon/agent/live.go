@@ -35,6 +35,8 @@ type liveState struct {
 	Tar string `json:"tar,omitempty"`
 	// Trying is the digest of one that was pushed and has not succeeded.
 	Trying string `json:"trying,omitempty"`
+	// Listed says that givenFile is true.
+	Listed bool `json:"listed,omitempty"`
 	// Saved are the copies of what the owner had edited and that was replaced.
 	Saved []string `json:"saved,omitempty"`
 }
@@ -139,25 +141,29 @@ func pushLive(n fsm.NodeWork, c fsm.ClusterWork, image hostops.Image, have liveS
 	return func(ctx context.Context, a *Agent, _ func(string)) error {
 		fail := func(err error) error { return fmt.Errorf("update failed: %w", err) }
 		dir, _ := a.nodeFiles(n.Reservation, n.Node)
-		made, err := a.render(ctx, n, c, image)
+		made, err := a.render(ctx, n, c, image, false)
 		if err != nil {
 			return fail(err)
 		}
 		now := made.state
 		if now.Tar == have.Tar && have.Trying == "" {
-			now.Saved = have.Saved // what has changed concerns no live file
+			now.Saved, now.Listed = have.Saved, have.Listed // what has changed concerns no live file
 			return writeLive(a.cfg.Files, dir, now)
 		}
 		if have.Trying == now.Tar {
 			now.Saved = have.Saved
 		}
+		news, err := a.liveNews(dir, made, have)
+		if err != nil {
+			return fail(err)
+		}
 		// First, and without a cluster's sum: should the cluster return to what it was
 		// before, that is pushed as well, whatever came of this one.
-		tries := liveState{Tar: have.Tar, Trying: now.Tar, Saved: now.Saved}
+		tries := liveState{Tar: have.Tar, Trying: now.Tar, Listed: now.Listed, Saved: now.Saved}
 		if err := writeLive(a.cfg.Files, dir, tries); err != nil {
 			return fail(err)
 		}
-		out, err := a.inGuest(ctx, n, made.live, liveProgram, now.Tar)
+		out, err := a.inGuest(ctx, n, news, liveProgram, tarDigest(news))
 		now.Saved = addSaved(now.Saved, out)
 		if err != nil {
 			tries.Saved = now.Saved
@@ -165,6 +171,9 @@ func pushLive(n fsm.NodeWork, c fsm.ClusterWork, image hostops.Image, have liveS
 		}
 		for _, s := range now.Saved {
 			a.log.Warn("replaced what the owner had edited", "object", nodeKey(n.Reservation, n.Node), "copy", s)
+		}
+		if err := writeGiven(a.cfg.Files, dir, made.files); err != nil {
+			return fail(err)
 		}
 		return writeLive(a.cfg.Files, dir, now)
 	}

@@ -24,13 +24,16 @@ func (a *Agent) keepSeed(ctx context.Context, dir string, n fsm.NodeWork, c fsm.
 	if err := a.cfg.Files.Find(path); !errors.Is(err, fs.ErrNotExist) {
 		return path, err
 	}
-	made, err := a.render(ctx, n, c, image)
+	made, err := a.render(ctx, n, c, image, true)
 	if err != nil {
 		return "", err
 	}
 	iso, err := rolls.SeedISO(made.seed)
 	if err != nil {
 		return "", fmt.Errorf("pack seed of node %s: %w", n.Node, err)
+	}
+	if err := writeGiven(a.cfg.Files, dir, made.files); err != nil {
+		return "", err
 	}
 	// First: a seed that is here without it is one of an older release.
 	if err := writeLive(a.cfg.Files, dir, made.state); err != nil {
@@ -41,12 +44,13 @@ func (a *Agent) keepSeed(ctx context.Context, dir string, n fsm.NodeWork, c fsm.
 
 // rendered is a node's configuration.
 type rendered struct {
-	seed, live []byte    // tars
-	state      liveState // of a node that has it
+	seed, live []byte          // tars
+	files      rolls.LiveFiles // of live; nil if it is small enough to be sent whole
+	state      liveState       // of a node that has it
 }
 
-// render makes a node's seed and the part of it that changes while it runs.
-func (a *Agent) render(ctx context.Context, n fsm.NodeWork, c fsm.ClusterWork, image hostops.Image) (rendered, error) {
+// render makes the part of a node's seed that changes while it runs, and with whole also the seed.
+func (a *Agent) render(ctx context.Context, n fsm.NodeWork, c fsm.ClusterWork, image hostops.Image, whole bool) (rendered, error) {
 	var out rendered
 	if image.Recipe == "" {
 		return out, fmt.Errorf("render seed of node %s: its image is not here", n.Node)
@@ -63,13 +67,20 @@ func (a *Agent) render(ctx context.Context, n fsm.NodeWork, c fsm.ClusterWork, i
 	if err != nil {
 		return out, fmt.Errorf("describe cluster %s: %w", c.Name, err)
 	}
-	if out.seed, err = rolls.Render(data, n.Node, recipe, image.Manifest); err != nil {
-		return out, fmt.Errorf("render seed of node %s: %w", n.Node, err)
+	if whole {
+		if out.seed, err = rolls.Render(data, n.Node, recipe, image.Manifest); err != nil {
+			return out, fmt.Errorf("render seed of node %s: %w", n.Node, err)
+		}
 	}
 	if out.live, err = rolls.RenderLive(data, n.Node, recipe, image.Manifest); err != nil {
 		return out, fmt.Errorf("render live files of node %s: %w", n.Node, err)
 	}
-	out.state = liveState{Cluster: clusterSum(c, a.cfg.Site), Tar: tarDigest(out.live)}
+	if len(out.live) > wholeBytesMax {
+		if out.files, err = rolls.ListLive(out.live); err != nil {
+			return out, fmt.Errorf("list live files of node %s: %w", n.Node, err)
+		}
+	}
+	out.state = liveState{Cluster: clusterSum(c, a.cfg.Site), Tar: tarDigest(out.live), Listed: out.files != nil}
 	return out, nil
 }
 

@@ -28,12 +28,16 @@ func (c *Control) CreateCodes(ctx context.Context, who caller.Caller, id string,
 			errs = append(errs, api.FieldError{Field: fmt.Sprintf("accounts[%d].name", i), Value: a.Name, Want: "an account that " + r.Name + " does not have yet"})
 		}
 	}
-	if sum := len(r.Spec.Users) + len(withCodes(&r, req)); len(errs) == 0 && sum > api.UsersMax {
+	sum := len(r.Spec.Users) + len(withCodes(&r, req))
+	if len(errs) == 0 && sum > api.AccountsMax {
 		errs = []api.FieldError{{Field: "accounts", Value: fmt.Sprintf("%d accounts", len(req.Accounts)),
-			Want: fmt.Sprintf("fewer: %s would have %d accounts and codes, and may have %d", r.Name, sum, api.UsersMax)}}
+			Want: fmt.Sprintf("fewer: %s would have %d accounts and codes, and may have %d", r.Name, sum, api.AccountsMax)}}
 	}
 	if len(errs) > 0 {
 		return nil, api.Invalid("", errs)
+	}
+	if err := v.CheckAccountCount(sum); err != nil {
+		return nil, c.problem(err)
 	}
 	meta, ok := v.Meta()
 	if !ok {

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"vcn/api"
+	"vcn/daemon/plan"
 	"vcn/fsm"
 )
 
@@ -62,6 +63,10 @@ func (c *Control) problem(err error) error {
 	var known *api.Problem
 	if errors.Is(err, fsm.ErrFormat) && !errors.As(err, &known) {
 		return c.formatProblem(err)
+	}
+	var refused *plan.Refusal
+	if !errors.As(err, &known) && errors.As(err, &refused) && refused.Pools {
+		return problem(refused.WithPromisedAddresses(c.cfg.State.View()))
 	}
 	return problem(err)
 }

@@ -42,6 +42,7 @@ func problem(err error) error {
 	var known *api.Problem
 	var refused *plan.Refusal
 	var limit *fsm.LimitError
+	var address *fsm.AddressError
 	switch {
 	case err == nil || errors.As(err, &known):
 		return err
@@ -52,6 +53,12 @@ func problem(err error) error {
 		return &causedProblem{p, err}
 	case errors.As(err, &limit):
 		return problem(plan.LimitRefusal(limit))
+	case errors.As(err, &address):
+		p := refuse(api.CodeNoFit, fsm.ErrAddress.Error(), "ask for less time, or book without --keep-address; an operator can enlarge the pool (vcnctl pool add)")
+		if p.Reasons = []string{address.Reason}; address.Overlap {
+			p.Next = "leave more time between the dates, or book without --keep-address"
+		}
+		return &causedProblem{p, err}
 	case plan.Stale(err):
 		p := refuse(api.CodeConflict, fmt.Sprintf("the state changed under the plan %d times in a row", planTriesMax), "try again in a moment")
 		p.Reasons = []string{err.Error()}

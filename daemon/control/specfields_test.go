@@ -77,6 +77,7 @@ var specFields = map[string][]setter{
 		[]api.VolumeMount{{Name: "a", Mount: "/a"}, {Name: "b", Mount: "/b"}}, []api.VolumeMount{{Name: "b", Mount: "/b"}, {Name: "a", Mount: "/a"}}),
 	"volumes.mount": optional(func(s *api.Spec) *[]api.VolumeMount { return &s.Volumes }, []api.VolumeMount{{Name: "a", Mount: "/a"}}, []api.VolumeMount{{Name: "a", Mount: "/gpfs/data"}}),
 	"expose":        optional(func(s *api.Spec) *[]string { return &s.Expose }, []string{"8080"}, []string{"443", "8080/tcp"}, []string{"8080", "443/tcp"}),
+	"keepAddress":   values(func(s *api.Spec) *bool { return &s.KeepAddress }, false, true),
 
 	"users.name":   {leftOut, func(s *api.Spec) { s.Users = append(s.Users, bob) }, func(s *api.Spec) { s.Users = append([]api.User{bob}, s.Users...) }},
 	"users.keys":   values(func(s *api.Spec) *[]string { return &s.Users[0].Keys }, []string{controltest.Key}, []string{controltest.Key, secondKey}, []string{secondKey, controltest.Key}),

@@ -55,7 +55,7 @@ var told = map[string]bool{
 	"reservation.image_failed": true, "reservation.ending": true, "reservation.ended": true, "reservation.failed": true, "reservation.cancelled": true, "reservation.parked": true,
 	"reservation.degraded": true, "reservation.degraded.cleared": true, "reservation.missing_resources": true,
 	"reservation.missing_resources.cleared": true, "reservation.resources_changed": true, "reservation.shrunk": true, "reservation.maintenance": true,
-	"reservation.disk_full": true, "reservation.disk_full.cleared": true,
+	"reservation.disk_full": true, "reservation.disk_full.cleared": true, "reservation.address_changed": true,
 	"node.joined": true, "node.left": true, "node.reinstalled": true, "volume.damaged": true, "volume.expires_soon": true, "volume.overdue": true,
 	diskLost: true, "volume.lost": true,
 }

@@ -94,7 +94,7 @@ func (c *Control) claim(ctx context.Context, id string, move bool) error {
 	switch {
 	case errors.As(err, &no), errors.Is(err, plan.ErrNothingToDo), plan.Stale(err):
 		return nil
-	case errors.Is(err, fsm.ErrQuota): // its project may not park so much, for now
+	case errors.Is(err, fsm.ErrQuota), errors.Is(err, fsm.ErrAddress): // for now it cannot park so much, or keep an address
 		return nil
 	}
 	return err

@@ -16,6 +16,12 @@ type listReservationsIn struct {
 	State   string `query:"state" enum:"waitlisted,booked,provisioning,ready,active,ending,parked,ended,failed,cancelled" doc:"only those in this state"`
 	Search  string `query:"search" maxLength:"100" doc:"only those with this text in their name, project or id"`
 	Limit   int    `query:"limit" minimum:"0" maximum:"1000" doc:"at most so many: first those with conditions, then those that run, are booked, parked and over, each by start. total says how many there are. Default: all, by id"`
+	BriefIn
+}
+
+// BriefIn asks for a list of reservations without their accounts.
+type BriefIn struct {
+	Brief bool `query:"brief" doc:"leave spec.users and removed empty, and count the accounts. Each date of a large course has some hundred KiB of them"`
 }
 
 func (s *Server) listReservations(ctx context.Context, in *listReservationsIn) (*listOf[api.Reservation], error) {
@@ -45,6 +51,7 @@ func (s *Server) listReservations(ctx context.Context, in *listReservationsIn) (
 		rows = rows[:min(in.Limit, total)]
 	}
 	show := s.newShower(v).to(who)
+	show.brief = in.Brief
 	var out []api.Reservation
 	for _, r := range rows {
 		out = append(out, show.reservation(*r))

@@ -248,9 +248,13 @@ func (s *Server) listLeases(ctx context.Context, _ *nothing) (*listOf[api.Lease]
 	v := s.cfg.State.View()
 	reaches := reachesReservation(v, callerOf(ctx))
 	var out []api.Lease
-	for _, l := range v.Leases() {
+	kept := map[string]time.Time{}
+	for _, a := range v.PromisedAddresses() {
+		kept[a.Value] = a.Until
+	}
+	for _, l := range append(v.Leases(), v.RestingAddresses()...) {
 		if reaches(l.Reservation) {
-			out = append(out, api.Lease{Kind: l.Kind, Value: l.Value, Reservation: l.Reservation, Node: l.Node})
+			out = append(out, api.Lease{Kind: l.Kind, Value: l.Value, Reservation: l.Reservation, Node: l.Node, KeptUntil: kept[l.Value]})
 		}
 	}
 	return listAt(v.Index(), out), nil

@@ -31,9 +31,10 @@ func (s *shower) series(x fsm.Series) api.Series {
 	return out
 }
 
-func (s *Server) listSeries(ctx context.Context, _ *nothing) (*listOf[api.Series], error) {
+func (s *Server) listSeries(ctx context.Context, in *BriefIn) (*listOf[api.Series], error) {
 	v := s.cfg.State.View()
 	show := s.newShower(v).to(callerOf(ctx))
+	show.brief = in.Brief
 	var out []api.Series
 	for x := range ownedSeries.list(v, callerOf(ctx), callerOf(ctx).Project) {
 		out = append(out, show.series(*x))

@@ -24,6 +24,7 @@ type shower struct {
 	apps    func(r fsm.Reservation) []api.RollApp
 	waiting map[string]int // places in the waitlist by id, once one was asked for
 	reader  *caller.Caller // set on routes that viewers may call
+	brief   bool           // see BriefIn
 }
 
 func (srv *Server) newShower(v *fsm.View) *shower {
@@ -64,11 +65,17 @@ func (s *shower) reservation(r fsm.Reservation) api.Reservation {
 			Config: config, ConfigMessage: why, DiskWarning: n.Full,
 		})
 		if n.Role == api.RoleFrontend && n.PublicIP != "" {
-			out.Frontend = &api.Frontend{Address: n.PublicIP, HostKey: s.hostKey(r, n.Name)}
+			out.Frontend = &api.Frontend{Address: n.PublicIP, HostKey: s.hostKey(r, n.Name), Former: r.FormerAddress}
 		}
 	}
 	out.Spec.Rolls, out.Periods = slices.Clone(r.Spec.Rolls), s.periods(&r)
 	out.Spec.Users = orEmpty(r.Spec.Users)
+	if s.brief {
+		out.Accounts, out.Spec.Users, out.Removed = len(r.Spec.Users), []api.User{}, nil
+	}
+	if a, ok := s.v.PromisedAddress(&r); ok {
+		out.KeptAddress = a.Value
+	}
 	if s.reader != nil && !s.reader.May(caller.Change, r.Project) && r.Spec.Notify != nil {
 		out.Spec.Notify = new(r.Spec.Notify.WithoutSecrets())
 	}

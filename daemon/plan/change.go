@@ -72,7 +72,7 @@ func (a *Change) propose(r *round) (*Proposal, error) {
 			Reasons: w.losses(), Next: fmt.Sprintf("confirm it with --allow-data-loss %s (or ?allowDataLoss=%s); --dry-run shows the whole plan", w.r.Name, w.r.Name)}
 	}
 	w.cmd.By, w.cmd.Requested = a.By, a.Asked
-	return w.proposal.with(w.cmd), nil
+	return w.proposal.with(w.cmd.Against(&w.r, w.v.Format())), nil
 }
 
 // workOutMoving plans the change w, which did not fit, after promises of others have moved. If that
@@ -224,7 +224,7 @@ func (w *changePlan) soon() error {
 	if !w.asap {
 		return nil
 	}
-	d := &draft{recipes: digests(w.cmd.Recipes), nodes: w.cmd.Nodes, pinStorage: w.r.Kept}
+	d := &draft{spec: w.cmd.Spec, recipes: digests(w.cmd.Recipes), nodes: w.cmd.Nodes, pinStorage: w.r.Kept}
 	lead := w.leadOf(w.v, d, w.now)
 	end := w.times.end
 	if w.ch.End == nil {

@@ -78,7 +78,7 @@ func (w *changePlan) keepBeyond(booked []calendar.Booking, s site) {
 // renamed, shortened or prolonged keeps its lead time.
 func (w *changePlan) placePromise(s site) error {
 	if !w.times.start.Equal(w.r.Start) || w.nodesDiffer() {
-		d := &draft{recipes: digests(w.cmd.Recipes), nodes: w.cmd.Nodes, pinStorage: w.r.Kept}
+		d := &draft{spec: w.cmd.Spec, recipes: digests(w.cmd.Recipes), nodes: w.cmd.Nodes, pinStorage: w.r.Kept}
 		w.times.lead = w.lead.of(w.v, d, w.now)
 		w.times.provision = latest(w.times.start.Add(-w.times.lead), earliest(w.now, w.times.start))
 	}

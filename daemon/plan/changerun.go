@@ -232,7 +232,10 @@ func (w *changePlan) setCounts(leaving map[string]bool) error {
 // bind makes the secrets of nodes and accounts that are new to a running cluster.
 func (w *changePlan) bind(fresh []fsm.Node) (err error) {
 	r := w.r
-	r.Rolls, r.Users = w.cmd.Rolls, fsm.Accounts(w.cmd.Spec)
+	r.Rolls, r.Users = w.cmd.Rolls, fsm.Accounts(api.Spec{Users: w.ch.Users})
+	if w.cmd.Reinstall { // other rolls may have other secrets
+		r.Users = fsm.Accounts(w.cmd.Spec)
+	}
 	switch {
 	case len(fresh) > 0:
 		w.cmd.Binding, err = w.binding(&r, fresh)

@@ -29,6 +29,9 @@ func (w *changePlan) accounts() error {
 		return w.conflict("its nodes were made with "+fixedUsers+", which cannot change accounts",
 			"add the account on every node by hand, or change the rolls, which makes every node anew")
 	}
+	if err := w.accountsFit(); err != nil {
+		return err
+	}
 	for _, u := range w.ch.Users {
 		i := slices.IndexFunc(w.r.Spec.Users, func(had api.User) bool { return had.Name == u.Name })
 		if i < 0 {

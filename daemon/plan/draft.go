@@ -77,6 +77,9 @@ func (r *round) newDraft(spec api.Spec, owner string) (*draft, error) {
 	if spec.Users, err = withMembers(r.state.View(), spec, owner); err != nil {
 		return nil, err
 	}
+	if err := accountsFit(r.state.View(), spec.Users, 1); err != nil {
+		return nil, err
+	}
 	d := &draft{spec: spec, owner: owner}
 	if d.window, err = spec.ResolveWindow(r.now); err != nil {
 		return nil, SlotRefusal(err)

@@ -162,6 +162,7 @@ type slotTimes struct {
 	start, end, provision time.Time
 	lead, grace           time.Duration
 	parkFor               time.Duration // zero: released at its end
+	keepsAddress          bool          // its identifiers are booked with its address, and not with the slot
 }
 
 // until returns the end of what hosts hold.
@@ -169,7 +170,7 @@ func (s slotTimes) until() time.Time { return s.end.Add(s.grace + fsm.Turnaround
 
 // timesOf returns the slot of a reservation.
 func timesOf(r *fsm.Reservation) slotTimes {
-	s := slotTimes{start: r.Start, end: r.End, provision: r.Provision, lead: r.Lead, grace: r.Grace}
+	s := slotTimes{start: r.Start, end: r.End, provision: r.Provision, lead: r.Lead, grace: r.Grace, keepsAddress: r.Spec.KeepAddress}
 	if r.Spec.AtEnd != nil && r.Spec.AtEnd.Action == api.EndPark {
 		s.parkFor = r.Spec.ParkFor()
 	}

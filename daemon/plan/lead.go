@@ -19,14 +19,16 @@ import (
 //
 // Its constants are about twice what one frontend and two workers need on a small machine without
 // KVM. leadImage is added if an image must be built, and leadInstall if workers install themselves.
+// leadAccounts is added for each hundred accounts, whose files and homes the frontend makes at its first boot.
 // The result lies within leadMin and leadMax.
 const (
-	leadBase    = 60 * time.Second
-	leadPerNode = 5 * time.Second
-	leadImage   = 180 * time.Second
-	leadInstall = 60 * time.Second
-	leadMin     = 30 * time.Second
-	leadMax     = 2 * time.Hour
+	leadBase     = 60 * time.Second
+	leadPerNode  = 5 * time.Second
+	leadImage    = 180 * time.Second
+	leadInstall  = 60 * time.Second
+	leadAccounts = 40 * time.Second
+	leadMin      = 30 * time.Second
+	leadMax      = 2 * time.Hour
 
 	// leadMarginPercent is added to what was measured.
 	leadMarginPercent = 20
@@ -77,7 +79,7 @@ func (l *leads) of(v *fsm.View, d *draft, now time.Time) time.Duration {
 		return l.fixed
 	}
 	l.learn(v, now)
-	lead := l.estimate(d.recipeSet(), len(d.nodes))
+	lead := l.estimate(d.recipeSet(), len(d.nodes)) + admitting(d.spec.Users)
 	if !d.pinStorage && building(v, d.recipes) { // disks that exist need no image
 		lead += leadImage
 	}
@@ -86,6 +88,9 @@ func (l *leads) of(v *fsm.View, d *draft, now time.Time) time.Duration {
 	}
 	return min(max(lead, leadMin), leadMax).Round(time.Second)
 }
+
+// admitting returns the time that a frontend needs for many accounts.
+func admitting(users []api.User) time.Duration { return time.Duration(len(users)/100) * leadAccounts }
 
 // installing returns the time that workers need to install themselves from the frontend.
 func installing(nodes []fsm.Node) (d time.Duration) {
@@ -105,12 +110,12 @@ func (l *leads) learn(v *fsm.View, now time.Time) {
 	l.samples, l.at, l.slowest = samples(v.LastReady(leadLooked)), now, map[string]float64{}
 }
 
-// samples leaves out provisionings that waited for an image build or an installation: leadImage and
-// leadInstall count for those.
+// samples leaves out provisionings that waited for an image build or an installation, or had many
+// accounts: leadImage, leadInstall and leadAccounts count for those.
 func samples(past []fsm.Reservation) []leadSample {
 	var out []leadSample
 	for _, r := range past {
-		if len(r.Phases) == 0 || imagesBuilt(r) || installing(r.Nodes) > 0 {
+		if len(r.Phases) == 0 || imagesBuilt(r) || installing(r.Nodes)+admitting(r.Spec.Users) > 0 {
 			continue
 		}
 		if took := r.ReadyAt.Sub(r.Phases[0].Start); took > 0 {

@@ -62,7 +62,7 @@ func withAllMembers(v *fsm.View, r *fsm.Reservation) ([]api.User, error) {
 	want := ""
 	switch {
 	case full:
-		want = fmt.Sprintf("members by their names: a cluster has at most %d accounts, and project %s has more members", api.UsersMax, r.Project)
+		want = fmt.Sprintf("members by their names: a cluster has at most %d accounts, and project %s has more members", v.AccountsMax(), r.Project)
 	case len(users) == 0:
 		want = "also an account in users: no member of project " + r.Project + " has an account name in a profile yet"
 	case slices.Contains(r.Spec.Rolls, fixedUsers) && (r.Spec.AllMembers || slices.ContainsFunc(users, func(u api.User) bool { return u.Member != "" })):

@@ -45,6 +45,7 @@ type Refusal struct {
 	Nearest []api.Offer // that would fit; nothing is held for them
 	Until   string      // the longest possible end
 	Limit   string      // the project's limit that refuses it; see fsm.LimitError
+	Pools   bool        // the pools of identifiers are used up
 	short   *placement.NoFit
 }
 
@@ -59,6 +60,17 @@ func (r *Refusal) Why() []string {
 		return []string{r.Errors[0].Error()}
 	}
 	return []string{r.Detail}
+}
+
+// WithPromisedAddresses returns the refusal with a reason that names the promised addresses, if there are any.
+// The calendar does not show them.
+func (r Refusal) WithPromisedAddresses(v *fsm.View) *Refusal {
+	if n := len(v.PromisedAddresses()); n > 0 {
+		m, _ := v.Meta()
+		r.Reasons = append(slices.Clone(r.Reasons), fmt.Sprintf("clusters and series that keep their addresses hold %d of the %d %s, also while they do not run",
+			n, m.Pools.Clusters(), m.Pools.Scarcest()))
+	}
+	return &r
 }
 
 // invalid refuses a request because of its fields. An empty detail counts them.
@@ -98,10 +110,11 @@ func noFit(err error) error {
 		return fmt.Errorf("place nodes: %w", err)
 	}
 	next := "ask for less, for smaller nodes, or for another time (vcnctl when shows what there is), or wait for it (reserve --wait-for)"
-	if slices.ContainsFunc(short.Shortages, func(s placement.Shortage) bool { return s.Resource == calendar.Units.Info() }) {
+	pools := slices.ContainsFunc(short.Shortages, func(s placement.Shortage) bool { return s.Resource == calendar.Units.Info() })
+	if pools {
 		next = "ask for another time (vcnctl when shows what there is), or wait for it (reserve --wait-for); an operator can enlarge the pool (vcnctl pool add)"
 	}
-	return &Refusal{Code: api.CodeNoFit, Detail: "the hosts cannot carry this in that slot", Reasons: short.Reasons, short: short, Next: next}
+	return &Refusal{Code: api.CodeNoFit, Detail: "the hosts cannot carry this in that slot", Reasons: short.Reasons, Pools: pools, short: short, Next: next}
 }
 
 // shortage returns err if it refuses something that the hosts cannot carry, or else nil.

@@ -80,6 +80,9 @@ func (r *round) dates(spec api.Spec, owner string) ([]*draft, error) {
 		one.Name = o.Name(spec.Name)
 		one.Slot = api.Slot{Start: o.Start.Format(time.RFC3339), End: o.End.Format(time.RFC3339), Zone: spec.Slot.Zone}
 		d, err := r.newDraft(one, owner)
+		if err == nil && len(out) == 0 {
+			err = accountsFit(r.state.View(), d.spec.Users, len(occurrences))
+		}
 		if err != nil {
 			return nil, err
 		}
@@ -122,6 +125,9 @@ func (r *round) fitting(drafts []*draft) (api.SeriesResult, []*draft, error) {
 		var p *Refusal
 		if !errors.As(err, &p) {
 			return result, nil, err
+		}
+		if p.Pools {
+			p = p.WithPromisedAddresses(v)
 		}
 		date.Reasons = p.Why()
 		result.Missing = append(result.Missing, date)

@@ -33,7 +33,7 @@ func slots(d *draft, lead time.Duration, now time.Time) (slotsAt, time.Time) {
 		}
 	}
 	return func(start time.Time) slotTimes {
-		t := slotTimes{start: start, end: w.EndOf(start), provision: start.Add(-lead), lead: lead, grace: d.grace, parkFor: d.parkFor}
+		t := slotTimes{start: start, end: w.EndOf(start), provision: start.Add(-lead), lead: lead, grace: d.grace, parkFor: d.parkFor, keepsAddress: d.spec.KeepAddress}
 		t.provision = latest(t.provision, now)
 		return t
 	}, first
@@ -123,6 +123,9 @@ func rounded(inv *placement.Inventory, d *draft, at slotsAt, start time.Time, pl
 
 // placeRequest returns what nodes need of placement for a slot.
 func placeRequest(nodes []placement.NodeRequest, s slotTimes) placement.Request {
-	return placement.Request{From: s.provision, Until: s.until(), Nodes: nodes, Clusters: 1, Policy: placement.Spread,
-		KeepStorage: s.parkFor}
+	q := placement.Request{From: s.provision, Until: s.until(), Nodes: nodes, Clusters: 1, Policy: placement.Spread, KeepStorage: s.parkFor}
+	if s.keepsAddress { // the state checks the pools for the whole time of the address
+		q.Clusters = 0
+	}
+	return q
 }

@@ -158,9 +158,9 @@ func TestTheFormTellsAllOfAList(t *testing.T) {
 	v := s.visitor(s.token("studio"))
 	form := formOf(t, v.get("/reserve"))
 	form.Set("key", controltest.Key)
-	form.Set("people", manyPeople(api.UsersMax))
-	v.post("/reserve/answer", form).wants(t, "at most 200 together")
-	v.post("/reserve", form).wants(t, "at most 200 together")
+	form.Set("people", manyPeople(api.AccountsMax))
+	v.post("/reserve/answer", form).wants(t, "at most 1100 together")
+	v.post("/reserve", form).wants(t, "at most 1100 together")
 	if booked, err := s.api.Reservations(t.Context(), "", true); err != nil || len(booked) > 0 {
 		t.Errorf("too long a list has booked %d clusters: %v", len(booked), err)
 	}

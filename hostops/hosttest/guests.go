@@ -103,7 +103,7 @@ func guestInvalid(t *testing.T, ctx context.Context, e GuestsEnv) {
 		"no text":           {Args: []string{"/bin/cat", "\xff"}},
 		"too many words":    {Args: append([]string{"/bin/cat"}, make([]string, 10_000)...)},
 		"too long a word":   {Args: []string{"/bin/cat", strings.Repeat("x", 1<<20)}},
-		"too much of input": {Args: e.Cat, Stdin: make([]byte, hostops.GuestBytesMax+1)},
+		"too much of input": {Args: e.Cat, Stdin: make([]byte, hostops.GuestInputBytesMax+1)},
 	} {
 		if _, err := e.Guests.Run(ctx, e.Node.Reservation, e.Node.Node, e.Node.Generation, c); !errors.Is(err, hostops.ErrInvalid) {
 			t.Errorf("%s: %v, want ErrInvalid", name, err)

@@ -114,6 +114,7 @@ func (p *people) reserve(ctx context.Context, c *control.Control, who caller.Cal
 	if spec.AllMembers = w.staffed; w.staffed {
 		spec.Users = append(spec.Users, lina)
 	}
+	spec.KeepAddress = p.made%3 == 0 && w.log.view.Format() == fsm.FormatReads
 	waitFor := "12h"
 	if w.crowded {
 		spec.Workers[0].Count, spec.Workers[0].CPUs, spec.Slot.For, waitFor = len(w.hosts)-1, 5, "8h", "3h"

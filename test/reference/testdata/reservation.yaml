@@ -12,6 +12,7 @@ home: 200GiB
 scratch: {size: 200GiB, over: 4}
 volumes: [{name: results, mount: /data}]
 expose: [443, 60000-60010/udp]
+keepAddress: true
 users:
   - name: alice
     keys: [ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIFww42rnJFnxFvwLTcBP342e4VxcULtOxmbzAdazSWkf alice@studio]

@@ -1,0 +1,413 @@
+package fsm
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"vcn/api"
+	"vcn/internal/calendar"
+)
+
+// A public address belongs to the dates of a series together, or else to one reservation: to its keeper.
+//
+//	preferred   the keeper had it last. It gets it again if it is free, and others get it last.
+//	promised    by Spec.KeepAddress. Nobody else gets it. Its row books one set of identifiers for the
+//	            whole time, which the keeper's reservations use in turn: they book none themselves.
+
+// ErrAddress says that a public address cannot be promised. The error is an *AddressError.
+var ErrAddress = errors.New("the public address cannot be kept")
+
+// AddressError says why a public address cannot be promised.
+type AddressError struct {
+	Reason string
+	// Overlap says that two dates need the address at once. Else the pool is too small.
+	Overlap bool
+}
+
+func (e *AddressError) Error() string { return ErrAddress.Error() + ": " + e.Reason }
+func (e *AddressError) Unwrap() error { return ErrAddress }
+
+// Address is the public address of a keeper that has a live reservation.
+type Address struct {
+	ID            string // of the keeper
+	Name, Project string
+	Value         string
+	// It is promised during [From, Until). Both are zero if it is only preferred.
+	From, Until time.Time
+}
+
+const tabAddresses table[Address] = "addresses"
+
+var _ = registerTable(tabAddresses, schema[Address]{
+	place: 31, since: 6,
+	id: func(a *Address) string { return key(a.ID) },
+	indexes: []index[Address]{
+		{"value", func(a *Address) string { return key(a.Value, a.ID) }},
+	},
+	books:  (*Address).bookings,
+	checks: []func(*View) error{(*View).checkAddresses},
+})
+
+// Promised reports whether nobody else gets the address.
+func (a *Address) Promised() bool { return !a.Until.IsZero() }
+
+// owner returns the owner of the address's booking.
+func (a *Address) owner() string { return "address/" + a.ID }
+
+func (a *Address) bookings() []*Booking {
+	if !a.Promised() {
+		return nil
+	}
+	return []*Booking{{Host: Identifiers, Owner: a.owner(), From: a.From, Until: a.Until, Amounts: clusterNeeds()}}
+}
+
+// keeper returns the id and the name of what has a reservation's address.
+func (x reader) keeper(r *Reservation) (id, name string) {
+	if r.Series != "" {
+		if s, ok := first[Series](x, tabSeries, "id", key(r.Series)); ok && s.Spec.Slot.Repeat != "" {
+			return s.ID, s.Name
+		}
+	}
+	return r.ID, r.Name
+}
+
+// usersOfAddress returns the live reservations of a keeper, by their start. Waitlisted ones have no address.
+func (x reader) usersOfAddress(keeper string) []*Reservation {
+	rows := all(scan[Reservation](x, tabReservations, "series", key(keeper)))
+	if r, err := x.reservation(keeper); err == nil {
+		rows = append(rows, r)
+	}
+	return slices.DeleteFunc(rows, func(r *Reservation) bool { return !r.Live() || r.State == api.StateWaitlisted })
+}
+
+// addressUntil returns until when a reservation may need its address: for as long as it may have disks.
+func addressUntil(r *Reservation) time.Time {
+	switch {
+	case r == nil || !r.Live() || r.State == api.StateWaitlisted:
+		return time.Time{}
+	case r.State == api.StateParked, r.State == api.StateEnding && !r.Bound:
+		return r.ParkedUntil.Add(Turnaround)
+	}
+	return storageUntil(r)
+}
+
+// followAddresses runs after each command, and brings the addresses up to the reservations that it wrote.
+func (t *tx) followAddresses() error {
+	if t.rules < formatThirdRelease {
+		return nil
+	}
+	var keepers []string
+	longer := map[string]bool{}
+	for _, w := range t.writes {
+		r, ok := w.row.(*Reservation)
+		if !ok || r.Live() && !r.Spec.KeepAddress {
+			continue
+		}
+		id, _ := t.keeper(r)
+		if _, seen := longer[id]; !seen {
+			keepers = append(keepers, id)
+		}
+		old, _ := w.old.(*Reservation)
+		longer[id] = longer[id] || t.asks && addressUntil(r).After(addressUntil(old))
+	}
+	for _, id := range keepers {
+		if err := t.keepAddress(id, longer[id]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// keepAddress makes, changes or ends the promise of a keeper's address. It lasts longer than before only if
+// the command asks for that, so that reports and the passing of time are never refused.
+func (t *tx) keepAddress(keeper string, longer bool) error {
+	old, had := first[Address](t.reader, tabAddresses, "id", key(keeper))
+	users := t.usersOfAddress(keeper)
+	if len(users) == 0 && had {
+		t.unbookAll(old.owner())
+		t.del(tabAddresses, old)
+	}
+	if len(users) == 0 || !users[0].Spec.KeepAddress {
+		return nil
+	}
+	if err := overlap(users); err != nil && t.asks {
+		return err
+	}
+	a := Address{ID: keeper, Project: users[0].Project, From: t.now}
+	if had {
+		a = *old
+	}
+	_, a.Name = t.keeper(users[0])
+	a.Until = a.From.Add(time.Nanosecond)
+	for _, r := range users {
+		if until := addressUntil(r); until.After(a.Until) {
+			a.Until = until
+		}
+	}
+	if had && !longer {
+		a.Until = earliest(a.Until, old.Until)
+	}
+	if had && a == *old {
+		return nil
+	}
+	b, before := a.bookings()[0], t.unbookAll(a.owner())
+	if !had || a.Until.After(old.Until) {
+		if err := t.checkAddressRoom(a.Name, b, before); err != nil {
+			return err
+		}
+	}
+	if !had {
+		if err := t.promiseAddress(&a, users[0]); err != nil {
+			return err
+		}
+	}
+	t.book(b)
+	t.put(tabAddresses, &a)
+	return nil
+}
+
+// overlap returns an error if two reservations would need their common address at once.
+func overlap(users []*Reservation) error {
+	var last *Reservation
+	for _, r := range users {
+		if r.State != api.StateBooked && !r.Running() && !r.inGrace() {
+			continue
+		}
+		if last != nil && r.Provision.Before(heldUntil(last)) {
+			return &AddressError{Overlap: true, Reason: fmt.Sprintf("%s needs the address until %s, and the provisioning of %s begins at %s",
+				last.Name, heldUntil(last).Format(time.RFC3339), r.Name, r.Provision.Format(time.RFC3339))}
+		}
+		last = r
+	}
+	return nil
+}
+
+// checkAddressRoom returns an error if the pools are used up at some time of an address's booking. had is
+// what its owner held before.
+func (t *tx) checkAddressRoom(name string, b *Booking, had []*Booking) error {
+	m, err := t.meta()
+	if err != nil {
+		return err
+	}
+	line, have := t.window(b).line, m.Pools.Capacity()
+	if t.checkRoom(b, &line, have, had) == nil {
+		return nil
+	}
+	full := t.now
+	for s := range line.Within(ahead(b, t.now)) {
+		if !calendar.Fits(b.Amounts, have.Minus(s.Amounts)) {
+			full = time.Unix(0, max(s.At, t.now.UnixNano())).UTC()
+			break
+		}
+	}
+	return &AddressError{Reason: fmt.Sprintf("%s would hold one of the %s from now until %s, and at %s all %d are promised",
+		name, m.Pools.Scarcest(), b.Until.Format(time.RFC3339), full.Format(time.RFC3339), m.Pools.Clusters())}
+}
+
+// promiseAddress chooses the address of a new promise. r is the keeper's first reservation.
+func (t *tx) promiseAddress(a *Address, r *Reservation) (err error) {
+	if err := t.checkAddressQuota(a.Project); err != nil {
+		return err
+	}
+	if a.Value, err = t.nextAddress(); err == nil {
+		t.event(r.ID, "", "reservation.address_promised", "%s keeps the public address %s", a.Name, a.Value)
+	}
+	return err
+}
+
+// checkAddressQuota refuses one more promise to a project that has as many as it may have clusters at once.
+// Short slots one after another would take the whole pool otherwise.
+func (t *tx) checkAddressQuota(project string) error {
+	p, ok := t.limited(project)
+	if !ok || t.approved {
+		return nil
+	}
+	n := int64(0)
+	for a := range scan[Address](t.reader, tabAddresses, "id", "") {
+		if a.Promised() && a.Project == project {
+			n++
+		}
+	}
+	line := capacityOf(p.Quota)
+	if most := line.At(t.now.UnixNano())[calendar.Units]; n >= most {
+		return &LimitError{Project: project, Limit: LimitQuota, Reason: fmt.Sprintf(
+			"would keep a public address, and the project keeps %d beside it; it may keep one for each cluster of its quota, which is %s", n, quotaText(calendar.Units, most))}
+	}
+	return nil
+}
+
+// claims reports whether an address is leased or promised, and whether somebody prefers it.
+func (x reader) claims(value string) (taken, preferred bool) {
+	_, taken = first[Lease](x, tabLeases, "id", key(LeasePublic, value))
+	for a := range scan[Address](x, tabAddresses, "value", key(value)) {
+		taken, preferred = taken || a.Promised(), true
+	}
+	return taken, preferred
+}
+
+// nextAddress returns the next free public address, if possible one that nobody prefers.
+func (t *tx) nextAddress() (string, error) {
+	m, err := t.meta()
+	if err != nil {
+		return "", err
+	}
+	p, start, found := m.Pools.joined(LeasePublic), uint64(0), ""
+	if i, ok := p.number(t.state.LastPublic); ok {
+		start = i + 1
+	}
+	for i := range p.size {
+		value := p.name((start + i) % p.size)
+		taken, preferred := t.claims(value)
+		if !taken && !preferred {
+			found = value
+			break
+		}
+		if !taken {
+			found = cmp.Or(found, value)
+		}
+	}
+	if found == "" {
+		return "", fmt.Errorf("find 1 free of %s: %w", p.kind, ErrPoolEmpty)
+	}
+	t.state.LastPublic = found
+	return found, nil
+}
+
+// addressFor returns the public address for a frontend that has none. publics is the pool.
+func (t *tx) addressFor(r *Reservation, publics pool) (string, error) {
+	id, _ := t.keeper(r)
+	if r.Spec.KeepAddress {
+		return t.promisedAddress(id)
+	}
+	old, had := first[Address](t.reader, tabAddresses, "id", key(id))
+	if !had {
+		return t.nextAddress()
+	}
+	why := "is not in the pool any more"
+	if publics.has(old.Value) {
+		if taken, _ := t.claims(old.Value); !taken {
+			return old.Value, nil
+		}
+		why = "is taken"
+	}
+	value, err := t.nextAddress()
+	if err == nil {
+		r.FormerAddress = old.Value
+		t.event(r.ID, "", "reservation.address_changed", "%s has the public address %s now, because its former one, %s, %s", r.Name, value, old.Value, why)
+	}
+	return value, err
+}
+
+// promisedAddress returns the address that is promised to a keeper, once no frontend has it. An earlier date
+// gives it up as soon as its frontend is gone, also if a dead host holds its other identifiers back.
+func (t *tx) promisedAddress(keeper string) (string, error) {
+	if err := t.keepAddress(keeper, t.asks); err != nil { // the same command may have booked it
+		return "", err
+	}
+	a, ok := first[Address](t.reader, tabAddresses, "id", key(keeper))
+	if !ok {
+		return "", fmt.Errorf("address of %s: %w", keeper, ErrNotFound)
+	}
+	l, leased := first[Lease](t.reader, tabLeases, "id", key(LeasePublic, a.Value))
+	if !leased {
+		return a.Value, nil
+	}
+	old, err := t.reservation(l.Reservation)
+	if err != nil {
+		return "", err
+	}
+	if !old.NodesGone || old.Nodes[0].State != NodeGone {
+		return "", fmt.Errorf("the frontend of %s still has the address %s: %w", old.Name, a.Value, ErrPoolEmpty)
+	}
+	r := clone(old)
+	r.Nodes[0].PublicIP = ""
+	t.del(tabLeases, l)
+	t.save(r)
+	return a.Value, nil
+}
+
+// preferAddress notes the address that a reservation gives back. followAddresses drops the note if nothing
+// comes after the reservation.
+func (t *tx) preferAddress(r *Reservation) {
+	if t.rules < formatThirdRelease || r.Spec.KeepAddress || len(r.Nodes) == 0 || r.Nodes[0].PublicIP == "" {
+		return
+	}
+	a := Address{Project: r.Project, Value: r.Nodes[0].PublicIP}
+	a.ID, a.Name = t.keeper(r)
+	t.put(tabAddresses, &a)
+}
+
+// PromisedAddress returns the promise of a live reservation's public address.
+func (v *View) PromisedAddress(r *Reservation) (Address, bool) {
+	if r.Spec.KeepAddress && r.Live() {
+		id, _ := v.keeper(r)
+		if a, ok := first[Address](v.reader, tabAddresses, "id", key(id)); ok {
+			return *a, true
+		}
+	}
+	return Address{}, false
+}
+
+// PromisedAddresses returns all addresses that are promised.
+func (v *View) PromisedAddresses() []Address {
+	return slices.DeleteFunc(list(scan[Address](v.reader, tabAddresses, "value", "")), func(a Address) bool { return !a.Promised() })
+}
+
+// addressOverruns returns the bookings of addresses whose keepers are late in ending.
+func (v *View) addressOverruns() (out []Booking) {
+	for _, a := range v.PromisedAddresses() {
+		if !a.Until.After(v.st.Clock) {
+			out = append(out, v.BookingsOf(a.owner())...)
+		}
+	}
+	return out
+}
+
+// RestingAddresses returns a lease for each promised address that no frontend has. It names the first
+// reservation that may use the address.
+func (v *View) RestingAddresses() (out []Lease) {
+	for _, a := range v.PromisedAddresses() {
+		_, leased := first[Lease](v.reader, tabLeases, "id", key(LeasePublic, a.Value))
+		if users := v.usersOfAddress(a.ID); !leased && len(users) > 0 {
+			out = append(out, Lease{Kind: LeasePublic, Value: a.Value, Reservation: users[0].ID})
+		}
+	}
+	return out
+}
+
+// checkAddresses checks that a keeper has the address that is promised to it, that nobody else has, and that
+// no row outlives its keeper.
+func (v *View) checkAddresses() error {
+	m, _ := v.Meta()
+	promised := map[string]string{} // keepers by address
+	for a := range scan[Address](v.reader, tabAddresses, "id", "") {
+		users := v.usersOfAddress(a.ID)
+		switch {
+		case len(users) == 0 || users[0].Spec.KeepAddress != a.Promised():
+			return fmt.Errorf("address %+v is of nobody who wants it", a)
+		case !a.Promised():
+			continue
+		case promised[a.Value] != "" || !m.Pools.joined(LeasePublic).has(a.Value):
+			return fmt.Errorf("address %s is promised twice, or is not in the pool", a.Value)
+		}
+		if err := overlap(users); err != nil {
+			return err
+		}
+		promised[a.Value] = a.ID
+	}
+	for _, r := range v.live() {
+		id, _ := v.keeper(&r)
+		has := r.Nodes[0].PublicIP
+		if to := promised[has]; to != "" && to != id {
+			return fmt.Errorf("reservation %s has the address %s, which is promised to %s", r.ID, has, to)
+		}
+		a, _ := v.PromisedAddress(&r)
+		if r.Spec.KeepAddress && (r.State == api.StateBooked || r.Running()) && (a.Until.Before(heldUntil(&r)) || r.Bound && has != a.Value) {
+			return fmt.Errorf("reservation %s keeps its address, has %q, and is promised %+v", r.ID, has, a)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,131 @@
+package fsm
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+
+	"vcn/api"
+)
+
+// A thousand accounts are some hundred KiB of a specification. So a log entry has them at most once,
+// and a change has only those that differ. Rows share them in memory, too.
+
+// accountsMax bounds the accounts and one-time codes of a reservation.
+func accountsMax(rules byte) int {
+	if rules < formatThirdRelease {
+		return api.UsersMax
+	}
+	return api.AccountsMax
+}
+
+// accountsEverMax bounds the accounts that a reservation has and has had.
+func accountsEverMax(rules byte) int {
+	if rules < formatThirdRelease {
+		return 1000
+	}
+	return 5000
+}
+
+// AccountsMax returns how many accounts and one-time codes a reservation may have now.
+func (v *View) AccountsMax() int { return accountsMax(v.Format()) }
+
+// CheckAccountCount returns ErrFormat if some hosts could not serve a cluster with n accounts.
+func (v *View) CheckAccountCount(n int) error {
+	if n > v.AccountsMax() {
+		return fmt.Errorf("a cluster has %d accounts, which is more than %d: %w", n, v.AccountsMax(), ErrFormat)
+	}
+	return nil
+}
+
+// repeater is a command that may have the same accounts several times.
+type repeater interface {
+	// withAccountsOnce returns a command that does the same.
+	withAccountsOnce() Command
+}
+
+func (c ReservationBook) withAccountsOnce() Command {
+	if len(c.Reservations) < 2 {
+		return c
+	}
+	first, short := &c.Reservations[0], slices.Clone(c.Reservations)
+	for i := range short[1:] {
+		r := &short[1+i]
+		if !reflect.DeepEqual(r.Spec.Users, first.Spec.Users) || !reflect.DeepEqual(r.Users, first.Users) {
+			return c
+		}
+		r.Spec.Users, r.Users = nil, nil
+	}
+	c.Reservations, c.SameAccounts = short, true
+	return c
+}
+
+func (c HoldPlace) withAccountsOnce() Command {
+	if len(c.Hold.Offers) < 2 {
+		return c
+	}
+	short := slices.Clone(c.Hold.Offers)
+	for i := range short[1:] {
+		if !reflect.DeepEqual(short[1+i].Spec.Users, short[0].Spec.Users) {
+			return c
+		}
+		short[1+i].Spec.Users = nil
+	}
+	c.Hold.Offers, c.SameAccounts = short, true
+	return c
+}
+
+// AccountChanges turns the accounts of one specification into those of another.
+type AccountChanges struct {
+	Remove []string   `json:",omitempty"`
+	Set    []api.User `json:",omitempty"` // each replaces the account of its name, or comes last
+}
+
+// Against returns the same change of was for a log of a format: if it can, with only the accounts that differ.
+func (c ReservationChange) Against(was *Reservation, format byte) ReservationChange {
+	if format < formatThirdRelease {
+		return c
+	}
+	var d AccountChanges
+	had, stays := byName(was.Spec.Users), byName(c.Spec.Users)
+	for _, u := range was.Spec.Users {
+		if _, ok := stays[u.Name]; !ok {
+			d.Remove = append(d.Remove, u.Name)
+		}
+	}
+	for _, u := range c.Spec.Users {
+		if i, ok := had[u.Name]; !ok || !reflect.DeepEqual(was.Spec.Users[i], u) {
+			d.Set = append(d.Set, u)
+		}
+	}
+	if slices.EqualFunc(d.applyTo(was.Spec.Users), c.Spec.Users, func(a, b api.User) bool { return a.Name == b.Name }) {
+		c.Spec.Users, c.Accounts = nil, &d
+	}
+	return c
+}
+
+// applyTo returns the accounts after the changes.
+func (d AccountChanges) applyTo(had []api.User) []api.User {
+	if len(d.Remove)+len(d.Set) == 0 {
+		return had
+	}
+	out := slices.DeleteFunc(slices.Clone(had), func(u api.User) bool { return slices.Contains(d.Remove, u.Name) })
+	at := byName(out)
+	for _, u := range d.Set {
+		if i, ok := at[u.Name]; ok {
+			out[i] = u
+		} else {
+			at[u.Name], out = len(out), append(out, u)
+		}
+	}
+	return out
+}
+
+// byName returns the index of each account.
+func byName(users []api.User) map[string]int {
+	at := make(map[string]int, len(users))
+	for i := range users {
+		at[users[i].Name] = i
+	}
+	return at
+}

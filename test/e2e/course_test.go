@@ -1,0 +1,122 @@
+//go:build rooted && scenarios
+
+package e2e
+
+import (
+	"encoding/csv"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/chromedp/chromedp"
+
+	"vcn/api"
+	"vcn/test/browser"
+)
+
+const (
+	teacherClicksMax = 10
+	studentClicksMax = 2
+
+	// courseExport has namesakes, and is in Windows-1252.
+	courseExport = "Nachname;Vorname;E-Mail;Matrikelnummer\r\nSchmidt;Max;max.s@uni.example;4101\r\nSchmidt;Max;m.schmidt@uni.example;4207\r\nM\xfcller;Anna;anna@uni.example;4300\r\n"
+)
+
+// person works in a browser, and counts the clicks.
+type person struct {
+	*browser.Page
+	clicks int
+}
+
+// click clicks what a selector names. What would open a tab opens in the page's only one.
+func (p *person) click(selector string) {
+	p.Until(fmt.Sprintf("document.readyState === 'complete' && document.querySelector(%q)", selector))
+	p.JS(fmt.Sprintf("document.querySelector(%q).removeAttribute('target')", selector))
+	p.Do(chromedp.Click(chromedp.CSS(selector)))
+	p.clicks++
+}
+
+// follow opens a personal link, which is a click in a mail.
+func follow(t *testing.T, link string) *person { return &person{browser.Open(t, link), 1} }
+
+// bookCourse has a teacher book three weeks, and returns the personal links by mail address.
+func bookCourse(t *testing.T, teacher *person) (links map[string]string) {
+	teacher.click(`nav a[href="/reserve"]`)
+	teacher.click("#blueprint-course")
+	teacher.Until(`document.readyState === 'complete' && document.activeElement.id === 'f-title' && document.querySelector('#f-weekday')`)
+	teacher.Type("Numerik Übung")
+	teacher.TabTo("#f-weekday")
+	teacher.Type(time.Now().AddDate(0, 0, 3).Weekday().String())
+	teacher.click("#f-weeks")
+	teacher.JS(`document.activeElement.select()`)
+	teacher.Type("3")
+	teacher.Choose("#f-peoplefile", "export.csv", courseExport)
+	teacher.clicks += 2 + 2 // with a mouse, the list of weekdays and the dialogue for files take two each
+	teacher.Until(`document.querySelector('#answer .good') && document.querySelector('#listed details')`)
+	teacher.click("#book")
+	teacher.Until(`document.querySelector('#hand-out')`)
+	releaseLater(t, "numerik-uebung", "--series")
+	table := teacher.Download("#links-csv", "numerik-uebung-links.csv")
+	teacher.clicks++
+
+	rows, err := csv.NewReader(strings.NewReader(strings.TrimPrefix(table, "\ufeff"))).ReadAll()
+	if err != nil {
+		t.Fatalf("%v:\n%s", err, table)
+	}
+	links = map[string]string{}
+	for _, row := range rows[1:] {
+		links[row[slices.Index(rows[0], "mail")]] = row[slices.Index(rows[0], "link")]
+	}
+	return links
+}
+
+// TestCourseInABrowser is a weekly course of people who have neither a terminal nor a key. The test
+// itself only moves the dates to now.
+func TestCourseInABrowser(t *testing.T) {
+	token := must[api.Token](t, "token", "create", "--kind", "project", "--project", "e2e")
+	teacher := &person{Page: browser.Open(t, "https://"+bed.Hosts[len(bed.Hosts)-1].API()+"/login")}
+	teacher.Until(`document.querySelector('#token')`)
+	teacher.Do(chromedp.SendKeys("#token", token.Secret+"\r"))
+	teacher.Until(`document.querySelector('nav') && document.querySelector('footer').textContent.includes('Europe/Berlin')`)
+	links := bookCourse(t, teacher)
+	if t.Logf("the teacher has booked, and has the links, after %d clicks", teacher.clicks); teacher.clicks > teacherClicksMax {
+		t.Errorf("want at most %d", teacherClicksMax)
+	}
+	course := must[api.Series](t, "series", "show", "numerik-uebung")
+	begin := func(date int) {
+		ctl(t, "change", course.Reservations[date].ID, "--start", "asap")
+		awaitState(t, course.Reservations[date].ID, api.StateActive, imagesMax+provisionMax)
+	}
+
+	begin(0)
+	student := follow(t, links["max.s@uni.example"])
+	student.click("#open-jupyter")
+	student.InJupyter()
+	if t.Logf("the student is in Jupyter after %d clicks", student.clicks); student.clicks > studentClicksMax {
+		t.Errorf("want at most %d", studentClicksMax)
+	}
+	if got := student.RunInNotebook(`!srun sh -c 'echo $USER on $(hostname)'`); strings.TrimSpace(got) != "max-s on compute-0" {
+		t.Errorf("the cell's output is %q", got)
+	}
+
+	namesake := follow(t, links["m.schmidt@uni.example"])
+	namesake.click("#terminal-tile")
+	namesake.Until(terminalScreen + `.includes("m-schmidt@frontend")`)
+	teacher.click("#links-table")
+	teacher.click("#menu-m-schmidt")
+	teacher.click("#remove-m-schmidt")
+	teacher.Until(`document.querySelector("form button.danger")`)
+	endsSoon(t, namesake.Page, func() { teacher.click("form button.danger") })
+	teacher.Until(`document.querySelector("#done")`)
+
+	ctl(t, "release", course.Reservations[0].ID)
+	begin(1)
+	student = follow(t, links["max.s@uni.example"])
+	student.click("#open-jupyter")
+	if files := student.InJupyter(); !slices.Contains(files, "Untitled.ipynb") {
+		t.Errorf("on the next date the student finds %q", files)
+	}
+	follow(t, links["m.schmidt@uni.example"]).Until(`document.querySelector("h1").textContent === "This link does not work"`)
+}

@@ -20,7 +20,8 @@
 //     refuses both. Attributes of htmx that need eval are refused by a test.
 //   - Text of users and of the API reaches the page through html/template only.
 //   - Times are in the visitor's zone, which a cookie tells, and the zone is written beside them.
-//   - Each action shows the vcnctl command that does the same.
+//   - Each action has the vcnctl command that does the same. One switch shows these lines.
+//   - A form that changes something ends in a redirect, so that a reload repeats nothing.
 //
 // Decisions: docs/design/webui.md.
 package webui

@@ -60,10 +60,9 @@ func (l *life) keyboard(t *testing.T) {
 	b.Until(`document.querySelector("#terminal .xterm-rows")`)
 	b.TabTo("#terminal textarea")
 	// The first key opens the shell. What is typed before the page is connected is lost.
-	const screen = `document.querySelector("#terminal .xterm-rows").textContent`
 	var typed time.Time
 	until(t, convergeMax, "a shell at the console", func(context.Context) (bool, string) {
-		shown := browser.Value(b, chromedp.Evaluate[string](screen))
+		shown := browser.Value(b, chromedp.Evaluate[string](terminalScreen))
 		if strings.Contains(shown, "root@compute-0") {
 			return true, ""
 		}
@@ -74,5 +73,5 @@ func (l *life) keyboard(t *testing.T) {
 		return false, shown
 	})
 	b.Type("echo $((6*7)) at $(hostname)\r")
-	b.Until(screen + `.includes("42 at compute-0")`)
+	b.Until(terminalScreen + `.includes("42 at compute-0")`)
 }

@@ -107,8 +107,7 @@ func TestCourseInABrowser(t *testing.T) {
 	teacher.click("#links-table")
 	teacher.click("#menu-m-schmidt")
 	teacher.click("#remove-m-schmidt")
-	teacher.Until(`document.querySelector("form button.danger")`)
-	endsSoon(t, namesake.Page, func() { teacher.click("form button.danger") })
+	endsSoon(t, namesake.Page, func() { teacher.click("#confirm") })
 	teacher.Until(`document.querySelector("#done")`)
 
 	ctl(t, "release", course.Reservations[0].ID)

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/daemon/config"
 	"vcn/internal/qemupath"
 	"vcn/test/testbed"
 )
@@ -114,6 +115,7 @@ func find() error {
 		Name: bedName, Dir: places.run, Subnet: bedSubnet, Hosts: hosts(), Bin: places.bin,
 		ImageCache: filepath.Join(cache, "cache"), Images: filepath.Join(places.root, "images"), Golden: filepath.Join(cache, "images"), FetchImages: true,
 		InitFlags: []string{"--vlans", fmt.Sprintf("%d-%d", vlanFirst, vlanLast)}, Nodes: nodesConfig, Notify: notify, Out: os.Stderr,
+		Configure: func(c *config.Config) { c.Pages.Apps = "localhost" }, // test/browser leads such names to the host
 	})
 	return err
 }

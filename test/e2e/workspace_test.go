@@ -21,6 +21,9 @@ import (
 // terminalEndMax is how long a removed person's terminal may stay open.
 const terminalEndMax = 10 * time.Second
 
+// terminalScreen is the text that a page's terminal shows.
+const terminalScreen = `document.querySelector("#terminal .xterm-rows").textContent`
+
 // personalLink has a person without a key work in a browser, at a host that does not carry the frontend.
 func (l *life) personalLink(t *testing.T) {
 	carrier := nodeOf(t, must[api.Reservation](t, "show", "alpha"), api.FrontendName).Host
@@ -63,18 +66,23 @@ func (l *life) personalLink(t *testing.T) {
 
 	b.Go(link)
 	b.Do(chromedp.Click("#terminal-tile"))
-	const screen = `document.querySelector("#terminal .xterm-rows").textContent`
-	b.Until(screen + `.includes("lena@frontend")`)
+	b.Until(terminalScreen + `.includes("lena@frontend")`)
 	b.Type("echo $(id -un) at $(hostname) has $(cat *.txt | wc -c)\r")
-	b.Until(screen + `.includes("lena at frontend has 1500000")`)
+	b.Until(terminalScreen + `.includes("lena at frontend has 1500000")`)
 
+	endsSoon(t, b, func() { change(api.Change{RemoveUsers: []string{"lena"}}) })
+	caughtUp()
+}
+
+// endsSoon checks that an open terminal ends in time after remove has returned, and says why.
+func endsSoon(t *testing.T, b *browser.Page, remove func()) {
+	t.Helper()
 	b.JS(`new MutationObserver(() => { window.endedAt ??= Date.now() }).observe(document.getElementById("ended"), {attributeFilter: ["hidden"]})`)
-	change(api.Change{RemoveUsers: []string{"lena"}})
+	remove()
 	removed := time.Now()
 	b.Until(`window.endedAt && document.getElementById("why").textContent.includes("link")`)
 	took := time.UnixMilli(browser.Value(b, chromedp.Evaluate[int64]("window.endedAt"))).Sub(removed)
-	if t.Logf("her terminal ends %v after she was removed", took.Round(time.Millisecond)); took > terminalEndMax {
+	if t.Logf("the terminal ends %v after its person was removed", took.Round(time.Millisecond)); took > terminalEndMax {
 		t.Errorf("want at most %v", terminalEndMax)
 	}
-	caughtUp()
 }

@@ -376,7 +376,9 @@ func (s *site) servesThoseWhoMay(method string, c call) {
 			of = s.rival
 		}
 		aims := []objects{of.byName}
-		if method == http.MethodGet {
+		if token == "link" { // it cannot look up the names of a project
+			aims = []objects{of.byID}
+		} else if method == http.MethodGet {
 			aims = append(aims, of.byID)
 		}
 		for _, aim := range aims {

@@ -131,7 +131,6 @@ func TestCalendarInABrowser(t *testing.T) {
 	b := s.browser(s.token("studio"))
 	b.Go("/calendar")
 	b.EveryLook("calendar") // also docs/calendar.png
-	b.Look(1280, "light")
 	b.JS(drag("Numerik", 0, 42))
 	b.Must("document.querySelector('.dragged:not([hidden])').textContent.includes('"+dates[0].Start.Add(time.Hour).In(berlin).Format("15:04")+"')", "a drag does not show its time")
 	b.JS(drop)
@@ -154,7 +153,6 @@ func TestCalendarInABrowser(t *testing.T) {
 	b.Until("document.querySelector('a[href=\"/hosts\"]')")
 	b.Go("/calendar")
 	b.EveryLook("calendar-week")
-	b.Look(1280, "light")
 	b.JS(drag("genome-7", 1, 0) + drop)
 	b.Until("document.querySelector('dialog[open]')")
 	genome := s.now("genome-7").Start.In(berlin)

@@ -113,7 +113,6 @@ func TestConsoleIsTypedAtInABrowser(t *testing.T) {
 	}
 	node := s.nodeHere(r)
 	b := s.browser(s.Operator)
-	b.Look(1280, "light")
 	b.Go("/clusters/" + r.ID + "/nodes/" + node + "/console")
 	rows := `document.querySelector('.xterm-rows').textContent`
 	b.Until(`document.getElementById('people').textContent.startsWith('project forge has the keyboard.')`)

@@ -16,7 +16,6 @@ func TestReserveFormsInABrowser(t *testing.T) {
 	b.Go("/reserve")
 	b.Until("document.querySelector('#answer .notice.good')")
 	b.EveryLook("reserve")
-	b.Look(1280, "light")
 
 	// The answer follows what somebody types, who keeps the focus. Enter books nothing.
 	b.JS("document.getElementById('f-workers').select()")
@@ -25,7 +24,6 @@ func TestReserveFormsInABrowser(t *testing.T) {
 	b.Must("document.activeElement.id === 'f-title'", "the focus has left the field")
 	b.JS("document.querySelectorAll('details').forEach(d => { d.open = true })")
 	b.EveryLook("reserve-open")
-	b.Look(1280, "light")
 
 	// Back keeps the form.
 	b.Do(chromedp.Click("#blueprint-course"))
@@ -45,7 +43,6 @@ func TestReserveFormsInABrowser(t *testing.T) {
 	b.Until("document.querySelector('#answer .good') && document.querySelector('#listed details')")
 	b.JS("document.querySelector('#listed details').open = true")
 	b.EveryLook("reserve-course")
-	b.Look(1280, "light")
 	b.Do(chromedp.Click("#book"))
 	b.Until("location.pathname.startsWith('/courses/')")
 	s.wantVolumes("numerik-uebung 2GiB")

@@ -145,7 +145,6 @@ func TestAPersonUsesTerminalAndFilesInABrowser(t *testing.T) {
 	b.Do(chromedp.Click("#again"))
 	b.Until(`document.getElementById('connection').textContent === 'Connected'`)
 
-	b.Look(1280, "light")
 	b.Go(link + "/files")
 	b.Until(`document.querySelector('#upload.live')`)
 	b.JS(`const dropped = new DataTransfer();

@@ -44,7 +44,11 @@ func (s *stage) invited() (api.Series, string) {
 // startNow moves a date to now, and lets its cluster come up.
 func (s *stage) startNow(id string) {
 	s.t.Helper()
-	if _, err := s.api.Change(s.t.Context(), id, api.Change{Start: new("asap")}, ""); err != nil {
+	_, err := s.api.Change(s.t.Context(), id, api.Change{Start: new(api.StartAsap)}, "")
+	if err == nil {
+		_, err = s.Control.Step(s.t.Context())
+	}
+	if err != nil {
 		s.t.Fatal(err)
 	}
 	s.Settle()

@@ -22,6 +22,9 @@ import (
 // patience only ends what hangs.
 const patience = 15 * time.Minute
 
+// wide is the width of a screen on which the navigation is no menu.
+const wide = 1280
+
 //go:embed axe.min.js
 var axe string
 
@@ -75,6 +78,7 @@ func Open(t testing.TB, link string) *Page {
 			}
 		}
 	}()
+	b.Look(wide, "light")
 	b.Do(chromedp.Navigate(link), chromedp.WaitReady("main"))
 	return b
 }
@@ -158,22 +162,23 @@ func (b *Page) accessible(where string, rules ...string) {
 	}
 }
 
-// EveryLook takes pictures of a page as it is now, light, dark and narrow, and checks each.
+// EveryLook takes pictures of a page as it is now, light, dark and narrow, and checks each. Afterwards the page is light and wide.
 func (b *Page) EveryLook(name string) {
 	b.t.Helper()
 	for _, look := range []struct {
 		suffix, scheme string
 		width          int64
 		rules          []string // those that can find something new
-	}{{"", "light", 1280, nil}, {"-dark", "dark", 1280, []string{"color-contrast"}},
+	}{{"", "light", wide, nil}, {"-dark", "dark", wide, []string{"color-contrast"}},
 		{"-narrow", "light", 360, []string{"color-contrast", "scrollable-region-focusable", "target-size"}}} {
 		b.Look(look.width, look.scheme)
 		b.Picture(name + look.suffix)
 		b.accessible(name+look.suffix, look.rules...)
-		if wide := Value(b, chromedp.Evaluate[int64]("document.documentElement.scrollWidth")); wide > look.width {
-			b.t.Errorf("%s is %d pixels wide on a screen of %d", name, wide, look.width)
+		if width := Value(b, chromedp.Evaluate[int64]("document.documentElement.scrollWidth")); width > look.width {
+			b.t.Errorf("%s is %d pixels wide on a screen of %d", name, width, look.width)
 		}
 	}
+	b.Look(wide, "light")
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if len(b.bad) > 0 {

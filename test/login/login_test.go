@@ -53,7 +53,6 @@ func TestAPersonLogsInWithChromiumAndVcnctl(t *testing.T) {
 	c.run(cli.ExitNotFound, "show", "lab")
 	c.run(0, "show", "lab", "--project", "physics").says("physics")
 
-	b.Look(1280, "light") // a narrow screen has the choice of project, and Log out, behind its menu
 	b.Go("/clusters")
 	b.Must("!document.querySelector('#clusters .card')", "chemistry shows a cluster of physics")
 	b.JS("document.querySelector('.choose select').value = 'physics'")
@@ -63,7 +62,6 @@ func TestAPersonLogsInWithChromiumAndVcnctl(t *testing.T) {
 	follow(b, "#invite", "#link")
 	b.EveryLook("invitations")
 	link := strings.TrimPrefix(browser.Value(b, chromedp.Evaluate[string]("document.querySelector('#link code').innerText")), s.byName)
-	b.Look(1280, "light")
 	follow(b, ".who button", "#provider")
 	c.run(0, "whoami").says("ana Muster") // it has a session of its own
 	c.run(0, "logout")

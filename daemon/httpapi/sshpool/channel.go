@@ -123,7 +123,7 @@ func (p *Pool) open(ctx context.Context, l Login, kind string, extra []byte, req
 		ch, err := await(ctx, func() (*Channel, error) {
 			raw, news, err := c.client.OpenChannel(kind, extra)
 			if err == nil {
-				return start(raw, news, requests, func() { p.give(c, sessions, false) })
+				return start(c, raw, news, requests, func() { p.give(c, sessions, false) })
 			}
 			// A refused session means that this sshd allows fewer on a connection.
 			refused := errors.As(err, new(*ssh.OpenChannelError))
@@ -171,7 +171,7 @@ func await(ctx context.Context, open func() (*Channel, error)) (*Channel, error)
 
 // start serves an open channel, and makes the requests. Pipes stand between the channel and its user,
 // because only the other side can end a read or write on an ssh channel.
-func start(raw ssh.Channel, news <-chan *ssh.Request, requests []request, give func()) (*Channel, error) {
+func start(on *conn, raw ssh.Channel, news <-chan *ssh.Request, requests []request, give func()) (*Channel, error) {
 	toSend, in := io.Pipe()
 	out, received := io.Pipe()
 	c := &Channel{ssh: raw, in: in, out: out, closed: make(chan struct{})}
@@ -186,8 +186,8 @@ func start(raw ssh.Channel, news <-chan *ssh.Request, requests []request, give f
 		_ = raw.CloseWrite() // fails if the channel is closed
 	}()
 	go func() {
-		_, err := io.Copy(received, raw)
-		received.CloseWithError(err)
+		received.CloseWithError(on.deliver(received, raw))
+		_, _ = io.Copy(io.Discard, raw) // the frontend may go on after the user has closed the channel
 	}()
 	go func() {
 		var reading sync.WaitGroup

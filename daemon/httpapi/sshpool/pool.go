@@ -8,6 +8,7 @@ import (
 	"net"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/crypto/ssh"
@@ -63,6 +64,7 @@ type Pool struct {
 
 type frontend struct {
 	handshakes chan struct{}
+	stalled    atomic.Int32 // channels whose users do not read
 	channels   int
 	conns      map[string][]*conn // by account
 }

@@ -14,9 +14,9 @@ func TestAuditPageShowsWhatABrowserDidWithItsAddress(t *testing.T) {
 	s.visitor("").post("/login", url.Values{"token": {"wrong"}})
 	s.reserve(controltest.Spec("render", 2))
 	op := s.visitor(s.Operator)
-	op.get("/audit?project=studio").wants(t, "reservation book", "render", "spec.workers[compute].count: 2", "--project studio")
+	op.get("/audit?project=studio").wants(t, "Reservation book", "render", "spec.workers[compute].count: 2", "--project studio")
 	refusals := op.get("/audit?refused=on")
-	if refusals.wants(t, "unknown", "127.0.0.1", "refused with 401"); strings.Contains(refusals.text, "reservation book") {
+	if refusals.wants(t, "unknown", "127.0.0.1", "refused with 401"); strings.Contains(refusals.text, "Reservation book") {
 		t.Error("the refusals have a booking among them")
 	}
 	op.get("/audit?from=March").wants(t, "a date, such as")

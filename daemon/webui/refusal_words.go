@@ -31,7 +31,7 @@ var fieldWords = map[string]string{
 	"users": "People", "users.name": "Account", "users.keys": "Public key", "users.admin": "Administrator", "users.link": "Personal link",
 	"users.member": "Member", "users.person.name": "Name of a person", "users.person.login": "Login of a person",
 	"users.person.mail": "Mail address of a person", "users.person.number": "Student number",
-	"keys": "Public key", "list": "List of people", "allMembers": "All members",
+	"keys": "Public key", "list": "List of people", "allMembers": "All members", "keepAddress": "Keep the address",
 	"atEnd.action": "At the end", "atEnd.grace": "Time to save work", "atEnd.parkFor": "Time to keep the disks", "atEnd.warn": "Warnings before the end",
 	"notify.webhook": "Webhook", "notify.mail": "Mail address for notices",
 }

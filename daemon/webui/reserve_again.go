@@ -49,9 +49,6 @@ func formAgain(r api.Reservation) reserveForm {
 	if f.Set("name", s.Name); r.Series != "" {
 		f.Set("name", dateOfName.ReplaceAllString(s.Name, ""))
 	}
-	if s.AllMembers {
-		f.Set("allmembers", "yes")
-	}
 	f.Set(againField, r.ID)
 	f.Set("samepeople", "yes")
 	return f

@@ -47,12 +47,13 @@ var formFields = []formField{
 	{"volumes", "Data volumes", []string{"volumes"}, false, binding{read: readVolumes, values: volumeValues, flags: volumeFlags}},
 	{"keephomes", "Keep the homes", nil, false, binding{}},
 	{"expose", "Open ports", []string{"expose"}, false, bindWords("expose", func(s *api.Spec) *[]string { return &s.Expose })},
+	{"keepaddress", "Keep the address", []string{"keepAddress"}, false, bindSwitch("keep-address", func(s *api.Spec) *bool { return &s.KeepAddress })},
 	{"atend", "At the end", []string{"atEnd.action"}, false, bindText("at-end", func(s *api.Spec) *string { return &orNew(&s.AtEnd).Action })},
 	{"grace", "Time to save work", []string{"atEnd.grace"}, false, bindLength("grace", func(s *api.Spec) *string { return &orNew(&s.AtEnd).Grace })},
 	{"key", "Your ssh public key", []string{"users[0].keys"}, false, binding{}}, // vcnctl finds the key by itself
 	{"user", "Your account", []string{"users[0].name"}, false, binding{flags: func(w wanted) []string { return flagWith("user", w.Own) }}},
 	{"members", "Members", []string{"users[0].member"}, false, binding{flags: func(w wanted) []string { return flagWith("members", strings.Join(w.Members, ",")) }}},
-	{"allmembers", "All members", []string{"allMembers"}, false, binding{read: func(r *formReader, field string, s *api.Spec) { s.AllMembers = r.Any(field) }, flags: allMembersFlags}},
+	{"allmembers", "All members", []string{"allMembers"}, false, bindSwitch("all-members", func(s *api.Spec) *bool { return &s.AllMembers })},
 	{"people", "List of people", []string{"users", "each"}, false, binding{flags: peopleFlags}},
 }
 
@@ -107,6 +108,21 @@ func bindNumber(flag string, at func(*api.Spec) *int) binding {
 
 func bindSize(flag string, at func(*api.Spec) *api.Quantity) binding {
 	return bindValue(flag, at, (*formReader).size)
+}
+
+// bindSwitch binds a check box.
+func bindSwitch(flag string, at func(*api.Spec) *bool) binding {
+	ifSet := func(s api.Spec, word string) []string {
+		if *at(&s) {
+			return []string{word}
+		}
+		return nil
+	}
+	return binding{
+		read:   func(r *formReader, field string, s *api.Spec) { *at(s) = r.Any(field) },
+		values: func(s api.Spec) []string { return ifSet(s, "yes") },
+		flags:  func(w wanted) []string { return ifSet(w.Spec, "--"+flag) },
+	}
 }
 
 // bindChoices binds a list to the check boxes and radio buttons of one name.
@@ -172,13 +188,6 @@ func volumeFlags(w wanted) (out []string) {
 		out = append(out, flagWith("volume", m.Name+":"+m.Mount)...)
 	}
 	return out
-}
-
-func allMembersFlags(w wanted) []string {
-	if w.AllMembers {
-		return []string{"--all-members"}
-	}
-	return nil
 }
 
 func peopleFlags(w wanted) []string {

@@ -58,7 +58,7 @@ func (f *Frontends) run(ctx context.Context, account, command string, ch ssh.Cha
 	if f.Run != nil {
 		return f.Run(account, command, ch)
 	}
-	cmd := exec.CommandContext(ctx, "/bin/sh")
+	cmd := exec.CommandContext(ctx, "/usr/bin/env", "--default-signal", "/bin/sh") // a test in the background ignores interrupts
 	if command != "" {
 		cmd.Args = append(cmd.Args, "-c", command)
 	}

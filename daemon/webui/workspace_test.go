@@ -25,7 +25,7 @@ func (s *stage) invited() (api.Series, string) {
 	spec.Title, spec.Rolls = "Numerical Methods", []string{"jupyter", "slurm"}
 	spec.Frontend = api.NodeShape{Memory: api.GiB, Disk: 10 * api.GiB}
 	spec.Volumes = []api.VolumeMount{{Name: "homes", Mount: "/home"}}
-	spec.Slot = api.Slot{Start: time.Now().Add(3 * time.Hour).Truncate(time.Hour).Format(time.RFC3339), For: "2h", Zone: "UTC", Repeat: "FREQ=WEEKLY;COUNT=8"}
+	spec.Slot = api.Slot{Start: time.Now().AddDate(0, 0, 7).Format(time.DateOnly) + "T09:00", For: "2h", Zone: "UTC", Repeat: "FREQ=WEEKLY;COUNT=8"}
 	spec.Users = append(spec.Users, api.User{Name: "mara-lind", Link: true, Person: api.Identity{Name: "Mara Lind", Mail: "mara@example.org"}})
 	if _, err := s.api.CreateVolume(ctx, api.VolumeRequest{Name: "homes", Project: spec.Project, Size: api.GiB}, client.NewKey()); err != nil {
 		s.t.Fatal(err)

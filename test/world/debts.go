@@ -47,11 +47,18 @@ func (w *World) planDebts(v *fsm.View, now time.Time) (out []debt) {
 		}
 	}
 	for _, r := range v.Waitlist() {
-		if possible(&plan.Claim{ID: r.ID}) {
+		if p, err := w.planner().Preview(context.Background(), &plan.Claim{ID: r.ID}, now); err == nil && (!r.Spec.KeepAddress || !lacksAddress(v, p, now)) {
 			out = append(out, debt{r.Name + " is on the waitlist, and fits", pollsWithin})
 		}
 	}
 	return out
+}
+
+// lacksAddress reports whether the pool or the quota has no address to promise for a proposal. The state
+// alone decides that, and dry runs ask it in the same way.
+func lacksAddress(v *fsm.View, p *plan.Proposal, now time.Time) bool {
+	err := v.Trial().Apply(p.Steps[len(p.Steps)-1].Command, now)
+	return errors.Is(err, fsm.ErrAddress) || errors.Is(err, fsm.ErrLimit)
 }
 
 // dun fails if a debt is older than it may be. Time counts while one leader with a true clock is in office,

@@ -10,7 +10,7 @@ import (
 )
 
 func TestBriefListsCountAccountsAndShowPromisedAddresses(t *testing.T) {
-	w := newWorld(t, controltest.Options{}, 1)
+	w := newWorld(t, controltest.Options{}, 3)
 	ctx, c := t.Context(), newClient(t, w, w.token(api.TokenProject, "studio").Secret)
 	spec := controltest.Spec("lab", 1)
 	spec.Slot, spec.KeepAddress = api.Slot{Start: "2033-10-15T09:00", For: "2h", Zone: "UTC", Repeat: "FREQ=WEEKLY;COUNT=2"}, true

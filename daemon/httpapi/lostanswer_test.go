@@ -134,7 +134,22 @@ var sentAgain = map[string]string{
 	"PUT /v1/workspaces/{id}/keys":                    "always",
 	"PUT /v1/key":                                     "never",
 	"PUT /v1/policy":                                  "always",
+	"GET /v1/key":                                     "always",
+	"GET /v1/courses":                                 "always",
+	"GET /v1/courses/{id}":                            "always",
+	"GET /v1/hosts/{id}/guests":                       "always",
+
+	"POST /v1/reservations/{id}/accounts/{account}/apps/{app}":   "always",
+	"GET /v1/reservations/{id}/accounts/{account}/shell":         notPassedOn,
+	"GET /v1/reservations/{id}/accounts/{account}/files":         notPassedOn,
+	"POST /v1/reservations/{id}/accounts/{account}/files":        notPassedOn,
+	"DELETE /v1/reservations/{id}/accounts/{account}/files":      notPassedOn,
+	"GET /v1/reservations/{id}/accounts/{account}/files/content": notPassedOn,
+	"PUT /v1/reservations/{id}/accounts/{account}/files/content": notPassedOn,
 }
+
+// notPassedOn marks what the asked host serves itself. It only asks the leader who may.
+const notPassedOn = "not passed on"
 
 func TestEveryOperationIsSentAgainOnlyWhenThatIsSafe(t *testing.T) {
 	paths := openapi(t).Paths
@@ -147,6 +162,9 @@ func TestEveryOperationIsSentAgainOnlyWhenThatIsSafe(t *testing.T) {
 				when, known := sentAgain[method+" "+path]
 				if !known {
 					t.Errorf("%s %s: this table does not say when it is sent again", method, path)
+				}
+				if when == notPassedOn {
+					continue
 				}
 				for _, c := range []struct {
 					name, query, key string

@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"sync"
 	"syscall"
 
 	"github.com/pkg/sftp"
@@ -23,9 +24,14 @@ func (f *Frontends) session(account string, asked ssh.NewChannel) {
 		return
 	}
 	ctx, end := context.WithCancel(context.Background())
-	defer end()
 	var tty terminal
-	defer tty.close()
+	var programs sync.WaitGroup
+	defer func() {
+		end()
+		tty.outer.Close()
+		programs.Wait() // one of them may be starting with the inner end
+		tty.inner.Close()
+	}()
 	for req := range requests {
 		var arg struct {
 			Text string
@@ -46,7 +52,7 @@ func (f *Frontends) session(account string, asked ssh.NewChannel) {
 			program = func() int { return f.serveFiles(account, ch) }
 		}
 		if _ = req.Reply(err == nil, nil); program != nil {
-			f.work.Go(func() {
+			programs.Go(func() {
 				_, _ = ch.SendRequest("exit-status", false, binary.BigEndian.AppendUint32(nil, uint32(program())))
 				ch.Close()
 			})
@@ -129,11 +135,6 @@ func (t *terminal) resize(size []byte) error {
 	return t.control(func(fd int) error {
 		return unix.IoctlSetWinsize(fd, unix.TIOCSWINSZ, &unix.Winsize{Col: uint16(columns), Row: uint16(rows)})
 	})
-}
-
-func (t *terminal) close() {
-	t.outer.Close()
-	t.inner.Close()
 }
 
 func (f *Frontends) serveFiles(account string, ch ssh.Channel) int {

@@ -46,6 +46,8 @@ func (l *life) keyboard(t *testing.T) {
 	})
 
 	b.Until(`!window.before && document.querySelector('#cluster a[href*="do=release"]')`)
+	b.TabTo("#more summary")
+	b.Type("\r")
 	b.TabTo(`a[href*="do=release"]`)
 	b.Type("\r")
 	b.Until(`document.querySelector("button.danger")`)

@@ -55,6 +55,10 @@ func TestProgramsOfOtherMachinesKeepAContextAndBook(t *testing.T) {
 			}
 			if runner == "wine" {
 				t.Cleanup(func() { run("wineserver", "--wait") }) // it writes to the home until it ends
+				run("wine", "wineboot", "--init")
+				// Go needs ProcessPrng, which wine 8.0 lacks. An older function does the same.
+				const library = ".wine/drive_c/windows/system32/bcryptprimitives.dll"
+				run("sh", "-c", `test -e $0 || { echo "EXPORTS ProcessPrng = advapi32.SystemFunction036" >prng.def && ld -m i386pep --shared -e 0 -o $0 prng.def; }`, library)
 			}
 			run("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", "key")
 			run(runner, program, "context", "add", "site", "--host", host.URL, "--token", host.token(api.TokenProject, "t0"))

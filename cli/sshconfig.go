@@ -70,22 +70,50 @@ type sshEntry struct {
 	File    string   `json:"file,omitempty"`
 }
 
+// keyFile returns the absolute path of the private key that --identity names, if it names one.
+func keyFile(given string) (string, error) {
+	if given == "" {
+		return "", nil
+	}
+	path, err := filepath.Abs(given)
+	if err == nil {
+		_, err = os.Stat(path)
+	}
+	if err != nil {
+		return "", usage("cannot read the private key: "+oneLine(err.Error()), "", api.FieldError{Field: "--identity", Value: given, Want: "the file of a private key"})
+	}
+	return path, nil
+}
+
+// place is the last part of the long names of clusters.
+func (x access) place() string { return cmp.Or(x.context, fmt.Sprintf("%.8s", x.token.ClusterID)) }
+
+func longName(r api.Reservation, place string) string { return r.Name + "." + r.Project + "." + place }
+
+// pin writes the host keys of all nodes of a cluster, and returns their file.
+func (s sshFiles) pin(r api.Reservation, place string) (string, error) {
+	if err := os.MkdirAll(s.dir(), 0o700); err != nil {
+		return "", err
+	}
+	keys := []byte(knownLine(hostAlias(r), r.Frontend.HostKey))
+	for _, n := range r.Nodes {
+		if n.Role != api.RoleFrontend && n.HostKey != "" {
+			keys = append(keys, knownLine(nodeAlias(r, n.Name), n.HostKey)...)
+		}
+	}
+	known := s.known(longName(r, place))
+	return known, durable.WriteFile(known, keys, 0o600)
+}
+
 func (a *app) sshConfig(ctx context.Context, files sshFiles, f sshConfigFlags, refs []string) error {
-	if f.identity != "" {
-		path, err := filepath.Abs(f.identity)
-		if err == nil {
-			_, err = os.Stat(path)
-		}
-		if err != nil {
-			return usage("cannot read the private key: "+oneLine(err.Error()), "", api.FieldError{Field: "--identity", Value: f.identity, Want: "the file of a private key"})
-		}
-		f.identity = path
+	var err error
+	if f.identity, err = keyFile(f.identity); err != nil {
+		return err
 	}
 	x, err := a.access(ctx)
 	if err != nil {
 		return err
 	}
-	place := cmp.Or(x.context, fmt.Sprintf("%.8s", x.token.ClusterID))
 	c, err := a.newClient(x.hosts, x.ca, x.token.String())
 	if err != nil {
 		return err
@@ -110,7 +138,7 @@ func (a *app) sshConfig(ctx context.Context, files sshFiles, f sshConfigFlags, r
 		if own.user == "" {
 			own.user = a.accountIn(ctx, r)
 		}
-		e, err := files.entry(r, place, own)
+		e, err := files.entry(r, x.place(), own)
 		if err == nil && f.write {
 			e.File = files.config(e.Names[0])
 			err = durable.WriteFile(e.File, []byte(e.Config), 0o600)
@@ -147,8 +175,9 @@ func (a *app) showEntries(entries []sshEntry, clusters []api.Reservation) {
 
 // entry makes a cluster's settings, and writes the file of its host keys.
 func (s sshFiles) entry(r api.Reservation, place string, f sshConfigFlags) (sshEntry, error) {
-	e := sshEntry{Cluster: r.Name, Names: []string{r.Name + "." + r.Project + "." + place}}
-	if err := os.MkdirAll(s.dir(), 0o700); err != nil {
+	e := sshEntry{Cluster: r.Name, Names: []string{longName(r, place)}}
+	known, err := s.pin(r, place)
+	if err != nil {
 		return e, err
 	}
 	taken, err := s.taken(r.Name, e.Names[0])
@@ -158,7 +187,6 @@ func (s sshFiles) entry(r api.Reservation, place string, f sshConfigFlags) (sshE
 	if !taken {
 		e.Names = append(e.Names, r.Name)
 	}
-	known := s.known(e.Names[0])
 	var b strings.Builder
 	host := func(names []string, address, alias string, more ...string) {
 		fmt.Fprintf(&b, "Host %s\n", strings.Join(names, " "))
@@ -175,7 +203,6 @@ func (s sshFiles) entry(r api.Reservation, place string, f sshConfigFlags) (sshE
 	}
 	fmt.Fprintf(&b, "# %s of project %s (%s), by vcnctl ssh-config\n", r.Name, r.Project, r.ID)
 	host(e.Names, r.Frontend.Address, hostAlias(r))
-	keys := knownLine(hostAlias(r), r.Frontend.HostKey)
 	for _, n := range r.Nodes {
 		if n.Role == api.RoleFrontend || n.PrivateIP == "" || n.HostKey == "" {
 			continue
@@ -185,10 +212,9 @@ func (s sshFiles) entry(r api.Reservation, place string, f sshConfigFlags) (sshE
 			names[i] = n.Name + "." + name
 		}
 		host(names, n.PrivateIP, nodeAlias(r, n.Name), "ProxyJump="+e.Names[0])
-		keys += knownLine(nodeAlias(r, n.Name), n.HostKey)
 	}
 	e.Config = b.String()
-	return e, durable.WriteFile(known, []byte(keys), 0o600)
+	return e, nil
 }
 
 func (a *app) removeSSHConfig(files sshFiles, names []string) error {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -133,6 +134,11 @@ func (d *door) account(before ...string) (args []string) {
 		before[len(before)-1] += d.user
 		args = append(args, before...)
 	}
+	return append(args, d.key()...)
+}
+
+// key returns the options that name the private key.
+func (d *door) key() (args []string) {
 	if strings.Contains(d.identity, "%") { // -i looks for the path as it is, and then replaces each %
 		args = append(args, "-o", "IdentityFile="+sshQuote(d.identity))
 	} else if d.identity != "" {
@@ -149,7 +155,7 @@ func (d *door) through(ssh string, own passedOn) string {
 	}
 	args = append(append(args, asOptions(patient)...), d.account("-l", "")...)
 	for i, text := range args {
-		args[i] = "'" + strings.ReplaceAll(strings.ReplaceAll(text, "%", "%%"), "'", `'\''`) + "'"
+		args[i] = shellWord(strings.ReplaceAll(text, "%", "%%"))
 	}
 	return strings.Join(args, " ") + " -W '[%h]:%p' -- " + d.r.Frontend.Address
 }
@@ -164,4 +170,14 @@ func asOptions(settings []string) (args []string) {
 // sshQuote makes one word of a path in ssh's settings, which also replaces % there.
 func sshQuote(path string) string {
 	return `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`, "%", "%%").Replace(path) + `"`
+}
+
+var plainWord = regexp.MustCompile(`^[A-Za-z0-9_./=:@,+-]+$`)
+
+// shellWord makes one word of a text for a shell, with quotes only if it needs them.
+func shellWord(text string) string {
+	if plainWord.MatchString(text) {
+		return text
+	}
+	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
 }

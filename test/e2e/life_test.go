@@ -85,6 +85,7 @@ func TestLife(t *testing.T) {
 	step("nodes are what their rolls promise", l.promised)
 	step("people's habits work, and a full home does not stop the scheduler", l.habits)
 	step("the results of an array job are copied out", func(t *testing.T) { renderFrames(t, l.login, "alpha") })
+	step("Ansible reaches a worker by the cluster's inventory", l.ansible)
 	step("people type at the consoles of nodes", l.console)
 	step("one can work in a browser by keyboard alone", l.keyboard)
 	step("a person without a key works in a browser until she is removed", l.personalLink)

@@ -46,6 +46,7 @@ func canonical(r *Roll) *Roll {
 	byPath := func(a, b FileSpec) int { return strings.Compare(a.Path, b.Path) }
 	for k, a := range r.Apply {
 		a.Packages, a.Enable, a.Disable = sorted(a.Packages), sorted(a.Enable), sorted(a.Disable)
+		a.Keep = sorted(a.Keep)
 		a.Files, a.Seed = slices.Clone(a.Files), slices.Clone(a.Seed)
 		slices.SortFunc(a.Files, byPath)
 		slices.SortFunc(a.Seed, byPath)

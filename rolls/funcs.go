@@ -43,6 +43,7 @@ type Data struct {
 	Gone      []string // names of accounts that were removed
 	Mounts    []Mount  // data volumes
 	Exposed   []Ports  // of the frontend, to the public
+	Kept      []Kept   // on the frontend
 	Site      Site
 	User      *User // with forEach: user; else nil, and using it is an error
 }

@@ -147,6 +147,7 @@ func newRenderer(c Cluster, node string, r Recipe, m Manifest) (*renderer, error
 		Gone:      c.Gone,
 		Mounts:    c.Mounts,
 		Exposed:   c.Exposed,
+		Kept:      r.Kept(),
 		Site:      c.Site,
 	}
 	return x, nil
@@ -288,6 +289,10 @@ func (x *renderer) scripts() error {
 		// The running number keeps two scripts of one roll in order.
 		name := fmt.Sprintf("etc/vcn/firstrun.d/%02d-%s-%02d-%s", place[s.Roll], s.Roll.Name, i, strings.ReplaceAll(s.Name, "/", "-"))
 		x.entries = append(x.entries, entry{name: name, mode: 0o755, data: s.Content, from: s.Roll.Name})
+	}
+	if x.node.Successor {
+		defer func(all Data) { x.data = all }(x.data)
+		x.data = x.data.alone()
 	}
 	return x.commands("ready", x.recipe.Ready())
 }

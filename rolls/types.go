@@ -38,6 +38,8 @@ type Apply struct {
 	// Reload commands (templates, run by sh) run in the guest, in order, after one
 	// or more of its live files have changed. Running twice must not harm.
 	Reload []string `json:"reload,omitempty"`
+	// Keep names the files and directories that the frontend takes along when it gets a new disk.
+	Keep []string `json:"keep,omitempty"`
 }
 
 // FileSpec is one file in an image or a seed. Exactly one of Source, Secret and
@@ -149,6 +151,8 @@ type Node struct {
 	MemoryMiB int
 	Private   NIC
 	Public    *NIC // frontend only
+	// Successor says that the frontend got its disk while the cluster ran, and took over what the rolls keep.
+	Successor bool `json:",omitempty"`
 }
 
 // NIC is one network card with its address.

@@ -154,6 +154,7 @@ func (c *checker) apply(field string, a Apply) {
 	c.scripts(field+".firstRun", a.FirstRun)
 	c.commands(field+".ready", a.Ready)
 	c.commands(field+".reload", a.Reload)
+	c.keep(field+".keep", a.Keep)
 	for i, u := range a.Enable {
 		if slices.Contains(a.Disable, u) {
 			c.bad(fmt.Sprintf("%s.enable[%d]", field, i), u, "a unit that is not also in disable")

@@ -1,5 +1,5 @@
 name: accounting
-version: "1.0"
+version: "1.1"
 description: a record of all jobs of Slurm, for sacct and sreport, and mail about jobs
 requires: [base, slurm]
 apply:
@@ -18,4 +18,5 @@ apply:
       - {path: /etc/mailname, source: mailname}
     scripts: [tables.sh]
     enable: [slurmdbd.service]
+    keep: [/var/lib/slurm/accounting]
     ready: ["sacct -n >/dev/null"]

@@ -76,12 +76,17 @@ apply:
       - {path: /etc/nftables.d, dir: true}
       - {path: /etc/nftables.d/README, source: nft.README}
       - {path: /usr/lib/vcn/drain, source: drain, mode: "0755"}
+      - {path: /usr/lib/vcn/handover, source: handover, mode: "0755"}
+      - {path: /etc/systemd/system/vcn-handover.service, source: vcn-handover.service}
       - {path: /usr/lib/vcn/notices, source: notices, mode: "0755"}
     seed:
       - {path: /etc/vcn/data-nodes, source: data-nodes, live: true}
+      - {path: /etc/vcn/keep, source: keep}
+      - {path: /etc/systemd/system/sysinit.target.d/vcn.conf, source: successor.conf}
       - {path: /etc/resolv.upstream, source: resolv.upstream, live: true}
       - {path: /etc/nftables.d/exposed.nft, source: exposed.nft, live: true}
     enable: [nftables.service, dnsmasq.service]
+    ready: ["{{if .Node.Successor}}/usr/lib/vcn/handover taken{{else}}:{{end}}"]
     reload:
       # Only vcn's own chain changes. It is not there if the owner has a firewall of his own.
       - nft -f /etc/nftables.d/exposed.nft || ! nft list chain inet vcn exposed >/dev/null 2>&1

@@ -29,6 +29,7 @@ apply:
     scripts: [web.sh]
     enable: [apache2.service, gmetad.service]
     disable: [phpsessionclean.service, phpsessionclean.timer]
+    keep: [/var/lib/ganglia/rrds]
     # It knows nodes by the names that they had when they were first heard, and forgets none.
     reload: [systemctl restart ganglia-monitor.service]
     ready: ["/usr/lib/vcn/ganglia-ready {{len .Nodes}}"]

@@ -23,6 +23,7 @@ apply:
       - {path: /etc/gridengine/nodes, source: nodes, live: true}
       - {path: /etc/gridengine/slot-end, source: slot-end, live: true}
     enable: [gridengine-master.service, vcn-gridengine-slot.timer]
+    keep: [/var/spool/gridengine, /var/lib/gridengine/default/common/accounting]
     reload: [/usr/lib/vcn/gridengine-nodes, /usr/lib/vcn/gridengine-slot]
     ready: ['/usr/lib/vcn/gridengine-ready {{len .Workers}} {{with .Users}}{{(index . 0).Name}}{{end}}']
   worker:

@@ -33,6 +33,7 @@ apply:
       - {path: /etc/systemd/system/nfs-server.service.d/vcn.conf, source: nfs-server.conf}
     enable: [vcn-volumes.service, nfs-server.service]
     disable: [fsidd.service, nfs-idmapd.service]
+    keep: [/var/lib/nfs/nfsdcld]
     ready: ["{{if .Mounts}}/usr/lib/vcn/volumes ready && {{end}}read -r threads </proc/fs/nfsd/threads && [ $threads -gt 0 ]"]
   worker: &client
     files:

@@ -17,4 +17,5 @@ apply:
       - {path: /usr/local/bin/jupyter-link, source: jupyter-link, mode: "0755"}
       - {path: /usr/lib/vcn/jupyter-ready, source: jupyter-ready, mode: "0755"}
     enable: [jupyterhub.service]
+    keep: [/var/lib/jupyterhub]
     ready: ["/usr/lib/vcn/jupyter-ready {{with .Users}}{{(index . 0).Name}}{{end}}"]

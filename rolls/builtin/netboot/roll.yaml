@@ -1,5 +1,5 @@
 name: netboot
-version: "1.0"
+version: "1.1"
 description: the frontend as the installer of workers that boot from the network
 requires: [base]
 apply:
@@ -10,6 +10,7 @@ apply:
       - {path: /usr/lib/vcn/netboot, source: serve, mode: "0755"}
       - {path: /etc/vcn/post-install, source: post-install, mode: "0755"}
     enable: [vcn-netboot.socket]
+    keep: [/etc/vcn/post-install]
     ready: ['systemctl -q is-active vcn-netboot.socket || { echo "workers cannot install themselves"; exit 1; }']
   worker: &node
     firstRun: [post.sh]

@@ -23,6 +23,7 @@ apply:
     scripts: [tables.sh]
     enable: [oar-server.service]
     disable: [postgresql.service]
+    keep: [/var/lib/oar/db]
     reload: [/usr/lib/vcn/oar-nodes]
     ready: ['/usr/lib/vcn/oar-ready {{len .Workers}} {{with .Users}}{{(index . 0).Name}}{{end}}']
   worker:

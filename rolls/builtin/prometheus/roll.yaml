@@ -25,4 +25,5 @@ apply:
       - {path: /etc/prometheus/nodes.json, source: nodes.json, live: true}
     scripts: [trim.sh]
     enable: [prometheus.service]
+    keep: [/var/lib/prometheus/metrics2, /etc/prometheus/rules.d]
     ready: ["/usr/lib/vcn/prometheus-ready {{len .Nodes}}"]

@@ -1,5 +1,5 @@
 name: scratch
-version: "1.0"
+version: "1.1"
 description: /scratch on every node, a fast file system over the disks of the data nodes, or else of all workers
 requires: [base]
 secrets:
@@ -27,6 +27,7 @@ apply:
       - {path: /etc/mfs/mfsexports.cfg, source: mfsexports.cfg, mode: "0640", owner: "root:mfs"}
     enable: [vcn-scratch-master.service]
     disable: [moosefs-master.service]
+    keep: [/var/lib/mfs]
     ready: ["/usr/lib/vcn/scratch ready {{len (or .DataNodes .Workers)}}"]
   worker: &disk
     packages: [moosefs-chunkserver]

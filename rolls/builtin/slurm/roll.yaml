@@ -34,6 +34,7 @@ apply:
     seed:
       - {path: /etc/slurm/slot-end, source: slot-end, live: true}
     enable: [slurmctld.service, vcn-slurm-slot.timer]
+    keep: [/var/lib/slurm/slurmctld]
     reload: [/usr/lib/vcn/slurm-reload]
     ready: ['/usr/lib/vcn/slurm-ready {{len .Workers}} {{with .Users}}{{(index . 0).Name}}{{else}}nobody{{end}}']
   worker:

@@ -276,4 +276,5 @@ type Policy struct {
 	WaitMax     int      `json:"waitMax" doc:"waitlisted reservations of one project, 0-1000; default 20"`
 	DataBytes   Quantity `json:"dataBytes" required:"false" doc:"data volumes of one project; 0: unlimited"`
 	FreshImages string   `json:"freshImages,omitempty" doc:"age at which images that clusters use are built anew, 1d-1y; 0s: never, the default"`
+	OS          string   `json:"os,omitempty" doc:"operating system of new clusters that name none: debian-13, or debian-12 on sites that an earlier release has made"`
 }

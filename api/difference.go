@@ -62,6 +62,9 @@ func (k *checker) unchangeable(now, spec Spec) {
 		}
 		k.bad("home", spec.Home.String(), has+": its size cannot be changed")
 	}
+	if spec.OS != "" && spec.OS != now.System() {
+		k.bad("os", spec.OS, now.System()+", as when it was booked: for another system reserve a new cluster")
+	}
 	if spec.KeepAddress != now.KeepAddress {
 		k.bad("keepAddress", fmt.Sprint(spec.KeepAddress), fmt.Sprint(now.KeepAddress)+", as when it was booked")
 	}

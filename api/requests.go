@@ -234,6 +234,7 @@ func (p Policy) Validate() []FieldError {
 	c.number("seriesMax", p.SeriesMax, 1, PolicySeriesMax)
 	c.number("waitMax", p.WaitMax, 0, PolicyWaitMax)
 	c.quantity("dataBytes", p.DataBytes, 0, PolicyVolumesMax)
+	c.system("os", p.OS)
 	if p.FreshImages != "" {
 		if d, err := ParseDuration(p.FreshImages); err != nil || d != 0 && (d < FreshMin || d > FreshMax) {
 			c.bad("freshImages", p.FreshImages, wantFresh)

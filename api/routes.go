@@ -75,6 +75,7 @@ type EventList struct {
 
 // ImageRequest asks that images of these rolls exist for these appliances.
 type ImageRequest struct {
+	OS         string   `json:"os,omitempty" doc:"operating system; default: as for a new cluster"`
 	Rolls      []string `json:"rolls"`
 	Packages   []string `json:"packages,omitempty" doc:"Debian packages beside those of the rolls"`
 	Appliances []string `json:"appliances,omitempty" doc:"default: frontend and worker"`

@@ -28,6 +28,7 @@ var fieldRules = map[reflect.Type]map[string]fieldRule{
 	reflect.TypeFor[Spec](): {
 		"name":     {want: wantName, shape: nameShape},
 		"project":  {want: wantName, shape: nameShape},
+		"os":       {want: wantOS, numbers: true, read: readOS},
 		"rolls":    {want: wantRoll, shape: rollShape},
 		"packages": {want: wantPackage, shape: packageShape},
 		"expose":   {want: wantPorts, numbers: true, read: newPorts},

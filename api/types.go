@@ -45,6 +45,7 @@ type Spec struct {
 	Slot        Slot          `json:"slot" change:"no" doc:"when the cluster is wanted"`
 	Frontend    NodeShape     `json:"frontend" change:"no" doc:"the size of the frontend; default: 1 core, 512MiB of memory, 4GiB of disk"`
 	Workers     []WorkerGroup `json:"workers" change:"rolling" doc:"groups of workers, at most 100 groups and 1000 workers"`
+	OS          string        `json:"os,omitempty" change:"never" doc:"operating system of the nodes: debian-13 or debian-12; default: the operator's (vcnctl policy show), or the other one if the rolls work only there. In a reservation that is booked, none means debian-12"`
 	Rolls       []string      `json:"rolls,omitempty" change:"loses data" doc:"names, or name@version; what they require is added"`
 	Packages    []string      `json:"packages,omitempty" change:"loses data" doc:"Debian packages for every node beside those of the rolls, such as gfortran, at most 200; what they need is added"`
 	Home        Quantity      `json:"home,omitempty" change:"never" doc:"size of the shared home, 256MiB-16TiB; default: what the frontend's disk leaves"`
@@ -362,6 +363,7 @@ type Plan struct {
 	Provision time.Time `json:"provision"`
 	Lead      string    `json:"lead" doc:"estimated time to provision"`
 	Nodes     []Node    `json:"nodes"`
+	OS        string    `json:"os,omitempty" doc:"operating system of the nodes"`
 	Rolls     []string  `json:"rolls"`
 	Packages  []string  `json:"packages,omitempty" doc:"Debian packages beside those of the rolls"`
 	Images    []Image   `json:"images"`
@@ -372,9 +374,10 @@ type Plan struct {
 
 // Image is a bootable disk content.
 type Image struct {
-	Recipe    string   `json:"recipe" doc:"digest of appliance, rolls and packages"`
+	Recipe    string   `json:"recipe" doc:"digest of appliance, system, rolls and packages"`
 	Digest    string   `json:"digest,omitempty" doc:"digest of the exact package versions; known once built"`
 	Appliance string   `json:"appliance"`
+	OS        string   `json:"os,omitempty" doc:"operating system"`
 	Rolls     []string `json:"rolls"`
 	Packages  []string `json:"packages,omitempty" doc:"Debian packages beside those of the rolls"`
 	Edition   string   `json:"edition,omitempty" doc:"when it was asked for, if it is a later image of the same rolls and packages"`
@@ -395,6 +398,7 @@ type Roll struct {
 	Requires    []string   `json:"requires,omitempty"`
 	Conflicts   []string   `json:"conflicts,omitempty"`
 	Appliances  []string   `json:"appliances"`
+	Systems     []string   `json:"systems,omitempty" doc:"operating systems on which it works, with the rolls that it requires"`
 	Digest      string     `json:"digest"`
 	Added       *time.Time `json:"added,omitempty" doc:"when an operator added it; without it, it comes with vcn"`
 	AddedBy     string     `json:"addedBy,omitempty"`
@@ -416,15 +420,16 @@ type RollSize struct {
 
 // RollPart is what a roll brings to one appliance.
 type RollPart struct {
-	Appliance string   `json:"appliance" doc:"* is every one"`
-	Packages  []string `json:"packages,omitempty" doc:"Debian packages"`
-	Files     []string `json:"files,omitempty" doc:"their paths on a node"`
-	Services  []string `json:"services,omitempty" doc:"systemd units that run"`
-	Masked    []string `json:"masked,omitempty" doc:"systemd units that cannot start"`
-	Scripts   []string `json:"scripts,omitempty" doc:"files of the roll that run when the image is built, in order"`
-	FirstRun  []string `json:"firstRun,omitempty" doc:"files of the roll that run at a node's first boot, in order"`
-	Ready     []string `json:"ready,omitempty" doc:"commands that must succeed before a node is ready"`
-	Reload    []string `json:"reload,omitempty" doc:"commands that run after live files have changed"`
+	Appliance  string              `json:"appliance" doc:"* is every one"`
+	Packages   []string            `json:"packages,omitempty" doc:"Debian packages"`
+	PackagesOn map[string][]string `json:"packagesOn,omitempty" doc:"further packages, by operating system"`
+	Files      []string            `json:"files,omitempty" doc:"their paths on a node"`
+	Services   []string            `json:"services,omitempty" doc:"systemd units that run"`
+	Masked     []string            `json:"masked,omitempty" doc:"systemd units that cannot start"`
+	Scripts    []string            `json:"scripts,omitempty" doc:"files of the roll that run when the image is built, in order"`
+	FirstRun   []string            `json:"firstRun,omitempty" doc:"files of the roll that run at a node's first boot, in order"`
+	Ready      []string            `json:"ready,omitempty" doc:"commands that must succeed before a node is ready"`
+	Reload     []string            `json:"reload,omitempty" doc:"commands that run after live files have changed"`
 }
 
 // Package is a Debian package that a specification may ask for.

@@ -171,6 +171,7 @@ func (s Spec) validate(needsUsers bool) []FieldError {
 	c.shape("frontend", s.Frontend)
 	c.workers(s.Workers)
 	c.boot(s.Workers)
+	c.system("os", s.OS)
 	c.rolls("rolls", s.Rolls)
 	c.packages("packages", s.Packages)
 	if s.Home != 0 {
@@ -411,6 +412,7 @@ func (r ImageRequest) Validate() []FieldError {
 	if len(r.Rolls) == 0 && len(r.Packages) == 0 {
 		c.bad("rolls", "", "at least one roll, such as slurm")
 	}
+	c.system("os", r.OS)
 	c.rolls("rolls", r.Rolls)
 	c.packages("packages", r.Packages)
 	if len(r.Appliances) > RollsMax {

@@ -44,7 +44,7 @@ func (a *app) leaseCommand() *cobra.Command {
 			}))
 }
 
-var imageHeader = []string{"APPLIANCE", "ROLLS", "STATE", "SIZE", "HOSTS", "RECIPE", "MESSAGE"}
+var imageHeader = []string{"APPLIANCE", "SYSTEM", "ROLLS", "STATE", "SIZE", "HOSTS", "RECIPE", "MESSAGE"}
 
 func imageRow(m api.Image) []string {
 	made := slices.Clone(m.Rolls)
@@ -62,7 +62,7 @@ func imageRow(m api.Image) []string {
 	if m.Removed {
 		state = "removed"
 	}
-	return []string{m.Appliance, strings.Join(made, ","), state, m.Size.Short(), strings.Join(m.Hosts, ","), fmt.Sprintf("%.12s", m.Recipe), message}
+	return []string{m.Appliance, m.OS, strings.Join(made, ","), state, m.Size.Short(), strings.Join(m.Hosts, ","), fmt.Sprintf("%.12s", m.Recipe), message}
 }
 
 func (a *app) imageCommand() *cobra.Command {
@@ -88,6 +88,7 @@ It needs an operator's token; a project's images are built when it books.`,
 		Args: exactly(0, "no arguments"),
 		RunE: a.run(func(ctx context.Context, _ []string) error { return a.imageBuild(ctx, req, noWait) }),
 	}
+	osFlag(c.Flags(), &req.OS, "operating system")
 	c.Flags().StringSliceVar(&req.Rolls, "rolls", nil, "rolls, as slurm or slurm@1.2, with commas")
 	c.Flags().StringSliceVar(&req.Packages, "packages", nil, "Debian packages beside those of the rolls, with commas")
 	c.Flags().StringSliceVar(&req.Appliances, "appliances", nil, "appliances (default frontend,worker)")

@@ -46,18 +46,19 @@ func (a *app) showPolicy(p api.Policy) {
 	}
 	a.pairs("Longest hold of offers", p.HoldMax, "Holds of one project", strconv.Itoa(p.HoldsMax), "Longest parking", p.ParkMax,
 		"Parked volumes of one project", bytes, "Dates of one series", strconv.Itoa(p.SeriesMax), "Waitlisted of one project", strconv.Itoa(p.WaitMax),
-		"Data volumes of one project", data, "Images are built anew", fresh)
+		"Data volumes of one project", data, "Images are built anew", fresh, "System of new clusters", p.OS)
 }
 
 // policyFlags are the fields of a policy by flag.
-var policyFlags = map[string]string{"holdMax": "hold-max", "holdsMax": "holds-max", "parkMax": "park-max", "parkBytes": "park-bytes", "seriesMax": "series-max", "waitMax": "wait-max", "dataBytes": "data-bytes", "freshImages": "fresh-images"}
+var policyFlags = map[string]string{"holdMax": "hold-max", "holdsMax": "holds-max", "parkMax": "park-max", "parkBytes": "park-bytes", "seriesMax": "series-max", "waitMax": "wait-max", "dataBytes": "data-bytes", "freshImages": "fresh-images", "os": "os"}
 
 func (a *app) policySetCommand() *cobra.Command {
 	var given api.Policy
 	c := &cobra.Command{
 		Use: "set", Short: "Set the policy (operators)", Long: "Sets the policy for all projects. What is left out stays.",
 		Example: examples("Parking for half a year, of a tebibyte", "vcnctl policy set --park-max 180d --park-bytes 1TiB", "No waitlist", "vcnctl policy set --wait-max 0",
-			"New images each week, with what Debian has corrected", "vcnctl policy set --fresh-images 7d"),
+			"New images each week, with what Debian has corrected", "vcnctl policy set --fresh-images 7d",
+			"New clusters get Debian 13", "vcnctl policy set --os debian-13"),
 		Args: exactly(0, "no arguments"),
 	}
 	fl := c.Flags()
@@ -69,6 +70,7 @@ func (a *app) policySetCommand() *cobra.Command {
 	fl.IntVar(&given.WaitMax, "wait-max", 0, "waitlisted reservations of one project, 0-1000")
 	fl.Var((*quantityValue)(&given.DataBytes), "data-bytes", "data volumes of one project; 0: unlimited")
 	fl.StringVar(&given.FreshImages, "fresh-images", "", "age at which images that clusters use are built anew, 1d-1y; 0s: never")
+	fl.Var((*osValue)(&given.OS), "os", "operating system of new clusters that name none: debian-12 or debian-13")
 	c.RunE = a.run(func(ctx context.Context, _ []string) error { return a.policySet(ctx, given, fl) })
 	return c
 }
@@ -110,6 +112,7 @@ func policyOver(p, given api.Policy, set *pflag.FlagSet) api.Policy {
 		"wait-max":     func() { p.WaitMax = given.WaitMax },
 		"data-bytes":   func() { p.DataBytes = given.DataBytes },
 		"fresh-images": func() { p.FreshImages = given.FreshImages },
+		"os":           func() { p.OS = given.OS },
 	} {
 		if set.Changed(name) {
 			put()

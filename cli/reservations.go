@@ -191,7 +191,7 @@ func (a *app) showReservation(r api.Reservation) {
 		"Slot", a.clockTime(r.Start)+" to "+a.clockTime(r.End), "Zone", r.Zone, "Series", r.Series,
 		"Provisioning from", begins, "Lead time", r.Lead, "Usable", a.usableLine(r), "Hosts", a.heldText(r),
 		"Waitlist", a.waitLine(r), "At end", atEndText(r.Spec.AtEnd), "Parked until", a.parkedUntil(r), "Change", a.changeText(r.Change),
-		"Rolls", strings.Join(r.Rolls, " "), "Packages", strings.Join(r.Spec.Packages, " "), "Not checked", r.Unchecked, "Volumes", (*volumesValue)(&r.Spec.Volumes).String(), "VLAN", vlan, "Subnet", r.Subnet, "Frontend", addressOf(r),
+		"System", r.Spec.System(), "Rolls", strings.Join(r.Rolls, " "), "Packages", strings.Join(r.Spec.Packages, " "), "Not checked", r.Unchecked, "Volumes", (*volumesValue)(&r.Spec.Volumes).String(), "VLAN", vlan, "Subnet", r.Subnet, "Frontend", addressOf(r),
 		"Open ports", openPorts(r.Spec), "Scratch", scratchText(r.Spec))
 	for _, c := range r.Conditions {
 		a.pairs("Condition", fmt.Sprintf("%s since %s: %s", c.Type, a.clockTime(c.Since), c.Message))
@@ -262,7 +262,7 @@ func (a *app) showLogin(r api.Reservation) {
 func (a *app) showPlan(name string, p api.Plan) {
 	fmt.Fprintf(a.stdout, "%s fits. Nothing was booked.\n", oneLine(name))
 	a.pairs("Slot", a.clockTime(p.Start)+" to "+a.clockTime(p.End), "Provisioning from", a.clockTime(p.Provision),
-		"Lead time", p.Lead, "Usable", a.planUsable(p), "Rolls", strings.Join(p.Rolls, " "), "Packages", strings.Join(p.Packages, " "), "Others", movedText(p.Moved),
+		"Lead time", p.Lead, "Usable", a.planUsable(p), "System", p.OS, "Rolls", strings.Join(p.Rolls, " "), "Packages", strings.Join(p.Packages, " "), "Others", movedText(p.Moved),
 		"Not checked", p.Unchecked)
 	fmt.Fprint(a.stdout, "\n"+a.nodeTable(p.Nodes))
 	if len(p.Images) > 0 {

@@ -25,9 +25,9 @@ the rolls that it requires. The seconds of the built-in rolls were measured on a
 processor. An added roll has only the size of its packages, if the host that answers has
 lists of packages.`, "vcnctl roll list",
 			func(ctx context.Context, c *client.Client) ([]api.Roll, error) { return c.ListRolls(ctx) },
-			[]string{"NAME", "VERSION", "FRONTEND", "WORKER", "APPLIANCES", "REQUIRES", "ADDED", "DESCRIPTION"},
+			[]string{"NAME", "VERSION", "SYSTEMS", "FRONTEND", "WORKER", "APPLIANCES", "REQUIRES", "ADDED", "DESCRIPTION"},
 			func(r api.Roll) []string {
-				return []string{r.Name, r.Version, rollAdds(r, "frontend"), rollAdds(r, "worker"),
+				return []string{r.Name, r.Version, strings.Join(r.Systems, ","), rollAdds(r, "frontend"), rollAdds(r, "worker"),
 					strings.Join(r.Appliances, ","), strings.Join(r.Requires, ","), a.rollAdded(r), r.Description}
 			}),
 		a.rollShowCommand(), a.rollCheckCommand(), a.rollAddCommand(), a.rollRemoveCommand())
@@ -81,7 +81,7 @@ func (a *app) rollShowCommand() *cobra.Command {
 }
 
 func (a *app) showRoll(r api.Roll) {
-	a.pairs("Name", r.Name, "Version", r.Version, "Description", r.Description,
+	a.pairs("Name", r.Name, "Version", r.Version, "Description", r.Description, "Systems", strings.Join(r.Systems, ", "),
 		"Requires", strings.Join(r.Requires, ", "), "Conflicts", strings.Join(r.Conflicts, ", "), "Digest", r.Digest, "Added", a.rollAdded(r),
 		"On the frontend", rollAdds(r, "frontend"), "On a worker", rollAdds(r, "worker"))
 	for _, app := range r.Apps {
@@ -102,7 +102,7 @@ func (a *app) showRoll(r api.Roll) {
 		for _, list := range []struct {
 			name  string
 			items []string
-		}{{"packages", p.Packages}, {"services", p.Services}, {"masked", p.Masked}, {"files", p.Files},
+		}{{"packages", p.Packages}, {api.OSDebian12, p.PackagesOn[api.OSDebian12]}, {api.OSDebian13, p.PackagesOn[api.OSDebian13]}, {"services", p.Services}, {"masked", p.Masked}, {"files", p.Files},
 			{"scripts", p.Scripts}, {"firstRun", p.FirstRun}, {"ready", p.Ready}, {"reload", p.Reload}} {
 			if len(list.items) > 0 {
 				fmt.Fprintf(a.stdout, "  %-9s %s\n", list.name, printable(strings.Join(list.items, "\n"+strings.Repeat(" ", 12))))

@@ -26,7 +26,7 @@ type specFlags struct {
 	slot            slotFlags
 	end             endFlags
 	workers         int
-	boot            string
+	boot, os        string
 	shape, frontend api.NodeShape
 	home            api.Quantity
 	scratch         api.Scratch
@@ -45,7 +45,7 @@ type specFlags struct {
 }
 
 // shapeFlags are those that a specification file replaces.
-var shapeFlags = []string{"workers", "cpus", "memory", "disk", "boot", "frontend-cpus", "frontend-memory", "frontend-disk", "home", "scratch", "scratch-over", "volume", "expose", "keep-address", "rolls", "packages", "user", "key", "admin", "members", "all-members"}
+var shapeFlags = []string{"workers", "cpus", "memory", "disk", "boot", "frontend-cpus", "frontend-memory", "frontend-disk", "home", "scratch", "scratch-over", "volume", "expose", "keep-address", "os", "rolls", "packages", "user", "key", "admin", "members", "all-members"}
 
 // register makes all flags but those whose form differs between commands:
 // workers, and the end of the slot.
@@ -66,6 +66,7 @@ func (f *specFlags) register(c *cobra.Command) {
 	fl.Var(&f.volumes, "volume", "data volume of the project and where it is mounted, such as course:/home; may be repeated")
 	exposeFlag(fl, &f.expose, "ports of the frontend that are open to the public beside ssh")
 	fl.BoolVar(&f.keepAddress, "keep-address", false, "promise the frontend's public address from now until the last date is over, also while parked")
+	osFlag(fl, &f.os, "operating system of the nodes")
 	fl.StringSliceVar(&f.rolls, "rolls", nil, "rolls, as slurm or slurm@1.2, with commas")
 	fl.StringSliceVar(&f.packages, "packages", nil, "Debian packages for every node, as gfortran,python3-numpy, with commas; see: vcnctl package search")
 	fl.StringVar(&f.user, "user", "", "account on the cluster (default: that of your profile, or yours here, or owner if you are root)")
@@ -235,6 +236,8 @@ func (a *app) specOfFlags(f specFlags, set *pflag.FlagSet) (api.Spec, error) {
 			group.Count = f.workers
 		case "boot":
 			group.Boot = f.boot
+		case "os":
+			spec.OS = f.os
 		case "rolls":
 			spec.Rolls = f.rolls
 		case "packages":
@@ -278,7 +281,7 @@ func toFlags(errs []api.FieldError) []api.FieldError {
 		"name": "NAME", "title": "--title", "project": "--project",
 		"workers[0].count": "--workers", "workers[0].cpus": "--cpus", "workers[0].memory": "--memory", "workers[0].disk": "--disk",
 		"frontend.cpus": "--frontend-cpus", "frontend.memory": "--frontend-memory", "frontend.disk": "--frontend-disk",
-		"workers[0].boot": "--boot", "scratch.size": "--scratch", "scratch.over": "--scratch-over",
+		"workers[0].boot": "--boot", "os": "--os", "scratch.size": "--scratch", "scratch.over": "--scratch-over",
 		"home": "--home", "allMembers": "--all-members", "keepAddress": "--keep-address", "users[0].name": "--user", "users[0].keys": "--key",
 		"rolls": "--rolls", "volumes": "--volume", "packages": "--packages", "expose": "--expose", // and their entries
 	}

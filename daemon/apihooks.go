@@ -15,11 +15,16 @@ import (
 	"vcn/daemon/httpapi"
 	"vcn/daemon/process"
 	"vcn/hostops"
+	"vcn/rolls"
 )
 
-// searchPackages finds packages in this host's lists.
-func (d *Daemon) searchPackages(ctx context.Context, words string, limit int) ([]api.Package, error) {
-	found, err := d.machine.Archive.Search(ctx, words, limit)
+// searchPackages finds packages in this host's lists of a system.
+func (d *Daemon) searchPackages(ctx context.Context, name, words string, limit int) ([]api.Package, error) {
+	system, err := rolls.ParseSystem(name)
+	if err != nil {
+		return nil, err
+	}
+	found, err := d.machine.Archive[system].Search(ctx, words, limit)
 	out := make([]api.Package, 0, len(found))
 	for _, p := range found {
 		out = append(out, api.Package{Name: p.Name, Version: p.Version, Size: api.Quantity(p.SizeBytes), SizeBytes: p.SizeBytes, Description: p.Description})

@@ -136,6 +136,7 @@ type MountWork struct {
 type ImageWork struct {
 	Recipe    string
 	Appliance string
+	OS        string   `json:",omitempty"` // empty: Debian 12
 	Rolls     []string // name@version
 	Packages  []string `json:",omitempty"` // beside those of the rolls
 	Edition   string   `json:",omitempty"`
@@ -443,7 +444,7 @@ func (w *work) need(recipe string, bootOnly bool) *ImageWork {
 	if !ok {
 		img, _ := w.Image(recipe)
 		have = &ImageWork{
-			Recipe: recipe, Appliance: img.Appliance, Rolls: img.Rolls, Packages: img.Packages, Edition: img.Edition, Digest: img.Digest, BootOnly: bootOnly,
+			Recipe: recipe, Appliance: img.Appliance, OS: img.OS, Rolls: img.Rolls, Packages: img.Packages, Edition: img.Edition, Digest: img.Digest, BootOnly: bootOnly,
 		}
 		if img.Digest != "" {
 			have.Sources = w.sources(&img, w.self, SourcesMax)

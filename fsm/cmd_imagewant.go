@@ -8,6 +8,7 @@ import (
 // ImageWant asks that an image of the recipe exist.
 type ImageWant struct {
 	Recipe, Appliance string
+	OS                string `json:",omitempty"` // empty: Debian 12
 	Rolls             []string
 	Packages          []string `json:",omitempty"` // beside those of the rolls, sorted
 	// Edition and First are those of the Image.
@@ -68,7 +69,7 @@ func (t *tx) askImage(c ImageWant, booked bool) error {
 	named := img.Appliance == ""
 	if named {
 		img.Appliance, img.Rolls, img.Packages, img.Message = c.Appliance, c.Rolls, c.Packages, clip(c.Unchecked)
-		img.Edition, img.First = c.Edition, c.First
+		img.OS, img.Edition, img.First = c.OS, c.Edition, c.First
 	}
 	assigned := img.Digest == "" && img.Builder == "" && c.Builder != "" && !(booked && img.Lasting)
 	if assigned {

@@ -92,6 +92,7 @@ func (p Policy) changes(now Policy) string {
 	note("waitMax", strconv.Itoa(p.WaitMax), strconv.Itoa(now.WaitMax))
 	note("dataBytes", api.Quantity(p.DataBytes).String(), api.Quantity(now.DataBytes).String())
 	note("freshImages", api.FormatDuration(p.FreshImages), api.FormatDuration(now.FreshImages))
+	note("os", cmp.Or(p.OS, api.OSDebian12), cmp.Or(now.OS, api.OSDebian12))
 	return strings.Join(out, ", ")
 }
 

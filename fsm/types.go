@@ -37,6 +37,8 @@ type Policy struct {
 	DataBytes int64         // data volumes of one project; 0 is unlimited
 	// FreshImages is the age at which images that clusters use are built anew; 0 is never.
 	FreshImages time.Duration
+	// OS is the system of new clusters that name none; empty: Debian 12.
+	OS string `json:",omitempty"`
 }
 
 // Pools are the scarce identifiers the operator gives: one range of each kind by "vcnd init", and more later.
@@ -384,6 +386,7 @@ type Lease struct {
 type Image struct {
 	Recipe    string
 	Appliance string
+	OS        string   `json:",omitempty"` // empty: Debian 12
 	Rolls     []string // name@version, in order
 	Packages  []string `json:",omitempty"` // beside those of the rolls, sorted
 	Edition   string   // see rolls.Recipe; later ones sort after earlier ones

@@ -68,7 +68,16 @@ func LoadAll(fsys fs.FS, dir string) (*Catalog, error) {
 // Builtin returns the catalog of the rolls that come with vcn.
 func Builtin() (*Catalog, error) { return builtin() }
 
-var builtin = sync.OnceValues(func() (*Catalog, error) { return LoadAll(builtinFS, "builtin") })
+var builtin = sync.OnceValues(func() (*Catalog, error) {
+	c, err := LoadAll(builtinFS, "builtin")
+	if err != nil {
+		return nil, err
+	}
+	for _, r := range c.Rolls() {
+		r.onlyDebian12 = slices.Contains(onlyDebian12, r.ID())
+	}
+	return c, nil
+})
 
 // Rolls returns all rolls, by name, then version.
 func (c *Catalog) Rolls() []*Roll {

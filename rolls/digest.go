@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 )
@@ -39,7 +40,7 @@ func (r *Roll) Digest() string {
 func canonical(r *Roll) *Roll {
 	c := *r
 	c.Requires = sorted(r.Requires)
-	c.Conflicts = sorted(r.Conflicts)
+	c.Conflicts, c.Systems = sorted(r.Conflicts), sorted(r.Systems)
 	c.Secrets = slices.Clone(r.Secrets)
 	slices.SortFunc(c.Secrets, func(a, b SecretSpec) int { return strings.Compare(a.Name, b.Name) })
 	c.Apply = make(map[string]Apply, len(r.Apply))
@@ -47,6 +48,10 @@ func canonical(r *Roll) *Roll {
 	for k, a := range r.Apply {
 		a.Packages, a.Enable, a.Disable = sorted(a.Packages), sorted(a.Enable), sorted(a.Disable)
 		a.Keep = sorted(a.Keep)
+		a.PackagesOn = maps.Clone(a.PackagesOn)
+		for system, list := range a.PackagesOn {
+			a.PackagesOn[system] = sorted(list)
+		}
 		a.Files, a.Seed = slices.Clone(a.Files), slices.Clone(a.Seed)
 		slices.SortFunc(a.Files, byPath)
 		slices.SortFunc(a.Seed, byPath)
@@ -62,12 +67,15 @@ func sorted(s []string) []string {
 }
 
 // Digest names the image content that the recipe asks for: SHA-256 over the
-// appliance, the rolls in order, the extra packages and the edition, as 64 lower-case hex digits.
+// appliance, the system, the rolls in order, the extra packages and the edition, as 64 lower-case hex digits.
 func (r Recipe) Digest() string {
 	h := sha256.New()
 	fmt.Fprintf(h, "vcn recipe 1\n%s\n", r.Appliance)
 	if r.extendsWorker() { // there may be images of earlier programs, which left the worker's part out
 		io.WriteString(h, "extends worker\n")
+	}
+	if r.System != Debian12 { // whose images keep the digests of earlier releases
+		fmt.Fprintf(h, "system %s\n", r.System)
 	}
 	for _, roll := range r.Rolls {
 		fmt.Fprintf(h, "%s %s\n", roll.ID(), roll.Digest())

@@ -45,7 +45,8 @@ type Data struct {
 	Exposed   []Ports  // of the frontend, to the public
 	Kept      []Kept   // on the frontend
 	Site      Site
-	User      *User // with forEach: user; else nil, and using it is an error
+	OS        string // such as debian-13
+	User      *User  // with forEach: user; else nil, and using it is an error
 }
 
 // plainFuncs need nothing but their arguments.

@@ -149,7 +149,9 @@ func newRenderer(c Cluster, node string, r Recipe, m Manifest) (*renderer, error
 		Exposed:   c.Exposed,
 		Kept:      r.Kept(),
 		Site:      c.Site,
+		OS:        r.System.String(),
 	}
+	x.data.Site.PackageSources = SourcesFor(c.Site.PackageSources, r.System)
 	return x, nil
 }
 

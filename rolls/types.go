@@ -10,6 +10,8 @@ type Roll struct {
 	Description string   `json:"description"`
 	Requires    []string `json:"requires,omitempty"`  // rolls, name or name@version
 	Conflicts   []string `json:"conflicts,omitempty"` // rolls, name
+	// Systems are those on which it works; empty: all.
+	Systems []string `json:"systems,omitempty"`
 	// Apply says what it does to each appliance it applies to: "frontend",
 	// "worker", "login", "data", one of its own, or "*" for all.
 	Apply   map[string]Apply `json:"apply"`
@@ -20,12 +22,16 @@ type Roll struct {
 	// Project is whose roll it is. What a project's roll does to an image is done in a virtual
 	// machine, never on a host. Empty: an operator's, or one that comes with vcn.
 	Project string `json:"-"`
+
+	onlyDebian12 bool // see onlyDebian12
 }
 
 // Apply is what a roll does to one appliance.
 type Apply struct {
-	Packages []string   `json:"packages,omitempty"`
-	Files    []FileSpec `json:"files,omitempty"` // copied at image time
+	Packages []string `json:"packages,omitempty"`
+	// PackagesOn has further packages by system.
+	PackagesOn map[string][]string `json:"packagesOn,omitempty"`
+	Files      []FileSpec          `json:"files,omitempty"` // copied at image time
 	// Seed files are rendered for each node, as text/template, into its seed.
 	Seed     []FileSpec `json:"seed,omitempty"`
 	Enable   []string   `json:"enable,omitempty"`   // systemd units
@@ -76,6 +82,7 @@ type SecretSpec struct {
 // order.
 type Recipe struct {
 	Appliance string
+	System    System
 	Rolls     []*Roll
 	// Extra are the Debian packages that the owner wants beside those of the rolls,
 	// sorted, each once. See With.
@@ -89,6 +96,7 @@ type Recipe struct {
 type Manifest struct {
 	Recipe    string            `json:"recipe"`
 	Edition   string            `json:"edition,omitempty"` // the recipe's
+	System    System            `json:"os,omitzero"`
 	Digest    string            `json:"digest"`
 	Appliance string            `json:"appliance"`
 	Rolls     []string          `json:"rolls"`    // name@version

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"maps"
 	"path"
 	"regexp"
 	"slices"
@@ -68,6 +69,7 @@ func (r *Roll) validate(dir string) error {
 		c.bad("description", r.Description, "one line of 1-500 characters")
 	}
 	c.relations()
+	c.systems()
 	c.secrets()
 	c.apps()
 	if len(r.Apply) == 0 {
@@ -147,7 +149,16 @@ func (c *checker) apply(field string, a Apply) {
 			}
 		}
 	}
-	each("packages", a.Packages, rePackage.MatchString, "a Debian package's name in small letters, without version, and commas between names")
+	const wantPackage = "a Debian package's name in small letters, without version, and commas between names"
+	each("packages", a.Packages, rePackage.MatchString, wantPackage)
+	for _, name := range slices.Sorted(maps.Keys(a.PackagesOn)) {
+		if s, err := ParseSystem(name); err != nil || name == "" {
+			c.bad(field+".packagesOn", name, wantSystem())
+		} else if !c.roll.WorksOn(s) {
+			c.bad(field+".packagesOn", name, "a system that is in systems")
+		}
+		each("packagesOn."+name, a.PackagesOn[name], rePackage.MatchString, wantPackage)
+	}
 	each("enable", a.Enable, reUnit.MatchString, "a systemd unit with its suffix, such as sshd.service")
 	each("disable", a.Disable, reUnit.MatchString, "a systemd unit with its suffix, such as cron.service")
 	c.scripts(field+".scripts", a.Scripts)

@@ -87,7 +87,7 @@ func (r Recipe) With(packages []string) Recipe {
 // Packages returns all packages, sorted, each once with the first roll that
 // asked for it.
 func (r Recipe) Packages() []Entry {
-	es := r.entries(func(a Apply) []string { return a.Packages })
+	es := r.entries(func(a Apply) []string { return a.PackagesFor(r.System) })
 	for _, n := range r.Extra {
 		if !slices.ContainsFunc(es, func(e Entry) bool { return e.Name == n }) {
 			es = append(es, Entry{Name: n})

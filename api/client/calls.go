@@ -230,7 +230,16 @@ func (c *Client) RemoveRoll(ctx context.Context, ref string) error {
 
 // SearchPackages finds Debian packages that a specification may ask for, best first.
 func (c *Client) SearchPackages(ctx context.Context, words string) ([]api.Package, error) {
-	return list[api.Package](ctx, c, api.PathPackages, url.Values{"search": {words}})
+	return c.SearchPackagesOf(ctx, "", words)
+}
+
+// SearchPackagesOf does so for an operating system. The empty one is the default of new clusters.
+func (c *Client) SearchPackagesOf(ctx context.Context, os, words string) ([]api.Package, error) {
+	query := url.Values{"search": {words}}
+	if os != "" {
+		query.Set("os", os)
+	}
+	return list[api.Package](ctx, c, api.PathPackages, query)
 }
 
 // ListTokens lists the tokens, without secrets.

@@ -10,6 +10,7 @@ import (
 
 	"vcn/fsm"
 	"vcn/hostops"
+	"vcn/rolls"
 )
 
 type runFunc = func(ctx context.Context, a *Agent, progress func(string)) error
@@ -128,6 +129,9 @@ func buildImage(w fsm.ImageWork) runFunc {
 			return fmt.Errorf("resolve rolls of image %s: %w", w.Recipe, err)
 		}
 		r.Edition = w.Edition
+		if r.System, err = rolls.ParseSystem(w.OS); err != nil {
+			return fmt.Errorf("build image %s: %w", w.Recipe, err)
+		}
 		if got := r.Digest(); got != w.Recipe {
 			return fmt.Errorf("build image %s: this host's rolls make %s: its version of vcnd differs from the leader's", w.Recipe, got)
 		}

@@ -59,7 +59,7 @@ func (a *Agent) render(ctx context.Context, n fsm.NodeWork, c fsm.ClusterWork, i
 	if err != nil {
 		return out, fmt.Errorf("resolve rolls of node %s: %w", n.Node, err)
 	}
-	recipe.Edition = image.Manifest.Edition
+	recipe.System, recipe.Edition = image.Manifest.System, image.Manifest.Edition
 	if have := recipe.Digest(); have != image.Recipe {
 		return out, fmt.Errorf("render seed of node %s: its image was made of recipe %.12s, the rolls of this vcnd make %.12s", n.Node, image.Recipe, have)
 	}

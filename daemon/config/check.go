@@ -107,6 +107,11 @@ func (c *Config) checkNodes(bad func(field string, value any, want string)) {
 			bad(fmt.Sprintf("nodes.timeServers[%d]", i), s, "the name or address of a time server, such as ntp.example.org")
 		}
 	}
+	for i, s := range c.Images.Sources {
+		if !sourcePattern.MatchString(s) {
+			bad(fmt.Sprintf("images.sources[%d]", i), "(not shown)", "a line of sources.list such as deb http://deb.debian.org/debian trixie main; a password belongs into apt's auth.conf")
+		}
+	}
 	for i, s := range c.Nodes.PackageSources {
 		if !sourcePattern.MatchString(s) {
 			if strings.Contains(s, "@") {

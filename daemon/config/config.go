@@ -130,6 +130,9 @@ type Images struct {
 	Dir   string `json:"dir,omitempty"`   // images; default /var/lib/vcn/images
 	Cache string `json:"cache,omitempty"` // packages and base trees; default /var/lib/vcn/cache
 	Init  string `json:"init,omitempty"`  // the guests' init; default: vcn-init beside vcnd
+	// Sources are lines of sources.list(5) for the packages of images. Lines for one release of Debian serve
+	// the other too, unless it has its own; default: this host's.
+	Sources []string `json:"sources,omitempty"`
 	// FetchNetns is the path of the network namespace from which the package
 	// sources are reached; default: vcnd's own.
 	FetchNetns string `json:"fetchNetns,omitempty"`

@@ -155,7 +155,7 @@ func (c *Control) WantImages(ctx context.Context, req api.ImageRequest) ([]strin
 	if len(req.Appliances) == 0 {
 		req.Appliances = []string{api.FrontendName, api.DefaultWorkerAppliance}
 	}
-	w := &plan.Images{Rolls: req.Rolls, Packages: req.Packages, Appliances: req.Appliances, Fresh: req.Fresh}
+	w := &plan.Images{OS: req.OS, Rolls: req.Rolls, Packages: req.Packages, Appliances: req.Appliances, Fresh: req.Fresh}
 	if _, err := c.commitAsk(ctx, request{}, w); err != nil && !errors.Is(err, plan.ErrNothingToDo) {
 		return nil, err
 	}

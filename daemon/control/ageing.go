@@ -1,10 +1,12 @@
 package control
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
 
+	"vcn/api"
 	"vcn/daemon/plan"
 	"vcn/fsm"
 )
@@ -19,7 +21,7 @@ func (c *Control) ageImages(ctx context.Context, v *fsm.View) (Next, error) {
 	now := c.now()
 	c.applyToImages(ctx, retirements(v, now))
 	for _, img := range stale(v, now) {
-		a := &plan.Images{Rolls: img.Rolls, Packages: img.Packages, Appliances: []string{img.Appliance}, Fresh: true}
+		a := &plan.Images{OS: cmp.Or(img.OS, api.OSDebian12), Rolls: img.Rolls, Packages: img.Packages, Appliances: []string{img.Appliance}, Fresh: true}
 		if _, err := c.commitAsk(ctx, request{}, a); err != nil && ctx.Err() == nil {
 			c.cfg.Log.Warn("an image is old and cannot be built anew now", "appliance", img.Appliance, "rolls", img.Rolls, "err", err)
 		}

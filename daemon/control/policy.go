@@ -15,7 +15,8 @@ func (c *Control) Policy() api.Policy {
 	m, _ := c.cfg.State.View().Meta()
 	p := m.Policy.OrDefault()
 	return api.Policy{HoldMax: api.FormatDuration(p.HoldMax), HoldsMax: p.HoldsMax, ParkMax: api.FormatDuration(p.ParkMax),
-		ParkBytes: api.Quantity(p.ParkBytes), SeriesMax: p.SeriesMax, WaitMax: p.WaitMax, DataBytes: api.Quantity(p.DataBytes), FreshImages: api.FormatDuration(p.FreshImages)}
+		ParkBytes: api.Quantity(p.ParkBytes), SeriesMax: p.SeriesMax, WaitMax: p.WaitMax, DataBytes: api.Quantity(p.DataBytes), FreshImages: api.FormatDuration(p.FreshImages),
+		OS: cmp.Or(p.OS, api.OSDebian12)}
 }
 
 // SetPolicy replaces the operator's policy.
@@ -24,11 +25,14 @@ func (c *Control) SetPolicy(ctx context.Context, who caller.Caller, p api.Policy
 	if errs := p.Validate(); len(errs) > 0 {
 		return api.Invalid("", errs)
 	}
+	if p.OS == api.OSDebian12 {
+		p.OS = "" // hosts of earlier releases do not know the field
+	}
 	hold, _ := api.ParseDuration(p.HoldMax) // they were validated
 	park, _ := api.ParseDuration(p.ParkMax)
 	fresh, _ := api.ParseDuration(cmp.Or(p.FreshImages, "0s"))
 	_, err := c.apply(ctx, fsm.PolicySet{Policy: fsm.Policy{HoldMax: hold, HoldsMax: p.HoldsMax, ParkMax: park,
-		ParkBytes: int64(p.ParkBytes), SeriesMax: p.SeriesMax, WaitMax: p.WaitMax, DataBytes: int64(p.DataBytes), FreshImages: fresh}, By: who.Name})
+		ParkBytes: int64(p.ParkBytes), SeriesMax: p.SeriesMax, WaitMax: p.WaitMax, DataBytes: int64(p.DataBytes), FreshImages: fresh, OS: p.OS}, By: who.Name})
 	if errors.Is(err, fsm.ErrInvalid) {
 		return api.Invalid(err.Error(), nil)
 	}

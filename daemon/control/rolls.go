@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"vcn/api"
+	"vcn/daemon/plan"
 	"vcn/fsm"
 	"vcn/internal/caller"
 	"vcn/rolls"
@@ -20,9 +21,9 @@ func (c *Control) Rolls(ctx context.Context, who caller.Caller) []api.Roll {
 	added := c.cfg.State.View().AddedRolls()
 	var w weighing
 	show := func(catalog *rolls.Catalog, r *rolls.Roll) {
-		one := showRoll(r, added)
+		one := showRoll(catalog, r, added)
 		if one.Added != nil {
-			w.add(catalog, r, len(out))
+			w.add(catalog, r, plan.SystemAmong(c.cfg.State.View(), catalog.SystemsOf(r)), len(out))
 		} else {
 			one.Adds = measured(r)
 		}
@@ -61,7 +62,7 @@ func (c *Control) Roll(ctx context.Context, who caller.Caller, ref string) (api.
 	case err != nil:
 		return api.Roll{}, fmt.Errorf("look up roll: %w", err)
 	}
-	out := showRoll(r, c.cfg.State.View().AddedRolls())
+	out := showRoll(c.planner.Catalog(project), r, c.cfg.State.View().AddedRolls())
 	for _, one := range c.Rolls(ctx, who) { // what all rolls add is known after the first list
 		if one.Digest == out.Digest {
 			out.Adds = one.Adds
@@ -69,7 +70,7 @@ func (c *Control) Roll(ctx context.Context, who caller.Caller, ref string) (api.
 	}
 	for _, a := range r.Appliances() {
 		apply := r.Apply[a]
-		part := api.RollPart{Appliance: a, Packages: apply.Packages, Services: apply.Enable, Masked: apply.Disable,
+		part := api.RollPart{Appliance: a, Packages: apply.Packages, PackagesOn: apply.PackagesOn, Services: apply.Enable, Masked: apply.Disable,
 			Scripts: apply.Scripts, FirstRun: apply.FirstRun, Ready: apply.Ready, Reload: apply.Reload}
 		for _, f := range slices.Concat(apply.Files, apply.Seed) {
 			part.Files = append(part.Files, f.Path)
@@ -81,8 +82,8 @@ func (c *Control) Roll(ctx context.Context, who caller.Caller, ref string) (api.
 	return out, nil
 }
 
-func showRoll(r *rolls.Roll, added []fsm.AddedRoll) api.Roll {
-	out := api.Roll{Name: r.Name, Version: r.Version, Description: r.Description,
+func showRoll(catalog *rolls.Catalog, r *rolls.Roll, added []fsm.AddedRoll) api.Roll {
+	out := api.Roll{Name: r.Name, Version: r.Version, Description: r.Description, Systems: rolls.SystemNames(catalog.SystemsOf(r)),
 		Requires: r.Requires, Conflicts: r.Conflicts, Appliances: r.Appliances(), Digest: r.Digest(), Apps: showApps(r.Apps)}
 	if i := slices.IndexFunc(added, func(a fsm.AddedRoll) bool { return a.ID() == r.ID() }); i >= 0 {
 		out.Added, out.AddedBy, out.Project = &added[i].Added, added[i].By, added[i].Project
@@ -116,6 +117,9 @@ func (c *Control) AddRoll(ctx context.Context, who caller.Caller, archive []byte
 	}
 	if len(r.Apps) > 0 && c.cfg.State.View().Format() <= fsm.FormatSecondRelease { // their programs would not read the roll
 		return api.Roll{}, c.formatProblem(fmt.Errorf("apps in a roll: %w", fsm.ErrFormat))
+	}
+	if r.NamesSystems() && c.cfg.State.View().Format() <= fsm.FormatSecondRelease {
+		return api.Roll{}, c.formatProblem(fmt.Errorf("systems in a roll: %w", fsm.ErrFormat))
 	}
 	owner, shared := rollOwner(who)
 	if !shared {
@@ -214,7 +218,7 @@ func (c *Control) RemoveRoll(ctx context.Context, who caller.Caller, ref string)
 	owner, shared := rollOwner(who)
 	if r, err := c.planner.Catalog(owner).Get(ref); err == nil {
 		version = r.Version // 1 and 1.0 are the same
-		if showRoll(r, c.cfg.State.View().AddedRolls()).Added == nil {
+		if showRoll(c.planner.Catalog(owner), r, c.cfg.State.View().AddedRolls()).Added == nil {
 			return refuse(api.CodeConflict, "roll "+r.ID()+" comes with vcn", "only added rolls can be removed")
 		}
 	}

@@ -24,12 +24,13 @@ type weighing struct {
 }
 
 // add adds a roll. catalog has the rolls that it requires.
-func (w *weighing) add(catalog *rolls.Catalog, r *rolls.Roll, place int) {
+func (w *weighing) add(catalog *rolls.Catalog, r *rolls.Roll, system rolls.System, place int) {
 	for _, appliance := range appliances {
 		with, err := catalog.Resolve([]string{r.ID()}, appliance)
 		if err != nil { // it requires a roll that is gone
 			continue
 		}
+		with = with.On(system)
 		without := with
 		without.Rolls = slices.DeleteFunc(slices.Clone(with.Rolls), func(other *rolls.Roll) bool { return other.Name == r.Name })
 		w.recipes = append(w.recipes, with, without)

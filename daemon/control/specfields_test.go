@@ -68,6 +68,7 @@ var specFields = map[string][]setter{
 	"workers.boot":      values(func(s *api.Spec) *string { return &s.Workers[0].Boot }, "", "clone", "network"),
 	"workers.appliance": {leftOut, group(api.WorkerGroup{}), group(api.WorkerGroup{Appliance: "login"}), group(api.WorkerGroup{Boot: "network"})},
 
+	"os":           values(func(s *api.Spec) *string { return &s.OS }, api.OSDebian12, api.OSDebian13),
 	"rolls":        values(func(s *api.Spec) *[]string { return &s.Rolls }, []string{"slurm"}, nil, []string{"slurm", "base"}, []string{"slurm", "devel"}, []string{"devel", "slurm"}),
 	"packages":     optional(func(s *api.Spec) *[]string { return &s.Packages }, []string{"gfortran", "make"}, []string{"make", "gfortran"}, []string{"make"}),
 	"home":         optional(func(s *api.Spec) *api.Quantity { return &s.Home }, api.GiB),

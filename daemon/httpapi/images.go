@@ -59,7 +59,7 @@ func (s *shower) images(keep func(*fsm.Image) bool) []api.Image {
 }
 
 func (s *shower) image(i fsm.Image) api.Image {
-	out := api.Image{Recipe: i.Recipe, Digest: i.Digest, Appliance: i.Appliance, Rolls: orEmpty(i.Rolls), Packages: i.Packages, Edition: i.Edition, Removed: i.Retired,
+	out := api.Image{Recipe: i.Recipe, Digest: i.Digest, Appliance: i.Appliance, OS: cmp.Or(i.OS, api.OSDebian12), Rolls: orEmpty(i.Rolls), Packages: i.Packages, Edition: i.Edition, Removed: i.Retired,
 		State: i.State, Message: i.Message, Failure: i.Failure, Size: api.Quantity(i.SizeBytes), SizeBytes: i.SizeBytes}
 	for _, id := range s.v.ImageHosts(i.Recipe) {
 		out.Hosts = append(out.Hosts, s.host(id))

@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 	"strings"
@@ -12,6 +13,7 @@ import (
 const packagesFoundMax = 50
 
 type packagesIn struct {
+	OS     string `query:"os" doc:"operating system; default: that of new clusters"`
 	Search string `query:"search" maxLength:"100" doc:"words of the name or the description, at least two letters"`
 }
 
@@ -20,11 +22,14 @@ func (s *Server) searchPackages(ctx context.Context, in *packagesIn) (*listOf[ap
 	if len(words) < 2 {
 		return nil, api.Invalid("the search is not valid", []api.FieldError{{Field: "search", Value: in.Search, Want: "words of at least two letters, such as gfortran"}})
 	}
+	if errs := api.CheckOS("os", in.OS); len(errs) > 0 {
+		return nil, api.Invalid("the search is not valid", errs)
+	}
 	index := s.cfg.State.View().Index()
 	if s.cfg.Packages == nil {
 		return nil, noPackages("it builds no images")
 	}
-	found, err := s.cfg.Packages(ctx, words, packagesFoundMax)
+	found, err := s.cfg.Packages(ctx, cmp.Or(in.OS, s.cfg.Control.Policy().OS), words, packagesFoundMax)
 	if err != nil && ctx.Err() == nil {
 		s.cfg.Log.Warn("search packages", "err", err)
 		return nil, noPackages(err.Error())

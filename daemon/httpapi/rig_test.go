@@ -76,7 +76,7 @@ func newWorld(t testing.TB, o controltest.Options, hosts int) *world {
 }
 
 // packages finds one package, or fails as a host without lists does.
-func (h *host) packages(_ context.Context, words string, limit int) ([]api.Package, error) {
+func (h *host) packages(_ context.Context, _, words string, limit int) ([]api.Package, error) {
 	if words == "no lists" {
 		return nil, errors.New(words)
 	}

@@ -186,7 +186,7 @@ type Config struct {
 	LoadHistory func(reservation string) api.LoadHistory
 	// Packages finds the Debian packages whose name or description has all the words, best
 	// first. An error says why this host cannot. Nil: it never can.
-	Packages func(ctx context.Context, words string, limit int) ([]api.Package, error)
+	Packages func(ctx context.Context, os, words string, limit int) ([]api.Package, error)
 	// Warnings returns the problems of this host that do not keep it from serving. Nil
 	// means that there are none.
 	Warnings func() []string

@@ -29,7 +29,7 @@ type Machine struct {
 	Targets    *targetd.Client    // nil without class storage
 	Initiators hostops.Initiators // nil where nodes use QEMU's
 	Images     *images.Store
-	Archive    *images.Archive
+	Archive    images.Archives
 
 	facts      hostops.Facts
 	record     fsm.Host // the part of the host's record that does not change
@@ -58,12 +58,14 @@ func Open(ctx context.Context, c config.Config, id identity.Identity, version st
 	}); err != nil {
 		return nil, fmt.Errorf("open libvirt: %w", err)
 	}
-	if m.Images, err = images.New(images.Config{
-		Dir: c.Images.Dir, CacheDir: c.Images.Cache, InitPath: c.Images.Init, FetchNetns: c.Images.FetchNetns, Accel: m.facts.Accel, Log: log.With("room", "images"),
-	}); err != nil {
+	store := images.Config{
+		Dir: c.Images.Dir, CacheDir: c.Images.Cache, InitPath: c.Images.Init, Sources: c.Images.Sources, FetchNetns: c.Images.FetchNetns,
+		Accel: m.facts.Accel, Log: log.With("room", "images"),
+	}
+	if m.Images, err = images.New(store); err != nil {
 		return nil, errors.Join(fmt.Errorf("open images: %w", err), m.Domains.Close())
 	}
-	m.Archive = images.NewArchive(c.Images.Cache)
+	m.Archive = images.NewArchives(store)
 	if err := m.openStorage(ctx, c, id, log); err != nil {
 		return nil, errors.Join(err, m.Domains.Close())
 	}

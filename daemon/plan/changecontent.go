@@ -61,9 +61,9 @@ func (w *changePlan) software() (*draft, error) {
 		return d, err
 	}
 	for a, digest := range w.r.Recipes {
-		d.recipes[a] = resolved{digest: digest, names: w.r.Rolls, extra: slices.Sorted(slices.Values(spec.Packages))}
+		d.recipes[a] = resolved{digest: digest, system: systemOf(spec.OS), names: w.r.Rolls, extra: slices.Sorted(slices.Values(spec.Packages))}
 		if img, ok := w.v.Image(digest); ok {
-			d.recipes[a] = resolved{digest: digest, names: img.Rolls, extra: img.Packages}
+			d.recipes[a] = resolved{digest: digest, system: systemOf(spec.OS), names: img.Rolls, extra: img.Packages}
 		}
 	}
 	if !w.r.Placed() { // a group that goes needs no image

@@ -80,6 +80,7 @@ func (r *round) newDraft(spec api.Spec, owner string) (*draft, error) {
 	if err := accountsFit(r.state.View(), spec.Users, 1); err != nil {
 		return nil, err
 	}
+	spec.OS = r.chooseOS(spec.OS, spec.Project, spec.AllRolls())
 	d := &draft{spec: spec, owner: owner}
 	if d.window, err = spec.ResolveWindow(r.now); err != nil {
 		return nil, SlotRefusal(err)
@@ -135,7 +136,7 @@ func (d *draft) resolveRolls(rs *recipes) error {
 		if _, ok := d.recipes[a]; ok {
 			continue
 		}
-		r, err := rs.resolve(d.spec.Project, d.spec.AllRolls(), d.spec.Packages, a)
+		r, err := rs.resolve(d.spec.Project, systemOf(d.spec.OS), d.spec.AllRolls(), d.spec.Packages, a)
 		var unknown *rolls.ApplianceError
 		switch {
 		case errors.As(err, &unknown) && i > 0:
@@ -146,6 +147,9 @@ func (d *draft) resolveRolls(rs *recipes) error {
 		d.recipes[a] = r
 	}
 	d.rolls = d.recipes[api.FrontendName].names
+	if err := checkSystem(d.recipes[api.FrontendName].recipe); err != nil {
+		return err
+	}
 	if len(d.spec.Volumes) > 0 && !d.recipes[api.FrontendName].recipe.MountsVolumes() {
 		return invalid("its rolls cannot mount data volumes", []api.FieldError{{
 			Field: "rolls", Value: strings.Join(d.spec.Rolls, " "), Want: "a version of the roll home that mounts data volumes: leave its version out"}})

@@ -53,7 +53,7 @@ func (p *Planner) images(v *fsm.View, drafts []*draft) []fsm.ImageWant {
 			if load == nil {
 				load = p.buildLoad(v)
 			}
-			w := fsm.ImageWant{Recipe: r.digest, Appliance: a, Rolls: r.names, Packages: r.extra, Unchecked: d.unchecked, Project: d.spec.Project}
+			w := fsm.ImageWant{Recipe: r.digest, Appliance: a, OS: storedOS(r.system), Rolls: r.names, Packages: r.extra, Unchecked: d.unchecked, Project: d.spec.Project}
 			w.Builder = p.pendingBuilder(r.digest)
 			if w.Builder == "" {
 				w.Builder = ChooseBuilder(v, load, "")
@@ -129,6 +129,7 @@ func ChooseBuilder(v *fsm.View, load map[string]int, not string, avoid ...string
 
 // Images asks that the images of some rolls and packages exist.
 type Images struct {
+	OS         string // empty: as for a new cluster
 	Rolls      []string
 	Packages   []string
 	Appliances []string
@@ -143,9 +144,11 @@ func (a *Images) propose(r *round) (*Proposal, error) {
 	p, v := &Proposal{}, r.state.View()
 	load := r.load(v)
 	found := map[string]resolved{}
+	project := projectOf(v, a.Rolls)
+	system := systemOf(r.chooseOS(a.OS, project, a.Rolls))
 	var wants []fsm.ImageWant
 	for i, name := range a.Appliances {
-		rec, err := r.recipes.resolve(projectOf(v, a.Rolls), a.Rolls, a.Packages, name)
+		rec, err := r.recipes.resolve(project, system, a.Rolls, a.Packages, name)
 		var unknown *rolls.ApplianceError
 		switch {
 		case errors.As(err, &unknown):
@@ -153,7 +156,10 @@ func (a *Images) propose(r *round) (*Proposal, error) {
 		case err != nil:
 			return nil, rollProblem("rolls", a.Rolls, err)
 		}
-		want := fsm.ImageWant{Recipe: rec.digest, Appliance: name, Rolls: rec.names, Packages: rec.extra}
+		if err := checkSystem(rec.recipe); err != nil {
+			return nil, err
+		}
+		want := fsm.ImageWant{Recipe: rec.digest, Appliance: name, OS: storedOS(system), Rolls: rec.names, Packages: rec.extra}
 		if a.Fresh && there(v, rec.digest) && built(v, rec.digest) {
 			r.edition(v, rec, &want)
 		}

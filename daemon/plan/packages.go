@@ -86,7 +86,7 @@ func (p *Planner) CheckRoll(request context.Context, catalog *rolls.Catalog, r *
 		if err != nil {
 			return rollProblem("rolls", []string{r.ID()}, err)
 		}
-		problems, _ := p.packages.Check(ctx, recipe) // if this host cannot tell, a booking looks again
+		problems, _ := p.packages.Check(ctx, recipe.On(SystemAmong(p.state.View(), recipe.Systems()))) // if this host cannot tell, a booking looks again
 		var errs []api.FieldError
 		for _, q := range problems {
 			if i := slices.Index(r.Apply[appliance].Packages, q.Name); i >= 0 {
@@ -137,7 +137,7 @@ func uncheckedText(why string) string {
 
 // buildCommand is the command that builds the images of recipes.
 func buildCommand(s api.Spec, recipes map[string]resolved) string {
-	out := "vcnctl image build"
+	out := "vcnctl image build --os " + s.System()
 	if all := s.AllRolls(); len(all) > 0 {
 		out += " --rolls " + strings.Join(all, ",")
 	}

@@ -32,6 +32,7 @@ type recipes struct {
 type resolved struct {
 	recipe rolls.Recipe
 	digest string
+	system rolls.System
 	names  []string // name@version, in order
 	extra  []string // packages beside those of the rolls
 }
@@ -87,10 +88,10 @@ func (p *Planner) Catalog(project string) *rolls.Catalog {
 }
 
 // resolve returns the recipe of rolls and extra packages for an appliance in a project's cluster.
-func (r *recipes) resolve(project string, names, packages []string, appliance string) (resolved, error) {
+func (r *recipes) resolve(project string, system rolls.System, names, packages []string, appliance string) (resolved, error) {
 	sorted := slices.Sorted(slices.Values(names))
 	extra := slices.Sorted(slices.Values(packages))
-	key := appliance + "\n" + strings.Join(sorted, "\n") + "\n\n" + strings.Join(extra, "\n")
+	key := appliance + " " + system.String() + "\n" + strings.Join(sorted, "\n") + "\n\n" + strings.Join(extra, "\n")
 	r.mu.Lock()
 	catalog := r.now(project)
 	if catalog != r.catalog {
@@ -105,8 +106,8 @@ func (r *recipes) resolve(project string, names, packages []string, appliance st
 	if err != nil {
 		return resolved{}, err
 	}
-	recipe = recipe.With(packages)
-	res = resolved{recipe, recipe.Digest(), recipe.Names(), recipe.Extra}
+	recipe = recipe.On(system).With(packages)
+	res = resolved{recipe, recipe.Digest(), system, recipe.Names(), recipe.Extra}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.now(project) != catalog {

@@ -37,7 +37,7 @@ func (p *Planner) binding(r *fsm.Reservation, nodes []fsm.Node) (fsm.Binding, er
 			continue
 		}
 		appliances[n.Appliance] = true
-		res, err := p.recipes.resolve(r.Project, r.Rolls, nil, n.Appliance)
+		res, err := p.recipes.resolve(r.Project, systemOf(r.Spec.OS), r.Rolls, nil, n.Appliance)
 		if err != nil {
 			return b, fmt.Errorf("resolve rolls %v for %s: %w", r.Rolls, n.Appliance, err)
 		}
@@ -59,7 +59,7 @@ func (p *Planner) binding(r *fsm.Reservation, nodes []fsm.Node) (fsm.Binding, er
 // those that it has already.
 func (p *Planner) accountSecrets(r *fsm.Reservation) (fsm.Binding, error) {
 	var b fsm.Binding
-	res, err := p.recipes.resolve(r.Project, r.Rolls, nil, api.FrontendName)
+	res, err := p.recipes.resolve(r.Project, systemOf(r.Spec.OS), r.Rolls, nil, api.FrontendName)
 	if err != nil {
 		return b, fmt.Errorf("resolve rolls %v: %w", r.Rolls, err)
 	}

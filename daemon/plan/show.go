@@ -37,14 +37,14 @@ func expected(start, provision time.Time, lead time.Duration) time.Time {
 // Show returns a proposal to book or to resume as people see it.
 func (p *Planner) Show(made *Proposal, now time.Time) api.Plan {
 	r, v := made.made, p.state.View()
-	out := api.Plan{Start: r.Start, End: r.End, Provision: r.Provision, Rolls: r.Rolls, Nodes: []api.Node{}, Images: []api.Image{},
+	out := api.Plan{Start: r.Start, End: r.End, Provision: r.Provision, OS: r.Spec.System(), Rolls: r.Rolls, Nodes: []api.Node{}, Images: []api.Image{},
 		Lead: api.FormatDuration(r.Lead), Expected: expected(r.Start, r.Provision, r.Lead), Moved: made.Moved,
 		Packages: r.Spec.Packages, Unchecked: made.unchecked}
 	for i := range r.Nodes {
 		out.Nodes = append(out.Nodes, showNode(v, &r.Nodes[i], now))
 	}
 	for a, rec := range made.recipes {
-		img := api.Image{Recipe: rec.digest, Appliance: a, Rolls: rec.names, Packages: rec.extra, State: fsm.ImageWanted}
+		img := api.Image{Recipe: rec.digest, Appliance: a, OS: rec.system.String(), Rolls: rec.names, Packages: rec.extra, State: fsm.ImageWanted}
 		if have, ok := v.Image(rec.digest); ok {
 			img.Digest, img.State, img.Message, img.Size = have.Digest, have.State, have.Message, api.Quantity(have.SizeBytes)
 			img.SizeBytes = have.SizeBytes

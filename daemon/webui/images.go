@@ -44,7 +44,7 @@ func (s *Server) imageRoutes(mux *http.ServeMux) {
 	p.follow("/images")
 	p.form("/images", func(_ http.ResponseWriter, r *http.Request, v *visit) (string, error) {
 		names := func(field string) []string { return strings.Fields(strings.ReplaceAll(typedIn(r, field), ",", " ")) }
-		_, err := v.BuildImages(r.Context(), api.ImageRequest{Rolls: names("rolls"), Packages: names("packages"), Appliances: names("appliances"), Fresh: typedIn(r, "fresh") != ""})
+		_, err := v.BuildImages(r.Context(), api.ImageRequest{OS: typedIn(r, "os"), Rolls: names("rolls"), Packages: names("packages"), Appliances: names("appliances"), Fresh: typedIn(r, "fresh") != ""})
 		return "/images", err
 	})
 }

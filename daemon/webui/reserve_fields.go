@@ -39,6 +39,7 @@ var formFields = []formField{
 	{"for", "Length", []string{"slot.for"}, true, bindLength("for", func(s *api.Spec) *string { return &s.Slot.For })},
 	{"repeat", "Repeat", []string{"slot.repeat"}, false, binding{flags: func(w wanted) []string { return flagWith("repeat", w.Slot.Repeat) }}},
 	{"times", "How many times", nil, false, binding{}},
+	{"os", "System", []string{"os"}, true, bindText("os", func(s *api.Spec) *string { return &s.OS })},
 	{"rolls", "Software", []string{"rolls"}, true, bindChoices("rolls", func(s *api.Spec) *[]string { return &s.Rolls })},
 	{"packages", "More packages", []string{"packages"}, true, bindWords("packages", func(s *api.Spec) *[]string { return &s.Packages })},
 	{"home", "Size of the homes", []string{"home"}, true, bindSize("home", func(s *api.Spec) *api.Quantity { return &s.Home })},

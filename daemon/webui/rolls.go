@@ -35,7 +35,8 @@ type rollList struct {
 
 // Lists returns what a part has, without the kinds of which it has nothing.
 func (rollBody) Lists(p api.RollPart) []rollList {
-	return slices.DeleteFunc([]rollList{{"Packages", p.Packages}, {"Services", p.Services}, {"Masked services", p.Masked}, {"Files", p.Files},
+	return slices.DeleteFunc([]rollList{{"Packages", p.Packages},
+		{"Packages on Debian 12", p.PackagesOn[api.OSDebian12]}, {"Packages on Debian 13", p.PackagesOn[api.OSDebian13]}, {"Services", p.Services}, {"Masked services", p.Masked}, {"Files", p.Files},
 		{"Scripts of the build", p.Scripts}, {"Scripts of the first boot", p.FirstRun}, {"Checks that it is ready", p.Ready}, {"Commands after a change", p.Reload}},
 		func(l rollList) bool { return len(l.Items) == 0 })
 }
@@ -43,6 +44,7 @@ func (rollBody) Lists(p api.RollPart) []rollList {
 // packagesBody is a search for Debian packages.
 type packagesBody struct {
 	Search  string
+	OS      string
 	Found   []api.Package
 	Problem *api.Problem
 }
@@ -77,9 +79,10 @@ func loadRolls(r *http.Request, v *visit) (rows []rollRow, err error) {
 }
 
 func searchPackages(r *http.Request, v *visit) (b packagesBody, _ error) {
+	b.OS = r.URL.Query().Get("os")
 	if b.Search = strings.TrimSpace(r.URL.Query().Get("search")); b.Search != "" {
 		var err error
-		if b.Found, err = v.SearchPackages(r.Context(), b.Search); err != nil {
+		if b.Found, err = v.SearchPackagesOf(r.Context(), b.OS, b.Search); err != nil {
 			b.Problem = problemOf(err)
 		}
 	}

@@ -50,7 +50,7 @@ func newStage(t testing.TB, o controltest.Options) *stage {
 		HostID: controltest.HostID(0), HostName: "h0", Version: "test", State: s.FSM, Control: s.Control, Cluster: onlyHost{s.Gossip}, Log: log,
 		PeerHost: func(*http.Request) (string, bool) { return "", false }, Console: fakeConsole, Terminal: fakeTerminal, Frontend: s.frontends.Dial,
 		LoadHistory: func(string) api.LoadHistory { return s.load },
-		Packages: func(_ context.Context, words string, _ int) (found []api.Package, _ error) {
+		Packages: func(_ context.Context, _, words string, _ int) (found []api.Package, _ error) {
 			if strings.Contains("gfortran", words) {
 				found = []api.Package{{Name: "gfortran", Version: "4:14.2.0-1", Size: 1536 * api.KiB, Description: "GNU Fortran 95 compiler"}}
 			}

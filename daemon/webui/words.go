@@ -36,6 +36,7 @@ var functions = template.FuncMap{
 	},
 
 	"capital":  capital,
+	"system":   func(os string) string { return capital(strings.ReplaceAll(os, "-", " ")) },
 	"sentence": sentence,
 	"plural":   plural,
 	"join":     strings.Join,

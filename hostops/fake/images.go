@@ -60,7 +60,7 @@ func (f images) Build(ctx context.Context, s hostops.BuildSpec, progress func(st
 		names = append(names, r.Name+"@"+r.Version)
 	}
 	made := &image{Recipe: recipe, Root: true, Manifest: rolls.Manifest{
-		Recipe: recipe, Digest: digest, Appliance: s.Recipe.Appliance, Edition: s.Recipe.Edition, Rolls: names,
+		Recipe: recipe, Digest: digest, Appliance: s.Recipe.Appliance, Edition: s.Recipe.Edition, System: s.Recipe.System, Rolls: names,
 		Packages: map[string]string{}, Users: map[string]rolls.ID{"root": {}}, Groups: map[string]int{"root": 0},
 		Kernel: "fake",
 	}}

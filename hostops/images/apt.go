@@ -21,7 +21,7 @@ var always = []string{"?essential", "?priority(required)", "apt"}
 // pool is a private apt: the host's sources and keys, but its own lists, its
 // own archives, and an empty system as the starting point.
 type pool struct {
-	dir   string // CacheDir/apt
+	dir   string // such as CacheDir/apt
 	conf  string
 	netns string // Config.FetchNetns
 	stale bool   // the sources could not be read, and the lists are those of last time

@@ -27,14 +27,13 @@ const (
 // about the host.
 var ErrNoLists = errors.New("it has no lists of packages; apt-get update on that host, or the first image that it builds, fetches them")
 
-// Archive knows the packages that images can have: those of the host's package sources. It
-// reads the lists that the last build fetched, or the host's own if those are newer, and
-// never fetches any. Many goroutines may use it.
+// Archive knows the packages that images of one system can have. It reads the lists that the last
+// build fetched, or the host's own if those are newer. It fetches lists only if the host has other
+// sources than the system. Many goroutines may use it.
 type Archive struct {
-	cache string // Config.CacheDir
-	host  string // the host's own lists
-	// sources is a file to read instead of the host's sources; empty for those.
-	sources string
+	cache  string // Config.CacheDir
+	origin origin
+	host   string // the host's own lists; empty if they are of other sources
 
 	turn    chan struct{} // holds whoever uses the fields below, and apt
 	pool    *pool
@@ -42,6 +41,7 @@ type Archive struct {
 	names   string // all names, each between two newlines
 	checked map[string]verdict
 	sized   sized
+	tried   time.Time // to fetch lists
 }
 
 // stamp names one state of the lists.
@@ -50,9 +50,12 @@ type stamp struct {
 	changed time.Time
 }
 
-// NewArchive returns the archive of a host whose images are built in cacheDir.
-func NewArchive(cacheDir string) *Archive {
-	return &Archive{cache: cacheDir, host: hostLists, turn: make(chan struct{}, 1)}
+func newArchive(cacheDir string, o origin) *Archive {
+	a := &Archive{cache: cacheDir, origin: o, turn: make(chan struct{}, 1)}
+	if o.hosts() {
+		a.host = hostLists
+	}
+	return a
 }
 
 // enter waits for the caller's turn, and reads the names anew if the lists have changed.
@@ -81,13 +84,13 @@ func (a *Archive) enter(ctx context.Context) (leave func(), err error) {
 }
 
 // dir is where apt's files are for this.
-func (a *Archive) dir() string { return filepath.Join(a.cache, "names") }
+func (a *Archive) dir() string { return a.origin.dirIn(a.cache, "names") }
 
 // newest returns the directory of lists that was changed last. A directory's time changes when
 // an update replaces, adds or removes a list in it.
 func (a *Archive) newest() (stamp, error) {
 	var best stamp
-	for _, dir := range []string{filepath.Join(a.cache, "apt", "lists"), a.host} {
+	for _, dir := range []string{filepath.Join(a.origin.dirIn(a.cache, "apt"), "lists"), cmp.Or(a.host, filepath.Join(a.fetched(), "lists"))} {
 		if lists, _ := filepath.Glob(filepath.Join(dir, "*_Packages*")); len(lists) == 0 {
 			continue
 		}
@@ -103,12 +106,15 @@ func (a *Archive) newest() (stamp, error) {
 
 // follow reads the names anew if the lists have changed.
 func (a *Archive) follow(ctx context.Context) error {
+	if err := a.fetch(ctx); err != nil {
+		return err
+	}
 	now, err := a.newest()
 	if err != nil || now == a.stamp {
 		return err
 	}
 	a.stamp = stamp{}
-	if a.pool, err = newPool(ctx, a.dir(), ""); err != nil {
+	if a.pool, err = a.origin.pool(ctx, a.dir()); err != nil {
 		return err
 	}
 	dir, err := a.plain(ctx, now.dir)
@@ -117,9 +123,7 @@ func (a *Archive) follow(ctx context.Context) error {
 	}
 	// One of apt's two cache files is enough.
 	conf := fmt.Sprintf("Dir::State::lists %q; Dir::Cache::srcpkgcache \"\";\n", dir)
-	if a.sources != "" {
-		conf += fmt.Sprintf("Dir::Etc::sourcelist %q; Dir::Etc::sourceparts \"-\";\n", a.sources)
-	}
+	a.pool.netns = "" // nothing is fetched with it
 	if err := a.pool.configure(conf); err != nil {
 		return err
 	}

@@ -108,15 +108,13 @@ Description: wants what is not there
 func archive(t *testing.T, source string) (*Archive, string) {
 	t.Helper()
 	dir := t.TempDir()
-	a := NewArchive(filepath.Join(dir, "cache"))
+	a := newArchive(filepath.Join(dir, "cache"), origin{configured: []string{"deb [trusted=yes] http://127.0.0.1/repo ./"}})
 	a.host = filepath.Join(dir, "lists")
 	for _, d := range []string{a.host, filepath.Join(a.host, "partial"), a.cache} {
 		if err := os.MkdirAll(d, 0o755); err != nil {
 			t.Fatal(err)
 		}
 	}
-	a.sources = filepath.Join(dir, "sources.list")
-	writeFile(t, a.sources, "deb [trusted=yes] http://127.0.0.1/repo ./\n")
 	writeFile(t, filepath.Join(a.host, "127.0.0.1_repo_._Packages"), source)
 	return a, a.host
 }
@@ -204,7 +202,7 @@ func TestCheckFollowsNewLists(t *testing.T) {
 }
 
 func TestCheckCannotTellWithoutLists(t *testing.T) {
-	a := NewArchive(t.TempDir())
+	a := newArchive(t.TempDir(), origin{})
 	a.host = t.TempDir()
 	if _, err := a.Check(context.Background(), recipeOf(nil, "gfortran")); !errors.Is(err, ErrNoLists) {
 		t.Errorf("got %v, want ErrNoLists", err)

@@ -7,7 +7,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strings"
 	"syscall"
 	"time"
 
@@ -20,7 +19,7 @@ const (
 	lockPoll         = 200 * time.Millisecond
 	workPrefix       = "work-"
 	basePrefix       = "base-"
-	baseTreesMax     = 3 // kept in the cache
+	baseTreesMax     = 4 // kept in the cache
 	// cmdline is what the image itself wants from its kernel: eth0 and eth1 by
 	// the order of the cards, and a quiet console.
 	cmdline = "quiet net.ifnames=0"
@@ -166,12 +165,11 @@ type builder struct {
 	progress func(string)
 	started  time.Time
 
-	release string
-	work    string // CacheDir/work-*
-	out     string // Dir/.build-*
-	pool    *pool
-	tree    *tree
-	lock    Lock
+	work string // CacheDir/work-*
+	out  string // Dir/.build-*
+	pool *pool
+	tree *tree
+	lock Lock
 	// basePackages are those of the first roll, which the base tree has.
 	basePackages []Package
 	baseNames    []string
@@ -189,9 +187,6 @@ func (b *builder) build(ctx context.Context) (im hostops.Image, err error) {
 		return im, err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(b.work)) }()
-	if b.release, err = b.store.release(); err != nil {
-		return im, err
-	}
 	for _, f := range []func(context.Context) error{b.resolve, b.baseTree} {
 		if err := f(ctx); err != nil {
 			return im, blame(err, b.recipe)
@@ -238,21 +233,4 @@ func (b *builder) finish(ctx context.Context, digest string) (im hostops.Image, 
 	im, err = b.store.open(digest)
 	b.say("image %.12s is ready, %d MB, after %.1f s", digest, im.SizeBytes/1e6, time.Since(b.started).Seconds())
 	return im, err
-}
-
-// release is the Debian release of the images.
-func (s *Store) release() (string, error) {
-	if s.cfg.Release != "" {
-		return s.cfg.Release, nil
-	}
-	b, err := os.ReadFile("/etc/os-release")
-	if err != nil {
-		return "", fmt.Errorf("read the host's release: %w", err)
-	}
-	for _, line := range strings.Split(string(b), "\n") {
-		if v, ok := strings.CutPrefix(line, "VERSION_CODENAME="); ok {
-			return strings.Trim(v, `"`), nil
-		}
-	}
-	return "", errors.New("/etc/os-release names no VERSION_CODENAME: say the release in the configuration")
 }

@@ -3,7 +3,7 @@
 // what is in it. It implements hostops.Images with the host's own tools: apt-get,
 // mmdebstrap and mke2fs.
 //
-//	Recipe ─▶ resolve with the host's apt sources ─▶ pool of .deb files ─▶ Lock
+//	Recipe ─▶ resolve with its system's sources ─▶ pool of .deb files ─▶ Lock
 //	Lock ─▶ flat repository ─▶ base tree (mmdebstrap, kept by digest)
 //	     ─▶ overlay: packages ─▶ roll files, units, scripts ─▶ strip secrets
 //	     ─▶ mke2fs -d (sparse) + kernel + initrd (cpio) + manifest
@@ -14,7 +14,7 @@
 //
 //	Dir/<digest>/{manifest.json lock.json contents.json root.img kernel initrd}
 //	Dir/.build-*, Dir/.import-*    not finished; never listed
-//	CacheDir/{lock apt/ names/ base-<digest>/ work-*/}
+//	CacheDir/{lock apt*/ names*/ base-<digest>/ work-*/}
 //
 // An image is listed only when it is whole. Once the packages are in the pool, a build
 // touches no network. A build that is cancelled leaves no mount and no process behind.

@@ -54,12 +54,12 @@ echo "` + guestWord + `$status"
 SYSTEMD_OFFLINE=0 systemctl -ff poweroff
 `
 
-// guestStep applies one roll: $1 is its number, $2 its name and version, $3 the appliance.
+// guestStep applies one roll: $1 is its number, $2 its name and version, $3 the appliance, $4 the system.
 const guestStep = `apply() {
 	cd /
 	[ ! -e "/run/vcn/build/$1.files" ] || tar -x -p -C / --keep-directory-symlink -f "/run/vcn/build/$1.files"
 	rm -rf /run/vcn/roll && mkdir /run/vcn/roll && cd /run/vcn/roll && tar -x -p -f "/run/vcn/build/$1.roll"
-	export VCN_ROLL="$2" VCN_APPLIANCE="$3"
+	export VCN_ROLL="$2" VCN_APPLIANCE="$3" VCN_OS="$4"
 }
 `
 
@@ -94,7 +94,7 @@ func (b *builder) packGuestRolls(ctx context.Context) error {
 				return err
 			}
 		}
-		fmt.Fprintf(&steps, "apply %d %s %s\n", i, quote(r.ID()), quote(b.recipe.Appliance))
+		fmt.Fprintf(&steps, "apply %d %s %s %s\n", i, quote(r.ID()), quote(b.recipe.Appliance), b.recipe.System)
 		for _, s := range b.recipe.Scripts() {
 			if s.Roll == r {
 				fmt.Fprintf(&steps, "./%s </dev/null || { s=$?; echo %s; exit $s; }\n", quote(s.Name), quote("roll "+r.ID()+": script "+s.Name+" failed"))

@@ -16,6 +16,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 
 	"vcn/internal/durable"
+	"vcn/rolls"
 )
 
 // Names of the files that BuildHost makes.
@@ -75,8 +76,9 @@ func (s *Store) BuildHost(ctx context.Context, spec HostSpec, dir string, progre
 		return err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(b.work)) }()
-	if b.release, err = s.release(); err != nil {
-		return err
+	var known bool
+	if b.recipe.System, known = HostSystem(); !known {
+		b.recipe.System = rolls.Debian13
 	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
@@ -100,10 +102,7 @@ func (b *builder) hostTree(ctx context.Context, spec HostSpec) (err error) {
 	for dep := range strings.SplitSeq(string(out), ",") {
 		names = append(names, strings.Fields(dep)[0])
 	}
-	if b.pool, err = newPool(ctx, filepath.Join(b.store.cfg.CacheDir, "apt"), b.store.cfg.FetchNetns); err != nil {
-		return err
-	}
-	if err := b.pool.update(ctx, func(l string) { b.say("%s", l) }); err != nil {
+	if err := b.openPool(ctx); err != nil {
 		return err
 	}
 	names = append(names, b.offeredFirmware(ctx)...)

@@ -54,9 +54,9 @@ type Config struct {
 	CacheDir string
 	// InitPath is the static vcn-init program that becomes the initrd's init.
 	InitPath string
-	// Release is the Debian release of the images, such as bookworm. Empty
-	// means the host's own.
-	Release string
+	// Sources are lines of sources.list(5); see rolls.SourcesFor. Without them packages come from the
+	// host's own sources.
+	Sources []string
 	// DiskBytes is the size of root disks that are built; 0 means 4 GiB. A tree
 	// that does not fit makes the disk larger.
 	DiskBytes int64

@@ -96,8 +96,8 @@ func initrdFiles(dep, builtin string) ([]string, error) {
 	return m.order(initrdModules)
 }
 
-// packInitrd makes the initrd: the init program, the modules below dir and the
-// list of their order.
+// packInitrd makes the initrd: the init program, the modules and the list of their order.
+// dir has the modules side by side, without compression.
 func packInitrd(initPath, dir string, files []string) ([]byte, error) {
 	init, err := os.ReadFile(initPath)
 	if err != nil {
@@ -111,14 +111,12 @@ func packInitrd(initPath, dir string, files []string) ([]byte, error) {
 	w.file("init", 0o755, init)
 	var list strings.Builder
 	for _, f := range files {
-		if !strings.HasSuffix(f, ".ko") {
-			return nil, fmt.Errorf("module %s is compressed, which the init cannot load", f)
-		}
-		b, err := os.ReadFile(filepath.Join(dir, f))
+		plain, _, _ := strings.Cut(path.Base(f), ".ko")
+		b, err := os.ReadFile(filepath.Join(dir, plain+".ko"))
 		if err != nil {
 			return nil, err
 		}
-		name := "m/" + path.Base(f)
+		name := "m/" + plain + ".ko"
 		w.file(name, 0o644, b)
 		list.WriteString("/" + name + "\n")
 	}

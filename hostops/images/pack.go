@@ -32,7 +32,7 @@ func (b *builder) describe(ctx context.Context) error {
 		return err
 	}
 	b.man.Recipe, b.man.Appliance, b.man.Rolls = b.recipe.Digest(), b.recipe.Appliance, b.recipe.Names()
-	b.man.Edition = b.recipe.Edition
+	b.man.Edition, b.man.System = b.recipe.Edition, b.recipe.System
 	b.man.Cmdline = cmdline
 	return nil
 }
@@ -103,7 +103,9 @@ cd "$ROOT/usr/lib/modules/$KERNEL"; cp modules.dep modules.builtin "$MODS/"`
 	if err != nil {
 		return fmt.Errorf("%w: %v", ErrBuild, err)
 	}
-	const copyMods = `cd "$ROOT/usr/lib/modules/$KERNEL"; cp --parents "$@" "$MODS/"`
+	// The init loads plain modules, and newer kernels bring compressed ones. apt reads all their formats.
+	const copyMods = `cd "$ROOT/usr/lib/modules/$KERNEL"
+for m; do plain=${m##*/}; /usr/lib/apt/apt-helper cat-file "$PWD/$m" >"$MODS/${plain%.ko*}.ko"; done`
 	if _, err := b.tree.merged(ctx, step{name: "take out modules", script: copyMods, args: files, env: env}); err != nil {
 		return err
 	}

@@ -18,10 +18,7 @@ import (
 // flat repository that the rest of the build installs from.
 func (b *builder) resolve(ctx context.Context) (err error) {
 	b.say("resolving packages")
-	if b.pool, err = newPool(ctx, filepath.Join(b.store.cfg.CacheDir, "apt"), b.store.cfg.FetchNetns); err != nil {
-		return err
-	}
-	if err := b.pool.update(ctx, func(l string) { b.say("%s", l) }); err != nil {
+	if err := b.openPool(ctx); err != nil {
 		return err
 	}
 	var all []string
@@ -55,10 +52,22 @@ func (b *builder) resolve(ctx context.Context) (err error) {
 	if err != nil {
 		return fmt.Errorf("read init program: %w", err)
 	}
-	b.lock = Lock{Builder: builderVersion, Release: b.release, Recipe: b.recipe.Digest(), Init: init, Packages: ps}
+	b.lock = Lock{Builder: builderVersion, Release: b.release(), Recipe: b.recipe.Digest(), Init: init, Packages: ps}
 	b.basePackages = pick(ps, b.basePackages)
 	return b.repository(index)
 }
+
+// openPool makes the private apt of the recipe's system, and reads its sources.
+func (b *builder) openPool(ctx context.Context) (err error) {
+	o := b.store.cfg.origin(b.recipe.System)
+	if b.pool, err = o.pool(ctx, o.dirIn(b.store.cfg.CacheDir, "apt")); err != nil {
+		return err
+	}
+	return b.pool.update(ctx, func(l string) { b.say("%s", l) })
+}
+
+// release returns Debian's name of the image's system.
+func (b *builder) release() string { return b.recipe.System.Codename() }
 
 func (b *builder) fetch(ctx context.Context, names []string, full, all []Package) error {
 	say := func(l string) { b.say("%s", l) }
@@ -107,7 +116,7 @@ func (b *builder) repository(index string) error {
 	}
 	sum := sha256.Sum256([]byte(index))
 	release := fmt.Sprintf("Origin: vcn\nSuite: %s\nCodename: %s\nArchitectures: amd64 all\nDate: %s\nSHA256:\n %s %d Packages\n",
-		b.release, b.release, time.Now().UTC().Format(time.RFC1123), hex.EncodeToString(sum[:]), len(index))
+		b.release(), b.release(), time.Now().UTC().Format(time.RFC1123), hex.EncodeToString(sum[:]), len(index))
 	if err := os.WriteFile(filepath.Join(dir, "Packages"), []byte(index), 0o644); err != nil {
 		return err
 	}
@@ -168,7 +177,7 @@ func pruneHook(packages []string) string {
 // baseTree makes the tree of the first roll's packages, or takes it from the
 // cache, and lays this build's overlay on it.
 func (b *builder) baseTree(ctx context.Context) (err error) {
-	dir := filepath.Join(b.store.cfg.CacheDir, basePrefix+baseDigest(b.release, b.basePackages))
+	dir := filepath.Join(b.store.cfg.CacheDir, basePrefix+baseDigest(b.release(), b.basePackages))
 	if _, err := os.Stat(dir); errors.Is(err, fs.ErrNotExist) {
 		if err := b.makeBase(ctx, dir); err != nil {
 			return err
@@ -202,7 +211,7 @@ func (b *builder) makeBase(ctx context.Context, dir string) error {
 	}
 	tmp := filepath.Join(b.work, "base")
 	_, err := step{name: "make the base tree", script: baseScript, env: []string{
-		"CONF=" + conf, "PACKAGES=" + strings.Join(names, ","), "RELEASE=" + b.release, "TREE=" + tmp, "REPO=" + b.repo(), "LEAN=" + pruneHook(names),
+		"CONF=" + conf, "PACKAGES=" + strings.Join(names, ","), "RELEASE=" + b.release(), "TREE=" + tmp, "REPO=" + b.repo(), "LEAN=" + pruneHook(names),
 	}}.run(ctx)
 	if err != nil {
 		return err

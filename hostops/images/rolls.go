@@ -96,7 +96,7 @@ func (b *builder) script(ctx context.Context, s rolls.Script) error {
 	const run = `set -eu; mkdir -p /run/vcn/roll; cd /run/vcn/roll; tar -x -p -f -; exec "./$1" </dev/null`
 	_, err = b.tree.inside(ctx, step{
 		name: "script " + s.Name, args: []string{"sh", "-c", run, "sh", s.Name}, stdin: bytes.NewReader(t),
-		env: []string{"VCN_APPLIANCE=" + b.recipe.Appliance, "VCN_ROLL=" + s.Roll.ID()},
+		env: []string{"VCN_APPLIANCE=" + b.recipe.Appliance, "VCN_ROLL=" + s.Roll.ID(), "VCN_OS=" + b.recipe.System.String()},
 	})
 	return err
 }

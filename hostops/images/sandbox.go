@@ -69,7 +69,7 @@ ln -s pts/ptmx "$ROOT/dev/ptmx"
 mount --bind -o ro "$REPO" "$ROOT/run/vcn/repo"
 exec chroot "$ROOT" /usr/bin/env -i PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin \
 	HOME=/root LC_ALL=C.UTF-8 DEBIAN_FRONTEND=noninteractive SYSTEMD_OFFLINE=1 \
-	VCN_APPLIANCE="${VCN_APPLIANCE-}" VCN_ROLL="${VCN_ROLL-}" "$@"
+	VCN_APPLIANCE="${VCN_APPLIANCE-}" VCN_ROLL="${VCN_ROLL-}" VCN_OS="${VCN_OS-}" "$@"
 `
 
 func (t *tree) env() []string {

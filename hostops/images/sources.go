@@ -16,45 +16,63 @@ const debianKeys = "/usr/share/keyrings/debian-archive-"
 // nodes to install from. It leaves out what a node could not use or must not see:
 // files of this host, keys that images do not have, and addresses with a password.
 func Sources(ctx context.Context) ([]string, error) {
+	targets, err := hostTargets(ctx)
+	return parseTargets(targets), err
+}
+
+// hostTargets returns a line for each index of this host's sources: URI SUITE COMPONENT [KEY].
+// apt prints an unknown value as its name, such as $(SIGNED_BY).
+func hostTargets(ctx context.Context) (string, error) {
 	// apt reads both of its formats, and says what it made of them. Without its lists,
 	// which need not be there, it answers at once.
 	out, err := exec.CommandContext(ctx, "apt-get", "indextargets", "--no-release-info", "-o", "Dir::State::lists=/nonexistent/",
 		"--format", "$(REPO_URI) $(RELEASE) $(COMPONENT) $(SIGNED_BY)", "Created-By: Packages").Output()
 	if err != nil {
-		return nil, fmt.Errorf("list package sources: %w", err)
+		return "", fmt.Errorf("list package sources: %w", err)
 	}
-	return parseTargets(string(out)), nil
+	return string(out), nil
 }
 
-// parseTargets folds lines of URI RELEASE COMPONENT [KEY] into one for each release.
-// apt prints an unknown value as its name, such as $(SIGNED_BY).
-func parseTargets(out string) []string {
-	type repository struct{ uri, release string }
-	var order []repository
-	components := map[repository][]string{}
-	for line := range strings.Lines(out) {
+// target is one suite of a repository. Without a key apt takes those that the host trusts.
+type target struct{ uri, suite, key string }
+
+func (t target) debianKey() bool { return t.key == "" || strings.HasPrefix(t.key, debianKeys) }
+
+// parseTargets returns the sources that nodes can use.
+func parseTargets(targets string) []string {
+	return foldTargets(targets, func(t target) bool {
+		u, err := url.Parse(t.uri)
+		return t.debianKey() && err == nil && u.User == nil && (u.Scheme == "http" || u.Scheme == "https")
+	})
+}
+
+// foldTargets returns one line of sources.list(5) for each suite that is wanted.
+func foldTargets(targets string, wanted func(target) bool) []string {
+	var order []target
+	components := map[target][]string{}
+	for line := range strings.Lines(targets) {
 		f := strings.Fields(line)
 		if len(f) < 3 || strings.HasPrefix(f[2], "$(") {
 			continue
 		}
-		if len(f) > 3 && !strings.HasPrefix(f[3], "$(") && !strings.HasPrefix(f[3], debianKeys) {
+		t := target{uri: f[0], suite: f[1]}
+		if len(f) > 3 && !strings.HasPrefix(f[3], "$(") {
+			t.key = f[3]
+		}
+		if !wanted(t) {
 			continue
 		}
-		u, err := url.Parse(f[0])
-		if err != nil || u.User != nil || u.Scheme != "http" && u.Scheme != "https" {
-			continue
+		t.key = ""
+		if _, ok := components[t]; !ok {
+			order = append(order, t)
 		}
-		r := repository{f[0], f[1]}
-		if _, ok := components[r]; !ok {
-			order = append(order, r)
-		}
-		if !slices.Contains(components[r], f[2]) {
-			components[r] = append(components[r], f[2])
+		if !slices.Contains(components[t], f[2]) {
+			components[t] = append(components[t], f[2])
 		}
 	}
 	lines := make([]string, 0, len(order))
-	for _, r := range order {
-		lines = append(lines, fmt.Sprintf("deb %s %s %s", r.uri, r.release, strings.Join(components[r], " ")))
+	for _, t := range order {
+		lines = append(lines, fmt.Sprintf("deb %s %s %s", t.uri, t.suite, strings.Join(components[t], " ")))
 	}
 	return lines
 }

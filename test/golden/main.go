@@ -17,7 +17,7 @@ import (
 	"vcn/rolls"
 )
 
-const usage = `usage: golden [-cache DIR] [-init FILE] ROLLS...
+const usage = `usage: golden [-cache DIR] [-init FILE] [-os SYSTEM] ROLLS...
 
 Builds the frontend's and the worker's image of each set of rolls (slurm, or
 slurm,openmpi) into DIR/images. Images that are there already are kept.
@@ -26,6 +26,8 @@ slurm,openmpi) into DIR/images. Images that are there already are kept.
 func main() {
 	cache := flag.String("cache", ".cache", "where packages, base trees and images are kept")
 	initPath := flag.String("init", "build/vcn-init", "the init program of the images")
+	var system rolls.System
+	flag.TextVar(&system, "os", rolls.Debian12, "the system of the images")
 	flag.Usage = func() { fmt.Fprint(os.Stderr, usage); flag.PrintDefaults() }
 	flag.Parse()
 	if flag.NArg() == 0 {
@@ -34,13 +36,13 @@ func main() {
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
 	defer stop()
-	if err := build(ctx, *cache, *initPath, flag.Args()); err != nil {
+	if err := build(ctx, *cache, *initPath, system, flag.Args()); err != nil {
 		fmt.Fprintln(os.Stderr, "golden:", err)
 		os.Exit(1)
 	}
 }
 
-func build(ctx context.Context, cache, initPath string, sets []string) error {
+func build(ctx context.Context, cache, initPath string, system rolls.System, sets []string) error {
 	store, err := images.New(images.Config{Dir: filepath.Join(cache, "images"), CacheDir: filepath.Join(cache, "cache"), InitPath: initPath})
 	if err != nil {
 		return err
@@ -57,7 +59,7 @@ func build(ctx context.Context, cache, initPath string, sets []string) error {
 			if err != nil {
 				return err
 			}
-			im, err := store.Build(ctx, hostops.BuildSpec{Recipe: recipe}, func(line string) {
+			im, err := store.Build(ctx, hostops.BuildSpec{Recipe: recipe.On(system)}, func(line string) {
 				fmt.Printf("image of the %s (%s), %3.0f s: %s\n", appliance, set, time.Since(began).Seconds(), line)
 			})
 			if err != nil {

@@ -1,6 +1,7 @@
 name: ganglia
 version: "1.1"
 description: Ganglia, with web pages on the frontend that show the load of all nodes
+systems: [debian-12] # Debian 13 has no Ganglia
 requires: [base]
 apps:
   - name: ganglia

@@ -6,7 +6,8 @@ secrets:
   - {name: munge, kind: random, bytes: 128}
 apply:
   "*":
-    packages: [libpmix2, munge, slurm-client, slurm-wlm-basic-plugins]
+    packages: [munge, slurm-client, slurm-wlm-basic-plugins]
+    packagesOn: {debian-12: [libpmix2], debian-13: [libpmix2t64]}
     files:
       - {path: /etc/slurm, dir: true}
       - {path: /etc/slurm/accounting.conf, source: accounting.conf}

@@ -6,6 +6,7 @@ frontend: {cpus: 2, memory: 4GiB, disk: 240GiB}
 workers:
   - {name: compute, count: 100, cpus: 4, memory: 8GiB, disk: 40GiB, appliance: worker, boot: network}
   - {name: bigmem, count: 2, cpus: 8, memory: 64GiB}
+os: debian-13
 rolls: [slurm]
 packages: [gfortran, python3-numpy]
 home: 200GiB

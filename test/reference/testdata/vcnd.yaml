@@ -12,7 +12,7 @@ nodes:
   resolvers: [192.0.2.53]
   timeServers: [ntp.example.org]
   packageSources: ["deb http://deb.debian.org/debian bookworm main"]
-images: {dir: /srv/images, cache: /srv/cache, init: /usr/local/bin/vcn-init, fetchNetns: /run/netns/uplink}
+images: {dir: /srv/images, cache: /srv/cache, init: /usr/local/bin/vcn-init, sources: ["deb http://mirror.example.org/debian trixie main"], fetchNetns: /run/netns/uplink}
 libvirt: {socket: /run/libvirt/libvirt-sock, accel: kvm}
 initiator: qemu
 capacity: {cpus: 16, memory: 56GiB, storage: 1TiB}

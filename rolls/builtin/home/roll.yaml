@@ -31,6 +31,7 @@ apply:
     seed:
       - {path: /etc/exports, source: exports}
       - {path: /etc/systemd/system/nfs-server.service.d/vcn.conf, source: nfs-server.conf}
+    scripts: [fsidd.sh]
     enable: [vcn-volumes.service, nfs-server.service]
     disable: [fsidd.service, nfs-idmapd.service]
     keep: [/var/lib/nfs/nfsdcld]

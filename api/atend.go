@@ -123,6 +123,9 @@ func (c *checker) atEnd(field string, a *AtEnd) {
 	default:
 		c.bad(field+".action", a.Action, wantAction)
 	}
+	if a.KeepHomes != "" && !nameShape.MatchString(a.KeepHomes) {
+		c.bad(field+".keepHomes", a.KeepHomes, wantName)
+	}
 	if a.Grace != "" {
 		c.length(field+".grace", a.Grace, 0, GraceMax, wantGrace)
 	}

@@ -60,23 +60,25 @@ type OfferList struct {
 
 // Change is what is to be changed of a reservation; what is left out stays.
 type Change struct {
-	Name     *string              `json:"name,omitempty"`
-	Title    *string              `json:"title,omitempty" doc:"what people call it; empty: the name"`
-	Start    *string              `json:"start,omitempty" doc:"moves the slot, as slot.start; only before provisioning"`
-	End      *string              `json:"end,omitempty" doc:"extends or shortens it, as slot.end"`
-	For      *string              `json:"for,omitempty" doc:"its whole length; instead of end"`
-	Extend   *string              `json:"extend,omitempty" doc:"by how much longer, such as 2h; instead of end"`
-	Shorten  *string              `json:"shorten,omitempty" doc:"by how much shorter; instead of end"`
-	Zone     *string              `json:"zone,omitempty" doc:"its time zone, as slot.zone; empty: none. The slot stays where it is"`
-	Workers  map[string]int       `json:"workers,omitempty" doc:"new count by worker group"`
-	Remove   []string             `json:"remove,omitempty" doc:"workers that leave, by node name, instead of the last ones"`
-	Deadline *string              `json:"deadline,omitempty" doc:"workers that leave are stopped after this long even if jobs run on them; never if that is unknown; default: wait for ever"`
-	Frontend *NodeShape           `json:"frontend,omitempty" doc:"new shape of the frontend"`
-	Shapes   map[string]NodeShape `json:"shapes,omitempty" doc:"new shape by worker group"`
-	Rolls    *[]string            `json:"rolls,omitempty" doc:"all rolls it shall have"`
-	Packages *[]string            `json:"packages,omitempty" doc:"all Debian packages it shall have beside those of its rolls"`
-	Expose   *[]string            `json:"expose,omitempty" doc:"all ports of the frontend that shall be open to the public; ssh always is"`
-	Users    []User               `json:"users,omitempty" doc:"accounts to add; one that the cluster has gets these keys and rights instead"`
+	Name      *string              `json:"name,omitempty"`
+	Title     *string              `json:"title,omitempty" doc:"what people call it; empty: the name"`
+	Start     *string              `json:"start,omitempty" doc:"moves the slot, as slot.start; only before provisioning"`
+	End       *string              `json:"end,omitempty" doc:"extends or shortens it, as slot.end"`
+	For       *string              `json:"for,omitempty" doc:"its whole length; instead of end"`
+	Extend    *string              `json:"extend,omitempty" doc:"by how much longer, such as 2h; instead of end"`
+	Shorten   *string              `json:"shorten,omitempty" doc:"by how much shorter; instead of end"`
+	Zone      *string              `json:"zone,omitempty" doc:"its time zone, as slot.zone; empty: none. The slot stays where it is"`
+	Workers   map[string]int       `json:"workers,omitempty" doc:"new count by worker group"`
+	Remove    []string             `json:"remove,omitempty" doc:"workers that leave, by node name, instead of the last ones"`
+	Deadline  *string              `json:"deadline,omitempty" doc:"workers that leave are stopped after this long even if jobs run on them; never if that is unknown; default: wait for ever"`
+	Frontend  *NodeShape           `json:"frontend,omitempty" doc:"new shape of the frontend"`
+	Shapes    map[string]NodeShape `json:"shapes,omitempty" doc:"new shape by worker group"`
+	Rolls     *[]string            `json:"rolls,omitempty" doc:"all rolls it shall have"`
+	Packages  *[]string            `json:"packages,omitempty" doc:"all Debian packages it shall have beside those of its rolls"`
+	Home      *Quantity            `json:"home,omitempty" doc:"new size of the homes; once their disk exists it can only grow. 0: as large as the frontend's disk"`
+	HomeQuota *Quantity            `json:"homeQuota,omitempty" doc:"how much each account may have in /home; 0: no limit"`
+	Expose    *[]string            `json:"expose,omitempty" doc:"all ports of the frontend that shall be open to the public; ssh always is"`
+	Users     []User               `json:"users,omitempty" doc:"accounts to add; one that the cluster has gets these keys and rights instead"`
 	// RemoveUsers are accounts by name.
 	RemoveUsers []string `json:"removeUsers,omitempty" doc:"accounts to remove, by name: their sessions and jobs end, their homes stay"`
 	AllMembers  *bool    `json:"allMembers,omitempty" doc:"true: every member of the project has an account, also those who join later. false: the accounts stay, and no more come"`

@@ -66,6 +66,7 @@ func (c Change) Validate() []FieldError {
 	if c.Expose != nil {
 		k.expose("expose", *c.Expose)
 	}
+	k.homeSizes(orZero(c.Home), orZero(c.HomeQuota))
 	c.accounts(&k)
 	k.atEnd("atEnd", c.AtEnd)
 	k.notify("notify", c.Notify)
@@ -194,7 +195,7 @@ func GroupOf(node string) string {
 
 // Apply is the specification as it would be after the change, as far as that
 // can be said without the reservation: name, title, zone, counts, shapes, rolls, packages, ports,
-// users, atEnd and notify. Workers that are removed by name make their group smaller by one each
+// homes, users, atEnd and notify. Workers that are removed by name make their group smaller by one each
 // where the change gives no count for it. A group without workers goes. The
 // times are [Change.ResolveSlot]'s. Errors name the change's fields, or, where
 // only the whole is wrong, the specification's.
@@ -226,6 +227,12 @@ func (c Change) Apply(spec Spec) (Spec, []FieldError) {
 	}
 	if c.Expose != nil {
 		spec.Expose = slices.Clone(*c.Expose)
+	}
+	if c.Home != nil {
+		spec.Home = *c.Home
+	}
+	if c.HomeQuota != nil {
+		spec.HomeQuota = *c.HomeQuota
 	}
 	spec.Users = c.applyUsers(&k, spec.Users)
 	if c.AllMembers != nil {

@@ -11,7 +11,7 @@ import (
 // ChangeTo returns the change that turns a reservation into the one that a valid
 // specification with its defaults describes. It is empty if that is so already. The order of lists
 // does not count, nor how a time, a length or a port is written. The errors name what no change can
-// do, such as another size of the home, other data volumes, and new worker groups.
+// do, such as other data volumes, and new worker groups.
 func (r Reservation) ChangeTo(spec Spec) (Change, []FieldError) {
 	var c Change
 	var k checker
@@ -30,7 +30,13 @@ func (r Reservation) ChangeTo(spec Spec) (Change, []FieldError) {
 	c.Rolls = changedList(now.Rolls, spec.Rolls)
 	c.Packages = changedList(now.Packages, spec.Packages)
 	c.Expose = changedList(normalPorts(now.Expose), normalPorts(spec.Expose))
-	if spec.Grace() != now.Grace() || spec.ParkFor() != now.ParkFor() || !slices.Equal(spec.Warnings(), now.Warnings()) {
+	if spec.Home != now.Home {
+		c.Home = &spec.Home
+	}
+	if spec.HomeQuota != now.HomeQuota {
+		c.HomeQuota = &spec.HomeQuota
+	}
+	if spec.KeptHomes() != now.KeptHomes() || spec.Grace() != now.Grace() || spec.ParkFor() != now.ParkFor() || !slices.Equal(spec.Warnings(), now.Warnings()) {
 		c.AtEnd = new(spec.end())
 	}
 	if notify := orZero(spec.Notify); notify != orZero(now.Notify) {
@@ -54,13 +60,6 @@ func (k *checker) unchangeable(now, spec Spec) {
 	}
 	if len(spec.Each) > 0 {
 		k.bad("each", spec.Each[0].Name, "nothing: one reservation cannot become several")
-	}
-	if spec.Home != now.Home {
-		has := now.Home.String()
-		if now.Home == 0 {
-			has = "nothing here, as when it was booked"
-		}
-		k.bad("home", spec.Home.String(), has+": its size cannot be changed")
 	}
 	if spec.OS != "" && spec.OS != now.System() {
 		k.bad("os", spec.OS, now.System()+", as when it was booked: for another system reserve a new cluster")
@@ -190,11 +189,11 @@ func changeGroups(c *Change, k *checker, now, wanted []WorkerGroup) {
 	}
 }
 
-func orZero(n *Notify) Notify {
-	if n == nil {
-		return Notify{}
+func orZero[T any](p *T) (v T) {
+	if p != nil {
+		v = *p
 	}
-	return *n
+	return v
 }
 
 // sameUser reports whether an account is the wanted one. A member's account has the keys of a profile,

@@ -44,7 +44,7 @@ func TestChangeToIsTheDifference(t *testing.T) {
 		"somebody who is told":            {func(s *Spec) { s.Notify = &Notify{Mail: "a@b.example"} }, `{"notify":{"mail":"a@b.example"}}`, ""},
 		"another user": {func(s *Spec) { s.Users = []User{{Name: "bob", Keys: s.Users[0].Keys, Admin: true}} },
 			`{"users":[{"name":"bob","keys":["` + testKey + `"],"admin":true}],"removeUsers":["alice"]}`, ""},
-		"another home":      {func(s *Spec) { s.Home = 300 * GiB }, `{}`, "home"},
+		"another home":      {func(s *Spec) { s.Home = 300 * GiB }, `{"home":"300GiB"}`, ""},
 		"a new group":       {func(s *Spec) { s.Workers[1].Name = "gpu" }, `{"workers":{"bigmem":0}}`, "workers[1].name"},
 		"another appliance": {func(s *Spec) { s.Workers[0].Appliance = "compute" }, `{}`, "workers[0].appliance"},
 	} {

@@ -1,13 +1,11 @@
 package api
 
-import "slices"
-
 // Fate says, for people, what becomes of a cluster's files when it is parked or released.
 func (s Spec) Fate(parked bool) string {
 	switch {
 	case parked:
 		return "its disks are kept"
-	case slices.ContainsFunc(s.Volumes, func(v VolumeMount) bool { return v.Mount == "/home" }):
+	case s.HomeVolume() != "":
 		return "its disks are deleted; the homes stay on their data volume"
 	case len(s.Volumes) > 0:
 		return "its disks are deleted with all homes; data volumes stay"

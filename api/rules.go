@@ -58,10 +58,11 @@ var fieldRules = map[reflect.Type]map[string]fieldRule{
 		"except": {want: wantExcept},
 	},
 	reflect.TypeFor[AtEnd](): {
-		"action":  {want: wantAction},
-		"grace":   {want: wantGrace},
-		"parkFor": {want: wantPark},
-		"warn":    {want: wantWarn},
+		"action":    {want: wantAction},
+		"grace":     {want: wantGrace},
+		"parkFor":   {want: wantPark},
+		"warn":      {want: wantWarn},
+		"keepHomes": {want: wantName, shape: nameShape},
 	},
 	reflect.TypeFor[Notify](): {
 		"webhook": {want: wantWebhook, show: showURL},

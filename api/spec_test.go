@@ -102,7 +102,7 @@ func TestReadSpecRefuses(t *testing.T) {
 		"another word for the rule":              {"slot: {rrule: FREQ=DAILY}", `did you mean "repeat"?`},
 		"one exception for a list":               {"slot: {except: 2030-12-24}", `slot.except: "2030-12-24": want a list: [2030-12-24]`},
 		"a number for an exception":              {"slot: {except: [20301224]}", `slot.except[0]: "20301224": want a date, such as 2030-12-24`},
-		"text for what happens at the end":       {"atEnd: park", `atEnd: "park": want fields: action, grace, parkFor, warn`},
+		"text for what happens at the end":       {"atEnd: park", `atEnd: "park": want fields: action, grace, keepHomes, parkFor, warn`},
 		"a number for a grace":                   {"atEnd: {grace: 10}", `atEnd.grace: "10": want 0s to 1h`},
 		"one warning for a list":                 {"atEnd: {warn: 1d}", `atEnd.warn: "1d": want a list: [1d]`},
 		"a list for a webhook":                   {"notify: {webhook: [a]}", `: want an https URL`},

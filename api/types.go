@@ -48,7 +48,8 @@ type Spec struct {
 	OS          string        `json:"os,omitempty" change:"never" doc:"operating system of the nodes: debian-13 or debian-12; default: the operator's (vcnctl policy show), or the other one if the rolls work only there. In a reservation that is booked, none means debian-12"`
 	Rolls       []string      `json:"rolls,omitempty" change:"loses data" doc:"names, or name@version; what they require is added"`
 	Packages    []string      `json:"packages,omitempty" change:"loses data" doc:"Debian packages for every node beside those of the rolls, such as gfortran, at most 200; what they need is added"`
-	Home        Quantity      `json:"home,omitempty" change:"never" doc:"size of the shared home, 256MiB-16TiB; default: what the frontend's disk leaves"`
+	Home        Quantity      `json:"home,omitempty" change:"in place" doc:"size of the disk of the homes, 256MiB-16TiB. Once the disk exists it can only grow; default: as large as the frontend's disk"`
+	HomeQuota   Quantity      `json:"homeQuota,omitempty" change:"in place" doc:"how much each account may have in /home, 1MiB-16TiB; default: no limit"`
 	Scratch     *Scratch      `json:"scratch,omitempty" change:"rolling" doc:"/scratch on data nodes. It is short for a worker group named scratch of appliance data, which brings the roll scratch; answers show that group; default: none"`
 	Volumes     []VolumeMount `json:"volumes,omitempty" change:"never" doc:"data volumes of the project that the cluster uses, at most 8. In a file, home: {volume: NAME} is short for {name: NAME, mount: /home}"`
 	Expose      []string      `json:"expose,omitempty" change:"in place" doc:"ports of the frontend that are open to the public, such as 443, 8443/tcp or 60000-60010/udp, at most 50; default: only ssh is open"`
@@ -83,10 +84,11 @@ const (
 
 // AtEnd says what happens at the end of a slot.
 type AtEnd struct {
-	Action  string   `json:"action,omitempty" enum:"release,park" doc:"release deletes the disks of the nodes; park keeps them and holds nothing else; data volumes stay; default release"`
-	Grace   string   `json:"grace,omitempty" doc:"time after the end, 0s-1h, in which users can still save their work; booked with the slot; default 0s"`
-	ParkFor string   `json:"parkFor,omitempty" doc:"how long parked volumes are kept; 1h-1y; default 30d"`
-	Warn    []string `json:"warn,omitempty" doc:"how long before the end to warn, at most 5; 0s alone: never; default 1d, 1h, 10m"`
+	Action    string   `json:"action,omitempty" enum:"release,park" doc:"release deletes the disks of the nodes; park keeps them and holds nothing else; data volumes stay; default release"`
+	Grace     string   `json:"grace,omitempty" doc:"time after the end, 0s-1h, in which users can still save their work; booked with the slot; default 0s"`
+	ParkFor   string   `json:"parkFor,omitempty" doc:"how long parked volumes are kept; 1h-1y; default 30d"`
+	Warn      []string `json:"warn,omitempty" doc:"how long before the end to warn, at most 5; 0s alone: never; default 1d, 1h, 10m"`
+	KeepHomes string   `json:"keepHomes,omitempty" doc:"name of a new data volume of the project as which the homes stay after the end. It is booked from now on; not for a series, nor with each; default: the homes are deleted with the disks"`
 }
 
 // Notify says who is told of a reservation's booking, readiness, trouble and end.
@@ -160,6 +162,7 @@ type Reservation struct {
 	Nodes       []Node         `json:"nodes"`
 	Phases      []Phase        `json:"phases,omitempty"`
 	Periods     []Period       `json:"periods,omitempty" doc:"the times in which the reservation ran, oldest first; start and end above are its planned slot"`
+	HomeDisk    Quantity       `json:"homeDisk,omitempty" doc:"size of the disk of the homes; none if they are on the frontend's disk, or on a data volume of spec.volumes"`
 	Rolls       []string       `json:"rolls"`
 	Unchecked   string         `json:"unchecked,omitempty" doc:"why it is not known whether its packages can be installed, until its images are being built"`
 	Removed     []Home         `json:"removed,omitempty" doc:"accounts that were removed; their homes stay"`

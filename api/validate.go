@@ -174,9 +174,8 @@ func (s Spec) validate(needsUsers bool) []FieldError {
 	c.system("os", s.OS)
 	c.rolls("rolls", s.Rolls)
 	c.packages("packages", s.Packages)
-	if s.Home != 0 {
-		c.quantity("home", s.Home, HomeMin, HomeMax)
-	}
+	c.homeSizes(s.Home, s.HomeQuota)
+	c.keptHomes(s)
 	c.scratch(s)
 	c.volumes(s)
 	c.expose("expose", s.Expose)

@@ -20,7 +20,7 @@ const (
 
 	// ExpiresNever is the expiry of a data volume that is kept until somebody deletes it.
 	ExpiresNever = "never"
-	// HomeMount is where a data volume takes the place of the frontend's own home directories.
+	// HomeMount is where a data volume takes the place of the cluster's own disk of the homes.
 	HomeMount = "/home"
 
 	wantVolumeLife    = "1h to 10y, such as 180d"

@@ -45,6 +45,7 @@ type changeFlags struct {
 	shapes          []string
 	rolls, packages []string
 	expose          portsValue
+	home, homeQuota api.Quantity
 	rename, title   string
 	end             endFlags
 	allow           string
@@ -58,7 +59,7 @@ const titleChangeText = "what people call it; empty: its name"
 
 // changes are the flags that change something, as against how it is done.
 var changes = []string{"start", "end", "for", "extend", "shorten", "workers", "remove", "cpus", "memory", "disk", "shape",
-	"frontend-cpus", "frontend-memory", "frontend-disk", "rolls", "packages", "expose", "rename", "title", "at-end", "grace", "park-for", "warn", "webhook", "mail"}
+	"frontend-cpus", "frontend-memory", "frontend-disk", "rolls", "packages", "expose", "home", "home-quota", "keep-homes-as", "rename", "title", "at-end", "grace", "park-for", "warn", "webhook", "mail"}
 
 func (a *app) changeCommand() *cobra.Command {
 	var f changeFlags
@@ -71,6 +72,7 @@ func (a *app) changeCommand() *cobra.Command {
 			"Without these two workers, once their jobs are done, but in an hour at the latest", "vcnctl change mine --remove compute-3,compute-7 --deadline 1h --wait",
 			"Larger workers", "vcnctl change mine --shape compute:cpus=8,memory=16GiB",
 			"Open a port to the public", "vcnctl change mine --expose 443",
+			"Larger homes, and at most 5 GiB for each person", "vcnctl change mine --home 100GiB --home-quota 5GiB",
 			"Other rolls", "vcnctl change mine --rolls slurm,openmpi",
 			"Other packages", "vcnctl change mine --packages gfortran,python3-numpy --dry-run",
 			"Keep the disks at the end", "vcnctl change mine --at-end park --park-for 60d"),
@@ -115,6 +117,8 @@ func (f *changeFlags) registerShapes(fl *pflag.FlagSet) {
 	shapeFlagSet(fl, &f.frontend, "frontend-", "the frontend", false)
 	fl.StringSliceVar(&f.rolls, "rolls", nil, "all rolls it shall have, with commas")
 	fl.StringSliceVar(&f.packages, "packages", nil, "all Debian packages it shall have beside those of its rolls, with commas")
+	fl.Var((*quantityValue)(&f.home), "home", "new size of the homes; once their disk exists it can only grow")
+	fl.Var((*quantityValue)(&f.homeQuota), "home-quota", "how much each account may have in /home; 0: no limit")
 	exposeFlag(fl, &f.expose, "all ports of the frontend that shall be open to the public beside ssh ('' for none)")
 }
 
@@ -222,6 +226,12 @@ func (a *app) changeOf(f changeFlags, spec api.Spec, set *pflag.FlagSet) (ch api
 	}
 	if set.Changed("expose") {
 		ch.Expose = (*[]string)(&f.expose)
+	}
+	if set.Changed("home") {
+		ch.Home = &f.home
+	}
+	if set.Changed("home-quota") {
+		ch.HomeQuota = &f.homeQuota
 	}
 	ch.Remove = f.remove
 	ch.AtEnd, ch.Notify = f.end.apply(set, spec.AtEnd, spec.Notify)

@@ -38,6 +38,9 @@ func (a *app) releaseQuestion(r api.Reservation) string {
 	if len(r.Spec.Volumes) > 0 && r.State != api.StateWaitlisted {
 		what += "; its data volumes stay"
 	}
+	if name := r.Spec.KeptHomes(); name != "" && (r.Held || r.ParkedUntil != nil) {
+		what += "; the homes stay, as the data volume " + name
+	}
 	return fmt.Sprintf("Release %s? Now %s.", r.Name, what)
 }
 

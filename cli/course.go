@@ -40,7 +40,7 @@ of the title, and a frontend and workers for so many people. Its first lines say
 	}
 	c.Flags().IntVar(&course.People, "people", 0, "how many people work there at once")
 	c.Flags().BoolVar(&course.Notebooks, "notebooks", true, "with Jupyter notebooks")
-	c.Flags().BoolVar(&course.KeepHomes, "keep-homes", true, "the homes are on a data volume, and not on the frontend's disk")
+	c.Flags().BoolVar(&course.KeepHomes, "keep-homes", true, "the homes are on a data volume, and outlive each date")
 	return c
 }
 

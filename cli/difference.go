@@ -108,10 +108,19 @@ func changeArgs(ch api.Change) []string {
 	list("--rolls", ch.Rolls)
 	list("--packages", ch.Packages)
 	list("--expose", ch.Expose)
+	if ch.Home != nil {
+		out = append(out, "--home "+ch.Home.String())
+	}
+	if ch.HomeQuota != nil {
+		out = append(out, "--home-quota "+ch.HomeQuota.String())
+	}
 	if e := ch.AtEnd; e != nil {
 		out = append(out, "--at-end "+e.Action, "--grace "+e.Grace, "--warn "+strings.Join(e.Warn, ","))
 		if e.ParkFor != "" {
 			out = append(out, "--park-for "+e.ParkFor)
+		}
+		if e.KeepHomes != "" {
+			out = append(out, "--keep-homes-as "+e.KeepHomes)
 		}
 	}
 	if ch.Notify != nil {

@@ -192,7 +192,7 @@ func (a *app) showReservation(r api.Reservation) {
 		"Provisioning from", begins, "Lead time", r.Lead, "Usable", a.usableLine(r), "Hosts", a.heldText(r),
 		"Waitlist", a.waitLine(r), "At end", atEndText(r.Spec.AtEnd), "Parked until", a.parkedUntil(r), "Change", a.changeText(r.Change),
 		"System", r.Spec.System(), "Rolls", strings.Join(r.Rolls, " "), "Packages", strings.Join(r.Spec.Packages, " "), "Not checked", r.Unchecked, "Volumes", (*volumesValue)(&r.Spec.Volumes).String(), "VLAN", vlan, "Subnet", r.Subnet, "Frontend", addressOf(r),
-		"Open ports", openPorts(r.Spec), "Scratch", scratchText(r.Spec))
+		"Open ports", openPorts(r.Spec), "Homes", homesText(r), "Scratch", scratchText(r.Spec))
 	for _, c := range r.Conditions {
 		a.pairs("Condition", fmt.Sprintf("%s since %s: %s", c.Type, a.clockTime(c.Since), c.Message))
 	}
@@ -276,18 +276,26 @@ func (a *app) showPlan(name string, p api.Plan) {
 
 func (a *app) releaseCommand() *cobra.Command {
 	var yes, series bool
+	var keepHomes string
 	c := &cobra.Command{
 		Use: "release NAME", Short: "End a reservation now",
 		Long: `Ends a reservation now, by name or id, in whatever state: its nodes stop and its
 disks are deleted. People who are logged in are told. At a terminal it asks before,
 unless --yes is given; a script is not asked.`,
 		Example: examples("Give it back", "vcnctl release mine", "Without a question, and see it go", "vcnctl release mine --yes && vcnctl watch mine",
+			"The homes stay, as a data volume", "vcnctl release mine --keep-homes-as thesis",
 			"All clusters of a class", "vcnctl release lab --series"),
 		Args: exactly(1, "a NAME"), ValidArgsFunction: a.completeReservation,
 		RunE: a.run(func(ctx context.Context, args []string) error {
 			ref := args[0]
 			if series {
 				return a.releaseSeries(ctx, ref, yes)
+			}
+			if keepHomes != "" {
+				var err error
+				if ref, err = a.keepHomes(ctx, ref, keepHomes); err != nil {
+					return err
+				}
 			}
 			if !yes && a.atTerminal() {
 				r, err := a.reservation(ctx, ref)
@@ -310,5 +318,7 @@ unless --yes is given; a script is not asked.`,
 	}
 	c.Flags().BoolVar(&yes, "yes", false, "do not ask")
 	c.Flags().BoolVar(&series, "series", false, "NAME is a series: end all its reservations, also those that run")
+	c.Flags().StringVar(&keepHomes, "keep-homes-as", "", keepHomesText)
+	c.MarkFlagsMutuallyExclusive("series", "keep-homes-as")
 	return c
 }

@@ -53,10 +53,12 @@ func (f *slotFlags) apply(a *app, s *api.Slot) error {
 	return a.inZone(s, f.zone)
 }
 
+const keepHomesText = "name of a new data volume as which the homes stay after the end"
+
 // endFlags say what happens at the end of the slot, and who is told.
 type endFlags struct {
-	action, grace, parkFor, webhook, mail string
-	warn                                  []string
+	action, grace, parkFor, keepHomes, webhook, mail string
+	warn                                             []string
 }
 
 // register says what is so by default, where what is not given is so, and not
@@ -72,6 +74,7 @@ func (f *endFlags) register(c *cobra.Command, defaults bool) {
 	fl.StringVar(&f.action, "at-end", "", "release (all is deleted) or park (volumes are kept)"+note("release"))
 	fl.StringVar(&f.grace, "grace", "", "time after the end in which work can still be saved, up to 1h"+note("0s"))
 	fl.StringVar(&f.parkFor, "park-for", "", "how long parked volumes are kept, 1h-1y"+note("30d"))
+	fl.StringVar(&f.keepHomes, "keep-homes-as", "", keepHomesText)
 	fl.StringSliceVar(&f.warn, "warn", nil, "how long before the end to warn, with commas; 0s: never"+note("1d,1h,10m"))
 	fl.StringVar(&f.webhook, "webhook", "", "https URL that gets a POST of each event")
 	fl.StringVar(&f.mail, "mail", "", "address that gets a mail for each event")
@@ -94,11 +97,12 @@ func (f *endFlags) apply(set *pflag.FlagSet, end *api.AtEnd, notify *api.Notify)
 		from  string
 		given *bool
 	}{
-		"at-end":   {&newEnd.Action, f.action, &endGiven},
-		"grace":    {&newEnd.Grace, f.grace, &endGiven},
-		"park-for": {&newEnd.ParkFor, f.parkFor, &endGiven},
-		"webhook":  {&newNotify.Webhook, f.webhook, &notifyGiven},
-		"mail":     {&newNotify.Mail, f.mail, &notifyGiven},
+		"at-end":        {&newEnd.Action, f.action, &endGiven},
+		"grace":         {&newEnd.Grace, f.grace, &endGiven},
+		"park-for":      {&newEnd.ParkFor, f.parkFor, &endGiven},
+		"keep-homes-as": {&newEnd.KeepHomes, f.keepHomes, &endGiven},
+		"webhook":       {&newNotify.Webhook, f.webhook, &notifyGiven},
+		"mail":          {&newNotify.Mail, f.mail, &notifyGiven},
 	} {
 		if set.Changed(name) {
 			*to.to, *to.given = to.from, true
@@ -126,6 +130,7 @@ func flagOfField(field string) string {
 		"slot.start": "--start", "slot.latest": "--latest", "slot.end": "--end", "slot.for": "--for", "slot.zone": "--zone",
 		"slot.repeat": "--repeat", "slot.except": "--except", "slot": "--start",
 		"atEnd.action": "--at-end", "atEnd.grace": "--grace", "atEnd.parkFor": "--park-for", "atEnd.warn": "--warn",
+		"atEnd.keepHomes": "--keep-homes-as", "homeQuota": "--home-quota",
 		"notify.webhook": "--webhook", "notify.mail": "--mail",
 	}[field]
 }

@@ -28,7 +28,7 @@ type specFlags struct {
 	workers         int
 	boot, os        string
 	shape, frontend api.NodeShape
-	home            api.Quantity
+	home, homeQuota api.Quantity
 	scratch         api.Scratch
 	volumes         volumesValue
 	expose          portsValue
@@ -45,7 +45,7 @@ type specFlags struct {
 }
 
 // shapeFlags are those that a specification file replaces.
-var shapeFlags = []string{"workers", "cpus", "memory", "disk", "boot", "frontend-cpus", "frontend-memory", "frontend-disk", "home", "scratch", "scratch-over", "volume", "expose", "keep-address", "os", "rolls", "packages", "user", "key", "admin", "members", "all-members"}
+var shapeFlags = []string{"workers", "cpus", "memory", "disk", "boot", "frontend-cpus", "frontend-memory", "frontend-disk", "home", "home-quota", "scratch", "scratch-over", "volume", "expose", "keep-address", "os", "rolls", "packages", "user", "key", "admin", "members", "all-members"}
 
 // register makes all flags but those whose form differs between commands:
 // workers, and the end of the slot.
@@ -60,7 +60,8 @@ func (f *specFlags) register(c *cobra.Command) {
 	shapeFlagSet(fl, &f.shape, "", "each worker", true)
 	fl.StringVar(&f.boot, "boot", "", "how workers get their system: clone, or network to install them from the frontend (default clone)")
 	shapeFlagSet(fl, &f.frontend, "frontend-", "the frontend", true)
-	fl.Var((*quantityValue)(&f.home), "home", "size of the shared home (default: what the frontend's disk leaves)")
+	fl.Var((*quantityValue)(&f.home), "home", "size of the disk of the homes (default: as large as the frontend's disk)")
+	fl.Var((*quantityValue)(&f.homeQuota), "home-quota", "how much each account may have in /home (default: no limit)")
 	fl.Var((*quantityValue)(&f.scratch.Size), "scratch", "size of /scratch, a file system on data nodes that all nodes see")
 	fl.IntVar(&f.scratch.Over, "scratch-over", 0, "number of data nodes for --scratch, with their disks on different storage hosts (default 1)")
 	fl.Var(&f.volumes, "volume", "data volume of the project and where it is mounted, such as course:/home; may be repeated")
@@ -244,6 +245,8 @@ func (a *app) specOfFlags(f specFlags, set *pflag.FlagSet) (api.Spec, error) {
 			spec.Packages = namesIn(f.packages)
 		case "home":
 			spec.Home = f.home
+		case "home-quota":
+			spec.HomeQuota = f.homeQuota
 		case "scratch", "scratch-over":
 			spec.Scratch = &f.scratch
 		case "volume":

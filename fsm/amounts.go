@@ -74,8 +74,8 @@ func (n *Node) Overhead() Amounts { return Amounts{calendar.Memory: n.OverheadBy
 // Needs returns what the node books of its host.
 func (n *Node) Needs() Amounts { return n.Guest().Plus(n.Overhead()) }
 
-// DiskNeeds returns what the node's disk books of its storage host.
-func (n *Node) DiskNeeds() Amounts { return DiskNeeds(n.DiskBytes) }
+// DiskNeeds returns what the node's disk books of its storage host, with that of the homes.
+func (n *Node) DiskNeeds() Amounts { return DiskNeeds(n.DiskBytes + n.HomeBytes) }
 
 // DiskNeeds returns what a disk or a data volume of a size books of its storage host.
 func DiskNeeds(sizeBytes int64) Amounts { return Amounts{calendar.Storage: sizeBytes} }
@@ -93,7 +93,8 @@ func (n *Node) Resize(like *Node) {
 // checkSize returns an error if the node's shape or generation makes no sense.
 func (n *Node) checkSize() error {
 	if n.CPUs < 1 || n.MemoryBytes < 1 || n.DiskBytes < 1 || n.Generation < 1 ||
-		n.CPUs > CPUsMax || n.MemoryBytes > BytesMax || n.DiskBytes > BytesMax || n.OverheadBytes < 0 || n.OverheadBytes > BytesMax {
+		n.CPUs > CPUsMax || n.MemoryBytes > BytesMax || n.DiskBytes > BytesMax || n.OverheadBytes < 0 || n.OverheadBytes > BytesMax ||
+		n.HomeBytes < 0 || n.HomeBytes > BytesMax {
 		return invalid("node %s: %d cores, %d bytes memory, %d bytes disk, generation %d", n.Name, n.CPUs, n.MemoryBytes, n.DiskBytes, n.Generation)
 	}
 	return nil

@@ -52,7 +52,7 @@ type VolumeWork struct {
 	ImageDigest string // empty while the image is not built
 	// Empty says that it is not cloned: its node installs the image.
 	Empty bool `json:",omitempty"`
-	// Blank says that this is a data volume of a project. It has no recipe and no image, and no
+	// Blank says that this is a data volume of a project, or the disk of the homes. It has no recipe and no image, and no
 	// reservation and node while no cluster uses it.
 	Blank bool `json:",omitempty"`
 	// Copy is the data volume of this host whose content a blank one gets when it is made.
@@ -160,6 +160,7 @@ type ClusterWork struct {
 	Secrets           map[string][]byte
 	Mounts            []MountWork `json:",omitempty"`
 	Expose            []string    `json:",omitempty"` // ports of the frontend that are open to the public
+	HomeQuota         int64       `json:",omitzero"`  // of each account, in bytes
 	// End and Drain are for the frontend's host alone; zero elsewhere.
 	End   time.Time // of the slot
 	Drain []DrainWork
@@ -204,6 +205,7 @@ func (v *View) AssignmentFor(host string) Assignment {
 			continue
 		}
 		w.volumes(r)
+		w.homeDisk(r)
 		if r.Kept || r.State == api.StateEnding && r.NodesGone {
 			continue
 		}
@@ -311,25 +313,28 @@ func (w *work) volumes(r *Reservation) {
 // dataVolumes adds the data volumes of this host.
 func (w *work) dataVolumes() {
 	for v := range scan[DataVolume](w.reader, tabDataVolumes, "host", key(w.self)) {
-		if v.GoneIndex != 0 {
-			continue
+		if v.GoneIndex == 0 && v.Of == "" {
+			w.serveData(v)
 		}
-		var work VolumeWork
-		if r, err := w.reservation(v.Reservation); err == nil {
-			work = w.serve(v, &r.Nodes[0])
-			work.Reservation, work.Node = r.ID, r.Nodes[0].Name
-		} else {
-			work = w.serve(v, nil)
-		}
-		work.Blank, work.Copy = true, v.From
-		w.a.Volumes = append(w.a.Volumes, work)
 	}
+}
+
+func (w *work) serveData(v *DataVolume) {
+	var work VolumeWork
+	if r, err := w.reservation(v.Reservation); err == nil {
+		work = w.serve(v, &r.Nodes[0])
+		work.Reservation, work.Node = r.ID, r.Nodes[0].Name
+	} else {
+		work = w.serve(v, nil)
+	}
+	work.Blank, work.Copy = true, v.From
+	w.a.Volumes = append(w.a.Volumes, work)
 }
 
 // data gives the frontend its data volumes. It does not run before it can have all of them.
 func (w *work) data(r *Reservation, node *NodeWork) {
-	for _, m := range r.Spec.Volumes {
-		if v, ok := w.dataVolume(r.Project, m.Name); ok && v.Reservation == r.ID {
+	for _, m := range w.mounted(r) {
+		if v := m.data; v != nil && v.Reservation == r.ID {
 			node.Data = append(node.Data, w.open(v, &r.Nodes[0]))
 		}
 	}
@@ -393,12 +398,15 @@ func (w *work) cluster(r *Reservation) {
 	c := ClusterWork{
 		ID: r.ID, Name: r.Name, Project: r.Project, Subnet: r.Subnet,
 		Nodes: bare(r.Nodes), Users: r.Users, Rolls: r.Rolls, Packages: r.Spec.Packages, Secrets: r.Secrets,
-		Expose: r.Spec.Expose,
+		Expose: r.Spec.Expose, HomeQuota: int64(r.Spec.HomeQuota),
 	}
 	c.PublicBits, c.PublicGateway = m.Pools.publicNetwork(r.Nodes[0].PublicIP)
-	for _, m := range r.Spec.Volumes {
-		if v, ok := w.dataVolume(r.Project, m.Name); ok {
-			c.Mounts = append(c.Mounts, MountWork{Volume: v.ID, Name: v.Name, Path: m.Mount})
+	for _, m := range w.mounted(r) {
+		if m.Name == r.HomeVolume {
+			m.Name = homesName
+		}
+		if m.data != nil {
+			c.Mounts = append(c.Mounts, MountWork{Volume: m.data.ID, Name: m.Name, Path: m.Mount})
 		}
 	}
 	if slices.Contains(r.noticeHosts(), w.self) {

@@ -19,5 +19,8 @@ func (FormatRaise) apply(t *tx) error {
 	return nil
 }
 
+// KnowsHomeDisks reports whether all living hosts can follow homes that have a disk of their own.
+func (v *View) KnowsHomeDisks() bool { return v.Format() >= formatThirdRelease }
+
 // Format returns the format in which a leader writes the log. All living hosts read it.
 func (v *View) Format() byte { return max(v.st.Format, FormatUnsaid) }

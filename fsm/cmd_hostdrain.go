@@ -131,7 +131,7 @@ func (r reader) evictRefused(res *Reservation, n *Node) string {
 		return "no other host in service can carry it"
 	}
 	if n.Role == api.RoleFrontend {
-		for _, m := range res.Spec.Volumes {
+		for _, m := range res.Mounts() {
 			if d, ok := r.dataVolume(res.Project, m.Name); ok && d.Location().On(n.Host) {
 				return "its data volume " + d.Name + " is here"
 			}

@@ -67,9 +67,9 @@ func (s *survey) merge(objects []Object) {
 	fresh := map[string]*objectRow{}
 	for _, o := range objects {
 		o.Message, o.Full = clip(o.Message), clip(o.Full)
-		switch _, data := first[DataVolume](t.reader, tabDataVolumes, "id", key(o.ID)); {
-		case data && o.Kind == KindVolume:
-			o.Reservation = "" // it outlives each
+		switch data, ok := first[DataVolume](t.reader, tabDataVolumes, "id", key(o.ID)); {
+		case ok && o.Kind == KindVolume:
+			o.Reservation = data.Of // a project's outlives each
 		case o.Reservation == "":
 			o.Reservation = t.ownerOf(&o)
 		}
@@ -191,7 +191,7 @@ func (s *survey) changed(old, now *objectRow) {
 		s.concerned[data.Reservation] = true
 	}
 	tell := func(kind, format string, args ...any) {
-		if isData {
+		if isData && data.Of == "" {
 			t.dataEvent(data, kind, format, args...)
 			return
 		}

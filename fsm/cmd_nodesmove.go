@@ -179,7 +179,7 @@ func (r reader) moveRefused(res *Reservation, n *Node, now time.Time) string {
 		return n.Name + " may run on host " + h.Name + ": stop it first"
 	}
 	if n.Role == api.RoleFrontend {
-		for _, m := range res.Spec.Volumes {
+		for _, m := range res.Mounts() {
 			if d, ok := r.dataVolume(res.Project, m.Name); ok && d.Location().On(n.Host) {
 				return "data volume " + d.Name + " is on host " + h.Name
 			}

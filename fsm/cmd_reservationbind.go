@@ -101,6 +101,9 @@ func (t *tx) bind(id string, b Binding) error {
 	if err := t.giveVolumes(r, b.Volumes); err != nil {
 		return err
 	}
+	if err := t.giveHomeDisk(r); err != nil {
+		return err
+	}
 	t.inheritHostKey(r)
 	r.Secrets = mergeSecrets(r.Secrets, b.Secrets)
 	r.Bound, r.Kept = true, false

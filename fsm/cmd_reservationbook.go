@@ -129,6 +129,9 @@ func (t *tx) bookOne(r *Reservation, images []ImageWant) error {
 	if err := t.admit(bookingsOf(r), nil); err != nil {
 		return err
 	}
+	if err := t.fitHomes(r, nil); err != nil {
+		return err
+	}
 	t.event(r.ID, "", "reservation.booked", "%s: %d nodes from %s to %s", r.Name, len(r.Nodes),
 		r.Start.Format(time.RFC3339), r.End.Format(time.RFC3339))
 	t.save(r)
@@ -154,7 +157,7 @@ func normalize(r *Reservation, now time.Time) {
 	r.Bound, r.VLAN, r.Subnet, r.Secrets = false, 0, "", nil
 	r.Kept, r.ParkedAt, r.ParkedUntil = false, time.Time{}, time.Time{}
 	r.Notices, r.Warned, r.StopAt = nil, passedWarnings(r, now), time.Time{}
-	r.Conditions, r.Phases, r.Periods = nil, nil, nil
+	r.Conditions, r.Phases, r.Periods, r.HomeVolume = nil, nil, nil, ""
 	for i := range r.Nodes {
 		fresh(&r.Nodes[i], now)
 	}
@@ -186,6 +189,9 @@ func (t *tx) enlist(r *Reservation) error {
 	}
 	if m, _ := t.meta(); n >= m.Policy.OrDefault().WaitMax {
 		return fmt.Errorf("project %s has %d waitlisted reservations: %w", r.Project, n, ErrQuota)
+	}
+	if err := t.fitHomes(r, nil); err != nil {
+		return err
 	}
 	now := r.Wait
 	t.event(r.ID, "", "reservation.waitlisted", "%s waits for %d nodes, to start from %s to %s", r.Name, len(r.Nodes),

@@ -94,19 +94,10 @@ func (c ReservationChange) apply(t *tx) error {
 			return err
 		}
 	}
-	switch {
-	case r.State == api.StateWaitlisted:
-		err = c.waiting(t, r)
-	case r.State == api.StateBooked:
-		err = c.promise(t, r)
-	case r.Running():
-		err = c.running(t, r)
-	case r.State == api.StateParked:
-		err = c.parked(t, r, old)
-	default:
-		err = fmt.Errorf("reservation %q is %s: %w", r.ID, r.State, ErrState)
+	if err := c.rebook(t, r, old); err != nil {
+		return err
 	}
-	if err != nil {
+	if err := t.fitHomes(r, old); err != nil {
 		return err
 	}
 	if err := t.parkQuota(r, old, t.rules); err != nil {
@@ -125,6 +116,24 @@ func (c ReservationChange) apply(t *tx) error {
 	t.settle(r.ID)
 	t.result, err = t.reservation(r.ID)
 	return err
+}
+
+// rebook takes over the slot and the nodes, as far as the reservation's state allows it.
+func (c ReservationChange) rebook(t *tx, r, old *Reservation) error {
+	if err := resizeHomes(r, c.Nodes); err != nil {
+		return err
+	}
+	switch {
+	case r.State == api.StateWaitlisted:
+		return c.waiting(t, r)
+	case r.State == api.StateBooked:
+		return c.promise(t, r)
+	case r.Running():
+		return c.running(t, r)
+	case r.State == api.StateParked:
+		return c.parked(t, r, old)
+	}
+	return fmt.Errorf("reservation %q is %s: %w", r.ID, r.State, ErrState)
 }
 
 // announce tells the people and the nodes of a cluster that runs what has changed.

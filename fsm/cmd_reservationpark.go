@@ -96,7 +96,7 @@ func (x reader) parkQuota(r, old *Reservation, rules byte) error {
 func diskBytes(r *Reservation, rules byte) (sum int64) {
 	for i := range r.Nodes {
 		if rules < FormatFirstRelease || !r.Nodes[i].Leaving {
-			sum += r.Nodes[i].DiskBytes
+			sum += r.Nodes[i].DiskBytes + r.Nodes[i].HomeBytes
 		}
 	}
 	return sum

@@ -67,7 +67,7 @@ func (t *tx) checkCopy(c VolumeCreate) error {
 	}
 	from, ok := first[DataVolume](t.reader, tabDataVolumes, "id", key(c.From))
 	switch {
-	case !ok || from.GoneIndex != 0 || from.Project != c.Project:
+	case !ok || from.GoneIndex != 0 || from.Of != "" || from.Project != c.Project:
 		return fmt.Errorf("data volume %q, to be copied: %w", c.From, ErrNotFound)
 	case !from.Location().On(c.Host) || from.SizeBytes > c.SizeBytes:
 		return invalid("a copy of data volume %s: want host %s and at least %d bytes", from.Name, from.Location().Server(), from.SizeBytes)

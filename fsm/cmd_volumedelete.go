@@ -12,7 +12,7 @@ func (VolumeDelete) Type() Type { return TypeVolumeDelete }
 
 func (c VolumeDelete) apply(t *tx) error {
 	v, ok := first[DataVolume](t.reader, tabDataVolumes, "id", key(c.ID))
-	if !ok {
+	if !ok || v.Of != "" {
 		return fmt.Errorf("data volume %q: %w", c.ID, ErrNotFound)
 	}
 	if v.GoneIndex != 0 {

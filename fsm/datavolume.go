@@ -28,8 +28,10 @@ var (
 // DataVolume is a disk of a project that outlives the clusters that use it.
 type DataVolume struct {
 	Name, Project, Owner string
-	Created              time.Time
-	Expires              time.Time `json:",omitzero"` // zero: never
+	// Of is the reservation whose homes it has, and with which it goes. It has no name then; see homedisk.go.
+	Of      string `json:",omitempty"`
+	Created time.Time
+	Expires time.Time `json:",omitzero"` // zero: never
 	// Until is the end of the time for which its storage is booked.
 	Until time.Time
 	// Warned counts the warnings before its expiry that were given. Overdue says that it has expired
@@ -70,7 +72,7 @@ var _ = registerTable(tabDataVolumes, schema[DataVolume]{
 		{"due", dataVolumeByDue},
 	},
 	books:  dataVolumeBookings,
-	checks: []func(*View) error{(*View).checkDataVolumes},
+	checks: []func(*View) error{(*View).checkDataVolumes, (*View).checkHomeDisks},
 })
 
 // dataVolumeIDMax is what a disk's serial number may have.
@@ -105,9 +107,10 @@ func dataVolumeByDue(v *DataVolume) string {
 	return ""
 }
 
-// dataVolumeByName leaves out volumes that are being deleted: their names are free.
+// dataVolumeByName leaves out volumes that are being deleted: their names are free. A cluster's own disk has no
+// name. So it is neither listed, nor counted or metered as the project's.
 func dataVolumeByName(v *DataVolume) string {
-	if v.GoneIndex != 0 {
+	if v.GoneIndex != 0 || v.Of != "" {
 		return ""
 	}
 	return key(v.Project, v.Name)
@@ -122,6 +125,9 @@ func dataVolumeByReservation(v *DataVolume) string {
 
 // dataVolumeBookings returns what a data volume holds of its hosts.
 func dataVolumeBookings(v *DataVolume) (out []*Booking) {
+	if v.Of != "" {
+		return nil
+	}
 	for host := range v.Location().Hosts() {
 		out = append(out, &Booking{Host: host, Owner: v.ID, From: v.Created, Until: v.Until, Amounts: DiskNeeds(v.SizeBytes)})
 	}
@@ -142,6 +148,9 @@ func (t *tx) putData(v DataVolume) *DataVolume {
 
 // dataEvent records something about a data volume. Its project sees it.
 func (t *tx) dataEvent(v *DataVolume, kind, format string, args ...any) {
+	if v.Of != "" {
+		return
+	}
 	t.eventOf(v.Project, v.Reservation, v.Location().Server(), "volume."+kind, "%s", "data volume "+v.Name+": "+fmt.Sprintf(format, args...))
 }
 
@@ -149,7 +158,7 @@ func (t *tx) dataEvent(v *DataVolume, kind, format string, args ...any) {
 // given its volumes back once its nodes are gone.
 func (r *Reservation) names(v *DataVolume) bool {
 	return r.Project == v.Project && r.Live() && (r.State != api.StateEnding || !r.NodesGone || parks(r)) &&
-		slices.ContainsFunc(r.Spec.Volumes, func(m api.VolumeMount) bool { return m.Name == v.Name })
+		slices.ContainsFunc(r.Mounts(), func(m api.VolumeMount) bool { return m.Name == v.Name })
 }
 
 // usersOf returns the reservations that name a data volume, by when their hosts are held.
@@ -235,14 +244,14 @@ func (r reader) volumeClash(project, id string, mounts []api.VolumeMount, from, 
 // an error if another one needs a data volume of it at the same time, or if a volume cannot be kept
 // for so long.
 func (t *tx) takeVolumes(r *Reservation) error {
-	if len(r.Spec.Volumes) == 0 {
+	if len(r.Mounts()) == 0 {
 		return nil
 	}
 	from, until, _ := holdsData(r) // of one that holds none: a time that overlaps no other
-	if err := t.volumeClash(r.Project, r.ID, r.Spec.Volumes, from, until); err != nil {
+	if err := t.volumeClash(r.Project, r.ID, r.Mounts(), from, until); err != nil {
 		return err
 	}
-	for _, m := range r.Spec.Volumes {
+	for _, m := range r.Mounts() {
 		v, _ := t.dataVolume(r.Project, m.Name)
 		if now := t.keepUntil(v); !now.Equal(v.Until) {
 			had := t.unbookAll(v.ID)
@@ -276,7 +285,7 @@ func (r reader) keepUntil(v *DataVolume) time.Time {
 // leaveVolumes is called when a reservation is closed. Its data volumes are kept no longer for it,
 // and those that have expired meanwhile go.
 func (t *tx) leaveVolumes(r *Reservation) {
-	for _, m := range r.Spec.Volumes {
+	for _, m := range r.Mounts() {
 		v, ok := t.dataVolume(r.Project, m.Name)
 		if !ok {
 			continue
@@ -298,9 +307,9 @@ func (t *tx) leaveVolumes(r *Reservation) {
 
 // attach gives a running cluster its data volumes, as far as no other cluster has them.
 func (t *tx) attach(r *Reservation) {
-	for _, m := range r.Spec.Volumes {
-		v, ok := t.dataVolume(r.Project, m.Name)
-		if !ok || v.Reservation != "" && v.Reservation != r.ID || v.Reservation == r.ID && v.Node == r.Nodes[0].Generation {
+	for _, m := range t.mounted(r) {
+		v := m.data
+		if v == nil || v.Reservation != "" && v.Reservation != r.ID || v.Reservation == r.ID && v.Node == r.Nodes[0].Generation {
 			continue
 		}
 		if _, copied := t.copyOf(v); copied {
@@ -336,7 +345,9 @@ func (t *tx) detach(r *Reservation) {
 		t.touchAll(r.ID)
 		row := *v
 		row.Reservation, row.Node, row.User, row.Secret = "", 0, "", ""
-		t.recordHomes(&row, r)
+		if r.hasHomesOn(v) {
+			t.recordHomes(&row, r)
+		}
 		t.attachNext(t.putData(row), r.ID)
 	}
 }
@@ -441,10 +452,10 @@ func (t *tx) expireData() {
 // dataWait says what a frontend waits for before it can have its data volumes. It is empty when all
 // are served under their generation.
 func (r reader) dataWait(res *Reservation) string {
-	for _, m := range res.Spec.Volumes {
-		v, ok := r.dataVolume(res.Project, m.Name)
+	for _, m := range r.mounted(res) {
+		v := m.data
 		switch {
-		case !ok:
+		case v == nil:
 			return "data volume " + m.Name + " does not exist"
 		case v.Reservation != res.ID && v.Reservation != "":
 			what := v.Reservation
@@ -456,10 +467,10 @@ func (r reader) dataWait(res *Reservation) string {
 			if _, copied := r.copyOf(v); copied {
 				return "data volume " + m.Name + " is being copied"
 			}
-			return "data volume " + m.Name + " is not attached yet"
+			return m.title() + " is not attached yet"
 		}
 		if why := r.unserved(&v.Disk, v.Generation); why != "" {
-			return "data volume " + m.Name + why
+			return m.title() + why
 		}
 	}
 	return ""
@@ -467,7 +478,7 @@ func (r reader) dataWait(res *Reservation) string {
 
 // dataDead names the data volumes of a reservation whose hosts are not alive.
 func (t *tx) dataDead(r *Reservation) (bad []string) {
-	for _, m := range r.Spec.Volumes {
+	for _, m := range r.Mounts() {
 		v, ok := t.dataVolume(r.Project, m.Name)
 		if !ok {
 			continue
@@ -484,5 +495,5 @@ func (t *tx) dataDead(r *Reservation) (bad []string) {
 // stopsCleanly reports whether the nodes of a reservation that is ending are powered off, workers
 // first, before they are removed. What is on disks that stay has to be written.
 func stopsCleanly(r *Reservation) bool {
-	return r.Outcome == api.StateParked || len(r.Spec.Volumes) > 0
+	return r.Outcome == api.StateParked || len(r.Mounts()) > 0
 }

@@ -21,7 +21,7 @@
 //	layout.go                 which nodes a specification means
 //	schema.go, store.go       how a table is registered, and the first tables
 //	table.go                  versions of tables
-//	disk.go, location.go      a served disk, and where it is
+//	disk.go, location.go      a served disk, and where it is; homedisk.go has that of the homes
 //	watch.go, witness.go      waking callers that wait for a change, and telling the audit trail of it
 //	amounts.go                the sizes in stored rows as Amounts
 //	promise.go                what a reservation holds of hosts over time

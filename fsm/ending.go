@@ -236,6 +236,7 @@ func (t *tx) unclean(r *Reservation, hosts []string, kind string) []string {
 		switch {
 		case o.Kind == KindVolume && r.Outcome == api.StateParked:
 			_, keeps = first[Volume](t.reader, tabVolumes, "id", key(o.ID))
+			keeps = keeps || o.ID == homeDiskID(r.ID)
 		case o.Kind == KindNode && stopsCleanly(r): // powered off, as NodeWork.Stop says
 			keeps = o.State == ObjOff && !r.NodesGone
 		}
@@ -313,6 +314,7 @@ func (t *tx) close(r *Reservation) {
 	t.event(r.ID, "", "reservation."+string(r.State), "%s", text)
 	t.save(r)
 	t.leaveVolumes(r)
+	t.leaveHomes(r)
 }
 
 func vlanID(vlan int) string { return strconv.Itoa(vlan) }

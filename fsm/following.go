@@ -50,7 +50,7 @@ func changedFor(old, r *Reservation) []Node {
 	switch {
 	case old.Name != r.Name, len(old.Nodes) != len(r.Nodes), !slices.EqualFunc(old.Users, r.Users, sameUser):
 		return r.Nodes[:len(old.Nodes)]
-	case !old.End.Equal(r.End), !slices.Equal(old.Spec.Expose, r.Spec.Expose):
+	case !old.End.Equal(r.End), !slices.Equal(old.Spec.Expose, r.Spec.Expose), old.Spec.HomeQuota != r.Spec.HomeQuota:
 		return r.Nodes[:1]
 	}
 	return nil

@@ -23,7 +23,7 @@ var update = flag.Bool("update", false, "write golden files anew")
 // file shows its whole shape.
 func samples() []Command {
 	at := time.Date(2026, 12, 1, 9, 0, 0, 0, time.UTC)
-	node := Node{Name: "frontend", Role: api.RoleFrontend, Group: "g", Appliance: "frontend", CPUs: 2, MemoryBytes: gib, OverheadBytes: 1,
+	node := Node{Name: "frontend", Role: api.RoleFrontend, Group: "g", Appliance: "frontend", CPUs: 2, MemoryBytes: gib, OverheadBytes: 1, HomeBytes: 1,
 		DiskBytes: 4 * gib, Host: "a", Storage: "a", Volume: "v", Leaving: true, LeaveBy: at, LeaveDue: true, LeaveIndex: 2, Joining: true, LeftIndex: 3, PrivateMAC: "52:54:00:00:00:01", PrivateIP: "10.64.0.1",
 		PublicMAC: "52:54:00:00:00:02", PublicIP: "192.0.2.10", Generation: 1, State: NodeWaiting, Since: at, Message: "m",
 		Lag: Lag{State: api.ConfigFailed, Why: "w", Index: 5, Due: at, Lasts: true}, Full: "f", Owed: at,
@@ -37,7 +37,7 @@ func samples() []Command {
 		Message: "m", Start: at, End: at.Add(time.Hour), Zone: "UTC", Grace: time.Minute, Provision: at, Lead: time.Minute, Asap: true, Created: at, ReadyAt: at, Closed: at,
 		Bound: true, Series: "s", Wait: &Wait{Earliest: at, Latest: at, Length: time.Hour, Passed: 1, Message: "m"}, Notices: []NoticeWork{{"n", "t"}}, Warned: 1,
 		Kept: true, ParkedAt: at, ParkedUntil: at, StopAt: at, FrontendStops: true, NodesGone: true, Freed: []string{"c"}, Vacated: []Vacated{{"a", 9}},
-		EndIndex: 7, Spec: api.Spec{Name: "lab", Slot: api.Slot{Start: "asap", For: "1h"}}, VLAN: 100, Subnet: "10.64.0.0/24", FormerAddress: "192.0.2.11",
+		EndIndex: 7, Spec: api.Spec{Name: "lab", Slot: api.Slot{Start: "asap", For: "1h"}}, VLAN: 100, Subnet: "10.64.0.0/24", FormerAddress: "192.0.2.11", HomeVolume: "thesis",
 		Nodes: []Node{node}, Users: []User{{Name: "alice", UID: 2000, Keys: []string{"k"}, Admin: true, Gone: true}}, Codes: []Code{code}, Left: map[string]api.Identity{"ben": code.Person}, Rolls: []string{"base@1"},
 		Recipes: map[string]string{"frontend": "rec"}, Secrets: map[string][]byte{"munge/key": []byte("s")},
 		Conditions: []api.Condition{{Type: "degraded", Message: "m", Since: at}},

@@ -45,7 +45,7 @@ func leftAfter(old *Reservation, spec api.Spec) map[string]api.Identity {
 
 // hasHomesOn reports whether a reservation mounts a data volume as its homes.
 func (r *Reservation) hasHomesOn(v *DataVolume) bool {
-	return r.Project == v.Project && slices.Contains(r.Spec.Volumes, api.VolumeMount{Name: v.Name, Mount: api.HomeMount})
+	return r.Project == v.Project && slices.Contains(r.Mounts(), api.VolumeMount{Name: v.Name, Mount: api.HomeMount})
 }
 
 // withHomesOf returns homes, with those of a reservation last. An account without a person does
@@ -82,7 +82,7 @@ func mergeHomes(homes, add []api.Home) []api.Home {
 
 // recordHomes notes on a data volume whose homes a reservation leaves on it.
 func (t *tx) recordHomes(v *DataVolume, r *Reservation) {
-	if t.rules < formatThirdRelease || !r.hasHomesOn(v) {
+	if t.rules < formatThirdRelease {
 		return
 	}
 	ran := *r
@@ -110,7 +110,7 @@ func (v *View) Homes(d DataVolume) []api.Home {
 	var ended, live []*Reservation
 	for r := range v.EachReservation() {
 		switch {
-		case !r.hasHomesOn(&d) || r.Created.Before(d.Created):
+		case !r.hasHomesOn(&d) || r.Created.Before(d.Created) && d.ID != homeDiskID(r.ID):
 		case r.Live():
 			live = append(live, r)
 		case !d.HomesKnown && (!r.ReadyAt.IsZero() || len(r.Periods) > 0):

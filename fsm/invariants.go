@@ -184,7 +184,7 @@ func (v *View) checkDisks() error {
 // which reservations hold it do not overlap, and that it stays as long as one names it.
 func (v *View) checkDataVolumes() error {
 	for _, r := range v.live() {
-		for _, m := range r.Spec.Volumes {
+		for _, m := range r.Mounts() {
 			if _, ok := v.dataVolume(r.Project, m.Name); !ok && r.State != api.StateEnding {
 				return fmt.Errorf("reservation %s is %s, and its data volume %s is gone", r.ID, r.State, m.Name)
 			}

@@ -75,6 +75,8 @@ type bookEntry struct {
 	Seats [][]Seat `json:",omitempty"` // of each reservation; nil: its nodes are there
 	// Overhead says that the nodes of all Seats have the overhead of their shapes. Else they have none.
 	Overhead bool `json:",omitzero"`
+	// Homes says that the homes of all Seats have disks of their own.
+	Homes bool `json:",omitzero"`
 }
 
 type bookPlain ReservationBook
@@ -86,7 +88,7 @@ func (c ReservationBook) MarshalJSONTo(enc *jsontext.Encoder) error {
 	for i := range e.Reservations {
 		r := &e.Reservations[i]
 		if e.Seats == nil {
-			e.Overhead = !r.MayUseReserve()
+			e.Overhead, e.Homes = !r.MayUseReserve(), r.OwnsHomes() || r.Spec.KeptHomes() != ""
 		}
 		if seats := seatsOnly(r, e.layOut(r.Spec)); seats != nil {
 			if e.Seats == nil {
@@ -95,16 +97,20 @@ func (c ReservationBook) MarshalJSONTo(enc *jsontext.Encoder) error {
 			e.Seats[i], r.Nodes, r.Users = seats, nil, nil
 		}
 	}
-	e.Overhead = e.Overhead && e.Seats != nil
+	e.Overhead, e.Homes = e.Overhead && e.Seats != nil, e.Homes && e.Seats != nil
 	return json.MarshalEncode(enc, e)
 }
 
 // layOut returns the nodes that the entry means by a specification.
 func (e *bookEntry) layOut(spec api.Spec) []Node {
-	if e.Overhead {
-		return WithOverhead(LayOut(spec))
+	nodes := LayOut(spec)
+	if e.Homes {
+		nodes = WithHomes(nodes, spec)
 	}
-	return LayOut(spec)
+	if e.Overhead {
+		return WithOverhead(nodes)
+	}
+	return nodes
 }
 
 // UnmarshalJSONFrom reads it.

@@ -50,7 +50,11 @@ func (t *tx) tellLosses(h *Host) {
 // tellGone records the loss of a volume that its host does not find any more.
 func (t *tx) tellGone(host, volume string) {
 	if d, ok := first[DataVolume](t.reader, tabDataVolumes, "id", key(volume)); ok && d.Location().On(host) {
-		t.tellDataLost(d)
+		if r, err := t.reservation(d.Of); err == nil {
+			t.tellDiskLost(r, "the homes", host, missingOn(t.hostName(host)))
+		} else {
+			t.tellDataLost(d)
+		}
 	}
 	if v, ok := first[Volume](t.reader, tabVolumes, "id", key(volume)); ok && v.Location().On(host) {
 		if r, err := t.reservation(v.Reservation); err == nil {

@@ -7,7 +7,7 @@ import (
 )
 
 // DiskLost reports whether a worker of a cluster that runs needs a new disk, because the host of its old
-// one is gone for good. The frontend's disk has everybody's home, and cannot be replaced.
+// one is gone for good. The frontend's disk cannot be replaced: the homes are lost with its host.
 func (v *View) DiskLost(n *Node) bool { return v.diskLost(n) }
 
 func (r reader) diskLost(n *Node) bool {

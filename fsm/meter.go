@@ -38,10 +38,10 @@ func (t *tx) meterLast(r *Reservation) {
 
 // meterData writes down what a data volume has accrued until its record is replaced.
 func (t *tx) meterData(v *DataVolume) {
-	if t.rules < formatThirdRelease {
+	if t.rules < formatThirdRelease || v.Of != "" {
 		return
 	}
-	if was, ok := first[DataVolume](t.reader, tabDataVolumes, "id", key(v.ID)); ok {
+	if was, ok := first[DataVolume](t.reader, tabDataVolumes, "id", key(v.ID)); ok && was.Of == "" {
 		t.record(v.account(), was.accrued(t.now))
 	}
 	v.Metered = t.now

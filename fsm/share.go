@@ -122,7 +122,7 @@ func (h *Hold) share() (most Share) {
 }
 
 func (v *DataVolume) share() Share {
-	if v.GoneIndex != 0 {
+	if v.GoneIndex != 0 || v.Of != "" {
 		return Share{}
 	}
 	until := v.Until

@@ -201,8 +201,10 @@ type Reservation struct {
 	// only after a report that had seen it.
 	EndIndex uint64
 	Spec     api.Spec
-	VLAN     int
-	Subnet   string
+	// HomeVolume is the data volume that atEnd.keepHomes has made of the homes; see homedisk.go.
+	HomeVolume string `json:",omitempty"`
+	VLAN       int
+	Subnet     string
 	// FormerAddress is the public address that it preferred and did not get; see address.go.
 	FormerAddress string `json:",omitempty"`
 	Nodes         []Node
@@ -289,6 +291,7 @@ type Node struct {
 	// OverheadBytes is booked beside MemoryBytes; see memory.go. Nodes of older releases have none.
 	OverheadBytes int64 `json:",omitzero"`
 	DiskBytes     int64
+	HomeBytes     int64  `json:",omitzero"` // of a frontend: booked beside DiskBytes; see homedisk.go
 	Host          string // host ID; its seat while it is only promised; empty while parked
 	Storage       string // host ID of its volume; see Location
 	Volume        string // volume ID; empty until bound

@@ -42,6 +42,7 @@ type Data struct {
 	Users     []User
 	Gone      []string // names of accounts that were removed
 	Mounts    []Mount  // data volumes
+	HomeQuota int64    // of each account, in KiB; 0: none
 	Exposed   []Ports  // of the frontend, to the public
 	Kept      []Kept   // on the frontend
 	Site      Site

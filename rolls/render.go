@@ -146,6 +146,7 @@ func newRenderer(c Cluster, node string, r Recipe, m Manifest) (*renderer, error
 		Users:     c.Users,
 		Gone:      c.Gone,
 		Mounts:    c.Mounts,
+		HomeQuota: c.HomeQuota >> 10,
 		Exposed:   c.Exposed,
 		Kept:      r.Kept(),
 		Site:      c.Site,

@@ -317,7 +317,7 @@ func TestAnAccountThatComesBackHasItsKeysAndItsHome(t *testing.T) {
 	s.write("home/README", "")
 	s.stub("useradd", `for name; do :; done; echo "$name:x:2001::" >>$VCN_ROOT/etc/passwd`)
 	s.stub("userdel", `for name; do :; done; sed -i "/^$name:/d" $VCN_ROOT/etc/passwd`)
-	for _, name := range []string{"chown", "pkill", "scancel"} {
+	for _, name := range []string{"pkill", "scancel"} {
 		s.stub(name, "exit 0")
 	}
 	s.stub("pgrep", "exit 1")

@@ -115,18 +115,19 @@ type ID struct {
 
 // Cluster is everything a seed is rendered from.
 type Cluster struct {
-	ID      string
-	Name    string
-	Project string
-	Subnet  string    // CIDR
-	End     time.Time // of its slot; zero on nodes that need not know
-	Nodes   []Node
-	Users   []User
-	Gone    []string `json:",omitempty"` // names of accounts that were removed
-	Mounts  []Mount  `json:",omitempty"`
-	Exposed []Ports  `json:",omitempty"`
-	Site    Site
-	Secrets Secrets
+	ID        string
+	Name      string
+	Project   string
+	Subnet    string    // CIDR
+	End       time.Time // of its slot; zero on nodes that need not know
+	Nodes     []Node
+	Users     []User
+	Gone      []string `json:",omitempty"` // names of accounts that were removed
+	Mounts    []Mount  `json:",omitempty"`
+	Exposed   []Ports  `json:",omitempty"`
+	HomeQuota int64    `json:",omitempty"` // of each account, in bytes; 0: none
+	Site      Site
+	Secrets   Secrets
 }
 
 // Mount is a data volume of the cluster: a disk of the frontend, which shares it.

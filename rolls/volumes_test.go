@@ -148,7 +148,7 @@ func TestBlankDiskGetsAFileSystemOnce(t *testing.T) {
 		t.Fatal(out)
 	}
 	s.want("proc/self/mounts", "/dev/vda / ext4 rw 0 0\n"+s.disk+" "+s.root+"/home ext4 rw 0 0\n")
-	s.want("resized", s.disk+"\n")
+	s.want("resized", "")
 	made := s.superblock()
 	if made == strings.Repeat("\x00", 16) {
 		t.Fatal("there is no file system")
@@ -159,6 +159,7 @@ func TestBlankDiskGetsAFileSystemOnce(t *testing.T) {
 		}
 		s.reboot()
 	}
+	s.want("resized", s.disk+"\n")
 }
 
 func TestEverybodyMayWriteToANewVolume(t *testing.T) {
@@ -253,7 +254,6 @@ func TestWhatIsOnADiskIsLeftAlone(t *testing.T) {
 
 func TestKeyOfAHomeOnAVolumeIsLetIn(t *testing.T) {
 	s := newShell(t)
-	s.stub("setpriv", `shift 5; exec "$@"`)
 	s.write("etc/passwd", "carol:x:2001:2001::/home/carol:/bin/sh\n")
 	s.write("etc/group", "sudo:x:27:\n")
 	s.write("etc/vcn/users", "carol 2001 user\n")

@@ -51,7 +51,7 @@ func OfSpec(ctx context.Context, hosts Hosts, spec api.Spec, each bool) (Known, 
 // OfCluster asks what is known of a cluster.
 func OfCluster(ctx context.Context, hosts Hosts, r api.Reservation) (Known, error) {
 	k := Known{Users: r.Spec.Users}
-	err := k.addVolume(ctx, hosts, r.Project, r.Spec.Volumes)
+	err := k.addVolume(ctx, hosts, r.Project, r.Spec.Mounts())
 	k.Homes = append(k.Homes, r.Removed...)
 	if err == nil {
 		err = k.addCodes(ctx, hosts, r.ID)

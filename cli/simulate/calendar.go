@@ -56,9 +56,7 @@ const asapWithin = time.Minute
 
 func requestOf(r *api.Reservation, wait time.Duration) Request {
 	spec := r.Spec.Defaults()
-	front := spec.Frontend
-	front.Disk += spec.Home
-	q := Request{At: r.Created, Earliest: r.Start, Length: r.End.Sub(r.Start), Frontend: front, Project: r.Project, Wait: wait}
+	q := Request{At: r.Created, Earliest: r.Start, Length: r.End.Sub(r.Start), Frontend: spec.Frontend, Home: spec.Home, Project: r.Project, Wait: wait}
 	if spec.Slot.Start == api.StartAsap || r.Start.Sub(r.Created) < asapWithin {
 		q.Earliest = time.Time{}
 	}

@@ -200,7 +200,7 @@ func (r *Request) spec(n int, now time.Time) api.Spec {
 	if r.Earliest.After(now) {
 		slot.Start = r.Earliest.UTC().Format(time.RFC3339)
 	}
-	return api.Spec{Name: fmt.Sprintf("r-%d", n+1), Project: r.project(), Slot: slot, Frontend: r.Frontend, Workers: r.groups(),
+	return api.Spec{Name: fmt.Sprintf("r-%d", n+1), Project: r.project(), Slot: slot, Frontend: r.Frontend, Home: r.Home, Workers: r.groups(),
 		Users: []api.User{{Name: "simulation", Keys: []string{sshKey}}}, AtEnd: &api.AtEnd{Warn: []string{"0s"}}}
 }
 

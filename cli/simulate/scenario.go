@@ -68,6 +68,7 @@ type Request struct {
 	Length   time.Duration // of the slot asked for, 1m-5y
 	Runs     time.Duration // how long it is used, from when it is usable; zero: until the slot ends
 	Frontend api.NodeShape // zero fields: the API's defaults
+	Home     api.Quantity  // zero: the API's default
 	Workers  int           // of Shape, 1-1000
 	Shape    api.NodeShape
 	More     []api.WorkerGroup // workers of other shapes
@@ -86,12 +87,13 @@ func (r *Request) nodes() int {
 
 // demand returns what all nodes hold together, with the API's defaults.
 func (r *Request) demand() amounts {
-	s := api.Spec{Frontend: r.Frontend, Workers: r.groups()}.Defaults()
+	s := api.Spec{Frontend: r.Frontend, Home: r.Home, Workers: r.groups()}.Defaults()
 	var a amounts
 	add := func(n api.NodeShape, count int) {
 		a = a.plus(amounts{n.CPUs * count, int64(n.Memory) * int64(count), int64(n.Disk) * int64(count)})
 	}
 	add(s.Frontend, 1)
+	add(api.NodeShape{Disk: s.HomeSize()}, 1)
 	for _, g := range s.Workers {
 		add(g.NodeShape, g.Count)
 	}

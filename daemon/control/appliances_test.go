@@ -22,7 +22,7 @@ func TestScratchLiesOnAsManyStorageHostsAsThereAre(t *testing.T) {
 	spec.Scratch = &api.Scratch{Size: 200 * api.GiB, Over: 3}
 	_, err := r.Control.Reserve(t.Context(), caller.Caller{Token: "op"}, spec)
 	refused(err)
-	spec.Scratch.Over, spec.Frontend.Disk = 2, api.TiB // the other host stays the emptier one
+	spec.Scratch.Over, spec.Frontend.Disk = 2, 512*api.GiB // the other host stays the emptier one
 	res := reserve(t, r, spec)
 	if res.Nodes[2].Storage == res.Nodes[3].Storage || !slices.Contains(res.Rolls, "scratch@1.1") {
 		t.Errorf("rolls %v, nodes %+v", res.Rolls, res.Nodes)
@@ -73,7 +73,7 @@ func TestWorkersInstallTheImageThatTheirFrontendWasStartedWith(t *testing.T) {
 			}
 		}
 	}
-	if disks != 3 {
+	if disks != 4 {
 		t.Errorf("%d disks", disks)
 	}
 }

@@ -155,7 +155,7 @@ func compareWithNew(f failer, now, fresh fsm.Reservation, slot api.Slot) {
 }
 
 func TestApplyChangesOrRefusesEachField(t *testing.T) {
-	fixed := []string{"project", "slot.repeat", "slot.except", "each", "os", "home", "keepAddress", "scratch.over", "volumes.mount"}
+	fixed := []string{"project", "slot.repeat", "slot.except", "each", "os", "keepAddress", "scratch.over", "volumes.mount"}
 	for _, name := range specFieldNames {
 		t.Run(name, func(t *testing.T) {
 			taken := false

@@ -59,6 +59,7 @@ func tenCores(name, start, length string) api.Spec {
 	spec := controltest.Spec(name, 1)
 	spec.Frontend = api.NodeShape{CPUs: 5, Memory: api.GiB, Disk: 20 * api.GiB}
 	spec.Workers[0].NodeShape, spec.Slot = spec.Frontend, api.Slot{Start: start, For: length}
+	spec.Frontend.Disk = 10 * api.GiB // and as much for the homes
 	if start != api.StartAsap {
 		spec.Slot.Start = in2000(start).Format(time.RFC3339)
 	}

@@ -197,7 +197,7 @@ func TestLongestPossibleEndIsPossibleAndAMinuteLaterIsNot(t *testing.T) {
 				}
 				res := reserve(t, r, spec)
 				other := specAt("secret", 2, api.Slot{Start: "2000-01-01T10:00Z", For: "2h"})
-				other.Project, other.Frontend.Disk = "elsewhere", 2*api.TiB-24*api.GiB
+				other.Project, other.Frontend.Disk = "elsewhere", api.TiB-12*api.GiB // and as much for the homes
 				if !c.park {
 					other.Frontend.Disk = 4 * api.GiB
 				} else {

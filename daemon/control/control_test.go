@@ -107,13 +107,13 @@ func TestReserveBooksTheWholeCluster(t *testing.T) {
 	t.Error("no host key for the frontend among the secrets")
 }
 
-func TestReservationBecomesReadyAndItsHomeIsOnTheFrontendsDisk(t *testing.T) {
+func TestReservationBecomesReadyAndItsFrontendBooksTheHomes(t *testing.T) {
 	r := controltest.New(t, controltest.Options{})
 	spec := controltest.Spec("lab", 2)
 	spec.Home = 10 * api.GiB
 	res := reserve(t, r, spec)
-	if got := api.Quantity(res.Nodes[0].DiskBytes); got != 14*api.GiB {
-		t.Errorf("the frontend's disk is %v, want 14GiB: 4GiB and the home", got)
+	if n := res.Nodes[0]; api.Quantity(n.DiskBytes) != 4*api.GiB || api.Quantity(n.HomeBytes) != spec.Home {
+		t.Errorf("the frontend books %d bytes for itself and %d for the homes", n.DiskBytes, n.HomeBytes)
 	}
 	r.Settle()
 	now, _ := r.FSM.View().Reservation(res.ID)

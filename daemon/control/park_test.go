@@ -67,7 +67,7 @@ func TestResumeIsRefusedWithTheNearestOrWithWhatStorageIsPromised(t *testing.T) 
 			t.Fatal(err)
 		}
 		big := specAt("big", 1, at(10*24*time.Hour, "1d"))
-		big.Frontend.Disk = 2*api.TiB - 12*api.GiB
+		big.Frontend.Disk = api.TiB - 8*api.GiB // and as much for the homes
 		reserve(t, r, big)
 		if now := booked(t, r, id); now.State != api.StateParked {
 			t.Fatalf("it is %s", now.State)

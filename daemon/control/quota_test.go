@@ -166,7 +166,7 @@ func TestParkedDisksAndVolumesStayWithinTheQuota(t *testing.T) {
 			t.Fatal(err)
 		}
 		settle(r, 5)
-		disks := api.Quantity(2 * lab.Nodes[0].DiskBytes)
+		disks := api.Quantity(3 * lab.Nodes[0].DiskBytes) // two nodes and the homes
 		setQuota(r, api.Quota{Clusters: new(1), Storage: new(2 * disks)})
 		next := reserve(t, r, specAt("next", 1, at(time.Hour, "4h")))
 		_, err := r.Control.CreateVolume(t.Context(), who, api.VolumeRequest{Name: "data", Size: api.GiB})

@@ -72,6 +72,7 @@ var specFields = map[string][]setter{
 	"rolls":        values(func(s *api.Spec) *[]string { return &s.Rolls }, []string{"slurm"}, nil, []string{"slurm", "base"}, []string{"slurm", "devel"}, []string{"devel", "slurm"}),
 	"packages":     optional(func(s *api.Spec) *[]string { return &s.Packages }, []string{"gfortran", "make"}, []string{"make", "gfortran"}, []string{"make"}),
 	"home":         optional(func(s *api.Spec) *api.Quantity { return &s.Home }, api.GiB),
+	"homeQuota":    optional(func(s *api.Spec) *api.Quantity { return &s.HomeQuota }, api.GiB),
 	"scratch.size": optional(func(s *api.Spec) *api.Quantity { return &made(&s.Scratch).Size }, api.GiB, 8*api.GiB),
 	"scratch.over": optional(func(s *api.Spec) **api.Scratch { return &s.Scratch }, &api.Scratch{Size: 2 * api.GiB, Over: 2}),
 	"volumes.name": optional(func(s *api.Spec) *[]api.VolumeMount { return &s.Volumes },
@@ -91,12 +92,13 @@ var specFields = map[string][]setter{
 	"allMembers": values(func(s *api.Spec) *bool { return &s.AllMembers }, false, true),
 	"each":       optional(func(s *api.Spec) *[]api.User { return &s.Each }, []api.User{bob}),
 
-	"atEnd.action":   optional(func(s *api.Spec) *string { return &made(&s.AtEnd).Action }, "release", "park"),
-	"atEnd.grace":    optional(func(s *api.Spec) *string { return &made(&s.AtEnd).Grace }, "0s", "1h", "60m"),
-	"atEnd.parkFor":  {leftOut, parkFor("2d"), parkFor("48h"), parkFor("30d")},
-	"atEnd.warn":     optional(func(s *api.Spec) *[]string { return &made(&s.AtEnd).Warn }, []string{"0s"}, []string{"10m", "60m", "24h"}, []string{"5m"}),
-	"notify.webhook": optional(func(s *api.Spec) *string { return &made(&s.Notify).Webhook }, "", "https://chat.example.org/1"),
-	"notify.mail":    optional(func(s *api.Spec) *string { return &made(&s.Notify).Mail }, "alice@example.org"),
+	"atEnd.action":    optional(func(s *api.Spec) *string { return &made(&s.AtEnd).Action }, "release", "park"),
+	"atEnd.grace":     optional(func(s *api.Spec) *string { return &made(&s.AtEnd).Grace }, "0s", "1h", "60m"),
+	"atEnd.parkFor":   {leftOut, parkFor("2d"), parkFor("48h"), parkFor("30d")},
+	"atEnd.warn":      optional(func(s *api.Spec) *[]string { return &made(&s.AtEnd).Warn }, []string{"0s"}, []string{"10m", "60m", "24h"}, []string{"5m"}),
+	"atEnd.keepHomes": optional(func(s *api.Spec) *string { return &made(&s.AtEnd).KeepHomes }, "kept", "thesis"),
+	"notify.webhook":  optional(func(s *api.Spec) *string { return &made(&s.Notify).Webhook }, "", "https://chat.example.org/1"),
+	"notify.mail":     optional(func(s *api.Spec) *string { return &made(&s.Notify).Mail }, "alice@example.org"),
 }
 
 // group returns a setter that adds a second worker group.

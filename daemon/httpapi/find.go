@@ -48,7 +48,10 @@ var (
 		ambiguous: "%d series are named %.100s", howChosen: "give its id",
 	}
 	ownedVolumes = owned[fsm.DataVolume]{
-		byID:    (*fsm.View).DataVolume,
+		byID: func(v *fsm.View, id string) (fsm.DataVolume, bool) {
+			d, ok := v.DataVolume(id)
+			return d, ok && d.Of == ""
+		},
 		all:     func(v *fsm.View) iter.Seq[*fsm.DataVolume] { return pointers(v.DataVolumes("")) },
 		name:    func(d *fsm.DataVolume) (string, string) { return d.Project, d.Name },
 		live:    func(_ *fsm.View, d *fsm.DataVolume) bool { return d.GoneIndex == 0 },

@@ -54,6 +54,11 @@ func (s *shower) reservation(r fsm.Reservation) api.Reservation {
 		ReadyAt: timeOrNil(r.ReadyAt), VLAN: r.VLAN, Subnet: r.Subnet, Phases: r.Phases,
 		Rolls: orEmpty(r.Rolls), Spec: r.Spec, Removed: r.Removed(), Nodes: make([]api.Node, 0, len(r.Nodes)),
 	}
+	if d, ok := s.v.HomeDisk(&r); ok {
+		out.HomeDisk = api.Quantity(d.SizeBytes)
+	} else if r.OwnsHomes() {
+		out.HomeDisk = r.Spec.HomeSize()
+	}
 	for _, n := range r.Nodes {
 		state, stopped := n.Shown()
 		config, why := s.v.Config(&r, &n)

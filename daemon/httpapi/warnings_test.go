@@ -53,7 +53,7 @@ func TestStatusWarnsBeforeIdentifiersAndRoomRunOut(t *testing.T) {
 		t.Errorf("nothing is used, and it warns: %q", got)
 	}
 	spec := controltest.Spec("lab", 1)
-	spec.Frontend.Disk = 1900 * api.GiB
+	spec.Frontend.Disk = 950 * api.GiB // and as much for the homes
 	w.reserve(spec)
 	w.rig.Settle()
 	got := status()

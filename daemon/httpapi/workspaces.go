@@ -160,7 +160,7 @@ func (s *Server) showWorkspace(v *fsm.View, w workspace) api.Workspace {
 	next, u := w.dates[0], w.user
 	out := api.Workspace{ID: api.WorkspaceID(next.Course(), u.Name), Course: next.Course(), Name: v.CourseName(next.Course()), Title: next.Spec.Title, Project: next.Project,
 		Account: u.Name, Admin: u.Admin, Person: u.Person, Keys: u.Keys, Member: u.Member != "",
-		Homes: slices.ContainsFunc(next.Spec.Volumes, func(m api.VolumeMount) bool { return m.Mount == api.HomeMount })}
+		Homes: next.Spec.HomeVolume() != ""}
 	series, _ := v.Series(next.Series)
 	for _, r := range w.dates {
 		d := api.WorkspaceDate{Reservation: r.ID, Name: r.Name, State: r.State, Start: r.Start, End: r.End, Zone: r.Zone, Usable: usable(r)}

@@ -173,7 +173,7 @@ func (a *offerSearch) longest(d *draft, least time.Duration) (slotTimes, placeme
 
 // split offers the longest slot at the time asked for, and the rest as soon as it fits.
 func (a *offerSearch) split() error {
-	if !a.req.Split || len(a.d.spec.Volumes) > 0 { // both would need the data volumes while the second is provisioned
+	if !a.req.Split || len(a.d.spec.Mounts()) > 0 { // both would need the data volumes while the second is provisioned
 		return nil
 	}
 	whole := a.d.window.EndOf(a.d.window.Earliest).Sub(a.d.window.Earliest)

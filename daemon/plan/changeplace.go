@@ -25,6 +25,9 @@ func (w *changePlan) place() error {
 	if err == nil {
 		err = checkUnchanged(s.v, &w.r)
 	}
+	if err == nil {
+		err = w.homesFit(s)
+	}
 	switch {
 	case err != nil:
 		return err

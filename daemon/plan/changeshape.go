@@ -18,7 +18,7 @@ func (w *changePlan) promisedNodes() error {
 	for _, n := range w.r.Nodes {
 		seats[n.Name] = n
 	}
-	w.cmd.Nodes = fsm.LayOut(w.cmd.Spec)
+	w.cmd.Nodes = w.layOut()
 	for i := range w.cmd.Nodes {
 		n := &w.cmd.Nodes[i]
 		had := seats[n.Name]
@@ -71,7 +71,7 @@ func (w *changePlan) keptNodes() error {
 		return w.conflict("its disks are kept, one of each node", "resume it first, then add or remove workers")
 	}
 	shapes := map[string]fsm.Node{}
-	for _, n := range fsm.LayOut(w.cmd.Spec) {
+	for _, n := range w.layOut() {
 		shapes[n.Group] = n // all nodes of a group are alike
 	}
 	for i := range w.cmd.Nodes {

@@ -28,7 +28,11 @@ func (p *Planner) checkDisks(ctx context.Context, d *draft) error {
 				Want: fmt.Sprintf("at least %s: the packages take %s, with those of the rolls and all that they need", need, api.Quantity(size).Short())})
 		}
 	}
-	check("frontend.disk", api.FrontendName, d.spec.Frontend.Disk, d.spec.Home)
+	homes := d.spec.Home
+	if servesHomeDisk(d.rolls) {
+		homes = 0
+	}
+	check("frontend.disk", api.FrontendName, d.spec.Frontend.Disk, homes)
 	for i, g := range d.spec.Workers {
 		check(fmt.Sprintf("workers[%d].disk", i), g.Appliance, g.Disk, 0)
 	}

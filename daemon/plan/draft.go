@@ -30,6 +30,7 @@ type draft struct {
 	recipes map[string]resolved // by appliance
 	// pinStorage means that the volumes exist, and stay on the hosts in the nodes' Storage.
 	pinStorage bool
+	ownHomes   bool   // the homes get a disk of their own
 	brief      bool   // a refusal needs no reasons
 	quota      *quota // by the state that it is planned on; see round.limit
 	exempt     bool   // the limits of its project do not bind it
@@ -95,7 +96,11 @@ func (r *round) newDraft(spec api.Spec, owner string) (*draft, error) {
 	if d.unchecked, err = r.checkSoftware(d); err != nil {
 		return nil, err
 	}
-	d.nodes, d.users = fsm.WithOverhead(fsm.LayOut(spec)), fsm.Accounts(spec)
+	if err := checkHomeRolls(spec, d.rolls); err != nil {
+		return nil, err
+	}
+	d.ownHomes = servesHomeDisk(d.rolls) && r.state.View().KnowsHomeDisks()
+	d.nodes, d.users = fsm.WithOverhead(layOut(spec, d.ownHomes)), fsm.Accounts(spec)
 	return d, d.giveID()
 }
 

@@ -113,7 +113,7 @@ func disksOn(v *fsm.View, host string) (out []api.DrainDisks) {
 		} else if r, ok := v.Reservation(owner); ok {
 			d = api.DrainDisks{Project: r.Project, Name: r.Name, State: r.State, Until: new(r.DisksUntil())}
 			for _, n := range r.DisksOn(host) {
-				d.Nodes, d.SizeBytes = append(d.Nodes, n.Name), d.SizeBytes+n.DiskBytes
+				d.Nodes, d.SizeBytes = append(d.Nodes, n.Name), d.SizeBytes+n.DiskBytes+n.HomeBytes
 			}
 		}
 		if d.Size = api.Quantity(d.SizeBytes); d.Size > 0 {

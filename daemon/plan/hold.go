@@ -25,7 +25,7 @@ func (a *offerSearch) offer(kind string, d *draft, times []slotTimes, plans []pl
 func (f *candidate) heldOffer() fsm.HeldOffer {
 	h := fsm.HeldOffer{ID: f.offer.ID, Offer: f.offer, Spec: f.draft.spec}
 	if f.draft.nodes == nil {
-		f.draft.nodes = fsm.WithOverhead(fsm.LayOut(f.draft.spec))
+		f.draft.nodes = fsm.WithOverhead(layOut(f.draft.spec, f.draft.ownHomes))
 	}
 	for i, t := range f.times {
 		h.Parts = append(h.Parts, fsm.Promise{Start: t.start.UTC(), End: t.end.UTC(), Provision: t.provision.UTC(),

@@ -37,6 +37,9 @@ func lossOf(r *fsm.Reservation, host string) api.ReservationLoss {
 	switch {
 	case l.Fails:
 		l.Effect = "it fails: the disk of its frontend is lost"
+		if r.Nodes[0].HomeBytes > 0 {
+			l.Effect += ", and so are the homes"
+		}
 	case r.State == api.StateEnding:
 		l.Effect = "it ends without waiting for the host"
 	case r.State == api.StateBooked && !r.Kept:

@@ -45,7 +45,11 @@ func tooLarge(v *fsm.View, nodes []placement.NodeRequest) string {
 			return fmt.Sprintf("%s: %s wants %s, and no host is that large; %s", class, n.Name, sizeText(guest, overhead, n.Needs), why)
 		}
 		if why := largestOf(hosts, api.ClassStorage, n.Disk); why != "" {
-			return fmt.Sprintf("%s: %s wants a disk of %s, and no host is that large; %s", api.ClassStorage, n.Name, sizeText(n.Disk, calendar.Amounts{}, n.Disk), why)
+			size := sizeText(n.Disk, calendar.Amounts{}, n.Disk)
+			if n.Frontend {
+				size += " with the homes (--home)"
+			}
+			return fmt.Sprintf("%s: %s wants a disk of %s, and no host is that large; %s", api.ClassStorage, n.Name, size, why)
 		}
 	}
 	return ""

@@ -158,6 +158,11 @@ func (r *round) placeDrafts(drafts []*draft, m relocations) (placed, error) {
 		}
 		s.plan = avoidMaintenance(v, inv, d, s.times, s.plan)
 		own := s.plan.Bookings(d.request(s.times))
+		if d.spec.KeptHomes() != "" {
+			if err := homesRoom(v, inv, own, "", int64(d.spec.HomeSize()), r.now, fsm.Forever); err != nil {
+				return placed{}, err
+			}
+		}
 		if len(drafts) > 1 {
 			inv.Add(own...)
 		}

@@ -198,7 +198,7 @@ func wantVolume(v *fsm.View, project string) string {
 // passed too often, and those that have one of its data volumes.
 func (d *draft) behind(v *fsm.View, waiting waitlist) waitlist {
 	out := waiting.starving().contenders(v)
-	for _, c := range v.VolumeHolds(d.spec.Project, d.id, d.spec.Volumes) {
+	for _, c := range v.VolumeHolds(d.spec.Project, d.id, d.spec.Mounts()) {
 		out = append(out, heldVolume(c))
 	}
 	return out
@@ -227,7 +227,7 @@ func (e *volumeError) refusal() *Refusal {
 // untilVolumesTaken returns the latest end, at most to, that leaves the data volumes to the next
 // reservation that has them.
 func (w *changePlan) untilVolumesTaken(to time.Time) time.Time {
-	for _, c := range w.v.VolumeHolds(w.r.Project, w.r.ID, w.r.Spec.Volumes) {
+	for _, c := range w.v.VolumeHolds(w.r.Project, w.r.ID, w.r.Mounts()) {
 		if end := c.From.Add(-w.times.grace - fsm.Turnaround); !end.Before(w.r.End) {
 			to = earliest(to, end)
 		}
@@ -238,7 +238,7 @@ func (w *changePlan) untilVolumesTaken(to time.Time) time.Time {
 // volumesWanted names the reservations that need a data volume right after an end.
 func (w *changePlan) volumesWanted(end time.Time) []string {
 	var out []string
-	for _, c := range w.v.VolumeHolds(w.r.Project, w.r.ID, w.r.Spec.Volumes) {
+	for _, c := range w.v.VolumeHolds(w.r.Project, w.r.ID, w.r.Mounts()) {
 		if last := c.From.Add(-w.times.grace - fsm.Turnaround); !last.Before(w.r.End) && last.Before(end.Add(time.Second)) {
 			out = append(out, fmt.Sprintf("%s needs the data volume %s from %s", c.Reservation, c.Volume, w.clock(c.From)))
 		}
@@ -249,7 +249,7 @@ func (w *changePlan) volumesWanted(end time.Time) []string {
 // volumesTaken refuses a slot of a reservation in which another one has a data volume of it.
 func volumesTaken(v *fsm.View, r *fsm.Reservation, s slotTimes) error {
 	var clash *fsm.VolumeClash
-	if err := v.VolumeClash(r.Project, r.ID, r.Spec.Volumes, s.provision, s.until()); errors.As(err, &clash) {
+	if err := v.VolumeClash(r.Project, r.ID, r.Mounts(), s.provision, s.until()); errors.As(err, &clash) {
 		p := (&volumeError{clash.Error()}).refusal()
 		p.short = nil
 		p.Next = "choose a slot before or after that, or change the other reservation"

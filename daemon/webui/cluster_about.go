@@ -54,28 +54,22 @@ func shapeWords(s api.NodeShape) string {
 
 // Homes says where the homes are, and whether they outlive the cluster.
 func (b clusterBody) Homes() string {
-	if name := homeVolume(b.Spec); name != "" {
+	if name := b.Spec.HomeVolume(); name != "" {
 		return "On the data volume " + name + ". They outlive this cluster."
+	}
+	on := "On the frontend's disk"
+	if b.HomeDisk > 0 {
+		on = "On a disk of their own of " + sizeWords(b.HomeDisk)
 	}
 	switch {
 	case !b.Live && b.State != api.StateEnding:
 		return "They went with the cluster."
 	case b.State == api.StateParked:
-		return "On the frontend's disk, which is kept while the cluster is parked."
+		return on + ", which is kept while the cluster is parked."
 	case b.Spec.AtEnd != nil && b.Spec.AtEnd.Action == api.EndPark:
-		return "On the frontend's disk, which is kept after the end for " + span(b.Spec.ParkFor()) + "."
+		return on + ", which is kept after the end for " + span(b.Spec.ParkFor()) + "."
 	}
-	return "On the frontend's disk. They are deleted at the end."
-}
-
-// homeVolume returns the name of the data volume that has the homes, if there is one.
-func homeVolume(s api.Spec) string {
-	for _, m := range s.Volumes {
-		if m.Mount == "/home" {
-			return m.Name
-		}
-	}
-	return ""
+	return on + ". They are deleted at the end."
 }
 
 // DataVolumes are those beside the homes.

@@ -24,7 +24,7 @@ var done = map[string]string{
 
 	"end": "The slot has a new end.", "workers": "The workers are being changed.", "resume": "The cluster is booked again.",
 	"park": "The cluster is being parked.", "release": "The cluster is released.",
-	"leave":   "The worker leaves.",
+	"leave": "The worker leaves.", "homes": "The homes are being changed.",
 	"restart": "The node restarts.", "stop": "The node is being stopped.", "start": "The node starts.",
 	"reinstall": "The worker gets a new disk when its jobs are done.", "time": "The booking has its new time.",
 }
@@ -33,6 +33,7 @@ func (s *Server) clusterChangeRoutes(mux *http.ServeMux) {
 	mux.HandleFunc("GET /clusters/{id}/longest", s.page(s.clusterLongest))
 	mux.HandleFunc("POST /clusters/{id}/end", s.clusterForm("end", changeEnd))
 	mux.HandleFunc("POST /clusters/{id}/workers", s.clusterForm("workers", changeWorkers))
+	mux.HandleFunc("POST /clusters/{id}/homes", s.clusterForm("homes", changeHomes))
 	mux.HandleFunc("POST /clusters/{id}/resume", s.clusterForm("resume", resumeCluster))
 	mux.HandleFunc("GET /clusters/{id}/sure", s.page(s.sure))
 	mux.HandleFunc("POST /clusters/{id}/sure", s.page(s.doSure))
@@ -196,13 +197,13 @@ func lostByRelease(c api.Reservation, v *visit) []string {
 	case api.StateReady, api.StateActive:
 		out = []string{"Whoever is logged in is cut off, and jobs that run are lost."}
 	}
-	homes := homeVolume(c.Spec)
+	homes := c.Spec.HomeVolume()
 	if hasDisks := c.State != api.StateBooked || c.ParkedUntil != nil; hasDisks && homes == "" {
 		out = append(out, "The disks of its nodes are deleted with all that is on them, also the homes.")
 	} else if hasDisks {
 		out = append(out, "The disks of its nodes are deleted with all that is on them.")
 	}
-	for _, m := range c.Spec.Volumes {
+	for _, m := range c.Spec.Mounts() {
 		if m.Name == homes {
 			out = append(out, "The homes stay, on the data volume "+m.Name+".")
 		} else {

@@ -33,6 +33,7 @@ var fieldWords = map[string]string{
 	"users.person.mail": "Mail address of a person", "users.person.number": "Student number",
 	"keys": "Public key", "list": "List of people", "allMembers": "All members", "keepAddress": "Keep the address",
 	"atEnd.action": "At the end", "atEnd.grace": "Time to save work", "atEnd.parkFor": "Time to keep the disks", "atEnd.warn": "Warnings before the end",
+	"homeQuota": "Quota of a home", "atEnd.keepHomes": "Keep the homes as the volume",
 	"notify.webhook": "Webhook", "notify.mail": "Mail address for notices",
 }
 

@@ -20,6 +20,10 @@ func again(r api.Reservation) string { return "/reserve?" + url.Values{againFiel
 // specAgain returns the specification of a cluster as its owner would write it.
 func specAgain(r api.Reservation) api.Spec {
 	s := r.Spec
+	if s.KeptHomes() != "" { // they are there now
+		s.Volumes, s.Home, s.AtEnd = s.Mounts(), 0, new(*s.AtEnd)
+		s.AtEnd.KeepHomes = ""
+	}
 	if s.Scratch = s.ScratchSpace(); s.Scratch != nil {
 		s.Workers = slices.DeleteFunc(slices.Clone(s.Workers), func(g api.WorkerGroup) bool { return g.Name == api.ScratchGroup })
 	}

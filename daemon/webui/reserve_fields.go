@@ -43,6 +43,7 @@ var formFields = []formField{
 	{"rolls", "Software", []string{"rolls"}, true, bindChoices("rolls", func(s *api.Spec) *[]string { return &s.Rolls })},
 	{"packages", "More packages", []string{"packages"}, true, bindWords("packages", func(s *api.Spec) *[]string { return &s.Packages })},
 	{"home", "Size of the homes", []string{"home"}, true, bindSize("home", func(s *api.Spec) *api.Quantity { return &s.Home })},
+	{"quota", "Quota of a home", []string{"homeQuota"}, false, bindSize("home-quota", func(s *api.Spec) *api.Quantity { return &s.HomeQuota })},
 	{"scratch", "Scratch space", []string{"scratch.size"}, false, bindSize("scratch", func(s *api.Spec) *api.Quantity { return &orNew(&s.Scratch).Size })},
 	{"over", "Data nodes for scratch", []string{"scratch.over"}, false, bindNumber("scratch-over", func(s *api.Spec) *int { return &orNew(&s.Scratch).Over })},
 	{"volumes", "Data volumes", []string{"volumes"}, false, binding{read: readVolumes, values: volumeValues, flags: volumeFlags}},
@@ -51,6 +52,7 @@ var formFields = []formField{
 	{"keepaddress", "Keep the address", []string{"keepAddress"}, false, bindSwitch("keep-address", func(s *api.Spec) *bool { return &s.KeepAddress })},
 	{"atend", "At the end", []string{"atEnd.action"}, false, bindText("at-end", func(s *api.Spec) *string { return &orNew(&s.AtEnd).Action })},
 	{"grace", "Time to save work", []string{"atEnd.grace"}, false, bindLength("grace", func(s *api.Spec) *string { return &orNew(&s.AtEnd).Grace })},
+	{"keepas", "Keep the homes as the volume", []string{"atEnd.keepHomes"}, false, bindText("keep-homes-as", func(s *api.Spec) *string { return &orNew(&s.AtEnd).KeepHomes })},
 	{"key", "Your ssh public key", []string{"users[0].keys"}, false, binding{}}, // vcnctl finds the key by itself
 	{"user", "Your account", []string{"users[0].name"}, false, binding{flags: func(w wanted) []string { return flagWith("user", w.Own) }}},
 	{"members", "Members", []string{"users[0].member"}, false, binding{flags: func(w wanted) []string { return flagWith("members", strings.Join(w.Members, ",")) }}},

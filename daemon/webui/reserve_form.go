@@ -220,7 +220,7 @@ func (r *formReader) sizes(w *wanted) {
 	if w.NewVolume != nil {
 		w.NewVolume.Size = cmp.Or(w.Home, w.Course.HomeSize())
 	}
-	if w.Course.KeepHomes {
+	if w.Course.KeepHomes && !r.Any("keepas") {
 		w.Home = 0
 	}
 }

@@ -16,7 +16,7 @@ import (
 // keepHomes gives the specification its volume for the homes. It asks no host, so that a form that is sent twice
 // asks for the same.
 func (r *formReader) keepHomes(w *wanted) {
-	if !r.Any("keephomes") || w.Name == "" {
+	if !r.Any("keephomes") || r.Any("keepas") || w.Name == "" {
 		return
 	}
 	how, name, _ := strings.Cut(r.text("homes"), ":")
@@ -50,7 +50,7 @@ func (h *oldHomes) Open() bool { return h != nil && !h.Use && !h.New }
 
 // oldHomesOf returns the volume that the form has to ask about, or nil.
 func oldHomesOf(ctx context.Context, v *visit, f reserveForm, w wanted) (*oldHomes, error) {
-	if !f.Any("keephomes") {
+	if !f.Any("keephomes") || f.Any("keepas") {
 		return nil, nil
 	}
 	all, err := v.Volumes(ctx, w.Project)

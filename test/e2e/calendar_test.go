@@ -203,8 +203,8 @@ func (l *life) parkAndResume(t *testing.T) {
 		}
 		volumes += len(h.Volumes) - len(l.empty[name].Volumes)
 	}
-	if volumes != 3 {
-		t.Errorf("%d volumes are kept, want 3", volumes)
+	if volumes != 4 {
+		t.Errorf("%d volumes are kept, want those of 3 nodes and of the homes", volumes)
 	}
 	if list := mustList[api.Lease](t, "lease", "list"); len(list) != 0 {
 		t.Errorf("a parked cluster holds %+v", list)

@@ -84,6 +84,7 @@ func TestLife(t *testing.T) {
 	step("a host is lost, and its worker runs elsewhere with its disk", l.hostLost)
 	step("nodes are what their rolls promise", l.promised)
 	step("people's habits work, and a full home does not stop the scheduler", l.habits)
+	step("a quota holds on workers", l.homeQuota)
 	step("the results of an array job are copied out", func(t *testing.T) { renderFrames(t, l.login, "alpha") })
 	step("Ansible reaches a worker by the cluster's inventory", l.ansible)
 	step("people type at the consoles of nodes", l.console)

@@ -61,13 +61,18 @@ scancel -n large
  this job waits until the cluster grows
  this job cannot start
 `
-	// fullHome fills the disk from a worker. The file takes no room on the host, because it is never written.
+	// fullHome fills the disk of the homes from a worker. The file takes no room on the host, because it is never written.
 	fullHome = `trap 'rm -f big' EXIT
 worker 'fallocate -l 10G big' 2>/dev/null
-echo free: $(df --output=avail / | tail -1) kept: $(($(stat -f -c %f /) > 15000))
+echo free: $(($(df --output=avail /home | tail -1) > 1000)) system: $(($(df --output=avail / | tail -1) > 1000000))
 sbatch -H -J full -o /dev/null --wrap true | cut -d ' ' -f 1; scancel -n full
 `
-	fullHomeSays = "free: 0 kept: 1\nSubmitted\n"
+	fullHomeSays = "free: 0 system: 1\nSubmitted\n"
+	overQuota    = `trap 'rm -f big' EXIT
+worker 'fallocate -l 100M big' 2>&1 | sed 's/.*: //'
+worker quota --no-wrap | awk '/^ *.dev/ { print $4 }'
+`
+	overQuotaSays = "Disk quota exceeded\n65536\n"
 )
 
 func (l *life) habits(t *testing.T) {
@@ -79,6 +84,16 @@ func (l *life) habits(t *testing.T) {
 	script := "worker() { " + l.ssh() + ` -n compute-0 "$@"; }` + "\n" + fullHome
 	if got := l.run(t, convergeMax, "alpha", api.FrontendName, script); got != fullHomeSays {
 		t.Errorf("with a full home alpha says:\n%swant:\n%s", got, fullHomeSays)
+	}
+}
+
+// homeQuota gives the accounts of a cluster that runs a quota, and takes it away again.
+func (l *life) homeQuota(t *testing.T) {
+	ctl(t, "change", "alpha", "--home-quota", "64MiB")
+	defer ctl(t, "change", "alpha", "--home-quota", "0")
+	script := "worker() { " + l.ssh() + ` -n compute-0 "$@"; }` + "\n" + overQuota
+	if got := l.run(t, convergeMax, "alpha", api.FrontendName, script); got != overQuotaSays {
+		t.Errorf("with a quota alpha says:\n%swant:\n%s", got, overQuotaSays)
 	}
 }
 

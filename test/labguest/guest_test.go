@@ -135,8 +135,8 @@ func (b *bed) checkDisks(t *testing.T, r api.Reservation) {
 	}
 	onA, onB := xml(b.a), xml(b.b)
 	volumes := strings.Fields(b.sh(t, b.a, `lvs --noheadings -o lv_name -S 'lv_name =~ "^vcn[.]v[.]"' `+groupName))
-	if len(volumes) != len(r.Nodes) {
-		t.Fatalf("volumes %q, want one for each of %d nodes", volumes, len(r.Nodes))
+	if len(volumes) != len(r.Nodes)+1 {
+		t.Fatalf("volumes %q, want one for each of %d nodes, and one for the homes", volumes, len(r.Nodes))
 	}
 	if !strings.Contains(onA, "/dev/"+groupName+"/vcn.v.") {
 		t.Errorf("the worker's disk is not a logical volume: %s", onA)

@@ -98,7 +98,10 @@ func (w *World) hurt(v *fsm.View, r *fsm.Reservation) bool {
 			return true
 		}
 	}
-	for _, m := range r.Spec.Volumes {
+	if d, ok := v.HomeDisk(r); ok && w.disks.lost[d.ID] {
+		return true
+	}
+	for _, m := range r.Mounts() {
 		if d, ok := v.DataVolumeByName(r.Project, m.Name); ok && (w.disks.lost[d.ID] || w.host(d.Location().Server()).gone) {
 			return true
 		}

@@ -115,6 +115,9 @@ func (p *people) reserve(ctx context.Context, c *control.Control, who caller.Cal
 		spec.Users = append(spec.Users, lina)
 	}
 	spec.KeepAddress = p.made%3 == 0 && w.log.view.Format() == fsm.FormatReads
+	if p.made%7 == 0 && w.log.view.KnowsHomeDisks() {
+		spec.AtEnd = keepingHomes(spec)
+	}
 	waitFor := "12h"
 	if w.crowded {
 		spec.Workers[0].Count, spec.Workers[0].CPUs, spec.Slot.For, waitFor = len(w.hosts)-1, 5, "8h", "3h"
@@ -136,6 +139,16 @@ func (p *people) reserve(ctx context.Context, c *control.Control, who caller.Cal
 	if _, ok := w.log.view.ReservationByName(spec.Project, spec.Name); !ok {
 		w.fail("%s was acknowledged, and is not in the state", spec.Name)
 	}
+}
+
+// keepingHomes returns the end of a specification, at which its homes are kept.
+func keepingHomes(spec api.Spec) *api.AtEnd {
+	var end api.AtEnd
+	if spec.AtEnd != nil {
+		end = *spec.AtEnd
+	}
+	end.KeepHomes = "homes-of-" + spec.Name
+	return &end
 }
 
 // makeRoom has an owner give up a reservation while another one waits.
@@ -198,6 +211,13 @@ func (p *people) change(ctx context.Context, c *control.Control, who caller.Call
 	case pick == 1:
 		what, old.given = "park", true
 		got, err = c.Park(ctx, who, r.ID, api.ParkRequest{For: "1d"})
+	case pick == 4 && r.OwnsHomes() && r.Modified%2 == 0:
+		what = "change the homes of"
+		ch := api.Change{Home: new(r.Spec.HomeSize() + api.GiB)}
+		if r.Modified%4 == 0 {
+			ch.AtEnd = keepingHomes(r.Spec)
+		}
+		got, err = c.Change(ctx, who, r.ID, ch, "")
 	case pick == 2 || r.State == api.StateParked:
 		what = "resume"
 		got, err = c.Resume(ctx, who, r.ID, api.Slot{Start: api.StartAsap, For: p.length()})

@@ -124,7 +124,7 @@ func stays(v *fsm.View) (out []stay) {
 func sizes(nodes []fsm.Node) (running, disks holding) {
 	running[3] = 1
 	for _, n := range nodes {
-		running[0], running[1], disks[2] = running[0]+int64(n.CPUs), running[1]+n.MemoryBytes, disks[2]+n.DiskBytes
+		running[0], running[1], disks[2] = running[0]+int64(n.CPUs), running[1]+n.MemoryBytes, disks[2]+n.DiskBytes+n.HomeBytes
 	}
 	return running, disks
 }

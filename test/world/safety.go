@@ -33,7 +33,11 @@ func (d *disks) ensure(h *host, s hostops.VolumeSpec) {
 func (d *disks) remove(h *host, id string) {
 	v := d.w.log.view
 	if data, ok := v.DataVolume(id); ok && data.GoneIndex == 0 && data.Location().On(h.id) {
-		d.w.fail("%s removes data volume %s, which nobody has deleted", h.id, data.Name)
+		if r, own := v.Reservation(data.Of); !own {
+			d.w.fail("%s removes data volume %s, which nobody has deleted", h.id, data.Name)
+		} else if r.State != api.StateEnding || r.Outcome == api.StateParked {
+			d.w.fail("%s removes the homes of %s, which is %s", h.id, r.Name, r.State)
+		}
 	}
 	vol, ok := v.Volume(id)
 	if !ok || !vol.Location().On(h.id) {

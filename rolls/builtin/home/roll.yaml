@@ -22,24 +22,30 @@ apply:
       - run-rpc_pipefs.mount
       - var-lib-nfs-rpc_pipefs.mount
   frontend:
-    packages: [nfs-kernel-server]
+    packages: [nfs-kernel-server, quota]
     files:
       - {path: /etc/systemd/system/vcn-volumes.service, source: vcn-volumes.service}
       - {path: /usr/lib/vcn/volumes, source: volumes, mode: "0755"}
+      - {path: /usr/lib/vcn/quota, source: quota, mode: "0755"}
       - {path: /etc/nfs.conf.d/vcn.conf, source: nfs.conf}
       - {path: /etc/systemd/system/nfsdcld.service, source: nfsdcld.service}
     seed:
+      - {path: /etc/vcn/quota, source: quota.list, live: true}
       - {path: /etc/exports, source: exports}
       - {path: /etc/systemd/system/nfs-server.service.d/vcn.conf, source: nfs-server.conf}
     scripts: [fsidd.sh]
     enable: [vcn-volumes.service, nfs-server.service]
-    disable: [fsidd.service, nfs-idmapd.service]
+    disable: [fsidd.service, nfs-idmapd.service, quota.service, quotarpc.service]
+    reload: [/usr/lib/vcn/quota]
     keep: [/var/lib/nfs/nfsdcld]
-    ready: ["{{if .Mounts}}/usr/lib/vcn/volumes ready && {{end}}read -r threads </proc/fs/nfsd/threads && [ $threads -gt 0 ]"]
+    ready:
+      - "{{if .Mounts}}/usr/lib/vcn/volumes ready && {{end}}read -r threads </proc/fs/nfsd/threads && [ $threads -gt 0 ]"
+      - "[ ! -s /etc/vcn/quota ] && [ ! -s /home/.vcn/quota ] || /usr/lib/vcn/quota"
   worker: &client
     files:
       - {path: /etc/systemd/system/vcn-home.service, source: vcn-home.service}
       - {path: /usr/lib/vcn/mount-home, source: mount-home, mode: "0755"}
+      - {path: /usr/local/bin/quota, source: quota-client, mode: "0755"}
     enable: [vcn-home.service]
     # systemd waits for the mount, so that nothing has to ask again and again.
     ready: [systemctl start vcn-home.service]

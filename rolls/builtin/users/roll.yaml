@@ -17,11 +17,9 @@ apply:
     ready: [/usr/lib/vcn/accounts boot]
     reload: [/usr/lib/vcn/accounts]
   frontend:
+    files:
+      - {path: /usr/lib/vcn/homes, source: homes, mode: "0755"}
     seed:
       - {path: "/etc/vcn/keys/{{.User.Name}}", secret: key, mode: "0600", forEach: user, live: true}
       - {path: "/etc/vcn/keys/{{.User.Name}}.pub", secret: key.pub, forEach: user, live: true}
-      - {path: "/home/{{.User.Name}}", dir: true, mode: "0700", owner: "{{.User.Name}}:{{.User.Name}}", forEach: user}
-      - {path: "/home/{{.User.Name}}/.ssh", dir: true, mode: "0700", owner: "{{.User.Name}}:{{.User.Name}}", forEach: user}
-      - {path: "/home/{{.User.Name}}/.ssh/id_ed25519", secret: key, mode: "0600", owner: "{{.User.Name}}:{{.User.Name}}", forEach: user}
-      - {path: "/home/{{.User.Name}}/.ssh/id_ed25519.pub", secret: key.pub, owner: "{{.User.Name}}:{{.User.Name}}", forEach: user}
-    firstRun: [skel.sh]
+    firstRun: [homes.sh]

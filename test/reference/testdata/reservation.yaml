@@ -10,6 +10,7 @@ os: debian-13
 rolls: [slurm]
 packages: [gfortran, python3-numpy]
 home: 200GiB
+homeQuota: 20GiB
 scratch: {size: 200GiB, over: 4}
 volumes: [{name: results, mount: /data}]
 expose: [443, 60000-60010/udp]
@@ -23,5 +24,5 @@ users:
     person: {name: Alice Adler, login: alice, mail: alice@example.org, number: "4101"}
   - name: ben
 allMembers: true
-atEnd: {action: park, grace: 10m, parkFor: 30d, warn: [1d, 1h]}
+atEnd: {action: park, grace: 10m, parkFor: 30d, warn: [1d, 1h], keepHomes: trailer}
 notify: {webhook: "https://chat.example.org/hooks/1", mail: alice@example.org}

@@ -1,0 +1,178 @@
+package plan
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"vcn/api"
+	"vcn/fsm"
+	"vcn/internal/calendar"
+	"vcn/placement"
+)
+
+// homesOnFrontend are the versions of rolls with which homes get no disk of their own, and no quota.
+var homesOnFrontend = []string{"home@1.0", "home@1.1", "users@1.0"}
+
+// servesHomeDisk reports whether nodes of these rolls can have a disk of the homes.
+func servesHomeDisk(rolls []string) bool {
+	return slices.ContainsFunc(rolls, func(r string) bool { return strings.HasPrefix(r, "home@") }) &&
+		!slices.ContainsFunc(rolls, func(r string) bool { return slices.Contains(homesOnFrontend, r) })
+}
+
+// layOut returns the nodes of a specification. With ownHomes the homes are no part of the frontend's disk.
+func layOut(spec api.Spec, ownHomes bool) []fsm.Node {
+	if ownHomes {
+		return fsm.WithHomes(fsm.LayOut(spec), spec)
+	}
+	return fsm.LayOut(spec)
+}
+
+// checkHomeRolls refuses a quota, and homes that are kept, with rolls that know neither.
+func checkHomeRolls(spec api.Spec, rolls []string) error {
+	if spec.HomeQuota == 0 && spec.KeptHomes() == "" || servesHomeDisk(rolls) {
+		return nil
+	}
+	return invalid("its rolls can neither keep homes nor give them a quota", []api.FieldError{{
+		Field: "rolls", Value: strings.Join(rolls, " "), Want: "the latest versions of the rolls home and users: name the rolls without versions"}})
+}
+
+// admitKeptHomes refuses homes that cannot become a new data volume of the project.
+func admitKeptHomes(v *fsm.View, spec api.Spec) error {
+	if spec.KeptHomes() == "" {
+		return nil
+	}
+	if err := homesNameFree(v, spec); err != nil {
+		return err
+	}
+	return v.DataQuota(fsm.DataVolume{Project: spec.Project}, int64(spec.HomeSize()))
+}
+
+func homesNameFree(v *fsm.View, spec api.Spec) error {
+	name := spec.KeptHomes()
+	if _, taken := v.DataVolumeByName(spec.Project, name); !taken {
+		return nil
+	}
+	return &Refusal{Code: api.CodeConflict, Detail: fmt.Sprintf("the homes cannot be kept as %s: project %s has a data volume of that name", name, spec.Project),
+		Next: "choose another name; a new cluster gets the homes of that volume with --volume " + name + ":/home"}
+}
+
+// homesRoom refuses storage for homes that a host lacks beside some more bookings. With host "" any host will do.
+func homesRoom(v *fsm.View, inv *placement.Inventory, beside []calendar.Booking, host string, size int64, from, until time.Time) error {
+	if size <= 0 || !from.Before(until) {
+		return nil
+	}
+	inv = inv.Clone()
+	inv.Add(beside...)
+	_, err := roomiest(v, inv, calendar.Booking{From: from, Until: until, Amounts: fsm.DiskNeeds(size)}, host)
+	if no, ok := err.(*Refusal); ok {
+		no.Detail, no.Next = "there is no room for "+api.Quantity(size).Short()+" of homes", "ask for smaller homes (--home)"
+		if until.Equal(fsm.Forever) {
+			no.Detail += " that are kept without an end"
+			no.Next += ", or copy them to a data volume that expires (vcnctl volume create --for)"
+		}
+	}
+	return err
+}
+
+// ownHomes reports whether the reservation has a disk of the homes after the change. One that was booked without
+// it gets it only if it has not begun, and its rolls or its homes change.
+func (w *changePlan) ownHomes() bool {
+	old, now := w.r.Spec, w.cmd.Spec
+	if w.r.Placed() || w.r.HomeVolume != "" {
+		return w.r.OwnsHomes()
+	}
+	asked := now.Home != old.Home || now.HomeQuota != 0 || now.KeptHomes() != "" || !slices.Equal(w.cmd.Rolls, w.r.Rolls)
+	return (asked || w.r.HomesApart()) && servesHomeDisk(w.cmd.Rolls) && w.v.KnowsHomeDisks()
+}
+
+// layOut returns the nodes of the specification after the change.
+func (w *changePlan) layOut() []fsm.Node {
+	nodes := layOut(w.cmd.Spec, w.ownHomes())
+	if w.r.HomeVolume != "" { // also if they are not to be kept any more
+		nodes[0].HomeBytes = 0
+	}
+	return nodes
+}
+
+// homes works out the size of the homes, their quota, and whether they are kept.
+func (w *changePlan) homes() error {
+	old, now := w.r.Spec, w.cmd.Spec
+	if err := w.checkHomes(); err != nil {
+		return err
+	}
+	w.cmd.Nodes[0].HomeBytes = w.layOut()[0].HomeBytes
+	w.note("home", sizeOrNone(old.Home), sizeOrNone(now.Home), api.HowInPlace, "")
+	w.note("homeQuota", sizeOrNone(old.HomeQuota), sizeOrNone(now.HomeQuota), api.HowInPlace, "whoever has more keeps it, and can add nothing")
+	how, note := api.HowInPlace, "the homes are this data volume from now on, and it stays after the end"
+	if now.KeptHomes() == "" {
+		if note = "the data volume " + w.r.HomeVolume + " is deleted at the end, with all homes"; w.r.Placed() {
+			how = api.HowLosesData
+		}
+	}
+	w.note("atEnd.keepHomes", old.KeptHomes(), now.KeptHomes(), how, note)
+	return nil
+}
+
+func sizeOrNone(q api.Quantity) string {
+	if q == 0 {
+		return ""
+	}
+	return q.String()
+}
+
+// checkHomes refuses what cannot be done with the homes that the reservation has.
+func (w *changePlan) checkHomes() error {
+	old, now := w.r.Spec, w.cmd.Spec
+	disk, exists := w.v.HomeDisk(&w.r)
+	switch {
+	case w.r.Placed() && !w.r.HomesApart() && (now.Home != old.Home || now.HomeQuota != 0 || now.KeptHomes() != ""):
+		return w.conflict("its homes are on the disk of its frontend", "copy them to a new cluster, whose homes have a disk of their own")
+	case exists && !servesHomeDisk(w.cmd.Rolls):
+		return w.conflict("its homes have a disk of their own, which these rolls do not serve", "leave the versions of the rolls home and users out")
+	case exists && now.Home != old.Home && int64(now.HomeSize()) < disk.SizeBytes:
+		return invalid("homes cannot shrink", []api.FieldError{{Field: "home", Value: sizeOrNone(now.Home), Want: "at least " + api.Quantity(disk.SizeBytes).String()}})
+	}
+	if err := checkHomeRolls(now, w.cmd.Rolls); err != nil {
+		return err
+	}
+	if name := now.KeptHomes(); name != "" && name != w.r.HomeVolume {
+		if err := homesNameFree(w.v, now); err != nil {
+			return err
+		}
+	}
+	if w.r.HomeVolume == "" {
+		return admitKeptHomes(w.v, now)
+	}
+	for _, o := range w.v.DataUsers(disk) {
+		if o.ID != w.r.ID && now.KeptHomes() != old.KeptHomes() {
+			return w.conflict("reservation "+o.Name+" uses the data volume "+disk.Name, "release "+o.Name+" first")
+		}
+	}
+	return w.v.DataQuota(disk, int64(now.HomeSize()))
+}
+
+// homesFit refuses storage for the homes that is not there. It leaves out the slot of homes that the frontend books.
+func (w *changePlan) homesFit(s site) error {
+	size, kept := int64(w.cmd.Spec.HomeSize()), w.cmd.Spec.KeptHomes() != ""
+	disk, exists := s.v.HomeDisk(&w.r)
+	room := func(size int64, from, until time.Time) error {
+		return homesRoom(s.v, s.inv, s.held, disk.Location().Server(), size, from, until)
+	}
+	switch {
+	case w.r.HomeVolume != "":
+		return room(size-disk.SizeBytes, w.now, disk.Until)
+	case !exists && kept:
+		return room(size, w.now, fsm.Forever)
+	case !exists:
+		return nil
+	}
+	end := w.r.DisksUntil().Add(fsm.Turnaround)
+	if kept {
+		if err := room(size, end, fsm.Forever); err != nil {
+			return err
+		}
+	}
+	return room(size-disk.SizeBytes, w.now, end)
+}

@@ -1,0 +1,55 @@
+package webui
+
+import (
+	"context"
+	"net/http"
+	"net/url"
+	"strings"
+
+	"vcn/api"
+)
+
+// HomesChange reports whether the page has the form that changes the homes.
+func (b clusterBody) HomesChange() bool {
+	return b.Live && (b.HomeDisk > 0 || b.Spec.HomeVolume() != "")
+}
+
+// HomesKeepable reports whether that form offers to keep the homes.
+func (b clusterBody) HomesKeepable() bool { return b.HomeDisk > 0 && b.Spec.KeptHomes() == "" }
+
+// HomeQuota is the quota as that form has it.
+func (b clusterBody) HomeQuota() string {
+	if b.Spec.HomeQuota == 0 {
+		return ""
+	}
+	return b.Spec.HomeQuota.String()
+}
+
+// changeHomes gives the homes the size and the quota that were typed, and keeps them if they got a name.
+func changeHomes(ctx context.Context, v *visit, c api.Reservation, f url.Values) error {
+	var errs []api.FieldError
+	changed := func(field string, was api.Quantity) *api.Quantity {
+		text := strings.TrimSpace(f.Get(field))
+		q, err := api.ParseQuantity(api.NormalSize(text))
+		if err != nil {
+			errs = append(errs, api.FieldError{Field: field, Value: text, Want: "a size, such as 20 GB"})
+		}
+		if !f.Has(field) || q == was {
+			return nil
+		}
+		return &q
+	}
+	ch := api.Change{Home: changed("home", c.HomeDisk), HomeQuota: changed("homeQuota", c.Spec.HomeQuota)}
+	if name := strings.TrimSpace(f.Get("keepHomes")); name != "" {
+		ch.AtEnd = new(*orNew(&c.Spec.AtEnd))
+		ch.AtEnd.KeepHomes = name
+	}
+	switch {
+	case len(errs) > 0:
+		return api.Invalid("", errs)
+	case ch.Home == nil && ch.HomeQuota == nil && ch.AtEnd == nil:
+		return &api.Problem{Status: http.StatusUnprocessableEntity, Detail: "The homes are like this already."}
+	}
+	_, err := v.Change(ctx, c.ID, ch, "")
+	return err
+}

@@ -1,0 +1,290 @@
+package fsm
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"vcn/api"
+)
+
+// The homes of a cluster have a disk of their own. It is a DataVolume, and is served, fenced and mounted
+// like one. It has two forms:
+//
+//	the cluster's   It has no name, and Of is the reservation. Node.HomeBytes of the frontend books, counts and
+//	                meters it. It lies beside the frontend's disk, and is made and deleted with the cluster.
+//	the project's   It is an ordinary data volume, and Reservation.HomeVolume names it.
+//
+// atEnd.keepHomes gives it the second form when it is asked for. So nothing can be refused at the end.
+
+// homesName is what nodes call the disk of the homes in both forms.
+const homesName = "homes"
+
+// WithHomes gives the homes of nodes from LayOut a disk of their own, unless a data volume has them. What it
+// makes of a specification is part of the log's format.
+func WithHomes(nodes []Node, spec api.Spec) []Node {
+	nodes[0].DiskBytes -= int64(spec.Home)
+	if spec.HomeVolume() == "" {
+		nodes[0].HomeBytes = int64(spec.HomeSize())
+	}
+	return nodes
+}
+
+// HomesApart reports whether the homes outlive the frontend's disk: they have a disk of their own, or are on
+// a data volume.
+func (r *Reservation) HomesApart() bool { return r.OwnsHomes() || r.Spec.HomeVolume() != "" }
+
+// OwnsHomes reports whether the reservation has a disk of the homes, in either form.
+func (r *Reservation) OwnsHomes() bool {
+	return r.HomeVolume != "" || len(r.Nodes) > 0 && r.Nodes[0].HomeBytes > 0
+}
+
+// Mounts returns the data volumes of its project that a reservation uses.
+func (r *Reservation) Mounts() []api.VolumeMount {
+	if r.HomeVolume == "" {
+		return r.Spec.Volumes
+	}
+	return append([]api.VolumeMount{{Name: r.HomeVolume, Mount: api.HomeMount}}, r.Spec.Volumes...)
+}
+
+// homeDiskID returns the id of the disk of a reservation's homes.
+func homeDiskID(reservation string) string {
+	sum := sha256.Sum256([]byte(reservation))
+	return ("h-" + hex.EncodeToString(sum[:]))[:dataVolumeIDMax]
+}
+
+// HomeDisk returns the disk of a reservation's homes in either form, once it has a record.
+func (v *View) HomeDisk(r *Reservation) (DataVolume, bool) {
+	if !r.OwnsHomes() {
+		return DataVolume{}, false
+	}
+	return v.DataVolume(homeDiskID(r.ID))
+}
+
+// clusterHomes returns the disk of the homes while it is the cluster's.
+func (r reader) clusterHomes(res *Reservation) (*DataVolume, bool) {
+	if len(res.Nodes) == 0 || res.Nodes[0].HomeBytes == 0 {
+		return nil, false
+	}
+	return first[DataVolume](r, tabDataVolumes, "id", key(homeDiskID(res.ID)))
+}
+
+// mounted is a further disk of a frontend. data is nil if there is no data volume of that name.
+type mounted struct {
+	api.VolumeMount
+	data *DataVolume
+}
+
+// mounted returns the disks that a frontend has beside its own, in their order.
+func (r reader) mounted(res *Reservation) (out []mounted) {
+	if v, ok := r.clusterHomes(res); ok {
+		out = append(out, mounted{api.VolumeMount{Name: homesName, Mount: api.HomeMount}, v})
+	}
+	for _, m := range res.Mounts() {
+		v, _ := r.dataVolume(res.Project, m.Name)
+		out = append(out, mounted{m, v})
+	}
+	return out
+}
+
+// title names the disk in messages.
+func (m mounted) title() string {
+	if m.data != nil && m.data.Of != "" {
+		return "the disk of the homes"
+	}
+	return "data volume " + m.Name
+}
+
+// newHomeDisk returns the record of a reservation's homes that are not made yet.
+func (t *tx) newHomeDisk(r *Reservation) (DataVolume, error) {
+	v := DataVolume{Project: r.Project, Owner: r.Owner, Created: t.now, HomesKnown: true, Disk: Disk{ID: homeDiskID(r.ID), Generation: 1}}
+	if _, dup := first[DataVolume](t.reader, tabDataVolumes, "id", key(v.ID)); dup {
+		return v, fmt.Errorf("disk %q of the homes: %w", v.ID, ErrExists)
+	}
+	return v, nil
+}
+
+// giveHomeDisk gives a reservation that is being bound the disk that its frontend has booked for the homes.
+func (t *tx) giveHomeDisk(r *Reservation) error {
+	if _, has := t.clusterHomes(r); has || r.Nodes[0].HomeBytes == 0 {
+		return nil
+	}
+	v, err := t.newHomeDisk(r)
+	if err != nil {
+		return err
+	}
+	v.Of, v.SizeBytes = r.ID, r.Nodes[0].HomeBytes
+	v.locate(r.Nodes[0].Location())
+	t.putData(v)
+	return nil
+}
+
+// resizeHomes takes over what the frontend of a cluster with disks books for the homes after a change.
+func resizeHomes(r *Reservation, nodes []Node) error {
+	if !r.Placed() || len(nodes) == 0 || nodes[0].Role != api.RoleFrontend {
+		return nil
+	}
+	had, has := r.Nodes[0].HomeBytes, nodes[0].HomeBytes
+	if kept := has == 0 && r.Spec.KeptHomes() != ""; has != had && !kept && (had == 0 || has < had) {
+		return invalid("homes of %d bytes cannot become homes of %d", had, has)
+	}
+	r.Nodes[0].HomeBytes = has
+	return nil
+}
+
+// fitHomes brings the disk of the homes up to a reservation that is booked or changed. The reservation's own
+// bookings are up to date. old is nil for a new one.
+func (t *tx) fitHomes(r, old *Reservation) error {
+	name := r.Spec.KeptHomes()
+	if name == "" && r.HomeVolume == "" {
+		if v, ok := t.clusterHomes(r); ok && v.SizeBytes != r.Nodes[0].HomeBytes {
+			row := *v
+			row.SizeBytes = r.Nodes[0].HomeBytes
+			t.putData(row)
+			t.touchAll(r.ID)
+		}
+		return nil
+	}
+	if r.Nodes[0].HomeBytes != 0 || name != "" && !validID(name) {
+		return invalid("homes that are kept as %q, of which the frontend books %d bytes", name, r.Nodes[0].HomeBytes)
+	}
+	if _, taken := t.dataVolume(r.Project, name); taken && name != r.HomeVolume {
+		return fmt.Errorf("project %s has a data volume named %q: %w", r.Project, name, ErrNameTaken)
+	}
+	if r.HomeVolume == "" {
+		r.HomeVolume = name
+		return t.keepHomes(r, old)
+	}
+	had, ok := t.dataVolume(r.Project, r.HomeVolume)
+	if !ok {
+		return fmt.Errorf("%w: project %s has none named %s", ErrNoVolume, r.Project, r.HomeVolume)
+	}
+	v := *had
+	if name != old.Spec.KeptHomes() {
+		if o, used := t.otherUser(had, r.ID); used {
+			return fmt.Errorf("reservation %s uses the data volume %s: %w", o.Name, v.Name, ErrState)
+		}
+	}
+	if name != "" && name != v.Name {
+		t.dataEvent(had, "renamed", "its name is %s now", name)
+		v.Name, r.HomeVolume = name, name
+		t.putData(v)
+	}
+	if size := int64(r.Spec.HomeSize()); size > v.SizeBytes {
+		t.touchDisk(v.Location())
+		return t.sizeData(&v, size, v.Expires)
+	}
+	return nil
+}
+
+// keepHomes makes the homes the data volume r.HomeVolume, and books it for ever. A cluster that has no disks yet
+// gets a blank one.
+func (t *tx) keepHomes(r, old *Reservation) error {
+	var v DataVolume
+	size := int64(r.Spec.HomeSize())
+	if old != nil && old.Placed() {
+		had, ok := t.clusterHomes(old)
+		if !ok {
+			return fmt.Errorf("the homes of %s are on the disk of its frontend: %w", r.Name, ErrState)
+		}
+		v, size = *had, max(size, had.SizeBytes)
+		v.Of, v.Created = "", t.now
+		t.recordHomes(&v, r)
+	} else {
+		var err error
+		if v, err = t.newHomeDisk(r); err != nil {
+			return err
+		}
+		if err := t.locateHomes(&v.Disk, size, r.Nodes[0].Location()); err != nil {
+			return err
+		}
+	}
+	v.Name, v.SizeBytes = r.HomeVolume, 0 // all of it is new to the project
+	if err := t.sizeData(&v, size, time.Time{}); err != nil {
+		return err
+	}
+	t.touchDisk(v.Location())
+	t.dataEvent(&v, "created", "it has the homes of %s: %s on host %s, kept %s", r.Name, api.Quantity(size).Short(), t.locationName(v.Location()), keptText(v.Expires))
+	return nil
+}
+
+// locateHomes puts a new disk where there is room for it for ever: at a preferred location, or else on the first host
+// that has it.
+func (t *tx) locateHomes(d *Disk, size int64, preferred Location) error {
+	places := []Location{preferred}
+	for h := range scan[Host](t.reader, tabHosts, "id", "") {
+		places = append(places, Location{h.ID})
+	}
+	for _, l := range places {
+		if t.checkLocation(l) != nil {
+			continue
+		}
+		b := &Booking{Host: l.Server(), From: t.now, Until: Forever, Amounts: DiskNeeds(size)}
+		have, err := t.capacity(b.Host)
+		if w := t.window(b); errors.Join(err, t.checkRoom(b, &w.line, have, nil)) == nil {
+			d.locate(l)
+			return nil
+		}
+	}
+	return fmt.Errorf("no storage host has room to keep homes of %s: %w", api.Quantity(size).Short(), ErrNoCapacity)
+}
+
+// otherUser returns a reservation that names a data volume, and is not the one with this id.
+func (r reader) otherUser(v *DataVolume, id string) (*Reservation, bool) {
+	users := r.usersOf(v)
+	if i := slices.IndexFunc(users, func(o *Reservation) bool { return o.ID != id }); i >= 0 {
+		return users[i], true
+	}
+	return nil, false
+}
+
+// leaveHomes is called when a reservation is closed. The cluster's disk is gone from its host by then. The
+// project's goes if it is not to be kept after all, or if no cluster has ever had it.
+func (t *tx) leaveHomes(r *Reservation) {
+	if v, ok := t.clusterHomes(r); ok {
+		t.del(tabDataVolumes, v)
+	}
+	v, ok := t.dataVolume(r.Project, r.HomeVolume)
+	if r.HomeVolume == "" || !ok || v.ID != homeDiskID(r.ID) || len(t.usersOf(v)) > 0 {
+		return
+	}
+	switch _, copied := t.copyOf(v); {
+	case copied:
+	case v.Last == "":
+		t.dropData(v, r.Name+" has ended before it had homes")
+	case r.Spec.KeptHomes() == "" && v.Last == r.ID:
+		t.dropData(v, "the homes of "+r.Name+" were not to be kept")
+	}
+}
+
+// homeDisk adds the cluster's disk of the homes, if this host keeps it.
+func (w *work) homeDisk(r *Reservation) {
+	if v, ok := w.clusterHomes(r); ok && v.Location().On(w.self) {
+		w.serveData(v)
+	}
+}
+
+// checkHomeDisks checks that a cluster with disks has the one that its frontend books for the homes, and that no
+// such disk is without its cluster.
+func (v *View) checkHomeDisks() error {
+	for _, r := range v.live() {
+		front := &r.Nodes[0]
+		d, has := v.clusterHomes(&r)
+		switch {
+		case has != (front.HomeBytes > 0 && (r.Bound || r.Kept)), front.HomeBytes > 0 && r.HomeVolume != "":
+			return fmt.Errorf("reservation %s is %s and books %d bytes for the homes; their disk is there: %v", r.ID, r.State, front.HomeBytes, has)
+		case has && (d.Of != r.ID || d.SizeBytes != front.HomeBytes || d.Location() != front.Location()):
+			return fmt.Errorf("the homes of reservation %s have %d bytes on %s, and its frontend books %d on %s", r.ID,
+				d.SizeBytes, d.Location().Server(), front.HomeBytes, front.Location().Server())
+		}
+	}
+	for d := range scan[DataVolume](v.reader, tabDataVolumes, "id", "") {
+		if r, err := v.reservation(d.Of); d.Of != "" && (err != nil || !r.Live() || r.Nodes[0].HomeBytes == 0) {
+			return fmt.Errorf("disk %s of the homes has outlived reservation %s", d.ID, d.Of)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,133 @@
+package rolls
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// withAccounts gives a frontend the accounts u0, u1 and so on, as its seed does.
+func (s *shell) withAccounts(n int) {
+	var passwd, list strings.Builder
+	for i := range n {
+		fmt.Fprintf(&passwd, "u%d:x:%d::\n", i, 2001+i)
+		fmt.Fprintf(&list, "u%d %d user\n", i, 2001+i)
+		s.write(fmt.Sprintf("etc/vcn/keys/u%d", i), fmt.Sprint("key ", i))
+		s.write(fmt.Sprintf("etc/vcn/keys/u%d.pub", i), fmt.Sprint("public ", i))
+	}
+	s.write("etc/passwd", passwd.String())
+	s.write("etc/group", "sudo:x:27:\n")
+	s.write("etc/vcn/users", list.String())
+	s.write("home/.vcn/owners", "")
+}
+
+func TestHomesAreMadeWithoutAProgramForEach(t *testing.T) {
+	s := newShell(t)
+	s.withAccounts(20)
+	only := t.TempDir()
+	for _, name := range []string{"awk", "flock", "perl", "mkdir"} {
+		path, err := exec.LookPath(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		s.stub(name, "echo "+name+" >>$VCN_ROOT/started; exec "+path+` "$@"`)
+	}
+	s.env = append(s.env, "PATH="+s.bin+":"+only)
+	s.write("var/lib/vcn/admitted/nobody", "")
+	if out, code := s.run(nil, "builtin/users/accounts", "boot"); code != 0 {
+		t.Fatal(out)
+	}
+	s.want("started", "flock\nawk\nperl\n")
+	s.want("home/u19/.ssh/id_ed25519", "key 19")
+	for path, want := range map[string]os.FileMode{"home/u0": 0o700, "home/u0/.ssh": 0o700, "home/u0/.ssh/id_ed25519": 0o600} {
+		if fi, err := os.Stat(filepath.Join(s.root, path)); err != nil || fi.Mode().Perm() != want {
+			t.Errorf("%s: %v, %v, want mode %v", path, fi, err, want)
+		}
+	}
+}
+
+func TestHomeThatAnotherRollHasBegunIsCompleted(t *testing.T) {
+	s := newShell(t)
+	s.withAccounts(1)
+	s.write("home/u0/.ssh/config", "of a roll")
+	cmd := exec.Command("perl", "builtin/users/homes", "first")
+	cmd.Env = s.env
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Fatalf("%s: %v", out, err)
+	}
+	s.want("home/u0/.ssh/config", "of a roll")
+	s.want("home/u0/.ssh/id_ed25519.pub", "public 0")
+}
+
+func TestHomeThatFailsHoldsUpNoOther(t *testing.T) {
+	s := newShell(t)
+	s.withAccounts(2)
+	if err := os.Remove(filepath.Join(s.root, "etc/vcn/keys/u0")); err != nil {
+		t.Fatal(err)
+	}
+	if _, code := s.run(nil, "builtin/users/accounts"); code == 0 {
+		t.Error("it succeeded")
+	}
+	s.want("home/u1/.ssh/id_ed25519", "key 1")
+	s.write("etc/vcn/keys/u0", "late")
+	if out, code := s.run(nil, "builtin/users/accounts"); code != 0 {
+		t.Fatal(out)
+	}
+	s.want("home/u0/.ssh/id_ed25519", "late")
+}
+
+func TestQuotaReachesTheFrontendWhileItRuns(t *testing.T) {
+	cl, rs, ms := builtinCluster(t)
+	cl.HomeQuota = 5 << 20
+	live, err := RenderLive(cl, "frontend", rs["frontend"], ms["frontend"])
+	if err != nil {
+		t.Fatal(err)
+	}
+	got := string(member(t, live, "etc/vcn/quota"))
+	if want := fmt.Sprintf("%d 0 5120 0 0\n", cl.Users[0].UID); !strings.HasPrefix(got, want) || strings.Count(got, "\n") != len(cl.Users) {
+		t.Errorf("the limits are %q, want a line like %q for each account", got, want)
+	}
+}
+
+func TestLimitsThatAreNotWantedAnyMoreAreLifted(t *testing.T) {
+	s := newShell(t)
+	s.write("home/.vcn/owners", "")
+	s.stub("setquota", "cat >$VCN_ROOT/set")
+	s.stub("quotaon", "echo user quota is off")
+	s.write("etc/vcn/quota", "2001 0 9 0 0\n")
+	if _, code := s.run(nil, "builtin/home/quota"); code == 0 {
+		t.Error("a disk that counts nothing has taken limits")
+	}
+	s.stub("quotaon", "echo user quota is on")
+	for _, step := range [][2]string{
+		{"2001 0 9 0 0\n2002 0 9 0 0\n", "2001 0 9 0 0\n2002 0 9 0 0\n"},
+		{"2002 0 7 0 0\n", "2002 0 7 0 0\n2001 0 0 0 0\n"},
+		{"", "2002 0 0 0 0\n"},
+	} {
+		s.write("etc/vcn/quota", step[0])
+		if out, code := s.run(nil, "builtin/home/quota"); code != 0 {
+			t.Fatal(out)
+		}
+		s.want("set", step[1])
+	}
+}
+
+func TestDiskOfHomesCountsWhatEachAccountHas(t *testing.T) {
+	for _, firstAt := range []string{"/home", "/data"} {
+		s := newFrontend(t)
+		s.write("etc/vcn/volumes", "v-1 homework "+firstAt+"\n")
+		s.volumes()
+		if firstAt != "/home" {
+			s.reboot()
+			s.write("etc/vcn/volumes", "v-1 homework /home\n")
+			s.write("etc/vcn/quota", "2001 0 9 0 0\n")
+			s.volumes()
+		}
+		if out, err := exec.Command("dumpe2fs", "-h", s.disk).Output(); err != nil || !strings.Contains(string(out), "User quota inode") {
+			t.Errorf("first at %s: %v: %s", firstAt, err, out)
+		}
+	}
+}

@@ -174,5 +174,5 @@ const minimal = "name: mini\nversion: \"1\"\ndescription: d\napply:\n  \"*\":\n"
 
 // together returns the built-in rolls that one cluster can have at a time, with Slurm as its scheduler.
 func together(c *Catalog) []string {
-	return slices.DeleteFunc(c.Names(), func(name string) bool { return name == "gridengine" || name == "oar" })
+	return slices.DeleteFunc(c.Names(), func(name string) bool { return slices.Contains([]string{"gridengine", "htcondor", "oar"}, name) })
 }

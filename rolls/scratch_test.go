@@ -144,6 +144,7 @@ type scratchMaster struct {
 	disks     map[string]string // shares, emptied or away
 	lonely    uint32            // pieces that are only on disks that are being emptied
 	lost      uint32
+	version4  bool
 	silent    bool // it ends every connection at once
 	forgotten []string
 }
@@ -178,10 +179,16 @@ func (m *scratchMaster) answer(kind uint32, data []byte) []byte {
 			case "emptied":
 				binary.BigEndian.PutUint64(d[40:], 4<<30)
 			}
+			if m.version4 {
+				d = slices.Insert(d, 8, d[4], d[5], d[6], d[7])
+			}
 			b = append(b, d...)
 		}
 	case 516:
 		b = make([]byte, 969)
+		if m.version4 {
+			b = make([]byte, 3873)
+		}
 		binary.BigEndian.PutUint32(b[1+44:], m.lost)
 		binary.BigEndian.PutUint32(b[1+44+4:], 700+m.lonely)
 		binary.BigEndian.PutUint32(b[1+484+44:], m.lost+m.lonely)
@@ -264,7 +271,15 @@ func (s *shell) told() []string {
 }
 
 func TestWorkerLeavesWhenItsPartOfScratchIsElsewhere(t *testing.T) {
+	t.Run("MooseFS 3", func(t *testing.T) { workerLeavesScratch(t, false) })
+	t.Run("MooseFS 4", func(t *testing.T) { workerLeavesScratch(t, true) })
+}
+
+func workerLeavesScratch(t *testing.T, version4 bool) {
 	s, m := leavingScratch(t)
+	m.mu.Lock()
+	m.version4 = version4
+	m.mu.Unlock()
 	if got, want := s.leave("leaves the cluster", "w-1", "w-2"), "w-1 busy it is to hand over its part of /scratch\nw-2 busy it is to hand over its part of /scratch\n"; got != want {
 		t.Errorf("%q, want %q", got, want)
 	}

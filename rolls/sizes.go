@@ -13,7 +13,7 @@ var sizesText string
 // Cost is the size and boot time that a roll adds to a node, beside the rolls that it requires.
 type Cost struct {
 	Bytes       int64 // of the image
-	BootSeconds int   // of an emulated processor, until the node is first ready
+	BootSeconds *int  // of an emulated processor, until the node is first ready; nil if not measured
 }
 
 var costs = sync.OnceValue(func() map[string]map[string]Cost {
@@ -24,7 +24,12 @@ var costs = sync.OnceValue(func() map[string]map[string]Cost {
 		if strings.HasPrefix(line, "#") {
 			continue
 		}
-		if _, err := fmt.Sscan(line, &id, &frontend.Bytes, &worker.Bytes, &frontend.BootSeconds, &worker.BootSeconds); err != nil {
+		figures := []any{&id, &frontend.Bytes, &worker.Bytes}
+		if len(strings.Fields(line)) > len(figures) {
+			frontend.BootSeconds, worker.BootSeconds = new(int), new(int)
+			figures = append(figures, frontend.BootSeconds, worker.BootSeconds)
+		}
+		if _, err := fmt.Sscan(line, figures...); err != nil {
 			panic(fmt.Sprintf("rolls: sizes.txt: %q: %v", line, err))
 		}
 		frontend.Bytes, worker.Bytes = frontend.Bytes<<20, worker.Bytes<<20

@@ -62,8 +62,8 @@ func (s *System) UnmarshalText(text []byte) (err error) {
 // onlyDebian12 lists released versions of built-in rolls that do not work on later systems. Their
 // roll.yaml cannot say so, because a released roll never changes.
 var onlyDebian12 = []string{
-	"accounting@1.0", "base@1.1", "base@1.2", "ganglia@1.0", "gridengine@1.0", "home@1.0", "home@1.1", "jupyter@1.0",
-	"oar@1.0", "prometheus@1.0", "slurm@1.1", "slurm@1.2", "users@1.0", "users@1.1",
+	"accounting@1.0", "base@1.1", "base@1.2", "containers@1.0", "ganglia@1.0", "gridengine@1.0", "home@1.0", "home@1.1",
+	"jupyter@1.0", "oar@1.0", "prometheus@1.0", "python@1.0", "scratch@1.0", "slurm@1.1", "slurm@1.2", "users@1.0", "users@1.1",
 }
 
 // WorksOn reports whether the roll itself works on a system.

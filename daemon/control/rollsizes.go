@@ -42,7 +42,7 @@ func (w *weighing) add(catalog *rolls.Catalog, r *rolls.Roll, system rolls.Syste
 func measured(r *rolls.Roll) (out []api.RollSize) {
 	for _, appliance := range appliances {
 		if c, ok := rolls.MeasuredCost(r.ID(), appliance); ok {
-			out = append(out, api.RollSize{Appliance: appliance, Size: api.Quantity(c.Bytes), SizeBytes: c.Bytes, BootSeconds: &c.BootSeconds})
+			out = append(out, api.RollSize{Appliance: appliance, Size: api.Quantity(c.Bytes), SizeBytes: c.Bytes, BootSeconds: c.BootSeconds})
 		}
 	}
 	return out

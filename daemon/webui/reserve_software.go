@@ -11,7 +11,7 @@ import (
 
 // Rolls by their part in the form. All others are tools, also those that a site has added.
 var (
-	schedulerRolls  = []string{"slurm", "gridengine", "oar"}
+	schedulerRolls  = []string{"slurm", "htcondor", "gridengine", "oar"}
 	monitoringRolls = []string{"ganglia", "prometheus"}
 	// impliedRolls are in every cluster, or come with the field that needs them.
 	impliedRolls = []string{"base", "home", "users", "netboot", api.ScratchGroup}

@@ -44,6 +44,7 @@ func describeRoll(b *strings.Builder, r *rolls.Roll) {
 			fmt.Fprintf(b, "| %s | %s | `%s` |\n", nodes, part, strings.ReplaceAll(strings.Join(items, "`, `"), "|", `\|`))
 		}
 	}
+	row("works only on", r.Systems)
 	row("requires", r.Requires)
 	row("conflicts with", r.Conflicts)
 	nodes = rolls.ApplianceFrontend
@@ -58,6 +59,9 @@ func describeRoll(b *strings.Builder, r *rolls.Roll) {
 		}
 		nodes = strings.Replace(strings.Join(alike, ", "), rolls.AnyAppliance, "all", 1)
 		row("packages", a.Packages)
+		for _, s := range rolls.Systems() {
+			row("packages on "+s.String(), a.PackagesOn[s.String()])
+		}
 		row("services", a.Enable)
 		row("masked services", a.Disable)
 		row("files of the image", pathsOf(a.Files, false))
@@ -65,6 +69,7 @@ func describeRoll(b *strings.Builder, r *rolls.Roll) {
 		row("live files", pathsOf(a.Seed, true))
 		row("scripts of the image", a.Scripts)
 		row("scripts of the first boot", a.FirstRun)
+		row("kept when it is renewed", a.Keep)
 		row("ready when", a.Ready)
 		row("after a change", a.Reload)
 	}

@@ -28,7 +28,7 @@ func TestSoftwarePageIsFresh(t *testing.T) {
 		t.Fatal(err)
 	}
 	page := string(committed)
-	for name, text := range map[string]string{"rolls": rollTable(t, catalog), "sizes": sizeTable(t, catalog), "htcondor": exampleRoll(t, catalog, "htcondor")} {
+	for name, text := range map[string]string{"rolls": rollTable(t, catalog), "sizes": sizeTable(t, catalog)} {
 		before, rest, ok := strings.Cut(page, fmt.Sprintf(partBegin, name))
 		_, after, closed := strings.Cut(rest, partEnd)
 		if !ok || !closed {
@@ -53,7 +53,7 @@ func keepFresh(t *testing.T, file, page string) {
 	}
 }
 
-// rollTable lists the newest version of each built-in roll, with its packages.
+// rollTable lists the newest version of each built-in roll, with its packages on the newest system where it works.
 func rollTable(t *testing.T, catalog *rolls.Catalog) string {
 	t.Helper()
 	var b strings.Builder
@@ -64,8 +64,12 @@ func rollTable(t *testing.T, catalog *rolls.Catalog) string {
 			t.Fatal(err)
 		}
 		row := []string{"[`" + name + "`](builtin-rolls.md#" + name + ")", r.Description}
+		systems := catalog.SystemsOf(r)
+		if len(systems) == 1 {
+			row[1] += "; only on `" + systems[0].String() + "`"
+		}
 		for _, appliance := range []string{"*", rolls.ApplianceFrontend, rolls.ApplianceWorker} {
-			packages := slices.Sorted(slices.Values(r.Apply[appliance].Packages))
+			packages := slices.Sorted(slices.Values(r.Apply[appliance].PackagesFor(systems[len(systems)-1])))
 			if name == "base" {
 				packages = nil // Debian itself
 			}
@@ -89,10 +93,17 @@ func sizeTable(t *testing.T, catalog *rolls.Catalog) string {
 		frontend, ok := rolls.MeasuredCost(r.ID(), rolls.ApplianceFrontend)
 		worker, _ := rolls.MeasuredCost(r.ID(), rolls.ApplianceWorker)
 		if ok {
-			fmt.Fprintf(&b, "| `%s` | %s | %s | %d s | %d s |\n", name, mib(frontend.Bytes), mib(worker.Bytes), frontend.BootSeconds, worker.BootSeconds)
+			fmt.Fprintf(&b, "| `%s` | %s | %s | %s | %s |\n", name, mib(frontend.Bytes), mib(worker.Bytes), seconds(frontend.BootSeconds), seconds(worker.BootSeconds))
 		}
 	}
 	return b.String()
+}
+
+func seconds(n *int) string {
+	if n == nil {
+		return "not measured"
+	}
+	return fmt.Sprintf("%d s", *n)
 }
 
 func mib(bytes int64) string {
@@ -100,40 +111,4 @@ func mib(bytes int64) string {
 		return "0"
 	}
 	return fmt.Sprintf("%d MiB", bytes>>20)
-}
-
-// exampleRoll shows the files of a roll in testdata, which has to work with the built-in ones.
-func exampleRoll(t *testing.T, catalog *rolls.Catalog, name string) string {
-	t.Helper()
-	r, err := rolls.Load(os.DirFS("testdata"), name)
-	if err != nil {
-		t.Fatal(err)
-	}
-	all := []*rolls.Roll{r}
-	all = append(all, catalog.Rolls()...)
-	with, err := rolls.NewCatalog(all...)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, appliance := range []string{rolls.ApplianceFrontend, rolls.ApplianceWorker} {
-		if _, err := with.Resolve([]string{name, "openmpi", "python", "modules"}, appliance); err != nil {
-			t.Error(err)
-		}
-	}
-	var b strings.Builder
-	files := []string{"roll.yaml"}
-	for f := range r.Files {
-		if f != "roll.yaml" {
-			files = append(files, f)
-		}
-	}
-	slices.Sort(files[1:])
-	for _, f := range files {
-		text, err := os.ReadFile(filepath.Join("testdata", name, f))
-		if err != nil {
-			t.Fatal(err)
-		}
-		fmt.Fprintf(&b, "\n`%s`:\n\n```\n%s```\n", f, text)
-	}
-	return b.String() + "\n"
 }

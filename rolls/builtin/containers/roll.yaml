@@ -1,10 +1,11 @@
 name: containers
-version: "1.0"
+version: "1.1"
 description: Podman, with which every account runs containers, also in jobs
 requires: [base, home, users]
 apply:
   "*":
-    packages: [aardvark-dns, catatonit, crun, iptables, netavark, podman, slirp4netns, uidmap]
+    packages: [aardvark-dns, catatonit, crun, iptables, netavark, podman, uidmap]
+    packagesOn: {debian-12: [slirp4netns], debian-13: [passt]} # the network of accounts' containers
     files:
       - {path: /etc/containers/containers.conf, source: containers.conf}
       - {path: /etc/containers/storage.conf, source: storage.conf}
@@ -17,7 +18,14 @@ apply:
       - {path: /etc/subuid, source: subids, live: true}
       - {path: /etc/subgid, source: subids, live: true}
       - {path: /etc/tmpfiles.d/vcn-containers.conf, source: tmpfiles, live: true}
-    # Containers that root starts at boot, and Docker's API for root.
-    disable: [podman-auto-update.service, podman-auto-update.timer, podman-restart.service, podman.service, podman.socket]
+    # Containers that root starts at boot, addresses by DHCP for them, and Docker's API for root.
+    disable:
+      - netavark-dhcp-proxy.service
+      - netavark-dhcp-proxy.socket
+      - podman-auto-update.service
+      - podman-auto-update.timer
+      - podman-restart.service
+      - podman.service
+      - podman.socket
     reload: [systemd-tmpfiles --create /etc/tmpfiles.d/vcn-containers.conf]
     ready: ['/usr/lib/vcn/containers-ready {{with .Users}}{{(index . 0).Name}}{{end}}']

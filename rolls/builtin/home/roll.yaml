@@ -33,7 +33,6 @@ apply:
       - {path: /etc/vcn/quota, source: quota.list, live: true}
       - {path: /etc/exports, source: exports}
       - {path: /etc/systemd/system/nfs-server.service.d/vcn.conf, source: nfs-server.conf}
-    scripts: [fsidd.sh]
     enable: [vcn-volumes.service, nfs-server.service]
     disable: [fsidd.service, nfs-idmapd.service, quota.service, quotarpc.service]
     reload: [/usr/lib/vcn/quota]

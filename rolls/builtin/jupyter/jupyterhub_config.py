@@ -70,6 +70,7 @@ class LinkHandler(BaseHandler):
 class LinkAuthenticator(Authenticator):
     """Lets accounts in that come with a link, for as long as the cluster has them."""
 
+    allow_all = any_allow_config = True  # member decides
     auth_refresh_age = 60
     refresh_pre_spawn = True
     custom_html = f"<p>{ADVICE}</p>"

@@ -7,7 +7,8 @@ secrets:
   - {name: key, kind: ssh-ed25519} # with which the server reaches the workers
 apply:
   frontend:
-    packages: [oar-server, oar-server-pgsql, oar-user, oar-user-pgsql, postgresql-15]
+    packages: [oar-server, oar-server-pgsql, oar-user, oar-user-pgsql]
+    packagesOn: {debian-12: [postgresql-15], debian-13: [postgresql-17]}
     files:
       - {path: /etc/oar/oar.conf, source: oar.conf, mode: "0600", owner: "oar:root"}
       - {path: /etc/systemd/system/oar-server.service, source: oar-server.service}
@@ -22,7 +23,7 @@ apply:
       - {path: /var/lib/oar/.ssh/id_ed25519, secret: key, mode: "0600", owner: "oar:oar"}
     scripts: [tables.sh]
     enable: [oar-server.service]
-    disable: [postgresql.service]
+    disable: [oar-accounting.timer, postgresql.service]
     keep: [/var/lib/oar/db]
     reload: [/usr/lib/vcn/oar-nodes]
     ready: ['/usr/lib/vcn/oar-ready {{len .Workers}} {{with .Users}}{{(index . 0).Name}}{{end}}']
@@ -33,8 +34,9 @@ apply:
       - {path: /etc/systemd/system/oar-node.service, source: oar-node.service}
     seed:
       - {path: /var/lib/oar/.ssh/authorized_keys, source: authorized_keys, mode: "0600", owner: "oar:oar"}
-    scripts: [hostkey.sh]
+    scripts: [logins.sh]
     enable: [oar-node.service]
+    disable: [oar-node-script.service, oar-nodecheck.timer]
     ready: ['systemctl -q is-active oar-node.service || { echo "the server of OAR cannot start jobs here yet"; exit 1; }']
   login:
     files:

@@ -3,4 +3,4 @@
 cd /
 # /usr/bin/psql is a script in Perl that looks for this program.
 exec timeout 20 setpriv --reuid oar --regid oar --clear-groups \
-	/usr/lib/postgresql/15/bin/psql -X -q -A -t -F ' ' -1 -v ON_ERROR_STOP=1 -h /run/vcn-oar-db oar
+	/usr/lib/vcn/postgresql/psql -X -q -A -t -F ' ' -1 -v ON_ERROR_STOP=1 -h /run/vcn-oar-db oar

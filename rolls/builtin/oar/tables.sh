@@ -1,10 +1,15 @@
 #!/bin/sh
 # Makes OAR's database: on a node it would take some time, at the first boot.
 set -eu
-data=/var/lib/oar/db run=/run/vcn-oar-db bin=/usr/lib/postgresql/15/bin tables=/usr/lib/oar/database
+data=/var/lib/oar/db run=/run/vcn-oar-db bin=/usr/lib/vcn/postgresql tables=/usr/lib/oar/database
+case $VCN_OS in
+debian-12) release=15 llvm=libllvm14 ;;
+*) release=17 llvm=libllvm19 ;;
+esac
+ln -s /usr/lib/postgresql/$release/bin $bin
 as_oar() { setpriv --reuid oar --regid oar --clear-groups env HOME=/var/lib/oar LC_ALL=C "$@"; }
 rm -f /var/lib/oar/.ssh/id_rsa* # each cluster has a key of its own
-pg_dropcluster 15 main
+pg_dropcluster $release main
 install -d -o oar -g oar -m 700 $data $run
 cd /
 as_oar $bin/initdb -D $data -E UTF8 --locale=C --auth-local=peer --no-sync >/dev/null
@@ -19,11 +24,16 @@ as_oar psql -q -h $run postgres -c 'CREATE DATABASE oar'
 for f in pg_structure default_data pg_default_admission_rules; do
 	as_oar psql -q -v ON_ERROR_STOP=1 -h $run oar -f $tables/$f.sql
 done
+if [ "$VCN_OS" != debian-12 ]; then
+	# OAR 2.6 lists workers by this name. At level 2 it would log its every step.
+	as_oar psql -q -v ON_ERROR_STOP=1 -h $run oar -c 'ALTER TABLE resources ADD host varchar(100) GENERATED ALWAYS AS (network_address) STORED'
+	sed -i 's/^LOG_LEVEL=.*/LOG_LEVEL="1"/' /etc/oar/oar.conf
+fi
 as_oar $bin/pg_ctl -D $data -w -m fast stop >/dev/null
 rm -rf $run
 
 # PostgreSQL would compile large queries with LLVM, which has 130 MiB. An empty package takes its place.
-for name in libllvm14 libz3-4; do
+for name in $llvm libz3-4; do
 	version=$(dpkg-query -W -f '${Version}' "$name")
 	mkdir -p "$name/DEBIAN"
 	cat >"$name/DEBIAN/control" <<END
@@ -37,4 +47,4 @@ Description: empty: nothing here needs it to run
 END
 	dpkg-deb -Znone --root-owner-group --build "$name" "$name.deb" >/dev/null
 done
-dpkg -i libllvm14.deb libz3-4.deb
+dpkg -i $llvm.deb libz3-4.deb

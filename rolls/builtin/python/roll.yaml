@@ -1,5 +1,5 @@
 name: python
-version: "1.0"
+version: "1.1"
 description: Python with venv, pip, NumPy, SciPy, pandas and Matplotlib on every node
 requires: [base, home]
 apply:

@@ -16,7 +16,7 @@ func EmulatedCPU() string { return "max," + strings.Join(SlowFeatures, "=off,") 
 // the options save. The IDE drivers are not in the list, because a node's seed is on an IDE CD-ROM.
 const emulatedCmdline = "quiet mitigations=off random.trust_cpu=on no_timer_check cryptomgr.notests norandmaps " +
 	"rcupdate.rcu_expedited=1 8250.nr_uarts=1 init_on_alloc=0 initcall_blacklist=tracer_init_tracefs,trace_eval_init " +
-	"modprobe.blacklist=kvm_amd,kvm,aesni_intel,ghash_clmulni_intel,sha512_ssse3,sha256_ssse3,sha1_ssse3," +
+	"lsm=landlock,lockdown,yama,apparmor modprobe.blacklist=kvm_amd,kvm,aesni_intel,ghash_clmulni_intel,sha512_ssse3,sha256_ssse3,sha1_ssse3," +
 	"crct10dif_pclmul,crc32_pclmul,powernow_k8,acpi_cpufreq,serio_raw,pcspkr"
 
 // EmulatedCmdline returns the kernel options of an emulated machine. tscKHz is the result of TSCKHz.

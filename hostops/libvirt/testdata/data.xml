@@ -9,7 +9,7 @@
     <type arch="x86_64" machine="pc">hvm</type>
     <kernel>/var/lib/vcn/images/x/vmlinuz</kernel>
     <initrd>/var/lib/vcn/images/x/initrd</initrd>
-    <cmdline>console=ttyS0 panic=-1 net.ifnames=0 quiet mitigations=off random.trust_cpu=on no_timer_check cryptomgr.notests norandmaps rcupdate.rcu_expedited=1 8250.nr_uarts=1 init_on_alloc=0 initcall_blacklist=tracer_init_tracefs,trace_eval_init modprobe.blacklist=kvm_amd,kvm,aesni_intel,ghash_clmulni_intel,sha512_ssse3,sha256_ssse3,sha1_ssse3,crct10dif_pclmul,crc32_pclmul,powernow_k8,acpi_cpufreq,serio_raw,pcspkr tsc=reliable tsc_early_khz=2596134 root=/dev/vda rw</cmdline>
+    <cmdline>console=ttyS0 panic=-1 net.ifnames=0 quiet mitigations=off random.trust_cpu=on no_timer_check cryptomgr.notests norandmaps rcupdate.rcu_expedited=1 8250.nr_uarts=1 init_on_alloc=0 initcall_blacklist=tracer_init_tracefs,trace_eval_init lsm=landlock,lockdown,yama,apparmor modprobe.blacklist=kvm_amd,kvm,aesni_intel,ghash_clmulni_intel,sha512_ssse3,sha256_ssse3,sha1_ssse3,crct10dif_pclmul,crc32_pclmul,powernow_k8,acpi_cpufreq,serio_raw,pcspkr tsc=reliable tsc_early_khz=2596134 root=/dev/vda rw</cmdline>
   </os>
   <features>
     <acpi></acpi>

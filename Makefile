@@ -174,6 +174,7 @@ SCENARIOS ?= TestFarm|TestClass|TestCourse|TestAppliances|TestRolls
 scenarios: TIMEOUT = 4h
 scenarios: build test-images ## the farm, the class, a course in a browser, a cluster of several appliances, and each roll on each system, with real guests; not a part of "make test"; as root
 	$(TEST) $(TAGGED)rooted,scenarios -run '$(SCENARIOS)' -v ./test/e2e
+	$(TEST) $(TAGGED)rooted,scenarios -run TestDebiansFullKernel -v ./hostops/images
 	$(TEST) $(TAGGED)scenarios -run TestListsSuitEverybody ./daemon/webui
 
 test-long: scenarios lab-install upgrade-first test-clients ## all tests that are no part of "make test"; as root

@@ -33,19 +33,20 @@ const (
 	PathVolumes  = "/v1/volumes"      // GET List[Volume] (?project=); POST VolumeRequest 201 Volume (header Idempotency-Key); GET /{id or name} Volume; PATCH VolumeChange 200 Volume; DELETE 202 Volume
 	PathPolicy   = "/v1/policy"       // GET Policy; PUT Policy (operators)
 	// PathProjects/{name}/members: GET List[ProjectMember]; POST MemberRequest: ProjectMember; /{who}: DELETE ProjectMember
-	PathProjects   = "/v1/projects"   // GET List[Project]; POST ProjectSpec 201 ProjectDetail; /{name}: GET ProjectDetail, PUT ProjectSpec, DELETE 204; POST /{name}/suspend SuspendRequest, /{name}/resume
-	PathEvents     = "/v1/events"     // GET EventList (?after=N&wait=30s)
-	PathHosts      = "/v1/hosts"      // GET List[Host]; POST /{id or name}/cordon CordonRequest, /{id or name}/uncordon UncordonRequest: Host; /{id or name}/forget ForgetRequest: HostLoss (?dryRun=true), /{id or name}/maintenance MaintenanceRequest: MaintenancePlan (?dryRun=true); DELETE /{id or name}/maintenance/{id} 204; /{id or name}/drain: GET Drain, POST DrainRequest 202 Drain, DELETE 204
-	PathInstalls   = "/v1/installs"   // GET List[Install]; POST InstallRequest 202 Install; POST /{mac}/erase EraseRequest 200 Install; DELETE /{mac} 204
-	PathLeases     = "/v1/leases"     // GET List[Lease]
-	PathImages     = "/v1/images"     // GET List[Image]; POST ImageRequest 202 List[Image]
-	PathRolls      = "/v1/rolls"      // GET List[Roll]; GET /{name or name@version} Roll; POST the roll's files (a tar, compressed with gzip) 201 Roll; DELETE /{name@version} 204
-	PathKey        = "/v1/key"        // with a one-time code as token: GET KeyAnswer; PUT KeyRequest: KeyAnswer
-	PathPackages   = "/v1/packages"   // GET List[Package] (?search=WORDS)
-	PathTokens     = "/v1/tokens"     // GET List[Token]; POST TokenRequest 201 Token; DELETE /{id} 204; GET /self Token: the one that asks
-	PathJoin       = "/v1/join"       // POST JoinRequest with a join token: JoinResponse
-	PathWorkspaces = "/v1/workspaces" // GET List[Workspace]; GET /{id} Workspace; PUT /{id}/keys KeyRequest: Workspace
-	PathCourses    = "/v1/courses"    // /{id or name}/links: GET Links; POST LinksRequest: Links; DELETE /{account} 204
+	PathProjects   = "/v1/projects"    // GET List[Project]; POST ProjectSpec 201 ProjectDetail; /{name}: GET ProjectDetail, PUT ProjectSpec, DELETE 204; POST /{name}/suspend SuspendRequest, /{name}/resume
+	PathEvents     = "/v1/events"      // GET EventList (?after=N&wait=30s)
+	PathHosts      = "/v1/hosts"       // GET List[Host]; POST /{id or name}/cordon CordonRequest, /{id or name}/uncordon UncordonRequest: Host; /{id or name}/forget ForgetRequest: HostLoss (?dryRun=true), /{id or name}/maintenance MaintenanceRequest: MaintenancePlan (?dryRun=true); DELETE /{id or name}/maintenance/{id} 204; /{id or name}/drain: GET Drain, POST DrainRequest 202 Drain, DELETE 204
+	PathInstalls   = "/v1/installs"    // GET List[Install]; POST InstallRequest 202 Install; POST /{mac}/erase EraseRequest 200 Install; DELETE /{mac} 204
+	PathLeases     = "/v1/leases"      // GET List[Lease]
+	PathImages     = "/v1/images"      // GET List[Image]; POST ImageRequest 202 List[Image]
+	PathRolls      = "/v1/rolls"       // GET List[Roll]; GET /{name or name@version} Roll; POST the roll's files (a tar, compressed with gzip) 201 Roll; DELETE /{name@version} 204
+	PathRollChecks = "/v1/roll-checks" // POST the files of a roll, as for PathRolls: Roll, which is not added
+	PathKey        = "/v1/key"         // with a one-time code as token: GET KeyAnswer; PUT KeyRequest: KeyAnswer
+	PathPackages   = "/v1/packages"    // GET List[Package] (?search=WORDS)
+	PathTokens     = "/v1/tokens"      // GET List[Token]; POST TokenRequest 201 Token; DELETE /{id} 204; GET /self Token: the one that asks
+	PathJoin       = "/v1/join"        // POST JoinRequest with a join token: JoinResponse
+	PathWorkspaces = "/v1/workspaces"  // GET List[Workspace]; GET /{id} Workspace; PUT /{id}/keys KeyRequest: Workspace
+	PathCourses    = "/v1/courses"     // /{id or name}/links: GET Links; POST LinksRequest: Links; DELETE /{account} 204
 	// PathLoginLink is on each host for itself: the link leads to the host that made it.
 	PathLoginLink = "/login/link" // POST, no body: 201 LoginLink
 	PathHealth    = "/healthz"    // GET, no token: 200 when the host can serve, 503 with why

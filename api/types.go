@@ -388,6 +388,7 @@ type Image struct {
 	State     string   `json:"state" enum:"wanted,building,ready,failed"`
 	Message   string   `json:"message,omitempty"`
 	Failure   string   `json:"failure,omitempty" doc:"where its last build failed, and why; until it is built"`
+	Output    string   `json:"output,omitempty" doc:"the end of what the scripts of added rolls printed in its last build, without control sequences"`
 	Size      Quantity `json:"size,omitempty"`
 	SizeBytes int64    `json:"sizeBytes,omitempty"`
 	Hosts     []string `json:"hosts,omitempty"`
@@ -395,18 +396,20 @@ type Image struct {
 
 // Roll is a software bundle as the API shows it.
 type Roll struct {
-	Name        string     `json:"name"`
-	Version     string     `json:"version"`
-	Description string     `json:"description"`
-	Requires    []string   `json:"requires,omitempty"`
-	Conflicts   []string   `json:"conflicts,omitempty"`
-	Appliances  []string   `json:"appliances"`
-	Systems     []string   `json:"systems,omitempty" doc:"operating systems on which it works, with the rolls that it requires"`
-	Digest      string     `json:"digest"`
-	Added       *time.Time `json:"added,omitempty" doc:"when an operator added it; without it, it comes with vcn"`
-	AddedBy     string     `json:"addedBy,omitempty"`
-	Project     string     `json:"project,omitempty" doc:"the only project that may use it; without it, all may"`
-	Apps        []RollApp  `json:"apps,omitempty" doc:"the web applications that it serves on the frontend"`
+	Name        string       `json:"name"`
+	Version     string       `json:"version"`
+	Description string       `json:"description"`
+	Requires    []string     `json:"requires,omitempty"`
+	Conflicts   []string     `json:"conflicts,omitempty"`
+	Appliances  []string     `json:"appliances"`
+	Systems     []string     `json:"systems,omitempty" doc:"operating systems on which it works, with the rolls that it requires"`
+	Digest      string       `json:"digest"`
+	Added       *time.Time   `json:"added,omitempty" doc:"when an operator added it; without it, it comes with vcn"`
+	AddedBy     string       `json:"addedBy,omitempty"`
+	Project     string       `json:"project,omitempty" doc:"the only project that may use it; without it, all may"`
+	Apps        []RollApp    `json:"apps,omitempty" doc:"the web applications that it serves on the frontend"`
+	Sources     []RollSource `json:"sources,omitempty" doc:"its own sources of packages"`
+	Notes       []string     `json:"notes,omitempty" doc:"what may not be meant in an added roll; when it is added or checked, also what is known of its packages"`
 	// Adds is empty where nobody has measured it.
 	Adds []RollSize `json:"adds,omitempty" doc:"what it adds to the images of frontends and workers; not there for rolls that every cluster has, for old versions, and for added rolls if the host that answers has no lists of packages"`
 	// Brings is only in the answer about one roll.
@@ -426,6 +429,7 @@ type RollPart struct {
 	Appliance  string              `json:"appliance" doc:"* is every one"`
 	Packages   []string            `json:"packages,omitempty" doc:"Debian packages"`
 	PackagesOn map[string][]string `json:"packagesOn,omitempty" doc:"further packages, by operating system"`
+	Kernel     string              `json:"kernel,omitempty" doc:"the package that takes the place of the cloud kernel"`
 	Files      []string            `json:"files,omitempty" doc:"their paths on a node"`
 	Services   []string            `json:"services,omitempty" doc:"systemd units that run"`
 	Masked     []string            `json:"masked,omitempty" doc:"systemd units that cannot start"`

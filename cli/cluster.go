@@ -81,8 +81,12 @@ func (a *app) imageBuildCommand() *cobra.Command {
 		Long: `Asks that the images of these rolls and packages exist and waits until they do, with progress.
 Images that exist are built again with --fresh alone: from the packages of today, for new disks.
 An image whose build has failed is tried anew. Ctrl-C ends the waiting, not the build.
-It needs an operator's token; a project's images are built when it books.`,
+It shows the end of what the scripts of added rolls have printed.
+
+A project tries its rolls this way before it books, but not with --fresh. Of the images that
+it has tried and no cluster has had, the hosts keep the last 12, for a week.`,
 		Example: examples("Frontend and worker with Slurm", "vcnctl image build --rolls slurm",
+			"Try a roll of your own", "vcnctl image build --rolls slurm,studio-render --os debian-13",
 			"With a compiler beside it", "vcnctl image build --rolls slurm --packages gfortran",
 			"With what Debian has corrected since", "vcnctl image build --rolls slurm --fresh"),
 		Args: exactly(0, "no arguments"),
@@ -120,13 +124,7 @@ func (a *app) imageBuild(ctx context.Context, req api.ImageRequest, noWait bool)
 		if err := printList(a, images, imageHeader, imageRow); err != nil {
 			return err
 		}
-		for _, m := range images {
-			if m.State == "failed" {
-				return &api.Problem{Status: 500, Code: api.CodeInternal, Detail: fmt.Sprintf("the image of %s failed: %s", m.Appliance, m.Message),
-					Next: "See what happened: vcnctl events"}
-			}
-		}
-		return nil
+		return a.imagesEnded(images)
 	})
 }
 

@@ -32,6 +32,15 @@ func (f *fakeAPI) rollRoutes(m *http.ServeMux) {
 		added = []api.Roll{{Name: got.Name, Version: got.Version, Description: got.Description, Appliances: got.Appliances(), Digest: got.Digest(), Added: &fakeNow, AddedBy: "an operator"}}
 		fakeAnswer(w, 201, added[0])
 	})
+	m.HandleFunc("POST "+api.PathRollChecks, func(w http.ResponseWriter, r *http.Request) {
+		b, _ := io.ReadAll(r.Body)
+		got, err := rolls.LoadArchive(b)
+		if err != nil || slices.Contains(got.Apply["*"].Packages, "hello") {
+			fakeAnswer(w, 422, api.Invalid("the roll cannot be added: no such package: hello", []api.FieldError{{Field: "roll.yaml: apply.*.packages[0]", Value: "hello", Want: "perhaps jello"}}))
+			return
+		}
+		fakeAnswer(w, 200, api.Roll{Notes: append(got.Notes(), "Its packages on debian-13 are not checked.")})
+	})
 	m.HandleFunc("DELETE "+api.PathRolls+"/{ref}", func(w http.ResponseWriter, r *http.Request) {
 		if ref := r.PathValue("ref"); ref != "render@1.2" {
 			fakeProblem(w, 409, api.CodeConflict, "roll "+ref+" comes with vcn", "")

@@ -396,6 +396,10 @@ func (f *fakeAPI) listImages(w http.ResponseWriter, _ *http.Request) {
 		switch {
 		case m.State == "ready" && slices.Contains(m.Rolls, "broken"):
 			m.State, m.Message = "failed", "package missing"
+		case m.State == "ready" && slices.Contains(m.Rolls, "typo"):
+			m.State, m.Message, m.Output = "failed", "mkdri: not found", "+ typo@1: post.sh\nmkdri: not found"
+		case m.State == "ready" && slices.Contains(m.Rolls, "render"):
+			m.Message, m.Output = "", "+ render@1.2: post.sh\n\x1b[2Jset up as "+m.Appliance
 		case m.State == "ready":
 			m.Message, m.Size, m.Hosts = "", 415*api.MiB, []string{"h1", "h2"}
 		case m.State == "building":

@@ -84,6 +84,9 @@ func (a *app) showRoll(r api.Roll) {
 	a.pairs("Name", r.Name, "Version", r.Version, "Description", r.Description, "Systems", strings.Join(r.Systems, ", "),
 		"Requires", strings.Join(r.Requires, ", "), "Conflicts", strings.Join(r.Conflicts, ", "), "Digest", r.Digest, "Added", a.rollAdded(r),
 		"On the frontend", rollAdds(r, "frontend"), "On a worker", rollAdds(r, "worker"))
+	for _, s := range r.Sources {
+		a.pairs("Source on "+printable(s.OS), s.Line)
+	}
 	for _, app := range r.Apps {
 		fmt.Fprintf(a.stdout, "\nWeb application %s:\n", printable(app.Name))
 		at := cmp.Or(app.Socket, fmt.Sprint("port ", app.Port))
@@ -102,7 +105,7 @@ func (a *app) showRoll(r api.Roll) {
 		for _, list := range []struct {
 			name  string
 			items []string
-		}{{"packages", p.Packages}, {api.OSDebian12, p.PackagesOn[api.OSDebian12]}, {api.OSDebian13, p.PackagesOn[api.OSDebian13]}, {"services", p.Services}, {"masked", p.Masked}, {"files", p.Files},
+		}{{"packages", p.Packages}, {api.OSDebian12, p.PackagesOn[api.OSDebian12]}, {api.OSDebian13, p.PackagesOn[api.OSDebian13]}, {"kernel", strings.Fields(p.Kernel)}, {"services", p.Services}, {"masked", p.Masked}, {"files", p.Files},
 			{"scripts", p.Scripts}, {"firstRun", p.FirstRun}, {"ready", p.Ready}, {"reload", p.Reload}} {
 			if len(list.items) > 0 {
 				fmt.Fprintf(a.stdout, "  %-9s %s\n", list.name, printable(strings.Join(list.items, "\n"+strings.Repeat(" ", 12))))
@@ -112,16 +115,22 @@ func (a *app) showRoll(r api.Roll) {
 }
 
 func (a *app) rollCheckCommand() *cobra.Command {
-	return &cobra.Command{
+	var offline bool
+	c := &cobra.Command{
 		Use: "check DIR", Short: "Check a roll of one's own",
 		Long: `Reads the directory of a roll and says what is wrong: the file, the line, the field, its
 value and what would be right. It also tries the roll together with those that come with
-vcn: whether they write the same files, and whether each template fits a node. No
-host is asked.`,
-		Example: examples("The roll in ./render", "vcnctl roll check ./render"),
+vcn: whether they write the same files, and whether each template fits a node.
+
+A host checks the names of its packages, for each system that the roll claims. Without a
+host the command says so, and succeeds. To try its scripts, add it and run vcnctl image build.`,
+		Example: examples("The roll in ./render", "vcnctl roll check ./render", "Without asking a host", "vcnctl roll check ./render --offline"),
 		Args:    exactly(1, "the DIR of a roll"),
-		RunE: a.run(func(_ context.Context, args []string) error {
+		RunE: a.run(func(ctx context.Context, args []string) error {
 			r, err := rolldir.Read(args[0])
+			if err == nil && !offline {
+				err = a.checkPackages(ctx, &r)
+			}
 			if err != nil {
 				return err
 			}
@@ -134,11 +143,13 @@ host is asked.`,
 			})
 		}),
 	}
+	c.Flags().BoolVar(&offline, "offline", false, "ask no host, and leave the packages unchecked")
+	return c
 }
 
 func (a *app) rollNotes(r rolldir.Roll) {
 	for _, note := range r.Notes {
-		a.note("%s", note)
+		a.note("%s", printable(note))
 	}
 }
 
@@ -161,9 +172,10 @@ name begins with that of the project; a virtual machine applies it to the images
 			if err != nil {
 				return err
 			}
+			addNotes(&dir, r.Notes)
 			a.rollNotes(dir)
 			return a.print(r, func() {
-				fmt.Fprintf(a.stdout, "Roll %s@%s is there.\nUse it: vcnctl reserve NAME --rolls %[1]s\n", r.Name, r.Version)
+				fmt.Fprintf(a.stdout, "Roll %s@%s is there.\nTry it: vcnctl image build --rolls %[1]s\nUse it: vcnctl reserve NAME --rolls %[1]s\n", r.Name, r.Version)
 			})
 		}),
 	}

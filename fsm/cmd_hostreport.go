@@ -67,6 +67,7 @@ func (s *survey) merge(objects []Object) {
 	fresh := map[string]*objectRow{}
 	for _, o := range objects {
 		o.Message, o.Full = clip(o.Message), clip(o.Full)
+		o.Output = t.clipOutput(o.Output)
 		switch data, ok := first[DataVolume](t.reader, tabDataVolumes, "id", key(o.ID)); {
 		case ok && o.Kind == KindVolume:
 			o.Reservation = data.Of // a project's outlives each

@@ -17,7 +17,7 @@ type ImageWant struct {
 	Builder string // host ID; may be empty until one is known
 	// Unchecked says why it is not known whether its packages can be installed.
 	Unchecked string `json:",omitempty"`
-	// Project is whose reservation asks; empty for an operator or the leader.
+	// Project is who asks, for a reservation or as a trial; empty for an operator or the leader.
 	Project string `json:",omitempty"`
 }
 
@@ -78,12 +78,14 @@ func (t *tx) askImage(c ImageWant, booked bool) error {
 		}
 		img.Project = c.Project
 		img.Builder, img.State, img.Message, img.Lasting = c.Builder, ImageWanted, clip(c.Unchecked), false
+		img.Output = ""
 		t.touch(c.Builder)
 	}
+	asker := !booked && t.noteAsker(&img, c.Project, named || back, assigned)
 	if !booked || assigned || named || back {
 		img.Booked = booked
 	}
-	if had && !assigned && !named && !back && img.Booked == old.Booked {
+	if had && !assigned && !named && !back && !asker && img.Booked == old.Booked {
 		return nil // as most bookings find it
 	}
 	t.put(tabImages, &img)

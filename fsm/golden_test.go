@@ -67,7 +67,7 @@ func samples() []Command {
 		init,
 		HostRegister{host},
 		HostStatusSet{Host: "a", Status: HostDead, Away: at},
-		HostReport{Host: "a", Applied: 7, Objects: []Object{{Kind: KindImage, Lasting: true, ID: "rec", Reservation: "r", Node: "n",
+		HostReport{Host: "a", Applied: 7, Objects: []Object{{Kind: KindImage, Lasting: true, Output: "said", ID: "rec", Reservation: "r", Node: "n",
 			Generation: 1, State: ObjReady, Message: "m", Digest: "d", SizeBytes: 1, BootOnly: true, Migration: 9, Config: api.ConfigFailed, Measured: true, Full: "f"}}},
 		TokenCreate{Token: token, By: "op"},
 		TokenRevoke{ID: "t", By: "op"},

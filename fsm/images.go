@@ -26,7 +26,7 @@ func (t *tx) learnImage(host, recipe string) bool {
 	case img.Digest != "":
 		return false
 	case o.whole(""):
-		img.Digest, img.SizeBytes = o.Digest, o.SizeBytes
+		img.Digest, img.SizeBytes, img.Output = o.Digest, o.SizeBytes, o.Output
 		img.State, img.Message, img.Failure, img.Builder, img.Lasting = ImageReady, "", "", "", false
 		if had && old.Builder != "" {
 			t.touch(old.Builder)
@@ -34,7 +34,7 @@ func (t *tx) learnImage(host, recipe string) bool {
 	case !had || o == nil || img.Builder != host:
 		return false
 	case o.State == ObjFailed:
-		img.State, img.Message = ImageFailed, o.Message
+		img.State, img.Message, img.Output = ImageFailed, o.Message, o.Output
 		if t.rules >= FormatSecondRelease {
 			img.Failure = clip("on " + t.hostName(host) + ": " + o.Message)
 		}
@@ -160,7 +160,7 @@ func (r reader) imageHosts(recipe string) []string {
 }
 
 // useless says that no disk was cloned from an image, and that none will be: it has a later edition, or
-// no reservation of the last ClosedLife names it.
+// it is not young and no reservation of the last ClosedLife names it.
 func (r reader) useless(recipe string, now time.Time) bool {
 	img, ok := first[Image](r, tabImages, "id", key(recipe))
 	switch {
@@ -168,7 +168,7 @@ func (r reader) useless(recipe string, now time.Time) bool {
 		return false
 	case r.latest(recipe) != recipe:
 		return true
-	case now.Sub(img.Wanted) < ClosedLife:
+	case r.young(img, now):
 		return false
 	}
 	named := cmp.Or(img.First, recipe)

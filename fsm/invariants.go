@@ -410,6 +410,9 @@ func (v *View) checkImagesKept() error {
 		if (i.Digest != "") != (i.State == ImageReady) || i.Digest != "" && i.Builder != "" {
 			return fmt.Errorf("image %s is %s with digest %q and builder %q", i.Recipe, i.State, i.Digest, i.Builder)
 		}
+		if i.Trial && len(i.TriedBy) == 0 {
+			return fmt.Errorf("image %s is a trial of no project", i.Recipe)
+		}
 		if users := v.users(i.Recipe); i.Retired && len(users) > 0 {
 			return fmt.Errorf("hosts remove image %s, and %s has disks of it", i.Recipe, users[0])
 		}

@@ -76,6 +76,11 @@ const (
 	BytesMax = 1 << 50
 	// BuildsMax bounds the images that are still to be built for one project.
 	BuildsMax = 24
+	// TrialsKept is how many of the images that a project has only tried are kept, and TrialLife for how long.
+	TrialsKept = 12
+	TrialLife  = 7 * 24 * time.Hour
+	// OutputBytesMax bounds the output of a build's scripts; its beginning is cut.
+	OutputBytesMax = 8 << 10
 	// SourcesMax bounds the sources named for one image in one assignment.
 	SourcesMax = 8
 	// RollArchiveBytesMax bounds the files of one added roll, ProjectRollsBytesMax those of one

@@ -120,6 +120,7 @@ type Object struct {
 	SizeBytes   int64  // image
 	BootOnly    bool   // image without its root disk
 	Lasting     bool   `json:",omitzero"`  // image: its build has failed, and would on every host
+	Output      string `json:",omitempty"` // image, from its builder: what its scripts printed
 	Migration   uint64 `json:",omitempty"` // volume: VolumeWork.Migration, once the new host is admitted
 	// Config is api.ConfigUpdating or api.ConfigFailed while a ready node lacks the configuration of the
 	// host's assignment. Message says why.
@@ -403,6 +404,9 @@ type Image struct {
 	Failure   string   `json:",omitempty"` // until it is built: where its last build failed, and why
 	Lasting   bool     `json:",omitzero"`  // its recipe is at fault: only an ImageWant has it built again
 	Booked    bool     `json:",omitzero"`  // only reservations have asked for it, so its build ends with the last of them
+	TriedBy   []string `json:",omitempty"` // projects that asked for it without a reservation, sorted
+	Trial     bool     `json:",omitzero"`  // it was built for such a project, and no operator has asked for it
+	Output    string   `json:",omitempty"` // what the scripts of its last build printed
 	SizeBytes int64
 	Wanted    time.Time
 }

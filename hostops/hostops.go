@@ -341,7 +341,9 @@ type BuildError struct {
 	Cause string
 	// Lasting says that the recipe is at fault, so that every host would fail again.
 	Lasting bool
-	Err     error
+	// Output is what rolls.Manifest.Output would have been.
+	Output string
+	Err    error
 }
 
 func (e *BuildError) Error() string { return e.Err.Error() }

@@ -1,6 +1,7 @@
 package rolls
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -287,7 +288,7 @@ func (r Recipe) checkAppliance() error {
 
 // clashes refuses two claims to one path or to one name of an application, or a unit both enabled and masked.
 func (r Recipe) clashes() error {
-	if err := r.appClashes(); err != nil {
+	if err := cmp.Or(r.appClashes(), r.kernelClashes()); err != nil {
 		return err
 	}
 	for _, list := range [][]File{r.Files(), r.Seed()} {

@@ -102,7 +102,7 @@ func (c *checker) shapeFields(field string, m map[string]any, t reflect.Type) ma
 // fieldsOf returns the fields that roll.yaml has for a struct.
 func fieldsOf(t reflect.Type) (names []string, types []reflect.Type) {
 	for f := range t.Fields() {
-		if name, _, _ := strings.Cut(f.Tag.Get("json"), ","); name != "-" {
+		if name, _, _ := strings.Cut(f.Tag.Get("json"), ","); name != "-" && f.IsExported() {
 			names, types = append(names, name), append(types, f.Type)
 		}
 	}
@@ -136,6 +136,8 @@ func wantOf(field string, v any, t reflect.Type) string {
 		return `text; put it in quotes if it contains ": "`
 	case t.Kind() == reflect.String:
 		return "one text, not a list; put it in quotes if it begins with ["
+	case strings.HasSuffix(field, "].suites"):
+		return "a suite for each system, such as {debian-13: trixie}"
 	case t.Kind() == reflect.Map, t == reflect.TypeFor[Apply]() && isList:
 		return ofAppliance
 	case t.Kind() == reflect.Struct:

@@ -12,6 +12,8 @@ type Roll struct {
 	Conflicts   []string `json:"conflicts,omitempty"` // rolls, name
 	// Systems are those on which it works; empty: all.
 	Systems []string `json:"systems,omitempty"`
+	// Sources have packages beside those of the system, for all images with this roll.
+	Sources []Source `json:"sources,omitempty"`
 	// Apply says what it does to each appliance it applies to: "frontend",
 	// "worker", "login", "data", one of its own, or "*" for all.
 	Apply   map[string]Apply `json:"apply"`
@@ -31,7 +33,9 @@ type Apply struct {
 	Packages []string `json:"packages,omitempty"`
 	// PackagesOn has further packages by system.
 	PackagesOn map[string][]string `json:"packagesOn,omitempty"`
-	Files      []FileSpec          `json:"files,omitempty"` // copied at image time
+	// Kernel is a package that takes the place of CloudKernel.
+	Kernel string     `json:"kernel,omitempty"`
+	Files  []FileSpec `json:"files,omitempty"` // copied at image time
 	// Seed files are rendered for each node, as text/template, into its seed.
 	Seed     []FileSpec `json:"seed,omitempty"`
 	Enable   []string   `json:"enable,omitempty"`   // systemd units
@@ -105,6 +109,8 @@ type Manifest struct {
 	Groups    map[string]int    `json:"groups"`
 	Kernel    string            `json:"kernel"`  // release
 	Cmdline   string            `json:"cmdline"` // what the image wants; the host adds its own
+	// Output is the end of what the scripts of added rolls have printed, without control sequences.
+	Output string `json:"output,omitempty"`
 }
 
 // ID is a user's numbers.

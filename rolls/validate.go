@@ -70,6 +70,7 @@ func (r *Roll) validate(dir string) error {
 	}
 	c.relations()
 	c.systems()
+	c.sources()
 	c.secrets()
 	c.apps()
 	if len(r.Apply) == 0 {
@@ -158,6 +159,9 @@ func (c *checker) apply(field string, a Apply) {
 			c.bad(field+".packagesOn", name, "a system that is in systems")
 		}
 		each("packagesOn."+name, a.PackagesOn[name], rePackage.MatchString, wantPackage)
+	}
+	if a.Kernel != "" && !rePackage.MatchString(a.Kernel) {
+		c.bad(field+".kernel", a.Kernel, "the package of a kernel, such as linux-image-amd64")
 	}
 	each("enable", a.Enable, reUnit.MatchString, "a systemd unit with its suffix, such as sshd.service")
 	each("disable", a.Disable, reUnit.MatchString, "a systemd unit with its suffix, such as cron.service")

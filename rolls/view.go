@@ -88,6 +88,9 @@ func (r Recipe) With(packages []string) Recipe {
 // asked for it.
 func (r Recipe) Packages() []Entry {
 	es := r.entries(func(a Apply) []string { return a.PackagesFor(r.System) })
+	if k := r.Kernel(); k.Name != "" {
+		es = append(slices.DeleteFunc(es, func(e Entry) bool { return e.Name == CloudKernel || e.Name == k.Name }), k)
+	}
 	for _, n := range r.Extra {
 		if !slices.ContainsFunc(es, func(e Entry) bool { return e.Name == n }) {
 			es = append(es, Entry{Name: n})

@@ -222,6 +222,13 @@ func (c *Client) AddRoll(ctx context.Context, archive []byte) (api.Roll, error) 
 	return r, err
 }
 
+// CheckRoll checks the packages of a roll, of which archive has the files, and adds nothing.
+func (c *Client) CheckRoll(ctx context.Context, archive []byte) (api.Roll, error) {
+	var r api.Roll
+	_, err := c.do(ctx, call{method: http.MethodPost, path: api.PathRollChecks, body: archive, repeatable: true, out: &r})
+	return r, err
+}
+
 // RemoveRoll removes an added roll, by name@version. A project's token removes those of the project.
 func (c *Client) RemoveRoll(ctx context.Context, ref string) error {
 	_, err := c.do(ctx, call{method: http.MethodDelete, path: api.PathRolls + "/" + url.PathEscape(ref), repeatable: true})

@@ -183,7 +183,8 @@ type step struct {
 	tries   int
 	next    time.Time // not before
 	failed  string
-	lasting bool // failed is a lasting failure of a build
+	lasting bool   // failed is a lasting failure of a build
+	output  string // of the scripts of a build that has failed
 	what    string
 	// unanswered says that it has failed because a node gave no answer.
 	unanswered bool

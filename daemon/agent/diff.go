@@ -381,6 +381,9 @@ func diffImages(in diffInput) []action {
 		case ok && (im.Root != "" || w.BootOnly):
 			act.object.Digest, act.object.SizeBytes, act.object.BootOnly = im.Digest, im.SizeBytes, im.Root == ""
 			covered[im.Digest] = true
+			if w.Build { // until the state has learnt of the image
+				act.object.Output = im.Manifest.Output
+			}
 		case w.Build:
 			act.what, act.run, act.pool, act.project = "build image", buildImage(w), buildSteps, w.Project
 			act.object.State, act.object.Message = fsm.ObjWorking, "starting"

@@ -89,15 +89,28 @@ func TestBuildsThatWaitSaySoKeepNoDiskWaitingAndCanBeDropped(t *testing.T) {
 func TestALastingFailureOfABuildIsReportedAsOneAndRests(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, fake.Config{})
-		r.host.Fail("Images.Build", 1, &hostops.BuildError{Cause: "mkdri: not found", Lasting: true, Err: errors.New("many words")})
+		r.host.Fail("Images.Build", 1, &hostops.BuildError{Cause: "mkdri: not found", Lasting: true, Output: "so far", Err: errors.New("many words")})
 		r.start()
 		defer r.end()
 		r.peer.set(r.builds(1))
 		time.Sleep(time.Minute)
 		if n := r.images(func(o fsm.Object) bool {
-			return o.State == fsm.ObjFailed && o.Lasting && o.Message == "mkdri: not found"
+			return o.State == fsm.ObjFailed && o.Lasting && o.Message == "mkdri: not found" && o.Output == "so far"
 		}); n != 1 {
 			t.Errorf("after a minute %d builds are reported as failed for good", n)
 		}
 	})
+}
+
+func TestOnlyTheBuilderReportsTheOutputOfScripts(t *testing.T) {
+	im := hostops.Image{Recipe: "r", Digest: "d", Root: "root.img"}
+	im.Manifest.Output = "all done"
+	for build, want := range map[bool]string{true: "all done", false: ""} {
+		var in diffInput
+		in.assign.Images = []fsm.ImageWork{{Recipe: "r", Build: build}}
+		in.seen.images, in.seen.recipes = map[string]hostops.Image{"d": im}, map[string]string{"r": "d"}
+		if got := diffImages(in)[0].object.Output; got != want {
+			t.Errorf("as the builder (%t) it reports %q", build, got)
+		}
+	}
 }

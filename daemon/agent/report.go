@@ -38,7 +38,7 @@ func describe(acts []action, steps map[string]*step, ranBefore []fsm.Object) []f
 			case s.running && o.State == fsm.ObjWorking && s.object.Message != "":
 				o.Message = s.object.Message
 			case !s.running && s.failed != "" && act.run != nil:
-				o.Message, o.Lasting = s.failed, s.lasting
+				o.Message, o.Lasting, o.Output = s.failed, s.lasting, s.output
 				if o.State != fsm.ObjReady {
 					o.State = fsm.ObjFailed
 				}

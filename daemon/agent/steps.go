@@ -22,7 +22,7 @@ func (a *Agent) start(ctx context.Context, s *step, act action) {
 			err = a.carryOut(sctx, s, act)
 		}
 		a.mu.Lock()
-		s.running, s.lasting = false, false
+		s.running, s.lasting, s.output = false, false, ""
 		switch {
 		case errors.Is(sctx.Err(), context.Canceled):
 			s.tries, s.failed, s.next = 0, "", time.Time{}
@@ -47,7 +47,7 @@ func (s *step) fail(err error) {
 	s.failed = err.Error()
 	s.retry()
 	if build, ok := errors.AsType[*hostops.BuildError](err); ok {
-		if s.failed, s.lasting = build.Cause, build.Lasting; s.lasting {
+		if s.failed, s.lasting, s.output = build.Cause, build.Lasting, build.Output; s.lasting {
 			s.next = time.Now().Add(retryLasting)
 		}
 	}

@@ -149,13 +149,18 @@ func (c *Control) otherOperator(id string) bool {
 // WantImages has missing images of the rolls built. It returns the recipes of all of them, in the
 // order of the appliances.
 func (c *Control) WantImages(ctx context.Context, req api.ImageRequest) ([]string, error) {
+	return c.wantImages(ctx, caller.Site, req)
+}
+
+// wantImages is WantImages for the site or for a project.
+func (c *Control) wantImages(ctx context.Context, project string, req api.ImageRequest) ([]string, error) {
 	if errs := req.Validate(); len(errs) > 0 {
 		return nil, api.Invalid("the image request is not valid", errs)
 	}
 	if len(req.Appliances) == 0 {
 		req.Appliances = []string{api.FrontendName, api.DefaultWorkerAppliance}
 	}
-	w := &plan.Images{OS: req.OS, Rolls: req.Rolls, Packages: req.Packages, Appliances: req.Appliances, Fresh: req.Fresh}
+	w := &plan.Images{Project: project, OS: req.OS, Rolls: req.Rolls, Packages: req.Packages, Appliances: req.Appliances, Fresh: req.Fresh}
 	if _, err := c.commitAsk(ctx, request{}, w); err != nil && !errors.Is(err, plan.ErrNothingToDo) {
 		return nil, err
 	}

@@ -19,7 +19,7 @@ const ageingEvery = time.Hour
 // New disks are cloned from the old ones until that is done.
 func (c *Control) ageImages(ctx context.Context, v *fsm.View) (Next, error) {
 	now := c.now()
-	c.applyToImages(ctx, retirements(v, now))
+	c.applyToImages(ctx, retirements(v, now, func(fsm.Image) bool { return true }))
 	for _, img := range stale(v, now) {
 		a := &plan.Images{OS: cmp.Or(img.OS, api.OSDebian12), Rolls: img.Rolls, Packages: img.Packages, Appliances: []string{img.Appliance}, Fresh: true}
 		if _, err := c.commitAsk(ctx, request{}, a); err != nil && ctx.Err() == nil {
@@ -29,11 +29,11 @@ func (c *Control) ageImages(ctx context.Context, v *fsm.View) (Next, error) {
 	return Next{Poll: ageingEvery}, nil
 }
 
-// retirements returns a command for each image that nobody needs any more.
-func retirements(v *fsm.View, now time.Time) (out []fsm.Command) {
+// retirements returns a command for each of some images that nobody needs any more.
+func retirements(v *fsm.View, now time.Time, among func(fsm.Image) bool) (out []fsm.Command) {
 	for _, img := range v.Images() {
 		idle := img.State == fsm.ImageReady || img.State == fsm.ImageFailed && img.Builder == ""
-		if idle && v.ImageRetires(img, now) {
+		if idle && among(img) && v.ImageRetires(img, now) {
 			out = append(out, fsm.ImageRetire{Recipe: img.Recipe})
 		}
 	}

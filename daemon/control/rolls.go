@@ -71,7 +71,7 @@ func (c *Control) Roll(ctx context.Context, who caller.Caller, ref string) (api.
 	for _, a := range r.Appliances() {
 		apply := r.Apply[a]
 		part := api.RollPart{Appliance: a, Packages: apply.Packages, PackagesOn: apply.PackagesOn, Services: apply.Enable, Masked: apply.Disable,
-			Scripts: apply.Scripts, FirstRun: apply.FirstRun, Ready: apply.Ready, Reload: apply.Reload}
+			Kernel: apply.Kernel, Scripts: apply.Scripts, FirstRun: apply.FirstRun, Ready: apply.Ready, Reload: apply.Reload}
 		for _, f := range slices.Concat(apply.Files, apply.Seed) {
 			part.Files = append(part.Files, f.Path)
 		}
@@ -84,9 +84,10 @@ func (c *Control) Roll(ctx context.Context, who caller.Caller, ref string) (api.
 
 func showRoll(catalog *rolls.Catalog, r *rolls.Roll, added []fsm.AddedRoll) api.Roll {
 	out := api.Roll{Name: r.Name, Version: r.Version, Description: r.Description, Systems: rolls.SystemNames(catalog.SystemsOf(r)),
-		Requires: r.Requires, Conflicts: r.Conflicts, Appliances: r.Appliances(), Digest: r.Digest(), Apps: showApps(r.Apps)}
+		Requires: r.Requires, Conflicts: r.Conflicts, Appliances: r.Appliances(), Digest: r.Digest(), Apps: showApps(r.Apps), Sources: showSources(r)}
 	if i := slices.IndexFunc(added, func(a fsm.AddedRoll) bool { return a.ID() == r.ID() }); i >= 0 {
 		out.Added, out.AddedBy, out.Project = &added[i].Added, added[i].By, added[i].Project
+		out.Notes = r.Notes()
 	}
 	return out
 }
@@ -121,6 +122,9 @@ func (c *Control) AddRoll(ctx context.Context, who caller.Caller, archive []byte
 	if r.NamesSystems() && c.cfg.State.View().Format() <= fsm.FormatSecondRelease {
 		return api.Roll{}, c.formatProblem(fmt.Errorf("systems in a roll: %w", fsm.ErrFormat))
 	}
+	if r.NamesSourcesOrKernel() && c.cfg.State.View().Format() <= fsm.FormatSecondRelease {
+		return api.Roll{}, c.formatProblem(fmt.Errorf("sources or a kernel in a roll: %w", fsm.ErrFormat))
+	}
 	owner, shared := rollOwner(who)
 	if !shared {
 		if err := projectsRoll(owner, r); err != nil {
@@ -141,7 +145,8 @@ func (c *Control) AddRoll(ctx context.Context, who caller.Caller, archive []byte
 	if err := catalog.Try(r); err != nil {
 		return api.Roll{}, wrongRoll(err)
 	}
-	if err := c.planner.CheckRoll(ctx, catalog, r); err != nil {
+	notes, err := c.planner.CheckRoll(ctx, catalog, r)
+	if err != nil {
 		return api.Roll{}, problem(err)
 	}
 	if archive, err = rolls.Repack(archive); err != nil {
@@ -157,7 +162,9 @@ func (c *Control) AddRoll(ctx context.Context, who caller.Caller, archive []byte
 		return api.Roll{}, problem(err)
 	}
 	c.cfg.Log.Info("roll added", "roll", r.ID(), "digest", r.Digest(), "by", who.Name)
-	return c.Roll(ctx, who, r.ID())
+	out, err := c.Roll(ctx, who, r.ID())
+	out.Notes = append(out.Notes, notes...)
+	return out, err
 }
 
 // rollOwner returns the project whose rolls a caller adds and removes. shared is true if these are the
@@ -174,6 +181,9 @@ func projectsRoll(project string, r *rolls.Roll) error {
 	if !strings.HasPrefix(r.Name, project+"-") {
 		return api.Invalid("the roll cannot be added", []api.FieldError{{Field: "roll.yaml: name", Value: r.Name,
 			Want: "a name that begins with that of its project, such as " + project + "-" + r.Name}})
+	}
+	if len(r.Sources) > 0 {
+		return noSources(r)
 	}
 	if err := r.Bounded(); err != nil {
 		return wrongRoll(err)

@@ -211,6 +211,7 @@ var calls = map[string][]call{
 	"GET /v1/rolls":        {{by: owners, path: "/v1/rolls", status: 200, shows: "{roll}"}},
 	"GET /v1/rolls/{name}": {{by: owners, path: "/v1/rolls/{roll}", status: 200, foreign: 404, shows: "{roll}"}},
 	"POST /v1/rolls":       {{by: owners, path: "/v1/rolls", body: "{archive}", status: 201, foreign: 422}},
+	"POST /v1/roll-checks": {{by: owners, path: "/v1/roll-checks", body: "{archive}", status: 200}},
 	"DELETE /v1/rolls/{name}": {
 		{by: owners, path: "/v1/rolls/{roll}@1", status: 409, foreign: 404}, // its cluster has it
 		{by: owners, path: "/v1/rolls/{project}-removed@1", status: 204, foreign: 404},
@@ -250,7 +251,7 @@ var calls = map[string][]call{
 	"POST /v1/pools":                                  {{by: operators, path: "/v1/pools", body: `{"vlans":"300-309"}`, status: 200}},
 	"POST /v1/pools/remove":                           {{by: operators, path: "/v1/pools/remove", body: `{"vlans":"300-309"}`, status: 200}},
 	"PUT /v1/policy":                                  {{by: operators, path: "/v1/policy", body: `{"holdsMax":3}`, status: 200}},
-	"POST /v1/images":                                 {{by: operators, path: "/v1/images", body: `{"rolls":["slurm"]}`, status: 202}},
+	"POST /v1/images":                                 {{by: owners, path: "/v1/images", body: `{"rolls":["{roll}"]}`, status: 202, foreign: 422}},
 	"GET /v1/tokens":                                  {{by: operators, path: "/v1/tokens", status: 200, shows: "{token}"}},
 	"POST /v1/tokens":                                 {{by: operators, path: "/v1/tokens", body: `{"kind":"project","project":"{project}"}`, status: 201}},
 	"DELETE /v1/tokens/{id}":                          {{by: operators, path: "/v1/tokens/{token}", status: 204}},

@@ -23,7 +23,7 @@ var (
 	// watchedReads are the actions that get an entry although they change nothing.
 	watchedReads = []caller.Action{caller.ReadConsole, caller.OpenConsole, caller.ManageLinks, caller.SaveSnapshot}
 	// questions are the operations that are no GET, and only ask unless they make a command.
-	questions = []string{"makeOffers"}
+	questions = []string{"checkRoll", "makeOffers"}
 )
 
 func operationsByPattern(doc *huma.OpenAPI) map[string]*huma.Operation {

@@ -35,7 +35,7 @@ func imagesSeenBy(v *fsm.View, who caller.Caller) func(*fsm.Image) bool {
 	}
 	return func(i *fsm.Image) bool {
 		switch {
-		case named[cmp.Or(i.First, i.Recipe)]:
+		case named[cmp.Or(i.First, i.Recipe)], slices.ContainsFunc(i.TriedBy, who.Reaches):
 			return true
 		case slices.ContainsFunc(i.Rolls, func(id string) bool { return hidden[id] }), v.RollsRemoved(i.Rolls):
 			return false // nobody knows any more whose a removed roll was
@@ -60,7 +60,7 @@ func (s *shower) images(keep func(*fsm.Image) bool) []api.Image {
 
 func (s *shower) image(i fsm.Image) api.Image {
 	out := api.Image{Recipe: i.Recipe, Digest: i.Digest, Appliance: i.Appliance, OS: cmp.Or(i.OS, api.OSDebian12), Rolls: orEmpty(i.Rolls), Packages: i.Packages, Edition: i.Edition, Removed: i.Retired,
-		State: i.State, Message: i.Message, Failure: i.Failure, Size: api.Quantity(i.SizeBytes), SizeBytes: i.SizeBytes}
+		State: i.State, Message: i.Message, Failure: i.Failure, Output: i.Output, Size: api.Quantity(i.SizeBytes), SizeBytes: i.SizeBytes}
 	for _, id := range s.v.ImageHosts(i.Recipe) {
 		out.Hosts = append(out.Hosts, s.host(id))
 	}

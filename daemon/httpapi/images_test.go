@@ -81,3 +81,41 @@ func TestABookingTellsOfTheFailuresOfItsImage(t *testing.T) {
 		t.Errorf("after a lasting failure: %q", got)
 	}
 }
+
+func TestAProjectSeesTheImageThatItTriesWithTheOutputOfItsScripts(t *testing.T) {
+	w := newWorld(t, controltest.Options{}, 1)
+	tokens := map[string]string{}
+	for _, project := range []string{"alpha", "beta", "gamma"} {
+		tokens[project] = w.token(api.TokenProject, project).Secret
+	}
+	try := func(project string) api.Image {
+		req := api.ImageRequest{Packages: []string{"hashcat"}, Appliances: []string{"worker"}}
+		return decode[api.List[api.Image]](t, w.ask(controltest.HostID(0), tokens[project], http.MethodPost, api.PathImages, req), 202).Items[0]
+	}
+	seen := func(project string) (out []string) {
+		for _, i := range decode[api.List[api.Image]](t, w.ask(controltest.HostID(0), tokens[project], http.MethodGet, api.PathImages, nil), 200).Items {
+			out = append(out, i.State+": "+i.Output)
+		}
+		return out
+	}
+	report := func(o fsm.Object) {
+		img := w.rig.FSM.View().Images()[0]
+		o.Kind, o.ID = fsm.KindImage, img.Recipe
+		w.rig.Apply(fsm.HostReport{Host: img.Builder, Objects: []fsm.Object{o}})
+	}
+	try("alpha")
+	report(fsm.Object{State: fsm.ObjFailed, Lasting: true, Message: "mkdri: not found", Output: strings.Repeat("x", 2*fsm.OutputBytesMax) + "the end"})
+	if got := seen("alpha"); len(got) != 1 || !strings.HasSuffix(got[0], "the end") || len(got[0]) != len("failed: ")+fsm.OutputBytesMax {
+		t.Errorf("after a failure alpha sees %.100q", got)
+	}
+	if again := try("alpha"); again.State != fsm.ImageWanted || again.Output != "" {
+		t.Errorf("tried again it is %s, with %.100q", again.State, again.Output)
+	}
+	report(fsm.Object{State: fsm.ObjReady, Digest: "d", Output: "all done"})
+	try("beta")
+	for project, want := range map[string][]string{"alpha": {"ready: all done"}, "beta": {"ready: all done"}, "gamma": nil} {
+		if got := seen(project); !slices.Equal(got, want) {
+			t.Errorf("%s sees %q, want %q", project, got, want)
+		}
+	}
+}

@@ -123,6 +123,7 @@ var sentAgain = map[string]string{
 	"POST /v1/reservations/{id}/power":                "with a key",
 	"POST /v1/reservations/{id}/reinstall":            "with a key",
 	"POST /v1/reservations/{id}/resume":               "with a key",
+	"POST /v1/roll-checks":                            "always",
 	"POST /v1/rolls":                                  "always",
 	"POST /v1/tokens":                                 "never",
 	"POST /v1/volumes":                                "with a key",

@@ -129,7 +129,7 @@ func TestOpenAPISaysWhatIsAnswered(t *testing.T) {
 			if op.RequestBody != nil && !ofFrontend {
 				want = append(want, "409", "413")
 				forms := []string{"application/json", "application/yaml"}
-				if op.OperationID == "addRoll" {
+				if op.OperationID == "addRoll" || op.OperationID == "checkRoll" {
 					forms = nil // its body is an archive
 				}
 				for _, form := range forms {

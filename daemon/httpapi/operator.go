@@ -22,7 +22,8 @@ func remoteOf(ctx context.Context) string {
 type bodyIn struct{ RawBody []byte }
 
 func (s *Server) registerOperator() {
-	addBody[api.ImageRequest](s, repeats(never, operation("wantImages", http.MethodPost, api.PathImages, "Have images built before they are needed", "", 202, caller.BuildImages)), s.wantImages)
+	addBody[api.ImageRequest](s, repeats(never, operation("wantImages", http.MethodPost, api.PathImages, "Have images built before they are needed",
+		"A project builds images of its own rolls and of those for everybody, in its turn, and not with fresh. 409: it has too many builds open, or the packages are too large.", 202, caller.BuildImages, http.StatusConflict)), s.wantImages)
 	add(s, operation("listTokens", http.MethodGet, api.PathTokens, "The tokens there are, without their secrets", "A manager sees those of the own project.", 200, caller.ManageTokens), s.listTokens)
 	add(s, operation("getOwnToken", http.MethodGet, api.PathTokens+"/self", "The token that asks", "Without its secret. It tells a program what it may do.", 200, caller.ReadSite), s.ownToken)
 	addBody[api.TokenRequest](s, repeats(never, operation("createToken", http.MethodPost, api.PathTokens, "Make a token", "The secret is in this answer and cannot be had again. A manager makes tokens of the own project only.", 201, caller.ManageTokens)), s.createToken)
@@ -37,7 +38,16 @@ func (s *Server) wantImages(ctx context.Context, in *bodyIn) (*listOf[api.Image]
 	if err := api.ReadStrict(bytes.NewReader(in.RawBody), BodyBytesMax, &req); err != nil {
 		return nil, err
 	}
-	recipes, err := s.cfg.Control.WantImages(ctx, req)
+	who := callerOf(ctx)
+	err := checkOwner(who, "")
+	var recipes []string
+	switch {
+	case err != nil:
+	case who.May(caller.BuildImages, caller.Site):
+		recipes, err = s.cfg.Control.WantImages(ctx, req)
+	default:
+		recipes, err = s.cfg.Control.TryImages(ctx, who.Project, req)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -88,6 +88,7 @@ type Control interface {
 	CreateToken(ctx context.Context, who caller.Caller, req api.TokenRequest) (api.Token, error)
 	RevokeToken(ctx context.Context, who caller.Caller, id string) error
 	WantImages(ctx context.Context, req api.ImageRequest) ([]string, error)
+	TryImages(ctx context.Context, project string, req api.ImageRequest) ([]string, error)
 	SignJoin(ctx context.Context, req api.JoinRequest, remote string) (api.JoinResponse, error)
 	RenewHost(ctx context.Context, host string, csr, old []byte) (cert []byte, err error)
 	RegisterHost(ctx context.Context, h fsm.Host) error
@@ -96,6 +97,7 @@ type Control interface {
 	Rolls(ctx context.Context, who caller.Caller) []api.Roll
 	Roll(ctx context.Context, who caller.Caller, ref string) (api.Roll, error)
 	AddRoll(ctx context.Context, who caller.Caller, archive []byte) (api.Roll, error)
+	CheckRoll(ctx context.Context, who caller.Caller, archive []byte) (api.Roll, error)
 	RemoveRoll(ctx context.Context, who caller.Caller, ref string) error
 	// Apps returns the web applications of a reservation's rolls.
 	Apps(r fsm.Reservation) []api.RollApp

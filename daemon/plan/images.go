@@ -129,6 +129,7 @@ func ChooseBuilder(v *fsm.View, load map[string]int, not string, avoid ...string
 
 // Images asks that the images of some rolls and packages exist.
 type Images struct {
+	Project    string // that tries them; empty for an operator or the leader
 	OS         string // empty: as for a new cluster
 	Rolls      []string
 	Packages   []string
@@ -144,7 +145,7 @@ func (a *Images) propose(r *round) (*Proposal, error) {
 	p, v := &Proposal{}, r.state.View()
 	load := r.load(v)
 	found := map[string]resolved{}
-	project := projectOf(v, a.Rolls)
+	project := cmp.Or(a.Project, projectOf(v, a.Rolls))
 	system := systemOf(r.chooseOS(a.OS, project, a.Rolls))
 	var wants []fsm.ImageWant
 	for i, name := range a.Appliances {
@@ -159,12 +160,12 @@ func (a *Images) propose(r *round) (*Proposal, error) {
 		if err := checkSystem(rec.recipe); err != nil {
 			return nil, err
 		}
-		want := fsm.ImageWant{Recipe: rec.digest, Appliance: name, OS: storedOS(system), Rolls: rec.names, Packages: rec.extra}
+		want := fsm.ImageWant{Recipe: rec.digest, Appliance: name, OS: storedOS(system), Rolls: rec.names, Packages: rec.extra, Project: a.Project}
 		if a.Fresh && there(v, rec.digest) && built(v, rec.digest) {
 			r.edition(v, rec, &want)
 		}
 		a.Recipes, found[name] = append(a.Recipes, want.Recipe), rec
-		if img, _ := v.Image(want.Recipe); there(v, want.Recipe) && (!img.Booked || img.Digest != "") { // else it is to outlast its bookings
+		if img, _ := v.Image(want.Recipe); there(v, want.Recipe) && (!img.Booked || img.Digest != "") && img.Asked(a.Project) { // else it is to outlast its bookings
 			continue
 		}
 		builder := ChooseBuilder(v, load, "")
@@ -178,6 +179,9 @@ func (a *Images) propose(r *round) (*Proposal, error) {
 	ctx, cancel := context.WithTimeout(r.ctx, packagesCheckMax)
 	defer cancel()
 	unchecked, err := r.checkPackages(ctx, a.Packages, found)
+	if err == nil && a.Project != "" {
+		err = r.checkTrial(ctx, found)
+	}
 	if err = cmp.Or(err, ended(r.ctx)); err != nil {
 		return nil, err
 	}

@@ -48,7 +48,7 @@ func (r *round) checkSoftware(d *draft) (unchecked string, err error) {
 	for _, a := range d.appliances() {
 		if img, _ := r.state.View().Image(d.recipes[a].digest); img.Lasting && !img.Retired {
 			return "", &Refusal{Code: api.CodeConflict, Detail: img.Cause() + "; so the image of " + a + " could not be built, and would fail again",
-				Next: "correct the packages, or add a corrected version of the roll. If the cause is gone, an operator tries anew: " + buildCommand(d.spec, d.recipes)}
+				Next: "correct the packages, or add a corrected version of the roll. If the cause is gone, try anew: " + buildCommand(d.spec, d.recipes)}
 		}
 	}
 	return unchecked, cmp.Or(r.checkDisks(ctx, d), ended(r.ctx))
@@ -72,36 +72,6 @@ func (p *Planner) custom(r rolls.Recipe) bool {
 	return len(r.Extra) > 0 || slices.ContainsFunc(r.Packages(), func(e rolls.Entry) bool { return p.added(e.Roll) })
 }
 
-// CheckRoll refuses a roll whose own packages cannot be installed, if this host can tell. The
-// catalog has the rolls that it requires.
-func (p *Planner) CheckRoll(request context.Context, catalog *rolls.Catalog, r *rolls.Roll) error {
-	ctx, cancel := context.WithTimeout(request, packagesCheckMax)
-	defer cancel()
-	catalog = catalog.With(r)
-	for _, appliance := range r.Appliances() {
-		if p.packages == nil || len(r.Apply[appliance].Packages) == 0 {
-			continue
-		}
-		recipe, err := catalog.Resolve([]string{r.ID()}, strings.Replace(appliance, rolls.AnyAppliance, rolls.ApplianceWorker, 1))
-		if err != nil {
-			return rollProblem("rolls", []string{r.ID()}, err)
-		}
-		problems, _ := p.packages.Check(ctx, recipe.On(SystemAmong(p.state.View(), recipe.Systems()))) // if this host cannot tell, a booking looks again
-		var errs []api.FieldError
-		for _, q := range problems {
-			if i := slices.Index(r.Apply[appliance].Packages, q.Name); i >= 0 {
-				errs = append(errs, api.FieldError{Field: fmt.Sprintf("roll.yaml: apply.%s.packages[%d]", appliance, i), Value: q.Name, Want: q.Want})
-			}
-		}
-		if len(errs) > 0 {
-			refusal := invalid("the roll cannot be added: "+problems[0].Detail, errs)
-			refusal.Next = searchNext
-			return refusal
-		}
-	}
-	return ended(request)
-}
-
 // checkPackages refuses packages that no image can have. Images that exist are not looked at. The
 // planner's lock is not held: it may take seconds. If this host cannot tell, the build of the images
 // will, and unchecked says why.
@@ -111,24 +81,36 @@ func (p *Planner) checkPackages(ctx context.Context, asked []string, recipes map
 		if img, ok := v.Image(recipes[appliance].digest); ok && img.State == fsm.ImageReady || !p.custom(recipes[appliance].recipe) {
 			continue
 		}
-		if p.packages == nil {
-			return uncheckedText("it does not look for packages"), nil
-		}
-		problems, err := p.packages.Check(ctx, recipes[appliance].recipe)
-		switch {
-		case errors.Is(err, context.DeadlineExceeded):
-			return uncheckedText(fmt.Sprintf("it did not finish within %s", packagesCheckMax)), nil
-		case err != nil:
-			return uncheckedText(err.Error()), nil
-		}
-		if i := slices.IndexFunc(problems, func(q rolls.PackageProblem) bool { return q.Roll != nil && !p.added(q.Roll) }); i >= 0 {
-			return uncheckedText("its lists do not do for the roll " + problems[i].Roll.ID() + ": " + problems[i].Detail), nil
+		problems, why := p.problemsOf(ctx, recipes[appliance].recipe)
+		if why != "" {
+			return uncheckedText(why), nil
 		}
 		if len(problems) > 0 {
 			return "", p.packageRefusal(asked, problems)
 		}
 	}
 	return "", nil
+}
+
+// problemsOf returns what is wrong with the packages of a recipe, or why this host cannot tell.
+func (p *Planner) problemsOf(ctx context.Context, recipe rolls.Recipe) (problems []rolls.PackageProblem, why string) {
+	if p.packages == nil {
+		return nil, "it does not look for packages"
+	}
+	if own := recipe.Sources(); len(own) > 0 {
+		return nil, "only a build reads the source of the roll " + own[0].Roll.ID()
+	}
+	problems, err := p.packages.Check(ctx, recipe)
+	switch {
+	case errors.Is(err, context.DeadlineExceeded):
+		return nil, fmt.Sprintf("it did not finish within %s", packagesCheckMax)
+	case err != nil:
+		return nil, err.Error()
+	}
+	if i := slices.IndexFunc(problems, func(q rolls.PackageProblem) bool { return q.Roll != nil && !p.added(q.Roll) }); i >= 0 {
+		return nil, "its lists do not do for the roll " + problems[i].Roll.ID() + ": " + problems[i].Detail
+	}
+	return problems, ""
 }
 
 func uncheckedText(why string) string {

@@ -190,3 +190,15 @@ func TestAFailedImageIsToldEverywhereAndBuiltAgain(t *testing.T) {
 	}
 	v.get("/hosts").wants(t, "All is well now", "Image failed")
 }
+
+func TestAProjectTriesAnImageAndReadsWhatItsScriptsPrinted(t *testing.T) {
+	s := newStage(t, controltest.Options{})
+	v := s.visitor(s.token("studio"))
+	if page := v.get("/images"); !page.has("Build the images") || page.has(`name="fresh"`) {
+		t.Errorf("a project's page has no form, or one that builds anew")
+	}
+	v.post("/images", url.Values{"rolls": {"slurm"}, "appliances": {"worker"}}).wants(t, "worker", "waiting")
+	img := s.FSM.View().Images()[0]
+	s.Apply(fsm.HostReport{Host: img.Builder, Objects: []fsm.Object{{Kind: fsm.KindImage, ID: img.Recipe, State: fsm.ObjReady, Digest: "d", Output: "licence accepted"}}})
+	v.get("/images").wants(t, "What the scripts printed", "licence accepted")
+}

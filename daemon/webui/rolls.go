@@ -36,7 +36,7 @@ type rollList struct {
 // Lists returns what a part has, without the kinds of which it has nothing.
 func (rollBody) Lists(p api.RollPart) []rollList {
 	return slices.DeleteFunc([]rollList{{"Packages", p.Packages},
-		{"Packages on Debian 12", p.PackagesOn[api.OSDebian12]}, {"Packages on Debian 13", p.PackagesOn[api.OSDebian13]}, {"Services", p.Services}, {"Masked services", p.Masked}, {"Files", p.Files},
+		{"Packages on Debian 12", p.PackagesOn[api.OSDebian12]}, {"Packages on Debian 13", p.PackagesOn[api.OSDebian13]}, {"Kernel", strings.Fields(p.Kernel)}, {"Services", p.Services}, {"Masked services", p.Masked}, {"Files", p.Files},
 		{"Scripts of the build", p.Scripts}, {"Scripts of the first boot", p.FirstRun}, {"Checks that it is ready", p.Ready}, {"Commands after a change", p.Reload}},
 		func(l rollList) bool { return len(l.Items) == 0 })
 }

@@ -41,6 +41,7 @@ var withoutPage = map[string]string{
 	"GET /v1/offers/{id}":             "the list has all that a page shows of one",
 	"GET /v1/policy":                  "the policy is set once, with vcnctl; a refusal names the limit that it meets",
 	"PUT /v1/policy":                  "the policy is set once, with vcnctl; a refusal names the limit that it meets",
+	"POST /v1/roll-checks":            "the page of rolls adds a roll, which checks the same",
 	"POST /v1/pools":                  "pools change together with the site's network, by vcnctl; the page of the hosts shows them",
 	"POST /v1/pools/remove":           "pools change together with the site's network, by vcnctl; the page of the hosts shows them",
 	"GET /v1/projects/{name}/members": "the answer about the project has its members",

@@ -91,7 +91,7 @@ func (p *pool) apt(ctx context.Context, tool string, args ...string) (string, er
 		if ctx.Err() != nil {
 			return "", ctx.Err()
 		}
-		return "", &aptError{command: tool + " " + args[0], err: err, reason: aptReason(out.String()), output: tail.String()}
+		return "", &aptError{command: tool + " " + args[0], err: err, reason: aptReason(out.String()), output: tail.String(), printed: out.String()}
 	}
 	return out.String(), nil
 }
@@ -239,6 +239,7 @@ type aptError struct {
 	err     error
 	reason  string // why packages cannot be installed, in plain words; may be empty
 	output  string // the end of it
+	printed string // its standard output
 }
 
 func (e *aptError) Error() string {

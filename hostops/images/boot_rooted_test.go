@@ -48,11 +48,15 @@ type frontend struct {
 
 func newBed(ctx context.Context, t *testing.T) *bed {
 	_, recipes, ims := builtImages(ctx, t)
+	return bedOf(t, recipes[rolls.ApplianceFrontend], ims[rolls.ApplianceFrontend])
+}
+
+func bedOf(t *testing.T, recipe rolls.Recipe, image hostops.Image) *bed {
 	_, private, err := ed25519.GenerateKey(rand.Reader)
 	if err != nil {
 		t.Fatal(err)
 	}
-	b := &bed{t: t, recipe: recipes[rolls.ApplianceFrontend], image: ims[rolls.ApplianceFrontend]}
+	b := &bed{t: t, recipe: recipe, image: image}
 	if b.key, err = ssh.NewSignerFromKey(private); err != nil {
 		t.Fatal(err)
 	}

@@ -48,14 +48,17 @@ func (s *Store) Build(ctx context.Context, spec hostops.BuildSpec, progress func
 	if progress == nil {
 		progress = func(string) {}
 	}
-	im, err := s.build(ctx, spec.Recipe, progress)
+	var said tailBuffer
+	im, err := s.build(ctx, spec.Recipe, progress, &said)
 	if err != nil {
-		return hostops.Image{}, fmt.Errorf("build image of %s: %w", spec.Recipe, explain(err))
+		failure := explain(err)
+		failure.Output = forPeople(&said)
+		return hostops.Image{}, fmt.Errorf("build image of %s: %w", spec.Recipe, failure)
 	}
 	return im, nil
 }
 
-func (s *Store) build(ctx context.Context, r rolls.Recipe, progress func(string)) (hostops.Image, error) {
+func (s *Store) build(ctx context.Context, r rolls.Recipe, progress func(string), said *tailBuffer) (hostops.Image, error) {
 	if len(r.Rolls) == 0 {
 		return hostops.Image{}, fmt.Errorf("%w: the recipe has no rolls", ErrBuild)
 	}
@@ -85,7 +88,7 @@ func (s *Store) build(ctx context.Context, r rolls.Recipe, progress func(string)
 	if err := s.clean(); err != nil {
 		return hostops.Image{}, err
 	}
-	b := &builder{store: s, recipe: r, progress: progress, started: time.Now()}
+	b := &builder{store: s, recipe: r, progress: progress, said: said, started: time.Now()}
 	return b.build(ctx)
 }
 
@@ -163,6 +166,7 @@ type builder struct {
 	store    *Store
 	recipe   rolls.Recipe
 	progress func(string)
+	said     *tailBuffer // what the scripts of added rolls print
 	started  time.Time
 
 	work string // CacheDir/work-*
@@ -173,6 +177,7 @@ type builder struct {
 	// basePackages are those of the first roll, which the base tree has.
 	basePackages []Package
 	baseNames    []string
+	baseRepo     string // the repository that the base tree is made from
 	man          rolls.Manifest
 }
 
@@ -197,7 +202,7 @@ func (b *builder) build(ctx context.Context) (im hostops.Image, err error) {
 		return im, err
 	}
 	defer os.RemoveAll(b.out) // nothing there after publish
-	for _, f := range []func(context.Context) error{b.install, b.rolls, b.strip, b.describe, b.packGuestRolls, b.bootFiles, b.rootDisk, b.guestRolls} {
+	for _, f := range []func(context.Context) error{b.install, b.writeSources, b.rolls, b.strip, b.describe, b.packGuestRolls, b.bootFiles, b.rootDisk, b.guestRolls} {
 		if err := f(ctx); err != nil {
 			return im, err
 		}
@@ -212,7 +217,7 @@ func (b *builder) finish(ctx context.Context, digest string) (im hostops.Image, 
 	if err != nil {
 		return im, err
 	}
-	b.man.Digest = digest
+	b.man.Digest, b.man.Output = digest, forPeople(b.said)
 	for name, v := range map[string]any{lockName: b.lock, contentsName: c, manifestName: b.man} {
 		if err := writeJSON(filepath.Join(b.out, name), v); err != nil {
 			return im, err

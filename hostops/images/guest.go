@@ -23,6 +23,7 @@ const (
 	guestMemory  = "512M"
 	guestTimeMax = 20 * time.Minute
 	guestWord    = "vcn-build: "
+	guestBegins  = "vcn-build begins" // what the machine has said before is of its boot
 )
 
 // guestRun is the first process of that machine. It goes on as guestWork, from a copy in memory: the disk
@@ -43,6 +44,7 @@ exec /run/vcn/build/work
 
 const guestWork = `#!/bin/sh
 rm -rf /var/lib/vcn/build
+echo "` + guestBegins + `"
 sh -eu /run/vcn/build/steps
 status=$?
 kill -9 -1
@@ -97,6 +99,7 @@ func (b *builder) packGuestRolls(ctx context.Context) error {
 		fmt.Fprintf(&steps, "apply %d %s %s %s\n", i, quote(r.ID()), quote(b.recipe.Appliance), b.recipe.System)
 		for _, s := range b.recipe.Scripts() {
 			if s.Roll == r {
+				fmt.Fprintf(&steps, "printf '%%s\\n' %s\n", quote(scriptHeading(s)))
 				fmt.Fprintf(&steps, "./%s </dev/null || { s=$?; echo %s; exit $s; }\n", quote(s.Name), quote("roll "+r.ID()+": script "+s.Name+" failed"))
 			}
 		}
@@ -158,14 +161,24 @@ func (b *builder) guestRolls(ctx context.Context) error {
 	if accel != facts.KVM {
 		accel = facts.TCG
 	}
-	out, err := step{name: what, script: guestScript, env: []string{"OUT=" + b.out, "ACCEL=" + accel, "EMULATED_CPU=" + facts.EmulatedCPU()}}.run(limited)
+	var console tailBuffer
+	_, err := step{name: what, script: guestScript, echo: &console, env: []string{"OUT=" + b.out, "ACCEL=" + accel, "EMULATED_CPU=" + facts.EmulatedCPU()}}.run(limited)
+	out := strings.ReplaceAll(console.all(), "\r\n", "\n")
+	if _, after, ok := strings.Cut(out, guestBegins+"\n"); ok {
+		out = after
+	}
+	if at := strings.LastIndex(out, guestWord); at >= 0 {
+		fmt.Fprint(b.said, "\n", out[:at])
+	} else {
+		fmt.Fprint(b.said, "\n", out)
+	}
 	switch {
 	case ctx.Err() == nil && errors.Is(err, context.DeadlineExceeded):
 		return fmt.Errorf("%w: %s: it has not ended after %v", ErrBuild, what, guestTimeMax)
 	case err != nil:
 		return err
 	}
-	return guestError(what, string(out))
+	return guestError(what, out)
 }
 
 // scriptFailed is the line with which the machine ends after a script has failed.

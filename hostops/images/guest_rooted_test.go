@@ -24,6 +24,7 @@ ls /sys/class/net >>/etc/where
 cat /etc/probe/given >>/etc/where
 [ "$VCN_ROLL" = probe@1.0 ]
 adduser --system --quiet prober
+echo all is set up
 `
 
 func TestAProjectsRollIsAppliedInAMachineOfItsOwn(t *testing.T) {
@@ -43,6 +44,9 @@ func TestAProjectsRollIsAppliedInAMachineOfItsOwn(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Logf("built in %.1f s", time.Since(began).Seconds())
+	if got := im.Manifest.Output; got != "+ probe@1.0: s.sh\nall is set up" {
+		t.Errorf("its script has printed %q", got)
+	}
 	cat := func(path string) string {
 		out, err := exec.CommandContext(ctx, "debugfs", "-R", "cat "+path, im.Root).Output()
 		if err != nil {
@@ -72,6 +76,9 @@ func TestAProjectsRollIsAppliedInAMachineOfItsOwn(t *testing.T) {
 	_, err = build("#!/bin/sh\nprintf '\\033[31mthe last words\\n'\nexit 3\n")
 	if !errors.Is(err, ErrBuild) || !strings.Contains(err.Error(), "probe@1.0: script s.sh failed") || !strings.Contains(err.Error(), "the last words") || strings.Contains(err.Error(), "\033") {
 		t.Errorf("a script that fails: %v", err)
+	}
+	if failure, ok := errors.AsType[*hostops.BuildError](err); !ok || !strings.HasPrefix(failure.Output, "+ probe@1.0: s.sh\nthe last words\n") {
+		t.Errorf("the output of a script that fails: %#v", failure)
 	}
 	leavesNothing(t, s)
 }

@@ -109,15 +109,8 @@ func (b *builder) hostTree(ctx context.Context, spec HostSpec) (err error) {
 	if b.basePackages, err = b.pool.resolve(ctx, names); err != nil {
 		return err
 	}
-	index, err := b.pool.describe(ctx, b.basePackages)
-	if err != nil {
-		return err
-	}
-	if err := b.pool.fetch(ctx, names, b.basePackages, func(l string) { b.say("%s", l) }); err != nil {
-		return err
-	}
-	b.lock.Packages = b.basePackages
-	if err := b.repository(index); err != nil {
+	b.lock.Packages, b.baseRepo = b.basePackages, b.repo()
+	if err := b.gather(ctx, b.pool, names, b.basePackages, b.repo()); err != nil {
 		return err
 	}
 	return b.baseTree(ctx)

@@ -6,6 +6,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 )
 
@@ -92,6 +93,10 @@ func initrdFiles(dep, builtin string) ([]string, error) {
 	m, err := parseModules(dep, builtin)
 	if err != nil {
 		return nil, err
+	}
+	// ext4 asks for its checksum by name when it mounts, which modules.dep does not tell.
+	if m.path["ext4"] != "" && m.path["crc32c_generic"] != "" {
+		return m.order(append(slices.Clone(initrdModules), "crc32c_generic"))
 	}
 	return m.order(initrdModules)
 }

@@ -25,16 +25,25 @@ ls /usr/lib/modules
 func (b *builder) describe(ctx context.Context) error {
 	out, err := b.tree.inside(ctx, step{name: "describe", args: []string{"sh", "-c", describeScript}})
 	if err != nil {
-		return err
+		return b.ofKernel(err, exitStatus(err)) // without a kernel there are no modules
 	}
 	b.man, err = parseManifest(string(out))
 	if err != nil {
-		return err
+		return b.ofKernel(err, 1)
 	}
 	b.man.Recipe, b.man.Appliance, b.man.Rolls = b.recipe.Digest(), b.recipe.Appliance, b.recipe.Names()
 	b.man.Edition, b.man.System = b.recipe.Edition, b.recipe.System
 	b.man.Cmdline = cmdline
 	return nil
+}
+
+// ofKernel puts the failure of a step down to the kernel that a roll names, if one does. See ofRecipe.
+func (b *builder) ofKernel(err error, status int) error {
+	k := b.recipe.Kernel()
+	if k.Name == "" {
+		return err
+	}
+	return ofRecipe(fmt.Errorf("roll %s: kernel %s: %w", k.Roll.ID(), k.Name, err), status)
 }
 
 func parseManifest(out string) (m rolls.Manifest, err error) {
@@ -101,7 +110,7 @@ cd "$ROOT/usr/lib/modules/$KERNEL"; cp modules.dep modules.builtin "$MODS/"`
 	}
 	files, err := initrdFiles(string(dep), string(builtin))
 	if err != nil {
-		return fmt.Errorf("%w: %v", ErrBuild, err)
+		return b.ofKernel(fmt.Errorf("%w: %v", ErrBuild, err), 1)
 	}
 	// The init loads plain modules, and newer kernels bring compressed ones. apt reads all their formats.
 	const copyMods = `cd "$ROOT/usr/lib/modules/$KERNEL"

@@ -31,21 +31,12 @@ func (b *builder) resolve(ctx context.Context) (err error) {
 	if b.basePackages, err = b.pool.resolve(ctx, b.baseNames); err != nil {
 		return err
 	}
-	full, err := b.pool.resolve(ctx, all)
-	if refusesPackages(err) && !b.pool.stale { // the sources are in order: they have the base
-		return lastingError{err}
+	gather := b.fromPool
+	if len(b.recipe.Sources()) > 0 {
+		gather = b.fromSources
 	}
+	ps, err := gather(ctx, all)
 	if err != nil {
-		return err
-	}
-	// A choice between alternatives may fall differently with more packages, so
-	// the lock holds both sets.
-	ps := union(full, b.basePackages)
-	index, err := b.pool.describe(ctx, ps)
-	if err != nil {
-		return err
-	}
-	if err := b.fetch(ctx, all, full, ps); err != nil {
 		return err
 	}
 	init, err := fileDigest(b.store.cfg.InitPath)
@@ -53,8 +44,36 @@ func (b *builder) resolve(ctx context.Context) (err error) {
 		return fmt.Errorf("read init program: %w", err)
 	}
 	b.lock = Lock{Builder: builderVersion, Release: b.release(), Recipe: b.recipe.Digest(), Init: init, Packages: ps}
-	b.basePackages = pick(ps, b.basePackages)
-	return b.repository(index)
+	return nil
+}
+
+// resolveAll returns what a pool would install for all the recipe's packages.
+func (b *builder) resolveAll(ctx context.Context, p *pool, names []string) ([]Package, error) {
+	full, err := p.resolve(ctx, names)
+	if refusesPackages(err) && !b.pool.stale { // the sources are in order: they have the base
+		return nil, lastingError{err}
+	}
+	return full, err
+}
+
+// fromPool makes one repository for the base tree and the rest, and returns its packages.
+func (b *builder) fromPool(ctx context.Context, names []string) ([]Package, error) {
+	full, err := b.resolveAll(ctx, b.pool, names)
+	if err != nil {
+		return nil, err
+	}
+	// A choice between alternatives may fall differently with more packages, so
+	// the lock holds both sets.
+	ps := union(full, b.basePackages)
+	index, err := b.pool.describe(ctx, ps)
+	if err != nil {
+		return nil, err
+	}
+	if err := b.fetch(ctx, names, full, ps); err != nil {
+		return nil, err
+	}
+	b.basePackages, b.baseRepo = pick(ps, b.basePackages), b.repo()
+	return ps, b.repository(b.repo(), b.pool, ps, index)
 }
 
 // openPool makes the private apt of the recipe's system, and reads its sources.
@@ -102,15 +121,14 @@ func listed(ps []Package, p Package) bool {
 
 func (b *builder) repo() string { return filepath.Join(b.work, "repo") }
 
-// repository makes a flat repository of exactly the lock's packages. Suite and
+// repository makes a flat repository of some packages of a pool. Suite and
 // Codename are there because mmdebstrap asks for them.
-func (b *builder) repository(index string) error {
-	dir := b.repo()
+func (b *builder) repository(dir string, from *pool, ps []Package, index string) error {
 	if err := os.Mkdir(dir, 0o755); err != nil {
 		return err
 	}
-	for _, p := range b.lock.Packages {
-		if err := os.Link(filepath.Join(b.pool.archives(), p.file()), filepath.Join(dir, p.file())); err != nil {
+	for _, p := range ps {
+		if err := os.Link(filepath.Join(from.archives(), p.file()), filepath.Join(dir, p.file())); err != nil {
 			return err
 		}
 	}
@@ -211,7 +229,7 @@ func (b *builder) makeBase(ctx context.Context, dir string) error {
 	}
 	tmp := filepath.Join(b.work, "base")
 	_, err := step{name: "make the base tree", script: baseScript, env: []string{
-		"CONF=" + conf, "PACKAGES=" + strings.Join(names, ","), "RELEASE=" + b.release(), "TREE=" + tmp, "REPO=" + b.repo(), "LEAN=" + pruneHook(names),
+		"CONF=" + conf, "PACKAGES=" + strings.Join(names, ","), "RELEASE=" + b.release(), "TREE=" + tmp, "REPO=" + b.baseRepo, "LEAN=" + pruneHook(names),
 	}}.run(ctx)
 	if err != nil {
 		return err

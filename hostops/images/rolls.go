@@ -94,8 +94,16 @@ func (b *builder) script(ctx context.Context, s rolls.Script) error {
 		return err
 	}
 	const run = `set -eu; mkdir -p /run/vcn/roll; cd /run/vcn/roll; tar -x -p -f -; exec "./$1" </dev/null`
+	var echo *tailBuffer
+	if added(s.Roll) {
+		echo = b.said
+		if text := echo.all(); text != "" && !strings.HasSuffix(text, "\n") {
+			fmt.Fprintln(echo)
+		}
+		fmt.Fprintln(echo, scriptHeading(s))
+	}
 	_, err = b.tree.inside(ctx, step{
-		name: "script " + s.Name, args: []string{"sh", "-c", run, "sh", s.Name}, stdin: bytes.NewReader(t),
+		name: "script " + s.Name, echo: echo, args: []string{"sh", "-c", run, "sh", s.Name}, stdin: bytes.NewReader(t),
 		env: []string{"VCN_APPLIANCE=" + b.recipe.Appliance, "VCN_ROLL=" + s.Roll.ID(), "VCN_OS=" + b.recipe.System.String()},
 	})
 	return err

@@ -35,9 +35,8 @@ func run(m *testing.M) int {
 	return m.Run()
 }
 
-// builtImages builds the frontend's and the worker's image of the built-in
-// rolls, or finds those of an earlier test.
-func builtImages(ctx context.Context, t *testing.T) (*Store, map[string]rolls.Recipe, map[string]hostops.Image) {
+// sharedStore opens the store of all rooted tests.
+func sharedStore(ctx context.Context, t *testing.T) *Store {
 	t.Helper()
 	initPath := filepath.Join(t.TempDir(), "vcn-init")
 	cmd := exec.CommandContext(ctx, "go", "build", "-trimpath", "-ldflags", "-s -w -buildid=", "-o", initPath, "vcn/rolls/vcninit")
@@ -50,6 +49,14 @@ func builtImages(ctx context.Context, t *testing.T) (*Store, map[string]rolls.Re
 	if err != nil {
 		t.Fatal(err)
 	}
+	return s
+}
+
+// builtImages builds the frontend's and the worker's image of the built-in
+// rolls, or finds those of an earlier test.
+func builtImages(ctx context.Context, t *testing.T) (*Store, map[string]rolls.Recipe, map[string]hostops.Image) {
+	t.Helper()
+	s := sharedStore(ctx, t)
 	catalog, err := rolls.Builtin()
 	if err != nil {
 		t.Fatal(err)

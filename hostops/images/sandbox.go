@@ -89,13 +89,14 @@ func (t *tree) merged(ctx context.Context, s step) ([]byte, error) {
 	return s.run(ctx)
 }
 
-// step is one isolated run of a shell script.
+// step is one isolated run of a shell script. One with echo returns no output.
 type step struct {
 	name   string
 	script string
 	args   []string
 	env    []string
 	stdin  io.Reader
+	echo   *tailBuffer // also gets all that the script prints, if it is set
 }
 
 // run runs the script as the first process of new mount, process, network, IPC
@@ -109,6 +110,10 @@ func (s step) run(ctx context.Context) ([]byte, error) {
 	var out limitedBuffer
 	var tail tailBuffer
 	cmd.Stdout, cmd.Stderr = io.MultiWriter(&out, &tail), &tail
+	if s.echo != nil { // one writer is one pipe, which keeps the order of lines
+		both := io.MultiWriter(&tail, s.echo)
+		cmd.Stdout, cmd.Stderr = both, both
+	}
 	cmd.WaitDelay = killWait
 	cmd.SysProcAttr = &syscall.SysProcAttr{
 		Cloneflags: syscall.CLONE_NEWNS | syscall.CLONE_NEWPID | syscall.CLONE_NEWNET | syscall.CLONE_NEWIPC | syscall.CLONE_NEWUTS,

@@ -40,6 +40,7 @@ const (
 	ChangeVolume  Action = "volume.change"
 	DeleteVolume  Action = "volume.delete"
 	ManageRolls   Action = "roll.manage" // for Site, the rolls for everybody
+	BuildImages   Action = "image.build" // for Site, also later editions, and images that stay
 	SetAccountKey Action = "account.key"
 	ManageMembers Action = "member.manage"
 	ManageTokens  Action = "token.manage" // for Site, those of operators and of new hosts
@@ -53,8 +54,7 @@ const (
 	ChangePools    Action = "pool.change"
 	SetPolicy      Action = "policy.set"
 	ManageProjects Action = "project.manage" // create, change, suspend, remove; the default limits
-	BuildImages    Action = "image.build"
-	SaveSnapshot   Action = "snapshot.save" // the whole state with all secrets
+	SaveSnapshot   Action = "snapshot.save"  // the whole state with all secrets
 	Join           Action = "host.join"
 	Cooperate      Action = "host.cooperate" // the routes between hosts
 )
@@ -81,9 +81,9 @@ const (
 
 var (
 	inProject = []Action{Read, ReadSite, ReadMetrics, ReadFeed, CreateFeed, Book, Change, Release, Invite, ManageLinks, Power, Reinstall,
-		ReadConsole, OpenConsole, UseAccount, CreateVolume, ChangeVolume, DeleteVolume, ManageRolls}
+		ReadConsole, OpenConsole, UseAccount, CreateVolume, ChangeVolume, DeleteVolume, BuildImages, ManageRolls}
 	managing = []Action{ManageMembers, ManageTokens, ReadAudit}
-	onSite   = []Action{ReadHosts, ManageHosts, ChangePools, SetPolicy, ManageProjects, BuildImages, SaveSnapshot}
+	onSite   = []Action{ReadHosts, ManageHosts, ChangePools, SetPolicy, ManageProjects, SaveSnapshot}
 )
 
 // whileSuspended is what the roles of a suspended project keep: they may look, and give back.

@@ -22,13 +22,13 @@ func (w *World) operator(what string, do func(context.Context, *control.Control)
 }
 
 // operate is what an operator does now and then: he takes a host out of service or puts it back, or has
-// images built anew.
+// images built anew. In the same moments a project tries an image.
 func (p *people) operate(ctx context.Context, c *control.Control) {
 	w := p.w
 	who := operator()
 	host := w.hosts[w.rng.IntN(len(w.hosts))].id
 	what, err := "", error(nil)
-	switch w.rng.IntN(6) {
+	switch w.rng.IntN(7) {
 	case 0:
 		what, err = "cordon "+host, c.Cordon(ctx, who, host, api.CordonRequest{Reason: "why"})
 	case 1:
@@ -37,6 +37,9 @@ func (p *people) operate(ctx context.Context, c *control.Control) {
 		what, err = "end the drain of "+host, c.EndDrain(ctx, who, host)
 	case 3:
 		what, err = "uncordon "+host, c.Uncordon(ctx, who, host, api.UncordonRequest{})
+	case 4:
+		what = "try an image"
+		_, err = c.TryImages(ctx, "studio", api.ImageRequest{Rolls: []string{"base"}, Packages: []string{"make"}[:w.rng.IntN(2)]})
 	default:
 		what = "build images anew"
 		_, err = c.WantImages(ctx, api.ImageRequest{Rolls: []string{"base"}, Fresh: true})

@@ -33,7 +33,8 @@ func domainMigrate(t *testing.T, ctx context.Context, old DomainsEnv) {
 	s := old.Spec("compute-0", 1)
 	s.Disk = old.Disk(t)
 	next, there := DomainsEnv{Domains: old.Other(t)}, s
-	there.Generation = 2
+	// Two hosts never open one file. If they did here, the lock of one paused copy would stop the other.
+	there.Generation, there.Disk = 2, old.Disk(t)
 	is := func(after string, err error, e DomainsEnv, state hostops.DomainState, sent bool) {
 		t.Helper()
 		if d := domain(t, ctx, e, s); err != nil || d == nil || d.State != state || d.Sent != sent {

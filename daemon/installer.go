@@ -12,6 +12,7 @@ import (
 	"vcn/daemon/config"
 	"vcn/daemon/httpapi"
 	"vcn/daemon/netboot"
+	"vcn/hostops/images"
 	"vcn/hostops/netlink"
 )
 
@@ -24,7 +25,7 @@ func (d *Daemon) openInstaller() error {
 	if err != nil {
 		return err
 	}
-	image, err := netboot.HostImage(exe, d.cfg.Install, d.machine.Images, filepath.Join(d.cfg.Images.Dir, ".host"))
+	image, err := netboot.HostImage(exe, images.HostSpec{System: images.NewHostSystem()}, d.cfg.Install, d.machine.Images, filepath.Join(d.cfg.Images.Dir, ".host"))
 	if err != nil {
 		return err
 	}

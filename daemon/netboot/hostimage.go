@@ -17,14 +17,14 @@ import (
 )
 
 // HostImage describes the image of hosts that run the program vcnd, which lies in a directory with
-// vcn-installer. store builds the image in dir.
-func HostImage(vcnd string, c config.Install, store *images.Store, dir string) (Image, error) {
+// vcn-installer. spec names their system, and c their packages. store builds the image in dir.
+func HostImage(vcnd string, spec images.HostSpec, c config.Install, store *images.Store, dir string) (Image, error) {
 	sum, err := process.Digest(vcnd)
 	if err != nil {
 		return Image{}, fmt.Errorf("read this program: %w", err)
 	}
 	return Image{
-		Dir: dir, Stamp: strings.Join(append([]string{hex.EncodeToString(sum[:])}, c.Packages...), " "),
+		Dir: dir, Stamp: strings.Join(append([]string{hex.EncodeToString(sum[:]), spec.System.String()}, c.Packages...), " "),
 		Installer: filepath.Join(filepath.Dir(vcnd), "vcn-installer"),
 		Build: func(ctx context.Context, dir string, progress func(string)) error {
 			file := c.PackageFile
@@ -38,7 +38,8 @@ func HostImage(vcnd string, c config.Install, store *images.Store, dir string) (
 					return err
 				}
 			}
-			return store.BuildHost(ctx, images.HostSpec{Package: file, Packages: c.Packages}, dir, progress)
+			spec.Package, spec.Packages = file, c.Packages
+			return store.BuildHost(ctx, spec, dir, progress)
 		},
 	}, nil
 }

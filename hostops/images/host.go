@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -51,8 +50,17 @@ var hostDrivers = []string{
 
 // HostSpec says what a host's own disk shall hold.
 type HostSpec struct {
+	System   rolls.System
 	Package  string   // the file of vcn's Debian package
 	Packages []string // more Debian packages, such as firmware
+}
+
+// NewHostSystem returns the system of hosts that this one makes: its own, or else the newest.
+func NewHostSystem() rolls.System {
+	if s, known := HostSystem(); known {
+		return s
+	}
+	return slices.Max(rolls.Systems())
 }
 
 // BuildHost makes, in a new directory, what a machine is installed from: a Debian system with vcn, and
@@ -71,15 +79,11 @@ func (s *Store) BuildHost(ctx context.Context, spec HostSpec, dir string, progre
 	}
 	defer unlock()
 	b := &builder{store: s, progress: progress, started: time.Now(), out: dir}
-	b.recipe.Appliance = "host"
+	b.recipe.Appliance, b.recipe.System = "host", spec.System
 	if b.work, err = os.MkdirTemp(s.cfg.CacheDir, workPrefix); err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(b.work)) }()
-	var known bool
-	if b.recipe.System, known = HostSystem(); !known {
-		b.recipe.System = rolls.Debian13
-	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
@@ -169,12 +173,22 @@ func (b *builder) hostSystem(ctx context.Context, spec HostSpec) error {
 	if err != nil {
 		return err
 	}
-	sources, err := Sources(ctx)
+	sources, err := b.hostSources(ctx)
 	if err != nil {
 		return err
 	}
 	_, err = b.tree.inside(ctx, step{name: "install vcn", args: append([]string{"sh", "-c", hostScript, "sh"}, sources...), stdin: bytes.NewReader(deb)})
 	return err
+}
+
+// hostSources returns the sources of the image for the new host's apt, without those that have a password or are files here.
+func (b *builder) hostSources(ctx context.Context) ([]string, error) {
+	o := b.store.cfg.origin(b.recipe.System)
+	if o.hosts() {
+		return Sources(ctx)
+	}
+	lines, err := o.lines(ctx)
+	return slices.DeleteFunc(lines, func(l string) bool { return strings.Contains(l, "@") || !strings.Contains(l, " http") }), err
 }
 
 // hostBoot takes out the kernel and the loaders, and packs the drivers.
@@ -199,9 +213,11 @@ cd "$ROOT"/usr/lib/modules/*; cp modules.dep modules.builtin modules.alias "$MOD
 	if err != nil {
 		return fmt.Errorf("%w: %v", ErrBuild, err)
 	}
-	const copyMods = `cd "$ROOT"/usr/lib/modules/*; cp --parents "$@" "$MODS/"`
-	if _, err := b.tree.merged(ctx, step{name: "take out drivers", script: copyMods, args: files, env: env}); err != nil {
+	if _, err := b.tree.merged(ctx, step{name: "take out drivers", script: `cd "$ROOT"/usr/lib/modules/*` + "\n" + copyModules, args: files, env: env}); err != nil {
 		return err
+	}
+	for i, f := range files {
+		files[i] = plainModule(f)
 	}
 	firmware, err := firmwareOf(mods, files)
 	if err != nil {
@@ -246,7 +262,7 @@ func packDrivers(dir string, files []string, out string) error {
 		if err != nil {
 			return err
 		}
-		members = append(members, InitrdFile{Name: "m/" + path.Base(f), Mode: 0o644, Data: data})
+		members = append(members, InitrdFile{Name: "m/" + f, Mode: 0o644, Data: data})
 	}
 	firmware, err := firmwareMembers(dir)
 	if err != nil {

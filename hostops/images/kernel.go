@@ -101,6 +101,16 @@ func initrdFiles(dep, builtin string) ([]string, error) {
 	return m.order(initrdModules)
 }
 
+// copyModules copies the modules that are its arguments into $MODS, side by side. The inits load plain
+// modules, and newer kernels bring compressed ones. apt reads all their formats.
+const copyModules = `for m; do plain=${m##*/}; /usr/lib/apt/apt-helper cat-file "$PWD/$m" >"$MODS/${plain%.ko*}.ko"; done`
+
+// plainModule returns the name that copyModules gives a module's file.
+func plainModule(file string) string {
+	name, _, _ := strings.Cut(path.Base(file), ".ko")
+	return name + ".ko"
+}
+
 // packInitrd makes the initrd: the init program, the modules and the list of their order.
 // dir has the modules side by side, without compression.
 func packInitrd(initPath, dir string, files []string) ([]byte, error) {
@@ -116,12 +126,11 @@ func packInitrd(initPath, dir string, files []string) ([]byte, error) {
 	w.file("init", 0o755, init)
 	var list strings.Builder
 	for _, f := range files {
-		plain, _, _ := strings.Cut(path.Base(f), ".ko")
-		b, err := os.ReadFile(filepath.Join(dir, plain+".ko"))
+		b, err := os.ReadFile(filepath.Join(dir, plainModule(f)))
 		if err != nil {
 			return nil, err
 		}
-		name := "m/" + plain + ".ko"
+		name := "m/" + plainModule(f)
 		w.file(name, 0o644, b)
 		list.WriteString("/" + name + "\n")
 	}

@@ -112,9 +112,7 @@ cd "$ROOT/usr/lib/modules/$KERNEL"; cp modules.dep modules.builtin "$MODS/"`
 	if err != nil {
 		return b.ofKernel(fmt.Errorf("%w: %v", ErrBuild, err), 1)
 	}
-	// The init loads plain modules, and newer kernels bring compressed ones. apt reads all their formats.
-	const copyMods = `cd "$ROOT/usr/lib/modules/$KERNEL"
-for m; do plain=${m##*/}; /usr/lib/apt/apt-helper cat-file "$PWD/$m" >"$MODS/${plain%.ko*}.ko"; done`
+	const copyMods = `cd "$ROOT/usr/lib/modules/$KERNEL"` + "\n" + copyModules
 	if _, err := b.tree.merged(ctx, step{name: "take out modules", script: copyMods, args: files, env: env}); err != nil {
 		return err
 	}

@@ -1,22 +1,24 @@
 package images
 
 import (
+	"errors"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"vcn/rolls"
 )
 
 func TestSourcesAreThoseThatNodesCanUse(t *testing.T) {
-	got := parseTargets(`http://deb.example.org/debian/ bookworm main $(SIGNED_BY)
-http://deb.example.org/debian/ bookworm contrib $(SIGNED_BY)
-http://deb.example.org/debian/ bookworm main $(SIGNED_BY)
+	got := parseTargets(`http://deb.example.org/debian/ bookworm main
+http://deb.example.org/debian/ bookworm contrib
+http://deb.example.org/debian/ bookworm main
 http://deb.example.org/debian/ bookworm-updates main /usr/share/keyrings/debian-archive-keyring.gpg
 https://download.example.com/linux/ bookworm stable /etc/apt/keyrings/other.asc
-https://user:secret@apt.example.com/ bookworm main $(SIGNED_BY)
-file:/srv/repository/ bookworm main $(SIGNED_BY)
-https://flat.example.com/ ./ $(COMPONENT) $(SIGNED_BY)
+https://user:secret@apt.example.com/ bookworm main
+file:/srv/repository/ bookworm main
+https://flat.example.com/ ./ $(COMPONENT)
 `)
 	want := []string{
 		"deb http://deb.example.org/debian/ bookworm main contrib",
@@ -28,11 +30,11 @@ https://flat.example.com/ ./ $(COMPONENT) $(SIGNED_BY)
 }
 
 func TestOtherSystemsUseOnlyMirrorsOfDebian(t *testing.T) {
-	got := mirrors(`http://deb.example.org/debian/ bookworm main $(SIGNED_BY)
-http://deb.example.org/debian/ bookworm-backports main $(SIGNED_BY)
+	got := mirrors(`http://deb.example.org/debian/ bookworm main
+http://deb.example.org/debian/ bookworm-backports main
 file:/srv/security/ bookworm-security main /usr/share/keyrings/debian-archive-keyring.gpg
 https://download.example.com/linux/ bookworm stable /etc/apt/keyrings/other.asc
-http://archive.example.com/ubuntu/ noble main $(SIGNED_BY)
+http://archive.example.com/ubuntu/ noble main
 `)
 	want := []string{"deb http://deb.example.org/debian/ bookworm main", "deb file:/srv/security/ bookworm-security main"}
 	if !slices.Equal(got, want) {
@@ -47,5 +49,62 @@ func TestArchiveFetchesTheListsOfAnotherSystem(t *testing.T) {
 	problems, err := as.Check(t.Context(), recipeOf(nil, "gfortran", "gfortram").On(rolls.Debian13))
 	if err != nil || len(problems) != 1 || problems[0].Want != "perhaps gfortran" {
 		t.Errorf("problems %+v, %v; want gfortram alone", problems, err)
+	}
+}
+
+// useSources gives apt these files in place of the machine's sources.
+func useSources(t *testing.T, files map[string]string) {
+	t.Helper()
+	dir := t.TempDir()
+	for name, text := range files {
+		writeFile(t, filepath.Join(dir, name), text)
+	}
+	conf := filepath.Join(t.TempDir(), "apt.conf")
+	writeFile(t, conf, `Dir::Etc::sourcelist "/dev/null"; Dir::Etc::sourceparts "`+dir+`";`+"\n")
+	t.Setenv("APT_CONFIG", conf)
+}
+
+func TestAVendorsRepositoryIsNoMirrorOfDebian(t *testing.T) {
+	useSources(t, map[string]string{
+		"a.list": "# a comment\n\ndeb http://plain.example.org/ bookworm main\ndeb [arch=amd64 signed-by=/etc/apt/keyrings/a.asc] http://a.example.com/ bookworm stable\n",
+		"b.sources": `# a comment
+
+Types: deb
+# another
+URIs: http://b.example.com/
+Suites: bookworm
+Components: main
+Signed-By: /usr/share/keyrings/b.gpg
+
+
+Types: deb
+URIs: http://signed.example.org/
+Suites: bookworm-security
+Components: main
+Signed-By: /usr/share/keyrings/debian-archive-keyring.pgp
+`})
+	got, err := Mirrors(t.Context(), rolls.Debian13)
+	want := []string{"deb http://plain.example.org/ trixie main", "deb http://signed.example.org/ trixie-security main"}
+	if err != nil || !slices.Equal(got, want) {
+		t.Errorf("%q, %v, want %q", got, err, want)
+	}
+}
+
+func TestASourceWhoseKeyIsMissingIsNamed(t *testing.T) {
+	key := filepath.Join(t.TempDir(), "debian.gpg")
+	o := origin{system: rolls.Debian13, configured: []string{"deb [signed-by=" + key + "] http://deb.example.org/debian trixie main"}}
+	if err := o.check(t.Context()); err == nil || !strings.Contains(err.Error(), key) {
+		t.Errorf("without the key: %v", err)
+	}
+	writeFile(t, key, "")
+	if err := o.check(t.Context()); err != nil {
+		t.Errorf("with the key: %v", err)
+	}
+}
+
+func TestAnotherDistributionsArchiveIsNoSource(t *testing.T) {
+	useSources(t, map[string]string{"a.list": "deb http://archive.example.com/ubuntu/ noble main\n"})
+	if _, err := Mirrors(t.Context(), rolls.Debian13); !errors.Is(err, ErrNoSources) {
+		t.Errorf("%v, want ErrNoSources", err)
 	}
 }

@@ -76,6 +76,8 @@ type Config struct {
 	CPUs        int    // default 1
 	Disks       []Disk
 	NICs        []NIC
+	// System is debian-12 or debian-13; that of this machine if it is empty.
+	System string
 	// Server makes the machine a small Debian server on which nobody has installed anything: apt is there, and
 	// what runs is Debian's choice. The machine has no package sources yet.
 	Server bool
@@ -202,7 +204,7 @@ func (m *Machine) make(ctx context.Context) (err error) {
 	if m.cfg.Server {
 		recipe = serverRecipe
 	}
-	if m.root, err = recipe.root(ctx, m.cfg.Cache, m.cfg.Progress); err != nil {
+	if m.root, err = recipe.root(ctx, m.cfg.Cache, m.cfg.System, m.cfg.Progress); err != nil {
 		return err
 	}
 	own, err := startTime(os.Getpid())

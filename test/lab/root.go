@@ -2,6 +2,7 @@ package lab
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	_ "embed"
@@ -18,13 +19,14 @@ import (
 	"time"
 
 	"vcn/hostops/images"
+	"vcn/rolls"
 )
 
 const (
 	rootName   = "root.img"
 	kernelName = "vmlinuz"
 	initrdName = "initrd" // modules only: a machine's agent is added at its start
-	rootsKept  = 2        // newest by use
+	rootsKept  = 4        // newest by use
 	lockPoll   = 200 * time.Millisecond
 	workPrefix = "work-"
 	outputTail = 4 << 10
@@ -79,37 +81,23 @@ func rootAt(dir, digest string) Root {
 	return Root{Digest: digest, Image: filepath.Join(d, rootName), Kernel: filepath.Join(d, kernelName), Initrd: filepath.Join(d, initrdName)}
 }
 
-// release is the Debian release of this machine, and so of the lab's.
-func release() (string, error) {
-	b, err := os.ReadFile("/etc/os-release")
-	if err != nil {
-		return "", fmt.Errorf("read this machine's release: %w", err)
-	}
-	for line := range strings.Lines(string(b)) {
-		if v, ok := strings.CutPrefix(strings.TrimSpace(line), "VERSION_CODENAME="); ok {
-			return strings.Trim(v, `"`), nil
-		}
-	}
-	return "", errors.New("/etc/os-release names no VERSION_CODENAME: the lab wants Debian")
-}
-
-// BuildRoot returns the root of the lab's machines below cache (empty: CacheDir),
-// and builds it, within about a minute, if it is not there. It wants root and the
-// host's package sources. Errors wrap ErrRoot when the build itself fails.
+// BuildRoot returns the root of the lab's machines with this machine's system,
+// below cache (empty: CacheDir), and builds it, within about a minute, if it is not there. It wants root and the
+// host's mirrors of Debian. Errors wrap ErrRoot when the build itself fails.
 func BuildRoot(ctx context.Context, cache string, progress func(string)) (Root, error) {
-	return labRecipe.root(ctx, cache, progress)
+	return labRecipe.root(ctx, cache, "", progress)
 }
 
 // root returns the root of a recipe from the cache, or builds it.
-func (r recipe) root(ctx context.Context, cache string, progress func(string)) (Root, error) {
+func (r recipe) root(ctx context.Context, cache, name string, progress func(string)) (Root, error) {
 	if cache == "" {
 		cache = CacheDir()
 	}
-	rel, err := release()
+	system, err := rolls.ParseSystem(cmp.Or(name, images.NewHostSystem().String()))
 	if err != nil {
 		return Root{}, err
 	}
-	root := rootAt(cache, r.digest(rel))
+	root := rootAt(cache, r.digest(system.Codename()))
 	if used(root) {
 		return root, nil
 	}
@@ -128,7 +116,7 @@ func (r recipe) root(ctx context.Context, cache string, progress func(string)) (
 		return root, nil
 	}
 	began := time.Now()
-	if err := r.build(ctx, cache, rel, root, progress); err != nil {
+	if err := r.build(ctx, cache, system, root, progress); err != nil {
 		return Root{}, fmt.Errorf("build the lab's root: %w", err)
 	}
 	progress(fmt.Sprintf("the lab's root is ready after %.0f s", time.Since(began).Seconds()))
@@ -141,7 +129,7 @@ func used(r Root) bool {
 	return os.Chtimes(filepath.Dir(r.Image), now, now) == nil
 }
 
-func (r recipe) build(ctx context.Context, cache, rel string, root Root, progress func(string)) (err error) {
+func (r recipe) build(ctx context.Context, cache string, system rolls.System, root Root, progress func(string)) (err error) {
 	// Nothing of an earlier build is mounted: mounts were in its own namespace.
 	old, err := filepath.Glob(filepath.Join(cache, workPrefix+"*"))
 	if err != nil {
@@ -157,7 +145,7 @@ func (r recipe) build(ctx context.Context, cache, rel string, root Root, progres
 		return err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(work)) }()
-	sources, err := aptSources()
+	sources, err := images.Mirrors(ctx, system)
 	if err != nil {
 		return err
 	}
@@ -168,8 +156,8 @@ func (r recipe) build(ctx context.Context, cache, rel string, root Root, progres
 	if err := os.WriteFile(filepath.Join(work, "apt.conf"), []byte(options+"APT::Install-Recommends \"false\";\n"), 0o644); err != nil {
 		return err
 	}
-	progress(fmt.Sprintf("building the lab's root: %d packages and what they need, about a minute", len(r.packages)))
-	if err := r.run(ctx, work, rel, sources, progress); err != nil {
+	progress(fmt.Sprintf("building the lab's root of %s: %d packages and what they need, about a minute", system, len(r.packages)))
+	if err := r.run(ctx, work, system.Codename(), sources, progress); err != nil {
 		return err
 	}
 	out := filepath.Join(work, "out")
@@ -197,22 +185,6 @@ func (r recipe) run(ctx context.Context, work, rel string, sources []string, pro
 		return fmt.Errorf("%w: %v\n%s", ErrRoot, err, tail.String())
 	}
 	return nil
-}
-
-// aptSources are the files that say where this machine gets its packages.
-func aptSources() ([]string, error) {
-	var files []string
-	for _, glob := range []string{"/etc/apt/sources.list", "/etc/apt/sources.list.d/*.list", "/etc/apt/sources.list.d/*.sources"} {
-		m, err := filepath.Glob(glob)
-		if err != nil {
-			return nil, err
-		}
-		files = append(files, m...)
-	}
-	if len(files) == 0 {
-		return nil, errors.New("this machine has no package sources in /etc/apt")
-	}
-	return files, nil
 }
 
 // packModules makes the initrd without the agent.

@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"vcn/api"
 	"vcn/daemon/config"
 	"vcn/daemon/netboot"
 	"vcn/hostops"
@@ -91,6 +92,9 @@ func bounded(t *testing.T, d time.Duration) context.Context {
 var (
 	// installs has the second host install itself from the first.
 	installs = flag.Bool("installs", false, "buy the second host empty, and have it install itself")
+	// A host that installs itself gets the system of the first, whatever systemB says.
+	systemA  = flag.String("a", api.OSDebian13, "system of the first host")
+	systemB  = flag.String("b", api.OSDebian12, "system of the second host; nodes migrate live only if it is that of the first")
 	firmware = flag.String("firmware", lab.BIOS, "firmware of that host: "+lab.BIOS+" or "+lab.UEFI)
 )
 
@@ -102,6 +106,7 @@ func newBed(t *testing.T) *bed {
 	store := cacheDir("labguest", "images")
 	built := b.buildImages(t, store)
 	if *installs {
+		*systemB = *systemA
 		b.hostImage(t, built, deb)
 	}
 	ctx := bounded(t, bedMax)
@@ -114,7 +119,7 @@ func newBed(t *testing.T) *bed {
 		disks = append(disks, lab.Disk{SizeBytes: bareDisk, Cache: "unsafe"}) // as the second host's
 	}
 	m := b.start(t, lab.Config{
-		Name: "host-a", MemoryBytes: machineMemory, CPUs: machineCPUs, Disks: disks,
+		Name: "host-a", System: *systemA, MemoryBytes: machineMemory, CPUs: machineCPUs, Disks: disks,
 		NICs: []lab.NIC{{Cable: b.trunk, Capture: b.capture()}, {Cable: b.public}},
 	})
 	b.a = labHost(m)
@@ -126,7 +131,7 @@ func newBed(t *testing.T) *bed {
 	b.unpack(t, m, deb)
 	if !*installs {
 		m := b.start(t, lab.Config{
-			Name: "host-b", MemoryBytes: machineMemory, CPUs: machineCPUs,
+			Name: "host-b", System: *systemB, MemoryBytes: machineMemory, CPUs: machineCPUs,
 			NICs: []lab.NIC{{Cable: b.trunk}, {Cable: b.public}},
 		})
 		b.b = labHost(m)
@@ -187,8 +192,8 @@ func (b *bed) keepGuests(t *testing.T, h *host) {
 	t.Logf("consoles of the guests of %s: %s", h.Name(), path)
 }
 
-// buildImages builds in a directory what a cluster with these rolls needs, or finds it there. Other images are
-// removed.
+// buildImages builds in a directory what a cluster of Debian 13 with these rolls needs, or finds it there. Other
+// images are removed.
 func (b *bed) buildImages(t *testing.T, dir string, names ...string) *images.Store {
 	t.Helper()
 	store := b.imageStore(t, dir)
@@ -203,7 +208,7 @@ func (b *bed) buildImages(t *testing.T, dir string, names ...string) *images.Sto
 		if err != nil {
 			t.Fatal(err)
 		}
-		im, err := store.Build(ctx, hostops.BuildSpec{Recipe: recipe}, func(s string) { b.say("image of the %s: %s", appliance, s) })
+		im, err := store.Build(ctx, hostops.BuildSpec{Recipe: recipe.On(rolls.Debian13)}, func(s string) { b.say("image of the %s: %s", appliance, s) })
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -260,7 +265,11 @@ func (b *bed) imageStore(t *testing.T, dir string) *images.Store {
 // package sources.
 func (b *bed) hostImage(t *testing.T, store *images.Store, deb string) netboot.Image {
 	t.Helper()
-	image, err := netboot.HostImage(filepath.Join(b.bin, "vcnd"), config.Install{PackageFile: deb}, store, cacheDir("labguest", "images", ".host"))
+	system, err := rolls.ParseSystem(*systemA)
+	if err != nil {
+		t.Fatal(err)
+	}
+	image, err := netboot.HostImage(filepath.Join(b.bin, "vcnd"), images.HostSpec{System: system}, config.Install{PackageFile: deb}, store, cacheDir("labguest", "images", ".host"))
 	if err == nil {
 		err = image.Make(bounded(t, buildMax), func(s string) { b.say("image of hosts: %s", s) })
 	}

@@ -1,9 +1,10 @@
 // Package labguest reserves a cluster on two hosts as an operator makes them. Both have
 // systemd, the distribution's libvirtd, the Debian package, a trunk that carries tagged
-// frames, and the kernel's iSCSI initiator, and the first an LVM volume group. With
+// frames, and the kernel's iSCSI initiator, and the first an LVM volume group. The first
+// runs Debian 13 and the second Debian 12, unless -a and -b name others. With
 // -installs the second is bought empty, and installs itself over the trunk from the first.
-// Its tests have the tag labguest and want root; "make lab-guest" runs them, and "make
-// lab-install" with that option.
+// Its tests have the tag labguest and want root; "make lab-guest" runs them, "make
+// lab-install" with that option, and "make lab-live" with Debian 13 on both.
 //
 //	this machine ── vcnctl, ssh ──┬── trunk ──────────────┬───── public LAN
 //	  images, built before        │ eth0                  │ eth0       │ eth1 in br-pub

@@ -27,6 +27,7 @@ const (
 
 const specText = `name: ` + cluster + `
 project: lab
+os: debian-13
 slot: {start: asap, for: 8h}
 frontend: {cpus: 1, memory: 256MiB, disk: 4GiB}
 workers:
@@ -144,8 +145,8 @@ func (b *bed) checkDisks(t *testing.T, r api.Reservation) {
 	if !strings.Contains(onB, "/dev/disk/by-path/ip-"+hostA+":3260-iscsi-"+hostops.TargetIQN("")) {
 		t.Errorf("the frontend's disk is not the kernel initiator's: %s", onB)
 	}
-	if n := strings.Count(b.sh(t, b.b, "iscsiadm -m session || true"), hostops.TargetIQN("")); n != 1 {
-		t.Errorf("host-b has %d sessions, want 1", n)
+	if n := strings.Count(b.sh(t, b.b, "iscsiadm -m session || true"), hostops.TargetIQN("")); n != 2 {
+		t.Errorf("host-b has %d sessions, want one for the frontend's disk and one for the homes", n)
 	}
 	if out := b.ctl(t, "host", "list", "-o", "json"); !strings.Contains(out, `"targetEngine": "lio"`) || !strings.Contains(out, `"volumeDriver": "lvm"`) {
 		t.Errorf("host-a is not seen to serve logical volumes by LIO: %s", out)

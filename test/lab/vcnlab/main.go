@@ -26,7 +26,7 @@ const (
 const help = `vcn-lab runs machines with Debian's cloud kernel for tests of what this
 machine's kernel does not have: 802.1Q, LVM, the iSCSI initiator, LIO.
 
-  vcn-lab up [--name NAME] [--memory 1GiB] [--cpus 1] [--disks 4,4GiB[,none]]
+  vcn-lab up [--name NAME] [--memory 1GiB] [--cpus 1] [--disks 4,4GiB[,none]] [--system debian-13]
         starts a machine, and builds the lab's root once before (a minute)
   vcn-lab exec [--name NAME] BINARY ARGS...
         runs a program of the host in it; made for: go test -exec "vcn-lab exec"
@@ -150,11 +150,12 @@ func say(line string) { fmt.Fprintf(os.Stderr, "%5.1fs %s\n", time.Since(began).
 func up(ctx context.Context, c *command, args []string) error {
 	memory := c.flags.String("memory", "1GiB", "")
 	cpus := c.flags.Int("cpus", 1, "")
+	system := c.flags.String("system", "", "")
 	disks := c.flags.String("disks", "4,4GiB", "")
 	if _, err := c.parse(args, 0); err != nil {
 		return err
 	}
-	cfg := lab.Config{Name: c.name, CPUs: *cpus, Dir: c.dir(), Detached: true, Progress: say}
+	cfg := lab.Config{Name: c.name, System: *system, CPUs: *cpus, Dir: c.dir(), Detached: true, Progress: say}
 	var err error
 	if cfg.MemoryBytes, err = parseBytes(*memory); err != nil {
 		return fmt.Errorf("--memory: %w", err)

@@ -177,7 +177,7 @@ scenarios: build test-images ## the farm, the class, a course in a browser, a cl
 	$(TEST) $(TAGGED)rooted,scenarios -run TestDebiansFullKernel -v ./hostops/images
 	$(TEST) $(TAGGED)scenarios -run TestListsSuitEverybody ./daemon/webui
 
-test-long: scenarios lab-install upgrade-first test-clients ## all tests that are no part of "make test"; as root
+test-long: scenarios lab-live lab-install upgrade-first test-clients ## all tests that are no part of "make test"; as root
 
 test-clients: clients ## vcnctl for Windows under wine, and for arm64 under qemu-user
 	@deploy/install-deps clients
@@ -194,8 +194,11 @@ build/vcn-lab: test-deps
 lab: build build/vcn-lab ## tests on a kernel with 802.1Q, LVM, LIO, in QEMU; as root
 	@test/lab/run
 
-lab-guest: build build/vcn-lab ## a reserved cluster on two such hosts, installed as by an operator; as root
+lab-guest: build build/vcn-lab ## a reserved cluster on two such hosts, one of Debian 13 and one of 12, installed as by an operator; as root
 	$(TEST) $(TAGGED)labguest -v ./test/labguest
+
+lab-live: build build/vcn-lab ## the same with Debian 13 on both, so that a node migrates live; not a part of "make test"; as root
+	$(TEST) $(TAGGED)labguest -run TestLabGuest -v ./test/labguest -b debian-13
 
 # The image of hosts takes minutes to build, and a machine as long to boot twice: more than CI has.
 lab-install: build build/vcn-lab ## the same, and the second host installs itself over the network; not a part of "make test"; as root

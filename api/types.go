@@ -303,6 +303,8 @@ type Host struct {
 	Version          string   `json:"version"`
 	Warnings         []string `json:"warnings,omitempty" doc:"problems of the host, each with its remedy"`
 
+	System string `json:"system,omitempty" doc:"its own operating system, such as debian-13. Clusters on it may have another"`
+
 	ReservedMemoryBytes int64 `json:"reservedMemoryBytes,omitempty" doc:"memory that the host keeps for itself, beside memoryBytes"`
 
 	Cordon      *Cordon       `json:"cordon,omitempty" doc:"why it takes nothing new"`

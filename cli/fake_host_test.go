@@ -139,7 +139,7 @@ func (f *fakeAPI) hosts() []api.Host {
 		return f.old
 	}
 	list := []api.Host{
-		{ID: "1", Name: "h1", Classes: []api.Class{api.ClassGateway, api.ClassCompute}, APIAddress: f.URL, Status: "alive", Raft: "leader", CPUs: 8, FreeCPUs: 6, Memory: 16 * api.GiB, FreeMemory: 15*api.GiB + 512*api.MiB, Storage: 2 * api.TiB, FreeStorage: api.TiB, Accel: "tcg", Network: "vxlan", Version: "0.1"},
+		{ID: "1", Name: "h1", Classes: []api.Class{api.ClassGateway, api.ClassCompute}, APIAddress: f.URL, Status: "alive", Raft: "leader", CPUs: 8, FreeCPUs: 6, Memory: 16 * api.GiB, FreeMemory: 15*api.GiB + 512*api.MiB, Storage: 2 * api.TiB, FreeStorage: api.TiB, Accel: "tcg", Network: "vxlan", Version: "0.1", System: "debian-13"},
 		{ID: "2", Name: "h2", Classes: []api.Class{api.ClassStorage}, APIAddress: "127.0.0.1:1", Status: "dead", Raft: "voter", Version: "0.1"},
 	}
 	list[0].Maintenance = f.serviced.maintenance

@@ -47,6 +47,7 @@ func samples() []Command {
 	host := testHost("a", api.ClassGateway, api.ClassStorage)
 	host.FailureDomain, host.Network, host.Version, host.Registered = "rack1", "vlan", "0.1", at
 	host.VolumeDriver, host.TargetEngine, host.Initiator = "lvm", "lio", "kernel"
+	host.System, host.NoBuilds = "rocky-9.5", "no apt"
 	host.Away, host.Platform, host.Revision, host.ReserveBytes = at, "epyc", "microcode 0x1", 1
 	host.Status, host.StatusSince, host.Cordoned, host.Short = HostAlive, at, "c", "s"
 	host.CordonedBy, host.CordonedAt = "op", at

@@ -69,13 +69,16 @@ func otherRevision(a, b *Host) bool {
 	return a.Revision != "" && b.Revision != "" && a.Revision != b.Revision
 }
 
-// RevisionDiffers names a host whose microcode, kernel or QEMU keeps a node from migrating; empty if there is none.
+// RevisionDiffers names a host whose system, microcode, kernel or QEMU keeps a node from migrating; empty if there is none.
 func (v *View) RevisionDiffers(n *Node) string {
 	here, err := v.host(n.Host)
 	if err != nil {
 		return ""
 	}
 	for h := range v.others(n) {
+		if h.Platform != here.Platform && h.System != here.System && h.System != "" && here.System != "" {
+			return fmt.Sprintf("host %s runs %s, and %s runs %s", here.Name, here.System, h.Name, h.System)
+		}
 		if otherRevision(h, here) {
 			return fmt.Sprintf("host %s has %s, and %s has %s", here.Name, here.Revision, h.Name, h.Revision)
 		}

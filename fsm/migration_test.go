@@ -148,3 +148,16 @@ func TestNodeRestartsIfAHostIsKnownToHaveOtherMicrocode(t *testing.T) {
 		}
 	}
 }
+
+func TestNodeRestartsBetweenHostsOfTwoSystemsAndSaysSo(t *testing.T) {
+	w, id := alike(t)
+	for name, system := range map[string]string{"a": "debian-13", "c": "debian-12"} {
+		h := testHost(name, api.ClassGateway, api.ClassCompute, api.ClassStorage)
+		h.Platform, h.System = "epyc with the QEMU of "+system, system
+		w.must(HostRegister{h})
+	}
+	v, n := w.f.View(), &w.get(id).Nodes[1]
+	if why := v.RevisionDiffers(n); v.MovesLive(n) || why != "host host-c runs debian-12, and host-a runs debian-13" {
+		t.Errorf("it moves live: %v (%s)", v.MovesLive(n), why)
+	}
+}

@@ -78,6 +78,10 @@ type Host struct {
 	// Revision names the microcode, kernel and QEMU below a node that runs on the host's own processor. They
 	// must be equal for that, too. Empty: the host emulates, or its vcnd does not say.
 	Revision string `json:",omitempty"`
+	// System is the host's operating system, such as debian-13. Empty: its vcnd does not say.
+	System string `json:",omitempty"`
+	// NoBuilds says why the host can build no images. It is empty if the host can.
+	NoBuilds string `json:",omitempty"`
 	Version  string
 	// Incarnation rises when the host takes another address or another machine; see place.Claim.
 	Incarnation uint64 `json:",omitempty"`

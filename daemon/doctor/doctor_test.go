@@ -202,3 +202,19 @@ func TestHealthOfOneHost(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyTheDoctorTellsOfAnUntestedSystemAndOfAHostThatCannotBuild(t *testing.T) {
+	rig := controltest.New(t, controltest.Options{Hosts: 3})
+	for i, system := range []string{"debian-12", "debian-13", "rocky-9.5"} {
+		h, _ := rig.FSM.View().Host(id(i))
+		if h.System = system; i == 2 {
+			h.NoBuilds = "no apt-get"
+		}
+		rig.Apply(fsm.HostRegister{Host: h})
+	}
+	r := doctor.Examine(well(rig))
+	wants(t, r, "h2: its system is rocky-9.5", "h2: it builds no images: no apt-get")
+	if len(r.Warnings) > 0 || r.Trouble != "" {
+		t.Errorf("the status says %q, %q", r.Trouble, r.Warnings)
+	}
+}

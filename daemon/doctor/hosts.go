@@ -55,6 +55,12 @@ func (e *exam) host(h *fsm.Host) {
 	if h.Version != e.Version {
 		e.find(about(fmt.Sprintf("it runs vcnd %s, and the host that leads runs %s", h.Version, e.Version), "upgrade the older one"))
 	}
+	if h.System != "" && !slices.Contains(api.Systems(), h.System) {
+		e.find(about("its system is "+h.System+": vcn is not tested with that system's kernel, QEMU, libvirt and LVM", "install Debian 13 or 12 there"))
+	}
+	if h.NoBuilds != "" {
+		e.find(about("it builds no images: "+h.NoBuilds, "mend that and restart vcnd there. Until then other hosts build them, if one can"))
+	}
 	if apart := m.ClockAhead.Abs(); apart > clockApartMax {
 		e.find(about(fmt.Sprintf("its clock is %s from that of the host that leads", apart.Round(time.Second)), "let both use the same time servers"))
 	}

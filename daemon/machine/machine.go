@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net/netip"
+	"os"
 
 	"vcn/api"
 	"vcn/daemon/config"
@@ -39,6 +40,8 @@ type Machine struct {
 
 // Open reads what the machine is and opens a driver for each thing.
 func Open(ctx context.Context, c config.Config, id identity.Identity, version string, log *slog.Logger) (*Machine, error) {
+	system := facts.System(os.DirFS("/"))
+	warnOfSystem(system, log) // first, because it may explain any failure below
 	if err := checkMachine(c, sysClassNet, log); err != nil {
 		return nil, err
 	}
@@ -47,7 +50,7 @@ func Open(ctx context.Context, c config.Config, id identity.Identity, version st
 	if m.facts, err = facts.Read(ctx, facts.Config{Accel: c.Libvirt.Accel}); err != nil {
 		return nil, fmt.Errorf("read what this machine is: %w", err)
 	}
-	log.Info("machine", "cpus", m.facts.CPUs, "memory", api.Quantity(m.facts.MemoryBytes), "accel", m.facts.Accel, "why", m.facts.AccelWhy)
+	log.Info("machine", "system", system, "cpus", m.facts.CPUs, "memory", api.Quantity(m.facts.MemoryBytes), "accel", m.facts.Accel, "why", m.facts.AccelWhy)
 	if m.Networks, err = openNetworks(ctx, c, id, log); err != nil {
 		return nil, err
 	}
@@ -70,6 +73,7 @@ func Open(ctx context.Context, c config.Config, id identity.Identity, version st
 		return nil, errors.Join(err, m.Domains.Close())
 	}
 	m.describe(c, id, driver, version)
+	m.record.System, m.record.NoBuilds = system, noBuilds(ctx, m.Images.CheckBuilds, log)
 	return m, nil
 }
 

@@ -109,11 +109,13 @@ func BuildLoad(v *fsm.View) map[string]int {
 
 // ChooseBuilder returns the host to build an image, or "" if all usable hosts are to be avoided.
 // Hosts of class storage go first, because the image is wanted there next. Of these it returns
-// the host with the fewest builds, then the first by id.
+// the host with the fewest builds, then the first by id. A host that cannot build is chosen only
+// if none can: its build then fails with the reason.
 func ChooseBuilder(v *fsm.View, load map[string]int, not string, avoid ...string) string {
-	best, bestScore := "", 0
-	for _, h := range v.Hosts() {
-		if unusable(h) != "" || h.ID == not || slices.Contains(avoid, h.ID) {
+	best, bestScore, hosts := "", 0, v.Hosts()
+	someCan := slices.ContainsFunc(hosts, func(h fsm.Host) bool { return h.NoBuilds == "" && unusable(h) == "" })
+	for _, h := range hosts {
+		if unusable(h) != "" || someCan && h.NoBuilds != "" || h.ID == not || slices.Contains(avoid, h.ID) {
 			continue
 		}
 		score := 1 + load[h.ID]

@@ -3,6 +3,7 @@
 //
 //	/proc/cpuinfo ─flags─▶ KVM? ─/dev/kvm opens─▶ kvm, else tcg (and why)
 //	/proc/meminfo, osrelease, qemu --version ───▶ hostops.Facts
+//	/etc/os-release ────────────────────────────▶ System
 //
 // Decisions: docs/design/hostops.md.
 package facts

@@ -79,6 +79,10 @@ func (b *bed) formHosts(t *testing.T) {
 		return err == nil && !st.Forming && st.Leader != "" && st.HostsAlive == 2, fmt.Sprintf("%v %+v", err, st)
 	})
 	b.say("host-b has joined")
+	hosts, err := query[api.List[api.Host]](ctx, b, "host", "list")
+	if h := hosts.Items; err != nil || len(h) != 2 || h[0].System != *systemA || h[1].System != *systemB {
+		t.Errorf("the hosts are %+v, %v; want %s and %s", h, err, *systemA, *systemB)
+	}
 }
 
 const confB = `address: ` + hostB + `

@@ -12,20 +12,23 @@ import (
 	"vcn/api"
 )
 
-// migrate makes a gateway of the first host, and drains the second. The lab's nodes run under KVM, so the
-// frontend's memory is copied while it runs. A host that has installed itself has Debian's standard kernel, and a lab
-// machine has the cloud kernel. Between these two the frontend restarts.
+// migrate makes a gateway of the first host, and drains the second. The lab's nodes run under KVM, so between
+// alike hosts the frontend's memory is copied while it runs. Between two systems the frontend restarts. It also
+// restarts if the second host has installed itself: that has Debian's standard kernel, and a lab machine the cloud kernel.
 func (b *bed) migrate(t *testing.T, l *login, sum string) {
 	t.Helper()
 	b.sh(t, b.a, `sed -i 's/^classes: \[/&gateway, /; s/^network: {/&publicBridge: br-pub, /' /etc/vcn/vcnd.yaml && systemctl restart vcnd`)
-	live := !*installs
+	live, why := !*installs && *systemA == *systemB, "kernel"
+	if *systemA != *systemB {
+		why = "host host-b runs " + *systemB + ", and host-a runs " + *systemA
+	}
 	b.await(t, askMax, "the frontend to be able to move", func(ctx context.Context) (bool, string) {
 		d, err := query[api.Drain](ctx, b, "host", "drain", "host-b", "--dry-run")
 		if err != nil || len(d.Nodes) != 1 {
 			return false, fmt.Sprintf("%v %+v", err, d)
 		}
 		n := d.Nodes[0]
-		return n.Moves && n.Live == live && (live || strings.Contains(n.Why, "kernel")), fmt.Sprintf("%+v", n)
+		return n.Moves && n.Live == live && (live || strings.Contains(n.Why, why)), fmt.Sprintf("%+v", n)
 	})
 	const readBoot = "cat /proc/sys/kernel/random/boot_id\n"
 	boot := b.run(t, l, shellMax, api.FrontendName, readBoot)

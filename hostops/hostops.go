@@ -109,6 +109,7 @@ type Domain struct {
 	Started time.Time // zero if unknown
 	Detail  string    // for people: why it is off, paused or crashed
 	Sent    bool      // it is paused because of Send
+	Data    []string  // serial numbers of the writable data disks that its process has
 }
 
 // Domains runs virtual machines.
@@ -132,6 +133,14 @@ type Domains interface {
 	// Resume lets a machine go on that Send or Receive has left paused; Ensure does not. A machine that
 	// runs, or is off, is left alone.
 	Resume(ctx context.Context, reservation, node string) error
+	// Plug gives a running machine a further disk, until it is off. A disk with that serial number is left
+	// alone. Plug, Unplug and Grow return ErrNotFound if this generation does not run.
+	Plug(ctx context.Context, reservation, node string, generation uint64, d DataDisk) error
+	// Unplug asks the guest to release a disk, and closes it. An absent disk is success. ErrBusy: the guest has
+	// not released it yet, and may still do so. Linux releases a disk even if it is mounted.
+	Unplug(ctx context.Context, reservation, node string, generation uint64, serial string) error
+	// Grow tells the guest that the volume behind a disk has grown to at least that size. No disk shrinks.
+	Grow(ctx context.Context, reservation, node string, generation uint64, serial string, sizeBytes int64) error
 	// Remove destroys and undefines, and forgets its secrets.
 	Remove(ctx context.Context, reservation, node string) error
 	List(ctx context.Context) ([]Domain, error)

@@ -106,20 +106,26 @@ func (s DomainSpec) validateDisks() error {
 	}
 	seen := map[string]bool{}
 	for _, d := range s.Data {
-		if CheckVolumeID(d.Serial) != nil || len(d.Serial) > serialMax || seen[d.Serial] {
-			return fmt.Errorf("serial number %q of a data disk: want 1-%d of a-z 0-9 '-', each once: %w", d.Serial, serialMax, ErrInvalid)
+		if seen[d.Serial] {
+			return fmt.Errorf("serial number %q of a data disk: want each once: %w", d.Serial, ErrInvalid)
 		}
 		seen[d.Serial] = true
-		if d.Disk.ISCSI == nil && !filepath.IsAbs(d.Disk.Path) {
-			return fmt.Errorf("data disk %s: path %q is not absolute: %w", d.Serial, d.Disk.Path, ErrInvalid)
-		}
-	}
-	for _, d := range s.Disks() {
-		if err := d.validate(); err != nil {
+		if err := d.Validate(); err != nil {
 			return err
 		}
 	}
-	return nil
+	return s.Disk.validate()
+}
+
+// Validate checks everything that can be checked without a host.
+func (d DataDisk) Validate() error {
+	if CheckVolumeID(d.Serial) != nil || len(d.Serial) > serialMax {
+		return fmt.Errorf("serial number %q of a data disk: want 1-%d of a-z 0-9 '-': %w", d.Serial, serialMax, ErrInvalid)
+	}
+	if d.Disk.ISCSI == nil && !filepath.IsAbs(d.Disk.Path) {
+		return fmt.Errorf("data disk %s: path %q is not absolute: %w", d.Serial, d.Disk.Path, ErrInvalid)
+	}
+	return d.Disk.validate()
 }
 
 func (d Disk) validate() error {

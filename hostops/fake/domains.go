@@ -41,7 +41,7 @@ func (d *domain) off(state hostops.DomainState, why string) {
 	}
 	d.seen.State, d.seen.Ready, d.seen.Detail = state, false, why
 	if state != hostops.DomainPaused {
-		d.frozen, d.seen.Sent = nil, false
+		d.frozen, d.seen.Sent, d.seen.Data = nil, false, nil
 	}
 }
 
@@ -101,7 +101,7 @@ func (f domains) Ensure(ctx context.Context, s hostops.DomainSpec) error {
 func (h *Host) define(s hostops.DomainSpec) *domain {
 	d := &domain{spec: s, seen: hostops.Domain{
 		Reservation: s.Reservation, Node: s.Node, Generation: s.Generation,
-		State: hostops.DomainRunning, Started: time.Now(),
+		State: hostops.DomainRunning, Started: time.Now(), Data: dataOf(s),
 	}, devices: h.devicesOf(s)}
 	d.life, d.end = context.WithCancel(context.Background())
 	h.domains[key(s.Reservation, s.Node)] = d

@@ -15,6 +15,7 @@ type memory struct {
 	Node  string // reservation/node
 	Run   int    // which run of the node it is of, among all hosts
 	Ready bool
+	Data  []string // serial numbers of its data disks, sorted
 }
 
 func (f domains) Send(ctx context.Context, reservation, node string, w io.Writer, _ io.Reader) error {
@@ -29,7 +30,7 @@ func (f domains) Send(ctx context.Context, reservation, node string, w io.Writer
 		h.mu.Unlock()
 		return fmt.Errorf("send domain %s: %w", k, hostops.ErrNotFound)
 	}
-	m := &memory{Node: k, Run: d.run, Ready: d.seen.Ready}
+	m := &memory{Node: k, Run: d.run, Ready: d.seen.Ready, Data: slices.Sorted(slices.Values(d.seen.Data))}
 	d.off(hostops.DomainPaused, "paused for a migration")
 	d.frozen, d.seen.Sent = m, true
 	h.changed()
@@ -48,6 +49,9 @@ func (f domains) Receive(ctx context.Context, s hostops.DomainSpec, r io.Reader,
 	var m memory
 	if err := json.NewDecoder(r).Decode(&m); err != nil || m.Node != k {
 		return fmt.Errorf("receive domain %s: the stream does not have its whole memory", k)
+	}
+	if !slices.Equal(m.Data, slices.Sorted(slices.Values(dataOf(s)))) {
+		return fmt.Errorf("receive domain %s: %w: the machine that is sent has other disks", k, hostops.ErrInvalid)
 	}
 	if err := f.login(s); err != nil {
 		return fmt.Errorf("receive domain %s: %w", k, err)

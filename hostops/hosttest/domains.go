@@ -55,6 +55,7 @@ func TestDomains(t *testing.T, factory func(t *testing.T) DomainsEnv) {
 		{"an ended context ends the call", domainContext},
 		{"a restarted daemon finds its machines", domainDaemon},
 		{"data disks are there, in order and by serial number", domainData},
+		{"disks come, grow and go while it runs", domainPlug},
 		{"a guest becomes ready, and not for ever", domainReady},
 	} {
 		t.Run(c.name, func(t *testing.T) {

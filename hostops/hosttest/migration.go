@@ -32,9 +32,12 @@ func migrate(ctx context.Context, from, to hostops.Domains, s hostops.DomainSpec
 func domainMigrate(t *testing.T, ctx context.Context, old DomainsEnv) {
 	s := old.Spec("compute-0", 1)
 	s.Disk = old.Disk(t)
+	s.Data = []hostops.DataDisk{{Serial: "first", Disk: old.Disk(t)}}
+	late := hostops.DataDisk{Serial: "late", Disk: old.Disk(t)}
 	next, there := DomainsEnv{Domains: old.Other(t)}, s
 	// Two hosts never open one file. If they did here, the lock of one paused copy would stop the other.
 	there.Generation, there.Disk = 2, old.Disk(t)
+	there.Data = []hostops.DataDisk{{Serial: "late", Disk: old.Disk(t)}, {Serial: "first", Disk: old.Disk(t)}} // not in the order in which they came
 	is := func(after string, err error, e DomainsEnv, state hostops.DomainState, sent bool) {
 		t.Helper()
 		if d := domain(t, ctx, e, s); err != nil || d == nil || d.State != state || d.Sent != sent {
@@ -52,6 +55,9 @@ func domainMigrate(t *testing.T, ctx context.Context, old DomainsEnv) {
 		t.Errorf("Send of a machine that does not run: %v, want ErrNotFound", sent)
 	}
 	ensureDomain(t, ctx, old, s)
+	if err := old.Domains.Plug(ctx, s.Reservation, s.Node, s.Generation, late); err != nil {
+		t.Fatal(err)
+	}
 	bytes := whole()
 	is("Ensure of the original", old.Domains.Ensure(ctx, s), old, hostops.DomainPaused, true)
 	is("Ensure of the copy", next.Domains.Ensure(ctx, there), next, hostops.DomainPaused, false)
@@ -70,7 +76,7 @@ func domainMigrate(t *testing.T, ctx context.Context, old DomainsEnv) {
 	for range 2 {
 		is("Resume of the copy", next.Domains.Resume(ctx, s.Reservation, s.Node), next, hostops.DomainRunning, false)
 	}
-	if d := domain(t, ctx, next, s); d.Generation != 2 {
+	if d := domain(t, ctx, next, s); d.Generation != 2 || len(d.Data) != 2 {
 		t.Errorf("the copy is %+v", d)
 	}
 }

@@ -225,16 +225,23 @@ func transplant(running, own string) (string, error) {
 	m.OS.Kernel, m.OS.Initrd, m.OS.Cmdline = here.OS.Kernel, here.OS.Initrd, here.OS.Cmdline
 	m.Devices.Emulator, m.Devices.Consoles = "", nil
 	m.Devices.Serials, m.Devices.Channels = here.Devices.Serials, here.Devices.Channels
-	sources := map[string]*libvirtxml.DomainDiskSource{}
+	// Data disks go by their serial numbers: those that were plugged in have other places than after a start.
+	sources := map[[2]string]*libvirtxml.DomainDiskSource{}
+	name := func(disk *libvirtxml.DomainDisk) [2]string {
+		if disk.Serial != "" {
+			return [2]string{"serial", disk.Serial}
+		}
+		return [2]string{"target", disk.Target.Dev}
+	}
 	for _, disk := range here.Devices.Disks {
-		sources[disk.Target.Dev] = disk.Source
+		sources[name(&disk)] = disk.Source
 	}
 	for i := range m.Devices.Disks {
 		disk := &m.Devices.Disks[i]
-		if disk.Target == nil || sources[disk.Target.Dev] == nil {
+		if disk.Target == nil || sources[name(disk)] == nil {
 			return "", fmt.Errorf("%w: disk %d of the machine that is sent is not known here", hostops.ErrInvalid, i)
 		}
-		disk.Source, disk.Auth, disk.BackingStore = sources[disk.Target.Dev], nil, nil
+		disk.Source, disk.Auth, disk.BackingStore = sources[name(disk)], nil, nil
 	}
 	for i, card := range here.Devices.Interfaces {
 		m.Devices.Interfaces[i].Source, m.Devices.Interfaces[i].Target = card.Source, card.Target

@@ -19,6 +19,8 @@ type found struct {
 	active  bool   // a process exists
 	ioError bool   // paused on an I/O error
 	serial  string // path of the serial port's pseudo-terminal, while active
+	// disks are those of the process, while active.
+	disks []libvirtxml.DomainDisk
 }
 
 // find looks for a node's domain: nil if there is none, ErrForeign if its name
@@ -80,6 +82,9 @@ func (c *conn) observe(dom golibvirt.Domain) (*found, error) {
 		f.seen.Ready = f.seen.State == hostops.DomainRunning && agentConnected(&x)
 		f.seen.Started = m.started()
 		f.serial = serialOf(&x)
+		if x.Devices != nil {
+			f.disks, f.seen.Data = x.Devices.Disks, dataOf(x.Devices.Disks)
+		}
 	}
 	return f, nil
 }

@@ -134,14 +134,19 @@ func withDisk(d *libvirtxml.Domain, in input) error {
 		d.Devices.Disks = append(d.Devices.Disks, virtioDisk(own, 0))
 	}
 	for i, data := range in.Data {
-		disk := virtioDisk(source(in, data.Disk, data.Serial), i+1)
-		disk.Serial = data.Serial
-		if data.ReadOnly {
-			disk.ReadOnly = &libvirtxml.DomainDiskReadOnly{}
-		}
-		d.Devices.Disks = append(d.Devices.Disks, disk)
+		d.Devices.Disks = append(d.Devices.Disks, dataDisk(in, data, i+1))
 	}
 	return nil
+}
+
+// dataDisk describes a further disk, under that number.
+func dataDisk(in input, data hostops.DataDisk, number int) libvirtxml.DomainDisk {
+	disk := virtioDisk(source(in, data.Disk, data.Serial), number)
+	disk.Serial = data.Serial
+	if data.ReadOnly {
+		disk.ReadOnly = &libvirtxml.DomainDiskReadOnly{}
+	}
+	return disk
 }
 
 // virtioDisk is the guest's disk of that number: vda, vdb and so on.

@@ -77,6 +77,18 @@ func (d domains) Remove(ctx context.Context, reservation, node string) error {
 	return d.p.do(ctx, "remove domain", func() error { return d.Domains.Remove(ctx, reservation, node) })
 }
 
+func (d domains) Plug(ctx context.Context, reservation, node string, generation uint64, disk hostops.DataDisk) error {
+	return d.p.do(ctx, "plug disk", func() error { return d.Domains.Plug(ctx, reservation, node, generation, disk) })
+}
+
+func (d domains) Unplug(ctx context.Context, reservation, node string, generation uint64, serial string) error {
+	return d.p.do(ctx, "unplug disk", func() error { return d.Domains.Unplug(ctx, reservation, node, generation, serial) })
+}
+
+func (d domains) Grow(ctx context.Context, reservation, node string, generation uint64, serial string, sizeBytes int64) error {
+	return d.p.do(ctx, "grow disk", func() error { return d.Domains.Grow(ctx, reservation, node, generation, serial, sizeBytes) })
+}
+
 func (d domains) List(ctx context.Context) ([]hostops.Domain, error) {
 	if err := d.p.read(ctx, "list domains"); err != nil {
 		return nil, err

@@ -1,0 +1,121 @@
+package libvirt
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"slices"
+
+	golibvirt "github.com/digitalocean/go-libvirt"
+	"libvirt.org/go/libvirtxml"
+
+	"vcn/hostops"
+)
+
+// Disks come and go in the running machine only. Each start defines the domain anew.
+
+const sectorBytes = 512
+
+// dataOf returns the serial numbers of the disks that a guest can write to, without its own disk.
+func dataOf(disks []libvirtxml.DomainDisk) (serials []string) {
+	for _, d := range disks {
+		if d.Serial != "" && d.ReadOnly == nil {
+			serials = append(serials, d.Serial)
+		}
+	}
+	return serials
+}
+
+// disk returns the disk with a serial number, or nil.
+func (f *found) disk(serial string) *libvirtxml.DomainDisk {
+	if i := slices.IndexFunc(f.disks, func(d libvirtxml.DomainDisk) bool { return d.Serial == serial }); i >= 0 && serial != "" {
+		return &f.disks[i]
+	}
+	return nil
+}
+
+// onRunning runs one operation on a machine that runs in this generation.
+func (d *Driver) onRunning(ctx context.Context, verb, reservation, node string, generation uint64, do func(*conn, *found) error) error {
+	return d.on(ctx, verb, reservation, node, func(c *conn) error {
+		have, err := c.find(reservation, node)
+		if err != nil {
+			return err
+		}
+		if have == nil || have.seen.State != hostops.DomainRunning || have.seen.Generation != generation {
+			return fmt.Errorf("generation %d does not run: %w", generation, hostops.ErrNotFound)
+		}
+		return do(c, have)
+	})
+}
+
+// Plug is hostops.Domains.
+func (d *Driver) Plug(ctx context.Context, reservation, node string, generation uint64, data hostops.DataDisk) error {
+	if err := data.Validate(); err != nil {
+		return fmt.Errorf("plug disk: %w", err)
+	}
+	return d.onRunning(ctx, "plug disk into", reservation, node, generation, func(c *conn, have *found) error {
+		if have.disk(data.Serial) != nil {
+			return nil
+		}
+		in := input{DomainSpec: hostops.DomainSpec{Reservation: reservation, Node: node}}
+		if err := c.setSecret(in.DomainSpec, data.Disk, data.Serial); err != nil {
+			return err
+		}
+		for number := 1; number <= hostops.DataDisksMax; number++ {
+			disk := dataDisk(in, data, number)
+			if slices.ContainsFunc(have.disks, func(o libvirtxml.DomainDisk) bool { return o.Target != nil && o.Target.Dev == disk.Target.Dev }) {
+				continue
+			}
+			text, err := disk.Marshal()
+			if err != nil {
+				return err
+			}
+			return c.DomainAttachDeviceFlags(have.dom, text, uint32(golibvirt.DomainDeviceModifyLive))
+		}
+		return fmt.Errorf("it has %d data disks, and room for no more: %w", hostops.DataDisksMax, hostops.ErrInvalid)
+	})
+}
+
+// Unplug is hostops.Domains. libvirtd waits five seconds for the guest, and then answers without an error.
+func (d *Driver) Unplug(ctx context.Context, reservation, node string, generation uint64, serial string) error {
+	return d.onRunning(ctx, "unplug disk from", reservation, node, generation, func(c *conn, have *found) error {
+		disk := have.disk(serial)
+		if disk == nil {
+			return nil
+		}
+		text, err := disk.Marshal()
+		if err != nil {
+			return err
+		}
+		if err := c.DomainDetachDeviceFlags(have.dom, text, uint32(golibvirt.DomainDeviceModifyLive)); err != nil {
+			return err
+		}
+		if have, err = c.observe(have.dom); err != nil {
+			return err
+		}
+		if have != nil && have.disk(serial) != nil {
+			return fmt.Errorf("the guest has not released disk %s: %w", serial, hostops.ErrBusy)
+		}
+		return nil
+	})
+}
+
+// Grow is hostops.Domains. QEMU reads the size of a device or an iSCSI unit anew, and fails if that is
+// too small. A file it cuts to the size that it is given, so it is never given less than the file has.
+func (d *Driver) Grow(ctx context.Context, reservation, node string, generation uint64, serial string, sizeBytes int64) error {
+	return d.onRunning(ctx, "grow disk of", reservation, node, generation, func(c *conn, have *found) error {
+		disk := have.disk(serial)
+		if disk == nil || disk.Target == nil {
+			return fmt.Errorf("disk %s: %w", serial, hostops.ErrNotFound)
+		}
+		size := sizeBytes / sectorBytes * sectorBytes
+		if disk.Source != nil && disk.Source.File != nil {
+			file, err := os.Stat(disk.Source.File.File)
+			if err != nil {
+				return err
+			}
+			size = max(size, file.Size())
+		}
+		return c.DomainBlockResize(have.dom, disk.Target.Dev, uint64(size), golibvirt.DomainBlockResizeBytes)
+	})
+}

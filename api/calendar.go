@@ -84,6 +84,10 @@ type Change struct {
 	AllMembers  *bool    `json:"allMembers,omitempty" doc:"true: every member of the project has an account, also those who join later. false: the accounts stay, and no more come"`
 	AtEnd       *AtEnd   `json:"atEnd,omitempty"`
 	Notify      *Notify  `json:"notify,omitempty"`
+
+	AddGroups     []WorkerGroup `json:"addGroups,omitempty" doc:"worker groups to add. An image that it lacks is made of its own rolls and packages"`
+	AddVolumes    []VolumeMount `json:"addVolumes,omitempty" doc:"data volumes of the project that it gets; not at /home"`
+	RemoveVolumes []string      `json:"removeVolumes,omitempty" doc:"data volumes that it gives back, by name; not the one at /home. A running cluster keeps one until all its nodes have unmounted it"`
 }
 
 // How a change of one field is made.

@@ -43,6 +43,8 @@ func (c Change) Validate() []FieldError {
 	c.times(&k)
 	c.counts(&k)
 	c.leavers(&k)
+	c.groupsToAdd(&k)
+	c.volumesToChange(&k)
 	if c.Frontend != nil {
 		k.partOfShape("frontend", *c.Frontend)
 	}
@@ -194,7 +196,7 @@ func GroupOf(node string) string {
 }
 
 // Apply is the specification as it would be after the change, as far as that
-// can be said without the reservation: name, title, zone, counts, shapes, rolls, packages, ports,
+// can be said without the reservation: name, title, zone, groups, shapes, data volumes, rolls, packages, ports,
 // homes, users, atEnd and notify. Workers that are removed by name make their group smaller by one each
 // where the change gives no count for it. A group without workers goes. The
 // times are [Change.ResolveSlot]'s. Errors name the change's fields, or, where
@@ -234,6 +236,7 @@ func (c Change) Apply(spec Spec) (Spec, []FieldError) {
 	if c.HomeQuota != nil {
 		spec.HomeQuota = *c.HomeQuota
 	}
+	spec.Volumes = c.applyVolumes(&k, spec.Volumes)
 	spec.Users = c.applyUsers(&k, spec.Users)
 	if c.AllMembers != nil {
 		spec.AllMembers = *c.AllMembers
@@ -308,7 +311,7 @@ func (c Change) applyGroups(k *checker, groups []WorkerGroup) []WorkerGroup {
 			k.bad("shapes."+name, "", known)
 		}
 	}
-	left := slices.DeleteFunc(groups, func(g WorkerGroup) bool { return g.Count <= 0 })
+	left := slices.DeleteFunc(c.withNewGroups(k, groups), func(g WorkerGroup) bool { return g.Count <= 0 })
 	if len(left) == 0 && len(k.errs) == 0 {
 		k.bad("workers", "0 workers", "at least one worker; to give everything back, release the reservation")
 	}

@@ -11,7 +11,7 @@ import (
 // ChangeTo returns the change that turns a reservation into the one that a valid
 // specification with its defaults describes. It is empty if that is so already. The order of lists
 // does not count, nor how a time, a length or a port is written. The errors name what no change can
-// do, such as other data volumes, and new worker groups.
+// do, such as another data volume at /home, and new data nodes.
 func (r Reservation) ChangeTo(spec Spec) (Change, []FieldError) {
 	var c Change
 	var k checker
@@ -27,6 +27,7 @@ func (r Reservation) ChangeTo(spec Spec) (Change, []FieldError) {
 		c.Frontend = new(spec.Frontend.unlike(now.Frontend))
 	}
 	changeGroups(&c, &k, now.Workers, spec.Workers)
+	changeVolumes(&c, &k, now.Volumes, spec.Volumes)
 	c.Rolls = changedList(now.Rolls, spec.Rolls)
 	c.Packages = changedList(now.Packages, spec.Packages)
 	c.Expose = changedList(normalPorts(now.Expose), normalPorts(spec.Expose))
@@ -66,9 +67,6 @@ func (k *checker) unchangeable(now, spec Spec) {
 	}
 	if spec.KeepAddress != now.KeepAddress {
 		k.bad("keepAddress", fmt.Sprint(spec.KeepAddress), fmt.Sprint(now.KeepAddress)+", as when it was booked")
-	}
-	if !sameSet(spec.Volumes, now.Volumes) {
-		k.bad("volumes", mountsText(spec.Volumes), mountsText(now.Volumes)+": the data volumes of a reservation cannot be changed")
 	}
 }
 
@@ -164,8 +162,12 @@ func changeGroups(c *Change, k *checker, now, wanted []WorkerGroup) {
 			k.bad("scratch", Spec{Workers: wanted}.ScratchSpace().String(), "nothing here, as when it was booked: data nodes cannot be added later")
 			continue
 		}
+		if j < 0 && g.Appliance == DataAppliance {
+			k.bad(fmt.Sprintf("workers[%d].appliance", i), g.Appliance, wantNoDataNodes)
+			continue
+		}
 		if j < 0 {
-			k.bad(fmt.Sprintf("workers[%d].name", i), g.Name, "a group that it has: none can be added")
+			c.AddGroups = append(c.AddGroups, g)
 			continue
 		}
 		if g.Appliance != now[j].Appliance {

@@ -45,7 +45,7 @@ func TestChangeToIsTheDifference(t *testing.T) {
 		"another user": {func(s *Spec) { s.Users = []User{{Name: "bob", Keys: s.Users[0].Keys, Admin: true}} },
 			`{"users":[{"name":"bob","keys":["` + testKey + `"],"admin":true}],"removeUsers":["alice"]}`, ""},
 		"another home":      {func(s *Spec) { s.Home = 300 * GiB }, `{"home":"300GiB"}`, ""},
-		"a new group":       {func(s *Spec) { s.Workers[1].Name = "gpu" }, `{"workers":{"bigmem":0}}`, "workers[1].name"},
+		"a new group":       {func(s *Spec) { s.Workers[1].Name = "gpu" }, `{"workers":{"bigmem":0},"addGroups":[{"name":"gpu","count":2,"cpus":8,"memory":"64GiB","disk":"40GiB","appliance":"compute"}]}`, ""},
 		"another appliance": {func(s *Spec) { s.Workers[0].Appliance = "compute" }, `{}`, "workers[0].appliance"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -51,7 +51,7 @@ type Spec struct {
 	Home        Quantity      `json:"home,omitempty" change:"in place" doc:"size of the disk of the homes, 256MiB-16TiB. Once the disk exists it can only grow; default: as large as the frontend's disk"`
 	HomeQuota   Quantity      `json:"homeQuota,omitempty" change:"in place" doc:"how much each account may have in /home, 1MiB-16TiB; default: no limit"`
 	Scratch     *Scratch      `json:"scratch,omitempty" change:"rolling" doc:"/scratch on data nodes. It is short for a worker group named scratch of appliance data, which brings the roll scratch; answers show that group; default: none"`
-	Volumes     []VolumeMount `json:"volumes,omitempty" change:"never" doc:"data volumes of the project that the cluster uses, at most 8. In a file, home: {volume: NAME} is short for {name: NAME, mount: /home}"`
+	Volumes     []VolumeMount `json:"volumes,omitempty" change:"in_place" doc:"data volumes of the project that the cluster uses, at most 8. In a file, home: {volume: NAME} is short for {name: NAME, mount: /home}"`
 	Expose      []string      `json:"expose,omitempty" change:"in place" doc:"ports of the frontend that are open to the public, such as 443, 8443/tcp or 60000-60010/udp, at most 50; default: only ssh is open"`
 	KeepAddress bool          `json:"keepAddress,omitempty" change:"never" doc:"the frontend's public address is known from the booking on, and is held until the last date is over, also while parked; dates must not overlap then; default: a cluster gets its former address again if that is free"`
 	Users       []User        `json:"users" change:"in place" doc:"accounts on the cluster, 1-1100. One with neither keys nor link names a member of the project by the account name of their profile"`

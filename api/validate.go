@@ -214,30 +214,35 @@ func (c *checker) workers(groups []WorkerGroup) {
 	total, countsFine := 0, true
 	for i, g := range groups {
 		at := fmt.Sprintf("workers[%d]", i)
-		switch {
-		case !groupShape.MatchString(g.Name):
-			c.bad(at+".name", g.Name, wantGroup)
-		case g.Name == FrontendName:
-			c.bad(at+".name", g.Name, "another name; frontend is the frontend's")
-		case seen[g.Name]:
-			c.bad(at+".name", g.Name, "a name no other group has")
-		}
-		seen[g.Name] = true
-		c.number(at+".count", g.Count, 1, WorkersMax)
+		c.group(at, g, seen)
 		countsFine = countsFine && g.Count >= 1 && g.Count <= WorkersMax
 		total += g.Count
-		c.shape(at, g.NodeShape)
-		if !nameShape.MatchString(g.Appliance) {
-			c.bad(at+".appliance", g.Appliance, wantName)
-		} else if g.Appliance == FrontendName {
-			c.bad(at+".appliance", g.Appliance, "an appliance for workers, such as worker")
-		}
 	}
 	if !slices.ContainsFunc(groups, WorkerGroup.RunsJobs) {
 		c.bad("workers", "login or data nodes alone", "at least one group that jobs run on, such as {name: compute, count: 4}")
 	}
 	if countsFine && total > WorkersMax {
 		c.bad("workers", fmt.Sprintf("%d workers", total), fmt.Sprintf("at most %d workers in all", WorkersMax))
+	}
+}
+
+// group checks one worker group. seen has the names of those before it.
+func (c *checker) group(at string, g WorkerGroup, seen map[string]bool) {
+	switch {
+	case !groupShape.MatchString(g.Name):
+		c.bad(at+".name", g.Name, wantGroup)
+	case g.Name == FrontendName:
+		c.bad(at+".name", g.Name, "another name; frontend is the frontend's")
+	case seen[g.Name]:
+		c.bad(at+".name", g.Name, "a name no other group has")
+	}
+	seen[g.Name] = true
+	c.number(at+".count", g.Count, 1, WorkersMax)
+	c.shape(at, g.NodeShape)
+	if !nameShape.MatchString(g.Appliance) {
+		c.bad(at+".appliance", g.Appliance, wantName)
+	} else if g.Appliance == FrontendName {
+		c.bad(at+".appliance", g.Appliance, "an appliance for workers, such as worker")
 	}
 }
 

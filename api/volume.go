@@ -46,6 +46,7 @@ type Volume struct {
 	Expires     *time.Time  `json:"expires,omitempty" doc:"when it is deleted, if no reservation names it then; none: it is kept until somebody deletes it"`
 
 	Homes        []Home `json:"homes,omitempty" doc:"only when one volume is asked for: the homes that it has as /home, and those that live reservations will make"`
+	NeedsRestart bool   `json:"needsRestart,omitempty" doc:"the cluster that has it sees a larger size only when its frontend is restarted, because its rolls are too old"`
 	HomesUnknown bool   `json:"homesUnknown,omitempty" doc:"it may have more homes: a version that did not record them made it"`
 }
 

@@ -26,8 +26,8 @@ at the version that the cluster has; apply says when there is a later one.
 
 --dry-run prints the plan and changes nothing. The plan is also shown before anything
 is changed, on stderr. What deletes disks (LOSES_DATA) is only done with
---allow-data-loss and the reservation's name. The home's size and new worker groups
-cannot be changed: that is refused as a whole.
+--allow-data-loss and the reservation's name. What no change can do, such as
+another data volume at /home, is refused as a whole.
 
 With --users, the people of a list have accounts beside those of the specification.
 Whoever has left the list loses the account or the code; the home stays. With --links,

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -16,8 +17,8 @@ import (
 	"vcn/api/client"
 )
 
-const changeLong = `Changes a reservation: its slot, its workers, their shape, its rolls, its name,
-its end. All of it is changed, or nothing. What is left out stays.
+const changeLong = `Changes a reservation: its slot, its workers, their shape, its data volumes, its
+rolls, its name, its end. All of it is changed, or nothing. What is left out stays.
 
 --dry-run prints the plan, field by field: in_place (nothing restarts), rolling
 (one node after another), replace (nodes are made anew) or LOSES_DATA (disks are
@@ -28,6 +29,9 @@ could be.
 Workers that leave are drained in the scheduler first. One that still runs jobs
 is waited for, for ever or until --deadline; one whose jobs are not known is
 never stopped. A worker shuts down as at any power-off: its jobs get SIGTERM.
+
+A data volume that is given back is free once all nodes have unmounted it. While a
+program uses it, it stays, and the command names the program.
 
 ` + followLong + `
 --wait also waits until workers have joined and left. Ctrl-C ends the waiting, not
@@ -48,6 +52,7 @@ type changeFlags struct {
 	home, homeQuota api.Quantity
 	rename, title   string
 	end             endFlags
+	plug            plugFlags
 	allow           string
 	dryRun          bool
 	followFlags
@@ -58,7 +63,7 @@ type changeFlags struct {
 const titleChangeText = "what people call it; empty: its name"
 
 // changes are the flags that change something, as against how it is done.
-var changes = []string{"start", "end", "for", "extend", "shorten", "workers", "remove", "cpus", "memory", "disk", "shape",
+var changes = []string{"start", "end", "for", "extend", "shorten", "workers", "remove", "cpus", "memory", "disk", "shape", "add-group", "add-volume", "remove-volume",
 	"frontend-cpus", "frontend-memory", "frontend-disk", "rolls", "packages", "expose", "home", "home-quota", "keep-homes-as", "rename", "title", "at-end", "grace", "park-for", "warn", "webhook", "mail"}
 
 func (a *app) changeCommand() *cobra.Command {
@@ -71,6 +76,8 @@ func (a *app) changeCommand() *cobra.Command {
 			"Move it, before it begins", "vcnctl change mine --start 2030-12-02T09:00",
 			"Without these two workers, once their jobs are done, but in an hour at the latest", "vcnctl change mine --remove compute-3,compute-7 --deadline 1h --wait",
 			"Larger workers", "vcnctl change mine --shape compute:cpus=8,memory=16GiB",
+			"Another group of workers", "vcnctl change mine --add-group bigmem:count=2,memory=64GiB --wait",
+			"One data volume comes, another one goes", "vcnctl change mine --add-volume results:/data --remove-volume input",
 			"Open a port to the public", "vcnctl change mine --expose 443",
 			"Larger homes, and at most 5 GiB for each person", "vcnctl change mine --home 100GiB --home-quota 5GiB",
 			"Other rolls", "vcnctl change mine --rolls slurm,openmpi",
@@ -114,6 +121,7 @@ func (f *changeFlags) registerLeaving(fl *pflag.FlagSet) {
 func (f *changeFlags) registerShapes(fl *pflag.FlagSet) {
 	shapeFlagSet(fl, &f.shape, "", "each worker, where there is one group", false)
 	fl.StringArrayVar(&f.shapes, "shape", nil, "new shape of the workers of a group, as GROUP:cpus=8,memory=16GiB,disk=40GiB; may be repeated")
+	f.plug.register(fl)
 	shapeFlagSet(fl, &f.frontend, "frontend-", "the frontend", false)
 	fl.StringSliceVar(&f.rolls, "rolls", nil, "all rolls it shall have, with commas")
 	fl.StringSliceVar(&f.packages, "packages", nil, "all Debian packages it shall have beside those of its rolls, with commas")
@@ -234,6 +242,9 @@ func (a *app) changeOf(f changeFlags, spec api.Spec, set *pflag.FlagSet) (ch api
 		ch.HomeQuota = &f.homeQuota
 	}
 	ch.Remove = f.remove
+	if err := f.plug.addTo(&ch); err != nil {
+		return ch, err
+	}
 	ch.AtEnd, ch.Notify = f.end.apply(set, spec.AtEnd, spec.Notify)
 	if ch.Workers, err = f.counts(spec); err != nil {
 		return ch, err
@@ -265,6 +276,12 @@ func changeFlag(field string) string {
 		return "--rename"
 	case "shapes":
 		return "--shape"
+	case "addGroups":
+		return strings.TrimSpace("--add-group " + strings.TrimPrefix(path.Ext(field), "."))
+	case "addVolumes":
+		return "--add-volume"
+	case "removeVolumes":
+		return "--remove-volume"
 	case "frontend":
 		return "--" + strings.ReplaceAll(field, ".", "-")
 	}
@@ -310,7 +327,7 @@ func (f *changeFlags) counts(spec api.Spec) (map[string]int, error) {
 		i := slices.IndexFunc(spec.Workers, func(g api.WorkerGroup) bool { return g.Name == group })
 		if i < 0 && len(spec.Workers) > 0 {
 			return nil, usage("the change is not right", "Nothing was changed.",
-				api.FieldError{Field: "--workers", Value: text, Want: "one of its groups: " + groupNames(spec)})
+				api.FieldError{Field: "--workers", Value: text, Want: "one of its groups: " + groupNames(spec) + "; vcnctl change --add-group adds one"})
 		}
 		if i >= 0 && (f.grow && n <= spec.Workers[i].Count || f.shrinkOnly && n >= spec.Workers[i].Count) {
 			way := "more"

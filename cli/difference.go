@@ -97,6 +97,7 @@ func changeArgs(ch api.Change) []string {
 	for _, g := range slices.Sorted(maps.Keys(ch.Shapes)) {
 		out = append(out, "--shape "+g+":"+strings.Join(shapeArgs(ch.Shapes[g], "", "="), ","))
 	}
+	out = append(out, plugArgs(ch)...)
 	if ch.Frontend != nil {
 		out = append(out, shapeArgs(*ch.Frontend, "--frontend-", " ")...)
 	}

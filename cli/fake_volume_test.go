@@ -55,6 +55,7 @@ func (f *fakeAPI) volumeRoutes(m *http.ServeMux) {
 		}
 		if ch.Size != nil {
 			v.Size, v.State, v.Reservation = *ch.Size, api.VolumeUsed, "monday" // which has begun by now
+			v.NeedsRestart = true
 		}
 		if ch.Expires != nil && *ch.Expires == api.ExpiresNever {
 			v.Expires = nil

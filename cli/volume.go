@@ -212,11 +212,20 @@ func (a *app) volumeShowCommand() *cobra.Command {
 
 // oneVolume completes a command that asks for one data volume and shows it.
 func (a *app) oneVolume(c *cobra.Command, ask func(ctx context.Context, c *client.Client, ref, project string) (api.Volume, error), show func(api.Volume)) *cobra.Command {
+	return a.oneVolumeThen(c, ask, func(context.Context, api.Volume) error { return nil }, show)
+}
+
+// oneVolumeThen is oneVolume with a step between the answer and its printing.
+func (a *app) oneVolumeThen(c *cobra.Command, ask func(ctx context.Context, c *client.Client, ref, project string) (api.Volume, error),
+	then func(context.Context, api.Volume) error, show func(api.Volume)) *cobra.Command {
 	var project string
 	c.Args = exactly(1, "the NAME or id of a data volume")
 	c.ValidArgsFunction = a.completeVolume
 	c.RunE = a.run(func(ctx context.Context, args []string) error {
 		v, err := asking(ctx, a, "the data volume", func(c *client.Client) (api.Volume, error) { return ask(ctx, c, args[0], project) })
+		if err == nil {
+			err = then(ctx, v)
+		}
 		if err != nil {
 			return err
 		}
@@ -247,20 +256,24 @@ func (a *app) showVolume(v api.Volume) {
 
 func (a *app) volumeResizeCommand() *cobra.Command {
 	var size api.Quantity
-	c := a.oneVolume(&cobra.Command{
+	var follow followFlags
+	c := a.oneVolumeThen(&cobra.Command{
 		Use: "resize NAME --size SIZE", Short: "Make a data volume larger",
-		Long: `Makes a data volume larger. It cannot become smaller. A cluster that has it now sees
-the new size when its frontend is restarted.`,
-		Example: examples("To 200 GiB", "vcnctl volume resize course --size 200GiB", "While a cluster has it", "vcnctl volume resize course --size 200GiB && vcnctl node restart mine frontend"),
+		Long: `Makes a data volume larger. It cannot become smaller. A cluster that has it now gets
+the new size while it runs, and the command waits for that.`,
+		Example: examples("To 200 GiB", "vcnctl volume resize course --size 200GiB"),
 	}, func(ctx context.Context, c *client.Client, ref, project string) (api.Volume, error) {
 		return a.changeVolume(ctx, c, ref, project, api.VolumeChange{Size: &size})
+	}, func(ctx context.Context, v api.Volume) error {
+		return a.followGrowth(ctx, follow, v)
 	}, func(v api.Volume) {
 		a.showVolume(v)
-		if v.Reservation != "" {
+		if v.NeedsRestart {
 			fmt.Fprintf(a.stdout, "Cluster %s sees the new size when its frontend is restarted: vcnctl node restart %[1]s frontend\n", printable(v.Reservation))
 		}
 	})
 	c.Flags().Var((*quantityValue)(&size), "size", "its new size, up to 16TiB")
+	follow.register(c.Flags(), "3m")
 	return c
 }
 

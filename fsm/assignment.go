@@ -130,6 +130,9 @@ type MountWork struct {
 	Volume string // volume ID
 	Name   string // of the volume in its project
 	Path   string
+	// FrontendOnly says that the workers do not mount it, because it comes or goes.
+	FrontendOnly bool  `json:",omitempty"`
+	SizeBytes    int64 `json:",omitzero"` // DataVolume.ServedBytes
 }
 
 // ImageWork is one image to build, or to have.
@@ -334,7 +337,7 @@ func (w *work) serveData(v *DataVolume) {
 // data gives the frontend its data volumes. It does not run before it can have all of them.
 func (w *work) data(r *Reservation, node *NodeWork) {
 	for _, m := range w.mounted(r) {
-		if v := m.data; v != nil && v.Reservation == r.ID {
+		if v := m.data; v != nil && v.Reservation == r.ID && r.plugged(m.VolumeMount) {
 			node.Data = append(node.Data, w.open(v, &r.Nodes[0]))
 		}
 	}
@@ -402,11 +405,12 @@ func (w *work) cluster(r *Reservation) {
 	}
 	c.PublicBits, c.PublicGateway = m.Pools.publicNetwork(r.Nodes[0].PublicIP)
 	for _, m := range w.mounted(r) {
+		stage := r.stageOf(m.VolumeMount)
 		if m.Name == r.HomeVolume {
 			m.Name = homesName
 		}
-		if m.data != nil {
-			c.Mounts = append(c.Mounts, MountWork{Volume: m.data.ID, Name: m.Name, Path: m.Mount})
+		if m.data != nil && (stage == "" || stage == plugMounting || stage == plugUnmounting) {
+			c.Mounts = append(c.Mounts, MountWork{Volume: m.data.ID, Name: m.Name, Path: m.Mount, FrontendOnly: stage != "", SizeBytes: m.data.ServedBytes})
 		}
 	}
 	if slices.Contains(r.noticeHosts(), w.self) {

@@ -82,6 +82,7 @@ func (s *survey) merge(objects []Object) {
 	}
 	for _, o := range objects {
 		s.made(fresh[string(key(o.Kind, o.ID))])
+		s.grown(fresh[string(key(o.Kind, o.ID))])
 	}
 	for _, old := range all(scan[objectRow](t.reader, tabObjects, "id", key(s.host))) {
 		k := string(key(old.Kind, old.ID))

@@ -156,6 +156,7 @@ func normalize(r *Reservation, now time.Time) {
 	r.Created, r.ReadyAt, r.Closed = now, time.Time{}, time.Time{}
 	r.Bound, r.VLAN, r.Subnet, r.Secrets = false, 0, "", nil
 	r.Kept, r.ParkedAt, r.ParkedUntil = false, time.Time{}, time.Time{}
+	r.Plugs = nil
 	r.Notices, r.Warned, r.StopAt = nil, passedWarnings(r, now), time.Time{}
 	r.Conditions, r.Phases, r.Periods, r.HomeVolume = nil, nil, nil, ""
 	for i := range r.Nodes {

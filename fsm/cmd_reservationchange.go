@@ -97,6 +97,9 @@ func (c ReservationChange) apply(t *tx) error {
 	if err := c.rebook(t, r, old); err != nil {
 		return err
 	}
+	if err := t.replug(r, old); err != nil {
+		return err
+	}
 	if err := t.fitHomes(r, old); err != nil {
 		return err
 	}
@@ -113,6 +116,7 @@ func (c ReservationChange) apply(t *tx) error {
 	if err := t.takeVolumes(r); err != nil {
 		return err
 	}
+	t.giveBack(r, old.Spec.Volumes)
 	t.settle(r.ID)
 	t.result, err = t.reservation(r.ID)
 	return err
@@ -179,7 +183,7 @@ func (c ReservationChange) promise(t *tx, r *Reservation) error {
 	r.Asap = c.Asap
 	r.Warned = passedWarnings(r, t.now)
 	if r.Kept {
-		if err := keptNodes(r, c.Nodes); err != nil {
+		if err := c.keptNodes(t, r); err != nil {
 			return err
 		}
 	} else {
@@ -198,7 +202,11 @@ func (c ReservationChange) promise(t *tx, r *Reservation) error {
 }
 
 // keptNodes takes over seats, cores and memory of nodes whose disks exist.
-func keptNodes(r *Reservation, nodes []Node) error {
+func (c ReservationChange) keptNodes(t *tx, r *Reservation) error {
+	if err := c.keptWorkers(t, r); err != nil {
+		return err
+	}
+	nodes := c.Nodes
 	if len(nodes) != len(r.Nodes) {
 		return invalid("%d nodes, and %d disks are kept", len(nodes), len(r.Nodes))
 	}
@@ -216,7 +224,7 @@ func keptNodes(r *Reservation, nodes []Node) error {
 }
 
 func (c ReservationChange) parked(t *tx, r, old *Reservation) error {
-	if err := keptNodes(r, c.Nodes); err != nil {
+	if err := c.keptNodes(t, r); err != nil {
 		return err
 	}
 	if keep := r.Spec.ParkFor(); keep != old.Spec.ParkFor() {

@@ -129,7 +129,10 @@ func (t *tx) parked(r *Reservation) {
 	t.dropLostDisks(r)
 	t.rehold(r)
 	t.event(r.ID, "", "reservation.parked", "%s: %s; its volumes are kept until %s", r.Name, r.Message, r.ParkedUntil.Format(time.RFC3339))
+	going := r.givingBack()
+	r.Plugs = nil
 	t.save(r)
+	t.giveBack(r, going)
 	t.settle(r.ID) // a storage host may be dead
 }
 

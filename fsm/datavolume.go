@@ -15,7 +15,7 @@ import (
 // the times in which they hold it do not overlap. Its storage is booked from its creation on.
 //
 // A cluster that runs gets the volume as soon as no other one has it (attach), and gives it back when
-// its nodes are gone (detach). The volume is served to one generation of one frontend only, as the
+// its nodes are gone (detach), or before (plug.go). The volume is served to one generation of one frontend only, as the
 // disks of nodes are.
 
 var (
@@ -46,6 +46,8 @@ type DataVolume struct {
 	// Disk has an ID of at most 20 characters of a-z 0-9 '-'. Its generation rises whenever another node
 	// generation gets it.
 	Disk
+	// ServedBytes is the size that its host has reported. It is less than SizeBytes while it grows.
+	ServedBytes int64 `json:",omitzero"`
 	// From is the data volume of the same host that it becomes a copy of; empty once it is made.
 	From string `json:",omitempty"`
 	// Homes are those that clusters have left on it, the latest last. HomesKnown says that it has
@@ -72,7 +74,7 @@ var _ = registerTable(tabDataVolumes, schema[DataVolume]{
 		{"due", dataVolumeByDue},
 	},
 	books:  dataVolumeBookings,
-	checks: []func(*View) error{(*View).checkDataVolumes, (*View).checkHomeDisks},
+	checks: []func(*View) error{(*View).checkDataVolumes, (*View).checkPlugs, (*View).checkHomeDisks},
 })
 
 // dataVolumeIDMax is what a disk's serial number may have.
@@ -286,22 +288,26 @@ func (r reader) keepUntil(v *DataVolume) time.Time {
 // and those that have expired meanwhile go.
 func (t *tx) leaveVolumes(r *Reservation) {
 	for _, m := range r.Mounts() {
-		v, ok := t.dataVolume(r.Project, m.Name)
-		if !ok {
-			continue
+		t.leaveVolume(r.Project, m.Name)
+	}
+}
+
+func (t *tx) leaveVolume(project, name string) {
+	v, ok := t.dataVolume(project, name)
+	if !ok {
+		return
+	}
+	if now := t.keepUntil(v); now.Before(v.Until) && now.After(v.Created) {
+		t.unbookAll(v.ID)
+		row := *v
+		row.Until = now
+		v = t.putData(row)
+		for _, b := range dataVolumeBookings(v) {
+			t.book(b)
 		}
-		if now := t.keepUntil(v); now.Before(v.Until) && now.After(v.Created) {
-			t.unbookAll(v.ID)
-			row := *v
-			row.Until = now
-			v = t.putData(row)
-			for _, b := range dataVolumeBookings(v) {
-				t.book(b)
-			}
-		}
-		if _, copied := t.copyOf(v); v.Overdue && !copied && len(t.usersOf(v)) == 0 {
-			t.dropData(v, "it has expired")
-		}
+	}
+	if _, copied := t.copyOf(v); v.Overdue && !copied && len(t.usersOf(v)) == 0 {
+		t.dropData(v, "it has expired")
 	}
 }
 
@@ -341,15 +347,19 @@ func dataSecret(secret, volume string, generation uint64) string {
 // one gets it.
 func (t *tx) detach(r *Reservation) {
 	for _, v := range all(scan[DataVolume](t.reader, tabDataVolumes, "reservation", key(r.ID))) {
-		t.dataEvent(v, "detached", "%s does not use it any more", r.Name)
-		t.touchAll(r.ID)
-		row := *v
-		row.Reservation, row.Node, row.User, row.Secret = "", 0, "", ""
-		if r.hasHomesOn(v) {
-			t.recordHomes(&row, r)
-		}
-		t.attachNext(t.putData(row), r.ID)
+		t.detachOne(r, v)
 	}
+}
+
+func (t *tx) detachOne(r *Reservation, v *DataVolume) {
+	t.dataEvent(v, "detached", "%s does not use it any more", r.Name)
+	t.touchAll(r.ID)
+	row := *v
+	row.Reservation, row.Node, row.User, row.Secret = "", 0, "", ""
+	if r.hasHomesOn(v) {
+		t.recordHomes(&row, r)
+	}
+	t.attachNext(t.putData(row), r.ID)
 }
 
 // attachNext gives a data volume that has come free to the cluster that waits for it.
@@ -416,62 +426,36 @@ func (t *tx) dataGone(host string) {
 	}
 }
 
-// expireData gives the warnings that are due, and deletes data volumes that have expired and that no
-// reservation names.
-func (t *tx) expireData() {
-	for _, v := range all(upTo(scan[DataVolume](t.reader, tabDataVolumes, "due", ""), func(v *DataVolume) bool {
-		at, ok := dataVolumeDue(v)
-		return ok && !at.After(t.now)
-	})) {
-		row := *v
-		row.Warned = passedExpiryWarnings(v.Expires, t.now)
-		if v.Expires.After(t.now) {
-			t.putData(row)
-			told := row
-			told.Reservation = v.Last // its owner wants to be told, perhaps
-			t.dataEvent(&told, "expires_soon", "it is deleted in %s, at %s, with all that is on it; vcnctl volume keep %s --for 30d keeps it",
-				api.FormatDuration(v.Expires.Sub(t.now).Round(time.Minute)), v.Expires.Format(time.RFC3339), v.Name)
-			continue
-		}
-		if users := t.usersOf(v); len(users) > 0 {
-			row.Overdue = true
-			t.putData(row)
-			t.dataEvent(&row, "overdue", "it has expired, and is kept as long as reservation %s is there", users[0].Name)
-			continue
-		}
-		if to, ok := t.copyOf(v); ok {
-			row.Overdue = true
-			t.putData(row)
-			t.dataEvent(&row, "overdue", "it has expired, and is kept until it is copied to %s", to.Name)
-			continue
-		}
-		t.dropData(t.putData(row), "it has expired")
-	}
-}
-
 // dataWait says what a frontend waits for before it can have its data volumes. It is empty when all
 // are served under their generation.
 func (r reader) dataWait(res *Reservation) string {
 	for _, m := range r.mounted(res) {
-		v := m.data
-		switch {
-		case v == nil:
-			return "data volume " + m.Name + " does not exist"
-		case v.Reservation != res.ID && v.Reservation != "":
-			what := v.Reservation
-			if o, err := r.reservation(what); err == nil {
-				what = o.Name
-			}
-			return "data volume " + m.Name + " is still used by " + what
-		case v.Reservation != res.ID:
-			if _, copied := r.copyOf(v); copied {
-				return "data volume " + m.Name + " is being copied"
-			}
-			return m.title() + " is not attached yet"
+		if why := r.diskWait(res, m); why != "" && res.plugged(m.VolumeMount) {
+			return why
 		}
-		if why := r.unserved(&v.Disk, v.Generation); why != "" {
-			return m.title() + why
+	}
+	return ""
+}
+
+func (r reader) diskWait(res *Reservation, m mounted) string {
+	v := m.data
+	switch {
+	case v == nil:
+		return "data volume " + m.Name + " does not exist"
+	case v.Reservation != res.ID && v.Reservation != "":
+		what := v.Reservation
+		if o, err := r.reservation(what); err == nil {
+			what = o.Name
 		}
+		return "data volume " + m.Name + " is still used by " + what
+	case v.Reservation != res.ID:
+		if _, copied := r.copyOf(v); copied {
+			return "data volume " + m.Name + " is being copied"
+		}
+		return m.title() + " is not attached yet"
+	}
+	if why := r.unserved(&v.Disk, v.Generation); why != "" {
+		return m.title() + why
 	}
 	return ""
 }

@@ -69,7 +69,7 @@ func TestDataVolumeOutlivesTheClustersThatUseIt(t *testing.T) {
 		if len(n.Data) != 1 || n.Data[0] != (DiskWork{Volume: "d1", Portal: "s-b:3260", Storage: "b", User: v.Access[0].User, Secret: v.Access[0].Secret}) || n.Run {
 			t.Fatalf("the frontend has %+v, run %v", n.Data, n.Run)
 		}
-		if m := a.Clusters[n.Reservation].Mounts; len(m) != 1 || m[0] != (MountWork{"d1", "course", "/course"}) {
+		if m := a.Clusters[n.Reservation].Mounts; len(m) != 1 || m[0] != (MountWork{Volume: "d1", Name: "course", Path: "/course"}) {
 			t.Fatalf("the nodes are told of %+v", m)
 		}
 		w.work(4, abc...)

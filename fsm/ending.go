@@ -312,8 +312,11 @@ func (t *tx) close(r *Reservation) {
 		text += fmt.Sprintf("; VLAN %d is free", r.VLAN)
 	}
 	t.event(r.ID, "", "reservation."+string(r.State), "%s", text)
+	going := r.givingBack()
+	r.Plugs = nil
 	t.save(r)
 	t.leaveVolumes(r)
+	t.giveBack(r, going)
 	t.leaveHomes(r)
 }
 

@@ -147,8 +147,12 @@ func (v *View) Config(r *Reservation, n *Node) (state, why string) {
 	switch {
 	case !r.Running() || v.Format() < formatThirdRelease:
 		return "", ""
-	case n.Lag.State == "":
-		return api.ConfigCurrent, ""
+	case n.Lag.State != "":
+		return n.Lag.State, n.Lag.Why
+	case n.Role == api.RoleFrontend && n.State == NodeReady:
+		if why := v.storageBehind(r); why != "" {
+			return api.ConfigUpdating, why
+		}
 	}
-	return n.Lag.State, n.Lag.Why
+	return api.ConfigCurrent, ""
 }

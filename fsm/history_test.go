@@ -62,7 +62,9 @@ func (h *history) change(*rapid.T) {
 		return
 	}
 	c := unchanged(&r)
-	switch rapid.IntRange(0, 10).Draw(h.rt, "what") {
+	switch rapid.IntRange(0, 12).Draw(h.rt, "what") {
+	case 11, 12:
+		h.replug(&c)
 	case 0, 1:
 		c.End = c.End.Add(h.minutes("longer", -90, 180))
 	case 2, 3:

@@ -42,12 +42,13 @@ func (r *Reservation) OwnsHomes() bool {
 	return r.HomeVolume != "" || len(r.Nodes) > 0 && r.Nodes[0].HomeBytes > 0
 }
 
-// Mounts returns the data volumes of its project that a reservation uses.
+// Mounts returns the data volumes of its project that a reservation uses, or has not given back yet.
 func (r *Reservation) Mounts() []api.VolumeMount {
+	named := append(slices.Clip(r.Spec.Volumes), r.givingBack()...)
 	if r.HomeVolume == "" {
-		return r.Spec.Volumes
+		return named
 	}
-	return append([]api.VolumeMount{{Name: r.HomeVolume, Mount: api.HomeMount}}, r.Spec.Volumes...)
+	return append([]api.VolumeMount{{Name: r.HomeVolume, Mount: api.HomeMount}}, named...)
 }
 
 // homeDiskID returns the id of the disk of a reservation's homes.

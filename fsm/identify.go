@@ -12,6 +12,19 @@ const (
 	workersFrom    = 10 // the first worker's; those between are for virtual addresses to come
 )
 
+// Kinds of leases.
+const (
+	LeaseVLAN   = "vlan"
+	LeaseSubnet = "subnet"
+	LeaseMAC    = "mac"
+	LeasePublic = "public"
+)
+
+// Lease holds a scarce identifier. Kind is vlan, subnet, mac or public.
+type Lease struct {
+	Kind, Value, Reservation, Node string
+}
+
 // identify gives the reservation, and each of its nodes that has none, its
 // identifiers and leases them: the next free ones after those given last, so
 // that one just given back rests as long as the pool allows. It is done here,

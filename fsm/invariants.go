@@ -246,7 +246,9 @@ func (v *View) checkWork(work []Assignment) error {
 			if vol, ok := v.Volume(n.Volume); n.Run && (!ok || vol.Generation != n.Generation) {
 				return fmt.Errorf("node %s may run, volume %s is not of its generation", id, n.Volume)
 			}
-			if n.Run && n.Frontend && len(n.Data) != len(a.Clusters[n.Reservation].Mounts) {
+			if n.Run && n.Frontend && slices.ContainsFunc(a.Clusters[n.Reservation].Mounts, func(m MountWork) bool {
+				return !slices.ContainsFunc(n.Data, func(d DiskWork) bool { return d.Volume == m.Volume })
+			}) {
 				return fmt.Errorf("frontend %s may run with %d of its %d data volumes", id, len(n.Data), len(a.Clusters[n.Reservation].Mounts))
 			}
 			if n.Run != (n.Wait == "") {

@@ -85,6 +85,7 @@ func (e *edit) up() {
 	}
 	e.vacated()
 	e.following()
+	e.plugging()
 	e.fullDisks()
 	e.degraded()
 }

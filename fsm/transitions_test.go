@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"fmt"
+	"slices"
 
 	"vcn/api"
 )
@@ -122,6 +123,9 @@ func checkKept(v *View, before, after *Reservation, c Command) error {
 	for _, n := range before.Nodes {
 		if _, gone := v.ForgottenHost(n.Storage); gone || n.Leaving {
 			continue
+		}
+		if x, ok := c.(ReservationChange); ok && x.ID == before.ID && !slices.ContainsFunc(x.Nodes, func(o Node) bool { return o.Name == n.Name }) {
+			continue // its owner has removed the worker
 		}
 		if _, ok := v.Volume(n.Volume); !ok && n.Volume != "" {
 			return fmt.Errorf("the disk of %s/%s, kept until %s, is gone after %T: it was %s and is %s", before.ID, n.Name,

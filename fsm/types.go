@@ -121,7 +121,7 @@ type Object struct {
 	State       string // see the Obj* constants
 	Message     string
 	Digest      string // image
-	SizeBytes   int64  // image
+	SizeBytes   int64  // image; data volume, once it is served with that size
 	BootOnly    bool   // image without its root disk
 	Lasting     bool   `json:",omitzero"`  // image: its build has failed, and would on every host
 	Output      string `json:",omitempty"` // image, from its builder: what its scripts printed
@@ -200,6 +200,8 @@ type Reservation struct {
 	// Freed lists the clean hosts of an ending reservation while others are not clean yet. Nothing is
 	// booked on them any more.
 	Freed []string
+	// Plugs are the data volumes that come or go while it runs; see plug.go.
+	Plugs []Plug `json:",omitempty"`
 	// Vacated are hosts that nodes have left while nobody knew what they do.
 	Vacated []Vacated `json:",omitempty"`
 	// EndIndex is the Raft index at which the present stage of ending began. A host counts as clean
@@ -375,19 +377,6 @@ type Power struct {
 	// BackBy is set while a node that was ready restarts. Before that time the node
 	// does not count as lost.
 	BackBy time.Time `json:",omitzero"`
-}
-
-// Kinds of leases.
-const (
-	LeaseVLAN   = "vlan"
-	LeaseSubnet = "subnet"
-	LeaseMAC    = "mac"
-	LeasePublic = "public"
-)
-
-// Lease holds a scarce identifier. Kind is vlan, subnet, mac or public.
-type Lease struct {
-	Kind, Value, Reservation, Node string
 }
 
 // Image is the image of a recipe, built or not.

@@ -46,6 +46,8 @@ type DomainSpec struct {
 	SeedPath    string     // ISO 9660, read-only
 	ConsolePath string     // console log, appended
 	NICs        []NIC      // in order: private, then public
+	// HotPlug says that the guest must be able to use disks that it gets while it runs.
+	HotPlug bool `json:",omitempty"`
 }
 
 // NIC is one network card, bridged. Guests see eth0, eth1 in this order.

@@ -1,6 +1,7 @@
 package rolls
 
 import (
+	"crypto/sha256"
 	"fmt"
 	"regexp"
 	"slices"
@@ -18,6 +19,13 @@ var rePath = regexp.MustCompile(`^(/[A-Za-z0-9][A-Za-z0-9._-]*)+$`)
 
 // systemPaths are the directories that a node cannot boot or work without.
 var systemPaths = []string{"bin", "boot", "dev", "etc", "lib", "lib32", "lib64", "libx32", "lost+found", "proc", "root", "run", "sbin", "sys", "tmp", "usr", "var"}
+
+// FSID returns the volume's name in NFS file handles, as exports(5) takes it. It depends on no other volume. The
+// file system's own UUID would not do: copies of a volume share it.
+func (m Mount) FSID() string {
+	sum := sha256.Sum256([]byte(m.Volume))
+	return fmt.Sprintf("%x-%x", sum[:8], sum[8:16])
+}
 
 // CheckMountPath says whether a data volume can be mounted there, as ErrCluster.
 func CheckMountPath(path string) error {

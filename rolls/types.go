@@ -141,6 +141,10 @@ type Mount struct {
 	Volume string // serial number of the disk
 	Name   string // for people
 	Path   string // where all nodes have it
+	// FrontendOnly says that the other nodes do not mount it, because it comes or goes.
+	FrontendOnly bool `json:",omitempty"`
+	// SizeBytes is what the disk has at least. Only the frontend is sure to be told.
+	SizeBytes int64 `json:",omitempty"`
 }
 
 // Ports are ports of the frontend that are open to the public.

@@ -24,10 +24,9 @@ func TestDataVolumesReachTheirNodes(t *testing.T) {
 	cl.Mounts = []Mount{{Volume: "v-1", Name: "homework", Path: "/home"}, {Volume: "v-2", Name: "data", Path: "/data"}}
 	for name, files := range map[string]map[string]string{
 		"frontend": {
-			"etc/vcn/volumes": "v-1 homework /home\nv-2 data /data\n",
-			"etc/exports":     "/home 10.1.0.0/16(rw,sync,no_subtree_check,fsid=1)\n/data 10.1.0.0/16(rw,sync,no_subtree_check,fsid=3)\n",
-			"etc/systemd/system/nfs-server.service.d/vcn.conf": "RequiresMountsFor=/home /home /data\n",
-			"etc/vcn/ready.d/02-home":                          "/usr/lib/vcn/volumes ready && read",
+			"etc/vcn/volumes":         "v-1 homework /home\nv-2 data /data\n",
+			"etc/exports":             "/home 10.1.0.0/16(rw,sync,no_subtree_check,fsid=1)\n/data 10.1.0.0/16(rw,sync,no_subtree_check,fsid=" + Mount{Volume: "v-2"}.FSID() + ")\n",
+			"etc/vcn/ready.d/02-home": "/usr/lib/vcn/volumes ready; } && read",
 		},
 		"compute-0": {"etc/vcn/volumes": "v-1 homework /home\nv-2 data /data\n"},
 	} {

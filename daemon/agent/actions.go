@@ -215,7 +215,7 @@ func (a *Agent) prepareNode(ctx context.Context, n fsm.NodeWork, c fsm.ClusterWo
 			return spec, fmt.Errorf("make node directory: %w", err)
 		}
 	}
-	seedPath, err := a.keepSeed(ctx, dir, n, c, image)
+	seedPath, err := a.keepSeed(ctx, dir, n, c, s)
 	if err != nil {
 		return spec, err
 	}
@@ -223,7 +223,7 @@ func (a *Agent) prepareNode(ctx context.Context, n fsm.NodeWork, c fsm.ClusterWo
 		Reservation: n.Reservation, Node: n.Node, Generation: n.Generation,
 		CPUs: n.CPUs, MemoryBytes: n.MemoryBytes,
 		Kernel: image.Kernel, Initrd: image.Initrd, Cmdline: image.Manifest.Cmdline,
-		SeedPath: seedPath, ConsolePath: console,
+		SeedPath: seedPath, ConsolePath: console, HotPlug: n.Frontend,
 		NICs: []hostops.NIC{{MAC: n.PrivateMAC, Bridge: hostops.BridgeName(n.VLAN), MTU: a.cfg.GuestMTU}},
 	}
 	if n.PublicMAC != "" {
@@ -239,7 +239,10 @@ func (a *Agent) prepareNode(ctx context.Context, n fsm.NodeWork, c fsm.ClusterWo
 		return spec, fmt.Errorf("prepare node %s for installing over the network: %w", n.Node, err)
 	}
 	if a.cfg.Initiators != nil {
-		if err := a.attachDisks(ctx, s, dir, &spec, progress); err != nil {
+		if err := a.listDisks(n, s); err != nil {
+			return spec, err
+		}
+		if err := a.attachDisks(ctx, s, &spec, progress); err != nil {
 			return spec, fmt.Errorf("attach disk of node %s: %w", n.Node, err)
 		}
 	}

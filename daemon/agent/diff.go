@@ -159,6 +159,9 @@ func diffVolume(in diffInput, v fsm.VolumeWork) action {
 	if exported && in.served[v.ID] == servedAs(v) {
 		act.object.Migration = v.Migration
 	}
+	if v.Blank && got.SizeBytes >= v.SizeBytes && (len(v.Access) == 0 || exported && in.served[v.ID] == servedAs(v)) {
+		act.object.SizeBytes = v.SizeBytes
+	}
 	switch {
 	case !have && v.Made:
 		// To clone it again would hand its users an empty disk as theirs.
@@ -285,6 +288,8 @@ func diffNode(in diffInput, n fsm.NodeWork) action {
 				act.object.Message = in.rivalMessage(n)
 				act.object.Measured, act.object.Full = in.spaces[leasedNode(n)].measured, in.spaces[leasedNode(n)].warning
 				diffLive(in, n, &act)
+			} else {
+				diffBooting(in, n, &act)
 			}
 			return act
 		case hostops.DomainPaused:

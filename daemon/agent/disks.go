@@ -36,27 +36,43 @@ func readDisks(files Files, dir string) (iqns []string, err error) {
 	return iqns, nil
 }
 
-// nodeDisks are a node's own disk and its data volumes: each is the volume itself where that
-// is on this host, else its export.
-func nodeDisks(n fsm.NodeWork, s seen, host string) (own hostops.Disk, data []hostops.DataDisk, err error) {
-	disk := func(w fsm.DiskWork) (hostops.Disk, error) {
-		if w.Local() {
-			return hostops.Disk{Path: s.volumes[w.Volume].Path}, nil
+// listDisks writes volumeFile. A volume that has left it, and that is still attached, is found by diffDisks.
+func (a *Agent) listDisks(n fsm.NodeWork, s seen) error {
+	var volumes strings.Builder
+	for _, d := range n.Disks() {
+		if !d.Local() {
+			volumes.WriteString(d.Volume + "\n")
 		}
-		portal, err := netip.ParseAddrPort(w.Portal)
-		if err != nil {
-			return hostops.Disk{}, fmt.Errorf("read portal of volume %s of node %s: %w", w.Volume, n.Node, err)
-		}
-		return hostops.Disk{ISCSI: &hostops.ISCSIDisk{
-			Portal: portal, IQN: hostops.TargetIQN(w.Volume), LUN: 1,
-			Initiator: hostops.InitiatorIQN(host), User: w.User, Secret: w.Secret,
-		}}, nil
 	}
-	if own, err = disk(n.DiskWork); err != nil {
+	if volumes.Len() == 0 && len(s.disks[nodeKey(n.Reservation, n.Node)]) == 0 {
+		return nil
+	}
+	dir, _ := a.nodeFiles(n.Reservation, n.Node)
+	return a.cfg.Files.Write(filepath.Join(dir, volumeFile), []byte(volumes.String()))
+}
+
+// diskOf returns the volume itself where that is on this host, else its export.
+func diskOf(w fsm.DiskWork, s seen, host string) (hostops.Disk, error) {
+	if w.Local() {
+		return hostops.Disk{Path: s.volumes[w.Volume].Path}, nil
+	}
+	portal, err := netip.ParseAddrPort(w.Portal)
+	if err != nil {
+		return hostops.Disk{}, fmt.Errorf("read portal of volume %s: %w", w.Volume, err)
+	}
+	return hostops.Disk{ISCSI: &hostops.ISCSIDisk{
+		Portal: portal, IQN: hostops.TargetIQN(w.Volume), LUN: 1,
+		Initiator: hostops.InitiatorIQN(host), User: w.User, Secret: w.Secret,
+	}}, nil
+}
+
+// nodeDisks returns a node's own disk and its data volumes.
+func nodeDisks(n fsm.NodeWork, s seen, host string) (own hostops.Disk, data []hostops.DataDisk, err error) {
+	if own, err = diskOf(n.DiskWork, s, host); err != nil {
 		return own, nil, err
 	}
 	for _, w := range n.Data {
-		d, err := disk(w)
+		d, err := diskOf(w, s, host)
 		if err != nil {
 			return own, nil, err
 		}
@@ -69,7 +85,7 @@ func nodeDisks(n fsm.NodeWork, s seen, host string) (own hostops.Disk, data []ho
 // devices in their place. A domain that holds another session's device, of an older
 // generation or of a session that has ended, is stopped first: it can do nothing with it any
 // more, and while it runs the session cannot be replaced.
-func (a *Agent) attachDisks(ctx context.Context, s seen, dir string, spec *hostops.DomainSpec, progress func(string)) error {
+func (a *Agent) attachDisks(ctx context.Context, s seen, spec *hostops.DomainSpec, progress func(string)) error {
 	remote := []*hostops.Disk{&spec.Disk}
 	for i := range spec.Data {
 		remote = append(remote, &spec.Data[i].Disk)
@@ -80,15 +96,7 @@ func (a *Agent) attachDisks(ctx context.Context, s seen, dir string, spec *hosto
 	}
 	progress("attaching its disk")
 	defer progress("starting")
-	var volumes strings.Builder
-	ended := false
-	for _, d := range remote {
-		volumes.WriteString(strings.TrimPrefix(d.ISCSI.IQN, hostops.TargetIQN("")) + "\n")
-		ended = ended || s.attached[d.ISCSI.IQN].Path == ""
-	}
-	if err := a.cfg.Files.Write(filepath.Join(dir, volumeFile), []byte(volumes.String())); err != nil {
-		return err
-	}
+	ended := slices.ContainsFunc(remote, func(d *hostops.Disk) bool { return s.attached[d.ISCSI.IQN].Path == "" })
 	var stopped error
 	if dom, ok := s.domains[nodeKey(spec.Reservation, spec.Node)]; ok {
 		if dom.Generation < spec.Generation || ended && dom.State == hostops.DomainPaused {
@@ -166,6 +174,11 @@ func diffDisks(in diffInput) []action {
 			if !assigned[key] {
 				kept[iqn] = true // the step that removes the node detaches it
 			}
+		}
+	}
+	for _, d := range in.seen.domains {
+		for _, serial := range d.Data {
+			kept[hostops.TargetIQN(serial)] = true // until it is unplugged
 		}
 	}
 	carved := map[string]bool{}

@@ -39,6 +39,10 @@ type liveState struct {
 	Listed bool `json:"listed,omitempty"`
 	// Saved are the copies of what the owner had edited and that was replaced.
 	Saved []string `json:"saved,omitempty"`
+	// Sizes is the sizesSum of what the guest was told of its data disks.
+	Sizes string `json:"sizes,omitempty"`
+	// Arrived says that the node has migrated here. Its next boot applies the seed of that day, whatever has changed since.
+	Arrived bool `json:"arrived,omitempty"`
 }
 
 // message says what the node's owner should know of the last update.
@@ -104,12 +108,30 @@ func diffLive(in diffInput, n fsm.NodeWork, act *action) {
 	switch {
 	case have == nil:
 		act.what, act.run = "note configuration", noteLive(n, want)
-	case have.Cluster != want:
-		act.what, act.pool = "update configuration to "+want, guestSteps
-		act.run = pushLive(n, in.assign.Clusters[n.Reservation], in.seen.images[n.ImageDigest], *have)
+	case in.behind(n):
+		if act.what, act.pool = "update configuration to "+want, guestSteps; have.Cluster == want {
+			act.what = "update disks for " + want
+		}
+		act.run = updateNode(n, in.assign.Clusters[n.Reservation], in.seen, *have, want)
 		act.object.Config, act.object.Message = api.ConfigUpdating, "updating its configuration"
 	case have.message() != "":
 		act.object.Message = strings.TrimPrefix(act.object.Message+"; "+have.message(), "; ")
+	}
+}
+
+// behind reports whether a node lacks live files or disks of its assignment.
+func (in diffInput) behind(n fsm.NodeWork) bool {
+	have, want := in.seen.lives[nodeKey(n.Reservation, n.Node)], in.sums[n.Reservation]
+	return have != nil && want != "" && (have.Cluster != want || have.Sizes != sizesSum(n, in.assign.Clusters[n.Reservation]) || disksDiffer(n, in.seen))
+}
+
+// diffBooting has a node that has migrated here get all live files again after it has booted by itself.
+func diffBooting(in diffInput, n fsm.NodeWork, act *action) {
+	if have := in.seen.lives[nodeKey(n.Reservation, n.Node)]; have != nil && have.Arrived && have.Tar != "" {
+		act.what, act.run = "forget configuration", func(_ context.Context, a *Agent, _ func(string)) error {
+			dir, _ := a.nodeFiles(n.Reservation, n.Node)
+			return writeLive(a.cfg.Files, dir, liveState{Arrived: true})
+		}
 	}
 }
 
@@ -146,6 +168,7 @@ func pushLive(n fsm.NodeWork, c fsm.ClusterWork, image hostops.Image, have liveS
 			return fail(err)
 		}
 		now := made.state
+		now.Sizes, now.Arrived = have.Sizes, have.Arrived
 		if now.Tar == have.Tar && have.Trying == "" {
 			now.Saved, now.Listed = have.Saved, have.Listed // what has changed concerns no live file
 			return writeLive(a.cfg.Files, dir, now)
@@ -159,7 +182,7 @@ func pushLive(n fsm.NodeWork, c fsm.ClusterWork, image hostops.Image, have liveS
 		}
 		// First, and without a cluster's sum: should the cluster return to what it was
 		// before, that is pushed as well, whatever came of this one.
-		tries := liveState{Tar: have.Tar, Trying: now.Tar, Listed: now.Listed, Saved: now.Saved}
+		tries := liveState{Tar: have.Tar, Trying: now.Tar, Listed: now.Listed, Saved: now.Saved, Sizes: now.Sizes, Arrived: now.Arrived}
 		if err := writeLive(a.cfg.Files, dir, tries); err != nil {
 			return fail(err)
 		}

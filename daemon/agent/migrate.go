@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"vcn/api"
 	"vcn/fsm"
 	"vcn/hostops"
 	"vcn/internal/pause"
@@ -100,7 +101,14 @@ func diffSource(in diffInput, n fsm.NodeWork, d hostops.Domain, act *action) {
 		return
 	}
 	act.object.State = fsm.ObjReady
-	if in.offers[ticket(n.Migration)] == nil {
+	if in.guests && in.behind(n) { // else a migration that is given up would look like the end of a change
+		act.object.Config = api.ConfigUpdating
+	}
+	switch {
+	case in.offers[ticket(n.Migration)] != nil:
+	case d.Ready && disksDiffer(n, in.seen):
+		act.what, act.run = "change disks before migration", matchDisks(n, in.seen)
+	default:
 		act.paced, act.what, act.run = true, "offer memory of node", offerNode(n)
 	}
 }
@@ -176,7 +184,7 @@ func receiveNode(n fsm.NodeWork, c fsm.ClusterWork, s seen) runFunc {
 			return err
 		}
 		// The node has another configuration than its seed, which is of today.
-		if err := errors.Join(writeLive(a.cfg.Files, dir, liveState{}), writeWord(a.cfg.Files, dir, arrivalFile, ticket(n.Migration))); err != nil {
+		if err := errors.Join(writeLive(a.cfg.Files, dir, liveState{Arrived: true}), writeWord(a.cfg.Files, dir, arrivalFile, ticket(n.Migration))); err != nil {
 			return err
 		}
 		memory, answers, err := a.openMemory(ctx, n.Migration)

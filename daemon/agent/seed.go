@@ -18,10 +18,13 @@ import (
 
 // keepSeed returns the path of a node's seed ISO, and makes it if it is not there.
 // A seed is made once for each generation: one that another version of vcnd
-// renders differently would undo what the node's owner has changed since.
-func (a *Agent) keepSeed(ctx context.Context, dir string, n fsm.NodeWork, c fsm.ClusterWork, image hostops.Image) (string, error) {
+// renders differently would undo what the node's owner has changed since. Only the seed of a node
+// that has migrated here is made again, because its first boot here would apply it.
+func (a *Agent) keepSeed(ctx context.Context, dir string, n fsm.NodeWork, c fsm.ClusterWork, s seen) (string, error) {
+	key, image := nodeKey(n.Reservation, n.Node), s.images[n.ImageDigest]
 	path := filepath.Join(dir, "seed-"+strconv.FormatUint(n.Generation, 10)+".iso")
-	if err := a.cfg.Files.Find(path); !errors.Is(err, fs.ErrNotExist) {
+	outdated := s.lives[key] != nil && s.lives[key].Arrived && s.domains[key].State != hostops.DomainPaused
+	if err := a.cfg.Files.Find(path); !outdated && !errors.Is(err, fs.ErrNotExist) {
 		return path, err
 	}
 	made, err := a.render(ctx, n, c, image, true)
@@ -80,7 +83,7 @@ func (a *Agent) render(ctx context.Context, n fsm.NodeWork, c fsm.ClusterWork, i
 			return out, fmt.Errorf("list live files of node %s: %w", n.Node, err)
 		}
 	}
-	out.state = liveState{Cluster: clusterSum(c, a.cfg.Site), Tar: tarDigest(out.live), Listed: out.files != nil}
+	out.state = liveState{Cluster: clusterSum(c, a.cfg.Site), Tar: tarDigest(out.live), Listed: out.files != nil, Sizes: sizesSum(n, c)}
 	return out, nil
 }
 
@@ -119,7 +122,7 @@ func clusterData(c fsm.ClusterWork, site rolls.Site) (rolls.Cluster, error) {
 		out.Users = append(out.Users, rolls.User{Name: u.Name, UID: u.UID, Keys: u.Keys, Admin: u.Admin})
 	}
 	for _, m := range c.Mounts {
-		out.Mounts = append(out.Mounts, rolls.Mount{Volume: m.Volume, Name: m.Name, Path: m.Path})
+		out.Mounts = append(out.Mounts, rolls.Mount{Volume: m.Volume, Name: m.Name, Path: m.Path, FrontendOnly: m.FrontendOnly, SizeBytes: m.SizeBytes})
 	}
 	for _, e := range c.Expose {
 		p, err := api.ParsePorts(e)

@@ -44,8 +44,8 @@ func applyRig(t *testing.T, f failer, spec api.Spec) *controltest.Rig {
 	r := newHistory(t, f, controltest.Options{Packages: archive{"gfortran", "make"}}).r
 	r.Apply2(fsm.ProjectSet{Project: fsm.Project{Name: "studio"}})
 	r.Member("studio", "vera", api.RoleMember)
-	for _, v := range spec.Volumes {
-		if _, err := r.Control.CreateVolume(t.Context(), op, api.VolumeRequest{Name: v.Name, Project: spec.Project, Size: api.GiB}); err != nil {
+	for _, name := range []string{"a", "b"} {
+		if _, err := r.Control.CreateVolume(t.Context(), op, api.VolumeRequest{Name: name, Project: spec.Project, Size: api.GiB}); err != nil {
 			f.Fatalf("make a data volume: %v", err)
 		}
 	}
@@ -155,7 +155,7 @@ func compareWithNew(f failer, now, fresh fsm.Reservation, slot api.Slot) {
 }
 
 func TestApplyChangesOrRefusesEachField(t *testing.T) {
-	fixed := []string{"project", "slot.repeat", "slot.except", "each", "os", "keepAddress", "scratch.over", "volumes.mount"}
+	fixed := []string{"project", "slot.repeat", "slot.except", "each", "os", "keepAddress", "scratch.over"}
 	for _, name := range specFieldNames {
 		t.Run(name, func(t *testing.T) {
 			taken := false

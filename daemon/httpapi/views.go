@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"vcn/api"
@@ -86,7 +87,7 @@ func (s *shower) reservation(r fsm.Reservation) api.Reservation {
 	}
 	s.imageNews(&out, &r)
 	s.times(&out, &r)
-	out.Change, out.Apps = pending(&r), appsFor(s.apps(r), true)
+	out.Change, out.Apps = pending(s.v, &r), appsFor(s.apps(r), true)
 	return out
 }
 
@@ -131,7 +132,7 @@ func (s *shower) times(out *api.Reservation, r *fsm.Reservation) {
 }
 
 // pending is the change of a running cluster that is still under way.
-func pending(r *fsm.Reservation) *api.PendingChange {
+func pending(v *fsm.View, r *fsm.Reservation) *api.PendingChange {
 	p := &api.PendingChange{}
 	for i := range r.Nodes {
 		n := &r.Nodes[i]
@@ -146,7 +147,9 @@ func pending(r *fsm.Reservation) *api.PendingChange {
 			p.Joining = append(p.Joining, n.Name)
 		}
 	}
-	if !r.Live() || len(p.Leaving)+len(p.Joining) == 0 {
+	plugging := v.Plugging(r)
+	p.Message = strings.Trim(p.Message+"; "+plugging, "; ")
+	if !r.Live() || len(p.Leaving)+len(p.Joining) == 0 && plugging == "" {
 		return nil
 	}
 	return p

@@ -21,7 +21,7 @@ func (s *Server) registerVolumes() {
 			"With an Idempotency-Key, repeating the same request answers with the same volume.", 201, caller.CreateVolume)), s.createVolume)
 	add(s, operation("getVolume", http.MethodGet, one, "One data volume, by id or name", "", 200, caller.Read, byName...), s.getVolume)
 	addBody[api.VolumeChange](s, repeats(always, operation("changeVolume", http.MethodPatch, one, "Make a data volume larger, or keep it longer",
-		"A cluster that has it now sees the new size when its frontend is restarted.", 200, caller.ChangeVolume, http.StatusNotFound)), s.changeVolume)
+		"A cluster that has it now gets the new size within seconds, unless the answer says needsRestart.", 200, caller.ChangeVolume, http.StatusNotFound)), s.changeVolume)
 	add(s, repeats(always, operation("deleteVolume", http.MethodDelete, one, "Delete a data volume with all that is on it",
 		"409: a reservation names it. Repeating it changes nothing.", 202, caller.DeleteVolume, byName...)), s.deleteVolume)
 }
@@ -127,6 +127,7 @@ func (s *shower) volume(d fsm.DataVolume) api.Volume {
 	}
 	if r, ok := s.v.Reservation(d.Reservation); ok {
 		out.Reservation, out.State = r.Name, api.VolumeUsed
+		out.NeedsRestart = !s.v.FollowsVolumes(&r.Nodes[0])
 	}
 	o, reported := s.v.DiskReport(&d.Disk)
 	h, down := s.v.Outage(d.Location())

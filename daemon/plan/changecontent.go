@@ -26,6 +26,9 @@ func (w *changePlan) content() error {
 	if err != nil {
 		return err
 	}
+	if err := w.newGroups(d); err != nil {
+		return err
+	}
 	w.cmd.Rolls, w.cmd.Recipes = d.rolls, map[string]string{}
 	for a, rec := range d.recipes {
 		w.cmd.Recipes[a] = rec.digest
@@ -33,7 +36,7 @@ func (w *changePlan) content() error {
 	if err := w.noteSoftware(d); err != nil {
 		return err
 	}
-	if w.r.State != api.StateParked && !w.r.Kept { // disks that exist need no image
+	if !w.r.Kept || len(w.ch.Workers)+len(w.ch.AddGroups) > 0 { // disks that exist need no image
 		w.mu.Lock()
 		w.cmd.Images = w.images(w.v, []*draft{d})
 		w.mu.Unlock()

@@ -86,7 +86,7 @@ func (w *changePlan) placePromise(s site) error {
 		w.times.provision = latest(w.times.start.Add(-w.times.lead), earliest(w.now, w.times.start))
 	}
 	w.cmd.Provision, w.cmd.Lead = w.times.provision, w.times.lead
-	if err := volumesTaken(s.v, &w.r, w.times); err != nil {
+	if err := volumesTaken(s.v, w.changed(), w.times); err != nil {
 		return err
 	}
 	q := placeRequest(nodeRequests(w.cmd.Nodes, true), w.times)
@@ -112,7 +112,13 @@ func (w *changePlan) placePromise(s site) error {
 // placeParked changes how long the disks of a parked cluster are kept. They stay where they are.
 func (w *changePlan) placeParked(s site) error {
 	parkFor := w.cmd.Spec.ParkFor()
-	if parkFor == w.r.Spec.ParkFor() {
+	if parkFor == w.r.Spec.ParkFor() && !w.nodesDiffer() {
+		return nil
+	}
+	if parkFor == w.r.Spec.ParkFor() { // new workers count from now on, although they have no disks yet
+		if err := w.quota().check(disksDemand(fsm.SizeOf(w.cmd.Nodes), w.now, w.r.ParkedUntil)); err != nil {
+			return noFit(err)
+		}
 		return nil
 	}
 	until := w.r.ParkedAt.Add(parkFor)
@@ -120,7 +126,7 @@ func (w *changePlan) placeParked(s site) error {
 		return invalid("", []api.FieldError{{Field: "atEnd.parkFor", Value: api.FormatDuration(parkFor),
 			Want: "more than the time since it was parked, " + w.clock(w.r.ParkedAt)}})
 	}
-	if err := w.quota().check(disksDemand(fsm.SizeOf(w.r.Nodes), w.now, until)); err != nil {
+	if err := w.quota().check(disksDemand(fsm.SizeOf(w.cmd.Nodes), w.now, until)); err != nil {
 		return noFit(err)
 	}
 	s.inv.Add(s.held...)

@@ -109,10 +109,13 @@ func (w *changePlan) noteReplaced() {
 	}
 }
 
-// counts returns how many workers each group gets, for groups with a new number or a new shape.
+// counts returns how many workers each group gets, for new groups and those with a new number or a new shape.
 func (w *changePlan) counts() map[string]int {
 	out, was := map[string]int{}, w.reshaped()
 	maps.Copy(out, w.ch.Workers)
+	for _, g := range w.ch.AddGroups {
+		out[cmp.Or(g.Name, api.DefaultGroup)] = g.Count
+	}
 	for _, g := range w.cmd.Spec.Workers {
 		if _, other := was[g.Name]; other {
 			out[g.Name] = g.Count
@@ -134,7 +137,7 @@ func (w *changePlan) chooseLeaving() (map[string]bool, error) {
 	for _, n := range w.r.Nodes[1:] {
 		groups[n.Group] = append(groups[n.Group], n)
 		s, wanted := shape[n.Group]
-		other := wanted && s != nodeShape(&n)
+		other := wanted && s != nodeShape(&n) && w.r.Running()
 		if _, given := counts[n.Group]; other || n.Leaving && (!given || n.LeftIndex != 0) {
 			out[n.Name] = true
 		}
@@ -254,7 +257,7 @@ func (w *changePlan) placeRunning(s site) error {
 	if !q.From.Before(q.Until) {
 		return w.conflict("its slot is over", "reserve another one")
 	}
-	if err := volumesTaken(s.v, &w.r, w.times); err != nil {
+	if err := volumesTaken(s.v, w.changed(), w.times); err != nil {
 		return err
 	}
 	if err := w.quota().check(w.demand(w.cmd.Nodes, w.times.end)); err != nil {

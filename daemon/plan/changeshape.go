@@ -57,18 +57,20 @@ func (w *changePlan) noteShapes(how, text string) {
 				count[i], size[i] = fmt.Sprint(g.Count), shapeText(g.NodeShape)
 			}
 		}
-		w.note("workers."+name+".count", count[0], count[1], how, text)
+		if !w.r.Kept { // else the workers are named
+			w.note("workers."+name+".count", count[0], count[1], how, text)
+		}
 		if size[0] != "" && size[1] != "" {
 			w.note("workers."+name+".shape", size[0], size[1], how, text)
 		}
 	}
 }
 
-// keptNodes changes the nodes of a cluster that does not run but has its disks. Only cores and memory
-// may change.
+// keptNodes changes the nodes of a cluster that does not run but has its disks. Of a node that stays, only
+// cores and memory may change.
 func (w *changePlan) keptNodes() error {
-	if len(w.ch.Workers) > 0 || len(w.ch.Remove) > 0 {
-		return w.conflict("its disks are kept, one of each node", "resume it first, then add or remove workers")
+	if err := w.keptWorkers(); err != nil {
+		return err
 	}
 	shapes := map[string]fsm.Node{}
 	for _, n := range w.layOut() {

@@ -24,6 +24,7 @@ type clusterBody struct {
 	Own      bool   // it is the visitor's
 	Tiles    *tiles // nil unless they may work there now
 	Which    whichDates
+	Volumes  []api.Volume // of its project, that it could get
 	Usable   bool
 	SSH      string // the command, if the account has a key
 	Invited  int    // people with a one-time code, and no account yet
@@ -120,6 +121,9 @@ func (s *Server) clusterData(r *http.Request, v *visit) (any, error) {
 			return nil, err
 		}
 		body.Invited = len(codes)
+		if body.Volumes, err = otherVolumes(ctx, v, c); err != nil {
+			return nil, err
+		}
 		if body.Which, err = askWhichDates(ctx, v, c, r.PostForm); err != nil {
 			return nil, err
 		}

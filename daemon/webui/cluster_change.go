@@ -24,6 +24,7 @@ var done = map[string]string{
 
 	"end": "The slot has a new end.", "workers": "The workers are being changed.", "resume": "The cluster is booked again.",
 	"park": "The cluster is being parked.", "release": "The cluster is released.",
+	"group": "The group is added.", "volumes": "The data volumes are being changed.",
 	"leave": "The worker leaves.", "homes": "The homes are being changed.",
 	"restart": "The node restarts.", "stop": "The node is being stopped.", "start": "The node starts.",
 	"reinstall": "The worker gets a new disk when its jobs are done.", "time": "The booking has its new time.",
@@ -34,6 +35,8 @@ func (s *Server) clusterChangeRoutes(mux *http.ServeMux) {
 	mux.HandleFunc("POST /clusters/{id}/end", s.clusterForm("end", changeEnd))
 	mux.HandleFunc("POST /clusters/{id}/workers", s.clusterForm("workers", changeWorkers))
 	mux.HandleFunc("POST /clusters/{id}/homes", s.clusterForm("homes", changeHomes))
+	mux.HandleFunc("POST /clusters/{id}/group", s.clusterForm("group", addGroup))
+	mux.HandleFunc("POST /clusters/{id}/volumes", s.clusterForm("volumes", changeVolumes))
 	mux.HandleFunc("POST /clusters/{id}/resume", s.clusterForm("resume", resumeCluster))
 	mux.HandleFunc("GET /clusters/{id}/sure", s.page(s.sure))
 	mux.HandleFunc("POST /clusters/{id}/sure", s.page(s.doSure))

@@ -17,7 +17,7 @@ const (
 	// the order of their cards.
 	baseCmdline = "console=ttyS0 panic=-1 net.ifnames=0"
 	// oneCPUCmdline saves an emulated machine a sixth of a second for the interrupt of each card. Debian's
-	// kernel then works without an APIC, and so finds no second processor.
+	// kernel then works without an APIC, and so finds no second processor, and no interrupt of a disk that is plugged in.
 	oneCPUCmdline = "acpi=noirq"
 )
 
@@ -113,7 +113,7 @@ func cmdline(in input) string {
 	words := []string{baseCmdline}
 	if in.accel == facts.TCG {
 		words = append(words, facts.EmulatedCmdline(in.tscKHz))
-		if in.CPUs == 1 {
+		if in.CPUs == 1 && !in.HotPlug {
 			words = append(words, oneCPUCmdline)
 		}
 	}

@@ -104,6 +104,10 @@ func TestAnEmulatedNodeWithSeveralProcessorsKeepsItsAPIC(t *testing.T) {
 		if c := build(t, nodeInput(facts.TCG, spec)).OS.Cmdline; strings.Contains(c, "acpi=noirq") != without {
 			t.Errorf("with %d processors: %s", cpus, c)
 		}
+		spec.HotPlug = true
+		if c := build(t, nodeInput(facts.TCG, spec)).OS.Cmdline; strings.Contains(c, "acpi=noirq") {
+			t.Errorf("with %d processors, and disks that come later: %s", cpus, c)
+		}
 	}
 }
 

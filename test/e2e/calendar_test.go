@@ -34,7 +34,7 @@ const onTerm = `sudo systemd-run --quiet --uid=alice -p After=vcn-home.service -
 	sh -c 'trap "echo TERM >/home/alice/signal; exit" TERM; sleep 9000 & wait'
 `
 
-// growAndShrink adds a worker to alpha while a job runs, runs a job on it, and
+// growAndShrink adds a group of one worker to alpha while a job runs, runs a job on it, and
 // takes it away again: not before that job has ended.
 func (l *life) growAndShrink(t *testing.T) {
 	pids, boots := guestsOf(t, l.alpha), l.bootIDs(t, l.alpha)
@@ -47,9 +47,9 @@ func (l *life) growAndShrink(t *testing.T) {
 	if len(plan.Nodes) != 4 || plan.LosesData {
 		t.Errorf("the plan is %+v", plan)
 	}
-	ctl(t, "grow", "alpha", "--workers", "3")
+	ctl(t, "change", "alpha", "--add-group", "extra:cpus=1,memory=512MiB,disk=4GiB")
 	grown := settled(t, "alpha")
-	if len(grown.Nodes) != 4 || grown.Nodes[3].Name != "compute-2" || grown.Nodes[3].State != "ready" {
+	if len(grown.Nodes) != 4 || grown.Nodes[3].Name != "extra-0" || grown.Nodes[3].State != "ready" {
 		t.Fatalf("alpha has %s", nodeStates(grown))
 	}
 	t.Logf("a worker has joined %v after it was asked for", time.Since(began).Round(time.Millisecond))
@@ -61,22 +61,22 @@ func (l *life) growAndShrink(t *testing.T) {
 	}
 	// The scheduler gives it a job while the others are busy.
 	on := l.run(t, convergeMax, "alpha", api.FrontendName, "srun -N1 hostname\n")
-	if strings.TrimSpace(on) != "compute-2" {
+	if strings.TrimSpace(on) != "extra-0" {
 		t.Errorf("with the others busy a job ran on %q", on)
 	}
-	busy := l.job(t, "srun -w compute-2 "+waits("/tmp/busy")+"; echo srun $?\n")
-	l.run(t, convergeMax, "alpha", "compute-2", "until test -p /tmp/busy; do sleep 0.5; done\n")
-	l.run(t, askMax, "alpha", "compute-2", onTerm)
-	ctl(t, "shrink", "alpha", "--remove", "compute-2")
-	until(t, changeMax, "compute-2 to be drained", func(ctx context.Context) (bool, string) {
+	busy := l.job(t, "srun -w extra-0 "+waits("/tmp/busy")+"; echo srun $?\n")
+	l.run(t, convergeMax, "alpha", "extra-0", "until test -p /tmp/busy; do sleep 0.5; done\n")
+	l.run(t, askMax, "alpha", "extra-0", onTerm)
+	ctl(t, "shrink", "alpha", "--remove", "extra-0")
+	until(t, changeMax, "extra-0 to be drained", func(ctx context.Context) (bool, string) {
 		r, err := query[api.Reservation](ctx, "show", "alpha")
-		n := nodeOf(t, r, "compute-2")
+		n := nodeOf(t, r, "extra-0")
 		return err == nil && n.State == "draining" && strings.HasPrefix(n.Message, "it is in use: jobs"), fmt.Sprint(err, n.State, " ", n.Message)
 	})
-	if s := l.run(t, askMax, "alpha", api.FrontendName, "sinfo -h -N -n compute-2 -o '%T %E'\n"); !strings.Contains(s, "drain") || !strings.Contains(s, "vcn: ") {
-		t.Errorf("the scheduler says of compute-2: %s", s)
+	if s := l.run(t, askMax, "alpha", api.FrontendName, "sinfo -h -N -n extra-0 -o '%T %E'\n"); !strings.Contains(s, "drain") || !strings.Contains(s, "vcn: ") {
+		t.Errorf("the scheduler says of extra-0: %s", s)
 	}
-	l.run(t, askMax, "alpha", "compute-2", "echo >/tmp/busy\n")
+	l.run(t, askMax, "alpha", "extra-0", "echo >/tmp/busy\n")
 	busy.good(t)
 	l.alpha = settled(t, "alpha")
 	if len(l.alpha.Nodes) != 3 {
@@ -91,7 +91,7 @@ func (l *life) growAndShrink(t *testing.T) {
 	// The scheduler is told some seconds after the change.
 	const forgotten = `for i in $(seq 120); do nodes=$(echo $(sinfo -h -N -o %N)); [ "$nodes" != "compute-0 compute-1" ] || break; sleep 1; done; echo $nodes`
 	if s := l.run(t, changeMax, "alpha", api.FrontendName, forgotten+"\n"); s != "compute-0 compute-1\n" {
-		t.Errorf("the scheduler knows %q, want compute-2 forgotten", s)
+		t.Errorf("the scheduler knows %q, want extra-0 forgotten", s)
 	}
 	l.srun(t, l.alpha)
 	same(t, l.alphaAlone)

@@ -64,6 +64,9 @@ func (w *World) behind(r *fsm.Reservation) string {
 	case r.State == api.StateActive && r.End.Before(now):
 		bad = "it is over"
 	}
+	if r.State == api.StateActive && !slices.ContainsFunc(r.Nodes, func(n fsm.Node) bool { return n.State != fsm.NodeReady }) {
+		bad = cmp.Or(bad, w.unplugged(r))
+	}
 	for _, n := range r.Nodes {
 		if r.State == api.StateActive && n.Power.Off && n.State != fsm.NodeStopped {
 			bad = fmt.Sprintf("%s shall be off and is %s: %s", n.Name, n.State, n.Message)

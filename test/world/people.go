@@ -82,6 +82,10 @@ func (p *people) ask(ctx context.Context) {
 		p.volume(ctx, c, who)
 		return
 	}
+	if len(p.disks) > 0 && w.rng.IntN(4) == 0 {
+		p.plug(ctx, c, who, live[w.rng.IntN(len(live))])
+		return
+	}
 	if w.rng.IntN(10) == 0 {
 		p.operate(ctx, c)
 		return
@@ -218,6 +222,9 @@ func (p *people) change(ctx context.Context, c *control.Control, who caller.Call
 			ch.AtEnd = keepingHomes(r.Spec)
 		}
 		got, err = c.Change(ctx, who, r.ID, ch, "")
+	case pick == 5 && r.State == api.StateParked, pick == 6 && len(r.Nodes) == 2:
+		what = "regroup"
+		got, err = c.Change(ctx, who, r.ID, regroup(r), "")
 	case pick == 2 || r.State == api.StateParked:
 		what = "resume"
 		got, err = c.Resume(ctx, who, r.ID, api.Slot{Start: api.StartAsap, For: p.length()})

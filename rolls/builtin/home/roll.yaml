@@ -5,8 +5,12 @@ requires: [base, users]
 apply:
   "*":
     packages: [nfs-common]
+    files:
+      - {path: /usr/lib/vcn/follow-volumes, source: follow-volumes, mode: "0755"}
     seed:
-      - {path: /etc/vcn/volumes, source: volumes.list}
+      - {path: /etc/vcn/volumes, source: volumes.list, live: true}
+      - {path: /etc/vcn/volume-sizes, source: sizes.list, live: true}
+    reload: ['/usr/lib/vcn/follow-volumes {{if eq .Node.Role "frontend"}}frontend{{else}}client{{end}}']
     # NFSv4 needs none of the helpers of its ancestors.
     disable:
       - auth-rpcgss-module.service
@@ -31,14 +35,14 @@ apply:
       - {path: /etc/systemd/system/nfsdcld.service, source: nfsdcld.service}
     seed:
       - {path: /etc/vcn/quota, source: quota.list, live: true}
-      - {path: /etc/exports, source: exports}
+      - {path: /etc/exports, source: exports, live: true}
       - {path: /etc/systemd/system/nfs-server.service.d/vcn.conf, source: nfs-server.conf}
     enable: [vcn-volumes.service, nfs-server.service]
     disable: [fsidd.service, nfs-idmapd.service, quota.service, quotarpc.service]
     reload: [/usr/lib/vcn/quota]
     keep: [/var/lib/nfs/nfsdcld]
     ready:
-      - "{{if .Mounts}}/usr/lib/vcn/volumes ready && {{end}}read -r threads </proc/fs/nfsd/threads && [ $threads -gt 0 ]"
+      - "{ [ ! -s /etc/vcn/volumes ] || /usr/lib/vcn/volumes ready; } && read -r threads </proc/fs/nfsd/threads && [ $threads -gt 0 ]"
       - "[ ! -s /etc/vcn/quota ] && [ ! -s /home/.vcn/quota ] || /usr/lib/vcn/quota"
   worker: &client
     files:

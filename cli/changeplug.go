@@ -1,0 +1,101 @@
+package cli
+
+import (
+	"context"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/pflag"
+
+	"vcn/api"
+	"vcn/api/client"
+)
+
+// plugFlags bring worker groups and data volumes, and take data volumes away.
+type plugFlags struct {
+	groups        []string
+	addVolumes    volumesValue
+	removeVolumes []string
+}
+
+func (f *plugFlags) register(fl *pflag.FlagSet) {
+	fl.StringArrayVar(&f.groups, "add-group", nil, "new worker group, as NAME:count=4,cpus=8,memory=16GiB,disk=40GiB,appliance=login,boot=network; all but NAME may be left out; may be repeated")
+	fl.Var(&f.addVolumes, "add-volume", "data volume of the project that it gets, and where it is mounted, such as results:/data; may be repeated")
+	fl.StringSliceVar(&f.removeVolumes, "remove-volume", nil, "data volumes that it gives back, by name, with commas; their files stay on them")
+}
+
+// addTo puts the flags into a change.
+func (f *plugFlags) addTo(ch *api.Change) error {
+	ch.AddVolumes, ch.RemoveVolumes = f.addVolumes, f.removeVolumes
+	for _, text := range f.groups {
+		g, ok := parseGroup(text)
+		if !ok {
+			return usage("the change is not right", "Nothing was changed.", api.FieldError{Field: "--add-group", Value: text,
+				Want: "a name, then count, cpus, memory, disk, appliance or boot, such as bigmem:count=2,memory=64GiB"})
+		}
+		ch.AddGroups = append(ch.AddGroups, g)
+	}
+	return nil
+}
+
+// parseGroup reads NAME:KEY=VALUE,…. A group without a count has one worker. Change.Validate checks the values.
+func parseGroup(text string) (g api.WorkerGroup, ok bool) {
+	name, rest, _ := strings.Cut(text, ":")
+	g = api.WorkerGroup{Name: name, Count: 1}
+	for part := range strings.FieldsFuncSeq(rest, func(r rune) bool { return r == ',' }) {
+		var err error
+		switch key, value, _ := strings.Cut(part, "="); key {
+		case "count":
+			g.Count, err = strconv.Atoi(value)
+		case "appliance":
+			g.Appliance = value
+		case "boot":
+			g.Boot = value
+		default:
+			err = parseShape("--add-group", part, &g.NodeShape)
+		}
+		if err != nil {
+			return g, false
+		}
+	}
+	return g, name != ""
+}
+
+// plugArgs returns the flags for the groups and data volumes of a change.
+func plugArgs(ch api.Change) (out []string) {
+	for _, g := range ch.AddGroups {
+		parts := append([]string{"count=" + strconv.Itoa(g.Count)}, shapeArgs(g.NodeShape, "", "=")...)
+		if g.Appliance != api.DefaultWorkerAppliance {
+			parts = append(parts, "appliance="+g.Appliance)
+		}
+		if g.Boot != "" {
+			parts = append(parts, "boot="+g.Boot)
+		}
+		out = append(out, "--add-group "+g.Name+":"+strings.Join(parts, ","))
+	}
+	if len(ch.RemoveVolumes) > 0 {
+		out = append(out, "--remove-volume "+strings.Join(ch.RemoveVolumes, ","))
+	}
+	for _, m := range ch.AddVolumes {
+		out = append(out, "--add-volume "+m.Name+":"+m.Mount)
+	}
+	return out
+}
+
+// followGrowth waits until the cluster that has a data volume has its new size.
+func (a *app) followGrowth(ctx context.Context, f followFlags, v api.Volume) error {
+	i := slices.IndexFunc(v.Uses, func(u api.VolumeUse) bool { return u.Name == v.Reservation })
+	if i < 0 || f.noWait || v.NeedsRestart {
+		return nil
+	}
+	return a.withClient(ctx, func(c *client.Client) error {
+		r, _, err := c.Reservation(ctx, v.Uses[i].ID, 0, 0)
+		if err != nil {
+			a.note("%s was resized, but whether %s has the new size is not known", v.Name, v.Reservation)
+			return err
+		}
+		_, err = a.followChange(ctx, c, f, r, false)
+		return err
+	})
+}

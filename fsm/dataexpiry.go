@@ -1,0 +1,40 @@
+package fsm
+
+import (
+	"time"
+
+	"vcn/api"
+)
+
+// expireData gives the warnings that are due, and deletes data volumes that have expired and that no
+// reservation names.
+func (t *tx) expireData() {
+	for _, v := range all(upTo(scan[DataVolume](t.reader, tabDataVolumes, "due", ""), func(v *DataVolume) bool {
+		at, ok := dataVolumeDue(v)
+		return ok && !at.After(t.now)
+	})) {
+		row := *v
+		row.Warned = passedExpiryWarnings(v.Expires, t.now)
+		if v.Expires.After(t.now) {
+			t.putData(row)
+			told := row
+			told.Reservation = v.Last // its owner wants to be told, perhaps
+			t.dataEvent(&told, "expires_soon", "it is deleted in %s, at %s, with all that is on it; vcnctl volume keep %s --for 30d keeps it",
+				api.FormatDuration(v.Expires.Sub(t.now).Round(time.Minute)), v.Expires.Format(time.RFC3339), v.Name)
+			continue
+		}
+		if users := t.usersOf(v); len(users) > 0 {
+			row.Overdue = true
+			t.putData(row)
+			t.dataEvent(&row, "overdue", "it has expired, and is kept as long as reservation %s is there", users[0].Name)
+			continue
+		}
+		if to, ok := t.copyOf(v); ok {
+			row.Overdue = true
+			t.putData(row)
+			t.dataEvent(&row, "overdue", "it has expired, and is kept until it is copied to %s", to.Name)
+			continue
+		}
+		t.dropData(t.putData(row), "it has expired")
+	}
+}

@@ -65,6 +65,12 @@ func (k *checker) unchangeable(now, spec Spec) {
 	if spec.OS != "" && spec.OS != now.System() {
 		k.bad("os", spec.OS, now.System()+", as when it was booked: for another system reserve a new cluster")
 	}
+	if spec.Image != now.Image {
+		k.bad("image", spec.Image, cmp.Or(now.Image, "none")+", as when it was booked: for another image reserve a new cluster")
+	}
+	if spec.UserData != now.UserData {
+		k.bad("userData", showUserData(spec.UserData), "the one that it was booked with: cloud-init applies it once")
+	}
 	if spec.KeepAddress != now.KeepAddress {
 		k.bad("keepAddress", fmt.Sprint(spec.KeepAddress), fmt.Sprint(now.KeepAddress)+", as when it was booked")
 	}

@@ -31,6 +31,8 @@ var fieldRules = map[reflect.Type]map[string]fieldRule{
 		"os":       {want: wantOS, numbers: true, read: readOS},
 		"rolls":    {want: wantRoll, shape: rollShape},
 		"packages": {want: wantPackage, shape: packageShape},
+		"image":    {want: wantImage, shape: imageShape},
+		"userData": {want: wantUserData, show: showUserData},
 		"expose":   {want: wantPorts, numbers: true, read: newPorts},
 	},
 	reflect.TypeFor[VolumeMount](): {

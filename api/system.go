@@ -18,7 +18,13 @@ const wantOS = OSDebian13 + " or " + OSDebian12
 func Systems() []string { return []string{OSDebian12, OSDebian13} }
 
 // System returns the operating system of a specification that is booked. Earlier releases named none.
-func (s Spec) System() string { return cmp.Or(s.OS, OSDebian12) }
+// For an imported image it is "image" and that image's name.
+func (s Spec) System() string {
+	if s.Image != "" {
+		return "image " + s.Image
+	}
+	return cmp.Or(s.OS, OSDebian12)
+}
 
 // NormalOS returns the name of a system that is written in another usual way, such as Debian 13 or
 // trixie. Other text stays as it is.

@@ -48,6 +48,8 @@ type Spec struct {
 	OS          string        `json:"os,omitempty" change:"never" doc:"operating system of the nodes: debian-13 or debian-12; default: the operator's (vcnctl policy show), or the other one if the rolls work only there. In a reservation that is booked, none means debian-12"`
 	Rolls       []string      `json:"rolls,omitempty" change:"loses data" doc:"names, or name@version; what they require is added"`
 	Packages    []string      `json:"packages,omitempty" change:"loses data" doc:"Debian packages for every node beside those of the rolls, such as gfortran, at most 200; what they need is added"`
+	Image       string        `json:"image,omitempty" change:"never" doc:"name of an imported image (vcnctl image import), which all nodes boot instead of a system with rolls and packages; default: none"`
+	UserData    string        `json:"userData,omitempty" change:"never" doc:"for cloud-init on each node of an imported image: a cloud-config or a script, at most 16KiB. Only those who may change the reservation see it; default: none"`
 	Home        Quantity      `json:"home,omitempty" change:"in place" doc:"size of the disk of the homes, 256MiB-16TiB. Once the disk exists it can only grow; default: as large as the frontend's disk"`
 	HomeQuota   Quantity      `json:"homeQuota,omitempty" change:"in place" doc:"how much each account may have in /home, 1MiB-16TiB; default: no limit"`
 	Scratch     *Scratch      `json:"scratch,omitempty" change:"rolling" doc:"/scratch on data nodes. It is short for a worker group named scratch of appliance data, which brings the roll scratch; answers show that group; default: none"`
@@ -394,6 +396,8 @@ type Image struct {
 	Size      Quantity `json:"size,omitempty"`
 	SizeBytes int64    `json:"sizeBytes,omitempty"`
 	Hosts     []string `json:"hosts,omitempty"`
+	// Imported is nil for an image that hosts build.
+	Imported *Imported `json:"imported,omitempty" doc:"it was imported from a file, and has no appliance and no rolls"`
 }
 
 // Roll is a software bundle as the API shows it.

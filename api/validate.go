@@ -174,6 +174,7 @@ func (s Spec) validate(needsUsers bool) []FieldError {
 	c.system("os", s.OS)
 	c.rolls("rolls", s.Rolls)
 	c.packages("packages", s.Packages)
+	c.imported(s)
 	c.homeSizes(s.Home, s.HomeQuota)
 	c.keptHomes(s)
 	c.scratch(s)

@@ -47,6 +47,9 @@ func (a *app) leaseCommand() *cobra.Command {
 var imageHeader = []string{"APPLIANCE", "SYSTEM", "ROLLS", "STATE", "SIZE", "HOSTS", "RECIPE", "MESSAGE"}
 
 func imageRow(m api.Image) []string {
+	if m.Imported != nil {
+		return importedRow(m)
+	}
 	made := slices.Clone(m.Rolls)
 	for _, p := range m.Packages {
 		made = append(made, "+"+p)
@@ -66,11 +69,11 @@ func imageRow(m api.Image) []string {
 }
 
 func (a *app) imageCommand() *cobra.Command {
-	return group("image", "Look at images, and build them", "Looks at the bootable images of nodes, and builds them ahead of need.",
+	return group("image", "Look at images, build and import them", "Looks at the bootable images of nodes, builds them ahead of need, and imports cloud images.",
 		examples("Build those of a cluster with Slurm", "vcnctl image build --rolls slurm"),
 		listOf(a, "List the images", "Lists the images that are wanted, being built, or ready. A project sees its own, and those\nthat have only rolls for everybody and no other packages.", "vcnctl image list",
 			func(ctx context.Context, c *client.Client) ([]api.Image, error) { return c.ListImages(ctx) }, imageHeader, imageRow),
-		a.imageBuildCommand())
+		a.imageBuildCommand(), a.imageImportCommand(), a.imageRemoveCommand())
 }
 
 func (a *app) imageBuildCommand() *cobra.Command {

@@ -19,6 +19,8 @@ import (
 	"vcn/cluster/pki"
 	"vcn/daemon/control/controltest"
 	"vcn/daemon/httpapi"
+	"vcn/daemon/httpapi/diskstore"
+	"vcn/hostops/fake"
 )
 
 // realHost is the real API over real state, without guests.
@@ -33,7 +35,8 @@ func newRealHost(t *testing.T) *realHost {
 	t.Helper()
 	h := &realHost{Rig: controltest.New(t, controltest.Options{}), home: t.TempDir()}
 	answers, err := httpapi.New(httpapi.Config{HostID: controltest.HostID(0), HostName: "h0", State: h.FSM, Control: h.Control, Cluster: leading{}, Audit: h.Trail(),
-		Log: slog.New(slog.DiscardHandler), PeerHost: func(*http.Request) (string, bool) { return "", false }})
+		Images: diskstore.Store{Images: fake.New(fake.Config{}).Images()},
+		Log:    slog.New(slog.DiscardHandler), PeerHost: func(*http.Request) (string, bool) { return "", false }})
 	if err != nil {
 		t.Fatal(err)
 	}

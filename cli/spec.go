@@ -35,6 +35,7 @@ type specFlags struct {
 	keepAddress     bool
 	rolls, keys     []string
 	packages        []string
+	image, userData string // userData is a file
 	user            string
 	admin           bool
 	members         memberFlags
@@ -45,7 +46,7 @@ type specFlags struct {
 }
 
 // shapeFlags are those that a specification file replaces.
-var shapeFlags = []string{"workers", "cpus", "memory", "disk", "boot", "frontend-cpus", "frontend-memory", "frontend-disk", "home", "home-quota", "scratch", "scratch-over", "volume", "expose", "keep-address", "os", "rolls", "packages", "user", "key", "admin", "members", "all-members"}
+var shapeFlags = []string{"workers", "cpus", "memory", "disk", "boot", "frontend-cpus", "frontend-memory", "frontend-disk", "home", "home-quota", "scratch", "scratch-over", "volume", "expose", "keep-address", "os", "rolls", "packages", "image", "user", "key", "admin", "members", "all-members"}
 
 // register makes all flags but those whose form differs between commands:
 // workers, and the end of the slot.
@@ -70,6 +71,8 @@ func (f *specFlags) register(c *cobra.Command) {
 	osFlag(fl, &f.os, "operating system of the nodes")
 	fl.StringSliceVar(&f.rolls, "rolls", nil, "rolls, as slurm or slurm@1.2, with commas")
 	fl.StringSliceVar(&f.packages, "packages", nil, "Debian packages for every node, as gfortran,python3-numpy, with commas; see: vcnctl package search")
+	fl.StringVar(&f.image, "image", "", "imported image that all nodes boot, instead of a system with rolls; see: vcnctl image import")
+	fl.StringVar(&f.userData, "user-data", "", "file for cloud-init on the nodes of an imported image: a cloud-config or a script")
 	fl.StringVar(&f.user, "user", "", "account on the cluster (default: that of your profile, or yours here, or owner if you are root)")
 	fl.StringArrayVar(&f.keys, "key", nil, "file of an ssh public key; may be repeated (default: those of your profile, or ~/.ssh/id_ed25519.pub, id_ecdsa.pub or id_rsa.pub)")
 	fl.BoolVar(&f.admin, "admin", true, "let the user use sudo on the nodes")
@@ -118,6 +121,11 @@ func (a *app) specOf(ctx context.Context, f specFlags, args []string, set *pflag
 	}
 	if err != nil {
 		return spec, err
+	}
+	if f.userData != "" { // also beside a file, which then needs no secrets
+		if spec.UserData, err = interruptible(ctx, func() (string, error) { return readUserData(f.userData) }); err != nil {
+			return spec, err
+		}
 	}
 	if len(args) == 1 {
 		spec.Name = args[0]
@@ -243,6 +251,8 @@ func (a *app) specOfFlags(f specFlags, set *pflag.FlagSet) (api.Spec, error) {
 			spec.Rolls = f.rolls
 		case "packages":
 			spec.Packages = namesIn(f.packages)
+		case "image":
+			spec.Image = f.image
 		case "home":
 			spec.Home = f.home
 		case "home-quota":
@@ -285,7 +295,7 @@ func toFlags(errs []api.FieldError) []api.FieldError {
 		"workers[0].count": "--workers", "workers[0].cpus": "--cpus", "workers[0].memory": "--memory", "workers[0].disk": "--disk",
 		"frontend.cpus": "--frontend-cpus", "frontend.memory": "--frontend-memory", "frontend.disk": "--frontend-disk",
 		"workers[0].boot": "--boot", "os": "--os", "scratch.size": "--scratch", "scratch.over": "--scratch-over",
-		"home": "--home", "allMembers": "--all-members", "keepAddress": "--keep-address", "users[0].name": "--user", "users[0].keys": "--key",
+		"image": "--image", "userData": "--user-data", "home": "--home", "allMembers": "--all-members", "keepAddress": "--keep-address", "users[0].name": "--user", "users[0].keys": "--key",
 		"rolls": "--rolls", "volumes": "--volume", "packages": "--packages", "expose": "--expose", // and their entries
 	}
 	for i, e := range errs {

@@ -20,6 +20,12 @@ var (
 	ErrRollRoom = errors.New("no room for the roll")
 )
 
+// Roll is a registered roll.
+type Roll struct {
+	Name, Version, Digest string
+	Registered            time.Time
+}
+
 // AddedRoll is a roll that an operator or a project added, with its files.
 type AddedRoll struct {
 	Name, Version string

@@ -89,7 +89,9 @@ type NodeWork struct {
 	ImageDigest string // whose kernel and initrd boot it
 	Appliance   string
 	Frontend    bool
-	DiskWork    // its own disk
+	// Imported says that its disk boots by its own loader, and that no command is run in it.
+	Imported bool `json:",omitempty"`
+	DiskWork      // its own disk
 	// Data lists the data volumes that the node has besides its own disk, in the order of the disks.
 	Data []DiskWork `json:",omitempty"`
 	// Serves lists the digests of the images that workers install from this frontend.
@@ -164,6 +166,9 @@ type ClusterWork struct {
 	Mounts            []MountWork `json:",omitempty"`
 	Expose            []string    `json:",omitempty"` // ports of the frontend that are open to the public
 	HomeQuota         int64       `json:",omitzero"`  // of each account, in bytes
+	// Imported says that the seeds are for cloud-init, with UserData.
+	Imported bool   `json:",omitempty"`
+	UserData string `json:",omitempty"`
 	// End and Drain are for the frontend's host alone; zero elsewhere.
 	End   time.Time // of the slot
 	Drain []DrainWork
@@ -213,7 +218,9 @@ func (v *View) AssignmentFor(host string) Assignment {
 			continue
 		}
 		w.network(r)
-		w.farewells(r)
+		if r.Spec.Image == "" {
+			w.farewells(r)
+		}
 		if r.State != api.StateEnding || !r.StopAt.IsZero() || parks || stopsCleanly(r) {
 			w.nodes(r)
 		}
@@ -367,7 +374,7 @@ func (w *work) nodes(r *Reservation) {
 			Reservation: r.ID, Node: n.Name, Generation: n.Generation,
 			CPUs: n.CPUs, MemoryBytes: n.MemoryBytes, VLAN: r.VLAN,
 			PrivateMAC: n.PrivateMAC, PublicMAC: n.PublicMAC,
-			Appliance: n.Appliance, Frontend: n.Role == api.RoleFrontend,
+			Appliance: n.Appliance, Frontend: n.Role == api.RoleFrontend, Imported: r.Spec.Image != "",
 			Off: n.Power.Off, Restarts: n.Power.Restarts, Cut: n.Power.Cut, Migration: n.Migration,
 		}
 		vol, ok := first[Volume](w.reader, tabVolumes, "id", key(n.Volume))
@@ -389,7 +396,9 @@ func (w *work) nodes(r *Reservation) {
 		}
 		work.Stop = r.State == api.StateEnding && r.StopAt.IsZero() && (i > 0 || r.FrontendStops)
 		w.a.Nodes = append(w.a.Nodes, work)
-		w.need(vol.Recipe, true) // not that of the reservation: rolls may have been changed since
+		if !work.Imported {
+			w.need(vol.Recipe, true) // not that of the reservation: rolls may have been changed since
+		}
 	}
 	if mine {
 		w.cluster(r)
@@ -402,6 +411,7 @@ func (w *work) cluster(r *Reservation) {
 		ID: r.ID, Name: r.Name, Project: r.Project, Subnet: r.Subnet,
 		Nodes: bare(r.Nodes), Users: r.Users, Rolls: r.Rolls, Packages: r.Spec.Packages, Secrets: r.Secrets,
 		Expose: r.Spec.Expose, HomeQuota: int64(r.Spec.HomeQuota),
+		Imported: r.Spec.Image != "", UserData: r.Spec.UserData,
 	}
 	c.PublicBits, c.PublicGateway = m.Pools.publicNetwork(r.Nodes[0].PublicIP)
 	for _, m := range w.mounted(r) {
@@ -473,6 +483,9 @@ func (w *work) builds() {
 		if img.Builder == w.self && img.Digest == "" {
 			work := w.need(img.Recipe, false)
 			work.Build, work.Project = true, img.Project
+		}
+		if img.Imported != nil && slices.Contains(img.Imported.Keepers, w.self) {
+			w.need(img.Recipe, false)
 		}
 		if img.Retired {
 			w.a.Retired = append(w.a.Retired, img.Recipe)

@@ -77,6 +77,7 @@ func (c HostForget) apply(t *tx) error {
 	}
 	t.silence(h.ID)
 	t.loseImages()
+	t.keepImports()
 	t.dataGone(h.ID)
 	for _, o := range all(scan[Host](t.reader, tabHosts, "id", "")) {
 		t.touch(o.ID) // its images, disks and networks may be in any assignment
@@ -96,7 +97,7 @@ func (c HostForget) apply(t *tx) error {
 // loseImages has images built again that no host has any more.
 func (t *tx) loseImages() {
 	for _, old := range all(scan[Image](t.reader, tabImages, "id", "")) {
-		if old.Digest == "" || old.Retired || len(t.imageHosts(old.Recipe)) > 0 {
+		if old.Digest == "" || old.Retired || old.Imported != nil || len(t.imageHosts(old.Recipe)) > 0 {
 			continue
 		}
 		img := *old

@@ -57,6 +57,7 @@ func (c HostRegister) apply(t *tx) error {
 	}
 	if !known || !sameHost(old, &h) { // hosts register every minute
 		t.put(tabHosts, &h)
+		t.keepImports()
 	}
 	switch {
 	case !known:

@@ -49,6 +49,7 @@ func (c HostStatusSet) apply(t *tx) error {
 	h.Status, h.StatusSince = c.Status, t.now
 	t.put(tabHosts, &h)
 	t.event("", h.ID, "host."+h.Status, "host %s is %s", h.Name, h.Status)
+	t.keepImports()
 	t.hostMoved(h.ID)
 	if lost := t.lostTogether(); len(lost) > 0 && !many && t.rules >= FormatSecondRelease {
 		t.event("", h.ID, "host.many_lost", "%s", ManyLost(lost))
@@ -79,5 +80,9 @@ func (t *tx) touchUsers(recipe string) {
 	}
 	if img, ok := first[Image](t.reader, tabImages, "id", key(recipe)); ok && img.Builder != "" {
 		t.touch(img.Builder)
+	} else if ok && img.Imported != nil {
+		for _, id := range img.Imported.Keepers {
+			t.touch(id)
+		}
 	}
 }

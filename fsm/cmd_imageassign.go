@@ -26,7 +26,7 @@ func (c ImageAssign) apply(t *tx) error {
 		}
 		what = "is to be built by " + h.Name
 	}
-	if old.Digest != "" && len(t.sources(old, "", 1)) > 0 {
+	if old.Imported != nil || old.Digest != "" && len(t.sources(old, "", 1)) > 0 {
 		return fmt.Errorf("image %q is built: %w", c.Recipe, ErrState)
 	}
 	img := *old

@@ -60,6 +60,9 @@ func (t *tx) askImage(c ImageWant, booked bool) error {
 	if had {
 		img = *old
 	}
+	if img.Imported != nil {
+		return invalid("image of recipe %s is imported", c.Recipe)
+	}
 	back := img.Retired && t.latest(c.Recipe) == c.Recipe
 	if back { // hosts have removed it, or do so now
 		img.Retired, img.Digest, img.SizeBytes, img.State, img.Wanted = false, "", 0, ImageWanted, t.now

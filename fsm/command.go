@@ -84,6 +84,8 @@ const (
 	TypeLinkUsed           Type = 61
 	TypeLinkMailed         Type = 62
 	TypeAccountKeysSet     Type = 63
+	TypeImageImport        Type = 64
+	TypeImageRemove        Type = 65
 )
 
 // Command is the data of one log entry.

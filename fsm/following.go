@@ -14,6 +14,8 @@ import (
 //	              ready and with nothing left to update
 //
 // A host may also report an update that no entry has announced, for example after a migration.
+// A node of an imported image takes a change only when it starts. Its host reports it as deferred while its
+// seed is old or, after a migration, not known. That counts only after an entry has announced a change.
 // A Lag that is not over at its Due time lasts: the reservation is degraded until it ends.
 
 // Lag says how far a node is behind its cluster. It is zero if the node has the latest change.
@@ -86,8 +88,10 @@ func (t *tx) lag(r *Reservation, n *Node) Lag {
 		return Lag{State: api.ConfigDeferred, Why: clip(why), Index: l.Index}
 	case l.Index != 0:
 		l.State, l.Why = api.ConfigUpdating, "its host has not seen the change yet"
-	case o.Config == "":
+	case o.Config == "", o.Config == api.ConfigDeferred && l.State == "":
 		return Lag{}
+	case o.Config == api.ConfigDeferred:
+		return Lag{State: api.ConfigDeferred, Why: "its image is imported, so it has to be restarted (vcnctl node restart)"}
 	case o.Config == api.ConfigFailed:
 		l.State, l.Why, patience = api.ConfigFailed, o.Message, UpdateFailsMax
 	default:

@@ -103,6 +103,8 @@ func samples() []Command {
 		VolumeDelete{ID: "d", By: "op"},
 		RollAdd{AddedRoll{Project: "studio", Name: "render", Version: "1.2", Digest: "d", Requires: []string{"base"}, Archive: []byte("a"), Added: at, By: "op"}},
 		RollRemove{Project: "studio", Name: "render", Version: "1.2", By: "op"},
+		ImageImport{Recipe: "r", Digest: "d", Host: "a", Name: "rocky", Project: "studio", By: "op", DiskBytes: 2, SizeBytes: 1},
+		ImageRemove{Name: "rocky", Project: "studio", By: "op"},
 		NodesMove{Reservation: "r", Modified: 9, Moves: []NodeMove{{"frontend", "b", "u", "0123456789ab", "c", "v"}}, Stays: []NodeStay{{"n", "w"}}, Why: "w"},
 		CodesChange{ID: "r", New: []Code{code}, End: []string{"ben"}, By: "op"},
 		FormatRaise{},

@@ -380,3 +380,12 @@ func (h *history) policy(*rapid.T) {
 	h.must(ProjectDefaultSet{Limits: api.Limits{Quota: api.Quota{Clusters: new(rapid.IntRange(1, 9).Draw(h.rt, "default"))}}})
 	h.do(ProjectRemove{Name: "studio"})
 }
+
+// imported imports or removes an image.
+func (h *history) imported(*rapid.T) {
+	if rapid.Bool().Draw(h.rt, "remove") {
+		h.do(ImageRemove{Name: "rocky"})
+		return
+	}
+	h.do(rocky(rapid.SampledFrom([]string{"i1", "i2"}).Draw(h.rt, "image"), ""))
+}

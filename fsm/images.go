@@ -166,6 +166,8 @@ func (r reader) useless(recipe string, now time.Time) bool {
 	switch {
 	case !ok || len(r.users(recipe)) > 0:
 		return false
+	case img.Imported != nil:
+		return img.Retired // only ImageRemove retires it
 	case r.latest(recipe) != recipe:
 		return true
 	case r.young(img, now):

@@ -88,6 +88,9 @@ func (r reader) belongings(name string) (held []string) {
 		held = append(held, "data volume "+d.Name)
 		break
 	}
+	if images := r.imports(name); len(images) > 0 {
+		held = append(held, "image "+images[0].Imported.Name)
+	}
 	for roll := range scan[AddedRoll](r, tabAddedRolls, "id", "") {
 		if roll.Project == name {
 			return append(held, "roll "+roll.ID())

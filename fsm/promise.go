@@ -255,6 +255,9 @@ func (t *tx) checkImages(r *Reservation, wants []ImageWant) error {
 	}
 	for _, a := range slices.Sorted(maps.Keys(r.Recipes)) {
 		recipe := r.Recipes[a]
+		if err := t.checkImported(r, recipe); err != nil {
+			return err
+		}
 		_, known := first[Image](t.reader, tabImages, "id", key(recipe))
 		if !known && !slices.ContainsFunc(wants, func(w ImageWant) bool { return w.Recipe == recipe }) {
 			return fmt.Errorf("appliance %s: recipe %q: %w", a, recipe, ErrUnknownImage)

@@ -180,7 +180,7 @@ var _ = registerTable(tabImages, schema[Image]{
 	indexes: []index[Image]{
 		{"edition", imageByEdition},
 	},
-	checks: []func(*View) error{(*View).checkImagesKept},
+	checks: []func(*View) error{(*View).checkImagesKept, (*View).checkImports},
 })
 
 var _ = registerTable(tabRolls, schema[Roll]{

@@ -402,12 +402,7 @@ type Image struct {
 	Output    string   `json:",omitempty"` // what the scripts of its last build printed
 	SizeBytes int64
 	Wanted    time.Time
-}
-
-// Roll is a registered roll.
-type Roll struct {
-	Name, Version, Digest string
-	Registered            time.Time
+	Imported  *Imported `json:",omitempty"` // nil for an image that hosts build
 }
 
 // Token is a bearer token; Hash is the SHA-256 of its whole text.

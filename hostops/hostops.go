@@ -48,6 +48,9 @@ type DomainSpec struct {
 	NICs        []NIC      // in order: private, then public
 	// HotPlug says that the guest must be able to use disks that it gets while it runs.
 	HotPlug bool `json:",omitempty"`
+	// ReadyPort names a virtio port that takes the place of the guest agent's channel. The guest is ready
+	// while it holds that port open, and gets no commands.
+	ReadyPort string
 }
 
 // NIC is one network card, bridged. Guests see eth0, eth1 in this order.
@@ -369,10 +372,11 @@ type Image struct {
 	Appliance string
 	Dir       string
 	Root      string // path of the raw root disk; empty if only boot files are here
-	Kernel    string
+	Kernel    string // empty if the image was imported, as Initrd is
 	Initrd    string
 	Manifest  rolls.Manifest
 	SizeBytes int64 // allocated bytes of Root
+	DiskBytes int64 // size of Root
 }
 
 // Images builds and keeps images.
@@ -381,10 +385,13 @@ type Images interface {
 	// progress is called with a short line at each step. One build at a time.
 	// A *BuildError among the errors says more.
 	Build(ctx context.Context, s BuildSpec, progress func(string)) (Image, error)
+	// TakeDisk keeps a stranger's disk as an image. After an error nothing of it is left.
+	// Errors: *DiskError, ErrNoSpace, and those of the content's reader.
+	TakeDisk(ctx context.Context, s DiskSpec) (Image, error)
 	// Get returns the image with that digest, ErrNotFound without it.
 	Get(ctx context.Context, digest string) (Image, error)
 	List(ctx context.Context) ([]Image, error)
-	// Export writes the image as one stream; bootOnly leaves the root disk out.
+	// Export writes the image as one stream; bootOnly leaves the root disk out, unless it was imported.
 	Export(ctx context.Context, digest string, bootOnly bool, w io.Writer) error
 	// Import reads a stream that Export wrote, checks it, and keeps it. An
 	// image that is here already is completed, never replaced.

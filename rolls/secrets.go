@@ -122,6 +122,14 @@ func (s Secrets) HostKey(node string) string {
 	return strings.TrimSpace(string(s[secretKey(BaseRoll, "hostkey.pub", node)]))
 }
 
+// PrivateHostKey returns the private half of HostKey.
+func (s Secrets) PrivateHostKey(node string) []byte { return s[secretKey(BaseRoll, "hostkey", node)] }
+
+// PublicAccountKey returns the public half of AccountKey, in the form of HostKey.
+func (s Secrets) PublicAccountKey(account string) string {
+	return strings.TrimSpace(string(s[secretKey("users", "key.pub", account)]))
+}
+
 // AccountKey returns the private ssh key that every node lets in as an account: the secret "key", per
 // user, of users. Nil if there is none.
 func (s Secrets) AccountKey(account string) []byte { return s[secretKey("users", "key", account)] }

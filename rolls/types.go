@@ -111,6 +111,8 @@ type Manifest struct {
 	Cmdline   string            `json:"cmdline"` // what the image wants; the host adds its own
 	// Output is the end of what the scripts of added rolls have printed, without control sequences.
 	Output string `json:"output,omitempty"`
+	// Imported says that the disk is a stranger's and boots by its own loader. Only Recipe and Digest are set then.
+	Imported bool `json:"imported,omitempty"`
 }
 
 // ID is a user's numbers.

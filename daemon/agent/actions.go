@@ -11,6 +11,7 @@ import (
 	"vcn/fsm"
 	"vcn/hostops"
 	"vcn/rolls"
+	"vcn/rolls/nocloud"
 )
 
 type runFunc = func(ctx context.Context, a *Agent, progress func(string)) error
@@ -215,7 +216,13 @@ func (a *Agent) prepareNode(ctx context.Context, n fsm.NodeWork, c fsm.ClusterWo
 			return spec, fmt.Errorf("make node directory: %w", err)
 		}
 	}
-	seedPath, err := a.keepSeed(ctx, dir, n, c, s)
+	var seedPath, readyPort string
+	if n.Imported {
+		readyPort = nocloud.ReadyPort
+		seedPath, err = a.keepCloudSeed(dir, n, c, s)
+	} else {
+		seedPath, err = a.keepSeed(ctx, dir, n, c, s)
+	}
 	if err != nil {
 		return spec, err
 	}
@@ -223,7 +230,7 @@ func (a *Agent) prepareNode(ctx context.Context, n fsm.NodeWork, c fsm.ClusterWo
 		Reservation: n.Reservation, Node: n.Node, Generation: n.Generation,
 		CPUs: n.CPUs, MemoryBytes: n.MemoryBytes,
 		Kernel: image.Kernel, Initrd: image.Initrd, Cmdline: image.Manifest.Cmdline,
-		SeedPath: seedPath, ConsolePath: console, HotPlug: n.Frontend,
+		SeedPath: seedPath, ConsolePath: console, HotPlug: n.Frontend && !n.Imported, ReadyPort: readyPort,
 		NICs: []hostops.NIC{{MAC: n.PrivateMAC, Bridge: hostops.BridgeName(n.VLAN), MTU: a.cfg.GuestMTU}},
 	}
 	if n.PublicMAC != "" {

@@ -112,6 +112,8 @@ func holdsDomain(s seen, reservation string) bool {
 
 const cloneVolume = "make volume" // of a node, from its image
 
+const noSource = "no living host has the image"
+
 func diffVolumes(in diffInput) []action {
 	var acts []action
 	want := map[string]bool{}
@@ -185,6 +187,8 @@ func diffVolume(in diffInput, v fsm.VolumeWork) action {
 		v.ImageDigest = "" // it shares no blocks with the image
 		act.what, act.run = "make empty volume", makeVolume(v, "")
 		act.object.State, act.object.Message = fsm.ObjWorking, "making it"
+	case !have && image.Root == "" && slices.ContainsFunc(in.assign.Images, func(w fsm.ImageWork) bool { return w.Recipe == v.Recipe && w.Appliance == "" && len(w.Sources) == 0 }):
+		act.object.State, act.object.Message = fsm.ObjWaiting, noSource
 	case !have && (!haveImage || image.Root == ""):
 		act.object.State, act.object.Message = fsm.ObjWaiting, "the image is being fetched"
 	case !have || got.SizeBytes < v.SizeBytes:
@@ -291,6 +295,9 @@ func diffNode(in diffInput, n fsm.NodeWork) action {
 			} else {
 				diffBooting(in, n, &act)
 			}
+			if n.Imported {
+				diffCloudSeed(in, n, &act)
+			}
 			return act
 		case hostops.DomainPaused:
 			// Stopped on an I/O error: it goes on once its disk answers again,
@@ -352,7 +359,7 @@ func nodeWaits(in diffInput, n fsm.NodeWork) string {
 		}
 		return "its volume is not ready"
 	}
-	if im, ok := in.seen.images[n.ImageDigest]; !ok || im.Kernel == "" {
+	if im, ok := in.seen.images[n.ImageDigest]; !n.Imported && (!ok || im.Kernel == "") {
 		return "the kernel is being fetched"
 	}
 	if slices.ContainsFunc(n.Serves, func(digest string) bool { return in.seen.images[digest].Root == "" }) {
@@ -392,8 +399,10 @@ func diffImages(in diffInput) []action {
 		case w.Build:
 			act.what, act.run, act.pool, act.project = "build image", buildImage(w), buildSteps, w.Project
 			act.object.State, act.object.Message = fsm.ObjWorking, "starting"
-		case w.Digest == "" || len(w.Sources) == 0:
+		case w.Digest == "":
 			act.object.State, act.object.Message = fsm.ObjWaiting, "another host builds it"
+		case len(w.Sources) == 0:
+			act.object.State, act.object.Message = fsm.ObjWaiting, noSource
 		default:
 			act.what, act.run, act.pool = "fetch image", fetchImage(w), longSteps
 			act.object.State, act.object.Message = fsm.ObjWorking, "fetching"

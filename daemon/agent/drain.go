@@ -91,6 +91,8 @@ func drainAction(in diffInput, n fsm.NodeWork, w fsm.DrainWork, st *drainState) 
 	o := fsm.Object{Kind: fsm.KindDrain, ID: id, Reservation: n.Reservation, Node: w.Node, State: fsm.ObjWaiting}
 	act := action{key: fsm.KindDrain + "/" + id}
 	switch {
+	case n.Imported:
+		o.State, o.Message = fsm.ObjReady, "vcn knows no scheduler in an imported image"
 	case !in.guests:
 		o.Message = "this host cannot ask its nodes"
 	case !in.answers(n):

@@ -104,7 +104,7 @@ func words(s string) string {
 // answers tells whether a node of this assignment can be asked now.
 func (in diffInput) answers(n fsm.NodeWork) bool {
 	d, ok := in.seen.domains[nodeKey(n.Reservation, n.Node)]
-	return in.guests && in.live && ok && !n.Stop && !n.Off && d.State == hostops.DomainRunning && d.Ready && d.Generation == n.Generation
+	return in.guests && in.live && ok && !n.Imported && !n.Stop && !n.Off && d.State == hostops.DomainRunning && d.Ready && d.Generation == n.Generation
 }
 
 // quietAfterReady is how long a frontend that has become ready is left alone, where

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 	"syscall"
+	"time"
 
 	"vcn/api"
 	"vcn/fsm"
@@ -59,6 +60,9 @@ func clusterSum(c fsm.ClusterWork, site rolls.Site) string {
 	data, err := clusterData(c, site)
 	if err != nil {
 		return ""
+	}
+	if c.Imported {
+		data.Name, data.End = "", time.Time{} // its seeds have neither
 	}
 	return digest([]any{data, c.Rolls})
 }

@@ -26,7 +26,7 @@ const (
 var (
 	// secretNames matches the fields whose values are hidden, with all that is in them. Bytes are hidden
 	// under any name.
-	secretNames = regexp.MustCompile(`Secret|Password|Hash|Nonce|Verifier|(Key|Token|Code)$|^User$`)
+	secretNames = regexp.MustCompile(`Secret|Password|Hash|Nonce|Verifier|(Key|Token|Code)$|^User(Data)?$`)
 	// randomNames are fields that look like secrets and are none. All other text passes api.Hide.
 	randomNames = []string{"ID", "Owner", "Course", "Person", "Digest", "Recipe", "First"}
 	// bookkeeping are fields that say nothing to an auditor, or what others say too.

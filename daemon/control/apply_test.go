@@ -44,6 +44,9 @@ func applyRig(t *testing.T, f failer, spec api.Spec) *controltest.Rig {
 	r := newHistory(t, f, controltest.Options{Packages: archive{"gfortran", "make"}}).r
 	r.Apply2(fsm.ProjectSet{Project: fsm.Project{Name: "studio"}})
 	r.Member("studio", "vera", api.RoleMember)
+	if spec.Image != "" {
+		importImage(r, "", spec.Image)
+	}
 	for _, name := range []string{"a", "b"} {
 		if _, err := r.Control.CreateVolume(t.Context(), op, api.VolumeRequest{Name: name, Project: spec.Project, Size: api.GiB}); err != nil {
 			f.Fatalf("make a data volume: %v", err)
@@ -155,7 +158,7 @@ func compareWithNew(f failer, now, fresh fsm.Reservation, slot api.Slot) {
 }
 
 func TestApplyChangesOrRefusesEachField(t *testing.T) {
-	fixed := []string{"project", "slot.repeat", "slot.except", "each", "os", "keepAddress", "scratch.over"}
+	fixed := []string{"project", "slot.repeat", "slot.except", "each", "os", "image", "userData", "keepAddress", "scratch.over"}
 	for _, name := range specFieldNames {
 		t.Run(name, func(t *testing.T) {
 			taken := false

@@ -52,6 +52,9 @@ func (g *buildTask) look(v *fsm.View, now time.Time) []fsm.Command {
 	load := plan.BuildLoad(v)
 	live := map[string]bool{}
 	for _, img := range v.Images() {
+		if img.Imported != nil {
+			continue
+		}
 		if img.State == fsm.ImageReady {
 			out = append(out, g.revive(v, img, load, now)...)
 			continue

@@ -71,6 +71,8 @@ var specFields = map[string][]setter{
 	"os":           values(func(s *api.Spec) *string { return &s.OS }, api.OSDebian12, api.OSDebian13),
 	"rolls":        values(func(s *api.Spec) *[]string { return &s.Rolls }, []string{"slurm"}, nil, []string{"slurm", "base"}, []string{"slurm", "devel"}, []string{"devel", "slurm"}),
 	"packages":     optional(func(s *api.Spec) *[]string { return &s.Packages }, []string{"gfortran", "make"}, []string{"make", "gfortran"}, []string{"make"}),
+	"image":        {leftOut, imported("rocky", ""), imported("ubuntu", "")},
+	"userData":     {leftOut, imported("rocky", ""), imported("rocky", "#!/bin/sh\n")},
 	"home":         optional(func(s *api.Spec) *api.Quantity { return &s.Home }, api.GiB),
 	"homeQuota":    optional(func(s *api.Spec) *api.Quantity { return &s.HomeQuota }, api.GiB),
 	"scratch.size": optional(func(s *api.Spec) *api.Quantity { return &made(&s.Scratch).Size }, api.GiB, 8*api.GiB),
@@ -107,6 +109,11 @@ func group(g api.WorkerGroup) setter {
 	return func(s *api.Spec) { s.Workers = append(s.Workers, g) }
 }
 
+// imported returns a setter that names an image.
+func imported(name, userData string) setter {
+	return func(s *api.Spec) { s.Image, s.UserData = name, userData }
+}
+
 func parkFor(length string) setter {
 	return func(s *api.Spec) { made(&s.AtEnd).Action, s.AtEnd.ParkFor = api.EndPark, length }
 }
@@ -120,6 +127,9 @@ func (c choice) spec() api.Spec {
 	s := api.Spec{Workers: []api.WorkerGroup{{}}, Users: []api.User{{Name: "alice"}}}
 	for _, name := range specFieldNames {
 		specFields[name][c[name]](&s)
+	}
+	if s.Image != "" {
+		s.OS, s.Rolls = "", nil
 	}
 	if s.Slot.End != "" {
 		s.Slot.For = ""

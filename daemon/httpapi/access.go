@@ -28,7 +28,8 @@ type accessRequest struct {
 	route         string // method and path of the operation, as in the OpenAPI document
 	ref           FindIn
 	node, account string
-	again         bool // it was granted before: only a refusal is recorded
+	detail        string // what else the route's decision needs
+	again         bool   // it was granted before: only a refusal is recorded
 }
 
 // askLeader has the leader decide on a request. Another host that leads is asked at path, where it runs
@@ -37,7 +38,7 @@ func askLeader[T any](ctx context.Context, s *Server, path string, q accessReque
 	ctx, cancel := context.WithTimeout(ctx, decisionTimeMax)
 	defer cancel()
 	query := url.Values{"reservation": {q.ref.ID}, "project": {q.ref.Project}, "node": {q.node}, "account": {q.account},
-		"route": {q.route}, "from": {q.from}, "again": {strconv.FormatBool(q.again)}}
+		"detail": {q.detail}, "route": {q.route}, "from": {q.from}, "again": {strconv.FormatBool(q.again)}}
 	for deadline := time.Now().Add(s.cfg.LeaderWait); ; {
 		leader, ok := s.awaitLeader(ctx, deadline)
 		if !ok {
@@ -75,7 +76,7 @@ func serveDecision[T any](s *Server, decide func(context.Context, accessRequest)
 		}
 		q := r.URL.Query()
 		granted, err := decide(r.Context(), accessRequest{auth: r.Header.Get("Authorization"), from: q.Get("from"), route: q.Get("route"),
-			ref: FindIn{ID: q.Get("reservation"), Project: q.Get("project")}, node: q.Get("node"), account: q.Get("account"), again: q.Get("again") == "true"})
+			ref: FindIn{ID: q.Get("reservation"), Project: q.Get("project")}, node: q.Get("node"), account: q.Get("account"), detail: q.Get("detail"), again: q.Get("again") == "true"})
 		if err != nil {
 			writeProblem(w, err)
 			return

@@ -212,6 +212,11 @@ var calls = map[string][]call{
 	"GET /v1/rolls/{name}": {{by: owners, path: "/v1/rolls/{roll}", status: 200, foreign: 404, shows: "{roll}"}},
 	"POST /v1/rolls":       {{by: owners, path: "/v1/rolls", body: "{archive}", status: 201, foreign: 422}},
 	"POST /v1/roll-checks": {{by: owners, path: "/v1/roll-checks", body: "{archive}", status: 200}},
+	"PUT /v1/images/imported/{name}": {
+		{by: owners, path: "/v1/images/imported/new?project={project}", body: rawDisk, status: 201, foreign: 403},
+		{by: operators, path: "/v1/images/imported/shared?all=true", body: rawDisk, status: 201},
+	},
+	"DELETE /v1/images/imported/{name}": {{by: owners, path: "/v1/images/imported/{project}-image?project={mine}", status: 204, foreign: 404}},
 	"DELETE /v1/rolls/{name}": {
 		{by: owners, path: "/v1/rolls/{roll}@1", status: 409, foreign: 404}, // its cluster has it
 		{by: owners, path: "/v1/rolls/{project}-removed@1", status: 204, foreign: 404},

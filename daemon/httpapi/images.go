@@ -20,7 +20,7 @@ func (s *Server) listImages(ctx context.Context, _ *nothing) (*listOf[api.Image]
 // names its rolls and packages, and those of a project are its own business.
 func imagesSeenBy(v *fsm.View, who caller.Caller) func(*fsm.Image) bool {
 	if who.Reaches(caller.Site) {
-		return func(*fsm.Image) bool { return true }
+		return func(i *fsm.Image) bool { return i.Imported == nil || !i.Retired }
 	}
 	named := map[string]bool{}
 	for r := range ownedReservations.list(v, who, "") {
@@ -35,6 +35,8 @@ func imagesSeenBy(v *fsm.View, who caller.Caller) func(*fsm.Image) bool {
 	}
 	return func(i *fsm.Image) bool {
 		switch {
+		case i.Imported != nil:
+			return !i.Retired && (i.Imported.Project == caller.Site || who.Reaches(i.Imported.Project))
 		case named[cmp.Or(i.First, i.Recipe)], slices.ContainsFunc(i.TriedBy, who.Reaches):
 			return true
 		case slices.ContainsFunc(i.Rolls, func(id string) bool { return hidden[id] }), v.RollsRemoved(i.Rolls):
@@ -65,6 +67,13 @@ func (s *shower) image(i fsm.Image) api.Image {
 		out.Hosts = append(out.Hosts, s.host(id))
 	}
 	slices.Sort(out.Hosts)
+	if m := i.Imported; m != nil {
+		wholeGiB := (api.Quantity(m.DiskBytes) + api.GiB - 1) / api.GiB * api.GiB
+		out.Imported = &api.Imported{Name: m.Name, Project: m.Project, By: m.By, Disk: max(wholeGiB, api.DiskMin)}
+		if out.OS = ""; !s.v.ImageLives(i) {
+			out.Message = "no living host has it"
+		}
+	}
 	return out
 }
 
@@ -78,6 +87,8 @@ func (s *shower) imageNews(out *api.Reservation, r *fsm.Reservation) {
 			out.Unchecked = cmp.Or(out.Unchecked, img.Message)
 		}
 		switch {
+		case ahead && !r.Kept && img.Imported != nil && !s.v.ImageLives(img):
+			out.Message = "no living host has its image " + img.Imported.Name
 		case ahead && img.Lasting:
 			out.Message = img.Unbuildable()
 		case ahead && img.Failure != "":

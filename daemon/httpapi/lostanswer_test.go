@@ -146,6 +146,8 @@ var sentAgain = map[string]string{
 	"POST /v1/reservations/{id}/accounts/{account}/files":        notPassedOn,
 	"DELETE /v1/reservations/{id}/accounts/{account}/files":      notPassedOn,
 	"GET /v1/reservations/{id}/accounts/{account}/files/content": notPassedOn,
+	"PUT /v1/images/imported/{name}":                             notPassedOn,
+	"DELETE /v1/images/imported/{name}":                          "never",
 	"PUT /v1/reservations/{id}/accounts/{account}/files/content": notPassedOn,
 }
 

@@ -217,11 +217,12 @@ func (s *Server) registerOperations() {
 	s.registerDoctor()
 	s.registerAudit()
 	s.registerRolls()
+	s.registerImported()
 	add(s, operation("searchPackages", http.MethodGet, api.PathPackages, "Debian packages that a cluster can have",
 		fmt.Sprintf("Finds those whose name or description has all the words, best first, at most %d. They are those of the package sources of the host that answers.", packagesFoundMax),
 		200, caller.ReadSite), s.searchPackages)
 	add(s, operation("listImages", http.MethodGet, api.PathImages, "The images there are or will be",
-		"A project's token sees those of its own rolls and reservations, and those that have only rolls for everybody and no other packages.", 200, caller.Read), s.listImages)
+		"A project's token sees those of its own rolls and reservations, those imported for it or for all, and those that have only rolls for everybody and no other packages.", 200, caller.Read), s.listImages)
 	add(s, operation("listLeases", http.MethodGet, api.PathLeases, "Who holds which VLAN, subnet, MAC and public address",
 		"A project's token sees its own project's.", 200, caller.Read), s.listLeases)
 }

@@ -22,7 +22,10 @@ import (
 	"vcn/api"
 	"vcn/daemon/control/controltest"
 	"vcn/daemon/httpapi"
+	"vcn/daemon/httpapi/diskstore"
 	"vcn/daemon/httpapi/frontendtest"
+	"vcn/hostops"
+	"vcn/hostops/fake"
 )
 
 // world is some hosts' servers in one process: they find each other through
@@ -42,6 +45,7 @@ type world struct {
 
 // host is one host's sight of the world.
 type host struct {
+	images hostops.Images
 	w      *world
 	id     string
 	peer   bool
@@ -89,7 +93,11 @@ func (w *world) add(id string, rig *controltest.Rig, peer bool) *host {
 	if _, measures := w.t.(*testing.B); measures {
 		look = httpapi.DefaultTerminalLook
 	}
+	machine := fake.New(fake.Config{})
+	w.t.Cleanup(func() { machine.Close() })
+	h.images = machine.Images()
 	s, err := httpapi.New(httpapi.Config{
+		Images: diskstore.Store{Images: h.images},
 		HostID: id, HostName: "name-of-" + id, Version: "test", State: rig.FSM, Control: rig.Control, Cluster: h,
 		PeerHost: func(r *http.Request) (string, bool) {
 			p, ok := r.Context().Value(peerKey{}).(string)

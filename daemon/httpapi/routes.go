@@ -43,6 +43,7 @@ func (s *Server) internalRoutes() []rawRoute {
 		{"GET " + pathEntrance, caller.Cooperate, serveDecision(s, s.entranceFor)},
 		{"GET " + pathRelay, caller.Cooperate, s.serveRelay},
 		{"GET " + pathAppGrant, caller.Cooperate, serveDecision(s, s.appGrantFor)},
+		{"GET " + pathImport, caller.Cooperate, serveDecision(s, s.decideImport)},
 		{"GET " + pathMeters, caller.Cooperate, s.serveMeters},
 		{"GET " + pathWho, caller.Cooperate, s.serveWho},
 		{"GET " + pathName, caller.Cooperate, s.serveName},

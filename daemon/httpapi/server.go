@@ -83,6 +83,7 @@ type Control interface {
 	ProjectControl
 	MemberControl
 	CAControl
+	ImportControl
 	Policy() api.Policy
 	SetPolicy(ctx context.Context, who caller.Caller, p api.Policy) error
 	CreateToken(ctx context.Context, who caller.Caller, req api.TokenRequest) (api.Token, error)
@@ -205,6 +206,8 @@ type Config struct {
 	Restart func(ctx context.Context, target bool) error
 	// Installer has machines install themselves from this host. Nil: it has no installation network.
 	Installer Installer
+	// Images takes the files of imports. Nil: this host cannot.
+	Images ImageStore
 	// Audit keeps the audit trail. Nil: nothing is recorded.
 	Audit Audit
 	// Rate bounds the requests that pass Limited.
@@ -242,6 +245,7 @@ type Server struct {
 	stop     context.CancelFunc
 
 	frontends *sshpool.Pool // opens channels for entrances
+	importers importers
 }
 
 // New makes a server. It starts nothing.
@@ -321,7 +325,7 @@ func (s *Server) bounded(next http.Handler) http.Handler {
 		switch {
 		case r.URL.Path == agentclient.PathAssignment:
 			slots = polls
-		case upgrades(r), strings.HasSuffix(r.URL.Path, pathContent):
+		case upgrades(r), strings.HasSuffix(r.URL.Path, pathContent), strings.HasPrefix(r.URL.Path, api.PathImported):
 			slots = terminals
 		}
 		select {

@@ -114,6 +114,7 @@ func (s *site) newTenant(project, debian string) tenant {
 	if a := s.ask(controltest.HostID(0), token.Secret, "DELETE", api.PathRolls+"/"+project+"-removed@1", nil); a.status != 204 {
 		t.Fatalf("remove a roll: %d %s", a.status, a.body)
 	}
+	decode[api.Image](t, s.ask(controltest.HostID(0), token.Secret, "PUT", api.PathImported+"/"+project+"-image", rawDisk), 201)
 	cluster := controltest.Spec(project+"-parked", 1)
 	cluster.Project, cluster.Rolls, cluster.Packages = project, []string{project + "-roll"}, []string{debian}
 	parked := decode[api.Reservation](t, post(api.PathReservations, cluster), 201)

@@ -85,6 +85,9 @@ func (s *shower) reservation(r fsm.Reservation) api.Reservation {
 	if s.reader != nil && !s.reader.May(caller.Change, r.Project) && r.Spec.Notify != nil {
 		out.Spec.Notify = new(r.Spec.Notify.WithoutSecrets())
 	}
+	if s.reader == nil || !s.reader.May(caller.Change, r.Project) {
+		out.Spec.UserData = ""
+	}
 	s.imageNews(&out, &r)
 	s.times(&out, &r)
 	out.Change, out.Apps = pending(s.v, &r), appsFor(s.apps(r), true)

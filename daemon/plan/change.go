@@ -136,7 +136,7 @@ func (a *Change) workOut(r *round, m relocations) (*changePlan, error) {
 		return nil, invalid("", errs)
 	}
 	w.cmd.Spec = spec
-	for _, step := range []func() error{w.slot, w.naming, w.allMembers, w.accounts, w.expose, w.atEnd, w.content, w.homes, w.volumes, w.soon, w.place} {
+	for _, step := range []func() error{w.slot, w.naming, w.allMembers, w.accounts, w.expose, w.atEnd, w.content, w.homes, w.imported, w.volumes, w.soon, w.place} {
 		if err := step(); err != nil {
 			return w, err
 		}

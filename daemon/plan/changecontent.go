@@ -54,6 +54,9 @@ func (w *changePlan) content() error {
 // reservation keeps its own, even if there are newer versions or these are gone.
 func (w *changePlan) software() (*draft, error) {
 	spec := w.cmd.Spec
+	if spec.Image != "" {
+		return w.importedSoftware()
+	}
 	d := &draft{spec: spec, rolls: w.r.Rolls, recipes: map[string]resolved{}}
 	groupsRollGoes := !w.r.Placed() && len(spec.AllRolls()) != len(w.r.Spec.AllRolls())
 	if w.ch.Rolls != nil || groupsRollGoes || sortedText(w.r.Spec.Packages) != sortedText(spec.Packages) {

@@ -81,7 +81,9 @@ func (r *round) newDraft(spec api.Spec, owner string) (*draft, error) {
 	if err := accountsFit(r.state.View(), spec.Users, 1); err != nil {
 		return nil, err
 	}
-	spec.OS = r.chooseOS(spec.OS, spec.Project, spec.AllRolls())
+	if spec.Image == "" {
+		spec.OS = r.chooseOS(spec.OS, spec.Project, spec.AllRolls())
+	}
 	d := &draft{spec: spec, owner: owner}
 	if d.window, err = spec.ResolveWindow(r.now); err != nil {
 		return nil, SlotRefusal(err)
@@ -90,10 +92,12 @@ func (r *round) newDraft(spec api.Spec, owner string) (*draft, error) {
 	if spec.AtEnd != nil && spec.AtEnd.Action == api.EndPark {
 		d.parkFor = spec.ParkFor()
 	}
-	if err := d.resolveRolls(r.recipes); err != nil {
-		return nil, err
+	if spec.Image != "" {
+		err = d.useImported(r.state.View())
+	} else if err = d.resolveRolls(r.recipes); err == nil {
+		d.unchecked, err = r.checkSoftware(d)
 	}
-	if d.unchecked, err = r.checkSoftware(d); err != nil {
+	if err != nil {
 		return nil, err
 	}
 	if err := checkHomeRolls(spec, d.rolls); err != nil {

@@ -44,7 +44,7 @@ func (p *Planner) images(v *fsm.View, drafts []*draft) []fsm.ImageWant {
 	for _, d := range drafts {
 		for _, a := range d.appliances() {
 			r := d.recipes[a]
-			if there(v, r.digest) {
+			if d.spec.Image != "" || there(v, r.digest) {
 				continue
 			}
 			if slices.ContainsFunc(out, func(w fsm.ImageWant) bool { return w.Recipe == r.digest }) {

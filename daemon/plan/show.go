@@ -48,6 +48,11 @@ func (p *Planner) Show(made *Proposal, now time.Time) api.Plan {
 		if have, ok := v.Image(rec.digest); ok {
 			img.Digest, img.State, img.Message, img.Size = have.Digest, have.State, have.Message, api.Quantity(have.SizeBytes)
 			img.SizeBytes = have.SizeBytes
+			if img.Imported = showImported(have); img.Imported != nil {
+				img.Appliance, img.OS, img.Rolls = "", "", []string{}
+				out.Images = []api.Image{img} // all nodes have the same
+				break
+			}
 		}
 		out.Images = append(out.Images, img)
 	}

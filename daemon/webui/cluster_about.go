@@ -17,6 +17,9 @@ func (b clusterBody) Heading() string { return cmp.Or(b.Spec.Title, b.Name) }
 
 // Software names the rolls and packages that were asked for. What every cluster has is left out.
 func (b clusterBody) Software() string {
+	if b.Spec.Image != "" {
+		return "what the image has"
+	}
 	var names []string
 	for _, roll := range b.Spec.Rolls {
 		name, _, _ := strings.Cut(roll, "@")

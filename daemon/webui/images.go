@@ -39,9 +39,14 @@ func (i imageRow) rank() int {
 	return 1
 }
 
+func (s *Server) imagesPage(mux *http.ServeMux) formPage[[]imageRow] {
+	return formPage[[]imageRow]{s, mux, "images", "images", titled[[]imageRow]("Images"), loadImages}
+}
+
 func (s *Server) imageRoutes(mux *http.ServeMux) {
-	p := formPage[[]imageRow]{s, mux, "images", "images", titled[[]imageRow]("Images"), loadImages}
+	p := s.imagesPage(mux)
 	p.follow("/images")
+	p.form("/images/remove", removeImageForm)
 	p.form("/images", func(_ http.ResponseWriter, r *http.Request, v *visit) (string, error) {
 		names := func(field string) []string { return strings.Fields(strings.ReplaceAll(typedIn(r, field), ",", " ")) }
 		_, err := v.BuildImages(r.Context(), api.ImageRequest{OS: typedIn(r, "os"), Rolls: names("rolls"), Packages: names("packages"), Appliances: names("appliances"), Fresh: typedIn(r, "fresh") != ""})

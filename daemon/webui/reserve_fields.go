@@ -42,6 +42,7 @@ var formFields = []formField{
 	{"os", "System", []string{"os"}, true, bindText("os", func(s *api.Spec) *string { return &s.OS })},
 	{"rolls", "Software", []string{"rolls"}, true, bindChoices("rolls", func(s *api.Spec) *[]string { return &s.Rolls })},
 	{"packages", "More packages", []string{"packages"}, true, bindWords("packages", func(s *api.Spec) *[]string { return &s.Packages })},
+	{"image", "Imported image", []string{"image"}, false, bindText("image", func(s *api.Spec) *string { return &s.Image })},
 	{"home", "Size of the homes", []string{"home"}, true, bindSize("home", func(s *api.Spec) *api.Quantity { return &s.Home })},
 	{"quota", "Quota of a home", []string{"homeQuota"}, false, bindSize("home-quota", func(s *api.Spec) *api.Quantity { return &s.HomeQuota })},
 	{"scratch", "Scratch space", []string{"scratch.size"}, false, bindSize("scratch", func(s *api.Spec) *api.Quantity { return &orNew(&s.Scratch).Size })},

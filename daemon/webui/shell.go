@@ -29,6 +29,7 @@ func (s *Server) streamRoutes() *http.ServeMux {
 	s.workspacePage(streams, "GET /files/content", s.passing("/files/content", "path"))
 	s.workspacePage(streams, "PUT /files/content", s.passing("/files/content", "path", "replace"))
 	s.workspacePage(streams, "POST /files/upload", s.uploadForm)
+	s.imagesPage(streams).form("/images/import", importForm)
 	return streams
 }
 

@@ -20,8 +20,10 @@ import (
 	"vcn/api/client"
 	"vcn/daemon/control/controltest"
 	"vcn/daemon/httpapi"
+	"vcn/daemon/httpapi/diskstore"
 	"vcn/daemon/httpapi/frontendtest"
 	"vcn/daemon/webui"
+	"vcn/hostops/fake"
 	"vcn/test/browser"
 )
 
@@ -46,7 +48,7 @@ func newStage(t testing.TB, o controltest.Options) *stage {
 	s.frontends = frontendtest.New(t, s.FSM.View)
 	log := slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelWarn}))
 	answers, err := httpapi.New(httpapi.Config{
-		Audit:  s.Trail(),
+		Audit: s.Trail(), Images: diskstore.Store{Images: fake.New(fake.Config{}).Images()},
 		HostID: controltest.HostID(0), HostName: "h0", Version: "test", State: s.FSM, Control: s.Control, Cluster: onlyHost{s.Gossip}, Log: log,
 		PeerHost: func(*http.Request) (string, bool) { return "", false }, Console: fakeConsole, Terminal: fakeTerminal, Frontend: s.frontends.Dial,
 		LoadHistory: func(string) api.LoadHistory { return s.load },

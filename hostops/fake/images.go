@@ -21,6 +21,8 @@ type image struct {
 	Recipe   string
 	Manifest rolls.Manifest
 	Root     bool
+	// DiskBytes is the size of an imported one.
+	DiskBytes int64
 }
 
 type images struct{ h *Host }
@@ -70,6 +72,30 @@ func (f images) Build(ctx context.Context, s hostops.BuildSpec, progress func(st
 	return f.h.seenImage(digest, made), nil
 }
 
+// TakeDisk knows only raw disks.
+func (f images) TakeDisk(ctx context.Context, s hostops.DiskSpec) (hostops.Image, error) {
+	if err := f.h.enter(ctx, "Images", "TakeDisk", s.ID); err != nil {
+		return hostops.Image{}, err
+	}
+	most := min(s.FileBytesMax, s.DiskBytesMax, s.DataBytesMax)
+	disk, err := io.ReadAll(io.LimitReader(s.Content, most+1))
+	switch {
+	case err != nil:
+		return hostops.Image{}, fmt.Errorf("take disk: %w", err)
+	case !hostops.HasLoader(disk):
+		return hostops.Image{}, hostops.ErrNoLoader
+	case int64(len(disk)) > most:
+		return hostops.Image{}, &hostops.DiskError{Why: "the file is too large", Next: "make it smaller"}
+	}
+	sum := sha256.Sum256([]byte("fake image of " + s.ID))
+	digest := hex.EncodeToString(sum[:])
+	made := &image{Recipe: s.ID, Root: true, DiskBytes: int64(len(disk)), Manifest: rolls.Manifest{Recipe: s.ID, Digest: digest, Imported: true}}
+	f.h.mu.Lock()
+	defer f.h.mu.Unlock()
+	f.h.images[digest] = made
+	return f.h.seenImage(digest, made), nil
+}
+
 func (h *Host) seenImage(digest string, i *image) hostops.Image {
 	dir := "/fake/" + h.cfg.Name + "/images/" + digest
 	out := hostops.Image{
@@ -78,6 +104,9 @@ func (h *Host) seenImage(digest string, i *image) hostops.Image {
 	}
 	if i.Root {
 		out.Root, out.SizeBytes = dir+"/root.raw", h.cfg.ImageBytes
+	}
+	if i.Manifest.Imported {
+		out.Kernel, out.Initrd, out.SizeBytes, out.DiskBytes = "", "", i.DiskBytes, i.DiskBytes
 	}
 	return out
 }
@@ -122,7 +151,7 @@ func (f images) Export(ctx context.Context, digest string, bootOnly bool, w io.W
 		return fmt.Errorf("export image %s: only its boot files are here: %w", digest, hostops.ErrNotFound)
 	}
 	out := *i
-	out.Root = !bootOnly
+	out.Root = !bootOnly || i.Manifest.Imported
 	if err := json.NewEncoder(w).Encode(out); err != nil {
 		return fmt.Errorf("export image %s: %w", digest, err)
 	}

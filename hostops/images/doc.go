@@ -9,6 +9,7 @@
 //	     ─▶ mke2fs -d (sparse) + kernel + initrd (cpio) + manifest
 //	     ─▶ Dir/<digest>/   by one rename
 //	Export: Dir/<digest> ─▶ one zstd stream, data only ─▶ Import elsewhere
+//	TakeDisk: a stranger's raw or qcow2 ─▶ qemu-img as nobody ─▶ Dir/<digest>/, without kernel and initrd
 //
 // On the disk:
 //

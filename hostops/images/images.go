@@ -162,19 +162,21 @@ func (s *Store) open(digest string) (im hostops.Image, err error) {
 	if m.Digest != digest {
 		return im, fmt.Errorf("%w: %s says %q", ErrCorrupt, filepath.Join(dir, manifestName), m.Digest)
 	}
-	im = hostops.Image{
-		Recipe: m.Recipe, Digest: digest, Appliance: m.Appliance, Dir: dir, Manifest: m,
-		Kernel: filepath.Join(dir, kernelName), Initrd: filepath.Join(dir, initrdName),
+	im = hostops.Image{Recipe: m.Recipe, Digest: digest, Appliance: m.Appliance, Dir: dir, Manifest: m}
+	root := filepath.Join(dir, rootName)
+	needed := []string{root}
+	if !m.Imported {
+		im.Kernel, im.Initrd = filepath.Join(dir, kernelName), filepath.Join(dir, initrdName)
+		needed = []string{im.Kernel, im.Initrd}
 	}
-	for _, p := range []string{im.Kernel, im.Initrd} {
+	for _, p := range needed {
 		if _, err := os.Stat(p); err != nil {
 			return hostops.Image{}, fmt.Errorf("%w: %v", ErrCorrupt, err)
 		}
 	}
-	root := filepath.Join(dir, rootName)
 	switch fi, err := os.Stat(root); {
 	case err == nil:
-		im.Root = root
+		im.Root, im.DiskBytes = root, fi.Size()
 		if st, ok := fi.Sys().(*syscall.Stat_t); ok {
 			im.SizeBytes = st.Blocks * 512 // stat(2) counts in 512 bytes, always
 		}

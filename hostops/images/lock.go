@@ -37,6 +37,7 @@ type Lock struct {
 	Recipe   string    `json:"recipe"` // rolls.Recipe.Digest()
 	Init     string    `json:"init"`   // SHA-256 of the init program
 	Packages []Package `json:"packages"`
+	Disk     string    `json:"disk,omitempty"` // of an imported image: the digest of its root disk
 }
 
 // Digest returns the SHA-256 of the lock's canonical JSON, packages sorted, as

@@ -51,7 +51,9 @@ func (s *Store) Export(ctx context.Context, digest string, bootOnly bool, w io.W
 		return fmt.Errorf("export image %.12s: only its boot files are here: %w", digest, hostops.ErrNotFound)
 	}
 	h := streamHeader{Digest: digest, Manifest: im.Manifest, Files: []string{kernelName, initrdName}}
-	if !bootOnly {
+	if im.Manifest.Imported {
+		h.Files = []string{rootName}
+	} else if !bootOnly {
 		h.Files = append(h.Files, rootName)
 	}
 	for name, v := range map[string]any{lockName: &h.Lock, contentsName: &h.Contents} {
@@ -244,7 +246,11 @@ func readHeader(r io.Reader) (h streamHeader, err error) {
 		return h, fmt.Errorf("%w: lock and manifest do not belong to image %.12s", ErrCorrupt, h.Digest)
 	}
 	boot := []string{kernelName, initrdName}
-	if !slices.Equal(h.Files, boot) && !slices.Equal(h.Files, append(boot, rootName)) {
+	known := slices.Equal(h.Files, boot) || slices.Equal(h.Files, append(boot, rootName))
+	if root, _ := h.Contents.file(rootName); h.Manifest.Imported || h.Lock.Disk != "" {
+		known = h.Manifest.Imported && root.SHA256 == h.Lock.Disk && slices.Equal(h.Files, []string{rootName})
+	}
+	if !known {
 		return h, fmt.Errorf("%w: unexpected files %q", ErrCorrupt, h.Files)
 	}
 	for _, name := range h.Files {

@@ -316,7 +316,7 @@ func (d *Driver) Stop(ctx context.Context, reservation, node string, grace time.
 func (d *Driver) powerOff(ctx context.Context, c *conn, have *found, grace time.Duration) (off bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, grace)
 	defer cancel()
-	if have.seen.Ready {
+	if have.seen.Ready && !have.noAgent {
 		d.wg.Go(func() {
 			// The call waits for the agent's answer, so it has a connection of
 			// its own; the answer does not matter.

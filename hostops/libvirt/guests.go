@@ -85,7 +85,7 @@ func (c *conn) answering(reservation, node string, generation uint64) (golibvirt
 		return golibvirt.Domain{}, fmt.Errorf("it does not run: %w", hostops.ErrNotFound)
 	case have.seen.Generation != generation:
 		return golibvirt.Domain{}, fmt.Errorf("generation %d, here is %d: %w", generation, have.seen.Generation, hostops.ErrNotFound)
-	case !have.seen.Ready:
+	case !have.seen.Ready, have.noAgent:
 		return golibvirt.Domain{}, fmt.Errorf("%w: its channel is closed", hostops.ErrNoAgent)
 	}
 	return have.dom, nil

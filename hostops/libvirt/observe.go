@@ -18,6 +18,7 @@ type found struct {
 	seen    hostops.Domain
 	active  bool   // a process exists
 	ioError bool   // paused on an I/O error
+	noAgent bool   // it is active, and has hostops.DomainSpec.ReadyPort
 	serial  string // path of the serial port's pseudo-terminal, while active
 	// disks are those of the process, while active.
 	disks []libvirtxml.DomainDisk
@@ -79,7 +80,8 @@ func (c *conn) observe(dom golibvirt.Domain) (*found, error) {
 	f.ioError = f.seen.State == hostops.DomainPaused && golibvirt.DomainPausedReason(reason) == golibvirt.DomainPausedIoerror
 	f.seen.Sent = f.seen.State == hostops.DomainPaused && golibvirt.DomainPausedReason(reason) == golibvirt.DomainPausedMigration
 	if f.active {
-		f.seen.Ready = f.seen.State == hostops.DomainRunning && agentConnected(&x)
+		open, agent := channelOpen(&x)
+		f.seen.Ready, f.noAgent = f.seen.State == hostops.DomainRunning && open, !agent
 		f.seen.Started = m.started()
 		f.serial = serialOf(&x)
 		if x.Devices != nil {

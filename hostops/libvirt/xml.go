@@ -1,6 +1,7 @@
 package libvirt
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"strings"
@@ -252,7 +253,7 @@ func withConsole(d *libvirtxml.Domain, in input) error {
 func withAgent(d *libvirtxml.Domain, in input) error {
 	d.Devices.Channels = []libvirtxml.DomainChannel{{
 		Source: &libvirtxml.DomainChardevSource{UNIX: &libvirtxml.DomainChardevSourceUNIX{Mode: "bind"}},
-		Target: &libvirtxml.DomainChannelTarget{VirtIO: &libvirtxml.DomainChannelTargetVirtIO{Name: agentChannel}},
+		Target: &libvirtxml.DomainChannelTarget{VirtIO: &libvirtxml.DomainChannelTargetVirtIO{Name: cmp.Or(in.ReadyPort, agentChannel)}},
 	}}
 	return nil
 }
@@ -286,15 +287,15 @@ func buildSecret(s hostops.DomainSpec, serial string) (string, error) {
 	return out, nil
 }
 
-// agentConnected reads from live XML whether the guest has opened its channel.
-func agentConnected(d *libvirtxml.Domain) bool {
+// channelOpen reads from live XML whether the guest has opened its channel, and whether an agent is behind it.
+func channelOpen(d *libvirtxml.Domain) (open, agent bool) {
 	if d.Devices == nil {
-		return false
+		return false, false
 	}
 	for _, c := range d.Devices.Channels {
-		if c.Target != nil && c.Target.VirtIO != nil && c.Target.VirtIO.Name == agentChannel {
-			return c.Target.VirtIO.State == "connected"
+		if c.Target != nil && c.Target.VirtIO != nil && !agent {
+			open, agent = c.Target.VirtIO.State == "connected", c.Target.VirtIO.Name == agentChannel
 		}
 	}
-	return false
+	return open, agent
 }

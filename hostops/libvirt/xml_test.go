@@ -194,11 +194,11 @@ func TestAgentConnected(t *testing.T) {
 		if err := d.Unmarshal(strings.Replace(live, "STATE", state, 1)); err != nil {
 			t.Fatal(err)
 		}
-		if got := agentConnected(&d); got != want {
+		if got, agent := channelOpen(&d); got != want || !agent {
 			t.Errorf("%s: %v", state, got)
 		}
 	}
-	if agentConnected(&libvirtxml.Domain{}) {
+	if open, _ := channelOpen(&libvirtxml.Domain{}); open {
 		t.Error("connected without any device")
 	}
 }
@@ -246,5 +246,16 @@ func TestNewRefusesWhatCannotWork(t *testing.T) {
 	}
 	if err := d.Close(); err != nil {
 		t.Error(err)
+	}
+}
+
+func TestAReadyPortTakesThePlaceOfTheAgent(t *testing.T) {
+	d := &libvirtxml.Domain{Devices: &libvirtxml.DomainDeviceList{}}
+	if err := withAgent(d, input{DomainSpec: hostops.DomainSpec{ReadyPort: "ready"}}); err != nil {
+		t.Fatal(err)
+	}
+	d.Devices.Channels[0].Target.VirtIO.State = "connected"
+	if open, agent := channelOpen(d); !open || agent {
+		t.Errorf("open: %t, with an agent: %t", open, agent)
 	}
 }

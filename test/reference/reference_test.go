@@ -66,6 +66,9 @@ A series:
 %s
 A cluster for each of several people:
 
+%s
+A cluster of [an imported image](own-images.md):
+
 %s`
 
 const configIntro = `# vcnd.yaml
@@ -89,7 +92,7 @@ Write only the keys that you need.
 func TestSpecificationIsFresh(t *testing.T) {
 	r := reference{file: "specification.md", change: true}
 	var texts []any
-	for _, name := range []string{"reservation.yaml", "series.yaml", "each.yaml"} {
+	for _, name := range []string{"reservation.yaml", "series.yaml", "each.yaml", "image.yaml"} {
 		text := r.example(t, name)
 		spec, err := api.ReadSpec(strings.NewReader(text))
 		if err != nil {

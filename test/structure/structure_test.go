@@ -69,6 +69,7 @@ var ours = map[string][]string{
 	"daemon/plan":                {"api", "fsm", "placement", "rolls", "internal"},
 	"daemon/doctor":              {"api", "fsm", "internal"},
 	"daemon/httpapi":             {"api", "fsm", "daemon/appproxy", "daemon/doctor", "daemon/httpapi", "internal"},
+	"daemon/httpapi/diskstore":   {"api", "fsm", "hostops"},
 	"daemon/httpapi/agentclient": {"api", "fsm", "internal"},
 	"daemon/names":               {},
 	"daemon/netboot":             {"api", "hostops/images", "daemon/config", "daemon/process", "internal"},

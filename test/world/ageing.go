@@ -41,7 +41,7 @@ func checkImages(before, v *fsm.View, e *entry) error {
 	}
 	m, _ := v.Meta()
 	for _, img := range v.Images() {
-		if img.Retired && (len(v.ImageUsers(img.Recipe)) > 0 || v.LatestImage(img.Recipe) == img.Recipe) {
+		if img.Retired && (len(v.ImageUsers(img.Recipe)) > 0 || img.Imported == nil && v.LatestImage(img.Recipe) == img.Recipe) {
 			return fmt.Errorf("the image of %s is retired, and has disks or no later edition", img.Appliance)
 		}
 		if _, old := before.Image(img.Recipe); old {
@@ -62,7 +62,7 @@ func checkImages(before, v *fsm.View, e *entry) error {
 func imageDebts(v *fsm.View, now time.Time) (out []debt) {
 	m, _ := v.Meta()
 	for _, img := range v.Images() {
-		if img.State != fsm.ImageReady {
+		if img.State != fsm.ImageReady || img.Imported != nil {
 			continue
 		}
 		if !img.Retired && v.LatestImage(img.Recipe) != img.Recipe && len(v.ImageUsers(img.Recipe)) == 0 {

@@ -121,6 +121,8 @@ func (p *people) reserve(ctx context.Context, c *control.Control, who caller.Cal
 	spec.KeepAddress = p.made%3 == 0 && w.log.view.Format() == fsm.FormatReads
 	if p.made%7 == 0 && w.log.view.KnowsHomeDisks() {
 		spec.AtEnd = keepingHomes(spec)
+	} else if p.made%importEvery == 0 && w.log.view.Format() == fsm.FormatReads {
+		p.importFor(ctx, c, who, &spec)
 	}
 	waitFor := "12h"
 	if w.crowded {

@@ -1,0 +1,134 @@
+package api
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+	"unicode/utf8"
+
+	"go.yaml.in/yaml/v3"
+)
+
+// PathImported is where images are imported: PUT {name} ImageImport, with the file as the body, 201 Image;
+// DELETE {name} ImageImport 204. They are listed at PathImages.
+const PathImported = "/v1/images/imported"
+
+// Limits of imported images.
+const (
+	ImportFileMax    = 20 * GiB  // the file
+	ImportDiskMax    = 200 * GiB // the disk that the file describes
+	ImportProjectMax = 50 * GiB  // the data in all images of one project
+	ImportsMax       = 50        // images of one project, and images for all
+	UserDataMax      = 16 * KiB
+)
+
+// ImageImport names an imported image.
+type ImageImport struct {
+	Name string
+	// Project is the image's owner; default: the caller's project. Without one the image is for all.
+	Project string
+	// All means the image for all projects. Only operators import and remove those.
+	All bool
+}
+
+// Validate checks the names.
+func (r ImageImport) Validate() []FieldError {
+	var c checker
+	if !imageShape.MatchString(r.Name) {
+		c.bad("name", r.Name, wantImage)
+	}
+	if r.Project != "" && r.All {
+		c.bad("project", r.Project, "nothing: the image is for all projects")
+	} else if r.Project != "" && !nameShape.MatchString(r.Project) {
+		c.bad("project", r.Project, wantName)
+	}
+	return c.errs
+}
+
+// Imported is what an imported image has instead of rolls.
+type Imported struct {
+	Name    string   `json:"name" doc:"what a specification calls it"`
+	Project string   `json:"project,omitempty" doc:"the only project that may use it; without it, all may"`
+	By      string   `json:"by,omitempty" doc:"who has imported it"`
+	Disk    Quantity `json:"disk" doc:"the smallest disk that holds it"`
+}
+
+var (
+	imageShape = regexp.MustCompile(`^[a-z]([a-z0-9.-]{0,38}[a-z0-9])?$`)
+	yamlLine   = regexp.MustCompile(`line \d+`)
+)
+
+const (
+	wantImage    = "1-40 of a-z, 0-9, '.' and '-', starting with a letter, such as rocky-9.4"
+	wantUserData = "a cloud-config whose first line is #cloud-config, or a script that begins with #!"
+)
+
+// imported checks the image and the user data, and refuses what only rolls can do.
+func (c *checker) imported(s Spec) {
+	if s.Image == "" {
+		if s.UserData != "" {
+			c.bad("userData", showUserData(s.UserData), "nothing, or also an imported image: only those have cloud-init")
+		}
+		return
+	}
+	if !imageShape.MatchString(s.Image) {
+		c.bad("image", s.Image, wantImage)
+	}
+	if want := userDataFault(s.UserData); want != "" {
+		c.bad("userData", showUserData(s.UserData), want)
+	}
+	without := func(given bool, field, value, why string) {
+		if given {
+			c.bad(field, value, "nothing with an imported image: "+why)
+		}
+	}
+	without(s.OS != "", "os", s.OS, "it brings its own system")
+	without(len(s.Rolls) > 0, "rolls", strings.Join(s.Rolls, " "), "rolls are applied only to images that vcn builds")
+	without(len(s.Packages) > 0, "packages", strings.Join(s.Packages, " "), "name them in the user data")
+	without(s.Home != 0, "home", s.Home.String(), "shared homes need the roll home")
+	without(s.HomeQuota != 0, "homeQuota", s.HomeQuota.String(), "quotas need the roll home")
+	without(s.KeptHomes() != "", "atEnd.keepHomes", s.KeptHomes(), "its homes have no disk of their own")
+	for i, g := range s.Workers {
+		at := fmt.Sprintf("workers[%d]", i)
+		if g.Name == ScratchGroup && g.Appliance == DataAppliance {
+			without(true, "scratch", s.ScratchSpace().String(), "/scratch needs the roll scratch")
+			continue
+		}
+		without(g.Appliance != DefaultWorkerAppliance, at+".appliance", g.Appliance, "rolls define the kinds of nodes")
+		without(g.Netboot(), at+".boot", g.Boot, "installing over the network needs the roll "+NetbootRoll)
+	}
+	for i, v := range s.Volumes {
+		if v.Mount == HomeMount {
+			c.bad(fmt.Sprintf("volumes[%d].mount", i), v.Mount, "another directory with an imported image: homes on a data volume need the roll home")
+		}
+	}
+}
+
+// userDataFault returns what is wanted instead of user data that cloud-init would ignore. It repeats
+// nothing of the text, which may hold secrets.
+func userDataFault(text string) string {
+	first, _, _ := strings.Cut(text, "\n")
+	switch {
+	case len(text) > int(UserDataMax):
+		return "at most " + UserDataMax.String()
+	case !utf8.ValidString(text) || strings.ContainsRune(text, 0):
+		return "text in UTF-8"
+	case strings.HasPrefix(first, "#!") && strings.HasSuffix(first, "\r"):
+		return "a script with the line ends of Unix"
+	case text == "" || strings.HasPrefix(first, "#!"):
+		return ""
+	case strings.TrimRight(first, " \r") != "#cloud-config":
+		return wantUserData
+	}
+	var doc yaml.Node
+	if err := yaml.Unmarshal([]byte(text), &doc); err != nil {
+		return strings.TrimSuffix("a cloud-config that is YAML; see "+yamlLine.FindString(err.Error()), "; see ")
+	}
+	if len(doc.Content) > 0 && doc.Content[0].Kind != yaml.MappingNode {
+		return "a cloud-config with keys, such as packages: [git]"
+	}
+	return ""
+}
+
+// showUserData returns all that an error may say of user data.
+func showUserData(text string) string { return fmt.Sprintf("%d bytes", len(text)) }

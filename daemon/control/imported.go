@@ -1,0 +1,52 @@
+package control
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"vcn/api"
+	"vcn/fsm"
+	"vcn/internal/caller"
+)
+
+// ImportRoom returns how many bytes of data a new image may have, or why it cannot be imported. An empty
+// project means an image for all.
+func (c *Control) ImportRoom(project, name string) (int64, error) {
+	v := c.cfg.State.View()
+	if v.Format() <= fsm.FormatSecondRelease {
+		return 0, c.formatProblem(fmt.Errorf("imported images: %w", fsm.ErrFormat))
+	}
+	room, err := v.ImportRoom(project, name)
+	return room, importProblem(err, name)
+}
+
+// ImportImage records an image that a host has taken from a file.
+func (c *Control) ImportImage(ctx context.Context, who caller.Caller, cmd fsm.ImageImport) error {
+	cmd.By = who.Name
+	_, err := c.apply(ctx, cmd)
+	return importProblem(err, cmd.Name)
+}
+
+// RemoveImage removes an imported image.
+func (c *Control) RemoveImage(ctx context.Context, who caller.Caller, project, name string) error {
+	_, err := c.apply(ctx, fsm.ImageRemove{Name: name, Project: project, By: who.Name})
+	if _, shared := c.cfg.State.View().ImportedImage("", name); errors.Is(err, fsm.ErrNotFound) && shared {
+		return refuse(api.CodeConflict, "the image "+name+" is for all projects", "an operator removes it, with --all")
+	}
+	return importProblem(err, name)
+}
+
+func importProblem(err error, name string) error {
+	switch {
+	case errors.Is(err, fsm.ErrNameTaken):
+		return refuse(api.CodeConflict, "there is an image "+name+" already", "choose another name, or remove that one first: vcnctl image remove "+name)
+	case errors.Is(err, fsm.ErrImageRoom):
+		return refuse(api.CodeConflict, rollRefusal(err), "remove images that nobody needs: vcnctl image remove")
+	case errors.Is(err, fsm.ErrImageUsed):
+		return refuse(api.CodeConflict, rollRefusal(err), "it can be removed when all reservations that have it are over")
+	case errors.Is(err, fsm.ErrNotFound):
+		return refuse(api.CodeNotFound, "there is no imported image "+name, "vcnctl image list shows those there are, and whose they are")
+	}
+	return problem(err)
+}

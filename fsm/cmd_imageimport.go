@@ -1,0 +1,54 @@
+package fsm
+
+import (
+	"fmt"
+
+	"vcn/api"
+)
+
+// ImageImport records an image that a host has taken from a file. To do it again changes nothing.
+type ImageImport struct {
+	Recipe, Digest    string
+	Host              string // id of the host that has it
+	Name, Project, By string
+	DiskBytes         int64
+	SizeBytes         int64 // of the data in it
+}
+
+var _ = register[ImageImport](TypeImageImport, "ImageImport")
+
+// Type is the command's number.
+func (ImageImport) Type() Type { return TypeImageImport }
+
+func (c ImageImport) apply(t *tx) error {
+	if !validID(c.Recipe) || !validID(c.Name) || c.Digest == "" || c.DiskBytes <= 0 || c.DiskBytes > int64(api.ImportDiskMax) || c.SizeBytes < 0 {
+		return invalid("image %q with id %q, digest %q and a disk of %d bytes", c.Name, c.Recipe, c.Digest, c.DiskBytes)
+	}
+	if _, err := t.host(c.Host); err != nil {
+		return err
+	}
+	// The host's report may have come first, and has made a row without a name.
+	switch old, had := first[Image](t.reader, tabImages, "id", key(c.Recipe)); {
+	case !had:
+	case old.Digest != c.Digest || old.Appliance != "" || old.Retired:
+		return fmt.Errorf("image %q: %w", c.Recipe, ErrExists)
+	case old.Imported != nil:
+		return nil
+	case t.needsImage(c.Recipe) != "":
+		return fmt.Errorf("image %q: %w", c.Recipe, ErrExists)
+	}
+	room, err := t.importRoom(c.Project, c.Name)
+	if err != nil {
+		return err
+	}
+	if c.SizeBytes > room {
+		return fmt.Errorf("%w: it has %s of data, and %s are left", ErrImageRoom, api.Quantity(c.SizeBytes).Short(), api.Quantity(room).Short())
+	}
+	img := &Image{Recipe: c.Recipe, Digest: c.Digest, State: ImageReady, SizeBytes: c.SizeBytes, Wanted: t.now,
+		Imported: &Imported{Name: c.Name, Project: c.Project, By: clip(c.By), DiskBytes: c.DiskBytes, Keepers: []string{c.Host}}}
+	t.put(tabImages, img)
+	t.touch(c.Host)
+	t.chooseKeepers(img)
+	t.eventOf(c.Project, "", "", "image.imported", "image %s: %s", c.Name, by("imported", c.By))
+	return nil
+}

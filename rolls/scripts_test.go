@@ -207,20 +207,24 @@ func TestLiveFailsWholeAndIsDoneBySecondTry(t *testing.T) {
 
 func TestNoticesAreToldOnceAndTakenAway(t *testing.T) {
 	s := newShell(t)
-	s.stub("wall", `cat >>"$VCN_ROOT/told"; echo >>"$VCN_ROOT/told"`)
+	terminal := filepath.Join(s.root, "dev/pts/3")
+	if err := errors.Join(os.MkdirAll(filepath.Dir(terminal), 0o755), os.WriteFile(terminal, nil, 0o620)); err != nil {
+		t.Fatal(err)
+	}
+	const first = "\a\r\nMessage from vcn:\r\nends at 18:00; \"save\" $HOME\r\nnow\r\n"
 	line := func(id, text string) string { return id + " " + base64.StdEncoding.EncodeToString([]byte(text)) + "\n" }
 	for range 2 {
 		if _, code := s.run([]byte(line("a", "ends at 18:00; \"save\" $HOME\nnow")), "builtin/base/notices", "sync"); code != 0 {
 			t.Fatal(code)
 		}
 	}
-	s.want("told", "ends at 18:00; \"save\" $HOME\nnow\n\n")
+	s.want("dev/pts/3", first)
 	s.want("etc/motd.d/vcn", "* ends at 18:00; \"save\" $HOME\nnow\n")
 	s.run([]byte(line("a", "first")+line("b", "second")), "builtin/base/notices", "sync")
 	s.want("etc/motd.d/vcn", "* first\n* second\n")
 	s.run([]byte(line("b", "second")), "builtin/base/notices", "sync")
 	s.want("etc/motd.d/vcn", "* second\n")
-	s.want("told", "ends at 18:00; \"save\" $HOME\nnow\n\nsecond\n\n")
+	s.want("dev/pts/3", first+"\a\r\nMessage from vcn:\r\nsecond\r\n")
 	s.run(nil, "builtin/base/notices", "sync")
 	s.want("etc/motd.d/vcn", "")
 	for _, bad := range []string{"../x aGk=\n", "a %%%\n", " \n", ".x aGk=\n"} {
@@ -228,8 +232,10 @@ func TestNoticesAreToldOnceAndTakenAway(t *testing.T) {
 			t.Errorf("%q was taken", bad)
 		}
 	}
-	// Nobody is logged in, or wall is not there: later logins see it all the same.
-	s.stub("wall", "exit 1")
+	// Nobody is logged in: later logins see it all the same.
+	if err := os.Remove(terminal); err != nil {
+		t.Fatal(err)
+	}
 	if _, code := s.run([]byte(line("c", "third")), "builtin/base/notices", "sync"); code != 0 {
 		t.Error(code)
 	}

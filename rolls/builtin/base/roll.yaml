@@ -31,6 +31,7 @@ apply:
       - udev
       - vim-tiny
       - xauth
+    packagesOn: {debian-13: [linux-sysctl-defaults]} # protects links in /tmp, and lets people ping
     files:
       - {path: /etc/ssh/sshd_config.d/vcn.conf, source: sshd.conf}
       - {path: /etc/ssh/ssh_config.d/vcn.conf, source: ssh.conf}
@@ -63,7 +64,7 @@ apply:
     enable: [vcn-firstrun.service, vcn-ready.service, vcn-late.path, vcn-late.timer, vcn-console.timer]
     # The agent's own unit waits for a udev that comes late; vcn-ready runs it.
     disable: [qemu-guest-agent.service]
-    scripts: [trim.sh, locale.sh, reserve.sh]
+    scripts: [trim.sh, locale.sh, reserve.sh, debian13.sh]
     # Mostly somebody listens on port 22; if not, the owner may have chosen another.
     ready: ["grep -q ':0016 0*:0000 0A' /proc/net/tcp /proc/net/tcp6 || systemctl -q is-active ssh.service ssh.socket"]
   frontend:

@@ -28,6 +28,9 @@ mask getty@tty1.service kmod-static-nodes.service ldconfig.service systemd-boot-
 	systemd-random-seed.service systemd-remount-fs.service systemd-repart.service \
 	systemd-sysusers.service systemd-update-done.service systemd-update-utmp-runlevel.service \
 	systemd-update-utmp.service
+mask systemd-creds.socket systemd-hibernate-clear.service systemd-pcrextend.socket systemd-pcrlock.socket \
+	systemd-sysext.socket systemd-tpm2-setup-early.service systemd-tpm2-setup.service \
+	systemd-tmpfiles-setup-dev-early.service
 mask systemd-ask-password-console.path systemd-ask-password-wall.path systemd-initctl.socket \
 	systemd-journald-audit.socket
 mask cryptsetup.target integritysetup.target nss-user-lookup.target remote-cryptsetup.target \
@@ -40,7 +43,8 @@ for g in nfs-server-generator rpc-pipefs-generator systemd-bless-boot-generator 
 	systemd-cryptsetup-generator systemd-debug-generator \
 	systemd-getty-generator systemd-gpt-auto-generator systemd-hibernate-resume-generator \
 	systemd-integritysetup-generator systemd-rc-local-generator systemd-run-generator \
-	systemd-system-update-generator systemd-sysv-generator systemd-veritysetup-generator; do
+	systemd-system-update-generator systemd-sysv-generator systemd-veritysetup-generator \
+	systemd-ssh-generator systemd-tpm2-generator; do
 	ln -sf /dev/null "$generators/$g"
 done
 
@@ -51,9 +55,11 @@ unwant timers.target fstrim.timer
 systemctl -q disable rsync.service # rsync over ssh needs no daemon
 
 # Credentials that nobody passes to these cost a file system each.
-for u in systemd-sysctl systemd-tmpfiles-setup; do
+none='LoadCredential='
+[ "$VCN_OS" = debian-12 ] || none='ImportCredential='
+for u in systemd-journald systemd-sysctl systemd-tmpfiles-setup; do
 	mkdir -p "$units/$u.service.d"
-	printf '[Service]\nLoadCredential=\n' >"$units/$u.service.d/vcn.conf"
+	printf '[Service]\n%s\n' "$none" >"$units/$u.service.d/vcn.conf"
 done
 
 # People come to the frontend. On other nodes systemd listens for ssh, and starts

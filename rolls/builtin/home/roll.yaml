@@ -37,6 +37,7 @@ apply:
       - {path: /etc/vcn/quota, source: quota.list, live: true}
       - {path: /etc/exports, source: exports, live: true}
       - {path: /etc/systemd/system/nfs-server.service.d/vcn.conf, source: nfs-server.conf}
+    scripts: [fsidd.sh]
     enable: [vcn-volumes.service, nfs-server.service]
     disable: [fsidd.service, nfs-idmapd.service, quota.service, quotarpc.service]
     reload: [/usr/lib/vcn/quota]

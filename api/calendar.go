@@ -70,7 +70,7 @@ type Change struct {
 	Zone      *string              `json:"zone,omitempty" doc:"its time zone, as slot.zone; empty: none. The slot stays where it is"`
 	Workers   map[string]int       `json:"workers,omitempty" doc:"new count by worker group"`
 	Remove    []string             `json:"remove,omitempty" doc:"workers that leave, by node name, instead of the last ones"`
-	Deadline  *string              `json:"deadline,omitempty" doc:"workers that leave are stopped after this long even if jobs run on them; never if that is unknown; default: wait for ever"`
+	Deadline  *string              `json:"deadline,omitempty" doc:"workers that leave, or whose turn for other software has come, are stopped after this long even if jobs run on them; never if that is unknown; default: wait for ever"`
 	Frontend  *NodeShape           `json:"frontend,omitempty" doc:"new shape of the frontend"`
 	Shapes    map[string]NodeShape `json:"shapes,omitempty" doc:"new shape by worker group"`
 	Rolls     *[]string            `json:"rolls,omitempty" doc:"all rolls it shall have"`
@@ -115,7 +115,7 @@ type ChangePlan struct {
 	Start      time.Time     `json:"start"`
 	End        time.Time     `json:"end"`
 	Nodes      []Node        `json:"nodes" doc:"as they would be"`
-	NewerRolls []string      `json:"newerRolls,omitempty" doc:"later versions of rolls that its specification names without a version; it keeps its own until its rolls or packages change"`
+	NewerRolls []string      `json:"newerRolls,omitempty" doc:"later versions of rolls that its specification names without a version; it keeps its own until its rolls change"`
 }
 
 // ParkRequest ends a slot now and keeps the volumes.

@@ -42,10 +42,10 @@ func (r PowerRequest) Validate() []FieldError {
 	return c.errs
 }
 
-// ReinstallRequest gives workers of a running cluster new disks. The server acts on all named
-// workers, or on none.
+// ReinstallRequest gives nodes of a running cluster new disks. The server acts on all named
+// nodes, or on none.
 type ReinstallRequest struct {
-	Nodes    []string `json:"nodes" doc:"names of workers, each once, such as compute-1"`
+	Nodes    []string `json:"nodes" doc:"names of nodes, each once, such as compute-1 or frontend"`
 	Deadline string   `json:"deadline,omitempty" doc:"a worker gets its disk after this long even if jobs run on it; never if that is unknown; default: wait for ever"`
 	AtOnce   int      `json:"atOnce,omitempty" minimum:"0" doc:"how many of the cluster's workers may be away at the same time; the others wait for their turn, and the deadline counts from there; default: all"`
 }

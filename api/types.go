@@ -46,8 +46,8 @@ type Spec struct {
 	Frontend    NodeShape     `json:"frontend" change:"no" doc:"the size of the frontend; default: 1 core, 512MiB of memory, 4GiB of disk"`
 	Workers     []WorkerGroup `json:"workers" change:"rolling" doc:"groups of workers, at most 100 groups and 1000 workers"`
 	OS          string        `json:"os,omitempty" change:"never" doc:"operating system of the nodes: debian-13 or debian-12; default: the operator's (vcnctl policy show), or the other one if the rolls work only there. In a reservation that is booked, none means debian-12"`
-	Rolls       []string      `json:"rolls,omitempty" change:"loses data" doc:"names, or name@version; what they require is added"`
-	Packages    []string      `json:"packages,omitempty" change:"loses data" doc:"Debian packages for every node beside those of the rolls, such as gfortran, at most 200; what they need is added"`
+	Rolls       []string      `json:"rolls,omitempty" change:"rolling" doc:"names, or name@version; what they require is added"`
+	Packages    []string      `json:"packages,omitempty" change:"rolling" doc:"Debian packages for every node beside those of the rolls, such as gfortran, at most 200; what they need is added"`
 	Image       string        `json:"image,omitempty" change:"never" doc:"name of an imported image (vcnctl image import), which all nodes boot instead of a system with rolls and packages; default: none"`
 	UserData    string        `json:"userData,omitempty" change:"never" doc:"for cloud-init on each node of an imported image: a cloud-config or a script, at most 16KiB. Only those who may change the reservation see it; default: none"`
 	Home        Quantity      `json:"home,omitempty" change:"in place" doc:"size of the disk of the homes, 256MiB-16TiB. Once the disk exists it can only grow; default: as large as the frontend's disk"`
@@ -156,6 +156,7 @@ type Reservation struct {
 	Wait        *Wait          `json:"wait,omitempty" doc:"while waitlisted"`
 	ParkedUntil *time.Time     `json:"parkedUntil,omitempty" doc:"when parked volumes are deleted"`
 	Change      *PendingChange `json:"change,omitempty" doc:"a change that is being carried out"`
+	Rollout     *Rollout       `json:"rollout,omitempty" doc:"while nodes lack its rolls or packages"`
 	Frontend    *Frontend      `json:"frontend,omitempty" doc:"how to log in, once placed"`
 	KeptAddress string         `json:"keptAddress,omitempty" doc:"the public address that is promised to it; see spec.keepAddress"`
 	Accounts    int            `json:"accounts,omitempty" doc:"only in brief lists, which leave spec.users empty: how many accounts it has"`
@@ -178,14 +179,6 @@ type Wait struct {
 	Position int       `json:"position" doc:"1 is next"`
 	Passed   int       `json:"passed" doc:"how often somebody behind it was booked before it"`
 	Message  string    `json:"message,omitempty" doc:"what it waits for"`
-}
-
-// PendingChange is a change that takes time: workers that leave are drained first.
-type PendingChange struct {
-	Leaving  []string   `json:"leaving,omitempty" doc:"workers that are being drained"`
-	Joining  []string   `json:"joining,omitempty" doc:"workers that are being added"`
-	Deadline *time.Time `json:"deadline,omitempty" doc:"when workers that still run jobs are stopped all the same; those whose jobs are unknown never are"`
-	Message  string     `json:"message,omitempty"`
 }
 
 // Frontend is what a user needs to log in.
@@ -220,13 +213,15 @@ type Node struct {
 	Generation  uint64    `json:"generation"`
 	State       string    `json:"state" enum:"waiting,volume,starting,booting,ready,draining,stopping,gone,lost"`
 	Stopped     bool      `json:"stopped,omitempty" doc:"the node was stopped and is off until it is started; its state is stopping"`
-	Renewing    bool      `json:"renewing,omitempty" doc:"the worker is getting a new disk: it is drained, and then starts anew"`
+	Renewing    bool      `json:"renewing,omitempty" doc:"the node is getting a new disk: it is drained, and then starts anew"`
 	Since       time.Time `json:"since"`
 	Message     string    `json:"message,omitempty"`
 
 	Config        string `json:"config,omitempty" enum:"current,updating,failed,deferred" doc:"whether the node has the latest change of its cluster. failed: its host tries again. deferred: it cannot be reached, and gets the change when it is ready. Absent while the cluster does not run, and while a host has an older version"`
 	ConfigMessage string `json:"configMessage,omitempty" doc:"why it lacks the latest change"`
 	DiskWarning   string `json:"diskWarning,omitempty" doc:"which of its file systems are nearly full, or full"`
+	Outdated      bool   `json:"outdated,omitempty" doc:"its disk has other rolls or packages than its cluster; see rollout"`
+	NotRenewed    string `json:"notRenewed,omitempty" doc:"why the frontend has kept its disk when it was last to get a new one"`
 }
 
 // Phase is one step of provisioning with its times. End is nil while it runs.
@@ -443,6 +438,7 @@ type RollPart struct {
 	FirstRun   []string            `json:"firstRun,omitempty" doc:"files of the roll that run at a node's first boot, in order"`
 	Ready      []string            `json:"ready,omitempty" doc:"commands that must succeed before a node is ready"`
 	Reload     []string            `json:"reload,omitempty" doc:"commands that run after live files have changed"`
+	Keep       []string            `json:"keep,omitempty" doc:"paths that the frontend takes along to a new disk"`
 }
 
 // Package is a Debian package that a specification may ask for.

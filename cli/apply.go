@@ -167,7 +167,7 @@ func (a *app) applyTo(ctx context.Context, c *client.Client, r api.Reservation, 
 		}
 		return usageIf("the change is not right", errs)
 	}
-	plan, err := c.PlanChange(ctx, r.ID, ch)
+	plan, err := c.PlanChangeAllowing(ctx, r.ID, ch, how.allow)
 	if err != nil {
 		return a.asFarAsItGoes(err, r.Name)
 	}

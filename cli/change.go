@@ -26,6 +26,11 @@ deleted). The last is only done with --allow-data-loss and the reservation's
 name. If a longer slot does not fit, it says what blocks it and how long it
 could be.
 
+Other rolls or packages lose no home and no job. When the images are built, the
+workers are drained and get new disks, one after the other. The frontend follows
+with vcnctl node reinstall NAME frontend. With --allow-data-loss all nodes get new
+disks at once instead, and jobs are lost.
+
 Workers that leave are drained in the scheduler first. One that still runs jobs
 is waited for, for ever or until --deadline; one whose jobs are not known is
 never stopped. A worker shuts down as at any power-off: its jobs get SIGTERM.
@@ -34,8 +39,8 @@ A data volume that is given back is free once all nodes have unmounted it. While
 program uses it, it stays, and the command names the program.
 
 ` + followLong + `
---wait also waits until workers have joined and left. Ctrl-C ends the waiting, not
-the change.`
+--wait also waits until workers have joined, left and got their new disks. Ctrl-C
+ends the waiting, not the change.`
 
 // changeFlags are those of change and of its short forms.
 type changeFlags struct {
@@ -115,7 +120,7 @@ func (f *changeFlags) registerWorkers(fl *pflag.FlagSet) {
 
 func (f *changeFlags) registerLeaving(fl *pflag.FlagSet) {
 	fl.StringSliceVar(&f.remove, "remove", nil, "workers that leave, by node name, with commas, instead of the last ones")
-	fl.StringVar(&f.deadline, "deadline", "", "stop workers that leave after this long even if jobs run on them; never if that is not known (default: wait for ever)")
+	fl.StringVar(&f.deadline, "deadline", "", "stop workers that leave or get new disks after this long even if jobs run on them; never if that is not known (default: wait for ever)")
 }
 
 func (f *changeFlags) registerShapes(fl *pflag.FlagSet) {
@@ -138,7 +143,7 @@ func (f *changeFlags) registerNodes(fl *pflag.FlagSet) {
 
 func (f *changeFlags) registerHow(fl *pflag.FlagSet) {
 	fl.BoolVar(&f.dryRun, "dry-run", false, "say what would be done, field by field, and change nothing")
-	fl.StringVar(&f.allow, "allow-data-loss", "", "the reservation's name: do it even if disks are deleted")
+	fl.StringVar(&f.allow, "allow-data-loss", "", "the reservation's name: do it even if disks are deleted; other software then reaches all nodes at once")
 	fl.BoolVar(&f.wait, "wait", false, "also wait until workers have joined and left, with progress")
 	f.followFlags.register(fl, "3m, and with --wait as long as it takes")
 }
@@ -393,7 +398,7 @@ func (a *app) change(ctx context.Context, f changeFlags, ref string, set *pflag.
 		return err
 	}
 	if f.dryRun {
-		plan, err := c.PlanChange(ctx, ref, ch)
+		plan, err := c.PlanChangeAllowing(ctx, ref, ch, f.allow)
 		done()
 		if err != nil {
 			return a.asFarAsItGoes(err, ref)

@@ -95,6 +95,9 @@ func (a *app) followChange(ctx context.Context, c *client.Client, f followFlags,
 	} else if !f.wait {
 		waitMax = cmp.Or(waitMax, followMax)
 	}
+	if err := rolloutFailure(r); err != nil && f.wait {
+		return r, err
+	}
 	if len(nodesIn(r, api.ConfigUpdating)) > 0 {
 		waiting, cancel := ctx, context.CancelFunc(func() {})
 		if waitMax > 0 {
@@ -119,19 +122,19 @@ func (a *app) followChange(ctx context.Context, c *client.Client, f followFlags,
 
 // changed: no worker is left to join, to leave or to be installed, or waiting for that is in vain.
 func changed(r api.Reservation) bool {
-	return r.Change == nil && r.State != api.StateProvisioning || !runs(r) || len(nodesIn(r, api.ConfigFailed)) > 0
+	return r.Change == nil && !rollsOut(r) && r.State != api.StateProvisioning || !runs(r) || len(nodesIn(r, api.ConfigFailed)) > 0
 }
 
 // followWorkers shows workers join and leave.
 func (a *app) followWorkers(ctx context.Context, c *client.Client, r api.Reservation, waitMax time.Duration) (api.Reservation, error) {
-	a.note("changing %s (%s): %s", r.Name, r.ID, cmp.Or(a.changeText(r.Change), "its nodes come up"))
+	a.note("changing %s (%s): %s", r.Name, r.ID, cmp.Or(a.changeText(r.Change), rolloutText(r.Rollout), "its nodes come up"))
 	watch := &changeWatch{began: a.now()}
 	view := partView{a.newView(a.stderr), func(r api.Reservation) api.Reservation { return watch.shown(r, a.now()) }}
 	r, err := a.waitIn(ctx, c, r, waitMax, view, changed, "changed")
 	if err != nil {
 		return r, err
 	}
-	if len(nodesIn(r, api.ConfigFailed)) == 0 {
+	if len(nodesIn(r, api.ConfigFailed)) == 0 && rolloutFailure(r) == nil {
 		fmt.Fprint(a.stderr, watch.summary(r.Name, a.now()))
 	}
 	return r, outcome(r, true)
@@ -221,6 +224,11 @@ func joinTexts(texts ...string) string {
 
 // nodeNotes returns all that a node has to say: its message, why it lacks a change, and which disks are full.
 func nodeNotes(n api.Node) string {
+	if n.NotRenewed != "" {
+		n.DiskWarning = joinTexts(n.DiskWarning, "not renewed: "+n.NotRenewed)
+	} else if n.Outdated {
+		n.DiskWarning = joinTexts(n.DiskWarning, "outdated software")
+	}
 	if !n.Behind() {
 		return joinTexts(n.Message, n.DiskWarning)
 	}
@@ -254,12 +262,17 @@ func (v *behindView) tick(r api.Reservation, now time.Time) {
 func (a *app) showChanged(r api.Reservation) {
 	fmt.Fprintf(a.stdout, "Changed %s (%s): %s to %s, %s.\n", r.Name, r.ID, a.clockTime(r.Start), a.clockTime(r.End), r.State)
 	switch updating := len(nodesIn(r, api.ConfigUpdating)); {
-	case r.Change != nil:
-		fmt.Fprintf(a.stdout, "Going on: %s\nFollow it with: vcnctl show %s\n", a.changeText(r.Change), r.Name)
+	case r.Change != nil, rollsOut(r):
+		fmt.Fprintf(a.stdout, "Going on: %s\nFollow it with: vcnctl show %s\n", joinTexts(a.changeText(r.Change), rolloutText(r.Rollout)), r.Name)
+	case r.Rollout != nil:
+		fmt.Fprintf(a.stdout, "Left to do: %s\n", rolloutText(r.Rollout))
 	case updating > 0:
 		fmt.Fprintf(a.stdout, "Going on: %d of %d nodes have yet to take the change\nFollow it with: vcnctl show %s\n", updating, len(r.Nodes), r.Name)
 	case runs(r) && len(nodesIn(r, api.ConfigCurrent)) == len(r.Nodes):
 		fmt.Fprintf(a.stdout, "All %d nodes have the change.\n", len(r.Nodes))
+	}
+	if command := renewCommand(r.Rollout); command != "" {
+		fmt.Fprintf(a.stdout, "Renew the frontend with: %s\n", command)
 	}
 }
 

@@ -44,6 +44,14 @@ func (f *fakeAPI) change(w http.ResponseWriter, q *http.Request) {
 		fakeProblem(w, 409, api.CodeDataLoss, "the frontend's disk would be made anew, smaller", "")
 		return
 	}
+	if ch.Packages != nil && r.State == api.StateActive {
+		r.Nodes[0].Outdated = true
+		r.Rollout = &api.Rollout{State: api.RolloutWaiting, Outdated: []string{api.FrontendName},
+			Message: "the frontend keeps its software until it is renewed", Command: "vcnctl node reinstall " + r.Name + " frontend"}
+		if slices.Contains(*ch.Packages, "broken") {
+			r.Rollout = &api.Rollout{State: api.RolloutFailed, Message: "the image cannot be built"}
+		}
+	}
 	var leaving, joining []string
 	have, want := r.Spec.Workers[0].Count, spec.Workers[0].Count
 	for i := want; i < have; i++ {

@@ -69,6 +69,8 @@ func (f *fakeAPI) reinstall(w http.ResponseWriter, q *http.Request) {
 		n := &r.Nodes[i]
 		switch {
 		case !slices.Contains(req.Nodes, n.Name):
+		case n.Outdated:
+			n.NotRenewed = "No space left on device"
 		case n.Role == api.RoleFrontend:
 			fakeProblem(w, 409, api.CodeConflict, "frontend has the homes of all users on its disk: it cannot get a new one", "")
 			return

@@ -133,6 +133,9 @@ func (a *app) noteOf(r api.Reservation) string {
 	if r.Change != nil {
 		parts = append(parts, "changing: "+a.changeText(r.Change))
 	}
+	if r.Rollout != nil && len(r.Rollout.Outdated) > 0 {
+		parts = append(parts, "with outdated software: "+someOf(r.Rollout.Outdated))
+	}
 	if behind := nodesWith(r, api.Node.Behind); behind != "" {
 		parts = append(parts, "without the latest change: "+behind)
 	}

@@ -39,6 +39,9 @@ func (v *plainView) update(r api.Reservation, now time.Time) {
 	} else if text == "" && v.last.Change != nil {
 		v.line(now, "change: done")
 	}
+	if text := rolloutText(r.Rollout); text != "" && text != rolloutText(v.last.Rollout) {
+		v.line(now, "software: %s", text)
+	}
 	for _, c := range r.Conditions {
 		if !slices.Contains(v.last.Conditions, c) {
 			v.line(now, "%s: %s", c.Type, c.Message)
@@ -258,6 +261,9 @@ func (a *app) liveLines(r api.Reservation, now time.Time, height int) []string {
 	}
 	if text := a.changeText(r.Change); text != "" {
 		lines = append(lines, "  … change: "+text)
+	}
+	if text := rolloutText(r.Rollout); text != "" {
+		lines = append(lines, "  … software: "+text)
 	}
 	for _, c := range r.Conditions {
 		lines = append(lines, fmt.Sprintf("  ! %s: %s", c.Type, c.Message))

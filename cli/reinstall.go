@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -16,10 +18,14 @@ func (a *app) nodeReinstallCommand() *cobra.Command {
 	var req api.ReinstallRequest
 	var f powerFlags
 	c := &cobra.Command{
-		Use: "reinstall CLUSTER [NODE...]", Short: "Give workers new disks",
-		Long: `Gives workers a new disk, from the latest image of their rolls: workers whose system is
-damaged, or that are to get newer packages. Each keeps its name, addresses and keys.
-What was on its old disk is lost. The frontend is refused: it has the homes.
+		Use: "reinstall CLUSTER [NODE...]", Short: "Give workers or the frontend new disks",
+		Long: `Gives nodes a new disk, from the latest image of the cluster's rolls and packages: nodes
+whose system is damaged, or that are to get newer packages. Each keeps its name, addresses
+and keys. What was on its old disk is lost.
+
+The frontend takes along what its rolls keep, such as the queue and the accounting. The
+homes stay. Logins end, and jobs on workers wait for their files until it is back. A
+frontend that has the homes on its own disk is refused.
 
 A worker is drained in the scheduler first. One that still runs jobs is waited for, for
 ever or until --deadline; one whose jobs are not known is never stopped. One that was
@@ -29,6 +35,7 @@ stopped by vcnctl node stop gets its new disk at once.
 --at-once 4 four are away at a time. If one does not come back, the others keep their disks.`,
 		Example: examples("Make it anew, and wait until it is back", "vcnctl node reinstall mine compute-1 --wait",
 			"Bring the whole cluster up to date while it works", "vcnctl node reinstall mine --all",
+			"Renew the frontend, with its queue", "vcnctl node reinstall mine frontend --wait",
 			"Jobs may take another hour", "vcnctl node reinstall mine compute-1 compute-2 --deadline 1h",
 			"It hangs, and its jobs are lost anyway", "vcnctl node stop mine compute-1 --now && vcnctl node reinstall mine compute-1"),
 		Args: atLeast(1, "a CLUSTER, and one or more NODEs or --all"), ValidArgsFunction: a.completeNode(0),
@@ -39,7 +46,7 @@ stopped by vcnctl node stop gets its new disk at once.
 	fl.IntVar(&req.AtOnce, "at-once", 0, "how many workers may be away at the same time (default: 1 with --all, else all that are named)")
 	fl.StringVar(&req.Deadline, "deadline", "", "go on after this long even if jobs run; never if that is not known (default: wait for ever)")
 	fl.BoolVar(&f.yes, "yes", false, "do not ask before disks are deleted")
-	fl.BoolVar(&f.wait, "wait", false, "wait until the workers are ready again, with progress")
+	fl.BoolVar(&f.wait, "wait", false, "wait until the nodes are ready again, with progress")
 	fl.Var(&f.waitMax, "wait-timeout", "stop waiting after this long, such as 30m (default: wait as long as it takes)")
 	c.RunE = a.run(func(ctx context.Context, args []string) error {
 		if err := checkWait(fl, f.wait, false); err != nil {
@@ -74,8 +81,12 @@ func (a *app) reinstall(ctx context.Context, f powerFlags, ref string, req api.R
 	if errs := req.Validate(); len(errs) > 0 {
 		return usage("the request is not right", "Try: vcnctl node reinstall --help", ofReinstall(errs)...)
 	}
+	frontend := slices.Contains(req.Nodes, api.FrontendName)
 	if !f.yes && a.atTerminal() {
 		question := fmt.Sprintf("All that is on the disks of %s of %s is deleted, but no home.\nGive them new disks?", oneLine(someOf(req.Nodes)), oneLine(ref))
+		if frontend {
+			question = "The frontend keeps the state of its rolls, such as the queue. Whoever is logged in is cut off.\n" + question
+		}
 		if err := a.confirm(ctx, question, "nothing was done"); err != nil {
 			return err
 		}
@@ -99,12 +110,20 @@ func (a *app) reinstall(ctx context.Context, f powerFlags, ref string, req api.R
 	}
 	if !f.wait {
 		return a.print(r, func() {
-			fmt.Fprintf(a.stdout, "Reinstalling %s of %s (%s), once no job runs there.\nSee how it goes: vcnctl node list %s\n", someOf(req.Nodes), r.Name, r.ID, r.Name)
+			when := ", once no job runs there"
+			if frontend {
+				when = ""
+			}
+			fmt.Fprintf(a.stdout, "Reinstalling %s of %s (%s)%s.\nSee how it goes: vcnctl node list %s\n", someOf(req.Nodes), r.Name, r.ID, when, r.Name)
 		})
 	}
-	back := func(n api.Node) bool { return n.State == "ready" && !n.Renewing }
+	back := func(n api.Node) bool { return n.State == "ready" && !n.Renewing || n.NotRenewed != "" }
 	if r, err = a.waitNodes(ctx, c, r, time.Duration(f.waitMax), req.Nodes, back, "done with reinstalling "+someOf(req.Nodes)); err != nil {
 		return err
+	}
+	if why := r.Nodes[0].NotRenewed; frontend && why != "" {
+		return &api.Problem{Status: http.StatusConflict, Code: api.CodeConflict, Detail: "the frontend of " + r.Name + " keeps its disk: " + why,
+			Next: "mend that, and ask again"}
 	}
 	return a.print(r, func() { fmt.Fprintf(a.stdout, "Reinstalled %s of %s (%s).\n", someOf(req.Nodes), r.Name, r.ID) })
 }

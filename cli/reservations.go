@@ -191,6 +191,7 @@ func (a *app) showReservation(r api.Reservation) {
 		"Slot", a.clockTime(r.Start)+" to "+a.clockTime(r.End), "Zone", r.Zone, "Series", r.Series,
 		"Provisioning from", begins, "Lead time", r.Lead, "Usable", a.usableLine(r), "Hosts", a.heldText(r),
 		"Waitlist", a.waitLine(r), "At end", atEndText(r.Spec.AtEnd), "Parked until", a.parkedUntil(r), "Change", a.changeText(r.Change),
+		"Software", rolloutText(r.Rollout), "Renew frontend", renewCommand(r.Rollout),
 		"System", r.Spec.System(), "Rolls", strings.Join(r.Rolls, " "), "Packages", strings.Join(r.Spec.Packages, " "), "Not checked", r.Unchecked, "Volumes", (*volumesValue)(&r.Spec.Volumes).String(), "VLAN", vlan, "Subnet", r.Subnet, "Frontend", addressOf(r),
 		"Open ports", openPorts(r.Spec), "Homes", homesText(r), "Scratch", scratchText(r.Spec))
 	for _, c := range r.Conditions {

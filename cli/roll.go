@@ -106,7 +106,7 @@ func (a *app) showRoll(r api.Roll) {
 			name  string
 			items []string
 		}{{"packages", p.Packages}, {api.OSDebian12, p.PackagesOn[api.OSDebian12]}, {api.OSDebian13, p.PackagesOn[api.OSDebian13]}, {"kernel", strings.Fields(p.Kernel)}, {"services", p.Services}, {"masked", p.Masked}, {"files", p.Files},
-			{"scripts", p.Scripts}, {"firstRun", p.FirstRun}, {"ready", p.Ready}, {"reload", p.Reload}} {
+			{"scripts", p.Scripts}, {"firstRun", p.FirstRun}, {"ready", p.Ready}, {"reload", p.Reload}, {"keep", p.Keep}} {
 			if len(list.items) > 0 {
 				fmt.Fprintf(a.stdout, "  %-9s %s\n", list.name, printable(strings.Join(list.items, "\n"+strings.Repeat(" ", 12))))
 			}

@@ -139,7 +139,7 @@ type RollWork struct {
 	Project string `json:",omitempty"` // whose it is; hosts do not run what a project wrote
 }
 
-// rolls lists the added rolls among those of the clusters and of the images to build.
+// rolls lists the added rolls among those of the clusters, of their disks and of the images to build.
 func (w *work) rolls() {
 	if w.count(tabAddedRolls) == 0 {
 		return
@@ -147,6 +147,9 @@ func (w *work) rolls() {
 	var named []string
 	for _, c := range w.a.Clusters {
 		named = append(named, c.Rolls...)
+	}
+	for _, n := range w.a.Nodes {
+		named = append(named, n.Rolls...)
 	}
 	for _, img := range w.images {
 		if img.Build {

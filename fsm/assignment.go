@@ -92,6 +92,9 @@ type NodeWork struct {
 	// Imported says that its disk boots by its own loader, and that no command is run in it.
 	Imported bool `json:",omitempty"`
 	DiskWork      // its own disk
+	// Rolls and Packages are those of its disk, if they are not those of its cluster.
+	Rolls    []string `json:",omitempty"`
+	Packages []string `json:",omitempty"`
 	// Data lists the data volumes that the node has besides its own disk, in the order of the disks.
 	Data []DiskWork `json:",omitempty"`
 	// Serves lists the digests of the images that workers install from this frontend.
@@ -174,15 +177,6 @@ type ClusterWork struct {
 	Drain []DrainWork
 	// Notices are for the hosts of the frontend and of login nodes.
 	Notices []NoticeWork
-}
-
-// DrainWork is a worker that is to be given no more jobs by the cluster's
-// scheduler. What is not listed, and was drained by vcn, is to be given jobs
-// again. Reported as an object of KindDrain with the worker's nodeID: ready when
-// no job runs on it, working while one does, waiting while that is not known.
-type DrainWork struct {
-	Node   string
-	Reason string
 }
 
 // NoticeWork is a text to be shown to the cluster's users, once.
@@ -381,6 +375,9 @@ func (w *work) nodes(r *Reservation) {
 		if !ok { // it is deleted already
 			vol = &Volume{Disk: Disk{ID: n.Volume}}
 		}
+		if img, other := w.otherImage(r, n); other {
+			work.Rolls, work.Packages = img.Rolls, img.Packages
+		}
 		work.DiskWork = w.open(vol, n)
 		work.Run, work.Wait = w.volumeReady(n.Volume, n.Generation)
 		digest, why := w.imageFor(n.Volume)
@@ -435,7 +432,7 @@ func (w *work) cluster(r *Reservation) {
 			switch n := &r.Nodes[i]; {
 			case n.Leaving && r.relieved(n):
 				c.Drain = append(c.Drain, DrainWork{Node: n.Name, Reason: "leaves the cluster"})
-			case n.Renews():
+			case n.Renews() && (i > 0 || n.Renewal != nil && r.Running()):
 				c.Drain = append(c.Drain, DrainWork{Node: n.Name, Reason: "gets a new disk"})
 			case n.Evict && n.Migration == nil && i > 0:
 				c.Drain = append(c.Drain, DrainWork{Node: n.Name, Reason: "moves to another host"})
@@ -454,7 +451,7 @@ func bare(nodes []Node) []Node {
 		n.State, n.Message, n.Since = "", "", time.Time{}
 		n.Leaving, n.LeaveBy, n.LeaveDue, n.LeaveIndex, n.Joining = false, time.Time{}, false, 0, false
 		n.Power, n.Renewal, n.Renewed, n.Evict = Power{}, nil, false, false
-		n.Migration, n.Cold, n.Queued = nil, false, nil
+		n.Migration, n.Cold, n.Queued, n.Unrenewed = nil, false, nil, ""
 		n.Rehosted, n.Stays, n.Lag, n.Full, n.Owed = [RehostedMax]time.Time{}, "", Lag{}, "", time.Time{}
 	}
 	return out

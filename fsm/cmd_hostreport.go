@@ -147,7 +147,7 @@ func (t *tx) prefers(o *Object) bool {
 // looks at what is there: the host may have said the same before it was asked.
 func (s *survey) found(o Object) {
 	if o.Kind == KindImage && s.t.findImage(s.host, o.ID) {
-		for _, r := range s.t.users(o.ID) {
+		for _, r := range append(s.t.users(o.ID), s.t.awaiting(o.ID)...) {
 			s.concerned[r] = true
 		}
 	}
@@ -216,7 +216,7 @@ func (s *survey) changed(old, now *objectRow) {
 		learned := t.learnImage(s.host, o.ID)
 		if learned || old.whole("") != now.whole("") || old.whole("") && old.Digest != now.Digest {
 			t.touchUsers(o.ID)
-			for _, r := range t.users(o.ID) {
+			for _, r := range append(t.users(o.ID), t.awaiting(o.ID)...) {
 				s.concerned[r] = true
 			}
 		}

@@ -93,6 +93,8 @@ func PowerRefused(r *Reservation, n *Node, action string) string {
 		return fmt.Sprintf("%s is provisioning: its nodes can be stopped when all are ready", r.Name)
 	case action == api.PowerStop && n.Joining:
 		return fmt.Sprintf("%s is joining %s: it can be stopped when it is ready", n.Name, r.Name)
+	case action != api.PowerStop && n.Role == api.RoleFrontend && n.Renewal != nil:
+		return n.Name + " is handing over to its new disk: to end that, stop it"
 	case action == api.PowerStop && n.Renewed:
 		return fmt.Sprintf("%s is getting a new disk: it can be stopped when it is ready", n.Name)
 	}

@@ -3,10 +3,13 @@ package fsm
 import (
 	"fmt"
 	"time"
+
+	"vcn/api"
 )
 
 // NodeReinstall gives workers of a cluster new disks, once no job runs on them: all that are
 // named, or none. Asked again for a worker that is still being drained, it changes the deadline.
+// A frontend has neither a turn nor a deadline; see handover.go.
 type NodeReinstall struct {
 	ID string
 	Requested
@@ -62,14 +65,25 @@ func (c NodeReinstall) apply(t *tx) error {
 			return err
 		}
 		names[i] = n.Name
+		if n.Role == api.RoleFrontend {
+			if t.rules < formatThirdRelease {
+				return fmt.Errorf("%s has the homes of all users on its disk: it cannot get a new one: %w", n.Name, ErrState)
+			}
+			if n.Unrenewed = ""; n.Renewal == nil {
+				n.Queued = &Queued{ID: v.ID, User: v.User, Secret: v.Secret}
+			}
+			continue
+		}
 		if c.AtOnce > 0 && n.Renewal == nil {
 			n.Queued = &Queued{ID: v.ID, User: v.User, Secret: v.Secret, AtOnce: c.AtOnce, Patience: c.Patience}
 			continue
 		}
 		n.Queued = nil
 		if n.Renewal == nil {
-			n.Renewal = &Volume{Disk: Disk{ID: v.ID, User: v.User, Secret: v.Secret}}
 			n.LeaveIndex = t.index
+		}
+		if n.Renewal == nil || n.forRollout() {
+			n.Renewal = &Volume{Disk: Disk{ID: v.ID, User: v.User, Secret: v.Secret}}
 		}
 		n.LeaveBy, n.LeaveDue = c.Deadline.UTC(), !c.Deadline.IsZero() && !c.Deadline.After(t.now)
 	}

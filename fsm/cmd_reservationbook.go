@@ -158,7 +158,7 @@ func normalize(r *Reservation, now time.Time) {
 	r.Kept, r.ParkedAt, r.ParkedUntil = false, time.Time{}, time.Time{}
 	r.Plugs = nil
 	r.Notices, r.Warned, r.StopAt = nil, passedWarnings(r, now), time.Time{}
-	r.Conditions, r.Phases, r.Periods, r.HomeVolume = nil, nil, nil, ""
+	r.Conditions, r.Phases, r.Periods, r.HomeVolume, r.Rollout = nil, nil, nil, "", nil
 	for i := range r.Nodes {
 		fresh(&r.Nodes[i], now)
 	}
@@ -171,7 +171,7 @@ func fresh(n *Node, now time.Time) {
 	n.Leaving, n.LeaveBy, n.LeaveDue, n.LeaveIndex, n.LeftIndex, n.Joining = false, time.Time{}, false, 0, 0, false
 	n.Power, n.Renewal, n.Renewed = Power{}, nil, false
 	n.Migration, n.Cold, n.Queued = nil, false, nil
-	n.Lag, n.Full = Lag{}, ""
+	n.Lag, n.Full, n.Successor, n.Unrenewed = Lag{}, "", false, ""
 }
 
 // enlist puts a reservation into the waitlist.

@@ -38,6 +38,8 @@ type ReservationChange struct {
 	// Reinstall: every node gets a new disk, and what was on the old ones is
 	// lost. Binding is then for all nodes.
 	Reinstall bool
+	// Rollout says that Rolls and Recipes reach the disks one by one.
+	Rollout *Rollout `json:",omitempty"`
 }
 
 // Leave is a worker that is to leave a running cluster, once no job runs on it.
@@ -93,6 +95,9 @@ func (c ReservationChange) apply(t *tx) error {
 		if err := t.wantImage(w); err != nil {
 			return err
 		}
+	}
+	if err := c.rollOut(t, r); err != nil {
+		return err
 	}
 	if err := c.rebook(t, r, old); err != nil {
 		return err
@@ -340,6 +345,7 @@ func (c ReservationChange) leave(t *tx, r *Reservation) error {
 			n.Leaving, n.LeaveBy, n.LeaveDue = true, at, t.rules >= FormatFirstRelease && !at.IsZero() && !at.After(t.now)
 			n.Renewal, n.Renewed, n.Evict, n.Queued = nil, false, false, nil
 			delete(by, n.Name)
+		case n.Renews() && i == 0:
 		case n.Renews():
 			staying++
 		case n.LeftIndex != 0:

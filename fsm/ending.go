@@ -293,7 +293,7 @@ func (t *tx) close(r *Reservation) {
 		t.del(tabVolumes, v)
 	}
 	t.unbookAll(r.ID)
-	r.State, r.Closed, r.Conditions = r.Outcome, t.now, nil
+	r.State, r.Closed, r.Conditions, r.Rollout = r.Outcome, t.now, nil, nil
 	if r.Secrets = hostKey(r.Secrets); t.rules < FormatSecondRelease {
 		r.Secrets = nil
 	}

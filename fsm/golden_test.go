@@ -29,7 +29,7 @@ func samples() []Command {
 		Lag: Lag{State: api.ConfigFailed, Why: "w", Index: 5, Due: at, Lasts: true}, Full: "f", Owed: at,
 		Power:   Power{Off: true, Restarts: 1, Cut: true, Last: "l", Index: 4, BackBy: at},
 		Renewal: &Volume{Disk: Disk{ID: "w", User: "u", Secret: "0123456789ab"}}, Renewed: true, Evict: true, Rehosted: [RehostedMax]time.Time{at, at, at}, Stays: "s",
-		Migration: &Migration{"a", "b", 9, 2, "u", "0123456789ab", true}, Cold: true, Netboot: true, Queued: &Queued{"x", "u", "0123456789ab", 1, time.Hour}}
+		Migration: &Migration{"a", "b", 9, 2, "u", "0123456789ab", true}, Cold: true, Netboot: true, Successor: true, Unrenewed: "why", Queued: &Queued{"x", "u", "0123456789ab", 1, time.Hour}}
 	vol := Volume{Reservation: "r", Node: "frontend", Recipe: "rec", ImageDigest: "d",
 		Disk: Disk{ID: "v", Host: "a", SizeBytes: 4 * gib, Generation: 1, User: "u", Secret: "0123456789ab", Made: true}}
 	code := Code{Account: "anna", Admin: true, Hash: []byte("h"), Person: api.Identity{Name: "n", Login: "l", Mail: "m", Number: "1"}}
@@ -39,12 +39,13 @@ func samples() []Command {
 		Kept: true, ParkedAt: at, ParkedUntil: at, StopAt: at, FrontendStops: true, NodesGone: true, Freed: []string{"c"}, Vacated: []Vacated{{"a", 9}},
 		Plugs:    []Plug{{api.VolumeMount{Name: "results", Mount: "/data"}, plugUnsharing}},
 		EndIndex: 7, Spec: api.Spec{Name: "lab", Slot: api.Slot{Start: "asap", For: "1h"}}, VLAN: 100, Subnet: "10.64.0.0/24", FormerAddress: "192.0.2.11", HomeVolume: "thesis",
-		Nodes: []Node{node}, Users: []User{{Name: "alice", UID: 2000, Keys: []string{"k"}, Admin: true, Gone: true}}, Codes: []Code{code}, Left: map[string]api.Identity{"ben": code.Person}, Rolls: []string{"base@1"},
+		Rollout: &Rollout{FrontendFirst: true, FrontendStays: "why", Patience: time.Hour, Served: map[string]string{"worker": "rec"}, Told: "waiting"},
+		Nodes:   []Node{node}, Users: []User{{Name: "alice", UID: 2000, Keys: []string{"k"}, Admin: true, Gone: true}}, Codes: []Code{code}, Left: map[string]api.Identity{"ben": code.Person}, Rolls: []string{"base@1"},
 		Recipes: map[string]string{"frontend": "rec"}, Secrets: map[string][]byte{"munge/key": []byte("s")},
 		Conditions: []api.Condition{{Type: "degraded", Message: "m", Since: at}},
 		Phases:     []api.Phase{{Name: "images", Start: at, End: &at, Note: "n"}}, Modified: 9, Metered: at,
 		Periods: []Period{{Start: at, End: at, Reason: "why", PlannedStart: at, PlannedEnd: at, Ran: Ran{1, 2, 3, 4}, Counted: at, Size: Size{1, 2, 3}}}}
-	want := ImageWant{Recipe: "rec", Appliance: "frontend", Rolls: []string{"base@1"}, Packages: []string{"gfortran"}, Builder: "a", Unchecked: "why", Project: "studio", Edition: "2026-12-01T00:00:00Z", First: "rec-0"}
+	want := ImageWant{Recipe: "rec", Appliance: "frontend", OS: "debian-13", Rolls: []string{"base@1"}, Packages: []string{"gfortran"}, Builder: "a", Unchecked: "why", Project: "studio", Edition: "2026-12-01T00:00:00Z", First: "rec-0"}
 	host := testHost("a", api.ClassGateway, api.ClassStorage)
 	host.FailureDomain, host.Network, host.Version, host.Registered = "rack1", "vlan", "0.1", at
 	host.VolumeDriver, host.TargetEngine, host.Initiator = "lvm", "lio", "kernel"
@@ -57,7 +58,7 @@ func samples() []Command {
 	host.Drained, host.Maintenance = at, []Maintenance{upkeep}
 	binding, seats := Binding{Volumes: []Volume{vol}, Secrets: res.Secrets}, []Seat{{"a", "b"}}
 	init := sampleInit()
-	init.Meta.Policy = Policy{HoldMax: time.Hour, HoldsMax: 1, ParkMax: time.Hour, ParkBytes: 1, SeriesMax: 1, WaitMax: 1, DataBytes: 1, FreshImages: 24 * time.Hour}
+	init.Meta.Policy = Policy{HoldMax: time.Hour, HoldsMax: 1, ParkMax: time.Hour, ParkBytes: 1, SeriesMax: 1, WaitMax: 1, DataBytes: 1, FreshImages: 24 * time.Hour, OS: "debian-13"}
 	init.Meta.Pools.Added = []PoolRange{{LeasePublic, "198.51.100.10-198.51.100.19/24", "198.51.100.1"}}
 	init.Meta.Formed, init.Meta.Created = true, at
 	token := Token{ID: "t", Kind: api.TokenProject, Project: "studio", Note: "n", Hash: []byte{1}, Created: at, Expires: at, Role: api.RoleViewer, Maker: "p"}
@@ -87,14 +88,14 @@ func samples() []Command {
 		ReservationReseat{Moves: []Move{{"r", 9, seats}}, Why: "w"},
 		ReservationClaim{ID: "r", Modified: 9, Start: at, End: at, Provision: at, Lead: time.Minute, Asap: true, Seats: seats, Passed: []string{"q"}, Bind: &binding},
 		ReservationChange{ID: "r", Modified: 9, Requested: Requested{Key: "k", RequestHash: []byte("h")}, By: "op", Name: "lab", Start: at, End: at, Provision: at, Lead: time.Minute, Grace: time.Minute, Asap: true, Zone: "UTC",
-			Wait: res.Wait, Spec: res.Spec, Accounts: &AccountChanges{Remove: []string{"ben"}, Set: []api.User{{Name: "anna"}}}, Nodes: []Node{node}, Leave: []Leave{{"n", at}}, Rolls: res.Rolls, Recipes: res.Recipes, Images: []ImageWant{want}, Binding: binding, Reinstall: true},
+			Wait: res.Wait, Spec: res.Spec, Accounts: &AccountChanges{Remove: []string{"ben"}, Set: []api.User{{Name: "anna"}}}, Nodes: []Node{node}, Leave: []Leave{{"n", at}}, Rolls: res.Rolls, Recipes: res.Recipes, Images: []ImageWant{want}, Binding: binding, Reinstall: true, Rollout: res.Rollout},
 		ReservationPark{ID: "r", By: "op", For: time.Hour},
 		ReservationResume{ID: "r", Modified: 9, Requested: Requested{Key: "k", RequestHash: []byte("h")}, Spec: res.Spec, Start: at, End: at, Provision: at, Lead: time.Minute, Grace: time.Minute, Asap: true,
 			Zone: "UTC", Seats: seats, Bind: &binding},
 		HoldPlace{Instead: "i", SameAccounts: true, Asking: &Asking{By: "ana", Reason: "why", Beyond: []string{"quota"}}, Hold: Hold{ID: "h", Approval: true, Seatless: true, Project: "studio", Owner: "op", Requested: Requested{Key: "k", RequestHash: []byte("h")}, Reasons: []string{"why"}, Created: at, Expires: at, Offers: []HeldOffer{{ID: "o", Offer: api.Offer{ID: "o", Kind: "exact"}, Spec: res.Spec,
 			Parts: []Promise{{Start: at, End: at, Provision: at, Lead: time.Minute, Grace: time.Minute, Nodes: []Node{node}}}}}}},
 		HoldRelease{ID: "h", Denied: &Decision{By: "op", Reason: "no"}},
-		PolicySet{Policy: Policy{HoldMax: time.Hour, HoldsMax: 1, ParkMax: time.Hour, ParkBytes: 1, SeriesMax: 1, WaitMax: 1, DataBytes: 1, FreshImages: 24 * time.Hour}, By: "op"},
+		PolicySet{Policy: Policy{HoldMax: time.Hour, HoldsMax: 1, ParkMax: time.Hour, ParkBytes: 1, SeriesMax: 1, WaitMax: 1, DataBytes: 1, FreshImages: 24 * time.Hour, OS: "debian-13"}, By: "op"},
 		NotifyDone{7},
 		NodePower{ID: "r", Requested: Requested{Key: "k", RequestHash: []byte("h")}, Nodes: []string{"frontend"}, Action: api.PowerRestart, Now: true, By: "op"},
 		NodeReinstall{ID: "r", Requested: Requested{Key: "k", RequestHash: []byte("h")}, Volumes: binding.Volumes, Deadline: at, AtOnce: 1, Patience: time.Hour, By: "op"},

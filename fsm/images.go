@@ -3,6 +3,8 @@ package fsm
 import (
 	"cmp"
 	"hash/fnv"
+	"maps"
+	"slices"
 	"strings"
 	"time"
 )
@@ -102,8 +104,7 @@ func (r reader) naming(recipe string) func(func(*Reservation) bool) {
 
 // unwanted says that an image is still to be built, and that all who asked for it are gone.
 func (r reader) unwanted(img *Image) bool {
-	givenUp := img.State == ImageFailed && img.Builder == ""
-	if !img.Booked || img.Digest != "" || givenUp || len(r.users(img.Recipe)) > 0 {
+	if !img.Booked || img.Digest != "" || img.givenUp() || len(r.users(img.Recipe)) > 0 {
 		return false
 	}
 	for range scan[Image](r, tabImages, "edition", key(img.Recipe)) {
@@ -213,15 +214,24 @@ func (t *tx) imageChanged(recipe string) {
 		t.touchAll(r)
 		t.settle(r)
 	}
+	for _, r := range t.awaiting(recipe) {
+		t.settle(r)
+	}
 }
 
 // users returns the reservations with volumes of the recipe, by id. Volumes
-// count, and not what the reservation says: rolls may have been changed since.
+// count, and not what the reservation says: rolls may have been changed since. A frontend that serves
+// the image for a rollout counts, too.
 func (r reader) users(recipe string) []string {
 	var out []string
 	for v := range scan[Volume](r, tabVolumes, "recipe", key(recipe)) {
 		if len(out) == 0 || out[len(out)-1] != v.Reservation {
 			out = append(out, v.Reservation)
+		}
+	}
+	for res := range scan[Reservation](r, tabReservations, "rollout", "") {
+		if slices.Contains(slices.Collect(maps.Values(res.Rollout.Served)), recipe) && !slices.Contains(out, res.ID) {
+			out = append(out, res.ID)
 		}
 	}
 	return out

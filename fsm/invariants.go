@@ -350,7 +350,8 @@ func (v *View) checkStates() error {
 			if n.Power != (Power{}) && !r.Running() && r.State != api.StateEnding || n.Power.Off && r.State == api.StateProvisioning {
 				bad = fmt.Sprintf("people have decided of the power of %s: %+v", n.Name, n.Power)
 			}
-			if n.Renews() && (n.Leaving || n.Role != api.RoleWorker || !r.Running() && r.State != api.StateEnding || n.Renewed && n.Renewal != nil) {
+			misplaced := n.Role == api.RoleWorker && n.Renewed && n.Renewal != nil || n.Role != api.RoleWorker && !r.HomesApart()
+			if n.Renews() && (n.Leaving || misplaced || !r.Running() && r.State != api.StateEnding) {
 				bad = fmt.Sprintf("%s is to get a new disk", n.Name)
 			}
 		}

@@ -167,3 +167,13 @@ func (e *edit) joined() {
 		}
 	}
 }
+
+// DrainWork is a worker that is to be given no more jobs by the cluster's
+// scheduler. What is not listed, and was drained by vcn, is to be given jobs
+// again. Reported as an object of KindDrain with the worker's nodeID: ready when
+// no job runs on it, working while one does, waiting while that is not known.
+// A frontend that is listed packs what its rolls keep, and that may also have failed.
+type DrainWork struct {
+	Node   string
+	Reason string
+}

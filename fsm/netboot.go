@@ -1,14 +1,23 @@
 package fsm
 
-import "slices"
+import (
+	"maps"
+	"slices"
+)
 
 // A worker with Netboot gets an empty disk, and fills it with an image that the frontend serves. The
 // frontend is given these images when it starts, and no others while it runs. So all such workers of
-// one appliance keep the edition of the first one.
+// one appliance keep the edition of the first one. A frontend that is renewed during a rollout is given
+// the images of that as well.
 
 // recipeFor returns the edition of a recipe that a node's new disk gets.
 func (r reader) recipeFor(res *Reservation, n *Node, recipe string) string {
-	if !n.Netboot {
+	switch {
+	case res.Rollout != nil && !n.Netboot:
+		return r.rolloutRecipe(res, n, recipe)
+	case res.Rollout != nil && res.Rollout.Served[n.Appliance] != "":
+		return res.Rollout.Served[n.Appliance]
+	case !n.Netboot:
 		return r.latest(recipe)
 	}
 	for i := range res.Nodes {
@@ -36,6 +45,13 @@ func (w *work) serves(r *Reservation, frontend *NodeWork) {
 			frontend.Run, frontend.Wait = false, "the image of "+r.Nodes[i].Appliance+", which it serves, is not built yet"
 		case digest != "" && !slices.Contains(frontend.Serves, digest):
 			frontend.Serves = append(frontend.Serves, digest)
+		}
+	}
+	if r.Rollout != nil {
+		for _, recipe := range slices.Sorted(maps.Values(r.Rollout.Served)) {
+			if digest := w.need(recipe, false).Digest; digest != "" && !slices.Contains(frontend.Serves, digest) {
+				frontend.Serves = append(frontend.Serves, digest)
+			}
 		}
 	}
 	slices.Sort(frontend.Serves)

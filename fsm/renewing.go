@@ -15,7 +15,18 @@ import (
 //
 // The scheduler gives it no jobs before it is ready again.
 
-// Renews is true of a worker in either stage.
+// Queued is a new disk for a worker whose turn has not come.
+type Queued struct {
+	ID, User, Secret string
+	AtOnce           int           // how many workers of the cluster may be without their disks then
+	Patience         time.Duration // for jobs, from its turn on; zero: for ever
+}
+
+func (q *Queued) volume() *Volume {
+	return &Volume{Disk: Disk{ID: q.ID, User: q.User, Secret: q.Secret}}
+}
+
+// Renews is true of a node in either stage.
 func (n *Node) Renews() bool { return n.Renewal != nil || n.Renewed }
 
 // drains is true of a worker that is stopped once no job runs on it.
@@ -26,7 +37,7 @@ func (n *Node) drains() bool {
 // stay ends the way of a worker to a new disk, wherever it is.
 func (n *Node) stay() {
 	n.Evict, n.Cold = false, false
-	n.Queued = nil
+	n.Queued, n.Unrenewed = nil, ""
 	if n.Renews() {
 		n.Renewal, n.Renewed = nil, false
 		n.LeaveBy, n.LeaveDue, n.LeaveIndex = time.Time{}, false, 0
@@ -34,7 +45,8 @@ func (n *Node) stay() {
 }
 
 func (e *edit) renewing() {
-	for i := range e.r.Nodes {
+	e.handingOver()
+	for i := 1; i < len(e.r.Nodes); i++ {
 		n := &e.r.Nodes[i]
 		switch {
 		case n.Renewal != nil && n.Power.Off:
@@ -53,6 +65,8 @@ func (e *edit) renewing() {
 		}
 	}
 	e.dequeue()
+	e.rollOut()
+	e.rolledOut()
 }
 
 // dequeue begins with the workers whose turn has come. One that does not come back holds up the rest.
@@ -61,28 +75,33 @@ func (e *edit) dequeue() {
 		return
 	}
 	away := 0
-	for i := range e.r.Nodes {
+	for i := 1; i < len(e.r.Nodes); i++ {
 		if e.r.Nodes[i].Renews() {
 			away++
 		}
 	}
-	for i := range e.r.Nodes {
+	for i := 1; i < len(e.r.Nodes); i++ {
 		n := &e.r.Nodes[i]
 		q := n.Queued
 		if q == nil || away >= q.AtOnce || n.Evict || ReinstallRefused(e.r, n) != "" {
 			continue
 		}
 		away++
-		n.Queued, n.Renewal, n.LeaveIndex = nil, &Volume{Disk: Disk{ID: q.ID, User: q.User, Secret: q.Secret}}, e.t.index
-		if q.Patience > 0 {
-			n.LeaveBy = e.t.now.Add(q.Patience)
-		}
-		e.dirty = true
-		e.t.touch(e.r.Nodes[0].Host) // whose scheduler drains it
+		e.drain(n, q.volume(), q.Patience)
 	}
 }
 
-// renew gives a worker the disk that it was to get.
+// drain begins the renewal of a node whose turn has come.
+func (e *edit) drain(n *Node, disk *Volume, patience time.Duration) {
+	n.Queued, n.Renewal, n.LeaveIndex = nil, disk, e.t.index
+	if patience > 0 {
+		n.LeaveBy = e.t.now.Add(patience)
+	}
+	e.dirty = true
+	e.t.touch(e.r.Nodes[0].Host) // whose scheduler drains it
+}
+
+// renew gives a node the disk that it was to get.
 func (e *edit) renew(i int, why string) {
 	t, n := e.t, &e.r.Nodes[i]
 	t.swapDisk(e.r, n, *n.Renewal)
@@ -93,13 +112,15 @@ func (e *edit) renew(i int, why string) {
 	e.dirty = true
 }
 
-// swapDisk replaces a worker's volume by one of which the id and the credentials are given. It is cloned
-// from the latest edition of the old one's image. The reservation may name another recipe by now, for
-// workers that join.
+// swapDisk replaces a node's volume by one of which the id and the credentials are given, or else are
+// derived. It is cloned from the latest edition of the old one's image, unless a rollout has another one.
 func (t *tx) swapDisk(r *Reservation, n *Node, v Volume) {
 	v.Reservation, v.Node, v.Recipe = r.ID, n.Name, t.latest(r.Recipes[n.Appliance])
 	if old, ok := first[Volume](t.reader, tabVolumes, "id", key(n.Volume)); ok {
 		v.Recipe = t.recipeFor(r, n, old.Recipe)
+		if v.ID == "" {
+			v.Disk = t.nextDisk(old)
+		}
 		t.del(tabVolumes, old)
 	}
 	n.stay()
@@ -114,10 +135,10 @@ func (t *tx) swapDisk(r *Reservation, n *Node, v Volume) {
 // it can.
 func ReinstallRefused(r *Reservation, n *Node) string {
 	switch {
-	case n.Role != api.RoleWorker:
-		return n.Name + " has the homes of all users on its disk: it cannot get a new one"
 	case r.State != api.StateReady && r.State != api.StateActive:
 		return r.Name + " is " + string(r.State) + ": its nodes can get new disks only while it runs"
+	case n.Role != api.RoleWorker:
+		return frontendRefused(r, n)
 	case n.Leaving:
 		return n.Name + " is leaving " + r.Name
 	case n.Joining:

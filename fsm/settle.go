@@ -64,6 +64,7 @@ type edit struct {
 // up settles a reservation that is provisioning, ready or active.
 func (e *edit) up() {
 	e.migrating()
+	e.reconsider()
 	e.recall()
 	e.t.attach(e.r)
 	for i := range e.r.Nodes {
@@ -81,6 +82,8 @@ func (e *edit) up() {
 		e.phases()
 		if e.allReady() {
 			e.ready()
+			e.rollOut()
+			e.rolledOut()
 		}
 	}
 	e.vacated()
@@ -303,7 +306,7 @@ func (e *edit) degraded() {
 	for i := range e.r.Nodes {
 		n := &e.r.Nodes[i]
 		switch {
-		case n.Leaving || n.Joining || n.Renews():
+		case n.Leaving || n.Joining || n.Renewal != nil || n.Renewed && i > 0:
 		case n.State == NodeLost:
 			bad = append(bad, n.Name+": "+n.Message)
 		case n.Power.Off:

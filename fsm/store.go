@@ -149,6 +149,7 @@ var _ = registerTable(tabReservations, schema[Reservation]{
 		{"hostkey", reservationByHostKey},
 		{"due", reservationByDue},
 		{"metered", reservationByMetered},
+		{"rollout", reservationByRollout},
 	},
 	books:  bookingsOf,
 	checks: []func(*View) error{(*View).checkStates, (*View).checkPromises, (*View).checkCodes},

@@ -66,6 +66,9 @@ func checkStopped(v *View, before, after *Reservation) error {
 		report, _ := v.HostStatus(front.Host)
 		overdue := !n.LeaveBy.IsZero() && !n.LeaveBy.After(v.Clock())
 		known := said && (drain.State == ObjReady || drain.State == ObjWorking && overdue)
+		if n.Role == api.RoleFrontend { // it has packed, or has never been ready with this disk
+			known, front.State = n.Renewed || said && drain.State == ObjReady, NodeReady
+		}
 		if !n.Leaving && n.Renewal == nil || !known || front.State != NodeReady || report.Applied < n.LeaveIndex {
 			return fmt.Errorf("worker %s of %s was stopped: leaving %v, frontend %s says %+v", n.Name, after.ID, n.Leaving, front.State, drain)
 		}

@@ -220,6 +220,7 @@ type Reservation struct {
 	Left          map[string]api.Identity `json:",omitempty"` // whose the removed accounts were, if a list said it
 	Rolls         []string                // resolved, name@version, in order
 	Recipes       map[string]string       // appliance to recipe digest
+	Rollout       *Rollout                `json:",omitempty"` // while disks have other recipes
 	Secrets       map[string][]byte       // rolls.Secrets; once it has ended, the frontend's host key alone
 	Conditions    []api.Condition
 	Phases        []api.Phase
@@ -330,6 +331,10 @@ type Node struct {
 	Renewed bool    `json:",omitempty"`
 	// Queued is a disk that the worker gets after others (NodeReinstall.AtOnce).
 	Queued *Queued `json:",omitempty"`
+	// Successor says that the frontend's disk came while the cluster ran. Unrenewed says why its last
+	// renewal was given up. See handover.go.
+	Successor bool   `json:",omitempty"`
+	Unrenewed string `json:",omitempty"`
 	// Evict says that its host is being drained, and that it is to start on another one.
 	Evict bool `json:",omitempty"`
 	// Migration is set while the node moves to another host as it runs. Cold says that this has failed.
@@ -344,13 +349,6 @@ type Node struct {
 	Full     string                 `json:",omitempty"` // Object.Full, as last measured
 	// Owed is until when the node is refunded, because it is not ready by vcn's fault; see meter.go.
 	Owed time.Time `json:",omitzero"`
-}
-
-// Queued is a new disk for a worker whose turn has not come.
-type Queued struct {
-	ID, User, Secret string
-	AtOnce           int           // how many workers of the cluster may be without their disks then
-	Patience         time.Duration // for jobs, from its turn on; zero: for ever
 }
 
 // Vacated is a host that a node has left, at a Raft index. Until the host has reported since, it may hold

@@ -114,9 +114,18 @@ func (c *Client) Change(ctx context.Context, ref string, ch api.Change, allowDat
 
 // PlanChange answers what Change would do, field by field, and changes nothing.
 func (c *Client) PlanChange(ctx context.Context, ref string, ch api.Change) (api.ChangePlan, error) {
+	return c.PlanChangeAllowing(ctx, ref, ch, "")
+}
+
+// PlanChangeAllowing answers what Change would do with this allowDataLoss. With it, other software
+// reaches all nodes of a running cluster at once.
+func (c *Client) PlanChangeAllowing(ctx context.Context, ref string, ch api.Change, allowDataLoss string) (api.ChangePlan, error) {
 	var p api.ChangePlan
-	_, err := c.do(ctx, call{method: http.MethodPatch, path: reservationPath(ref, ""), query: url.Values{"dryRun": {"true"}},
-		body: ch, repeatable: true, out: &p})
+	query := url.Values{"dryRun": {"true"}}
+	if allowDataLoss != "" {
+		query.Set("allowDataLoss", allowDataLoss)
+	}
+	_, err := c.do(ctx, call{method: http.MethodPatch, path: reservationPath(ref, ""), query: query, body: ch, repeatable: true, out: &p})
 	return p, err
 }
 

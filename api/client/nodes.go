@@ -17,7 +17,7 @@ func (c *Client) Power(ctx context.Context, ref string, p api.PowerRequest, key 
 	return r, err
 }
 
-// Reinstall gives workers of a cluster new disks. key is as in Reserve.
+// Reinstall gives nodes of a cluster new disks. key is as in Reserve.
 func (c *Client) Reinstall(ctx context.Context, ref string, q api.ReinstallRequest, key string) (api.Reservation, error) {
 	var r api.Reservation
 	_, err := c.do(ctx, call{method: http.MethodPost, path: reservationPath(ref, "/reinstall"), body: q, key: keyOr(key), repeatable: true, out: &r})

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"vcn/api"
 	"vcn/fsm"
 	"vcn/rolls"
 )
@@ -59,6 +60,9 @@ func diffDrains(in diffInput) []action {
 			acts = append(acts, drainAction(in, n, w, st))
 		}
 		if !in.answers(n) {
+			if st != nil {
+				delete(st.lines, n.Node) // when it answers again its services have run since it packed
+			}
 			continue
 		}
 		known := in.seen.drains[nodeKey(n.Reservation, n.Node)]
@@ -114,6 +118,8 @@ func drainAction(in diffInput, n fsm.NodeWork, w fsm.DrainWork, st *drainState) 
 			o.State = fsm.ObjReady
 		case line.state == "busy":
 			o.State = fsm.ObjWorking
+		case line.state == "failed":
+			o.State = fsm.ObjFailed
 		}
 	}
 	act.object = o
@@ -148,6 +154,9 @@ func givesBackTooEarly(in diffInput, n fsm.NodeWork, drains []fsm.DrainWork, st 
 	have := in.seen.lives[key]
 	if have == nil || have.Cluster == in.sums[n.Reservation] || in.seen.drains[key] != drainListed {
 		return false
+	}
+	if slices.ContainsFunc(drains, func(d fsm.DrainWork) bool { return d.Node == n.Node }) {
+		return false // a frontend that hands over gives nobody back, and takes no configuration
 	}
 	if st == nil || st.failed != "" {
 		return true // whom it had drained is not known
@@ -276,13 +285,14 @@ func drainReason(drains []fsm.DrainWork) string {
 }
 
 // readDrains reads "NAME idle|busy|unknown [detail]" of each worker asked about.
-// Whoever is not named, or twice, or otherwise, is unknown.
+// Whoever is not named, or twice, or otherwise, is unknown. The frontend may also say "failed".
 func readDrains(workers []string, out string) map[string]drainLine {
 	lines := make(map[string]drainLine, len(workers))
 	for line := range strings.Lines(out) {
 		name, rest, _ := strings.Cut(strings.TrimSpace(line), " ")
 		state, detail, _ := strings.Cut(rest, " ")
-		if _, twice := lines[name]; twice || state != "idle" && state != "busy" && state != "unknown" {
+		known := state == "idle" || state == "busy" || state == "unknown" || state == "failed" && name == api.FrontendName
+		if _, twice := lines[name]; twice || !known {
 			state, detail = "unknown", "its answer is not understood"
 		}
 		if slices.Contains(workers, name) {

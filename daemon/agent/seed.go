@@ -58,7 +58,8 @@ func (a *Agent) render(ctx context.Context, n fsm.NodeWork, c fsm.ClusterWork, i
 	if image.Recipe == "" {
 		return out, fmt.Errorf("render seed of node %s: its image is not here", n.Node)
 	}
-	recipe, err := a.resolve(ctx, c.Rolls, c.Packages, n.Appliance)
+	names, packages := n.Software(c)
+	recipe, err := a.resolve(ctx, names, packages, n.Appliance)
 	if err != nil {
 		return out, fmt.Errorf("resolve rolls of node %s: %w", n.Node, err)
 	}
@@ -108,6 +109,7 @@ func clusterData(c fsm.ClusterWork, site rolls.Site) (rolls.Cluster, error) {
 			Private: rolls.NIC{MAC: n.PrivateMAC, Address: n.PrivateIP + plen, DNS: site.Resolvers},
 		}
 		if n.Role == api.RoleFrontend {
+			node.Successor = n.Successor
 			node.Public = &rolls.NIC{MAC: n.PublicMAC, Address: n.PublicIP + "/" + strconv.Itoa(c.PublicBits), Gateway: c.PublicGateway, DNS: site.Resolvers}
 		} else {
 			node.Private.Gateway = frontend

@@ -133,7 +133,7 @@ func (a *Agent) measure(ctx context.Context, n fsm.NodeWork, c fsm.ClusterWork) 
 	began, now := time.Now(), was
 	// Only the node's own file systems: one that is served by another node may hang.
 	systems, err := a.df(ctx, n, "--type=ext4", "--type=xfs", "--type=btrfs")
-	if err == nil && n.Frontend && slices.ContainsFunc(c.Rolls, func(r string) bool { return strings.HasPrefix(r, "scratch@") }) {
+	if names, _ := n.Software(c); err == nil && n.Frontend && slices.ContainsFunc(names, func(r string) bool { return strings.HasPrefix(r, "scratch@") }) {
 		shared, err := a.df(ctx, n, scratchPath)
 		if err != nil {
 			shared = was.systems

@@ -204,7 +204,7 @@ func TestAChangeNamesNewerVersionsOfItsRolls(t *testing.T) {
 	}
 	add("1.1")
 	for name, want := range map[string][]string{"free": {"tools@1.1"}, "pinned": nil} {
-		if p, err := r.Control.PlanChange(t.Context(), op, ids[name], api.Change{}); err != nil || len(p.Fields) > 0 || !slices.Equal(p.NewerRolls, want) {
+		if p, err := r.Control.PlanChange(t.Context(), op, ids[name], api.Change{}, ""); err != nil || len(p.Fields) > 0 || !slices.Equal(p.NewerRolls, want) {
 			t.Errorf("%s: %+v, %v", name, p, err)
 		}
 	}

@@ -124,7 +124,7 @@ func waiting(v *fsm.View, recipe string) []fsm.Reservation {
 		if r.State != api.StateBooked && r.State != api.StateProvisioning {
 			continue
 		}
-		if latest && slices.Contains(slices.Collect(maps.Values(r.Recipes)), recipe) || slices.Contains(users, r.ID) {
+		if latest && r.Rollout == nil && slices.Contains(slices.Collect(maps.Values(r.Recipes)), recipe) || slices.Contains(users, r.ID) {
 			out = append(out, r)
 		}
 	}

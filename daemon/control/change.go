@@ -40,8 +40,8 @@ func (c *Control) change(ctx context.Context, who caller.Caller, q request, id s
 }
 
 // PlanChange returns what Change would do, and does nothing.
-func (c *Control) PlanChange(ctx context.Context, who caller.Caller, id string, ch api.Change) (api.ChangePlan, error) {
-	a := &plan.Change{ID: id, Change: ch, Sees: who.Sees}
+func (c *Control) PlanChange(ctx context.Context, who caller.Caller, id string, ch api.Change, lossOf string) (api.ChangePlan, error) {
+	a := &plan.Change{ID: id, Change: ch, LossOf: lossOf, Sees: who.Sees}
 	if _, err := c.preview(ctx, a); err != nil && !errors.Is(err, plan.ErrNothingToDo) {
 		return api.ChangePlan{}, err
 	}

@@ -95,14 +95,14 @@ func TestWhatEachChangeDoesInEachState(t *testing.T) {
 		"nothing":  {Name: new("lab")},
 	}
 	order := []string{"name", "start", "extend", "shorten", "grow", "shrink", "remove", "frontend", "disk", "rolls", "atEnd", "notify", "cores", "nothing"}
-	in, roll, no, lose, repl := api.HowInPlace, api.HowRolling, string(api.CodeConflict), api.HowLosesData, api.HowReplace
+	in, roll, no, repl := api.HowInPlace, api.HowRolling, string(api.CodeConflict), api.HowReplace
 	want := map[string][]string{
 		"waitlisted":   {in, in, in, in, in, in, no, in, in, in, in, in, in, ""},
 		"booked":       {in, in, in, in, in, in, no, in, in, in, in, in, in, ""},
 		"provisioning": {in, no, in, in, no, no, no, no, no, repl, in, in, no, ""},
-		"active":       {in, no, in, in, roll, roll, roll, no, no, lose, in, in, roll, ""},
-		"parked":       {in, no, no, no, no, no, no, repl, no, no, in, in, repl, ""},
-		"kept":         {in, in, in, in, no, no, no, repl, no, no, in, in, repl, ""},
+		"active":       {in, no, in, in, roll, roll, roll, no, no, roll, in, in, roll, ""},
+		"parked":       {in, no, no, no, no, no, no, repl, no, roll, in, in, repl, ""},
+		"kept":         {in, in, in, in, no, no, no, repl, no, roll, in, in, repl, ""},
 	}
 	for state, hows := range want {
 		for i, field := range order {
@@ -112,7 +112,7 @@ func TestWhatEachChangeDoesInEachState(t *testing.T) {
 					id := inState(t, r, state)
 					before := booked(t, r, id)
 					got := ""
-					plan, err := r.Control.PlanChange(t.Context(), caller.Caller{Grants: operators}, id, changes[field])
+					plan, err := r.Control.PlanChange(t.Context(), caller.Caller{Grants: operators}, id, changes[field], "")
 					if err != nil {
 						got = string(problem(t, err, api.CodeConflict).Code)
 					} else if len(plan.Fields) > 0 {
@@ -142,7 +142,10 @@ func TestWhatEachChangeDoesInEachState(t *testing.T) {
 
 func TestDataIsLostOnlyWhenItsNameIsTyped(t *testing.T) {
 	r := controltest.New(t, controltest.Options{})
-	id := inState(t, r, "active")
+	spec := controltest.Spec("lab", 2)
+	spec.Rolls = []string{"base@1.2", "slurm"} // its frontend cannot be renewed
+	id := reserve(t, r, spec).ID
+	r.Settle()
 	ch := api.Change{Rolls: &[]string{"users"}}
 	for _, typed := range []string{"", "lba"} {
 		_, err := r.Control.Change(t.Context(), caller.Caller{Name: "op", Grants: operators}, id, ch, typed)
@@ -204,13 +207,13 @@ func TestLongestPossibleEndIsPossibleAndAMinuteLaterIsNot(t *testing.T) {
 					other.Slot.Start = "2000-01-03T10:00Z"
 				}
 				reserve(t, r, other)
-				_, err := r.Control.PlanChange(t.Context(), caller.Caller{Grants: memberOf("studio")}, res.ID, api.Change{Extend: new("4d")})
+				_, err := r.Control.PlanChange(t.Context(), caller.Caller{Grants: memberOf("studio")}, res.ID, api.Change{Extend: new("4d")}, "")
 				p := problem(t, err, api.CodeNoFit)
 				text := fmt.Sprint(p.Detail, p.Reasons, p.Next)
 				if p.Until == "" || strings.Contains(text, "secret") || strings.Contains(text, "elsewhere") || !strings.Contains(text, "others") {
 					t.Fatalf("the problem is %+v: want until when, who blocks it, and no other project's names", p)
 				}
-				_, err = r.Control.PlanChange(t.Context(), caller.Caller{Grants: operators}, res.ID, api.Change{Extend: new("4d")})
+				_, err = r.Control.PlanChange(t.Context(), caller.Caller{Grants: operators}, res.ID, api.Change{Extend: new("4d")}, "")
 				if p := problem(t, err, api.CodeNoFit); !strings.Contains(fmt.Sprint(p.Reasons), "secret of project elsewhere") {
 					t.Errorf("who may see it reads %v", p.Reasons)
 				}
@@ -222,7 +225,7 @@ func TestLongestPossibleEndIsPossibleAndAMinuteLaterIsNot(t *testing.T) {
 				if err != nil || x.Until == nil || !x.Until.Equal(until) || strings.Contains(fmt.Sprint(x.Blocked), "secret") || len(x.Blocked) == 0 {
 					t.Errorf("explain says until %v, blocked by %v, %v; the refusal %v", x.Until, x.Blocked, err, until)
 				}
-				if _, err := r.Control.PlanChange(t.Context(), caller.Caller{Grants: memberOf("studio")}, res.ID, api.Change{End: new(until.Add(time.Minute).Format(time.RFC3339))}); err == nil {
+				if _, err := r.Control.PlanChange(t.Context(), caller.Caller{Grants: memberOf("studio")}, res.ID, api.Change{End: new(until.Add(time.Minute).Format(time.RFC3339))}, ""); err == nil {
 					t.Error("a minute more is possible, too")
 				}
 				if now := mustChange(t, r, res.ID, api.Change{End: &p.Until}); !now.End.Equal(until) {
@@ -274,7 +277,7 @@ func TestWorkersThatLeaveComeBackWhenTheyAreWantedAgain(t *testing.T) {
 	if _, err := change(t, r, id, api.Change{Remove: []string{"compute-1"}}); err == nil {
 		t.Error("the last worker may leave")
 	}
-	plan, err := r.Control.PlanChange(t.Context(), caller.Caller{Grants: operators}, id, api.Change{Workers: map[string]int{"compute": 3}})
+	plan, err := r.Control.PlanChange(t.Context(), caller.Caller{Grants: operators}, id, api.Change{Workers: map[string]int{"compute": 3}}, "")
 	if err != nil || !slices.ContainsFunc(plan.Fields, func(f api.FieldChange) bool { return f.Field == "workers stay" && f.How == api.HowInPlace }) {
 		t.Errorf("the dry run says %+v, %v", plan.Fields, err)
 	}

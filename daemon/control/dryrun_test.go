@@ -104,7 +104,7 @@ func (l *limited) changeOne(all []fsm.Reservation) attempt {
 	id, ch := all[rapid.IntRange(0, len(all)-1).Draw(l.rt, "which")].ID, l.change()
 	return func(dry bool) (string, error) {
 		if dry {
-			p, err := l.r.Control.PlanChange(l.t.Context(), owner, id, ch)
+			p, err := l.r.Control.PlanChange(l.t.Context(), owner, id, ch, "")
 			return slotAndNodes(p.Start, p.End, len(p.Nodes)), err
 		}
 		r, err := l.r.Control.Change(l.t.Context(), owner, id, ch, "")

@@ -170,7 +170,7 @@ func (h *history) change(ctx context.Context, p picker) error {
 	case 7:
 		ch.Frontend = &api.NodeShape{CPUs: 1 + p.n("front", 3)}
 	}
-	plan, dry := h.r.Control.PlanChange(context.Background(), caller.Caller{Grants: operators}, r.ID, ch)
+	plan, dry := h.r.Control.PlanChange(context.Background(), caller.Caller{Grants: operators}, r.ID, ch, "")
 	now, err := h.r.Control.Change(ctx, caller.Caller{Name: "op", Grants: operators}, r.ID, ch, r.Name)
 	if (err == nil) != (dry == nil) {
 		h.tb.Fatalf("the dry run says %v, the change %v\n%s", dry, err, strings.Join(h.log, "\n"))

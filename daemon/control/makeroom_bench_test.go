@@ -85,7 +85,7 @@ func (c *calendar) runs(b *testing.B) {
 			ch := api.Change{Extend: new(fmt.Sprintf("%dd", days))}
 			n := 0
 			for b.Loop() {
-				if _, err := c.Control.PlanChange(b.Context(), caller.Caller{Grants: operators}, res.ID, ch); err != nil {
+				if _, err := c.Control.PlanChange(b.Context(), caller.Caller{Grants: operators}, res.ID, ch, ""); err != nil {
 					refused++
 				}
 				n++

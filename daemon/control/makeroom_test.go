@@ -90,7 +90,7 @@ func onThree(t *testing.T, f func(t *testing.T, r *controltest.Rig, lab *fsm.Res
 func TestExtensionMovesThePromiseThatIsInItsWay(t *testing.T) {
 	onThree(t, func(t *testing.T, r *controltest.Rig, lab *fsm.Reservation, host, other string) {
 		p := elsewhere(t, r, "secret", host, at(4*time.Hour, "2h"))
-		plan, err := r.Control.PlanChange(t.Context(), caller.Caller{Grants: memberOf("studio")}, lab.ID, api.Change{Extend: new("3h")})
+		plan, err := r.Control.PlanChange(t.Context(), caller.Caller{Grants: memberOf("studio")}, lab.ID, api.Change{Extend: new("3h")}, "")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -115,7 +115,7 @@ func TestExtensionMovesThePromiseThatIsInItsWay(t *testing.T) {
 func TestExtensionMovesNobodyWhoIsNotInItsWay(t *testing.T) {
 	onThree(t, func(t *testing.T, r *controltest.Rig, lab *fsm.Reservation, host, _ string) {
 		p := elsewhere(t, r, "secret", host, at(6*time.Hour, "2h"))
-		plan, err := r.Control.PlanChange(t.Context(), caller.Caller{Grants: memberOf("studio")}, lab.ID, api.Change{Extend: new("3h")})
+		plan, err := r.Control.PlanChange(t.Context(), caller.Caller{Grants: memberOf("studio")}, lab.ID, api.Change{Extend: new("3h")}, "")
 		if err != nil || strings.Contains(fmt.Sprint(plan.Fields), "others") {
 			t.Fatalf("the dry run says %v, %v", plan.Fields, err)
 		}
@@ -130,7 +130,7 @@ func TestExtensionMovesTwoPromisesWhereItNeedsTo(t *testing.T) {
 	onThree(t, func(t *testing.T, r *controltest.Rig, lab *fsm.Reservation, host, other string) {
 		a := elsewhere(t, r, "a", host, at(4*time.Hour, "1h"))
 		b := elsewhere(t, r, "b", host, at(7*time.Hour, "1h"))
-		plan, err := r.Control.PlanChange(t.Context(), caller.Caller{Grants: memberOf("studio")}, lab.ID, api.Change{Extend: new("8h")})
+		plan, err := r.Control.PlanChange(t.Context(), caller.Caller{Grants: memberOf("studio")}, lab.ID, api.Change{Extend: new("8h")}, "")
 		if err != nil || !strings.Contains(fmt.Sprint(plan.Fields), "2 bookings of others move to other hosts") {
 			t.Fatalf("the dry run says %v, %v", plan.Fields, err)
 		}
@@ -157,7 +157,7 @@ func TestRefusedExtensionNamesOnlyWhatCannotMoveAndTheLongestEnd(t *testing.T) {
 		if now := booked(t, r, goes.ID); now.Modified != goes.Modified {
 			t.Error("a refusal moved somebody")
 		}
-		_, err = r.Control.PlanChange(t.Context(), caller.Caller{Grants: memberOf("studio")}, lab.ID, api.Change{Extend: new("9h")})
+		_, err = r.Control.PlanChange(t.Context(), caller.Caller{Grants: memberOf("studio")}, lab.ID, api.Change{Extend: new("9h")}, "")
 		if text := problem(t, err, api.CodeNoFit).Error(); strings.Contains(text, "elsewhere") || !strings.Contains(text, "others hold it") {
 			t.Errorf("one who may not see it reads %s", text)
 		}

@@ -151,7 +151,7 @@ func TestARunningClusterKeepsItsDisksUntilPackagesAreKnown(t *testing.T) {
 		ch := api.Change{Packages: &[]string{"gfortran"}}
 		_, err := change(t, r, id, ch)
 		p := problem(t, err, api.CodeConflict)
-		command := "vcnctl image build --rolls slurm --packages gfortran --appliances frontend,worker"
+		command := "vcnctl image build --os debian-12 --rolls slurm --packages gfortran --appliances frontend,worker"
 		if !strings.Contains(p.Detail, "it has no lists") || !strings.HasSuffix(p.Next, command) {
 			t.Errorf("refused with %+v", p)
 		}
@@ -167,19 +167,15 @@ func TestARunningClusterKeepsItsDisksUntilPackagesAreKnown(t *testing.T) {
 
 func TestWhatAChangeOfPackagesDoesInEachState(t *testing.T) {
 	for state, want := range map[string]string{
-		"waitlisted": api.HowInPlace, "booked": api.HowInPlace, "provisioning": api.HowReplace, "active": api.HowLosesData,
-		"parked": string(api.CodeConflict), "kept": string(api.CodeConflict),
+		"waitlisted": api.HowInPlace, "booked": api.HowInPlace, "provisioning": api.HowReplace, "active": api.HowRolling,
+		"parked": api.HowRolling, "kept": api.HowRolling,
 	} {
 		t.Run(state, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				r := controltest.New(t, controltest.Options{Packages: archive{"gfortran"}})
 				id := inState(t, r, state)
 				before := booked(t, r, id)
-				plan, err := r.Control.PlanChange(t.Context(), caller.Caller{Grants: operators}, id, api.Change{Packages: &[]string{"gfortran"}})
-				if want == string(api.CodeConflict) {
-					problem(t, err, api.CodeConflict)
-					return
-				}
+				plan, err := r.Control.PlanChange(t.Context(), caller.Caller{Grants: operators}, id, api.Change{Packages: &[]string{"gfortran"}}, "")
 				if err != nil || len(plan.Fields) != 1 || plan.Fields[0].Field != "packages" || plan.Fields[0].How != want {
 					t.Fatalf("the plan is %+v, %v", plan.Fields, err)
 				}
@@ -187,7 +183,7 @@ func TestWhatAChangeOfPackagesDoesInEachState(t *testing.T) {
 				if err != nil || maps.Equal(now.Recipes, before.Recipes) || !slices.Equal(now.Rolls, before.Rolls) {
 					t.Fatalf("changed to %v, %v", now, err)
 				}
-				if plan, err := r.Control.PlanChange(t.Context(), caller.Caller{Grants: operators}, id, api.Change{Packages: &[]string{"gfortran"}}); err != nil || len(plan.Fields) > 0 {
+				if plan, err := r.Control.PlanChange(t.Context(), caller.Caller{Grants: operators}, id, api.Change{Packages: &[]string{"gfortran"}}, ""); err != nil || len(plan.Fields) > 0 {
 					t.Errorf("the same again would change %+v, %v", plan.Fields, err)
 				}
 			})

@@ -27,7 +27,7 @@ func (c *Control) Power(ctx context.Context, who caller.Caller, id string, req a
 	})
 }
 
-// Reinstall gives workers new disks, once no job runs on them.
+// Reinstall gives nodes new disks: workers once no job runs on them, and the frontend once it has packed its state.
 func (c *Control) Reinstall(ctx context.Context, who caller.Caller, id string, req api.ReinstallRequest) (*fsm.Reservation, error) {
 	if errs := req.Validate(); len(errs) > 0 {
 		return nil, api.Invalid("", errs)
@@ -37,7 +37,7 @@ func (c *Control) Reinstall(ctx context.Context, who caller.Caller, id string, r
 		Reinstall api.ReinstallRequest
 	}{id, req}
 	return c.commandNodes(ctx, who, id, asked, func(r *fsm.Reservation, q fsm.Requested) (_ fsm.Command, err error) {
-		if err := nodesProblem(r, req.Nodes, func(n *fsm.Node) string { return fsm.ReinstallRefused(r, n) }); err != nil {
+		if err := nodesProblem(r, req.Nodes, func(n *fsm.Node) string { return c.reinstallRefused(r, n) }); err != nil {
 			return nil, err
 		}
 		cmd := fsm.NodeReinstall{ID: id, Requested: q, AtOnce: req.AtOnce, By: who.Name}
@@ -52,6 +52,22 @@ func (c *Control) Reinstall(ctx context.Context, who caller.Caller, id string, r
 		cmd.Volumes, err = plan.NewDisks(id, req.Nodes)
 		return cmd, err
 	})
+}
+
+// reinstallRefused says why a node cannot get a new disk, or is empty.
+func (c *Control) reinstallRefused(r *fsm.Reservation, n *fsm.Node) string {
+	if why := fsm.ReinstallRefused(r, n); why != "" || n.Role == api.RoleWorker {
+		return why
+	}
+	v := c.cfg.State.View()
+	why := c.planner.FrontendStays(v, r)
+	if why == "" && !v.KnowsRollouts() {
+		why = "not all hosts are upgraded yet"
+	}
+	if why != "" {
+		return n.Name + " cannot get a new disk: " + why
+	}
+	return ""
 }
 
 // commandNodes commits the command that decide makes for the nodes of a reservation. asked tells the

@@ -71,7 +71,7 @@ func (c *Control) Roll(ctx context.Context, who caller.Caller, ref string) (api.
 	for _, a := range r.Appliances() {
 		apply := r.Apply[a]
 		part := api.RollPart{Appliance: a, Packages: apply.Packages, PackagesOn: apply.PackagesOn, Services: apply.Enable, Masked: apply.Disable,
-			Kernel: apply.Kernel, Scripts: apply.Scripts, FirstRun: apply.FirstRun, Ready: apply.Ready, Reload: apply.Reload}
+			Kernel: apply.Kernel, Scripts: apply.Scripts, FirstRun: apply.FirstRun, Ready: apply.Ready, Reload: apply.Reload, Keep: apply.Keep}
 		for _, f := range slices.Concat(apply.Files, apply.Seed) {
 			part.Files = append(part.Files, f.Path)
 		}
@@ -92,9 +92,13 @@ func showRoll(catalog *rolls.Catalog, r *rolls.Roll, added []fsm.AddedRoll) api.
 	return out
 }
 
-// Apps returns the web applications of a reservation's rolls.
+// Apps returns the web applications of the rolls that a reservation's frontend has.
 func (c *Control) Apps(r fsm.Reservation) []api.RollApp {
-	return showApps(c.planner.Catalog(r.Project).Apps(r.Rolls))
+	names := r.Rolls
+	if r.Rollout != nil {
+		names, _ = c.cfg.State.View().Software(&r, &r.Nodes[0])
+	}
+	return showApps(c.planner.Catalog(r.Project).Apps(names))
 }
 
 func showApps(apps []rolls.App) (out []api.RollApp) {

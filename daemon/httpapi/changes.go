@@ -36,7 +36,7 @@ type changeIn struct {
 	FindIn
 	Key           string `header:"Idempotency-Key" maxLength:"200" doc:"any text, new for each new request; remembered for a day"`
 	DryRun        bool   `query:"dryRun" doc:"only say what would be changed, and how"`
-	AllowDataLoss string `query:"allowDataLoss" maxLength:"100" doc:"the reservation's name: yes, what is on its disks may be deleted"`
+	AllowDataLoss string `query:"allowDataLoss" maxLength:"100" doc:"the reservation's name: yes, what is on its disks may be deleted. With it, other rolls or packages reach all nodes of a running cluster at once, and its jobs are lost"`
 	RawBody       []byte
 }
 
@@ -58,7 +58,7 @@ func (s *Server) changeReservation(ctx context.Context, in *changeIn) (*anyOut, 
 		return nil, err
 	}
 	if in.DryRun {
-		plan, err := s.cfg.Control.PlanChange(ctx, who, r.ID, ch)
+		plan, err := s.cfg.Control.PlanChange(ctx, who, r.ID, ch, in.AllowDataLoss)
 		if err != nil {
 			return nil, err
 		}

@@ -93,7 +93,9 @@ func TestChangeIsPlannedAndThenMade(t *testing.T) {
 
 func TestChangeThatLosesDataWantsTheName(t *testing.T) {
 	w := newWorld(t, controltest.Options{}, 1)
-	w.reserve(controltest.Spec("lab", 1))
+	spec := controltest.Spec("lab", 1)
+	spec.Rolls = append(spec.Rolls, "base@1.2") // its frontend cannot be renewed
+	w.reserve(spec)
 	w.rig.Settle()
 	one := api.PathReservations + "/lab"
 	body := `{"rolls":["home"]}`

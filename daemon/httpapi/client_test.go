@@ -110,8 +110,11 @@ func TestTheClientAndTheServerAgreeOnParking(t *testing.T) {
 	must[api.Reservation](t)(c.Reserve(ctx, spec, ""))
 	w.rig.Settle()
 	rolls := []string{"home"}
-	if _, err := c.Change(ctx, "lab", api.Change{Rolls: &rolls}, ""); codeOf(err) != api.CodeDataLoss {
-		t.Errorf("a change that loses data: %v", err)
+	if p := must[api.ChangePlan](t)(c.PlanChangeAllowing(ctx, "lab", api.Change{Rolls: &rolls}, "lab")); !p.LosesData {
+		t.Errorf("with a loss of data allowed, the plan is %+v", p)
+	}
+	if r := must[api.Reservation](t)(c.Change(ctx, "lab", api.Change{Rolls: &rolls}, "")); r.Rollout == nil || r.Rollout.Command == "" || !r.Nodes[1].Outdated {
+		t.Errorf("with other rolls its rollout is %+v", r.Rollout)
 	}
 	w.advance()
 	must[api.Reservation](t)(c.Park(ctx, "lab", api.ParkRequest{For: "2d"}))

@@ -85,7 +85,6 @@ func TestAChangeFromADateOnReachesAllOrNone(t *testing.T) {
 		for _, c := range []struct{ from, body, want string }{
 			{"now", grow, "1 of 3 dates cannot take this change"},
 			{"now", `{"start":"23:59"}`, "its start is over"},
-			{"now", `{"rolls":["ganglia"]}`, "deletes what is on its disks"},
 			{"now", remove, "an account of one of these dates"},
 			{"soon", grow, "a day such as"},
 			{"2200-01-01", grow, "has no date left"},

@@ -40,9 +40,10 @@ func (s *Server) registerNodes() {
 		"It is done to all nodes that are named, or to none. Their disks stay. Nodes are asked to power off, and are cut off after a minute. "+
 			"A node that is stopped keeps its place, and stays off until it is started, or its cluster is parked. "+
 			"With an Idempotency-Key, repeating the same request restarts nothing again.", 202, caller.Power, http.StatusNotFound)), s.power)
-	addBody[api.ReinstallRequest](s, repeats(withKey, operation("reinstallNodes", http.MethodPost, one+"/reinstall", "Give workers new disks",
-		"It is done to all workers that are named, or to none. Each is drained first, as one that leaves the cluster. Then it gets a new disk from the image that it was made from, "+
-			"and starts under the same name, addresses and keys. What was on its old disk is lost. The frontend is refused, since it has the homes. "+
+	addBody[api.ReinstallRequest](s, repeats(withKey, operation("reinstallNodes", http.MethodPost, one+"/reinstall", "Give nodes new disks",
+		"It is done to all nodes that are named, or to none. A worker is drained first, as one that leaves the cluster. Then it gets a new disk from the latest image of the cluster's rolls and packages, "+
+			"and starts under the same name, addresses and keys. What was on its old disk is lost. "+
+			"The frontend takes along what its rolls keep, such as the queue; it is refused if the homes are on its own disk. "+
 			"Asking again for a worker that still drains changes its deadline.", 202, caller.Reinstall, http.StatusNotFound)), s.reinstall)
 	add(s, operation("nodeConsole", http.MethodGet, one+"/nodes/{node}/console", "What a node wrote to its serial console",
 		"The last lines; or, with after, what follows, at most 1 MiB of it. If nothing follows yet, the answer waits for it, at most as long as wait. "+

@@ -107,7 +107,6 @@ func TestWorkersGetNewDisksAndNobodyElse(t *testing.T) {
 		status      int
 		says        string
 	}{
-		"the frontend":      {studio, `{"nodes":["compute-0","frontend"]}`, 409, "has the homes of all users"},
 		"no such node":      {studio, `{"nodes":["compute-9"]}`, 422, "a node of lab: frontend, compute-0, compute-1"},
 		"a wrong deadline":  {studio, `{"nodes":["compute-0"],"deadline":"soon"}`, 422, "0s to 1y"},
 		"no nodes":          {studio, `{}`, 422, "names of nodes"},

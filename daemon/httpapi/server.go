@@ -57,7 +57,7 @@ type Control interface {
 	TakeOffer(ctx context.Context, who caller.Caller, id, name string) (*fsm.Reservation, error)
 	ApprovalControl
 	Change(ctx context.Context, who caller.Caller, id string, ch api.Change, lossOf string) (*fsm.Reservation, error)
-	PlanChange(ctx context.Context, who caller.Caller, id string, ch api.Change) (api.ChangePlan, error)
+	PlanChange(ctx context.Context, who caller.Caller, id string, ch api.Change, lossOf string) (api.ChangePlan, error)
 	CreateCodes(ctx context.Context, who caller.Caller, id string, req api.CodesRequest) ([]api.KeyCode, error)
 	RevokeCode(ctx context.Context, who caller.Caller, id, account string) error
 	SetKey(ctx context.Context, code string, req api.KeyRequest) (*fsm.Reservation, string, error)

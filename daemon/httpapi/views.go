@@ -60,15 +60,24 @@ func (s *shower) reservation(r fsm.Reservation) api.Reservation {
 	} else if r.OwnsHomes() {
 		out.HomeDisk = r.Spec.HomeSize()
 	}
+	outdated := map[string]bool{}
+	if out.Rollout = s.v.Rollout(&r); out.Rollout != nil {
+		for _, name := range out.Rollout.Outdated {
+			outdated[name] = true
+		}
+	}
 	for _, n := range r.Nodes {
 		state, stopped := n.Shown()
+		if n.Role == api.RoleFrontend && n.Renewal != nil && state == fsm.NodeReady {
+			n.Message = "it packs the state of its services"
+		}
 		config, why := s.v.Config(&r, &n)
 		out.Nodes = append(out.Nodes, api.Node{
 			Name: n.Name, Role: n.Role, Host: s.host(n.Host), Storage: s.host(n.Location().Server()),
 			PrivateIP: n.PrivateIP, PublicIP: n.PublicIP, MAC: n.PrivateMAC, HostKey: s.hostKey(r, n.Name),
 			CPUs: n.CPUs, Memory: api.Quantity(n.MemoryBytes), Disk: api.Quantity(n.DiskBytes), MemoryBytes: n.MemoryBytes, DiskBytes: n.DiskBytes,
 			Generation: n.Generation, State: state, Stopped: stopped, Renewing: n.Renews() || n.Queued != nil, Since: n.Since, Message: n.Message,
-			Config: config, ConfigMessage: why, DiskWarning: n.Full,
+			Config: config, ConfigMessage: why, DiskWarning: n.Full, Outdated: outdated[n.Name], NotRenewed: n.Unrenewed,
 		})
 		if n.Role == api.RoleFrontend && n.PublicIP != "" {
 			out.Frontend = &api.Frontend{Address: n.PublicIP, HostKey: s.hostKey(r, n.Name), Former: r.FormerAddress}

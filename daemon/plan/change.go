@@ -30,6 +30,8 @@ type changePlan struct {
 	r    fsm.Reservation
 	ch   api.Change
 	sees func(project string) bool
+	// confirmed says that the caller accepts a loss of data.
+	confirmed bool
 
 	cmd      fsm.ReservationChange
 	times    slotTimes
@@ -66,7 +68,7 @@ func (a *Change) propose(r *round) (*Proposal, error) {
 	switch {
 	case len(w.fields) == 0:
 		return nil, ErrNothingToDo
-	case w.losesData() && a.LossOf != w.r.Name && !r.dry:
+	case w.losesData() && !w.confirmed && !r.dry:
 		r.drop(w.proposal)
 		return nil, &Refusal{Code: api.CodeDataLoss, Detail: "this change deletes what is on the disks of " + w.r.Name,
 			Reasons: w.losses(), Next: fmt.Sprintf("confirm it with --allow-data-loss %s (or ?allowDataLoss=%s); --dry-run shows the whole plan", w.r.Name, w.r.Name)}
@@ -108,6 +110,7 @@ func (a *Change) workOut(r *round, m relocations) (*changePlan, error) {
 		return nil, NoReservation(a.ID)
 	}
 	w := &changePlan{round: r, v: v, r: was, ch: a.Change.Defaults(), sees: a.Sees, times: timesOf(&was), moves: m, proposal: r.keep(nil, nil)}
+	w.confirmed = a.LossOf == was.Name
 	if !was.Live() || was.State == api.StateEnding {
 		return nil, w.conflict("it is "+string(was.State), "only what has not ended can be changed")
 	}

@@ -36,7 +36,7 @@ func (w *changePlan) content() error {
 	if err := w.noteSoftware(d); err != nil {
 		return err
 	}
-	if !w.r.Kept || len(w.ch.Workers)+len(w.ch.AddGroups) > 0 { // disks that exist need no image
+	if !w.r.Kept || w.cmd.Rollout != nil || len(w.ch.Workers)+len(w.ch.AddGroups) > 0 { // disks that exist need no image
 		w.mu.Lock()
 		w.cmd.Images = w.images(w.v, []*draft{d})
 		w.mu.Unlock()
@@ -62,6 +62,7 @@ func (w *changePlan) software() (*draft, error) {
 	if w.ch.Rolls != nil || groupsRollGoes || sortedText(w.r.Spec.Packages) != sortedText(spec.Packages) {
 		err := d.resolveRolls(w.recipes)
 		if err == nil {
+			d = w.keepVersions(d)
 			d.unchecked, err = w.checkSoftware(d)
 		}
 		return d, err
@@ -105,24 +106,38 @@ func (w *changePlan) noteSoftware(d *draft) error {
 	}
 	how, note := api.HowInPlace, "images are built before the start"
 	made := slices.ContainsFunc(w.v.Volumes(w.r.ID), func(v fsm.Volume) bool { return v.Made })
+	said, rolling := "", false
+	if w.mayRollOut() && (made || w.r.Kept) {
+		said, rolling = w.rollOut(d)
+	}
 	switch {
+	case rolling:
+		how, note = api.HowRolling, said
 	case w.r.Running() && !made:
 		how, note = api.HowReplace, "no node has a disk yet: provisioning begins anew"
 	case w.r.Running() && d.unchecked != "" && has != "": // it would lose its disks, and might get no new ones
 		return w.conflict(d.unchecked, "an operator builds the images first, then it can be changed: "+buildCommand(d.spec, d.recipes))
 	case w.r.Running():
-		how, note = api.HowLosesData, "every node gets a new disk of the new image: homes and everything else on the disks is deleted"
+		how, note = api.HowLosesData, strings.TrimPrefix(said+"; so every node gets a new disk of the new image: "+w.lostWithDisks(), "; so ")
 	case w.r.Kept:
 		held := "its disks are kept and hold the rolls " + strings.Join(w.r.Rolls, " ")
 		if had != "" {
 			held += " and the packages " + had
 		}
-		return w.conflict(held, "reserve a new cluster with the other software")
+		return w.conflict(strings.TrimSuffix(held+"; "+said, "; "), "reserve a new cluster with the other software")
 	}
-	w.cmd.Reinstall = w.r.Running()
+	w.cmd.Reinstall = w.r.Running() && !rolling
 	w.note("rolls", strings.Join(w.r.Rolls, " "), strings.Join(d.rolls, " "), how, note)
 	w.note("packages", had, has, how, note)
 	return nil
+}
+
+// lostWithDisks says what is lost when all nodes get new disks at once.
+func (w *changePlan) lostWithDisks() string {
+	if w.r.HomesApart() {
+		return "jobs, the queue and everything else on the nodes' own disks is deleted; the homes stay"
+	}
+	return "homes and everything else on the disks is deleted"
 }
 
 // newerRolls returns the latest versions of the rolls that the specification names without a version,

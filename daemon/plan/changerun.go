@@ -245,6 +245,9 @@ func (w *changePlan) bind(fresh []fsm.Node) (err error) {
 	case len(w.ch.Users) > 0:
 		w.cmd.Binding, err = w.accountSecrets(&r)
 	}
+	if err == nil && w.cmd.Rollout != nil {
+		err = w.rolloutSecrets()
+	}
 	return err
 }
 

@@ -25,7 +25,7 @@ const chapAlphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz012345
 func (p *Planner) binding(r *fsm.Reservation, nodes []fsm.Node) (fsm.Binding, error) {
 	var b fsm.Binding
 	appliances := map[string]bool{}
-	var recipes []rolls.Recipe
+	recipes := p.recipesInUse(r)
 	for i := range nodes {
 		n := &nodes[i]
 		v, err := newVolume(r.ID, n)
@@ -63,7 +63,7 @@ func (p *Planner) accountSecrets(r *fsm.Reservation) (fsm.Binding, error) {
 	if err != nil {
 		return b, fmt.Errorf("resolve rolls %v: %w", r.Rolls, err)
 	}
-	if b.Secrets, err = rolls.MakeSecrets([]rolls.Recipe{res.recipe}, nil, accountNames(r), rand.Reader); err != nil {
+	if b.Secrets, err = rolls.MakeSecrets(append(p.recipesInUse(r), res.recipe), nil, accountNames(r), rand.Reader); err != nil {
 		return b, fmt.Errorf("make secrets: %w", err)
 	}
 	return b, nil

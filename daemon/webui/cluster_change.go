@@ -27,6 +27,7 @@ var done = map[string]string{
 	"group": "The group is added.", "volumes": "The data volumes are being changed.",
 	"leave": "The worker leaves.", "homes": "The homes are being changed.",
 	"restart": "The node restarts.", "stop": "The node is being stopped.", "start": "The node starts.",
+	"renew":     "The frontend gets a new disk.",
 	"reinstall": "The worker gets a new disk when its jobs are done.", "time": "The booking has its new time.",
 }
 
@@ -164,7 +165,13 @@ func sureOf(c api.Reservation, v *visit, do, of string) (sureBody, error) {
 		b.Title, b.Button = "Remove "+of+" from "+c.Name+"?", "Remove the worker"
 		b.Lost = []string{"It gets no new jobs, and leaves when those that run there are done. Its disk is deleted then."}
 		b.Command = command("vcnctl", "shrink", c.Name, "--remove", of)
-	case do == "reinstall" && isNode && of != api.FrontendName:
+	case do == "reinstall" && of == api.FrontendName:
+		b.Title, b.Button = "Renew the frontend of "+c.Name+"?", "Renew it"
+		b.Lost = []string{"Whoever is logged in is cut off. Jobs on workers go on, and wait for their files until the frontend is back.",
+			"It starts with a new disk of the latest image. What people installed or changed on the old one is lost.",
+			"The homes, the queue, the accounting and the host key stay."}
+		b.Command = command("vcnctl", "node", do, c.Name, of)
+	case do == "reinstall" && isNode:
 		b.Title, b.Button = "Reinstall "+of+" of "+c.Name+"?", "Reinstall it"
 		b.Lost = []string{"It gets no new jobs. When those that run there are done, its disk is deleted, and it starts with a new one.", "The homes stay."}
 		b.Command = command("vcnctl", "node", do, c.Name, of)
@@ -266,6 +273,9 @@ func (s *Server) doSure(w http.ResponseWriter, r *http.Request, v *visit) error 
 		}
 		s.render(w, body.Problem.Status, "cluster-sure", view{Title: body.Title, Section: "clusters", Who: v, Zone: v.Zone, Body: body})
 		return nil
+	}
+	if do == "reinstall" && of == api.FrontendName {
+		do = "renew"
 	}
 	leadBack(w, r, do, "/clusters/"+c.ID)
 	return nil

@@ -54,6 +54,7 @@ func (b clusterBody) NodeActions(n nodeLoad) []nodeAction {
 	add(up, "Restart", api.PowerRestart)
 	add(up && runs, "Stop", api.PowerStop)
 	add(worker, "Reinstall", "reinstall")
+	add(runs && n.Role == api.RoleFrontend && (n.State == "ready") != n.Renewing, "Renew", "reinstall") // also one that does not come back
 	add(worker, "Remove", "leave")
 	return out
 }

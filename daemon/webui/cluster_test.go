@@ -11,6 +11,7 @@ import (
 	"vcn/daemon/control/controltest"
 	"vcn/daemon/httpapi"
 	"vcn/fsm"
+	"vcn/internal/caller"
 )
 
 const otherKey = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIBl1pYMhCqDMwL6UVbBhQjE5oFqXW2c5Yy0mcWb0rH9T carol@home"
@@ -150,6 +151,20 @@ func TestNodesShowTheirLoad(t *testing.T) {
 	v.get(page(c)).wants(t, "do=stop&amp;of=frontend", "do=reinstall&amp;of=compute-0")
 	v.get(page(c)+"/sure?do=stop&of=frontend").wants(t, "no way in", "stays off until")
 	v.post(page(c)+"/sure", url.Values{"do": {"reinstall"}, "of": {"compute-0"}}).wants(t, "The worker gets a new disk", ", gets a new disk")
+}
+
+func TestOutdatedFrontendIsRenewedFromThePage(t *testing.T) {
+	s := newStage(t, controltest.Options{Hosts: 1})
+	c := s.reserve(controltest.Spec("render", 1))
+	s.Settle()
+	if _, err := s.Control.Change(t.Context(), caller.Caller{Name: "op"}, c.ID, api.Change{Rolls: &[]string{"gridengine"}}, ""); err != nil {
+		t.Fatal(err)
+	}
+	s.Settle()
+	v := s.visitor(s.Operator)
+	v.get(page(c)).wants(t, "workers wait for the frontend", "Outdated: 2 of 2 nodes", ", outdated software", "do=reinstall&amp;of=frontend", "vcnctl node reinstall render frontend")
+	v.get(page(c)+"/sure?do=reinstall&of=frontend").wants(t, "Whoever is logged in is cut off", "the queue")
+	v.post(page(c)+"/sure", url.Values{"do": {"reinstall"}, "of": {"frontend"}}).wants(t, "The frontend gets a new disk.", ", gets a new disk")
 }
 
 // busyHalfHour is the load of a class that began to work 25 minutes ago.

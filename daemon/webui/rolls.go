@@ -37,7 +37,8 @@ type rollList struct {
 func (rollBody) Lists(p api.RollPart) []rollList {
 	return slices.DeleteFunc([]rollList{{"Packages", p.Packages},
 		{"Packages on Debian 12", p.PackagesOn[api.OSDebian12]}, {"Packages on Debian 13", p.PackagesOn[api.OSDebian13]}, {"Kernel", strings.Fields(p.Kernel)}, {"Services", p.Services}, {"Masked services", p.Masked}, {"Files", p.Files},
-		{"Scripts of the build", p.Scripts}, {"Scripts of the first boot", p.FirstRun}, {"Checks that it is ready", p.Ready}, {"Commands after a change", p.Reload}},
+		{"Scripts of the build", p.Scripts}, {"Scripts of the first boot", p.FirstRun}, {"Checks that it is ready", p.Ready}, {"Commands after a change", p.Reload},
+		{"Kept when the frontend is renewed", p.Keep}},
 		func(l rollList) bool { return len(l.Items) == 0 })
 }
 

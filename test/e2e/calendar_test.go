@@ -118,9 +118,7 @@ func (l *life) replaceWorkers(t *testing.T) {
 	if got := nodeStates(l.alpha); len(l.alpha.Nodes) != 2 || l.alpha.Nodes[1].Name != "compute-2" {
 		t.Fatalf("alpha has %s", got)
 	}
-	// On a busy machine two emulated processors mostly wait for each other, so one is turned off again.
-	const count = "nproc\necho 0 | sudo tee /sys/devices/system/cpu/cpu1/online >/dev/null\n"
-	if s := l.run(t, askMax, "alpha", "compute-2", count+fixAddresses); s != "2\n" {
+	if s := l.run(t, askMax, "alpha", "compute-2", "nproc\n"+oneProcessor+fixAddresses); s != "2\n" {
 		t.Errorf("the worker has %q processors, want 2", s)
 	}
 	// Seven eighths of the memory are for jobs. The scheduler is told some seconds later.
@@ -132,6 +130,9 @@ func (l *life) replaceWorkers(t *testing.T) {
 	l.srun(t, l.alpha)
 	exactly(t, l.alpha)
 }
+
+// oneProcessor turns off the second one: on a busy machine two emulated processors mostly wait for each other.
+const oneProcessor = "echo 0 | sudo tee /sys/devices/system/cpu/cpu1/online >/dev/null\n"
 
 // running is a login that runs something.
 type running struct {

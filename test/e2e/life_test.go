@@ -108,6 +108,7 @@ func TestLife(t *testing.T) {
 	step("what is asked for is offered, held, waited for and changed", l.calendar)
 	step("the job that ran when the cluster was parked runs again", l.requeued)
 	step("workers that run are replaced by larger ones", l.replaceWorkers)
+	need("a package comes under a job, and jobs and homes stay", l.newSoftware)
 	step("the guest's agent keeps its contract", l.agentConforms)
 	step("a released cluster leaves nothing", l.release)
 }

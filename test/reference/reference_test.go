@@ -53,8 +53,7 @@ other states):
 | | |
 |---|---|
 | in place | nothing restarts |
-| rolling | workers join, or are drained and leave |
-| loses data | every node gets a new disk; ` + "`--allow-data-loss NAME`" + ` confirms it |
+| rolling | workers join, or are drained and then leave or get new disks |
 | no | refused while it runs; possible before provisioning, some of it while parked |
 | never | refused in every state |
 

@@ -233,6 +233,9 @@ type guests struct {
 func (g guests) Run(ctx context.Context, reservation, node string, generation uint64, c hostops.GuestCommand) (res hostops.GuestResult, err error) {
 	err = g.p.do(ctx, "run in guest", func() (err error) {
 		res, err = g.Guests.Run(ctx, reservation, node, generation, c)
+		if err == nil {
+			g.p.h.w.notePacked(reservation, generation, c)
+		}
 		return err
 	})
 	return res, err

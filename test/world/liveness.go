@@ -76,7 +76,7 @@ func (w *World) behind(r *fsm.Reservation) string {
 			bad = fmt.Sprintf("%s is %s: %s", n.Name, n.State, n.Message)
 		}
 	}
-	return bad
+	return cmp.Or(bad, w.stalled(r))
 }
 
 // homeless says whether a node's host is gone for good, and no other host has the cores for it until the

@@ -232,7 +232,7 @@ func (p *people) change(ctx context.Context, c *control.Control, who caller.Call
 		got, err = c.Resume(ctx, who, r.ID, api.Slot{Start: api.StartAsap, For: p.length()})
 	case pick < 5:
 		what = "extend"
-		got, err = c.Change(ctx, who, r.ID, api.Change{Extend: new(p.length())}, "")
+		got, err = c.Change(ctx, who, r.ID, api.Change{Extend: new(p.length()), Packages: p.otherPackages(&r)}, "")
 	case pick < 7:
 		what = "resize"
 		got, err = c.Change(ctx, who, r.ID, api.Change{Workers: map[string]int{"compute": 1 + w.rng.IntN(3)}, Deadline: new("10m")}, "")

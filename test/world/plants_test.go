@@ -93,6 +93,22 @@ var plants = map[string]tamper{
 	"budgets are checked only by the planner":          {lavish: true},
 	"a message counts as told once it is queued":       {posted: true},
 	"a retired image is not removed":                   skip("remove image"),
+	"a frontend is said to have packed, and is never asked": {
+		assignment: func(_ *host, a *fsm.Assignment) {
+			for id, c := range a.Clusters {
+				c.Drain = slices.DeleteFunc(slices.Clone(c.Drain), func(d fsm.DrainWork) bool { return d.Node == api.FrontendName })
+				a.Clusters[id] = c
+			}
+		},
+		report: func(_ *host, r *fsm.HostReport) {
+			for _, o := range r.Objects {
+				if o.Kind == fsm.KindNode && o.Node == api.FrontendName {
+					o.Kind, o.State = fsm.KindDrain, fsm.ObjReady
+					r.Objects = append(slices.Clip(r.Objects), o)
+				}
+			}
+		},
+	},
 	"a host is drained as soon as its maintenance is announced": overdoes("maintenance", func(ctx context.Context, c *control.Control, v *fsm.View) {
 		for _, h := range v.Hosts() {
 			if len(h.Maintenance) > 0 && h.Cordoned == "" {

@@ -37,6 +37,7 @@ type World struct {
 	budgets budgets
 	mail    mail
 	books   books
+	packed  map[packing]bool
 	faults  []fault // to come
 	began   time.Time
 
@@ -148,7 +149,7 @@ func (w *World) sessionsMoved() {
 // newWorld makes a cluster of hosts that has formed. Its hosts keep their files below dir.
 func newWorld(seed uint64, faults []fault, dir string, catalog *rolls.Catalog, story io.Writer) *World {
 	w := &World{seed: seed, faults: faults, rng: rand.New(rand.NewPCG(seed, 1)), catalog: catalog, fabric: fake.NewFabric(), began: time.Now(), story: story, idleMax: idleMax,
-		vlans: map[int]string{}, worked: map[string]int{}, still: map[string]standstill{}, ips: map[hostops.LeasedNode][]string{}}
+		packed: map[packing]bool{}, vlans: map[int]string{}, worked: map[string]int{}, still: map[string]standstill{}, ips: map[hostops.LeasedNode][]string{}}
 	w.sched = &sched{rng: w.rng, tell: w.note, jobs: make(chan func())}
 	w.log = &log{w: w, format: firstFormat(faults), state: fsm.New(slog.New(slog.DiscardHandler))}
 	w.log.local.FSM, w.log.view = w.log.state, w.log.state.View()

@@ -44,6 +44,7 @@ func oneRoll(t *testing.T) *rolls.Catalog {
 	t.Helper()
 	r, err := rolls.Load(fstest.MapFS{
 		"base/roll.yaml": &fstest.MapFile{Data: []byte("name: base\nversion: \"1\"\ndescription: for tests\napply:\n  \"*\":\n" +
+			"    files: [{path: /usr/lib/vcn/handover, source: hostname}]\n" +
 			"    seed: [{path: /etc/hostname, source: hostname}, {path: /etc/vcn/volumes, source: hostname}, {path: /etc/hosts, source: hosts, live: true}]\n    reload: [\"true {{.Node.Name}}\"]\n")},
 		"base/hosts":    &fstest.MapFile{Data: []byte("{{range .Nodes}}{{.Name}} {{end}}\n")},
 		"base/hostname": &fstest.MapFile{Data: []byte("{{.Node.Name}}\n")},
@@ -51,7 +52,8 @@ func oneRoll(t *testing.T) *rolls.Catalog {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c, err := rolls.NewCatalog(r)
+	home := &rolls.Roll{Name: "home", Version: "2", Description: "gives the homes a disk", Apply: map[string]rolls.Apply{"*": {}}}
+	c, err := rolls.NewCatalog(r, home)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,0 +1,105 @@
+package fsm
+
+import (
+	"maps"
+
+	"vcn/api"
+)
+
+// A frontend gets a new disk in the stages of a worker, and takes the state of its services along:
+//
+//	Queued    it waits for the images of a rollout
+//	Renewal   it packs what its rolls keep onto the disk of the homes. To its host that is a drain, and the
+//	          answer "idle" says that the archive is whole. Only then it shuts down
+//	Renewed   it starts from its new disk, and unpacks
+//
+// The archive stays until a frontend is ready and not drained. So one that is Renewed can be renewed again.
+
+// frontendRefused says why the frontend of a cluster that runs cannot get a new disk now, or is empty.
+func frontendRefused(r *Reservation, n *Node) string {
+	switch {
+	case !r.HomesApart():
+		return n.Name + " has the homes of all users on its disk: it cannot get a new one"
+	case n.Evict:
+		return n.Name + " is moving to another host"
+	case n.State != NodeReady && !n.Renews():
+		return n.Name + " is " + n.State + ": it must be ready to hand over the state of its services"
+	}
+	return ""
+}
+
+// handingOver takes the frontend one step further to its new disk.
+func (e *edit) handingOver() {
+	t, r, n := e.t, e.r, &e.r.Nodes[0]
+	if n.Renewed && n.State == NodeReady {
+		n.Renewed, e.dirty = false, true
+		t.event(r.ID, n.Host, "node.reinstalled", "%s of %s is back, with a new disk", n.Name, r.Name)
+	}
+	switch img := t.unbuilt(r); {
+	case n.Queued == nil:
+	case img != nil && img.givenUp():
+		e.keepsDisk("the image of " + img.Appliance + " cannot be built")
+	case img == nil && !n.Evict:
+		e.drain(n, n.Queued.volume(), 0)
+	}
+	if n.Renewal == nil {
+		return
+	}
+	rep, reported := first[reportRow](t.reader, tabReports, "id", key(n.Host))
+	seen := reported && rep.Applied >= n.LeaveIndex
+	o, answered := t.object(n.Host, KindDrain, nodeID(r.ID, n.Name))
+	why := ""
+	switch {
+	case n.Power.retires():
+		why = "it is stopped"
+	case n.Power.Off:
+		e.keepsDisk("it was " + n.Power.Last)
+	case !seen:
+	case n.Renewed:
+		why = "it has not become ready with the last one"
+	case n.State != NodeReady || !answered:
+	case o.State == ObjReady:
+		why = "it has packed the state of its services"
+	case o.State == ObjFailed:
+		e.keepsDisk("it could not pack the state of its services, which go on: " + o.Message)
+	}
+	if why != "" && e.retire(0, why) {
+		e.succeed(why)
+	}
+}
+
+// keepsDisk ends the renewal of a frontend that still has its old disk.
+func (e *edit) keepsDisk(why string) {
+	n := &e.r.Nodes[0]
+	n.Queued, n.Renewal, n.LeaveIndex, n.Unrenewed = nil, nil, 0, clip(why)
+	e.dirty = true
+	e.t.touch(n.Host)
+	e.t.event(e.r.ID, n.Host, "node.reinstall_failed", "%s of %s keeps its disk: %s", n.Name, e.r.Name, n.Unrenewed)
+}
+
+// succeed gives the frontend its new disk.
+func (e *edit) succeed(why string) {
+	t, r, n := e.t, e.r, &e.r.Nodes[0]
+	if r.Rollout != nil && t.unbuilt(r) == nil {
+		next := *r.Rollout
+		next.Served = maps.Clone(r.Recipes)
+		maps.DeleteFunc(next.Served, func(appliance, _ string) bool { return !r.installs(appliance) })
+		for appliance, recipe := range next.Served {
+			next.Served[appliance] = t.latest(recipe)
+		}
+		r.Rollout = &next
+	}
+	e.renew(0, why)
+	t.attach(r)
+	n.Successor, n.Power.BackBy = true, t.now.Add(RestartMax)
+}
+
+// installs reports whether workers of an appliance install themselves from the frontend.
+func (r *Reservation) installs(appliance string) bool {
+	for i := range r.Nodes {
+		if n := &r.Nodes[i]; n.Role == api.RoleWorker && n.Netboot && n.Appliance == appliance {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,299 @@
+package fsm
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"maps"
+	"slices"
+	"time"
+
+	"vcn/api"
+)
+
+// Each node has the rolls and packages of the image that its disk was cloned from. When those of a
+// cluster with disks change, the reservation names the new recipes at once, and its nodes are outdated:
+//
+//	building   no node changes until all images are built
+//	renewing   outdated workers get new disks, one after the other (renewing.go)
+//	waiting    the frontend gets its new disk when the owner asks for it (handover.go)
+//
+// No node is marked for this. Each settle compares disks and recipes, so another change needs no undoing.
+
+// Rollout is set while nodes of a cluster are outdated.
+type Rollout struct {
+	// FrontendFirst says that the workers need something that the frontend's rolls lack.
+	FrontendFirst bool `json:",omitempty"`
+	// FrontendStays says why the frontend cannot get a new disk. It is empty if it can.
+	FrontendStays string        `json:",omitempty"`
+	Patience      time.Duration `json:",omitempty"` // for the jobs of a worker, from its turn on; zero: for ever
+	// Served has the image of each appliance that the frontend serves since it got its new disk; see netboot.go.
+	Served map[string]string `json:",omitempty"`
+	Told   string            `json:",omitempty"` // the state of the last event
+}
+
+func reservationByRollout(r *Reservation) string {
+	if r.Rollout == nil {
+		return ""
+	}
+	return key(r.ID)
+}
+
+// KnowsRollouts reports whether all hosts can run nodes whose software is not that of their reservation.
+func (v *View) KnowsRollouts() bool { return v.Format() >= formatThirdRelease }
+
+// origin returns the recipe of the first edition of an image.
+func (r reader) origin(recipe string) string {
+	if img, ok := first[Image](r, tabImages, "id", key(recipe)); ok && img.First != "" {
+		return img.First
+	}
+	return recipe
+}
+
+// diskImage returns the image of a node's disk.
+func (r reader) diskImage(n *Node) (*Image, bool) {
+	v, ok := first[Volume](r, tabVolumes, "id", key(n.Volume))
+	if !ok {
+		return nil, false
+	}
+	return first[Image](r, tabImages, "id", key(v.Recipe))
+}
+
+// Software returns the rolls and packages of a node's disk.
+func (v *View) Software(r *Reservation, n *Node) (rolls, packages []string) {
+	if img, other := v.otherImage(r, n); other && len(img.Rolls) > 0 {
+		return img.Rolls, img.Packages
+	}
+	return r.Rolls, r.Spec.Packages
+}
+
+// Software returns the rolls and packages of the node's disk.
+func (n NodeWork) Software(c ClusterWork) (rolls, packages []string) {
+	if len(n.Rolls) > 0 {
+		return n.Rolls, n.Packages
+	}
+	return c.Rolls, c.Packages
+}
+
+// otherImage returns the image of a node's disk if its recipe is not that of the reservation.
+func (r reader) otherImage(res *Reservation, n *Node) (*Image, bool) {
+	img, ok := r.diskImage(n)
+	return img, ok && cmp.Or(img.First, img.Recipe) != res.Recipes[n.Appliance]
+}
+
+// outdated is true of a node that lacks the software of its reservation. One that is leaving may still stay.
+func (r reader) outdated(res *Reservation, n *Node) bool {
+	_, other := r.otherImage(res, n)
+	return other && n.LeftIndex == 0
+}
+
+// Outdated returns the nodes that lack the software that a reservation names.
+func (v *View) Outdated(r *Reservation) []string { return v.outdatedNodes(r) }
+
+func (r reader) outdatedNodes(res *Reservation) (names []string) {
+	for i := range res.Nodes {
+		if r.outdated(res, &res.Nodes[i]) {
+			names = append(names, res.Nodes[i].Name)
+		}
+	}
+	return names
+}
+
+// unbuilt returns an image of a rollout that is not built, one that was given up first. It is nil if all are.
+func (r reader) unbuilt(res *Reservation) (found *Image) {
+	if res.Rollout == nil {
+		return nil
+	}
+	for _, a := range slices.Sorted(maps.Keys(res.Recipes)) {
+		if img, ok := first[Image](r, tabImages, "id", key(res.Recipes[a])); ok && img.Digest == "" && (found == nil || img.givenUp()) {
+			found = img
+		}
+	}
+	return found
+}
+
+// givenUp is true of an image that no host tries to build any more.
+func (i *Image) givenUp() bool { return i.State == ImageFailed && i.Builder == "" }
+
+// awaitsFrontend is true of a worker whose new software would not work with the frontend as it is.
+func (r reader) awaitsFrontend(res *Reservation, n *Node) bool {
+	front := &res.Nodes[0]
+	switch {
+	case n.Role != api.RoleWorker:
+		return false
+	case n.Netboot && r.origin(res.Rollout.Served[n.Appliance]) != res.Recipes[n.Appliance]:
+		return true
+	}
+	return (res.Rollout.FrontendFirst || n.Netboot) && (front.Renewed || r.outdated(res, front))
+}
+
+// rolloutRecipe returns the recipe of a disk that a node gets during a rollout. A worker that cannot have the
+// new software yet gets that of another one, best of one with the frontend's rolls. own is the fallback.
+func (r reader) rolloutRecipe(res *Reservation, n *Node, own string) string {
+	if r.unbuilt(res) == nil && !r.awaitsFrontend(res, n) {
+		return r.latest(res.Recipes[n.Appliance])
+	}
+	front, _ := r.diskImage(&res.Nodes[0])
+	for i := range res.Nodes {
+		img, ok := r.diskImage(&res.Nodes[i])
+		if !ok || res.Nodes[i].Appliance != n.Appliance || img.Digest == "" {
+			continue
+		}
+		if own = img.Recipe; front != nil && slices.Equal(img.Rolls, front.Rolls) {
+			break
+		}
+	}
+	return r.latest(own)
+}
+
+// forRollout is true of a worker that is drained only because it is outdated. Its disk has no id yet.
+func (n *Node) forRollout() bool { return n.Renewal != nil && n.Renewal.ID == "" }
+
+// nextDisk returns a disk that follows another one. No leader has made random values for it, so its secret
+// is made of the old one's.
+func (t *tx) nextDisk(old *Volume) Disk {
+	sum := sha256.Sum256([]byte(key(old.ID, t.index)))
+	id := "v-" + hex.EncodeToString(sum[:16])
+	return Disk{ID: id, User: old.User, Secret: dataSecret(old.Secret, id, old.Generation)}
+}
+
+// reconsider gives those workers jobs again that were drained for software which they are not to get now.
+func (e *edit) reconsider() {
+	for i := range e.r.Nodes {
+		n := &e.r.Nodes[i]
+		if n.forRollout() && (e.r.Rollout == nil || !e.t.outdated(e.r, n) || e.t.unbuilt(e.r) != nil || e.t.awaitsFrontend(e.r, n)) {
+			n.stay()
+			e.dirty = true
+			e.t.touch(e.r.Nodes[0].Host)
+		}
+	}
+}
+
+// rollOut begins with the next outdated worker, unless one is away. A worker that is not back from an earlier
+// change goes again at once: that software may be why.
+func (e *edit) rollOut() {
+	t, r := e.t, e.r
+	if front := &r.Nodes[0]; r.Rollout == nil || r.State == api.StateProvisioning || front.State != NodeReady || front.Renews() || t.unbuilt(r) != nil {
+		return
+	}
+	away := slices.ContainsFunc(r.Nodes, func(n Node) bool { return n.Renews() })
+	for i := 1; i < len(r.Nodes); i++ {
+		n := &r.Nodes[i]
+		turn := !away && !n.Power.Off && n.State != NodeLost && n.Queued == nil && ReinstallRefused(r, n) == ""
+		if !turn && !n.Renewed || !t.outdated(r, n) || t.awaitsFrontend(r, n) {
+			continue
+		}
+		away, n.Renewed = true, false
+		e.drain(n, &Volume{}, r.Rollout.Patience)
+	}
+}
+
+// rolledOut tells how far a rollout is, and ends it when all nodes have the new software and are back.
+func (e *edit) rolledOut() {
+	t, r := e.t, e.r
+	if r.Rollout == nil {
+		return
+	}
+	switch now := t.rollout(r); {
+	case now == nil:
+		r.Rollout, e.dirty = nil, true
+		t.touch(r.Nodes[0].Host) // which serves no images for it any more
+		t.event(r.ID, "", "reservation.rollout.done", "%s: all nodes have its rolls and packages", r.Name)
+	case now.State != r.Rollout.Told:
+		told := *r.Rollout
+		told.Told = now.State
+		r.Rollout, e.dirty = &told, true
+		t.event(r.ID, "", "reservation.rollout."+now.State, "%s: %s", r.Name, clip(now.Message))
+	}
+}
+
+// Rollout returns how far the nodes of a reservation are with its software. It is nil if all have it.
+func (v *View) Rollout(r *Reservation) *api.Rollout {
+	if r.Rollout == nil || !r.Live() {
+		return nil
+	}
+	return v.rollout(r)
+}
+
+func (r reader) rollout(res *Reservation) *api.Rollout {
+	out := &api.Rollout{State: api.RolloutWaiting, Outdated: append([]string{}, r.outdatedNodes(res)...)}
+	var moves, awaits, stopped bool
+	for i := range res.Nodes {
+		switch n := &res.Nodes[i]; {
+		case n.Renews() || n.Queued != nil:
+			moves = true
+		case i == 0 || !r.outdated(res, n):
+		case r.awaitsFrontend(res, n):
+			awaits = true
+		case n.Power.Off || res.Nodes[0].Power.Off:
+			stopped = true
+		default:
+			moves = true
+		}
+	}
+	front, img := &res.Nodes[0], r.unbuilt(res)
+	switch {
+	case len(out.Outdated) == 0 && !slices.ContainsFunc(res.Nodes, func(n Node) bool { return n.Renewed }):
+		return nil
+	case img != nil && img.givenUp():
+		out.State, out.Message = api.RolloutFailed, img.Cause()+"; so the image of "+img.Appliance+" cannot be built, and the nodes stay as they are. Correct the rolls or packages, or change them back"
+		return out
+	case img != nil:
+		out.State, out.Message = api.RolloutBuilding, "the images are being built, and the nodes stay as they are until then"
+	case res.State != api.StateReady && res.State != api.StateActive:
+		out.Message = "its nodes are renewed when it runs again"
+		return out
+	case front.Renews() || front.Queued != nil:
+		out.State, out.Message = api.RolloutRenewing, "the frontend gets a new disk"
+	case moves:
+		out.State, out.Message = api.RolloutRenewing, "workers get new disks, one after the other as they drain"
+	case stopped:
+		out.Message = "the renewal goes on when the stopped nodes are started"
+	case res.Rollout.FrontendStays != "":
+		out.Message = "the frontend keeps its software: " + res.Rollout.FrontendStays
+	default:
+		out.Message = "the frontend keeps its software until it is renewed"
+	}
+	if (awaits || r.outdated(res, front)) && res.Rollout.FrontendStays == "" && res.Running() && !front.Renews() && front.Queued == nil {
+		out.Command = "vcnctl node reinstall " + res.Name + " " + front.Name
+		if awaits {
+			out.Message += "; workers wait for the frontend's renewal, because their new software needs it"
+		}
+	}
+	return out
+}
+
+// rollOut takes over the rollout of a change.
+func (c ReservationChange) rollOut(t *tx, r *Reservation) error {
+	if c.Reinstall {
+		r.Rollout, r.Nodes[0].Successor = nil, false
+	}
+	if c.Rollout == nil {
+		return nil
+	}
+	if c.Reinstall || !r.Running() && !r.Kept || c.Rollout.Patience < 0 || c.Rollout.Patience > HorizonMax {
+		return invalid("a rollout with a patience of %s, of a reservation that is %s", c.Rollout.Patience, r.State)
+	}
+	if err := c.content(t, r); err != nil {
+		return err
+	}
+	next := Rollout{FrontendFirst: c.Rollout.FrontendFirst, FrontendStays: clip(c.Rollout.FrontendStays), Patience: c.Rollout.Patience}
+	if r.Rollout != nil {
+		next.Served = r.Rollout.Served
+	}
+	if r.Rollout = &next; r.Kept && len(t.outdatedNodes(r)) == 0 {
+		r.Rollout = nil
+	}
+	t.touchAll(r.ID)
+	return nil
+}
+
+// awaiting returns the reservations whose rollouts wait for an image, by id.
+func (r reader) awaiting(recipe string) (ids []string) {
+	for res := range scan[Reservation](r, tabReservations, "rollout", "") {
+		if slices.Contains(slices.Collect(maps.Values(res.Recipes)), recipe) {
+			ids = append(ids, res.ID)
+		}
+	}
+	return ids
+}

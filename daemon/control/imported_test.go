@@ -57,7 +57,7 @@ func TestAClusterOfAnImportedImageRunsAndSaysWhatChangesDo(t *testing.T) {
 	if !now.Running() || now.Spec.OS != "" || len(r.FSM.View().Images()) != 1 || r.Control.HostKey(now, "compute-0") == "" || r.Control.AccountKey(now, now.Users[0].Name) == nil {
 		t.Fatalf("the cluster is %s on %q, with the images %+v", now.State, now.Spec.OS, r.FSM.View().Images())
 	}
-	p, err := r.Control.PlanChange(t.Context(), op, res.ID, api.Change{Users: []api.User{bob}, Expose: &[]string{"443"}, Workers: map[string]int{"compute": 2}})
+	p, err := r.Control.PlanChange(t.Context(), op, res.ID, api.Change{Users: []api.User{bob}, Expose: &[]string{"443"}, Workers: map[string]int{"compute": 2}}, "")
 	if err != nil || len(p.Fields) != 3 {
 		t.Fatalf("the plan is %+v, %v", p, err)
 	}
@@ -67,7 +67,7 @@ func TestAClusterOfAnImportedImageRunsAndSaysWhatChangesDo(t *testing.T) {
 		}
 	}
 	var refusal *api.Problem
-	if _, err := r.Control.PlanChange(t.Context(), op, res.ID, api.Change{Rolls: &[]string{"slurm"}}); !errors.As(err, &refusal) || refusal.Code != api.CodeInvalid {
+	if _, err := r.Control.PlanChange(t.Context(), op, res.ID, api.Change{Rolls: &[]string{"slurm"}}, ""); !errors.As(err, &refusal) || refusal.Code != api.CodeInvalid {
 		t.Errorf("other rolls: %v", err)
 	}
 }

@@ -7,7 +7,8 @@ import (
 
 // SlowFeatures are the features of QEMU's maximal processor that an emulated machine does without.
 // Copies are slower with erms. With la57 each walk through the page tables has a fifth level.
-var SlowFeatures = []string{"erms", "la57"}
+// QEMU 10 has fsrm, with which Linux 6.1 hangs at its start unless it has erms too.
+var SlowFeatures = []string{"erms", "fsrm", "la57"}
 
 // EmulatedCPU returns QEMU's option -cpu for an emulated machine.
 func EmulatedCPU() string { return "max," + strings.Join(SlowFeatures, "=off,") + "=off" }

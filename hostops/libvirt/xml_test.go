@@ -113,7 +113,7 @@ func TestAnEmulatedNodeWithSeveralProcessorsKeepsItsAPIC(t *testing.T) {
 
 func TestCPUAndCmdlineFollowTheAccelerator(t *testing.T) {
 	tcg, kvm := build(t, nodeInput(facts.TCG, nodeSpec())), build(t, nodeInput(facts.KVM, nodeSpec()))
-	if tcg.Type != "qemu" || tcg.CPU.Mode != "maximum" || len(tcg.CPU.Features) != 4 ||
+	if tcg.Type != "qemu" || tcg.CPU.Mode != "maximum" || len(tcg.CPU.Features) != 5 ||
 		tcg.CPU.Features[2].Name != "erms" || tcg.CPU.Features[2].Policy != "disable" {
 		t.Errorf("TCG: %s, %+v", tcg.Type, tcg.CPU)
 	}

@@ -20,6 +20,7 @@
     <feature policy="disable" name="vmx"></feature>
     <feature policy="disable" name="svm"></feature>
     <feature policy="disable" name="erms"></feature>
+    <feature policy="disable" name="fsrm"></feature>
     <feature policy="disable" name="la57"></feature>
   </cpu>
   <clock offset="utc"></clock>

@@ -27,7 +27,7 @@ func main() {
 	cache := flag.String("cache", ".cache", "where packages, base trees and images are kept")
 	initPath := flag.String("init", "build/vcn-init", "the init program of the images")
 	var system rolls.System
-	flag.TextVar(&system, "os", rolls.Debian12, "the system of the images")
+	flag.TextVar(&system, "os", rolls.Debian13, "the system of the images")
 	flag.Usage = func() { fmt.Fprint(os.Stderr, usage); flag.PrintDefaults() }
 	flag.Parse()
 	if flag.NArg() == 0 {

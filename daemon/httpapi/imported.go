@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"reflect"
 	"slices"
+	"strconv"
 	"sync"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -61,6 +62,7 @@ type importGrant struct {
 	Project   string
 	RoomBytes int64
 	Image     api.Image // once it is recorded
+	Index     uint64    // of the state that has the image
 }
 
 func (s *Server) registerImported() {
@@ -69,7 +71,7 @@ func (s *Server) registerImported() {
 		fmt.Sprintf("The body is the file, raw or qcow2, of at most %s. It describes a disk of at most %s that boots by BIOS and has cloud-init. "+
 			"The answer comes when the host has converted it. 409: the name is taken, or the owner has no room left.", api.ImportFileMax, api.ImportDiskMax),
 		http.StatusCreated, caller.ManageRolls, http.StatusBadRequest, http.StatusConflict, http.StatusRequestEntityTooLarge, http.StatusInsufficientStorage))
-	put.Responses["201"].Content = jsonAnswer(s, "", reflect.TypeFor[api.Image]()).Content
+	put.Responses["201"] = jsonAnswer(s, "Created", reflect.TypeFor[api.Image]())
 	put.Metadata[metaHere] = true
 	add(s, put, func(_ context.Context, in *importedIn) (*huma.StreamResponse, error) {
 		return &huma.StreamResponse{Body: func(c huma.Context) {
@@ -149,6 +151,7 @@ func (s *Server) importImage(w http.ResponseWriter, r *http.Request, in api.Imag
 	grant, err = ask(ctx, &im)
 	switch {
 	case err == nil:
+		w.Header().Set(api.HeaderIndex, strconv.FormatUint(grant.Index, 10))
 		return grant.Image, nil
 	case refused(asProblem(err).Status):
 		return api.Image{}, errors.Join(err, s.cfg.Images.Remove(ctx, im.Digest))
@@ -186,7 +189,7 @@ func (s *Server) decideImport(ctx context.Context, q accessRequest) (grant impor
 	}
 	v := s.cfg.State.View()
 	img, _ := v.Image(cmd.Recipe)
-	grant.Image = s.newShower(v).image(img)
+	grant.Image, grant.Index = s.newShower(v).image(img), v.Index()
 	return grant, nil
 }
 

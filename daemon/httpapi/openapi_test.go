@@ -129,8 +129,8 @@ func TestOpenAPISaysWhatIsAnswered(t *testing.T) {
 			if op.RequestBody != nil && !ofFrontend {
 				want = append(want, "409", "413")
 				forms := []string{"application/json", "application/yaml"}
-				if op.OperationID == "addRoll" || op.OperationID == "checkRoll" {
-					forms = nil // its body is an archive
+				if op.OperationID == "addRoll" || op.OperationID == "checkRoll" || op.OperationID == "importImage" {
+					forms = nil // its body is a file
 				}
 				for _, form := range forms {
 					if op.RequestBody.Content[form].Schema.Ref == "" {

@@ -76,7 +76,7 @@ func TestLiveFilesAreThoseOfTheSeed(t *testing.T) {
 			t.Errorf("%s differs", h.Name)
 		}
 	}
-	if files != 6 { // names, host keys, slurm.conf, the accounts and their keys
+	if files != 8 { // names, host keys, slurm.conf, the accounts and their keys, the volumes and their sizes
 		t.Errorf("%d live files", files)
 	}
 }

@@ -132,7 +132,7 @@ test-first:
 	@$(MAKE) --no-print-directory -j2 test-images test-programs
 
 test-images: test-deps build/vcn-golden
-	@build/vcn-golden -cache $(VCN_CACHE) slurm
+	@build/vcn-golden -cache $(VCN_CACHE) -os debian-12 slurm
 
 test-programs: programs
 	@$(MAKE) --no-print-directory -o test-deps build/vcn-lab
@@ -170,7 +170,7 @@ test-rooted: test-deps build ## tests with real links, guests and disks; as root
 	$(if $(NO_RACE),$(TEST) $(TAGGED)rooted -v $(NO_RACE))
 
 # Their images have compilers, MPI and Python. To build and copy them takes longer than CI has.
-SCENARIOS ?= TestOwnImage|TestFarm|TestClass|TestCourse|TestAppliances|TestRolls
+SCENARIOS ?= TestDebian13|TestOwnImage|TestFarm|TestClass|TestCourse|TestAppliances|TestRolls
 scenarios: TIMEOUT = 4h
 scenarios: build test-images ## the farm, the class, a course in a browser, a cluster of several appliances, an imported image, and each roll on each system, with real guests; not a part of "make test"; as root
 	$(TEST) $(TAGGED)rooted,scenarios -run '$(SCENARIOS)' -v ./test/e2e

@@ -53,7 +53,7 @@ func sharedStore(ctx context.Context, t *testing.T) *Store {
 }
 
 // builtImages builds the frontend's and the worker's image of the built-in
-// rolls, or finds those of an earlier test.
+// rolls, or finds those of an earlier test. They are of Debian 13, because test/e2e has those of 12.
 func builtImages(ctx context.Context, t *testing.T) (*Store, map[string]rolls.Recipe, map[string]hostops.Image) {
 	t.Helper()
 	s := sharedStore(ctx, t)
@@ -67,6 +67,7 @@ func builtImages(ctx context.Context, t *testing.T) (*Store, map[string]rolls.Re
 		if err != nil {
 			t.Fatal(err)
 		}
+		r = r.On(rolls.Debian13)
 		start := time.Now()
 		im, err := s.Build(ctx, hostops.BuildSpec{Recipe: r}, func(l string) {
 			t.Logf("%6.1f s %s: %s", time.Since(start).Seconds(), app, l)

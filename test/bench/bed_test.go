@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"vcn/api"
 	"vcn/internal/qemupath"
 	"vcn/test/testbed"
 )
@@ -96,7 +97,7 @@ func (s *shared) up() error {
 	}
 	t, err := testbed.New(testbed.Config{
 		Name: bedName, Dir: filepath.Join(s.root, "run"), Subnet: bedSubnet, Hosts: testbed.Default(), Bin: bin,
-		ImageCache: filepath.Join(cache, "cache"), Images: filepath.Join(s.root, "images"), Golden: filepath.Join(cache, "images"),
+		OS: api.OSDebian12, ImageCache: filepath.Join(cache, "cache"), Images: filepath.Join(s.root, "images"), Golden: filepath.Join(cache, "images"),
 	})
 	if err != nil {
 		return err

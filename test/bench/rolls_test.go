@@ -102,7 +102,7 @@ func BenchmarkRollsAdd(b *testing.B) {
 	host := testbed.Default()[0]
 	host.Classes = append(host.Classes, api.ClassStorage) // one host copies no images
 	host.Memory *= 2
-	t, err := testbed.New(testbed.Config{Name: "vcnr", Dir: filepath.Join(cache, "rolls"), Subnet: 19,
+	t, err := testbed.New(testbed.Config{Name: "vcnr", OS: api.OSDebian12, Dir: filepath.Join(cache, "rolls"), Subnet: 19,
 		Hosts: []testbed.HostConfig{host}, Bin: bin, ImageCache: filepath.Join(cache, "cache")})
 	check(b, err)
 	_, err = t.Up(b.Context())

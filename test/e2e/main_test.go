@@ -112,7 +112,7 @@ func find() error {
 		return err
 	}
 	bed, err = testbed.New(testbed.Config{
-		Name: bedName, Dir: places.run, Subnet: bedSubnet, Hosts: hosts(), Bin: places.bin,
+		Name: bedName, OS: api.OSDebian12, Dir: places.run, Subnet: bedSubnet, Hosts: hosts(), Bin: places.bin,
 		ImageCache: filepath.Join(cache, "cache"), Images: filepath.Join(places.root, "images"), Golden: filepath.Join(cache, "images"), FetchImages: true,
 		InitFlags: []string{"--vlans", fmt.Sprintf("%d-%d", vlanFirst, vlanLast)}, Nodes: nodesConfig, Notify: notify, Out: os.Stderr,
 		Configure: func(c *config.Config) { c.Pages.Apps = "localhost" }, // test/browser leads such names to the host

@@ -192,7 +192,7 @@ func (b *bed) keepGuests(t *testing.T, h *host) {
 	t.Logf("consoles of the guests of %s: %s", h.Name(), path)
 }
 
-// buildImages builds in a directory what a cluster of Debian 13 with these rolls needs, or finds it there. Other
+// buildImages builds in a directory what a cluster of Debian 12 with these rolls needs, or finds it there. Other
 // images are removed.
 func (b *bed) buildImages(t *testing.T, dir string, names ...string) *images.Store {
 	t.Helper()
@@ -208,7 +208,7 @@ func (b *bed) buildImages(t *testing.T, dir string, names ...string) *images.Sto
 		if err != nil {
 			t.Fatal(err)
 		}
-		im, err := store.Build(ctx, hostops.BuildSpec{Recipe: recipe.On(rolls.Debian13)}, func(s string) { b.say("image of the %s: %s", appliance, s) })
+		im, err := store.Build(ctx, hostops.BuildSpec{Recipe: recipe.On(rolls.Debian12)}, func(s string) { b.say("image of the %s: %s", appliance, s) })
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -74,7 +74,7 @@ func TestATrialOnANewServerLeavesNothingBehind(t *testing.T) {
 		return strings.Contains(said, "Ctrl-C"), fmt.Sprint(said, err)
 	})
 	b.say("vcnd dev answers")
-	b.slowly(t, h, "ssh-keygen -q -t ed25519 -N '' -f /root/.ssh/id_ed25519 && vcnctl --context dev reserve lab --project dev --workers 1 --for 2h --os debian-13 --rolls slurm --wait")
+	b.slowly(t, h, "ssh-keygen -q -t ed25519 -N '' -f /root/.ssh/id_ed25519 && vcnctl --context dev reserve lab --project dev --workers 1 --for 2h --os debian-12 --rolls slurm --wait")
 	b.say("the first cluster can be used")
 	if out := b.slowly(t, h, "vcnctl --context dev ssh lab -- srun hostname"); !strings.HasSuffix(out, "compute-0") {
 		t.Errorf("the job printed %q", out)

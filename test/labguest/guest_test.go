@@ -27,7 +27,7 @@ const (
 
 const specText = `name: ` + cluster + `
 project: lab
-os: debian-13
+os: debian-12
 slot: {start: asap, for: 8h}
 frontend: {cpus: 1, memory: 256MiB, disk: 4GiB}
 workers:

@@ -48,7 +48,9 @@ type Config struct {
 	Configure func(*config.Config)
 	// InitFlags are more flags of "vcnd init", such as --vlans 100-101.
 	InitFlags []string
-	Out       io.Writer // progress lines; nil for none
+	// OS is the system of clusters that name none; empty: that of a new installation.
+	OS  string
+	Out io.Writer // progress lines; nil for none
 }
 
 // HostConfig is one host of a testbed.
@@ -167,7 +169,10 @@ func (t *Testbed) Up(ctx context.Context) (token string, err error) {
 	if err := t.giveImages(); err != nil {
 		return "", err
 	}
-	return t.startDaemons(ctx)
+	if token, err = t.startDaemons(ctx); err == nil && t.cfg.OS != "" {
+		_, err = t.Vcnctl(ctx, "policy", "set", "--os", t.cfg.OS)
+	}
+	return token, err
 }
 
 // writeConfig writes vcnd's configuration of one host.

@@ -116,7 +116,7 @@ func (w *changePlan) noteSoftware(d *draft) error {
 	case w.r.Running() && !made:
 		how, note = api.HowReplace, "no node has a disk yet: provisioning begins anew"
 	case w.r.Running() && d.unchecked != "" && has != "": // it would lose its disks, and might get no new ones
-		return w.conflict(d.unchecked, "an operator builds the images first, then it can be changed: "+buildCommand(d.spec, d.recipes))
+		return w.conflict(d.unchecked, "build the images first, then it can be changed: "+buildCommand(d.spec, d.recipes))
 	case w.r.Running():
 		how, note = api.HowLosesData, strings.TrimPrefix(said+"; so every node gets a new disk of the new image: "+w.lostWithDisks(), "; so ")
 	case w.r.Kept:

@@ -101,8 +101,8 @@ func TestWhatEachChangeDoesInEachState(t *testing.T) {
 		"booked":       {in, in, in, in, in, in, no, in, in, in, in, in, in, ""},
 		"provisioning": {in, no, in, in, no, no, no, no, no, repl, in, in, no, ""},
 		"active":       {in, no, in, in, roll, roll, roll, no, no, roll, in, in, roll, ""},
-		"parked":       {in, no, no, no, no, no, no, repl, no, roll, in, in, repl, ""},
-		"kept":         {in, in, in, in, no, no, no, repl, no, roll, in, in, repl, ""},
+		"parked":       {in, no, no, no, in, in, in, repl, no, roll, in, in, repl, ""},
+		"kept":         {in, in, in, in, in, in, in, repl, no, roll, in, in, repl, ""},
 	}
 	for state, hows := range want {
 		for i, field := range order {

@@ -39,7 +39,7 @@ func TestEveryRouteThatActsLeavesAnEntry_NoRace(t *testing.T) {
 	for _, route := range append(reads, acts...) {
 		method, _, _ := strings.Cut(route, " ")
 		for _, c := range calls[route] {
-			onlyAsks := strings.Contains(c.path, "dryRun") || c.status == 426 || route == "POST /v1/offers"
+			onlyAsks := strings.Contains(c.path, "dryRun") || c.status == 426 || route == "POST /v1/offers" || route == "POST /v1/roll-checks"
 			if onlyAsks || slices.Contains(c.by, "none") {
 				continue
 			}

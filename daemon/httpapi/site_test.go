@@ -173,7 +173,7 @@ func (s *site) send(token, method string, c call, aim objects) answer {
 	if token == "operator" {
 		mine = aim["{project}"]
 	}
-	path, body := aim.fill(c.path), strings.ReplaceAll(aim.fill(c.body), "{mine}", mine)
+	path, body := strings.ReplaceAll(aim.fill(c.path), "{mine}", mine), strings.ReplaceAll(aim.fill(c.body), "{mine}", mine)
 	named := path + body
 	switch body {
 	case "{archive}":

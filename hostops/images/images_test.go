@@ -330,7 +330,7 @@ func TestBlameNamesTheRoll(t *testing.T) {
 
 func TestPruneBasesKeepsThoseUsedLast(t *testing.T) {
 	dir := t.TempDir()
-	for i := range 5 {
+	for i := range baseTreesMax + 2 {
 		d := filepath.Join(dir, fmt.Sprintf("%s%d", basePrefix, i))
 		at := time.Unix(int64(1000+i), 0)
 		if err := errors.Join(os.Mkdir(d, 0o755), os.Chtimes(d, at, at)); err != nil {

@@ -81,7 +81,7 @@ func (d *Driver) Unplug(ctx context.Context, reservation, node string, generatio
 	return d.onRunning(ctx, "unplug disk from", reservation, node, generation, func(c *conn, have *found) error {
 		disk := have.disk(serial)
 		if disk == nil {
-			return nil
+			return c.forgetSecret(reservation, node, serial)
 		}
 		text, err := disk.Marshal()
 		if err != nil {
@@ -96,8 +96,23 @@ func (d *Driver) Unplug(ctx context.Context, reservation, node string, generatio
 		if have != nil && have.disk(serial) != nil {
 			return fmt.Errorf("the guest has not released disk %s: %w", serial, hostops.ErrBusy)
 		}
-		return nil
+		return c.forgetSecret(reservation, node, serial)
 	})
+}
+
+// forgetSecret undefines the CHAP secret of a data disk, if it has one.
+func (c *conn) forgetSecret(reservation, node, serial string) error {
+	if serial == "" { // that is the secret of the node's own disk
+		return nil
+	}
+	sec, err := c.SecretLookupByUUID(golibvirt.UUID(secretUUID(reservation, node, serial)))
+	if err == nil {
+		err = c.SecretUndefine(sec)
+	}
+	if err != nil && !is(err, golibvirt.ErrNoSecret) {
+		return fmt.Errorf("forget secret: %w", err)
+	}
+	return nil
 }
 
 // Grow is hostops.Domains. QEMU reads the size of a device or an iSCSI unit anew, and fails if that is

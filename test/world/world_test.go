@@ -43,7 +43,7 @@ func TestMain(m *testing.M) {
 func oneRoll(t *testing.T) *rolls.Catalog {
 	t.Helper()
 	r, err := rolls.Load(fstest.MapFS{
-		"base/roll.yaml": &fstest.MapFile{Data: []byte("name: base\nversion: \"1\"\ndescription: for tests\napply:\n  \"*\":\n" +
+		"base/roll.yaml": &fstest.MapFile{Data: []byte("name: base\nversion: \"1\"\ndescription: for tests\nsecrets: [{name: hostkey, kind: ssh-ed25519, per: node}]\napply:\n  \"*\":\n" +
 			"    files: [{path: /usr/lib/vcn/handover, source: hostname}]\n" +
 			"    seed: [{path: /etc/hostname, source: hostname}, {path: /etc/vcn/volumes, source: hostname}, {path: /etc/hosts, source: hosts, live: true}]\n    reload: [\"true {{.Node.Name}}\"]\n")},
 		"base/hosts":    &fstest.MapFile{Data: []byte("{{range .Nodes}}{{.Name}} {{end}}\n")},

@@ -30,6 +30,7 @@ project: lab
 os: debian-12
 slot: {start: asap, for: 8h}
 frontend: {cpus: 1, memory: 256MiB, disk: 4GiB}
+home: 256MiB
 workers:
   - {name: compute, count: 1, cpus: 1, memory: 256MiB, disk: 4GiB}
 users:

@@ -19,6 +19,7 @@ import (
 	"testing/fstest"
 	"testing/synctest"
 	"time"
+	_ "unsafe" // for lastIDTime
 
 	"vcn/rolls"
 )
@@ -72,6 +73,12 @@ type outcome struct {
 // tempDir is read before any world changes it.
 var tempDir = os.TempDir()
 
+// lastIDTime keeps the times in UUIDs rising, and the library has no call that resets it. Each world begins
+// at the same time. With the value of the world before, it would get other ids than when it is played alone.
+//
+//go:linkname lastIDTime github.com/google/uuid.lastV7time
+var lastIDTime int64
+
 // play lets one world happen.
 func play(t *testing.T, c *rolls.Catalog, seed uint64, faults []fault, bad tamper, story io.Writer) (out outcome) {
 	t.Helper()
@@ -86,6 +93,7 @@ func play(t *testing.T, c *rolls.Catalog, seed uint64, faults []fault, bad tampe
 	defer os.RemoveAll(dir)
 	t.Setenv("TMPDIR", dir) // seeds are packed there
 	cryptotest.SetGlobalRandom(t, seed)
+	lastIDTime = 0
 	synctest.Test(t, func(*testing.T) {
 		w := newWorld(seed, faults, dir, c, story)
 		w.tamper = bad

@@ -211,9 +211,12 @@ func bareBoot(b *testing.B, t *testbed.Testbed, g guest, seed string, sum map[st
 		b.Fatal(err)
 	}
 	defer os.RemoveAll(dir)
-	disk, console := filepath.Join(dir, "disk.img"), filepath.Join(dir, "console.log")
+	disk, homes, console := filepath.Join(dir, "disk.img"), filepath.Join(dir, "homes.img"), filepath.Join(dir, "console.log")
 	began := time.Now()
 	if err := copyRoot(ctx, g, disk); err != nil {
+		b.Fatal(err)
+	}
+	if err := errors.Join(os.WriteFile(homes, nil, 0o600), os.Truncate(homes, diskBytes)); err != nil {
 		b.Fatal(err)
 	}
 	sum["bare-copy"] += time.Since(began)
@@ -224,7 +227,7 @@ func bareBoot(b *testing.B, t *testbed.Testbed, g guest, seed string, sum map[st
 	}
 	b.Logf("bare boot: load %s", loadNow())
 	began = time.Now()
-	cmd := exec.CommandContext(ctx, "qemu-system-x86_64", g.bareArgs(accel, disk, seed, console)...)
+	cmd := exec.CommandContext(ctx, "qemu-system-x86_64", g.bareArgs(accel, disk, homes, seed, console)...)
 	var said strings.Builder
 	cmd.Stdout, cmd.Stderr = &said, &said
 	// The guest must not outlive a benchmark that was killed. The signal comes

@@ -16,6 +16,7 @@ import (
 type guest struct {
 	kernel, initrd, cmdline, memoryMiB string
 	seed                               string   // path of its ISO
+	homes                              string   // the serial number of the disk of its homes
 	macs                               []string // of its NICs, in order of their devices
 }
 
@@ -33,12 +34,16 @@ func readGuest(args []string) (guest, error) {
 		var dev struct {
 			Filename string
 			MAC      string
+			Serial   string
 		}
 		if err := json.Unmarshal([]byte(args[i+1]), &dev); err != nil {
 			return g, fmt.Errorf("read %s %s: %w", args[i], args[i+1], err)
 		}
 		if strings.HasSuffix(dev.Filename, ".iso") {
 			g.seed = dev.Filename
+		}
+		if dev.Serial != "" {
+			g.homes = dev.Serial
 		}
 		if dev.MAC != "" {
 			g.macs = append(g.macs, dev.MAC)
@@ -50,9 +55,9 @@ func readGuest(args []string) (guest, error) {
 	return g, nil
 }
 
-// bareArgs is a plain QEMU for the same guest, with its disk in a file: the
+// bareArgs is a plain QEMU for the same guest, with its disks in files: the
 // devices that hostops/libvirt gives a node, its NICs on networks of their own.
-func (g guest) bareArgs(accel, disk, seed, console string) []string {
+func (g guest) bareArgs(accel, disk, homes, seed, console string) []string {
 	cpu := facts.EmulatedCPU()
 	if accel == "kvm" {
 		cpu = "host"
@@ -62,6 +67,8 @@ func (g guest) bareArgs(accel, disk, seed, console string) []string {
 		"-no-user-config", "-nodefaults", "-display", "none", "-serial", "file:" + console,
 		"-kernel", g.kernel, "-initrd", g.initrd, "-append", g.cmdline,
 		"-drive", "file=" + disk + ",if=virtio,format=raw,cache=none,discard=unmap",
+		"-drive", "file=" + homes + ",if=none,id=homes,format=raw,cache=none,discard=unmap",
+		"-device", "virtio-blk-pci,drive=homes,addr=0x10,serial=" + g.homes, // after the first disk, which the kernel takes for the root
 		"-drive", "file=" + seed + ",if=ide,media=cdrom,format=raw,readonly=on",
 		"-device", "virtio-rng-pci", "-device", "virtio-serial-pci",
 		"-chardev", "null,id=ga", "-device", "virtserialport,chardev=ga,name=org.qemu.guest_agent.0",
@@ -78,6 +85,7 @@ func TestReadGuest(t *testing.T) {
 		"-append", "console=ttyS0 quiet", "-device", `{"driver":"virtio-serial-pci","id":"s0"}`,
 		"-blockdev", `{"driver":"iscsi","portal":"198.18.0.2:3260","target":"iqn.x:v"}`,
 		"-blockdev", `{"driver":"file","filename":"/d/nodes/r/frontend/seed-1.iso","node-name":"x"}`,
+		"-device", `{"driver":"virtio-blk-pci","serial":"h-1"}`,
 		"-netdev", `{"type":"tap","fd":"34"}`,
 		"-device", `{"driver":"virtio-net-pci","mac":"02:76:63:00:00:06"}`, "-device", `{"driver":"virtio-net-pci","mac":"02:76:63:00:00:09"}`}
 	g, err := readGuest(args)
@@ -88,8 +96,9 @@ func TestReadGuest(t *testing.T) {
 		g.seed != "/d/nodes/r/frontend/seed-1.iso" || !slices.Equal(g.macs, []string{"02:76:63:00:00:06", "02:76:63:00:00:09"}) {
 		t.Errorf("%+v", g)
 	}
-	bare := strings.Join(g.bareArgs("tcg", "/d.img", "/s.iso", "/c.log"), " ")
-	for _, want := range []string{"accel=tcg", "-m 512", "file=/d.img,if=virtio", "file=/s.iso,if=ide", "mac=02:76:63:00:00:06", "mac=02:76:63:00:00:09"} {
+	bare := strings.Join(g.bareArgs("tcg", "/d.img", "/h.img", "/s.iso", "/c.log"), " ")
+	for _, want := range []string{"accel=tcg", "-m 512", "file=/d.img,if=virtio", "file=/h.img", "serial=h-1", "file=/s.iso,if=ide",
+		"mac=02:76:63:00:00:06", "mac=02:76:63:00:00:09"} {
 		if !strings.Contains(bare, want) {
 			t.Errorf("the bare command lacks %q: %s", want, bare)
 		}

@@ -180,8 +180,8 @@ func TestImageIsWholeAndHoldsNoSecret(t *testing.T) {
 		if err != nil || len(bytes.TrimSpace(out)) > 0 {
 			t.Errorf("%s: machine-id %q %v", app, out, err)
 		}
-		if out, _ := exec.CommandContext(ctx, "debugfs", "-R", "ea_list /usr/bin/ping", im.Root).CombinedOutput(); !strings.Contains(string(out), "security.capability") {
-			t.Errorf("%s: ping has lost its capability, users cannot run it: %s", app, out)
+		if out, _ := exec.CommandContext(ctx, "debugfs", "-R", "cat /usr/lib/sysctl.d/50-default.conf", im.Root).CombinedOutput(); !strings.Contains(string(out), "ping_group_range") {
+			t.Errorf("%s: users cannot run ping, which has no capability in Debian 13: %s", app, out)
 		}
 		if out, err := exec.CommandContext(ctx, "e2fsck", "-fn", im.Root).CombinedOutput(); err != nil {
 			t.Errorf("%s: e2fsck: %v\n%s", app, err, out)

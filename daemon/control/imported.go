@@ -30,10 +30,13 @@ func (c *Control) ImportImage(ctx context.Context, who caller.Caller, cmd fsm.Im
 
 // RemoveImage removes an imported image.
 func (c *Control) RemoveImage(ctx context.Context, who caller.Caller, project, name string) error {
-	_, err := c.apply(ctx, fsm.ImageRemove{Name: name, Project: project, By: who.Name})
-	if _, shared := c.cfg.State.View().ImportedImage("", name); errors.Is(err, fsm.ErrNotFound) && shared {
+	switch img, ok := c.cfg.State.View().ImportedImage(project, name); {
+	case !ok:
+		return importProblem(fsm.ErrNotFound, name)
+	case img.Imported.Project != project:
 		return refuse(api.CodeConflict, "the image "+name+" is for all projects", "an operator removes it, with --all")
 	}
+	_, err := c.apply(ctx, fsm.ImageRemove{Name: name, Project: project, By: who.Name})
 	return importProblem(err, name)
 }
 

@@ -161,7 +161,7 @@ test-unit: test-deps ## tests that need no root
 	$(TEST) -timeout 40m -run TestLoginsLeaveNothing ./hostops/iscsi/targetd # many more than with -race
 
 # The seeds are the commit's, so that each commit plays worlds that nobody has played before.
-WORLDS ?= 10000
+WORLDS ?= 2500
 test-world: build-deps ## simulated clusters with faults, in virtual time
 	$(TEST) -count=1 -timeout $(TIMEOUT) -v ./test/world -worlds $(WORLDS)
 
@@ -177,7 +177,8 @@ scenarios: build test-images ## the farm, the class, a course in a browser, a cl
 	$(TEST) $(TAGGED)rooted,scenarios -run TestDebiansFullKernel -v ./hostops/images
 	$(TEST) $(TAGGED)scenarios -run TestListsSuitEverybody ./daemon/webui
 
-test-long: scenarios lab-live lab-install upgrade-first test-clients ## all tests that are no part of "make test"; as root
+test-long: WORLDS = 10000
+test-long: test-world scenarios lab-guest lab-live lab-install upgrade-first test-clients ## all tests that are no part of "make test"; as root
 
 test-clients: clients ## vcnctl for Windows under wine, and for arm64 under qemu-user
 	@deploy/install-deps clients
@@ -194,7 +195,7 @@ build/vcn-lab: test-deps
 lab: build build/vcn-lab ## tests on a kernel with 802.1Q, LVM, LIO, in QEMU; as root
 	@test/lab/run
 
-lab-guest: build build/vcn-lab ## a reserved cluster on two such hosts, one of Debian 13 and one of 12, installed as by an operator; as root
+lab-guest: build build/vcn-lab ## a reserved cluster on two such hosts, one of Debian 13 and one of 12, installed as by an operator; not a part of "make test"; as root
 	$(TEST) $(TAGGED)labguest -v ./test/labguest
 
 lab-live: build build/vcn-lab ## the same with Debian 13 on both, so that a node migrates live; not a part of "make test"; as root

@@ -4,12 +4,14 @@ package upgrade
 
 import (
 	"context"
+	"encoding/json"
 	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
 	"time"
 
+	"vcn/api"
 	"vcn/test/testbed"
 )
 
@@ -88,6 +90,30 @@ func (c *running) addUser(ctx context.Context) {
 	}
 	if out, err := c.bed.Vcnctl(ctx, "ssh", keptName, "--user", "ben", "-i", c.key, "--", "whoami"); err != nil || out != "ben\n" {
 		c.t.Errorf("the new user logs in as %q: %v", out, err)
+	}
+}
+
+// parkAndResume has the old cluster come back with its home, which lies on the frontend's own disk.
+func (c *running) parkAndResume(ctx context.Context) {
+	c.t.Helper()
+	ctx, cancel := context.WithTimeout(ctx, clusterMax)
+	defer cancel()
+	c.worker(ctx, "echo kept >~/parked")
+	if _, err := c.bed.Vcnctl(ctx, "park", keptName); err != nil {
+		c.t.Fatal(err)
+	}
+	if err := testbed.Wait(ctx, clusterMax, "the old cluster to be parked", func() (bool, string) {
+		out, err := c.bed.Vcnctl(ctx, "show", keptName, "-o", "json")
+		var r api.Reservation
+		return err == nil && json.Unmarshal([]byte(out), &r) == nil && r.State == api.StateParked, out
+	}); err != nil {
+		c.t.Fatal(err)
+	}
+	if _, err := c.bed.Vcnctl(ctx, "resume", keptName, "--for", "1h", "--wait"); err != nil {
+		c.t.Fatal(err)
+	}
+	if out := c.worker(ctx, "cat ~/parked; cut -d. -f1 /etc/debian_version"); out != "kept\n12\n" {
+		c.t.Errorf("after the pause the worker says %q", out)
 	}
 }
 

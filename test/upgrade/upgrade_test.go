@@ -75,6 +75,7 @@ func TestHostsAreUpgradedOneAfterTheOther(t *testing.T) {
 	if w.from.restarts { // the rolls of the first release take no new accounts
 		kept.addUser(ctx)
 	}
+	kept.parkAndResume(ctx)
 	kept.release(ctx)
 }
 

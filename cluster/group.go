@@ -37,6 +37,7 @@ type group struct {
 	raft   *raft.Raft
 	trans  *raft.NetworkTransport
 	layer  *raftLayer
+	timing Timing
 	stores RaftStores
 	disk   logDisk       // stores.Log, as Raft uses it
 	notify chan bool     // raft says leader gained, lost
@@ -102,7 +103,7 @@ func (n *Node) startGroup(want *groupID, first bool) (err error) {
 	if err != nil {
 		return err
 	}
-	g := &group{n: n, stores: stores, notify: make(chan bool, 8), gone: make(chan struct{}), idle: make(chan struct{})}
+	g := &group{n: n, timing: n.timing, stores: stores, notify: make(chan bool, 8), gone: make(chan struct{}), idle: make(chan struct{})}
 	defer func() {
 		if err != nil {
 			g.release()
@@ -162,10 +163,11 @@ func (n *Node) startGroup(want *groupID, first bool) (err error) {
 func (n *Node) raftConfig(g *group) *raft.Config {
 	c := raft.DefaultConfig()
 	c.LocalID = raft.ServerID(n.cfg.HostID)
-	c.HeartbeatTimeout, c.ElectionTimeout = n.cfg.Timing.Heartbeat, n.cfg.Timing.Election
-	c.LeaderLeaseTimeout = n.cfg.Timing.Lease
+	c.HeartbeatTimeout, c.ElectionTimeout = g.timing.Heartbeat, g.timing.Election
+	c.LeaderLeaseTimeout = g.timing.Lease
 	c.CommitTimeout = commitTimeout
 	c.ShutdownOnRemove = false
+	c.NoSnapshotRestoreOnStart = g.n.warm
 	c.BatchApplyCh = true
 	c.NotifyCh = g.notify
 	c.Logger = raftLogger(n.log, "raft")
@@ -214,6 +216,7 @@ func (g *group) watch() {
 		for {
 			select {
 			case <-seen:
+				g.n.patience.saw(g.raft.CurrentTerm(), time.Now())
 				g.n.refreshRole()
 			case <-g.gone:
 				return
@@ -325,6 +328,7 @@ func (n *Node) keepUp(ctx context.Context) {
 			}
 			n.followNewest()
 		case <-t.C:
+			n.adaptTimeouts()
 			n.refreshRole()
 		}
 		n.rememberPeers()

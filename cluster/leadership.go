@@ -103,7 +103,7 @@ func (n *Node) followLeadership(g *group) {
 // heartbeat to each follower after a tenth to a fifth of the leader's own timeout. That
 // is only for when pulse is late.
 func (g *group) beat(leads bool) {
-	t := g.n.cfg.Timing
+	t := g.timing
 	c := g.raft.ReloadableConfig()
 	c.HeartbeatTimeout, c.ElectionTimeout = t.Heartbeat, t.Election
 	if leads {

@@ -36,10 +36,13 @@ type Node struct {
 	replaced  atomic.Pointer[place.Claim]
 	granter   atomic.Pointer[Granter]
 
-	groupMu sync.Mutex // start and stop of Raft
-	group   atomic.Pointer[group]
-	sealing atomic.Bool                // new Raft data is sealed from its beginning
-	follows atomic.Pointer[Succession] // nil: the first group of all
+	groupMu  sync.Mutex // start and stop of Raft
+	group    atomic.Pointer[group]
+	warm     bool   // Raft starts again, and the state machine has all that its snapshot has; groupMu guards it
+	timing   Timing // with which Raft starts; groupMu guards it
+	patience patience
+	sealing  atomic.Bool                // new Raft data is sealed from its beginning
+	follows  atomic.Pointer[Succession] // nil: the first group of all
 
 	dutyMu sync.Mutex
 	duties []duty
@@ -61,7 +64,7 @@ func New(cfg Config) (*Node, error) {
 		return nil, err
 	}
 	n := &Node{
-		cfg: cfg, log: cfg.Log.With("host", cfg.HostID), net: cfg.Net, storage: cfg.Storage,
+		cfg: cfg, log: cfg.Log.With("host", cfg.HostID), net: cfg.Net, storage: cfg.Storage, timing: cfg.Timing,
 		fsm: newOnceFSM(cfg.FSM), startedAt: time.Now(), inFlight: make(chan struct{}, applyInFlightMax),
 		watchers: map[chan struct{}]struct{}{}, done: make(chan struct{}),
 	}

@@ -2,7 +2,10 @@ package process
 
 import (
 	"log/slog"
+	"os"
 	"runtime/debug"
+	"slices"
+	"strconv"
 	"syscall"
 	"time"
 
@@ -29,13 +32,44 @@ func TuneDaemon(log *slog.Logger) {
 	debug.SetMemoryLimit(memoryLimitBytes)
 	debug.SetGCPercent(gcPercent)
 	setTimerSlack(daemonSlack, log)
-	if err := syscall.Setpriority(syscall.PRIO_PROCESS, 0, niceness); err != nil {
+	raisePriority(log)
+}
+
+// TuneTarget puts "vcnd target" before the guests, and undoes the timer slack that it may have inherited.
+func TuneTarget(log *slog.Logger) {
+	setTimerSlack(targetSlack, log)
+	raisePriority(log)
+}
+
+func raisePriority(log *slog.Logger) {
+	if err := setNiceness(niceness); err != nil {
 		log.Warn("guests and vcnd share processors alike: cannot raise our priority", "err", err)
+	}
+	// Without control groups for processors, the kernel shares them among sessions first. Each guest has its own.
+	if session, err := unix.Getsid(0); err == nil && session == os.Getpid() {
+		if err := os.WriteFile("/proc/self/autogroup", []byte(strconv.Itoa(niceness)), 0); err != nil {
+			log.Debug("raise the priority of our session", "err", err)
+		}
 	}
 }
 
-// TuneTarget undoes for "vcnd target" the timer slack that it may have inherited.
-func TuneTarget(log *slog.Logger) { setTimerSlack(targetSlack, log) }
+// setNiceness sets it for all threads: Linux keeps one for each. A new thread inherits it, perhaps from one
+// that was not reached yet. So this goes on until it finds no new thread.
+func setNiceness(nice int) error {
+	for done := map[string]bool{}; ; {
+		threads, err := os.ReadDir("/proc/self/task")
+		if threads = slices.DeleteFunc(threads, func(t os.DirEntry) bool { return done[t.Name()] }); err != nil || len(threads) == 0 {
+			return err
+		}
+		for _, t := range threads {
+			done[t.Name()] = true
+			id, _ := strconv.Atoi(t.Name())
+			if err := syscall.Setpriority(syscall.PRIO_PROCESS, id, nice); err != nil && err != syscall.ESRCH {
+				return err
+			}
+		}
+	}
+}
 
 // setTimerSlack sets the timer slack of all threads. Later threads inherit it.
 func setTimerSlack(slack time.Duration, log *slog.Logger) {

@@ -87,7 +87,7 @@ func (p *pool) apt(ctx context.Context, tool string, args ...string) (string, er
 	var out limitedBuffer
 	var tail tailBuffer
 	cmd.Stdout, cmd.Stderr = &out, &tail
-	if err := cmd.Run(); err != nil {
+	if err := runLocked(cmd); err != nil {
 		if ctx.Err() != nil {
 			return "", ctx.Err()
 		}

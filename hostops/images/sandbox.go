@@ -119,6 +119,7 @@ func (s step) run(ctx context.Context) ([]byte, error) {
 		Cloneflags: syscall.CLONE_NEWNS | syscall.CLONE_NEWPID | syscall.CLONE_NEWNET | syscall.CLONE_NEWIPC | syscall.CLONE_NEWUTS,
 		// Should this process be killed, its step must not live on.
 		Pdeathsig: syscall.SIGKILL,
+		Setsid:    true, // vcnd's session has priority over guests
 	}
 	err := runLocked(cmd)
 	if ctx.Err() != nil {
@@ -131,12 +132,17 @@ func (s step) run(ctx context.Context) ([]byte, error) {
 }
 
 // runLocked runs cmd on a thread that lives as long as cmd: the parent-death
-// signal is sent when the starting thread ends, not the process.
+// signal is sent when the starting thread ends, not the process. Meanwhile the thread
+// gives up the priority that vcnd has over guests, so that cmd does not inherit it.
 func runLocked(cmd *exec.Cmd) error {
 	done := make(chan error, 1)
 	go func() {
 		runtime.LockOSThread()
 		defer runtime.UnlockOSThread()
+		if prio, err := syscall.Getpriority(syscall.PRIO_PROCESS, 0); err == nil && prio > 20 { // the kernel says 20 - niceness
+			_ = syscall.Setpriority(syscall.PRIO_PROCESS, 0, 0)
+			defer syscall.Setpriority(syscall.PRIO_PROCESS, 0, 20-prio)
+		}
 		done <- cmd.Run()
 	}()
 	return <-done

@@ -63,6 +63,7 @@ type NIC struct {
 // Disk is either a path on this host or an iSCSI unit elsewhere.
 type Disk struct {
 	Path  string
+	Base  string `json:",omitempty"` // see Volume.Base
 	ISCSI *ISCSIDisk
 }
 
@@ -234,6 +235,8 @@ type VolumeSpec struct {
 	// Copy is the ID of a volume of this store whose content the new one gets, instead of Base's.
 	// Nobody may write to that one meanwhile.
 	Copy string
+	// MayOverlay lets the store make an overlay on Base, if it cannot share blocks with it.
+	MayOverlay bool
 }
 
 // Volume is an observed volume of ours.
@@ -241,6 +244,8 @@ type Volume struct {
 	ID        string
 	Path      string
 	SizeBytes int64 // at least what was asked for: drivers round up
+	// Base is set if Path is an overlay in the format qcow2: it is the raw file below.
+	Base string
 }
 
 // Volumes carves disks.

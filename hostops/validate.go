@@ -80,7 +80,7 @@ func (s DomainSpec) Validate() error {
 	if (s.Kernel == "") && (s.Initrd != "" || s.Cmdline != "") {
 		return fmt.Errorf("initrd or command line without a kernel: %w", ErrInvalid)
 	}
-	for _, p := range []string{s.Kernel, s.Initrd, s.SeedPath, s.ConsolePath, s.Disk.Path} {
+	for _, p := range []string{s.Kernel, s.Initrd, s.SeedPath, s.ConsolePath, s.Disk.Path, s.Disk.Base} {
 		if p != "" && !filepath.IsAbs(p) {
 			return fmt.Errorf("path %q is not absolute: %w", p, ErrInvalid)
 		}

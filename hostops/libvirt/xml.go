@@ -132,12 +132,29 @@ func withLifecycle(d *libvirtxml.Domain, in input) error {
 func withDisk(d *libvirtxml.Domain, in input) error {
 	own := source(in, in.Disk, "")
 	if own != nil { // a diskless node runs from its initrd
-		d.Devices.Disks = append(d.Devices.Disks, virtioDisk(own, 0))
+		d.Devices.Disks = append(d.Devices.Disks, overlaid(virtioDisk(own, 0), in.Disk.Base))
 	}
 	for i, data := range in.Data {
 		d.Devices.Disks = append(d.Devices.Disks, dataDisk(in, data, i+1))
 	}
 	return nil
+}
+
+// overlaid makes a disk an overlay on a base, if there is one. Many nodes share the base, so libvirt must not
+// give it to their user. The chain ends there, whatever the files say.
+func overlaid(disk libvirtxml.DomainDisk, base string) libvirtxml.DomainDisk {
+	if base == "" {
+		return disk
+	}
+	disk.Driver.Type = "qcow2"
+	disk.BackingStore = &libvirtxml.DomainDiskBackingStore{
+		Format: &libvirtxml.DomainDiskFormat{Type: "raw"},
+		Source: &libvirtxml.DomainDiskSource{File: &libvirtxml.DomainDiskSourceFile{
+			File: base, SecLabel: []libvirtxml.DomainDeviceSecLabel{{Model: "dac", Relabel: "no"}},
+		}},
+		BackingStore: &libvirtxml.DomainDiskBackingStore{},
+	}
+	return disk
 }
 
 // dataDisk describes a further disk, under that number.

@@ -26,19 +26,6 @@ const (
 
 var zeroPiece [zeroPieceBytes]byte
 
-// clone gives dst the content of src: by sharing blocks where the file system
-// can, else by copying what is not a hole. dst must be empty.
-func clone(ctx context.Context, dst, src *os.File) error {
-	err := unix.IoctlFileClone(int(dst.Fd()), int(src.Fd()))
-	if err == nil {
-		return nil
-	}
-	if !cannotClone(err) {
-		return err
-	}
-	return copySparse(ctx, dst, src)
-}
-
 // cannotClone says whether FICLONE failed for want of support (ioctl_ficlone(2)
 // lists these), not because of the disk.
 func cannotClone(err error) bool {

@@ -1,6 +1,9 @@
 package volume
 
-import "log/slog"
+import (
+	"context"
+	"log/slog"
+)
 
 // FileConfig says where volumes are kept as files.
 type FileConfig struct {
@@ -15,5 +18,7 @@ type FileConfig struct {
 	Known bool
 	// ReserveBytes is never offered: what the file system keeps for others.
 	ReserveBytes int64
-	Log          *slog.Logger
+	// ServesOverlays reports whether the host's target can serve overlays. Nil says that it can.
+	ServesOverlays func(context.Context) bool
+	Log            *slog.Logger
 }

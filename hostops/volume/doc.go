@@ -2,6 +2,7 @@
 // directory (File), or on thin logical volumes of one pool (LVM).
 //
 //	File.Ensure: absent? ──▶ .part file ──FICLONE──────────────▶ grow ─ fsync ─ rename ─ fsync dir
+//	                                   ├─ else an overlay ─────┤
 //	                                   └─ else SEEK_DATA copy ─┘
 //	             here?   ──▶ grow only
 //

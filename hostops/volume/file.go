@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"vcn/hostops"
+	"vcn/hostops/qcow2"
 	"vcn/internal/claims"
 	"vcn/internal/durable"
 )
@@ -30,7 +31,9 @@ type File struct {
 	owner   string
 	reserve int64
 	log     *slog.Logger
-	claims  claims.Set // by volume id
+	claims  claims.Set // by volume id, and by the name of an image's copy
+
+	servesOverlays func(context.Context) bool
 }
 
 var _ hostops.Volumes = (*File)(nil)
@@ -51,7 +54,7 @@ func NewFile(c FileConfig) (*File, error) {
 	if err := checkOwner(c.Owner); err != nil {
 		return nil, fmt.Errorf("open volume store: %w", err)
 	}
-	f := &File{dir: c.Dir, owner: c.Owner, reserve: c.ReserveBytes, log: c.Log}
+	f := &File{dir: c.Dir, owner: c.Owner, reserve: c.ReserveBytes, log: c.Log, servesOverlays: c.ServesOverlays}
 	if err := f.open(c.Known); err != nil {
 		return nil, fmt.Errorf("open volume store: %w", err)
 	}
@@ -86,7 +89,7 @@ func (f *File) sweep() error {
 			return fmt.Errorf("remove half-made volume: %w", err)
 		}
 	}
-	return nil
+	return f.sweepBases()
 }
 
 func (f *File) path(id string) string { return filepath.Join(f.dir, id+volumeSuffix) }
@@ -109,9 +112,11 @@ func (f *File) Ensure(ctx context.Context, s hostops.VolumeSpec) (hostops.Volume
 	if errors.Is(err, hostops.ErrNotFound) {
 		if err = f.create(ctx, s); err == nil {
 			v, err = f.stat(s.ID)
+		} else if _, absent := f.stat(s.ID); errors.Is(absent, hostops.ErrNotFound) {
+			err = errors.Join(err, f.removeBase(context.WithoutCancel(ctx), s.ID))
 		}
 	} else if err == nil && v.SizeBytes < s.SizeBytes {
-		if err = f.grow(s); err == nil {
+		if err = f.grow(v, s.SizeBytes); err == nil {
 			v, err = f.stat(s.ID)
 		}
 	}
@@ -122,16 +127,29 @@ func (f *File) Ensure(ctx context.Context, s hostops.VolumeSpec) (hostops.Volume
 }
 
 func (f *File) stat(id string) (hostops.Volume, error) {
-	st, err := os.Lstat(f.path(id))
-	switch {
-	case errors.Is(err, fs.ErrNotExist):
-		return hostops.Volume{}, hostops.ErrNotFound
-	case err != nil:
-		return hostops.Volume{}, err
-	case !st.Mode().IsRegular():
-		return hostops.Volume{}, fmt.Errorf("%s is %s: %w", f.path(id), st.Mode().Type(), hostops.ErrForeign)
+	v := hostops.Volume{ID: id, Path: f.path(id)}
+	st, err := os.Lstat(v.Path)
+	if errors.Is(err, fs.ErrNotExist) {
+		v.Path = f.overlayPath(id)
+		v.Base = qcow2.BaseOf(v.Path)
+		st, err = os.Lstat(v.Path)
 	}
-	return hostops.Volume{ID: id, Path: f.path(id), SizeBytes: st.Size()}, nil
+	switch {
+	case err != nil:
+	case !st.Mode().IsRegular():
+		err = fmt.Errorf("%s is %s: %w", v.Path, st.Mode().Type(), hostops.ErrForeign)
+	case v.Base != "":
+		v.SizeBytes, err = qcow2.Size(v.Path)
+	default:
+		v.SizeBytes = st.Size()
+	}
+	if errors.Is(err, fs.ErrNotExist) {
+		err = hostops.ErrNotFound
+	}
+	if err != nil {
+		return hostops.Volume{}, err
+	}
+	return v, nil
 }
 
 // create makes the volume under a part's name and renames it when it is whole.
@@ -161,12 +179,8 @@ func (f *File) create(ctx context.Context, s hostops.VolumeSpec) (err error) {
 			os.Remove(name)
 		}
 	}()
-	if base != nil {
-		if err = clone(ctx, part, base); err != nil {
-			return fmt.Errorf("clone %s: %w", from, err)
-		}
-	}
-	if err = part.Truncate(s.SizeBytes); err != nil {
+	to, err := f.fill(ctx, s, part, base)
+	if err != nil {
 		return err
 	}
 	if err = part.Sync(); err != nil {
@@ -175,10 +189,29 @@ func (f *File) create(ctx context.Context, s hostops.VolumeSpec) (err error) {
 	if err = ctx.Err(); err != nil {
 		return err
 	}
-	if err = unix.Renameat2(unix.AT_FDCWD, name, unix.AT_FDCWD, f.path(s.ID), unix.RENAME_NOREPLACE); err != nil {
+	if err = unix.Renameat2(unix.AT_FDCWD, name, unix.AT_FDCWD, to, unix.RENAME_NOREPLACE); err != nil {
 		return fmt.Errorf("rename part: %w", err)
 	}
 	return durable.SyncDir(f.dir)
+}
+
+// fill gives an empty part the content of base, which may be nil: by sharing blocks where the file system can,
+// else as an overlay, else by copying. It returns the path that the volume is to have.
+func (f *File) fill(ctx context.Context, s hostops.VolumeSpec, part, base *os.File) (path string, err error) {
+	if base != nil {
+		err = unix.IoctlFileClone(int(part.Fd()), int(base.Fd()))
+	}
+	if cannotClone(err) && f.mayOverlay(ctx, s) {
+		path = f.overlayPath(s.ID)
+		return path, errors.Join(f.linkBase(ctx, s, base), qcow2.Format(part, path, s.SizeBytes))
+	}
+	if cannotClone(err) {
+		err = copySparse(ctx, part, base)
+	}
+	if err != nil {
+		return "", fmt.Errorf("clone %s: %w", base.Name(), err)
+	}
+	return f.path(s.ID), part.Truncate(s.SizeBytes)
 }
 
 // newPart returns an empty, locked part. Until a part is locked, the sweep of another process
@@ -251,16 +284,21 @@ func (f *File) fits(base *os.File, size int64) error {
 }
 
 // grow extends a volume; the new part reads as zeroes.
-func (f *File) grow(s hostops.VolumeSpec) error {
-	if err := f.fits(nil, s.SizeBytes); err != nil {
+func (f *File) grow(v hostops.Volume, size int64) error {
+	if err := f.fits(nil, size); err != nil {
 		return err
 	}
-	file, err := os.OpenFile(f.path(s.ID), os.O_RDWR|unix.O_NOFOLLOW, 0)
+	file, err := os.OpenFile(v.Path, os.O_RDWR|unix.O_NOFOLLOW, 0)
 	if err != nil {
 		return err
 	}
 	defer file.Close()
-	if err := file.Truncate(s.SizeBytes); err != nil {
+	if v.Base != "" {
+		err = qcow2.Grow(file, size)
+	} else {
+		err = file.Truncate(size)
+	}
+	if err != nil {
 		return err
 	}
 	return file.Sync()
@@ -279,15 +317,16 @@ func (f *File) Remove(ctx context.Context, id string) error {
 	if err := f.checkMark(); err != nil {
 		return fmt.Errorf("remove volume %s: %w", id, err)
 	}
-	if _, err := f.stat(id); errors.Is(err, hostops.ErrNotFound) {
+	v, err := f.stat(id)
+	if errors.Is(err, hostops.ErrNotFound) {
 		return nil
 	} else if err != nil {
 		return fmt.Errorf("remove volume %s: %w", id, err)
 	}
-	if err := os.Remove(f.path(id)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := os.Remove(v.Path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("remove volume %s: %w", id, err)
 	}
-	if err := durable.SyncDir(f.dir); err != nil {
+	if err := errors.Join(durable.SyncDir(f.dir), f.removeBase(ctx, id)); err != nil {
 		return fmt.Errorf("remove volume %s: %w", id, err)
 	}
 	return nil
@@ -309,6 +348,9 @@ func (f *File) List(ctx context.Context) ([]hostops.Volume, error) {
 			return nil, fmt.Errorf("list volumes: %w", err)
 		}
 		id, ok := strings.CutSuffix(e.Name(), volumeSuffix)
+		if !ok {
+			id, ok = strings.CutSuffix(e.Name(), qcow2.Suffix)
+		}
 		if !ok || hostops.CheckVolumeID(id) != nil {
 			continue
 		}

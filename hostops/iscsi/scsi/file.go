@@ -9,6 +9,8 @@ import (
 	"unsafe"
 
 	"golang.org/x/sys/unix"
+
+	"vcn/hostops/qcow2"
 )
 
 // File is what a unit keeps its blocks in. Offsets and lengths are bytes. All
@@ -46,9 +48,16 @@ type osFile struct {
 	slow   atomic.Bool // cannot say whether data is in memory
 }
 
-// OpenFile opens a regular file or a block device for reading and writing. A
+// OpenFile opens a regular file, an overlay or a block device for reading and writing. A
 // device is used without the page cache, a file with it.
 func OpenFile(path string) (File, error) {
+	if qcow2.Is(path) {
+		overlay, err := qcow2.Open(path)
+		if err != nil {
+			return nil, err
+		}
+		return overlay, nil
+	}
 	f, err := os.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {
 		return nil, fmt.Errorf("open volume: %w", err)

@@ -91,6 +91,12 @@ func (c *Client) Engine(ctx context.Context) (name, why string, err error) {
 	return i.Name, i.Why, nil
 }
 
+// ServesOverlays reports whether the process is known to serve overlays.
+func (c *Client) ServesOverlays(ctx context.Context) bool {
+	var i engineInfo
+	return c.call(ctx, http.MethodGet, "/v1/engine", nil, &i) == nil && i.Overlays
+}
+
 // call repeats a request while the process is away: every call is idempotent.
 func (c *Client) call(ctx context.Context, method, path string, body []byte, into any) error {
 	if _, ok := ctx.Deadline(); !ok {

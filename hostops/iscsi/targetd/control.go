@@ -20,6 +20,8 @@ type failure struct {
 type engineInfo struct {
 	Name string `json:"name"`
 	Why  string `json:"why"`
+	// Overlays is not said by processes of earlier releases, which would serve an overlay as a raw disk.
+	Overlays bool `json:"overlays"`
 }
 
 // codes are the errors that keep their identity across the socket.
@@ -39,7 +41,7 @@ func (s *Server) routes() http.Handler {
 	m := http.NewServeMux()
 	m.HandleFunc("GET /v1/engine", func(w http.ResponseWriter, r *http.Request) {
 		name, why, err := s.Engine(r.Context())
-		answer(w, engineInfo{Name: name, Why: why}, err)
+		answer(w, engineInfo{Name: name, Why: why, Overlays: name == EngineEmbedded}, err)
 	})
 	m.HandleFunc("GET /v1/exports", func(w http.ResponseWriter, r *http.Request) {
 		l, err := s.List(r.Context())

@@ -10,6 +10,7 @@ import (
 	"vcn/hostops"
 	"vcn/hostops/iscsi/lio"
 	"vcn/hostops/iscsi/scsi"
+	"vcn/hostops/qcow2"
 )
 
 // Engines a Config may ask for.
@@ -133,6 +134,9 @@ type kernelUnit struct {
 }
 
 func (k *kernelEngine) open(e hostops.Export, failed string) (unit, error) {
+	if qcow2.Is(e.Path) {
+		return nil, invalid(e, "it is an overlay, which LIO cannot serve: set storage.engine to %s until this disk is gone", EngineEmbedded)
+	}
 	if err := lio.Check(e); err != nil {
 		return nil, err
 	}

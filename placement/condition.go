@@ -55,9 +55,11 @@ func (inv *Inventory) conditions(r *Request) *conditions {
 	for i := range r.Nodes {
 		n := &r.Nodes[i]
 		by[n.class()].add(n.Needs, 1)
-		by[storage].add(n.Disk, 1)
-		c.pin(inv, n.Host, n.class().role(), n.Needs)
-		c.pin(inv, n.Storage, roleStorage, n.Disk)
+		c.pin(inv, n.pin(n.class()), n.class().role(), n.Needs)
+		if !n.Local {
+			by[storage].add(n.Disk, 1)
+			c.pin(inv, n.Storage, roleStorage, n.Disk)
+		}
 	}
 	for _, cl := range []class{gateway, compute, storage} {
 		c.ofHosts(by[cl].merged(), cl.role(), nil)

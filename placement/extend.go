@@ -147,5 +147,5 @@ func (inv *Inventory) FreeOver(from, until time.Time) []FreeStep {
 // offers returns what a host has free during a step: for nodes if it is a compute host, for disks if
 // it is a storage host. Step -1 is the time before the first step.
 func (inv *Inventory) offers(h, step int) calendar.Amounts {
-	return inv.freeAt(h, step).Only(group(inv.roles[h] &^ roleGateway).about())
+	return inv.freeAt(h, step).Only(group(inv.roles[h] &^ roleGateway).offers())
 }

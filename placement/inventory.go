@@ -308,15 +308,20 @@ func (p Plan) Bookings(r Request) []Booking {
 	}
 	for i, a := range p.Nodes {
 		n := &r.Nodes[i]
-		get(a.Host).Add(&n.Needs)
+		needs, disk := n.Needs, n.Disk
+		if n.Local {
+			disk = needs.Only(calendar.ByDisk)
+			needs.Sub(&disk)
+		}
+		get(a.Host).Add(&needs)
 		for _, c := range n.Kinds {
 			b := get(c.Kind.StockOf(a.Host))
 			b.Amounts = b.Plus(c.Amounts())
 		}
 		if r.KeepStorage == 0 {
-			get(a.Storage).Add(&n.Disk)
+			get(a.Storage).Add(&disk)
 		} else {
-			kept[a.Storage] = kept[a.Storage].Plus(n.Disk)
+			kept[a.Storage] = kept[a.Storage].Plus(disk)
 		}
 	}
 	if r.Clusters > 0 {

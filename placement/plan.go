@@ -157,7 +157,7 @@ func (a *attempt) gateways(rooms []room, lacking shortage) []int {
 
 // plain reports whether any order of laying r finds a place if there is one. That is so if each
 // class has nodes of one shape, and classes do not compete for hosts. Then the conditions suffice too,
-// unless a node needs kinds: such a request does not count as plain.
+// unless a node needs kinds or a local disk: such a request does not count as plain.
 func (inv *Inventory) plain(r *Request) bool {
 	var front, work *NodeRequest
 	for i := range r.Nodes {
@@ -169,7 +169,7 @@ func (inv *Inventory) plain(r *Request) bool {
 		if *of == nil {
 			*of = n
 		}
-		if n.Needs != (*of).Needs || n.Disk != r.Nodes[0].Disk || len(n.Kinds) > 0 {
+		if n.Needs != (*of).Needs || n.Disk != r.Nodes[0].Disk || len(n.Kinds) > 0 || n.Local {
 			return false
 		}
 	}
@@ -234,6 +234,9 @@ func (n *NodeRequest) need(c class) (*calendar.Amounts, []calendar.Count) {
 func (n *NodeRequest) pin(c class) string {
 	if c == storage {
 		return n.Storage
+	}
+	if n.Local {
+		return cmp.Or(n.Host, n.Storage)
 	}
 	return n.Host
 }
@@ -312,7 +315,7 @@ func (r *Request) tasks() []task {
 	var free, pinned []task
 	nodes := make([]int, 0, 2*len(r.Nodes)) // each node is there once for itself and once for its volume
 	for _, c := range []class{gateway, compute, storage} {
-		of := func(i int) bool { return c == storage || c == r.Nodes[i].class() }
+		of := func(i int) bool { return c == storage && !r.Nodes[i].Local || c == r.Nodes[i].class() }
 		for i := range r.Nodes {
 			if r.Nodes[i].pin(c) != "" && of(i) {
 				nodes = append(nodes, i)
@@ -411,10 +414,13 @@ func (a *attempt) mayCarry(host int, c class) bool {
 
 // put records the host of a node or of its volume.
 func (a *attempt) put(c class, node, host int) {
-	if c == storage {
+	switch {
+	case c == storage:
 		a.storage[node] = host
 		a.countApart(node, host)
-	} else {
+	case a.r.Nodes[node].Local:
+		a.host[node], a.storage[node] = host, host
+	default:
 		a.host[node] = host
 	}
 }

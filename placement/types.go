@@ -60,6 +60,9 @@ type NodeRequest struct {
 	// Apart puts the volume on a host that has none of the request's other such volumes. They share
 	// a host only where no other one has room.
 	Apart bool
+	// Local says that the node's volume is on the node's own host. Needs includes the volume then, and Disk is
+	// zero. Either pin binds both.
+	Local bool
 }
 
 // Request is all nodes of one reservation. They are placed together or not at all.

@@ -82,7 +82,15 @@ func (w *walker) activate(which func(i int) bool) {
 }
 
 // about returns the uses of the resources on which conditions of the group's hosts may depend.
-func (g group) about() (use calendar.Use) {
+func (g group) about() calendar.Use {
+	if role(g)&roleCompute != 0 {
+		return g.offers() | calendar.ByDisk // workers may have local disks
+	}
+	return g.offers()
+}
+
+// offers returns the uses of the resources that the group's hosts have for everybody.
+func (g group) offers() (use calendar.Use) {
 	if role(g)&(roleGateway|roleCompute) != 0 {
 		use |= calendar.ByNode
 	}

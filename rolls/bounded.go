@@ -19,7 +19,7 @@ const (
 var (
 	// plainCalls return what is as short as what they get. growingCalls make more of it, and listCalls
 	// read a whole list of the cluster; both count as calls in each other.
-	plainCalls = []string{"ip", "prefix", "network", "trim", "add", "sub", "mul", "div", "secret", "secretNode", "secretUser",
+	plainCalls = []string{"ip", "prefix", "network", "trim", "add", "sub", "mul", "div", "min", "max", "secret", "secretNode", "secretUser",
 		"and", "or", "not", "eq", "ne", "lt", "le", "gt", "ge", "index", "len"}
 	growingCalls = []string{"upper", "lower", "hex", "base64"}
 	listCalls    = []string{"join", "names", "hostlist"}

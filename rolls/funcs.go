@@ -5,13 +5,13 @@ import (
 	"encoding/hex"
 	"fmt"
 	"net/netip"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"text/template"
 	"text/template/parse"
 	"time"
+
+	"vcn/internal/hostlist"
 )
 
 const seqMax = 10_000 // entries of seq
@@ -71,6 +71,8 @@ var plainFuncs = template.FuncMap{
 	"add":   func(a, b int) int { return a + b },
 	"sub":   func(a, b int) int { return a - b },
 	"mul":   func(a, b int) int { return a * b },
+	"min":   func(a int, more ...int) int { return slices.Min(append(more, a)) },
+	"max":   func(a int, more ...int) int { return slices.Max(append(more, a)) },
 	"div": func(a, b int) (int, error) {
 		if b == 0 {
 			return 0, fmt.Errorf("divide by zero")
@@ -84,9 +86,9 @@ var plainFuncs = template.FuncMap{
 	"hostlist": func(v any) (string, error) {
 		switch v := v.(type) {
 		case []string:
-			return Hostlist(v), nil
+			return hostlist.Fold(v), nil
 		case []Node:
-			return Hostlist(nodeNames(v)), nil
+			return hostlist.Fold(nodeNames(v)), nil
 		}
 		return "", fmt.Errorf("hostlist: want nodes or names, not %T", v)
 	},
@@ -117,59 +119,6 @@ func nodeNames(ns []Node) []string {
 		out[i] = n.Name
 	}
 	return out
-}
-
-var reNumbered = regexp.MustCompile(`^(.*?)(0|[1-9][0-9]{0,8})$`)
-
-// Hostlist folds names into Slurm's form (slurm.conf(5), NodeName):
-// compute-0, compute-1, compute-3 → compute-[0-1,3]. Numbers with leading zeros
-// are left as they are. Prefixes come in the order first met.
-func Hostlist(names []string) string {
-	var order []string
-	nums := map[string][]int{} // by prefix; nil for a name without number
-	for _, n := range names {
-		m := reNumbered.FindStringSubmatch(n)
-		if m == nil || strings.HasSuffix(m[1], "0") {
-			order = append(order, n)
-			nums[n] = nil
-			continue
-		}
-		if _, ok := nums[m[1]]; !ok {
-			order = append(order, m[1])
-		}
-		i, _ := strconv.Atoi(m[2])
-		nums[m[1]] = append(nums[m[1]], i)
-	}
-	out := make([]string, 0, len(order))
-	for _, p := range order {
-		out = append(out, p+ranges(nums[p]))
-	}
-	return strings.Join(out, ",")
-}
-
-func ranges(ns []int) string {
-	slices.Sort(ns)
-	ns = slices.Compact(ns)
-	if len(ns) == 0 {
-		return ""
-	}
-	if len(ns) == 1 {
-		return strconv.Itoa(ns[0])
-	}
-	var parts []string
-	for i := 0; i < len(ns); {
-		j := i
-		for j+1 < len(ns) && ns[j+1] == ns[j]+1 {
-			j++
-		}
-		if i == j {
-			parts = append(parts, strconv.Itoa(ns[i]))
-		} else {
-			parts = append(parts, fmt.Sprintf("%d-%d", ns[i], ns[j]))
-		}
-		i = j + 1
-	}
-	return "[" + strings.Join(parts, ",") + "]"
 }
 
 func parseTemplate(name, text string) (*template.Template, error) {

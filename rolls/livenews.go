@@ -7,32 +7,64 @@ import (
 	"encoding/hex"
 	"fmt"
 	"io"
+	"regexp"
+	"slices"
+	"strconv"
 	"strings"
 )
 
-// LiveFiles has a digest of each file of a live part, by its path. The reload scripts are not among them.
+// LiveFiles has the digest and the length of each file of a live part, by its path. The reload scripts are
+// not among them.
 type LiveFiles map[string]string
+
+const (
+	// tailSuffix ends the name of what is added to a file. See /usr/lib/vcn/live, which looks for it
+	// at most one directory below /etc.
+	tailSuffix = ".vcn-tail"
+	// tailAfterBytes is the length from which a file that only grows is not sent again.
+	tailAfterBytes = 4 << 10
+)
+
+var tailPath = regexp.MustCompile(`^etc/([^/.][^/]*/)?[^/.][^/]*$`)
+
+func liveSum(data []byte) string {
+	sum := sha256.Sum256(data)
+	return hex.EncodeToString(sum[:16]) + ":" + strconv.Itoa(len(data))
+}
 
 // ListLive returns the files of a tar that RenderLive has made.
 func ListLive(live []byte) (LiveFiles, error) {
 	files := LiveFiles{}
 	return files, eachEntry(live, func(h *tar.Header, data []byte) error {
 		if !strings.HasPrefix(h.Name, "etc/vcn/reload.d/") {
-			sum := sha256.Sum256(data)
-			files[h.Name] = hex.EncodeToString(sum[:16])
+			files[h.Name] = liveSum(data)
 		}
 		return nil
 	})
 }
 
-// LiveWithout returns a live part without some of its files. A node leaves files alone that are not in a
-// live part.
-func LiveWithout(live []byte, files LiveFiles) ([]byte, error) {
+// TakesTails reports whether nodes of a recipe can add to a live file.
+func (r Recipe) TakesTails() bool {
+	return slices.ContainsFunc(r.Files(), func(f File) bool {
+		return f.Path == "/usr/lib/vcn/live" && bytes.Contains(f.Content(), []byte(tailSuffix))
+	})
+}
+
+// LiveNews returns a live part without the files that a node has: it leaves those alone. With tails, a long
+// file that has only grown is replaced by its new end.
+func LiveNews(live []byte, has LiveFiles, tails bool) ([]byte, error) {
 	var out bytes.Buffer
 	w := tar.NewWriter(&out)
 	err := eachEntry(live, func(h *tar.Header, data []byte) error {
-		if _, left := files[h.Name]; left {
-			return nil
+		_, length, _ := strings.Cut(has[h.Name], ":")
+		if n, err := strconv.Atoi(length); err == nil && n >= 0 && n <= len(data) && liveSum(data[:n]) == has[h.Name] {
+			if n == len(data) {
+				return nil
+			}
+			if tails && n >= tailAfterBytes && tailPath.MatchString(h.Name) {
+				data = fmt.Appendf(nil, "%x\n%s", sha256.Sum256(data), data[n:])
+				h.Name, h.Size = h.Name+tailSuffix, int64(len(data))
+			}
 		}
 		if err := w.WriteHeader(h); err != nil {
 			return err

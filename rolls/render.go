@@ -293,11 +293,28 @@ func (x *renderer) scripts() error {
 		name := fmt.Sprintf("etc/vcn/firstrun.d/%02d-%s-%02d-%s", place[s.Roll], s.Roll.Name, i, strings.ReplaceAll(s.Name, "/", "-"))
 		x.entries = append(x.entries, entry{name: name, mode: 0o755, data: s.Content, from: s.Roll.Name})
 	}
+	defer func(all Data) { x.data = all }(x.data)
 	if x.node.Successor {
-		defer func(all Data) { x.data = all }(x.data)
 		x.data = x.data.alone()
+	} else {
+		x.data = x.data.withWorkers(x.cluster.MinWorkers)
 	}
 	return x.commands("ready", x.recipe.Ready())
+}
+
+// withWorkers returns the data of a cluster that has only its first n workers; with 0, all. Ready commands
+// see this, so that a roll which counts workers waits for no more than the cluster needs.
+func (d Data) withWorkers(n int) Data {
+	if n == 0 || n >= len(d.Workers) {
+		return d
+	}
+	spare := map[string]bool{}
+	for _, w := range d.Workers[n:] {
+		spare[w.Name] = true
+	}
+	d.Nodes = slices.DeleteFunc(slices.Clone(d.Nodes), func(o Node) bool { return spare[o.Name] })
+	d.Workers, d.Groups = d.Workers[:n], groups(d.Workers[:n])
+	return d
 }
 
 // commands adds one script per roll of its commands of a kind, ready or reload,

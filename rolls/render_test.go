@@ -301,22 +301,6 @@ func TestSeedISOHoldsTarAndItsHash(t *testing.T) {
 	}
 }
 
-func TestHostlistFoldsNumbers(t *testing.T) {
-	for in, want := range map[string]string{
-		"":                                "",
-		"frontend":                        "frontend",
-		"compute-0":                       "compute-0",
-		"compute-0 compute-1 compute-3":   "compute-[0-1,3]",
-		"b-9 b-10 a-1":                    "b-[9-10],a-1",
-		"n-007 n-10":                      "n-007,n-10",
-		"compute-2 compute-1 login c-100": "compute-[1-2],login,c-100",
-	} {
-		if got := Hostlist(strings.Fields(in)); got != want {
-			t.Errorf("Hostlist(%s) = %s, want %s", in, got, want)
-		}
-	}
-}
-
 func mustResolve(t testing.TB, c *Catalog, appliance string, names ...string) Recipe {
 	t.Helper()
 	r, err := c.Resolve(names, appliance)

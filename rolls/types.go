@@ -134,8 +134,10 @@ type Cluster struct {
 	Mounts    []Mount  `json:",omitempty"`
 	Exposed   []Ports  `json:",omitempty"`
 	HomeQuota int64    `json:",omitempty"` // of each account, in bytes; 0: none
-	Site      Site
-	Secrets   Secrets
+	// MinWorkers is the number of workers with which the cluster is ready; 0: all.
+	MinWorkers int `json:",omitempty"`
+	Site       Site
+	Secrets    Secrets
 }
 
 // Mount is a data volume of the cluster: a disk of the frontend, which shares it.

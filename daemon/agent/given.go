@@ -18,20 +18,22 @@ const givenFile = "given.json"
 const wholeBytesMax = 32 << 10
 
 // liveNews returns the live part without the files that the node has. All other files leave givenFile first:
-// a push that fails may have changed them, and an account that goes loses its files.
+// a push that fails may have changed them, and an account that goes loses its files. So a node that refuses
+// the new end of a file gets all of it with the next try.
 func (a *Agent) liveNews(dir string, made rendered, have liveState) ([]byte, error) {
 	if made.files == nil {
 		return made.live, nil
 	}
-	same := rolls.LiveFiles{}
-	if b, err := a.cfg.Files.Read(filepath.Join(dir, givenFile)); !have.Listed || err != nil || json.Unmarshal(b, &same) != nil || same == nil {
-		same = rolls.LiveFiles{} // to send all does no harm
+	given := rolls.LiveFiles{}
+	if b, err := a.cfg.Files.Read(filepath.Join(dir, givenFile)); !have.Listed || err != nil || json.Unmarshal(b, &given) != nil || given == nil {
+		given = rolls.LiveFiles{} // to send all does no harm
 	}
+	same := maps.Clone(given)
 	maps.DeleteFunc(same, func(name, sum string) bool { return made.files[name] != sum })
 	if err := writeGiven(a.cfg.Files, dir, same); err != nil {
 		return nil, err
 	}
-	return rolls.LiveWithout(made.live, same)
+	return rolls.LiveNews(made.live, given, made.tails)
 }
 
 // writeGiven writes givenFile, unless given is nil.

@@ -49,6 +49,7 @@ func (a *Agent) keepSeed(ctx context.Context, dir string, n fsm.NodeWork, c fsm.
 type rendered struct {
 	seed, live []byte          // tars
 	files      rolls.LiveFiles // of live; nil if it is small enough to be sent whole
+	tails      bool            // the node can add to a file
 	state      liveState       // of a node that has it
 }
 
@@ -80,6 +81,7 @@ func (a *Agent) render(ctx context.Context, n fsm.NodeWork, c fsm.ClusterWork, i
 		return out, fmt.Errorf("render live files of node %s: %w", n.Node, err)
 	}
 	if len(out.live) > wholeBytesMax {
+		out.tails = recipe.TakesTails()
 		if out.files, err = rolls.ListLive(out.live); err != nil {
 			return out, fmt.Errorf("list live files of node %s: %w", n.Node, err)
 		}

@@ -37,11 +37,15 @@ apply:
       - {path: /etc/ssh/ssh_config.d/vcn.conf, source: ssh.conf}
       - {path: /etc/systemd/system/ssh.service.d/vcn.conf, source: ssh.service.conf}
       - {path: /etc/systemd/journald.conf.d/vcn.conf, source: journald.conf}
+      - {path: /etc/systemd/system.conf.d/vcn.conf, source: system.conf}
+      - {path: /etc/sysctl.d/40-vcn.conf, source: neighbours.sysctl}
+      - {path: /etc/security/limits.d/vcn.conf, source: limits.conf}
       - {path: /usr/lib/vcn/journald-late.conf, source: journald-late.conf}
       - {path: /etc/systemd/system-generators/systemd-fstab-generator, source: fstab-generator, mode: "0755"}
       - {path: /etc/default/locale, source: locale}
       - {path: /usr/lib/vcn/firstrun, source: firstrun, mode: "0755"}
       - {path: /usr/lib/vcn/ready, source: ready, mode: "0755"}
+      - {path: /usr/lib/vcn/late, source: late, mode: "0755"}
       - {path: /usr/lib/vcn/live, source: live, mode: "0755"}
       - {path: /etc/systemd/system/vcn-firstrun.service, source: vcn-firstrun.service}
       - {path: /etc/systemd/system/vcn-ready.service, source: vcn-ready.service}

@@ -49,6 +49,9 @@ else
 	environment spread 1
 	qconf -ssconf | sed 's/^\(flush_[a-z]*_sec *\).*/\11/' >"$tmp/scheduler"
 	qconf -Msconf "$tmp/scheduler" >/dev/null
+	# Each job on a worker takes a group id, and Debian's range has 101. The file's name says whose it is.
+	qconf -sconf | sed '/^#/d; s/^gid_range .*/gid_range 60600-61100/' >"$tmp/global"
+	qconf -Mconf "$tmp/global" >/dev/null
 	qconf -sq | sed -e 's/^qname .*/qname all.q/' -e 's/^hostlist .*/hostlist @allhosts/' \
 		-e "s/^slots .*/slots $slots/" -e 's/^pe_list .*/pe_list make smp mpi spread/' \
 		-e 's/^load_thresholds .*/load_thresholds NONE/' -e 's/^rerun .*/rerun TRUE/' >"$tmp/queue"

@@ -31,9 +31,9 @@ apply:
       - {path: /etc/systemd/system/vcn-volumes.service, source: vcn-volumes.service}
       - {path: /usr/lib/vcn/volumes, source: volumes, mode: "0755"}
       - {path: /usr/lib/vcn/quota, source: quota, mode: "0755"}
-      - {path: /etc/nfs.conf.d/vcn.conf, source: nfs.conf}
       - {path: /etc/systemd/system/nfsdcld.service, source: nfsdcld.service}
     seed:
+      - {path: /etc/nfs.conf.d/vcn.conf, source: nfs.conf}
       - {path: /etc/vcn/quota, source: quota.list, live: true}
       - {path: /etc/exports, source: exports, live: true}
       - {path: /etc/systemd/system/nfs-server.service.d/vcn.conf, source: nfs-server.conf}

@@ -193,6 +193,15 @@ func (b *Page) JS(statement string) {
 	b.Do(chromedp.Evaluate[chromedp.Void]("{" + statement + "}"))
 }
 
+// Press activates what a selector names, once it is there. A click of the mouse goes to a point, and is
+// lost if the page is not painted yet, or has moved meanwhile.
+func (b *Page) Press(selector string) {
+	b.t.Helper()
+	element := fmt.Sprintf("document.querySelector(%q)", selector)
+	b.Until(element)
+	b.JS(element + ".click()")
+}
+
 // Until waits for a condition on the page. If it does not come, the test shows the page.
 func (b *Page) Until(condition string) {
 	b.t.Helper()

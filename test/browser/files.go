@@ -26,7 +26,7 @@ func (b *Page) Download(selector, name string) string {
 	if _, err := chromedp.Call(b.ctx, cdpbrowser.SetDownloadBehavior, cdpbrowser.SetDownloadBehaviorParams{Behavior: "allow", DownloadPath: dir}); err != nil {
 		b.t.Fatal(err)
 	}
-	b.Do(chromedp.Click(chromedp.CSS(selector)))
+	b.Press(selector)
 	for ends := time.Now().Add(patience / 2); ; time.Sleep(50 * time.Millisecond) {
 		content, err := os.ReadFile(filepath.Join(dir, name)) // it gets its name when it is whole
 		if err == nil {

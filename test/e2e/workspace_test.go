@@ -54,7 +54,7 @@ func (l *life) personalLink(t *testing.T) {
 	b := browser.Open(t, site+link)
 	caughtUp()
 
-	b.Do(chromedp.Click("#files-tile"))
+	b.Press("#files-tile")
 	b.Until(`document.querySelector("#upload.live")`)
 	const name = "Übung 1.txt"
 	content := strings.Repeat("0123456789", 150_000)
@@ -65,7 +65,7 @@ func (l *life) personalLink(t *testing.T) {
 	}
 
 	b.Go(link)
-	b.Do(chromedp.Click("#terminal-tile"))
+	b.Press("#terminal-tile")
 	b.Until(terminalScreen + `.includes("lena@frontend")`)
 	b.Type("echo $(id -un) at $(hostname) has $(cat *.txt | wc -c)\r")
 	b.Until(terminalScreen + `.includes("lena at frontend has 1500000")`)

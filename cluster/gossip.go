@@ -267,6 +267,16 @@ func (g *gossip) LocalState(bool) []byte {
 
 // MergeRemoteState takes what LocalState of another host made.
 func (g *gossip) MergeRemoteState(b []byte, _ bool) {
+	// Most adverts are known to the byte, and to unpack them all would be most of an idle host's work.
+	known := map[string]bool{}
+	g.mu.Lock()
+	for id, h := range g.hosts {
+		if h.packed != nil && id != g.own.HostID {
+			known[string(h.packed)] = true
+		}
+	}
+	g.mu.Unlock()
+	news := len(known) > 0 // what a newcomer learns is known to all others
 	for len(b) >= 4 {
 		size := int(binary.BigEndian.Uint32(b))
 		if size > AdvertBytesMax || size > len(b)-4 {
@@ -275,8 +285,8 @@ func (g *gossip) MergeRemoteState(b []byte, _ bool) {
 		}
 		if frame := b[4 : 4+size]; isNotice(frame) {
 			g.n.expel(string(frame))
-		} else {
-			g.merge(slices.Clone(frame), true)
+		} else if !known[string(frame)] {
+			g.merge(slices.Clone(frame), news)
 		}
 		b = b[4+size:]
 	}

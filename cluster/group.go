@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"vcn/internal/pause"
 )
 
 // mendEvery is how often a host looks at its own role without being told to.
@@ -332,5 +334,7 @@ func (n *Node) keepUp(ctx context.Context) {
 			n.refreshRole()
 		}
 		n.rememberPeers()
+		// News comes the more often the more hosts there are, and each round reads them all.
+		pause.For(ctx, min(mendEvery, time.Duration(n.gossip.aliveCount())*10*time.Millisecond))
 	}
 }

@@ -34,7 +34,7 @@ sudo vcn-files add /etc/listed >/dev/null
 sudo vcn-files push >/dev/null
 ssh -n compute-1 cat /etc/listed`, "listed\n"},
 	"ganglia": {`grep -o 'HOST NAME="compute-.' </dev/tcp/localhost/8651 | cut -d '"' -f 2 | sort`, bothWorkers},
-	"gridengine": {`qsub -sync y -b y -cwd -pe spread 2 -o spread.out 'cut -d " " -f 1 $PE_HOSTFILE' >/dev/null
+	"gridengine": {`qsub -N spread -sync y -b y -cwd -pe spread 2 -o spread.out 'cut -d " " -f 1 $PE_HOSTFILE' >/dev/null
 sort spread.out`, bothWorkers},
 	"home": {"ssh -n compute-0 'echo shared >shared'\nssh -n compute-1 cat shared", "shared\n"},
 	"htcondor": {`condor_submit - >/dev/null <<'END'

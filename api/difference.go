@@ -9,7 +9,8 @@ import (
 )
 
 // ChangeTo returns the change that turns a reservation into the one that a valid
-// specification with its defaults describes. It is empty if that is so already. The order of lists
+// specification with its defaults describes. Only sizes of the frontend may be missing: such a size stays
+// if it is the default for some number of workers. The change is empty if that is so already. The order of lists
 // does not count, nor how a time, a length or a port is written. The errors name what no change can
 // do, such as another data volume at /home, and new data nodes.
 func (r Reservation) ChangeTo(spec Spec) (Change, []FieldError) {
@@ -23,7 +24,7 @@ func (r Reservation) ChangeTo(spec Spec) (Change, []FieldError) {
 		c.Title = &spec.Title
 	}
 	r.changeSlot(&c, spec.Slot)
-	if spec.Frontend != now.Frontend {
+	if spec.Frontend = spec.Frontend.or(now.Frontend.keptDefaults()).or(spec.DefaultFrontend()); spec.Frontend != now.Frontend {
 		c.Frontend = new(spec.Frontend.unlike(now.Frontend))
 	}
 	changeGroups(&c, &k, now.Workers, spec.Workers)
@@ -70,6 +71,9 @@ func (k *checker) unchangeable(now, spec Spec) {
 	}
 	if spec.UserData != now.UserData {
 		k.bad("userData", showUserData(spec.UserData), "the one that it was booked with: cloud-init applies it once")
+	}
+	if spec.MinWorkers != now.MinWorkers {
+		k.bad("minWorkers", fmt.Sprint(spec.MinWorkers), fmt.Sprint(now.MinWorkers)+", as when it was booked")
 	}
 	if spec.KeepAddress != now.KeepAddress {
 		k.bad("keepAddress", fmt.Sprint(spec.KeepAddress), fmt.Sprint(now.KeepAddress)+", as when it was booked")
@@ -181,6 +185,9 @@ func changeGroups(c *Change, k *checker, now, wanted []WorkerGroup) {
 		}
 		if g.Boot != now[j].Boot {
 			k.bad(fmt.Sprintf("workers[%d].boot", i), cmp.Or(g.Boot, BootClone), cmp.Or(now[j].Boot, BootClone)+", which cannot be changed")
+		}
+		if g.Disks != now[j].Disks {
+			k.bad(fmt.Sprintf("workers[%d].disks", i), cmp.Or(g.Disks, DisksShared), cmp.Or(now[j].Disks, DisksShared)+", which cannot be changed")
 		}
 		if g.Count != now[j].Count {
 			c.Workers[g.Name] = g.Count

@@ -12,6 +12,7 @@ const (
 	FindingCopy     = "copy"     // another machine has a copy of a host's data directory
 	FindingImage    = "image"    // an image could not be built
 	FindingStill    = "still"    // a reservation does not go on
+	FindingLate     = "late"     // a cluster is not ready at its start, or a node does not boot
 	FindingBehind   = "behind"   // nodes have long lacked the latest change of their cluster
 	FindingKept     = "kept"     // things that the control state does not know, or no longer
 	FindingFailed   = "failed"   // a host cannot do what it is to do

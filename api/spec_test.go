@@ -42,8 +42,8 @@ func TestReadSpecReadsEverything(t *testing.T) {
 		Name: "rendering", Project: "studio", Slot: Slot{Start: "2026-12-01T09:00+09:00", For: "30d"},
 		Frontend: NodeShape{2, 4 * GiB, 40 * GiB},
 		Workers: []WorkerGroup{
-			{"compute", 100, NodeShape{4, 8 * GiB, 40 * GiB}, "", ""},
-			{"bigmem", 2, NodeShape{8, 64 * GiB, 40 * GiB}, "compute", ""},
+			{"compute", 100, NodeShape{4, 8 * GiB, 40 * GiB}, "", "", ""},
+			{"bigmem", 2, NodeShape{8, 64 * GiB, 40 * GiB}, "compute", "", ""},
 		},
 		Rolls: []string{"slurm", "openmpi", "ganglia", "render@1.2"}, Home: 200 * GiB,
 		Users: []User{{Name: "alice", Keys: []string{testKey}, Admin: true}},
@@ -164,7 +164,7 @@ func TestReadSpecTakesOneDocumentWithMarker(t *testing.T) {
 func TestDefaultsFillAndShareNothing(t *testing.T) {
 	s := Spec{Workers: []WorkerGroup{{Count: 2}}}
 	d := s.Defaults()
-	want := WorkerGroup{"compute", 2, NodeShape{1, 512 * MiB, 4 * GiB}, "worker", ""}
+	want := WorkerGroup{"compute", 2, NodeShape{1, 512 * MiB, 4 * GiB}, "worker", "", ""}
 	if d.Workers[0] != want || d.Frontend != want.NodeShape {
 		t.Errorf("%+v", d)
 	}

@@ -43,8 +43,9 @@ type Spec struct {
 	Title       string        `json:"title,omitempty" change:"in place" doc:"what people call it, such as Numerical Methods, at most 100 characters; default: the name"`
 	Project     string        `json:"project,omitempty" change:"never" doc:"who pays; default: the token's project"`
 	Slot        Slot          `json:"slot" change:"no" doc:"when the cluster is wanted"`
-	Frontend    NodeShape     `json:"frontend" change:"no" doc:"the size of the frontend; default: 1 core, 512MiB of memory, 4GiB of disk"`
+	Frontend    NodeShape     `json:"frontend" change:"no" doc:"the size of the frontend; default: 1 core, 512MiB of memory and 4GiB of disk for up to 32 workers; 2, 2GiB and 8GiB for 128; 4, 8GiB and 16GiB for 384; 8, 16GiB and 32GiB for more"`
 	Workers     []WorkerGroup `json:"workers" change:"rolling" doc:"groups of workers, at most 100 groups and 1000 workers"`
+	MinWorkers  int           `json:"minWorkers,omitempty" change:"never" doc:"the cluster is ready with so many workers that run jobs, or with all if it has no more. The others join when they have booted; default: all"`
 	OS          string        `json:"os,omitempty" change:"never" doc:"operating system of the nodes: debian-13 or debian-12; default: the operator's (vcnctl policy show), or the other one if the rolls work only there. In a reservation that is booked, none means debian-12"`
 	Rolls       []string      `json:"rolls,omitempty" change:"rolling" doc:"names, or name@version; what they require is added"`
 	Packages    []string      `json:"packages,omitempty" change:"rolling" doc:"Debian packages for every node beside those of the rolls, such as gfortran, at most 200; what they need is added"`
@@ -99,22 +100,6 @@ type Notify struct {
 	Mail    string `json:"mail,omitempty" doc:"address that gets a mail for each event, by the operator's mail command"`
 }
 
-// NodeShape is the size of one node.
-type NodeShape struct {
-	CPUs   int      `json:"cpus,omitempty" doc:"cores, 1-255; default 1"`
-	Memory Quantity `json:"memory,omitempty" doc:"256MiB-4TiB; default 512MiB"`
-	Disk   Quantity `json:"disk,omitempty" doc:"4GiB-16TiB; default 4GiB"`
-}
-
-// WorkerGroup is workers of one shape and one appliance.
-type WorkerGroup struct {
-	Name      string `json:"name,omitempty" change:"never" doc:"prefix of the node names, 1-30 of a-z, 0-9 and '-'; default compute"`
-	Count     int    `json:"count" doc:"1-1000"`
-	NodeShape `json:",inline"`
-	Appliance string `json:"appliance,omitempty" change:"never" doc:"kind of node: worker, login (people work there), data (it serves storage) or one that a roll defines. No scheduler starts jobs on login and data nodes; default worker"`
-	Boot      string `json:"boot,omitempty" change:"never" doc:"clone: each disk is a copy of the image. network: each node gets an empty disk and installs itself from the frontend; default clone"`
-}
-
 // VolumeMount says where the nodes of a cluster find a data volume.
 type VolumeMount struct {
 	Name  string `json:"name" doc:"name of the data volume in the project (vcnctl volume list)"`
@@ -148,7 +133,7 @@ type Reservation struct {
 	Lead        string         `json:"lead" doc:"lead time: how long provisioning is expected to take"`
 	Created     time.Time      `json:"created"`
 	ReadyAt     *time.Time     `json:"readyAt,omitempty"`
-	Expected    *time.Time     `json:"expected,omitempty" doc:"when it is expected to be usable, until it is"`
+	Expected    *time.Time     `json:"expected,omitempty" doc:"when it is expected to be usable, until it is; a time that has passed is replaced by a later one"`
 	Early       *int64         `json:"earlySeconds,omitempty" doc:"how many seconds before its start it was ready; negative: late"`
 	Held        bool           `json:"held" doc:"false: hosts are promised by class and shape, and those shown may change until provisioning begins"`
 	Series      string         `json:"series,omitempty" doc:"id of the series it belongs to"`
@@ -372,6 +357,7 @@ type Plan struct {
 	Expected  time.Time `json:"expected" doc:"when it is expected to be usable"`
 	Moved     int       `json:"moved,omitempty" doc:"how many bookings of others would move to other hosts, to make room; they have not begun, and lose nothing"`
 	Unchecked string    `json:"unchecked,omitempty" doc:"why it is not known whether its packages can be installed"`
+	Warning   string    `json:"warning,omitempty" doc:"what is likely to disappoint, such as a frontend that is too small"`
 }
 
 // Image is a bootable disk content.

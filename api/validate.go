@@ -49,11 +49,11 @@ const (
 // not depend on who asks. It shares nothing that it changes.
 func (s Spec) Defaults() Spec {
 	s = s.withScratchGroup()
-	s.Frontend = s.Frontend.defaults()
+	s.Frontend = s.Frontend.or(s.DefaultFrontend())
 	s.Workers = slices.Clone(s.Workers)
 	for i := range s.Workers {
 		g := &s.Workers[i]
-		g.NodeShape = g.NodeShape.defaults()
+		g.NodeShape = g.NodeShape.or(smallestShape)
 		if g.Name == "" {
 			g.Name = DefaultGroup
 		}
@@ -63,24 +63,14 @@ func (s Spec) Defaults() Spec {
 		if g.Boot == BootClone {
 			g.Boot = "" // hosts of the first release do not know the field
 		}
+		if g.Disks == DisksShared {
+			g.Disks = ""
+		}
 	}
 	if s.AtEnd != nil {
 		s.AtEnd = new(s.AtEnd.Defaults())
 	}
 	return s
-}
-
-func (n NodeShape) defaults() NodeShape {
-	if n.CPUs == 0 {
-		n.CPUs = DefaultCPUs
-	}
-	if n.Memory == 0 {
-		n.Memory = DefaultMemory
-	}
-	if n.Disk == 0 {
-		n.Disk = DefaultDisk
-	}
-	return n
 }
 
 // NodeNames is the names of the cluster's nodes: frontend, then each group's
@@ -170,6 +160,7 @@ func (s Spec) validate(needsUsers bool) []FieldError {
 	}
 	c.shape("frontend", s.Frontend)
 	c.workers(s.Workers)
+	c.number("minWorkers", s.MinWorkers, 0, WorkersMax)
 	c.boot(s.Workers)
 	c.system("os", s.OS)
 	c.rolls("rolls", s.Rolls)
@@ -240,6 +231,7 @@ func (c *checker) group(at string, g WorkerGroup, seen map[string]bool) {
 	seen[g.Name] = true
 	c.number(at+".count", g.Count, 1, WorkersMax)
 	c.shape(at, g.NodeShape)
+	c.disks(at, g)
 	if !nameShape.MatchString(g.Appliance) {
 		c.bad(at+".appliance", g.Appliance, wantName)
 	} else if g.Appliance == FrontendName {

@@ -117,10 +117,10 @@ func (a *app) apply(ctx context.Context, f specFlags, how changeFlags, set *pfla
 	case !how.dryRun:
 		done()
 		return a.book(ctx, reserveFlags{wait: how.wait, waitMax: how.waitMax}, spec.Name, func(ctx context.Context, c *client.Client, key string) (api.Reservation, error) {
-			return c.Reserve(ctx, spec, key)
+			return c.Reserve(ctx, spec.Defaults(), key)
 		})
 	}
-	plan, err := c.DryRun(ctx, spec)
+	plan, err := c.DryRun(ctx, spec.Defaults())
 	done()
 	if err != nil {
 		return err

@@ -119,7 +119,7 @@ func (f *changeFlags) registerWorkers(fl *pflag.FlagSet) {
 }
 
 func (f *changeFlags) registerLeaving(fl *pflag.FlagSet) {
-	fl.StringSliceVar(&f.remove, "remove", nil, "workers that leave, by node name, with commas, instead of the last ones")
+	fl.StringSliceVar(&f.remove, "remove", nil, "workers that leave, by name or as compute-[4-7], with commas, instead of the last ones")
 	fl.StringVar(&f.deadline, "deadline", "", "stop workers that leave or get new disks after this long even if jobs run on them; never if that is not known (default: wait for ever)")
 }
 
@@ -246,7 +246,11 @@ func (a *app) changeOf(f changeFlags, spec api.Spec, set *pflag.FlagSet) (ch api
 	if set.Changed("home-quota") {
 		ch.HomeQuota = &f.homeQuota
 	}
-	ch.Remove = f.remove
+	if len(f.remove) > 0 { // the flag has cut ranges at their commas
+		if ch.Remove, err = expandNodes("--remove", []string{strings.Join(f.remove, ",")}); err != nil {
+			return ch, err
+		}
+	}
 	if err := f.plug.addTo(&ch); err != nil {
 		return ch, err
 	}
@@ -472,10 +476,10 @@ func (a *app) changeText(p *api.PendingChange) string {
 	}
 	var parts []string
 	if len(p.Leaving) > 0 {
-		parts = append(parts, "leaving: "+someOf(p.Leaving))
+		parts = append(parts, "leaving: "+someNodes(p.Leaving))
 	}
 	if len(p.Joining) > 0 {
-		parts = append(parts, "joining: "+someOf(p.Joining))
+		parts = append(parts, "joining: "+someNodes(p.Joining))
 	}
 	if p.Deadline != nil {
 		parts = append(parts, "until "+a.clockTime(*p.Deadline)+" at the latest")
@@ -487,13 +491,4 @@ func (a *app) changeText(p *api.PendingChange) string {
 		return "under way"
 	}
 	return oneLine(strings.Join(parts, "; "))
-}
-
-// someOf names at most a few.
-func someOf(names []string) string {
-	const few = 8
-	if len(names) <= few {
-		return strings.Join(names, " ")
-	}
-	return fmt.Sprintf("%s and %d more", strings.Join(names[:few], " "), len(names)-few)
 }

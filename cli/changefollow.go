@@ -160,7 +160,7 @@ func nodesWith(r api.Reservation, is func(api.Node) bool) string {
 			names = append(names, n.Name)
 		}
 	}
-	return someOf(names)
+	return someNodes(names)
 }
 
 // judgeNodes says what there is to say of the nodes after a change, and returns an error if the change has not
@@ -209,7 +209,7 @@ func byReason(nodes []api.Node, reason func(api.Node) string) (lines []string) {
 		}
 	}
 	for _, why := range order[:min(len(order), nodeLinesMax)] {
-		lines = append(lines, oneLine(someOf(names[why])+dash(why)))
+		lines = append(lines, oneLine(someNodes(names[why])+dash(why)))
 	}
 	if more := len(order) - len(lines); more > 0 {
 		lines = append(lines, fmt.Sprintf("and %d more reasons", more))

@@ -86,7 +86,7 @@ end with it. A node that was stopped is started.
 Without its frontend a cluster cannot be logged in to, and its workers have neither
 their home nor the scheduler. At a terminal that is asked about first.`,
 		Example: examples("Restart it", "vcnctl node restart mine compute-1 --wait", "It hangs: cut it off", "vcnctl node restart mine compute-1 --now",
-			"Several, one command", "vcnctl node restart mine compute-0 compute-3"),
+			"Several, one command", "vcnctl node restart mine compute-0 'compute-[3-7]'"),
 	})
 }
 
@@ -127,7 +127,11 @@ func (a *app) powerCommand(action string, c *cobra.Command) *cobra.Command {
 		if err := checkWait(fl, f.wait, false); err != nil {
 			return err
 		}
-		return a.power(ctx, f, args[0], api.PowerRequest{Action: action, Nodes: args[1:], Now: f.now})
+		nodes, err := expandNodes("NODE", args[1:])
+		if err != nil {
+			return err
+		}
+		return a.power(ctx, f, args[0], api.PowerRequest{Action: action, Nodes: nodes, Now: f.now})
 	})
 	return c
 }
@@ -161,13 +165,13 @@ func (a *app) power(ctx context.Context, f powerFlags, ref string, req api.Power
 	}
 	if !f.wait {
 		return a.print(r, func() {
-			fmt.Fprintf(a.stdout, "%s %s of %s (%s).\nSee how it goes: vcnctl node list %s\n", words.does, someOf(req.Nodes), r.Name, r.ID, r.Name)
+			fmt.Fprintf(a.stdout, "%s %s of %s (%s).\nSee how it goes: vcnctl node list %s\n", words.does, someNodes(req.Nodes), r.Name, r.ID, r.Name)
 		})
 	}
 	if r, err = a.waitPower(ctx, c, r, time.Duration(f.waitMax), req); err != nil {
 		return err
 	}
-	return a.print(r, func() { fmt.Fprintf(a.stdout, "%s %s of %s (%s).\n", words.did, someOf(req.Nodes), r.Name, r.ID) })
+	return a.print(r, func() { fmt.Fprintf(a.stdout, "%s %s of %s (%s).\n", words.did, someNodes(req.Nodes), r.Name, r.ID) })
 }
 
 // ofNodes renames errors in the request's nodes to the command's argument NODE.
@@ -193,7 +197,7 @@ func frontendQuestion(ref, action string) string {
 func (a *app) waitPower(ctx context.Context, c *client.Client, r api.Reservation, waitMax time.Duration, req api.PowerRequest) (api.Reservation, error) {
 	words := powerText[req.Action]
 	return a.waitNodes(ctx, c, r, waitMax, req.Nodes, func(n api.Node) bool { return nodeState(n) == words.state },
-		"done with "+strings.ToLower(words.does)+" "+someOf(req.Nodes))
+		"done with "+strings.ToLower(words.does)+" "+someNodes(req.Nodes))
 }
 
 // waitNodes shows the named nodes until there is true of each, or their cluster is over.
@@ -210,7 +214,7 @@ func (a *app) waitNodes(ctx context.Context, c *client.Client, r api.Reservation
 	if err == nil && ended(r) {
 		err = &api.Problem{Status: 409, Code: api.CodeConflict, Detail: fmt.Sprintf("%s is %s meanwhile%s", r.Name, r.State, dash(r.Message))}
 	} else if err == nil && len(only(r).Nodes) < len(names) {
-		err = &api.Problem{Status: 409, Code: api.CodeConflict, Detail: fmt.Sprintf("not all of %s are nodes of %s any more", someOf(names), r.Name)}
+		err = &api.Problem{Status: 409, Code: api.CodeConflict, Detail: fmt.Sprintf("not all of %s are nodes of %s any more", someNodes(names), r.Name)}
 	}
 	return r, err
 }

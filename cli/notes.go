@@ -134,7 +134,7 @@ func (a *app) noteOf(r api.Reservation) string {
 		parts = append(parts, "changing: "+a.changeText(r.Change))
 	}
 	if r.Rollout != nil && len(r.Rollout.Outdated) > 0 {
-		parts = append(parts, "with outdated software: "+someOf(r.Rollout.Outdated))
+		parts = append(parts, "with outdated software: "+someNodes(r.Rollout.Outdated))
 	}
 	if behind := nodesWith(r, api.Node.Behind); behind != "" {
 		parts = append(parts, "without the latest change: "+behind)

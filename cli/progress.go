@@ -72,13 +72,22 @@ func (v *plainView) nodes(r api.Reservation, now time.Time) {
 			changed = append(changed, n)
 		}
 	}
-	if len(changed) > nodeLinesMax {
-		v.line(now, "nodes: %s", countStates(r.Nodes))
+	if len(changed) > nodeLinesMax || len(changed) > 0 && len(r.Nodes) > nodeRowsMax {
+		v.line(now, "nodes: %s%s", countStates(r.Nodes), exceptions(r.Nodes))
 		return
 	}
 	for _, n := range changed {
 		v.line(now, "%s: %s%s%s", n.Name, nodeState(n), onHost(n.Host), dash(n.Message))
 	}
+}
+
+// exceptions names the nodes that are not ready, once most are.
+func exceptions(nodes []api.Node) string {
+	others := slices.DeleteFunc(slices.Clone(nodes), func(n api.Node) bool { return n.State == "ready" })
+	if len(others) == 0 || 2*len(others) > len(nodes) {
+		return ""
+	}
+	return "; not ready: " + foldNames(others)
 }
 
 func (v *plainView) tick(r api.Reservation, now time.Time) {
@@ -268,12 +277,9 @@ func (a *app) liveLines(r api.Reservation, now time.Time, height int) []string {
 	for _, c := range r.Conditions {
 		lines = append(lines, fmt.Sprintf("  ! %s: %s", c.Type, c.Message))
 	}
-	nodes := slices.Clone(r.Nodes)
-	room := height - len(lines)
-	if len(nodes) > room {
-		// Those that are not ready are worth the space.
-		slices.SortStableFunc(nodes, func(a, b api.Node) int { return boolInt(a.State == "ready") - boolInt(b.State == "ready") })
-		nodes = nodes[:max(room-1, 0)]
+	nodes := r.Nodes
+	if room := height - len(lines); len(nodes) > min(room, nodeRowsMax) {
+		lines, nodes = append(append(lines, stateLines(nodes, room-1)...), "  all nodes: "+countStates(nodes)), nil
 	}
 	width := 0
 	for _, n := range nodes {
@@ -285,9 +291,6 @@ func (a *app) liveLines(r api.Reservation, now time.Time, height int) []string {
 			mark = "…"
 		}
 		lines = append(lines, fmt.Sprintf("  %s %-*s  %-9s%s for %s%s", mark, width, n.Name, nodeState(n), onHost(n.Host), span(now.Sub(n.Since)), dash(n.Message)))
-	}
-	if hidden := len(r.Nodes) - len(nodes); hidden > 0 {
-		lines = append(lines, fmt.Sprintf("  and %d more; all nodes: %s", hidden, countStates(r.Nodes)))
 	}
 	for i := range lines {
 		lines[i] = strings.ReplaceAll(printable(a.inReaderZone(lines[i])), "\n", " ")

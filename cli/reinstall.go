@@ -55,7 +55,11 @@ stopped by vcnctl node stop gets its new disk at once.
 		if all == (len(args) > 1) {
 			return usage("want the names of workers, or --all", "Try: vcnctl node reinstall --help")
 		}
-		if req.Nodes = args[1:]; all {
+		var err error
+		if req.Nodes, err = expandNodes("NODE", args[1:]); err != nil {
+			return err
+		}
+		if all {
 			r, err := asking(ctx, a, "the cluster", func(c *client.Client) (api.Reservation, error) {
 				r, _, err := c.Reservation(ctx, args[0], 0, 0)
 				return r, err
@@ -83,7 +87,7 @@ func (a *app) reinstall(ctx context.Context, f powerFlags, ref string, req api.R
 	}
 	frontend := slices.Contains(req.Nodes, api.FrontendName)
 	if !f.yes && a.atTerminal() {
-		question := fmt.Sprintf("All that is on the disks of %s of %s is deleted, but no home.\nGive them new disks?", oneLine(someOf(req.Nodes)), oneLine(ref))
+		question := fmt.Sprintf("All that is on the disks of %s of %s is deleted, but no home.\nGive them new disks?", oneLine(someNodes(req.Nodes)), oneLine(ref))
 		if frontend {
 			question = "The frontend keeps the state of its rolls, such as the queue. Whoever is logged in is cut off.\n" + question
 		}
@@ -114,18 +118,18 @@ func (a *app) reinstall(ctx context.Context, f powerFlags, ref string, req api.R
 			if frontend {
 				when = ""
 			}
-			fmt.Fprintf(a.stdout, "Reinstalling %s of %s (%s)%s.\nSee how it goes: vcnctl node list %s\n", someOf(req.Nodes), r.Name, r.ID, when, r.Name)
+			fmt.Fprintf(a.stdout, "Reinstalling %s of %s (%s)%s.\nSee how it goes: vcnctl node list %s\n", someNodes(req.Nodes), r.Name, r.ID, when, r.Name)
 		})
 	}
 	back := func(n api.Node) bool { return n.State == "ready" && !n.Renewing || n.NotRenewed != "" }
-	if r, err = a.waitNodes(ctx, c, r, time.Duration(f.waitMax), req.Nodes, back, "done with reinstalling "+someOf(req.Nodes)); err != nil {
+	if r, err = a.waitNodes(ctx, c, r, time.Duration(f.waitMax), req.Nodes, back, "done with reinstalling "+someNodes(req.Nodes)); err != nil {
 		return err
 	}
 	if why := r.Nodes[0].NotRenewed; frontend && why != "" {
 		return &api.Problem{Status: http.StatusConflict, Code: api.CodeConflict, Detail: "the frontend of " + r.Name + " keeps its disk: " + why,
 			Next: "mend that, and ask again"}
 	}
-	return a.print(r, func() { fmt.Fprintf(a.stdout, "Reinstalled %s of %s (%s).\n", someOf(req.Nodes), r.Name, r.ID) })
+	return a.print(r, func() { fmt.Fprintf(a.stdout, "Reinstalled %s of %s (%s).\n", someNodes(req.Nodes), r.Name, r.ID) })
 }
 
 // ofReinstall renames errors in the request's fields to the command's words.

@@ -213,6 +213,9 @@ func (a *app) showReservation(r api.Reservation) {
 }
 
 func (a *app) nodeTable(nodes []api.Node) string {
+	if len(nodes) > nodeRowsMax {
+		return a.nodeSummary(nodes)
+	}
 	rows := make([][]string, len(nodes))
 	for i, n := range nodes {
 		rows[i] = []string{n.Name, nodeState(n), n.Host, n.Storage, n.PrivateIP, n.PublicIP, strconv.Itoa(n.CPUs), n.Memory.Short(), n.Disk.Short(), a.inReaderZone(nodeNotes(n))}
@@ -264,7 +267,7 @@ func (a *app) showPlan(name string, p api.Plan) {
 	fmt.Fprintf(a.stdout, "%s fits. Nothing was booked.\n", oneLine(name))
 	a.pairs("Slot", a.clockTime(p.Start)+" to "+a.clockTime(p.End), "Provisioning from", a.clockTime(p.Provision),
 		"Lead time", p.Lead, "Usable", a.planUsable(p), "System", p.OS, "Rolls", strings.Join(p.Rolls, " "), "Packages", strings.Join(p.Packages, " "), "Others", movedText(p.Moved),
-		"Not checked", p.Unchecked)
+		"Not checked", p.Unchecked, "Warning", p.Warning)
 	fmt.Fprint(a.stdout, "\n"+a.nodeTable(p.Nodes))
 	if len(p.Images) > 0 {
 		rows := make([][]string, len(p.Images))

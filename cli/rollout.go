@@ -14,7 +14,7 @@ func rolloutText(p *api.Rollout) string {
 	case len(p.Outdated) == 0:
 		return oneLine(p.Message)
 	}
-	return oneLine(p.Message + "; outdated: " + someOf(p.Outdated))
+	return oneLine(p.Message + "; outdated: " + someNodes(p.Outdated))
 }
 
 // renewCommand returns the command that renews an outdated frontend, or "".

@@ -26,7 +26,8 @@ type specFlags struct {
 	slot            slotFlags
 	end             endFlags
 	workers         int
-	boot, os        string
+	minWorkers      int
+	boot, disks, os string
 	shape, frontend api.NodeShape
 	home, homeQuota api.Quantity
 	scratch         api.Scratch
@@ -46,7 +47,7 @@ type specFlags struct {
 }
 
 // shapeFlags are those that a specification file replaces.
-var shapeFlags = []string{"workers", "cpus", "memory", "disk", "boot", "frontend-cpus", "frontend-memory", "frontend-disk", "home", "home-quota", "scratch", "scratch-over", "volume", "expose", "keep-address", "os", "rolls", "packages", "image", "user", "key", "admin", "members", "all-members"}
+var shapeFlags = []string{"workers", "cpus", "memory", "disk", "boot", "disks", "min-workers", "frontend-cpus", "frontend-memory", "frontend-disk", "home", "home-quota", "scratch", "scratch-over", "volume", "expose", "keep-address", "os", "rolls", "packages", "image", "user", "key", "admin", "members", "all-members"}
 
 // register makes all flags but those whose form differs between commands:
 // workers, and the end of the slot.
@@ -60,6 +61,8 @@ func (f *specFlags) register(c *cobra.Command) {
 	f.end.register(c, true)
 	shapeFlagSet(fl, &f.shape, "", "each worker", true)
 	fl.StringVar(&f.boot, "boot", "", "how workers get their system: clone, or network to install them from the frontend (default clone)")
+	fl.StringVar(&f.disks, "disks", "", "where workers have their disks: shared, on storage hosts, or local, on their own hosts, with which the disks are lost (default shared)")
+	fl.IntVar(&f.minWorkers, "min-workers", 0, "number of workers with which the cluster is ready; the others join later (default: all)")
 	shapeFlagSet(fl, &f.frontend, "frontend-", "the frontend", true)
 	fl.Var((*quantityValue)(&f.home), "home", "size of the disk of the homes (default: as large as the frontend's disk)")
 	fl.Var((*quantityValue)(&f.homeQuota), "home-quota", "how much each account may have in /home (default: no limit)")
@@ -85,6 +88,9 @@ func shapeFlagSet(fl *pflag.FlagSet, n *api.NodeShape, prefix, of string, defaul
 	note := func(s string) string {
 		if !defaults {
 			return ""
+		}
+		if prefix != "" {
+			s += ", and more beyond 32 workers"
 		}
 		return " (default " + s + ")"
 	}
@@ -149,6 +155,7 @@ func (a *app) specOf(ctx context.Context, f specFlags, args []string, set *pflag
 	if notify != nil {
 		spec.Notify = notify
 	}
+	frontend := spec.Frontend
 	spec = spec.Defaults()
 	if errs := a.ofList(append(spec.Validate(), spec.ExpiredKeys(a.now())...), spec); len(errs) > 0 {
 		if f.file == "" {
@@ -158,7 +165,9 @@ func (a *app) specOf(ctx context.Context, f specFlags, args []string, set *pflag
 		p.Next = "Nothing was changed. Correct it and try again."
 		return spec, p
 	}
-	a.people.spec = spec
+	if a.people.spec = spec; f.applied {
+		spec.Frontend = frontend // a cluster that stands keeps its default
+	}
 	if f.blueprint != "" {
 		a.tellBlueprint(f.blueprint, spec)
 	}
@@ -245,6 +254,10 @@ func (a *app) specOfFlags(f specFlags, set *pflag.FlagSet) (api.Spec, error) {
 			group.Count = f.workers
 		case "boot":
 			group.Boot = f.boot
+		case "disks":
+			group.Disks = f.disks
+		case "min-workers":
+			spec.MinWorkers = f.minWorkers
 		case "os":
 			spec.OS = f.os
 		case "rolls":
@@ -294,7 +307,7 @@ func toFlags(errs []api.FieldError) []api.FieldError {
 		"name": "NAME", "title": "--title", "project": "--project",
 		"workers[0].count": "--workers", "workers[0].cpus": "--cpus", "workers[0].memory": "--memory", "workers[0].disk": "--disk",
 		"frontend.cpus": "--frontend-cpus", "frontend.memory": "--frontend-memory", "frontend.disk": "--frontend-disk",
-		"workers[0].boot": "--boot", "os": "--os", "scratch.size": "--scratch", "scratch.over": "--scratch-over",
+		"workers[0].boot": "--boot", "workers[0].disks": "--disks", "minWorkers": "--min-workers", "os": "--os", "scratch.size": "--scratch", "scratch.over": "--scratch-over",
 		"image": "--image", "userData": "--user-data", "home": "--home", "allMembers": "--all-members", "keepAddress": "--keep-address", "users[0].name": "--user", "users[0].keys": "--key",
 		"rolls": "--rolls", "volumes": "--volume", "packages": "--packages", "expose": "--expose", // and their entries
 	}

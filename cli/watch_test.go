@@ -288,7 +288,7 @@ func TestLiveLinesFitTheScreen(t *testing.T) {
 	}
 	lines := a.liveLines(r, fakeNow, 10)
 	text := strings.Join(lines, "\n")
-	if len(lines) != 10 || !strings.Contains(text, "compute-990") || strings.Contains(text, "compute-1 ") || !strings.Contains(text, "10 booting, 990 ready") {
+	if len(lines) != 5 || !strings.Contains(text, "compute-[990-999]  booting\n  ✓ compute-[0-989]  ready") || !strings.Contains(text, "10 booting, 990 ready") {
 		t.Errorf("%d lines:\n%s", len(lines), text)
 	}
 	if !strings.Contains(text, "boot       since 07:59:30        1m") || strings.Contains(text, "\x1b") {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"path/filepath"
+	"runtime"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -92,6 +93,9 @@ func (d *Daemon) build() error {
 	return d.buildAgent()
 }
 
+// standIn does nothing, unless the build tag of that name is set.
+var standIn = func(*agent.Config) {}
+
 // buildAgent gives the agent this machine's drivers and its way to other hosts.
 func (d *Daemon) buildAgent() (err error) {
 	delay := time.Duration(0)
@@ -101,7 +105,7 @@ func (d *Daemon) buildAgent() (err error) {
 		}
 	}
 	conf := agent.Config{
-		HostID: d.id.HostID, DataDir: d.cfg.DataDir, PublicBridge: d.cfg.Network.PublicBridge, GuestMTU: d.cfg.Network.MTU, WorkerDelay: delay,
+		HostID: d.id.HostID, DataDir: d.cfg.DataDir, PublicBridge: d.cfg.Network.PublicBridge, GuestMTU: d.cfg.Network.MTU, WorkerDelay: delay, BootsMax: max(2, runtime.NumCPU()),
 		Site:   machine.ReadSite(context.Background(), d.cfg.Nodes, d.log),
 		Source: agentSource{d.agents, transfer.Fetcher{HTTPClient: d.node.HTTPClient}, d.node, &advert.ReportWatch{}}, Catalog: d.catalog,
 		Domains: d.machine.Domains, Guests: d.machine.Domains, Serials: d.machine.Domains, Meters: d.machine.Domains,
@@ -112,6 +116,7 @@ func (d *Daemon) buildAgent() (err error) {
 	if d.machine.Targets != nil {
 		conf.Targets = d.machine.Targets
 	}
+	standIn(&conf)
 	d.agent, err = agent.New(conf)
 	return err
 }

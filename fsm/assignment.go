@@ -4,7 +4,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"vcn/api"
 )
@@ -40,6 +39,8 @@ type NetworkWork struct {
 	Reservation string
 	VLAN        int
 	Peers       []string // underlay addresses of the other hosts that carry it
+	// SamePeers stands for Peers only in the result of Assignment.Since.
+	SamePeers bool `json:",omitempty"`
 }
 
 // VolumeWork is one volume to hold on this storage host.
@@ -52,6 +53,8 @@ type VolumeWork struct {
 	ImageDigest string // empty while the image is not built
 	// Empty says that it is not cloned: its node installs the image.
 	Empty bool `json:",omitempty"`
+	// MayOverlay says that it may be an overlay on its image, because no host goes back to a vcnd that cannot open one.
+	MayOverlay bool `json:",omitempty"`
 	// Blank says that this is a data volume of a project, or the disk of the homes. It has no recipe and no image, and no
 	// reservation and node while no cluster uses it.
 	Blank bool `json:",omitempty"`
@@ -92,6 +95,8 @@ type NodeWork struct {
 	// Imported says that its disk boots by its own loader, and that no command is run in it.
 	Imported bool `json:",omitempty"`
 	DiskWork      // its own disk
+	// LocalDisk says that it starts elsewhere with a new disk if this host is lost.
+	LocalDisk bool `json:",omitempty"`
 	// Rolls and Packages are those of its disk, if they are not those of its cluster.
 	Rolls    []string `json:",omitempty"`
 	Packages []string `json:",omitempty"`
@@ -153,30 +158,6 @@ type ImageWork struct {
 	Project   string   `json:",omitempty"` // with Build: in whose turn
 	BootOnly  bool     // kernel and initrd suffice
 	Sources   []string // host IDs that have the whole image
-}
-
-// ClusterWork is what the seeds of a cluster's nodes are rendered from.
-type ClusterWork struct {
-	ID, Name, Project string
-	Subnet            string
-	PublicBits        int
-	PublicGateway     string
-	Nodes             []Node
-	Users             []User
-	Rolls             []string
-	Packages          []string `json:",omitempty"` // beside those of the rolls
-	Secrets           map[string][]byte
-	Mounts            []MountWork `json:",omitempty"`
-	Expose            []string    `json:",omitempty"` // ports of the frontend that are open to the public
-	HomeQuota         int64       `json:",omitzero"`  // of each account, in bytes
-	// Imported says that the seeds are for cloud-init, with UserData.
-	Imported bool   `json:",omitempty"`
-	UserData string `json:",omitempty"`
-	// End and Drain are for the frontend's host alone; zero elsewhere.
-	End   time.Time // of the slot
-	Drain []DrainWork
-	// Notices are for the hosts of the frontend and of login nodes.
-	Notices []NoticeWork
 }
 
 // NoticeWork is a text to be shown to the cluster's users, once.
@@ -307,6 +288,7 @@ func (w *work) volumes(r *Reservation) {
 		work := w.serve(vol, user)
 		work.Reservation, work.Node, work.Recipe, work.Empty = r.ID, vol.Node, vol.Recipe, ok && n.Netboot
 		work.ImageDigest, _ = w.imageFor(vol.ID)
+		work.MayOverlay = !work.Made && w.Format() >= formatThirdRelease
 		w.a.Volumes = append(w.a.Volumes, work)
 		if r.State != api.StateEnding && !r.Kept && !work.Empty {
 			w.need(vol.Recipe, false)
@@ -369,7 +351,7 @@ func (w *work) nodes(r *Reservation) {
 			CPUs: n.CPUs, MemoryBytes: n.MemoryBytes, VLAN: r.VLAN,
 			PrivateMAC: n.PrivateMAC, PublicMAC: n.PublicMAC,
 			Appliance: n.Appliance, Frontend: n.Role == api.RoleFrontend, Imported: r.Spec.Image != "",
-			Off: n.Power.Off, Restarts: n.Power.Restarts, Cut: n.Power.Cut, Migration: n.Migration,
+			Off: n.Power.Off, Restarts: n.Power.Restarts, Cut: n.Power.Cut, Migration: n.Migration, LocalDisk: n.LocalDisk,
 		}
 		vol, ok := first[Volume](w.reader, tabVolumes, "id", key(n.Volume))
 		if !ok { // it is deleted already
@@ -387,6 +369,8 @@ func (w *work) nodes(r *Reservation) {
 		if work.Frontend {
 			w.data(r, &work)
 			w.serves(r, &work)
+		} else if r.WorkersWait && work.Run {
+			work.Run, work.Wait = false, "the frontend starts first"
 		}
 		if n.Destination() == w.self {
 			w.incoming(r, n, &work)
@@ -400,61 +384,6 @@ func (w *work) nodes(r *Reservation) {
 	if mine {
 		w.cluster(r)
 	}
-}
-
-func (w *work) cluster(r *Reservation) {
-	m, _ := w.Meta()
-	c := ClusterWork{
-		ID: r.ID, Name: r.Name, Project: r.Project, Subnet: r.Subnet,
-		Nodes: bare(r.Nodes), Users: r.Users, Rolls: r.Rolls, Packages: r.Spec.Packages, Secrets: r.Secrets,
-		Expose: r.Spec.Expose, HomeQuota: int64(r.Spec.HomeQuota),
-		Imported: r.Spec.Image != "", UserData: r.Spec.UserData,
-	}
-	c.PublicBits, c.PublicGateway = m.Pools.publicNetwork(r.Nodes[0].PublicIP)
-	for _, m := range w.mounted(r) {
-		stage := r.stageOf(m.VolumeMount)
-		if m.Name == r.HomeVolume {
-			m.Name = homesName
-		}
-		if m.data != nil && (stage == "" || stage == plugMounting || stage == plugUnmounting) {
-			c.Mounts = append(c.Mounts, MountWork{Volume: m.data.ID, Name: m.Name, Path: m.Mount, FrontendOnly: stage != "", SizeBytes: m.data.ServedBytes})
-		}
-	}
-	if slices.Contains(r.noticeHosts(), w.self) {
-		c.Notices = r.Notices
-	}
-	if r.Nodes[0].Destination() == w.self {
-		c.End = r.End // for its seed
-	}
-	if r.Nodes[0].Host == w.self {
-		c.End = r.End
-		for i := range r.Nodes {
-			switch n := &r.Nodes[i]; {
-			case n.Leaving && r.relieved(n):
-				c.Drain = append(c.Drain, DrainWork{Node: n.Name, Reason: "leaves the cluster"})
-			case n.Renews() && (i > 0 || n.Renewal != nil && r.Running()):
-				c.Drain = append(c.Drain, DrainWork{Node: n.Name, Reason: "gets a new disk"})
-			case n.Evict && n.Migration == nil && i > 0:
-				c.Drain = append(c.Drain, DrainWork{Node: n.Name, Reason: "moves to another host"})
-			}
-		}
-	}
-	w.a.Clusters[r.ID] = c
-}
-
-// bare leaves out what changes while a cluster lives and no seed is made of, and
-// the workers that have been stopped to leave it.
-func bare(nodes []Node) []Node {
-	out := slices.DeleteFunc(slices.Clone(nodes), func(n Node) bool { return n.LeftIndex != 0 })
-	for i := range out {
-		n := &out[i]
-		n.State, n.Message, n.Since = "", "", time.Time{}
-		n.Leaving, n.LeaveBy, n.LeaveDue, n.LeaveIndex, n.Joining = false, time.Time{}, false, 0, false
-		n.Power, n.Renewal, n.Renewed, n.Evict = Power{}, nil, false, false
-		n.Migration, n.Cold, n.Queued, n.Unrenewed = nil, false, nil, ""
-		n.Rehosted, n.Stays, n.Lag, n.Full, n.Owed = [RehostedMax]time.Time{}, "", Lag{}, "", time.Time{}
-	}
-	return out
 }
 
 // need says that this host has to have an image.

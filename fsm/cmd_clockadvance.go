@@ -80,6 +80,7 @@ func (t *tx) passing(r *Reservation) {
 		t.warn(r)
 	}
 	t.overdue(r)
+	t.unstall(r)
 	for i := range r.Nodes {
 		n := &r.Nodes[i]
 		if !n.Power.BackBy.After(t.now) {

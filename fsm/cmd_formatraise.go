@@ -15,6 +15,9 @@ func (FormatRaise) apply(t *tx) error {
 	if t.state.Format >= t.rules {
 		return fmt.Errorf("log format %d is in use already: %w", t.state.Format, ErrState)
 	}
+	if t.rules >= formatThirdRelease {
+		t.touchHosts() // see VolumeWork.MayOverlay
+	}
 	t.event("", "", "log.format", "all hosts run a vcnd that reads log format %d: what is new with it can be used", t.rules)
 	return nil
 }

@@ -82,25 +82,31 @@ func (c HostDrain) apply(t *tx) error {
 
 // evict marks the nodes of a cluster that are to leave a host, and tells its owner and its users.
 func (t *tx) evict(r *Reservation, h *Host, reason string) {
-	var live, restart []string
+	var live, restart, renew []string
 	for i := range r.Nodes {
 		n := &r.Nodes[i]
 		if n.Host != h.ID || n.Evict || t.evictRefused(r, n) != "" {
 			continue
 		}
 		n.Evict, n.LeaveIndex = true, t.index
-		if t.movesLive(n) {
+		switch {
+		case t.movesLive(n):
 			live = append(live, n.Name)
-		} else {
+		case n.LocalDisk:
+			renew = append(renew, n.Name)
+		default:
 			restart = append(restart, n.Name)
 		}
 	}
 	var texts []string
 	if len(live) > 0 {
-		texts = append(texts, "these nodes move to other hosts while they run, nothing in them ends: "+fewOf(live))
+		texts = append(texts, "these nodes move to other hosts while they run, nothing in them ends: "+t.nodeList(live))
 	}
 	if len(restart) > 0 {
-		texts = append(texts, "these nodes restart on other hosts, workers when no job runs on them: "+fewOf(restart))
+		texts = append(texts, "these nodes restart on other hosts, workers when no job runs on them: "+t.nodeList(restart))
+	}
+	if len(renew) > 0 {
+		texts = append(texts, "these workers lose their local disks, and start on other hosts when no job runs on them: "+t.nodeList(renew))
 	}
 	if len(texts) == 0 {
 		return
@@ -118,7 +124,7 @@ func (v *View) EvictRefused(r *Reservation, n *Node) string { return v.evictRefu
 
 func (r reader) evictRefused(res *Reservation, n *Node) string {
 	switch {
-	case n.Location().On(n.Host):
+	case n.Location().On(n.Host) && !n.LocalDisk:
 		return "its disk is here"
 	case n.Leaving:
 		return "it is leaving its cluster"

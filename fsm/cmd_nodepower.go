@@ -135,5 +135,5 @@ func (c NodePower) tell(t *tx, r *Reservation, nodes []*Node) {
 			host = ""
 		}
 	}
-	t.event(r.ID, host, "node."+c.Action, "%s: %s: %s", r.Name, c.done(), fewOf(names))
+	t.event(r.ID, host, "node."+c.Action, "%s: %s: %s", r.Name, c.done(), t.nodeList(names))
 }

@@ -88,7 +88,7 @@ func (c NodeReinstall) apply(t *tx) error {
 		n.LeaveBy, n.LeaveDue = c.Deadline.UTC(), !c.Deadline.IsZero() && !c.Deadline.After(t.now)
 	}
 	t.touch(r.Nodes[0].Host) // whose scheduler drains them
-	t.event(r.ID, "", "node.reinstall", "%s: %s: %s", r.Name, by("new disks asked for", c.By), fewOf(names))
+	t.event(r.ID, "", "node.reinstall", "%s: %s: %s", r.Name, by("new disks asked for", c.By), t.nodeList(names))
 	t.remember(r.Project, c.Requested, r.ID)
 	t.save(r)
 	t.settle(r.ID)

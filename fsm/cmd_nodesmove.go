@@ -24,7 +24,7 @@ type NodesMove struct {
 }
 
 // NodeMove is the new host of a node, with the credentials that it gets for the node's disk. Storage and
-// Volume are for a worker that gets a new disk (DiskLost). Then the host may be the old one.
+// Volume are for a worker that gets a new disk (DiskLost, LocalDisk). Then the host may be the old one.
 type NodeMove struct {
 	Node, Host, User, Secret string
 	Storage                  string `json:",omitempty"`
@@ -68,7 +68,7 @@ func (c NodesMove) apply(t *tx) error {
 		if err != nil {
 			return err
 		}
-		if m.Storage != "" {
+		if m.Storage != "" || n.LocalDisk {
 			err = t.replaceDisk(r, n, m)
 		} else {
 			err = t.moveNode(r, n, m, c.Why)
@@ -125,8 +125,7 @@ func (t *tx) moveNode(r *Reservation, n *Node, m NodeMove, why string) error {
 func (t *tx) handOver(r *Reservation, n *Node, m NodeMove, why string) {
 	old := n.Host
 	if !t.alive(old) {
-		copy(n.Rehosted[1:], n.Rehosted[:])
-		n.Rehosted[0] = t.now
+		n.rehosted(t.now)
 		r.vacate(old, t.index)
 	}
 	n.Host, n.Stays = m.Host, ""
@@ -152,6 +151,12 @@ func (r *Reservation) vacate(host string, index uint64) {
 	r.Vacated = append(r.Vacated, Vacated{host, index})
 }
 
+// rehosted notes that the node has to leave a lost host.
+func (n *Node) rehosted(now time.Time) {
+	copy(n.Rehosted[1:], n.Rehosted[:])
+	n.Rehosted[0] = now
+}
+
 // RehostedOften reports whether a node has left so many lost hosts lately that it is left alone.
 func (n *Node) RehostedOften(now time.Time) bool {
 	return n.Rehosted[RehostedMax-1].After(now.Add(-RehostedWithin))
@@ -170,7 +175,7 @@ func (r reader) moveRefused(res *Reservation, n *Node, now time.Time) string {
 		return err.Error()
 	case n.Leaving:
 		return n.Name + " is leaving " + res.Name
-	case n.Location().On(n.Host):
+	case n.Location().On(n.Host) && !n.LocalDisk:
 		return "its disk is on host " + h.Name
 	case h.Status != HostAlive && h.Away.After(now):
 		return "vcnd was stopped on host " + h.Name + ", where the node goes on until " + h.Away.Format(time.TimeOnly) + " UTC"

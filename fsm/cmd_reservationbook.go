@@ -171,7 +171,7 @@ func fresh(n *Node, now time.Time) {
 	n.Leaving, n.LeaveBy, n.LeaveDue, n.LeaveIndex, n.LeftIndex, n.Joining = false, time.Time{}, false, 0, 0, false
 	n.Power, n.Renewal, n.Renewed = Power{}, nil, false
 	n.Migration, n.Cold, n.Queued = nil, false, nil
-	n.Lag, n.Full, n.Successor, n.Unrenewed = Lag{}, "", false, ""
+	n.Lag, n.Full, n.Successor, n.Unrenewed, n.Stalls = Lag{}, "", false, "", 0
 }
 
 // enlist puts a reservation into the waitlist.

@@ -383,7 +383,7 @@ func (c ReservationChange) reinstall(t *tx, r *Reservation) error {
 		n.Volume = ""
 		n.Generation++
 		n.State, n.Since, n.Message, n.Power = NodeWaiting, t.now, "", Power{}
-		n.Lag, n.Full, n.Owed = Lag{}, "", time.Time{}
+		n.Lag, n.Full, n.Owed, n.Stalls = Lag{}, "", time.Time{}, 0
 	}
 	r.State, r.Message, r.ReadyAt = api.StateProvisioning, "being installed anew", time.Time{}
 	r.Phases = firstPhases(t.now)

@@ -46,9 +46,6 @@ func (t *tx) reconfigure(nodes []Node) {
 // changedFor returns the nodes of r whose configuration differs from the one that they had in old.
 // Nodes that join start with the new one.
 func changedFor(old, r *Reservation) []Node {
-	sameUser := func(a, b User) bool {
-		return a.Name == b.Name && a.Admin == b.Admin && a.Gone == b.Gone && slices.Equal(a.Keys, b.Keys)
-	}
 	switch {
 	case old.Name != r.Name, len(old.Nodes) != len(r.Nodes), !slices.EqualFunc(old.Users, r.Users, sameUser):
 		return r.Nodes[:len(old.Nodes)]
@@ -56,6 +53,10 @@ func changedFor(old, r *Reservation) []Node {
 		return r.Nodes[:1]
 	}
 	return nil
+}
+
+func sameUser(a, b User) bool {
+	return a.Name == b.Name && a.Admin == b.Admin && a.Gone == b.Gone && slices.Equal(a.Keys, b.Keys)
 }
 
 // following brings the lag of each node up to its host's report.

@@ -31,7 +31,8 @@ func LayOut(spec api.Spec) []Node {
 	for _, g := range spec.Workers {
 		for range g.Count {
 			add(names[0], g.Name, g.Appliance, api.RoleWorker, g.NodeShape, 0)
-			nodes[len(nodes)-1].Netboot = g.Netboot()
+			n := &nodes[len(nodes)-1]
+			n.Netboot, n.LocalDisk = g.Netboot(), g.LocalDisks()
 			names = names[1:]
 		}
 	}

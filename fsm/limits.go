@@ -38,6 +38,8 @@ const (
 	MovesMax    = 1000
 	// RestartMax is how long a restart may take before the node counts as lost.
 	RestartMax = 10 * time.Minute
+	// StallAfter is how long a boot may make no progress before vcn steps in.
+	StallAfter = 5 * time.Minute
 	// UpdateMax is how long a node that runs may lack a change before its cluster is degraded.
 	// UpdateFailsMax is the same for a node that has failed to take it.
 	UpdateMax      = 5 * time.Minute

@@ -65,6 +65,17 @@ func (d *Disk) locate(l Location) { d.Host = l.host }
 // checkLocation returns an error if no new disk can be made at a location.
 func (t *tx) checkLocation(l Location) error { return t.checkHost(l.host, api.ClassStorage) }
 
+// checkDiskOf returns an error if a node's new disk cannot be where its seat has it.
+func (t *tx) checkDiskOf(n *Node, s Seat) error {
+	switch {
+	case !n.LocalDisk:
+		return t.checkLocation(s.Location())
+	case s.Storage != s.Host:
+		return invalid("a local disk on host %q, and its node on %q", s.Storage, s.Host)
+	}
+	return nil
+}
+
 // locationName names a location in messages.
 func (r reader) locationName(l Location) string { return r.hostName(l.host) }
 

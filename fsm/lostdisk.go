@@ -15,15 +15,24 @@ func (r reader) diskLost(n *Node) bool {
 }
 
 // replaceDisk gives a worker that has lost its disk a new one, and another host if its own is lost, too.
+// A local disk is lost whenever its worker leaves its host. No storage host shuts the old worker out then:
+// it is off, or its lease of the network has run out.
 func (t *tx) replaceDisk(r *Reservation, n *Node, m NodeMove) error {
-	if !t.diskLost(n) {
+	why := "the host of the old one is gone for good"
+	switch no := t.moveRefused(r, n, t.now); {
+	case t.diskLost(n):
+	case !n.LocalDisk || m.Host == n.Host:
 		return invalid("node %s: its disk on host %q is not lost", n.Name, n.Location().Server())
+	case no != "":
+		return fmt.Errorf("%s: %w", no, ErrState)
+	default:
+		why = "it leaves host " + t.hostName(n.Host) + ", and its disk was local"
 	}
 	if err := t.checkHost(m.Host, api.ClassCompute); err != nil {
 		return fmt.Errorf("node %s: %w", n.Name, err)
 	}
 	seat := Seat{m.Host, m.Storage}
-	if err := t.checkLocation(seat.Location()); err != nil {
+	if err := t.checkDiskOf(n, seat); err != nil {
 		return fmt.Errorf("disk of node %s: %w", n.Name, err)
 	}
 	v := Volume{Node: n.Name, Disk: Disk{ID: m.Volume, User: m.User, Secret: m.Secret}}
@@ -31,15 +40,21 @@ func (t *tx) replaceDisk(r *Reservation, n *Node, m NodeMove) error {
 		return err
 	}
 	if !t.alive(n.Host) {
+		if n.LocalDisk {
+			n.rehosted(t.now)
+		}
 		r.vacate(n.Host, t.index)
 	}
 	if n.Power.leavesHost() {
 		n.Power = Power{}
 	}
+	if n.LocalDisk && n.Evict {
+		n.LeaveIndex = 0
+	}
 	n.Sit(seat)
 	n.Stays = ""
 	t.swapDisk(r, n, v)
 	n.State, n.Since, n.Message = NodeVolume, t.now, ""
-	t.event(r.ID, m.Host, "node.reinstalling", "%s of %s gets a new disk on host %s: the host of the old one is gone for good", n.Name, r.Name, t.locationName(n.Location()))
+	t.event(r.ID, m.Host, "node.reinstalling", "%s of %s gets a new disk on host %s: %s", n.Name, r.Name, t.locationName(n.Location()), why)
 	return nil
 }

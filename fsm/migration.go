@@ -40,7 +40,7 @@ func (n *Node) Destination() string {
 func (v *View) MovesLive(n *Node) bool { return v.movesLive(n) }
 
 func (r reader) movesLive(n *Node) bool {
-	return n.Migration != nil || !n.Cold && n.State == NodeReady && r.alike(n)
+	return n.Migration != nil || !n.Cold && !n.LocalDisk && n.State == NodeReady && r.alike(n)
 }
 
 // AwaitsDestination reports whether a node is to migrate, and has no new host yet.
@@ -164,7 +164,13 @@ func (t *tx) hindrance(r *Reservation, n *Node, state string) string {
 }
 
 // DisksAway says which disk of a node is on a lost host. Nobody could hand that disk to a new host.
-func (v *View) DisksAway(r *Reservation, n *Node) string { return v.disksAway(r, n) }
+// A local disk is not handed over.
+func (v *View) DisksAway(r *Reservation, n *Node) string {
+	if n.LocalDisk {
+		return ""
+	}
+	return v.disksAway(r, n)
+}
 
 func (r reader) disksAway(res *Reservation, n *Node) string {
 	for _, d := range r.disksOf(res, n) {

@@ -227,7 +227,7 @@ func (t *tx) checkSeat(n *Node) error {
 	if err := t.checkHost(n.Host, n.class()); err != nil {
 		return fmt.Errorf("node %s: %w", n.Name, err)
 	}
-	if err := t.checkLocation(n.Location()); err != nil {
+	if err := t.checkDiskOf(n, n.Seat()); err != nil {
 		return fmt.Errorf("volume of node %s: %w", n.Name, err)
 	}
 	return nil

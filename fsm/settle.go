@@ -3,6 +3,7 @@ package fsm
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -27,6 +28,9 @@ func (t *tx) settle(id string) {
 	case old.State == api.StateBooked:
 		e.resources()
 	}
+	for _, s := range e.steps {
+		e.stepEvent(s)
+	}
 	if e.dirty {
 		t.save(e.r)
 	}
@@ -50,15 +54,20 @@ func (t *tx) save(r *Reservation) {
 	t.ran(r)
 	t.meter(&was, r)
 	r.endCodes()
+	if !r.Running() {
+		r.forgetBoot()
+	}
 	r.Modified = t.index
 	t.put(tabReservations, r)
 }
 
 // edit is a copy of a reservation being changed.
 type edit struct {
-	t     *tx
-	r     *Reservation
-	dirty bool
+	t        *tx
+	r        *Reservation
+	dirty    bool
+	progress bool       // a node that is awaited has another state or message
+	steps    []nodeStep // that have no event yet
 }
 
 // up settles a reservation that is provisioning, ready or active.
@@ -80,12 +89,13 @@ func (e *edit) up() {
 	e.evicting()
 	if e.r.State == api.StateProvisioning {
 		e.phases()
-		if e.allReady() {
+		if e.r.Nodes[0].State == NodeReady && e.r.workersReady() {
 			e.ready()
 			e.rollOut()
 			e.rolledOut()
 		}
 	}
+	e.booting()
 	e.vacated()
 	e.following()
 	e.plugging()
@@ -112,10 +122,6 @@ func (e *edit) vacated() {
 	}
 }
 
-func (e *edit) allReady() bool {
-	return !slices.ContainsFunc(e.r.Nodes, func(n Node) bool { return n.State != NodeReady && !n.Leaving })
-}
-
 func (e *edit) ready() {
 	t, r := e.t, e.r
 	e.dirty = true
@@ -128,8 +134,12 @@ func (e *edit) ready() {
 	if !r.ParkedAt.IsZero() {
 		t.rehold(r) // from now on a failure does not park it again
 	}
-	t.event(r.ID, "", "reservation.ready", "%s is ready: %d nodes, %s after provisioning began",
-		r.Name, len(r.Nodes), t.now.Sub(r.Phases[0].Start).Round(time.Second))
+	nodes := strconv.Itoa(len(r.Nodes))
+	if late := r.leaveBehind(); late > 0 {
+		nodes = fmt.Sprintf("%d of %d", len(r.Nodes)-late, len(r.Nodes))
+	}
+	t.event(r.ID, "", "reservation.ready", "%s is ready: %s nodes, %s after provisioning began",
+		r.Name, nodes, t.now.Sub(r.Phases[0].Start).Round(time.Second))
 	if r.Asap || !r.Start.After(t.now) {
 		t.activate(r)
 	}
@@ -149,15 +159,11 @@ func (e *edit) node(i int, find func(*Reservation, *Node) (state, message string
 		return
 	}
 	if state != n.State {
-		text := fmt.Sprintf("%s on %s: %s → %s", n.Name, e.t.hostName(n.Host), n.State, state)
-		if message != "" {
-			text += " (" + message + ")"
-		}
-		e.t.event(e.r.ID, n.Host, "node."+state, "%s", text)
+		e.tellStep(n, state, message)
 		n.State, n.Since = state, e.t.now
 	}
 	n.Message = message
-	e.dirty = true
+	e.dirty, e.progress = true, e.progress || e.r.awaits(n)
 }
 
 // nodeState returns the state of a node that is to run, by what its hosts have reported.
@@ -306,6 +312,8 @@ func (e *edit) degraded() {
 	for i := range e.r.Nodes {
 		n := &e.r.Nodes[i]
 		switch {
+		case n.DoesNotBoot() && !n.Leaving:
+			bad = append(bad, n.Name+" does not boot")
 		case n.Leaving || n.Joining || n.Renewal != nil || n.Renewed && i > 0:
 		case n.State == NodeLost:
 			bad = append(bad, n.Name+": "+n.Message)

@@ -194,6 +194,9 @@ type Reservation struct {
 	// FrontendStops says that the frontend of a cluster that is being parked may stop, because no
 	// worker runs any more. Workers write to the frontend's home until they stop.
 	FrontendStops bool `json:",omitempty"`
+	// WorkersWait says that the frontend has yet to start. StallAt is when the boot counts as stalled. See boot.go.
+	WorkersWait bool      `json:",omitempty"`
+	StallAt     time.Time `json:",omitzero"`
 	// NodesGone is set while ending, once no host holds a node any more. Volumes and networks go
 	// only then.
 	NodesGone bool
@@ -294,6 +297,7 @@ type Node struct {
 	Group       string
 	Appliance   string
 	Netboot     bool `json:",omitempty"` // it installs itself from the frontend; see netboot.go
+	LocalDisk   bool `json:",omitempty"` // its disk is on its own host; see lostdisk.go
 	CPUs        int
 	MemoryBytes int64
 	// OverheadBytes is booked beside MemoryBytes; see memory.go. Nodes of older releases have none.
@@ -315,7 +319,7 @@ type Node struct {
 	// time at which it goes although jobs run on it; zero: never. LeaveDue says that this time is
 	// over. LeaveIndex is the Raft index at which it began to leave: earlier reports of the frontend
 	// say nothing about its jobs now.
-	// Joining says that the node was added to a running cluster and has not been ready since.
+	// Joining says that the node was added to a running cluster, or was not waited for, and has not been ready since.
 	Leaving    bool      `json:",omitempty"`
 	LeaveBy    time.Time `json:",omitzero"`
 	LeaveDue   bool      `json:",omitempty"`
@@ -347,6 +351,7 @@ type Node struct {
 	Stays    string                 `json:",omitempty"`
 	Lag      Lag                    `json:",omitzero"`  // see following.go
 	Full     string                 `json:",omitempty"` // Object.Full, as last measured
+	Stalls   int                    `json:",omitempty"` // how often its boot has stood still; see boot.go
 	// Owed is until when the node is refunded, because it is not ready by vcn's fault; see meter.go.
 	Owed time.Time `json:",omitzero"`
 }

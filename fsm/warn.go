@@ -114,6 +114,9 @@ func due(r *Reservation) (time.Time, bool) {
 
 func runningDue(r *Reservation) time.Time {
 	at := r.End
+	if !r.StallAt.IsZero() {
+		at = earliest(at, r.StallAt)
+	}
 	if w, ok := nextWarning(r); ok {
 		at = earliest(at, w)
 	}

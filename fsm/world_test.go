@@ -14,6 +14,9 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
+
 	"vcn/api"
 )
 
@@ -118,6 +121,11 @@ func (w *world) verify(old *View, c Command, res Result) {
 		was.Index, a.Index = 0, 0
 		if was.Host != "" && was.Version == a.Version && !reflect.DeepEqual(was, a) {
 			w.t.Fatalf("%T changed the assignment of %s without raising its version %d:\n%+v\n%+v", c, h.ID, a.Version, was, a)
+		}
+		if was.Version != a.Version {
+			if got, err := a.Since(was).Onto(was); err != nil || !cmp.Equal(got, a, cmpopts.EquateEmpty()) {
+				w.t.Fatalf("after %T the difference of the assignment of %s does not make it whole: %v\n%s", c, h.ID, err, cmp.Diff(a, got))
+			}
 		}
 	}
 }

@@ -52,7 +52,7 @@ func removeNetwork(vlan int) runFunc {
 // find nothing else to do between the two.
 func makeVolume(v fsm.VolumeWork, base string) runFunc {
 	return func(ctx context.Context, a *Agent, progress func(string)) error {
-		got, err := a.cfg.Volumes.Ensure(ctx, hostops.VolumeSpec{ID: v.ID, SizeBytes: v.SizeBytes, Base: base, Image: v.ImageDigest, Copy: v.Copy})
+		got, err := a.cfg.Volumes.Ensure(ctx, hostops.VolumeSpec{ID: v.ID, SizeBytes: v.SizeBytes, Base: base, Image: v.ImageDigest, Copy: v.Copy, MayOverlay: v.MayOverlay})
 		if err != nil {
 			return fmt.Errorf("make volume %s: %w", v.ID, err)
 		}
@@ -101,6 +101,9 @@ func serveVolume(v fsm.VolumeWork, path string) runFunc {
 
 func withdrawVolume(id string) runFunc {
 	return func(ctx context.Context, a *Agent, _ func(string)) error {
+		if a.cfg.Targets == nil { // the host has only local disks
+			return nil
+		}
 		if err := a.cfg.Targets.Withdraw(ctx, id); err != nil {
 			return fmt.Errorf("stop serving volume %s: %w", id, err)
 		}
@@ -152,10 +155,11 @@ func removeImage(digest string) runFunc {
 	}
 }
 
-// fetchImage tries the sources in order.
+// fetchImage tries the sources in order. It is no failure if some are busy: the step is repeated.
 func fetchImage(w fsm.ImageWork) runFunc {
 	return func(ctx context.Context, a *Agent, progress func(string)) error {
 		var errs []error
+		busy := false
 		for _, host := range w.Sources {
 			if host == a.cfg.HostID {
 				continue
@@ -164,8 +168,15 @@ func fetchImage(w fsm.ImageWork) runFunc {
 			if err == nil {
 				return nil
 			}
+			if errors.Is(err, hostops.ErrBusy) {
+				busy = true
+				continue
+			}
 			errs = append(errs, err)
 			progress("fetching; one source failed")
+		}
+		if busy {
+			return errLater
 		}
 		return fmt.Errorf("fetch image %s: %w", w.Digest, errors.Join(errs...))
 	}

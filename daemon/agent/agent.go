@@ -41,8 +41,8 @@ type Source interface {
 	Vouch(ctx context.Context, storage string, disks map[string]string) (lasts time.Duration, kept []string, err error)
 }
 
-// Config is what an agent needs. Targets and Volumes are nil on a host without
-// class storage; PublicBridge is empty without class gateway.
+// Config is what an agent needs. Targets is nil on a host without class storage, and Volumes on one
+// without a store; PublicBridge is empty without class gateway.
 type Config struct {
 	HostID       string
 	DataDir      string // seeds, console logs, the last assignment
@@ -52,12 +52,14 @@ type Config struct {
 	// WorkerDelay is how long a worker waits before its first start, so that
 	// the frontend, which it needs, boots first where hosts share processors.
 	WorkerDelay time.Duration
-	Source      Source
-	Catalog     *rolls.Catalog // the rolls that come with vcn
-	Domains     hostops.Domains
-	Networks    hostops.Networks
-	Volumes     hostops.Volumes
-	Targets     hostops.Targets
+	// BootsMax is how many nodes may boot at once; 0: any number.
+	BootsMax int
+	Source   Source
+	Catalog  *rolls.Catalog // the rolls that come with vcn
+	Domains  hostops.Domains
+	Networks hostops.Networks
+	Volumes  hostops.Volumes
+	Targets  hostops.Targets
 	// Initiators attaches disks of other hosts to this one; nil leaves that to
 	// each node's hypervisor.
 	Initiators hostops.Initiators
@@ -108,37 +110,6 @@ const (
 	reportGapMin       = 50 * time.Millisecond // bounds the log entries a busy host makes
 )
 
-// pool names steps that share slots: what waits for one kind of thing must not
-// keep others from their work, least of all what waits for a guest, whose owner
-// may let it wait.
-type pool int
-
-const (
-	shortSteps pool = iota // make or remove a thing
-	longSteps              // move an image, or clone a volume: wait for disks and networks
-	buildSteps             // build an image: one at a time, and those that wait must keep no clone waiting
-	guestSteps             // change a running node
-	askSteps               // ask a running node, or tell it something
-	stopSteps              // wait until a node has powered off
-	moveSteps              // copy the memory of a node from another host
-	poolsEnd
-)
-
-// poolLimits are how many steps of a pool run at once on one host, and for how
-// long each may.
-var poolLimits = [poolsEnd]struct {
-	running int
-	timeMax time.Duration
-}{
-	shortSteps: {8, 5 * time.Minute},
-	longSteps:  {4, 60 * time.Minute},
-	buildSteps: {1, 60 * time.Minute},
-	guestSteps: {8, 3 * time.Minute},
-	askSteps:   {8, time.Minute},
-	stopSteps:  {32, 5 * time.Minute},
-	moveSteps:  {2, 6 * time.Hour}, // a terabyte takes three hours at 1 Gbit/s
-}
-
 // Agent runs the reconcile loop. Make one with New, run it with Run.
 type Agent struct {
 	cfg  Config
@@ -168,6 +139,7 @@ type Agent struct {
 	spaces  map[hostops.LeasedNode]space
 	loads   map[string]api.LoadHistory // by reservation
 
+	boots     *boots
 	builds    turns
 	consoles  chan struct{} // taken by those who read one
 	terminals *terminal.Terminals
@@ -207,7 +179,7 @@ func New(cfg Config) (*Agent, error) {
 		ranAt: map[string]time.Time{}, ready: map[string]time.Time{}, vouched: map[string]time.Time{}, began: time.Now(), sawAt: time.Now(), drains: map[string]*drainState{}, rivals: map[string]rivalState{},
 		offers: map[string]*offer{}, spaces: map[hostops.LeasedNode]space{},
 		consoles: make(chan struct{}, consoleReadersMax), reading: reading{slot: make(chan struct{}, 1)},
-		lease: lease{wake: make(chan struct{}, 1), limits: true},
+		lease: lease{wake: make(chan struct{}, 1), limits: true}, boots: newBoots(cfg.BootsMax),
 	}
 	a.terminals = terminal.New(func(ctx context.Context, reservation, node string) (hostops.SerialPort, error) {
 		return cfg.Serials.OpenSerial(ctx, reservation, node)
@@ -387,7 +359,7 @@ func (a *Agent) Look(ctx context.Context) (fsm.HostReport, time.Duration) {
 	acts := diff(diffInput{
 		assign: as, live: live, seen: seen, now: now,
 		netted: a.netted, served: a.served, ranAt: a.ranAt,
-		workerDelay: a.cfg.WorkerDelay, storage: a.cfg.Volumes != nil,
+		workerDelay: a.cfg.WorkerDelay, boots: a.boots, storage: a.cfg.Volumes != nil,
 		attaches: a.cfg.Initiators != nil, offers: a.offers,
 		guests: a.cfg.Guests != nil, sums: sums, spaces: a.spaces, drains: a.drains, readyAt: a.ready,
 		neighbours: a.cfg.Neighbours != nil && a.cfg.PublicBridge != "", rivals: a.rivals, leased: a.leased(now), began: a.began, vouched: a.vouched,

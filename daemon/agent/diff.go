@@ -42,6 +42,7 @@ type diffInput struct {
 	served      map[string]string
 	ranAt       map[string]time.Time // when a node was first told to run; diff adds to it
 	workerDelay time.Duration
+	boots       *boots
 	storage     bool
 	attaches    bool                        // disks of other hosts are attached by this host's kernel
 	guests      bool                        // commands can be run in nodes
@@ -222,6 +223,7 @@ func diffVolume(in diffInput, v fsm.VolumeWork) action {
 func diffNodes(in diffInput) []action {
 	var acts []action
 	want := map[string]bool{}
+	in.boots.count(in)
 	for _, n := range in.assign.Nodes {
 		want[nodeKey(n.Reservation, n.Node)] = true
 		acts = append(acts, diffNode(in, n))
@@ -286,7 +288,7 @@ func diffNode(in diffInput, n fsm.NodeWork) action {
 	if have && d.Generation >= n.Generation {
 		switch d.State {
 		case hostops.DomainRunning:
-			act.object.State, act.object.Message = fsm.ObjBooting, in.seen.waits[key]
+			act.object.State, act.object.Message = fsm.ObjBooting, in.boots.message(n, in.seen.waits[key])
 			if d.Ready {
 				act.object.State = fsm.ObjReady
 				act.object.Message = in.rivalMessage(n)
@@ -326,6 +328,10 @@ func diffNode(in diffInput, n fsm.NodeWork) action {
 			act.due, act.object.Message = due, "letting the frontend boot first"
 			return act
 		}
+	}
+	if !in.boots.admit(n, in.now) {
+		act.due, act.object.Message = in.boots.next, "other nodes of its host boot first"
+		return act
 	}
 	cluster := in.assign.Clusters[n.Reservation]
 	act.what, act.run = "start node", startNode(n, cluster, in.seen)
@@ -404,7 +410,8 @@ func diffImages(in diffInput) []action {
 		case len(w.Sources) == 0:
 			act.object.State, act.object.Message = fsm.ObjWaiting, noSource
 		default:
-			act.what, act.run, act.pool = "fetch image", fetchImage(w), longSteps
+			// New sources give the step another name, so that it does not wait.
+			act.what, act.run, act.pool = "fetch image from "+digest(w.Sources), fetchImage(w), longSteps
 			act.object.State, act.object.Message = fsm.ObjWorking, "fetching"
 			act.object.BootOnly = w.BootOnly
 		}

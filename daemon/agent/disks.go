@@ -54,7 +54,7 @@ func (a *Agent) listDisks(n fsm.NodeWork, s seen) error {
 // diskOf returns the volume itself where that is on this host, else its export.
 func diskOf(w fsm.DiskWork, s seen, host string) (hostops.Disk, error) {
 	if w.Local() {
-		return hostops.Disk{Path: s.volumes[w.Volume].Path}, nil
+		return hostops.Disk{Path: s.volumes[w.Volume].Path, Base: s.volumes[w.Volume].Base}, nil
 	}
 	portal, err := netip.ParseAddrPort(w.Portal)
 	if err != nil {

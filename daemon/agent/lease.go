@@ -10,9 +10,10 @@ import (
 	"vcn/hostops"
 )
 
-// Nodes whose disks are all on other hosts can be restarted elsewhere when this host is lost. So they
-// use their networks by a lease from the leader, and the kernel drops what they send when it has run
-// out. The leader calls a host dead only after its last lease. docs/design/agent.md has the reasons.
+// Nodes whose disks are all on other hosts can be restarted elsewhere when this host is lost, and workers
+// with local disks can be replaced. So they use their networks by a lease from the leader, and the kernel
+// drops what they send when it has run out. The leader calls a host dead only after its last lease.
+// docs/design/agent.md has the reasons.
 
 const (
 	// leaseEvery is the time between two questions to the leader, leaseRetry that after a failure.
@@ -46,7 +47,7 @@ type lease struct {
 // restartable reports whether a node may be started on another host when this one is lost. It is
 // what fsm.View.MoveRefused says of a node's disks.
 func restartable(n fsm.NodeWork) bool {
-	return !slices.ContainsFunc(n.Disks(), fsm.DiskWork.Local)
+	return n.LocalDisk || !slices.ContainsFunc(n.Disks(), fsm.DiskWork.Local)
 }
 
 func leasedNode(n fsm.NodeWork) hostops.LeasedNode {

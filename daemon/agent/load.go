@@ -44,6 +44,8 @@ func (a *Agent) watchLoad(ctx context.Context) {
 func (a *Agent) record(at time.Time, nodes []Metered, last map[hostops.LeasedNode]hostops.Meter) map[hostops.LeasedNode]hostops.Meter {
 	reading := make(map[hostops.LeasedNode]hostops.Meter, len(nodes))
 	fresh := map[string]api.LoadHistory{}
+	a.mu.Lock()
+	defer a.mu.Unlock()
 	for _, m := range nodes {
 		node := hostops.LeasedNode{Reservation: m.Reservation, Node: m.Node, Generation: m.Generation}
 		reading[node] = m.Meter
@@ -51,14 +53,15 @@ func (a *Agent) record(at time.Time, nodes []Metered, last map[hostops.LeasedNod
 		if !ok {
 			continue
 		}
+		if s.DiskBytes >= busyBytesPerSecond {
+			a.boots.worked(m.Meter)
+		}
 		one := api.LoadHistory{Workers: []api.LoadSample{s}}
 		if m.Node == api.FrontendName {
 			one = api.LoadHistory{Frontend: one.Workers}
 		}
 		fresh[m.Reservation] = fresh[m.Reservation].Plus(one)
 	}
-	a.mu.Lock()
-	defer a.mu.Unlock()
 	for id, h := range a.loads {
 		if _, here := a.assign.Clusters[id]; here {
 			// If the clock was put back, the new sample replaces those from its time on.

@@ -87,24 +87,32 @@ func observe(ctx context.Context, c Config, nodesDir string) (seen, error) {
 			s.recipes[im.Recipe] = im.Digest
 		}
 	}
+	return s, s.store(ctx, c)
+}
+
+// store reads the host's volumes, and what it serves of them.
+func (s *seen) store(ctx context.Context, c Config) error {
 	if c.Volumes == nil {
-		return s, nil
+		return nil
 	}
 	volumes, err := c.Volumes.List(ctx)
 	if err != nil {
-		return s, fmt.Errorf("list volumes: %w", err)
+		return fmt.Errorf("list volumes: %w", err)
 	}
 	for _, v := range volumes {
 		s.volumes[v.ID] = v
 	}
+	if c.Targets == nil {
+		return nil
+	}
 	exports, err := c.Targets.List(ctx)
 	if err != nil {
-		return s, fmt.Errorf("list exports: %w", err)
+		return fmt.Errorf("list exports: %w", err)
 	}
 	for _, e := range exports {
 		s.exports[e.Volume] = e
 	}
-	return s, nil
+	return nil
 }
 
 // nodeDir reads what a node's files say of it.

@@ -93,7 +93,7 @@ func (a *Agent) render(ctx context.Context, n fsm.NodeWork, c fsm.ClusterWork, i
 // clusterData turns what the state says of a cluster, and the host of the site, into
 // what seeds are rendered from. The frontend is every worker's gateway.
 func clusterData(c fsm.ClusterWork, site rolls.Site) (rolls.Cluster, error) {
-	out := rolls.Cluster{ID: c.ID, Name: c.Name, Project: c.Project, Subnet: c.Subnet, End: c.End, Secrets: c.Secrets, Site: site, HomeQuota: c.HomeQuota}
+	out := rolls.Cluster{ID: c.ID, Name: c.Name, Project: c.Project, Subnet: c.Subnet, End: c.End, Secrets: c.Secrets, Site: site, HomeQuota: c.HomeQuota, MinWorkers: c.MinWorkers}
 	subnet, err := netip.ParsePrefix(c.Subnet)
 	if err != nil {
 		return out, fmt.Errorf("read subnet: %w", err)

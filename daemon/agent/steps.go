@@ -8,6 +8,42 @@ import (
 	"vcn/hostops"
 )
 
+// pool names steps that share slots: what waits for one kind of thing must not
+// keep others from their work, least of all what waits for a guest, whose owner
+// may let it wait.
+type pool int
+
+const (
+	shortSteps pool = iota // make or remove a thing
+	longSteps              // move an image, or clone a volume: wait for disks and networks
+	buildSteps             // build an image: one at a time, and those that wait must keep no clone waiting
+	guestSteps             // change a running node
+	askSteps               // ask a running node, or tell it something
+	stopSteps              // wait until a node has powered off
+	moveSteps              // copy the memory of a node from another host
+	poolsEnd
+)
+
+// poolLimits are how many steps of a pool run at once on one host, and for how
+// long each may.
+var poolLimits = [poolsEnd]struct {
+	running int
+	timeMax time.Duration
+}{
+	shortSteps: {8, 5 * time.Minute},
+	longSteps:  {4, 60 * time.Minute},
+	buildSteps: {1, 60 * time.Minute},
+	guestSteps: {8, 3 * time.Minute},
+	askSteps:   {8, time.Minute},
+	stopSteps:  {32, 5 * time.Minute},
+	moveSteps:  {2, 6 * time.Hour}, // a terabyte takes three hours at 1 Gbit/s
+}
+
+// errLater ends a step that has to wait for other hosts. Its pause grows no more after laterTriesMax.
+var errLater = errors.New("later")
+
+const laterTriesMax = 3
+
 // start runs one action beside the loop. The caller holds a.mu.
 func (a *Agent) start(ctx context.Context, s *step, act action) {
 	if time.Since(s.next) > 2*retryMax {
@@ -26,6 +62,9 @@ func (a *Agent) start(ctx context.Context, s *step, act action) {
 		switch {
 		case errors.Is(sctx.Err(), context.Canceled):
 			s.tries, s.failed, s.next = 0, "", time.Time{}
+		case errors.Is(err, errLater):
+			s.failed, s.tries = "", min(s.tries, laterTriesMax)
+			s.retry()
 		case err != nil:
 			s.fail(err)
 			s.unanswered = unanswered(err)

@@ -36,6 +36,7 @@ func TestOfferOfFewerWorkersKeepsTheDataNodes(t *testing.T) {
 	r := controltest.New(t, controltest.Options{})
 	spec := controltest.Spec("lab", 100)
 	spec.Scratch = &api.Scratch{Size: 200 * api.GiB, Over: 2}
+	spec.Frontend.CPUs = 1
 	list := offers(t, r, api.OfferRequest{Spec: spec, WorkersMin: 1})
 	if len(list.Items) != 1 || list.Items[0].Workers != 45 {
 		t.Errorf("48 cores have room for 45 workers beside a frontend and two data nodes; offered: %+v", list.Items)

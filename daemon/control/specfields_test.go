@@ -66,6 +66,8 @@ var specFields = map[string][]setter{
 	"workers.memory":    values(func(s *api.Spec) *api.Quantity { return &s.Workers[0].Memory }, 0, api.GiB),
 	"workers.disk":      values(func(s *api.Spec) *api.Quantity { return &s.Workers[0].Disk }, 0, 8*api.GiB),
 	"workers.boot":      values(func(s *api.Spec) *string { return &s.Workers[0].Boot }, "", "clone", "network"),
+	"workers.disks":     values(func(s *api.Spec) *string { return &s.Workers[0].Disks }, "", "shared", "local"),
+	"minWorkers":        values(func(s *api.Spec) *int { return &s.MinWorkers }, 0, 1),
 	"workers.appliance": {leftOut, group(api.WorkerGroup{}), group(api.WorkerGroup{Appliance: "login"}), group(api.WorkerGroup{Boot: "network"})},
 
 	"os":           values(func(s *api.Spec) *string { return &s.OS }, api.OSDebian12, api.OSDebian13),

@@ -121,7 +121,7 @@ func TestAReservationThatMakesNoStepIsFound(t *testing.T) {
 		s.Now = s.Now.Add(d)
 		return doctor.Examine(s)
 	}
-	wants(t, after(time.Hour)) // its image is being built
+	wants(t, after(time.Hour), "late : studio/lab was to be usable at") // its image is being built
 	wants(t, after(2*time.Hour), "still : studio/lab has made no step since")
 	rig.Settle()
 	wants(t, after(2*time.Hour))

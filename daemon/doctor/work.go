@@ -10,6 +10,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/internal/hostlist"
 )
 
 const (
@@ -17,6 +18,8 @@ const (
 	StillMax = 15 * time.Minute
 	// buildMax replaces StillMax while a node waits for an image. A host gives a build one hour.
 	buildMax = 75 * time.Minute
+	// lateMax is how long after the promised time a cluster may become ready.
+	lateMax = 2 * time.Minute
 	// pausedMax is how long a hypervisor may hold a node, which it does when the disk does not answer.
 	pausedMax = time.Minute
 	// failedImageLife is how long after it was wanted an image is a finding although nothing needs it.
@@ -101,7 +104,7 @@ func (e *exam) objects() {
 
 // reservations finds those that do not go on, whatever the cause is.
 func (e *exam) reservations() {
-	still := 0
+	still, late := 0, 0
 	for r := range e.View.EachReservation() {
 		if !r.Live() {
 			continue
@@ -115,12 +118,37 @@ func (e *exam) reservations() {
 		} else if why := e.standsStill(r); why != "" {
 			e.find(api.Finding{Kind: api.FindingStill, Problem: r.Project + "/" + r.Name + " " + why, Remedy: "vcnctl show " + r.ID + " and vcnctl events say what it waits for"})
 			still++
+		} else if why := e.late(r); why != "" {
+			e.find(api.Finding{Kind: api.FindingLate, Problem: r.Project + "/" + r.Name + " " + why, Remedy: "vcnctl show " + r.ID + " and vcnctl node console say what its nodes wait for"})
+			late++
 		}
+	}
+	if late > 0 {
+		e.summarize("nodes are late in " + count(late, "cluster"))
 	}
 	if still > 0 {
 		e.summarize("work stands still in " + count(still, "reservation"))
 		e.Trouble = cmp.Or(e.Trouble, troubleWork)
 	}
+}
+
+// late returns the end of a sentence about a cluster that is not ready when it was promised, or has nodes that
+// do not boot. It is empty for any other.
+func (e *exam) late(r *fsm.Reservation) string {
+	overdue := r.State == api.StateProvisioning && e.Now.Sub(r.Due()) > lateMax
+	var names []string
+	for i := range r.Nodes {
+		if n := &r.Nodes[i]; n.DoesNotBoot() || overdue && n.State != fsm.NodeReady {
+			names = append(names, n.Name)
+		}
+	}
+	switch {
+	case len(names) == 0:
+		return ""
+	case overdue:
+		return "was to be usable at " + utc(r.Due()) + ", and waits for " + hostlist.Fold(names)
+	}
+	return "has nodes that do not boot: " + hostlist.Fold(names)
 }
 
 // standsStill returns the end of a sentence about a reservation that has long made no step, or "".

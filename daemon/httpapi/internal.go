@@ -69,11 +69,15 @@ func (s *Server) serveAssignment(w http.ResponseWriter, r *http.Request) {
 		writeProblem(w, err)
 		return
 	}
+	before := s.cfg.State.View()
 	a, err := s.Assignment(r.Context(), host, after, wait)
 	if err != nil {
 		w.Header().Set(headerNotLeader, "true")
 		writeProblem(w, noLeader(err.Error()+"; ask another Raft peer"))
 		return
+	}
+	if q.Has("delta") && after > 0 && before.AssignmentVersion(host) == after { // else this host does not know what the other has
+		a = a.Since(before.AssignmentFor(host))
 	}
 	w.Header().Set("Content-Type", "application/json")
 	w.Header().Set(api.HeaderIndex, strconv.FormatUint(a.Index, 10))

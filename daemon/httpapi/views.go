@@ -122,11 +122,7 @@ func (s *shower) times(out *api.Reservation, r *fsm.Reservation) {
 		early := int64(r.Start.Sub(r.ReadyAt) / time.Second)
 		out.Early = &early
 	case r.State == api.StateBooked || r.State == api.StateProvisioning:
-		done := r.Provision.Add(r.Lead)
-		if done.Before(r.Start) {
-			done = r.Start
-		}
-		out.Expected = &done
+		out.Expected = new(r.Expected(ledgerNow(s.v)))
 	case r.State == api.StateWaitlisted:
 		w := &api.Wait{Earliest: r.Wait.Earliest, Latest: r.Wait.Latest, Passed: r.Wait.Passed, Message: r.Wait.Message}
 		if s.waiting == nil {
@@ -274,7 +270,7 @@ func (s *Server) plainStatus(v *fsm.View) api.Status {
 		for _, text := range h.Warnings {
 			out.Warnings = append(out.Warnings, h.Name+": "+text)
 		}
-		if size, free := h.StorageBytes, h.FreeStorageBytes; h.Status == fsm.HostAlive && size > 0 && scarce(size, free) {
+		if size, free := h.StorageBytes, h.FreeStorageBytes; h.Status == fsm.HostAlive && slices.Contains(h.Classes, api.ClassStorage) && size > 0 && scarce(size, free) {
 			out.Warnings = append(out.Warnings, fmt.Sprintf("%s: %s of %s for volumes are free; give it a larger store, or add a storage host", h.Name, h.FreeStorage.Short(), h.Storage.Short()))
 		}
 	}

@@ -26,7 +26,7 @@ import (
 type Machine struct {
 	Domains    *libvirt.Driver
 	Networks   *netlink.Driver
-	Volumes    hostops.Volumes    // nil without class storage
+	Volumes    hostops.Volumes    // nil without a store; a compute host has one for local disks
 	Targets    *targetd.Client    // nil without class storage
 	Initiators hostops.Initiators // nil where nodes use QEMU's
 	Images     *images.Store
@@ -102,14 +102,20 @@ func (m *Machine) openStorage(ctx context.Context, c config.Config, id identity.
 			return fmt.Errorf("open initiator: %w", err)
 		}
 	}
-	if !c.Has(api.ClassStorage) {
+	if c.Has(api.ClassStorage) {
+		if m.Targets, err = targetd.Dial(c.TargetSocket()); err != nil {
+			return fmt.Errorf("open targets: %w", err)
+		}
+	} else if !c.Has(api.ClassCompute) {
 		return nil
 	}
-	if m.Volumes, err = openStore(ctx, c, id, log.With("room", "volume")); err != nil {
+	switch volumes, err := openStore(ctx, c, id, m.Targets, log.With("room", "volume")); {
+	case err == nil:
+		m.Volumes = volumes
+	case m.Targets != nil:
 		return fmt.Errorf("open volumes: %w", err)
-	}
-	if m.Targets, err = targetd.Dial(c.TargetSocket()); err != nil {
-		return fmt.Errorf("open targets: %w", err)
+	default:
+		log.Warn("this host takes no workers with local disks", "err", err)
 	}
 	return nil
 }
@@ -128,7 +134,7 @@ func (m *Machine) describe(c config.Config, id identity.Identity, network, versi
 	if c.Capacity.Memory > 0 {
 		m.record.MemoryBytes, m.record.ReserveBytes = int64(c.Capacity.Memory), 0
 	}
-	if m.Volumes != nil {
+	if m.Targets != nil {
 		m.record.Storage, m.record.VolumeDriver = c.Storage.Portal, c.VolumeDriver()
 	}
 }

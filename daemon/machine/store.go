@@ -16,6 +16,7 @@ import (
 	"vcn/daemon/config"
 	"vcn/daemon/identity"
 	"vcn/hostops"
+	"vcn/hostops/iscsi/targetd"
 	"vcn/hostops/volume"
 	"vcn/internal/durable"
 )
@@ -35,15 +36,15 @@ func storeOwner(id identity.Identity) string {
 }
 
 // openStore opens the volume store and remembers that there is one. A place
-// that has been this host's store is never begun anew.
-func openStore(ctx context.Context, c config.Config, id identity.Identity, log *slog.Logger) (hostops.Volumes, error) {
+// that has been this host's store is never begun anew. target is nil on a host that serves no disks.
+func openStore(ctx context.Context, c config.Config, id identity.Identity, target *targetd.Client, log *slog.Logger) (hostops.Volumes, error) {
 	rec, err := loadStore(c.DataDir, storeOwner(id))
 	if err != nil {
 		return nil, err
 	}
 	place := storePlace(c)
 	known := slices.Contains(rec.Dirs, place)
-	vols, err := openVolumes(ctx, c, rec.Owner, known, log)
+	vols, err := openVolumes(ctx, c, rec.Owner, known, target, log)
 	if err != nil {
 		return nil, err
 	}
@@ -101,14 +102,18 @@ func storePlace(c config.Config) string {
 	return filepath.Clean(c.Storage.Dir)
 }
 
-func openVolumes(ctx context.Context, c config.Config, owner string, known bool, log *slog.Logger) (hostops.Volumes, error) {
+func openVolumes(ctx context.Context, c config.Config, owner string, known bool, target *targetd.Client, log *slog.Logger) (hostops.Volumes, error) {
 	reserve := int64(c.Storage.Reserve)
 	if c.VolumeDriver() == "lvm" {
 		return volume.NewLVM(ctx, volume.LVMConfig{
 			VolumeGroup: c.Storage.VolumeGroup, Pool: c.Storage.ThinPool, Owner: owner, Known: known, ReserveBytes: reserve, Log: log,
 		})
 	}
-	return volume.NewFile(volume.FileConfig{Dir: filepath.Clean(c.Storage.Dir), Owner: owner, Known: known, ReserveBytes: reserve, Log: log})
+	files := volume.FileConfig{Dir: filepath.Clean(c.Storage.Dir), Owner: owner, Known: known, ReserveBytes: reserve, Log: log}
+	if target != nil {
+		files.ServesOverlays = target.ServesOverlays
+	}
+	return volume.NewFile(files)
 }
 
 // loadStore reads what is remembered for this owner. What another identity of

@@ -23,7 +23,7 @@ func TestAStoreThatIsNotMountedIsMissed(t *testing.T) {
 	c := config.Config{DataDir: t.TempDir(), Storage: config.Storage{Dir: dir + "/"}}
 	id := identity.Identity{ClusterID: "c-1", HostID: "h-1"}
 	for range 2 {
-		vols, err := openStore(t.Context(), c, id, log)
+		vols, err := openStore(t.Context(), c, id, nil, log)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -37,15 +37,15 @@ func TestAStoreThatIsNotMountedIsMissed(t *testing.T) {
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := openStore(t.Context(), c, id, log); !errors.Is(err, volume.ErrGone) || !strings.Contains(err.Error(), "is its file system mounted?") {
+	if _, err := openStore(t.Context(), c, id, nil, log); !errors.Is(err, volume.ErrGone) || !strings.Contains(err.Error(), "is its file system mounted?") {
 		t.Errorf("a store that is not mounted: %v", err)
 	}
 	other := c
 	other.Storage.Dir = filepath.Join(t.TempDir(), "new")
-	if _, err := openStore(t.Context(), other, id, log); err != nil {
+	if _, err := openStore(t.Context(), other, id, nil, log); err != nil {
 		t.Errorf("another directory: %v", err)
 	}
-	if _, err := openStore(t.Context(), c, id, log); !errors.Is(err, volume.ErrGone) {
+	if _, err := openStore(t.Context(), c, id, nil, log); !errors.Is(err, volume.ErrGone) {
 		t.Errorf("the first was forgotten for the second: %v", err)
 	}
 	if err := os.Remove(dir); err != nil {
@@ -54,11 +54,11 @@ func TestAStoreThatIsNotMountedIsMissed(t *testing.T) {
 	if err := os.Rename(dir+"-elsewhere", dir); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := openStore(t.Context(), c, id, log); err != nil {
+	if _, err := openStore(t.Context(), c, id, nil, log); err != nil {
 		t.Errorf("mounted again: %v", err)
 	}
 	moved := identity.Identity{ClusterID: "c-2", HostID: "h-1"}
-	if _, err := openStore(t.Context(), c, moved, log); !errors.Is(err, hostops.ErrForeign) {
+	if _, err := openStore(t.Context(), c, moved, nil, log); !errors.Is(err, hostops.ErrForeign) {
 		t.Errorf("a host of another cluster took the store: %v", err)
 	}
 }
@@ -68,7 +68,7 @@ func TestARecordThatCannotBeReadIsNoReasonToBeginAnew(t *testing.T) {
 	if err := os.WriteFile(storePath(c.DataDir), []byte("{"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := openStore(t.Context(), c, identity.Identity{ClusterID: "c", HostID: "h"}, slog.New(slog.DiscardHandler)); err == nil {
+	if _, err := openStore(t.Context(), c, identity.Identity{ClusterID: "c", HostID: "h"}, nil, slog.New(slog.DiscardHandler)); err == nil {
 		t.Error("taken")
 	}
 	if _, err := os.Stat(c.Storage.Dir); !errors.Is(err, os.ErrNotExist) {

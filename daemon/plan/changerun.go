@@ -203,6 +203,7 @@ func (w *changePlan) addJoining(leaving map[string]bool) {
 			staying[g.Name]++
 			n := fsm.NodeOf(g.NodeShape)
 			n.Name, n.Role, n.Group, n.Appliance, n.Netboot = name, api.RoleWorker, g.Name, g.Appliance, g.Netboot()
+			n.LocalDisk = g.LocalDisks()
 			n.SetOverhead()
 			w.joining = append(w.joining, n)
 		}

@@ -183,7 +183,7 @@ func nodeRequests(nodes []fsm.Node, pinned bool) []placement.NodeRequest {
 	out := make([]placement.NodeRequest, len(nodes))
 	for i := range nodes {
 		n := &nodes[i]
-		out[i] = placement.NodeRequest{Name: n.Name, Frontend: n.Role == api.RoleFrontend, Apart: n.Appliance == api.DataAppliance}
+		out[i] = placement.NodeRequest{Name: n.Name, Frontend: n.Role == api.RoleFrontend, Apart: n.Appliance == api.DataAppliance, Local: n.LocalDisk}
 		setNeeds(&out[i], n)
 		if pinned {
 			out[i].Host, out[i].Storage = n.Host, n.Location().Server()
@@ -195,6 +195,9 @@ func nodeRequests(nodes []fsm.Node, pinned bool) []placement.NodeRequest {
 // setNeeds makes a request ask for a node of the size of n.
 func setNeeds(q *placement.NodeRequest, n *fsm.Node) {
 	q.Needs, q.Disk, q.Overhead = n.Needs(), n.DiskNeeds(), n.Overhead()
+	if q.Local {
+		q.Needs, q.Disk = q.Needs.Plus(q.Disk), fsm.Amounts{}
+	}
 }
 
 // record returns the draft as a reservation: in a slot, and on the seats of a plan.

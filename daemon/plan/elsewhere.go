@@ -12,8 +12,8 @@ import (
 	"vcn/placement"
 )
 
-// Elsewhere asks for other hosts for nodes of a cluster that runs. Their disks stay where they are.
-// Nodes that cannot move are told why, in the same command.
+// Elsewhere asks for other hosts for nodes of a cluster that runs. Their disks stay where they are, and
+// local disks are replaced. Nodes that cannot move are told why, in the same command.
 type Elsewhere struct {
 	ID    string   // of the reservation
 	Nodes []string // those that move, most urgent first
@@ -78,7 +78,7 @@ type moving struct {
 	now      time.Time
 	together []fsm.Host      // hosts that are waited for, because too many vanished together
 	nodes    []string        // that can move
-	disks    map[string]bool // those of them that get new disks, because their old ones are lost
+	disks    map[string]bool // those of them that get new disks, because their old ones are lost or local
 	to       map[string]placement.Assigned
 	stays    map[string]string // why a node cannot move
 }
@@ -99,6 +99,7 @@ func (m *moving) choose(n *fsm.Node, a *Elsewhere) {
 	case a.Unasked && n.RehostedOften(m.now):
 		m.stays[n.Name] = fmt.Sprintf("it has left %d lost hosts within an hour: it waits for this one", fsm.RehostedMax)
 	case a.Most == 0 || len(m.nodes) < a.Most:
+		m.disks[n.Name] = n.LocalDisk
 		m.nodes = append(m.nodes, n.Name)
 	}
 }
@@ -146,7 +147,7 @@ func (m *moving) try(names []string) (placement.Plan, placement.Request, error) 
 		}
 		if m.disks[n.Name] {
 			n.Storage = ""
-			if h, ok := m.v.Host(n.Host); ok && h.Status == fsm.HostAlive {
+			if h, ok := m.v.Host(n.Host); ok && h.Status == fsm.HostAlive && !n.Local {
 				continue
 			}
 		}

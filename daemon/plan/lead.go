@@ -17,6 +17,7 @@ import (
 //
 //	leadBase + leadPerNode × nodes
 //
+// Beyond leadNodesMax a node counts a tenth, because large clusters boot on many hosts at once.
 // Its constants are about twice what one frontend and two workers need on a small machine without
 // KVM. leadImage is added if an image must be built, and leadInstall if workers install themselves.
 // leadAccounts is added for each hundred accounts, whose files and homes the frontend makes at its first boot.
@@ -24,6 +25,7 @@ import (
 const (
 	leadBase     = 60 * time.Second
 	leadPerNode  = 5 * time.Second
+	leadNodesMax = 32
 	leadImage    = 180 * time.Second
 	leadInstall  = 60 * time.Second
 	leadAccounts = 40 * time.Second
@@ -45,7 +47,9 @@ const (
 )
 
 // formula returns the lead time before anything is learned, without margin.
-func formula(nodes int) time.Duration { return leadBase + time.Duration(nodes)*leadPerNode }
+func formula(nodes int) time.Duration {
+	return leadBase + time.Duration(min(nodes, leadNodesMax))*leadPerNode + time.Duration(max(nodes-leadNodesMax, 0))*leadPerNode/10
+}
 
 // leads is what was learned about lead times. The planner's lock guards it.
 type leads struct {

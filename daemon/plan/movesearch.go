@@ -246,10 +246,11 @@ func unpinFull(inv *placement.Inventory, q placement.Request) (out placement.Req
 	q.Nodes = slices.Clone(q.Nodes)
 	for i := range q.Nodes {
 		n := &q.Nodes[i]
-		if nodes[n.Host] {
+		node, disk := nodes[n.Host], disks[n.Storage]
+		if node || disk && n.Local {
 			n.Host = ""
 		}
-		if disks[n.Storage] {
+		if disk || node && n.Local {
 			n.Storage = ""
 		}
 	}

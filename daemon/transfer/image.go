@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/url"
 	"strconv"
+	"sync"
 	"time"
 
 	"vcn/hostops"
@@ -18,6 +19,14 @@ const pathImage = "/internal/images/"
 
 // imageSilenceMax is how long an image stream may take in all.
 const imageSilenceMax = 30 * time.Minute
+
+// A host sends few whole images at once, and refuses further requests. Those who were refused turn to the
+// hosts that have just got the image. So the number of hosts that have it triples with each transfer.
+const (
+	sendsMax = 2
+	// sendTurnMax is how long a slow receiver may keep others waiting.
+	sendTurnMax = 2 * time.Minute
+)
 
 // Image opens an image at another host.
 func (f Fetcher) Image(ctx context.Context, host, digest string, bootOnly bool) (io.ReadCloser, error) {
@@ -36,6 +45,9 @@ func (f Fetcher) Image(ctx context.Context, host, digest string, bootOnly bool) 
 	if res.StatusCode != http.StatusOK {
 		res.Body.Close()
 		cancel()
+		if res.StatusCode == http.StatusServiceUnavailable {
+			return nil, fmt.Errorf("ask for image: host %s: %w", host, hostops.ErrBusy)
+		}
 		return nil, fmt.Errorf("ask for image: host %s answered %s", host, res.Status)
 	}
 	return imageReader{res.Body, cancel}, nil
@@ -68,6 +80,17 @@ func (s Server) serveImage(w http.ResponseWriter, r *http.Request) {
 		}
 		http.Error(w, err.Error(), status)
 		return
+	}
+	if !boot {
+		select {
+		case s.sends <- struct{}{}:
+		default:
+			http.Error(w, "this host sends images to others", http.StatusServiceUnavailable)
+			return
+		}
+		end := sync.OnceFunc(func() { <-s.sends })
+		defer end()
+		defer time.AfterFunc(sendTurnMax, end).Stop()
 	}
 	w.Header().Set("Content-Type", "application/octet-stream")
 	if err := s.Images.Export(r.Context(), digest, boot, w); err != nil {

@@ -4,6 +4,7 @@ import "net/http"
 
 // Register adds the routes to the handler of the listener between hosts.
 func (s Server) Register(mux *http.ServeMux) {
+	s.sends = make(chan struct{}, sendsMax)
 	mux.HandleFunc("GET "+pathImage+"{digest}", s.serveImage)
 	mux.HandleFunc("POST "+pathMemory+"{ticket}", s.serveMemory)
 }

@@ -31,4 +31,6 @@ type Server struct {
 	Images   Images
 	Memories Memories
 	Log      *slog.Logger
+
+	sends chan struct{} // taken by whole images while they are sent
 }

@@ -44,9 +44,11 @@ func (source) SendMemory(ctx context.Context, ticket string, answers io.Reader, 
 	return err
 }
 
-func serve(t *testing.T) (f Fetcher, host string) {
+func serve(t *testing.T) (f Fetcher, host string) { return serveFrom(t, source{}) }
+
+func serveFrom(t *testing.T, images Images) (f Fetcher, host string) {
 	mux := http.NewServeMux()
-	Server{Images: source{}, Memories: source{}, Log: slog.New(slog.DiscardHandler)}.Register(mux)
+	Server{Images: images, Memories: source{}, Log: slog.New(slog.DiscardHandler)}.Register(mux)
 	s := httptest.NewUnstartedServer(mux)
 	s.EnableHTTP2 = true
 	s.StartTLS()
@@ -94,5 +96,38 @@ func TestMemoryFlowsWhileAnswersAreStillSent(t *testing.T) {
 	}
 	if _, err := io.ReadFull(memory, got); err != nil || string(got) != "page" {
 		t.Errorf("got %q, %v", got, err)
+	}
+}
+
+// slowSource sends an image until it is told to end.
+type slowSource struct {
+	source
+	end chan struct{}
+}
+
+func (s slowSource) Export(_ context.Context, _ string, bootOnly bool, w io.Writer) error {
+	if w.(http.Flusher).Flush(); !bootOnly {
+		<-s.end
+	}
+	return nil
+}
+
+func TestHostSendsFewWholeImagesAtOnce(t *testing.T) {
+	slow := slowSource{end: make(chan struct{})}
+	f, host := serveFrom(t, slow)
+	defer close(slow.end)
+	var first io.ReadCloser
+	for range sendsMax {
+		var err error
+		if first, err = f.Image(t.Context(), host, "whole", false); err != nil {
+			t.Fatal(err)
+		}
+		defer first.Close()
+	}
+	if _, err := f.Image(t.Context(), host, "whole", false); !errors.Is(err, hostops.ErrBusy) {
+		t.Errorf("one more: %v", err)
+	}
+	if _, err := readAll(f.Image(t.Context(), host, "whole", true)); err != nil {
+		t.Errorf("its kernel meanwhile: %v", err)
 	}
 }

@@ -46,6 +46,9 @@ func (b clusterBody) WorkerSizes() []string {
 		if g.Netboot() {
 			text += ", installed from the frontend"
 		}
+		if g.LocalDisks() {
+			text += ", with disks that are lost when a worker leaves its host"
+		}
 		out = append(out, text)
 	}
 	return out

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/internal/hostlist"
 )
 
 const (
@@ -190,18 +191,22 @@ func (m *meter) follow(ctx context.Context, r *http.Request, v *visit, index uin
 	return index, err
 }
 
-// NodesText counts the nodes by their states.
+// NodesText counts the nodes by their states. Of a cluster that the table cannot show whole, it also names those
+// that are not ready.
 func (b clusterBody) NodesText() string {
-	counts := map[string]int{}
+	names := map[string][]string{}
 	var order []string
 	for _, n := range b.Nodes {
 		state := nodeWord(n)
-		if counts[state]++; counts[state] == 1 {
+		if names[state] = append(names[state], n.Name); len(names[state]) == 1 {
 			order = append(order, state)
 		}
 	}
 	for i, state := range order {
-		order[i] = fmt.Sprintf("%d %s", counts[state], state)
+		order[i] = fmt.Sprintf("%d %s", len(names[state]), state)
+		if len(b.Nodes) > nodesShown && state != "ready" {
+			order[i] += " (" + hostlist.Fold(names[state]) + ")"
+		}
 	}
 	return strings.Join(order, ", ")
 }

@@ -26,6 +26,7 @@ var fieldWords = map[string]string{
 	"frontend.cpus": "Cores of the frontend", "frontend.memory": "Memory of the frontend", "frontend.disk": "Disk of the frontend",
 	"workers": "Workers", "workers.name": "Name of the workers", "workers.count": "Workers", "workers.cpus": "Cores of a worker",
 	"workers.memory": "Memory of a worker", "workers.disk": "Disk of a worker", "workers.appliance": "Kind of worker", "workers.boot": "How workers boot",
+	"workers.disks": "Where workers have their disks", "minWorkers": "Workers with which it is ready",
 	"os": "System", "rolls": "Software", "packages": "More packages", "image": "Imported image", "userData": "User data",
 	"home": "Size of the homes", "scratch.size": "Scratch space", "scratch.over": "Data nodes for scratch",
 	"volumes": "Data volumes", "volumes.name": "Data volume", "volumes.mount": "Directory of the data volume", "expose": "Open ports",

@@ -13,6 +13,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -35,6 +36,9 @@ type bed struct {
 	port   int
 	volume string // a blank disk at first
 	data   string // one that holds something which is no file system
+
+	workers   []rolls.Node // that the seed names; they do not run
+	memoryMiB int
 }
 
 // frontend is one running node.
@@ -56,7 +60,7 @@ func bedOf(t *testing.T, recipe rolls.Recipe, image hostops.Image) *bed {
 	if err != nil {
 		t.Fatal(err)
 	}
-	b := &bed{t: t, recipe: recipe, image: image}
+	b := &bed{t: t, recipe: recipe, image: image, memoryMiB: 512}
 	if b.key, err = ssh.NewSignerFromKey(private); err != nil {
 		t.Fatal(err)
 	}
@@ -97,16 +101,17 @@ func (b *bed) boot(ctx context.Context, users ...string) *frontend {
 	c := rolls.Cluster{
 		ID: "test", Name: "lab", Project: "studio", Subnet: "10.1.0.0/16",
 		Mounts: []rolls.Mount{{Volume: "v-0123456789abcdef01", Name: "homework", Path: "/home"}, {Volume: "v-data", Name: "data", Path: "/data"}},
-		Nodes: []rolls.Node{{Name: "frontend", Role: "frontend", CPUs: 1, MemoryMiB: 512,
+		Nodes: []rolls.Node{{Name: "frontend", Role: "frontend", CPUs: 1, MemoryMiB: b.memoryMiB,
 			Private: rolls.NIC{MAC: "52:54:00:01:01:01", Address: "10.1.0.1/16"},
 			Public:  &rolls.NIC{MAC: "52:54:00:01:01:02", Address: "10.0.2.15/24", Gateway: "10.0.2.2"}}},
 	}
+	c.Nodes = append(c.Nodes, b.workers...)
 	for i, name := range users {
 		c.Users = append(c.Users, rolls.User{Name: name, UID: 2001 + i, Admin: name == "alice",
 			Keys: []string{strings.TrimSpace(string(ssh.MarshalAuthorizedKey(b.key.PublicKey())))}})
 	}
 	var err error
-	if c.Secrets, err = rolls.MakeSecrets([]rolls.Recipe{b.recipe}, []string{"frontend"}, users, rand.Reader); err != nil {
+	if c.Secrets, err = rolls.MakeSecrets([]rolls.Recipe{b.recipe}, namesOf(c.Nodes), users, rand.Reader); err != nil {
 		b.t.Fatal(err)
 	}
 	tarball, err := rolls.Render(c, "frontend", b.recipe, b.image.Manifest)
@@ -132,7 +137,7 @@ func (b *bed) boot(ctx context.Context, users ...string) *frontend {
 		return "file=" + path + ",if=none,id=" + id + ",format=raw,cache=writeback,discard=unmap"
 	}
 	cmd := exec.CommandContext(ctx, "qemu-system-x86_64",
-		"-machine", "pc,accel=tcg", "-cpu", facts.EmulatedCPU(), "-m", "512", "-smp", "1", "-no-reboot",
+		"-machine", "pc,accel=tcg", "-cpu", facts.EmulatedCPU(), "-m", strconv.Itoa(b.memoryMiB), "-smp", "1", "-no-reboot",
 		"-nodefaults", "-display", "none", "-serial", "file:"+f.console,
 		"-kernel", b.image.Kernel, "-initrd", b.image.Initrd, "-append", b.image.Manifest.Cmdline+" console=ttyS0 panic=-1 "+facts.EmulatedCmdline(facts.TSCKHz()),
 		"-drive", drive("root", disk), "-device", "virtio-blk-pci,drive=root",
@@ -158,6 +163,13 @@ func (b *bed) boot(ctx context.Context, users ...string) *frontend {
 		}
 	})
 	return f
+}
+
+func namesOf(nodes []rolls.Node) (names []string) {
+	for _, n := range nodes {
+		names = append(names, n.Name)
+	}
+	return names
 }
 
 // says waits for words on the console.

@@ -47,7 +47,7 @@ func (l *life) growAndShrink(t *testing.T) {
 	if len(plan.Nodes) != 4 || plan.LosesData {
 		t.Errorf("the plan is %+v", plan)
 	}
-	ctl(t, "change", "alpha", "--add-group", "extra:cpus=1,memory=512MiB,disk=4GiB")
+	ctl(t, "change", "alpha", "--add-group", "extra:cpus=1,memory=512MiB,disk=4GiB,disks=local")
 	grown := settled(t, "alpha")
 	if len(grown.Nodes) != 4 || grown.Nodes[3].Name != "extra-0" || grown.Nodes[3].State != "ready" {
 		t.Fatalf("alpha has %s", nodeStates(grown))

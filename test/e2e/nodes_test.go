@@ -18,6 +18,7 @@ import (
 	"vcn/hostops"
 	"vcn/hostops/hosttest"
 	"vcn/hostops/libvirt"
+	"vcn/hostops/qcow2"
 )
 
 // What the rolls promise beside the scheduler: a script for the frontend, and what it prints. Its
@@ -31,6 +32,8 @@ test $(df -k --output=size / | tail -1) -gt 4500000 && echo the disk has grown
 test $(cat /etc/machine-id) != $(worker cat /etc/machine-id) && echo machines differ
 echo failed: $(systemctl --failed --no-legend --plain; worker systemctl --failed --no-legend --plain)
 echo masquerade: $(sudo nft list ruleset | grep -c masquerade)
+echo ping: $(ping -qc1 localhost | grep -o '1 received') files: $(srun sh -c 'ulimit -n' </dev/null) $(ulimit -n)
+echo limits: $(cat /proc/sys/net/ipv4/neigh/default/gc_thresh3) $(sudo cat /proc/fs/nfsd/max_connections)
 `
 	promisedSays = `between workers: compute-1
 home: nfs4 alice:alice:700 skeleton 1
@@ -39,6 +42,8 @@ the disk has grown
 machines differ
 failed:
 masquerade: 1
+ping: 1 received files: 131072 65536
+limits: 8192 4096
 `
 )
 
@@ -230,13 +235,25 @@ func (l *life) power(t *testing.T) {
 // damage notes errors in the root file system of a node that is off, as ext4 does itself.
 func damage(t *testing.T, node string) {
 	t.Helper()
-	for _, disk := range files(t, filepath.Join(places.run, "h*", "data", "volumes", "*.raw")) {
-		name, err := exec.CommandContext(t.Context(), "/sbin/debugfs", "-R", "cat /etc/hostname", disk).Output()
+	run := func(name string, args ...string) {
+		if out, err := exec.CommandContext(t.Context(), name, args...).CombinedOutput(); err != nil {
+			t.Fatalf("%s %q: %v: %s", name, args, err, out)
+		}
+	}
+	volumes, scratch := filepath.Join(places.run, "h*", "data", "volumes"), filepath.Join(t.TempDir(), "disk")
+	for _, disk := range slices.Concat(files(t, filepath.Join(volumes, "*.raw")), files(t, filepath.Join(volumes, "*"+qcow2.Suffix))) {
+		raw := disk
+		if qcow2.Is(disk) { // debugfs reads no overlay
+			raw = scratch
+			run("qemu-img", "convert", "-U", "-f", "qcow2", "-O", "raw", disk, raw)
+		}
+		name, err := exec.CommandContext(t.Context(), "/sbin/debugfs", "-R", "cat /etc/hostname", raw).Output()
 		if err != nil || strings.TrimSpace(string(name)) != node {
 			continue
 		}
-		if out, err := exec.CommandContext(t.Context(), "/sbin/debugfs", "-w", "-R", "set_super_value state 3", disk).CombinedOutput(); err != nil {
-			t.Fatalf("note errors on %s: %v: %s", disk, err, out)
+		run("/sbin/debugfs", "-w", "-R", "set_super_value state 3", raw)
+		if raw != disk { // the superblock is in the first 4 KiB
+			run("qemu-io", "-f", "qcow2", "-c", "write -s "+raw+" 0 4k", disk)
 		}
 		return
 	}

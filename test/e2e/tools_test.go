@@ -254,6 +254,7 @@ func (l login) srun(t *testing.T, r api.Reservation) {
 	out := l.anew().run(t, convergeMax+askMax, r.Name, api.FrontendName, script)
 	got := strings.Fields(out)
 	slices.Sort(got)
+	slices.Sort(want)
 	if !slices.Equal(got, want) {
 		t.Fatalf("srun at %s printed %q, want %q", r.Name, got, want)
 	}

@@ -96,7 +96,7 @@ func (h *host) start() {
 	c := agent.Config{
 		HostID: h.id, DataDir: h.dir, Files: files{h.files, p}, PublicBridge: fake.PublicLink, Catalog: w.catalog, Source: peer{p},
 		Domains: domains{h.machine.Domains(), p}, Networks: networks{h.machine.Networks(), p},
-		Images: images{h.machine.Images(), p}, Guests: guests{h.machine.Guests(), p}, Leases: &h.kernel, WorkerDelay: time.Second,
+		Images: images{h.machine.Images(), p}, Guests: guests{h.machine.Guests(), p}, Leases: &h.kernel, WorkerDelay: time.Second, BootsMax: 2,
 		Go: func(ctx context.Context, step func(context.Context)) {
 			if !p.fresh {
 				ctx = context.WithValue(ctx, aloneKey{}, true)
@@ -108,8 +108,8 @@ func (h *host) start() {
 			})
 		},
 	}
-	if h.has(api.ClassStorage) {
-		c.Volumes, c.Targets = volumes{h.machine.Volumes(), p}, targets{h.machine.Targets(), p}
+	if c.Volumes = (volumes{h.machine.Volumes(), p}); h.has(api.ClassStorage) {
+		c.Targets = targets{h.machine.Targets(), p}
 	}
 	if w.attaches {
 		c.Initiators = initiators{h.machine.Initiators(), p}

@@ -13,6 +13,7 @@ import (
 	"net/url"
 	"slices"
 	"strconv"
+	"sync/atomic"
 	"time"
 
 	"vcn/fsm"
@@ -20,7 +21,7 @@ import (
 
 // The internal routes.
 const (
-	PathAssignment = "/internal/assignment" // GET ?index=N&wait=30s: fsm.Assignment
+	PathAssignment = "/internal/assignment" // GET ?index=N&wait=30s: fsm.Assignment; with &delta it may be one Since version N
 	PathReport     = "/internal/report"     // POST fsm.HostReport: 204
 	PathRegister   = "/internal/register"   // POST fsm.HostRegister: 204
 	PathRenew      = "/internal/renew"      // POST Renewal: Renewed
@@ -109,7 +110,10 @@ type Config struct {
 
 // Client is an agent's way to the replicated state. It may be used by many
 // goroutines.
-type Client struct{ cfg Config }
+type Client struct {
+	cfg  Config
+	last atomic.Pointer[fsm.Assignment] // that was fetched
+}
 
 // New makes a client.
 func New(cfg Config) *Client {
@@ -119,7 +123,7 @@ func New(cfg Config) *Client {
 	if cfg.Log == nil {
 		cfg.Log = slog.New(slog.DiscardHandler)
 	}
-	return &Client{cfg}
+	return &Client{cfg: cfg}
 }
 
 // Assignment returns what this host has to hold, as soon as its version is
@@ -136,8 +140,21 @@ func (c *Client) Assignment(ctx context.Context, after uint64) (fsm.Assignment, 
 		url := "https://" + peer + PathAssignment + "?index=" + strconv.FormatUint(after, 10) + "&wait=" + c.cfg.Wait.String()
 		ctx, cancel := context.WithTimeout(ctx, c.cfg.Wait+requestTimeMax)
 		defer cancel()
+		var base fsm.Assignment
+		if last := c.last.Load(); last != nil && last.Version == after {
+			base, url = *last, url+"&delta"
+		}
 		a = fsm.Assignment{}
-		return c.do(ctx, peer, http.MethodGet, url, nil, &a)
+		err := c.do(ctx, peer, http.MethodGet, url, nil, &a)
+		if err != nil {
+			return err
+		}
+		if a, err = a.Onto(base); err != nil {
+			c.last.Store(nil)
+		} else {
+			c.last.Store(new(a))
+		}
+		return err
 	}, after > 0)
 	if err == nil && a.Host != c.cfg.Host {
 		return fsm.Assignment{}, fmt.Errorf("get assignment: it is of host %q: %w", a.Host, ErrRefused)

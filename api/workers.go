@@ -1,0 +1,105 @@
+package api
+
+import (
+	"cmp"
+	"fmt"
+)
+
+// NodeShape is the size of one node.
+type NodeShape struct {
+	CPUs   int      `json:"cpus,omitempty" doc:"cores, 1-255; default 1"`
+	Memory Quantity `json:"memory,omitempty" doc:"256MiB-4TiB; default 512MiB"`
+	Disk   Quantity `json:"disk,omitempty" doc:"4GiB-16TiB; default 4GiB"`
+}
+
+// WorkerGroup is workers of one shape and one appliance.
+type WorkerGroup struct {
+	Name      string `json:"name,omitempty" change:"never" doc:"prefix of the node names, 1-30 of a-z, 0-9 and '-'; default compute"`
+	Count     int    `json:"count" doc:"1-1000"`
+	NodeShape `json:",inline"`
+	Appliance string `json:"appliance,omitempty" change:"never" doc:"kind of node: worker, login (people work there), data (it serves storage) or one that a roll defines. No scheduler starts jobs on login and data nodes; default worker"`
+	Boot      string `json:"boot,omitempty" change:"never" doc:"clone: each disk is a copy of the image. network: each node gets an empty disk and installs itself from the frontend; default clone"`
+	Disks     string `json:"disks,omitempty" change:"never" doc:"shared: each disk is on a storage host, and follows its node to another host. local: it is on the node's own host, and a node that has to leave its host gets a new one; default shared"`
+}
+
+// Where workers have their disks.
+const (
+	DisksShared = "shared"
+	DisksLocal  = "local"
+)
+
+// LocalDisks reports whether the group's nodes have their disks on their own hosts.
+func (g WorkerGroup) LocalDisks() bool { return g.Disks == DisksLocal }
+
+// smallestShape is the default of a worker, and of a small cluster's frontend.
+var smallestShape = NodeShape{CPUs: DefaultCPUs, Memory: DefaultMemory, Disk: DefaultDisk}
+
+// frontendShapes are the defaults of the frontend, each for up to so many workers.
+var frontendShapes = []struct {
+	workers int
+	NodeShape
+}{
+	{32, smallestShape},
+	{128, NodeShape{CPUs: 2, Memory: 2 * GiB, Disk: 8 * GiB}},
+	{384, NodeShape{CPUs: 4, Memory: 8 * GiB, Disk: 16 * GiB}},
+	{WorkersMax, NodeShape{CPUs: 8, Memory: 16 * GiB, Disk: 32 * GiB}},
+}
+
+// DefaultFrontend returns the default size of the frontend, which grows with the number of workers.
+func (s Spec) DefaultFrontend() (shape NodeShape) {
+	for _, f := range frontendShapes {
+		if shape = f.NodeShape; s.workerCount() <= f.workers {
+			break
+		}
+	}
+	return shape
+}
+
+// FrontendWarning says that the frontend has fewer cores or less memory than its workers need. It is empty
+// if it has enough.
+func (s Spec) FrontendWarning() string {
+	want := s.DefaultFrontend()
+	if want == smallestShape || s.Image != "" || s.Frontend.CPUs >= want.CPUs && s.Frontend.Memory >= want.Memory {
+		return ""
+	}
+	return fmt.Sprintf("the frontend is small for %d workers, so homes and scheduler may be slow: it has %d of the %d cores and %s of the %s that it should have",
+		s.workerCount(), s.Frontend.CPUs, want.CPUs, s.Frontend.Memory, want.Memory)
+}
+
+// keptDefaults returns the sizes of a frontend that are the default for some number of workers; the others are zero.
+func (n NodeShape) keptDefaults() (kept NodeShape) {
+	for _, f := range frontendShapes {
+		if n.CPUs == f.CPUs {
+			kept.CPUs = n.CPUs
+		}
+		if n.Memory == f.Memory {
+			kept.Memory = n.Memory
+		}
+		if n.Disk == f.Disk {
+			kept.Disk = n.Disk
+		}
+	}
+	return kept
+}
+
+// or returns the shape with the sizes of another one where it has none.
+func (n NodeShape) or(other NodeShape) NodeShape {
+	return NodeShape{CPUs: cmp.Or(n.CPUs, other.CPUs), Memory: cmp.Or(n.Memory, other.Memory), Disk: cmp.Or(n.Disk, other.Disk)}
+}
+
+func (s Spec) workerCount() (n int) {
+	for _, g := range s.Workers {
+		n += g.Count
+	}
+	return n
+}
+
+// disks checks where a group has its disks.
+func (c *checker) disks(at string, g WorkerGroup) {
+	switch {
+	case g.Disks != "" && g.Disks != DisksShared && !g.LocalDisks():
+		c.bad(at+".disks", g.Disks, DisksShared+" or "+DisksLocal)
+	case g.LocalDisks() && g.Appliance == DataAppliance:
+		c.bad(at+".disks", g.Disks, DisksShared+": data nodes must keep their files when they change hosts")
+	}
+}

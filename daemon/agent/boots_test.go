@@ -1,0 +1,53 @@
+package agent
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"vcn/fsm"
+	"vcn/hostops"
+)
+
+func TestHostBootsOnlyAsManyNodesAsItCanCarry(t *testing.T) {
+	b, in := newBoots(2), diffInput{now: time.Now(), seen: seen{domains: map[string]hostops.Domain{}, waits: map[string]string{}}}
+	for i := range 6 {
+		in.assign.Nodes = append(in.assign.Nodes, fsm.NodeWork{Reservation: res, Node: fmt.Sprint(i), Generation: 1})
+	}
+	started := func(when, want string) {
+		t.Helper()
+		b.count(in)
+		got := ""
+		for _, n := range in.assign.Nodes {
+			if b.admit(n, in.now) {
+				got += n.Node
+			}
+		}
+		if got != want {
+			t.Fatalf("%s: the nodes %s may run, want %s", when, got, want)
+		}
+	}
+	started("at first", "01")
+	started("while they boot", "01")
+	in.seen.domains[nodeKey(res, "0")] = hostops.Domain{Generation: 1, Ready: true}
+	started("one is ready", "012")
+	in.seen.domains[nodeKey(res, "1")], in.seen.waits[nodeKey(res, "1")] = hostops.Domain{Generation: 1}, "waiting for home"
+	started("one waits for others", "0123")
+	in.assign.Nodes = append(in.assign.Nodes, fsm.NodeWork{Reservation: "other", Node: "F", Frontend: true})
+	started("a frontend comes", "0123F")
+	in.now = b.next
+	started("their turns are over", "012345F")
+}
+
+func TestBusyDisksAreProgressOfABoot(t *testing.T) {
+	b, n, began := newBoots(0), fsm.NodeWork{Reservation: res, Node: "frontend", Generation: 1}, time.Now()
+	said := map[string]bool{}
+	for seconds := 30; seconds <= 180; seconds += 30 {
+		b.worked(hostops.Meter{Reservation: res, Node: "frontend", Generation: 1, Started: began, Read: began.Add(time.Duration(seconds) * time.Second)})
+		said[b.message(n, "waiting for home")] = true
+	}
+	if last := b.message(n, "waiting for home"); len(said) != 4 || !strings.HasPrefix(last, "waiting for home; ") {
+		t.Errorf("in three minutes the host says %v", said)
+	}
+}

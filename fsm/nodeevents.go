@@ -1,0 +1,66 @@
+package fsm
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"vcn/api"
+	"vcn/internal/hostlist"
+)
+
+// nodeEventsMax is the size up to which a cluster has an event for each step of each node. Those of a larger one
+// would push all others out of the log. Its phases tell how it comes up, and nodes that take the same other step
+// together share an event.
+const nodeEventsMax = 32
+
+// nodeStep is a change of state, with the nodes that have made it.
+type nodeStep struct {
+	from, to, message string
+	host              string // empty if the nodes are on several
+	nodes             []string
+}
+
+// wayUp has the states of a node in the order in which it passes them.
+var wayUp = []string{NodeWaiting, NodeVolume, NodeStarting, NodeBooting, NodeReady}
+
+// tellStep tells that a node gets another state.
+func (e *edit) tellStep(n *Node, state, message string) {
+	if len(e.r.Nodes) <= nodeEventsMax || n.Role == api.RoleFrontend || e.t.rules < formatThirdRelease {
+		e.stepEvent(nodeStep{n.State, state, message, n.Host, []string{n.Name}})
+		return
+	}
+	from := slices.Index(wayUp, n.State)
+	if up := from >= 0 && slices.Index(wayUp, state) > from; up && e.r.State == api.StateProvisioning || state != NodeLost && e.r.State == api.StateEnding {
+		return
+	}
+	i := slices.IndexFunc(e.steps, func(s nodeStep) bool { return s.from == n.State && s.to == state && s.message == message })
+	if i < 0 {
+		i, e.steps = len(e.steps), append(e.steps, nodeStep{from: n.State, to: state, message: message, host: n.Host})
+	}
+	s := &e.steps[i]
+	if s.nodes = append(s.nodes, n.Name); s.host != n.Host {
+		s.host = ""
+	}
+}
+
+func (e *edit) stepEvent(s nodeStep) {
+	var text strings.Builder
+	text.WriteString(hostlist.Fold(s.nodes))
+	if s.host != "" || len(s.nodes) == 1 {
+		text.WriteString(" on " + e.t.hostName(s.host))
+	}
+	fmt.Fprintf(&text, ": %s → %s", s.from, s.to)
+	if s.message != "" {
+		text.WriteString(" (" + s.message + ")")
+	}
+	e.t.event(e.r.ID, s.host, "node."+s.to, "%s", text.String())
+}
+
+// nodeList names nodes in a text.
+func (t *tx) nodeList(names []string) string {
+	if t.rules < formatThirdRelease || len(names) <= 4 {
+		return fewOf(names)
+	}
+	return clip(hostlist.Fold(names))
+}

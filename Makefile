@@ -30,7 +30,7 @@ APIDIFF = golang.org/x/exp/cmd/apidiff@v0.0.0-20261121134650-e1094eeca1b5
 # Tests that need no root have one that is always the same, or Go would not know them again.
 TIMEOUT ?= 80m
 # All tests compile together with these.
-ALL_TAGS = hashicorpmetrics,rooted,scenarios,lab,labguest,labinstall,clients
+ALL_TAGS = hashicorpmetrics,standin,rooted,scenarios,lab,labguest,labinstall,clients
 UNIT_PKGS = ./...
 # Those that have tests as root.
 ROOTED_PKGS = $(call packages-with,^//go:build rooted)
@@ -170,11 +170,11 @@ test-rooted: test-deps build ## tests with real links, guests and disks; as root
 	$(if $(NO_RACE),$(TEST) $(TAGGED)rooted -v $(NO_RACE))
 
 # Their images have compilers, MPI and Python. To build and copy them takes longer than CI has.
-SCENARIOS ?= TestDebian13|TestOwnImage|TestFarm|TestClass|TestCourse|TestAppliances|TestRolls
+SCENARIOS ?= TestDebian13|TestOwnImage|TestFarm|TestClass|TestCourse|TestAppliances|TestRolls|TestThirtyWorkers|TestAWorkerThatHangs
 scenarios: TIMEOUT = 4h
-scenarios: build test-images ## the farm, the class, a course in a browser, a cluster of several appliances, an imported image, and each roll on each system, with real guests; not a part of "make test"; as root
+scenarios: build test-images ## the farm, the class, a course in a browser, a cluster of several appliances, an imported image, each roll on each system, and large clusters, with real guests; not a part of "make test"; as root
 	$(TEST) $(TAGGED)rooted,scenarios -run '$(SCENARIOS)' -v ./test/e2e
-	$(TEST) $(TAGGED)rooted,scenarios -run TestDebiansFullKernel -v ./hostops/images
+	$(TEST) $(TAGGED)rooted,scenarios -run 'TestDebiansFullKernel|OfAThousand' -v ./hostops/images
 	$(TEST) $(TAGGED)scenarios -run TestListsSuitEverybody ./daemon/webui
 
 test-long: WORLDS = 10000
@@ -222,6 +222,14 @@ bench: build test-images ## speed and memory, each beside a peer or the physical
 # They build some thirty images, and boot two clusters for each roll. ROLLS=slurm,oar measures only those.
 bench-rolls: deps build ## what each roll adds to images and boots, and five rolls in one image; as root
 	$(BENCHMARK) $(TAGGED)rooted,scenarios -bench '$(if $(ROLLS),RollsAdd,Rolls)' -benchtime 1x ./test/bench -rolls '$(ROLLS)'
+
+# Hosts are real, and nodes are stand-ins. The largest sizes need 16 GiB of memory, and all of it takes 50 minutes.
+SIZES ?= 25:100,100:1000
+QUIET ?= 20,200
+bench-size: build test-images ## large clusters (SIZES=HOSTS:NODES,…), and many hosts at rest (QUIET=HOSTS,…); as root
+	$(GO) build -tags=hashicorpmetrics,standin -o build/standin/ ./daemon/vcnd
+	cp build/vcnctl build/vcn-init build/standin/
+	$(BENCHMARK) $(TAGGED)rooted,scenarios -bench '$(if $(SIZES),Size,none)|$(if $(QUIET),Quiet,none)' -benchtime 1x ./test/bench -sizes '$(SIZES)' -quiet '$(QUIET)'
 
 test-bench: test-deps build test-images ## the benchmarks of "make bench", once at their smallest size; as root
 	$(BENCHMARK) -timeout $(TIMEOUT) -short -bench . -benchtime 1x $(BENCH)

@@ -15,7 +15,8 @@
 //
 // BenchmarkAppWebsockets compares websockets through a host with direct ones, and with ssh tunnels.
 //
-// BenchmarkRollsAdd and BenchmarkFiveRolls take long, and are also behind the tag "scenarios".
+// BenchmarkRollsAdd, BenchmarkFiveRolls, BenchmarkSize and BenchmarkQuiet take long, and are also behind the
+// tag "scenarios". The last two run up to 200 vcnd, whose nodes are stand-ins.
 //
 // Decisions: docs/design/testing.md. Results: docs/figures.md.
 package bench

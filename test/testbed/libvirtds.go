@@ -17,6 +17,10 @@ func (t *Testbed) startLibvirtds(ctx context.Context) error {
 		if err := qemupath.Mkdir(h.Dir); err != nil {
 			return fmt.Errorf("make directory of %s: %w", h.Name, err)
 		}
+		if t.cfg.StandIn {
+			h.socket = h.Libvirt() // nobody listens there
+			continue
+		}
 		dir := filepath.Join(h.Dir, "libvirt")
 		inst, err := libvirtd.Start(ctx, libvirtd.Config{Netns: "/run/netns/" + h.NS, Dir: dir, CapsCacheFrom: first})
 		if err != nil {

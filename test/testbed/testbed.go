@@ -30,6 +30,10 @@ type Config struct {
 	Subnet int    // 0-255: its part of 198.18.0.0/15
 	Hosts  []HostConfig
 	Bin    string // directory of vcnd, vcnctl and vcn-init
+	// StandIn says that this vcnd was built with the tag standin. Hosts get no libvirtd then.
+	StandIn bool
+	// Pace, if set, is called when a number of hosts have been started. The next waits for it.
+	Pace func(started int)
 	// ImageCache is shared by the hosts' image builders (packages, base trees).
 	ImageCache string
 	// Images, if set, is where host i keeps its images: Images/hI. It survives
@@ -247,14 +251,20 @@ func (t *Testbed) startDaemons(ctx context.Context) (string, error) {
 	if err := os.WriteFile(joinFile, []byte(tok.Secret+"\n"), 0o600); err != nil {
 		return "", fmt.Errorf("keep join token: %w", err)
 	}
+	// All join before any starts. Otherwise the news of a hundred starts takes the processors that the joins need.
 	for _, h := range t.Hosts[1:] {
 		if _, err := h.Vcnd(ctx, "join", "--host", "https://"+first.API(), "--token-file", joinFile); err != nil {
 			return "", err
 		}
+	}
+	for i, h := range t.Hosts[1:] {
 		if err := h.Start(ctx); err != nil {
 			return "", err
 		}
 		t.say("%s has joined", h.Name)
+		if t.cfg.Pace != nil {
+			t.cfg.Pace(i + 2)
+		}
 	}
 	return token, t.waitFormed(ctx)
 }

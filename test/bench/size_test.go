@@ -1,0 +1,261 @@
+//go:build rooted && scenarios
+
+package bench
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"runtime"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"vcn/api"
+	"vcn/daemon/config"
+	"vcn/test/testbed"
+)
+
+var (
+	sizes    = flag.String("sizes", "25:100,100:1000", "HOSTS:WORKERS of each run of BenchmarkSize, with commas")
+	quiet    = flag.String("quiet", "20,200", "hosts of each run of BenchmarkQuiet, with commas")
+	quietFor = flag.Duration("quiet-for", 10*time.Minute, "how long BenchmarkQuiet watches idle hosts, and then busy ones")
+)
+
+const (
+	sizeStepMax = 15 * time.Minute
+	crowdPeers  = 5 // the first hosts are the Raft group
+)
+
+// crowd is a testbed of many real vcnd, whose nodes are stand-ins: see daemon/standin.go.
+type crowd struct {
+	*testbed.Testbed
+	b *testing.B
+}
+
+// newCrowd starts the hosts. Each tenth one is a storage host, and only the first of those has the images.
+func newCrowd(b *testing.B, count int) crowd {
+	cache, bin := rollPlaces(b)
+	hosts := make([]testbed.HostConfig, count)
+	for i := range hosts {
+		hosts[i] = testbed.HostConfig{Classes: []api.Class{api.ClassCompute}, CPUs: 64, Memory: 64 << 30, NeverPeer: i >= crowdPeers}
+		if i%10 == 1 {
+			hosts[i].Classes = append(hosts[i].Classes, api.ClassStorage)
+		}
+	}
+	hosts[0].Classes = append(hosts[0].Classes, api.ClassGateway)
+	root := filepath.Join(cache, "size")
+	check(b, os.RemoveAll(filepath.Join(root, "images")))
+	var t *testbed.Testbed
+	t, err := testbed.New(testbed.Config{Name: "vcns", Dir: filepath.Join(root, "run"), Subnet: bedSubnet + 1, Hosts: hosts, Bin: filepath.Join(bin, "standin"), StandIn: true,
+		OS: api.OSDebian12, ImageCache: filepath.Join(cache, "cache"), Images: filepath.Join(root, "images"), Golden: filepath.Join(cache, "images"),
+		Pace: func(started int) {
+			if started%20 == 0 || started == count {
+				awaitCalm(b)
+				favourPeers(b, t.Hosts[:started])
+			}
+		},
+		Configure: func(c *config.Config) { c.LogLevel, c.Storage.Reserve = "info", 1 }})
+	check(b, err)
+	b.Cleanup(func() { check(b, t.Down(context.Background())) })
+	_, err = t.Up(b.Context())
+	check(b, err)
+	awaitCalm(b)
+	return crowd{t, b}
+}
+
+// favourPeers lets the Raft peers come first at the processors. A real leader has its own, and here it
+// would have a hundredth of two. All others still come before guests.
+func favourPeers(b *testing.B, hosts []*testbed.Host) {
+	for i, h := range hosts {
+		pid, err := h.PID()
+		check(b, err)
+		nice := "-1"
+		if i < crowdPeers {
+			nice = "-20"
+		}
+		check(b, os.WriteFile(fmt.Sprintf("/proc/%d/autogroup", pid), []byte(nice), 0))
+	}
+}
+
+// awaitCalm waits for a second in which this machine is mostly idle. All hosts share its processors.
+func awaitCalm(b *testing.B) {
+	idle := func() (ticks int) {
+		stat, err := os.ReadFile("/proc/stat")
+		check(b, err)
+		ticks, err = strconv.Atoi(strings.Fields(string(stat))[4])
+		check(b, err)
+		return ticks
+	}
+	check(b, testbed.Wait(b.Context(), sizeStepMax, "the machine to be idle", func() (bool, string) {
+		before := idle()
+		time.Sleep(time.Second)
+		percent := (idle() - before) / runtime.NumCPU()
+		return percent >= 50, fmt.Sprintf("%d %% idle", percent)
+	}))
+}
+
+func (c crowd) ctl(args ...string) {
+	ctx, cancel := context.WithTimeout(c.b.Context(), sizeStepMax)
+	defer cancel()
+	if _, err := c.Vcnctl(ctx, args...); err != nil {
+		out, _ := c.Vcnctl(c.b.Context(), "show", "farm")
+		c.b.Fatalf("%.2000v\n%s", err, out)
+	}
+}
+
+func (c crowd) status() api.Status {
+	st, err := query[api.Status](c.b.Context(), c.Testbed, "status")
+	check(c.b, err)
+	return st
+}
+
+// logged returns the matches of a pattern in the logs of all hosts.
+func (c crowd) logged(pattern string) (found [][]string) {
+	for _, h := range c.Hosts {
+		log, err := os.ReadFile(filepath.Join(h.Dir, "vcnd.log"))
+		check(c.b, err)
+		found = append(found, regexp.MustCompile(pattern).FindAllStringSubmatch(string(log), -1)...)
+	}
+	return found
+}
+
+func (c crowd) elections() int { return len(c.logged(`msg="this host leads"`)) }
+
+// traffic returns the bytes that hosts have sent to each other, and into their nodes.
+func (c crowd) traffic() (network, guests int64) {
+	for _, h := range c.Hosts {
+		pid, err := h.PID()
+		check(c.b, err)
+		dev, err := os.ReadFile(fmt.Sprintf("/proc/%d/net/dev", pid))
+		check(c.b, err)
+		_, row, _ := strings.Cut(string(dev), "eth0:")
+		sent, err := strconv.ParseInt(strings.Fields(row)[8], 10, 64)
+		check(c.b, err)
+		network += sent
+	}
+	for _, m := range c.logged(`msg=stand-in .* input=(\d+)`) {
+		n, _ := strconv.ParseInt(m[1], 10, 64)
+		guests += n
+	}
+	return network, guests
+}
+
+// written returns the space that the disks and files of nodes take. The bases of overlays are links to images.
+func (c crowd) written() (bytes int64) {
+	for _, h := range c.Hosts {
+		for _, dir := range []string{"volumes", "nodes"} {
+			check(c.b, filepath.WalkDir(filepath.Join(h.Dir, "data", dir), func(path string, _ fs.DirEntry, err error) error {
+				var st syscall.Stat_t
+				if err == nil && syscall.Lstat(path, &st) == nil && st.Nlink == 1 {
+					bytes += st.Blocks * 512
+				}
+				return err
+			}))
+		}
+	}
+	return bytes
+}
+
+// BenchmarkSize provisions a cluster of stand-ins with local disks, changes it twice, and releases it.
+func BenchmarkSize(b *testing.B) {
+	for size := range strings.SplitSeq(*sizes, ",") {
+		var hosts, nodes int
+		_, err := fmt.Sscanf(size, "%d:%d", &hosts, &nodes)
+		check(b, err)
+		b.Run(fmt.Sprintf("hosts=%d/nodes=%d", hosts, nodes), func(b *testing.B) {
+			c := newCrowd(b, hosts)
+			for b.Loop() {
+				c.life(nodes)
+			}
+		})
+	}
+}
+
+func (c crowd) life(nodes int) {
+	b, key := c.b, filepath.Join(c.b.TempDir(), "key")
+	check(b, exec.Command("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", key).Run())
+	images, err := query[api.List[api.Image]](b.Context(), c.Testbed, "image", "build", "--rolls", "slurm")
+	check(b, err)
+	began, elections := time.Now(), c.elections()
+	c.ctl("reserve", "farm", "--project", "bench", "--for", "2h", "--rolls", "slurm", "--workers", strconv.Itoa(nodes-1), "--disks", "local", "--key", key+".pub", "--wait")
+	b.ReportMetric(time.Since(began).Seconds(), "s-until-ready")
+	b.ReportMetric(float64(c.written())/float64(nodes)/1024, "KiB-written/node")
+	b.ReportMetric(100*float64(c.written())/float64(nodes)/float64(images.Items[0].SizeBytes), "%-of-image")
+	for _, change := range []struct {
+		name string
+		args []string
+	}{{"user", []string{"user", "add", "farm", "bob", "--key", key + ".pub"}}, {"worker", []string{"change", "farm", "--workers", strconv.Itoa(nodes), "--wait"}}} {
+		awaitCalm(b)
+		index := c.status().Index
+		network, guests := c.traffic()
+		began = time.Now()
+		c.ctl(change.args...)
+		b.ReportMetric(time.Since(began).Seconds(), "s/"+change.name)
+		networkNow, guestsNow := c.traffic()
+		b.ReportMetric(float64(networkNow-network)/1024, "KiB-network/"+change.name)
+		b.ReportMetric(float64(guestsNow-guests)/1024, "KiB-guests/"+change.name)
+		b.ReportMetric(float64(c.status().Index-index), "entries/"+change.name)
+	}
+	began = time.Now()
+	c.ctl("release", "farm", "--yes")
+	c.ctl("watch", "farm")
+	b.ReportMetric(time.Since(began).Seconds(), "s-release")
+	b.ReportMetric(float64(c.elections()-elections), "elections")
+	b.ReportMetric(0, "ns/op")
+}
+
+// BenchmarkQuiet watches hosts that have nothing to do: first on an idle machine, then beside programs that
+// keep all cores busy, as guests would.
+func BenchmarkQuiet(b *testing.B) {
+	for count := range strings.SplitSeq(*quiet, ",") {
+		hosts, err := strconv.Atoi(count)
+		check(b, err)
+		b.Run("hosts="+count, func(b *testing.B) {
+			c := newCrowd(b, hosts)
+			b.Run("idle", c.watch)
+			b.Run("busy", func(b *testing.B) {
+				for range 8 * runtime.NumCPU() {
+					spin := exec.CommandContext(b.Context(), "sh", "-c", "while :; do :; done")
+					spin.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Pdeathsig: syscall.SIGKILL} // QEMU has a session of its own, too
+					check(b, spin.Start())
+					b.Cleanup(func() { _ = spin.Wait() })
+				}
+				c.watch(b)
+			})
+		})
+	}
+}
+
+func (c crowd) watch(b *testing.B) {
+	c.b = b
+	deaths := func() int {
+		events, err := query[api.EventList](b.Context(), c.Testbed, "events", "--last", "1000", "--kind", "host.dead")
+		check(b, err)
+		return len(events.Items)
+	}
+	name := c.status().Leader
+	pid, err := c.Hosts[slices.IndexFunc(c.Hosts, func(h *testbed.Host) bool { return h.Name == name })].PID()
+	check(b, err)
+	elections, died := c.elections(), deaths()
+	before, err := usageOf(pid)
+	check(b, err)
+	for b.Loop() {
+		time.Sleep(*quietFor)
+	}
+	after, err := usageOf(pid)
+	check(b, err)
+	b.ReportMetric(100*(after.cpu-before.cpu).Seconds()/b.Elapsed().Seconds(), "%-of-a-core/leader")
+	b.ReportMetric(float64(after.rssBytes>>20), "MiB/leader")
+	b.ReportMetric(float64(c.elections()-elections), "elections")
+	b.ReportMetric(float64(deaths()-died), "deaths")
+	b.ReportMetric(0, "ns/op")
+}

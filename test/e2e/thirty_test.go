@@ -1,0 +1,118 @@
+//go:build rooted && scenarios
+
+package e2e
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"vcn/api"
+	"vcn/hostops"
+	"vcn/test/testbed"
+)
+
+// thirtySpec has half of its workers on local disks. The hosts of the testbed have 40 cores and 40 GiB.
+const thirtySpec = `name: %s
+project: e2e
+slot: {start: asap, for: 2h}
+workers: [{name: compute, count: %d}, {name: near, count: %[2]d, disks: local}]
+rolls: [slurm]
+users: [{name: alice, admin: true, keys: [%q]}]
+`
+
+// TestThirtyWorkers boots real guests, far more than this machine has cores.
+func TestThirtyWorkers(t *testing.T) {
+	alice, before := newLogin(t), elections(t)
+	boot := func(name string, workers int) (nodeCost time.Duration) {
+		t.Run(name, func(t *testing.T) {
+			spec := filepath.Join(t.TempDir(), "spec.yaml")
+			if err := os.WriteFile(spec, fmt.Appendf(nil, thirtySpec, name, workers/2, alice.pub), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			began := time.Now()
+			ctl(t, "reserve", "-f", spec)
+			releaseLater(t, name)
+			r := awaitState(t, name, api.StateActive, provisionMax)
+			nodeCost = guestTime(t) / time.Duration(len(r.Nodes))
+			t.Logf("ready after %v; a node has taken %v of a processor\n%s", time.Since(began).Round(time.Second), nodeCost.Round(100*time.Millisecond), ctl(t, "show", name))
+			alice.srun(t, r)
+			if list := events(t, name); count(list, "node.restart") > 0 {
+				t.Errorf("nodes were restarted: %+v", list)
+			}
+		})
+		return nodeCost
+	}
+	two, thirty := boot("two", 2), boot("thirty", 30)
+	t.Logf("a node of the large cluster costs %.2f times as much", thirty.Seconds()/two.Seconds())
+	if n := elections(t) - before; n > 0 {
+		t.Errorf("%d elections", n)
+	}
+}
+
+// TestAWorkerThatHangsComesLater pulls a worker's cable at its start. The cluster does not wait for it, and vcn
+// restarts it, which puts the cable back.
+func TestAWorkerThatHangsComesLater(t *testing.T) {
+	alice := newLogin(t)
+	ctl(t, "reserve", "hangs", "--project", "e2e", "--for", "2h", "--rolls", "slurm", "--workers", "2", "--min-workers", "1", "--user", "alice", "--key", alice.key+".pub")
+	releaseLater(t, "hangs")
+	var domain string
+	var carrier *testbed.Host
+	until(t, provisionMax, "compute-1 to start", func(ctx context.Context) (bool, string) {
+		r, err := query[api.Reservation](ctx, "show", "hangs")
+		if err != nil || nodeOf(t, r, "compute-1").State != "booting" {
+			return false, fmt.Sprint(err, nodeStates(r))
+		}
+		domain, carrier = hostops.Mark+"-"+hostops.ShortID(r.ID)+"-compute-1", host(t, nodeOf(t, r, "compute-1").Host)
+		return true, ""
+	})
+	virsh := exec.CommandContext(bounded(t, askMax), "virsh", "-c", "qemu:///system?socket="+carrier.Libvirt(), "qemu-monitor-command", "--hmp", domain, "set_link net0 off")
+	if out, err := virsh.CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	if r := awaitState(t, "hangs", api.StateActive, provisionMax); nodeOf(t, r, "compute-1").State != "booting" {
+		t.Fatalf("the cluster has waited: %s", nodeStates(r))
+	}
+	until(t, provisionMax, "compute-1 to join", func(context.Context) (bool, string) {
+		return count(events(t, "hangs"), "node.joined") > 0, ctl(t, "node", "list", "hangs")
+	})
+	inOrder(t, when(t, events(t, "hangs"), "node.restart"), when(t, events(t, "hangs"), "node.joined"))
+	alice.srun(t, must[api.Reservation](t, "show", "hangs"))
+}
+
+// guestTime returns the processor time that the running guests of the testbed have taken.
+func guestTime(t *testing.T) (sum time.Duration) {
+	for pid, args := range processes() {
+		if !strings.Contains(args[0], "qemu-system") || !slices.ContainsFunc(args, func(a string) bool { return strings.Contains(a, places.run) }) {
+			continue
+		}
+		stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, ticks := range strings.Fields(string(stat[strings.LastIndexByte(string(stat), ')'):]))[12:14] {
+			n, _ := strconv.Atoi(ticks)
+			sum += time.Duration(n) * 10 * time.Millisecond
+		}
+	}
+	return sum
+}
+
+// elections counts how often a host has begun to lead.
+func elections(t *testing.T) (n int) {
+	for _, h := range bed.Hosts {
+		log, err := os.ReadFile(filepath.Join(h.Dir, "vcnd.log"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		n += strings.Count(string(log), `msg="this host leads"`)
+	}
+	return n
+}

@@ -71,7 +71,6 @@ func (r *formReader) again(ctx context.Context, v *visit, w *wanted) {
 	was := specAgain(c)
 	first := &w.Workers[0]
 	first.Name, first.Appliance, first.Boot = was.Workers[0].Name, was.Workers[0].Appliance, was.Workers[0].Boot
-	first.Disks, w.MinWorkers = was.Workers[0].Disks, was.MinWorkers
 	w.Workers, w.Notify = append(w.Workers, was.Workers[1:]...), was.Notify
 	if was.AtEnd != nil {
 		if orNew(&w.AtEnd).Warn = was.AtEnd.Warn; w.AtEnd.Action == api.EndPark {

@@ -32,6 +32,8 @@ var formFields = []formField{
 	{"cpus", "Cores of a worker", []string{"workers[0].cpus"}, true, bindNumber("cpus", func(s *api.Spec) *int { return &s.Workers[0].CPUs })},
 	{"memory", "Memory of a worker", []string{"workers[0].memory"}, true, bindSize("memory", func(s *api.Spec) *api.Quantity { return &s.Workers[0].Memory })},
 	{"disk", "Disk of a worker", []string{"workers[0].disk"}, true, bindSize("disk", func(s *api.Spec) *api.Quantity { return &s.Workers[0].Disk })},
+	{"disks", "Where workers have their disks", []string{"workers[0].disks"}, true, bindText("disks", func(s *api.Spec) *string { return &s.Workers[0].Disks })},
+	{"minworkers", "Workers with which it is ready", []string{"minWorkers"}, true, bindNumber("min-workers", func(s *api.Spec) *int { return &s.MinWorkers })},
 	{"fcpus", "Cores of the frontend", []string{"frontend.cpus"}, true, bindNumber("frontend-cpus", func(s *api.Spec) *int { return &s.Frontend.CPUs })},
 	{"fmemory", "Memory of the frontend", []string{"frontend.memory"}, true, bindSize("frontend-memory", func(s *api.Spec) *api.Quantity { return &s.Frontend.Memory })},
 	{"fdisk", "Disk of the frontend", []string{"frontend.disk"}, true, bindSize("frontend-disk", func(s *api.Spec) *api.Quantity { return &s.Frontend.Disk })},

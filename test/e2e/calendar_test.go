@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/hostops/qcow2"
 )
 
 // changeMax bounds a change of a running cluster: a worker's boot, or its
@@ -202,7 +203,8 @@ func (l *life) parkAndResume(t *testing.T) {
 		if len(h.Domains)+len(h.Guests)+len(h.Exports)+len(h.Nodes)+len(h.Secrets) != len(l.empty[name].Domains)+len(l.empty[name].Guests)+len(l.empty[name].Exports)+len(l.empty[name].Nodes)+len(l.empty[name].Secrets) {
 			t.Errorf("with alpha parked %s holds %+v", name, h)
 		}
-		volumes += len(h.Volumes) - len(l.empty[name].Volumes)
+		disks := slices.DeleteFunc(h.Volumes, func(file string) bool { return strings.HasSuffix(file, qcow2.BaseSuffix) })
+		volumes += len(disks) - len(l.empty[name].Volumes)
 	}
 	if volumes != 4 {
 		t.Errorf("%d volumes are kept, want those of 3 nodes and of the homes", volumes)

@@ -41,7 +41,7 @@ ip link add clients type bridge
 ip address add 10.1.200.1/21 dev clients
 ip link set clients up
 nft flush ruleset
-install -d -m 1777 /home/many
+install -d -m 777 /home/many
 accepted() { awk '/^Tcp: [0-9]/ { print $7 }' /proc/net/snmp; }
 for i in $(seq %[1]d); do echo "netns add c$i
 link add v$i master clients up type veth peer eth0 netns c$i"; done | ip -batch -
@@ -82,6 +82,7 @@ mount -t tmpfs tmpfs /sys
 hostname frontend
 ulimit -n "$(ulimit -Hn)"
 sed -i 's/^ProctrackType=.*/ProctrackType=proctrack\/linuxproc/; s/^TaskPlugin=.*/TaskPlugin=task\/none/' /etc/slurm/slurm.conf
+sed -i '/^SlurmdPidFile=/d; $a SlurmdPidFile=/var/spool/slurmd/pid' /etc/slurm/slurm.conf # each worker has that directory for itself
 echo CgroupPlugin=cgroup/v1 >/etc/slurm/cgroup.conf
 ip link set lo up
 ip link add nodes up type bridge
@@ -128,7 +129,8 @@ func TestSlurmOfAThousandRunsJobsOnHundreds(t *testing.T) {
 		return string(out)
 	}
 	worker := filepath.Join(root, "worker")
-	run(exec.CommandContext(ctx, "sh", "-ec", `debugfs -R "rdump / $1" "$2"; mkdir "$3"; debugfs -R "rdump /usr $3" "$4"; cp -anl "$3/usr" "$1" || :; mkdir -p "$1/var/spool/slurmd"; chmod 755 "$1"; chmod 1777 "$1/tmp"`,
+	run(exec.CommandContext(ctx, "sh", "-ec", `debugfs -R "rdump / $1" "$2"; mkdir "$3"; debugfs -R "rdump /usr /etc/alternatives $3" "$4"
+cp -anl "$3/usr" "$1" || :; cp -anl "$3/alternatives" "$1/etc" || :; mkdir -p "$1/var/spool/slurmd"; chmod 755 "$1"; chmod 1777 "$1/tmp"`,
 		"sh", root, ims[rolls.ApplianceFrontend].Root, worker, ims[rolls.ApplianceWorker].Root))
 	c := rolls.Cluster{ID: "test", Name: "lab", Project: "studio", Subnet: "10.1.0.0/16", Nodes: append([]rolls.Node{{Name: "frontend", Role: "frontend", CPUs: 8, MemoryMiB: 16384,
 		Private: rolls.NIC{MAC: "52:54:00:01:01:01", Address: "10.1.0.1/16"}}}, thousand()...)}

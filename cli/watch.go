@@ -168,11 +168,18 @@ func pollReservation(ctx context.Context, c *client.Client, ref string, updates 
 		if err != nil || done(r) {
 			return
 		}
-		if next == 0 && !pause.For(ctx, time.Second) { // a server without indexes
+		rest := time.Duration(len(r.Nodes)) * pollRestPerNode
+		if next == 0 { // a server without indexes
+			rest += time.Second
+		}
+		if !pause.For(ctx, rest) {
 			return
 		}
 	}
 }
+
+// pollRestPerNode slows the following of large clusters. Each node makes changes, and each answer has all nodes.
+const pollRestPerNode = 2 * time.Millisecond
 
 // pollPatience bounds how long following goes on while no host answers.
 const pollPatience = 2 * time.Minute

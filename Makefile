@@ -223,9 +223,9 @@ bench: build test-images ## speed and memory, each beside a peer or the physical
 bench-rolls: deps build ## what each roll adds to images and boots, and five rolls in one image; as root
 	$(BENCHMARK) $(TAGGED)rooted,scenarios -bench '$(if $(ROLLS),RollsAdd,Rolls)' -benchtime 1x ./test/bench -rolls '$(ROLLS)'
 
-# Hosts are real, and nodes are stand-ins. The largest sizes need 16 GiB of memory, and all of it takes 50 minutes.
-SIZES ?= 25:100,100:1000
-QUIET ?= 20,200
+# Hosts are real, and nodes are stand-ins. 100:1000 and 200 quiet hosts need more than two cores and 24 GiB.
+SIZES ?= 25:100,25:1000
+QUIET ?= 10,100
 bench-size: build test-images ## large clusters (SIZES=HOSTS:NODES,…), and many hosts at rest (QUIET=HOSTS,…); as root
 	$(GO) build -tags=hashicorpmetrics,standin -o build/standin/ ./daemon/vcnd
 	cp build/vcnctl build/vcn-init build/standin/

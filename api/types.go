@@ -357,7 +357,7 @@ type Plan struct {
 	Expected  time.Time `json:"expected" doc:"when it is expected to be usable"`
 	Moved     int       `json:"moved,omitempty" doc:"how many bookings of others would move to other hosts, to make room; they have not begun, and lose nothing"`
 	Unchecked string    `json:"unchecked,omitempty" doc:"why it is not known whether its packages can be installed"`
-	Warning   string    `json:"warning,omitempty" doc:"what is likely to disappoint, such as a frontend that is too small"`
+	Warning   string    `json:"warning,omitempty" doc:"a warning about the plan, such as that the frontend is too small"`
 }
 
 // Image is a bootable disk content.

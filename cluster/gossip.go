@@ -267,7 +267,7 @@ func (g *gossip) LocalState(bool) []byte {
 
 // MergeRemoteState takes what LocalState of another host made.
 func (g *gossip) MergeRemoteState(b []byte, _ bool) {
-	// Most adverts are known to the byte, and to unpack them all would be most of an idle host's work.
+	// Most adverts are known to the byte, and need not be unpacked again.
 	known := map[string]bool{}
 	g.mu.Lock()
 	for id, h := range g.hosts {

@@ -78,7 +78,7 @@ func (b *boots) worked(m hostops.Meter) {
 	}
 }
 
-// message returns what is reported of a node that boots. It changes each minute while the node's disks work, so
+// message returns the message of a node that boots. It changes each minute while the node's disks work, so
 // that a long check of a file system, or a roll's script, does not count as a stall.
 func (b *boots) message(n fsm.NodeWork, waits string) string {
 	if b == nil || b.busy[leasedNode(n)] == 0 {

@@ -90,7 +90,7 @@ func observe(ctx context.Context, c Config, nodesDir string) (seen, error) {
 	return s, s.store(ctx, c)
 }
 
-// store reads the host's volumes, and what it serves of them.
+// store reads the host's volumes and exports.
 func (s *seen) store(ctx context.Context, c Config) error {
 	if c.Volumes == nil {
 		return nil

@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
 	"sigs.k8s.io/yaml"
 
 	"vcn/api"
@@ -58,7 +59,9 @@ func unchanged(t *testing.T, f func()) {
 	t.Helper()
 	before := recorded(t)
 	f()
-	if d := cmp.Diff(before, recorded(t)); d != "" {
+	// Running time grows with each entry of the log, and nodes report when they like.
+	byItself := cmpopts.IgnoreFields(api.Reservation{}, "Periods", "Nodes")
+	if d := cmp.Diff(before, recorded(t), byItself); d != "" {
 		t.Errorf("bad input changed something (-before +after):\n%s", d)
 	}
 }

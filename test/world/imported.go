@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"slices"
 
 	"vcn/api"
 	"vcn/daemon/control"
@@ -29,6 +30,16 @@ func (p *people) importFor(ctx context.Context, c *control.Control, who caller.C
 		before := fmt.Sprintf("image%d", p.made-importEvery)
 		p.hears("remove "+before, nil, c.RemoveImage(ctx, who, spec.Project, before))
 	}
+}
+
+// importLost reports whether a reservation's imported image went with its host, before a second host had
+// fetched it. vcn must know that, or it could not tell the owner.
+func (w *World) importLost(v *fsm.View, r *fsm.Reservation) bool {
+	img, ok := v.ImportedImage(r.Project, r.Spec.Image)
+	return ok && !v.ImageLives(img) && !slices.ContainsFunc(w.hosts, func(h *host) bool {
+		im, err := h.machine.Images().Get(context.Background(), img.Digest)
+		return !h.gone && err == nil && im.Root != ""
+	})
 }
 
 // importEvery says of how many clusters one has an imported image.

@@ -109,7 +109,7 @@ func (w *World) hurt(v *fsm.View, r *fsm.Reservation) bool {
 			return true
 		}
 	}
-	return false
+	return w.importLost(v, r)
 }
 
 // giveAllUp releases every reservation and deletes every data volume.

@@ -145,14 +145,11 @@ func playBesideEachOther(t *testing.T, first uint64) {
 		parts, said = append(parts, c), append(said, &b)
 	}
 	for i, c := range parts {
-		if err := c.Wait(); err != nil {
-			t.Errorf("process %d: %v", i, err)
+		tell := t.Logf
+		if c.Wait() != nil {
+			tell = t.Errorf
 		}
-		for line := range strings.Lines(said[i].String()) {
-			if !strings.HasPrefix(line, "=== ") {
-				t.Log(strings.TrimRight(line, "\n"))
-			}
-		}
+		tell("process %d: %s\n%s", i, c.ProcessState, strings.TrimSpace(strings.TrimPrefix(said[i].String(), "=== RUN   TestWorld")))
 	}
 }
 

@@ -7,8 +7,9 @@ GOFLAGS := -buildvcs=false -trimpath -tags=hashicorpmetrics -gcflags=all=-dwarf=
 export GOFLAGS
 # The compiler and the checks take a sixth less time when they collect garbage less often.
 build build/vcn-init build/vcn-golden build/vcn-lab lint test: export GOGC = 400
+WORK := $(shell deploy/work-dir)
 # Packages, base trees and images that tests share between runs.
-export VCN_CACHE ?= $(CURDIR)/.cache
+export VCN_CACHE ?= $(WORK)/.cache
 GO = $(shell deploy/go-path)
 # Only the race detector needs cgo.
 export CGO_ENABLED = 0
@@ -49,7 +50,8 @@ OTHER_PKGS = $(filter-out $(DRIVER_PKGS) $(E2E_PKGS),$(patsubst vcn/%,./%,$(shel
 PREFIX ?= /usr/local
 BINDIR = $(PREFIX)/bin
 UNITDIR = $(PREFIX)/lib/systemd/system
-DEMO = build/vcn-demo
+DEMO_DIR = $(WORK)/.demo
+DEMO = build/vcn-demo -dir $(DEMO_DIR)
 
 # No target is a file whose age make could judge: Go knows better what is out of date.
 .PHONY: $(shell grep -hoE '^[a-z][a-z/-]*:' $(MAKEFILE_LIST) | tr -d :)
@@ -69,7 +71,7 @@ build-deps:
 build: build/vcn-init ## build vcnd, vcnctl, vcn-init, vcn-installer and the demo into build/
 	$(GO) build -ldflags "$(LDFLAGS)" -o build/ ./daemon/vcnd ./cli/vcnctl
 	$(GO) build -ldflags "-s -w -buildid=" -o build/vcn-installer ./daemon/netboot/installer
-	$(GO) build -o $(DEMO) ./test/demo
+	$(GO) build -o build/vcn-demo ./test/demo
 
 build/vcn-init: build-deps
 	@mkdir -p build
@@ -110,17 +112,17 @@ programs: build/vcn-golden
 	@$(MAKE) --no-print-directory -o build/vcn-init build
 
 demo-images: deps build/vcn-golden
-	@build/vcn-golden -cache .demo slurm
+	@build/vcn-golden -cache $(DEMO_DIR) slurm
 
 # A demo that runs needs its program to be ended, also after "make clean".
-DEMO_IS_THERE = [ -e .demo/run ] || ls /run/netns/vcndemo-* >/dev/null 2>&1
-DEMO_BUILD = if [ ! -x $(DEMO) ]; then mkdir -p build && $(GO) build -o $(DEMO) ./test/demo; fi
+DEMO_IS_THERE = [ -e $(DEMO_DIR)/run ] || ls /run/netns/vcndemo-* >/dev/null 2>&1
+DEMO_BUILD = if [ ! -x build/vcn-demo ]; then mkdir -p build && $(GO) build -o build/vcn-demo ./test/demo; fi
 
 demo-stop: ## end the demo; leaves nothing but its cache in .demo
 	@if $(DEMO_IS_THERE); then $(DEMO_BUILD) && $(DEMO) down; else echo "no demo is running"; fi
 
 demo-purge: ## end the demo and remove its cache too
-	@if $(DEMO_IS_THERE); then $(DEMO_BUILD) && $(DEMO) purge; else rm -rf .demo; fi
+	@if $(DEMO_IS_THERE); then $(DEMO_BUILD) && $(DEMO) purge; else rm -rf $(DEMO_DIR); fi
 
 # CI ends a run after 90 minutes without a word. This one says before what was under way.
 test: build-deps ## everything that CI runs; ends with the time of each part

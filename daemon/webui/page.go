@@ -11,6 +11,7 @@ import (
 	"net/url"
 	"path"
 	"strings"
+	"sync"
 	"time"
 
 	"vcn/api"
@@ -43,29 +44,28 @@ type entry struct {
 // Entry returns the link to a section.
 func (v view) Entry(section, text string) entry { return entry{section, text, section == v.Section} }
 
-// parsePages reads each page together with the layout and the shared parts.
-func parsePages() (map[string]*template.Template, error) {
-	shared, err := template.New("").Funcs(functions).ParseFS(pageFiles, "pages/shared/*.html")
-	if err != nil {
-		return nil, err
-	}
-	files, err := fs.Glob(pageFiles, "pages/*.html")
-	if err != nil {
-		return nil, err
-	}
-	pages := map[string]*template.Template{}
+// pageTemplates has, by name, what reads a page together with the layout and the shared parts. A page is read when
+// it is first shown. Most hosts never show one, and all of them would be three quarters of such a host's heap.
+var pageTemplates = func() map[string]func() (*template.Template, error) {
+	shared := sync.OnceValues(func() (*template.Template, error) {
+		return template.New("").Funcs(functions).ParseFS(pageFiles, "pages/shared/*.html")
+	})
+	pages := map[string]func() (*template.Template, error){}
+	files, _ := fs.Glob(pageFiles, "pages/*.html") // only a bad pattern is an error
 	for _, f := range files {
-		t, err := shared.Clone()
-		if err == nil {
-			t, err = t.ParseFS(pageFiles, f)
-		}
-		if err != nil {
-			return nil, err
-		}
-		pages[strings.TrimSuffix(path.Base(f), ".html")] = t
+		pages[strings.TrimSuffix(path.Base(f), ".html")] = sync.OnceValues(func() (*template.Template, error) {
+			t, err := shared()
+			if err == nil {
+				t, err = t.Clone()
+			}
+			if err != nil {
+				return nil, err
+			}
+			return t.ParseFS(pageFiles, f)
+		})
 	}
-	return pages, nil
-}
+	return pages
+}()
 
 // page makes a handler of a function that writes a page for somebody who is logged in.
 // An error that it returns is shown as a page, with the status and the next step of a
@@ -169,8 +169,12 @@ func (s *Server) write(w http.ResponseWriter, status int, page, part string, dat
 
 // part executes one part of a page.
 func (s *Server) part(page, part string, data view) ([]byte, error) {
+	t, err := pageTemplates[page]()
+	if err != nil {
+		return nil, err
+	}
 	var b bytes.Buffer
-	err := s.pages[page].ExecuteTemplate(&b, part, data)
+	err = t.ExecuteTemplate(&b, part, data)
 	return fillTimes(b.Bytes(), data.Zone, s.cfg.Now()), err
 }
 

@@ -4,7 +4,6 @@ import (
 	"reflect"
 	"regexp"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -49,10 +48,10 @@ func TestRefusalsSpeakTheUsersWordsOnce(t *testing.T) {
 // problemText returns what a visitor in Berlin reads of a refusal on 8 January 2030.
 func problemText(t *testing.T, p *api.Problem) string {
 	t.Helper()
-	pages, err := sharedPages()
+	problem, err := pageTemplates["problem"]()
 	var page strings.Builder
 	if err == nil {
-		err = pages["problem"].ExecuteTemplate(&page, "problem", p)
+		err = problem.ExecuteTemplate(&page, "problem", p)
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -61,7 +60,12 @@ func problemText(t *testing.T, p *api.Problem) string {
 	return strings.Join(strings.Fields(tags.ReplaceAllString(string(filled), "")), " ")
 }
 
-var (
-	sharedPages = sync.OnceValues(parsePages)
-	tags        = regexp.MustCompile(`<[^>]*>`)
-)
+var tags = regexp.MustCompile(`<[^>]*>`)
+
+func TestEveryPageCanBeRead(t *testing.T) {
+	for name, read := range pageTemplates {
+		if _, err := read(); err != nil {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}

@@ -3,8 +3,6 @@ package webui
 import (
 	"cmp"
 	"context"
-	"fmt"
-	"html/template"
 	"io/fs"
 	"log/slog"
 	"net/http"
@@ -37,7 +35,6 @@ type Config struct {
 // Server serves the pages. What is no page goes to the API.
 type Server struct {
 	cfg     Config
-	pages   map[string]*template.Template
 	handler http.Handler
 	links   links
 	streams context.Context // ends when the server stops
@@ -55,10 +52,6 @@ func New(cfg Config) (*Server, error) {
 	cfg.Site.Name = cmp.Or(cfg.Site.Name, "vcn")
 	s := &Server{cfg: cfg, links: links{now: cfg.Now}}
 	s.streams, s.stop = context.WithCancel(context.Background())
-	var err error
-	if s.pages, err = parsePages(); err != nil {
-		return nil, fmt.Errorf("read pages: %w", err)
-	}
 	s.handler = s.routes()
 	return s, nil
 }

@@ -58,24 +58,39 @@ type NodeInfo struct {
 // the manifest and among the cluster's users. Errors wrap ErrCluster, ErrRender,
 // ErrSecret, ErrOwner or ErrTooLarge.
 func Render(c Cluster, node string, r Recipe, m Manifest) ([]byte, error) {
+	seed, _, err := RenderBoth(c, node, r, m)
+	return seed, err
+}
+
+// RenderBoth returns the results of Render and RenderLive, and runs each template once.
+func RenderBoth(c Cluster, node string, r Recipe, m Manifest) (seed, live []byte, err error) {
+	fail := func(err error) ([]byte, []byte, error) { return nil, nil, fmt.Errorf("render seed of %s: %w", node, err) }
 	x, err := newRenderer(c, node, r, m)
 	if err != nil {
-		return nil, fmt.Errorf("render seed of %s: %w", node, err)
+		return fail(err)
 	}
+	var lives []entry
 	for _, f := range r.Seed() {
+		before := len(x.entries)
 		if err := x.seedFile(f); err != nil {
-			return nil, fmt.Errorf("render seed of %s: roll %s: %s: %w", node, f.Roll.Name, f.Path, err)
+			return fail(fmt.Errorf("roll %s: %s: %w", f.Roll.Name, f.Path, err))
+		}
+		if f.Live {
+			lives = append(lives, x.entries[before:]...)
 		}
 	}
 	if err := x.scripts(); err != nil {
-		return nil, fmt.Errorf("render seed of %s: %w", node, err)
+		return fail(err)
 	}
 	x.own()
-	b, err := x.tar()
-	if err != nil {
-		return nil, fmt.Errorf("render seed of %s: %w", node, err)
+	if seed, err = x.tar(); err != nil {
+		return fail(err)
 	}
-	return b, nil
+	x.entries = lives
+	if live, err = x.liveTar(); err != nil {
+		return fail(err)
+	}
+	return seed, live, nil
 }
 
 // RenderLive makes the part of a node's seed that is rewritten while the node
@@ -97,14 +112,19 @@ func RenderLive(c Cluster, node string, r Recipe, m Manifest) ([]byte, error) {
 			return fail(fmt.Errorf("roll %s: %s: %w", f.Roll.Name, f.Path, err))
 		}
 	}
-	if err := x.commands("reload", r.Reload()); err != nil {
-		return fail(err)
-	}
-	b, err := x.tar()
+	b, err := x.liveTar()
 	if err != nil {
 		return fail(err)
 	}
 	return b, nil
+}
+
+// liveTar packs the entries, which are the live files, with what is done after they have changed.
+func (x *renderer) liveTar() ([]byte, error) {
+	if err := x.commands("reload", x.recipe.Reload()); err != nil {
+		return nil, err
+	}
+	return x.tar()
 }
 
 func newRenderer(c Cluster, node string, r Recipe, m Manifest) (*renderer, error) {

@@ -17,7 +17,6 @@ import (
 	"vcn/hostops"
 	"vcn/internal/durable"
 	"vcn/internal/qemupath"
-	"vcn/rolls"
 )
 
 // Names of an image's files.
@@ -75,9 +74,10 @@ type Store struct {
 	log *slog.Logger
 	// building holds one build at a time; a channel, so that waiting ends with
 	// the context.
-	building chan struct{}
-	mu       sync.Mutex // guards renames into and removals from Dir
-	damaged  sync.Map   // digests of damaged images that were logged
+	building  chan struct{}
+	mu        sync.Mutex // guards renames into and removals from Dir
+	damaged   sync.Map   // digests of damaged images that were logged
+	manifests manifests
 }
 
 var _ hostops.Images = (*Store)(nil)
@@ -155,8 +155,8 @@ func (s *Store) Get(ctx context.Context, digest string) (hostops.Image, error) {
 
 func (s *Store) open(digest string) (im hostops.Image, err error) {
 	dir := filepath.Join(s.cfg.Dir, digest)
-	var m rolls.Manifest
-	if err := readJSON(filepath.Join(dir, manifestName), &m); err != nil {
+	m, err := s.manifests.read(filepath.Join(dir, manifestName))
+	if err != nil {
 		return im, err
 	}
 	if m.Digest != digest {

@@ -65,11 +65,14 @@ func (a Assignment) Onto(old Assignment) (Assignment, error) {
 		if !ok || !c.Same.Nodes.within(len(was.Nodes)) || !c.Same.Users.within(len(was.Users)) {
 			return Assignment{}, ErrNoBase
 		}
-		secrets := make(map[string][]byte, len(was.Secrets))
-		maps.Copy(secrets, was.Secrets)
-		maps.Copy(secrets, c.Secrets)
-		for _, name := range c.Same.Dropped {
-			delete(secrets, name)
+		secrets := was.Secrets
+		if len(c.Secrets)+len(c.Same.Dropped) > 0 {
+			secrets = make(map[string][]byte, len(was.Secrets))
+			maps.Copy(secrets, was.Secrets)
+			maps.Copy(secrets, c.Secrets)
+			for _, name := range c.Same.Dropped {
+				delete(secrets, name)
+			}
 		}
 		c.Nodes, c.Users = between(was.Nodes, c.Nodes, c.Same.Nodes), between(was.Users, c.Users, c.Same.Users)
 		c.Secrets, c.Same = secrets, nil
@@ -110,5 +113,8 @@ func middle[T any](old, now []T, equal func(T, T) bool) (rest []T, same sameEnds
 
 // between undoes middle.
 func between[T any](old, rest []T, same sameEnds) []T {
+	if len(rest) == 0 && same.Head+same.Tail == len(old) {
+		return old // the very same list is the quickest to compare
+	}
 	return slices.Concat(old[:same.Head], rest, old[len(old)-same.Tail:])
 }

@@ -47,8 +47,12 @@ func (c HostReport) apply(t *tx) error {
 	s.merge(c.Objects)
 	s.rest()
 	t.dataGone(c.Host)
+	reporter := c.Host
+	if s.images || s.learned || t.rules < formatThirdRelease {
+		reporter = "" // the nodes of all hosts may wait for an image
+	}
 	for _, id := range slices.Sorted(maps.Keys(s.concerned)) {
-		t.settle(id)
+		t.settleAfter(id, reporter)
 	}
 	return nil
 }
@@ -59,6 +63,7 @@ type survey struct {
 	host      string
 	concerned map[string]bool // reservations to settle
 	images    bool            // an image object changed
+	learned   bool            // an image that is wanted was found
 }
 
 // merge replaces the host's objects; the last of two with one name counts.
@@ -150,6 +155,7 @@ func (s *survey) found(o Object) {
 		for _, r := range append(s.t.users(o.ID), s.t.awaiting(o.ID)...) {
 			s.concerned[r] = true
 		}
+		s.learned = true
 	}
 }
 

@@ -65,6 +65,9 @@ func (e *edit) following() {
 		return
 	}
 	for i := range e.r.Nodes {
+		if e.apart(i) {
+			continue
+		}
 		n := &e.r.Nodes[i]
 		if l := e.t.lag(e.r, n); l != n.Lag {
 			n.Lag, e.dirty = l, true

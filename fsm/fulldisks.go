@@ -10,6 +10,9 @@ func (e *edit) fullDisks() {
 		return
 	}
 	for i := range r.Nodes {
+		if e.apart(i) {
+			continue
+		}
 		n := &r.Nodes[i]
 		o, ok := t.object(n.Host, KindNode, nodeID(r.ID, n.Name))
 		if !ok || o.Generation != n.Generation || !o.Measured || o.Full == n.Full {

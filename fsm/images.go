@@ -160,6 +160,18 @@ func (r reader) imageHosts(recipe string) []string {
 	return out
 }
 
+// ImagesOn returns the sorted digests of the whole images that a host has reported.
+func (v *View) ImagesOn(host string) []string {
+	var out []string
+	for o := range scan[objectRow](v.reader, tabObjects, "id", key(host, KindImage)) {
+		if o.State == ObjReady && !o.BootOnly {
+			out = append(out, o.Digest)
+		}
+	}
+	slices.Sort(out)
+	return out
+}
+
 // useless says that no disk was cloned from an image, and that none will be: it has a later edition, or
 // it is not young and no reservation of the last ClosedLife names it.
 func (r reader) useless(recipe string, now time.Time) bool {

@@ -12,12 +12,15 @@ import (
 
 // settle brings the record of a reservation up to everything else that the state knows about it.
 // Each command that may have changed something calls it. To call it again changes nothing.
-func (t *tx) settle(id string) {
+func (t *tx) settle(id string) { t.settleAfter(id, "") }
+
+// settleAfter is settle, when only what this host reports of nodes and disks has changed. Empty: anything may have.
+func (t *tx) settleAfter(id, reporter string) {
 	old, ok := first[Reservation](t.reader, tabReservations, "id", key(id))
 	if !ok || !old.Live() {
 		return
 	}
-	e := &edit{t: t, r: clone(old)}
+	e := &edit{t: t, r: clone(old), reporter: reporter}
 	switch {
 	case old.State == api.StateEnding:
 		e.ending()
@@ -68,6 +71,16 @@ type edit struct {
 	dirty    bool
 	progress bool       // a node that is awaited has another state or message
 	steps    []nodeStep // that have no event yet
+	reporter string     // see settleAfter
+}
+
+// apart reports whether node i is a worker that nothing is being done to, and that the reporter knows nothing of.
+// A large cluster gets many reports, so the work for one must not grow with its nodes.
+func (e *edit) apart(i int) bool {
+	n := &e.r.Nodes[i]
+	untimed := n.Lag.Index != 0 && n.Lag.Due.IsZero() && !n.Lag.Lasts // it gets its time also if its own host is silent
+	return e.reporter != "" && i > 0 && !untimed && n.Host != e.reporter && !n.Location().On(e.reporter) &&
+		!n.Leaving && !n.Evict && !n.Renewed && n.Renewal == nil && n.Migration == nil && n.Power.Index == 0
 }
 
 // up settles a reservation that is provisioning, ready or active.
@@ -77,7 +90,7 @@ func (e *edit) up() {
 	e.recall()
 	e.t.attach(e.r)
 	for i := range e.r.Nodes {
-		if n := &e.r.Nodes[i]; n.LeftIndex == 0 && (n.State != NodeDraining || !n.drains() || n.Power.Off || n.Leaving && e.t.rules >= FormatFirstRelease && !e.r.relieved(n)) {
+		if n := &e.r.Nodes[i]; !e.apart(i) && n.LeftIndex == 0 && (n.State != NodeDraining || !n.drains() || n.Power.Off || n.Leaving && e.t.rules >= FormatFirstRelease && !e.r.relieved(n)) {
 			e.node(i, e.t.nodeState)
 		}
 	}
@@ -308,7 +321,7 @@ const (
 // degraded sets the condition "degraded" by the state of all nodes and of the hosts of their disks.
 // While provisioning, only lost nodes and disks count, and changes that nodes do not take.
 func (e *edit) degraded() {
-	bad := lasting(e.r)
+	bad, well := lasting(e.r), map[Location]bool{}
 	for i := range e.r.Nodes {
 		n := &e.r.Nodes[i]
 		switch {
@@ -324,9 +337,11 @@ func (e *edit) degraded() {
 		case n.State != NodeReady && !n.Power.BackBy.IsZero(): // it restarts, or moves
 		case n.State != NodeReady && e.r.State != api.StateProvisioning:
 			bad = append(bad, n.Name+" is "+n.State)
-		default:
+		case !well[n.Location()]:
 			if why := e.t.storageDead(n); why != "" {
 				bad = append(bad, why)
+			} else if h, out := e.t.outage(n.Location()); h != nil && !out {
+				well[n.Location()] = true
 			}
 		}
 	}

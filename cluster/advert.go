@@ -25,7 +25,7 @@ const (
 
 // Advert is what a host tells all others about itself. The caller of SetAdvert
 // fills the first group; the package fills the second. At most AdvertBytesMax
-// when encoded.
+// when encoded. Every change is work for every host, so it has nothing that changes with reservations.
 type Advert struct {
 	Classes       []string `json:"classes,omitempty"` // gateway, compute, storage
 	API           string   `json:"api,omitempty"`     // ip:port of the public API
@@ -34,10 +34,6 @@ type Advert struct {
 	CPUs          int      `json:"cpus,omitempty"`
 	MemoryBytes   int64    `json:"memoryBytes,omitempty"`
 	StorageBytes  int64    `json:"storageBytes,omitempty"`
-	FreeCPUs      int      `json:"freeCpus,omitempty"`
-	FreeMemory    int64    `json:"freeMemoryBytes,omitempty"`
-	FreeStorage   int64    `json:"freeStorageBytes,omitempty"`
-	Images        []string `json:"images,omitempty"` // digests held
 	Version       string   `json:"version,omitempty"`
 	Accelerator   string   `json:"accelerator,omitempty"` // kvm or tcg
 	NetworkDriver string   `json:"networkDriver,omitempty"`

@@ -72,7 +72,7 @@ func (p *pilot) RemoveFailedServer(*autopilot.Server) {}
 // the dead after 30 s, and autopilot would take a forgotten server for a stranger.
 func (p *pilot) KnownServers() map[raft.ServerID]*autopilot.Server {
 	out := map[raft.ServerID]*autopilot.Server{}
-	for _, m := range p.n.Members() {
+	for _, m := range p.n.members(true) {
 		id := raft.ServerID(m.HostID)
 		s := &autopilot.Server{
 			ID: id, Name: m.Name, Version: m.Version, RaftVersion: 3,
@@ -162,7 +162,7 @@ func (p *pilot) CalculatePromotionsAndDemotions(c *autopilot.Config, s *autopilo
 	now := time.Now()
 	stable := s.ServerStabilizationTime(c)
 	var all []candidate
-	for _, cand := range p.n.candidates(p.g) {
+	for _, cand := range p.n.candidates(p.g, p.n.members(true)) {
 		srv := s.Servers[raft.ServerID(cand.id)]
 		if srv == nil || !cand.peer {
 			continue

@@ -83,7 +83,7 @@ type Config struct {
 	PackMax       int    // commands that may share a log entry, 1-1024; default 64. 1: none do
 
 	// KnownHosts lists the hosts the replicated state knows, dead or alive.
-	// Called often, also while raft applies; it must not block. nil: gossip only.
+	// Called often, also while raft applies; it must not block. The list is only read. nil: gossip only.
 	KnownHosts func() []KnownHost
 
 	// Bootstrap starts a new Raft group, once, at the host that made the CA.

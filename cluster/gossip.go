@@ -242,8 +242,8 @@ func (g *gossip) GetBroadcasts(overhead, limit int) [][]byte {
 }
 
 // LocalState is every expulsion and every advert known, each behind its length (4 bytes,
-// big-endian). Expulsions come first: a host that was off learns whom not to talk to before it
-// learns any address.
+// big-endian), and then the adverts' ages. Expulsions come first: a host that was off learns whom not
+// to talk to before it learns any address.
 func (g *gossip) LocalState(bool) []byte {
 	var out []byte
 	for _, text := range g.n.out.notices() {
@@ -252,6 +252,7 @@ func (g *gossip) LocalState(bool) []byte {
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
+	ages := binary.BigEndian.AppendUint32(nil, agesMark)
 	for _, h := range g.hosts {
 		if h.packed == nil || len(out)+len(h.packed) > advertStateMax {
 			continue
@@ -261,8 +262,9 @@ func (g *gossip) LocalState(bool) []byte {
 		}
 		out = binary.BigEndian.AppendUint32(out, uint32(len(h.packed)))
 		out = append(out, h.packed...)
+		ages = binary.BigEndian.AppendUint64(ages, uint64(time.Since(h.advertAt)))
 	}
-	return out
+	return append(out, ages...)
 }
 
 // MergeRemoteState takes what LocalState of another host made.
@@ -277,15 +279,20 @@ func (g *gossip) MergeRemoteState(b []byte, _ bool) {
 	}
 	g.mu.Unlock()
 	news := len(known) > 0 // what a newcomer learns is known to all others
+	var adverts [][]byte
 	for len(b) >= 4 {
 		size := int(binary.BigEndian.Uint32(b))
+		if size == agesMark {
+			g.takeAges(adverts, b[4:])
+			return
+		}
 		if size > AdvertBytesMax || size > len(b)-4 {
 			g.n.log.Debug("gossip state ignored", "bytes", size)
 			return
 		}
 		if frame := b[4 : 4+size]; isNotice(frame) {
 			g.n.expel(string(frame))
-		} else if !known[string(frame)] {
+		} else if adverts = append(adverts, frame); !known[string(frame)] {
 			g.merge(slices.Clone(frame), news)
 		}
 		b = b[4+size:]
@@ -293,8 +300,7 @@ func (g *gossip) MergeRemoteState(b []byte, _ bool) {
 }
 
 // update changes the own advert. soon sends it at once; otherwise small changes
-// wait for company, the longer the more hosts there are, so that a large cluster's
-// gossip is not all free-memory figures.
+// wait for company, the longer the more hosts there are.
 func (g *gossip) update(soon bool, change func(a *Advert)) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -304,7 +310,7 @@ func (g *gossip) update(soon bool, change func(a *Advert)) error {
 	if reflect.DeepEqual(next, g.own) {
 		return nil // what is not sent yet will be
 	}
-	if _, err := next.encode(); err != nil {
+	if _, err := new(next.withReading(time.Now())).encode(); err != nil {
 		return err
 	}
 	g.own, g.dirty = next, true
@@ -335,15 +341,17 @@ func (g *gossip) flush() (again time.Duration) {
 		return wait
 	}
 	g.own.Seq++
-	packed, err := g.own.encode()
+	now := time.Now()
+	sent := g.own.withReading(now)
+	packed, err := sent.encode()
 	if err != nil { // update has tried it already
 		g.mu.Unlock()
 		g.n.log.Error("advert not sent", "err", err)
 		return time.Hour
 	}
-	g.dirty, g.sentAt = false, time.Now()
+	g.dirty, g.sentAt = false, now
 	h := g.host(g.own.HostID)
-	h.advert, h.packed, h.advertAt = g.own, packed, time.Now()
+	h.advert, h.packed, h.advertAt = sent, packed, now
 	seq := g.own.Seq
 	g.mu.Unlock()
 	for _, c := range split(g.n.cfg.HostID, seq, packed) {

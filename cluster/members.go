@@ -1,10 +1,10 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 )
 
@@ -25,48 +25,57 @@ type Member struct {
 	Status     Status    // as gossip has it
 	Since      time.Time // of the status
 	HasAdvert  bool      // false: filled from gossip and the replicated state only
-	AdvertAt   time.Time // when it was heard, by this host's clock
+	AdvertAt   time.Time // when it was sent, by this host's clock
 	Configured RaftRole  // role in the Raft configuration (leader, voter, nonvoter), known at peers only
 }
 
 // Members are all hosts heard of or known to the replicated state, ourselves
 // included, by host id.
-func (n *Node) Members() []Member {
+func (n *Node) Members() []Member { return n.members(false) }
+
+// members returns all hosts, or only those in the Raft configuration.
+func (n *Node) members(onlyPeers bool) []Member {
 	roles := n.configuredRoles()
-	byID := map[string]Member{}
+	known := map[string]*KnownHost{}
+	var ids []string
+	hosts := n.knownHosts()
+	for i := range hosts {
+		if id := hosts[i].ID; (!onlyPeers || roles[id] != RoleNone) && !n.out.has(id) {
+			known[id], ids = &hosts[i], append(ids, id)
+		}
+	}
 	n.gossip.mu.Lock()
-	for id, h := range n.gossip.hosts {
-		m := Member{Advert: h.advert, Status: h.status, Since: h.since, HasAdvert: h.packed != nil, AdvertAt: h.advertAt}
+	for id := range n.gossip.hosts {
+		if (!onlyPeers || roles[id] != RoleNone) && known[id] == nil {
+			ids = append(ids, id)
+		}
+	}
+	slices.Sort(ids)
+	out := make([]Member, len(ids))
+	for i, id := range ids {
+		m, h := &out[i], n.gossip.hosts[id]
+		if h == nil {
+			m.Status, m.Since = StatusUnknown, n.startedAt
+			continue
+		}
+		*m = Member{Advert: h.advert, Status: h.status, Since: h.since, HasAdvert: h.packed != nil, AdvertAt: h.advertAt}
 		if m.Gossip == "" || h.inGossip {
 			m.Gossip = h.addr
 		}
-		byID[id] = m
 	}
 	n.gossip.mu.Unlock()
-	for _, k := range n.knownHosts() {
-		if n.out.has(k.ID) {
-			continue
+	for i, id := range ids {
+		m := &out[i]
+		if k := known[id]; k != nil {
+			if !m.HasAdvert {
+				m.HostID, m.Name, m.FailureDomain, m.Internal = k.ID, k.Name, k.FailureDomain, k.Internal
+			}
+			m.Gossip = cmp.Or(m.Gossip, k.Gossip)
 		}
-		m, ok := byID[k.ID]
-		if !ok {
-			m = Member{Status: StatusUnknown, Since: n.startedAt}
-		}
-		if !m.HasAdvert {
-			m.HostID, m.Name, m.FailureDomain, m.Internal = k.ID, k.Name, k.FailureDomain, k.Internal
-		}
-		if m.Gossip == "" {
-			m.Gossip = k.Gossip
-		}
-		byID[k.ID] = m
-	}
-	out := make([]Member, 0, len(byID))
-	for id, m := range byID {
 		if m.Configured = roles[id]; n.outdated(m.RaftGroup) {
 			m.RaftRole = RoleOutside // it has not heard yet that its group was given up
 		}
-		out = append(out, m)
 	}
-	slices.SortFunc(out, func(a, b Member) int { return strings.Compare(a.HostID, b.HostID) })
 	return out
 }
 
@@ -88,7 +97,7 @@ func (n *Node) SetAdvert(a Advert) error {
 		own.Internal, own.Gossip = kept.Internal, kept.Gossip
 		own.RaftRole, own.RaftGroup, own.LeaderHint, own.Term = kept.RaftRole, kept.RaftGroup, kept.LeaderHint, kept.Term
 		own.Follows, own.Incarnation, own.Vitals, own.Credentials = kept.Follows, kept.Incarnation, kept.Vitals, kept.Credentials
-		own.Classes, own.Images = slices.Clone(a.Classes), slices.Clone(a.Images)
+		own.Classes = slices.Clone(a.Classes)
 	})
 }
 

@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -53,8 +54,8 @@ func (n *Node) reconcileGroup(ctx context.Context) {
 	}
 }
 
-// candidates are all hosts as the choice of peers sees them. ready is autopilot's to say.
-func (n *Node) candidates(g *group) []candidate {
+// candidates are these members, and all peers, as the choice of peers sees them. ready is autopilot's to say.
+func (n *Node) candidates(g *group, members []Member) []candidate {
 	conf := map[string]raft.Server{}
 	for _, s := range g.servers() {
 		conf[string(s.ID)] = s
@@ -64,8 +65,8 @@ func (n *Node) candidates(g *group) []candidate {
 		never[k.ID] = k.NeverPeer
 	}
 	now, lagging := time.Now(), n.LocalAdvert().Vitals.Lagging
-	var out []candidate
-	for _, m := range n.Members() {
+	out := make([]candidate, 0, len(members))
+	for _, m := range members {
 		s, in := conf[m.HostID]
 		delete(conf, m.HostID)
 		c := candidate{id: m.HostID, domain: m.FailureDomain, peer: in, voter: in && s.Suffrage == raft.Voter}
@@ -120,17 +121,17 @@ func (r *reconciler) failed(what, id string, err error) {
 // nothing is watched to be done soon.
 func (r *reconciler) round(ctx context.Context) (settled bool) {
 	settled = true
-	all := r.n.candidates(r.g)
+	members := r.n.Members()
+	all := r.n.candidates(r.g, members)
 	want := choosePeers(all, r.n.cfg.VotersMax, r.n.cfg.Spares)
-	members := map[string]Member{}
-	for _, m := range r.n.Members() {
-		members[m.HostID] = m
-	}
 	for _, c := range all {
 		if ctx.Err() != nil {
 			return false
 		}
-		m := members[c.id]
+		var m Member
+		if i, ok := slices.BinarySearchFunc(members, c.id, func(m Member, id string) int { return strings.Compare(m.HostID, id) }); ok {
+			m = members[i]
+		}
 		alive := m.Status == StatusAlive
 		wanted := slices.Contains(want, c.id)
 		if r.resting(c.id) {

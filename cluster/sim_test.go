@@ -243,27 +243,28 @@ func TestLargeAdvertsSpread(t *testing.T) {
 			w.add()
 		}
 		rnd := rand.New(rand.NewPCG(1, 2))
-		var images []string
-		for range 120 {
-			images = append(images, fmt.Sprintf("sha256:%016x%016x%016x%016x", rnd.Uint64(), rnd.Uint64(), rnd.Uint64(), rnd.Uint64()))
+		noise := func(words int) map[string]string {
+			var text []byte
+			for range words {
+				text = fmt.Appendf(text, "%016x", rnd.Uint64())
+			}
+			return map[string]string{"noise": string(text)}
 		}
-		if err := w.hosts[3].SetAdvert(Advert{Images: images, CPUs: 7, Classes: []string{"compute"}}); err != nil {
+		large := noise(480)
+		if err := w.hosts[3].SetAdvert(Advert{Extra: large, CPUs: 7, Classes: []string{"compute"}}); err != nil {
 			t.Fatal(err)
 		}
 		took := w.eventually("the advert everywhere", 10*time.Second, func() bool {
 			for _, h := range w.hosts {
 				m, _ := h.member("h4")
-				if len(m.Images) != 120 || m.Images[119] != images[119] || m.CPUs != 7 || m.Internal == "" {
+				if m.Extra["noise"] != large["noise"] || m.CPUs != 7 || m.Internal == "" {
 					return false
 				}
 			}
 			return true
 		})
-		t.Logf("an advert of %d images was everywhere after %v", len(images), took)
-		for range 6000 {
-			images = append(images, fmt.Sprintf("%016x%016x", rnd.Uint64(), rnd.Uint64()))
-		}
-		if err := w.hosts[3].SetAdvert(Advert{Images: images}); !errors.Is(err, ErrTooLarge) {
+		t.Logf("an advert of %d bytes was everywhere after %v", len(large["noise"]), took)
+		if err := w.hosts[3].SetAdvert(Advert{Extra: noise(12000)}); !errors.Is(err, ErrTooLarge) {
 			t.Errorf("an advert over the limit: %v", err)
 		}
 	})

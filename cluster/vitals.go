@@ -30,11 +30,12 @@ func (n *Node) SetVitals(change func(v *vitals.Vitals)) {
 	}
 }
 
-// watchVitals observes this host's disk and, while it leads, the progress of the log.
+// watchVitals observes this host's clock and disk and, while it leads, the progress of the log.
 func (n *Node) watchVitals(ctx context.Context) {
 	disk := diskWatch{dir: n.cfg.DataDir}
 	var log logWatch
 	for more := true; more; more = pause.For(ctx, vitalsEvery) {
+		n.gossip.renewReading()
 		g := n.group.Load()
 		var fault error
 		if g != nil {

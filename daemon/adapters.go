@@ -53,15 +53,15 @@ func (v clusterView) Members() []httpapi.Member {
 	var out []httpapi.Member
 	for _, m := range v.Node.Members() {
 		e := advert.Read(m)
-		seen := httpapi.Member{HostID: m.HostID, Status: string(m.Status), Raft: raftWord(m, leader, peer), Images: m.Images, Vitals: m.Vitals, Blind: e.Blind, Installs: e.Installs}
+		seen := httpapi.Member{HostID: m.HostID, Status: string(m.Status), Raft: raftWord(m, leader, peer), Vitals: m.Vitals, Blind: e.Blind, Installs: e.Installs}
 		if m.Status == cluster.StatusAlive {
 			seen.Warnings = e.Warnings
 			if !e.Started.IsZero() {
 				seen.Program = httpapi.Program{Version: m.Version, Started: e.Started, Newer: e.Newer, NewerTarget: e.NewerTarget}
 			}
 		}
-		if !e.Wall.IsZero() {
-			seen.ClockAhead = time.Until(e.Wall)
+		if wall := m.Wall(); !wall.IsZero() {
+			seen.ClockAhead = time.Until(wall)
 		}
 		out = append(out, seen)
 	}
@@ -137,7 +137,7 @@ func (v controlMembers) Members() []control.Member {
 		if m.Status == cluster.StatusAlive && e.Blind {
 			status = "blind" // control counts a status that it does not know as dead
 		}
-		out = append(out, control.Member{HostID: m.HostID, Status: status, Gossip: m.Gossip, Wall: e.Wall, Reads: e.Reads, Copies: m.Vitals.Copies})
+		out = append(out, control.Member{HostID: m.HostID, Status: status, Gossip: m.Gossip, Wall: m.Wall(), Reads: e.Reads, Copies: m.Vitals.Copies})
 	}
 	return out
 }

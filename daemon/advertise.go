@@ -11,12 +11,9 @@ import (
 	"vcn/fsm"
 )
 
-const (
-	advertEvery = 5 * time.Second
-	freeStep    = 1 << 30 // bytes; smaller changes of a store's room are no news
-)
+const advertEvery = 5 * time.Second
 
-// advertise tells the others by gossip what this host has and has free.
+// advertise tells the others by gossip what this host has.
 func (d *Daemon) advertise(ctx context.Context) error {
 	changed := d.node.WatchMembers(ctx)
 	tick := time.NewTicker(advertEvery)
@@ -49,16 +46,10 @@ func (d *Daemon) advert(ctx context.Context) cluster.Advert {
 	h := d.machine.Sized(ctx)
 	a := cluster.Advert{
 		API: h.API, Storage: h.Storage, Underlay: h.Underlay, CPUs: h.CPUs, MemoryBytes: h.MemoryBytes, StorageBytes: h.StorageBytes,
-		FreeCPUs: h.CPUs, FreeMemory: h.MemoryBytes, Version: h.Version, Accelerator: h.Accel, NetworkDriver: h.Network,
-		FreeStorage: d.machine.FreeStorage(ctx) / freeStep * freeStep, Extra: d.extra(ctx).Encode(),
+		Version: h.Version, Accelerator: h.Accel, NetworkDriver: h.Network, Extra: d.extra(ctx).Encode(),
 	}
 	for _, c := range h.Classes {
 		a.Classes = append(a.Classes, string(c))
-	}
-	cpus, memory := d.agent.Held()
-	a.FreeCPUs, a.FreeMemory = h.CPUs-cpus, h.MemoryBytes-memory
-	if im := d.images.Load(); im != nil {
-		a.Images = *im
 	}
 	return a
 }
@@ -66,7 +57,6 @@ func (d *Daemon) advert(ctx context.Context) cluster.Advert {
 // extra returns the part of the advert that only daemons read.
 func (d *Daemon) extra(ctx context.Context) advert.Extra {
 	e := advert.Extra{
-		Wall:  d.clock.Reading(time.Now(), time.Now()), // the leader asks the others' clocks before it believes a jump of its own
 		Reads: fsm.FormatReads, Started: d.started, Newer: d.program.Newer(ctx, os.Getpid()),
 		Blind: d.agent.Blind(), Installs: d.installs != nil, Seals: d.sealing.due.Load(), ACME: d.webCert.Wish(), Warnings: d.warnings(),
 	}
@@ -91,6 +81,3 @@ func (d *Daemon) warnings() []string {
 	}
 	return out
 }
-
-// setImages takes what the agent saw.
-func (d *Daemon) setImages(digests []string) { d.images.Store(&digests) }

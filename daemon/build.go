@@ -111,7 +111,7 @@ func (d *Daemon) buildAgent() (err error) {
 		Domains: d.machine.Domains, Guests: d.machine.Domains, Serials: d.machine.Domains, Meters: d.machine.Domains,
 		Networks: d.machine.Networks, Neighbours: d.machine.Networks, Leases: d.machine.Networks, Guards: d.machine.Networks,
 		Volumes: d.machine.Volumes, Initiators: d.machine.Initiators, Images: d.machine.Images,
-		Log: d.log.With("room", "agent"), OnImages: d.setImages, SpaceEvery: agent.SpaceEvery,
+		Log: d.log.With("room", "agent"), SpaceEvery: agent.SpaceEvery,
 	}
 	if d.machine.Targets != nil {
 		conf.Targets = d.machine.Targets
@@ -137,11 +137,24 @@ func (d *Daemon) buildNode() error {
 }
 
 func (d *Daemon) knownHosts() []cluster.KnownHost {
-	var out []cluster.KnownHost
-	for _, h := range d.state.View().Hosts() {
-		out = append(out, cluster.KnownHost{ID: h.ID, Name: h.Name, Internal: h.Internal, FailureDomain: h.FailureDomain, Incarnation: h.Incarnation})
+	v := d.state.View()
+	if k := d.known.Load(); k != nil && k.era == v.Era() && k.index == v.HostsIndex() {
+		return k.hosts
 	}
-	return out
+	k := &hostList{era: v.Era(), index: v.HostsIndex()}
+	for _, h := range v.Hosts() {
+		k.hosts = append(k.hosts, cluster.KnownHost{ID: h.ID, Name: h.Name, Internal: h.Internal, FailureDomain: h.FailureDomain, Incarnation: h.Incarnation})
+	}
+	if v.Index() > k.index { // several commands may share an index
+		d.known.Store(k)
+	}
+	return k.hosts
+}
+
+// hostList is what knownHosts has last returned. It is asked for many times a second.
+type hostList struct {
+	era, index uint64
+	hosts      []cluster.KnownHost
 }
 
 // internalHandler serves the requests of other hosts.

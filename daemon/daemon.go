@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"vcn/cluster"
-	"vcn/daemon/advert"
 	"vcn/daemon/agent"
 	"vcn/daemon/audit"
 	"vcn/daemon/certificate"
@@ -56,8 +55,7 @@ type Daemon struct {
 	trail    *audit.Trail
 	installs *netboot.Service // nil without an installation network
 	members  chan struct{}    // membership may have changed, for control
-	images   atomic.Pointer[[]string]
-	clock    advert.Clock
+	known    atomic.Pointer[hostList]
 	program  *process.Program
 	started  time.Time
 	restart  context.CancelCauseFunc // ends the daemon

@@ -1,4 +1,4 @@
-// Package advert holds what a daemon gossips about itself beside its capacity: its clock, its programs
+// Package advert holds what a daemon gossips about itself beside its capacity: its programs
 // and its troubles. The cluster engine carries these values without reading them. Every change of an
-// advert is sent to all hosts, so Clock and ReportWatch keep their values steady.
+// advert is sent to all hosts, so ReportWatch keeps its value steady.
 package advert

@@ -11,7 +11,6 @@ import (
 
 // Extra is the content of cluster.Advert.Extra. A key that is missing or cannot be read leaves its field zero.
 type Extra struct {
-	Wall        time.Time // the host's wall clock
 	Reads       byte      // the newest format of the log that the host's program reads
 	Started     time.Time // when vcnd started
 	Newer       string    // the installed version, if vcnd runs another one
@@ -25,7 +24,6 @@ type Extra struct {
 
 // Hosts of other releases read these keys.
 const (
-	keyWall        = "wall"
 	keyReads       = "reads"
 	keyStarted     = "started"
 	keyNewer       = "newer"
@@ -40,7 +38,7 @@ const (
 // Encode returns e as it travels by gossip, without the keys of empty values.
 func (e Extra) Encode() map[string]string {
 	m := map[string]string{
-		keyWall: e.Wall.UTC().Format(time.RFC3339Nano), keyStarted: e.Started.UTC().Format(time.RFC3339Nano), keyReads: strconv.Itoa(int(e.Reads)),
+		keyStarted: e.Started.UTC().Format(time.RFC3339Nano), keyReads: strconv.Itoa(int(e.Reads)),
 		keyACME: e.ACME, keyNewer: e.Newer, keyNewerTarget: e.NewerTarget, keyWarnings: strings.Join(e.Warnings, "\n"),
 	}
 	if e.Blind {
@@ -56,14 +54,10 @@ func (e Extra) Encode() map[string]string {
 	return m
 }
 
-// Read decodes the last advert of a host. Among many hosts adverts are minutes apart, so it adds the
-// advert's age to Wall.
+// Read decodes the last advert of a host.
 func Read(m cluster.Member) Extra {
 	e := Extra{Newer: m.Extra[keyNewer], NewerTarget: m.Extra[keyNewerTarget], Blind: m.Extra[keyBlind] != "", Installs: m.Extra[keyInstalls] != ""}
 	e.Seals, e.ACME = m.Extra[keySeals] != "", m.Extra[keyACME]
-	if at, err := time.Parse(time.RFC3339Nano, m.Extra[keyWall]); err == nil {
-		e.Wall = at.Add(time.Since(m.AdvertAt))
-	}
 	if at, err := time.Parse(time.RFC3339Nano, m.Extra[keyStarted]); err == nil {
 		e.Started = at
 	}

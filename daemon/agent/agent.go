@@ -82,8 +82,6 @@ type Config struct {
 	Log        *slog.Logger
 	// Files stores the files below DataDir; nil uses the host's disk.
 	Files Files
-	// OnImages is called when the list of whole images here may have changed.
-	OnImages func(digests []string)
 	// Go runs a step beside its caller. Nil starts a goroutine. It is for callers that decide
 	// themselves when each step goes on; see Look.
 	Go func(ctx context.Context, step func(context.Context))
@@ -107,7 +105,6 @@ const (
 	blindAfter = 2 * time.Minute
 
 	assignmentRetryMax = 5 * time.Second
-	reportGapMin       = 50 * time.Millisecond // bounds the log entries a busy host makes
 )
 
 // Agent runs the reconcile loop. Make one with New, run it with Run.
@@ -130,7 +127,7 @@ type Agent struct {
 	vouched map[string]time.Time
 	sawAt   time.Time               // when the host was last observed; at first, the start
 	slots   [poolsEnd]chan struct{} // taken by steps while they run
-	sums    map[string]string       // clusterSums of assign
+	sums    map[string]string       // the clusterSum of each cluster of assign
 	drains  map[string]*drainState  // by reservation, for frontends here
 	rivals  map[string]rivalState   // likewise
 	lease   lease
@@ -139,6 +136,7 @@ type Agent struct {
 	spaces  map[hostops.LeasedNode]space
 	loads   map[string]api.LoadHistory // by reservation
 
+	memos     clusterMemos
 	boots     *boots
 	builds    turns
 	consoles  chan struct{} // taken by those who read one
@@ -208,7 +206,8 @@ func New(cfg Config) (*Agent, error) {
 		return nil, err
 	}
 	if kept.Host == cfg.HostID {
-		a.assign, a.sums = kept, clusterSums(kept, cfg.Site)
+		a.assign = kept
+		_, a.sums = a.memos.keep(kept, cfg.Site)
 	}
 	return a, nil
 }
@@ -314,10 +313,10 @@ func (a *Agent) Learn(as fsm.Assignment) error {
 // take keeps an assignment on disk and then makes it the one to reconcile with:
 // what is reported as seen must be what a restart would know.
 func (a *Agent) take(as fsm.Assignment) error {
-	if err := saveAssignment(a.cfg.Files, a.assignmentPath(), as); err != nil {
+	clusters, sums := a.memos.keep(as, a.cfg.Site)
+	if err := saveAssignment(a.cfg.Files, a.assignmentPath(), as, clusters); err != nil {
 		return err
 	}
-	sums := clusterSums(as, a.cfg.Site)
 	a.mu.Lock()
 	a.assign, a.live, a.sums = as, true, sums
 	a.withdrawOffers()
@@ -377,9 +376,6 @@ func (a *Agent) Look(ctx context.Context) (fsm.HostReport, time.Duration) {
 	}
 	objects := describe(acts, a.steps, ranBefore)
 	a.mu.Unlock()
-	if a.cfg.OnImages != nil {
-		a.cfg.OnImages(seen.wholeImages())
-	}
 	if !live {
 		return fsm.HostReport{}, next
 	}
@@ -443,15 +439,4 @@ func (a *Agent) Blind() bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return time.Since(a.sawAt) > blindAfter
-}
-
-// Held is what the nodes assigned to this host use: cores and bytes of memory.
-func (a *Agent) Held() (cpus int, memoryBytes int64) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	for _, n := range a.assign.Nodes {
-		cpus += n.CPUs
-		memoryBytes += n.MemoryBytes
-	}
-	return cpus, memoryBytes
 }

@@ -303,7 +303,7 @@ func TestNothingIsRemovedBeforeAPeerHasAnswered(t *testing.T) {
 		r.await("the node to be ready", func() bool { return r.peer.stateOf(fsm.KindNode) == fsm.ObjReady })
 		r.end()
 		// A restart alone, with a kept assignment that says less than the host holds.
-		if err := saveAssignment(hostFiles{}, filepath.Join(r.dir, "assignment.json"), fsm.Assignment{Version: 1, Host: "h1"}); err != nil {
+		if err := keepIn(r.dir, fsm.Assignment{Version: 1, Host: "h1"}); err != nil {
 			t.Fatal(err)
 		}
 		r.peer.down = errors.New("no peer answers")

@@ -41,7 +41,7 @@ func (a *Agent) keepCloudSeed(dir string, n fsm.NodeWork, c fsm.ClusterWork, s s
 	}
 	var state liveState // a machine that is up or migrates has booted with a seed that is not known here
 	if !up && n.Migration == nil {
-		state.Cluster = clusterSum(c, a.cfg.Site)
+		state.Cluster = a.memos.of(c, a.cfg.Site).sum()
 	}
 	return path, writeLive(a.cfg.Files, dir, state)
 }

@@ -27,10 +27,20 @@ func loadAssignment(files Files, path string) (fsm.Assignment, error) {
 }
 
 // saveAssignment writes it whole or not at all. It holds secrets: mode 0600.
-func saveAssignment(files Files, path string, as fsm.Assignment) error {
-	b, err := json.Marshal(as)
+func saveAssignment(files Files, path string, as fsm.Assignment, clusters map[string]*clusterMemo) error {
+	rest, err := json.Marshal(struct {
+		fsm.Assignment
+		Clusters struct{} `json:",omitzero"`
+	}{Assignment: as})
+	// The clusters are encoded already. As json.RawMessage they would be scanned again.
+	b, separator := []byte(`{"Clusters":{`), ""
+	for id, c := range clusters {
+		name, nameErr := json.Marshal(id)
+		encoded, clusterErr := c.encoded()
+		b, separator, err = append(fmt.Appendf(b, "%s%s:", separator, name), encoded...), ",", errors.Join(err, nameErr, clusterErr)
+	}
 	if err != nil {
 		return fmt.Errorf("encode assignment: %w", err)
 	}
-	return files.Write(path, b)
+	return files.Write(path, append(append(b, "},"...), rest[1:]...))
 }

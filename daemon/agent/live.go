@@ -67,15 +67,6 @@ func clusterSum(c fsm.ClusterWork, site rolls.Site) string {
 	return digest([]any{data, c.Rolls})
 }
 
-// clusterSums are those of an assignment, made once: they hash every secret.
-func clusterSums(as fsm.Assignment, site rolls.Site) map[string]string {
-	sums := make(map[string]string, len(as.Clusters))
-	for id, c := range as.Clusters {
-		sums[id] = clusterSum(c, site)
-	}
-	return sums
-}
-
 // readLive returns nil if the node's files say nothing of its configuration: it
 // was started by a release that did not keep it.
 func readLive(files Files, dir string) (*liveState, error) {

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
-	"slices"
 
 	"vcn/hostops"
 )
@@ -126,18 +125,6 @@ func (s *seen) nodeDir(files Files, key, dir string) error {
 	s.restarts[key], err5 = readWord(files, dir, restartsFile)
 	s.arrivals[key], err6 = readWord(files, dir, arrivalFile)
 	return errors.Join(err1, err2, err3, err4, err5, err6)
-}
-
-// wholeImages are the digests of images here that have a root disk, sorted.
-func (s seen) wholeImages() []string {
-	var out []string
-	for d, im := range s.images {
-		if im.Root != "" {
-			out = append(out, d)
-		}
-	}
-	slices.Sort(out)
-	return out
 }
 
 // nodeKey names a node on a host.

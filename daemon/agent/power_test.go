@@ -2,7 +2,6 @@ package agent
 
 import (
 	"errors"
-	"path/filepath"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -119,7 +118,7 @@ func TestRunningNodeIsNotPoweredOffOnTheWordOfTheKeptCopy(t *testing.T) {
 		r := readyRig(t)
 		r.end()
 		as := r.powered(1, func(w *fsm.NodeWork) { w.Off, w.Restarts = true, 3 })
-		if err := saveAssignment(hostFiles{}, filepath.Join(r.dir, "assignment.json"), as); err != nil {
+		if err := keepIn(r.dir, as); err != nil {
 			t.Fatal(err)
 		}
 		r.peer.down = errors.New("no peer answers")

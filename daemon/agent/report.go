@@ -89,7 +89,16 @@ const (
 	// progressEvery is how often a report is sent that differs only in what
 	// steps say of their progress.
 	progressEvery = time.Second
+	reportGapMin  = 50 * time.Millisecond
+	reportGapMax  = 2 * time.Second
 )
+
+// reportGap returns the pause after a report. Each report names all objects, and each object brings news.
+// So the bytes of a busy host would grow with the square of its objects, if the pause did not grow.
+// A leader that is slow to take reports gets fewer.
+func reportGap(r fsm.HostReport, took time.Duration) time.Duration {
+	return min(max(reportGapMin, time.Duration(len(r.Objects))*15*time.Millisecond, 4*took), reportGapMax)
+}
 
 func newReporter(source Source, log *slog.Logger) *reporter {
 	return &reporter{source: source, log: log, wake: make(chan struct{}, 1)}
@@ -139,11 +148,12 @@ func (r *reporter) run(ctx context.Context) {
 				continue
 			}
 			sctx, cancel := context.WithTimeout(ctx, reportTimeout)
+			began := time.Now()
 			err := r.source.Report(sctx, rep)
 			cancel()
 			if err == nil {
 				sent, states, wait, sentAt = sum, now, retryFirst, time.Now()
-				pause.For(ctx, reportGapMin)
+				pause.For(ctx, reportGap(rep, time.Since(began)))
 				continue
 			}
 			r.log.Warn("report", "err", err)

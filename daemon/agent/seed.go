@@ -73,11 +73,10 @@ func (a *Agent) render(ctx context.Context, n fsm.NodeWork, c fsm.ClusterWork, i
 		return out, fmt.Errorf("describe cluster %s: %w", c.Name, err)
 	}
 	if whole {
-		if out.seed, err = rolls.Render(data, n.Node, recipe, image.Manifest); err != nil {
+		if out.seed, out.live, err = rolls.RenderBoth(data, n.Node, recipe, image.Manifest); err != nil {
 			return out, fmt.Errorf("render seed of node %s: %w", n.Node, err)
 		}
-	}
-	if out.live, err = rolls.RenderLive(data, n.Node, recipe, image.Manifest); err != nil {
+	} else if out.live, err = rolls.RenderLive(data, n.Node, recipe, image.Manifest); err != nil {
 		return out, fmt.Errorf("render live files of node %s: %w", n.Node, err)
 	}
 	if len(out.live) > wholeBytesMax {
@@ -86,7 +85,7 @@ func (a *Agent) render(ctx context.Context, n fsm.NodeWork, c fsm.ClusterWork, i
 			return out, fmt.Errorf("list live files of node %s: %w", n.Node, err)
 		}
 	}
-	out.state = liveState{Cluster: clusterSum(c, a.cfg.Site), Tar: tarDigest(out.live), Listed: out.files != nil, Sizes: sizesSum(n, c)}
+	out.state = liveState{Cluster: a.memos.of(c, a.cfg.Site).sum(), Tar: tarDigest(out.live), Listed: out.files != nil, Sizes: sizesSum(n, c)}
 	return out, nil
 }
 

@@ -261,7 +261,7 @@ func TestNoVolumeIsMadeBeforeAPeerHasAnswered(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, fake.Config{})
 		// The host's disks are those of a time before the volume was made and used.
-		if err := saveAssignment(hostFiles{}, filepath.Join(r.dir, "assignment.json"), r.cluster(1, 1)); err != nil {
+		if err := keepIn(r.dir, r.cluster(1, 1)); err != nil {
 			t.Fatal(err)
 		}
 		r.peer.down = errors.New("no peer answers")

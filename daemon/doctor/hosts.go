@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	// clockApartMax is how far a host's clock may be from this one's. What is known of it may be
-	// half a minute old.
+	// clockApartMax is how far a host's clock may be from this one's. Gossip may have been slow
+	// to carry its reading.
 	clockApartMax = time.Minute
 	// silentMax is how long a living host may send no report. Hosts report every minute.
 	silentMax = 150 * time.Second

@@ -37,23 +37,32 @@ func (s *Server) Fresh() bool {
 // only the leader answers that, at once, after a barrier. Later ones may come
 // from any peer, since versions only rise and the agent takes no lower one.
 func (s *Server) Assignment(ctx context.Context, host string, after uint64, wait time.Duration) (fsm.Assignment, error) {
+	v, err := s.awaitAssignment(ctx, host, after, wait)
+	if err != nil {
+		return fsm.Assignment{}, err
+	}
+	return v.AssignmentFor(host), nil
+}
+
+// awaitAssignment returns the state that Assignment answers from.
+func (s *Server) awaitAssignment(ctx context.Context, host string, after uint64, wait time.Duration) (*fsm.View, error) {
 	ctx, cancel := context.WithTimeout(ctx, min(max(wait, time.Second), waitSecondsMax*time.Second))
 	defer cancel()
 	if after == 0 {
 		if err := s.cfg.Cluster.Barrier(ctx); err != nil {
-			return fsm.Assignment{}, fmt.Errorf("%w: %w", errStale, err)
+			return nil, fmt.Errorf("%w: %w", errStale, err)
 		}
-		return s.cfg.State.View().AssignmentFor(host), nil
+		return s.cfg.State.View(), nil
 	}
 	if !s.Fresh() {
-		return fsm.Assignment{}, errStale
+		return nil, errStale
 	}
 	v := s.cfg.State.WatchHost(ctx, host, after)
 	// A host that is cut off while it waits must not call its old state new.
 	if !s.Fresh() {
-		return fsm.Assignment{}, errStale
+		return nil, errStale
 	}
-	return v.AssignmentFor(host), nil
+	return v, nil
 }
 
 func (s *Server) serveAssignment(w http.ResponseWriter, r *http.Request) {
@@ -70,18 +79,27 @@ func (s *Server) serveAssignment(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	before := s.cfg.State.View()
-	a, err := s.Assignment(r.Context(), host, after, wait)
+	if sent := s.sent.take(host); sent != nil && before.AssignmentVersion(host) != after {
+		before = sent
+	}
+	v, err := s.awaitAssignment(r.Context(), host, after, wait)
 	if err != nil {
 		w.Header().Set(headerNotLeader, "true")
 		writeProblem(w, noLeader(err.Error()+"; ask another Raft peer"))
 		return
 	}
-	if q.Has("delta") && after > 0 && before.AssignmentVersion(host) == after { // else this host does not know what the other has
-		a = a.Since(before.AssignmentFor(host))
+	if !q.Has("delta") || after == 0 || before.AssignmentVersion(host) != after {
+		before = nil // this host does not know what the other has
 	}
+	body, err := s.encodeAssignment(r.Context(), host, v, before)
+	if err != nil {
+		writeProblem(w, err)
+		return
+	}
+	s.sent.put(host, v)
 	w.Header().Set("Content-Type", "application/json")
-	w.Header().Set(api.HeaderIndex, strconv.FormatUint(a.Index, 10))
-	if err := json.NewEncoder(w).Encode(a); err != nil {
+	w.Header().Set(api.HeaderIndex, strconv.FormatUint(v.Index(), 10))
+	if _, err := w.Write(body); err != nil {
 		s.cfg.Log.Debug("send assignment", "host", host, "err", err)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
+	"runtime"
 	"runtime/debug"
 	"strings"
 	"sync"
@@ -137,7 +138,6 @@ type Member struct {
 	HostID string
 	Status string // alive, suspect, dead, left
 	Raft   string // leader, voter, spare, follower
-	Images []string
 	// ClockAhead is how far its wall clock is before that of this host; 0 if unknown.
 	ClockAhead time.Duration
 	// Warnings are the host's own sentences. Each says what is wrong and what to do.
@@ -246,6 +246,8 @@ type Server struct {
 
 	frontends *sshpool.Pool // opens channels for entrances
 	importers importers
+	sent      sentViews
+	encoders  chan struct{} // taken while an assignment is encoded
 }
 
 // New makes a server. It starts nothing.
@@ -263,7 +265,7 @@ func New(cfg Config) (*Server, error) {
 	if cfg.Registry == nil {
 		cfg.Registry = prometheus.NewRegistry()
 	}
-	s := &Server{cfg: cfg, local: http.NewServeMux(), repeats: map[string]repeat{}, limits: newLimits(cfg.Rate)}
+	s := &Server{cfg: cfg, local: http.NewServeMux(), repeats: map[string]repeat{}, limits: newLimits(cfg.Rate), encoders: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2))}
 	s.life, s.stop = context.WithCancel(context.Background())
 	s.frontends = sshpool.New(s.life, s.dialFrontend)
 	if err := s.registerMetrics(); err != nil {

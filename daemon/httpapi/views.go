@@ -200,7 +200,7 @@ func (s *shower) hosts(members []Member) []api.Host {
 			FreeStorage: api.Quantity(freeStorage),
 			MemoryBytes: h.OfferedMemory(), StorageBytes: h.StorageBytes, FreeMemoryBytes: freeMemory, FreeStorageBytes: freeStorage,
 			ReservedMemoryBytes: h.ReserveBytes,
-			Accel:               h.Accel, Network: h.Network, VolumeDriver: h.VolumeDriver, TargetEngine: h.TargetEngine, Initiator: h.Initiator, Images: m.Images, Version: h.Version, Warnings: m.Warnings,
+			Accel:               h.Accel, Network: h.Network, VolumeDriver: h.VolumeDriver, TargetEngine: h.TargetEngine, Initiator: h.Initiator, Images: s.v.ImagesOn(h.ID), Version: h.Version, Warnings: m.Warnings,
 			Cordon: cordonOf(h), Maintenance: maintenanceOf(h), System: h.System,
 		})
 		showProgram(&out[len(out)-1], m)

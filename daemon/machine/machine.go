@@ -145,7 +145,7 @@ func (m *Machine) Sized(ctx context.Context) fsm.Host {
 	if m.Volumes == nil {
 		return h
 	}
-	h.StorageBytes, _ = m.room.look(ctx, m.Volumes)
+	h.StorageBytes = m.room.look(ctx, m.Volumes)
 	if m.storageMax > 0 {
 		h.StorageBytes = min(h.StorageBytes, m.storageMax)
 	}
@@ -164,15 +164,6 @@ func (m *Machine) Record(ctx context.Context) fsm.Host {
 		h.TargetEngine = name
 	}
 	return h
-}
-
-// FreeStorage returns the free bytes of the store, or 0 without one.
-func (m *Machine) FreeStorage(ctx context.Context) int64 {
-	if m.Volumes == nil {
-		return 0
-	}
-	_, free := m.room.look(ctx, m.Volumes)
-	return free
 }
 
 // StoreHealth returns the error of the last look at the store.

@@ -69,22 +69,22 @@ const roomEvery = 15 * time.Second
 
 // storeRoom remembers what the store last said of its room.
 type storeRoom struct {
-	mu                    sync.Mutex
-	asked                 time.Time
-	totalBytes, freeBytes int64
-	err                   error
+	mu         sync.Mutex
+	asked      time.Time
+	totalBytes int64
+	err        error
 }
 
-// look is what the store has, and has free: nothing if it cannot say. Then it
+// look returns the size of the store: 0 if it cannot say. Then it
 // gets nothing new, and what it holds goes on.
-func (r *storeRoom) look(ctx context.Context, v hostops.Volumes) (totalBytes, freeBytes int64) {
+func (r *storeRoom) look(ctx context.Context, v hostops.Volumes) (totalBytes int64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if since := time.Since(r.asked); r.asked.IsZero() || since >= roomEvery {
-		r.totalBytes, r.freeBytes, r.err = v.Capacity(ctx)
+		r.totalBytes, _, r.err = v.Capacity(ctx)
 		r.asked = time.Now()
 	}
-	return r.totalBytes, r.freeBytes
+	return r.totalBytes
 }
 
 // health says what is wrong with the store, nil for nothing.

@@ -94,13 +94,13 @@ func TestABrokenStoreIsSaidInHealth(t *testing.T) {
 		var room storeRoom
 		store := &brokenStore{}
 		for range 3 {
-			if total, free := room.look(t.Context(), store); total != 2<<30 || free != 1<<30 || store.asked != 1 || room.health() != nil {
-				t.Errorf("%d free of %d after %d questions, health %v", free, total, store.asked, room.health())
+			if total := room.look(t.Context(), store); total != 2<<30 || store.asked != 1 || room.health() != nil {
+				t.Errorf("%d bytes after %d questions, health %v", total, store.asked, room.health())
 			}
 		}
 		time.Sleep(roomEvery)
-		if total, free := room.look(t.Context(), store); total != 0 || free != 0 || !errors.Is(room.health(), volume.ErrPool) {
-			t.Errorf("%d free of %d, health %v", free, total, room.health())
+		if total := room.look(t.Context(), store); total != 0 || !errors.Is(room.health(), volume.ErrPool) {
+			t.Errorf("%d bytes, health %v", total, room.health())
 		}
 	})
 }

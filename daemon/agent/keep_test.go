@@ -1,0 +1,46 @@
+package agent
+
+import (
+	"path/filepath"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"vcn/fsm"
+	"vcn/rolls"
+)
+
+// keepIn leaves an assignment in a data directory, as an earlier process would.
+func keepIn(dir string, as fsm.Assignment) error {
+	clusters, _ := new(clusterMemos).keep(as, rolls.Site{})
+	return saveAssignment(hostFiles{}, filepath.Join(dir, "assignment.json"), as, clusters)
+}
+
+func TestAnAssignmentIsKeptWhole(t *testing.T) {
+	dir := t.TempDir()
+	as := fsm.Assignment{Version: 7, Host: "h1", Retired: []string{"old"}, Clusters: map[string]fsm.ClusterWork{}}
+	for _, id := range []string{"", "r1", `r"2`} {
+		if id != "" {
+			as.Clusters[id] = fsm.ClusterWork{ID: id, Nodes: []fsm.Node{{Name: "frontend"}}, Secrets: map[string][]byte{"key": {1}}}
+		}
+		if err := keepIn(dir, as); err != nil {
+			t.Fatal(err)
+		}
+		got, err := loadAssignment(hostFiles{}, filepath.Join(dir, "assignment.json"))
+		if d := cmp.Diff(as, got); err != nil || d != "" {
+			t.Errorf("%v\n%s", err, d)
+		}
+	}
+}
+
+func TestTheSumOfAClusterFollowsEachChange(t *testing.T) {
+	var memos clusterMemos
+	c := fsm.ClusterWork{ID: "r1", Subnet: "10.0.0.0/24"}
+	kept, sums := memos.keep(fsm.Assignment{Clusters: map[string]fsm.ClusterWork{"r1": c}}, rolls.Site{})
+	if memos.of(c, rolls.Site{}) != kept["r1"] {
+		t.Error("it is computed again for the same cluster")
+	}
+	if c.Users = []fsm.User{{Name: "bob"}}; memos.of(c, rolls.Site{}).sum() == sums["r1"] {
+		t.Error("a new user leaves it as it was")
+	}
+}

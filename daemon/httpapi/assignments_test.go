@@ -1,0 +1,58 @@
+package httpapi_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http/httptest"
+	"slices"
+	"testing"
+
+	"vcn/api"
+	"vcn/daemon/control/controltest"
+	"vcn/daemon/httpapi/agentclient"
+	"vcn/fsm"
+)
+
+func TestAHostThatAsksLateGetsOnlyTheDifference(t *testing.T) {
+	w := newWorld(t, controltest.Options{}, 3)
+	r := w.reserve(controltest.Spec("first", 2))
+	w.rig.Settle()
+	booked, _ := w.rig.FSM.View().Reservation(r.ID)
+	id := booked.Nodes[1].Host
+	ask := func(after uint64) (a fsm.Assignment) {
+		url := fmt.Sprintf("%s?index=%d&wait=1s&delta", agentclient.PathAssignment, after)
+		rec := httptest.NewRecorder()
+		w.hosts[controltest.HostID(0)].server.Internal().ServeHTTP(rec, httptest.NewRequestWithContext(asPeer(t.Context(), id), "GET", url, nil))
+		if err := json.Unmarshal(rec.Body.Bytes(), &a); err != nil || rec.Code != 200 {
+			t.Fatalf("%d %s: %v", rec.Code, rec.Body, err)
+		}
+		return a
+	}
+	had := ask(0)
+	w.reserve(controltest.Spec("second", 2))
+	w.rig.Settle()
+	next := ask(had.Version)
+	if c := next.Clusters[r.ID]; next.Version == had.Version || c.Same == nil || len(c.Nodes) > 0 {
+		t.Errorf("version %d after %d has the first cluster again: %+v", next.Version, had.Version, c)
+	}
+	if whole, err := next.Onto(had); err != nil || !sameJSON(whole, w.rig.FSM.View().AssignmentFor(id)) {
+		t.Errorf("put together it is %+v: %v", whole, err)
+	}
+	if again := ask(had.Version); again.Clusters[r.ID].Same != nil {
+		t.Error("an answer was lost, and the next one builds on it")
+	}
+}
+
+func TestHostsAreListedWithTheImagesThatTheyReport(t *testing.T) {
+	w := newWorld(t, controltest.Options{}, 3)
+	id := controltest.HostID(1)
+	w.rig.Apply(fsm.HostReport{Host: id, Objects: []fsm.Object{
+		{Kind: fsm.KindImage, ID: "r1", State: fsm.ObjReady, Digest: "whole"},
+		{Kind: fsm.KindImage, ID: "r2", State: fsm.ObjReady, Digest: "kernel", BootOnly: true},
+		{Kind: fsm.KindImage, ID: "r3", State: fsm.ObjWorking},
+	}})
+	hosts := decode[api.List[api.Host]](t, w.op("GET", api.PathHosts, ""), 200).Items
+	if h := hosts[slices.IndexFunc(hosts, func(h api.Host) bool { return h.ID == id })]; !slices.Equal(h.Images, []string{"whole"}) {
+		t.Errorf("it has %v", h.Images)
+	}
+}

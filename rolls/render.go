@@ -64,7 +64,9 @@ func Render(c Cluster, node string, r Recipe, m Manifest) ([]byte, error) {
 
 // RenderBoth returns the results of Render and RenderLive, and runs each template once.
 func RenderBoth(c Cluster, node string, r Recipe, m Manifest) (seed, live []byte, err error) {
-	fail := func(err error) ([]byte, []byte, error) { return nil, nil, fmt.Errorf("render seed of %s: %w", node, err) }
+	fail := func(err error) ([]byte, []byte, error) {
+		return nil, nil, fmt.Errorf("render seed of %s: %w", node, err)
+	}
 	x, err := newRenderer(c, node, r, m)
 	if err != nil {
 		return fail(err)

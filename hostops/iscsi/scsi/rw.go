@@ -65,9 +65,8 @@ func (u *Unit) write(k *call) Result {
 	if n > maxTransferBlocks {
 		return TooLarge()
 	}
-	// An initiator may send less than the CDB says; whole blocks are written.
+	// An initiator may send less than the CDB says. The residual tells it that all of that was taken.
 	d := cut(k.out, int(n)<<blockShift)
-	d = d[:len(d)&^(blockBytes-1)]
 	if len(d) == 0 {
 		return Result{}
 	}

@@ -5,6 +5,7 @@ package targetd
 import (
 	"context"
 	"fmt"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -18,6 +19,7 @@ import (
 const (
 	suiteInitiator = "iqn.2007-10.com.github:sahlberg:libiscsi:iscsi-test"
 	suiteCases     = 230 // of libiscsi 1.19
+	suiteNewest    = 238 // of libiscsi 1.20; the list may name cases that only this has
 	suiteFamily    = "ALL"
 	suiteTimeout   = 5 * time.Minute // for one suite
 )
@@ -27,6 +29,7 @@ const (
 	caseFailed     = "fail"
 	caseSkipped    = "skip"
 	caseOutOfScope = "out of scope" // the target does not serve what a whole suite tests
+	caseNotRun     = "not run"      // iscsi-test-cu would never end
 )
 
 // TestSuiteOfLibiscsi runs the cases of iscsi-test-cu against the target process.
@@ -53,14 +56,22 @@ func TestSuiteOfLibiscsi(t *testing.T) {
 	if cases < suiteCases {
 		t.Errorf("iscsi-test-cu has %d cases, want %d or more: did the suite change?", cases, suiteCases)
 	}
-	for _, suite := range suites {
+	for _, suite := range slices.Sorted(maps.Keys(suites)) {
 		if all := suite + ".*"; want[all] == caseOutOfScope {
 			got[all] = caseOutOfScope
 			continue
 		}
 		// A process for each: a case that is skipped half-way can leave a hook that
-		// changes the commands of all later ones.
-		runSuite(t, url, suite, got)
+		// changes the commands of all later ones. In 1.20 those of the protocol even end the session.
+		if cases < suiteNewest || !strings.HasPrefix(suite, "iSCSI") {
+			runSuite(t, url, suite, suite, got)
+			continue
+		}
+		for _, name := range suites[suite] {
+			if got[name] = caseNotRun; want[name] != caseNotRun {
+				runSuite(t, url, suite, name, got)
+			}
+		}
 	}
 	passed := 0
 	for name, result := range got {
@@ -77,7 +88,7 @@ func TestSuiteOfLibiscsi(t *testing.T) {
 		}
 	}
 	for name := range want {
-		if got[name] == "" {
+		if got[name] == "" && cases >= suiteNewest {
 			t.Errorf("%s is in the list, and iscsi-test-cu does not have it", name)
 		}
 	}
@@ -97,7 +108,7 @@ func expectedCases(t *testing.T, path string) map[string]string {
 			continue
 		}
 		f := strings.Split(l, "\t")
-		if len(f) != 3 || !slices.Contains([]string{caseFailed, caseSkipped, caseOutOfScope}, f[1]) || f[2] == "" || m[f[0]] != "" {
+		if len(f) != 3 || !slices.Contains([]string{caseFailed, caseSkipped, caseOutOfScope, caseNotRun}, f[1]) || f[2] == "" || m[f[0]] != "" {
 			t.Fatalf("%s:%d: want case, result and cause, by tabs, each case once: %q", path, i+1, l)
 		}
 		m[f[0]] = f[1]
@@ -107,32 +118,30 @@ func expectedCases(t *testing.T, path string) map[string]string {
 
 var caseLine = regexp.MustCompile(`^\s+Test: (\S+) \.\.\.(.*)`)
 
-// listSuites returns the names of all suites, and how many cases they have together.
-func listSuites(t *testing.T) (suites []string, cases int) {
+// listSuites returns the cases of each suite as "suite.case", and how many there are.
+func listSuites(t *testing.T) (suites map[string][]string, cases int) {
 	t.Helper()
+	suites = map[string][]string{}
 	out, err := exec.CommandContext(t.Context(), "iscsi-test-cu", "--list").CombinedOutput()
 	if err != nil {
 		t.Fatalf("iscsi-test-cu (package libiscsi-bin) is needed by this test: %v\n%s", err, out)
 	}
 	for l := range strings.Lines(string(out)) {
 		name, ok := strings.CutPrefix(strings.TrimSpace(l), suiteFamily+".") // other families repeat these
-		switch {
-		case !ok:
-		case strings.Contains(name, "."):
+		if suite, _, isCase := strings.Cut(name, "."); ok && isCase {
+			suites[suite] = append(suites[suite], name)
 			cases++
-		default:
-			suites = append(suites, name)
 		}
 	}
 	return suites, cases
 }
 
-// runSuite adds the result of every case of a suite to got, by "suite.case".
-func runSuite(t *testing.T, url, suite string, got map[string]string) {
+// runSuite adds the results of a suite, or of one case of it, to got, by "suite.case".
+func runSuite(t *testing.T, url, suite, selection string, got map[string]string) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), suiteTimeout)
 	defer cancel()
-	out, err := exec.CommandContext(ctx, "iscsi-test-cu", "--dataloss", "--verbose", "--test="+suiteFamily+"."+suite, url).CombinedOutput()
+	out, err := exec.CommandContext(ctx, "iscsi-test-cu", "--dataloss", "--verbose", "--test="+suiteFamily+"."+selection, url).CombinedOutput()
 	// Its exit status counts the failures, which the list knows better.
 	if !strings.Contains(string(out), "Tests completed with return value: 0") {
 		t.Fatalf("the suite did not end: %v\n%s", err, tail(string(out)))

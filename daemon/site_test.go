@@ -143,7 +143,7 @@ func (s *site) start(n int) {
 	}
 	public, err := d.listenAPI()
 	s.must(err)
-	s.must(d.node.SetAdvert(cluster.Advert{Extra: advert.Extra{Wall: time.Now(), Reads: fsm.FormatReads}.Encode()}))
+	s.must(d.node.SetAdvert(cluster.Advert{Extra: advert.Extra{Reads: fsm.FormatReads}.Encode()}))
 	d.node.ServeHTTP(d.internalHandler())
 	d.node.RunAsLeader("control", d.lead)
 	server := &http.Server{Handler: d.web.Public(), ErrorLog: slog.NewLogLogger(d.log.Handler(), slog.LevelDebug)}

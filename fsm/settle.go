@@ -187,8 +187,13 @@ func (t *tx) nodeState(r *Reservation, n *Node) (state, message string) {
 	if state, message, ok := t.powerState(r, n); ok {
 		return state, message
 	}
+	waitsFor := ""
 	if o, ok := t.object(n.Host, KindNode, nodeID(r.ID, n.Name)); ok && o.Generation == n.Generation {
 		switch o.State {
+		case ObjWaiting:
+			if t.rules >= formatThirdRelease {
+				waitsFor = o.Message
+			}
 		case ObjReady:
 			if t.rules < formatThirdRelease {
 				return NodeReady, ""
@@ -210,7 +215,7 @@ func (t *tx) nodeState(r *Reservation, n *Node) (state, message string) {
 				return NodeVolume, why
 			}
 		}
-		return NodeStarting, ""
+		return NodeStarting, waitsFor
 	}
 	if digest, why := t.imageFor(n.Volume); digest == "" {
 		return NodeWaiting, why

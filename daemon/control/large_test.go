@@ -53,6 +53,22 @@ func TestWorkersStartAfterTheirFrontend(t *testing.T) {
 	})
 }
 
+func TestANodeThatWaitsForItsTurnSaysSo(t *testing.T) {
+	lead(t, controltest.Options{}, func(t *testing.T, r *controltest.Rig) {
+		id, why := reserve(t, r, controltest.Spec("lab", 2)).ID, "other nodes of its host boot first"
+		for range 5 {
+			r.ReportNodes(func(o *fsm.Object) {
+				if o.Node == "compute-1" {
+					o.State, o.Message = fsm.ObjWaiting, why
+				}
+			})
+		}
+		if n := nodeOf(get(t, r, id), "compute-1"); n.State != fsm.NodeStarting || n.Message != why {
+			t.Errorf("it is %s: %s", n.State, n.Message)
+		}
+	})
+}
+
 func TestWorkerThatHangsIsRestartedThenReplacedThenGivenUp(t *testing.T) {
 	lead(t, controltest.Options{}, func(t *testing.T, r *controltest.Rig) {
 		id := reserve(t, r, controltest.Spec("lab", 3)).ID

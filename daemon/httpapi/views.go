@@ -270,8 +270,12 @@ func (s *Server) plainStatus(v *fsm.View) api.Status {
 		for _, text := range h.Warnings {
 			out.Warnings = append(out.Warnings, h.Name+": "+text)
 		}
-		if size, free := h.StorageBytes, h.FreeStorageBytes; h.Status == fsm.HostAlive && slices.Contains(h.Classes, api.ClassStorage) && size > 0 && scarce(size, free) {
-			out.Warnings = append(out.Warnings, fmt.Sprintf("%s: %s of %s for volumes are free; give it a larger store, or add a storage host", h.Name, h.FreeStorage.Short(), h.Storage.Short()))
+		if size, free := h.StorageBytes, h.FreeStorageBytes; h.Status == fsm.HostAlive && size > 0 && scarce(size, free) {
+			what := "local disks are free; give it a larger store"
+			if slices.Contains(h.Classes, api.ClassStorage) {
+				what = "volumes are free; give it a larger store, or add a storage host"
+			}
+			out.Warnings = append(out.Warnings, fmt.Sprintf("%s: %s of %s for %s", h.Name, h.FreeStorage.Short(), h.Storage.Short(), what))
 		}
 	}
 	if lost := v.LostTogether(); len(lost) > 0 {

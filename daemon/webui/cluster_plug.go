@@ -47,7 +47,7 @@ func addGroup(ctx context.Context, v *visit, c api.Reservation, f url.Values) er
 		}
 		return q
 	}
-	g := api.WorkerGroup{Name: typed("name"), Count: number("count"), Appliance: typed("appliance"),
+	g := api.WorkerGroup{Name: typed("name"), Count: number("count"), Appliance: typed("appliance"), Disks: typed("disks"),
 		NodeShape: api.NodeShape{CPUs: number("cpus"), Memory: size("memory"), Disk: size("disk")}}
 	ch := api.Change{AddGroups: []api.WorkerGroup{g}}
 	if len(errs) == 0 {

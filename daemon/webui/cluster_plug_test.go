@@ -21,6 +21,9 @@ func TestGroupAndDataVolumeAreAddedOnTheClustersPage(t *testing.T) {
 	group := url.Values{"name": {"big"}, "count": {"1"}, "cpus": {"2"}, "memory": {"lots"}, "disk": {"8GiB"}, "appliance": {"worker"}}
 	v.post(page(c)+"/group", group).wants(t, "a size, such as 8 GiB", `value="big"`)
 	group.Set("memory", "2GiB")
+	group.Set("disks", "near")
+	v.post(page(c)+"/group", group).wants(t, "shared", "near")
+	group.Del("disks")
 	v.post(page(c)+"/group", group).wants(t, "The group is added.", "Joining: big-0")
 	v.post(page(c)+"/volumes", url.Values{"add": {"results"}, "mount": {"/etc"}}).wants(t, "a new directory")
 	v.post(page(c)+"/volumes", url.Values{"add": {"results"}, "mount": {"/data"}}).wants(t, "data volume results comes", "Give results back")

@@ -225,13 +225,15 @@ bench: build test-images ## speed and memory, each beside a peer or the physical
 bench-rolls: deps build ## what each roll adds to images and boots, and five rolls in one image; as root
 	$(BENCHMARK) $(TAGGED)rooted,scenarios -bench '$(if $(ROLLS),RollsAdd,Rolls)' -benchtime 1x ./test/bench -rolls '$(ROLLS)'
 
-# Hosts are real, and nodes are stand-ins. 100:1000 and 200 quiet hosts need more than two cores and 24 GiB.
-SIZES ?= 25:100,25:1000
-QUIET ?= 10,100
-bench-size: build test-images ## large clusters (SIZES=HOSTS:NODES,…), and many hosts at rest (QUIET=HOSTS,…); as root
+# Hosts are real, and nodes are stand-ins. All of it takes an hour and a quarter.
+SIZES ?= 25:100,25:1000,100:1000
+SPREAD ?= 4,40
+QUIET ?= 20,200
+bench-size: TIMEOUT = 3h
+bench-size: build test-images ## large clusters (SIZES=HOSTS:NODES,…), an image for many hosts (SPREAD=HOSTS,…), and many hosts at rest (QUIET=HOSTS,…); as root
 	$(GO) build -tags=hashicorpmetrics,standin -o build/standin/ ./daemon/vcnd
 	cp build/vcnctl build/vcn-init build/standin/
-	$(BENCHMARK) $(TAGGED)rooted,scenarios -bench '$(if $(SIZES),Size,none)|$(if $(QUIET),Quiet,none)' -benchtime 1x ./test/bench -sizes '$(SIZES)' -quiet '$(QUIET)'
+	$(BENCHMARK) $(TAGGED)rooted,scenarios -bench '$(if $(SIZES),Size,none)|$(if $(SPREAD),Spread,none)|$(if $(QUIET),Quiet,none)' -benchtime 1x ./test/bench -sizes '$(SIZES)' -spread '$(SPREAD)' -quiet '$(QUIET)'
 
 test-bench: test-deps build test-images ## the benchmarks of "make bench", once at their smallest size; as root
 	$(BENCHMARK) -timeout $(TIMEOUT) -short -bench . -benchtime 1x $(BENCH)

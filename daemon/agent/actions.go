@@ -195,6 +195,7 @@ func fetchFrom(ctx context.Context, a *Agent, host string, w fsm.ImageWork) erro
 	if im.Digest != w.Digest {
 		return fmt.Errorf("host %s sent image %s", host, im.Digest)
 	}
+	a.log.Info("image fetched", "digest", im.Digest, "whole", !w.BootOnly, "from", host)
 	return nil
 }
 

@@ -4,6 +4,7 @@ package bench
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"io/fs"
@@ -25,8 +26,8 @@ import (
 )
 
 var (
-	sizes    = flag.String("sizes", "25:100,25:1000", "HOSTS:WORKERS of each run of BenchmarkSize, with commas")
-	quiet    = flag.String("quiet", "10,100", "hosts of each run of BenchmarkQuiet, with commas")
+	sizes    = flag.String("sizes", "25:100,25:1000,100:1000", "HOSTS:WORKERS of each run of BenchmarkSize, with commas")
+	quiet    = flag.String("quiet", "20,200", "hosts of each run of BenchmarkQuiet, with commas")
 	quietFor = flag.Duration("quiet-for", 10*time.Minute, "how long BenchmarkQuiet watches idle hosts, and then busy ones")
 )
 
@@ -41,8 +42,8 @@ type crowd struct {
 	b *testing.B
 }
 
-// newCrowd starts the hosts. Each tenth one is a storage host, and only the first of those has the images.
-func newCrowd(b *testing.B, count int) crowd {
+// newCrowd starts the hosts. Each tenth one is a storage host. All have the images, or only the first of those.
+func newCrowd(b *testing.B, count int, fetchImages bool) crowd {
 	cache, bin := rollPlaces(b)
 	hosts := make([]testbed.HostConfig, count)
 	for i := range hosts {
@@ -56,7 +57,7 @@ func newCrowd(b *testing.B, count int) crowd {
 	check(b, os.RemoveAll(filepath.Join(root, "images")))
 	var t *testbed.Testbed
 	t, err := testbed.New(testbed.Config{Name: "vcns", Dir: filepath.Join(root, "run"), Subnet: bedSubnet + 1, Hosts: hosts, Bin: filepath.Join(bin, "standin"), StandIn: true,
-		OS: api.OSDebian12, ImageCache: filepath.Join(cache, "cache"), Images: filepath.Join(root, "images"), Golden: filepath.Join(cache, "images"),
+		OS: api.OSDebian12, ImageCache: filepath.Join(cache, "cache"), Images: filepath.Join(root, "images"), Golden: filepath.Join(cache, "images"), FetchImages: fetchImages,
 		Pace: func(started int) {
 			if started%20 == 0 || started == count {
 				awaitCalm(b)
@@ -65,7 +66,7 @@ func newCrowd(b *testing.B, count int) crowd {
 		},
 		Configure: func(c *config.Config) { c.LogLevel, c.Storage.Reserve = "info", 1 }})
 	check(b, err)
-	b.Cleanup(func() { check(b, t.Down(context.Background())) })
+	b.Cleanup(func() { check(b, errors.Join(t.Down(context.Background()), os.RemoveAll(root))) })
 	_, err = t.Up(b.Context())
 	check(b, err)
 	awaitCalm(b)
@@ -172,7 +173,7 @@ func BenchmarkSize(b *testing.B) {
 		_, err := fmt.Sscanf(size, "%d:%d", &hosts, &nodes)
 		check(b, err)
 		b.Run(fmt.Sprintf("hosts=%d/nodes=%d", hosts, nodes), func(b *testing.B) {
-			c := newCrowd(b, hosts)
+			c := newCrowd(b, hosts, false)
 			for b.Loop() {
 				c.life(nodes)
 			}
@@ -220,7 +221,7 @@ func BenchmarkQuiet(b *testing.B) {
 		hosts, err := strconv.Atoi(count)
 		check(b, err)
 		b.Run("hosts="+count, func(b *testing.B) {
-			c := newCrowd(b, hosts)
+			c := newCrowd(b, hosts, false)
 			b.Run("idle", c.watch)
 			b.Run("busy", func(b *testing.B) {
 				for range 8 * runtime.NumCPU() {

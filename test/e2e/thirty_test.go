@@ -57,33 +57,36 @@ func TestThirtyWorkers(t *testing.T) {
 	}
 }
 
-// TestAWorkerThatHangsComesLater pulls a worker's cable at its start. The cluster does not wait for it, and vcn
-// restarts it, which puts the cable back.
+// TestAWorkerThatHangsComesLater pulls a worker's cable at its start, and again when vcn has restarted it. The cluster
+// does not wait for it. vcn gives it a new disk, and that start puts the cable back.
 func TestAWorkerThatHangsComesLater(t *testing.T) {
 	alice := newLogin(t)
 	ctl(t, "reserve", "hangs", "--project", "e2e", "--for", "2h", "--rolls", "slurm", "--workers", "2", "--min-workers", "1", "--user", "alice", "--key", alice.key+".pub")
 	releaseLater(t, "hangs")
-	var domain string
-	var carrier *testbed.Host
-	until(t, provisionMax, "compute-1 to start", func(ctx context.Context) (bool, string) {
-		r, err := query[api.Reservation](ctx, "show", "hangs")
-		if err != nil || nodeOf(t, r, "compute-1").State != "booting" {
-			return false, fmt.Sprint(err, nodeStates(r))
-		}
-		domain, carrier = hostops.Mark+"-"+hostops.ShortID(r.ID)+"-compute-1", host(t, nodeOf(t, r, "compute-1").Host)
-		return true, ""
-	})
-	virsh := exec.CommandContext(bounded(t, askMax), "virsh", "-c", "qemu:///system?socket="+carrier.Libvirt(), "qemu-monitor-command", "--hmp", domain, "set_link net0 off")
-	if out, err := virsh.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
+	pullCable := func(after time.Time) {
+		until(t, provisionMax, "compute-1 to start", func(ctx context.Context) (bool, string) {
+			r, err := query[api.Reservation](ctx, "show", "hangs")
+			if err != nil || nodeOf(t, r, "compute-1").State != "booting" || !nodeOf(t, r, "compute-1").Since.After(after) {
+				return false, fmt.Sprint(err, nodeStates(r))
+			}
+			domain, carrier := hostops.Mark+"-"+hostops.ShortID(r.ID)+"-compute-1", host(t, nodeOf(t, r, "compute-1").Host)
+			out, err := exec.CommandContext(ctx, "virsh", "-c", "qemu:///system?socket="+carrier.Libvirt(), "qemu-monitor-command", "--hmp", domain, "set_link net0 off").CombinedOutput()
+			return err == nil, string(out)
+		})
 	}
+	await := func(kind string) time.Time {
+		until(t, provisionMax, kind, func(context.Context) (bool, string) {
+			return count(events(t, "hangs"), kind) > 0, ctl(t, "node", "list", "hangs")
+		})
+		return when(t, events(t, "hangs"), kind)
+	}
+	pullCable(time.Time{})
 	if r := awaitState(t, "hangs", api.StateActive, provisionMax); nodeOf(t, r, "compute-1").State != "booting" {
 		t.Fatalf("the cluster has waited: %s", nodeStates(r))
 	}
-	until(t, provisionMax, "compute-1 to join", func(context.Context) (bool, string) {
-		return count(events(t, "hangs"), "node.joined") > 0, ctl(t, "node", "list", "hangs")
-	})
-	inOrder(t, when(t, events(t, "hangs"), "node.restart"), when(t, events(t, "hangs"), "node.joined"))
+	restarted := await("node.restart")
+	pullCable(restarted)
+	inOrder(t, restarted, await("node.reinstalling"), await("node.joined"))
 	alice.srun(t, must[api.Reservation](t, "show", "hangs"))
 }
 

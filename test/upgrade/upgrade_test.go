@@ -33,6 +33,7 @@ func TestHostsAreUpgradedOneAfterTheOther(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 2*bedMax+clusterMax)
 	defer cancel()
 	w := newWalk(t)
+	w.onDebian12(ctx)
 	old := w.installRelease(ctx)
 	began := time.Now()
 	if _, err := w.bed.Up(ctx); err != nil {

@@ -16,7 +16,6 @@ import (
 
 	"vcn/api"
 	"vcn/hostops"
-	"vcn/test/testbed"
 )
 
 // thirtySpec has half of its workers on local disks. The hosts of the testbed have 40 cores and 40 GiB.

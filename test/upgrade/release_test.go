@@ -66,6 +66,7 @@ func (w *walk) checkout(ctx context.Context) string {
 			w.t.Fatalf("%s: %v: %s", strings.Join(args, " "), err, out)
 		}
 	}
+	w.withoutFSRM(dir)
 	return dir
 }
 

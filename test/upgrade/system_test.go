@@ -14,12 +14,38 @@ import (
 	"vcn/rolls"
 )
 
+var codename12 = "VERSION_CODENAME=" + rolls.Debian12.Codename() + "\n"
+
+func isDebian12() bool {
+	own, _ := os.ReadFile("/etc/os-release")
+	return strings.Contains(string(own), codename12)
+}
+
+// withoutFSRM changes the checkout of a release so that its emulated guests start under the QEMU of Debian 13.
+// See facts.SlowFeatures.
+func (w *walk) withoutFSRM(dir string) {
+	w.t.Helper()
+	if isDebian12() {
+		return
+	}
+	path := filepath.Join(dir, "hostops", "libvirt", "xml.go")
+	source, err := os.ReadFile(path)
+	if err == nil {
+		// Both releases have the first line, and set the other features after it.
+		const mode = "\td.CPU.Mode = \"maximum\"\n"
+		const last = "\tdefer func() { d.CPU.Features = append(d.CPU.Features, libvirtxml.DomainCPUFeature{Policy: \"disable\", Name: \"fsrm\"}) }()\n"
+		err = os.WriteFile(path, []byte(strings.Replace(string(source), mode, mode+last, 1)), 0o644)
+	}
+	if err != nil {
+		w.t.Fatal(err)
+	}
+}
+
 // onDebian12 lets the hosts see the name and the package sources of Debian 12. Releases build images of their
 // host's system, and can do that for no other. "ip netns exec" lays /etc/netns/NAME over /etc.
 func (w *walk) onDebian12(ctx context.Context) {
 	w.t.Helper()
-	codename := "VERSION_CODENAME=" + rolls.Debian12.Codename() + "\n"
-	if own, _ := os.ReadFile("/etc/os-release"); strings.Contains(string(own), codename) {
+	if isDebian12() {
 		return
 	}
 	sources, err := images.Sources(ctx)
@@ -38,7 +64,7 @@ func (w *walk) onDebian12(ctx context.Context) {
 		if err := errors.Join(os.RemoveAll(etc), os.MkdirAll(etc, 0o755), exec.CommandContext(ctx, "cp", "-a", "/etc/apt", etc).Run(),
 			os.RemoveAll(filepath.Join(etc, "apt", "sources.list.d")), os.Mkdir(filepath.Join(etc, "apt", "sources.list.d"), 0o755),
 			os.RemoveAll(filepath.Join(etc, "apt", "sources.list")), os.WriteFile(filepath.Join(etc, "apt", "sources.list"), []byte(list), 0o644),
-			os.WriteFile(filepath.Join(etc, "os-release"), []byte("ID=debian\nVERSION_ID=\"12\"\n"+codename), 0o644)); err != nil {
+			os.WriteFile(filepath.Join(etc, "os-release"), []byte("ID=debian\nVERSION_ID=\"12\"\n"+codename12), 0o644)); err != nil {
 			w.t.Fatal(err)
 		}
 	}

@@ -115,7 +115,7 @@ demo-images: deps build/vcn-golden
 	@build/vcn-golden -cache $(DEMO_DIR) slurm
 
 # A demo that runs needs its program to be ended, also after "make clean".
-DEMO_IS_THERE = [ -e $(DEMO_DIR)/run ] || ls /run/netns/vcndemo-* >/dev/null 2>&1
+DEMO_IS_THERE = [ -e $(DEMO_DIR)/run ] || [ -e $(DEMO_DIR)/forwarder.pid ] || ls /run/netns/vcndemo-* >/dev/null 2>&1
 DEMO_BUILD = if [ ! -x build/vcn-demo ]; then mkdir -p build && $(GO) build -o build/vcn-demo ./test/demo; fi
 
 demo-stop: ## end the demo; leaves nothing but its cache in .demo

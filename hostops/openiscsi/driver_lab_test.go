@@ -110,7 +110,7 @@ func TestLabSecretIsShownToNobody(t *testing.T) {
 		}
 	}()
 	l.attach(d)
-	for _, pattern := range []string{"/sys/class/iscsi_session/*/password", records() + "/nodes/*/*/*"} {
+	for _, pattern := range []string{"/sys/class/iscsi_session/*/password", recordsDir() + "/nodes/*/*/*"} {
 		nobody := exec.Command("sh", "-c", "cat "+pattern)
 		nobody.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: 65534, Gid: 65534}}
 		if out, err := nobody.CombinedOutput(); strings.Contains(string(out), secret) || err == nil {
@@ -124,7 +124,7 @@ func TestLabSecretIsShownToNobody(t *testing.T) {
 	if s := <-found; s != "" {
 		t.Errorf("the secret is in the process list:\n%s", s)
 	}
-	if out, err := exec.Command("grep", "-rl", secret, records()).Output(); err == nil {
+	if out, err := exec.Command("grep", "-rl", secret, recordsDir()).Output(); err == nil {
 		t.Errorf("the secret is still kept: %s", out)
 	}
 }
@@ -414,7 +414,7 @@ func TestLabStaleSessionsOfADeadDaemonAreFound(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if out := tool(t, "sh", "-c", "cd "+records()+" && ls -A nodes && (ls -A | grep vcn-record || true)"); out != "" {
+	if out := tool(t, "sh", "-c", "cd "+recordsDir()+" && ls -A nodes && (ls -A | grep vcn-record || true)"); out != "" {
 		t.Errorf("left in the records: %s", out)
 	}
 }
@@ -491,8 +491,8 @@ func TestLabHostKeepsItsHandsOff(t *testing.T) {
 	}
 }
 
-// records returns where open-iscsi has its records. Debian 13 has moved them.
-func records() string {
+// recordsDir returns where open-iscsi has its records. Debian 13 has moved them.
+func recordsDir() string {
 	if _, err := os.Stat("/var/lib/iscsi"); err == nil {
 		return "/var/lib/iscsi"
 	}

@@ -191,7 +191,7 @@ func (t *tx) nodeState(r *Reservation, n *Node) (state, message string) {
 	if o, ok := t.object(n.Host, KindNode, nodeID(r.ID, n.Name)); ok && o.Generation == n.Generation {
 		switch o.State {
 		case ObjWaiting:
-			if t.rules >= formatThirdRelease {
+			if t.rules >= formatThirdRelease && !strings.HasPrefix(o.Message, "volume ") { // of that the state knows better
 				waitsFor = o.Message
 			}
 		case ObjReady:

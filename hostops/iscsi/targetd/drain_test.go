@@ -92,9 +92,9 @@ func TestDrainGivenUp(t *testing.T) {
 func drainGivenUp(t *testing.T, r *rig) {
 	path := r.volume(1 << 20)
 	e := r.publish(testExport("stuck", path, 1))
+	k := r.login(e) // sends commands of its own, which LIO counts as it counts the write
 	release, entered := r.hold(path)
 	defer release()
-	k := r.login(e)
 	go func() { _, _ = k.Write(0, make([]byte, 4096)) }()
 	<-entered
 	soon := 100 * time.Millisecond

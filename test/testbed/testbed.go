@@ -269,10 +269,10 @@ func (t *Testbed) startDaemons(ctx context.Context) (string, error) {
 	return token, t.waitFormed(ctx)
 }
 
-// login makes vcnctl's context: every host's address and the operator's token.
+// login makes vcnctl's context: the addresses of the first hosts and the operator's token.
 func (t *Testbed) login(ctx context.Context, token string) error {
 	args := []string{"context", "add", t.cfg.Name, "--token", token}
-	for _, h := range t.Hosts {
+	for _, h := range t.Hosts[:min(len(t.Hosts), 100)] { // vcnctl takes no more
 		args = append(args, "--host", "https://"+h.API())
 	}
 	deadline := time.Now().Add(2 * time.Minute)

@@ -228,7 +228,7 @@ bench-rolls: deps build ## what each roll adds to images and boots, and five rol
 # Hosts are real, and nodes are stand-ins. All of it takes an hour and a quarter.
 SIZES ?= 25:100,25:1000,100:1000
 SPREAD ?= 4,40
-QUIET ?= 20,200
+QUIET ?= 10,100
 bench-size: TIMEOUT = 3h
 bench-size: build test-images ## large clusters (SIZES=HOSTS:NODES,…), an image for many hosts (SPREAD=HOSTS,…), and many hosts at rest (QUIET=HOSTS,…); as root
 	$(GO) build -tags=hashicorpmetrics,standin -o build/standin/ ./daemon/vcnd

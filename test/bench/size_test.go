@@ -27,7 +27,7 @@ import (
 
 var (
 	sizes    = flag.String("sizes", "25:100,25:1000,100:1000", "HOSTS:WORKERS of each run of BenchmarkSize, with commas")
-	quiet    = flag.String("quiet", "20,200", "hosts of each run of BenchmarkQuiet, with commas")
+	quiet    = flag.String("quiet", "10,100", "hosts of each run of BenchmarkQuiet, with commas")
 	quietFor = flag.Duration("quiet-for", 10*time.Minute, "how long BenchmarkQuiet watches idle hosts, and then busy ones")
 )
 

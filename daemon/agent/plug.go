@@ -108,8 +108,13 @@ func (a *Agent) growDisks(ctx context.Context, n fsm.NodeWork, c fsm.ClusterWork
 		if err == nil && d.ISCSI != nil && a.cfg.Initiators != nil {
 			_, err = a.cfg.Initiators.Attach(ctx, *d.ISCSI) // the kernel reads the size again
 		}
-		if err == nil {
-			err = a.cfg.Domains.Grow(ctx, n.Reservation, n.Node, n.Generation, m.Volume, m.SizeBytes)
+		// A session in use is busy after its storage host has got another address. That matters only if this disk must grow.
+		if err == nil || errors.Is(err, hostops.ErrBusy) {
+			if grow := a.cfg.Domains.Grow(ctx, n.Reservation, n.Node, n.Generation, m.Volume, m.SizeBytes); grow != nil {
+				err = errors.Join(err, grow)
+			} else {
+				err = nil
+			}
 		}
 		if err != nil {
 			failed = errors.Join(failed, fmt.Errorf("grow volume %s: %w", m.Name, err))

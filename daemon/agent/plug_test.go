@@ -75,6 +75,25 @@ func TestDisksComeGrowAndGoWhileTheNodeRuns(t *testing.T) {
 	}
 }
 
+func TestSessionThatCannotBeRenewedHoldsUpNoDiskThatIsLargeEnough(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRemoteRig(t)
+		r.start()
+		defer r.end()
+		r.peer.set(r.mounting(1, 1<<30))
+		r.await("the node to be ready", r.ready)
+		r.host.Fail("Initiators.Attach", -1, hostops.ErrBusy)
+		as := r.mounting(2, 1<<30)
+		as.Clusters["res-1"].Mounts[0].SizeBytes *= 2
+		grown := r.calls("Domains.Grow")
+		r.peer.set(as)
+		time.Sleep(10 * time.Minute)
+		if n, node := r.calls("Domains.Grow")-grown, r.peer.last(fsm.KindNode); n != 2 || node.Config != "" {
+			t.Errorf("two disks were told their sizes %d times, and the node is %+v", n, node)
+		}
+	})
+}
+
 func TestNodeGetsItsDisksBeforeItsMemoryIsOffered(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRemoteRig(t)

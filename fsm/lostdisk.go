@@ -54,6 +54,9 @@ func (t *tx) replaceDisk(r *Reservation, n *Node, m NodeMove) error {
 	n.Sit(seat)
 	n.Stays = ""
 	t.swapDisk(r, n, v)
+	if n.Role == api.RoleWorker && n.Power.Off { // it does not come back, so no other worker may wait for that
+		n.Renewed = false
+	}
 	n.State, n.Since, n.Message = NodeVolume, t.now, ""
 	t.event(r.ID, m.Host, "node.reinstalling", "%s of %s gets a new disk on host %s: %s", n.Name, r.Name, t.locationName(n.Location()), why)
 	return nil

@@ -188,6 +188,28 @@ func TestWorkerWithALocalDiskGetsANewOneWhenItLeavesItsHost(t *testing.T) {
 	}
 }
 
+func TestStoppedWorkerThatLeavesItsLocalDiskIsNotWaitedFor(t *testing.T) {
+	lead(t, controltest.Options{Hosts: 5}, func(t *testing.T, r *controltest.Rig) {
+		spec := controltest.Spec("lab", 5)
+		spec.Workers[0].Disks = api.DisksLocal
+		id := reserve(t, r, spec).ID
+		settle(r, 5)
+		res := get(t, r, id)
+		was := res.Nodes[slices.IndexFunc(res.Nodes, func(n fsm.Node) bool { return n.Host != res.Nodes[0].Host && n.Host != res.Nodes[0].Storage })]
+		if err := r.Control.Drain(t.Context(), caller.Caller{Name: "op"}, was.Host, api.DrainRequest{Reason: "new memory"}); err != nil {
+			t.Fatal(err)
+		}
+		passes(20 * time.Second) // the stop meets it on its way
+		if _, err := r.Control.Power(t.Context(), caller.Caller{Name: "op"}, id, power(api.PowerStop, was.Name)); err != nil {
+			t.Fatal(err)
+		}
+		settle(r, 10)
+		if now := nodeOf(get(t, r, id), was.Name); now.Volume == was.Volume || now.State != fsm.NodeStopped || now.Renews() {
+			t.Errorf("%s is %+v", was.Name, now)
+		}
+	})
+}
+
 func TestDryRunWarnsOfAFrontendThatIsTooSmall(t *testing.T) {
 	r := controltest.New(t, controltest.Options{Hosts: 4, CPUs: 64})
 	spec := controltest.Spec("farm", 33)

@@ -104,23 +104,26 @@ func (a *Agent) growDisks(ctx context.Context, n fsm.NodeWork, c fsm.ClusterWork
 		if i < 0 || m.SizeBytes == 0 {
 			continue
 		}
-		d, err := diskOf(n.Data[i], seen{}, a.cfg.HostID)
-		if err == nil && d.ISCSI != nil && a.cfg.Initiators != nil {
-			_, err = a.cfg.Initiators.Attach(ctx, *d.ISCSI) // the kernel reads the size again
-		}
-		// A session in use is busy after its storage host has got another address. That matters only if this disk must grow.
-		if err == nil || errors.Is(err, hostops.ErrBusy) {
-			if grow := a.cfg.Domains.Grow(ctx, n.Reservation, n.Node, n.Generation, m.Volume, m.SizeBytes); grow != nil {
-				err = errors.Join(err, grow)
-			} else {
-				err = nil
-			}
-		}
-		if err != nil {
+		if err := a.growDisk(ctx, n, n.Data[i], m.SizeBytes); err != nil {
 			failed = errors.Join(failed, fmt.Errorf("grow volume %s: %w", m.Name, err))
 		}
 	}
 	return failed
+}
+
+func (a *Agent) growDisk(ctx context.Context, n fsm.NodeWork, w fsm.DiskWork, sizeBytes int64) error {
+	d, err := diskOf(w, seen{}, a.cfg.HostID)
+	if err == nil && d.ISCSI != nil && a.cfg.Initiators != nil {
+		_, err = a.cfg.Initiators.Attach(ctx, *d.ISCSI) // the kernel reads the size again
+	}
+	// A session in use is busy after its storage host has got another address. That matters only if this disk must grow.
+	if err != nil && !errors.Is(err, hostops.ErrBusy) {
+		return err
+	}
+	if grow := a.cfg.Domains.Grow(ctx, n.Reservation, n.Node, n.Generation, w.Volume, sizeBytes); grow != nil {
+		return errors.Join(err, grow)
+	}
+	return nil
 }
 
 func (a *Agent) unplugDisks(ctx context.Context, n fsm.NodeWork, s seen) (failed error) {

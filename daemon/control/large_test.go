@@ -153,6 +153,17 @@ func TestLargeClusterIsReadyWithMinWorkersAndTellsOnlyTheExceptions(t *testing.T
 	})
 }
 
+// localWorker starts a cluster whose workers have local disks. It returns a worker on a host that the frontend does not need.
+func localWorker(t *testing.T, r *controltest.Rig) (id string, worker fsm.Node) {
+	t.Helper()
+	spec := controltest.Spec("lab", 5)
+	spec.Workers[0].Disks = api.DisksLocal
+	id = reserve(t, r, spec).ID
+	settle(r, 5)
+	res := get(t, r, id)
+	return id, res.Nodes[slices.IndexFunc(res.Nodes, func(n fsm.Node) bool { return n.Host != res.Nodes[0].Host && n.Host != res.Nodes[0].Storage })]
+}
+
 func TestWorkerWithALocalDiskGetsANewOneWhenItLeavesItsHost(t *testing.T) {
 	for how, leave := range map[string]func(*testing.T, *controltest.Rig, string){
 		"lost": func(_ *testing.T, r *controltest.Rig, host string) { r.Gossip.Set(host, "dead") },
@@ -163,16 +174,11 @@ func TestWorkerWithALocalDiskGetsANewOneWhenItLeavesItsHost(t *testing.T) {
 		},
 	} {
 		lead(t, controltest.Options{Hosts: 5}, func(t *testing.T, r *controltest.Rig) {
-			spec := controltest.Spec("lab", 5)
-			spec.Workers[0].Disks = api.DisksLocal
-			id := reserve(t, r, spec).ID
-			settle(r, 5)
-			res := get(t, r, id)
-			was := res.Nodes[slices.IndexFunc(res.Nodes, func(n fsm.Node) bool { return n.Host != res.Nodes[0].Host && n.Host != res.Nodes[0].Storage })]
+			id, was := localWorker(t, r)
 			leave(t, r, was.Host)
 			passes(20 * time.Second)
 			settle(r, 10)
-			res = get(t, r, id)
+			res := get(t, r, id)
 			if now := nodeOf(res, was.Name); now.Host == was.Host || now.Volume == was.Volume || now.State != fsm.NodeReady || len(res.Conditions) > 0 {
 				t.Errorf("%s: %s is %+v, and its cluster %+v", how, was.Name, now, res.Conditions)
 			}
@@ -190,12 +196,7 @@ func TestWorkerWithALocalDiskGetsANewOneWhenItLeavesItsHost(t *testing.T) {
 
 func TestStoppedWorkerThatLeavesItsLocalDiskIsNotWaitedFor(t *testing.T) {
 	lead(t, controltest.Options{Hosts: 5}, func(t *testing.T, r *controltest.Rig) {
-		spec := controltest.Spec("lab", 5)
-		spec.Workers[0].Disks = api.DisksLocal
-		id := reserve(t, r, spec).ID
-		settle(r, 5)
-		res := get(t, r, id)
-		was := res.Nodes[slices.IndexFunc(res.Nodes, func(n fsm.Node) bool { return n.Host != res.Nodes[0].Host && n.Host != res.Nodes[0].Storage })]
+		id, was := localWorker(t, r)
 		if err := r.Control.Drain(t.Context(), caller.Caller{Name: "op"}, was.Host, api.DrainRequest{Reason: "new memory"}); err != nil {
 			t.Fatal(err)
 		}

@@ -31,7 +31,7 @@ APIDIFF = golang.org/x/exp/cmd/apidiff@v0.0.0-20261121134650-e1094eeca1b5
 # Tests that need no root have one that is always the same, or Go would not know them again.
 TIMEOUT ?= 80m
 # All tests compile together with these.
-ALL_TAGS = hashicorpmetrics,standin,rooted,scenarios,lab,labguest,labinstall,clients
+ALL_TAGS = hashicorpmetrics,standin,rooted,scenarios,lab,labguest,labinstall,labdevices,clients
 UNIT_PKGS = ./...
 # Those that have tests as root.
 ROOTED_PKGS = $(call packages-with,^//go:build rooted)
@@ -176,11 +176,11 @@ SCENARIOS ?= TestDebian13|TestOwnImage|TestFarm|TestClass|TestCourse|TestApplian
 scenarios: TIMEOUT = 4h
 scenarios: build test-images ## the farm, the class, a course in a browser, a cluster of several appliances, an imported image, each roll on each system, and large clusters, with real guests; not a part of "make test"; as root
 	$(TEST) $(TAGGED)rooted,scenarios -run '$(SCENARIOS)' -v ./test/e2e
-	$(TEST) $(TAGGED)rooted,scenarios -run 'TestDebiansFullKernel|OfAThousand' -v ./hostops/images
+	$(TEST) $(TAGGED)rooted,scenarios -run 'TestDebiansFullKernel|TestNVIDIA|OfAThousand' -v ./hostops/images
 	$(TEST) $(TAGGED)scenarios -run TestListsSuitEverybody ./daemon/webui
 
 test-long: WORLDS = 10000
-test-long: test-world scenarios lab-guest lab-live lab-install upgrade-first test-clients ## all tests that are no part of "make test"; as root
+test-long: test-world scenarios lab-guest lab-live lab-install lab-devices upgrade-first test-clients ## all tests that are no part of "make test"; as root
 
 test-clients: clients ## vcnctl for Windows under wine, and for arm64 under qemu-user
 	@deploy/install-deps clients
@@ -203,6 +203,9 @@ lab-guest: build build/vcn-lab ## a reserved cluster on two such hosts, one of D
 lab-live: build build/vcn-lab ## the same with Debian 13 on both, so that a node migrates live; not a part of "make test"; as root
 	$(TEST) $(TAGGED)labguest -run TestLabGuest -v ./test/labguest -b debian-13
 
+lab-devices: build build/vcn-lab ## two projects get the same devices through VFIO, one after the other; not a part of "make test"; as root
+	$(TEST) $(TAGGED)labguest,labdevices -run TestLabDevices -v ./test/labguest
+
 # The image of hosts takes minutes to build, and a machine as long to boot twice: more than CI has.
 lab-install: build build/vcn-lab ## the same, and the second host installs itself over the network; not a part of "make test"; as root
 	$(TEST) $(TAGGED)labguest,labinstall -v ./test/labguest -installs
@@ -224,6 +227,10 @@ bench: build test-images ## speed and memory, each beside a peer or the physical
 # They build some thirty images, and boot two clusters for each roll. ROLLS=slurm,oar measures only those.
 bench-rolls: deps build ## what each roll adds to images and boots, and five rolls in one image; as root
 	$(BENCHMARK) $(TAGGED)rooted,scenarios -bench '$(if $(ROLLS),RollsAdd,Rolls)' -benchtime 1x ./test/bench -rolls '$(ROLLS)'
+
+DIR ?= /var/tmp
+bench-node: ## processor, memory, disk and network of a worker beside those of this host (PEER=ADDRESS DIR=… FLAGS=…); on a host of your own
+	@test/bench/node '$(PEER)' '$(DIR)' $(FLAGS)
 
 # Hosts are real, and nodes are stand-ins. All of it takes an hour and a quarter.
 SIZES ?= 25:100,25:1000,100:1000

@@ -87,7 +87,7 @@ func TestEnumsNameEveryValue(t *testing.T) {
 // Everything that the calendar's routes answer survives JSON.
 func TestCalendarAnswersRoundTrip(t *testing.T) {
 	now := time.Date(2026, 11, 23, 8, 0, 0, 5, time.UTC)
-	shape := NodeShape{2, GiB, 4 * GiB}
+	shape := NodeShape{CPUs: 2, Memory: GiB, Disk: 4 * GiB}
 	r := Reservation{ID: "1", State: StateParked, Early: new(int64(-3)), Wait: &Wait{now, now, 1, 2, "m"}, ParkedUntil: &now,
 		Change: &PendingChange{[]string{"a-1"}, []string{"a-2"}, &now, "m"}, Zone: "Europe/Berlin", Series: "s", Nodes: []Node{}, Rolls: []string{}, Spec: good(t)}
 	for _, in := range []any{

@@ -46,6 +46,7 @@ type Approval struct {
 	End         time.Time     `json:"end"`
 	Workers     int           `json:"workers"`
 	Shape       NodeShape     `json:"shape" doc:"of the first worker group"`
+	Devices     Devices       `json:"devices,omitempty" doc:"of each worker of that group"`
 	Held        bool          `json:"held" doc:"the hosts are kept free for it; if not, it needs room when it is approved"`
 	Created     time.Time     `json:"created"`
 	Expires     time.Time     `json:"expires" doc:"when it expires, unless it is decided before"`

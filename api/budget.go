@@ -36,7 +36,7 @@ var (
 
 // Budget is how many hours of a resource may be spent in each period.
 type Budget struct {
-	Resource string `json:"resource,omitempty" doc:"cores, memory, storage or clusters; default: cores"`
+	Resource string `json:"resource,omitempty" doc:"cores, memory, storage, clusters or device:POOL; default: cores"`
 	Hours    int64  `json:"hours" doc:"of memory and storage: GiB hours"`
 	Per      string `json:"per" doc:"day, week, month, quarter or year, in UTC"`
 }
@@ -85,8 +85,19 @@ func (b Budget) String() string {
 // Of returns the budget's resource.
 func (b Budget) Of() string { return cmp.Or(b.Resource, BudgetCores) }
 
+// Pool returns the pool of a budget of devices. It is empty for any other.
+func (b Budget) Pool() string {
+	if pool, ok := strings.CutPrefix(b.Resource, devicePrefix); ok {
+		return pool
+	}
+	return ""
+}
+
 // Unit returns the words after a number of the budget's hours, such as "core hours".
 func (b Budget) Unit() string {
+	if pool := b.Pool(); pool != "" {
+		return "hours of " + pool
+	}
 	if of := b.Of(); of == BudgetMemory || of == BudgetStorage {
 		return "GiB hours of " + of
 	}
@@ -120,8 +131,8 @@ func ValidateBudgets(list []Budget) []FieldError {
 }
 
 func (b Budget) validate(c *checker, at string) {
-	if !slices.Contains(budgetResources, b.Of()) {
-		c.bad(at+".resource", b.Resource, "one of the resources "+strings.Join(budgetResources, ", "))
+	if !slices.Contains(budgetResources, b.Of()) && !ValidPoolName(b.Pool()) {
+		c.bad(at+".resource", b.Resource, "one of the resources "+strings.Join(budgetResources, ", ")+", or a pool such as device:a100")
 	}
 	if b.Hours < 0 || b.Hours > BudgetHoursMax {
 		c.bad(at+".hours", strconv.FormatInt(b.Hours, 10), fmt.Sprintf("0 to %d hours", BudgetHoursMax))

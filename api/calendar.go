@@ -39,6 +39,7 @@ type Offer struct {
 	Workers int         `json:"workers"`
 	Shape   NodeShape   `json:"shape" doc:"of the first worker group"`
 	Expires *time.Time  `json:"expires,omitempty" doc:"until when it is held"`
+	Devices Devices     `json:"devices,omitempty" doc:"of each worker of the first group"`
 }
 
 // OfferPart is one slot of an offer.
@@ -213,6 +214,7 @@ type CalendarHost struct {
 	StorageBytes int64          `json:"storageBytes"`
 	Unusable     string         `json:"unusable,omitempty" doc:"why nothing new goes there"`
 	Spans        []CalendarSpan `json:"spans"`
+	Devices      Devices        `json:"devices,omitempty" doc:"those in service, by pool"`
 }
 
 // CalendarSpan is what one reservation holds of a host. Of others' reservations
@@ -230,6 +232,7 @@ type CalendarSpan struct {
 	Storage      Quantity  `json:"storage"`
 	MemoryBytes  int64     `json:"memoryBytes"`
 	StorageBytes int64     `json:"storageBytes"`
+	Devices      Devices   `json:"devices,omitempty"`
 }
 
 // CalendarSlot is one reservation's slot.
@@ -283,4 +286,6 @@ type Policy struct {
 	DataBytes   Quantity `json:"dataBytes" required:"false" doc:"data volumes of one project; 0: unlimited"`
 	FreshImages string   `json:"freshImages,omitempty" doc:"age at which images that clusters use are built anew, 1d-1y; 0s: never, the default"`
 	OS          string   `json:"os,omitempty" doc:"operating system of new clusters that name none: debian-13, or debian-12 on sites that an earlier release has made"`
+
+	Limits NodeLimits `json:"limits,omitzero" doc:"rates of each new node that names none"`
 }

@@ -181,10 +181,10 @@ func (c Change) leavers(k *checker) {
 // partOfShape checks the parts of a shape that are given.
 func (c *checker) partOfShape(at string, n NodeShape) {
 	if n == (NodeShape{}) {
-		c.bad(at, "", "cpus, memory or disk")
+		c.bad(at, "", "cpus, memory, disk or limits")
 		return
 	}
-	c.shape(at, n.over(NodeShape{1, MemoryMin, DiskMin}))
+	c.shape(at, n.or(NodeShape{CPUs: 1, Memory: MemoryMin, Disk: DiskMin}))
 }
 
 // GroupOf is the worker group of a node name, or nothing.
@@ -213,7 +213,7 @@ func (c Change) Apply(spec Spec) (Spec, []FieldError) {
 		spec.Slot.Zone = *c.Zone
 	}
 	if c.Frontend != nil {
-		spec.Frontend = c.Frontend.over(spec.Frontend)
+		spec.Frontend = c.Frontend.or(spec.Frontend)
 	}
 	serves := func(g WorkerGroup) bool { return g.Appliance == DataAppliance }
 	served := slices.ContainsFunc(spec.Workers, serves)
@@ -306,7 +306,7 @@ func (c Change) applyGroups(k *checker, groups []WorkerGroup) []WorkerGroup {
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.Shapes)) {
 		if g, ok := at[name]; ok {
-			groups[g].NodeShape = c.Shapes[name].over(groups[g].NodeShape)
+			groups[g].NodeShape = c.Shapes[name].or(groups[g].NodeShape)
 		} else {
 			k.bad("shapes."+name, "", known)
 		}

@@ -24,8 +24,8 @@ func (r Reservation) ChangeTo(spec Spec) (Change, []FieldError) {
 		c.Title = &spec.Title
 	}
 	r.changeSlot(&c, spec.Slot)
-	if spec.Frontend = spec.Frontend.or(now.Frontend.keptDefaults()).or(spec.DefaultFrontend()); spec.Frontend != now.Frontend {
-		c.Frontend = new(spec.Frontend.unlike(now.Frontend))
+	if shape := spec.Frontend.or(now.Frontend.keptDefaults()).or(spec.DefaultFrontend()).unlike(now.Frontend); shape != (NodeShape{}) {
+		c.Frontend = &shape
 	}
 	changeGroups(&c, &k, now.Workers, spec.Workers)
 	changeVolumes(&c, &k, now.Volumes, spec.Volumes)
@@ -74,6 +74,9 @@ func (k *checker) unchangeable(now, spec Spec) {
 	}
 	if spec.MinWorkers != now.MinWorkers {
 		k.bad("minWorkers", fmt.Sprint(spec.MinWorkers), fmt.Sprint(now.MinWorkers)+", as when it was booked")
+	}
+	if spec.Placement != now.Placement {
+		k.bad("placement", cmp.Or(spec.Placement, PlacementSpread), cmp.Or(now.Placement, PlacementSpread)+", as when it was booked")
 	}
 	if spec.KeepAddress != now.KeepAddress {
 		k.bad("keepAddress", fmt.Sprint(spec.KeepAddress), fmt.Sprint(now.KeepAddress)+", as when it was booked")
@@ -152,6 +155,7 @@ func (n NodeShape) unlike(other NodeShape) NodeShape {
 	if n.Disk == other.Disk {
 		n.Disk = 0
 	}
+	n.Limits = n.Limits.unlike(other.Limits)
 	return n
 }
 
@@ -189,6 +193,7 @@ func changeGroups(c *Change, k *checker, now, wanted []WorkerGroup) {
 		if g.Disks != now[j].Disks {
 			k.bad(fmt.Sprintf("workers[%d].disks", i), cmp.Or(g.Disks, DisksShared), cmp.Or(now[j].Disks, DisksShared)+", which cannot be changed")
 		}
+		k.sameHardware(fmt.Sprintf("workers[%d]", i), now[j], g)
 		if g.Count != now[j].Count {
 			c.Workers[g.Name] = g.Count
 		}
@@ -201,6 +206,20 @@ func changeGroups(c *Change, k *checker, now, wanted []WorkerGroup) {
 	}
 	if len(c.Shapes) == 0 {
 		c.Shapes = nil
+	}
+}
+
+// sameHardware names what a group cannot change of its hosts' hardware.
+func (k *checker) sameHardware(at string, now, g WorkerGroup) {
+	const fixed = ", which cannot be changed: add another group"
+	if g.Devices != now.Devices {
+		k.bad(at+".devices", g.Devices.Text(), cmp.Or(now.Devices.Text(), "none")+fixed)
+	}
+	if g.Needs != now.Needs {
+		k.bad(at+".needs", string(g.Needs), cmp.Or(string(now.Needs), "none")+fixed)
+	}
+	if g.Dedicated != now.Dedicated {
+		k.bad(at+".dedicated", fmt.Sprint(g.Dedicated), fmt.Sprint(now.Dedicated)+fixed)
 	}
 }
 

@@ -3,6 +3,7 @@ package api
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -103,6 +104,8 @@ type LedgerSum struct {
 	CPUSeconds       int64 `json:"cpuSeconds"`
 	MemoryMiBSeconds int64 `json:"memoryMiBSeconds"`
 	DiskMiBSeconds   int64 `json:"diskMiBSeconds"`
+
+	DeviceSeconds map[string]int64 `json:"deviceSeconds,omitempty" doc:"by pool"`
 }
 
 // Hours returns the sum in hours of nodes, of cores, and of GiB.
@@ -141,6 +144,20 @@ func (r LedgerReport) Labels(row LedgerRow) (heads, texts []string) {
 		}
 	}
 	return heads, texts
+}
+
+// Pools returns the pools of which the report has hours, sorted.
+func (r LedgerReport) Pools() []string { return slices.Sorted(maps.Keys(r.Total.Booked.DeviceSeconds)) }
+
+// DeviceHours returns the hours of a pool's devices.
+func (s LedgerSum) DeviceHours(pool string) float64 { return float64(s.DeviceSeconds[pool]) / 3600 }
+
+// DeviceFigures returns for people the hours of each pool, booked and ran.
+func (t LedgerTally) DeviceFigures(pools []string) (out []string) {
+	for _, pool := range pools {
+		out = append(out, fmt.Sprintf("%.1f", t.Booked.DeviceHours(pool)), fmt.Sprintf("%.1f", t.Ran.DeviceHours(pool)))
+	}
+	return out
 }
 
 // Figures returns hours for people: of cores booked, ran and refunded; then of nodes, of GiB of memory

@@ -29,6 +29,8 @@ func (l Limits) Validate() []FieldError {
 // changes nothing, and Unlimited removes a limit.
 type LimitsText struct {
 	Cores, Memory, Storage, Clusters, Longest, Ahead string
+	// Devices replaces the limits of all pools.
+	Devices string
 	// Period names the period that the amounts are for; empty: all other times.
 	Period, From, Until string
 	RemovePeriod        string
@@ -40,10 +42,10 @@ type LimitsText struct {
 func (l Limits) Text() LimitsText {
 	q := l.Quota
 	t := LimitsText{Cores: limitText(q.Cores, strconv.Itoa), Memory: limitText(q.Memory, Quantity.String), Storage: limitText(q.Storage, Quantity.String),
-		Clusters: limitText(q.Clusters, strconv.Itoa), Longest: q.Longest, Ahead: q.Ahead}
-	for _, length := range []*string{&t.Longest, &t.Ahead} {
-		if *length == "" {
-			*length = Unlimited
+		Clusters: limitText(q.Clusters, strconv.Itoa), Longest: q.Longest, Ahead: q.Ahead, Devices: string(q.Devices)}
+	for _, text := range []*string{&t.Longest, &t.Ahead, &t.Devices} {
+		if *text == "" {
+			*text = Unlimited
 		}
 	}
 	for _, b := range l.Budgets {
@@ -77,6 +79,9 @@ func (p QuotaPeriod) Summary() string {
 	if p.Clusters != nil {
 		parts = append(parts, fmt.Sprintf("%d clusters", *p.Clusters))
 	}
+	if p.Devices != "" {
+		parts = append(parts, p.Devices.Text())
+	}
 	return strings.Join(parts, ", ")
 }
 
@@ -92,10 +97,10 @@ func (l Limits) With(t LimitsText) (Limits, []FieldError) {
 			c.bad("remove-period", t.RemovePeriod, "the name of one of the quota's periods")
 		}
 	}
-	cores, memory, storage, clusters := &q.Cores, &q.Memory, &q.Storage, &q.Clusters
+	cores, memory, storage, clusters, devices := &q.Cores, &q.Memory, &q.Storage, &q.Clusters, &q.Devices
 	if t.Period != "" {
 		p := q.periodNamed(t)
-		cores, memory, storage, clusters = &p.Cores, &p.Memory, &p.Storage, &p.Clusters
+		cores, memory, storage, clusters, devices = &p.Cores, &p.Memory, &p.Storage, &p.Clusters, &p.Devices
 	} else if t.From != "" || t.Until != "" {
 		c.bad("period", "", "the name of the period that from and until are for")
 	}
@@ -103,6 +108,7 @@ func (l Limits) With(t LimitsText) (Limits, []FieldError) {
 	setLimit(&c, "memory", t.Memory, memory, ParseQuantity, "a size, such as 256GiB")
 	setLimit(&c, "storage", t.Storage, storage, ParseQuantity, "a size, such as 2TiB")
 	setLimit(&c, "clusters", t.Clusters, clusters, strconv.Atoi, "a whole number")
+	c.setDevices(t.Devices, devices)
 	c.setLength("longest", t.Longest, t.Period, &q.Longest)
 	c.setLength("ahead", t.Ahead, t.Period, &q.Ahead)
 	if t.Budgets != nil {
@@ -148,6 +154,18 @@ func setLimit[T any](c *checker, field, text string, limit **T, parse func(strin
 		c.bad(field, text, want+", or "+Unlimited)
 	default:
 		*limit = &value
+	}
+}
+
+func (c *checker) setDevices(text string, limits *Devices) {
+	switch d, err := ParseDevices(text); {
+	case text == "":
+	case text == Unlimited:
+		*limits = ""
+	case err != nil || strings.Count(text, "=") != strings.Count(string(d), "="):
+		c.bad("devices", text, "pools with numbers, such as a100=4,h100=0, or "+Unlimited)
+	default:
+		*limits = d
 	}
 }
 

@@ -20,7 +20,7 @@ const (
 type Overview struct {
 	From     time.Time      `json:"from"`
 	Until    time.Time      `json:"until"`
-	Rows     []OverviewRow  `json:"rows" doc:"one for each class, or for each host by name"`
+	Rows     []OverviewRow  `json:"rows" doc:"one for each class and for each pool of devices, or for each host by name"`
 	RowsMore int            `json:"rowsMore,omitempty" doc:"hosts that follow; see skip"`
 	Slots    []CalendarSlot `json:"slots" doc:"reservations that the asker may see, by start"`
 	// Maintenance is not of all hosts where rows are of hosts.
@@ -39,6 +39,7 @@ type OverviewRow struct {
 	StorageBytes int64          `json:"storageBytes"`
 	Unusable     string         `json:"unusable,omitempty" doc:"why nothing new goes to this host"`
 	Steps        []OverviewStep `json:"steps"`
+	Devices      int            `json:"devices,omitempty" doc:"of a pool's row, which is named device:POOL: those in service"`
 }
 
 // OverviewStep has the free amounts of one step: those that the same hosts have free for the whole
@@ -51,6 +52,8 @@ type OverviewStep struct {
 	CPUsMean         int       `json:"cpusMean" doc:"free on average"`
 	MemoryBytesMean  int64     `json:"memoryBytesMean"`
 	StorageBytesMean int64     `json:"storageBytesMean"`
+	Devices          int       `json:"devices,omitempty"`
+	DevicesMean      float64   `json:"devicesMean,omitempty"`
 }
 
 // OverviewRequest says what an overview shows. What is zero has a default.
@@ -66,6 +69,9 @@ type OverviewRequest struct {
 // Share returns which part of the row is free in a step, 0 to 1: at least and on average, of the
 // resource that is scarcest.
 func (r OverviewRow) Share(s OverviewStep) (least, mean float64) {
+	if r.Devices > 0 {
+		return float64(s.Devices) / float64(r.Devices), s.DevicesMean / float64(r.Devices)
+	}
 	if r.Hosts == 0 || r.CPUs == 0 && r.MemoryBytes == 0 && r.StorageBytes == 0 {
 		return 0, 0
 	}

@@ -19,6 +19,7 @@ type Quota struct {
 	Memory   *Quantity     `json:"memory,omitempty" doc:"of all nodes together"`
 	Storage  *Quantity     `json:"storage,omitempty" doc:"of nodes' disks, parked disks and data volumes together"`
 	Clusters *int          `json:"clusters,omitempty"`
+	Devices  Devices       `json:"devices,omitempty" doc:"by pool, such as {a100: 4}"`
 	Longest  string        `json:"longest,omitempty" doc:"length of one slot, such as 30d"`
 	Ahead    string        `json:"ahead,omitempty" doc:"how far ahead a slot may start, such as 180d"`
 	Periods  []QuotaPeriod `json:"periods,omitempty" doc:"times with other limits; they do not overlap"`
@@ -33,11 +34,12 @@ type QuotaPeriod struct {
 	Memory   *Quantity `json:"memory,omitempty"`
 	Storage  *Quantity `json:"storage,omitempty"`
 	Clusters *int      `json:"clusters,omitempty"`
+	Devices  Devices   `json:"devices,omitempty"`
 }
 
 // Held says what a project holds of one resource that a quota can limit.
 type Held struct {
-	Resource  string    `json:"resource" doc:"cores, memory, storage or clusters; memory and storage count bytes"`
+	Resource  string    `json:"resource" doc:"cores, memory, storage, clusters or device:POOL; memory and storage count bytes"`
 	Now       int64     `json:"now" doc:"a cluster counts from the start of its slot"`
 	Limit     *int64    `json:"limit,omitempty" doc:"the quota now; absent: no limit"`
 	Peak      int64     `json:"peak" doc:"the most that is held at any instant from now on"`
@@ -70,7 +72,7 @@ func periodTime(text string) time.Time {
 
 // Base returns the limits that hold outside of the periods, as a period without name and times.
 func (q Quota) Base() QuotaPeriod {
-	return QuotaPeriod{Cores: q.Cores, Memory: q.Memory, Storage: q.Storage, Clusters: q.Clusters}
+	return QuotaPeriod{Cores: q.Cores, Memory: q.Memory, Storage: q.Storage, Clusters: q.Clusters, Devices: q.Devices}
 }
 
 // Unlimited reports whether the quota limits nothing.
@@ -108,6 +110,7 @@ func (c *checker) quotaAmounts(at string, p QuotaPeriod) {
 	if p.Clusters != nil {
 		c.number(at+".clusters", *p.Clusters, 0, quotaCountMax)
 	}
+	c.devices(at+".devices", p.Devices, 0, quotaCountMax)
 }
 
 // quotaPeriod checks a period, and compares it with those that are listed before it.
@@ -118,7 +121,7 @@ func (c *checker) quotaPeriod(at string, p QuotaPeriod, before []QuotaPeriod) {
 	}
 	c.quotaAmounts(at, p)
 	if p == (QuotaPeriod{Name: p.Name, From: p.From, Until: p.Until}) {
-		c.bad(at, p.Name, "a limit of cores, memory, storage or clusters")
+		c.bad(at, p.Name, "a limit of cores, memory, storage, clusters or devices")
 	}
 	from, until := p.Span()
 	switch {

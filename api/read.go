@@ -107,8 +107,13 @@ func (w *walker) walk(path string, v any, t reflect.Type, rule fieldRule) any {
 	if v == nil {
 		return nil
 	}
-	if t == quantityType {
+	switch t {
+	case quantityType:
 		return w.quantity(path, v)
+	case reflect.TypeFor[Devices]():
+		return w.devices(path, v)
+	case reflect.TypeFor[Labels]():
+		return w.walk(path, v, reflect.TypeFor[[]string](), fieldRule{want: WantPoolName, read: readPoolName})
 	}
 	switch t.Kind() {
 	case reflect.Pointer:
@@ -193,6 +198,23 @@ func (w *walker) quantity(path string, v any) any {
 	return s
 }
 
+func (w *walker) devices(path string, v any) any {
+	m, _ := w.walk(path, v, reflect.TypeFor[map[string]int](), fieldRule{want: "numbers by pool, such as {a100: 2}"}).(map[string]any)
+	for _, pool := range slices.Sorted(maps.Keys(m)) {
+		if !ValidPoolName(pool) {
+			w.bad(path, Hide(pool), "the name of a pool: "+WantPoolName)
+		}
+	}
+	return m
+}
+
+func readPoolName(name string) (normal, want string) {
+	if !ValidPoolName(name) {
+		return name, WantPoolName
+	}
+	return name, ""
+}
+
 func (w *walker) fields(path string, m map[string]any, t reflect.Type) any {
 	known := fieldTypes(t)
 	if t == specType {
@@ -274,7 +296,7 @@ func fieldNames(t reflect.Type) []string {
 var fieldAliases = map[string]string{
 	"ram": "memory", "mem": "memory", "cores": "cpus", "vcpus": "cpus", "storage": "disk",
 	"nodes": "workers", "until": "end", "duration": "for", "length": "for", "sshkeys": "keys",
-	"replicas": "count", "sudo": "admin", "from": "start",
+	"gpu": "devices", "gpus": "devices", "device": "devices", "labels": "needs", "replicas": "count", "sudo": "admin", "from": "start",
 	"ports": "expose", "timezone": "zone", "tz": "zone", "rrule": "repeat", "exdate": "except", "exceptions": "except", "email": "mail", "url": "webhook",
 }
 

@@ -42,23 +42,9 @@ func (r OfferRequest) Defaults() OfferRequest {
 	shapes := r.Shapes
 	r.Shapes = nil
 	for _, s := range shapes {
-		r.Shapes = append(r.Shapes, s.over(first))
+		r.Shapes = append(r.Shapes, s.or(first))
 	}
 	return r
-}
-
-// over is the shape with what it leaves out taken from another.
-func (n NodeShape) over(below NodeShape) NodeShape {
-	if n.CPUs == 0 {
-		n.CPUs = below.CPUs
-	}
-	if n.Memory == 0 {
-		n.Memory = below.Memory
-	}
-	if n.Disk == 0 {
-		n.Disk = below.Disk
-	}
-	return n
 }
 
 // Validate checks a request for offers after Defaults.
@@ -235,6 +221,7 @@ func (p Policy) Validate() []FieldError {
 	c.number("waitMax", p.WaitMax, 0, PolicyWaitMax)
 	c.quantity("dataBytes", p.DataBytes, 0, PolicyVolumesMax)
 	c.system("os", p.OS)
+	c.nodeLimits("limits", p.Limits)
 	if p.FreshImages != "" {
 		if d, err := ParseDuration(p.FreshImages); err != nil || d != 0 && (d < FreshMin || d > FreshMax) {
 			c.bad("freshImages", p.FreshImages, wantFresh)

@@ -15,7 +15,7 @@ func TestOfferRequestDefaults(t *testing.T) {
 	r := OfferRequest{Spec: good(t), Shapes: []NodeShape{{CPUs: 8}, {Memory: 16 * GiB}}}
 	given := r.Shapes
 	d := r.Defaults()
-	want := []NodeShape{{8, 8 * GiB, 40 * GiB}, {4, 16 * GiB, 40 * GiB}}
+	want := []NodeShape{{CPUs: 8, Memory: 8 * GiB, Disk: 40 * GiB}, {CPUs: 4, Memory: 16 * GiB, Disk: 40 * GiB}}
 	if !reflect.DeepEqual(d.Shapes, want) || d.Hold != "10m" || given[0].Memory != 0 {
 		t.Errorf("%+v", d)
 	}
@@ -47,7 +47,7 @@ func TestOfferRequestRefuses(t *testing.T) {
 		"fewest above all": {func(r *OfferRequest) { r.WorkersMin = 103 }, "workersMin"},
 		"negative fewest":  {func(r *OfferRequest) { r.WorkersMin = -1 }, "workersMin"},
 		"nine shapes":      {func(r *OfferRequest) { r.Shapes = make([]NodeShape, 9) }, "shapes"},
-		"a wrong shape":    {func(r *OfferRequest) { r.Shapes = []NodeShape{{300, GiB, 4 * GiB}} }, "shapes[0].cpus"},
+		"a wrong shape":    {func(r *OfferRequest) { r.Shapes = []NodeShape{{CPUs: 300, Memory: GiB, Disk: 4 * GiB}} }, "shapes[0].cpus"},
 		"a long hold":      {func(r *OfferRequest) { r.Hold = "2h" }, "hold"},
 		"no hold, all ranges, is fine": {func(r *OfferRequest) {
 			r.Hold, r.LengthMin, r.WorkersMin, r.Latest = "0s", "30d", 102, "2027-01-01T00:00Z"
@@ -199,7 +199,7 @@ func TestReadStrictSaysWhatIsWrongInRequests(t *testing.T) {
 		"an unknown field of a shape":    {&Change{}, "shapes: {compute: {ram: 1GiB}}", `shapes.compute.ram: want a known field; did you mean "memory"?`},
 		"a zero in a shape":              {&Change{}, "shapes: {compute: {cpus: 0}}", `shapes.compute.cpus: "0": want 1 to 255`},
 		"a decimal unit in a pointer":    {&Change{}, "frontend: {memory: 4GB}", `frontend.memory: "4GB": want 4GiB`},
-		"text for fields in a pointer":   {&Change{}, "frontend: large", `frontend: "large": want fields: cpus, disk, memory`},
+		"text for fields in a pointer":   {&Change{}, "frontend: large", `frontend: "large": want fields: cpus, disk, limits, memory`},
 		"one roll for a list":            {&Change{}, "rolls: slurm", `rolls: "slurm": want a list: [slurm]`},
 		"a number for a roll":            {&Change{}, "rolls: [1]", `rolls[0]: "1": want a roll's name`},
 		"a number for a worker":          {&Change{}, "remove: [1]", `remove[0]: "1": want a worker's node name`},

@@ -40,10 +40,10 @@ func good(t testing.TB) Spec {
 func TestReadSpecReadsEverything(t *testing.T) {
 	want := Spec{
 		Name: "rendering", Project: "studio", Slot: Slot{Start: "2026-12-01T09:00+09:00", For: "30d"},
-		Frontend: NodeShape{2, 4 * GiB, 40 * GiB},
+		Frontend: NodeShape{CPUs: 2, Memory: 4 * GiB, Disk: 40 * GiB},
 		Workers: []WorkerGroup{
-			{"compute", 100, NodeShape{4, 8 * GiB, 40 * GiB}, "", "", ""},
-			{"bigmem", 2, NodeShape{8, 64 * GiB, 40 * GiB}, "compute", "", ""},
+			{Name: "compute", Count: 100, NodeShape: NodeShape{CPUs: 4, Memory: 8 * GiB, Disk: 40 * GiB}},
+			{Name: "bigmem", Count: 2, NodeShape: NodeShape{CPUs: 8, Memory: 64 * GiB, Disk: 40 * GiB}, Appliance: "compute"},
 		},
 		Rolls: []string{"slurm", "openmpi", "ganglia", "render@1.2"}, Home: 200 * GiB,
 		Users: []User{{Name: "alice", Keys: []string{testKey}, Admin: true}},
@@ -164,7 +164,7 @@ func TestReadSpecTakesOneDocumentWithMarker(t *testing.T) {
 func TestDefaultsFillAndShareNothing(t *testing.T) {
 	s := Spec{Workers: []WorkerGroup{{Count: 2}}}
 	d := s.Defaults()
-	want := WorkerGroup{"compute", 2, NodeShape{1, 512 * MiB, 4 * GiB}, "worker", "", ""}
+	want := WorkerGroup{Name: "compute", Count: 2, NodeShape: NodeShape{CPUs: 1, Memory: 512 * MiB, Disk: 4 * GiB}, Appliance: "worker"}
 	if d.Workers[0] != want || d.Frontend != want.NodeShape {
 		t.Errorf("%+v", d)
 	}

@@ -46,6 +46,7 @@ type Spec struct {
 	Frontend    NodeShape     `json:"frontend" change:"no" doc:"the size of the frontend; default: 1 core, 512MiB of memory and 4GiB of disk for up to 32 workers; 2, 2GiB and 8GiB for 128; 4, 8GiB and 16GiB for 384; 8, 16GiB and 32GiB for more"`
 	Workers     []WorkerGroup `json:"workers" change:"rolling" doc:"groups of workers, at most 100 groups and 1000 workers"`
 	MinWorkers  int           `json:"minWorkers,omitempty" change:"never" doc:"the cluster is ready with so many workers that run jobs, or with all if it has no more. The others join when they have booted; default: all"`
+	Placement   string        `json:"placement,omitempty" change:"never" doc:"spread: workers go to the emptiest hosts, in different failure domains. pack: they go to few hosts of one failure domain, such as a rack, or of as few as have room; default spread"`
 	OS          string        `json:"os,omitempty" change:"never" doc:"operating system of the nodes: debian-13 or debian-12; default: the operator's (vcnctl policy show), or the other one if the rolls work only there. In a reservation that is booked, none means debian-12"`
 	Rolls       []string      `json:"rolls,omitempty" change:"rolling" doc:"names, or name@version; what they require is added"`
 	Packages    []string      `json:"packages,omitempty" change:"rolling" doc:"Debian packages for every node beside those of the rolls, such as gfortran, at most 200; what they need is added"`
@@ -207,6 +208,10 @@ type Node struct {
 	DiskWarning   string `json:"diskWarning,omitempty" doc:"which of its file systems are nearly full, or full"`
 	Outdated      bool   `json:"outdated,omitempty" doc:"its disk has other rolls or packages than its cluster; see rollout"`
 	NotRenewed    string `json:"notRenewed,omitempty" doc:"why the frontend has kept its disk when it was last to get a new one"`
+
+	Devices   Devices    `json:"devices,omitempty" doc:"by pool"`
+	Dedicated bool       `json:"dedicated,omitempty" doc:"it has whole cores to itself"`
+	Limits    NodeLimits `json:"limits,omitzero"`
 }
 
 // Phase is one step of provisioning with its times. End is nil while it runs.
@@ -288,6 +293,11 @@ type Host struct {
 	System string `json:"system,omitempty" doc:"its own operating system, such as debian-13. Clusters on it may have another"`
 
 	ReservedMemoryBytes int64 `json:"reservedMemoryBytes,omitempty" doc:"memory that the host keeps for itself, beside memoryBytes"`
+
+	Labels      []string     `json:"labels,omitempty" doc:"what workers may ask for in needs"`
+	Devices     []HostDevice `json:"devices,omitempty"`
+	FreeDevices Devices      `json:"freeDevices,omitempty" doc:"by pool"`
+	Rates       NodeLimits   `json:"rates,omitzero" doc:"what it can deliver to all nodes and disks together, as far as it says so"`
 
 	Cordon      *Cordon       `json:"cordon,omitempty" doc:"why it takes nothing new"`
 	Maintenance []Maintenance `json:"maintenance,omitempty" doc:"when it is not to be used"`

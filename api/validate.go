@@ -67,6 +67,9 @@ func (s Spec) Defaults() Spec {
 			g.Disks = ""
 		}
 	}
+	if s.Placement == PlacementSpread {
+		s.Placement = ""
+	}
 	if s.AtEnd != nil {
 		s.AtEnd = new(s.AtEnd.Defaults())
 	}
@@ -161,6 +164,9 @@ func (s Spec) validate(needsUsers bool) []FieldError {
 	c.shape("frontend", s.Frontend)
 	c.workers(s.Workers)
 	c.number("minWorkers", s.MinWorkers, 0, WorkersMax)
+	if s.Placement != "" && s.Placement != PlacementSpread && s.Placement != PlacementPack {
+		c.bad("placement", s.Placement, PlacementSpread+" or "+PlacementPack)
+	}
 	c.boot(s.Workers)
 	c.system("os", s.OS)
 	c.rolls("rolls", s.Rolls)
@@ -191,6 +197,7 @@ func (c *checker) shape(at string, n NodeShape) {
 	c.number(at+".cpus", n.CPUs, 1, CPUsMax)
 	c.quantity(at+".memory", n.Memory, MemoryMin, MemoryMax)
 	c.quantity(at+".disk", n.Disk, DiskMin, DiskMax)
+	c.nodeLimits(at+".limits", n.Limits)
 }
 
 func (c *checker) workers(groups []WorkerGroup) {
@@ -232,6 +239,7 @@ func (c *checker) group(at string, g WorkerGroup, seen map[string]bool) {
 	c.number(at+".count", g.Count, 1, WorkersMax)
 	c.shape(at, g.NodeShape)
 	c.disks(at, g)
+	c.hardware(at, g)
 	if !nameShape.MatchString(g.Appliance) {
 		c.bad(at+".appliance", g.Appliance, wantName)
 	} else if g.Appliance == FrontendName {

@@ -7,9 +7,17 @@ import (
 
 // NodeShape is the size of one node.
 type NodeShape struct {
-	CPUs   int      `json:"cpus,omitempty" doc:"cores, 1-255; default 1"`
+	CPUs   int      `json:"cpus,omitempty" doc:"cores, 1-255. Each is one hardware thread of the host; default 1"`
 	Memory Quantity `json:"memory,omitempty" doc:"256MiB-4TiB; default 512MiB"`
 	Disk   Quantity `json:"disk,omitempty" doc:"4GiB-16TiB; default 4GiB"`
+
+	Limits NodeLimits `json:"limits,omitzero" change:"in place" doc:"rates of disks and network. A limit can be raised and lowered, but not removed"`
+}
+
+// Size returns the shape without its limits. A node that runs cannot change that part.
+func (n NodeShape) Size() NodeShape {
+	n.Limits = NodeLimits{}
+	return n
 }
 
 // WorkerGroup is workers of one shape and one appliance.
@@ -20,7 +28,17 @@ type WorkerGroup struct {
 	Appliance string `json:"appliance,omitempty" change:"never" doc:"kind of node: worker, login (people work there), data (it serves storage) or one that a roll defines. No scheduler starts jobs on login and data nodes; default worker"`
 	Boot      string `json:"boot,omitempty" change:"never" doc:"clone: each disk is a copy of the image. network: each node gets an empty disk and installs itself from the frontend; default clone"`
 	Disks     string `json:"disks,omitempty" change:"never" doc:"shared: each disk is on a storage host, and follows its node to another host. local: it is on the node's own host, and a node that has to leave its host gets a new one; default shared"`
+
+	Devices   Devices `json:"devices,omitempty" change:"never" doc:"devices of each worker by pool, such as {a100: 2}, at most 16; default: none"`
+	Needs     Labels  `json:"needs,omitempty" change:"never" doc:"labels that the workers' hosts must have, such as [ib]; default: none"`
+	Dedicated bool    `json:"dedicated,omitempty" change:"never" doc:"each worker has whole cores to itself, and huge pages, on the NUMA node of its devices; cpus must be even; default false"`
 }
+
+// How workers are laid over hosts.
+const (
+	PlacementSpread = "spread"
+	PlacementPack   = "pack"
+)
 
 // Where workers have their disks.
 const (
@@ -84,7 +102,7 @@ func (n NodeShape) keptDefaults() (kept NodeShape) {
 
 // or returns the shape with the sizes of another one where it has none.
 func (n NodeShape) or(other NodeShape) NodeShape {
-	return NodeShape{CPUs: cmp.Or(n.CPUs, other.CPUs), Memory: cmp.Or(n.Memory, other.Memory), Disk: cmp.Or(n.Disk, other.Disk)}
+	return NodeShape{CPUs: cmp.Or(n.CPUs, other.CPUs), Memory: cmp.Or(n.Memory, other.Memory), Disk: cmp.Or(n.Disk, other.Disk), Limits: n.Limits.Or(other.Limits)}
 }
 
 func (s Spec) workerCount() (n int) {

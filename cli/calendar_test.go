@@ -224,7 +224,7 @@ func TestCellsAreThePeakOfEachColumn(t *testing.T) {
 					cpus, memory, somebody[i] = cpus+s.CPUs, memory+s.Memory, true
 				}
 			}
-			want[i] = max(want[i], shareOf(cpus, memory, 0, h))
+			want[i] = max(want[i], shareOf(cpus, memory, 0, nil, h))
 		}
 		for i, x := range cells {
 			if x.held != want[i] || (x.who != "") != somebody[i] {

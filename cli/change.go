@@ -68,8 +68,8 @@ type changeFlags struct {
 const titleChangeText = "what people call it; empty: its name"
 
 // changes are the flags that change something, as against how it is done.
-var changes = []string{"start", "end", "for", "extend", "shorten", "workers", "remove", "cpus", "memory", "disk", "shape", "add-group", "add-volume", "remove-volume",
-	"frontend-cpus", "frontend-memory", "frontend-disk", "rolls", "packages", "expose", "home", "home-quota", "keep-homes-as", "rename", "title", "at-end", "grace", "park-for", "warn", "webhook", "mail"}
+var changes = []string{"start", "end", "for", "extend", "shorten", "workers", "remove", "cpus", "memory", "disk", "limits", "shape", "add-group", "add-volume", "remove-volume",
+	"frontend-cpus", "frontend-memory", "frontend-disk", "frontend-limits", "rolls", "packages", "expose", "home", "home-quota", "keep-homes-as", "rename", "title", "at-end", "grace", "park-for", "warn", "webhook", "mail"}
 
 func (a *app) changeCommand() *cobra.Command {
 	var f changeFlags
@@ -81,6 +81,7 @@ func (a *app) changeCommand() *cobra.Command {
 			"Move it, before it begins", "vcnctl change mine --start 2030-12-02T09:00",
 			"Without these two workers, once their jobs are done, but in an hour at the latest", "vcnctl change mine --remove compute-3,compute-7 --deadline 1h --wait",
 			"Larger workers", "vcnctl change mine --shape compute:cpus=8,memory=16GiB",
+			"Faster disks, while they run", "vcnctl change mine --limits iops=5000,diskRate=200MiB",
 			"Another group of workers", "vcnctl change mine --add-group bigmem:count=2,memory=64GiB --wait",
 			"One data volume comes, another one goes", "vcnctl change mine --add-volume results:/data --remove-volume input",
 			"Open a port to the public", "vcnctl change mine --expose 443",
@@ -284,6 +285,9 @@ func changeFlag(field string) string {
 	case "name":
 		return "--rename"
 	case "shapes":
+		if strings.Contains(field, ".limits.") {
+			return "--limits " + path.Ext(field)[1:]
+		}
 		return "--shape"
 	case "addGroups":
 		return strings.TrimSpace("--add-group " + strings.TrimPrefix(path.Ext(field), "."))
@@ -292,7 +296,7 @@ func changeFlag(field string) string {
 	case "removeVolumes":
 		return "--remove-volume"
 	case "frontend":
-		return "--" + strings.ReplaceAll(field, ".", "-")
+		return "--" + strings.Replace(strings.Replace(field, ".", "-", 1), ".", " ", 1)
 	}
 	return "--" + first
 }
@@ -358,7 +362,7 @@ func (f *changeFlags) counts(spec api.Spec) (map[string]int, error) {
 func (f *changeFlags) newShapes(spec api.Spec) (map[string]api.NodeShape, error) {
 	out := map[string]api.NodeShape{}
 	if f.shape != (api.NodeShape{}) {
-		group, err := onlyGroup(spec, "--cpus, --memory, --disk", "", "--shape GROUP:cpus=…")
+		group, err := onlyGroup(spec, "--cpus, --memory, --disk, --limits", "", "--shape GROUP:cpus=…")
 		if err != nil {
 			return nil, err
 		}
@@ -431,7 +435,7 @@ func (a *app) asFarAsItGoes(err error, ref string) error {
 // readAndChange reads what is there only if the change builds on it.
 func (a *app) readAndChange(ctx context.Context, c *client.Client, f changeFlags, ref string, set *pflag.FlagSet) (api.Change, error) {
 	var spec api.Spec
-	for _, name := range []string{"workers", "cpus", "memory", "disk", "shape", "at-end", "grace", "park-for", "warn", "webhook", "mail"} {
+	for _, name := range []string{"workers", "cpus", "memory", "disk", "limits", "shape", "at-end", "grace", "park-for", "warn", "webhook", "mail"} {
 		if set.Changed(name) {
 			r, _, err := c.Reservation(ctx, ref, 0, 0)
 			if err != nil {

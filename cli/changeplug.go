@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strconv"
@@ -20,7 +21,7 @@ type plugFlags struct {
 }
 
 func (f *plugFlags) register(fl *pflag.FlagSet) {
-	fl.StringArrayVar(&f.groups, "add-group", nil, "new worker group, as NAME:count=4,cpus=8,memory=16GiB,disk=40GiB,appliance=login,boot=network,disks=local; all but NAME may be left out; may be repeated")
+	fl.StringArrayVar(&f.groups, "add-group", nil, "new worker group, as NAME:count=4,cpus=8,memory=16GiB,disk=40GiB,appliance=login,boot=network,disks=local,devices=a100:2+ib,needs=fast,dedicated=true,iops=5000; all but NAME may be left out; may be repeated")
 	fl.Var(&f.addVolumes, "add-volume", "data volume of the project that it gets, and where it is mounted, such as results:/data; may be repeated")
 	fl.StringSliceVar(&f.removeVolumes, "remove-volume", nil, "data volumes that it gives back, by name, with commas; their files stay on them")
 }
@@ -32,7 +33,7 @@ func (f *plugFlags) addTo(ch *api.Change) error {
 		g, ok := parseGroup(text)
 		if !ok {
 			return usage("the change is not right", "Nothing was changed.", api.FieldError{Field: "--add-group", Value: text,
-				Want: "a name, then count, cpus, memory, disk, appliance, boot or disks, such as bigmem:count=2,memory=64GiB"})
+				Want: "a name, then count, cpus, memory, disk, appliance, boot, disks, devices, needs, dedicated or rates, such as bigmem:count=2,memory=64GiB"})
 		}
 		ch.AddGroups = append(ch.AddGroups, g)
 	}
@@ -54,6 +55,12 @@ func parseGroup(text string) (g api.WorkerGroup, ok bool) {
 			g.Boot = value
 		case "disks":
 			g.Disks = value
+		case "devices":
+			g.Devices, err = joinedDevices(value)
+		case "needs":
+			g.Needs = joinedLabels(value)
+		case "dedicated":
+			g.Dedicated, err = strconv.ParseBool(cmp.Or(value, "true"))
 		default:
 			err = parseShape("--add-group", part, &g.NodeShape)
 		}
@@ -77,7 +84,7 @@ func plugArgs(ch api.Change) (out []string) {
 		if g.Disks != "" {
 			parts = append(parts, "disks="+g.Disks)
 		}
-		out = append(out, "--add-group "+g.Name+":"+strings.Join(parts, ","))
+		out = append(out, "--add-group "+g.Name+":"+strings.Join(append(parts, hardwareArgs(g)...), ","))
 	}
 	if len(ch.RemoveVolumes) > 0 {
 		out = append(out, "--remove-volume "+strings.Join(ch.RemoveVolumes, ","))

@@ -34,7 +34,7 @@ const (
 	freeLabel   = "free"
 )
 
-// chart draws a calendar. Amounts are shares: of cores, memory and storage the
+// chart draws a calendar. Amounts are shares: of cores, memory, storage and devices the
 // one that is held most.
 type chart struct {
 	cal     api.Calendar
@@ -119,8 +119,11 @@ func holderOf(s api.CalendarSpan) string {
 }
 
 // shareOf is how much of a host an amount is: of its scarcest kind.
-func shareOf(cpus int, memory, storage api.Quantity, h api.CalendarHost) float64 {
+func shareOf(cpus int, memory, storage api.Quantity, devices map[string]int, h api.CalendarHost) float64 {
 	share := 0.0
+	for pool, all := range h.Devices.All() {
+		share = max(share, float64(devices[pool])/float64(max(all, 1)))
+	}
 	for _, x := range [][2]float64{{float64(cpus), float64(h.CPUs)}, {float64(memory), float64(h.Memory)}, {float64(storage), float64(h.Storage)}} {
 		if x[1] > 0 {
 			share = max(share, x[0]/x[1])
@@ -150,7 +153,7 @@ func (c *chart) cells(h api.CalendarHost) []cell {
 			if weight[i] == nil {
 				weight[i] = map[string]float64{}
 			}
-			weight[i][holderOf(s)] += overlap.Seconds() * max(shareOf(s.CPUs, s.Memory, s.Storage, h), 1e-9)
+			weight[i][holderOf(s)] += overlap.Seconds() * max(shareOf(s.CPUs, s.Memory, s.Storage, maps.Collect(s.Devices.All()), h), 1e-9)
 			inside[i] = append(inside[i], s)
 		}
 	}
@@ -182,11 +185,14 @@ func peak(spans []api.CalendarSpan, from time.Time, h api.CalendarHost) float64 
 		edges = append(edges, edge{later(s.From, from), 1, s}, edge{s.Until, -1, s})
 	}
 	slices.SortFunc(edges, func(a, b edge) int { return cmp.Or(a.at.Compare(b.at), cmp.Compare(a.sign, b.sign)) })
-	most, cpus, memory, storage := 0.0, 0, api.Quantity(0), api.Quantity(0)
+	most, cpus, memory, storage, devices := 0.0, 0, api.Quantity(0), api.Quantity(0), map[string]int{}
 	for _, e := range edges {
 		q := api.Quantity(e.sign)
 		cpus, memory, storage = cpus+e.sign*e.span.CPUs, memory+q*e.span.Memory, storage+q*e.span.Storage
-		most = max(most, shareOf(cpus, memory, storage, h))
+		for pool, n := range e.span.Devices.All() {
+			devices[pool] += e.sign * n
+		}
+		most = max(most, shareOf(cpus, memory, storage, devices, h))
 	}
 	return most
 }

@@ -142,5 +142,10 @@ func shapeArgs(n api.NodeShape, before, between string) []string {
 	if n.Disk > 0 {
 		out = append(out, before+"disk"+between+n.Disk.String())
 	}
+	if rates := n.Limits.String(); rates != "" && before != "" {
+		out = append(out, before+"limits"+between+rates)
+	} else if rates != "" {
+		out = append(out, rates)
+	}
 	return out
 }

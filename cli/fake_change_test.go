@@ -93,7 +93,7 @@ func planOf(r *api.Reservation, spec api.Spec, end time.Time) api.ChangePlan {
 	}
 	was, now := r.Spec.Workers[0], spec.Workers[0]
 	add(was.Count != now.Count, "workers.compute.count", was.Count, now.Count, api.HowRolling, "drained first")
-	add(was.NodeShape != now.NodeShape, "workers.compute.shape", shapeText(was.NodeShape), shapeText(now.NodeShape), api.HowRolling, "one after another")
+	add(was.NodeShape != now.NodeShape, "workers.compute.shape", shapeText(was.NodeShape, was.Devices), shapeText(now.NodeShape, now.Devices), api.HowRolling, "one after another")
 	add(spec.Frontend.Disk != r.Spec.Frontend.Disk, "frontend.disk", r.Spec.Frontend.Disk, spec.Frontend.Disk, api.HowLosesData, "home is on it")
 	add(fmt.Sprint(spec.Rolls) != fmt.Sprint(r.Spec.Rolls), "rolls", r.Spec.Rolls, spec.Rolls, api.HowReplace, "")
 	add(spec.AtEnd != nil && spec.AtEnd.Action == api.EndPark, "atEnd", "release", atEndText(spec.AtEnd), api.HowInPlace, "")

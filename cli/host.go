@@ -16,7 +16,7 @@ func (a *app) hostCommand() *cobra.Command {
 		examples("List the hosts", "vcnctl host list", "Keep new clusters away from one", "vcnctl host cordon h3 --reason 'a fan is loud'"),
 		listOf(a, "List the hosts", "Lists the hosts: class, state, free and whole capacity. The memory is what a host offers\nto nodes. Each node takes its own memory of it, and some 140MiB or more of overhead.", "vcnctl host list",
 			func(ctx context.Context, c *client.Client) ([]api.Host, error) { return c.ListHosts(ctx) },
-			[]string{"NAME", "CLASSES", "STATUS", "RAFT", "CPUS(FREE/ALL)", "MEMORY(FREE/ALL)", "STORAGE(FREE/ALL)", "ACCEL", "NETWORK", "API", "VERSION", "SYSTEM"}, hostRow),
+			[]string{"NAME", "CLASSES", "STATUS", "RAFT", "CPUS(FREE/ALL)", "MEMORY(FREE/ALL)", "STORAGE(FREE/ALL)", "ACCEL", "NETWORK", "API", "VERSION", "SYSTEM", "DEVICES(FREE/ALL)", "LABELS"}, hostRow),
 		a.guestsCommand(), a.cordonCommand(), a.uncordonCommand(), a.forgetCommand(), a.maintenanceCommand(), a.drainCommand(), a.installCommand())
 }
 
@@ -31,7 +31,7 @@ func hostRow(h api.Host) []string {
 	}
 	return []string{h.Name, strings.Join(classes, ","), status, h.Raft, fmt.Sprintf("%d/%d", h.FreeCPUs, h.CPUs),
 		h.FreeMemory.Short() + "/" + h.Memory.Short(), h.FreeStorage.Short() + "/" + h.Storage.Short(),
-		h.Accel, h.Network, h.APIAddress, versionOf(h), h.System}
+		h.Accel, h.Network, h.APIAddress, versionOf(h), h.System, hostDevices(h), strings.Join(h.Labels, ",")}
 }
 
 func (a *app) guestsCommand() *cobra.Command {

@@ -155,7 +155,7 @@ func offerFlag(field string) string {
 // parseShape reads cpus=4,memory=8GiB,disk=40GiB over what n is. The error is a
 // FieldError.
 func parseShape(field, text string, n *api.NodeShape) error {
-	bad := api.FieldError{Field: field, Value: text, Want: "cpus=N, memory=SIZE and disk=SIZE with commas, such as cpus=4,memory=8GiB"}
+	bad := api.FieldError{Field: field, Value: text, Want: "cpus=N, memory=SIZE, disk=SIZE, iops=N, diskRate=SIZE and netRate=SIZE with commas, such as cpus=4,memory=8GiB"}
 	for _, part := range strings.Split(text, ",") {
 		key, value, ok := strings.Cut(part, "=")
 		if !ok {
@@ -172,6 +172,8 @@ func parseShape(field, text string, n *api.NodeShape) error {
 			n.Memory, err = sizeBetween(value, api.MemoryMin, api.MemoryMax)
 		case "disk":
 			n.Disk, err = sizeBetween(value, api.DiskMin, api.DiskMax)
+		case "iops", "diskRate", "netRate":
+			err = (*limitsValue)(&n.Limits).Set(part)
 		default:
 			return bad
 		}
@@ -190,8 +192,8 @@ func sizeBetween(text string, lo, hi api.Quantity) (api.Quantity, error) {
 	return q, err
 }
 
-func shapeText(n api.NodeShape) string {
-	return fmt.Sprintf("%d cpus, %s, %s disk", n.CPUs, n.Memory.Short(), n.Disk.Short())
+func shapeText(n api.NodeShape, devices api.Devices) string {
+	return strings.TrimSuffix(fmt.Sprintf("%d cpus, %s, %s disk, %s", n.CPUs, n.Memory.Short(), n.Disk.Short(), devices.Text()), ", ")
 }
 
 // showOffers is a table with a row for each slot: an offer of two has two.
@@ -203,7 +205,7 @@ func (a *app) showOffers(items []api.Offer) {
 			held = a.clockTime(*o.Expires)
 		}
 		for i, p := range o.Parts {
-			id, kind, workers, shape := o.ID, o.Kind, strconv.Itoa(o.Workers), shapeText(o.Shape)
+			id, kind, workers, shape := o.ID, o.Kind, strconv.Itoa(o.Workers), shapeText(o.Shape, o.Devices)
 			if i > 0 {
 				id, kind, workers, shape, held = "and", "", "", "", ""
 			}
@@ -253,7 +255,7 @@ func (a *app) offerListCommand() *cobra.Command {
 				if o.Expires != nil {
 					held = a.clockTime(*o.Expires)
 				}
-				return []string{o.ID, o.Name, o.Project, o.Kind, a.clockTime(first.Start), a.clockTime(last.End), strconv.Itoa(o.Workers), shapeText(o.Shape), held}
+				return []string{o.ID, o.Name, o.Project, o.Kind, a.clockTime(first.Start), a.clockTime(last.End), strconv.Itoa(o.Workers), shapeText(o.Shape, o.Devices), held}
 			})
 		}),
 	}
@@ -315,7 +317,7 @@ func (a *app) offersText(items []api.Offer) []string {
 		if len(slots) == 0 {
 			slots = []string{o.Summary}
 		}
-		lines = append(lines, fmt.Sprintf("%s: %s, %d workers of %s", o.Kind, strings.Join(slots, " and "), o.Workers, shapeText(o.Shape)))
+		lines = append(lines, fmt.Sprintf("%s: %s, %d workers of %s", o.Kind, strings.Join(slots, " and "), o.Workers, shapeText(o.Shape, o.Devices)))
 	}
 	return lines
 }

@@ -24,6 +24,9 @@ func (a *app) overview(ctx context.Context, f calendarFlags, from, until time.Ti
 func (c *chart) renderOverview(o api.Overview, clock func(time.Time) string) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s to %s, %s a column\n\n", clock(o.From), clock(o.Until), stepText(c.step))
+	for _, r := range o.Rows {
+		c.label = max(c.label, len(r.Name))
+	}
 	labels, ticks := c.axis()
 	c.line(&b, "", labels)
 	c.line(&b, "", ticks)

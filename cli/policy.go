@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"strconv"
+	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -46,11 +47,11 @@ func (a *app) showPolicy(p api.Policy) {
 	}
 	a.pairs("Longest hold of offers", p.HoldMax, "Holds of one project", strconv.Itoa(p.HoldsMax), "Longest parking", p.ParkMax,
 		"Parked volumes of one project", bytes, "Dates of one series", strconv.Itoa(p.SeriesMax), "Waitlisted of one project", strconv.Itoa(p.WaitMax),
-		"Data volumes of one project", data, "Images are built anew", fresh, "System of new clusters", p.OS)
+		"Data volumes of one project", data, "Images are built anew", fresh, "System of new clusters", p.OS, "Rates of a new node", p.Limits.String())
 }
 
 // policyFlags are the fields of a policy by flag.
-var policyFlags = map[string]string{"holdMax": "hold-max", "holdsMax": "holds-max", "parkMax": "park-max", "parkBytes": "park-bytes", "seriesMax": "series-max", "waitMax": "wait-max", "dataBytes": "data-bytes", "freshImages": "fresh-images", "os": "os"}
+var policyFlags = map[string]string{"holdMax": "hold-max", "holdsMax": "holds-max", "parkMax": "park-max", "parkBytes": "park-bytes", "seriesMax": "series-max", "waitMax": "wait-max", "dataBytes": "data-bytes", "freshImages": "fresh-images", "os": "os", "limits": "limits"}
 
 func (a *app) policySetCommand() *cobra.Command {
 	var given api.Policy
@@ -71,6 +72,7 @@ func (a *app) policySetCommand() *cobra.Command {
 	fl.Var((*quantityValue)(&given.DataBytes), "data-bytes", "data volumes of one project; 0: unlimited")
 	fl.StringVar(&given.FreshImages, "fresh-images", "", "age at which images that clusters use are built anew, 1d-1y; 0s: never")
 	fl.Var((*osValue)(&given.OS), "os", "operating system of new clusters that name none: debian-12 or debian-13")
+	fl.Var((*limitsValue)(&given.Limits), "limits", "all rates of each new node that names none, as iops=5000,diskRate=200MiB,netRate=1GiB; '': none")
 	c.RunE = a.run(func(ctx context.Context, _ []string) error { return a.policySet(ctx, given, fl) })
 	return c
 }
@@ -113,6 +115,7 @@ func policyOver(p, given api.Policy, set *pflag.FlagSet) api.Policy {
 		"data-bytes":   func() { p.DataBytes = given.DataBytes },
 		"fresh-images": func() { p.FreshImages = given.FreshImages },
 		"os":           func() { p.OS = given.OS },
+		"limits":       func() { p.Limits = given.Limits },
 	} {
 		if set.Changed(name) {
 			put()
@@ -124,7 +127,8 @@ func policyOver(p, given api.Policy, set *pflag.FlagSet) api.Policy {
 func wrongPolicy(p api.Policy) error {
 	errs := p.Validate()
 	for i, e := range errs {
-		errs[i].Field = "--" + policyFlags[e.Field]
+		field, part, _ := strings.Cut(e.Field, ".")
+		errs[i].Field = strings.TrimSpace("--" + policyFlags[field] + " " + part)
 	}
 	if len(errs) == 0 {
 		return nil

@@ -26,13 +26,14 @@ func limitFlags(fl *pflag.FlagSet, t *api.LimitsText) {
 	fl.StringVar(&t.Memory, "memory", "", "memory of all nodes together, such as 256GiB")
 	fl.StringVar(&t.Storage, "storage", "", "disks, parked disks and data volumes together, such as 2TiB")
 	fl.StringVar(&t.Clusters, "clusters", "", "clusters at one time")
+	fl.StringVar(&t.Devices, "devices", "", "devices of all pools that have a limit, such as a100=4,h100=0")
 	fl.StringVar(&t.Longest, "longest", "", "length of one slot, such as 30d")
 	fl.StringVar(&t.Ahead, "ahead", "", "how far ahead a slot may start, such as 180d")
 	fl.StringVar(&t.Period, "period", "", "name of the period that the amounts are for")
 	fl.StringVar(&t.From, "from", "", "with --period: its first date (UTC)")
 	fl.StringVar(&t.Until, "until", "", "with --period: the first date after it (UTC)")
 	fl.StringVar(&t.RemovePeriod, "remove-period", "", "name of a period to remove")
-	fl.StringArrayVar(&t.Budgets, "budget", nil, "hours in a period, such as 5000h/month; repeat it for several budgets")
+	fl.StringArrayVar(&t.Budgets, "budget", nil, "hours in a period, such as 5000h/month or device:a100=500h/month; repeat it for several budgets")
 }
 
 // withFlags returns limits as the flags change them.

@@ -50,7 +50,7 @@ func (a *app) showProject(p api.ProjectDetail) {
 
 func limitPairs(l api.Limits) []string {
 	t := l.Text()
-	pairs := []string{"Cores", t.Cores, "Memory", t.Memory, "Storage", t.Storage, "Clusters", t.Clusters, "Longest slot", t.Longest, "Start ahead", t.Ahead}
+	pairs := []string{"Cores", t.Cores, "Memory", t.Memory, "Storage", t.Storage, "Clusters", t.Clusters, "Devices", l.Quota.Devices.Text(), "Longest slot", t.Longest, "Start ahead", t.Ahead}
 	for _, p := range l.Quota.Periods {
 		pairs = append(pairs, "Period "+p.Name, p.From+" until "+p.Until+": "+p.Summary())
 	}

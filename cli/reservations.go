@@ -187,13 +187,13 @@ func (a *app) showReservation(r api.Reservation) {
 	if r.State == api.StateWaitlisted || r.State == api.StateParked {
 		begins = "" // nothing is booked
 	}
-	a.pairs("Name", r.Name, "Title", r.Spec.Title, "ID", r.ID, "Project", r.Project, "State", state,
-		"Slot", a.clockTime(r.Start)+" to "+a.clockTime(r.End), "Zone", r.Zone, "Series", r.Series,
+	a.pairs(append([]string{"Name", r.Name, "Title", r.Spec.Title, "ID", r.ID, "Project", r.Project, "State", state,
+		"Slot", a.clockTime(r.Start) + " to " + a.clockTime(r.End), "Zone", r.Zone, "Series", r.Series,
 		"Provisioning from", begins, "Lead time", r.Lead, "Usable", a.usableLine(r), "Hosts", a.heldText(r),
 		"Waitlist", a.waitLine(r), "At end", atEndText(r.Spec.AtEnd), "Parked until", a.parkedUntil(r), "Change", a.changeText(r.Change),
 		"Software", rolloutText(r.Rollout), "Renew frontend", renewCommand(r.Rollout),
 		"System", r.Spec.System(), "Rolls", strings.Join(r.Rolls, " "), "Packages", strings.Join(r.Spec.Packages, " "), "Not checked", r.Unchecked, "Volumes", (*volumesValue)(&r.Spec.Volumes).String(), "VLAN", vlan, "Subnet", r.Subnet, "Frontend", addressOf(r),
-		"Open ports", openPorts(r.Spec), "Homes", homesText(r), "Scratch", scratchText(r.Spec))
+		"Open ports", openPorts(r.Spec), "Homes", homesText(r), "Scratch", scratchText(r.Spec)}, hardwarePairs(r.Spec)...)...)
 	for _, c := range r.Conditions {
 		a.pairs("Condition", fmt.Sprintf("%s since %s: %s", c.Type, a.clockTime(c.Since), c.Message))
 	}

@@ -38,13 +38,17 @@ func parseSimulateHost(text string, n int) (h simulate.Host, want string) {
 			h.Name = value
 		case "domain":
 			h.FailureDomain = value
+		case "devices":
+			h.Devices, err = joinedDevices(value)
+		case "labels":
+			h.Labels = joinedLabels(value)
 		case "classes":
 			h.Classes = nil
 			for c := range strings.SplitSeq(value, "+") {
 				h.Classes = append(h.Classes, api.Class(c))
 			}
 		default:
-			return h, "cpus, memory, storage, classes, name or domain, " + wantHosts
+			return h, "cpus, memory, storage, classes, devices (a100:4+ib), labels (ib+fast), name or domain, " + wantHosts
 		}
 		var f api.FieldError
 		switch {
@@ -66,6 +70,11 @@ func wrongHost(h simulate.Host) string {
 		return "memory, such as 256GiB"
 	case len(h.Classes) == 0:
 		return "classes: gateway, compute, storage"
+	}
+	for pool, n := range h.Devices.All() {
+		if n < 0 || n > simulate.HostDevicesMax {
+			return fmt.Sprintf("at most %d devices of %s", simulate.HostDevicesMax, pool)
+		}
 	}
 	for _, c := range h.Classes {
 		if c != api.ClassGateway && c != api.ClassCompute && c != api.ClassStorage {
@@ -124,7 +133,12 @@ func hostsThereAre(list []api.Host) []simulate.Host {
 	out := []simulate.Host{}
 	for _, h := range list {
 		if h.Status != "left" && h.CPUs > 0 && h.Memory > 0 {
-			out = append(out, simulate.Host{Name: h.Name, Classes: h.Classes, CPUs: h.CPUs, Memory: h.Memory, Storage: h.Storage, FailureDomain: h.FailureDomain})
+			devices := map[string]int{}
+			for _, d := range h.Devices {
+				devices[d.Pool] = h.InService(d.Pool)
+			}
+			out = append(out, simulate.Host{Name: h.Name, Classes: h.Classes, CPUs: h.CPUs, Memory: h.Memory, Storage: h.Storage, FailureDomain: h.FailureDomain,
+				Devices: api.DevicesOf(devices), Labels: api.LabelsOf(h.Labels...), Rates: h.Rates})
 		}
 	}
 	return out

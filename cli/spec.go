@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"os/user"
+	"path"
 	"slices"
 	"strings"
 	"time"
@@ -29,6 +30,7 @@ type specFlags struct {
 	minWorkers      int
 	boot, disks, os string
 	shape, frontend api.NodeShape
+	hardware        hardwareFlags
 	home, homeQuota api.Quantity
 	scratch         api.Scratch
 	volumes         volumesValue
@@ -47,7 +49,7 @@ type specFlags struct {
 }
 
 // shapeFlags are those that a specification file replaces.
-var shapeFlags = []string{"workers", "cpus", "memory", "disk", "boot", "disks", "min-workers", "frontend-cpus", "frontend-memory", "frontend-disk", "home", "home-quota", "scratch", "scratch-over", "volume", "expose", "keep-address", "os", "rolls", "packages", "image", "user", "key", "admin", "members", "all-members"}
+var shapeFlags = []string{"workers", "cpus", "memory", "disk", "boot", "disks", "device", "needs", "dedicated", "placement", "limits", "min-workers", "frontend-cpus", "frontend-memory", "frontend-disk", "frontend-limits", "home", "home-quota", "scratch", "scratch-over", "volume", "expose", "keep-address", "os", "rolls", "packages", "image", "user", "key", "admin", "members", "all-members"}
 
 // register makes all flags but those whose form differs between commands:
 // workers, and the end of the slot.
@@ -62,6 +64,7 @@ func (f *specFlags) register(c *cobra.Command) {
 	shapeFlagSet(fl, &f.shape, "", "each worker", true)
 	fl.StringVar(&f.boot, "boot", "", "how workers get their system: clone, or network to install them from the frontend (default clone)")
 	fl.StringVar(&f.disks, "disks", "", "where workers have their disks: shared, on storage hosts, or local, on their own hosts, with which the disks are lost (default shared)")
+	f.hardware.register(fl)
 	fl.IntVar(&f.minWorkers, "min-workers", 0, "number of workers with which the cluster is ready; the others join later (default: all)")
 	shapeFlagSet(fl, &f.frontend, "frontend-", "the frontend", true)
 	fl.Var((*quantityValue)(&f.home), "home", "size of the disk of the homes (default: as large as the frontend's disk)")
@@ -97,6 +100,7 @@ func shapeFlagSet(fl *pflag.FlagSet, n *api.NodeShape, prefix, of string, defaul
 	fl.IntVar(&n.CPUs, prefix+"cpus", 0, fmt.Sprintf("cores of %s, 1-%d%s", of, api.CPUsMax, note("1")))
 	fl.Var((*quantityValue)(&n.Memory), prefix+"memory", fmt.Sprintf("memory of %s, %s-%s%s", of, api.MemoryMin, api.MemoryMax, note("512MiB")))
 	fl.Var((*quantityValue)(&n.Disk), prefix+"disk", fmt.Sprintf("disk of %s, %s-%s%s", of, api.DiskMin, api.DiskMax, note("4GiB")))
+	fl.Var((*limitsValue)(&n.Limits), prefix+"limits", "rates that are promised to "+of+", and that it cannot exceed, as iops=5000,diskRate=200MiB,netRate=1GiB")
 }
 
 // specOf makes the specification of file or flags, complete and valid.
@@ -248,6 +252,7 @@ func (a *app) specOfFlags(f specFlags, set *pflag.FlagSet) (api.Spec, error) {
 	spec.Users, spec.AllMembers = f.members.with(spec.Users), f.members.all
 	group := &spec.Workers[0]
 	group.NodeShape, spec.Frontend = shapeOver(f.shape, group.NodeShape), shapeOver(f.frontend, spec.Frontend)
+	f.hardware.addTo(&spec)
 	set.Visit(func(given *pflag.Flag) {
 		switch given.Name {
 		case "workers":
@@ -285,7 +290,7 @@ func (a *app) specOfFlags(f specFlags, set *pflag.FlagSet) (api.Spec, error) {
 
 // shapeOver returns a shape whose missing sizes are those of base.
 func shapeOver(n, base api.NodeShape) api.NodeShape {
-	return api.NodeShape{CPUs: cmp.Or(n.CPUs, base.CPUs), Memory: cmp.Or(n.Memory, base.Memory), Disk: cmp.Or(n.Disk, base.Disk)}
+	return api.NodeShape{CPUs: cmp.Or(n.CPUs, base.CPUs), Memory: cmp.Or(n.Memory, base.Memory), Disk: cmp.Or(n.Disk, base.Disk), Limits: n.Limits.Or(base.Limits)}
 }
 
 // account is the name of whoever calls, as a cluster can have it: there root is the
@@ -310,11 +315,15 @@ func toFlags(errs []api.FieldError) []api.FieldError {
 		"workers[0].boot": "--boot", "workers[0].disks": "--disks", "minWorkers": "--min-workers", "os": "--os", "scratch.size": "--scratch", "scratch.over": "--scratch-over",
 		"image": "--image", "userData": "--user-data", "home": "--home", "allMembers": "--all-members", "keepAddress": "--keep-address", "users[0].name": "--user", "users[0].keys": "--key",
 		"rolls": "--rolls", "volumes": "--volume", "packages": "--packages", "expose": "--expose", // and their entries
+		"workers[0].devices": "--device", "workers[0].needs": "--needs", "workers[0].limits": "--limits", "frontend.limits": "--frontend-limits", "placement": "--placement",
 	}
 	for i, e := range errs {
 		list, _, _ := strings.Cut(e.Field, "[")
+		part := path.Ext(e.Field)
 		if n := cmp.Or(names[e.Field], names[list]); n != "" {
 			errs[i].Field = n
+		} else if n := names[strings.TrimSuffix(e.Field, part)]; n != "" { // a pool, or a rate
+			errs[i].Field = n + " " + part[1:]
 		} else if strings.HasPrefix(e.Field, "users[0].keys") {
 			errs[i].Field = "--key"
 		} else if n := flagOfField(e.Field); n != "" {

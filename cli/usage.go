@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -17,8 +18,8 @@ func (a *app) usageCommand() *cobra.Command {
 	var format string
 	c := &cobra.Command{
 		Use: "usage", Short: "Show what was booked, ran and is refunded",
-		Long: `Shows the hours of cores, nodes, memory and disks of the projects that you may see, with
-the clusters that run now. Days are in UTC.
+		Long: `Shows the hours of cores, nodes, memory, disks and devices of the projects that you may see,
+with the clusters that run now. Days are in UTC.
 
 A slot counts as booked as far as it has passed, until an early release. Parked disks and
 data volumes count, too. The time in which a node was not ready by vcn's fault is refunded.
@@ -81,9 +82,10 @@ func usageTable(r api.LedgerReport) string {
 		return "Nothing was booked from " + days + ".\n"
 	}
 	var rows [][]string
+	pools := r.Pools()
 	for _, row := range r.Rows {
 		_, texts := r.Labels(row)
-		rows = append(rows, append(texts, row.Figures()...))
+		rows = append(rows, slices.Concat(texts, row.Figures(), row.DeviceFigures(pools)))
 	}
 	heads, blank := r.Labels(api.LedgerRow{})
 	for i := range heads {
@@ -91,8 +93,12 @@ func usageTable(r api.LedgerReport) string {
 	}
 	if len(rows) > 1 {
 		blank[0] = "total"
-		rows = append(rows, append(blank, r.Total.Figures()...))
+		rows = append(rows, slices.Concat(blank, r.Total.Figures(), r.Total.DeviceFigures(pools)))
+	}
+	heads = append(heads, "CORES", "RAN", "REFUNDED", "NODES", "RAN", "MEMORY", "RAN", "DISKS", "RAN")
+	for _, pool := range pools {
+		heads = append(heads, strings.ToUpper(pool), "RAN")
 	}
 	return "Hours booked from " + days + ", and beside each the hours that ran. Memory and disks are in GiB.\n\n" +
-		renderTable(append(heads, "CORES", "RAN", "REFUNDED", "NODES", "RAN", "MEMORY", "RAN", "DISKS", "RAN"), rows)
+		renderTable(heads, rows)
 }

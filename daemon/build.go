@@ -109,8 +109,8 @@ func (d *Daemon) buildAgent() (err error) {
 		Site:   machine.ReadSite(context.Background(), d.cfg.Nodes, d.log),
 		Source: agentSource{d.agents, transfer.Fetcher{HTTPClient: d.node.HTTPClient}, d.node, &advert.ReportWatch{}}, Catalog: d.catalog,
 		Domains: d.machine.Domains, Guests: d.machine.Domains, Serials: d.machine.Domains, Meters: d.machine.Domains,
-		Networks: d.machine.Networks, Neighbours: d.machine.Networks, Leases: d.machine.Networks, Guards: d.machine.Networks,
-		Volumes: d.machine.Volumes, Initiators: d.machine.Initiators, Images: d.machine.Images,
+		Networks: d.machine.Networks, Neighbours: d.machine.Networks, Leases: d.machine.Networks, Guards: d.machine.Networks, Throttles: d.machine.Networks,
+		Volumes: d.machine.Volumes, Initiators: d.machine.Initiators, Images: d.machine.Images, Devices: d.machine.Devices,
 		Log: d.log.With("room", "agent"), SpaceEvery: agent.SpaceEvery,
 	}
 	if d.machine.Targets != nil {

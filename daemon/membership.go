@@ -34,7 +34,11 @@ func (d *Daemon) register(ctx context.Context) error {
 			pause.For(ctx, 5*time.Second)
 			continue
 		}
-		pause.For(ctx, registerEvery)
+		select {
+		case <-ctx.Done():
+		case <-d.machine.Changed:
+		case <-time.After(registerEvery):
+		}
 	}
 	return nil
 }

@@ -231,7 +231,7 @@ func (t *tx) checkAddressQuota(project string) error {
 			n++
 		}
 	}
-	line := capacityOf(p.Quota)
+	line := capacityOf(p.Quota, limitsOf)
 	if most := line.At(t.now.UnixNano())[calendar.Units]; n >= most {
 		return &LimitError{Project: project, Limit: LimitQuota, Reason: fmt.Sprintf(
 			"would keep a public address, and the project keeps %d beside it; it may keep one for each cluster of its quota, which is %s", n, quotaText(calendar.Units, most))}

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -97,20 +98,23 @@ func (t *tx) checkInstant(b *Booking, s *Step, late, have Amounts, had []*Bookin
 	lack := calendar.Lack(want, free)
 	for r := range calendar.Resources {
 		if lack[r] > 0 {
-			return fmt.Errorf("%s has %d of %d %s free at %s, %d are wanted: %w", t.holder(b.Host), free[r], have[r], r.Info().Counts,
+			_, kind := calendar.HolderOf(b.Host)
+			return fmt.Errorf("%s has %d of %d %s free at %s, %d are wanted: %w", t.holder(b.Host), free[r], have[r], cmp.Or(string(kind), r.Info().Counts),
 				time.Unix(0, s.At).UTC().Format(time.RFC3339), want[r], ErrNoCapacity)
 		}
 	}
 	return nil
 }
 
-// capacity returns what a host has. Of Identifiers it is the number of clusters that the pools
+// capacity returns what a host or a stock has. Of Identifiers it is the number of clusters that the pools
 // allow at once.
-func (t *tx) capacity(host string) (Amounts, error) {
-	if host != Identifiers {
+func (t *tx) capacity(id string) (Amounts, error) {
+	if host, kind := calendar.HolderOf(id); host != Identifiers {
 		h, err := t.host(host)
 		if err != nil {
 			return Amounts{}, err
+		} else if kind != "" {
+			return h.Stock(kind), nil
 		}
 		return h.Capacity(), nil
 	}
@@ -122,7 +126,8 @@ func (t *tx) capacity(host string) (Amounts, error) {
 }
 
 // holder returns the name of a host, or of the pool of identifiers, for messages.
-func (t *tx) holder(host string) string {
+func (t *tx) holder(id string) string {
+	host, _ := calendar.HolderOf(id)
 	if host == Identifiers {
 		return "the pool of identifiers"
 	}
@@ -156,6 +161,12 @@ func (r reader) shortFor(owner string, h *Host, now time.Time) bool {
 			line = r.usedLine(h)
 		}
 		if !calendar.Fits(own, h.Capacity().Minus(line.Peak(ahead(b, now))).Plus(own)) {
+			return true
+		}
+	}
+	for b := range scan[Booking](r, tabBookings, "id", key(owner)+calendar.Kind("").StockOf(h.ID)) {
+		_, kind := calendar.HolderOf(b.Host)
+		if line := r.window(b).line; !calendar.Fits(line.Peak(ahead(b, now)), h.Stock(kind)) {
 			return true
 		}
 	}

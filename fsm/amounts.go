@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"fmt"
 
 	"vcn/api"
@@ -12,7 +13,9 @@ import (
 
 // Capacity returns all that the host has. The state machine admits bookings within it.
 func (h *Host) Capacity() Amounts {
-	return Amounts{calendar.Cores: int64(h.CPUs), calendar.Memory: h.MemoryBytes, calendar.Storage: h.StorageBytes}
+	return Amounts{calendar.Cores: int64(h.CPUs), calendar.Memory: h.MemoryBytes, calendar.Storage: h.StorageBytes,
+		calendar.IOPS: cmp.Or(int64(h.Rates.IOPS), calendar.Plenty), calendar.DiskRate: cmp.Or(int64(h.Rates.DiskRate), calendar.Plenty),
+		calendar.NetRate: cmp.Or(int64(h.Rates.NetRate), calendar.Plenty)}
 }
 
 // Reserve returns the part of its capacity that the host keeps for itself; see memory.go.
@@ -27,7 +30,15 @@ func (h *Host) checkSize() error {
 		h.CPUs > CPUsMax || h.MemoryBytes > BytesMax || h.StorageBytes > BytesMax {
 		return invalid("host %s: %d cores, %d bytes memory, %d bytes storage", h.Name, h.CPUs, h.MemoryBytes, h.StorageBytes)
 	}
-	return nil
+	if !ratesWithin(h.Rates, calendar.Plenty) {
+		return invalid("host %s: rates %+v", h.Name, h.Rates)
+	}
+	return h.checkHardware()
+}
+
+func ratesWithin(l api.NodeLimits, most int64) bool {
+	iops, disk, net := int64(l.IOPS), int64(l.DiskRate), int64(l.NetRate)
+	return min(iops, disk, net) >= 0 && max(iops, disk, net) <= most
 }
 
 // sizeText returns what the host offers, for events.
@@ -60,7 +71,7 @@ func limitsOf(p api.QuotaPeriod, base Amounts) Amounts {
 
 // NodeOf returns a node of a shape, without a name and without overhead.
 func NodeOf(s api.NodeShape) Node {
-	return Node{CPUs: s.CPUs, MemoryBytes: int64(s.Memory), DiskBytes: int64(s.Disk), Generation: 1}
+	return Node{CPUs: s.CPUs, MemoryBytes: int64(s.Memory), DiskBytes: int64(s.Disk), Limits: s.Limits, Generation: 1}
 }
 
 // Guest returns what the node's owner has asked for, without the disk.
@@ -72,7 +83,14 @@ func (n *Node) Guest() Amounts {
 func (n *Node) Overhead() Amounts { return Amounts{calendar.Memory: n.OverheadBytes} }
 
 // Needs returns what the node books of its host.
-func (n *Node) Needs() Amounts { return n.Guest().Plus(n.Overhead()) }
+func (n *Node) Needs() Amounts {
+	return Amounts{calendar.Cores: int64(n.CPUs), calendar.Memory: n.MemoryBytes + n.OverheadBytes, calendar.NetRate: int64(n.Limits.NetRate)}
+}
+
+// DiskRates returns what the node books of its disk's host while it runs.
+func (n *Node) DiskRates() Amounts {
+	return Amounts{calendar.IOPS: int64(n.Limits.IOPS), calendar.DiskRate: int64(n.Limits.DiskRate)}
+}
 
 // DiskNeeds returns what the node's disk books of its storage host, with that of the homes.
 func (n *Node) DiskNeeds() Amounts { return DiskNeeds(n.DiskBytes + n.HomeBytes) }
@@ -80,14 +98,14 @@ func (n *Node) DiskNeeds() Amounts { return DiskNeeds(n.DiskBytes + n.HomeBytes)
 // DiskNeeds returns what a disk or a data volume of a size books of its storage host.
 func DiskNeeds(sizeBytes int64) Amounts { return Amounts{calendar.Storage: sizeBytes} }
 
-// SameShape reports whether two nodes have guests and disks of one size.
+// SameShape reports whether two nodes have guests and disks of one size, and need the same of their hosts' stocks.
 func (n *Node) SameShape(o *Node) bool {
-	return n.Guest() == o.Guest() && n.DiskNeeds() == o.DiskNeeds()
+	return n.Guest() == o.Guest() && n.DiskNeeds() == o.DiskNeeds() && n.Devices == o.Devices && n.Labels == o.Labels && n.Dedicated == o.Dedicated
 }
 
-// Resize gives the node the guest and the overhead of another. Its disk stays.
+// Resize gives the node the guest, the overhead and the rates of another. Its disk stays.
 func (n *Node) Resize(like *Node) {
-	n.CPUs, n.MemoryBytes, n.OverheadBytes = like.CPUs, like.MemoryBytes, like.OverheadBytes
+	n.CPUs, n.MemoryBytes, n.OverheadBytes, n.Limits = like.CPUs, like.MemoryBytes, like.OverheadBytes, like.Limits
 }
 
 // checkSize returns an error if the node's shape or generation makes no sense.
@@ -97,7 +115,10 @@ func (n *Node) checkSize() error {
 		n.HomeBytes < 0 || n.HomeBytes > BytesMax {
 		return invalid("node %s: %d cores, %d bytes memory, %d bytes disk, generation %d", n.Name, n.CPUs, n.MemoryBytes, n.DiskBytes, n.Generation)
 	}
-	return nil
+	if !ratesWithin(n.Limits, int64(api.RateMax)) {
+		return invalid("node %s: rates %+v", n.Name, n.Limits)
+	}
+	return n.checkHardware()
 }
 
 // cover makes the maintenance hold all cores and memory of a host, so that no node fits beside it.

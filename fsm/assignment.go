@@ -97,6 +97,9 @@ type NodeWork struct {
 	DiskWork      // its own disk
 	// LocalDisk says that it starts elsewhere with a new disk if this host is lost.
 	LocalDisk bool `json:",omitempty"`
+	// Devices are counts. The host chooses which devices these are.
+	Devices api.Devices    `json:",omitempty"`
+	Limits  api.NodeLimits `json:",omitzero"`
 	// Rolls and Packages are those of its disk, if they are not those of its cluster.
 	Rolls    []string `json:",omitempty"`
 	Packages []string `json:",omitempty"`
@@ -352,6 +355,7 @@ func (w *work) nodes(r *Reservation) {
 			PrivateMAC: n.PrivateMAC, PublicMAC: n.PublicMAC,
 			Appliance: n.Appliance, Frontend: n.Role == api.RoleFrontend, Imported: r.Spec.Image != "",
 			Off: n.Power.Off, Restarts: n.Power.Restarts, Cut: n.Power.Cut, Migration: n.Migration, LocalDisk: n.LocalDisk,
+			Devices: n.Devices, Limits: n.Limits,
 		}
 		vol, ok := first[Volume](w.reader, tabVolumes, "id", key(n.Volume))
 		if !ok { // it is deleted already

@@ -25,6 +25,14 @@ var budgetResources = map[string]calendar.Resource{
 	api.BudgetCores: calendar.Cores, api.BudgetMemory: calendar.Memory, api.BudgetStorage: calendar.Storage, api.BudgetClusters: calendar.Units,
 }
 
+// resourceOf returns the resource in which a budget's lines and sums count. Devices are the Units of their pool.
+func resourceOf(b api.Budget) calendar.Resource {
+	if b.Pool() != "" {
+		return calendar.Units
+	}
+	return budgetResources[b.Of()]
+}
+
 // purse has the budgets of a project, or of one member in it. It remembers what it has read of the
 // state, so one goroutine uses it.
 type purse struct {
@@ -33,8 +41,8 @@ type purse struct {
 	member         *Member // of owner
 	budgets        []api.Budget
 	now            time.Time
-	future         *calendar.Line // nil until it is needed
-	past           map[string]Sum // by Budget.Per: charged in the present period
+	future         *Share            // nil until it is needed
+	past           map[[2]string]Sum // by Budget.Per and pool: charged in the present period
 }
 
 // purses returns the budgets that bind some owners in a project: the project's first.
@@ -72,7 +80,7 @@ func (p *purse) pays(row sharer) bool {
 }
 
 // booked returns what the purse's rows hold over time.
-func (p *purse) booked() *calendar.Line {
+func (p *purse) booked() *Share {
 	if p.future == nil {
 		p.future = new(p.sumRows(p.project, p.pays))
 	}
@@ -84,19 +92,21 @@ func (p *purse) used(b api.Budget, from, until time.Time) int64 {
 	if from.After(p.now) {
 		return 0
 	}
-	sum, ok := p.past[b.Per]
+	k := [2]string{b.Per, b.Pool()}
+	sum, ok := p.past[k]
 	if !ok {
-		if sum = p.charged(p.project, p.owner, from, until, p.now); p.past == nil {
-			p.past = map[string]Sum{}
+		if sum = p.charged(p.project, p.owner, b.Pool(), from, until, p.now); p.past == nil {
+			p.past = map[[2]string]Sum{}
 		}
-		p.past[b.Per] = sum
+		p.past[k] = sum
 	}
-	return sum.Of(budgetResources[b.Of()])
+	return sum.Of(resourceOf(b))
 }
 
-// cost returns what a line comes to in a period of a budget, from now on. It counts whole seconds, as the
+// cost returns what a share comes to in a period of a budget, from now on. It counts whole seconds, as the
 // ledger does.
-func (p *purse) cost(l *calendar.Line, b api.Budget, from, until time.Time) int64 {
+func (p *purse) cost(share *Share, b api.Budget, from, until time.Time) int64 {
+	l := share.of(b.Pool())
 	var sum Sum
 	var held Amounts
 	var since int64
@@ -104,12 +114,12 @@ func (p *purse) cost(l *calendar.Line, b api.Budget, from, until time.Time) int6
 		at := s.At / int64(time.Second)
 		sum, held, since = sum.Plus(SumOf(held, at-since), 1), s.Amounts, at
 	}
-	return sum.Plus(SumOf(held, until.Unix()-since), 1).Of(budgetResources[b.Of()])
+	return sum.Plus(SumOf(held, until.Unix()-since), 1).Of(resourceOf(b))
 }
 
 // hour returns what one of a budget's hours is in a Sum.
 func hour(b api.Budget) int64 {
-	if budgetResources[b.Of()].Info().Bytes {
+	if resourceOf(b).Info().Bytes {
 		return 3600 << 10
 	}
 	return 3600
@@ -117,10 +127,10 @@ func hour(b api.Budget) int64 {
 
 // debit is a change of what a purse's rows hold: want replaces had.
 type debit struct {
-	had, want calendar.Line
-	beside    calendar.Line // is about to be booked, too
-	written   bool          // the rows have want already, and had no longer
-	alone     bool          // the other rows do not count
+	had, want Share
+	beside    Share // is about to be booked, too
+	written   bool  // the rows have want already, and had no longer
+	alone     bool  // the other rows do not count
 }
 
 // overdraft is a period of a budget that cannot pay for a debit.
@@ -134,13 +144,13 @@ type overdraft struct {
 // overdraft returns the first period of a budget in which a debit costs more than it did, and more than
 // is left. So what is booked stays when a budget is lowered, and may still be shortened.
 func (p *purse) overdraft(d debit) (overdraft, bool) {
-	steps := d.want.Steps()
-	if len(steps) == 0 || slices.Equal(steps, d.had.Steps()) {
+	steps := d.want.Line.Steps()
+	if len(steps) == 0 || slices.Equal(steps, d.had.Line.Steps()) && d.want.devices == nil {
 		return overdraft{}, false
 	}
-	begin, end := later(time.Unix(0, steps[0].At), p.now), time.Unix(0, d.want.Last())
+	begin, end := later(time.Unix(0, steps[0].At), p.now), time.Unix(0, d.want.Line.Last())
 	if !end.Before(Forever) { // a data volume without an end: after the last change all years are alike
-		end = later(p.now, later(lastChange(&d.want), later(lastChange(&d.had), lastChange(p.booked())))).AddDate(2, 0, 0)
+		end = later(p.now, later(lastChange(&d.want.Line), later(lastChange(&d.had.Line), lastChange(&p.booked().Line)))).AddDate(2, 0, 0)
 	}
 	for _, b := range p.budgets {
 		for from, until := b.Period(begin); from.Before(end); from, until = b.Period(until) {
@@ -208,7 +218,7 @@ func (t *tx) debit(c *projectChange) error {
 	for _, p := range t.purses(c.name, t.now, owners...) {
 		own := projectChange{rows: slices.DeleteFunc(slices.Clone(c.rows), func(w write) bool { return !p.pays(cmp.Or(w.row, w.old).(sharer)) })}
 		had, want := own.shares()
-		if err := p.check(debit{had: had.Line, want: want.Line, written: true}); err != nil {
+		if err := p.check(debit{had: had, want: want, written: true}); err != nil {
 			return err
 		}
 	}
@@ -228,7 +238,7 @@ func (v *View) Limits(project, payer string, now time.Time) (a Allowance, ok boo
 
 // afford returns a *LimitError if a budget cannot pay for want.
 func (a Allowance) afford(want Share) error {
-	a.debit.want = want.Line
+	a.debit.want = want
 	for _, p := range a.purses {
 		if err := p.check(a.debit); err != nil {
 			return err
@@ -240,13 +250,14 @@ func (a Allowance) afford(want Share) error {
 // affordableFrom returns start if the budgets can pay for want, which begins then. Else it returns the first
 // start from which the slot takes no more of the short period than is left.
 func (a Allowance) affordableFrom(want Share, start time.Time) time.Time {
-	a.debit.want = want.Line
+	a.debit.want = want
 	for _, p := range a.purses {
 		o, over := p.overdraft(a.debit)
 		if !over {
 			continue
 		}
-		rate := SumOf(want.Line.Peak(calendar.Instant(o.from), calendar.Instant(o.until)), 1).Of(budgetResources[o.budget.Of()])
+		line := want.of(o.budget.Pool())
+		rate := SumOf(line.Peak(calendar.Instant(o.from), calendar.Instant(o.until)), 1).Of(resourceOf(o.budget))
 		next := o.until.Add(-time.Duration((o.had+max(o.left, 0))/rate) * time.Second)
 		if !next.After(start) { // the period is short of disks that are parked before the slot, and stays so
 			return Forever.Add(1)

@@ -20,6 +20,9 @@ type ClusterWork struct {
 	Expose            []string    `json:",omitempty"` // ports of the frontend that are open to the public
 	HomeQuota         int64       `json:",omitzero"`  // of each account, in bytes
 	MinWorkers        int         `json:",omitzero"`
+	// Cards are the pools whose devices are network cards. Topologies has the dedicated nodes, by name.
+	Cards      []string            `json:",omitempty"`
+	Topologies map[string]Topology `json:",omitempty"`
 	// Imported says that the seeds are for cloud-init, with UserData.
 	Imported bool   `json:",omitempty"`
 	UserData string `json:",omitempty"`
@@ -40,6 +43,7 @@ func (w *work) cluster(r *Reservation) {
 		Expose: r.Spec.Expose, HomeQuota: int64(r.Spec.HomeQuota), MinWorkers: r.Spec.MinWorkers,
 		Imported: r.Spec.Image != "", UserData: r.Spec.UserData,
 	}
+	w.hardware(r, &c)
 	c.PublicBits, c.PublicGateway = m.Pools.publicNetwork(r.Nodes[0].PublicIP)
 	for _, m := range w.mounted(r) {
 		stage := r.stageOf(m.VolumeMount)

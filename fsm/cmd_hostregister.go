@@ -66,8 +66,9 @@ func (c HostRegister) apply(t *tx) error {
 		t.event("", h.ID, "host.short", "host %s %s", h.Name, h.Short)
 	}
 	if known {
+		t.tellDevices(old, &h)
 		t.hostMoved(h.ID)
-		if h.Name != old.Name || h.Underlay != old.Underlay || h.Storage != old.Storage {
+		if h.Name != old.Name || h.Underlay != old.Underlay || h.Storage != old.Storage || !sameHardware(old, &h) {
 			for _, b := range all(scan[Booking](t.reader, tabBookings, "host", key(h.ID))) {
 				for _, id := range t.concerned(b.Owner) {
 					t.touchAll(id)
@@ -135,7 +136,7 @@ func (t *tx) short(h *Host) string {
 			return fmt.Sprintf("offers %d %s, and %d are booked", have[r], r.Info().Counts, s.Amounts[r])
 		}
 	}
-	return ""
+	return t.shortStock(h)
 }
 
 // ease looks again at hosts that had shrunk and of which something was given back. They may have

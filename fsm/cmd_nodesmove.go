@@ -175,6 +175,7 @@ func (r reader) moveRefused(res *Reservation, n *Node, now time.Time) string {
 		return err.Error()
 	case n.Leaving:
 		return n.Name + " is leaving " + res.Name
+	case h.Status == HostAlive && r.lacksDevice(res, n): // it does not run, and the next generation fences it
 	case n.Location().On(n.Host) && !n.LocalDisk:
 		return "its disk is on host " + h.Name
 	case h.Status != HostAlive && h.Away.After(now):

@@ -56,6 +56,8 @@ func (c PolicySet) apply(t *tx) error {
 		return invalid("waitMax %d: want 0-%d", p.WaitMax, WaitlistMax)
 	case p.FreshImages != 0 && (p.FreshImages < api.FreshMin || p.FreshImages > api.FreshMax):
 		return invalid("freshImages %s: want 0s or %s-%s", p.FreshImages, api.FreshMin, api.FreshMax)
+	case !ratesWithin(p.Limits, int64(api.RateMax)):
+		return invalid("limits %+v", p.Limits)
 	}
 	old, err := t.meta()
 	if err != nil {
@@ -93,6 +95,7 @@ func (p Policy) changes(now Policy) string {
 	note("dataBytes", api.Quantity(p.DataBytes).String(), api.Quantity(now.DataBytes).String())
 	note("freshImages", api.FormatDuration(p.FreshImages), api.FormatDuration(now.FreshImages))
 	note("os", cmp.Or(p.OS, api.OSDebian12), cmp.Or(now.OS, api.OSDebian12))
+	note("limits", cmp.Or(p.Limits.String(), "none"), cmp.Or(now.Limits.String(), "none"))
 	return strings.Join(out, ", ")
 }
 

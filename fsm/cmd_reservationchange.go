@@ -296,6 +296,7 @@ func (c ReservationChange) join(t *tx, r *Reservation) error {
 			if !o.SameShape(&n) || o.Appliance != n.Appliance {
 				return fmt.Errorf("node %s runs, its shape cannot be changed: %w", n.Name, ErrState)
 			}
+			o.Limits = n.Limits
 			delete(have, n.Name)
 			continue
 		}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/internal/calendar"
 )
 
 // Ending has two stages, each begun at EndIndex and over when every host it
@@ -194,11 +195,12 @@ func (e *edit) free(waiting []string) {
 	}
 	freed := slices.Clone(e.r.Freed) // the old one is another state's
 	for _, b := range all(scan[Booking](e.t.reader, tabBookings, "id", key(e.r.ID))) {
-		if slices.Contains(waiting, b.Host) || b.Host == Identifiers {
+		host, _ := calendar.HolderOf(b.Host)
+		if slices.Contains(waiting, host) || host == Identifiers {
 			continue
 		}
 		e.t.unbook(b)
-		freed = append(freed, b.Host)
+		freed = append(freed, host)
 		e.dirty = true
 	}
 	slices.Sort(freed)

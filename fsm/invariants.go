@@ -52,34 +52,33 @@ func (v *View) checkBookings() error {
 	for _, b := range want {
 		byHost[b.Host] = append(byHost[b.Host], b)
 	}
-	hosts := v.Hosts()
-	if _, ok := v.Meta(); ok {
-		hosts = append(hosts, Host{ID: Identifiers, Name: "the pool of identifiers"})
-	}
-	for _, h := range hosts {
-		if err := v.checkHostTime(h, byHost[h.ID]); err != nil {
-			return err
-		}
+	var errs []error
+	check := func(h Host, have Amounts) {
+		errs = append(errs, v.checkHostTime(h, have, byHost[h.ID]))
 		delete(byHost, h.ID)
+	}
+	if m, ok := v.Meta(); ok {
+		check(Host{ID: Identifiers, Name: "the pool of identifiers"}, m.Pools.Capacity())
+	}
+	for _, h := range v.Hosts() {
+		check(h, h.Capacity())
+		for _, kind := range v.bookedKinds(h.ID) {
+			check(Host{ID: kind.StockOf(h.ID), Name: kind.StockOf(h.Name), Short: h.Short}, h.Stock(kind))
+		}
 	}
 	if len(byHost) > 0 {
 		return fmt.Errorf("bookings of unknown hosts: %v", byHost)
 	}
-	return nil
+	return errors.Join(errs...)
 }
 
 // checkHostTime sums the bookings at every instant at which one begins or ends.
-func (v *View) checkHostTime(h Host, bookings []Booking) error {
+func (v *View) checkHostTime(h Host, have Amounts, bookings []Booking) error {
 	var instants []int64
 	for _, b := range bookings {
 		instants = append(instants, b.From.UnixNano(), b.Until.UnixNano())
 	}
 	slices.Sort(instants)
-	have := h.Capacity()
-	if h.ID == Identifiers {
-		m, _ := v.Meta()
-		have = m.Pools.Capacity()
-	}
 	line, n, last := v.line(h.ID), 0, Amounts{}
 	for _, t := range slices.Compact(instants) {
 		var sum, used Amounts // with maintenance, and without

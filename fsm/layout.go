@@ -20,23 +20,25 @@ func LayOut(spec api.Spec) []Node {
 		count += g.Count
 	}
 	nodes := make([]Node, 0, count)
-	add := func(name, group, appliance string, role api.Role, s api.NodeShape, extra api.Quantity) {
-		s.Disk += extra
-		n := NodeOf(s)
-		n.Name, n.Role, n.Group, n.Appliance = name, role, group, appliance
-		nodes = append(nodes, n)
-	}
-	add(api.FrontendName, "", api.FrontendName, api.RoleFrontend, spec.Frontend, spec.Home)
-	names := spec.NodeNames()[1:]
+	spec.Frontend.Disk += spec.Home
+	frontend := NodeOf(spec.Frontend)
+	frontend.Name, frontend.Role, frontend.Appliance = api.FrontendName, api.RoleFrontend, api.FrontendName
+	nodes = append(nodes, frontend)
+	names := spec.NodeNames()
 	for _, g := range spec.Workers {
 		for range g.Count {
-			add(names[0], g.Name, g.Appliance, api.RoleWorker, g.NodeShape, 0)
-			n := &nodes[len(nodes)-1]
-			n.Netboot, n.LocalDisk = g.Netboot(), g.LocalDisks()
-			names = names[1:]
+			nodes = append(nodes, WorkerOf(g, names[len(nodes)]))
 		}
 	}
 	return nodes
+}
+
+// WorkerOf returns a worker of a group, without overhead.
+func WorkerOf(g api.WorkerGroup, name string) Node {
+	n := NodeOf(g.NodeShape)
+	n.Name, n.Role, n.Group, n.Appliance = name, api.RoleWorker, g.Name, g.Appliance
+	n.Netboot, n.LocalDisk, n.Devices, n.Labels, n.Dedicated = g.Netboot(), g.LocalDisks(), g.Devices, g.Needs, g.Dedicated
+	return n
 }
 
 // Accounts numbers the users of a specification, in its order. What it makes of

@@ -26,7 +26,7 @@ const (
 	sumColumns
 )
 
-// columnOf has the column of each resource.
+// columnOf has the column of each resource but the rates, which nobody pays for.
 var columnOf = [calendar.Resources]int{
 	calendar.Cores: SumCores, calendar.Memory: SumMemory, calendar.Storage: SumStorage, calendar.Units: SumClusters,
 }
@@ -34,7 +34,9 @@ var columnOf = [calendar.Resources]int{
 // SumOf returns what amounts come to in some seconds.
 func SumOf(a Amounts, seconds int64) (s Sum) {
 	for r := range calendar.Resources {
-		if r.Info().Bytes {
+		if r.Info().Use == calendar.ByTraffic {
+			continue
+		} else if r.Info().Bytes {
 			a[r] >>= 20
 		}
 		s[columnOf[r]] = a[r] * seconds
@@ -69,6 +71,8 @@ func (a Tally) Charged() Sum { return a.Booked.Plus(a.Refunded, -1) }
 type Account struct {
 	Project, Owner, ID, Name string
 	Volume                   bool
+	// Pool is set in a further account for the devices of one pool. Its sums have nothing but their seconds, as Units.
+	Pool string `json:",omitempty"`
 }
 
 // Span is a tally that is spread evenly over the seconds [From, Until) of Unix time.
@@ -156,7 +160,7 @@ var _ = registerTable(tabLedger, schema[ledgerRow]{
 	checks: []func(*View) error{(*View).checkLedger},
 })
 
-func (r *ledgerRow) id() string { return key(r.Project, int(r.Month), r.Owner, r.ID) }
+func (r *ledgerRow) id() string { return key(r.Project, int(r.Month), r.Owner, r.ID, r.Pool) }
 
 // due returns when the row is summed into a coarser one, or is dropped.
 func (r *ledgerRow) due() time.Time {
@@ -235,9 +239,9 @@ func (t *tx) ageLedger() {
 			t.del(tabLedger, r)
 			switch {
 			case r.ID != "":
-				t.sumInto(Account{Project: r.Project, Owner: r.Owner}, r)
+				t.sumInto(Account{Project: r.Project, Owner: r.Owner, Pool: r.Pool}, r)
 			case r.Owner != "":
-				t.sumInto(Account{Project: r.Project}, r)
+				t.sumInto(Account{Project: r.Project, Pool: r.Pool}, r)
 			}
 		}
 	}
@@ -284,12 +288,12 @@ func (r reader) ledger(project string, since, until, now time.Time) iter.Seq2[Ac
 // Charged returns what is booked and not refunded in the days [from, until), up to now. With an owner it
 // is that owner's part of the project.
 func (v *View) Charged(project, owner string, from, until, now time.Time) Sum {
-	return v.charged(project, owner, from, until, now)
+	return v.charged(project, owner, "", from, until, now)
 }
 
-func (r reader) charged(project, owner string, from, until, now time.Time) (sum Sum) {
+func (r reader) charged(project, owner, pool string, from, until, now time.Time) (sum Sum) {
 	for a, s := range r.ledger(project, from, until, now) {
-		if owner == "" || a.Owner == owner {
+		if a.Pool == pool && (owner == "" || a.Owner == owner) {
 			sum = sum.Plus(s.Charged(), 1)
 		}
 	}

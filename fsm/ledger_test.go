@@ -176,7 +176,7 @@ func TestLedgerCutsAtMidnightAndKeepsEqualDaysAsOne(t *testing.T) {
 		}
 		w.must(ReservationRelease{ID: "r1"})
 	}
-	if row, _ := first[ledgerRow](w.f.View().reader, tabLedger, "id", key("studio", 202612, "op", "r1")); len(row.Runs) != 1 {
+	if row, _ := first[ledgerRow](w.f.View().reader, tabLedger, "id", key("studio", 202612, "op", "r1", "")); len(row.Runs) != 1 {
 		t.Errorf("December has the runs %v", row.Runs)
 	}
 }
@@ -189,7 +189,7 @@ func TestLedgerSumsOldMonthsAndDropsThemAtLast(t *testing.T) {
 	w.pass(day)
 	w.work(3, abc...)
 	all := w.tally()
-	first, second := Account{"studio", "op", "r1", "lab", false}, Account{"studio", "op", "r2", "second", false}
+	first, second := Account{Project: "studio", Owner: "op", ID: "r1", Name: "lab"}, Account{Project: "studio", Owner: "op", ID: "r2", Name: "second"}
 	for _, c := range []struct {
 		at   string
 		want []Account

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"iter"
 	"time"
 
 	"vcn/api"
@@ -19,10 +20,12 @@ func (t *tx) meter(was, r *Reservation) {
 	if t.rules < formatThirdRelease {
 		return
 	}
-	record := func(s Span) { t.record(r.account(), s) }
-	was.accrued(t.now, record)
-	if p := was.openPeriod(); p != nil {
-		record(p.span(r.Periods[len(r.Periods)-1].Counted, was))
+	for m := range was.meters() {
+		record := func(s Span) { t.record(r.account(m.pool), s) }
+		m.accrued(t.now, record)
+		if p := was.openPeriod(); p != nil {
+			record(p.span(r.Periods[len(r.Periods)-1].Counted, m))
+		}
 	}
 	r.Metered = t.now
 	t.owe(was, r)
@@ -32,7 +35,7 @@ func (t *tx) meter(was, r *Reservation) {
 // closed it.
 func (t *tx) meterLast(r *Reservation) {
 	if t.rules >= formatThirdRelease {
-		r.accrued(t.now, func(s Span) { t.record(r.account(), s) })
+		metered{r, ""}.accrued(t.now, func(s Span) { t.record(r.account(""), s) })
 	}
 }
 
@@ -50,9 +53,11 @@ func (t *tx) meterData(v *DataVolume) {
 // unrecorded gives what the reservations and data volumes of a project have accrued since they were saved.
 func (x reader) unrecorded(project string, now time.Time, give func(Account, Span)) {
 	for r := range scan[Reservation](x, tabReservations, "metered", key(project)) {
-		r.accrued(now, func(s Span) { give(r.account(), s) })
-		if p := r.openPeriod(); p != nil {
-			give(r.account(), p.span(earliest(now, r.End.Add(r.Grace)), r))
+		for m := range r.meters() {
+			m.accrued(now, func(s Span) { give(r.account(m.pool), s) })
+			if p := r.openPeriod(); p != nil {
+				give(r.account(m.pool), p.span(earliest(now, r.End.Add(r.Grace)), m))
+			}
 		}
 	}
 	for v := range scan[DataVolume](x, tabDataVolumes, "name", key(project)) {
@@ -68,8 +73,27 @@ func reservationByMetered(r *Reservation) string {
 	return key(r.Project, r.ID)
 }
 
-func (r *Reservation) account() Account {
-	return Account{Project: r.Project, Owner: r.Owner, ID: r.ID, Name: r.Name}
+func (r *Reservation) account(pool string) Account {
+	return Account{Project: r.Project, Owner: r.Owner, ID: r.ID, Name: r.Name, Pool: pool}
+}
+
+// metered is a reservation as one of its accounts counts it: its devices of a pool or, without a pool, all else.
+type metered struct {
+	*Reservation
+	pool string
+}
+
+func (r *Reservation) meters() iter.Seq[metered] {
+	return func(yield func(metered) bool) {
+		if !yield(metered{r, ""}) {
+			return
+		}
+		for pool := range DevicesOf(r.Nodes).All() {
+			if !yield(metered{r, pool}) {
+				return
+			}
+		}
+	}
 }
 
 func (v *DataVolume) account() Account {
@@ -101,10 +125,13 @@ func (v *DataVolume) accrued(now time.Time) Span {
 }
 
 // rateOf returns what one second of the i-th node comes to. The frontend stands for the cluster.
-func (r *Reservation) rateOf(i int) Sum {
+func (r metered) rateOf(i int) Sum {
 	n := &r.Nodes[i]
 	if n.LeftIndex != 0 {
 		return Sum{}
+	} else if r.pool != "" {
+		count, _ := n.Devices.Of(r.pool)
+		return SumOf(Amounts{calendar.Units: int64(count)}, 1)
 	}
 	needs := n.Guest().Plus(n.DiskNeeds())
 	if i == 0 {
@@ -116,7 +143,9 @@ func (r *Reservation) rateOf(i int) Sum {
 }
 
 // Rate returns what one second of the slot books.
-func (r *Reservation) Rate() (s Sum) {
+func (r *Reservation) Rate() Sum { return metered{r, ""}.rate() }
+
+func (r metered) rate() (s Sum) {
 	for i := range r.Nodes {
 		s = s.Plus(r.rateOf(i), 1)
 	}
@@ -124,24 +153,24 @@ func (r *Reservation) Rate() (s Sum) {
 }
 
 // accrued gives all that the ledger lacks of a reservation until now, but the rest of an open period.
-func (r *Reservation) accrued(now time.Time, give func(Span)) {
+func (r metered) accrued(now time.Time, give func(Span)) {
 	since := r.Metered
 	if since.IsZero() {
 		since = r.beforeLedger(now, give)
 	}
 	if from, until := later(since, r.Start), earliest(now, r.End.Add(r.Grace)); from.Before(until) && (r.State == api.StateBooked || r.Running() || r.inGrace()) {
-		give(steady(from, until, Tally{Booked: r.Rate()}))
+		give(steady(from, until, Tally{Booked: r.rate()}))
 		r.refunds(from, until, give)
 	}
 	var parked time.Time // until when its disks lie there outside of a slot
 	switch {
-	case r.State == api.StateParked, r.State == api.StateEnding && parks(r) && !r.inGrace():
+	case r.State == api.StateParked, r.State == api.StateEnding && parks(r.Reservation) && !r.inGrace():
 		parked = r.DisksUntil()
 	case !r.ParkedAt.IsZero() && (r.State == api.StateBooked || r.Running()):
 		parked = r.Start
 	}
 	if until := earliest(now, parked); since.Before(until) {
-		second := Tally{Booked: Sum{SumStorage: r.Rate().Of(calendar.Storage)}}
+		second := Tally{Booked: Sum{SumStorage: r.rate().Of(calendar.Storage)}}
 		if r.openPeriod() == nil {
 			second.Ran = second.Booked
 		}
@@ -154,16 +183,16 @@ func (r *Reservation) accrued(now time.Time, give func(Span)) {
 func (r *Reservation) inGrace() bool { return r.State == api.StateEnding && !r.StopAt.IsZero() }
 
 // refunds gives what is refunded of a part of the slot.
-func (r *Reservation) refunds(from, until time.Time, give func(Span)) {
+func (r metered) refunds(from, until time.Time, give func(Span)) {
 	switch r.State {
 	case api.StateBooked:
-		give(steady(from, until, Tally{Refunded: r.Rate()}))
+		give(steady(from, until, Tally{Refunded: r.rate()}))
 	case api.StateProvisioning: // no node is of use before all are ready
 		var owed time.Time
 		for i := range r.Nodes {
 			owed = later(owed, r.Nodes[i].Owed)
 		}
-		give(steady(from, earliest(until, owed), Tally{Refunded: r.Rate()}))
+		give(steady(from, earliest(until, owed), Tally{Refunded: r.rate()}))
 	default:
 		var all Sum // of the nodes that are owed all the time, as most are
 		for i := range r.Nodes {

@@ -40,7 +40,7 @@ func (n *Node) Destination() string {
 func (v *View) MovesLive(n *Node) bool { return v.movesLive(n) }
 
 func (r reader) movesLive(n *Node) bool {
-	return n.Migration != nil || !n.Cold && !n.LocalDisk && n.State == NodeReady && r.alike(n)
+	return n.Migration != nil || !n.Cold && !n.LocalDisk && n.Devices == "" && !n.Dedicated && n.State == NodeReady && r.alike(n)
 }
 
 // AwaitsDestination reports whether a node is to migrate, and has no new host yet.
@@ -69,11 +69,17 @@ func otherRevision(a, b *Host) bool {
 	return a.Revision != "" && b.Revision != "" && a.Revision != b.Revision
 }
 
-// RevisionDiffers names a host whose system, microcode, kernel or QEMU keeps a node from migrating; empty if there is none.
-func (v *View) RevisionDiffers(n *Node) string {
+// WhyNotLive names the node's hardware, or a host whose system, microcode, kernel or QEMU differs, if that keeps
+// the node from migrating.
+func (v *View) WhyNotLive(n *Node) string {
 	here, err := v.host(n.Host)
-	if err != nil {
+	switch {
+	case err != nil:
 		return ""
+	case n.Devices != "":
+		return "a node with devices cannot migrate"
+	case n.Dedicated:
+		return "a node with dedicated cores cannot migrate"
 	}
 	for h := range v.others(n) {
 		if h.Platform != here.Platform && h.System != here.System && h.System != "" && here.System != "" {
@@ -98,7 +104,7 @@ func (r reader) elsewhere(n *Node) bool {
 func (r reader) others(n *Node) iter.Seq[*Host] {
 	return func(yield func(*Host) bool) {
 		for h := range scan[Host](r, tabHosts, "id", "") {
-			if h.ID != n.Host && h.Status == HostAlive && h.Cordoned == "" && slices.Contains(h.Classes, n.class()) && !yield(h) {
+			if h.ID != n.Host && h.Status == HostAlive && h.Cordoned == "" && slices.Contains(h.Classes, n.class()) && h.Offers(n.Kinds()) && !yield(h) {
 				return
 			}
 		}

@@ -143,7 +143,7 @@ func TestNodeRestartsIfAHostIsKnownToHaveOtherMicrocode(t *testing.T) {
 			w.must(HostRegister{h})
 		}
 		v, n := w.f.View(), &w.get(id).Nodes[1]
-		if why := v.RevisionDiffers(n); v.MovesLive(n) != live || strings.Contains(why, "microcode 2") == live {
+		if why := v.WhyNotLive(n); v.MovesLive(n) != live || strings.Contains(why, "microcode 2") == live {
 			t.Errorf("beside a host with %q it moves live: %v (%s)", revision, v.MovesLive(n), why)
 		}
 	}
@@ -157,7 +157,7 @@ func TestNodeRestartsBetweenHostsOfTwoSystemsAndSaysSo(t *testing.T) {
 		w.must(HostRegister{h})
 	}
 	v, n := w.f.View(), &w.get(id).Nodes[1]
-	if why := v.RevisionDiffers(n); v.MovesLive(n) || why != "host host-c runs debian-12, and host-a runs debian-13" {
+	if why := v.WhyNotLive(n); v.MovesLive(n) || why != "host host-c runs debian-12, and host-a runs debian-13" {
 		t.Errorf("it moves live: %v (%s)", v.MovesLive(n), why)
 	}
 }

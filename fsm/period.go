@@ -63,22 +63,25 @@ func (r *Reservation) openPeriod() *Period {
 }
 
 // span returns for the ledger what count would add to an open period of r.
-func (p *Period) span(until time.Time, r *Reservation) Span {
-	second := Sum{SumClusters: 1, SumNodes: int64(p.Size.Nodes), SumCores: int64(p.Size.CPUs), SumMemory: p.Size.MemoryBytes >> 20, SumStorage: disksMiB(r)}
+func (p *Period) span(until time.Time, r metered) Span {
+	second := r.running()
+	if r.pool == "" {
+		second = Sum{SumClusters: 1, SumNodes: int64(p.Size.Nodes), SumCores: int64(p.Size.CPUs), SumMemory: p.Size.MemoryBytes >> 20, SumStorage: second[SumStorage]}
+	}
 	return steady(p.Counted, p.Counted.Add(until.Sub(p.Counted).Truncate(time.Second)), Tally{Ran: second})
 }
 
 // past returns for the ledger what a period of r has counted. Periods have no disks: those of now stand in.
 func (p *Period) past(r *Reservation) Span {
-	sum := Sum{SumClusters: p.Ran.Seconds, SumNodes: p.Ran.NodeSeconds, SumCores: p.Ran.CPUSeconds, SumMemory: p.Ran.MemoryMiBSeconds, SumStorage: p.Ran.Seconds * disksMiB(r)}
+	sum := Sum{SumClusters: p.Ran.Seconds, SumNodes: p.Ran.NodeSeconds, SumCores: p.Ran.CPUSeconds, SumMemory: p.Ran.MemoryMiBSeconds, SumStorage: p.Ran.Seconds * metered{r, ""}.running()[SumStorage]}
 	return Span{p.Start.Unix(), p.Counted.Unix(), Tally{Booked: sum, Ran: sum}}
 }
 
-// disksMiB sums the disks of the nodes that sizeOf counts.
-func disksMiB(r *Reservation) (sum int64) {
+// running returns what one second comes to, of the nodes that sizeOf counts.
+func (r metered) running() (sum Sum) {
 	for i := range r.Nodes {
 		if !r.Nodes[i].Joining {
-			sum += r.rateOf(i)[SumStorage]
+			sum = sum.Plus(r.rateOf(i), 1)
 		}
 	}
 	return sum

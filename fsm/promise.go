@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/internal/calendar"
 )
 
 var (
@@ -48,7 +49,10 @@ func bookingsOf(r *Reservation) []*Booking {
 	if len(r.Vacated) > 0 {
 		slices.SortFunc(out, compareBookings)
 	}
-	return slices.DeleteFunc(out, func(b *Booking) bool { return slices.Contains(r.Freed, b.Host) })
+	return slices.DeleteFunc(out, func(b *Booking) bool {
+		host, _ := calendar.HolderOf(b.Host)
+		return slices.Contains(r.Freed, host)
+	})
 }
 
 // heldUntil returns the end of the time for which nodes hold their hosts.
@@ -108,15 +112,21 @@ func promised(owner string, nodes []Node, from, until, storageFrom, storageUntil
 	}
 	for i := range nodes {
 		n := &nodes[i]
-		needs, disk := n.Needs(), n.DiskNeeds()
+		needs, disk, rates := n.Needs(), n.DiskNeeds(), n.DiskRates()
 		for _, host := range [...]string{n.Host, n.Destination()} {
 			if host != "" && from.Before(until) {
 				of(host, from, until).Add(&needs)
+				for _, c := range n.Kinds() {
+					of(c.Kind.StockOf(host), from, until).Add(new(c.Amounts()))
+				}
 			}
 		}
 		for host := range n.Location().Hosts() {
 			if storageFrom.Before(storageUntil) {
 				of(host, storageFrom, storageUntil).Add(&disk)
+			}
+			if from.Before(until) && !rates.IsZero() {
+				of(host, from, until).Add(&rates)
 			}
 		}
 	}

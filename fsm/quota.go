@@ -24,7 +24,7 @@ func (r reader) limited(project string) (*Project, bool) {
 func (t *tx) redraw(project string) {
 	var line calendar.Line
 	if _, ok := t.limited(project); ok {
-		line = t.sumShares(project)
+		line = t.sumShares(project).Line
 	}
 	holder := projectHolder(project)
 	t.replace(holder, all(scan[timelinePart](t.reader, tabTimeline, "id", key(holder))), line)
@@ -37,8 +37,11 @@ func (t *tx) reshare(p *Project, had, want Share) error {
 	if steps := both.Steps(); len(steps) > 0 {
 		parts = t.parts(holder, steps[0].At, both.Last())
 	}
-	line := joined(parts)
-	a := allowanceOf(p, line).Replacing(had)
+	var devices deviceLines
+	if t.asks && len(want.devices) > 0 && len(limitedPools(p.Quota)) > 0 { // the rows are written already
+		devices = t.sumShares(p.Name).devices.minus(want.devices).plus(had.devices)
+	}
+	a := allowanceOf(p, joined(parts), devices).Replacing(had)
 	if t.asks && !t.approved {
 		if err := a.Check(want, t.now); err != nil {
 			return err
@@ -56,10 +59,11 @@ type Allowance struct {
 	project        *Project
 	longest, ahead time.Duration // 0: no limit
 	room           calendar.Limited
-	had            Share    // the asker's own; it is not in room.Held
-	onlyBudgets    bool     // the project has no quota, and no line
-	purses         []*purse // see View.Limits
-	debit          debit    // without its want
+	devices        deviceLines // held beside room.Held; right only for pools that the quota limits
+	had            Share       // the asker's own; it is not in room.Held
+	onlyBudgets    bool        // the project has no quota, and no line
+	purses         []*purse    // see View.Limits
+	debit          debit       // without its want
 	// Zone is the zone of times in refusals.
 	Zone *time.Location
 }
@@ -70,11 +74,15 @@ func (v *View) Allowance(project string) (a Allowance, ok bool) {
 	if !ok {
 		return a, false
 	}
-	return allowanceOf(p, v.line(projectHolder(project))), true
+	var devices deviceLines
+	if len(limitedPools(p.Quota)) > 0 {
+		devices = v.sumShares(project).devices
+	}
+	return allowanceOf(p, v.line(projectHolder(project)), devices), true
 }
 
-func allowanceOf(p *Project, held calendar.Line) Allowance {
-	a := Allowance{project: p, room: calendar.Limited{Capacity: capacityOf(p.Quota), Held: held}, Zone: time.UTC}
+func allowanceOf(p *Project, held calendar.Line, devices deviceLines) Allowance {
+	a := Allowance{project: p, room: calendar.Limited{Capacity: capacityOf(p.Quota, limitsOf), Held: held}, devices: devices, Zone: time.UTC}
 	if p.Quota.Longest != "" {
 		a.longest, _ = api.ParseDuration(p.Quota.Longest) // it was validated
 	}
@@ -84,8 +92,8 @@ func allowanceOf(p *Project, held calendar.Line) Allowance {
 	return a
 }
 
-// capacityOf returns the limits of a quota over time.
-func capacityOf(q api.Quota) calendar.Line {
+// capacityOf returns the limits of a quota over time. limitsOf reads those of one period.
+func capacityOf(q api.Quota, limitsOf func(p api.QuotaPeriod, base Amounts) Amounts) calendar.Line {
 	base := limitsOf(q.Base(), calendar.Unlimited())
 	steps := []Step{{At: math.MinInt64, Amounts: base}}
 	for _, p := range slices.SortedFunc(slices.Values(q.Periods), func(a, b api.QuotaPeriod) int {
@@ -106,28 +114,28 @@ func capacityOf(q api.Quota) calendar.Line {
 // keep it, also where the quota was lowered since.
 func (a Allowance) Replacing(had Share) Allowance {
 	if a.had = a.had.Plus(had); !had.Free {
-		a.debit.had = a.debit.had.Plus(had.Line)
+		a.debit.had = a.debit.had.Plus(had)
 	}
 	return a.Without(had)
 }
 
 // Without returns the allowance that is left once the project has given up a share.
 func (a Allowance) Without(s Share) Allowance {
-	a.room.Held = a.room.Held.Minus(s.Line)
+	a.room.Held, a.devices = a.room.Held.Minus(s.Line), a.devices.minus(s.devices)
 	return a
 }
 
 // Beside returns the allowance that is left once the project holds another share.
 func (a Allowance) Beside(s Share) Allowance {
-	if a.room.Held = a.room.Held.Plus(s.Line); !s.Free && len(a.purses) > 0 {
-		a.debit.beside = a.debit.beside.Plus(s.Line)
+	if a.room.Held, a.devices = a.room.Held.Plus(s.Line), a.devices.plus(s.devices); !s.Free && len(a.purses) > 0 {
+		a.debit.beside = a.debit.beside.Plus(s)
 	}
 	return a
 }
 
 // Alone returns the allowance that the asker would have if the project held nothing else.
 func (a Allowance) Alone() Allowance {
-	a.room.Held, a.debit.alone = calendar.Line{}, true
+	a.room.Held, a.devices, a.debit.alone = calendar.Line{}, nil, true
 	return a
 }
 
@@ -164,26 +172,49 @@ func (a Allowance) lastStart(now time.Time) time.Time {
 	return a.had.Latest
 }
 
-func (a Allowance) exceeds(want Share, now time.Time) (calendar.Excess, bool) {
-	if a.onlyBudgets {
-		return calendar.Excess{}, false
+// excess says that a quota is exceeded. pool is empty unless that is one of devices.
+type excess struct {
+	calendar.Excess
+	pool string
+}
+
+// text returns an amount of what is exceeded, with its name.
+func (x excess) text(n int64) string {
+	if x.pool != "" {
+		return calendar.Kind(x.pool).Info().Count(n)
 	}
-	return a.room.Exceeds(&want.Line, &a.had.Line, calendar.Instant(now))
+	return quotaText(x.Resource, n)
+}
+
+func (a Allowance) exceeds(want Share, now time.Time) (excess, bool) {
+	if a.onlyBudgets {
+		return excess{}, false
+	}
+	if x, over := a.room.Exceeds(&want.Line, &a.had.Line, calendar.Instant(now)); over || want.devices == nil {
+		return excess{Excess: x}, over
+	}
+	for _, pool := range limitedPools(a.project.Quota) {
+		stock := a.stock(pool)
+		if x, over := stock.Exceeds(new(want.of(pool)), new(a.had.of(pool)), calendar.Instant(now)); over {
+			return excess{x, pool}, true
+		}
+	}
+	return excess{}, false
 }
 
 func (a Allowance) clock(t time.Time) string { return t.In(a.Zone).Format(time.RFC3339) }
 
-func (a Allowance) excessText(x calendar.Excess) string {
-	need, at := "needs "+quotaText(x.Resource, x.Want), a.clock(time.Unix(0, x.At))
+func (a Allowance) excessText(x excess) string {
+	need, at := "needs "+x.text(x.Want), a.clock(time.Unix(0, x.At))
 	if x.Held == 0 {
 		return fmt.Sprintf("%s, and at %s the quota is %s", need, at, a.capacityText(x))
 	}
-	return fmt.Sprintf("%s, and at %s the project holds %s beside it; the quota is %s", need, at, quotaText(x.Resource, x.Held), a.capacityText(x))
+	return fmt.Sprintf("%s, and at %s the project holds %s beside it; the quota is %s", need, at, x.text(x.Held), a.capacityText(x))
 }
 
 // capacityText returns the limit that is exceeded, with the name of its period.
-func (a Allowance) capacityText(x calendar.Excess) string {
-	text := quotaText(x.Resource, x.Capacity)
+func (a Allowance) capacityText(x excess) string {
+	text := x.text(x.Capacity)
 	for _, p := range a.project.Quota.Periods {
 		if from, until := p.Span(); calendar.Instant(from) <= x.At && x.At < calendar.Instant(until) {
 			return text + " (period " + p.Name + ")"
@@ -263,7 +294,7 @@ func (v *View) checkProjectLines() error {
 			continue
 		}
 		lines[projectHolder(p.Name)] = true
-		if have, want := v.line(projectHolder(p.Name)), v.sumShares(p.Name); !slices.Equal(have.Steps(), want.Steps()) {
+		if have, want := v.line(projectHolder(p.Name)), v.sumShares(p.Name).Line; !slices.Equal(have.Steps(), want.Steps()) {
 			return fmt.Errorf("the line of project %s is %v, its rows say %v", p.Name, have.Steps(), want.Steps())
 		}
 	}

@@ -196,7 +196,7 @@ func TestAllowanceFindsWhatCheckAllows(t *testing.T) {
 		}
 		q := api.Quota{Cores: new(number(2, 8)), Storage: gibs(int64(number(4, 16))), Longest: "7h", Ahead: "1d",
 			Periods: []api.QuotaPeriod{{Name: "p", From: hour(10).Format(time.RFC3339), Until: hour(15).Format(time.RFC3339), Cores: new(number(0, 12))}}}
-		a := allowanceOf(&Project{Quota: q}, Share{}.Line)
+		a := allowanceOf(&Project{Quota: q}, Share{}.Line, nil)
 		for i := range number(0, 8) {
 			s := demand()(hour(number(0, 24))).Share()
 			if a = a.Beside(s); i == 3 {

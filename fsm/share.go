@@ -11,6 +11,7 @@ import (
 // slot and its grace without lead time and turnaround, and memory without overhead. It names no host.
 type Share struct {
 	Line    calendar.Line
+	devices deviceLines
 	Longest time.Duration // of its slots
 	Latest  time.Time     // the latest start of its slots
 	Free    bool          // it costs no budget, because it is only held
@@ -18,7 +19,7 @@ type Share struct {
 
 // Plus returns the share of both together.
 func (s Share) Plus(o Share) Share {
-	s.Line = s.Line.Plus(o.Line)
+	s.Line, s.devices = s.Line.Plus(o.Line), s.devices.plus(o.devices)
 	return s.withSlotsOf(o)
 }
 
@@ -32,7 +33,8 @@ func (s Share) withSlotsOf(o Share) Share {
 
 // Demand is one cluster in one slot, as a quota counts it.
 type Demand struct {
-	Size       Amounts // of all nodes and their disks
+	Size       Amounts     // of all nodes and their disks
+	Devices    api.Devices // of all nodes
 	Start, End time.Time
 	Grace      time.Duration // its nodes run for so long after End
 	// Its disks are also held from DisksFrom and until DisksUntil, where these are not zero.
@@ -50,7 +52,7 @@ func SizeOf(nodes []Node) (sum Amounts) {
 // Share returns what the demand holds.
 func (d Demand) Share() Share {
 	nodes := Booking{From: d.Start, Until: d.End.Add(d.Grace), Amounts: d.Size.Only(calendar.ByNode).Plus(clusterNeeds())}
-	return Share{Line: calendar.Sum(&nodes, d.disks()), Longest: d.End.Sub(d.Start), Latest: d.Start}
+	return Share{Line: calendar.Sum(&nodes, d.disks()), devices: deviceLinesOf(d.Devices, nodes.From, nodes.Until), Longest: d.End.Sub(d.Start), Latest: d.Start}
 }
 
 func (d Demand) disks() *Booking {
@@ -66,7 +68,7 @@ func (d Demand) disks() *Booking {
 
 // Demand returns the reservation's slot and nodes, with the times in which its disks are parked.
 func (r *Reservation) Demand() Demand {
-	d := Demand{Size: SizeOf(r.Nodes), Start: r.Start, End: r.End, Grace: r.Grace}
+	d := Demand{Size: SizeOf(r.Nodes), Devices: DevicesOf(r.Nodes), Start: r.Start, End: r.End, Grace: r.Grace}
 	if parks(r) {
 		d.DisksUntil = r.End.Add(r.Grace + r.Spec.ParkFor())
 	}
@@ -115,7 +117,7 @@ func (h *Hold) share() (most Share) {
 			r := Reservation{State: api.StateBooked, Start: p.Start, End: p.End, Grace: p.Grace, Nodes: p.Nodes, Spec: o.Spec}
 			one = one.Plus(r.share())
 		}
-		most.Line = most.Line.Highest(one.Line)
+		most.Line, most.devices = most.Line.Highest(one.Line), most.devices.with(one.devices, (*calendar.Line).Highest)
 		most = most.withSlotsOf(one)
 	}
 	return most
@@ -143,19 +145,21 @@ func (v *View) ShareOf(id string) Share {
 	return Share{}
 }
 
-// sumShares returns the line of all that a project holds, from its rows.
-func (r reader) sumShares(project string) calendar.Line {
+// sumShares returns the lines of all that a project holds, from its rows.
+func (r reader) sumShares(project string) Share {
 	return r.sumRows(project, func(sharer) bool { return true })
 }
 
 // sumRows does the same for some of its rows.
-func (r reader) sumRows(project string, counts func(sharer) bool) calendar.Line {
+func (r reader) sumRows(project string, counts func(sharer) bool) Share {
 	var bookings []*Booking
+	var devices deviceLines
 	add := func(row sharer) {
 		if !counts(row) {
 			return
 		}
 		s := row.share()
+		devices = devices.plus(s.devices)
 		for _, b := range s.Line.Bookings("", "") {
 			bookings = append(bookings, &b)
 		}
@@ -169,5 +173,5 @@ func (r reader) sumRows(project string, counts func(sharer) bool) calendar.Line 
 	for row := range scan[DataVolume](r, tabDataVolumes, "name", key(project)) {
 		add(row)
 	}
-	return calendar.Sum(bookings...)
+	return Share{Line: calendar.Sum(bookings...), devices: devices}
 }

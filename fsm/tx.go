@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"vcn/internal/calendar"
 )
 
 // tx is one command's part of a transaction, with its time and index.
@@ -165,7 +167,7 @@ func (t *tx) concerned(owner string) []string {
 func (r reader) involved(reservation string) []string {
 	var hosts []string
 	for b := range scan[Booking](r, tabBookings, "id", key(reservation)) {
-		if b.Host != Identifiers && (len(hosts) == 0 || hosts[len(hosts)-1] != b.Host) {
+		if _, kind := calendar.HolderOf(b.Host); kind == "" && b.Host != Identifiers && (len(hosts) == 0 || hosts[len(hosts)-1] != b.Host) {
 			hosts = append(hosts, b.Host)
 		}
 	}

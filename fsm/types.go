@@ -39,6 +39,8 @@ type Policy struct {
 	FreshImages time.Duration
 	// OS is the system of new clusters that name none; empty: Debian 12.
 	OS string `json:",omitempty"`
+	// Limits are the rates of new nodes that name none.
+	Limits api.NodeLimits `json:",omitzero"`
 }
 
 // Pools are the scarce identifiers the operator gives: one range of each kind by "vcnd init", and more later.
@@ -81,8 +83,15 @@ type Host struct {
 	// System is the host's operating system, such as debian-13. Empty: its vcnd does not say.
 	System string `json:",omitempty"`
 	// NoBuilds says why the host can build no images. It is empty if the host can.
-	NoBuilds string `json:",omitempty"`
-	Version  string
+	NoBuilds string   `json:",omitempty"`
+	Labels   []string `json:",omitempty"`
+	Devices  []Device `json:",omitempty"`
+	// Pinnable is how many threads it can give to dedicated nodes. CoreThreads and CellThreads are the
+	// threads of one core and of one NUMA node.
+	Pinnable, CoreThreads, CellThreads int `json:",omitempty"`
+	// Rates is what it can deliver. A rate of 0 has no bound.
+	Rates   api.NodeLimits `json:",omitzero"`
+	Version string
 	// Incarnation rises when the host takes another address or another machine; see place.Claim.
 	Incarnation uint64 `json:",omitempty"`
 	Registered  time.Time
@@ -133,6 +142,8 @@ type Object struct {
 	// numbers, so that a measurement is no news.
 	Measured bool   `json:",omitempty"`
 	Full     string `json:",omitempty"`
+	// Lacks says that a node does not run, and that the host has too few working devices to start it.
+	Lacks bool `json:",omitempty"`
 }
 
 // Object kinds and states. A volume is ready when it is cloned and, where it
@@ -303,18 +314,23 @@ type Node struct {
 	// OverheadBytes is booked beside MemoryBytes; see memory.go. Nodes of older releases have none.
 	OverheadBytes int64 `json:",omitzero"`
 	DiskBytes     int64
-	HomeBytes     int64  `json:",omitzero"` // of a frontend: booked beside DiskBytes; see homedisk.go
-	Host          string // host ID; its seat while it is only promised; empty while parked
-	Storage       string // host ID of its volume; see Location
-	Volume        string // volume ID; empty until bound
-	PrivateMAC    string
-	PrivateIP     string // address without prefix
-	PublicMAC     string // frontend only
-	PublicIP      string
-	Generation    uint64 // raised whenever the node is to start elsewhere
-	State         string // api.Node.State
-	Since         time.Time
-	Message       string
+	HomeBytes     int64 `json:",omitzero"` // of a frontend: booked beside DiskBytes; see homedisk.go
+	// Devices, Labels and Dedicated are what it needs of its host's stocks; see devices.go.
+	Devices    api.Devices    `json:",omitempty"`
+	Labels     api.Labels     `json:",omitempty"`
+	Dedicated  bool           `json:",omitempty"`
+	Limits     api.NodeLimits `json:",omitzero"`
+	Host       string         // host ID; its seat while it is only promised; empty while parked
+	Storage    string         // host ID of its volume; see Location
+	Volume     string         // volume ID; empty until bound
+	PrivateMAC string
+	PrivateIP  string // address without prefix
+	PublicMAC  string // frontend only
+	PublicIP   string
+	Generation uint64 // raised whenever the node is to start elsewhere
+	State      string // api.Node.State
+	Since      time.Time
+	Message    string
 	// Leaving says that the node is being drained, to be removed from its cluster. LeaveBy is the
 	// time at which it goes although jobs run on it; zero: never. LeaveDue says that this time is
 	// over. LeaveIndex is the Raft index at which it began to leave: earlier reports of the frontend
@@ -473,15 +489,3 @@ func (r *Reservation) Running() bool {
 // Identifiers is the pseudo host on which every cluster books one set of identifiers. The pools of
 // VLANs, subnets and public addresses bound how many clusters exist at once.
 const Identifiers = calendar.IdentifiersHost
-
-// Event is something that happened.
-type Event struct {
-	Index       uint64 // Raft index; unique with Sub
-	Sub         int
-	Time        time.Time
-	Project     string `json:",omitempty"` // of a data volume; else that of the reservation
-	Reservation string
-	Host        string
-	Kind        string
-	Message     string
-}

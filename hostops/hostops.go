@@ -51,6 +51,11 @@ type DomainSpec struct {
 	// ReadyPort names a virtio port that takes the place of the guest agent's channel. The guest is ready
 	// while it holds that port open, and gets no commands.
 	ReadyPort string
+	// Devices has the Functions of each device. The guest sees them behind DevicePort.
+	Devices [][]string `json:",omitempty"`
+	// Dedicated, if it is not zero, gives the machine whole cores and huge pages, near its devices.
+	Dedicated Topology   `json:",omitzero"`
+	Limits    DiskLimits `json:",omitzero"`
 }
 
 // NIC is one network card, bridged. Guests see eth0, eth1 in this order.
@@ -112,10 +117,11 @@ type Domain struct {
 	// Ready is true while the guest agent's channel is connected. The guest
 	// opens it as the last thing, when it can do its work (see docs/rolls.md).
 	Ready   bool
-	Started time.Time // zero if unknown
-	Detail  string    // for people: why it is off, paused or crashed
-	Sent    bool      // it is paused because of Send
-	Data    []string  // serial numbers of the writable data disks that its process has
+	Started time.Time  // zero if unknown
+	Detail  string     // for people: why it is off, paused or crashed
+	Sent    bool       // it is paused because of Send
+	Data    []string   // serial numbers of the writable data disks that its process has
+	Limits  DiskLimits // of its process
 }
 
 // Domains runs virtual machines.
@@ -147,6 +153,8 @@ type Domains interface {
 	Unplug(ctx context.Context, reservation, node string, generation uint64, serial string) error
 	// Grow tells the guest that the volume behind a disk has grown to at least that size. No disk shrinks.
 	Grow(ctx context.Context, reservation, node string, generation uint64, serial string, sizeBytes int64) error
+	// Limit changes the limits of a running machine's disks. ErrNotFound: this generation does not run.
+	Limit(ctx context.Context, reservation, node string, generation uint64, l DiskLimits) error
 	// Remove destroys and undefines, and forgets its secrets.
 	Remove(ctx context.Context, reservation, node string) error
 	List(ctx context.Context) ([]Domain, error)

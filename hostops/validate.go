@@ -1,6 +1,7 @@
 package hostops
 
 import (
+	"cmp"
 	"fmt"
 	"net"
 	"path/filepath"
@@ -97,7 +98,7 @@ func (s DomainSpec) Validate() error {
 			return fmt.Errorf("NIC %d: MTU %d is not within %d-%d: %w", i, n.MTU, MTUMin, MTUMax, ErrInvalid)
 		}
 	}
-	return s.validateDisks()
+	return cmp.Or(s.validateHardware(), s.validateDisks())
 }
 
 func (s DomainSpec) validateDisks() error {

@@ -64,7 +64,14 @@ func (ps parts) needed() string {
 	return ps.join(func(p part) string { return quantity(p.of, p.need) })
 }
 
-func (ps parts) free() string { return ps.join(func(p part) string { return quantity(p.of, p.free) }) }
+func (ps parts) free() string {
+	return ps.join(func(p part) string {
+		if p.free > calendar.Plenty/2 && p.of.Use == calendar.ByTraffic { // the host states no rate
+			return ""
+		}
+		return quantity(p.of, p.free)
+	})
+}
 
 // miss records a shortage. free is what its largest host has free.
 func (a *attempt) miss(s shortage, free calendar.Amounts) {
@@ -294,6 +301,8 @@ func (h *Host) label() string {
 // quantity returns an amount as text. A negative one counts as 0.
 func quantity(of calendar.Info, n int64) string {
 	switch {
+	case of.Bytes && of.Use == calendar.ByTraffic:
+		return bytes(n) + "/s of " + of.Name
 	case of.Bytes:
 		return bytes(n)
 	case of.Use == calendar.ByCluster: // the sentence names the identifiers

@@ -27,9 +27,10 @@ type fleet struct {
 	domain    []int32            // failure domains, numbered
 	domains   int
 	stocks    map[calendar.Kind]stocks
-	competing bool   // a usable host is both gateway and compute host
-	pool      int    // index of the pseudo host of identifiers; -1 without
-	whole     *fleet // the same hosts with their reserves; nil if none has one
+	pools     [][]int32 // by host: its stocks of devices; nil if no host has any
+	competing bool      // a usable host is both gateway and compute host
+	pool      int       // index of the pseudo host of identifiers; -1 without
+	whole     *fleet    // the same hosts with their reserves; nil if none has one
 }
 
 // role says what a host may be used for.
@@ -312,6 +313,9 @@ func (p Plan) Bookings(r Request) []Booking {
 		if n.Local {
 			disk = needs.Only(calendar.ByDisk)
 			needs.Sub(&disk)
+		} else if rates := disk.Only(calendar.ByTraffic); !rates.IsZero() { // a disk that is only kept has none
+			get(a.Storage).Add(&rates)
+			disk.Sub(&rates)
 		}
 		get(a.Host).Add(&needs)
 		for _, c := range n.Kinds {

@@ -45,8 +45,34 @@ func (f *fleet) findStocks() {
 			}
 			s := f.index[c.Kind.StockOf(f.hosts[i].ID)]
 			f.stocks[c.Kind][i], f.stocks[c.Kind][s] = int32(s), int32(s)
+			if c.Kind.IsPool() {
+				if f.pools == nil {
+					f.pools = make([][]int32, len(f.hosts))
+				}
+				f.pools[i] = append(f.pools[i], int32(s))
+			}
 		}
 	}
+}
+
+// crowdedStep puts a host behind all others in the order.
+const crowdedStep = 1 << 24
+
+// crowdsDevices reports whether a node without devices would take cores or memory that a host's free devices need.
+// They need the share of the host that they are of their pool.
+func (a *attempt) crowdsDevices(t *task, host int) bool {
+	if slices.ContainsFunc(t.kinds, func(c calendar.Count) bool { return c.Kind.IsPool() }) {
+		return false
+	}
+	for _, s := range a.inv.pools[host] {
+		all, free := a.inv.caps[s][calendar.Units], a.rooms[s].free[calendar.Units]
+		for _, r := range [...]calendar.Resource{calendar.Cores, calendar.Memory} {
+			if free > 0 && a.rooms[host].free[r]-t.need[r] < a.inv.caps[host][r]*free/all {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // info returns the words for a resource of a host or a stock.

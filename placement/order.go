@@ -48,19 +48,26 @@ func (k *key) compare(o *key) int {
 func (a *attempt) keyOf(t *task, host int) key {
 	c, s := t.class, a.shareAfter(t, host)
 	k := key{step: int32(s * 32), share: s, host: int32(host)}
-	if a.policy == Pack {
+	if a.packs() {
 		// Pack needs finer steps: where holes are to be filled, hosts that differ a little are not
 		// alike.
 		k.step, k.share = -int32(s*(1<<20)), -s
 	}
 	if c == compute && a.inv.domains > 1 {
-		k.domain = int32(a.domains[a.inv.domain[host]])
+		if k.domain = a.domainKey(int(a.inv.domain[host])); a.ranks != nil {
+			k.step = 0 // the domain comes first
+		}
 	}
-	if c == compute && a.policy != Pack {
+	if c == compute && !a.packs() {
 		k.workers = int32(a.rooms[host].workers)
+	}
+	if c != storage && a.inv.pools != nil && a.crowdsDevices(t, host) {
+		k.step += crowdedStep
 	}
 	return k
 }
+
+func (a *attempt) packs() bool { return a.policy == Pack || a.policy == Together }
 
 // shareAfter returns the largest share of a host or of its stocks that is booked during the slot, with
 // one node of a task on it. Only what the node needs counts.
@@ -119,6 +126,9 @@ type ranking struct {
 }
 
 func (a *attempt) rank(t task) *ranking {
+	if a.policy == Together && t.class == compute {
+		a.rankDomains(&t)
+	}
 	r := &ranking{a: a, t: t, by: []hostHeap{a.candidates(&t)}}
 	if r.apart() {
 		r.split()
@@ -167,7 +177,7 @@ func (r *ranking) split() {
 func (r *ranking) top(domain int) key {
 	k := r.by[domain][0]
 	if r.apart() {
-		k.domain = int32(r.a.domains[domain])
+		k.domain = r.a.domainKey(domain)
 	}
 	return k
 }

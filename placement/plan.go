@@ -186,8 +186,8 @@ func (r *Request) check() error {
 	if len(r.Nodes) == 0 || len(r.Nodes) > NodesMax {
 		return fmt.Errorf("%w: %d nodes, want 1-%d", ErrInvalid, len(r.Nodes), NodesMax)
 	}
-	if r.Policy != "" && r.Policy != Spread && r.Policy != Pack {
-		return fmt.Errorf("%w: policy %q, want %s or %s", ErrInvalid, r.Policy, Spread, Pack)
+	if r.Policy != "" && r.Policy != Spread && r.Policy != Pack && r.Policy != Together {
+		return fmt.Errorf("%w: policy %q, want %s, %s or %s", ErrInvalid, r.Policy, Spread, Pack, Together)
 	}
 	if r.KeepStorage < 0 || r.Until.Add(r.KeepStorage).Year() > calendar.YearMax {
 		return fmt.Errorf("%w: storage kept for %s, want a time within the years %d-%d", ErrInvalid, r.KeepStorage, calendar.YearMin, calendar.YearMax)
@@ -255,6 +255,7 @@ type attempt struct {
 	policy  Policy
 	rooms   []room      // by host; without meaning where a host has no role
 	domains []int       // number of workers of this request, by failure domain
+	ranks   []int       // of the failure domains, with Together; see rankDomains
 	host    []int       // by node; -1 while it has no host
 	storage []int       // the same of its volume
 	apart   map[int]int // number of volumes with Apart, by host

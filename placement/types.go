@@ -12,6 +12,8 @@ type Policy string
 const (
 	Spread Policy = "spread" // emptiest host first, failure domains apart
 	Pack   Policy = "pack"   // fullest host that still fits first
+	// Together is Pack, with the workers in as few failure domains as have room.
+	Together Policy = "together"
 )
 
 // Booking and Step are those of the calendar.

@@ -28,6 +28,9 @@ func (inv *Inventory) Why(r Request, p Plan, node int) (why string, passed []str
 	rooms := slices.Clone(inv.rooms(&r))
 	a := &attempt{inv: inv, r: &r, policy: r.Policy, domains: make([]int, inv.domains), rooms: rooms, only: -1, scratch: &scratch{}}
 	for _, t := range r.tasks() {
+		if r.Policy == Together && t.class == compute {
+			a.rankDomains(&t)
+		}
 		for i, n := range t.nodes {
 			if n == node {
 				one := r.task(t.class, t.nodes[i:i+1])
@@ -74,7 +77,7 @@ func (a *attempt) explain(t task, on string) (why string, passed []string) {
 		return fmt.Sprintf("%s is on host %s because it is bound to it", thing, label), passed
 	}
 	ranks, extreme := "emptiest", "spread"
-	if a.policy == Pack {
+	if a.packs() {
 		ranks, extreme = "fullest", "pack"
 	}
 	booked, mine := percent(a.shareAfter(&t, host)), a.keyOf(&t, host)
@@ -140,7 +143,11 @@ func (a *attempt) behind(t task, chosen, k *key) string {
 		return "has room, but the node is bound to another"
 	case k.compare(chosen) < 0:
 		return "would come first by the policy alone (" + shares + ")"
-	case k.step != chosen.step && a.policy == Pack:
+	case k.step-chosen.step > crowdedStep/2:
+		return "its free devices need its cores and memory"
+	case k.domain != chosen.domain && a.ranks != nil:
+		return "it is in another failure domain"
+	case k.step != chosen.step && a.packs():
 		return "emptier: " + shares
 	case k.step != chosen.step:
 		return "fuller: " + shares

@@ -84,9 +84,9 @@ func (w *walker) activate(which func(i int) bool) {
 // about returns the uses of the resources on which conditions of the group's hosts may depend.
 func (g group) about() calendar.Use {
 	if role(g)&roleCompute != 0 {
-		return g.offers() | calendar.ByDisk // workers may have local disks
+		return g.offers() | calendar.ByTraffic | calendar.ByDisk // workers may have local disks
 	}
-	return g.offers()
+	return g.offers() | calendar.ByTraffic
 }
 
 // offers returns the uses of the resources that the group's hosts have for everybody.

@@ -21,6 +21,8 @@ type Group struct {
 	Name      string
 	CPUs      int
 	MemoryMiB int
+	GPUs      []PoolCount // of each node: its devices but network cards
+	Topology  Topology
 	Nodes     []Node
 }
 

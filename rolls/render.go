@@ -183,11 +183,11 @@ func groups(ns []Node) []Group {
 	var gs []Group
 	for _, n := range ns {
 		i := slices.IndexFunc(gs, func(g Group) bool {
-			return g.Name == n.Group && g.CPUs == n.CPUs && g.MemoryMiB == n.MemoryMiB
+			return g.Name == n.Group && g.CPUs == n.CPUs && g.MemoryMiB == n.MemoryMiB && g.Topology == n.Topology && slices.Equal(g.Nodes[0].Devices, n.Devices)
 		})
 		if i < 0 {
 			i = len(gs)
-			gs = append(gs, Group{Name: n.Group, CPUs: n.CPUs, MemoryMiB: n.MemoryMiB})
+			gs = append(gs, Group{Name: n.Group, CPUs: n.CPUs, MemoryMiB: n.MemoryMiB, GPUs: gpusOf(n), Topology: n.Topology})
 		}
 		gs[i].Nodes = append(gs[i].Nodes, n)
 	}

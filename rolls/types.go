@@ -175,7 +175,9 @@ type Node struct {
 	Private   NIC
 	Public    *NIC // frontend only
 	// Successor says that the frontend got its disk while the cluster ran, and took over what the rolls keep.
-	Successor bool `json:",omitempty"`
+	Successor bool     `json:",omitempty"`
+	Devices   []Device `json:",omitempty"`
+	Topology  Topology `json:",omitzero"`
 }
 
 // NIC is one network card with its address.

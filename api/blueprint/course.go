@@ -67,7 +67,7 @@ func (c Course) Spec() api.Spec {
 // of the first group of workers.
 func (c Course) Sized(s api.Spec) api.Spec {
 	f := c.Frontend()
-	s.Frontend = api.NodeShape{CPUs: cmp.Or(s.Frontend.CPUs, f.CPUs), Memory: cmp.Or(s.Frontend.Memory, f.Memory), Disk: cmp.Or(s.Frontend.Disk, f.Disk)}
+	s.Frontend.CPUs, s.Frontend.Memory, s.Frontend.Disk = cmp.Or(s.Frontend.CPUs, f.CPUs), cmp.Or(s.Frontend.Memory, f.Memory), cmp.Or(s.Frontend.Disk, f.Disk)
 	if len(s.Workers) == 0 {
 		return s
 	}

@@ -56,7 +56,7 @@ const asapWithin = time.Minute
 
 func requestOf(r *api.Reservation, wait time.Duration) Request {
 	spec := r.Spec.Defaults()
-	q := Request{At: r.Created, Earliest: r.Start, Length: r.End.Sub(r.Start), Frontend: spec.Frontend, Home: spec.Home, Project: r.Project, Wait: wait}
+	q := Request{At: r.Created, Earliest: r.Start, Length: r.End.Sub(r.Start), Frontend: spec.Frontend, Home: spec.Home, Placement: spec.Placement, Project: r.Project, Wait: wait}
 	if spec.Slot.Start == api.StartAsap || r.Start.Sub(r.Created) < asapWithin {
 		q.Earliest = time.Time{}
 	}
@@ -67,7 +67,7 @@ func requestOf(r *api.Reservation, wait time.Duration) Request {
 		q.Earliest, q.Wait = r.Wait.Earliest, r.Wait.Latest.Sub(r.Wait.Earliest)
 	}
 	for i, g := range spec.Workers {
-		if i == 0 {
+		if i == 0 && g.Hardware() == "" {
 			q.Workers, q.Shape = g.Count, g.NodeShape
 			continue
 		}

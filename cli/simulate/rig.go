@@ -86,7 +86,13 @@ func newRig(ctx context.Context, s *Scenario, hosts []Host, start time.Time) (*r
 func (h *Host) record(n int) fsm.Host {
 	id := hostID(n)
 	rec := fsm.Host{ID: id, Name: h.Name, Classes: h.Classes, FailureDomain: h.FailureDomain, CPUs: h.CPUs,
-		MemoryBytes: int64(h.Memory), StorageBytes: int64(h.Storage), Internal: id, API: id, Underlay: id, Accel: "kvm", Network: "vlan", Version: "simulation"}
+		MemoryBytes: int64(h.Memory), StorageBytes: int64(h.Storage), Internal: id, API: id, Underlay: id, Accel: "kvm", Network: "vlan", Version: "simulation",
+		Labels: h.Labels.List(), Rates: h.Rates, Pinnable: h.CPUs}
+	for pool, count := range h.Devices.All() {
+		for range count {
+			rec.Devices = append(rec.Devices, fsm.Device{Pool: pool, Address: fmt.Sprint(len(rec.Devices))})
+		}
+	}
 	if slices.Contains(h.Classes, api.ClassStorage) {
 		rec.Storage = id
 	} else {
@@ -200,7 +206,7 @@ func (r *Request) spec(n int, now time.Time) api.Spec {
 	if r.Earliest.After(now) {
 		slot.Start = r.Earliest.UTC().Format(time.RFC3339)
 	}
-	return api.Spec{Name: fmt.Sprintf("r-%d", n+1), Project: r.project(), Slot: slot, Frontend: r.Frontend, Home: r.Home, Workers: r.groups(),
+	return api.Spec{Name: fmt.Sprintf("r-%d", n+1), Project: r.project(), Slot: slot, Frontend: r.Frontend, Home: r.Home, Workers: r.groups(), Placement: r.Placement,
 		Users: []api.User{{Name: "simulation", Keys: []string{sshKey}}}, AtEnd: &api.AtEnd{Warn: []string{"0s"}}}
 }
 

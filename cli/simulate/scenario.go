@@ -15,7 +15,9 @@ import (
 const (
 	RequestsMax = 1_000_000
 	HostsMax    = 20_000
-	ClustersMax = 4094 // as many as there are VLANs
+	// HostDevicesMax bounds the devices of one pool on one host.
+	HostDevicesMax = 256
+	ClustersMax    = 4094 // as many as there are VLANs
 	// NodesKeptMax bounds the nodes that the state knows at one time. It knows the nodes of
 	// live reservations, and those of reservations that were closed within fsm.ClosedLife.
 	// Each node takes some kilobytes.
@@ -52,28 +54,32 @@ func invalid(format string, args ...any) error {
 
 // Host is one machine, or Count of one kind.
 type Host struct {
-	Name          string       `json:"name"`
-	Classes       []api.Class  `json:"classes"`
-	CPUs          int          `json:"cpus"`
-	Memory        api.Quantity `json:"memory"`
-	Storage       api.Quantity `json:"storage,omitempty"`
-	FailureDomain string       `json:"failureDomain,omitempty"`
-	Count         int          `json:"count,omitempty"` // 0: one
+	Name          string         `json:"name"`
+	Classes       []api.Class    `json:"classes"`
+	CPUs          int            `json:"cpus"`
+	Memory        api.Quantity   `json:"memory"`
+	Storage       api.Quantity   `json:"storage,omitempty"`
+	FailureDomain string         `json:"failureDomain,omitempty"`
+	Count         int            `json:"count,omitempty"` // 0: one
+	Devices       api.Devices    `json:"devices,omitempty"`
+	Labels        api.Labels     `json:"labels,omitempty"`
+	Rates         api.NodeLimits `json:"rates,omitzero"`
 }
 
 // Request is one cluster that somebody asks for. Times are cut to whole seconds.
 type Request struct {
-	At       time.Time     // when it comes
-	Earliest time.Time     // earliest start; zero: at once
-	Length   time.Duration // of the slot asked for, 1m-5y
-	Runs     time.Duration // how long it is used, from when it is usable; zero: until the slot ends
-	Frontend api.NodeShape // zero fields: the API's defaults
-	Home     api.Quantity  // zero: the API's default
-	Workers  int           // of Shape, 1-1000
-	Shape    api.NodeShape
-	More     []api.WorkerGroup // workers of other shapes
-	Project  string            // zero: "p"
-	Wait     time.Duration     // how long after its best start it may begin; zero: not at all
+	At        time.Time     // when it comes
+	Earliest  time.Time     // earliest start; zero: at once
+	Length    time.Duration // of the slot asked for, 1m-5y
+	Runs      time.Duration // how long it is used, from when it is usable; zero: until the slot ends
+	Frontend  api.NodeShape // zero fields: the API's defaults
+	Home      api.Quantity  // zero: the API's default
+	Workers   int           // of Shape, up to 1000
+	Shape     api.NodeShape
+	More      []api.WorkerGroup // workers of other shapes, and all that need more than a shape can say
+	Placement string
+	Project   string        // zero: "p"
+	Wait      time.Duration // how long after its best start it may begin; zero: not at all
 }
 
 // nodes returns the number of nodes, frontend included.
@@ -102,6 +108,9 @@ func (r *Request) demand() amounts {
 
 func (r *Request) groups() []api.WorkerGroup {
 	groups := []api.WorkerGroup{{Name: "w0", Count: r.Workers, NodeShape: r.Shape}}
+	if r.Workers == 0 && len(r.More) > 0 {
+		groups = nil
+	}
 	for i, g := range r.More {
 		g.Name, g.Appliance = fmt.Sprintf("w%d", i+1), ""
 		groups = append(groups, g)

@@ -205,6 +205,17 @@ func (a *Agent) nodeFiles(reservation, node string) (dir, console string) {
 	return dir, filepath.Join(dir, consoleName)
 }
 
+// makeNodeDir makes the directories of a node and of its reservation. QEMU, which is not root, passes through
+// both to the seed.
+func (a *Agent) makeNodeDir(dir string) error {
+	for _, d := range []string{filepath.Dir(dir), dir} {
+		if err := a.cfg.Files.Mkdir(d); err != nil {
+			return fmt.Errorf("make node directory: %w", err)
+		}
+	}
+	return nil
+}
+
 func startNode(n fsm.NodeWork, c fsm.ClusterWork, s seen) runFunc {
 	return func(ctx context.Context, a *Agent, progress func(string)) error {
 		spec, err := a.prepareNode(ctx, n, c, s, progress)
@@ -222,11 +233,8 @@ func startNode(n fsm.NodeWork, c fsm.ClusterWork, s seen) runFunc {
 func (a *Agent) prepareNode(ctx context.Context, n fsm.NodeWork, c fsm.ClusterWork, s seen, progress func(string)) (spec hostops.DomainSpec, err error) {
 	image := s.images[n.ImageDigest]
 	dir, console := a.nodeFiles(n.Reservation, n.Node)
-	// QEMU, which is not root, passes through both to the seed.
-	for _, d := range []string{filepath.Dir(dir), dir} {
-		if err := a.cfg.Files.Mkdir(d); err != nil {
-			return spec, fmt.Errorf("make node directory: %w", err)
-		}
+	if err := a.makeNodeDir(dir); err != nil {
+		return spec, err
 	}
 	var seedPath, readyPort string
 	if n.Imported {
@@ -243,7 +251,8 @@ func (a *Agent) prepareNode(ctx context.Context, n fsm.NodeWork, c fsm.ClusterWo
 		CPUs: n.CPUs, MemoryBytes: n.MemoryBytes,
 		Kernel: image.Kernel, Initrd: image.Initrd, Cmdline: image.Manifest.Cmdline,
 		SeedPath: seedPath, ConsolePath: console, HotPlug: n.Frontend && !n.Imported, ReadyPort: readyPort,
-		NICs: []hostops.NIC{{MAC: n.PrivateMAC, Bridge: hostops.BridgeName(n.VLAN), MTU: a.cfg.GuestMTU}},
+		NICs:    []hostops.NIC{{MAC: n.PrivateMAC, Bridge: hostops.BridgeName(n.VLAN), MTU: a.cfg.GuestMTU}},
+		Devices: s.stock.functionsOf(n), Dedicated: hostops.Topology(c.Topologies[n.Node]), Limits: diskLimits(n),
 	}
 	if n.PublicMAC != "" {
 		if a.cfg.PublicBridge == "" {

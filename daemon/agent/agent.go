@@ -68,6 +68,10 @@ type Config struct {
 	Leases hostops.Leases
 	// Guards binds frontends to their public addresses; without it they may use any.
 	Guards hostops.Guards
+	// Throttles bounds the network rates of nodes; without it they have none.
+	Throttles hostops.Throttles
+	// Devices is nil on a host without pools.
+	Devices hostops.Devices
 	// Neighbours asks the public network who has an address; nil does not ask.
 	Neighbours hostops.Neighbours
 	// Guests runs commands in nodes; without it running nodes are never changed,
@@ -135,6 +139,9 @@ type Agent struct {
 	kept    keptBack
 	spaces  map[hostops.LeasedNode]space
 	loads   map[string]api.LoadHistory // by reservation
+
+	claiming  sync.Mutex // see claimDevices
+	throttled throttled
 
 	memos     clusterMemos
 	boots     *boots
@@ -339,6 +346,7 @@ func (a *Agent) Look(ctx context.Context) (fsm.HostReport, time.Duration) {
 	a.mu.Unlock()
 	octx, cancel := context.WithTimeout(ctx, observeTimeMax)
 	a.bindCards(octx, as)
+	a.throttle(octx, as)
 	seen, err := observe(octx, a.cfg, a.nodesDir())
 	cancel()
 	if err != nil {

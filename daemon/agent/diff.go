@@ -198,6 +198,8 @@ func diffVolume(in diffInput, v fsm.VolumeWork) action {
 	case exported && exp.Generation != v.Generation && in.promised(v.ID).After(in.now):
 		act.due = in.promised(v.ID)
 		act.object.State, act.object.Message = fsm.ObjWorking, "waiting until the host that had it has cut off its node"
+	case len(v.Access) > 0 && !exported && in.stillHere(v):
+		act.object.State, act.object.Message = fsm.ObjWorking, "its node is still being removed from this host"
 	case len(v.Access) > 0 && (!exported || exp.Generation != v.Generation || in.served[v.ID] != servedAs(v)):
 		// Each generation has a name of its own, so that no backoff keeps a migrated node waiting.
 		act.what, act.run = "serve volume to generation "+strconv.FormatUint(v.Generation, 10), serveVolume(v, got.Path)
@@ -293,8 +295,13 @@ func diffNode(in diffInput, n fsm.NodeWork) action {
 				act.object.State = fsm.ObjReady
 				act.object.Message = in.rivalMessage(n)
 				act.object.Measured, act.object.Full = in.spaces[leasedNode(n)].measured, in.spaces[leasedNode(n)].warning
+			}
+			switch {
+			case diffLimits(in, n, &act):
+				return act
+			case d.Ready:
 				diffLive(in, n, &act)
-			} else {
+			default:
 				diffBooting(in, n, &act)
 			}
 			if n.Imported {
@@ -311,6 +318,22 @@ func diffNode(in diffInput, n fsm.NodeWork) action {
 			return act
 		}
 		act.object.State, act.object.Message = fsm.ObjOff, d.Detail
+	}
+	return diffStart(in, n, act)
+}
+
+// diffStart starts a node that does not run, once it has all that it needs. Its devices are checked while its disk
+// is made.
+func diffStart(in diffInput, n fsm.NodeWork, act action) action {
+	key := nodeKey(n.Reservation, n.Node)
+	d, have := in.seen.domains[key]
+	if up := have && (d.State == hostops.DomainRunning || d.State == hostops.DomainPaused); up && n.Devices != "" {
+		// An older generation has them, and they can only be reset without it.
+		act.what, act.run, act.pool = "end older generation", powerOff(n, 0), stopSteps
+		return act
+	}
+	if diffDevices(in, n, &act) {
+		return act
 	}
 	if wait := nodeWaits(in, n); wait != "" {
 		if !have {

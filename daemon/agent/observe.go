@@ -26,6 +26,7 @@ type seen struct {
 	restarts map[string]string             // by nodeKey: fsm.NodeWork.Restarts when it was last started
 	arrivals map[string]string             // by nodeKey: arrivalFile
 	waits    map[string]string             // by nodeKey: what a node that boots waits for, in its own words
+	stock    stock
 }
 
 // observe reads the host. Any part that cannot be read whole makes the round
@@ -55,10 +56,12 @@ func observe(ctx context.Context, c Config, nodesDir string) (seen, error) {
 		return s, fmt.Errorf("list files of nodes: %w", err)
 	}
 	for _, d := range dirs {
-		key := nodeKey(filepath.Base(filepath.Dir(d)), filepath.Base(d))
-		if err := s.nodeDir(c.Files, key, d); err != nil {
+		if err := s.nodeDir(c.Files, keyOfDir(d), d); err != nil {
 			return s, err
 		}
+	}
+	if err := s.stock.read(ctx, c, nodesDir); err != nil {
+		return s, err
 	}
 	if c.Initiators != nil {
 		attached, err := c.Initiators.List(ctx)
@@ -129,3 +132,8 @@ func (s *seen) nodeDir(files Files, key, dir string) error {
 
 // nodeKey names a node on a host.
 func nodeKey(reservation, node string) string { return reservation + "/" + node }
+
+// keyOfDir returns the nodeKey of the node whose files are in a directory.
+func keyOfDir(dir string) string {
+	return nodeKey(filepath.Base(filepath.Dir(dir)), filepath.Base(dir))
+}

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"net/netip"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -107,7 +108,12 @@ func clusterData(c fsm.ClusterWork, site rolls.Site) (rolls.Cluster, error) {
 	for _, n := range c.Nodes {
 		node := rolls.Node{
 			Name: n.Name, Role: string(n.Role), Appliance: n.Appliance, Group: n.Group, CPUs: n.CPUs, MemoryMiB: int(n.MemoryBytes >> 20),
-			Private: rolls.NIC{MAC: n.PrivateMAC, Address: n.PrivateIP + plen, DNS: site.Resolvers},
+			Private: rolls.NIC{MAC: n.PrivateMAC, Address: n.PrivateIP + plen, DNS: site.Resolvers}, Topology: rolls.Topology(c.Topologies[n.Name]),
+		}
+		for pool, count := range n.Devices.All() {
+			for range count {
+				node.Devices = append(node.Devices, rolls.Device{Pool: pool, Port: hostops.DevicePort(len(node.Devices)), Card: slices.Contains(c.Cards, pool)})
+			}
 		}
 		if n.Role == api.RoleFrontend {
 			node.Successor = n.Successor

@@ -14,13 +14,14 @@ import (
 type pool int
 
 const (
-	shortSteps pool = iota // make or remove a thing
-	longSteps              // move an image, or clone a volume: wait for disks and networks
-	buildSteps             // build an image: one at a time, and those that wait must keep no clone waiting
-	guestSteps             // change a running node
-	askSteps               // ask a running node, or tell it something
-	stopSteps              // wait until a node has powered off
-	moveSteps              // copy the memory of a node from another host
+	shortSteps  pool = iota // make or remove a thing
+	longSteps               // move an image, or clone a volume: wait for disks and networks
+	buildSteps              // build an image: one at a time, and those that wait must keep no clone waiting
+	guestSteps              // change a running node
+	askSteps                // ask a running node, or tell it something
+	stopSteps               // wait until a node has powered off
+	moveSteps               // copy the memory of a node from another host
+	deviceSteps             // reset and check the devices of a node
 	poolsEnd
 )
 
@@ -30,13 +31,14 @@ var poolLimits = [poolsEnd]struct {
 	running int
 	timeMax time.Duration
 }{
-	shortSteps: {8, 5 * time.Minute},
-	longSteps:  {4, 60 * time.Minute},
-	buildSteps: {1, 60 * time.Minute},
-	guestSteps: {8, 3 * time.Minute},
-	askSteps:   {8, time.Minute},
-	stopSteps:  {32, 5 * time.Minute},
-	moveSteps:  {2, 6 * time.Hour}, // a terabyte takes three hours at 1 Gbit/s
+	shortSteps:  {8, 5 * time.Minute},
+	longSteps:   {4, 60 * time.Minute},
+	buildSteps:  {1, 60 * time.Minute},
+	guestSteps:  {8, 3 * time.Minute},
+	askSteps:    {8, time.Minute},
+	stopSteps:   {32, 5 * time.Minute},
+	moveSteps:   {2, 6 * time.Hour},  // a terabyte takes three hours at 1 Gbit/s
+	deviceSteps: {16, 5 * time.Hour}, // each check has a bound of its own
 }
 
 // errLater ends a step that has to wait for other hosts. Its pause grows no more after laterTriesMax.

@@ -92,6 +92,7 @@ func (c *Config) check() error {
 		bad("logLevel", c.LogLevel, "debug, info, warn or error")
 	}
 	c.checkSizes(bad)
+	c.checkHardware(bad)
 	c.checkPaths(bad)
 	return errors.Join(errs...)
 }

@@ -40,6 +40,10 @@ type Config struct {
 	// FailureDomain is what fails together with this host, such as its rack. Voters and
 	// nodes are spread over failure domains; default: none.
 	FailureDomain string `json:"failureDomain,omitempty"`
+	// Labels are properties that workers may ask for in needs, such as ib; default: none.
+	Labels []string `json:"labels,omitempty"`
+	// Devices are the [pools of devices](devices.md) that workers may ask for; default: none.
+	Devices []DevicePool `json:"devices,omitempty"`
 
 	API      Listener `json:"api,omitempty,omitzero"`      // the API, for clients and hosts
 	Internal Listener `json:"internal,omitempty,omitzero"` // Raft and the API between hosts
@@ -147,9 +151,12 @@ type Libvirt struct {
 
 // Capacity overrides what the machine says it has; 0 does not.
 type Capacity struct {
-	CPUs    int          `json:"cpus,omitempty"`    // cores; default: what the machine has
-	Memory  api.Quantity `json:"memory,omitempty"`  // memory of all nodes, with their [overhead](operating.md#memory); default: what the machine has, less 2GiB and 1/64 of it, but at least 7/8 of it
-	Storage api.Quantity `json:"storage,omitempty"` // size of all volumes; default: what their store has
+	CPUs     int          `json:"cpus,omitempty"`     // hardware threads, each a core of a node; default: what the machine has
+	Memory   api.Quantity `json:"memory,omitempty"`   // memory of all nodes, with their [overhead](operating.md#memory); default: what the machine has, less 2GiB and 1/64 of it, but at least 7/8 of it
+	Storage  api.Quantity `json:"storage,omitempty"`  // size of all volumes; default: what their store has
+	IOPS     int          `json:"iops,omitempty"`     // requests a second that its store delivers; default: no bound
+	DiskRate api.Quantity `json:"diskRate,omitempty"` // bytes a second that its store delivers; default: no bound
+	NetRate  api.Quantity `json:"netRate,omitempty"`  // bytes a second that its network delivers to nodes, in each direction; default: no bound
 }
 
 // Raft is the same on every host.

@@ -158,7 +158,8 @@ func compareWithNew(f failer, now, fresh fsm.Reservation, slot api.Slot) {
 }
 
 func TestApplyChangesOrRefusesEachField(t *testing.T) {
-	fixed := []string{"project", "slot.repeat", "slot.except", "each", "os", "image", "userData", "keepAddress", "minWorkers", "scratch.over"}
+	fixed := []string{"project", "slot.repeat", "slot.except", "each", "os", "image", "userData", "keepAddress", "minWorkers", "scratch.over",
+		"workers.devices", "workers.needs", "workers.dedicated"}
 	for _, name := range specFieldNames {
 		t.Run(name, func(t *testing.T) {
 			taken := false

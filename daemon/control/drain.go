@@ -33,16 +33,25 @@ func (c *Control) EndDrain(ctx context.Context, who caller.Caller, host string) 
 // DrainOf returns what is on a host, and what a drain does to it.
 func (c *Control) DrainOf(h fsm.Host) api.Drain { return c.planner.DrainOf(h, c.now()) }
 
-// moveEvicted finds other hosts for nodes that are ready to leave theirs.
+// moveEvicted finds other hosts for nodes that are ready to leave theirs, and for those that lack a device there.
 func (c *Control) moveEvicted(ctx context.Context, v *fsm.View) (Next, error) {
-	if !slices.ContainsFunc(v.Hosts(), func(h fsm.Host) bool { return !h.Drained.IsZero() }) {
+	hosts := v.Hosts()
+	next := Next{Rest: drainEvery, Poll: drainEvery}
+	if !slices.ContainsFunc(hosts, func(h fsm.Host) bool { return !h.Drained.IsZero() }) {
+		next.Poll = rehostIdle // a host that is short may yet report a node without devices
+	}
+	if !slices.ContainsFunc(hosts, func(h fsm.Host) bool { return !h.Drained.IsZero() || h.Short != "" }) {
 		return Next{}, nil
 	}
-	for _, l := range plan.Evicted(v) {
-		_, err := c.commitAsk(ctx, request{}, &plan.Elsewhere{ID: l.ID, Nodes: l.Nodes, Why: "its host is drained"})
-		if err != nil && !errors.Is(err, plan.ErrNothingToDo) && ctx.Err() == nil {
-			c.cfg.Log.Warn("move nodes from a host that is drained; it is tried again", "reservation", l.ID, "nodes", l.Nodes, "err", err)
+	move := func(clusters []plan.Lost, why string) {
+		for _, l := range clusters {
+			_, err := c.commitAsk(ctx, request{}, &plan.Elsewhere{ID: l.ID, Nodes: l.Nodes, Why: why})
+			if err != nil && !errors.Is(err, plan.ErrNothingToDo) && ctx.Err() == nil {
+				c.cfg.Log.Warn("move nodes; it is tried again", "why", why, "reservation", l.ID, "nodes", l.Nodes, "err", err)
+			}
 		}
 	}
-	return Next{Rest: drainEvery, Poll: drainEvery}, nil
+	move(plan.WithoutDevices(v, hosts), "a device of its host is out of service")
+	move(plan.Evicted(v), "its host is drained")
+	return next, nil
 }

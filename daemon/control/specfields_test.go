@@ -67,6 +67,12 @@ var specFields = map[string][]setter{
 	"workers.disk":      values(func(s *api.Spec) *api.Quantity { return &s.Workers[0].Disk }, 0, 8*api.GiB),
 	"workers.boot":      values(func(s *api.Spec) *string { return &s.Workers[0].Boot }, "", "clone", "network"),
 	"workers.disks":     values(func(s *api.Spec) *string { return &s.Workers[0].Disks }, "", "shared", "local"),
+	"workers.devices":   values(func(s *api.Spec) *api.Devices { return &s.Workers[0].Devices }, "", "a100=1"),
+	"workers.needs":     values(func(s *api.Spec) *api.Labels { return &s.Workers[0].Needs }, "", "ib"),
+	"workers.dedicated": {leftOut, func(s *api.Spec) { s.Workers[0].Dedicated, s.Workers[0].CPUs = true, 2 }},
+	"workers.limits":    values(func(s *api.Spec) *api.NodeLimits { return &s.Workers[0].Limits }, api.NodeLimits{IOPS: 100, NetRate: api.MiB}, api.NodeLimits{IOPS: 200, NetRate: api.GiB}),
+	"frontend.limits":   values(func(s *api.Spec) *api.NodeLimits { return &s.Frontend.Limits }, api.NodeLimits{DiskRate: api.MiB}, api.NodeLimits{DiskRate: api.GiB}),
+	"placement":         values(func(s *api.Spec) *string { return &s.Placement }, "", "spread", "pack"),
 	"minWorkers":        values(func(s *api.Spec) *int { return &s.MinWorkers }, 0, 1),
 	"workers.appliance": {leftOut, group(api.WorkerGroup{}), group(api.WorkerGroup{Appliance: "login"}), group(api.WorkerGroup{Boot: "network"})},
 

@@ -13,6 +13,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/internal/calendar"
 	"vcn/internal/caller"
 )
 
@@ -96,19 +97,22 @@ func tooLongReport() error {
 type ledgerSums struct {
 	project, person, cluster, day, month bool // what it is summed by
 
-	rows  map[ledgerKey]*fsm.Tally
+	rows  map[ledgerKey]tallies
 	names map[string]string // the latest of each cluster and volume
-	total fsm.Tally
+	total tallies
 }
+
+// tallies has a tally for each fsm.Account.Pool.
+type tallies map[string]fsm.Tally
 
 func newLedgerSums(by []string) *ledgerSums {
 	has := func(name string) bool { return slices.Contains(by, name) }
 	return &ledgerSums{project: has(api.LedgerByProject), person: has(api.LedgerByPerson), cluster: has(api.LedgerByCluster),
-		day: has(api.LedgerByDay), month: has(api.LedgerByMonth), rows: map[ledgerKey]*fsm.Tally{}, names: map[string]string{}}
+		day: has(api.LedgerByDay), month: has(api.LedgerByMonth), rows: map[ledgerKey]tallies{}, total: tallies{}, names: map[string]string{}}
 }
 
 func (l *ledgerSums) add(a fsm.Account, s fsm.Span) {
-	l.total = l.total.Plus(s.Tally)
+	l.total[a.Pool] = l.total[a.Pool].Plus(s.Tally)
 	var k ledgerKey
 	if l.project || l.cluster {
 		k.Project = a.Project
@@ -120,7 +124,7 @@ func (l *ledgerSums) add(a fsm.Account, s fsm.Span) {
 		k.ID, k.Volume, l.names[a.ID] = a.ID, a.Volume, a.Name
 	}
 	if !l.day && !l.month {
-		l.addTo(k, s.Tally)
+		l.addTo(k, a.Pool, s.Tally)
 		return
 	}
 	for day, tally := range s.Days() {
@@ -128,21 +132,21 @@ func (l *ledgerSums) add(a fsm.Account, s fsm.Span) {
 		if l.day && a.ID != "" {
 			k.day = day
 		}
-		l.addTo(k, tally)
+		l.addTo(k, a.Pool, tally)
 	}
 }
 
-func (l *ledgerSums) addTo(k ledgerKey, t fsm.Tally) {
+func (l *ledgerSums) addTo(k ledgerKey, pool string, t fsm.Tally) {
 	if l.rows[k] == nil {
-		l.rows[k] = &fsm.Tally{}
+		l.rows[k] = tallies{}
 	}
-	*l.rows[k] = l.rows[k].Plus(t)
+	l.rows[k][pool] = l.rows[k][pool].Plus(t)
 }
 
 func (l *ledgerSums) sorted(v *fsm.View, who caller.Caller) []api.LedgerRow {
 	rows := make([]api.LedgerRow, 0, len(l.rows))
 	for k, tally := range l.rows {
-		row := api.LedgerRow{Project: k.Project, Owner: k.Owner, ID: k.ID, Name: l.names[k.ID], LedgerTally: ledgerTally(*tally)}
+		row := api.LedgerRow{Project: k.Project, Owner: k.Owner, ID: k.ID, Name: l.names[k.ID], LedgerTally: ledgerTally(tally)}
 		row.OwnerName, row.Token = ledgerOwner(v, who, k.Owner)
 		if !k.month.IsZero() {
 			row.Month = k.month.Format("2006-01")
@@ -175,11 +179,22 @@ func ledgerOwner(v *fsm.View, who caller.Caller, id string) (name string, token 
 	return "", id != "" && !strings.HasPrefix(id, "p-") // see fsm.PersonID
 }
 
-func ledgerTally(t fsm.Tally) api.LedgerTally {
-	sum := func(s fsm.Sum) api.LedgerSum {
-		return api.LedgerSum{NodeSeconds: s[fsm.SumNodes], CPUSeconds: s[fsm.SumCores], MemoryMiBSeconds: s[fsm.SumMemory], DiskMiBSeconds: s[fsm.SumStorage]}
+func ledgerTally(all tallies) api.LedgerTally {
+	sum := func(of func(fsm.Tally) fsm.Sum) api.LedgerSum {
+		s := of(all[""])
+		out := api.LedgerSum{NodeSeconds: s[fsm.SumNodes], CPUSeconds: s[fsm.SumCores], MemoryMiBSeconds: s[fsm.SumMemory], DiskMiBSeconds: s[fsm.SumStorage]}
+		for pool, t := range all {
+			if pool == "" {
+				continue
+			} else if out.DeviceSeconds == nil {
+				out.DeviceSeconds = map[string]int64{}
+			}
+			out.DeviceSeconds[pool] = of(t).Of(calendar.Units)
+		}
+		return out
 	}
-	return api.LedgerTally{Booked: sum(t.Booked), Ran: sum(t.Ran), Refunded: sum(t.Refunded), Charged: sum(t.Charged())}
+	return api.LedgerTally{Booked: sum(func(t fsm.Tally) fsm.Sum { return t.Booked }), Ran: sum(func(t fsm.Tally) fsm.Sum { return t.Ran }),
+		Refunded: sum(func(t fsm.Tally) fsm.Sum { return t.Refunded }), Charged: sum(fsm.Tally.Charged)}
 }
 
 // ranEver returns what has run for a project, as far back as the ledger goes.

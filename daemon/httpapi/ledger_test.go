@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/csv"
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -65,7 +66,7 @@ func TestLedgerReportSumsWhatRunsUpToNow(t *testing.T) {
 		}
 	}
 	own := decode[api.LedgerReport](t, w.ask(controltest.HostID(0), studio, "GET", api.PathLedger, nil), 200)
-	if got := coreHours(own); got != "studio 9.0 9.0 0.0" || own.Total != own.Rows[0].LedgerTally || own.From != "2040-04-01" || own.Until != "2040-04-01" {
+	if got := coreHours(own); got != "studio 9.0 9.0 0.0" || !reflect.DeepEqual(own.Total, own.Rows[0].LedgerTally) || own.From != "2040-04-01" || own.Until != "2040-04-01" {
 		t.Errorf("a project sees %+v", own)
 	}
 	for _, query := range []string{"from=yesterday", "until=2040-13", "from=2040-04-02", "by=host", "by=day,"} {

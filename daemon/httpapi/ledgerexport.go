@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/csv"
+	"maps"
 	"slices"
 	"strconv"
 	"time"
@@ -50,10 +51,15 @@ func (s *Server) exportLedger(ctx context.Context, in *exportLedgerIn) (*exportL
 func hoursCell(hours float64) string { return strconv.FormatFloat(hours, 'f', 4, 64) }
 
 // csvLines has the same columns whatever the report is summed by, so that a sheet's formulas stay right.
+// Those of devices come last.
 func csvLines(r api.LedgerReport) [][]string {
 	head := []string{"from", "until", "project", "owner", "owner_name", "kind", "id", "name"}
 	for _, sum := range []string{"booked", "ran", "refunded", "charged"} {
 		head = append(head, sum+"_node_hours", sum+"_core_hours", sum+"_memory_gib_hours", sum+"_disk_gib_hours")
+	}
+	pools := r.Pools()
+	for _, pool := range pools {
+		head = append(head, "booked_"+pool+"_hours", "ran_"+pool+"_hours", "refunded_"+pool+"_hours", "charged_"+pool+"_hours")
 	}
 	lines := [][]string{head}
 	for _, row := range r.Rows {
@@ -63,6 +69,11 @@ func csvLines(r api.LedgerReport) [][]string {
 		for _, sum := range []api.LedgerSum{row.Booked, row.Ran, row.Refunded, row.Charged} {
 			nodes, cores, memory, disks := sum.Hours()
 			line = append(line, hoursCell(nodes), hoursCell(cores), hoursCell(memory), hoursCell(disks))
+		}
+		for _, pool := range pools {
+			for _, sum := range []api.LedgerSum{row.Booked, row.Ran, row.Refunded, row.Charged} {
+				line = append(line, hoursCell(sum.DeviceHours(pool)))
+			}
 		}
 		lines = append(lines, line)
 	}
@@ -117,6 +128,12 @@ func focusLines(r api.LedgerReport, site string) [][]string {
 				lines = append(lines, slices.Concat(whose, []string{s.category, s.name, s.description,
 					hoursCell(charged[i]), s.unit, hoursCell(ran[i]), s.unit, hoursCell(booked[i]), hoursCell(refunded[i])}))
 			}
+		}
+		for _, pool := range slices.Sorted(maps.Keys(row.Booked.DeviceSeconds)) {
+			const unit = "Device-Hours"
+			cell := func(s api.LedgerSum) string { return hoursCell(s.DeviceHours(pool)) }
+			lines = append(lines, slices.Concat(whose, []string{"Compute", "Virtual clusters", "Devices of " + pool,
+				cell(row.Charged), unit, cell(row.Ran), unit, cell(row.Booked), cell(row.Refunded)}))
 		}
 	}
 	return lines

@@ -25,6 +25,8 @@ func apiConfig(version string) huma.Config {
 	// what encoding/json takes.
 	registry.RegisterTypeAlias(reflect.TypeFor[api.WorkerGroup](), reflect.TypeFor[workerGroup]())
 	registry.RegisterTypeAlias(reflect.TypeFor[api.Quantity](), reflect.TypeFor[quantity]())
+	registry.RegisterTypeAlias(reflect.TypeFor[api.Devices](), reflect.TypeFor[map[string]int]())
+	registry.RegisterTypeAlias(reflect.TypeFor[api.Labels](), reflect.TypeFor[[]string]())
 	return huma.Config{
 		OpenAPI: &huma.OpenAPI{
 			OpenAPI: "3.1.0",
@@ -57,6 +59,10 @@ type workerGroup struct {
 	Appliance string `json:"appliance,omitempty" doc:"kind of node: worker, login (people work there), data (it serves storage) or one that a roll defines. No scheduler starts jobs on login and data nodes; default worker"`
 	Boot      string `json:"boot,omitempty" enum:"clone,network" doc:"clone: each disk is a copy of the image. network: each node gets an empty disk and installs itself from the frontend; default clone"`
 	Disks     string `json:"disks,omitempty" enum:"shared,local" doc:"shared: each disk is on a storage host, and follows its node to another host. local: it is on the node's own host, and a node that has to leave its host gets a new one; default shared"`
+
+	Devices   api.Devices `json:"devices,omitempty" doc:"devices of each worker by pool, such as {a100: 2}, at most 16; default: none"`
+	Needs     api.Labels  `json:"needs,omitempty" doc:"labels that the workers' hosts must have, such as [ib]; default: none"`
+	Dedicated bool        `json:"dedicated,omitempty" doc:"each worker has whole cores to itself, and huge pages, on the NUMA node of its devices; cpus must be even; default false"`
 }
 
 // quantity is api.Quantity's schema.

@@ -78,6 +78,7 @@ func (s *shower) reservation(r fsm.Reservation) api.Reservation {
 			CPUs: n.CPUs, Memory: api.Quantity(n.MemoryBytes), Disk: api.Quantity(n.DiskBytes), MemoryBytes: n.MemoryBytes, DiskBytes: n.DiskBytes,
 			Generation: n.Generation, State: state, Stopped: stopped, Renewing: n.Renews() || n.Queued != nil, Since: n.Since, Message: n.Message,
 			Config: config, ConfigMessage: why, DiskWarning: n.Full, Outdated: outdated[n.Name], NotRenewed: n.Unrenewed,
+			Devices: n.Devices, Dedicated: n.Dedicated, Limits: n.Limits,
 		})
 		if n.Role == api.RoleFrontend && n.PublicIP != "" {
 			out.Frontend = &api.Frontend{Address: n.PublicIP, HostKey: s.hostKey(r, n.Name), Former: r.FormerAddress}
@@ -201,12 +202,28 @@ func (s *shower) hosts(members []Member) []api.Host {
 			MemoryBytes: h.OfferedMemory(), StorageBytes: h.StorageBytes, FreeMemoryBytes: freeMemory, FreeStorageBytes: freeStorage,
 			ReservedMemoryBytes: h.ReserveBytes,
 			Accel:               h.Accel, Network: h.Network, VolumeDriver: h.VolumeDriver, TargetEngine: h.TargetEngine, Initiator: h.Initiator, Images: s.v.ImagesOn(h.ID), Version: h.Version, Warnings: m.Warnings,
-			Cordon: cordonOf(h), Maintenance: maintenanceOf(h), System: h.System,
+			Cordon: cordonOf(h), Maintenance: maintenanceOf(h), System: h.System, Labels: h.Labels, Rates: h.Rates,
 		})
+		s.devices(&out[len(out)-1], &h)
 		showProgram(&out[len(out)-1], m)
 	}
 	slices.SortFunc(out, func(a, b api.Host) int { return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.ID, b.ID)) })
 	return out
+}
+
+// devices adds the devices of a host, and a warning for each that is out of service.
+func (s *shower) devices(out *api.Host, h *fsm.Host) {
+	free := map[string]int{}
+	for pool, n := range h.Pools().All() {
+		free[pool] = max(n-int(s.v.Used(calendar.Kind(pool).StockOf(h.ID))[calendar.Units]), 0)
+	}
+	out.FreeDevices = api.DevicesOf(free)
+	for _, d := range h.Devices {
+		out.Devices = append(out.Devices, api.HostDevice{Pool: d.Pool, Address: d.Address, Fault: d.Fault})
+		if d.Fault != "" {
+			out.Warnings = append(slices.Clip(out.Warnings), fmt.Sprintf("%s %s is out of service: %s; see vcnd devices on the host", d.Pool, d.Address, d.Fault))
+		}
+	}
 }
 
 func (s *shower) event(e fsm.Event) api.Event {

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"net/netip"
 	"os"
+	"sync/atomic"
 
 	"vcn/api"
 	"vcn/daemon/config"
@@ -31,11 +32,15 @@ type Machine struct {
 	Initiators hostops.Initiators // nil where nodes use QEMU's
 	Images     *images.Store
 	Archive    images.Archives
+	Devices    hostops.Devices // nil without pools
+	// Changed gets a value when Record has news that cannot wait.
+	Changed chan struct{}
 
 	facts      hostops.Facts
 	record     fsm.Host // the part of the host's record that does not change
 	storageMax int64    // capacity.storage; 0 for no limit
 	room       storeRoom
+	devices    atomic.Pointer[[]fsm.Device]
 }
 
 // Open reads what the machine is and opens a driver for each thing.
@@ -45,7 +50,7 @@ func Open(ctx context.Context, c config.Config, id identity.Identity, version st
 	if err := checkMachine(c, sysClassNet, log); err != nil {
 		return nil, err
 	}
-	m := &Machine{storageMax: int64(c.Capacity.Storage)}
+	m := &Machine{storageMax: int64(c.Capacity.Storage), Changed: make(chan struct{}, 1)}
 	var err error
 	if m.facts, err = facts.Read(ctx, facts.Config{Accel: c.Libvirt.Accel}); err != nil {
 		return nil, fmt.Errorf("read what this machine is: %w", err)
@@ -73,6 +78,9 @@ func Open(ctx context.Context, c config.Config, id identity.Identity, version st
 		return nil, errors.Join(err, m.Domains.Close())
 	}
 	m.describe(c, id, driver, version)
+	if err := m.openHardware(ctx, c, log); err != nil {
+		return nil, errors.Join(err, m.Domains.Close())
+	}
 	m.record.System, m.record.NoBuilds = system, noBuilds(ctx, m.Images.CheckBuilds, log)
 	return m, nil
 }
@@ -152,10 +160,10 @@ func (m *Machine) Sized(ctx context.Context) fsm.Host {
 	return h
 }
 
-// Record returns the record that this host registers: Sized, and the engine of the target process.
+// Record returns the record that this host registers: Sized, its devices, and the engine of the target process.
 func (m *Machine) Record(ctx context.Context) fsm.Host {
 	h := m.Sized(ctx)
-	if m.Targets == nil {
+	if h.Devices = m.listDevices(ctx); m.Targets == nil {
 		return h
 	}
 	ctx, cancel := context.WithTimeout(ctx, target.AnswerMax)

@@ -107,7 +107,8 @@ func (a *offerSearch) shapes() error {
 		d := a.variant(func(s *api.Spec) {
 			for i := range s.Workers {
 				if s.Workers[i].RunsJobs() {
-					s.Workers[i].NodeShape = shape
+					limits := shape.Limits.Or(s.Workers[i].Limits)
+					s.Workers[i].NodeShape, s.Workers[i].Limits = shape, limits
 				}
 			}
 		})

@@ -13,7 +13,7 @@ import (
 // The specification and the API name each resource in a field of its own. This file alone converts
 // those fields; all else counts in calendar.Amounts. A test in test/structure sees to that.
 
-// nodeShape returns a node's shape as a specification has it. It is the reverse of fsm.NodeOf.
+// nodeShape returns a node's size as a specification has it.
 func nodeShape(n *fsm.Node) api.NodeShape {
 	return api.NodeShape{CPUs: n.CPUs, Memory: api.Quantity(n.MemoryBytes), Disk: api.Quantity(n.DiskBytes)}
 }
@@ -36,7 +36,9 @@ func amountText(of calendar.Info, n int64) string {
 
 // numberText returns an amount without that name.
 func numberText(of calendar.Info, n int64) string {
-	if of.Bytes {
+	if of.Bytes && of.Use == calendar.ByTraffic {
+		return api.Quantity(n).Short() + "/s"
+	} else if of.Bytes {
 		return api.Quantity(n).Short()
 	}
 	return fmt.Sprint(n)
@@ -46,6 +48,7 @@ func numberText(of calendar.Info, n int64) string {
 func fillNode(out *api.Node, n *fsm.Node) {
 	out.CPUs, out.MemoryBytes, out.DiskBytes = n.CPUs, n.MemoryBytes, n.DiskBytes
 	out.Memory, out.Disk = api.Quantity(n.MemoryBytes), api.Quantity(n.DiskBytes)
+	out.Devices, out.Dedicated, out.Limits = n.Devices, n.Dedicated, n.Limits
 }
 
 // apiAmounts returns amounts in the order and types in which the API has them.

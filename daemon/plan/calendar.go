@@ -30,7 +30,7 @@ func (p *Planner) Calendar(from, until time.Time, project string, sees func(stri
 	k := &calendarOwners{v: v, sees: sees, known: map[string]api.CalendarSpan{}}
 	common := commonNetwork(v)
 	for _, h := range v.Hosts() {
-		row := api.CalendarHost{Name: h.Name, Classes: h.Classes, Unusable: cmp.Or(unusable(h), oddNetwork(h, common)), Spans: []api.CalendarSpan{}}
+		row := api.CalendarHost{Name: h.Name, Classes: h.Classes, Unusable: cmp.Or(unusable(h), oddNetwork(h, common)), Spans: []api.CalendarSpan{}, Devices: h.Pools()}
 		fillHost(&row, h.Offered())
 		for _, b := range v.BookingsOn(h.ID, from, until) {
 			s := k.of(b.Owner)
@@ -38,7 +38,7 @@ func (p *Planner) Calendar(from, until time.Time, project string, sees func(stri
 				s = api.CalendarSpan{Kind: "hold", Maintenance: true, Name: maintenanceAt(h, b.From)}
 				b.Amounts[calendar.Memory] = min(b.Amounts[calendar.Memory], h.OfferedMemory()) // the row has no reserve either
 			}
-			s.From, s.Until = b.From, b.Until
+			s.From, s.Until, s.Devices = b.From, b.Until, devicesOfSpan(v, &h, &b)
 			fillSpan(&s, b.Amounts)
 			row.Spans = append(row.Spans, s)
 		}

@@ -124,6 +124,7 @@ func (a *Change) workOut(r *round, m relocations) (*changePlan, error) {
 	if err := w.memberAccounts(); err != nil {
 		return nil, err
 	}
+	w.ch.AddGroups = withSiteLimits(v, api.Spec{Workers: w.ch.AddGroups}).Workers
 	rest := w.ch // without the workers that are leaving already: they are not counted any more
 	rest.Remove = slices.DeleteFunc(slices.Clone(rest.Remove), func(name string) bool {
 		return slices.ContainsFunc(was.Nodes, func(n fsm.Node) bool { return n.Name == name && n.Leaving })

@@ -26,6 +26,9 @@ func (w *changePlan) newGroups(d *draft) (err error) {
 	if err = own.resolveRolls(w.recipes); err != nil {
 		return err
 	}
+	if err := own.checkHardware(w.v, "addGroups", groups); err != nil {
+		return err
+	}
 	for _, g := range groups {
 		if _, has := d.recipes[g.Appliance]; !has {
 			d.recipes[g.Appliance] = own.recipes[g.Appliance]

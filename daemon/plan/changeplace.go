@@ -146,7 +146,7 @@ func (w *changePlan) placeParked(s site) error {
 // nodesDiffer reports whether the change needs other nodes or images.
 func (w *changePlan) nodesDiffer() bool {
 	return !maps.Equal(w.cmd.Recipes, w.r.Recipes) || !slices.EqualFunc(w.cmd.Nodes, w.r.Nodes, func(a, b fsm.Node) bool {
-		return a.Name == b.Name && a.SameShape(&b)
+		return a.Name == b.Name && a.SameShape(&b) && a.Limits == b.Limits
 	})
 }
 

@@ -15,9 +15,10 @@ import (
 
 // runningNodes works out which workers of a running cluster join and which leave.
 func (w *changePlan) runningNodes() error {
-	if w.cmd.Spec.Frontend != w.r.Spec.Frontend {
+	if w.cmd.Spec.Frontend.Size() != w.r.Spec.Frontend.Size() {
 		return w.conflict("its frontend runs", "park it, change the frontend's cores and memory, and resume it")
 	}
+	w.newLimits()
 	leaving, err := w.chooseLeaving()
 	if err != nil {
 		return err
@@ -92,7 +93,7 @@ func (w *changePlan) reshaped() map[string]api.NodeShape {
 		old[g.Name] = g.NodeShape
 	}
 	for _, g := range w.cmd.Spec.Workers {
-		if was, ok := old[g.Name]; ok && was != g.NodeShape {
+		if was, ok := old[g.Name]; ok && was.Size() != g.Size() {
 			out[g.Name] = was
 		}
 	}
@@ -131,7 +132,7 @@ func (w *changePlan) chooseLeaving() (map[string]bool, error) {
 	out, counts := map[string]bool{}, w.counts()
 	shape := map[string]api.NodeShape{}
 	for _, g := range w.cmd.Spec.Workers {
-		shape[g.Name] = g.NodeShape
+		shape[g.Name] = g.Size()
 	}
 	groups := map[string][]fsm.Node{}
 	for _, n := range w.r.Nodes[1:] {
@@ -201,9 +202,7 @@ func (w *changePlan) addJoining(leaving map[string]bool) {
 			}
 			taken[name] = true
 			staying[g.Name]++
-			n := fsm.NodeOf(g.NodeShape)
-			n.Name, n.Role, n.Group, n.Appliance, n.Netboot = name, api.RoleWorker, g.Name, g.Appliance, g.Netboot()
-			n.LocalDisk = g.LocalDisks()
+			n := fsm.WorkerOf(g, name)
 			n.SetOverhead()
 			w.joining = append(w.joining, n)
 		}

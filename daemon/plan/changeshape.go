@@ -25,6 +25,7 @@ func (w *changePlan) promisedNodes() error {
 		n.OverheadBytes = overheadAfter(had, *n)
 		n.Sit(had.Seat())
 	}
+	w.newLimits()
 	w.noteShapes(api.HowInPlace, "")
 	return nil
 }
@@ -88,6 +89,7 @@ func (w *changePlan) keptNodes() error {
 		s.OverheadBytes = overheadAfter(*n, s)
 		n.Resize(&s)
 	}
+	w.newLimits()
 	w.noteShapes(api.HowReplace, "the nodes boot with it when it is resumed; their disks stay")
 	return nil
 }

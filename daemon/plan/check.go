@@ -21,9 +21,9 @@ func (p *Planner) Check() error {
 	hosts := append(placeHosts(v), poolHost(m.Pools))
 	want := placement.New(hosts, nil)
 	instants := []int64{v.Clock().UnixNano()}
-	for _, h := range hosts {
-		steps := v.Steps(h.ID)
-		want.SetSteps(h.ID, steps)
+	for _, id := range holders(hosts) {
+		steps := v.Steps(id)
+		want.SetSteps(id, steps)
 		for _, s := range steps {
 			instants = append(instants, s.At)
 		}
@@ -40,11 +40,11 @@ func (p *Planner) Check() error {
 	}
 	slices.Sort(instants)
 	for _, at := range slices.Compact(instants) {
-		for _, h := range hosts {
+		for _, id := range holders(hosts) {
 			from := time.Unix(0, at)
-			followed, _ := have.Free(h.ID, from, from.Add(1))
-			if anew, _ := want.Free(h.ID, from, from.Add(1)); followed != anew {
-				return fmt.Errorf("host %s at %s: the inventory followed has %+v free; made anew %+v", h.ID, from.UTC(), followed, anew)
+			followed, _ := have.Free(id, from, from.Add(1))
+			if anew, _ := want.Free(id, from, from.Add(1)); followed != anew {
+				return fmt.Errorf("host %s at %s: the inventory followed has %+v free; made anew %+v", id, from.UTC(), followed, anew)
 			}
 		}
 	}

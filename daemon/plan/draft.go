@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -74,6 +75,7 @@ func (r *round) newDraft(spec api.Spec, owner string) (*draft, error) {
 	if err := r.checkScratch(spec); err != nil {
 		return nil, err
 	}
+	spec = withSiteLimits(r.state.View(), spec)
 	var err error
 	if spec.Users, err = withMembers(r.state.View(), spec, owner); err != nil {
 		return nil, err
@@ -100,7 +102,7 @@ func (r *round) newDraft(spec api.Spec, owner string) (*draft, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := checkHomeRolls(spec, d.rolls); err != nil {
+	if err := cmp.Or(checkHomeRolls(spec, d.rolls), d.checkHardware(r.state.View(), "workers", spec.Workers)); err != nil {
 		return nil, err
 	}
 	d.ownHomes = servesHomeDisk(d.rolls) && r.state.View().KnowsHomeDisks()
@@ -183,21 +185,21 @@ func nodeRequests(nodes []fsm.Node, pinned bool) []placement.NodeRequest {
 	out := make([]placement.NodeRequest, len(nodes))
 	for i := range nodes {
 		n := &nodes[i]
-		out[i] = placement.NodeRequest{Name: n.Name, Frontend: n.Role == api.RoleFrontend, Apart: n.Appliance == api.DataAppliance, Local: n.LocalDisk}
-		setNeeds(&out[i], n)
-		if pinned {
+		if out[i] = nodeRequest(n); pinned {
 			out[i].Host, out[i].Storage = n.Host, n.Location().Server()
 		}
 	}
 	return out
 }
 
-// setNeeds makes a request ask for a node of the size of n.
-func setNeeds(q *placement.NodeRequest, n *fsm.Node) {
-	q.Needs, q.Disk, q.Overhead = n.Needs(), n.DiskNeeds(), n.Overhead()
+// nodeRequest returns what one node needs, on any host.
+func nodeRequest(n *fsm.Node) placement.NodeRequest {
+	q := placement.NodeRequest{Name: n.Name, Frontend: n.Role == api.RoleFrontend, Apart: n.Appliance == api.DataAppliance, Local: n.LocalDisk,
+		Needs: n.Needs(), Disk: n.DiskNeeds().Plus(n.DiskRates()), Overhead: n.Overhead(), Kinds: n.Kinds()}
 	if q.Local {
 		q.Needs, q.Disk = q.Needs.Plus(q.Disk), fsm.Amounts{}
 	}
+	return q
 }
 
 // record returns the draft as a reservation: in a slot, and on the seats of a plan.

@@ -42,7 +42,7 @@ func (p *Planner) DrainOf(h fsm.Host, now time.Time) api.Drain {
 			if d.Live = v.MovesLive(n); d.Live {
 				d.Seconds = int(1 + n.Guest()[calendar.Memory]/copyBytesPerSecond)
 			} else if d.Why == "" {
-				d.Why = v.RevisionDiffers(n)
+				d.Why = v.WhyNotLive(n)
 			}
 			if n.Destination() != "" {
 				d.Why = v.MigrationProgress(r, n)

@@ -13,7 +13,8 @@ import (
 
 // offer adds a candidate.
 func (a *offerSearch) offer(kind string, d *draft, times []slotTimes, plans []placement.Plan) {
-	o := api.Offer{Kind: kind, Name: d.spec.Name, Project: d.spec.Project, Workers: workers(d.spec), Shape: d.spec.Workers[0].NodeShape}
+	o := api.Offer{Kind: kind, Name: d.spec.Name, Project: d.spec.Project, Workers: workers(d.spec), Shape: d.spec.Workers[0].NodeShape,
+		Devices: d.spec.Workers[0].Devices}
 	for _, t := range times {
 		o.Parts = append(o.Parts, api.OfferPart{Start: t.start, End: t.end, Provision: t.provision, Expected: expected(t.start, t.provision, t.lead)})
 	}
@@ -40,6 +41,9 @@ func summary(o api.Offer, zone *time.Location) string {
 		zone = time.UTC
 	}
 	text := fmt.Sprintf("%s of %s", count(o.Workers, "worker"), guestText(o.Shape))
+	if o.Devices != "" {
+		text += " with " + o.Devices.Text()
+	}
 	for i, p := range o.Parts {
 		if i > 0 {
 			text += ", and"

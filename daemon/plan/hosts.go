@@ -22,11 +22,23 @@ func placeHosts(v *fsm.View) []placement.Host {
 			Gateway:  slices.Contains(h.Classes, api.ClassGateway),
 			Compute:  slices.Contains(h.Classes, api.ClassCompute),
 			Storage:  slices.Contains(h.Classes, api.ClassStorage),
-			Capacity: h.Offered(), Reserve: h.Reserve(),
+			Capacity: h.Offered(), Reserve: h.Reserve(), Kinds: h.Stocks(),
 			Unusable: cmp.Or(unusable(h), oddNetwork(h, common)),
 		})
 	}
 	return out
+}
+
+// holders returns the IDs of some hosts and of their stocks.
+func holders(hosts []placement.Host) []string {
+	ids := make([]string, 0, len(hosts))
+	for i := range hosts {
+		ids = append(ids, hosts[i].ID)
+		for _, c := range hosts[i].Kinds {
+			ids = append(ids, c.Kind.StockOf(hosts[i].ID))
+		}
+	}
+	return ids
 }
 
 // forOwner returns the inventory in which an owner's nodes are placed. A reservation that is older than

@@ -131,11 +131,11 @@ func (i *inventory) setHosts(v *fsm.View) map[string]bool {
 	hosts := append(placeHosts(v), poolHost(m.Pools))
 	i.inv.SetHosts(hosts)
 	known := make(map[string]bool, len(hosts))
-	for _, h := range hosts {
-		known[h.ID] = true
-		if !i.known[h.ID] {
-			i.inv.SetSteps(h.ID, v.Steps(h.ID))
-			changed[h.ID] = true
+	for _, id := range holders(hosts) {
+		known[id] = true
+		if !i.known[id] {
+			i.inv.SetSteps(id, v.Steps(id))
+			changed[id] = true
 		}
 	}
 	i.hosts, i.pools, i.known = v.HostsIndex(), clusters, known
@@ -163,6 +163,7 @@ type slotTimes struct {
 	lead, grace           time.Duration
 	parkFor               time.Duration // zero: released at its end
 	keepsAddress          bool          // its identifiers are booked with its address, and not with the slot
+	pack                  bool          // its workers lie close together
 }
 
 // until returns the end of what hosts hold.
@@ -170,7 +171,7 @@ func (s slotTimes) until() time.Time { return s.end.Add(s.grace + fsm.Turnaround
 
 // timesOf returns the slot of a reservation.
 func timesOf(r *fsm.Reservation) slotTimes {
-	s := slotTimes{start: r.Start, end: r.End, provision: r.Provision, lead: r.Lead, grace: r.Grace, keepsAddress: r.Spec.KeepAddress}
+	s := slotTimes{start: r.Start, end: r.End, provision: r.Provision, lead: r.Lead, grace: r.Grace, keepsAddress: r.Spec.KeepAddress, pack: packs(&r.Spec)}
 	if r.Spec.AtEnd != nil && r.Spec.AtEnd.Action == api.EndPark {
 		s.parkFor = r.Spec.ParkFor()
 	}

@@ -32,6 +32,11 @@ func pinnedNeeds(q placement.Request) map[string][]need {
 		n := &q.Nodes[i]
 		nodes[n.Host] = nodes[n.Host].Plus(n.Needs)
 		disks[n.Storage] = disks[n.Storage].Plus(n.Disk)
+		for _, c := range n.Kinds {
+			if stock := c.Kind.StockOf(n.Host); n.Host != "" {
+				nodes[stock] = nodes[stock].Plus(c.Amounts())
+			}
+		}
 	}
 	out := map[string][]need{}
 	for host, a := range nodes {
@@ -158,6 +163,10 @@ func (s *moveSearch) near(inv *placement.Inventory, q placement.Request, short p
 		s.hosts = placeHosts(s.v)
 	}
 	shape, until := shapeOf(q, short)
+	kind := kindOf(q, short)
+	if kind.N > 0 {
+		shape = kind.Amounts()
+	}
 	if none(shape) {
 		return nil
 	}
@@ -167,19 +176,27 @@ func (s *moveSearch) near(inv *placement.Inventory, q placement.Request, short p
 		if h.Unusable != "" || !serves(h, short.Class) {
 			continue
 		}
-		free, ok := inv.Free(h.ID, q.From, until)
+		id, capacity := h.ID, h.Capacity
+		if kind.N > 0 {
+			at := slices.IndexFunc(h.Kinds, func(c calendar.Count) bool { return c.Kind == kind.Kind })
+			if at < 0 {
+				continue
+			}
+			id, capacity = kind.Kind.StockOf(h.ID), h.Kinds[at].Amounts()
+		}
+		free, ok := inv.Free(id, q.From, until)
 		if !ok {
 			continue
 		}
-		k := nearHost{host: h.ID, need: need{shape, q.From, until}}
+		k := nearHost{host: id, need: need{shape, q.From, until}}
 		for calendar.Fits(k.need.Amounts, free) { // one node more than fit now
 			k.need.Amounts = k.need.Plus(shape)
 		}
-		fits := calendar.Fits(k.need.Amounts, h.Capacity)
+		fits := calendar.Fits(k.need.Amounts, capacity)
 		lack := calendar.Lack(k.need.Amounts, free)
 		for r := range calendar.Resources {
 			if short := lack[r]; short > 0 {
-				k.missing = max(k.missing, float64(short)/float64(h.Capacity[r]))
+				k.missing = max(k.missing, float64(short)/float64(capacity[r]))
 			}
 		}
 		if fits {
@@ -188,6 +205,19 @@ func (s *moveSearch) near(inv *placement.Inventory, q placement.Request, short p
 	}
 	slices.SortFunc(out, func(a, b nearHost) int { return cmp.Or(cmp.Compare(a.missing, b.missing), cmp.Compare(a.host, b.host)) })
 	return out[:min(len(out), moveHostsMax)]
+}
+
+// kindOf returns what one node needs of the kind that is short. It is zero if something else is short, or a label:
+// no move brings that.
+func kindOf(q placement.Request, short placement.Shortage) calendar.Count {
+	for i := range q.Nodes {
+		for _, c := range q.Nodes[i].Kinds {
+			if c.Kind.Info() == short.Resource && !short.Resource.Label {
+				return c
+			}
+		}
+	}
+	return calendar.Count{}
 }
 
 func serves(h *placement.Host, class string) bool {

@@ -236,7 +236,8 @@ func unpinFull(inv *placement.Inventory, q placement.Request) (out placement.Req
 			if !none(n.Only(calendar.ByDisk)) {
 				disks[host] = true
 			} else {
-				nodes[host] = true
+				holder, _ := calendar.HolderOf(host)
+				nodes[holder] = true
 			}
 		}
 	}

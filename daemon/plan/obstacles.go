@@ -23,11 +23,12 @@ func tooLarge(v *fsm.View, nodes []placement.NodeRequest) string {
 	type shape struct {
 		frontend    bool
 		needs, disk calendar.Amounts
+		kinds       string
 	}
 	seen := map[shape]bool{}
 	for i := range nodes {
 		n := &nodes[i]
-		s := shape{n.Frontend, n.Needs, n.Disk}
+		s := shape{n.Frontend, n.Needs, n.Disk, kindsText(n.Kinds)}
 		if seen[s] {
 			continue
 		}
@@ -36,13 +37,20 @@ func tooLarge(v *fsm.View, nodes []placement.NodeRequest) string {
 		if n.Frontend {
 			class = api.ClassGateway
 		}
-		if why := largestOf(hosts, class, n.Needs); why != "" {
+		able, with := hosts, ""
+		if len(n.Kinds) > 0 {
+			able, with = slices.DeleteFunc(slices.Clone(hosts), func(h fsm.Host) bool { return !h.Offers(n.Kinds) }), " with "+s.kinds
+			if len(able) == 0 {
+				return fmt.Sprintf("%s: %s wants %s, and no host has that in service", class, n.Name, s.kinds)
+			}
+		}
+		if why := largestOf(able, class, n.Needs); why != "" {
 			guest := n.Needs.Minus(n.Overhead)
 			overhead := n.Overhead
-			if largestOf(hosts, class, guest) != "" { // it is too large without its overhead, too
+			if largestOf(able, class, guest) != "" { // it is too large without its overhead, too
 				overhead = calendar.Amounts{}
 			}
-			return fmt.Sprintf("%s: %s wants %s, and no host is that large; %s", class, n.Name, sizeText(guest, overhead, n.Needs), why)
+			return fmt.Sprintf("%s: %s wants %s, and no host%s is that large; %s", class, n.Name, sizeText(guest, overhead, n.Needs), with, why)
 		}
 		if why := largestOf(hosts, api.ClassStorage, n.Disk); why != "" {
 			size := sizeText(n.Disk, calendar.Amounts{}, n.Disk)
@@ -96,7 +104,7 @@ func largestOf(hosts []fsm.Host, class api.Class, need calendar.Amounts) string 
 func sizeText(a, overhead, need calendar.Amounts) string {
 	var parts []string
 	for r := range calendar.Resources {
-		if need[r] <= 0 {
+		if need[r] <= 0 || a[r] == calendar.Plenty {
 			continue
 		}
 		text := amountText(r.Info(), a[r])

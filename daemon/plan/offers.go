@@ -170,12 +170,11 @@ func (a *offerSearch) variant(change func(*api.Spec)) *draft {
 	all, groups := a.wants[1:], d.spec.Workers
 	for _, had := range a.d.spec.Workers {
 		if len(groups) > 0 && groups[0].Name == had.Name {
-			like := fsm.NodeOf(groups[0].NodeShape)
+			like := fsm.WorkerOf(groups[0], "")
 			like.SetOverhead()
-			var sized placement.NodeRequest
-			setNeeds(&sized, &like)
+			sized := nodeRequest(&like)
 			for i := range groups[0].Count { // the first ones keep their names
-				sized.Name, sized.Apart = all[i].Name, all[i].Apart
+				sized.Name = all[i].Name
 				d.wants = append(d.wants, sized)
 			}
 			groups = groups[1:]

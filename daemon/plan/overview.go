@@ -42,6 +42,7 @@ func (p *Planner) Overview(q api.OverviewRequest, sees func(string) bool, now ti
 			}
 			out.Rows = append(out.Rows, o.row(string(class), has, []api.Class{class}))
 		}
+		out.Rows = append(out.Rows, o.poolRows(v, hosts)...)
 	}
 	for _, h := range hosts {
 		for _, m := range h.Maintenance {
@@ -84,7 +85,7 @@ func (o overview) row(name string, hosts []fsm.Host, classes []api.Class) api.Ov
 	}
 	fillRow(&row, all.Only(use))
 	for i, room := range o.inv.RoomOver(o.from, o.until, o.steps, func(h placement.Host) bool { return ids[h.ID] }) {
-		step := api.OverviewStep{From: o.from.Add(o.until.Sub(o.from) / time.Duration(o.steps) * time.Duration(i)).UTC()}
+		step := api.OverviewStep{From: o.stepAt(i)}
 		fillStep(&step, room, use)
 		row.Steps[i] = step
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"vcn/api"
 	"vcn/fsm"
 	"vcn/internal/calendar"
 )
@@ -103,8 +104,8 @@ func (q *quota) lastEnd(d fsm.Demand) time.Time {
 }
 
 // demand returns what nodes of some size need in the slot. kept says that their disks exist already.
-func (s slotTimes) demand(size calendar.Amounts, kept bool) fsm.Demand {
-	d := fsm.Demand{Size: size, Start: s.start, End: s.end, Grace: s.grace}
+func (s slotTimes) demand(size calendar.Amounts, devices api.Devices, kept bool) fsm.Demand {
+	d := fsm.Demand{Size: size, Devices: devices, Start: s.start, End: s.end, Grace: s.grace}
 	if s.parkFor > 0 {
 		d.DisksUntil = s.end.Add(s.grace + s.parkFor)
 	}
@@ -119,18 +120,21 @@ func disksDemand(size calendar.Amounts, from, until time.Time) fsm.Demand {
 	return fsm.Demand{Size: size, Start: from, End: from, DisksUntil: until}
 }
 
-// amounts returns the size of the draft's nodes, laid out or not.
-func (d *draft) amounts() (sum calendar.Amounts) {
+// amounts returns the size and the devices of the draft's nodes, laid out or not.
+func (d *draft) amounts() (sum calendar.Amounts, devices api.Devices) {
 	if d.nodes != nil {
-		return fsm.SizeOf(d.nodes)
+		return fsm.SizeOf(d.nodes), fsm.DevicesOf(d.nodes)
 	}
 	for i := range d.wants {
 		sum = sum.Plus(d.wants[i].Needs).Minus(d.wants[i].Overhead).Plus(d.wants[i].Disk)
 	}
-	return sum
+	return sum, d.spec.Devices()
 }
 
-func (d *draft) demand(s slotTimes) fsm.Demand { return s.demand(d.amounts(), d.pinStorage) }
+func (d *draft) demand(s slotTimes) fsm.Demand {
+	size, devices := d.amounts()
+	return s.demand(size, devices, d.pinStorage)
+}
 
 // overQuota returns a *limitError if the draft's quota does not allow it a slot.
 func (d *draft) overQuota(s slotTimes) error {
@@ -154,8 +158,8 @@ func (d *draft) firstWithinQuota(at slotsAt, from, last time.Time) (time.Time, b
 	if d.quota == nil {
 		return from, true
 	}
-	size := d.amounts()
-	return d.quota.left.FirstStart(func(start time.Time) fsm.Demand { return at(start).demand(size, d.pinStorage) }, from, last, d.quota.now)
+	size, devices := d.amounts()
+	return d.quota.left.FirstStart(func(start time.Time) fsm.Demand { return at(start).demand(size, devices, d.pinStorage) }, from, last, d.quota.now)
 }
 
 // neverWithinQuota returns a *limitError if the quota would allow the draft no start of its window, even if the
@@ -221,5 +225,5 @@ func (w *changePlan) quota() *quota {
 func (w *changePlan) demand(nodes []fsm.Node, end time.Time) fsm.Demand {
 	times := w.times
 	times.end = end
-	return times.demand(fsm.SizeOf(nodes), w.r.Kept)
+	return times.demand(fsm.SizeOf(nodes), fsm.DevicesOf(nodes), w.r.Kept)
 }

@@ -7,6 +7,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/internal/calendar"
 )
 
 func showNode(v *fsm.View, n *fsm.Node, since time.Time) api.Node {
@@ -19,7 +20,9 @@ func showNode(v *fsm.View, n *fsm.Node, since time.Time) api.Node {
 	return out
 }
 
+// hostName returns the name of a host, or of the host that has a stock.
 func hostName(v *fsm.View, id string) string {
+	id, _ = calendar.HolderOf(id)
 	if h, ok := v.Host(id); ok {
 		return h.Name
 	}

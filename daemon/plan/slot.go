@@ -33,7 +33,7 @@ func slots(d *draft, lead time.Duration, now time.Time) (slotsAt, time.Time) {
 		}
 	}
 	return func(start time.Time) slotTimes {
-		t := slotTimes{start: start, end: w.EndOf(start), provision: start.Add(-lead), lead: lead, grace: d.grace, parkFor: d.parkFor, keepsAddress: d.spec.KeepAddress}
+		t := slotTimes{start: start, end: w.EndOf(start), provision: start.Add(-lead), lead: lead, grace: d.grace, parkFor: d.parkFor, keepsAddress: d.spec.KeepAddress, pack: packs(&d.spec)}
 		t.provision = latest(t.provision, now)
 		return t
 	}, first
@@ -127,5 +127,10 @@ func placeRequest(nodes []placement.NodeRequest, s slotTimes) placement.Request 
 	if s.keepsAddress { // the state checks the pools for the whole time of the address
 		q.Clusters = 0
 	}
+	if s.pack {
+		q.Policy = placement.Together
+	}
 	return q
 }
+
+func packs(s *api.Spec) bool { return s.Placement == api.PlacementPack }

@@ -48,7 +48,7 @@ func root() *cobra.Command {
 	cmd.PersistentFlags().StringVar(&conf, "config", "/etc/vcn/vcnd.yaml", "configuration file")
 	cmd.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return flagError(err) })
 	cmd.AddCommand(initCommand(&conf), joinCommand(&conf), runCommand(&conf), targetCommand(&conf), webhookKeyCommand(&conf), devCommand(&conf))
-	cmd.AddCommand(recoverCommand(&conf), restoreCommand(&conf), tokenCommand(&conf), adoptCommand(&conf))
+	cmd.AddCommand(recoverCommand(&conf), restoreCommand(&conf), tokenCommand(&conf), adoptCommand(&conf), devicesCommand(&conf))
 	return cmd
 }
 

@@ -51,7 +51,7 @@ func (c calendarView) rowName(r api.OverviewRow) string {
 	if c.By == api.OverviewByHost {
 		return r.Name
 	}
-	return cmp.Or(classNames[api.Class(r.Name)], r.Name)
+	return cmp.Or(classNames[api.Class(r.Name)], strings.TrimPrefix(r.Name, api.DeviceResource("")))
 }
 
 // tableTime is a column of the table: the time until the next mark.
@@ -127,7 +127,7 @@ func noteOf(r api.OverviewRow, now time.Time) string {
 	if r.Hosts == 0 {
 		return cmp.Or(r.Unusable, "no usable host")
 	}
-	all := api.OverviewStep{CPUs: r.CPUs, MemoryBytes: r.MemoryBytes, StorageBytes: r.StorageBytes}
+	all := api.OverviewStep{CPUs: r.CPUs, MemoryBytes: r.MemoryBytes, StorageBytes: r.StorageBytes, Devices: r.Devices}
 	for i, s := range r.Steps {
 		if !s.From.After(now) && i+1 < len(r.Steps) && r.Steps[i+1].From.After(now) {
 			return amounts(r, s) + " free now"
@@ -151,6 +151,9 @@ func amounts(r api.OverviewRow, s api.OverviewStep) string {
 	}
 	if r.StorageBytes > 0 {
 		add(sizeWords(api.Quantity(s.StorageBytes)), sizeWords(api.Quantity(r.StorageBytes)), " disk space")
+	}
+	if r.Devices > 0 {
+		add(strconv.Itoa(s.Devices), strconv.Itoa(r.Devices), " devices")
 	}
 	return strings.Join(parts, ", ")
 }
@@ -223,10 +226,11 @@ func leastWithin(r api.OverviewRow, from, until time.Time) string {
 	if r.Hosts == 0 {
 		return "none"
 	}
-	least := api.OverviewStep{CPUs: r.CPUs, MemoryBytes: r.MemoryBytes, StorageBytes: r.StorageBytes}
+	least := api.OverviewStep{CPUs: r.CPUs, MemoryBytes: r.MemoryBytes, StorageBytes: r.StorageBytes, Devices: r.Devices}
 	for i, s := range r.Steps {
 		if s.From.Before(until) && (i+1 == len(r.Steps) || r.Steps[i+1].From.After(from)) {
 			least.CPUs, least.MemoryBytes, least.StorageBytes = min(least.CPUs, s.CPUs), min(least.MemoryBytes, s.MemoryBytes), min(least.StorageBytes, s.StorageBytes)
+			least.Devices = min(least.Devices, s.Devices)
 		}
 	}
 	var parts []string
@@ -235,6 +239,9 @@ func leastWithin(r api.OverviewRow, from, until time.Time) string {
 	}
 	if r.StorageBytes > 0 {
 		parts = append(parts, sizeWords(api.Quantity(least.StorageBytes))+" disk")
+	}
+	if r.Devices > 0 {
+		parts = append(parts, plural(least.Devices, "device"))
 	}
 	return strings.Join(parts, ", ")
 }

@@ -43,6 +43,9 @@ func (b clusterBody) WorkerSizes() []string {
 		if len(b.Spec.Workers) > 1 {
 			text = g.Name + ": " + text
 		}
+		if more := g.Hardware(); more != "" {
+			text += ", " + more
+		}
 		if g.Netboot() {
 			text += ", installed from the frontend"
 		}
@@ -55,7 +58,17 @@ func (b clusterBody) WorkerSizes() []string {
 }
 
 func shapeWords(s api.NodeShape) string {
-	return fmt.Sprintf("%s, %s memory, %s disk", plural(s.CPUs, "core"), sizeWords(s.Memory), sizeWords(s.Disk))
+	text := fmt.Sprintf("%s, %s memory, %s disk", plural(s.CPUs, "core"), sizeWords(s.Memory), sizeWords(s.Disk))
+	if s.Limits.IOPS > 0 {
+		text += fmt.Sprintf(", %d IOPS", s.Limits.IOPS)
+	}
+	if s.Limits.DiskRate > 0 {
+		text += ", " + sizeWords(s.Limits.DiskRate) + "/s of disk"
+	}
+	if s.Limits.NetRate > 0 {
+		text += ", " + sizeWords(s.Limits.NetRate) + "/s of network"
+	}
+	return text
 }
 
 // Homes says where the homes are, and whether they outlive the cluster.

@@ -2,6 +2,7 @@ package webui
 
 import (
 	"context"
+	"errors"
 	"net/url"
 	"slices"
 	"strconv"
@@ -47,7 +48,12 @@ func addGroup(ctx context.Context, v *visit, c api.Reservation, f url.Values) er
 		}
 		return q
 	}
+	devices, err := api.ParseDevices(typed("devices"))
+	if wrong, ok := errors.AsType[api.FieldError](err); ok {
+		errs = append(errs, api.FieldError{Field: "devices", Value: wrong.Value, Want: wrong.Want})
+	}
 	g := api.WorkerGroup{Name: typed("name"), Count: number("count"), Appliance: typed("appliance"), Disks: typed("disks"),
+		Devices: devices, Needs: api.ParseLabels(typed("needs")), Dedicated: typed("dedicated") != "",
 		NodeShape: api.NodeShape{CPUs: number("cpus"), Memory: size("memory"), Disk: size("disk")}}
 	ch := api.Change{AddGroups: []api.WorkerGroup{g}}
 	if len(errs) == 0 {
@@ -56,7 +62,7 @@ func addGroup(ctx context.Context, v *visit, c api.Reservation, f url.Values) er
 	if len(errs) > 0 {
 		return api.Invalid("", errs)
 	}
-	_, err := v.Change(ctx, c.ID, ch, "")
+	_, err = v.Change(ctx, c.ID, ch, "")
 	return err
 }
 

@@ -136,7 +136,7 @@ func typedLimits(r *http.Request) api.LimitsText {
 		}
 		return api.Unlimited
 	}
-	t := api.LimitsText{Cores: limit("cores"), Memory: limit("memory"), Storage: limit("storage"), Clusters: limit("clusters"), Longest: limit("longest"),
+	t := api.LimitsText{Cores: limit("cores"), Memory: limit("memory"), Storage: limit("storage"), Clusters: limit("clusters"), Devices: limit("devices"), Longest: limit("longest"),
 		Ahead: limit("ahead"), Period: typedIn(r, "period"), From: typedIn(r, "from"), Until: typedIn(r, "until"), RemovePeriod: typedIn(r, "remove-period")}
 	for text := range strings.SplitSeq(limit("budget"), ",") {
 		if text = strings.TrimSpace(text); text != "" {

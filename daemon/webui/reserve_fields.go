@@ -2,6 +2,7 @@ package webui
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -33,6 +34,13 @@ var formFields = []formField{
 	{"memory", "Memory of a worker", []string{"workers[0].memory"}, true, bindSize("memory", func(s *api.Spec) *api.Quantity { return &s.Workers[0].Memory })},
 	{"disk", "Disk of a worker", []string{"workers[0].disk"}, true, bindSize("disk", func(s *api.Spec) *api.Quantity { return &s.Workers[0].Disk })},
 	{"disks", "Where workers have their disks", []string{"workers[0].disks"}, true, bindText("disks", func(s *api.Spec) *string { return &s.Workers[0].Disks })},
+	{"devices", "Devices of a worker", []string{"workers[0].devices"}, false, bindParsed("device", func(s *api.Spec) *api.Devices { return &s.Workers[0].Devices }, api.ParseDevices)},
+	{"needs", "Labels of the workers' hosts", []string{"workers[0].needs"}, false,
+		bindValue("needs", func(s *api.Spec) *api.Labels { return &s.Workers[0].Needs }, func(r *formReader, field string) api.Labels { return api.ParseLabels(r.text(field)) })},
+	{"dedicated", "Dedicated cores", []string{"workers[0].dedicated"}, false, bindSwitch("dedicated", func(s *api.Spec) *bool { return &s.Workers[0].Dedicated })},
+	{"placement", "How workers are placed", []string{"placement"}, false, bindText("placement", func(s *api.Spec) *string { return &s.Placement })},
+	{"limits", "Rates of a worker", []string{"workers[0].limits"}, false, bindParsed("limits", func(s *api.Spec) *api.NodeLimits { return &s.Workers[0].Limits }, api.ParseNodeLimits)},
+	{"flimits", "Rates of the frontend", []string{"frontend.limits"}, false, bindParsed("frontend-limits", func(s *api.Spec) *api.NodeLimits { return &s.Frontend.Limits }, api.ParseNodeLimits)},
 	{"minworkers", "Workers with which it is ready", []string{"minWorkers"}, true, bindNumber("min-workers", func(s *api.Spec) *int { return &s.MinWorkers })},
 	{"fcpus", "Cores of the frontend", []string{"frontend.cpus"}, true, bindNumber("frontend-cpus", func(s *api.Spec) *int { return &s.Frontend.CPUs })},
 	{"fmemory", "Memory of the frontend", []string{"frontend.memory"}, true, bindSize("frontend-memory", func(s *api.Spec) *api.Quantity { return &s.Frontend.Memory })},
@@ -63,6 +71,9 @@ var formFields = []formField{
 	{"people", "List of people", []string{"users", "each"}, false, binding{flags: peopleFlags}},
 }
 
+// partOfField matches the path of a pool or of a rate, which share a field with their like.
+var partOfField = regexp.MustCompile(`^(.*\.(?:devices|limits))\.`)
+
 // fieldOfPath returns the field of the form that a field of a request came from, or else the path. An
 // item of a list belongs to the field of the list.
 func fieldOfPath(path string) string {
@@ -72,6 +83,9 @@ func fieldOfPath(path string) string {
 			return formFields[i].name
 		}
 		index := strings.LastIndex(at, "[")
+		if m := partOfField.FindStringSubmatch(at); m != nil {
+			index = len(m[1])
+		}
 		if index < 0 {
 			return path
 		}
@@ -98,6 +112,17 @@ func bindValue[T comparable](flag string, at func(*api.Spec) *T, parse func(*for
 		values: func(s api.Spec) []string { return []string{text(s)} },
 		flags:  func(w wanted) []string { return flagWith(flag, text(w.Spec)) },
 	}
+}
+
+// bindParsed binds a value that has a parser of its own.
+func bindParsed[T comparable](flag string, at func(*api.Spec) *T, parse func(string) (T, error)) binding {
+	return bindValue(flag, at, func(r *formReader, field string) T {
+		v, err := parse(r.text(field))
+		if err != nil {
+			r.bad(field, r.text(field), err)
+		}
+		return v
+	})
 }
 
 func bindText(flag string, at func(*api.Spec) *string) binding {

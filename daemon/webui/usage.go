@@ -67,7 +67,7 @@ func (s *Server) showUsage(w http.ResponseWriter, r *http.Request, v *visit) err
 	b.Heads, _ = report.Labels(api.LedgerRow{})
 	for _, row := range report.Rows[:len(report.Rows)-b.More] {
 		_, labels := report.Labels(row)
-		b.Rows = append(b.Rows, usageRow{labels, row.Figures()})
+		b.Rows = append(b.Rows, usageRow{labels, append(row.Figures(), row.DeviceFigures(report.Pools())...)})
 	}
 	if b.Chart, err = drawUsage(r, v, q, s.cfg.Now()); err != nil {
 		return err

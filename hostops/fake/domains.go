@@ -41,7 +41,7 @@ func (d *domain) off(state hostops.DomainState, why string) {
 	}
 	d.seen.State, d.seen.Ready, d.seen.Detail = state, false, why
 	if state != hostops.DomainPaused {
-		d.frozen, d.seen.Sent, d.seen.Data = nil, false, nil
+		d.frozen, d.seen.Sent, d.seen.Data, d.seen.Limits = nil, false, nil, hostops.DiskLimits{}
 	}
 }
 
@@ -90,6 +90,9 @@ func (f domains) Ensure(ctx context.Context, s hostops.DomainSpec) error {
 	case d != nil:
 		d.off(hostops.DomainOff, "replaced")
 	}
+	if err := h.takeDevices(s); err != nil {
+		return fmt.Errorf("ensure domain %s: %w", k, err)
+	}
 	d = h.define(s)
 	d.run = h.cfg.Fabric.began(k, nil)
 	h.bootTimer(k, d)
@@ -101,7 +104,7 @@ func (f domains) Ensure(ctx context.Context, s hostops.DomainSpec) error {
 func (h *Host) define(s hostops.DomainSpec) *domain {
 	d := &domain{spec: s, seen: hostops.Domain{
 		Reservation: s.Reservation, Node: s.Node, Generation: s.Generation,
-		State: hostops.DomainRunning, Started: time.Now(), Data: dataOf(s),
+		State: hostops.DomainRunning, Started: time.Now(), Data: dataOf(s), Limits: s.Limits,
 	}, devices: h.devicesOf(s)}
 	d.life, d.end = context.WithCancel(context.Background())
 	h.domains[key(s.Reservation, s.Node)] = d

@@ -61,6 +61,9 @@ type Host struct {
 	cards    map[hostops.LeasedNode]hostops.PublicCard
 	opened   map[string]int // devices that somebody else has open
 	devices  int            // how many have been attached
+	pci      []*device
+	misuses  []string
+	rates    map[hostops.LeasedNode]int64
 	watchers map[chan struct{}]struct{}
 	closed   bool
 	// storageCut: no target can be reached from here.

@@ -56,6 +56,7 @@ func TestDomains(t *testing.T, factory func(t *testing.T) DomainsEnv) {
 		{"a restarted daemon finds its machines", domainDaemon},
 		{"data disks are there, in order and by serial number", domainData},
 		{"disks come, grow and go while it runs", domainPlug},
+		{"limits of disks change while it runs", domainLimit},
 		{"a guest becomes ready, and not for ever", domainReady},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -44,3 +44,22 @@ func domainPlug(t *testing.T, ctx context.Context, e DomainsEnv) {
 	ends("Plug into a machine that is off", e.Domains.Plug(ctx, s.Reservation, s.Node, 2, late), hostops.ErrNotFound)
 	ends("a start, which gives it the disks of its specification", e.Domains.Ensure(ctx, s), nil, "first")
 }
+
+func domainLimit(t *testing.T, ctx context.Context, e DomainsEnv) {
+	s := e.Spec("frontend", 2)
+	s.Disk, s.Limits = e.Disk(t), hostops.DiskLimits{IOPS: 100}
+	has := func(what string, err error, want hostops.DiskLimits) {
+		t.Helper()
+		if got := domain(t, ctx, e, s).Limits; err != nil || got != want {
+			t.Fatalf("after %s it has the limits %+v (%v), want %+v", what, got, err, want)
+		}
+	}
+	has("the start", e.Domains.Ensure(ctx, s), s.Limits)
+	has("Plug", e.Domains.Plug(ctx, s.Reservation, s.Node, 2, hostops.DataDisk{Serial: "late", Disk: e.Disk(t)}), s.Limits)
+	for _, l := range []hostops.DiskLimits{{BytesPerSecond: 1 << 20}, {}, {IOPS: 50, BytesPerSecond: 2 << 20}} {
+		has("Limit", e.Domains.Limit(ctx, s.Reservation, s.Node, 2, l), l)
+	}
+	if err := e.Domains.Limit(ctx, s.Reservation, s.Node, 1, s.Limits); !errors.Is(err, hostops.ErrNotFound) {
+		t.Errorf("Limit of another generation: %v", err)
+	}
+}

@@ -39,6 +39,7 @@ type bed struct {
 
 	workers   []rolls.Node // that the seed names; they do not run
 	memoryMiB int
+	uefi      bool // the machine is that of a node with devices
 }
 
 // frontend is one running node.
@@ -137,16 +138,16 @@ func (b *bed) boot(ctx context.Context, users ...string) *frontend {
 		return "file=" + path + ",if=none,id=" + id + ",format=raw,cache=writeback,discard=unmap"
 	}
 	cmd := exec.CommandContext(ctx, "qemu-system-x86_64",
-		"-machine", "pc,accel=tcg", "-cpu", facts.EmulatedCPU(), "-m", strconv.Itoa(b.memoryMiB), "-smp", "1", "-no-reboot",
+		"-cpu", facts.EmulatedCPU(), "-m", strconv.Itoa(b.memoryMiB), "-smp", "1", "-no-reboot",
 		"-nodefaults", "-display", "none", "-serial", "file:"+f.console,
 		"-kernel", b.image.Kernel, "-initrd", b.image.Initrd, "-append", b.image.Manifest.Cmdline+" console=ttyS0 panic=-1 "+facts.EmulatedCmdline(facts.TSCKHz()),
 		"-drive", drive("root", disk), "-device", "virtio-blk-pci,drive=root",
 		"-drive", drive("data", b.data), "-device", "virtio-blk-pci,drive=data,serial=v-data",
 		"-drive", drive("homes", b.volume), "-device", "virtio-blk-pci,drive=homes,serial=v-0123456789abcdef01",
-		"-drive", "file="+seed+",if=ide,media=cdrom,format=raw,readonly=on",
 		"-device", "virtio-rng-pci", "-netdev", "user,id=n0,restrict=on", "-device", "virtio-net-pci,netdev=n0,romfile=,mac=52:54:00:01:01:01",
 		"-netdev", fmt.Sprintf("user,id=n1,restrict=on,hostfwd=tcp:127.0.0.1:%d-10.0.2.15:22", b.port),
 		"-device", "virtio-net-pci,netdev=n1,romfile=,mac=52:54:00:01:01:02")
+	cmd.Args = append(cmd.Args, b.machine(seed)...)
 	var said bytes.Buffer
 	cmd.Stderr = &said
 	// The guest must not outlive a test that was killed. The signal comes when the starting
@@ -163,6 +164,15 @@ func (b *bed) boot(ctx context.Context, users ...string) *frontend {
 		}
 	})
 	return f
+}
+
+// machine returns QEMU's arguments for the type of machine, and for the seed in it.
+func (b *bed) machine(seed string) []string {
+	if b.uefi {
+		return []string{"-machine", "q35,accel=tcg", "-bios", "/usr/share/ovmf/OVMF.fd",
+			"-drive", "file=" + seed + ",if=none,id=seed,format=raw,readonly=on", "-device", "virtio-blk-pci,drive=seed,serial=vcn-seed"}
+	}
+	return []string{"-machine", "pc,accel=tcg", "-drive", "file=" + seed + ",if=ide,media=cdrom,format=raw,readonly=on"}
 }
 
 func namesOf(nodes []rolls.Node) (names []string) {

@@ -47,3 +47,53 @@ func TestDebiansFullKernelBootsANode(t *testing.T) {
 		})
 	}
 }
+
+// No GPU is at hand. So the test ends where the kernel runs the module, which says that it finds none.
+func TestNVIDIAsModuleIsBuiltWithTheImage(t *testing.T) {
+	catalog, err := rolls.Builtin()
+	if err != nil {
+		t.Fatal(err)
+	}
+	nvidia, err := catalog.Get("nvidia")
+	if err != nil {
+		t.Fatal(err)
+	}
+	// A frontend can boot alone, so it stands in for a worker.
+	catalog = catalog.With(&rolls.Roll{Name: "gpu", Version: "1", Files: nvidia.Files, Apply: map[string]rolls.Apply{rolls.AnyAppliance: nvidia.Apply[rolls.ApplianceWorker]}})
+	recipe, err := catalog.Resolve([]string{"gpu"}, rolls.ApplianceFrontend)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, system := range rolls.Systems() {
+		t.Run(system.String(), func(t *testing.T) {
+			runtime.LockOSThread() // see boot
+			defer runtime.UnlockOSThread()
+			ctx, cancel := context.WithTimeout(t.Context(), 60*time.Minute)
+			defer cancel()
+			cfg := sharedStore(ctx, t).cfg
+			lines, err := cfg.origin(system).lines(ctx)
+			if err != nil {
+				t.Fatal(err)
+			}
+			cfg.Dir, cfg.CacheDir = t.TempDir(), cfg.CacheDir+"-non-free"
+			for _, l := range lines {
+				cfg.Sources = append(cfg.Sources, l+" contrib non-free non-free-firmware")
+			}
+			s, err := New(cfg)
+			if err != nil {
+				t.Fatal(err)
+			}
+			im, err := s.Build(ctx, hostops.BuildSpec{Recipe: recipe.On(system)}, func(l string) { t.Log(l) })
+			if err != nil {
+				t.Fatal(err)
+			}
+			t.Logf("the image has %d MiB", im.SizeBytes>>20)
+			b := bedOf(t, recipe.On(system), im)
+			b.uefi = true
+			f := b.boot(ctx, "alice")
+			f.says(ctx, "vcn: phase users")
+			f.want(ctx, "alice", "sudo systemctl start vcn-nvidia && test -x /usr/bin/nvidia-smi && ! sudo modprobe nvidia 2>/dev/null && "+
+				"sudo dmesg | grep -o -m 1 'NVRM: No NVIDIA GPU found'", "NVRM: No NVIDIA GPU found")
+		})
+	}
+}

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	golibvirt "github.com/digitalocean/go-libvirt"
@@ -47,6 +48,10 @@ type Driver struct {
 
 	claims claims.Set    // by node
 	agents chan struct{} // taken by exchanges with guest agents
+
+	sys      string       // where sysfs is
+	pins     sync.RWMutex // see arrange
+	allFloat atomic.Bool  // no machine is dedicated or confined, for sure
 }
 
 var _ hostops.Domains = (*Driver)(nil)
@@ -71,7 +76,7 @@ func New(c Config) (*Driver, error) {
 		return nil, fmt.Errorf("drive libvirt: %w", err)
 	}
 	d := &Driver{
-		socket: c.Socket, uri: c.URI, cluster: c.Cluster, accel: accel, log: c.Log, plugged: c.Plugged, now: time.Now,
+		socket: c.Socket, uri: c.URI, cluster: c.Cluster, accel: accel, log: c.Log, plugged: c.Plugged, now: time.Now, sys: "/sys",
 		agents: make(chan struct{}, agentCallsMax), dial: (&net.Dialer{}).DialContext,
 	}
 	if accel == facts.TCG {
@@ -127,7 +132,7 @@ func (d *Driver) Ensure(ctx context.Context, s hostops.DomainSpec) error {
 				return err
 			}
 		}
-		return d.start(c, s, func(dom golibvirt.Domain, _ string) error {
+		return d.start(c, s, false, func(dom golibvirt.Domain, _ string) error {
 			_, err := c.DomainCreateWithFlags(dom, 0)
 			return err
 		})
@@ -146,8 +151,8 @@ func (c *conn) goOn(have *found) error {
 	return err
 }
 
-// start defines the domain anew and has launch start its process.
-func (d *Driver) start(c *conn, s hostops.DomainSpec, launch func(dom golibvirt.Domain, definition string) error) error {
+// start defines the domain anew and has launch start its process. slow says that this may take hours.
+func (d *Driver) start(c *conn, s hostops.DomainSpec, slow bool, launch func(dom golibvirt.Domain, definition string) error) error {
 	if err := c.setSecrets(s); err != nil {
 		return err
 	}
@@ -164,6 +169,22 @@ func (d *Driver) start(c *conn, s hostops.DomainSpec, launch func(dom golibvirt.
 		Cluster: d.cluster, Reservation: s.Reservation, Node: s.Node, Generation: s.Generation, Digest: sum,
 		Started: d.now().UTC().Format(time.RFC3339Nano),
 	}}
+	done, err := d.arrange(c, &in)
+	if err != nil {
+		return err
+	}
+	if slow { // dedicated machines start meanwhile
+		err, done = done(), func() error { return d.reconfine(c) }
+	}
+	if err == nil {
+		err = d.define(c, in, launch)
+	}
+	return errors.Join(err, done())
+}
+
+// define tries the names of taps until the machine starts.
+func (d *Driver) define(c *conn, in input, launch func(dom golibvirt.Domain, definition string) error) error {
+	s := in.DomainSpec
 	for in.attempt = range hostops.TapAttempts {
 		text, err := buildXML(in)
 		if err != nil {
@@ -376,6 +397,9 @@ func (d *Driver) Remove(ctx context.Context, reservation, node string) error {
 				return fmt.Errorf("undefine: %w", err)
 			}
 		}
-		return c.forgetSecrets(reservation, node)
+		if have != nil && len(have.pinned) > 0 {
+			err = d.reconfine(c) // the others get its cores
+		}
+		return errors.Join(err, c.forgetSecrets(reservation, node))
 	})
 }

@@ -142,7 +142,7 @@ func (d *Driver) Receive(ctx context.Context, s hostops.DomainSpec, memory io.Re
 		if err := in.Decode(&first); err != nil {
 			return fmt.Errorf("read its definition: %w", err)
 		}
-		return d.start(c, s, func(dom golibvirt.Domain, own string) error {
+		return d.start(c, s, true, func(dom golibvirt.Domain, own string) error {
 			definition, err := transplant(first.Definition, own)
 			if err != nil {
 				return err
@@ -222,6 +222,7 @@ func transplant(running, own string) (string, error) {
 		return "", fmt.Errorf("%w: the machine that is sent is %q, or has other disks or cards", hostops.ErrInvalid, m.Name)
 	}
 	m.Metadata, m.SecLabel = here.Metadata, nil
+	m.VCPU, m.CPUTune = here.VCPU, nil // other cores are dedicated here
 	m.OS.Kernel, m.OS.Initrd, m.OS.Cmdline = here.OS.Kernel, here.OS.Initrd, here.OS.Cmdline
 	m.Devices.Emulator, m.Devices.Consoles = "", nil
 	m.Devices.Serials, m.Devices.Channels = here.Devices.Serials, here.Devices.Channels
@@ -242,6 +243,9 @@ func transplant(running, own string) (string, error) {
 			return "", fmt.Errorf("%w: disk %d of the machine that is sent is not known here", hostops.ErrInvalid, i)
 		}
 		disk.Source, disk.Auth, disk.BackingStore = sources[name(disk)], nil, nil
+		if disk.Driver != nil && disk.Source.Block == nil {
+			disk.Driver.IO = ""
+		}
 	}
 	for i, card := range here.Devices.Interfaces {
 		m.Devices.Interfaces[i].Source, m.Devices.Interfaces[i].Target = card.Source, card.Target

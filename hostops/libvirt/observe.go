@@ -21,7 +21,11 @@ type found struct {
 	noAgent bool   // it is active, and has hostops.DomainSpec.ReadyPort
 	serial  string // path of the serial port's pseudo-terminal, while active
 	// disks are those of the process, while active.
-	disks []libvirtxml.DomainDisk
+	disks    []libvirtxml.DomainDisk
+	cpus     int
+	ioThread bool
+	confined bool  // it was told which threads to use
+	pinned   []int // the host's threads that it has to itself while it runs
 }
 
 // find looks for a node's domain: nil if there is none, ErrForeign if its name
@@ -74,7 +78,10 @@ func (c *conn) observe(dom golibvirt.Domain) (*found, error) {
 	if !ours || m.Cluster != c.cluster {
 		return nil, nil
 	}
-	f := &found{dom: dom}
+	f := &found{dom: dom, ioThread: x.IOThreads > 0, pinned: pinnedThreads(&x)}
+	if x.VCPU != nil {
+		f.cpus, f.confined = int(x.VCPU.Value), x.CPUTune != nil || x.VCPU.CPUSet != ""
+	}
 	f.seen = hostops.Domain{Reservation: m.Reservation, Node: m.Node, Generation: m.Generation}
 	f.seen.State, f.seen.Detail, f.active = readState(golibvirt.DomainState(state), reason)
 	f.ioError = f.seen.State == hostops.DomainPaused && golibvirt.DomainPausedReason(reason) == golibvirt.DomainPausedIoerror
@@ -85,7 +92,7 @@ func (c *conn) observe(dom golibvirt.Domain) (*found, error) {
 		f.seen.Started = m.started()
 		f.serial = serialOf(&x)
 		if x.Devices != nil {
-			f.disks, f.seen.Data = x.Devices.Disks, dataOf(x.Devices.Disks)
+			f.disks, f.seen.Data, f.seen.Limits = x.Devices.Disks, dataOf(x.Devices.Disks), limitsOf(x.Devices.Disks)
 		}
 	}
 	return f, nil
@@ -151,22 +158,11 @@ func offWhy(r golibvirt.DomainShutoffReason) string {
 func (d *Driver) List(ctx context.Context) ([]hostops.Domain, error) {
 	var out []hostops.Domain
 	err := d.with(ctx, func(c *conn) error {
-		all, _, err := c.ConnectListAllDomains(1, golibvirt.ConnectListDomainsActive|golibvirt.ConnectListDomainsInactive)
-		if err != nil {
-			return err
+		all, err := c.all(golibvirt.ConnectListDomainsActive | golibvirt.ConnectListDomainsInactive)
+		for _, f := range all {
+			out = append(out, f.seen)
 		}
-		for _, dom := range all {
-			f, err := c.observe(dom)
-			if is(err, golibvirt.ErrNoDomain) {
-				continue // undefined since
-			} else if err != nil {
-				return err
-			}
-			if f != nil {
-				out = append(out, f.seen)
-			}
-		}
-		return nil
+		return err
 	})
 	if err != nil {
 		return nil, fmt.Errorf("list domains: %w", err)
@@ -177,5 +173,25 @@ func (d *Driver) List(ctx context.Context) ([]hostops.Domain, error) {
 		}
 		return strings.Compare(a.Node, b.Node)
 	})
+	return out, nil
+}
+
+// all reads the domains of ours that some flags choose.
+func (c *conn) all(flags golibvirt.ConnectListAllDomainsFlags) (out []*found, err error) {
+	doms, _, err := c.ConnectListAllDomains(1, flags)
+	if err != nil {
+		return nil, err
+	}
+	for _, dom := range doms {
+		f, err := c.observe(dom)
+		if is(err, golibvirt.ErrNoDomain) {
+			continue // undefined since
+		} else if err != nil {
+			return nil, err
+		}
+		if f != nil {
+			out = append(out, f)
+		}
+	}
 	return out, nil
 }

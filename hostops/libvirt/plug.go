@@ -66,6 +66,9 @@ func (d *Driver) Plug(ctx context.Context, reservation, node string, generation 
 			if slices.ContainsFunc(have.disks, func(o libvirtxml.DomainDisk) bool { return o.Target != nil && o.Target.Dev == disk.Target.Dev }) {
 				continue
 			}
+			if throttle(&disk, have.seen.Limits); have.ioThread {
+				speedUp(&disk, uint(min(have.cpus, queuesMax)))
+			}
 			text, err := disk.Marshal()
 			if err != nil {
 				return err

@@ -29,12 +29,15 @@ type input struct {
 	tscKHz  int64 // of an emulated processor; 0 if unknown
 	attempt int   // of the tap names
 	meta    meta
+	pinning pinning // of a dedicated machine
+	shared  []int   // the threads that any other may use; nil: all
 }
 
 // parts build a domain, each one aspect of it.
 var parts = []func(*libvirtxml.Domain, input) error{
 	withIdentity, withMetadata, withSize, withCPU, withBoot, withLifecycle,
 	withDisk, withSeed, withNICs, withConsole, withAgent, withSmallDevices,
+	withDevices, withQueues, withLimits, withPinning,
 }
 
 func buildXML(in input) (string, error) {
@@ -114,7 +117,7 @@ func cmdline(in input) string {
 	words := []string{baseCmdline}
 	if in.accel == facts.TCG {
 		words = append(words, facts.EmulatedCmdline(in.tscKHz))
-		if in.CPUs == 1 && !in.HotPlug {
+		if in.CPUs == 1 && !in.HotPlug && len(in.Devices) == 0 {
 			words = append(words, oneCPUCmdline)
 		}
 	}
@@ -225,13 +228,17 @@ func withSeed(d *libvirtxml.Domain, in input) error {
 	if in.SeedPath == "" {
 		return nil
 	}
-	d.Devices.Disks = append(d.Devices.Disks, libvirtxml.DomainDisk{
+	seed := libvirtxml.DomainDisk{
 		Device:   "cdrom",
 		Driver:   &libvirtxml.DomainDiskDriver{Name: "qemu", Type: "raw"},
 		Source:   &libvirtxml.DomainDiskSource{File: &libvirtxml.DomainDiskSourceFile{File: in.SeedPath}},
 		Target:   &libvirtxml.DomainDiskTarget{Dev: "hda", Bus: "ide"},
 		ReadOnly: &libvirtxml.DomainDiskReadOnly{},
-	})
+	}
+	if len(in.Devices) > 0 { // such a machine has no IDE
+		seed.Device, seed.Serial, seed.Target = "disk", seedSerial, &libvirtxml.DomainDiskTarget{Dev: "vdz", Bus: "virtio"}
+	}
+	d.Devices.Disks = append(d.Devices.Disks, seed)
 	return nil
 }
 

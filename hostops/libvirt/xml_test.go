@@ -52,7 +52,11 @@ func TestGoldenXML(t *testing.T) {
 		{Serial: "v-homes", Disk: hostops.Disk{ISCSI: &far}}, {Serial: "v-data", Disk: hostops.Disk{Path: "/dev/vcn/vcn.v.v-data"}},
 	}
 	bare := hostops.DomainSpec{Reservation: "r", Node: "frontend", CPUs: 1, MemoryBytes: 64 << 20}
+	large := nodeInput(facts.KVM, device)
+	large.Devices, large.Limits = [][]string{{"0000:3b:00.0", "0000:3b:00.1"}, {"0000:af:00.2"}}, hostops.DiskLimits{IOPS: 5000}
+	large.Dedicated, large.pinning = hostops.Topology{Sockets: 2, Cores: 1, Threads: 2}, pinning{[]int{0, 8, 4, 12}, [][]int{{0}, {1}}}
 	for name, in := range map[string]input{
+		"gpus":      large,
 		"iscsi-tcg": nodeInput(facts.TCG, nodeSpec()),
 		"local-kvm": nodeInput(facts.KVM, local),
 		"device":    nodeInput(facts.TCG, device),

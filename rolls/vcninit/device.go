@@ -52,6 +52,9 @@ func readSeed(max time.Duration) ([]byte, error) {
 	for end := time.Now().Add(max); ; time.Sleep(devicePollEvery) {
 		devs, _ := filepath.Glob("/dev/sr*")
 		sort.Strings(devs)
+		if len(devs) == 0 {
+			devs = seedDisks()
+		}
 		for _, dev := range devs {
 			label, err := volumeLabel(dev)
 			if err != nil {
@@ -69,6 +72,17 @@ func readSeed(max time.Duration) ([]byte, error) {
 			return nil, errNoSeed
 		}
 	}
+}
+
+// seedDisks returns the disk that takes the CD-ROM's place in a machine with devices.
+func seedDisks() (devs []string) {
+	serials, _ := filepath.Glob("/sys/block/vd*/serial")
+	for _, path := range serials {
+		if b, err := os.ReadFile(path); err == nil && strings.TrimSpace(string(b)) == "vcn-seed" {
+			devs = append(devs, "/dev/"+filepath.Base(filepath.Dir(path)))
+		}
+	}
+	return devs
 }
 
 func volumeLabel(dev string) (string, error) {

@@ -135,7 +135,8 @@ func rollPairs(b *testing.B) (pairs []rollPair) {
 		check(b, err)
 		return strings.Join(recipe.Names(), ",")
 	}
-	names := catalog.Names()
+	// Only a machine with Debian's non-free can build that one.
+	names := slices.DeleteFunc(slices.Clone(catalog.Names()), func(name string) bool { return name == "nvidia" })
 	if *onlyRolls != "" {
 		names = strings.Split(*onlyRolls, ",")
 	}

@@ -99,7 +99,7 @@ func TestRolls(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, name := range catalog.Names() {
+	for _, name := range freeRolls(catalog) {
 		if _, ok := rollUses[name]; !ok {
 			t.Fatalf("rollUses lacks the roll %s", name)
 		}
@@ -113,10 +113,15 @@ func TestRolls(t *testing.T) {
 	}
 }
 
+// freeRolls leaves out the roll that needs Debian's non-free. It has a test in hostops/images.
+func freeRolls(catalog *rolls.Catalog) []string {
+	return slices.DeleteFunc(slices.Clone(catalog.Names()), func(name string) bool { return name == "nvidia" })
+}
+
 // fewestClusters puts each roll that works on a system into the first cluster where it has no conflict.
 func fewestClusters(t *testing.T, catalog *rolls.Catalog, system rolls.System) (clusters [][]string) {
 	t.Helper()
-	for _, name := range catalog.Names() {
+	for _, name := range freeRolls(catalog) {
 		r, err := catalog.Get(name)
 		if err != nil {
 			t.Fatal(err)

@@ -31,8 +31,9 @@ const (
 
 	// cmdline: cards are named by the init; a kernel that is lost says so and ends.
 	cmdline = "console=ttyS0 quiet loglevel=4 net.ifnames=0 panic=-1 oops=panic random.trust_cpu=on cryptomgr.notests rcupdate.rcu_expedited=1 8250.nr_uarts=1"
-	// cmdlineTCG adds drivers that a node loads and a lab machine does without.
-	cmdlineTCG = "modprobe.blacklist=kvm_intel,ata_piix,ata_generic,psmouse,mousedev,joydev,evdev,i2c_piix4,floppy"
+	// cmdlineTCG adds drivers that a node loads and a lab machine does without. It also keeps the kernel from using
+	// cmpxchg16b (feature 141): QEMU 7.2 can leave garbage in the flags after it, and the next interrupt is a double fault.
+	cmdlineTCG = "clearcpuid=141 modprobe.blacklist=kvm_intel,ata_piix,ata_generic,psmouse,mousedev,joydev,evdev,i2c_piix4,floppy"
 )
 
 // packInitrd adds this machine's agent and configuration to the root's modules.
@@ -152,12 +153,15 @@ func (m *Machine) arguments(port int) (args []string, files []*os.File, err erro
 	if accel == facts.TCG {
 		cpu, machine, kernel = facts.EmulatedCPU(), "pc", facts.EmulatedCmdline(facts.TSCKHz())+" "+cmdlineTCG+" "+cmdline
 	}
+	if m.cfg.NVMe > 0 {
+		machine, kernel = strings.Replace(machine, "pc", "q35,kernel-irqchip=split", 1), kernel+" intel_iommu=on"
+	}
 	args = []string{"-name", m.st.Name, "-nodefaults", "-no-user-config", "-display", "none", "-no-reboot",
 		"-machine", machine, "-cpu", cpu, "-m", strconv.FormatInt(m.cfg.MemoryBytes>>20, 10), "-smp", strconv.Itoa(m.cfg.CPUs)}
 	if accel == facts.TCG {
 		args = append(args, "-accel", "tcg,thread=multi,tb-size=256")
 	}
-	args = append(args, "-kernel", m.root.Kernel, "-initrd", filepath.Join(m.dir, bootInitrd), "-append", kernel,
+	args = append(append(args, m.deviceArguments()...), "-kernel", m.root.Kernel, "-initrd", filepath.Join(m.dir, bootInitrd), "-append", kernel,
 		"-chardev", "file,id=console,append=on,path="+comma(m.Console()), "-serial", "chardev:console",
 		"-device", "virtio-rng-pci",
 		"-drive", "if=none,id=root,format=raw,snapshot=on,cache=unsafe,file="+comma(m.root.Image), "-device", "virtio-blk-pci,drive=root")
@@ -187,6 +191,20 @@ func (m *Machine) arguments(port int) (args []string, files []*os.File, err erro
 		controlNet, controlHost, port, controlAddress, agentPort),
 		"-device", "virtio-net-pci,netdev=control,romfile=,mac="+controlMAC)
 	return args, files, nil
+}
+
+// deviceArguments returns the devices of Config.NVMe. The IOMMU must come before all others.
+func (m *Machine) deviceArguments() []string {
+	if m.cfg.NVMe == 0 {
+		return nil
+	}
+	args := []string{"-device", "intel-iommu,intremap=on,caching-mode=on", "-device", "edu"}
+	for i := range m.cfg.NVMe {
+		args = append(args, "-device", fmt.Sprintf("pcie-root-port,id=port%d,chassis=%d", i, i+1),
+			"-drive", fmt.Sprintf("if=none,id=nvme%d,format=raw,file=%s", i, comma(m.diskPath(len(m.cfg.Disks)+i))),
+			"-device", fmt.Sprintf("nvme,bus=port%d,drive=nvme%[1]d,serial=nvme%[1]d", i))
+	}
+	return args
 }
 
 // comma doubles commas, as QEMU's options want it in a file's name.

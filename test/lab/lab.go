@@ -25,6 +25,7 @@ const (
 	cpusMax       = 16
 	disksMax      = 16
 	cardsMax      = 8
+	nvmeBytes     = 8 << 20
 	bootWait      = 10 * time.Minute // measured 10 s on an idle machine, 90 s beside six others
 	agentPoll     = 100 * time.Millisecond
 	pingWait      = 2 * time.Second
@@ -48,6 +49,12 @@ var (
 	ErrConfig = errors.New("bad machine")
 	// ErrBoot: it was started and its agent did not answer.
 	ErrBoot = errors.New("machine did not come up")
+)
+
+// Vendors and products of the devices of Config.NVMe.
+const (
+	NVMeID = "1b36:0010"
+	EduID  = "1234:11e8"
 )
 
 // Disk is a spare, empty disk: /dev/disk/by-id/virtio-spareN in the machine, where N
@@ -76,6 +83,9 @@ type Config struct {
 	CPUs        int    // default 1
 	Disks       []Disk
 	NICs        []NIC
+	// NVMe is a number of small NVMe disks, each behind a PCIe port of its own. A machine that has some also
+	// has an IOMMU, and one of QEMU's edu devices, which cannot be reset.
+	NVMe int
 	// System is debian-12 or debian-13; that of this machine if it is empty.
 	System string
 	// Server makes the machine a small Debian server on which nobody has installed anything: apt is there, and
@@ -237,7 +247,7 @@ func (m *Machine) make(ctx context.Context) (err error) {
 	if err := m.save(); err != nil {
 		return err
 	}
-	for i, d := range m.cfg.Disks {
+	for i, d := range slices.Concat(m.cfg.Disks, slices.Repeat([]Disk{{SizeBytes: nvmeBytes}}, m.cfg.NVMe)) {
 		f, err := os.OpenFile(m.diskPath(i), os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
 		if err != nil {
 			return err

@@ -109,11 +109,7 @@ func newBed(t *testing.T) *bed {
 		*systemB = *systemA
 		b.hostImage(t, built, deb)
 	}
-	ctx := bounded(t, bedMax)
-	b.trunk, b.public = lab.CableFor(t, 0), lab.CableFor(t, 0)
-	if err := errors.Join(b.trunk.Address(ctx, trunkHere+"/24"), b.public.Address(ctx, publicNet+".1/24")); err != nil {
-		t.Fatal(err)
-	}
+	b.plugCables(t)
 	disks := []lab.Disk{{SizeBytes: imagesDisk}, {SizeBytes: groupDisk}}
 	if *installs {
 		disks = append(disks, lab.Disk{SizeBytes: bareDisk, Cache: "unsafe"}) // as the second host's
@@ -138,6 +134,16 @@ func newBed(t *testing.T) *bed {
 		b.unpack(t, m, deb)
 	}
 	return b
+}
+
+// plugCables makes the trunk and the public LAN, with this machine on both.
+func (b *bed) plugCables(t *testing.T) {
+	t.Helper()
+	ctx := bounded(t, bedMax)
+	b.trunk, b.public = lab.CableFor(t, 0), lab.CableFor(t, 0)
+	if err := errors.Join(b.trunk.Address(ctx, trunkHere+"/24"), b.public.Address(ctx, publicNet+".1/24")); err != nil {
+		t.Fatal(err)
+	}
 }
 
 // uncompressed returns a copy of a package that an emulated machine need not decompress.

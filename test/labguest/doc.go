@@ -4,7 +4,8 @@
 // runs Debian 13 and the second Debian 12, unless -a and -b name others. With
 // -installs the second is bought empty, and installs itself over the trunk from the first.
 // Its tests have the tag labguest and want root; "make lab-guest" runs them, "make
-// lab-install" with that option, and "make lab-live" with Debian 13 on both.
+// lab-install" with that option, and "make lab-live" with Debian 13 on both. "make lab-devices" has one
+// host instead, which passes emulated devices through to its workers.
 //
 //	this machine ── vcnctl, ssh ──┬── trunk ──────────────┬───── public LAN
 //	  images, built before        │ eth0                  │ eth0       │ eth1 in br-pub

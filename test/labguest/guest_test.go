@@ -61,11 +61,22 @@ func (b *bed) reserve(t *testing.T, l *login) (r api.Reservation) {
 	if err := os.WriteFile(spec, fmt.Appendf(nil, specText, l.pub), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	began, said := time.Now(), ""
 	b.ctl(t, "reserve", "-f", spec)
-	b.await(t, activeMax, cluster+" to be active", func(ctx context.Context) (bool, string) {
+	r = b.awaitActive(t, cluster)
+	f, w := b.node(t, r, api.FrontendName), b.node(t, r, worker)
+	if f.Host != "host-b" || f.Storage != "host-a" || w.Host != "host-a" || w.Storage != "host-a" {
+		t.Fatalf("placed otherwise than hosts' classes allow: %+v, %+v", f, w)
+	}
+	return r
+}
+
+// awaitActive tells how a cluster comes up.
+func (b *bed) awaitActive(t *testing.T, name string) (r api.Reservation) {
+	t.Helper()
+	began, said := time.Now(), ""
+	b.await(t, activeMax, name+" to be active", func(ctx context.Context) (bool, string) {
 		var err error
-		if r, err = query[api.Reservation](ctx, b, "show", cluster); err != nil {
+		if r, err = query[api.Reservation](ctx, b, "show", name); err != nil {
 			return false, err.Error()
 		}
 		seen := fmt.Sprintf("%s %s", r.State, r.Message)
@@ -76,16 +87,12 @@ func (b *bed) reserve(t *testing.T, l *login) (r api.Reservation) {
 			said = seen
 			b.say("%s", seen)
 		}
-		if r.State != api.StateBooked && r.State != api.StateProvisioning && r.State != api.StateReady && r.State != api.StateActive {
+		if r.State != api.StateWaitlisted && r.State != api.StateBooked && r.State != api.StateProvisioning && r.State != api.StateReady && r.State != api.StateActive {
 			t.Fatal(seen)
 		}
 		return r.State == api.StateActive, seen
 	})
 	t.Logf("active %.0f s after it was asked for", time.Since(began).Seconds())
-	f, w := b.node(t, r, api.FrontendName), b.node(t, r, worker)
-	if f.Host != "host-b" || f.Storage != "host-a" || w.Host != "host-a" || w.Storage != "host-a" {
-		t.Fatalf("placed otherwise than hosts' classes allow: %+v, %+v", f, w)
-	}
 	return r
 }
 

@@ -41,19 +41,13 @@ const (
 
 const publicBridge = "ip link add br-pub type bridge forward_delay 0 && ip link set eth1 master br-pub up && ip link set br-pub up"
 
-// formHosts does what docs/operating.md tells an operator to do.
-func (b *bed) formHosts(t *testing.T) {
+// foundSite makes the first machine a host, as docs/operating.md tells an operator to do.
+func (b *bed) foundSite(t *testing.T, conf string) {
 	t.Helper()
-	ctx := bounded(t, bedMax)
-	b.sh(t, b.a, "ip addr add "+hostA+"/24 dev eth0 && ip link set eth0 up && vgcreate -q "+groupName+" /dev/disk/by-id/virtio-spare1")
 	// QEMU emulates AMD's virtualisation too, and the lab's kernels do not load KVM
 	// by themselves: docs/design/testing.md says why.
-	b.sh(t, b.a, "modprobe kvm_amd && "+publicBridge)
-	conf := confA
-	if *installs {
-		conf += "install: {interface: eth0}\n"
-	}
-	if err := b.a.put(ctx, conf, "/etc/vcn/vcnd.yaml"); err != nil {
+	b.sh(t, b.a, "ip addr add "+hostA+"/24 dev eth0 && ip link set eth0 up && modprobe kvm_amd && "+publicBridge)
+	if err := b.a.put(bounded(t, askMax), conf, "/etc/vcn/vcnd.yaml"); err != nil {
 		t.Fatal(err)
 	}
 	b.sh(t, b.a, fmt.Sprintf("vcnd init --name lab --expect 1 --vlans %d-%d --public-pool %s.10-%s.99/24 --public-gateway %s.1 --token-file %s",
@@ -65,6 +59,18 @@ func (b *bed) formHosts(t *testing.T) {
 		return err == nil, fmt.Sprint(err)
 	})
 	b.say("host-a answers")
+}
+
+// formHosts makes a site of both machines.
+func (b *bed) formHosts(t *testing.T) {
+	t.Helper()
+	ctx := bounded(t, bedMax)
+	b.sh(t, b.a, "vgcreate -q "+groupName+" /dev/disk/by-id/virtio-spare1")
+	conf := confA
+	if *installs {
+		conf += "install: {interface: eth0}\n"
+	}
+	b.foundSite(t, conf)
 	if *installs {
 		b.installSecond(t)
 	} else {

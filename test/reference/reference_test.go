@@ -5,9 +5,11 @@ import (
 	"encoding"
 	"flag"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
@@ -109,7 +111,7 @@ func TestSpecificationIsFresh(t *testing.T) {
 }
 
 func TestConfigurationIsFresh(t *testing.T) {
-	r := reference{file: "vcnd.yaml.md", comments: comments(t, "../../daemon/config/config.go", "../../daemon/config/login.go", "../../daemon/config/notify.go", "../../daemon/config/pages.go", "../../daemon/config/rate.go", "../../daemon/config/site.go")}
+	r := reference{file: "vcnd.yaml.md", comments: comments(t, "../../daemon/config/config.go", "../../daemon/config/devices.go", "../../daemon/config/login.go", "../../daemon/config/notify.go", "../../daemon/config/pages.go", "../../daemon/config/rate.go", "../../daemon/config/site.go")}
 	text := r.example(t, "vcnd.yaml")
 	r.example(t, "files.yaml")
 	for _, name := range []string{"vcnd.yaml", "files.yaml"} {
@@ -286,6 +288,10 @@ func kindOf(t reflect.Type) (string, reflect.Type) {
 	switch {
 	case t == reflect.TypeFor[api.Quantity]():
 		return "size", nil
+	case t == reflect.TypeFor[api.Devices]():
+		return "numbers by name", nil
+	case t == reflect.TypeFor[api.Labels]():
+		return "list of text", nil
 	case reflect.PointerTo(t).Implements(reflect.TypeFor[encoding.TextUnmarshaler]()):
 		return "text", nil
 	}
@@ -322,8 +328,14 @@ func lookUp(tree any, path string) string {
 		tree = m[name]
 	}
 	switch v := tree.(type) {
-	case nil, map[string]any:
+	case nil:
 		return ""
+	case map[string]any:
+		var parts []string
+		for _, name := range slices.Sorted(maps.Keys(v)) {
+			parts = append(parts, fmt.Sprint(name, ": ", v[name]))
+		}
+		return "{" + strings.Join(parts, ", ") + "}"
 	case []any:
 		var parts []string
 		for _, one := range v {

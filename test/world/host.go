@@ -111,6 +111,9 @@ func (h *host) start() {
 	if c.Volumes = (volumes{h.machine.Volumes(), p}); h.has(api.ClassStorage) {
 		c.Targets = targets{h.machine.Targets(), p}
 	}
+	if w.equipped {
+		c.Devices = devices{h.machine.Devices(), p}
+	}
 	if w.attaches {
 		c.Initiators = initiators{h.machine.Initiators(), p}
 	}
@@ -298,7 +301,7 @@ func (h *host) describe() fsm.Host {
 	ip := h.ip
 	return fsm.Host{ID: h.id, Name: "h" + string(rune('0'+h.n)), Classes: h.classes, Internal: ip + ":7443", API: ip + ":8443",
 		Storage: ip + ":3260", Underlay: ip, CPUs: 8, MemoryBytes: 16 << 30, StorageBytes: 200 << 30, Accel: "tcg", Platform: h.w.platform, Network: "vxlan", Version: "test",
-		Incarnation: h.place.Incarnation}
+		Incarnation: h.place.Incarnation, Devices: h.devices()}
 }
 
 // peer is how an agent reaches the others. Its assignments and reports go their own way.

@@ -24,7 +24,9 @@ func (b books) check(before, v *fsm.View) error {
 	now, ledger := v.Clock(), map[string]fsm.Tally{}
 	for _, project := range v.LedgerProjects() {
 		for a, s := range v.Ledger(project, time.Time{}, fsm.Forever, now) {
-			ledger[a.ID] = ledger[a.ID].Plus(s.Tally)
+			if a.Pool == "" {
+				ledger[a.ID] = ledger[a.ID].Plus(s.Tally)
+			}
 		}
 	}
 	for r := range v.EachReservation() {

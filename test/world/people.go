@@ -129,6 +129,7 @@ func (p *people) reserve(ctx context.Context, c *control.Control, who caller.Cal
 	} else if p.made%importEvery == 0 && w.log.view.Format() == fsm.FormatReads {
 		p.importFor(ctx, c, who, &spec)
 	}
+	p.wantDevices(&spec)
 	waitFor := "12h"
 	if w.crowded {
 		spec.Workers[0].Count, spec.Workers[0].CPUs, spec.Slot.For, waitFor = len(w.hosts)-1, 5, "8h", "3h"

@@ -50,7 +50,7 @@ func (d *disks) remove(h *host, id string) {
 
 // moved is told after each step that changed something on a host. It checks all hosts together.
 func (w *World) moved(what string) {
-	w.must(what, cmp.Or(w.checkWriters(), w.checkAddresses(), w.checkVLANs()))
+	w.must(what, cmp.Or(w.checkWriters(), w.checkAddresses(), w.checkVLANs(), w.checkDevices()))
 }
 
 func (w *World) must(after string, err error) {

@@ -48,6 +48,7 @@ type World struct {
 	attaches  bool          // hosts use the kernel's initiator
 	maintains bool          // operators announce maintenances
 	crowded   bool          // a host has room for one worker, and owners wait for room
+	equipped  bool          // hosts have devices
 	healed    bool          // faults are over
 	platform  string        // of all hosts; empty: nodes do not migrate
 	idleMax   time.Duration // between two looks that find nothing new
@@ -172,6 +173,7 @@ func newWorld(seed uint64, faults []fault, dir string, catalog *rolls.Catalog, s
 		h.machine = fake.New(fake.Config{Name: h.id, Fabric: w.fabric, ReadyAfter: h.bootTime, TotalBytes: 200 << 30})
 		w.hosts = append(w.hosts, h)
 	}
+	w.equip()
 	w.found()
 	for _, h := range w.hosts {
 		h.start()

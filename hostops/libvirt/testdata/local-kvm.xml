@@ -5,6 +5,7 @@
   <metadata><vcn:node xmlns:vcn="https://vcn.internal/domain/1" cluster="0192f0c1-0000-7000-8000-00000000c1a5" reservation="0192f0c1-7a5e-7bbb-8a4e-5d3c2b1a0f9e" node="compute-0" generation="7" digest="abc" started="2026-12-01T09:00:00Z"/></metadata>
   <memory unit="b">8589934592</memory>
   <vcpu>4</vcpu>
+  <iothreads>1</iothreads>
   <os>
     <type arch="x86_64" machine="pc">hvm</type>
     <kernel>/var/lib/vcn/images/x/vmlinuz</kernel>
@@ -26,7 +27,7 @@
   <on_crash>destroy</on_crash>
   <devices>
     <disk type="file" device="disk">
-      <driver name="qemu" type="raw" cache="none" error_policy="stop" rerror_policy="stop" discard="unmap"></driver>
+      <driver name="qemu" type="raw" cache="none" error_policy="stop" rerror_policy="stop" discard="unmap" iothread="1" queues="4"></driver>
       <source file="/srv/vcn/volumes/v-1.raw"></source>
       <target dev="vda" bus="virtio"></target>
     </disk>
@@ -42,6 +43,7 @@
       <source bridge="vcnb20"></source>
       <target dev="vcntiwi6xhgk3yb"></target>
       <model type="virtio"></model>
+      <driver queues="4"></driver>
       <mtu size="1450"></mtu>
       <rom enabled="no"></rom>
     </interface>
@@ -50,6 +52,7 @@
       <source bridge="br-public"></source>
       <target dev="vcnt2zdk5mtbowo"></target>
       <model type="virtio"></model>
+      <driver queues="4"></driver>
       <rom enabled="no"></rom>
     </interface>
     <serial type="pty">

@@ -59,6 +59,7 @@ apply:
       - {path: /etc/hostname, source: hostname}
       - {path: /etc/hosts, source: hosts, live: true}
       - {path: /etc/resolv.conf, source: resolv.conf}
+      - {path: /etc/vcn/devices, source: devices}
       - {path: /etc/chrony/chrony.conf, source: chrony.conf}
       - {path: /etc/apt/sources.list, source: sources.list}
       - {path: /etc/ssh/ssh_host_ed25519_key, secret: hostkey, mode: "0600"}

@@ -42,13 +42,15 @@ apply:
     packages: [slurmd]
     files:
       - {path: /var/spool/slurmd, dir: true}
-      - {path: /etc/slurm/cgroup.conf, source: cgroup.conf}
+      - {path: /usr/lib/vcn/slurm-gres, source: slurm-gres, mode: "0755"}
       - {path: /etc/systemd/system/slurmd.service.d/vcn.conf, source: slurmd.conf}
       - {path: /usr/lib/vcn/slurm-ready, source: slurmd-ready, mode: "0755"}
       - {path: /usr/lib/vcn/slurm-leave, source: slurm-leave, mode: "0755"}
       - {path: /etc/systemd/system/vcn-slurm-leave.service, source: vcn-slurm-leave.service}
       - {path: /etc/systemd/system/vcn-slurm-clock.service, source: vcn-slurm-clock.service}
       - {path: /etc/systemd/system/vcn-slurm-clock.timer, source: vcn-slurm-clock.timer}
+    seed:
+      - {path: /etc/slurm/cgroup.conf, source: cgroup.conf}
     enable: [slurmd.service, vcn-slurm-leave.service, vcn-slurm-clock.timer]
     reload: [systemctl restart slurmd.service]
     ready: ["/usr/lib/vcn/slurm-ready"]

@@ -2,11 +2,12 @@ name: rendering
 title: Rendering of the trailer
 project: studio
 slot: {start: 2030-12-01T09:00, latest: 2030-12-01T18:00, for: 30d, zone: Europe/Berlin}
-frontend: {cpus: 2, memory: 4GiB, disk: 240GiB}
+frontend: {cpus: 2, memory: 4GiB, disk: 240GiB, limits: {iops: 20000, diskRate: 500MiB, netRate: 1GiB}}
 workers:
   - {name: compute, count: 100, cpus: 4, memory: 8GiB, disk: 40GiB, appliance: worker, boot: network, disks: local}
   - {name: bigmem, count: 2, cpus: 8, memory: 64GiB}
 minWorkers: 95
+placement: pack
 os: debian-13
 rolls: [slurm]
 packages: [gfortran, python3-numpy]

@@ -1,0 +1,100 @@
+package cli
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/spf13/pflag"
+
+	"vcn/api"
+)
+
+// hardwareFlags say what workers ask of their hosts beside cores and memory.
+type hardwareFlags struct {
+	devices   devicesValue
+	needs     []string
+	dedicated bool
+	placement string
+}
+
+func (f *hardwareFlags) register(fl *pflag.FlagSet) {
+	fl.Var(&f.devices, "device", "devices of each worker, such as a100=2; may be repeated. vcnctl calendar shows the pools")
+	fl.StringSliceVar(&f.needs, "needs", nil, "labels that the workers' hosts must have, such as ib, with commas")
+	fl.BoolVar(&f.dedicated, "dedicated", false, "give each worker whole cores to itself, and huge pages; --cpus must be even")
+	fl.StringVar(&f.placement, "placement", "", "spread workers over hosts and racks, or pack them into few (default spread)")
+}
+
+// addTo puts the flags into a specification with one group of workers. No blueprint has an opinion on them.
+func (f hardwareFlags) addTo(spec *api.Spec) {
+	g := &spec.Workers[0]
+	g.Devices, g.Needs, g.Dedicated, spec.Placement = api.Devices(f.devices), api.ParseLabels(strings.Join(f.needs, ",")), f.dedicated, f.placement
+}
+
+// devicesValue is a flag that may be repeated.
+type devicesValue api.Devices
+
+func (d *devicesValue) String() string { return string(*d) }
+func (d *devicesValue) Type() string   { return "pool=n" }
+func (d *devicesValue) Set(s string) error {
+	all, err := api.ParseDevices(strings.TrimPrefix(string(*d)+","+s, ","))
+	*d = devicesValue(all)
+	return err
+}
+
+// limitsValue is a flag that may be repeated.
+type limitsValue api.NodeLimits
+
+func (l *limitsValue) String() string { return api.NodeLimits(*l).String() }
+func (l *limitsValue) Type() string   { return "rates" }
+func (l *limitsValue) Set(s string) error {
+	more, err := api.ParseNodeLimits(s)
+	*l = limitsValue(more.Or(api.NodeLimits(*l)))
+	return err
+}
+
+// joinedDevices reads devices inside a list with commas: a100:2+ib.
+func joinedDevices(text string) (api.Devices, error) {
+	return api.ParseDevices(strings.NewReplacer("+", ",", ":", "=").Replace(text))
+}
+
+// joinedLabels reads labels inside a list with commas: ib+fast.
+func joinedLabels(text string) api.Labels { return api.ParseLabels(strings.ReplaceAll(text, "+", ",")) }
+
+// hardwareArgs returns the parts of --add-group that name hardware.
+func hardwareArgs(g api.WorkerGroup) (parts []string) {
+	join := strings.NewReplacer(",", "+", "=", ":").Replace
+	if g.Devices != "" {
+		parts = append(parts, "devices="+join(string(g.Devices)))
+	}
+	if g.Needs != "" {
+		parts = append(parts, "needs="+join(string(g.Needs)))
+	}
+	if g.Dedicated {
+		parts = append(parts, "dedicated=true")
+	}
+	return parts
+}
+
+// hardwarePairs returns a line for each kind of node that has devices, labels, whole cores or rates.
+func hardwarePairs(spec api.Spec) []string {
+	pairs := []string{"Placement", spec.Placement, "Rates of frontend", spec.Frontend.Limits.String()}
+	for _, g := range spec.Workers {
+		pairs = append(pairs, "Each "+g.Name, g.Hardware(), "Rates of "+g.Name, g.Limits.String())
+	}
+	var given []string // so that the others do not widen the column
+	for i := 0; i < len(pairs); i += 2 {
+		if pairs[i+1] != "" {
+			given = append(given, pairs[i], pairs[i+1])
+		}
+	}
+	return given
+}
+
+// hostDevices returns the free devices and all devices of each pool of a host.
+func hostDevices(h api.Host) string {
+	var parts []string
+	for pool, free := range h.FreeDevices.All() {
+		parts = append(parts, fmt.Sprintf("%s:%d/%d", pool, free, h.InService(pool)))
+	}
+	return strings.Join(parts, ",")
+}

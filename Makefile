@@ -172,9 +172,9 @@ test-rooted: test-deps build ## tests with real links, guests and disks; as root
 	$(if $(NO_RACE),$(TEST) $(TAGGED)rooted -v $(NO_RACE))
 
 # Their images have compilers, MPI and Python. To build and copy them takes longer than CI has.
-SCENARIOS ?= TestDebian13|TestOwnImage|TestFarm|TestClass|TestCourse|TestAppliances|TestRolls|TestThirtyWorkers|TestAWorkerThatHangs
+SCENARIOS ?= TestDebian13|TestOwnImage|TestFarm|TestClass|TestCourse|TestAppliances|TestRolls|TestThirtyWorkers|TestAWorkerThatHangs|TestDataOutlivesHosts
 scenarios: TIMEOUT = 4h
-scenarios: build test-images ## the farm, the class, a course in a browser, a cluster of several appliances, an imported image, each roll on each system, and large clusters, with real guests; not a part of "make test"; as root
+scenarios: build test-images ## the farm, the class, a course in a browser, a cluster of several appliances, an imported image, each roll on each system, large clusters, and data that outlives hosts, with real guests; not a part of "make test"; as root
 	$(TEST) $(TAGGED)rooted,scenarios -run '$(SCENARIOS)' -v ./test/e2e
 	$(TEST) $(TAGGED)rooted,scenarios -run 'TestDebiansFullKernel|TestNVIDIA|OfAThousand' -v ./hostops/images
 	$(TEST) $(TAGGED)scenarios -run TestListsSuitEverybody ./daemon/webui

@@ -78,6 +78,12 @@ func (k *checker) unchangeable(now, spec Spec) {
 	if spec.Placement != now.Placement {
 		k.bad("placement", cmp.Or(spec.Placement, PlacementSpread), cmp.Or(now.Placement, PlacementSpread)+", as when it was booked")
 	}
+	if spec.Storage != now.Storage {
+		k.bad("storage", spec.Storage, cmp.Or(now.Storage, "none")+", as when it was booked")
+	}
+	if spec.HomeStorage != "" && spec.HomeStorage != now.HomeStorage {
+		k.bad("homeStorage", spec.HomeStorage, cmp.Or(now.HomeStorage, "none")+", as when it was booked")
+	}
 	if spec.KeepAddress != now.KeepAddress {
 		k.bad("keepAddress", fmt.Sprint(spec.KeepAddress), fmt.Sprint(now.KeepAddress)+", as when it was booked")
 	}

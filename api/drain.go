@@ -9,15 +9,17 @@ const (
 	DrainDone    = "drained"
 )
 
-// DrainRequest has the nodes of a host start on other hosts.
+// DrainRequest has the nodes and disks of a host move to other hosts.
 type DrainRequest struct {
-	Reason string `json:"reason" doc:"why, for everybody whom it concerns; at most 200 bytes"`
+	Reason string   `json:"reason" doc:"why, for everybody whom it concerns; at most 200 bytes"`
+	Rate   Quantity `json:"rate,omitempty" doc:"bytes a second for each disk that moves, at least 1MiB; default: no bound"`
 }
 
 // Validate checks the request.
 func (r DrainRequest) Validate() []FieldError {
 	var c checker
 	c.reason("reason", r.Reason, false)
+	c.moveRate(r.Rate)
 	return c.errs
 }
 
@@ -25,10 +27,10 @@ func (r DrainRequest) Validate() []FieldError {
 type Drain struct {
 	Host    string       `json:"host" doc:"name"`
 	State   string       `json:"state" enum:"none,draining,drained" doc:"drained: no node is left that can move, and no disk"`
-	Blocked bool         `json:"blocked,omitempty" doc:"it is draining only because of its disks, and will be until their owners are done with them"`
+	Blocked bool         `json:"blocked,omitempty" doc:"it is draining only because of disks that cannot move"`
 	Nodes   []DrainNode  `json:"nodes" doc:"those that are on the host now"`
 	Stay    int          `json:"stay" doc:"nodes among them that cannot move"`
-	Disks   []DrainDisks `json:"disks,omitempty" doc:"disks and data volumes on the host; they cannot move, and there is no second copy"`
+	Disks   []DrainDisks `json:"disks,omitempty" doc:"disks and data volumes that are on the host now"`
 }
 
 // DrainDisks is a data volume on a host, or the disks that one cluster has there.
@@ -40,6 +42,9 @@ type DrainDisks struct {
 	Size      Quantity   `json:"size"`
 	SizeBytes int64      `json:"sizeBytes"`
 	Until     *time.Time `json:"until,omitempty" doc:"how long they are kept at most, unless their owner extends it; absent: for ever"`
+	Moves     bool       `json:"moves,omitempty" doc:"a drain moves it, or some of them, to another store of the same class"`
+	Why       string     `json:"why,omitempty" doc:"how far that is"`
+	Stays     string     `json:"stays,omitempty" doc:"why it cannot move, or some of them"`
 }
 
 // DrainNode is a node on a host that is drained, or may be.

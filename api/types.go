@@ -47,6 +47,8 @@ type Spec struct {
 	Workers     []WorkerGroup `json:"workers" change:"rolling" doc:"groups of workers, at most 100 groups and 1000 workers"`
 	MinWorkers  int           `json:"minWorkers,omitempty" change:"never" doc:"the cluster is ready with so many workers that run jobs, or with all if it has no more. The others join when they have booted; default: all"`
 	Placement   string        `json:"placement,omitempty" change:"never" doc:"spread: workers go to the emptiest hosts, in different failure domains. pack: they go to few hosts of one failure domain, such as a rack, or of as few as have room; default spread"`
+	Storage     string        `json:"storage,omitempty" change:"never" doc:"class of storage for the disks of all nodes (vcnctl storage list); default: any"`
+	HomeStorage string        `json:"homeStorage,omitempty" change:"never" doc:"class of storage for the homes and the frontend's disk; default: that of storage, or else the class that keeps several copies, if there is one"`
 	OS          string        `json:"os,omitempty" change:"never" doc:"operating system of the nodes: debian-13 or debian-12; default: the operator's (vcnctl policy show), or the other one if the rolls work only there. In a reservation that is booked, none means debian-12"`
 	Rolls       []string      `json:"rolls,omitempty" change:"rolling" doc:"names, or name@version; what they require is added"`
 	Packages    []string      `json:"packages,omitempty" change:"rolling" doc:"Debian packages for every node beside those of the rolls, such as gfortran, at most 200; what they need is added"`
@@ -154,6 +156,7 @@ type Reservation struct {
 	HomeDisk    Quantity       `json:"homeDisk,omitempty" doc:"size of the disk of the homes; none if they are on the frontend's disk, or on a data volume of spec.volumes"`
 	Rolls       []string       `json:"rolls"`
 	Unchecked   string         `json:"unchecked,omitempty" doc:"why it is not known whether its packages can be installed, until its images are being built"`
+	Data        []ClusterData  `json:"data,omitempty" doc:"the homes and the data volumes, with what they survive"`
 	Removed     []Home         `json:"removed,omitempty" doc:"accounts that were removed; their homes stay"`
 	Spec        Spec           `json:"spec"`
 }
@@ -212,6 +215,8 @@ type Node struct {
 	Devices   Devices    `json:"devices,omitempty" doc:"by pool"`
 	Dedicated bool       `json:"dedicated,omitempty" doc:"it has whole cores to itself"`
 	Limits    NodeLimits `json:"limits,omitzero"`
+
+	Copies int `json:"copies,omitempty" doc:"how many copies of its disk the store keeps. No backup has that disk"`
 }
 
 // Phase is one step of provisioning with its times. End is nil while it runs.

@@ -167,6 +167,8 @@ func (s Spec) validate(needsUsers bool) []FieldError {
 	if s.Placement != "" && s.Placement != PlacementSpread && s.Placement != PlacementPack {
 		c.bad("placement", s.Placement, PlacementSpread+" or "+PlacementPack)
 	}
+	c.storageClass("storage", s.Storage)
+	c.storageClass("homeStorage", s.HomeStorage)
 	c.boot(s.Workers)
 	c.system("os", s.OS)
 	c.rolls("rolls", s.Rolls)

@@ -48,6 +48,13 @@ type Volume struct {
 	Homes        []Home `json:"homes,omitempty" doc:"only when one volume is asked for: the homes that it has as /home, and those that live reservations will make"`
 	NeedsRestart bool   `json:"needsRestart,omitempty" doc:"the cluster that has it sees a larger size only when its frontend is restarted, because its rolls are too old"`
 	HomesUnknown bool   `json:"homesUnknown,omitempty" doc:"it may have more homes: a version that did not record them made it"`
+
+	Storage string `json:"storage,omitempty" doc:"class of its store"`
+	Safety
+	SavedAs   string          `json:"savedAs,omitempty" doc:"id of its latest backup"`
+	Snapshots *VolumeSchedule `json:"snapshots,omitempty"`
+	Backups   *VolumeSchedule `json:"backups,omitempty"`
+	Transfer  *Transfer       `json:"transfer,omitempty" doc:"the move, snapshot, backup or restore that reads or fills it"`
 }
 
 // States of a data volume.
@@ -72,17 +79,21 @@ type VolumeUse struct {
 type VolumeRequest struct {
 	Name    string   `json:"name" doc:"1-40 of a-z, 0-9 and '-', starting with a letter, not ending in '-'; unique among the project's data volumes"`
 	Project string   `json:"project,omitempty" doc:"whose it is; default: the token's project"`
-	From    string   `json:"from,omitempty" doc:"name of the project's data volume that it becomes a copy of; no cluster may have that one now; default: it is blank"`
+	From    string   `json:"from,omitempty" doc:"name of the project's data volume that it becomes a copy of, or CLUSTER.homes; a cluster may be using it; default: it is blank"`
 	Size    Quantity `json:"size,omitempty" doc:"256MiB-16TiB; default: that of from"`
 	For     string   `json:"for,omitempty" doc:"how long it is kept, 1h-10y; default: until somebody deletes it"`
 	Expires string   `json:"expires,omitempty" doc:"until when it is kept, instead of for: RFC 3339, or never"`
+	Storage string   `json:"storage,omitempty" doc:"class of storage; default: that of from, or else the class that keeps several copies, if there is one"`
+	Backup  string   `json:"backup,omitempty" doc:"id of the backup that it is restored from, instead of from"`
 }
 
 // VolumeChange is what is to be changed of a data volume; what is left out stays.
 type VolumeChange struct {
-	Size    *Quantity `json:"size,omitempty" doc:"the new size, larger than before"`
-	For     *string   `json:"for,omitempty" doc:"how long it is kept from now on, 1h-10y"`
-	Expires *string   `json:"expires,omitempty" doc:"until when it is kept, instead of for: RFC 3339, or never"`
+	Size      *Quantity       `json:"size,omitempty" doc:"the new size, larger than before"`
+	For       *string         `json:"for,omitempty" doc:"how long it is kept from now on, 1h-10y"`
+	Expires   *string         `json:"expires,omitempty" doc:"until when it is kept, instead of for: RFC 3339, or never"`
+	Snapshots *VolumeSchedule `json:"snapshots,omitempty" doc:"how often a snapshot is made"`
+	Backups   *VolumeSchedule `json:"backups,omitempty" doc:"how often a backup is made"`
 }
 
 // Validate checks a request for a data volume.
@@ -94,10 +105,14 @@ func (r VolumeRequest) Validate() []FieldError {
 	if r.Project != "" && !nameShape.MatchString(r.Project) {
 		c.bad("project", r.Project, wantName)
 	}
-	if r.From != "" && !nameShape.MatchString(r.From) {
+	if name, _ := HomesOf(r.From); r.From != "" && !nameShape.MatchString(name) {
 		c.bad("from", r.From, wantName)
 	}
-	if r.From == "" || r.Size != 0 {
+	if r.Backup != "" && (r.From != "" || !backupShape.MatchString(r.Backup)) {
+		c.bad("backup", r.Backup, "the id of a backup, or at least its first 8 characters, and no from")
+	}
+	c.storageClass("storage", r.Storage)
+	if r.From+r.Backup == "" || r.Size != 0 {
 		c.quantity("size", r.Size, VolumeSizeMin, VolumeSizeMax)
 	}
 	c.expiry(r.For, r.Expires)
@@ -107,9 +122,11 @@ func (r VolumeRequest) Validate() []FieldError {
 // Validate checks what can be checked without the data volume.
 func (r VolumeChange) Validate() []FieldError {
 	var c checker
-	if r.Size == nil && r.For == nil && r.Expires == nil {
-		c.bad("", "", "size, for or expires")
+	if r == (VolumeChange{}) {
+		c.bad("", "", "size, for, expires, snapshots or backups")
 	}
+	c.schedule("snapshots", r.Snapshots)
+	c.schedule("backups", r.Backups)
 	if r.Size != nil {
 		c.quantity("size", *r.Size, VolumeSizeMin, VolumeSizeMax)
 	}

@@ -41,7 +41,8 @@ func (f *fakeAPI) volumeRoutes(m *http.ServeMux) {
 			return
 		}
 		*v = api.Volume{ID: "dv-1", Name: req.Name, Project: "studio", Size: req.Size, SizeBytes: int64(req.Size), Host: "h3", State: api.VolumeFree, Created: fakeNow,
-			Uses: []api.VolumeUse{{ID: "r1", Name: "monday", State: api.StateBooked, Start: fakeNow.AddDate(0, 0, 1), End: fakeNow.AddDate(0, 0, 2)}}}
+			Safety: api.Safety{Copies: 1},
+			Uses:   []api.VolumeUse{{ID: "r1", Name: "monday", State: api.StateBooked, Start: fakeNow.AddDate(0, 0, 1), End: fakeNow.AddDate(0, 0, 2)}}}
 		if at, _ := api.VolumeExpiry(req.For, req.Expires, fakeNow); !at.IsZero() {
 			v.Expires = &at
 		}
@@ -61,6 +62,19 @@ func (f *fakeAPI) volumeRoutes(m *http.ServeMux) {
 			v.Expires = nil
 		}
 		fakeAnswer(w, 200, v)
+	}))
+	m.HandleFunc("POST "+api.PathVolumes+"/{ref}/move", known(func(w http.ResponseWriter, r *http.Request) {
+		var req api.VolumeMove
+		if fakeRead(w, r, &req) {
+			begun := *v
+			begun.Transfer = &api.Transfer{Kind: "move", To: req.To, Began: fakeNow, Message: "copying"}
+			if req.To == "full" {
+				v.Transfer = &api.Transfer{Kind: "move", To: req.To, Began: fakeNow, Failed: true, Message: "no space left"}
+			} else {
+				v.Host = req.To
+			}
+			fakeAnswer(w, 202, begun)
+		}
 	}))
 	m.HandleFunc("DELETE "+api.PathVolumes+"/{ref}", known(func(w http.ResponseWriter, r *http.Request) {
 		gone := *v

@@ -11,10 +11,11 @@ import (
 
 // hardwareFlags say what workers ask of their hosts beside cores and memory.
 type hardwareFlags struct {
-	devices   devicesValue
-	needs     []string
-	dedicated bool
-	placement string
+	devices              devicesValue
+	needs                []string
+	dedicated            bool
+	placement            string
+	storage, homeStorage string
 }
 
 func (f *hardwareFlags) register(fl *pflag.FlagSet) {
@@ -22,12 +23,15 @@ func (f *hardwareFlags) register(fl *pflag.FlagSet) {
 	fl.StringSliceVar(&f.needs, "needs", nil, "labels that the workers' hosts must have, such as ib, with commas")
 	fl.BoolVar(&f.dedicated, "dedicated", false, "give each worker whole cores to itself, and huge pages; --cpus must be even")
 	fl.StringVar(&f.placement, "placement", "", "spread workers over hosts and racks, or pack them into few (default spread)")
+	fl.StringVar(&f.storage, "storage", "", "class of storage for all disks; see vcnctl storage list (default: any)")
+	fl.StringVar(&f.homeStorage, "home-storage", "", "class of storage for the homes and the frontend's disk (default: that of --storage, or the safest)")
 }
 
 // addTo puts the flags into a specification with one group of workers. No blueprint has an opinion on them.
 func (f hardwareFlags) addTo(spec *api.Spec) {
 	g := &spec.Workers[0]
 	g.Devices, g.Needs, g.Dedicated, spec.Placement = api.Devices(f.devices), api.ParseLabels(strings.Join(f.needs, ",")), f.dedicated, f.placement
+	spec.Storage, spec.HomeStorage = f.storage, f.homeStorage
 }
 
 // devicesValue is a flag that may be repeated.
@@ -77,7 +81,7 @@ func hardwareArgs(g api.WorkerGroup) (parts []string) {
 
 // hardwarePairs returns a line for each kind of node that has devices, labels, whole cores or rates.
 func hardwarePairs(spec api.Spec) []string {
-	pairs := []string{"Placement", spec.Placement, "Rates of frontend", spec.Frontend.Limits.String()}
+	pairs := []string{"Placement", spec.Placement, "Storage", spec.Storage, "Storage of homes", spec.HomeStorage, "Rates of frontend", spec.Frontend.Limits.String()}
 	for _, g := range spec.Workers {
 		pairs = append(pairs, "Each "+g.Name, g.Hardware(), "Rates of "+g.Name, g.Limits.String())
 	}

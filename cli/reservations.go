@@ -200,6 +200,9 @@ func (a *app) showReservation(r api.Reservation) {
 	if len(r.Nodes) > 0 {
 		fmt.Fprint(a.stdout, "\n"+a.nodeTable(r.Nodes))
 	}
+	if len(r.Data) > 0 {
+		fmt.Fprint(a.stdout, "\n"+a.dataTable(r.Data))
+	}
 	if len(r.Phases) > 0 {
 		fmt.Fprint(a.stdout, "\n"+a.phaseTable(r.Phases))
 	}
@@ -218,7 +221,7 @@ func (a *app) nodeTable(nodes []api.Node) string {
 	}
 	rows := make([][]string, len(nodes))
 	for i, n := range nodes {
-		rows[i] = []string{n.Name, nodeState(n), n.Host, n.Storage, n.PrivateIP, n.PublicIP, strconv.Itoa(n.CPUs), n.Memory.Short(), n.Disk.Short(), a.inReaderZone(nodeNotes(n))}
+		rows[i] = []string{n.Name, nodeState(n), n.Host, storageText(n), n.PrivateIP, n.PublicIP, strconv.Itoa(n.CPUs), n.Memory.Short(), n.Disk.Short(), a.inReaderZone(nodeNotes(n))}
 	}
 	return renderTable([]string{"NODE", "STATE", "HOST", "STORAGE", "PRIVATE", "PUBLIC", "CPUS", "MEMORY", "DISK", "MESSAGE"}, rows)
 }

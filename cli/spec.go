@@ -49,7 +49,7 @@ type specFlags struct {
 }
 
 // shapeFlags are those that a specification file replaces.
-var shapeFlags = []string{"workers", "cpus", "memory", "disk", "boot", "disks", "device", "needs", "dedicated", "placement", "limits", "min-workers", "frontend-cpus", "frontend-memory", "frontend-disk", "frontend-limits", "home", "home-quota", "scratch", "scratch-over", "volume", "expose", "keep-address", "os", "rolls", "packages", "image", "user", "key", "admin", "members", "all-members"}
+var shapeFlags = []string{"workers", "cpus", "memory", "disk", "boot", "disks", "device", "needs", "dedicated", "placement", "storage", "home-storage", "limits", "min-workers", "frontend-cpus", "frontend-memory", "frontend-disk", "frontend-limits", "home", "home-quota", "scratch", "scratch-over", "volume", "expose", "keep-address", "os", "rolls", "packages", "image", "user", "key", "admin", "members", "all-members"}
 
 // register makes all flags but those whose form differs between commands:
 // workers, and the end of the slot.
@@ -316,6 +316,7 @@ func toFlags(errs []api.FieldError) []api.FieldError {
 		"image": "--image", "userData": "--user-data", "home": "--home", "allMembers": "--all-members", "keepAddress": "--keep-address", "users[0].name": "--user", "users[0].keys": "--key",
 		"rolls": "--rolls", "volumes": "--volume", "packages": "--packages", "expose": "--expose", // and their entries
 		"workers[0].devices": "--device", "workers[0].needs": "--needs", "workers[0].limits": "--limits", "frontend.limits": "--frontend-limits", "placement": "--placement",
+		"storage": "--storage", "homeStorage": "--home-storage",
 	}
 	for i, e := range errs {
 		list, _, _ := strings.Cut(e.Field, "[")

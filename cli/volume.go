@@ -22,6 +22,7 @@ frontend mounts it and shares it with the workers.`,
   vcnctl reserve tuesday --workers 8 --start 2030-10-08T09:00 --for 4h --volume course:/home`,
 			"In a specification", "home: {volume: course}\n  volumes: [{name: results, mount: /data}]"),
 		a.volumeCreateCommand(), a.volumeCloneCommand(), a.volumeSnapshotCommand(),
+		a.volumeBackupCommand(), a.volumeBackupsCommand(), a.volumeRestoreCommand(), a.volumeMoveCommand(), a.volumeCancelCommand(),
 		a.volumeListCommand(), a.volumeShowCommand(), a.volumeResizeCommand(), a.volumeKeepCommand(), a.volumeDeleteCommand())
 }
 
@@ -45,10 +46,15 @@ func (a *app) volumeCreateCommand() *cobra.Command {
 			})
 		}),
 	}
-	c.Flags().Var((*quantityValue)(&req.Size), "size", "its size, 256MiB-16TiB")
-	c.Flags().StringVar(&req.Project, "project", "", "whose it is (default: the token's)")
-	registerExpiry(c, &req.For, &req.Expires)
+	registerNewVolume(c, &req, "its size, 256MiB-16TiB")
 	return c
+}
+
+func registerNewVolume(c *cobra.Command, req *api.VolumeRequest, size string) {
+	c.Flags().Var((*quantityValue)(&req.Size), "size", size)
+	c.Flags().StringVar(&req.Project, "project", "", "whose it is (default: the token's)")
+	c.Flags().StringVar(&req.Storage, "storage", "", "class of storage; see vcnctl storage list (default: the safest, or that of the original)")
+	registerExpiry(c, &req.For, &req.Expires)
 }
 
 // checkVolume turns a request's expiry into the form of the API, and refuses wrong flags.
@@ -73,54 +79,34 @@ func (a *app) makeVolume(ctx context.Context, req api.VolumeRequest, command str
 
 func (a *app) volumeCloneCommand() *cobra.Command {
 	var req api.VolumeRequest
+	var f copyFlags
 	c := &cobra.Command{
 		Use: "clone NAME NEW", Short: "Copy a data volume",
-		Long: `Makes a data volume with all that is on another one, on the same host. Later the two
-have nothing in common. A volume that a cluster has now cannot be copied.`,
+		Long: `Makes a data volume with all that is on another one, in the same store if that has room.
+Later the two have nothing in common. A cluster that has the original goes on.`,
 		Example:           examples("For a second class", "vcnctl volume clone course course-b --size 200GiB"),
 		Args:              exactly(2, "the NAME of a data volume and a NEW name"),
 		ValidArgsFunction: a.completeVolume,
 		RunE: a.run(func(ctx context.Context, args []string) error {
 			req.From, req.Name = args[0], args[1]
 			v, err := a.makeVolume(ctx, req, "clone")
+			if err == nil {
+				v, err = a.awaitTransfer(ctx, &f, v)
+			}
 			if err != nil {
 				return err
 			}
 			return a.print(v, func() {
-				fmt.Fprintf(a.stdout, "Copying data volume %s to %s: %s on %s, kept %s.\n", req.From, v.Name, v.Size.Short(), printable(v.Host), a.volumeKept(v))
+				verb := "Copied"
+				if v.State == api.VolumeCreating {
+					verb = "Copying"
+				}
+				fmt.Fprintf(a.stdout, "%s data volume %s to %s: %s on %s, kept %s.\n", verb, req.From, v.Name, v.Size.Short(), printable(v.Host), a.volumeKept(v))
 			})
 		}),
 	}
-	c.Flags().Var((*quantityValue)(&req.Size), "size", "its size (default: that of NAME)")
-	c.Flags().StringVar(&req.Project, "project", "", "whose both are (default: the token's)")
-	registerExpiry(c, &req.For, &req.Expires)
-	return c
-}
-
-func (a *app) volumeSnapshotCommand() *cobra.Command {
-	var req api.VolumeRequest
-	c := a.oneVolume(&cobra.Command{
-		Use: "snapshot NAME", Short: "Keep a dated copy of a data volume",
-		Long: `Copies a data volume to one that has the time in its name, such as course-20301008-091500.
-The snapshot is a data volume as any other: a cluster can mount it, and vcnctl volume clone
-copies it back. No cluster may have the volume now: park that cluster first.`,
-		Example: examples("Between two dates of a course", "vcnctl volume snapshot course --for 30d",
-			"Fetch a file from it", "vcnctl reserve rescue --for 1h --volume course-20301008-091500:/data"),
-	}, func(ctx context.Context, c *client.Client, ref, project string) (api.Volume, error) {
-		v, err := c.Volume(ctx, ref, project)
-		if err != nil {
-			return v, err
-		}
-		stamp := a.now().In(a.zone).Format("-20060102-150405")
-		req.From, req.Project, req.Name = v.Name, v.Project, fmt.Sprintf("%.*s%s", api.NameSizeMax-len(stamp), v.Name, stamp)
-		if err := a.checkVolume(&req, "snapshot"); err != nil {
-			return v, err
-		}
-		return c.CreateVolume(ctx, req, client.NewKey())
-	}, func(v api.Volume) {
-		fmt.Fprintf(a.stdout, "Making snapshot %s: %s on %s, kept %s.\n", printable(v.Name), v.Size.Short(), printable(v.Host), a.volumeKept(v))
-	})
-	registerExpiry(c, &req.For, &req.Expires)
+	f.registerWait(c)
+	registerNewVolume(c, &req, "its size (default: that of NAME)")
 	return c
 }
 
@@ -152,6 +138,10 @@ func volumeFields(errs []api.FieldError) []api.FieldError {
 	for i, e := range errs {
 		if errs[i].Field = "--" + e.Field; e.Field == "name" || e.Field == "from" {
 			errs[i].Field = "NAME"
+		} else if e.Field == "backup" {
+			errs[i].Field = "BACKUP"
+		} else if _, part, nested := strings.Cut(e.Field, "."); nested {
+			errs[i].Field = "--" + part
 		}
 	}
 	return errs
@@ -175,12 +165,12 @@ func (a *app) volumeListCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return printList(a, list, []string{"NAME", "PROJECT", "SIZE", "HOST", "STATE", "CLUSTER", "EXPIRES", "NOTE"}, func(v api.Volume) []string {
+			return printList(a, list, []string{"NAME", "PROJECT", "SIZE", "HOST", "STATE", "CLUSTER", "EXPIRES", "COPIES", "BACKED UP", "NOTE"}, func(v api.Volume) []string {
 				expires := api.ExpiresNever
 				if v.Expires != nil {
 					expires = a.clockTime(*v.Expires)
 				}
-				return []string{v.Name, v.Project, v.Size.Short(), v.Host, volumeState(v), a.clusterOf(v), expires, v.Message}
+				return []string{v.Name, v.Project, v.Size.Short(), v.Host, volumeState(v), a.clusterOf(v), expires, copiesText(v.Copies), a.savedText(v.Safety), v.Message}
 			})
 		}),
 	}
@@ -212,19 +202,19 @@ func (a *app) volumeShowCommand() *cobra.Command {
 
 // oneVolume completes a command that asks for one data volume and shows it.
 func (a *app) oneVolume(c *cobra.Command, ask func(ctx context.Context, c *client.Client, ref, project string) (api.Volume, error), show func(api.Volume)) *cobra.Command {
-	return a.oneVolumeThen(c, ask, func(context.Context, api.Volume) error { return nil }, show)
+	return a.oneVolumeThen(c, ask, func(_ context.Context, v api.Volume) (api.Volume, error) { return v, nil }, show)
 }
 
 // oneVolumeThen is oneVolume with a step between the answer and its printing.
 func (a *app) oneVolumeThen(c *cobra.Command, ask func(ctx context.Context, c *client.Client, ref, project string) (api.Volume, error),
-	then func(context.Context, api.Volume) error, show func(api.Volume)) *cobra.Command {
+	then func(context.Context, api.Volume) (api.Volume, error), show func(api.Volume)) *cobra.Command {
 	var project string
 	c.Args = exactly(1, "the NAME or id of a data volume")
 	c.ValidArgsFunction = a.completeVolume
 	c.RunE = a.run(func(ctx context.Context, args []string) error {
 		v, err := asking(ctx, a, "the data volume", func(c *client.Client) (api.Volume, error) { return ask(ctx, c, args[0], project) })
 		if err == nil {
-			err = then(ctx, v)
+			v, err = then(ctx, v)
 		}
 		if err != nil {
 			return err
@@ -251,7 +241,8 @@ func (a *app) showVolume(v api.Volume) {
 		uses = append(uses, fmt.Sprintf("%s (%s, %s to %s)", u.Name, u.State, a.clockTime(u.Start), a.clockTime(u.End)))
 	}
 	a.pairs("Name", v.Name, "ID", v.ID, "Project", v.Project, "Size", v.Size.Short(), "Host", v.Host, "State", volumeState(v), "Note", v.Message,
-		"Cluster", v.Reservation, "Reservations", strings.Join(uses, ", "), "Created", a.clockTime(v.Created), "Kept", a.volumeKept(v))
+		"Cluster", v.Reservation, "Reservations", strings.Join(uses, ", "), "Created", a.clockTime(v.Created), "Kept", a.volumeKept(v),
+		"Storage", v.Storage, "Copies", copiesText(v.Copies), "Backed up", a.savedText(v.Safety), "Backups", scheduleText(v.Backups), "Snapshots", scheduleText(v.Snapshots))
 }
 
 func (a *app) volumeResizeCommand() *cobra.Command {
@@ -264,8 +255,8 @@ the new size while it runs, and the command waits for that.`,
 		Example: examples("To 200 GiB", "vcnctl volume resize course --size 200GiB"),
 	}, func(ctx context.Context, c *client.Client, ref, project string) (api.Volume, error) {
 		return a.changeVolume(ctx, c, ref, project, api.VolumeChange{Size: &size})
-	}, func(ctx context.Context, v api.Volume) error {
-		return a.followGrowth(ctx, follow, v)
+	}, func(ctx context.Context, v api.Volume) (api.Volume, error) {
+		return v, a.followGrowth(ctx, follow, v)
 	}, func(v api.Volume) {
 		a.showVolume(v)
 		if v.NeedsRestart {

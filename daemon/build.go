@@ -20,6 +20,7 @@ import (
 	"vcn/daemon/httpapi/agentclient"
 	"vcn/daemon/httpapi/diskstore"
 	"vcn/daemon/machine"
+	"vcn/daemon/sharedstore"
 	"vcn/daemon/snapshots"
 	"vcn/daemon/transfer"
 	"vcn/daemon/webcert"
@@ -41,7 +42,7 @@ func (d *Daemon) build() error {
 	d.ctl, err = control.New(control.Config{
 		Notifier: notifier{d.tell}, Site: d.cfg.PagesURL(), MailLink: linkMailer(d.cfg.Notify, d.tell),
 		Applier: d.node, State: d.state, Members: controlMembers{d.node}, Catalog: d.catalog, Changed: d.members, Packages: d.machine.Archive, Sizes: d.machine.Archive.Sizes, Installed: d.machine.Archive.Installed,
-		Verify: d.node.VerifyLeader, Issuer: d.cfg.Login.Provider.Issuer,
+		Verify: d.node.VerifyLeader, Backups: d.backupLister(), Issuer: d.cfg.Login.Provider.Issuer,
 		Errors: control.Errors{
 			NotLeader: func(err error) bool {
 				return errors.Is(err, cluster.ErrNotLeader) || errors.Is(err, cluster.ErrNoLeader)
@@ -105,10 +106,10 @@ func (d *Daemon) buildAgent() (err error) {
 		}
 	}
 	conf := agent.Config{
-		HostID: d.id.HostID, DataDir: d.cfg.DataDir, PublicBridge: d.cfg.Network.PublicBridge, GuestMTU: d.cfg.Network.MTU, WorkerDelay: delay, BootsMax: max(2, runtime.NumCPU()),
+		HostID: d.id.HostID, ClusterID: d.id.ClusterID, DataDir: d.cfg.DataDir, PublicBridge: d.cfg.Network.PublicBridge, GuestMTU: d.cfg.Network.MTU, WorkerDelay: delay, BootsMax: max(2, runtime.NumCPU()),
 		Site:   machine.ReadSite(context.Background(), d.cfg.Nodes, d.log),
-		Source: agentSource{d.agents, transfer.Fetcher{HTTPClient: d.node.HTTPClient}, d.node, &advert.ReportWatch{}}, Catalog: d.catalog,
-		Domains: d.machine.Domains, Guests: d.machine.Domains, Serials: d.machine.Domains, Meters: d.machine.Domains,
+		Source: agentSource{d.agents, transfer.Fetcher{HTTPClient: d.node.HTTPClient, HostOf: d.hostOfDisks}, d.node, &advert.ReportWatch{}}, Catalog: d.catalog,
+		Domains: d.machine.Domains, Guests: d.machine.Domains, Serials: d.machine.Domains, Meters: d.machine.Domains, Mirrors: d.machine.Domains, Backups: d.machine.Backups,
 		Networks: d.machine.Networks, Neighbours: d.machine.Networks, Leases: d.machine.Networks, Guards: d.machine.Networks, Throttles: d.machine.Networks,
 		Volumes: d.machine.Volumes, Initiators: d.machine.Initiators, Images: d.machine.Images, Devices: d.machine.Devices,
 		Log: d.log.With("room", "agent"), SpaceEvery: agent.SpaceEvery,
@@ -116,7 +117,12 @@ func (d *Daemon) buildAgent() (err error) {
 	if d.machine.Targets != nil {
 		conf.Targets = d.machine.Targets
 	}
+	if d.machine.Ceph != nil {
+		conf.Shared = d.machine.Ceph
+	}
 	standIn(&conf)
+	d.pool = &sharedstore.Keeper{Pool: d.machine.Ceph, Class: d.cfg.Ceph.Class, State: d.state, Leader: d.ctl, Leads: clusterView{d.node, d.state}.Barrier,
+		Version: Version, Agent: conf, Log: d.log.With("room", "sharedstore")}
 	d.agent, err = agent.New(conf)
 	return err
 }
@@ -142,7 +148,7 @@ func (d *Daemon) knownHosts() []cluster.KnownHost {
 		return k.hosts
 	}
 	k := &hostList{era: v.Era(), index: v.HostsIndex()}
-	for _, h := range v.Hosts() {
+	for _, h := range v.Machines() {
 		k.hosts = append(k.hosts, cluster.KnownHost{ID: h.ID, Name: h.Name, Internal: h.Internal, FailureDomain: h.FailureDomain, Incarnation: h.Incarnation})
 	}
 	if v.Index() > k.index { // several commands may share an index
@@ -161,7 +167,7 @@ type hostList struct {
 func (d *Daemon) internalHandler() http.Handler {
 	mux := http.NewServeMux()
 	mux.Handle("/", d.web.Internal())
-	transfer.Server{Images: d.machine.Images, Memories: d.agent, Log: d.log}.Register(mux)
+	transfer.Server{Images: d.machine.Images, Memories: d.agent, Disks: d.disksOf, Log: d.log}.Register(mux)
 	snapshots.Server{Store: d.copies, FromLeader: clusterView{d.node, d.state}.fromLeader, Log: d.log}.Register(mux)
 	d.webCert.Register(mux)
 	d.trail.Register(mux)

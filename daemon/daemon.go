@@ -20,6 +20,7 @@ import (
 	"vcn/daemon/netboot"
 	"vcn/daemon/notify"
 	"vcn/daemon/process"
+	"vcn/daemon/sharedstore"
 	"vcn/daemon/snapshots"
 	"vcn/daemon/webcert"
 	"vcn/daemon/webui"
@@ -48,6 +49,7 @@ type Daemon struct {
 	pages    *webui.Server
 	agents   *agentclient.Client
 	agent    *agent.Agent
+	pool     *sharedstore.Keeper
 	tell     *notify.Queue
 	copies   *snapshots.Store
 	keeper   *snapshots.Keeper

@@ -102,6 +102,7 @@ func (d *Daemon) serve(ctx context.Context) error {
 	api.RegisterOnShutdown(d.web.Stop)
 	d.node.ServeHTTP(d.internalHandler())
 	d.node.RunAsLeader("control", d.lead)
+	d.node.RunAsLeader("shared store", d.pool.Run)
 	d.node.RunAsLeader("snapshots", d.keeper.Run)
 	var wg sync.WaitGroup
 	part := func(name string, f func(context.Context) error) {

@@ -26,6 +26,9 @@ func (h *Host) Offered() Amounts { return h.Capacity().Minus(h.Reserve()) }
 
 // checkSize returns an error if the host's capacity makes no sense.
 func (h *Host) checkSize() error {
+	if h.Shared && h.Capacity().Only(calendar.ByNode).IsZero() && h.StorageBytes >= 0 && h.StorageBytes <= BytesMax {
+		return nil
+	}
 	if h.CPUs < 1 || h.MemoryBytes < 1 || h.StorageBytes < 0 || h.ReserveBytes < 0 || h.ReserveBytes >= h.MemoryBytes ||
 		h.CPUs > CPUsMax || h.MemoryBytes > BytesMax || h.StorageBytes > BytesMax {
 		return invalid("host %s: %d cores, %d bytes memory, %d bytes storage", h.Name, h.CPUs, h.MemoryBytes, h.StorageBytes)

@@ -32,6 +32,8 @@ type Assignment struct {
 	// Retired are recipes whose images are to be removed wherever they are.
 	Retired   []string       `json:",omitempty"`
 	Farewells []FarewellWork `json:",omitempty"`
+	Transfers []TransferWork `json:",omitempty"`
+	Clients   []ClientWork   `json:",omitempty"` // of a shared store
 }
 
 // NetworkWork is one private network to hold.
@@ -129,6 +131,8 @@ type DiskWork struct {
 	Storage string `json:",omitempty"` // host ID of the storage host, beside Portal
 	User    string // CHAP
 	Secret  string
+	// Shared is the generation of a disk in the shared store, which the host reaches by its own configuration.
+	Shared uint64 `json:",omitempty"`
 }
 
 // Local reports whether the disk is on the node's host, which opens it directly.
@@ -204,6 +208,8 @@ func (v *View) AssignmentFor(host string) Assignment {
 		}
 	}
 	w.dataVolumes()
+	w.transfers()
+	w.clients()
 	w.builds()
 	w.rolls()
 	w.moved()
@@ -302,7 +308,7 @@ func (w *work) volumes(r *Reservation) {
 // dataVolumes adds the data volumes of this host.
 func (w *work) dataVolumes() {
 	for v := range scan[DataVolume](w.reader, tabDataVolumes, "host", key(w.self)) {
-		if v.GoneIndex == 0 && v.Of == "" {
+		if v.GoneIndex == 0 && v.Of == "" && !v.Filling {
 			w.serveData(v)
 		}
 	}

@@ -16,6 +16,7 @@ import (
 //	Power.Off  it is powered off
 //	moved      the leader gives it another host (NodesMove), and it starts there
 //
+// The leader moves the host's disks away (DiskMove). A node whose disk is on its own host leaves after that.
 // A node that can migrate waits for nobody and is not powered off: see migration.go.
 // If no host has room, it starts again where it was. The host is cordoned, and stays so when the drain
 // is cancelled. Asked again, the command drains what has come since.
@@ -27,6 +28,8 @@ type HostDrain struct {
 	// Maintenance is the id of the maintenance that the drain is for, if any. The drain is refused if that
 	// was cancelled meanwhile.
 	Maintenance string `json:",omitempty"`
+	// Rate bounds the bytes a second of each disk that the leader moves away; 0 does not.
+	Rate int64 `json:",omitzero"`
 }
 
 var _ = register[HostDrain](TypeHostDrain, "HostDrain")
@@ -61,16 +64,10 @@ func (c HostDrain) apply(t *tx) error {
 		t.event("", h.ID, "host.drain.cancelled", "host %s: %s", h.Name, by("its drain is cancelled", c.By))
 		return nil
 	}
-	if h.Cordoned == "" {
-		h.Cordoned, h.CordonedBy, h.CordonedAt = c.Reason, clip(c.By), t.now
+	if c.Rate < 0 {
+		return invalid("a rate of %d bytes a second", c.Rate)
 	}
-	h.Drained = t.now
-	t.put(tabHosts, &h)
-	what := "is being drained"
-	if t.rules < formatThirdRelease {
-		what = "is drained"
-	}
-	t.event("", h.ID, "host.drain", "host %s %s: %s", h.Name, by(what, c.By), c.Reason)
+	t.beginDrain(&h, c)
 	for _, id := range t.ownersOn(h.ID) {
 		if r, err := t.reservation(id); err == nil && r.Running() {
 			t.evict(clone(r), &h, c.Reason)
@@ -78,6 +75,20 @@ func (c HostDrain) apply(t *tx) error {
 	}
 	t.hostMoved(h.ID)
 	return nil
+}
+
+func (t *tx) beginDrain(h *Host, c HostDrain) {
+	if h.Cordoned == "" {
+		h.Cordoned, h.CordonedBy, h.CordonedAt = c.Reason, clip(c.By), t.now
+	}
+	h.Drained, h.DrainRate = t.now, c.Rate
+	t.put(tabHosts, h)
+	t.retryDrainMoves(h.ID)
+	what := "is being drained"
+	if t.rules < formatThirdRelease {
+		what = "is drained"
+	}
+	t.event("", h.ID, "host.drain", "host %s %s: %s", h.Name, by(what, c.By), c.Reason)
 }
 
 // evict marks the nodes of a cluster that are to leave a host, and tells its owner and its users.
@@ -123,18 +134,16 @@ func (t *tx) evict(r *Reservation, h *Host, reason string) {
 func (v *View) EvictRefused(r *Reservation, n *Node) string { return v.evictRefused(r, n) }
 
 func (r reader) evictRefused(res *Reservation, n *Node) string {
-	switch {
-	case n.Location().On(n.Host) && !n.LocalDisk:
-		return "its disk is here"
-	case n.Leaving:
-		return "it is leaving its cluster"
-	case n.Renews():
-		return "it is getting a new disk"
-	case n.Power.Off && !n.Evict:
-		return "it is stopped"
+	if why := r.diskHere(res, n); why != "" {
+		return why
 	}
-	if !n.Evict && !r.elsewhere(n) {
-		return "no other host in service can carry it"
+	return r.EvictRefusedAfterDisks(n)
+}
+
+// diskHere names a disk of a node that is on the node's host, and has to leave before it.
+func (r reader) diskHere(res *Reservation, n *Node) string {
+	if n.Location().On(n.Host) && !n.LocalDisk {
+		return "its disk is here"
 	}
 	if n.Role == api.RoleFrontend {
 		for _, m := range res.Mounts() {
@@ -146,9 +155,26 @@ func (r reader) evictRefused(res *Reservation, n *Node) string {
 	return ""
 }
 
+// EvictRefusedAfterDisks is EvictRefused for the time when the node's disks have left its host.
+func (r reader) EvictRefusedAfterDisks(n *Node) string {
+	switch {
+	case n.Leaving:
+		return "it is leaving its cluster"
+	case n.Renews():
+		return "it is getting a new disk"
+	case n.Power.Off && !n.Evict:
+		return "it is stopped"
+	}
+	if !n.Evict && !r.elsewhere(n) {
+		return "no other host in service can carry it"
+	}
+	return ""
+}
+
 // endDrain lets the nodes that are still on a host stay there.
 func (t *tx) endDrain(h *Host) {
-	h.Drained = time.Time{}
+	h.Drained, h.DrainRate = time.Time{}, 0
+	t.endDrainMoves(h.ID)
 	for _, id := range t.ownersOn(h.ID) {
 		old, err := t.reservation(id)
 		if err != nil || !slices.ContainsFunc(old.Nodes, func(n Node) bool { return n.Evict && n.Host == h.ID }) {

@@ -34,7 +34,7 @@ func (c HostRegister) apply(t *tx) error {
 	}
 	h.Status, h.StatusSince, h.Registered, h.Short = HostAlive, t.now, t.now, ""
 	h.Cordoned, h.CordonedBy, h.CordonedAt, h.Drained, h.Maintenance = "", "", time.Time{}, time.Time{}, nil
-	h.Away = time.Time{}
+	h.Away, h.DrainRate = time.Time{}, 0
 	old, err := t.host(h.ID)
 	known := err == nil
 	if known && t.rules >= formatThirdRelease {
@@ -45,7 +45,7 @@ func (c HostRegister) apply(t *tx) error {
 	if known {
 		h.Status, h.StatusSince = old.Status, old.StatusSince
 		h.Registered, h.Cordoned, h.CordonedBy, h.CordonedAt = old.Registered, old.Cordoned, old.CordonedBy, old.CordonedAt
-		h.Drained = old.Drained
+		h.Drained, h.DrainRate = old.Drained, old.DrainRate
 		if h.Maintenance = old.Maintenance; len(h.Maintenance) > 0 {
 			t.pastMaintenance(&h)
 		}
@@ -59,6 +59,9 @@ func (c HostRegister) apply(t *tx) error {
 		t.put(tabHosts, &h)
 		t.keepImports()
 	}
+	if !known && (h.Shared || h.StoreAddr != "") || known && h.StoreAddr != old.StoreAddr {
+		t.touchStores()
+	}
 	switch {
 	case !known:
 		t.event("", h.ID, "host.registered", "host %s: %s, classes %v", h.Name, h.sizeText(), h.Classes)
@@ -68,7 +71,10 @@ func (c HostRegister) apply(t *tx) error {
 	if known {
 		t.tellDevices(old, &h)
 		t.hostMoved(h.ID)
-		if h.Name != old.Name || h.Underlay != old.Underlay || h.Storage != old.Storage || !sameHardware(old, &h) {
+		if h.Name != old.Name || h.Underlay != old.Underlay || h.Storage != old.Storage || h.StoreAddr != old.StoreAddr || !sameHardware(old, &h) {
+			for _, x := range all(scan[Transfer](t.reader, tabTransfers, "id", "")) {
+				t.touchTransfer(x)
+			}
 			for _, b := range all(scan[Booking](t.reader, tabBookings, "host", key(h.ID))) {
 				for _, id := range t.concerned(b.Owner) {
 					t.touchAll(id)

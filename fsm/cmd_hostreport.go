@@ -47,6 +47,7 @@ func (c HostReport) apply(t *tx) error {
 	s.merge(c.Objects)
 	s.rest()
 	t.dataGone(c.Host)
+	t.unbar(c)
 	reporter := c.Host
 	if s.images || s.learned || t.rules < formatThirdRelease {
 		reporter = "" // the nodes of all hosts may wait for an image
@@ -120,7 +121,7 @@ func (s *survey) made(o *objectRow) {
 	if o.Kind != KindVolume || o.State != ObjReady {
 		return
 	}
-	if d, ok := first[DataVolume](s.t.reader, tabDataVolumes, "id", key(o.ID)); ok && d.Location().On(s.host) && !d.Made {
+	if d, ok := first[DataVolume](s.t.reader, tabDataVolumes, "id", key(o.ID)); ok && d.Location().On(s.host) && !d.Made && !d.Filling {
 		now := *d
 		now.Made, now.From = true, ""
 		s.t.dataEvent(s.t.putData(now), "ready", "it is ready on host %s", s.t.hostName(s.host))

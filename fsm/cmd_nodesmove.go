@@ -124,6 +124,7 @@ func (t *tx) moveNode(r *Reservation, n *Node, m NodeMove, why string) error {
 // handOver gives a node and its disk to another host, under the next generation.
 func (t *tx) handOver(r *Reservation, n *Node, m NodeMove, why string) {
 	old := n.Host
+	t.bar(r, n)
 	if !t.alive(old) {
 		n.rehosted(t.now)
 		r.vacate(old, t.index)

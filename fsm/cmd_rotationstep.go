@@ -106,7 +106,7 @@ var ErrUnpinned = fmt.Errorf("they have not run this version of vcnd yet: %w", E
 func (t *tx) pinHosts() error {
 	var unknown []string
 	for h := range scan[Host](t.reader, tabHosts, "name", "") {
-		if _, ok := first[HostPin](t.reader, tabHostPins, "id", key(h.ID)); !ok && h.Status != HostForgotten {
+		if _, ok := first[HostPin](t.reader, tabHostPins, "id", key(h.ID)); !ok && h.Status != HostForgotten && !h.Shared {
 			unknown = append(unknown, h.Name)
 		}
 	}

@@ -17,7 +17,11 @@ type VolumeCreate struct {
 	Expires                  time.Time // zero: never
 	// From is the id of the data volume that it becomes a copy of; empty: it is blank.
 	From string
-	By   string
+	// Backup is the id of the backup that it is restored from.
+	Backup string `json:",omitempty"`
+	// Scheduled says that the schedule of From makes it.
+	Scheduled bool `json:",omitempty"`
+	By        string
 }
 
 var _ = register[VolumeCreate](TypeVolumeCreate, "VolumeCreate")
@@ -45,11 +49,21 @@ func (c VolumeCreate) apply(t *tx) error {
 	if err := t.checkLocation(disk.Location()); err != nil {
 		return err
 	}
-	if err := t.checkCopy(c); err != nil {
+	fill, err := t.filling(c)
+	if err != nil {
 		return err
 	}
 	v := &DataVolume{Name: c.Name, Project: c.Project, Owner: c.Owner, Created: t.now, Disk: disk, From: c.From}
 	t.firstHomes(v)
+	if c.Scheduled {
+		v.Origin = c.From
+	}
+	if fill != nil {
+		v.From, v.Filling, v.HomesKnown = "", true, false // a cluster that runs has not recorded its own
+		if err := t.beginTransfer(*fill); err != nil {
+			return err
+		}
+	}
 	if err := t.sizeData(v, c.SizeBytes, c.Expires); err != nil {
 		return err
 	}
@@ -57,6 +71,30 @@ func (c VolumeCreate) apply(t *tx) error {
 	t.touchDisk(v.Location())
 	t.dataEvent(v, "created", "%s: %s on host %s, kept %s", by("created", c.By), api.Quantity(v.SizeBytes).Short(), t.locationName(v.Location()), keptText(v.Expires))
 	return nil
+}
+
+// filling returns the transfer that gives the new data volume its content. A blank one needs none. Nor does the copy
+// of a volume at rest on the same host: clusters wait for that.
+func (t *tx) filling(c VolumeCreate) (*Transfer, error) {
+	x := &Transfer{ID: c.ID + "-fill", Kind: TransferRestore, Project: c.Project, Into: c.ID, Backup: c.Backup, To: c.Host, Automatic: c.Scheduled, By: c.By}
+	if c.Backup != "" && (c.From != "" || !validID(c.Backup)) {
+		return nil, invalid("backup %q and original %q: want one of them", c.Backup, c.From)
+	} else if c.Backup != "" {
+		return x, nil
+	}
+	v := &View{reader: t.reader}
+	from, ok := v.DataVolume(c.From)
+	if !ok || t.rules < formatThirdRelease || from.GoneIndex != 0 || from.Project != c.Project || from.SizeBytes > c.SizeBytes {
+		return nil, t.checkCopy(c)
+	}
+	if err := underWay(v.TransferOf(&from)); err != nil {
+		return nil, err
+	}
+	if from.Reservation == "" && from.Of == "" && from.Location().On(c.Host) && !c.Scheduled {
+		return nil, t.checkCopy(c)
+	}
+	x.Kind, x.Volume, x.From = TransferSnapshot, from.ID, from.Location().Server()
+	return x, nil
 }
 
 // checkCopy returns an error if the data volume cannot become a copy of the one it names. Nobody may

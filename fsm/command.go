@@ -86,6 +86,10 @@ const (
 	TypeAccountKeysSet     Type = 63
 	TypeImageImport        Type = 64
 	TypeImageRemove        Type = 65
+	TypeDiskMove           Type = 66
+	TypeTransferCancel     Type = 67
+	TypeVolumeBackup       Type = 68
+	TypeVolumeSchedule     Type = 69
 )
 
 // Command is the data of one log entry.

@@ -50,6 +50,14 @@ type DataVolume struct {
 	ServedBytes int64 `json:",omitzero"`
 	// From is the data volume of the same host that it becomes a copy of; empty once it is made.
 	From string `json:",omitempty"`
+	// Filling says that a transfer has yet to give it its content.
+	Filling bool `json:",omitempty"`
+	// Origin is the data volume whose schedule has made it.
+	Origin             string   `json:",omitempty"`
+	Snapshots, Backups Schedule `json:",omitzero"`
+	// Saved is the instant that its latest backup shows, and SavedAs the id of that backup.
+	Saved   time.Time `json:",omitzero"`
+	SavedAs string    `json:",omitempty"`
 	// Homes are those that clusters have left on it, the latest last. HomesKnown says that it has
 	// no others.
 	Homes      []api.Home `json:",omitempty"`
@@ -72,6 +80,8 @@ var _ = registerTable(tabDataVolumes, schema[DataVolume]{
 		{"host", func(v *DataVolume) string { return diskByHost(&v.Disk) }},
 		{"reservation", dataVolumeByReservation},
 		{"due", dataVolumeByDue},
+		{"scheduled", dataVolumeScheduled},
+		{"origin", dataVolumeByOrigin},
 	},
 	books:  dataVolumeBookings,
 	checks: []func(*View) error{(*View).checkDataVolumes, (*View).checkPlugs, (*View).checkHomeDisks},
@@ -442,6 +452,8 @@ func (r reader) diskWait(res *Reservation, m mounted) string {
 	switch {
 	case v == nil:
 		return "data volume " + m.Name + " does not exist"
+	case v.Filling:
+		return "data volume " + m.Name + " has no content yet"
 	case v.Reservation != res.ID && v.Reservation != "":
 		what := v.Reservation
 		if o, err := r.reservation(what); err == nil {

@@ -302,7 +302,7 @@ func TestNobodyWritesToADataVolumeThatIsCopied(t *testing.T) {
 	}
 	w.work(1, abc...)
 	for what, spoil := range map[string]func(*VolumeCreate){
-		"smaller": func(c *VolumeCreate) { c.SizeBytes = gib }, "on another host": func(c *VolumeCreate) { c.Host = "a" },
+		"smaller":            func(c *VolumeCreate) { c.SizeBytes = gib },
 		"of another project": func(c *VolumeCreate) { c.Project = "other" }, "of nothing": func(c *VolumeCreate) { c.From = "d9" },
 	} {
 		c := clone
@@ -346,8 +346,9 @@ func TestClusterGetsItsDataVolumeWhenTheCopyIsMade(t *testing.T) {
 		}
 		w.work(5, abc...)
 		w.state("r1", api.StateActive)
-		if res := w.do(VolumeCreate{ID: "d3", Name: "late", Project: "studio", Host: "b", SizeBytes: 10 * gib, From: "d1"}); !errors.Is(res.Err, ErrVolumeBooked) {
-			t.Errorf("to copy what a cluster uses is answered with %v", res.Err)
+		w.must(VolumeCreate{ID: "d3", Name: "late", Project: "studio", Host: "b", SizeBytes: 10 * gib, From: "d1"})
+		if x, _ := w.f.View().Transfer("d3-fill"); x.Try.Way != WayMirror {
+			t.Errorf("what a cluster uses is copied by %+v", x)
 		}
 	}
 }

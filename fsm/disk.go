@@ -115,7 +115,11 @@ func (w *work) serve(row diskRow, n *Node) VolumeWork {
 	}
 	admit := func(host string, as Disk, next bool) {
 		if h, err := w.member(host); err == nil && host != w.self {
-			out.Access = append(out.Access, AccessWork{Host: host, Addr: h.Underlay, User: as.User, Secret: as.Secret, Next: next})
+			addr := h.Underlay
+			if h.StoreAddr != "" && w.shared(d.Location()) {
+				addr = h.StoreAddr
+			}
+			out.Access = append(out.Access, AccessWork{Host: host, Addr: addr, User: as.User, Secret: as.Secret, Next: next})
 		}
 	}
 	admit(n.Host, *d, false)
@@ -136,7 +140,9 @@ func (w *work) open(row diskRow, n *Node) DiskWork {
 	if server := d.Location().Server(); server != w.self {
 		out.User, out.Secret = d.User, d.Secret
 		if h, err := w.host(server); err == nil {
-			out.Portal, out.Storage = h.Storage, h.ID
+			if out.Portal, out.Storage = h.Storage, h.ID; h.Shared {
+				out.Shared = d.Generation
+			}
 		}
 	}
 	return out

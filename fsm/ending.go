@@ -94,6 +94,9 @@ func (e *edit) ending() {
 		if slices.ContainsFunc(waiting, t.alive) {
 			return
 		}
+		for i := range r.Nodes {
+			t.bar(r, &r.Nodes[i])
+		}
 		e.dirty = true
 		r.NodesGone, r.EndIndex = true, t.index
 		e.dropLeaving()

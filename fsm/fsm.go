@@ -102,6 +102,7 @@ func (f *FSM) apply(l *raft.Log, b *batch) Result {
 		err = cmd.apply(t)
 	}
 	if err == nil {
+		t.followTransfers()
 		err = t.followAddresses()
 	}
 	if err == nil {

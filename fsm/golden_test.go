@@ -24,7 +24,7 @@ var update = flag.Bool("update", false, "write golden files anew")
 func samples() []Command {
 	at := time.Date(2026, 12, 1, 9, 0, 0, 0, time.UTC)
 	node := Node{Name: "frontend", Role: api.RoleFrontend, Group: "g", Appliance: "frontend", CPUs: 2, MemoryBytes: gib, OverheadBytes: 1, HomeBytes: 1,
-		Devices: "a100=2", Labels: "ib", Dedicated: true, Limits: api.NodeLimits{IOPS: 100},
+		Devices: "a100=2", Labels: "ib", DiskClass: "fast", Dedicated: true, Limits: api.NodeLimits{IOPS: 100},
 		DiskBytes: 4 * gib, Host: "a", Storage: "a", Volume: "v", Leaving: true, LeaveBy: at, LeaveDue: true, LeaveIndex: 2, Joining: true, LeftIndex: 3, PrivateMAC: "52:54:00:00:00:01", PrivateIP: "10.64.0.1",
 		PublicMAC: "52:54:00:00:00:02", PublicIP: "192.0.2.10", Generation: 1, State: NodeWaiting, Since: at, Message: "m",
 		Lag: Lag{State: api.ConfigFailed, Why: "w", Index: 5, Due: at, Lasts: true}, Full: "f", Owed: at,
@@ -51,6 +51,7 @@ func samples() []Command {
 	host.FailureDomain, host.Network, host.Version, host.Registered = "rack1", "vlan", "0.1", at
 	host.VolumeDriver, host.TargetEngine, host.Initiator = "lvm", "lio", "kernel"
 	host.System, host.NoBuilds = "rocky-9.5", "no apt"
+	host.StorageClass, host.SharesBlocks, host.Shared, host.Copies, host.StoreAddr, host.DrainRate = "fast", true, true, 3, "10.0.1.1", 1
 	host.Labels, host.Devices = []string{"ib"}, []Device{{Pool: "a100", Address: "0000:3b:00.0", Card: true, Fault: "hot"}}
 	host.Pinnable, host.CoreThreads, host.CellThreads, host.Rates = 8, 2, 4, api.NodeLimits{IOPS: 1000}
 	host.Away, host.Platform, host.Revision, host.ReserveBytes = at, "epyc", "microcode 0x1", 1
@@ -74,7 +75,7 @@ func samples() []Command {
 		HostRegister{host},
 		HostStatusSet{Host: "a", Status: HostDead, Away: at},
 		HostReport{Host: "a", Applied: 7, Objects: []Object{{Kind: KindImage, Lasting: true, Lacks: true, Output: "said", ID: "rec", Reservation: "r", Node: "n",
-			Generation: 1, State: ObjReady, Message: "m", Digest: "d", SizeBytes: 1, BootOnly: true, Migration: 9, Config: api.ConfigFailed, Measured: true, Full: "f"}}},
+			Generation: 1, State: ObjReady, Message: "m", Digest: "d", SizeBytes: 1, BootOnly: true, Migration: 9, Config: api.ConfigFailed, Measured: true, Full: "f", Outdated: true}}},
 		TokenCreate{Token: token, By: "op"},
 		TokenRevoke{ID: "t", By: "op"},
 		ReservationRelease{ID: "r", By: "op"},
@@ -102,7 +103,11 @@ func samples() []Command {
 		NotifyDone{7},
 		NodePower{ID: "r", Requested: Requested{Key: "k", RequestHash: []byte("h")}, Nodes: []string{"frontend"}, Action: api.PowerRestart, Now: true, By: "op"},
 		NodeReinstall{ID: "r", Requested: Requested{Key: "k", RequestHash: []byte("h")}, Volumes: binding.Volumes, Deadline: at, AtOnce: 1, Patience: time.Hour, By: "op"},
-		VolumeCreate{Requested: Requested{Key: "k", RequestHash: []byte("h")}, ID: "d", Name: "course", Project: "studio", Owner: "op", Host: "a", SizeBytes: gib, Expires: at, From: "c", By: "op"},
+		VolumeCreate{Requested: Requested{Key: "k", RequestHash: []byte("h")}, ID: "d", Name: "course", Project: "studio", Owner: "op", Host: "a", SizeBytes: gib, Expires: at, From: "c", Backup: "4f2a91c7", Scheduled: true, By: "op"},
+		DiskMove{ID: "x", Volume: "d", Reservation: "r", Node: "n", To: "b", Rate: 1, Drain: true, By: "op"},
+		TransferCancel{ID: "x", By: "op"},
+		VolumeBackup{ID: "x", Volume: "d", Host: "a", Scheduled: true, By: "op"},
+		VolumeSchedule{ID: "d", Snapshots: &Schedule{time.Hour, 7, "why"}, Backups: &Schedule{time.Hour, 7, "why"}, Kind: TransferBackup, Missed: "why", By: "op"},
 		VolumeChange{ID: "d", Modified: 9, SizeBytes: gib, Expires: at, By: "op"},
 		VolumeDelete{ID: "d", By: "op"},
 		RollAdd{AddedRoll{Project: "studio", Name: "render", Version: "1.2", Digest: "d", Requires: []string{"base"}, Archive: []byte("a"), Added: at, By: "op"}},
@@ -113,7 +118,7 @@ func samples() []Command {
 		CodesChange{ID: "r", New: []Code{code}, End: []string{"ben"}, By: "op"},
 		FormatRaise{},
 		HostCordon{Host: "a", Off: true, Reason: "why", By: "op", Was: "fan"},
-		HostDrain{Host: "a", Off: true, Reason: "why", By: "op", Maintenance: "m1"},
+		HostDrain{Host: "a", Off: true, Reason: "why", By: "op", Maintenance: "m1", Rate: 1},
 		MaintenanceSet{Host: "a", Maintenance: upkeep},
 		MaintenanceEnd{Host: "a", ID: "m", By: "op"},
 		HostForget{Host: "a", Reason: "why", By: "op", Notice: "n"},

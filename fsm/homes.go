@@ -128,3 +128,11 @@ func (v *View) Homes(d DataVolume) []api.Home {
 	}
 	return homes
 }
+
+// HomesOf returns the disk that has the homes of a cluster.
+func (v *View) HomesOf(r *Reservation) (DataVolume, bool) {
+	if name := r.Spec.HomeVolume(); name != "" {
+		return v.DataVolumeByName(r.Project, name)
+	}
+	return v.HomeDisk(r)
+}

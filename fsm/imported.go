@@ -112,7 +112,7 @@ func (t *tx) chooseKeepers(old *Image) {
 		hosts := all(scan[Host](t.reader, tabHosts, "id", ""))
 		slices.SortStableFunc(hosts, func(a, b *Host) int { return cmp.Compare(rank(a), rank(b)) })
 		for _, h := range hosts {
-			if len(now) < importCopies && h.Status == HostAlive && !slices.Contains(now, h.ID) {
+			if len(now) < importCopies && h.Status == HostAlive && !h.Shared && !slices.Contains(now, h.ID) {
 				now = append(now, h.ID)
 			}
 		}
@@ -144,7 +144,7 @@ func (t *tx) checkImported(r *Reservation, recipe string) error {
 // checkImports checks that imported images are whole, and that living hosts keep them.
 func (v *View) checkImports() error {
 	living := 0
-	for _, h := range v.Hosts() {
+	for _, h := range v.Machines() {
 		if h.Status == HostAlive {
 			living++
 		}

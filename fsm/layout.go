@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/go-json-experiment/json"
@@ -23,21 +24,25 @@ func LayOut(spec api.Spec) []Node {
 	spec.Frontend.Disk += spec.Home
 	frontend := NodeOf(spec.Frontend)
 	frontend.Name, frontend.Role, frontend.Appliance = api.FrontendName, api.RoleFrontend, api.FrontendName
+	frontend.DiskClass = cmp.Or(spec.HomeStorage, spec.Storage)
 	nodes = append(nodes, frontend)
 	names := spec.NodeNames()
 	for _, g := range spec.Workers {
 		for range g.Count {
-			nodes = append(nodes, WorkerOf(g, names[len(nodes)]))
+			nodes = append(nodes, WorkerOf(g, spec.Storage, names[len(nodes)]))
 		}
 	}
 	return nodes
 }
 
 // WorkerOf returns a worker of a group, without overhead.
-func WorkerOf(g api.WorkerGroup, name string) Node {
+func WorkerOf(g api.WorkerGroup, diskClass, name string) Node {
 	n := NodeOf(g.NodeShape)
 	n.Name, n.Role, n.Group, n.Appliance = name, api.RoleWorker, g.Name, g.Appliance
 	n.Netboot, n.LocalDisk, n.Devices, n.Labels, n.Dedicated = g.Netboot(), g.LocalDisks(), g.Devices, g.Needs, g.Dedicated
+	if !n.LocalDisk {
+		n.DiskClass = diskClass
+	}
 	return n
 }
 

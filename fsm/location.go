@@ -10,8 +10,8 @@ import (
 // value is that of a disk without a place.
 //
 // Only this file asks Node.Storage, Seat.Storage and Disk.Host; a test in test/structure checks that.
-// Today every disk is on one storage host. Callers do not rely on that: they ask Placed, On or Hosts,
-// and use Server only where one host speaks for the disk.
+// A disk is on one storage host, which may be a shared store. Callers ask Placed, On or Hosts, and use
+// Server only where one host speaks for the disk.
 type Location struct{ host string }
 
 // Location returns where the node's own disk is.

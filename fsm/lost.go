@@ -19,6 +19,7 @@ func (r reader) lostTogether() []Host {
 	var lost, out []Host
 	for h := range scan[Host](r, tabHosts, "id", "") {
 		switch {
+		case h.Shared:
 		case h.Status == HostAlive:
 			alive++
 		case h.Cordoned == "" && h.Status != HostForgotten:

@@ -97,7 +97,7 @@ func (v *View) HostsBehind(serial uint64) (living, off []string) { return v.host
 func (r reader) hostsBehind(serial uint64) (living, off []string) {
 	for h := range scan[Host](r, tabHosts, "name", "") {
 		switch p, _ := get[HostPin](r, tabHostPins, key(h.ID)); {
-		case p.Has == serial || h.Status == HostForgotten:
+		case p.Has == serial || h.Status == HostForgotten || h.Shared:
 		case h.Status == HostAlive:
 			living = append(living, h.Name)
 		default:

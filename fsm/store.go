@@ -112,6 +112,7 @@ var _ = registerTable(tabHosts, schema[Host]{
 	id: func(h *Host) string { return key(h.ID) },
 	indexes: []index[Host]{
 		{"name", hostByName},
+		{"shared", hostIfShared},
 	},
 	books: maintenanceBookings,
 })

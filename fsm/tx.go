@@ -51,15 +51,18 @@ func (t *tx) del(tab anyTable, row any) {
 
 // undo takes back all writes, the last one first: a version has many commands in
 // it, and none of them could be thrown away alone.
-func (t *tx) undo() {
-	for _, w := range slices.Backward(t.writes) {
+func (t *tx) undo() { t.undoTo(0) }
+
+// undoTo takes back all but the first writes.
+func (t *tx) undoTo(writes int) {
+	for _, w := range slices.Backward(t.writes[writes:]) {
 		if w.old == nil {
 			w.table.del(w.row)
 		} else {
 			w.table.put(w.old)
 		}
 	}
-	t.writes = nil
+	t.writes = t.writes[:writes]
 }
 
 // watched adds the rows written of which a change may be waited for.

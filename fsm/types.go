@@ -74,6 +74,14 @@ type Host struct {
 	VolumeDriver  string `json:",omitempty"` // file or lvm; empty without class storage
 	TargetEngine  string `json:",omitempty"` // embedded or lio; empty without class storage
 	Initiator     string `json:",omitempty"` // qemu or kernel; empty: qemu
+	StorageClass  string `json:",omitempty"` // see Class
+	// SharesBlocks says that its store copies a volume in one instant.
+	SharesBlocks bool `json:",omitempty"`
+	// Shared says that this is a shared store, which keeps so many Copies of each disk; see sharedstore.go.
+	// StoreAddr is the address from which a machine reaches that store.
+	Shared    bool   `json:",omitempty"`
+	Copies    int    `json:",omitempty"`
+	StoreAddr string `json:",omitempty"`
 	// Platform names the processor and the hypervisor. Between hosts of one platform a node can go on
 	// from its memory. Empty: unknown.
 	Platform string `json:",omitempty"`
@@ -101,7 +109,8 @@ type Host struct {
 	CordonedBy  string    `json:",omitempty"`
 	CordonedAt  time.Time `json:",omitzero"`
 	// Drained is when it was last asked to be drained; zero if it is not.
-	Drained time.Time `json:",omitzero"`
+	Drained   time.Time `json:",omitzero"`
+	DrainRate int64     `json:",omitzero"` // Transfer.Rate of the moves of that drain
 	// Maintenance has the times in which it is not to be used.
 	Maintenance []Maintenance `json:",omitempty"`
 	// Away is until when the host's nodes keep running and using their networks although its vcnd was
@@ -111,61 +120,6 @@ type Host struct {
 	// it. It is the only way a host may be overbooked; empty otherwise.
 	Short string
 }
-
-// HostStatus is the last report of a host.
-type HostStatus struct {
-	Host    string
-	Applied uint64 // index of the assignment it had fully looked at
-	Objects []Object
-	Time    time.Time
-}
-
-// Object is one thing a host holds or works on.
-type Object struct {
-	Kind        string // network, volume, node, image, drain
-	ID          string // VLAN, volume id, reservation/node, recipe
-	Reservation string
-	Node        string
-	Generation  uint64
-	State       string // see the Obj* constants
-	Message     string
-	Digest      string // image
-	SizeBytes   int64  // image; data volume, once it is served with that size
-	BootOnly    bool   // image without its root disk
-	Lasting     bool   `json:",omitzero"`  // image: its build has failed, and would on every host
-	Output      string `json:",omitempty"` // image, from its builder: what its scripts printed
-	Migration   uint64 `json:",omitempty"` // volume: VolumeWork.Migration, once the new host is admitted
-	// Config is api.ConfigUpdating or api.ConfigFailed while a ready node lacks the configuration of the
-	// host's assignment. Message says why.
-	Config string `json:",omitempty"`
-	// Measured says that a node's disks were looked at. Full names those that are nearly full. It has no
-	// numbers, so that a measurement is no news.
-	Measured bool   `json:",omitempty"`
-	Full     string `json:",omitempty"`
-	// Lacks says that a node does not run, and that the host has too few working devices to start it.
-	Lacks bool `json:",omitempty"`
-}
-
-// Object kinds and states. A volume is ready when it is cloned and, where it
-// has access entries, published under its generation.
-const (
-	KindNetwork = "network"
-	KindVolume  = "volume"
-	KindNode    = "node"
-	KindImage   = "image"
-	KindDrain   = "drain"
-
-	ObjWaiting  = "waiting"  // for something named in Message
-	ObjWorking  = "working"  // being made; Message says the step
-	ObjReady    = "ready"    // network up, volume served, node usable, image here
-	ObjBooting  = "booting"  // node: running, not yet ready
-	ObjPaused   = "paused"   // node: stopped by the hypervisor, as on an I/O error
-	ObjOff      = "off"      // node: not running
-	ObjStopping = "stopping" // node: asked to power off
-	ObjArrived  = "arrived"  // node: its whole memory is here, and both copies are paused
-	ObjKept     = "kept"     // not assigned, and not removed before RemovalsAllow
-	ObjFailed   = "failed"   // Message says why; it is tried again
-)
 
 // Reservation is the contract with its placement.
 //
@@ -320,6 +274,7 @@ type Node struct {
 	Labels     api.Labels     `json:",omitempty"`
 	Dedicated  bool           `json:",omitempty"`
 	Limits     api.NodeLimits `json:",omitzero"`
+	DiskClass  string         `json:",omitempty"` // class of storage that its disk needs; empty: any
 	Host       string         // host ID; its seat while it is only promised; empty while parked
 	Storage    string         // host ID of its volume; see Location
 	Volume     string         // volume ID; empty until bound

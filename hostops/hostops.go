@@ -65,11 +65,12 @@ type NIC struct {
 	MTU    int // told to the guest's driver; 0 means Ethernet's 1500
 }
 
-// Disk is either a path on this host or an iSCSI unit elsewhere.
+// Disk is a path on this host, an iSCSI unit elsewhere, or an image of Ceph.
 type Disk struct {
 	Path  string
 	Base  string `json:",omitempty"` // see Volume.Base
 	ISCSI *ISCSIDisk
+	RBD   *RBDDisk `json:",omitempty"`
 }
 
 // DataDisk is a further disk of a node. The guest finds it by its serial number.
@@ -120,6 +121,7 @@ type Domain struct {
 	Started time.Time  // zero if unknown
 	Detail  string     // for people: why it is off, paused or crashed
 	Sent    bool       // it is paused because of Send
+	Held    bool       // it is paused because of Mirrors.Hold, or by an operator
 	Data    []string   // serial numbers of the writable data disks that its process has
 	Limits  DiskLimits // of its process
 }
@@ -142,7 +144,7 @@ type Domains interface {
 	// copy opens its disks, and writes nothing before Resume. Without an error the original is paused for
 	// sure; after one there is no copy. ErrBusy: the node has a process here.
 	Receive(ctx context.Context, s DomainSpec, memory io.Reader, answers io.WriteCloser) error
-	// Resume lets a machine go on that Send or Receive has left paused; Ensure does not. A machine that
+	// Resume lets a machine go on that Send, Receive or Mirrors.Hold has left paused; Ensure does not. A machine that
 	// runs, or is off, is left alone.
 	Resume(ctx context.Context, reservation, node string) error
 	// Plug gives a running machine a further disk, until it is off. A disk with that serial number is left
@@ -241,8 +243,10 @@ type VolumeSpec struct {
 	// blocks. The image's digest, a-z 0-9 '-'; empty means that nothing is shared.
 	Image string
 	// Copy is the ID of a volume of this store whose content the new one gets, instead of Base's.
-	// Nobody may write to that one meanwhile.
+	// Nobody may write to that one meanwhile, unless the store SharesBlocks.
 	Copy string
+	// Fill gives the new volume its content, instead of both.
+	Fill Content `json:"-"`
 	// MayOverlay lets the store make an overlay on Base, if it cannot share blocks with it.
 	MayOverlay bool
 }
@@ -264,6 +268,12 @@ type Volumes interface {
 	Ensure(ctx context.Context, s VolumeSpec) (Volume, error)
 	Remove(ctx context.Context, id string) error
 	List(ctx context.Context) ([]Volume, error)
+	// Read is the Content of a volume to which nobody writes.
+	Read(ctx context.Context, id string, w io.WriterAt) error
+	// Flush makes durable what anybody has written to a volume.
+	Flush(ctx context.Context, id string) error
+	// SharesBlocks reports whether a VolumeSpec.Copy is that of one instant.
+	SharesBlocks() bool
 	// Capacity returns total and free bytes of the store.
 	Capacity(ctx context.Context) (total, free int64, err error)
 }

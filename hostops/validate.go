@@ -123,13 +123,16 @@ func (d DataDisk) Validate() error {
 	if CheckVolumeID(d.Serial) != nil || len(d.Serial) > serialMax {
 		return fmt.Errorf("serial number %q of a data disk: want 1-%d of a-z 0-9 '-': %w", d.Serial, serialMax, ErrInvalid)
 	}
-	if d.Disk.ISCSI == nil && !filepath.IsAbs(d.Disk.Path) {
+	if d.Disk.ISCSI == nil && d.Disk.RBD == nil && !filepath.IsAbs(d.Disk.Path) {
 		return fmt.Errorf("data disk %s: path %q is not absolute: %w", d.Serial, d.Disk.Path, ErrInvalid)
 	}
 	return d.Disk.validate()
 }
 
 func (d Disk) validate() error {
+	if r := d.RBD; r != nil && (d.Path != "" || d.ISCSI != nil || len(r.Monitors) == 0 || r.Pool == "" || r.Image == "" || r.User == "") {
+		return fmt.Errorf("an image of Ceph wants monitors, pool, name and user, and no other place: %w", ErrInvalid)
+	}
 	if d.ISCSI == nil {
 		return nil
 	}
@@ -193,6 +196,9 @@ func (s VolumeSpec) Validate() error {
 		if s.Base != "" || s.Copy == s.ID {
 			return fmt.Errorf("volume %s: it cannot be a copy of volume %s and of base %q: %w", s.ID, s.Copy, s.Base, ErrInvalid)
 		}
+	}
+	if s.Fill != nil && s.Base+s.Copy != "" {
+		return fmt.Errorf("volume %s: it cannot be filled and be a copy: %w", s.ID, ErrInvalid)
 	}
 	if s.Image != "" && s.Base == "" {
 		return fmt.Errorf("volume %s: image %q without a base: %w", s.ID, s.Image, ErrInvalid)

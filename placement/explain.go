@@ -88,7 +88,7 @@ func (a *attempt) short(t task, of, short int) {
 	most, free := math.Inf(-1), calendar.Amounts{}
 	if !a.brief {
 		for i, r := range a.inv.roles {
-			if r&t.class.role() == 0 {
+			if r&t.class.role() == 0 || !a.suits(&t, i) {
 				continue
 			}
 			if f := a.roomFor(&t, i); f > most {
@@ -202,6 +202,9 @@ func (a *attempt) reason(s *shortage) string {
 	}
 	if s.short == 1 {
 		verb = "has"
+	}
+	if s.diskClass != "" {
+		thing += " of class " + s.diskClass
 	}
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s: %d of %d %s (%s) %s no host %s", s.class, s.short, s.of, thing,

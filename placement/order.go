@@ -108,7 +108,7 @@ func (a *attempt) candidates(t *task) hostHeap {
 	a.scratch.keys = h
 	is := t.class.role()
 	for i, r := range a.inv.roles {
-		if r&is != 0 && (t.class != gateway || a.only < 0 || a.only == i) && a.fits(t, i) {
+		if r&is != 0 && (t.class != gateway || a.only < 0 || a.only == i) && a.suits(t, i) && a.fits(t, i) {
 			h = append(h, a.keyOf(t, i))
 		}
 	}

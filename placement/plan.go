@@ -157,7 +157,7 @@ func (a *attempt) gateways(rooms []room, lacking shortage) []int {
 
 // plain reports whether any order of laying r finds a place if there is one. That is so if each
 // class has nodes of one shape, and classes do not compete for hosts. Then the conditions suffice too,
-// unless a node needs kinds or a local disk: such a request does not count as plain.
+// unless a node needs kinds, a local disk or a class of storage: such a request does not count as plain.
 func (inv *Inventory) plain(r *Request) bool {
 	var front, work *NodeRequest
 	for i := range r.Nodes {
@@ -169,7 +169,7 @@ func (inv *Inventory) plain(r *Request) bool {
 		if *of == nil {
 			*of = n
 		}
-		if n.Needs != (*of).Needs || n.Disk != r.Nodes[0].Disk || len(n.Kinds) > 0 || n.Local {
+		if n.Needs != (*of).Needs || n.Disk != r.Nodes[0].Disk || len(n.Kinds) > 0 || n.Local || n.DiskClass != "" {
 			return false
 		}
 	}
@@ -296,18 +296,31 @@ func (a *attempt) takeIdentifiers() {
 // task is a list of nodes, or of their volumes, that have one shape and are laid together. A pinned
 // one is a task by itself.
 type task struct {
-	class class
-	nodes []int
-	need  calendar.Amounts
-	kinds []calendar.Count
-	pin   string // host ID
+	class     class
+	nodes     []int
+	need      calendar.Amounts
+	kinds     []calendar.Count
+	pin       string // host ID
+	diskClass string
 }
 
 // task returns the task of some nodes of one shape.
 func (r *Request) task(c class, nodes []int) task {
 	n := &r.Nodes[nodes[0]]
 	need, kinds := n.need(c)
-	return task{class: c, nodes: nodes, need: *need, kinds: kinds, pin: n.pin(c)}
+	return task{class: c, nodes: nodes, need: *need, kinds: kinds, pin: n.pin(c), diskClass: n.diskClass(c)}
+}
+
+func (n *NodeRequest) diskClass(c class) string {
+	if c != storage {
+		return ""
+	}
+	return n.DiskClass
+}
+
+// suits reports whether a host has the class of storage that a task wants.
+func (a *attempt) suits(t *task, host int) bool {
+	return t.diskClass == "" || t.diskClass == a.inv.hosts[host].DiskClass
 }
 
 // tasks returns all tasks in the order in which they are laid: pinned ones, frontends, workers,
@@ -340,6 +353,9 @@ func (r *Request) byShape(c class, nodes []int, out []task) []task {
 	larger := func(x, y int) int {
 		xNeed, xKinds := r.Nodes[x].need(c)
 		yNeed, yKinds := r.Nodes[y].need(c)
+		if xClass, yClass := r.Nodes[x].diskClass(c), r.Nodes[y].diskClass(c); xClass != yClass {
+			return cmp.Compare(yClass, xClass)
+		}
 		if len(xKinds)+len(yKinds) > 0 {
 			return cmp.Or(compareKinds(yKinds, xKinds), calendar.Compare(yNeed, xNeed))
 		}

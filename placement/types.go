@@ -32,6 +32,7 @@ type Host struct {
 	ID, Name                  string
 	Gateway, Compute, Storage bool
 	FailureDomain             string
+	DiskClass                 string // of the volumes that it keeps
 	// Capacity is what may be booked. The pseudo host IdentifiersHost has a unit for each cluster
 	// that may exist at once. Its Name says which identifiers bound them, such as "VLANs".
 	Capacity calendar.Amounts
@@ -59,6 +60,8 @@ type NodeRequest struct {
 	// Host and Storage pin the node and its volume to a host ID. Where they are empty, Plan
 	// chooses.
 	Host, Storage string
+	// DiskClass bounds the hosts that Plan chooses for the volume. Empty: any.
+	DiskClass string
 	// Apart puts the volume on a host that has none of the request's other such volumes. They share
 	// a host only where no other one has room.
 	Apart bool

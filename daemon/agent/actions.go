@@ -260,7 +260,7 @@ func (a *Agent) prepareNode(ctx context.Context, n fsm.NodeWork, c fsm.ClusterWo
 		}
 		spec.NICs = append(spec.NICs, hostops.NIC{MAC: n.PublicMAC, Bridge: a.cfg.PublicBridge})
 	}
-	if spec.Disk, spec.Data, err = nodeDisks(n, s, a.cfg.HostID); err != nil {
+	if spec.Disk, spec.Data, err = a.nodeDisks(n, s); err != nil {
 		return spec, err
 	}
 	if err := a.netboot(ctx, dir, n, c, &spec); err != nil {

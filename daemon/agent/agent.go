@@ -39,12 +39,16 @@ type Source interface {
 	// Vouch asks a storage host which of its disks this one still has, each named with its user, and for
 	// how long from now on nobody else gets them.
 	Vouch(ctx context.Context, storage string, disks map[string]string) (lasts time.Duration, kept []string, err error)
+	// Disk opens the stream that the SendDisk of a transfer's source writes. FlushCopy calls that of its target.
+	Disk(ctx context.Context, source, volume string, try uint64) (io.ReadCloser, error)
+	FlushCopy(ctx context.Context, target, volume string, try uint64) (epoch string, err error)
 }
 
 // Config is what an agent needs. Targets is nil on a host without class storage, and Volumes on one
 // without a store; PublicBridge is empty without class gateway.
 type Config struct {
 	HostID       string
+	ClusterID    string
 	DataDir      string // seeds, console logs, the last assignment
 	PublicBridge string
 	GuestMTU     int // bytes, told to guests on the private network; 0: Ethernet's 1500
@@ -64,6 +68,11 @@ type Config struct {
 	// each node's hypervisor.
 	Initiators hostops.Initiators
 	Images     hostops.Images
+	Mirrors    hostops.Mirrors
+	// Shared is the shared store, and Backups the repository; each is nil without one. Only the agent of that store has Bars.
+	Shared  hostops.SharedStore
+	Backups hostops.Backups
+	Bars    hostops.Bars
 	// Leases limits the time for which nodes may use their networks; without it they may always.
 	Leases hostops.Leases
 	// Guards binds frontends to their public addresses; without it they may use any.
@@ -140,6 +149,10 @@ type Agent struct {
 	spaces  map[hostops.LeasedNode]space
 	loads   map[string]api.LoadHistory // by reservation
 
+	transfers transfers
+	bars      bars
+
+	beginning sync.Mutex // see beginCopy
 	claiming  sync.Mutex // see claimDevices
 	throttled throttled
 
@@ -210,6 +223,9 @@ func New(cfg Config) (*Agent, error) {
 		}
 	}
 	if a.kept, err = loadKept(a.cfg.Files, a.keptPath()); err != nil {
+		return nil, err
+	}
+	if err := a.loadTransfers(); err != nil {
 		return nil, err
 	}
 	if kept.Host == cfg.HostID {
@@ -370,6 +386,7 @@ func (a *Agent) Look(ctx context.Context) (fsm.HostReport, time.Duration) {
 		attaches: a.cfg.Initiators != nil, offers: a.offers,
 		guests: a.cfg.Guests != nil, sums: sums, spaces: a.spaces, drains: a.drains, readyAt: a.ready,
 		neighbours: a.cfg.Neighbours != nil && a.cfg.PublicBridge != "", rivals: a.rivals, leased: a.leased(now), began: a.began, vouched: a.vouched,
+		transfers: a.transfers, bars: a.bars,
 	})
 	if live {
 		if err := a.keepBack(as, acts); err != nil {

@@ -121,6 +121,14 @@ func (p *peer) Image(ctx context.Context, host, digest string, bootOnly bool) (i
 	return io.NopCloser(&b), nil
 }
 
+func (*peer) Disk(context.Context, string, string, uint64) (io.ReadCloser, error) {
+	return nil, errors.New("there is no other host")
+}
+
+func (*peer) FlushCopy(context.Context, string, string, uint64) (string, error) {
+	return "", errors.New("there is no other host")
+}
+
 // last returns the latest report's object of a kind, nil if it has none.
 func (p *peer) last(kind string) *fsm.Object {
 	p.mu.Lock()
@@ -211,7 +219,7 @@ func (r *rig) start() {
 		Domains: r.host.Domains(), Networks: r.host.Networks(), Volumes: r.host.Volumes(),
 		Targets: r.host.Targets(), Images: r.host.Images(), WorkerDelay: 4 * time.Second,
 		Initiators: r.initiators, SpaceEvery: r.spaceEvery, Guests: r.host.Guests(), Serials: r.host.Serials(), Meters: r.host.Meters(), Neighbours: r.host.Neighbours(),
-		Leases: r.host.Leases(), Guards: r.host.Guards(), Devices: r.host.Devices(), Throttles: r.host.Throttles(),
+		Leases: r.host.Leases(), Guards: r.host.Guards(), Devices: r.host.Devices(), Throttles: r.host.Throttles(), Mirrors: r.host.Mirrors(),
 	})
 	if err != nil {
 		r.t.Fatal(err)

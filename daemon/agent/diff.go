@@ -56,6 +56,8 @@ type diffInput struct {
 	vouched     map[string]time.Time        // when this host last vouched for a volume
 	offers      map[string]*offer           // by ticket
 	spaces      map[hostops.LeasedNode]space
+	transfers   transfers // diff removes from it
+	bars        bars
 }
 
 // diff compares what is assigned with what is seen and returns one action for
@@ -63,9 +65,9 @@ type diffInput struct {
 func diff(in diffInput) []action {
 	var volumes []action
 	if in.storage {
-		volumes = diffVolumes(in)
+		volumes = slices.Concat(diffVolumes(in), diffTransfers(in), diffBars(in))
 	}
-	acts := slices.Concat(diffImages(in), diffNetworks(in), volumes, diffNodes(in), diffDisks(in), diffDrains(in), diffNotices(in), diffRivals(in))
+	acts := slices.Concat(diffImages(in), diffNetworks(in), volumes, diffNodes(in), diffMirrors(in), diffDisks(in), diffDrains(in), diffNotices(in), diffRivals(in))
 	slices.SortFunc(acts, func(a, b action) int { return cmp.Compare(a.key, b.key) })
 	return acts
 }
@@ -131,6 +133,7 @@ func diffVolumes(in diffInput) []action {
 			act.run, act.object.Message = nil, "the frontend's disk comes first"
 		}
 	}
+	keptByTransfers(in.assign, want)
 	gone := map[string]bool{}
 	for id := range in.seen.volumes {
 		gone[id] = !want[id]
@@ -195,6 +198,11 @@ func diffVolume(in diffInput, v fsm.VolumeWork) action {
 	case !have || got.SizeBytes < v.SizeBytes:
 		act.what, act.run, act.pool = cloneVolume, makeVolume(v, image.Root), longSteps
 		act.object.State, act.object.Message = fsm.ObjWorking, "cloning the image"
+	case (len(v.Access) > 0 && !exported || exported && exp.Generation != v.Generation) && in.barsWait():
+		act.object.State, act.object.Message = fsm.ObjWorking, "barring a lost host"
+	case len(v.Access) > 0 && !exported && v.Made && in.bars.at.Add(vouchLasts+vouchMargin).After(in.now):
+		act.due = in.bars.at.Add(vouchLasts + vouchMargin)
+		act.object.State, act.object.Message = fsm.ObjWorking, "waiting until a lost host has cut off its nodes"
 	case exported && exp.Generation != v.Generation && in.promised(v.ID).After(in.now):
 		act.due = in.promised(v.ID)
 		act.object.State, act.object.Message = fsm.ObjWorking, "waiting until the host that had it has cut off its node"
@@ -277,7 +285,10 @@ func nodeObject(reservation, node string, generation uint64, state, msg string) 
 func diffNode(in diffInput, n fsm.NodeWork) action {
 	key := nodeKey(n.Reservation, n.Node)
 	act := action{key: fsm.KindNode + "/" + key, object: nodeObject(n.Reservation, n.Node, n.Generation, fsm.ObjWaiting, "")}
-	if diffMigration(in, n, &act) {
+	if d := in.seen.domains[key]; up(d) && d.Generation < n.Generation {
+		act.object.Outdated = true
+	}
+	if diffHeld(in, n, &act) || diffMigration(in, n, &act) {
 		return act
 	}
 	if n.Stop {
@@ -327,7 +338,7 @@ func diffNode(in diffInput, n fsm.NodeWork) action {
 func diffStart(in diffInput, n fsm.NodeWork, act action) action {
 	key := nodeKey(n.Reservation, n.Node)
 	d, have := in.seen.domains[key]
-	if up := have && (d.State == hostops.DomainRunning || d.State == hostops.DomainPaused); up && n.Devices != "" {
+	if up(d) && n.Devices != "" {
 		// An older generation has them, and they can only be reset without it.
 		act.what, act.run, act.pool = "end older generation", powerOff(n, 0), stopSteps
 		return act

@@ -40,7 +40,7 @@ func readDisks(files Files, dir string) (iqns []string, err error) {
 func (a *Agent) listDisks(n fsm.NodeWork, s seen) error {
 	var volumes strings.Builder
 	for _, d := range n.Disks() {
-		if !d.Local() {
+		if !d.Local() && d.Shared == 0 {
 			volumes.WriteString(d.Volume + "\n")
 		}
 	}
@@ -52,7 +52,12 @@ func (a *Agent) listDisks(n fsm.NodeWork, s seen) error {
 }
 
 // diskOf returns the volume itself where that is on this host, else its export.
-func diskOf(w fsm.DiskWork, s seen, host string) (hostops.Disk, error) {
+func (a *Agent) diskOf(w fsm.DiskWork, s seen) (hostops.Disk, error) {
+	if w.Shared != 0 && a.cfg.Shared == nil {
+		return hostops.Disk{}, fmt.Errorf("volume %s is in Ceph, and the vcnd.yaml of this host has no section ceph", w.Volume)
+	} else if w.Shared != 0 {
+		return a.cfg.Shared.Disk(w.Volume, w.Shared, w.User, w.Secret), nil
+	}
 	if w.Local() {
 		return hostops.Disk{Path: s.volumes[w.Volume].Path, Base: s.volumes[w.Volume].Base}, nil
 	}
@@ -62,17 +67,17 @@ func diskOf(w fsm.DiskWork, s seen, host string) (hostops.Disk, error) {
 	}
 	return hostops.Disk{ISCSI: &hostops.ISCSIDisk{
 		Portal: portal, IQN: hostops.TargetIQN(w.Volume), LUN: 1,
-		Initiator: hostops.InitiatorIQN(host), User: w.User, Secret: w.Secret,
+		Initiator: hostops.InitiatorIQN(a.cfg.HostID), User: w.User, Secret: w.Secret,
 	}}, nil
 }
 
 // nodeDisks returns a node's own disk and its data volumes.
-func nodeDisks(n fsm.NodeWork, s seen, host string) (own hostops.Disk, data []hostops.DataDisk, err error) {
-	if own, err = diskOf(n.DiskWork, s, host); err != nil {
+func (a *Agent) nodeDisks(n fsm.NodeWork, s seen) (own hostops.Disk, data []hostops.DataDisk, err error) {
+	if own, err = a.diskOf(n.DiskWork, s); err != nil {
 		return own, nil, err
 	}
 	for _, w := range n.Data {
-		d, err := diskOf(w, s, host)
+		d, err := a.diskOf(w, s)
 		if err != nil {
 			return own, nil, err
 		}
@@ -164,7 +169,7 @@ func diffDisks(in diffInput) []action {
 	for _, n := range in.assign.Nodes {
 		assigned[nodeKey(n.Reservation, n.Node)] = true
 		for _, d := range n.Disks() {
-			if !d.Local() {
+			if !d.Local() && d.Shared == 0 {
 				kept[hostops.TargetIQN(d.Volume)] = true
 			}
 		}

@@ -20,7 +20,10 @@ type keptBack struct {
 	Keys    []string // of everything that was here then: see action
 }
 
-func (a *Agent) keptPath() string { return filepath.Join(a.cfg.DataDir, "kept.json") }
+// KeptFile has the keptBack of a host.
+const KeptFile = "kept.json"
+
+func (a *Agent) keptPath() string { return filepath.Join(a.cfg.DataDir, KeptFile) }
 
 func loadKept(files Files, path string) (k keptBack, err error) {
 	b, err := files.Read(path)

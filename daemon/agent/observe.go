@@ -26,6 +26,7 @@ type seen struct {
 	restarts map[string]string             // by nodeKey: fsm.NodeWork.Restarts when it was last started
 	arrivals map[string]string             // by nodeKey: arrivalFile
 	waits    map[string]string             // by nodeKey: what a node that boots waits for, in its own words
+	mirrors  map[string]*mirrorState       // by nodeKey: mirrorFile
 	stock    stock
 }
 
@@ -38,7 +39,7 @@ func observe(ctx context.Context, c Config, nodesDir string) (seen, error) {
 		images: map[string]hostops.Image{}, recipes: map[string]string{}, files: map[string]bool{},
 		attached: map[string]hostops.Attachment{}, disks: map[string][]string{},
 		lives: map[string]*liveState{}, drains: map[string]string{}, notices: map[string]string{},
-		restarts: map[string]string{}, waits: map[string]string{}, arrivals: map[string]string{},
+		restarts: map[string]string{}, waits: map[string]string{}, arrivals: map[string]string{}, mirrors: map[string]*mirrorState{},
 	}
 	domains, err := c.Domains.List(ctx)
 	if err != nil {
@@ -120,14 +121,15 @@ func (s *seen) store(ctx context.Context, c Config) error {
 // nodeDir reads what a node's files say of it.
 func (s *seen) nodeDir(files Files, key, dir string) error {
 	s.files[key] = true
-	var err1, err2, err3, err4, err5, err6 error
+	var err1, err2, err3, err4, err5, err6, err7 error
 	s.disks[key], err1 = readDisks(files, dir)
 	s.lives[key], err2 = readLive(files, dir)
 	s.drains[key], err3 = readWord(files, dir, drainFile)
 	s.notices[key], err4 = readWord(files, dir, noticesFile)
 	s.restarts[key], err5 = readWord(files, dir, restartsFile)
 	s.arrivals[key], err6 = readWord(files, dir, arrivalFile)
-	return errors.Join(err1, err2, err3, err4, err5, err6)
+	s.mirrors[key], err7 = readMirror(files, dir)
+	return errors.Join(err1, err2, err3, err4, err5, err6, err7)
 }
 
 // nodeKey names a node on a host.

@@ -50,7 +50,7 @@ func updateNode(n fsm.NodeWork, c fsm.ClusterWork, s seen, have liveState, sum s
 	return func(ctx context.Context, a *Agent, progress func(string)) error {
 		failed := a.plugDisks(ctx, n, s)
 		if sizes := sizesSum(n, c); sizes != have.Sizes {
-			if failed = errors.Join(failed, a.growDisks(ctx, n, c)); failed == nil {
+			if failed = errors.Join(failed, a.growDisks(ctx, n, c, s)); failed == nil {
 				have.Sizes = sizes
 			}
 		}
@@ -83,7 +83,7 @@ func (a *Agent) plugDisks(ctx context.Context, n fsm.NodeWork, s seen) (failed e
 	}
 	come, _ := diskChanges(n, s)
 	for _, w := range come {
-		d, err := diskOf(w, s, a.cfg.HostID)
+		d, err := a.diskOf(w, s)
 		if err == nil && d.ISCSI != nil && a.cfg.Initiators != nil {
 			d.Path, err = a.cfg.Initiators.Attach(ctx, *d.ISCSI)
 			d.ISCSI = nil
@@ -98,22 +98,22 @@ func (a *Agent) plugDisks(ctx context.Context, n fsm.NodeWork, s seen) (failed e
 	return failed
 }
 
-func (a *Agent) growDisks(ctx context.Context, n fsm.NodeWork, c fsm.ClusterWork) (failed error) {
+func (a *Agent) growDisks(ctx context.Context, n fsm.NodeWork, c fsm.ClusterWork, s seen) (failed error) {
 	for _, m := range c.Mounts {
 		i := slices.IndexFunc(n.Data, func(d fsm.DiskWork) bool { return d.Volume == m.Volume })
 		if i < 0 || m.SizeBytes == 0 {
 			continue
 		}
-		if err := a.growDisk(ctx, n, n.Data[i], m.SizeBytes); err != nil {
+		if err := a.growDisk(ctx, n, n.Data[i], m.SizeBytes, s); err != nil {
 			failed = errors.Join(failed, fmt.Errorf("grow volume %s: %w", m.Name, err))
 		}
 	}
 	return failed
 }
 
-func (a *Agent) growDisk(ctx context.Context, n fsm.NodeWork, w fsm.DiskWork, sizeBytes int64) error {
-	d, err := diskOf(w, seen{}, a.cfg.HostID)
-	if err == nil && d.ISCSI != nil && a.cfg.Initiators != nil {
+func (a *Agent) growDisk(ctx context.Context, n fsm.NodeWork, w fsm.DiskWork, sizeBytes int64, s seen) error {
+	d, err := a.diskOf(w, s)
+	if err == nil && d.ISCSI != nil && s.attached[d.ISCSI.IQN].Path != "" { // a disk that has moved is not attached
 		_, err = a.cfg.Initiators.Attach(ctx, *d.ISCSI) // the kernel reads the size again
 	}
 	// A session in use is busy after its storage host has got another address. That matters only if this disk must grow.

@@ -40,6 +40,14 @@ func (s stateSource) Vouch(context.Context, string, map[string]string) (time.Dur
 	return 0, nil, errors.New("there is no other host")
 }
 
+func (stateSource) Disk(context.Context, string, string, uint64) (io.ReadCloser, error) {
+	return nil, errors.New("there is no other host")
+}
+
+func (stateSource) FlushCopy(context.Context, string, string, uint64) (string, error) {
+	return "", errors.New("there is no other host")
+}
+
 func (s stateSource) Roll(context.Context, string) ([]byte, error) {
 	return nil, errors.New("there is no added roll")
 }

@@ -22,6 +22,9 @@ const (
 	stopSteps               // wait until a node has powered off
 	moveSteps               // copy the memory of a node from another host
 	deviceSteps             // reset and check the devices of a node
+	copySteps               // copy a disk at rest
+	holdSteps               // mirror or freeze the disk of a node; the leader bounds them, and a paused guest must not wait
+	backupSteps             // save a backup
 	poolsEnd
 )
 
@@ -39,7 +42,13 @@ var poolLimits = [poolsEnd]struct {
 	stopSteps:   {32, 5 * time.Minute},
 	moveSteps:   {2, 6 * time.Hour},  // a terabyte takes three hours at 1 Gbit/s
 	deviceSteps: {16, 5 * time.Hour}, // each check has a bound of its own
+	copySteps:   {4, copyTimeMax},
+	holdSteps:   {256, copyTimeMax},
+	backupSteps: {2, copyTimeMax},
 }
+
+// copyTimeMax is enough for the largest volume at 10 MiB a second.
+const copyTimeMax = 30 * 24 * time.Hour
 
 // errLater ends a step that has to wait for other hosts. Its pause grows no more after laterTriesMax.
 var errLater = errors.New("later")

@@ -48,6 +48,9 @@ func (in diffInput) promised(volume string) time.Time {
 	if last := in.vouched[volume]; last.After(at) {
 		at = last
 	}
+	if in.bars.at.After(at) {
+		at = in.bars.at
+	}
 	return at.Add(vouchLasts + vouchMargin)
 }
 
@@ -58,12 +61,13 @@ func (a *Agent) askStorage(ctx context.Context) bool {
 	nodes := slices.DeleteFunc(slices.Clone(a.assign.Nodes), func(n fsm.NodeWork) bool { return !restartable(n) })
 	a.mu.Unlock()
 	ask := map[string]map[string]string{} // by storage host
+	shared := map[string]bool{}
 	for _, n := range nodes {
 		for _, d := range n.Disks() {
 			if ask[d.Storage] == nil {
 				ask[d.Storage] = map[string]string{}
 			}
-			ask[d.Storage][d.Volume] = d.User
+			ask[d.Storage][d.Volume], shared[d.Storage] = d.User, d.Shared != 0
 		}
 	}
 	delete(ask, "") // a leader of an earlier version does not say which host it is
@@ -75,7 +79,7 @@ func (a *Agent) askStorage(ctx context.Context) bool {
 	var wg sync.WaitGroup
 	for _, host := range slices.Sorted(maps.Keys(ask)) {
 		wg.Go(func() {
-			lasts, list, err := a.cfg.Source.Vouch(ctx, host, ask[host])
+			lasts, list, err := a.vouch(ctx, host, ask[host], shared[host])
 			if err != nil {
 				return // its disks are away, too
 			}

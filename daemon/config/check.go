@@ -66,6 +66,7 @@ func (c *Config) check() error {
 	c.checkDNS(bad)
 	c.checkInstall(bad)
 	c.checkStorage(bad)
+	c.checkCopies(bad)
 	c.checkNotify(bad)
 	c.checkPages(bad)
 	c.Pages.Site.check(bad)

@@ -49,6 +49,8 @@ type Config struct {
 	Internal Listener `json:"internal,omitempty,omitzero"` // Raft and the API between hosts
 	Gossip   Listener `json:"gossip,omitempty,omitzero"`   // gossip between hosts
 	Storage  Storage  `json:"storage,omitempty,omitzero"`  // volumes; hosts of class storage only
+	Ceph     Ceph     `json:"ceph,omitempty,omitzero"`     // a [pool of Ceph](storage.md#ceph) for disks; the same on every host
+	Backup   Backup   `json:"backup,omitempty,omitzero"`   // the [repository of backups](storage.md#backups); the same on every host
 	Network  Network  `json:"network,omitempty,omitzero"`  // networks of clusters
 	Nodes    Nodes    `json:"nodes,omitempty,omitzero"`    // servers that clusters use
 	Images   Images   `json:"images,omitempty,omitzero"`   // where images are kept and built
@@ -87,6 +89,8 @@ type Listener struct {
 
 // Storage is for hosts of class storage.
 type Storage struct {
+	// Class is what specifications ask for to get this host's store, such as fast; default standard.
+	Class string `json:"class,omitempty"`
 	// Driver is file, lvm or auto. Auto is lvm where a volume group is
 	// given, else file; default auto.
 	Driver string `json:"driver,omitempty"`
@@ -257,6 +261,7 @@ func (c *Config) Complete() error {
 	if c.Storage.VolumeGroup != "" {
 		def(&c.Storage.ThinPool, "vcn")
 	}
+	c.Ceph.complete()
 	def(&c.Initiator, "qemu")
 	def(&c.Network.Driver, "auto")
 	if len(c.Nodes.TimeServers) == 0 {

@@ -159,7 +159,7 @@ func compareWithNew(f failer, now, fresh fsm.Reservation, slot api.Slot) {
 
 func TestApplyChangesOrRefusesEachField(t *testing.T) {
 	fixed := []string{"project", "slot.repeat", "slot.except", "each", "os", "image", "userData", "keepAddress", "minWorkers", "scratch.over",
-		"workers.devices", "workers.needs", "workers.dedicated"}
+		"workers.devices", "workers.needs", "workers.dedicated", "storage", "homeStorage"}
 	for _, name := range specFieldNames {
 		t.Run(name, func(t *testing.T) {
 			taken := false

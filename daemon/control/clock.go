@@ -76,7 +76,7 @@ func (c *clock) confirm(v *fsm.View, wall time.Time) error {
 		return nil
 	}
 	others := 0
-	for _, h := range v.Hosts() {
+	for _, h := range v.Machines() {
 		if h.Status != fsm.HostLeft {
 			others++
 		}

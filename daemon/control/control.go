@@ -93,7 +93,9 @@ type Config struct {
 	// Lead, if not zero, is the lead time of every reservation, whatever was measured. It is for
 	// callers that drive time themselves and start no guests.
 	Lead time.Duration
-	Log  *slog.Logger
+	// Backups lists those of a project, or all. It is nil without a repository.
+	Backups func(ctx context.Context, project string) ([]api.Backup, error)
+	Log     *slog.Logger
 }
 
 // Control does what only the leader may do. Many goroutines may use it.

@@ -15,6 +15,8 @@
 //	   rehost       nodes of lost hosts               ──▶ NodesMove
 //	   maintenance  a maintenance is near or over     ──▶ HostDrain, HostCordon
 //	   drain        nodes that may leave their hosts  ──▶ NodesMove
+//	   disks        disks on hosts that are drained   ──▶ DiskMove
+//	   schedules    snapshots and backups are due     ──▶ VolumeCreate, VolumeBackup, VolumeDelete
 //	   builds       builders that are stuck or dead   ──▶ ImageAssign, ReservationFail
 //	   ageing       images that are old or unused     ──▶ ImageWant, ImageRetire
 //	   accounts     roles and profiles of members     ──▶ AccountsFollow

@@ -15,12 +15,12 @@ import (
 // drainEvery is the pause between two looks at hosts that are drained.
 const drainEvery = time.Second
 
-// Drain has the nodes of a host start on other hosts.
+// Drain has the nodes and disks of a host move to other hosts.
 func (c *Control) Drain(ctx context.Context, who caller.Caller, host string, req api.DrainRequest) error {
 	if errs := req.Validate(); len(errs) > 0 {
 		return api.Invalid("", errs)
 	}
-	_, err := c.apply(ctx, fsm.HostDrain{Host: host, Reason: req.Reason, By: who.Name})
+	_, err := c.apply(ctx, fsm.HostDrain{Host: host, Reason: req.Reason, Rate: int64(req.Rate), By: who.Name})
 	return problem(err)
 }
 

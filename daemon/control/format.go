@@ -22,7 +22,7 @@ func behind(v *fsm.View, members []Member, format byte) (hosts []fsm.Host, all b
 		reads[m.HostID] = max(m.Reads, fsm.FormatUnsaid)
 		heard[m.HostID] = m.Status == fsm.HostAlive
 	}
-	for _, h := range v.Hosts() {
+	for _, h := range v.Machines() {
 		// The state calls a host dead some seconds after gossip. So a restart lets nobody get ahead.
 		n := max(reads[h.ID], fsm.FormatUnsaid)
 		back := h.Status == fsm.HostDead && heard[h.ID] // the state says so in a second

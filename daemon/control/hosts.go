@@ -37,6 +37,12 @@ func (c *Control) Uncordon(ctx context.Context, who caller.Caller, host string, 
 	return problem(err)
 }
 
+// SetStoreStatus says whether a shared store can be reached.
+func (c *Control) SetStoreStatus(ctx context.Context, id, status string) error {
+	_, err := c.apply(ctx, fsm.HostStatusSet{Host: id, Status: status})
+	return err
+}
+
 // Loss returns what would be lost if a host was forgotten now. The host may be alive.
 func (c *Control) Loss(host string) (api.HostLoss, error) {
 	v := c.cfg.State.View()

@@ -102,7 +102,7 @@ func (w *hostWatch) round(ctx context.Context, v *fsm.View) (next Next, err erro
 	c := w.c
 	// Patience is a length of time, so a wall clock that jumps must not change it.
 	members := c.cfg.Members.Members()
-	for _, cmd := range w.look(v.Hosts(), members, time.Now()) {
+	for _, cmd := range w.look(v.Machines(), members, time.Now()) {
 		if _, err := c.apply(ctx, cmd); err != nil && ctx.Err() == nil {
 			c.cfg.Log.Warn("set host status", "host", cmd.Host, "status", cmd.Status, "err", err)
 		} else if cmd.Status == fsm.HostAlive {
@@ -118,7 +118,7 @@ func (w *hostWatch) round(ctx context.Context, v *fsm.View) (next Next, err erro
 	c.tellCopies(ctx, w, members)
 	err = c.advanceRotation(ctx, c.cfg.State.View())
 	v = c.cfg.State.View()
-	if m, ok := v.Meta(); !ok || !m.Formed || w.inDoubt(v.Hosts()) || v.Format() < fsm.FormatReads || v.Keyring().Phase != "" {
+	if m, ok := v.Meta(); !ok || !m.Formed || w.inDoubt(v.Machines()) || v.Format() < fsm.FormatReads || v.Keyring().Phase != "" {
 		next.Poll = hostWatchEvery
 	}
 	return next, err

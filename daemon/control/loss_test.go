@@ -38,6 +38,11 @@ func TestDisksOfAHostAreListedBeforeTheyAreLostAndToldAfter(t *testing.T) {
 			t.Fatalf("the host of the data volume has the disks of %q: this test shows too little", disks)
 		}
 
+		for _, other := range r.FSM.View().Hosts() { // so the disks have nowhere to go
+			if other.ID != data.Host {
+				r.Apply(fsm.HostCordon{Host: other.ID, Reason: "full", By: "op"})
+			}
+		}
 		if err := r.Control.Drain(t.Context(), who, data.Host, api.DrainRequest{Reason: "retire"}); err != nil {
 			t.Fatal(err)
 		}

@@ -74,7 +74,7 @@ func (c *Control) moreMayBeLost(v *fsm.View) bool {
 		gossip[m.HostID] = m.Status
 	}
 	doubt, last := false, time.Time{}
-	for _, h := range v.Hosts() {
+	for _, h := range v.Machines() {
 		if h.Status != fsm.HostAlive && h.StatusSince.After(last) {
 			last = h.StatusSince
 		}

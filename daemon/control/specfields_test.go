@@ -73,6 +73,8 @@ var specFields = map[string][]setter{
 	"workers.limits":    values(func(s *api.Spec) *api.NodeLimits { return &s.Workers[0].Limits }, api.NodeLimits{IOPS: 100, NetRate: api.MiB}, api.NodeLimits{IOPS: 200, NetRate: api.GiB}),
 	"frontend.limits":   values(func(s *api.Spec) *api.NodeLimits { return &s.Frontend.Limits }, api.NodeLimits{DiskRate: api.MiB}, api.NodeLimits{DiskRate: api.GiB}),
 	"placement":         values(func(s *api.Spec) *string { return &s.Placement }, "", "spread", "pack"),
+	"storage":           values(func(s *api.Spec) *string { return &s.Storage }, "", "standard"),
+	"homeStorage":       values(func(s *api.Spec) *string { return &s.HomeStorage }, "standard", "fast"),
 	"minWorkers":        values(func(s *api.Spec) *int { return &s.MinWorkers }, 0, 1),
 	"workers.appliance": {leftOut, group(api.WorkerGroup{}), group(api.WorkerGroup{Appliance: "login"}), group(api.WorkerGroup{Boot: "network"})},
 

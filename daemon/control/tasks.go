@@ -23,6 +23,7 @@ func (c *Control) tasks() []*Task {
 	maintenance := &maintenanceTask{c: c}
 	builds := &buildTask{c: c, watched: map[string]*buildWatch{}, missed: map[string]time.Time{}}
 	tell := &tellTask{c: c, seen: c.cfg.State.View().Notified()}
+	schedules := &scheduleTask{c: c, refused: map[[2]string]time.Time{}}
 	links := &linkMailTask{c: c}
 	all := []*Task{
 		{Name: "clockwork", wakes: clock.wakes, round: clock.round, perStep: stepRoundsMax},
@@ -33,6 +34,8 @@ func (c *Control) tasks() []*Task {
 		{Name: "rehost", wakes: onHostsOrWork, round: c.rehost},
 		{Name: "maintenance", wakes: maintenance.wakes, round: maintenance.round},
 		{Name: "drain", wakes: onHostsOrWork, round: c.moveEvicted},
+		{Name: "disks", wakes: onHostsOrWork, round: c.moveDisks},
+		{Name: "schedules", wakes: schedules.wakes, round: schedules.round},
 		{Name: "builds", wakes: onAnyChange, round: builds.round},
 		{Name: "ageing", wakes: onNoChange, round: c.ageImages},
 		{Name: "accounts", wakes: onMembers, round: c.followMembers, perStep: stepRoundsMax},

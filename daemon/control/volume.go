@@ -30,6 +30,11 @@ func (c *Control) CreateVolume(ctx context.Context, who caller.Caller, req api.V
 	}
 	defer done()
 	return commit(c, q, c.volumeOfKey, func() (fsm.DataVolume, error) {
+		if req.Backup != "" {
+			if err := c.findBackup(ctx, who, &req); err != nil {
+				return fsm.DataVolume{}, err
+			}
+		}
 		a := &plan.NewVolume{Request: req, Owner: who.Owner(), By: who.Name, Asked: q.Requested}
 		if _, err := c.carryOut(ctx, a); err != nil {
 			return fsm.DataVolume{}, err
@@ -58,15 +63,32 @@ func noVolume(ref string) error {
 	return refuse(api.CodeNotFound, "there is no data volume "+ref, "vcnctl volume list shows those there are")
 }
 
-// ChangeVolume makes a data volume larger, or gives it another expiry.
+// ChangeVolume makes a data volume larger, or gives it another expiry or other schedules.
 func (c *Control) ChangeVolume(ctx context.Context, who caller.Caller, id string, req api.VolumeChange) error {
 	if errs := req.Validate(); len(errs) > 0 {
 		return api.Invalid("", errs)
 	}
+	if req.Backups != nil && req.Backups.Every != api.ScheduleNever && c.cfg.Backups == nil {
+		return noRepository()
+	}
+	if req.Size != nil || req.For != nil || req.Expires != nil {
+		if err := c.sizeVolume(ctx, who, id, req); err != nil {
+			return err
+		}
+	}
+	if req.Snapshots == nil && req.Backups == nil {
+		return nil
+	}
+	return c.schedule(ctx, who, id, req)
+}
+
+func (c *Control) sizeVolume(ctx context.Context, who caller.Caller, id string, req api.VolumeChange) error {
 	_, err := commit(c, request{}, nil, func() (res fsm.Result, err error) {
 		d, ok := c.cfg.State.View().DataVolume(id)
 		if !ok || d.GoneIndex != 0 {
 			return res, noVolume(id)
+		} else if d.Of != "" {
+			return res, refuse(api.CodeConflict, "the homes of a cluster have its size and its end", "change them with vcnctl change --home or --keep-homes-as")
 		}
 		cmd, err := plan.ChangeVolume(d, req, who.Name, c.now())
 		if err != nil {

@@ -178,9 +178,13 @@ func TestCopyOfADataVolume(t *testing.T) {
 	reserve(t, r, homesOf("class", api.StartAsap))
 	r.Settle()
 	clone.Name = "late"
+	if _, err = r.Control.CreateVolume(t.Context(), who, clone); err != nil {
+		t.Fatalf("to copy what a cluster uses: %v", err)
+	}
+	clone.Name = "later"
 	_, err = r.Control.CreateVolume(t.Context(), who, clone)
-	if p := problem(t, err, api.CodeConflict); !strings.Contains(p.Detail, "cluster class has") {
-		t.Errorf("to copy what a cluster uses is refused with %q", p.Detail)
+	if p := problem(t, err, api.CodeConflict); !strings.Contains(p.Detail, "a snapshot of course is under way") {
+		t.Errorf("a second copy at a time is refused with %q", p.Detail)
 	}
 }
 

@@ -62,7 +62,7 @@ type exam struct {
 
 // Examine returns all that is wrong, the worst first.
 func Examine(s Sight) Report {
-	e := &exam{Sight: s, hosts: slices.DeleteFunc(s.View.Hosts(), func(h fsm.Host) bool { return h.Status == fsm.HostForgotten })}
+	e := &exam{Sight: s, hosts: slices.DeleteFunc(s.View.Machines(), func(h fsm.Host) bool { return h.Status == fsm.HostForgotten })}
 	slices.SortFunc(e.hosts, func(a, b fsm.Host) int { return cmp.Compare(a.Name, b.Name) })
 	e.leader()
 	e.paths()
@@ -70,6 +70,8 @@ func Examine(s Sight) Report {
 		e.host(&e.hosts[i])
 	}
 	e.copies()
+	e.stores()
+	e.backups()
 	e.images()
 	e.objects()
 	e.reservations()

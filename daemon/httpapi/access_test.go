@@ -196,6 +196,11 @@ var calls = map[string][]call{
 	"PATCH /v1/series/{id}":  {{by: owners, path: "/v1/series/{series}", body: `{"extend":"1h"}`, status: 200, foreign: 404}},
 	"DELETE /v1/series/{id}": {{by: owners, path: "/v1/series/{series}", status: 202, foreign: 404}},
 
+	"GET /v1/stores":                   {{by: owners, path: "/v1/stores", status: 200}},
+	"GET /v1/backups":                  {{by: owners, path: "/v1/backups?project={project}", status: 409, foreign: 403}},
+	"POST /v1/volumes/{id}/backup":     {{by: owners, path: "/v1/volumes/{volume}/backup", status: 409, foreign: 404}},
+	"POST /v1/volumes/{id}/move":       {{by: operators, path: "/v1/volumes/{volume}/move", body: `{"to":"nowhere"}`, status: 422}},
+	"DELETE /v1/volumes/{id}/transfer": {{by: owners, path: "/v1/volumes/{volume}/transfer", status: 200, foreign: 404}},
 	"GET /v1/volumes": {
 		{by: owners, path: "/v1/volumes", status: 200, shows: "{volume}"},
 		{by: owners, path: "/v1/volumes?project={project}", status: 200, foreign: 403, shows: "{volume}"},

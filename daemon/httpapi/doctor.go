@@ -76,7 +76,7 @@ func (s *Server) examine(v *fsm.View, stalled bool) doctor.Report {
 	in := doctor.Sight{View: v, Now: v.Clock(), Version: s.cfg.Version, Leader: s.leader(), Leads: s.cfg.Cluster.IsLeader(),
 		Stalled: stalled, ClockFault: s.cfg.Control.Health(), Members: s.examined()}
 	if in.Leads && s.cfg.Silence != nil {
-		for _, h := range v.Hosts() {
+		for _, h := range v.Machines() {
 			m := in.Members[h.ID]
 			m.Silent = s.cfg.Silence(&h)
 			in.Members[h.ID] = m
@@ -157,7 +157,7 @@ func (s *Server) snapshotFindings(ctx context.Context, v *fsm.View) []api.Findin
 			hosts[c.Host] = true
 		}
 	}
-	if want := min(snapshotsMin, len(v.Hosts())); len(hosts) < want {
+	if want := min(snapshotsMin, len(v.Machines())); len(hosts) < want {
 		return append(bad("%d hosts have a copy of the control state that is younger than %s; want %d or more", len(hosts), api.FormatDuration(snapshotAgeMax), want), out...)
 	}
 	return out

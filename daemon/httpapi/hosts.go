@@ -103,6 +103,9 @@ func toHost[T any](ctx context.Context, s *Server, in *hostIn, do func(context.C
 		return nil, err
 	}
 	v := s.cfg.State.View()
+	if now, _ := v.Host(h.ID); now.Shared { // it is no machine, so the list does not have it
+		return &oneOf[api.Host]{at(v.Index()), api.Host{ID: h.ID, Name: h.Name, Classes: h.Classes, Status: now.Status, Cordon: cordonOf(now)}}, nil
+	}
 	for _, now := range s.newShower(v).hosts(s.cfg.Cluster.Members()) {
 		if now.ID == h.ID {
 			return &oneOf[api.Host]{at(v.Index()), now}, nil

@@ -138,6 +138,11 @@ var sentAgain = map[string]string{
 	"GET /v1/key":                                     "always",
 	"GET /v1/courses":                                 "always",
 	"GET /v1/courses/{id}":                            "always",
+	"GET /v1/stores":                                  "always",
+	"GET /v1/backups":                                 "always",
+	"POST /v1/volumes/{id}/backup":                    "always",
+	"POST /v1/volumes/{id}/move":                      "always",
+	"DELETE /v1/volumes/{id}/transfer":                "always",
 	"GET /v1/hosts/{id}/guests":                       "always",
 
 	"POST /v1/reservations/{id}/accounts/{account}/apps/{app}":   "always",

@@ -74,6 +74,11 @@ type Control interface {
 	CreateFeed(ctx context.Context, who caller.Caller, req api.FeedRequest) (api.Feed, error)
 	CreateVolume(ctx context.Context, who caller.Caller, req api.VolumeRequest) (fsm.DataVolume, error)
 	ChangeVolume(ctx context.Context, who caller.Caller, id string, req api.VolumeChange) error
+	MoveVolume(ctx context.Context, who caller.Caller, id string, req api.VolumeMove) error
+	BackUpVolume(ctx context.Context, who caller.Caller, id string) error
+	CancelTransfer(ctx context.Context, who caller.Caller, id string) error
+	Stores() []api.Store
+	Backups(ctx context.Context, who caller.Caller, project string) ([]api.Backup, error)
 	DeleteVolume(ctx context.Context, who caller.Caller, id string) error
 	LinkControl
 	LoginControl

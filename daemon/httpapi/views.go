@@ -23,18 +23,26 @@ type shower struct {
 	names   map[string]string // hosts by id
 	hostKey func(r fsm.Reservation, node string) string
 	apps    func(r fsm.Reservation) []api.RollApp
-	waiting map[string]int // places in the waitlist by id, once one was asked for
-	reader  *caller.Caller // set on routes that viewers may call
-	brief   bool           // see BriefIn
+	stores  map[string]storeFacts // by host ID
+	waiting map[string]int        // places in the waitlist by id, once one was asked for
+	reader  *caller.Caller        // set on routes that viewers may call
+	brief   bool                  // see BriefIn
+}
+
+type storeFacts struct {
+	class  string
+	copies int
 }
 
 func (srv *Server) newShower(v *fsm.View) *shower {
-	s := &shower{v: v, names: map[string]string{}, hostKey: srv.cfg.Control.HostKey, apps: srv.cfg.Control.Apps}
+	s := &shower{v: v, names: map[string]string{}, stores: map[string]storeFacts{}, hostKey: srv.cfg.Control.HostKey, apps: srv.cfg.Control.Apps}
 	for _, h := range v.Forgotten() {
 		s.names[h.ID] = h.Name
 	}
 	for _, h := range v.Hosts() {
-		s.names[h.ID] = h.Name
+		if s.names[h.ID] = h.Name; h.Status != fsm.HostForgotten {
+			s.stores[h.ID] = storeFacts{h.Class(), h.DiskCopies()}
+		}
 	}
 	return s
 }
@@ -53,7 +61,7 @@ func (s *shower) reservation(r fsm.Reservation) api.Reservation {
 		Conditions: r.Conditions, Start: r.Start, End: r.End, Provision: r.Provision, Created: r.Created,
 		Zone: r.Zone, Lead: api.FormatDuration(r.Lead), Held: r.Bound && r.Live(), Series: r.Series, ParkedUntil: timeOrNil(r.ParkedUntil),
 		ReadyAt: timeOrNil(r.ReadyAt), VLAN: r.VLAN, Subnet: r.Subnet, Phases: r.Phases,
-		Rolls: orEmpty(r.Rolls), Spec: r.Spec, Removed: r.Removed(), Nodes: make([]api.Node, 0, len(r.Nodes)),
+		Rolls: orEmpty(r.Rolls), Spec: r.Spec, Removed: r.Removed(), Data: s.data(&r), Nodes: make([]api.Node, 0, len(r.Nodes)),
 	}
 	if d, ok := s.v.HomeDisk(&r); ok {
 		out.HomeDisk = api.Quantity(d.SizeBytes)
@@ -78,7 +86,7 @@ func (s *shower) reservation(r fsm.Reservation) api.Reservation {
 			CPUs: n.CPUs, Memory: api.Quantity(n.MemoryBytes), Disk: api.Quantity(n.DiskBytes), MemoryBytes: n.MemoryBytes, DiskBytes: n.DiskBytes,
 			Generation: n.Generation, State: state, Stopped: stopped, Renewing: n.Renews() || n.Queued != nil, Since: n.Since, Message: n.Message,
 			Config: config, ConfigMessage: why, DiskWarning: n.Full, Outdated: outdated[n.Name], NotRenewed: n.Unrenewed,
-			Devices: n.Devices, Dedicated: n.Dedicated, Limits: n.Limits,
+			Devices: n.Devices, Dedicated: n.Dedicated, Limits: n.Limits, Copies: s.copies(n.Location()),
 		})
 		if n.Role == api.RoleFrontend && n.PublicIP != "" {
 			out.Frontend = &api.Frontend{Address: n.PublicIP, HostKey: s.hostKey(r, n.Name), Former: r.FormerAddress}
@@ -185,7 +193,7 @@ func (s *shower) hosts(members []Member) []api.Host {
 		sight[m.HostID] = m
 	}
 	out := []api.Host{}
-	for _, h := range s.v.Hosts() {
+	for _, h := range s.v.Machines() {
 		if h.Status == fsm.HostForgotten {
 			continue
 		}

@@ -17,13 +17,14 @@ func (s *Server) registerVolumes() {
 	add(s, operation("listVolumes", http.MethodGet, api.PathVolumes, "The data volumes there are",
 		"A project's token sees its own project's.", 200, caller.Read), s.listVolumes)
 	addBody[api.VolumeRequest](s, repeats(withKey, operation("createVolume", http.MethodPost, api.PathVolumes, "Make a data volume",
-		"It outlives the clusters that use it. A specification names it in volumes. It is blank, or a copy of the one in from. "+
+		"It outlives the clusters that use it. A specification names it in volumes. It is blank, a copy of the one in from, or a backup that is restored. "+
 			"With an Idempotency-Key, repeating the same request answers with the same volume.", 201, caller.CreateVolume)), s.createVolume)
-	add(s, operation("getVolume", http.MethodGet, one, "One data volume, by id or name", "", 200, caller.Read, byName...), s.getVolume)
-	addBody[api.VolumeChange](s, repeats(always, operation("changeVolume", http.MethodPatch, one, "Make a data volume larger, or keep it longer",
+	add(s, operation("getVolume", http.MethodGet, one, "One data volume, by id or name", "Here and in the routes that copy or change it, CLUSTER.homes names the homes of a cluster.", 200, caller.Read, byName...), s.getVolume)
+	addBody[api.VolumeChange](s, repeats(always, operation("changeVolume", http.MethodPatch, one, "Make a data volume larger, keep it longer, or set its schedules",
 		"A cluster that has it now gets the new size within seconds, unless the answer says needsRestart.", 200, caller.ChangeVolume, http.StatusNotFound)), s.changeVolume)
 	add(s, repeats(always, operation("deleteVolume", http.MethodDelete, one, "Delete a data volume with all that is on it",
 		"409: a reservation names it. Repeating it changes nothing.", 202, caller.DeleteVolume, byName...)), s.deleteVolume)
+	s.registerStorage()
 }
 
 type listVolumesIn struct {
@@ -76,7 +77,7 @@ func (s *Server) shownVolume(d fsm.DataVolume) *oneOf[api.Volume] {
 
 func (s *Server) getVolume(ctx context.Context, in *FindIn) (*oneOf[api.Volume], error) {
 	v := s.cfg.State.View()
-	d, err := ownedVolumes.find(v, callerOf(ctx), *in)
+	d, err := findVolume(v, callerOf(ctx), *in)
 	if err != nil {
 		return nil, err
 	}
@@ -95,15 +96,9 @@ func (s *Server) changeVolume(ctx context.Context, in *changeVolumeIn) (*oneOf[a
 	if err := api.ReadStrict(bytes.NewReader(in.RawBody), BodyBytesMax, &req); err != nil {
 		return nil, err
 	}
-	who := callerOf(ctx)
-	d, err := ownedVolumes.find(s.cfg.State.View(), who, in.FindIn)
-	if err != nil {
-		return nil, err
-	}
-	if err := s.cfg.Control.ChangeVolume(ctx, who, d.ID, req); err != nil {
-		return nil, err
-	}
-	return s.shownVolume(d), nil
+	return s.toVolume(ctx, in.FindIn, func(ctx context.Context, who caller.Caller, id string) error {
+		return s.cfg.Control.ChangeVolume(ctx, who, id, req)
+	})
 }
 
 func (s *Server) deleteVolume(ctx context.Context, in *FindIn) (*oneOf[api.Volume], error) {
@@ -120,8 +115,13 @@ func (s *Server) deleteVolume(ctx context.Context, in *FindIn) (*oneOf[api.Volum
 
 // volume shows a data volume with the reservations that name it.
 func (s *shower) volume(d fsm.DataVolume) api.Volume {
-	out := api.Volume{ID: d.ID, Name: d.Name, Project: d.Project, Owner: d.Owner, Size: api.Quantity(d.SizeBytes), SizeBytes: d.SizeBytes,
-		Host: s.host(d.Location().Server()), State: api.VolumeFree, Uses: []api.VolumeUse{}, Created: d.Created, Expires: timeOrNil(d.Expires)}
+	out := api.Volume{ID: d.ID, Name: s.v.DataName(&d), Project: d.Project, Owner: d.Owner, Size: api.Quantity(d.SizeBytes), SizeBytes: d.SizeBytes,
+		Host: s.host(d.Location().Server()), State: api.VolumeFree, Uses: []api.VolumeUse{}, Created: d.Created, Expires: timeOrNil(d.Expires),
+		Storage: s.stores[d.Location().Server()].class, Safety: s.safety(&d), SavedAs: d.SavedAs, Snapshots: showSchedule(d.Snapshots), Backups: showSchedule(d.Backups)}
+	if x, ok := s.v.TransferOf(&d); ok && (x.Active() || x.Failed != "") {
+		out.Transfer = s.v.ShowTransfer(&x)
+		out.Message = out.Transfer.Text()
+	}
 	for _, r := range s.v.DataUsers(d) {
 		out.Uses = append(out.Uses, api.VolumeUse{ID: r.ID, Name: r.Name, State: r.State, Start: r.Start, End: r.End})
 	}
@@ -138,7 +138,9 @@ func (s *shower) volume(d fsm.DataVolume) api.Volume {
 		out.State, out.Lost, out.Message = api.VolumeUnavailable, true, "it is lost: "+lost
 	case down:
 		out.State, out.Message = api.VolumeUnavailable, "host "+h.Name+" is "+h.Status
-	case !d.Made && d.Reservation == "":
+	case d.Filling && out.Transfer != nil && out.Transfer.Failed:
+		out.State = api.VolumeUnavailable
+	case d.Filling || !d.Made && d.Reservation == "":
 		out.State = api.VolumeCreating
 	}
 	if reported && o.Message != "" && out.Message == "" {

@@ -21,6 +21,7 @@ import (
 	"vcn/hostops/libvirt"
 	"vcn/hostops/netlink"
 	"vcn/hostops/openiscsi"
+	"vcn/hostops/rbd"
 )
 
 // Machine holds the drivers with which this host does its work.
@@ -33,6 +34,8 @@ type Machine struct {
 	Images     *images.Store
 	Archive    images.Archives
 	Devices    hostops.Devices // nil without pools
+	Ceph       *rbd.Client     // nil without a pool
+	Backups    hostops.Backups // nil without a repository
 	// Changed gets a value when Record has news that cannot wait.
 	Changed chan struct{}
 
@@ -78,7 +81,7 @@ func Open(ctx context.Context, c config.Config, id identity.Identity, version st
 		return nil, errors.Join(err, m.Domains.Close())
 	}
 	m.describe(c, id, driver, version)
-	if err := m.openHardware(ctx, c, log); err != nil {
+	if err := errors.Join(m.openServices(c), m.openHardware(ctx, c, log)); err != nil {
 		return nil, errors.Join(err, m.Domains.Close())
 	}
 	m.record.System, m.record.NoBuilds = system, noBuilds(ctx, m.Images.CheckBuilds, log)
@@ -144,6 +147,7 @@ func (m *Machine) describe(c config.Config, id identity.Identity, network, versi
 	}
 	if m.Targets != nil {
 		m.record.Storage, m.record.VolumeDriver = c.Storage.Portal, c.VolumeDriver()
+		m.record.StorageClass, m.record.SharesBlocks = c.Storage.Class, m.Volumes.SharesBlocks()
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"log/slog"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"sync"
@@ -17,6 +18,8 @@ import (
 	"vcn/daemon/identity"
 	"vcn/hostops"
 	"vcn/hostops/iscsi/targetd"
+	"vcn/hostops/rbd"
+	"vcn/hostops/restic"
 	"vcn/hostops/volume"
 	"vcn/internal/durable"
 )
@@ -61,6 +64,29 @@ func openStore(ctx context.Context, c config.Config, id identity.Identity, targe
 		return nil, fmt.Errorf("remember volume store: %w", err)
 	}
 	return vols, nil
+}
+
+// openServices prepares what the site runs for disks: Ceph, and the repository of backups. It asks neither.
+func (m *Machine) openServices(c config.Config) error {
+	needs := func(program, pack, section string) error {
+		if _, err := exec.LookPath(program); err != nil {
+			return fmt.Errorf("the section %s needs the program %s: apt install %s", section, program, pack)
+		}
+		return nil
+	}
+	if b := c.Backup; b.Repository != "" {
+		if err := needs("restic", "restic", "backup"); err != nil {
+			return err
+		}
+		m.Backups = restic.Repository{Location: b.Repository, PasswordFile: b.PasswordFile, EnvironmentFile: b.EnvironmentFile, CacheDir: filepath.Join(c.DataDir, "restic")}
+	}
+	if len(c.Ceph.Monitors) == 0 {
+		return nil
+	}
+	m.Ceph = &rbd.Client{Monitors: c.Ceph.Addresses(), Pool: c.Ceph.Pool, User: c.Ceph.User, Keyring: c.Ceph.Keyring}
+	addr, err := m.Ceph.Addr()
+	m.record.StoreAddr = addr.String()
+	return errors.Join(err, needs("rbd", "ceph-common", "ceph"))
 }
 
 // roomEvery is how often the store is asked for its room: with LVM that takes

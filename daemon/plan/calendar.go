@@ -108,6 +108,9 @@ func (k *calendarOwners) of(owner string) api.CalendarSpan {
 			s.Name, s.Project = d.Name, d.Project
 		}
 	}
+	if _, ok := k.v.Transfer(owner); ok {
+		s.Kind = "parked"
+	}
 	k.known[owner] = s
 	return s
 }

@@ -202,7 +202,7 @@ func (w *changePlan) addJoining(leaving map[string]bool) {
 			}
 			taken[name] = true
 			staying[g.Name]++
-			n := fsm.WorkerOf(g, name)
+			n := fsm.WorkerOf(g, w.r.Spec.Storage, name)
 			n.SetOverhead()
 			w.joining = append(w.joining, n)
 		}

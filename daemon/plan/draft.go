@@ -75,8 +75,10 @@ func (r *round) newDraft(spec api.Spec, owner string) (*draft, error) {
 	if err := r.checkScratch(spec); err != nil {
 		return nil, err
 	}
-	spec = withSiteLimits(r.state.View(), spec)
-	var err error
+	spec, err := withStorage(r.state.View(), withSiteLimits(r.state.View(), spec))
+	if err != nil {
+		return nil, err
+	}
 	if spec.Users, err = withMembers(r.state.View(), spec, owner); err != nil {
 		return nil, err
 	}
@@ -195,7 +197,7 @@ func nodeRequests(nodes []fsm.Node, pinned bool) []placement.NodeRequest {
 // nodeRequest returns what one node needs, on any host.
 func nodeRequest(n *fsm.Node) placement.NodeRequest {
 	q := placement.NodeRequest{Name: n.Name, Frontend: n.Role == api.RoleFrontend, Apart: n.Appliance == api.DataAppliance, Local: n.LocalDisk,
-		Needs: n.Needs(), Disk: n.DiskNeeds().Plus(n.DiskRates()), Overhead: n.Overhead(), Kinds: n.Kinds()}
+		Needs: n.Needs(), Disk: n.DiskNeeds().Plus(n.DiskRates()), Overhead: n.Overhead(), Kinds: n.Kinds(), DiskClass: n.DiskClass}
 	if q.Local {
 		q.Needs, q.Disk = q.Needs.Plus(q.Disk), fsm.Amounts{}
 	}

@@ -21,22 +21,24 @@ const (
 
 // DrainOf returns what is on a host, and what a drain does to it.
 func (p *Planner) DrainOf(h fsm.Host, now time.Time) api.Drain {
-	v := p.state.View()
+	v, inv := p.snapshot()
+	out := api.Drain{Host: h.Name, State: api.DrainNone, Nodes: []api.DrainNode{}, Disks: disksOn(v, inv, &h, now)}
 	var stays map[nodeRef]string
 	if h.Drained.IsZero() {
-		v, stays = p.withoutRoom(h.ID, now)
+		stays = p.withoutRoom(h.ID, out.Disks, now)
 	}
-	out := api.Drain{Host: h.Name, State: api.DrainNone, Nodes: []api.DrainNode{}, Disks: disksOn(v, h.ID)}
 	switch {
 	case h.Drained.IsZero():
 	case len(out.Disks) > 0:
-		out.State, out.Blocked = api.DrainRunning, true
+		out.State, out.Blocked = api.DrainRunning, !slices.ContainsFunc(out.Disks, func(d api.DrainDisks) bool { return d.Moves })
 	default:
 		out.State = api.DrainDone
 	}
 	for r, n := range nodesOn(v, h.ID) {
-		d := api.DrainNode{Cluster: refOf(r), Node: n.Name, Why: cmp.Or(v.EvictRefused(r, n), stays[nodeRef{r.ID, n.Name}])}
-		if d.Moves = d.Why == "" && (h.Drained.IsZero() || n.Evict); d.Moves {
+		d := api.DrainNode{Cluster: refOf(r), Node: n.Name, Why: cmp.Or(stays[nodeRef{r.ID, n.Name}], v.EvictRefused(r, n))}
+		if stays[nodeRef{r.ID, n.Name}] == "" && followsDisks(v, out.Disks, r, n) {
+			d.Moves, d.Live, d.Why = true, v.MovesLive(n), "its disks move first"
+		} else if d.Moves = d.Why == "" && (h.Drained.IsZero() || n.Evict); d.Moves {
 			d.Why = n.Message
 			d.Seconds = bootSeconds(r)
 			if d.Live = v.MovesLive(n); d.Live {
@@ -61,12 +63,24 @@ func (p *Planner) DrainOf(h fsm.Host, now time.Time) api.Drain {
 	return out
 }
 
+// followsDisks reports whether a node can leave its host once the disks there have moved.
+func followsDisks(v *fsm.View, disks []api.DrainDisks, r *fsm.Reservation, n *fsm.Node) bool {
+	return v.EvictRefused(r, n) != "" && v.EvictRefusedAfterDisks(n) == "" && disksLeave(disks, r)
+}
+
+// disksLeave reports whether all that a reservation has among the disks of a host can move.
+func disksLeave(disks []api.DrainDisks, r *fsm.Reservation) bool {
+	return !slices.ContainsFunc(disks, func(d api.DrainDisks) bool {
+		named := slices.ContainsFunc(r.Mounts(), func(m api.VolumeMount) bool { return m.Name == d.Name })
+		return d.Stays != "" && d.Project == r.Project && (len(d.Nodes) > 0 && d.Name == r.Name || len(d.Nodes) == 0 && named)
+	})
+}
+
 // nodeRef names a node of a reservation.
 type nodeRef struct{ reservation, node string }
 
-// withoutRoom places the nodes of a host elsewhere, as a drain would. It returns the state that it looked at, and
-// why each node that finds no room stays.
-func (p *Planner) withoutRoom(host string, now time.Time) (*fsm.View, map[nodeRef]string) {
+// withoutRoom places the nodes of a host elsewhere, as a drain would. It returns why each node that finds no room stays.
+func (p *Planner) withoutRoom(host string, disks []api.DrainDisks, now time.Time) map[nodeRef]string {
 	v, inv := p.snapshot()
 	meta, _ := v.Meta()
 	hosts := append(placeHosts(v), poolHost(meta.Pools))
@@ -81,7 +95,7 @@ func (p *Planner) withoutRoom(host string, now time.Time) (*fsm.View, map[nodeRe
 		if len(moves) == 0 || moves[len(moves)-1].r.ID != r.ID {
 			moves = append(moves, &moving{r: r, now: now, stays: map[string]string{}})
 		}
-		if m := moves[len(moves)-1]; v.EvictRefused(r, n) == "" {
+		if m := moves[len(moves)-1]; v.EvictRefused(r, n) == "" || followsDisks(v, disks, r, n) {
 			m.nodes = append(m.nodes, n.Name)
 		}
 	}
@@ -98,32 +112,7 @@ func (p *Planner) withoutRoom(host string, now time.Time) (*fsm.View, map[nodeRe
 			stays[nodeRef{m.r.ID, node}] = why
 		}
 	}
-	return v, stays
-}
-
-// disksOn returns the disks and data volumes that a drain leaves on a host.
-func disksOn(v *fsm.View, host string) (out []api.DrainDisks) {
-	for _, owner := range v.OwnersOn(host) {
-		var d api.DrainDisks
-		if data, ok := v.DataVolume(owner); ok && data.GoneIndex == 0 {
-			d = api.DrainDisks{Project: data.Project, Name: data.Name, SizeBytes: data.SizeBytes}
-			if !data.Expires.IsZero() {
-				d.Until = new(data.Until.Add(-fsm.Turnaround))
-			}
-		} else if r, ok := v.Reservation(owner); ok {
-			d = api.DrainDisks{Project: r.Project, Name: r.Name, State: r.State, Until: new(r.DisksUntil())}
-			for _, n := range r.DisksOn(host) {
-				d.Nodes, d.SizeBytes = append(d.Nodes, n.Name), d.SizeBytes+n.DiskBytes+n.HomeBytes
-			}
-		}
-		if d.Size = api.Quantity(d.SizeBytes); d.Size > 0 {
-			out = append(out, d)
-		}
-	}
-	slices.SortFunc(out, func(a, b api.DrainDisks) int {
-		return cmp.Or(cmp.Compare(a.Project, b.Project), cmp.Compare(a.Name, b.Name))
-	})
-	return out
+	return stays
 }
 
 // bootSeconds returns how long the nodes of a cluster took from their start until all were ready; 0 if

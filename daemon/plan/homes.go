@@ -65,7 +65,7 @@ func homesRoom(v *fsm.View, inv *placement.Inventory, beside []calendar.Booking,
 	}
 	inv = inv.Clone()
 	inv.Add(beside...)
-	_, err := roomiest(v, inv, calendar.Booking{From: from, Until: until, Amounts: fsm.DiskNeeds(size)}, host)
+	_, err := roomiest(v, inv, calendar.Booking{From: from, Until: until, Amounts: fsm.DiskNeeds(size)}, storeFilter{host: host})
 	if no, ok := err.(*Refusal); ok {
 		no.Detail, no.Next = "there is no room for "+api.Quantity(size).Short()+" of homes", "ask for smaller homes (--home)"
 		if until.Equal(fsm.Forever) {

@@ -18,7 +18,7 @@ func placeHosts(v *fsm.View) []placement.Host {
 	common := commonNetwork(v)
 	for _, h := range v.Hosts() {
 		out = append(out, placement.Host{
-			ID: h.ID, Name: h.Name, FailureDomain: h.FailureDomain,
+			ID: h.ID, Name: h.Name, FailureDomain: h.FailureDomain, DiskClass: h.Class(),
 			Gateway:  slices.Contains(h.Classes, api.ClassGateway),
 			Compute:  slices.Contains(h.Classes, api.ClassCompute),
 			Storage:  slices.Contains(h.Classes, api.ClassStorage),

@@ -112,7 +112,7 @@ func BuildLoad(v *fsm.View) map[string]int {
 // the host with the fewest builds, then the first by id. A host that cannot build is chosen only
 // if none can: its build then fails with the reason.
 func ChooseBuilder(v *fsm.View, load map[string]int, not string, avoid ...string) string {
-	best, bestScore, hosts := "", 0, v.Hosts()
+	best, bestScore, hosts := "", 0, v.Machines()
 	someCan := slices.ContainsFunc(hosts, func(h fsm.Host) bool { return h.NoBuilds == "" && unusable(h) == "" })
 	for _, h := range hosts {
 		if unusable(h) != "" || someCan && h.NoBuilds != "" || h.ID == not || slices.Contains(avoid, h.ID) {

@@ -50,15 +50,18 @@ func (p *Planner) Maintenance(host fsm.Host, start, end, now time.Time) (moves, 
 // copiesExpected is how often a node's memory is expected to cross the network: it changes while it is copied.
 const copiesExpected = 2
 
-// CopyTime estimates how long the nodes of a host take to migrate. They share the host's network.
+// CopyTime estimates how long the nodes and disks of a host take to leave. They share the host's network.
 func CopyTime(v *fsm.View, host string) time.Duration {
-	var bytes int64
+	var bytes, disks int64
+	if h, ok := v.Host(host); ok && v.ChangesDisks() && slices.Contains(h.Classes, api.ClassStorage) {
+		disks = v.Used(host)[calendar.Storage]
+	}
 	for r, n := range nodesOn(v, host) {
 		if v.EvictRefused(r, n) == "" && v.MovesLive(n) {
 			bytes += n.Guest()[calendar.Memory]
 		}
 	}
-	return time.Duration(copiesExpected*bytes/copyBytesPerSecond) * time.Second
+	return time.Duration((copiesExpected*bytes+disks)/copyBytesPerSecond) * time.Second
 }
 
 func refOf(r *fsm.Reservation) string { return r.Project + "/" + r.Name }
@@ -76,7 +79,7 @@ func closedFor(v *fsm.View, r *fsm.Reservation) []calendar.Booking {
 }
 
 // avoidMaintenance returns a plan for a new slot that has no disk on a host under maintenance in that
-// slot. Disks do not move once they exist, so the cluster would stand still. If other hosts have no room,
+// slot. The disks would have to move then. If other hosts have no room,
 // it returns the plan that was found.
 func avoidMaintenance(v *fsm.View, inv *placement.Inventory, d *draft, s slotTimes, found placement.Plan) placement.Plan {
 	slot := &fsm.Reservation{Provision: s.provision, End: s.end, Grace: s.grace}

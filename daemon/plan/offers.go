@@ -170,7 +170,7 @@ func (a *offerSearch) variant(change func(*api.Spec)) *draft {
 	all, groups := a.wants[1:], d.spec.Workers
 	for _, had := range a.d.spec.Workers {
 		if len(groups) > 0 && groups[0].Name == had.Name {
-			like := fsm.WorkerOf(groups[0], "")
+			like := fsm.WorkerOf(groups[0], "", "")
 			like.SetOverhead()
 			sized := nodeRequest(&like)
 			for i := range groups[0].Count { // the first ones keep their names

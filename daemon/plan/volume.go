@@ -6,7 +6,6 @@ import (
 	"encoding/base32"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -22,7 +21,9 @@ type NewVolume struct {
 	Owner   string            // id of the caller's token
 	By      string
 	Asked   fsm.Requested
-	ID      string
+	// Scheduled says that the schedule of the volume in From asks.
+	Scheduled bool
+	ID        string
 }
 
 func (a *NewVolume) propose(r *round) (*Proposal, error) {
@@ -55,7 +56,12 @@ func (a *NewVolume) propose(r *round) (*Proposal, error) {
 	if err := quotaOf(v, q.Project, a.Owner, "", "", r.now).check(disksDemand(b.Amounts, r.now, cmp.Or(expires, fsm.Forever))); err != nil {
 		return nil, noFit(err)
 	}
-	if b.Host, err = roomiest(v, r.inv.follow(v), b, from.Location().Server()); err != nil {
+	if err = checkClass(v, "storage", q.Storage); err == nil && q.From != "" {
+		b.Host, err = beside(v, r.inv.follow(v), b, &from, q.Storage)
+	} else if err == nil {
+		b.Host, err = roomiest(v, r.inv.follow(v), b, storeFilter{class: cmp.Or(q.Storage, safestClass(v))})
+	}
+	if err != nil {
 		return nil, err
 	}
 	f := &pending{bookings: []calendar.Booking{b}, landed: func(v *fsm.View) bool {
@@ -63,7 +69,7 @@ func (a *NewVolume) propose(r *round) (*Proposal, error) {
 		return ok
 	}}
 	return r.keep(nil, f).with(fsm.VolumeCreate{Requested: a.Asked, ID: a.ID, Name: q.Name, Project: q.Project, Owner: a.Owner,
-		Host: b.Host, SizeBytes: int64(q.Size), Expires: expires, From: from.ID, By: a.By}), nil
+		Host: b.Host, SizeBytes: int64(q.Size), Expires: expires, From: from.ID, Backup: q.Backup, Scheduled: a.Scheduled, By: a.By}), nil
 }
 
 // copied returns the data volume that a new one becomes a copy of, if it names one, and gives the new
@@ -72,21 +78,21 @@ func copied(v *fsm.View, q *api.VolumeRequest) (fsm.DataVolume, error) {
 	if q.From == "" {
 		return fsm.DataVolume{}, nil
 	}
-	from, ok := v.DataVolumeByName(q.Project, q.From)
+	from, ok := VolumeByName(v, q.Project, q.From)
 	if !ok {
 		return from, invalid("there is no such data volume", []api.FieldError{{Field: "from", Value: q.From, Want: wantVolume(v, q.Project)}})
 	}
-	if r, used := v.Reservation(from.Reservation); used {
+	if r, used := v.Reservation(from.Reservation); used && !v.ChangesDisks() {
 		return from, &Refusal{Code: api.CodeConflict, Detail: fmt.Sprintf("cluster %s has the data volume %s now, and may write to it", r.Name, from.Name),
 			Next: "copy it when that cluster is parked (vcnctl park " + r.Name + ") or has ended"}
 	}
-	if !from.Made {
-		return from, &Refusal{Code: api.CodeConflict, Detail: "the data volume " + from.Name + " is not ready yet", Next: "try again in a moment"}
+	if err := underWay(v, &from); err != nil {
+		return from, err
 	}
 	if size := api.Quantity(from.SizeBytes); q.Size == 0 {
 		q.Size = size
 	} else if q.Size < size {
-		return from, invalid("", []api.FieldError{{Field: "size", Value: q.Size.Short(), Want: "at least " + size.Short() + ", which " + from.Name + " has"}})
+		return from, invalid("", []api.FieldError{{Field: "size", Value: q.Size.Short(), Want: "at least " + size.Short() + ", which " + q.From + " has"}})
 	}
 	return from, nil
 }
@@ -123,39 +129,6 @@ func newDataID() (string, error) {
 		return "", fmt.Errorf("make volume id: %w", err)
 	}
 	return "dv-" + strings.ToLower(base32.StdEncoding.EncodeToString(b[:])), nil
-}
-
-// roomiest returns the storage host that has most room during the whole time of a booking. only, if
-// not empty, is the one host that it may be.
-func roomiest(v *fsm.View, inv *placement.Inventory, b calendar.Booking, only string) (string, error) {
-	best, most := "", int64(0)
-	var reasons []string
-	for _, h := range v.Hosts() {
-		if !slices.Contains(h.Classes, api.ClassStorage) || only != "" && h.ID != only {
-			continue
-		}
-		if why := unusable(h); why != "" {
-			reasons = append(reasons, h.Name+" cannot be used: "+why)
-			continue
-		}
-		free, _ := inv.Free(h.ID, b.From, b.Until)
-		if calendar.Fits(b.Amounts, free) && free[calendar.Storage] > most {
-			best, most = h.ID, free[calendar.Storage]
-		}
-		reasons = append(reasons, fmt.Sprintf("%s has %s free in all that time, of %s", h.Name,
-			api.Quantity(max(free[calendar.Storage], 0)).Short(), api.Quantity(h.Capacity()[calendar.Storage]).Short()))
-	}
-	if best != "" {
-		return best, nil
-	}
-	if len(reasons) > blockersMax {
-		reasons = append(reasons[:blockersMax], fmt.Sprintf("and %d more", len(reasons)-blockersMax))
-	}
-	if len(reasons) == 0 {
-		reasons = []string{"there is no host of class storage"}
-	}
-	return "", &Refusal{Code: api.CodeNoFit, Detail: "no storage host has room for a data volume of " + api.Quantity(b.Amounts[calendar.Storage]).Short(),
-		Reasons: reasons, Next: "ask for a smaller one, or for one that expires sooner (--for): storage may be promised to others later"}
 }
 
 // volumesMissing refuses a specification that names data volumes which its project does not have, or

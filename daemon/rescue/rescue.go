@@ -42,7 +42,7 @@ var quiet = slog.New(slog.DiscardHandler)
 // without this one.
 func (r *Plan) hostsToAsk(servers []cluster.Server) []cluster.Server {
 	out := slices.Clone(servers)
-	for _, h := range r.state.View().Hosts() {
+	for _, h := range r.state.View().Machines() {
 		if !slices.ContainsFunc(out, func(s cluster.Server) bool { return s.HostID == h.ID }) {
 			out = append(out, cluster.Server{HostID: h.ID, Addr: h.Internal})
 		}
@@ -61,7 +61,7 @@ func (r *Plan) Describe(w io.Writer) {
 	m, _ := v.Meta()
 	clock := v.Clock()
 	fmt.Fprintf(w, "Cluster %s: %s the control state of %s, %s ago, with %d hosts and %d reservations.\n",
-		m.Name, r.from, clock.Local().Format("2006-01-02 15:04:05"), time.Since(clock).Round(time.Second), len(v.Hosts()), v.ReservationCount())
+		m.Name, r.from, clock.Local().Format("2006-01-02 15:04:05"), time.Since(clock).Round(time.Second), len(v.Machines()), v.ReservationCount())
 	if len(r.voters) > 0 {
 		fmt.Fprintf(w, "Other voters: %s.\n", strings.Join(r.voters, "; "))
 	}

@@ -99,7 +99,7 @@ func (k *Keeper) Make() ([]byte, error) {
 	}
 	file, err := snapshot.Pack(api.Snapshot{
 		Cluster: m.Name, ClusterID: m.ClusterID, Time: v.Clock(), Index: v.Index(), Version: k.Version, Content: digest,
-		Hosts: len(v.Hosts()), Reservations: v.ReservationCount(),
+		Hosts: len(v.Machines()), Reservations: v.ReservationCount(),
 	}, v.WriteSnapshot)
 	if err != nil || m.SnapshotKey == "" {
 		return file, err

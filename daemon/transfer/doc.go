@@ -1,6 +1,7 @@
-// Package transfer streams images, and the memory of migrating nodes, from one host to another. Both
+// Package transfer streams images, disks, and the memory of migrating nodes, from one host to another. Both
 // ends use the listener between hosts, which has authenticated the peer.
 //
 //	agent ──▶ Fetcher ── GET  /internal/images/{digest}   ──▶ Server ──▶ Images
 //	                  ── POST /internal/memories/{ticket} ──▶        ──▶ Memories
+//	                  ── GET, POST /internal/disks/…      ──▶        ──▶ Disks
 package transfer

@@ -7,4 +7,7 @@ func (s Server) Register(mux *http.ServeMux) {
 	s.sends = make(chan struct{}, sendsMax)
 	mux.HandleFunc("GET "+pathImage+"{digest}", s.serveImage)
 	mux.HandleFunc("POST "+pathMemory+"{ticket}", s.serveMemory)
+	for _, method := range []string{"GET ", "POST "} {
+		mux.HandleFunc(method+pathDisk+"{keeper}/{volume}/{try}", s.serveDisk)
+	}
 }

@@ -13,6 +13,8 @@ import (
 type Fetcher struct {
 	// HTTPClient returns a client that reaches only the host with this id.
 	HTTPClient func(host string) *http.Client
+	// HostOf returns the host that does the work of a storage host or of a shared store.
+	HostOf func(keeper string) string
 }
 
 // Images is the store of images that a host serves.
@@ -30,7 +32,9 @@ type Memories interface {
 type Server struct {
 	Images   Images
 	Memories Memories
-	Log      *slog.Logger
+	// Disks returns the agent of a storage host or of a shared store, or nil if that is not here.
+	Disks func(keeper string) Disks
+	Log   *slog.Logger
 
 	sends chan struct{} // taken by whole images while they are sent
 }

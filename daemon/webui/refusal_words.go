@@ -30,6 +30,7 @@ var fieldWords = map[string]string{
 	"workers.devices": "Devices of a worker", "workers.needs": "Labels of the workers' hosts", "workers.dedicated": "Dedicated cores", "placement": "How workers are placed",
 	"workers.limits.iops": "Disk requests of a worker", "workers.limits.diskRate": "Disk rate of a worker", "workers.limits.netRate": "Network rate of a worker",
 	"frontend.limits.iops": "Disk requests of the frontend", "frontend.limits.diskRate": "Disk rate of the frontend", "frontend.limits.netRate": "Network rate of the frontend",
+	"storage": "Class of storage", "homeStorage": "Class of storage for the homes",
 	"os": "System", "rolls": "Software", "packages": "More packages", "image": "Imported image", "userData": "User data",
 	"home": "Size of the homes", "scratch.size": "Scratch space", "scratch.over": "Data nodes for scratch",
 	"volumes": "Data volumes", "volumes.name": "Data volume", "volumes.mount": "Directory of the data volume", "expose": "Open ports",

@@ -39,6 +39,8 @@ var formFields = []formField{
 		bindValue("needs", func(s *api.Spec) *api.Labels { return &s.Workers[0].Needs }, func(r *formReader, field string) api.Labels { return api.ParseLabels(r.text(field)) })},
 	{"dedicated", "Dedicated cores", []string{"workers[0].dedicated"}, false, bindSwitch("dedicated", func(s *api.Spec) *bool { return &s.Workers[0].Dedicated })},
 	{"placement", "How workers are placed", []string{"placement"}, false, bindText("placement", func(s *api.Spec) *string { return &s.Placement })},
+	{"storage", "Class of storage", []string{"storage"}, false, bindText("storage", func(s *api.Spec) *string { return &s.Storage })},
+	{"homestorage", "Class of storage for the homes", []string{"homeStorage"}, false, bindText("home-storage", func(s *api.Spec) *string { return &s.HomeStorage })},
 	{"limits", "Rates of a worker", []string{"workers[0].limits"}, false, bindParsed("limits", func(s *api.Spec) *api.NodeLimits { return &s.Workers[0].Limits }, api.ParseNodeLimits)},
 	{"flimits", "Rates of the frontend", []string{"frontend.limits"}, false, bindParsed("frontend-limits", func(s *api.Spec) *api.NodeLimits { return &s.Frontend.Limits }, api.ParseNodeLimits)},
 	{"minworkers", "Workers with which it is ready", []string{"minWorkers"}, true, bindNumber("min-workers", func(s *api.Spec) *int { return &s.MinWorkers })},

@@ -15,10 +15,24 @@ import (
 type volumesBody struct {
 	Volumes  []volumeBody
 	Projects []api.Project
+	Stores   []api.Store
+}
+
+// Classes returns one store of each class, if there is more than one class.
+func (b volumesBody) Classes() []api.Store {
+	byClass := func(a, b api.Store) int { return cmp.Compare(a.Class, b.Class) }
+	classes := slices.CompactFunc(slices.SortedFunc(slices.Values(b.Stores), byClass), func(a, b api.Store) bool { return a.Class == b.Class })
+	if len(classes) < 2 {
+		return nil
+	}
+	return classes
 }
 
 // volumeBody is a data volume, on its page or in the list.
-type volumeBody struct{ api.Volume }
+type volumeBody struct {
+	api.Volume
+	Stores []api.Store // for operators
+}
 
 // Next returns the use that is under way or comes next, or nil.
 func (b volumeBody) Next() *api.VolumeUse {
@@ -47,6 +61,7 @@ func (s *Server) volumeRoutes(mux *http.ServeMux) {
 	one.form("/volumes/{id}/grow", growVolume)
 	one.form("/volumes/{id}/keep", keepVolume)
 	one.form("/volumes/{id}/delete", deleteVolume)
+	s.volumeCopyRoutes(one)
 }
 
 func loadVolumes(r *http.Request, v *visit) (b volumesBody, err error) {
@@ -58,15 +73,22 @@ func loadVolumes(r *http.Request, v *visit) (b volumesBody, err error) {
 		return cmp.Or(cmp.Compare(a.Project, b.Project), cmp.Compare(a.Name, b.Name))
 	})
 	for _, d := range list {
-		b.Volumes = append(b.Volumes, volumeBody{d})
+		b.Volumes = append(b.Volumes, volumeBody{Volume: d})
+	}
+	if b.Stores, err = v.Stores(r.Context()); err != nil {
+		return b, err
 	}
 	b.Projects, err = projectChoices(r, v)
 	return b, err
 }
 
 func loadVolume(r *http.Request, v *visit) (volumeBody, error) {
-	d, err := v.Volume(r.Context(), r.PathValue("id"), "")
-	return volumeBody{d}, err
+	d, err := v.Volume(r.Context(), r.PathValue("id"), r.URL.Query().Get("project"))
+	b := volumeBody{Volume: d}
+	if err == nil && v.Operator() {
+		b.Stores, err = v.Stores(r.Context())
+	}
+	return b, err
 }
 
 func volumeAddress(d api.Volume, err error) (string, error) {
@@ -87,7 +109,7 @@ func createVolume(_ http.ResponseWriter, r *http.Request, v *visit) (string, err
 	if err != nil {
 		return "", err
 	}
-	req := api.VolumeRequest{Name: typedIn(r, "name"), Project: typedIn(r, "project"), Size: size, For: typedIn(r, "for")}
+	req := api.VolumeRequest{Name: typedIn(r, "name"), Project: typedIn(r, "project"), Size: size, For: typedIn(r, "for"), Storage: typedIn(r, "storage")}
 	return volumeAddress(v.CreateVolume(r.Context(), req, typedIn(r, "key")))
 }
 

@@ -22,6 +22,7 @@ type domain struct {
 	ready   *time.Timer
 	devices []int // which attachment each disk was when it started; 0: none
 	used    hostops.Meter
+	mirrors []*mirror
 	// life ends when the guest goes off: its programs end with it.
 	life context.Context
 	end  context.CancelFunc
@@ -42,6 +43,7 @@ func (d *domain) off(state hostops.DomainState, why string) {
 	d.seen.State, d.seen.Ready, d.seen.Detail = state, false, why
 	if state != hostops.DomainPaused {
 		d.frozen, d.seen.Sent, d.seen.Data, d.seen.Limits = nil, false, nil, hostops.DiskLimits{}
+		d.mirrors, d.seen.Held = nil, false
 	}
 }
 
@@ -67,6 +69,7 @@ func (f domains) Ensure(ctx context.Context, s hostops.DomainSpec) error {
 	if err := f.h.enter(ctx, "Domains", "Ensure", k); err != nil {
 		return err
 	}
+	s = f.h.plainSpec(s)
 	if err := f.login(s); err != nil {
 		return fmt.Errorf("ensure domain %s: %w", k, err)
 	}
@@ -325,6 +328,12 @@ func (h *Host) Reboot() {
 	}
 	clear(h.networks)
 	clear(h.exports)
+	for volume, is := range h.cached {
+		if is {
+			h.records[volume] = damaged
+		}
+	}
+	clear(h.cached)
 	h.loseSessions()
 	h.changed()
 	h.mu.Unlock()

@@ -2,6 +2,7 @@ package fake
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"net/netip"
@@ -31,10 +32,10 @@ func TestConformance(t *testing.T) {
 		hosttest.TestDomains(t, func(t *testing.T) hosttest.DomainsEnv {
 			h := newHost(t, Config{ReadyAfter: 50 * time.Millisecond})
 			return hosttest.DomainsEnv{
-				Domains: h.Domains(), Spec: spec, Readies: true,
+				Domains: h.Domains(), Mirrors: h.Mirrors(), Spec: spec, Readies: true,
 				Other:   func(t *testing.T) hostops.Domains { return newHost(t, Config{}).Domains() },
 				Foreign: func(t *testing.T, s hostops.DomainSpec) { h.AddForeignDomain(s.Reservation, s.Node) },
-				Disk:    func(*testing.T) hostops.Disk { return hostops.Disk{Path: "/fake/disk"} },
+				Disk:    func(*testing.T) hostops.Disk { return hostops.Disk{Path: "/fake/" + rand.Text()} },
 				Serials: func(t *testing.T, s hostops.DomainSpec) (out []string) {
 					have, ok := h.Spec(s.Reservation, s.Node)
 					if !ok {
@@ -57,6 +58,7 @@ func TestConformance(t *testing.T) {
 			}}
 		})
 	})
+	t.Run("Backups", func(t *testing.T) { hosttest.TestBackups(t, &Repository{}) })
 	t.Run("Serials", func(t *testing.T) {
 		hosttest.TestSerials(t, func(t *testing.T) hosttest.SerialsEnv {
 			h := newHost(t, Config{})

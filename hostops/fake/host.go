@@ -38,6 +38,8 @@ type Config struct {
 	// Fabric joins several fake hosts, so that a guest's iSCSI disk is checked
 	// against the exports of the others. Nil: any disk is taken as reachable.
 	Fabric *Fabric
+	// SharesBlocks is what its store says. Shared makes the host a shared store; see shared.go.
+	SharesBlocks, Shared bool
 }
 
 // Host is one fake physical host. Its parts share its state. Close ends the
@@ -45,27 +47,32 @@ type Config struct {
 type Host struct {
 	cfg Config
 
-	mu       sync.Mutex
-	rules    []*rule
-	calls    []string
-	domains  map[string]*domain
-	guests   map[string]*guest       // by node: what is on its disk
-	programs map[string]GuestHandler // by path
-	networks map[int]*network
-	others   map[netip.Addr][]string // machines on the public network
-	volumes  map[string]hostops.Volume
-	exports  map[string]*export
-	images   map[string]*image
-	attached map[string]*attachment // by target
-	leased   map[hostops.LeasedNode]time.Time
-	cards    map[hostops.LeasedNode]hostops.PublicCard
-	opened   map[string]int // devices that somebody else has open
-	devices  int            // how many have been attached
-	pci      []*device
-	misuses  []string
-	rates    map[hostops.LeasedNode]int64
-	watchers map[chan struct{}]struct{}
-	closed   bool
+	mu          sync.Mutex
+	rules       []*rule
+	calls       []string
+	domains     map[string]*domain
+	guests      map[string]*guest       // by node: what is on its disk
+	programs    map[string]GuestHandler // by path
+	networks    map[int]*network
+	others      map[netip.Addr][]string // machines on the public network
+	volumes     map[string]hostops.Volume
+	records     map[string]int64 // by volume; see mirrors.go
+	cached      map[string]bool  // volumes with writes of a mirror that are not flushed
+	survivors   []survivor
+	barred      map[netip.Addr]bool
+	unreachable func(initiator string) bool
+	exports     map[string]*export
+	images      map[string]*image
+	attached    map[string]*attachment // by target
+	leased      map[hostops.LeasedNode]time.Time
+	cards       map[hostops.LeasedNode]hostops.PublicCard
+	opened      map[string]int // devices that somebody else has open
+	devices     int            // how many have been attached
+	pci         []*device
+	misuses     []string
+	rates       map[hostops.LeasedNode]int64
+	watchers    map[chan struct{}]struct{}
+	closed      bool
 	// storageCut: no target can be reached from here.
 	storageCut bool
 	done       chan struct{} // closed with the host
@@ -96,6 +103,9 @@ func New(c Config) *Host {
 		networks: map[int]*network{},
 		others:   map[netip.Addr][]string{},
 		volumes:  map[string]hostops.Volume{},
+		records:  map[string]int64{},
+		cached:   map[string]bool{},
+		barred:   map[netip.Addr]bool{},
 		exports:  map[string]*export{},
 		images:   map[string]*image{},
 		leased:   map[hostops.LeasedNode]time.Time{},

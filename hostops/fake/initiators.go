@@ -93,7 +93,7 @@ func (h *Host) reach(d hostops.ISCSIDisk) error {
 }
 
 func (h *Host) logoutEverywhere(d hostops.ISCSIDisk) {
-	for _, o := range h.cfg.Fabric.all() {
+	for _, o := range h.cfg.Fabric.behind(d.Portal) {
 		o.logout(d)
 	}
 }

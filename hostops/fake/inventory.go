@@ -81,6 +81,9 @@ type Writer struct {
 	Host              string // name of the host that runs the guest
 	Reservation, Node string
 	Generation        uint64
+
+	host, keeper *Host
+	mirror       *mirror
 }
 
 // Writers lists which guests can write to which volumes now: those that run, and open the volume
@@ -88,16 +91,15 @@ type Writer struct {
 func (f *Fabric) Writers() []Writer {
 	var out []Writer
 	var room [8]opened
-	hosts := f.all()
-	for _, h := range hosts {
+	for _, h := range f.all() {
 		for _, w := range h.open(room[:0]) {
 			if w.remote == nil {
 				out = append(out, w.Writer)
 				continue
 			}
-			for _, o := range hosts {
+			for _, o := range f.behind(w.remote.Portal) {
 				if o.admits(*w.remote) {
-					w.Storage = o.cfg.Name
+					w.Storage, w.keeper = o.cfg.Name, o
 					out = append(out, w.Writer)
 				}
 			}
@@ -124,7 +126,12 @@ func (h *Host) open(out []opened) []opened {
 			if i > 0 && d.spec.Data[i-1].ReadOnly {
 				continue
 			}
-			w := opened{remote: disk.ISCSI, Writer: Writer{Host: h.cfg.Name, Reservation: d.spec.Reservation, Node: d.spec.Node, Generation: d.spec.Generation}}
+			w := opened{remote: disk.ISCSI, Writer: Writer{Host: h.cfg.Name, Reservation: d.spec.Reservation, Node: d.spec.Node, Generation: d.spec.Generation, host: h, keeper: h}}
+			for _, m := range d.mirrors {
+				if d.diskOf(m.to.Serial) == i {
+					w.mirror = m
+				}
+			}
 			if iqn, ok := strings.CutPrefix(disk.Path, h.devicePath("")); ok {
 				at := h.attached[iqn]
 				if at == nil || !at.session || i >= len(d.devices) || at.device != d.devices[i] {
@@ -148,8 +155,11 @@ func (h *Host) open(out []opened) []opened {
 func (h *Host) admits(d hostops.ISCSIDisk) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	e := h.exports[strings.TrimPrefix(d.IQN, hostops.TargetIQN(""))]
-	return e != nil && slices.ContainsFunc(e.spec.Access, func(a hostops.Access) bool {
-		return a.Initiator == d.Initiator && a.User == d.User && a.Secret == d.Secret
-	})
+	volume := strings.TrimPrefix(d.IQN, hostops.TargetIQN(""))
+	lets := func(a hostops.Access) bool {
+		return a.Initiator == d.Initiator && a.User == d.User && a.Secret == d.Secret && !h.barred[a.Addr]
+	}
+	e := h.exports[volume]
+	return e != nil && slices.ContainsFunc(e.spec.Access, lets) ||
+		slices.ContainsFunc(h.survivors, func(s survivor) bool { return s.volume == volume && lets(s.access) })
 }

@@ -26,7 +26,7 @@ func (f domains) Send(ctx context.Context, reservation, node string, w io.Writer
 	h := f.h
 	h.mu.Lock()
 	d := h.domains[k]
-	if d == nil || d.foreign || d.seen.State != hostops.DomainRunning {
+	if d == nil || d.foreign || d.seen.State != hostops.DomainRunning || len(d.mirrors) > 0 {
 		h.mu.Unlock()
 		return fmt.Errorf("send domain %s: %w", k, hostops.ErrNotFound)
 	}
@@ -53,6 +53,7 @@ func (f domains) Receive(ctx context.Context, s hostops.DomainSpec, r io.Reader,
 	if !slices.Equal(m.Data, slices.Sorted(slices.Values(dataOf(s)))) {
 		return fmt.Errorf("receive domain %s: %w: the machine that is sent has other disks", k, hostops.ErrInvalid)
 	}
+	s = f.h.plainSpec(s)
 	if err := f.login(s); err != nil {
 		return fmt.Errorf("receive domain %s: %w", k, err)
 	}
@@ -83,7 +84,7 @@ func (f domains) Resume(ctx context.Context, reservation, node string) error {
 	}
 	d.run = h.cfg.Fabric.began(k, d.frozen)
 	d.seen.State, d.seen.Detail, d.seen.Ready = hostops.DomainRunning, "", d.frozen.Ready
-	d.frozen, d.seen.Sent = nil, false
+	d.frozen, d.seen.Sent, d.seen.Held = nil, false, false
 	if !d.seen.Ready {
 		h.bootTimer(k, d)
 	}

@@ -45,6 +45,7 @@ func (f domains) Plug(ctx context.Context, reservation, node string, generation 
 	if err := f.h.enter(ctx, "Domains", "Plug", k); err != nil {
 		return err
 	}
+	disk.Disk = f.h.plainSpec(hostops.DomainSpec{Disk: disk.Disk}).Disk
 	has := false
 	if err := f.onRunning(k, generation, func(d *domain) error { has = d.dataIndex(disk.Serial) >= 0; return nil }); err != nil || has {
 		return err
@@ -74,7 +75,7 @@ func (f domains) Unplug(ctx context.Context, reservation, node string, generatio
 		if i < 0 {
 			return nil
 		}
-		if !d.seen.Ready {
+		if !d.seen.Ready || len(d.mirrors) > 0 {
 			return fmt.Errorf("the guest of domain %s has not released disk %s: %w", k, serial, hostops.ErrBusy)
 		}
 		gone.Disk = d.spec.Data[i].Disk

@@ -42,6 +42,9 @@ func (f targets) Publish(ctx context.Context, e hostops.Export) error {
 	kept, cut := old.sessions[:0], []hostops.Session(nil)
 	for _, s := range old.sessions {
 		if now := generationOf(e, s); now == 0 || now != generationOf(was, s) {
+			if h.survives(was, s) {
+				continue
+			}
 			cut = append(cut, s)
 			continue
 		}
@@ -49,7 +52,7 @@ func (f targets) Publish(ctx context.Context, e hostops.Export) error {
 	}
 	old.sessions = kept
 	h.mu.Unlock()
-	h.cfg.Fabric.cutSessions(e.IQN, cut)
+	h.cfg.Fabric.cutSessions(h, e.IQN, cut)
 	return nil
 }
 
@@ -71,9 +74,12 @@ func (f targets) Withdraw(ctx context.Context, volume string) error {
 	h.mu.Lock()
 	e := h.exports[volume]
 	delete(h.exports, volume)
+	if e != nil {
+		e.sessions = slices.DeleteFunc(e.sessions, func(s hostops.Session) bool { return h.survives(e.spec, s) })
+	}
 	h.mu.Unlock()
 	if e != nil {
-		h.cfg.Fabric.cutSessions(e.spec.IQN, e.sessions)
+		h.cfg.Fabric.cutSessions(h, e.spec.IQN, e.sessions)
 	}
 	return nil
 }
@@ -116,7 +122,7 @@ func (h *Host) login(d hostops.ISCSIDisk) (found bool, err error) {
 			continue
 		}
 		for _, a := range e.spec.Access {
-			if a.Initiator != d.Initiator || a.User != d.User || a.Secret != d.Secret {
+			if a.Initiator != d.Initiator || a.User != d.User || a.Secret != d.Secret || h.barred[a.Addr] {
 				continue
 			}
 			known := slices.ContainsFunc(e.sessions, func(s hostops.Session) bool { return s.Initiator == d.Initiator })

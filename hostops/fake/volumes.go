@@ -18,6 +18,12 @@ func (f volumes) Ensure(ctx context.Context, s hostops.VolumeSpec) (hostops.Volu
 	if err := f.h.enter(ctx, "Volumes", "Ensure", s.ID); err != nil {
 		return hostops.Volume{}, err
 	}
+	var filled first
+	if s.Fill != nil && !slices.Contains(f.h.Inventory().Volumes, s.ID) {
+		if err := s.Fill(ctx, &filled); err != nil {
+			return hostops.Volume{}, fmt.Errorf("ensure volume %s: %w", s.ID, err)
+		}
+	}
 	f.h.mu.Lock()
 	defer f.h.mu.Unlock()
 	v := f.h.volumes[s.ID]
@@ -34,6 +40,9 @@ func (f volumes) Ensure(ctx context.Context, s hostops.VolumeSpec) (hostops.Volu
 	if grow := s.SizeBytes - v.SizeBytes; grow > f.h.freeBytes() {
 		return hostops.Volume{}, fmt.Errorf("ensure volume %s: want %d bytes, free are %d: %w", s.ID, grow, f.h.freeBytes(), hostops.ErrNoSpace)
 	}
+	if v.ID == "" {
+		f.h.records[s.ID] = filled.records() + f.h.records[s.Copy]
+	}
 	v = hostops.Volume{ID: s.ID, Path: "/fake/" + f.h.cfg.Name + "/volumes/" + s.ID, SizeBytes: s.SizeBytes}
 	f.h.volumes[s.ID] = v
 	return v, nil
@@ -49,6 +58,8 @@ func (f volumes) Remove(ctx context.Context, id string) error {
 	f.h.mu.Lock()
 	defer f.h.mu.Unlock()
 	delete(f.h.volumes, id)
+	delete(f.h.records, id)
+	delete(f.h.cached, id)
 	return nil
 }
 

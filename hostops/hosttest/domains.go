@@ -20,6 +20,7 @@ type DomainsEnv struct {
 	// Other is the driver of another host, which reaches the same disks.
 	Other   func(t *testing.T) hostops.Domains
 	Domains hostops.Domains
+	Mirrors hostops.Mirrors
 	// Spec returns a specification that can run here, of a reservation that is
 	// the case's own.
 	Spec func(node string, generation uint64) hostops.DomainSpec
@@ -56,6 +57,7 @@ func TestDomains(t *testing.T, factory func(t *testing.T) DomainsEnv) {
 		{"a restarted daemon finds its machines", domainDaemon},
 		{"data disks are there, in order and by serial number", domainData},
 		{"disks come, grow and go while it runs", domainPlug},
+		{"disks are mirrored, and the machine goes on with the copies", domainMirror},
 		{"limits of disks change while it runs", domainLimit},
 		{"a guest becomes ready, and not for ever", domainReady},
 	} {

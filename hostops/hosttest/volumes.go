@@ -33,6 +33,7 @@ func TestVolumes(t *testing.T, factory func(t *testing.T) VolumesEnv) {
 		{"an existing volume keeps its content and only grows", volumeGrow},
 		{"a blank volume", volumeBlank},
 		{"a copy of a volume has its content, and shares nothing that is written", volumeCopy},
+		{"a volume is filled whole or not at all, and is read", volumeFill},
 		{"remove, twice", volumeRemove},
 		{"too large is refused, and nothing is left", volumeNoSpace},
 		{"nonsense is refused", volumeInvalid},

@@ -201,7 +201,7 @@ func (d *Driver) define(c *conn, in input, launch func(dom golibvirt.Domain, def
 		if !tapTaken(err, in) {
 			return fmt.Errorf("start: %w", err)
 		}
-		if slices.ContainsFunc(s.Disks(), func(d hostops.Disk) bool { return d.ISCSI != nil }) {
+		if slices.ContainsFunc(s.Disks(), func(d hostops.Disk) bool { return d.ISCSI != nil || d.RBD != nil }) {
 			// Whoever holds it may be this very node, out of libvirt's sight. QEMU's
 			// lock keeps two from one file, nothing keeps them from one export.
 			return fmt.Errorf("start: %w: another process holds the node's tap, and may use its disk: end it, or take a new generation: %v", hostops.ErrBusy, err)
@@ -266,7 +266,13 @@ func (c *conn) setSecrets(s hostops.DomainSpec) error {
 }
 
 func (c *conn) setSecret(s hostops.DomainSpec, d hostops.Disk, serial string) error {
-	if d.ISCSI == nil || d.ISCSI.User == "" {
+	var value []byte
+	switch {
+	case d.RBD != nil:
+		serial, value = serial+cephSecret, d.RBD.Key
+	case d.ISCSI != nil && d.ISCSI.User != "":
+		value = []byte(d.ISCSI.Secret)
+	default:
 		return nil
 	}
 	text, err := buildSecret(s, serial)
@@ -277,7 +283,7 @@ func (c *conn) setSecret(s hostops.DomainSpec, d hostops.Disk, serial string) er
 	if err != nil {
 		return fmt.Errorf("define secret: %w", err)
 	}
-	if err := c.SecretSetValue(sec, []byte(d.ISCSI.Secret), 0); err != nil {
+	if err := c.SecretSetValue(sec, value, 0); err != nil {
 		return fmt.Errorf("set secret: %w", err)
 	}
 	return nil

@@ -145,5 +145,10 @@ func withoutSecret(d hostops.Disk) hostops.Disk {
 		i.Secret = ""
 		d.ISCSI = &i
 	}
+	if d.RBD != nil {
+		r := *d.RBD
+		r.Key = nil
+		d.RBD = &r
+	}
 	return d
 }

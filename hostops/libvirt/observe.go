@@ -86,6 +86,7 @@ func (c *conn) observe(dom golibvirt.Domain) (*found, error) {
 	f.seen.State, f.seen.Detail, f.active = readState(golibvirt.DomainState(state), reason)
 	f.ioError = f.seen.State == hostops.DomainPaused && golibvirt.DomainPausedReason(reason) == golibvirt.DomainPausedIoerror
 	f.seen.Sent = f.seen.State == hostops.DomainPaused && golibvirt.DomainPausedReason(reason) == golibvirt.DomainPausedMigration
+	f.seen.Held = f.seen.State == hostops.DomainPaused && golibvirt.DomainPausedReason(reason) == golibvirt.DomainPausedUser
 	if f.active {
 		open, agent := channelOpen(&x)
 		f.seen.Ready, f.noAgent = f.seen.State == hostops.DomainRunning && open, !agent

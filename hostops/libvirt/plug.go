@@ -103,17 +103,19 @@ func (d *Driver) Unplug(ctx context.Context, reservation, node string, generatio
 	})
 }
 
-// forgetSecret undefines the CHAP secret of a data disk, if it has one.
+// forgetSecret undefines the secret of a data disk, if it has one.
 func (c *conn) forgetSecret(reservation, node, serial string) error {
 	if serial == "" { // that is the secret of the node's own disk
 		return nil
 	}
-	sec, err := c.SecretLookupByUUID(golibvirt.UUID(secretUUID(reservation, node, serial)))
-	if err == nil {
-		err = c.SecretUndefine(sec)
-	}
-	if err != nil && !is(err, golibvirt.ErrNoSecret) {
-		return fmt.Errorf("forget secret: %w", err)
+	for _, name := range []string{serial, serial + cephSecret} {
+		sec, err := c.SecretLookupByUUID(golibvirt.UUID(secretUUID(reservation, node, name)))
+		if err == nil {
+			err = c.SecretUndefine(sec)
+		}
+		if err != nil && !is(err, golibvirt.ErrNoSecret) {
+			return fmt.Errorf("forget secret: %w", err)
+		}
 	}
 	return nil
 }

@@ -158,6 +158,7 @@ func TestLibvirt(t *testing.T) {
 			d := h.driver(t)
 			return hosttest.DomainsEnv{
 				Domains: d,
+				Mirrors: d,
 				Spec:    h.specs(t, d),
 				Foreign: func(t *testing.T, s hostops.DomainSpec) { h.foreign(t, s) },
 				Disk:    func(t *testing.T) hostops.Disk { return hostops.Disk{Path: h.file(t, 1<<20)} },

@@ -188,6 +188,8 @@ func source(in input, d hostops.Disk, serial string) *libvirtxml.DomainDiskSourc
 	switch {
 	case d.ISCSI != nil:
 		return &libvirtxml.DomainDiskSource{Network: iscsiSource(in, d.ISCSI, serial)}
+	case d.RBD != nil:
+		return &libvirtxml.DomainDiskSource{Network: rbdSource(in, d.RBD, serial)}
 	case d.Path != "":
 		return pathSource(d.Path)
 	}
@@ -220,6 +222,16 @@ func iscsiSource(in input, i *hostops.ISCSIDisk, serial string) *libvirtxml.Doma
 			Username: i.User,
 			Secret:   &libvirtxml.DomainDiskSecret{Type: "iscsi", UUID: secretUUID(in.Reservation, in.Node, serial).String()},
 		}
+	}
+	return src
+}
+
+func rbdSource(in input, r *hostops.RBDDisk, serial string) *libvirtxml.DomainDiskSourceNetwork {
+	src := &libvirtxml.DomainDiskSourceNetwork{Protocol: "rbd", Name: r.Pool + "/" + r.Image, Auth: &libvirtxml.DomainDiskAuth{
+		Username: r.User, Secret: &libvirtxml.DomainDiskSecret{Type: "ceph", UUID: secretUUID(in.Reservation, in.Node, serial+cephSecret).String()},
+	}}
+	for _, m := range r.Monitors {
+		src.Hosts = append(src.Hosts, libvirtxml.DomainDiskSourceHost{Name: m.Addr().String(), Port: strconv.Itoa(int(m.Port()))})
 	}
 	return src
 }
@@ -295,7 +307,10 @@ func withSmallDevices(d *libvirtxml.Domain, in input) error {
 	return nil
 }
 
-// buildSecret defines the CHAP secret of one disk of a node.
+// cephSecret follows the serial number in the name of a key of Ceph. A disk that moves has both kinds of secrets.
+const cephSecret = ":ceph"
+
+// buildSecret defines the secret of one disk of a node.
 func buildSecret(s hostops.DomainSpec, serial string) (string, error) {
 	sec := libvirtxml.Secret{
 		Ephemeral:   "yes",
@@ -303,6 +318,9 @@ func buildSecret(s hostops.DomainSpec, serial string) (string, error) {
 		Description: hostops.Mark + " disk of node " + s.Node + " of reservation " + s.Reservation,
 		UUID:        secretUUID(s.Reservation, s.Node, serial).String(),
 		Usage:       &libvirtxml.SecretUsage{Type: "iscsi", Target: secretUsage(s.Reservation, s.Node, serial)},
+	}
+	if strings.HasSuffix(serial, cephSecret) {
+		sec.Usage = &libvirtxml.SecretUsage{Type: "ceph", Name: sec.Usage.Target}
 	}
 	out, err := sec.Marshal()
 	if err != nil {

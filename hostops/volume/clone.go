@@ -1,15 +1,15 @@
 package volume
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"os"
-	"unsafe"
 
 	"golang.org/x/sys/unix"
+
+	"vcn/hostops/extents"
 )
 
 const (
@@ -17,14 +17,7 @@ const (
 	// that the context has ended; copyBuffers are under way.
 	copyBufferBytes = 1 << 20
 	copyBuffers     = 3
-	// zeroPieceBytes that are all zero are left out: an image whose file is not
-	// sparse gives a clone that is. It is the block of a thin pool.
-	zeroPieceBytes = chunkBytes
-	// directAlign is what O_DIRECT may ask of offsets, lengths and addresses.
-	directAlign = 4096
 )
-
-var zeroPiece [zeroPieceBytes]byte
 
 // cannotClone says whether FICLONE failed for want of support (ioctl_ficlone(2)
 // lists these), not because of the disk.
@@ -46,7 +39,7 @@ func copySparse(ctx context.Context, dst, src *os.File) error {
 		return err
 	}
 	// A write that makes its file longer is slower.
-	if err := dst.Truncate(roundUp(st.Size(), directAlign)); err != nil {
+	if err := dst.Truncate(roundUp(st.Size(), extents.Align)); err != nil {
 		return err
 	}
 	_ = setDirect(dst, true) // some file systems have no direct writes
@@ -61,7 +54,7 @@ type uncached struct{ f *os.File }
 
 func (u uncached) WriteAt(b []byte, at int64) (int, error) {
 	n, err := u.f.WriteAt(b, at)
-	if errors.Is(err, unix.EINVAL) && setDirect(u.f, false) == nil { // its blocks are larger than directAlign
+	if errors.Is(err, unix.EINVAL) && setDirect(u.f, false) == nil { // its blocks are larger than extents.Align
 		return u.f.WriteAt(b, at)
 	}
 	return n, err
@@ -116,14 +109,14 @@ type piece struct {
 
 // copyData copies what is neither hole nor zero to a place that reads as zeroes,
 // and reads ahead while it writes. Writes begin and end at multiples of
-// directAlign, and may so pass the end of src.
+// extents.Align, and may so pass the end of src.
 func copyData(ctx context.Context, dst io.WriterAt, src *os.File) error {
 	// The kernel reads more ahead then; without it the copy is the same.
 	_ = unix.Fadvise(int(src.Fd()), 0, 0, unix.FADV_SEQUENTIAL)
 	stop := make(chan struct{})
 	pieces, free := make(chan piece), make(chan []byte, copyBuffers)
 	for range copyBuffers {
-		free <- directBuffer(copyBufferBytes)
+		free <- extents.Buffer(copyBufferBytes)
 	}
 	var readErr, writeErr error
 	go func() {
@@ -132,7 +125,7 @@ func copyData(ctx context.Context, dst io.WriterAt, src *os.File) error {
 	}()
 	for p := range pieces {
 		if writeErr == nil {
-			if writeErr = writePieces(dst, p.b, p.at); writeErr != nil {
+			if writeErr = extents.WriteData(dst, p.b, p.at); writeErr != nil {
 				close(stop)
 			}
 		}
@@ -144,21 +137,14 @@ func copyData(ctx context.Context, dst io.WriterAt, src *os.File) error {
 	return readErr
 }
 
-// directBuffer begins at a multiple of directAlign, as O_DIRECT wants it.
-func directBuffer(n int) []byte {
-	b := make([]byte, n+directAlign)
-	skip := -int(uintptr(unsafe.Pointer(&b[0]))) & (directAlign - 1)
-	return b[skip : skip+n]
-}
-
 func readPieces(ctx context.Context, src *os.File, pieces chan<- piece, free <-chan []byte, stop <-chan struct{}) error {
 	st, err := src.Stat()
 	if err != nil {
 		return err
 	}
 	return segments(ctx, src, func(data, hole int64) error {
-		hole = roundUp(hole, directAlign)
-		for at := data / directAlign * directAlign; at < hole; {
+		hole = roundUp(hole, extents.Align)
+		for at := data / extents.Align * extents.Align; at < hole; {
 			if err := ctx.Err(); err != nil {
 				return err
 			}
@@ -183,29 +169,4 @@ func readPieces(ctx context.Context, src *os.File, pieces chan<- piece, free <-c
 		}
 		return nil
 	})
-}
-
-// writePieces writes runs of pieces that are not all zero.
-func writePieces(dst io.WriterAt, b []byte, at int64) error {
-	flush := func(from, to int) error {
-		if from == to {
-			return nil
-		}
-		if _, err := dst.WriteAt(b[from:to], at+int64(from)); err != nil {
-			return fmt.Errorf("write at %d: %w", at+int64(from), err)
-		}
-		return nil
-	}
-	from := 0
-	for i := 0; i < len(b); {
-		end := min(len(b), i+zeroPieceBytes-int((at+int64(i))%zeroPieceBytes))
-		if bytes.Equal(b[i:end], zeroPiece[:end-i]) {
-			if err := flush(from, i); err != nil {
-				return err
-			}
-			from = end
-		}
-		i = end
-	}
-	return flush(from, len(b))
 }

@@ -198,6 +198,9 @@ func (f *File) create(ctx context.Context, s hostops.VolumeSpec) (err error) {
 // fill gives an empty part the content of base, which may be nil: by sharing blocks where the file system can,
 // else as an overlay, else by copying. It returns the path that the volume is to have.
 func (f *File) fill(ctx context.Context, s hostops.VolumeSpec, part, base *os.File) (path string, err error) {
+	if s.Fill != nil {
+		return f.path(s.ID), fillFile(ctx, part, s)
+	}
 	if base != nil {
 		err = unix.IoctlFileClone(int(part.Fd()), int(base.Fd()))
 	}

@@ -13,6 +13,7 @@ import (
 	"unsafe"
 
 	"vcn/hostops"
+	"vcn/hostops/extents"
 )
 
 func TestLVNamesAreShortAndDifferent(t *testing.T) {
@@ -268,7 +269,7 @@ func TestCopyDataLeavesOutWhatIsZero(t *testing.T) {
 	content := make([]byte, 3*mib+12_345)
 	copy(content[100:], "head")
 	copy(content[mib-3:], "across two buffers")
-	copy(content[2*mib+5*zeroPieceBytes-2:], "across two pieces")
+	copy(content[2*mib+5*extents.PieceBytes-2:], "across two pieces")
 	content[len(content)-1] = 1
 	if _, err := src.Write(content); err != nil { // zeroes and all: no hole
 		t.Fatal(err)
@@ -290,7 +291,7 @@ func TestCopyDataLeavesOutWhatIsZero(t *testing.T) {
 	if got := read(t, dst.Name()); !bytes.Equal(got[:9*mib], read(t, src.Name())) || len(bytes.Trim(got[9*mib:], "\x00")) != 0 {
 		t.Error("the copy differs")
 	}
-	if got := blocks(t, dst.Name()); got > 6*zeroPieceBytes {
+	if got := blocks(t, dst.Name()); got > 6*extents.PieceBytes {
 		t.Errorf("6 pieces with data take %d bytes", got)
 	}
 	// As to a block device: whole blocks of 4 KiB, past the end of the file too.
@@ -334,7 +335,7 @@ func (w *alignedWriter) WriteAt(p []byte, off int64) (int, error) {
 	if w.fail != nil {
 		return 0, w.fail
 	}
-	if off%directAlign != 0 || len(p)%directAlign != 0 || uintptr(unsafe.Pointer(&p[0]))%directAlign != 0 {
+	if off%extents.Align != 0 || len(p)%extents.Align != 0 || uintptr(unsafe.Pointer(&p[0]))%extents.Align != 0 {
 		w.t.Errorf("write of %d at %d from %p", len(p), off, p)
 	}
 	return copy(w.b[off:], p), nil

@@ -101,7 +101,7 @@ func (l *LVM) create(ctx context.Context, st *lvmState, s hostops.VolumeSpec, na
 		return nil, err
 	}
 	tag := tagVolume + s.ID
-	if s.Base == "" && s.Copy == "" {
+	if s.Base == "" && s.Copy == "" && s.Fill == nil {
 		if err := l.createThin(ctx, name, size, tag); err != nil {
 			return nil, err
 		}
@@ -113,6 +113,8 @@ func (l *LVM) create(ctx context.Context, st *lvmState, s hostops.VolumeSpec, na
 		}
 	}()
 	switch {
+	case s.Fill != nil:
+		err = l.fillThin(ctx, s, name, tag, size)
 	case s.Copy != "":
 		err = l.cloneVolume(ctx, st, s, name, size)
 	case s.Image != "":

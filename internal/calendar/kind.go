@@ -6,12 +6,11 @@ import "strings"
 // and no number. What a holder has of a kind is a holder of its own, its stock, and is counted in Units.
 type Kind string
 
-// Kinds that are no pools of devices have a space in their names, which no pool has.
-const (
-	// Pinned are the threads that a host can give to dedicated nodes.
-	Pinned      Kind = "dedicated cores"
-	labelPrefix      = "label "
-)
+// Pinned are the threads that a host can give to dedicated nodes. Kinds that are no pools of devices have a
+// space in their names, which no pool has.
+const Pinned Kind = "dedicated cores"
+
+const labelPrefix = "label "
 
 // Label returns the kind of a label. A host with the label has Plenty of it, and a node that needs it books one.
 func Label(name string) Kind { return Kind(labelPrefix + name) }

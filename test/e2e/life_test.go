@@ -93,7 +93,7 @@ func TestLife(t *testing.T) {
 	step("a worker finds names and packages through its frontend", l.outside)
 	step("every host knows a cluster's address by its name", l.names)
 	step("only exposed ports answer from outside", l.ports)
-	step("a data volume comes, grows and goes while the cluster runs", l.volumeComesAndGoes)
+	step("a data volume comes, grows, is saved, moves and goes while the cluster runs", l.volumeComesAndGoes)
 	step("a worker keeps to a disk rate that comes while it runs", l.diskRate)
 	step("a worker moves to another host, and what runs in it goes on", l.moved)
 	step("every vcnd is killed in turn during a job", l.everyDaemon)

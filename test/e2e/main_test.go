@@ -54,6 +54,10 @@ func run(m *testing.M) int {
 		fmt.Fprintln(os.Stderr, "e2e:", err)
 		return 1
 	}
+	if err := makeRepository(ctx); err != nil {
+		fmt.Fprintln(os.Stderr, "e2e:", err, down())
+		return 1
+	}
 	interrupted := make(chan struct{})
 	ended := make(chan struct{})
 	go func() {
@@ -115,7 +119,7 @@ func find() error {
 		Name: bedName, OS: api.OSDebian12, Dir: places.run, Subnet: bedSubnet, Hosts: hosts(), Bin: places.bin,
 		ImageCache: filepath.Join(cache, "cache"), Images: filepath.Join(places.root, "images"), Golden: filepath.Join(cache, "images"), FetchImages: true,
 		InitFlags: []string{"--vlans", fmt.Sprintf("%d-%d", vlanFirst, vlanLast)}, Nodes: nodesConfig, Notify: notify, Out: os.Stderr,
-		Configure: func(c *config.Config) { c.Pages.Apps = "localhost" }, // test/browser leads such names to the host
+		Configure: func(c *config.Config) { c.Pages.Apps, c.Backup = "localhost", repository() }, // test/browser leads such names to the host
 	})
 	return err
 }

@@ -15,7 +15,7 @@ import (
 )
 
 // moved drains the host of a worker. The worker migrates while it writes to its disk, and goes on
-// elsewhere with all that it wrote, its programs, and the right time.
+// elsewhere with all that it wrote, its programs, and the right time. The host's disks move too.
 func (l *life) moved(t *testing.T) {
 	until(t, convergeMax, "every node to keep time", func(ctx context.Context) (bool, string) {
 		out, err := l.shell(ctx, "alpha", api.FrontendName, "systemctl is-active chrony; "+l.ssh()+` -n compute-1 "systemctl is-active chrony; chronyc -n tracking"`+"\n").Output()
@@ -27,9 +27,8 @@ func (l *life) moved(t *testing.T) {
 	l.run(t, askMax, "alpha", api.FrontendName, "ping -nD -i 0.05 -w 600 "+worker.Name+" >/tmp/pings 2>&1 &\n")
 
 	began := time.Now()
-	disks := slices.ContainsFunc(r.Nodes, func(n api.Node) bool { return n.Storage == worker.Host })
-	if out, err := bed.Vcnctl(bounded(t, convergeMax), "host", "drain", worker.Host, "--reason", "a fan is loud", "--wait"); (err != nil) != disks || strings.Contains(out, "DISKS THAT STAY") != disks {
-		t.Fatalf("its host has disks: %v. The drain says %v: %s", disks, err, out)
+	if out, err := bed.Vcnctl(bounded(t, convergeMax), "host", "drain", worker.Host, "--reason", "a fan is loud", "--wait"); err != nil {
+		t.Fatalf("the drain says %v: %s", err, out)
 	}
 	var now api.Node
 	until(t, convergeMax, worker.Name+" to be ready elsewhere", func(ctx context.Context) (bool, string) {
@@ -60,7 +59,7 @@ func (l *life) moved(t *testing.T) {
 	})
 	old := host(t, worker.Host)
 	until(t, convergeMax, old.Name+" to have removed what it had of it", func(context.Context) (bool, string) {
-		left := files(t, filepath.Join(old.Dir, "data", "nodes", "*", worker.Name))
+		left := slices.Concat(files(t, filepath.Join(old.Dir, "data", "nodes", "*", worker.Name)), exports(t, old))
 		return len(left) == 0, fmt.Sprint(left)
 	})
 	ctl(t, "host", "uncordon", worker.Host)

@@ -12,7 +12,7 @@ import (
 	"vcn/api"
 )
 
-// volumeComesAndGoes gives alpha a data volume, grows it, and takes it back. No node restarts.
+// volumeComesAndGoes gives alpha a data volume, grows it, copies it, and takes it back. No node restarts.
 func (l *life) volumeComesAndGoes(t *testing.T) {
 	pids, boots, before := guestsOf(t, l.alpha), l.bootIDs(t, l.alpha), lookAround(t)
 	done := func(args ...string) error {
@@ -30,6 +30,7 @@ func (l *life) volumeComesAndGoes(t *testing.T) {
 	if mib, _ := strconv.Atoi(strings.TrimSpace(l.run(t, askMax, "alpha", "compute-0", "echo kept >/data/f; "+use))); mib < 900 {
 		t.Errorf("the worker sees a volume of %d MiB", mib)
 	}
+	l.copies(t, "alpha")
 	if err := done("change", "alpha", "--remove-volume", "results"); err == nil || !strings.Contains(err.Error(), "in use by sleep of alice") {
 		t.Errorf("while a program uses it: %v", err)
 	}

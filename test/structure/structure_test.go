@@ -91,6 +91,7 @@ var ours = map[string][]string{
 	"daemon/machine":     {"api", "fsm", "hostops", "rolls", "daemon/config", "daemon/identity", "daemon/target", "internal"},
 	"daemon/process":     {},
 	"daemon/rescue":      {"api", "cluster", "fsm", "daemon/config", "daemon/control", "daemon/identity"},
+	"daemon/sharedstore": {"api", "fsm", "hostops/rbd", "daemon/agent", "internal"},
 	"daemon/snapshots":   {"api", "fsm", "internal"},
 	"daemon/target":      {"api", "hostops", "daemon/admission", "daemon/config", "daemon/process"},
 	"daemon/transfer":    {"hostops", "daemon/agent"},
@@ -102,7 +103,7 @@ var ours = map[string][]string{
 }
 
 // inTests may also be imported by a room's tests.
-var inTests = []string{"hostops", "fsm", "rolls", "daemon/control", "daemon/httpapi", "daemon/bootstrap", "daemon/identity", "test/browser", "cluster/pki", "internal", "api"}
+var inTests = []string{"hostops", "fsm", "rolls", "daemon/control", "daemon/httpapi", "daemon/bootstrap", "daemon/identity", "test/browser", "test/ceph", "cluster/pki", "internal", "api"}
 
 type file struct {
 	path, room string

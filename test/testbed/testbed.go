@@ -396,6 +396,18 @@ func (h *Host) Start(ctx context.Context) error {
 	return nil
 }
 
+// Reconfigure changes the host's configuration, and restarts its vcnd.
+func (h *Host) Reconfigure(ctx context.Context, change func(*config.Config)) error {
+	var c config.Config
+	b, err := os.ReadFile(h.conf)
+	if err := errors.Join(err, yaml.Unmarshal(b, &c)); err != nil {
+		return fmt.Errorf("read the configuration of %s: %w", h.Name, err)
+	}
+	change(&c)
+	b, err = yaml.Marshal(c)
+	return errors.Join(err, os.WriteFile(h.conf, b, 0o600), h.Stop(), h.Start(ctx))
+}
+
 func (h *Host) pidFile() string { return filepath.Join(h.Dir, "vcnd.pid") }
 
 // PID is the process of the host's vcnd.

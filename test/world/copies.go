@@ -2,6 +2,7 @@ package world
 
 import (
 	"fmt"
+	"net/netip"
 	"slices"
 
 	"vcn/fsm"
@@ -21,6 +22,7 @@ func (h *host) settleAt(number int) {
 func (h *host) moveTo(number int) {
 	h.ip = fmt.Sprintf("10.9.0.%d", number)
 	h.marks.Address = h.ip + ":7443"
+	h.w.fabric.Listen(netip.MustParseAddrPort(h.ip+":3260"), h.machine)
 }
 
 // renumber restarts vcnd with another address.

@@ -53,8 +53,9 @@ type host struct {
 
 	// alone has the networks that it made while nobody answered, by what it knew. They may be of
 	// clusters that are over.
-	alone   map[int]string
-	granted map[string][]fsm.AccessWork // for a planted mistake: who ever had access to a volume
+	alone    map[int]string
+	incoming []string                    // volumes of which it was ever the target of a move
+	granted  map[string][]fsm.AccessWork // for a planted mistake: who ever had access to a volume
 }
 
 func (h *host) takes() time.Duration {
@@ -88,7 +89,7 @@ type aloneKey struct{}
 
 // start starts vcnd.
 func (h *host) start() {
-	if h.dark || h.proc != nil || h.outdated() || !h.admitted() {
+	if h.dark || h.proc != nil || h != h.w.store && (h.outdated() || !h.admitted()) {
 		return
 	}
 	w := h.w
@@ -119,7 +120,7 @@ func (h *host) start() {
 	}
 	c.Log = w.talk(h.id)
 	var err error
-	if p.agent, err = agent.New(c); err != nil {
+	if p.agent, err = agent.New(p.equipCopies(c)); err != nil {
 		w.fail("start the agent of %s: %v", h.id, err)
 		return
 	}
@@ -128,7 +129,7 @@ func (h *host) start() {
 		notifier = &outbox{p: p, pending: map[string]bool{}}
 	}
 	if p.control, err = control.New(control.Config{
-		Applier: applier{h}, State: w.log.state, Members: members{h}, Catalog: w.catalog, Now: h.wall, Notifier: notifier, Site: worldSite, MailLink: w.mailLink,
+		Applier: applier{h}, State: w.log.state, Members: members{h}, Catalog: w.catalog, Now: h.wall, Notifier: notifier, Site: worldSite, MailLink: w.mailLink, Backups: w.listBackups,
 		Errors: control.Errors{NotLeader: is(errNotLeader), Unknown: is(errUnknown)}, Log: c.Log,
 	}); err != nil {
 		w.fail("start the control of %s: %v", h.id, err)
@@ -138,7 +139,7 @@ func (h *host) start() {
 	p.looks = &task{w: w, life: p.life, name: "look at " + h.id, look: p.look}
 	p.leases = &task{w: w, life: p.life, name: "look at leases of " + h.id, look: p.lookAtLeases}
 	h.poke(0)
-	if w.term > 0 {
+	if w.term > 0 && h != w.store {
 		h.heard()
 		w.sched.spawn(p.ctx, p.life, w.some(time.Second), "register "+h.id, p.register)
 	}
@@ -163,8 +164,9 @@ func (h *host) wall() time.Time { return time.Now().Add(h.skew) }
 func (h *host) crash() {
 	if p := h.proc; p != nil {
 		h.proc = nil
-		p.end()
-		h.heard()
+		if p.end(); h != h.w.store {
+			h.heard()
+		}
 		if h.w.leader == h {
 			h.w.loseLeader()
 		}
@@ -178,7 +180,8 @@ func (h *host) reaches() bool {
 
 // tells says whether the host's messages arrive at vcnd on another one.
 func (h *host) tells(o *host) bool {
-	return o != nil && o.proc != nil && (o == h || !h.mute && !o.deaf && h.unheardBy != o)
+	h, o = h.speaker(), o.speaker()
+	return h != nil && o != nil && o.proc != nil && (o == h || !h.mute && !o.deaf && h.unheardBy != o)
 }
 
 func (h *host) talksWith(o *host) bool { return h.tells(o) && o.tells(h) }
@@ -193,10 +196,13 @@ func (h *host) poke(in time.Duration) {
 // look looks at the host once, as the agent's loop does.
 func (p *process) look(ctx context.Context) time.Duration {
 	rep, next := p.agent.Look(ctx)
-	if p.agent.LeasesWait() {
+	if p.agent.LeasesWait() && p.h != p.h.w.store {
 		p.leases.soon(0)
 	}
 	if rep.Host != "" {
+		if p.h == p.h.w.store { // the images are the leader's
+			rep.Objects = slices.DeleteFunc(rep.Objects, func(o fsm.Object) bool { return o.Kind == fsm.KindImage })
+		}
 		if f := p.h.w.tamper.report; f != nil {
 			f(p.h, &rep)
 		}
@@ -289,7 +295,16 @@ func (p *process) poll() {
 		p.fresh, p.version = true, as.Version
 		p.nodes = as.Nodes
 		w.noteIPs(&as)
-		p.leases.soon(0)
+		for _, x := range as.Transfers {
+			for _, c := range x.Copies {
+				if x.To == as.Host && !slices.Contains(p.h.incoming, c.Target.ID) {
+					p.h.incoming = append(p.h.incoming, c.Target.ID)
+				}
+			}
+		}
+		if p.h != w.store {
+			p.leases.soon(0)
+		}
 		p.h.poke(0)
 	} else if !p.polling {
 		p.polling = true
@@ -298,10 +313,16 @@ func (p *process) poll() {
 }
 
 func (h *host) describe() fsm.Host {
-	ip := h.ip
+	if h == h.w.store {
+		return h.describeStore()
+	}
+	ip, storeAddr := h.ip, ""
+	if h.w.store != nil {
+		storeAddr = h.storeAddr().String()
+	}
 	return fsm.Host{ID: h.id, Name: "h" + string(rune('0'+h.n)), Classes: h.classes, Internal: ip + ":7443", API: ip + ":8443",
 		Storage: ip + ":3260", Underlay: ip, CPUs: 8, MemoryBytes: 16 << 30, StorageBytes: 200 << 30, Accel: "tcg", Platform: h.w.platform, Network: "vxlan", Version: "test",
-		Incarnation: h.place.Incarnation, Devices: h.devices()}
+		Incarnation: h.place.Incarnation, Devices: h.devices(), StoreAddr: storeAddr, SharesBlocks: h.machine.Volumes().SharesBlocks()}
 }
 
 // peer is how an agent reaches the others. Its assignments and reports go their own way.

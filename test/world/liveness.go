@@ -43,7 +43,7 @@ func (w *World) misplaced() error {
 			return fmt.Errorf("%s is %s from %s to %s: %s", r.Name, r.State, r.Start.Sub(w.began), r.End.Sub(w.began), bad)
 		}
 	}
-	return nil
+	return w.stuck()
 }
 
 // behind says why a reservation is not where its time wants it, or returns "".
@@ -144,7 +144,7 @@ func (w *World) left() error {
 		w.sched.begin(w.people.life.ctx, w.people.life, "give up", w.giveAllUp)
 		return fmt.Errorf("leases %v, volumes %v, data volumes %v, bookings %v", v.Leases(), v.Volumes(""), v.DataVolumes(""), v.Bookings())
 	}
-	for _, h := range w.hosts {
+	for _, h := range w.keepers() {
 		if h.gone {
 			continue
 		}
@@ -172,6 +172,9 @@ func (w *World) live() {
 		})
 	}
 	w.people.begin(busyFor, 90*time.Minute)
+	if w.copying {
+		w.people.begin(busyFor, 90*time.Minute)
+	}
 	w.budgets.begin()
 	if w.rng.IntN(4) == 0 {
 		w.sched.after(w.some(2*time.Hour), "upkeep", func() { w.upkeep(busyFor) })

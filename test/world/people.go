@@ -78,6 +78,10 @@ func (p *people) ask(ctx context.Context) {
 		p.mailLina(ctx, c, live[w.rng.IntN(len(live))])
 		return
 	}
+	if w.copying && w.rng.IntN(2) == 0 {
+		p.copyData(ctx, c, who, live[w.rng.IntN(len(live))])
+		return
+	}
 	if w.rng.IntN(12) == 0 {
 		p.volume(ctx, c, who)
 		return

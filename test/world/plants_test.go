@@ -38,14 +38,15 @@ func TestPlantedMistakesAreFound_NoRace(t *testing.T) {
 
 // plantedAmong has the faults that a mistake needs to show itself soon. Others show themselves with any.
 var plantedAmong = map[string][]string{
-	"a copy is taken for its host":                {"copy"},
-	"the doctor sees only the state":              {"full", "link"},
-	"a host that does not answer counts as clean": {"cut", "mute"},
-	"promises stay on a host that is out of use":  {"gone"},
-	"a leader believes its clock":                 {"clock"},
-	"a volume that was made is made anew":         {"wipe", "old"},
-	"whoever had a disk keeps its access":         {"cut", "mute"},
-	"leases last longer than granted":             {"cut", "mute"},
+	"a lost host is not barred from the shared store": {"cut", "mute"},
+	"a copy is taken for its host":                    {"copy"},
+	"the doctor sees only the state":                  {"full", "link"},
+	"a host that does not answer counts as clean":     {"cut", "mute"},
+	"promises stay on a host that is out of use":      {"gone"},
+	"a leader believes its clock":                     {"clock"},
+	"a volume that was made is made anew":             {"wipe", "old"},
+	"whoever had a disk keeps its access":             {"cut", "mute"},
+	"leases last longer than granted":                 {"cut", "mute"},
 }
 
 // skip has a driver's call do nothing and succeed.
@@ -78,6 +79,12 @@ func overdoes(task string, f func(context.Context, *control.Control, *fsm.View))
 
 // plants are mistakes, each as somebody might make it.
 var plants = map[string]tamper{
+	"a guest is not held for the switch of its disk":   skip("hold"),
+	"a guest goes on with the disk that has moved":     skip("pivot"),
+	"a copy counts although its host has restarted":    {oneEpoch: true},
+	"a lost host is not barred from the shared store":  skip("bar"),
+	"disks stay on a host that is drained":             {asleep: "disks"},
+	"no backup is made by schedule":                    {asleep: "schedules"},
 	"a copy is taken for its host":                     {trusting: true},
 	"the doctor sees only the state":                   {bookish: true},
 	"a command is acknowledged before it is committed": {hasty: true},

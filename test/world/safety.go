@@ -12,9 +12,10 @@ import (
 
 // disks remembers what happened to volumes. A volume that a node has written to is somebody's.
 type disks struct {
-	w    *World
-	used map[string]bool
-	lost map[string]bool // with the disks of their host
+	w       *World
+	used    map[string]bool
+	lost    map[string]bool  // with the disks of their host
+	records map[string]int64 // that guests have written and flushed
 }
 
 // ensure is told before a volume is made, or left as it is.
@@ -24,7 +25,7 @@ func (d *disks) ensure(h *host, s hostops.VolumeSpec) {
 			return
 		}
 	}
-	if d.used[s.ID] {
+	if d.used[s.ID] && !slices.Contains(h.incoming, s.ID) {
 		d.w.fail("%s makes volume %s anew, which a node has written to", h.id, s.ID)
 	}
 }
@@ -32,7 +33,10 @@ func (d *disks) ensure(h *host, s hostops.VolumeSpec) {
 // remove is told before a volume is removed.
 func (d *disks) remove(h *host, id string) {
 	v := d.w.log.view
-	if data, ok := v.DataVolume(id); ok && data.GoneIndex == 0 && data.Location().On(h.id) {
+	if disk := diskOf(v, id); disk.ID == "" || disk.Made && disk.Location().On(h.id) {
+		d.lost[id] = true // a node that is ending may still have it
+	}
+	if data, ok := v.DataVolume(id); ok && data.GoneIndex == 0 && !data.Filling && data.Location().On(h.id) {
 		if r, own := v.Reservation(data.Of); !own {
 			d.w.fail("%s removes data volume %s, which nobody has deleted", h.id, data.Name)
 		} else if r.State != api.StateEnding || r.Outcome == api.StateParked {
@@ -81,6 +85,9 @@ func (w *World) checkWriters() (err error) {
 	}
 	if stale := w.fabric.Stale(); err == nil && len(stale) > 0 {
 		return fmt.Errorf("%s went on from a memory that is older than its disk", stale[0])
+	}
+	if err == nil {
+		return w.write(all)
 	}
 	return err
 }
@@ -174,7 +181,7 @@ func (w *World) checkState() {
 func (w *World) checkEntry(e *entry, before *fsm.View) {
 	v := w.log.view
 	w.must("a commit", cmp.Or(checkCordons(before, v, e), checkImages(before, v, e), w.mail.check(before, v)))
-	w.must("a commit", cmp.Or(w.books.check(before, v), w.checkRenewals(before, v)))
+	w.must("a commit", cmp.Or(w.books.check(before, v), w.checkRenewals(before, v), w.checkContents(before, v)))
 	if w.staffed {
 		w.must("a commit", cmp.Or(checkAccounts(before, v), w.links.check(before, v)))
 	}

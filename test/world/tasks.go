@@ -2,6 +2,7 @@ package world
 
 import (
 	"context"
+	"path/filepath"
 	"time"
 )
 
@@ -89,6 +90,10 @@ func (w *World) elect() {
 	p := w.leader.proc
 	w.sched.spawn(term.ctx, term, 0, "term of "+w.leader.id, func(ctx context.Context) {
 		w.duties = w.dutiesOf(term, p.control.Begin(ctx))
+		if w.store != nil && !term.over {
+			delete(w.store.files.data, filepath.Join(w.store.dir, "assignment.json")) // the store keeps none
+			w.store.start()
+		}
 	})
 }
 
@@ -96,6 +101,9 @@ func (w *World) elect() {
 func (w *World) loseLeader() {
 	if w.leader == nil {
 		return
+	}
+	if w.store != nil {
+		w.store.crash()
 	}
 	w.leader, w.duties = nil, nil
 	w.term++

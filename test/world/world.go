@@ -21,25 +21,29 @@ import (
 // World is one cluster of hosts with its users, and all that befalls them. One seed decides
 // everything that happens in it.
 type World struct {
-	staffed bool // see members.go
-	links   linkMails
-	seed    uint64
-	rng     *rand.Rand
-	sched   *sched
-	catalog *rolls.Catalog
-	fabric  *fake.Fabric
-	hosts   []*host
-	copies  []*host // of data directories, that were not refused
-	log     *log
-	disks   disks
-	people  people
-	quotas  quotas
-	budgets budgets
-	mail    mail
-	books   books
-	packed  map[packing]bool
-	faults  []fault // to come
-	began   time.Time
+	staffed    bool // see members.go
+	links      linkMails
+	seed       uint64
+	rng        *rand.Rand
+	sched      *sched
+	catalog    *rolls.Catalog
+	fabric     *fake.Fabric
+	hosts      []*host
+	store      *host // the shared store, or nil; see storage.go
+	repository fake.Repository
+	copying    bool           // people move, copy and back up their data
+	copied     map[string]int // transfers that were done, by kind and way
+	copies     []*host        // of data directories, that were not refused
+	log        *log
+	disks      disks
+	people     people
+	quotas     quotas
+	budgets    budgets
+	mail       mail
+	books      books
+	packed     map[packing]bool
+	faults     []fault // to come
+	began      time.Time
 
 	leader    *host // nil while there is none
 	term      int
@@ -120,7 +124,7 @@ func (w *World) some(d time.Duration) time.Duration {
 func (w *World) commitTime() time.Duration { return w.some(30 * time.Millisecond) }
 
 func (w *World) host(id string) *host {
-	for _, h := range w.hosts {
+	for _, h := range w.keepers() {
 		if h.id == id {
 			return h
 		}
@@ -130,7 +134,7 @@ func (w *World) host(id string) *host {
 
 // pokeAll has all hosts looked at.
 func (w *World) pokeAll() {
-	for _, h := range w.hosts {
+	for _, h := range w.keepers() {
 		h.poke(0)
 	}
 }
@@ -155,7 +159,8 @@ func newWorld(seed uint64, faults []fault, dir string, catalog *rolls.Catalog, s
 	w.log = &log{w: w, format: firstFormat(faults), state: fsm.New(slog.New(slog.DiscardHandler))}
 	w.log.local.FSM, w.log.view = w.log.state, w.log.state.View()
 	w.quotas.w = w
-	w.disks = disks{w: w, used: map[string]bool{}, lost: map[string]bool{}}
+	w.disks = disks{w: w, used: map[string]bool{}, lost: map[string]bool{}, records: map[string]int64{}}
+	w.copied = map[string]int{}
 	w.people = people{w: w, life: newLife(), told: map[string]*promise{}, kept: map[string]bool{}}
 	w.budgets = budgets{w: w}
 	w.attaches = w.rng.IntN(2) == 0
@@ -168,12 +173,13 @@ func newWorld(seed uint64, faults []fault, dir string, catalog *rolls.Catalog, s
 		h.classes = [][]api.Class{
 			{api.ClassGateway, api.ClassCompute, api.ClassStorage}, {api.ClassCompute, api.ClassStorage}, {api.ClassGateway, api.ClassCompute}, {api.ClassCompute, api.ClassStorage},
 		}[i]
-		h.settleAt(1 + i)
 		h.kernel = kernel{w: w, h: h}
-		h.machine = fake.New(fake.Config{Name: h.id, Fabric: w.fabric, ReadyAfter: h.bootTime, TotalBytes: 200 << 30})
+		h.machine = fake.New(fake.Config{Name: h.id, Fabric: w.fabric, ReadyAfter: h.bootTime, TotalBytes: 200 << 30, SharesBlocks: i == 1})
+		h.settleAt(1 + i)
 		w.hosts = append(w.hosts, h)
 	}
 	w.equip()
+	w.furnish(dir)
 	w.found()
 	for _, h := range w.hosts {
 		h.start()
@@ -196,7 +202,7 @@ func (w *World) found() {
 		Meta: fsm.Meta{ClusterID: "world", Name: "world", CACert: ca.CertPEM, CAKey: ca.KeyPEM, GossipKey: []byte("gossip"), Expect: 3,
 			Pools: fsm.Pools{VLANFirst: 100, VLANLast: 101 + w.rng.IntN(4), Subnets: "10.64.0.0/16", SubnetBits: 24, PublicFirst: "192.0.2.10", PublicLast: "192.0.2.15",
 				PublicBits: 24, PublicGateway: "192.0.2.1", MACPrefix: "02:76:63"}}}, at)
-	for _, h := range w.hosts {
+	for _, h := range w.keepers() {
 		w.mustApply(fsm.HostRegister{Host: h.describe()}, at)
 	}
 	w.mustApply(fsm.Formed{}, at)
@@ -237,7 +243,7 @@ func (w *World) run(d time.Duration) {
 
 // close ends everything that still runs.
 func (w *World) close() {
-	all := slices.Concat(w.hosts, w.copies)
+	all := slices.Concat(w.keepers(), w.copies)
 	for _, h := range all {
 		h.crash()
 	}
@@ -260,7 +266,7 @@ func (w *World) committed(e *entry, before *fsm.View) {
 	}
 	w.checkState()
 	w.checkEntry(e, before)
-	for _, h := range w.hosts {
+	for _, h := range w.keepers() {
 		if p := h.proc; p != nil {
 			p.news()
 		}

@@ -67,7 +67,7 @@ type outcome struct {
 	digest                 uint64
 	steps, entries, faults int
 	passed                 time.Duration
-	worked                 map[string]int
+	worked, copied         map[string]int
 }
 
 // tempDir is read before any world changes it.
@@ -98,7 +98,7 @@ func play(t *testing.T, c *rolls.Catalog, seed uint64, faults []fault, bad tampe
 		w := newWorld(seed, faults, dir, c, story)
 		w.tamper = bad
 		w.live()
-		out = outcome{w.failure, w.digest, w.sched.steps, int(w.log.index), w.befallen, time.Since(w.began), w.worked}
+		out = outcome{w.failure, w.digest, w.sched.steps, int(w.log.index), w.befallen, time.Since(w.began), w.worked, w.copied}
 		w.close()
 	})
 	return out
@@ -247,4 +247,16 @@ func TestEveryTaskOfTheLeaderWorksInSomeWorld(t *testing.T) {
 		}
 	}
 	t.Errorf("a task has no work in %d worlds: give people or faults a way to cause some. Commands of each task: %v", workWithin, worked)
+}
+
+func TestDisksAreCopiedInEveryWayInSomeWorld_NoRace(t *testing.T) {
+	c := oneRoll(t)
+	missing := []string{"move by pull", "move by mirror", "snapshot by freeze", "snapshot by mirror", "snapshot by clone", "restore by load", "backup"}
+	for seed := uint64(1); len(missing) > 0; seed += 4 { // see furnish
+		if seed > 4*workWithin {
+			t.Fatalf("no %v in %d worlds", missing, workWithin)
+		}
+		copied := play(t, c, seed, planFaults(seed), tamper{}, nil).copied
+		missing = slices.DeleteFunc(missing, func(way string) bool { return copied[way] > 0 })
+	}
 }

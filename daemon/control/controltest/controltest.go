@@ -51,6 +51,8 @@ type Options struct {
 	Sizes func(context.Context, []rolls.Recipe) ([]int64, error)
 	// Installed tells what the packages of an image take. By default nobody knows.
 	Installed func(context.Context, rolls.Recipe) (int64, error)
+	// Backups lists those of the repository. By default there is none.
+	Backups func(ctx context.Context, project string) ([]api.Backup, error)
 	// Format is that of the first log entries; default: the newest.
 	Format byte
 	Log    *slog.Logger
@@ -211,7 +213,7 @@ func New(tb testing.TB, o Options) *Rig {
 		r.Gossip.SetVoters(1)
 	}
 	r.Control, err = control.New(control.Config{Issuer: Issuer, Applier: r.Applier, State: r.FSM, Members: r.Gossip, Catalog: r.Catalog,
-		Changed: r.Gossip.changed, Now: r.Gossip.leaderNow, Notifier: o.Notifier, Site: "https://vcn.example.org", MailLink: o.MailLink, Packages: o.Packages, Sizes: o.Sizes, Installed: o.Installed, Log: o.Log})
+		Changed: r.Gossip.changed, Now: r.Gossip.leaderNow, Notifier: o.Notifier, Site: "https://vcn.example.org", MailLink: o.MailLink, Packages: o.Packages, Sizes: o.Sizes, Installed: o.Installed, Backups: o.Backups, Log: o.Log})
 	r.must(err)
 	return r
 }
@@ -310,8 +312,27 @@ func (r *Rig) report(host string, editNode func(*fsm.Object)) uint64 {
 			rep.Objects = append(rep.Objects, fsm.Object{Kind: fsm.KindDrain, ID: id + "/" + d.Node, Reservation: id, Node: d.Node, State: fsm.ObjReady})
 		}
 	}
+	for _, x := range a.Transfers {
+		rep.Objects = append(rep.Objects, transferDone(host, x)...)
+	}
 	r.Apply(rep)
 	return a.Index
+}
+
+// transferDone is what a host reports that has done its part in the stage of a transfer.
+func transferDone(host string, x fsm.TransferWork) (out []fsm.Object) {
+	add := func(mine bool, kind, id string, size int64) {
+		if mine {
+			out = append(out, fsm.Object{Kind: kind, ID: id, Migration: x.Try, State: fsm.ObjReady, SizeBytes: size, Digest: "4f2a91c7"})
+		}
+	}
+	add(host == x.User.Host && (x.Stage == fsm.StageFreezing || x.Stage == fsm.StageCopying), fsm.KindMirror, x.User.Reservation+"/"+x.User.Node, 0)
+	for _, c := range x.Copies {
+		add(host == x.From, fsm.KindOutgoing, c.Source, c.Target.SizeBytes)
+		add(host == x.To, fsm.KindIncoming, c.Target.ID, 0)
+		add(host == x.To && x.Stage == fsm.StageSaving, fsm.KindBackup, c.Target.ID, 0)
+	}
+	return out
 }
 
 // SettleOnce lets every host that is alive report once.

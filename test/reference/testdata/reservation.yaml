@@ -8,6 +8,8 @@ workers:
   - {name: bigmem, count: 2, cpus: 8, memory: 64GiB}
 minWorkers: 95
 placement: pack
+storage: fast
+homeStorage: ceph
 os: debian-13
 rolls: [slurm]
 packages: [gfortran, python3-numpy]

@@ -1,0 +1,40 @@
+package client
+
+import (
+	"context"
+	"net/http"
+	"net/url"
+
+	"vcn/api"
+)
+
+// Stores lists the places for disks.
+func (c *Client) Stores(ctx context.Context) ([]api.Store, error) {
+	return list[api.Store](ctx, c, api.PathStores, nil)
+}
+
+// Backups lists the backups, the oldest first. A project and a volume narrow the list, if they are not empty.
+func (c *Client) Backups(ctx context.Context, project, volume string) ([]api.Backup, error) {
+	return list[api.Backup](ctx, c, api.PathBackups, url.Values{"project": {project}, "volume": {volume}})
+}
+
+// MoveVolume begins to move a data volume to another store.
+func (c *Client) MoveVolume(ctx context.Context, ref, project string, m api.VolumeMove) (api.Volume, error) {
+	var v api.Volume
+	_, err := c.do(ctx, call{method: http.MethodPost, path: volumePath(ref) + "/move", query: ofProject(project), body: m, repeatable: true, out: &v})
+	return v, err
+}
+
+// BackUpVolume begins a backup of a data volume, unless one is under way.
+func (c *Client) BackUpVolume(ctx context.Context, ref, project string) (api.Volume, error) {
+	var v api.Volume
+	_, err := c.do(ctx, call{method: http.MethodPost, path: volumePath(ref) + "/backup", query: ofProject(project), repeatable: true, out: &v})
+	return v, err
+}
+
+// CancelTransfer gives up the move, snapshot, backup or restore of a data volume, if one is under way.
+func (c *Client) CancelTransfer(ctx context.Context, ref, project string) (api.Volume, error) {
+	var v api.Volume
+	_, err := c.do(ctx, call{method: http.MethodDelete, path: volumePath(ref) + "/transfer", query: ofProject(project), repeatable: true, out: &v})
+	return v, err
+}

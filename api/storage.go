@@ -1,0 +1,145 @@
+package api
+
+import (
+	"regexp"
+	"strings"
+	"time"
+)
+
+// Routes of storage.
+const (
+	PathStores  = "/v1/stores"  // GET List[Store]
+	PathBackups = "/v1/backups" // GET List[Backup] (?project=, ?volume=)
+)
+
+// Limits of schedules and of moves.
+const (
+	ScheduleEveryMin = 15 * time.Minute
+	ScheduleKeepMax  = 400
+	MoveRateMin      = MiB
+
+	// ScheduleNever ends a schedule.
+	ScheduleNever = "never"
+	// StorageStandard is the class of storage hosts that name none.
+	StorageStandard = "standard"
+	// TransferCancelled begins the message of a transfer that somebody has given up.
+	TransferCancelled = "cancelled"
+
+	homesSuffix = ".homes"
+)
+
+// HomesName returns the name by which the homes of a cluster are taken for a data volume. No data volume has such a name.
+func HomesName(cluster string) string { return cluster + homesSuffix }
+
+// HomesOf is the inverse of HomesName.
+func HomesOf(name string) (cluster string, ok bool) { return strings.CutSuffix(name, homesSuffix) }
+
+// SnapshotName returns the name of a snapshot that is made at a time.
+func SnapshotName(volume string, at time.Time) string {
+	stamp, name := at.Format("-20060102-150405"), strings.ReplaceAll(volume, ".", "-")
+	return name[:min(len(name), NameSizeMax-len(stamp))] + stamp
+}
+
+// Store is a place for disks: a storage host, or a pool of Ceph.
+type Store struct {
+	Name      string   `json:"name"`
+	Class     string   `json:"class" doc:"what specifications and data volumes ask for"`
+	Driver    string   `json:"driver" doc:"file, lvm or rbd"`
+	Copies    int      `json:"copies" doc:"of each disk"`
+	Instant   bool     `json:"instant" doc:"a snapshot shares its blocks with the volume, and takes seconds"`
+	Size      Quantity `json:"size"`
+	Free      Quantity `json:"free" doc:"what is not booked now"`
+	SizeBytes int64    `json:"sizeBytes"`
+	FreeBytes int64    `json:"freeBytes"`
+	Unusable  string   `json:"unusable,omitempty" doc:"why it takes no new disks"`
+}
+
+// Safety says what a disk survives.
+type Safety struct {
+	Copies int        `json:"copies,omitempty" doc:"how many copies its store keeps; with 1 it is lost with its host"`
+	Saved  *time.Time `json:"saved,omitempty" doc:"the time that its latest backup shows; none: it has no backup"`
+}
+
+// ClusterData is the homes of a cluster, or a data volume that it mounts.
+type ClusterData struct {
+	Name  string `json:"name" doc:"by which the routes of data volumes take it"`
+	Mount string `json:"mount"`
+	Safety
+}
+
+// Transfer is a copy of a disk in the making, or one that has failed in the last minutes.
+type Transfer struct {
+	Kind    string    `json:"kind" doc:"move, snapshot, backup or restore"`
+	To      string    `json:"to" doc:"name of the store that gets the copy"`
+	Began   time.Time `json:"began"`
+	Failed  bool      `json:"failed,omitempty"`
+	Message string    `json:"message" doc:"how far it is, or why it has failed"`
+}
+
+// Text says it for people.
+func (t Transfer) Text() string {
+	what := t.Kind
+	if t.Kind == "move" {
+		what += " to " + t.To
+	}
+	if t.Failed {
+		what += " has failed"
+	}
+	return what + ": " + t.Message
+}
+
+// VolumeSchedule says how often snapshots or backups are made.
+type VolumeSchedule struct {
+	Every  string `json:"every" doc:"15m-1y, such as 1d, or never"`
+	Keep   int    `json:"keep,omitempty" doc:"how many stay, 1-400; older ones are deleted"`
+	Missed string `json:"missed,omitempty" doc:"only in answers: why the last one was not made"`
+}
+
+func (c *checker) schedule(field string, s *VolumeSchedule) {
+	if s != nil && s.Every != ScheduleNever {
+		c.length(field+".every", s.Every, ScheduleEveryMin, year, "15m to 1y, such as 1d, or "+ScheduleNever)
+		c.number(field+".keep", s.Keep, 1, ScheduleKeepMax)
+	}
+}
+
+// VolumeMove asks that a disk moves.
+type VolumeMove struct {
+	To   string   `json:"to" doc:"name of a storage host, or of the pool of Ceph"`
+	Rate Quantity `json:"rate,omitempty" doc:"bytes a second, at least 1MiB; default: no bound"`
+}
+
+// Validate checks what can be checked without the hosts.
+func (m VolumeMove) Validate() []FieldError {
+	var c checker
+	if m.To == "" {
+		c.bad("to", "", "the name of a store: vcnctl storage list shows them")
+	}
+	c.moveRate(m.Rate)
+	return c.errs
+}
+
+func (c *checker) moveRate(rate Quantity) {
+	if rate != 0 {
+		c.quantity("rate", rate, MoveRateMin, RateMax)
+	}
+}
+
+func (c *checker) storageClass(field, class string) {
+	if class != "" && !nameShape.MatchString(class) {
+		c.bad(field, class, "a class of storage: vcnctl storage list shows them")
+	}
+}
+
+// Backup is the content of a data volume at one time, in the site's repository.
+type Backup struct {
+	ID        string    `json:"id" doc:"of restic's snapshot; its first 8 characters name it, too"`
+	Project   string    `json:"project"`
+	Volume    string    `json:"volume"`
+	Size      Quantity  `json:"size"`
+	SizeBytes int64     `json:"sizeBytes"`
+	Time      time.Time `json:"time"`
+	Scheduled bool      `json:"scheduled,omitempty" doc:"a schedule has made it, and will delete it"`
+	Site      string    `json:"site" doc:"id of the installation that made it"`
+}
+
+var backupShape = regexp.MustCompile(`^[0-9a-f]{8,64}$`)

@@ -1,0 +1,314 @@
+package agent
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"time"
+
+	"vcn/api"
+	"vcn/fsm"
+	"vcn/hostops"
+	"vcn/hostops/extents"
+	"vcn/internal/pause"
+)
+
+// A host has up to three parts in a transfer (fsm/transfer.go). It is the source, the target, or the host of the node
+// that runs with the disk. This file has the first two, and mirror.go the third.
+
+// IncomingFile says for each copy that this host has begun of which try it is. A volume that is here may otherwise
+// be of an earlier try, or be what a move away from this host has left.
+const IncomingFile = "incoming.json"
+
+// ErrNoTransfer is the answer of a host that has no such try in its assignment, or not yet.
+var ErrNoTransfer = errors.New("the host has no part in such a transfer")
+
+// transfers is what an agent remembers of them. Agent.mu guards it.
+type transfers struct {
+	begun map[string]uint64 // IncomingFile; replaced, never changed
+	saved map[string]saved  // by the copy's ID
+	// epoch is new in each process. A host that has lost its power has another one.
+	epoch string
+}
+
+// saved is a backup that the repository has.
+type saved struct {
+	id         string
+	addedBytes int64
+}
+
+func (a *Agent) loadTransfers() error {
+	a.transfers = transfers{saved: map[string]saved{}, epoch: rand.Text()}
+	b, err := a.cfg.Files.Read(filepath.Join(a.cfg.DataDir, IncomingFile))
+	if err == nil {
+		err = json.Unmarshal(b, &a.transfers.begun)
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("read which copies were begun: %w", err)
+	}
+	return nil
+}
+
+// keptByTransfers marks the volumes that transfers name on this host as wanted.
+func keptByTransfers(as fsm.Assignment, want map[string]bool) {
+	for _, x := range as.Transfers {
+		for _, c := range x.Copies {
+			want[c.Source] = want[c.Source] || x.From == as.Host && x.Stage != fsm.StageSaving
+			want[c.Target.ID] = want[c.Target.ID] || x.To == as.Host
+		}
+	}
+}
+
+func diffTransfers(in diffInput) (acts []action) {
+	for _, x := range in.assign.Transfers {
+		for _, c := range x.Copies {
+			switch target := x.To == in.assign.Host; {
+			case x.Stage == fsm.StageMeasuring && x.From == in.assign.Host:
+				acts = append(acts, diffOutgoing(in, x, c))
+			case target && (x.Stage == fsm.StageOpening || x.Stage == fsm.StageCopying):
+				acts = append(acts, diffIncoming(in, x, c))
+			case target && x.Stage == fsm.StageSaving:
+				acts = append(acts, diffBackup(in, x, c))
+			}
+		}
+	}
+	maps.DeleteFunc(in.transfers.saved, func(id string, _ saved) bool {
+		return !slices.ContainsFunc(in.assign.Transfers, func(x fsm.TransferWork) bool { return x.Copies[0].Target.ID == id })
+	})
+	return acts
+}
+
+func transferObject(kind, id string, x fsm.TransferWork) fsm.Object {
+	return fsm.Object{Kind: kind, ID: id, Migration: x.Try, State: fsm.ObjWorking}
+}
+
+// diffOutgoing says how large the original is, once nobody has it but those whom the assignment names.
+func diffOutgoing(in diffInput, x fsm.TransferWork, c fsm.CopyWork) action {
+	act := action{key: fsm.KindOutgoing + "/" + c.Source, object: transferObject(fsm.KindOutgoing, c.Source, x)}
+	i := slices.IndexFunc(in.assign.Volumes, func(v fsm.VolumeWork) bool { return v.ID == c.Source })
+	if i < 0 {
+		return act
+	}
+	switch own := diffVolume(in, in.assign.Volumes[i]); {
+	case own.object.State == fsm.ObjFailed:
+		act.object.State, act.object.Message = fsm.ObjFailed, own.object.Message
+	case own.object.State != fsm.ObjReady || own.run != nil || x.User.Host == "" && opensHere(in, in.assign.Volumes[i]):
+		act.object.Message = "its last user is being cut off"
+	default:
+		act.object.State, act.object.SizeBytes = fsm.ObjReady, in.seen.volumes[c.Source].SizeBytes
+	}
+	return act
+}
+
+// opensHere reports whether a machine of this host has a volume.
+func opensHere(in diffInput, v fsm.VolumeWork) bool {
+	for _, d := range in.seen.domains {
+		if up(d) && (slices.Contains(d.Data, v.ID) || d.Reservation == v.Reservation && d.Node == v.Node) {
+			return true
+		}
+	}
+	return false
+}
+
+func up(d hostops.Domain) bool {
+	return d.State == hostops.DomainRunning || d.State == hostops.DomainPaused
+}
+
+// diffIncoming makes the copy. That of a mirror is ready when it is blank and served, and all others when they are whole.
+func diffIncoming(in diffInput, x fsm.TransferWork, c fsm.CopyWork) action {
+	v := c.Target
+	act := action{key: volumeKey(v.ID), overtakes: true, object: transferObject(fsm.KindIncoming, v.ID, x)}
+	got, have := in.seen.volumes[v.ID]
+	exp, exported := in.seen.exports[v.ID]
+	try := " of try " + strconv.FormatUint(x.Try, 10)
+	switch {
+	case !in.live: // the copy of the assignment on disk may be of a time before the switch
+	case in.transfers.begun[v.ID] != x.Try || !have:
+		act.what, act.run = "make copy"+try, makeCopy(x, c)
+		if act.object.Message = "making the copy"; x.Way != fsm.WayMirror && x.Way != fsm.WayFreeze {
+			act.pool, act.object.Message = copySteps, "waiting for its turn"
+		}
+	case x.Way == fsm.WayMirror && got.SizeBytes != v.SizeBytes:
+		act.object.State = fsm.ObjFailed
+		act.object.Message = fmt.Sprintf("its store makes disks of %s where %s are wanted: resize the disk to that, or stop its node",
+			api.Quantity(got.SizeBytes), api.Quantity(v.SizeBytes))
+	case len(v.Access) > 0 && (!exported || in.served[v.ID] != servedAs(v)):
+		act.what, act.run = "serve copy"+try, serveVolume(v, got.Path)
+	case exp.Failed != "":
+		act.object.State, act.object.Message = fsm.ObjFailed, exp.Failed
+	default:
+		act.object.State = fsm.ObjReady
+	}
+	return act
+}
+
+func makeCopy(x fsm.TransferWork, c fsm.CopyWork) runFunc {
+	return func(ctx context.Context, a *Agent, progress func(string)) error {
+		if err := a.beginCopy(ctx, x, c.Target.ID); err != nil {
+			return err
+		}
+		spec := hostops.VolumeSpec{ID: c.Target.ID, SizeBytes: c.Target.SizeBytes}
+		switch x.Way {
+		case fsm.WayClone, fsm.WayFreeze:
+			progress("copying")
+			spec.Copy = c.Source
+		case fsm.WayPull:
+			spec.Fill = func(ctx context.Context, w io.WriterAt) error {
+				stream, err := a.cfg.Source.Disk(ctx, x.From, c.Source, x.Try)
+				if err != nil {
+					return err
+				}
+				defer stream.Close()
+				return extents.Unpack(ctx, paced(ctx, w, x.Rate/int64(len(x.Copies)), spec.SizeBytes, "copying", progress), stream)
+			}
+		case fsm.WayLoad:
+			spec.Fill = func(ctx context.Context, w io.WriterAt) error {
+				if a.cfg.Backups == nil {
+					return errNoRepository
+				}
+				return a.cfg.Backups.Load(ctx, x.Backup, paced(ctx, w, 0, spec.SizeBytes, "restoring", progress))
+			}
+		}
+		got, err := a.cfg.Volumes.Ensure(ctx, spec)
+		if err != nil || len(c.Target.Access) == 0 {
+			return err
+		}
+		return serveVolume(c.Target, got.Path)(ctx, a, progress)
+	}
+}
+
+// beginCopy removes what this host has under the copy's ID, once for each try.
+func (a *Agent) beginCopy(ctx context.Context, x fsm.TransferWork, id string) error {
+	a.mu.Lock()
+	begun := a.transfers.begun[id] == x.Try
+	a.mu.Unlock()
+	if begun {
+		return nil
+	}
+	if err := removeVolume(id)(ctx, a, nil); err != nil {
+		return err
+	}
+	a.beginning.Lock()
+	defer a.beginning.Unlock()
+	a.mu.Lock()
+	now := map[string]uint64{id: x.Try}
+	for other, try := range a.transfers.begun {
+		if other != id && slices.ContainsFunc(a.assign.Transfers, func(o fsm.TransferWork) bool { return o.Try == try }) {
+			now[other] = try
+		}
+	}
+	a.mu.Unlock()
+	b, err := json.Marshal(now)
+	if err == nil {
+		err = a.cfg.Files.Write(filepath.Join(a.cfg.DataDir, IncomingFile), b)
+	}
+	if err != nil {
+		return fmt.Errorf("remember that a copy is begun: %w", err)
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.transfers.begun = now
+	return nil
+}
+
+// paced returns a writer that takes at most so many bytes a second, if that is not 0, and says how far it is.
+func paced(ctx context.Context, w io.WriterAt, rate, sizeBytes int64, doing string, progress func(string)) io.WriterAt {
+	progress(doing)
+	due, told, written := time.Now(), time.Now(), int64(0)
+	return extents.WriterAt(func(b []byte, at int64) (int, error) {
+		if written += int64(len(b)); time.Since(told) > progressEvery {
+			told = time.Now()
+			progress(fmt.Sprintf("%s, %d %% of the disk, %d MiB of data so far", doing, 100*at/sizeBytes, written>>20))
+		}
+		if rate > 0 {
+			if idle := time.Now().Add(-time.Second); due.Before(idle) { // a pause earns no long burst
+				due = idle
+			}
+			if due = due.Add(time.Duration(len(b)) * time.Second / time.Duration(rate)); !pause.For(ctx, time.Until(due)) {
+				return 0, ctx.Err()
+			}
+		}
+		return w.WriteAt(b, at)
+	})
+}
+
+// sends reports whether this host is to let a volume be pulled.
+func (a *Agent) sends(volume string, try uint64) bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.live && slices.ContainsFunc(a.assign.Transfers, func(x fsm.TransferWork) bool {
+		return x.Try == try && x.From == a.cfg.HostID && x.Way == fsm.WayPull && slices.ContainsFunc(x.Copies, func(c fsm.CopyWork) bool { return c.Source == volume })
+	})
+}
+
+// SendDisk writes the original of a try for its target. It calls open for the stream if it has such a try.
+func (a *Agent) SendDisk(ctx context.Context, volume string, try uint64, open func() io.Writer) error {
+	if !a.sends(volume, try) {
+		return ErrNoTransfer
+	}
+	return extents.Pack(ctx, open(), func(ctx context.Context, w io.WriterAt) error { return a.cfg.Volumes.Read(ctx, volume, w) })
+}
+
+// FlushCopy makes durable what a mirror has written. The copy has lost nothing between two calls with the same epoch.
+func (a *Agent) FlushCopy(ctx context.Context, volume string, try uint64) (epoch string, err error) {
+	a.mu.Lock()
+	begun, epoch := a.transfers.begun[volume] == try, a.transfers.epoch
+	a.mu.Unlock()
+	if !begun {
+		return "", ErrNoTransfer
+	}
+	if err := a.cfg.Volumes.Flush(ctx, volume); err != nil {
+		return "", err
+	}
+	exports, err := a.cfg.Targets.List(ctx)
+	for _, e := range exports {
+		if e.Volume == volume && e.Failed != "" {
+			return "", errors.New(e.Failed)
+		}
+	}
+	return epoch, err
+}
+
+var errNoRepository = errors.New("its vcnd.yaml names no repository of backups")
+
+func diffBackup(in diffInput, x fsm.TransferWork, c fsm.CopyWork) action {
+	act := action{key: fsm.KindBackup + "/" + c.Target.ID, object: transferObject(fsm.KindBackup, c.Target.ID, x)}
+	if s, ok := in.transfers.saved[c.Target.ID]; ok {
+		act.object.State, act.object.Digest, act.object.SizeBytes = fsm.ObjReady, s.id, s.addedBytes
+	} else if act.object.Message = "waiting for its turn"; in.live {
+		act.what, act.run, act.pool = "save backup", saveBackup(x, c.Target), backupSteps
+	}
+	return act
+}
+
+func saveBackup(x fsm.TransferWork, v fsm.VolumeWork) runFunc {
+	return func(ctx context.Context, a *Agent, progress func(string)) error {
+		if a.cfg.Backups == nil {
+			return errNoRepository
+		}
+		b := hostops.Backup{Site: a.cfg.ClusterID, Project: x.Save.Project, Volume: x.Save.Volume, SizeBytes: v.SizeBytes, Time: x.Copied, Scheduled: x.Save.Keep > 0}
+		id, added, err := a.cfg.Backups.Save(ctx, b, func(ctx context.Context, w io.WriterAt) error {
+			return a.cfg.Volumes.Read(ctx, v.ID, paced(ctx, w, 0, v.SizeBytes, "saving", progress))
+		})
+		if err != nil {
+			return err
+		}
+		if b.Scheduled {
+			if err := a.cfg.Backups.Forget(ctx, b, x.Save.Keep); err != nil {
+				a.log.Warn("forget old backups; it is tried again after the next one", "project", b.Project, "volume", b.Volume, "err", err)
+			}
+		}
+		a.mu.Lock()
+		defer a.mu.Unlock()
+		a.transfers.saved[v.ID] = saved{id, added}
+		return nil
+	}
+}

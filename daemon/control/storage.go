@@ -1,0 +1,163 @@
+package control
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"vcn/api"
+	"vcn/daemon/plan"
+	"vcn/fsm"
+	"vcn/internal/caller"
+)
+
+// Stores returns the places for disks.
+func (c *Control) Stores() []api.Store { return plan.Stores(c.cfg.State.View()) }
+
+// MoveVolume begins to move a data volume. The homes of a cluster move with the disk of its frontend.
+func (c *Control) MoveVolume(ctx context.Context, who caller.Caller, id string, req api.VolumeMove) error {
+	if errs := req.Validate(); len(errs) > 0 {
+		return api.Invalid("", errs)
+	}
+	_, err := commit(c, request{}, nil, func() (fsm.Result, error) {
+		v := c.cfg.State.View()
+		d, ok := v.DataVolume(id)
+		to, known := v.HostByName(req.To)
+		if !known {
+			to, known = v.Host(req.To)
+		}
+		x, has := v.TransferOf(&d)
+		switch {
+		case !ok || d.GoneIndex != 0:
+			return fsm.Result{}, noVolume(id)
+		case !known || !slices.Contains(to.Classes, api.ClassStorage):
+			return fsm.Result{}, api.Invalid("", []api.FieldError{{Field: "to", Value: req.To, Want: "the name of a store: vcnctl storage list shows them"}})
+		case d.Location().On(to.ID), has && x.Active() && x.Kind == fsm.TransferMove && x.To == to.ID:
+			return fsm.Result{}, nil
+		case has && x.Active():
+			return fsm.Result{}, refuse(api.CodeConflict, "a "+x.Kind+" of "+v.DataName(&d)+" is under way", "try again when that is done")
+		}
+		move := fsm.DiskMove{Volume: d.ID, To: to.ID, Rate: int64(req.Rate), By: who.Name}
+		if d.Of != "" {
+			move.Volume, move.Reservation, move.Node = "", d.Of, api.FrontendName
+		}
+		return c.carryOut(ctx, &plan.DiskMove{DiskMove: move})
+	})
+	return err
+}
+
+// CancelTransfer gives up what copies a data volume now. Only who manages hosts may give up a move.
+func (c *Control) CancelTransfer(ctx context.Context, who caller.Caller, id string) error {
+	v := c.cfg.State.View()
+	d, _ := v.DataVolume(id)
+	x, ok := v.TransferOf(&d)
+	if !ok || !x.Active() {
+		return nil
+	}
+	if x.Kind == fsm.TransferMove && !who.May(caller.ManageHosts, caller.Site) {
+		return refuse(api.CodeForbidden, "only an operator can cancel a move", "")
+	}
+	if _, err := c.apply(ctx, fsm.TransferCancel{ID: x.ID, By: who.Name}); !errors.Is(err, fsm.ErrNotFound) {
+		return problem(err)
+	}
+	return nil
+}
+
+func noRepository() error {
+	return refuse(api.CodeConflict, "this site has no repository of backups", "an operator names one in the section backup of each host's vcnd.yaml")
+}
+
+// BackUpVolume begins a backup, unless one is under way.
+func (c *Control) BackUpVolume(ctx context.Context, who caller.Caller, id string) error {
+	if c.cfg.Backups == nil {
+		return noRepository()
+	}
+	_, err := commit(c, request{}, nil, func() (fsm.Result, error) {
+		v := c.cfg.State.View()
+		d, _ := v.DataVolume(id)
+		if x, ok := v.TransferOf(&d); ok && x.Active() && x.Kind == fsm.TransferBackup {
+			return fsm.Result{}, nil
+		}
+		return c.carryOut(ctx, &plan.NewBackup{Volume: id, By: who.Name})
+	})
+	return err
+}
+
+// Backups lists the backups of a project, or of all that the caller reaches. Only operators see those of other
+// installations, and those of an earlier project of the same name.
+func (c *Control) Backups(ctx context.Context, who caller.Caller, project string) ([]api.Backup, error) {
+	if c.cfg.Backups == nil {
+		return nil, noRepository()
+	}
+	all, err := c.cfg.Backups(ctx, project)
+	if err != nil {
+		c.cfg.Log.Error("list backups", "err", err)
+		return nil, refuse(api.CodeUnavailable, "the repository of backups cannot be read", "the log of vcnd says why")
+	}
+	v := c.cfg.State.View()
+	meta, _ := v.Meta()
+	return slices.DeleteFunc(all, func(b api.Backup) bool {
+		p, _ := v.Project(b.Project)
+		return !who.May(caller.ManageHosts, caller.Site) && (!who.Reaches(b.Project) || b.Site != meta.ClusterID || b.Time.Before(p.Created.Truncate(time.Second)))
+	}), nil
+}
+
+// findBackup gives a request the whole id and the size of the backup that it names.
+func (c *Control) findBackup(ctx context.Context, who caller.Caller, req *api.VolumeRequest) error {
+	project := req.Project
+	if who.May(caller.ManageHosts, caller.Site) {
+		project = ""
+	}
+	all, err := c.Backups(ctx, who, project)
+	if err != nil {
+		return err
+	}
+	all = slices.DeleteFunc(all, func(b api.Backup) bool { return !strings.HasPrefix(b.ID, req.Backup) })
+	switch {
+	case len(all) != 1:
+		return api.Invalid("", []api.FieldError{{Field: "backup", Value: req.Backup, Want: "the id of one backup: vcnctl volume backups shows them"}})
+	case req.Size != 0 && req.Size < all[0].Size:
+		return api.Invalid("", []api.FieldError{{Field: "size", Value: req.Size.Short(), Want: "at least " + all[0].Size.Short() + ", which the backup has"}})
+	}
+	req.Backup, req.Size = all[0].ID, max(req.Size, all[0].Size)
+	return nil
+}
+
+// schedule sets the schedules that a change names.
+func (c *Control) schedule(ctx context.Context, who caller.Caller, id string, req api.VolumeChange) error {
+	parse := func(s *api.VolumeSchedule) *fsm.Schedule {
+		if s == nil {
+			return nil
+		} else if s.Every == api.ScheduleNever {
+			return &fsm.Schedule{}
+		}
+		every, _ := api.ParseDuration(s.Every) // it is valid
+		return &fsm.Schedule{Every: every, Keep: s.Keep}
+	}
+	_, err := c.apply(ctx, fsm.VolumeSchedule{ID: id, Snapshots: parse(req.Snapshots), Backups: parse(req.Backups), By: who.Name})
+	return problem(err)
+}
+
+// moveDisks moves the disks of hosts that are drained to other stores of their class.
+func (c *Control) moveDisks(ctx context.Context, v *fsm.View) (next Next, err error) {
+	for _, h := range v.Hosts() {
+		if !h.Drained.IsZero() {
+			next = Next{Rest: drainEvery, Poll: rehostIdle}
+		}
+		moves, turns := plan.DrainMoves(v, &h)
+		for _, m := range moves {
+			if turns <= 0 {
+				break
+			}
+			_, failed := c.carryOut(ctx, &plan.DiskMove{DiskMove: m})
+			if _, refused := errors.AsType[*plan.Refusal](failed); failed == nil {
+				turns--
+			} else if !refused && !plan.Stale(failed) { // the drain says which disks have no room
+				err = errors.Join(err, failed)
+			}
+		}
+	}
+	return next, err
+}

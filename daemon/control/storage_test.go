@@ -1,0 +1,62 @@
+package control_test
+
+import (
+	"context"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"vcn/api"
+	"vcn/daemon/control/controltest"
+	"vcn/internal/caller"
+)
+
+func TestSchedulesMakeCopiesAndKeepTheirNumber(t *testing.T) {
+	none := func(context.Context, string) ([]api.Backup, error) { return nil, nil }
+	lead(t, controltest.Options{Backups: none}, func(t *testing.T, r *controltest.Rig) {
+		d := createVolume(t, r, "course", api.GiB, "")
+		hourly := &api.VolumeSchedule{Every: "1h", Keep: 2}
+		if err := r.Control.ChangeVolume(t.Context(), studio, d.ID, api.VolumeChange{Snapshots: hourly, Backups: hourly}); err != nil {
+			t.Fatal(err)
+		}
+		for range 4*60 + 45 { // no copy is under way at the end
+			time.Sleep(time.Minute)
+			synctest.Wait()
+			r.Settle()
+		}
+		all := r.FSM.View().DataVolumes("studio")
+		if len(all) != 3 {
+			t.Errorf("want the volume and two snapshots, got %+v", all)
+		}
+		for _, v := range all {
+			if v.ID == d.ID && time.Since(v.Saved) > 75*time.Minute || v.ID != d.ID && time.Since(v.Created) > 135*time.Minute {
+				t.Errorf("at %v there is %+v", time.Now(), v)
+			}
+		}
+	})
+}
+
+func TestOnlyOperatorsSeeAndRestoreTheBackupsOfOthers(t *testing.T) {
+	later := time.Now().Add(time.Hour)
+	repository := func(context.Context, string) ([]api.Backup, error) {
+		return []api.Backup{
+			{ID: "aaaaaaaa", Project: "studio", Site: "cluster-1", Time: later, Size: api.GiB},
+			{ID: "bbbbbbbb", Project: "forge", Site: "cluster-1", Time: later, Size: api.GiB},
+			{ID: "cccccccc", Project: "studio", Site: "another", Time: later, Size: api.GiB},
+		}, nil
+	}
+	r := controltest.New(t, controltest.Options{Backups: repository})
+	member := studio
+	member.Action = caller.Read
+	if seen, err := r.Control.Backups(t.Context(), member, ""); err != nil || len(seen) != 1 || seen[0].ID != "aaaaaaaa" {
+		t.Errorf("a member sees %+v, %v", seen, err)
+	}
+	for _, id := range []string{"bbbbbbbb", "cccccccc"} {
+		req := api.VolumeRequest{Name: id, Project: "studio", Backup: id}
+		_, err := r.Control.CreateVolume(t.Context(), member, req)
+		problem(t, err, api.CodeInvalid)
+		if _, err := r.Control.CreateVolume(t.Context(), caller.Caller{Token: "op", Grants: operators}, req); err != nil {
+			t.Errorf("an operator restores %s: %v", id, err)
+		}
+	}
+}

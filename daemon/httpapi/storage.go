@@ -1,0 +1,125 @@
+package httpapi
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"net/http"
+	"slices"
+
+	"vcn/api"
+	"vcn/fsm"
+	"vcn/internal/caller"
+)
+
+func (s *Server) registerStorage() {
+	one := api.PathVolumes + "/{id}"
+	refusals := []int{http.StatusNotFound, http.StatusConflict}
+	add(s, operation("listStores", http.MethodGet, api.PathStores, "The places for disks, with their classes", "", 200, caller.ReadSite),
+		func(context.Context, *struct{}) (*listOf[api.Store], error) {
+			return listAt(s.cfg.State.View().Index(), s.cfg.Control.Stores()), nil
+		})
+	add(s, operation("listBackups", http.MethodGet, api.PathBackups, "The backups in the site's repository, the oldest first",
+		"A backup outlives its data volume. Operators also see those of other installations.", 200, caller.Read, http.StatusConflict), s.listBackups)
+	addBody[api.VolumeMove](s, repeats(always, operation("moveVolume", http.MethodPost, one+"/move", "Move a data volume to another store",
+		"A cluster that has it goes on. The volume's transfer says how far it is. Repeating it changes nothing.", 202, caller.ManageHosts, refusals...)),
+		func(ctx context.Context, in *changeVolumeIn) (*oneOf[api.Volume], error) {
+			var req api.VolumeMove
+			if err := api.ReadStrict(bytes.NewReader(in.RawBody), BodyBytesMax, &req); err != nil {
+				return nil, err
+			}
+			return s.toVolume(ctx, in.FindIn, func(ctx context.Context, who caller.Caller, id string) error {
+				return s.cfg.Control.MoveVolume(ctx, who, id, req)
+			})
+		})
+	add(s, repeats(always, operation("backUpVolume", http.MethodPost, one+"/backup", "Back up a data volume",
+		"A cluster that has it goes on. The volume's transfer says how far it is, and saved when it is done. Nothing begins while a backup is under way.",
+		202, caller.ChangeVolume, refusals...)),
+		func(ctx context.Context, in *FindIn) (*oneOf[api.Volume], error) {
+			return s.toVolume(ctx, *in, s.cfg.Control.BackUpVolume)
+		})
+	add(s, repeats(always, operation("cancelTransfer", http.MethodDelete, one+"/transfer", "Give up the move, snapshot, backup or restore of a data volume",
+		"The original stays as it is. Only operators can give up a move.", 200, caller.ChangeVolume, refusals...)),
+		func(ctx context.Context, in *FindIn) (*oneOf[api.Volume], error) {
+			return s.toVolume(ctx, *in, s.cfg.Control.CancelTransfer)
+		})
+}
+
+// findVolume returns a data volume, or the homes of a cluster.
+func findVolume(v *fsm.View, who caller.Caller, in FindIn) (fsm.DataVolume, error) {
+	cluster, homes := api.HomesOf(in.ID)
+	if d, ok := v.DataVolume(in.ID); ok && d.Of != "" && who.Reaches(d.Project) {
+		return d, nil
+	} else if !homes {
+		return ownedVolumes.find(v, who, in)
+	}
+	r, err := ownedReservations.find(v, who, FindIn{cluster, in.Project})
+	if err != nil {
+		return fsm.DataVolume{}, err
+	}
+	d, ok := v.HomesOf(&r)
+	if !ok {
+		return d, newProblem(http.StatusNotFound, api.CodeNotFound, "the homes of "+r.Name+" have no disk of their own now", "they get one when the cluster starts, unless its rolls are too old")
+	}
+	return d, nil
+}
+
+// toVolume does something to a data volume, and answers with it.
+func (s *Server) toVolume(ctx context.Context, in FindIn, do func(ctx context.Context, who caller.Caller, id string) error) (*oneOf[api.Volume], error) {
+	who := callerOf(ctx)
+	d, err := findVolume(s.cfg.State.View(), who, in)
+	if err == nil {
+		err = do(ctx, who, d.ID)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return s.shownVolume(d), nil
+}
+
+type listBackupsIn struct {
+	Project string `query:"project" maxLength:"100" doc:"only this project's"`
+	Volume  string `query:"volume" maxLength:"100" doc:"only those of the data volumes with this name"`
+}
+
+func (s *Server) listBackups(ctx context.Context, in *listBackupsIn) (*listOf[api.Backup], error) {
+	who := callerOf(ctx)
+	if err := checkListed(who, in.Project); err != nil {
+		return nil, err
+	}
+	all, err := s.cfg.Control.Backups(ctx, who, cmp.Or(in.Project, who.Project))
+	if err != nil {
+		return nil, err
+	}
+	return listAt(s.cfg.State.View().Index(), slices.DeleteFunc(all, func(b api.Backup) bool { return in.Volume != "" && b.Volume != in.Volume })), nil
+}
+
+// copies returns how many copies the disks at a location have; 0 if there is no such store.
+func (s *shower) copies(l fsm.Location) int { return s.stores[l.Server()].copies }
+
+func (s *shower) safety(d *fsm.DataVolume) api.Safety {
+	return api.Safety{Copies: s.copies(d.Location()), Saved: timeOrNil(d.Saved)}
+}
+
+// data lists the homes of a reservation, and its data volumes.
+func (s *shower) data(r *fsm.Reservation) (out []api.ClusterData) {
+	if !r.Live() {
+		return nil
+	}
+	if d, ok := s.v.HomeDisk(r); ok && d.Of != "" {
+		out = append(out, api.ClusterData{Name: api.HomesName(r.Name), Mount: api.HomeMount, Safety: s.safety(&d)})
+	}
+	for _, m := range r.Mounts() {
+		if d, ok := s.v.DataVolumeByName(r.Project, m.Name); ok {
+			out = append(out, api.ClusterData{Name: m.Name, Mount: m.Mount, Safety: s.safety(&d)})
+		}
+	}
+	return out
+}
+
+func showSchedule(s fsm.Schedule) *api.VolumeSchedule {
+	if s.Every == 0 {
+		return nil
+	}
+	return &api.VolumeSchedule{Every: api.FormatDuration(s.Every), Keep: s.Keep, Missed: s.Missed}
+}

@@ -1,0 +1,119 @@
+package plan
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"vcn/api"
+	"vcn/fsm"
+	"vcn/placement"
+)
+
+// movesMax is how many disks leave one host at a time. They share its disks and its network.
+const movesMax = 2
+
+// leaver is a data volume, or the own disk of a node, on a host that is drained or may be.
+type leaver struct {
+	owner string
+	move  fsm.DiskMove
+	stays string       // why it cannot move, wherever there is room
+	last  fsm.Transfer // its latest transfer; without an ID if it has none
+}
+
+// leavers returns the disks on a host that are not about to be deleted.
+func leavers(v *fsm.View, h *fsm.Host) (out []leaver) {
+	for _, owner := range v.OwnersOn(h.ID) {
+		l := leaver{owner: owner, move: fsm.DiskMove{Rate: h.DrainRate, Drain: true, By: h.CordonedBy}}
+		if !v.ChangesDisks() {
+			l.stays = "disks move once all hosts run this version"
+		}
+		if d, ok := v.DataVolume(owner); ok && d.GoneIndex == 0 {
+			l.move.Volume = d.ID
+			l.last, _ = v.TransferOf(&d)
+			out = append(out, l)
+		} else if r, ok := v.Reservation(owner); ok {
+			for _, n := range r.DisksOn(h.ID) {
+				l := l
+				l.move.Reservation, l.move.Node = r.ID, n.Name
+				if l.last, _ = v.TransferOfNode(&r, n); n.LocalDisk {
+					l.stays = "local disks do not move"
+				}
+				out = append(out, l)
+			}
+		}
+	}
+	return out
+}
+
+// DrainMoves returns the moves that may begin now on a host that is drained, and how many of them at most.
+func DrainMoves(v *fsm.View, h *fsm.Host) (moves []fsm.DiskMove, turns int) {
+	if h.Drained.IsZero() || h.Status != fsm.HostAlive {
+		return nil, 0
+	}
+	turns = movesMax
+	for _, l := range leavers(v, h) {
+		switch moving := l.last.Kind == fsm.TransferMove; {
+		case moving && l.last.Active() && l.last.Stage != fsm.StageWaiting:
+			turns--
+		case l.stays == "" && !moving && (l.last.ID == "" || !l.last.Active()):
+			moves = append(moves, l.move)
+		}
+	}
+	return moves, turns
+}
+
+// disksOn returns the disks and data volumes of a host, and what a drain does to them. It books their moves in inv.
+func disksOn(v *fsm.View, inv *placement.Inventory, h *fsm.Host, now time.Time) (out []api.DrainDisks) {
+	all := leavers(v, h)
+	for i, l := range all {
+		if i == 0 || all[i-1].owner != l.owner {
+			out = append(out, disksOf(v, l.owner, h.ID))
+		}
+		d := &out[len(out)-1]
+		if moves, why := l.fate(v, inv, now); moves {
+			d.Moves, d.Why = true, cmp.Or(why, d.Why)
+		} else {
+			d.Stays = cmp.Or(d.Stays, why)
+		}
+	}
+	slices.SortFunc(out, func(a, b api.DrainDisks) int {
+		return cmp.Or(cmp.Compare(a.Project, b.Project), cmp.Compare(a.Name, b.Name))
+	})
+	return out
+}
+
+// fate says whether a disk moves, and how far that is, or why it stays.
+func (l *leaver) fate(v *fsm.View, inv *placement.Inventory, now time.Time) (moves bool, why string) {
+	switch x := &l.last; {
+	case l.stays != "":
+		return false, l.stays
+	case x.ID != "" && (x.Active() || x.Kind == fsm.TransferMove && x.Failed != ""):
+		return x.Active(), v.ShowTransfer(x).Text()
+	}
+	b, err := placeMove(v, inv, l.move, now)
+	if p, ok := errors.AsType[*Refusal](err); ok {
+		return p.Code != api.CodeNoFit, strings.Join(append([]string{p.Detail}, p.Reasons...), "; ")
+	}
+	inv.Add(b)
+	return true, ""
+}
+
+// disksOf describes a data volume, or the disks that a reservation has on a host.
+func disksOf(v *fsm.View, owner, host string) (d api.DrainDisks) {
+	if data, ok := v.DataVolume(owner); ok {
+		d = api.DrainDisks{Project: data.Project, Name: data.Name, SizeBytes: data.SizeBytes}
+		if !data.Expires.IsZero() {
+			d.Until = new(data.Until.Add(-fsm.Turnaround))
+		}
+	} else if r, ok := v.Reservation(owner); ok {
+		d = api.DrainDisks{Project: r.Project, Name: r.Name, State: r.State, Until: new(r.DisksUntil())}
+		for _, n := range r.DisksOn(host) {
+			d.Nodes, d.SizeBytes = append(d.Nodes, n.Name), d.SizeBytes+n.DiskBytes+n.HomeBytes
+		}
+	}
+	d.Size = api.Quantity(d.SizeBytes)
+	return d
+}

@@ -1,0 +1,42 @@
+package plan
+
+import (
+	"slices"
+	"time"
+
+	"vcn/fsm"
+)
+
+// DueCopies returns the kinds of copies that the schedules of a data volume want now. A backup comes first.
+// A kind that has just failed is not due.
+func DueCopies(v *fsm.View, d *fsm.DataVolume, now time.Time) (kinds []string) {
+	x, has := v.TransferOf(d)
+	if !d.Made || has && x.Active() {
+		return nil
+	}
+	var snapped time.Time
+	if all := v.ScheduledSnapshots(d); len(all) > 0 {
+		snapped = all[len(all)-1].Created
+	}
+	if d.Backups.Every > 0 && !d.Saved.Add(d.Backups.Every).After(now) {
+		kinds = append(kinds, fsm.TransferBackup)
+	}
+	if d.Snapshots.Every > 0 && !snapped.Add(d.Snapshots.Every).After(now) {
+		kinds = append(kinds, fsm.TransferSnapshot)
+	}
+	return slices.DeleteFunc(kinds, func(kind string) bool { return has && x.Failed != "" && x.Kind == kind })
+}
+
+// SurplusSnapshots returns the snapshots that the schedule of a data volume has made, and keeps no more. Only whole
+// ones count. One that is in use stays.
+func SurplusSnapshots(v *fsm.View, d *fsm.DataVolume) []fsm.DataVolume {
+	if d.Snapshots.Every == 0 {
+		return nil
+	}
+	whole := slices.DeleteFunc(v.ScheduledSnapshots(d), func(s fsm.DataVolume) bool { return !s.Made })
+	return slices.DeleteFunc(whole[:max(len(whole)-d.Snapshots.Keep, 0)], func(s fsm.DataVolume) bool {
+		x, has := v.TransferOf(&s)
+		_, copied := v.DataCopy(s)
+		return len(v.DataUsers(s)) > 0 || copied || has && x.Active()
+	})
+}

@@ -1,0 +1,245 @@
+package plan
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"vcn/api"
+	"vcn/fsm"
+	"vcn/internal/calendar"
+	"vcn/placement"
+)
+
+// stores returns the storage hosts and the shared store.
+func stores(v *fsm.View) []fsm.Host {
+	return slices.DeleteFunc(v.Hosts(), func(h fsm.Host) bool {
+		return h.Status == fsm.HostForgotten || !slices.Contains(h.Classes, api.ClassStorage)
+	})
+}
+
+// Stores returns the places for disks, by name.
+func Stores(v *fsm.View) (out []api.Store) {
+	for _, h := range stores(v) {
+		size := h.Capacity()[calendar.Storage]
+		free := max(size-v.Used(h.ID)[calendar.Storage], 0)
+		out = append(out, api.Store{Name: h.Name, Class: h.Class(), Driver: h.VolumeDriver, Copies: h.DiskCopies(), Instant: h.SharesBlocks,
+			Size: api.Quantity(size), SizeBytes: size, Free: api.Quantity(free), FreeBytes: free, Unusable: unusable(h)})
+	}
+	slices.SortFunc(out, func(a, b api.Store) int { return cmp.Compare(a.Name, b.Name) })
+	return out
+}
+
+// safestClass returns the class that keeps several copies; none if no class does. A store that is down still
+// counts: a refusal is better than one copy where people expect more.
+func safestClass(v *fsm.View) string {
+	for h := range v.SharedStores() {
+		if h.DiskCopies() > 1 && h.Cordoned == "" && h.Status != fsm.HostForgotten {
+			return h.Class()
+		}
+	}
+	return ""
+}
+
+// checkClass refuses a class that no store has.
+func checkClass(v *fsm.View, field, class string) error {
+	if class == "" {
+		return nil
+	}
+	var classes []string
+	for _, h := range stores(v) {
+		classes = append(classes, h.Class())
+	}
+	if slices.Sort(classes); slices.Contains(classes, class) {
+		return nil
+	}
+	return invalid("", []api.FieldError{{Field: field, Value: class, Want: "a class of storage: " + cmp.Or(strings.Join(slices.Compact(classes), ", "), "there is none")}})
+}
+
+// withStorage checks the classes of a specification, and gives its homes the safest one if it names none.
+func withStorage(v *fsm.View, spec api.Spec) (api.Spec, error) {
+	if err := cmp.Or(checkClass(v, "storage", spec.Storage), checkClass(v, "homeStorage", spec.HomeStorage)); err != nil {
+		return spec, err
+	}
+	if spec.Storage == "" && spec.HomeStorage == "" {
+		spec.HomeStorage = safestClass(v)
+	}
+	return spec, nil
+}
+
+// storeFilter says where a disk may go. Empty fields allow any.
+type storeFilter struct{ host, class, not string }
+
+// roomiest returns the store that has most room during the whole time of a booking.
+func roomiest(v *fsm.View, inv *placement.Inventory, b calendar.Booking, w storeFilter) (string, error) {
+	best, most := "", int64(0)
+	var reasons []string
+	for _, h := range stores(v) {
+		if w.host != "" && h.ID != w.host || w.class != "" && h.Class() != w.class || h.ID == w.not {
+			continue
+		}
+		if why := unusable(h); why != "" {
+			reasons = append(reasons, h.Name+" cannot be used: "+why)
+			continue
+		}
+		free, _ := inv.Free(h.ID, b.From, b.Until)
+		if calendar.Fits(b.Amounts, free) && free[calendar.Storage] > most {
+			best, most = h.ID, free[calendar.Storage]
+		}
+		reasons = append(reasons, fmt.Sprintf("%s has %s free in all that time, of %s", h.Name,
+			api.Quantity(max(free[calendar.Storage], 0)).Short(), api.Quantity(h.Capacity()[calendar.Storage]).Short()))
+	}
+	if best != "" {
+		return best, nil
+	}
+	if len(reasons) > blockersMax {
+		reasons = append(reasons[:blockersMax], fmt.Sprintf("and %d more", len(reasons)-blockersMax))
+	}
+	if len(reasons) == 0 && w == (storeFilter{}) {
+		reasons = []string{"there is no host of class storage"}
+	} else if len(reasons) == 0 {
+		reasons = []string{"there is no other store of class " + w.class}
+	}
+	return "", &Refusal{Code: api.CodeNoFit, Detail: "no storage host has room for a data volume of " + api.Quantity(b.Amounts[calendar.Storage]).Short(),
+		Reasons: reasons, Next: "ask for a smaller one, or for one that expires sooner (--for): storage may be promised to others later"}
+}
+
+// beside returns the store for the copy of a data volume: its own if that has the class and room, else another one.
+func beside(v *fsm.View, inv *placement.Inventory, b calendar.Booking, from *fsm.DataVolume, class string) (string, error) {
+	own, _ := v.Host(from.Location().Server())
+	if class = cmp.Or(class, own.Class()); class == own.Class() {
+		if host, err := roomiest(v, inv, b, storeFilter{host: own.ID}); err == nil || !v.ChangesDisks() {
+			return host, err
+		}
+	}
+	return roomiest(v, inv, b, storeFilter{class: class})
+}
+
+// VolumeByName returns a data volume of a project, or the homes of one of its clusters.
+func VolumeByName(v *fsm.View, project, name string) (fsm.DataVolume, bool) {
+	cluster, homes := api.HomesOf(name)
+	if !homes {
+		return v.DataVolumeByName(project, name)
+	}
+	r, ok := v.ReservationByName(project, cluster)
+	if !ok {
+		return fsm.DataVolume{}, false
+	}
+	return v.HomesOf(&r)
+}
+
+// underWay refuses a second transfer of a disk.
+func underWay(v *fsm.View, d *fsm.DataVolume) error {
+	name := v.DataName(d)
+	if x, ok := v.TransferOf(d); ok && x.Active() {
+		return &Refusal{Code: api.CodeConflict, Detail: "a " + x.Kind + " of " + name + " is under way", Next: "try again when that is done: vcnctl volume show " + name}
+	}
+	if !d.Made {
+		return &Refusal{Code: api.CodeConflict, Detail: "the data volume " + name + " is not ready yet", Next: "try again in a moment"}
+	}
+	return nil
+}
+
+// landsAs returns what a transfer will hold until the state has it.
+func landsAs(id string, b calendar.Booking) *pending {
+	return &pending{bookings: []calendar.Booking{b}, landed: func(v *fsm.View) bool {
+		_, ok := v.Transfer(id)
+		return ok
+	}}
+}
+
+// NewBackup asks for a backup of a data volume.
+type NewBackup struct {
+	Volume    string // id
+	Scheduled bool
+	By        string
+}
+
+func (a *NewBackup) propose(r *round) (*Proposal, error) {
+	id, err := newDataID()
+	if err != nil {
+		return nil, err
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	v := r.state.View()
+	d, ok := v.DataVolume(a.Volume)
+	if !ok || d.GoneIndex != 0 {
+		return nil, &Refusal{Code: api.CodeNotFound, Detail: "the data volume is deleted"}
+	}
+	if err := underWay(v, &d); err != nil {
+		return nil, err
+	}
+	b := calendar.Booking{From: r.now, Until: r.now.Add(fsm.BackupHeld), Amounts: fsm.DiskNeeds(d.SizeBytes)}
+	if b.Host, err = beside(v, r.inv.follow(v), b, &d, ""); err != nil {
+		if b.Host, err = roomiest(v, r.inv.follow(v), b, storeFilter{}); err != nil {
+			return nil, noRoomFor("the copy of "+v.DataName(&d)+" that a backup reads", err)
+		}
+	}
+	return r.keep(nil, landsAs(id, b)).with(fsm.VolumeBackup{ID: id, Volume: d.ID, Host: b.Host, Scheduled: a.Scheduled, By: a.By}), nil
+}
+
+// noRoomFor rewords a refusal of roomiest.
+func noRoomFor(what string, err error) error {
+	if p, ok := errors.AsType[*Refusal](err); ok {
+		p.Detail, p.Next = "no store has room for "+what, "vcnctl storage list shows what is free"
+	}
+	return err
+}
+
+// DiskMove asks that a data volume moves, or the own disk of a node. Without To it goes to the store of its class
+// that has most room.
+type DiskMove struct {
+	fsm.DiskMove
+}
+
+func (a *DiskMove) propose(r *round) (*Proposal, error) {
+	cmd := a.DiskMove
+	id, err := newDataID()
+	if err != nil {
+		return nil, err
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	v := r.state.View()
+	b, err := placeMove(v, r.inv.follow(v), cmd, r.now)
+	if err != nil {
+		return nil, err
+	}
+	cmd.ID, cmd.To = id, b.Host
+	return r.keep(nil, landsAs(id, b)).with(cmd), nil
+}
+
+// placeMove returns what a move books.
+func placeMove(v *fsm.View, inv *placement.Inventory, cmd fsm.DiskMove, now time.Time) (b calendar.Booking, err error) {
+	var from fsm.Location
+	var name string
+	b.From = now
+	if d, ok := v.DataVolume(cmd.Volume); ok {
+		from, name, b.Until, b.Amounts, err = d.Location(), d.Name, d.Until, fsm.DiskNeeds(d.SizeBytes), underWay(v, &d)
+	} else if r, ok := v.Reservation(cmd.Reservation); ok {
+		for i := range r.Nodes {
+			if n := &r.Nodes[i]; n.Name == cmd.Node {
+				from, name, b.Until, b.Amounts = n.Location(), "the disk of "+n.Name, r.DisksUntil().Add(fsm.Turnaround), n.DiskNeeds().Plus(n.DiskRates())
+			}
+		}
+	}
+	source, ok := v.Host(from.Server())
+	switch {
+	case err != nil:
+		return b, err
+	case !ok || !b.Until.After(now):
+		return b, &Refusal{Code: api.CodeConflict, Detail: "the disk is gone, or is about to be deleted"}
+	case cmd.To == source.ID:
+		return b, &Refusal{Code: api.CodeConflict, Detail: name + " is on " + source.Name + " already"}
+	}
+	where := storeFilter{host: cmd.To}
+	if cmd.To == "" {
+		where = storeFilter{class: source.Class(), not: source.ID}
+	}
+	b.Host, err = roomiest(v, inv, b, where)
+	return b, noRoomFor(name, err)
+}

@@ -1,0 +1,48 @@
+package daemon
+
+import (
+	"context"
+
+	"vcn/api"
+	"vcn/daemon/transfer"
+)
+
+// hostOfDisks returns the host that answers for the disks of a storage host, or of the shared store.
+func (d *Daemon) hostOfDisks(keeper string) string {
+	if leader, _, ok := d.node.Leader(); ok && keeper == d.pool.ID() {
+		return leader
+	}
+	return keeper
+}
+
+// disksOf returns the agent of this host or of the shared store, or nil.
+func (d *Daemon) disksOf(keeper string) transfer.Disks {
+	if a := d.pool.Working(); a != nil && keeper == d.pool.ID() {
+		return a
+	} else if keeper == d.id.HostID && d.machine.Targets != nil {
+		return d.agent
+	}
+	return nil
+}
+
+// backupLister returns control's way to the repository, or nil without one. One restic runs at a time, however many ask.
+func (d *Daemon) backupLister() func(context.Context, string) ([]api.Backup, error) {
+	if d.machine.Backups == nil {
+		return nil
+	}
+	turn := make(chan struct{}, 1)
+	return func(ctx context.Context, project string) (out []api.Backup, err error) {
+		select {
+		case turn <- struct{}{}:
+			defer func() { <-turn }()
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		}
+		all, err := d.machine.Backups.List(ctx, project)
+		for _, b := range all {
+			out = append(out, api.Backup{ID: b.ID, Project: b.Project, Volume: b.Volume, Size: api.Quantity(b.SizeBytes), SizeBytes: b.SizeBytes,
+				Time: b.Time, Scheduled: b.Scheduled, Site: b.Site})
+		}
+		return out, err
+	}
+}

@@ -1,0 +1,158 @@
+package fsm
+
+import (
+	"fmt"
+	"time"
+
+	"vcn/api"
+)
+
+// DiskMove moves a data volume, or the own disk of a node, to another storage host. The homes of a cluster move
+// with the disk of its frontend. See transfer.go.
+type DiskMove struct {
+	ID                string // of the transfer
+	Volume            string `json:",omitempty"`
+	Reservation, Node string `json:",omitempty"`
+	To                string
+	Rate              int64 `json:",omitzero"`
+	Drain             bool  `json:",omitempty"` // it ends with the drain of the disk's host
+	By                string
+}
+
+var _ = register[DiskMove](TypeDiskMove, "DiskMove")
+
+// Type is the command's number.
+func (DiskMove) Type() Type { return TypeDiskMove }
+
+func (c DiskMove) apply(t *tx) error {
+	x := Transfer{ID: c.ID, Kind: TransferMove, Volume: c.Volume, Reservation: c.Reservation, Node: c.Node, To: c.To, Rate: c.Rate, Automatic: c.Drain, By: c.By}
+	disks, r, n := t.subjectOf(&x)
+	if len(disks) == 0 || c.Volume != "" && c.Reservation != "" {
+		return fmt.Errorf("disk %q, or that of node %q: %w", c.Volume, c.Node, ErrNotFound)
+	}
+	v, err := &View{reader: t.reader}, error(nil)
+	if d, isData := v.DataVolume(c.Volume); isData {
+		x.Project, x.HeldBytes, x.Until, err = d.Project, d.SizeBytes, d.Until, underWay(v.TransferOf(&d))
+		if d.Of != "" {
+			err = invalid("the homes of a cluster move with the disk of its frontend")
+		}
+	} else {
+		x.Project, x.HeldBytes, x.Until, err = r.Project, n.DiskBytes+n.HomeBytes, r.DisksUntil().Add(Turnaround), underWay(v.TransferOfNode(r, n))
+		if n.LocalDisk {
+			err = invalid("the disk of %s is local", n.Name)
+		}
+	}
+	x.From = disks[0].Location().Server()
+	from, gone := t.member(x.From)
+	switch {
+	case err != nil:
+		return err
+	case gone != nil:
+		return gone
+	case x.From == x.To:
+		return fmt.Errorf("it is on host %s already: %w", from.Name, ErrState)
+	case !x.Until.After(t.now) || c.Drain && from.Drained.IsZero():
+		return fmt.Errorf("it need not leave host %s any more: %w", from.Name, ErrChanged)
+	}
+	t.transferEvent(&x, "moving", "%s from host %s to %s", by("it is moved", c.By), from.Name, t.hostName(c.To))
+	return t.beginTransfer(x)
+}
+
+// switchDisks makes the copies of a move the disks. It changes nothing if the target has no room for them any more.
+func (t *tx) switchDisks(x *Transfer) error {
+	mark := len(t.writes)
+	t.unbookAll(x.ID)
+	concerned, err := t.relocateDisks(x)
+	if err != nil {
+		t.undoTo(mark)
+		return err
+	}
+	x.HeldBytes = 0
+	t.transferEvent(x, "moved", "it is on host %s now, after %s", t.hostName(x.To), t.now.Sub(x.Began).Round(time.Second))
+	from, _ := t.host(x.From)
+	for _, id := range concerned {
+		t.touchAll(id)
+		t.settle(id)
+		if r, err := t.reservation(id); err == nil && r.Running() && !from.Drained.IsZero() {
+			t.evict(clone(r), from, from.Cordoned) // nodes may have waited for this disk
+		}
+	}
+	return nil
+}
+
+// relocateDisks books the disks on the target. It returns the reservations that have them.
+func (t *tx) relocateDisks(x *Transfer) (concerned []string, err error) {
+	to := Location{x.To}
+	var data *DataVolume
+	for _, d := range x.Try.disks() {
+		if row, ok := get[Volume](t.reader, tabVolumes, key(d.ID)); ok {
+			row.locate(to)
+			t.put(tabVolumes, &row)
+		} else if row, ok := get[DataVolume](t.reader, tabDataVolumes, key(d.ID)); ok {
+			row.locate(to)
+			row.Modified, data = t.index, &row
+			t.put(tabDataVolumes, data)
+		}
+	}
+	if x.Volume != "" {
+		return t.concerned(x.Volume), t.rebook(x.Volume, dataVolumeBookings(data))
+	}
+	old, err := t.reservation(x.Reservation)
+	if err != nil {
+		return nil, err
+	}
+	r := clone(old)
+	n, _ := nodeNamed(r, x.Node)
+	n.Sit(Seat{n.Host, x.To})
+	if err := t.rebook(r.ID, bookingsOf(r)); err != nil {
+		return nil, err
+	}
+	t.save(r)
+	return []string{r.ID}, nil
+}
+
+// TransferCancel gives up a transfer whose copy is not whole yet, or a backup. To do it again changes nothing.
+type TransferCancel struct{ ID, By string }
+
+var _ = register[TransferCancel](TypeTransferCancel, "TransferCancel")
+
+// Type is the command's number.
+func (TransferCancel) Type() Type { return TypeTransferCancel }
+
+func (c TransferCancel) apply(t *tx) error {
+	x, ok := first[Transfer](t.reader, tabTransfers, "id", key(c.ID))
+	if !ok {
+		return fmt.Errorf("transfer %q: %w", c.ID, ErrNotFound)
+	}
+	t.cancelTransfer(*x, by(api.TransferCancelled, c.By))
+	return nil
+}
+
+func (t *tx) cancelTransfer(x Transfer, why string) {
+	if !x.Active() {
+		return
+	}
+	t.failTransfer(&x, why)
+	x.Index = t.index
+	t.unbookAll(x.ID)
+	t.put(tabTransfers, &x)
+	t.touchTransfer(&x)
+}
+
+// endDrainMoves gives up the moves that the drain of a host has begun.
+func (t *tx) endDrainMoves(host string) {
+	for _, x := range all(scan[Transfer](t.reader, tabTransfers, "id", "")) {
+		if x.Kind == TransferMove && x.Automatic && x.From == host {
+			t.cancelTransfer(*x, "its host is drained no more")
+		}
+	}
+}
+
+// retryDrainMoves forgets the moves from a host that have failed, so that a drain tries them again at once.
+func (t *tx) retryDrainMoves(host string) {
+	for _, x := range all(scan[Transfer](t.reader, tabTransfers, "id", "")) {
+		if x.Kind == TransferMove && x.Stage == StageFailed && x.From == host {
+			t.del(tabTransfers, x)
+		}
+	}
+}

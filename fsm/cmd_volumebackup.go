@@ -1,0 +1,33 @@
+package fsm
+
+import "fmt"
+
+// VolumeBackup backs up a data volume, or the homes of a cluster. Host makes a copy, and saves that. See transfer.go.
+type VolumeBackup struct {
+	ID        string // of the transfer and of the copy
+	Volume    string
+	Host      string
+	Scheduled bool `json:",omitempty"`
+	By        string
+}
+
+var _ = register[VolumeBackup](TypeVolumeBackup, "VolumeBackup")
+
+// Type is the command's number.
+func (VolumeBackup) Type() Type { return TypeVolumeBackup }
+
+func (c VolumeBackup) apply(t *tx) error {
+	v := &View{reader: t.reader}
+	d, ok := v.DataVolume(c.Volume)
+	if !ok || d.GoneIndex != 0 {
+		return fmt.Errorf("data volume %q: %w", c.Volume, ErrNotFound)
+	}
+	if !validDataID(c.ID) || v.disk(c.ID).ID != "" {
+		return invalid("copy %q: want a new id of a data volume", c.ID)
+	}
+	if err := underWay(v.TransferOf(&d)); err != nil {
+		return err
+	}
+	return t.beginTransfer(Transfer{ID: c.ID, Kind: TransferBackup, Project: d.Project, Volume: d.ID, Into: c.ID, From: d.Location().Server(), To: c.Host,
+		HeldBytes: d.SizeBytes, Until: t.now.Add(BackupHeld), Automatic: c.Scheduled, By: c.By})
+}

@@ -1,0 +1,116 @@
+package fsm
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"vcn/api"
+)
+
+// Schedule says how often the leader makes a snapshot or a backup, and how many of them stay. Zero makes none.
+type Schedule struct {
+	Every time.Duration
+	Keep  int
+	// Missed says why it was not kept the last time.
+	Missed string `json:",omitempty"`
+}
+
+// schedule returns the schedule of snapshots or of backups.
+func (v *DataVolume) schedule(kind string) *Schedule {
+	if kind == TransferBackup {
+		return &v.Backups
+	}
+	return &v.Snapshots
+}
+
+// missed notes why a schedule was not kept. An empty text says that it was.
+func (t *tx) missed(volume, kind, why string) {
+	if d, ok := get[DataVolume](t.reader, tabDataVolumes, key(volume)); ok && d.schedule(kind).Every != 0 && d.schedule(kind).Missed != why {
+		d.schedule(kind).Missed = clip(why)
+		t.putData(d)
+	}
+}
+
+func (s Schedule) String() string {
+	if s.Every == 0 {
+		return "none"
+	}
+	return fmt.Sprintf("every %s, of which %d stay", api.FormatDuration(s.Every), s.Keep)
+}
+
+// VolumeSchedule sets the schedules of a data volume, or of the homes of a cluster. What is nil stays.
+type VolumeSchedule struct {
+	ID                 string
+	Snapshots, Backups *Schedule `json:",omitempty"`
+	// Missed is the leader's word on why it cannot make a copy of this Kind. The schedules stay then.
+	Kind, Missed string `json:",omitempty"`
+	By           string
+}
+
+var _ = register[VolumeSchedule](TypeVolumeSchedule, "VolumeSchedule")
+
+// Type is the command's number.
+func (VolumeSchedule) Type() Type { return TypeVolumeSchedule }
+
+func (c VolumeSchedule) apply(t *tx) error {
+	d, ok := get[DataVolume](t.reader, tabDataVolumes, key(c.ID))
+	if !ok || d.GoneIndex != 0 {
+		return fmt.Errorf("data volume %q: %w", c.ID, ErrNotFound)
+	}
+	about := &Transfer{Volume: d.ID}
+	if c.Missed != "" {
+		t.missed(d.ID, c.Kind, c.Missed)
+		t.transferEvent(about, "schedule_missed", "its schedule makes no %s: %s", clip(c.Kind), clip(c.Missed))
+		return nil
+	}
+	for _, s := range []*Schedule{c.Snapshots, c.Backups} {
+		if s != nil && *s != (Schedule{}) && (s.Every < api.ScheduleEveryMin || s.Keep < 1 || s.Keep > api.ScheduleKeepMax) {
+			return invalid("schedule %s: want at least %s, and 1-%d", s, api.ScheduleEveryMin, api.ScheduleKeepMax)
+		}
+	}
+	if c.Snapshots != nil {
+		d.Snapshots = *c.Snapshots
+	}
+	if c.Backups != nil {
+		d.Backups = *c.Backups
+	}
+	t.putData(d)
+	t.transferEvent(about, "scheduled", "%s: snapshots: %s; backups: %s", by("changed", c.By), d.Snapshots, d.Backups)
+	return nil
+}
+
+func dataVolumeScheduled(v *DataVolume) string {
+	if v.GoneIndex != 0 || v.Snapshots.Every == 0 && v.Backups.Every == 0 {
+		return ""
+	}
+	return key(v.ID)
+}
+
+func dataVolumeByOrigin(v *DataVolume) string {
+	if v.GoneIndex != 0 || v.Origin == "" {
+		return ""
+	}
+	return key(v.Origin, v.Created, v.ID)
+}
+
+// Scheduled returns the data volumes and homes that have a schedule.
+func (v *View) Scheduled() []DataVolume {
+	return slices.DeleteFunc(list(scan[DataVolume](v.reader, tabDataVolumes, "scheduled", "")), func(d DataVolume) bool {
+		r, err := v.reservation(d.Of)
+		return err == nil && !r.keepsDisks()
+	})
+}
+
+// HasSchedules reports whether any has.
+func (v *View) HasSchedules() bool {
+	for range scan[DataVolume](v.reader, tabDataVolumes, "scheduled", "") {
+		return true
+	}
+	return false
+}
+
+// ScheduledSnapshots returns the snapshots that the schedule of a data volume has made, the oldest first.
+func (v *View) ScheduledSnapshots(d *DataVolume) []DataVolume {
+	return list(scan[DataVolume](v.reader, tabDataVolumes, "origin", key(d.ID)))
+}

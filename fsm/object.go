@@ -1,0 +1,60 @@
+package fsm
+
+import "time"
+
+// HostStatus is the last report of a host.
+type HostStatus struct {
+	Host    string
+	Applied uint64 // index of the assignment it had fully looked at
+	Objects []Object
+	Time    time.Time
+}
+
+// Object is one thing a host holds or works on.
+type Object struct {
+	Kind        string // network, volume, node, image, drain
+	ID          string // VLAN, volume id, reservation/node, recipe
+	Reservation string
+	Node        string
+	Generation  uint64
+	State       string // see the Obj* constants
+	Message     string
+	Digest      string // image
+	SizeBytes   int64  // image; data volume, once it is served with that size
+	BootOnly    bool   // image without its root disk
+	Lasting     bool   `json:",omitzero"`  // image: its build has failed, and would on every host
+	Output      string `json:",omitempty"` // image, from its builder: what its scripts printed
+	Migration   uint64 `json:",omitempty"` // volume: VolumeWork.Migration, once the new host is admitted; transfer: its try
+	// Config is api.ConfigUpdating or api.ConfigFailed while a ready node lacks the configuration of the
+	// host's assignment. Message says why.
+	Config string `json:",omitempty"`
+	// Measured says that a node's disks were looked at. Full names those that are nearly full. It has no
+	// numbers, so that a measurement is no news.
+	Measured bool   `json:",omitempty"`
+	Full     string `json:",omitempty"`
+	// Lacks says that a node does not run, and that the host has too few working devices to start it.
+	Lacks bool `json:",omitempty"`
+	// Outdated says that the host still has a machine of an older generation of the node.
+	Outdated bool `json:",omitempty"`
+}
+
+// Object kinds and states. A volume is ready when it is cloned and, where it
+// has access entries, published under its generation.
+const (
+	KindNetwork = "network"
+	KindVolume  = "volume"
+	KindNode    = "node"
+	KindImage   = "image"
+	KindDrain   = "drain"
+
+	ObjWaiting  = "waiting"  // for something named in Message
+	ObjWorking  = "working"  // being made; Message says the step
+	ObjReady    = "ready"    // network up, volume served, node usable, image here
+	ObjBooting  = "booting"  // node: running, not yet ready
+	ObjPaused   = "paused"   // node: stopped by the hypervisor, as on an I/O error
+	ObjOff      = "off"      // node: not running
+	ObjStopping = "stopping" // node: asked to power off
+	ObjArrived  = "arrived"  // node: its whole memory is here, and both copies are paused
+	ObjKept     = "kept"     // not assigned, and not removed before RemovalsAllow
+	ObjFailed   = "failed"   // Message says why; it is tried again
+)

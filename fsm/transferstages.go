@@ -1,0 +1,248 @@
+package fsm
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"vcn/api"
+)
+
+// followTransfers brings each transfer up to the state. It runs after every command, because almost any
+// command may change what a try was begun for.
+func (t *tx) followTransfers() {
+	if t.count(tabTransfers) == 0 {
+		return
+	}
+	defer func(asks bool) { t.asks = asks }(t.asks) // a switch books, and no limit may refuse the report that brings it
+	for _, row := range all(scan[Transfer](t.reader, tabTransfers, "id", "")) {
+		for x := *row; ; {
+			was := x
+			goesOn := t.advance(&x)
+			if goesOn && x == was {
+				break
+			}
+			if x.Stage != was.Stage {
+				x.Index = t.index
+			}
+			if x.HeldBytes != was.HeldBytes || !goesOn {
+				t.unbookAll(x.ID)
+			}
+			t.touchTransfer(&was)
+			if !goesOn {
+				t.del(tabTransfers, &was)
+				break
+			}
+			t.put(tabTransfers, new(x))
+			t.touchTransfer(&x)
+		}
+	}
+}
+
+// advance takes a transfer one step further, if it can. It returns false when the transfer is over.
+func (t *tx) advance(x *Transfer) bool {
+	switch x.Stage {
+	case StageFailed:
+		return t.now.Sub(x.Since) < failedKept || !t.dropBlankCopy(x)
+	case StageReleasing:
+		return t.release(x)
+	case StageSaving:
+		return t.awaitBackup(x)
+	}
+	now, waits, fails := t.tryFor(x)
+	same := now
+	same.Index, same.Disks[0].Bytes, same.Disks[1].Bytes = x.Try.Index, x.Try.Disks[0].Bytes, x.Try.Disks[1].Bytes
+	switch {
+	case fails != "":
+		t.failTransfer(x, fails)
+	case x.Stage == StageWaiting && waits != "":
+		x.Waits = clip(waits)
+	case x.Stage == StageWaiting:
+		x.Try, x.Waits, x.Stage = now, "", StageMeasuring
+		if now.Way == WayLoad {
+			x.Stage = StageCopying
+		}
+	case waits != "" || same != x.Try:
+		x.Stage, x.Since = StageReleasing, time.Time{}
+	case t.stepDone(x):
+		t.nextStage(x)
+	}
+	return true
+}
+
+// stepReports returns what hosts have reported of the stage. A report that is not there yet is nil.
+func (r reader) stepReports(x *Transfer) (out []*objectRow) {
+	add := func(host, kind, id string) {
+		o, ok := r.object(host, kind, id)
+		if !ok || o.Migration != x.Try.Index {
+			o = nil
+		}
+		out = append(out, o)
+	}
+	if u := x.Try.User; x.Stage == StageFreezing || x.Stage == StageCopying && x.Try.Way == WayMirror {
+		add(u.Host, KindMirror, nodeID(u.Reservation, u.Node))
+		return out
+	}
+	for _, d := range x.Try.disks() {
+		switch x.Stage {
+		case StageMeasuring:
+			add(x.From, KindOutgoing, d.ID)
+		case StageOpening, StageCopying:
+			add(x.To, KindIncoming, x.copyID(d))
+		case StageSaving:
+			add(x.To, KindBackup, x.Into)
+		}
+	}
+	return out
+}
+
+// stepDone reports whether hosts have done the stage. It gives up a transfer at which they fail for too long.
+func (t *tx) stepDone(x *Transfer) bool {
+	done, failure := true, ""
+	for _, o := range t.stepReports(x) {
+		done = done && o != nil && o.State == ObjReady
+		if o != nil && o.State == ObjFailed {
+			failure = "host " + t.hostName(o.Host) + ": " + o.Message
+		}
+	}
+	switch {
+	case done:
+		x.Since = time.Time{}
+	case failure == "":
+	case x.Since.IsZero():
+		x.Since = t.now
+	case t.now.Sub(x.Since) > failingMax:
+		t.failTransfer(x, failure)
+	}
+	return done
+}
+
+func (t *tx) nextStage(x *Transfer) {
+	reports := t.stepReports(x)
+	switch x.Stage {
+	case StageMeasuring:
+		for i, o := range reports {
+			x.Try.Disks[i].Bytes = o.SizeBytes
+		}
+		x.Stage = cmp.Or(map[string]string{WayMirror: StageOpening, WayFreeze: StageFreezing}[x.Try.Way], StageCopying)
+	case StageOpening, StageFreezing:
+		x.Stage = StageCopying
+	case StageCopying:
+		t.arrived(x)
+	}
+}
+
+// arrived is called when the copy is whole.
+func (t *tx) arrived(x *Transfer) {
+	switch x.Kind {
+	case TransferMove:
+		if err := t.switchDisks(x); err != nil {
+			t.failTransfer(x, err.Error())
+			return
+		}
+	case TransferSnapshot, TransferRestore:
+		d, _ := get[DataVolume](t.reader, tabDataVolumes, key(x.Into))
+		d.Filling, d.Made = false, true
+		t.dataEvent(t.putData(d), "ready", "it is ready on host %s%s", t.hostName(x.To), t.unfrozen(x))
+		t.missed(d.Origin, x.Kind, "")
+		t.touchAll(d.Reservation)
+		t.settle(d.Reservation)
+	}
+	x.Stage, x.Copied = StageReleasing, t.now
+}
+
+// unfrozen says, as the end of a sentence, why a file system was copied while it was not frozen.
+func (t *tx) unfrozen(x *Transfer) string {
+	u := x.Try.User
+	if o, ok := t.object(u.Host, KindMirror, nodeID(u.Reservation, u.Node)); ok && o.Message != "" {
+		return "; it is as after a power cut: " + o.Message
+	}
+	return ""
+}
+
+// holdsNode reports whether a node's host may have something of the transfer in hand.
+func (x *Transfer) holdsNode() bool {
+	return x.Try.User.Host != "" && x.Stage != StageWaiting && x.Stage != StageSaving && x.Stage != StageFailed
+}
+
+// release waits until the node's host has let go of the try. A hypervisor hangs if it loses either disk before.
+func (t *tx) release(x *Transfer) bool {
+	if u := x.Try.User; u.Host != "" && t.holds(u.Host, KindMirror, nodeID(u.Reservation, u.Node), x.Index) && t.stillThere(u) {
+		return true
+	}
+	switch {
+	case x.Failed != "":
+		x.Stage, x.Try = StageFailed, Try{}
+	case x.Copied.IsZero():
+		x.Stage, x.Try = StageWaiting, Try{}
+	case x.Kind == TransferBackup:
+		x.Stage = StageSaving
+	default:
+		return false
+	}
+	return true
+}
+
+// stillThere reports whether a node is to run where it did, in the same generation.
+func (r reader) stillThere(u DiskUser) bool {
+	res, err := r.reservation(u.Reservation)
+	if err != nil || !res.Live() || res.Kept || res.NodesGone {
+		return false
+	}
+	n, ok := nodeNamed(res, u.Node)
+	return ok && n.LeftIndex == 0 && n.Host == u.Host && n.Generation == u.Generation
+}
+
+// awaitBackup notes a backup in its data volume once the repository has it.
+func (t *tx) awaitBackup(x *Transfer) bool {
+	if !t.alive(x.To) {
+		t.failTransfer(x, "host "+t.hostName(x.To)+" is lost")
+	}
+	if x.Failed != "" || !t.stepDone(x) {
+		return true
+	}
+	if d, ok := get[DataVolume](t.reader, tabDataVolumes, key(x.Volume)); ok {
+		o := t.stepReports(x)[0]
+		d.Saved, d.SavedAs, d.Backups.Missed = x.Copied, clip(o.Digest), ""
+		t.putData(d)
+		t.transferEvent(x, "saved", "it is backed up as %.8s; the repository has grown by %s", d.SavedAs, api.Quantity(o.SizeBytes).Short())
+	}
+	return false
+}
+
+// failTransfer gives a transfer up. The original is as it was.
+func (t *tx) failTransfer(x *Transfer, why string) {
+	x.Failed, x.Since, x.HeldBytes, x.Stage = clip(why), t.now, 0, StageReleasing
+	t.transferEvent(x, x.Kind+"_failed", "its %s has failed: %s", x.Kind, x.Failed)
+	if x.Automatic && x.Kind != TransferMove {
+		t.missed(x.Volume, x.Kind, why)
+	}
+}
+
+// dropBlankCopy deletes the data volume that a failed transfer was to fill. It returns false while reservations name it.
+func (t *tx) dropBlankCopy(x *Transfer) bool {
+	d, ok := first[DataVolume](t.reader, tabDataVolumes, "id", key(x.Into))
+	if ok && d.GoneIndex == 0 {
+		if len(t.usersOf(d)) > 0 {
+			return false
+		}
+		t.dropData(d, "its "+x.Kind+" has failed")
+	}
+	return true
+}
+
+// transferEvent records something about the disk that a transfer reads, or restores.
+func (t *tx) transferEvent(x *Transfer, kind, format string, args ...any) {
+	text := fmt.Sprintf(format, args...)
+	d, isData := first[DataVolume](t.reader, tabDataVolumes, "id", key(cmp.Or(x.Volume, x.Into)))
+	of, disk := x.Reservation, "the disk of "+x.Node
+	if isData && d.Of == "" {
+		t.dataEvent(d, kind, "%s", text)
+		return
+	} else if isData {
+		of, disk = d.Of, "the disk of the homes"
+	}
+	if r, err := t.reservation(of); err == nil {
+		t.event(r.ID, x.To, "volume."+kind, "%s of %s: %s", disk, r.Name, text)
+	}
+}

@@ -1,0 +1,78 @@
+package hostops
+
+import (
+	"context"
+	"io"
+	"net/netip"
+	"time"
+)
+
+// Content writes the data of a disk, in ascending order. What it leaves out is zero.
+type Content func(ctx context.Context, w io.WriterAt) error
+
+// MirrorState is how far the mirrors of a machine are.
+type MirrorState struct {
+	Disks       int  // that are being mirrored; a mirror that breaks is gone
+	Ready       bool // each copy has every write that the guest was told of
+	Done, Total int64
+}
+
+// Mirrors copies the disks of running machines. A DataDisk without a serial number names the machine's own disk.
+type Mirrors interface {
+	// Mirror begins to copy disks to others of the same size. From then on each write of the guest goes to both.
+	// rate bounds the bytes a second of the rest; 0 does not. ErrNotFound: this generation does not run.
+	Mirror(ctx context.Context, reservation, node string, generation uint64, to []DataDisk, rate int64) error
+	Mirrored(ctx context.Context, reservation, node string) (MirrorState, error)
+	// Hold pauses a machine, and lets its writes end. It stays paused until Domains.Resume.
+	// ErrNotFound: this generation does not run.
+	Hold(ctx context.Context, reservation, node string, generation uint64) error
+	// Pivot has a machine use the copies. ErrStale: it has other disks, and no mirror to these that is ready.
+	Pivot(ctx context.Context, reservation, node string, to []DataDisk) error
+	// Unmirror ends all mirrors of a machine. ErrBusy: one still waits for its copy's host.
+	// A machine that is off is success, for Pivot too.
+	Unmirror(ctx context.Context, reservation, node string) error
+}
+
+// RBDDisk is an image of Ceph, as QEMU needs it.
+type RBDDisk struct {
+	Monitors    []netip.AddrPort
+	Pool, Image string
+	User        string // without "client."
+	Key         []byte
+}
+
+// SharedStore is the store that all hosts reach, as a host with nodes sees it.
+type SharedStore interface {
+	// Disk says how a hypervisor opens a volume that is published with these credentials.
+	Disk(volume string, generation uint64, user, secret string) Disk
+	// Barred reports whether the store keeps this host away.
+	Barred(ctx context.Context) (bool, error)
+}
+
+// Bars keeps lost hosts away from a shared store.
+type Bars interface {
+	// Bar shuts out all clients at the barred addresses, without an end, and lets those at the others in again.
+	// Once it has returned, no write of a barred client can follow a request of a client that connects later.
+	Bar(ctx context.Context, barred, admitted []netip.Addr) error
+}
+
+// Backup is the content of a volume at one time, in a repository.
+type Backup struct {
+	ID                    string
+	Site, Project, Volume string // Site is the ID of the cluster of hosts that made it
+	SizeBytes             int64
+	Time                  time.Time
+	Scheduled             bool
+}
+
+// Backups is a repository that several hosts use at a time.
+type Backups interface {
+	// Save stores a backup, and returns its ID and by how much the repository has grown. After an error there is none.
+	Save(ctx context.Context, b Backup, content Content) (id string, addedBytes int64, err error)
+	// Forget removes all but the latest backups that the schedule of b's volume has made.
+	Forget(ctx context.Context, b Backup, keep int) error
+	// List returns the backups of a project, or all, the oldest first.
+	List(ctx context.Context, project string) ([]Backup, error)
+	// Load writes the content of a backup. It fails unless it has written all of it.
+	Load(ctx context.Context, id string, w io.WriterAt) error
+}

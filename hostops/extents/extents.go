@@ -1,0 +1,164 @@
+package extents
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"unsafe"
+
+	"vcn/hostops"
+)
+
+const (
+	header = "rbd diff v1\n"
+	// BufferBytes is the most that is written at once.
+	BufferBytes = 1 << 20
+	// Align is what O_DIRECT may ask of offsets, lengths and addresses.
+	Align = 4096
+	// PieceBytes that are all zero are left out. It is the block of a thin pool.
+	PieceBytes = 64 << 10
+)
+
+var zeros [BufferBytes]byte
+
+// Buffer returns memory that begins at a multiple of Align.
+func Buffer(n int) []byte {
+	b := make([]byte, n+Align)
+	skip := -int(uintptr(unsafe.Pointer(&b[0]))) & (Align - 1)
+	return b[skip : skip+n]
+}
+
+// WriterAt is a function as an io.WriterAt.
+type WriterAt func(b []byte, at int64) (int, error)
+
+// WriteAt calls the function.
+func (f WriterAt) WriteAt(b []byte, at int64) (int, error) { return f(b, at) }
+
+// WriteData writes the runs of pieces that are not all zero.
+func WriteData(dst io.WriterAt, b []byte, at int64) error {
+	flush := func(from, to int) error {
+		if from == to {
+			return nil
+		}
+		if _, err := dst.WriteAt(b[from:to], at+int64(from)); err != nil {
+			return fmt.Errorf("write at %d: %w", at+int64(from), err)
+		}
+		return nil
+	}
+	from := 0
+	for i := 0; i < len(b); {
+		end := min(len(b), i+PieceBytes-int((at+int64(i))%PieceBytes))
+		if bytes.Equal(b[i:end], zeros[:end-i]) {
+			if err := flush(from, i); err != nil {
+				return err
+			}
+			from = end
+		}
+		i = end
+	}
+	return flush(from, len(b))
+}
+
+// Pack writes the data of a disk to a stream.
+func Pack(ctx context.Context, w io.Writer, content hostops.Content) error {
+	if _, err := io.WriteString(w, header); err != nil {
+		return err
+	}
+	err := content(ctx, WriterAt(func(b []byte, at int64) (int, error) {
+		if _, err := w.Write(binary.LittleEndian.AppendUint64(binary.LittleEndian.AppendUint64([]byte{'w'}, uint64(at)), uint64(len(b)))); err != nil {
+			return 0, err
+		}
+		return w.Write(b)
+	}))
+	if err == nil {
+		_, err = w.Write([]byte{'e'})
+	}
+	return err
+}
+
+// Unpack writes the data of a packed stream to a place that reads as zeroes.
+func Unpack(ctx context.Context, dst io.WriterAt, stream io.Reader) error {
+	r, buffer := bufio.NewReader(stream), Buffer(BufferBytes)
+	if _, err := io.ReadFull(r, buffer[:len(header)]); err != nil || string(buffer[:len(header)]) != header {
+		return errors.Join(errors.New("the stream does not begin as that of a disk"), err)
+	}
+	for {
+		var place struct{ At, Bytes int64 }
+		kind, err := r.ReadByte()
+		switch {
+		case err != nil:
+		case kind == 'e':
+			return nil
+		case kind == 's': // the size of the disk
+			err = binary.Read(r, binary.LittleEndian, &place.Bytes)
+		case kind == 'w' || kind == 'z':
+			if err = binary.Read(r, binary.LittleEndian, &place); err == nil && kind == 'w' {
+				err = copyRange(ctx, dst, r, buffer, place.At, place.Bytes)
+			}
+		default:
+			err = fmt.Errorf("the stream has a record of kind %q", kind)
+		}
+		if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
+			return errors.New("the stream ends before the disk")
+		} else if err != nil {
+			return err
+		}
+	}
+}
+
+// copyRange reads n bytes, and writes those that are data.
+func copyRange(ctx context.Context, dst io.WriterAt, r io.Reader, buffer []byte, at, n int64) error {
+	for end := at + n; at < end; {
+		b := buffer[:min(end-at, int64(len(buffer)))]
+		_, err := io.ReadFull(r, b)
+		if err = errors.Join(err, ctx.Err()); err == nil {
+			err = WriteData(dst, b, at)
+		}
+		if err != nil {
+			return err
+		}
+		at += int64(len(b))
+	}
+	return nil
+}
+
+// Flatten writes the first sizeBytes of a disk as a raw image.
+func Flatten(ctx context.Context, w io.Writer, content hostops.Content, sizeBytes int64) error {
+	written := int64(0)
+	pad := func(to int64) error {
+		for written < min(to, sizeBytes) {
+			n, err := w.Write(zeros[:min(min(to, sizeBytes)-written, BufferBytes)])
+			if written += int64(n); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+	err := content(ctx, WriterAt(func(b []byte, at int64) (int, error) {
+		if at < written || at+int64(len(b)) > sizeBytes {
+			return 0, fmt.Errorf("%d bytes at %d come after %d, of %d in all", len(b), at, written, sizeBytes)
+		}
+		if err := pad(at); err != nil {
+			return 0, err
+		}
+		written += int64(len(b))
+		return w.Write(b)
+	}))
+	if err != nil {
+		return err
+	}
+	return pad(sizeBytes)
+}
+
+// Sparsify writes the data of a raw image of this size to a place that reads as zeroes.
+func Sparsify(ctx context.Context, dst io.WriterAt, r io.Reader, sizeBytes int64) error {
+	err := copyRange(ctx, dst, r, Buffer(BufferBytes), 0, sizeBytes)
+	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
+		return fmt.Errorf("the image ends before its %d bytes", sizeBytes)
+	}
+	return err
+}

@@ -1,0 +1,63 @@
+package extents
+
+import (
+	"bytes"
+	"context"
+	"io"
+	"math/rand/v2"
+	"testing"
+)
+
+// disk is memory as a disk, which counts the bytes that it is given.
+type disk struct {
+	b       []byte
+	written int
+}
+
+func (d *disk) WriteAt(b []byte, at int64) (int, error) {
+	d.written += len(b)
+	return copy(d.b[at:], b), nil
+}
+
+func sparse() (image []byte, content func(context.Context, io.WriterAt) error) {
+	image = make([]byte, 5*BufferBytes+512)
+	for _, at := range []int{0, BufferBytes - 100, len(image) - 200} {
+		_, _ = rand.NewChaCha8([32]byte{}).Read(image[at : at+200]) // it never fails
+	}
+	return image, func(_ context.Context, w io.WriterAt) error { return WriteData(w, image, 0) }
+}
+
+func TestAPackedDiskHasOnlyItsDataAndArrivesWhole(t *testing.T) {
+	image, content := sparse()
+	var stream bytes.Buffer
+	if err := Pack(t.Context(), &stream, content); err != nil || stream.Len() > 4*PieceBytes {
+		t.Fatalf("%d bytes: %v", stream.Len(), err)
+	}
+	for _, cut := range []int{0, 5, len(header), len(header) + 9, stream.Len() / 2, stream.Len() - 1} {
+		if err := Unpack(t.Context(), &disk{b: make([]byte, len(image))}, bytes.NewReader(stream.Bytes()[:cut])); err == nil {
+			t.Errorf("a stream that ends after %d of %d bytes is taken", cut, stream.Len())
+		}
+	}
+	got := &disk{b: make([]byte, len(image))}
+	if err := Unpack(t.Context(), got, &stream); err != nil || !bytes.Equal(got.b, image) {
+		t.Errorf("it has other bytes: %v", err)
+	}
+}
+
+func TestAFlatImageBecomesSparseAgain(t *testing.T) {
+	image, content := sparse()
+	var flat bytes.Buffer
+	if err := Flatten(t.Context(), &flat, content, int64(len(image))); err != nil || !bytes.Equal(flat.Bytes(), image) {
+		t.Fatalf("the image has other bytes: %v", err)
+	}
+	if err := Flatten(t.Context(), io.Discard, content, BufferBytes); err == nil {
+		t.Error("data beyond the size is dropped in silence")
+	}
+	got := &disk{b: make([]byte, len(image))}
+	if err := Sparsify(t.Context(), got, &flat, int64(len(image))); err != nil || !bytes.Equal(got.b, image) || got.written > 4*PieceBytes {
+		t.Errorf("%d bytes are written: %v", got.written, err)
+	}
+	if err := Sparsify(t.Context(), got, bytes.NewReader(image[1:]), int64(len(image))); err == nil {
+		t.Error("a short image is taken")
+	}
+}

@@ -1,0 +1,144 @@
+package fake
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net/netip"
+	"slices"
+	"sync"
+
+	"vcn/hostops"
+)
+
+// A host with Config.Shared stands for a pool of Ceph. As there, publishing does not cut the session of a host that
+// the store cannot reach: only a bar does.
+
+// SharedPortal is the address of such a store in its fabric.
+var SharedPortal = netip.MustParseAddrPort("192.0.2.250:3300")
+
+// Reach returns the shared store as the host at an address sees it.
+func (h *Host) Reach(from func() netip.Addr) hostops.SharedStore { return sharedStore{h, from} }
+
+type sharedStore struct {
+	store *Host
+	from  func() netip.Addr
+}
+
+func (sharedStore) Disk(volume string, _ uint64, user, secret string) hostops.Disk {
+	return hostops.Disk{RBD: &hostops.RBDDisk{Monitors: []netip.AddrPort{SharedPortal}, Pool: "fake", Image: volume, User: user, Key: []byte(secret)}}
+}
+
+func (s sharedStore) Barred(context.Context) (bool, error) {
+	s.store.mu.Lock()
+	defer s.store.mu.Unlock()
+	return s.store.barred[s.from()], nil
+}
+
+// plainSpec turns the disks of a shared store into iSCSI units, which are all that the fabric knows.
+func (h *Host) plainSpec(s hostops.DomainSpec) hostops.DomainSpec {
+	plain := func(d hostops.Disk) hostops.Disk {
+		if r := d.RBD; r != nil {
+			return hostops.Disk{ISCSI: &hostops.ISCSIDisk{Portal: r.Monitors[0], IQN: hostops.TargetIQN(r.Image), LUN: 1,
+				Initiator: hostops.InitiatorIQN(h.cfg.Name), User: r.User, Secret: string(r.Key)}}
+		}
+		return d
+	}
+	s.Disk, s.Data = plain(s.Disk), slices.Clone(s.Data)
+	for i := range s.Data {
+		s.Data[i].Disk = plain(s.Data[i].Disk)
+	}
+	return s
+}
+
+// Bar is hostops.Bars.
+func (h *Host) Bar(ctx context.Context, barred, admitted []netip.Addr) error {
+	if err := h.enter(ctx, "Bars", "Bar", fmt.Sprint(barred)); err != nil {
+		return err
+	}
+	h.mu.Lock()
+	for _, a := range admitted {
+		delete(h.barred, a)
+	}
+	for _, a := range barred {
+		h.barred[a] = true
+	}
+	h.mu.Unlock()
+	h.cfg.Fabric.settle()
+	return nil
+}
+
+// Unreachable says which hosts a shared store cannot reach. Their sessions survive a change of generation.
+func (h *Host) Unreachable(is func(initiator string) bool) { h.unreachable = is }
+
+// survivor is the access of a session that a shared store could not cut.
+type survivor struct {
+	volume string
+	access hostops.Access
+}
+
+// survives reports whether a session is one of those, and remembers it. h.mu is held.
+func (h *Host) survives(e hostops.Export, s hostops.Session) bool {
+	i := slices.IndexFunc(e.Access, func(a hostops.Access) bool { return a.Initiator == s.Initiator })
+	if h.unreachable == nil || i < 0 || !h.unreachable(s.Initiator) {
+		return false
+	}
+	h.survivors = append(h.survivors, survivor{e.Volume, e.Access[i]})
+	return true
+}
+
+// Repository is hostops.Backups in memory.
+type Repository struct {
+	mu      sync.Mutex
+	backups []hostops.Backup
+	content map[string]first
+}
+
+// Save is hostops.Backups.
+func (r *Repository) Save(ctx context.Context, b hostops.Backup, content hostops.Content) (string, int64, error) {
+	var data first
+	if err := content(ctx, &data); err != nil {
+		return "", 0, err
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.content == nil {
+		r.content = map[string]first{}
+	}
+	b.ID = fmt.Sprintf("%08x%056d", len(r.content)+1, 0)
+	r.backups, r.content[b.ID] = append(r.backups, b), data
+	return b.ID, int64(len(data)), nil
+}
+
+// Forget is hostops.Backups.
+func (r *Repository) Forget(_ context.Context, of hostops.Backup, keep int) error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for i, b := range slices.Backward(slices.Clone(r.backups)) {
+		if b.Scheduled && b.Site == of.Site && b.Project == of.Project && b.Volume == of.Volume {
+			if keep--; keep < 0 {
+				r.backups = slices.Delete(r.backups, i, i+1)
+			}
+		}
+	}
+	return nil
+}
+
+// List is hostops.Backups.
+func (r *Repository) List(_ context.Context, project string) ([]hostops.Backup, error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return slices.DeleteFunc(slices.Clone(r.backups), func(b hostops.Backup) bool { return project != "" && b.Project != project }), nil
+}
+
+// Load is hostops.Backups.
+func (r *Repository) Load(_ context.Context, id string, w io.WriterAt) error {
+	r.mu.Lock()
+	data, there := r.content[id], slices.ContainsFunc(r.backups, func(b hostops.Backup) bool { return b.ID == id })
+	r.mu.Unlock()
+	if !there {
+		return fmt.Errorf("backup %s: %w", id, hostops.ErrNotFound)
+	}
+	_, err := w.WriteAt(data[:], 0)
+	return err
+}

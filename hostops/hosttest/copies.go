@@ -1,0 +1,123 @@
+package hosttest
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"io"
+	"testing"
+	"time"
+
+	"vcn/hostops"
+	"vcn/hostops/extents"
+	"vcn/internal/pause"
+)
+
+// sample is a content. A fake keeps its first eight bytes.
+func sample(_ context.Context, w io.WriterAt) error {
+	b := extents.Buffer(extents.Align)
+	copy(b, "a record")
+	_, err := w.WriteAt(b, 0)
+	return err
+}
+
+// checkSample checks that a content is the sample, and nothing else.
+func checkSample(t *testing.T, ctx context.Context, content hostops.Content, sizeBytes int64) {
+	t.Helper()
+	var image bytes.Buffer
+	if err := extents.Flatten(ctx, &image, content, sizeBytes); err != nil || string(bytes.TrimRight(image.Bytes(), "\x00")) != "a record" {
+		t.Errorf("it has %.40q: %v", image.Bytes(), err)
+	}
+}
+
+var errBroken = errors.New("the source breaks off")
+
+func brokenSample(ctx context.Context, w io.WriterAt) error {
+	return errors.Join(sample(ctx, w), errBroken)
+}
+
+func volumeFill(t *testing.T, ctx context.Context, e VolumesEnv) {
+	s := hostops.VolumeSpec{ID: "moved", SizeBytes: 16 * mib, Fill: brokenSample}
+	if _, err := e.Volumes.Ensure(ctx, s); !errors.Is(err, errBroken) || volume(t, ctx, e, s.ID) != nil {
+		t.Fatalf("a content that breaks off: %v, and the volume is %+v", err, volume(t, ctx, e, s.ID))
+	}
+	if err := e.Volumes.Flush(ctx, s.ID); !errors.Is(err, hostops.ErrNotFound) {
+		t.Errorf("Flush of nothing: %v", err)
+	}
+	s.Fill = sample
+	v := ensureVolume(t, ctx, e, s)
+	if err := e.Volumes.Flush(ctx, s.ID); err != nil {
+		t.Errorf("Flush: %v", err)
+	}
+	checkSample(t, ctx, func(ctx context.Context, w io.WriterAt) error { return e.Volumes.Read(ctx, s.ID, w) }, v.SizeBytes)
+}
+
+func domainMirror(t *testing.T, ctx context.Context, e DomainsEnv) {
+	s := e.Spec("frontend", 2)
+	s.Disk, s.Data = e.Disk(t), []hostops.DataDisk{{Serial: "homes", Disk: e.Disk(t)}}
+	to := []hostops.DataDisk{{Disk: e.Disk(t)}, {Serial: "homes", Disk: e.Disk(t)}}
+	ends := func(what string, err, want error, mirrors int) {
+		t.Helper()
+		state, failed := e.Mirrors.Mirrored(ctx, s.Reservation, s.Node)
+		for failed == nil && state.Disks > 0 && !state.Ready && pause.For(ctx, 10*time.Millisecond) {
+			state, failed = e.Mirrors.Mirrored(ctx, s.Reservation, s.Node)
+		}
+		if !errors.Is(err, want) || failed != nil || state.Disks != mirrors {
+			t.Fatalf("%s: %v, want %v. Then it has %+v (%v), want %d mirrors", what, err, want, state, failed, mirrors)
+		}
+	}
+	ends("Pivot of a machine that is absent", e.Mirrors.Pivot(ctx, s.Reservation, s.Node, to), nil, 0)
+	ensureDomain(t, ctx, e, s)
+	ends("Mirror of another generation", e.Mirrors.Mirror(ctx, s.Reservation, s.Node, 1, to, 0), hostops.ErrNotFound, 0)
+	ends("Mirror", e.Mirrors.Mirror(ctx, s.Reservation, s.Node, 2, to, 100*mib), nil, 2)
+	ends("Unmirror", e.Mirrors.Unmirror(ctx, s.Reservation, s.Node), nil, 0)
+	ends("Pivot without a mirror", e.Mirrors.Pivot(ctx, s.Reservation, s.Node, to), hostops.ErrStale, 0)
+	ends("Mirror, again", e.Mirrors.Mirror(ctx, s.Reservation, s.Node, 2, to, 0), nil, 2)
+	ends("Hold", e.Mirrors.Hold(ctx, s.Reservation, s.Node, 2), nil, 2)
+	ends("Ensure", e.Domains.Ensure(ctx, s), nil, 2)
+	if d := domain(t, ctx, e, s); d.State != hostops.DomainPaused || !d.Held {
+		t.Errorf("a machine that is held is %+v", d)
+	}
+	for range 2 {
+		ends("Pivot", e.Mirrors.Pivot(ctx, s.Reservation, s.Node, to), nil, 0)
+	}
+	ends("Resume", e.Domains.Resume(ctx, s.Reservation, s.Node), nil, 0)
+	if d := domain(t, ctx, e, s); d.State != hostops.DomainRunning || d.Held || len(d.Data) != 1 {
+		t.Errorf("after the switch it is %+v", d)
+	}
+}
+
+// TestBackups checks the contract of hostops.Backups, with an empty repository.
+func TestBackups(t *testing.T, r hostops.Backups) {
+	ctx, began := t.Context(), time.Date(2030, 10, 8, 9, 0, 0, 0, time.UTC)
+	b := hostops.Backup{Site: "here", Project: "studio", Volume: "mine.homes", SizeBytes: 4 * mib, Time: began}
+	if _, _, err := r.Save(ctx, b, brokenSample); !errors.Is(err, errBroken) {
+		t.Errorf("a content that breaks off: %v", err)
+	}
+	var ids []string
+	for i, scheduled := range []bool{false, true, true} {
+		b.Time, b.Scheduled = began.Add(time.Duration(i)*time.Hour), scheduled
+		id, _, err := r.Save(ctx, b, sample)
+		if err != nil {
+			t.Fatal(err)
+		}
+		ids = append(ids, id)
+	}
+	if err := r.Forget(ctx, b, 1); err != nil {
+		t.Error(err)
+	}
+	all, err := r.List(ctx, "studio")
+	if err != nil || len(all) != 2 || all[0].ID[:8] != ids[0][:8] || all[0].Scheduled {
+		t.Fatalf("of %v, the one by hand and the last by schedule stay: %+v, %v", ids, all, err)
+	}
+	if b.ID = all[1].ID; all[1] != b || b.ID[:8] != ids[2][:8] {
+		t.Errorf("the last is %+v, want %+v", all[1], b)
+	}
+	if others, err := r.List(ctx, "forge"); err != nil || len(others) != 0 {
+		t.Errorf("another project has %+v: %v", others, err)
+	}
+	checkSample(t, ctx, func(ctx context.Context, w io.WriterAt) error { return r.Load(ctx, b.ID, w) }, b.SizeBytes)
+	if err := r.Load(ctx, ids[1], nil); !errors.Is(err, hostops.ErrNotFound) {
+		t.Errorf("Load of what is forgotten: %v", err)
+	}
+}

@@ -1,0 +1,14 @@
+// Package rbd keeps volumes in a pool of Ceph. It runs the programs ceph, rbd and rados, and QEMU does the I/O.
+//
+//	Client   each host     how its hypervisors open a volume, and whether the host is barred
+//	Store    the leader    hostops.Volumes, Targets and Bars
+//
+// A volume is the image vcn.v.ID, and an image of nodes is vcn.i.DIGEST. To publish a volume is to make a key for
+// each generation that may use it, which opens nothing else. To take it away needs more, because Ceph does not end
+// the sessions of a key that is deleted:
+//
+//	a living host    strip the key ─▶ blocklist the clients that watch or lock the image ─▶ delete the key
+//	a lost host      blocklist its address first, without an end (Bar)
+//
+// Only one Store changes the pool at a time, so it remembers what is there. Decisions: docs/design/ceph.md.
+package rbd

@@ -1,0 +1,275 @@
+package rbd
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+
+	"vcn/hostops"
+	"vcn/hostops/extents"
+	"vcn/internal/claims"
+)
+
+const (
+	ownerNote = "owner"
+	// baseSnapshot is what the disks of nodes are cloned from.
+	baseSnapshot = "base"
+	// imagesMax is how many images of nodes stay for the next cluster.
+	imagesMax = 32
+)
+
+// ErrPool says that the pool is not as vcn needs it.
+var ErrPool = errors.New("the pool cannot be used")
+
+// Store changes a pool. It is safe for concurrent use.
+type Store struct {
+	client Client
+	leads  func(context.Context) error
+	claims claims.Set
+
+	mu     sync.Mutex
+	quota  int64
+	images map[string]int64    // sizes, by name
+	users  map[string][]string // by volume
+}
+
+var _ hostops.Volumes = (*Store)(nil)
+
+// Open reads a pool, marks it as its owner's, and removes what was left half-made. leads is asked before each
+// change, and returns an error unless this is still the only Store of the pool.
+func Open(ctx context.Context, c Client, owner string, leads func(context.Context) error) (*Store, error) {
+	s := &Store{client: c, leads: leads, images: map[string]int64{}, users: map[string][]string{}}
+	if _, _, err := s.Pool(ctx); err != nil {
+		return nil, err
+	}
+	var images []struct {
+		Image, Snapshot string
+		Size            int64
+	}
+	if err := c.read(ctx, &images, "rbd", "ls", "--long"); err != nil {
+		return nil, err
+	}
+	for _, im := range images {
+		if im.Snapshot == "" && strings.HasPrefix(im.Image, hostops.Mark+".") {
+			s.images[im.Image] = im.Size
+		}
+	}
+	if err := s.claim(ctx, owner); err != nil {
+		return nil, err
+	}
+	for name := range maps.Clone(s.images) {
+		if strings.HasPrefix(name, partPrefix) {
+			_ = s.remove(ctx, name) // one that is still open goes when it is asked for again, or with the next leader
+		}
+	}
+	return s, s.readUsers(ctx)
+}
+
+// claim checks the mark of the pool, or sets it.
+func (s *Store) claim(ctx context.Context, owner string) error {
+	had, err := s.ReadNote(ctx, ownerNote)
+	switch {
+	case errors.Is(err, fs.ErrNotExist) && len(s.images) == 0:
+		return s.WriteNote(ctx, ownerNote, []byte(owner))
+	case errors.Is(err, fs.ErrNotExist), err == nil && string(had) != owner:
+		return fmt.Errorf("pool %s has the volumes of another installation (%s): %w", s.client.Pool, had, hostops.ErrForeign)
+	}
+	return err
+}
+
+// ReadNote returns a small file that is kept in the pool. The error is fs.ErrNotExist if there is none.
+func (s *Store) ReadNote(ctx context.Context, name string) ([]byte, error) {
+	var names, note bytes.Buffer
+	// The notes have a namespace of their own. rados ends with the same status after any error, so it is asked first.
+	if err := s.client.run(ctx, nil, &names, "rados", "ls", "--namespace", hostops.Mark); err != nil {
+		return nil, err
+	}
+	if !slices.Contains(strings.Fields(names.String()), name) {
+		return nil, fs.ErrNotExist
+	}
+	err := s.client.run(ctx, nil, &note, "rados", "get", name, "-", "--namespace", hostops.Mark)
+	return note.Bytes(), err
+}
+
+// WriteNote replaces such a file.
+func (s *Store) WriteNote(ctx context.Context, name string, note []byte) error {
+	return s.change(ctx, bytes.NewReader(note), "rados", "put", name, "-", "--namespace", hostops.Mark)
+}
+
+func (s *Store) change(ctx context.Context, stdin io.Reader, program string, args ...string) error {
+	if err := s.leads(ctx); err != nil {
+		return err
+	}
+	if program == "rbd" { // a parent may be removed before its clones, and then goes with the last of them
+		args = append(args, "--rbd-default-clone-format", "2", "--rbd-move-parent-to-trash-on-remove", "true", "--rbd-move-to-trash-on-remove", "false")
+	}
+	return s.client.run(ctx, stdin, nil, program, args...)
+}
+
+func (s *Store) rbd(ctx context.Context, args ...string) error {
+	return s.change(ctx, nil, "rbd", args...)
+}
+
+// Pool returns the quota of the pool, and how many copies it keeps.
+func (s *Store) Pool(ctx context.Context) (quotaBytes int64, copies int, err error) {
+	var pools []struct {
+		Name  string `json:"pool_name"`
+		Size  int
+		Quota int64 `json:"quota_max_bytes"`
+	}
+	if err := s.client.read(ctx, &pools, "ceph", "osd", "pool", "ls", "detail"); err != nil {
+		return 0, 0, err
+	}
+	for _, p := range pools {
+		if p.Name == s.client.Pool && p.Quota > 0 {
+			s.mu.Lock()
+			defer s.mu.Unlock()
+			s.quota = p.Quota
+			return p.Quota, p.Size, nil
+		}
+	}
+	return 0, 0, fmt.Errorf("%w: want a pool %s with a quota, which vcn books: ceph osd pool set-quota %[2]s max_bytes 10T", ErrPool, s.client.Pool)
+}
+
+// Capacity is hostops.Volumes. It counts each volume at its full size.
+func (s *Store) Capacity(ctx context.Context) (total, free int64, err error) {
+	if total, _, err = s.Pool(ctx); err != nil {
+		return 0, 0, err
+	}
+	volumes, err := s.List(ctx)
+	free = total
+	for _, v := range volumes {
+		free -= v.SizeBytes
+	}
+	return total, max(free, 0), err
+}
+
+// List is hostops.Volumes.
+func (s *Store) List(ctx context.Context) (out []hostops.Volume, err error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, name := range slices.Sorted(maps.Keys(s.images)) {
+		if id, ok := strings.CutPrefix(name, volumePrefix); ok {
+			out = append(out, s.volume(id, s.images[name]))
+		}
+	}
+	return out, ctx.Err()
+}
+
+func (s *Store) volume(id string, size int64) hostops.Volume {
+	return hostops.Volume{ID: id, Path: "rbd:" + s.client.Pool + "/" + volumePrefix + id, SizeBytes: size}
+}
+
+// image is what Ceph says of one.
+type image struct {
+	ID     string
+	Size   int64
+	Parent *struct{ ID string }
+}
+
+// look asks Ceph for an image, and remembers the answer. A command that has failed may have done its work.
+func (s *Store) look(ctx context.Context, name string) (im image, there bool, err error) {
+	err = s.client.read(ctx, &im, "rbd", "info", name)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if errors.Is(err, hostops.ErrNotFound) {
+		delete(s.images, name)
+		return im, false, nil
+	} else if err == nil {
+		s.images[name] = im.Size
+	}
+	return im, err == nil, err
+}
+
+func sizeArg(bytes int64) string { return "--size=" + strconv.FormatInt(bytes, 10) + "B" }
+
+// Ensure is hostops.Volumes.
+func (s *Store) Ensure(ctx context.Context, spec hostops.VolumeSpec) (hostops.Volume, error) {
+	if err := spec.Validate(); err != nil {
+		return hostops.Volume{}, fmt.Errorf("ensure volume: %w", err)
+	}
+	release, err := s.claims.Claim(ctx, spec.ID)
+	if err != nil {
+		return hostops.Volume{}, err
+	}
+	defer release()
+	name := volumePrefix + spec.ID
+	im, there, err := s.look(ctx, name)
+	if err == nil && im.Size < spec.SizeBytes {
+		if err = s.fits(ctx, spec); err == nil && there {
+			err = s.rbd(ctx, "resize", name, sizeArg(spec.SizeBytes))
+		} else if err == nil {
+			err = s.create(ctx, spec)
+		}
+		if err == nil {
+			im, _, err = s.look(ctx, name)
+		}
+	}
+	if err != nil {
+		return hostops.Volume{}, fmt.Errorf("ensure volume %s: %w", spec.ID, err)
+	}
+	return s.volume(spec.ID, im.Size), nil
+}
+
+// Remove is hostops.Volumes.
+func (s *Store) Remove(ctx context.Context, id string) error {
+	if err := hostops.CheckVolumeID(id); err != nil {
+		return fmt.Errorf("remove volume: %w", err)
+	}
+	release, err := s.claims.Claim(ctx, id)
+	if err != nil {
+		return err
+	}
+	defer release()
+	return s.remove(ctx, volumePrefix+id)
+}
+
+func (s *Store) remove(ctx context.Context, name string) error {
+	err := s.rbd(ctx, "snap", "purge", "--no-progress", name)
+	if err == nil || errors.Is(err, hostops.ErrNotFound) { // a removal that was interrupted leaves a name without an image
+		err = s.rbd(ctx, "rm", "--no-progress", name)
+	}
+	if err != nil && !errors.Is(err, hostops.ErrNotFound) {
+		return err
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	delete(s.images, name)
+	return nil
+}
+
+// Read is hostops.Volumes.
+func (s *Store) Read(ctx context.Context, id string, w io.WriterAt) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	r, stream := io.Pipe()
+	var wg sync.WaitGroup
+	wg.Go(func() {
+		// One request at a time keeps the extents in order.
+		stream.CloseWithError(s.client.run(ctx, nil, stream, "rbd", "export-diff", "--no-progress", "--rbd-concurrent-management-ops", "1", volumePrefix+id, "-"))
+	})
+	defer wg.Wait()
+	defer r.Close()
+	return extents.Unpack(ctx, w, r)
+}
+
+// Flush is hostops.Volumes. Ceph answers a write when it is durable.
+func (s *Store) Flush(ctx context.Context, id string) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if _, there := s.images[volumePrefix+id]; !there {
+		return fmt.Errorf("flush volume %s: %w", id, hostops.ErrNotFound)
+	}
+	return ctx.Err()
+}
+
+// SharesBlocks is hostops.Volumes.
+func (s *Store) SharesBlocks() bool { return true }

@@ -1,0 +1,7 @@
+// Package restic keeps backups of volumes in a repository, by the program restic.
+//
+// A backup is one snapshot with one file, disk.raw, which is the raw image of the volume. Its tags say whose it
+// is. So restic alone lists and restores it, and no file system of a tenant is ever mounted.
+//
+// The operator makes the repository, and prunes it. Decisions: docs/design/transfers.md.
+package restic

@@ -1,0 +1,202 @@
+package restic
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+
+	"vcn/hostops"
+	"vcn/hostops/extents"
+)
+
+const (
+	fileName     = "disk.raw"
+	tagOurs      = "vcn"
+	tagScheduled = "scheduled"
+	// unlockTime is how long restic may take to remove its lock when it is interrupted.
+	unlockTime = 10 * time.Second
+)
+
+// Repository is hostops.Backups.
+type Repository struct {
+	Location     string // as restic's --repo takes it
+	PasswordFile string
+	// EnvironmentFile has lines NAME=VALUE, such as the keys of S3. It may be empty.
+	EnvironmentFile string
+	CacheDir        string
+}
+
+var _ hostops.Backups = Repository{}
+
+// command returns a call of restic. An error of its Wait has to go through explain.
+func (r Repository) command(ctx context.Context, args ...string) (*exec.Cmd, error) {
+	cmd := exec.CommandContext(ctx, "restic", args...)
+	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "TZ=UTC", "RESTIC_REPOSITORY=" + r.Location, "RESTIC_PASSWORD_FILE=" + r.PasswordFile, "RESTIC_CACHE_DIR=" + r.CacheDir}
+	if r.EnvironmentFile != "" {
+		text, err := os.ReadFile(r.EnvironmentFile)
+		if err != nil {
+			return nil, err
+		}
+		for line := range strings.Lines(string(text)) {
+			if name, value, ok := strings.Cut(strings.TrimPrefix(strings.TrimSpace(line), "export "), "="); ok && !strings.HasPrefix(name, "#") {
+				cmd.Env = append(cmd.Env, name+"="+strings.Trim(value, `"'`))
+			}
+		}
+	}
+	// If this process dies, restic must not take the end of its input for the end of the disk.
+	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
+	cmd.WaitDelay, cmd.Stderr = unlockTime, new(bytes.Buffer)
+	return cmd, nil
+}
+
+// explain adds what restic has said to its failure.
+func explain(cmd *exec.Cmd, err error) error {
+	if err == nil {
+		return nil
+	}
+	said := strings.Fields(cmd.Stderr.(*bytes.Buffer).String())
+	return fmt.Errorf("restic %s: %w: %s", cmd.Args[1], err, strings.Join(said[:min(len(said), 40)], " "))
+}
+
+func (r Repository) run(ctx context.Context, args ...string) ([]byte, error) {
+	cmd, err := r.command(ctx, args...)
+	if err != nil {
+		return nil, err
+	}
+	out, err := cmd.Output()
+	return out, explain(cmd, err)
+}
+
+func tagsOf(b hostops.Backup) string {
+	tags := tagOurs + ",site=" + b.Site + ",project=" + b.Project + ",volume=" + b.Volume
+	if b.Scheduled {
+		tags += "," + tagScheduled
+	}
+	return tags
+}
+
+// Save is hostops.Backups.
+func (r Repository) Save(ctx context.Context, b hostops.Backup, content hostops.Content) (id string, addedBytes int64, err error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	cmd, err := r.command(ctx, "backup", "--json", "--quiet", "--stdin", "--stdin-filename", fileName, "--host", tagOurs,
+		"--time", b.Time.UTC().Format(time.DateTime), "--tag", tagsOf(b)+",size="+strconv.FormatInt(b.SizeBytes, 10))
+	if err != nil {
+		return "", 0, err
+	}
+	var out bytes.Buffer
+	cmd.Stdout = &out
+	image, err := cmd.StdinPipe()
+	if err == nil {
+		err = cmd.Start()
+	}
+	if err != nil {
+		return "", 0, err
+	}
+	read := extents.Flatten(ctx, image, content, b.SizeBytes)
+	if read != nil {
+		cancel() // with its input open, so that it stores no snapshot
+	} else {
+		read = image.Close()
+	}
+	if err := explain(cmd, cmd.Wait()); err != nil || read != nil {
+		if read != nil && !errors.Is(read, syscall.EPIPE) {
+			return "", 0, read
+		}
+		return "", 0, errors.Join(err, ctx.Err())
+	}
+	for line := range bytes.Lines(out.Bytes()) {
+		var summary struct {
+			ID    string `json:"snapshot_id"`
+			Added int64  `json:"data_added"`
+		}
+		if json.Unmarshal(line, &summary) == nil && summary.ID != "" {
+			return summary.ID, summary.Added, nil
+		}
+	}
+	return "", 0, fmt.Errorf("restic backup names no snapshot: %.200s", out.Bytes())
+}
+
+// Forget is hostops.Backups. It fails while another host uses the repository.
+func (r Repository) Forget(ctx context.Context, b hostops.Backup, keep int) error {
+	b.Scheduled = true
+	if _, err := r.run(ctx, "unlock"); err != nil { // only locks of processes that are gone
+		return err
+	}
+	_, err := r.run(ctx, "forget", "--quiet", "--tag", tagsOf(b), "--group-by", "host", "--keep-last", strconv.Itoa(keep))
+	return err
+}
+
+// List is hostops.Backups.
+func (r Repository) List(ctx context.Context, project string) ([]hostops.Backup, error) {
+	if project == "" {
+		return r.list(ctx, "--tag", tagOurs)
+	}
+	return r.list(ctx, "--tag", tagOurs+",project="+project)
+}
+
+func (r Repository) list(ctx context.Context, filter ...string) (out []hostops.Backup, err error) {
+	text, err := r.run(ctx, append([]string{"snapshots", "--json", "--no-lock"}, filter...)...)
+	if err != nil {
+		return nil, err
+	}
+	var snapshots []struct {
+		ID   string    `json:"id"`
+		Time time.Time `json:"time"`
+		Tags []string  `json:"tags"`
+	}
+	if err := json.Unmarshal(text, &snapshots); err != nil {
+		return nil, fmt.Errorf("read restic's snapshots: %w", err)
+	}
+	for _, s := range snapshots {
+		tags := map[string]string{}
+		for _, tag := range s.Tags {
+			name, value, _ := strings.Cut(tag, "=")
+			tags[name] = value
+		}
+		if size, err := strconv.ParseInt(tags["size"], 10, 64); err == nil {
+			out = append(out, hostops.Backup{ID: s.ID, Site: tags["site"], Project: tags["project"], Volume: tags["volume"], SizeBytes: size,
+				Time: s.Time.UTC(), Scheduled: slices.Contains(s.Tags, tagScheduled)})
+		}
+	}
+	slices.SortStableFunc(out, func(a, b hostops.Backup) int { return a.Time.Compare(b.Time) })
+	return out, nil
+}
+
+// Load is hostops.Backups.
+func (r Repository) Load(ctx context.Context, id string, w io.WriterAt) error {
+	found, err := r.list(ctx, "--", id)
+	if err != nil {
+		return err
+	} else if len(found) != 1 {
+		return fmt.Errorf("backup %s: %w", id, hostops.ErrNotFound)
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	cmd, err := r.command(ctx, "dump", "--no-lock", found[0].ID, "/"+fileName)
+	if err != nil {
+		return err
+	}
+	image, err := cmd.StdoutPipe()
+	if err == nil {
+		err = cmd.Start()
+	}
+	if err != nil {
+		return err
+	}
+	if err = extents.Sparsify(ctx, w, image, found[0].SizeBytes); err != nil {
+		cancel()
+	}
+	return errors.Join(err, explain(cmd, cmd.Wait()))
+}

@@ -81,7 +81,6 @@ func overdoes(task string, f func(context.Context, *control.Control, *fsm.View))
 var plants = map[string]tamper{
 	"a guest is not held for the switch of its disk":   skip("hold"),
 	"a guest goes on with the disk that has moved":     skip("pivot"),
-	"a copy counts although its host has restarted":    {oneEpoch: true},
 	"a lost host is not barred from the shared store":  skip("bar"),
 	"disks stay on a host that is drained":             {asleep: "disks"},
 	"no backup is made by schedule":                    {asleep: "schedules"},

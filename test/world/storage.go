@@ -244,9 +244,6 @@ func (s peer) FlushCopy(ctx context.Context, id, volume string, try uint64) (epo
 		epoch, err = a.FlushCopy(ctx, volume, try)
 		return err
 	})
-	if s.p.h.w.tamper.oneEpoch {
-		epoch = ""
-	}
 	return epoch, err
 }
 

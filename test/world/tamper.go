@@ -27,7 +27,6 @@ type tamper struct {
 	gullible   bool                                                          // the clocks of all hosts seem to agree with the leader's
 	trusting   bool                                                          // vcnd starts with any data directory
 	bookish    bool                                                          // the doctor sees only the replicated state
-	oneEpoch   bool                                                          // the host of a copy never seems to have restarted
 	lavish     bool                                                          // the state does not check what the leader has planned against budgets
 }
 

@@ -3,6 +3,7 @@ package fsm
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	"vcn/api"
@@ -35,6 +36,19 @@ func (t *tx) followTransfers() {
 			}
 			t.put(tabTransfers, new(x))
 			t.touchTransfer(&x)
+		}
+	}
+}
+
+// transferDeadlines tells when time alone takes a transfer further. A quiet site has no other command that would.
+func (v *View) transferDeadlines(due func(time.Time)) {
+	for x := range scan[Transfer](v.reader, tabTransfers, "id", "") {
+		if x.Stage == StageFailed {
+			if d, ok := first[DataVolume](v.reader, tabDataVolumes, "id", key(x.Into)); !ok || len(v.DataUsers(*d)) == 0 {
+				due(x.Since.Add(failedKept))
+			}
+		} else if !x.Since.IsZero() && slices.ContainsFunc(v.stepReports(x), func(o *objectRow) bool { return o != nil && o.State == ObjFailed }) {
+			due(x.Since.Add(failingMax))
 		}
 	}
 }
@@ -111,7 +125,7 @@ func (t *tx) stepDone(x *Transfer) bool {
 	case failure == "":
 	case x.Since.IsZero():
 		x.Since = t.now
-	case t.now.Sub(x.Since) > failingMax:
+	case t.now.Sub(x.Since) >= failingMax:
 		t.failTransfer(x, failure)
 	}
 	return done

@@ -480,6 +480,7 @@ func (v *View) NextDeadline() (time.Time, bool) {
 		break
 	}
 	v.holdDeadlines(sooner)
+	v.transferDeadlines(sooner)
 	for k := range scan[keyRow](v.reader, tabKeys, "due", "") {
 		sooner(k.Expires)
 		break

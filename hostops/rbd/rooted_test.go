@@ -141,7 +141,7 @@ func open(t *testing.T, d hostops.RBDDisk) func(command string) bool {
 		t.Fatal(err)
 	}
 	cmd := exec.CommandContext(t.Context(), "qemu-io", "--object", "secret,id=key,format=base64,data="+base64.StdEncoding.EncodeToString(d.Key), "--cache", "none", "--image-opts",
-		fmt.Sprintf("driver=rbd,conf=%s,pool=%s,image=%s,user=%s,key-secret=key,server.0.host=%s,server.0.port=%d", conf, d.Pool, d.Image, d.User, d.Monitors[0].Addr(), d.Monitors[0].Port()))
+		fmt.Sprintf("driver=rbd,conf=%s,pool=%s,image=%s,user=%s,key-secret=key,server.0.host=%s,server.0.port=%d", strings.ReplaceAll(conf, ",", ",,"), d.Pool, d.Image, d.User, d.Monitors[0].Addr(), d.Monitors[0].Port()))
 	cmd.Stderr = t.Output()
 	in, err1 := cmd.StdinPipe()
 	out, err2 := cmd.StdoutPipe()

@@ -47,7 +47,7 @@ func TestPool(t *testing.T) {
 	p := pool{c, s}
 	t.Run("volumes", func(t *testing.T) { hosttest.TestVolumes(t, p.volumes) })
 	t.Run("targets", func(t *testing.T) { hosttest.TestTargets(t, p.targets) })
-	t.Run("a key opens its own volume, and writes no more once that has another generation", p.fence)
+	t.Run("a key opens only its own volume and writes only in its generation", p.fence)
 	t.Run("the next leader finds volumes and generations, and another installation is refused", p.reopen)
 	t.Run("a store that leads no more changes nothing", p.deposed)
 }
@@ -136,12 +136,12 @@ func (p pool) publish(t *testing.T, volume string, generation uint64) hostops.RB
 
 // open starts QEMU's client of a disk. The function that it returns reports whether a command of qemu-io succeeds.
 func open(t *testing.T, d hostops.RBDDisk) func(command string) bool {
-	conf := filepath.Join(t.TempDir(), "ceph.conf") // a client offers a deleted key for five minutes otherwise
+	conf := filepath.Join(t.TempDir(), "ceph.conf") // a client offers a deleted key for five minutes otherwise; the path must have no comma
 	if err := os.WriteFile(conf, []byte("[global]\nclient mount timeout = 10\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	cmd := exec.CommandContext(t.Context(), "qemu-io", "--object", "secret,id=key,format=base64,data="+base64.StdEncoding.EncodeToString(d.Key), "--cache", "none", "--image-opts",
-		fmt.Sprintf("driver=rbd,conf=%s,pool=%s,image=%s,user=%s,key-secret=key,server.0.host=%s,server.0.port=%d", strings.ReplaceAll(conf, ",", ",,"), d.Pool, d.Image, d.User, d.Monitors[0].Addr(), d.Monitors[0].Port()))
+		fmt.Sprintf("driver=rbd,conf=%s,pool=%s,image=%s,user=%s,key-secret=key,server.0.host=%s,server.0.port=%d", conf, d.Pool, d.Image, d.User, d.Monitors[0].Addr(), d.Monitors[0].Port()))
 	cmd.Stderr = t.Output()
 	in, err1 := cmd.StdinPipe()
 	out, err2 := cmd.StdoutPipe()

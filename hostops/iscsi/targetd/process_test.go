@@ -58,9 +58,17 @@ func (d *daemon) start() {
 	d.t.Helper()
 	d.cmd = exec.Command(os.Args[0])
 	d.cmd.Env = append(os.Environ(), fmt.Sprintf("%s=%s,%s,%s,%s", processEnv, filepath.Join(d.dir, "s"), filepath.Join(d.dir, "state"), d.portal, d.engine))
-	if testing.Verbose() {
-		d.cmd.Stderr = os.Stderr
+	log, err := os.CreateTemp(d.dir, "log")
+	if err != nil {
+		d.t.Fatal(err)
 	}
+	defer log.Close()
+	d.cmd.Stderr = log
+	d.t.Cleanup(func() { // the race detector reports there, too
+		if said, _ := os.ReadFile(log.Name()); d.t.Failed() || testing.Verbose() {
+			d.t.Logf("the target process said:\n%s", said)
+		}
+	})
 	if err := d.cmd.Start(); err != nil {
 		d.t.Fatal(err)
 	}

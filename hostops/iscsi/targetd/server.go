@@ -100,6 +100,7 @@ func (s *Server) start() (err error) {
 	if s.engine, s.why, err = s.choose(); err != nil {
 		return err
 	}
+	exports := len(s.rows) // requests change the table as soon as the server listens
 	s.restore()
 	if err := s.engine.listen(); err != nil {
 		return err
@@ -110,7 +111,7 @@ func (s *Server) start() (err error) {
 	}
 	s.control = &http.Server{Handler: s.routes(), ReadHeaderTimeout: 10 * time.Second, IdleTimeout: time.Minute}
 	s.wg.Go(func() { s.ended("control", s.control.Serve(l)) })
-	s.cfg.Log.Info("target serves", "engine", s.engineName(), "why", s.why, "portals", s.Addrs(), "exports", len(s.rows))
+	s.cfg.Log.Info("target serves", "engine", s.engineName(), "why", s.why, "portals", s.Addrs(), "exports", exports)
 	return nil
 }
 

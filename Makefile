@@ -31,7 +31,7 @@ APIDIFF = golang.org/x/exp/cmd/apidiff@v0.0.0-20261121134650-e1094eeca1b5
 # Tests that need no root have one that is always the same, or Go would not know them again.
 TIMEOUT ?= 80m
 # All tests compile together with these.
-ALL_TAGS = hashicorpmetrics,standin,rooted,scenarios,lab,labguest,labinstall,labdevices,clients
+ALL_TAGS = hashicorpmetrics,standin,rooted,scenarios,lab,labguest,labinstall,labdevices,labxen,clients
 UNIT_PKGS = ./...
 # Those that have tests as root.
 ROOTED_PKGS = $(call packages-with,^//go:build rooted)
@@ -172,15 +172,15 @@ test-rooted: test-deps build ## tests with real links, guests and disks; as root
 	$(if $(NO_RACE),$(TEST) $(TAGGED)rooted -v $(NO_RACE))
 
 # Their images have compilers, MPI and Python. To build and copy them takes longer than CI has.
-SCENARIOS ?= TestDebian13|TestOwnImage|TestFarm|TestClass|TestCourse|TestAppliances|TestRolls|TestThirtyWorkers|TestAWorkerThatHangs|TestDataOutlivesHosts
+SCENARIOS ?= TestDebian13|TestOwnImage|TestFarm|TestClass|TestCourse|TestAppliances|TestRolls|TestThirtyWorkers|TestAWorkerThatHangs|TestDataOutlivesHosts|TestWorkersFollowTheQueue|TestIdleClusterIsParked
 scenarios: TIMEOUT = 4h
-scenarios: build test-images ## the farm, the class, a course in a browser, a cluster of several appliances, an imported image, each roll on each system, large clusters, and data that outlives hosts, with real guests; not a part of "make test"; as root
+scenarios: build test-images ## the farm, the class, a course in a browser, a cluster of several appliances, an imported image, each roll on each system, large clusters, data that outlives hosts, and elastic and idle clusters, with real guests; not a part of "make test"; as root
 	$(TEST) $(TAGGED)rooted,scenarios -run '$(SCENARIOS)' -v ./test/e2e
 	$(TEST) $(TAGGED)rooted,scenarios -run 'TestDebiansFullKernel|TestNVIDIA|OfAThousand' -v ./hostops/images
 	$(TEST) $(TAGGED)scenarios -run TestListsSuitEverybody ./daemon/webui
 
 test-long: WORLDS = 10000
-test-long: test-world scenarios lab-guest lab-live lab-install lab-devices upgrade-first test-clients ## all tests that are no part of "make test"; as root
+test-long: test-world scenarios lab-guest lab-live lab-install lab-devices lab-xen upgrade-first test-clients ## all tests that are no part of "make test"; as root
 
 test-clients: clients ## vcnctl for Windows under wine, and for arm64 under qemu-user
 	@deploy/install-deps clients
@@ -206,12 +206,16 @@ lab-live: build build/vcn-lab ## the same with Debian 13 on both, so that a node
 lab-devices: build build/vcn-lab ## two projects get the same devices through VFIO, one after the other; not a part of "make test"; as root
 	$(TEST) $(TAGGED)labguest,labdevices -run TestLabDevices -v ./test/labguest
 
+lab-xen: TIMEOUT = 2h
+lab-xen: build build/vcn-lab ## the drivers' suites under Xen, and clusters on a host with QEMU and one with Xen; not a part of "make test"; as root
+	$(TEST) $(TAGGED)labguest,labxen -run TestLabXen -v ./test/labguest
+
 # The image of hosts takes minutes to build, and a machine as long to boot twice: more than CI has.
 lab-install: build build/vcn-lab ## the same, and the second host installs itself over the network; not a part of "make test"; as root
 	$(TEST) $(TAGGED)labguest,labinstall -v ./test/labguest -installs
 
 # Benchmarks that need no root, those that do, and those of the whole, with guests.
-BENCH = ./api/recur ./cluster ./daemon/control ./daemon/httpapi ./daemon/webui ./cli/simulate ./fsm ./placement ./rolls ./test/bench
+BENCH = ./api/recur ./cluster ./daemon/control ./daemon/httpapi ./daemon/webui ./cli/simulate ./fsm ./hostops/restic ./placement ./rolls ./test/bench
 BENCH_ROOTED = ./hostops/volume ./hostops/netlink ./hostops/iscsi/targetd
 BENCH_CALENDAR = Calendar|WhenRefused
 
@@ -223,6 +227,7 @@ bench: build test-images ## speed and memory, each beside a peer or the physical
 	$(BENCHMARK) -bench '$(BENCH_CALENDAR)' -skip '$(BENCH_SKIP)' -benchmem -timeout 30m ./daemon/control
 	$(BENCHMARK) -bench . -skip '$(BENCH_CALENDAR)|$(BENCH_SKIP)' -benchmem -benchtime 0.1s $(BENCH)
 	$(BENCHMARK) $(TAGGED)rooted -bench . -skip Reserve -benchmem -benchtime 1x $(BENCH_ROOTED) ./test/bench
+	$(BENCHMARK) $(TAGGED)rooted,scenarios -bench Move -benchtime 1x ./test/e2e
 
 # They build some thirty images, and boot two clusters for each roll. ROLLS=slurm,oar measures only those.
 bench-rolls: deps build ## what each roll adds to images and boots, and five rolls in one image; as root

@@ -89,6 +89,8 @@ type Change struct {
 	AddGroups     []WorkerGroup `json:"addGroups,omitempty" doc:"worker groups to add. An image that it lacks is made of its own rolls and packages"`
 	AddVolumes    []VolumeMount `json:"addVolumes,omitempty" doc:"data volumes of the project that it gets; not at /home"`
 	RemoveVolumes []string      `json:"removeVolumes,omitempty" doc:"data volumes that it gives back, by name; not the one at /home. A running cluster keeps one until all its nodes have unmounted it"`
+
+	UpTo map[string]int `json:"upTo,omitempty" doc:"new upTo by worker group; 0: it does not follow the queue. Extra workers beyond it leave when their jobs have ended"`
 }
 
 // How a change of one field is made.
@@ -214,7 +216,7 @@ type CalendarHost struct {
 	StorageBytes int64          `json:"storageBytes"`
 	Unusable     string         `json:"unusable,omitempty" doc:"why nothing new goes there"`
 	Spans        []CalendarSpan `json:"spans"`
-	Devices      Devices        `json:"devices,omitempty" doc:"those in service, by pool"`
+	Devices      Devices        `json:"devices,omitempty" doc:"devices in service, by pool"`
 }
 
 // CalendarSpan is what one reservation holds of a host. Of others' reservations
@@ -288,4 +290,6 @@ type Policy struct {
 	OS          string   `json:"os,omitempty" doc:"operating system of new clusters that name none: debian-13, or debian-12 on sites that an earlier release has made"`
 
 	Limits NodeLimits `json:"limits,omitzero" doc:"rates of each new node that names none"`
+
+	IdleAfter string `json:"idleAfter,omitempty" doc:"a cluster without a login, a job or load for so long is warned, 5m-1y. It is parked as long again after that, at most an hour; 0s: never, the default"`
 }

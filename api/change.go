@@ -42,6 +42,7 @@ func (c Change) Validate() []FieldError {
 	}
 	c.times(&k)
 	c.counts(&k)
+	c.bounds(&k)
 	c.leavers(&k)
 	c.groupsToAdd(&k)
 	c.volumesToChange(&k)
@@ -311,7 +312,14 @@ func (c Change) applyGroups(k *checker, groups []WorkerGroup) []WorkerGroup {
 			k.bad("shapes."+name, "", known)
 		}
 	}
-	left := slices.DeleteFunc(c.withNewGroups(k, groups), func(g WorkerGroup) bool { return g.Count <= 0 })
+	for _, name := range slices.Sorted(maps.Keys(c.UpTo)) {
+		if g, ok := at[name]; ok {
+			groups[g].UpTo = c.UpTo[name]
+		} else {
+			k.bad("upTo."+name, strconv.Itoa(c.UpTo[name]), known)
+		}
+	}
+	left := slices.DeleteFunc(c.withNewGroups(k, groups), func(g WorkerGroup) bool { return g.Most() <= 0 })
 	if len(left) == 0 && len(k.errs) == 0 {
 		k.bad("workers", "0 workers", "at least one worker; to give everything back, release the reservation")
 	}

@@ -11,7 +11,7 @@ import (
 	"strings"
 )
 
-// Limits of what a worker asks of its host.
+// Limits of the devices and labels that a worker asks for.
 const (
 	DevicesMax = 16 // of all pools together
 	LabelsMax  = 16
@@ -179,7 +179,7 @@ func (h Host) InService(pool string) (n int) {
 	return n
 }
 
-// Hardware says for people what each worker has beside cores, memory and disk. It is empty for most groups.
+// Hardware describes a worker's devices, dedicated cores and labels for people. It is empty for most groups.
 func (g WorkerGroup) Hardware() string {
 	var parts []string
 	if g.Devices != "" {
@@ -211,7 +211,7 @@ func (c *checker) devices(at string, d Devices, least, most int) (sum int) {
 	return sum
 }
 
-// hardware checks what a group asks of its hosts beside cores and memory.
+// hardware checks a group's devices, labels and dedicated cores.
 func (c *checker) hardware(at string, g WorkerGroup) {
 	if n := c.devices(at+".devices", g.Devices, 1, DevicesMax); n > DevicesMax {
 		c.bad(at+".devices", g.Devices.Text(), fmt.Sprintf("at most %d devices for each worker", DevicesMax))

@@ -167,13 +167,15 @@ func (n NodeShape) unlike(other NodeShape) NodeShape {
 
 // changeGroups compares worker groups by their names.
 func changeGroups(c *Change, k *checker, now, wanted []WorkerGroup) {
-	c.Workers, c.Shapes = map[string]int{}, map[string]NodeShape{}
+	c.Workers, c.UpTo, c.Shapes = map[string]int{}, map[string]int{}, map[string]NodeShape{}
 	named := func(groups []WorkerGroup, name string) int {
 		return slices.IndexFunc(groups, func(g WorkerGroup) bool { return g.Name == name })
 	}
 	for _, g := range now {
 		if named(wanted, g.Name) < 0 {
-			c.Workers[g.Name] = 0
+			if c.Workers[g.Name] = 0; g.UpTo > 0 {
+				c.UpTo[g.Name] = 0
+			}
 		}
 	}
 	for i, g := range wanted {
@@ -203,6 +205,9 @@ func changeGroups(c *Change, k *checker, now, wanted []WorkerGroup) {
 		if g.Count != now[j].Count {
 			c.Workers[g.Name] = g.Count
 		}
+		if g.UpTo != now[j].UpTo {
+			c.UpTo[g.Name] = g.UpTo
+		}
 		if shape := g.NodeShape.unlike(now[j].NodeShape); shape != (NodeShape{}) {
 			c.Shapes[g.Name] = shape
 		}
@@ -210,12 +215,15 @@ func changeGroups(c *Change, k *checker, now, wanted []WorkerGroup) {
 	if len(c.Workers) == 0 {
 		c.Workers = nil
 	}
+	if len(c.UpTo) == 0 {
+		c.UpTo = nil
+	}
 	if len(c.Shapes) == 0 {
 		c.Shapes = nil
 	}
 }
 
-// sameHardware names what a group cannot change of its hosts' hardware.
+// sameHardware refuses a change of a group's devices, labels or dedicated cores.
 func (k *checker) sameHardware(at string, now, g WorkerGroup) {
 	const fixed = ", which cannot be changed: add another group"
 	if g.Devices != now.Devices {

@@ -42,9 +42,9 @@ type DrainDisks struct {
 	Size      Quantity   `json:"size"`
 	SizeBytes int64      `json:"sizeBytes"`
 	Until     *time.Time `json:"until,omitempty" doc:"how long they are kept at most, unless their owner extends it; absent: for ever"`
-	Moves     bool       `json:"moves,omitempty" doc:"a drain moves it, or some of them, to another store of the same class"`
-	Why       string     `json:"why,omitempty" doc:"how far that is"`
-	Stays     string     `json:"stays,omitempty" doc:"why it cannot move, or some of them"`
+	Moves     bool       `json:"moves,omitempty" doc:"a drain moves at least one of these disks to another store of the same class"`
+	Why       string     `json:"why,omitempty" doc:"progress of the move"`
+	Stays     string     `json:"stays,omitempty" doc:"why at least one of these disks cannot move"`
 }
 
 // DrainNode is a node on a host that is drained, or may be.

@@ -39,7 +39,7 @@ type OverviewRow struct {
 	StorageBytes int64          `json:"storageBytes"`
 	Unusable     string         `json:"unusable,omitempty" doc:"why nothing new goes to this host"`
 	Steps        []OverviewStep `json:"steps"`
-	Devices      int            `json:"devices,omitempty" doc:"of a pool's row, which is named device:POOL: those in service"`
+	Devices      int            `json:"devices,omitempty" doc:"devices in service; only in a pool's row, which is named device:POOL"`
 }
 
 // OverviewStep has the free amounts of one step: those that the same hosts have free for the whole

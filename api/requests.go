@@ -222,6 +222,7 @@ func (p Policy) Validate() []FieldError {
 	c.quantity("dataBytes", p.DataBytes, 0, PolicyVolumesMax)
 	c.system("os", p.OS)
 	c.nodeLimits("limits", p.Limits)
+	c.idleAfter(p.IdleAfter)
 	if p.FreshImages != "" {
 		if d, err := ParseDuration(p.FreshImages); err != nil || d != 0 && (d < FreshMin || d > FreshMax) {
 			c.bad("freshImages", p.FreshImages, wantFresh)

@@ -12,6 +12,7 @@ const (
 	// PathReservations/{id or name}/events: GET EventList (?after=N&wait=30s)
 	// PathReservations/{id or name}: PATCH Change (?dryRun=true answers ChangePlan; ?allowDataLoss=NAME) 200 Reservation
 	// PathReservations/{id or name}/park: POST ParkRequest 202 Reservation
+	// PathReservations/{id or name}/keep: POST 200 Reservation
 	// PathReservations/{id or name}/resume: POST Slot (?dryRun=true answers Plan; header Idempotency-Key) 200 Reservation
 	// PathReservations/{id or name}/codes: GET List[KeyCode]; POST CodesRequest 201 List[KeyCode]; DELETE /{account} 204
 	// PathReservations/{id or name}/explain: GET Explanation
@@ -25,6 +26,7 @@ const (
 	PathSeries       = "/v1/series"     // GET List[Series]; GET /{id or name} Series; PATCH /{id} Change (of all that have not begun; ?dryRun=true) SeriesResult; DELETE /{id} cancels what has not begun, 202 Series
 	PathLedger       = "/v1/ledger"     // GET LedgerReport (?from= &until= &by= &project=)
 	PathLedgerExport = "/v1/ledger.csv" // GET the same as text/csv (&format=csv|focus)
+	PathWaste        = "/v1/waste"      // GET Waste (?weeks=)
 
 	PathCalendar = "/v1/calendar"     // GET Calendar (?from= &until= &project=)
 	PathOverview = "/v1/overview"     // GET Overview (?from= &until= &project= &by=class|host &steps= &skip= &slots=)

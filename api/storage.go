@@ -28,7 +28,7 @@ const (
 	homesSuffix = ".homes"
 )
 
-// HomesName returns the name by which the homes of a cluster are taken for a data volume. No data volume has such a name.
+// HomesName returns the name under which the routes of data volumes take the homes of a cluster. No data volume has such a name.
 func HomesName(cluster string) string { return cluster + homesSuffix }
 
 // HomesOf is the inverse of HomesName.
@@ -43,18 +43,18 @@ func SnapshotName(volume string, at time.Time) string {
 // Store is a place for disks: a storage host, or a pool of Ceph.
 type Store struct {
 	Name      string   `json:"name"`
-	Class     string   `json:"class" doc:"what specifications and data volumes ask for"`
+	Class     string   `json:"class" doc:"class of storage, which specifications and data volumes ask for"`
 	Driver    string   `json:"driver" doc:"file, lvm or rbd"`
-	Copies    int      `json:"copies" doc:"of each disk"`
+	Copies    int      `json:"copies" doc:"how many copies of each disk the store keeps"`
 	Instant   bool     `json:"instant" doc:"a snapshot shares its blocks with the volume, and takes seconds"`
 	Size      Quantity `json:"size"`
-	Free      Quantity `json:"free" doc:"what is not booked now"`
+	Free      Quantity `json:"free" doc:"the space that is not booked now"`
 	SizeBytes int64    `json:"sizeBytes"`
 	FreeBytes int64    `json:"freeBytes"`
 	Unusable  string   `json:"unusable,omitempty" doc:"why it takes no new disks"`
 }
 
-// Safety says what a disk survives.
+// Safety says how many copies a disk has, and when it was last backed up.
 type Safety struct {
 	Copies int        `json:"copies,omitempty" doc:"how many copies its store keeps; with 1 it is lost with its host"`
 	Saved  *time.Time `json:"saved,omitempty" doc:"the time that its latest backup shows; none: it has no backup"`
@@ -62,7 +62,7 @@ type Safety struct {
 
 // ClusterData is the homes of a cluster, or a data volume that it mounts.
 type ClusterData struct {
-	Name  string `json:"name" doc:"by which the routes of data volumes take it"`
+	Name  string `json:"name" doc:"the name to use in the routes of data volumes"`
 	Mount string `json:"mount"`
 	Safety
 }
@@ -74,9 +74,11 @@ type Transfer struct {
 	Began   time.Time `json:"began"`
 	Failed  bool      `json:"failed,omitempty"`
 	Message string    `json:"message" doc:"how far it is, or why it has failed"`
+
+	Automatic bool `json:"automatic,omitempty" doc:"a schedule or a drain has begun it"`
 }
 
-// Text says it for people.
+// Text describes the transfer for people.
 func (t Transfer) Text() string {
 	what := t.Kind
 	if t.Kind == "move" {
@@ -91,7 +93,7 @@ func (t Transfer) Text() string {
 // VolumeSchedule says how often snapshots or backups are made.
 type VolumeSchedule struct {
 	Every  string `json:"every" doc:"15m-1y, such as 1d, or never"`
-	Keep   int    `json:"keep,omitempty" doc:"how many stay, 1-400; older ones are deleted"`
+	Keep   int    `json:"keep,omitempty" doc:"how many snapshots or backups stay, 1-400; older ones are deleted"`
 	Missed string `json:"missed,omitempty" doc:"only in answers: why the last one was not made"`
 }
 

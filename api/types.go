@@ -156,9 +156,12 @@ type Reservation struct {
 	HomeDisk    Quantity       `json:"homeDisk,omitempty" doc:"size of the disk of the homes; none if they are on the frontend's disk, or on a data volume of spec.volumes"`
 	Rolls       []string       `json:"rolls"`
 	Unchecked   string         `json:"unchecked,omitempty" doc:"why it is not known whether its packages can be installed, until its images are being built"`
-	Data        []ClusterData  `json:"data,omitempty" doc:"the homes and the data volumes, with what they survive"`
+	Data        []ClusterData  `json:"data,omitempty" doc:"the homes and the data volumes, with their copies and latest backups"`
 	Removed     []Home         `json:"removed,omitempty" doc:"accounts that were removed; their homes stay"`
 	Spec        Spec           `json:"spec"`
+
+	Waiting *Waiting `json:"waiting,omitempty" doc:"why a job does not get the extra workers that it needs; see spec.workers[].upTo"`
+	Idle    *Idle    `json:"idle,omitempty" doc:"while it has no login, no job and no load"`
 }
 
 // Wait is a place in the waitlist.
@@ -215,8 +218,8 @@ type Node struct {
 	Devices   Devices    `json:"devices,omitempty" doc:"by pool"`
 	Dedicated bool       `json:"dedicated,omitempty" doc:"it has whole cores to itself"`
 	Limits    NodeLimits `json:"limits,omitzero"`
-
-	Copies int `json:"copies,omitempty" doc:"how many copies of its disk the store keeps. No backup has that disk"`
+	Copies    int        `json:"copies,omitempty" doc:"how many copies of its disk the store keeps. No backup has that disk"`
+	Until     time.Time  `json:"until,omitzero" doc:"only of an extra worker, which follows the queue: its promised end. It goes earlier only when it is idle"`
 }
 
 // Phase is one step of provisioning with its times. End is nil while it runs.
@@ -286,7 +289,8 @@ type Host struct {
 	StorageBytes     int64    `json:"storageBytes"`
 	FreeMemoryBytes  int64    `json:"freeMemoryBytes"`
 	FreeStorageBytes int64    `json:"freeStorageBytes"`
-	Accel            string   `json:"accel" enum:"kvm,tcg"`
+	Accel            string   `json:"accel" enum:"kvm,tcg" doc:"how QEMU runs there. Beside another hypervisor it only builds images"`
+	Hypervisor       string   `json:"hypervisor,omitempty" doc:"the hypervisor of its nodes, unless that is QEMU: xen"`
 	Network          string   `json:"network" enum:"vlan,vxlan"`
 	VolumeDriver     string   `json:"volumeDriver,omitempty" enum:"file,lvm" doc:"how its volumes are kept; hosts of class storage only"`
 	TargetEngine     string   `json:"targetEngine,omitempty" enum:"embedded,lio" doc:"what serves its volumes over iSCSI; hosts of class storage only"`
@@ -299,10 +303,10 @@ type Host struct {
 
 	ReservedMemoryBytes int64 `json:"reservedMemoryBytes,omitempty" doc:"memory that the host keeps for itself, beside memoryBytes"`
 
-	Labels      []string     `json:"labels,omitempty" doc:"what workers may ask for in needs"`
+	Labels      []string     `json:"labels,omitempty" doc:"labels that workers may ask for in needs"`
 	Devices     []HostDevice `json:"devices,omitempty"`
 	FreeDevices Devices      `json:"freeDevices,omitempty" doc:"by pool"`
-	Rates       NodeLimits   `json:"rates,omitzero" doc:"what it can deliver to all nodes and disks together, as far as it says so"`
+	Rates       NodeLimits   `json:"rates,omitzero" doc:"the rates that the host can deliver to all nodes and disks together; an absent rate has no bound"`
 
 	Cordon      *Cordon       `json:"cordon,omitempty" doc:"why it takes nothing new"`
 	Maintenance []Maintenance `json:"maintenance,omitempty" doc:"when it is not to be used"`

@@ -53,6 +53,7 @@ func (s Spec) Defaults() Spec {
 	s.Workers = slices.Clone(s.Workers)
 	for i := range s.Workers {
 		g := &s.Workers[i]
+		g.readExtraOnly()
 		g.NodeShape = g.NodeShape.or(smallestShape)
 		if g.Name == "" {
 			g.Name = DefaultGroup
@@ -216,8 +217,8 @@ func (c *checker) workers(groups []WorkerGroup) {
 	for i, g := range groups {
 		at := fmt.Sprintf("workers[%d]", i)
 		c.group(at, g, seen)
-		countsFine = countsFine && g.Count >= 1 && g.Count <= WorkersMax
-		total += g.Count
+		countsFine = countsFine && g.Most() >= 1 && g.Most() <= WorkersMax
+		total += g.Most()
 	}
 	if !slices.ContainsFunc(groups, WorkerGroup.RunsJobs) {
 		c.bad("workers", "login or data nodes alone", "at least one group that jobs run on, such as {name: compute, count: 4}")
@@ -238,7 +239,7 @@ func (c *checker) group(at string, g WorkerGroup, seen map[string]bool) {
 		c.bad(at+".name", g.Name, "a name no other group has")
 	}
 	seen[g.Name] = true
-	c.number(at+".count", g.Count, 1, WorkersMax)
+	c.counts(at, g)
 	c.shape(at, g.NodeShape)
 	c.disks(at, g)
 	c.hardware(at, g)

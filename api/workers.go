@@ -23,7 +23,7 @@ func (n NodeShape) Size() NodeShape {
 // WorkerGroup is workers of one shape and one appliance.
 type WorkerGroup struct {
 	Name      string `json:"name,omitempty" change:"never" doc:"prefix of the node names, 1-30 of a-z, 0-9 and '-'; default compute"`
-	Count     int    `json:"count" doc:"1-1000"`
+	Count     int    `json:"count" doc:"1-1000; with upTo also 0"`
 	NodeShape `json:",inline"`
 	Appliance string `json:"appliance,omitempty" change:"never" doc:"kind of node: worker, login (people work there), data (it serves storage) or one that a roll defines. No scheduler starts jobs on login and data nodes; default worker"`
 	Boot      string `json:"boot,omitempty" change:"never" doc:"clone: each disk is a copy of the image. network: each node gets an empty disk and installs itself from the frontend; default clone"`
@@ -32,6 +32,10 @@ type WorkerGroup struct {
 	Devices   Devices `json:"devices,omitempty" change:"never" doc:"devices of each worker by pool, such as {a100: 2}, at most 16; default: none"`
 	Needs     Labels  `json:"needs,omitempty" change:"never" doc:"labels that the workers' hosts must have, such as [ib]; default: none"`
 	Dedicated bool    `json:"dedicated,omitempty" change:"never" doc:"each worker has whole cores to itself, and huge pages, on the NUMA node of its devices; cpus must be even; default false"`
+
+	UpTo int `json:"upTo,omitempty" change:"in place" doc:"the group grows to so many workers while jobs wait, as far as calendar, quota and budget allow. These extra workers go when they are idle; default: it does not grow"`
+	// ExtraOnly is false once a group has been decoded, or has got its defaults: its Count is 0 then.
+	ExtraOnly bool `json:"extraOnly,omitempty" change:"in place" doc:"with count: 1 and upTo, the same as count: 0. Answers have this form, because their count is never below 1; default false"`
 }
 
 // How workers are laid over hosts.
@@ -107,7 +111,7 @@ func (n NodeShape) or(other NodeShape) NodeShape {
 
 func (s Spec) workerCount() (n int) {
 	for _, g := range s.Workers {
-		n += g.Count
+		n += g.Most()
 	}
 	return n
 }

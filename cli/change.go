@@ -47,7 +47,7 @@ type changeFlags struct {
 	slot            slotFlags
 	extend, shorten string
 	timeOfDay       string // a series' start
-	workers         []string
+	workers, upTo   []string
 	remove          []string
 	deadline        string
 	shape, frontend api.NodeShape
@@ -68,7 +68,7 @@ type changeFlags struct {
 const titleChangeText = "what people call it; empty: its name"
 
 // changes are the flags that change something, as against how it is done.
-var changes = []string{"start", "end", "for", "extend", "shorten", "workers", "remove", "cpus", "memory", "disk", "limits", "shape", "add-group", "add-volume", "remove-volume",
+var changes = []string{"start", "end", "for", "extend", "shorten", "workers", "up-to", "remove", "cpus", "memory", "disk", "limits", "shape", "add-group", "add-volume", "remove-volume",
 	"frontend-cpus", "frontend-memory", "frontend-disk", "frontend-limits", "rolls", "packages", "expose", "home", "home-quota", "keep-homes-as", "rename", "title", "at-end", "grace", "park-for", "warn", "webhook", "mail"}
 
 func (a *app) changeCommand() *cobra.Command {
@@ -80,6 +80,7 @@ func (a *app) changeCommand() *cobra.Command {
 			"Two hours more", "vcnctl change mine --extend 2h",
 			"Move it, before it begins", "vcnctl change mine --start 2030-12-02T09:00",
 			"Without these two workers, once their jobs are done, but in an hour at the latest", "vcnctl change mine --remove compute-3,compute-7 --deadline 1h --wait",
+			"Up to 20 workers while jobs wait, and none else", "vcnctl change mine --workers 0 --up-to 20",
 			"Larger workers", "vcnctl change mine --shape compute:cpus=8,memory=16GiB",
 			"Faster disks, while they run", "vcnctl change mine --limits iops=5000,diskRate=200MiB",
 			"Another group of workers", "vcnctl change mine --add-group bigmem:count=2,memory=64GiB --wait",
@@ -125,6 +126,7 @@ func (f *changeFlags) registerLeaving(fl *pflag.FlagSet) {
 }
 
 func (f *changeFlags) registerShapes(fl *pflag.FlagSet) {
+	fl.StringSliceVar(&f.upTo, "up-to", nil, "most workers while jobs wait: N, or GROUP=N, with commas; 0: they do not follow the queue")
 	shapeFlagSet(fl, &f.shape, "", "each worker, where there is one group", false)
 	fl.StringArrayVar(&f.shapes, "shape", nil, "new shape of the workers of a group, as GROUP:cpus=8,memory=16GiB,disk=40GiB; may be repeated")
 	f.plug.register(fl)
@@ -256,7 +258,10 @@ func (a *app) changeOf(f changeFlags, spec api.Spec, set *pflag.FlagSet) (ch api
 		return ch, err
 	}
 	ch.AtEnd, ch.Notify = f.end.apply(set, spec.AtEnd, spec.Notify)
-	if ch.Workers, err = f.counts(spec); err != nil {
+	if ch.Workers, err = f.counts(spec, "--workers", f.workers); err != nil {
+		return ch, err
+	}
+	if ch.UpTo, err = f.counts(spec, "--up-to", f.upTo); err != nil {
 		return ch, err
 	}
 	if ch.Shapes, err = f.newShapes(spec); err != nil {
@@ -289,6 +294,8 @@ func changeFlag(field string) string {
 			return "--limits " + path.Ext(field)[1:]
 		}
 		return "--shape"
+	case "upTo":
+		return "--up-to"
 	case "addGroups":
 		return strings.TrimSpace("--add-group " + strings.TrimPrefix(path.Ext(field), "."))
 	case "addVolumes":
@@ -320,9 +327,9 @@ func onlyGroup(spec api.Spec, flag, value, form string) (string, error) {
 }
 
 // counts reads N and GROUP=N.
-func (f *changeFlags) counts(spec api.Spec) (map[string]int, error) {
+func (f *changeFlags) counts(spec api.Spec, flag string, texts []string) (map[string]int, error) {
 	var out map[string]int
-	for _, text := range f.workers {
+	for _, text := range texts {
 		group, number, named := strings.Cut(text, "=")
 		if !named {
 			group, number = "", text
@@ -330,25 +337,25 @@ func (f *changeFlags) counts(spec api.Spec) (map[string]int, error) {
 		n, err := strconv.Atoi(number)
 		if err != nil || n < 0 || n > api.WorkersMax || named && group == "" {
 			return nil, usage("the change is not right", "Nothing was changed.",
-				api.FieldError{Field: "--workers", Value: text, Want: "a number of workers, or GROUP=N, such as compute=8"})
+				api.FieldError{Field: flag, Value: text, Want: "a number of workers, or GROUP=N, such as compute=8"})
 		}
 		if group == "" {
-			if group, err = onlyGroup(spec, "--workers", text, "GROUP=N"); err != nil {
+			if group, err = onlyGroup(spec, flag, text, "GROUP=N"); err != nil {
 				return nil, err
 			}
 		}
 		i := slices.IndexFunc(spec.Workers, func(g api.WorkerGroup) bool { return g.Name == group })
 		if i < 0 && len(spec.Workers) > 0 {
 			return nil, usage("the change is not right", "Nothing was changed.",
-				api.FieldError{Field: "--workers", Value: text, Want: "one of its groups: " + groupNames(spec) + "; vcnctl change --add-group adds one"})
+				api.FieldError{Field: flag, Value: text, Want: "one of its groups: " + groupNames(spec) + "; vcnctl change --add-group adds one"})
 		}
-		if i >= 0 && (f.grow && n <= spec.Workers[i].Count || f.shrinkOnly && n >= spec.Workers[i].Count) {
+		if i >= 0 && flag == "--workers" && (f.grow && n <= spec.Workers[i].Count || f.shrinkOnly && n >= spec.Workers[i].Count) {
 			way := "more"
 			if f.shrinkOnly {
 				way = "less"
 			}
 			return nil, usage("the change is not right", "Nothing was changed.",
-				api.FieldError{Field: "--workers", Value: text, Want: fmt.Sprintf("%s than the %d there are", way, spec.Workers[i].Count)})
+				api.FieldError{Field: flag, Value: text, Want: fmt.Sprintf("%s than the %d there are", way, spec.Workers[i].Count)})
 		}
 		if out == nil {
 			out = map[string]int{}
@@ -435,7 +442,7 @@ func (a *app) asFarAsItGoes(err error, ref string) error {
 // readAndChange reads what is there only if the change builds on it.
 func (a *app) readAndChange(ctx context.Context, c *client.Client, f changeFlags, ref string, set *pflag.FlagSet) (api.Change, error) {
 	var spec api.Spec
-	for _, name := range []string{"workers", "cpus", "memory", "disk", "limits", "shape", "at-end", "grace", "park-for", "warn", "webhook", "mail"} {
+	for _, name := range []string{"workers", "up-to", "cpus", "memory", "disk", "limits", "shape", "at-end", "grace", "park-for", "warn", "webhook", "mail"} {
 		if set.Changed(name) {
 			r, _, err := c.Reservation(ctx, ref, 0, 0)
 			if err != nil {
@@ -446,53 +453,4 @@ func (a *app) readAndChange(ctx context.Context, c *client.Client, f changeFlags
 		}
 	}
 	return a.changeOf(f, spec, set)
-}
-
-func (a *app) showChangePlan(p api.ChangePlan) {
-	if len(p.Fields) == 0 {
-		fmt.Fprintf(a.stdout, "Nothing of %s would change.\n", oneLine(p.Name))
-		return
-	}
-	fmt.Fprint(a.stdout, a.changeTable(p))
-	fmt.Fprintf(a.stdout, "\nSlot: %s to %s. Nothing was changed.\n", a.clockTime(p.Start), a.clockTime(p.End))
-	if p.LosesData {
-		fmt.Fprintf(a.stdout, "It LOSES DATA. To do it all the same, add: --allow-data-loss %s\n", oneLine(p.Name))
-	}
-}
-
-// changeTable is a plan field by field.
-func (a *app) changeTable(p api.ChangePlan) string {
-	rows := make([][]string, len(p.Fields))
-	for i, c := range p.Fields {
-		how := c.How
-		if how == api.HowLosesData {
-			how = strings.ToUpper(how)
-		}
-		rows[i] = []string{c.Field, a.zoned(c.From), a.zoned(c.To), how, c.Note}
-	}
-	return renderTable([]string{"FIELD", "FROM", "TO", "HOW", "NOTE"}, rows)
-}
-
-// changeText is a pending change in a line.
-func (a *app) changeText(p *api.PendingChange) string {
-	if p == nil {
-		return ""
-	}
-	var parts []string
-	if len(p.Leaving) > 0 {
-		parts = append(parts, "leaving: "+someNodes(p.Leaving))
-	}
-	if len(p.Joining) > 0 {
-		parts = append(parts, "joining: "+someNodes(p.Joining))
-	}
-	if p.Deadline != nil {
-		parts = append(parts, "until "+a.clockTime(*p.Deadline)+" at the latest")
-	}
-	if p.Message != "" {
-		parts = append(parts, a.inReaderZone(p.Message))
-	}
-	if len(parts) == 0 {
-		return "under way"
-	}
-	return oneLine(strings.Join(parts, "; "))
 }

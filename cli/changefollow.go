@@ -224,6 +224,9 @@ func joinTexts(texts ...string) string {
 
 // nodeNotes returns all that a node has to say: its message, why it lacks a change, and which disks are full.
 func nodeNotes(n api.Node) string {
+	if !n.Until.IsZero() {
+		n.DiskWarning = joinTexts(n.DiskWarning, "extra, until "+n.Until.UTC().Format(time.RFC3339))
+	}
 	if n.NotRenewed != "" {
 		n.DiskWarning = joinTexts(n.DiskWarning, "not renewed: "+n.NotRenewed)
 	} else if n.Outdated {

@@ -33,7 +33,7 @@ func (f *plugFlags) addTo(ch *api.Change) error {
 		g, ok := parseGroup(text)
 		if !ok {
 			return usage("the change is not right", "Nothing was changed.", api.FieldError{Field: "--add-group", Value: text,
-				Want: "a name, then count, cpus, memory, disk, appliance, boot, disks, devices, needs, dedicated or rates, such as bigmem:count=2,memory=64GiB"})
+				Want: "a name, then count, upTo, cpus, memory, disk, appliance, boot, disks, devices, needs, dedicated or rates, such as bigmem:count=2,memory=64GiB"})
 		}
 		ch.AddGroups = append(ch.AddGroups, g)
 	}
@@ -49,6 +49,8 @@ func parseGroup(text string) (g api.WorkerGroup, ok bool) {
 		switch key, value, _ := strings.Cut(part, "="); key {
 		case "count":
 			g.Count, err = strconv.Atoi(value)
+		case "upTo", "up-to":
+			g.UpTo, err = strconv.Atoi(value)
 		case "appliance":
 			g.Appliance = value
 		case "boot":
@@ -75,6 +77,9 @@ func parseGroup(text string) (g api.WorkerGroup, ok bool) {
 func plugArgs(ch api.Change) (out []string) {
 	for _, g := range ch.AddGroups {
 		parts := append([]string{"count=" + strconv.Itoa(g.Count)}, shapeArgs(g.NodeShape, "", "=")...)
+		if g.UpTo > 0 {
+			parts = append(parts, "upTo="+strconv.Itoa(g.UpTo))
+		}
 		if g.Appliance != api.DefaultWorkerAppliance {
 			parts = append(parts, "appliance="+g.Appliance)
 		}

@@ -87,13 +87,17 @@ func changeArgs(ch api.Change) []string {
 	text("start", ch.Start)
 	text("end", ch.End)
 	text("for", ch.For)
-	var counts []string
-	for _, g := range slices.Sorted(maps.Keys(ch.Workers)) {
-		counts = append(counts, fmt.Sprintf("%s=%d", g, ch.Workers[g]))
+	counts := func(flag string, byGroup map[string]int) {
+		var parts []string
+		for _, g := range slices.Sorted(maps.Keys(byGroup)) {
+			parts = append(parts, fmt.Sprintf("%s=%d", g, byGroup[g]))
+		}
+		if len(parts) > 0 {
+			out = append(out, flag+" "+strings.Join(parts, ","))
+		}
 	}
-	if len(counts) > 0 {
-		out = append(out, "--workers "+strings.Join(counts, ","))
-	}
+	counts("--workers", ch.Workers)
+	counts("--up-to", ch.UpTo)
 	for _, g := range slices.Sorted(maps.Keys(ch.Shapes)) {
 		out = append(out, "--shape "+g+":"+strings.Join(shapeArgs(ch.Shapes[g], "", "="), ","))
 	}

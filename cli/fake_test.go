@@ -34,6 +34,7 @@ type fakeAPI struct {
 	*httptest.Server
 	id          string
 	fingerprint string
+	routes      *http.ServeMux // a test may add its own
 
 	mu       sync.Mutex
 	keys     map[string]string // idempotency key to reservation
@@ -95,6 +96,7 @@ func (f *fakeAPI) token(kind api.TokenKind, id string) string {
 
 func (f *fakeAPI) mux() http.Handler {
 	m := http.NewServeMux()
+	f.routes = m
 	m.HandleFunc("GET "+api.PathStatus, func(w http.ResponseWriter, r *http.Request) {
 		fakeAnswer(w, 200, api.Status{ClusterID: f.id, Name: "lab", Host: "h2", Leader: "h1", Voters: 3, Expect: 3, Hosts: 4, HostsAlive: 3, Reservations: len(f.res), Index: f.index, Version: "0.1", Addresses: []string{f.URL, "127.0.0.1:1"},
 			OutOfService: f.outOfService(),

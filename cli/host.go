@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -31,7 +32,7 @@ func hostRow(h api.Host) []string {
 	}
 	return []string{h.Name, strings.Join(classes, ","), status, h.Raft, fmt.Sprintf("%d/%d", h.FreeCPUs, h.CPUs),
 		h.FreeMemory.Short() + "/" + h.Memory.Short(), h.FreeStorage.Short() + "/" + h.Storage.Short(),
-		h.Accel, h.Network, h.APIAddress, versionOf(h), h.System, hostDevices(h), strings.Join(h.Labels, ",")}
+		cmp.Or(h.Hypervisor, h.Accel), h.Network, h.APIAddress, versionOf(h), h.System, hostDevices(h), strings.Join(h.Labels, ",")}
 }
 
 func (a *app) guestsCommand() *cobra.Command {

@@ -45,13 +45,17 @@ func (a *app) showPolicy(p api.Policy) {
 	if d, err := api.ParseDuration(p.FreshImages); err == nil && d > 0 {
 		fresh = "when they are " + p.FreshImages + " old"
 	}
+	idle := "never"
+	if d, err := api.ParseDuration(p.IdleAfter); err == nil && d > 0 {
+		idle = "warned after " + p.IdleAfter
+	}
 	a.pairs("Longest hold of offers", p.HoldMax, "Holds of one project", strconv.Itoa(p.HoldsMax), "Longest parking", p.ParkMax,
 		"Parked volumes of one project", bytes, "Dates of one series", strconv.Itoa(p.SeriesMax), "Waitlisted of one project", strconv.Itoa(p.WaitMax),
-		"Data volumes of one project", data, "Images are built anew", fresh, "System of new clusters", p.OS, "Rates of a new node", p.Limits.String())
+		"Data volumes of one project", data, "Images are built anew", fresh, "System of new clusters", p.OS, "Rates of a new node", p.Limits.String(), "Idle clusters are parked", idle)
 }
 
 // policyFlags are the fields of a policy by flag.
-var policyFlags = map[string]string{"holdMax": "hold-max", "holdsMax": "holds-max", "parkMax": "park-max", "parkBytes": "park-bytes", "seriesMax": "series-max", "waitMax": "wait-max", "dataBytes": "data-bytes", "freshImages": "fresh-images", "os": "os", "limits": "limits"}
+var policyFlags = map[string]string{"holdMax": "hold-max", "holdsMax": "holds-max", "parkMax": "park-max", "parkBytes": "park-bytes", "seriesMax": "series-max", "waitMax": "wait-max", "dataBytes": "data-bytes", "freshImages": "fresh-images", "os": "os", "limits": "limits", "idleAfter": "idle-after"}
 
 func (a *app) policySetCommand() *cobra.Command {
 	var given api.Policy
@@ -59,6 +63,7 @@ func (a *app) policySetCommand() *cobra.Command {
 		Use: "set", Short: "Set the policy (operators)", Long: "Sets the policy for all projects. What is left out stays.",
 		Example: examples("Parking for half a year, of a tebibyte", "vcnctl policy set --park-max 180d --park-bytes 1TiB", "No waitlist", "vcnctl policy set --wait-max 0",
 			"New images each week, with what Debian has corrected", "vcnctl policy set --fresh-images 7d",
+			"Warn clusters that have been idle for 8 hours, and park them an hour later", "vcnctl policy set --idle-after 8h",
 			"New clusters get Debian 13", "vcnctl policy set --os debian-13"),
 		Args: exactly(0, "no arguments"),
 	}
@@ -73,6 +78,7 @@ func (a *app) policySetCommand() *cobra.Command {
 	fl.StringVar(&given.FreshImages, "fresh-images", "", "age at which images that clusters use are built anew, 1d-1y; 0s: never")
 	fl.Var((*osValue)(&given.OS), "os", "operating system of new clusters that name none: debian-12 or debian-13")
 	fl.Var((*limitsValue)(&given.Limits), "limits", "all rates of each new node that names none, as iops=5000,diskRate=200MiB,netRate=1GiB; '': none")
+	fl.StringVar(&given.IdleAfter, "idle-after", "", "time without a login, a job or load after which a cluster is warned, and then parked, 5m-1y; 0s: never")
 	c.RunE = a.run(func(ctx context.Context, _ []string) error { return a.policySet(ctx, given, fl) })
 	return c
 }
@@ -114,6 +120,7 @@ func policyOver(p, given api.Policy, set *pflag.FlagSet) api.Policy {
 		"wait-max":     func() { p.WaitMax = given.WaitMax },
 		"data-bytes":   func() { p.DataBytes = given.DataBytes },
 		"fresh-images": func() { p.FreshImages = given.FreshImages },
+		"idle-after":   func() { p.IdleAfter = given.IdleAfter },
 		"os":           func() { p.OS = given.OS },
 		"limits":       func() { p.Limits = given.Limits },
 	} {

@@ -26,7 +26,7 @@ func limitFlags(fl *pflag.FlagSet, t *api.LimitsText) {
 	fl.StringVar(&t.Memory, "memory", "", "memory of all nodes together, such as 256GiB")
 	fl.StringVar(&t.Storage, "storage", "", "disks, parked disks and data volumes together, such as 2TiB")
 	fl.StringVar(&t.Clusters, "clusters", "", "clusters at one time")
-	fl.StringVar(&t.Devices, "devices", "", "devices of all pools that have a limit, such as a100=4,h100=0")
+	fl.StringVar(&t.Devices, "devices", "", "devices by pool, such as a100=4,h100=0; a pool that is not named has no limit")
 	fl.StringVar(&t.Longest, "longest", "", "length of one slot, such as 30d")
 	fl.StringVar(&t.Ahead, "ahead", "", "how far ahead a slot may start, such as 180d")
 	fl.StringVar(&t.Period, "period", "", "name of the period that the amounts are for")

@@ -194,6 +194,7 @@ func (a *app) showReservation(r api.Reservation) {
 		"Software", rolloutText(r.Rollout), "Renew frontend", renewCommand(r.Rollout),
 		"System", r.Spec.System(), "Rolls", strings.Join(r.Rolls, " "), "Packages", strings.Join(r.Spec.Packages, " "), "Not checked", r.Unchecked, "Volumes", (*volumesValue)(&r.Spec.Volumes).String(), "VLAN", vlan, "Subnet", r.Subnet, "Frontend", addressOf(r),
 		"Open ports", openPorts(r.Spec), "Homes", homesText(r), "Scratch", scratchText(r.Spec)}, hardwarePairs(r.Spec)...)...)
+	a.pairs(a.queuePairs(r)...)
 	for _, c := range r.Conditions {
 		a.pairs("Condition", fmt.Sprintf("%s since %s: %s", c.Type, a.clockTime(c.Since), c.Message))
 	}

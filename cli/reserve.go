@@ -94,7 +94,7 @@ func (a *app) reserveCommand() *cobra.Command {
 	f.register(c)
 	f.slot.registerEnd(fl)
 	f.slot.registerRepeat(fl)
-	fl.IntVar(&f.workers, "workers", 1, "number of workers, 1-1000")
+	fl.IntVar(&f.workers, "workers", 1, "number of workers, 1-1000; with --up-to also 0")
 	fl.BoolVar(&f.partial, "partial", false, "of a series: book those dates that fit, and say which do not")
 	eachFlags(fl, &f)
 	fl.Var((*quantityValue)(&f.keepHomes), "keep-homes", "make a data volume NAME of this size for the homes, which outlives the cluster and its dates")

@@ -85,8 +85,8 @@ func (a *app) root() *cobra.Command {
 
 	root.AddCommand(
 		a.reserveCommand(), a.blueprintCommand(), a.applyCommand(), a.whenCommand(), a.offerCommand(), a.approvalCommand(), a.listCommand(), a.showCommand(), a.watchCommand(), a.explainCommand(),
-		a.sshCommand(), a.openCommand(), a.cpCommand(), a.sshConfigCommand(), a.inventoryCommand(), a.userCommand(), a.keyCommand(), a.nodeCommand(), a.topCommand(), a.usageCommand(), a.changeCommand(), a.extendCommand(), a.shrinkCommand(), a.growCommand(),
-		a.parkCommand(), a.resumeCommand(), a.releaseCommand(), a.seriesCommand(), a.calendarCommand(), a.simulateCommand(), a.volumeCommand(), a.storageCommand(), a.policyCommand(),
+		a.sshCommand(), a.openCommand(), a.cpCommand(), a.sshConfigCommand(), a.inventoryCommand(), a.userCommand(), a.keyCommand(), a.nodeCommand(), a.topCommand(), a.usageCommand(), a.wasteCommand(), a.changeCommand(), a.extendCommand(), a.shrinkCommand(), a.growCommand(),
+		a.parkCommand(), a.keepCommand(), a.resumeCommand(), a.releaseCommand(), a.seriesCommand(), a.calendarCommand(), a.simulateCommand(), a.volumeCommand(), a.storageCommand(), a.policyCommand(),
 		a.hostCommand(), a.upgradeCommand(), a.poolCommand(), a.leaseCommand(), a.imageCommand(), a.rollCommand(), a.packageCommand(), a.tokenCommand(), a.loginCommand(), a.projectCommand(), a.memberCommand(),
 		a.snapshotCommand(), a.doctorCommand(), a.auditCommand(),
 		a.logoutCommand(), a.whoamiCommand(), a.profileCommand(),

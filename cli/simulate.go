@@ -19,12 +19,17 @@ const simulateLong = `Answers "what if": replays requests against hosts and a po
 code that decides on the hosts, in virtual time. It says how many are accepted,
 how long they wait, and how much of the hosts is used. Nothing is reserved.
 
-The requests are the reservations there are and were, each made when it was made
-(this wants an operator's token: a project's shows only that project's, so that
-the hosts look emptier than they are), or with --trace the jobs of a trace in the
-Standard Workload Format, each a cluster of a frontend and as many workers as its
-processors need. A trace that does not say when it began begins at
-2001-01-01T00:00Z.
+The requests are the reservations there are and were, and those that were refused
+for lack of room, each made when it was made (this wants an operator's token: a
+project's shows only that project's, so that the hosts look emptier than they are).
+With --trace they are the jobs of a trace in the Standard Workload Format, each a
+cluster of a frontend and as many workers as its processors need. A trace that does
+not say when it began begins at 2001-01-01T00:00Z.
+
+With --clusters fixed the jobs of one group and day share a cluster that is as large
+as the largest of them, and is released after the last. With --clusters elastic its
+workers follow the queue up to that size. Both count jobs, and print the core hours
+that were booked beside those that jobs used.
 
 The hosts are those there are, or those of --hosts, a file such as
   hosts:
@@ -36,14 +41,15 @@ Policies: book asks once and takes no for an answer; wait books the first start
 within --wait, or joins the waitlist; when takes the earliest offer within --wait.
 
 --compare shows one more case beside the first, and may be repeated: it is made of
-policy=, scale=, hosts=, add= and name=, with semicolons, and is otherwise as the
-flags say. A cluster that is held still runs until its job ends or its slot does;
-one of the calendar until its slot does. Waiting is what comes on top of
-provisioning.`
+policy=, clusters=, scale=, hosts=, add= and name=, with semicolons, and is otherwise
+as the flags say. A cluster that is held still runs until its job ends or its slot
+does; one of the calendar until its slot does. Waiting is what comes on top of
+provisioning, but for a job in a shared cluster.`
 
 // simulateFlags are the flags of vcnctl simulate.
 type simulateFlags struct {
 	trace, hosts, policy string
+	clusters             string
 	scale                float64
 	add, compare         []string
 	wait, lead           time.Duration
@@ -74,6 +80,7 @@ func (a *app) simulateCommand() *cobra.Command {
 			"The calendar, with half as many hosts again", "vcnctl simulate --compare scale=1.5",
 			"Ten more machines, or a waitlist of two days", "vcnctl simulate --compare 'add=10:cpus=64,memory=256GiB,classes=compute' --compare policy=wait --wait 2d",
 			"A trace on hosts that one might buy, offline", "vcnctl simulate --trace centre.swf.gz --hosts hosts.yaml --cpus-per-worker 16 --policy wait",
+			"What workers that follow the queue would save", "vcnctl simulate --trace centre.swf --hosts hosts.yaml --policy wait --clusters fixed --compare clusters=elastic",
 			"For a program", "vcnctl simulate --trace centre.swf --hosts hosts.yaml -o json | jq '.items[0].acceptance'"),
 		Args: exactly(0, "no arguments"),
 	}
@@ -83,6 +90,7 @@ func (a *app) simulateCommand() *cobra.Command {
 	fl.Float64Var(&f.scale, "scale", 1, "so many times the hosts of each set of classes")
 	fl.StringArrayVar(&f.add, "add", nil, "more hosts, as 10:cpus=64,memory=256GiB,classes=compute+storage,storage=4TiB; may be repeated")
 	fl.StringVar(&f.policy, "policy", "book", "how requests are asked: book, wait or when")
+	fl.StringVar(&f.clusters, "clusters", string(simulate.ClustersPerJob), "clusters for a trace: job, one for each; fixed or elastic, one for each group and day")
 	fl.Var((*spanValue)(&f.wait), "wait", "how long after its best start each request may begin, up to 1y")
 	fl.Var((*spanValue)(&f.lead), "lead", "lead time of every reservation (default 2m of a trace's, else by size)")
 	fl.StringArrayVar(&f.compare, "compare", nil, "one more case, as 'scale=1.5;policy=wait'; may be repeated")
@@ -142,7 +150,7 @@ func (a *app) play(ctx context.Context, cases []simulateCase, requests []simulat
 		if err != nil {
 			return nil, err
 		}
-		s := simulate.Scenario{Name: c.name, Hosts: hosts, Lead: lead, Policy: c.policy, Requests: requests}
+		s := simulate.Scenario{Name: c.name, Hosts: hosts, Lead: lead, Policy: c.policy, Mode: c.mode, Requests: requests}
 		report, err := simulate.Run(ctx, s, func(p simulate.Progress) { tell(i+1, p) })
 		if err != nil {
 			return nil, err

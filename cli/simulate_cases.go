@@ -19,6 +19,7 @@ type simulateCase struct {
 	scale  float64         // how many times the hosts
 	add    []simulate.Host
 	policy simulate.Policy
+	mode   simulate.Clusters
 }
 
 // allHosts returns the hosts of a case, scaled, and those it adds.
@@ -52,6 +53,9 @@ func (a *app) simulateCases(f simulateFlags, set *pflag.FlagSet) (o simulate.Tra
 	}
 	if len(errs) == 0 {
 		cases, errs, err = a.readCases(f)
+	}
+	if i := slices.IndexFunc(cases, func(c simulateCase) bool { return c.mode != simulate.ClustersPerJob }); i >= 0 && f.trace == "" {
+		errs = append(errs, api.FieldError{Field: "--clusters", Value: string(cases[i].mode), Want: "--trace beside it"})
 	}
 	if len(errs) > 0 {
 		return o, nil, usage("the simulation is not right", "Try: vcnctl simulate --help", errs...)
@@ -98,7 +102,10 @@ func (a *app) readCases(f simulateFlags) (cases []simulateCase, errs []api.Field
 	if f.scale != 1 {
 		base.name += fmt.Sprintf(";scale=%v", f.scale)
 	}
-	terms := []string{fmt.Sprintf("scale=%v", f.scale), "policy=" + f.policy}
+	if f.clusters != string(simulate.ClustersPerJob) {
+		base.name += ";clusters=" + f.clusters
+	}
+	terms := []string{fmt.Sprintf("scale=%v", f.scale), "policy=" + f.policy, "clusters=" + f.clusters}
 	if f.hosts != "" {
 		terms = append(terms, "hosts="+f.hosts)
 	}
@@ -148,6 +155,10 @@ func (a *app) readTerm(c *simulateCase, term string) (wrong *api.FieldError, err
 		if !slices.Contains(simulate.Policies, c.policy) {
 			return bad("book, wait or when")
 		}
+	case "clusters":
+		if c.mode = simulate.Clusters(value); !slices.Contains(simulate.ClusterModes, c.mode) {
+			return bad("job, fixed or elastic")
+		}
 	case "scale":
 		n, err := strconv.ParseFloat(strings.TrimSpace(value), 64)
 		if err != nil || !(n > 0 && n <= simulate.ScaleMax) {
@@ -164,7 +175,7 @@ func (a *app) readTerm(c *simulateCase, term string) (wrong *api.FieldError, err
 		c.hosts, err = a.readHosts(value)
 		return nil, err
 	default:
-		return &api.FieldError{Value: term, Want: "policy=, scale=, hosts=, add= or name=, with semicolons between"}, nil
+		return &api.FieldError{Value: term, Want: "policy=, clusters=, scale=, hosts=, add= or name=, with semicolons between"}, nil
 	}
 	return nil, nil
 }

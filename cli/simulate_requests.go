@@ -12,7 +12,7 @@ import (
 	"vcn/cli/simulate/swf"
 )
 
-// calendarRequests returns a request for each reservation that the hosts know.
+// calendarRequests returns a request for each reservation that the hosts know, and for each that they have refused.
 func (a *app) calendarRequests(ctx context.Context, o simulate.TraceOptions) ([]simulate.Request, error) {
 	list, err := asking(ctx, a, "the reservations", func(c *client.Client) ([]api.Reservation, error) { return c.Reservations(ctx, "", true) })
 	if err != nil {
@@ -21,9 +21,17 @@ func (a *app) calendarRequests(ctx context.Context, o simulate.TraceOptions) ([]
 	if !a.operator {
 		a.note("this token shows one project's reservations only: what others hold is not replayed, so the answer is better than the truth")
 	}
-	r := simulate.Calendar(list, simulate.CalendarOptions{Wait: o.Wait, From: o.From, Until: o.Until})
+	options := simulate.CalendarOptions{Wait: o.Wait, From: o.From, Until: o.Until}
+	r := simulate.Calendar(list, options)
 	if r.Cancelled > 0 {
 		a.note("%d cancelled reservations are left out", r.Cancelled)
+	}
+	if a.operator {
+		waste, err := asking(ctx, a, "the refused requests", func(c *client.Client) (api.Waste, error) { return c.Waste(ctx, api.WasteWeeksMax) })
+		if p, ok := errors.AsType[*api.Problem](err); err != nil && (!ok || p.Code != api.CodeNotFound) { // an older host remembers none
+			return nil, err
+		}
+		r.Requests = append(r.Requests, simulate.Refused(waste.Refused, a.now(), options)...)
 	}
 	if len(r.Requests) == 0 {
 		return nil, fmt.Errorf("%w: there are no reservations to replay", simulate.ErrInvalid)

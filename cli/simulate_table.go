@@ -42,6 +42,12 @@ func (a *app) reportRows(reports []simulate.Report) [][]string {
 			return "0"
 		})
 	}
+	if reports[0].OnceRefused > 0 {
+		add("refused in reality", func(r *report) string { return count(r.OnceRefused) })
+		add("  served here", func(r *report) string {
+			return fmt.Sprintf("%d, with %.1f core hours", r.NowServed, r.NowServedCoreHours)
+		})
+	}
 	add("cut by the slot's end", func(r *report) string { return count(r.Cut) })
 	add("broken promises", func(r *report) string { return count(r.Broken) })
 	add("wait, median", func(r *report) string { return secondsText(r.WaitSeconds.P50) })
@@ -56,6 +62,16 @@ func (a *app) reportRows(reports []simulate.Report) [][]string {
 	add("node-hours asked", func(r *report) string { return fmt.Sprintf("%.1f", r.NodeHours.Asked) })
 	add("node-hours used", func(r *report) string { return fmt.Sprintf("%.1f", r.NodeHours.Used) })
 	add("node-hours held", func(r *report) string { return fmt.Sprintf("%.1f", r.NodeHours.Held) })
+	if slices.ContainsFunc(reports, func(r report) bool { return r.CoreHours != nil }) {
+		for i, label := range []string{"core hours booked", "core hours used", "core hours booked and idle"} {
+			add(label, func(r *report) string {
+				if h := r.CoreHours; h != nil {
+					return fmt.Sprintf("%.1f", []float64{h.Booked, h.Used, h.Idle}[i])
+				}
+				return "-"
+			})
+		}
+	}
 	return out
 }
 
@@ -64,12 +80,13 @@ var classText = map[string]string{
 	simulate.ClassGateway: "no room for frontends", simulate.ClassCompute: "no room for workers", simulate.ClassStorage: "no room for disks",
 	simulate.ClassIdentifiers: "no identifiers left", simulate.ClassQueue: "behind who was passed too often",
 	simulate.ClassWaited: "waited in vain", simulate.ClassFull: "waitlist full", simulate.ClassInvalid: "no cluster can be like this",
+	simulate.ClassSlot: "not run within the slot",
 }
 
 // refusalClasses returns the classes of refusals that any report has, in a fixed order.
 func refusalClasses(reports []simulate.Report) (out []string) {
 	for _, class := range []string{simulate.ClassGateway, simulate.ClassCompute, simulate.ClassStorage, simulate.ClassIdentifiers,
-		simulate.ClassQueue, simulate.ClassWaited, simulate.ClassFull, simulate.ClassInvalid} {
+		simulate.ClassQueue, simulate.ClassWaited, simulate.ClassFull, simulate.ClassInvalid, simulate.ClassSlot} {
 		for i := range reports {
 			if slices.ContainsFunc(reports[i].Reasons, func(r simulate.Reason) bool { return r.Class == class }) {
 				out = append(out, class)

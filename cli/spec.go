@@ -27,6 +27,7 @@ type specFlags struct {
 	slot            slotFlags
 	end             endFlags
 	workers         int
+	upTo            int
 	minWorkers      int
 	boot, disks, os string
 	shape, frontend api.NodeShape
@@ -49,7 +50,7 @@ type specFlags struct {
 }
 
 // shapeFlags are those that a specification file replaces.
-var shapeFlags = []string{"workers", "cpus", "memory", "disk", "boot", "disks", "device", "needs", "dedicated", "placement", "storage", "home-storage", "limits", "min-workers", "frontend-cpus", "frontend-memory", "frontend-disk", "frontend-limits", "home", "home-quota", "scratch", "scratch-over", "volume", "expose", "keep-address", "os", "rolls", "packages", "image", "user", "key", "admin", "members", "all-members"}
+var shapeFlags = []string{"workers", "up-to", "cpus", "memory", "disk", "boot", "disks", "device", "needs", "dedicated", "placement", "storage", "home-storage", "limits", "min-workers", "frontend-cpus", "frontend-memory", "frontend-disk", "frontend-limits", "home", "home-quota", "scratch", "scratch-over", "volume", "expose", "keep-address", "os", "rolls", "packages", "image", "user", "key", "admin", "members", "all-members"}
 
 // register makes all flags but those whose form differs between commands:
 // workers, and the end of the slot.
@@ -65,6 +66,7 @@ func (f *specFlags) register(c *cobra.Command) {
 	fl.StringVar(&f.boot, "boot", "", "how workers get their system: clone, or network to install them from the frontend (default clone)")
 	fl.StringVar(&f.disks, "disks", "", "where workers have their disks: shared, on storage hosts, or local, on their own hosts, with which the disks are lost (default shared)")
 	f.hardware.register(fl)
+	fl.IntVar(&f.upTo, "up-to", 0, "let the workers follow the queue: there are up to so many while jobs wait; --workers may be 0 then")
 	fl.IntVar(&f.minWorkers, "min-workers", 0, "number of workers with which the cluster is ready; the others join later (default: all)")
 	shapeFlagSet(fl, &f.frontend, "frontend-", "the frontend", true)
 	fl.Var((*quantityValue)(&f.home), "home", "size of the disk of the homes (default: as large as the frontend's disk)")
@@ -257,6 +259,8 @@ func (a *app) specOfFlags(f specFlags, set *pflag.FlagSet) (api.Spec, error) {
 		switch given.Name {
 		case "workers":
 			group.Count = f.workers
+		case "up-to":
+			group.UpTo = f.upTo
 		case "boot":
 			group.Boot = f.boot
 		case "disks":
@@ -310,7 +314,7 @@ func (a *app) account() string {
 func toFlags(errs []api.FieldError) []api.FieldError {
 	names := map[string]string{
 		"name": "NAME", "title": "--title", "project": "--project",
-		"workers[0].count": "--workers", "workers[0].cpus": "--cpus", "workers[0].memory": "--memory", "workers[0].disk": "--disk",
+		"workers[0].count": "--workers", "workers[0].upTo": "--up-to", "workers[0].cpus": "--cpus", "workers[0].memory": "--memory", "workers[0].disk": "--disk",
 		"frontend.cpus": "--frontend-cpus", "frontend.memory": "--frontend-memory", "frontend.disk": "--frontend-disk",
 		"workers[0].boot": "--boot", "workers[0].disks": "--disks", "minWorkers": "--min-workers", "os": "--os", "scratch.size": "--scratch", "scratch.over": "--scratch-over",
 		"image": "--image", "userData": "--user-data", "home": "--home", "allMembers": "--all-members", "keepAddress": "--keep-address", "users[0].name": "--user", "users[0].keys": "--key",

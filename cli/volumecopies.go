@@ -25,21 +25,21 @@ type copyFlags struct {
 }
 
 func (f *copyFlags) registerWait(c *cobra.Command) {
-	c.Flags().BoolVar(&f.noWait, "no-wait", false, "return when it has begun; vcnctl volume show says how far it is")
+	c.Flags().BoolVar(&f.noWait, "no-wait", false, "return once the copying has begun; vcnctl volume show says how far it is")
 }
 
 func (f *copyFlags) registerSchedule(c *cobra.Command, what string) {
-	c.Flags().StringVar(&f.schedule.Every, "every", "", "make one now and then so often, 15m-1y, such as 1d; never ends that")
+	c.Flags().StringVar(&f.schedule.Every, "every", "", "make "+what+" at this interval, 15m-1y, such as 1d; the value never ends the schedule")
 	c.Flags().IntVar(&f.schedule.Keep, "keep", 7, "with --every: how many of these "+what+" stay")
 }
 
 // awaitTransfer follows the transfer of a data volume until it is over, and returns the volume as it is then.
-// Ctrl-C gives the transfer up.
+// Ctrl-C gives the transfer up, unless the command has only joined that of a schedule or a drain.
 func (a *app) awaitTransfer(ctx context.Context, f *copyFlags, v api.Volume) (api.Volume, error) {
 	if f.noWait || v.Transfer == nil || f.schedule.Every != "" {
 		return v, nil
 	}
-	began, told, err := v.Transfer.Began, "", error(nil)
+	began, joined, told, err := v.Transfer.Began, v.Transfer.Automatic, "", error(nil)
 	for id, name := v.ID, v.Name; err == nil && v.Transfer != nil && v.Transfer.Began.Equal(began); {
 		if v.Transfer.Failed {
 			return v, &api.Problem{Status: http.StatusConflict, Code: api.CodeConflict, Detail: v.Name + ": its " + v.Transfer.Text(), Next: "The original is as it was."}
@@ -51,7 +51,10 @@ func (a *app) awaitTransfer(ctx context.Context, f *copyFlags, v api.Volume) (ap
 		if pause.For(ctx, a.pollEvery) {
 			v, err = asking(ctx, a, "the data volume", func(c *client.Client) (api.Volume, error) { return c.Volume(ctx, id, "") })
 		}
-		if ctx.Err() != nil {
+		if ctx.Err() != nil && joined {
+			a.note("it goes on, because a schedule or a drain has begun it; vcnctl volume cancel %s ends it", printable(name))
+			return v, context.Cause(ctx)
+		} else if ctx.Err() != nil {
 			return v, a.cancelTransfer(ctx, id, name)
 		}
 	}
@@ -91,7 +94,7 @@ func (a *app) volumeSnapshotCommand() *cobra.Command {
 		Long: `Copies a data volume to one that has the time in its name, such as course-20301008-091500.
 A cluster that has the volume goes on: its writes wait for a moment. CLUSTER.homes names the
 homes of a cluster. The snapshot is a data volume as any other: a cluster can mount it, and
-vcnctl volume clone copies it back. It lies in the same store, so it is no backup.`,
+vcnctl volume clone copies it back. It lies in the same store if that has room, so it is no backup.`,
 		Example: examples("Before a risky step", "vcnctl volume snapshot course --for 30d",
 			"The homes of a cluster, each day, for a week", "vcnctl volume snapshot mine.homes --every 1d --keep 7",
 			"Fetch a file from one", "vcnctl change mine --add-volume course-20301008-091500:/mnt/old"),
@@ -136,7 +139,7 @@ frontend. Until the copy is whole the original counts, so Ctrl-C or a lost host 
 		}
 		return c.MoveVolume(ctx, ref, project, req)
 	}, func(v api.Volume) { fmt.Fprintf(a.stdout, "%s is on %s.\n", printable(v.Name), printable(v.Host)) })
-	c.Flags().StringVar(&req.To, "to", "", "where to; vcnctl storage list shows the stores")
+	c.Flags().StringVar(&req.To, "to", "", "the store that gets the volume; vcnctl storage list shows the stores")
 	c.Flags().Var((*quantityValue)(&req.Rate), "rate", "bytes a second, such as 100MiB (default: no bound)")
 	return c
 }
@@ -185,6 +188,20 @@ func (a *app) backups(ctx context.Context, project, volume string) ([]api.Backup
 	return asking(ctx, a, "the backups", func(c *client.Client) ([]api.Backup, error) { return c.Backups(ctx, project, volume) })
 }
 
+// noteBackup says which backup a name stands for. Installations that share a repository may have the same names.
+func (a *app) noteBackup(ctx context.Context, b api.Backup) error {
+	here, err := asking(ctx, a, "the status", func(c *client.Client) (api.Status, error) { return c.Status(ctx) })
+	if err != nil {
+		return err
+	}
+	by := ""
+	if b.Site != here.ClusterID {
+		by = " by another installation (" + printable(b.Site) + ")"
+	}
+	a.note("taking backup %.8s of %s/%s, made %s%s", printable(b.ID), printable(b.Project), printable(b.Volume), a.clockTime(b.Time), by)
+	return nil
+}
+
 func (a *app) volumeRestoreCommand() *cobra.Command {
 	var req api.VolumeRequest
 	var f copyFlags
@@ -206,6 +223,9 @@ another installation has saved in the same repository.`,
 					return usage("several projects have backups of "+args[0], "Add --project, or give the id of a backup")
 				}
 				req.Backup, req.Project = latest.ID, latest.Project
+				if err := a.noteBackup(ctx, latest); err != nil {
+					return err
+				}
 			}
 			v, err := a.makeVolume(ctx, req, "restore")
 			if err == nil {
@@ -224,7 +244,7 @@ another installation has saved in the same repository.`,
 
 func (a *app) volumeCancelCommand() *cobra.Command {
 	return a.oneVolume(&cobra.Command{
-		Use: "cancel NAME", Short: "Give up a move, snapshot, backup or restore", Long: "Gives up what copies a data volume now. The original stays as it is.",
+		Use: "cancel NAME", Short: "Give up a move, snapshot, backup or restore", Long: "Gives up the move, snapshot, backup or restore of a data volume. The original stays as it is.",
 		Example: examples("It takes too long", "vcnctl volume cancel course"),
 	}, func(ctx context.Context, c *client.Client, ref, project string) (api.Volume, error) {
 		return c.CancelTransfer(ctx, ref, project)

@@ -112,7 +112,7 @@ func (d *Daemon) buildAgent() (err error) {
 		Domains: d.machine.Domains, Guests: d.machine.Domains, Serials: d.machine.Domains, Meters: d.machine.Domains, Mirrors: d.machine.Domains, Backups: d.machine.Backups,
 		Networks: d.machine.Networks, Neighbours: d.machine.Networks, Leases: d.machine.Networks, Guards: d.machine.Networks, Throttles: d.machine.Networks,
 		Volumes: d.machine.Volumes, Initiators: d.machine.Initiators, Images: d.machine.Images, Devices: d.machine.Devices,
-		Log: d.log.With("room", "agent"), SpaceEvery: agent.SpaceEvery,
+		Log: d.log.With("room", "agent"), SpaceEvery: agent.SpaceEvery, InUseEvery: agent.InUseEvery,
 	}
 	if d.machine.Targets != nil {
 		conf.Targets = d.machine.Targets

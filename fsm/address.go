@@ -193,7 +193,7 @@ func (t *tx) checkAddressRoom(name string, b *Booking, had []*Booking) error {
 		return err
 	}
 	line, have := t.window(b).line, m.Pools.Capacity()
-	if t.checkRoom(b, &line, have, had) == nil {
+	if t.checkRoom(b, &line, have, own{had: had}) == nil {
 		return nil
 	}
 	full := t.now

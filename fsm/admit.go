@@ -3,6 +3,7 @@ package fsm
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	"vcn/internal/calendar"
@@ -21,13 +22,15 @@ func (t *tx) rebook(owner string, bookings []*Booking) error {
 // now: to be renamed or shortened must not cost a reservation its place.
 func (t *tx) admit(bookings, had []*Booking) error {
 	t.asks = true
-	for _, b := range bookings {
+	for i, b := range bookings {
 		have, err := t.capacity(b.Host)
 		if err != nil {
 			return err
 		}
 		w := t.window(b)
-		if err := t.checkRoom(b, &w.line, have, had); err != nil {
+		// An extra worker that its host has not removed in time asks for nothing new.
+		overdue := t.rules >= formatThirdRelease && !b.Until.After(t.now) && slices.ContainsFunc(had, func(o *Booking) bool { return *o == *b })
+		if err := t.checkRoom(b, &w.line, have, own{had, bookings[:i]}); err != nil && !overdue {
 			return err
 		}
 		t.bookIn(b, w)
@@ -35,9 +38,24 @@ func (t *tx) admit(bookings, had []*Booking) error {
 	return nil
 }
 
+// own holds the bookings that an owner may keep: its old ones, minus those that it has made again already.
+type own struct{ had, again []*Booking }
+
+func (o own) at(host string, instant int64) Amounts {
+	sum := func(bookings []*Booking) (sum Amounts) {
+		for _, b := range bookings {
+			if b.Host == host && calendar.Instant(b.From) <= instant && instant < calendar.Instant(b.Until) {
+				sum = sum.Plus(b.Amounts)
+			}
+		}
+		return sum
+	}
+	return sum(o.had).Minus(sum(o.again)).Max(Amounts{})
+}
+
 // checkRoom returns an error if a booking does not fit beside what is held already, from now on.
 // line is that of the booking's host, have the host's capacity.
-func (t *tx) checkRoom(b *Booking, line *calendar.Line, have Amounts, had []*Booking) error {
+func (t *tx) checkRoom(b *Booking, line *calendar.Line, have Amounts, kept own) error {
 	from, until := ahead(b, t.now)
 	var late Amounts
 	if !b.From.After(t.now) {
@@ -49,11 +67,11 @@ func (t *tx) checkRoom(b *Booking, line *calendar.Line, have Amounts, had []*Boo
 	// It may fit all the same: late bookings are gone after a while, and the owner may keep what it
 	// had.
 	for s := range line.Within(from, until) {
-		if err := t.checkInstant(b, &s, late, have, had); err != nil {
+		if err := t.checkInstant(b, &s, late, have, kept); err != nil {
 			return err
 		}
 	}
-	for _, o := range had { // between steps, what the owner had changes at these instants
+	for _, o := range kept.had { // between steps, what the owner had changes at these instants
 		for _, at := range []int64{calendar.Instant(o.From), calendar.Instant(o.Until)} {
 			if o.Host != b.Host || at <= from || at >= until {
 				continue
@@ -63,7 +81,7 @@ func (t *tx) checkRoom(b *Booking, line *calendar.Line, have Amounts, had []*Boo
 				s = line.Steps()[i]
 				s.At = at
 			}
-			if err := t.checkInstant(b, &s, late, have, had); err != nil {
+			if err := t.checkInstant(b, &s, late, have, kept); err != nil {
 				return err
 			}
 		}
@@ -80,18 +98,12 @@ func ahead(b *Booking, now time.Time) (from, until int64) {
 
 // checkInstant does the same for one instant, that of a step. late is held by others past their
 // time. They are expected to be gone a Turnaround from now.
-func (t *tx) checkInstant(b *Booking, s *Step, late, have Amounts, had []*Booking) error {
+func (t *tx) checkInstant(b *Booking, s *Step, late, have Amounts, kept own) error {
 	free := have.Minus(s.Amounts)
 	if s.At < calendar.Instant(t.now.Add(Turnaround)) {
 		free = free.Minus(late)
 	}
-	var own Amounts
-	for _, o := range had {
-		if o.Host == b.Host && calendar.Instant(o.From) <= s.At && s.At < calendar.Instant(o.Until) {
-			own = own.Plus(o.Amounts)
-		}
-	}
-	want := b.Amounts.Above(own)
+	want := b.Amounts.Above(kept.at(b.Host, s.At))
 	if calendar.Fits(want, free) {
 		return nil
 	}

@@ -3,6 +3,8 @@ package fsm
 import (
 	"slices"
 	"time"
+
+	"vcn/api"
 )
 
 // ClusterWork is what the seeds of a cluster's nodes are rendered from.
@@ -26,8 +28,11 @@ type ClusterWork struct {
 	// Imported says that the seeds are for cloud-init, with UserData.
 	Imported bool   `json:",omitempty"`
 	UserData string `json:",omitempty"`
-	// End and Drain are for the frontend's host alone; zero elsewhere.
-	End   time.Time // of the slot
+	// Elastic are the groups that follow the queue.
+	Elastic []api.WorkerGroup `json:",omitempty"`
+	// End, Ends and Drain are for the frontend's host alone; zero elsewhere.
+	End   time.Time            // of the slot
+	Ends  map[string]time.Time `json:",omitempty"` // of extra workers
 	Drain []DrainWork
 	// Notices are for the hosts of the frontend and of login nodes.
 	Notices []NoticeWork
@@ -44,6 +49,7 @@ func (w *work) cluster(r *Reservation) {
 		Imported: r.Spec.Image != "", UserData: r.Spec.UserData,
 	}
 	w.hardware(r, &c)
+	w.elastic(r, &c)
 	c.PublicBits, c.PublicGateway = m.Pools.publicNetwork(r.Nodes[0].PublicIP)
 	for _, m := range w.mounted(r) {
 		stage := r.stageOf(m.VolumeMount)
@@ -87,6 +93,9 @@ func bare(nodes []Node) []Node {
 		n.Power, n.Renewal, n.Renewed, n.Evict = Power{}, nil, false, false
 		n.Migration, n.Cold, n.Queued, n.Unrenewed, n.Stalls = nil, false, nil, "", 0
 		n.Rehosted, n.Stays, n.Lag, n.Full, n.Owed = [RehostedMax]time.Time{}, "", Lag{}, "", time.Time{}
+		if n.ToEnd, n.Quiet = false, false; n.Extra() {
+			n.Until = Forever // see Ends
+		}
 	}
 	return out
 }

@@ -30,6 +30,7 @@ func (ClockAdvance) apply(t *tx) error {
 	t.expire()
 	t.expireData()
 	t.ageLedger()
+	t.ageRefusals()
 	return nil
 }
 
@@ -43,7 +44,8 @@ func (t *tx) elapse(r *Reservation) {
 		t.passHostKey(r)
 		t.dropSeries(r.Series)
 	case r.State == api.StateWaitlisted:
-		r.Outcome, r.Message = api.StateFailed, "nothing came free in time: "+r.Wait.Message
+		r.Outcome, r.Message = api.StateFailed, WaitedInVain+r.Wait.Message
+		t.noteWaited(r)
 		t.close(r)
 	case r.State == api.StateBooked && r.Kept:
 		t.parkAgain(r, "its slot passed before it could be provisioned")
@@ -81,6 +83,7 @@ func (t *tx) passing(r *Reservation) {
 	}
 	t.overdue(r)
 	t.unstall(r)
+	t.endExtras(r)
 	for i := range r.Nodes {
 		n := &r.Nodes[i]
 		if !n.Power.BackBy.After(t.now) {

@@ -150,9 +150,5 @@ func (t *tx) endDrainMoves(host string) {
 
 // retryDrainMoves forgets the moves from a host that have failed, so that a drain tries them again at once.
 func (t *tx) retryDrainMoves(host string) {
-	for _, x := range all(scan[Transfer](t.reader, tabTransfers, "id", "")) {
-		if x.Kind == TransferMove && x.Stage == StageFailed && x.From == host {
-			t.del(tabTransfers, x)
-		}
-	}
+	t.forgetFailed(func(x *Transfer) bool { return x.Kind == TransferMove && x.From == host })
 }

@@ -73,7 +73,9 @@ func (s *survey) merge(objects []Object) {
 	fresh := map[string]*objectRow{}
 	for _, o := range objects {
 		o.Message, o.Full = clip(o.Message), clip(o.Full)
-		o.Output = t.clipOutput(o.Output)
+		if o.Output = t.clipOutput(o.Output); len(o.Queue) > queueBytesMax {
+			o.Queue = ""
+		}
 		switch data, ok := first[DataVolume](t.reader, tabDataVolumes, "id", key(o.ID)); {
 		case ok && o.Kind == KindVolume:
 			o.Reservation = data.Of // a project's outlives each

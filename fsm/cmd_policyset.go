@@ -56,6 +56,8 @@ func (c PolicySet) apply(t *tx) error {
 		return invalid("waitMax %d: want 0-%d", p.WaitMax, WaitlistMax)
 	case p.FreshImages != 0 && (p.FreshImages < api.FreshMin || p.FreshImages > api.FreshMax):
 		return invalid("freshImages %s: want 0s or %s-%s", p.FreshImages, api.FreshMin, api.FreshMax)
+	case p.IdleAfter != 0 && (p.IdleAfter < api.IdleAfterMin || p.IdleAfter > api.IdleAfterMax):
+		return invalid("idleAfter %s: want 0s or %s-%s", p.IdleAfter, api.IdleAfterMin, api.IdleAfterMax)
 	case !ratesWithin(p.Limits, int64(api.RateMax)):
 		return invalid("limits %+v", p.Limits)
 	}
@@ -65,7 +67,9 @@ func (c PolicySet) apply(t *tx) error {
 	}
 	m := *old
 	m.Policy = p
-	t.put(tabMeta, &m)
+	if t.put(tabMeta, &m); p.IdleAfter != old.Policy.IdleAfter {
+		t.withdrawIdleWarnings()
+	}
 	text := "the operator's policy was changed"
 	if t.rules >= formatBetweenReleases {
 		changes := old.Policy.OrDefault().changes(p.OrDefault())
@@ -94,6 +98,7 @@ func (p Policy) changes(now Policy) string {
 	note("waitMax", strconv.Itoa(p.WaitMax), strconv.Itoa(now.WaitMax))
 	note("dataBytes", api.Quantity(p.DataBytes).String(), api.Quantity(now.DataBytes).String())
 	note("freshImages", api.FormatDuration(p.FreshImages), api.FormatDuration(now.FreshImages))
+	note("idleAfter", api.FormatDuration(p.IdleAfter), api.FormatDuration(now.IdleAfter))
 	note("os", cmp.Or(p.OS, api.OSDebian12), cmp.Or(now.OS, api.OSDebian12))
 	note("limits", cmp.Or(p.Limits.String(), "none"), cmp.Or(now.Limits.String(), "none"))
 	return strings.Join(out, ", ")

@@ -117,7 +117,7 @@ func (t *tx) bookOne(r *Reservation, images []ImageWant) error {
 	if err := t.checkImages(r, images); err != nil {
 		return err
 	}
-	if r.State == api.StateWaitlisted {
+	if t.forgetRefusal(r.Project, r.Name); r.State == api.StateWaitlisted {
 		return t.enlist(r)
 	}
 	if err := t.checkPromise(r); err != nil {
@@ -156,7 +156,7 @@ func normalize(r *Reservation, now time.Time) {
 	r.Created, r.ReadyAt, r.Closed = now, time.Time{}, time.Time{}
 	r.Bound, r.VLAN, r.Subnet, r.Secrets = false, 0, "", nil
 	r.Kept, r.ParkedAt, r.ParkedUntil = false, time.Time{}, time.Time{}
-	r.Plugs = nil
+	r.Plugs, r.Waiting, r.Idle = nil, api.Waiting{}, api.Idle{}
 	r.Notices, r.Warned, r.StopAt = nil, passedWarnings(r, now), time.Time{}
 	r.Conditions, r.Phases, r.Periods, r.HomeVolume, r.Rollout = nil, nil, nil, "", nil
 	for i := range r.Nodes {
@@ -172,6 +172,7 @@ func fresh(n *Node, now time.Time) {
 	n.Power, n.Renewal, n.Renewed = Power{}, nil, false
 	n.Migration, n.Cold, n.Queued = nil, false, nil
 	n.Lag, n.Full, n.Successor, n.Unrenewed, n.Stalls = Lag{}, "", false, "", 0
+	n.Until, n.ToEnd, n.Quiet = time.Time{}, false, false
 }
 
 // enlist puts a reservation into the waitlist.

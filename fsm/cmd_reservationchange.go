@@ -250,6 +250,11 @@ func (c ReservationChange) running(t *tx, r *Reservation) error {
 	if err := checkEnd(r, t.now); err != nil {
 		return err
 	}
+	for i := range r.Nodes {
+		if n := &r.Nodes[i]; n.Until.After(r.End) {
+			n.Until, n.ToEnd = r.End, true
+		}
+	}
 	before := len(r.Nodes)
 	if r.State == api.StateProvisioning && (len(c.Nodes) != before || len(c.Leave) > 0) {
 		// The frontend is ready when as many workers are as its seed says.
@@ -337,6 +342,10 @@ func (c ReservationChange) leave(t *tx, r *Reservation) error {
 		n := &r.Nodes[i]
 		at, leaves := by[n.Name]
 		switch {
+		case n.Extra(): // its promised end is its only deadline
+			if delete(by, n.Name); leaves {
+				t.giveBackWorker(r, n)
+			}
 		case leaves && n.Role != api.RoleWorker:
 			return invalid("node %s is no worker", n.Name)
 		case leaves:
@@ -364,7 +373,7 @@ func (c ReservationChange) leave(t *tx, r *Reservation) error {
 	if len(by) > 0 {
 		return invalid("%d of the workers that are to leave are not there", len(by))
 	}
-	if staying == 0 {
+	if staying == 0 && !r.Spec.Elastic() {
 		return invalid("no worker would stay")
 	}
 	return nil
@@ -374,8 +383,8 @@ func (c ReservationChange) leave(t *tx, r *Reservation) error {
 func (c ReservationChange) reinstall(t *tx, r *Reservation) error {
 	for i := range r.Nodes {
 		n := &r.Nodes[i]
-		if n.Leaving {
-			return fmt.Errorf("node %s is leaving: %w", n.Name, ErrState)
+		if n.Leaving || n.Extra() {
+			return fmt.Errorf("node %s is leaving, or is an extra worker: %w", n.Name, ErrState)
 		}
 		n.stay()
 		if v, ok := first[Volume](t.reader, tabVolumes, "id", key(n.Volume)); ok {
@@ -387,7 +396,7 @@ func (c ReservationChange) reinstall(t *tx, r *Reservation) error {
 		n.Lag, n.Full, n.Owed, n.Stalls = Lag{}, "", time.Time{}, 0
 	}
 	r.State, r.Message, r.ReadyAt = api.StateProvisioning, "being installed anew", time.Time{}
-	r.Phases = firstPhases(t.now)
+	r.Phases, r.Waiting = firstPhases(t.now), api.Waiting{}
 	r.ParkedAt, r.ParkedUntil = time.Time{}, time.Time{} // those disks are no more
 	return nil
 }

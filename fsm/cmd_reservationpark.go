@@ -44,23 +44,33 @@ func (c ReservationPark) apply(t *tx) error {
 	if limit := m.Policy.OrDefault().ParkMax; c.For < time.Hour || c.For > limit {
 		return invalid("parking for %s: want 1h-%s", c.For, limit)
 	}
+	r.parkAt(t.now, c.For)
+	if err := t.parkQuota(r, nil, t.rules); err != nil {
+		return err
+	}
+	return t.park(r, by("parked", c.By))
+}
+
+// parkAt ends the slot at a time, and has the volumes kept for a while after it.
+func (r *Reservation) parkAt(now time.Time, keep time.Duration) {
 	end := api.AtEnd{}
 	if r.Spec.AtEnd != nil {
 		end = *r.Spec.AtEnd
 	}
-	end.Action, end.ParkFor = api.EndPark, api.FormatDuration(c.For)
-	r.Spec.AtEnd, r.End, r.Grace = &end, t.now, 0
+	end.Action, end.ParkFor = api.EndPark, api.FormatDuration(keep)
+	r.Spec.AtEnd, r.End, r.Grace = &end, now, 0
 	if r.Start.After(r.End) { // ready, and parked before its start
 		r.Start = r.End
 	}
-	if err := t.parkQuota(r, nil, t.rules); err != nil {
-		return err
-	}
+}
+
+// park begins to end a reservation whose slot parkAt has ended.
+func (t *tx) park(r *Reservation, why string) error {
 	r.State, r.Outcome = api.StateEnding, api.StateParked
 	if err := t.rebook(r.ID, bookingsOf(r)); err != nil {
 		return err
 	}
-	t.end(r, api.StateParked, by("parked", c.By))
+	t.end(r, api.StateParked, why)
 	return t.takeVolumes(r)
 }
 
@@ -95,7 +105,7 @@ func (x reader) parkQuota(r, old *Reservation, rules byte) error {
 // diskBytes is what would be kept of it: nothing of workers that leave.
 func diskBytes(r *Reservation, rules byte) (sum int64) {
 	for i := range r.Nodes {
-		if rules < FormatFirstRelease || !r.Nodes[i].Leaving {
+		if rules < FormatFirstRelease || !r.Nodes[i].Leaving && !r.Nodes[i].Extra() {
 			sum += r.Nodes[i].DiskBytes + r.Nodes[i].HomeBytes
 		}
 	}

@@ -8,7 +8,7 @@ import (
 )
 
 // VolumeChange makes a data volume larger, or gives it another expiry. The frontend that has it sees
-// the new size when it starts the next time.
+// the new size when it starts the next time. A snapshot that is changed belongs to its schedule no more.
 type VolumeChange struct {
 	ID        string
 	Modified  uint64 // the record's, that the change was made for
@@ -40,6 +40,10 @@ func (c VolumeChange) apply(t *tx) error {
 	}
 	if !v.Expires.Equal(old.Expires) {
 		t.dataEvent(&v, "kept", "%s: kept %s", by("changed", c.By), keptText(v.Expires))
+	}
+	if v.Origin != "" { // also if nothing else changes: a schedule's snapshots have no expiry
+		v.Origin = ""
+		t.dataEvent(t.putData(v), "kept", "%s: its schedule will not delete it", by("changed", c.By))
 	}
 	return nil
 }

@@ -12,7 +12,7 @@ import (
 type Schedule struct {
 	Every time.Duration
 	Keep  int
-	// Missed says why it was not kept the last time.
+	// Missed says why the last copy that was due was not made.
 	Missed string `json:",omitempty"`
 }
 
@@ -39,11 +39,11 @@ func (s Schedule) String() string {
 	return fmt.Sprintf("every %s, of which %d stay", api.FormatDuration(s.Every), s.Keep)
 }
 
-// VolumeSchedule sets the schedules of a data volume, or of the homes of a cluster. What is nil stays.
+// VolumeSchedule sets the schedules of a data volume, or of the homes of a cluster. A nil schedule stays as it is.
 type VolumeSchedule struct {
 	ID                 string
 	Snapshots, Backups *Schedule `json:",omitempty"`
-	// Missed is the leader's word on why it cannot make a copy of this Kind. The schedules stay then.
+	// Missed says why the leader cannot make a copy of this Kind. With it, the command changes no schedule.
 	Kind, Missed string `json:",omitempty"`
 	By           string
 }
@@ -102,7 +102,7 @@ func (v *View) Scheduled() []DataVolume {
 	})
 }
 
-// HasSchedules reports whether any has.
+// HasSchedules reports whether any data volume has a schedule.
 func (v *View) HasSchedules() bool {
 	for range scan[DataVolume](v.reader, tabDataVolumes, "scheduled", "") {
 		return true

@@ -90,6 +90,10 @@ const (
 	TypeTransferCancel     Type = 67
 	TypeVolumeBackup       Type = 68
 	TypeVolumeSchedule     Type = 69
+	TypeWorkersFollow      Type = 70
+	TypeIdleStep           Type = 71
+	TypeReservationKeep    Type = 72
+	TypeRefusalNote        Type = 73
 )
 
 // Command is the data of one log entry.

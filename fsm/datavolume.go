@@ -52,7 +52,7 @@ type DataVolume struct {
 	From string `json:",omitempty"`
 	// Filling says that a transfer has yet to give it its content.
 	Filling bool `json:",omitempty"`
-	// Origin is the data volume whose schedule has made it.
+	// Origin is the data volume whose schedule has made it, and will delete it.
 	Origin             string   `json:",omitempty"`
 	Snapshots, Backups Schedule `json:",omitzero"`
 	// Saved is the instant that its latest backup shows, and SavedAs the id of that backup.

@@ -29,8 +29,8 @@
 //	share.go, quota.go        what a row holds of its project's quota, and whether more fits; held.go shows it
 //	enforce.go, budget.go     the one place where limits refuse a command; approval.go goes beyond them
 //	identify.go, pools.go     identifiers; address.go has the public addresses that last
-//	settle.go and phases.go, leaving.go, plug.go, ending.go, power.go, period.go, warn.go, renewing.go, handover.go, rollout.go
-//	                          bringing a reservation up to what is known
+//	settle.go and phases.go, leaving.go, plug.go, ending.go, power.go, period.go, warn.go, renewing.go, handover.go, rollout.go,
+//	extra.go, idle.go         bringing a reservation up to what is known
 //	ledger.go, meter.go       what was booked and used, by day, and what accrues to it
 //	assignment.go, view.go    what hosts are told, and all other reading
 //	snapshot.go               the whole state, written and read

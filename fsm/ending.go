@@ -49,8 +49,10 @@ func (t *tx) endBy(r *Reservation, outcome api.State, why string, stop time.Time
 		t.farewell(r, why)
 	}
 	for i := range r.Nodes {
-		r.Nodes[i].Lag, r.Nodes[i].Full = Lag{}, ""
+		r.Nodes[i].Lag, r.Nodes[i].Full, r.Nodes[i].Quiet = Lag{}, "", false
 	}
+	r.Idle = api.Idle{}
+	t.dismissExtras(r)
 	t.touchAll(r.ID)
 	if !r.Bound { // nothing of it runs: only volumes are there
 		for i := range r.Nodes {
@@ -80,8 +82,11 @@ func (e *edit) ending() {
 	e.migrating()
 	if !r.StopAt.IsZero() { // its nodes still run
 		for i := range r.Nodes {
-			e.node(i, e.t.nodeState)
+			if !r.Nodes[i].Extra() {
+				e.node(i, e.t.nodeState)
+			}
 		}
+		e.leaving()
 		return
 	}
 	e.workersOff()

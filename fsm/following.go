@@ -49,7 +49,8 @@ func changedFor(old, r *Reservation) []Node {
 	switch {
 	case old.Name != r.Name, len(old.Nodes) != len(r.Nodes), !slices.EqualFunc(old.Users, r.Users, sameUser):
 		return r.Nodes[:len(old.Nodes)]
-	case !slices.EqualFunc(old.Nodes, r.Nodes, func(a, b Node) bool { return a.Limits == b.Limits }):
+	case !slices.EqualFunc(old.Nodes, r.Nodes, func(a, b Node) bool { return a.Limits == b.Limits }),
+		(old.Spec.Elastic() || r.Spec.Elastic()) && !slices.Equal(old.Spec.Workers, r.Spec.Workers):
 		return r.Nodes
 	case !old.End.Equal(r.End), !slices.Equal(old.Spec.Expose, r.Spec.Expose), old.Spec.HomeQuota != r.Spec.HomeQuota:
 		return r.Nodes[:1]

@@ -27,7 +27,7 @@ func samples() []Command {
 		Devices: "a100=2", Labels: "ib", DiskClass: "fast", Dedicated: true, Limits: api.NodeLimits{IOPS: 100},
 		DiskBytes: 4 * gib, Host: "a", Storage: "a", Volume: "v", Leaving: true, LeaveBy: at, LeaveDue: true, LeaveIndex: 2, Joining: true, LeftIndex: 3, PrivateMAC: "52:54:00:00:00:01", PrivateIP: "10.64.0.1",
 		PublicMAC: "52:54:00:00:00:02", PublicIP: "192.0.2.10", Generation: 1, State: NodeWaiting, Since: at, Message: "m",
-		Lag: Lag{State: api.ConfigFailed, Why: "w", Index: 5, Due: at, Lasts: true}, Full: "f", Owed: at,
+		Lag: Lag{State: api.ConfigFailed, Why: "w", Index: 5, Due: at, Lasts: true}, Full: "f", Owed: at, Until: at, ToEnd: true, Quiet: true,
 		Power:   Power{Off: true, Restarts: 1, Cut: true, Last: "l", Index: 4, BackBy: at},
 		Renewal: &Volume{Disk: Disk{ID: "w", User: "u", Secret: "0123456789ab"}}, Renewed: true, Evict: true, Rehosted: [RehostedMax]time.Time{at, at, at}, Stays: "s",
 		Migration: &Migration{"a", "b", 9, 2, "u", "0123456789ab", true}, Cold: true, Netboot: true, LocalDisk: true, Stalls: 1, Successor: true, Unrenewed: "why", Queued: &Queued{"x", "u", "0123456789ab", 1, time.Hour}}
@@ -62,7 +62,7 @@ func samples() []Command {
 	host.Drained, host.Maintenance = at, []Maintenance{upkeep}
 	binding, seats := Binding{Volumes: []Volume{vol}, Secrets: res.Secrets}, []Seat{{"a", "b"}}
 	init := sampleInit()
-	init.Meta.Policy = Policy{HoldMax: time.Hour, HoldsMax: 1, ParkMax: time.Hour, ParkBytes: 1, SeriesMax: 1, WaitMax: 1, DataBytes: 1, FreshImages: 24 * time.Hour, OS: "debian-13"}
+	init.Meta.Policy = Policy{IdleAfter: time.Hour, HoldMax: time.Hour, HoldsMax: 1, ParkMax: time.Hour, ParkBytes: 1, SeriesMax: 1, WaitMax: 1, DataBytes: 1, FreshImages: 24 * time.Hour, OS: "debian-13"}
 	init.Meta.Pools.Added = []PoolRange{{LeasePublic, "198.51.100.10-198.51.100.19/24", "198.51.100.1"}}
 	init.Meta.Formed, init.Meta.Created = true, at
 	token := Token{ID: "t", Kind: api.TokenProject, Project: "studio", Note: "n", Hash: []byte{1}, Created: at, Expires: at, Role: api.RoleViewer, Maker: "p"}
@@ -75,7 +75,7 @@ func samples() []Command {
 		HostRegister{host},
 		HostStatusSet{Host: "a", Status: HostDead, Away: at},
 		HostReport{Host: "a", Applied: 7, Objects: []Object{{Kind: KindImage, Lasting: true, Lacks: true, Output: "said", ID: "rec", Reservation: "r", Node: "n",
-			Generation: 1, State: ObjReady, Message: "m", Digest: "d", SizeBytes: 1, BootOnly: true, Migration: 9, Config: api.ConfigFailed, Measured: true, Full: "f", Outdated: true}}},
+			Generation: 1, State: ObjReady, Message: "m", Digest: "d", SizeBytes: 1, BootOnly: true, Migration: 9, Config: api.ConfigFailed, Measured: true, Full: "f", Outdated: true, Quiet: true, Queue: "q"}}},
 		TokenCreate{Token: token, By: "op"},
 		TokenRevoke{ID: "t", By: "op"},
 		ReservationRelease{ID: "r", By: "op"},
@@ -99,7 +99,7 @@ func samples() []Command {
 		HoldPlace{Instead: "i", SameAccounts: true, Asking: &Asking{By: "ana", Reason: "why", Beyond: []string{"quota"}}, Hold: Hold{ID: "h", Approval: true, Seatless: true, Project: "studio", Owner: "op", Requested: Requested{Key: "k", RequestHash: []byte("h")}, Reasons: []string{"why"}, Created: at, Expires: at, Offers: []HeldOffer{{ID: "o", Offer: api.Offer{ID: "o", Kind: "exact"}, Spec: res.Spec,
 			Parts: []Promise{{Start: at, End: at, Provision: at, Lead: time.Minute, Grace: time.Minute, Nodes: []Node{node}}}}}}},
 		HoldRelease{ID: "h", Denied: &Decision{By: "op", Reason: "no"}},
-		PolicySet{Policy: Policy{HoldMax: time.Hour, HoldsMax: 1, ParkMax: time.Hour, ParkBytes: 1, SeriesMax: 1, WaitMax: 1, DataBytes: 1, FreshImages: 24 * time.Hour, OS: "debian-13"}, By: "op"},
+		PolicySet{Policy: Policy{IdleAfter: time.Hour, HoldMax: time.Hour, HoldsMax: 1, ParkMax: time.Hour, ParkBytes: 1, SeriesMax: 1, WaitMax: 1, DataBytes: 1, FreshImages: 24 * time.Hour, OS: "debian-13"}, By: "op"},
 		NotifyDone{7},
 		NodePower{ID: "r", Requested: Requested{Key: "k", RequestHash: []byte("h")}, Nodes: []string{"frontend"}, Action: api.PowerRestart, Now: true, By: "op"},
 		NodeReinstall{ID: "r", Requested: Requested{Key: "k", RequestHash: []byte("h")}, Volumes: binding.Volumes, Deadline: at, AtOnce: 1, Patience: time.Hour, By: "op"},
@@ -108,6 +108,11 @@ func samples() []Command {
 		TransferCancel{ID: "x", By: "op"},
 		VolumeBackup{ID: "x", Volume: "d", Host: "a", Scheduled: true, By: "op"},
 		VolumeSchedule{ID: "d", Snapshots: &Schedule{time.Hour, 7, "why"}, Backups: &Schedule{time.Hour, 7, "why"}, Kind: TransferBackup, Missed: "why", By: "op"},
+		WorkersFollow{ID: "r", Modified: 9, Join: []Node{node}, Binding: binding, Prolong: []WorkerEnd{{"compute-2", at}}, Leave: []string{"compute-3"},
+			Waiting: api.Waiting{Workers: 4, From: at, Reason: "why"}},
+		IdleStep{ID: "r", Longer: time.Hour},
+		ReservationKeep{ID: "r", By: "op"},
+		RefusalNote{api.RefusedRequest{Time: at, Project: "studio", Name: "lab", Start: at, Seconds: 60, Frontend: api.NodeShape{CPUs: 1}, Workers: []api.WorkerGroup{{Count: 1, UpTo: 2}}, Waited: true}},
 		VolumeChange{ID: "d", Modified: 9, SizeBytes: gib, Expires: at, By: "op"},
 		VolumeDelete{ID: "d", By: "op"},
 		RollAdd{AddedRoll{Project: "studio", Name: "render", Version: "1.2", Digest: "d", Requires: []string{"base"}, Archive: []byte("a"), Added: at, By: "op"}},

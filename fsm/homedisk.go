@@ -225,7 +225,7 @@ func (t *tx) locateHomes(d *Disk, size int64, preferred Location) error {
 		}
 		b := &Booking{Host: l.Server(), From: t.now, Until: Forever, Amounts: DiskNeeds(size)}
 		have, err := t.capacity(b.Host)
-		if w := t.window(b); errors.Join(err, t.checkRoom(b, &w.line, have, nil)) == nil {
+		if w := t.window(b); errors.Join(err, t.checkRoom(b, &w.line, have, own{})) == nil {
 			d.locate(l)
 			return nil
 		}

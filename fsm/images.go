@@ -233,7 +233,7 @@ func (t *tx) imageChanged(recipe string) {
 
 // users returns the reservations with volumes of the recipe, by id. Volumes
 // count, and not what the reservation says: rolls may have been changed since. A frontend that serves
-// the image for a rollout counts, too.
+// the image for a rollout counts, too. Until the image is built, so does a cluster whose extra workers would be made of it.
 func (r reader) users(recipe string) []string {
 	var out []string
 	for v := range scan[Volume](r, tabVolumes, "recipe", key(recipe)) {
@@ -243,6 +243,14 @@ func (r reader) users(recipe string) []string {
 	}
 	for res := range scan[Reservation](r, tabReservations, "rollout", "") {
 		if slices.Contains(slices.Collect(maps.Values(res.Rollout.Served)), recipe) && !slices.Contains(out, res.ID) {
+			out = append(out, res.ID)
+		}
+	}
+	if img, _ := first[Image](r, tabImages, "id", key(recipe)); img == nil || img.Digest != "" {
+		return out
+	}
+	for res := range scan[Reservation](r, tabReservations, "elastic", "") {
+		if res.Placed() && res.growsFrom(recipe) && !slices.Contains(out, res.ID) {
 			out = append(out, res.ID)
 		}
 	}

@@ -18,13 +18,13 @@ import (
 //
 // The first stage fails closed: only the frontend's own word that no job runs
 // on the worker ends it, or, after the deadline, its word that jobs do run. A
-// running worker whose jobs are not known is never stopped.
+// running worker whose jobs are not known is never stopped, but an extra one at its promised end.
 
 func (e *edit) leaving() {
 	t, r := e.t, e.r
 	for i := 0; i < len(r.Nodes); i++ {
 		n := &r.Nodes[i]
-		if !n.Leaving {
+		if !n.Leaving || !r.Running() && !n.Extra() {
 			continue
 		}
 		switch {
@@ -53,7 +53,7 @@ func (e *edit) leaving() {
 
 // relieved is true of a worker that leaves once those that join its group are ready.
 func (r *Reservation) relieved(n *Node) bool {
-	return n.LeaveDue || !slices.ContainsFunc(r.Nodes, func(o Node) bool { return o.Joining && !o.Leaving && o.Group == n.Group })
+	return n.LeaveDue || n.Extra() || !slices.ContainsFunc(r.Nodes, func(o Node) bool { return o.Joining && !o.Leaving && !o.Extra() && o.Group == n.Group })
 }
 
 // depart takes a drained worker out of the assignments, once it has shut down.
@@ -76,6 +76,8 @@ func (e *edit) drained(n *Node) string {
 	switch {
 	case idle:
 		return "no job runs on it"
+	case n.Extra() && !n.Until.After(e.t.now):
+		return "its promised end has come"
 	case n.State == NodeStopped && e.r.Nodes[0].State == NodeStopped && e.t.rules >= formatThirdRelease:
 		return "it is stopped, and so is its frontend" // which cannot answer, and no job is left to lose
 	case busy && n.LeaveDue:
@@ -139,8 +141,12 @@ func (e *edit) left(i int) {
 	r.Nodes = slices.Delete(r.Nodes, i, i+1)
 	t.rehold(r)
 	e.dirty = true
+	if n.Extra() { // owners get no mail for each of these
+		t.event(r.ID, n.Host, "node.given_back", "%s has left %s", n.Name, r.Name)
+		return
+	}
 	t.event(r.ID, n.Host, "node.left", "%s has left %s", n.Name, r.Name)
-	if !slices.ContainsFunc(r.Nodes, func(n Node) bool { return n.Leaving }) {
+	if !slices.ContainsFunc(r.Nodes, func(n Node) bool { return n.Leaving && !n.Extra() }) {
 		t.event(r.ID, "", "reservation.shrunk", "%s has %d nodes now", r.Name, len(r.Nodes))
 	}
 }
@@ -161,7 +167,7 @@ func (e *edit) joined() {
 			if e.t.rules >= FormatFirstRelease {
 				e.t.touch(e.r.Nodes[0].Host) // which may now drain those that it relieves
 			}
-			if e.r.State == api.StateActive || e.r.State == api.StateReady {
+			if (e.r.State == api.StateActive || e.r.State == api.StateReady) && !n.Extra() {
 				e.t.event(e.r.ID, n.Host, "node.joined", "%s has joined %s", n.Name, e.r.Name)
 			}
 		}

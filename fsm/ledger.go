@@ -56,11 +56,14 @@ func (s Sum) Plus(b Sum, n int64) Sum {
 }
 
 // Tally is what was booked, what ran, and the part of the booked that is refunded.
-type Tally struct{ Booked, Ran, Refunded Sum }
+type Tally struct {
+	Booked, Ran, Refunded Sum
+	Idle                  Sum `json:",omitzero"` // the part of Ran in which nodes were quiet
+}
 
 // Plus returns the sum of two tallies.
 func (a Tally) Plus(b Tally) Tally {
-	return Tally{a.Booked.Plus(b.Booked, 1), a.Ran.Plus(b.Ran, 1), a.Refunded.Plus(b.Refunded, 1)}
+	return Tally{a.Booked.Plus(b.Booked, 1), a.Ran.Plus(b.Ran, 1), a.Refunded.Plus(b.Refunded, 1), a.Idle.Plus(b.Idle, 1)}
 }
 
 // Charged returns what is booked and not refunded.
@@ -99,7 +102,7 @@ func (s Span) part(from, until int64) Span {
 		}
 		return whole
 	}
-	p.Tally = Tally{share(s.Booked), share(s.Ran), share(s.Refunded)}
+	p.Tally = Tally{share(s.Booked), share(s.Ran), share(s.Refunded), share(s.Idle)}
 	return p
 }
 

@@ -28,7 +28,7 @@ func (w *world) gains(d time.Duration) Tally {
 	if unwritten.Charged() != b.Charged() {
 		w.t.Fatalf("%v is charged before the clock moves, and %v after", unwritten.Charged(), b.Charged())
 	}
-	return Tally{b.Booked.Plus(a.Booked, -1), b.Ran.Plus(a.Ran, -1), b.Refunded.Plus(a.Refunded, -1)}
+	return Tally{b.Booked.Plus(a.Booked, -1), b.Ran.Plus(a.Ran, -1), b.Refunded.Plus(a.Refunded, -1), b.Idle.Plus(a.Idle, -1)}
 }
 
 // labFor is what the three nodes of the lab come to in some seconds.

@@ -35,7 +35,7 @@ func (t *tx) meter(was, r *Reservation) {
 // closed it.
 func (t *tx) meterLast(r *Reservation) {
 	if t.rules >= formatThirdRelease {
-		metered{r, ""}.accrued(t.now, func(s Span) { t.record(r.account(""), s) })
+		metered{Reservation: r}.accrued(t.now, func(s Span) { t.record(r.account(""), s) })
 	}
 }
 
@@ -81,15 +81,16 @@ func (r *Reservation) account(pool string) Account {
 type metered struct {
 	*Reservation
 	pool string
+	at   time.Time // extra workers that have ended by then count as nothing
 }
 
 func (r *Reservation) meters() iter.Seq[metered] {
 	return func(yield func(metered) bool) {
-		if !yield(metered{r, ""}) {
+		if !yield(metered{Reservation: r}) {
 			return
 		}
 		for pool := range DevicesOf(r.Nodes).All() {
-			if !yield(metered{r, pool}) {
+			if !yield(metered{Reservation: r, pool: pool}) {
 				return
 			}
 		}
@@ -104,7 +105,7 @@ func (v *DataVolume) account() Account {
 func steady(from, until time.Time, second Tally) Span {
 	s := Span{From: from.Unix(), Until: until.Unix()}
 	if n := s.Until - s.From; n > 0 {
-		s.Tally = Tally{Sum{}.Plus(second.Booked, n), Sum{}.Plus(second.Ran, n), Sum{}.Plus(second.Refunded, n)}
+		s.Tally = Tally{Sum{}.Plus(second.Booked, n), Sum{}.Plus(second.Ran, n), Sum{}.Plus(second.Refunded, n), Sum{}.Plus(second.Idle, n)}
 	}
 	return s
 }
@@ -127,7 +128,7 @@ func (v *DataVolume) accrued(now time.Time) Span {
 // rateOf returns what one second of the i-th node comes to. The frontend stands for the cluster.
 func (r metered) rateOf(i int) Sum {
 	n := &r.Nodes[i]
-	if n.LeftIndex != 0 {
+	if n.LeftIndex != 0 || n.Extra() && !earliest(n.Until, r.End).After(r.at) {
 		return Sum{}
 	} else if r.pool != "" {
 		count, _ := n.Devices.Of(r.pool)
@@ -143,7 +144,7 @@ func (r metered) rateOf(i int) Sum {
 }
 
 // Rate returns what one second of the slot books.
-func (r *Reservation) Rate() Sum { return metered{r, ""}.rate() }
+func (r *Reservation) Rate() Sum { return metered{Reservation: r}.rate() }
 
 func (r metered) rate() (s Sum) {
 	for i := range r.Nodes {
@@ -159,8 +160,7 @@ func (r metered) accrued(now time.Time, give func(Span)) {
 		since = r.beforeLedger(now, give)
 	}
 	if from, until := later(since, r.Start), earliest(now, r.End.Add(r.Grace)); from.Before(until) && (r.State == api.StateBooked || r.Running() || r.inGrace()) {
-		give(steady(from, until, Tally{Booked: r.rate()}))
-		r.refunds(from, until, give)
+		r.booked(from, until, give)
 	}
 	var parked time.Time // until when its disks lie there outside of a slot
 	switch {
@@ -170,12 +170,29 @@ func (r metered) accrued(now time.Time, give func(Span)) {
 		parked = r.Start
 	}
 	if until := earliest(now, parked); since.Before(until) {
+		r.at = Forever // extra workers are not parked
 		second := Tally{Booked: Sum{SumStorage: r.rate().Of(calendar.Storage)}}
 		if r.openPeriod() == nil {
 			second.Ran = second.Booked
 		}
 		give(steady(since, until, second))
 	}
+}
+
+// booked gives what is booked and refunded of a part of the slot. An extra worker costs nothing after its end, also
+// if nobody led at that time.
+func (r metered) booked(from, until time.Time, give func(Span)) {
+	part := func(to time.Time) {
+		if r.at, to = from, earliest(to, until); from.Before(to) {
+			give(steady(from, to, Tally{Booked: r.rate()}))
+			r.refunds(from, to, give)
+			from = to
+		}
+	}
+	for end := range byEnd(r.Nodes, r.End) {
+		part(end)
+	}
+	part(until)
 }
 
 // inGrace reports whether the slot is over and the nodes still run. That time is booked, too: else a slot of

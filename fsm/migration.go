@@ -50,18 +50,25 @@ func (r reader) awaitsDestination(n *Node) bool {
 	return n.Evict && n.Migration == nil && !n.Leaving && !n.Renews() && r.movesLive(n)
 }
 
-// alike reports whether all hosts that a node may move to can go on from its memory.
+// Paravirtual reports whether the host has no full machines, only such without firmware and emulated devices.
+func (h *Host) Paravirtual() bool { return h.Accel == "xen" }
+
+// alike reports whether all hosts that a node may move to can go on from its memory. Paravirtual ones count only where
+// there is no other.
 func (r reader) alike(n *Node) bool {
 	here, err := r.host(n.Host)
 	if err != nil || here.Platform == "" {
 		return false
 	}
+	full, paravirtual := false, false
 	for h := range r.others(n) {
-		if h.Platform != here.Platform || otherRevision(h, here) {
+		if h.Paravirtual() {
+			paravirtual = true
+		} else if full = true; h.Platform != here.Platform || otherRevision(h, here) {
 			return false
 		}
 	}
-	return true
+	return full || !paravirtual
 }
 
 // otherRevision reports whether two hosts are known to differ below their nodes.
@@ -78,6 +85,8 @@ func (v *View) WhyNotLive(n *Node) string {
 		return ""
 	case n.Devices != "":
 		return "a node with devices cannot migrate"
+	case here.Paravirtual():
+		return "a paravirtual machine cannot migrate"
 	case n.Dedicated:
 		return "a node with dedicated cores cannot migrate"
 	}

@@ -36,6 +36,10 @@ type Object struct {
 	Lacks bool `json:",omitempty"`
 	// Outdated says that the host still has a machine of an older generation of the node.
 	Outdated bool `json:",omitempty"`
+	// Quiet says that a node has had no load, login or job for QuietAfter.
+	Quiet bool `json:",omitempty"`
+	// Queue is the jobqueue.Queue of a frontend whose workers follow it.
+	Queue string `json:",omitempty"`
 }
 
 // Object kinds and states. A volume is ready when it is cloned and, where it

@@ -54,6 +54,14 @@ func (p *Period) count(until time.Time) {
 	}
 }
 
+// countPeriod brings the open period up to a time, so that the ledger gets the time before it as the record was.
+func (r *Reservation) countPeriod(now time.Time) {
+	if r.openPeriod() != nil {
+		r.Periods = slices.Clone(r.Periods) // the old ones are another state's
+		r.openPeriod().count(earliest(now, r.End.Add(r.Grace)))
+	}
+}
+
 // openPeriod returns the period that has not ended; nil if there is none.
 func (r *Reservation) openPeriod() *Period {
 	if n := len(r.Periods); n > 0 && r.Periods[n-1].End.IsZero() {
@@ -68,12 +76,12 @@ func (p *Period) span(until time.Time, r metered) Span {
 	if r.pool == "" {
 		second = Sum{SumClusters: 1, SumNodes: int64(p.Size.Nodes), SumCores: int64(p.Size.CPUs), SumMemory: p.Size.MemoryBytes >> 20, SumStorage: second[SumStorage]}
 	}
-	return steady(p.Counted, p.Counted.Add(until.Sub(p.Counted).Truncate(time.Second)), Tally{Ran: second})
+	return steady(p.Counted, p.Counted.Add(until.Sub(p.Counted).Truncate(time.Second)), Tally{Ran: second, Idle: r.quiet()})
 }
 
 // past returns for the ledger what a period of r has counted. Periods have no disks: those of now stand in.
 func (p *Period) past(r *Reservation) Span {
-	sum := Sum{SumClusters: p.Ran.Seconds, SumNodes: p.Ran.NodeSeconds, SumCores: p.Ran.CPUSeconds, SumMemory: p.Ran.MemoryMiBSeconds, SumStorage: p.Ran.Seconds * metered{r, ""}.running()[SumStorage]}
+	sum := Sum{SumClusters: p.Ran.Seconds, SumNodes: p.Ran.NodeSeconds, SumCores: p.Ran.CPUSeconds, SumMemory: p.Ran.MemoryMiBSeconds, SumStorage: p.Ran.Seconds * metered{Reservation: r}.running()[SumStorage]}
 	return Span{p.Start.Unix(), p.Counted.Unix(), Tally{Booked: sum, Ran: sum}}
 }
 
@@ -81,6 +89,16 @@ func (p *Period) past(r *Reservation) Span {
 func (r metered) running() (sum Sum) {
 	for i := range r.Nodes {
 		if !r.Nodes[i].Joining {
+			sum = sum.Plus(r.rateOf(i), 1)
+		}
+	}
+	return sum
+}
+
+// quiet returns the part of running that is of quiet nodes.
+func (r metered) quiet() (sum Sum) {
+	for i := range r.Nodes {
+		if n := &r.Nodes[i]; n.Quiet && !n.Joining {
 			sum = sum.Plus(r.rateOf(i), 1)
 		}
 	}

@@ -31,16 +31,17 @@ var (
 // It depends on the record alone.
 func bookingsOf(r *Reservation) []*Booking {
 	var out []*Booking
-	switch {
+	switch nodes := Fixed(r.Nodes); {
 	case r.State == api.StateWaitlisted || !r.Live():
 		return nil
 	case r.State == api.StateParked, r.State == api.StateEnding && !r.Bound: // volumes, and nothing else
-		out = promised(r.ID, r.Nodes, time.Time{}, time.Time{}, r.ParkedAt, r.ParkedUntil.Add(Turnaround), false)
+		out = promised(r.ID, nodes, time.Time{}, time.Time{}, r.ParkedAt, r.ParkedUntil.Add(Turnaround), false)
 	case r.Kept, resumed(r): // its volumes lie there already
-		out = promised(r.ID, r.Nodes, r.Provision, heldUntil(r), r.ParkedAt, storageUntil(r), !r.Spec.KeepAddress)
+		out = promised(r.ID, nodes, r.Provision, heldUntil(r), r.ParkedAt, storageUntil(r), !r.Spec.KeepAddress)
 	default:
-		out = promised(r.ID, r.Nodes, r.Provision, heldUntil(r), r.Provision, storageUntil(r), !r.Spec.KeepAddress)
+		out = promised(r.ID, nodes, r.Provision, heldUntil(r), r.Provision, storageUntil(r), !r.Spec.KeepAddress)
 	}
+	out = withExtraBookings(r, out)
 	for _, v := range r.Vacated {
 		if !slices.ContainsFunc(out, func(b *Booking) bool { return b.Host == v.Host }) {
 			out = append(out, &Booking{Host: v.Host, Owner: r.ID, From: r.Provision, Until: heldUntil(r)})

@@ -113,6 +113,7 @@ func (e *edit) up() {
 	e.following()
 	e.plugging()
 	e.fullDisks()
+	e.idle()
 	e.degraded()
 }
 

@@ -55,6 +55,12 @@ func (d Demand) Share() Share {
 	return Share{Line: calendar.Sum(&nodes, d.disks()), devices: deviceLinesOf(d.Devices, nodes.From, nodes.Until), Longest: d.End.Sub(d.Start), Latest: d.Start}
 }
 
+// shareOf returns what workers hold beside their cluster, for a part of its slot.
+func shareOf(workers []Node, from, until time.Time) Share {
+	size := SizeOf(workers)
+	return Share{Line: calendar.Sum(&Booking{From: from, Until: until, Amounts: size}), devices: deviceLinesOf(DevicesOf(workers), from, until)}
+}
+
 func (d Demand) disks() *Booking {
 	b := &Booking{From: d.Start, Until: d.End.Add(d.Grace), Amounts: d.Size.Only(calendar.ByDisk)}
 	if !d.DisksFrom.IsZero() {
@@ -66,9 +72,10 @@ func (d Demand) disks() *Booking {
 	return b
 }
 
-// Demand returns the reservation's slot and nodes, with the times in which its disks are parked.
+// Demand returns the reservation's slot and its nodes without extra workers, with the times in which its disks are parked.
 func (r *Reservation) Demand() Demand {
-	d := Demand{Size: SizeOf(r.Nodes), Devices: DevicesOf(r.Nodes), Start: r.Start, End: r.End, Grace: r.Grace}
+	nodes := Fixed(r.Nodes)
+	d := Demand{Size: SizeOf(nodes), Devices: DevicesOf(nodes), Start: r.Start, End: r.End, Grace: r.Grace}
 	if parks(r) {
 		d.DisksUntil = r.End.Add(r.Grace + r.Spec.ParkFor())
 	}
@@ -96,6 +103,9 @@ func (v *DataVolume) projectName() string  { return v.Project }
 func (r *Reservation) share() Share {
 	switch {
 	case r.State == api.StateBooked || r.Running() || r.inGrace():
+		if r.HasExtras() {
+			return r.Demand().Share().Plus(r.ExtraShare(r.Nodes))
+		}
 		return r.Demand().Share()
 	case r.State == api.StateEnding && parks(r):
 		return Share{Line: calendar.Sum(r.Demand().disks())}

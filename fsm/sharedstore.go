@@ -17,7 +17,7 @@ import (
 // Bar keeps a host away from the shared store.
 type Bar struct {
 	Host, Addr string
-	Index      uint64 // at which the host last lost a disk
+	Index      uint64 // Raft index at which the host last lost a disk
 }
 
 const tabBars table[Bar] = "bars"
@@ -61,7 +61,7 @@ func (r reader) shared(l Location) bool {
 	return err == nil && h.Shared
 }
 
-// bar is called before the disks of a node are taken from a host that may still run it.
+// bar keeps a node's lost host away from the shared store. It is called before the node's disks are taken from that host.
 func (t *tx) bar(r *Reservation, n *Node) {
 	h, err := t.host(n.Host)
 	if err != nil || h.Status == HostAlive || h.StoreAddr == "" {

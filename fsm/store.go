@@ -151,6 +151,8 @@ var _ = registerTable(tabReservations, schema[Reservation]{
 		{"due", reservationByDue},
 		{"metered", reservationByMetered},
 		{"rollout", reservationByRollout},
+		{"elastic", reservationByElastic},
+		{"idle", reservationByIdle},
 	},
 	books:  bookingsOf,
 	checks: []func(*View) error{(*View).checkStates, (*View).checkPromises, (*View).checkCodes},

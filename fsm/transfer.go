@@ -64,7 +64,9 @@ const (
 	failingMax = 3 * time.Minute
 	// failedKept is how long a transfer that has failed is shown. Drains and schedules try again after it.
 	failedKept = 10 * time.Minute
-	// BackupHeld is for how long a backup books the room of its copy. It keeps it if it takes longer.
+	// FrozenMax is how long a guest stays frozen. Then it thaws by itself, whatever has become of its host.
+	FrozenMax = 20 * time.Second
+	// BackupHeld is how long a backup books room for its copy. A backup that takes longer goes on without a booking.
 	BackupHeld = 12 * time.Hour
 )
 
@@ -76,7 +78,7 @@ type Transfer struct {
 	Reservation, Node string `json:",omitempty"`
 	// Into is the ID of the copy. A move has none, because its disks keep theirs.
 	Into      string `json:",omitempty"`
-	Backup    string `json:",omitempty"` // that a restore reads
+	Backup    string `json:",omitempty"` // ID of the backup that a restore reads
 	From, To  string // host IDs
 	Rate      int64  `json:",omitzero"`  // bytes a second; 0: no bound
 	Automatic bool   `json:",omitempty"` // a drain or a schedule has asked for it
@@ -86,9 +88,12 @@ type Transfer struct {
 	HeldBytes    int64 `json:",omitzero"`
 
 	Stage string
-	Index uint64 // at which the stage began
+	Index uint64 // Raft index at which the stage began
 	Waits string `json:",omitempty"` // why it is waiting
 	Try   Try    `json:",omitzero"`
+	// Freezing is when the node was last told to freeze. Unfrozen is the note on a copy that may not be of a frozen file system.
+	Freezing time.Time `json:",omitzero"`
+	Unfrozen string    `json:",omitempty"`
 	// Copied is when the copy was whole. Failed says why the transfer is given up.
 	Copied time.Time `json:",omitzero"`
 	Failed string    `json:",omitempty"`
@@ -96,7 +101,7 @@ type Transfer struct {
 	Since time.Time `json:",omitzero"`
 }
 
-// Try is what one try was begun for. It is void once any of that has changed.
+// Try records the disks and the node with which one try began. The try is void once any of them has changed.
 type Try struct {
 	Index uint64 // Raft index at which it began; it tells tries apart
 	Way   string
@@ -216,9 +221,24 @@ func (t *tx) beginTransfer(x Transfer) error {
 	if err := t.checkLocation(Location{x.To}); err != nil {
 		return err
 	}
+	if x.Kind == TransferMove || x.Kind == TransferBackup { // an earlier failure would be shown after this one succeeds
+		t.forgetFailed(func(o *Transfer) bool {
+			return o.Kind == x.Kind && o.Volume == x.Volume && o.Reservation == x.Reservation && o.Node == x.Node
+		})
+	}
 	x.By, x.Began, x.Stage, x.Index = clip(x.By), t.now, StageWaiting, t.index
 	t.put(tabTransfers, &x)
 	return t.admit(transferBookings(&x), nil)
+}
+
+// forgetFailed deletes the failed transfers that match. Snapshots and restores must not match: their rows delete
+// their blank copies later.
+func (t *tx) forgetFailed(match func(*Transfer) bool) {
+	for _, x := range all(scan[Transfer](t.reader, tabTransfers, "id", "")) {
+		if x.Stage == StageFailed && match(x) {
+			t.del(tabTransfers, x)
+		}
+	}
 }
 
 // underWay returns an error if a transfer is at work on a disk.

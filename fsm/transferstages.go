@@ -139,6 +139,9 @@ func (t *tx) nextStage(x *Transfer) {
 			x.Try.Disks[i].Bytes = o.SizeBytes
 		}
 		x.Stage = cmp.Or(map[string]string{WayMirror: StageOpening, WayFreeze: StageFreezing}[x.Try.Way], StageCopying)
+		if x.Stage == StageFreezing {
+			x.Freezing = t.now
+		}
 	case StageOpening, StageFreezing:
 		x.Stage = StageCopying
 	case StageCopying:
@@ -146,7 +149,7 @@ func (t *tx) nextStage(x *Transfer) {
 	}
 }
 
-// arrived is called when the copy is whole.
+// arrived puts a whole copy to use: it switches a move, or marks a new data volume as made.
 func (t *tx) arrived(x *Transfer) {
 	switch x.Kind {
 	case TransferMove:
@@ -154,6 +157,8 @@ func (t *tx) arrived(x *Transfer) {
 			t.failTransfer(x, err.Error())
 			return
 		}
+	case TransferBackup:
+		x.Unfrozen = t.unfrozen(x)
 	case TransferSnapshot, TransferRestore:
 		d, _ := get[DataVolume](t.reader, tabDataVolumes, key(x.Into))
 		d.Filling, d.Made = false, true
@@ -170,6 +175,10 @@ func (t *tx) unfrozen(x *Transfer) string {
 	u := x.Try.User
 	if o, ok := t.object(u.Host, KindMirror, nodeID(u.Reservation, u.Node)); ok && o.Message != "" {
 		return "; it is as after a power cut: " + o.Message
+	}
+	// The freeze came after Freezing, and the clone before now. The state knows no closer bounds.
+	if x.Try.Way == WayFreeze && x.Try.Freeze != "" && t.now.Sub(x.Freezing) >= FrozenMax {
+		return "; it may be as after a power cut: its file system thaws after " + FrozenMax.String() + ", and the copy took longer"
 	}
 	return ""
 }
@@ -219,7 +228,7 @@ func (t *tx) awaitBackup(x *Transfer) bool {
 		o := t.stepReports(x)[0]
 		d.Saved, d.SavedAs, d.Backups.Missed = x.Copied, clip(o.Digest), ""
 		t.putData(d)
-		t.transferEvent(x, "saved", "it is backed up as %.8s; the repository has grown by %s", d.SavedAs, api.Quantity(o.SizeBytes).Short())
+		t.transferEvent(x, "saved", "it is backed up as %.8s; the repository has grown by %s%s", d.SavedAs, api.Quantity(o.SizeBytes).Short(), x.Unfrozen)
 	}
 	return false
 }

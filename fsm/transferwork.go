@@ -30,7 +30,7 @@ type CopyWork struct {
 	Open   DiskWork   `json:",omitzero"` // how the node's host reaches the target, for a mirror
 }
 
-// SaveWork is what a repository is told of a backup.
+// SaveWork describes a backup to the repository.
 type SaveWork struct {
 	Project, Volume string
 	Keep            int `json:",omitempty"` // backups by schedule that stay; 0: somebody has asked for this one
@@ -110,5 +110,5 @@ func (r reader) dataName(d *DataVolume) string {
 // ShowTransfer returns a transfer as people see it.
 func (v *View) ShowTransfer(x *Transfer) *api.Transfer {
 	to, _ := v.Host(x.To)
-	return &api.Transfer{Kind: x.Kind, To: to.Name, Began: x.Began, Failed: x.Failed != "", Message: v.TransferProgress(x)}
+	return &api.Transfer{Kind: x.Kind, To: to.Name, Began: x.Began, Failed: x.Failed != "", Message: v.TransferProgress(x), Automatic: x.Automatic}
 }

@@ -41,6 +41,8 @@ type Policy struct {
 	OS string `json:",omitempty"`
 	// Limits are the rates of new nodes that name none.
 	Limits api.NodeLimits `json:",omitzero"`
+	// IdleAfter is how long a cluster may be idle before its owner is warned; 0 is for ever.
+	IdleAfter time.Duration `json:",omitzero"`
 }
 
 // Pools are the scarce identifiers the operator gives: one range of each kind by "vcnd init", and more later.
@@ -97,7 +99,7 @@ type Host struct {
 	// Pinnable is how many threads it can give to dedicated nodes. CoreThreads and CellThreads are the
 	// threads of one core and of one NUMA node.
 	Pinnable, CoreThreads, CellThreads int `json:",omitempty"`
-	// Rates is what it can deliver. A rate of 0 has no bound.
+	// Rates are the highest rates that the host can deliver. A rate of 0 has no bound.
 	Rates   api.NodeLimits `json:",omitzero"`
 	Version string
 	// Incarnation rises when the host takes another address or another machine; see place.Claim.
@@ -194,6 +196,9 @@ type Reservation struct {
 	Phases        []api.Phase
 	// Periods are the times in which the reservation ran, oldest first.
 	Periods []Period
+	// Waiting says why a job gets no extra workers; see extra.go. Idle is set while nobody uses the cluster; see idle.go.
+	Waiting api.Waiting `json:",omitzero"`
+	Idle    api.Idle    `json:",omitzero"`
 	// Metered is up to when the ledger has what was booked. It is zero while the ledger has nothing of it.
 	Metered time.Time `json:",omitzero"`
 	// Modified is the Raft index of the last change to this record.
@@ -325,6 +330,11 @@ type Node struct {
 	Stalls   int                    `json:",omitempty"` // how often its boot has stood still; see boot.go
 	// Owed is until when the node is refunded, because it is not ready by vcn's fault; see meter.go.
 	Owed time.Time `json:",omitzero"`
+	// Until is the promised end of an extra worker, and zero for any other node; see extra.go.
+	// ToEnd says that this was the end of the slot when it was promised.
+	Until time.Time `json:",omitzero"`
+	ToEnd bool      `json:",omitempty"`
+	Quiet bool      `json:",omitempty"` // Object.Quiet, or it is stopped
 }
 
 // Vacated is a host that a node has left, at a Raft index. Until the host has reported since, it may hold

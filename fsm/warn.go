@@ -34,6 +34,13 @@ func nextWarning(r *Reservation) (time.Time, bool) {
 // warn gives the warnings that are due, as one.
 func (t *tx) warn(r *Reservation) {
 	r.Warned = passedWarnings(r, t.now)
+	text := t.endText(r)
+	t.event(r.ID, "", "reservation.ends_soon", "%s", text)
+	t.notice(r, text)
+}
+
+// endText says when the slot ends, and what happens then.
+func (t *tx) endText(r *Reservation) string {
 	left := r.End.Sub(t.now).Round(time.Minute)
 	if t.rules >= formatThirdRelease && left == 0 {
 		left = r.End.Sub(t.now).Round(time.Second)
@@ -44,9 +51,7 @@ func (t *tx) warn(r *Reservation) {
 	} else if t.rules >= formatThirdRelease {
 		what = "it is released: " + r.Spec.Fate(false)
 	}
-	text := fmt.Sprintf("%s ends in %s, at %s: then %s", r.Name, api.FormatDuration(left), r.End.Format(time.RFC3339), what)
-	t.event(r.ID, "", "reservation.ends_soon", "%s", text)
-	t.notice(r, text)
+	return fmt.Sprintf("%s ends in %s, at %s: then %s", r.Name, api.FormatDuration(left), r.End.Format(time.RFC3339), what)
 }
 
 // notice shows a text inside the cluster, in place of those before it.
@@ -124,6 +129,9 @@ func runningDue(r *Reservation) time.Time {
 		n := &r.Nodes[i]
 		if n.drains() && !n.LeaveDue && !n.LeaveBy.IsZero() {
 			at = earliest(at, n.LeaveBy)
+		}
+		if n.awaitsEnd() {
+			at = earliest(at, n.Until)
 		}
 		if !n.Power.BackBy.IsZero() {
 			at = earliest(at, n.Power.BackBy)

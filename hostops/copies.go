@@ -20,7 +20,7 @@ type MirrorState struct {
 // Mirrors copies the disks of running machines. A DataDisk without a serial number names the machine's own disk.
 type Mirrors interface {
 	// Mirror begins to copy disks to others of the same size. From then on each write of the guest goes to both.
-	// rate bounds the bytes a second of the rest; 0 does not. ErrNotFound: this generation does not run.
+	// rate bounds the copy of the old blocks, in bytes a second; 0 does not. ErrNotFound: this generation does not run.
 	Mirror(ctx context.Context, reservation, node string, generation uint64, to []DataDisk, rate int64) error
 	Mirrored(ctx context.Context, reservation, node string) (MirrorState, error)
 	// Hold pauses a machine, and lets its writes end. It stays paused until Domains.Resume.
@@ -69,7 +69,7 @@ type Backup struct {
 type Backups interface {
 	// Save stores a backup, and returns its ID and by how much the repository has grown. After an error there is none.
 	Save(ctx context.Context, b Backup, content Content) (id string, addedBytes int64, err error)
-	// Forget removes all but the latest backups that the schedule of b's volume has made.
+	// Forget removes the backups that the schedule of b's volume has made, but for the latest keep.
 	Forget(ctx context.Context, b Backup, keep int) error
 	// List returns the backups of a project, or all, the oldest first.
 	List(ctx context.Context, project string) ([]Backup, error)

@@ -24,7 +24,7 @@ type DeviceFault struct{ Address, Why string }
 
 func (e *DeviceFault) Error() string { return "device " + e.Address + " is out of service: " + e.Why }
 
-// Devices are the host's devices for nodes. Who has which, the caller knows.
+// Devices are the host's devices for nodes. The caller keeps track of which node has which.
 type Devices interface {
 	// List returns the devices of all pools, by address.
 	List(ctx context.Context) ([]Device, error)

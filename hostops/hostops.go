@@ -426,7 +426,7 @@ type Images interface {
 type Facts struct {
 	CPUs        int // threads of all online processors
 	MemoryBytes int64
-	Accel       string // kvm or tcg
+	Accel       string // kvm, tcg or xen
 	AccelWhy    string
 	Kernel      string
 	QEMU        string

@@ -206,6 +206,9 @@ func (a *attempt) reason(s *shortage) string {
 	if s.diskClass != "" {
 		thing += " of class " + s.diskClass
 	}
+	if s.full && a.inv.paravirtual {
+		slot = "that is not paravirtual " + slot
+	}
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s: %d of %d %s (%s) %s no host %s", s.class, s.short, s.of, thing,
 		a.asked(s), verb, slot)

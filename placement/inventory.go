@@ -20,17 +20,18 @@ type Inventory struct {
 
 // fleet is the hosts, with what questions need of them. It never changes.
 type fleet struct {
-	hosts     []Host // by ID
-	index     map[string]int
-	caps      []calendar.Amounts // capacity
-	roles     []role             // none if the host is not usable
-	domain    []int32            // failure domains, numbered
-	domains   int
-	stocks    map[calendar.Kind]stocks
-	pools     [][]int32 // by host: its stocks of devices; nil if no host has any
-	competing bool      // a usable host is both gateway and compute host
-	pool      int       // index of the pseudo host of identifiers; -1 without
-	whole     *fleet    // the same hosts with their reserves; nil if none has one
+	hosts       []Host // by ID
+	index       map[string]int
+	caps        []calendar.Amounts // capacity
+	roles       []role             // none if the host is not usable
+	domain      []int32            // failure domains, numbered
+	domains     int
+	stocks      map[calendar.Kind]stocks
+	pools       [][]int32 // by host: its stocks of devices; nil if no host has any
+	paravirtual bool      // some host is
+	competing   bool      // a usable host is both gateway and compute host
+	pool        int       // index of the pseudo host of identifiers; -1 without
+	whole       *fleet    // the same hosts with their reserves; nil if none has one
 }
 
 // role says what a host may be used for.
@@ -65,6 +66,7 @@ func newFleet(hosts []Host) *fleet {
 		if h.Unusable == "" {
 			f.roles[i] = rolesOf(h)
 		}
+		f.paravirtual = f.paravirtual || f.hosts[i].Paravirtual
 		f.competing = f.competing || f.roles[i]&(roleGateway|roleCompute) == roleGateway|roleCompute
 	}
 	f.domains = len(numbers)

@@ -157,7 +157,7 @@ func (a *attempt) gateways(rooms []room, lacking shortage) []int {
 
 // plain reports whether any order of laying r finds a place if there is one. That is so if each
 // class has nodes of one shape, and classes do not compete for hosts. Then the conditions suffice too,
-// unless a node needs kinds, a local disk or a class of storage: such a request does not count as plain.
+// unless a node needs kinds, a local disk, a class of storage or a full machine: such a request does not count as plain.
 func (inv *Inventory) plain(r *Request) bool {
 	var front, work *NodeRequest
 	for i := range r.Nodes {
@@ -169,7 +169,7 @@ func (inv *Inventory) plain(r *Request) bool {
 		if *of == nil {
 			*of = n
 		}
-		if n.Needs != (*of).Needs || n.Disk != r.Nodes[0].Disk || len(n.Kinds) > 0 || n.Local || n.DiskClass != "" {
+		if n.Needs != (*of).Needs || n.Disk != r.Nodes[0].Disk || len(n.Kinds) > 0 || n.Local || n.DiskClass != "" || inv.paravirtual && (r.Full || n.Full) {
 			return false
 		}
 	}
@@ -302,13 +302,14 @@ type task struct {
 	kinds     []calendar.Count
 	pin       string // host ID
 	diskClass string
+	full      bool
 }
 
 // task returns the task of some nodes of one shape.
 func (r *Request) task(c class, nodes []int) task {
 	n := &r.Nodes[nodes[0]]
 	need, kinds := n.need(c)
-	return task{class: c, nodes: nodes, need: *need, kinds: kinds, pin: n.pin(c), diskClass: n.diskClass(c)}
+	return task{class: c, nodes: nodes, need: *need, kinds: kinds, pin: n.pin(c), diskClass: n.diskClass(c), full: c != storage && (r.Full || n.Full)}
 }
 
 func (n *NodeRequest) diskClass(c class) string {
@@ -318,9 +319,10 @@ func (n *NodeRequest) diskClass(c class) string {
 	return n.DiskClass
 }
 
-// suits reports whether a host has the class of storage that a task wants.
+// suits reports whether a host has the class of storage, and the kind of machines, that a task wants.
 func (a *attempt) suits(t *task, host int) bool {
-	return t.diskClass == "" || t.diskClass == a.inv.hosts[host].DiskClass
+	h := &a.inv.hosts[host]
+	return (t.diskClass == "" || t.diskClass == h.DiskClass) && !(t.full && h.Paravirtual)
 }
 
 // tasks returns all tasks in the order in which they are laid: pinned ones, frontends, workers,
@@ -347,7 +349,7 @@ func (r *Request) tasks() []task {
 	return append(pinned, free...)
 }
 
-// byShape appends a task for the nodes of each shape, large before small. Nodes that need kinds come
+// byShape appends a task for the nodes of each shape, large before small. Nodes that need kinds or full machines come
 // before all others, because fewer hosts can carry them.
 func (r *Request) byShape(c class, nodes []int, out []task) []task {
 	larger := func(x, y int) int {
@@ -356,8 +358,14 @@ func (r *Request) byShape(c class, nodes []int, out []task) []task {
 		if xClass, yClass := r.Nodes[x].diskClass(c), r.Nodes[y].diskClass(c); xClass != yClass {
 			return cmp.Compare(yClass, xClass)
 		}
-		if len(xKinds)+len(yKinds) > 0 {
-			return cmp.Or(compareKinds(yKinds, xKinds), calendar.Compare(yNeed, xNeed))
+		switch kinds := compareKinds(yKinds, xKinds); {
+		case kinds != 0:
+			return kinds
+		case c == storage || r.Nodes[x].Full == r.Nodes[y].Full:
+		case r.Nodes[x].Full:
+			return -1
+		default:
+			return 1
 		}
 		return calendar.Compare(yNeed, xNeed)
 	}

@@ -33,6 +33,7 @@ type Host struct {
 	Gateway, Compute, Storage bool
 	FailureDomain             string
 	DiskClass                 string // of the volumes that it keeps
+	Paravirtual               bool   // it has no full machines
 	// Capacity is what may be booked. The pseudo host IdentifiersHost has a unit for each cluster
 	// that may exist at once. Its Name says which identifiers bound them, such as "VLANs".
 	Capacity calendar.Amounts
@@ -62,6 +63,8 @@ type NodeRequest struct {
 	Host, Storage string
 	// DiskClass bounds the hosts that Plan chooses for the volume. Empty: any.
 	DiskClass string
+	// Full bounds the hosts that Plan chooses for the node to those that are not Paravirtual.
+	Full bool
 	// Apart puts the volume on a host that has none of the request's other such volumes. They share
 	// a host only where no other one has room.
 	Apart bool
@@ -75,6 +78,7 @@ type Request struct {
 	From, Until time.Time // within the years 1700-2200
 	Nodes       []NodeRequest
 	Policy      Policy
+	Full        bool // as if each node had it
 	// KeepStorage is how much longer than Until the volumes are held. Volumes may be kept when the
 	// nodes are gone. It is 0 to some years.
 	KeepStorage time.Duration

@@ -2,7 +2,7 @@ package rolls
 
 import "slices"
 
-// devicesFile lists a node's devices. Rolls from before it have images that cannot boot a machine with devices.
+// devicesFile lists a node's devices. Images of older rolls, which lack this file, cannot boot a machine with devices.
 const devicesFile = "/etc/vcn/devices"
 
 // Device is one device of a node.

@@ -41,6 +41,7 @@ type Data struct {
 	DataNodes []Node
 	Nodes     []Node
 	Groups    []Group
+	Spare     []Group // the extra workers that may still come
 	Users     []User
 	Gone      []string // names of accounts that were removed
 	Mounts    []Mount  // data volumes

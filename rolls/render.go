@@ -165,6 +165,7 @@ func newRenderer(c Cluster, node string, r Recipe, m Manifest) (*renderer, error
 		DataNodes: dataNodes,
 		Nodes:     c.Nodes,
 		Groups:    groups(workers),
+		Spare:     groups(c.Spare),
 		Users:     c.Users,
 		Gone:      c.Gone,
 		Mounts:    c.Mounts,
@@ -319,7 +320,7 @@ func (x *renderer) scripts() error {
 	if x.node.Successor {
 		x.data = x.data.alone()
 	} else {
-		x.data = x.data.withWorkers(x.cluster.MinWorkers)
+		x.data = x.data.withoutExtras().withWorkers(x.cluster.MinWorkers)
 	}
 	return x.commands("ready", x.recipe.Ready())
 }

@@ -136,8 +136,10 @@ type Cluster struct {
 	HomeQuota int64    `json:",omitempty"` // of each account, in bytes; 0: none
 	// MinWorkers is the number of workers with which the cluster is ready; 0: all.
 	MinWorkers int `json:",omitempty"`
-	Site       Site
-	Secrets    Secrets
+	// Spare are the extra workers that it may still get. They have no addresses.
+	Spare   []Node `json:",omitempty"`
+	Site    Site
+	Secrets Secrets
 }
 
 // Mount is a data volume of the cluster: a disk of the frontend, which shares it.
@@ -178,6 +180,9 @@ type Node struct {
 	Successor bool     `json:",omitempty"`
 	Devices   []Device `json:",omitempty"`
 	Topology  Topology `json:",omitzero"`
+	// Extra says that the worker follows the queue. Only the frontend is sure to know its End: no job may run beyond it.
+	Extra bool      `json:",omitempty"`
+	End   time.Time `json:",omitzero"`
 }
 
 // NIC is one network card with its address.

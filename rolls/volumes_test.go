@@ -368,3 +368,26 @@ func TestFilesOfAVolumeFollowTheirAccounts(t *testing.T) {
 		t.Errorf("the list does not come to rest: %s, %v", b, err)
 	}
 }
+
+func TestAParavirtualNodeFindsADiskByItsPathOnTheHost(t *testing.T) {
+	s := newShell(t)
+	s.stub("xenstore-list", "echo 51712; echo 51728; echo 51744")
+	s.stub("xenstore-read", `case $1 in
+device/vbd/*) echo "$1" | cut -d/ -f3 ;;
+51712/params) echo /dev/sda ;;
+51728/params) echo /run/x/disk.old-homes ;;
+51744/params) echo /run/x/disk.homes ;;
+51744/dev) echo xvdc ;;
+esac`)
+	s.write("dev/xvdc", "")
+	if out, code := s.run(nil, "builtin/base/paravirtual", "disk", "homes"); code == 0 {
+		t.Errorf("on a full machine: %q", out)
+	}
+	s.write("sys/hypervisor/type", "xen\n")
+	if out, code := s.run(nil, "builtin/base/paravirtual", "disk", "homes"); code != 0 || out != s.root+"/dev/xvdc\n" {
+		t.Errorf("%q, %d", out, code)
+	}
+	if out, code := s.run(nil, "builtin/base/paravirtual", "disk", "data"); code == 0 {
+		t.Errorf("an absent disk: %q", out)
+	}
+}

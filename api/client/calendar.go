@@ -136,6 +136,13 @@ func (c *Client) Park(ctx context.Context, ref string, p api.ParkRequest) (api.R
 	return r, err
 }
 
+// Keep keeps an idle cluster from being parked: its idle time begins anew.
+func (c *Client) Keep(ctx context.Context, ref string) (api.Reservation, error) {
+	var r api.Reservation
+	_, err := c.do(ctx, call{method: http.MethodPost, path: reservationPath(ref, "/keep"), repeatable: true, out: &r})
+	return r, err
+}
+
 // Resume brings a parked reservation back for a new slot. key is as in Reserve.
 func (c *Client) Resume(ctx context.Context, ref string, s api.Slot, key string) (api.Reservation, error) {
 	var r api.Reservation

@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"net/url"
+	"strconv"
 
 	"vcn/api"
 )
@@ -18,6 +19,13 @@ func (c *Client) Ledger(ctx context.Context, q api.LedgerRequest) (api.LedgerRep
 func (c *Client) ExportLedger(ctx context.Context, q api.LedgerRequest, format string) (string, error) {
 	var out string
 	_, err := c.get(ctx, api.PathLedgerExport, ledgerQuery(q, format), &out)
+	return out, err
+}
+
+// Waste returns the booked, used and refused hours of all projects in the last weeks.
+func (c *Client) Waste(ctx context.Context, weeks int) (api.Waste, error) {
+	var out api.Waste
+	_, err := c.get(ctx, api.PathWaste, url.Values{"weeks": {strconv.Itoa(weeks)}}, &out)
 	return out, err
 }
 

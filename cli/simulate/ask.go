@@ -55,6 +55,7 @@ const (
 	ClassWaited      = "waited"      // nothing came free in time
 	ClassFull        = "waitlist"    // the project has too many in the waitlist
 	ClassInvalid     = "impossible"  // no cluster can be like this
+	ClassSlot        = "slot"        // the slot of its shared cluster ended before it could run
 )
 
 // classify is the class of a refusal; false of an error that is none.

@@ -4,9 +4,11 @@ import (
 	"math"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"vcn/api"
+	"vcn/fsm"
 )
 
 // CalendarOptions select the reservations of a calendar to replay.
@@ -50,6 +52,20 @@ func Calendar(list []api.Reservation, o CalendarOptions) Replay {
 	return out
 }
 
+// Refused returns a request for each refused one. Those that waited are left out: Calendar has them as failed
+// reservations. So are those of a time whose clusters the hosts have forgotten, because they would meet empty hosts.
+func Refused(list []api.RefusedRequest, now time.Time, o CalendarOptions) (out []Request) {
+	for _, q := range slices.Backward(list) {
+		if q.Waited || q.Time.Before(later(now.Add(-fsm.ClosedLife), o.From)) || !o.Until.IsZero() && !q.Time.Before(o.Until) {
+			continue
+		}
+		r := api.Reservation{Project: q.Project, Created: q.Time, Start: q.Start, End: q.Start.Add(q.Length()), Spec: api.Spec{Frontend: q.Frontend, Workers: q.Workers}}
+		out = append(out, requestOf(&r, o.Wait))
+		out[len(out)-1].Refused = true
+	}
+	return out
+}
+
 // asapWithin is the longest time between a reservation and the start of its slot, if the slot
 // was to begin at once.
 const asapWithin = time.Minute
@@ -63,11 +79,12 @@ func requestOf(r *api.Reservation, wait time.Duration) Request {
 	if n := len(r.Periods); n > 0 && r.Periods[n-1].End != nil {
 		q.Runs = time.Duration(r.Periods[n-1].Seconds) * time.Second
 	}
+	q.Refused = r.State == api.StateFailed && strings.HasPrefix(r.Message, fsm.WaitedInVain)
 	if r.Wait != nil {
 		q.Earliest, q.Wait = r.Wait.Earliest, r.Wait.Latest.Sub(r.Wait.Earliest)
 	}
 	for i, g := range spec.Workers {
-		if i == 0 && g.Hardware() == "" {
+		if i == 0 && g.Hardware() == "" && g.UpTo == 0 {
 			q.Workers, q.Shape = g.Count, g.NodeShape
 			continue
 		}

@@ -37,6 +37,13 @@ type Report struct {
 	Days       []Day `json:"days"`
 
 	NodeHours NodeHours `json:"nodeHours"`
+	// CoreHours is set if jobs share clusters. Requests, waits and refusals are those of jobs then.
+	CoreHours *CoreHours `json:"coreHours,omitempty"`
+	// OnceRefused counts the requests that the real hosts have refused, and NowServed those of them that are accepted here.
+	OnceRefused int `json:"onceRefused,omitempty"`
+	NowServed   int `json:"nowServed,omitempty"`
+	// NowServedCoreHours is the core hours of those requests.
+	NowServedCoreHours float64 `json:"nowServedCoreHours,omitempty"`
 
 	// Took is how long the run took by the wall clock.
 	Took time.Duration `json:"-"`
@@ -82,6 +89,13 @@ type NodeHours struct {
 	Asked float64 `json:"asked"`
 	Used  float64 `json:"used"`
 	Held  float64 `json:"held"`
+}
+
+// CoreHours compares the booked core hours, frontends and boots included, with the core hours of jobs.
+type CoreHours struct {
+	Booked float64 `json:"booked"`
+	Used   float64 `json:"used"`
+	Idle   float64 `json:"idle"`
 }
 
 func bytesOf(n int64) api.Quantity { return api.Quantity(n) }

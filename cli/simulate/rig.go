@@ -49,7 +49,8 @@ func (members) Voters() int { return 3 }
 func newRig(ctx context.Context, s *Scenario, hosts []Host, start time.Time) (*rig, error) {
 	log := slog.New(slog.DiscardHandler)
 	r := &rig{now: start, fsm: fsm.New(log)}
-	catalog, err := rolls.NewCatalog()
+	catalog, err := rolls.NewCatalog(&rolls.Roll{Name: scheduler, Version: "1", Apply: map[string]rolls.Apply{api.FrontendName: {
+		Files: []rolls.FileSpec{{Path: rolls.QueueProgram}, {Path: rolls.QueueHooks + scheduler}}}}})
 	if err != nil {
 		return nil, err
 	}
@@ -126,12 +127,14 @@ func (r *rig) apply(ctx context.Context, cmd fsm.Command) error {
 // Building them is not simulated.
 func (r *rig) buildImages(ctx context.Context, catalog *rolls.Catalog) error {
 	for _, appliance := range []api.Role{api.RoleFrontend, api.RoleWorker} {
-		recipe, err := catalog.Resolve(nil, string(appliance))
-		if err != nil {
-			return err
-		}
-		if err := r.apply(ctx, fsm.ImageWant{Recipe: recipe.Digest(), Appliance: string(appliance), Rolls: recipe.Names(), Builder: hostID(0)}); err != nil {
-			return fmt.Errorf("ask for the image of %s: %w", appliance, err)
+		for _, names := range [][]string{nil, {scheduler}} {
+			recipe, err := catalog.Resolve(names, string(appliance))
+			if err != nil {
+				return err
+			}
+			if err := r.apply(ctx, fsm.ImageWant{Recipe: recipe.Digest(), Appliance: string(appliance), Rolls: recipe.Names(), Builder: hostID(0)}); err != nil {
+				return fmt.Errorf("ask for the image of %s: %w", appliance, err)
+			}
 		}
 	}
 	return r.report(ctx, hostID(0))
@@ -142,13 +145,7 @@ func (r *rig) buildImages(ctx context.Context, catalog *rolls.Catalog) error {
 func (r *rig) report(ctx context.Context, hosts ...string) error {
 	var entries [][]byte
 	for _, host := range hosts {
-		rep := fsm.HostReport{Host: host, Applied: r.index}
-		if host == hostID(0) {
-			for _, img := range r.fsm.View().Images() {
-				rep.Objects = append(rep.Objects, fsm.Object{Kind: fsm.KindImage, ID: img.Recipe, State: fsm.ObjReady, Digest: img.Recipe, SizeBytes: 1 << 30})
-			}
-		}
-		entry, err := fsm.Encode(rep, r.now)
+		entry, err := fsm.Encode(r.emptyReport(host), r.now)
 		if err != nil {
 			return err
 		}
@@ -165,6 +162,17 @@ func (r *rig) report(ctx context.Context, hosts ...string) error {
 		}
 	}
 	return nil
+}
+
+// emptyReport is that of a host without anything of a cluster.
+func (r *rig) emptyReport(host string) fsm.HostReport {
+	rep := fsm.HostReport{Host: host, Applied: r.index}
+	if host == hostID(0) {
+		for _, img := range r.fsm.View().Images() {
+			rep.Objects = append(rep.Objects, fsm.Object{Kind: fsm.KindImage, ID: img.Recipe, State: fsm.ObjReady, Digest: img.Recipe, SizeBytes: 1 << 30})
+		}
+	}
+	return rep
 }
 
 // settle lets hosts report twice, so that ended reservations are closed. The first report says
@@ -206,9 +214,16 @@ func (r *Request) spec(n int, now time.Time) api.Spec {
 	if r.Earliest.After(now) {
 		slot.Start = r.Earliest.UTC().Format(time.RFC3339)
 	}
-	return api.Spec{Name: fmt.Sprintf("r-%d", n+1), Project: r.project(), Slot: slot, Frontend: r.Frontend, Home: r.Home, Workers: r.groups(), Placement: r.Placement,
+	spec := api.Spec{Name: fmt.Sprintf("r-%d", n+1), Project: r.project(), Slot: slot, Frontend: r.Frontend, Home: r.Home, Workers: r.groups(), Placement: r.Placement,
 		Users: []api.User{{Name: "simulation", Keys: []string{sshKey}}}, AtEnd: &api.AtEnd{Warn: []string{"0s"}}}
+	if spec.Elastic() {
+		spec.Rolls = []string{scheduler}
+	}
+	return spec
 }
+
+// scheduler is the roll of clusters whose workers follow the queue.
+const scheduler = "scheduler"
 
 func (r *Request) project() string {
 	if p := strings.ToLower(r.Project); p != "" {

@@ -34,7 +34,11 @@ func Run(ctx context.Context, s Scenario, progress func(Progress)) (Report, erro
 	if err != nil {
 		return Report{}, err
 	}
-	if err := p.play(ctx, progress); err != nil {
+	play := p.play
+	if s.Mode == ClustersFixed || s.Mode == ClustersElastic {
+		play = newSharing(p).play
+	}
+	if err := play(ctx, progress); err != nil {
 		return Report{}, fmt.Errorf("simulate, at %s: %w", p.rig.now.Format(time.RFC3339), err)
 	}
 	rep := p.tally.report(&s, hosts)
@@ -121,21 +125,16 @@ func (p *player) comes(i int) time.Time {
 
 // soonest returns the time of the next event; false if there is none.
 func (p *player) soonest(done int) (at time.Time, ok bool) {
-	sooner := func(t time.Time) {
-		if !ok || t.Before(at) {
-			at, ok = t, true
-		}
-	}
 	if done < len(p.coming) {
-		sooner(p.comes(done))
+		at = p.comes(done)
 	}
 	if len(p.events) > 0 {
-		sooner(p.events[0].at)
+		at = sooner(at, p.events[0].at)
 	}
-	if (ok || len(p.waiting) > 0) && !p.next.IsZero() {
-		sooner(p.next)
+	if !at.IsZero() || len(p.waiting) > 0 {
+		at = sooner(at, p.next)
 	}
-	return at, ok
+	return at, !at.IsZero()
 }
 
 // elapse carries out the events that are due now.

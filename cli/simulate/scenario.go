@@ -45,6 +45,19 @@ const (
 // Policies lists them.
 var Policies = []Policy{PolicyBook, PolicyWait, PolicyWhen}
 
+// Clusters says how the jobs of a trace get their clusters.
+type Clusters string
+
+// With ClustersFixed and ClustersElastic the jobs of a project and a day share a cluster; see daysOf.
+const (
+	ClustersPerJob  Clusters = "job"     // each job is a reservation
+	ClustersFixed   Clusters = "fixed"   // it has as many workers as its largest job needs
+	ClustersElastic Clusters = "elastic" // it has none, and that number is its upTo
+)
+
+// ClusterModes lists them.
+var ClusterModes = []Clusters{ClustersPerJob, ClustersFixed, ClustersElastic}
+
 // ErrInvalid says that a scenario cannot be run.
 var ErrInvalid = errors.New("the scenario is not right")
 
@@ -80,6 +93,7 @@ type Request struct {
 	Placement string
 	Project   string        // zero: "p"
 	Wait      time.Duration // how long after its best start it may begin; zero: not at all
+	Refused   bool          // the real hosts have refused it
 }
 
 // nodes returns the number of nodes, frontend included.
@@ -126,6 +140,7 @@ type Scenario struct {
 	WaitMax  int           // waitlisted requests of one project; zero: api.PolicyWaitMax
 	Lead     time.Duration // lead time of every reservation; zero: control's formula, by nodes
 	Policy   Policy
+	Mode     Clusters  // empty: ClustersPerJob
 	Requests []Request // in any order; those of one second in this order
 }
 
@@ -168,6 +183,8 @@ func (s *Scenario) check(hosts []Host) error {
 	switch {
 	case !slices.Contains(Policies, s.Policy):
 		return invalid("policy %q: want book, wait or when", s.Policy)
+	case s.Mode != "" && !slices.Contains(ClusterModes, s.Mode):
+		return invalid("clusters %q: want job, fixed or elastic", s.Mode)
 	case len(hosts) == 0:
 		return invalid("there are no hosts")
 	case len(s.Requests) == 0:

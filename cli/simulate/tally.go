@@ -64,7 +64,9 @@ func newTally(first time.Time) *tally {
 }
 
 func (t *tally) asked(r *Request) {
-	t.rep.Requests++
+	if t.rep.Requests++; r.Refused {
+		t.rep.OnceRefused++
+	}
 	t.rep.NodeHours.Asked += float64(r.nodes()) * r.Length.Hours()
 }
 
@@ -87,6 +89,10 @@ func (t *tally) accept(j *job, wait, lead time.Duration, cut bool) {
 		t.rep.Cut++
 	}
 	run := j.end.Sub(j.usable)
+	if j.req.Refused {
+		t.rep.NowServed++
+		t.rep.NowServedCoreHours = round(t.rep.NowServedCoreHours+float64(j.demand.cpus)*run.Hours(), 2)
+	}
 	t.waits = append(t.waits, wait)
 	t.slow = append(t.slow, max(1, (wait+run).Seconds()/max(run, slowdownFloor).Seconds()))
 	nodes := float64(j.req.nodes())

@@ -92,6 +92,8 @@ type Config struct {
 	Meters hostops.Meters
 	// SpaceEvery is how often Run asks a frontend how full its disks are; 0 asks no node.
 	SpaceEvery time.Duration
+	// InUseEvery is how often Run asks a node without load whether it is in use; 0 asks no node.
+	InUseEvery time.Duration
 	Log        *slog.Logger
 	// Files stores the files below DataDir; nil uses the host's disk.
 	Files Files
@@ -136,6 +138,8 @@ type Agent struct {
 	ready  map[string]time.Time // when a frontend first answered
 	wg     sync.WaitGroup
 	began  time.Time
+	// restored says that the kept assignment may be from a backup. The agent then does nothing until it is live.
+	restored bool
 	// vouched is when this host last told another one that it still has a volume.
 	vouched map[string]time.Time
 	sawAt   time.Time               // when the host was last observed; at first, the start
@@ -148,6 +152,8 @@ type Agent struct {
 	kept    keptBack
 	spaces  map[hostops.LeasedNode]space
 	loads   map[string]api.LoadHistory // by reservation
+	queues  map[hostops.LeasedNode]queueState
+	uses    map[hostops.LeasedNode]use
 
 	transfers transfers
 	bars      bars
@@ -195,7 +201,7 @@ func New(cfg Config) (*Agent, error) {
 		cfg: cfg, log: cfg.Log, wake: make(chan struct{}, 1),
 		steps: map[string]*step{}, netted: map[int]string{}, served: map[string]string{},
 		ranAt: map[string]time.Time{}, ready: map[string]time.Time{}, vouched: map[string]time.Time{}, began: time.Now(), sawAt: time.Now(), drains: map[string]*drainState{}, rivals: map[string]rivalState{},
-		offers: map[string]*offer{}, spaces: map[hostops.LeasedNode]space{},
+		offers: map[string]*offer{}, spaces: map[hostops.LeasedNode]space{}, queues: map[hostops.LeasedNode]queueState{}, uses: map[hostops.LeasedNode]use{},
 		consoles: make(chan struct{}, consoleReadersMax), reading: reading{slot: make(chan struct{}, 1)},
 		lease: lease{wake: make(chan struct{}, 1), limits: true}, boots: newBoots(cfg.BootsMax),
 	}
@@ -229,7 +235,9 @@ func New(cfg Config) (*Agent, error) {
 		return nil, err
 	}
 	if kept.Host == cfg.HostID {
-		a.assign = kept
+		if a.assign, a.restored = kept, !isOriginal(a.cfg.Files, a.assignmentPath()); a.restored {
+			cfg.Log.Info("the kept assignment may be from a backup: no node starts until a Raft peer has answered")
+		}
 		_, a.sums = a.memos.keep(kept, cfg.Site)
 	}
 	return a, nil
@@ -250,6 +258,7 @@ func (a *Agent) Run(ctx context.Context) error {
 	loops.Go(func() { a.keepLeases(ctx) })
 	loops.Go(func() { a.watchSpace(ctx) })
 	loops.Go(func() { a.watchLoad(ctx) })
+	loops.Go(func() { a.watchQueues(ctx) })
 	events := a.cfg.Domains.Watch(ctx)
 	for {
 		report, next := a.Look(ctx)
@@ -378,13 +387,16 @@ func (a *Agent) Look(ctx context.Context) (fsm.HostReport, time.Duration) {
 	if wait := aloneAfter - now.Sub(a.began); !live && wait > 0 {
 		a.mu.Unlock()
 		return fsm.HostReport{}, wait
+	} else if !live && a.restored {
+		a.mu.Unlock()
+		return fsm.HostReport{}, resyncEvery
 	}
 	acts := diff(diffInput{
 		assign: as, live: live, seen: seen, now: now,
 		netted: a.netted, served: a.served, ranAt: a.ranAt,
 		workerDelay: a.cfg.WorkerDelay, boots: a.boots, storage: a.cfg.Volumes != nil,
 		attaches: a.cfg.Initiators != nil, offers: a.offers,
-		guests: a.cfg.Guests != nil, sums: sums, spaces: a.spaces, drains: a.drains, readyAt: a.ready,
+		guests: a.cfg.Guests != nil, sums: sums, spaces: a.spaces, queues: a.queues, uses: a.uses, drains: a.drains, readyAt: a.ready,
 		neighbours: a.cfg.Neighbours != nil && a.cfg.PublicBridge != "", rivals: a.rivals, leased: a.leased(now), began: a.began, vouched: a.vouched,
 		transfers: a.transfers, bars: a.bars,
 	})

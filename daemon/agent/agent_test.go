@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -35,6 +36,7 @@ type peer struct {
 	asked    int    // how often for a lease
 	ahead    uint64 // leases are for this assignment, which has yet to arrive
 	storage  func(host string, disks map[string]string) (time.Duration, []string, error)
+	epoch    string // of the host that keeps the copies of disks; empty if there is no such host
 }
 
 func newPeer() *peer { return &peer{changed: make(chan struct{}), images: map[string]hostops.Images{}} }
@@ -125,8 +127,13 @@ func (*peer) Disk(context.Context, string, string, uint64) (io.ReadCloser, error
 	return nil, errors.New("there is no other host")
 }
 
-func (*peer) FlushCopy(context.Context, string, string, uint64) (string, error) {
-	return "", errors.New("there is no other host")
+func (p *peer) FlushCopy(context.Context, string, string, uint64) (string, error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.epoch == "" {
+		return "", errors.New("there is no other host")
+	}
+	return p.epoch, nil
 }
 
 // last returns the latest report's object of a kind, nil if it has none.
@@ -187,8 +194,8 @@ type rig struct {
 	image   hostops.Image
 	agent   *Agent // of the last start
 	// initiators is nil where the hypervisor's own initiator is used.
-	initiators hostops.Initiators
-	spaceEvery time.Duration
+	initiators             hostops.Initiators
+	spaceEvery, inUseEvery time.Duration
 }
 
 const volumeID = "v-1"
@@ -218,7 +225,7 @@ func (r *rig) start() {
 		HostID: "h1", DataDir: r.dir, PublicBridge: "br-pub", GuestMTU: 1450, Source: r.peer, Catalog: r.catalog,
 		Domains: r.host.Domains(), Networks: r.host.Networks(), Volumes: r.host.Volumes(),
 		Targets: r.host.Targets(), Images: r.host.Images(), WorkerDelay: 4 * time.Second,
-		Initiators: r.initiators, SpaceEvery: r.spaceEvery, Guests: r.host.Guests(), Serials: r.host.Serials(), Meters: r.host.Meters(), Neighbours: r.host.Neighbours(),
+		Initiators: r.initiators, SpaceEvery: r.spaceEvery, InUseEvery: r.inUseEvery, Guests: r.host.Guests(), Serials: r.host.Serials(), Meters: r.host.Meters(), Neighbours: r.host.Neighbours(),
 		Leases: r.host.Leases(), Guards: r.host.Guards(), Devices: r.host.Devices(), Throttles: r.host.Throttles(), Mirrors: r.host.Mirrors(),
 	})
 	if err != nil {
@@ -371,6 +378,36 @@ func TestHostThatRestartsAloneStartsWhatItRan(t *testing.T) {
 	})
 }
 
+func TestHostThatIsRestoredFromABackupStartsNothingAlone(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := readyRig(t)
+		r.end()
+		backup := filepath.Join(t.TempDir(), "backup")
+		for _, args := range [][]string{{r.dir, backup}, {backup + "/.", r.dir}} {
+			if out, err := exec.Command("cp", "-a", args[0], args[1]).CombinedOutput(); err != nil {
+				t.Fatalf("%v: %s", err, out)
+			}
+		}
+		if err := r.host.Domains().Remove(t.Context(), "res-1", "frontend"); err != nil {
+			t.Fatal(err)
+		}
+		r.peer.down = errors.New("no peer answers")
+		r.start()
+		pass(time.Hour)
+		if d, err := r.host.Domains().List(t.Context()); err != nil || len(d) > 0 {
+			t.Errorf("domains %+v, %v: want none", d, err)
+		}
+		r.end()
+		r.peer.down = nil
+		r.start()
+		defer r.end()
+		r.await("the node to run once a peer has answered", func() bool {
+			d, err := r.host.Domains().List(t.Context())
+			return err == nil && len(d) == 1
+		})
+	})
+}
+
 func TestFailureIsReportedAndTriedAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, fake.Config{})
@@ -440,29 +477,6 @@ func TestWorkerLetsTheFrontendBootFirst(t *testing.T) {
 		if took := time.Since(began); took < 5*time.Second || took > 7*time.Second {
 			t.Errorf("ready after %v, want the delay of 4 s and the boot of 1 s", took)
 		}
-	})
-}
-
-func TestMissingImageIsFetchedFromTheHostThatHasIt(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, fake.Config{})
-		other := fake.New(fake.Config{Name: "other"})
-		defer other.Close()
-		recipe, _ := r.catalog.Resolve(nil, "frontend")
-		if _, err := other.Images().Build(t.Context(), hostops.BuildSpec{Recipe: recipe}, nil); err != nil {
-			t.Fatal(err)
-		}
-		if err := r.host.Images().Remove(t.Context(), r.image.Digest); err != nil {
-			t.Fatal(err)
-		}
-		r.peer.images["broken"] = fake.New(fake.Config{Name: "broken"}).Images()
-		r.peer.images["other"] = other.Images()
-		as := r.cluster(1, 1)
-		as.Images[0].Sources = []string{"broken", "other"}
-		r.start()
-		defer r.end()
-		r.peer.set(as)
-		r.await("the node to be ready", func() bool { return r.peer.stateOf(fsm.KindNode) == fsm.ObjReady })
 	})
 }
 

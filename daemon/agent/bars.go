@@ -13,7 +13,7 @@ import (
 
 // The agent of a shared store bars lost hosts before it gives their disks to others; see fsm/sharedstore.go.
 
-// bars is what was last done. Agent.mu guards it.
+// bars records the last call of Bars.Bar that succeeded. Agent.mu guards it.
 type bars struct {
 	done string    // digest of the clients
 	at   time.Time // when a host was last barred
@@ -57,7 +57,7 @@ func setBars(clients []fsm.ClientWork) runFunc {
 }
 
 // vouch asks a storage host which disks this host still has. A shared store answers for all of them: it gives none
-// away before it has barred this host, and has waited for what this answer lasts.
+// away before it has barred this host, and has then waited for vouchLasts.
 func (a *Agent) vouch(ctx context.Context, storage string, disks map[string]string, shared bool) (time.Duration, []string, error) {
 	if !shared || a.cfg.Shared == nil {
 		return a.cfg.Source.Vouch(ctx, storage, disks)

@@ -89,7 +89,7 @@ func (s *stock) choose(n fsm.NodeWork, gone func(key string) bool) (claims []cla
 
 func nobody(string) bool { return false }
 
-// diffDevices gets a node that does not run its devices. It returns false if the node has them all.
+// diffDevices claims and prepares the devices of a node that does not run. It returns false if all are ready.
 func diffDevices(in diffInput, n fsm.NodeWork, act *action) bool {
 	if n.Devices == "" {
 		return false

@@ -56,6 +56,8 @@ type diffInput struct {
 	vouched     map[string]time.Time        // when this host last vouched for a volume
 	offers      map[string]*offer           // by ticket
 	spaces      map[hostops.LeasedNode]space
+	queues      map[hostops.LeasedNode]queueState
+	uses        map[hostops.LeasedNode]use
 	transfers   transfers // diff removes from it
 	bars        bars
 }
@@ -306,6 +308,9 @@ func diffNode(in diffInput, n fsm.NodeWork) action {
 				act.object.State = fsm.ObjReady
 				act.object.Message = in.rivalMessage(n)
 				act.object.Measured, act.object.Full = in.spaces[leasedNode(n)].measured, in.spaces[leasedNode(n)].warning
+				act.object.Queue, act.object.Quiet = in.queueOf(n), in.uses[leasedNode(n)].quiet
+			} else {
+				in.uses[leasedNode(n)] = use{last: in.now} // it cannot be asked
 			}
 			switch {
 			case diffLimits(in, n, &act):
@@ -339,7 +344,7 @@ func diffStart(in diffInput, n fsm.NodeWork, act action) action {
 	key := nodeKey(n.Reservation, n.Node)
 	d, have := in.seen.domains[key]
 	if up(d) && n.Devices != "" {
-		// An older generation has them, and they can only be reset without it.
+		// An older generation still has the devices, and must end before this one can get them.
 		act.what, act.run, act.pool = "end older generation", powerOff(n, 0), stopSteps
 		return act
 	}

@@ -3,6 +3,8 @@ package agent
 import (
 	"os"
 	"path/filepath"
+	"strconv"
+	"syscall"
 
 	"vcn/internal/durable"
 	"vcn/internal/qemupath"
@@ -15,6 +17,8 @@ type Files interface {
 	Read(path string) ([]byte, error)
 	// Write replaces a file whole or not at all. Only vcnd's user can read it.
 	Write(path string, data []byte) error
+	// Stamp returns a text that changes whenever the file is written, and that no copy of the file has.
+	Stamp(path string) (string, error)
 	// Find returns nil if the path is there.
 	Find(path string) error
 	// Mkdir makes a directory that QEMU may pass, and those above it.
@@ -34,6 +38,15 @@ func (hostFiles) Write(path string, data []byte) error { return durable.WriteFil
 func (hostFiles) Mkdir(dir string) error               { return qemupath.Mkdir(dir) }
 func (hostFiles) Remove(path string) error             { return os.Remove(path) }
 func (hostFiles) RemoveAll(path string) error          { return os.RemoveAll(path) }
+
+// Stamp returns the file's ctime. No program can set it, so a file that comes back from a backup has another one.
+func (hostFiles) Stamp(path string) (string, error) {
+	var st syscall.Stat_t
+	if err := syscall.Stat(path, &st); err != nil {
+		return "", &os.PathError{Op: "stat", Path: path, Err: err}
+	}
+	return strconv.FormatInt(st.Ctim.Nano(), 10), nil
+}
 
 func (hostFiles) Find(path string) error {
 	_, err := os.Stat(path)

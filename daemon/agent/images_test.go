@@ -114,3 +114,26 @@ func TestOnlyTheBuilderReportsTheOutputOfScripts(t *testing.T) {
 		}
 	}
 }
+
+func TestMissingImageIsFetchedFromTheHostThatHasIt(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t, fake.Config{})
+		other := fake.New(fake.Config{Name: "other"})
+		defer other.Close()
+		recipe, _ := r.catalog.Resolve(nil, "frontend")
+		if _, err := other.Images().Build(t.Context(), hostops.BuildSpec{Recipe: recipe}, nil); err != nil {
+			t.Fatal(err)
+		}
+		if err := r.host.Images().Remove(t.Context(), r.image.Digest); err != nil {
+			t.Fatal(err)
+		}
+		r.peer.images["broken"] = fake.New(fake.Config{Name: "broken"}).Images()
+		r.peer.images["other"] = other.Images()
+		as := r.cluster(1, 1)
+		as.Images[0].Sources = []string{"broken", "other"}
+		r.start()
+		defer r.end()
+		r.peer.set(as)
+		r.await("the node to be ready", func() bool { return r.peer.stateOf(fsm.KindNode) == fsm.ObjReady })
+	})
+}

@@ -34,7 +34,7 @@ func TestANodeOfAnImportedImageGetsNoCommandsAndANewSeedAtEachStart(t *testing.T
 			iso, _ := os.ReadFile(filepath.Join(r.agent.nodesDir(), res, "frontend", "seed-1.iso"))
 			return bytes.Contains(iso, []byte(text))
 		}
-		r.spaceEvery = time.Minute
+		r.spaceEvery, r.inUseEvery = time.Minute, InUseEvery
 		r.peer.set(imported(r.cluster(1, 1), 0))
 		r.start()
 		defer r.end()

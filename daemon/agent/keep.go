@@ -42,5 +42,23 @@ func saveAssignment(files Files, path string, as fsm.Assignment, clusters map[st
 	if err != nil {
 		return fmt.Errorf("encode assignment: %w", err)
 	}
-	return files.Write(path, append(append(b, "},"...), rest[1:]...))
+	if err := files.Write(path, append(append(b, "},"...), rest[1:]...)); err != nil {
+		return err
+	}
+	stamp, err := files.Stamp(path)
+	if err != nil {
+		return err
+	}
+	return files.Write(path+stampSuffix, []byte(stamp))
+}
+
+// stampSuffix names the file that has the stamp of the kept assignment.
+const stampSuffix = ".stamp"
+
+// isOriginal reports whether the kept assignment is the very file that an agent wrote last. A copy from a backup may
+// name disks that have moved since, and clusters that have ended.
+func isOriginal(files Files, path string) bool {
+	written, readErr := files.Read(path + stampSuffix)
+	stamp, err := files.Stamp(path)
+	return readErr == nil && err == nil && stamp == string(written)
 }

@@ -34,7 +34,7 @@ func diffLimits(in diffInput, n fsm.NodeWork, act *action) bool {
 // throttleAgain is how long network rates stand before they are set again. Somebody may have flushed the firewall.
 const throttleAgain = 5 * time.Minute
 
-// throttled is what the network rates were last set to. Only Look uses it.
+// throttled records the network rates that were set last. Only Look uses it.
 type throttled struct {
 	rates map[hostops.LeasedNode]int64
 	at    time.Time

@@ -36,6 +36,7 @@ func (a *Agent) watchLoad(ctx context.Context) {
 			}
 		}
 		last = a.record(at, nodes, last)
+		a.askUnloaded(ctx, last)
 	}
 }
 
@@ -50,6 +51,9 @@ func (a *Agent) record(at time.Time, nodes []Metered, last map[hostops.LeasedNod
 		node := hostops.LeasedNode{Reservation: m.Reservation, Node: m.Node, Generation: m.Generation}
 		reading[node] = m.Meter
 		s, ok := sampleOf(at, last[node], m.Meter)
+		if !ok || hasLoad(s) {
+			a.noteUse(node, at)
+		}
 		if !ok {
 			continue
 		}

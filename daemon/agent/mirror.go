@@ -32,11 +32,17 @@ const (
 	mirrorStuckMax = 10 * time.Minute
 	// flushInPauseMax bounds the last flush of a copy, during which the guest is paused.
 	flushInPauseMax = 5 * time.Second
-	// freezeTimeMax bounds the wait for a guest, and thawSeconds the time that it stays frozen, whatever becomes of this host.
+	// freezeTimeMax bounds the wait for a guest.
 	freezeTimeMax = time.Minute
-	thawSeconds   = "20"
-	freezeScript  = `mountpoint -q "$1" && fsfreeze -f "$1" || exit
-setsid sh -c 'sleep "$1"; fsfreeze -u "$0"' "$1" "$2" </dev/null >/dev/null 2>&1 &`
+	// freezeScript freezes $1, and thaws it after $2 seconds unless a later freeze has left its mark in the directory $3.
+	// A freeze that fails sets a timer too, because its mark has disarmed the earlier one.
+	freezeScript = `mountpoint -q "$1" || exit
+mark=$3/vcn-freeze-$(mountpoint -d "$1")
+echo $$ >"$mark"
+fsfreeze -f "$1"
+status=$?
+setsid sh -c 'sleep "$1"; read -r last <"$2"; [ "${last:-$3}" != "$3" ] || fsfreeze -u "$0"' "$1" "$2" "$mark" $$ </dev/null >/dev/null 2>&1 &
+exit $status`
 )
 
 // mirrorState is the content of mirrorFile. It is there from before the first step of a try until after its last.
@@ -45,11 +51,11 @@ type mirrorState struct {
 	To              string   // host
 	Serials         []string // of the disks of a move
 	Freeze          string
-	Ready           bool // the guest was, at the beginning
+	Ready           bool // the guest was ready when the try began
 	// Done says that the try may be reported. Unfrozen says why the file system was not frozen.
 	Done     bool
 	Unfrozen string
-	Ending   time.Time `json:",omitzero"` // since when a mirror does not end
+	Ending   time.Time `json:",omitzero"` // when Unmirror first found a mirror busy
 }
 
 func readMirror(files Files, dir string) (*mirrorState, error) {
@@ -71,7 +77,7 @@ func (a *Agent) writeMirror(n fsm.NodeWork, m *mirrorState) error {
 }
 
 // diffHeld keeps a node from being started, resumed or sent away while its host has a part in a transfer. It returns
-// false if the node is as any other.
+// false if no transfer holds the node.
 func diffHeld(in diffInput, n fsm.NodeWork, act *action) bool {
 	key := nodeKey(n.Reservation, n.Node)
 	m, d := in.seen.mirrors[key], in.seen.domains[key]
@@ -118,7 +124,7 @@ func diffMirrors(in diffInput) (acts []action) {
 	return acts
 }
 
-// mirrorOf returns the try that wants something of a node now.
+// mirrorOf returns the try for which a node must now be frozen or mirrored.
 func mirrorOf(as fsm.Assignment, n fsm.NodeWork) (fsm.TransferWork, bool) {
 	for _, x := range as.Transfers {
 		if x.User == (fsm.DiskUser{Reservation: n.Reservation, Node: n.Node, Host: as.Host, Generation: n.Generation}) &&
@@ -266,7 +272,8 @@ func (a *Agent) freeze(ctx context.Context, n fsm.NodeWork, m *mirrorState) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, freezeTimeMax)
 	defer cancel()
-	if _, err := a.inGuest(ctx, n, nil, "/bin/sh", "-c", freezeScript, "freeze", m.Freeze, thawSeconds); err != nil {
+	thawSeconds := strconv.Itoa(int(fsm.FrozenMax / time.Second))
+	if _, err := a.inGuest(ctx, n, nil, "/bin/sh", "-c", freezeScript, "freeze", m.Freeze, thawSeconds, "/run"); err != nil {
 		m.Unfrozen = "its file system was not frozen: " + err.Error()
 	}
 }

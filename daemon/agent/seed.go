@@ -106,15 +106,8 @@ func clusterData(c fsm.ClusterWork, site rolls.Site) (rolls.Cluster, error) {
 		}
 	}
 	for _, n := range c.Nodes {
-		node := rolls.Node{
-			Name: n.Name, Role: string(n.Role), Appliance: n.Appliance, Group: n.Group, CPUs: n.CPUs, MemoryMiB: int(n.MemoryBytes >> 20),
-			Private: rolls.NIC{MAC: n.PrivateMAC, Address: n.PrivateIP + plen, DNS: site.Resolvers}, Topology: rolls.Topology(c.Topologies[n.Name]),
-		}
-		for pool, count := range n.Devices.All() {
-			for range count {
-				node.Devices = append(node.Devices, rolls.Device{Pool: pool, Port: hostops.DevicePort(len(node.Devices)), Card: slices.Contains(c.Cards, pool)})
-			}
-		}
+		node := nodeData(c, n)
+		node.Private = rolls.NIC{MAC: n.PrivateMAC, Address: n.PrivateIP + plen, DNS: site.Resolvers}
 		if n.Role == api.RoleFrontend {
 			node.Successor = n.Successor
 			node.Public = &rolls.NIC{MAC: n.PublicMAC, Address: n.PublicIP + "/" + strconv.Itoa(c.PublicBits), Gateway: c.PublicGateway, DNS: site.Resolvers}
@@ -122,6 +115,11 @@ func clusterData(c fsm.ClusterWork, site rolls.Site) (rolls.Cluster, error) {
 			node.Private.Gateway = frontend
 		}
 		out.Nodes = append(out.Nodes, node)
+	}
+	for _, g := range c.Elastic {
+		for _, name := range fsm.FreeNames(g.Name, c.Nodes, fsm.Room(g, c.Nodes)) {
+			out.Spare = append(out.Spare, nodeData(c, fsm.WorkerOf(g, "", name)))
+		}
 	}
 	for _, u := range c.Users {
 		if u.Gone {
@@ -142,4 +140,16 @@ func clusterData(c fsm.ClusterWork, site rolls.Site) (rolls.Cluster, error) {
 		out.Exposed = append(out.Exposed, rolls.Ports{Protocol: p.Protocol, Range: ports})
 	}
 	return out, nil
+}
+
+// nodeData returns a node of a cluster without its addresses.
+func nodeData(c fsm.ClusterWork, n fsm.Node) rolls.Node {
+	node := rolls.Node{Name: n.Name, Role: string(n.Role), Appliance: n.Appliance, Group: n.Group, CPUs: n.CPUs, MemoryMiB: int(n.MemoryBytes >> 20),
+		Topology: rolls.Topology(c.Topologies[n.Name]), Extra: n.Extra(), End: c.Ends[n.Name]}
+	for pool, count := range n.Devices.All() {
+		for range count {
+			node.Devices = append(node.Devices, rolls.Device{Pool: pool, Port: hostops.DevicePort(len(node.Devices)), Card: slices.Contains(c.Cards, pool)})
+		}
+	}
+	return node
 }

@@ -115,7 +115,7 @@ func (a *Agent) spaceDue() (as fsm.Assignment, due []fsm.NodeWork) {
 	here := map[hostops.LeasedNode]bool{}
 	for _, n := range a.assign.Nodes {
 		here[leasedNode(n)] = true
-		if n.Run && !n.Imported && !n.Off && !n.Stop && n.Migration == nil && !a.spaces[leasedNode(n)].next.After(time.Now()) {
+		if askable(n) && !a.spaces[leasedNode(n)].next.After(time.Now()) {
 			due = append(due, n)
 		}
 	}

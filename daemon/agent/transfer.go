@@ -24,14 +24,14 @@ import (
 // A host has up to three parts in a transfer (fsm/transfer.go). It is the source, the target, or the host of the node
 // that runs with the disk. This file has the first two, and mirror.go the third.
 
-// IncomingFile says for each copy that this host has begun of which try it is. A volume that is here may otherwise
-// be of an earlier try, or be what a move away from this host has left.
+// IncomingFile names the try of each copy that this host has begun. A volume with the copy's ID may otherwise
+// belong to an earlier try, or be the original of a disk that has moved away from this host.
 const IncomingFile = "incoming.json"
 
 // ErrNoTransfer is the answer of a host that has no such try in its assignment, or not yet.
 var ErrNoTransfer = errors.New("the host has no part in such a transfer")
 
-// transfers is what an agent remembers of them. Agent.mu guards it.
+// transfers is the agent's own state of its transfers. Agent.mu guards it.
 type transfers struct {
 	begun map[string]uint64 // IncomingFile; replaced, never changed
 	saved map[string]saved  // by the copy's ID
@@ -90,7 +90,7 @@ func transferObject(kind, id string, x fsm.TransferWork) fsm.Object {
 	return fsm.Object{Kind: kind, ID: id, Migration: x.Try, State: fsm.ObjWorking}
 }
 
-// diffOutgoing says how large the original is, once nobody has it but those whom the assignment names.
+// diffOutgoing reports the size of the original, once only the users that the assignment names have access to it.
 func diffOutgoing(in diffInput, x fsm.TransferWork, c fsm.CopyWork) action {
 	act := action{key: fsm.KindOutgoing + "/" + c.Source, object: transferObject(fsm.KindOutgoing, c.Source, x)}
 	i := slices.IndexFunc(in.assign.Volumes, func(v fsm.VolumeWork) bool { return v.ID == c.Source })
@@ -122,7 +122,7 @@ func up(d hostops.Domain) bool {
 	return d.State == hostops.DomainRunning || d.State == hostops.DomainPaused
 }
 
-// diffIncoming makes the copy. That of a mirror is ready when it is blank and served, and all others when they are whole.
+// diffIncoming makes the copy. The target of a mirror is ready when it is blank and served, and any other copy when it is whole.
 func diffIncoming(in diffInput, x fsm.TransferWork, c fsm.CopyWork) action {
 	v := c.Target
 	act := action{key: volumeKey(v.ID), overtakes: true, object: transferObject(fsm.KindIncoming, v.ID, x)}
@@ -185,7 +185,7 @@ func makeCopy(x fsm.TransferWork, c fsm.CopyWork) runFunc {
 	}
 }
 
-// beginCopy removes what this host has under the copy's ID, once for each try.
+// beginCopy removes any volume with the copy's ID, once for each try.
 func (a *Agent) beginCopy(ctx context.Context, x fsm.TransferWork, id string) error {
 	a.mu.Lock()
 	begun := a.transfers.begun[id] == x.Try
@@ -219,7 +219,7 @@ func (a *Agent) beginCopy(ctx context.Context, x fsm.TransferWork, id string) er
 	return nil
 }
 
-// paced returns a writer that takes at most so many bytes a second, if that is not 0, and says how far it is.
+// paced returns a writer that reports its progress, and takes at most rate bytes a second. A rate of 0 is no bound.
 func paced(ctx context.Context, w io.WriterAt, rate, sizeBytes int64, doing string, progress func(string)) io.WriterAt {
 	progress(doing)
 	due, told, written := time.Now(), time.Now(), int64(0)
@@ -257,7 +257,7 @@ func (a *Agent) SendDisk(ctx context.Context, volume string, try uint64, open fu
 	return extents.Pack(ctx, open(), func(ctx context.Context, w io.WriterAt) error { return a.cfg.Volumes.Read(ctx, volume, w) })
 }
 
-// FlushCopy makes durable what a mirror has written. The copy has lost nothing between two calls with the same epoch.
+// FlushCopy makes the writes of a mirror durable. The copy has lost nothing between two calls with the same epoch.
 func (a *Agent) FlushCopy(ctx context.Context, volume string, try uint64) (epoch string, err error) {
 	a.mu.Lock()
 	begun, epoch := a.transfers.begun[volume] == try, a.transfers.epoch

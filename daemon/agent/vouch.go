@@ -30,6 +30,9 @@ const (
 func (a *Agent) Vouch(host string, disks map[string]string) (lasts time.Duration, kept []string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+	if a.restored && !a.live {
+		return vouchLasts, nil
+	}
 	for _, v := range a.assign.Volumes {
 		user, asked := disks[v.ID]
 		// A host that has forgotten a migration must not start the node anew: its copy may yet go on.

@@ -78,8 +78,8 @@ func (c *Config) check() error {
 	if !slices.Contains([]string{"auto", "vlan", "vxlan"}, c.Network.Driver) {
 		bad("network.driver", c.Network.Driver, "auto, vlan or vxlan")
 	}
-	if !slices.Contains([]string{"auto", "kvm", "tcg"}, c.Libvirt.Accel) {
-		bad("libvirt.accel", c.Libvirt.Accel, "auto, kvm or tcg")
+	if !slices.Contains([]string{"auto", "kvm", "tcg", "xen"}, c.Libvirt.Accel) {
+		bad("libvirt.accel", c.Libvirt.Accel, "auto, kvm, tcg or xen")
 	}
 	if c.Raft.Voters != 3 && c.Raft.Voters != 5 {
 		bad("raft.voters", c.Raft.Voters, "3 or 5")

@@ -149,7 +149,7 @@ type Images struct {
 // Libvirt is how to reach the hypervisor.
 type Libvirt struct {
 	Socket string `json:"socket,omitempty"` // libvirtd's socket; default /run/libvirt/libvirt-sock
-	// Accel is kvm, tcg (emulation) or auto, which is kvm where the processor has it; default auto.
+	// Accel is kvm, tcg (emulation), xen or auto, which is xen under Xen, and else kvm where the processor has it; default auto.
 	Accel string `json:"accel,omitempty"`
 }
 

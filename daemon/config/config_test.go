@@ -91,8 +91,8 @@ func TestConfigurationIsRefusedWithFieldValueAndWhatWouldBeRight(t *testing.T) {
 		{"a source with a password", good + "nodes: {packageSources: [\"deb https://u:p4ss@deb.example.org/ stable main\"]}\n", []string{`nodes.packageSources[0]: "(not shown)": want a line of sources.list without a password`}},
 		{"four voters", good + "raft: {voters: 4}\n", []string{`raft.voters: "4": want 3 or 5`}},
 		{"a length without a unit", good + "raft: {deadAfter: \"30\"}\n", []string{`raft.deadAfter: "30": want a duration`}},
-		{"all at once", "name: H1\naddress: 10.0.0.1\nlogLevel: loud\nlibvirt: {accel: xen}\nnetwork: {driver: gre}\n", []string{
-			`name: "H1"`, `logLevel: "loud": want debug`, `libvirt.accel: "xen": want auto`, `network.driver: "gre": want auto`}},
+		{"all at once", "name: H1\naddress: 10.0.0.1\nlogLevel: loud\nlibvirt: {accel: hvf}\nnetwork: {driver: gre}\n", []string{
+			`name: "H1"`, `logLevel: "loud": want debug`, `libvirt.accel: "hvf": want auto`, `network.driver: "gre": want auto`}},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			path := writeConfig(t, tc.text)

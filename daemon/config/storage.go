@@ -10,7 +10,7 @@ import (
 	"vcn/api"
 )
 
-// portCeph is that of a monitor whose address has none.
+// portCeph is the default port of a monitor.
 const portCeph = 3300
 
 // Ceph names a pool in which disks are kept.
@@ -42,7 +42,7 @@ func (c *Ceph) complete() {
 	c.Keyring = cmp.Or(c.Keyring, "/etc/ceph/ceph.client."+c.User+".keyring")
 }
 
-// Addresses returns those of the monitors. One that is not right is the zero value.
+// Addresses returns the address of each monitor, or the zero value for one that cannot be parsed.
 func (c *Ceph) Addresses() []netip.AddrPort {
 	out := make([]netip.AddrPort, len(c.Monitors))
 	for i, m := range c.Monitors {

@@ -93,7 +93,7 @@ type Config struct {
 	// Lead, if not zero, is the lead time of every reservation, whatever was measured. It is for
 	// callers that drive time themselves and start no guests.
 	Lead time.Duration
-	// Backups lists those of a project, or all. It is nil without a repository.
+	// Backups lists the backups of a project, or of all projects. It is nil without a repository.
 	Backups func(ctx context.Context, project string) ([]api.Backup, error)
 	Log     *slog.Logger
 }

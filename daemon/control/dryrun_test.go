@@ -24,6 +24,8 @@ type limited struct {
 	rt *rapid.T
 	r  *controltest.Rig
 	n  int
+	// asked is the name of the cluster that the last request was to book alone.
+	asked string
 }
 
 var owner = caller.Caller{Token: "op", Grants: operators}
@@ -68,6 +70,7 @@ func (l *limited) change() api.Change {
 
 func (l *limited) reserve() attempt {
 	spec := l.spec()
+	l.asked = spec.Name
 	return func(dry bool) (string, error) {
 		if dry {
 			p, err := l.r.Control.DryRun(l.t.Context(), owner, spec)
@@ -124,6 +127,7 @@ func (l *limited) changeSeries(id string) attempt {
 }
 
 func (l *limited) draw() attempt {
+	l.asked = ""
 	v := l.r.FSM.View()
 	all, series := v.Reservations(fsm.ReservationFilter{}), v.AllSeries()
 	switch kind := rapid.IntRange(0, 3).Draw(l.rt, "kind"); {
@@ -137,6 +141,32 @@ func (l *limited) draw() attempt {
 	return l.reserve()
 }
 
+// isAs reports whether the state is that of a copy.
+func (l *limited) isAs(want fsm.Trial) bool {
+	a, errA := l.r.FSM.View().Digest()
+	b, errB := want.View().Digest()
+	if err := errors.Join(errA, errB); err != nil {
+		l.rt.Fatal(err)
+	}
+	return a == b
+}
+
+// noteRefusal adds to a copy the only trace of a request that found no room: one row for the operator, with its name.
+func (l *limited) noteRefusal(to fsm.Trial, err error) {
+	var p *api.Problem
+	if !errors.As(err, &p) || p.Code != api.CodeNoFit {
+		return
+	}
+	for q := range l.r.FSM.View().Refusals() {
+		if q.Name == l.asked {
+			if err := to.Apply(fsm.RefusalNote{Request: *q}, q.Time); err != nil {
+				l.rt.Fatal(err)
+			}
+			return
+		}
+	}
+}
+
 func TestADryRunAndTheRealRequestAgree(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		l := &limited{t: t, rt: rt, r: newHistory(t, rt, controltest.Options{CPUs: 6}).r}
@@ -144,18 +174,17 @@ func TestADryRunAndTheRealRequestAgree(t *testing.T) {
 		if err := l.r.Control.SetPolicy(t.Context(), owner, policy); err != nil {
 			rt.Fatalf("set the policy: %v", err)
 		}
-		digest := func() string { d, _ := l.r.FSM.View().Digest(); return d }
 		for range rapid.IntRange(2, 6).Draw(rt, "steps") {
-			try, before := l.draw(), digest()
+			try, before := l.draw(), l.r.FSM.View().Trial()
 			would, dryErr := try(true)
-			if digest() != before {
+			if !l.isAs(before) {
 				rt.Fatalf("the dry run changed the state")
 			}
 			did, err := try(false)
 			if fmt.Sprint(dryErr) != fmt.Sprint(err) || err == nil && would != did {
 				rt.Fatalf("the dry run says %s, %v; the request %s, %v", would, dryErr, did, err)
 			}
-			if err != nil && digest() != before {
+			if l.noteRefusal(before, err); err != nil && !l.isAs(before) {
 				rt.Fatalf("a request that failed with %v changed the state", err)
 			}
 		}

@@ -86,6 +86,31 @@ func TestFewerWorkersAreAsManyAsFit(t *testing.T) {
 	}
 }
 
+func TestDefaultFrontendShrinksWithFewerWorkers(t *testing.T) {
+	for _, c := range []struct {
+		asked, gets api.NodeShape
+		workers     int
+	}{
+		{api.NodeShape{}, api.NodeShape{CPUs: 1, Memory: 512 * api.MiB, Disk: 8 * api.GiB}, 11},
+		{api.NodeShape{Memory: 3 * api.GiB}, api.NodeShape{CPUs: 2, Memory: 3 * api.GiB, Disk: 8 * api.GiB}, 10},
+	} {
+		r := controltest.New(t, controltest.Options{Hosts: 2, CPUs: 6})
+		want := controltest.Spec("lab", 40)
+		want.Frontend = c.asked
+		list := offers(t, r, api.OfferRequest{Spec: want, WorkersMin: 1, Hold: "5m"})
+		if kinds(list) != api.OfferFewer || strings.HasSuffix(list.Items[0].Summary, "with a frontend of 1 core and 512MiB") != (c.gets.CPUs == 1) {
+			t.Fatalf("the offers are %+v", list)
+		}
+		got, err := r.Control.TakeOffer(t.Context(), caller.Caller{Project: "studio", Token: "op"}, list.Items[0].ID, "")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got.Spec.Frontend != c.gets || got.Nodes[0].CPUs != c.gets.CPUs || len(got.Nodes) != 1+c.workers {
+			t.Errorf("asked for a frontend of %+v: it has %+v and %d workers, want %+v and %d", c.asked, got.Spec.Frontend, len(got.Nodes)-1, c.gets, c.workers)
+		}
+	}
+}
+
 // share is n of the workers, in proportion, and what is left over one by one.
 func share(groups []api.WorkerGroup, n int) []api.WorkerGroup {
 	all, left := 0, n

@@ -25,8 +25,24 @@ func (c *Control) Reserve(ctx context.Context, who caller.Caller, spec api.Spec)
 		return nil, err
 	}
 	defer done()
-	return c.commitAsk(ctx, q, &plan.Reserve{Spec: spec, Owner: who.Owner(), Asked: q.Requested})
+	return c.reserve(ctx, q, &plan.Reserve{Spec: spec, Owner: who.Owner(), Asked: q.Requested})
 }
+
+// reserve commits a request for one cluster. If hosts have no room, the state remembers that for the operator.
+func (c *Control) reserve(ctx context.Context, q request, a *plan.Reserve) (*fsm.Reservation, error) {
+	r, err := c.commitAsk(ctx, q, a)
+	v := c.cfg.State.View()
+	if refused, ok := a.Refused(v, err); ok && v.TakesRefusal(refused.Project, refused.Name, c.now()) {
+		// Without the request's trace: the caller has changed nothing.
+		if _, err := c.apply(caller.WithTrace(ctx, nil), fsm.RefusalNote{Request: refused}); err != nil {
+			c.cfg.Log.Warn("note a refused request", "project", refused.Project, "name", refused.Name, "err", err)
+		}
+	}
+	return r, err
+}
+
+// Waste returns the booked, used and refused hours of the last weeks.
+func (c *Control) Waste(weeks int) api.Waste { return plan.Waste(c.cfg.State.View(), weeks, c.now()) }
 
 // settled returns a specification with its defaults and its project.
 func settled(spec api.Spec, who caller.Caller) api.Spec {
@@ -49,7 +65,7 @@ func (c *Control) ReserveWait(ctx context.Context, who caller.Caller, spec api.S
 		return nil, err
 	}
 	defer done()
-	return c.commitAsk(ctx, q, &plan.Reserve{Spec: spec, Owner: who.Owner(), WaitFor: &waitFor, Asked: q.Requested})
+	return c.reserve(ctx, q, &plan.Reserve{Spec: spec, Owner: who.Owner(), WaitFor: &waitFor, Asked: q.Requested})
 }
 
 // DryRun returns what Reserve would book now, and books nothing.

@@ -60,8 +60,12 @@ var specFields = map[string][]setter{
 	"frontend.memory": values(func(s *api.Spec) *api.Quantity { return &s.Frontend.Memory }, 0, api.GiB),
 	"frontend.disk":   values(func(s *api.Spec) *api.Quantity { return &s.Frontend.Disk }, 0, 8*api.GiB),
 
-	"workers.name":      values(func(s *api.Spec) *string { return &s.Workers[0].Name }, "", "compute", "big"),
-	"workers.count":     values(func(s *api.Spec) *int { return &s.Workers[0].Count }, 2, 1, 3),
+	"workers.name":  values(func(s *api.Spec) *string { return &s.Workers[0].Name }, "", "compute", "big"),
+	"workers.count": values(func(s *api.Spec) *int { return &s.Workers[0].Count }, 2, 1, 3),
+	"workers.upTo":  values(func(s *api.Spec) *int { return &s.Workers[0].UpTo }, 0, 4, 6),
+	"workers.extraOnly": {leftOut, func(s *api.Spec) {
+		s.Workers = append(s.Workers, api.WorkerGroup{Name: "spare", Count: 1, UpTo: 4, ExtraOnly: true})
+	}},
 	"workers.cpus":      values(func(s *api.Spec) *int { return &s.Workers[0].CPUs }, 0, 2),
 	"workers.memory":    values(func(s *api.Spec) *api.Quantity { return &s.Workers[0].Memory }, 0, api.GiB),
 	"workers.disk":      values(func(s *api.Spec) *api.Quantity { return &s.Workers[0].Disk }, 0, 8*api.GiB),

@@ -48,7 +48,7 @@ func (c *Control) MoveVolume(ctx context.Context, who caller.Caller, id string, 
 	return err
 }
 
-// CancelTransfer gives up what copies a data volume now. Only who manages hosts may give up a move.
+// CancelTransfer gives up the active transfer of a data volume. Only operators may give up a move.
 func (c *Control) CancelTransfer(ctx context.Context, who caller.Caller, id string) error {
 	v := c.cfg.State.View()
 	d, _ := v.DataVolume(id)

@@ -8,6 +8,7 @@ import (
 
 	"vcn/api"
 	"vcn/daemon/control/controltest"
+	"vcn/fsm"
 	"vcn/internal/caller"
 )
 
@@ -58,5 +59,56 @@ func TestOnlyOperatorsSeeAndRestoreTheBackupsOfOthers(t *testing.T) {
 		if _, err := r.Control.CreateVolume(t.Context(), caller.Caller{Token: "op", Grants: operators}, req); err != nil {
 			t.Errorf("an operator restores %s: %v", id, err)
 		}
+	}
+}
+
+func TestOfferOfFewerWorkersKeepsTheClassOfStorage(t *testing.T) {
+	withGPUs(t, func(t *testing.T, r *controltest.Rig) {
+		equip(r, 3, func(h *fsm.Host) {
+			h.Classes, h.StorageClass, h.Storage, h.StorageBytes = []api.Class{api.ClassStorage}, "fast", h.ID, int64(100*api.GiB)
+		})
+		spec := gpuSpec("lab", 5, "a100=1", at(time.Hour, "4h"))
+		spec.Storage = "fast"
+		list := offers(t, r, api.OfferRequest{Spec: spec, WorkersMin: 1, Hold: "5m"})
+		if len(list.Items) == 0 || list.Items[0].Workers != 4 {
+			t.Fatalf("want an offer of four workers, got %+v", list)
+		}
+		res, err := r.Control.TakeOffer(t.Context(), caller.Caller{Project: "studio", Token: "op"}, list.Items[0].ID, "")
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, n := range res.Nodes {
+			if !n.Location().On(controltest.HostID(3)) {
+				t.Errorf("the disk of %s is on %s, which is not fast", n.Name, n.Location().Server())
+			}
+		}
+	})
+}
+
+func TestScheduleLeavesASnapshotThatItsOwnerKeeps(t *testing.T) {
+	for _, keep := range []api.VolumeChange{{For: new("30d")}, {Expires: new(api.ExpiresNever)}} {
+		lead(t, controltest.Options{}, func(t *testing.T, r *controltest.Rig) {
+			pass := func(minutes int) {
+				for range minutes {
+					time.Sleep(time.Minute)
+					synctest.Wait()
+					r.Settle()
+				}
+			}
+			d := createVolume(t, r, "course", api.GiB, "")
+			if err := r.Control.ChangeVolume(t.Context(), studio, d.ID, api.VolumeChange{Snapshots: &api.VolumeSchedule{Every: "1h", Keep: 1}}); err != nil {
+				t.Fatal(err)
+			}
+			pass(30)
+			first := r.FSM.View().ScheduledSnapshots(&d)[0]
+			if err := r.Control.ChangeVolume(t.Context(), studio, first.ID, keep); err != nil {
+				t.Fatal(err)
+			}
+			pass(150)
+			v := r.FSM.View()
+			if _, ok := v.DataVolumeByName("studio", first.Name); !ok || len(v.ScheduledSnapshots(&d)) != 1 {
+				t.Errorf("want %s and one snapshot of the schedule, got %+v", first.Name, v.DataVolumes("studio"))
+			}
+		})
 	}
 }

@@ -25,11 +25,15 @@ func (c *Control) tasks() []*Task {
 	tell := &tellTask{c: c, seen: c.cfg.State.View().Notified()}
 	schedules := &scheduleTask{c: c, refused: map[[2]string]time.Time{}}
 	links := &linkMailTask{c: c}
+	follow := &followTask{c: c}
+	idle := &idleTask{c: c}
 	all := []*Task{
 		{Name: "clockwork", wakes: clock.wakes, round: clock.round, perStep: stepRoundsMax},
 		{Name: "reseat", wakes: onHosts, round: reseat.round, perStep: 1},
 		{Name: "binder", wakes: binder.wakes, round: binder.round, perStep: stepRoundsMax},
 		{Name: "waitlist", wakes: waitlist.wakes, round: waitlist.round, perStep: 1},
+		{Name: "follow", wakes: follow.wakes, round: follow.round, perStep: 1},
+		{Name: "idle", wakes: idle.wakes, round: idle.round},
 		{Name: "hostwatch", wakes: hosts.wakes, round: hosts.round, Gossip: true},
 		{Name: "rehost", wakes: onHostsOrWork, round: c.rehost},
 		{Name: "maintenance", wakes: maintenance.wakes, round: maintenance.round},

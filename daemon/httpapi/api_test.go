@@ -129,7 +129,7 @@ func TestBadInputIsRefusedClearlyAndChangesNothing(t *testing.T) {
 		"wrong unit":            {"POST", api.PathReservations, good(`"count":2`, `"count":2,"memory":"4GB"`), 422, api.CodeInvalid, "workers[0].memory", "4GiB"},
 		"no unit":               {"POST", api.PathReservations, good(`"count":2`, `"count":2,"memory":4096`), 422, api.CodeInvalid, "workers[0].memory", "unit"},
 		"text for a number":     {"POST", api.PathReservations, good(`"count":2`, `"count":"two"`), 422, api.CodeInvalid, "workers[0].count", "whole number"},
-		"more than exists":      {"POST", api.PathReservations, good(`"count":2`, `"count":200`), 409, api.CodeNoFit, "", "compute"},
+		"a dry run of too many": {"POST", api.PathReservations + "?dryRun=true", good(`"count":2`, `"count":200`), 409, api.CodeNoFit, "", "compute"},
 		"more than a subnet":    {"POST", api.PathReservations, good(`"count":2`, `"count":999`), 409, api.CodeNoFit, "", "room for 246 nodes"},
 		"a host too small":      {"POST", api.PathReservations, good(`"count":2`, `"count":2,"cpus":200`), 409, api.CodeNoFit, "", "core"},
 		"out of range":          {"POST", api.PathReservations, good(`"count":2`, `"count":2000`), 422, api.CodeInvalid, "workers[0].count", "1 to 1000"},

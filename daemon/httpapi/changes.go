@@ -25,6 +25,8 @@ func (s *Server) registerChanges() {
 	addBody[api.Change](s, change, s.changeReservation)
 	addBody[api.ParkRequest](s, repeats(always, operation("parkReservation", http.MethodPost, one+"/park", "End a slot now and keep the volumes",
 		"Repeating it changes nothing.", 202, caller.Release, byName...)), s.park).Required = false
+	add(s, repeats(always, operation("keepReservation", http.MethodPost, one+"/keep", "Keep an idle cluster from being parked",
+		"Its idle time begins anew. For a cluster that is in use it changes nothing.", 200, caller.Change, http.StatusNotFound, http.StatusConflict)), s.keep)
 	resume := repeats(withKey, operation("resumeReservation", http.MethodPost, one+"/resume", "Bring a parked cluster back in a new slot",
 		"With dryRun=true the answer is a Plan, and nothing is booked.", 200, caller.Book, byName...))
 	resume.Responses = map[string]*huma.Response{"200": jsonAnswer(s, "With dryRun=true: a Plan", reflect.TypeFor[api.Reservation](), reflect.TypeFor[api.Plan]())}
@@ -127,6 +129,19 @@ func (s *Server) park(ctx context.Context, in *parkIn) (*oneOf[api.Reservation],
 	}
 	done, err := s.cfg.Control.Park(ctx, who, r.ID, req)
 	out, err := s.shown(done, err)
+	if err != nil {
+		return nil, err
+	}
+	return &oneOf[api.Reservation]{out.Indexed, out.Body.(api.Reservation)}, nil
+}
+
+func (s *Server) keep(ctx context.Context, in *FindIn) (*oneOf[api.Reservation], error) {
+	who := callerOf(ctx)
+	r, err := ownedReservations.find(s.cfg.State.View(), who, *in)
+	if err != nil {
+		return nil, err
+	}
+	out, err := s.shown(s.cfg.Control.Keep(ctx, who, r.ID))
 	if err != nil {
 		return nil, err
 	}

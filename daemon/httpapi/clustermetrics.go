@@ -151,6 +151,10 @@ var (
 	poolSize       = gauge("vcn_pool_size", "Identifiers that clusters can have, by kind: vlan, subnet, public (addresses).", "kind")
 	poolFree       = gauge("vcn_pool_free", "Identifiers that no cluster has.", "kind")
 	provisioning   = gauge("vcn_provisioning_seconds", "Time from the start of provisioning until a cluster was ready, of the last 50 clusters, by quantile.", "quantile")
+
+	weekBooked  = gauge("vcn_week_booked_hours", "Hours of a resource that were booked since Monday (UTC): cores, memory in GiB, or device:POOL.", "resource")
+	weekUsed    = gauge("vcn_week_used_hours", "The part of the booked hours in which nodes had a login, a job or load.", "resource")
+	weekRefused = gauge("vcn_week_refused_hours", "Hours that the requests asked for which were refused since Monday for lack of room.", "resource")
 )
 
 // liveStates are those of reservations that are not over.
@@ -198,6 +202,11 @@ func (s *Server) hostFamilies() families {
 	for _, p := range v.PoolUses() {
 		out.add(poolSize, float64(p.Size), p.Kind)
 		out.add(poolFree, float64(p.Free), p.Kind)
+	}
+	for _, w := range s.cfg.Control.Waste(1).Weeks {
+		out.add(weekBooked, w.Booked, w.Resource)
+		out.add(weekUsed, w.Used, w.Resource)
+		out.add(weekRefused, w.Refused, w.Resource)
 	}
 	out.provisioning(v.LastReady(readyLooked))
 	return out

@@ -30,6 +30,15 @@ func (s *Server) registerLedger() {
 		"In hours. A text that a spreadsheet would take for a formula begins with an apostrophe.", 200, caller.Read)
 	export.Responses["200"].Content = map[string]*huma.MediaType{"text/csv": {Schema: &huma.Schema{Type: huma.TypeString}}}
 	add(s, export, s.exportLedger)
+	add(s, operation("getWaste", http.MethodGet, api.PathWaste, "What was booked, used and refused",
+		"Of all projects, by week and resource. Weeks begin on Monday, in UTC.", 200, caller.ReadHosts),
+		func(_ context.Context, in *wasteIn) (*oneOf[api.Waste], error) {
+			return &oneOf[api.Waste]{at(s.cfg.State.View().Index()), s.cfg.Control.Waste(in.Weeks)}, nil
+		})
+}
+
+type wasteIn struct {
+	Weeks int `query:"weeks" minimum:"1" maximum:"13" default:"4" doc:"how many weeks, with the present one"`
 }
 
 // LedgerIn is api.LedgerRequest as a query.

@@ -133,3 +133,15 @@ func TestLedgerIsExportedAsCSVAndFOCUS(t *testing.T) {
 		t.Errorf("FOCUS has\n%s\nwant among six lines\n%s\n%s", strings.Join(got, "\n"), march, april)
 	}
 }
+
+func TestMoreThanExistsIsRefusedAndOnlyNotedForTheOperator(t *testing.T) {
+	w := newWorld(t, controltest.Options{}, 1)
+	before := w.rig.Applier.Index()
+	if p := w.op("POST", api.PathReservations, controltest.Spec("large", 200)).problem(t); p.Status != 409 || p.Code != api.CodeNoFit || !strings.Contains(p.Error(), "compute") {
+		t.Errorf("the answer is %+v", p)
+	}
+	refused := decode[api.Waste](t, w.op("GET", api.PathWaste, nil), 200).Refused
+	if commands := w.rig.Applier.Index() - before; commands != 1 || len(refused) != 1 || refused[0].Name != "large" {
+		t.Errorf("%d commands were applied, and refused are %+v", commands, refused)
+	}
+}

@@ -59,7 +59,8 @@ func csvLines(r api.LedgerReport) [][]string {
 	}
 	pools := r.Pools()
 	for _, pool := range pools {
-		head = append(head, "booked_"+pool+"_hours", "ran_"+pool+"_hours", "refunded_"+pool+"_hours", "charged_"+pool+"_hours")
+		unit := "_device_" + pool + "_hours" // a pool may be named core or node
+		head = append(head, "booked"+unit, "ran"+unit, "refunded"+unit, "charged"+unit)
 	}
 	lines := [][]string{head}
 	for _, row := range r.Rows {

@@ -119,6 +119,8 @@ var sentAgain = map[string]string{
 	"POST /v1/reservations/{id}/codes":                "never",
 	"DELETE /v1/reservations/{id}/codes/{account}":    "always",
 	"GET /v1/reservations/{id}/codes":                 "always",
+	"GET /v1/waste":                                   "always",
+	"POST /v1/reservations/{id}/keep":                 "always",
 	"POST /v1/reservations/{id}/park":                 "always",
 	"POST /v1/reservations/{id}/power":                "with a key",
 	"POST /v1/reservations/{id}/reinstall":            "with a key",

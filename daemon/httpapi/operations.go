@@ -3,6 +3,7 @@ package httpapi
 import (
 	"context"
 	"fmt"
+	"maps"
 	"net/http"
 	"reflect"
 	"strconv"
@@ -54,7 +55,7 @@ func apiConfig(version string) huma.Config {
 // workerGroup is api.WorkerGroup as encoding/json reads it, for the schema.
 type workerGroup struct {
 	Name  string `json:"name,omitempty" doc:"prefix of the node names, 1-30 of a-z, 0-9 and '-'; default compute"`
-	Count int    `json:"count" minimum:"1" maximum:"1000" doc:"1-1000"`
+	Count int    `json:"count" minimum:"0" maximum:"1000" doc:"1-1000; with upTo also 0"`
 	api.NodeShape
 	Appliance string `json:"appliance,omitempty" doc:"kind of node: worker, login (people work there), data (it serves storage) or one that a roll defines. No scheduler starts jobs on login and data nodes; default worker"`
 	Boot      string `json:"boot,omitempty" enum:"clone,network" doc:"clone: each disk is a copy of the image. network: each node gets an empty disk and installs itself from the frontend; default clone"`
@@ -63,6 +64,24 @@ type workerGroup struct {
 	Devices   api.Devices `json:"devices,omitempty" doc:"devices of each worker by pool, such as {a100: 2}, at most 16; default: none"`
 	Needs     api.Labels  `json:"needs,omitempty" doc:"labels that the workers' hosts must have, such as [ib]; default: none"`
 	Dedicated bool        `json:"dedicated,omitempty" doc:"each worker has whole cores to itself, and huge pages, on the NUMA node of its devices; cpus must be even; default false"`
+
+	UpTo      int  `json:"upTo,omitempty" doc:"the group grows to so many workers while jobs wait, as far as calendar, quota and budget allow. These extra workers go when they are idle; default: it does not grow"`
+	ExtraOnly bool `json:"extraOnly,omitempty" doc:"with count: 1 and upTo, the same as count: 0. Answers have this form, because their count is never below 1; default false"`
+}
+
+// describeBookedSpec gives the specification of a reservation a schema of its own. Only a request may have a count of 0.
+func describeBookedSpec(registry huma.Registry) {
+	const prefix = "#/components/schemas/"
+	all := registry.Map()
+	derive := func(name, property string, edit func(*huma.Schema)) string {
+		schema, changed := *all[name], *all[name].Properties[property]
+		edit(&changed)
+		schema.Properties = maps.Clone(schema.Properties)
+		schema.Properties[property], all["Booked"+name] = &changed, &schema
+		return prefix + "Booked" + name
+	}
+	group := derive("WorkerGroup", "count", func(s *huma.Schema) { s.Minimum, s.Description = new(1.0), "1-1000; see extraOnly" })
+	all["Reservation"].Properties["spec"].Ref = derive("Spec", "workers", func(s *huma.Schema) { s.Items = &huma.Schema{Ref: group} })
 }
 
 // quantity is api.Quantity's schema.

@@ -63,6 +63,8 @@ type Control interface {
 	RevokeCode(ctx context.Context, who caller.Caller, id, account string) error
 	SetKey(ctx context.Context, code string, req api.KeyRequest) (*fsm.Reservation, string, error)
 	Park(ctx context.Context, who caller.Caller, id string, req api.ParkRequest) (*fsm.Reservation, error)
+	Keep(ctx context.Context, who caller.Caller, id string) (*fsm.Reservation, error)
+	Waste(weeks int) api.Waste
 	Power(ctx context.Context, who caller.Caller, id string, req api.PowerRequest) (*fsm.Reservation, error)
 	Reinstall(ctx context.Context, who caller.Caller, id string, req api.ReinstallRequest) (*fsm.Reservation, error)
 	Resume(ctx context.Context, who caller.Caller, id string, slot api.Slot) (*fsm.Reservation, error)
@@ -279,6 +281,7 @@ func New(cfg Config) (*Server, error) {
 	s.api = humago.New(s.local, apiConfig(cfg.Version))
 	s.api.UseMiddleware(s.guard, s.checkQuery)
 	s.registerOperations()
+	describeBookedSpec(s.api.OpenAPI().Components.Schemas)
 	s.routes = operationsByPattern(s.api.OpenAPI())
 	s.local.HandleFunc("/", s.noRoute)
 	// Most hosts are never asked for these two, and making them would be most of a server's start.

@@ -61,7 +61,7 @@ func (s *shower) reservation(r fsm.Reservation) api.Reservation {
 		Conditions: r.Conditions, Start: r.Start, End: r.End, Provision: r.Provision, Created: r.Created,
 		Zone: r.Zone, Lead: api.FormatDuration(r.Lead), Held: r.Bound && r.Live(), Series: r.Series, ParkedUntil: timeOrNil(r.ParkedUntil),
 		ReadyAt: timeOrNil(r.ReadyAt), VLAN: r.VLAN, Subnet: r.Subnet, Phases: r.Phases,
-		Rolls: orEmpty(r.Rolls), Spec: r.Spec, Removed: r.Removed(), Data: s.data(&r), Nodes: make([]api.Node, 0, len(r.Nodes)),
+		Rolls: orEmpty(r.Rolls), Spec: r.Spec.ForAnswer(), Removed: r.Removed(), Data: s.data(&r), Nodes: make([]api.Node, 0, len(r.Nodes)),
 	}
 	if d, ok := s.v.HomeDisk(&r); ok {
 		out.HomeDisk = api.Quantity(d.SizeBytes)
@@ -86,7 +86,7 @@ func (s *shower) reservation(r fsm.Reservation) api.Reservation {
 			CPUs: n.CPUs, Memory: api.Quantity(n.MemoryBytes), Disk: api.Quantity(n.DiskBytes), MemoryBytes: n.MemoryBytes, DiskBytes: n.DiskBytes,
 			Generation: n.Generation, State: state, Stopped: stopped, Renewing: n.Renews() || n.Queued != nil, Since: n.Since, Message: n.Message,
 			Config: config, ConfigMessage: why, DiskWarning: n.Full, Outdated: outdated[n.Name], NotRenewed: n.Unrenewed,
-			Devices: n.Devices, Dedicated: n.Dedicated, Limits: n.Limits, Copies: s.copies(n.Location()),
+			Devices: n.Devices, Dedicated: n.Dedicated, Limits: n.Limits, Copies: s.copies(n.Location()), Until: n.Until,
 		})
 		if n.Role == api.RoleFrontend && n.PublicIP != "" {
 			out.Frontend = &api.Frontend{Address: n.PublicIP, HostKey: s.hostKey(r, n.Name), Former: r.FormerAddress}
@@ -105,6 +105,12 @@ func (s *shower) reservation(r fsm.Reservation) api.Reservation {
 	}
 	if s.reader == nil || !s.reader.May(caller.Change, r.Project) {
 		out.Spec.UserData = ""
+	}
+	if r.Waiting.Reason != "" {
+		out.Waiting = &r.Waiting
+	}
+	if !r.Idle.Since.IsZero() {
+		out.Idle = &r.Idle
 	}
 	s.imageNews(&out, &r)
 	s.times(&out, &r)
@@ -154,6 +160,7 @@ func pending(v *fsm.View, r *fsm.Reservation) *api.PendingChange {
 	for i := range r.Nodes {
 		n := &r.Nodes[i]
 		switch {
+		case n.Extra(): // nobody has asked for it
 		case n.Leaving:
 			p.Leaving = append(p.Leaving, n.Name)
 			if !n.LeaveBy.IsZero() {
@@ -199,6 +206,10 @@ func (s *shower) hosts(members []Member) []api.Host {
 		}
 		free, m := h.Offered().Minus(s.v.Used(h.ID)).Max(fsm.Amounts{}), sight[h.ID]
 		freeMemory, freeStorage := free[calendar.Memory], free[calendar.Storage]
+		accel, hypervisor := h.Accel, ""
+		if h.Paravirtual() { // released clients know only the accelerators of QEMU
+			accel, hypervisor = "tcg", h.Accel
+		}
 		out = append(out, api.Host{
 			ID: h.ID, Name: h.Name, Classes: orEmpty(h.Classes), Address: h.Internal, APIAddress: h.API, FailureDomain: h.FailureDomain,
 			// Gossip knows first; the state's word is for hosts it has lost.
@@ -209,7 +220,7 @@ func (s *shower) hosts(members []Member) []api.Host {
 			FreeStorage: api.Quantity(freeStorage),
 			MemoryBytes: h.OfferedMemory(), StorageBytes: h.StorageBytes, FreeMemoryBytes: freeMemory, FreeStorageBytes: freeStorage,
 			ReservedMemoryBytes: h.ReserveBytes,
-			Accel:               h.Accel, Network: h.Network, VolumeDriver: h.VolumeDriver, TargetEngine: h.TargetEngine, Initiator: h.Initiator, Images: s.v.ImagesOn(h.ID), Version: h.Version, Warnings: m.Warnings,
+			Accel:               accel, Hypervisor: hypervisor, Network: h.Network, VolumeDriver: h.VolumeDriver, TargetEngine: h.TargetEngine, Initiator: h.Initiator, Images: s.v.ImagesOn(h.ID), Version: h.Version, Warnings: m.Warnings,
 			Cordon: cordonOf(h), Maintenance: maintenanceOf(h), System: h.System, Labels: h.Labels, Rates: h.Rates,
 		})
 		s.devices(&out[len(out)-1], &h)

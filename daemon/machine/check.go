@@ -11,6 +11,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/config"
 	"vcn/hostops"
+	"vcn/hostops/facts"
 	"vcn/internal/qemupath"
 )
 
@@ -37,6 +38,18 @@ func checkMachine(c config.Config, links string, log *slog.Logger) error {
 		}
 	}
 	return errors.Join(errs...)
+}
+
+// checkHypervisor refuses a configuration that asks of Xen what only QEMU can do.
+func checkHypervisor(c config.Config, accel string) error {
+	switch {
+	case accel != facts.Xen:
+	case len(c.Devices) > 0:
+		return api.FieldError{Field: "devices", Value: c.Devices[0].Name, Want: "none: a host under Xen passes no devices to its nodes"}
+	case c.Initiator != "kernel":
+		return api.FieldError{Field: "initiator", Value: c.Initiator, Want: "kernel: under Xen no node has an initiator of its own"}
+	}
+	return nil
 }
 
 // underlay is what checkMTU needs of the driver of private networks.

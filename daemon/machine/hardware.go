@@ -22,7 +22,7 @@ func (m *Machine) openHardware(ctx context.Context, c config.Config, log *slog.L
 	h.Labels, h.Rates = slices.Sorted(slices.Values(c.Labels)), c.Capacity.Rates()
 	if cores, err := facts.Cores(""); err != nil {
 		log.Warn("this host takes no dedicated workers", "err", err)
-	} else if c.Has(api.ClassCompute) {
+	} else if c.Has(api.ClassCompute) && !h.Paravirtual() {
 		h.Pinnable, h.CoreThreads, h.CellThreads = facts.Arrangement(cores)
 		if h.CPUs > m.facts.CPUs { // nodes share cores here, so they need one
 			h.Pinnable -= h.CoreThreads

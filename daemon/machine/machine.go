@@ -59,6 +59,9 @@ func Open(ctx context.Context, c config.Config, id identity.Identity, version st
 		return nil, fmt.Errorf("read what this machine is: %w", err)
 	}
 	log.Info("machine", "system", system, "cpus", m.facts.CPUs, "memory", api.Quantity(m.facts.MemoryBytes), "accel", m.facts.Accel, "why", m.facts.AccelWhy)
+	if err := checkHypervisor(c, m.facts.Accel); err != nil {
+		return nil, err
+	}
 	if m.Networks, err = openNetworks(ctx, c, id, log); err != nil {
 		return nil, err
 	}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 	"log/slog"
+	"net/netip"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -66,7 +67,7 @@ func openStore(ctx context.Context, c config.Config, id identity.Identity, targe
 	return vols, nil
 }
 
-// openServices prepares what the site runs for disks: Ceph, and the repository of backups. It asks neither.
+// openServices makes the clients of Ceph and of the repository of backups. It contacts neither.
 func (m *Machine) openServices(c config.Config) error {
 	needs := func(program, pack, section string) error {
 		if _, err := exec.LookPath(program); err != nil {
@@ -84,9 +85,19 @@ func (m *Machine) openServices(c config.Config) error {
 		return nil
 	}
 	m.Ceph = &rbd.Client{Monitors: c.Ceph.Addresses(), Pool: c.Ceph.Pool, User: c.Ceph.User, Keyring: c.Ceph.Keyring}
-	addr, err := m.Ceph.Addr()
+	return errors.Join(m.noteStoreAddr(m.Ceph.Addr), needs("rbd", "ceph-common", "ceph"))
+}
+
+// noteStoreAddr puts the address from which this host reaches Ceph into its record. vcnd must not start without it:
+// once a route appeared, nodes would write from an address that no fence bars.
+func (m *Machine) noteStoreAddr(find func() (netip.Addr, error)) error {
+	addr, err := find()
+	if err != nil {
+		return fmt.Errorf("%w; vcnd does not start without it, because a lost host is fenced by its address on that route: "+
+			"add a route to the first of ceph.monitors, or put one first that has a route", err)
+	}
 	m.record.StoreAddr = addr.String()
-	return errors.Join(err, needs("rbd", "ceph-common", "ceph"))
+	return nil
 }
 
 // roomEvery is how often the store is asked for its room: with LVM that takes

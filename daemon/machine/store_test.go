@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -103,4 +105,11 @@ func TestABrokenStoreIsSaidInHealth(t *testing.T) {
 			t.Errorf("%d bytes, health %v", total, room.health())
 		}
 	})
+}
+
+func TestAHostWithoutARouteToCephSaysWhyItDoesNotStart(t *testing.T) {
+	err := new(Machine).noteStoreAddr(func() (netip.Addr, error) { return netip.Addr{}, syscall.ENETUNREACH })
+	if !errors.Is(err, syscall.ENETUNREACH) || !strings.Contains(err.Error(), "fenced") || !strings.Contains(err.Error(), "ceph.monitors") {
+		t.Errorf("the error is %v", err)
+	}
 }

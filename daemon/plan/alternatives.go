@@ -76,14 +76,23 @@ func fitted(all int, why *placement.NoFit) int {
 	return max(all-missing, 0)
 }
 
+// withWorkers returns the draft with n workers. A frontend of the default size gets the cores and memory for so many.
+// It keeps its disk, which sets the default size of the homes. A cluster that is booked keeps its frontend in a change.
 func (a *offerSearch) withWorkers(n int) *draft {
-	return a.variant(func(s *api.Spec) { scaleWorkers(s, n) })
+	_, booked := a.v.Reservation(a.d.id)
+	return a.variant(func(s *api.Spec) {
+		had := s.DefaultFrontend()
+		scaleWorkers(s, n)
+		if !booked && withGuestOf(s.Frontend, had) == s.Frontend {
+			s.Frontend = withGuestOf(s.Frontend, s.DefaultFrontend())
+		}
+	})
 }
 
 // scaleWorkers leaves n workers, spread over the groups in proportion. Empty groups go. Login
 // and data nodes stay as they are.
 func scaleWorkers(s *api.Spec, n int) {
-	all, left := workers(*s), n
+	all, left, had := workers(*s), n, slices.Clone(s.Workers)
 	for i := range s.Workers {
 		if !s.Workers[i].RunsJobs() {
 			continue
@@ -93,12 +102,12 @@ func scaleWorkers(s *api.Spec, n int) {
 		s.Workers[i].Count = share
 	}
 	for i := 0; left > 0; i = (i + 1) % len(s.Workers) {
-		if s.Workers[i].RunsJobs() {
+		if g := s.Workers[i]; g.RunsJobs() && (g.UpTo == 0 || g.Count < had[i].Count) {
 			s.Workers[i].Count++
 			left--
 		}
 	}
-	s.Workers = slices.DeleteFunc(s.Workers, func(g api.WorkerGroup) bool { return g.Count == 0 })
+	s.Workers = slices.DeleteFunc(s.Workers, func(g api.WorkerGroup) bool { return g.Most() == 0 })
 }
 
 // shapes offers other worker shapes, at the time asked for or else later.

@@ -18,6 +18,19 @@ func nodeShape(n *fsm.Node) api.NodeShape {
 	return api.NodeShape{CPUs: n.CPUs, Memory: api.Quantity(n.MemoryBytes), Disk: api.Quantity(n.DiskBytes)}
 }
 
+// withGuestOf returns a shape with the cores and memory of another.
+func withGuestOf(s, other api.NodeShape) api.NodeShape {
+	s.CPUs, s.Memory = other.CPUs, other.Memory
+	return s
+}
+
+// resized returns a copy of a node with the cores and memory of a shape.
+func resized(n fsm.Node, s api.NodeShape) *fsm.Node {
+	n.CPUs, n.MemoryBytes = s.CPUs, int64(s.Memory)
+	n.SetOverhead()
+	return &n
+}
+
 // guestText describes a shape without its disk.
 func guestText(s api.NodeShape) string { return count(s.CPUs, "core") + " and " + s.Memory.Short() }
 

@@ -125,9 +125,9 @@ func (a *Change) workOut(r *round, m relocations) (*changePlan, error) {
 		return nil, err
 	}
 	w.ch.AddGroups = withSiteLimits(v, api.Spec{Workers: w.ch.AddGroups}).Workers
-	rest := w.ch // without the workers that are leaving already: they are not counted any more
+	rest := w.ch // without extra workers and those that are leaving already: they are not counted
 	rest.Remove = slices.DeleteFunc(slices.Clone(rest.Remove), func(name string) bool {
-		return slices.ContainsFunc(was.Nodes, func(n fsm.Node) bool { return n.Name == name && n.Leaving })
+		return slices.ContainsFunc(was.Nodes, func(n fsm.Node) bool { return n.Name == name && (n.Leaving || n.Extra()) })
 	})
 	from := was.Spec
 	if w.ch.Zone != nil && *w.ch.Zone != was.Zone { // its times may be local ones of the old zone
@@ -140,7 +140,7 @@ func (a *Change) workOut(r *round, m relocations) (*changePlan, error) {
 		return nil, invalid("", errs)
 	}
 	w.cmd.Spec = spec
-	for _, step := range []func() error{w.slot, w.naming, w.allMembers, w.accounts, w.expose, w.atEnd, w.content, w.homes, w.imported, w.volumes, w.soon, w.place} {
+	for _, step := range []func() error{w.slot, w.naming, w.allMembers, w.accounts, w.expose, w.atEnd, w.content, w.elastic, w.homes, w.imported, w.volumes, w.soon, w.paravirtual, w.place} {
 		if err := step(); err != nil {
 			return w, err
 		}
@@ -228,7 +228,7 @@ func (w *changePlan) soon() error {
 	if !w.asap {
 		return nil
 	}
-	d := &draft{spec: w.cmd.Spec, recipes: digests(w.cmd.Recipes), nodes: w.cmd.Nodes, pinStorage: w.r.Kept}
+	d := &draft{spec: w.cmd.Spec, rolls: w.cmd.Rolls, recipes: digests(w.cmd.Recipes), nodes: w.cmd.Nodes, pinStorage: w.r.Kept}
 	lead := w.leadOf(w.v, d, w.now)
 	end := w.times.end
 	if w.ch.End == nil {

@@ -57,7 +57,7 @@ func (w *changePlan) withJoining(n int) placement.Request {
 // not held.
 func (w *changePlan) offerFewer(n int) api.Offer {
 	g := w.joining[0]
-	stay := len(slices.DeleteFunc(slices.Clone(w.r.Nodes[1:]), func(old fsm.Node) bool { return w.leaves(old.Name) }))
+	stay := len(slices.DeleteFunc(slices.Clone(fsm.Fixed(w.r.Nodes)[1:]), func(old fsm.Node) bool { return w.leaves(old.Name) }))
 	now := w.now.UTC().Truncate(time.Second)
 	o := api.Offer{Kind: api.OfferFewer, Name: w.r.Name, Project: w.r.Project, Workers: stay + n,
 		Shape: nodeShape(&g),
@@ -72,7 +72,7 @@ func (w *changePlan) nearestPromise(inv *placement.Inventory, no *Refusal) error
 	for i := range nodes {
 		nodes[i].Host = ""
 	}
-	d := &draft{id: w.r.ID, spec: w.cmd.Spec, nodes: nodes, grace: w.times.grace, parkFor: w.times.parkFor, recipes: digests(w.cmd.Recipes), pinStorage: w.r.Kept,
+	d := &draft{id: w.r.ID, spec: w.cmd.Spec, nodes: nodes, grace: w.times.grace, parkFor: w.times.parkFor, rolls: w.cmd.Rolls, recipes: digests(w.cmd.Recipes), pinStorage: w.r.Kept,
 		window: api.Window{Earliest: w.times.start, Latest: w.times.start, Length: w.times.end.Sub(w.times.start), Zone: Zone(w.r.Zone)}}
 	d.spec.Project, d.spec.Name = w.r.Project, w.r.Name
 	least := 1

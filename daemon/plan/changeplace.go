@@ -56,7 +56,7 @@ func (w *changePlan) placeWaiting() error {
 	if err := subnetFits(w.v, len(w.cmd.Nodes)); err != nil {
 		return err
 	}
-	return w.couldFit(&draft{spec: w.cmd.Spec, owner: w.r.Owner, nodes: w.cmd.Nodes, grace: w.times.grace, parkFor: w.times.parkFor, recipes: digests(w.cmd.Recipes),
+	return w.couldFit(&draft{spec: w.cmd.Spec, owner: w.r.Owner, nodes: w.cmd.Nodes, grace: w.times.grace, parkFor: w.times.parkFor, rolls: w.cmd.Rolls, recipes: digests(w.cmd.Recipes),
 		window: api.Window{Earliest: wait.Earliest, Latest: wait.Latest, Length: wait.Length}})
 }
 
@@ -81,7 +81,7 @@ func (w *changePlan) keepBeyond(booked []calendar.Booking, s site) {
 // renamed, shortened or prolonged keeps its lead time.
 func (w *changePlan) placePromise(s site) error {
 	if !w.times.start.Equal(w.r.Start) || w.nodesDiffer() {
-		d := &draft{spec: w.cmd.Spec, recipes: digests(w.cmd.Recipes), nodes: w.cmd.Nodes, pinStorage: w.r.Kept}
+		d := &draft{spec: w.cmd.Spec, rolls: w.cmd.Rolls, recipes: digests(w.cmd.Recipes), nodes: w.cmd.Nodes, pinStorage: w.r.Kept}
 		w.times.lead = w.lead.of(w.v, d, w.now)
 		w.times.provision = latest(w.times.start.Add(-w.times.lead), earliest(w.now, w.times.start))
 	}

@@ -37,6 +37,8 @@ func (w *changePlan) runningNodes() error {
 	switch {
 	case w.r.State == api.StateProvisioning && len(w.cmd.Leave)+len(w.joining) > 0:
 		return w.conflict("it is being provisioned", "change its workers when it is ready")
+	case w.cmd.Reinstall && w.r.HasExtras():
+		return w.conflict("it has extra workers for its queue", "change its rolls when they are gone; --up-to keeps others from coming")
 	case w.cmd.Reinstall && len(w.cmd.Leave) > 0:
 		return w.conflict("workers are leaving it", "change its rolls when they are gone, or let them stay (--workers)")
 	}
@@ -136,10 +138,12 @@ func (w *changePlan) chooseLeaving() (map[string]bool, error) {
 	}
 	groups := map[string][]fsm.Node{}
 	for _, n := range w.r.Nodes[1:] {
-		groups[n.Group] = append(groups[n.Group], n)
+		if !n.Extra() {
+			groups[n.Group] = append(groups[n.Group], n)
+		}
 		s, wanted := shape[n.Group]
 		other := wanted && s != nodeShape(&n) && w.r.Running()
-		if _, given := counts[n.Group]; other || n.Leaving && (!given || n.LeftIndex != 0) {
+		if _, given := counts[n.Group]; other || n.Leaving && (!given || n.LeftIndex != 0 || n.Extra()) {
 			out[n.Name] = true
 		}
 	}
@@ -186,22 +190,14 @@ func number(name string) int {
 // addJoining adds the workers that groups lack, with the lowest free numbers.
 func (w *changePlan) addJoining(leaving map[string]bool) {
 	counts := w.counts()
-	taken := map[string]bool{}
 	staying := map[string]int{}
-	for _, n := range w.r.Nodes {
-		taken[n.Name] = true
+	for _, n := range fsm.Fixed(w.r.Nodes) {
 		if !leaving[n.Name] {
 			staying[n.Group]++
 		}
 	}
 	for _, g := range w.cmd.Spec.Workers {
-		for i := 0; staying[g.Name] < counts[g.Name]; i++ {
-			name := g.Name + "-" + strconv.Itoa(i)
-			if taken[name] {
-				continue
-			}
-			taken[name] = true
-			staying[g.Name]++
+		for _, name := range fsm.FreeNames(g.Name, w.r.Nodes, counts[g.Name]-staying[g.Name]) {
 			n := fsm.WorkerOf(g, w.r.Spec.Storage, name)
 			n.SetOverhead()
 			w.joining = append(w.joining, n)
@@ -213,7 +209,7 @@ func (w *changePlan) addJoining(leaving map[string]bool) {
 // setCounts sets the specification's numbers of workers to those that there will be.
 func (w *changePlan) setCounts(leaving map[string]bool) error {
 	count := map[string]int{}
-	for _, n := range w.cmd.Nodes[1:] {
+	for _, n := range fsm.Fixed(w.cmd.Nodes)[1:] {
 		if !leaving[n.Name] {
 			count[n.Group]++
 		}
@@ -223,9 +219,9 @@ func (w *changePlan) setCounts(leaving map[string]bool) error {
 	for i := range w.cmd.Spec.Workers {
 		g := &w.cmd.Spec.Workers[i]
 		g.Count = count[g.Name]
-		total += g.Count
+		total += g.Most()
 	}
-	w.cmd.Spec.Workers = slices.DeleteFunc(w.cmd.Spec.Workers, func(g api.WorkerGroup) bool { return g.Count == 0 })
+	w.cmd.Spec.Workers = slices.DeleteFunc(w.cmd.Spec.Workers, func(g api.WorkerGroup) bool { return g.Most() == 0 })
 	if total == 0 {
 		return w.conflict("no worker would stay", "keep one, or release it")
 	}

@@ -6,7 +6,7 @@
 //	       latest state + plans that are pending
 //
 // An Ask is something that somebody wants. People ask for Reserve, Change, Resume, Series, Offers,
-// Take, NewVolume and Images; the leader's tasks for Claim, Bind, Reseat, Elsewhere and Images.
+// Take, NewVolume and Images; the leader's tasks for Claim, Bind, Reseat, Elsewhere, FollowQueue and Images.
 // Propose plans an Ask on the latest state and returns the commands that make it so. Promises of
 // others that have to move are the first of these commands.
 // Until a Step has landed, other plans leave its room alone. Preview plans in the same way and

@@ -104,7 +104,7 @@ func (r *round) newDraft(spec api.Spec, owner string) (*draft, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := cmp.Or(checkHomeRolls(spec, d.rolls), d.checkHardware(r.state.View(), "workers", spec.Workers)); err != nil {
+	if err := cmp.Or(checkHomeRolls(spec, d.rolls), d.checkHardware(r.state.View(), "workers", spec.Workers), d.checkElastic(r.state.View())); err != nil {
 		return nil, err
 	}
 	d.ownHomes = servesHomeDisk(d.rolls) && r.state.View().KnowsHomeDisks()
@@ -182,12 +182,16 @@ func noAppliance(field string, e *rolls.ApplianceError, not string) error {
 		Want: "an appliance that its rolls know: " + strings.Join(known, ", ")}})
 }
 
-// nodeRequests returns what nodes need of placement. pinned keeps them on their hosts.
+// nodeRequests returns what nodes need of placement. pinned keeps them on their hosts. Extra workers need nothing:
+// they are not booked for the slot, and site leaves their bookings in the inventory.
 func nodeRequests(nodes []fsm.Node, pinned bool) []placement.NodeRequest {
 	out := make([]placement.NodeRequest, len(nodes))
 	for i := range nodes {
 		n := &nodes[i]
-		if out[i] = nodeRequest(n); pinned {
+		if out[i] = nodeRequest(n); n.Extra() {
+			out[i] = placement.NodeRequest{Name: n.Name, Local: n.LocalDisk}
+		}
+		if pinned {
 			out[i].Host, out[i].Storage = n.Host, n.Location().Server()
 		}
 	}
@@ -197,7 +201,7 @@ func nodeRequests(nodes []fsm.Node, pinned bool) []placement.NodeRequest {
 // nodeRequest returns what one node needs, on any host.
 func nodeRequest(n *fsm.Node) placement.NodeRequest {
 	q := placement.NodeRequest{Name: n.Name, Frontend: n.Role == api.RoleFrontend, Apart: n.Appliance == api.DataAppliance, Local: n.LocalDisk,
-		Needs: n.Needs(), Disk: n.DiskNeeds().Plus(n.DiskRates()), Overhead: n.Overhead(), Kinds: n.Kinds(), DiskClass: n.DiskClass}
+		Needs: n.Needs(), Disk: n.DiskNeeds().Plus(n.DiskRates()), Overhead: n.Overhead(), Kinds: n.Kinds(), DiskClass: n.DiskClass, Full: needsFullMachine(n)}
 	if q.Local {
 		q.Needs, q.Disk = q.Needs.Plus(q.Disk), fsm.Amounts{}
 	}

@@ -22,10 +22,11 @@ const (
 // DrainOf returns what is on a host, and what a drain does to it.
 func (p *Planner) DrainOf(h fsm.Host, now time.Time) api.Drain {
 	v, inv := p.snapshot()
-	out := api.Drain{Host: h.Name, State: api.DrainNone, Nodes: []api.DrainNode{}, Disks: disksOn(v, inv, &h, now)}
+	disks, stuck := disksOn(v, inv, &h, now)
+	out := api.Drain{Host: h.Name, State: api.DrainNone, Nodes: []api.DrainNode{}, Disks: disks}
 	var stays map[nodeRef]string
 	if h.Drained.IsZero() {
-		stays = p.withoutRoom(h.ID, out.Disks, now)
+		stays = p.withoutRoom(h.ID, stuck, now)
 	}
 	switch {
 	case h.Drained.IsZero():
@@ -36,7 +37,7 @@ func (p *Planner) DrainOf(h fsm.Host, now time.Time) api.Drain {
 	}
 	for r, n := range nodesOn(v, h.ID) {
 		d := api.DrainNode{Cluster: refOf(r), Node: n.Name, Why: cmp.Or(stays[nodeRef{r.ID, n.Name}], v.EvictRefused(r, n))}
-		if stays[nodeRef{r.ID, n.Name}] == "" && followsDisks(v, out.Disks, r, n) {
+		if stays[nodeRef{r.ID, n.Name}] == "" && followsDisks(v, stuck, r, n) {
 			d.Moves, d.Live, d.Why = true, v.MovesLive(n), "its disks move first"
 		} else if d.Moves = d.Why == "" && (h.Drained.IsZero() || n.Evict); d.Moves {
 			d.Why = n.Message
@@ -64,15 +65,19 @@ func (p *Planner) DrainOf(h fsm.Host, now time.Time) api.Drain {
 }
 
 // followsDisks reports whether a node can leave its host once the disks there have moved.
-func followsDisks(v *fsm.View, disks []api.DrainDisks, r *fsm.Reservation, n *fsm.Node) bool {
-	return v.EvictRefused(r, n) != "" && v.EvictRefusedAfterDisks(n) == "" && disksLeave(disks, r)
+func followsDisks(v *fsm.View, stuck []fsm.DiskMove, r *fsm.Reservation, n *fsm.Node) bool {
+	return v.EvictRefused(r, n) != "" && v.EvictRefusedAfterDisks(n) == "" && disksLeave(v, stuck, r, n)
 }
 
-// disksLeave reports whether all that a reservation has among the disks of a host can move.
-func disksLeave(disks []api.DrainDisks, r *fsm.Reservation) bool {
-	return !slices.ContainsFunc(disks, func(d api.DrainDisks) bool {
+// disksLeave reports whether a node's own disk, and the data volumes of a frontend, are not among the stuck ones.
+func disksLeave(v *fsm.View, stuck []fsm.DiskMove, r *fsm.Reservation, n *fsm.Node) bool {
+	return !slices.ContainsFunc(stuck, func(move fsm.DiskMove) bool {
+		d, isData := v.DataVolume(move.Volume)
+		if !isData {
+			return move.Reservation == r.ID && move.Node == n.Name
+		}
 		named := slices.ContainsFunc(r.Mounts(), func(m api.VolumeMount) bool { return m.Name == d.Name })
-		return d.Stays != "" && d.Project == r.Project && (len(d.Nodes) > 0 && d.Name == r.Name || len(d.Nodes) == 0 && named)
+		return n.Role == api.RoleFrontend && d.Project == r.Project && named
 	})
 }
 
@@ -80,7 +85,7 @@ func disksLeave(disks []api.DrainDisks, r *fsm.Reservation) bool {
 type nodeRef struct{ reservation, node string }
 
 // withoutRoom places the nodes of a host elsewhere, as a drain would. It returns why each node that finds no room stays.
-func (p *Planner) withoutRoom(host string, disks []api.DrainDisks, now time.Time) map[nodeRef]string {
+func (p *Planner) withoutRoom(host string, stuck []fsm.DiskMove, now time.Time) map[nodeRef]string {
 	v, inv := p.snapshot()
 	meta, _ := v.Meta()
 	hosts := append(placeHosts(v), poolHost(meta.Pools))
@@ -95,7 +100,7 @@ func (p *Planner) withoutRoom(host string, disks []api.DrainDisks, now time.Time
 		if len(moves) == 0 || moves[len(moves)-1].r.ID != r.ID {
 			moves = append(moves, &moving{r: r, now: now, stays: map[string]string{}})
 		}
-		if m := moves[len(moves)-1]; v.EvictRefused(r, n) == "" || followsDisks(v, disks, r, n) {
+		if m := moves[len(moves)-1]; v.EvictRefused(r, n) == "" || followsDisks(v, stuck, r, n) {
 			m.nodes = append(m.nodes, n.Name)
 		}
 	}

@@ -19,7 +19,7 @@ const movesMax = 2
 type leaver struct {
 	owner string
 	move  fsm.DiskMove
-	stays string       // why it cannot move, wherever there is room
+	stays string       // why it cannot move, even if another store has room
 	last  fsm.Transfer // its latest transfer; without an ID if it has none
 }
 
@@ -66,7 +66,8 @@ func DrainMoves(v *fsm.View, h *fsm.Host) (moves []fsm.DiskMove, turns int) {
 }
 
 // disksOn returns the disks and data volumes of a host, and what a drain does to them. It books their moves in inv.
-func disksOn(v *fsm.View, inv *placement.Inventory, h *fsm.Host, now time.Time) (out []api.DrainDisks) {
+// stuck has the moves that cannot be made.
+func disksOn(v *fsm.View, inv *placement.Inventory, h *fsm.Host, now time.Time) (out []api.DrainDisks, stuck []fsm.DiskMove) {
 	all := leavers(v, h)
 	for i, l := range all {
 		if i == 0 || all[i-1].owner != l.owner {
@@ -76,16 +77,33 @@ func disksOn(v *fsm.View, inv *placement.Inventory, h *fsm.Host, now time.Time) 
 		if moves, why := l.fate(v, inv, now); moves {
 			d.Moves, d.Why = true, cmp.Or(why, d.Why)
 		} else {
-			d.Stays = cmp.Or(d.Stays, why)
+			d.Stays, stuck = cmp.Or(d.Stays, why), append(stuck, l.move)
 		}
 	}
+	out = append(out, arrivals(v, h)...)
 	slices.SortFunc(out, func(a, b api.DrainDisks) int {
 		return cmp.Or(cmp.Compare(a.Project, b.Project), cmp.Compare(a.Name, b.Name))
 	})
+	return out, stuck
+}
+
+// arrivals returns the disks that are being moved to a host. A drain has to move them on once they are there.
+func arrivals(v *fsm.View, h *fsm.Host) (out []api.DrainDisks) {
+	for _, x := range v.Transfers() {
+		if x.Kind != fsm.TransferMove || x.To != h.ID || !x.Active() {
+			continue
+		}
+		d := disksOf(v, cmp.Or(x.Volume, x.Reservation), x.From)
+		if x.Node != "" {
+			d.Nodes, d.SizeBytes, d.Size = []string{x.Node}, x.HeldBytes, api.Quantity(x.HeldBytes)
+		}
+		d.Moves, d.Why = true, "it arrives first: "+v.ShowTransfer(&x).Text()
+		out = append(out, d)
+	}
 	return out
 }
 
-// fate says whether a disk moves, and how far that is, or why it stays.
+// fate reports whether a disk moves. why is the progress of its move, or the reason that it stays.
 func (l *leaver) fate(v *fsm.View, inv *placement.Inventory, now time.Time) (moves bool, why string) {
 	switch x := &l.last; {
 	case l.stays != "":

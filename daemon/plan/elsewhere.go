@@ -140,10 +140,21 @@ func (m *moving) try(names []string) (placement.Plan, placement.Request, error) 
 	if !q.From.Before(q.Until) {
 		return placement.Plan{}, q, ErrNothingToDo // its slot is over
 	}
+	last := m.now.Add(fsm.Turnaround) // until when the nodes that move need their new hosts
 	for i := range q.Nodes {
 		n := &q.Nodes[i]
 		if !slices.Contains(names, n.Name) {
 			continue
+		}
+		n.Full = needsFullMachine(&m.r.Nodes[i]) || m.v.AwaitsDestination(&m.r.Nodes[i]) // only a full machine can go on from its memory
+		if extra := &m.r.Nodes[i]; extra.Extra() {
+			whole := nodeRequest(extra)
+			if n.Needs, n.Kinds, n.DiskClass = whole.Needs, whole.Kinds, whole.DiskClass; m.disks[n.Name] {
+				n.Disk = whole.Disk
+			}
+			last = latest(last, extra.Until.Add(fsm.Turnaround))
+		} else {
+			last = q.Until
 		}
 		if m.disks[n.Name] {
 			n.Storage = ""
@@ -152,6 +163,9 @@ func (m *moving) try(names []string) (placement.Plan, placement.Request, error) 
 			}
 		}
 		n.Host = ""
+	}
+	if last.Before(q.Until) {
+		q.Until, q.KeepStorage = last, 0
 	}
 	plan, err := m.inv.Plan(q)
 	return plan, q, err

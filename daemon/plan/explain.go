@@ -86,6 +86,9 @@ func (x *explainer) nodes(inv *placement.Inventory) {
 	plan := sameSeats(nodeRequests(r.Nodes, true))
 	for i, n := range r.Nodes {
 		why, passed := inv.Why(q, plan, i)
+		if n.Extra() {
+			why, passed = "it follows the queue, and this host had room for it until "+n.Until.In(Zone(r.Zone)).Format(time.RFC3339), nil
+		}
 		x.out.Nodes = append(x.out.Nodes, api.NodeWhy{Node: n.Name, Host: hostName(x.v, n.Host), Storage: hostName(x.v, n.Location().Server()), Why: why, Passed: passed})
 	}
 }

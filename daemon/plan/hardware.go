@@ -83,7 +83,7 @@ func kindsText(kinds []calendar.Count) string {
 	return strings.Join(parts, " and ")
 }
 
-// newLimits gives the nodes that run the rates of the changed specification.
+// newLimits gives the existing nodes the rates of the changed specification.
 func (w *changePlan) newLimits() {
 	was := map[string]api.NodeLimits{}
 	for _, g := range w.r.Spec.Workers {

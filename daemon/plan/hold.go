@@ -19,6 +19,9 @@ func (a *offerSearch) offer(kind string, d *draft, times []slotTimes, plans []pl
 		o.Parts = append(o.Parts, api.OfferPart{Start: t.start, End: t.end, Provision: t.provision, Expected: expected(t.start, t.provision, t.lead)})
 	}
 	o.Summary = summary(o, d.window.Zone)
+	if d.spec.Frontend != a.d.spec.Frontend {
+		o.Summary += ", with a frontend of " + guestText(d.spec.Frontend)
+	}
 	a.out = append(a.out, candidate{o, d, times, plans})
 }
 

@@ -18,12 +18,12 @@ func placeHosts(v *fsm.View) []placement.Host {
 	common := commonNetwork(v)
 	for _, h := range v.Hosts() {
 		out = append(out, placement.Host{
-			ID: h.ID, Name: h.Name, FailureDomain: h.FailureDomain, DiskClass: h.Class(),
+			ID: h.ID, Name: h.Name, FailureDomain: h.FailureDomain, DiskClass: h.Class(), Paravirtual: h.Paravirtual(),
 			Gateway:  slices.Contains(h.Classes, api.ClassGateway),
 			Compute:  slices.Contains(h.Classes, api.ClassCompute),
 			Storage:  slices.Contains(h.Classes, api.ClassStorage),
 			Capacity: h.Offered(), Reserve: h.Reserve(), Kinds: h.Stocks(),
-			Unusable: cmp.Or(unusable(h), oddNetwork(h, common)),
+			Unusable: cmp.Or(unusable(h), oddNetwork(h, common), besideSharedStore(v, &h)),
 		})
 	}
 	return out

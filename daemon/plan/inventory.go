@@ -164,6 +164,7 @@ type slotTimes struct {
 	parkFor               time.Duration // zero: released at its end
 	keepsAddress          bool          // its identifiers are booked with its address, and not with the slot
 	pack                  bool          // its workers lie close together
+	paravirtual           bool          // its rolls work in such machines
 }
 
 // until returns the end of what hosts hold.
@@ -171,7 +172,8 @@ func (s slotTimes) until() time.Time { return s.end.Add(s.grace + fsm.Turnaround
 
 // timesOf returns the slot of a reservation.
 func timesOf(r *fsm.Reservation) slotTimes {
-	s := slotTimes{start: r.Start, end: r.End, provision: r.Provision, lead: r.Lead, grace: r.Grace, keepsAddress: r.Spec.KeepAddress, pack: packs(&r.Spec)}
+	s := slotTimes{start: r.Start, end: r.End, provision: r.Provision, lead: r.Lead, grace: r.Grace, keepsAddress: r.Spec.KeepAddress, pack: packs(&r.Spec),
+		paravirtual: mayBeParavirtual(r.Rolls)}
 	if r.Spec.AtEnd != nil && r.Spec.AtEnd.Action == api.EndPark {
 		s.parkFor = r.Spec.ParkFor()
 	}

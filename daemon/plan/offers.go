@@ -166,11 +166,11 @@ func (a *offerSearch) variant(change func(*api.Spec)) *draft {
 	d.spec.Workers = slices.Clone(d.spec.Workers)
 	change(&d.spec)
 	d.nodes, d.wants = nil, make([]placement.NodeRequest, 1, 1+workers(d.spec))
-	d.wants[0] = a.wants[0]
+	d.wants[0] = nodeRequest(resized(a.d.nodes[0], d.spec.Frontend))
 	all, groups := a.wants[1:], d.spec.Workers
 	for _, had := range a.d.spec.Workers {
 		if len(groups) > 0 && groups[0].Name == had.Name {
-			like := fsm.WorkerOf(groups[0], "", "")
+			like := fsm.WorkerOf(groups[0], d.spec.Storage, "")
 			like.SetOverhead()
 			sized := nodeRequest(&like)
 			for i := range groups[0].Count { // the first ones keep their names

@@ -121,7 +121,7 @@ type site struct {
 	v *fsm.View
 	// inv has the moves that make room, and leaves out held.
 	inv *placement.Inventory
-	// held is what the owner of the plan holds until its command is applied.
+	// held is what the owner of the plan holds until its command is applied, without its extra workers.
 	held []calendar.Booking
 }
 
@@ -131,6 +131,9 @@ func (p *Planner) site(owner string, m relocations) (site, error) {
 	s := site{v: v, inv: forOwner(v, p.inv.follow(v).Clone(), owner), held: v.BookingsOf(owner)}
 	if err := m.lay(v, s.inv); err != nil {
 		return s, err
+	}
+	if r, ok := v.Reservation(owner); ok && r.HasExtras() {
+		s.held = calendar.Beyond(s.held, r.ExtraBookings())
 	}
 	s.inv.Remove(s.held...)
 	return s, nil

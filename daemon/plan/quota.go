@@ -88,8 +88,15 @@ func (q *quota) without(v *fsm.View, holds []fsm.Hold) *quota {
 
 // check returns a *limitError if the quota does not allow a demand.
 func (q *quota) check(d fsm.Demand) error {
+	if q == nil {
+		return nil
+	}
+	return q.checkShare(d.Share())
+}
+
+func (q *quota) checkShare(s fsm.Share) error {
 	var limit *fsm.LimitError
-	if q != nil && errors.As(q.left.Check(d.Share(), q.now), &limit) {
+	if q != nil && errors.As(q.left.Check(s, q.now), &limit) {
 		return &limitError{limit}
 	}
 	return nil
@@ -218,12 +225,16 @@ func (a *offerSearch) horizon(after time.Time) time.Time {
 
 // quota returns what is left to the reservation that is changed.
 func (w *changePlan) quota() *quota {
-	return quotaOf(w.v, w.r.Project, w.r.Owner, w.r.ID, w.r.Zone, w.now)
+	q := quotaOf(w.v, w.r.Project, w.r.Owner, w.r.ID, w.r.Zone, w.now)
+	if w.r.HasExtras() {
+		return q.beside(w.r.ExtraShare(w.r.Nodes))
+	}
+	return q
 }
 
 // demand returns what the reservation needs with some nodes, until an end.
 func (w *changePlan) demand(nodes []fsm.Node, end time.Time) fsm.Demand {
 	times := w.times
-	times.end = end
+	times.end, nodes = end, fsm.Fixed(nodes)
 	return times.demand(fsm.SizeOf(nodes), fsm.DevicesOf(nodes), w.r.Kept)
 }

@@ -1,6 +1,10 @@
 package plan
 
 import (
+	"errors"
+	"slices"
+	"time"
+
 	"vcn/api"
 	"vcn/fsm"
 	"vcn/internal/calendar"
@@ -45,6 +49,24 @@ func (a *Reserve) propose(r *round) (*Proposal, error) {
 		return nil, err
 	}
 	return r.enlist(a.draft, a.Asked, why), nil
+}
+
+// Refused returns the request as the operator sees it among the refused ones. ok is false unless err says that hosts
+// have no room for it, and more of these hosts would help.
+func (a *Reserve) Refused(v *fsm.View, err error) (q api.RefusedRequest, ok bool) {
+	var no *Refusal
+	if !errors.As(err, &no) || no.Code != api.CodeNoFit || no.Limit != "" || no.short == nil || len(no.short.Shortages) == 0 || a.draft == nil {
+		return q, false
+	}
+	hosts := v.Hosts()
+	for i := range a.draft.nodes {
+		if !slices.ContainsFunc(hosts, func(h fsm.Host) bool { return calendar.Fits(a.draft.nodes[i].Guest(), h.Capacity()) }) {
+			return q, false
+		}
+	}
+	spec, w := a.draft.spec, a.draft.window
+	return api.RefusedRequest{Project: spec.Project, Name: spec.Name, Start: w.Earliest, Seconds: int64(w.EndOf(w.Earliest).Sub(w.Earliest) / time.Second),
+		Frontend: spec.Frontend, Workers: spec.Workers}, true
 }
 
 // book proposes new reservations, which are booked together or not at all. s is the series

@@ -143,7 +143,7 @@ func underWay(v *fsm.View, d *fsm.DataVolume) error {
 	return nil
 }
 
-// landsAs returns what a transfer will hold until the state has it.
+// landsAs returns a transfer's booking, which is pending until the state has the transfer.
 func landsAs(id string, b calendar.Booking) *pending {
 	return &pending{bookings: []calendar.Booking{b}, landed: func(v *fsm.View) bool {
 		_, ok := v.Transfer(id)
@@ -213,7 +213,7 @@ func (a *DiskMove) propose(r *round) (*Proposal, error) {
 	return r.keep(nil, landsAs(id, b)).with(cmd), nil
 }
 
-// placeMove returns what a move books.
+// placeMove chooses the target of a move, and returns the booking there.
 func placeMove(v *fsm.View, inv *placement.Inventory, cmd fsm.DiskMove, now time.Time) (b calendar.Booking, err error) {
 	var from fsm.Location
 	var name string

@@ -149,5 +149,6 @@ func (r *round) offerDraft(spec api.Spec, p fsm.Promise, owner string) (*draft, 
 	if err := d.resolveRolls(r.recipes); err != nil {
 		return nil, s, err
 	}
+	s.paravirtual = mayBeParavirtual(d.rolls)
 	return d, s, d.giveID()
 }

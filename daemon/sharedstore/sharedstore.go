@@ -40,9 +40,9 @@ type Keeper struct {
 	Class   string
 	State   *fsm.FSM
 	Leader  Leader
-	Leads   func(context.Context) error // nil means that this host is the leader still
+	Leads   func(context.Context) error // returns nil while this host is the leader
 	Version string
-	// Agent is the configuration of the host's own agent, of which that of the pool shares images, repository and peers.
+	// Agent is the configuration of the host's own agent. The pool's agent shares its images, repository and peers.
 	Agent agent.Config
 	Log   *slog.Logger
 
@@ -79,12 +79,12 @@ func (k *Keeper) Run(ctx context.Context) {
 	}
 }
 
-// lose says of shared stores that nobody works for them.
+// lose marks the shared stores for which is returns true as dead.
 func (k *Keeper) lose(ctx context.Context, is func(id string) bool) {
 	for h := range k.State.View().SharedStores() {
 		if is(h.ID) && h.Status == fsm.HostAlive {
 			if err := k.Leader.SetStoreStatus(ctx, h.ID, fsm.HostDead); err != nil && ctx.Err() == nil {
-				k.Log.Warn("say that a store cannot be reached", "store", h.Name, "err", err)
+				k.Log.Warn("mark a store as dead", "store", h.Name, "err", err)
 			}
 		}
 	}
@@ -182,6 +182,7 @@ func (n notes) Write(path string, data []byte) error {
 	return n.store.WriteNote(ctx, filepath.Base(path), data)
 }
 
+func (notes) Stamp(string) (string, error)  { return "", nil }
 func (notes) Find(string) error             { return fs.ErrNotExist }
 func (notes) Mkdir(string) error            { return nil }
 func (notes) List(string) ([]string, error) { return nil, nil }

@@ -159,6 +159,10 @@ func waits(r api.Reservation, v *visit) string {
 		return "It takes longer than expected."
 	case api.StateReady:
 		return "It can be used already. Its slot starts at " + at(r.Start) + "."
+	case api.StateActive:
+		if r.Waiting != nil {
+			return "The queue waits: " + r.Waiting.Text(at) + "."
+		}
 	case api.StateEnding:
 		if stop := r.End.Add(r.Spec.Grace()); usable(r) && stop.After(v.Now) {
 			return "Its slot is over. Its nodes stop at " + at(stop) + ": save your work."
@@ -231,5 +235,8 @@ func (b clusterBody) Cluster() api.Reservation { return b.Reservation }
 // OneMore is the command that adds a worker.
 func (b clusterBody) OneMore() string {
 	g := b.Spec.Workers[0]
+	if g.UpTo > 0 {
+		return command("vcnctl", "change", b.Name, "--up-to", fmt.Sprintf("%s=%d", g.Name, g.UpTo+1))
+	}
 	return command("vcnctl", "change", b.Name, "--workers", fmt.Sprintf("%s=%d", g.Name, g.Count+1))
 }

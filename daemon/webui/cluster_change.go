@@ -1,6 +1,7 @@
 package webui
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/http"
@@ -23,7 +24,7 @@ var done = map[string]string{
 	"links": "The links are made.", "mailed": "The mails are on their way.", "replaced": "The new link is ready to hand out. The old one has ended.", "revoked": "The link is revoked.",
 
 	"end": "The slot has a new end.", "workers": "The workers are being changed.", "resume": "The cluster is booked again.",
-	"park": "The cluster is being parked.", "release": "The cluster is released.",
+	"park": "The cluster is being parked.", "keep": "The cluster goes on.", "release": "The cluster is released.",
 	"group": "The group is added.", "volumes": "The data volumes are being changed.",
 	"leave": "The worker leaves.", "homes": "The homes are being changed.",
 	"restart": "The node restarts.", "stop": "The node is being stopped.", "start": "The node starts.",
@@ -35,6 +36,7 @@ func (s *Server) clusterChangeRoutes(mux *http.ServeMux) {
 	mux.HandleFunc("GET /clusters/{id}/longest", s.page(s.clusterLongest))
 	mux.HandleFunc("POST /clusters/{id}/end", s.clusterForm("end", changeEnd))
 	mux.HandleFunc("POST /clusters/{id}/workers", s.clusterForm("workers", changeWorkers))
+	mux.HandleFunc("POST /clusters/{id}/keep", s.clusterForm("keep", keepCluster))
 	mux.HandleFunc("POST /clusters/{id}/homes", s.clusterForm("homes", changeHomes))
 	mux.HandleFunc("POST /clusters/{id}/group", s.clusterForm("group", addGroup))
 	mux.HandleFunc("POST /clusters/{id}/volumes", s.clusterForm("volumes", changeVolumes))
@@ -83,24 +85,34 @@ func takeDone(w http.ResponseWriter, r *http.Request) string {
 
 // changeWorkers gives each group the number of workers that was typed.
 func changeWorkers(ctx context.Context, v *visit, c api.Reservation, f url.Values) error {
-	ch := api.Change{Workers: map[string]int{}}
+	ch := api.Change{Workers: map[string]int{}, UpTo: map[string]int{}}
 	var errs []api.FieldError
-	for _, g := range c.Spec.Workers {
-		text := strings.TrimSpace(f.Get("count-" + g.Name))
+	read := func(group, text string, has int, into map[string]int) {
 		n, err := strconv.Atoi(text)
 		if err != nil || n < 0 || n > api.WorkersMax {
-			errs = append(errs, api.FieldError{Field: g.Name, Value: text, Want: fmt.Sprintf("a number from 0 to %d", api.WorkersMax)})
-		} else if n != g.Count {
-			ch.Workers[g.Name] = n
+			errs = append(errs, api.FieldError{Field: group, Value: text, Want: fmt.Sprintf("a number from 0 to %d", api.WorkersMax)})
+		} else if n != has {
+			into[group] = n
+		}
+	}
+	for _, g := range c.Spec.Workers {
+		read(g.Name, strings.TrimSpace(f.Get("count-"+g.Name)), g.Count, ch.Workers)
+		if f.Has("upto-" + g.Name) {
+			read(g.Name, cmp.Or(strings.TrimSpace(f.Get("upto-"+g.Name)), "0"), g.UpTo, ch.UpTo)
 		}
 	}
 	if len(errs) > 0 {
 		return api.Invalid("", errs)
 	}
-	if len(ch.Workers) == 0 {
+	if len(ch.Workers)+len(ch.UpTo) == 0 {
 		return &api.Problem{Status: http.StatusUnprocessableEntity, Detail: "These are the numbers that it has already."}
 	}
 	return changeDates(ctx, v, c, f, ch)
+}
+
+func keepCluster(ctx context.Context, v *visit, c api.Reservation, _ url.Values) error {
+	_, err := v.Keep(ctx, c.ID)
+	return err
 }
 
 // resumeCluster brings a parked cluster back, at once or at the time that was typed.

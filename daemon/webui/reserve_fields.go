@@ -29,7 +29,8 @@ var formFields = []formField{
 	{"name", "Name", []string{"name"}, false, binding{read: func(r *formReader, field string, s *api.Spec) { s.Name = r.text(field) }}},
 	{"title", "Title", []string{"title"}, false, bindText("title", func(s *api.Spec) *string { return &s.Title })},
 	{"project", "Project", []string{"project"}, false, bindText("project", func(s *api.Spec) *string { return &s.Project })},
-	{"workers", "Workers", []string{"workers[0].count"}, true, bindNumber("workers", func(s *api.Spec) *int { return &s.Workers[0].Count })},
+	{"workers", "Workers", []string{"workers[0].count"}, true, bindWorkers()},
+	{"upto", "Most workers while jobs wait", []string{"workers[0].upTo"}, false, bindNumber("up-to", func(s *api.Spec) *int { return &s.Workers[0].UpTo })},
 	{"cpus", "Cores of a worker", []string{"workers[0].cpus"}, true, bindNumber("cpus", func(s *api.Spec) *int { return &s.Workers[0].CPUs })},
 	{"memory", "Memory of a worker", []string{"workers[0].memory"}, true, bindSize("memory", func(s *api.Spec) *api.Quantity { return &s.Workers[0].Memory })},
 	{"disk", "Disk of a worker", []string{"workers[0].disk"}, true, bindSize("disk", func(s *api.Spec) *api.Quantity { return &s.Workers[0].Disk })},
@@ -137,6 +138,22 @@ func bindLength(flag string, at func(*api.Spec) *string) binding {
 
 func bindNumber(flag string, at func(*api.Spec) *int) binding {
 	return bindValue(flag, at, (*formReader).number)
+}
+
+// bindWorkers binds the number of workers. For a group that follows the queue, 0 is no empty field.
+func bindWorkers() binding {
+	plain := bindNumber("workers", func(s *api.Spec) *int { return &s.Workers[0].Count })
+	orZero := func(s api.Spec, otherwise []string, words ...string) []string {
+		if g := s.Workers[0]; g.Count == 0 && g.UpTo > 0 {
+			return append(words, "0")
+		}
+		return otherwise
+	}
+	return binding{
+		read:   plain.read,
+		values: func(s api.Spec) []string { return orZero(s, plain.values(s)) },
+		flags:  func(w wanted) []string { return orZero(w.Spec, plain.flags(w), "--workers") },
+	}
 }
 
 func bindSize(flag string, at func(*api.Spec) *api.Quantity) binding {

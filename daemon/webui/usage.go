@@ -48,6 +48,7 @@ type usageBar struct {
 
 func (s *Server) usageRoutes(pages *http.ServeMux) {
 	pages.HandleFunc("GET /usage", s.page(s.showUsage))
+	pages.HandleFunc("GET /usage/waste", s.page(s.showWaste))
 	pages.HandleFunc("GET /usage/download", s.page(downloadUsage))
 }
 

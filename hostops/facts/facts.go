@@ -3,6 +3,7 @@ package facts
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -19,22 +20,23 @@ import (
 )
 
 const (
-	// KVM and TCG are the two ways to run guests.
+	// KVM, TCG and Xen are the ways to run guests.
 	KVM = "kvm"
 	TCG = "tcg"
+	Xen = "xen"
 
 	qemuVersionTimeout = 5 * time.Second
 )
 
 // Config says where to read. The zero value reads this machine.
 type Config struct {
-	// Accel is auto (default), kvm or tcg.
+	// Accel is auto (default), kvm, tcg or xen.
 	Accel string
 	// QEMU is the emulator's program; empty means qemu-system-x86_64.
 	QEMU string
-	// Proc and KVMDevice stand in for /proc and /dev/kvm in tests.
-	Proc      string
-	KVMDevice string
+	// Proc, Sys, KVMDevice and XL stand in for /proc, /sys, /dev/kvm and Xen's program xl in tests.
+	Proc, Sys, XL string
+	KVMDevice     string
 }
 
 func (c *Config) defaults() {
@@ -47,6 +49,7 @@ func (c *Config) defaults() {
 	if c.Proc == "" {
 		c.Proc = "/proc"
 	}
+	c.Sys, c.XL = cmp.Or(c.Sys, "/sys"), cmp.Or(c.XL, "xl")
 	if c.KVMDevice == "" {
 		c.KVMDevice = "/dev/kvm"
 	}
@@ -85,24 +88,28 @@ func Read(ctx context.Context, c Config) (hostops.Facts, error) {
 		Kernel:      strings.TrimSpace(string(kernel)),
 		QEMU:        qemu,
 	}
+	if accel == Xen {
+		return underXen(ctx, c.XL, f)
+	}
 	if accel == KVM { // what libvirt's formatdomain page demands of host-passthrough
 		f.Revision = fmt.Sprintf("microcode %s, kernel %s, QEMU %s", microcode, f.Kernel, qemu)
 	}
 	return f, nil
 }
 
-// Accel decides between KVM and TCG and says why. A device node alone proves
+// Accel decides how guests run and says why. A device node alone proves
 // nothing: without the processor's flags, guests under it can hang.
 func Accel(c Config) (accel, why string, err error) {
 	c.defaults()
 	switch c.Accel {
-	case TCG:
-		return TCG, "set in the configuration", nil
-	case KVM:
-		return KVM, "set in the configuration", nil
+	case TCG, KVM, Xen:
+		return c.Accel, "set in the configuration", nil
 	case "auto":
 	default:
-		return "", "", fmt.Errorf("choose accelerator: %q is not auto, kvm or tcg", c.Accel)
+		return "", "", fmt.Errorf("choose accelerator: %q is not auto, kvm, tcg or xen", c.Accel)
+	}
+	if firstDomain(c.Sys) {
+		return Xen, "this system is the first domain of Xen", nil
 	}
 	flag, err := virtFlag(c.Proc + "/cpuinfo")
 	if err != nil {

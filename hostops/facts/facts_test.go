@@ -59,7 +59,7 @@ func TestAccel(t *testing.T) {
 			}
 		})
 	}
-	if _, _, err := Accel(Config{Accel: "xen"}); err == nil {
+	if _, _, err := Accel(Config{Accel: "hvf"}); err == nil {
 		t.Error("an unknown accelerator was taken")
 	}
 }

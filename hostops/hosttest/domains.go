@@ -35,6 +35,9 @@ type DomainsEnv struct {
 	Daemon func(t *testing.T)
 	// Readies says that guests of Spec become ready.
 	Readies bool
+	// Paravirtual says that machines neither migrate nor have mirrors or limits, and that a disk is taken from a guest
+	// that does not release it.
+	Paravirtual bool
 }
 
 // TestDomains checks the contract of hostops.Domains.
@@ -46,7 +49,7 @@ func TestDomains(t *testing.T, factory func(t *testing.T) DomainsEnv) {
 		{"ensure starts, and again changes nothing", domainEnsure},
 		{"a newer generation replaces, an older is refused", domainGenerations},
 		{"stop keeps the definition", domainStop},
-		{"a migration leaves two paused copies, of which either can go on", domainMigrate},
+		{"a migration leaves two paused copies, of which either can go on", unlessParavirtual(domainMigrate, send)},
 		{"remove forgets", domainRemove},
 		{"what is absent can be stopped and removed", domainAbsent},
 		{"foreign machines are left alone", domainForeign},
@@ -57,8 +60,8 @@ func TestDomains(t *testing.T, factory func(t *testing.T) DomainsEnv) {
 		{"a restarted daemon finds its machines", domainDaemon},
 		{"data disks are there, in order and by serial number", domainData},
 		{"disks come, grow and go while it runs", domainPlug},
-		{"disks are mirrored, and the machine goes on with the copies", domainMirror},
-		{"limits of disks change while it runs", domainLimit},
+		{"disks are mirrored, and the machine goes on with the copies", unlessParavirtual(domainMirror, mirror)},
+		{"limits of disks change while it runs", unlessParavirtual(domainLimit, limit)},
 		{"a guest becomes ready, and not for ever", domainReady},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -36,6 +36,8 @@ func domainPlug(t *testing.T, ctx context.Context, e DomainsEnv) {
 		for w := e.Domains.Watch(ctx); !domain(t, ctx, e, s).Ready; {
 			told(t, ctx, w, "readiness")
 		}
+	}
+	if e.Readies || e.Paravirtual {
 		ends("Unplug", e.Domains.Unplug(ctx, s.Reservation, s.Node, 2, "first"), nil, "late")
 	} else { // these guests stay in their firmware, which releases nothing
 		ends("Unplug", e.Domains.Unplug(ctx, s.Reservation, s.Node, 2, "first"), hostops.ErrBusy, "first", "late")

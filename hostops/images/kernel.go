@@ -90,15 +90,13 @@ func (m *modules) order(want []string) ([]string, error) {
 
 // initrdFiles returns the module files that an initrd needs, in loading order.
 func initrdFiles(dep, builtin string) ([]string, error) {
-	m, err := parseModules(dep, builtin)
-	if err != nil {
-		return nil, err
+	want := slices.Clone(initrdModules)
+	for _, paravirtual := range []string{"xen-blkfront", "xen-netfront"} {
+		if strings.Contains(dep, "/"+paravirtual+".ko") {
+			want = append(want, moduleName(paravirtual))
+		}
 	}
-	// ext4 asks for its checksum by name when it mounts, which modules.dep does not tell.
-	if m.path["ext4"] != "" && m.path["crc32c_generic"] != "" {
-		return m.order(append(slices.Clone(initrdModules), "crc32c_generic"))
-	}
-	return m.order(initrdModules)
+	return ModuleFiles(dep, builtin, want)
 }
 
 // copyModules copies the modules that are its arguments into $MODS, side by side. The inits load plain

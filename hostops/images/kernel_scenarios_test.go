@@ -13,6 +13,23 @@ import (
 	"vcn/rolls"
 )
 
+// onEachSystem runs a test for each system, with the recipe of a frontend that has the roll.
+func onEachSystem(t *testing.T, catalog *rolls.Catalog, roll string, limit time.Duration, test func(context.Context, *testing.T, rolls.System, rolls.Recipe)) {
+	recipe, err := catalog.Resolve([]string{roll}, rolls.ApplianceFrontend)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, system := range rolls.Systems() {
+		t.Run(system.String(), func(t *testing.T) {
+			runtime.LockOSThread() // see boot
+			defer runtime.UnlockOSThread()
+			ctx, cancel := context.WithTimeout(t.Context(), limit)
+			defer cancel()
+			test(ctx, t, system, recipe.On(system))
+		})
+	}
+}
+
 // The roll is a project's, so the kernel also boots the machine that applies it.
 func TestDebiansFullKernelBootsANode(t *testing.T) {
 	catalog, err := rolls.Builtin()
@@ -21,31 +38,21 @@ func TestDebiansFullKernelBootsANode(t *testing.T) {
 	}
 	catalog = catalog.With(&rolls.Roll{Name: "studio-gpu", Version: "1", Project: "studio", Files: map[string][]byte{"s.sh": []byte("#!/bin/sh\nuname -r\n")},
 		Apply: map[string]rolls.Apply{rolls.AnyAppliance: {Kernel: "linux-image-amd64", Scripts: []string{"s.sh"}}}})
-	recipe, err := catalog.Resolve([]string{"studio-gpu"}, rolls.ApplianceFrontend)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, system := range rolls.Systems() {
-		t.Run(system.String(), func(t *testing.T) {
-			runtime.LockOSThread() // see boot
-			defer runtime.UnlockOSThread()
-			ctx, cancel := context.WithTimeout(t.Context(), 40*time.Minute)
-			defer cancel()
-			im, err := sharedStore(ctx, t).Build(ctx, hostops.BuildSpec{Recipe: recipe.On(system)}, func(l string) { t.Log(l) })
-			if err != nil {
-				t.Fatal(err)
-			}
-			kernel := im.Manifest.Kernel
-			if strings.Contains(kernel, "cloud") || !strings.HasSuffix(im.Manifest.Output, "\n"+kernel) {
-				t.Fatalf("the image has the kernel %s, and its script has printed %q", kernel, im.Manifest.Output)
-			}
-			ctx, cancel = context.WithTimeout(ctx, 10*time.Minute)
-			defer cancel()
-			f := bedOf(t, recipe.On(system), im).boot(ctx, "alice")
-			f.says(ctx, "vcn: phase users")
-			f.want(ctx, "alice", "uname -r; sudo modprobe drm && echo it has the base of graphics drivers", kernel+"\nit has the base of graphics drivers")
-		})
-	}
+	onEachSystem(t, catalog, "studio-gpu", 40*time.Minute, func(ctx context.Context, t *testing.T, _ rolls.System, recipe rolls.Recipe) {
+		im, err := sharedStore(ctx, t).Build(ctx, hostops.BuildSpec{Recipe: recipe}, func(l string) { t.Log(l) })
+		if err != nil {
+			t.Fatal(err)
+		}
+		kernel := im.Manifest.Kernel
+		if strings.Contains(kernel, "cloud") || !strings.HasSuffix(im.Manifest.Output, "\n"+kernel) {
+			t.Fatalf("the image has the kernel %s, and its script has printed %q", kernel, im.Manifest.Output)
+		}
+		ctx, cancel := context.WithTimeout(ctx, 10*time.Minute)
+		defer cancel()
+		f := bedOf(t, recipe, im).boot(ctx, "alice")
+		f.says(ctx, "vcn: phase users")
+		f.want(ctx, "alice", "uname -r; sudo modprobe drm && echo it has the base of graphics drivers", kernel+"\nit has the base of graphics drivers")
+	})
 }
 
 // No GPU is at hand. So the test ends where the kernel runs the module, which says that it finds none.
@@ -60,40 +67,30 @@ func TestNVIDIAsModuleIsBuiltWithTheImage(t *testing.T) {
 	}
 	// A frontend can boot alone, so it stands in for a worker.
 	catalog = catalog.With(&rolls.Roll{Name: "gpu", Version: "1", Files: nvidia.Files, Apply: map[string]rolls.Apply{rolls.AnyAppliance: nvidia.Apply[rolls.ApplianceWorker]}})
-	recipe, err := catalog.Resolve([]string{"gpu"}, rolls.ApplianceFrontend)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, system := range rolls.Systems() {
-		t.Run(system.String(), func(t *testing.T) {
-			runtime.LockOSThread() // see boot
-			defer runtime.UnlockOSThread()
-			ctx, cancel := context.WithTimeout(t.Context(), 60*time.Minute)
-			defer cancel()
-			cfg := sharedStore(ctx, t).cfg
-			lines, err := cfg.origin(system).lines(ctx)
-			if err != nil {
-				t.Fatal(err)
-			}
-			cfg.Dir, cfg.CacheDir = t.TempDir(), cfg.CacheDir+"-non-free"
-			for _, l := range lines {
-				cfg.Sources = append(cfg.Sources, l+" contrib non-free non-free-firmware")
-			}
-			s, err := New(cfg)
-			if err != nil {
-				t.Fatal(err)
-			}
-			im, err := s.Build(ctx, hostops.BuildSpec{Recipe: recipe.On(system)}, func(l string) { t.Log(l) })
-			if err != nil {
-				t.Fatal(err)
-			}
-			t.Logf("the image has %d MiB", im.SizeBytes>>20)
-			b := bedOf(t, recipe.On(system), im)
-			b.uefi = true
-			f := b.boot(ctx, "alice")
-			f.says(ctx, "vcn: phase users")
-			f.want(ctx, "alice", "sudo systemctl start vcn-nvidia && test -x /usr/bin/nvidia-smi && ! sudo modprobe nvidia 2>/dev/null && "+
-				"sudo dmesg | grep -o -m 1 'NVRM: No NVIDIA GPU found'", "NVRM: No NVIDIA GPU found")
-		})
-	}
+	onEachSystem(t, catalog, "gpu", 60*time.Minute, func(ctx context.Context, t *testing.T, system rolls.System, recipe rolls.Recipe) {
+		cfg := sharedStore(ctx, t).cfg
+		lines, err := cfg.origin(system).lines(ctx)
+		if err != nil {
+			t.Fatal(err)
+		}
+		cfg.Dir, cfg.CacheDir = t.TempDir(), cfg.CacheDir+"-non-free"
+		for _, l := range lines {
+			cfg.Sources = append(cfg.Sources, l+" contrib non-free non-free-firmware")
+		}
+		s, err := New(cfg)
+		if err != nil {
+			t.Fatal(err)
+		}
+		im, err := s.Build(ctx, hostops.BuildSpec{Recipe: recipe}, func(l string) { t.Log(l) })
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Logf("the image has %d MiB", im.SizeBytes>>20)
+		b := bedOf(t, recipe, im)
+		b.uefi = true
+		f := b.boot(ctx, "alice")
+		f.says(ctx, "vcn: phase users")
+		f.want(ctx, "alice", "sudo systemctl start vcn-nvidia && test -x /usr/bin/nvidia-smi && ! sudo modprobe nvidia 2>/dev/null && "+
+			"sudo dmesg | grep -o -m 1 'NVRM: No NVIDIA GPU found'", "NVRM: No NVIDIA GPU found")
+	})
 }

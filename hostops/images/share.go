@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"slices"
 )
 
 // What follows is for those who make other machines than nodes: the lab of the
@@ -29,6 +30,10 @@ func ModuleFiles(dep, builtin string, want []string) ([]string, error) {
 	m, err := parseModules(dep, builtin)
 	if err != nil {
 		return nil, err
+	}
+	// ext4 asks for its checksum by name when it mounts, which modules.dep does not tell.
+	if slices.Contains(want, "ext4") && m.path["ext4"] != "" && m.path["crc32c_generic"] != "" {
+		want = append(slices.Clip(want), "crc32c_generic")
 	}
 	return m.order(want)
 }

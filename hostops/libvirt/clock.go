@@ -20,7 +20,7 @@ func (d *Driver) setClock(ctx context.Context, dom golibvirt.Domain) (again bool
 	defer cancel()
 	err := d.with(ctx, func(c *conn) error {
 		have, err := c.observe(dom)
-		if err != nil || have == nil || have.noAgent {
+		if err != nil || have == nil || have.noAgent || c.xen { // a guest of Xen has the host's clock
 			return err
 		}
 		if again = !have.seen.Ready; again {

@@ -7,12 +7,12 @@ type Config struct {
 	// Socket is the path of libvirtd's unix socket, under 108 bytes; empty
 	// means /run/libvirt/libvirt-sock.
 	Socket string
-	// URI is what to open there; empty means qemu:///system.
+	// URI is what to open there; empty means qemu:///system, or xen:///system.
 	URI string
 	// Cluster is the id of the cluster of hosts that this host is of. Domains of
 	// another are foreign.
 	Cluster string
-	// Accel is auto (default), kvm or tcg.
+	// Accel is auto (default), kvm, tcg or xen.
 	Accel string
 	// Plugged is called with the bridge of each card of a machine that was just started or received. If it
 	// fails, the machine is ended. It may be nil.

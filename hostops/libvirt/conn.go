@@ -23,6 +23,7 @@ const (
 type conn struct {
 	*golibvirt.Libvirt
 	cluster string // of hosts; its domains are ours
+	xen     bool
 	raw     *tracked
 	unhook  func() bool
 }
@@ -63,7 +64,7 @@ func (d *Driver) connect(ctx context.Context, patience time.Duration) (*conn, er
 		return nil, fmt.Errorf("connect to libvirtd: %w", err)
 	}
 	raw := &tracked{Conn: dialed, made: make(chan struct{}), ended: make(chan struct{})}
-	c := &conn{Libvirt: golibvirt.NewWithDialer(raw), cluster: d.cluster, raw: raw}
+	c := &conn{Libvirt: golibvirt.NewWithDialer(raw), cluster: d.cluster, xen: d.xen(), raw: raw}
 	stop := context.AfterFunc(hs, func() { raw.Close() })
 	err = c.ConnectToURI(golibvirt.ConnectURI(d.uri))
 	close(raw.made)

@@ -5,6 +5,7 @@
 //	                    secret (CHAP, ephemeral) ───┘
 //	List:  all domains ─live XML─▶ ours by metadata; ready = agent channel connected
 //	Run:   guest-exec ─▶ guest-exec-status, again and again ─▶ exit code, outputs
+//	Xen:   the same through libxl; the agent by a socket, readiness by XenStore (xen*.go)
 //	Watch: lifecycle + agent events ─coalesced─▶ one channel; reconnects by itself
 //
 // What callers may rely on:

@@ -1,6 +1,7 @@
 package libvirt
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -49,6 +50,8 @@ type Driver struct {
 	claims claims.Set    // by node
 	agents chan struct{} // taken by exchanges with guest agents
 
+	consoles consoles // under Xen
+
 	sys      string       // where sysfs is
 	pins     sync.RWMutex // see arrange
 	allFloat atomic.Bool  // no machine is dedicated or confined, for sure
@@ -62,9 +65,6 @@ func New(c Config) (*Driver, error) {
 	if c.Socket == "" {
 		c.Socket = defaultSocket
 	}
-	if c.URI == "" {
-		c.URI = string(golibvirt.QEMUSystem)
-	}
 	if c.Log == nil {
 		c.Log = slog.New(slog.DiscardHandler)
 	}
@@ -75,8 +75,11 @@ func New(c Config) (*Driver, error) {
 	if err != nil {
 		return nil, fmt.Errorf("drive libvirt: %w", err)
 	}
+	if c.URI == "" && accel == facts.Xen {
+		c.URI = xenURI
+	}
 	d := &Driver{
-		socket: c.Socket, uri: c.URI, cluster: c.Cluster, accel: accel, log: c.Log, plugged: c.Plugged, now: time.Now, sys: "/sys",
+		socket: c.Socket, uri: cmp.Or(c.URI, string(golibvirt.QEMUSystem)), consoles: consoles{byID: map[int32]*console{}}, cluster: c.Cluster, accel: accel, log: c.Log, plugged: c.Plugged, now: time.Now, sys: "/sys",
 		agents: make(chan struct{}, agentCallsMax), dial: (&net.Dialer{}).DialContext,
 	}
 	if accel == facts.TCG {
@@ -169,6 +172,9 @@ func (d *Driver) start(c *conn, s hostops.DomainSpec, slow bool, launch func(dom
 		Cluster: d.cluster, Reservation: s.Reservation, Node: s.Node, Generation: s.Generation, Digest: sum,
 		Started: d.now().UTC().Format(time.RFC3339Nano),
 	}}
+	if d.xen() {
+		return d.startXen(c, in, launch)
+	}
 	done, err := d.arrange(c, &in)
 	if err != nil {
 		return err
@@ -343,7 +349,7 @@ func (d *Driver) Stop(ctx context.Context, reservation, node string, grace time.
 func (d *Driver) powerOff(ctx context.Context, c *conn, have *found, grace time.Duration) (off bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, grace)
 	defer cancel()
-	if have.seen.Ready && !have.noAgent {
+	if have.seen.Ready && !have.noAgent && !d.xen() {
 		d.wg.Go(func() {
 			// The call waits for the agent's answer, so it has a connection of
 			// its own; the answer does not matter.
@@ -355,7 +361,7 @@ func (d *Driver) powerOff(ctx context.Context, c *conn, have *found, grace time.
 			d.log.Debug("asked the guest agent to power off", "domain", have.dom.Name, "err", err)
 		})
 	}
-	if err := c.DomainShutdownFlags(have.dom, golibvirt.DomainShutdownAcpiPowerBtn); err != nil {
+	if err := c.pressPowerButton(have.dom); err != nil {
 		if is(err, golibvirt.ErrOperationInvalid, golibvirt.ErrNoDomain) {
 			return true, nil
 		}
@@ -384,6 +390,13 @@ func (d *Driver) powerOff(ctx context.Context, c *conn, have *found, grace time.
 	}
 }
 
+func (c *conn) pressPowerButton(dom golibvirt.Domain) error {
+	if c.xen {
+		return askPowerOff(dom.ID)
+	}
+	return c.DomainShutdownFlags(dom, golibvirt.DomainShutdownAcpiPowerBtn)
+}
+
 // Remove is hostops.Domains.
 func (d *Driver) Remove(ctx context.Context, reservation, node string) error {
 	return d.on(ctx, "remove", reservation, node, func(c *conn) error {
@@ -399,12 +412,17 @@ func (d *Driver) Remove(ctx context.Context, reservation, node string) error {
 			}
 			flags := golibvirt.DomainUndefineManagedSave | golibvirt.DomainUndefineSnapshotsMetadata |
 				golibvirt.DomainUndefineCheckpointsMetadata | golibvirt.DomainUndefineNvram
+			if c.xen {
+				flags = golibvirt.DomainUndefineManagedSave
+			}
 			if err := c.DomainUndefineFlags(have.dom, flags); err != nil && !is(err, golibvirt.ErrNoDomain) {
 				return fmt.Errorf("undefine: %w", err)
 			}
 		}
 		if have != nil && len(have.pinned) > 0 {
 			err = d.reconfine(c) // the others get its cores
+		} else if c.xen {
+			err = os.RemoveAll(xenDir(reservation, node))
 		}
 		return errors.Join(err, c.forgetSecrets(reservation, node))
 	})

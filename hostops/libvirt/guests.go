@@ -55,7 +55,11 @@ func (d *Driver) Run(ctx context.Context, reservation, node string, generation u
 		if err != nil {
 			return err
 		}
-		res, err = d.exec(ctx, agentOf(cn, dom), c)
+		ask := agentOf(cn, dom)
+		if cn.xen {
+			ask = d.xenAgent(agentSocket(reservation, node))
+		}
+		res, err = d.exec(ctx, ask, c)
 		if err != nil {
 			return err
 		}
@@ -195,7 +199,7 @@ func (d *Driver) paced(ask agent) agent {
 // notStarted tells whether the agent could not start the program at all. libvirt
 // hands its words on with a code that says nothing; they are GLib's.
 func notStarted(err error) (why string, ok bool) {
-	if !is(err, golibvirt.ErrInternalError, golibvirt.ErrAgentCommandFailed) {
+	if !refused(err) && !is(err, golibvirt.ErrInternalError, golibvirt.ErrAgentCommandFailed) {
 		return "", false
 	}
 	why = err.Error()
@@ -207,7 +211,7 @@ func agentError(err error) error {
 	switch {
 	case is(err, golibvirt.ErrNoDomain, golibvirt.ErrOperationInvalid):
 		return fmt.Errorf("%w: %w", hostops.ErrNotFound, err)
-	case is(err, golibvirt.ErrAgentUnresponsive, golibvirt.ErrAgentUnsynced, golibvirt.ErrAgentCommandTimeout,
+	case refused(err), is(err, golibvirt.ErrAgentUnresponsive, golibvirt.ErrAgentUnsynced, golibvirt.ErrAgentCommandTimeout,
 		golibvirt.ErrInternalError, golibvirt.ErrAgentCommandFailed, golibvirt.ErrRPC, golibvirt.ErrOperationTimeout,
 		golibvirt.ErrOperationFailed, golibvirt.ErrArgumentUnsupported):
 		// Also an agent that refuses, or answers with more than libvirtd takes.

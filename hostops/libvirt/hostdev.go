@@ -14,7 +14,7 @@ const (
 	// firmware maps the windows of large cards above 4 GiB, in proportion to the processor's address width. As a
 	// ROM it keeps no variables, so a node has no further file.
 	firmware = "/usr/share/ovmf/OVMF.fd"
-	// seedSerial is by what vcn-init finds a seed that is no CD-ROM.
+	// seedSerial is the serial number by which vcn-init finds a seed that is no CD-ROM.
 	seedSerial = "vcn-seed"
 )
 

@@ -62,6 +62,7 @@ type meta struct {
 	Generation  uint64   `xml:"generation,attr"`
 	Digest      string   `xml:"digest,attr"`
 	Started     string   `xml:"started,attr,omitempty"` // RFC 3339 with nanoseconds
+	Console     string   `xml:"console,attr,omitempty"` // path of the log, where the driver writes it
 }
 
 func (m meta) element() (string, error) {
@@ -76,8 +77,11 @@ func (m meta) element() (string, error) {
 	fmt.Fprintf(&out, `<vcn:node xmlns:vcn="%s"`, metaNamespace)
 	for _, kv := range [][2]string{
 		{"cluster", m.Cluster}, {"reservation", m.Reservation}, {"node", m.Node}, {"generation", fmt.Sprint(m.Generation)},
-		{"digest", m.Digest}, {"started", m.Started},
+		{"digest", m.Digest}, {"started", m.Started}, {"console", m.Console},
 	} {
+		if kv == [2]string{"console", ""} {
+			continue
+		}
 		v, err := attr(kv[1])
 		if err != nil {
 			return "", fmt.Errorf("write metadata: %w", err)

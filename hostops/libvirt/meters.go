@@ -32,7 +32,11 @@ var _ hostops.Meters = (*Driver)(nil)
 // Meters is hostops.Meters. libvirtd reads all domains of ours in one call.
 func (d *Driver) Meters(ctx context.Context) ([]hostops.Meter, error) {
 	var out []hostops.Meter
-	err := d.with(ctx, func(c *conn) error {
+	err := d.with(ctx, func(c *conn) (err error) {
+		if c.xen {
+			out, err = d.xenMeters(c)
+			return err
+		}
 		ours, doms, err := c.marked()
 		for try := 0; err == nil && len(doms) > 0 && try < meterTries; try++ {
 			if try > 0 && !pause.For(ctx, meterPause) {

@@ -45,6 +45,9 @@ type frame struct {
 
 // Send is hostops.Domains.
 func (d *Driver) Send(ctx context.Context, reservation, node string, memory io.Writer, answers io.Reader) error {
+	if d.xen() {
+		return errXen("migrate a node")
+	}
 	return d.on(ctx, "send", reservation, node, func(c *conn) error {
 		have, err := c.find(reservation, node)
 		if err != nil {
@@ -128,6 +131,9 @@ func param(name, value string) golibvirt.TypedParam {
 
 // Receive is hostops.Domains.
 func (d *Driver) Receive(ctx context.Context, s hostops.DomainSpec, memory io.Reader, answers io.WriteCloser) error {
+	if d.xen() {
+		return errXen("migrate a node")
+	}
 	if err := s.Validate(); err != nil {
 		return fmt.Errorf("receive domain: %w", err)
 	}

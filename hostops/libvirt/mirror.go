@@ -34,6 +34,9 @@ func (f *found) diskOrOwn(serial string) *libvirtxml.DomainDisk {
 
 // Mirror is hostops.Mirrors.
 func (d *Driver) Mirror(ctx context.Context, reservation, node string, generation uint64, to []hostops.DataDisk, rate int64) error {
+	if d.xen() {
+		return errXen("copy a disk that is in use: stop the node, or park its cluster")
+	}
 	return d.onRunning(ctx, "mirror disk of", reservation, node, generation, func(c *conn, have *found) error {
 		in := input{DomainSpec: hostops.DomainSpec{Reservation: reservation, Node: node}}
 		var params []golibvirt.TypedParam
@@ -135,6 +138,9 @@ func placeOf(s *libvirtxml.DomainDiskSource) string {
 
 // Unmirror is hostops.Mirrors.
 func (d *Driver) Unmirror(ctx context.Context, reservation, node string) error {
+	if d.xen() {
+		return nil // it has no mirror
+	}
 	return d.onActive(ctx, "end mirrors of", reservation, node, func(c *conn, have *found) (err error) {
 		for until := time.Now().Add(unmirrorPatience); have != nil && err == nil; have, err = c.observe(have.dom) {
 			i := slices.IndexFunc(have.disks, func(disk libvirtxml.DomainDisk) bool { return disk.Mirror != nil })

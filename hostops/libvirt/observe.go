@@ -26,6 +26,10 @@ type found struct {
 	ioThread bool
 	confined bool  // it was told which threads to use
 	pinned   []int // the host's threads that it has to itself while it runs
+	// Only under Xen: the path of its console's log, its bytes of memory, and the names of its cards on the host.
+	log    string
+	memory int64
+	taps   []string
 }
 
 // find looks for a node's domain: nil if there is none, ErrForeign if its name
@@ -95,6 +99,9 @@ func (c *conn) observe(dom golibvirt.Domain) (*found, error) {
 		if x.Devices != nil {
 			f.disks, f.seen.Data, f.seen.Limits = x.Devices.Disks, dataOf(x.Devices.Disks), limitsOf(x.Devices.Disks)
 		}
+		if c.xen {
+			observeXen(f, &x, m)
+		}
 	}
 	return f, nil
 }
@@ -161,7 +168,9 @@ func (d *Driver) List(ctx context.Context) ([]hostops.Domain, error) {
 	err := d.with(ctx, func(c *conn) error {
 		all, err := c.all(golibvirt.ConnectListDomainsActive | golibvirt.ConnectListDomainsInactive)
 		for _, f := range all {
-			out = append(out, f.seen)
+			if out = append(out, f.seen); c.xen {
+				_, _ = d.console(f) // of a machine that an earlier vcnd has started
+			}
 		}
 		return err
 	})

@@ -57,7 +57,12 @@ func (d *Driver) Plug(ctx context.Context, reservation, node string, generation 
 		if have.disk(data.Serial) != nil {
 			return nil
 		}
-		in := input{DomainSpec: hostops.DomainSpec{Reservation: reservation, Node: node}}
+		in := input{DomainSpec: hostops.DomainSpec{Reservation: reservation, Node: node}, accel: d.accel}
+		if c.xen {
+			if err := linkDisks(reservation, node, data); err != nil {
+				return err
+			}
+		}
 		if err := c.setSecret(in.DomainSpec, data.Disk, data.Serial); err != nil {
 			return err
 		}
@@ -127,6 +132,9 @@ func (d *Driver) Grow(ctx context.Context, reservation, node string, generation 
 		disk := have.disk(serial)
 		if disk == nil || disk.Target == nil {
 			return fmt.Errorf("disk %s: %w", serial, hostops.ErrNotFound)
+		}
+		if c.xen {
+			return growXen(ctx, diskLink(reservation, node, serial))
 		}
 		size := sizeBytes / sectorBytes * sectorBytes
 		if disk.Source != nil && disk.Source.File != nil {

@@ -24,25 +24,34 @@ func (d *Driver) OpenSerial(ctx context.Context, reservation, node string) (host
 	if err := hostops.CheckNode(reservation, node); err != nil {
 		return fail(err)
 	}
-	path := ""
+	var machine *found
 	err := d.with(ctx, func(c *conn) error {
 		have, err := c.find(reservation, node)
 		if err == nil && (have == nil || !have.active || have.serial == "") {
 			err = fmt.Errorf("it does not run: %w", hostops.ErrNotFound)
 		}
-		if err == nil {
-			path = have.serial
-		}
+		machine = have
 		return err
 	})
 	if err != nil {
 		return fail(err)
 	}
-	f, err := openTerminal(path)
+	port, err := d.openPort(machine)
 	if err != nil {
 		return fail(err)
 	}
-	return f, nil
+	return port, nil
+}
+
+func (d *Driver) openPort(f *found) (hostops.SerialPort, error) {
+	if !d.xen() {
+		return openTerminal(f.serial)
+	}
+	c, err := d.console(f)
+	if err != nil {
+		return nil, err
+	}
+	return c.open()
 }
 
 // serialOf returns the pseudo-terminal of a running machine's first serial port.

@@ -79,6 +79,9 @@ func (d *Driver) Limit(ctx context.Context, reservation, node string, generation
 	if err := l.Validate(); err != nil {
 		return fmt.Errorf("limit disks: %w", err)
 	}
+	if d.xen() {
+		return errXen("limit the rates of disks")
+	}
 	params := []golibvirt.TypedParam{
 		{Field: golibvirt.DomainBlockIotuneTotalIopsSec, Value: *golibvirt.NewTypedParamValueUllong(uint64(l.IOPS))},
 		{Field: golibvirt.DomainBlockIotuneTotalBytesSec, Value: *golibvirt.NewTypedParamValueUllong(uint64(l.BytesPerSecond))},

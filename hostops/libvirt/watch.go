@@ -32,6 +32,11 @@ func (d *Driver) Watch(ctx context.Context) <-chan struct{} {
 		defer close(out)
 		defer cancel()
 		defer stop()
+		if d.xen() {
+			var agents sync.WaitGroup
+			defer agents.Wait()
+			agents.Go(func() { watchAgents(ctx, out) })
+		}
 		wait := backoffMin
 		for {
 			reached, err := d.follow(ctx, out)

@@ -42,7 +42,11 @@ var parts = []func(*libvirtxml.Domain, input) error{
 
 func buildXML(in input) (string, error) {
 	d := &libvirtxml.Domain{Devices: &libvirtxml.DomainDeviceList{}}
-	for _, part := range parts {
+	all := parts
+	if in.accel == facts.Xen {
+		all = xenParts
+	}
+	for _, part := range all {
 		if err := part(d, in); err != nil {
 			return "", fmt.Errorf("build domain: %w", err)
 		}
@@ -56,10 +60,10 @@ func buildXML(in input) (string, error) {
 
 // domainType is libvirt's word for how a machine runs.
 func domainType(accel string) string {
-	if accel == facts.KVM {
-		return "kvm"
+	if accel == facts.TCG {
+		return "qemu"
 	}
-	return "qemu"
+	return accel
 }
 
 func withIdentity(d *libvirtxml.Domain, in input) error {
@@ -163,6 +167,9 @@ func overlaid(disk libvirtxml.DomainDisk, base string) libvirtxml.DomainDisk {
 // dataDisk describes a further disk, under that number.
 func dataDisk(in input, data hostops.DataDisk, number int) libvirtxml.DomainDisk {
 	disk := virtioDisk(source(in, data.Disk, data.Serial), number)
+	if in.accel == facts.Xen {
+		disk = xenDisk(diskLink(in.Reservation, in.Node, data.Serial), "x"+disk.Target.Dev)
+	}
 	disk.Serial = data.Serial
 	if data.ReadOnly {
 		disk.ReadOnly = &libvirtxml.DomainDiskReadOnly{}

@@ -238,7 +238,7 @@ func TestNewRefusesWhatCannotWork(t *testing.T) {
 	if _, err := New(Config{Socket: "/" + strings.Repeat("x", 108)}); err == nil {
 		t.Error("a socket path too long was taken")
 	}
-	if _, err := New(Config{Accel: "xen"}); err == nil {
+	if _, err := New(Config{Accel: "hvf"}); err == nil {
 		t.Error("an unknown accelerator was taken")
 	}
 	d, err := New(Config{Socket: "/nonexistent/libvirt-sock", Accel: "tcg"})

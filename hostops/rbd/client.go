@@ -22,7 +22,7 @@ import (
 const (
 	volumePrefix = hostops.Mark + ".v."
 	imagePrefix  = hostops.Mark + ".i."
-	partPrefix   = hostops.Mark + ".p." // of what is half-made
+	partPrefix   = hostops.Mark + ".p." // of half-made images
 	keyBytes     = 16
 )
 

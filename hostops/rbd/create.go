@@ -18,7 +18,7 @@ import (
 	"vcn/hostops/extents"
 )
 
-// undoTime bounds the removal of what a call that has failed leaves.
+// undoTime bounds the removal of a half-made image after a failure.
 const undoTime = time.Minute
 
 // fits refuses a volume that is larger than the whole pool. Booking is the planner's work.

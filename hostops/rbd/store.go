@@ -43,7 +43,7 @@ type Store struct {
 
 var _ hostops.Volumes = (*Store)(nil)
 
-// Open reads a pool, marks it as its owner's, and removes what was left half-made. leads is asked before each
+// Open reads a pool, marks it as its owner's, and removes half-made images. leads is asked before each
 // change, and returns an error unless this is still the only Store of the pool.
 func Open(ctx context.Context, c Client, owner string, leads func(context.Context) error) (*Store, error) {
 	s := &Store{client: c, leads: leads, images: map[string]int64{}, users: map[string][]string{}}
@@ -168,7 +168,7 @@ func (s *Store) volume(id string, size int64) hostops.Volume {
 	return hostops.Volume{ID: id, Path: "rbd:" + s.client.Pool + "/" + volumePrefix + id, SizeBytes: size}
 }
 
-// image is what Ceph says of one.
+// image is the answer of "rbd info".
 type image struct {
 	ID     string
 	Size   int64

@@ -2,6 +2,7 @@ package restic
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -54,10 +55,20 @@ func (r Repository) command(ctx context.Context, args ...string) (*exec.Cmd, err
 		}
 	}
 	// If this process dies, restic must not take the end of its input for the end of the disk.
-	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL, Setsid: true}
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
 	cmd.WaitDelay, cmd.Stderr = unlockTime, new(bytes.Buffer)
 	return cmd, nil
+}
+
+// start starts restic without the priority that vcnd has over guests, because restic keeps all processors busy. Its
+// session of its own is also a process group, by which one call reaches all its threads.
+func start(cmd *exec.Cmd) error {
+	if err := cmd.Start(); err != nil {
+		return err
+	}
+	_ = syscall.Setpriority(syscall.PRIO_PGRP, cmd.Process.Pid, 0) // restic may have ended already
+	return nil
 }
 
 // explain adds what restic has said to its failure.
@@ -65,7 +76,15 @@ func explain(cmd *exec.Cmd, err error) error {
 	if err == nil {
 		return nil
 	}
-	said := strings.Fields(cmd.Stderr.(*bytes.Buffer).String())
+	var said []string
+	for line := range strings.Lines(cmd.Stderr.(*bytes.Buffer).String()) {
+		var report struct { // with --json, restic 0.18 writes its errors so
+			Message string
+			Error   struct{ Message string }
+		}
+		_ = json.Unmarshal([]byte(line), &report) // any other line is passed on
+		said = append(said, strings.Fields(cmp.Or(report.Message, report.Error.Message, line))...)
+	}
 	return fmt.Errorf("restic %s: %w: %s", cmd.Args[1], err, strings.Join(said[:min(len(said), 40)], " "))
 }
 
@@ -99,7 +118,7 @@ func (r Repository) Save(ctx context.Context, b hostops.Backup, content hostops.
 	cmd.Stdout = &out
 	image, err := cmd.StdinPipe()
 	if err == nil {
-		err = cmd.Start()
+		err = start(cmd)
 	}
 	if err != nil {
 		return "", 0, err
@@ -110,11 +129,12 @@ func (r Repository) Save(ctx context.Context, b hostops.Backup, content hostops.
 	} else {
 		read = image.Close()
 	}
-	if err := explain(cmd, cmd.Wait()); err != nil || read != nil {
-		if read != nil && !errors.Is(read, syscall.EPIPE) {
-			return "", 0, read
-		}
-		return "", 0, errors.Join(err, ctx.Err())
+	err = explain(cmd, cmd.Wait())
+	if read != nil && (err == nil || !errors.Is(read, syscall.EPIPE)) { // after a broken pipe, restic knows the cause
+		err = read
+	}
+	if err != nil {
+		return "", 0, err
 	}
 	for line := range bytes.Lines(out.Bytes()) {
 		var summary struct {
@@ -190,7 +210,7 @@ func (r Repository) Load(ctx context.Context, id string, w io.WriterAt) error {
 	}
 	image, err := cmd.StdoutPipe()
 	if err == nil {
-		err = cmd.Start()
+		err = start(cmd)
 	}
 	if err != nil {
 		return err

@@ -1,12 +1,14 @@
 package restic
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"io"
 	"math/rand/v2"
 	"net/http/httptest"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -43,10 +45,28 @@ func TestARepositoryOnS3KeepsTheContract(t *testing.T) {
 
 func TestARepositoryThatIsNotThereIsNamedInTheError(t *testing.T) {
 	t.Parallel()
-	r := Repository{Location: filepath.Join(t.TempDir(), "absent"), PasswordFile: "/dev/null", CacheDir: t.TempDir()}
+	dir := t.TempDir()
+	r := Repository{Location: filepath.Join(dir, "absent"), PasswordFile: filepath.Join(dir, "password"), CacheDir: t.TempDir()}
+	if err := os.WriteFile(r.PasswordFile, []byte("secret"), 0o600); err != nil {
+		t.Fatal(err)
+	}
 	_, _, err := r.Save(t.Context(), hostops.Backup{SizeBytes: 1 << 30}, func(context.Context, io.WriterAt) error { return nil })
-	if err == nil || !strings.Contains(err.Error(), "absent") {
+	if err == nil || !strings.Contains(err.Error(), "absent") || errors.Is(err, context.Canceled) {
 		t.Errorf("Save: %v", err)
+	}
+}
+
+func TestErrorsThatResticWritesAsJSONAreGivenAsText(t *testing.T) {
+	for said, want := range map[string]string{
+		"Fatal: wrong password\n": "Fatal: wrong password",
+		`{"message_type":"exit_error","code":10,"message":"Fatal: no repository\nIs there one?"}` + "\n":     "Fatal: no repository Is there one?",
+		`{"message_type":"error","error":{"message":"no data read"},"during":"archival"}` + "\nFatal: ended": "no data read Fatal: ended",
+		`{"message_type":"error","error":{"Op":"read"}}`:                                                     `{"message_type":"error","error":{"Op":"read"}}`,
+	} {
+		cmd := &exec.Cmd{Args: []string{"restic", "backup"}, Stderr: bytes.NewBufferString(said)}
+		if got := explain(cmd, errors.New("exit status 1")).Error(); got != "restic backup: exit status 1: "+want {
+			t.Errorf("%q is explained as %q", said, got)
+		}
 	}
 }
 

@@ -74,8 +74,11 @@ func readSeed(max time.Duration) ([]byte, error) {
 	}
 }
 
-// seedDisks returns the disk that takes the CD-ROM's place in a machine with devices.
+// seedDisks returns the disk that takes the CD-ROM's place in a paravirtual machine, or one with devices.
 func seedDisks() (devs []string) {
+	if paravirtual() {
+		return []string{paravirtualSeed}
+	}
 	serials, _ := filepath.Glob("/sys/block/vd*/serial")
 	for _, path := range serials {
 		if b, err := os.ReadFile(path); err == nil && strings.TrimSpace(string(b)) == "vcn-seed" {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -67,6 +68,9 @@ func boot() error {
 	if err := loadModules(moduleList); err != nil {
 		return err
 	}
+	if err := linkParavirtualDevices(); err != nil {
+		return err
+	}
 	marks := []string{mark("modules")}
 	if err := waitFor(rootDevice, deviceWaitMax); err != nil {
 		return err
@@ -95,7 +99,7 @@ func boot() error {
 	if err := ensureMachineID(newRoot); err != nil {
 		return err
 	}
-	if err := network(newRoot); err != nil {
+	if err := errors.Join(network(newRoot), setMTU(opts["vcn.mtu"])); err != nil {
 		return err
 	}
 	say("done, ms after start: %s", strings.Join(append(marks, mark("network")), ", "))
@@ -129,6 +133,9 @@ func loadModules(list string) error {
 		return fmt.Errorf("read module list: %w", err)
 	}
 	for _, name := range strings.Fields(string(b)) {
+		if needless(filepath.Base(name)) {
+			continue
+		}
 		if err := loadModule(name); err != nil {
 			say("load %s: %v", filepath.Base(name), err)
 		}

@@ -135,7 +135,7 @@ func rollPairs(b *testing.B) (pairs []rollPair) {
 		check(b, err)
 		return strings.Join(recipe.Names(), ",")
 	}
-	// Only a machine with Debian's non-free can build that one.
+	// Only a machine with Debian's non-free can build the roll nvidia.
 	names := slices.DeleteFunc(slices.Clone(catalog.Names()), func(name string) bool { return name == "nvidia" })
 	if *onlyRolls != "" {
 		names = strings.Split(*onlyRolls, ",")

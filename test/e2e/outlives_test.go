@@ -21,7 +21,7 @@ import (
 	"vcn/test/testbed"
 )
 
-// keeper is what the steps of TestDataOutlivesHosts share. Her cluster "keep" has the data volume "results".
+// keeper is what the steps of TestDataOutlivesHosts share. Its cluster "keep" has the data volume "results".
 type keeper struct {
 	login
 	ceph *ceph.Cluster

@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -150,7 +151,9 @@ func (m *Machine) arguments(port int) (args []string, files []*os.File, err erro
 		return nil, nil, err
 	}
 	cpu, machine, kernel := "host", "pc,accel=kvm", cmdline
-	if accel == facts.TCG {
+	if m.cfg.Xen {
+		accel, cpu, machine, kernel = facts.TCG, xenCPU, "pc", cmdlineTCG+" "+cmdline+" mitigations=off"
+	} else if accel == facts.TCG {
 		cpu, machine, kernel = facts.EmulatedCPU(), "pc", facts.EmulatedCmdline(facts.TSCKHz())+" "+cmdlineTCG+" "+cmdline
 	}
 	if m.cfg.NVMe > 0 {
@@ -161,7 +164,11 @@ func (m *Machine) arguments(port int) (args []string, files []*os.File, err erro
 	if accel == facts.TCG {
 		args = append(args, "-accel", "tcg,thread=multi,tb-size=256")
 	}
-	args = append(append(args, m.deviceArguments()...), "-kernel", m.root.Kernel, "-initrd", filepath.Join(m.dir, bootInitrd), "-append", kernel,
+	system := []string{"-kernel", m.root.Kernel, "-initrd", filepath.Join(m.dir, bootInitrd), "-append", kernel}
+	if m.cfg.Xen {
+		system = m.xenArguments(kernel)
+	}
+	args = append(slices.Concat(args, m.deviceArguments(), system),
 		"-chardev", "file,id=console,append=on,path="+comma(m.Console()), "-serial", "chardev:console",
 		"-device", "virtio-rng-pci",
 		"-drive", "if=none,id=root,format=raw,snapshot=on,cache=unsafe,file="+comma(m.root.Image), "-device", "virtio-blk-pci,drive=root")

@@ -91,6 +91,8 @@ type Config struct {
 	// Server makes the machine a small Debian server on which nobody has installed anything: apt is there, and
 	// what runs is Debian's choice. The machine has no package sources yet.
 	Server bool
+	// Xen makes the machine the first domain of Debian's Xen, which is always emulated. That domain has 1 GiB of MemoryBytes.
+	Xen bool
 	// Dir keeps disks and logs; a new one below StateDir if it is empty. Close removes it.
 	Dir string
 	// Cache is where roots are kept; CacheDir if it is empty.
@@ -213,6 +215,8 @@ func (m *Machine) make(ctx context.Context) (err error) {
 	recipe := labRecipe
 	if m.cfg.Server {
 		recipe = serverRecipe
+	} else if m.cfg.Xen {
+		recipe = xenRecipe
 	}
 	if m.root, err = recipe.root(ctx, m.cfg.Cache, m.cfg.System, m.cfg.Progress); err != nil {
 		return err

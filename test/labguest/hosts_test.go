@@ -74,7 +74,8 @@ func (b *bed) formHosts(t *testing.T) {
 	if *installs {
 		b.installSecond(t)
 	} else {
-		b.joinSecond(t)
+		b.sh(t, b.b, "modprobe kvm_amd")
+		b.joinSecond(t, confB)
 	}
 	// What vcnd says in its log that the operator should do where guests' disks are attached.
 	if err := b.b.put(ctx, "devices {\n"+openiscsi.LVMFilter+"\n}\n", "/etc/lvm/lvmlocal.conf"); err != nil {
@@ -99,12 +100,12 @@ workerDelay: 0s
 `
 
 // joinSecond makes a member of the second machine.
-func (b *bed) joinSecond(t *testing.T) {
+func (b *bed) joinSecond(t *testing.T, conf string) {
 	t.Helper()
 	ctx := bounded(t, askMax)
-	b.sh(t, b.b, "modprobe kvm_amd; ip addr add "+hostB+"/24 dev eth0 && ip link set eth0 up && "+publicBridge)
+	b.sh(t, b.b, "ip addr add "+hostB+"/24 dev eth0 && ip link set eth0 up && "+publicBridge)
 	join, err := query[api.Token](ctx, b, "token", "create", "--kind", "join", "--for", "1h")
-	if err = errors.Join(err, b.b.put(ctx, confB, "/etc/vcn/vcnd.yaml"), b.b.put(ctx, join.Secret+"\n", joinPath)); err != nil {
+	if err = errors.Join(err, b.b.put(ctx, conf, "/etc/vcn/vcnd.yaml"), b.b.put(ctx, join.Secret+"\n", joinPath)); err != nil {
 		t.Fatal(err)
 	}
 	b.sh(t, b.b, "vcnd join --host https://"+hostA+":7443 --token-file "+joinPath)

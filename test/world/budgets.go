@@ -80,6 +80,7 @@ func (b *budgets) reserve(ctx context.Context, c *control.Control) error {
 	if w.rng.IntN(2) == 0 {
 		spec.Slot.Start = w.began.Add(oneDay - time.Duration(w.rng.IntN(6))*time.Hour).UTC().Format(time.RFC3339)
 	}
+	w.queues.wantExtras(&spec)
 	if w.rng.IntN(4) == 0 {
 		_, err := c.ReserveWait(ctx, who, spec, "12h")
 		return err
@@ -119,20 +120,20 @@ func (b *budgets) withdrawAll(ctx context.Context) {
 // only the nodes that are ready for their owners.
 func coreTime(count map[spender]time.Duration, v *fsm.View, from, until time.Time, ready bool) map[spender]time.Duration {
 	for _, r := range v.Reservations(fsm.ReservationFilter{Project: thrift}) {
-		cores := 0
 		for _, n := range r.Nodes {
-			if ready && r.State == api.StateActive && n.State == fsm.NodeReady && n.LeftIndex == 0 || !ready && (r.State == api.StateBooked || r.Running()) {
-				cores += n.CPUs
+			counts := ready && r.State == api.StateActive && n.State == fsm.NodeReady && n.LeftIndex == 0 || !ready && (r.State == api.StateBooked || r.Running())
+			if !counts || n.Extra() && n.LeftIndex != 0 {
+				continue
 			}
-		}
-		for at, end := max(r.Start.Unix(), from.Unix()), min(r.End.Unix(), until.Unix()); at < end; {
-			const seconds = int64(oneDay / time.Second)
-			day := at / seconds
-			next := min(end, (day+1)*seconds)
-			for _, owner := range []string{"", r.Owner} {
-				count[spender{owner, day}] += time.Duration(int64(cores)*(next-at)) * time.Second
+			for at, end := max(r.Start.Unix(), from.Unix()), min(endOf(n, r.End).Unix(), until.Unix()); at < end; {
+				const seconds = int64(oneDay / time.Second)
+				day := at / seconds
+				next := min(end, (day+1)*seconds)
+				for _, owner := range []string{"", r.Owner} {
+					count[spender{owner, day}] += time.Duration(int64(n.CPUs)*(next-at)) * time.Second
+				}
+				at = next
 			}
-			at = next
 		}
 	}
 	return count

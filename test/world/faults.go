@@ -214,9 +214,6 @@ func (h *host) turnBack(f fault) func() {
 	files := h.files.clone()
 	old := h.machine.Inventory().Volumes
 	return func() {
-		if slices.ContainsFunc(old, h.hasMovedAway) { // vcn does not survive that: docs/storage.md says so
-			return
-		}
 		h.powerOff()
 		now := h.machine.Inventory().Volumes
 		ctx := context.Background()
@@ -235,13 +232,6 @@ func (h *host) turnBack(f fault) func() {
 		h.files = files
 		h.powerOn(false)
 	}
-}
-
-// hasMovedAway reports whether a disk belongs to another store by now.
-func (h *host) hasMovedAway(id string) bool {
-	v, isOwn := h.w.log.view.Volume(id)
-	d, isData := h.w.log.view.DataVolume(id)
-	return isOwn && !v.Location().On(h.id) || isData && !d.Location().On(h.id)
 }
 
 // guestFails has one guest of the host stop by itself.

@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 	"time"
@@ -15,9 +16,11 @@ import (
 type tree struct {
 	data map[string][]byte
 	dirs []string // sorted
+	// copies is how often it was copied, by a backup or into a clone of its host.
+	copies int
 }
 
-func (t *tree) clone() *tree { return &tree{maps.Clone(t.data), slices.Clone(t.dirs)} }
+func (t *tree) clone() *tree { return &tree{maps.Clone(t.data), slices.Clone(t.dirs), t.copies + 1} }
 
 func parent(path string) string { return path[:max(strings.LastIndexByte(path, '/'), 0)] }
 
@@ -83,6 +86,8 @@ func (f files) Write(path string, data []byte) error {
 	f.data[path] = data
 	return nil
 }
+
+func (f files) Stamp(string) (string, error) { return strconv.Itoa(f.copies), nil }
 
 func (f files) Find(path string) error {
 	if _, ok := f.data[path]; ok || slices.Contains(f.dirs, path) {

@@ -70,6 +70,7 @@ type process struct {
 	control *control.Control
 	looks   *task // of the agent at its host
 	leases  *task // likewise, at those of its nodes
+	queues  *task // and at the queues of its frontends
 	leased  bool  // the leader granted the last lease that was asked for
 	dying   bool
 	polling bool
@@ -138,6 +139,7 @@ func (h *host) start() {
 	h.proc = p
 	p.looks = &task{w: w, life: p.life, name: "look at " + h.id, look: p.look}
 	p.leases = &task{w: w, life: p.life, name: "look at leases of " + h.id, look: p.lookAtLeases}
+	p.queues = &task{w: w, life: p.life, name: "look at queues of " + h.id, look: p.lookAtQueues}
 	h.poke(0)
 	if w.term > 0 && h != w.store {
 		h.heard()
@@ -203,6 +205,7 @@ func (p *process) look(ctx context.Context) time.Duration {
 		if p.h == p.h.w.store { // the images are the leader's
 			rep.Objects = slices.DeleteFunc(rep.Objects, func(o fsm.Object) bool { return o.Kind == fsm.KindImage })
 		}
+		p.h.w.idling.mark(&rep)
 		if f := p.h.w.tamper.report; f != nil {
 			f(p.h, &rep)
 		}
@@ -304,6 +307,9 @@ func (p *process) poll() {
 		}
 		if p.h != w.store {
 			p.leases.soon(0)
+		}
+		if w.queues.used {
+			p.queues.soon(w.some(20 * time.Second))
 		}
 		p.h.poke(0)
 	} else if !p.polling {

@@ -49,7 +49,8 @@ func (b books) check(before, v *fsm.View) error {
 
 // pass adds the time in which a reservation stayed as it is.
 func (a *account) pass(r *fsm.Reservation, from, until time.Time) {
-	seconds := min(until.Unix(), r.End.Add(r.Grace).Unix()) - max(from.Unix(), r.Start.Unix())
+	begins := max(from.Unix(), r.Start.Unix())
+	seconds := min(until.Unix(), r.End.Add(r.Grace).Unix()) - begins
 	if seconds <= 0 || r.State != api.StateBooked && !r.Running() && r.StopAt.IsZero() {
 		return
 	}
@@ -57,7 +58,7 @@ func (a *account) pass(r *fsm.Reservation, from, until time.Time) {
 		if n.LeftIndex != 0 {
 			continue
 		}
-		cores := seconds * int64(n.CPUs)
+		cores := max(min(seconds, endOf(n, fsm.Forever).Unix()-begins), 0) * int64(n.CPUs)
 		a.booked += cores
 		if r.State == api.StateBooked || n.State == fsm.NodeLost && !n.Power.Off {
 			a.refundMin += cores

@@ -71,7 +71,7 @@ func (w *World) behind(r *fsm.Reservation) string {
 		if r.State == api.StateActive && n.Power.Off && n.State != fsm.NodeStopped {
 			bad = fmt.Sprintf("%s shall be off and is %s: %s", n.Name, n.State, n.Message)
 		}
-		asks := n.State == fsm.NodeDraining && r.Nodes[0].Power.Off // and nobody answers
+		asks := n.State == fsm.NodeDraining && (r.Nodes[0].Power.Off || w.queues.runsOn(r.ID, n.Name)) // and nobody answers, or a job runs
 		if r.State == api.StateActive && n.State != fsm.NodeReady && !n.Power.Off && !asks && !w.homeless(r, &n) {
 			bad = fmt.Sprintf("%s is %s: %s", n.Name, n.State, n.Message)
 		}
@@ -171,8 +171,10 @@ func (w *World) live() {
 			}
 		})
 	}
+	w.queues.begin()
+	w.idling.begin()
 	w.people.begin(busyFor, 90*time.Minute)
-	if w.copying {
+	if w.copying || w.queues.used {
 		w.people.begin(busyFor, 90*time.Minute)
 	}
 	w.budgets.begin()

@@ -139,7 +139,7 @@ func coresIn(v *fsm.View, id, host string, m *fsm.Maintenance) (cores int) {
 		return 0
 	}
 	for _, n := range r.Nodes {
-		if n.Host == host || n.Destination() == host {
+		if (n.Host == host || n.Destination() == host) && endOf(n, fsm.Forever).After(m.Start) {
 			cores += n.CPUs
 		}
 	}

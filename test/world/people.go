@@ -138,6 +138,7 @@ func (p *people) reserve(ctx context.Context, c *control.Control, who caller.Cal
 	if w.crowded {
 		spec.Workers[0].Count, spec.Workers[0].CPUs, spec.Slot.For, waitFor = len(w.hosts)-1, 5, "8h", "3h"
 	}
+	w.queues.wantExtras(&spec)
 	var r *fsm.Reservation
 	var err error
 	if w.crowded || w.rng.IntN(4) == 0 {

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"regexp"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -92,6 +93,8 @@ var plants = map[string]tamper{
 	"nodes never leave a host that is drained":         {asleep: "drain"},
 	"promises stay on a host that is out of use":       {asleep: "reseat"},
 	"the waitlist is not served":                       {asleep: "waitlist"},
+	"workers do not follow the queue":                  {asleep: "follow"},
+	"idle clusters are not parked":                     {asleep: "idle"},
 	"images do not age":                                {asleep: "ageing"},
 	"accounts do not follow members":                   {asleep: "accounts"},
 	"no link is mailed":                                {asleep: "linkmail"},
@@ -241,6 +244,27 @@ var plants = map[string]tamper{
 	"a node is off and nobody wanted it": assigns(func(_ *host, a *fsm.Assignment) {
 		for i := range a.Nodes {
 			a.Nodes[i].Off = a.Nodes[i].Restarts > 0
+		}
+	}),
+	"a worker with a job is taken for idle": reports(func(_ *host, o *fsm.Object) bool {
+		if o.Queue = strings.ReplaceAll(o.Queue, "busy", "idle"); o.Kind == fsm.KindDrain {
+			o.State = fsm.ObjReady
+		}
+		return true
+	}),
+	"every node is taken for quiet": reports(func(_ *host, o *fsm.Object) bool {
+		o.Quiet = true
+		return true
+	}),
+	"a host takes an extra worker for one of the whole slot": assigns(func(h *host, a *fsm.Assignment) {
+		if h.proc == nil {
+			return
+		}
+		for _, n := range h.proc.nodes {
+			r, _ := h.w.log.view.Reservation(n.Reservation)
+			if slices.ContainsFunc(r.Nodes, func(o fsm.Node) bool { return o.Name == n.Node && o.Extra() && o.Leaving }) {
+				a.Nodes = append(slices.DeleteFunc(slices.Clone(a.Nodes), func(o fsm.NodeWork) bool { return o.Reservation == n.Reservation && o.Node == n.Node }), n)
+			}
 		}
 	}),
 	"what is being removed is not reported": reports(func(_ *host, o *fsm.Object) bool { return o.State != fsm.ObjStopping }),

@@ -85,8 +85,13 @@ type stay struct {
 // stays lists what the project holds.
 func stays(v *fsm.View) (out []stay) {
 	for _, r := range v.Reservations(fsm.ReservationFilter{Project: "studio"}) {
-		nodes, disks := sizes(r.Nodes)
+		nodes, disks := sizes(fsm.Fixed(r.Nodes))
 		stop := r.End.Add(r.Grace)
+		for _, n := range r.Nodes {
+			if n.Extra() && n.LeftIndex == 0 && r.Running() {
+				out = append(out, stay{from: r.Start, until: n.Until, holding: holding{int64(n.CPUs), n.MemoryBytes, n.DiskBytes}})
+			}
+		}
 		if r.State == api.StateBooked || r.Running() || !r.StopAt.IsZero() {
 			out = append(out, stay{from: r.Start, until: stop, holding: nodes})
 		} else if r.State != api.StateParked && r.Outcome != api.StateParked {

@@ -16,6 +16,8 @@ type disks struct {
 	used    map[string]bool
 	lost    map[string]bool  // with the disks of their host
 	records map[string]int64 // that guests have written and flushed
+	// sources has the volume that each backup was copied from. A host may save one that the state has given up.
+	sources map[backupKey]string
 }
 
 // ensure is told before a volume is made, or left as it is.
@@ -185,7 +187,7 @@ func (w *World) checkEntry(e *entry, before *fsm.View) {
 	if w.staffed {
 		w.must("a commit", cmp.Or(checkAccounts(before, v), w.links.check(before, v)))
 	}
-	w.must("a commit", w.budgets.check(before, v))
+	w.must("a commit", cmp.Or(w.budgets.check(before, v), w.queues.check(before, v, e)))
 	if w.maintains {
 		w.must("a commit", checkClosed(before, v))
 	}

@@ -72,7 +72,9 @@ func (w *World) checkRenewals(before, v *fsm.View) error {
 // stalled says why the rollout of an active cluster has not got as far as it can, or returns "".
 func (w *World) stalled(r *fsm.Reservation) string {
 	p := w.log.view.Rollout(r)
-	held := slices.ContainsFunc(r.Nodes, func(n fsm.Node) bool { return w.homeless(r, &n) }) || r.Nodes[0].Power.Off
+	held := r.Nodes[0].Power.Off || slices.ContainsFunc(r.Nodes, func(n fsm.Node) bool {
+		return w.homeless(r, &n) || n.Renewal != nil && !n.LeaveDue && w.queues.runsOn(r.ID, n.Name) // a rollout kills no job
+	})
 	if p == nil || r.State != api.StateActive || p.State == api.RolloutWaiting || held {
 		return ""
 	}

@@ -150,6 +150,11 @@ func (w *World) write(all []fake.Writer) (err error) {
 
 // checkContents returns an error if a disk that has just moved, or a copy that has just been made, is not whole.
 func (w *World) checkContents(before, v *fsm.View) (err error) {
+	for _, x := range v.Transfers() {
+		if x.Stage == fsm.StageSaving {
+			w.disks.sources[backupKey{x.Try.Save.Project, x.Try.Save.Volume, x.Copied.UnixNano()}] = x.Volume
+		}
+	}
 	for _, x := range before.Transfers() {
 		for _, d := range x.Try.Disks {
 			id := cmp.Or(x.Into, d.ID)
@@ -290,7 +295,13 @@ func (b bars) Bar(ctx context.Context, barred, admitted []netip.Addr) error {
 	})
 }
 
-// repository fails the world if a backup is damaged.
+// backupKey names a backup by what its host tells the repository.
+type backupKey struct {
+	project, volume string
+	copiedNanos     int64
+}
+
+// repository fails the world if a backup is damaged, unless its source was lost.
 type repository struct {
 	*fake.Repository
 	w *World
@@ -298,9 +309,10 @@ type repository struct {
 
 func (r repository) Save(ctx context.Context, b hostops.Backup, content hostops.Content) (string, int64, error) {
 	r.w.copied["backup"]++
+	source := r.w.disks.sources[backupKey{b.Project, b.Volume, b.Time.UnixNano()}]
 	return r.Repository.Save(ctx, b, func(ctx context.Context, to io.WriterAt) error {
 		return content(ctx, extents.WriterAt(func(data []byte, at int64) (int, error) {
-			if data[len(data)-1] >= 0x80 && len(r.w.disks.lost) == 0 { // the sign of its number of records
+			if data[len(data)-1] >= 0x80 && !r.w.disks.lost[source] { // the sign of its number of records
 				r.w.fail("a backup of %s is damaged", b.Volume)
 			}
 			return to.WriteAt(data, at)

@@ -39,6 +39,8 @@ type World struct {
 	people     people
 	quotas     quotas
 	budgets    budgets
+	queues     queues
+	idling     idling
 	mail       mail
 	books      books
 	packed     map[packing]bool
@@ -158,8 +160,8 @@ func newWorld(seed uint64, faults []fault, dir string, catalog *rolls.Catalog, s
 	w.sched = &sched{rng: w.rng, tell: w.note, jobs: make(chan func())}
 	w.log = &log{w: w, format: firstFormat(faults), state: fsm.New(slog.New(slog.DiscardHandler))}
 	w.log.local.FSM, w.log.view = w.log.state, w.log.state.View()
-	w.quotas.w = w
-	w.disks = disks{w: w, used: map[string]bool{}, lost: map[string]bool{}, records: map[string]int64{}}
+	w.quotas.w, w.queues.w, w.idling.w = w, w, w
+	w.disks = disks{w: w, used: map[string]bool{}, lost: map[string]bool{}, records: map[string]int64{}, sources: map[backupKey]string{}}
 	w.copied = map[string]int{}
 	w.people = people{w: w, life: newLife(), told: map[string]*promise{}, kept: map[string]bool{}}
 	w.budgets = budgets{w: w}
@@ -264,6 +266,7 @@ func (w *World) committed(e *entry, before *fsm.View) {
 	} else if _, task := w.worked[e.by]; task {
 		w.worked[e.by]++
 	}
+	w.must("a commit", w.idling.check(before, w.log.view, e)) // it ends promises that checkState knows of
 	w.checkState()
 	w.checkEntry(e, before)
 	for _, h := range w.keepers() {

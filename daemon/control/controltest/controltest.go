@@ -51,7 +51,7 @@ type Options struct {
 	Sizes func(context.Context, []rolls.Recipe) ([]int64, error)
 	// Installed tells what the packages of an image take. By default nobody knows.
 	Installed func(context.Context, rolls.Recipe) (int64, error)
-	// Backups lists those of the repository. By default there is none.
+	// Backups lists the backups in the repository. By default there is no repository.
 	Backups func(ctx context.Context, project string) ([]api.Backup, error)
 	// Format is that of the first log entries; default: the newest.
 	Format byte
@@ -319,7 +319,7 @@ func (r *Rig) report(host string, editNode func(*fsm.Object)) uint64 {
 	return a.Index
 }
 
-// transferDone is what a host reports that has done its part in the stage of a transfer.
+// transferDone returns the objects that a host reports once it has done its part of a transfer's stage.
 func transferDone(host string, x fsm.TransferWork) (out []fsm.Object) {
 	add := func(mine bool, kind, id string, size int64) {
 		if mine {

@@ -31,6 +31,7 @@ apply:
       - udev
       - vim-tiny
       - xauth
+      - xenstore-utils
     packagesOn: {debian-13: [linux-sysctl-defaults]} # protects links in /tmp, and lets people ping
     files:
       - {path: /etc/ssh/sshd_config.d/vcn.conf, source: sshd.conf}
@@ -45,8 +46,10 @@ apply:
       - {path: /etc/default/locale, source: locale}
       - {path: /usr/lib/vcn/firstrun, source: firstrun, mode: "0755"}
       - {path: /usr/lib/vcn/ready, source: ready, mode: "0755"}
+      - {path: /usr/lib/vcn/paravirtual, source: paravirtual, mode: "0755"}
       - {path: /usr/lib/vcn/late, source: late, mode: "0755"}
       - {path: /usr/lib/vcn/live, source: live, mode: "0755"}
+      - {path: /usr/lib/vcn/in-use, source: in-use, mode: "0755"}
       - {path: /etc/systemd/system/vcn-firstrun.service, source: vcn-firstrun.service}
       - {path: /etc/systemd/system/vcn-ready.service, source: vcn-ready.service}
       - {path: /etc/systemd/system/vcn-grow.service, source: vcn-grow.service}
@@ -82,6 +85,7 @@ apply:
       - {path: /etc/nftables.d, dir: true}
       - {path: /etc/nftables.d/README, source: nft.README}
       - {path: /usr/lib/vcn/drain, source: drain, mode: "0755"}
+      - {path: /usr/lib/vcn/queue, source: queue, mode: "0755"}
       - {path: /usr/lib/vcn/handover, source: handover, mode: "0755"}
       - {path: /etc/systemd/system/vcn-handover.service, source: vcn-handover.service}
       - {path: /usr/lib/vcn/notices, source: notices, mode: "0755"}

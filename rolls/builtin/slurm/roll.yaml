@@ -32,7 +32,10 @@ apply:
       - {path: /etc/systemd/system/vcn-slurm-slot.service, source: vcn-slurm-slot.service}
       - {path: /etc/systemd/system/vcn-slurm-slot.timer, source: vcn-slurm-slot.timer}
       - {path: /usr/lib/vcn/scheduler.d/slurm, source: scheduler, mode: "0755"}
+      - {path: /usr/lib/vcn/queue.d/slurm, source: queue, mode: "0755"}
+      - {path: /usr/lib/vcn/slurm-ends, source: slurm-ends, mode: "0755"}
     seed:
+      - {path: /etc/slurm/worker-ends, source: worker-ends, live: true}
       - {path: /etc/slurm/slot-end, source: slot-end, live: true}
     enable: [slurmctld.service, vcn-slurm-slot.timer]
     keep: [/var/lib/slurm/slurmctld]
@@ -43,6 +46,7 @@ apply:
     files:
       - {path: /var/spool/slurmd, dir: true}
       - {path: /usr/lib/vcn/slurm-gres, source: slurm-gres, mode: "0755"}
+      - {path: /usr/lib/vcn/slurm-await-end, source: slurm-await-end, mode: "0755"}
       - {path: /etc/systemd/system/slurmd.service.d/vcn.conf, source: slurmd.conf}
       - {path: /usr/lib/vcn/slurm-ready, source: slurmd-ready, mode: "0755"}
       - {path: /usr/lib/vcn/slurm-leave, source: slurm-leave, mode: "0755"}
@@ -51,6 +55,7 @@ apply:
       - {path: /etc/systemd/system/vcn-slurm-clock.timer, source: vcn-slurm-clock.timer}
     seed:
       - {path: /etc/slurm/cgroup.conf, source: cgroup.conf}
+      - {path: /etc/slurm/extra, source: extra}
     enable: [slurmd.service, vcn-slurm-leave.service, vcn-slurm-clock.timer]
     reload: [systemctl restart slurmd.service]
     ready: ["/usr/lib/vcn/slurm-ready"]

@@ -26,7 +26,7 @@ const (
 const help = `vcn-lab runs machines with Debian's cloud kernel for tests of what this
 machine's kernel does not have: 802.1Q, LVM, the iSCSI initiator, LIO.
 
-  vcn-lab up [--name NAME] [--memory 1GiB] [--cpus 1] [--disks 4,4GiB[,none]] [--system debian-13]
+  vcn-lab up [--name NAME] [--memory 1GiB] [--cpus 1] [--disks 4,4GiB[,none]] [--system debian-13] [--xen]
         starts a machine, and builds the lab's root once before (a minute)
   vcn-lab exec [--name NAME] BINARY ARGS...
         runs a program of the host in it; made for: go test -exec "vcn-lab exec"
@@ -152,10 +152,11 @@ func up(ctx context.Context, c *command, args []string) error {
 	cpus := c.flags.Int("cpus", 1, "")
 	system := c.flags.String("system", "", "")
 	disks := c.flags.String("disks", "4,4GiB", "")
+	xen := c.flags.Bool("xen", false, "")
 	if _, err := c.parse(args, 0); err != nil {
 		return err
 	}
-	cfg := lab.Config{Name: c.name, System: *system, CPUs: *cpus, Dir: c.dir(), Detached: true, Progress: say}
+	cfg := lab.Config{Name: c.name, System: *system, CPUs: *cpus, Xen: *xen, Dir: c.dir(), Detached: true, Progress: say}
 	var err error
 	if cfg.MemoryBytes, err = parseBytes(*memory); err != nil {
 		return fmt.Errorf("--memory: %w", err)

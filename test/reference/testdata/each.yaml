@@ -1,6 +1,6 @@
 name: lab
 slot: {start: 2030-12-02T09:00+01:00, for: 3h}
-workers: [{count: 1}]
+workers: [{count: 1, extraOnly: true, upTo: 4}]
 users:
   - name: alice
     keys: [ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIFww42rnJFnxFvwLTcBP342e4VxcULtOxmbzAdazSWkf alice@studio]

@@ -6,7 +6,7 @@ slot:
   repeat: FREQ=WEEKLY;BYDAY=MO,WE;COUNT=20
   except: [2030-12-25]
 workers:
-  - {count: 4, cpus: 16, devices: {a100: 2}, needs: [ib], dedicated: true, limits: {iops: 5000, diskRate: 200MiB, netRate: 1GiB}}
+  - {count: 4, upTo: 8, cpus: 16, devices: {a100: 2}, needs: [ib], dedicated: true, limits: {iops: 5000, diskRate: 200MiB, netRate: 1GiB}}
 home: {volume: course}
 users:
   - name: alice

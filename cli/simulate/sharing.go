@@ -1,0 +1,265 @@
+package simulate
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"time"
+
+	"vcn/api"
+	"vcn/fsm"
+	"vcn/internal/calendar"
+	"vcn/internal/caller"
+)
+
+// sharing plays jobs that share clusters. Unlike the player's, its hosts run nodes: each is ready a lead time after
+// its start. Each cluster's scheduler starts the first waiting jobs that fit.
+type sharing struct {
+	*player
+	of       map[*Request]*sharedCluster
+	live     []*sharedCluster     // in the order in which they were asked for
+	readyAt  map[string]time.Time // by a node's volume
+	reported map[string]uint64    // version of the assignment that a host has reported on; 0: it has news
+	news     map[string]time.Time // when a node of a host will be ready
+	due      time.Time            // of the next event but a job's coming
+	clusters int
+
+	usedCoreHours, usedNodeHours float64
+}
+
+const (
+	// bootDefault is how long a node boots if the scenario has no lead time.
+	bootDefault = 2 * time.Minute
+	// retryEvery is how often waiting jobs are planned while nothing happens.
+	retryEvery = 10 * time.Minute
+	// roundsMax bounds the rounds of hosts, leader and schedulers at one instant.
+	roundsMax = 100
+)
+
+func newSharing(p *player) *sharing {
+	return &sharing{player: p, of: daysOf(p.s.Requests, p.coming, p.s.Mode), readyAt: map[string]time.Time{}, reported: map[string]uint64{}, news: map[string]time.Time{}}
+}
+
+func (c *sharing) play(ctx context.Context, progress func(Progress)) error {
+	for done := 0; done < len(c.coming) || len(c.live) > 0; {
+		if done < len(c.coming) {
+			c.due = sooner(c.due, c.comes(done))
+		}
+		c.rig.now = later(c.rig.now, ceil(c.due))
+		for ; done < len(c.coming) && !c.comes(done).After(c.rig.now); done++ {
+			if progress != nil {
+				progress(Progress{Done: done, Total: len(c.coming), At: c.rig.now})
+			}
+			if err := c.submit(ctx, &c.s.Requests[c.coming[done]]); err != nil {
+				return err
+			}
+		}
+		for round, index := 0, uint64(0); index != c.rig.index; round++ {
+			if index = c.rig.index; round == roundsMax {
+				return fmt.Errorf("the state does not come to rest in %d rounds", roundsMax)
+			}
+			if err := c.round(ctx); err != nil {
+				return err
+			}
+		}
+		c.due = later(c.due, c.rig.now.Add(time.Second))
+	}
+	c.sum()
+	return nil
+}
+
+// submit puts a job into the queue of its cluster. The first one reserves that.
+func (c *sharing) submit(ctx context.Context, j *Request) error {
+	c.tally.asked(j)
+	cl := c.of[j]
+	if cl.id == "" && cl.refused == "" {
+		c.clusters++
+		r, err := c.book(ctx, c.clusters, &cl.req)
+		if err == nil {
+			cl.id, c.live = r.ID, append(c.live, cl)
+		} else if class, known := classify(err); known && ctx.Err() == nil {
+			cl.refused = class
+		} else {
+			return err
+		}
+	}
+	if cl.refused != "" {
+		c.tally.refuse(cl.refused)
+		return nil
+	}
+	cl.queue = append(cl.queue, j)
+	c.tally.happened(event{kind: evQueue}, c.rig.now)
+	return nil
+}
+
+// round lets schedulers, hosts and the leader each do their due work once.
+func (c *sharing) round(ctx context.Context) error {
+	c.due = time.Time{}
+	var held amounts
+	live := c.live[:0]
+	for _, cl := range c.live {
+		r, _ := c.rig.fsm.View().Reservation(cl.id)
+		if !r.Live() {
+			c.closed(cl, &r)
+			continue
+		}
+		if live = append(live, cl); r.Placed() {
+			size := fsm.SizeOf(r.Nodes)
+			held = held.plus(amounts{int(size[calendar.Cores]), size[calendar.Memory], size[calendar.Storage]})
+		}
+		if r.State == api.StateActive {
+			if err := c.schedule(ctx, cl, &r); err != nil {
+				return err
+			}
+		}
+	}
+	c.live = live
+	c.tally.change(c.rig.now, held)
+	if err := c.runHosts(ctx); err != nil {
+		return err
+	}
+	next, err := c.rig.control.Step(ctx)
+	c.due = sooner(c.due, next)
+	return err
+}
+
+// schedule ends and starts the jobs of a cluster, and releases it after the last one.
+func (c *sharing) schedule(ctx context.Context, cl *sharedCluster, r *fsm.Reservation) error {
+	now, had := c.rig.now, len(cl.running)
+	cl.running = slices.DeleteFunc(cl.running, func(j *runningJob) bool { return !j.end.After(now) })
+	c.tally.rep.Cut += cl.follow(r, now)
+	cl.left -= had - len(cl.running)
+	waited := len(cl.queue)
+	cl.queue = slices.DeleteFunc(cl.queue, func(j *Request) bool { return c.start(cl, r, j) })
+	if cl.left == 0 {
+		_, err := c.rig.control.Release(ctx, caller.Caller{}, cl.id)
+		return err
+	}
+	for _, j := range cl.running {
+		c.due = sooner(c.due, j.end)
+	}
+	if len(cl.queue) > 0 {
+		c.due = sooner(c.due, now.Add(retryEvery))
+	}
+	if r.Spec.Elastic() {
+		text, next := cl.report(r, now)
+		if c.due = sooner(c.due, next); text != cl.told || had != len(cl.running) || waited != len(cl.queue) {
+			cl.told, c.reported[r.Nodes[0].Host] = text, 0
+		}
+	}
+	return nil
+}
+
+// start starts a job if enough workers are free for its time limit.
+func (c *sharing) start(cl *sharedCluster, r *fsm.Reservation, j *Request) bool {
+	now := c.rig.now
+	if len(cl.free) < j.Workers || now.Add(j.Length).After(r.End) {
+		return false
+	}
+	workers := cl.usable(r, now.Add(j.Length))
+	if len(workers) < j.Workers {
+		return false
+	}
+	run := &runningJob{workers: workers[:j.Workers], end: now.Add(max(j.Runs.Truncate(time.Second), time.Second))}
+	for _, w := range run.workers {
+		delete(cl.free, w)
+	}
+	cl.running = append(cl.running, run)
+	c.tally.leave(now)
+	c.tally.accept(&job{req: j, usable: now, end: run.end}, now.Sub(j.At.Truncate(time.Second)), 0, false)
+	c.usedNodeHours += float64(j.Workers) * run.end.Sub(now).Hours()
+	c.usedCoreHours += float64(j.Workers*max(j.Shape.CPUs, 1)) * run.end.Sub(now).Hours()
+	return true
+}
+
+// closed counts the jobs that a cluster has not run, and whether it was ready later than promised.
+func (c *sharing) closed(cl *sharedCluster, r *fsm.Reservation) {
+	if cl.refused = ClassSlot; r.ReadyAt.IsZero() {
+		cl.refused = ClassWaited
+	} else if r.ReadyAt.Sub(r.Due()) >= time.Second {
+		c.tally.rep.Broken++
+	}
+	for range cl.queue {
+		c.tally.leave(c.rig.now)
+		c.tally.refuse(cl.refused)
+	}
+}
+
+func (c *sharing) boot() time.Duration {
+	if c.s.Lead > 0 {
+		return c.s.Lead
+	}
+	return bootDefault
+}
+
+// runHosts lets each host report whose assignment or nodes have changed.
+func (c *sharing) runHosts(ctx context.Context) error {
+	for _, h := range c.rig.fsm.View().Hosts() {
+		v := c.rig.fsm.View()
+		ready, boots := c.news[h.ID]
+		if version := v.AssignmentVersion(h.ID); version != c.reported[h.ID] || boots && !ready.After(c.rig.now) {
+			c.reported[h.ID] = version
+			if err := c.rig.apply(ctx, c.hold(v.AssignmentFor(h.ID))); err != nil {
+				return fmt.Errorf("report of %s: %w", h.ID, err)
+			}
+		}
+		c.due = sooner(c.due, c.news[h.ID])
+	}
+	return nil
+}
+
+// hold returns the report of a host that holds its assignment.
+func (c *sharing) hold(as fsm.Assignment) fsm.HostReport {
+	rep := c.rig.emptyReport(as.Host)
+	add := func(o fsm.Object) { rep.Objects = append(rep.Objects, o) }
+	for _, n := range as.Networks {
+		add(fsm.Object{Kind: fsm.KindNetwork, ID: strconv.Itoa(n.VLAN), Reservation: n.Reservation, State: fsm.ObjReady})
+	}
+	for _, v := range as.Volumes {
+		add(fsm.Object{Kind: fsm.KindVolume, ID: v.ID, Reservation: v.Reservation, Node: v.Node, Generation: v.Generation, SizeBytes: v.SizeBytes, State: fsm.ObjReady})
+	}
+	delete(c.news, as.Host)
+	for _, n := range as.Nodes {
+		o := fsm.Object{Kind: fsm.KindNode, ID: n.Reservation + "/" + n.Node, Reservation: n.Reservation, Node: n.Node, Generation: n.Generation, State: c.nodeState(as.Host, n)}
+		if i := slices.IndexFunc(c.live, func(cl *sharedCluster) bool { return n.Frontend && cl.id == n.Reservation }); i >= 0 {
+			o.Queue = c.live[i].told
+			for _, d := range as.Clusters[n.Reservation].Drain {
+				add(fsm.Object{Kind: fsm.KindDrain, ID: n.Reservation + "/" + d.Node, Reservation: n.Reservation, Node: d.Node, State: c.live[i].drainState(d.Node)})
+			}
+		}
+		add(o)
+	}
+	return rep
+}
+
+func (c *sharing) nodeState(host string, n fsm.NodeWork) string {
+	ready, started := c.readyAt[n.Volume]
+	switch {
+	case n.Stop || n.Off:
+		return fsm.ObjOff
+	case !n.Run:
+		return fsm.ObjWaiting
+	case !started:
+		ready = c.rig.now.Add(c.boot())
+		c.readyAt[n.Volume] = ready
+	}
+	if !ready.After(c.rig.now) {
+		return fsm.ObjReady
+	}
+	c.news[host] = sooner(c.news[host], ready)
+	return fsm.ObjBooting
+}
+
+// sum reads the booked hours from the ledger.
+func (c *sharing) sum() {
+	v, booked := c.rig.fsm.View(), fsm.Sum{}
+	for _, project := range v.LedgerProjects() {
+		for _, span := range v.Ledger(project, c.tally.rep.From.AddDate(-1, 0, 0), c.rig.now.AddDate(1, 0, 0), c.rig.now) {
+			booked = booked.Plus(span.Booked, 1)
+		}
+	}
+	hours := float64(booked.Of(calendar.Cores)) / 3600
+	c.tally.rep.CoreHours = &CoreHours{Booked: round(hours, 2), Used: round(c.usedCoreHours, 2), Idle: round(hours-c.usedCoreHours, 2)}
+	c.tally.rep.NodeHours.Used, c.tally.rep.NodeHours.Held = c.usedNodeHours, float64(booked[fsm.SumNodes])/3600
+}

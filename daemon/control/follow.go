@@ -1,0 +1,92 @@
+package control
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"vcn/api"
+	"vcn/daemon/plan"
+	"vcn/fsm"
+	"vcn/internal/jobqueue"
+)
+
+const (
+	followPace = 200 * time.Millisecond
+	// followAgain is how often a queue is planned while neither it nor its cluster changes: room may have come free.
+	followAgain = 15 * time.Second
+	// Jobs that have waited beside idle extra workers for stuckAfter need something that vcn does not know of. They get
+	// no workers for stuckFor.
+	stuckAfter = 10 * time.Minute
+	stuckFor   = time.Hour
+)
+
+// followTask has the workers of clusters follow their queues.
+type followTask struct {
+	c    *Control
+	seen map[string]followed // by reservation
+}
+
+// followed is what the task has last seen of one cluster.
+type followed struct {
+	at         time.Time // of the last plan
+	modified   uint64
+	text       string
+	jobs       []jobqueue.Jobs
+	spurned    time.Time // since when these jobs wait beside idle extra workers
+	stuckUntil time.Time
+}
+
+func (*followTask) wakes(v *fsm.View, last lastRound) time.Duration {
+	for range v.Elastic() {
+		return onAnyChange(v, last)
+	}
+	return Never
+}
+
+func (t *followTask) round(ctx context.Context, v *fsm.View) (next Next, err error) {
+	seen := map[string]followed{}
+	for r := range v.Elastic() {
+		if r.State != api.StateActive {
+			continue
+		}
+		f, now, text := t.seen[r.ID], t.c.now(), v.QueueText(r)
+		if next.Rest = followPace; text != "" {
+			next.Poll = followAgain
+		}
+		if f.modified != r.Modified || f.text != text || text != "" && now.Sub(f.at).Abs() >= followAgain {
+			f.at, f.modified, f.text = now, r.Modified, text
+			if failed := t.follow(ctx, &plan.FollowQueue{ID: r.ID, Stuck: f.stuck(r, jobqueue.Parse(text), now)}); failed != nil {
+				f.modified, next.Poll, err = 0, followAgain, errors.Join(err, fmt.Errorf("%s: %w", r.Name, failed))
+			}
+		}
+		seen[r.ID] = f
+	}
+	t.seen = seen
+	return next, err
+}
+
+func (t *followTask) follow(ctx context.Context, ask *plan.FollowQueue) error {
+	if _, err := t.c.commitAsk(ctx, request{}, ask); !errors.Is(err, plan.ErrNothingToDo) {
+		return err
+	}
+	return nil
+}
+
+// stuck reports whether the scheduler has not used the workers that these very jobs have got.
+func (f *followed) stuck(r *fsm.Reservation, q jobqueue.Queue, now time.Time) bool {
+	if !slices.Equal(f.jobs, q.Jobs) {
+		f.jobs, f.spurned, f.stuckUntil = q.Jobs, time.Time{}, time.Time{}
+	}
+	switch {
+	case len(q.Jobs) == 0 || len(q.Idle) == 0 || slices.ContainsFunc(r.Nodes, func(n fsm.Node) bool { return n.Joining }):
+		f.spurned = time.Time{}
+	case f.spurned.IsZero():
+		f.spurned = now
+	case now.Sub(f.spurned) >= stuckAfter:
+		f.stuckUntil = now.Add(stuckFor)
+	}
+	return now.Before(f.stuckUntil)
+}

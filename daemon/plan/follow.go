@@ -1,0 +1,275 @@
+package plan
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"sort"
+	"time"
+
+	"vcn/api"
+	"vcn/fsm"
+	"vcn/internal/calendar"
+	"vcn/internal/jobqueue"
+	"vcn/placement"
+)
+
+// FollowQueue asks for the extra workers that the queue of a cluster needs, and gives back those that it does not need.
+// Jobs get workers in the order of the queue. One that cannot have them is skipped.
+type FollowQueue struct {
+	ID string
+	// Stuck says that the scheduler does not start the jobs, although they have had workers for long.
+	Stuck bool
+}
+
+// following works out one FollowQueue.
+type following struct {
+	*round
+	v     *fsm.View
+	r     *fsm.Reservation
+	inv   *placement.Inventory // with all that the cluster holds
+	quota *quota
+	ahead waitlist      // reservations that go first
+	boot  time.Duration // until a new worker takes jobs
+	lasts map[fsm.WorkerEnd]bool
+}
+
+func (a *FollowQueue) propose(r *round) (*Proposal, error) {
+	v := r.state.View()
+	was, ok := v.Reservation(a.ID)
+	if !ok || was.State != api.StateActive || !was.End.After(r.now) {
+		return nil, ErrNothingToDo
+	}
+	queue, cmd := v.Queue(&was), fsm.WorkersFollow{ID: was.ID, Modified: was.Modified}
+	switch {
+	case len(queue.Jobs) == 0:
+	case a.Stuck:
+		queue.Jobs, cmd.Waiting.Reason = nil, "the scheduler does not start the waiting jobs on idle workers; they get none for an hour, or until the queue changes"
+	case suspended(v, was.Project):
+		queue.Jobs, cmd.Waiting.Reason = nil, "waiting jobs get no extra workers, because the project is suspended"
+	}
+	f := &following{round: r, r: &was, lasts: map[fsm.WorkerEnd]bool{}}
+	p, err := f.decide(queue, &cmd)
+	if err != nil {
+		return nil, err
+	}
+	if len(cmd.Join) > 0 {
+		cmd.Binding, err = r.binding(&was, cmd.Join)
+	}
+	return r.finish(p, cmd, err)
+}
+
+// decide fills in the command but for its binding, and keeps the room for it.
+func (f *following) decide(queue jobqueue.Queue, cmd *fsm.WorkersFollow) (*Proposal, error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.v = f.state.View()
+	if err := checkUnchanged(f.v, f.r); err != nil {
+		return nil, err
+	}
+	f.inv = f.Planner.inv.follow(f.v)
+	f.quota = f.Planner.inv.besidePending(f.v, f.r.Project, quotaOf(f.v, f.r.Project, f.r.Owner, f.r.ID, f.r.Zone, f.now))
+	f.ahead = waitlist(f.v.Waitlist()).starving().contenders(f.v)
+	f.boot = f.lead.of(f.v, &draft{recipes: digests(f.r.Recipes), nodes: f.r.Nodes[:1]}, f.now)
+	ro := newRoster(f.r, queue.Busy)
+	ro = f.prolong(ro, func(w *worker) bool { return w.busy && w.node.ToEnd }, f.r.End, f.r.End) // the slot was extended
+	var left []jobqueue.Need
+	for _, jobs := range queue.Jobs {
+		var served int
+		if ro, served = f.serve(ro, jobs); served < jobs.Count {
+			if left = append(left, jobs.Need); cmd.Waiting.Reason == "" {
+				cmd.Waiting = f.why(ro, jobs.Need)
+			}
+		}
+	}
+	for _, need := range left { // so that the next job starts as soon as one ends
+		limit := f.limit(need)
+		ro = f.prolong(ro, func(w *worker) bool { return w.busy && w.whole.takes(need) > 0 }, f.end(limit+startWithin), f.end(limit+max(limit/2, 5*startWithin)))
+	}
+	booked, err := f.book(ro)
+	if err != nil {
+		return nil, err
+	}
+	if ro.changes(queue.Idle, cmd); len(cmd.Join)+len(cmd.Prolong)+len(cmd.Leave) == 0 && cmd.Waiting == f.r.Waiting {
+		return nil, ErrNothingToDo
+	}
+	return f.keep(nil, changePending(f.r, booked)), nil
+}
+
+// startWithin is how long a scheduler may need to start a job on a worker that is free.
+const startWithin = time.Minute
+
+// limit returns for how long a job may run.
+func (f *following) limit(need jobqueue.Need) time.Duration {
+	if need.Seconds == 0 {
+		return f.r.End.Sub(f.now)
+	}
+	return time.Duration(need.Seconds) * time.Second
+}
+
+// end returns the first whole minute after a time from now, or the end of the slot if that is earlier.
+func (f *following) end(after time.Duration) time.Time {
+	return earliest(f.now.Add(after+time.Minute-1).Truncate(time.Minute), f.r.End).UTC()
+}
+
+// ends returns the earliest end of a worker on which a job can start, and the end that a worker gets for it. That one
+// is later by a boot, so that it is still good when all workers of the job are ready.
+func (f *following) ends(need jobqueue.Need) (least, granted time.Time) {
+	return f.end(f.limit(need) + startWithin), f.end(f.limit(need) + 2*startWithin + f.boot)
+}
+
+// serve gives workers to as many of some jobs as possible.
+func (f *following) serve(ro roster, jobs jobqueue.Jobs) (roster, int) {
+	served := 0
+	for _, g := range append([]api.WorkerGroup{{}}, groupsFor(f.r, jobs.Need)...) { // first without new workers
+		most, n := f.assign(ro, jobs.Need, jobs.Count-served, g)
+		if _, err := f.book(most); err != nil {
+			n = sort.Search(n-1, func(fewer int) bool {
+				some, _ := f.assign(ro, jobs.Need, fewer+1, g)
+				_, err := f.book(some)
+				return err != nil
+			})
+			most, _ = f.assign(ro, jobs.Need, n, g)
+		}
+		if ro, served = most, served+n; served == jobs.Count {
+			break
+		}
+	}
+	return ro, served
+}
+
+// assign returns the roster with up to count jobs on it, and their number. It may add workers of a group.
+func (f *following) assign(ro roster, need jobqueue.Need, count int, g api.WorkerGroup) (roster, int) {
+	least, granted := f.ends(need)
+	if f.now.Add(f.boot + startWithin).After(f.r.End) {
+		g.UpTo = 0 // it would not be ready in time
+	}
+	return ro.assign(need, count, g, least, granted, func(n *fsm.Node) bool { return f.canLast(n, granted) })
+}
+
+// prolong gives a later end to each chosen extra worker that ends before least, as far as there is room.
+func (f *following) prolong(ro roster, chosen func(*worker) bool, least, until time.Time) roster {
+	longer := ro.clone()
+	for i := range longer.workers {
+		if w := &longer.workers[i]; w.node.Extra() && w.until.Before(least) && chosen(w) && f.canLast(&w.node, until) {
+			w.until = until
+		}
+	}
+	if _, err := f.book(longer); err != nil {
+		return ro
+	}
+	return longer
+}
+
+// canLast reports whether the hosts of an extra worker have room for it until a later end.
+func (f *following) canLast(n *fsm.Node, until time.Time) bool {
+	k := fsm.WorkerEnd{Node: n.Name, Until: until}
+	if _, known := f.lasts[k]; !known {
+		_, err := f.inv.Plan(f.request([]*fsm.Node{n}, n.Until, until))
+		f.lasts[k] = err == nil
+	}
+	return f.lasts[k]
+}
+
+// request returns what workers need whose end moves from one time to another. New ones have had no end.
+func (f *following) request(nodes []*fsm.Node, had, until time.Time) placement.Request {
+	var wants []placement.NodeRequest
+	for _, n := range nodes {
+		want := nodeRequest(n)
+		if !had.IsZero() {
+			want.Host, want.Storage = n.Host, n.Location().Server()
+		}
+		wants = append(wants, want)
+	}
+	q := placeRequest(wants, slotTimes{provision: latest(f.now, had.Add(fsm.Turnaround)), end: until, pack: packs(&f.r.Spec), paravirtual: mayBeParavirtual(f.r.Rolls)})
+	q.Clusters = 0
+	return q
+}
+
+// book seats the new workers of a roster, and returns all that the roster holds beyond the cluster's bookings. The
+// error says that hosts, quota or budget have no room for it.
+func (f *following) book(ro roster) (booked []calendar.Booking, err error) {
+	steps := ro.steps()
+	if len(steps) == 0 {
+		return nil, nil
+	}
+	if err := f.quota.checkShare(f.r.Demand().Share().Plus(f.r.ExtraShare(ro.nodes()))); err != nil {
+		return nil, err
+	}
+	inv := f.inv.Clone()
+	for _, s := range steps {
+		q := f.request(s.nodes, s.had, s.until)
+		if err := f.ahead.before(slotTimes{provision: q.From, end: s.until}); err != nil {
+			return nil, err
+		}
+		plan, err := inv.Plan(q)
+		if err != nil {
+			return nil, err
+		}
+		for i, seat := range seats(plan) {
+			s.nodes[i].Sit(seat)
+		}
+		inv.Add(plan.Bookings(q)...)
+		booked = append(booked, plan.Bookings(q)...)
+	}
+	return booked, nil
+}
+
+// why says why a job has got no workers. Its text names no present time, so that it is no news when it is found again.
+func (f *following) why(ro roster, need jobqueue.Need) api.Waiting {
+	groups := groupsFor(f.r, need)
+	for _, g := range groups {
+		with, n := f.assign(ro, need, 1, g)
+		if n == 0 {
+			continue
+		}
+		var limit *limitError
+		var behind *behindError
+		w := api.Waiting{Workers: len(with.workers) - len(ro.workers)}
+		switch _, err := f.book(with); {
+		case errors.As(err, &limit):
+			w.Reason = "the project's " + limit.limit.Limit + " has no room for its time limit"
+		case errors.As(err, &behind):
+			w.Reason = "a reservation on the waitlist goes first"
+		default:
+			w.From, w.Reason = f.roomFrom(ro, with, need)
+		}
+		return w
+	}
+	switch {
+	case len(groups) == 0:
+		return api.Waiting{Reason: "a job needs other workers than those that follow the queue"}
+	case f.now.Add(f.boot + startWithin).After(f.r.End):
+		return api.Waiting{Reason: "the slot ends before an extra worker would be ready"}
+	}
+	return api.Waiting{Reason: fmt.Sprintf("jobs wait for workers, and %s may have no more than %d (upTo)", groups[0].Name, groups[0].UpTo)}
+}
+
+// roomFrom returns when hosts have room for the workers that one roster has more than another.
+func (f *following) roomFrom(ro, with roster, need jobqueue.Need) (time.Time, string) {
+	inv := f.inv.Clone()
+	if booked, err := f.book(ro); err == nil {
+		inv.Add(booked...)
+	}
+	var more []*fsm.Node
+	for i := range with.workers[len(ro.workers):] {
+		more = append(more, &with.workers[len(ro.workers)+i].node)
+	}
+	_, granted := f.ends(need)
+	last := f.r.End.Add(-f.boot - time.Duration(need.Seconds)*time.Second)
+	if from, _, err := inv.Earliest(f.request(more, time.Time{}, granted), latest(last, f.now)); err == nil && from.After(f.now) {
+		return from.UTC(), "hosts are booked until then"
+	} else if need.Seconds == 0 {
+		return time.Time{}, "no host has room until the slot ends; a job with a time limit needs less"
+	}
+	return time.Time{}, "no host has room for its time limit before the slot ends"
+}
+
+// groupsFor returns the groups that follow the queue and whose workers can run a job. Those without devices come first.
+func groupsFor(r *fsm.Reservation, need jobqueue.Need) []api.WorkerGroup {
+	groups := slices.DeleteFunc(slices.Clone(r.Spec.Workers), func(g api.WorkerGroup) bool {
+		return g.UpTo == 0 || sizeOfWorker(new(fsm.WorkerOf(g, "", ""))).takes(need) == 0
+	})
+	sort.SliceStable(groups, func(i, j int) bool { return groups[i].Devices == "" && groups[j].Devices != "" })
+	return groups
+}

@@ -1,0 +1,133 @@
+package fsm
+
+import (
+	"fmt"
+	"time"
+
+	"vcn/api"
+	"vcn/internal/hostlist"
+)
+
+// WorkersFollow books, prolongs and gives back extra workers of an active cluster: all of it, or nothing.
+type WorkersFollow struct {
+	ID       string
+	Modified uint64 // the record's, that the leader planned on
+	Join     []Node // with their seats and ends
+	Binding  Binding
+	Prolong  []WorkerEnd
+	Leave    []string
+	Waiting  api.Waiting
+}
+
+// WorkerEnd is the new end of an extra worker.
+type WorkerEnd struct {
+	Node  string
+	Until time.Time
+}
+
+var _ = register[WorkersFollow](TypeWorkersFollow, "WorkersFollow")
+
+// Type is the command's number.
+func (WorkersFollow) Type() Type { return TypeWorkersFollow }
+
+func (c WorkersFollow) apply(t *tx) error {
+	r, err := t.unchanged(c.ID, c.Modified)
+	if err != nil {
+		return err
+	}
+	if r.State != api.StateActive {
+		return fmt.Errorf("reservation %q is %s: %w", r.ID, r.State, ErrState)
+	}
+	for _, name := range c.Leave {
+		n, err := stayingExtra(r, name)
+		if err != nil {
+			return err
+		}
+		t.giveBackWorker(r, n)
+	}
+	if err := c.prolong(t, r); err != nil {
+		return err
+	}
+	if err := c.join(t, r); err != nil {
+		return err
+	}
+	if len(c.Join)+len(c.Prolong) > 0 {
+		if err := t.rebook(r.ID, bookingsOf(r)); err != nil {
+			return err
+		}
+		t.touchAll(r.ID)
+	}
+	r.Waiting = api.Waiting{Workers: c.Waiting.Workers, From: c.Waiting.From.UTC(), Reason: clip(c.Waiting.Reason)}
+	t.save(r)
+	t.settle(r.ID)
+	t.result, err = t.reservation(r.ID)
+	return err
+}
+
+// stayingExtra returns an extra worker that is not leaving.
+func stayingExtra(r *Reservation, name string) (*Node, error) {
+	n, ok := nodeNamed(r, name)
+	if !ok || !n.Extra() || n.Leaving {
+		return nil, invalid("%q is no extra worker of reservation %s, or is leaving", name, r.ID)
+	}
+	return n, nil
+}
+
+// promiseUntil sets the end of an extra worker. It must be later than the one that the worker has.
+func (t *tx) promiseUntil(r *Reservation, n *Node, until time.Time) error {
+	if !until.After(later(t.now, n.Until)) || until.After(r.End) {
+		return invalid("worker %s until %s: want a time after %s, at most %s", n.Name, until, later(t.now, n.Until), r.End)
+	}
+	n.Until, n.ToEnd = until.UTC(), until.Equal(r.End)
+	return nil
+}
+
+func (c WorkersFollow) prolong(t *tx, r *Reservation) error {
+	for _, p := range c.Prolong {
+		n, err := stayingExtra(r, p.Node)
+		if err == nil {
+			err = t.promiseUntil(r, n, p.Until)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if len(c.Prolong) > 0 {
+		t.reconfigure(r.Nodes[:1])
+	}
+	return nil
+}
+
+func (c WorkersFollow) join(t *tx, r *Reservation) error {
+	if len(c.Join) == 0 {
+		return nil
+	}
+	t.reconfigure(r.Nodes)
+	var names []string
+	var last time.Time
+	for _, n := range c.Join {
+		g, _ := r.Group(n.Group)
+		if like := WorkerOf(g, r.Spec.Storage, n.Name); Room(g, r.Nodes) == 0 || !like.SameShape(&n) || like.Appliance != n.Appliance {
+			return invalid("worker %s is not like its group, or beyond its upTo of %d", n.Name, g.UpTo)
+		}
+		until := n.Until
+		fresh(&n, t.now)
+		n.Joining = true
+		if err := t.promiseUntil(r, &n, until); err != nil {
+			return err
+		}
+		if err := t.checkSeat(&n); err != nil {
+			return err
+		}
+		r.Nodes, names, last = append(r.Nodes, n), append(names, n.Name), later(last, n.Until)
+	}
+	if err := checkShapes(r.Nodes); err != nil {
+		return err
+	}
+	if err := t.identify(r); err != nil {
+		return err
+	}
+	r.Secrets = mergeSecrets(r.Secrets, c.Binding.Secrets)
+	t.event(r.ID, "", "reservation.grown", "%s gets %s for its queue, until %s at the latest", r.Name, hostlist.Fold(names), last.Format(time.RFC3339))
+	return t.giveVolumes(r, c.Binding.Volumes)
+}

@@ -1,0 +1,189 @@
+package fsm
+
+import (
+	"fmt"
+	"iter"
+	"time"
+
+	"vcn/api"
+)
+
+// An active cluster is idle while the hosts of all its nodes call them quiet. A node of which nothing is known is
+// not quiet. With Policy.IdleAfter the leader takes such a cluster through two steps:
+//
+//	warned   Idle.ParkAt is set. Any use ends that, and so does ReservationKeep
+//	parked   its disks are kept at least as long as its slot would have kept them
+
+const (
+	// QuietAfter is how long a node is without use before its host calls it quiet.
+	QuietAfter = 5 * time.Minute
+	// idleNoticeMax bounds the time between the warning and the parking.
+	idleNoticeMax = time.Hour
+)
+
+// idle brings the reservation up to what hosts say of the use of its nodes.
+func (e *edit) idle() {
+	t, r := e.t, e.r
+	if t.rules < formatThirdRelease {
+		return
+	}
+	idle := r.State == api.StateActive
+	for i := range r.Nodes {
+		n := &r.Nodes[i]
+		if !e.apart(i) {
+			o, ok := t.object(n.Host, KindNode, nodeID(r.ID, n.Name))
+			if quiet := n.State == NodeStopped || n.State == NodeReady && ok && o.Quiet; quiet != n.Quiet {
+				n.Quiet, e.dirty = quiet, true
+				r.countPeriod(t.now)
+			}
+		}
+		idle = idle && n.Quiet
+	}
+	switch {
+	case idle && r.Idle.Since.IsZero():
+		r.Idle.Since, e.dirty = later(t.now.Add(-QuietAfter), usableFrom(r)), true
+	case !idle && !r.Idle.Since.IsZero():
+		t.unwarn(r, "it is in use")
+		r.Idle, e.dirty = api.Idle{}, true
+	}
+}
+
+// unwarn takes back the warning that an idle cluster will be parked.
+func (t *tx) unwarn(r *Reservation, why string) {
+	if r.Idle.ParkAt.IsZero() {
+		return
+	}
+	r.Idle.ParkAt = time.Time{}
+	t.event(r.ID, "", "reservation.idle.cleared", "%s is not parked: %s", r.Name, why)
+	if r.Warned > 0 && r.End.Add(-r.Spec.Warnings()[r.Warned-1]).After(r.ReadyAt) { // the warning of its end comes back
+		t.notice(r, t.endText(r))
+		return
+	}
+	r.Notices = nil
+	for _, h := range r.noticeHosts() {
+		t.touch(h)
+	}
+}
+
+// withdrawIdleWarnings is for a new Policy.IdleAfter. Clusters that it concerns are warned anew.
+func (t *tx) withdrawIdleWarnings() {
+	for _, old := range all(scan[Reservation](t.reader, tabReservations, "idle", "")) {
+		if !old.Idle.ParkAt.IsZero() {
+			r := clone(old)
+			t.unwarn(r, "the operator has changed the policy")
+			t.save(r)
+		}
+	}
+}
+
+func reservationByIdle(r *Reservation) string {
+	if r.Idle.Since.IsZero() {
+		return ""
+	}
+	return key(r.ID)
+}
+
+// IdleClusters yields each idle cluster that is to be warned or parked, with the time of that step.
+func (v *View) IdleClusters() iter.Seq2[string, time.Time] {
+	return func(yield func(string, time.Time) bool) {
+		m, _ := v.Meta()
+		if m.Policy.IdleAfter == 0 {
+			return
+		}
+		for r := range scan[Reservation](v.reader, tabReservations, "idle", "") {
+			if at, ok := idleStepAt(r, m.Policy.IdleAfter, v.st.Clock); ok && !yield(r.ID, at) {
+				return
+			}
+		}
+	}
+}
+
+// idleStepAt returns when an idle cluster is warned or parked. ok is false if its slot ends before it would be
+// parked, or if its disks are booked for less or more than any parking lasts.
+func idleStepAt(r *Reservation, after time.Duration, now time.Time) (at time.Time, ok bool) {
+	if at = r.Idle.ParkAt; !at.IsZero() {
+		return at, at.Before(r.End) && r.idleParking(at) <= api.ParkMax
+	}
+	at = r.Idle.Since.Add(after)
+	parkAt := later(at, now).Add(min(after, idleNoticeMax))
+	keep := r.idleParking(parkAt)
+	return at, after > 0 && !r.Idle.Since.IsZero() && parkAt.Before(r.End) && keep >= time.Hour && keep <= api.ParkMax
+}
+
+// idleParking returns for how long from a time the disks of the cluster are booked.
+func (r *Reservation) idleParking(from time.Time) time.Duration {
+	return max(storageUntil(r).Add(-Turnaround).Sub(from).Truncate(time.Second), time.Second)
+}
+
+// IdleStep warns a cluster that has been idle for too long, or parks one that was warned.
+type IdleStep struct {
+	ID string
+	// Longer is how long its disks are kept, if that is more than what is booked for them.
+	Longer time.Duration
+}
+
+// ReservationKeep says that an idle cluster is wanted. Its idle time begins anew.
+type ReservationKeep struct{ ID, By string }
+
+var (
+	_ = register[IdleStep](TypeIdleStep, "IdleStep")
+	_ = register[ReservationKeep](TypeReservationKeep, "ReservationKeep")
+)
+
+// Type is the command's number.
+func (IdleStep) Type() Type { return TypeIdleStep }
+
+// Type is the command's number.
+func (ReservationKeep) Type() Type { return TypeReservationKeep }
+
+func (c IdleStep) apply(t *tx) error {
+	old, err := t.reservation(c.ID)
+	if err != nil {
+		return err
+	}
+	m, err := t.meta()
+	if err != nil {
+		return err
+	}
+	if at, ok := idleStepAt(old, m.Policy.IdleAfter, t.now); !ok || at.After(t.now) {
+		return fmt.Errorf("reservation %q has not been idle for long enough: %w", old.ID, ErrState)
+	}
+	r, idle := clone(old), api.FormatDuration(t.now.Sub(old.Idle.Since).Round(time.Minute))
+	if r.Idle.ParkAt.IsZero() {
+		r.Idle.ParkAt = t.now.Add(min(m.Policy.IdleAfter, idleNoticeMax)).Truncate(time.Second)
+		text := fmt.Sprintf("%s has had no login, job or load for %s. At %s it is parked, and its disks are kept. To prevent that, use it, press Keep on its page, or run: vcnctl keep %s",
+			r.Name, idle, r.Idle.ParkAt.Format(time.RFC3339), r.Name)
+		t.event(r.ID, "", "reservation.idle", "%s", text)
+		t.notice(r, text)
+		t.save(r)
+		return nil
+	}
+	keep := max(r.idleParking(t.now), min(c.Longer, api.ParkMax), time.Hour)
+	longer := keep > r.idleParking(t.now)
+	if r.parkAt(t.now, keep); longer {
+		if err := t.parkQuota(r, nil, t.rules); err != nil {
+			return err
+		}
+	}
+	t.approved = !longer // the project had these disks for so long
+	return t.park(r, "parked: it was idle for "+idle)
+}
+
+func (c ReservationKeep) apply(t *tx) error {
+	old, err := t.reservation(c.ID)
+	if err != nil {
+		return err
+	}
+	if !old.Running() {
+		return fmt.Errorf("%s is %s, and only a cluster that runs can be kept: %w", old.Name, old.State, ErrState)
+	}
+	if t.result = old; old.Idle.Since.IsZero() {
+		return nil
+	}
+	r := clone(old)
+	t.unwarn(r, by("it is kept", c.By))
+	r.Idle.Since = t.now
+	t.save(r)
+	t.result = r
+	return nil
+}

@@ -1,0 +1,128 @@
+package rolls
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+)
+
+// The lines are as squeue of Slurm 22.05 prints them.
+func TestSlurmTellsOfJobsThatMoreWorkersWouldHelp(t *testing.T) {
+	for line, want := range map[string]string{
+		"Resources|N/A|3|3|3|10:00|cpu=3,mem=2688M,node=3|N/A|N/A|N/A|OK||(null)|(null)|(null)":                       "jobs 1 3 1 1024 0 600",
+		"Priority|N/A|2|7|7|1-00:00:00|cpu=7,mem=7G,node=1|N/A|N/A|N/A|OK||(null)|(null)|(null)":                      "jobs 1 2 4 4096 0 86400",
+		"None|1-89:2,95|1|1|1|2:00|cpu=1|N/A|N/A|N/A|OK||(null)|(null)|(null)":                                        "jobs 46 1 1 0 0 120",
+		"None|1-89:2%4|1|1|1|2:00|cpu=1|N/A|N/A|N/A|OK||(null)|(null)|(null)":                                         "jobs 4 1 1 0 0 120",
+		"Resources|N/A|1|1|1|4:00|cpu=1|N/A|N/A|N/A|NO||(null)|(null)|(null)":                                         "jobs 1 1 0 0 0 240",
+		"Resources|N/A|1|1|1|3:00|cpu=1|gres:gpu:a100:2|N/A|N/A|OK||(null)|(null)|(null)":                             "jobs 1 1 1 0 2 180 a100",
+		"Resources|N/A|2|2|2|3:00|cpu=2|N/A|gres/gpu=3|N/A|OK||(null)|(null)|(null)":                                  "jobs 1 2 1 0 2 180",
+		"Resources|N/A|1|2|2|3:00|cpu=2|N/A|N/A|gres:gpu:1|OK||(null)|(null)|(null)":                                  "jobs 1 1 2 0 2 180",
+		"Resources|N/A|1|1|1|7:58:00|cpu=1|N/A|N/A|N/A|OK||(null)|(null)|vcn: runs until the slot ends":               "jobs 1 1 1 0 0 0",
+		"ReqNodeNotAvail, Reserved for maintenance|N/A|1|1|1|UNLIMITED|cpu=1|N/A|N/A|N/A|OK||(null)|(null)|(null)":    "jobs 1 1 1 0 0 0",
+		"JobHeldUser|N/A|1|1|1|3:00|cpu=1|N/A|N/A|N/A|OK||(null)|(null)|(null)":                                       "",
+		"Dependency|N/A|1|1|1|3:00|cpu=1|N/A|N/A|N/A|OK||(null)|(null)|(null)":                                        "",
+		"ReqNodeNotAvail, UnavailableNodes:compute-3|N/A|1|1|1|3:00|cpu=1|N/A|N/A|N/A|OK|compute-3|(null)|(null)|N/A": "",
+	} {
+		s := newShell(t)
+		s.stub("squeue", "echo '"+line+"'")
+		s.stub("sinfo", "echo 'busy compute-[0-1]'")
+		out, code := s.run(nil, "builtin/slurm/queue")
+		if got, ok := strings.CutPrefix(out, "busy compute-[0-1]\n"); !ok || strings.TrimSpace(got) != want || code != 0 {
+			t.Errorf("%s\ngives %q and %d, want %q", line, out, code, want)
+		}
+	}
+}
+
+func TestAQueueIsNotKnownWhileOneSchedulerDoesNotAnswer(t *testing.T) {
+	s := newShell(t)
+	s.hook("usr/lib/vcn/queue.d/a", "echo busy a-0")
+	s.hook("usr/lib/vcn/queue.d/b", "echo busy b-0")
+	if out, code := s.run(nil, "builtin/base/queue"); out != "busy a-0\nbusy b-0\n" || code != 0 {
+		t.Errorf("%q, %d", out, code)
+	}
+	s.stub("squeue", "true")
+	s.stub("sinfo", "exit 1")
+	s.hook("usr/lib/vcn/queue.d/a", builtinText(t, "slurm/queue"))
+	if out, code := s.run(nil, "builtin/base/queue"); code == 0 {
+		t.Errorf("without slurmctld: %q", out)
+	}
+}
+
+// hook writes a program below the root.
+func (s *shell) hook(name, script string) {
+	s.t.Helper()
+	s.write(name, "#!/bin/sh\n"+script+"\n")
+	if err := os.Chmod(filepath.Join(s.root, name), 0o755); err != nil {
+		s.t.Fatal(err)
+	}
+}
+
+func TestSlurmLearnsANewEndBeforeItForgetsTheOld(t *testing.T) {
+	s := newShell(t)
+	s.env = append(s.env, "TZ=UTC")
+	s.write("var/lib/slurm/slurmctld/state", "")
+	s.stub("scontrol", `touch $STUB/all; case $1 in
+-o) cat $STUB/all ;;
+create) echo "$3 $4" >>$STUB/all; echo "create $4 $6" >>$STUB/updates ;;
+delete) sed -i "/^$2 /d" $STUB/all; echo delete >>$STUB/updates ;;
+esac`)
+	end := time.Date(2090, 1, 1, 14, 0, 0, 0, time.UTC).Unix()
+	for _, ends := range []string{"", fmt.Sprintf("%d w-1\n%[1]d w-2\n", end), fmt.Sprintf("%d w-1\n%[1]d w-2\n", end), fmt.Sprintf("%d w-1\n", end+3600), "1 w-1\n", ""} {
+		s.write("etc/slurm/worker-ends", ends)
+		if _, code := s.run(nil, "builtin/slurm/slurm-ends"); code != 0 {
+			t.Fatalf("with %q: %d", ends, code)
+		}
+	}
+	want := "create StartTime=2090-01-01T14:00:00 Nodes=w-1,w-2\ncreate StartTime=2090-01-01T15:00:00 Nodes=w-1\ndelete\ncreate StartTime=now Nodes=w-1\ndelete\ndelete\n"
+	if s.updates() != want {
+		t.Errorf("got\n%swant\n%s", s.updates(), want)
+	}
+}
+
+func TestAnExtraWorkerWaitsUntilSlurmKnowsItsEnd(t *testing.T) {
+	s := newShell(t)
+	s.write("etc/hostname", "w-1\n")
+	s.write("var/lib/vcn/other", "")
+	s.stub("sleep", "true")
+	s.stub("scontrol", `if [ "$2" = hostnames ]; then echo "$3" | tr , '\n'; exit; fi
+echo asked >>$STUB/updates
+echo "ReservationName=vcn-end-1 StartTime=x Nodes=w-10 Flags=MAINT"
+[ $(wc -l <$STUB/updates) -lt 3 ] || echo "ReservationName=vcn-end-2 StartTime=x Nodes=w-1 Flags=MAINT"`)
+	for _, c := range []struct {
+		extra string
+		asked int
+	}{{"", 0}, {"yes\n", 3}, {"yes\n", 3}} {
+		s.write("etc/slurm/extra", c.extra)
+		if _, code := s.run(nil, "builtin/slurm/slurm-await-end"); code != 0 || strings.Count(s.updates(), "\n") != c.asked {
+			t.Errorf("%+v: %d, %q", c, code, s.updates())
+		}
+	}
+}
+
+func TestANodeSaysWhatUsesIt(t *testing.T) {
+	for _, c := range []struct{ node, processes, journal, queue, want string }{
+		{"frontend", "0 sshd: /usr/sbin/sshd -D [listener]\n2001 tmux\n", "Connection closed by x", "busy w-0", "unused"},
+		{"frontend", "2001 sshd: alice@pts/0\n", "", "", "a session"},
+		{"login", "2001 sshd-session: alice@notty\n", "", "", "a session"},
+		{"frontend", "", "Accepted publickey for alice", "", "a login"},
+		{"frontend", "", "", "jobs 1 1 1 0 0 60", "a waiting job"},
+		{"worker", "2001 sleep 1000\n", "", "", "a job"},
+		{"worker", "0 slurmd\n64030 munged\n65534 gmond\n", "", "", "unused"},
+	} {
+		s := newShell(t)
+		s.stub("ps", "printf '"+c.processes+"'")
+		s.stub("journalctl", "echo '"+c.journal+"'")
+		if c.node != "worker" {
+			s.write("usr/lib/vcn/notices", "")
+		}
+		if c.node == "frontend" {
+			s.hook("usr/lib/vcn/queue", "echo "+c.queue)
+		}
+		if out, _ := s.run(nil, "builtin/base/in-use", "300"); out != c.want+"\n" {
+			t.Errorf("%+v: %q", c, out)
+		}
+	}
+}

@@ -1,0 +1,31 @@
+package lab
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+const (
+	xenName = "xen"
+	// xenCPU is a model on which Xen's first domain lives, and that libvirt knows.
+	xenCPU = "Nehalem"
+	// xenHostMiB is the memory of the first domain. The rest is for guests.
+	xenHostMiB = 1024
+)
+
+// XenStart is the command that starts the daemons of Xen in a machine with Config.Xen. Its systemd knows no init scripts.
+const XenStart = "SYSTEMCTL_SKIP_REDIRECT=1 /etc/init.d/xen start"
+
+// xenRecipe is that of a lab machine under Xen. The cloud kernel cannot be its first domain.
+var xenRecipe = recipe{labScript + "zcat tree/boot/xen-*-amd64.gz >out/" + xenName + "\n",
+	slices.Concat([]string{"linux-image-amd64", "xen-system-amd64", "qemu-system-xen", "grub-xen-host", "libvirt-daemon-driver-xen"}, labRecipe.packages[1:])}
+
+// xenArguments returns QEMU's arguments that start Xen, with the machine's kernel as its first domain.
+func (m *Machine) xenArguments(kernel string) []string {
+	kernel = strings.Replace(kernel, "console=ttyS0", "console=hvc0", 1)
+	return []string{"-kernel", filepath.Join(filepath.Dir(m.root.Kernel), xenName),
+		"-append", fmt.Sprintf("console=com1 com1=115200 loglvl=warning dom0_mem=%dM,max:%[1]dM bootscrub=off spec-ctrl=no xpti=no", xenHostMiB),
+		"-initrd", comma(m.root.Kernel+" "+kernel) + "," + comma(filepath.Join(m.dir, bootInitrd))}
+}

@@ -1,0 +1,255 @@
+package world
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"vcn/api"
+	"vcn/daemon/plan"
+	"vcn/fsm"
+	"vcn/hostops"
+	"vcn/internal/jobqueue"
+)
+
+// queues are the schedulers of clusters whose workers follow the queue. Each job takes whole workers.
+type queues struct {
+	w    *World
+	used bool
+	jobs []*job // that wait or run, in the order of their coming
+}
+
+type job struct {
+	cluster string
+	workers int
+	limit   time.Duration // 0: until the slot ends
+	on      []string
+}
+
+// begin has people submit jobs, in one world of 14.
+func (q *queues) begin() {
+	w := q.w
+	if q.used = w.seed%14 == 3 && w.log.format == fsm.FormatReads; !q.used {
+		return
+	}
+	for _, h := range w.hosts {
+		h.machine.Handle("/usr/bin/timeout", q.answer)
+	}
+	for at := w.some(time.Hour); at < busyFor; at += time.Duration(w.rng.Int64N(int64(40 * time.Minute))) {
+		w.sched.after(at, "jobs", q.submit)
+	}
+}
+
+// wantExtras lets most clusters follow their queues. Some have no worker of their own.
+func (q *queues) wantExtras(spec *api.Spec) {
+	if g := &spec.Workers[0]; q.used && spec.Image == "" && q.w.rng.IntN(4) > 0 {
+		if g.UpTo = g.Count + 1 + q.w.rng.IntN(5); spec.MinWorkers == 0 && !q.w.crowded {
+			g.Count, g.CPUs = g.Count-q.w.rng.IntN(2), 1+q.w.rng.IntN(4)
+		}
+	}
+}
+
+func (q *queues) submit() {
+	w := q.w
+	for r := range w.log.view.Elastic() {
+		if r.State != api.StateActive || w.rng.IntN(3) == 0 {
+			continue
+		}
+		for range 1 + w.rng.IntN(3) {
+			j := &job{cluster: r.ID, workers: 1 + w.rng.IntN(4), limit: time.Duration(w.rng.IntN(8)) * 5 * time.Minute}
+			q.jobs = append(q.jobs, j)
+			w.sched.after(time.Duration(w.rng.Int64N(int64(time.Hour))), "cancel a job", func() { q.end(j) })
+		}
+		q.stirred(r.ID)
+	}
+}
+
+// stirred has a cluster's queue looked at soon.
+func (q *queues) stirred(cluster string) {
+	if r, ok := q.w.log.view.Reservation(cluster); ok && r.Running() {
+		if h := q.w.host(r.Nodes[0].Host); h.proc != nil {
+			h.proc.queues.soon(q.w.some(5 * time.Second))
+		}
+	}
+}
+
+func (q *queues) end(j *job) {
+	if slices.Contains(q.jobs, j) {
+		q.jobs = slices.DeleteFunc(q.jobs, func(o *job) bool { return o == j })
+		q.mark(j, "")
+		q.stirred(j.cluster)
+	}
+}
+
+// mark tells the program that drains workers of a job, on whichever host the frontend is.
+func (q *queues) mark(j *job, text string) {
+	for _, h := range q.w.hosts {
+		for _, worker := range j.on {
+			h.machine.SetJobs(j.cluster, api.FrontendName, worker, text)
+		}
+	}
+}
+
+// answer is the program in a frontend that prints the queue. It first starts the jobs that can start.
+func (q *queues) answer(_ context.Context, cluster, _ string, _ hostops.GuestCommand) hostops.GuestResult {
+	r, _ := q.w.log.view.Reservation(cluster)
+	var said jobqueue.Queue
+	for _, j := range q.jobs {
+		if j.cluster == cluster {
+			said.Busy = append(said.Busy, j.on...)
+		}
+	}
+	for _, j := range q.jobs {
+		if j.cluster != cluster || j.on != nil {
+			continue
+		}
+		if q.start(j, &r, said.Busy); j.on == nil {
+			said.Add(jobqueue.Jobs{Count: 1, Need: jobqueue.Need{Workers: j.workers, Seconds: int(j.limit / time.Second)}})
+		}
+		said.Busy = append(said.Busy, j.on...)
+	}
+	return hostops.GuestResult{Stdout: []byte(said.String())}
+}
+
+// start starts a job if enough workers are free until its limit.
+func (q *queues) start(j *job, r *fsm.Reservation, busy []string) {
+	end := r.End
+	if j.limit > 0 && time.Now().Add(j.limit).Before(end) {
+		end = time.Now().Add(j.limit)
+	}
+	var free []string
+	for _, n := range r.Nodes {
+		if n.Group == "compute" && n.State == fsm.NodeReady && !n.Leaving && !slices.Contains(busy, n.Name) && (!n.Extra() || !n.Until.Before(end)) {
+			free = append(free, n.Name)
+		}
+	}
+	if len(free) >= j.workers && end.After(time.Now()) {
+		j.on = free[:j.workers]
+		q.mark(j, "job")
+		q.w.note(fmt.Sprint("a job of ", r.Name, " starts on ", j.on))
+		q.w.sched.after(time.Until(end)/time.Duration(1+q.w.rng.IntN(2)), "a job ends", func() { q.end(j) })
+	}
+}
+
+// lookAtQueues asks the frontends of the host, as the agent's loop does.
+func (p *process) lookAtQueues(ctx context.Context) (next time.Duration) {
+	w := p.h.w
+	p.agent.LookAtQueues(ctx)
+	for r := range w.log.view.Elastic() {
+		if !r.Running() || r.Nodes[0].Host != p.h.id {
+			continue
+		}
+		p.h.poke(0)
+		if r.HasExtras() || r.Waiting != (api.Waiting{}) || slices.ContainsFunc(w.queues.jobs, func(j *job) bool { return j.cluster == r.ID }) {
+			next = time.Minute
+		}
+	}
+	return next
+}
+
+// check returns an error if the entry e has broken what holds of extra workers.
+func (q *queues) check(before, v *fsm.View, e *entry) error {
+	if !q.used {
+		return nil
+	}
+	for old := range before.EachReservation() {
+		r, _ := v.Reservation(old.ID)
+		if e.by == "follow" && old.State == api.StateBooked && (!r.Provision.Equal(old.Provision) || !slices.EqualFunc(r.Nodes, old.Nodes, sameHost)) {
+			return fmt.Errorf("the promise %s has moved for an extra worker", r.Name)
+		}
+		for _, was := range old.Nodes {
+			if err := q.checkWorker(&r, was, v.Clock()); err != nil {
+				return fmt.Errorf("the extra worker %s of %s %w", was.Name, r.Name, err)
+			}
+		}
+	}
+	if e.by != "follow" {
+		return nil
+	}
+	for _, h := range v.Hosts() {
+		for r := range v.EachReservation() { // what is booked is at its largest when something begins
+			at := slices.MaxFunc([]time.Time{r.Provision, v.Clock()}, time.Time.Compare)
+			if cores := coresAt(v, h.ID, at); cores > h.CPUs && cores > coresAt(before, h.ID, at) {
+				return fmt.Errorf("with extra workers, %s has %d cores booked when %s begins", h.ID, cores, r.Name)
+			}
+		}
+	}
+	return nil
+}
+
+func sameHost(a, b fsm.Node) bool { return a.Host == b.Host }
+
+// checkWorker compares a node with what it was. An extra worker goes before its end only without a job.
+func (q *queues) checkWorker(r *fsm.Reservation, was fsm.Node, now time.Time) error {
+	i := slices.IndexFunc(r.Nodes, func(n fsm.Node) bool { return n.Name == was.Name })
+	if !was.Extra() || was.LeftIndex != 0 || !r.Running() || !was.Until.After(now) {
+		return nil
+	} else if i < 0 {
+		return errors.New("is gone at once")
+	}
+	n := r.Nodes[i]
+	switch {
+	case n.Until.Before(was.Until):
+		return fmt.Errorf("was promised until %s, and now until %s", was.Until, n.Until)
+	case n.LeftIndex != 0 && q.runsOn(r.ID, n.Name) && was.State != fsm.NodeStopped:
+		return fmt.Errorf("leaves %s before its end, and has a job", was.Until.Sub(now))
+	}
+	return nil
+}
+
+func (q *queues) runsOn(cluster, worker string) bool {
+	return slices.ContainsFunc(q.jobs, func(j *job) bool { return j.cluster == cluster && slices.Contains(j.on, worker) })
+}
+
+// endOf returns the end of a node in a cluster whose own nodes last until a time.
+func endOf(n fsm.Node, others time.Time) time.Time {
+	if n.Extra() && n.Until.Before(others) {
+		return n.Until
+	}
+	return others
+}
+
+// coresAt counts the cores of the nodes that a host has to run at an instant, or to clean up after.
+func coresAt(v *fsm.View, host string, at time.Time) (cores int) {
+	for r := range v.EachReservation() {
+		for _, n := range r.Nodes {
+			if n.Host == host && (r.State == api.StateBooked || r.Running()) && !at.Before(r.Provision) && at.Before(endOf(n, r.End.Add(r.Grace)).Add(fsm.Turnaround)) {
+				cores += n.CPUs
+			}
+		}
+	}
+	return cores
+}
+
+// debts lists the workers that queues could get or give back, and those that are there after their ends.
+func (q *queues) debts(v *fsm.View, now time.Time) (out []debt) {
+	for r := range v.Elastic() {
+		if p, err := q.w.planner().Preview(context.Background(), &plan.FollowQueue{ID: r.ID}, now); err == nil {
+			if cmd := p.Steps[len(p.Steps)-1].Command.(fsm.WorkersFollow); len(cmd.Join)+len(cmd.Leave) > 0 {
+				out = append(out, debt{fmt.Sprintf("the workers of %s do not follow its queue since entry %d", r.Name, r.Modified), 3 * examineEvery})
+			}
+		}
+		for _, n := range r.Nodes {
+			if h := q.w.host(n.Host); n.Extra() && n.Until.Before(now) && h.inOrder() && h.runs(r.ID, n.Name) {
+				out = append(out, debt{fmt.Sprintf("%s of %s runs after its end at %s", n.Name, r.Name, n.Until), fsm.Turnaround})
+			}
+		}
+	}
+	return out
+}
+
+func (h *host) runs(cluster, node string) bool {
+	for d := range h.machine.Active {
+		if d.Reservation == cluster && d.Node == node {
+			return true
+		}
+	}
+	return false
+}
+
+// inOrder reports whether a host can do in time what it is told.
+func (h *host) inOrder() bool {
+	return h.proc != nil && h.reaches() && !h.troubled && !h.full && !h.brittle && h.slow <= 1
+}

@@ -65,8 +65,9 @@ func (v *View) ImportedImage(project, name string) (Image, bool) {
 }
 
 // ImageLives reports whether a living host has an image, or has just imported it and will report that.
-func (v *View) ImageLives(img Image) bool {
-	return len(v.sources(&img, "", 1)) > 0 || len(v.imageHosts(img.Recipe)) == 0 && v.Clock().Sub(img.Wanted) < importNews
+// It takes the time from its caller, because the state's clock stands still between commands.
+func (v *View) ImageLives(img Image, now time.Time) bool {
+	return len(v.sources(&img, "", 1)) > 0 || len(v.imageHosts(img.Recipe)) == 0 && now.Sub(img.Wanted) < importNews
 }
 
 // ImportRoom returns how many bytes of data an owner's new image may have, or why it cannot be imported.

@@ -50,7 +50,7 @@ func TestAnImportedImageIsKeptOnTwoLivingHostsAndNeverRetired(t *testing.T) {
 	w.forget("a")
 	w.forget("c")
 	w.refusedWith(ErrState, ImageAssign{Recipe: "i1", Builder: "b"})
-	if img, ok := w.f.View().ImportedImage("any", "rocky"); !ok || w.f.View().ImageLives(img) {
+	if img, ok := w.f.View().ImportedImage("any", "rocky"); !ok || w.f.View().ImageLives(img, w.now) {
 		t.Errorf("without its hosts the image is %+v", img)
 	}
 }
@@ -98,4 +98,14 @@ func TestANodeOfAnImportedImageLacksAChangeUntilItRestarts(t *testing.T) {
 	w.configIs("deferred deferred")
 	w.work(1, "a")
 	w.configIs("current deferred")
+}
+
+func TestAnImportThatNoHostReportsIsLostWithoutAnotherCommand(t *testing.T) {
+	w := formed(t)
+	w.must(rocky("i1", ""))
+	v := w.f.View()
+	img, _ := v.ImportedImage("any", "rocky")
+	if soon, late := v.ImageLives(img, w.now), v.ImageLives(img, w.now.Add(2*importNews)); !soon || late {
+		t.Errorf("it lives at once: %v, and when its report is overdue: %v", soon, late)
+	}
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"time"
 
 	"vcn/api"
 	"vcn/fsm"
@@ -70,7 +71,7 @@ func (s *shower) image(i fsm.Image) api.Image {
 	if m := i.Imported; m != nil {
 		wholeGiB := (api.Quantity(m.DiskBytes) + api.GiB - 1) / api.GiB * api.GiB
 		out.Imported = &api.Imported{Name: m.Name, Project: m.Project, By: m.By, Disk: max(wholeGiB, api.DiskMin)}
-		if out.OS = ""; !s.v.ImageLives(i) {
+		if out.OS = ""; !s.v.ImageLives(i, time.Now()) {
 			out.Message = "no living host has it"
 		}
 	}
@@ -87,7 +88,7 @@ func (s *shower) imageNews(out *api.Reservation, r *fsm.Reservation) {
 			out.Unchecked = cmp.Or(out.Unchecked, img.Message)
 		}
 		switch {
-		case ahead && !r.Kept && img.Imported != nil && !s.v.ImageLives(img):
+		case ahead && !r.Kept && img.Imported != nil && !s.v.ImageLives(img, time.Now()):
 			out.Message = "no living host has its image " + img.Imported.Name
 		case ahead && img.Lasting:
 			out.Message = img.Unbuildable()

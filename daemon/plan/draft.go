@@ -97,7 +97,7 @@ func (r *round) newDraft(spec api.Spec, owner string) (*draft, error) {
 		d.parkFor = spec.ParkFor()
 	}
 	if spec.Image != "" {
-		err = d.useImported(r.state.View())
+		err = d.useImported(r.state.View(), r.now)
 	} else if err = d.resolveRolls(r.recipes); err == nil {
 		d.unchecked, err = r.checkSoftware(d)
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"vcn/api"
 	"vcn/fsm"
@@ -15,7 +16,7 @@ func importedRecipes(recipe string) map[string]resolved {
 }
 
 // useImported gives a draft the imported image that its specification names.
-func (d *draft) useImported(v *fsm.View) error {
+func (d *draft) useImported(v *fsm.View, now time.Time) error {
 	img, ok := v.ImportedImage(d.spec.Project, d.spec.Image)
 	if !ok {
 		p := invalid("there is no such image", []api.FieldError{{Field: "image", Value: d.spec.Image, Want: "an image that was imported for this project or for all"}})
@@ -26,12 +27,12 @@ func (d *draft) useImported(v *fsm.View) error {
 	if err := checkImportedDisks(d.spec, img); err != nil {
 		return err
 	}
-	return checkImageLives(v, img)
+	return checkImageLives(v, img, now)
 }
 
 // checkImageLives refuses new disks of an image that no living host has.
-func checkImageLives(v *fsm.View, img fsm.Image) error {
-	if v.ImageLives(img) {
+func checkImageLives(v *fsm.View, img fsm.Image, now time.Time) error {
+	if v.ImageLives(img, now) {
 		return nil
 	}
 	p := &Refusal{Code: api.CodeConflict, Detail: "no living host has the image " + img.Imported.Name, Next: "import it again, under another name or after vcnctl image remove"}
@@ -95,7 +96,7 @@ func (w *changePlan) imported() error {
 		return nil
 	}
 	img, _ := w.v.Image(w.r.Recipes[api.FrontendName])
-	return checkImageLives(w.v, img)
+	return checkImageLives(w.v, img, w.now)
 }
 
 // showImported returns what the API says of an imported image, or nil for one that is built.

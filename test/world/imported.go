@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"vcn/api"
 	"vcn/daemon/control"
@@ -36,7 +37,7 @@ func (p *people) importFor(ctx context.Context, c *control.Control, who caller.C
 // fetched it. vcn must know that, or it could not tell the owner.
 func (w *World) importLost(v *fsm.View, r *fsm.Reservation) bool {
 	img, ok := v.ImportedImage(r.Project, r.Spec.Image)
-	return ok && !v.ImageLives(img) && !slices.ContainsFunc(w.hosts, func(h *host) bool {
+	return ok && !v.ImageLives(img, time.Now()) && !slices.ContainsFunc(w.hosts, func(h *host) bool {
 		im, err := h.machine.Images().Get(context.Background(), img.Digest)
 		return !h.gone && err == nil && im.Root != ""
 	})

@@ -40,8 +40,16 @@ func shell(t *testing.T, script string) string {
 	return strings.TrimSpace(string(out))
 }
 
+// awaitDaemon starts or restarts libvirtd, and waits until it answers. systemd does not wait for its drivers, which
+// take longer than handshakeTimeout on an emulated processor.
+func awaitDaemon(t *testing.T, verb string) {
+	t.Helper()
+	shell(t, "systemctl "+verb+" libvirtd; virsh --keepalive-interval 0 -c "+xenURI+" uri")
+}
+
 func xenDriver(t *testing.T, cluster string) *Driver {
 	t.Helper()
+	awaitDaemon(t, "start")
 	d, err := New(Config{Cluster: cluster})
 	if err != nil || !d.xen() {
 		t.Fatalf("this is no first domain of Xen: %v", err)
@@ -78,7 +86,7 @@ func xenEnv(t *testing.T) (*Driver, hosttest.DomainsEnv) {
 		Serials: func(t *testing.T, s hostops.DomainSpec) []string { // as a guest reads them
 			return strings.Fields(shell(t, "xenstore-ls -f /local/domain/0/backend/vbd/$(xl domid "+domainName(s.Reservation, s.Node)+`) | sort | sed -n 's|.*/params = ".*/disk\.\(.*\)"|\1|p'`))
 		},
-		Daemon: func(t *testing.T) { shell(t, "systemctl restart libvirtd") },
+		Daemon: func(t *testing.T) { awaitDaemon(t, "restart") },
 	}
 }
 

@@ -152,7 +152,7 @@ func (m *Machine) arguments(port int) (args []string, files []*os.File, err erro
 	}
 	cpu, machine, kernel := "host", "pc,accel=kvm", cmdline
 	if m.cfg.Xen {
-		accel, cpu, machine, kernel = facts.TCG, xenCPU, "pc", cmdlineTCG+" "+cmdline+" mitigations=off"
+		accel, cpu, machine, kernel = facts.TCG, xenCPU, "pc", facts.EmulatedCmdline(0)+" "+cmdlineTCG+" "+cmdline
 	} else if accel == facts.TCG {
 		cpu, machine, kernel = facts.EmulatedCPU(), "pc", facts.EmulatedCmdline(facts.TSCKHz())+" "+cmdlineTCG+" "+cmdline
 	}

@@ -137,7 +137,7 @@ func (b *bed) suite(t *testing.T, tests, cluster string) {
 		t.Fatal(err)
 	}
 	defer f.Close()
-	script := fmt.Sprintf("cat >/tmp/suite; chmod +x /tmp/suite; systemctl start libvirtd; /tmp/suite -test.v -test.run '%s' -cluster '%s'", tests, cluster)
+	script := fmt.Sprintf("cat >/tmp/suite; chmod +x /tmp/suite; /tmp/suite -test.v -test.run '%s' -cluster '%s'", tests, cluster)
 	if err := b.b.run(ctx, f, os.Stderr, script); err != nil {
 		t.Errorf("%s: %v", tests, err)
 	}

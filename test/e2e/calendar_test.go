@@ -19,12 +19,16 @@ import (
 // draining, and telling the others.
 const changeMax = 15 * time.Minute
 
-// settled waits until nothing of a change is pending.
+// settled waits until nothing of a change is pending, and all nodes have it. Workers restart slurmd when others come
+// or go. On a busy machine that takes longer than the ten seconds for which srun tries to reach them.
 func settled(t *testing.T, name string) (r api.Reservation) {
 	t.Helper()
 	until(t, changeMax, name+" to be changed", func(ctx context.Context) (bool, string) {
 		var err error
 		r, err = query[api.Reservation](ctx, "show", name)
+		if i := slices.IndexFunc(r.Nodes, api.Node.Behind); i >= 0 {
+			return false, r.Nodes[i].Name + " lacks the change: " + r.Nodes[i].ConfigMessage
+		}
 		return err == nil && r.State == api.StateActive && r.Change == nil, fmt.Sprintf("%v %s %+v %s", err, r.State, r.Change, nodeStates(r))
 	})
 	return r
@@ -89,9 +93,7 @@ func (l *life) growAndShrink(t *testing.T) {
 	l.each(t, askMax, "alpha", workers, "echo >/tmp/long")
 	long.good(t) // it has run through all of it
 	l.sameGuests(t, l.alpha, pids, boots)
-	// The scheduler is told some seconds after the change.
-	const forgotten = `for i in $(seq 120); do nodes=$(echo $(sinfo -h -N -o %N)); [ "$nodes" != "compute-0 compute-1" ] || break; sleep 1; done; echo $nodes`
-	if s := l.run(t, changeMax, "alpha", api.FrontendName, forgotten+"\n"); s != "compute-0 compute-1\n" {
+	if s := l.run(t, askMax, "alpha", api.FrontendName, "sinfo -h -N -o %N\n"); s != "compute-0\ncompute-1\n" {
 		t.Errorf("the scheduler knows %q, want extra-0 forgotten", s)
 	}
 	l.srun(t, l.alpha)
@@ -122,10 +124,9 @@ func (l *life) replaceWorkers(t *testing.T) {
 	if s := l.run(t, askMax, "alpha", "compute-2", "nproc\n"+oneProcessor+fixAddresses); s != "2\n" {
 		t.Errorf("the worker has %q processors, want 2", s)
 	}
-	// Seven eighths of the memory are for jobs. The scheduler is told some seconds later.
+	// Seven eighths of the memory are for jobs.
 	const want = "compute-2 560\n"
-	ask := "for i in $(seq 60); do sinfo -h -N -o '%N %m' >~/nodes 2>&1; printf '" + strings.ReplaceAll(want, "\n", `\n`) + "' | cmp -s - ~/nodes && break; sleep 2; done; cat ~/nodes\n"
-	if s := l.run(t, changeMax, "alpha", api.FrontendName, ask); s != want {
+	if s := l.run(t, askMax, "alpha", api.FrontendName, "sinfo -h -N -o '%N %m'\n"); s != want {
 		t.Errorf("the scheduler knows %q, want %q", s, want)
 	}
 	l.srun(t, l.alpha)

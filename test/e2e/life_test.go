@@ -111,8 +111,8 @@ func TestLife(t *testing.T) {
 	step("workers that run are replaced by larger ones", l.replaceWorkers)
 	need("a package comes under a job, and jobs and homes stay", l.newSoftware)
 	step("a cluster of one worker gets two more for a job", l.growsForAJob)
-	step("the guest's agent keeps its contract", l.agentConforms)
 	step("idle extra workers are given back", l.shrinksWhenIdle)
+	step("the guest's agent keeps its contract", l.agentConforms)
 	step("a released cluster leaves nothing", l.release)
 }
 

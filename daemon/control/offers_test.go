@@ -111,6 +111,20 @@ func TestDefaultFrontendShrinksWithFewerWorkers(t *testing.T) {
 	}
 }
 
+func TestBookedFrontendKeepsItsSizeBesideFewerWorkers(t *testing.T) {
+	r := controltest.New(t, controltest.Options{Hosts: 2, CPUs: 6})
+	spec := controltest.Spec("lab", 40)
+	spec.Frontend = spec.DefaultFrontend()
+	spec.Workers[0].Count, spec.Slot.Start = 2, time.Now().Add(24*time.Hour).Format(time.RFC3339)
+	id := reserve(t, r, spec).ID
+	_, err := change(t, r, id, api.Change{Workers: map[string]int{"compute": 40}})
+	nearest := problem(t, err, api.CodeNoFit).Nearest
+	if len(nearest) == 0 || nearest[0].Kind != api.OfferFewer || nearest[0].Workers != 10 {
+		t.Fatalf("the nearest are %+v, want 10 workers beside the frontend's 2 cores", nearest)
+	}
+	mustChange(t, r, id, api.Change{Workers: map[string]int{"compute": 10}})
+}
+
 // share is n of the workers, in proportion, and what is left over one by one.
 func share(groups []api.WorkerGroup, n int) []api.WorkerGroup {
 	all, left := 0, n

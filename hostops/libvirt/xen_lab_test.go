@@ -143,17 +143,22 @@ func TestXenGuestsConform(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), hosttest.Patience)
 		defer cancel()
 		for range d.Watch(ctx) {
-			if all, _ := d.List(ctx); len(all) == 1 && all[0].Ready == want {
+			all, err := d.List(ctx)
+			for ; err != nil && pause.For(ctx, time.Second); all, err = d.List(ctx) { // Watch tells of a change only once
+				t.Log(err)
+			}
+			if len(all) == 1 && all[0].Ready == want {
 				return
 			}
 		}
-		t.Fatalf("ready has not become %v", want)
+		t.Fatalf("ready has not become %v. The console ends with:\n%s", want, shell(t, "tail -n 20 /var/lib/vcn/nodes/*/*/console.log"))
 	}
 	env := hosttest.GuestsEnv{
 		Guests: d, Domains: d, Node: n,
 		Cat: []string{"/bin/cat"}, Fails: sh("echo out; echo err >&2; exit 3"), Killed: sh("kill -9 $$"), Long: sh("sleep 100000"), Floods: sh("head -c 2500000 /dev/zero"),
 		Silence: func(t *testing.T) {
-			const pause = "sleep 5; systemctl stop vcn-ready; sleep 20; systemctl start vcn-ready"
+			// Only the channel is tested here. Slurm's check can take minutes after the worker has missed a ping.
+			const pause = "rm -f /etc/vcn/ready.d/*slurm; sleep 5; systemctl stop vcn-ready; sleep 20; systemctl start vcn-ready"
 			if _, err := d.Run(t.Context(), n.Reservation, n.Node, n.Generation, hostops.GuestCommand{Args: []string{"/usr/bin/systemd-run", "sh", "-c", pause}}); err != nil {
 				t.Fatal(err)
 			}

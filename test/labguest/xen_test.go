@@ -40,7 +40,7 @@ func reserveUnderXen(key string) []string {
 
 // TestLabXenWorker has a frontend under QEMU and a worker under Xen.
 func TestLabXenWorker(t *testing.T) {
-	b := newXenBed(t, "gateway, storage", "compute", 1)
+	b := newXenBed(t, "gateway, storage", "compute")
 	l := b.newLogin(t)
 	reserve := reserveUnderXen(l.key)
 	if _, err := b.vcnctl(bounded(t, askMax), append(reserve, "limited", "--limits", "iops=100")...); err == nil || !strings.Contains(err.Error(), "not paravirtual") {
@@ -72,10 +72,9 @@ func TestLabXenWorker(t *testing.T) {
 	b.say("the worker was drained, and has left")
 }
 
-// TestLabXenFrontend has a frontend under Xen. Its host has two processors: on one, Xen's scripts for two disks and
-// two cards take longer than the 40 s after which libxl kills them.
+// TestLabXenFrontend has a frontend under Xen.
 func TestLabXenFrontend(t *testing.T) {
-	b := newXenBed(t, "storage", "compute, gateway", 2)
+	b := newXenBed(t, "storage", "compute, gateway")
 	l := b.newLogin(t)
 	b.ctl(t, append(reserveUnderXen(l.key), "second", "--workers", "0", "--up-to", "1")...)
 	l.at(t, b.awaitActive(t, "second"))
@@ -89,20 +88,22 @@ func TestLabXenFrontend(t *testing.T) {
 // TestLabXenDriver runs the suites of all drivers of machines.
 func TestLabXenDriver(t *testing.T) {
 	b := &bed{dir: t.TempDir(), began: time.Now()}
-	b.startXen(t, nil, 1)
+	b.startXen(t, nil)
 	b.suite(t, "TestXenConforms|TestXenNames", "")
 }
 
-func (b *bed) startXen(t *testing.T, cards []lab.NIC, cpus int) *lab.Machine {
+// startXen starts a host with two processors. On one, a guest starves vcnd until its host counts as dead, and Xen's
+// scripts for two disks and two cards take longer than the 40 s after which libxl kills them.
+func (b *bed) startXen(t *testing.T, cards []lab.NIC) *lab.Machine {
 	t.Helper()
-	m := b.start(t, lab.Config{Name: "host-b", System: api.OSDebian12, Xen: true, MemoryBytes: 3 << 30, CPUs: cpus, NICs: cards})
+	m := b.start(t, lab.Config{Name: "host-b", System: api.OSDebian12, Xen: true, MemoryBytes: 3 << 30, CPUs: 2, NICs: cards})
 	b.b = labHost(m)
 	b.sh(t, b.b, lab.XenStart)
 	return m
 }
 
 // newXenBed starts a host with QEMU and one under Xen, each with its classes.
-func newXenBed(t *testing.T, qemuClasses, xenClasses string, xenCPUs int) *bed {
+func newXenBed(t *testing.T, qemuClasses, xenClasses string) *bed {
 	t.Helper()
 	b := &bed{dir: t.TempDir(), bin: filepath.Join(root(), "build"), began: time.Now()}
 	deb, store := b.uncompressed(t, b.makePackage(t)), cacheDir("labguest", "slurm-images")
@@ -113,7 +114,7 @@ func newXenBed(t *testing.T, qemuClasses, xenClasses string, xenCPUs int) *bed {
 	b.a = labHost(m)
 	b.giveImages(t, store, m, imagesDir)
 	b.unpack(t, m, deb)
-	b.unpack(t, b.startXen(t, cards(), xenCPUs), deb)
+	b.unpack(t, b.startXen(t, cards()), deb)
 	b.foundSite(t, fmt.Sprintf(confBesideXen, qemuClasses))
 	b.joinSecond(t, fmt.Sprintf(confXen, xenClasses))
 	b.await(t, bedMax, "the host under Xen to join", func(ctx context.Context) (bool, string) {

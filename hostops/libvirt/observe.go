@@ -100,7 +100,9 @@ func (c *conn) observe(dom golibvirt.Domain) (*found, error) {
 			f.disks, f.seen.Data, f.seen.Limits = x.Devices.Disks, dataOf(x.Devices.Disks), limitsOf(x.Devices.Disks)
 		}
 		if c.xen {
-			observeXen(f, &x, m)
+			if err := observeXen(f, &x, m); err != nil {
+				return nil, err
+			}
 		}
 	}
 	return f, nil

@@ -200,8 +200,12 @@ func (d *Driver) xenMeters(c *conn) (out []hostops.Meter, err error) {
 }
 
 // observeXen adds the readiness, console, memory and cards of a machine under Xen.
-func observeXen(f *found, x *libvirtxml.Domain, m meta) {
-	f.seen.Ready, f.noAgent = f.seen.State == hostops.DomainRunning && agentListens(f.dom.ID), false
+func observeXen(f *found, x *libvirtxml.Domain, m meta) error {
+	listens, err := agentListens(f.dom.ID)
+	if err != nil {
+		return err
+	}
+	f.seen.Ready, f.noAgent = f.seen.State == hostops.DomainRunning && listens, false
 	f.log, f.memory = m.Console, int64(x.Memory.Value)<<10
 	for _, c := range x.Devices.Consoles {
 		if c.Source != nil && c.Source.Pty != nil {
@@ -213,4 +217,5 @@ func observeXen(f *found, x *libvirtxml.Domain, m meta) {
 			f.taps = append(f.taps, card.Target.Dev)
 		}
 	}
+	return nil
 }

@@ -35,7 +35,7 @@ func (d *Driver) xenAgent(socket string) agent {
 			return "", err
 		}
 		defer release()
-		c, err := (&net.Dialer{}).DialContext(ctx, "unix", socket)
+		c, err := dialPatiently(ctx, socket, wait)
 		if err != nil {
 			return "", cause(ctx, fmt.Errorf("%w: %w", hostops.ErrNoAgent, err))
 		}

@@ -151,10 +151,11 @@ func (m *Machine) arguments(port int) (args []string, files []*os.File, err erro
 		return nil, nil, err
 	}
 	cpu, machine, kernel := "host", "pc,accel=kvm", cmdline
+	if m.cfg.Xen || accel == facts.TCG {
+		accel, cpu, machine, kernel = facts.TCG, facts.EmulatedCPU(), "pc", facts.EmulatedCmdline(facts.TSCKHz())+" "+cmdlineTCG+" "+cmdline
+	}
 	if m.cfg.Xen {
-		accel, cpu, machine, kernel = facts.TCG, xenCPU, "pc", facts.EmulatedCmdline(0)+" "+cmdlineTCG+" "+cmdline
-	} else if accel == facts.TCG {
-		cpu, machine, kernel = facts.EmulatedCPU(), "pc", facts.EmulatedCmdline(facts.TSCKHz())+" "+cmdlineTCG+" "+cmdline
+		cpu = xenCPU
 	}
 	if m.cfg.NVMe > 0 {
 		machine, kernel = strings.Replace(machine, "pc", "q35,kernel-irqchip=split", 1), kernel+" intel_iommu=on"

@@ -1,6 +1,7 @@
 package control
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,18 +14,19 @@ import (
 )
 
 // behind returns the living hosts whose program reads no newer log than format, and the newest
-// format that all living hosts read. A host that cannot even read the format in use is left out:
-// it has stopped, or will, until it is upgraded.
+// format that all living hosts read. A host that names an older format than the one in use is left out:
+// it has stopped, or will, until it is upgraded. A host that names none counts as reading the one in use:
+// a leader that has just restarted may lack its advert.
 func behind(v *fsm.View, members []Member, format byte) (hosts []fsm.Host, all byte) {
 	all = fsm.FormatReads
 	reads, heard := map[string]byte{}, map[string]bool{}
 	for _, m := range members {
-		reads[m.HostID] = max(m.Reads, fsm.FormatUnsaid)
+		reads[m.HostID] = m.Reads
 		heard[m.HostID] = m.Status == fsm.HostAlive
 	}
 	for _, h := range v.Machines() {
 		// The state calls a host dead some seconds after gossip. So a restart lets nobody get ahead.
-		n := max(reads[h.ID], fsm.FormatUnsaid)
+		n := max(cmp.Or(reads[h.ID], v.Format()), fsm.FormatUnsaid)
 		back := h.Status == fsm.HostDead && heard[h.ID] // the state says so in a second
 		if h.Status != fsm.HostAlive && !back || n < v.Format() {
 			continue

@@ -75,3 +75,22 @@ func TestNewFormatWaitsForAHostThatHasJustReturned(t *testing.T) {
 		}
 	})
 }
+
+// TestNewFormatWaitsForAHostThatTheLeaderHasNotHeard has a leader that has just restarted, and lacks one advert.
+func TestNewFormatWaitsForAHostThatTheLeaderHasNotHeard(t *testing.T) {
+	lead(t, controltest.Options{Format: fsm.FormatSecondRelease}, func(t *testing.T, r *controltest.Rig) {
+		old := controltest.HostID(2)
+		r.Gossip.Set(old, "unknown")
+		r.Gossip.SetReads(old, 0)
+		r.Gossip.SetReads(controltest.HostID(0), fsm.FormatReads)
+		r.Gossip.SetReads(controltest.HostID(1), fsm.FormatReads)
+		time.Sleep(10 * time.Second)
+		if got := r.FSM.View().Format(); got != fsm.FormatSecondRelease {
+			t.Fatalf("log format %d is in use while h2 may be alive and unable to read it", got)
+		}
+		time.Sleep(10 * time.Second)
+		if got := r.FSM.View().Format(); got != fsm.FormatReads {
+			t.Errorf("log format %d is in use, want %d: the host that stays away blocks the others", got, fsm.FormatReads)
+		}
+	})
+}

@@ -136,7 +136,7 @@ func (f *fakeAPI) toHost(do func(w http.ResponseWriter, r *http.Request, name st
 
 func (f *fakeAPI) hosts() []api.Host {
 	if f.old != nil {
-		return f.old
+		return f.heardHosts()
 	}
 	list := []api.Host{
 		{ID: "1", Name: "h1", Classes: []api.Class{api.ClassGateway, api.ClassCompute}, APIAddress: f.URL, Status: "alive", Raft: "leader", CPUs: 8, FreeCPUs: 6, Memory: 16 * api.GiB, FreeMemory: 15*api.GiB + 512*api.MiB, Storage: 2 * api.TiB, FreeStorage: api.TiB, Accel: "tcg", Network: "vxlan", Version: "0.1", System: "debian-13"},

@@ -53,6 +53,7 @@ type fakeAPI struct {
 	serviced fakeHosts
 	codes    map[string][]api.KeyCode // by reservation
 	old      []api.Host               // instead of the usual hosts; see fake_upgrade_test.go
+	deaf     int                      // lists of hosts until the leader has heard of all again
 }
 
 var fakeNow = time.Date(2026, 11, 23, 8, 0, 30, 0, time.UTC)

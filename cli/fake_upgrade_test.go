@@ -3,6 +3,7 @@ package cli
 import (
 	"encoding/json"
 	"net/http"
+	"slices"
 
 	"vcn/api"
 )
@@ -18,6 +19,25 @@ func oldHosts() []api.Host {
 	return hosts
 }
 
+// heardHosts are the old hosts as the leader sees them. After a restart, a host whose address is "late" is unknown for
+// some lists, and one whose address is "lost" for ever.
+func (f *fakeAPI) heardHosts() []api.Host {
+	if f.deaf == 0 {
+		return f.old
+	}
+	f.deaf--
+	hosts := slices.Clone(f.old)
+	for i, h := range hosts {
+		if h.Address == "late" || h.Address == "lost" {
+			hosts[i].Status = "unknown"
+		}
+		if h.Address == "lost" {
+			f.old[i] = hosts[i]
+		}
+	}
+	return hosts
+}
+
 // restartHost restarts a host at once. A leader hands its office to the next host. A host whose
 // address is "broken" does not come back.
 func (f *fakeAPI) restartHost(w http.ResponseWriter, r *http.Request) {
@@ -26,6 +46,7 @@ func (f *fakeAPI) restartHost(w http.ResponseWriter, r *http.Request) {
 		fakeProblem(w, 422, api.CodeInvalid, err.Error(), "")
 		return
 	}
+	f.deaf = 3
 	for i := range f.old {
 		h := &f.old[i]
 		switch {

@@ -16,6 +16,9 @@ import (
 	"vcn/internal/pause"
 )
 
+// rejoinMax is how long a leader that has just restarted may take to find the other hosts.
+const rejoinMax = 30 * time.Second
+
 // upgradeStep is the restart of one process of one host.
 type upgradeStep struct {
 	Host   string `json:"host"`
@@ -111,13 +114,31 @@ func (a *app) upgrade(ctx context.Context, c *client.Client, targets, dryRun boo
 		a.note("%s: well again after %s", s.Host, span(a.now().Sub(began)))
 		s.Done = true
 		done = append(done, s)
-		if hosts, err = c.ListHosts(ctx); err != nil {
+		if hosts, err = a.hostsAgain(ctx, c, hosts, min(timeout, rejoinMax)); err != nil {
 			return err
 		}
 		steps = upgradeSteps(hosts, Version, targets) // another host may lead now
 	}
 	a.upgradeNotes(hosts, len(done), targets)
 	return a.showUpgrade(done)
+}
+
+// hostsAgain lists the hosts after a restart. It waits a while for those that were alive before: the restarted host
+// may lead now, and know nothing of them yet.
+func (a *app) hostsAgain(ctx context.Context, c *client.Client, before []api.Host, wait time.Duration) ([]api.Host, error) {
+	alive := map[string]bool{}
+	for _, h := range before {
+		alive[h.ID] = h.Status == "alive"
+	}
+	missing := func(h api.Host) bool { return alive[h.ID] && h.Status != "alive" }
+	limited, cancel := context.WithTimeout(ctx, wait)
+	defer cancel()
+	for {
+		hosts, err := c.ListHosts(ctx)
+		if err != nil || !slices.ContainsFunc(hosts, missing) || !pause.For(limited, a.pollEvery) {
+			return hosts, cmp.Or(err, context.Cause(ctx))
+		}
+	}
 }
 
 func (a *app) showUpgrade(steps []upgradeStep) error {

@@ -36,6 +36,8 @@ func TestUpgradeRestartsOneHostAfterTheOther(t *testing.T) {
 		"what is done is not done again":   {nil, func(h []api.Host) { h[1].Newer, h[3].Newer = "", "" }, ExitOK, "31", nil},
 		"nothing to do":                    {nil, func(h []api.Host) { h[0].Newer, h[1].Newer, h[2].Newer, h[3].Newer = "", "", "", "" }, ExitOK, "", []string{"nothing to restart"}},
 		"a host that is off blocks nobody": {nil, func(h []api.Host) { h[2].Status = "dead" }, ExitOK, "421", []string{"h3 is away; it runs the program"}},
+		"it waits for a host that is late": {nil, func(h []api.Host) { h[2].Address = "late" }, ExitOK, "4231", nil},
+		"it goes on without a lost host":   {[]string{"--timeout", "3s"}, func(h []api.Host) { h[2].Address = "lost" }, ExitOK, "421", []string{"h3 is away"}},
 		"it stops at a host that is not well": {[]string{"--timeout", "100ms"}, func(h []api.Host) { h[1].Address = "broken" }, ExitError, "42",
 			[]string{"h2 is not well", "journalctl -u vcnd", "install the old package there", "vcnctl upgrade"}},
 		"a wrong time": {[]string{"--timeout", "0s"}, nil, ExitUsage, "", []string{"--timeout"}},

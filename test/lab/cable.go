@@ -118,6 +118,16 @@ func (c *Cable) Address(ctx context.Context, cidr string) error {
 	return c.ip(ctx, "addr add "+cidr+" dev "+bridgeName)
 }
 
+// Take moves a link of the host onto the cable, which so reaches the link's network. The link loses its addresses.
+func (c *Cable) Take(ctx context.Context, link string) error {
+	cmd := exec.CommandContext(ctx, "ip", "link", "set", link, "netns", nsInChild)
+	cmd.ExtraFiles = []*os.File{c.ns}
+	if out, err := cmd.CombinedOutput(); err != nil {
+		return fmt.Errorf("move link %s: %w: %s", link, err, bytes.TrimSpace(out))
+	}
+	return c.ip(ctx, "link set "+link+" master "+bridgeName+" up")
+}
+
 // Unplug takes card i of a machine off the cable: frames go neither way, while the card
 // still has its carrier, as with a switch that lost its way up.
 func (c *Cable) Unplug(ctx context.Context, m *Machine, i int) error {

@@ -17,7 +17,8 @@ const (
 
 // XenStart is the command that starts the daemons of Xen in a machine with Config.Xen. Its systemd knows no init scripts.
 // Xen's hotplug scripts log without logger: each program takes a tenth of a second here, and libxl kills them after 40 s.
-const XenStart = `echo 'log() { echo "$0: $*" >&2; }' >/etc/xen/scripts/logging.sh; SYSTEMCTL_SKIP_REDIRECT=1 /etc/init.d/xen start`
+// The first domain gets four times a guest's weight, or a guest that boots starves vcnd until its host counts as dead.
+const XenStart = `echo 'log() { echo "$0: $*" >&2; }' >/etc/xen/scripts/logging.sh; SYSTEMCTL_SKIP_REDIRECT=1 /etc/init.d/xen start; xl sched-credit2 -d 0 -w 1024`
 
 // xenRecipe is that of a lab machine under Xen. The cloud kernel cannot be its first domain.
 var xenRecipe = recipe{labScript + "zcat tree/boot/xen-*-amd64.gz >out/" + xenName + "\n",

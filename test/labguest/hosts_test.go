@@ -75,7 +75,7 @@ func (b *bed) formHosts(t *testing.T) {
 		b.installSecond(t)
 	} else {
 		b.sh(t, b.b, "modprobe kvm_amd")
-		b.joinSecond(t, confB)
+		b.joinSecond(t, hostA, hostB, confB)
 	}
 	// What vcnd says in its log that the operator should do where guests' disks are attached.
 	if err := b.b.put(ctx, "devices {\n"+openiscsi.LVMFilter+"\n}\n", "/etc/lvm/lvmlocal.conf"); err != nil {
@@ -92,23 +92,22 @@ func (b *bed) formHosts(t *testing.T) {
 	}
 }
 
-const confB = `address: ` + hostB + `
-classes: [gateway]
+const confB = `classes: [gateway]
 network: {driver: vlan, publicBridge: br-pub}
 initiator: kernel
 workerDelay: 0s
 `
 
-// joinSecond makes a member of the second machine.
-func (b *bed) joinSecond(t *testing.T, conf string) {
+// joinSecond makes a member of the second machine, at an address beside the first host's.
+func (b *bed) joinSecond(t *testing.T, first, address, conf string) {
 	t.Helper()
 	ctx := bounded(t, askMax)
-	b.sh(t, b.b, "ip addr add "+hostB+"/24 dev eth0 && ip link set eth0 up && "+publicBridge)
+	b.sh(t, b.b, "ip addr add "+address+"/24 dev eth0 && ip link set eth0 up && "+publicBridge)
 	join, err := query[api.Token](ctx, b, "token", "create", "--kind", "join", "--for", "1h")
-	if err = errors.Join(err, b.b.put(ctx, conf, "/etc/vcn/vcnd.yaml"), b.b.put(ctx, join.Secret+"\n", joinPath)); err != nil {
+	if err = errors.Join(err, b.b.put(ctx, "address: "+address+"\n"+conf, "/etc/vcn/vcnd.yaml"), b.b.put(ctx, join.Secret+"\n", joinPath)); err != nil {
 		t.Fatal(err)
 	}
-	b.sh(t, b.b, "vcnd join --host https://"+hostA+":7443 --token-file "+joinPath)
+	b.sh(t, b.b, "vcnd join --host https://"+first+":7443 --token-file "+joinPath)
 	b.sh(t, b.b, "systemctl enable --now vcnd")
 }
 

@@ -4,28 +4,31 @@ package labguest
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"vcn/api"
+	"vcn/daemon/config"
+	"vcn/internal/qemupath"
 	"vcn/test/lab"
+	"vcn/test/testbed"
 )
 
-const confBesideXen = `address: ` + hostA + `
-classes: [%s]
-storage: {dir: ` + imagesDir + `/.volumes}
-network: {driver: vlan, publicBridge: br-pub}
-images: {dir: ` + imagesDir + `}
-`
+const (
+	xenSubnet  = 37
+	xenAddress = "198.18.37.2"
+)
 
-const confXen = `address: ` + hostB + `
-classes: [%s]
-network: {driver: vlan, publicBridge: br-pub}
+const confXen = `classes: [%s]
+network: {driver: vxlan, publicBridge: br-pub}
 initiator: kernel
 capacity: {cpus: 2}
 workerDelay: 0s
@@ -40,7 +43,7 @@ func reserveUnderXen(key string) []string {
 
 // TestLabXenWorker has a frontend under QEMU and a worker under Xen.
 func TestLabXenWorker(t *testing.T) {
-	b := newXenBed(t, "gateway, storage", "compute")
+	b := newXenBed(t, "compute", api.ClassGateway, api.ClassStorage)
 	l := b.newLogin(t)
 	reserve := reserveUnderXen(l.key)
 	if _, err := b.vcnctl(bounded(t, askMax), append(reserve, "limited", "--limits", "iops=100")...); err == nil || !strings.Contains(err.Error(), "not paravirtual") {
@@ -48,7 +51,7 @@ func TestLabXenWorker(t *testing.T) {
 	}
 	b.ctl(t, append(reserve, "mixed")...)
 	l.at(t, b.awaitActive(t, "mixed"))
-	if got := b.run(t, l, shellMax, api.FrontendName, "systemd-detect-virt; srun -Q sh -c 'hostname; systemd-detect-virt'\n"); got != "kvm\ncompute-0\nxen" {
+	if got := b.run(t, l, shellMax, api.FrontendName, "systemd-detect-virt; srun -Q sh -c 'hostname; systemd-detect-virt'\n"); got != "qemu\ncompute-0\nxen" && got != "kvm\ncompute-0\nxen" {
 		t.Errorf("the frontend and a job say:\n%s", got)
 	}
 	b.ctl(t, "user", "add", "mixed", "bob", "--key", l.key+".pub")
@@ -74,7 +77,7 @@ func TestLabXenWorker(t *testing.T) {
 
 // TestLabXenFrontend has a frontend under Xen.
 func TestLabXenFrontend(t *testing.T) {
-	b := newXenBed(t, "storage", "compute, gateway")
+	b := newXenBed(t, "compute, gateway", api.ClassStorage)
 	l := b.newLogin(t)
 	b.ctl(t, append(reserveUnderXen(l.key), "second", "--workers", "0", "--up-to", "1")...)
 	l.at(t, b.awaitActive(t, "second"))
@@ -92,36 +95,75 @@ func TestLabXenDriver(t *testing.T) {
 	b.suite(t, "TestXenConforms|TestXenNames", "")
 }
 
-// startXen starts a host with two processors. On one, a guest starves vcnd until its host counts as dead, and Xen's
-// scripts for two disks and two cards take longer than the 40 s after which libxl kills them.
+// startXen starts the second machine as the first domain of Xen.
 func (b *bed) startXen(t *testing.T, cards []lab.NIC) *lab.Machine {
 	t.Helper()
-	m := b.start(t, lab.Config{Name: "host-b", System: api.OSDebian12, Xen: true, MemoryBytes: 3 << 30, CPUs: 2, NICs: cards})
+	m := b.start(t, lab.Config{Name: "host-b", System: api.OSDebian12, Xen: true, MemoryBytes: 3 << 30, CPUs: machineCPUs, NICs: cards})
 	b.b = labHost(m)
 	b.sh(t, b.b, lab.XenStart)
 	return m
 }
 
-// newXenBed starts a host with QEMU and one under Xen, each with its classes.
-func newXenBed(t *testing.T, qemuClasses, xenClasses string) *bed {
+// newXenBed starts a host under Xen and one with QEMU, each with its classes.
+func newXenBed(t *testing.T, xenClasses string, qemuClasses ...api.Class) *bed {
 	t.Helper()
 	b := &bed{dir: t.TempDir(), bin: filepath.Join(root(), "build"), began: time.Now()}
 	deb, store := b.uncompressed(t, b.makePackage(t)), cacheDir("labguest", "slurm-images")
 	b.buildImages(t, store, "slurm")
-	b.plugCables(t)
-	cards := func() []lab.NIC { return []lab.NIC{{Cable: b.trunk}, {Cable: b.public}} }
-	m := b.start(t, lab.Config{Name: "host-a", System: api.OSDebian12, MemoryBytes: machineMemory, CPUs: machineCPUs, Disks: []lab.Disk{{SizeBytes: 64 << 30, Cache: "unsafe"}}, NICs: cards()})
-	b.a = labHost(m)
-	b.giveImages(t, store, m, imagesDir)
-	b.unpack(t, m, deb)
-	b.unpack(t, b.startXen(t, cards()), deb)
-	b.foundSite(t, fmt.Sprintf(confBesideXen, qemuClasses))
-	b.joinSecond(t, fmt.Sprintf(confXen, xenClasses))
+	site := b.startTestbed(t, store, qemuClasses)
+	b.trunk, b.public = cableAt(t, site.MachineLink(), site.MachineAddress()), cableAt(t, site.PublicLink(), site.PublicAddress())
+	b.unpack(t, b.startXen(t, []lab.NIC{{Cable: b.trunk}, {Cable: b.public}}), deb)
+	b.joinSecond(t, site.Hosts[0].Address, xenAddress, fmt.Sprintf(confXen, xenClasses))
 	b.await(t, bedMax, "the host under Xen to join", func(ctx context.Context) (bool, string) {
 		hosts, err := query[api.List[api.Host]](ctx, b, "host", "list")
-		return len(hosts.Items) == 2 && hosts.Items[1].Hypervisor == "xen", fmt.Sprintf("%v %+v", err, hosts)
+		return slices.ContainsFunc(hosts.Items, func(h api.Host) bool { return h.Hypervisor == "xen" }), fmt.Sprintf("%v %+v", err, hosts)
 	})
 	return b
+}
+
+// startTestbed runs the host with QEMU in a namespace of this machine. docs/design/testing.md says why.
+func (b *bed) startTestbed(t *testing.T, store string, classes []api.Class) *testbed.Testbed {
+	t.Helper()
+	dir := cacheDir("labxen")
+	site, err := testbed.New(testbed.Config{
+		Name: "vcnx", Dir: dir, Subnet: xenSubnet, Bin: b.bin, Golden: store, Images: filepath.Join(dir, "images"), ImageCache: cacheDir("cache"),
+		Hosts:     []testbed.HostConfig{{Classes: classes, CPUs: 2, Memory: 4 * api.GiB}},
+		Configure: func(c *config.Config) { c.Network.Driver = "vxlan" },
+	})
+	if err = errors.Join(err, qemupath.Mkdir(cacheDir())); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		if t.Failed() {
+			log, err := os.ReadFile(filepath.Join(site.Hosts[0].Dir, "vcnd.log"))
+			kept := filepath.Join(lab.LogsDir(), t.Name(), "host1.log")
+			if err := errors.Join(err, os.MkdirAll(filepath.Dir(kept), 0o755), os.WriteFile(kept, log, 0o644)); err != nil {
+				t.Logf("keep the log of host1: %v", err)
+			}
+		}
+		if err := errors.Join(site.Down(context.WithoutCancel(t.Context())), os.RemoveAll(dir)); err != nil {
+			t.Error(err)
+		}
+	})
+	_, err = site.Up(bounded(t, bedMax))
+	if err = errors.Join(err, os.Symlink(site.ContextFile(), filepath.Join(b.dir, "vcnctl.yaml"))); err != nil {
+		t.Fatal(err)
+	}
+	return site
+}
+
+// cableAt returns a cable that takes this machine's place on a network of the testbed.
+func cableAt(t *testing.T, name, address string) *lab.Cable {
+	t.Helper()
+	link, err := net.InterfaceByName(name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	ctx, c := bounded(t, askMax), lab.CableFor(t, link.MTU)
+	if err := errors.Join(c.Take(ctx, name), c.Address(ctx, address+"/24")); err != nil {
+		t.Fatal(err)
+	}
+	return c
 }
 
 // suite runs tests of the package hostops/libvirt on the host under Xen.

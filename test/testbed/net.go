@@ -59,6 +59,9 @@ func (t *Testbed) pubAddr(last int) string { return fmt.Sprintf("198.19.%d.%d", 
 // MachineAddress is where hosts reach this machine, for as long as the testbed is up.
 func (t *Testbed) MachineAddress() string { return t.lanAddr(254) }
 
+// MachineLink is the link that has the MachineAddress.
+func (t *Testbed) MachineLink() string { return t.lanLink() }
+
 // PublicAddress is this machine's address on the public network, and PublicLink its
 // link there. Frontends have it as their gateway, and it forwards nothing.
 func (t *Testbed) PublicAddress() string { return t.pubAddr(1) }

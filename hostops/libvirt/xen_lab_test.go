@@ -157,8 +157,8 @@ func TestXenGuestsConform(t *testing.T) {
 		Guests: d, Domains: d, Node: n,
 		Cat: []string{"/bin/cat"}, Fails: sh("echo out; echo err >&2; exit 3"), Killed: sh("kill -9 $$"), Long: sh("sleep 100000"), Floods: sh("head -c 2500000 /dev/zero"),
 		Silence: func(t *testing.T) {
-			// Only the channel is tested here. Slurm's check can take minutes after the worker has missed a ping.
-			const pause = "rm -f /etc/vcn/ready.d/*slurm; sleep 5; systemctl stop vcn-ready; sleep 20; systemctl start vcn-ready"
+			// The rolls' checks are hidden until the next boot: Slurm's can take minutes after the worker has missed a ping.
+			const pause = "mount -t tmpfs none /etc/vcn/ready.d; sleep 5; systemctl stop vcn-ready; sleep 20; systemctl start vcn-ready"
 			if _, err := d.Run(t.Context(), n.Reservation, n.Node, n.Generation, hostops.GuestCommand{Args: []string{"/usr/bin/systemd-run", "sh", "-c", pause}}); err != nil {
 				t.Fatal(err)
 			}

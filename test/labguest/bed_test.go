@@ -104,7 +104,7 @@ func newBed(t *testing.T) *bed {
 	b := &bed{dir: t.TempDir(), bin: filepath.Join(root(), "build"), began: time.Now()}
 	deb := b.makePackage(t)
 	store := cacheDir("labguest", "images")
-	built := b.buildImages(t, store)
+	built := b.buildImages(t, store, rolls.Debian12)
 	if *installs {
 		*systemB = *systemA
 		b.hostImage(t, built, deb)
@@ -198,9 +198,9 @@ func (b *bed) keepGuests(t *testing.T, h *host) {
 	t.Logf("consoles of the guests of %s: %s", h.Name(), path)
 }
 
-// buildImages builds in a directory what a cluster of Debian 12 with these rolls needs, or finds it there. Other
+// buildImages builds in a directory what a cluster of this system with these rolls needs, or finds it there. Other
 // images are removed.
-func (b *bed) buildImages(t *testing.T, dir string, names ...string) *images.Store {
+func (b *bed) buildImages(t *testing.T, dir string, system rolls.System, names ...string) *images.Store {
 	t.Helper()
 	store := b.imageStore(t, dir)
 	catalog, err := rolls.Builtin()
@@ -214,7 +214,7 @@ func (b *bed) buildImages(t *testing.T, dir string, names ...string) *images.Sto
 		if err != nil {
 			t.Fatal(err)
 		}
-		im, err := store.Build(ctx, hostops.BuildSpec{Recipe: recipe.On(rolls.Debian12)}, func(s string) { b.say("image of the %s: %s", appliance, s) })
+		im, err := store.Build(ctx, hostops.BuildSpec{Recipe: recipe.On(system)}, func(s string) { b.say("image of the %s: %s", appliance, s) })
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"vcn/rolls"
 	"vcn/test/lab"
 )
 
@@ -28,7 +29,7 @@ const (
 func (b *bed) newServer(t *testing.T) *host {
 	t.Helper()
 	store := cacheDir("labguest", "slurm")
-	b.buildImages(t, store, "slurm")
+	b.buildImages(t, store, rolls.Debian12, "slurm")
 	ctx := bounded(t, bedMax)
 	b.trunk = lab.CableFor(t, 0)
 	here := netip.MustParsePrefix(trunkHere + "/24")

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/rolls"
 	"vcn/test/lab"
 )
 
@@ -91,7 +92,7 @@ func newDeviceBed(t *testing.T) *bed {
 	t.Helper()
 	b := &bed{dir: t.TempDir(), bin: filepath.Join(root(), "build"), began: time.Now()}
 	deb, store := b.uncompressed(t, b.makePackage(t)), cacheDir("labguest", "slurm-images")
-	b.buildImages(t, store, "slurm")
+	b.buildImages(t, store, rolls.Debian12, "slurm")
 	b.plugCables(t)
 	m := b.start(t, lab.Config{Name: "host-a", System: *systemA, MemoryBytes: 2 * machineMemory, CPUs: machineCPUs, NVMe: 3,
 		Disks: []lab.Disk{{SizeBytes: 64 << 30, Cache: "unsafe"}}, NICs: []lab.NIC{{Cable: b.trunk}, {Cable: b.public}}})

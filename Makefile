@@ -89,6 +89,7 @@ install: ## install vcnd, vcnctl, vcn-init, vcn-installer and the units (DESTDIR
 		echo "$(DESTDIR)$(UNITDIR)/$$u"; \
 		sed 's|^ExecStart=[^ ]*/vcnd|ExecStart=$(BINDIR)/vcnd|' "deploy/$$u" >"$(DESTDIR)$(UNITDIR)/$$u" && chmod 644 "$(DESTDIR)$(UNITDIR)/$$u" || exit 1; \
 	done
+	install -Dm 644 -t "$(DESTDIR)$(UNITDIR)/libvirtd.service.d" deploy/libvirtd.service.d/vcn.conf
 	@if [ -z "$(DESTDIR)" ] && [ -d /run/systemd/system ]; then systemctl daemon-reload; fi
 
 clients: build-deps ## vcnctl for macOS, Windows and Linux, in build/clients; hosts offer these for download

@@ -19,7 +19,7 @@ func (b *bed) purge(t *testing.T) {
 	b.sh(t, b.b, "test -e /var/lib/vcn/identity.json && rm /var/lib/vcn/volumes/somebodys")
 	for _, m := range []*host{b.a, b.b} {
 		b.sh(t, m, "systemctl stop vcnd-target || true; dpkg --purge vcn") // on one host the package is removed already
-		if left := b.sh(t, m, `ls -d /etc/vcn /var/lib/vcn /usr/share/vcn /usr/bin/vcn* /lib/systemd/system/vcn* /etc/systemd/system/*/vcn* 2>/dev/null || true
+		if left := b.sh(t, m, `ls -d /etc/vcn /var/lib/vcn /usr/share/vcn /usr/bin/vcn* /lib/systemd/system/vcn* /lib/systemd/system/*/vcn* /etc/systemd/system/*/vcn* 2>/dev/null || true
 			ip -o link | grep 'alias vcn:' || true`); left != "" {
 			t.Errorf("a purge leaves on %s: %s", m.Name(), left)
 		}

@@ -111,6 +111,8 @@ func (b *bed) xenThings(t *testing.T) string {
 func TestLabXenFrontend(t *testing.T) {
 	site := xenSite{rolls.Debian13, rolls.Debian12, "compute, gateway", []api.Class{api.ClassStorage}}
 	b := newXenBed(t, site)
+	// A lab machine neither boots nor powers off as a server does, so only the order of the units is checked.
+	b.sh(t, b.b, "systemctl show -P After libvirtd | grep -w xen.service; systemctl show -P Before libvirtd | grep -w virt-guest-shutdown.target")
 	l := b.reserveOn(t, site, "second", "--workers", "0", "--up-to", "1")
 	if _, err := b.vcnctl(bounded(t, askMax), "reserve", "limited", "--project", "lab", "--for", "1h", "--key", l.key+".pub", "--limits", "iops=100"); err == nil || !strings.Contains(err.Error(), "not paravirtual") {
 		t.Errorf("a worker with a limit of its disk: %v", err)

@@ -27,6 +27,9 @@ const (
 	xenRunDir  = "/run/vcn-xen"
 	xenCmdline = "console=hvc0 panic=-1 net.ifnames=0"
 	xenSeed    = "xvdz"
+	// libvirt does not pass on why libxl has failed. libxl and its helpers write that into these logs.
+	libxlLog  = "/var/log/libvirt/libxl/libxl-driver.log"
+	xenLogDir = "/var/log/xen"
 )
 
 // errXen is the error of all that libxl cannot do. Placement keeps nodes that need it away.
@@ -148,7 +151,9 @@ func (d *Driver) startXen(c *conn, in input, launch func(golibvirt.Domain, strin
 		return err
 	}
 	in.meta.Console = in.ConsolePath
-	if err := d.define(c, in, launch); err != nil {
+	if err := d.define(c, in, launch); is(err, golibvirt.ErrInternalError) {
+		return fmt.Errorf("%w; the host has the reason in %s and %s", err, libxlLog, xenLogDir)
+	} else if err != nil {
 		return err
 	}
 	have, err := c.find(in.Reservation, in.Node)

@@ -130,6 +130,18 @@ func TestXenNamesCardsAsTapsAndKeepsTheConsole(t *testing.T) {
 	}
 }
 
+func TestXenNamesTheLogOfAFailedStart(t *testing.T) {
+	d, e := xenEnv(t)
+	s := e.Spec("frontend", 1)
+	s.Kernel = "/etc/passwd"
+	if err := d.Ensure(t.Context(), s); err == nil || !strings.Contains(err.Error(), libxlLog) {
+		t.Errorf("a start without a kernel: %v", err)
+	}
+	if log := shell(t, "cat "+libxlLog); !strings.Contains(log, "xc_dom_parse_image failed") {
+		t.Errorf("the log has:\n%s", log)
+	}
+}
+
 // It ends with the node off.
 func TestXenGuestsConform(t *testing.T) {
 	d := xenDriver(t, *clusterFlag)

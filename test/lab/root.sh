@@ -25,7 +25,7 @@ off="tgt.service libvirtd.service libvirtd.socket libvirtd-ro.socket libvirtd-ad
 virtlogd.socket virtlogd-admin.socket virtlockd.socket virtlockd-admin.socket machines.target
 open-iscsi.service iscsi.service nftables.service e2scrub_reap.service remote-fs.target
 apt-daily.timer apt-daily-upgrade.timer dpkg-db-backup.timer e2scrub_all.timer fstrim.timer logrotate.timer
-getty@tty1.service systemd-pstore.service"
+getty@tty1.service systemd-pstore.service apparmor.service xen.service xendomains.service"
 for unit in $off; do rm -f tree/etc/systemd/system/*.wants/"$unit"; done
 # What only costs time here: each is some 0.1-0.5 s on an emulated processor, and
 # lvm2-monitor 2 s: what udev activates is monitored all the same.

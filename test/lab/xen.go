@@ -15,14 +15,19 @@ const (
 	xenHostMiB = 1024
 )
 
-// XenStart is the command that starts the daemons of Xen in a machine with Config.Xen. Its systemd knows no init scripts.
+// XenStart is the command that starts the daemons of Xen in a machine with Config.Xen. They are off until then.
 // Xen's hotplug scripts log without logger: each program takes a tenth of a second here, and libxl kills them after 40 s.
 // The first domain gets four times a guest's weight, or a guest that boots starves vcnd until its host counts as dead.
-const XenStart = `echo 'log() { echo "$0: $*" >&2; }' >/etc/xen/scripts/logging.sh; SYSTEMCTL_SKIP_REDIRECT=1 /etc/init.d/xen start; xl sched-credit2 -d 0 -w 1024`
+// libvirtd is confined as on a server, with the rule of AppArmor that docs/operating.md adds.
+const XenStart = `echo 'log() { echo "$0: $*" >&2; }' >/etc/xen/scripts/logging.sh
+SYSTEMCTL_SKIP_REDIRECT=1 /etc/init.d/xen start
+xl sched-credit2 -d 0 -w 1024
+echo '/usr/libexec/xen-qemu-system-i386 PUx,' >>/etc/apparmor.d/local/usr.sbin.libvirtd
+apparmor_parser -r /etc/apparmor.d/usr.sbin.libvirtd`
 
 // xenRecipe is that of a lab machine under Xen. The cloud kernel cannot be its first domain.
 var xenRecipe = recipe{labScript + "zcat tree/boot/xen-*-amd64.gz >out/" + xenName + "\n",
-	slices.Concat([]string{"linux-image-amd64", "xen-system-amd64", "qemu-system-xen", "grub-xen-host", "libvirt-daemon-driver-xen"}, labRecipe.packages[1:])}
+	slices.Concat([]string{"linux-image-amd64", "apparmor", "xen-system-amd64", "qemu-system-xen", "grub-xen-host", "libvirt-daemon-driver-xen"}, labRecipe.packages[1:])}
 
 // xenArguments returns QEMU's arguments that start Xen, with the machine's kernel as its first domain.
 func (m *Machine) xenArguments(kernel string) []string {

@@ -51,16 +51,16 @@ func (d *Driver) xenAgent(socket string) agent {
 
 // exchange sends a command and returns the answer. The channel outlives its connections, so it first skips what is left
 // of earlier ones. The guest may be silent for no longer than wait.
+//
+// Nothing may follow a request before its answer, not even a newline. The agent's GLib takes the port for a file: with
+// unread input in its buffer it seeks before it writes, fails, and drops the answer.
 func exchange(c net.Conn, command string, wait time.Duration) (string, error) {
 	id := rand.Int32()
 	line := patient{c, wait + time.Duration(len(command)>>10)*time.Second} // the socket takes it long before the guest has
 	in := bufio.NewReader(io.LimitReader(line, 2*answerBytesMax))
-	sent := make(chan error, 1)
-	go func() { // the agent reads nothing while it has an old answer to get rid of
-		_, err := fmt.Fprintf(line, "%s{\"execute\":\"guest-sync-delimited\",\"arguments\":{\"id\":%d}}\n%s\n", []byte{syncByte}, id, command)
-		sent <- err
-	}()
-	defer func() { c.Close(); <-sent }()
+	if _, err := fmt.Fprintf(line, `%s{"execute":"guest-sync-delimited","arguments":{"id":%d}}`, []byte{syncByte}, id); err != nil {
+		return "", err
+	}
 	for synced := false; !synced; {
 		if _, err := in.ReadString(syncByte); err != nil {
 			return "", err
@@ -71,6 +71,9 @@ func exchange(c net.Conn, command string, wait time.Duration) (string, error) {
 		}
 		var answer struct{ Return int32 }
 		synced = json.Unmarshal(text, &answer) == nil && answer.Return == id
+	}
+	if _, err := io.WriteString(line, command); err != nil {
+		return "", err
 	}
 	text, err := in.ReadString('\n')
 	var failed struct{ Error *struct{ Desc string } }
@@ -89,4 +92,9 @@ type patient struct {
 func (p patient) Read(b []byte) (int, error) {
 	_ = p.SetDeadline(time.Now().Add(p.wait)) // if it is closed, Read says so
 	return p.Conn.Read(b)
+}
+
+func (p patient) Write(b []byte) (int, error) {
+	_ = p.SetDeadline(time.Now().Add(p.wait)) // if it is closed, Write says so
+	return p.Conn.Write(b)
 }

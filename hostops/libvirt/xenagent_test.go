@@ -1,8 +1,8 @@
 package libvirt
 
 import (
-	"bufio"
 	"bytes"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"net"
@@ -19,16 +19,25 @@ import (
 )
 
 // answering is a guest's agent that first sends what is left of earlier exchanges, then the answer to the sync, then a text.
-func answering(stale, text string) net.Conn {
+// As the real one can, it drops the answer to a request that has more input behind it.
+func answering(t *testing.T, stale, text string) net.Conn {
 	host, guest := net.Pipe()
+	t.Cleanup(func() { host.Close() })
 	go func() {
 		defer guest.Close()
-		fmt.Fprint(guest, stale)
-		in := bufio.NewReader(guest)
-		sync, _ := in.ReadString('\n')
-		_, _ = in.ReadString('\n')
-		fmt.Fprintf(guest, "\xff{\"return\": %s}\n%s", regexp.MustCompile(`\d+`).FindString(sync), text)
-		_, _ = in.ReadString('\n') // until the host hangs up
+		request := func() ([]byte, bool) {
+			b := make([]byte, commandBytesMax)
+			n, _ := guest.Read(b)
+			b = bytes.TrimPrefix(b[:n], []byte{syncByte})
+			return b, json.Valid(b) && bytes.HasSuffix(b, []byte("}"))
+		}
+		if sync, alone := request(); alone {
+			fmt.Fprintf(guest, "%s\xff{\"return\": %s}\n", stale, regexp.MustCompile(`\d+`).Find(sync))
+		}
+		if _, alone := request(); alone {
+			fmt.Fprint(guest, text)
+		}
+		request() // until the host hangs up
 	}()
 	return host
 }
@@ -36,17 +45,17 @@ func answering(stale, text string) net.Conn {
 func TestAnExchangeSkipsOldAnswersAndEndsWithASilentOrEndlessGuest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const stale = "half an ans\xff{\"return\": 7}\n{\"return\": {\"pid\": 1}}\n"
-		if got, err := exchange(answering(stale, "{\"return\": {\"pid\": 2}}\n"), statusCommand(1), time.Second); err != nil || !strings.Contains(got, `"pid": 2`) {
+		if got, err := exchange(answering(t, stale, "{\"return\": {\"pid\": 2}}\n"), statusCommand(1), time.Second); err != nil || !strings.Contains(got, `"pid": 2`) {
 			t.Errorf("after old answers: %q, %v", got, err)
 		}
-		_, err := exchange(answering("", `{"error": {"class": "GenericError", "desc": "Failed to execute child process"}}`+"\n"), statusCommand(1), time.Second)
+		_, err := exchange(answering(t, "", `{"error": {"class": "GenericError", "desc": "Failed to execute child process"}}`+"\n"), statusCommand(1), time.Second)
 		if _, ok := notStarted(err); !ok || !errors.Is(agentError(err), hostops.ErrNoAgent) {
 			t.Errorf("a refusal: %v", err)
 		}
-		if _, err := exchange(answering("", "{"), statusCommand(1), time.Second); !errors.Is(err, os.ErrDeadlineExceeded) {
+		if _, err := exchange(answering(t, "", "{"), statusCommand(1), time.Second); !errors.Is(err, os.ErrDeadlineExceeded) {
 			t.Errorf("a silent guest: %v", err)
 		}
-		if _, err := exchange(answering("", strings.Repeat("x", 3*answerBytesMax)), statusCommand(1), time.Second); err == nil {
+		if _, err := exchange(answering(t, "", strings.Repeat("x", 3*answerBytesMax)), statusCommand(1), time.Second); err == nil {
 			t.Error("an endless answer is taken")
 		}
 	})

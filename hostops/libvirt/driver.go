@@ -48,6 +48,7 @@ type Driver struct {
 	wg   sync.WaitGroup
 
 	claims claims.Set    // by node
+	clocks claims.Set    // by domain
 	agents chan struct{} // taken by exchanges with guest agents
 
 	consoles consoles // under Xen

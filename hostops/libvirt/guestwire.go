@@ -8,12 +8,13 @@ import (
 	"fmt"
 	"io"
 	"strings"
+	"time"
 
 	"vcn/hostops"
 )
 
 // The agent's commands and answers are those of the QEMU Guest Agent Protocol
-// Reference, guest-exec and guest-exec-status.
+// Reference: guest-exec, guest-exec-status, guest-get-time and guest-set-time.
 
 // answerBytesMax bounds an agent's answer. Both outputs in base64 fit; libvirtd
 // itself passes on 4 MiB at most.
@@ -43,6 +44,12 @@ func statusCommand(pid int64) string {
 	return encode(agentCommand{"guest-exec-status", statusArguments{pid}})
 }
 
+const getTimeCommand = `{"execute":"guest-get-time"}`
+
+func setTimeCommand(t time.Time) string {
+	return fmt.Sprintf(`{"execute":"guest-set-time","arguments":{"time":%d}}`, t.UnixNano())
+}
+
 func encode(c agentCommand) string {
 	b, err := json.Marshal(c)
 	if err != nil {
@@ -63,6 +70,17 @@ func readPID(answer string) (int64, error) {
 		return 0, fmt.Errorf("%w as it should: a process without number", hostops.ErrNoAgent)
 	}
 	return *r.PID, nil
+}
+
+// readTime reads guest-get-time's answer.
+func readTime(answer string) (time.Time, error) {
+	var r struct {
+		Nanoseconds *int64 `json:"return"`
+	}
+	if json.Unmarshal([]byte(answer), &r) != nil || r.Nanoseconds == nil {
+		return time.Time{}, fmt.Errorf("%w as it should: a time that is no number", hostops.ErrNoAgent)
+	}
+	return time.Unix(0, *r.Nanoseconds), nil
 }
 
 // readStatus reads guest-exec-status's answer.

@@ -269,7 +269,7 @@ func (d *Driver) Resume(ctx context.Context, reservation, node string) error {
 		if err := c.DomainResume(have.dom); err != nil {
 			return err
 		}
-		d.wg.Go(func() { d.wakeClock(have.dom) })
+		d.wg.Go(func() { d.setClock(have.dom, true) })
 		return nil
 	})
 }

@@ -89,7 +89,7 @@ func (d *Driver) follow(ctx context.Context, out chan<- struct{}) (reached bool,
 		wg.Go(func() {
 			for e := range events {
 				if m, ok := e.(*golibvirt.DomainEventCallbackLifecycleMsg); ok && golibvirt.DomainEventType(m.Msg.Event) == golibvirt.DomainEventResumed {
-					d.wg.Go(func() { d.setClock(ctx, m.Msg.Dom) })
+					d.wg.Go(func() { d.setClock(m.Msg.Dom, false) })
 				}
 				tell(out)
 			}

@@ -56,6 +56,7 @@ func (l login) copies(t *testing.T, cluster string) {
 	}
 	t.Logf("the move held up writes for %v", r.goOn(t))
 	r.end(t)
+	l.hasHostsTime(t, cluster, api.FrontendName)
 	ctl(t, "volume", "restore", "results", "restored")
 	ctl(t, "change", cluster, "--add-volume", snapshot.Name+":/mnt/snapshot", "--add-volume", "restored:/mnt/restored")
 	r.areIn(t, "/mnt/snapshot/records", least)

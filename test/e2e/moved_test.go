@@ -46,17 +46,7 @@ func (l *life) moved(t *testing.T) {
 	}
 	const silence = `pkill -x ping; awk -F '[][]' '/bytes from/ {if (last && $2 - last > most) most = $2 - last; last = $2} END {print most}' /tmp/pings`
 	t.Logf("it answered no ping for %s s", strings.TrimSpace(l.run(t, askMax, "alpha", api.FrontendName, silence+"\n")))
-	until(t, convergeMax, worker.Name+" to have the host's time", func(ctx context.Context) (bool, string) {
-		began := time.Now()
-		out, err := l.shell(ctx, "alpha", worker.Name, "date +%s%3N\n").Output()
-		ended := time.Now()
-		var ms int64
-		if _, serr := fmt.Sscan(string(out), &ms); err != nil || serr != nil {
-			return false, fmt.Sprint(err, serr)
-		}
-		now := time.UnixMilli(ms)
-		return now.After(began.Add(-time.Second)) && now.Before(ended.Add(time.Second)), fmt.Sprintf("it is %v behind", ended.Sub(now))
-	})
+	l.hasHostsTime(t, "alpha", worker.Name)
 	old := host(t, worker.Host)
 	until(t, convergeMax, old.Name+" to have removed what it had of it", func(context.Context) (bool, string) {
 		left := slices.Concat(files(t, filepath.Join(old.Dir, "data", "nodes", "*", worker.Name)), exports(t, old))
@@ -67,6 +57,22 @@ func (l *life) moved(t *testing.T) {
 	l.alpha = must[api.Reservation](t, "show", "alpha")
 	l.srun(t, l.alpha)
 	l.alphaAlone = lookAround(t)
+}
+
+// hasHostsTime waits until a node that was paused has caught up.
+func (l login) hasHostsTime(t *testing.T, cluster, node string) {
+	t.Helper()
+	until(t, convergeMax, node+" to have the host's time", func(ctx context.Context) (bool, string) {
+		began := time.Now()
+		out, err := l.shell(ctx, cluster, node, "date +%s%3N\n").Output()
+		ended := time.Now()
+		var ms int64
+		if _, serr := fmt.Sscan(string(out), &ms); err != nil || serr != nil {
+			return false, fmt.Sprint(err, serr)
+		}
+		now := time.UnixMilli(ms)
+		return now.After(began.Add(-time.Second)) && now.Before(ended.Add(time.Second)), fmt.Sprintf("it is %v behind", ended.Sub(now))
+	})
 }
 
 // movable is a worker that would migrate, and leaves the frontend alone.

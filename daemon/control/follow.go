@@ -57,8 +57,9 @@ func (t *followTask) round(ctx context.Context, v *fsm.View) (next Next, err err
 			next.Poll = followAgain
 		}
 		if f.modified != r.Modified || f.text != text || text != "" && now.Sub(f.at).Abs() >= followAgain {
+			ask := &plan.FollowQueue{ID: r.ID, Stuck: f.stuck(r, jobqueue.Parse(text), now)}
 			f.at, f.modified, f.text = now, r.Modified, text
-			if failed := t.follow(ctx, &plan.FollowQueue{ID: r.ID, Stuck: f.stuck(r, jobqueue.Parse(text), now)}); failed != nil {
+			if failed := t.follow(ctx, ask); failed != nil {
 				f.modified, next.Poll, err = 0, followAgain, errors.Join(err, fmt.Errorf("%s: %w", r.Name, failed))
 			}
 		}
@@ -83,7 +84,7 @@ func (f *followed) stuck(r *fsm.Reservation, q jobqueue.Queue, now time.Time) bo
 	switch {
 	case len(q.Jobs) == 0 || len(q.Idle) == 0 || slices.ContainsFunc(r.Nodes, func(n fsm.Node) bool { return n.Joining }):
 		f.spurned = time.Time{}
-	case f.spurned.IsZero():
+	case f.spurned.IsZero(), now.Sub(f.at).Abs() > stuckAfter/2: // nobody saw them wait while the cluster's time jumped
 		f.spurned = now
 	case now.Sub(f.spurned) >= stuckAfter:
 		f.stuckUntil = now.Add(stuckFor)

@@ -91,6 +91,9 @@ type Change struct {
 	RemoveVolumes []string      `json:"removeVolumes,omitempty" doc:"data volumes that it gives back, by name; not the one at /home. A running cluster keeps one until all its nodes have unmounted it"`
 
 	UpTo map[string]int `json:"upTo,omitempty" doc:"new upTo by worker group; 0: it does not follow the queue. Extra workers beyond it leave when their jobs have ended"`
+
+	HomeSnapshots *Schedule `json:"homeSnapshots,omitempty" doc:"how often a snapshot of the homes is made; what it leaves out stays"`
+	HomeBackups   *Schedule `json:"homeBackups,omitempty" doc:"how often the homes are backed up; what it leaves out stays"`
 }
 
 // How a change of one field is made.
@@ -292,4 +295,6 @@ type Policy struct {
 	Limits NodeLimits `json:"limits,omitzero" doc:"rates of each new node that names none"`
 
 	IdleAfter string `json:"idleAfter,omitempty" doc:"a cluster without a login, a job or load for so long is warned, 5m-1y. It is parked as long again after that, at most an hour; 0s: never, the default"`
+
+	KeepDeleted string `json:"keepDeleted,omitempty" doc:"how long deleted data volumes, and the homes of clusters that have ended, can be taken back, 0s-90d; 3d, or 0s on sites that an earlier release has made; left out: it stays"`
 }

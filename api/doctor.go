@@ -18,6 +18,10 @@ const (
 	FindingFailed   = "failed"   // a host cannot do what it is to do
 	FindingHeld     = "held"     // VLANs and addresses that a dead host holds back
 	FindingSnapshot = "snapshot" // copies of the control state
+	FindingStore    = "store"    // a store is down, nearly full or short of replicas, or a host cannot use it
+	FindingBackup   = "backup"   // a schedule is not kept, or backups are missing
+	FindingUnknown  = "unknown"  // a store has data volumes that the control state does not know
+	FindingBooking  = "booking"  // a booking cannot be kept
 )
 
 // Finding is something that is not as it should be.

@@ -1,6 +1,9 @@
 package api
 
 import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
 	"regexp"
 	"strings"
 	"time"
@@ -14,9 +17,10 @@ const (
 
 // Limits of schedules and of moves.
 const (
-	ScheduleEveryMin = 15 * time.Minute
-	ScheduleKeepMax  = 400
-	MoveRateMin      = MiB
+	ScheduleEveryMin    = 15 * time.Minute
+	ScheduleKeepMax     = 400
+	ScheduleKeepDefault = 7
+	MoveRateMin         = MiB
 
 	// ScheduleNever ends a schedule.
 	ScheduleNever = "never"
@@ -34,10 +38,21 @@ func HomesName(cluster string) string { return cluster + homesSuffix }
 // HomesOf is the inverse of HomesName.
 func HomesOf(name string) (cluster string, ok bool) { return strings.CutSuffix(name, homesSuffix) }
 
-// SnapshotName returns the name of a snapshot that is made at a time.
+// SnapshotName returns the name of a snapshot that is made at a time. It has the time in UTC.
 func SnapshotName(volume string, at time.Time) string {
-	stamp, name := at.Format("-20060102-150405"), strings.ReplaceAll(volume, ".", "-")
-	return name[:min(len(name), NameSizeMax-len(stamp))] + stamp
+	return derivedName(volume, at.UTC().Format("-20060102-150405"))
+}
+
+// derivedName returns a valid name that is made of a volume's name and a suffix. A name that has to be cut gets a
+// hash of the whole, so that two with the same beginning stay apart.
+func derivedName(volume, suffix string) string {
+	name := strings.ReplaceAll(volume, ".", "-")
+	if len(name+suffix) <= NameSizeMax {
+		return name + suffix
+	}
+	sum := sha256.Sum256([]byte(volume))
+	suffix = "-" + hex.EncodeToString(sum[:2]) + suffix
+	return strings.TrimRight(name[:NameSizeMax-len(suffix)], "-") + suffix
 }
 
 // Store is a place for disks: a storage host, or a pool of Ceph.
@@ -48,11 +63,26 @@ type Store struct {
 	Copies    int      `json:"copies" doc:"how many copies of each disk the store keeps"`
 	Instant   bool     `json:"instant" doc:"a snapshot shares its blocks with the volume, and takes seconds"`
 	Size      Quantity `json:"size"`
-	Free      Quantity `json:"free" doc:"the space that is not booked now"`
+	Free      Quantity `json:"free" doc:"the space that is not booked now, at most what is really left"`
 	SizeBytes int64    `json:"sizeBytes"`
 	FreeBytes int64    `json:"freeBytes"`
 	Unusable  string   `json:"unusable,omitempty" doc:"why it takes no new disks"`
+
+	Room         RoomLevel `json:"room,omitempty" doc:"enough, low or full, by what its file system or pool has left; none: it has not measured"`
+	LeftBytes    int64     `json:"leftBytes,omitempty" doc:"what its file system or pool has left"`
+	DeletedBytes int64     `json:"deletedBytes,omitempty" doc:"size of the deleted volumes that it keeps until it needs their room"`
+	Warning      string    `json:"warning,omitempty" doc:"what is wrong with it, such as missing replicas"`
 }
+
+// RoomLevel says how much a store has left.
+type RoomLevel string
+
+// A store that is full takes no new disks.
+const (
+	RoomEnough RoomLevel = "enough"
+	RoomLow    RoomLevel = "low"
+	RoomFull   RoomLevel = "full"
+)
 
 // Safety says how many copies a disk has, and when it was last backed up.
 type Safety struct {
@@ -65,6 +95,9 @@ type ClusterData struct {
 	Name  string `json:"name" doc:"the name to use in the routes of data volumes"`
 	Mount string `json:"mount"`
 	Safety
+
+	ReadOnly bool   `json:"readOnly,omitempty"`
+	Note     string `json:"note,omitempty" doc:"why it can have neither snapshot nor backup"`
 }
 
 // Transfer is a copy of a disk in the making, or one that has failed in the last minutes.
@@ -92,14 +125,48 @@ func (t Transfer) Text() string {
 
 // VolumeSchedule says how often snapshots or backups are made.
 type VolumeSchedule struct {
-	Every  string `json:"every" doc:"15m-1y, such as 1d, or never"`
-	Keep   int    `json:"keep,omitempty" doc:"how many snapshots or backups stay, 1-400; older ones are deleted"`
+	Every  string `json:"every" doc:"15m-1y, such as 1d, or never; empty: as it is"`
+	Keep   int    `json:"keep,omitempty" doc:"how many snapshots or backups stay, 1-400; older ones are deleted; default: as it is, or 7"`
 	Missed string `json:"missed,omitempty" doc:"only in answers: why the last one was not made"`
 }
 
-func (c *checker) schedule(field string, s *VolumeSchedule) {
-	if s != nil && s.Every != ScheduleNever {
-		c.length(field+".every", s.Every, ScheduleEveryMin, year, "15m to 1y, such as 1d, or "+ScheduleNever)
+// Schedule is a VolumeSchedule in a specification.
+type Schedule struct {
+	Every string `json:"every,omitempty" doc:"15m-1y, such as 1d, or never"`
+	Keep  int    `json:"keep,omitempty" doc:"how many stay, 1-400; older ones are deleted; default 7"`
+}
+
+// Schedule returns what a request asks for. It is nil if s is.
+func (s *VolumeSchedule) Schedule() *Schedule {
+	if s == nil {
+		return nil
+	}
+	return &Schedule{Every: s.Every, Keep: s.Keep}
+}
+
+// Over returns the schedule that s makes of an old one: what s leaves out stays. Nil is no schedule.
+func (s *Schedule) Over(old *Schedule) *Schedule {
+	switch {
+	case s == nil:
+		return old
+	case s.Every == ScheduleNever:
+		return nil
+	}
+	old = cmp.Or(old, &Schedule{})
+	return &Schedule{Every: cmp.Or(s.Every, old.Every), Keep: cmp.Or(s.Keep, old.Keep, ScheduleKeepDefault)}
+}
+
+const wantEvery = "15m to 1y, such as 1d, or " + ScheduleNever
+
+// schedule checks the change of a schedule, which may leave out one of its fields.
+func (c *checker) schedule(field string, s *Schedule) {
+	if s == nil || s.Every == ScheduleNever {
+		return
+	}
+	if s.Every != "" || s.Keep == 0 {
+		c.length(field+".every", s.Every, ScheduleEveryMin, year, wantEvery)
+	}
+	if s.Keep != 0 {
 		c.number(field+".keep", s.Keep, 1, ScheduleKeepMax)
 	}
 }
@@ -142,6 +209,36 @@ type Backup struct {
 	Time      time.Time `json:"time"`
 	Scheduled bool      `json:"scheduled,omitempty" doc:"a schedule has made it, and will delete it"`
 	Site      string    `json:"site" doc:"id of the installation that made it"`
+
+	VolumeID string `json:"volumeId,omitempty" doc:"id of its data volume; names are used again. Backups of release 73f6de87 have none"`
+}
+
+// VolumeRestore asks that a data volume gets the content of a backup, or of a snapshot.
+type VolumeRestore struct {
+	Backup  string `json:"backup,omitempty" doc:"id of the backup"`
+	From    string `json:"from,omitempty" doc:"name of the snapshot, instead of backup"`
+	Storage string `json:"storage,omitempty" doc:"class of storage; default: the one that it has"`
+}
+
+// Validate checks what can be checked without the data volume.
+func (r VolumeRestore) Validate() []FieldError {
+	var c checker
+	if r.Backup+r.From == "" {
+		c.bad("backup", "", "the id of a backup, or a snapshot in from")
+	}
+	c.source(r.From, r.Backup)
+	c.storageClass("storage", r.Storage)
+	return c.errs
+}
+
+// source checks where the content of a data volume comes from.
+func (c *checker) source(from, backup string) {
+	if name, _ := HomesOf(from); from != "" && !nameShape.MatchString(name) {
+		c.bad("from", from, wantName)
+	}
+	if backup != "" && (from != "" || !backupShape.MatchString(backup)) {
+		c.bad("backup", backup, "the id of a backup, or at least its first 8 characters, and no from")
+	}
 }
 
 var backupShape = regexp.MustCompile(`^[0-9a-f]{8,64}$`)

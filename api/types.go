@@ -65,6 +65,9 @@ type Spec struct {
 	Each        []User        `json:"each,omitempty" change:"never" doc:"people who each get such a cluster of their own, NAME-ACCOUNT, with users and their own account on it; at most the policy's seriesMax, which is 100 unless the operator changes it. Whoever has no keys yet sets them with a one-time code; users must not be empty then; default: one cluster for all"`
 	AtEnd       *AtEnd        `json:"atEnd,omitempty" change:"in place" doc:"what happens at the end of the slot; default: release, warned 1d, 1h and 10m before"`
 	Notify      *Notify       `json:"notify,omitempty" change:"in place" doc:"who is told what happens; default: nobody"`
+
+	HomeSnapshots *Schedule `json:"homeSnapshots,omitempty" change:"in place" doc:"how often a snapshot of the homes is made. The last one is made after the end; default: never"`
+	HomeBackups   *Schedule `json:"homeBackups,omitempty" change:"in place" doc:"how often the homes are backed up. The last backup is made after the end; default: never"`
 }
 
 // Slot says when. Start is "asap" or a time; give End or For. With asap the slot counts from when
@@ -107,6 +110,8 @@ type Notify struct {
 type VolumeMount struct {
 	Name  string `json:"name" doc:"name of the data volume in the project (vcnctl volume list)"`
 	Mount string `json:"mount" doc:"/home, or a new directory of one or two levels, such as /data or /mnt/results"`
+
+	ReadOnly bool `json:"readOnly,omitempty" doc:"nobody in the cluster can change it, not even root; not at /home. A snapshot that is mounted for writing is no snapshot any more; default false"`
 }
 
 // User is an account on the cluster.

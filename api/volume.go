@@ -55,6 +55,17 @@ type Volume struct {
 	Snapshots *VolumeSchedule `json:"snapshots,omitempty"`
 	Backups   *VolumeSchedule `json:"backups,omitempty"`
 	Transfer  *Transfer       `json:"transfer,omitempty" doc:"the move, snapshot, backup or restore that reads or fills it"`
+
+	SnapshotOf *Original `json:"snapshotOf,omitempty" doc:"the volume that it is a snapshot of, until a cluster mounts it for writing"`
+	Blank      bool      `json:"blank,omitempty" doc:"no cluster has given it a file system yet, so its schedule makes no backup"`
+	FormerIDs  []string  `json:"formerIds,omitempty" doc:"its ids before it was restored in place; their backups are its own"`
+	Deleted    *Deletion `json:"deleted,omitempty" doc:"it is deleted, and can be taken back until it expires"`
+}
+
+// Original is the data volume of which a snapshot was made.
+type Original struct {
+	ID   string `json:"id"`
+	Name string `json:"name" doc:"at the time of the snapshot"`
 }
 
 // States of a data volume.
@@ -105,12 +116,7 @@ func (r VolumeRequest) Validate() []FieldError {
 	if r.Project != "" && !nameShape.MatchString(r.Project) {
 		c.bad("project", r.Project, wantName)
 	}
-	if name, _ := HomesOf(r.From); r.From != "" && !nameShape.MatchString(name) {
-		c.bad("from", r.From, wantName)
-	}
-	if r.Backup != "" && (r.From != "" || !backupShape.MatchString(r.Backup)) {
-		c.bad("backup", r.Backup, "the id of a backup, or at least its first 8 characters, and no from")
-	}
+	c.source(r.From, r.Backup)
 	c.storageClass("storage", r.Storage)
 	if r.From+r.Backup == "" || r.Size != 0 {
 		c.quantity("size", r.Size, VolumeSizeMin, VolumeSizeMax)
@@ -125,8 +131,8 @@ func (r VolumeChange) Validate() []FieldError {
 	if r == (VolumeChange{}) {
 		c.bad("", "", "size, for, expires, snapshots or backups")
 	}
-	c.schedule("snapshots", r.Snapshots)
-	c.schedule("backups", r.Backups)
+	c.schedule("snapshots", r.Snapshots.Schedule())
+	c.schedule("backups", r.Backups.Schedule())
 	if r.Size != nil {
 		c.quantity("size", *r.Size, VolumeSizeMin, VolumeSizeMax)
 	}
@@ -225,6 +231,9 @@ func (c *checker) volumes(s Spec) {
 		if want := checkMount(v.Mount); want != "" {
 			c.bad(at+".mount", v.Mount, want)
 		}
+		if v.Mount == HomeMount && v.ReadOnly {
+			c.bad(at+".readOnly", "true", "false, because people write to their homes; or another directory, such as /mnt/old")
+		}
 		if v.Mount == HomeMount && s.Home != 0 {
 			c.bad("home", s.Home.String(), "no size: the homes are on the data volume "+v.Name)
 		}
@@ -257,11 +266,20 @@ func (w *walker) homeVolume(at string, m map[string]any) {
 	m["volumes"] = append([]any{map[string]any{"name": name, "mount": HomeMount}}, volumes...)
 }
 
-// ParseVolumeMount reads NAME:/MOUNT.
+// ParseVolumeMount reads NAME:/MOUNT, NAME:/MOUNT:ro or NAME:/MOUNT:rw.
 func ParseVolumeMount(s string) (VolumeMount, error) {
-	name, mount, ok := strings.Cut(s, ":")
-	if !ok || name == "" || !strings.HasPrefix(mount, "/") {
-		return VolumeMount{}, FieldError{"", s, "NAME:/MOUNT, such as course:/home or results:/data"}
+	name, mount, _ := strings.Cut(s, ":")
+	mount, mode, hasMode := strings.Cut(mount, ":")
+	if name == "" || !strings.HasPrefix(mount, "/") || hasMode && mode != "ro" && mode != "rw" {
+		return VolumeMount{}, FieldError{"", s, "NAME:/MOUNT, such as course:/home or results:/data, or NAME:/MOUNT:ro for reading only"}
 	}
-	return VolumeMount{Name: name, Mount: mount}, nil
+	return VolumeMount{Name: name, Mount: mount, ReadOnly: mode == "ro"}, nil
+}
+
+// Text is the inverse of ParseVolumeMount.
+func (m VolumeMount) Text() string {
+	if m.ReadOnly {
+		return m.Name + ":" + m.Mount + ":ro"
+	}
+	return m.Name + ":" + m.Mount
 }

@@ -20,6 +20,9 @@ type Assignment struct {
 	// heard of an era it keeps until a removal is allowed that is newer than that.
 	Era     uint64 `json:",omitempty"`
 	Allowed uint64 `json:",omitempty"`
+	// Discards says that Allowed alone frees no volume that is kept: Discard has to name it.
+	Discards bool     `json:",omitempty"`
+	Discard  []string `json:",omitempty"`
 	// Moved names nodes that run on other hosts now. They are not kept.
 	Moved    []string `json:",omitempty"`
 	Host     string
@@ -70,6 +73,8 @@ type VolumeWork struct {
 	Access []AccessWork
 	// Migration is the index of its node's migration. Access has the new host then, unless it is this one.
 	Migration uint64 `json:",omitempty"`
+	// Label is zero for the copy that a transfer makes, and for a node's disk that has never moved.
+	Label DiskLabel `json:",omitzero"`
 }
 
 // AccessWork is hostops.Access as data.
@@ -133,6 +138,8 @@ type DiskWork struct {
 	Secret  string
 	// Shared is the generation of a disk in the shared store, which the host reaches by its own configuration.
 	Shared uint64 `json:",omitempty"`
+	// ReadOnly says that the hypervisor refuses the node's writes.
+	ReadOnly bool `json:",omitempty"`
 }
 
 // Local reports whether the disk is on the node's host, which opens it directly.
@@ -150,6 +157,7 @@ type MountWork struct {
 	// FrontendOnly says that the workers do not mount it, because it comes or goes.
 	FrontendOnly bool  `json:",omitempty"`
 	SizeBytes    int64 `json:",omitzero"` // DataVolume.ServedBytes
+	ReadOnly     bool  `json:",omitempty"`
 }
 
 // ImageWork is one image to build, or to have.
@@ -330,7 +338,9 @@ func (w *work) serveData(v *DataVolume) {
 func (w *work) data(r *Reservation, node *NodeWork) {
 	for _, m := range w.mounted(r) {
 		if v := m.data; v != nil && v.Reservation == r.ID && r.plugged(m.VolumeMount) {
-			node.Data = append(node.Data, w.open(v, &r.Nodes[0]))
+			disk := w.open(v, &r.Nodes[0])
+			disk.ReadOnly = m.ReadOnly
+			node.Data = append(node.Data, disk)
 		}
 	}
 	if why := w.dataWait(r); why != "" && node.Run {

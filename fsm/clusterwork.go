@@ -57,7 +57,7 @@ func (w *work) cluster(r *Reservation) {
 			m.Name = homesName
 		}
 		if m.data != nil && (stage == "" || stage == plugMounting || stage == plugUnmounting) {
-			c.Mounts = append(c.Mounts, MountWork{Volume: m.data.ID, Name: m.Name, Path: m.Mount, FrontendOnly: stage != "", SizeBytes: m.data.ServedBytes})
+			c.Mounts = append(c.Mounts, MountWork{Volume: m.data.ID, Name: m.Name, Path: m.Mount, FrontendOnly: stage != "", SizeBytes: m.data.ServedBytes, ReadOnly: m.ReadOnly})
 		}
 	}
 	if slices.Contains(r.noticeHosts(), w.self) {

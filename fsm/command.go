@@ -139,7 +139,7 @@ func types() []Type { return slices.Sorted(maps.Keys(registry)) }
 
 // A log entry is a header and a JSON body:
 //
-//	byte 0      format (2 to 6)
+//	byte 0      format (2 to 7)
 //	bytes 1-2   type, big endian
 //	bytes 3-10  the leader's time: Unix nanoseconds, big endian
 //	bytes 11-   body
@@ -151,7 +151,7 @@ func types() []Type { return slices.Sorted(maps.Keys(registry)) }
 // read (see FormatRaise). A host that was off meanwhile and still has an older vcnd stops
 // at such an entry, and goes on when it is upgraded.
 const (
-	entryFormat      = formatThirdRelease
+	entryFormat      = formatFourthRelease
 	entryFormatMin   = 2
 	entryHeaderBytes = 11
 )

@@ -1,6 +1,9 @@
 package fsm
 
-import "fmt"
+import (
+	"fmt"
+	"strings"
+)
 
 // Disk is what a storage host keeps, and serves to one generation of one node at a time. A node's own
 // disk (Volume) and a project's data volume (DataVolume) both embed it.
@@ -14,7 +17,18 @@ type Disk struct {
 	// Made is set by the first report that the disk is ready. From then on its content is its
 	// owner's: a disk that is missing is lost, and is never made anew.
 	Made bool
+	// Moves counts how often it has changed its store.
+	Moves int `json:",omitempty"`
 }
+
+// DiskLabel is what a store keeps beside a disk. It identifies the disk to a state that was restored from an older copy.
+type DiskLabel struct {
+	Project, Name string `json:",omitempty"` // of a data volume, or of the homes
+	Moves         int    `json:",omitempty"` // of two disks with one ID, the one with more is the newer
+}
+
+// IsDataID reports whether an ID is that of a data volume or of homes, and not that of a node's own disk.
+func IsDataID(id string) bool { return strings.HasPrefix(id, "dv-") || strings.HasPrefix(id, "h-") }
 
 // Volume is the disk of one node. Its generation is that of the node.
 type Volume struct {

@@ -21,6 +21,7 @@ const (
 	formatBetweenReleases = 4 // between the first and the second
 	FormatSecondRelease   = 5
 	formatThirdRelease    = 6
+	formatFourthRelease   = 7
 )
 
 // FormatUnsaid is the newest format of log entries that a host reads if it does not say which. The

@@ -40,6 +40,12 @@ type Object struct {
 	Quiet bool `json:",omitempty"`
 	// Queue is the jobqueue.Queue of a frontend whose workers follow it.
 	Queue string `json:",omitempty"`
+	// Label is that of a volume in the state ObjKept, which also has SizeBytes.
+	Label DiskLabel `json:",omitzero"`
+	// Blocked says that a node is ObjPaused because a store does not take its writes. BlockedBy is the ID of the
+	// disk, if the hypervisor names it.
+	Blocked   bool   `json:",omitempty"`
+	BlockedBy string `json:",omitempty"`
 }
 
 // Object kinds and states. A volume is ready when it is cloned and, where it

@@ -43,6 +43,8 @@ type Policy struct {
 	Limits api.NodeLimits `json:",omitzero"`
 	// IdleAfter is how long a cluster may be idle before its owner is warned; 0 is for ever.
 	IdleAfter time.Duration `json:",omitzero"`
+	// KeepDeleted is how long deleted data volumes and homes can be taken back.
+	KeepDeleted time.Duration `json:",omitzero"`
 }
 
 // Pools are the scarce identifiers the operator gives: one range of each kind by "vcnd init", and more later.
@@ -84,6 +86,10 @@ type Host struct {
 	Shared    bool   `json:",omitempty"`
 	Copies    int    `json:",omitempty"`
 	StoreAddr string `json:",omitempty"`
+	// Room is what its store has really left. NoBackups says that it cannot reach the repository of backups, and
+	// NoStoreKey that it cannot do the work of the shared store.
+	Room                  StoreRoom `json:",omitzero"`
+	NoBackups, NoStoreKey bool      `json:",omitempty"`
 	// Platform names the processor and the hypervisor. Between hosts of one platform a node can go on
 	// from its memory. Empty: unknown.
 	Platform string `json:",omitempty"`

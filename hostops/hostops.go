@@ -258,6 +258,8 @@ type Volume struct {
 	SizeBytes int64 // at least what was asked for: drivers round up
 	// Base is set if Path is an overlay in the format qcow2: it is the raw file below.
 	Base string
+	// Label is the text that was last set for it. A new volume has none, and neither has a copy.
+	Label string
 }
 
 // Volumes carves disks.

@@ -38,3 +38,11 @@ func (c *Client) CancelTransfer(ctx context.Context, ref, project string) (api.V
 	_, err := c.do(ctx, call{method: http.MethodDelete, path: volumePath(ref) + "/transfer", query: ofProject(project), repeatable: true, out: &v})
 	return v, err
 }
+
+// RestoreVolume begins to give a data volume the content of a backup or a snapshot. Once that is whole, the volume has
+// a new id, and its old content is a deleted volume.
+func (c *Client) RestoreVolume(ctx context.Context, ref, project string, r api.VolumeRestore) (api.Volume, error) {
+	var v api.Volume
+	_, err := c.do(ctx, call{method: http.MethodPost, path: volumePath(ref) + "/restore", query: ofProject(project), body: r, key: NewKey(), repeatable: true, out: &v})
+	return v, err
+}

@@ -37,7 +37,7 @@ func (c *Client) ChangeVolume(ctx context.Context, ref, project string, r api.Vo
 	return v, err
 }
 
-// DeleteVolume deletes a data volume with all that is on it.
+// DeleteVolume deletes a data volume. It can be taken back for as long as the policy says.
 func (c *Client) DeleteVolume(ctx context.Context, ref, project string) (api.Volume, error) {
 	var v api.Volume
 	_, err := c.do(ctx, call{method: http.MethodDelete, path: volumePath(ref), query: ofProject(project), repeatable: true, out: &v})

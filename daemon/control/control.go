@@ -95,7 +95,9 @@ type Config struct {
 	Lead time.Duration
 	// Backups lists the backups of a project, or of all projects. It is nil without a repository.
 	Backups func(ctx context.Context, project string) ([]api.Backup, error)
-	Log     *slog.Logger
+	// ForgetBackups removes backups from the repository. It is set with Backups.
+	ForgetBackups func(ctx context.Context, ids []string) error
+	Log           *slog.Logger
 }
 
 // Control does what only the leader may do. Many goroutines may use it.

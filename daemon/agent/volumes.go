@@ -1,0 +1,126 @@
+package agent
+
+import (
+	"slices"
+	"strconv"
+
+	"vcn/api"
+	"vcn/fsm"
+)
+
+const cloneVolume = "make volume" // of a node, from its image
+
+const noSource = "no living host has the image"
+
+func diffVolumes(in diffInput) []action {
+	var acts []action
+	want := map[string]bool{}
+	clones := map[string]bool{} // reservations whose frontend's disk is being cloned here
+	for _, v := range in.assign.Volumes {
+		want[v.ID] = true
+		act := diffVolume(in, v)
+		clones[v.Reservation] = clones[v.Reservation] || v.Node == api.FrontendName && act.what == cloneVolume
+		acts = append(acts, act)
+	}
+	// Clones share the disk's speed, and workers need their frontend.
+	for i, v := range in.assign.Volumes {
+		if act := &acts[i]; act.what == cloneVolume && v.Node != api.FrontendName && clones[v.Reservation] {
+			act.run, act.object.Message = nil, "the frontend's disk comes first"
+		}
+	}
+	keptByTransfers(in.assign, want)
+	gone := map[string]bool{}
+	for id := range in.seen.volumes {
+		gone[id] = !want[id]
+	}
+	for id := range in.seen.exports {
+		gone[id] = !want[id]
+	}
+	for id, isGone := range gone {
+		if !isGone {
+			continue
+		}
+		act := action{key: volumeKey(id), removes: true, object: fsm.Object{Kind: fsm.KindVolume, ID: id, State: fsm.ObjStopping}}
+		if in.live {
+			act.what, act.run = "remove volume", removeVolume(id)
+		}
+		acts = append(acts, act)
+	}
+	return acts
+}
+
+func diffVolume(in diffInput, v fsm.VolumeWork) action {
+	act := action{key: volumeKey(v.ID), object: fsm.Object{
+		Kind: fsm.KindVolume, ID: v.ID, Reservation: v.Reservation, Node: v.Node, Generation: v.Generation, State: fsm.ObjReady,
+	}}
+	got, have := in.seen.volumes[v.ID]
+	exp, exported := in.seen.exports[v.ID]
+	image, haveImage := in.seen.images[v.ImageDigest]
+	_, served := in.seen.exports[v.Copy]
+	if exported && in.served[v.ID] == servedAs(v) {
+		act.object.Migration = v.Migration
+	}
+	if v.Blank && got.SizeBytes >= v.SizeBytes && (len(v.Access) == 0 || exported && in.served[v.ID] == servedAs(v)) {
+		act.object.SizeBytes = v.SizeBytes
+	}
+	switch {
+	case !have && v.Made:
+		// To clone it again would hand its users an empty disk as theirs.
+		act.object.State, act.object.Message = fsm.ObjFailed, fsm.DataGone
+	case !have && !in.live:
+		// The copy of the assignment on disk may be of a time before it was made.
+		act.object.State, act.object.Message = fsm.ObjWaiting, "no other host has said yet whether it was made before"
+	case !have && served:
+		act.object.State, act.object.Message = fsm.ObjWaiting, "what it becomes a copy of is still served"
+	case v.Blank && (!have || got.SizeBytes < v.SizeBytes):
+		act.what, act.run = "make data volume", makeVolume(v, "")
+		if !have { // else it is ready all the time: a message would say that it is damaged
+			act.object.State, act.object.Message = fsm.ObjWorking, "making it"
+			if v.Copy != "" {
+				act.pool = longSteps
+			}
+		}
+	case !have && v.ImageDigest == "":
+		act.object.State, act.object.Message = fsm.ObjWaiting, "the image is being built"
+	case v.Empty && (!have || got.SizeBytes < v.SizeBytes):
+		v.ImageDigest = "" // it shares no blocks with the image
+		act.what, act.run = "make empty volume", makeVolume(v, "")
+		act.object.State, act.object.Message = fsm.ObjWorking, "making it"
+	case !have && image.Root == "" && slices.ContainsFunc(in.assign.Images, func(w fsm.ImageWork) bool { return w.Recipe == v.Recipe && w.Appliance == "" && len(w.Sources) == 0 }):
+		act.object.State, act.object.Message = fsm.ObjWaiting, noSource
+	case !have && (!haveImage || image.Root == ""):
+		act.object.State, act.object.Message = fsm.ObjWaiting, "the image is being fetched"
+	case !have || got.SizeBytes < v.SizeBytes:
+		act.what, act.run, act.pool = cloneVolume, makeVolume(v, image.Root), longSteps
+		act.object.State, act.object.Message = fsm.ObjWorking, "cloning the image"
+	case (len(v.Access) > 0 && !exported || exported && exp.Generation != v.Generation) && in.barsWait():
+		act.object.State, act.object.Message = fsm.ObjWorking, "barring a lost host"
+	case len(v.Access) > 0 && !exported && v.Made && in.bars.at.Add(vouchLasts+vouchMargin).After(in.now):
+		act.due = in.bars.at.Add(vouchLasts + vouchMargin)
+		act.object.State, act.object.Message = fsm.ObjWorking, "waiting until a lost host has cut off its nodes"
+	case exported && exp.Generation != v.Generation && in.promised(v.ID).After(in.now):
+		act.due = in.promised(v.ID)
+		act.object.State, act.object.Message = fsm.ObjWorking, "waiting until the host that had it has cut off its node"
+	case len(v.Access) > 0 && !exported && in.stillHere(v):
+		act.object.State, act.object.Message = fsm.ObjWorking, "its node is still being removed from this host"
+	case len(v.Access) > 0 && (!exported || exp.Generation != v.Generation || in.served[v.ID] != servedAs(v)):
+		// Each generation has a name of its own, so that no backoff keeps a migrated node waiting.
+		act.what, act.run = "serve volume to generation "+strconv.FormatUint(v.Generation, 10), serveVolume(v, got.Path)
+		if !exported || exp.Generation != v.Generation {
+			act.object.State, act.object.Message = fsm.ObjWorking, "publishing"
+		}
+	case len(v.Access) == 0 && exported:
+		act.what, act.run = "stop serving volume", withdrawVolume(v.ID)
+		if exp.Generation != v.Generation { // whoever had it may still write
+			act.object.State, act.object.Message = fsm.ObjWorking, "taking it from the host that had it"
+		}
+	case exp.Failed != "":
+		// Publishing again heals an export whose file could not be opened; one
+		// whose disk failed stays failed.
+		act.what, act.run = "serve volume again", serveVolume(v, got.Path)
+		act.object.State, act.object.Message = fsm.ObjFailed, exp.Failed
+	case exp.Lost:
+		act.object.Message = "this host lost power and with it what the node had written and not flushed: restart the node"
+	}
+	return act
+}

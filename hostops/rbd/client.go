@@ -11,6 +11,7 @@ import (
 	"io"
 	"net"
 	"net/netip"
+	"os"
 	"os/exec"
 	"slices"
 	"strings"
@@ -35,6 +36,12 @@ type Client struct {
 }
 
 var _ hostops.SharedStore = Client{}
+
+// HasKey reports whether this host has the administrator's key, which a Store needs.
+func (c Client) HasKey() bool {
+	keyring, err := os.ReadFile(c.Keyring)
+	return err == nil && bytes.Contains(keyring, []byte("client."+c.User))
+}
 
 // Addr returns the address from which this host reaches the monitors. It sends nothing.
 func (c Client) Addr() (netip.Addr, error) {

@@ -37,7 +37,8 @@ type Store struct {
 
 	mu     sync.Mutex
 	quota  int64
-	images map[string]int64    // sizes, by name
+	images map[string]image    // by name
+	labels map[string]string   // by the ID of the image
 	users  map[string][]string // by volume
 }
 
@@ -46,23 +47,26 @@ var _ hostops.Volumes = (*Store)(nil)
 // Open reads a pool, marks it as its owner's, and removes half-made images. leads is asked before each
 // change, and returns an error unless this is still the only Store of the pool.
 func Open(ctx context.Context, c Client, owner string, leads func(context.Context) error) (*Store, error) {
-	s := &Store{client: c, leads: leads, images: map[string]int64{}, users: map[string][]string{}}
+	s := &Store{client: c, leads: leads, images: map[string]image{}, labels: map[string]string{}, users: map[string][]string{}}
 	if _, _, err := s.Pool(ctx); err != nil {
 		return nil, err
 	}
 	var images []struct {
-		Image, Snapshot string
-		Size            int64
+		ID, Image, Snapshot string
+		Size                int64
 	}
 	if err := c.read(ctx, &images, "rbd", "ls", "--long"); err != nil {
 		return nil, err
 	}
 	for _, im := range images {
 		if im.Snapshot == "" && strings.HasPrefix(im.Image, hostops.Mark+".") {
-			s.images[im.Image] = im.Size
+			s.images[im.Image] = image{ID: im.ID, Size: im.Size}
 		}
 	}
 	if err := s.claim(ctx, owner); err != nil {
+		return nil, err
+	}
+	if err := s.readLabels(ctx); err != nil {
 		return nil, err
 	}
 	for name := range maps.Clone(s.images) {
@@ -164,8 +168,9 @@ func (s *Store) List(ctx context.Context) (out []hostops.Volume, err error) {
 	return out, ctx.Err()
 }
 
-func (s *Store) volume(id string, size int64) hostops.Volume {
-	return hostops.Volume{ID: id, Path: "rbd:" + s.client.Pool + "/" + volumePrefix + id, SizeBytes: size}
+// volume describes an image. The caller holds s.mu.
+func (s *Store) volume(id string, im image) hostops.Volume {
+	return hostops.Volume{ID: id, Path: "rbd:" + s.client.Pool + "/" + volumePrefix + id, SizeBytes: im.Size, Label: s.labels[im.ID]}
 }
 
 // image is the answer of "rbd info".
@@ -184,7 +189,7 @@ func (s *Store) look(ctx context.Context, name string) (im image, there bool, er
 		delete(s.images, name)
 		return im, false, nil
 	} else if err == nil {
-		s.images[name] = im.Size
+		s.images[name] = im
 	}
 	return im, err == nil, err
 }
@@ -216,7 +221,9 @@ func (s *Store) Ensure(ctx context.Context, spec hostops.VolumeSpec) (hostops.Vo
 	if err != nil {
 		return hostops.Volume{}, fmt.Errorf("ensure volume %s: %w", spec.ID, err)
 	}
-	return s.volume(spec.ID, im.Size), nil
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.volume(spec.ID, im), nil
 }
 
 // Remove is hostops.Volumes.
@@ -241,8 +248,13 @@ func (s *Store) remove(ctx context.Context, name string) error {
 		return err
 	}
 	s.mu.Lock()
-	defer s.mu.Unlock()
+	im := s.images[name]
+	_, labelled := s.labels[im.ID]
 	delete(s.images, name)
+	s.mu.Unlock()
+	if labelled {
+		_ = s.setLabel(ctx, im, "") // one that stays does no harm
+	}
 	return nil
 }
 

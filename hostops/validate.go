@@ -59,6 +59,16 @@ func CheckVolumeID(id string) error {
 	return checkID("volume", id)
 }
 
+var labelPattern = regexp.MustCompile(`^[A-Za-z0-9_.+-]{1,200}$`)
+
+// CheckLabel says whether every store can keep a text beside a volume.
+func CheckLabel(label string) error {
+	if !labelPattern.MatchString(label) {
+		return fmt.Errorf("label %q: want 1-200 of A-Z a-z 0-9 _ . + -: %w", label, ErrInvalid)
+	}
+	return nil
+}
+
 // CheckVLAN says whether vlan can be used.
 func CheckVLAN(vlan int) error {
 	if vlan < VLANMin || vlan > VLANMax {

@@ -43,6 +43,8 @@ type Volumes interface {
 	Ensure(ctx context.Context, s VolumeSpec) (Volume, error)
 	Remove(ctx context.Context, id string) error
 	List(ctx context.Context) ([]Volume, error)
+	// SetLabel durably replaces the text beside a volume. Errors: ErrInvalid (see CheckLabel), ErrNotFound.
+	SetLabel(ctx context.Context, id, label string) error
 	// Read is the Content of a volume to which nobody writes.
 	Read(ctx context.Context, id string, w io.WriterAt) error
 	// Flush makes durable what anybody has written to a volume.

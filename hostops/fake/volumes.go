@@ -2,6 +2,7 @@ package fake
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -43,7 +44,7 @@ func (f volumes) Ensure(ctx context.Context, s hostops.VolumeSpec) (hostops.Volu
 	if v.ID == "" {
 		f.h.records[s.ID] = filled.records() + f.h.records[s.Copy]
 	}
-	v = hostops.Volume{ID: s.ID, Path: "/fake/" + f.h.cfg.Name + "/volumes/" + s.ID, SizeBytes: s.SizeBytes}
+	v = hostops.Volume{ID: s.ID, Path: "/fake/" + f.h.cfg.Name + "/volumes/" + s.ID, SizeBytes: s.SizeBytes, Label: v.Label}
 	f.h.volumes[s.ID] = v
 	return v, nil
 }
@@ -60,6 +61,24 @@ func (f volumes) Remove(ctx context.Context, id string) error {
 	delete(f.h.volumes, id)
 	delete(f.h.records, id)
 	delete(f.h.cached, id)
+	return nil
+}
+
+func (f volumes) SetLabel(ctx context.Context, id, label string) error {
+	if err := errors.Join(hostops.CheckVolumeID(id), hostops.CheckLabel(label)); err != nil {
+		return fmt.Errorf("label volume: %w", err)
+	}
+	if err := f.h.enter(ctx, "Volumes", "SetLabel", id); err != nil {
+		return err
+	}
+	f.h.mu.Lock()
+	defer f.h.mu.Unlock()
+	v, ok := f.h.volumes[id]
+	if !ok {
+		return fmt.Errorf("label volume %s: %w", id, hostops.ErrNotFound)
+	}
+	v.Label = label
+	f.h.volumes[id] = v
 	return nil
 }
 

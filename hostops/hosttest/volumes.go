@@ -3,6 +3,7 @@ package hosttest
 import (
 	"context"
 	"errors"
+	"strings"
 	"sync"
 	"testing"
 
@@ -34,6 +35,7 @@ func TestVolumes(t *testing.T, factory func(t *testing.T) VolumesEnv) {
 		{"a blank volume", volumeBlank},
 		{"a copy of a volume has its content, and shares nothing that is written", volumeCopy},
 		{"a volume is filled whole or not at all, and is read", volumeFill},
+		{"a label stays with its volume, and with no other", volumeLabel},
 		{"remove, twice", volumeRemove},
 		{"too large is refused, and nothing is left", volumeNoSpace},
 		{"nonsense is refused", volumeInvalid},
@@ -258,4 +260,36 @@ func volumeContext(t *testing.T, ctx context.Context, e VolumesEnv) {
 		t.Errorf("made %+v", *v)
 	}
 	ensureVolume(t, ctx, e, s)
+}
+
+func volumeLabel(t *testing.T, ctx context.Context, e VolumesEnv) {
+	s := hostops.VolumeSpec{ID: "dv-1", SizeBytes: 8 * mib}
+	if err := e.Volumes.SetLabel(ctx, s.ID, "early"); !errors.Is(err, hostops.ErrNotFound) {
+		t.Errorf("SetLabel of nothing: %v", err)
+	}
+	ensureVolume(t, ctx, e, s)
+	const last = "Studio_1+my-lab.homes+2"
+	for _, label := range []string{strings.Repeat("x", 200), last, last} {
+		if err := e.Volumes.SetLabel(ctx, s.ID, label); err != nil || volume(t, ctx, e, s.ID).Label != label {
+			t.Fatalf("SetLabel %q: %v, and the volume is %+v", label, err, volume(t, ctx, e, s.ID))
+		}
+	}
+	for _, label := range []string{strings.Repeat("x", 201), "a,b"} {
+		if err := e.Volumes.SetLabel(ctx, s.ID, label); !errors.Is(err, hostops.ErrInvalid) {
+			t.Errorf("SetLabel %q: %v", label, err)
+		}
+	}
+	s.SizeBytes *= 2
+	if v := ensureVolume(t, ctx, e, s); v.Label != last {
+		t.Errorf("after it has grown it has the label %q", v.Label)
+	}
+	if v := ensureVolume(t, ctx, e, hostops.VolumeSpec{ID: "dv-2", SizeBytes: s.SizeBytes, Copy: s.ID}); v.Label != "" {
+		t.Errorf("its copy has the label %q", v.Label)
+	}
+	if err := e.Volumes.Remove(ctx, s.ID); err != nil {
+		t.Fatal(err)
+	}
+	if v := ensureVolume(t, ctx, e, s); v.Label != "" {
+		t.Errorf("a new volume with its ID has the label %q", v.Label)
+	}
 }

@@ -127,7 +127,7 @@ func (f *File) Ensure(ctx context.Context, s hostops.VolumeSpec) (hostops.Volume
 }
 
 func (f *File) stat(id string) (hostops.Volume, error) {
-	v := hostops.Volume{ID: id, Path: f.path(id)}
+	v := hostops.Volume{ID: id, Path: f.path(id), Label: f.label(id)}
 	st, err := os.Lstat(v.Path)
 	if errors.Is(err, fs.ErrNotExist) {
 		v.Path = f.overlayPath(id)
@@ -166,6 +166,9 @@ func (f *File) create(ctx context.Context, s hostops.VolumeSpec) (err error) {
 		defer base.Close()
 	}
 	if err := f.fits(base, s.SizeBytes); err != nil {
+		return err
+	}
+	if err := f.removeLabel(s.ID); err != nil { // of a volume that an older release or an operator has removed
 		return err
 	}
 	part, err := f.newPart(ctx, s.ID)
@@ -329,7 +332,7 @@ func (f *File) Remove(ctx context.Context, id string) error {
 	if err := os.Remove(v.Path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("remove volume %s: %w", id, err)
 	}
-	if err := errors.Join(durable.SyncDir(f.dir), f.removeBase(ctx, id)); err != nil {
+	if err := errors.Join(f.removeLabel(id), durable.SyncDir(f.dir), f.removeBase(ctx, id)); err != nil {
 		return fmt.Errorf("remove volume %s: %w", id, err)
 	}
 	return nil

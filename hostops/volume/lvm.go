@@ -260,7 +260,8 @@ func (l *LVM) ours(v *lv) bool {
 }
 
 func (l *LVM) volume(id string, v *lv) hostops.Volume {
-	return hostops.Volume{ID: id, Path: l.devPath(v.name), SizeBytes: v.sizeBytes}
+	label, _ := v.tagged(tagLabel)
+	return hostops.Volume{ID: id, Path: l.devPath(v.name), SizeBytes: v.sizeBytes, Label: label}
 }
 
 // activate makes the device node of a volume that a reboot left inactive.

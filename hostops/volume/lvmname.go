@@ -25,6 +25,7 @@ const (
 	tagOurs      = "vcn"                // everything of ours, for people: lvs @vcn
 	tagMaking    = "vcn.making"         // not whole yet; its removal makes it visible
 	tagVolume    = "vcn.volume:"        // + volume id
+	tagLabel     = "vcn.label:"         // + hostops.Volume.Label
 	tagImage     = "vcn.image:"         // + image
 	tagData      = "vcn.data:"          // + bytes that were copied into it
 	tagOwned     = "vcn.by:"            // + digest of the owner, on volumes and images

@@ -114,8 +114,16 @@ func withdrawVolume(id string) runFunc {
 	}
 }
 
+// removeVolume is the only step that destroys a volume. It asks again what is kept, because the state may have been
+// restored while the step waited for its turn.
 func removeVolume(id string) runFunc {
 	return func(ctx context.Context, a *Agent, p func(string)) error {
+		a.mu.Lock()
+		held := a.kept.holds(a.assign, id)
+		a.mu.Unlock()
+		if held {
+			return errLater
+		}
 		if err := withdrawVolume(id)(ctx, a, p); err != nil {
 			return err
 		}

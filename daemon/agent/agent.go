@@ -391,6 +391,7 @@ func (a *Agent) Look(ctx context.Context) (fsm.HostReport, time.Duration) {
 		a.mu.Unlock()
 		return fsm.HostReport{}, resyncEvery
 	}
+	kept := a.keptNow(as, seen)
 	acts := diff(diffInput{
 		assign: as, live: live, seen: seen, now: now,
 		netted: a.netted, served: a.served, ranAt: a.ranAt,
@@ -398,10 +399,10 @@ func (a *Agent) Look(ctx context.Context) (fsm.HostReport, time.Duration) {
 		attaches: a.cfg.Initiators != nil, offers: a.offers,
 		guests: a.cfg.Guests != nil, sums: sums, spaces: a.spaces, queues: a.queues, uses: a.uses, drains: a.drains, readyAt: a.ready,
 		neighbours: a.cfg.Neighbours != nil && a.cfg.PublicBridge != "", rivals: a.rivals, leased: a.leased(now), began: a.began, vouched: a.vouched,
-		transfers: a.transfers, bars: a.bars,
+		transfers: a.transfers, bars: a.bars, kept: kept,
 	})
 	if live {
-		if err := a.keepBack(as, acts); err != nil {
+		if err := a.keepBack(as, kept, acts); err != nil {
 			a.mu.Unlock()
 			a.log.Error("nothing is changed on this host", "err", err)
 			return fsm.HostReport{}, resyncEvery

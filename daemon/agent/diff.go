@@ -59,6 +59,7 @@ type diffInput struct {
 	uses        map[hostops.LeasedNode]use
 	transfers   transfers // diff removes from it
 	bars        bars
+	kept        keptBack
 }
 
 // diff compares what is assigned with what is seen and returns one action for

@@ -7,17 +7,19 @@ import (
 	"io/fs"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"vcn/fsm"
 )
 
 // keptBack is what this host does not remove, because the control state may have forgotten
 // why it is here: after the Raft group was founded anew from a copy, the state knows
-// nothing of the time since that copy. An operator ends it (fsm.RemovalsAllow).
+// nothing of the time since that copy. An operator ends it (fsm.RemovalsAllow). A volume that the state does not
+// know stays even then, until the assignment discards it.
 type keptBack struct {
 	Era     uint64   // fsm.Assignment.Era of which this is
 	Version uint64   // of the first assignment of that era
-	Keys    []string // of everything that was here then: see action
+	Keys    []string // of everything that was here then, sorted: see action
 }
 
 // KeptFile has the keptBack of a host.
@@ -36,42 +38,78 @@ func loadKept(files Files, path string) (k keptBack, err error) {
 	if err != nil {
 		return k, fmt.Errorf("read what is kept: %w", err)
 	}
+	slices.Sort(k.Keys)
 	return k, nil
 }
 
-// keepBack takes the removals of what is kept out of the actions. The caller holds a.mu. An
-// error means that nothing may be done now.
-func (a *Agent) keepBack(as fsm.Assignment, acts []action) error {
-	now := a.kept
-	switch {
-	case as.Era > now.Era:
-		now = keptBack{Era: as.Era, Version: as.Version}
+const keptMessage = "kept until an operator allows its removal: vcnctl doctor"
+
+func (k keptBack) has(key string) bool {
+	_, found := slices.BinarySearch(k.Keys, key)
+	return found
+}
+
+// holds reports whether a volume must stay although it is not assigned.
+func (k keptBack) holds(as fsm.Assignment, id string) bool {
+	discarded := slices.Contains(as.Discard, id) && (fsm.IsDataID(id) || as.Allowed > k.Version)
+	return as.Era > k.Era || k.has(volumeKey(id)) && !discarded
+}
+
+// keptNow returns what is kept under an assignment. In a new era it has only the volumes: keepBack adds the rest.
+// The caller holds a.mu.
+func (a *Agent) keptNow(as fsm.Assignment, s seen) keptBack {
+	k := a.kept
+	if as.Era > k.Era {
+		k = keptBack{Era: as.Era, Version: as.Version}
+		for id := range s.volumes {
+			k.Keys = append(k.Keys, volumeKey(id))
+		}
+		slices.Sort(k.Keys)
+		return k
+	}
+	allowed := as.Allowed > k.Version
+	k.Keys = slices.DeleteFunc(slices.Clone(k.Keys), func(key string) bool {
+		id, isVolume := strings.CutPrefix(key, volumeKey(""))
+		if !isVolume {
+			return allowed
+		}
+		if _, here := s.volumes[id]; !here {
+			return a.cfg.Volumes != nil // a store that is not configured may come back
+		}
+		return allowed && (!as.Discards || slices.ContainsFunc(as.Volumes, func(v fsm.VolumeWork) bool { return v.ID == id }))
+	})
+	return k
+}
+
+// keepBack stores the result of keptNow, and takes the removals of kept nodes and networks out of the actions.
+// The caller holds a.mu. An error means that nothing may be done now.
+func (a *Agent) keepBack(as fsm.Assignment, now keptBack, acts []action) error {
+	newEra := now.Era != a.kept.Era
+	if newEra {
 		for _, act := range acts {
-			if act.object.Kind != fsm.KindImage {
+			if act.object.Kind != fsm.KindImage && !strings.HasPrefix(act.key, volumeKey("")) {
 				now.Keys = append(now.Keys, act.key)
 			}
 		}
-	case as.Allowed > now.Version:
-		now.Keys = nil
+		slices.Sort(now.Keys)
 	}
-	if now.Era != a.kept.Era || len(now.Keys) != len(a.kept.Keys) {
+	if newEra || len(now.Keys) != len(a.kept.Keys) {
 		b, err := json.Marshal(now)
 		if err == nil {
 			err = a.cfg.Files.Write(a.keptPath(), b)
 		}
-		if err != nil {
+		if err != nil && newEra {
 			return fmt.Errorf("remember what is kept: %w", err)
+		} else if err != nil { // the longer list on disk loses nothing, and a full store needs the removals
+			a.log.Warn("remember what is kept no more", "err", err)
 		}
 		a.kept = now
 	}
-	if len(now.Keys) == 0 {
-		return nil
-	}
 	for i := range acts {
 		act := &acts[i]
-		if act.removes && slices.Contains(now.Keys, act.key) && !slices.Contains(as.Moved, act.object.ID) {
+		if act.removes && act.object.Kind != fsm.KindVolume && now.has(act.key) && !slices.Contains(as.Moved, act.object.ID) {
 			act.run = nil
-			act.object.State, act.object.Message = fsm.ObjKept, "kept until an operator allows its removal: vcnctl doctor"
+			act.object.State, act.object.Message = fsm.ObjKept, keptMessage
 		}
 	}
 	return nil

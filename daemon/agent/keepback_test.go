@@ -1,68 +1,181 @@
 package agent
 
 import (
+	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"vcn/fsm"
+	"vcn/hostops"
+	"vcn/hostops/fake"
 )
 
-// After the Raft group was founded anew, what the state does not know any more stays until
-// somebody allows its removal, also over a restart of vcnd.
+// withStore runs a test with an agent that has no assignment yet.
+func withStore(t *testing.T, test func(t *testing.T, r *rig)) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t, fake.Config{})
+		r.start()
+		defer r.end()
+		test(t, r)
+	})
+}
+
+// follow lets the agent do all that an assignment asks for.
+func (r *rig) follow(as fsm.Assignment) {
+	as.Host = "h1"
+	r.peer.set(as)
+	time.Sleep(time.Minute)
+	synctest.Wait()
+}
+
+func blanks(ids string) (out []fsm.VolumeWork) {
+	for id := range strings.FieldsSeq(ids) {
+		out = append(out, fsm.VolumeWork{ID: id, Blank: true, SizeBytes: 1 << 20, Generation: 1})
+	}
+	return out
+}
+
+func thesis(moves int) []fsm.VolumeWork {
+	out := blanks("dv-a")
+	out[0].Label = fsm.DiskLabel{Project: "studio", Name: "thesis", Moves: moves}
+	return out
+}
+
 func TestHostKeepsWhatARestoredStateDoesNotKnow(t *testing.T) {
-	dir := t.TempDir()
-	removal := func(id string) action {
-		return action{key: "volume/" + id, removes: true, run: removeVolume(id), object: fsm.Object{Kind: fsm.KindVolume, ID: id, State: fsm.ObjStopping}}
-	}
-	begin := func() *Agent {
-		kept, err := loadKept(hostFiles{}, filepath.Join(dir, "kept.json"))
-		if err != nil {
-			t.Fatal(err)
+	type as = fsm.Assignment
+	withStore(t, func(t *testing.T, r *rig) {
+		both := []string{"dv-a", "v-a"}
+		for _, step := range []struct {
+			what string
+			as   as
+			kept string
+		}{
+			{"the first group of all", as{Version: 4, Volumes: blanks("old")}, ""},
+			{"it removes as ever", as{Version: 5, Volumes: blanks("a b")}, ""},
+			{"a new group", as{Version: 100, Era: 1, Volumes: blanks("b")}, "a"},
+			{"what it has known at first", as{Version: 101, Era: 1, Volumes: blanks("new")}, "a b"},
+			{"what began later goes as ever", as{Version: 102, Era: 1}, "a b"},
+			{"an earlier permission", as{Version: 104, Era: 1, Allowed: 99}, "a b"},
+			{"the permission of an older leader", as{Version: 105, Era: 1, Allowed: 105, Volumes: blanks("dv-a dv-b h-a v-a v-b")}, ""},
+			{"another group", as{Version: 200, Era: 2, Allowed: 105, Discards: true}, "dv-a dv-b h-a v-a v-b"},
+			{"a third before any permission", as{Version: 300, Era: 3, Discards: true}, "dv-a dv-b h-a v-a v-b"},
+			{"a node's disk needs the permission too", as{Version: 301, Era: 3, Discards: true, Discard: both}, "dv-b h-a v-a v-b"},
+			{"the permission alone frees none", as{Version: 302, Era: 3, Allowed: 302, Discards: true, Discard: both}, "dv-b h-a v-b"},
+			{"one is adopted", as{Version: 303, Era: 3, Allowed: 302, Discards: true, Volumes: blanks("dv-b")}, "h-a v-b"},
+			{"its owner deletes it", as{Version: 304, Era: 3, Allowed: 302, Discards: true}, "h-a v-b"},
+		} {
+			r.follow(step.as)
+			r.end()
+			var kept []string
+			for _, o := range r.peer.reports[len(r.peer.reports)-1].Objects {
+				if o.State == fsm.ObjKept {
+					kept = append(kept, o.ID)
+				}
+			}
+			if here := r.host.Inventory().Volumes; strings.Join(kept, " ") != step.kept || len(here) != len(kept)+len(step.as.Volumes) {
+				t.Errorf("%s: it keeps %v of %v, want %q", step.what, kept, here, step.kept)
+			}
+			r.start()
 		}
-		return &Agent{cfg: Config{DataDir: dir, Files: hostFiles{}}, kept: kept}
-	}
-	// removed returns what the host would remove with this assignment.
-	removed := func(a *Agent, as fsm.Assignment, ids ...string) (out []string) {
-		t.Helper()
-		var acts []action
-		for _, id := range ids {
-			acts = append(acts, removal(id))
-		}
-		if err := a.keepBack(as, acts); err != nil {
-			t.Fatal(err)
-		}
-		for _, act := range acts {
-			if act.run != nil {
-				out = append(out, act.object.ID)
-			} else if act.object.State != fsm.ObjKept {
-				t.Errorf("%s is %s", act.object.ID, act.object.State)
+	})
+}
+
+func TestKeptNodeGoesWhenItRunsElsewhereAndItsNetworkWithThePermission(t *testing.T) {
+	withStore(t, func(t *testing.T, r *rig) {
+		r.follow(r.cluster(1, 1))
+		for _, step := range []struct {
+			as            fsm.Assignment
+			node, network string
+		}{
+			{fsm.Assignment{Version: 100}, fsm.ObjKept, fsm.ObjKept},
+			{fsm.Assignment{Version: 101, Moved: []string{"res-1/frontend"}}, "absent", fsm.ObjKept},
+			{fsm.Assignment{Version: 102, Allowed: 102}, "absent", "absent"},
+		} {
+			step.as.Era, step.as.Discards = 1, true
+			r.follow(step.as)
+			if node, network := r.peer.stateOf(fsm.KindNode), r.peer.stateOf(fsm.KindNetwork); node != step.node || network != step.network {
+				t.Errorf("version %d: the node is %s, the network %s", step.as.Version, node, network)
 			}
 		}
-		return out
-	}
-	a := begin()
-	for _, step := range []struct {
-		what  string
-		as    fsm.Assignment
-		ids   []string
-		want  []string
-		again bool
-	}{
-		{what: "the first group of all", as: fsm.Assignment{Version: 5}, ids: []string{"old"}, want: []string{"old"}},
-		{what: "a new group", as: fsm.Assignment{Version: 100, Era: 1}, ids: []string{"a", "b"}},
-		{what: "after a restart", as: fsm.Assignment{Version: 101, Era: 1}, ids: []string{"a", "b"}, again: true},
-		{what: "what began later goes as ever", as: fsm.Assignment{Version: 102, Era: 1}, ids: []string{"a", "new"}, want: []string{"new"}},
-		{what: "what runs elsewhere now", as: fsm.Assignment{Version: 103, Era: 1, Moved: []string{"b"}}, ids: []string{"a", "b"}, want: []string{"b"}},
-		{what: "an earlier permission", as: fsm.Assignment{Version: 104, Era: 1, Allowed: 99}, ids: []string{"a"}},
-		{what: "a permission", as: fsm.Assignment{Version: 105, Era: 1, Allowed: 105}, ids: []string{"a"}, want: []string{"a"}},
-		{what: "another group", as: fsm.Assignment{Version: 200, Era: 2, Allowed: 105}, ids: []string{"c"}},
-	} {
-		if step.again {
-			a = begin()
+	})
+}
+
+func TestWhatAnEarlierReleaseKeptStaysKept(t *testing.T) {
+	withStore(t, func(t *testing.T, r *rig) {
+		r.follow(fsm.Assignment{Version: 1, Volumes: blanks("dv-a dv-b")})
+		r.end()
+		if err := os.WriteFile(filepath.Join(r.dir, KeptFile), []byte(`{"Era":1,"Version":100,"Keys":["network/100","volume/dv-a"]}`), 0o600); err != nil {
+			t.Error(err)
 		}
-		if got := removed(a, step.as, step.ids...); !slices.Equal(got, step.want) {
-			t.Errorf("%s: it removes %v, want %v", step.what, got, step.want)
+		r.start()
+		r.follow(fsm.Assignment{Version: 101, Era: 1, Allowed: 101, Discards: true})
+		if here := r.host.Inventory().Volumes; !slices.Equal(here, []string{"dv-a"}) {
+			t.Errorf("it has %v", here)
 		}
-	}
+	})
+}
+
+func TestNoTransferOverwritesAKeptVolume(t *testing.T) {
+	withStore(t, func(t *testing.T, r *rig) {
+		r.follow(fsm.Assignment{Version: 9, Volumes: thesis(1)})
+		// The restored state is from the middle of the move that has brought the volume here.
+		as := fsm.Assignment{Version: 100, Era: 1, Discards: true, Transfers: []fsm.TransferWork{{
+			Kind: fsm.TransferMove, Way: fsm.WayMirror, Try: 5, From: "h2", To: "h1", Copies: []fsm.CopyWork{{Source: "dv-a", Target: blanks("dv-a")[0]}},
+		}}}
+		for _, stage := range []string{fsm.StageMeasuring, fsm.StageOpening} {
+			as.Version, as.Transfers = as.Version+1, slices.Clone(as.Transfers)
+			as.Transfers[0].Stage = stage
+			r.follow(as)
+			if o := r.peer.last(fsm.KindVolume); o == nil || o.State != fsm.ObjKept || o.Label != thesis(1)[0].Label || o.SizeBytes != 1<<20 {
+				t.Fatalf("%s: the volume is %+v", stage, o)
+			}
+		}
+		if err := removeVolume("dv-a")(t.Context(), r.agent, nil); err == nil || r.peer.stateOf(fsm.KindIncoming) != fsm.ObjFailed {
+			t.Errorf("a late removal: %v; the copy is %s", err, r.peer.stateOf(fsm.KindIncoming))
+		}
+		for _, discard := range [][]string{{"dv-a"}, nil} {
+			as.Version, as.Discard = as.Version+1, discard
+			r.follow(as)
+			if state := r.peer.stateOf(fsm.KindIncoming); state != fsm.ObjReady || r.peer.last(fsm.KindVolume) != nil {
+				t.Errorf("after the volume was discarded the copy is %s, beside %+v", state, r.peer.last(fsm.KindVolume))
+			}
+		}
+	})
+}
+
+func TestVolumeIsServedWhileItsLabelFails(t *testing.T) {
+	withStore(t, func(t *testing.T, r *rig) {
+		r.host.Fail("Volumes.SetLabel", 1000, hostops.ErrNoSpace)
+		r.follow(fsm.Assignment{Version: 1, Volumes: thesis(0)})
+		r.follow(fsm.Assignment{Version: 2, Volumes: servedTo(1, thesis(0))})
+		if o := r.peer.last(fsm.KindVolume); o.State != fsm.ObjReady || o.Message != "" || len(r.exports()) != 1 {
+			t.Errorf("it is %+v, served as %+v", o, r.exports())
+		}
+		r.host.Heal("Volumes.SetLabel")
+		r.await("the label", func() bool {
+			all, _ := r.host.Volumes().List(t.Context())
+			return all[0].Label == "studio+thesis+0"
+		})
+	})
+}
+
+func servedTo(generation uint64, v []fsm.VolumeWork) []fsm.VolumeWork {
+	v[0].Generation, v[0].Access = generation, []fsm.AccessWork{{Host: "h2", Addr: "192.0.2.2", User: "h2", Secret: secretOf(generation)}}
+	return v
+}
+
+func TestRestoredStateIsToldOfLaterMovesAndGenerations(t *testing.T) {
+	withStore(t, func(t *testing.T, r *rig) {
+		r.follow(fsm.Assignment{Version: 1, Volumes: servedTo(3, thesis(2))})
+		for i, older := range [][]fsm.VolumeWork{thesis(0), blanks("dv-a")} {
+			r.follow(fsm.Assignment{Version: uint64(100 + i), Era: 1, Volumes: servedTo(1, older)})
+			if o := r.peer.last(fsm.KindVolume); o.State != fsm.ObjFailed || o.Label != thesis(2)[0].Label || o.Generation != 3 {
+				t.Errorf("it is %+v", o)
+			}
+		}
+	})
 }

@@ -25,6 +25,7 @@ const (
 	copySteps               // copy a disk at rest
 	holdSteps               // mirror or freeze the disk of a node; the leader bounds them, and a paused guest must not wait
 	backupSteps             // save a backup
+	labelSteps              // label a volume; a full store may let that hang
 	poolsEnd
 )
 
@@ -45,6 +46,7 @@ var poolLimits = [poolsEnd]struct {
 	copySteps:   {4, copyTimeMax},
 	holdSteps:   {256, copyTimeMax},
 	backupSteps: {2, copyTimeMax},
+	labelSteps:  {4, time.Minute},
 }
 
 // copyTimeMax is enough for the largest volume at 10 MiB a second.

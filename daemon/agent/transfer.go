@@ -57,12 +57,14 @@ func (a *Agent) loadTransfers() error {
 	return nil
 }
 
-// keptByTransfers marks the volumes that transfers name on this host as wanted.
-func keptByTransfers(as fsm.Assignment, want map[string]bool) {
+// keptByTransfers marks the volumes that transfers name on this host as wanted. A volume that is kept back is
+// not the copy, although it has the copy's ID.
+func keptByTransfers(in diffInput, want map[string]bool) {
+	as := in.assign
 	for _, x := range as.Transfers {
 		for _, c := range x.Copies {
 			want[c.Source] = want[c.Source] || x.From == as.Host && x.Stage != fsm.StageSaving
-			want[c.Target.ID] = want[c.Target.ID] || x.To == as.Host
+			want[c.Target.ID] = want[c.Target.ID] || x.To == as.Host && !in.kept.has(volumeKey(c.Target.ID))
 		}
 	}
 }
@@ -131,6 +133,11 @@ func diffIncoming(in diffInput, x fsm.TransferWork, c fsm.CopyWork) action {
 	try := " of try " + strconv.FormatUint(x.Try, 10)
 	switch {
 	case !in.live: // the copy of the assignment on disk may be of a time before the switch
+	case in.kept.has(act.key):
+		act.key, act.object.Message = fsm.KindIncoming+"/"+v.ID, "an earlier copy is being removed"
+		if in.kept.holds(in.assign, v.ID) {
+			act.object.State, act.object.Message = fsm.ObjFailed, "it keeps a disk with this ID from before the control state was restored: vcnctl doctor"
+		}
 	case in.transfers.begun[v.ID] != x.Try || !have:
 		act.what, act.run = "make copy"+try, makeCopy(x, c)
 		if act.object.Message = "making the copy"; x.Way != fsm.WayMirror && x.Way != fsm.WayFreeze {

@@ -28,7 +28,7 @@ func diffVolumes(in diffInput) []action {
 			act.run, act.object.Message = nil, "the frontend's disk comes first"
 		}
 	}
-	keptByTransfers(in.assign, want)
+	keptByTransfers(in, want)
 	gone := map[string]bool{}
 	for id := range in.seen.volumes {
 		gone[id] = !want[id]
@@ -41,12 +41,15 @@ func diffVolumes(in diffInput) []action {
 			continue
 		}
 		act := action{key: volumeKey(id), removes: true, object: fsm.Object{Kind: fsm.KindVolume, ID: id, State: fsm.ObjStopping}}
-		if in.live {
+		if got := in.seen.volumes[id]; in.kept.holds(in.assign, id) {
+			act.object.State, act.object.Message = fsm.ObjKept, keptMessage
+			act.object.Label, act.object.SizeBytes, act.object.Generation = parseLabel(got.Label), got.SizeBytes, in.seen.exports[id].Generation
+		} else if in.live {
 			act.what, act.run = "remove volume", removeVolume(id)
 		}
 		acts = append(acts, act)
 	}
-	return acts
+	return append(acts, diffLabels(in)...)
 }
 
 func diffVolume(in diffInput, v fsm.VolumeWork) action {
@@ -63,7 +66,14 @@ func diffVolume(in diffInput, v fsm.VolumeWork) action {
 	if v.Blank && got.SizeBytes >= v.SizeBytes && (len(v.Access) == 0 || exported && in.served[v.ID] == servedAs(v)) {
 		act.object.SizeBytes = v.SizeBytes
 	}
+	if label := parseLabel(got.Label); label.Moves > v.Label.Moves { // it has left and come back, unknown to a restored state
+		act.object.Label = label
+	}
 	switch {
+	case len(v.Access) > 0 && have && exp.Generation > v.Generation:
+		// To serve an earlier generation again would admit a node that was cut off.
+		act.object.State, act.object.Generation = fsm.ObjFailed, exp.Generation
+		act.object.Message = "it is served to a later generation than the control state knows"
 	case !have && v.Made:
 		// To clone it again would hand its users an empty disk as theirs.
 		act.object.State, act.object.Message = fsm.ObjFailed, fsm.DataGone

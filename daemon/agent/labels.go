@@ -1,0 +1,46 @@
+package agent
+
+import (
+	"context"
+	"strconv"
+	"strings"
+
+	"vcn/fsm"
+)
+
+// formatLabel returns a label as stores keep it: PROJECT+NAME+MOVES.
+func formatLabel(l fsm.DiskLabel) string {
+	return l.Project + "+" + l.Name + "+" + strconv.Itoa(l.Moves)
+}
+
+// parseLabel returns the zero label for a text that is none. It ignores fields that a later release may append.
+func parseLabel(text string) fsm.DiskLabel {
+	if fields := strings.Split(text, "+"); len(fields) >= 3 {
+		if moves, err := strconv.Atoi(fields[2]); err == nil {
+			return fsm.DiskLabel{Project: fields[0], Name: fields[1], Moves: moves}
+		}
+	}
+	return fsm.DiskLabel{}
+}
+
+// diffLabels labels the assigned volumes. Its actions have keys of their own and no objects, so that a label that
+// cannot be written holds up no disk.
+func diffLabels(in diffInput) (acts []action) {
+	for _, v := range in.assign.Volumes {
+		got, have := in.seen.volumes[v.ID]
+		if !have || v.Label == (fsm.DiskLabel{}) {
+			continue
+		}
+		id, has, want := v.ID, parseLabel(got.Label), v.Label
+		// A restored state must not make a disk look older than the copies that it has left behind.
+		if want.Moves = max(want.Moves, has.Moves); want == has {
+			continue
+		}
+		text := formatLabel(want)
+		acts = append(acts, action{key: "label/" + id, what: "label volume as " + text, pool: labelSteps,
+			run: func(ctx context.Context, a *Agent, _ func(string)) error {
+				return a.cfg.Volumes.SetLabel(ctx, id, text)
+			}})
+	}
+	return acts
+}

@@ -40,7 +40,7 @@ func (d *Daemon) backupLister() func(context.Context, string) ([]api.Backup, err
 		}
 		all, err := d.machine.Backups.List(ctx, project)
 		for _, b := range all {
-			out = append(out, api.Backup{ID: b.ID, Project: b.Project, Volume: b.Volume, Size: api.Quantity(b.SizeBytes), SizeBytes: b.SizeBytes,
+			out = append(out, api.Backup{ID: b.ID, Project: b.Project, Volume: b.Volume, VolumeID: b.VolumeID, Size: api.Quantity(b.SizeBytes), SizeBytes: b.SizeBytes,
 				Time: b.Time, Scheduled: b.Scheduled, Site: b.Site})
 		}
 		return out, err

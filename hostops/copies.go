@@ -60,6 +60,7 @@ type Bars interface {
 type Backup struct {
 	ID                    string
 	Site, Project, Volume string // Site is the ID of the cluster of hosts that made it
+	VolumeID              string // names are used again; backups of release 73f6de87 have none
 	SizeBytes             int64
 	Time                  time.Time
 	Scheduled             bool
@@ -69,8 +70,8 @@ type Backup struct {
 type Backups interface {
 	// Save stores a backup, and returns its ID and by how much the repository has grown. After an error there is none.
 	Save(ctx context.Context, b Backup, content Content) (id string, addedBytes int64, err error)
-	// Forget removes the backups that the schedule of b's volume has made, but for the latest keep.
-	Forget(ctx context.Context, b Backup, keep int) error
+	// Forget removes backups. An absent one is success. It may fail while a backup is being saved.
+	Forget(ctx context.Context, ids []string) error
 	// List returns the backups of a project, or all, the oldest first.
 	List(ctx context.Context, project string) ([]Backup, error)
 	// Load writes the content of a backup. It fails unless it has written all of it.

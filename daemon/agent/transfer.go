@@ -291,27 +291,24 @@ func diffBackup(in diffInput, x fsm.TransferWork, c fsm.CopyWork) action {
 	if s, ok := in.transfers.saved[c.Target.ID]; ok {
 		act.object.State, act.object.Digest, act.object.SizeBytes = fsm.ObjReady, s.id, s.addedBytes
 	} else if act.object.Message = "waiting for its turn"; in.live {
-		act.what, act.run, act.pool = "save backup", saveBackup(x, c.Target), backupSteps
+		act.what, act.run, act.pool = "save backup", saveBackup(x, c), backupSteps
 	}
 	return act
 }
 
-func saveBackup(x fsm.TransferWork, v fsm.VolumeWork) runFunc {
+func saveBackup(x fsm.TransferWork, c fsm.CopyWork) runFunc {
+	v := c.Target
 	return func(ctx context.Context, a *Agent, progress func(string)) error {
 		if a.cfg.Backups == nil {
 			return errNoRepository
 		}
-		b := hostops.Backup{Site: a.cfg.ClusterID, Project: x.Save.Project, Volume: x.Save.Volume, SizeBytes: v.SizeBytes, Time: x.Copied, Scheduled: x.Save.Keep > 0}
+		b := hostops.Backup{Site: a.cfg.ClusterID, Project: x.Save.Project, Volume: x.Save.Volume, VolumeID: c.Source,
+			SizeBytes: v.SizeBytes, Time: x.Copied, Scheduled: x.Save.Keep > 0}
 		id, added, err := a.cfg.Backups.Save(ctx, b, func(ctx context.Context, w io.WriterAt) error {
 			return a.cfg.Volumes.Read(ctx, v.ID, paced(ctx, w, 0, v.SizeBytes, "saving", progress))
 		})
 		if err != nil {
 			return err
-		}
-		if b.Scheduled {
-			if err := a.cfg.Backups.Forget(ctx, b, x.Save.Keep); err != nil {
-				a.log.Warn("forget old backups; it is tried again after the next one", "project", b.Project, "volume", b.Volume, "err", err)
-			}
 		}
 		a.mu.Lock()
 		defer a.mu.Unlock()

@@ -111,16 +111,10 @@ func (r *Repository) Save(ctx context.Context, b hostops.Backup, content hostops
 }
 
 // Forget is hostops.Backups.
-func (r *Repository) Forget(_ context.Context, of hostops.Backup, keep int) error {
+func (r *Repository) Forget(_ context.Context, ids []string) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for i, b := range slices.Backward(slices.Clone(r.backups)) {
-		if b.Scheduled && b.Site == of.Site && b.Project == of.Project && b.Volume == of.Volume {
-			if keep--; keep < 0 {
-				r.backups = slices.Delete(r.backups, i, i+1)
-			}
-		}
-	}
+	r.backups = slices.DeleteFunc(r.backups, func(b hostops.Backup) bool { return slices.Contains(ids, b.ID) })
 	return nil
 }
 

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"strings"
 	"testing"
 	"time"
 
@@ -101,14 +102,16 @@ func TestBackups(t *testing.T, r hostops.Backups) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		ids = append(ids, id)
+		ids, b.VolumeID = append(ids, id), "h-1" // the first is as release 73f6de87 made them
 	}
-	if err := r.Forget(ctx, b, 1); err != nil {
-		t.Error(err)
+	for _, forget := range [][]string{nil, {strings.Repeat("f", 64), ids[1]}, {ids[1]}} {
+		if err := r.Forget(ctx, forget); err != nil {
+			t.Errorf("Forget %v: %v", forget, err)
+		}
 	}
 	all, err := r.List(ctx, "studio")
-	if err != nil || len(all) != 2 || all[0].ID[:8] != ids[0][:8] || all[0].Scheduled {
-		t.Fatalf("of %v, the one by hand and the last by schedule stay: %+v, %v", ids, all, err)
+	if err != nil || len(all) != 2 || all[0].ID[:8] != ids[0][:8] || all[0].Scheduled || all[0].VolumeID != "" {
+		t.Fatalf("of %v, the first and the last stay: %+v, %v", ids, all, err)
 	}
 	if b.ID = all[1].ID; all[1] != b || b.ID[:8] != ids[2][:8] {
 		t.Errorf("the last is %+v, want %+v", all[1], b)
@@ -116,7 +119,9 @@ func TestBackups(t *testing.T, r hostops.Backups) {
 	if others, err := r.List(ctx, "forge"); err != nil || len(others) != 0 {
 		t.Errorf("another project has %+v: %v", others, err)
 	}
-	checkSample(t, ctx, func(ctx context.Context, w io.WriterAt) error { return r.Load(ctx, b.ID, w) }, b.SizeBytes)
+	for _, b := range all {
+		checkSample(t, ctx, func(ctx context.Context, w io.WriterAt) error { return r.Load(ctx, b.ID, w) }, b.SizeBytes)
+	}
 	if err := r.Load(ctx, ids[1], nil); !errors.Is(err, hostops.ErrNotFound) {
 		t.Errorf("Load of what is forgotten: %v", err)
 	}

@@ -10,6 +10,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -21,9 +22,10 @@ import (
 )
 
 const (
-	fileName     = "disk.raw"
-	tagOurs      = "vcn"
-	tagScheduled = "scheduled"
+	fileName      = "disk.raw"
+	tagOurs       = "vcn"
+	tagScheduled  = "scheduled"
+	idsPerCommand = 1000 // a command line is bounded
 	// unlockTime is how long restic may take to remove its lock when it is interrupted.
 	unlockTime = 10 * time.Second
 )
@@ -71,20 +73,24 @@ func start(cmd *exec.Cmd) error {
 	return nil
 }
 
+// stackFrame matches the two lines of one call in a stack trace, which restic appends to errors that it does not expect.
+var stackFrame = regexp.MustCompile(`(?m)^\S.*\n\t\S+\.(go|s):\d+.*$`)
+
 // explain adds what restic has said to its failure.
 func explain(cmd *exec.Cmd, err error) error {
 	if err == nil {
 		return nil
 	}
-	var said []string
+	var text strings.Builder
 	for line := range strings.Lines(cmd.Stderr.(*bytes.Buffer).String()) {
 		var report struct { // with --json, restic 0.18 writes its errors so
 			Message string
 			Error   struct{ Message string }
 		}
 		_ = json.Unmarshal([]byte(line), &report) // any other line is passed on
-		said = append(said, strings.Fields(cmp.Or(report.Message, report.Error.Message, line))...)
+		text.WriteString(strings.TrimSuffix(cmp.Or(report.Message, report.Error.Message, line), "\n") + "\n")
 	}
+	said := strings.Fields(stackFrame.ReplaceAllString(text.String(), ""))
 	return fmt.Errorf("restic %s: %w: %s", cmd.Args[1], err, strings.Join(said[:min(len(said), 40)], " "))
 }
 
@@ -98,19 +104,29 @@ func (r Repository) run(ctx context.Context, args ...string) ([]byte, error) {
 }
 
 func tagsOf(b hostops.Backup) string {
-	tags := tagOurs + ",site=" + b.Site + ",project=" + b.Project + ",volume=" + b.Volume
+	tags := tagOurs + ",site=" + b.Site + ",project=" + b.Project + ",volume=" + b.Volume + ",size=" + strconv.FormatInt(b.SizeBytes, 10)
+	if b.VolumeID != "" {
+		tags += ",id=" + b.VolumeID
+	}
 	if b.Scheduled {
 		tags += "," + tagScheduled
 	}
 	return tags
 }
 
+// unlock removes the locks of processes that are gone. restic itself respects them for ever. It knows at once that a
+// process of this host is gone, and after 30 minutes that one of another host is.
+func (r Repository) unlock(ctx context.Context) {
+	_, _ = r.run(ctx, "unlock") // two hosts may remove one lock; the next command names any other cause
+}
+
 // Save is hostops.Backups.
 func (r Repository) Save(ctx context.Context, b hostops.Backup, content hostops.Content) (id string, addedBytes int64, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+	r.unlock(ctx)
 	cmd, err := r.command(ctx, "backup", "--json", "--quiet", "--stdin", "--stdin-filename", fileName, "--host", tagOurs,
-		"--time", b.Time.UTC().Format(time.DateTime), "--tag", tagsOf(b)+",size="+strconv.FormatInt(b.SizeBytes, 10))
+		"--time", b.Time.UTC().Format(time.DateTime), "--tag", tagsOf(b))
 	if err != nil {
 		return "", 0, err
 	}
@@ -148,14 +164,23 @@ func (r Repository) Save(ctx context.Context, b hostops.Backup, content hostops.
 	return "", 0, fmt.Errorf("restic backup names no snapshot: %.200s", out.Bytes())
 }
 
-// Forget is hostops.Backups. It fails while another host uses the repository.
-func (r Repository) Forget(ctx context.Context, b hostops.Backup, keep int) error {
-	b.Scheduled = true
-	if _, err := r.run(ctx, "unlock"); err != nil { // only locks of processes that are gone
-		return err
+// idPattern keeps out the other ways in which restic names snapshots, such as "latest".
+var idPattern = regexp.MustCompile(`^[0-9a-f]{8,64}$`)
+
+// Forget is hostops.Backups. It fails while another process has a lock on the repository.
+func (r Repository) Forget(ctx context.Context, ids []string) error {
+	for _, id := range ids {
+		if !idPattern.MatchString(id) {
+			return fmt.Errorf("forget backup %q: %w", id, hostops.ErrInvalid)
+		}
 	}
-	_, err := r.run(ctx, "forget", "--quiet", "--tag", tagsOf(b), "--group-by", "host", "--keep-last", strconv.Itoa(keep))
-	return err
+	for some := range slices.Chunk(ids, idsPerCommand) {
+		r.unlock(ctx)
+		if _, err := r.run(ctx, append([]string{"forget", "--quiet"}, some...)...); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // List is hostops.Backups.
@@ -186,7 +211,7 @@ func (r Repository) list(ctx context.Context, filter ...string) (out []hostops.B
 			tags[name] = value
 		}
 		if size, err := strconv.ParseInt(tags["size"], 10, 64); err == nil {
-			out = append(out, hostops.Backup{ID: s.ID, Site: tags["site"], Project: tags["project"], Volume: tags["volume"], SizeBytes: size,
+			out = append(out, hostops.Backup{ID: s.ID, Site: tags["site"], Project: tags["project"], Volume: tags["volume"], VolumeID: tags["id"], SizeBytes: size,
 				Time: s.Time.UTC(), Scheduled: slices.Contains(s.Tags, tagScheduled)})
 		}
 	}

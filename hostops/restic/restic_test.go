@@ -5,6 +5,8 @@ import (
 	"errors"
 	"os/exec"
 	"testing"
+
+	"vcn/hostops"
 )
 
 func TestErrorsThatResticWritesAsJSONAreGivenAsText(t *testing.T) {
@@ -17,6 +19,26 @@ func TestErrorsThatResticWritesAsJSONAreGivenAsText(t *testing.T) {
 		cmd := &exec.Cmd{Args: []string{"restic", "backup"}, Stderr: bytes.NewBufferString(said)}
 		if got := explain(cmd, errors.New("exit status 1")).Error(); got != "restic backup: exit status 1: "+want {
 			t.Errorf("%q is explained as %q", said, got)
+		}
+	}
+}
+
+func TestStackTracesStayOutOfErrors(t *testing.T) {
+	for _, said := range []string{
+		"no space left\ngithub.com/restic/restic/internal/backend/local.(*Local).Save\n\tgithub.com/restic/restic/internal/backend/local/local.go:150\nruntime.goexit\n\truntime/asm_amd64.s:1594\n",
+		`{"message_type":"exit_error","message":"no space left\nmain.main\n\t/restic/cmd/restic/main.go:98"}`,
+	} {
+		cmd := &exec.Cmd{Args: []string{"restic", "backup"}, Stderr: bytes.NewBufferString(said)}
+		if got := explain(cmd, errors.New("exit status 1")).Error(); got != "restic backup: exit status 1: no space left" {
+			t.Errorf("%q is explained as %q", said, got)
+		}
+	}
+}
+
+func TestBackupsAreForgottenOnlyByID(t *testing.T) {
+	for _, id := range []string{"", "a", "latest", "--keep-last=1"} {
+		if err := (Repository{}).Forget(t.Context(), []string{id}); !errors.Is(err, hostops.ErrInvalid) {
+			t.Errorf("Forget %q: %v", id, err)
 		}
 	}
 }

@@ -39,7 +39,7 @@ func describe(acts []action, steps map[string]*step, ranBefore []fsm.Object) []f
 				o.Message = s.object.Message
 			case !s.running && s.failed != "" && act.run != nil:
 				o.Message, o.Lasting, o.Output = s.failed, s.lasting, s.output
-				if o.State != fsm.ObjReady {
+				if o.State != fsm.ObjReady && !o.Blocked {
 					o.State = fsm.ObjFailed
 				}
 			}

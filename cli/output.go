@@ -167,3 +167,11 @@ func (a *app) zoned(text string) string {
 	}
 	return text
 }
+
+// counted returns "1 node" or "2 nodes".
+func counted(n int, noun string) string {
+	if n != 1 {
+		noun += "s"
+	}
+	return fmt.Sprintf("%d %s", n, noun)
+}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -47,6 +48,16 @@ func TestEveryCommandHasTextAndExamples(t *testing.T) {
 	walk((&app{}).root())
 }
 
+func TestHelpListsEachCommandUnderATask(t *testing.T) {
+	root := (&app{}).root()
+	strictHelpers(root)
+	help := root.UsageString()
+	first, last := strings.Index(help, "Reserve and use a cluster:\n  reserve "), strings.Index(help, "Operate the site:\n")
+	if !root.AllChildCommandsHaveGroup() || first < 0 || last < first {
+		t.Errorf("want reserve first, the operator's commands last, and none without a task:\n%s", help)
+	}
+}
+
 // reference returns docs/reference/cli.md: every command of the tree, with its text, flags and examples,
 // in Markdown. cobra's own generator would bring a Markdown parser along for its manual pages.
 func reference() []byte {
@@ -69,6 +80,7 @@ func commands(c *cobra.Command) []*cobra.Command {
 			out = append(out, s)
 		}
 	}
+	slices.SortFunc(out, func(a, b *cobra.Command) int { return strings.Compare(a.Name(), b.Name()) })
 	return out
 }
 

@@ -83,17 +83,40 @@ func (a *app) root() *cobra.Command {
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error { return flagError(cmd.CommandPath(), err) })
 	_ = root.RegisterFlagCompletionFunc("output", cobra.FixedCompletions([]string{outputTable, outputJSON, outputYAML}, cobra.ShellCompDirectiveNoFileComp))
 
-	root.AddCommand(
-		a.reserveCommand(), a.blueprintCommand(), a.applyCommand(), a.whenCommand(), a.offerCommand(), a.approvalCommand(), a.listCommand(), a.showCommand(), a.watchCommand(), a.explainCommand(),
-		a.sshCommand(), a.openCommand(), a.cpCommand(), a.sshConfigCommand(), a.inventoryCommand(), a.userCommand(), a.keyCommand(), a.nodeCommand(), a.topCommand(), a.usageCommand(), a.wasteCommand(), a.changeCommand(), a.extendCommand(), a.shrinkCommand(), a.growCommand(),
-		a.parkCommand(), a.keepCommand(), a.resumeCommand(), a.releaseCommand(), a.seriesCommand(), a.calendarCommand(), a.simulateCommand(), a.volumeCommand(), a.storageCommand(), a.policyCommand(),
-		a.hostCommand(), a.upgradeCommand(), a.poolCommand(), a.leaseCommand(), a.imageCommand(), a.rollCommand(), a.packageCommand(), a.tokenCommand(), a.loginCommand(), a.projectCommand(), a.memberCommand(),
-		a.snapshotCommand(), a.doctorCommand(), a.auditCommand(),
-		a.logoutCommand(), a.whoamiCommand(), a.profileCommand(),
-		a.statusCommand(), a.eventsCommand(), a.contextCommand(), a.caCommand(), a.versionCommand(),
-	)
+	a.addCommands(root)
 	readDecimals(root)
 	return root
+}
+
+// Help lists commands in the order in which they are added, the common ones first.
+func init() { cobra.EnableCommandSorting = false }
+
+// addCommands adds the commands by task: the everyday ones first, the operator's last.
+func (a *app) addCommands(root *cobra.Command) {
+	task := func(title string, commands ...*cobra.Command) {
+		root.AddGroup(&cobra.Group{ID: title, Title: title + ":"})
+		for _, c := range commands {
+			c.GroupID = title
+		}
+		root.AddCommand(commands...)
+	}
+	const setUp = "Log in and set up vcnctl"
+	task("Reserve and use a cluster", a.reserveCommand(), a.listCommand(), a.showCommand(), a.sshCommand(), a.cpCommand(),
+		a.openCommand(), a.releaseCommand())
+	task(setUp, a.loginCommand(), a.logoutCommand(), a.whoamiCommand(), a.profileCommand(), a.keyCommand(), a.contextCommand(),
+		a.sshConfigCommand(), a.inventoryCommand(), a.versionCommand())
+	task("Plan ahead", a.whenCommand(), a.offerCommand(), a.calendarCommand(), a.seriesCommand())
+	task("Change a cluster", a.extendCommand(), a.growCommand(), a.shrinkCommand(), a.changeCommand(), a.applyCommand(),
+		a.userCommand(), a.parkCommand(), a.resumeCommand(), a.keepCommand())
+	task("Watch and repair a cluster", a.watchCommand(), a.topCommand(), a.eventsCommand(), a.explainCommand(), a.nodeCommand())
+	task("Choose software and keep data", a.blueprintCommand(), a.rollCommand(), a.packageCommand(), a.imageCommand(),
+		a.volumeCommand(), a.storageCommand())
+	task("Manage a project", a.projectCommand(), a.memberCommand(), a.tokenCommand(), a.usageCommand(), a.approvalCommand(),
+		a.auditCommand())
+	task("Operate the site", a.statusCommand(), a.doctorCommand(), a.hostCommand(), a.upgradeCommand(), a.snapshotCommand(),
+		a.policyCommand(), a.poolCommand(), a.leaseCommand(), a.caCommand(), a.wasteCommand(), a.simulateCommand())
+	root.SetHelpCommandGroupID(setUp)
+	root.SetCompletionCommandGroupID(setUp)
 }
 
 // readDecimals makes all whole numbers decimal in the flags of a command and of
@@ -165,6 +188,7 @@ func unknownCommand(cmd *cobra.Command, args []string) error {
 	for distance := 1; distance <= 2 && near == ""; distance++ {
 		cmd.SuggestionsMinimumDistance = distance
 		if s := cmd.SuggestionsFor(args[0]); len(s) > 0 {
+			slices.Sort(s)
 			near = "; did you mean " + strings.Join(s, " or ") + "?"
 		}
 	}
@@ -175,7 +199,7 @@ func unknownCommand(cmd *cobra.Command, args []string) error {
 func exactly(n int, what string) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		if len(args) != n {
-			return usage(fmt.Sprintf("%s wants %s, and got %d arguments", cmd.CommandPath(), what, len(args)), "Try: "+cmd.CommandPath()+" --help")
+			return usage(fmt.Sprintf("%s wants %s, and got %s", cmd.CommandPath(), what, counted(len(args), "argument")), "Try: "+cmd.CommandPath()+" --help")
 		}
 		return nil
 	}
@@ -185,7 +209,7 @@ func exactly(n int, what string) cobra.PositionalArgs {
 func atLeast(n int, what string) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		if len(args) < n {
-			return usage(fmt.Sprintf("%s wants %s, and got %d arguments", cmd.CommandPath(), what, len(args)), "Try: "+cmd.CommandPath()+" --help")
+			return usage(fmt.Sprintf("%s wants %s, and got %s", cmd.CommandPath(), what, counted(len(args), "argument")), "Try: "+cmd.CommandPath()+" --help")
 		}
 		return nil
 	}
@@ -195,7 +219,7 @@ func atLeast(n int, what string) cobra.PositionalArgs {
 func atMost(n int, what string) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		if len(args) > n {
-			return usage(fmt.Sprintf("%s wants %s, and got %d arguments", cmd.CommandPath(), what, len(args)), "Try: "+cmd.CommandPath()+" --help")
+			return usage(fmt.Sprintf("%s wants %s, and got %s", cmd.CommandPath(), what, counted(len(args), "argument")), "Try: "+cmd.CommandPath()+" --help")
 		}
 		return nil
 	}

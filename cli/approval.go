@@ -85,7 +85,7 @@ func reasonFlag(err error, flag string) error {
 func (a *app) showApproval(r api.Approval) {
 	say := func(format string, args ...any) { fmt.Fprintln(a.stdout, oneLine(fmt.Sprintf(format, args...))) }
 	say("The request for %s of project %s (%s) is %s.", r.Name, r.Project, r.ID, r.State)
-	say("  Cluster:  %d workers of %s, %s to %s", r.Workers, shapeText(r.Shape, r.Devices), a.clockTime(r.Start), a.clockTime(r.End))
+	say("  Cluster:  %s of %s, %s to %s", counted(r.Workers, "worker"), shapeText(r.Shape, r.Devices), a.clockTime(r.Start), a.clockTime(r.End))
 	say("  Asked by: %s: %s", r.By, r.Reason)
 	for _, why := range r.Beyond {
 		say("  Beyond:   %s", a.inReaderZone(why))

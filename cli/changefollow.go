@@ -272,7 +272,7 @@ func (a *app) showChanged(r api.Reservation) {
 	case updating > 0:
 		fmt.Fprintf(a.stdout, "Going on: %d of %d nodes have yet to take the change\nFollow it with: vcnctl show %s\n", updating, len(r.Nodes), r.Name)
 	case runs(r) && len(nodesIn(r, api.ConfigCurrent)) == len(r.Nodes):
-		fmt.Fprintf(a.stdout, "All %d nodes have the change.\n", len(r.Nodes))
+		fmt.Fprintln(a.stdout, "Every node has the change.")
 	}
 	if command := renewCommand(r.Rollout); command != "" {
 		fmt.Fprintf(a.stdout, "Renew the frontend with: %s\n", command)

@@ -37,7 +37,7 @@ func TestCommandsSayWhatTheNodesMadeOfAChange(t *testing.T) {
 		code   int
 		says   string
 	}{
-		"all have it":     {addCarol, nil, 0, "All 3 nodes have the change.\nTo log in: ssh carol@192.0.2.10\nHost key:  SHA256:"},
+		"all have it":     {addCarol, nil, 0, "Every node has the change.\nTo log in: ssh carol@192.0.2.10\nHost key:  SHA256:"},
 		"user list":       {"user list mine", nil, 0, "@192.0.2.10\nHost key:  SHA256:"},
 		"user add":        {addCarol, nodeFailed, 1, failure},
 		"as JSON":         {addCarol + " -o json", nodeFailed, 1, `"` + failure + `"`},
@@ -112,7 +112,7 @@ func TestOlderHostsAreNotWaitedFor(t *testing.T) {
 			}
 		})
 		code, stdout, stderr := h.asMember(t.Context(), addCarol)
-		if code != 0 || !strings.Contains(stderr, "do not say whether the nodes have the change") || strings.Contains(stdout, "have the change") {
+		if code != 0 || !strings.Contains(stderr, "do not say whether the nodes have the change") || strings.Contains(stdout, "has the change") {
 			t.Errorf("exit code %d:\n%s%s", code, stdout, stderr)
 		}
 	})

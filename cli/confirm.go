@@ -23,7 +23,7 @@ func (a *app) releaseQuestion(r api.Reservation) string {
 	case api.StateProvisioning:
 		what = "it is being provisioned"
 	case api.StateReady, api.StateActive:
-		what = fmt.Sprintf("its %d nodes run until %s: whoever is logged in is cut off, and its disks, with all data on them, are deleted", len(r.Nodes), a.clockTime(r.End))
+		what = fmt.Sprintf("it runs with %s until %s: whoever is logged in is cut off, and its disks, with all data on them, are deleted", counted(len(r.Nodes), "node"), a.clockTime(r.End))
 	case api.StateEnding:
 		if r.ParkedUntil == nil && (r.Spec.AtEnd == nil || r.Spec.AtEnd.Action != api.EndPark) {
 			return ""

@@ -77,7 +77,7 @@ func (a *app) awaitDrain(ctx context.Context, host string, wait bool) (d api.Dra
 			return d, err
 		}
 		if left := len(d.Nodes) - d.Stay; wait && left != told {
-			a.note("%s: %d nodes are still to move", printable(d.Host), left)
+			a.note("%s: %s still to move", printable(d.Host), counted(left, "node"))
 			told = left
 		}
 		if disks := movingDisks(d.Disks); wait && disks != toldDisks && disks != "" {
@@ -120,7 +120,7 @@ func (a *app) drainTable(d api.Drain) {
 	case d.Blocked:
 		state = "not drained: nothing is left that can move, and it still has disks"
 	case d.State == api.DrainDone && d.Stay > 0:
-		state = fmt.Sprintf("drained but for %d nodes", d.Stay)
+		state = "drained but for " + counted(d.Stay, "node")
 	}
 	fmt.Fprintf(a.stdout, "Host %s is %s.\n", printable(d.Host), state)
 	if len(d.Nodes) == 0 {

@@ -77,7 +77,7 @@ func (a *app) showEach(r api.SeriesResult, did, name string) {
 		fmt.Fprintf(a.stdout, "Everybody on the list has a cluster of %s. Nothing is to be booked.\n", oneLine(name))
 		return
 	}
-	fmt.Fprintf(a.stdout, "%s %d of %d clusters of %s.\n", did, len(r.Booked), len(r.Booked)+len(r.Missing), oneLine(name))
+	fmt.Fprintf(a.stdout, "%s %d of %s of %s.\n", did, len(r.Booked), counted(len(r.Booked)+len(r.Missing), "cluster"), oneLine(name))
 	person := map[string]string{}
 	for _, p := range a.people.people {
 		person[p.Cluster] = p.Person
@@ -126,5 +126,7 @@ func (a *app) releaseSeries(ctx context.Context, ref string, yes bool) error {
 		}
 		*r = now
 	}
-	return a.print(s, func() { fmt.Fprintf(a.stdout, "Released %d reservations of %s (%s).\n", all, oneLine(s.Name), s.ID) })
+	return a.print(s, func() {
+		fmt.Fprintf(a.stdout, "Released %s of %s (%s).\n", counted(all, "reservation"), oneLine(s.Name), s.ID)
+	})
 }

@@ -100,7 +100,7 @@ var nextSteps = map[api.Code]string{
 	api.CodeUnauthorized: "Ask the operator for a new token, then: vcnctl context add NAME --replace --host HOST --token TOKEN",
 	api.CodeForbidden:    "Use a token that may do this: vcnctl context list",
 	api.CodeNotFound:     "See what there is: vcnctl list --all",
-	api.CodeNoFit:        "Ask for less, for later, or for shorter; see: vcnctl when",
+	api.CodeNoFit:        "Ask for less, for later, or for shorter: vcnctl when",
 	api.CodeExpired:      "Ask again with: vcnctl when",
 	api.CodeDataLoss:     "See what would be lost with --dry-run. To do it all the same, add: --allow-data-loss NAME",
 	api.CodeForming:      "The cluster of hosts is still forming; look again with: vcnctl status",
@@ -172,9 +172,24 @@ func (a *app) problemText(p *api.Problem) string {
 		b.WriteString("\n  " + line)
 	}
 	if p.Next != "" {
-		b.WriteString("\n" + a.inReaderZone(p.Next))
+		b.WriteString("\n" + a.inReaderZone(adviceText(p)))
 	}
 	return b.String()
+}
+
+// adviceText returns what to do about a problem. Something that does not fit has several remedies, which
+// hosts separate by semicolons. Each gets a line.
+func adviceText(p *api.Problem) string {
+	if p.Code != api.CodeNoFit {
+		return p.Next
+	}
+	lines := strings.Split(p.Next, "; ")
+	for i, line := range lines {
+		if line != "" && 'a' <= line[0] && line[0] <= 'z' && !strings.HasPrefix(line, "vcn") {
+			lines[i] = strings.ToUpper(line[:1]) + line[1:]
+		}
+	}
+	return strings.Join(lines, "\n")
 }
 
 // interrupted is the problem of who was told to stop.

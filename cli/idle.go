@@ -39,7 +39,7 @@ begins anew now. A login or a job does the same.`,
 func (a *app) queuePairs(r api.Reservation) (pairs []string) {
 	for _, g := range r.Spec.Workers {
 		if g.UpTo > 0 {
-			pairs = append(pairs, "Follows the queue", fmt.Sprintf("%s, from %d to %d workers", g.Name, g.Count, g.UpTo))
+			pairs = append(pairs, "Autoscaling", fmt.Sprintf("%s, from %d to %d workers", g.Name, g.Count, g.UpTo))
 		}
 	}
 	if r.Waiting != nil {

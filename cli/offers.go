@@ -193,7 +193,7 @@ func sizeBetween(text string, lo, hi api.Quantity) (api.Quantity, error) {
 }
 
 func shapeText(n api.NodeShape, devices api.Devices) string {
-	return strings.TrimSuffix(fmt.Sprintf("%d cpus, %s, %s disk, %s", n.CPUs, n.Memory.Short(), n.Disk.Short(), devices.Text()), ", ")
+	return strings.TrimSuffix(fmt.Sprintf("%s, %s, %s disk, %s", counted(n.CPUs, "core"), n.Memory.Short(), n.Disk.Short(), devices.Text()), ", ")
 }
 
 // showOffers is a table with a row for each slot: an offer of two has two.
@@ -317,7 +317,7 @@ func (a *app) offersText(items []api.Offer) []string {
 		if len(slots) == 0 {
 			slots = []string{o.Summary}
 		}
-		lines = append(lines, fmt.Sprintf("%s: %s, %d workers of %s", o.Kind, strings.Join(slots, " and "), o.Workers, shapeText(o.Shape, o.Devices)))
+		lines = append(lines, fmt.Sprintf("%s: %s, %s of %s", o.Kind, strings.Join(slots, " and "), counted(o.Workers, "worker"), shapeText(o.Shape, o.Devices)))
 	}
 	return lines
 }

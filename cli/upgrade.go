@@ -169,7 +169,7 @@ func (a *app) upgradeNotes(hosts []api.Host, done int, targets bool) {
 		}
 	}
 	if old > 0 && !targets {
-		a.note("on %d hosts the process that serves disks goes on with the old program. To restart them too, with a short pause for guests: vcnctl upgrade --targets", old)
+		a.note("on %s the process that serves disks goes on with the old program. To restart them too, with a short pause for guests: vcnctl upgrade --targets", counted(old, "host"))
 	}
 }
 

@@ -68,7 +68,7 @@ func TestUpgradeRestartsOneHostAfterTheOther(t *testing.T) {
 		restarts string
 		says     []string
 	}{
-		"followers first, the leader last": {nil, done(), ExitOK, "3120", []string{"h3: restarting vcnd, 0.1 → 0.2 (4 to go)", "h0: well again", "on 1 hosts the process that serves disks goes on"}},
+		"followers first, the leader last": {nil, done(), ExitOK, "3120", []string{"h3: restarting vcnd, 0.1 → 0.2 (4 to go)", "h0: well again", "on 1 host the process that serves disks goes on"}},
 		"with targets at the end":          {[]string{"--targets"}, done(), ExitOK, "31201", []string{"h1: restarting vcnd-target"}},
 		"a dry run restarts nothing":       {[]string{"--dry-run"}, done(), ExitOK, "", []string{"h0    leader    vcnd      0.1   0.2  vcnctl"}},
 		"what is done is not done again":   {nil, done(1, 3), ExitOK, "20", nil},

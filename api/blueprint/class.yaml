@@ -1,7 +1,7 @@
 # A class on small nodes: Python, Slurm, compilers and editors
 name: class
 slot: {start: asap, for: 4h}
-frontend: {cpus: 1, memory: 1GiB, disk: 10GiB}    # the shared /home is on its disk
+frontend: {cpus: 1, memory: 1GiB, disk: 10GiB}    # the shared /home is as large as its disk
 workers:
   - {name: compute, count: 2, cpus: 1, memory: 1GiB, disk: 4GiB}
 rolls: [slurm, python, devel]

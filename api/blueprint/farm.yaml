@@ -1,7 +1,7 @@
 # A render or MPI farm: Slurm with accounting, Open MPI, compilers and modules
 name: farm
 slot: {start: asap, for: 8h}
-frontend: {cpus: 2, memory: 2GiB, disk: 20GiB}    # the shared /home is on its disk
+frontend: {cpus: 2, memory: 2GiB, disk: 20GiB}    # the shared /home is as large as its disk
 workers:
   - {name: compute, count: 4, cpus: 2, memory: 2GiB, disk: 8GiB}
 rolls: [slurm, accounting, openmpi, devel, modules]

@@ -14,7 +14,8 @@ func LimitRefusal(e *fsm.LimitError) *Refusal {
 	reasons := []string{"it " + e.Reason}
 	return &Refusal{Code: api.CodeNoFit, Limit: e.Limit, Reasons: reasons, short: &placement.NoFit{Reasons: reasons},
 		Detail: fmt.Sprintf("this is beyond the %s of project %s", e.Limit, e.Project),
-		Next: "ask for less or for another time, or give back what is not needed; vcnctl project show " + e.Project + " has the limits; " +
+		Next: "ask for less or for another time; " +
+			"see the limits, and give back what is not needed: vcnctl project show " + e.Project + "; " +
 			"an operator can approve a new cluster beyond them: vcnctl reserve --ask-approval REASON"}
 }
 

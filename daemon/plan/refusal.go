@@ -109,10 +109,10 @@ func noFit(err error) error {
 	case !errors.As(err, &short):
 		return fmt.Errorf("place nodes: %w", err)
 	}
-	next := "ask for less, for smaller nodes, or for another time (vcnctl when shows what there is), or wait for it (reserve --wait-for)"
+	next := "ask for less, for smaller nodes, or for another time (vcnctl when shows what there is); or join the waitlist (reserve --wait-for)"
 	pools := slices.ContainsFunc(short.Shortages, func(s placement.Shortage) bool { return s.Resource == calendar.Units.Info() })
 	if pools {
-		next = "ask for another time (vcnctl when shows what there is), or wait for it (reserve --wait-for); an operator can enlarge the pool (vcnctl pool add)"
+		next = "ask for another time (vcnctl when shows what there is); or join the waitlist (reserve --wait-for); an operator can enlarge the pool (vcnctl pool add)"
 	}
 	return &Refusal{Code: api.CodeNoFit, Detail: "the hosts cannot carry this in that slot", Reasons: short.Reasons, Pools: pools, short: short, Next: next}
 }

@@ -14,15 +14,16 @@ import (
 
 	"vcn/api"
 	"vcn/test/browser"
+	"vcn/test/tutorial"
 )
 
 const (
 	teacherClicksMax = 10
 	studentClicksMax = 2
-
-	// courseExport has namesakes, and is in Windows-1252.
-	courseExport = "Nachname;Vorname;E-Mail;Matrikelnummer\r\nSchmidt;Max;max.s@uni.example;4101\r\nSchmidt;Max;m.schmidt@uni.example;4207\r\nM\xfcller;Anna;anna@uni.example;4300\r\n"
 )
+
+// asExported writes the class list as a spreadsheet on Windows does: in Windows-1252, with CRLF.
+var asExported = strings.NewReplacer("ü", "\xfc", "\n", "\r\n")
 
 // person works in a browser, and counts the clicks.
 type person struct {
@@ -42,7 +43,7 @@ func (p *person) click(selector string) {
 func follow(t *testing.T, link string) *person { return &person{browser.Open(t, link), 1} }
 
 // bookCourse has a teacher book three weeks, and returns the personal links by mail address.
-func bookCourse(t *testing.T, teacher *person) (links map[string]string) {
+func bookCourse(t *testing.T, teacher *person, list string) (links map[string]string) {
 	teacher.click(`nav a[href="/reserve"]`)
 	teacher.click("#blueprint-course")
 	teacher.Until(`document.readyState === 'complete' && document.activeElement.id === 'f-title' && document.querySelector('#f-weekday')`)
@@ -52,7 +53,7 @@ func bookCourse(t *testing.T, teacher *person) (links map[string]string) {
 	teacher.click("#f-weeks")
 	teacher.JS(`document.activeElement.select()`)
 	teacher.Type("3")
-	teacher.Choose("#f-peoplefile", "export.csv", courseExport)
+	teacher.Choose("#f-peoplefile", "export.csv", asExported.Replace(list))
 	teacher.clicks += 2 + 2 // with a mouse, the list of weekdays and the dialogue for files take two each
 	teacher.Until(`document.querySelector('#answer .good') && document.querySelector('#listed details')`)
 	teacher.click("#book")
@@ -72,8 +73,7 @@ func bookCourse(t *testing.T, teacher *person) (links map[string]string) {
 	return links
 }
 
-// TestCourseInABrowser is a weekly course of people who have neither a terminal nor a key. The test
-// itself only moves the dates to now.
+// TestCourseInABrowser follows the tutorial of a weekly course. Its students have neither a terminal nor a key.
 func TestCourseInABrowser(t *testing.T) {
 	startHosts(t)
 	token := must[api.Token](t, "token", "create", "--kind", "project", "--project", "e2e")
@@ -81,14 +81,18 @@ func TestCourseInABrowser(t *testing.T) {
 	teacher.Until(`document.querySelector('#token')`)
 	teacher.Do(chromedp.SendKeys("#token", token.Secret+"\r"))
 	teacher.Until(`document.querySelector('nav') && document.querySelector('footer').textContent.includes('Europe/Berlin')`)
-	links := bookCourse(t, teacher)
+	page, here := tutorial.Read(t, "course.md"), t.TempDir()
+	links := bookCourse(t, teacher, page.Block(t, "Book the course", 0))
 	if t.Logf("the teacher has booked, and has the links, after %d clicks", teacher.clicks); teacher.clicks > teacherClicksMax {
 		t.Errorf("want at most %d", teacherClicksMax)
 	}
 	course := must[api.Series](t, "series", "show", "numerik-uebung")
+	onDate := func(date int, heading string) string {
+		return page.With(t, "numerik-uebung-20301008", course.Reservations[date].Name).Block(t, heading, 0)
+	}
 	begin := func(date int) {
-		ctl(t, "change", course.Reservations[date].ID, "--start", "asap")
-		awaitState(t, course.Reservations[date].ID, api.StateActive, imagesMax+provisionMax)
+		typeIn(t, imagesMax+provisionMax, here, onDate(date, "Start a date now"))
+		awaitState(t, course.Reservations[date].ID, api.StateActive, provisionMax)
 	}
 
 	begin(0)
@@ -98,7 +102,8 @@ func TestCourseInABrowser(t *testing.T) {
 	if t.Logf("the student is in Jupyter after %d clicks", student.clicks); student.clicks > studentClicksMax {
 		t.Errorf("want at most %d", studentClicksMax)
 	}
-	if got := student.RunInNotebook(`!srun sh -c 'echo $USER on $(hostname)'`); strings.TrimSpace(got) != "max-s on compute-0" {
+	cell, want := page.Block(t, "Work as a student", 0), page.Block(t, "Work as a student", 1)
+	if got := student.RunInNotebook(strings.TrimSpace(cell)); strings.TrimSpace(got) != strings.TrimSpace(want) {
 		t.Errorf("the cell's output is %q", got)
 	}
 
@@ -111,7 +116,7 @@ func TestCourseInABrowser(t *testing.T) {
 	endsSoon(t, namesake.Page, func() { teacher.click("#confirm") })
 	teacher.Until(`document.querySelector("#done")`)
 
-	ctl(t, "release", course.Reservations[0].ID)
+	typeIn(t, askMax, here, onDate(0, "End the date"))
 	begin(1)
 	student = follow(t, links["max.s@uni.example"])
 	student.click("#open-jupyter")
@@ -119,4 +124,5 @@ func TestCourseInABrowser(t *testing.T) {
 		t.Errorf("on the next date the student finds %q", files)
 	}
 	follow(t, links["m.schmidt@uni.example"]).Until(`document.querySelector("h1").textContent === "This link does not work"`)
+	typeIn(t, askMax, here, page.Block(t, "End the course", 0))
 }

@@ -155,7 +155,7 @@ func useRolls(t *testing.T, system rolls.System, names []string) {
 	ctl(t, "reserve", "-f", spec)
 	releaseLater(t, cluster)
 	awaitState(t, cluster, api.StateActive, 2*provisionMax) // with the build of its images
-	first := "cat >hello.c <<'END'\n" + manualsProgram(t, "docs/howto/run-programs.md", "// hello.c") + "END\n. /etc/os-release; echo $ID-$VERSION_ID\n"
+	first := "cat >hello.c <<'END'\n" + mpiProgram(t) + "END\n. /etc/os-release; echo $ID-$VERSION_ID\n"
 	if got := alice.run(t, askMax, cluster, api.FrontendName, first); got != system.String()+"\n" {
 		t.Fatalf("the cluster runs %s", got)
 	}

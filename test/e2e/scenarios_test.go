@@ -5,6 +5,7 @@ package e2e
 import (
 	"context"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -13,6 +14,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/test/tutorial"
 )
 
 // emulated makes the nodes of a blueprint small enough for processors that are emulated.
@@ -25,27 +27,27 @@ func reserveBlueprint(t *testing.T, alice login, name, blueprint string, more ..
 	return ctl(t, slices.Concat(args, emulated, more)...)
 }
 
-// manualsProgram returns the program of a page that begins with a comment.
-func manualsProgram(t *testing.T, page, comment string) string {
+// typeIn runs commands of a tutorial in a directory, and returns their output.
+func typeIn(t *testing.T, limit time.Duration, dir, commands string) string {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join("..", "..", page))
+	cmd := exec.CommandContext(bounded(t, limit), "bash", "-ec", commands)
+	cmd.Env = append(os.Environ(), "VCN_CONFIG="+bed.ContextFile(), "PATH="+places.bin+":"+os.Getenv("PATH"))
+	var stderr strings.Builder
+	cmd.Dir, cmd.Stderr, cmd.WaitDelay = dir, &stderr, 5*time.Second
+	out, err := cmd.Output()
 	if err != nil {
-		t.Fatal(err)
+		t.Fatalf("%s: %v\n%s%s", commands, err, out, &stderr)
 	}
-	_, program, ok := strings.Cut(string(text), "```c\n"+comment+"\n")
-	program, _, ends := strings.Cut(program, "```")
-	if !ok || !ends {
-		t.Fatalf("%s has no program %s", page, comment)
-	}
-	return program
+	return string(out)
+}
+
+// mpiProgram returns hello.c of the tutorial.
+func mpiProgram(t *testing.T) string {
+	t.Helper()
+	return tutorial.Read(t, "mpi.md").Block(t, "Send the program", 0)
 }
 
 const (
-	// farmComputes compiles a program and runs it on all workers.
-	farmComputes = `set -e
-mpicc -O2 -o hello hello.c
-srun -N2 ./hello </dev/null | sort
-`
 	farmComputesSays = "rank 0 of 2 on compute-0\nrank 1 of 2 on compute-1\n"
 	// farmRecords counts the jobs so far. One of them ran before the frontend was ready.
 	farmRecords = `while squeue -h | grep -q .; do sleep 0.5; done
@@ -69,21 +71,25 @@ sacct -X -n -P --name long -o state
 	farmGoesOnSays = "compute-0\ncompute-1\nCOMPLETED\n"
 )
 
-// TestFarm is a farm whose work goes on after a pause.
+// TestFarm follows the tutorial of an MPI job. Then its work goes on after a pause.
 func TestFarm(t *testing.T) {
 	startHosts(t)
 	alice, here := newLogin(t), t.TempDir()
-	reserveBlueprint(t, alice, "farm", "farm", "--workers", "2")
+	page := tutorial.Read(t, "mpi.md").With(t,
+		"--project demo", "--project e2e --user alice --key "+alice.key+".pub", "vcnctl cp", "vcnctl cp -i "+alice.key)
 	releaseLater(t, "farm")
+	typeIn(t, imagesMax+provisionMax, here, page.Block(t, "Reserve", 0))
 	awaitState(t, "farm", api.StateActive, provisionMax)
 
 	hello := filepath.Join(here, "hello.c")
-	if err := os.WriteFile(hello, []byte(manualsProgram(t, "docs/howto/run-programs.md", "// hello.c")), 0o600); err != nil {
+	if err := os.WriteFile(hello, []byte(mpiProgram(t)), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	ctl(t, "cp", "-i", alice.key, hello, "farm:")
-	if got := alice.run(t, convergeMax, "farm", api.FrontendName, farmComputes); got != farmComputesSays {
-		t.Errorf("the farm says:\n%swant:\n%s", got, farmComputesSays)
+	typeIn(t, askMax, here, page.Block(t, "Send the program", 1))
+	alice.run(t, convergeMax, "farm", api.FrontendName, "set -e\n"+page.Block(t, "Run the job", 0))
+	got := typeIn(t, askMax, here, page.Block(t, "Fetch the results", 0))
+	if want := page.Block(t, "Fetch the results", 1); got != want {
+		t.Errorf("the farm says:\n%swant:\n%s", got, want)
 	}
 	renderFrames(t, alice, "farm")
 	if got := alice.run(t, askMax, "farm", api.FrontendName, farmRecords); got != farmRecordsSays {
@@ -101,6 +107,7 @@ func TestFarm(t *testing.T) {
 	if got := alice.run(t, convergeMax, "farm", api.FrontendName, farmGoesOn); got != farmGoesOnSays {
 		t.Errorf("after the pause the farm says:\n%swant:\n%s", got, farmGoesOnSays)
 	}
+	typeIn(t, askMax, here, page.Block(t, "Give the cluster back", 0))
 }
 
 // releaseLater gives the hosts to the next scenario when this one has ended, however it ended.

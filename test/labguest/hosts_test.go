@@ -19,6 +19,7 @@ import (
 	"vcn/hostops/openiscsi"
 	"vcn/test/lab"
 	"vcn/test/testbed"
+	"vcn/test/tutorial"
 )
 
 const confA = `address: ` + hostA + `
@@ -41,7 +42,13 @@ const (
 
 const publicBridge = "ip link add br-pub type bridge forward_delay 0 && ip link set eth1 master br-pub up && ip link set br-pub up"
 
-// foundSite makes the first machine a host, as docs/howto/install.md tells an operator to do.
+// operatorTypes returns a block of the tutorial of three servers, with these replacements, as a script in root's home.
+func operatorTypes(t *testing.T, heading string, n int, pairs ...string) string {
+	t.Helper()
+	return "export HOME=/root; cd\n" + tutorial.Read(t, "three-servers.md").With(t, pairs...).Block(t, heading, n)
+}
+
+// foundSite makes the first machine a host.
 func (b *bed) foundSite(t *testing.T, conf string) {
 	t.Helper()
 	// QEMU emulates AMD's virtualisation too, and the lab's kernels do not load KVM
@@ -50,9 +57,8 @@ func (b *bed) foundSite(t *testing.T, conf string) {
 	if err := b.a.put(bounded(t, askMax), conf, "/etc/vcn/vcnd.yaml"); err != nil {
 		t.Fatal(err)
 	}
-	b.sh(t, b.a, fmt.Sprintf("vcnd init --name lab --expect 1 --vlans %d-%d --public-pool %s.10-%s.99/24 --public-gateway %s.1 --token-file %s",
-		vlanFirst, vlanLast, publicNet, publicNet, publicNet, tokenPath))
-	b.sh(t, b.a, "systemctl enable --now vcnd-target vcnd")
+	b.sh(t, b.a, operatorTypes(t, "Start the first host", 0,
+		"--vlans 100-199", fmt.Sprintf("--expect 1 --vlans %d-%d", vlanFirst, vlanLast), "192.0.2", publicNet))
 	token := strings.TrimSpace(b.sh(t, b.a, "cat "+tokenPath))
 	b.await(t, bedMax, "host-a to answer", func(ctx context.Context) (bool, string) {
 		_, err := b.vcnctl(ctx, "context", "add", "lab", "--host", "https://"+hostA+":7443", "--host", "https://"+hostB+":7443", "--token", token)
@@ -86,6 +92,10 @@ func (b *bed) formHosts(t *testing.T) {
 		return err == nil && !st.Forming && st.Leader != "" && st.HostsAlive == 2, fmt.Sprintf("%v %+v", err, st)
 	})
 	b.say("host-b has joined")
+	b.sh(t, b.a, operatorTypes(t, "Start the first host", 1, "10.0.0.1", hostA))
+	if said := b.sh(t, b.a, operatorTypes(t, "Create a project", 0)); !strings.Contains(said, "send this link to ana") {
+		t.Errorf("the first project's manager gets no link:\n%s", said)
+	}
 	hosts, err := query[api.List[api.Host]](ctx, b, "host", "list")
 	if h := hosts.Items; err != nil || len(h) != 2 || h[0].System != *systemA || h[1].System != *systemB {
 		t.Errorf("the hosts are %+v, %v; want %s and %s", h, err, *systemA, *systemB)
@@ -107,8 +117,7 @@ func (b *bed) joinSecond(t *testing.T, first, address, conf string) {
 	if err = errors.Join(err, b.b.put(ctx, "address: "+address+"\n"+conf, "/etc/vcn/vcnd.yaml"), b.b.put(ctx, join.Secret+"\n", joinPath)); err != nil {
 		t.Fatal(err)
 	}
-	b.sh(t, b.b, "vcnd join --host https://"+first+":7443 --token-file "+joinPath)
-	b.sh(t, b.b, "systemctl enable --now vcnd")
+	b.sh(t, b.b, operatorTypes(t, "Join the others", 0, "10.0.0.1", first, "vcnd-target vcnd", "vcnd"))
 }
 
 // installSecond has the second machine install itself from the first.

@@ -34,8 +34,8 @@ func blocks(t *testing.T, page string) []string {
 const ownersNotify = "notify: {webhook:"
 
 func TestConfigurationsInTheHandbookAreRead(t *testing.T) {
-	var texts []string
-	for _, page := range []string{"backups", "ceph", "host-storage", "install", "monitor", "network-install", "networks",
+	texts := blocks(t, "docs/tutorial/three-servers.md")
+	for _, page := range []string{"backups", "ceph", "host-storage", "monitor", "network-install", "networks",
 		"notifications", "offer-gpus", "publish-web", "single-sign-on", "update-images", "upgrade"} {
 		texts = append(texts, blocks(t, "docs/howto/"+page+".md")...)
 	}

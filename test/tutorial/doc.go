@@ -1,0 +1,8 @@
+// Package tutorial reads the blocks of code in docs/tutorial, so that tests do what a reader does.
+//
+//	mpi.md            TestFarm in test/e2e
+//	course.md         TestCourseInABrowser in test/e2e
+//	three-servers.md  test/labguest, with two servers
+//
+// These take long, so the tests of vcnctl and vcnd also parse each command. Only tests import this package.
+package tutorial

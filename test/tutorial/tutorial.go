@@ -1,0 +1,93 @@
+package tutorial
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// Page is the text of a tutorial.
+type Page string
+
+// dir returns docs/tutorial, from the directory of any package.
+func dir(t *testing.T) string {
+	t.Helper()
+	for _, root := range []string{"..", "../.."} {
+		if _, err := os.Stat(filepath.Join(root, "go.mod")); err == nil {
+			return filepath.Join(root, "docs", "tutorial")
+		}
+	}
+	t.Fatal("no go.mod is one or two directories above this test")
+	return ""
+}
+
+// Read returns the tutorial in a file such as mpi.md.
+func Read(t *testing.T, file string) Page {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join(dir(t), file))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return Page(text)
+}
+
+// With returns the page with a test's own values. Each pair is a text of the page and its replacement.
+func (p Page) With(t *testing.T, pairs ...string) Page {
+	t.Helper()
+	for pair := range slices.Chunk(pairs, 2) {
+		if !strings.Contains(string(p), pair[0]) {
+			t.Fatalf("the tutorial does not say %q", pair[0])
+		}
+	}
+	return Page(strings.NewReplacer(pairs...).Replace(string(p)))
+}
+
+var (
+	block = regexp.MustCompile("(?ms)^```(\\w*)\n(.*?)^```$")
+	word  = regexp.MustCompile(`'[^']*'|"[^"]*"|\S+`)
+)
+
+// Block returns the n-th block of code below a heading, counted from 0.
+func (p Page) Block(t *testing.T, heading string, n int) string {
+	t.Helper()
+	_, section, _ := strings.Cut(string(p), "\n## "+heading+"\n")
+	section, _, _ = strings.Cut(section, "\n## ")
+	blocks := block.FindAllStringSubmatch(section, -1)
+	if n >= len(blocks) {
+		t.Fatalf("the tutorial has no block %d below %q", n, heading)
+	}
+	return blocks[n][2]
+}
+
+// Commands returns the arguments of each call of a program in all tutorials.
+func Commands(t *testing.T, program string) (calls [][]string) {
+	t.Helper()
+	files, err := os.ReadDir(dir(t))
+	for _, f := range files {
+		for _, b := range block.FindAllStringSubmatch(string(Read(t, f.Name())), -1) {
+			for line := range strings.Lines(strings.ReplaceAll(b[2], "\\\n", "")) {
+				if rest, ok := strings.CutPrefix(line, program+" "); ok && b[1] == "sh" {
+					calls = append(calls, arguments(rest))
+				}
+			}
+		}
+	}
+	if len(calls) == 0 {
+		t.Fatalf("no tutorial calls %s: %v", program, err)
+	}
+	return calls
+}
+
+// arguments returns the words of a line up to its first operator or comment.
+func arguments(line string) (args []string) {
+	for _, w := range word.FindAllString(line, -1) {
+		if strings.ContainsAny(w[:1], "#<>|&") {
+			break
+		}
+		args = append(args, strings.Trim(w, `'"`))
+	}
+	return args
+}

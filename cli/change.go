@@ -126,7 +126,7 @@ func (f *changeFlags) registerLeaving(fl *pflag.FlagSet) {
 }
 
 func (f *changeFlags) registerShapes(fl *pflag.FlagSet) {
-	fl.StringSliceVar(&f.upTo, "up-to", nil, "most workers while jobs wait: N, or GROUP=N, with commas; 0: they do not follow the queue")
+	fl.StringSliceVar(&f.upTo, "up-to", nil, "most workers while jobs wait: N, or GROUP=N, with commas; 0: no autoscaling")
 	shapeFlagSet(fl, &f.shape, "", "each worker, where there is one group", false)
 	fl.StringArrayVar(&f.shapes, "shape", nil, "new shape of the workers of a group, as GROUP:cpus=8,memory=16GiB,disk=40GiB; may be repeated")
 	f.plug.register(fl)

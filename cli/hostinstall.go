@@ -18,7 +18,7 @@ func (a *app) installCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use: "install MAC", Short: "Have a machine install itself as a host",
 		Long: `Has a machine install itself as a host, over the network, when it boots next. MAC is the hardware
-address of its card in the installation network. Set the machine to boot from that card, and
+address of its NIC in the installation network. Set the machine to boot from that NIC, and
 switch it on. No key needs to be pressed there. A host with install.interface in its vcnd.yaml
 serves it, and answers no other machine.
 
@@ -52,8 +52,8 @@ The command shows what happens until the machine is a host. Ctrl-C leaves the or
 	fl.StringVar(&f.erase, "erase", "", "MODEL,SIZE of the disk, which may then be erased without a question")
 	fl.StringVar(&f.req.Address, "address", "", "address of the host, such as 10.0.0.4/24 (default: what your DHCP server gives, which must stay the same)")
 	fl.StringVar(&f.req.Gateway, "gateway", "", "with --address: the way to other networks")
-	fl.StringVar(&f.req.Public, "public", "", "MAC of the card in the public network; needed with class gateway")
-	fl.StringVar(&f.req.Underlay, "underlay", "", "MAC of the card for the private networks of clusters (default: the card that it boots from)")
+	fl.StringVar(&f.req.Public, "public", "", "MAC of the NIC in the public network; needed with class gateway")
+	fl.StringVar(&f.req.Underlay, "underlay", "", "MAC of the NIC for the private networks of clusters (default: the NIC that it boots from)")
 	fl.StringArrayVar(&f.keys, "key", nil, "file of an ssh public key that logs in as root; may be repeated (default: nobody logs in)")
 	fl.StringVar(&f.req.Kernel, "kernel", "", "more options for the kernel, such as console=ttyS0")
 	fl.StringVar(&f.req.From, "from", "", "host that serves the machine (default: the only one that can)")

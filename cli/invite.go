@@ -23,7 +23,7 @@ func (a *app) memberInviteCommand() *cobra.Command {
 	var revoke bool
 	c := &cobra.Command{
 		Use: "invite NAME", Short: "Make a link that lets one person into a project",
-		Long: `Writes a link that works once, for seven days. At a site with a provider of logins, it makes
+		Long: `Writes a link that works once, for seven days. At a site with single sign-on, it makes
 a member of whoever logs in. At any other site it logs its holder in, as the person NAME of
 the project. vcn sends nothing: pass the link on yourself.
 

@@ -28,7 +28,7 @@ not say when it began begins at 2001-01-01T00:00Z.
 
 With --clusters fixed the jobs of one group and day share a cluster that is as large
 as the largest of them, and is released after the last. With --clusters elastic its
-workers follow the queue up to that size. Both count jobs, and print the core hours
+workers autoscale up to that size. Both count jobs, and print the core hours
 that were booked beside those that jobs used.
 
 The hosts are those there are, or those of --hosts, a file such as
@@ -80,7 +80,7 @@ func (a *app) simulateCommand() *cobra.Command {
 			"The calendar, with half as many hosts again", "vcnctl simulate --compare scale=1.5",
 			"Ten more machines, or a waitlist of two days", "vcnctl simulate --compare 'add=10:cpus=64,memory=256GiB,classes=compute' --compare policy=wait --wait 2d",
 			"A trace on hosts that one might buy, offline", "vcnctl simulate --trace centre.swf.gz --hosts hosts.yaml --cpus-per-worker 16 --policy wait",
-			"What workers that follow the queue would save", "vcnctl simulate --trace centre.swf --hosts hosts.yaml --policy wait --clusters fixed --compare clusters=elastic",
+			"What autoscaling would save", "vcnctl simulate --trace centre.swf --hosts hosts.yaml --policy wait --clusters fixed --compare clusters=elastic",
 			"For a program", "vcnctl simulate --trace centre.swf --hosts hosts.yaml -o json | jq '.items[0].acceptance'"),
 		Args: exactly(0, "no arguments"),
 	}

@@ -66,7 +66,7 @@ func (f *specFlags) register(c *cobra.Command) {
 	fl.StringVar(&f.boot, "boot", "", "how workers get their system: clone, or network to install them from the frontend (default clone)")
 	fl.StringVar(&f.disks, "disks", "", "where workers have their disks: shared, on storage hosts, or local, on their own hosts, with which the disks are lost (default shared)")
 	f.hardware.register(fl)
-	fl.IntVar(&f.upTo, "up-to", 0, "let the workers follow the queue: there are up to so many while jobs wait; --workers may be 0 then")
+	fl.IntVar(&f.upTo, "up-to", 0, "autoscaling: up to so many workers while jobs wait; --workers may be 0 then")
 	fl.IntVar(&f.minWorkers, "min-workers", 0, "number of workers with which the cluster is ready; the others join later (default: all)")
 	shapeFlagSet(fl, &f.frontend, "frontend-", "the frontend", true)
 	fl.Var((*quantityValue)(&f.home), "home", "size of the disk of the homes (default: as large as the frontend's disk)")

@@ -32,7 +32,7 @@ func (a *app) topCommand() *cobra.Command {
 	f := topFlags{sort: "cpu", every: spanValue(topEvery)}
 	c := &cobra.Command{
 		Use: "top CLUSTER", Short: "Show what a cluster's nodes use, as top does",
-		Long: `Shows what each node of a running cluster uses, and the sum: processor (percent of
+		Long: `Shows what each node of a running cluster uses, and the sum: CPU (percent of
 its cores), memory, disks and network. The hosts count this; nothing is needed in
 the nodes. On a terminal the view is renewed until q or Ctrl-C; < and > sort it by
 another column. Anywhere else, and with --once, it is printed once, as a mean of the

@@ -80,12 +80,35 @@ func (o *File) Sync() error {
 	}
 }
 
-// Extent says that all of the disk has space behind it, which is always a safe answer.
+// Extent returns how many bytes from off on are all data, or all a hole that reads as zeroes. The next extent may
+// be of the same kind. A copy of the disk leaves the holes out.
 func (o *File) Extent(off int64) (n int64, mapped bool, err error) {
 	if n = o.size.Load() - off; n <= 0 {
 		return 0, false, io.ErrUnexpectedEOF
 	}
-	return n, true, nil
+	switch r, err := o.lookUp(off, n); {
+	case err != nil || r.zero:
+		return r.n, false, err
+	case r.at != 0:
+		n, mapped = extentOf(o.f, r.at, r.n)
+	default:
+		n, mapped = extentOf(o.base, off, r.n)
+	}
+	return n, mapped, nil
+}
+
+// extentOf returns the first extent of a range of a file. Where the file system cannot tell, all is data.
+func extentOf(f *os.File, off, n int64) (_ int64, mapped bool) {
+	switch data, err := unix.Seek(int(f.Fd()), off, unix.SEEK_DATA); {
+	case err != nil:
+		return n, err != unix.ENXIO
+	case data > off:
+		return min(n, data-off), false
+	}
+	if hole, err := unix.Seek(int(f.Fd()), off, unix.SEEK_HOLE); err == nil && hole > off {
+		n = min(n, hole-off)
+	}
+	return n, true
 }
 
 // run is a stretch of the disk that lies in one place: in the overlay at at, as zeroes, or else in the base.

@@ -47,6 +47,33 @@ func reads(t *testing.T, o *File, want []byte) {
 	if _, err := o.ReadAt(got, windowAt); err != nil || !bytes.Equal(got, want) {
 		t.Fatalf("the overlay reads as something else: %v", err)
 	}
+	for off := int64(0); off < windowBytes; {
+		n, mapped, err := o.Extent(windowAt + off)
+		if n = min(n, windowBytes-off); err != nil || n <= 0 || !mapped && int64(bytes.Count(want[off:][:n], []byte{0})) != n {
+			t.Fatalf("the hole of %d bytes at %d has data: %v", n, off, err)
+		}
+		off += n
+	}
+}
+
+func TestOnlyTheDataOfOverlayAndBaseIsMapped(t *testing.T) {
+	path, _ := newOverlay(t, rand.NewChaCha8([32]byte{}))
+	o, err := Open(path)
+	must(t, err)
+	defer o.Close()
+	_, err = o.WriteAt(bytes.Repeat([]byte{1}, 2<<20), 2*tableSpan)
+	must(t, errors.Join(err, o.Zero(2*tableSpan, 1<<20, true), o.Zero(windowAt, 1<<20, true)))
+	var data int64
+	for off := int64(0); off < diskBytes; {
+		n, mapped, err := o.Extent(off)
+		must(t, err)
+		if off += n; mapped {
+			data += n
+		}
+	}
+	if data>>20 != 3 {
+		t.Errorf("%d bytes are mapped, want 2 MiB of the base and 1 MiB of the overlay", data)
+	}
 }
 
 func TestWritesToOneClusterAtOnceAreAllKept(t *testing.T) {

@@ -122,7 +122,8 @@ func (u *Unit) lbaStatus(k *call) Result {
 	b := make([]byte, lbaStatusHeaderBytes, lbaStatusHeaderBytes+lbaStatusDescriptorBytes)
 	limit := max(1, min((alloc-lbaStatusHeaderBytes)/lbaStatusDescriptorBytes, maxLBAStatusDescriptors))
 	var last []byte
-	for n := 0; lba < t; {
+	// QEMU asks again for each piece that it copies, so one answer must not walk all runs of an overlay.
+	for n, looks := 0, 0; lba < t && looks < maxLBAStatusDescriptors; looks++ {
 		blocks, status, err := u.provisioning(lba, t)
 		if err != nil {
 			return readError(err)

@@ -151,6 +151,8 @@ type Mount struct {
 	FrontendOnly bool `json:",omitempty"`
 	// SizeBytes is what the disk has at least. Only the frontend is sure to be told.
 	SizeBytes int64 `json:",omitempty"`
+	// ReadOnly says that the disk takes no writes.
+	ReadOnly bool `json:",omitempty"`
 }
 
 // Ports are ports of the frontend that are open to the public.

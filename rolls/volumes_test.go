@@ -54,6 +54,7 @@ func TestMountsThatCannotBeAreRefused(t *testing.T) {
 		"relative": at("home"), "the root": at("/"), "the system's": at("/usr/local"), "a blank": at("/da ta"), "dots": at("/data/../etc"),
 		"twice": at("/data", "/data"), "within another": at("/data/x", "/data"), "someone's home": at("/home/alice"), "a slash too many": at("/data/"),
 		"one volume twice": {{Volume: "v", Name: "a", Path: "/a"}, {Volume: "v", Name: "b", Path: "/b"}},
+		"read-only homes":  {{Volume: "v", Name: "a", Path: "/home", ReadOnly: true}},
 		"two words":        {{Volume: "v", Name: "a b", Path: "/a"}},
 	} {
 		cl.Mounts = mounts
@@ -71,6 +72,26 @@ func TestMountsThatCannotBeAreRefused(t *testing.T) {
 	}
 	if _, err := Render(cl, "frontend", mustResolve(t, c, "frontend", "slurm", "home@1.0"), ms["frontend"]); err == nil || !strings.Contains(err.Error(), "home 1.1") {
 		t.Errorf("a roll that mounts none: %v", err)
+	}
+}
+
+func TestReadOnlyVolumeIsSharedSoAndNeverGrown(t *testing.T) {
+	cl, rs, ms := builtinCluster(t)
+	cl.Mounts = []Mount{{Volume: "v-1", Name: "old", Path: "/old", SizeBytes: 1 << 30, ReadOnly: true}}
+	seed, err := Render(cl, "frontend", rs["frontend"], ms["frontend"])
+	if err != nil {
+		t.Fatal(err)
+	}
+	list, sizes, exports := member(t, seed, "etc/vcn/volumes"), member(t, seed, "etc/vcn/volume-sizes"), member(t, seed, "etc/exports")
+	if string(list) != "v-1 old /old ro\n" || len(sizes) != 0 || !strings.Contains(string(exports), "/old 10.1.0.0/16(ro,") {
+		t.Errorf("volumes %q, sizes %q, exports %q", list, sizes, exports)
+	}
+	c, err := Builtin()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := Render(cl, "frontend", mustResolve(t, c, "frontend", "slurm", "home@1.2"), ms["frontend"]); !errors.Is(err, ErrCluster) {
+		t.Errorf("a roll that would write to it: %v", err)
 	}
 }
 

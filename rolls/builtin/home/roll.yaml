@@ -1,5 +1,5 @@
 name: home
-version: "1.2"
+version: "1.3"
 description: the users' homes and the data volumes, on the frontend, shared by NFSv4
 requires: [base, users]
 apply:
@@ -26,10 +26,11 @@ apply:
       - run-rpc_pipefs.mount
       - var-lib-nfs-rpc_pipefs.mount
   frontend:
-    packages: [nfs-kernel-server, quota]
+    packages: [dmsetup, nfs-kernel-server, quota]
     files:
       - {path: /etc/systemd/system/vcn-volumes.service, source: vcn-volumes.service}
       - {path: /usr/lib/vcn/volumes, source: volumes, mode: "0755"}
+      - {path: /usr/lib/vcn/mount-read-only, source: mount-read-only, mode: "0755"}
       - {path: /usr/lib/vcn/quota, source: quota, mode: "0755"}
       - {path: /etc/systemd/system/nfsdcld.service, source: nfsdcld.service}
     seed:

@@ -17,13 +17,14 @@ type MirrorState struct {
 	Done, Total int64
 }
 
-// Mirrors copies the disks of running machines. A DataDisk without a serial number names the machine's own disk.
+// Mirrors copies the disks of machines that run or are Blocked. A DataDisk without a serial number names the machine's own disk.
 type Mirrors interface {
 	// Mirror begins to copy disks to others of the same size. From then on each write of the guest goes to both.
 	// rate bounds the copy of the old blocks, in bytes a second; 0 does not. ErrNotFound: this generation does not run.
 	Mirror(ctx context.Context, reservation, node string, generation uint64, to []DataDisk, rate int64) error
 	Mirrored(ctx context.Context, reservation, node string) (MirrorState, error)
-	// Hold pauses a machine, and lets its writes end. It stays paused until Domains.Resume.
+	// Hold pauses a machine whose mirrors are ready, and lets its writes end. It stays paused until Domains.Resume.
+	// One that is Blocked stays so, and repeats its failed writes when it goes on.
 	// ErrNotFound: this generation does not run.
 	Hold(ctx context.Context, reservation, node string, generation uint64) error
 	// Pivot has a machine use the copies. ErrStale: it has other disks, and no mirror to these that is ready.

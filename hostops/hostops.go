@@ -75,10 +75,14 @@ type Disk struct {
 
 // DataDisk is a further disk of a node. The guest finds it by its serial number.
 type DataDisk struct {
-	Serial   string // at most 20 characters, a-z 0-9 '-'
-	Disk     Disk
+	Serial string // at most 20 characters, a-z 0-9 '-'
+	Disk   Disk
+	// ReadOnly has the hypervisor refuse the guest's writes, also after Mirrors.Pivot and a migration.
 	ReadOnly bool `json:",omitempty"`
 }
+
+// ImageSerialPrefix begins the serial number of a DataDisk that is a packed image, and no volume.
+const ImageSerialPrefix = "image-"
 
 // Disks returns all disks of the domain, its own first.
 func (s DomainSpec) Disks() []Disk {
@@ -122,15 +126,23 @@ type Domain struct {
 	Detail  string     // for people: why it is off, paused or crashed
 	Sent    bool       // it is paused because of Send
 	Held    bool       // it is paused because of Mirrors.Hold, or by an operator
-	Data    []string   // serial numbers of the writable data disks that its process has
+	Data    []string   // serial numbers of the volumes that its process has beside its own disk
 	Limits  DiskLimits // of its process
+	// Starting says that it is paused while its process is set up.
+	Starting bool
+	// Blocked says that it is paused by an I/O error. FailedDisks has the serial numbers of the disks that had one,
+	// as far as the hypervisor tells. The empty one is that of the machine's own disk.
+	Blocked     bool
+	FailedDisks []string
+	// Targets has the IQNs of the disks that its process reaches with its own initiator.
+	Targets []string
 }
 
 // Domains runs virtual machines.
 type Domains interface {
 	// Ensure defines the domain and starts it if it is not running. A running
 	// domain of the same generation is left alone, whatever else differs, and
-	// one that stopped on an I/O error goes on; an older generation is
+	// one that stopped on an I/O error goes on, unless its mirrors are ready; an older generation is
 	// destroyed first, a newer one is ErrStale.
 	Ensure(ctx context.Context, s DomainSpec) error
 	// Stop asks the guest to power off and destroys it after grace. The
@@ -144,8 +156,8 @@ type Domains interface {
 	// copy opens its disks, and writes nothing before Resume. Without an error the original is paused for
 	// sure; after one there is no copy. ErrBusy: the node has a process here.
 	Receive(ctx context.Context, s DomainSpec, memory io.Reader, answers io.WriteCloser) error
-	// Resume lets a machine go on that Send, Receive or Mirrors.Hold has left paused; Ensure does not. A machine that
-	// runs, or is off, is left alone.
+	// Resume lets a machine go on that Send, Receive or Mirrors.Hold has left paused; Ensure does not. One that
+	// is Blocked tries again. ErrBusy: its process does not answer. A machine that runs, or is off, is left alone.
 	Resume(ctx context.Context, reservation, node string) error
 	// Plug gives a running machine a further disk, until it is off. A disk with that serial number is left
 	// alone. Plug, Unplug and Grow return ErrNotFound if this generation does not run.

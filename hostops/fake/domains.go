@@ -41,10 +41,40 @@ func (d *domain) off(state hostops.DomainState, why string) {
 		d.end()
 	}
 	d.seen.State, d.seen.Ready, d.seen.Detail = state, false, why
+	d.seen.Blocked, d.seen.FailedDisks = false, nil
 	if state != hostops.DomainPaused {
 		d.frozen, d.seen.Sent, d.seen.Data, d.seen.Limits = nil, false, nil, hostops.DiskLimits{}
 		d.mirrors, d.seen.Held = nil, false
 	}
+}
+
+// block stops a guest on an I/O error of the disk at that place among its disks.
+func (d *domain) block(at int) {
+	d.off(hostops.DomainPaused, "stopped on an I/O error")
+	d.seen.Blocked, d.seen.FailedDisks = true, []string{""}
+	if at > 0 {
+		d.seen.FailedDisks[0] = d.spec.Data[at-1].Serial
+	}
+}
+
+// unblock lets a guest go on after an I/O error, unless a device that it holds is gone; h.mu is held.
+func (h *Host) unblock(k string, d *domain) {
+	if d.seen.Blocked && slices.Equal(d.devices, h.devicesOf(d.spec)) {
+		d.seen.State, d.seen.Detail, d.seen.Blocked, d.seen.FailedDisks = hostops.DomainRunning, "", false, nil
+		h.bootTimer(k, d)
+		h.changed()
+	}
+}
+
+// listed returns what List says of a guest.
+func (d *domain) listed() hostops.Domain {
+	seen := d.seen
+	for _, disk := range d.spec.Disks() {
+		if disk.ISCSI != nil && d.up() {
+			seen.Targets = append(seen.Targets, disk.ISCSI.IQN)
+		}
+	}
+	return seen
 }
 
 func (d *domain) up() bool {
@@ -83,11 +113,8 @@ func (f domains) Ensure(ctx context.Context, s hostops.DomainSpec) error {
 	case d != nil && d.spec.Generation > s.Generation:
 		return fmt.Errorf("ensure domain %s: generation %d, here is %d: %w", k, s.Generation, d.spec.Generation, hostops.ErrStale)
 	case d != nil && d.up() && d.spec.Generation == s.Generation:
-		// Whose device is gone stays as it is: its hypervisor holds the old one.
-		if d.seen.State == hostops.DomainPaused && d.frozen == nil && slices.Equal(d.devices, h.devicesOf(d.spec)) {
-			d.seen.State, d.seen.Detail = hostops.DomainRunning, ""
-			h.bootTimer(k, d)
-			h.changed()
+		if !allReady(d.mirrors) {
+			h.unblock(k, d)
 		}
 		return nil
 	case d != nil:
@@ -232,7 +259,7 @@ func (f domains) List(ctx context.Context) ([]hostops.Domain, error) {
 	var out []hostops.Domain
 	for _, k := range slices.Sorted(maps.Keys(f.h.domains)) {
 		if d := f.h.domains[k]; !d.foreign {
-			out = append(out, d.seen)
+			out = append(out, d.listed())
 		}
 	}
 	return out, nil
@@ -287,8 +314,16 @@ func (h *Host) Crash(reservation, node string) {
 }
 
 // Pause stops a guest as an I/O error on its disk does.
-func (h *Host) Pause(reservation, node string) {
-	h.end(reservation, node, hostops.DomainPaused, "stopped on an I/O error")
+func (h *Host) Pause(reservation, node string) { h.PauseOn(reservation, node, "") }
+
+// PauseOn stops a running guest as an I/O error on a volume does. What is none of its data volumes is its own disk.
+func (h *Host) PauseOn(reservation, node, volume string) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if d := h.domains[key(reservation, node)]; d != nil && d.seen.State == hostops.DomainRunning {
+		d.block(d.diskOf(volume))
+		h.changed()
+	}
 }
 
 func (h *Host) end(reservation, node string, state hostops.DomainState, why string) {

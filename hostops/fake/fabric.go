@@ -143,11 +143,11 @@ func (h *Host) loseDisk(is func(*hostops.ISCSIDisk) bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for _, d := range h.domains {
-		has := slices.ContainsFunc(d.spec.Disks(), func(disk hostops.Disk) bool { return disk.ISCSI != nil && is(disk.ISCSI) })
-		if !has || d.seen.State != hostops.DomainRunning {
+		at := slices.IndexFunc(d.spec.Disks(), func(disk hostops.Disk) bool { return disk.ISCSI != nil && is(disk.ISCSI) })
+		if at < 0 || d.seen.State != hostops.DomainRunning {
 			continue
 		}
-		d.off(hostops.DomainPaused, "stopped on an I/O error")
+		d.block(at)
 		h.changed()
 	}
 }

@@ -36,6 +36,12 @@ func TestConformance(t *testing.T) {
 				Other:   func(t *testing.T) hostops.Domains { return newHost(t, Config{}).Domains() },
 				Foreign: func(t *testing.T, s hostops.DomainSpec) { h.AddForeignDomain(s.Reservation, s.Node) },
 				Disk:    func(*testing.T) hostops.Disk { return hostops.Disk{Path: "/fake/" + rand.Text()} },
+				Block: func(t *testing.T, s *hostops.DomainSpec) {
+					if err := h.Domains().Ensure(t.Context(), *s); err != nil {
+						t.Fatal(err)
+					}
+					h.Pause(s.Reservation, s.Node)
+				},
 				Serials: func(t *testing.T, s hostops.DomainSpec) (out []string) {
 					have, ok := h.Spec(s.Reservation, s.Node)
 					if !ok {

@@ -245,7 +245,7 @@ func (h *Host) LoseSessions() {
 	for iqn, a := range h.attached {
 		for _, d := range h.domains {
 			if a.session && d.seen.State == hostops.DomainRunning && d.opens(h.devicePath(iqn)) {
-				d.off(hostops.DomainPaused, "stopped on an I/O error")
+				d.block(slices.IndexFunc(d.spec.Disks(), func(disk hostops.Disk) bool { return disk.Path == h.devicePath(iqn) }))
 				h.changed()
 			}
 		}

@@ -79,6 +79,15 @@ func (f domains) Resume(ctx context.Context, reservation, node string) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	d := h.domains[k]
+	if d != nil && d.seen.Blocked {
+		spec := d.spec
+		h.mu.Unlock()
+		refused := f.login(spec)
+		if h.mu.Lock(); refused == nil {
+			h.unblock(k, d)
+		}
+		return nil
+	}
 	if d == nil || d.frozen == nil {
 		return nil
 	}

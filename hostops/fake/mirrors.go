@@ -24,6 +24,10 @@ type mirror struct {
 	ready bool
 }
 
+func allReady(all []*mirror) bool {
+	return len(all) > 0 && !slices.ContainsFunc(all, func(m *mirror) bool { return !m.ready })
+}
+
 type mirrors struct{ h *Host }
 
 // Mirrors is the host's driver of that name. A mirror is ready at the first look. It does not notice that the host of
@@ -47,7 +51,7 @@ func (f mirrors) Mirror(ctx context.Context, reservation, node string, generatio
 	if err := (domains{h: f.h}).login(hostops.DomainSpec{Data: to}); err != nil {
 		return err
 	}
-	return domains{h: f.h}.onRunning(k, generation, func(d *domain) error {
+	return domains{h: f.h}.onRunningOrBlocked(k, generation, func(d *domain) error {
 		if len(d.mirrors) > 0 {
 			return fmt.Errorf("domain %s has a mirror: %w", k, hostops.ErrBusy)
 		}
@@ -84,7 +88,7 @@ func (f mirrors) Mirrored(ctx context.Context, reservation, node string) (s host
 			m.ready = true
 		}
 	}
-	return hostops.MirrorState{Disks: len(all), Ready: len(all) > 0 && !slices.ContainsFunc(all, func(m *mirror) bool { return !m.ready })}, nil
+	return hostops.MirrorState{Disks: len(all), Ready: allReady(all)}, nil
 }
 
 func (f mirrors) Hold(ctx context.Context, reservation, node string, generation uint64) error {
@@ -92,7 +96,10 @@ func (f mirrors) Hold(ctx context.Context, reservation, node string, generation 
 	if err := f.h.enter(ctx, "Mirrors", "Hold", k); err != nil {
 		return err
 	}
-	return domains{h: f.h}.onRunning(k, generation, func(d *domain) error {
+	return domains{h: f.h}.onRunningOrBlocked(k, generation, func(d *domain) error {
+		if d.seen.Blocked {
+			return nil
+		}
 		m := &memory{Node: k, Run: d.run, Ready: d.seen.Ready}
 		d.off(hostops.DomainPaused, "paused by an operator")
 		d.frozen, d.seen.Held = m, true

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"vcn/hostops"
 )
@@ -11,7 +12,7 @@ import (
 // dataOf returns hostops.Domain.Data of a machine.
 func dataOf(s hostops.DomainSpec) (serials []string) {
 	for _, d := range s.Data {
-		if !d.ReadOnly {
+		if !strings.HasPrefix(d.Serial, hostops.ImageSerialPrefix) {
 			serials = append(serials, d.Serial)
 		}
 	}
@@ -25,12 +26,22 @@ func (d *domain) dataIndex(serial string) int {
 
 // onRunning calls do with a guest that runs in this generation. do holds h.mu.
 func (f domains) onRunning(k string, generation uint64, do func(*domain) error) error {
+	return f.onRunningOrBlocked(k, generation, func(d *domain) error {
+		if d.seen.Blocked {
+			return fmt.Errorf("domain %s has %s: %w", k, d.seen.Detail, hostops.ErrNotFound)
+		}
+		return do(d)
+	})
+}
+
+// onRunningOrBlocked also takes a guest that has stopped on an I/O error.
+func (f domains) onRunningOrBlocked(k string, generation uint64, do func(*domain) error) error {
 	f.h.mu.Lock()
 	defer f.h.mu.Unlock()
 	switch d := f.h.domains[k]; {
 	case d != nil && d.foreign:
 		return fmt.Errorf("domain %s: %w", k, hostops.ErrForeign)
-	case d == nil || d.seen.State != hostops.DomainRunning || d.seen.Generation != generation:
+	case d == nil || d.seen.State != hostops.DomainRunning && !d.seen.Blocked || d.seen.Generation != generation:
 		return fmt.Errorf("generation %d of domain %s does not run: %w", generation, k, hostops.ErrNotFound)
 	default:
 		return do(d)

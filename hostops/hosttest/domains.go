@@ -31,6 +31,8 @@ type DomainsEnv struct {
 	// Serials returns the serial numbers of the disks that a running machine has
 	// behind its own, as its hypervisor knows them.
 	Serials func(t *testing.T, s hostops.DomainSpec) []string
+	// Block starts a machine whose own disk is on a full store, and has the guest write to it. It may change s.Disk.
+	Block func(t *testing.T, s *hostops.DomainSpec)
 	// Daemon restarts the hypervisor's daemon; nil if there is none.
 	Daemon func(t *testing.T)
 	// Readies says that guests of Spec become ready.
@@ -61,6 +63,7 @@ func TestDomains(t *testing.T, factory func(t *testing.T) DomainsEnv) {
 		{"data disks are there, in order and by serial number", domainData},
 		{"disks come, grow and go while it runs", domainPlug},
 		{"disks are mirrored, and the machine goes on with the copies", unlessParavirtual(domainMirror, mirror)},
+		{"a machine that a full store blocks goes on with a copy", unlessParavirtual(domainBlocked, mirror)},
 		{"limits of disks change while it runs", unlessParavirtual(domainLimit, limit)},
 		{"a guest becomes ready, and not for ever", domainReady},
 	} {

@@ -12,7 +12,7 @@ import (
 func domainPlug(t *testing.T, ctx context.Context, e DomainsEnv) {
 	s := e.Spec("frontend", 2)
 	s.Disk = e.Disk(t)
-	s.Data = []hostops.DataDisk{{Serial: "first", Disk: e.Disk(t)}, {Serial: "image", Disk: e.Disk(t), ReadOnly: true}}
+	s.Data = []hostops.DataDisk{{Serial: "first", Disk: e.Disk(t), ReadOnly: true}, {Serial: hostops.ImageSerialPrefix + "1", Disk: e.Disk(t), ReadOnly: true}}
 	late := hostops.DataDisk{Serial: "late", Disk: e.Disk(t)}
 	ends := func(what string, err, want error, data ...string) {
 		t.Helper()

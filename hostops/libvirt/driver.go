@@ -143,9 +143,10 @@ func (d *Driver) Ensure(ctx context.Context, s hostops.DomainSpec) error {
 	})
 }
 
-// goOn lets a domain that stopped on an I/O error try again.
+// goOn lets a domain that stopped on an I/O error try again. With mirrors that are ready it may be held:
+// libvirt keeps the first reason of a pause.
 func (c *conn) goOn(have *found) error {
-	if !have.ioError {
+	if !have.seen.Blocked || have.mirrorsReady() {
 		return nil
 	}
 	err := c.DomainResume(have.dom)

@@ -266,7 +266,9 @@ func (d *Driver) Resume(ctx context.Context, reservation, node string) error {
 		if err != nil || have == nil || have.seen.State != hostops.DomainPaused {
 			return err
 		}
-		if err := c.DomainResume(have.dom); err != nil {
+		if err := c.DomainResume(have.dom); is(err, golibvirt.ErrOperationTimeout) {
+			return fmt.Errorf("%w: %w", hostops.ErrBusy, err)
+		} else if err != nil {
 			return err
 		}
 		d.wg.Go(func() { d.setClock(have.dom, true) })

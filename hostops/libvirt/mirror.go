@@ -2,6 +2,7 @@ package libvirt
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -32,12 +33,23 @@ func (f *found) diskOrOwn(serial string) *libvirtxml.DomainDisk {
 	return f.disk(serial)
 }
 
+// mirrorsReady reports whether a machine has mirrors, and all of them are ready.
+func (f *found) mirrorsReady() (ready bool) {
+	for _, disk := range f.disks {
+		if disk.Mirror != nil && disk.Mirror.Ready != "yes" {
+			return false
+		}
+		ready = ready || disk.Mirror != nil
+	}
+	return ready
+}
+
 // Mirror is hostops.Mirrors.
 func (d *Driver) Mirror(ctx context.Context, reservation, node string, generation uint64, to []hostops.DataDisk, rate int64) error {
 	if d.xen() {
 		return errXen("copy a disk that is in use: stop the node, or park its cluster")
 	}
-	return d.onRunning(ctx, "mirror disk of", reservation, node, generation, func(c *conn, have *found) error {
+	return d.onRunningOrBlocked(ctx, "mirror disk of", reservation, node, generation, func(c *conn, have *found) error {
 		in := input{DomainSpec: hostops.DomainSpec{Reservation: reservation, Node: node}}
 		var params []golibvirt.TypedParam
 		if rate > 0 {
@@ -100,7 +112,7 @@ func (d *Driver) Mirrored(ctx context.Context, reservation, node string) (s host
 
 // Hold is hostops.Mirrors. QEMU drains and flushes all disks when it stops the guest.
 func (d *Driver) Hold(ctx context.Context, reservation, node string, generation uint64) error {
-	return d.onRunning(ctx, "hold", reservation, node, generation, func(c *conn, have *found) error { return c.DomainSuspend(have.dom) })
+	return d.onRunningOrBlocked(ctx, "hold", reservation, node, generation, func(c *conn, have *found) error { return c.DomainSuspend(have.dom) })
 }
 
 // Pivot is hostops.Mirrors.
@@ -136,7 +148,7 @@ func placeOf(s *libvirtxml.DomainDiskSource) string {
 	return ""
 }
 
-// Unmirror is hostops.Mirrors.
+// Unmirror is hostops.Mirrors. QEMU ends a mirror only after its requests, and its initiator repeats those for ever.
 func (d *Driver) Unmirror(ctx context.Context, reservation, node string) error {
 	if d.xen() {
 		return nil // it has no mirror
@@ -151,7 +163,7 @@ func (d *Driver) Unmirror(ctx context.Context, reservation, node string) error {
 				err = c.DomainBlockJobAbort(have.dom, disk.Target.Dev, golibvirt.DomainBlockJobAbortAsync)
 			}
 			if time.Now().After(until) || !pause.For(ctx, unmirrorPoll) {
-				return fmt.Errorf("a mirror waits for the host of its copy (%v): %w", err, hostops.ErrBusy)
+				return errors.Join(fmt.Errorf("a mirror waits for the host of its copy: %w", hostops.ErrBusy), err)
 			}
 		}
 		return err

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	golibvirt "github.com/digitalocean/go-libvirt"
 	"libvirt.org/go/libvirtxml"
@@ -17,7 +18,6 @@ type found struct {
 	dom     golibvirt.Domain
 	seen    hostops.Domain
 	active  bool   // a process exists
-	ioError bool   // paused on an I/O error
 	noAgent bool   // it is active, and has hostops.DomainSpec.ReadyPort
 	serial  string // path of the serial port's pseudo-terminal, while active
 	// disks are those of the process, while active.
@@ -88,7 +88,8 @@ func (c *conn) observe(dom golibvirt.Domain) (*found, error) {
 	}
 	f.seen = hostops.Domain{Reservation: m.Reservation, Node: m.Node, Generation: m.Generation}
 	f.seen.State, f.seen.Detail, f.active = readState(golibvirt.DomainState(state), reason)
-	f.ioError = f.seen.State == hostops.DomainPaused && golibvirt.DomainPausedReason(reason) == golibvirt.DomainPausedIoerror
+	f.seen.Starting = f.seen.State == hostops.DomainPaused && golibvirt.DomainPausedReason(reason) == golibvirt.DomainPausedStartingUp
+	f.seen.Blocked = f.seen.State == hostops.DomainPaused && golibvirt.DomainPausedReason(reason) == golibvirt.DomainPausedIoerror
 	f.seen.Sent = f.seen.State == hostops.DomainPaused && golibvirt.DomainPausedReason(reason) == golibvirt.DomainPausedMigration
 	f.seen.Held = f.seen.State == hostops.DomainPaused && golibvirt.DomainPausedReason(reason) == golibvirt.DomainPausedUser
 	if f.active {
@@ -98,6 +99,7 @@ func (c *conn) observe(dom golibvirt.Domain) (*found, error) {
 		f.serial = serialOf(&x)
 		if x.Devices != nil {
 			f.disks, f.seen.Data, f.seen.Limits = x.Devices.Disks, dataOf(x.Devices.Disks), limitsOf(x.Devices.Disks)
+			f.seen.Targets = targetsOf(f.disks)
 		}
 		if c.xen {
 			if err := observeXen(f, &x, m); err != nil {
@@ -170,6 +172,9 @@ func (d *Driver) List(ctx context.Context) ([]hostops.Domain, error) {
 	err := d.with(ctx, func(c *conn) error {
 		all, err := c.all(golibvirt.ConnectListDomainsActive | golibvirt.ConnectListDomainsInactive)
 		for _, f := range all {
+			if f.seen.Blocked {
+				f.seen.FailedDisks = d.failedDisks(ctx, f)
+			}
 			if out = append(out, f.seen); c.xen {
 				_, _ = d.console(f) // of a machine that an earlier vcnd has started
 			}
@@ -186,6 +191,42 @@ func (d *Driver) List(ctx context.Context) ([]hostops.Domain, error) {
 		return strings.Compare(a.Node, b.Node)
 	})
 	return out, nil
+}
+
+// monitorPatience bounds a question of List to a QEMU, which may hang on a disk.
+const monitorPatience = 2 * time.Second
+
+// failedDisks returns hostops.Domain.FailedDisks. It returns none while QEMU works on another command.
+func (d *Driver) failedDisks(ctx context.Context, f *found) (serials []string) {
+	ctx, cancel := context.WithTimeout(ctx, monitorPatience)
+	defer cancel()
+	err := d.with(ctx, func(c *conn) error {
+		if state, _, _, err := c.DomainGetControlInfo(f.dom, 0); err != nil || golibvirt.DomainControlState(state) != golibvirt.DomainControlOk {
+			return err
+		}
+		failed, _, err := c.DomainGetDiskErrors(f.dom, uint32(len(f.disks)), 0)
+		for _, disk := range f.disks {
+			if isVolume(&disk) && slices.ContainsFunc(failed, func(e golibvirt.DomainDiskError) bool { return e.Disk == disk.Target.Dev }) {
+				serials = append(serials, disk.Serial)
+			}
+		}
+		return err
+	})
+	if err != nil {
+		d.log.Debug("ask which disk has failed", "domain", f.dom.Name, "err", err)
+	}
+	return serials
+}
+
+// targetsOf returns hostops.Domain.Targets.
+func targetsOf(disks []libvirtxml.DomainDisk) (iqns []string) {
+	for _, d := range disks {
+		if d.Source != nil && d.Source.Network != nil && d.Source.Network.Protocol == "iscsi" {
+			iqn, _, _ := strings.Cut(d.Source.Network.Name, "/")
+			iqns = append(iqns, iqn)
+		}
+	}
+	return iqns
 }
 
 // all reads the domains of ours that some flags choose.

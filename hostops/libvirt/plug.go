@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strings"
 
 	golibvirt "github.com/digitalocean/go-libvirt"
 	"libvirt.org/go/libvirtxml"
@@ -16,10 +17,15 @@ import (
 
 const sectorBytes = 512
 
-// dataOf returns the serial numbers of the disks that a guest can write to, without its own disk.
+// isVolume reports whether a disk is neither a seed nor a packed image.
+func isVolume(d *libvirtxml.DomainDisk) bool {
+	return d.ReadOnly == nil || d.Serial != "" && d.Serial != seedSerial && !strings.HasPrefix(d.Serial, hostops.ImageSerialPrefix)
+}
+
+// dataOf returns the serial numbers of a guest's volumes, without its own disk.
 func dataOf(disks []libvirtxml.DomainDisk) (serials []string) {
 	for _, d := range disks {
-		if d.Serial != "" && d.ReadOnly == nil {
+		if d.Serial != "" && isVolume(&d) {
 			serials = append(serials, d.Serial)
 		}
 	}
@@ -36,12 +42,22 @@ func (f *found) disk(serial string) *libvirtxml.DomainDisk {
 
 // onRunning runs one operation on a machine that runs in this generation.
 func (d *Driver) onRunning(ctx context.Context, verb, reservation, node string, generation uint64, do func(*conn, *found) error) error {
+	return d.onRunningOrBlocked(ctx, verb, reservation, node, generation, func(c *conn, have *found) error {
+		if have.seen.Blocked {
+			return fmt.Errorf("it has %s: %w", have.seen.Detail, hostops.ErrNotFound)
+		}
+		return do(c, have)
+	})
+}
+
+// onRunningOrBlocked also takes a machine that has stopped on an I/O error.
+func (d *Driver) onRunningOrBlocked(ctx context.Context, verb, reservation, node string, generation uint64, do func(*conn, *found) error) error {
 	return d.on(ctx, verb, reservation, node, func(c *conn) error {
 		have, err := c.find(reservation, node)
 		if err != nil {
 			return err
 		}
-		if have == nil || have.seen.State != hostops.DomainRunning || have.seen.Generation != generation {
+		if have == nil || have.seen.State != hostops.DomainRunning && !have.seen.Blocked || have.seen.Generation != generation {
 			return fmt.Errorf("generation %d does not run: %w", generation, hostops.ErrNotFound)
 		}
 		return do(c, have)

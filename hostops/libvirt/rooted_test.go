@@ -163,6 +163,7 @@ func TestLibvirt(t *testing.T) {
 				Foreign: func(t *testing.T, s hostops.DomainSpec) { h.foreign(t, s) },
 				Disk:    func(t *testing.T) hostops.Disk { return hostops.Disk{Path: h.file(t, 1<<20)} },
 				Serials: h.serials,
+				Block:   h.block,
 				Other:   func(t *testing.T) hostops.Domains { return newTestHost(t).driver(t) },
 				Daemon: func(t *testing.T) {
 					if err := h.daemon.Stop(t.Context()); err != nil {
@@ -197,6 +198,8 @@ func TestLibvirt(t *testing.T) {
 	t.Run("a dead libvirtd is an error, the next call reconnects", func(t *testing.T) { dead(t, h) })
 	t.Run("watchers that come and go leave libvirtd alive", func(t *testing.T) { comeAndGo(t, h) })
 	t.Run("a killed guest has crashed", func(t *testing.T) { killed(t, h) })
+	t.Run("a read-only disk stays so when it moves", func(t *testing.T) { readOnly(t, h) })
+	t.Run("an overlay stays thin when it moves", func(t *testing.T) { thin(t, h) })
 	t.Run("every device starts", func(t *testing.T) { devices(t, h) })
 	t.Run("times", func(t *testing.T) { times(t, h) })
 }

@@ -37,9 +37,9 @@ func withQueues(d *libvirtxml.Domain, in input) error {
 	return nil
 }
 
-// speedUp leaves read-only disks alone. They are read once.
+// speedUp leaves seeds and images alone. They are read once.
 func speedUp(disk *libvirtxml.DomainDisk, queues uint) {
-	if disk.ReadOnly != nil {
+	if !isVolume(disk) {
 		return
 	}
 	disk.Driver.IOThread, disk.Driver.Queues = new(uint(1)), &queues
@@ -56,15 +56,15 @@ func withLimits(d *libvirtxml.Domain, in input) error {
 }
 
 func throttle(disk *libvirtxml.DomainDisk, l hostops.DiskLimits) {
-	if l != (hostops.DiskLimits{}) && disk.ReadOnly == nil {
+	if l != (hostops.DiskLimits{}) && isVolume(disk) {
 		disk.IOTune = &libvirtxml.DomainDiskIOTune{TotalIopsSec: uint64(l.IOPS), TotalBytesSec: uint64(l.BytesPerSecond), GroupName: throttleGroup}
 	}
 }
 
-// limitsOf returns the limits of the last disk that a guest writes to. Limit sets that one last.
+// limitsOf returns the limits of the last volume of a guest. Limit sets that one last.
 func limitsOf(disks []libvirtxml.DomainDisk) (l hostops.DiskLimits) {
 	for _, disk := range disks {
-		if disk.ReadOnly != nil {
+		if !isVolume(&disk) {
 			continue
 		}
 		if l = (hostops.DiskLimits{}); disk.IOTune != nil {
@@ -91,7 +91,7 @@ func (d *Driver) Limit(ctx context.Context, reservation, node string, generation
 	}
 	return d.onRunning(ctx, "limit disks of", reservation, node, generation, func(c *conn, have *found) error {
 		for _, disk := range have.disks {
-			if disk.ReadOnly != nil || disk.Target == nil {
+			if !isVolume(&disk) || disk.Target == nil {
 				continue
 			}
 			if err := c.DomainSetBlockIOTune(have.dom, disk.Target.Dev, params, uint32(golibvirt.DomainAffectLive)); err != nil {

@@ -24,10 +24,12 @@ type boots struct {
 	busy  map[hostops.LeasedNode]int       // minutes since its start at which its disks last worked
 	taken int                              // turns that have not ended
 	next  time.Time                        // when the first of these ends at the latest
+	// blocks has the nodes that an I/O error has stopped. Like those that boot, they have yet to show that they work.
+	blocks map[hostops.LeasedNode]block
 }
 
 func newBoots(most int) *boots {
-	return &boots{most: most, turns: map[hostops.LeasedNode]time.Time{}, busy: map[hostops.LeasedNode]int{}}
+	return &boots{most: most, turns: map[hostops.LeasedNode]time.Time{}, busy: map[hostops.LeasedNode]int{}, blocks: map[hostops.LeasedNode]block{}}
 }
 
 // count finds the turns that go on. A turn ends when its node is ready, or says that it waits.
@@ -52,6 +54,7 @@ func (b *boots) count(in diffInput) {
 		}
 	}
 	maps.DeleteFunc(b.turns, func(n hostops.LeasedNode, _ time.Time) bool { return !assigned[n] })
+	maps.DeleteFunc(b.blocks, func(n hostops.LeasedNode, _ block) bool { return !assigned[n] })
 	maps.DeleteFunc(b.busy, func(n hostops.LeasedNode, _ int) bool { return !assigned[n] })
 }
 
@@ -87,5 +90,8 @@ func (b *boots) message(n fsm.NodeWork, waits string) string {
 	if waits != "" {
 		waits += "; "
 	}
-	return fmt.Sprintf("%sits disks were last busy in minute %d of its boot", waits, b.busy[leasedNode(n)]+1)
+	if minutes := b.busy[leasedNode(n)]; minutes > 1 {
+		return fmt.Sprintf("%sstill making progress after %d minutes", waits, minutes)
+	}
+	return waits + "still making progress after a minute"
 }

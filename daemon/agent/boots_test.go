@@ -51,3 +51,11 @@ func TestBusyDisksAreProgressOfABoot(t *testing.T) {
 		t.Errorf("in three minutes the host says %v", said)
 	}
 }
+
+func TestMachineThatIsBeingSetUpIsNotCalledPaused(t *testing.T) {
+	n := fsm.NodeWork{Reservation: "res-1", Node: "frontend", Generation: 1, Run: true}
+	domains := map[string]hostops.Domain{"res-1/frontend": {Generation: 1, State: hostops.DomainPaused, Starting: true}}
+	if act := diffNode(diffInput{seen: seen{domains: domains}}, n); act.object.State != fsm.ObjWorking || act.run != nil {
+		t.Errorf("it is reported as %+v, with the step %q", act.object, act.what)
+	}
+}

@@ -121,7 +121,7 @@ func diffNodes(in diffInput) []action {
 	in.boots.count(in)
 	for _, n := range in.assign.Nodes {
 		want[nodeKey(n.Reservation, n.Node)] = true
-		acts = append(acts, diffNode(in, n))
+		acts = append(acts, diffBlocked(in, n, diffNode(in, n)))
 	}
 	for key, d := range in.seen.domains {
 		if want[key] {
@@ -208,6 +208,10 @@ func diffNode(in diffInput, n fsm.NodeWork) action {
 			}
 			return act
 		case hostops.DomainPaused:
+			if d.Starting {
+				act.object.State, act.object.Message = fsm.ObjWorking, "starting"
+				return act
+			}
 			// Stopped on an I/O error: it goes on once its disk answers again,
 			// and stops again if it does not.
 			act.object.State, act.object.Message = fsm.ObjPaused, d.Detail

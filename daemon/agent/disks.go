@@ -81,7 +81,7 @@ func (a *Agent) nodeDisks(n fsm.NodeWork, s seen) (own hostops.Disk, data []host
 		if err != nil {
 			return own, nil, err
 		}
-		data = append(data, hostops.DataDisk{Serial: w.Volume, Disk: d})
+		data = append(data, hostops.DataDisk{Serial: w.Volume, Disk: d, ReadOnly: w.ReadOnly})
 	}
 	return own, data, nil
 }
@@ -95,7 +95,10 @@ func (a *Agent) attachDisks(ctx context.Context, s seen, spec *hostops.DomainSpe
 	for i := range spec.Data {
 		remote = append(remote, &spec.Data[i].Disk)
 	}
-	remote = slices.DeleteFunc(remote, func(d *hostops.Disk) bool { return d.ISCSI == nil })
+	dom, have := s.domains[nodeKey(spec.Reservation, spec.Node)]
+	remote = slices.DeleteFunc(remote, func(d *hostops.Disk) bool { // the hypervisor has its own session with a disk that has moved
+		return d.ISCSI == nil || dom.Generation == spec.Generation && slices.Contains(dom.Targets, d.ISCSI.IQN)
+	})
 	if len(remote) == 0 {
 		return nil
 	}
@@ -103,10 +106,8 @@ func (a *Agent) attachDisks(ctx context.Context, s seen, spec *hostops.DomainSpe
 	defer progress("starting")
 	ended := slices.ContainsFunc(remote, func(d *hostops.Disk) bool { return s.attached[d.ISCSI.IQN].Path == "" })
 	var stopped error
-	if dom, ok := s.domains[nodeKey(spec.Reservation, spec.Node)]; ok {
-		if dom.Generation < spec.Generation || ended && dom.State == hostops.DomainPaused {
-			stopped = a.cfg.Domains.Stop(ctx, spec.Reservation, spec.Node, 0)
-		}
+	if have && (dom.Generation < spec.Generation || ended && dom.State == hostops.DomainPaused) {
+		stopped = a.cfg.Domains.Stop(ctx, spec.Reservation, spec.Node, 0)
 	}
 	for _, d := range remote {
 		// A killed hypervisor may wait for I/O that only the end of its session ends:

@@ -30,6 +30,8 @@ const (
 	mirrorPoll = 250 * time.Millisecond
 	// mirrorStuckMax is how long a guest may wait for the lost host of a copy. It restarts with the original then.
 	mirrorStuckMax = 10 * time.Minute
+	// unmirrorTimeMax bounds a call to a hypervisor that waits for that host itself.
+	unmirrorTimeMax = 45 * time.Second
 	// flushInPauseMax bounds the last flush of a copy, during which the guest is paused.
 	flushInPauseMax = 5 * time.Second
 	// freezeTimeMax bounds the wait for a guest.
@@ -55,7 +57,7 @@ type mirrorState struct {
 	// Done says that the try may be reported. Unfrozen says why the file system was not frozen.
 	Done     bool
 	Unfrozen string
-	Ending   time.Time `json:",omitzero"` // when Unmirror first found a mirror busy
+	Ending   time.Time `json:",omitzero"` // when a mirror first refused to end
 }
 
 func readMirror(files Files, dir string) (*mirrorState, error) {
@@ -86,6 +88,8 @@ func diffHeld(in diffInput, n fsm.NodeWork, act *action) bool {
 		return false
 	case !up(d) || d.Generation != n.Generation:
 		act.object.Message = "the copy of its disk is being ended"
+	case d.Blocked && m.Done && len(m.Serials) > 0: // the state may switch at any time
+		act.object.State = fsm.ObjPaused
 	case !d.Held && n.Migration == nil:
 		return false
 	case d.Ready || d.Held && m.Ready:
@@ -152,6 +156,9 @@ func beginMirror(x fsm.TransferWork, n fsm.NodeWork, s seen) runFunc {
 		for _, c := range x.Copies {
 			if x.Kind == fsm.TransferMove {
 				m.Serials = append(m.Serials, c.Serial)
+			}
+			if slices.ContainsFunc(n.Data, func(d fsm.DiskWork) bool { return d.Volume == c.Source && d.ReadOnly }) {
+				m.Freeze = ""
 			}
 		}
 		if err := a.writeMirror(n, m); err != nil {
@@ -294,12 +301,14 @@ func (a *Agent) resume(ctx context.Context, n fsm.NodeWork, m *mirrorState) erro
 
 // letGo has the guest go on with the original alone.
 func (a *Agent) letGo(ctx context.Context, n fsm.NodeWork, m *mirrorState) error {
-	if err := a.resume(ctx, n, m); err != nil {
-		return err
+	err := a.resume(ctx, n, m)
+	if err == nil {
+		bounded, cancel := context.WithTimeout(ctx, unmirrorTimeMax)
+		defer cancel()
+		err = a.cfg.Mirrors.Unmirror(bounded, n.Reservation, n.Node)
 	}
-	err := a.cfg.Mirrors.Unmirror(ctx, n.Reservation, n.Node)
 	switch {
-	case !errors.Is(err, hostops.ErrBusy):
+	case !errors.Is(err, hostops.ErrBusy) && !errors.Is(err, context.DeadlineExceeded):
 	case m.Ending.IsZero():
 		m.Ending = time.Now()
 		return errors.Join(err, a.writeMirror(n, m))

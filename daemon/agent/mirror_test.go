@@ -18,19 +18,12 @@ import (
 func TestCopyIsMadeAgainWhenItsHostRestartsDuringAMove(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRemoteRig(t)
-		r.peer.epoch = "before"
 		r.start()
 		defer r.end()
 		r.peer.set(r.cluster(1, 1))
 		r.ready()
 
-		target := r.remote(2, 1).Nodes[0].DiskWork
-		as := r.cluster(2, 1)
-		as.Transfers = []fsm.TransferWork{{
-			Kind: fsm.TransferMove, Way: fsm.WayMirror, Stage: fsm.StageCopying, Try: 2, From: "h1", To: "storage",
-			User:   fsm.DiskUser{Reservation: "res-1", Node: "frontend", Host: "h1", Generation: 1},
-			Copies: []fsm.CopyWork{{Source: volumeID, Target: fsm.VolumeWork{ID: volumeID}, Open: target}},
-		}}
+		as := r.moving(2)
 		r.host.Delay("Mirrors.Mirrored", 1, time.Minute)
 		r.peer.set(as)
 		r.await("the copy to begin", func() bool { return r.calls("Mirrors.Mirrored") > 0 })

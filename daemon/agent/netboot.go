@@ -17,7 +17,7 @@ import (
 
 const (
 	// servedPrefix begins the serial number of a disk with an image, and the name of its file.
-	servedPrefix = "image-"
+	servedPrefix = hostops.ImageSerialPrefix
 	// servedUnit divides the size of such a disk. It is large so that two hosts all but always pack
 	// one image to the same size: a frontend that migrates expects that.
 	servedUnit = 16 << 20

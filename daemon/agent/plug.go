@@ -89,7 +89,7 @@ func (a *Agent) plugDisks(ctx context.Context, n fsm.NodeWork, s seen) (failed e
 			d.ISCSI = nil
 		}
 		if err == nil {
-			err = a.cfg.Domains.Plug(ctx, n.Reservation, n.Node, n.Generation, hostops.DataDisk{Serial: w.Volume, Disk: d})
+			err = a.cfg.Domains.Plug(ctx, n.Reservation, n.Node, n.Generation, hostops.DataDisk{Serial: w.Volume, Disk: d, ReadOnly: w.ReadOnly})
 		}
 		if err != nil {
 			failed = errors.Join(failed, fmt.Errorf("attach data volume %s: %w", w.Volume, err))
@@ -101,7 +101,7 @@ func (a *Agent) plugDisks(ctx context.Context, n fsm.NodeWork, s seen) (failed e
 func (a *Agent) growDisks(ctx context.Context, n fsm.NodeWork, c fsm.ClusterWork, s seen) (failed error) {
 	for _, m := range c.Mounts {
 		i := slices.IndexFunc(n.Data, func(d fsm.DiskWork) bool { return d.Volume == m.Volume })
-		if i < 0 || m.SizeBytes == 0 {
+		if i < 0 || m.SizeBytes == 0 || m.ReadOnly {
 			continue
 		}
 		if err := a.growDisk(ctx, n, n.Data[i], m.SizeBytes, s); err != nil {

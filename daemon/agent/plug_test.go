@@ -131,3 +131,28 @@ func TestNodeThatHasMigratedGetsItsFilesAgainAfterABoot(t *testing.T) {
 		}
 	})
 }
+
+func TestReadOnlyVolumeIsSoAtTheStartAndWhenItIsPluggedIn(t *testing.T) {
+	for _, plugged := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			r := newRemoteRig(t)
+			r.start()
+			defer r.end()
+			if plugged {
+				r.peer.set(r.cluster(1, 1))
+				r.await("the node to be ready", r.ready)
+			}
+			as := r.mounting(2, 1<<30)
+			for i := range as.Nodes[0].Data {
+				as.Nodes[0].Data[i].ReadOnly, as.Clusters["res-1"].Mounts[i].ReadOnly = true, true
+			}
+			r.peer.set(as)
+			r.await("the node to be ready", r.ready)
+			r.awaitDisks("", "v-local", homesID)
+			spec, _ := r.host.Spec("res-1", "frontend")
+			if grown := r.calls("Domains.Grow"); grown > 0 || slices.ContainsFunc(spec.Data, func(d hostops.DataDisk) bool { return !d.ReadOnly }) {
+				t.Errorf("plugged in: %v. It has %+v, which were grown %d times", plugged, spec.Data, grown)
+			}
+		})
+	}
+}

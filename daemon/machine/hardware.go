@@ -35,12 +35,7 @@ func (m *Machine) openHardware(ctx context.Context, c config.Config, log *slog.L
 		return fmt.Errorf("devices: %w", err)
 	}
 	conf := c.PCI()
-	conf.Failed = func() {
-		select {
-		case m.Changed <- struct{}{}:
-		default:
-		}
-	}
+	conf.Failed = m.changed
 	m.Devices = pci.New(conf)
 	list, err := m.Devices.List(ctx)
 	for _, p := range c.Devices {

@@ -154,22 +154,31 @@ func (m *Machine) describe(c config.Config, id identity.Identity, network, versi
 	}
 }
 
-// Sized returns this host's record with the present size of its store.
+func (m *Machine) changed() {
+	select {
+	case m.Changed <- struct{}{}:
+	default:
+	}
+}
+
+// Sized returns this host's record with the present size and room of its store. Each advert calls it, and so Changed
+// tells of a store that fills.
 func (m *Machine) Sized(ctx context.Context) fsm.Host {
 	h := m.record
 	if m.Volumes == nil {
 		return h
 	}
-	h.StorageBytes = m.room.look(ctx, m.Volumes)
+	h.StorageBytes, h.Room = m.room.look(ctx, m.Volumes, m.changed)
 	if m.storageMax > 0 {
 		h.StorageBytes = min(h.StorageBytes, m.storageMax)
 	}
 	return h
 }
 
-// Record returns the record that this host registers: Sized, its devices, and the engine of the target process.
+// Record returns the record that this host registers: Sized, which keys it lacks, its devices, and the engine of the target process.
 func (m *Machine) Record(ctx context.Context) fsm.Host {
 	h := m.Sized(ctx)
+	h.NoBackups, h.NoStoreKey = m.Backups == nil, m.Ceph != nil && !m.Ceph.HasKey()
 	if h.Devices = m.listDevices(ctx); m.Targets == nil {
 		return h
 	}

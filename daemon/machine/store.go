@@ -17,6 +17,7 @@ import (
 
 	"vcn/daemon/config"
 	"vcn/daemon/identity"
+	"vcn/fsm"
 	"vcn/hostops"
 	"vcn/hostops/iscsi/targetd"
 	"vcn/hostops/rbd"
@@ -109,19 +110,30 @@ type storeRoom struct {
 	mu         sync.Mutex
 	asked      time.Time
 	totalBytes int64
+	left       fsm.StoreRoom
 	err        error
 }
 
-// look returns the size of the store: 0 if it cannot say. Then it
-// gets nothing new, and what it holds goes on.
-func (r *storeRoom) look(ctx context.Context, v hostops.Volumes) (totalBytes int64) {
+// look returns the size of the store and what it has left, and calls changed if the latter is news. Both are zero if
+// the store cannot say. Then it gets nothing new, and what it holds goes on.
+func (r *storeRoom) look(ctx context.Context, v hostops.Volumes, changed func()) (totalBytes int64, left fsm.StoreRoom) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if since := time.Since(r.asked); r.asked.IsZero() || since >= roomEvery {
-		r.totalBytes, _, r.err = v.Capacity(ctx)
-		r.asked = time.Now()
+	if !r.asked.IsZero() && time.Since(r.asked) < roomEvery {
+		return r.totalBytes, r.left
 	}
-	return r.totalBytes
+	var freeBytes int64
+	if r.totalBytes, freeBytes, r.err = v.Capacity(ctx); r.err == nil {
+		left = r.left.Measured(r.totalBytes, freeBytes)
+	}
+	if pool, ok := v.(interface{ Warning() string }); ok {
+		left.Warning = pool.Warning()
+	}
+	if left != r.left {
+		changed()
+	}
+	r.asked, r.left = time.Now(), left
+	return r.totalBytes, left
 }
 
 // health says what is wrong with the store, nil for nothing.

@@ -13,9 +13,12 @@ import (
 	"testing/synctest"
 	"time"
 
+	"vcn/api"
 	"vcn/daemon/config"
 	"vcn/daemon/identity"
 	"vcn/hostops"
+	"vcn/hostops/rbd"
+	"vcn/hostops/restic"
 	"vcn/hostops/volume"
 )
 
@@ -96,12 +99,12 @@ func TestABrokenStoreIsSaidInHealth(t *testing.T) {
 		var room storeRoom
 		store := &brokenStore{}
 		for range 3 {
-			if total := room.look(t.Context(), store); total != 2<<30 || store.asked != 1 || room.health() != nil {
+			if total, _ := room.look(t.Context(), store, func() {}); total != 2<<30 || store.asked != 1 || room.health() != nil {
 				t.Errorf("%d bytes after %d questions, health %v", total, store.asked, room.health())
 			}
 		}
 		time.Sleep(roomEvery)
-		if total := room.look(t.Context(), store); total != 0 || !errors.Is(room.health(), volume.ErrPool) {
+		if total, left := room.look(t.Context(), store, func() {}); total != 0 || left.Level != "" || !errors.Is(room.health(), volume.ErrPool) {
 			t.Errorf("%d bytes, health %v", total, room.health())
 		}
 	})
@@ -111,5 +114,51 @@ func TestAHostWithoutARouteToCephSaysWhyItDoesNotStart(t *testing.T) {
 	err := new(Machine).noteStoreAddr(func() (netip.Addr, error) { return netip.Addr{}, syscall.ENETUNREACH })
 	if !errors.Is(err, syscall.ENETUNREACH) || !strings.Contains(err.Error(), "fenced") || !strings.Contains(err.Error(), "ceph.monitors") {
 		t.Errorf("the error is %v", err)
+	}
+}
+
+// fillingStore has 100 GiB.
+type fillingStore struct {
+	hostops.Volumes
+	freeBytes int64
+	warning   string
+}
+
+func (s fillingStore) Capacity(context.Context) (total, free int64, err error) {
+	return 100 << 30, s.freeBytes, nil
+}
+
+func (s fillingStore) Warning() string { return s.warning }
+
+func TestAStoreThatFillsIsRegisteredAtOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := &Machine{storageMax: 1 << 30} // what it offers does not change the levels
+		for _, step := range []struct {
+			store fillingStore
+			level api.RoomLevel
+			news  int
+		}{
+			{fillingStore{freeBytes: 50 << 30}, api.RoomEnough, 1},
+			{fillingStore{freeBytes: 49 << 30}, api.RoomEnough, 0},
+			{fillingStore{freeBytes: 49 << 30, warning: "metadata"}, api.RoomEnough, 1},
+			{fillingStore{freeBytes: 5 << 30}, api.RoomLow, 1},
+			{fillingStore{freeBytes: 20 << 20}, api.RoomFull, 1},
+		} {
+			m.Volumes, m.Changed = step.store, make(chan struct{}, 1)
+			if room := m.Record(t.Context()).Room; room.Level != step.level || room.Warning != step.store.warning || len(m.Changed) != step.news {
+				t.Errorf("%+v: %+v, with %d news", step, room, len(m.Changed))
+			}
+			time.Sleep(roomEvery)
+		}
+	})
+}
+
+func TestAHostSaysWhichKeysItLacks(t *testing.T) {
+	if h := new(Machine).Record(t.Context()); !h.NoBackups || h.NoStoreKey {
+		t.Errorf("without either section: %+v", h)
+	}
+	m := &Machine{Backups: restic.Repository{}, Ceph: &rbd.Client{Keyring: filepath.Join(t.TempDir(), "absent")}}
+	if h := m.Record(t.Context()); h.NoBackups || !h.NoStoreKey {
+		t.Errorf("with both sections and no keyring: %+v", h)
 	}
 }

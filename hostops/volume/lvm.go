@@ -37,6 +37,7 @@ type LVM struct {
 	mu       sync.Mutex
 	logged   Level
 	loggedAt time.Time
+	health   Health // of the last look
 
 	// at is called after each step of making something; tests die in it.
 	at func(step string)
@@ -230,6 +231,7 @@ func (l *LVM) judged(st *lvmState) Health {
 	h := judge(l.cfg, st.group, st.status)
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	l.health = h
 	if h.Level == l.logged && (h.Level == LevelOK || time.Since(l.loggedAt) < healthLogEvery) {
 		return h
 	}
@@ -351,4 +353,15 @@ func (l *LVM) Health(ctx context.Context) (Health, error) {
 		return Health{}, fmt.Errorf("read health: %w", err)
 	}
 	return judge(l.cfg, st.group, st.status), nil
+}
+
+// Warning says that the pool's metadata was short at the last look; else it is empty. Capacity shows that only when
+// new volumes are refused.
+func (l *LVM) Warning() string {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.health.MetadataPercent < float64(l.cfg.WarnPercent) {
+		return ""
+	}
+	return fmt.Sprintf("the metadata of its thin pool is over %d %% full; grow it with: lvextend --poolmetadatasize +… %s", l.cfg.WarnPercent, l.poolPath())
 }

@@ -377,3 +377,14 @@ func TestCommandsAreBounded(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestShortMetadataIsOneSteadyWarning(t *testing.T) {
+	l := &LVM{cfg: lvmConfig(t)}
+	at := func(percent int64) string {
+		l.judged(&lvmState{status: poolStatus{mode: "rw", metaUsed: percent, metaTotal: 100}})
+		return l.Warning()
+	}
+	if !strings.Contains(at(81), "--poolmetadatasize") || at(81) != at(97) || at(79) != "" {
+		t.Errorf("it warns %q, %q, %q", at(79), at(81), at(97))
+	}
+}

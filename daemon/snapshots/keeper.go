@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"math"
 	"slices"
 	"time"
 
@@ -17,6 +18,8 @@ import (
 const (
 	every      = time.Hour
 	firstAfter = time.Minute // of a term; a new cluster of hosts has more than one by then
+	lookEvery  = 2 * time.Second
+	gapMin     = time.Minute // between rounds for moved disks, and after one that has failed
 	copies     = 3
 	sendMax    = time.Minute
 )
@@ -57,17 +60,45 @@ func (k *Keeper) Wake() {
 
 // Run does the leader's part until ctx ends.
 func (k *Keeper) Run(ctx context.Context) {
-	for wait := firstAfter; ; wait = every {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(wait):
-		case <-k.Woken:
+	for wait, saved := firstAfter, markOf(k.State()); k.await(ctx, wait, saved); {
+		wait, saved = every, markOf(k.State())
+		err := k.Round(ctx)
+		if err != nil {
+			wait = gapMin
 		}
-		if err := errors.Join(k.Round(ctx), k.SealCopies(ctx)); err != nil && ctx.Err() == nil {
+		if err := errors.Join(err, k.SealCopies(ctx)); err != nil && ctx.Err() == nil {
 			k.Log.Error("save the control state", "err", err)
 		}
 	}
+}
+
+// mark is how far the log and the rotations of the CA were.
+type mark struct{ index, keys uint64 }
+
+// markOf does not count the first keys of a new site as a rotation.
+func markOf(v *fsm.View) mark { return mark{v.Index(), max(v.Keyring().Serial, 1)} }
+
+// await returns true when the next round is due, and false when ctx ends. Two things shorten the wait. Hosts refuse a
+// state from before a rotation, and a state from before a move has a disk in the wrong place.
+func (k *Keeper) await(ctx context.Context, wait time.Duration, seen mark) bool {
+	for began := time.Now(); time.Since(began) < wait; {
+		select {
+		case <-ctx.Done():
+			return false
+		case <-k.Woken:
+			return true
+		case <-time.After(lookEvery):
+		}
+		v := k.State()
+		if markOf(v).keys != seen.keys {
+			return true
+		}
+		if slices.ContainsFunc(v.Events(seen.index, math.MaxInt, ""), func(e fsm.Event) bool { return e.Kind == "volume.moved" }) {
+			wait = gapMin
+		}
+		seen = markOf(v)
+	}
+	return true
 }
 
 // SealCopies has all living hosts seal what they keep of the time before the operator's key.

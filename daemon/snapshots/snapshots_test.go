@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 	"time"
 
@@ -103,7 +104,7 @@ func TestStoreKeepsHoursAndDays_Slow(t *testing.T) {
 		}
 	}
 	list, err := s.List()
-	if err != nil || len(list) != keepLast+keepDaily {
+	if err != nil || len(list) != keepHourly+keepDaily {
 		t.Fatalf("%d are kept, %v", len(list), err)
 	}
 	if last := list[len(list)-1].Time; last.Day() != 5 || last.Hour() != 23 {
@@ -126,5 +127,24 @@ func TestStoreRefusesWhatIsNotWhole(t *testing.T) {
 	}
 	if _, err := os.Stat(dir); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("it has written something: %v", err)
+	}
+}
+
+func TestALongDrainPushesOutOnlyItsOwnHours(t *testing.T) {
+	drain := time.Date(2026, 12, 2, 0, 0, 0, 0, time.UTC)
+	var kept []api.SnapshotCopy
+	save := func(after time.Duration) {
+		kept = slices.Insert(kept, 0, api.SnapshotCopy{Snapshot: api.Snapshot{Time: drain.Add(after)}})
+		gone := surplus(kept)
+		kept = slices.DeleteFunc(kept, func(c api.SnapshotCopy) bool { return slices.Contains(gone, c) })
+	}
+	for h := -15; h < 0; h++ {
+		save(time.Duration(h) * time.Hour)
+	}
+	for m := range 500 {
+		save(time.Duration(m) * time.Minute)
+	}
+	if during := slices.IndexFunc(kept, func(c api.SnapshotCopy) bool { return c.Time.Before(drain) }); during != keepNewest+8 || len(kept)-during != 15 {
+		t.Errorf("%d are kept, %d of them from the drain", len(kept), during)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"vcn/api"
 	"vcn/api/snapshot"
@@ -16,9 +17,10 @@ import (
 )
 
 const (
-	keepLast  = 24 // the newest, which are hours apart at least
-	keepDaily = 7  // and the last of each day before
-	suffix    = ".vcnsnapshot"
+	keepNewest = 6  // however close they are
+	keepHourly = 24 // the last of each hour that has one, because a drain makes many
+	keepDaily  = 7  // and the last of each day before
+	suffix     = ".vcnsnapshot"
 )
 
 // Store is a host's directory of snapshots.
@@ -123,17 +125,17 @@ func (s *Store) prune() error {
 
 // surplus returns what need not be kept of a list whose newest comes first.
 func surplus(all []api.SnapshotCopy) (out []api.SnapshotCopy) {
-	days := map[string]bool{}
+	hours, days := map[string]bool{}, map[string]bool{}
 	for i, c := range all {
-		day := c.Time.UTC().Format("2006-01-02")
-		if i < keepLast {
-			continue
-		}
-		if days[day] || len(days) == keepDaily {
+		hour, day := c.Time.UTC().Format("2006-01-02T15"), c.Time.UTC().Format(time.DateOnly)
+		switch {
+		case !hours[hour] && len(hours) < keepHourly:
+			hours[hour] = true
+		case !hours[hour] && !days[day] && len(days) < keepDaily:
+			days[day] = true
+		case i >= keepNewest:
 			out = append(out, c)
-			continue
 		}
-		days[day] = true
 	}
 	return out
 }

@@ -44,7 +44,7 @@ func (a *app) ca(ctx context.Context, out string) error {
 	if err != nil {
 		return err
 	}
-	block, _ := pem.Decode(x.ca)
+	block, _ := pem.Decode(a.shownCA(ctx, x))
 	if block == nil {
 		return fmt.Errorf("read the CA certificate of context %q: it is not PEM", x.context)
 	}
@@ -65,6 +65,22 @@ func (a *app) ca(ctx context.Context, out string) error {
 		}
 		a.note("SHA-256 fingerprint: %s", colons(v.Fingerprint))
 	})
+}
+
+// shownCA returns the CA that hosts show now, because that of a context may be retired. It returns the latter if no
+// host answers.
+func (a *app) shownCA(ctx context.Context, x access) []byte {
+	done := a.patience("the host's certificate")
+	ca, err := a.fetchAnyCA(ctx, x.hosts, pemFingerprint(x.ca))
+	done()
+	if err != nil {
+		a.note("this is the saved CA, and no host has confirmed that it is still in use: %s", printable(err.Error()))
+		return x.ca
+	}
+	if pemFingerprint(ca) != pemFingerprint(x.ca) {
+		a.note("the context still trusts a retired CA, too: vcnctl ca update")
+	}
+	return ca
 }
 
 // colons writes a fingerprint as browsers show it.

@@ -42,7 +42,7 @@ func (d *Daemon) build() error {
 	d.ctl, err = control.New(control.Config{
 		Notifier: notifier{d.tell}, Site: d.cfg.PagesURL(), MailLink: linkMailer(d.cfg.Notify, d.tell),
 		Applier: d.node, State: d.state, Members: controlMembers{d.node}, Catalog: d.catalog, Changed: d.members, Packages: d.machine.Archive, Sizes: d.machine.Archive.Sizes, Installed: d.machine.Archive.Installed,
-		Verify: d.node.VerifyLeader, Backups: d.backupLister(), Issuer: d.cfg.Login.Provider.Issuer,
+		Verify: d.node.VerifyLeader, Backups: d.backupLister(), ForgetBackups: d.repository().Forget, Issuer: d.cfg.Login.Provider.Issuer,
 		Errors: control.Errors{
 			NotLeader: func(err error) bool {
 				return errors.Is(err, cluster.ErrNotLeader) || errors.Is(err, cluster.ErrNoLeader)
@@ -167,8 +167,9 @@ type hostList struct {
 func (d *Daemon) internalHandler() http.Handler {
 	mux := http.NewServeMux()
 	mux.Handle("/", d.web.Internal())
-	transfer.Server{Images: d.machine.Images, Memories: d.agent, Disks: d.disksOf, Log: d.log}.Register(mux)
-	snapshots.Server{Store: d.copies, FromLeader: clusterView{d.node, d.state}.fromLeader, Log: d.log}.Register(mux)
+	fromLeader := clusterView{d.node, d.state}.fromLeader
+	transfer.Server{Images: d.machine.Images, Memories: d.agent, Disks: d.disksOf, Backups: d.machine.Backups, FromLeader: fromLeader, Log: d.log}.Register(mux)
+	snapshots.Server{Store: d.copies, FromLeader: fromLeader, Log: d.log}.Register(mux)
 	d.webCert.Register(mux)
 	d.trail.Register(mux)
 	return mux

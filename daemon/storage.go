@@ -5,6 +5,7 @@ import (
 
 	"vcn/api"
 	"vcn/daemon/transfer"
+	"vcn/fsm"
 )
 
 // hostOfDisks returns the host that answers for the disks of a storage host, or of the shared store.
@@ -25,11 +26,23 @@ func (d *Daemon) disksOf(keeper string) transfer.Disks {
 	return nil
 }
 
-// backupLister returns control's way to the repository, or nil without one. One restic runs at a time, however many ask.
-func (d *Daemon) backupLister() func(context.Context, string) ([]api.Backup, error) {
-	if d.machine.Backups == nil {
-		return nil
+// repository returns the leader's way to the backups: its own, or else that of another host.
+func (d *Daemon) repository() transfer.Backups {
+	if d.machine.Backups != nil {
+		return d.machine.Backups
 	}
+	return transfer.RemoteBackups{HTTPClient: d.node.HTTPClient, Hosts: func() (ids []string) {
+		for _, h := range d.state.View().Machines() {
+			if h.Status == fsm.HostAlive && !h.NoBackups && h.ID != d.id.HostID {
+				ids = append(ids, h.ID)
+			}
+		}
+		return ids
+	}}
+}
+
+// backupLister returns control's way to list the repository. One restic runs at a time, however many ask.
+func (d *Daemon) backupLister() func(context.Context, string) ([]api.Backup, error) {
 	turn := make(chan struct{}, 1)
 	return func(ctx context.Context, project string) (out []api.Backup, err error) {
 		select {
@@ -38,7 +51,7 @@ func (d *Daemon) backupLister() func(context.Context, string) ([]api.Backup, err
 		case <-ctx.Done():
 			return nil, ctx.Err()
 		}
-		all, err := d.machine.Backups.List(ctx, project)
+		all, err := d.repository().List(ctx, project)
 		for _, b := range all {
 			out = append(out, api.Backup{ID: b.ID, Project: b.Project, Volume: b.Volume, VolumeID: b.VolumeID, Size: api.Quantity(b.SizeBytes), SizeBytes: b.SizeBytes,
 				Time: b.Time, Scheduled: b.Scheduled, Site: b.Site})

@@ -4,4 +4,6 @@
 //	agent ──▶ Fetcher ── GET  /internal/images/{digest}   ──▶ Server ──▶ Images
 //	                  ── POST /internal/memories/{ticket} ──▶        ──▶ Memories
 //	                  ── GET, POST /internal/disks/…      ──▶        ──▶ Disks
+//
+// A leader without the password of the backups reaches them in the same way, by RemoteBackups.
 package transfer

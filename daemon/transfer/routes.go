@@ -9,5 +9,6 @@ func (s Server) Register(mux *http.ServeMux) {
 	mux.HandleFunc("POST "+pathMemory+"{ticket}", s.serveMemory)
 	for _, method := range []string{"GET ", "POST "} {
 		mux.HandleFunc(method+pathDisk+"{keeper}/{volume}/{try}", s.serveDisk)
+		mux.HandleFunc(method+pathBackups, s.serveBackups)
 	}
 }

@@ -1,0 +1,73 @@
+package transfer
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"testing"
+
+	"vcn/hostops"
+)
+
+// shelf has one backup of each project.
+type shelf struct {
+	fails     error
+	lists     int
+	forgotten []string
+}
+
+func (s *shelf) List(_ context.Context, project string) ([]hostops.Backup, error) {
+	s.lists++
+	return []hostops.Backup{{ID: "b1", Project: project, VolumeID: "dv-1"}}, s.fails
+}
+
+func (s *shelf) Forget(_ context.Context, ids []string) error {
+	s.forgotten = append(s.forgotten, ids...)
+	return s.fails
+}
+
+// stores are hosts in memory. Any other host is of a release without the route.
+type stores map[string]Server
+
+func (s stores) RoundTrip(r *http.Request) (*http.Response, error) {
+	mux, answer := http.NewServeMux(), httptest.NewRecorder()
+	if server, ok := s[r.Host]; ok {
+		server.Register(mux)
+	}
+	mux.ServeHTTP(answer, r.Clone(r.Context()))
+	return answer.Result(), nil
+}
+
+func (s stores) remote(hosts string) RemoteBackups {
+	return RemoteBackups{Hosts: func() []string { return strings.Fields(hosts) }, HTTPClient: func(string) *http.Client { return &http.Client{Transport: s} }}
+}
+
+func TestLeaderReachesBackupsThroughTheFirstHostThatCan(t *testing.T) {
+	leads := func(*http.Request) bool { return true }
+	good, broken := &shelf{}, &shelf{fails: errors.New("wrong password")}
+	site := stores{"without": {FromLeader: leads}, "broken": {Backups: broken, FromLeader: leads}, "good": {Backups: good, FromLeader: leads}}
+	if _, err := site.remote("old broken broken old broken broken").List(t.Context(), ""); err == nil || !strings.Contains(err.Error(), "wrong password") || broken.lists != repositoryTries {
+		t.Errorf("after %d tries: %v", broken.lists, err)
+	}
+	if _, err := site.remote("").List(t.Context(), ""); err == nil {
+		t.Error("without a host the repository passes for empty")
+	}
+	b := site.remote("old old without broken good")
+	if all, err := b.List(t.Context(), "studio"); err != nil || !slices.Equal(all, []hostops.Backup{{ID: "b1", Project: "studio", VolumeID: "dv-1"}}) {
+		t.Errorf("List: %+v, %v", all, err)
+	}
+	if err := b.Forget(t.Context(), []string{"b1"}); err != nil || !slices.Equal(good.forgotten, []string{"b1"}) {
+		t.Errorf("Forget: %v, %v", good.forgotten, err)
+	}
+}
+
+func TestOnlyTheLeaderListsAndForgetsBackups(t *testing.T) {
+	s := &shelf{}
+	b := stores{"store": {Backups: s, FromLeader: func(*http.Request) bool { return false }}}.remote("store")
+	if _, err := b.List(t.Context(), ""); err == nil || b.Forget(t.Context(), []string{"b1"}) == nil || s.lists+len(s.forgotten) > 0 {
+		t.Errorf("another host has reached %+v", s)
+	}
+}

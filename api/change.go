@@ -70,6 +70,8 @@ func (c Change) Validate() []FieldError {
 		k.expose("expose", *c.Expose)
 	}
 	k.homeSizes(orZero(c.Home), orZero(c.HomeQuota))
+	k.schedule("homeSnapshots", c.HomeSnapshots)
+	k.schedule("homeBackups", c.HomeBackups)
 	c.accounts(&k)
 	k.atEnd("atEnd", c.AtEnd)
 	k.notify("notify", c.Notify)
@@ -237,6 +239,7 @@ func (c Change) Apply(spec Spec) (Spec, []FieldError) {
 	if c.HomeQuota != nil {
 		spec.HomeQuota = *c.HomeQuota
 	}
+	spec.HomeSnapshots, spec.HomeBackups = c.HomeSnapshots.Over(spec.HomeSnapshots), c.HomeBackups.Over(spec.HomeBackups)
 	spec.Volumes = c.applyVolumes(&k, spec.Volumes)
 	spec.Users = c.applyUsers(&k, spec.Users)
 	if c.AllMembers != nil {

@@ -38,6 +38,7 @@ func (r Reservation) ChangeTo(spec Spec) (Change, []FieldError) {
 	if spec.HomeQuota != now.HomeQuota {
 		c.HomeQuota = &spec.HomeQuota
 	}
+	c.HomeSnapshots, c.HomeBackups = changedSchedule(now.HomeSnapshots, spec.HomeSnapshots), changedSchedule(now.HomeBackups, spec.HomeBackups)
 	if spec.KeptHomes() != now.KeptHomes() || spec.Grace() != now.Grace() || spec.ParkFor() != now.ParkFor() || !slices.Equal(spec.Warnings(), now.Warnings()) {
 		c.AtEnd = new(spec.end())
 	}
@@ -121,7 +122,7 @@ func mountsText(list []VolumeMount) string {
 	}
 	var out []string
 	for _, v := range list {
-		out = append(out, v.Name+":"+v.Mount)
+		out = append(out, v.Text())
 	}
 	return strings.Join(out, " ")
 }

@@ -32,4 +32,5 @@ type Finding struct {
 	Remedy  string   `json:"remedy,omitempty"`
 	Things  []string `json:"things,omitempty" doc:"of which there are several"`
 	Fixable bool     `json:"fixable,omitempty" doc:"vcnctl doctor --fix does it"`
+	Manual  string   `json:"manual,omitempty" doc:"the section of the manual that says what to do"`
 }

@@ -67,3 +67,29 @@ func (c *checker) keptHomes(s Spec) {
 		}
 	}
 }
+
+// homeSchedule checks a schedule of the homes.
+func (c *checker) homeSchedule(field string, s Spec, schedule *Schedule) {
+	switch schedule = schedule.Over(nil); {
+	case schedule == nil:
+	case schedule.Every == "":
+		c.bad(field+".every", "", wantEvery)
+	case s.Image != "":
+		c.bad(field, schedule.Every, "nothing with an imported image: its homes have no disk of their own")
+	case s.HomeVolume() != s.KeptHomes():
+		c.bad(field, schedule.Every, "nothing: the homes are on the data volume "+s.HomeVolume()+", which has schedules of its own")
+	default:
+		c.schedule(field, schedule)
+	}
+}
+
+// changedSchedule returns the change between two valid schedules, or nil. A number that is left out stays.
+func changedSchedule(now, wanted *Schedule) *Schedule {
+	never := &Schedule{Every: ScheduleNever}
+	now = now.Over(nil)
+	wanted = cmp.Or(wanted, never).Over(now)
+	if now == wanted || now != nil && wanted != nil && now.Keep == wanted.Keep && mustDuration(now.Every) == mustDuration(wanted.Every) {
+		return nil
+	}
+	return cmp.Or(wanted, never)
+}

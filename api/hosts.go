@@ -77,6 +77,7 @@ type HostLoss struct {
 	Alive        bool              `json:"alive,omitempty" doc:"only in a dry run: the host lives, and cannot be forgotten before its vcnd is stopped"`
 	Reservations []ReservationLoss `json:"reservations" doc:"those that have something on the host"`
 	Volumes      []string          `json:"volumes" doc:"data volumes that are lost, as PROJECT/NAME"`
+	Deleted      []string          `json:"deleted,omitempty" doc:"deleted volumes that cannot be taken back then, as PROJECT/NAME"`
 }
 
 // ReservationLoss is what becomes of one reservation.

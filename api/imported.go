@@ -98,6 +98,7 @@ func (c *checker) imported(s Spec) {
 		without(g.Netboot(), at+".boot", g.Boot, "installing over the network needs the roll "+NetbootRoll)
 	}
 	for i, v := range s.Volumes {
+		without(v.ReadOnly, fmt.Sprintf("volumes[%d].readOnly", i), "true", "read-only mounts need the roll home")
 		if v.Mount == HomeMount {
 			c.bad(fmt.Sprintf("volumes[%d].mount", i), v.Mount, "another directory with an imported image: homes on a data volume need the roll home")
 		}

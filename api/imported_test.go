@@ -11,7 +11,7 @@ func TestAnImportedImageRefusesWhatNeedsRolls(t *testing.T) {
 		edit       func(*Spec)
 	}{
 		{"", "", func(s *Spec) { s.UserData = "#cloud-config\r\npackages: [git]\r\n" }},
-		{"", "", func(s *Spec) { s.UserData, s.Volumes = "#!/bin/sh\n", []VolumeMount{{"results", "/data"}} }},
+		{"", "", func(s *Spec) { s.UserData, s.Volumes = "#!/bin/sh\n", []VolumeMount{{Name: "results", Mount: "/data"}} }},
 		{"image", "rocky-9.4", func(s *Spec) { s.Image = "Rocky 9" }},
 		{"os", "its own system", func(s *Spec) { s.OS = OSDebian13 }},
 		{"rolls", "that vcn builds", func(s *Spec) { s.Rolls = []string{"slurm"} }},
@@ -21,7 +21,7 @@ func TestAnImportedImageRefusesWhatNeedsRolls(t *testing.T) {
 		{"scratch", "roll scratch", func(s *Spec) { s.Scratch = &Scratch{Size: GiB} }},
 		{"workers[0].boot", "network", func(s *Spec) { s.Workers[0].Boot = "network" }},
 		{"workers[0].appliance", "kinds of nodes", func(s *Spec) { s.Workers[0].Appliance = "render" }},
-		{"volumes[0].mount", "roll home", func(s *Spec) { s.Volumes = []VolumeMount{{"homes", "/home"}} }},
+		{"volumes[0].mount", "roll home", func(s *Spec) { s.Volumes = []VolumeMount{{Name: "homes", Mount: "/home"}} }},
 		{"userData", "imported image", func(s *Spec) { s.Image, s.UserData = "", "#!hunter2" }},
 		{"userData", "#cloud-config", func(s *Spec) { s.UserData = "password: hunter2" }},
 		{"userData", "line 2", func(s *Spec) { s.UserData = "#cloud-config\na: b: hunter2" }},

@@ -223,6 +223,9 @@ func (p Policy) Validate() []FieldError {
 	c.system("os", p.OS)
 	c.nodeLimits("limits", p.Limits)
 	c.idleAfter(p.IdleAfter)
+	if p.KeepDeleted != "" {
+		c.length("keepDeleted", p.KeepDeleted, 0, KeepDeletedMax, "0s to 90d, such as 3d")
+	}
 	if p.FreshImages != "" {
 		if d, err := ParseDuration(p.FreshImages); err != nil || d != 0 && (d < FreshMin || d > FreshMax) {
 			c.bad("freshImages", p.FreshImages, wantFresh)

@@ -97,21 +97,13 @@ type AtEnd struct {
 	Grace     string   `json:"grace,omitempty" doc:"time after the end, 0s-1h, in which users can still save their work; booked with the slot; default 0s"`
 	ParkFor   string   `json:"parkFor,omitempty" doc:"how long parked volumes are kept; 1h-1y; default 30d"`
 	Warn      []string `json:"warn,omitempty" doc:"how long before the end to warn, at most 5; 0s alone: never; default 1d, 1h, 10m"`
-	KeepHomes string   `json:"keepHomes,omitempty" doc:"name of a new data volume of the project as which the homes stay after the end. It is booked from now on; not for a series, nor with each; default: the homes are deleted with the disks"`
+	KeepHomes string   `json:"keepHomes,omitempty" doc:"name of a new data volume of the project as which the homes stay after the end. It is booked from now on; not for a series, nor with each; default: the homes are deleted at the end"`
 }
 
 // Notify says who is told of a reservation's booking, readiness, trouble and end.
 type Notify struct {
 	Webhook string `json:"webhook,omitempty" doc:"https URL that gets a POST of each event; the operator says which may be reached"`
 	Mail    string `json:"mail,omitempty" doc:"address that gets a mail for each event, by the operator's mail command"`
-}
-
-// VolumeMount says where the nodes of a cluster find a data volume.
-type VolumeMount struct {
-	Name  string `json:"name" doc:"name of the data volume in the project (vcnctl volume list)"`
-	Mount string `json:"mount" doc:"/home, or a new directory of one or two levels, such as /data or /mnt/results"`
-
-	ReadOnly bool `json:"readOnly,omitempty" doc:"nobody in the cluster can change it, not even root; not at /home. A snapshot that is mounted for writing is no snapshot any more; default false"`
 }
 
 // User is an account on the cluster.

@@ -176,6 +176,8 @@ func (s Spec) validate(needsUsers bool) []FieldError {
 	c.packages("packages", s.Packages)
 	c.imported(s)
 	c.homeSizes(s.Home, s.HomeQuota)
+	c.homeSchedule("homeSnapshots", s, s.HomeSnapshots)
+	c.homeSchedule("homeBackups", s, s.HomeBackups)
 	c.keptHomes(s)
 	c.scratch(s)
 	c.volumes(s)

@@ -64,8 +64,9 @@ type Volume struct {
 
 // Original is the data volume of which a snapshot was made.
 type Original struct {
-	ID   string `json:"id"`
-	Name string `json:"name" doc:"at the time of the snapshot"`
+	ID        string `json:"id"`
+	Name      string `json:"name" doc:"at the time of the snapshot"`
+	Scheduled bool   `json:"scheduled,omitempty" doc:"the original's schedule counts the snapshot, and will delete it"`
 }
 
 // States of a data volume.
@@ -76,6 +77,14 @@ const (
 	VolumeDeleting    = "deleting"
 	VolumeUnavailable = "unavailable"
 )
+
+// VolumeMount says where the nodes of a cluster find a data volume.
+type VolumeMount struct {
+	Name  string `json:"name" doc:"name of the data volume in the project (vcnctl volume list)"`
+	Mount string `json:"mount" doc:"/home, or a new directory of one or two levels, such as /data or /mnt/results"`
+
+	ReadOnly bool `json:"readOnly,omitempty" doc:"nobody in the cluster can change it, not even root; not at /home. A snapshot that is mounted for writing is no snapshot any more; default false"`
+}
 
 // VolumeUse is a reservation that names a data volume.
 type VolumeUse struct {

@@ -42,11 +42,11 @@ func TestMountsOfDataVolumes(t *testing.T) {
 			t.Errorf("%q: want %q, wanted is %q", mount, want, got)
 		}
 	}
-	each := api.Spec{Each: []api.User{{Name: "ann"}}, Volumes: []api.VolumeMount{{"v", "/home"}}}
+	each := api.Spec{Each: []api.User{{Name: "ann"}}, Volumes: []api.VolumeMount{{Name: "v", Mount: "/home"}}}
 	if !slices.ContainsFunc(each.Validate(), func(e api.FieldError) bool { return e.Field == "volumes" }) {
 		t.Error("all clusters of a list get the same data volume")
 	}
-	spec := api.Spec{Home: api.GiB, Volumes: []api.VolumeMount{{"a", "/home"}, {"a", "/data"}, {"b", "/data/x"}}}
+	spec := api.Spec{Home: api.GiB, Volumes: []api.VolumeMount{{Name: "a", Mount: "/home"}, {Name: "a", Mount: "/data"}, {"b", "/data/x"}}}
 	var fields []string
 	for _, e := range spec.Validate() {
 		if strings.HasPrefix(e.Field, "volumes") || e.Field == "home" {
@@ -59,7 +59,7 @@ func TestMountsOfDataVolumes(t *testing.T) {
 }
 
 func TestDataVolumesOfAReservationCannotBeChanged(t *testing.T) {
-	spec := api.Spec{Name: "lab", Workers: []api.WorkerGroup{{Count: 1}}, Volumes: []api.VolumeMount{{"course", "/home"}}}.Defaults()
+	spec := api.Spec{Name: "lab", Workers: []api.WorkerGroup{{Count: 1}}, Volumes: []api.VolumeMount{{Name: "course", Mount: "/home"}}}.Defaults()
 	r := api.Reservation{Spec: spec}
 	if _, errs := r.ChangeTo(spec); len(errs) > 0 {
 		t.Errorf("the same is refused: %v", errs)

@@ -221,6 +221,7 @@ func (v *View) AssignmentFor(host string) Assignment {
 	w.builds()
 	w.rolls()
 	w.moved()
+	w.discards()
 	for _, recipe := range slices.Sorted(maps.Keys(w.images)) {
 		a.Images = append(a.Images, *w.images[recipe])
 	}
@@ -330,7 +331,9 @@ func (w *work) serveData(v *DataVolume) {
 	} else {
 		work = w.serve(v, nil)
 	}
-	work.Blank, work.Copy = true, v.From
+	if work.Blank, work.Copy = true, v.From; w.KeepsDeleted() {
+		work.Label.Project, work.Label.Name = v.Project, w.dataName(v)
+	}
 	w.a.Volumes = append(w.a.Volumes, work)
 }
 

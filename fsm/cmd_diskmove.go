@@ -82,19 +82,14 @@ func (t *tx) switchDisks(x *Transfer) error {
 
 // relocateDisks books the disks on the target. It returns the reservations that have them.
 func (t *tx) relocateDisks(x *Transfer) (concerned []string, err error) {
-	to := Location{x.To}
-	var data *DataVolume
 	for _, d := range x.Try.disks() {
-		if row, ok := get[Volume](t.reader, tabVolumes, key(d.ID)); ok {
-			row.locate(to)
-			t.put(tabVolumes, &row)
-		} else if row, ok := get[DataVolume](t.reader, tabDataVolumes, key(d.ID)); ok {
-			row.locate(to)
-			row.Modified, data = t.index, &row
-			t.put(tabDataVolumes, data)
-		}
+		t.editDisk(d.ID, func(d *Disk) {
+			if d.locate(Location{x.To}); t.rules >= formatFourthRelease {
+				d.Moves++
+			}
+		})
 	}
-	if x.Volume != "" {
+	if data, ok := first[DataVolume](t.reader, tabDataVolumes, "id", key(x.Volume)); ok {
 		return t.concerned(x.Volume), t.rebook(x.Volume, dataVolumeBookings(data))
 	}
 	old, err := t.reservation(x.Reservation)

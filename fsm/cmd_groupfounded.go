@@ -35,6 +35,9 @@ func (c GroupFounded) apply(t *tx) error {
 	t.state.Era, t.state.Gap, t.state.Allowed = c.Era, Gap{From: c.From, To: t.now}, 0
 	// Hosts may have seen later versions of their assignments than this state has.
 	t.touchHosts()
+	if t.rules >= formatFourthRelease {
+		t.distrustData()
+	}
 	if err := t.skipIdentifiers(); err != nil {
 		return err
 	}

@@ -78,6 +78,7 @@ func (c HostForget) apply(t *tx) error {
 	t.silence(h.ID)
 	t.loseImages()
 	t.keepImports()
+	t.loseDeleted(&h)
 	t.dataGone(h.ID)
 	for _, o := range all(scan[Host](t.reader, tabHosts, "id", "")) {
 		t.touch(o.ID) // its images, disks and networks may be in any assignment
@@ -156,9 +157,7 @@ func (t *tx) dropLostDisks(r *Reservation) (any bool) {
 		if i == 0 || n.Volume == "" || !t.locationGone(n.Location()) {
 			continue
 		}
-		if v, ok := first[Volume](t.reader, tabVolumes, "id", key(n.Volume)); ok {
-			t.del(tabVolumes, v)
-		}
+		t.deleteDisk(n.Volume, api.CauseLost)
 		if t.rules < formatThirdRelease { // tellLosses has said so otherwise
 			t.event(r.ID, n.Location().Server(), "node.disk_lost",
 				"the disk of %s of %s was on host %s, which is gone for good; it gets a new one", n.Name, r.Name, t.locationName(n.Location()))

@@ -70,6 +70,7 @@ func (c HostRegister) apply(t *tx) error {
 	}
 	if known {
 		t.tellDevices(old, &h)
+		t.tellRoom(old, &h)
 		t.hostMoved(h.ID)
 		if h.Name != old.Name || h.Underlay != old.Underlay || h.Storage != old.Storage || h.StoreAddr != old.StoreAddr || !sameHardware(old, &h) {
 			for _, x := range all(scan[Transfer](t.reader, tabTransfers, "id", "")) {
@@ -143,6 +144,17 @@ func (t *tx) short(h *Host) string {
 		}
 	}
 	return t.shortStock(h)
+}
+
+// noteShort is called when something was booked on a host without asking for room.
+func (t *tx) noteShort(id string) {
+	h, _ := get[Host](t.reader, tabHosts, key(id))
+	if short := t.short(&h); short != "" && short != h.Short {
+		h.Short = short
+		t.put(tabHosts, &h)
+		t.event("", h.ID, "host.short", "host %s %s", h.Name, h.Short)
+		t.hostMoved(h.ID)
+	}
 }
 
 // ease looks again at hosts that had shrunk and of which something was given back. They may have

@@ -73,12 +73,13 @@ func (s *survey) merge(objects []Object) {
 	fresh := map[string]*objectRow{}
 	for _, o := range objects {
 		o.Message, o.Full = clip(o.Message), clip(o.Full)
+		o.Label.Project, o.Label.Name = clip(o.Label.Project), clip(o.Label.Name)
 		if o.Output = t.clipOutput(o.Output); len(o.Queue) > queueBytesMax {
 			o.Queue = ""
 		}
 		switch data, ok := first[DataVolume](t.reader, tabDataVolumes, "id", key(o.ID)); {
 		case ok && o.Kind == KindVolume:
-			o.Reservation = data.Of // a project's outlives each
+			o.Reservation = data.awaitedBy() // a project's outlives each
 		case o.Reservation == "":
 			o.Reservation = t.ownerOf(&o)
 		}
@@ -89,8 +90,11 @@ func (s *survey) merge(objects []Object) {
 		fresh[k] = &objectRow{Host: s.host, Object: o}
 	}
 	for _, o := range objects {
-		s.made(fresh[string(key(o.Kind, o.ID))])
-		s.grown(fresh[string(key(o.Kind, o.ID))])
+		row := fresh[string(key(o.Kind, o.ID))]
+		s.made(row)
+		s.grown(row)
+		s.moved(row)
+		s.overtaken(row)
 	}
 	for _, old := range all(scan[objectRow](t.reader, tabObjects, "id", key(s.host))) {
 		k := string(key(old.Kind, old.ID))
@@ -101,6 +105,9 @@ func (s *survey) merge(objects []Object) {
 			t.del(tabObjects, old)
 			s.changed(old, nil)
 		case now.Object != old.Object:
+			if now.State == ObjKept {
+				now.Discard = old.Discard
+			}
 			t.put(tabObjects, now)
 			s.changed(old, now)
 		}
@@ -233,7 +240,10 @@ func (s *survey) changed(old, now *objectRow) {
 	if now != nil && now.Kind == KindVolume && now.State == ObjReady && now.Message != "" && (old == nil || old.Message != now.Message) {
 		tell("damaged", "%s", now.Message)
 	}
-	if now != nil && now.State == ObjFailed && now.Message == DataGone && (old == nil || old.Message != DataGone) && t.rules >= formatThirdRelease {
+	if now != nil && now.Missing() && t.keepsBack() {
+		return // another host may have it; RemovalsAllow tells of those that none has
+	}
+	if now != nil && now.Missing() && (old == nil || old.Message != DataGone) && t.rules >= formatThirdRelease {
 		t.tellGone(s.host, o.ID)
 	}
 	if now != nil && now.State == ObjFailed && moved && (o.Kind == KindVolume || o.Kind == KindNetwork) {

@@ -41,6 +41,7 @@ func (c MemberSet) apply(t *tx) error {
 		return invalid("project %s has %d members, and can have no more", m.Project, api.MembersMax)
 	}
 	if _, stored := t.project(m.Project); !stored { // or the project would end with its last token
+		t.beginProjectRow(m.Project)
 		t.put(tabProjects, &Project{Name: m.Project, Created: t.now, Modified: t.index})
 	}
 	t.put(tabMembers, &m)

@@ -58,6 +58,8 @@ func (c PolicySet) apply(t *tx) error {
 		return invalid("freshImages %s: want 0s or %s-%s", p.FreshImages, api.FreshMin, api.FreshMax)
 	case p.IdleAfter != 0 && (p.IdleAfter < api.IdleAfterMin || p.IdleAfter > api.IdleAfterMax):
 		return invalid("idleAfter %s: want 0s or %s-%s", p.IdleAfter, api.IdleAfterMin, api.IdleAfterMax)
+	case p.KeepDeleted < 0 || p.KeepDeleted > api.KeepDeletedMax:
+		return invalid("keepDeleted %s: want 0s-%s", p.KeepDeleted, api.KeepDeletedMax)
 	case !ratesWithin(p.Limits, int64(api.RateMax)):
 		return invalid("limits %+v", p.Limits)
 	}
@@ -99,6 +101,7 @@ func (p Policy) changes(now Policy) string {
 	note("dataBytes", api.Quantity(p.DataBytes).String(), api.Quantity(now.DataBytes).String())
 	note("freshImages", api.FormatDuration(p.FreshImages), api.FormatDuration(now.FreshImages))
 	note("idleAfter", api.FormatDuration(p.IdleAfter), api.FormatDuration(now.IdleAfter))
+	note("keepDeleted", api.FormatDuration(p.KeepDeleted), api.FormatDuration(now.KeepDeleted))
 	note("os", cmp.Or(p.OS, api.OSDebian12), cmp.Or(now.OS, api.OSDebian12))
 	note("limits", cmp.Or(p.Limits.String(), "none"), cmp.Or(now.Limits.String(), "none"))
 	return strings.Join(out, ", ")

@@ -3,9 +3,11 @@ package fsm
 import (
 	"fmt"
 	"strings"
+
+	"vcn/api"
 )
 
-// ProjectRemove removes a project that holds nothing, with its members and tokens. What the project
+// ProjectRemove removes a project that holds nothing, with its members, tokens and deleted volumes. What the project
 // has used stays in the ledger.
 type ProjectRemove struct {
 	Name string
@@ -23,6 +25,15 @@ func (c ProjectRemove) apply(t *tx) error {
 	}
 	if held := t.belongings(c.Name); len(held) > 0 {
 		return fmt.Errorf("%w: project %s has %s", ErrProjectUsed, c.Name, strings.Join(held, ", "))
+	}
+	for _, v := range t.deletedVolumes(c.Name) { // the next project of this name must not find them
+		if t.copying(&v) {
+			return fmt.Errorf("%w: project %s has the deleted volume %s, whose last copy is not whole yet", ErrProjectUsed, c.Name, v.Name)
+		}
+		t.deleteData(&v, Deletion{Cause: api.CauseAsked, Why: by("its project was removed", c.By), Purge: true})
+	}
+	if t.rules >= formatFourthRelease {
+		t.put(tabProjectNames, &projectName{Name: c.Name, Since: t.now})
 	}
 	if err := t.setMembers(c.Name, nil); err != nil {
 		return err

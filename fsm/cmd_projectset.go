@@ -31,6 +31,7 @@ func (c ProjectSet) apply(t *tx) error {
 	old, known := t.project(p.Name)
 	if !known {
 		old = &Project{Created: t.now}
+		t.beginProjectRow(p.Name)
 	}
 	if old.Modified != c.Was {
 		return fmt.Errorf("project %s: %w", p.Name, ErrChanged)

@@ -20,6 +20,11 @@ func (c RemovalsAllow) apply(t *tx) error {
 	if t.state.Era == 0 {
 		return fmt.Errorf("hosts keep nothing back: the raft group was never founded anew: %w", ErrState)
 	}
+	for _, o := range all(scan[objectRow](t.reader, tabObjects, "id", "")) {
+		if o.Missing() && t.keepsBack() {
+			t.tellGone(o.Host, o.ID)
+		}
+	}
 	t.state.Allowed = t.index
 	t.touchHosts()
 	t.event("", "", "removals.allowed", "hosts may remove what no reservation names, said %s", c.By)

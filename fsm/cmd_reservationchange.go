@@ -387,9 +387,7 @@ func (c ReservationChange) reinstall(t *tx, r *Reservation) error {
 			return fmt.Errorf("node %s is leaving, or is an extra worker: %w", n.Name, ErrState)
 		}
 		n.stay()
-		if v, ok := first[Volume](t.reader, tabVolumes, "id", key(n.Volume)); ok {
-			t.del(tabVolumes, v)
-		}
+		t.deleteDisk(n.Volume, api.CauseReplaced)
 		n.Volume = ""
 		n.Generation++
 		n.State, n.Since, n.Message, n.Power = NodeWaiting, t.now, "", Power{}

@@ -6,7 +6,10 @@ import (
 
 // ReservationRelease ends a reservation early, in whatever state. It wins over
 // every state, and doing it again changes nothing.
-type ReservationRelease struct{ ID, By string }
+type ReservationRelease struct {
+	ID, By string
+	Purge  bool `json:",omitempty"` // its homes cannot be taken back
+}
 
 var _ = register[ReservationRelease](TypeReservationRelease, "ReservationRelease")
 
@@ -19,7 +22,9 @@ func (c ReservationRelease) apply(t *tx) error {
 		return err
 	}
 	r := clone(old)
-	t.result = r
+	if t.result = r; c.Purge {
+		t.purgeHomes(r, c.By)
+	}
 	switch r.State {
 	case api.StateBooked, api.StateParked:
 		if r.Kept {

@@ -19,7 +19,7 @@ func (VolumeBackup) Type() Type { return TypeVolumeBackup }
 func (c VolumeBackup) apply(t *tx) error {
 	v := &View{reader: t.reader}
 	d, ok := v.DataVolume(c.Volume)
-	if !ok || d.GoneIndex != 0 {
+	if !ok || !d.readable(c.Scheduled) {
 		return fmt.Errorf("data volume %q: %w", c.Volume, ErrNotFound)
 	}
 	if !validDataID(c.ID) || v.disk(c.ID).ID != "" {

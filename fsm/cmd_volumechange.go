@@ -25,7 +25,7 @@ func (VolumeChange) Type() Type { return TypeVolumeChange }
 func (c VolumeChange) apply(t *tx) error {
 	old, ok := first[DataVolume](t.reader, tabDataVolumes, "id", key(c.ID))
 	switch {
-	case !ok || old.GoneIndex != 0 || old.Of != "":
+	case !ok || !old.Named():
 		return fmt.Errorf("data volume %q: %w", c.ID, ErrNotFound)
 	case old.Modified != c.Modified:
 		return fmt.Errorf("data volume %q: %w", c.ID, ErrChanged)

@@ -21,7 +21,9 @@ type VolumeCreate struct {
 	Backup string `json:",omitempty"`
 	// Scheduled says that the schedule of From makes it.
 	Scheduled bool `json:",omitempty"`
-	By        string
+	// Replaces is the data volume that is restored in place; see restore.go.
+	Replaces string `json:",omitempty"`
+	By       string
 }
 
 var _ = register[VolumeCreate](TypeVolumeCreate, "VolumeCreate")
@@ -42,8 +44,12 @@ func (c VolumeCreate) apply(t *tx) error {
 	if _, dup := first[DataVolume](t.reader, tabDataVolumes, "id", key(c.ID)); dup {
 		return fmt.Errorf("data volume %q: %w", c.ID, ErrExists)
 	}
-	if _, taken := t.dataVolume(c.Project, c.Name); taken {
-		return fmt.Errorf("project %s has a data volume named %q: %w", c.Project, c.Name, ErrNameTaken)
+	err := t.checkDataName(c.Project, c.Name)
+	if c.Replaces != "" {
+		err = t.checkReplace(c)
+	}
+	if err != nil {
+		return err
 	}
 	disk := Disk{ID: c.ID, Host: c.Host, Generation: 1}
 	if err := t.checkLocation(disk.Location()); err != nil {
@@ -53,8 +59,13 @@ func (c VolumeCreate) apply(t *tx) error {
 	if err != nil {
 		return err
 	}
-	v := &DataVolume{Name: c.Name, Project: c.Project, Owner: c.Owner, Created: t.now, Disk: disk, From: c.From}
+	v := &DataVolume{Name: c.Name, Project: c.Project, Owner: c.Owner, Created: t.now, Disk: disk, From: c.From, Replaces: c.Replaces}
 	t.firstHomes(v)
+	if from, ok := first[DataVolume](t.reader, tabDataVolumes, "id", key(c.From)); t.rules >= formatFourthRelease {
+		if v.Unused = c.From+c.Backup == ""; ok {
+			v.Original = api.Original{ID: from.ID, Name: t.dataName(from)}
+		}
+	}
 	if c.Scheduled {
 		v.Origin = c.From
 	}
@@ -70,13 +81,22 @@ func (c VolumeCreate) apply(t *tx) error {
 	t.remember(c.Project, c.Requested, c.ID)
 	t.touchDisk(v.Location())
 	t.dataEvent(v, "created", "%s: %s on host %s, kept %s", by("created", c.By), api.Quantity(v.SizeBytes).Short(), t.locationName(v.Location()), keptText(v.Expires))
+	if c.Replaces != "" {
+		t.transferEvent(fill, "restoring", "%s", by("it is being restored", c.By))
+		t.settleUsers(c.Replaces)
+	}
 	return nil
+}
+
+// readable reports whether a copy of the volume may begin. Only its schedule copies a deleted one.
+func (v *DataVolume) readable(scheduled bool) bool {
+	return v.Present() || scheduled && v.Recoverable() && len(v.Deleted.Owes) > 0
 }
 
 // filling returns the transfer that gives the new data volume its content. A blank one needs none. Nor does the copy
 // of a volume at rest on the same host: clusters wait for that.
 func (t *tx) filling(c VolumeCreate) (*Transfer, error) {
-	x := &Transfer{ID: c.ID + "-fill", Kind: TransferRestore, Project: c.Project, Into: c.ID, Backup: c.Backup, To: c.Host, Automatic: c.Scheduled, By: c.By}
+	x := &Transfer{ID: c.ID + "-fill", Kind: TransferRestore, Project: c.Project, Into: c.ID, Replaces: c.Replaces, Backup: c.Backup, To: c.Host, Automatic: c.Scheduled, By: c.By}
 	if c.Backup != "" && (c.From != "" || !validID(c.Backup)) {
 		return nil, invalid("backup %q and original %q: want one of them", c.Backup, c.From)
 	} else if c.Backup != "" {
@@ -84,13 +104,13 @@ func (t *tx) filling(c VolumeCreate) (*Transfer, error) {
 	}
 	v := &View{reader: t.reader}
 	from, ok := v.DataVolume(c.From)
-	if !ok || t.rules < formatThirdRelease || from.GoneIndex != 0 || from.Project != c.Project || from.SizeBytes > c.SizeBytes {
+	if !ok || t.rules < formatThirdRelease || !from.readable(c.Scheduled) || from.Project != c.Project || from.SizeBytes > c.SizeBytes {
 		return nil, t.checkCopy(c)
 	}
 	if err := underWay(v.TransferOf(&from)); err != nil {
 		return nil, err
 	}
-	if from.Reservation == "" && from.Of == "" && from.Location().On(c.Host) && !c.Scheduled {
+	if from.Reservation == "" && from.Of == "" && from.Location().On(c.Host) && !c.Scheduled && c.Replaces == "" {
 		return nil, t.checkCopy(c)
 	}
 	x.Kind, x.Volume, x.From = TransferSnapshot, from.ID, from.Location().Server()
@@ -105,7 +125,7 @@ func (t *tx) checkCopy(c VolumeCreate) error {
 	}
 	from, ok := first[DataVolume](t.reader, tabDataVolumes, "id", key(c.From))
 	switch {
-	case !ok || from.GoneIndex != 0 || from.Of != "" || from.Project != c.Project:
+	case !ok || !from.Named() || from.Project != c.Project:
 		return fmt.Errorf("data volume %q, to be copied: %w", c.From, ErrNotFound)
 	case !from.Location().On(c.Host) || from.SizeBytes > c.SizeBytes:
 		return invalid("a copy of data volume %s: want host %s and at least %d bytes", from.Name, from.Location().Server(), from.SizeBytes)
@@ -160,7 +180,7 @@ func (r reader) dataQuota(v *DataVolume, size int64) error {
 		return err
 	}
 	limit := m.Policy.OrDefault().DataBytes
-	if limit == 0 || size <= v.SizeBytes {
+	if limit == 0 || size <= v.SizeBytes || v.Replaces != "" {
 		return nil
 	}
 	sum := size

@@ -1,9 +1,20 @@
 package fsm
 
-import "fmt"
+import (
+	"fmt"
+
+	"vcn/api"
+)
 
 // VolumeDelete deletes a data volume that no reservation names. To do it again changes nothing.
-type VolumeDelete struct{ ID, By string }
+type VolumeDelete struct {
+	ID, By string
+	// Purge says that it cannot be taken back. It also applies to a volume that is deleted already.
+	Purge bool `json:",omitempty"`
+	// Cause is empty if somebody has asked. With Modified, the command is refused unless the record still has that.
+	Cause    api.DeletionCause `json:",omitempty"`
+	Modified uint64            `json:",omitempty"`
+}
 
 var _ = register[VolumeDelete](TypeVolumeDelete, "VolumeDelete")
 
@@ -12,11 +23,13 @@ func (VolumeDelete) Type() Type { return TypeVolumeDelete }
 
 func (c VolumeDelete) apply(t *tx) error {
 	v, ok := first[DataVolume](t.reader, tabDataVolumes, "id", key(c.ID))
-	if !ok || v.Of != "" {
+	switch {
+	case !ok || v.Of != "" || v.Replaces != "":
 		return fmt.Errorf("data volume %q: %w", c.ID, ErrNotFound)
-	}
-	if v.GoneIndex != 0 {
+	case v.GoneIndex != 0, v.Deleted != nil && !c.Purge:
 		return nil
+	case c.Modified != 0 && c.Modified != v.Modified:
+		return fmt.Errorf("data volume %q: %w", c.ID, ErrChanged)
 	}
 	if users := t.usersOf(v); len(users) > 0 {
 		return fmt.Errorf("%w: %s by reservation %s, which is %s", ErrVolumeBooked, v.Name, users[0].Name, users[0].State)
@@ -24,6 +37,33 @@ func (c VolumeDelete) apply(t *tx) error {
 	if to, ok := t.copyOf(v); ok {
 		return fmt.Errorf("%w: %s is being copied to %s", ErrVolumeBooked, v.Name, to.Name)
 	}
-	t.dropData(v, by("deleted", c.By))
+	d := Deletion{Cause: c.Cause, Why: by("deleted", c.By), Purge: c.Purge}
+	switch {
+	case c.Cause == "":
+		d.Cause = api.CauseAsked
+	case c.Cause == api.CauseSurplus && t.surplus(v):
+	case c.Cause == api.CauseRoom && v.Deleted != nil:
+		d.Why = "host " + t.locationName(v.Location()) + " needs its room"
+	case c.Cause == api.CauseExpired && v.Deleted != nil && v.Overdue:
+		d.Why = "it has waited too long for its last copy"
+	default:
+		return fmt.Errorf("data volume %s cannot go for the cause %q: %w", v.Name, c.Cause, ErrChanged)
+	}
+	t.deleteData(v, d)
 	return nil
+}
+
+// surplus reports whether a snapshot's schedule has enough newer ones that are whole.
+func (r reader) surplus(v *DataVolume) bool {
+	of, ok := first[DataVolume](r, tabDataVolumes, "id", key(v.Origin))
+	if !ok || of.Snapshots.Every == 0 {
+		return false
+	}
+	newer := 0
+	for s := range scan[DataVolume](r, tabDataVolumes, "origin", key(of.ID)) {
+		if s.Made && s.Created.After(v.Created) {
+			newer++
+		}
+	}
+	return newer >= of.Snapshots.Keep
 }

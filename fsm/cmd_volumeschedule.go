@@ -16,6 +16,23 @@ type Schedule struct {
 	Missed string `json:",omitempty"`
 }
 
+// ScheduleOf returns the stored form of a valid schedule, or of nil.
+func ScheduleOf(s *api.Schedule) Schedule {
+	if s = s.Over(nil); s == nil {
+		return Schedule{}
+	}
+	every, _ := api.ParseDuration(s.Every)
+	return Schedule{Every: every, Keep: s.Keep}
+}
+
+// Spec is the inverse of ScheduleOf.
+func (s Schedule) Spec() *api.Schedule {
+	if s.Every == 0 {
+		return nil
+	}
+	return &api.Schedule{Every: api.FormatDuration(s.Every), Keep: s.Keep}
+}
+
 // schedule returns the schedule of snapshots or of backups.
 func (v *DataVolume) schedule(kind string) *Schedule {
 	if kind == TransferBackup {
@@ -55,13 +72,13 @@ func (VolumeSchedule) Type() Type { return TypeVolumeSchedule }
 
 func (c VolumeSchedule) apply(t *tx) error {
 	d, ok := get[DataVolume](t.reader, tabDataVolumes, key(c.ID))
-	if !ok || d.GoneIndex != 0 {
+	if !ok || d.GoneIndex != 0 || !d.Present() && c.Missed == "" {
 		return fmt.Errorf("data volume %q: %w", c.ID, ErrNotFound)
 	}
 	about := &Transfer{Volume: d.ID}
 	if c.Missed != "" {
 		t.missed(d.ID, c.Kind, c.Missed)
-		t.transferEvent(about, "schedule_missed", "its schedule makes no %s: %s", clip(c.Kind), clip(c.Missed))
+		t.transferTrouble(about, "schedule_missed", "its schedule makes no "+clip(c.Kind)+": "+clip(c.Missed))
 		return nil
 	}
 	for _, s := range []*Schedule{c.Snapshots, c.Backups} {
@@ -76,19 +93,47 @@ func (c VolumeSchedule) apply(t *tx) error {
 		d.Backups = *c.Backups
 	}
 	t.putData(d)
+	t.respecifyHomes(&d)
 	t.transferEvent(about, "scheduled", "%s: snapshots: %s; backups: %s", by("changed", c.By), d.Snapshots, d.Backups)
 	return nil
 }
 
+// respecifyHomes keeps a specification true that names a schedule of these homes.
+func (t *tx) respecifyHomes(d *DataVolume) {
+	for _, old := range all(scan[Reservation](t.reader, tabReservations, "name", key(d.Project))) {
+		if homes, ok := (&View{reader: t.reader}).HomeDisk(old); !ok || homes.ID != d.ID || old.Spec.HomeSnapshots == nil && old.Spec.HomeBackups == nil {
+			continue
+		}
+		r := clone(old)
+		if r.Spec.HomeSnapshots != nil {
+			r.Spec.HomeSnapshots = d.Snapshots.Spec()
+		}
+		if r.Spec.HomeBackups != nil {
+			r.Spec.HomeBackups = d.Backups.Spec()
+		}
+		t.save(r)
+	}
+}
+
+// BackedUp returns the data volumes and homes that have a backup, or have lost one.
+func (v *View) BackedUp() (out []DataVolume) {
+	for d := range scan[DataVolume](v.reader, tabDataVolumes, "id", "") {
+		if d.Present() && d.SavedAs+d.BackupMissing != "" {
+			out = append(out, *d)
+		}
+	}
+	return out
+}
+
 func dataVolumeScheduled(v *DataVolume) string {
-	if v.GoneIndex != 0 || v.Snapshots.Every == 0 && v.Backups.Every == 0 {
+	if v.GoneIndex != 0 || v.Deleted != nil && len(v.Deleted.Owes) == 0 || v.Snapshots.Every == 0 && v.Backups.Every == 0 {
 		return ""
 	}
 	return key(v.ID)
 }
 
 func dataVolumeByOrigin(v *DataVolume) string {
-	if v.GoneIndex != 0 || v.Origin == "" {
+	if !v.Named() || v.Origin == "" {
 		return ""
 	}
 	return key(v.Origin, v.Created, v.ID)

@@ -94,6 +94,10 @@ const (
 	TypeIdleStep           Type = 71
 	TypeReservationKeep    Type = 72
 	TypeRefusalNote        Type = 73
+	TypeVolumeUndelete     Type = 74
+	TypeVolumeAdopt        Type = 75
+	TypeVolumeDiscard      Type = 76
+	TypeBackupsNote        Type = 77
 )
 
 // Command is the data of one log entry.

@@ -14,6 +14,11 @@ func (t *tx) expireData() {
 		return ok && !at.After(t.now)
 	})) {
 		row := *v
+		if v.Deleted != nil {
+			row.Overdue = true // see followDeleted
+			t.putData(row)
+			continue
+		}
 		row.Warned = passedExpiryWarnings(v.Expires, t.now)
 		if v.Expires.After(t.now) {
 			t.putData(row)
@@ -35,6 +40,6 @@ func (t *tx) expireData() {
 			t.dataEvent(&row, "overdue", "it has expired, and is kept until it is copied to %s", to.Name)
 			continue
 		}
-		t.dropData(t.putData(row), "it has expired")
+		t.deleteData(t.putData(row), expiry)
 	}
 }

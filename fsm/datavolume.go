@@ -1,8 +1,6 @@
 package fsm
 
 import (
-	"crypto/sha256"
-	"encoding/base64"
 	"errors"
 	"fmt"
 	"slices"
@@ -63,7 +61,20 @@ type DataVolume struct {
 	Homes      []api.Home `json:",omitempty"`
 	HomesKnown bool       `json:",omitempty"`
 	// GoneIndex is the Raft index from which on its host shall not have it any more; 0 until then.
-	GoneIndex uint64 `json:",omitempty"`
+	GoneIndex uint64            `json:",omitempty"`
+	GoneCause api.DeletionCause `json:",omitempty"`
+	// Deleted is set once it is deleted, unless it goes at once; see deletion.go.
+	Deleted *Deletion `json:",omitempty"`
+	// Unused says that no cluster has given it a file system yet.
+	Unused bool `json:",omitempty"`
+	// Original is what it is a snapshot of, until a cluster may write to it.
+	Original api.Original `json:",omitzero"`
+	// Replaces is the data volume whose place it takes once it is filled. Former has the ids of those whose place
+	// it has taken. See restore.go.
+	Replaces string   `json:",omitempty"`
+	Former   []string `json:",omitempty"`
+	// BackupMissing is a backup that the repository has lost. The next backup clears it.
+	BackupMissing string `json:",omitempty"`
 	// Metered is up to when the ledger has the volume. It is zero while the ledger has nothing of it.
 	Metered time.Time `json:",omitzero"`
 	// Modified is the Raft index of the last change to this record.
@@ -82,9 +93,12 @@ var _ = registerTable(tabDataVolumes, schema[DataVolume]{
 		{"due", dataVolumeByDue},
 		{"scheduled", dataVolumeScheduled},
 		{"origin", dataVolumeByOrigin},
+		{"deleted", dataVolumeByDeletion},
+		{"going", dataVolumeIfGoing},
+		{"replaces", dataVolumeByReplaced},
 	},
 	books:  dataVolumeBookings,
-	checks: []func(*View) error{(*View).checkDataVolumes, (*View).checkPlugs, (*View).checkHomeDisks},
+	checks: []func(*View) error{(*View).checkDataVolumes, (*View).checkPlugs, (*View).checkHomeDisks, (*View).checkDeleted},
 })
 
 // dataVolumeIDMax is what a disk's serial number may have.
@@ -104,7 +118,7 @@ func passedExpiryWarnings(expires, now time.Time) int {
 // dataVolumeDue returns when time will next change a data volume.
 func dataVolumeDue(v *DataVolume) (time.Time, bool) {
 	switch {
-	case v.Expires.IsZero() || v.Overdue || v.GoneIndex != 0:
+	case v.Expires.IsZero() || v.Overdue || v.GoneIndex != 0 || v.Replaces != "":
 		return time.Time{}, false
 	case v.Warned < len(expiryWarnings):
 		return v.Expires.Add(-expiryWarnings[v.Warned]), true
@@ -122,7 +136,7 @@ func dataVolumeByDue(v *DataVolume) string {
 // dataVolumeByName leaves out volumes that are being deleted: their names are free. A cluster's own disk has no
 // name. So it is neither listed, nor counted or metered as the project's.
 func dataVolumeByName(v *DataVolume) string {
-	if v.GoneIndex != 0 || v.Of != "" {
+	if !v.Named() {
 		return ""
 	}
 	return key(v.Project, v.Name)
@@ -137,7 +151,7 @@ func dataVolumeByReservation(v *DataVolume) string {
 
 // dataVolumeBookings returns what a data volume holds of its hosts.
 func dataVolumeBookings(v *DataVolume) (out []*Booking) {
-	if v.Of != "" {
+	if v.Of != "" || v.Deleted != nil {
 		return nil
 	}
 	for host := range v.Location().Hosts() {
@@ -158,12 +172,26 @@ func (t *tx) putData(v DataVolume) *DataVolume {
 	return &v
 }
 
+// holdData writes a data volume, and books it without asking for room.
+func (t *tx) holdData(row DataVolume) *DataVolume {
+	t.unbookAll(row.ID)
+	v := t.putData(row)
+	for _, b := range dataVolumeBookings(v) {
+		t.book(b)
+	}
+	return v
+}
+
 // dataEvent records something about a data volume. Its project sees it.
 func (t *tx) dataEvent(v *DataVolume, kind, format string, args ...any) {
-	if v.Of != "" {
+	if v.Of != "" || v.Replaces != "" {
 		return
 	}
-	t.eventOf(v.Project, v.Reservation, v.Location().Server(), "volume."+kind, "%s", "data volume "+v.Name+": "+fmt.Sprintf(format, args...))
+	about := v.Reservation
+	if v.Deleted != nil && about == "" {
+		about = v.Deleted.Of
+	}
+	t.eventOf(v.Project, about, v.Location().Server(), "volume."+kind, "%s", "data volume "+v.Name+": "+fmt.Sprintf(format, args...))
 }
 
 // names reports whether a reservation uses a data volume or will use it. One that is ending has
@@ -175,7 +203,7 @@ func (r *Reservation) names(v *DataVolume) bool {
 
 // usersOf returns the reservations that name a data volume, by when their hosts are held.
 func (r reader) usersOf(v *DataVolume) []*Reservation {
-	if v.GoneIndex != 0 {
+	if !v.Present() {
 		return nil
 	}
 	var out []*Reservation
@@ -308,188 +336,11 @@ func (t *tx) leaveVolume(project, name string) {
 		return
 	}
 	if now := t.keepUntil(v); now.Before(v.Until) && now.After(v.Created) {
-		t.unbookAll(v.ID)
 		row := *v
 		row.Until = now
-		v = t.putData(row)
-		for _, b := range dataVolumeBookings(v) {
-			t.book(b)
-		}
+		v = t.holdData(row)
 	}
 	if _, copied := t.copyOf(v); v.Overdue && !copied && len(t.usersOf(v)) == 0 {
-		t.dropData(v, "it has expired")
+		t.deleteData(v, expiry)
 	}
-}
-
-// attach gives a running cluster its data volumes, as far as no other cluster has them.
-func (t *tx) attach(r *Reservation) {
-	for _, m := range t.mounted(r) {
-		v := m.data
-		if v == nil || v.Reservation != "" && v.Reservation != r.ID || v.Reservation == r.ID && v.Node == r.Nodes[0].Generation {
-			continue
-		}
-		if _, copied := t.copyOf(v); copied {
-			continue
-		}
-		disk, ok := first[Volume](t.reader, tabVolumes, "id", key(r.Nodes[0].Volume))
-		if !ok {
-			continue
-		}
-		row := *v
-		row.Disk = v.handedTo(disk.Generation, disk.User, disk.Secret)
-		row.Reservation, row.Node, row.Last = r.ID, r.Nodes[0].Generation, r.ID
-		t.putData(row)
-		t.touchAll(r.ID)
-		if v.Reservation == "" {
-			t.dataEvent(&row, "attached", "%s uses it, at %s", r.Name, m.Mount)
-		}
-	}
-}
-
-// dataSecret returns the CHAP secret of a data volume. It is made of that of the frontend's own disk,
-// which is new for each generation of the frontend, so that the host of one disk cannot read another.
-func dataSecret(secret, volume string, generation uint64) string {
-	sum := sha256.Sum256([]byte(key(secret, volume, generation)))
-	return base64.RawURLEncoding.EncodeToString(sum[:12])
-}
-
-// detach takes its data volumes from a cluster whose nodes are gone. The next cluster that waits for
-// one gets it.
-func (t *tx) detach(r *Reservation) {
-	for _, v := range all(scan[DataVolume](t.reader, tabDataVolumes, "reservation", key(r.ID))) {
-		t.detachOne(r, v)
-	}
-}
-
-func (t *tx) detachOne(r *Reservation, v *DataVolume) {
-	t.dataEvent(v, "detached", "%s does not use it any more", r.Name)
-	t.touchAll(r.ID)
-	row := *v
-	row.Reservation, row.Node, row.User, row.Secret = "", 0, "", ""
-	if r.hasHomesOn(v) {
-		t.recordHomes(&row, r)
-	}
-	t.attachNext(t.putData(row), r.ID)
-}
-
-// attachNext gives a data volume that has come free to the cluster that waits for it.
-func (t *tx) attachNext(v *DataVolume, but string) {
-	for _, o := range t.usersOf(v) {
-		if o.ID != but && o.Running() {
-			t.attach(o)
-			break
-		}
-	}
-}
-
-// copyOf returns the data volume that one is being copied to.
-func (r reader) copyOf(v *DataVolume) (*DataVolume, bool) {
-	for c := range scan[DataVolume](r, tabDataVolumes, "host", key(v.Location().Server())) {
-		if c.From == v.ID && c.GoneIndex == 0 {
-			return c, true
-		}
-	}
-	return nil, false
-}
-
-// copied is called when a data volume is no copy in the making any more: it is whole, or is deleted.
-func (t *tx) copied(v *DataVolume) {
-	from, ok := first[DataVolume](t.reader, tabDataVolumes, "id", key(v.From))
-	if !ok || from.GoneIndex != 0 {
-		return
-	}
-	if _, more := t.copyOf(from); more {
-		return
-	}
-	if from.Overdue && len(t.usersOf(from)) == 0 {
-		t.dropData(from, "it has expired")
-		return
-	}
-	t.attachNext(from, "")
-}
-
-// dropData has a data volume deleted by its host.
-func (t *tx) dropData(v *DataVolume, why string) {
-	row := *v
-	row.GoneIndex = t.index
-	t.putData(row)
-	t.touchDisk(v.Location())
-	t.dataEvent(&row, "deleting", "it is deleted: %s", why)
-	for host := range v.Location().Hosts() {
-		if t.forgotten(host) { // which reports no more
-			t.dataGone(host)
-		}
-	}
-	if v.From != "" {
-		t.copied(v)
-	}
-}
-
-// dataGone forgets the data volumes that were to be deleted and that their host does not have any more.
-func (t *tx) dataGone(host string) {
-	for _, v := range all(scan[DataVolume](t.reader, tabDataVolumes, "host", key(host))) {
-		if v.GoneIndex != 0 && !t.holdsDisk(v.Location(), v.ID, v.GoneIndex) {
-			t.unbookAll(v.ID)
-			t.del(tabDataVolumes, v)
-			t.dataEvent(v, "deleted", "it is gone from host %s", t.hostName(host))
-		}
-	}
-}
-
-// dataWait says what a frontend waits for before it can have its data volumes. It is empty when all
-// are served under their generation.
-func (r reader) dataWait(res *Reservation) string {
-	for _, m := range r.mounted(res) {
-		if why := r.diskWait(res, m); why != "" && res.plugged(m.VolumeMount) {
-			return why
-		}
-	}
-	return ""
-}
-
-func (r reader) diskWait(res *Reservation, m mounted) string {
-	v := m.data
-	switch {
-	case v == nil:
-		return "data volume " + m.Name + " does not exist"
-	case v.Filling:
-		return "data volume " + m.Name + " has no content yet"
-	case v.Reservation != res.ID && v.Reservation != "":
-		what := v.Reservation
-		if o, err := r.reservation(what); err == nil {
-			what = o.Name
-		}
-		return "data volume " + m.Name + " is still used by " + what
-	case v.Reservation != res.ID:
-		if _, copied := r.copyOf(v); copied {
-			return "data volume " + m.Name + " is being copied"
-		}
-		return m.title() + " is not attached yet"
-	}
-	if why := r.unserved(&v.Disk, v.Generation); why != "" {
-		return m.title() + why
-	}
-	return ""
-}
-
-// dataDead names the data volumes of a reservation whose hosts are not alive.
-func (t *tx) dataDead(r *Reservation) (bad []string) {
-	for _, m := range r.Mounts() {
-		v, ok := t.dataVolume(r.Project, m.Name)
-		if !ok {
-			continue
-		}
-		if t.rules >= formatThirdRelease && t.locationGone(v.Location()) {
-			bad = append(bad, "data volume "+v.Name+" is lost: "+t.dataLost(v))
-		} else if h, out := t.outage(v.Location()); out {
-			bad = append(bad, "data volume "+v.Name+": host "+h.Name+" is "+h.Status)
-		}
-	}
-	return bad
-}
-
-// stopsCleanly reports whether the nodes of a reservation that is ending are powered off, workers
-// first, before they are removed. What is on disks that stay has to be written.
-func stopsCleanly(r *Reservation) bool {
-	return r.Outcome == api.StateParked || len(r.Mounts()) > 0
 }

@@ -102,6 +102,27 @@ func (r reader) unserved(d *Disk, generation uint64) string {
 	return " on " + r.locationName(d.Location()) + " " + why
 }
 
+// disk returns the disk of either kind that has this id.
+func (r reader) disk(id string) Disk {
+	if d, ok := first[DataVolume](r, tabDataVolumes, "id", key(id)); ok {
+		return d.Disk
+	}
+	vol, _ := get[Volume](r, tabVolumes, key(id))
+	return vol.Disk
+}
+
+// editDisk changes the disk of a node or of a data volume.
+func (t *tx) editDisk(id string, edit func(*Disk)) {
+	if row, ok := get[Volume](t.reader, tabVolumes, key(id)); ok {
+		edit(&row.Disk)
+		t.put(tabVolumes, &row)
+	} else if row, ok := get[DataVolume](t.reader, tabDataVolumes, key(id)); ok {
+		edit(&row.Disk)
+		row.Modified = t.index
+		t.put(tabDataVolumes, &row)
+	}
+}
+
 // touchDisk touches the hosts that keep a disk.
 func (t *tx) touchDisk(l Location) {
 	for host := range l.Hosts() {
@@ -123,7 +144,7 @@ func (t *tx) holdsDisk(l Location, id string, index uint64) bool {
 // nil. A node on this host opens the disk directly, and needs no access.
 func (w *work) serve(row diskRow, n *Node) VolumeWork {
 	d := row.disk()
-	out := VolumeWork{ID: d.ID, SizeBytes: d.SizeBytes, Generation: d.Generation, Made: d.Made}
+	out := VolumeWork{ID: d.ID, SizeBytes: d.SizeBytes, Generation: d.Generation, Made: d.Made, Label: DiskLabel{Moves: d.Moves}}
 	if n == nil {
 		return out
 	}

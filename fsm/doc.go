@@ -22,6 +22,7 @@
 //	schema.go, store.go       how a table is registered, and the first tables
 //	table.go                  versions of tables
 //	disk.go, location.go      a served disk, and where it is; homedisk.go has that of the homes
+//	deletion.go               the one place where data may go; keptdisks.go judges what hosts have after a restore
 //	watch.go, witness.go      waking callers that wait for a change, and telling the audit trail of it
 //	amounts.go                the sizes in stored rows as Amounts
 //	promise.go                what a reservation holds of hosts over time

@@ -40,7 +40,7 @@ func (t *tx) end(r *Reservation, outcome api.State, why string) {
 // endBy begins ending, with a grace until stop if that is still to come.
 func (t *tx) endBy(r *Reservation, outcome api.State, why string, stop time.Time) {
 	r.State, r.Outcome, r.Message = api.StateEnding, outcome, why
-	r.EndIndex, r.NodesGone = t.index, false
+	r.EndIndex, r.NodesGone, r.HomesStay = t.index, false, t.homesStay(r)
 	r.Conditions, r.StopAt, r.FrontendStops = nil, time.Time{}, false
 	if stop.After(t.now) {
 		r.StopAt = stop
@@ -90,6 +90,7 @@ func (e *edit) ending() {
 		return
 	}
 	e.workersOff()
+	t.deleteHomes(r)
 	if !r.NodesGone {
 		waiting := t.unclean(r, t.carriers(r), KindNode)
 		for i := range r.Nodes {
@@ -115,6 +116,7 @@ func (e *edit) ending() {
 		t.event(r.ID, "", "reservation.stopped", "%s: %s are %s", r.Name, which, then)
 		t.touchAll(r.ID)
 		t.detach(r)
+		t.deleteHomes(r)
 	}
 	waiting := t.unclean(r, t.involved(r.ID), "")
 	e.holdBack(waiting)
@@ -165,9 +167,8 @@ func (e *edit) dropLeaving() {
 		return
 	}
 	for i := range e.r.Nodes {
-		n := &e.r.Nodes[i]
-		if v, ok := first[Volume](e.t.reader, tabVolumes, "id", key(n.Volume)); ok && n.Leaving {
-			e.t.del(tabVolumes, v)
+		if n := &e.r.Nodes[i]; n.Leaving {
+			e.t.deleteDisk(n.Volume, api.CauseEnded)
 		}
 	}
 }
@@ -244,6 +245,8 @@ func (t *tx) unclean(r *Reservation, hosts []string, kind string) []string {
 	for o := range scan[objectRow](t.reader, tabObjects, "reservation", key(r.ID)) {
 		keeps := o.Kind == KindImage || o.Kind == KindDrain
 		switch {
+		case o.Kind == KindVolume && o.State == ObjKept && IsDataID(o.ID) && t.rules >= formatFourthRelease:
+			keeps = true // it may wait for an operator
 		case o.Kind == KindVolume && r.Outcome == api.StateParked:
 			_, keeps = first[Volume](t.reader, tabVolumes, "id", key(o.ID))
 			keeps = keeps || o.ID == homeDiskID(r.ID)
@@ -300,7 +303,7 @@ func (t *tx) close(r *Reservation) {
 	t.preferAddress(r)
 	t.unlease(r.ID, "")
 	for _, v := range all(scan[Volume](t.reader, tabVolumes, "reservation", key(r.ID))) {
-		t.del(tabVolumes, v)
+		t.deleteDisk(v.ID, api.CauseEnded)
 	}
 	t.unbookAll(r.ID)
 	r.State, r.Closed, r.Conditions, r.Rollout = r.Outcome, t.now, nil, nil

@@ -62,6 +62,7 @@ var dispensable = []string{
 	"fsm.HostCordon.Was", "fsm.HostDrain.Maintenance", // the leader may overrule what an operator did a moment before
 	"fsm.Node.OverheadBytes", "fsm.bookEntry.Overhead", // nodes book their guests' memory only
 	"api.User.person", "fsm.Code.Person", // a later list of people finds the account by its name and keys alone
+	"fsm.VolumeDelete.Purge", "fsm.VolumeDelete.Cause", "fsm.VolumeDelete.Modified", "fsm.ReservationRelease.Purge", // what is deleted goes at once
 }
 
 // sayings are what hosts say about themselves. No newer field of them is ever refused: the older

@@ -102,7 +102,9 @@ func (f *FSM) apply(l *raft.Log, b *batch) Result {
 		err = cmd.apply(t)
 	}
 	if err == nil {
+		t.followKept()
 		t.followTransfers()
+		t.followDeleted()
 		err = t.followAddresses()
 	}
 	if err == nil {

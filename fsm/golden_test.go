@@ -32,14 +32,14 @@ func samples() []Command {
 		Renewal: &Volume{Disk: Disk{ID: "w", User: "u", Secret: "0123456789ab"}}, Renewed: true, Evict: true, Rehosted: [RehostedMax]time.Time{at, at, at}, Stays: "s",
 		Migration: &Migration{"a", "b", 9, 2, "u", "0123456789ab", true}, Cold: true, Netboot: true, LocalDisk: true, Stalls: 1, Successor: true, Unrenewed: "why", Queued: &Queued{"x", "u", "0123456789ab", 1, time.Hour}}
 	vol := Volume{Reservation: "r", Node: "frontend", Recipe: "rec", ImageDigest: "d",
-		Disk: Disk{ID: "v", Host: "a", SizeBytes: 4 * gib, Generation: 1, User: "u", Secret: "0123456789ab", Made: true}}
+		Disk: Disk{ID: "v", Host: "a", SizeBytes: 4 * gib, Generation: 1, User: "u", Secret: "0123456789ab", Made: true, Moves: 1}}
 	code := Code{Account: "anna", Admin: true, Hash: []byte("h"), Person: api.Identity{Name: "n", Login: "l", Mail: "m", Number: "1"}}
 	res := Reservation{ID: "r", Name: "lab", Project: "studio", Owner: "op", State: api.StateBooked, Outcome: api.StateEnded,
 		Message: "m", Start: at, End: at.Add(time.Hour), Zone: "UTC", Grace: time.Minute, Provision: at, Lead: time.Minute, Asap: true, Created: at, ReadyAt: at, Closed: at,
 		Bound: true, Series: "s", Wait: &Wait{Earliest: at, Latest: at, Length: time.Hour, Passed: 1, Message: "m"}, Notices: []NoticeWork{{"n", "t"}}, Warned: 1,
 		Kept: true, ParkedAt: at, ParkedUntil: at, StopAt: at, FrontendStops: true, WorkersWait: true, StallAt: at, NodesGone: true, Freed: []string{"c"}, Vacated: []Vacated{{"a", 9}},
-		Plugs:    []Plug{{api.VolumeMount{Name: "results", Mount: "/data"}, plugUnsharing}},
-		EndIndex: 7, Spec: api.Spec{Name: "lab", Slot: api.Slot{Start: "asap", For: "1h"}}, VLAN: 100, Subnet: "10.64.0.0/24", FormerAddress: "192.0.2.11", HomeVolume: "thesis",
+		Plugs:     []Plug{{api.VolumeMount{Name: "results", Mount: "/data", ReadOnly: true}, plugUnsharing}},
+		HomesStay: true, Purge: true, EndIndex: 7, Spec: api.Spec{Name: "lab", Slot: api.Slot{Start: "asap", For: "1h"}}, VLAN: 100, Subnet: "10.64.0.0/24", FormerAddress: "192.0.2.11", HomeVolume: "thesis",
 		Rollout: &Rollout{FrontendFirst: true, FrontendStays: "why", Patience: time.Hour, Served: map[string]string{"worker": "rec"}, Told: "waiting"},
 		Nodes:   []Node{node}, Users: []User{{Name: "alice", UID: 2000, Keys: []string{"k"}, Admin: true, Gone: true}}, Codes: []Code{code}, Left: map[string]api.Identity{"ben": code.Person}, Rolls: []string{"base@1"},
 		Recipes: map[string]string{"frontend": "rec"}, Secrets: map[string][]byte{"munge/key": []byte("s")},
@@ -58,11 +58,12 @@ func samples() []Command {
 	host.Status, host.StatusSince, host.Cordoned, host.Short = HostAlive, at, "c", "s"
 	host.CordonedBy, host.CordonedAt = "op", at
 	host.Incarnation = 1
+	host.Room, host.NoBackups, host.NoStoreKey = StoreRoom{api.RoomLow, gib, "w"}, true, true
 	upkeep := Maintenance{ID: "m", Start: at, End: at.Add(time.Hour), Reason: "why", By: "op", CPUs: 1, MemoryBytes: 1}
 	host.Drained, host.Maintenance = at, []Maintenance{upkeep}
 	binding, seats := Binding{Volumes: []Volume{vol}, Secrets: res.Secrets}, []Seat{{"a", "b"}}
 	init := sampleInit()
-	init.Meta.Policy = Policy{IdleAfter: time.Hour, HoldMax: time.Hour, HoldsMax: 1, ParkMax: time.Hour, ParkBytes: 1, SeriesMax: 1, WaitMax: 1, DataBytes: 1, FreshImages: 24 * time.Hour, OS: "debian-13"}
+	init.Meta.Policy = Policy{KeepDeleted: time.Hour, IdleAfter: time.Hour, HoldMax: time.Hour, HoldsMax: 1, ParkMax: time.Hour, ParkBytes: 1, SeriesMax: 1, WaitMax: 1, DataBytes: 1, FreshImages: 24 * time.Hour, OS: "debian-13"}
 	init.Meta.Pools.Added = []PoolRange{{LeasePublic, "198.51.100.10-198.51.100.19/24", "198.51.100.1"}}
 	init.Meta.Formed, init.Meta.Created = true, at
 	token := Token{ID: "t", Kind: api.TokenProject, Project: "studio", Note: "n", Hash: []byte{1}, Created: at, Expires: at, Role: api.RoleViewer, Maker: "p"}
@@ -74,11 +75,11 @@ func samples() []Command {
 		init,
 		HostRegister{host},
 		HostStatusSet{Host: "a", Status: HostDead, Away: at},
-		HostReport{Host: "a", Applied: 7, Objects: []Object{{Kind: KindImage, Lasting: true, Lacks: true, Output: "said", ID: "rec", Reservation: "r", Node: "n",
+		HostReport{Host: "a", Applied: 7, Objects: []Object{{Kind: KindImage, Label: DiskLabel{"studio", "course", 1}, Blocked: true, BlockedBy: "d", Lasting: true, Lacks: true, Output: "said", ID: "rec", Reservation: "r", Node: "n",
 			Generation: 1, State: ObjReady, Message: "m", Digest: "d", SizeBytes: 1, BootOnly: true, Migration: 9, Config: api.ConfigFailed, Measured: true, Full: "f", Outdated: true, Quiet: true, Queue: "q"}}},
 		TokenCreate{Token: token, By: "op"},
 		TokenRevoke{ID: "t", By: "op"},
-		ReservationRelease{ID: "r", By: "op"},
+		ReservationRelease{ID: "r", By: "op", Purge: true},
 		ReservationFail{ID: "r", Message: "m"},
 		ClockAdvance{},
 		want,
@@ -99,11 +100,11 @@ func samples() []Command {
 		HoldPlace{Instead: "i", SameAccounts: true, Asking: &Asking{By: "ana", Reason: "why", Beyond: []string{"quota"}}, Hold: Hold{ID: "h", Approval: true, Seatless: true, Project: "studio", Owner: "op", Requested: Requested{Key: "k", RequestHash: []byte("h")}, Reasons: []string{"why"}, Created: at, Expires: at, Offers: []HeldOffer{{ID: "o", Offer: api.Offer{ID: "o", Kind: "exact"}, Spec: res.Spec,
 			Parts: []Promise{{Start: at, End: at, Provision: at, Lead: time.Minute, Grace: time.Minute, Nodes: []Node{node}}}}}}},
 		HoldRelease{ID: "h", Denied: &Decision{By: "op", Reason: "no"}},
-		PolicySet{Policy: Policy{IdleAfter: time.Hour, HoldMax: time.Hour, HoldsMax: 1, ParkMax: time.Hour, ParkBytes: 1, SeriesMax: 1, WaitMax: 1, DataBytes: 1, FreshImages: 24 * time.Hour, OS: "debian-13"}, By: "op"},
+		PolicySet{Policy: Policy{KeepDeleted: time.Hour, IdleAfter: time.Hour, HoldMax: time.Hour, HoldsMax: 1, ParkMax: time.Hour, ParkBytes: 1, SeriesMax: 1, WaitMax: 1, DataBytes: 1, FreshImages: 24 * time.Hour, OS: "debian-13"}, By: "op"},
 		NotifyDone{7},
 		NodePower{ID: "r", Requested: Requested{Key: "k", RequestHash: []byte("h")}, Nodes: []string{"frontend"}, Action: api.PowerRestart, Now: true, By: "op"},
 		NodeReinstall{ID: "r", Requested: Requested{Key: "k", RequestHash: []byte("h")}, Volumes: binding.Volumes, Deadline: at, AtOnce: 1, Patience: time.Hour, By: "op"},
-		VolumeCreate{Requested: Requested{Key: "k", RequestHash: []byte("h")}, ID: "d", Name: "course", Project: "studio", Owner: "op", Host: "a", SizeBytes: gib, Expires: at, From: "c", Backup: "4f2a91c7", Scheduled: true, By: "op"},
+		VolumeCreate{Requested: Requested{Key: "k", RequestHash: []byte("h")}, ID: "d", Name: "course", Project: "studio", Owner: "op", Host: "a", SizeBytes: gib, Expires: at, From: "c", Backup: "4f2a91c7", Replaces: "e", Scheduled: true, By: "op"},
 		DiskMove{ID: "x", Volume: "d", Reservation: "r", Node: "n", To: "b", Rate: 1, Drain: true, By: "op"},
 		TransferCancel{ID: "x", By: "op"},
 		VolumeBackup{ID: "x", Volume: "d", Host: "a", Scheduled: true, By: "op"},
@@ -114,7 +115,11 @@ func samples() []Command {
 		ReservationKeep{ID: "r", By: "op"},
 		RefusalNote{api.RefusedRequest{Time: at, Project: "studio", Name: "lab", Start: at, Seconds: 60, Frontend: api.NodeShape{CPUs: 1}, Workers: []api.WorkerGroup{{Count: 1, UpTo: 2}}, Waited: true}},
 		VolumeChange{ID: "d", Modified: 9, SizeBytes: gib, Expires: at, By: "op"},
-		VolumeDelete{ID: "d", By: "op"},
+		VolumeDelete{ID: "d", By: "op", Purge: true, Cause: api.CauseRoom, Modified: 9},
+		VolumeUndelete{ID: "d", Name: "course", Expires: at, By: "op"},
+		VolumeAdopt{Host: "a", ID: "d", Name: "course", Project: "studio", Owner: "op", By: "op"},
+		VolumeDiscard{Host: "a", ID: "d", By: "op"},
+		BackupsNote{Volume: "d", Surplus: []string{"4f2a91c7"}, Keep: 7, Missing: "5e3b82d8", SavedAs: "6d4c73e9", Saved: at},
 		RollAdd{AddedRoll{Project: "studio", Name: "render", Version: "1.2", Digest: "d", Requires: []string{"base"}, Archive: []byte("a"), Added: at, By: "op"}},
 		RollRemove{Project: "studio", Name: "render", Version: "1.2", By: "op"},
 		ImageImport{Recipe: "r", Digest: "d", Host: "a", Name: "rocky", Project: "studio", By: "op", DiskBytes: 2, SizeBytes: 1},

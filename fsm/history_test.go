@@ -344,7 +344,9 @@ func (h *history) volume(*rapid.T) {
 	}
 	size := gib * rapid.Int64Range(1, 40).Draw(h.rt, "size")
 	d, ok := h.f.View().DataVolumeByName("studio", name)
-	switch {
+	switch deleted := h.f.View().DeletedVolumes(""); {
+	case len(deleted) > 0 && rapid.Bool().Draw(h.rt, "undelete"):
+		h.do(VolumeUndelete{ID: deleted[0].ID, Name: name, Expires: expires})
 	case !ok:
 		h.serial++
 		c := VolumeCreate{ID: fmt.Sprint("d", h.serial), Name: name, Project: "studio", Host: rapid.SampledFrom([]string{"a", "b"}).Draw(h.rt, "storage"),
@@ -354,6 +356,7 @@ func (h *history) volume(*rapid.T) {
 		}
 		h.do(c)
 	case rapid.Bool().Draw(h.rt, "delete"):
+		h.keepDeleted(h.minutes("deleted for", 0, 300))
 		h.do(VolumeDelete{ID: d.ID})
 	default:
 		h.do(VolumeChange{ID: d.ID, Modified: d.Modified, SizeBytes: size, Expires: expires})

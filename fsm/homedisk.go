@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"reflect"
 	"slices"
 	"time"
 
@@ -62,7 +63,11 @@ func (v *View) HomeDisk(r *Reservation) (DataVolume, bool) {
 	if !r.OwnsHomes() {
 		return DataVolume{}, false
 	}
-	return v.DataVolume(homeDiskID(r.ID))
+	if r.HomeVolume != "" && r.Live() { // a restore gives it another id
+		return v.DataVolumeByName(r.Project, r.HomeVolume)
+	}
+	d, ok := v.DataVolume(homeDiskID(r.ID))
+	return d, ok && d.Deleted == nil && (r.HomeVolume != "" || d.Of == r.ID)
 }
 
 // clusterHomes returns the disk of the homes while it is the cluster's.
@@ -70,7 +75,8 @@ func (r reader) clusterHomes(res *Reservation) (*DataVolume, bool) {
 	if len(res.Nodes) == 0 || res.Nodes[0].HomeBytes == 0 {
 		return nil, false
 	}
-	return first[DataVolume](r, tabDataVolumes, "id", key(homeDiskID(res.ID)))
+	v, ok := first[DataVolume](r, tabDataVolumes, "id", key(homeDiskID(res.ID)))
+	return v, ok && v.Of == res.ID
 }
 
 // mounted is a further disk of a frontend. data is nil if there is no data volume of that name.
@@ -102,6 +108,7 @@ func (m mounted) title() string {
 // newHomeDisk returns the record of a reservation's homes that are not made yet.
 func (t *tx) newHomeDisk(r *Reservation) (DataVolume, error) {
 	v := DataVolume{Project: r.Project, Owner: r.Owner, Created: t.now, HomesKnown: true, Disk: Disk{ID: homeDiskID(r.ID), Generation: 1}}
+	v.Unused, v.Snapshots, v.Backups = t.rules >= formatFourthRelease, ScheduleOf(r.Spec.HomeSnapshots), ScheduleOf(r.Spec.HomeBackups)
 	if _, dup := first[DataVolume](t.reader, tabDataVolumes, "id", key(v.ID)); dup {
 		return v, fmt.Errorf("disk %q of the homes: %w", v.ID, ErrExists)
 	}
@@ -139,6 +146,7 @@ func resizeHomes(r *Reservation, nodes []Node) error {
 // fitHomes brings the disk of the homes up to a reservation that is booked or changed. The reservation's own
 // bookings are up to date. old is nil for a new one.
 func (t *tx) fitHomes(r, old *Reservation) error {
+	t.rescheduleHomes(r, old)
 	name := r.Spec.KeptHomes()
 	if name == "" && r.HomeVolume == "" {
 		if v, ok := t.clusterHomes(r); ok && v.SizeBytes != r.Nodes[0].HomeBytes {
@@ -179,6 +187,28 @@ func (t *tx) fitHomes(r, old *Reservation) error {
 		return t.sizeData(&v, size, v.Expires)
 	}
 	return nil
+}
+
+// rescheduleHomes gives the disk of the homes the schedules that a change of the specification names.
+func (t *tx) rescheduleHomes(r, old *Reservation) {
+	if old == nil || t.rules < formatFourthRelease {
+		return
+	}
+	v, ok := (&View{reader: t.reader}).HomeDisk(old)
+	if !ok {
+		return
+	}
+	if r.Name != old.Name || r.Spec.KeptHomes() != old.Spec.KeptHomes() {
+		t.touchDisk(v.Location()) // for its label
+	}
+	if !reflect.DeepEqual(r.Spec.HomeSnapshots, old.Spec.HomeSnapshots) {
+		v.Snapshots = ScheduleOf(r.Spec.HomeSnapshots)
+		t.putData(v)
+	}
+	if !reflect.DeepEqual(r.Spec.HomeBackups, old.Spec.HomeBackups) {
+		v.Backups = ScheduleOf(r.Spec.HomeBackups)
+		t.putData(v)
+	}
 }
 
 // keepHomes makes the homes the data volume r.HomeVolume, and books it for ever. A cluster that has no disks yet
@@ -242,25 +272,6 @@ func (r reader) otherUser(v *DataVolume, id string) (*Reservation, bool) {
 	return nil, false
 }
 
-// leaveHomes is called when a reservation is closed. The cluster's disk is gone from its host by then. The
-// project's goes if it is not to be kept after all, or if no cluster has ever had it.
-func (t *tx) leaveHomes(r *Reservation) {
-	if v, ok := t.clusterHomes(r); ok {
-		t.del(tabDataVolumes, v)
-	}
-	v, ok := t.dataVolume(r.Project, r.HomeVolume)
-	if r.HomeVolume == "" || !ok || v.ID != homeDiskID(r.ID) || len(t.usersOf(v)) > 0 {
-		return
-	}
-	switch _, copied := t.copyOf(v); {
-	case copied:
-	case v.Last == "":
-		t.dropData(v, r.Name+" has ended before it had homes")
-	case r.Spec.KeptHomes() == "" && v.Last == r.ID:
-		t.dropData(v, "the homes of "+r.Name+" were not to be kept")
-	}
-}
-
 // homeDisk adds the cluster's disk of the homes, if this host keeps it.
 func (w *work) homeDisk(r *Reservation) {
 	if v, ok := w.clusterHomes(r); ok && v.Location().On(w.self) {
@@ -275,6 +286,7 @@ func (v *View) checkHomeDisks() error {
 		front := &r.Nodes[0]
 		d, has := v.clusterHomes(&r)
 		switch {
+		case !has && !r.keepsDisks() && r.State == api.StateEnding: // they are deleted
 		case has != (front.HomeBytes > 0 && (r.Bound || r.Kept)), front.HomeBytes > 0 && r.HomeVolume != "":
 			return fmt.Errorf("reservation %s is %s and books %d bytes for the homes; their disk is there: %v", r.ID, r.State, front.HomeBytes, has)
 		case has && (d.Of != r.ID || d.SizeBytes != front.HomeBytes || d.Location() != front.Location()):

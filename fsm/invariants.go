@@ -301,15 +301,6 @@ func (v *View) checkWriters(work []Assignment) error {
 	return nil
 }
 
-// disk returns the disk of either kind that has this id.
-func (v *View) disk(id string) Disk {
-	if d, ok := v.DataVolume(id); ok {
-		return d.Disk
-	}
-	vol, _ := v.Volume(id)
-	return vol.Disk
-}
-
 // checkStates checks that each record is possible for its state.
 func (v *View) checkStates() error {
 	hostKeys := map[string]Reservation{}

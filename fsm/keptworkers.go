@@ -41,7 +41,7 @@ func (c ReservationChange) keptWorkers(t *tx, r *Reservation) error {
 	}
 	for _, n := range r.Nodes[1:] {
 		if v, ok := first[Volume](t.reader, tabVolumes, "id", key(n.Volume)); ok && had[n.Name].Name != "" {
-			t.del(tabVolumes, v)
+			t.deleteDisk(v.ID, api.CauseEnded)
 			t.touchDisk(v.Location())
 		}
 	}

@@ -124,9 +124,7 @@ func (t *tx) holds(host, kind, id string, index uint64) bool {
 
 func (e *edit) nodeGone(n *Node) {
 	t := e.t
-	if v, ok := first[Volume](t.reader, tabVolumes, "id", key(n.Volume)); ok {
-		t.del(tabVolumes, v)
-	}
+	t.deleteDisk(n.Volume, api.CauseEnded)
 	n.LeftIndex = t.index
 	t.touchDisk(n.Location())
 	e.setNode(n, NodeGone, "")

@@ -10,6 +10,9 @@ import (
 // DataGone is a host's message about a volume that it had made, and does not find any more.
 const DataGone = "its data is gone from this host's storage"
 
+// Missing reports whether the object is such a volume.
+func (o *Object) Missing() bool { return o.State == ObjFailed && o.Message == DataGone }
+
 // DataLost says why the content of a data volume is lost. It is empty if it is not.
 func (v *View) DataLost(d DataVolume) string { return v.dataLost(&d) }
 
@@ -17,7 +20,7 @@ func (r reader) dataLost(d *DataVolume) string {
 	if r.locationGone(d.Location()) {
 		return "it was on host " + r.locationName(d.Location()) + ", which is gone for good"
 	}
-	if o, ok := r.diskReport(&d.Disk); ok && o.State == ObjFailed && o.Message == DataGone {
+	if o, ok := r.diskReport(&d.Disk); ok && o.Missing() {
 		return missingOn(r.locationName(d.Location()))
 	}
 	return ""
@@ -30,7 +33,7 @@ func missingOn(host string) string {
 // tellLosses records an event for each disk and data volume of a host that is forgotten.
 func (t *tx) tellLosses(h *Host) {
 	for _, owner := range t.ownersOn(h.ID) {
-		if d, ok := first[DataVolume](t.reader, tabDataVolumes, "id", key(owner)); ok && d.GoneIndex == 0 {
+		if d, ok := first[DataVolume](t.reader, tabDataVolumes, "id", key(owner)); ok && d.Present() {
 			t.tellDataLost(d)
 		}
 		r, err := t.reservation(owner)
@@ -67,9 +70,13 @@ func (t *tx) tellDiskLost(r *Reservation, node, host, why string) {
 	t.event(r.ID, host, "node.disk_lost", "the disk of %s of %s is lost, with all that was on it: %s", node, r.Name, why)
 }
 
-// tellDataLost records one event for each receiver that a reservation of the volume names, because
-// messages go to the receivers of reservations. Without any it records one for the project.
 func (t *tx) tellDataLost(d *DataVolume) {
+	t.tellOwners(d, "lost", "it is lost, with all that was on it: "+t.dataLost(d))
+}
+
+// tellOwners records one event for each receiver that a reservation of the volume names, because
+// messages go to the receivers of reservations. Without any it records one for the project.
+func (t *tx) tellOwners(d *DataVolume, kind, text string) {
 	users := t.usersOf(d)
 	if last, err := t.reservation(d.Last); err == nil {
 		users = append(users, last)
@@ -87,7 +94,7 @@ func (t *tx) tellDataLost(d *DataVolume) {
 	for _, id := range about {
 		told := *d
 		told.Reservation = id
-		t.dataEvent(&told, "lost", "it is lost, with all that was on it: %s", t.dataLost(d))
+		t.dataEvent(&told, kind, "%s", text)
 	}
 }
 

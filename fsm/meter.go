@@ -118,7 +118,7 @@ func later(a, b time.Time) time.Time {
 }
 
 func (v *DataVolume) accrued(now time.Time) Span {
-	if v.GoneIndex != 0 {
+	if !v.Present() {
 		return Span{}
 	}
 	size := SumOf(DiskNeeds(v.SizeBytes), 1)

@@ -43,13 +43,27 @@ func (p Plug) goes() bool { return p.Stage != plugWaiting && p.Stage != plugMoun
 func (v *View) ChangesDisks() bool { return v.Format() >= formatThirdRelease }
 
 // FollowsVolumes reports whether a node mounts, unmounts and grows data volumes while it runs.
-func (v *View) FollowsVolumes(n *Node) bool {
+func (v *View) FollowsVolumes(n *Node) bool { return v.hasRolls(n, followsVolumes) }
+
+// MountsReadOnly reports whether a node can mount a data volume for reading only.
+func (v *View) MountsReadOnly(n *Node) bool { return v.hasRolls(n, MountReadOnly) }
+
+// MountReadOnly reports whether nodes of these rolls can.
+func MountReadOnly(rolls []string) bool {
+	return followsVolumes(rolls) && !slices.Contains(rolls, "home@1.2")
+}
+
+func (v *View) hasRolls(n *Node, suffice func(rolls []string) bool) bool {
 	disk, ok := v.Volume(n.Volume)
 	if !ok {
 		return true // it has left
 	}
 	img, _ := v.Image(disk.Recipe)
-	return slices.ContainsFunc(img.Rolls, func(id string) bool { return strings.HasPrefix(id, "home@") && id != "home@1.0" && id != "home@1.1" })
+	return suffice(img.Rolls)
+}
+
+func followsVolumes(rolls []string) bool {
+	return slices.ContainsFunc(rolls, func(id string) bool { return strings.HasPrefix(id, "home@") && id != "home@1.0" && id != "home@1.1" })
 }
 
 // MountsWithout returns the mounts of a that b does not have.

@@ -71,7 +71,7 @@ func (r reader) hasProject(name string) bool {
 	for range scan[Token](r, tabTokens, "project", key(name)) {
 		return true
 	}
-	return len(r.belongings(name)) > 0
+	return len(r.belongings(name)) > 0 || len(r.deletedVolumes(name)) > 0
 }
 
 // belongings names the first object of each kind that a project holds.

@@ -268,11 +268,11 @@ func (h *history) recover() {
 		h.must(HoldRelease{ID: x.ID})
 	}
 	h.work(4, h.hosts...)
-	for _, d := range h.f.View().DataVolumes("") {
+	for _, d := range append(h.f.View().DataVolumes(""), h.f.View().DeletedVolumes("")...) {
 		if d.Reservation != "" {
 			h.rt.Fatalf("nothing runs, and data volume %s is served to %s", d.Name, d.Reservation)
 		}
-		h.must(VolumeDelete{ID: d.ID})
+		h.must(VolumeDelete{ID: d.ID, Purge: true})
 	}
 	h.work(1, h.hosts...)
 	v := h.f.View()

@@ -121,7 +121,7 @@ func (t *tx) swapDisk(r *Reservation, n *Node, v Volume) {
 		if v.ID == "" {
 			v.Disk = t.nextDisk(old)
 		}
-		t.del(tabVolumes, old)
+		t.deleteDisk(old.ID, api.CauseReplaced)
 	}
 	n.stay()
 	n.Generation++

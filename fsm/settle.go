@@ -112,6 +112,7 @@ func (e *edit) up() {
 	e.vacated()
 	e.following()
 	e.plugging()
+	e.t.formatted(e.r)
 	e.fullDisks()
 	e.idle()
 	e.degraded()
@@ -207,6 +208,9 @@ func (t *tx) nodeState(r *Reservation, n *Node) (state, message string) {
 		case ObjWorking:
 			return NodeStarting, o.Message
 		case ObjPaused, ObjOff, ObjFailed:
+			if why := t.blocked(r, n); why != "" {
+				return NodeStarting, why
+			}
 			return NodeStarting, strings.TrimSuffix(o.State+": "+o.Message, ": ")
 		}
 	}
@@ -324,6 +328,16 @@ const (
 	condChanged  = "resources_changed"
 )
 
+// Lacks says what a booked reservation cannot have now, or returns "".
+func (r *Reservation) Lacks() string {
+	for _, c := range r.Conditions {
+		if c.Type == condMissing {
+			return c.Message
+		}
+	}
+	return ""
+}
+
 // degraded sets the condition "degraded" by the state of all nodes and of the hosts of their disks.
 // While provisioning, only lost nodes and disks count, and changes that nodes do not take.
 func (e *edit) degraded() {
@@ -340,6 +354,8 @@ func (e *edit) degraded() {
 			bad = append(bad, n.Name+" was "+n.Power.Last)
 		case n.State == NodeVolume && !n.Rehosted[0].IsZero() && n.Migration == nil:
 			bad = append(bad, strings.TrimSuffix(n.Name+" waits for its disk: "+n.Message, ": "))
+		case n.State == NodeStarting && e.t.blocked(e.r, n) != "":
+			bad = append(bad, n.Name+" is "+n.Message)
 		case n.State != NodeReady && !n.Power.BackBy.IsZero(): // it restarts, or moves
 		case n.State != NodeReady && e.r.State != api.StateProvisioning:
 			bad = append(bad, n.Name+" is "+n.State)

@@ -134,7 +134,7 @@ func (h *Hold) share() (most Share) {
 }
 
 func (v *DataVolume) share() Share {
-	if v.GoneIndex != 0 || v.Of != "" {
+	if !v.Named() {
 		return Share{}
 	}
 	until := v.Until

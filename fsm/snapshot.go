@@ -76,6 +76,9 @@ func (v *View) WriteSnapshot(w io.Writer) error {
 	buf := bufio.NewWriterSize(io.MultiWriter(w, sum), 1<<16)
 	m, _ := v.Meta()
 	format := snapshotFormatMin
+	if v.HasDeleted() { // an older program would take them for volumes in use
+		format = formatFourthRelease
+	}
 	for _, t := range v.db.tables {
 		if t.trees[0].Len() > 0 {
 			format = max(format, t.since)

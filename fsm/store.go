@@ -60,6 +60,7 @@ type reportRow struct {
 type objectRow struct {
 	Host string
 	Object
+	Discard api.DeletionCause `json:",omitempty"` // why a kept volume may go; see keptdisks.go
 }
 
 type touchedRow struct {
@@ -128,6 +129,7 @@ var _ = registerTable(tabObjects, schema[objectRow]{
 	indexes: []index[objectRow]{
 		{"reservation", objectByReservation},
 		{"image", objectByImage},
+		{"kept", objectIfKeptVolume},
 	},
 })
 

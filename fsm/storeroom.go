@@ -27,3 +27,44 @@ func (r StoreRoom) Measured(totalBytes, freeBytes int64) StoreRoom {
 	}
 	return now
 }
+
+// Blocked says which store keeps a node paused, or returns "".
+func (v *View) Blocked(r *Reservation, n *Node) string { return v.blocked(r, n) }
+
+func (r reader) blocked(res *Reservation, n *Node) string {
+	o, ok := r.object(n.Host, KindNode, nodeID(res.ID, n.Name))
+	if !ok || !o.Blocked || o.Generation != n.Generation {
+		return ""
+	}
+	d := r.disk(o.BlockedBy)
+	switch h, err := r.host(d.Location().Server()); {
+	case err != nil:
+		return "paused: " + o.Message
+	case h.Room.Level == api.RoomFull:
+		return "paused: the store " + h.Name + " is full"
+	default:
+		return "paused: it waits for the store " + h.Name + ": " + o.Message
+	}
+}
+
+// tellRoom records that a store fills up, or has room again.
+func (t *tx) tellRoom(old, h *Host) {
+	left := api.Quantity(h.Room.FreeBytes).Short()
+	switch was, is := old.Room.Level, h.Room.Level; {
+	case was == is || is == "":
+	case is == api.RoomFull:
+		t.event("", h.ID, "host.store_full", "the store %s is nearly full, and takes no new disks: %s are left", h.Name, left)
+	case is == api.RoomLow:
+		t.event("", h.ID, "host.store_low", "the store %s has only %s left", h.Name, left)
+	case was != "":
+		t.event("", h.ID, "host.store_low.cleared", "the store %s has %s left again", h.Name, left)
+	}
+}
+
+// Bound returns a number of free bytes, or what is really left if that is less.
+func (r StoreRoom) Bound(freeBytes int64) int64 {
+	if r.Level == "" {
+		return freeBytes
+	}
+	return min(freeBytes, r.FreeBytes)
+}

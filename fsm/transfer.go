@@ -79,6 +79,7 @@ type Transfer struct {
 	// Into is the ID of the copy. A move has none, because its disks keep theirs.
 	Into      string `json:",omitempty"`
 	Backup    string `json:",omitempty"` // ID of the backup that a restore reads
+	Replaces  string `json:",omitempty"` // see DataVolume.Replaces
 	From, To  string // host IDs
 	Rate      int64  `json:",omitzero"`  // bytes a second; 0: no bound
 	Automatic bool   `json:",omitempty"` // a drain or a schedule has asked for it
@@ -97,6 +98,7 @@ type Transfer struct {
 	// Copied is when the copy was whole. Failed says why the transfer is given up.
 	Copied time.Time `json:",omitzero"`
 	Failed string    `json:",omitempty"`
+	Broke  bool      `json:",omitempty"` // it has failed although nobody gave it up
 	// Since is when a host began to fail at its step, or when the transfer was given up.
 	Since time.Time `json:",omitzero"`
 }
@@ -162,6 +164,14 @@ func (x *Transfer) Active() bool {
 	return x.Failed == "" && (x.Copied.IsZero() || x.Kind == TransferBackup)
 }
 
+// Purpose returns the kind as people see it. A restore from a snapshot works as a snapshot of that.
+func (x *Transfer) Purpose() string {
+	if x.Replaces != "" {
+		return TransferRestore
+	}
+	return x.Kind
+}
+
 // Transfer returns one transfer by ID.
 func (v *View) Transfer(id string) (Transfer, bool) {
 	return get[Transfer](v.reader, tabTransfers, key(id))
@@ -173,7 +183,7 @@ func (v *View) Transfers() []Transfer { return list(scan[Transfer](v.reader, tab
 // TransferOf returns the transfer that reads or fills a data volume. One that is active comes first.
 func (v *View) TransferOf(d *DataVolume) (Transfer, bool) {
 	return v.latestTransfer(func(x *Transfer) bool {
-		return x.Volume == d.ID || x.Into == d.ID || d.Of != "" && x.Reservation == d.Of && x.Node == api.FrontendName
+		return x.Volume == d.ID || x.Into == d.ID || x.Replaces != "" && x.Replaces == d.ID || d.Of != "" && x.Reservation == d.Of && x.Node == api.FrontendName
 	})
 }
 

@@ -23,6 +23,9 @@ func (t *tx) followTransfers() {
 			if goesOn && x == was {
 				break
 			}
+			if into, ok := first[DataVolume](t.reader, tabDataVolumes, "id", key(x.Into)); x.Failed != was.Failed && t.rules >= formatFourthRelease {
+				x.Broke = x.Kind == TransferBackup || ok && into.GoneIndex == 0
+			}
 			if x.Stage != was.Stage {
 				x.Index = t.index
 			}
@@ -44,7 +47,7 @@ func (t *tx) followTransfers() {
 func (v *View) transferDeadlines(due func(time.Time)) {
 	for x := range scan[Transfer](v.reader, tabTransfers, "id", "") {
 		if x.Stage == StageFailed {
-			if d, ok := first[DataVolume](v.reader, tabDataVolumes, "id", key(x.Into)); !ok || len(v.DataUsers(*d)) == 0 {
+			if d, ok := first[DataVolume](v.reader, tabDataVolumes, "id", key(x.Into)); !ok || !d.Filling || len(v.DataUsers(*d)) == 0 {
 				due(x.Since.Add(failedKept))
 			}
 		} else if !x.Since.IsZero() && slices.ContainsFunc(v.stepReports(x), func(o *objectRow) bool { return o != nil && o.State == ObjFailed }) {
@@ -161,11 +164,8 @@ func (t *tx) arrived(x *Transfer) {
 		x.Unfrozen = t.unfrozen(x)
 	case TransferSnapshot, TransferRestore:
 		d, _ := get[DataVolume](t.reader, tabDataVolumes, key(x.Into))
-		d.Filling, d.Made = false, true
-		t.dataEvent(t.putData(d), "ready", "it is ready on host %s%s", t.hostName(x.To), t.unfrozen(x))
-		t.missed(d.Origin, x.Kind, "")
-		t.touchAll(d.Reservation)
-		t.settle(d.Reservation)
+		t.filled(d, t.unfrozen(x))
+		t.copyMade(x)
 	}
 	x.Stage, x.Copied = StageReleasing, t.now
 }
@@ -226,8 +226,9 @@ func (t *tx) awaitBackup(x *Transfer) bool {
 	}
 	if d, ok := get[DataVolume](t.reader, tabDataVolumes, key(x.Volume)); ok {
 		o := t.stepReports(x)[0]
-		d.Saved, d.SavedAs, d.Backups.Missed = x.Copied, clip(o.Digest), ""
+		d.Saved, d.SavedAs, d.Backups.Missed, d.BackupMissing = x.Copied, clip(o.Digest), "", ""
 		t.putData(d)
+		t.copyMade(x)
 		t.transferEvent(x, "saved", "it is backed up as %.8s; the repository has grown by %s%s", d.SavedAs, api.Quantity(o.SizeBytes).Short(), x.Unfrozen)
 	}
 	return false
@@ -236,7 +237,8 @@ func (t *tx) awaitBackup(x *Transfer) bool {
 // failTransfer gives a transfer up. The original is as it was.
 func (t *tx) failTransfer(x *Transfer, why string) {
 	x.Failed, x.Since, x.HeldBytes, x.Stage = clip(why), t.now, 0, StageReleasing
-	t.transferEvent(x, x.Kind+"_failed", "its %s has failed: %s", x.Kind, x.Failed)
+	t.transferTrouble(x, x.Purpose()+"_failed", "its "+x.Purpose()+" has failed: "+x.Failed)
+	t.abandonRestore(x)
 	if x.Automatic && x.Kind != TransferMove {
 		t.missed(x.Volume, x.Kind, why)
 	}
@@ -245,11 +247,11 @@ func (t *tx) failTransfer(x *Transfer, why string) {
 // dropBlankCopy deletes the data volume that a failed transfer was to fill. It returns false while reservations name it.
 func (t *tx) dropBlankCopy(x *Transfer) bool {
 	d, ok := first[DataVolume](t.reader, tabDataVolumes, "id", key(x.Into))
-	if ok && d.GoneIndex == 0 {
+	if ok && d.GoneIndex == 0 && d.Filling {
 		if len(t.usersOf(d)) > 0 {
 			return false
 		}
-		t.dropData(d, "its "+x.Kind+" has failed")
+		t.deleteData(d, Deletion{Cause: api.CauseEmpty, Why: "its " + x.Kind + " has failed"})
 	}
 	return true
 }
@@ -257,7 +259,7 @@ func (t *tx) dropBlankCopy(x *Transfer) bool {
 // transferEvent records something about the disk that a transfer reads, or restores.
 func (t *tx) transferEvent(x *Transfer, kind, format string, args ...any) {
 	text := fmt.Sprintf(format, args...)
-	d, isData := first[DataVolume](t.reader, tabDataVolumes, "id", key(cmp.Or(x.Volume, x.Into)))
+	d, isData := first[DataVolume](t.reader, tabDataVolumes, "id", key(cmp.Or(x.Replaces, x.Volume, x.Into)))
 	of, disk := x.Reservation, "the disk of "+x.Node
 	if isData && d.Of == "" {
 		t.dataEvent(d, kind, "%s", text)
@@ -267,5 +269,14 @@ func (t *tx) transferEvent(x *Transfer, kind, format string, args ...any) {
 	}
 	if r, err := t.reservation(of); err == nil {
 		t.event(r.ID, x.To, "volume."+kind, "%s of %s: %s", disk, r.Name, text)
+	}
+}
+
+// transferTrouble is transferEvent for what owners must hear, also while no cluster has the volume.
+func (t *tx) transferTrouble(x *Transfer, kind, text string) {
+	if d, ok := first[DataVolume](t.reader, tabDataVolumes, "id", key(cmp.Or(x.Replaces, x.Volume))); ok && d.Of == "" && t.rules >= formatFourthRelease {
+		t.tellOwners(d, kind, text)
+	} else {
+		t.transferEvent(x, kind, "%s", text)
 	}
 }

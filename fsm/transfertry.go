@@ -14,6 +14,8 @@ func (t *tx) tryFor(x *Transfer) (try Try, waits, fails string) {
 	switch {
 	case x.Into != "" && x.Kind != TransferBackup && (!has || into.GoneIndex != 0):
 		return try, "", "the copy was deleted"
+	case x.Replaces != "" && t.irreplaceable(x.Replaces, into.SizeBytes) != "":
+		return try, "", t.irreplaceable(x.Replaces, into.SizeBytes)
 	case !t.alive(x.To):
 		return try, "", "host " + t.hostName(x.To) + " is lost"
 	case x.Kind == TransferRestore:
@@ -55,13 +57,14 @@ func (t *tx) tryFor(x *Transfer) (try Try, waits, fails string) {
 }
 
 // subjectOf returns the disks that a transfer reads; none if they are gone. n is the node that has them, or nil.
-func (r reader) subjectOf(x *Transfer) (disks []*Disk, res *Reservation, n *Node) {
+func (t *tx) subjectOf(x *Transfer) (disks []*Disk, res *Reservation, n *Node) {
+	r := t.reader
 	if x.Volume != "" {
 		d, ok := first[DataVolume](r, tabDataVolumes, "id", key(x.Volume))
-		if !ok || d.GoneIndex != 0 {
+		if !ok || d.GoneIndex != 0 || !d.Present() && x.Kind == TransferMove {
 			return nil, nil, nil
 		}
-		if owner, err := r.reservation(d.Of); err == nil && !owner.keepsDisks() {
+		if owner, err := r.reservation(d.Of); err == nil && !owner.keepsDisks() && t.rules < formatFourthRelease {
 			return nil, nil, nil
 		}
 		if res, err := r.reservation(d.Reservation); err == nil {
@@ -119,7 +122,7 @@ func (r reader) userOf(x *Transfer, res *Reservation, n *Node) (u DiskUser, wait
 		return u, "it comes to " + res.Name + ", or is being given back"
 	case n.State == NodeStopped:
 		return u, ""
-	case n.State != NodeReady && n.State != NodeDraining && n.State != NodeBooting:
+	case n.State != NodeReady && n.State != NodeDraining && n.State != NodeBooting && (n.State != NodeStarting || r.blocked(res, n) == ""):
 		return u, of + " is " + n.State
 	}
 	return DiskUser{res.ID, n.Name, n.Host, n.Generation}, ""

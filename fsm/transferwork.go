@@ -65,7 +65,7 @@ func (w *work) copyWork(x *Transfer, d TryDisk) CopyWork {
 	if _, isData := w.DataVolume(d.ID); isData {
 		out.Serial = d.ID
 	}
-	row.ID, row.SizeBytes, row.Generation, row.Made = out.Target.ID, out.Target.SizeBytes, out.Target.Generation, false
+	row.ID, row.SizeBytes, row.Generation, row.Made, row.Moves = out.Target.ID, out.Target.SizeBytes, out.Target.Generation, false, 0
 	row.locate(Location{x.To})
 	user := &Node{Host: x.Try.User.Host}
 	if w.self == x.To {
@@ -85,7 +85,7 @@ func (r reader) describeTry(x *Transfer, try *Try) {
 	}
 	if res, err := r.reservation(try.User.Reservation); err == nil {
 		for _, m := range r.mounted(res) {
-			if m.data != nil && m.data.ID == d.ID {
+			if m.data != nil && m.data.ID == d.ID && !m.ReadOnly {
 				try.Freeze = m.Mount
 			}
 		}
@@ -110,5 +110,5 @@ func (r reader) dataName(d *DataVolume) string {
 // ShowTransfer returns a transfer as people see it.
 func (v *View) ShowTransfer(x *Transfer) *api.Transfer {
 	to, _ := v.Host(x.To)
-	return &api.Transfer{Kind: x.Kind, To: to.Name, Began: x.Began, Failed: x.Failed != "", Message: v.TransferProgress(x), Automatic: x.Automatic}
+	return &api.Transfer{Kind: x.Purpose(), To: to.Name, Began: x.Began, Failed: x.Failed != "", Message: v.TransferProgress(x), Automatic: x.Automatic}
 }

@@ -167,6 +167,9 @@ type Reservation struct {
 	// FrontendStops says that the frontend of a cluster that is being parked may stop, because no
 	// worker runs any more. Workers write to the frontend's home until they stop.
 	FrontendStops bool `json:",omitempty"`
+	// HomesStay says that the homes are read after the end, so that the nodes stop cleanly. Purge says that the owner
+	// wants them gone at once.
+	HomesStay, Purge bool `json:",omitempty"`
 	// WorkersWait says that the frontend has yet to start. StallAt is when the boot counts as stalled. See boot.go.
 	WorkersWait bool      `json:",omitempty"`
 	StallAt     time.Time `json:",omitzero"`

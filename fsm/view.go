@@ -170,7 +170,7 @@ func (v *View) DataVolumes(project string) []DataVolume {
 	}
 	out := list(scan[DataVolume](v.reader, tabDataVolumes, "name", prefix))
 	for d := range scan[DataVolume](v.reader, tabDataVolumes, "id", "") {
-		if d.GoneIndex != 0 && (project == "" || project == d.Project) {
+		if d.GoneIndex != 0 && d.Deleted == nil && d.Replaces == "" && (project == "" || project == d.Project) {
 			out = append(out, *d)
 		}
 	}

@@ -1,0 +1,42 @@
+package fsm
+
+import (
+	"fmt"
+	"time"
+)
+
+// BackupsNote records what the leader has found in the repository about the backups of one data volume.
+type BackupsNote struct {
+	Volume string
+	// Surplus are the backups that the leader is about to forget, because the schedule keeps only Keep.
+	Surplus []string `json:",omitempty"`
+	Keep    int      `json:",omitempty"`
+	// Missing is the latest backup, if the repository lacks it. Saved and SavedAs are the latest one that it has.
+	Missing, SavedAs string    `json:",omitempty"`
+	Saved            time.Time `json:",omitzero"`
+}
+
+var _ = register[BackupsNote](TypeBackupsNote, "BackupsNote")
+
+// Type is the command's number.
+func (BackupsNote) Type() Type { return TypeBackupsNote }
+
+func (c BackupsNote) apply(t *tx) error {
+	d, ok := get[DataVolume](t.reader, tabDataVolumes, key(c.Volume))
+	if !ok || !d.Present() || c.Missing == "" && (d.Backups.Every == 0 || d.Backups.Keep != c.Keep || t.keepsBack()) || c.Missing != "" && c.Missing != d.SavedAs {
+		return fmt.Errorf("backups of data volume %q: %w", c.Volume, ErrChanged)
+	}
+	for _, id := range c.Surplus {
+		t.transferEvent(&Transfer{Volume: d.ID}, "backup_deleted", "its backup %.8s is deleted: its schedule keeps the latest %d", clip(id), c.Keep)
+	}
+	if c.Missing != "" {
+		left := "it has no other"
+		if c.SavedAs != "" {
+			left = "the latest one is now that of " + c.Saved.UTC().Format(time.RFC3339)
+		}
+		d.Saved, d.SavedAs, d.BackupMissing = c.Saved.UTC(), clip(c.SavedAs), c.Missing
+		t.putData(d)
+		t.transferTrouble(&Transfer{Volume: d.ID}, "backup_missing", fmt.Sprintf("its backup %.8s is not in the repository any more; %s", c.Missing, left))
+	}
+	return nil
+}

@@ -1,0 +1,63 @@
+package fsm
+
+import (
+	"fmt"
+
+	"vcn/api"
+)
+
+// VolumeAdopt makes an unknown volume a data volume. The data is there already, so neither room nor quota refuses it.
+type VolumeAdopt struct{ Host, ID, Name, Project, Owner, By string }
+
+// VolumeDiscard has an unknown volume removed.
+type VolumeDiscard struct{ Host, ID, By string }
+
+var (
+	_ = register[VolumeAdopt](TypeVolumeAdopt, "VolumeAdopt")
+	_ = register[VolumeDiscard](TypeVolumeDiscard, "VolumeDiscard")
+)
+
+// Type is the command's number.
+func (VolumeAdopt) Type() Type { return TypeVolumeAdopt }
+
+// Type is the command's number.
+func (VolumeDiscard) Type() Type { return TypeVolumeDiscard }
+
+func (c VolumeAdopt) apply(t *tx) error {
+	o, ok := t.object(c.Host, KindVolume, c.ID)
+	switch {
+	case !ok || !t.unknown(o):
+		return fmt.Errorf("unknown volume %q: %w", c.ID, ErrNotFound)
+	case !validDataID(c.ID) || o.SizeBytes < 1 || o.SizeBytes > BytesMax:
+		return invalid("volume %q of %d bytes", c.ID, o.SizeBytes)
+	case t.disk(c.ID).ID != "":
+		return fmt.Errorf("data volume %q: %w", c.ID, ErrExists)
+	}
+	// A host can cut the sessions of other hosts. Its own nodes have the disk open until they are removed.
+	for n := range scan[objectRow](t.reader, tabObjects, "id", key(c.Host, KindNode)) {
+		if _, err := t.reservation(n.Reservation); err != nil && n.Node == api.FrontendName {
+			return fmt.Errorf("%w: an unknown node may write to %s", ErrVolumeBooked, c.ID)
+		}
+	}
+	if err := t.checkDataName(c.Project, c.Name); err != nil {
+		return err
+	}
+	v := t.holdData(DataVolume{Name: c.Name, Project: c.Project, Owner: c.Owner, Created: t.now, Until: Forever,
+		Disk: Disk{ID: c.ID, Host: c.Host, SizeBytes: o.SizeBytes, Generation: o.Generation + 1, Made: true, Moves: o.Label.Moves}})
+	t.noteShort(c.Host)
+	t.touch(c.Host)
+	t.dataEvent(v, "adopted", "%s: %s on host %s", by("adopted", c.By), api.Quantity(v.SizeBytes).Short(), t.hostName(c.Host))
+	return nil
+}
+
+func (c VolumeDiscard) apply(t *tx) error {
+	o, ok := t.object(c.Host, KindVolume, c.ID)
+	if ok && o.Discard != "" {
+		return nil
+	} else if !ok || !t.unknown(o) {
+		return fmt.Errorf("unknown volume %q: %w", c.ID, ErrNotFound)
+	}
+	t.discard(o, api.CauseAsked)
+	t.event("", c.Host, "volume.discarded", "the unknown volume %s (%s/%s) on host %s is %s", c.ID, o.Label.Project, o.Label.Name, t.hostName(c.Host), by("deleted", c.By))
+	return nil
+}

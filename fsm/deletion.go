@@ -1,0 +1,303 @@
+package fsm
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"vcn/api"
+)
+
+// This file alone lets data go; a test checks that. docs/design/data.md has the reasons.
+//
+//	in use ── deleteData ──▶ deleted ── its time is over, and no copy reads it ──▶ dropped ── its host reports ──▶ no row
+//	   ▲                        │
+//	   └──── VolumeUndelete ────┘
+//
+// A deleted volume has no name, booking or share of a quota. Its host keeps it, and serves it to nobody.
+
+const (
+	// LastCopyWait is how long a deleted volume waits at least for the last copies of its schedules.
+	LastCopyWait = 7 * 24 * time.Hour
+	// orphansKeptMin is how long the snapshots of a schedule outlive their original at least.
+	orphansKeptMin = 30 * 24 * time.Hour
+)
+
+// Deletion says why a data volume is deleted.
+type Deletion struct {
+	Cause api.DeletionCause
+	Why   string // for people
+	// Purge says that it goes as soon as no copy reads it.
+	Purge bool `json:",omitempty"`
+	At    time.Time
+	Index uint64
+	Of    string `json:",omitempty"` // the reservation whose own homes it had
+	// Owes has the kinds of which a schedule has yet to make the last copy.
+	Owes []string `json:",omitempty"`
+}
+
+var expiry = Deletion{Cause: api.CauseExpired, Why: "it has expired"}
+
+// Named reports whether the volume is one of its project's: it holds a name, counts for the quota, and is metered.
+func (v *DataVolume) Named() bool { return v.Present() && v.Of == "" }
+
+// Present reports whether people can work with the volume. The homes of a cluster are present, too.
+func (v *DataVolume) Present() bool { return v.GoneIndex == 0 && v.Deleted == nil && v.Replaces == "" }
+
+// Recoverable reports whether the volume is deleted, and can be taken back.
+func (v *DataVolume) Recoverable() bool { return v.Deleted != nil && v.GoneIndex == 0 }
+
+func dataVolumeByDeletion(v *DataVolume) string {
+	if !v.Recoverable() {
+		return ""
+	}
+	return key(v.Deleted.At, v.ID)
+}
+
+func dataVolumeIfGoing(v *DataVolume) string {
+	if !v.Recoverable() || !v.Overdue {
+		return ""
+	}
+	return key(v.ID)
+}
+
+// KeepsDeleted reports whether all hosts can follow deleted, adopted and restored volumes.
+func (v *View) KeepsDeleted() bool { return v.Format() >= formatFourthRelease }
+
+// DeletedVolumes returns the volumes of a project that can be taken back, the oldest deletion first; with "" those of all.
+func (v *View) DeletedVolumes(project string) []DataVolume { return v.deletedVolumes(project) }
+
+func (r reader) deletedVolumes(project string) (out []DataVolume) {
+	for d := range scan[DataVolume](r, tabDataVolumes, "deleted", "") {
+		if project == "" || d.Project == project {
+			out = append(out, *d)
+		}
+	}
+	return out
+}
+
+// HasDeleted reports whether there is any such volume.
+func (v *View) HasDeleted() bool {
+	for range scan[DataVolume](v.reader, tabDataVolumes, "deleted", "") {
+		return true
+	}
+	return false
+}
+
+func (r reader) keepDeleted() time.Duration {
+	m, _ := r.meta()
+	return m.Policy.KeepDeleted
+}
+
+// deleteData deletes a data volume, or the homes of a cluster. It keeps them for as long as the policy says, or a copy needs.
+func (t *tx) deleteData(v *DataVolume, d Deletion) {
+	if t.rules < formatFourthRelease {
+		t.dropData(v, d)
+		return
+	}
+	if v.Deleted != nil {
+		t.purgeDeleted(v, d)
+		return
+	}
+	row, keep := *v, t.keepDeleted()
+	d.At, d.Index, d.Of, d.Why = t.now, t.index, v.Of, clip(d.Why)
+	if d.Purge = d.Purge || d.Cause == api.CauseEmpty || !v.Made || t.locationGone(v.Location()); d.Purge {
+		keep = 0
+	} else {
+		d.Owes = v.lastCopies(d.Cause)
+	}
+	row.Name, row.Of, row.Deleted = t.dataName(v), "", &d
+	row.Expires, row.Warned, row.Overdue = t.now.Add(keep), len(expiryWarnings), keep == 0
+	t.expireSnapshotsOf(v)
+	stays := v.Made && (keep > 0 || t.copying(&row) || t.copyBroke(&row))
+	if !stays && v.Of == "" {
+		t.dropData(v, d) // it holds its room until it is gone
+		return
+	}
+	t.unbookAll(v.ID)
+	t.putData(row)
+	t.touchDisk(v.Location())
+	switch {
+	case !stays:
+		t.dropData(&row, d)
+	case keep > 0:
+		t.dataEvent(&row, "deleting", "it is deleted: %s; %s", d.Why, undeleteAdvice(&row))
+	default:
+		t.dataEvent(&row, "deleting", "it is deleted once its snapshot or backup is whole: %s", d.Why)
+	}
+}
+
+func undeleteAdvice(v *DataVolume) string {
+	return fmt.Sprintf("vcnctl volume undelete %s takes it back until %s, unless its store needs the room", v.Name, v.Expires.Format(time.RFC3339))
+}
+
+// lastCopies returns the kinds of copies that the schedules make of a volume that is deleted. An owner who deletes a
+// volume wants its quota back, and so gets no snapshot.
+func (v *DataVolume) lastCopies(cause api.DeletionCause) (kinds []string) {
+	if !v.Unused && v.Backups.Every > 0 {
+		kinds = append(kinds, TransferBackup)
+	}
+	if !v.Unused && v.Snapshots.Every > 0 && cause != api.CauseAsked {
+		kinds = append(kinds, TransferSnapshot)
+	}
+	return kinds
+}
+
+// purgeDeleted ends the time in which a deleted volume can be taken back.
+func (t *tx) purgeDeleted(v *DataVolume, by Deletion) {
+	row, d := *v, *v.Deleted
+	for _, kind := range d.Owes {
+		t.tellOwners(v, "schedule_missed", "its schedule makes no last "+kind+": "+by.Why)
+	}
+	d.Cause, d.Why, d.Purge, d.Owes = by.Cause, clip(by.Why), true, nil
+	row.Deleted, row.Expires, row.Overdue = &d, t.now, true
+	t.putData(row)
+}
+
+// Copying reports whether a deleted volume has to stay for a snapshot or a backup.
+func (v *View) Copying(d *DataVolume) bool { return v.copying(d) }
+
+func (r reader) copying(v *DataVolume) bool { return len(v.Deleted.Owes) > 0 || r.beingRead(v) }
+
+// BeingRead reports whether a snapshot or a backup of a volume is under way.
+func (v *View) BeingRead(d *DataVolume) bool { return v.beingRead(d) }
+
+func (r reader) beingRead(v *DataVolume) bool {
+	_, copied := r.copyOf(v)
+	return copied || r.hasCopy(v, (*Transfer).Active)
+}
+
+// copyBroke reports whether a copy has just failed on which the owner of a deleted volume may have counted.
+func (r reader) copyBroke(v *DataVolume) bool {
+	return !v.Deleted.Purge && r.hasCopy(v, func(x *Transfer) bool { return x.Broke && !x.Automatic })
+}
+
+func (r reader) hasCopy(v *DataVolume, is func(*Transfer) bool) bool {
+	for x := range scan[Transfer](r, tabTransfers, "id", "") {
+		if x.Volume == v.ID && x.Kind != TransferMove && is(x) {
+			return true
+		}
+	}
+	return false
+}
+
+// copyMade notes a whole snapshot or backup. One that began after its volume was deleted is the last one.
+func (t *tx) copyMade(x *Transfer) {
+	if v, ok := get[DataVolume](t.reader, tabDataVolumes, key(x.Volume)); ok && v.Recoverable() && x.Try.Index >= v.Deleted.Index {
+		d := *v.Deleted
+		d.Owes = append([]string(nil), slices.DeleteFunc(slices.Clone(d.Owes), func(kind string) bool { return kind == x.Kind })...)
+		v.Deleted = &d
+		t.expireSnapshotsOf(t.putData(v))
+	}
+}
+
+// expireSnapshotsOf gives the snapshots of a schedule that ends an expiry: the time that the schedule looks back.
+func (t *tx) expireSnapshotsOf(v *DataVolume) {
+	if v.Snapshots.Every == 0 {
+		return
+	}
+	keep := time.Duration(v.Snapshots.Keep)
+	expires := t.now.Add(max(min(v.Snapshots.Every, api.VolumeLifeMax/keep)*keep, orphansKeptMin))
+	for _, s := range list(scan[DataVolume](t.reader, tabDataVolumes, "origin", key(v.ID))) {
+		if s.Expires.IsZero() {
+			s.Expires, s.Warned = expires, 0
+			s.Until = t.keepUntil(&s)
+			t.dataEvent(t.holdData(s), "kept", "its original is deleted: kept %s", keptText(expires))
+		}
+	}
+}
+
+// followDeleted drops the deleted volumes whose time is over, once no copy needs them. It runs after every command.
+func (t *tx) followDeleted() {
+	for _, v := range all(scan[DataVolume](t.reader, tabDataVolumes, "going", "")) {
+		switch {
+		case t.copying(v):
+		case t.copyBroke(v):
+			row := *v
+			row.Expires, row.Overdue = t.now.Add(api.KeepDeletedDefault), false
+			t.dataEvent(t.putData(row), "kept", "it stays, because its copy has failed; %s", undeleteAdvice(&row))
+		default:
+			t.dropData(v, *v.Deleted)
+		}
+	}
+}
+
+// loseDeleted drops the deleted volumes of a host that is forgotten.
+func (t *tx) loseDeleted(h *Host) {
+	for _, v := range t.deletedVolumes("") {
+		if v.Location().On(h.ID) {
+			t.purgeDeleted(&v, Deletion{Cause: api.CauseLost, Why: "host " + h.Name + " is gone for good"})
+			v, _ = get[DataVolume](t.reader, tabDataVolumes, key(v.ID))
+			t.dropData(&v, *v.Deleted)
+		}
+	}
+}
+
+// dropData has a data volume removed by its host.
+func (t *tx) dropData(v *DataVolume, d Deletion) {
+	row := *v
+	if row.GoneIndex = t.index; t.rules >= formatFourthRelease {
+		row.GoneCause = d.Cause
+	}
+	t.putData(row)
+	t.touchDisk(v.Location())
+	if v.Deleted != nil && v.Deleted.Index != t.index {
+		t.dataEvent(&row, "purged", "it cannot be taken back any more: %s", d.Why)
+	} else {
+		t.dataEvent(&row, "deleting", "it is deleted: %s", d.Why)
+	}
+	for host := range v.Location().Hosts() {
+		if t.forgotten(host) { // which reports no more
+			t.dataGone(host)
+		}
+	}
+	if v.From != "" {
+		t.copied(v)
+	}
+}
+
+// dataGone forgets the data volumes that were to be deleted and that their host does not have any more.
+func (t *tx) dataGone(host string) {
+	for _, v := range all(scan[DataVolume](t.reader, tabDataVolumes, "host", key(host))) {
+		if v.GoneIndex != 0 && !t.holdsDisk(v.Location(), v.ID, v.GoneIndex) {
+			t.forgetData(v)
+			t.dataEvent(v, "deleted", "it is gone from host %s", t.hostName(host))
+		}
+	}
+}
+
+// forgetData removes the row of a volume that is in no assignment.
+func (t *tx) forgetData(v *DataVolume) {
+	t.unbookAll(v.ID)
+	t.del(tabDataVolumes, v)
+}
+
+// deleteDisk has the own disk of a node removed, if it has one. Only a disk with homes on it gets an event.
+func (t *tx) deleteDisk(id string, cause api.DeletionCause) {
+	v, ok := first[Volume](t.reader, tabVolumes, "id", key(id))
+	if !ok {
+		return
+	}
+	t.del(tabVolumes, v)
+	if r, err := t.reservation(v.Reservation); err == nil && t.rules >= formatFourthRelease && v.Made && v.Node == api.FrontendName && !r.HomesApart() {
+		t.event(r.ID, v.Location().Server(), "volume.deleting", "the homes of %s are deleted with the disk of its frontend (%s)", r.Name, cause)
+	}
+}
+
+// discard lets a host remove a volume that it has kept since the state was restored.
+func (t *tx) discard(o *objectRow, cause api.DeletionCause) {
+	row := *o
+	row.Discard = cause
+	t.put(tabObjects, &row)
+	t.touch(o.Host)
+}
+
+// checkDeleted checks that nobody uses a deleted volume, and that none stays without a reason.
+func (v *View) checkDeleted() error {
+	for _, d := range v.DeletedVolumes("") {
+		if d.Reservation != "" || d.Of != "" || !d.Made || d.Expires.IsZero() || d.Overdue && !v.copying(&d) || v.locationGone(d.Location()) {
+			return fmt.Errorf("data volume %s is deleted (%+v), and is %+v", d.ID, *d.Deleted, d)
+		}
+	}
+	return nil
+}

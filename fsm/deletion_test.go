@@ -1,0 +1,200 @@
+package fsm
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"testing"
+	"time"
+
+	"vcn/api"
+)
+
+func (w *world) keepDeleted(d time.Duration) {
+	p := DefaultPolicy
+	p.KeepDeleted = d
+	w.must(PolicySet{Policy: p})
+}
+
+func (w *world) assigned(host, volume string) bool {
+	return workOf(w.f.View().AssignmentFor(host), volume) != nil
+}
+
+func (w *world) hasEvent(kind string) bool {
+	return len(w.f.View().LastEvents(1, func(e *Event) bool { return e.Kind == kind })) > 0
+}
+
+// reportWith is an obedient report, in which these objects are added or replace others.
+func (w *world) reportWith(host string, more ...Object) {
+	w.t.Helper()
+	report := w.obedient(host)
+	report.Objects = append(report.Objects, more...)
+	w.must(report)
+}
+
+func TestOnlyOneFileLetsDataGo(t *testing.T) {
+	lets := regexp.MustCompile(`del\(tab(Data)?Volumes|\.GoneIndex(, [\w.]+)* = |\.Discard = cause|dropData\(`)
+	for _, file := range sources(t, ".") {
+		src, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if found := lets.Find(src); (found != nil) != (filepath.Base(file) == "deletion.go") {
+			t.Errorf("%s has %q: data goes by deleteData, deleteDisk and discard", file, found)
+		}
+	}
+}
+
+func TestDeletedVolumeHoldsNothingAndStaysForItsTime(t *testing.T) {
+	w := course(t, 0)
+	w.keepDeleted(3 * day)
+	w.work(1, abc...)
+	w.must(VolumeDelete{ID: "d1"})
+	if v := w.f.View(); len(v.DataVolumes("")) != 0 || len(v.Bookings()) != 0 || len(v.DeletedVolumes("studio")) != 1 {
+		t.Fatalf("there are the volumes %+v, and the bookings %+v", v.DataVolumes(""), v.Bookings())
+	}
+	w.must(VolumeCreate{ID: "d2", Name: "course", Project: "studio", Host: "b", SizeBytes: gib})
+	if res := w.do(VolumeUndelete{ID: "d1", Name: "course"}); !errors.Is(res.Err, ErrNameTaken) {
+		t.Errorf("taking it back under a name in use: %v", res.Err)
+	}
+	if w.pass(3*day - time.Minute); !w.assigned("b", "d1") {
+		t.Fatal("it goes before its time")
+	}
+	w.must(VolumeUndelete{ID: "d1", Name: "old"})
+	if w.pass(day); w.volume("old").SizeBytes != 10*gib || len(w.f.View().BookingsOf("d1")) != 1 {
+		t.Fatalf("it came back as %+v", w.volume("old"))
+	}
+	w.must(VolumeDelete{ID: "d1"})
+	if w.pass(3*day + time.Second); w.assigned("b", "d1") || !w.hasEvent("volume.purged") {
+		t.Error("it stays after its time, or goes without an event")
+	}
+}
+
+func TestLeaderCannotDeleteAVolumeInUseForAnyOfItsCauses(t *testing.T) {
+	w := course(t, 0)
+	for _, cause := range []api.DeletionCause{api.CauseRoom, api.CauseSurplus, api.CauseExpired, api.CauseEmpty} {
+		if res := w.do(VolumeDelete{ID: "d1", Cause: cause, Purge: true}); !errors.Is(res.Err, ErrChanged) {
+			t.Errorf("%s: %v", cause, res.Err)
+		}
+	}
+}
+
+func TestDeletedVolumeStaysWhenItsBackupFails(t *testing.T) {
+	for name, c := range map[string]struct {
+		end   Command
+		stays bool
+	}{
+		"its target is lost": {HostStatusSet{Host: "a", Status: HostDead}, true},
+		"it is cancelled":    {TransferCancel{ID: "x"}, false},
+	} {
+		w := course(t, 0)
+		w.work(1, abc...)
+		w.must(VolumeBackup{ID: "x", Volume: "d1", Host: "a"})
+		if w.must(VolumeDelete{ID: "d1"}); !w.assigned("b", "d1") {
+			t.Fatal("it goes while it is backed up")
+		}
+		w.must(c.end)
+		if w.pass(day); w.assigned("b", "d1") != c.stays {
+			t.Errorf("%s: want it to stay: %v", name, c.stays)
+		}
+	}
+}
+
+func TestNextProjectOfANameFindsNoDeletedVolumes(t *testing.T) {
+	w := course(t, 0)
+	w.keepDeleted(day)
+	w.work(1, abc...)
+	w.must(VolumeDelete{ID: "d1"})
+	w.must(ProjectRemove{Name: "studio"})
+	if v := w.f.View(); v.HasDeleted() || !v.ProjectSince("studio").Equal(v.Clock()) {
+		t.Errorf("the name is new since %v, and has %+v", v.ProjectSince("studio"), v.DeletedVolumes(""))
+	}
+}
+
+// restored returns a world whose state was restored, and has the volume dv-1 on host b.
+func restored(t *testing.T, kept time.Duration) *world {
+	w := formed(t)
+	w.must(VolumeCreate{ID: "dv-1", Name: "course", Project: "studio", Host: "b", SizeBytes: gib, Expires: w.now.Add(kept)})
+	w.work(1, abc...)
+	w.must(GroupFounded{Era: 1, From: w.now})
+	return w
+}
+
+func keptVolume(id string, label DiskLabel) Object {
+	return Object{Kind: KindVolume, ID: id, State: ObjKept, SizeBytes: gib, Label: label}
+}
+
+func TestRestoredStateTakesTheNewerOfTwoDisks(t *testing.T) {
+	missing := []Object{{Kind: KindVolume, ID: "dv-1", State: ObjFailed, Message: DataGone}}
+	for name, c := range map[string]struct {
+		onB       []Object
+		onA       DiskLabel
+		host      string
+		discarded bool
+	}{
+		"it has moved":                        {missing, DiskLabel{"studio", "course", 1}, "a", false},
+		"an older release has moved it":       {missing, DiskLabel{}, "a", false},
+		"the old host still has the original": {nil, DiskLabel{"studio", "course", 1}, "a", false},
+		"a move has left half a copy":         {nil, DiskLabel{}, "b", true},
+		"neither is newer":                    {nil, DiskLabel{"studio", "course", 0}, "b", false},
+		"it has moved back": {[]Object{{Kind: KindVolume, ID: "dv-1", State: ObjReady, Label: DiskLabel{Moves: 2}}},
+			DiskLabel{"studio", "course", 1}, "b", true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := restored(t, day)
+			w.reportWith("a", keptVolume("dv-1", c.onA))
+			w.reportWith("b", c.onB...)
+			w.must(RemovalsAllow{})
+			discarded := slices.Contains(w.f.View().AssignmentFor("a").Discard, "dv-1")
+			if !w.assigned(c.host, "dv-1") || discarded != c.discarded || w.hasEvent("volume.lost") {
+				t.Errorf("it is %+v; discarded on a: %v; called lost: %v", w.volume("course").Disk, discarded, w.hasEvent("volume.lost"))
+			}
+		})
+	}
+}
+
+func TestUnknownDataWaitsForAnOperator(t *testing.T) {
+	w := restored(t, time.Hour)
+	w.pass(2 * time.Hour) // its owner may have kept it longer
+	w.reportWith("b", keptVolume("dv-1", DiskLabel{"studio", "course", 0}), keptVolume("h-2", DiskLabel{"studio", "lab.homes", 0}), keptVolume("of-a-node", DiskLabel{}))
+	w.must(RemovalsAllow{})
+	if v := w.f.View(); len(v.UnknownVolumes()) != 2 || !slices.Equal(v.AssignmentFor("b").Discard, []string{"of-a-node"}) {
+		t.Fatalf("unknown are %+v, and discarded %v", v.UnknownVolumes(), v.AssignmentFor("b").Discard)
+	}
+	w.must(VolumeAdopt{Host: "b", ID: "dv-1", Name: "course", Project: "studio"})
+	if res := w.do(VolumeDiscard{Host: "b", ID: "dv-1"}); !errors.Is(res.Err, ErrNotFound) {
+		t.Errorf("discarding what was adopted: %v", res.Err)
+	}
+	w.must(VolumeDiscard{Host: "b", ID: "h-2"})
+	if a := w.f.View().AssignmentFor("b"); !workOf(a, "dv-1").Made || !slices.Equal(a.Discard, []string{"h-2", "of-a-node"}) {
+		t.Errorf("the host is told %+v", a)
+	}
+}
+
+func TestRestoredStateGoesBeyondTheGenerationThatAHostServes(t *testing.T) {
+	w := restored(t, day)
+	id := w.must(w.class("class", 0, time.Hour)).Reservation.ID
+	w.work(4, abc...)
+	front := w.get(id).Nodes[0]
+	w.reportWith("b", Object{Kind: KindVolume, ID: "dv-1", State: ObjFailed, Generation: 9})
+	if d, n := w.volume("course"), w.get(id).Nodes[0]; d.Generation <= 9 || n.Generation <= front.Generation {
+		t.Errorf("the volume has generation %d, and its frontend %d", d.Generation, n.Generation)
+	}
+}
+
+func TestStoreChangesItsLevelOnlyWithAMargin(t *testing.T) {
+	var r StoreRoom
+	for _, step := range []struct {
+		free int64
+		want api.RoomLevel
+	}{{500, api.RoomEnough}, {99, api.RoomLow}, {110, api.RoomLow}, {19, api.RoomFull}, {22, api.RoomFull}, {30, api.RoomLow}, {130, api.RoomEnough}} {
+		if r = r.Measured(1000*gib, step.free*gib); r.Level != step.want {
+			t.Errorf("with %d of 1000 GiB it is %s, want %s", step.free, r.Level, step.want)
+		}
+	}
+	if r.Measured(1000*gib, 131*gib) != r {
+		t.Error("a small change is news")
+	}
+}

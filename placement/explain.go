@@ -282,14 +282,18 @@ func (a *attempt) unusable(c class) string {
 	more := 0
 	for i := range a.inv.hosts {
 		h := &a.inv.hosts[i]
-		if h.Unusable == "" || rolesOf(h)&c.role() == 0 {
+		why := h.Unusable
+		if why == "" && c == storage {
+			why = h.NoDisks
+		}
+		if why == "" || rolesOf(h)&c.role() == 0 {
 			continue
 		}
 		if len(out) == unusableShownMax {
 			more++
 			continue
 		}
-		out = append(out, fmt.Sprintf("%s (%s)", h.label(), h.Unusable))
+		out = append(out, fmt.Sprintf("%s (%s)", h.label(), why))
 	}
 	if more > 0 {
 		out = append(out, fmt.Sprintf("%d more", more))

@@ -29,6 +29,7 @@ type fleet struct {
 	stocks      map[calendar.Kind]stocks
 	pools       [][]int32 // by host: its stocks of devices; nil if no host has any
 	paravirtual bool      // some host is
+	noDisks     bool      // some host takes no new volume
 	competing   bool      // a usable host is both gateway and compute host
 	pool        int       // index of the pseudo host of identifiers; -1 without
 	whole       *fleet    // the same hosts with their reserves; nil if none has one
@@ -67,6 +68,7 @@ func newFleet(hosts []Host) *fleet {
 			f.roles[i] = rolesOf(h)
 		}
 		f.paravirtual = f.paravirtual || f.hosts[i].Paravirtual
+		f.noDisks = f.noDisks || h.NoDisks != ""
 		f.competing = f.competing || f.roles[i]&(roleGateway|roleCompute) == roleGateway|roleCompute
 	}
 	f.domains = len(numbers)

@@ -169,7 +169,7 @@ func (inv *Inventory) plain(r *Request) bool {
 		if *of == nil {
 			*of = n
 		}
-		if n.Needs != (*of).Needs || n.Disk != r.Nodes[0].Disk || len(n.Kinds) > 0 || n.Local || n.DiskClass != "" || inv.paravirtual && (r.Full || n.Full) {
+		if n.Needs != (*of).Needs || n.Disk != r.Nodes[0].Disk || len(n.Kinds) > 0 || n.Local || n.DiskClass != "" || inv.noDisks || inv.paravirtual && (r.Full || n.Full) {
 			return false
 		}
 	}
@@ -322,7 +322,7 @@ func (n *NodeRequest) diskClass(c class) string {
 // suits reports whether a host has the class of storage, and the kind of machines, that a task wants.
 func (a *attempt) suits(t *task, host int) bool {
 	h := &a.inv.hosts[host]
-	return (t.diskClass == "" || t.diskClass == h.DiskClass) && !(t.full && h.Paravirtual)
+	return (t.diskClass == "" || t.diskClass == h.DiskClass) && !(t.full && h.Paravirtual) && (h.NoDisks == "" || t.pin != "" || t.need[calendar.Storage] == 0)
 }
 
 // tasks returns all tasks in the order in which they are laid: pinned ones, frontends, workers,

@@ -44,6 +44,8 @@ type Host struct {
 	// Unusable is the reason why nothing new may go to the host (dead, cordoned). It is empty if
 	// something may.
 	Unusable string
+	// NoDisks is the reason why no new volume may go to the host. Those that are pinned to it stay.
+	NoDisks string
 
 	stock calendar.Kind // not empty if this is the pseudo host of a stock
 }

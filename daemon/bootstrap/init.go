@@ -84,7 +84,7 @@ func Init(c config.Config, o InitOptions) (InitResult, error) {
 	gossipKey := make([]byte, gossipKeyBytes)
 	rand.Read(gossipKey) // never fails since Go 1.24
 	policy := fsm.DefaultPolicy
-	policy.OS = api.OSDebian13
+	policy.OS, policy.KeepDeleted = api.OSDebian13, api.KeepDeletedDefault
 	id := identity.Identity{
 		ClusterID: clusterID, HostID: hostID, Name: c.Name, CA: ca.CertPEM, Cert: cert, Key: key, GossipKey: gossipKey,
 		Bootstrap: &fsm.ClusterInit{

@@ -47,6 +47,7 @@ func applyRig(t *testing.T, f failer, spec api.Spec) *controltest.Rig {
 	if spec.Image != "" {
 		importImage(r, "", spec.Image)
 	}
+	r.Apply(fsm.VolumeCreate{ID: "copy", Name: "copy", Project: spec.Project, Host: controltest.HostID(1), SizeBytes: int64(api.GiB), Backup: "4f2a91c7"})
 	for _, name := range []string{"a", "b"} {
 		if _, err := r.Control.CreateVolume(t.Context(), op, api.VolumeRequest{Name: name, Project: spec.Project, Size: api.GiB}); err != nil {
 			f.Fatalf("make a data volume: %v", err)

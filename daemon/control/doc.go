@@ -19,6 +19,8 @@
 //	   drain        nodes that may leave their hosts  ──▶ NodesMove
 //	   disks        disks on hosts that are drained   ──▶ DiskMove
 //	   schedules    snapshots and backups are due     ──▶ VolumeCreate, VolumeBackup, VolumeDelete
+//	   backups      backups are surplus or missing    ──▶ BackupsNote
+//	   purges       deleted volumes are in the way    ──▶ VolumeDelete
 //	   builds       builders that are stuck or dead   ──▶ ImageAssign, ReservationFail
 //	   ageing       images that are old or unused     ──▶ ImageWant, ImageRetire
 //	   accounts     roles and profiles of members     ──▶ AccountsFollow

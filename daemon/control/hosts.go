@@ -83,6 +83,8 @@ func (c *Control) forgettable(host string) (fsm.Host, error) {
 	switch {
 	case !ok:
 		return h, noHost(host)
+	case h.Status == fsm.HostAlive && h.Shared:
+		return h, refuse(api.CodeConflict, "the store "+h.Name+" is alive", "drain it (vcnctl host drain "+h.Name+" --reason TEXT --wait), and take the section ceph out of each vcnd.yaml")
 	case h.Status == fsm.HostAlive:
 		return h, refuse(api.CodeConflict, "host "+h.Name+" is alive",
 			fmt.Sprintf("drain it (vcnctl host drain %s --reason TEXT --wait), see with --dry-run what would be lost, and stop vcnd on it for good (systemctl disable --now vcnd); it counts as dead after %s", h.Name, deadAfter))

@@ -3,6 +3,8 @@ package control
 import (
 	"context"
 	"errors"
+	"fmt"
+	"slices"
 
 	"vcn/fsm"
 	"vcn/internal/caller"
@@ -10,6 +12,11 @@ import (
 
 // AllowRemovals lets hosts remove what they have kept since the Raft group was founded anew.
 func (c *Control) AllowRemovals(ctx context.Context, who caller.Caller) error {
+	// A host that follows an older format would remove unknown data, too.
+	v := c.cfg.State.View()
+	if !v.KeepsDeleted() && slices.ContainsFunc(v.ObjectsIn(fsm.ObjKept), func(o fsm.HostObject) bool { return o.Kind == fsm.KindVolume && fsm.IsDataID(o.ID) }) {
+		return c.problem(fmt.Errorf("keep data volumes that the state does not know: %w", fsm.ErrFormat))
+	}
 	_, err := c.apply(ctx, fsm.RemovalsAllow{By: who.Name})
 	if errors.Is(err, fsm.ErrState) { // there is nothing that they keep
 		return nil

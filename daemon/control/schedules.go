@@ -42,8 +42,11 @@ func (t *scheduleTask) round(ctx context.Context, v *fsm.View) (next Next, err e
 	slices.SortStableFunc(volumes, func(a, b fsm.DataVolume) int { return a.Saved.Compare(b.Saved) })
 	for i := range volumes {
 		d := &volumes[i]
-		for _, old := range plan.SurplusSnapshots(v, d) {
-			_, _ = t.c.apply(ctx, fsm.VolumeDelete{ID: old.ID, By: scheduleActor}) // one that somebody has just taken stays
+		// Several are surplus after a change of the schedule, which may have been a mistake.
+		surplus := plan.SurplusSnapshots(v, d)
+		for _, old := range surplus {
+			cmd := fsm.VolumeDelete{ID: old.ID, Cause: api.CauseSurplus, Purge: len(surplus) == 1, By: scheduleActor}
+			_, _ = t.c.apply(ctx, cmd) // one that somebody has just taken stays
 		}
 		for _, kind := range plan.DueCopies(v, d, now) {
 			if _, waits := t.refused[[2]string{d.ID, kind}]; waits || turns <= 0 {
@@ -62,8 +65,12 @@ func (t *scheduleTask) round(ctx context.Context, v *fsm.View) (next Next, err e
 
 func (t *scheduleTask) begin(ctx context.Context, v *fsm.View, d *fsm.DataVolume, kind string, now time.Time) error {
 	var ask plan.Ask = &plan.NewBackup{Volume: d.ID, Scheduled: true, By: scheduleActor}
-	if name := v.DataName(d); kind == fsm.TransferSnapshot {
-		ask = &plan.NewVolume{Request: api.VolumeRequest{Name: api.SnapshotName(name, now.UTC()), Project: d.Project, From: name}, Owner: d.Owner, By: scheduleActor, Scheduled: true}
+	if kind == fsm.TransferSnapshot {
+		name := api.SnapshotName(v.DataName(d), now)
+		for at := now; plan.VolumeNameFree(t.c.cfg.State.View(), d.Project, name) != nil; name = api.SnapshotName(v.DataName(d), at) {
+			at = at.Add(time.Second) // a namesake has had its snapshot in this very second
+		}
+		ask = &plan.NewVolume{Request: api.VolumeRequest{Name: name, Project: d.Project}, Owner: d.Owner, By: scheduleActor, Schedule: d.ID}
 	}
 	_, err := commit(t.c, request{}, nil, func() (fsm.Result, error) { return t.c.carryOut(ctx, ask) })
 	return err

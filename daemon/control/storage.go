@@ -30,7 +30,7 @@ func (c *Control) MoveVolume(ctx context.Context, who caller.Caller, id string, 
 		}
 		x, has := v.TransferOf(&d)
 		switch {
-		case !ok || d.GoneIndex != 0:
+		case !ok || !d.Present():
 			return fsm.Result{}, noVolume(id)
 		case !known || !slices.Contains(to.Classes, api.ClassStorage):
 			return fsm.Result{}, api.Invalid("", []api.FieldError{{Field: "to", Value: req.To, Want: "the name of a store: vcnctl storage list shows them"}})
@@ -66,12 +66,12 @@ func (c *Control) CancelTransfer(ctx context.Context, who caller.Caller, id stri
 }
 
 func noRepository() error {
-	return refuse(api.CodeConflict, "this site has no repository of backups", "an operator names one in the section backup of each host's vcnd.yaml")
+	return refuse(api.CodeConflict, "this site has no repository of backups", "an operator names one in the section backup of each storage host's vcnd.yaml")
 }
 
 // BackUpVolume begins a backup, unless one is under way.
 func (c *Control) BackUpVolume(ctx context.Context, who caller.Caller, id string) error {
-	if c.cfg.Backups == nil {
+	if !c.hasRepository() {
 		return noRepository()
 	}
 	_, err := commit(c, request{}, nil, func() (fsm.Result, error) {
@@ -88,7 +88,7 @@ func (c *Control) BackUpVolume(ctx context.Context, who caller.Caller, id string
 // Backups lists the backups of a project, or of all that the caller reaches. Only operators see those of other
 // installations, and those of an earlier project of the same name.
 func (c *Control) Backups(ctx context.Context, who caller.Caller, project string) ([]api.Backup, error) {
-	if c.cfg.Backups == nil {
+	if !c.hasRepository() {
 		return nil, noRepository()
 	}
 	all, err := c.cfg.Backups(ctx, project)
@@ -98,9 +98,12 @@ func (c *Control) Backups(ctx context.Context, who caller.Caller, project string
 	}
 	v := c.cfg.State.View()
 	meta, _ := v.Meta()
+	since := map[string]time.Time{}
 	return slices.DeleteFunc(all, func(b api.Backup) bool {
-		p, _ := v.Project(b.Project)
-		return !who.May(caller.ManageHosts, caller.Site) && (!who.Reaches(b.Project) || b.Site != meta.ClusterID || b.Time.Before(p.Created.Truncate(time.Second)))
+		if _, known := since[b.Project]; !known {
+			since[b.Project] = v.ProjectSince(b.Project).Truncate(time.Second)
+		}
+		return !who.May(caller.ManageHosts, caller.Site) && (!who.Reaches(b.Project) || b.Site != meta.ClusterID || b.Time.Before(since[b.Project]))
 	}), nil
 }
 
@@ -125,19 +128,19 @@ func (c *Control) findBackup(ctx context.Context, who caller.Caller, req *api.Vo
 	return nil
 }
 
-// schedule sets the schedules that a change names.
-func (c *Control) schedule(ctx context.Context, who caller.Caller, id string, req api.VolumeChange) error {
-	parse := func(s *api.VolumeSchedule) *fsm.Schedule {
+// schedules returns the command that sets the schedules that a change names. What a schedule leaves out stays.
+func (c *Control) schedules(who caller.Caller, id string, req api.VolumeChange) (cmd fsm.VolumeSchedule, err error) {
+	d, _ := c.cfg.State.View().DataVolume(id)
+	over := func(field string, s *api.VolumeSchedule, old fsm.Schedule) *fsm.Schedule {
 		if s == nil {
 			return nil
-		} else if s.Every == api.ScheduleNever {
-			return &fsm.Schedule{}
+		} else if s.Every == "" && old.Every == 0 {
+			err = api.Invalid("", []api.FieldError{{Field: field + ".every", Want: "how often, such as 1d: the volume has no such schedule yet"}})
 		}
-		every, _ := api.ParseDuration(s.Every) // it is valid
-		return &fsm.Schedule{Every: every, Keep: s.Keep}
+		return new(fsm.ScheduleOf(s.Schedule().Over(old.Spec())))
 	}
-	_, err := c.apply(ctx, fsm.VolumeSchedule{ID: id, Snapshots: parse(req.Snapshots), Backups: parse(req.Backups), By: who.Name})
-	return problem(err)
+	cmd = fsm.VolumeSchedule{ID: id, Snapshots: over("snapshots", req.Snapshots, d.Snapshots), Backups: over("backups", req.Backups, d.Backups), By: who.Name}
+	return cmd, err
 }
 
 // moveDisks moves the disks of hosts that are drained to other stores of their class.

@@ -13,17 +13,17 @@ import (
 )
 
 func TestSchedulesMakeCopiesAndKeepTheirNumber(t *testing.T) {
-	none := func(context.Context, string) ([]api.Backup, error) { return nil, nil }
-	lead(t, controltest.Options{Backups: none}, func(t *testing.T, r *controltest.Rig) {
-		d := createVolume(t, r, "course", api.GiB, "")
+	withData(t, "3d", func(t *testing.T, r *dataSite) {
+		d := createVolume(t, r.Rig, "course", api.GiB, "")
+		id, _ := r.lab(mounting(api.VolumeMount{Name: "course", Mount: "/home"}))
+		r.release(id)
 		hourly := &api.VolumeSchedule{Every: "1h", Keep: 2}
 		if err := r.Control.ChangeVolume(t.Context(), studio, d.ID, api.VolumeChange{Snapshots: hourly, Backups: hourly}); err != nil {
 			t.Fatal(err)
 		}
-		for range 4*60 + 45 { // no copy is under way at the end
-			time.Sleep(time.Minute)
-			synctest.Wait()
-			r.Settle()
+		r.pass(3*60 + 45) // no copy is under way at the end
+		if len(r.backupsOf(d.ID)) != 2 || r.FSM.View().HasDeleted() {
+			t.Errorf("want two backups and no deleted volume, got %+v and %+v", r.backupsOf(d.ID), r.FSM.View().DeletedVolumes(""))
 		}
 		all := r.FSM.View().DataVolumes("studio")
 		if len(all) != 3 {

@@ -24,6 +24,8 @@ func (c *Control) tasks() []*Task {
 	builds := &buildTask{c: c, watched: map[string]*buildWatch{}, missed: map[string]time.Time{}}
 	tell := &tellTask{c: c, seen: c.cfg.State.View().Notified()}
 	schedules := &scheduleTask{c: c, refused: map[[2]string]time.Time{}}
+	backups := &backupTask{c: c, told: map[string]bool{}}
+	purges := &purgeTask{c: c, last: map[string]purged{}}
 	links := &linkMailTask{c: c}
 	follow := &followTask{c: c}
 	idle := &idleTask{c: c}
@@ -40,6 +42,8 @@ func (c *Control) tasks() []*Task {
 		{Name: "drain", wakes: onHostsOrWork, round: c.moveEvicted},
 		{Name: "disks", wakes: onHostsOrWork, round: c.moveDisks},
 		{Name: "schedules", wakes: schedules.wakes, round: schedules.round},
+		{Name: "backups", wakes: backups.wakes, round: backups.round},
+		{Name: "purges", wakes: purges.wakes, round: purges.round},
 		{Name: "builds", wakes: onAnyChange, round: builds.round},
 		{Name: "ageing", wakes: onNoChange, round: c.ageImages},
 		{Name: "accounts", wakes: onMembers, round: c.followMembers, perStep: stepRoundsMax},

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"vcn/api"
@@ -53,7 +54,7 @@ func (c *Control) volumeOfKey(q request) (d fsm.DataVolume, ok bool, err error) 
 	if !ok {
 		return d, false, err
 	}
-	if d, ok = v.DataVolume(id); !ok {
+	if d, ok = v.DataVolume(id); !ok || d.Deleted != nil {
 		return d, false, refuse(api.CodeConflict, "the data volume that this request made is deleted by now", "use a new Idempotency-Key for a new one")
 	}
 	return d, true, nil
@@ -68,8 +69,12 @@ func (c *Control) ChangeVolume(ctx context.Context, who caller.Caller, id string
 	if errs := req.Validate(); len(errs) > 0 {
 		return api.Invalid("", errs)
 	}
-	if req.Backups != nil && req.Backups.Every != api.ScheduleNever && c.cfg.Backups == nil {
+	if req.Backups != nil && req.Backups.Every != api.ScheduleNever && !c.hasRepository() {
 		return noRepository()
+	}
+	schedules, err := c.schedules(who, id, req)
+	if err != nil {
+		return err
 	}
 	if req.Size != nil || req.For != nil || req.Expires != nil {
 		if err := c.sizeVolume(ctx, who, id, req); err != nil {
@@ -79,16 +84,21 @@ func (c *Control) ChangeVolume(ctx context.Context, who caller.Caller, id string
 	if req.Snapshots == nil && req.Backups == nil {
 		return nil
 	}
-	return c.schedule(ctx, who, id, req)
+	_, err = c.apply(ctx, schedules)
+	return problem(err)
 }
 
 func (c *Control) sizeVolume(ctx context.Context, who caller.Caller, id string, req api.VolumeChange) error {
 	_, err := commit(c, request{}, nil, func() (res fsm.Result, err error) {
 		d, ok := c.cfg.State.View().DataVolume(id)
-		if !ok || d.GoneIndex != 0 {
+		if !ok || !d.Present() {
 			return res, noVolume(id)
 		} else if d.Of != "" {
 			return res, refuse(api.CodeConflict, "the homes of a cluster have its size and its end", "change them with vcnctl change --home or --keep-homes-as")
+		}
+		r, _ := c.cfg.State.View().Reservation(d.Reservation)
+		if req.Size != nil && slices.ContainsFunc(r.Mounts(), func(m api.VolumeMount) bool { return m.Name == d.Name && m.ReadOnly }) {
+			return res, refuse(api.CodeConflict, "cluster "+r.Name+" has "+d.Name+" read-only, so its file system cannot grow", "resize it when that cluster has given it back")
 		}
 		cmd, err := plan.ChangeVolume(d, req, who.Name, c.now())
 		if err != nil {
@@ -111,18 +121,6 @@ func noRoom(v *fsm.View, d fsm.DataVolume, most int64, err error) error {
 	p := refuse(api.CodeNoFit, "the host of "+d.Name+" has no room for that", "ask for less, or for an earlier expiry: the storage is promised to others")
 	p.Reasons = []string{fmt.Sprintf("host %s has room for %s of it in all that time", h.Name, api.Quantity(max(most, 0)).Short())}
 	return &causedProblem{p, err}
-}
-
-// DeleteVolume deletes a data volume that no reservation names.
-func (c *Control) DeleteVolume(ctx context.Context, who caller.Caller, id string) error {
-	_, err := c.apply(ctx, fsm.VolumeDelete{ID: id, By: who.Name})
-	switch {
-	case errors.Is(err, fsm.ErrNotFound):
-		return noVolume(id)
-	case errors.Is(err, fsm.ErrVolumeBooked):
-		return c.volumeNamed(id, err)
-	}
-	return problem(err)
 }
 
 // volumeNamed says which reservations name a data volume that was to be deleted.

@@ -26,6 +26,9 @@ func admit(v *fsm.View, drafts []*draft) error {
 		if err := volumesMissing(v, d.spec); err != nil {
 			return err
 		}
+		if err := admitHomeBackups(v, d.spec); err != nil {
+			return err
+		}
 		if err := admitKeptHomes(v, d.spec); err != nil {
 			return err
 		}

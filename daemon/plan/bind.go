@@ -44,6 +44,9 @@ func seatsGood(v *fsm.View, owner string, nodes []fsm.Node) bool {
 		if seat.Host == "" || !seat.Location().Placed() {
 			return false
 		}
+		if store, _ := v.Host(seat.Location().Server()); nodes[i].Volume == "" && storeFull(store) != "" {
+			return false
+		}
 		for host := range seat.Hosts() {
 			if !hostServes(v, owner, host) {
 				return false
@@ -78,7 +81,7 @@ func (r *round) moveSeats(b *fsm.Reservation) (placement.Plan, *pending, error) 
 	}
 	for i := range q.Nodes {
 		n := &q.Nodes[i]
-		if !b.Kept && !free(n.Storage) {
+		if store, _ := s.v.Host(n.Storage); !b.Kept && (!free(n.Storage) || storeFull(store) != "") {
 			n.Storage = ""
 		}
 		if !free(n.Host) {

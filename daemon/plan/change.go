@@ -135,7 +135,7 @@ func (a *Change) workOut(r *round, m relocations) (*changePlan, error) {
 		from.Slot = w.slotText(was.Start, was.End)
 		w.note("zone", was.Zone, w.cmd.Zone, api.HowInPlace, "")
 	}
-	spec, errs := rest.Apply(from)
+	spec, errs := rest.Apply(w.withSchedules(from))
 	if len(errs) > 0 {
 		return nil, invalid("", errs)
 	}

@@ -3,6 +3,7 @@ package plan
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"vcn/api"
 	"vcn/fsm"
@@ -30,10 +31,10 @@ func (w *changePlan) volumes() error {
 		goes = "all nodes unmount it, and then it is free; while a program uses it, it stays. Its files stay on it"
 	}
 	for _, m := range gone {
-		w.note("volumes."+m.Name, m.Mount, "", api.HowInPlace, goes)
+		w.note("volumes."+m.Name, strings.TrimPrefix(m.Text(), m.Name+":"), "", api.HowInPlace, goes)
 	}
 	for _, m := range come {
-		w.note("volumes."+m.Name, "", m.Mount, api.HowInPlace, comes)
+		w.note("volumes."+m.Name, "", strings.TrimPrefix(m.Text(), m.Name+":"), api.HowInPlace, comes)
 	}
 	return nil
 }
@@ -53,8 +54,15 @@ func (w *changePlan) checkComing(come []api.VolumeMount) error {
 			return w.conflict("the data volume "+m.Name+" has its homes", "name another data volume")
 		}
 	}
+	for i := range w.r.Nodes {
+		if n := &w.r.Nodes[i]; slices.ContainsFunc(come, readOnly) && !w.v.MountsReadOnly(n) {
+			return w.conflict(n.Name+" has no version of the roll home that mounts a data volume read-only", "mount a copy of the volume: vcnctl volume create NAME --from "+come[0].Name)
+		}
+	}
 	return d.resolveRolls(w.recipes)
 }
+
+func readOnly(m api.VolumeMount) bool { return m.ReadOnly }
 
 // checkPlugging refuses what the nodes of a running cluster cannot follow now.
 func (w *changePlan) checkPlugging(come []api.VolumeMount) error {

@@ -6,7 +6,7 @@
 //	       latest state + plans that are pending
 //
 // An Ask is something that somebody wants. People ask for Reserve, Change, Resume, Series, Offers,
-// Take, AskApproval and NewVolume; the leader's tasks for Claim, Bind, Reseat, Elsewhere, Follow and
+// Take, AskApproval, NewVolume, Undelete and Restore; the leader's tasks for Claim, Bind, Reseat, Elsewhere, Follow and
 // FollowQueue; both for Images, DiskMove and NewBackup.
 // Propose plans an Ask on the latest state and returns the commands that make it so. Promises of
 // others that have to move are the first of these commands.

@@ -32,8 +32,9 @@ func leavers(v *fsm.View, h *fsm.Host) (out []leaver) {
 		}
 		if d, ok := v.DataVolume(owner); ok && d.GoneIndex == 0 {
 			l.move.Volume = d.ID
-			l.last, _ = v.TransferOf(&d)
-			out = append(out, l)
+			if l.last, _ = v.TransferOf(&d); !d.Filling || l.last.Active() { // a copy that has failed has nothing to move
+				out = append(out, l)
+			}
 		} else if r, ok := v.Reservation(owner); ok {
 			for _, n := range r.DisksOn(h.ID) {
 				l := l
@@ -113,7 +114,8 @@ func (l *leaver) fate(v *fsm.View, inv *placement.Inventory, now time.Time) (mov
 	}
 	b, err := placeMove(v, inv, l.move, now)
 	if p, ok := errors.AsType[*Refusal](err); ok {
-		return p.Code != api.CodeNoFit, strings.Join(append([]string{p.Detail}, p.Reasons...), "; ")
+		d, isData := v.DataVolume(l.move.Volume)
+		return p.Code != api.CodeNoFit && (!isData || v.DataLost(d) == ""), strings.Join(append([]string{p.Detail}, p.Reasons...), "; ")
 	}
 	inv.Add(b)
 	return true, ""

@@ -29,12 +29,29 @@ func layOut(spec api.Spec, ownHomes bool) []fsm.Node {
 	return fsm.LayOut(spec)
 }
 
-// checkHomeRolls refuses a quota, and homes that are kept, with rolls that know neither.
+// needsHomeDisk reports whether a specification asks for something that only homes with a disk of their own can have.
+func needsHomeDisk(spec api.Spec) bool {
+	return spec.HomeQuota != 0 || spec.KeptHomes() != "" || spec.HomeSnapshots.Over(nil) != nil || spec.HomeBackups.Over(nil) != nil
+}
+
+// admitHomeBackups refuses a schedule that no store could keep.
+func admitHomeBackups(v *fsm.View, spec api.Spec) error {
+	if s := spec.HomeBackups.Over(nil); s != nil && !MakesBackups(v) {
+		return invalid("", []api.FieldError{{Field: "homeBackups", Value: s.Every, Want: "nothing: this site has no repository of backups"}})
+	}
+	return nil
+}
+
+// checkHomeRolls refuses what these rolls cannot do with homes and data volumes.
 func checkHomeRolls(spec api.Spec, rolls []string) error {
-	if spec.HomeQuota == 0 && spec.KeptHomes() == "" || servesHomeDisk(rolls) {
+	if slices.ContainsFunc(spec.Volumes, readOnly) && !fsm.MountReadOnly(rolls) {
+		return invalid("its rolls cannot mount a data volume read-only", []api.FieldError{{
+			Field: "rolls", Value: strings.Join(rolls, " "), Want: "the roll home in version 1.3 or later; or mount a copy of the volume (vcnctl volume create --from)"}})
+	}
+	if !needsHomeDisk(spec) || servesHomeDisk(rolls) {
 		return nil
 	}
-	return invalid("its rolls can neither keep homes nor give them a quota", []api.FieldError{{
+	return invalid("its rolls can neither keep homes nor give them a quota or a schedule", []api.FieldError{{
 		Field: "rolls", Value: strings.Join(rolls, " "), Want: "the latest versions of the rolls home and users: name the rolls without versions"}})
 }
 
@@ -65,7 +82,7 @@ func homesRoom(v *fsm.View, inv *placement.Inventory, beside []calendar.Booking,
 	}
 	inv = inv.Clone()
 	inv.Add(beside...)
-	_, err := roomiest(v, inv, calendar.Booking{From: from, Until: until, Amounts: fsm.DiskNeeds(size)}, storeFilter{host: host})
+	_, err := roomiest(v, inv, calendar.Booking{From: from, Until: until, Amounts: fsm.DiskNeeds(size)}, storeFilter{host: host, exists: host != ""})
 	if no, ok := err.(*Refusal); ok {
 		no.Detail, no.Next = "there is no room for "+api.Quantity(size).Short()+" of homes", "ask for smaller homes (--home)"
 		if until.Equal(fsm.Forever) {
@@ -83,7 +100,7 @@ func (w *changePlan) ownHomes() bool {
 	if w.r.Placed() || w.r.HomeVolume != "" {
 		return w.r.OwnsHomes()
 	}
-	asked := now.Home != old.Home || now.HomeQuota != 0 || now.KeptHomes() != "" || !slices.Equal(w.cmd.Rolls, w.r.Rolls)
+	asked := now.Home != old.Home || needsHomeDisk(now) || !slices.Equal(w.cmd.Rolls, w.r.Rolls)
 	return (asked || w.r.HomesApart()) && servesHomeDisk(w.cmd.Rolls) && w.v.KnowsHomeDisks()
 }
 
@@ -105,6 +122,8 @@ func (w *changePlan) homes() error {
 	w.cmd.Nodes[0].HomeBytes = w.layOut()[0].HomeBytes
 	w.note("home", sizeOrNone(old.Home), sizeOrNone(now.Home), api.HowInPlace, "")
 	w.note("homeQuota", sizeOrNone(old.HomeQuota), sizeOrNone(now.HomeQuota), api.HowInPlace, "whoever has more keeps it, and can add nothing")
+	w.schedule("homeSnapshots", old.HomeSnapshots, w.withSchedules(old).HomeSnapshots, &w.cmd.Spec.HomeSnapshots)
+	w.schedule("homeBackups", old.HomeBackups, w.withSchedules(old).HomeBackups, &w.cmd.Spec.HomeBackups)
 	how, note := api.HowInPlace, "the homes are this data volume from now on, and it stays after the end"
 	if now.KeptHomes() == "" {
 		if note = "the data volume " + w.r.HomeVolume + " is deleted at the end, with all homes"; w.r.Placed() {
@@ -113,6 +132,27 @@ func (w *changePlan) homes() error {
 	}
 	w.note("atEnd.keepHomes", old.KeptHomes(), now.KeptHomes(), how, note)
 	return nil
+}
+
+// withSchedules gives a specification the present values of the schedules that the change names. They may have been
+// set on the disk of the homes.
+func (w *changePlan) withSchedules(spec api.Spec) api.Spec {
+	disk, exists := w.v.HomeDisk(&w.r)
+	if exists && w.ch.HomeSnapshots != nil {
+		spec.HomeSnapshots = disk.Snapshots.Spec()
+	}
+	if exists && w.ch.HomeBackups != nil {
+		spec.HomeBackups = disk.Backups.Spec()
+	}
+	return spec
+}
+
+// schedule notes the change of a schedule. To end one that only the disk has, the specification has to say never.
+func (w *changePlan) schedule(field string, specified, present *api.Schedule, wanted **api.Schedule) {
+	if specified == nil && present != nil && *wanted == nil {
+		*wanted = &api.Schedule{Every: api.ScheduleNever}
+	}
+	w.note(field, fsm.ScheduleOf(present).String(), fsm.ScheduleOf(*wanted).String(), api.HowInPlace, "")
 }
 
 func sizeOrNone(q api.Quantity) string {
@@ -127,7 +167,7 @@ func (w *changePlan) checkHomes() error {
 	old, now := w.r.Spec, w.cmd.Spec
 	disk, exists := w.v.HomeDisk(&w.r)
 	switch {
-	case w.r.Placed() && !w.r.HomesApart() && (now.Home != old.Home || now.HomeQuota != 0 || now.KeptHomes() != ""):
+	case w.r.Placed() && !w.r.HomesApart() && (now.Home != old.Home || needsHomeDisk(now)):
 		return w.conflict("its homes are on the disk of its frontend", "copy them to a new cluster, whose homes have a disk of their own")
 	case exists && !servesHomeDisk(w.cmd.Rolls):
 		return w.conflict("its homes have a disk of their own, which these rolls do not serve", "leave the versions of the rolls home and users out")
@@ -135,6 +175,9 @@ func (w *changePlan) checkHomes() error {
 		return invalid("homes cannot shrink", []api.FieldError{{Field: "home", Value: sizeOrNone(now.Home), Want: "at least " + api.Quantity(disk.SizeBytes).String()}})
 	}
 	if err := checkHomeRolls(now, w.cmd.Rolls); err != nil {
+		return err
+	}
+	if err := admitHomeBackups(w.v, now); err != nil && old.HomeBackups == nil {
 		return err
 	}
 	if name := now.KeptHomes(); name != "" && name != w.r.HomeVolume {

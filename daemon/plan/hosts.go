@@ -23,7 +23,7 @@ func placeHosts(v *fsm.View) []placement.Host {
 			Compute:  slices.Contains(h.Classes, api.ClassCompute),
 			Storage:  slices.Contains(h.Classes, api.ClassStorage),
 			Capacity: h.Offered(), Reserve: h.Reserve(), Kinds: h.Stocks(),
-			Unusable: cmp.Or(unusable(h), oddNetwork(h, common), besideSharedStore(v, &h)),
+			Unusable: cmp.Or(unusable(h), oddNetwork(h, common), besideSharedStore(v, &h)), NoDisks: storeFull(h),
 		})
 	}
 	return out
@@ -81,6 +81,14 @@ func unusable(h fsm.Host) string {
 		return h.Status
 	}
 	return ""
+}
+
+// storeFull returns why no new disk may go to a host that is usable otherwise, or "".
+func storeFull(h fsm.Host) string {
+	if h.Room.Level != api.RoomFull {
+		return ""
+	}
+	return "its store is nearly full"
 }
 
 // oddNetwork returns why a host may carry no nodes, or "". With a network driver of its own it

@@ -11,11 +11,16 @@ import (
 func LossOf(v *fsm.View, host fsm.Host) api.HostLoss {
 	out := api.HostLoss{Host: host.Name, Alive: host.Status == fsm.HostAlive, Reservations: []api.ReservationLoss{}, Volumes: []string{}}
 	for _, owner := range v.OwnersOn(host.ID) {
-		if d, ok := v.DataVolume(owner); ok && d.GoneIndex == 0 {
+		if d, ok := v.DataVolume(owner); ok && d.Present() {
 			out.Volumes = append(out.Volumes, d.Project+"/"+d.Name)
 		}
 		if r, ok := v.Reservation(owner); ok {
 			out.Reservations = append(out.Reservations, lossOf(&r, host.ID))
+		}
+	}
+	for _, d := range v.DeletedVolumes("") {
+		if d.Location().On(host.ID) {
+			out.Deleted = append(out.Deleted, d.Project+"/"+d.Name)
 		}
 	}
 	return out

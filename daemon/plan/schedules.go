@@ -8,7 +8,7 @@ import (
 )
 
 // DueCopies returns the kinds of copies that the schedules of a data volume want now. A backup comes first.
-// A kind that has just failed is not due.
+// A kind that has just failed is not due. Nor is a copy of a disk that a booting frontend has yet to format.
 func DueCopies(v *fsm.View, d *fsm.DataVolume, now time.Time) (kinds []string) {
 	x, has := v.TransferOf(d)
 	if !d.Made || has && x.Active() {
@@ -18,11 +18,14 @@ func DueCopies(v *fsm.View, d *fsm.DataVolume, now time.Time) (kinds []string) {
 	if all := v.ScheduledSnapshots(d); len(all) > 0 {
 		snapped = all[len(all)-1].Created
 	}
-	if d.Backups.Every > 0 && !d.Saved.Add(d.Backups.Every).After(now) {
+	if d.Backups.Every > 0 && !d.Unused && !d.Saved.Add(d.Backups.Every).After(now) {
 		kinds = append(kinds, fsm.TransferBackup)
 	}
-	if d.Snapshots.Every > 0 && !snapped.Add(d.Snapshots.Every).After(now) {
+	if d.Snapshots.Every > 0 && (!d.Unused || d.Reservation == "") && !snapped.Add(d.Snapshots.Every).After(now) {
 		kinds = append(kinds, fsm.TransferSnapshot)
+	}
+	if d.Deleted != nil {
+		kinds = slices.Clone(d.Deleted.Owes)
 	}
 	return slices.DeleteFunc(kinds, func(kind string) bool { return has && x.Failed != "" && x.Kind == kind })
 }
@@ -30,7 +33,7 @@ func DueCopies(v *fsm.View, d *fsm.DataVolume, now time.Time) (kinds []string) {
 // SurplusSnapshots returns the snapshots that the schedule of a data volume has made, and keeps no more. Only whole
 // ones count. One that is in use stays.
 func SurplusSnapshots(v *fsm.View, d *fsm.DataVolume) []fsm.DataVolume {
-	if d.Snapshots.Every == 0 {
+	if d.Snapshots.Every == 0 || v.KeepsBack() { // the owner may have changed the schedule in the time that the state has missed
 		return nil
 	}
 	whole := slices.DeleteFunc(v.ScheduledSnapshots(d), func(s fsm.DataVolume) bool { return !s.Made })

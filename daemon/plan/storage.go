@@ -23,14 +23,21 @@ func stores(v *fsm.View) []fsm.Host {
 
 // Stores returns the places for disks, by name.
 func Stores(v *fsm.View) (out []api.Store) {
+	deleted := deletedBytes(v)
 	for _, h := range stores(v) {
 		size := h.Capacity()[calendar.Storage]
-		free := max(size-v.Used(h.ID)[calendar.Storage], 0)
+		free := h.Room.Bound(max(size-v.Used(h.ID)[calendar.Storage], 0))
 		out = append(out, api.Store{Name: h.Name, Class: h.Class(), Driver: h.VolumeDriver, Copies: h.DiskCopies(), Instant: h.SharesBlocks,
-			Size: api.Quantity(size), SizeBytes: size, Free: api.Quantity(free), FreeBytes: free, Unusable: unusable(h)})
+			Size: api.Quantity(size), SizeBytes: size, Free: api.Quantity(free), FreeBytes: free, Unusable: cmp.Or(unusable(h), storeFull(h)),
+			Room: h.Room.Level, LeftBytes: h.Room.FreeBytes, DeletedBytes: deleted[h.ID], Warning: h.Room.Warning})
 	}
 	slices.SortFunc(out, func(a, b api.Store) int { return cmp.Compare(a.Name, b.Name) })
 	return out
+}
+
+// MakesBackups reports whether any store can reach a repository of backups.
+func MakesBackups(v *fsm.View) bool {
+	return slices.ContainsFunc(stores(v), func(h fsm.Host) bool { return !h.NoBackups })
 }
 
 // safestClass returns the class that keeps several copies; none if no class does. A store that is down still
@@ -71,21 +78,39 @@ func withStorage(v *fsm.View, spec api.Spec) (api.Spec, error) {
 }
 
 // storeFilter says where a disk may go. Empty fields allow any.
-type storeFilter struct{ host, class, not string }
+type storeFilter struct {
+	host, class, not string
+	repository       bool // the store has to reach that of the backups
+	exists           bool // the disk is there already, so only the calendar counts
+}
+
+// refuses returns why a store cannot take the disk whatever room the calendar has, or "".
+func (w storeFilter) refuses(h fsm.Host) string {
+	switch {
+	case unusable(h) != "" || w.exists:
+		return unusable(h)
+	case w.repository && h.NoBackups:
+		return "its vcnd.yaml has no section backup"
+	}
+	return storeFull(h)
+}
 
 // roomiest returns the store that has most room during the whole time of a booking.
 func roomiest(v *fsm.View, inv *placement.Inventory, b calendar.Booking, w storeFilter) (string, error) {
-	best, most := "", int64(0)
+	best, most, deleted := "", int64(0), deletedBytes(v)
 	var reasons []string
 	for _, h := range stores(v) {
 		if w.host != "" && h.ID != w.host || w.class != "" && h.Class() != w.class || h.ID == w.not {
 			continue
 		}
-		if why := unusable(h); why != "" {
+		if why := w.refuses(h); why != "" {
 			reasons = append(reasons, h.Name+" cannot be used: "+why)
 			continue
 		}
 		free, _ := inv.Free(h.ID, b.From, b.Until)
+		if !w.exists { // deleted volumes give way
+			free[calendar.Storage] = h.Room.Bound(free[calendar.Storage]-deleted[h.ID]) + deleted[h.ID]
+		}
 		if calendar.Fits(b.Amounts, free) && free[calendar.Storage] > most {
 			best, most = h.ID, free[calendar.Storage]
 		}
@@ -98,7 +123,7 @@ func roomiest(v *fsm.View, inv *placement.Inventory, b calendar.Booking, w store
 	if len(reasons) > blockersMax {
 		reasons = append(reasons[:blockersMax], fmt.Sprintf("and %d more", len(reasons)-blockersMax))
 	}
-	if len(reasons) == 0 && w == (storeFilter{}) {
+	if len(reasons) == 0 && w.host+w.class+w.not == "" {
 		reasons = []string{"there is no host of class storage"}
 	} else if len(reasons) == 0 {
 		reasons = []string{"there is no other store of class " + w.class}
@@ -108,14 +133,33 @@ func roomiest(v *fsm.View, inv *placement.Inventory, b calendar.Booking, w store
 }
 
 // beside returns the store for the copy of a data volume: its own if that has the class and room, else another one.
-func beside(v *fsm.View, inv *placement.Inventory, b calendar.Booking, from *fsm.DataVolume, class string) (string, error) {
+func beside(v *fsm.View, inv *placement.Inventory, b calendar.Booking, from *fsm.DataVolume, w storeFilter) (string, error) {
 	own, _ := v.Host(from.Location().Server())
-	if class = cmp.Or(class, own.Class()); class == own.Class() {
-		if host, err := roomiest(v, inv, b, storeFilter{host: own.ID}); err == nil || !v.ChangesDisks() {
+	if w.class = cmp.Or(w.class, own.Class()); w.class == own.Class() {
+		if host, err := roomiest(v, inv, b, storeFilter{host: own.ID, repository: w.repository}); err == nil || !v.ChangesDisks() {
 			return host, err
 		}
 	}
-	return roomiest(v, inv, b, storeFilter{class: class})
+	return roomiest(v, inv, b, w)
+}
+
+// placeVolume returns the store for a new data volume. If its class has none, the refusal names a class that has.
+func placeVolume(v *fsm.View, inv *placement.Inventory, b calendar.Booking, q api.VolumeRequest, from *fsm.DataVolume) (host string, err error) {
+	restores := q.Backup != ""
+	if from.ID != "" {
+		host, err = beside(v, inv, b, from, storeFilter{class: q.Storage})
+	} else {
+		host, err = roomiest(v, inv, b, storeFilter{class: cmp.Or(q.Storage, safestClass(v)), repository: restores})
+	}
+	if no, refused := errors.AsType[*Refusal](err); refused && v.ChangesDisks() {
+		if other, err := roomiest(v, inv, b, storeFilter{repository: restores}); err == nil {
+			h, _ := v.Host(other)
+			no.Next = "another class of storage has room: ask with --storage " + h.Class()
+		} else if restores || from.ID != "" { // it cannot be smaller
+			no.Next = "vcnctl storage list shows what is free; one that expires sooner (--for) may fit"
+		}
+	}
+	return host, err
 }
 
 // VolumeByName returns a data volume of a project, or the homes of one of its clusters.
@@ -131,11 +175,23 @@ func VolumeByName(v *fsm.View, project, name string) (fsm.DataVolume, bool) {
 	return v.HomesOf(&r)
 }
 
-// underWay refuses a second transfer of a disk.
+// transferring refuses a second transfer of a disk.
+func transferring(v *fsm.View, d *fsm.DataVolume) error {
+	if x, ok := v.TransferOf(d); ok && x.Active() {
+		name := v.DataName(d)
+		return &Refusal{Code: api.CodeConflict, Detail: "a " + x.Purpose() + " of " + name + " is under way", Next: "try again when that is done: vcnctl volume show " + name}
+	}
+	return nil
+}
+
+// underWay refuses a disk that cannot be read now.
 func underWay(v *fsm.View, d *fsm.DataVolume) error {
 	name := v.DataName(d)
-	if x, ok := v.TransferOf(d); ok && x.Active() {
-		return &Refusal{Code: api.CodeConflict, Detail: "a " + x.Kind + " of " + name + " is under way", Next: "try again when that is done: vcnctl volume show " + name}
+	if err := transferring(v, d); err != nil {
+		return err
+	}
+	if why := v.DataLost(*d); why != "" {
+		return &Refusal{Code: api.CodeConflict, Detail: "the data volume " + name + " is lost: " + why, Next: "restore it from a backup: vcnctl volume backups " + name}
 	}
 	if !d.Made {
 		return &Refusal{Code: api.CodeConflict, Detail: "the data volume " + name + " is not ready yet", Next: "try again in a moment"}
@@ -167,15 +223,15 @@ func (a *NewBackup) propose(r *round) (*Proposal, error) {
 	defer r.mu.Unlock()
 	v := r.state.View()
 	d, ok := v.DataVolume(a.Volume)
-	if !ok || d.GoneIndex != 0 {
+	if !ok || d.GoneIndex != 0 || d.Deleted != nil && !a.Scheduled {
 		return nil, &Refusal{Code: api.CodeNotFound, Detail: "the data volume is deleted"}
 	}
 	if err := underWay(v, &d); err != nil {
 		return nil, err
 	}
 	b := calendar.Booking{From: r.now, Until: r.now.Add(fsm.BackupHeld), Amounts: fsm.DiskNeeds(d.SizeBytes)}
-	if b.Host, err = beside(v, r.inv.follow(v), b, &d, ""); err != nil {
-		if b.Host, err = roomiest(v, r.inv.follow(v), b, storeFilter{}); err != nil {
+	if b.Host, err = beside(v, r.inv.follow(v), b, &d, storeFilter{repository: true}); err != nil {
+		if b.Host, err = roomiest(v, r.inv.follow(v), b, storeFilter{repository: true}); err != nil {
 			return nil, noRoomFor("the copy of "+v.DataName(&d)+" that a backup reads", err)
 		}
 	}

@@ -21,9 +21,9 @@ type NewVolume struct {
 	Owner   string            // id of the caller's token
 	By      string
 	Asked   fsm.Requested
-	// Scheduled says that the schedule of the volume in From asks.
-	Scheduled bool
-	ID        string
+	// Schedule is the id of the volume whose schedule asks for a snapshot, in place of Request.From.
+	Schedule string
+	ID       string
 }
 
 func (a *NewVolume) propose(r *round) (*Proposal, error) {
@@ -41,11 +41,14 @@ func (a *NewVolume) propose(r *round) (*Proposal, error) {
 	if err := formed(v); err != nil {
 		return nil, err
 	}
-	if _, taken := v.DataVolumeByName(q.Project, q.Name); taken {
-		return nil, &Refusal{Code: api.CodeConflict, Detail: fmt.Sprintf("project %s has a data volume named %s", q.Project, q.Name),
-			Next: "see it with vcnctl volume show " + q.Name + ", or choose another name"}
+	if err := VolumeNameFree(v, q.Project, q.Name); err != nil {
+		return nil, err
 	}
 	from, err := copied(v, &q)
+	if a.Schedule != "" {
+		from, _ = v.DataVolume(a.Schedule)
+		q.Size, err = api.Quantity(from.SizeBytes), underWay(v, &from)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -56,20 +59,31 @@ func (a *NewVolume) propose(r *round) (*Proposal, error) {
 	if err := quotaOf(v, q.Project, a.Owner, "", "", r.now).check(disksDemand(b.Amounts, r.now, cmp.Or(expires, fsm.Forever))); err != nil {
 		return nil, noFit(err)
 	}
-	if err = checkClass(v, "storage", q.Storage); err == nil && q.From != "" {
-		b.Host, err = beside(v, r.inv.follow(v), b, &from, q.Storage)
-	} else if err == nil {
-		b.Host, err = roomiest(v, r.inv.follow(v), b, storeFilter{class: cmp.Or(q.Storage, safestClass(v))})
-	}
-	if err != nil {
+	if err := checkClass(v, "storage", q.Storage); err != nil {
 		return nil, err
 	}
-	f := &pending{bookings: []calendar.Booking{b}, landed: func(v *fsm.View) bool {
-		_, ok := v.DataVolume(a.ID)
+	if b.Host, err = placeVolume(v, r.inv.follow(v), b, q, &from); err != nil {
+		return nil, err
+	}
+	return r.keep(nil, landsAsVolume(a.ID, b)).with(fsm.VolumeCreate{Requested: a.Asked, ID: a.ID, Name: q.Name, Project: q.Project, Owner: a.Owner,
+		Host: b.Host, SizeBytes: int64(q.Size), Expires: expires, From: from.ID, Backup: q.Backup, Scheduled: a.Schedule != "", By: a.By}), nil
+}
+
+// VolumeNameFree refuses a name that a data volume of the project has.
+func VolumeNameFree(v *fsm.View, project, name string) error {
+	if _, taken := v.DataVolumeByName(project, name); !taken {
+		return nil
+	}
+	return &Refusal{Code: api.CodeConflict, Detail: fmt.Sprintf("project %s has a data volume named %s", project, name),
+		Next: "see it with vcnctl volume show " + name + ", or choose another name"}
+}
+
+// landsAsVolume returns a data volume's booking, which is pending until the state has the volume.
+func landsAsVolume(id string, b calendar.Booking) *pending {
+	return &pending{bookings: []calendar.Booking{b}, landed: func(v *fsm.View) bool {
+		_, ok := v.DataVolume(id)
 		return ok
 	}}
-	return r.keep(nil, f).with(fsm.VolumeCreate{Requested: a.Asked, ID: a.ID, Name: q.Name, Project: q.Project, Owner: a.Owner,
-		Host: b.Host, SizeBytes: int64(q.Size), Expires: expires, From: from.ID, Backup: q.Backup, Scheduled: a.Scheduled, By: a.By}), nil
 }
 
 // copied returns the data volume that a new one becomes a copy of, if it names one, and gives the new
@@ -139,7 +153,10 @@ func volumesMissing(v *fsm.View, spec api.Spec) error {
 		if d, ok := v.DataVolumeByName(spec.Project, m.Name); ok {
 			if h, lost := v.ForgottenHost(d.Location().Server()); lost {
 				return &Refusal{Code: api.CodeConflict, Detail: fmt.Sprintf("the data volume %s is lost: its host %s was forgotten", d.Name, h.Name),
-					Next: "name another data volume, or none"}
+					Next: "restore it from a backup (vcnctl volume restore), or name another data volume"}
+			}
+			if m.ReadOnly && d.Unused && len(v.DataUsers(d)) == 0 {
+				return &Refusal{Code: api.CodeConflict, Detail: "the data volume " + d.Name + " is blank, so there is nothing to read", Next: "mount it without :ro"}
 			}
 			continue
 		}
@@ -150,6 +167,11 @@ func volumesMissing(v *fsm.View, spec api.Spec) error {
 	}
 	p := invalid("there is no such data volume", errs)
 	p.Next = "make one: vcnctl volume create " + errs[0].Value + " --size 20GiB"
+	for _, d := range v.DeletedVolumes(spec.Project) {
+		if api.OwnName(d.Name) == errs[0].Value {
+			p.Next = "it was deleted; vcnctl volume undelete " + d.Name + " takes it back"
+		}
+	}
 	return p
 }
 

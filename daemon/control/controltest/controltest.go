@@ -52,7 +52,8 @@ type Options struct {
 	// Installed tells what the packages of an image take. By default nobody knows.
 	Installed func(context.Context, rolls.Recipe) (int64, error)
 	// Backups lists the backups in the repository. By default there is no repository.
-	Backups func(ctx context.Context, project string) ([]api.Backup, error)
+	Backups       func(ctx context.Context, project string) ([]api.Backup, error)
+	ForgetBackups func(ctx context.Context, ids []string) error
 	// Format is that of the first log entries; default: the newest.
 	Format byte
 	Log    *slog.Logger
@@ -213,7 +214,7 @@ func New(tb testing.TB, o Options) *Rig {
 		r.Gossip.SetVoters(1)
 	}
 	r.Control, err = control.New(control.Config{Issuer: Issuer, Applier: r.Applier, State: r.FSM, Members: r.Gossip, Catalog: r.Catalog,
-		Changed: r.Gossip.changed, Now: r.Gossip.leaderNow, Notifier: o.Notifier, Site: "https://vcn.example.org", MailLink: o.MailLink, Packages: o.Packages, Sizes: o.Sizes, Installed: o.Installed, Backups: o.Backups, Log: o.Log})
+		Changed: r.Gossip.changed, Now: r.Gossip.leaderNow, Notifier: o.Notifier, Site: "https://vcn.example.org", MailLink: o.MailLink, Packages: o.Packages, Sizes: o.Sizes, Installed: o.Installed, Backups: o.Backups, ForgetBackups: o.ForgetBackups, Log: o.Log})
 	r.must(err)
 	return r
 }
@@ -233,6 +234,15 @@ func (r *Rig) addHosts(o Options) {
 			CPUs: o.CPUs, MemoryBytes: 64 << 30, StorageBytes: 2 << 40, Accel: "tcg", Network: "vxlan", Version: "test"}})
 		r.Gossip.members = append(r.Gossip.members, control.Member{HostID: HostID(i), Status: fsm.HostAlive, Gossip: fmt.Sprintf("10.9.%d.%d:7946", i/250, i%250+1)})
 	}
+}
+
+// KeepDeleted sets how long deleted volumes stay. A new rig keeps none, as an upgraded site.
+func (r *Rig) KeepDeleted(length string) {
+	m, _ := r.FSM.View().Meta()
+	p, err := m.Policy.OrDefault(), error(nil)
+	p.KeepDeleted, err = api.ParseDuration(length)
+	r.must(err)
+	r.Apply(fsm.PolicySet{Policy: p})
 }
 
 func (r *Rig) must(err error) {

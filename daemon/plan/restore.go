@@ -1,0 +1,69 @@
+package plan
+
+import (
+	"cmp"
+
+	"vcn/api"
+	"vcn/fsm"
+	"vcn/internal/calendar"
+)
+
+// Restore asks that a data volume is restored in place.
+type Restore struct {
+	Volume string            // id
+	Source api.VolumeRequest // its From, or its Backup with the Size; and Storage
+	Asked  fsm.Requested
+	By     string
+}
+
+func (a *Restore) propose(r *round) (*Proposal, error) {
+	id, err := newDataID()
+	if err != nil {
+		return nil, err
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	v, q := r.state.View(), a.Source
+	d, ok := v.DataVolume(a.Volume)
+	if !ok || !d.Present() {
+		return nil, &Refusal{Code: api.CodeNotFound, Detail: "the data volume is deleted"}
+	}
+	from, err := copied(v, &q)
+	if err = cmp.Or(restorable(v, &d, q.Size), err, checkClass(v, "storage", q.Storage)); err != nil {
+		return nil, err
+	} else if from.ID == d.ID {
+		return nil, invalid("", []api.FieldError{{Field: "from", Value: q.From, Want: "a snapshot of it: vcnctl volume list shows them"}})
+	}
+	if own, _ := v.Host(d.Location().Server()); q.Storage == "" && checkClass(v, "storage", own.Class()) == nil {
+		q.Storage = own.Class()
+	}
+	b := calendar.Booking{From: r.now, Until: fsm.Forever, Amounts: fsm.DiskNeeds(d.SizeBytes)}
+	cmd := fsm.VolumeCreate{Requested: a.Asked, ID: id, Name: d.Name, Project: d.Project, Owner: d.Owner, SizeBytes: d.SizeBytes,
+		From: from.ID, Backup: q.Backup, Replaces: d.ID, By: a.By}
+	if !d.Expires.IsZero() {
+		cmd.Expires = latest(d.Until.Add(-fsm.Turnaround), r.now.Add(api.VolumeLifeMin))
+		b.Until = heldUntil(cmd.Expires)
+	}
+	if b.Host, err = placeVolume(v, r.inv.follow(v), b, q, &from); err != nil {
+		return nil, err
+	}
+	cmd.Host = b.Host
+	return r.keep(nil, landsAsVolume(id, b)).with(cmd), nil
+}
+
+// restorable refuses a data volume that cannot take another content of this size now.
+func restorable(v *fsm.View, d *fsm.DataVolume, size api.Quantity) error {
+	if r, own := v.Reservation(d.Of); own {
+		return &Refusal{Code: api.CodeConflict, Detail: "the homes of " + r.Name + " are no data volume",
+			Next: "make them one (vcnctl change " + r.Name + " --keep-homes-as NAME), park the cluster, and restore that"}
+	}
+	if r, used := v.Reservation(d.Reservation); used && v.DataLost(*d) == "" && !d.Filling {
+		return &Refusal{Code: api.CodeConflict, Detail: "cluster " + r.Name + " uses the data volume " + d.Name,
+			Next: "park it (vcnctl park " + r.Name + "), or restore under a new name"}
+	}
+	if int64(size) > d.SizeBytes {
+		return &Refusal{Code: api.CodeConflict, Detail: "the data volume " + d.Name + " is smaller than the " + size.Short() + " that are to be restored",
+			Next: "make it larger with vcnctl volume resize, or restore under a new name"}
+	}
+	return transferring(v, d)
+}

@@ -74,7 +74,9 @@ func Examine(s Sight) Report {
 	e.backups()
 	e.images()
 	e.objects()
+	e.unknownVolumes()
 	e.reservations()
+	e.bookings()
 	e.behind()
 	return e.Report
 }

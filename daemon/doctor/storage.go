@@ -9,33 +9,108 @@ import (
 	"vcn/fsm"
 )
 
-// stores finds a shared store that is down, and hosts that cannot use it.
+// stores finds stores that are down or nearly full, and hosts that cannot use the shared one.
 func (e *exam) stores() {
+	shared := false
 	for store := range e.View.SharedStores() {
-		if store.Status == fsm.HostDead {
-			e.alarm(api.Finding{Problem: "the store " + store.Name + " cannot be reached, so none of its disks is made, moved or handed over",
+		shared = shared || store.Status != fsm.HostForgotten
+		switch store.Status {
+		case fsm.HostDead:
+			e.alarm(api.Finding{Kind: api.FindingStore, Problem: "the store " + store.Name + " cannot be reached, so none of its disks is made, moved or handed over",
 				Remedy: "see the leader's log, and ceph status"})
-		}
-		for _, h := range e.hosts {
-			if h.StoreAddr == "" && store.Status == fsm.HostAlive {
-				e.warn(api.Finding{Host: h.Name, Problem: "it cannot use the store " + store.Name, Remedy: "give its vcnd.yaml the section ceph, and restart vcnd"})
+		case fsm.HostAlive:
+			e.room(store)
+			for _, h := range e.hosts {
+				if h.StoreAddr == "" {
+					e.warn(api.Finding{Kind: api.FindingStore, Host: h.Name, Problem: "it cannot use the store " + store.Name, Remedy: "give its vcnd.yaml the section ceph, and restart vcnd"})
+				}
 			}
+		}
+	}
+	for _, h := range e.hosts {
+		if h.Status == fsm.HostAlive {
+			e.room(&h)
+		}
+		if h.NoStoreKey && e.Members[h.ID].Votes {
+			e.warn(api.Finding{Kind: api.FindingStore, Host: h.Name, Problem: "it votes and lacks the key of Ceph, so that store stands still while it leads",
+				Remedy: "give it ceph.keyring, or pin it as no voter"})
+		}
+		if h.ID == e.Leader && h.StoreAddr != "" && !shared {
+			e.warn(api.Finding{Kind: api.FindingStore, Host: h.Name, Problem: "its vcnd.yaml names a pool of Ceph that is no store", Remedy: "see its log, or remove the section ceph"})
 		}
 	}
 }
 
-// backups finds schedules that are not kept.
+func (e *exam) room(h *fsm.Host) {
+	f := api.Finding{Kind: api.FindingStore, Remedy: "make room in its file system or pool, or move disks away: vcnctl volume move"}
+	switch left := api.Quantity(h.Room.FreeBytes).Short(); h.Room.Level {
+	case api.RoomFull:
+		f.Problem = "the store " + h.Name + " is nearly full, and takes no new disks: " + left + " are left"
+		e.warn(f)
+	case api.RoomLow:
+		f.Problem = "the store " + h.Name + " has only " + left + " left"
+		e.warn(f)
+	}
+	if h.Room.Warning != "" {
+		e.warn(api.Finding{Kind: api.FindingStore, Problem: "the store " + h.Name + " warns: " + h.Room.Warning, Remedy: "see ceph status"})
+	}
+}
+
+// unknownVolumes finds the data that a restored state does not know.
+func (e *exam) unknownVolumes() {
+	var things []string
+	for _, o := range e.View.UnknownVolumes() {
+		things = append(things, fmt.Sprintf("%s on %s: %s/%s, %s", o.ID, e.name(o.Host), cmp.Or(o.Label.Project, "?"), cmp.Or(o.Label.Name, "?"), api.Quantity(o.SizeBytes).Short()))
+	}
+	if len(things) > 0 {
+		e.find(api.Finding{Kind: api.FindingUnknown, Things: things, Problem: "stores have " + count(len(things), "volume") + " that the restored control state does not know",
+			Remedy: "take each back with vcnctl volume adopt, or discard it; --fix leaves them"})
+	}
+}
+
+// backups finds schedules that are not kept, and backups that the repository has lost.
 func (e *exam) backups() {
+	before := len(e.Findings)
 	for _, d := range e.View.Scheduled() {
-		name := d.Project + "/" + e.View.DataName(&d)
+		name, f := d.Project+"/"+e.View.DataName(&d), api.Finding{Kind: api.FindingBackup, Remedy: "see vcnctl volume show " + e.View.DataName(&d)}
+		if d.Deleted != nil {
+			name, f.Remedy = name+" (deleted)", "see vcnctl volume list --deleted"
+		}
 		if late := d.Backups.Every > 0 && !d.Saved.IsZero() && e.Now.Sub(d.Saved) > 2*d.Backups.Every; late || d.Backups.Missed != "" {
-			e.find(api.Finding{Problem: "the backups of " + name + " are behind: " + e.age(&d) + "; " + cmp.Or(d.Backups.Missed, "the next one is not done yet"),
-				Remedy: "see vcnctl volume show " + e.View.DataName(&d)})
+			f.Problem = "the backups of " + name + " are behind: " + e.age(&d) + "; " + cmp.Or(d.Backups.Missed, "the next one is not done yet")
+			e.find(f)
 		}
 		if d.Snapshots.Missed != "" {
-			e.find(api.Finding{Problem: "the last snapshot of " + name + " was not made: " + d.Snapshots.Missed, Remedy: "see vcnctl volume show " + e.View.DataName(&d)})
+			f.Problem = "the last snapshot of " + name + " was not made: " + d.Snapshots.Missed
+			e.find(f)
 		}
 	}
+	for _, d := range e.View.BackedUp() {
+		if d.BackupMissing != "" {
+			e.find(missingBackup(e.View, &d, d.BackupMissing))
+		}
+	}
+	if len(e.Findings) > before {
+		e.summarize("snapshots or backups are missing")
+	}
+}
+
+func missingBackup(v *fsm.View, d *fsm.DataVolume, id string) api.Finding {
+	return api.Finding{Kind: api.FindingBackup, Problem: fmt.Sprintf("the backup %.8s of %s/%s is not in the repository any more", id, d.Project, v.DataName(d)),
+		Remedy: "make a new one: vcnctl volume backup " + v.DataName(d)}
+}
+
+// Repository returns the findings of a look at the repository of backups: its error, or the volumes whose latest backup it lacks.
+func Repository(v *fsm.View, missing []string, err error) (out []api.Finding) {
+	if err != nil {
+		return []api.Finding{{Kind: api.FindingBackup, Problem: "the repository of backups cannot be read: " + err.Error(), Remedy: "check it with restic snapshots on a storage host"}}
+	}
+	for _, id := range missing {
+		if d, ok := v.DataVolume(id); ok && d.BackupMissing == "" {
+			out = append(out, missingBackup(v, &d, d.SavedAs))
+		}
+	}
+	return out
 }
 
 func (e *exam) age(d *fsm.DataVolume) string {

@@ -82,6 +82,9 @@ func (e *exam) objects() {
 		if r, ok := v.Reservation(o.Reservation); ok {
 			what += " of " + r.Name
 		}
+		if o.State == fsm.ObjKept && o.Kind == fsm.KindVolume && fsm.IsDataID(o.ID) && v.KeepsDeleted() {
+			continue // see unknownVolumes
+		}
 		if o.State == fsm.ObjKept {
 			kept[o.Host] = append(kept[o.Host], what)
 		} else if img, ok := v.Image(o.ID); o.Kind != fsm.KindImage || !ok || img.Builder != o.Host { // images tells of builds
@@ -94,7 +97,7 @@ func (e *exam) objects() {
 	for host, things := range kept {
 		out = append(out, api.Finding{Kind: api.FindingKept, Host: e.name(host), Things: things, Fixable: true,
 			Problem: fmt.Sprintf("it keeps %d things that no reservation names, since the control state was restored", len(things)),
-			Remedy:  "save what somebody needs; --fix then removes them with all data"})
+			Remedy:  "save what somebody needs; --fix then removes them, but no data volume and no homes"})
 	}
 	slices.SortFunc(out, func(a, b api.Finding) int {
 		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Host, b.Host), cmp.Compare(a.Problem, b.Problem))
@@ -129,6 +132,20 @@ func (e *exam) reservations() {
 	if still > 0 {
 		e.summarize("work stands still in " + count(still, "reservation"))
 		e.Trouble = cmp.Or(e.Trouble, troubleWork)
+	}
+}
+
+// bookings finds those that lack a host or a data volume, and for which the leader has found no other.
+func (e *exam) bookings() {
+	lacking := map[string][]string{}
+	for r := range e.View.EachReservation() {
+		if why := r.Lacks(); why != "" {
+			lacking[why] = append(lacking[why], r.Project+"/"+r.Name+" from "+utc(r.Start))
+		}
+	}
+	for _, why := range slices.Sorted(maps.Keys(lacking)) {
+		e.find(api.Finding{Kind: api.FindingBooking, Things: lacking[why], Problem: count(len(lacking[why]), "booking") + " cannot be kept as things are: " + why,
+			Remedy: "bring the host back or add one; restore a lost data volume with vcnctl volume restore"})
 	}
 }
 
@@ -179,7 +196,8 @@ func (e *exam) nodesStandStill(r *fsm.Reservation) string {
 	moved, patience := r.Provision, StillMax
 	for i := range r.Nodes {
 		n := &r.Nodes[i]
-		if n.State == fsm.NodeStarting && n.Migration == nil && strings.HasPrefix(n.Message, fsm.ObjPaused) && e.Now.Sub(n.Since) > pausedMax {
+		paused := n.Migration == nil && strings.HasPrefix(n.Message, fsm.ObjPaused) && e.Now.Sub(n.Since) > pausedMax
+		if n.State == fsm.NodeStarting && (paused || e.View.Blocked(r, n) != "") {
 			return fmt.Sprintf("stands still: since %s %s on %s is %s", utc(n.Since), n.Name, e.name(n.Host), n.Message)
 		}
 		if n.Since.After(moved) {

@@ -202,6 +202,17 @@ var calls = map[string][]call{
 	"POST /v1/volumes/{id}/backup":     {{by: owners, path: "/v1/volumes/{volume}/backup", status: 409, foreign: 404}},
 	"POST /v1/volumes/{id}/move":       {{by: operators, path: "/v1/volumes/{volume}/move", body: `{"to":"nowhere"}`, status: 422}},
 	"DELETE /v1/volumes/{id}/transfer": {{by: owners, path: "/v1/volumes/{volume}/transfer", status: 200, foreign: 404}},
+	"POST /v1/volumes/{id}/restore":    {{by: owners, path: "/v1/volumes/{volume}/restore", body: `{"from":"nothing"}`, status: 422, foreign: 404}},
+	"GET /v1/deleted-volumes": {
+		{by: owners, path: "/v1/deleted-volumes", status: 200, shows: "{deleted}"},
+		{by: owners, path: "/v1/deleted-volumes?project={project}", status: 200, foreign: 403, shows: "{deleted}"},
+	},
+	"GET /v1/deleted-volumes/{id}":               {{by: owners, path: "/v1/deleted-volumes/{project}-old?project={project}", status: 200, foreign: 404, shows: "{deleted}"}},
+	"DELETE /v1/deleted-volumes/{id}":            {{by: owners, path: "/v1/deleted-volumes/{deleted}", status: 202, foreign: 404}},
+	"POST /v1/deleted-volumes/{id}/undelete":     {{by: owners, path: "/v1/deleted-volumes/{deleted}/undelete", body: `{}`, status: 200, foreign: 404}},
+	"GET /v1/unknown-volumes":                    {{by: operators, path: "/v1/unknown-volumes", status: 200}},
+	"DELETE /v1/unknown-volumes/{host}/{id}":     {{by: operators, path: "/v1/unknown-volumes/h0/dv-1", status: 404}},
+	"POST /v1/unknown-volumes/{host}/{id}/adopt": {{by: operators, path: "/v1/unknown-volumes/h0/dv-1/adopt", body: `{}`, status: 404}},
 	"GET /v1/volumes": {
 		{by: owners, path: "/v1/volumes", status: 200, shows: "{volume}"},
 		{by: owners, path: "/v1/volumes?project={project}", status: 200, foreign: 403, shows: "{volume}"},

@@ -141,7 +141,7 @@ var (
 	hostMemory   = gauge("vcn_host_memory_bytes", "Memory that a living host offers.", "host")
 	hostMemFree  = gauge("vcn_host_free_memory_bytes", "Memory of a living host that nobody has now.", "host")
 	hostStorage  = gauge("vcn_host_storage_bytes", "Room for volumes that a living host offers.", "host")
-	hostStorFree = gauge("vcn_host_free_storage_bytes", "Room for volumes of a living host that nobody has now.", "host")
+	hostStorFree = gauge("vcn_host_free_storage_bytes", "Room for volumes of a living host that nobody has now, at most what is really left.", "host")
 
 	reservationsBy = gauge("vcn_reservations", "Reservations that are not over, by state.", "state")
 	volumes        = gauge("vcn_volumes", "Volumes of clusters, parked ones included.")

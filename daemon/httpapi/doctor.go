@@ -36,7 +36,7 @@ func (s *Server) registerDoctor() {
 			return listAt(index, s.findings(ctx)), nil
 		})
 	add(s, repeats(always, operation("fixFindings", http.MethodPost, api.PathDoctor+"/fix", "Do what can be done about the findings that say so",
-		"Hosts remove what they keep and no reservation names, with all data. It answers with the findings that it is about.", 202, caller.ManageHosts)), s.fix)
+		"Hosts remove the nodes and networks that they keep and no reservation names. Data volumes and homes stay. It answers with the findings that it is about.", 202, caller.ManageHosts)), s.fix)
 }
 
 func (s *Server) fix(ctx context.Context, _ *nothing) (*listOf[api.Finding], error) {
@@ -58,7 +58,18 @@ func (s *Server) findings(ctx context.Context) []api.Finding {
 	for _, text := range s.plainStatus(v).Warnings {
 		out = append(out, api.Finding{Kind: api.FindingWarning, Problem: text})
 	}
-	return append(out, s.snapshotFindings(ctx, v)...)
+	out = slices.Concat(out, s.repositoryFindings(ctx, v), s.snapshotFindings(ctx, v))
+	for i := range out {
+		out[i].Manual = "docs/howto/doctor.md#" + out[i].Kind
+	}
+	return out
+}
+
+func (s *Server) repositoryFindings(ctx context.Context, v *fsm.View) []api.Finding {
+	ctx, cancel := context.WithTimeout(ctx, commitTimeMax)
+	defer cancel()
+	missing, err := s.cfg.Control.MissingBackups(ctx)
+	return doctor.Repository(v, missing, err)
 }
 
 // stalled reports whether this host leads and cannot commit an empty entry in time.

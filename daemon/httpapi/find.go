@@ -50,7 +50,7 @@ var (
 	ownedVolumes = owned[fsm.DataVolume]{
 		byID: func(v *fsm.View, id string) (fsm.DataVolume, bool) {
 			d, ok := v.DataVolume(id)
-			return d, ok && d.Of == ""
+			return d, ok && d.Of == "" && d.Deleted == nil && d.Replaces == ""
 		},
 		all:     func(v *fsm.View) iter.Seq[*fsm.DataVolume] { return pointers(v.DataVolumes("")) },
 		name:    func(d *fsm.DataVolume) (string, string) { return d.Project, d.Name },

@@ -37,7 +37,7 @@ func (s *Server) registerReservations() {
 	add(s, operation("getReservation", http.MethodGet, one, "One reservation, by id or name",
 		"With index, the answer waits until the reservation has changed after that index (X-Vcn-Index of the last answer), or wait has passed.", 200, caller.Read, byName...), s.getReservation)
 	add(s, repeats(always, operation("release", http.MethodDelete, one, "End a reservation now",
-		"In whatever state it is. Its volumes are deleted. Repeating it changes nothing.", 202, caller.Release, byName...)), s.release)
+		"In whatever state it is. The disks of its nodes are deleted, and its homes become a deleted volume. Repeating it changes nothing.", 202, caller.Release, byName...)), s.release)
 	add(s, operation("listReservationEvents", http.MethodGet, one+"/events", "What happened to a reservation", "", 200, caller.Read, byName...), s.reservationEvents)
 	add(s, operation("listProjects", http.MethodGet, api.PathProjects, "Who has clusters, and what they have used",
 		"The running times are those of the ledger, of all years. A project's token sees its own project.", 200, caller.Read), s.listProjects)
@@ -227,13 +227,16 @@ func (s *Server) getReservation(ctx context.Context, in *getReservationIn) (*one
 	return &oneOf[api.Reservation]{at(v.Index()), s.newShower(v).to(callerOf(ctx)).reservation(r)}, nil
 }
 
-func (s *Server) release(ctx context.Context, in *FindIn) (*oneOf[api.Reservation], error) {
-	who := callerOf(ctx)
-	r, err := ownedReservations.find(s.cfg.State.View(), who, *in)
+func (s *Server) release(ctx context.Context, in *PurgeIn) (*oneOf[api.Reservation], error) {
+	who, release := callerOf(ctx), s.cfg.Control.Release
+	if in.Purge {
+		release = s.cfg.Control.ReleaseAndPurge
+	}
+	r, err := ownedReservations.find(s.cfg.State.View(), who, in.FindIn)
 	if err != nil {
 		return nil, err
 	}
-	done, err := s.cfg.Control.Release(ctx, who, r.ID)
+	done, err := release(ctx, who, r.ID)
 	if err != nil {
 		return nil, err
 	}

@@ -81,7 +81,9 @@ type Control interface {
 	CancelTransfer(ctx context.Context, who caller.Caller, id string) error
 	Stores() []api.Store
 	Backups(ctx context.Context, who caller.Caller, project string) ([]api.Backup, error)
-	DeleteVolume(ctx context.Context, who caller.Caller, id string) error
+	MissingBackups(ctx context.Context) (volumes []string, err error)
+	RestoreVolume(ctx context.Context, who caller.Caller, id string, req api.VolumeRestore) error
+	DeletionControl
 	LinkControl
 	LoginControl
 	HostControl

@@ -74,6 +74,7 @@ func (o objects) blank(text string) string {
 
 func newSite(t *testing.T) *site {
 	s := &site{world: newWorld(t, controltest.Options{}, 3)}
+	s.rig.KeepDeleted("3d")
 	s.own, s.rival = s.newTenant("studio", "povray"), s.newTenant("rival", "hashcat")
 	s.tokens = map[string]string{"operator": s.rig.Operator, "project": s.own.token, "join": s.token(api.TokenJoin, "").Secret, "feed": s.own.feed, "code": s.own.code, "link": s.own.link}
 	s.tokens["stranger"] = s.logIn("sam")
@@ -121,7 +122,9 @@ func (s *site) newTenant(project, debian string) tenant {
 	cluster.Name = project + "-lab"
 	lab := decode[api.Reservation](t, post(api.PathReservations, cluster), 201)
 	volume := decode[api.Volume](t, post(api.PathVolumes, api.VolumeRequest{Name: project + "-data", Size: api.GiB}), 201)
+	deleted := decode[api.Volume](t, post(api.PathVolumes, api.VolumeRequest{Name: project + "-old", Size: api.GiB}), 201)
 	s.rig.Settle()
+	decode[api.Volume](t, s.ask(controltest.HostID(0), token.Secret, "DELETE", api.PathVolumes+"/"+deleted.ID, nil), 202)
 	decode[api.Reservation](t, post(api.PathReservations+"/"+parked.ID+"/park", `{}`), 202)
 	s.rig.Settle()
 	series := decode[api.SeriesResult](t, post(api.PathReservations, weekly(project+"-drill", project)), 201).Series
@@ -132,11 +135,11 @@ func (s *site) newTenant(project, debian string) tenant {
 	feed, approval := s.feed(project), s.pendingApproval(project, token.Secret)
 	return tenant{
 		token: token.Secret, feed: keyOf(feed), code: code.Code, link: link,
-		byID: objects{"{project}": project, "{roll}": project + "-roll", "{offer}": offer, "{approval}": approval, "{token}": token.ID,
+		byID: objects{"{project}": project, "{roll}": project + "-roll", "{offer}": offer, "{approval}": approval, "{token}": token.ID, "{deleted}": deleted.ID,
 			"{lab}": lab.ID, "{parked}": parked.ID, "{series}": series.ID, "{volume}": volume.ID, "{workspace}": api.WorkspaceID(lab.ID, "alice")},
-		byName: objects{"{project}": project, "{roll}": project + "-roll", "{offer}": offer, "{approval}": approval, "{token}": token.ID,
+		byName: objects{"{project}": project, "{roll}": project + "-roll", "{offer}": offer, "{approval}": approval, "{token}": token.ID, "{deleted}": deleted.ID,
 			"{lab}": lab.Name, "{parked}": parked.Name, "{series}": series.Name, "{volume}": volume.Name, "{workspace}": api.WorkspaceID(lab.ID, "alice")},
-		marks: []string{project, debian, link[len(link)-api.LinkCodeSize:], token.ID, feed.ID, lab.ID, parked.ID, series.ID, series.Reservations[0].ID, volume.ID, approval,
+		marks: []string{project, debian, link[len(link)-api.LinkCodeSize:], token.ID, feed.ID, lab.ID, parked.ID, series.ID, series.Reservations[0].ID, volume.ID, deleted.ID, approval,
 			offer[:strings.LastIndex(offer, "-")], lab.Subnet, lab.Frontend.HostKey, `"` + lab.Frontend.Address + `"`, lab.Nodes[0].MAC},
 	}
 }

@@ -38,12 +38,31 @@ func (s *Server) registerStorage() {
 		func(ctx context.Context, in *FindIn) (*oneOf[api.Volume], error) {
 			return s.toVolume(ctx, *in, s.cfg.Control.BackUpVolume)
 		})
+	addBody[api.VolumeRestore](s, repeats(withKey, operation("restoreVolume", http.MethodPost, one+"/restore", "Give a data volume the content of a backup or a snapshot",
+		"It must be lost, or not in use. Its transfer says how far it is. Then it has a new id, and its old content is a deleted volume.", 202, caller.ChangeVolume, refusals...)),
+		func(ctx context.Context, in *restoreVolumeIn) (*oneOf[api.Volume], error) {
+			var req api.VolumeRestore
+			if err := api.ReadStrict(bytes.NewReader(in.RawBody), BodyBytesMax, &req); err != nil {
+				return nil, err
+			}
+			return s.toVolume(ctx, in.FindIn, func(ctx context.Context, who caller.Caller, id string) error {
+				return s.cfg.Control.RestoreVolume(ctx, who.WithKey(in.Key), id, req)
+			})
+		})
 	add(s, repeats(always, operation("cancelTransfer", http.MethodDelete, one+"/transfer", "Give up the move, snapshot, backup or restore of a data volume",
 		"The original stays as it is. Only operators can give up a move.", 200, caller.ChangeVolume, refusals...)),
 		func(ctx context.Context, in *FindIn) (*oneOf[api.Volume], error) {
 			return s.toVolume(ctx, *in, s.cfg.Control.CancelTransfer)
 		})
 }
+
+type restoreVolumeIn struct {
+	FindIn
+	Key     string `header:"Idempotency-Key" maxLength:"200" doc:"any text, new for each new request; remembered for a day"`
+	RawBody []byte
+}
+
+const homesOnFrontend = "they are on the disk of its frontend, and can have neither snapshot nor backup"
 
 // findVolume returns a data volume, or the homes of a cluster.
 func findVolume(v *fsm.View, who caller.Caller, in FindIn) (fsm.DataVolume, error) {
@@ -58,10 +77,16 @@ func findVolume(v *fsm.View, who caller.Caller, in FindIn) (fsm.DataVolume, erro
 		return fsm.DataVolume{}, err
 	}
 	d, ok := v.HomesOf(&r)
-	if !ok {
-		return d, newProblem(http.StatusNotFound, api.CodeNotFound, "the homes of "+r.Name+" have no disk of their own now", "they get one when the cluster starts, unless its rolls are too old")
+	switch {
+	case ok:
+		return d, nil
+	case !r.HomesApart():
+		return d, newProblem(http.StatusNotFound, api.CodeNotFound, "the homes of "+r.Name+" have no disk of their own: "+homesOnFrontend,
+			"copy them with vcnctl cp, or to a data volume")
+	case !r.Live() || r.State == api.StateEnding:
+		return d, newProblem(http.StatusNotFound, api.CodeNotFound, "the homes of "+r.Name+" are deleted", "vcnctl volume list --deleted shows those that can be taken back")
 	}
-	return d, nil
+	return d, newProblem(http.StatusNotFound, api.CodeNotFound, "the homes of "+r.Name+" have no disk yet", "they get one when the cluster starts; vcnctl change sets their schedules now")
 }
 
 // toVolume does something to a data volume, and answers with it.
@@ -79,7 +104,7 @@ func (s *Server) toVolume(ctx context.Context, in FindIn, do func(ctx context.Co
 
 type listBackupsIn struct {
 	Project string `query:"project" maxLength:"100" doc:"only this project's"`
-	Volume  string `query:"volume" maxLength:"100" doc:"only those of the data volumes with this name"`
+	Volume  string `query:"volume" maxLength:"100" doc:"only those of the data volumes with this name or id"`
 }
 
 func (s *Server) listBackups(ctx context.Context, in *listBackupsIn) (*listOf[api.Backup], error) {
@@ -91,7 +116,14 @@ func (s *Server) listBackups(ctx context.Context, in *listBackupsIn) (*listOf[ap
 	if err != nil {
 		return nil, err
 	}
-	return listAt(s.cfg.State.View().Index(), slices.DeleteFunc(all, func(b api.Backup) bool { return in.Volume != "" && b.Volume != in.Volume })), nil
+	v := s.cfg.State.View()
+	if in.Volume != "" { // the volume may have had another name
+		d, missing := findVolume(v, who, FindIn{in.Volume, in.Project})
+		all = slices.DeleteFunc(all, func(b api.Backup) bool {
+			return b.Volume != in.Volume && b.VolumeID != in.Volume && (missing != nil || b.VolumeID != d.ID && !slices.Contains(d.Former, b.VolumeID))
+		})
+	}
+	return listAt(v.Index(), all), nil
 }
 
 // copies returns how many copies the disks at a location have; 0 if there is no such store.
@@ -108,10 +140,12 @@ func (s *shower) data(r *fsm.Reservation) (out []api.ClusterData) {
 	}
 	if d, ok := s.v.HomeDisk(r); ok && d.Of != "" {
 		out = append(out, api.ClusterData{Name: api.HomesName(r.Name), Mount: api.HomeMount, Safety: s.safety(&d)})
+	} else if r.Placed() && !r.HomesApart() {
+		out = append(out, api.ClusterData{Name: api.HomesName(r.Name), Mount: api.HomeMount, Safety: api.Safety{Copies: s.copies(r.Nodes[0].Location())}, Note: homesOnFrontend})
 	}
 	for _, m := range r.Mounts() {
 		if d, ok := s.v.DataVolumeByName(r.Project, m.Name); ok {
-			out = append(out, api.ClusterData{Name: m.Name, Mount: m.Mount, Safety: s.safety(&d)})
+			out = append(out, api.ClusterData{Name: m.Name, Mount: m.Mount, ReadOnly: m.ReadOnly, Safety: s.safety(&d)})
 		}
 	}
 	return out

@@ -13,7 +13,7 @@ import (
 func TestSuspendedProjectMayOnlyReadAndGiveBack(t *testing.T) {
 	s := newSite(t)
 	decode[api.ProjectDetail](t, s.op("POST", api.PathProjects+"/studio/suspend", `{"reason":"unpaid"}`), 200)
-	givesBack := []string{"DELETE /v1/reservations/{id}", "POST /v1/reservations/{id}/park", "DELETE /v1/series/{id}", "DELETE /v1/volumes/{id}"}
+	givesBack := []string{"DELETE /v1/reservations/{id}", "POST /v1/reservations/{id}/park", "DELETE /v1/series/{id}", "DELETE /v1/volumes/{id}", "DELETE /v1/deleted-volumes/{id}"}
 	for _, route := range slices.Sorted(maps.Keys(calls)) {
 		method, _, _ := strings.Cut(route, " ")
 		c := calls[route][0]

@@ -205,7 +205,7 @@ func (s *shower) hosts(members []Member) []api.Host {
 			continue
 		}
 		free, m := h.Offered().Minus(s.v.Used(h.ID)).Max(fsm.Amounts{}), sight[h.ID]
-		freeMemory, freeStorage := free[calendar.Memory], free[calendar.Storage]
+		freeMemory, freeStorage := free[calendar.Memory], h.Room.Bound(free[calendar.Storage])
 		accel, hypervisor := h.Accel, ""
 		if h.Paravirtual() { // released clients know only the accelerators of QEMU
 			accel, hypervisor = "tcg", h.Accel
@@ -306,12 +306,13 @@ func (s *Server) plainStatus(v *fsm.View) api.Status {
 		for _, text := range h.Warnings {
 			out.Warnings = append(out.Warnings, h.Name+": "+text)
 		}
-		if size, free := h.StorageBytes, h.FreeStorageBytes; h.Status == fsm.HostAlive && size > 0 && scarce(size, free) {
+		// The doctor warns of what is really left.
+		if size, free := h.StorageBytes, max(h.StorageBytes-v.Used(h.ID)[calendar.Storage], 0); h.Status == fsm.HostAlive && size > 0 && scarce(size, free) {
 			what := "local disks are free; give it a larger store"
 			if slices.Contains(h.Classes, api.ClassStorage) {
 				what = "volumes are free; give it a larger store, or add a storage host"
 			}
-			out.Warnings = append(out.Warnings, fmt.Sprintf("%s: %s of %s for %s", h.Name, h.FreeStorage.Short(), h.Storage.Short(), what))
+			out.Warnings = append(out.Warnings, fmt.Sprintf("%s: %s of %s for %s", h.Name, api.Quantity(free).Short(), h.Storage.Short(), what))
 		}
 	}
 	if lost := v.LostTogether(); len(lost) > 0 {

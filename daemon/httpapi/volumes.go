@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"errors"
+	"fmt"
 	"net/http"
 
 	"vcn/api"
@@ -23,8 +25,9 @@ func (s *Server) registerVolumes() {
 	addBody[api.VolumeChange](s, repeats(always, operation("changeVolume", http.MethodPatch, one, "Make a data volume larger, keep it longer, or set its schedules",
 		"A cluster that has it now gets the new size within seconds, unless the answer says needsRestart.", 200, caller.ChangeVolume, http.StatusNotFound)), s.changeVolume)
 	add(s, repeats(always, operation("deleteVolume", http.MethodDelete, one, "Delete a data volume with all that is on it",
-		"409: a reservation names it. Repeating it changes nothing.", 202, caller.DeleteVolume, byName...)), s.deleteVolume)
+		"It can be taken back for as long as the policy says. 409: a reservation names it. Repeating it changes nothing.", 202, caller.DeleteVolume, byName...)), s.deleteVolume)
 	s.registerStorage()
+	s.registerDeletion()
 }
 
 type listVolumesIn struct {
@@ -32,14 +35,18 @@ type listVolumesIn struct {
 }
 
 func (s *Server) listVolumes(ctx context.Context, in *listVolumesIn) (*listOf[api.Volume], error) {
+	return s.listVolumesOf(ctx, ownedVolumes, in.Project)
+}
+
+func (s *Server) listVolumesOf(ctx context.Context, kind owned[fsm.DataVolume], project string) (*listOf[api.Volume], error) {
 	who := callerOf(ctx)
-	if err := checkListed(who, in.Project); err != nil {
+	if err := checkListed(who, project); err != nil {
 		return nil, err
 	}
 	v := s.cfg.State.View()
 	show := s.newShower(v)
 	var out []api.Volume
-	for d := range ownedVolumes.list(v, who, cmp.Or(in.Project, who.Project)) {
+	for d := range kind.list(v, who, cmp.Or(project, who.Project)) {
 		out = append(out, show.volume(*d))
 	}
 	return listAt(v.Index(), out), nil
@@ -101,13 +108,22 @@ func (s *Server) changeVolume(ctx context.Context, in *changeVolumeIn) (*oneOf[a
 	})
 }
 
-func (s *Server) deleteVolume(ctx context.Context, in *FindIn) (*oneOf[api.Volume], error) {
-	who := callerOf(ctx)
-	d, err := ownedVolumes.find(s.cfg.State.View(), who, *in)
+func (s *Server) deleteVolume(ctx context.Context, in *PurgeIn) (*oneOf[api.Volume], error) {
+	who, remove := callerOf(ctx), s.cfg.Control.DeleteVolume
+	if in.Purge {
+		remove = s.cfg.Control.PurgeVolume
+	}
+	d, err := ownedVolumes.find(s.cfg.State.View(), who, in.FindIn)
+	// A repeated request finds what the first one has deleted. A repeated purge by name must not hit a namesake.
+	if p, ok := errors.AsType[*api.Problem](err); ok && p.Code == api.CodeNotFound {
+		if deleted, missing := ownedDeleted.find(s.cfg.State.View(), who, in.FindIn); missing == nil && (!in.Purge || deleted.ID == in.ID) {
+			d, err = deleted, nil
+		}
+	}
 	if err != nil {
 		return nil, err
 	}
-	if err := s.cfg.Control.DeleteVolume(ctx, who, d.ID); err != nil {
+	if err := remove(ctx, who, d.ID); err != nil {
 		return nil, err
 	}
 	return s.shownVolume(d), nil
@@ -117,7 +133,16 @@ func (s *Server) deleteVolume(ctx context.Context, in *FindIn) (*oneOf[api.Volum
 func (s *shower) volume(d fsm.DataVolume) api.Volume {
 	out := api.Volume{ID: d.ID, Name: s.v.DataName(&d), Project: d.Project, Owner: d.Owner, Size: api.Quantity(d.SizeBytes), SizeBytes: d.SizeBytes,
 		Host: s.host(d.Location().Server()), State: api.VolumeFree, Uses: []api.VolumeUse{}, Created: d.Created, Expires: timeOrNil(d.Expires),
-		Storage: s.stores[d.Location().Server()].class, Safety: s.safety(&d), SavedAs: d.SavedAs, Snapshots: showSchedule(d.Snapshots), Backups: showSchedule(d.Backups)}
+		Storage: s.stores[d.Location().Server()].class, Safety: s.safety(&d), SavedAs: d.SavedAs, Snapshots: showSchedule(d.Snapshots), Backups: showSchedule(d.Backups),
+		Blank: d.Unused, FormerIDs: d.Former}
+	if of, ok := s.v.DataVolume(d.Origin); ok {
+		out.SnapshotOf = &api.Original{ID: of.ID, Name: cmp.Or(d.Original.Name, s.v.DataName(&of)), Scheduled: true}
+	} else if d.Original.ID != "" {
+		out.SnapshotOf = &d.Original
+	}
+	if d.Recoverable() {
+		out.Deleted = &api.Deletion{Time: d.Deleted.At, Cause: d.Deleted.Cause, Message: d.Deleted.Why, Copying: s.v.Copying(&d)}
+	}
 	if x, ok := s.v.TransferOf(&d); ok && (x.Active() || x.Failed != "") {
 		out.Transfer = s.v.ShowTransfer(&x)
 		out.Message = out.Transfer.Text()
@@ -132,7 +157,7 @@ func (s *shower) volume(d fsm.DataVolume) api.Volume {
 	o, reported := s.v.DiskReport(&d.Disk)
 	h, down := s.v.Outage(d.Location())
 	switch lost := s.v.DataLost(d); {
-	case d.GoneIndex != 0:
+	case !d.Present():
 		out.State = api.VolumeDeleting
 	case lost != "":
 		out.State, out.Lost, out.Message = api.VolumeUnavailable, true, "it is lost: "+lost
@@ -149,7 +174,10 @@ func (s *shower) volume(d fsm.DataVolume) api.Volume {
 	if to, ok := s.v.DataCopy(d); ok && out.Message == "" {
 		out.Message = "it is being copied to " + to.Name
 	}
-	if d.Overdue && out.Message == "" {
+	if d.BackupMissing != "" && out.Message == "" {
+		out.Message = fmt.Sprintf("its backup %.8s is not in the repository any more", d.BackupMissing)
+	}
+	if d.Overdue && d.Deleted == nil && out.Message == "" {
 		out.Message = "it has expired, and is deleted when no reservation names it any more"
 	}
 	return out

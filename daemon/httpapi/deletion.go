@@ -1,0 +1,165 @@
+package httpapi
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"fmt"
+	"iter"
+	"net/http"
+	"slices"
+
+	"vcn/api"
+	"vcn/fsm"
+	"vcn/internal/caller"
+)
+
+// DeletionControl deletes data, and takes it back.
+type DeletionControl interface {
+	DeleteVolume(ctx context.Context, who caller.Caller, id string) error
+	PurgeVolume(ctx context.Context, who caller.Caller, id string) error
+	ReleaseAndPurge(ctx context.Context, who caller.Caller, id string) (*fsm.Reservation, error)
+	UndeleteVolume(ctx context.Context, who caller.Caller, id string, req api.VolumeUndelete) error
+	AdoptVolume(ctx context.Context, who caller.Caller, host, id string, req api.VolumeAdopt) error
+	DiscardVolume(ctx context.Context, who caller.Caller, host, id string) error
+}
+
+func (s *Server) registerDeletion() {
+	deleted, unknown := api.PathDeletedVolumes+"/{id}", api.PathUnknownVolumes+"/{host}/{id}"
+	refusals := []int{http.StatusNotFound, http.StatusConflict}
+	add(s, operation("listDeletedVolumes", http.MethodGet, api.PathDeletedVolumes, "The data volumes and homes that can be taken back",
+		"The oldest deletion comes first. Each stays until it expires, or until its store needs the room.", 200, caller.Read), s.listDeleted)
+	add(s, operation("getDeletedVolume", http.MethodGet, deleted, "One deleted volume, by id or name",
+		"A name means the one that was deleted last, but a blank one only if there is no other.", 200, caller.Read, refusals...),
+		func(ctx context.Context, in *FindIn) (*oneOf[api.Volume], error) {
+			d, err := ownedDeleted.find(s.cfg.State.View(), callerOf(ctx), *in)
+			if err != nil {
+				return nil, err
+			}
+			return s.shownVolume(d), nil
+		})
+	addBody[api.VolumeUndelete](s, repeats(always, operation("undeleteVolume", http.MethodPost, deleted+"/undelete", "Take a deleted volume back, by its id",
+		"It needs quota as a new one does. It expires only if its store is promised to others later. Repeating it changes nothing.", 200, caller.CreateVolume, refusals...)), s.undelete)
+	add(s, repeats(always, operation("purgeDeletedVolume", http.MethodDelete, deleted, "Remove a deleted volume for good, by its id",
+		"A snapshot or backup that is under way is finished first.", 202, caller.DeleteVolume, refusals...)),
+		func(ctx context.Context, in *FindIn) (*oneOf[api.Volume], error) {
+			return s.toDeleted(ctx, *in, func(d *fsm.DataVolume) bool { return d.Deleted != nil }, s.cfg.Control.PurgeVolume)
+		})
+	add(s, operation("listUnknownVolumes", http.MethodGet, api.PathUnknownVolumes, "The data that stores have, and that a restored control state does not know",
+		"It stays until an operator adopts or discards it.", 200, caller.ReadHosts), s.listUnknown)
+	addBody[api.VolumeAdopt](s, repeats(always, operation("adoptVolume", http.MethodPost, unknown+"/adopt", "Make an unknown volume a data volume",
+		"Repeating it changes nothing.", 200, caller.ManageHosts, refusals...)), s.adopt)
+	add(s, repeats(always, operation("discardVolume", http.MethodDelete, unknown, "Remove an unknown volume for good", "", 204, caller.ManageHosts, refusals...)),
+		func(ctx context.Context, in *UnknownIn) (*struct{}, error) {
+			return nil, s.cfg.Control.DiscardVolume(ctx, callerOf(ctx), in.hostID(s.cfg.State.View()), in.ID)
+		})
+}
+
+// PurgeIn names what is deleted.
+type PurgeIn struct {
+	FindIn
+	Purge bool `query:"purge" doc:"its data cannot be taken back, and its schedules make no last copy"`
+}
+
+var ownedDeleted = owned[fsm.DataVolume]{
+	byID: func(v *fsm.View, id string) (fsm.DataVolume, bool) {
+		d, ok := v.DataVolume(id)
+		return d, ok && d.Recoverable()
+	},
+	all:     func(v *fsm.View) iter.Seq[*fsm.DataVolume] { return pointers(v.DeletedVolumes("")) },
+	name:    ownedVolumes.name,
+	live:    meantByName,
+	missing: "there is no deleted volume %.100s", whereListed: "vcnctl volume list --deleted shows those there are",
+	ambiguous: "%d projects have a deleted volume named %.100s", howChosen: "give its id, or ?project=",
+}
+
+// meantByName reports whether a deleted volume is the one that its name means in its project.
+func meantByName(v *fsm.View, d *fsm.DataVolume) bool {
+	meant := &fsm.DataVolume{Unused: true}
+	for o := range pointers(v.DeletedVolumes(d.Project)) {
+		if o.Name == d.Name && (meant.Unused || !o.Unused) {
+			meant = o
+		}
+	}
+	return meant.ID == d.ID
+}
+
+func (s *Server) listDeleted(ctx context.Context, in *listVolumesIn) (*listOf[api.Volume], error) {
+	return s.listVolumesOf(ctx, ownedDeleted, in.Project)
+}
+
+// toDeleted does something to a deleted volume, and answers with it. It takes only an id, because a repeated request
+// with a name would hit the next volume of that name.
+func (s *Server) toDeleted(ctx context.Context, in FindIn, takes func(*fsm.DataVolume) bool, do func(context.Context, caller.Caller, string) error) (*oneOf[api.Volume], error) {
+	byID := ownedDeleted
+	byID.all = func(*fsm.View) iter.Seq[*fsm.DataVolume] { return pointers[fsm.DataVolume](nil) }
+	byID.missing = "there is no deleted volume with the id %.100s"
+	byID.byID = func(v *fsm.View, id string) (fsm.DataVolume, bool) {
+		d, ok := v.DataVolume(id)
+		return d, ok && takes(&d)
+	}
+	d, err := byID.find(s.cfg.State.View(), callerOf(ctx), in)
+	if err == nil {
+		err = do(ctx, callerOf(ctx), d.ID)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return s.shownVolume(d), nil
+}
+
+func (s *Server) undelete(ctx context.Context, in *changeVolumeIn) (*oneOf[api.Volume], error) {
+	var req api.VolumeUndelete
+	if err := api.ReadStrict(bytes.NewReader(in.RawBody), BodyBytesMax, &req); err != nil {
+		return nil, err
+	}
+	return s.toDeleted(ctx, in.FindIn, func(d *fsm.DataVolume) bool { return d.Deleted != nil || d.Named() },
+		func(ctx context.Context, who caller.Caller, id string) error {
+			return s.cfg.Control.UndeleteVolume(ctx, who, id, req)
+		})
+}
+
+// UnknownIn names an unknown volume. Two stores may have one with the same id.
+type UnknownIn struct {
+	Host string `path:"host" maxLength:"100" doc:"name or id of the store"`
+	ID   string `path:"id" maxLength:"100"`
+}
+
+func (in *UnknownIn) hostID(v *fsm.View) string {
+	h, _ := v.HostByName(in.Host)
+	return cmp.Or(h.ID, in.Host)
+}
+
+func (s *Server) listUnknown(context.Context, *nothing) (*listOf[api.UnknownVolume], error) {
+	v := s.cfg.State.View()
+	show := s.newShower(v)
+	var out []api.UnknownVolume
+	for _, o := range v.UnknownVolumes() {
+		u := api.UnknownVolume{ID: o.ID, Host: show.host(o.Host), Name: o.Label.Name, Project: o.Label.Project, Size: api.Quantity(o.SizeBytes), SizeBytes: o.SizeBytes}
+		if d, ok := v.DataVolume(o.ID); ok {
+			u.Message = fmt.Sprintf("%s on %s has the same id, and may have another content", v.DataName(&d), show.host(d.Location().Server()))
+		}
+		out = append(out, u)
+	}
+	slices.SortStableFunc(out, func(a, b api.UnknownVolume) int {
+		return cmp.Or(cmp.Compare(a.Project, b.Project), cmp.Compare(a.Name, b.Name))
+	})
+	return listAt(v.Index(), out), nil
+}
+
+type adoptIn struct {
+	UnknownIn
+	RawBody []byte
+}
+
+func (s *Server) adopt(ctx context.Context, in *adoptIn) (*oneOf[api.Volume], error) {
+	var req api.VolumeAdopt
+	if err := api.ReadStrict(bytes.NewReader(in.RawBody), BodyBytesMax, &req); err != nil {
+		return nil, err
+	}
+	if err := s.cfg.Control.AdoptVolume(ctx, callerOf(ctx), in.hostID(s.cfg.State.View()), in.ID, req); err != nil {
+		return nil, err
+	}
+	d, _ := s.cfg.State.View().DataVolume(in.ID)
+	return s.shownVolume(d), nil
+}

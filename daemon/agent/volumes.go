@@ -103,6 +103,17 @@ func diffVolume(in diffInput, v fsm.VolumeWork) action {
 	case !have || got.SizeBytes < v.SizeBytes:
 		act.what, act.run, act.pool = cloneVolume, makeVolume(v, image.Root), longSteps
 		act.object.State, act.object.Message = fsm.ObjWorking, "cloning the image"
+	default:
+		return diffExport(in, v, act)
+	}
+	return act
+}
+
+// diffExport completes the action of a volume that is whole, so that only its present user reaches it.
+func diffExport(in diffInput, v fsm.VolumeWork, act action) action {
+	got := in.seen.volumes[v.ID]
+	exp, exported := in.seen.exports[v.ID]
+	switch {
 	case (len(v.Access) > 0 && !exported || exported && exp.Generation != v.Generation) && in.barsWait():
 		act.object.State, act.object.Message = fsm.ObjWorking, "barring a lost host"
 	case len(v.Access) > 0 && !exported && v.Made && in.bars.at.Add(vouchLasts+vouchMargin).After(in.now):

@@ -172,6 +172,7 @@ func (a *app) applyTo(ctx context.Context, c *client.Client, r api.Reservation, 
 		return a.asFarAsItGoes(err, r.Name)
 	}
 	a.tellNewerRolls(plan)
+	a.warnOfSurplus(ctx, c, r, ch)
 	if how.dryRun {
 		done()
 		return a.print(applyPlan{Action: "change", Change: &plan}, func() { a.showChangePlan(plan) })

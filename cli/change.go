@@ -55,6 +55,7 @@ type changeFlags struct {
 	rolls, packages []string
 	expose          portsValue
 	home, homeQuota api.Quantity
+	schedules       homeSchedules
 	rename, title   string
 	end             endFlags
 	plug            plugFlags
@@ -68,8 +69,8 @@ type changeFlags struct {
 const titleChangeText = "what people call it; empty: its name"
 
 // changes are the flags that change something, as against how it is done.
-var changes = []string{"start", "end", "for", "extend", "shorten", "workers", "up-to", "remove", "cpus", "memory", "disk", "limits", "shape", "add-group", "add-volume", "remove-volume",
-	"frontend-cpus", "frontend-memory", "frontend-disk", "frontend-limits", "rolls", "packages", "expose", "home", "home-quota", "keep-homes-as", "rename", "title", "at-end", "grace", "park-for", "warn", "webhook", "mail"}
+var changes = append([]string{"start", "end", "for", "extend", "shorten", "workers", "up-to", "remove", "cpus", "memory", "disk", "limits", "shape", "add-group", "add-volume", "remove-volume",
+	"frontend-cpus", "frontend-memory", "frontend-disk", "frontend-limits", "rolls", "packages", "expose", "home", "home-quota", "keep-homes-as", "rename", "title", "at-end", "grace", "park-for", "warn", "webhook", "mail"}, homeScheduleFlags...)
 
 func (a *app) changeCommand() *cobra.Command {
 	var f changeFlags
@@ -87,6 +88,7 @@ func (a *app) changeCommand() *cobra.Command {
 			"One data volume comes, another one goes", "vcnctl change mine --add-volume results:/data --remove-volume input",
 			"Open a port to the public", "vcnctl change mine --expose 443",
 			"Larger homes, and at most 5 GiB for each person", "vcnctl change mine --home 100GiB --home-quota 5GiB",
+			"A backup of the homes each day, and one after the end", "vcnctl change mine --home-backups 1d --home-backups-keep 30",
 			"Other rolls", "vcnctl change mine --rolls slurm,openmpi",
 			"Other packages", "vcnctl change mine --packages gfortran,python3-numpy --dry-run",
 			"Keep the disks at the end", "vcnctl change mine --at-end park --park-for 60d"),
@@ -135,6 +137,7 @@ func (f *changeFlags) registerShapes(fl *pflag.FlagSet) {
 	fl.StringSliceVar(&f.packages, "packages", nil, "all Debian packages it shall have beside those of its rolls, with commas")
 	fl.Var((*quantityValue)(&f.home), "home", "new size of the homes; once their disk exists it can only grow")
 	fl.Var((*quantityValue)(&f.homeQuota), "home-quota", "how much each account may have in /home; 0: no limit")
+	f.schedules.register(fl)
 	exposeFlag(fl, &f.expose, "all ports of the frontend that shall be open to the public beside ssh ('' for none)")
 }
 
@@ -249,6 +252,7 @@ func (a *app) changeOf(f changeFlags, spec api.Spec, set *pflag.FlagSet) (ch api
 	if set.Changed("home-quota") {
 		ch.HomeQuota = &f.homeQuota
 	}
+	ch.HomeSnapshots, ch.HomeBackups = f.schedules.given()
 	if len(f.remove) > 0 { // the flag has cut ranges at their commas
 		if ch.Remove, err = expandNodes("--remove", []string{strings.Join(f.remove, ",")}); err != nil {
 			return ch, err
@@ -441,16 +445,18 @@ func (a *app) asFarAsItGoes(err error, ref string) error {
 
 // readAndChange reads what is there only if the change builds on it.
 func (a *app) readAndChange(ctx context.Context, c *client.Client, f changeFlags, ref string, set *pflag.FlagSet) (api.Change, error) {
-	var spec api.Spec
-	for _, name := range []string{"workers", "up-to", "cpus", "memory", "disk", "limits", "shape", "at-end", "grace", "park-for", "warn", "webhook", "mail"} {
-		if set.Changed(name) {
-			r, _, err := c.Reservation(ctx, ref, 0, 0)
-			if err != nil {
-				return api.Change{}, err
-			}
-			spec = r.Spec
-			break
+	var r api.Reservation
+	builds := []string{"workers", "up-to", "cpus", "memory", "disk", "limits", "shape", "at-end", "grace", "park-for", "keep-homes-as", "warn", "webhook", "mail", "add-volume"}
+	if slices.ContainsFunc(append(builds, homeScheduleFlags...), set.Changed) {
+		var err error
+		if r, _, err = c.Reservation(ctx, ref, 0, 0); err != nil {
+			return api.Change{}, err
 		}
 	}
-	return a.changeOf(f, spec, set)
+	ch, err := a.changeOf(f, r.Spec, set)
+	if err == nil {
+		a.warnOfMounts(ctx, r.Project, ch.AddVolumes)
+		a.warnOfSurplus(ctx, c, r, ch)
+	}
+	return ch, err
 }

@@ -22,7 +22,7 @@ type plugFlags struct {
 
 func (f *plugFlags) register(fl *pflag.FlagSet) {
 	fl.StringArrayVar(&f.groups, "add-group", nil, "new worker group, as NAME:count=4,cpus=8,memory=16GiB,disk=40GiB,appliance=login,boot=network,disks=local,devices=a100:2+ib,needs=fast,dedicated=true,iops=5000; all but NAME may be left out; may be repeated")
-	fl.Var(&f.addVolumes, "add-volume", "data volume of the project that it gets, and where it is mounted, such as results:/data; may be repeated")
+	fl.Var(&f.addVolumes, "add-volume", "data volume of the project that it gets, and where it is mounted, such as results:/data, or results:/data:ro for reading only; may be repeated")
 	fl.StringSliceVar(&f.removeVolumes, "remove-volume", nil, "data volumes that it gives back, by name, with commas; their files stay on them")
 }
 
@@ -95,7 +95,7 @@ func plugArgs(ch api.Change) (out []string) {
 		out = append(out, "--remove-volume "+strings.Join(ch.RemoveVolumes, ","))
 	}
 	for _, m := range ch.AddVolumes {
-		out = append(out, "--add-volume "+m.Name+":"+m.Mount)
+		out = append(out, "--add-volume "+m.Text())
 	}
 	return out
 }

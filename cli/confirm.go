@@ -11,8 +11,11 @@ import (
 
 // releaseQuestion asks whether a reservation shall go, and names what its owner loses.
 // An owner who loses nothing is not asked: then the question is empty.
-func (a *app) releaseQuestion(r api.Reservation) string {
+func (a *app) releaseQuestion(r api.Reservation, f releaseFlags) string {
 	what := ""
+	if f.purge && over(r.State) && r.Spec.HomeVolume() == "" {
+		return "Release " + r.Name + "? It is " + string(r.State) + ". Now its homes are deleted for good."
+	}
 	switch r.State {
 	case api.StateWaitlisted:
 		what = "it is on the waitlist, and loses its place"
@@ -40,6 +43,11 @@ func (a *app) releaseQuestion(r api.Reservation) string {
 	}
 	if name := r.Spec.KeptHomes(); name != "" && (r.Held || r.ParkedUntil != nil) {
 		what += "; the homes stay, as the data volume " + name
+	}
+	if text := f.homesStay(r); text != "" {
+		what += "; " + text
+	} else if r.Spec.HomeVolume() == "" && (r.Held || r.ParkedUntil != nil) {
+		what += "; the homes cannot be taken back"
 	}
 	return fmt.Sprintf("Release %s? Now %s.", r.Name, what)
 }

@@ -24,8 +24,7 @@ func standing(ctx context.Context, c *client.Client, spec api.Spec) (api.Reserva
 		return list[i], true, nil
 	}
 	r, _, err := c.Reservation(ctx, spec.Name, 0, 0)
-	var p *api.Problem
-	if errors.As(err, &p) && p.Code == api.CodeNotFound {
+	if isNotFound(err) {
 		return r, false, nil
 	}
 	return r, err == nil && holdsName(r), err
@@ -119,6 +118,7 @@ func changeArgs(ch api.Change) []string {
 	if ch.HomeQuota != nil {
 		out = append(out, "--home-quota "+ch.HomeQuota.String())
 	}
+	out = slices.Concat(out, scheduleArgs("--home-snapshots", ch.HomeSnapshots), scheduleArgs("--home-backups", ch.HomeBackups))
 	if e := ch.AtEnd; e != nil {
 		out = append(out, "--at-end "+e.Action, "--grace "+e.Grace, "--warn "+strings.Join(e.Warn, ","))
 		if e.ParkFor != "" {

@@ -22,8 +22,10 @@ data directories, reservations that stand still, images, disks and networks that
 things that no reservation names, stores that are nearly full, copies of the control state that
 are too old.
 
-The exit status is 0 if all is well, and 1 if not. --fix does what can be done from here.`,
-		Example: examples("Is all well?", "vcnctl doctor", "After a restore: remove what the control state does not know", "vcnctl doctor --fix"),
+The exit status is 0 if all is well, and 1 if not. After a restore of the control state, --fix
+removes the nodes, networks and disks of nodes that it does not know. It never removes a data
+volume or homes: see vcnctl volume list --unknown.`,
+		Example: examples("Is all well?", "vcnctl doctor", "After a restore: remove the nodes that the control state does not know", "vcnctl doctor --fix"),
 		Args:    exactly(0, "no arguments"),
 		RunE: a.run(func(ctx context.Context, _ []string) error {
 			found, err := asking(ctx, a, "what is wrong", func(c *client.Client) ([]api.Finding, error) { return c.Findings(ctx) })
@@ -36,7 +38,7 @@ The exit status is 0 if all is well, and 1 if not. --fix does what can be done f
 			return a.showFindings(found)
 		}),
 	}
-	c.Flags().BoolVar(&fix, "fix", false, "do what can be done from here; it asks first")
+	c.Flags().BoolVar(&fix, "fix", false, "remove unknown nodes, networks and disks of nodes; it asks first")
 	c.Flags().BoolVar(&yes, "yes", false, "with --fix: do not ask")
 	return c
 }
@@ -87,9 +89,9 @@ func (a *app) fixFindings(ctx context.Context, found []api.Finding, yes bool) er
 			fmt.Fprintf(&question, "    %s: %s\n", f.Host, t)
 		}
 	}
-	ask := "Hosts go on to remove what no reservation names. They have nothing of that kind now. Go on?"
+	ask := "Hosts go on to remove the nodes, networks and disks of nodes that no reservation names. They have nothing of that kind now. Go on?"
 	if question.Len() > 0 {
-		ask = "This is removed from the hosts, with all data on it:\n" + question.String() + "Remove it?"
+		ask = "This is removed from the hosts, with all data on it:\n" + question.String() + "Data volumes and homes stay. Remove it?"
 	}
 	switch {
 	case yes:
@@ -110,6 +112,9 @@ func (a *app) fixFindings(ctx context.Context, found []api.Finding, yes bool) er
 				fmt.Fprintf(a.stdout, "%s removes %d things now.\n", printable(f.Host), len(f.Things))
 			}
 		}
-		fmt.Fprintln(a.stdout, "Hosts remove again what no reservation names.")
+		fmt.Fprintln(a.stdout, "Hosts remove again the nodes, networks and disks of nodes that no reservation names.")
+		if slices.ContainsFunc(found, func(f api.Finding) bool { return f.Kind == api.FindingUnknown }) {
+			fmt.Fprintln(a.stdout, "Unknown data volumes and homes stay until you adopt or discard them: vcnctl volume list --unknown")
+		}
 	})
 }

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -104,22 +105,24 @@ func loginText(r api.Reservation) string {
 }
 
 // releaseSeries ends all reservations of a series, also those that run.
-func (a *app) releaseSeries(ctx context.Context, ref string, yes bool) error {
+func (a *app) releaseSeries(ctx context.Context, ref string, f releaseFlags) error {
 	s, err := asking(ctx, a, "the series", func(c *client.Client) (api.Series, error) { return c.Series(ctx, ref) })
 	if err != nil {
 		return seriesGone(err)
 	}
 	s.Reservations = slices.DeleteFunc(s.Reservations, func(r api.Reservation) bool { return over(r.State) || r.State == api.StateEnding })
 	all := len(s.Reservations)
-	if !yes && a.atTerminal() && all > 0 {
-		question := fmt.Sprintf("Release all %d reservations of %s? Whoever is logged in is cut off, and their disks, with all data on them, are deleted.", all, s.Name)
+	stay := f.homesStay(s.Reservations...)
+	if !f.yes && a.atTerminal() && all > 0 {
+		question := fmt.Sprintf("Release all %d reservations of %s? Whoever is logged in is cut off, and their disks, with all data on them, are deleted; %s.", all, s.Name,
+			cmp.Or(stay, "only data volumes and backups stay"))
 		if err := a.confirm(ctx, question, s.Name+" was not released"); err != nil {
 			return err
 		}
 	}
 	for i := range s.Reservations {
 		r := &s.Reservations[i]
-		now, err := asking(ctx, a, "the release", func(c *client.Client) (api.Reservation, error) { return c.Release(ctx, r.ID) })
+		now, err := asking(ctx, a, "the release", func(c *client.Client) (api.Reservation, error) { return f.release(ctx, c, r.ID) })
 		if err != nil {
 			a.note("%d of %d reservations of %s are released; run the command again for the rest", i, all, s.Name)
 			return err
@@ -128,5 +131,8 @@ func (a *app) releaseSeries(ctx context.Context, ref string, yes bool) error {
 	}
 	return a.print(s, func() {
 		fmt.Fprintf(a.stdout, "Released %s of %s (%s).\n", counted(all, "reservation"), oneLine(s.Name), s.ID)
+		if stay != "" {
+			a.note("%s: vcnctl volume list --deleted", stay)
+		}
 	})
 }

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"fmt"
 	"strings"
 
 	"vcn/api"
@@ -19,6 +20,12 @@ func homesText(r api.Reservation) string {
 	}
 	if name := r.Spec.KeptHomes(); name != "" {
 		parts = append(parts, "kept as the data volume "+name)
+	}
+	if s := r.Spec.HomeSnapshots.Over(nil); s != nil {
+		parts = append(parts, fmt.Sprintf("a snapshot every %s (%d stay)", s.Every, s.Keep))
+	}
+	if s := r.Spec.HomeBackups.Over(nil); s != nil {
+		parts = append(parts, fmt.Sprintf("a backup every %s (%d stay)", s.Every, s.Keep))
 	}
 	return strings.Join(parts, ", ")
 }

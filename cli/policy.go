@@ -49,13 +49,18 @@ func (a *app) showPolicy(p api.Policy) {
 	if d, err := api.ParseDuration(p.IdleAfter); err == nil && d > 0 {
 		idle = "warned after " + p.IdleAfter
 	}
+	deleted := "not at all"
+	if d, err := api.ParseDuration(p.KeepDeleted); err == nil && d > 0 {
+		deleted = p.KeepDeleted
+	}
 	a.pairs("Longest hold of offers", p.HoldMax, "Holds of one project", strconv.Itoa(p.HoldsMax), "Longest parking", p.ParkMax,
 		"Parked volumes of one project", bytes, "Dates of one series", strconv.Itoa(p.SeriesMax), "Waitlisted of one project", strconv.Itoa(p.WaitMax),
-		"Data volumes of one project", data, "Images are built anew", fresh, "System of new clusters", p.OS, "Rates of a new node", p.Limits.String(), "Idle clusters are parked", idle)
+		"Data volumes of one project", data, "Images are built anew", fresh, "System of new clusters", p.OS, "Rates of a new node", p.Limits.String(), "Idle clusters are parked", idle,
+		"Deleted volumes are kept", deleted)
 }
 
 // policyFlags are the fields of a policy by flag.
-var policyFlags = map[string]string{"holdMax": "hold-max", "holdsMax": "holds-max", "parkMax": "park-max", "parkBytes": "park-bytes", "seriesMax": "series-max", "waitMax": "wait-max", "dataBytes": "data-bytes", "freshImages": "fresh-images", "os": "os", "limits": "limits", "idleAfter": "idle-after"}
+var policyFlags = map[string]string{"holdMax": "hold-max", "holdsMax": "holds-max", "parkMax": "park-max", "parkBytes": "park-bytes", "seriesMax": "series-max", "waitMax": "wait-max", "dataBytes": "data-bytes", "freshImages": "fresh-images", "os": "os", "limits": "limits", "idleAfter": "idle-after", "keepDeleted": "keep-deleted"}
 
 func (a *app) policySetCommand() *cobra.Command {
 	var given api.Policy
@@ -64,6 +69,7 @@ func (a *app) policySetCommand() *cobra.Command {
 		Example: examples("Parking for half a year, of a tebibyte", "vcnctl policy set --park-max 180d --park-bytes 1TiB", "No waitlist", "vcnctl policy set --wait-max 0",
 			"New images each week, with what Debian has corrected", "vcnctl policy set --fresh-images 7d",
 			"Warn clusters that have been idle for 8 hours, and park them an hour later", "vcnctl policy set --idle-after 8h",
+			"Deleted volumes and homes stay for a week", "vcnctl policy set --keep-deleted 7d",
 			"New clusters get Debian 13", "vcnctl policy set --os debian-13"),
 		Args: exactly(0, "no arguments"),
 	}
@@ -79,6 +85,7 @@ func (a *app) policySetCommand() *cobra.Command {
 	fl.Var((*osValue)(&given.OS), "os", "operating system of new clusters that name none: debian-12 or debian-13")
 	fl.Var((*limitsValue)(&given.Limits), "limits", "all rates of each new node that names none, as iops=5000,diskRate=200MiB,netRate=1GiB; '': none")
 	fl.StringVar(&given.IdleAfter, "idle-after", "", "time without a login, a job or load after which a cluster is warned, and then parked, 5m-1y; 0s: never")
+	fl.StringVar(&given.KeepDeleted, "keep-deleted", "", "how long deleted volumes, and the homes of clusters that have ended, can be taken back, 0s-90d")
 	c.RunE = a.run(func(ctx context.Context, _ []string) error { return a.policySet(ctx, given, fl) })
 	return c
 }
@@ -121,6 +128,7 @@ func policyOver(p, given api.Policy, set *pflag.FlagSet) api.Policy {
 		"data-bytes":   func() { p.DataBytes = given.DataBytes },
 		"fresh-images": func() { p.FreshImages = given.FreshImages },
 		"idle-after":   func() { p.IdleAfter = given.IdleAfter },
+		"keep-deleted": func() { p.KeepDeleted = given.KeepDeleted },
 		"os":           func() { p.OS = given.OS },
 		"limits":       func() { p.Limits = given.Limits },
 	} {

@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -11,6 +12,7 @@ import (
 
 	"vcn/api"
 	"vcn/api/client"
+	"vcn/internal/copies"
 )
 
 // withClient runs f with a connected client.
@@ -282,51 +284,88 @@ func (a *app) showPlan(name string, p api.Plan) {
 	}
 }
 
+type releaseFlags struct {
+	yes, purge bool
+	keepHomes  string
+	keep       time.Duration // how long the homes can be taken back
+}
+
+func (f releaseFlags) release(ctx context.Context, c *client.Client, id string) (api.Reservation, error) {
+	if f.purge {
+		return c.ReleaseAndPurge(ctx, id)
+	}
+	return c.Release(ctx, id)
+}
+
+// homesStay says how long the homes of these reservations stay. It is empty if none do.
+func (f releaseFlags) homesStay(all ...api.Reservation) string {
+	if f.keep == 0 || !slices.ContainsFunc(all, copies.LeavesHomes) {
+		return ""
+	}
+	return "the homes can be taken back for " + span(f.keep) + unlessRoom
+}
+
 func (a *app) releaseCommand() *cobra.Command {
-	var yes, series bool
-	var keepHomes string
+	var f releaseFlags
+	var series bool
 	c := &cobra.Command{
 		Use: "release NAME", Short: "End a reservation now",
 		Long: `Ends a reservation now, by name or id, in whatever state: its nodes stop and its
 disks are deleted. People who are logged in are told. At a terminal it asks before,
-unless --yes is given; a script is not asked.`,
+unless --yes is given; a script is not asked.
+
+vcnctl volume undelete NAME.homes takes the homes back for as long as vcnctl policy
+show says. Data volumes, snapshots and backups stay, and a copy under way is finished.`,
 		Example: examples("Give it back", "vcnctl release mine", "Without a question, and see it go", "vcnctl release mine --yes && vcnctl watch mine",
 			"The homes stay, as a data volume", "vcnctl release mine --keep-homes-as thesis",
+			"Nobody is to get the homes back", "vcnctl release mine --purge",
 			"All clusters of a class", "vcnctl release lab --series"),
 		Args: exactly(1, "a NAME"), ValidArgsFunction: a.completeReservation,
 		RunE: a.run(func(ctx context.Context, args []string) error {
-			ref := args[0]
-			if series {
-				return a.releaseSeries(ctx, ref, yes)
-			}
-			if keepHomes != "" {
+			if !f.purge {
 				var err error
-				if ref, err = a.keepHomes(ctx, ref, keepHomes); err != nil {
+				if f.keep, err = a.keepDeleted(ctx); err != nil {
 					return err
 				}
 			}
-			if !yes && a.atTerminal() {
-				r, err := a.reservation(ctx, ref)
-				if err != nil {
-					return err
-				}
-				if question := a.releaseQuestion(r); question != "" {
-					if err := a.confirm(ctx, question, r.Name+" was not released"); err != nil {
-						return err
-					}
-				}
-				ref = r.ID // that was asked about, whoever has the name by now
+			if series {
+				return a.releaseSeries(ctx, args[0], f)
 			}
-			r, err := asking(ctx, a, "the release", func(c *client.Client) (api.Reservation, error) { return c.Release(ctx, ref) })
-			if err != nil {
-				return err
-			}
-			return a.print(r, func() { fmt.Fprintf(a.stdout, "Released %s (%s): %s.\n", r.Name, r.ID, r.State) })
+			return a.release(ctx, args[0], f)
 		}),
 	}
-	c.Flags().BoolVar(&yes, "yes", false, "do not ask")
+	c.Flags().BoolVar(&f.yes, "yes", false, "do not ask")
 	c.Flags().BoolVar(&series, "series", false, "NAME is a series: end all its reservations, also those that run")
-	c.Flags().StringVar(&keepHomes, "keep-homes-as", "", keepHomesText)
+	c.Flags().StringVar(&f.keepHomes, "keep-homes-as", "", keepHomesText)
+	c.Flags().BoolVar(&f.purge, "purge", false, "delete the homes for good, and make no last copy")
+	c.MarkFlagsMutuallyExclusive("purge", "keep-homes-as")
 	c.MarkFlagsMutuallyExclusive("series", "keep-homes-as")
 	return c
+}
+
+func (a *app) release(ctx context.Context, ref string, f releaseFlags) (err error) {
+	if f.keepHomes != "" {
+		if ref, err = a.keepHomes(ctx, ref, f.keepHomes); err != nil {
+			return err
+		}
+	}
+	was, err := a.reservation(ctx, ref)
+	if err != nil {
+		return err
+	}
+	if question := a.releaseQuestion(was, f); question != "" && !f.yes && a.atTerminal() {
+		if err := a.confirm(ctx, question, was.Name+" was not released"); err != nil {
+			return err
+		}
+	}
+	r, err := asking(ctx, a, "the release", func(c *client.Client) (api.Reservation, error) { return f.release(ctx, c, was.ID) })
+	if err != nil {
+		return err
+	}
+	return a.print(r, func() {
+		fmt.Fprintf(a.stdout, "Released %s (%s): %s.\n", r.Name, r.ID, r.State)
+		if text := f.homesStay(was); text != "" && !over(was.State) { // an earlier release may have purged them
+			a.note("%s: vcnctl volume undelete %s", text, api.HomesName(r.Name))
+		}
+	})
 }

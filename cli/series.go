@@ -196,6 +196,7 @@ func (a *app) seriesChange(ctx context.Context, f changeFlags, ref, from string,
 	}
 	return a.changeDates(ctx, ref, from, f.dryRun, func(spec api.Spec) (api.Change, error) {
 		ch, err := a.changeOf(f, spec, set)
+		a.warnOfMounts(ctx, spec.Project, ch.AddVolumes)
 		if set.Changed("start") {
 			ch.Start = &f.timeOfDay
 		}

@@ -131,6 +131,7 @@ func flagOfField(field string) string {
 		"slot.repeat": "--repeat", "slot.except": "--except", "slot": "--start",
 		"atEnd.action": "--at-end", "atEnd.grace": "--grace", "atEnd.parkFor": "--park-for", "atEnd.warn": "--warn",
 		"atEnd.keepHomes": "--keep-homes-as", "homeQuota": "--home-quota",
+		"homeSnapshots": "--home-snapshots", "homeSnapshots.every": "--home-snapshots", "homeBackups": "--home-backups", "homeBackups.every": "--home-backups",
 		"notify.webhook": "--webhook", "notify.mail": "--mail",
 	}[field]
 }

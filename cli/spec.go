@@ -33,6 +33,7 @@ type specFlags struct {
 	shape, frontend api.NodeShape
 	hardware        hardwareFlags
 	home, homeQuota api.Quantity
+	schedules       homeSchedules
 	scratch         api.Scratch
 	volumes         volumesValue
 	expose          portsValue
@@ -50,7 +51,7 @@ type specFlags struct {
 }
 
 // shapeFlags are those that a specification file replaces.
-var shapeFlags = []string{"workers", "up-to", "cpus", "memory", "disk", "boot", "disks", "device", "needs", "dedicated", "placement", "storage", "home-storage", "limits", "min-workers", "frontend-cpus", "frontend-memory", "frontend-disk", "frontend-limits", "home", "home-quota", "scratch", "scratch-over", "volume", "expose", "keep-address", "os", "rolls", "packages", "image", "user", "key", "admin", "members", "all-members"}
+var shapeFlags = append([]string{"workers", "up-to", "cpus", "memory", "disk", "boot", "disks", "device", "needs", "dedicated", "placement", "storage", "home-storage", "limits", "min-workers", "frontend-cpus", "frontend-memory", "frontend-disk", "frontend-limits", "home", "home-quota", "scratch", "scratch-over", "volume", "expose", "keep-address", "os", "rolls", "packages", "image", "user", "key", "admin", "members", "all-members"}, homeScheduleFlags...)
 
 // register makes all flags but those whose form differs between commands:
 // workers, and the end of the slot.
@@ -71,9 +72,10 @@ func (f *specFlags) register(c *cobra.Command) {
 	shapeFlagSet(fl, &f.frontend, "frontend-", "the frontend", true)
 	fl.Var((*quantityValue)(&f.home), "home", "size of the disk of the homes (default: as large as the frontend's disk)")
 	fl.Var((*quantityValue)(&f.homeQuota), "home-quota", "how much each account may have in /home (default: no limit)")
+	f.schedules.register(fl)
 	fl.Var((*quantityValue)(&f.scratch.Size), "scratch", "size of /scratch, a file system on data nodes that all nodes see")
 	fl.IntVar(&f.scratch.Over, "scratch-over", 0, "number of data nodes for --scratch, with their disks on different storage hosts (default 1)")
-	fl.Var(&f.volumes, "volume", "data volume of the project and where it is mounted, such as course:/home; may be repeated")
+	fl.Var(&f.volumes, "volume", "data volume of the project and where it is mounted, such as course:/home, or input:/data:ro for reading only; may be repeated")
 	exposeFlag(fl, &f.expose, "ports of the frontend that are open to the public beside ssh")
 	fl.BoolVar(&f.keepAddress, "keep-address", false, "promise the frontend's public address from now until the last date is over, also while parked")
 	osFlag(fl, &f.os, "operating system of the nodes")
@@ -177,6 +179,7 @@ func (a *app) specOf(ctx context.Context, f specFlags, args []string, set *pflag
 	if f.blueprint != "" {
 		a.tellBlueprint(f.blueprint, spec)
 	}
+	a.warnOfMounts(ctx, spec.Project, spec.Volumes)
 	return spec, nil
 }
 
@@ -255,6 +258,7 @@ func (a *app) specOfFlags(f specFlags, set *pflag.FlagSet) (api.Spec, error) {
 	group := &spec.Workers[0]
 	group.NodeShape, spec.Frontend = shapeOver(f.shape, group.NodeShape), shapeOver(f.frontend, spec.Frontend)
 	f.hardware.addTo(&spec)
+	spec.HomeSnapshots, spec.HomeBackups = f.schedules.given()
 	set.Visit(func(given *pflag.Flag) {
 		switch given.Name {
 		case "workers":

@@ -10,6 +10,7 @@ import (
 
 	"vcn/api"
 	"vcn/api/client"
+	"vcn/internal/copies"
 )
 
 func (a *app) volumeCommand() *cobra.Command {
@@ -23,7 +24,8 @@ frontend mounts it and shares it with the workers.`,
 			"In a specification", "home: {volume: course}\n  volumes: [{name: results, mount: /data}]"),
 		a.volumeCreateCommand(), a.volumeCloneCommand(), a.volumeSnapshotCommand(),
 		a.volumeBackupCommand(), a.volumeBackupsCommand(), a.volumeRestoreCommand(), a.volumeMoveCommand(), a.volumeCancelCommand(),
-		a.volumeListCommand(), a.volumeShowCommand(), a.volumeResizeCommand(), a.volumeKeepCommand(), a.volumeDeleteCommand())
+		a.volumeListCommand(), a.volumeShowCommand(), a.volumeResizeCommand(), a.volumeKeepCommand(), a.volumeDeleteCommand(),
+		a.volumeUndeleteCommand(), a.volumeAdoptCommand(), a.volumeDiscardCommand())
 }
 
 func (a *app) volumeCreateCommand() *cobra.Command {
@@ -138,8 +140,6 @@ func volumeFields(errs []api.FieldError) []api.FieldError {
 	for i, e := range errs {
 		if errs[i].Field = "--" + e.Field; e.Field == "name" || e.Field == "from" {
 			errs[i].Field = "NAME"
-		} else if e.Field == "backup" {
-			errs[i].Field = "BACKUP"
 		} else if _, part, nested := strings.Cut(e.Field, "."); nested {
 			errs[i].Field = "--" + part
 		}
@@ -156,11 +156,17 @@ func (a *app) volumeKept(v api.Volume) string {
 
 func (a *app) volumeListCommand() *cobra.Command {
 	var project string
+	var deleted, unknown bool
 	c := &cobra.Command{
 		Use: "list", Short: "List data volumes", Long: "Lists the data volumes that the token may see, with the cluster that has each now, or the next one that will.",
-		Example: examples("All of them", "vcnctl volume list", "Of one project", "vcnctl volume list --project studio"),
+		Example: examples("All of them", "vcnctl volume list", "Of one project", "vcnctl volume list --project studio", "Those that can be taken back", "vcnctl volume list --deleted"),
 		Args:    exactly(0, "no arguments"),
 		RunE: a.run(func(ctx context.Context, _ []string) error {
+			if deleted {
+				return a.listDeleted(ctx, project)
+			} else if unknown {
+				return a.listUnknown(ctx, project)
+			}
 			list, err := asking(ctx, a, "the list", func(c *client.Client) ([]api.Volume, error) { return c.Volumes(ctx, project) })
 			if err != nil {
 				return err
@@ -170,11 +176,14 @@ func (a *app) volumeListCommand() *cobra.Command {
 				if v.Expires != nil {
 					expires = a.clockTime(*v.Expires)
 				}
-				return []string{v.Name, v.Project, v.Size.Short(), v.Host, volumeState(v), a.clusterOf(v), expires, copiesText(v.Copies), a.savedText(v.Safety), v.Message}
+				return []string{v.Name, v.Project, v.Size.Short(), v.Host, volumeState(v), a.clusterOf(v), expires, copiesText(v.Copies), a.savedText(v.Safety), joinNotes(snapshotNote(v), v.Message)}
 			})
 		}),
 	}
 	c.Flags().StringVar(&project, "project", "", "of this project only")
+	c.Flags().BoolVar(&deleted, "deleted", false, "the deleted volumes and homes that vcnctl volume undelete takes back")
+	c.Flags().BoolVar(&unknown, "unknown", false, "what stores have and a restored control state does not know; see vcnctl volume adopt (operators)")
+	c.MarkFlagsMutuallyExclusive("deleted", "unknown")
 	return c
 }
 
@@ -200,6 +209,8 @@ func (a *app) volumeShowCommand() *cobra.Command {
 	}, a.showVolume)
 }
 
+const whoseVolume = "whose it is, where several projects have one of that name"
+
 // oneVolume completes a command that asks for one data volume and shows it.
 func (a *app) oneVolume(c *cobra.Command, ask func(ctx context.Context, c *client.Client, ref, project string) (api.Volume, error), show func(api.Volume)) *cobra.Command {
 	return a.oneVolumeThen(c, ask, func(_ context.Context, v api.Volume) (api.Volume, error) { return v, nil }, show)
@@ -221,13 +232,17 @@ func (a *app) oneVolumeThen(c *cobra.Command, ask func(ctx context.Context, c *c
 		}
 		return a.print(v, func() { show(v) })
 	})
-	c.Flags().StringVar(&project, "project", "", "whose it is, where several projects have one of that name")
+	c.Flags().StringVar(&project, "project", "", whoseVolume)
 	return c
 }
 
 func (a *app) completeVolume(cmd *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
+	return a.completeVolumeOf(cmd, args, (*client.Client).Volumes)
+}
+
+func (a *app) completeVolumeOf(cmd *cobra.Command, args []string, ask func(*client.Client, context.Context, string) ([]api.Volume, error)) ([]string, cobra.ShellCompDirective) {
 	return a.complete(cmd, args, func(ctx context.Context, c *client.Client) (names []string, err error) {
-		list, err := c.Volumes(ctx, "")
+		list, err := ask(c, ctx, "")
 		for _, v := range list {
 			names = append(names, v.Name)
 		}
@@ -240,9 +255,16 @@ func (a *app) showVolume(v api.Volume) {
 	for _, u := range v.Uses {
 		uses = append(uses, fmt.Sprintf("%s (%s, %s to %s)", u.Name, u.State, a.clockTime(u.Start), a.clockTime(u.End)))
 	}
-	a.pairs("Name", v.Name, "ID", v.ID, "Project", v.Project, "Size", v.Size.Short(), "Host", v.Host, "State", volumeState(v), "Note", v.Message,
+	original, backups := "", scheduleText(v.Backups)
+	if o := v.SnapshotOf; o != nil {
+		original = o.Name + " (" + o.ID + ")"
+	}
+	if backups != "" && v.Blank {
+		backups += "; none is made until a cluster has had it"
+	}
+	a.pairs("Name", v.Name, "ID", v.ID, "Snapshot of", original, "Project", v.Project, "Size", v.Size.Short(), "Host", v.Host, "State", volumeState(v), "Note", v.Message,
 		"Cluster", v.Reservation, "Reservations", strings.Join(uses, ", "), "Created", a.clockTime(v.Created), "Kept", a.volumeKept(v),
-		"Storage", v.Storage, "Copies", copiesText(v.Copies), "Backed up", a.savedText(v.Safety), "Backups", scheduleText(v.Backups), "Snapshots", scheduleText(v.Snapshots))
+		"Storage", v.Storage, "Copies", copiesText(v.Copies), "Backed up", a.savedText(v.Safety), "Backups", backups, "Snapshots", scheduleText(v.Snapshots))
 }
 
 func (a *app) volumeResizeCommand() *cobra.Command {
@@ -279,7 +301,7 @@ func (a *app) volumeKeepCommand() *cobra.Command {
 	var life, expires string
 	c := a.oneVolume(&cobra.Command{
 		Use: "keep NAME", Short: "Keep a data volume longer, or less long",
-		Long: `Gives a data volume another expiry. It is deleted then with all that is on it,
+		Long: `Gives a data volume another expiry. It is deleted then,
 unless a reservation names it: then it goes with the last of these.`,
 		Example: examples("Half a year from now", "vcnctl volume keep course --for 180d", "Until somebody deletes it", "vcnctl volume keep course --expires never"),
 	}, func(ctx context.Context, c *client.Client, ref, project string) (api.Volume, error) {
@@ -302,29 +324,24 @@ unless a reservation names it: then it goes with the last of these.`,
 	return c
 }
 
-func (a *app) volumeDeleteCommand() *cobra.Command {
-	var yes bool
-	c := a.oneVolume(&cobra.Command{
-		Use: "delete NAME", Short: "Delete a data volume with all that is on it",
-		Long: `Deletes a data volume with all that is on it. One that a reservation names stays:
-release that first. At a terminal it asks before it deletes.`,
-		Example: examples("It is not needed any more", "vcnctl volume delete course"),
-	}, func(ctx context.Context, c *client.Client, ref, project string) (api.Volume, error) {
-		if !yes && a.hasTerminal() {
-			v, err := c.Volume(ctx, ref, project)
-			if err != nil {
-				return v, err
-			}
-			if err := a.confirm(ctx, fmt.Sprintf("Delete data volume %s of project %s? Its %s, with all data on them, are lost.", v.Name, v.Project, v.Size.Short()),
-				v.Name+" was not deleted"); err != nil {
-				return v, err
-			}
-			ref = v.ID
-		}
-		return c.DeleteVolume(ctx, ref, project)
-	}, func(v api.Volume) { fmt.Fprintf(a.stdout, "Deleting data volume %s.\n", printable(v.Name)) })
-	c.Flags().BoolVar(&yes, "yes", false, "do not ask")
-	return c
+// warnOfMounts warns of each snapshot that is to be mounted for writing.
+func (a *app) warnOfMounts(ctx context.Context, project string, mounts []api.VolumeMount) {
+	if len(mounts) == 0 {
+		return
+	}
+	// The request that follows reports a host that does not answer.
+	warnings, _ := asking(ctx, a, "the data volumes", func(c *client.Client) ([]string, error) { return copies.MountWarnings(ctx, c, project, mounts), nil })
+	for _, w := range warnings {
+		a.note("warning: %s", printable(w))
+	}
+}
+
+// snapshotNote names the original of a snapshot.
+func snapshotNote(v api.Volume) string {
+	if v.SnapshotOf == nil {
+		return ""
+	}
+	return "snapshot of " + v.SnapshotOf.Name
 }
 
 // volumesValue is the flag --volume.
@@ -333,7 +350,7 @@ type volumesValue []api.VolumeMount
 func (l *volumesValue) String() string {
 	var out []string
 	for _, v := range *l {
-		out = append(out, v.Name+":"+v.Mount)
+		out = append(out, v.Text())
 	}
 	return strings.Join(out, ",")
 }

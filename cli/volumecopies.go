@@ -1,9 +1,10 @@
 package cli
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
-	"net/http"
 	"slices"
 	"strconv"
 	"time"
@@ -12,46 +13,49 @@ import (
 
 	"vcn/api"
 	"vcn/api/client"
+	"vcn/internal/copies"
 	"vcn/internal/pause"
 )
 
 // cancelTimeMax bounds the call that gives a transfer up after Ctrl-C.
 const cancelTimeMax = 15 * time.Second
 
-// copyFlags are those of commands that begin a transfer, or set a schedule instead.
+// backupIDShown is how many characters of its id name a backup.
+const backupIDShown = 8
+
+// copyFlags are those of commands that begin a transfer.
 type copyFlags struct {
-	noWait   bool
-	schedule api.VolumeSchedule
+	noWait  bool
+	inPlace bool // the volume gets a new id, so it is followed by name
 }
 
 func (f *copyFlags) registerWait(c *cobra.Command) {
 	c.Flags().BoolVar(&f.noWait, "no-wait", false, "return once the copying has begun; vcnctl volume show says how far it is")
 }
 
-func (f *copyFlags) registerSchedule(c *cobra.Command, what string) {
-	c.Flags().StringVar(&f.schedule.Every, "every", "", "make "+what+" at this interval, 15m-1y, such as 1d; the value never ends the schedule")
-	c.Flags().IntVar(&f.schedule.Keep, "keep", 7, "with --every: how many of these "+what+" stay")
-}
-
 // awaitTransfer follows the transfer of a data volume until it is over, and returns the volume as it is then.
 // Ctrl-C gives the transfer up, unless the command has only joined that of a schedule or a drain.
 func (a *app) awaitTransfer(ctx context.Context, f *copyFlags, v api.Volume) (api.Volume, error) {
-	if f.noWait || v.Transfer == nil || f.schedule.Every != "" {
+	if f.noWait || v.Transfer == nil {
 		return v, nil
 	}
 	began, joined, told, err := v.Transfer.Began, v.Transfer.Automatic, "", error(nil)
 	for id, name := v.ID, v.Name; err == nil && v.Transfer != nil && v.Transfer.Began.Equal(began); {
 		if v.Transfer.Failed {
-			return v, &api.Problem{Status: http.StatusConflict, Code: api.CodeConflict, Detail: v.Name + ": its " + v.Transfer.Text(), Next: "The original is as it was."}
+			return v, conflict(v.Name+": its "+v.Transfer.Text(), "The original is as it was.")
 		}
 		if text := v.Transfer.Text(); text != told {
 			a.note("%s: %s", printable(v.Name), printable(text))
 			told = text
 		}
+		deleted := v.Deleted != nil
 		if pause.For(ctx, a.pollEvery) {
-			v, err = asking(ctx, a, "the data volume", func(c *client.Client) (api.Volume, error) { return c.Volume(ctx, id, "") })
+			v, err = asking(ctx, a, "the data volume", func(c *client.Client) (api.Volume, error) { return f.poll(ctx, c, v) })
 		}
-		if ctx.Err() != nil && joined {
+		if ctx.Err() != nil && deleted {
+			a.note("it goes on, because %s is deleted and this may be its last copy", printable(name))
+			return v, context.Cause(ctx)
+		} else if ctx.Err() != nil && joined {
 			a.note("it goes on, because a schedule or a drain has begun it; vcnctl volume cancel %s ends it", printable(name))
 			return v, context.Cause(ctx)
 		} else if ctx.Err() != nil {
@@ -59,6 +63,33 @@ func (a *app) awaitTransfer(ctx context.Context, f *copyFlags, v api.Volume) (ap
 		}
 	}
 	return v, err
+}
+
+// poll returns a volume with a transfer as it is now. A backup goes on when its volume is deleted.
+func (f *copyFlags) poll(ctx context.Context, c *client.Client, was api.Volume) (api.Volume, error) {
+	if f.inPlace {
+		return c.Volume(ctx, was.Name, was.Project)
+	}
+	v, err := c.Volume(ctx, was.ID, "")
+	if !isNotFound(err) || was.Transfer.Kind != "backup" {
+		return v, err
+	}
+	if v, err = c.DeletedVolume(ctx, was.ID, ""); !isNotFound(err) {
+		return v, err
+	}
+	all, err := c.Backups(ctx, was.Project, "")
+	for _, b := range slices.Backward(all) {
+		if b.VolumeID == was.ID && !b.Time.Before(was.Transfer.Began.Truncate(time.Second)) {
+			was.State, was.Message, was.Transfer, was.Saved, was.SavedAs = api.VolumeDeleting, "", nil, &b.Time, b.ID
+			return was, nil
+		}
+	}
+	return was, cmp.Or(err, conflict(was.Name+" is gone, and its backup is not in the repository", "vcnctl events says why."))
+}
+
+func isNotFound(err error) bool {
+	p, ok := errors.AsType[*api.Problem](err)
+	return ok && p.Code == api.CodeNotFound
 }
 
 func (a *app) cancelTransfer(interrupted context.Context, id, name string) error {
@@ -78,7 +109,7 @@ func (a *app) transferCommand(c *cobra.Command, f *copyFlags, begin func(ctx con
 	return a.oneVolumeThen(c, begin, func(ctx context.Context, v api.Volume) (api.Volume, error) {
 		return a.awaitTransfer(ctx, f, v)
 	}, func(v api.Volume) {
-		if f.schedule.Every != "" || v.Transfer != nil {
+		if f.noWait && v.Transfer != nil {
 			a.showVolume(v)
 		} else {
 			done(v)
@@ -91,22 +122,19 @@ func (a *app) volumeSnapshotCommand() *cobra.Command {
 	var f copyFlags
 	c := a.transferCommand(&cobra.Command{
 		Use: "snapshot NAME", Short: "Keep a dated copy of a data volume",
-		Long: `Copies a data volume to one that has the time in its name, such as course-20301008-091500.
+		Long: `Copies a data volume to one that has the time in UTC in its name, such as course-20301008-091500.
 A cluster that has the volume goes on: its writes wait for a moment. CLUSTER.homes names the
-homes of a cluster. The snapshot is a data volume as any other: a cluster can mount it, and
-vcnctl volume clone copies it back. It lies in the same store if that has room, so it is no backup.`,
+homes of a cluster. A cluster can mount the snapshot read-only, and
+vcnctl volume restore goes back to it. It lies in the same store if that has room, so it is no backup.`,
 		Example: examples("Before a risky step", "vcnctl volume snapshot course --for 30d",
 			"The homes of a cluster, each day, for a week", "vcnctl volume snapshot mine.homes --every 1d --keep 7",
-			"Fetch a file from one", "vcnctl change mine --add-volume course-20301008-091500:/mnt/old"),
+			"Fetch a file from one", "vcnctl change mine --add-volume course-20301008-091500:/mnt/old:ro"),
 	}, &f, func(ctx context.Context, c *client.Client, ref, project string) (api.Volume, error) {
-		if f.schedule.Every != "" {
-			return a.changeVolume(ctx, c, ref, project, api.VolumeChange{Snapshots: &f.schedule})
-		}
 		v, err := c.Volume(ctx, ref, project)
 		if err != nil {
 			return v, err
 		}
-		req.From, req.Project, req.Name = v.Name, v.Project, api.SnapshotName(v.Name, a.now().In(a.zone))
+		req.From, req.Project, req.Name = v.Name, v.Project, api.SnapshotName(v.Name, a.now())
 		if err := a.checkVolume(&req, "snapshot"); err != nil {
 			return v, err
 		}
@@ -119,7 +147,9 @@ vcnctl volume clone copies it back. It lies in the same store if that has room, 
 		fmt.Fprintf(a.stdout, "%s snapshot %s: %s on %s, kept %s.\n", verb, printable(v.Name), v.Size.Short(), printable(v.Host), a.volumeKept(v))
 	})
 	registerExpiry(c, &req.For, &req.Expires)
-	f.registerSchedule(c, "snapshots")
+	a.orSchedule(c, copies.Snapshots)
+	c.MarkFlagsMutuallyExclusive("keep", "for")
+	c.MarkFlagsMutuallyExclusive("keep", "expires")
 	c.MarkFlagsMutuallyExclusive("every", "for")
 	c.MarkFlagsMutuallyExclusive("every", "expires")
 	return c
@@ -153,92 +183,41 @@ its host. Only what has changed since an earlier backup takes room. A cluster th
 volume goes on. CLUSTER.homes names the homes of a cluster.`,
 		Example: examples("Now", "vcnctl volume backup course", "Each day, for a month", "vcnctl volume backup course --every 1d --keep 30"),
 	}, &f, func(ctx context.Context, c *client.Client, ref, project string) (api.Volume, error) {
-		if f.schedule.Every != "" {
-			return a.changeVolume(ctx, c, ref, project, api.VolumeChange{Backups: &f.schedule})
-		}
 		return c.BackUpVolume(ctx, ref, project)
 	}, func(v api.Volume) {
 		fmt.Fprintf(a.stdout, "Backed up %s as %.8s.\n", printable(v.Name), printable(v.SavedAs))
 	})
-	f.registerSchedule(c, "backups")
+	a.orSchedule(c, copies.Backups)
 	return c
 }
 
 func (a *app) volumeBackupsCommand() *cobra.Command {
 	var project string
 	c := &cobra.Command{
-		Use: "backups [NAME]", Short: "List backups", Long: "Lists the backups in the site's repository, the oldest first. Those of deleted volumes are among them.",
+		Use: "backups [NAME]", Short: "List backups", Long: "Lists the backups in the site's repository, the oldest first. Those of deleted volumes are among them.\nVOLUME ID tells apart the volumes that had one name.",
 		Example: examples("Of one volume", "vcnctl volume backups course"),
 		Args:    cobra.MaximumNArgs(1), ValidArgsFunction: a.completeVolume,
 		RunE: a.run(func(ctx context.Context, args []string) error {
-			list, err := a.backups(ctx, project, append(args, "")[0])
+			listed, err := asking(ctx, a, "the backups", func(c *client.Client) ([]copies.Listed, error) {
+				return copies.List(ctx, c, project, append(args, "")[0])
+			})
 			if err != nil {
 				return err
 			}
-			return printList(a, list, []string{"ID", "PROJECT", "VOLUME", "SIZE", "TIME", "BY"}, func(b api.Backup) []string {
-				return []string{b.ID[:min(len(b.ID), 8)], b.Project, b.Volume, b.Size.Short(), a.clockTime(b.Time), map[bool]string{true: "schedule", false: "hand"}[b.Scheduled]}
+			list, notes := make([]api.Backup, len(listed)), map[string]string{}
+			for i, b := range listed {
+				if list[i] = b.Backup; b.Of != nil && b.Of.Name != b.Volume {
+					notes[b.ID] = "its volume is named " + b.Of.Name + " now"
+				} else if b.Namesake {
+					notes[b.ID] = "of an earlier volume of this name"
+				}
+			}
+			return printList(a, list, []string{"ID", "PROJECT", "VOLUME", "SIZE", "TIME", "BY", "VOLUME ID", "NOTE"}, func(b api.Backup) []string {
+				return []string{b.ID[:min(len(b.ID), backupIDShown)], b.Project, b.Volume, b.Size.Short(), a.clockTime(b.Time), map[bool]string{true: "schedule", false: "hand"}[b.Scheduled], b.VolumeID, notes[b.ID]}
 			})
 		}),
 	}
 	c.Flags().StringVar(&project, "project", "", "of this project only")
-	return c
-}
-
-func (a *app) backups(ctx context.Context, project, volume string) ([]api.Backup, error) {
-	return asking(ctx, a, "the backups", func(c *client.Client) ([]api.Backup, error) { return c.Backups(ctx, project, volume) })
-}
-
-// noteBackup says which backup a name stands for. Installations that share a repository may have the same names.
-func (a *app) noteBackup(ctx context.Context, b api.Backup) error {
-	here, err := asking(ctx, a, "the status", func(c *client.Client) (api.Status, error) { return c.Status(ctx) })
-	if err != nil {
-		return err
-	}
-	by := ""
-	if b.Site != here.ClusterID {
-		by = " by another installation (" + printable(b.Site) + ")"
-	}
-	a.note("taking backup %.8s of %s/%s, made %s%s", printable(b.ID), printable(b.Project), printable(b.Volume), a.clockTime(b.Time), by)
-	return nil
-}
-
-func (a *app) volumeRestoreCommand() *cobra.Command {
-	var req api.VolumeRequest
-	var f copyFlags
-	c := &cobra.Command{
-		Use: "restore BACKUP NEW", Short: "Make a data volume of a backup",
-		Long: `Makes a new data volume with all that a backup has. BACKUP is the id of a backup, or the name of a
-volume, which means its latest one. No volume is overwritten. An operator can also restore what
-another installation has saved in the same repository.`,
-		Example: examples("The latest one", "vcnctl volume restore course course-restored", "An earlier one", "vcnctl volume backups course\n  vcnctl volume restore 4f2a91c7 course-monday --for 7d"),
-		Args:    exactly(2, "a BACKUP and a NEW name"),
-		RunE: a.run(func(ctx context.Context, args []string) error {
-			named, err := a.backups(ctx, req.Project, args[0])
-			if err != nil {
-				return err
-			}
-			if req.Backup, req.Name = args[0], args[1]; len(named) > 0 {
-				latest := named[len(named)-1]
-				if slices.ContainsFunc(named, func(b api.Backup) bool { return b.Project != latest.Project }) {
-					return usage("several projects have backups of "+args[0], "Add --project, or give the id of a backup")
-				}
-				req.Backup, req.Project = latest.ID, latest.Project
-				if err := a.noteBackup(ctx, latest); err != nil {
-					return err
-				}
-			}
-			v, err := a.makeVolume(ctx, req, "restore")
-			if err == nil {
-				v, err = a.awaitTransfer(ctx, &f, v)
-			}
-			if err != nil {
-				return err
-			}
-			return a.print(v, func() { a.showVolume(v) })
-		}),
-	}
-	f.registerWait(c)
-	registerNewVolume(c, &req, "its size (default: that of the backup)")
 	return c
 }
 
@@ -255,15 +234,22 @@ func (a *app) storageCommand() *cobra.Command {
 	return group("storage", "See where disks can be", "A store is a storage host, or a pool of Ceph. Specifications and data volumes ask for a class of stores.",
 		examples("The classes, and how many copies each keeps", "vcnctl storage list"),
 		&cobra.Command{
-			Use: "list", Short: "List the stores", Long: "Lists the stores with their classes. A disk in a store with one copy is lost with its host.",
+			Use: "list", Short: "List the stores", Long: "Lists the stores with their classes. A disk in a store with one copy is lost with its host.\n" +
+				"FREE can be booked. LEFT is what the file system or pool really has left, and ROOM judges that:\n" +
+				"a full store takes no new disks. DELETED volumes give way when their room is needed.",
 			Example: examples("All of them", "vcnctl storage list"), Args: exactly(0, "no arguments"),
 			RunE: a.run(func(ctx context.Context, _ []string) error {
 				list, err := asking(ctx, a, "the list", func(c *client.Client) ([]api.Store, error) { return c.Stores(ctx) })
 				if err != nil {
 					return err
 				}
-				return printList(a, list, []string{"NAME", "CLASS", "DRIVER", "COPIES", "SNAPSHOTS", "SIZE", "FREE", "NOTE"}, func(s api.Store) []string {
-					return []string{s.Name, s.Class, s.Driver, strconv.Itoa(s.Copies), map[bool]string{true: "instant", false: "copied"}[s.Instant], s.Size.Short(), s.Free.Short(), s.Unusable}
+				return printList(a, list, []string{"NAME", "CLASS", "DRIVER", "COPIES", "SNAPSHOTS", "SIZE", "FREE", "LEFT", "ROOM", "DELETED", "NOTE"}, func(s api.Store) []string {
+					left := ""
+					if s.Room != "" {
+						left = api.Quantity(s.LeftBytes).Short()
+					}
+					return []string{s.Name, s.Class, s.Driver, strconv.Itoa(s.Copies), map[bool]string{true: "instant", false: "copied"}[s.Instant], s.Size.Short(), s.Free.Short(),
+						left, string(s.Room), api.Quantity(s.DeletedBytes).Short(), joinNotes(s.Unusable, s.Warning)}
 				})
 			}),
 		})
@@ -312,9 +298,16 @@ func scheduleText(s *api.VolumeSchedule) string {
 
 // dataTable says what the homes and the data volumes of a cluster survive.
 func (a *app) dataTable(data []api.ClusterData) string {
+	header := []string{"DATA", "AT", "COPIES", "BACKED UP"}
+	if slices.ContainsFunc(data, func(d api.ClusterData) bool { return d.Note != "" }) {
+		header = append(header, "NOTE")
+	}
 	rows := make([][]string, len(data))
 	for i, d := range data {
-		rows[i] = []string{d.Name, d.Mount, copiesText(d.Copies), a.savedText(d.Safety)}
+		if d.ReadOnly {
+			d.Mount += ":ro"
+		}
+		rows[i] = []string{d.Name, d.Mount, copiesText(d.Copies), a.savedText(d.Safety), d.Note}[:len(header)]
 	}
-	return renderTable([]string{"DATA", "AT", "COPIES", "BACKED UP"}, rows)
+	return renderTable(header, rows)
 }

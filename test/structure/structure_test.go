@@ -53,6 +53,7 @@ var thirdPartyWalls = []struct {
 var ours = map[string][]string{
 	"api":                        {"api", "internal"},
 	"internal":                   {},
+	"internal/copies":            {"api"}, // the command and the pages share it
 	"placement":                  {"internal"},
 	"cluster":                    {"cluster", "internal"},
 	"fsm":                        {"api", "internal"},

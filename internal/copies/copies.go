@@ -1,0 +1,165 @@
+package copies
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"vcn/api"
+	"vcn/api/client"
+)
+
+// Kind is what a schedule makes.
+type Kind string
+
+// The values are words for people.
+const (
+	Snapshots Kind = "snapshots"
+	Backups   Kind = "backups"
+)
+
+// Schedule returns a volume's schedule of this kind, or nil.
+func (k Kind) Schedule(v api.Volume) *api.Schedule {
+	if k == Snapshots {
+		return v.Snapshots.Schedule()
+	}
+	return v.Backups.Schedule()
+}
+
+// Surplus counts the copies of a volume that go because its schedule is changed.
+func (k Kind) Surplus(ctx context.Context, c *client.Client, v api.Volume, change *api.Schedule) (int, error) {
+	old := k.Schedule(v)
+	next := change.Over(old)
+	if next == nil || old != nil && next.Keep >= old.Keep {
+		return 0, nil
+	}
+	if k == Snapshots {
+		all, err := c.Volumes(ctx, v.Project)
+		all = slices.DeleteFunc(all, func(s api.Volume) bool { return !IsSnapshot(s, v) || s.Expires != nil })
+		return max(len(all)-next.Keep, 0), err
+	}
+	if old == nil && v.Saved == nil { // a first schedule must not depend on the repository
+		return 0, nil
+	}
+	all, err := c.Backups(ctx, v.Project, "")
+	all = slices.DeleteFunc(all, func(b api.Backup) bool { return !b.Scheduled || !hadID(v, b.VolumeID) })
+	return max(len(all)-next.Keep, 0), err
+}
+
+func hadID(v api.Volume, id string) bool {
+	return id != "" && (v.ID == id || slices.Contains(v.FormerIDs, id))
+}
+
+// IsSnapshot reports whether s is a snapshot of v, and is not being deleted.
+func IsSnapshot(s, v api.Volume) bool {
+	return s.SnapshotOf != nil && hadID(v, s.SnapshotOf.ID) && s.State != api.VolumeDeleting
+}
+
+// IsBackup reports whether b is a backup of v. One without a volume id counts if v existed at its time.
+func IsBackup(b api.Backup, v api.Volume) bool {
+	if b.VolumeID != "" {
+		return hadID(v, b.VolumeID)
+	}
+	return b.Project == v.Project && b.Volume == v.Name && !b.Time.Before(v.Created.Truncate(time.Second))
+}
+
+// Listed is a backup in a list.
+type Listed struct {
+	api.Backup
+	Of       *api.Volume // nil if its volume is gone
+	Namesake bool        // another volume has its name, or had it later
+}
+
+// List returns the backups of a project, the oldest first. A name narrows them to those that were made under this
+// name, and those of the volume that has it now.
+func List(ctx context.Context, c *client.Client, project, name string) ([]Listed, error) {
+	all, err := c.Backups(ctx, project, "")
+	if err != nil {
+		return nil, err
+	}
+	live, err := c.Volumes(ctx, project)
+	if err != nil {
+		return nil, err
+	}
+	latest := map[[2]string]string{} // volume ids by project and name
+	for _, b := range all {
+		latest[[2]string{b.Project, b.Volume}] = b.VolumeID
+	}
+	for key := range latest { // the list of volumes has no homes
+		if _, homes := api.HomesOf(key[1]); homes && key[1] == name {
+			if v, ok, err := Find(ctx, c, name, key[0]); err != nil {
+				return nil, err
+			} else if ok {
+				live = append(live, v)
+			}
+		}
+	}
+	live = slices.DeleteFunc(live, func(v api.Volume) bool { return v.State == api.VolumeDeleting })
+	var out []Listed
+	for _, b := range all {
+		l := Listed{Backup: b, Namesake: b.VolumeID != "" && b.VolumeID != latest[[2]string{b.Project, b.Volume}]}
+		if i := slices.IndexFunc(live, func(v api.Volume) bool { return IsBackup(b, v) }); i >= 0 {
+			l.Of, l.Namesake = &live[i], false
+		}
+		if i := slices.IndexFunc(live, func(v api.Volume) bool { return v.Project == b.Project && v.Name == b.Volume }); i >= 0 {
+			l.Namesake = !IsBackup(b, live[i])
+		}
+		if name == "" || b.Volume == name || b.VolumeID == name || l.Of != nil && l.Of.Name == name {
+			out = append(out, l)
+		}
+	}
+	return out, nil
+}
+
+// Find returns the live volume with this name or id, if there is one.
+func Find(ctx context.Context, c *client.Client, ref, project string) (api.Volume, bool, error) {
+	v, err := c.Volume(ctx, ref, project)
+	if p, ok := errors.AsType[*api.Problem](err); ok && p.Code == api.CodeNotFound {
+		return api.Volume{}, false, nil
+	}
+	return v, err == nil && v.State != api.VolumeDeleting, err
+}
+
+// Deleted lists the deleted volumes of a project. A host of an earlier release lacks the route, and keeps none.
+func Deleted(ctx context.Context, c *client.Client, project string) ([]api.Volume, error) {
+	list, err := c.DeletedVolumes(ctx, project)
+	if p, ok := errors.AsType[*api.Problem](err); ok && p.Code == api.CodeNotFound {
+		return nil, nil
+	}
+	return list, err
+}
+
+// KeepDeleted returns how long the site keeps deleted volumes.
+func KeepDeleted(ctx context.Context, c *client.Client) (time.Duration, error) {
+	p, err := c.Policy(ctx)
+	if err != nil || p.KeepDeleted == "" {
+		return 0, err
+	}
+	return api.ParseDuration(p.KeepDeleted)
+}
+
+// LeavesHomes reports whether the end of a reservation leaves its homes as a deleted volume, where the site keeps these.
+func LeavesHomes(r api.Reservation) bool {
+	return r.HomeDisk > 0 && r.Spec.HomeVolume() == "" && (r.Held || r.ParkedUntil != nil)
+}
+
+// MountWarnings returns a warning for each snapshot that is to be mounted for writing. It leaves errors to the
+// request that has the mounts.
+func MountWarnings(ctx context.Context, c *client.Client, project string, mounts []api.VolumeMount) (out []string) {
+	for _, m := range mounts {
+		if m.ReadOnly {
+			continue
+		}
+		v, err := c.Volume(ctx, m.Name, project)
+		if err != nil || v.SnapshotOf == nil {
+			continue
+		}
+		remedy := "mount it as " + m.Text() + ":ro"
+		if m.Mount == api.HomeMount {
+			remedy = "mount a copy of it"
+		}
+		out = append(out, "the snapshot "+v.Name+" of "+v.SnapshotOf.Name+" is no snapshot any more once it is mounted for writing; to keep it as it is, "+remedy)
+	}
+	return out
+}

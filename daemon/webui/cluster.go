@@ -42,6 +42,8 @@ type clusterBody struct {
 	Events   []api.Event // the latest first
 	Refused  refusal
 	Done     string // what a form has just done
+
+	DeletedHomes *api.Volume // once it is over, while they can be taken back
 }
 
 // refusal is a form that the hosts have refused, as it was filled in.
@@ -113,7 +115,7 @@ func (s *Server) clusterData(r *http.Request, v *visit) (any, error) {
 	case api.StateWaitlisted, api.StateParked:
 		body.Live = true
 	case api.StateFailed, api.StateEnded, api.StateCancelled:
-		body.Again = again(c)
+		body.Again, body.DeletedHomes = again(c), deletedHomes(ctx, v, c)
 	}
 	if body.Live && v.Acts(c.Project) {
 		codes, err := v.Codes(ctx, c.ID)

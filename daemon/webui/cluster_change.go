@@ -9,8 +9,10 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"vcn/api"
+	"vcn/internal/copies"
 )
 
 // doneCookie tells the next page what a form has done. An address would say it again whenever it
@@ -136,6 +138,7 @@ type sureBody struct {
 	Command string
 	Keep    string     // how long parked disks are kept; only for do=park
 	Which   whichDates // only for do=release
+	Purges  bool       // the homes stay, unless a box is ticked; only for do=release
 	Problem *api.Problem
 }
 
@@ -148,7 +151,7 @@ func (s *Server) sure(w http.ResponseWriter, r *http.Request, v *visit) error {
 		return forMembers()
 	}
 	q := r.URL.Query()
-	body, err := sureOf(c, v, q.Get("do"), q.Get("of"))
+	body, err := sureOf(r.Context(), c, v, q.Get("do"), q.Get("of"))
 	if err != nil {
 		return err
 	}
@@ -161,12 +164,16 @@ func (s *Server) sure(w http.ResponseWriter, r *http.Request, v *visit) error {
 }
 
 // sureOf says what an action does to a cluster.
-func sureOf(c api.Reservation, v *visit, do, of string) (sureBody, error) {
+func sureOf(ctx context.Context, c api.Reservation, v *visit, do, of string) (sureBody, error) {
 	b := sureBody{Cluster: c, Do: do, Of: of}
 	isNode := slices.ContainsFunc(c.Nodes, func(n api.Node) bool { return n.Name == of })
 	switch {
 	case do == "release":
-		b.Title, b.Button, b.Lost = "Release "+c.Name+"?", "Release it", lostByRelease(c, v)
+		keep, err := homesStay(ctx, v, c)
+		if err != nil {
+			return b, err
+		}
+		b.Title, b.Button, b.Lost, b.Purges = "Release "+c.Name+"?", "Release it", lostByRelease(c, v, keep), keep > 0
 		b.Command = command("vcnctl", "release", c.Name)
 	case do == "park":
 		b.Title, b.Button, b.Keep = "Park "+c.Name+"?", "Park it", api.FormatDuration(c.Spec.ParkFor())
@@ -208,8 +215,16 @@ func sureOf(c api.Reservation, v *visit, do, of string) (sureBody, error) {
 	return b, nil
 }
 
+// homesStay returns how long the homes of a cluster can be taken back after its release.
+func homesStay(ctx context.Context, v *visit, c api.Reservation) (time.Duration, error) {
+	if !copies.LeavesHomes(c) {
+		return 0, nil
+	}
+	return copies.KeepDeleted(ctx, v.Client)
+}
+
 // lostByRelease says what ends with a release.
-func lostByRelease(c api.Reservation, v *visit) []string {
+func lostByRelease(c api.Reservation, v *visit, keep time.Duration) []string {
 	var out []string
 	switch c.State {
 	case api.StateWaitlisted:
@@ -232,12 +247,16 @@ func lostByRelease(c api.Reservation, v *visit) []string {
 			out = append(out, "The data volume "+m.Name+" stays.")
 		}
 	}
-	return append(out, "This cannot be taken back.")
+	return append(out, lastWord(keep))
 }
 
 // releaseDates releases a cluster, and the dates that follow it if it is asked to. It begins with the last,
 // so that the question can be asked again after a failure.
-func releaseDates(ctx context.Context, v *visit, c api.Reservation, following bool) error {
+func releaseDates(ctx context.Context, v *visit, c api.Reservation, following, purge bool) error {
+	release := v.Release
+	if purge {
+		release = v.ReleaseAndPurge
+	}
 	if following && c.Series != "" {
 		course, err := v.Course(ctx, c.ID)
 		if err != nil {
@@ -245,13 +264,13 @@ func releaseDates(ctx context.Context, v *visit, c api.Reservation, following bo
 		}
 		for _, d := range slices.Backward(course.Dates) {
 			if d.Left() && d.ID != c.ID && !d.Start.Before(c.Start) {
-				if _, err := v.Release(ctx, d.ID); err != nil {
+				if _, err := release(ctx, d.ID); err != nil {
 					return err
 				}
 			}
 		}
 	}
-	_, err := v.Release(ctx, c.ID)
+	_, err := release(ctx, c.ID)
 	return err
 }
 
@@ -262,13 +281,13 @@ func (s *Server) doSure(w http.ResponseWriter, r *http.Request, v *visit) error 
 	if err != nil {
 		return err
 	}
-	body, err := sureOf(c, v, do, of)
+	body, err := sureOf(ctx, c, v, do, of)
 	if err != nil {
 		return err
 	}
 	switch do {
 	case "release":
-		err = releaseDates(ctx, v, c, r.PostFormValue(datesField) == datesFollowing)
+		err = releaseDates(ctx, v, c, r.PostFormValue(datesField) == datesFollowing, r.PostFormValue("purge") != "")
 	case "park":
 		body.Keep = strings.TrimSpace(r.PostFormValue("for"))
 		_, err = v.Park(ctx, c.ID, api.ParkRequest{For: body.Keep})

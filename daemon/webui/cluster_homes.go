@@ -53,3 +53,19 @@ func changeHomes(ctx context.Context, v *visit, c api.Reservation, f url.Values)
 	_, err := v.Change(ctx, c.ID, ch, "")
 	return err
 }
+
+// deletedHomes returns the homes of a cluster that is over, if they can be taken back. The page does without them if
+// the list cannot be had.
+func deletedHomes(ctx context.Context, v *visit, c api.Reservation) *api.Volume {
+	if len(c.Periods) == 0 || c.Periods[len(c.Periods)-1].End == nil {
+		return nil
+	}
+	end := *c.Periods[len(c.Periods)-1].End
+	all, _ := v.DeletedVolumes(ctx, c.Project)
+	for _, d := range all { // clusters of one name follow each other, so the time tells their homes apart
+		if d.Name == api.HomesName(c.Name) && !d.Created.Before(c.Created) && !d.Created.After(end) {
+			return &d
+		}
+	}
+	return nil
+}

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"vcn/api"
+	"vcn/internal/copies"
 )
 
 // Grows reports whether the cluster's workers and data volumes can change.
@@ -70,7 +71,15 @@ func addGroup(ctx context.Context, v *visit, c api.Reservation, f url.Values) er
 func changeVolumes(ctx context.Context, v *visit, c api.Reservation, f url.Values) error {
 	ch := api.Change{RemoveVolumes: f["remove"]}
 	if !f.Has("remove") {
-		ch.AddVolumes = []api.VolumeMount{{Name: f.Get("add"), Mount: strings.TrimSpace(f.Get("mount"))}}
+		m := api.VolumeMount{Name: f.Get("add"), Mount: strings.TrimSpace(f.Get("mount")), ReadOnly: f.Get("mode") == "ro"}
+		if f.Get("mode") == "" {
+			d, _, err := copies.Find(ctx, v.Client, m.Name, c.Project)
+			if err != nil {
+				return err
+			}
+			m.ReadOnly = d.SnapshotOf != nil
+		}
+		ch.AddVolumes = []api.VolumeMount{m}
 	}
 	if errs := withoutList(ch.Validate()); len(errs) > 0 {
 		return api.Invalid("", errs)

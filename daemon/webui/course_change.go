@@ -132,7 +132,13 @@ func (s *Server) cancelCourse(w http.ResponseWriter, r *http.Request, v *visit, 
 		leadBack(w, r, "cancelled", "/courses/"+c.ID)
 		return nil
 	}
-	return s.askOrDo(w, r, v, cancelQuestion(c, ahead, begun, homes, v), "cancelled", func() error {
+	keep, err := homesStay(r.Context(), v, c.Cluster)
+	if err != nil {
+		return err
+	}
+	q := cancelQuestion(c, ahead, begun, homes, v)
+	q.Follows = append(q.Follows, lastWord(keep))
+	return s.askOrDo(w, r, v, q, "cancelled", func() error {
 		if r.PostFormValue("begun") != "end" {
 			if len(ahead) == 0 {
 				return api.Invalid("It has begun meanwhile. Read again what happens.", nil)
@@ -196,6 +202,5 @@ func cancelQuestion(c courseAt, ahead, begun []api.CourseDate, homes *api.Volume
 	case len(begun) > 0 || c.Cluster.ParkedUntil != nil:
 		q.Follows = append(q.Follows, "The homes are on no volume. They are deleted with the disks of their "+thing+".")
 	}
-	q.Follows = append(q.Follows, "This cannot be taken back.")
 	return q
 }

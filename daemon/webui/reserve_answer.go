@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/internal/copies"
 )
 
 // reserveAnswer is what the page says of a form before it is sent.
@@ -97,6 +98,7 @@ func askReserve(ctx context.Context, v *visit, f reserveForm) *reserveAnswer {
 		return a
 	}
 	spec := want.asked()
+	a.Notes = append(a.Notes, copies.MountWarnings(ctx, v.Client, spec.Project, spec.Volumes)...)
 	var err error
 	a.OldHomes, err = oldHomesOf(ctx, v, f, want)
 	switch {

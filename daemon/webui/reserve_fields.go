@@ -58,6 +58,10 @@ var formFields = []formField{
 	{"image", "Imported image", []string{"image"}, false, bindText("image", func(s *api.Spec) *string { return &s.Image })},
 	{"home", "Size of the homes", []string{"home"}, true, bindSize("home", func(s *api.Spec) *api.Quantity { return &s.Home })},
 	{"quota", "Quota of a home", []string{"homeQuota"}, false, bindSize("home-quota", func(s *api.Spec) *api.Quantity { return &s.HomeQuota })},
+	{"snapshots", "A snapshot of the homes every", []string{"homeSnapshots", "homeSnapshots.every"}, false, bindLength("home-snapshots", func(s *api.Spec) *string { return &orNew(&s.HomeSnapshots).Every })},
+	{"snapshotskeep", "Snapshots that stay", []string{"homeSnapshots.keep"}, false, bindNumber("home-snapshots-keep", func(s *api.Spec) *int { return &orNew(&s.HomeSnapshots).Keep })},
+	{"backups", "A backup of the homes every", []string{"homeBackups", "homeBackups.every"}, false, bindLength("home-backups", func(s *api.Spec) *string { return &orNew(&s.HomeBackups).Every })},
+	{"backupskeep", "Backups that stay", []string{"homeBackups.keep"}, false, bindNumber("home-backups-keep", func(s *api.Spec) *int { return &orNew(&s.HomeBackups).Keep })},
 	{"scratch", "Scratch space", []string{"scratch.size"}, false, bindSize("scratch", func(s *api.Spec) *api.Quantity { return &orNew(&s.Scratch).Size })},
 	{"over", "Data nodes for scratch", []string{"scratch.over"}, false, bindNumber("scratch-over", func(s *api.Spec) *int { return &orNew(&s.Scratch).Over })},
 	{"volumes", "Data volumes", []string{"volumes"}, false, binding{read: readVolumes, values: volumeValues, flags: volumeFlags}},
@@ -228,14 +232,14 @@ func readVolumes(r *formReader, field string, s *api.Spec) {
 func volumeValues(s api.Spec) []string {
 	var words []string
 	for _, m := range s.Volumes {
-		words = append(words, m.Name+":"+m.Mount)
+		words = append(words, m.Text())
 	}
 	return []string{strings.Join(words, " ")}
 }
 
 func volumeFlags(w wanted) (out []string) {
 	for _, m := range w.Volumes {
-		out = append(out, flagWith("volume", m.Name+":"+m.Mount)...)
+		out = append(out, flagWith("volume", m.Text())...)
 	}
 	return out
 }

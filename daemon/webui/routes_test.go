@@ -29,6 +29,7 @@ var withoutPage = map[string]string{
 	"POST /v1/ca/rotate":              "it is a step of replacing the CA, which vcnctl ca sees through; the page of the hosts shows how far that is",
 	"GET /v1/calendar":                "the calendar's page draws the overview, which stays small with many hosts",
 	"GET /v1/calendar.ics":            "calendar programs ask it",
+	"GET /v1/deleted-volumes/{id}":    "the list has all that a page shows of one",
 	"POST /v1/feeds":                  "vcnctl calendar feed makes a feed; the page of tokens lists and revokes it",
 	"POST /v1/hosts/{id}/forget":      "it cannot be undone, and needs a shell first, to stop vcnd on that host",
 	"POST /v1/hosts/{id}/restart":     "it is a step of vcnctl upgrade, which keeps the order of hosts",
@@ -39,7 +40,6 @@ var withoutPage = map[string]string{
 	"GET /v1/leases":                  "it serves to debug the network; the page of the hosts shows what is free of each pool",
 	"POST /v1/login/device":           "vcnctl asks it while a person confirms on /login/device",
 	"GET /v1/offers/{id}":             "the list has all that a page shows of one",
-	"GET /v1/policy":                  "the policy is set once, with vcnctl; a refusal names the limit that it meets",
 	"PUT /v1/policy":                  "the policy is set once, with vcnctl; a refusal names the limit that it meets",
 	"POST /v1/roll-checks":            "the page of rolls adds a roll, which checks the same",
 	"POST /v1/pools":                  "pools change together with the site's network, by vcnctl; the page of the hosts shows them",
@@ -138,6 +138,7 @@ func clientMethodsOfPages(t *testing.T) []string {
 	calls := check("vcn/api/client", "../../api/client", onlyClient{}, nil)
 	info := &types.Info{Uses: map[*ast.Ident]types.Object{}}
 	check("vcn/daemon/webui", ".", onlyClient{calls}, info)
+	check("vcn/internal/copies", "../../internal/copies", onlyClient{calls}, info)
 	methods := map[string]bool{}
 	for _, used := range info.Uses {
 		if f, ok := used.(*types.Func); ok && strings.HasPrefix(f.FullName(), "(*vcn/api/client.Client).") {

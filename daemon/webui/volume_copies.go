@@ -2,12 +2,14 @@ package webui
 
 import (
 	"errors"
+	"fmt"
 	"net/http"
 	"slices"
 	"strconv"
 	"time"
 
 	"vcn/api"
+	"vcn/internal/copies"
 )
 
 // backupsShown is how many of the latest backups a page lists.
@@ -19,8 +21,13 @@ func (b volumeBody) OfCluster() bool {
 	return is
 }
 
+// InPlace reports whether a backup's volume can be restored in place. The homes of a cluster cannot.
+func (backupsBody) InPlace(b copies.Listed) bool {
+	return b.Of != nil && !volumeBody{Volume: *b.Of}.OfCluster()
+}
+
 type backupsBody struct {
-	Backups []api.Backup
+	Backups []copies.Listed
 	Volume  string
 	// None says why there is no list.
 	None *api.Problem
@@ -38,6 +45,9 @@ func (s *Server) volumeCopyRoutes(one formPage[volumeBody]) {
 	one.form("/volumes/{id}/cancel", onVolume(func(r *http.Request, v *visit, d api.Volume) (api.Volume, error) {
 		return v.CancelTransfer(r.Context(), d.ID, "")
 	}))
+	restore := formPage[restoreBody]{s, one.mux, "volume-restore", "volumes", func(b restoreBody) string { return "Restore " + b.Name }, loadRestore}
+	restore.serve("/volumes/{id}/restore")
+	restore.form("/volumes/{id}/restore", restoreVolume)
 	backups := formPage[backupsBody]{s, one.mux, "backups", "volumes", titled[backupsBody]("Backups"), loadBackups}
 	backups.serve("/backups")
 	backups.form("/backups", func(_ http.ResponseWriter, r *http.Request, v *visit) (string, error) {
@@ -58,30 +68,52 @@ func onVolume(do func(*http.Request, *visit, api.Volume) (api.Volume, error)) fu
 }
 
 func snapshotVolume(r *http.Request, v *visit, d api.Volume) (api.Volume, error) {
-	req := api.VolumeRequest{Name: api.SnapshotName(d.Name, time.Now().UTC()), Project: d.Project, From: d.Name, For: typedIn(r, "for")}
+	req := api.VolumeRequest{Name: api.SnapshotName(d.Name, time.Now()), Project: d.Project, From: d.Name, For: typedIn(r, "for")}
 	return v.CreateVolume(r.Context(), req, typedIn(r, "key"))
 }
 
 func scheduleVolume(r *http.Request, v *visit, d api.Volume) (api.Volume, error) {
-	typed := func(kind string, had *api.VolumeSchedule) *api.VolumeSchedule {
-		s := api.VolumeSchedule{Every: typedIn(r, kind)}
-		if s.Keep, _ = strconv.Atoi(typedIn(r, kind+"-keep")); s.Every != "" { // the API says what is wrong with 0
-			return &s
-		} else if had != nil {
-			return &api.VolumeSchedule{Every: api.ScheduleNever}
+	snapshots, err := typedSchedule(r, v, d, copies.Snapshots)
+	if err != nil {
+		return d, err
+	}
+	backups, err := typedSchedule(r, v, d, copies.Backups)
+	if err != nil || snapshots == nil && backups == nil {
+		return d, err
+	}
+	return v.ChangeVolume(r.Context(), d.ID, "", api.VolumeChange{Snapshots: snapshots, Backups: backups})
+}
+
+// typedSchedule returns the schedule that the form asks for, or nil if it stays. One that deletes copies needs a tick.
+func typedSchedule(r *http.Request, v *visit, d api.Volume, kind copies.Kind) (*api.VolumeSchedule, error) {
+	field, had := string(kind), kind.Schedule(d)
+	typed, keep := &api.Schedule{Every: typedIn(r, field)}, typedIn(r, field+"-keep")
+	if typed.Every == "" && (had == nil || r.PostForm.Has(field)) {
+		typed.Every = api.ScheduleNever
+	}
+	if typed.Keep, _ = strconv.Atoi(keep); keep != "" && typed.Keep < 1 {
+		return nil, api.Invalid(fmt.Sprintf("From 1 to %d %s can stay.", api.ScheduleKeepMax, kind), nil)
+	}
+	next := typed.Over(had)
+	switch {
+	case next == nil && had != nil:
+		return &api.VolumeSchedule{Every: api.ScheduleNever}, nil
+	case next == nil || had != nil && *next == *had:
+		return nil, nil
+	case typedIn(r, field+"-fewer") == "":
+		if n, err := kind.Surplus(r.Context(), v.Client, d, typed); err != nil {
+			return nil, err
+		} else if n > 0 {
+			return nil, &api.Problem{Status: http.StatusConflict, Code: api.CodeConflict,
+				Detail: fmt.Sprintf("This schedule deletes %d of the %s, and keeps the latest %d.", n, kind, next.Keep), Next: "Nothing was changed. To go on, tick the box under that number."}
 		}
-		return nil
 	}
-	change := api.VolumeChange{Snapshots: typed("snapshots", d.Snapshots), Backups: typed("backups", d.Backups)}
-	if change == (api.VolumeChange{}) {
-		return d, nil
-	}
-	return v.ChangeVolume(r.Context(), d.ID, "", change)
+	return &api.VolumeSchedule{Every: next.Every, Keep: next.Keep}, nil
 }
 
 func loadBackups(r *http.Request, v *visit) (b backupsBody, err error) {
 	b.Volume = r.URL.Query().Get("volume")
-	b.Backups, err = v.Backups(r.Context(), r.URL.Query().Get("project"), b.Volume)
+	b.Backups, err = copies.List(r.Context(), v.Client, r.URL.Query().Get("project"), b.Volume)
 	if p, ok := errors.AsType[*api.Problem](err); ok && p.Code == api.CodeConflict {
 		b.None, err = p, nil
 	}

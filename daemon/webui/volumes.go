@@ -8,12 +8,16 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"vcn/api"
+	"vcn/internal/copies"
 )
 
 type volumesBody struct {
 	Volumes  []volumeBody
+	Deleted  []api.Volume        // the latest deletion first
+	Unknown  []api.UnknownVolume // for operators
 	Projects []api.Project
 	Stores   []api.Store
 }
@@ -31,7 +35,8 @@ func (b volumesBody) Classes() []api.Store {
 // volumeBody is a data volume, on its page or in the list.
 type volumeBody struct {
 	api.Volume
-	Stores []api.Store // for operators
+	Stores      []api.Store // for operators
+	KeepDeleted time.Duration
 }
 
 // Next returns the use that is under way or comes next, or nil.
@@ -54,6 +59,7 @@ func (s *Server) volumeRoutes(mux *http.ServeMux) {
 	all := formPage[volumesBody]{s, mux, "volumes", "volumes", titled[volumesBody]("Volumes"), loadVolumes}
 	all.follow("/volumes")
 	all.form("/volumes", createVolume)
+	deletedVolumeRoutes(all)
 
 	one := formPage[volumeBody]{s, mux, "volume", "volumes", func(b volumeBody) string { return b.Name }, loadVolume}
 	one.follow("/volumes/{id}")
@@ -75,6 +81,15 @@ func loadVolumes(r *http.Request, v *visit) (b volumesBody, err error) {
 	for _, d := range list {
 		b.Volumes = append(b.Volumes, volumeBody{Volume: d})
 	}
+	if b.Deleted, err = copies.Deleted(r.Context(), v.Client, ""); err != nil {
+		return b, err
+	}
+	slices.Reverse(b.Deleted)
+	if v.Operator() {
+		if b.Unknown, err = v.UnknownVolumes(r.Context()); err != nil && !unknownToLeader(err) {
+			return b, err
+		}
+	}
 	if b.Stores, err = v.Stores(r.Context()); err != nil {
 		return b, err
 	}
@@ -83,8 +98,11 @@ func loadVolumes(r *http.Request, v *visit) (b volumesBody, err error) {
 }
 
 func loadVolume(r *http.Request, v *visit) (volumeBody, error) {
-	d, err := v.Volume(r.Context(), r.PathValue("id"), r.URL.Query().Get("project"))
+	d, err := volumeOrSuccessor(r, v)
 	b := volumeBody{Volume: d}
+	if err == nil {
+		b.KeepDeleted, err = copies.KeepDeleted(r.Context(), v.Client)
+	}
 	if err == nil && v.Operator() {
 		b.Stores, err = v.Stores(r.Context())
 	}
@@ -139,13 +157,17 @@ func keepVolume(_ http.ResponseWriter, r *http.Request, v *visit) (string, error
 }
 
 func deleteVolume(_ http.ResponseWriter, r *http.Request, v *visit) (string, error) {
-	d, err := loadVolume(r, v)
+	d, err := v.Volume(r.Context(), r.PathValue("id"), "")
 	if err != nil {
 		return "", err
 	}
 	if typedIn(r, "sure") != d.Name {
 		return "", notTyped(d.Name)
 	}
-	_, err = v.DeleteVolume(r.Context(), d.ID, "")
+	remove := v.DeleteVolume
+	if typedIn(r, "purge") != "" {
+		remove = v.PurgeVolume
+	}
+	_, err = remove(r.Context(), d.ID, "")
 	return "/volumes", err
 }

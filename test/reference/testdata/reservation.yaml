@@ -15,8 +15,10 @@ rolls: [slurm]
 packages: [gfortran, python3-numpy]
 home: 200GiB
 homeQuota: 20GiB
+homeSnapshots: {every: 6h, keep: 8}
+homeBackups: {every: 1d, keep: 30}
 scratch: {size: 200GiB, over: 4}
-volumes: [{name: results, mount: /data}]
+volumes: [{name: results, mount: /data, readOnly: true}]
 expose: [443, 60000-60010/udp]
 keepAddress: true
 users:

@@ -77,6 +77,8 @@ func (sc *scripted) api(_ *script.State, args []string) (string, string, error) 
 //	site pinned                 all hosts have shown their keys
 //	site dead|alive|silent|installs HOST
 //	site warns HOST TEXT
+//	site full HOST              its store has 20MiB left
+//	site keeps HOST             hosts stop, and this one keeps homes and a data volume that the state does not know
 //	site restored HOST          the state is from a snapshot, and the host keeps two things
 func (sc *scripted) site(_ *script.State, args []string) (string, string, error) {
 	h := sc.host
@@ -110,6 +112,15 @@ func (sc *scripted) site(_ *script.State, args []string) (string, string, error)
 		h.locked(func() { h.members[h.index(host.ID)].Installs = true })
 	case "warns":
 		h.locked(func() { h.members[h.index(host.ID)].Warnings = args[2:3] })
+	case "full":
+		host.Room = host.Room.Measured(int64(api.TiB), int64(20*api.MiB))
+		h.Apply(fsm.HostRegister{Host: host})
+	case "keeps":
+		h.agents.stop()
+		kept := func(id, name string) fsm.Object {
+			return fsm.Object{Kind: fsm.KindVolume, ID: id, State: fsm.ObjKept, SizeBytes: 1 << 30, Label: fsm.DiskLabel{Project: "studio", Name: name}}
+		}
+		h.Apply(fsm.HostReport{Host: host.ID, Applied: h.FSM.View().Index(), Objects: []fsm.Object{kept("h-lab", "lab.homes"), kept("dv-input", "input")}})
 	case "restored":
 		h.Apply(fsm.GroupFounded{Era: 1, From: time.Now().Add(-time.Hour)})
 		h.Apply(fsm.HostReport{Host: host.ID, Applied: h.FSM.View().Index(), Objects: []fsm.Object{

@@ -37,8 +37,12 @@ func inVirtualTimeWith(t *testing.T, o controltest.Options, n network, test func
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(testNow.Truncate(time.Minute)) + stepLag)
 		o.ClusterID, o.Packages = "c1", packageLists{}
+		saved := &repository{}
+		if o.Backups == nil {
+			o.Backups = saved.list
+		}
 		h := n.start(t, o)
-		h.agents = &agents{rig: h.Rig, tasks: h.Control.Begin(t.Context())}
+		h.agents = &agents{rig: h.Rig, saved: saved, tasks: h.Control.Begin(t.Context())}
 		h.agents.start(t.Context())
 		defer func() { h.agents.stop() }()
 		test(t, h)
@@ -57,6 +61,7 @@ func ctrlC(t *testing.T) context.Context {
 type agents struct {
 	rig   *controltest.Rig
 	tasks []*control.Task
+	saved *repository
 	stop  func()
 
 	mu     sync.Mutex
@@ -112,6 +117,9 @@ func (a *agents) step(ctx context.Context) {
 			}
 			for _, edit := range a.faults {
 				edit(o)
+			}
+			if o.Kind == fsm.KindBackup && o.State == fsm.ObjReady {
+				a.saved.save(v, o)
 			}
 		})
 	}

@@ -26,12 +26,18 @@ func TestListsSuitEverybody(t *testing.T) {
 	spec.Volumes = []api.VolumeMount{{Name: "course", Mount: "/home"}}
 	host := "/hosts/" + s.runMetered(spec).Nodes[0].Host
 	s.holdOffers("sweep")
-	b := s.browser(s.Operator)
+	s.keepDeleted()
 	v := s.visitor(s.Operator)
+	v.post("/volumes/"+volume.ID+"/snapshot", nil)
+	old := v.post("/volumes", url.Values{"name": {"last-term"}, "project": {"studio"}, "size": {"1"}})
+	s.Settle()
+	v.post(old.path+"/delete", url.Values{"sure": {"last-term"}})
+	b := s.browser(s.Operator)
 	v.post("/images", url.Values{"rolls": {"jupyter"}})
 	s.failImage()
 	day := time.Now().AddDate(0, 0, 3).Format(time.DateOnly)
-	for _, page := range [][2]string{{"volumes", "/volumes"}, {"volume", "/volumes/" + volume.ID}, {"offers", "/offers"}, {"rolls", "/rolls"}, {"roll", "/rolls/slurm"},
+	for _, page := range [][2]string{{"volumes", "/volumes"}, {"volume", "/volumes/" + volume.ID}, {"volume-restore", "/volumes/" + volume.ID + "/restore"},
+		{"offers", "/offers"}, {"rolls", "/rolls"}, {"roll", "/rolls/slurm"},
 		{"packages", "/packages?search=fortran"}, {"images", "/images"}, {"hosts-trouble", "/hosts"}, {"host", host}, {"host-drain", "/hosts/h1/drain"},
 		{"host-maintenance", host + "/maintenance?reason=new+memory&start=" + day + "T08:00&end=" + day + "T12:00"}} {
 		b.Go(page[1])

@@ -52,8 +52,11 @@ func (a *app) showFindings(found []api.Finding) error {
 		if len(found) == 0 {
 			fmt.Fprintln(a.stdout, "All is well.")
 		}
-		for _, f := range found {
+		for i, f := range found {
 			fmt.Fprint(a.stdout, printable(findingText(f)))
+			if f.Manual != "" && !slices.ContainsFunc(found[:i], func(o api.Finding) bool { return o.Manual == f.Manual }) {
+				fmt.Fprintln(a.stdout, "  Manual: "+printable(f.Manual))
+			}
 		}
 	})
 	if err == nil && len(found) > 0 {
@@ -109,7 +112,7 @@ func (a *app) fixFindings(ctx context.Context, found []api.Finding, yes bool) er
 	return a.print(api.List[api.Finding]{Items: done}, func() {
 		for _, f := range done {
 			if len(f.Things) > 0 {
-				fmt.Fprintf(a.stdout, "%s removes %d things now.\n", printable(f.Host), len(f.Things))
+				fmt.Fprintf(a.stdout, "%s removes %s now.\n", printable(f.Host), counted(len(f.Things), "thing"))
 			}
 		}
 		fmt.Fprintln(a.stdout, "Hosts remove again the nodes, networks and disks of nodes that no reservation names.")

@@ -74,7 +74,7 @@ func (a *app) forget(ctx context.Context, host string, req api.ForgetRequest, ye
 
 // lossText lists what is lost with a host.
 func lossText(l api.HostLoss) string {
-	if len(l.Reservations)+len(l.Volumes) == 0 {
+	if len(l.Reservations)+len(l.Volumes)+len(l.Deleted) == 0 {
 		return "Nothing is lost with " + printable(l.Host) + ".\n"
 	}
 	var b strings.Builder
@@ -87,6 +87,9 @@ func lossText(l api.HostLoss) string {
 	}
 	for _, v := range l.Volumes {
 		fmt.Fprintf(&b, "Data volume %s is lost.\n", printable(v))
+	}
+	for _, v := range l.Deleted {
+		fmt.Fprintf(&b, "Deleted volume %s cannot be taken back any more.\n", printable(v))
 	}
 	return b.String()
 }

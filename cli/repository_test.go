@@ -15,13 +15,23 @@ import (
 type repository struct {
 	mu        sync.Mutex
 	transfers []string
+	forgotten []string
 	backups   []api.Backup
 }
 
 func (r *repository) list(_ context.Context, project string) ([]api.Backup, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return slices.DeleteFunc(slices.Clone(r.backups), func(b api.Backup) bool { return project != "" && b.Project != project }), nil
+	return slices.DeleteFunc(slices.Clone(r.backups), func(b api.Backup) bool {
+		return project != "" && b.Project != project || slices.Contains(r.forgotten, b.ID)
+	}), nil
+}
+
+func (r *repository) forget(_ context.Context, ids []string) error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.forgotten = append(r.forgotten, ids...)
+	return nil
 }
 
 // save stores the backup that a host reports as whole, and gives the report its id.

@@ -39,7 +39,7 @@ func inVirtualTimeWith(t *testing.T, o controltest.Options, n network, test func
 		o.ClusterID, o.Packages = "c1", packageLists{}
 		saved := &repository{}
 		if o.Backups == nil {
-			o.Backups = saved.list
+			o.Backups, o.ForgetBackups = saved.list, saved.forget
 		}
 		h := n.start(t, o)
 		h.agents = &agents{rig: h.Rig, saved: saved, tasks: h.Control.Begin(t.Context())}

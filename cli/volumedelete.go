@@ -50,13 +50,15 @@ func (a *app) deleteVolume(ctx context.Context, f deleteFlags, ref string) error
 		if f.purge {
 			return a.volumeToPurge(ctx, c, f, ref)
 		}
+		v, err := c.Volume(ctx, ref, f.project)
+		if err != nil || !copies.Recoverable(v) {
+			return v, err
+		}
 		keep, err := copies.KeepDeleted(ctx, c)
-		if err != nil {
-			return api.Volume{}, err
-		} else if keep > 0 {
+		if keep > 0 {
 			fate = "It can be taken back for " + span(keep) + unlessRoom + "."
 		}
-		return c.Volume(ctx, ref, f.project)
+		return v, err
 	})
 	if err != nil {
 		return err
@@ -65,7 +67,7 @@ func (a *app) deleteVolume(ctx context.Context, f deleteFlags, ref string) error
 		return notFound(v.Name+" is no data volume of its own", "The homes go with their cluster: vcnctl release "+cluster)
 	}
 	if !f.yes && a.atTerminal() {
-		question := fmt.Sprintf("Delete data volume %s of project %s (%s)? %s Its snapshots and backups stay.", v.Name, v.Project, a.whichVolume(v), fate)
+		question := fmt.Sprintf("Delete data volume %s of project %s (%s)? %s %s", v.Name, v.Project, a.whichVolume(v), fate, copies.AfterDeletion(v))
 		if err := a.confirm(ctx, question, v.Name+" was not deleted"); err != nil {
 			return err
 		}
@@ -180,8 +182,8 @@ func (a *app) volumeUndeleteCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use: "undelete NAME [NEW-NAME]", Short: "Take a deleted data volume, or the homes of a cluster, back",
 		Long: `Takes back one of vcnctl volume list --deleted, by name or id. A name means the one that was
-deleted last. CLUSTER.homes becomes the data volume CLUSTER-homes; if the cluster is still
-ending, the command waits for that. The volume counts against the quota again.`,
+deleted last, but a blank one only if there is no other. It counts against the quota again.
+CLUSTER.homes becomes the data volume CLUSTER-homes; the command waits while the cluster ends.`,
 		Example: examples("After a release by mistake", "vcnctl volume undelete mine.homes\n  vcnctl reserve mine --for 8h --volume mine-homes:/home",
 			"Its name is taken by now", "vcnctl volume undelete course course-old"),
 		Args: cobra.MatchAll(atLeast(1, "a NAME"), atMost(2, "a NAME and at most a NEW-NAME")),
@@ -216,7 +218,10 @@ func (a *app) undelete(ctx context.Context, ref, project string, req api.VolumeU
 		return a.severalVolumes(ref, found)
 	}
 	if len(found) > 1 {
-		a.note("%d deleted volumes had the name %s; taking the last one. vcnctl volume list --deleted has the ids of the others", len(found), printable(ref))
+		if last, err = asking(ctx, a, "the data volume", func(c *client.Client) (api.Volume, error) { return c.DeletedVolume(ctx, ref, last.Project) }); err != nil {
+			return err
+		}
+		a.note("%d deleted volumes had the name %s; taking %s. vcnctl volume list --deleted has the ids of the others", len(found), printable(ref), printable(last.ID))
 	}
 	v, err := asking(ctx, a, "the data volume", func(c *client.Client) (api.Volume, error) { return c.UndeleteVolume(ctx, last.ID, req) })
 	if err != nil {
@@ -246,8 +251,11 @@ func (a *app) awaitEnd(ctx context.Context, c *client.Client, cluster, project s
 	return err
 }
 
-// showUse prints the command that mounts a volume which had the name former.
+// showUse says until when and how a volume can be used that is back. It had the name former.
 func (a *app) showUse(v api.Volume, former string) {
+	if v.Expires != nil {
+		a.note("%s expires at %s, because its store is promised to others after that", printable(v.Name), a.clockTime(*v.Expires))
+	}
 	cluster, m := "NAME", api.VolumeMount{Name: v.Name, Mount: "/data", ReadOnly: v.SnapshotOf != nil}
 	if of, homes := api.HomesOf(former); homes {
 		cluster, m.Mount = of, api.HomeMount

@@ -177,7 +177,13 @@ func troubles(status api.Status, found []api.Finding, urgent []api.Reservation) 
 		}
 		f.Problem = sizesInWords(shortHashes(f.Problem))
 		t := trouble{Finding: f}
-		if f.Kind == api.FindingImage {
+		if slices.ContainsFunc(out, func(o trouble) bool { return o.Manual == f.Manual }) {
+			t.Manual = ""
+		}
+		switch f.Kind {
+		case api.FindingUnknown:
+			t.Link, t.LinkText = "/volumes#unknown", "Show the volumes"
+		case api.FindingImage:
 			t.Problem, t.Link, t.LinkText = capital(f.Problem)+".", "/images", "Show the images"
 		}
 		out = append(out, t)

@@ -26,7 +26,7 @@ func TestListsSuitEverybody(t *testing.T) {
 	spec.Volumes = []api.VolumeMount{{Name: "course", Mount: "/home"}}
 	host := "/hosts/" + s.runMetered(spec).Nodes[0].Host
 	s.holdOffers("sweep")
-	s.keepDeleted()
+	s.KeepDeleted("2d")
 	v := s.visitor(s.Operator)
 	v.post("/volumes/"+volume.ID+"/snapshot", nil)
 	old := v.post("/volumes", url.Values{"name": {"last-term"}, "project": {"studio"}, "size": {"1"}})

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/internal/copies"
 )
 
 func deletedVolumeRoutes(all formPage[volumesBody]) {
@@ -32,11 +33,14 @@ func (b volumeBody) Fate() string {
 	switch {
 	case b.Lost:
 		return "Its files are lost already."
-	case b.KeepDeleted == 0:
+	case b.KeepDeleted == 0 || !copies.Recoverable(b.Volume):
 		return "The files that are on it now are lost for good."
 	}
 	return takeBackText("The files that are on it now", b.KeepDeleted)
 }
+
+// FateOfCopies says what becomes of its snapshots and backups when it is deleted.
+func (b volumeBody) FateOfCopies() string { return copies.AfterDeletion(b.Volume) }
 
 func takeBackText(what string, keep time.Duration) string {
 	return what + " can be taken back on the page Volumes for " + span(keep) + ", unless the store needs the room."

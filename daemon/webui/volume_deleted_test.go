@@ -13,18 +13,9 @@ import (
 	"vcn/fsm"
 )
 
-// keepDeleted has the site keep deleted volumes for two days.
-func (s *stage) keepDeleted() {
-	p := api.DefaultPolicy()
-	p.KeepDeleted = "2d"
-	if _, err := s.api.SetPolicy(s.t.Context(), p); err != nil {
-		s.t.Fatal(err)
-	}
-}
-
 func TestReleasedHomesAreTakenBackUntilTheyArePurged(t *testing.T) {
 	s := newStage(t, controltest.Options{})
-	s.keepDeleted()
+	s.KeepDeleted("2d")
 	lab, other := s.reserve(controltest.Spec("lab", 1)), s.reserve(controltest.Spec("other", 1))
 	s.Settle()
 	v := s.visitor(s.token("studio"))

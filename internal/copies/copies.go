@@ -36,7 +36,7 @@ func (k Kind) Surplus(ctx context.Context, c *client.Client, v api.Volume, chang
 	}
 	if k == Snapshots {
 		all, err := c.Volumes(ctx, v.Project)
-		all = slices.DeleteFunc(all, func(s api.Volume) bool { return !IsSnapshot(s, v) || s.Expires != nil })
+		all = slices.DeleteFunc(all, func(s api.Volume) bool { return !IsSnapshot(s, v) || !s.SnapshotOf.Scheduled })
 		return max(len(all)-next.Keep, 0), err
 	}
 	if old == nil && v.Saved == nil { // a first schedule must not depend on the repository
@@ -137,6 +137,17 @@ func KeepDeleted(ctx context.Context, c *client.Client) (time.Duration, error) {
 		return 0, err
 	}
 	return api.ParseDuration(p.KeepDeleted)
+}
+
+// Recoverable reports whether a volume has a content that can be taken back after its deletion.
+func Recoverable(v api.Volume) bool { return !v.Lost && v.State != api.VolumeCreating }
+
+// AfterDeletion says what becomes of the copies of a volume that is deleted.
+func AfterDeletion(v api.Volume) string {
+	if v.Snapshots != nil {
+		return "Its snapshots and backups stay, but the snapshots of its schedule get an expiry."
+	}
+	return "Its snapshots and backups stay."
 }
 
 // LeavesHomes reports whether the end of a reservation leaves its homes as a deleted volume, where the site keeps these.

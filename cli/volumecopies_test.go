@@ -25,7 +25,7 @@ func TestCtrlCGivesUpABackupUnlessAScheduleHasBegunIt(t *testing.T) {
 					o.State = fsm.ObjWorking
 				}
 			})
-			h.prepare(t, "volume create course --size 1GiB")
+			h.prepare(t, "volume create course --size 1GiB", reserveMine+" --volume course:/data --wait") // a schedule skips a blank volume
 			if automatic {
 				h.prepare(t, "volume backup course --every 1d --keep 3")
 			}
@@ -53,4 +53,21 @@ func TestRestoreByNameSaysWhichBackupItTakes(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestCtrlCOnTheWayBackLosesNothing(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T, h *realHost) {
+		h.KeepDeleted("3d")
+		h.prepare(t, reserveMine+" --wait", "volume backup mine.homes", "release mine")
+		for _, step := range [][2]string{
+			{"volume undelete mine.homes", "are not taken back"},
+			{"volume restore mine-homes mine-homes --in-place", "the original is as it was"},
+		} {
+			if code, _, stderr := h.asMember(ctrlC(t), step[0]); code != ExitInterrupted || !strings.Contains(stderr, step[1]) {
+				t.Errorf("%s: exit code %d:\n%s", step[0], code, stderr)
+			}
+			time.Sleep(5 * stepEvery)
+			h.prepare(t, step[0])
+		}
+	})
 }

@@ -109,7 +109,7 @@ func (a *app) transferCommand(c *cobra.Command, f *copyFlags, begin func(ctx con
 	return a.oneVolumeThen(c, begin, func(ctx context.Context, v api.Volume) (api.Volume, error) {
 		return a.awaitTransfer(ctx, f, v)
 	}, func(v api.Volume) {
-		if f.noWait && v.Transfer != nil {
+		if v.Transfer != nil {
 			a.showVolume(v)
 		} else {
 			done(v)

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"vcn/api"
 )
@@ -46,7 +47,7 @@ func TestMountsOfDataVolumes(t *testing.T) {
 	if !slices.ContainsFunc(each.Validate(), func(e api.FieldError) bool { return e.Field == "volumes" }) {
 		t.Error("all clusters of a list get the same data volume")
 	}
-	spec := api.Spec{Home: api.GiB, Volumes: []api.VolumeMount{{Name: "a", Mount: "/home"}, {Name: "a", Mount: "/data"}, {"b", "/data/x"}}}
+	spec := api.Spec{Home: api.GiB, Volumes: []api.VolumeMount{{Name: "a", Mount: "/home"}, {Name: "a", Mount: "/data"}, {Name: "b", Mount: "/data/x"}}}
 	var fields []string
 	for _, e := range spec.Validate() {
 		if strings.HasPrefix(e.Field, "volumes") || e.Field == "home" {
@@ -67,5 +68,21 @@ func TestDataVolumesOfAReservationCannotBeChanged(t *testing.T) {
 	spec.Volumes = nil
 	if _, errs := r.ChangeTo(spec); len(errs) != 1 || errs[0].Field != "volumes" || !strings.HasPrefix(errs[0].Want, "course:/home") {
 		t.Errorf("without its volume: %v", errs)
+	}
+}
+
+func TestMountSaysWhetherItIsReadOnly(t *testing.T) {
+	for text, want := range map[string]string{"v:/data": "v:/data", "v:/data:rw": "v:/data", "v:/data:ro": "v:/data:ro", "v:/data:": "", "v:/data:r": "", "v:ro": ""} {
+		if m, err := api.ParseVolumeMount(text); (err != nil) != (want == "") || err == nil && m.Text() != want {
+			t.Errorf("%s is %+v, %v", text, m, err)
+		}
+	}
+}
+
+func TestSnapshotsOfLongNamesStayApartAndHaveUTC(t *testing.T) {
+	at := time.Date(2030, 10, 8, 1, 15, 0, 0, time.FixedZone("west", -8*3600))
+	a, b := api.SnapshotName("numerical-methods-winter-a", at), api.SnapshotName("numerical-methods-winter-b", at)
+	if errs := (api.VolumeRequest{Name: a, From: "v"}).Validate(); a == b || len(errs) > 0 || !strings.HasSuffix(a, "-20301008-091500") {
+		t.Errorf("they are %s and %s: %v", a, b, errs)
 	}
 }

@@ -34,6 +34,18 @@ var DefaultPolicy = Policy{
 	HoldMax: time.Hour, HoldsMax: 10, ParkMax: 90 * 24 * time.Hour, SeriesMax: 100, WaitMax: 20,
 }
 
+// NewSitePolicy returns the policy of a new site. An upgraded site keeps its system, and keeps no deleted volumes.
+func NewSitePolicy() Policy {
+	p := DefaultPolicy
+	if FormatReads >= formatThirdRelease { // see formatLimit
+		p.OS = api.OSDebian13
+	}
+	if FormatReads >= formatFourthRelease {
+		p.KeepDeleted = api.KeepDeletedDefault
+	}
+	return p
+}
+
 // OrDefault is the policy, or the default one where none was set.
 func (p Policy) OrDefault() Policy { return cmp.Or(p, DefaultPolicy) }
 

@@ -83,14 +83,12 @@ func Init(c config.Config, o InitOptions) (InitResult, error) {
 	token.Note, token.Created, token.Expires = "made by vcnd init", now, now.Add(operatorTokenLife)
 	gossipKey := make([]byte, gossipKeyBytes)
 	rand.Read(gossipKey) // never fails since Go 1.24
-	policy := fsm.DefaultPolicy
-	policy.OS, policy.KeepDeleted = api.OSDebian13, api.KeepDeletedDefault
 	id := identity.Identity{
 		ClusterID: clusterID, HostID: hostID, Name: c.Name, CA: ca.CertPEM, Cert: cert, Key: key, GossipKey: gossipKey,
 		Bootstrap: &fsm.ClusterInit{
 			Meta: fsm.Meta{
 				ClusterID: clusterID, Name: o.ClusterName, CACert: ca.CertPEM, CAKey: ca.KeyPEM, GossipKey: gossipKey,
-				Expect: o.Expect, Pools: pools, Policy: policy, Created: now,
+				Expect: o.Expect, Pools: pools, Policy: fsm.NewSitePolicy(), Created: now,
 			},
 			Token: token,
 		},

@@ -131,7 +131,7 @@ func (c *running) release(ctx context.Context) {
 	if _, err := c.bed.Vcnctl(ctx, "release", keptName); err != nil {
 		c.t.Fatal(err)
 	}
-	if err := testbed.Wait(ctx, time.Minute, "the old cluster to be gone", func() (bool, string) {
+	if err := testbed.Wait(ctx, clusterMax, "the old cluster to be gone", func() (bool, string) {
 		out, err := c.bed.Vcnctl(ctx, "lease", "list", "-o", "json")
 		return err == nil && !strings.Contains(out, `"vlan"`), out
 	}); err != nil {

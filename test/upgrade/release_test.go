@@ -20,7 +20,6 @@ type release struct {
 	format int          // of its log
 	system rolls.System // of clusters that name none
 	// rolls are those of the cluster that runs. With today's, upgraded hosts would build images that nobody uses.
-	// The last release has those of the golden images.
 	rolls    string
 	restarts bool // its programs restart themselves when they are asked to
 }
@@ -28,7 +27,7 @@ type release struct {
 var releases = map[string]release{
 	"d7e2db0":  {"d7e2db09c666dd44d4c59ebf0310cf41549a3d1c", 3, rolls.Debian12, "base@1.1,users@1.0,home@1.0", false},
 	"8f51829":  {"8f51829bcba5ab08e1bd5c3a1af026c876b17c37", 5, rolls.Debian12, "base@1.2,users@1.1,home@1.1", true},
-	"73f6de87": {"73f6de8700da8628a51ec1b65793db72feb9dc1e", 6, rolls.Debian13, "base@1.3,users@1.2,home@1.2,slurm@1.3", true},
+	"73f6de87": {"73f6de8700da8628a51ec1b65793db72feb9dc1e", 6, rolls.Debian13, "base@1.3,users@1.2,home@1.2", true},
 }
 
 const lastRelease = "73f6de87"

@@ -55,9 +55,9 @@ func TestHostsAreUpgradedOneAfterTheOther(t *testing.T) {
 	} else {
 		w.renewTargets(ctx)
 	}
-	// This command and seals need log format 6. After an older release they show that the format was raised.
+	// This command needs log format 7, and seals need 6. They show that the format was raised.
 	if err := testbed.Wait(ctx, time.Minute, "a command that is new", func() (bool, string) {
-		_, err := w.bed.Vcnctl(ctx, "pool", "add", "--vlans", "3000-3009")
+		_, err := w.bed.Vcnctl(ctx, "policy", "set", "--keep-deleted", "3d")
 		return err == nil, fmt.Sprint(err)
 	}); err != nil {
 		t.Error(err)
@@ -78,6 +78,11 @@ func TestHostsAreUpgradedOneAfterTheOther(t *testing.T) {
 	}
 	kept.parkAndResume(ctx)
 	kept.release(ctx)
+	if w.from.format > fsm.FormatSecondRelease { // earlier clusters have their homes on the frontend's disk
+		if _, err := w.bed.Vcnctl(ctx, "volume", "undelete", keptName+".homes"); err != nil {
+			t.Error(err)
+		}
+	}
 }
 
 // walk is a testbed whose programs are replaced while they run.
@@ -111,17 +116,13 @@ func newWalk(t *testing.T) *walk {
 	}
 	w.rebuilt = w.from.restarts
 	run := filepath.Join(w.cache, "upgrade", "run")
-	images := filepath.Join(w.cache, "upgrade", "images")
 	w.bin = filepath.Join(w.cache, "upgrade", "bin")
-	if err := errors.Join(qemupath.Mkdir(w.cache), qemupath.Mkdir(filepath.Dir(run)), os.RemoveAll(images), os.RemoveAll(w.bin), os.MkdirAll(w.bin, 0o755)); err != nil {
+	if err := errors.Join(qemupath.Mkdir(w.cache), qemupath.Mkdir(filepath.Dir(run)), os.RemoveAll(w.bin), os.MkdirAll(w.bin, 0o755)); err != nil {
 		t.Fatal(err)
 	}
 	cfg := testbed.Config{Name: "vcnu", Dir: run, Subnet: 7, Hosts: testbed.Default(), Bin: w.bin, ImageCache: filepath.Join(w.cache, "cache"), Out: os.Stderr}
 	if w.from.format == fsm.FormatFirstRelease { // it has neither section
 		cfg.Configure = func(c *config.Config) { c.DNS, c.Nodes = config.DNS{}, config.Nodes{} }
-	}
-	if *from == lastRelease { // once its rolls are outdated, it builds its images as the others do
-		cfg.Images, cfg.Golden = images, filepath.Join(w.cache, "images")
 	}
 	if w.bed, err = testbed.New(cfg); err != nil {
 		t.Fatal(err)
@@ -134,7 +135,7 @@ func newWalk(t *testing.T) *walk {
 			}
 			t.Logf("the hosts' logs are in %s", filepath.Join(w.cache, "upgrade"))
 		}
-		if err := errors.Join(w.bed.Down(context.WithoutCancel(t.Context())), os.RemoveAll(images)); err != nil {
+		if err := w.bed.Down(context.WithoutCancel(t.Context())); err != nil {
 			t.Error(err)
 		}
 	})

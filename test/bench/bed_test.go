@@ -62,6 +62,7 @@ func (s *shared) get(tb testing.TB) *testbed.Testbed {
 	if s.err != nil {
 		tb.Fatal(s.err)
 	}
+	s.LogOnFailure(tb)
 	return s.Testbed
 }
 

@@ -55,6 +55,11 @@ func keepLogs(t TB, m *Machine) {
 		t.Logf("keep logs: %v", err)
 	}
 	t.Logf("logs of machine %s: %s", m.Name(), strings.Join(files, " "))
+	if len(files) > 0 { // the last one is the journal, unless the machine is off
+		text, _ := os.ReadFile(files[len(files)-1])
+		lines := strings.SplitAfter(string(text), "\n")
+		t.Logf("its last lines:\n%s", strings.Join(lines[max(len(lines)-20, 0):], ""))
+	}
 }
 
 // CableFor makes a cable for a test, before the machines on it, and closes it after them.

@@ -19,8 +19,7 @@
 //
 //	cmd_*.go                  one command each
 //	layout.go                 which nodes a specification means
-//	schema.go, store.go       how a table is registered, and the first tables
-//	table.go                  versions of tables
+//	schema.go, store.go       how a table is registered, and the first tables; table.go has their versions
 //	disk.go, location.go      a served disk, and where it is; homedisk.go has that of the homes
 //	deletion.go               the one place where data may go; keptdisks.go judges what hosts have after a restore
 //	watch.go, witness.go      waking callers that wait for a change, and telling the audit trail of it

@@ -28,12 +28,12 @@ func Purges(v *fsm.View, now time.Time, measured func(host string) bool) (out []
 	for _, d := range all {
 		h, _ := v.Host(d.Location().Server())
 		purge := fsm.VolumeDelete{ID: d.ID, Purge: true, Cause: api.CauseRoom, Modified: d.Modified}
-		switch {
+		switch size := h.Capacity()[calendar.Storage]; {
 		case v.BeingRead(&d) || h.Status != fsm.HostAlive:
 			continue
 		case d.Overdue && now.Sub(d.Deleted.At) >= fsm.LastCopyWait:
 			purge.Cause = api.CauseExpired
-		case h.StorageBytes > 0 && v.Used(h.ID)[calendar.Storage]+kept[h.ID] > h.StorageBytes: // a store that cannot say its size offers 0
+		case size > 0 && v.Used(h.ID)[calendar.Storage]+kept[h.ID] > size: // a store that cannot say its size offers 0
 		case storeFull(h) != "" && !eased[h.ID] && measured(h.ID):
 		default:
 			continue

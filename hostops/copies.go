@@ -46,8 +46,8 @@ type RBDDisk struct {
 type SharedStore interface {
 	// Disk says how a hypervisor opens a volume that is published with these credentials.
 	Disk(volume string, generation uint64, user, secret string) Disk
-	// Barred reports whether the store keeps this host away.
-	Barred(ctx context.Context) (bool, error)
+	// Barred reports whether the store keeps this host away. It may ask as the user of a published disk.
+	Barred(ctx context.Context, disk Disk) (bool, error)
 }
 
 // Bars keeps lost hosts away from a shared store.

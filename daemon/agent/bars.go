@@ -17,6 +17,8 @@ import (
 type bars struct {
 	done string    // digest of the clients
 	at   time.Time // when a host was last barred
+	// unanswered counts, by volume, how often a host with nodes has asked in vain with its key.
+	unanswered map[string]int
 }
 
 // barsWait reports whether the store has yet to bar a host.
@@ -58,12 +60,32 @@ func setBars(clients []fsm.ClientWork) runFunc {
 
 // vouch asks a storage host which disks this host still has. A shared store answers for all of them: it gives none
 // away before it has barred this host, and has then waited for vouchLasts.
-func (a *Agent) vouch(ctx context.Context, storage string, disks map[string]string, shared bool) (time.Duration, []string, error) {
-	if !shared || a.cfg.Shared == nil {
+func (a *Agent) vouch(ctx context.Context, storage string, disks map[string]string, shared []fsm.DiskWork) (time.Duration, []string, error) {
+	if len(shared) == 0 || a.cfg.Shared == nil {
 		return a.cfg.Source.Vouch(ctx, storage, disks)
 	}
-	if barred, err := a.cfg.Shared.Barred(ctx); barred || err != nil {
+	if barred, err := a.barred(ctx, shared); barred || err != nil {
 		return vouchLasts, nil, err
 	}
 	return vouchLasts, slices.Sorted(maps.Keys(disks)), nil
+}
+
+// barred asks the shared store with the key of one disk. A disk may just have been taken away, so it chooses the
+// first of those that have failed least.
+func (a *Agent) barred(ctx context.Context, disks []fsm.DiskWork) (bool, error) {
+	a.mu.Lock()
+	unanswered := map[string]int{}
+	for _, d := range disks {
+		unanswered[d.Volume] = a.bars.unanswered[d.Volume]
+	}
+	a.mu.Unlock()
+	d := slices.MinFunc(disks, func(x, y fsm.DiskWork) int { return unanswered[x.Volume] - unanswered[y.Volume] })
+	barred, err := a.cfg.Shared.Barred(ctx, a.cfg.Shared.Disk(d.Volume, d.Shared, d.User, d.Secret))
+	if err != nil {
+		unanswered[d.Volume]++
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.bars.unanswered = unanswered
+	return barred, err
 }

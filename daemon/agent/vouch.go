@@ -64,13 +64,18 @@ func (a *Agent) askStorage(ctx context.Context) bool {
 	nodes := slices.DeleteFunc(slices.Clone(a.assign.Nodes), func(n fsm.NodeWork) bool { return !restartable(n) })
 	a.mu.Unlock()
 	ask := map[string]map[string]string{} // by storage host
-	shared := map[string]bool{}
+	shared := map[string][]fsm.DiskWork{}
 	for _, n := range nodes {
 		for _, d := range n.Disks() {
 			if ask[d.Storage] == nil {
 				ask[d.Storage] = map[string]string{}
 			}
-			ask[d.Storage][d.Volume], shared[d.Storage] = d.User, d.Shared != 0
+			ask[d.Storage][d.Volume] = d.User
+			if d.Shared != 0 && n.Run { // its key exists, so it comes first
+				shared[d.Storage] = slices.Insert(shared[d.Storage], 0, d)
+			} else if d.Shared != 0 {
+				shared[d.Storage] = append(shared[d.Storage], d)
+			}
 		}
 	}
 	delete(ask, "") // a leader of an earlier version does not say which host it is

@@ -50,7 +50,7 @@ type Config struct {
 	Gossip   Listener `json:"gossip,omitempty,omitzero"`   // gossip between hosts
 	Storage  Storage  `json:"storage,omitempty,omitzero"`  // volumes; hosts of class storage only
 	Ceph     Ceph     `json:"ceph,omitempty,omitzero"`     // a [pool of Ceph](../howto/ceph.md) for disks; the same on every host
-	Backup   Backup   `json:"backup,omitempty,omitzero"`   // the [repository of backups](../howto/backups.md#backups); the same on every host
+	Backup   Backup   `json:"backup,omitempty,omitzero"`   // the [repository of backups](../howto/backups.md#backups); for storage hosts, and with Ceph for hosts that can lead
 	Network  Network  `json:"network,omitempty,omitzero"`  // networks of clusters
 	Nodes    Nodes    `json:"nodes,omitempty,omitzero"`    // servers that clusters use
 	Images   Images   `json:"images,omitempty,omitzero"`   // where images are kept and built

@@ -19,13 +19,13 @@ type Ceph struct {
 	Monitors []string `json:"monitors,omitempty"`
 	Pool     string   `json:"pool,omitempty"`    // the pool, which needs a quota; default vcn
 	User     string   `json:"user,omitempty"`    // vcn's user, without "client."; default vcn
-	Keyring  string   `json:"keyring,omitempty"` // the file with that user's key; default /etc/ceph/ceph.client.USER.keyring
+	Keyring  string   `json:"keyring,omitempty"` // the file with that user's key, which only hosts that can lead need; default /etc/ceph/ceph.client.USER.keyring
 	Class    string   `json:"class,omitempty"`   // the class of storage, and the store's name among hosts; default ceph
 }
 
 // Backup names the repository of backups.
 type Backup struct {
-	// Repository is a repository of restic: a directory that all hosts share, or s3:https://HOST/BUCKET; default: no backups.
+	// Repository is a repository of restic: a directory that these hosts share, or s3:https://HOST/BUCKET; default: no backups.
 	Repository   string `json:"repository,omitempty"`
 	PasswordFile string `json:"passwordFile,omitempty"` // the file with the repository's password
 	// EnvironmentFile has lines NAME=VALUE for restic, such as AWS_ACCESS_KEY_ID; default: none.

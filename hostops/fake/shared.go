@@ -29,7 +29,7 @@ func (sharedStore) Disk(volume string, _ uint64, user, secret string) hostops.Di
 	return hostops.Disk{RBD: &hostops.RBDDisk{Monitors: []netip.AddrPort{SharedPortal}, Pool: "fake", Image: volume, User: user, Key: []byte(secret)}}
 }
 
-func (s sharedStore) Barred(context.Context) (bool, error) {
+func (s sharedStore) Barred(context.Context, hostops.Disk) (bool, error) {
 	s.store.mu.Lock()
 	defer s.store.mu.Unlock()
 	return s.store.barred[s.from()], nil

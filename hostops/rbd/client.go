@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"crypto/sha256"
+	"encoding/base64"
 	"encoding/hex"
 	"encoding/json"
 	"errors"
@@ -33,6 +34,8 @@ type Client struct {
 	Pool     string
 	User     string // without "client."
 	Keyring  string // path
+
+	key []byte // of a disk, in place of Keyring
 }
 
 var _ hostops.SharedStore = Client{}
@@ -70,8 +73,11 @@ func (c Client) credentials(volume string, generation uint64, secret string) (us
 // userPrefix tells the keys of this pool from those of another installation in the same Ceph. libvirt takes no dot in a user's name.
 func (c Client) userPrefix() string { return hostops.Mark + "_" + c.Pool + "_" }
 
-// Barred is hostops.SharedStore.
-func (c Client) Barred(ctx context.Context) (bool, error) {
+// Barred is hostops.SharedStore. The key of any disk may read the blocklist.
+func (c Client) Barred(ctx context.Context, disk hostops.Disk) (bool, error) {
+	if !c.HasKey() {
+		c.User, c.Keyring, c.key = disk.RBD.User, os.DevNull, disk.RBD.Key
+	}
 	addr, err := c.Addr()
 	if err != nil {
 		return false, err
@@ -114,6 +120,9 @@ func (c Client) run(ctx context.Context, stdin io.Reader, stdout io.Writer, prog
 	var said bytes.Buffer
 	cmd := exec.CommandContext(ctx, program, append(options, args...)...)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = stdin, stdout, &said
+	if c.key != nil { // all users of the host can read the arguments
+		cmd.Env = append(os.Environ(), "CEPH_ARGS=--key="+base64.StdEncoding.EncodeToString(c.key))
+	}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL} // a leader that is gone changes nothing
 	err := cmd.Run()
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok && ctx.Err() == nil {

@@ -36,7 +36,15 @@ osd crush chooseleaf type = 0
 osd pool default pg autoscale mode = off
 paxos propose interval = 0.02
 paxos min wait = 0.01
+mgr stats period = 1
+mgr tick period = 1
+mgr initial modules =
+[mgr]
+mgr data = %[4]s
+mgr module path = %[4]s/no-modules
+keyring = %[4]s/mgr.keyring
 [mon]
+mon tick interval = 1
 mon data = %[4]s/mon
 mon data avail crit = 1
 auth allow insecure global id reclaim = false
@@ -59,7 +67,7 @@ type Cluster struct {
 	Keyring string // of User
 
 	dir     string
-	daemons []*exec.Cmd // the monitor, and then the OSDs
+	daemons []*exec.Cmd // the monitor, the OSDs, and then the manager
 }
 
 // Start starts a Ceph at an address of this machine, with its files in dir.
@@ -114,6 +122,13 @@ func (c *Cluster) start(ctx context.Context, fsid string) error {
 	}
 	_, err := c.Run(ctx, "ceph", "auth", "get-or-create", "client."+User, "mon", "allow *", "osd", "allow *", "-o", c.Keyring)
 	return err
+}
+
+// StartManager starts the daemon that counts what pools hold. Ceph enforces no quota without it.
+// It has no modules, which take long to load.
+func (c *Cluster) StartManager(ctx context.Context) error {
+	_, err := c.Run(ctx, "ceph", "auth", "get-or-create", "mgr.a", "mon", "allow profile mgr", "osd", "allow *", "-o", c.path("mgr.keyring"))
+	return errors.Join(err, os.Mkdir(c.path("no-modules"), 0o700), c.daemon("ceph-mgr", "a"))
 }
 
 // Pool makes a pool with three copies and a quota.

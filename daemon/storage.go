@@ -10,7 +10,7 @@ import (
 
 // hostOfDisks returns the host that answers for the disks of a storage host, or of the shared store.
 func (d *Daemon) hostOfDisks(keeper string) string {
-	if leader, _, ok := d.node.Leader(); ok && keeper == d.pool.ID() {
+	if leader, _, ok := d.node.Leader(); ok && d.pool.Is(keeper) {
 		return leader
 	}
 	return keeper
@@ -18,7 +18,7 @@ func (d *Daemon) hostOfDisks(keeper string) string {
 
 // disksOf returns the agent of this host or of the shared store, or nil.
 func (d *Daemon) disksOf(keeper string) transfer.Disks {
-	if a := d.pool.Working(); a != nil && keeper == d.pool.ID() {
+	if a := d.pool.Working(); a != nil && d.pool.Is(keeper) {
 		return a
 	} else if keeper == d.id.HostID && d.machine.Targets != nil {
 		return d.agent

@@ -3,10 +3,10 @@ package sharedstore
 import (
 	"context"
 	"errors"
-	"io/fs"
+	"fmt"
 	"log/slog"
-	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -47,14 +47,15 @@ type Keeper struct {
 	Log   *slog.Logger
 
 	agent atomic.Pointer[agent.Agent]
+	fault atomic.Pointer[error]
 }
 
-// ID returns the ID of the pool among hosts. It is empty without a pool.
-func (k *Keeper) ID() string {
-	if k.Pool == nil {
-		return ""
+// Warning says in one line why this host leads and cannot use its pool. It is empty otherwise.
+func (k *Keeper) Warning() string {
+	if err := k.fault.Load(); err != nil {
+		return fmt.Sprintf("pool %s of Ceph: %s", k.Pool.Pool, strings.ReplaceAll((*err).Error(), "\n", "; "))
 	}
-	return "ceph-" + k.Pool.Pool
+	return ""
 }
 
 // Working returns the pool's agent, or nil.
@@ -62,16 +63,18 @@ func (k *Keeper) Working() *agent.Agent { return k.agent.Load() }
 
 // Run works for one term.
 func (k *Keeper) Run(ctx context.Context) {
+	defer k.fault.Store(nil)
 	for ctx.Err() == nil {
 		if m, ok := k.State.View().Meta(); !ok || !m.Formed || !k.State.View().ChangesDisks() {
 			pause.For(ctx, waitEvery)
 			continue
 		}
-		k.lose(ctx, func(id string) bool { return id != k.ID() })
+		k.lose(ctx, func(id string) bool { return !k.Is(id) })
 		if k.Pool == nil {
 			return
 		}
 		if err := k.work(ctx); ctx.Err() == nil {
+			k.fault.Store(&err)
 			k.Log.Error("the pool of Ceph cannot be used; it is tried again", "pool", k.Pool.Pool, "err", err)
 			k.lose(ctx, func(string) bool { return true })
 			pause.For(ctx, lookEvery)
@@ -92,6 +95,9 @@ func (k *Keeper) lose(ctx context.Context, is func(id string) bool) {
 
 // work runs the agent until the pool fails.
 func (k *Keeper) work(ctx context.Context) error {
+	if !k.Pool.HasKey() {
+		return fmt.Errorf("this host leads, and lacks the key of client.%s: put it into %s on each host that can lead", k.Pool.User, k.Pool.Keyring)
+	}
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	ctx, cancel := context.WithCancel(ctx)
@@ -102,52 +108,86 @@ func (k *Keeper) work(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := k.register(ctx, store); err != nil {
+	id, err := k.identify(opening, store)
+	if err != nil {
 		return err
 	}
-	own := k.Agent
+	k.lose(ctx, func(other string) bool { return other != id })
+	if err := k.register(ctx, id, store); err != nil {
+		return err
+	}
+	own, files := k.Agent, &notes{ctx: ctx, store: store}
 	a, err := agent.New(agent.OfStore(agent.Config{
-		HostID: k.ID(), ClusterID: own.ClusterID, DataDir: "/", Files: notes{ctx, store}, Source: source{own.Source, k}, Catalog: own.Catalog,
+		HostID: id, ClusterID: own.ClusterID, DataDir: "/", Files: files, Source: source{own.Source, k, id}, Catalog: own.Catalog,
 		Images: own.Images, Backups: own.Backups, Volumes: store, Targets: rbd.Targets{Store: store}, Bars: store, Log: k.Log,
 	}))
 	if err != nil {
 		return err
 	}
+	k.fault.Store(nil)
 	k.agent.Store(a)
 	defer k.agent.Store(nil)
 	wg.Go(func() { _ = a.Run(ctx) }) // it ends only with ctx
+	wg.Go(func() { k.tidy(ctx, id, store, files) })
 	for err == nil && pause.For(ctx, lookEvery) {
-		err = k.register(ctx, store)
+		err = k.register(ctx, id, store)
 	}
 	return err
 }
 
-func (k *Keeper) register(ctx context.Context, store *rbd.Store) error {
+// tidy frees the room that no disk needs, until ctx ends.
+func (k *Keeper) tidy(ctx context.Context, id string, store *rbd.Store, files *notes) {
+	for ok := true; ok; ok = pause.For(ctx, lookEvery) {
+		if h, _ := k.State.View().Host(id); h.Room.Level == api.RoomFull {
+			store.PruneImages(ctx, 0)
+		}
+		if err := errors.Join(files.catchUp(), store.Sweep(ctx)); err != nil && ctx.Err() == nil {
+			k.Log.Warn("tidy the pool of Ceph; it is tried again", "pool", k.Pool.Pool, "err", err)
+		}
+	}
+}
+
+func (k *Keeper) register(ctx context.Context, id string, store *rbd.Store) error {
 	ctx, cancel := context.WithTimeout(ctx, lookTimeMax)
 	defer cancel()
-	quota, copies, err := store.Pool(ctx)
-	if err == nil {
-		err = k.Leader.RegisterHost(ctx, fsm.Host{ID: k.ID(), Name: k.Class, Classes: []api.Class{api.ClassStorage}, Storage: "rbd", VolumeDriver: "rbd",
-			StorageClass: k.Class, StorageBytes: quota, Shared: true, SharesBlocks: true, Copies: copies, Version: k.Version})
+	room, err := store.Measure(ctx)
+	if err != nil {
+		return err
 	}
-	if h, _ := k.State.View().Host(k.ID()); err == nil && h.Status != fsm.HostAlive {
-		err = k.Leader.SetStoreStatus(ctx, h.ID, fsm.HostAlive)
+	record, err := k.record(id, room)
+	if err == nil {
+		err = k.Leader.RegisterHost(ctx, record)
+	}
+	if h, _ := k.State.View().Host(id); err == nil && h.Status != fsm.HostAlive {
+		err = k.Leader.SetStoreStatus(ctx, id, fsm.HostAlive)
 	}
 	return err
+}
+
+// record describes the pool as a host.
+func (k *Keeper) record(id string, room rbd.Room) (fsm.Host, error) {
+	h := fsm.Host{ID: id, Name: k.Class, Classes: []api.Class{api.ClassStorage}, Storage: "rbd", VolumeDriver: "rbd", StorageClass: k.Class,
+		StorageBytes: room.OfferBytes, Shared: true, SharesBlocks: true, Copies: room.Copies, Version: k.Version, NoBackups: k.Agent.Backups == nil}
+	if old, _ := k.State.View().Host(id); room.Measured {
+		h.Room = old.Room.Measured(room.TotalBytes, room.FreeBytes)
+	}
+	h.Room.Warning = room.Warning
+	return h, k.registrable(id)
 }
 
 // source is the leader's own state. The agent reaches other hosts as that of this host does.
 type source struct {
 	agent.Source
-	k *Keeper
+	k  *Keeper
+	id string
 }
 
 func (s source) Assignment(ctx context.Context, after uint64) (fsm.Assignment, error) {
 	if after == 0 {
 		err := s.k.Leads(ctx)
-		return s.k.State.View().AssignmentFor(s.k.ID()), err
+		return s.k.State.View().AssignmentFor(s.id), err
 	}
-	return s.k.State.WatchHost(ctx, s.k.ID(), after).AssignmentFor(s.k.ID()), ctx.Err()
+	return s.k.State.WatchHost(ctx, s.id, after).AssignmentFor(s.id), ctx.Err()
 }
 
 // Report leaves out the images. They are this host's, and nobody can fetch them from the pool.
@@ -155,36 +195,3 @@ func (s source) Report(ctx context.Context, r fsm.HostReport) error {
 	r.Objects = slices.DeleteFunc(slices.Clone(r.Objects), func(o fsm.Object) bool { return o.Kind == fsm.KindImage })
 	return s.k.Leader.Report(ctx, r)
 }
-
-// notes are the agent's files. It keeps no assignment, because it works only with the leader's.
-type notes struct {
-	ctx   context.Context
-	store *rbd.Store
-}
-
-func kept(path string) bool {
-	return slices.Contains([]string{agent.IncomingFile, agent.KeptFile}, filepath.Base(path))
-}
-
-func (n notes) Read(path string) ([]byte, error) {
-	if !kept(path) {
-		return nil, fs.ErrNotExist
-	}
-	return n.store.ReadNote(n.ctx, filepath.Base(path))
-}
-
-func (n notes) Write(path string, data []byte) error {
-	if !kept(path) {
-		return nil
-	}
-	ctx, cancel := context.WithTimeout(n.ctx, lookTimeMax)
-	defer cancel()
-	return n.store.WriteNote(ctx, filepath.Base(path), data)
-}
-
-func (notes) Stamp(string) (string, error)  { return "", nil }
-func (notes) Find(string) error             { return fs.ErrNotExist }
-func (notes) Mkdir(string) error            { return nil }
-func (notes) List(string) ([]string, error) { return nil, nil }
-func (notes) Remove(string) error           { return errors.ErrUnsupported }
-func (notes) RemoveAll(string) error        { return errors.ErrUnsupported }

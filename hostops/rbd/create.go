@@ -24,28 +24,27 @@ const undoTime = time.Minute
 // fits refuses a volume that is larger than the whole pool. Booking is the planner's work.
 func (s *Store) fits(ctx context.Context, spec hostops.VolumeSpec) error {
 	s.mu.Lock()
-	quota := s.quota
+	p := s.pool
 	s.mu.Unlock()
 	var err error
-	if spec.SizeBytes > quota { // it may have been raised
-		quota, _, err = s.Pool(ctx)
+	if spec.SizeBytes > p.Quota { // it may have been raised
+		p, err = s.readSettings(ctx)
 	}
-	if err == nil && spec.SizeBytes > quota {
-		err = fmt.Errorf("%d bytes, the whole pool has %d: %w", spec.SizeBytes, quota, hostops.ErrNoSpace)
+	if err == nil && spec.SizeBytes > p.Quota {
+		err = fmt.Errorf("%d bytes, the whole pool has %d: %w", spec.SizeBytes, p.Quota, hostops.ErrNoSpace)
 	}
 	return err
 }
 
 func (s *Store) create(ctx context.Context, spec hostops.VolumeSpec) error {
-	if spec.Base == "" && spec.Copy == "" && spec.Fill == nil {
-		return s.rbd(ctx, "create", volumePrefix+spec.ID, sizeArg(spec.SizeBytes))
-	}
 	return s.whole(ctx, volumePrefix+spec.ID, func(part string) (err error) {
 		switch {
 		case spec.Fill != nil:
 			return s.fill(ctx, part, spec)
 		case spec.Copy != "":
 			err = s.cloneVolume(ctx, part, spec)
+		case spec.Base == "":
+			return s.rbd(ctx, "create", part, sizeArg(spec.SizeBytes))
 		default:
 			err = s.cloneImage(ctx, part, spec)
 		}
@@ -71,10 +70,13 @@ func (s *Store) whole(ctx context.Context, name string, build func(part string) 
 		err = s.rbd(ctx, "rename", part, s.client.Pool+"/"+name)
 	}
 	if err != nil {
+		s.mu.Lock()
+		s.parts = append(s.parts, part)
+		s.mu.Unlock()
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), undoTime)
 		defer cancel()
 		_ = s.evict(ctx, part, nil) // the program that wrote it was killed
-		_ = s.remove(ctx, part)     // else the next leader does it
+		_ = s.remove(ctx, part)     // else Sweep does it
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -107,7 +109,10 @@ func (s *Store) cloneVolume(ctx context.Context, part string, spec hostops.Volum
 	if err := s.rbd(ctx, "snap", "create", "--no-progress", snapshot); err != nil {
 		return err
 	}
-	return errors.Join(s.rbd(ctx, "clone", snapshot, s.client.Pool+"/"+part), s.rbd(context.WithoutCancel(ctx), "snap", "rm", "--no-progress", snapshot))
+	err := s.rbd(ctx, "clone", snapshot, s.client.Pool+"/"+part)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), undoTime)
+	defer cancel()
+	return errors.Join(err, s.rbd(ctx, "snap", "rm", "--no-progress", snapshot))
 }
 
 func (s *Store) cloneImage(ctx context.Context, part string, spec hostops.VolumeSpec) error {
@@ -134,7 +139,7 @@ func (s *Store) importImage(ctx context.Context, name, path string) error {
 	if _, there, err := s.look(ctx, name); err != nil || there {
 		return err
 	}
-	s.pruneImages(ctx)
+	s.PruneImages(ctx, imagesMax-1)
 	err = s.whole(ctx, name, func(part string) error {
 		if err := s.rbd(ctx, "import", "--no-progress", path, s.client.Pool+"/"+part); err != nil {
 			return err
@@ -147,13 +152,13 @@ func (s *Store) importImage(ctx context.Context, name, path string) error {
 	return err
 }
 
-// pruneImages removes images beyond imagesMax. They are a cache: Ceph keeps the blocks that clones need, and an
+// PruneImages removes all but keep images of nodes. They are a cache: Ceph keeps the blocks that clones need, and an
 // image that is wanted again is imported again.
-func (s *Store) pruneImages(ctx context.Context) {
+func (s *Store) PruneImages(ctx context.Context, keep int) {
 	s.mu.Lock()
 	names := slices.DeleteFunc(slices.Collect(maps.Keys(s.images)), func(name string) bool { return !strings.HasPrefix(name, imagePrefix) })
 	s.mu.Unlock()
-	for _, name := range names[min(len(names), imagesMax-1):] {
+	for _, name := range names[min(len(names), keep):] {
 		_ = s.remove(ctx, name) // the next import tries again
 	}
 }

@@ -2,6 +2,7 @@ package rbd
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 
@@ -25,7 +26,7 @@ func (s *Store) readLabels(ctx context.Context) error {
 
 // SetLabel is hostops.Volumes.
 func (s *Store) SetLabel(ctx context.Context, id, label string) error {
-	if err := hostops.CheckVolumeID(id); err != nil {
+	if err := errors.Join(hostops.CheckVolumeID(id), hostops.CheckLabel(label)); err != nil {
 		return fmt.Errorf("label volume: %w", err)
 	}
 	release, err := s.claims.Claim(ctx, id)

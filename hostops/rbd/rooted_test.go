@@ -50,6 +50,10 @@ func TestPool(t *testing.T) {
 	t.Run("a key opens only its own volume and writes only in its generation", p.fence)
 	t.Run("the next leader finds volumes and generations, and another installation is refused", p.reopen)
 	t.Run("a store that leads no more changes nothing", p.deposed)
+	t.Run("a host without the key of vcn sees its bar", p.keyless)
+	t.Run("the next leader finishes an interrupted removal", p.interrupted)
+	t.Run("a pool that fills says so and lets disks go", p.full)
+	t.Run("missing copies are a warning", p.degraded)
 }
 
 type pool struct {
@@ -190,10 +194,32 @@ func (p pool) fence(t *testing.T) {
 	}
 }
 
+func (p pool) keyless(t *testing.T) {
+	p.empty(t)
+	p.ensure(t, hostops.VolumeSpec{ID: "disk", SizeBytes: mib})
+	disk, host := p.publish(t, "disk", 1), p.client
+	if host.Keyring += ".missing"; host.HasKey() || !p.client.HasKey() {
+		t.Error("HasKey is wrong")
+	}
+	for _, want := range []bool{true, false} {
+		lists := map[bool][]netip.Addr{want: {here}}
+		if err := p.Bar(t.Context(), lists[true], lists[false]); err != nil {
+			t.Fatal(err)
+		}
+		if barred, err := host.Barred(t.Context(), hostops.Disk{RBD: &disk}); barred != want || err != nil {
+			t.Errorf("barred: %v, want %v: %v", barred, want, err)
+		}
+	}
+}
+
 func (p pool) reopen(t *testing.T) {
 	p.empty(t)
 	want := p.ensure(t, hostops.VolumeSpec{ID: "disk", SizeBytes: 8 * mib})
 	p.publish(t, "disk", 5)
+	want.Label = "-a+label"
+	if err := p.SetLabel(t.Context(), "disk", want.Label); err != nil {
+		t.Fatal(err)
+	}
 	next, err := Open(t.Context(), p.client, "us", leads)
 	if err != nil {
 		t.Fatal(err)

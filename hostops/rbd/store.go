@@ -19,6 +19,8 @@ import (
 )
 
 const (
+	// IDNote names the pool among stores. Open makes it empty in a new pool. A pool of an earlier version has none.
+	IDNote    = "id"
 	ownerNote = "owner"
 	// baseSnapshot is what the disks of nodes are cloned from.
 	baseSnapshot = "base"
@@ -35,44 +37,36 @@ type Store struct {
 	leads  func(context.Context) error
 	claims claims.Set
 
-	mu     sync.Mutex
-	quota  int64
-	images map[string]image    // by name
-	labels map[string]string   // by the ID of the image
-	users  map[string][]string // by volume
+	mu   sync.Mutex
+	pool settings
+	// filled ends hasRoom when the pool is full.
+	hasRoom context.Context
+	filled  context.CancelFunc
+	parts   []string            // half-made images that nobody works on
+	hidden  map[string]int64    // sizes of removed images that clones still need, by ID
+	images  map[string]image    // by name
+	labels  map[string]string   // by the ID of the image
+	users   map[string][]string // by volume
 }
 
 var _ hostops.Volumes = (*Store)(nil)
 
-// Open reads a pool, marks it as its owner's, and removes half-made images. leads is asked before each
+// Open reads a pool, and marks it as its owner's. leads is asked before each
 // change, and returns an error unless this is still the only Store of the pool.
 func Open(ctx context.Context, c Client, owner string, leads func(context.Context) error) (*Store, error) {
 	s := &Store{client: c, leads: leads, images: map[string]image{}, labels: map[string]string{}, users: map[string][]string{}}
-	if _, _, err := s.Pool(ctx); err != nil {
+	s.hasRoom, s.filled = context.WithCancel(context.Background())
+	if _, err := s.readSettings(ctx); err != nil {
 		return nil, err
 	}
-	var images []struct {
-		ID, Image, Snapshot string
-		Size                int64
-	}
-	if err := c.read(ctx, &images, "rbd", "ls", "--long"); err != nil {
+	if err := s.readImages(ctx); err != nil {
 		return nil, err
-	}
-	for _, im := range images {
-		if im.Snapshot == "" && strings.HasPrefix(im.Image, hostops.Mark+".") {
-			s.images[im.Image] = image{ID: im.ID, Size: im.Size}
-		}
 	}
 	if err := s.claim(ctx, owner); err != nil {
 		return nil, err
 	}
 	if err := s.readLabels(ctx); err != nil {
 		return nil, err
-	}
-	for name := range maps.Clone(s.images) {
-		if strings.HasPrefix(name, partPrefix) {
-			_ = s.remove(ctx, name) // one that is still open goes when it is asked for again, or with the next leader
-		}
 	}
 	return s, s.readUsers(ctx)
 }
@@ -82,6 +76,9 @@ func (s *Store) claim(ctx context.Context, owner string) error {
 	had, err := s.ReadNote(ctx, ownerNote)
 	switch {
 	case errors.Is(err, fs.ErrNotExist) && len(s.images) == 0:
+		if err := s.WriteNote(ctx, IDNote, nil); err != nil {
+			return err
+		}
 		return s.WriteNote(ctx, ownerNote, []byte(owner))
 	case errors.Is(err, fs.ErrNotExist), err == nil && string(had) != owner:
 		return fmt.Errorf("pool %s has the volumes of another installation (%s): %w", s.client.Pool, had, hostops.ErrForeign)
@@ -105,7 +102,9 @@ func (s *Store) ReadNote(ctx context.Context, name string) ([]byte, error) {
 
 // WriteNote replaces such a file.
 func (s *Store) WriteNote(ctx context.Context, name string, note []byte) error {
-	return s.change(ctx, bytes.NewReader(note), "rados", "put", name, "-", "--namespace", hostops.Mark)
+	return s.needingRoom(ctx, func(ctx context.Context) error {
+		return s.change(ctx, bytes.NewReader(note), "rados", "put", name, "-", "--namespace", hostops.Mark)
+	})
 }
 
 func (s *Store) change(ctx context.Context, stdin io.Reader, program string, args ...string) error {
@@ -120,40 +119,6 @@ func (s *Store) change(ctx context.Context, stdin io.Reader, program string, arg
 
 func (s *Store) rbd(ctx context.Context, args ...string) error {
 	return s.change(ctx, nil, "rbd", args...)
-}
-
-// Pool returns the quota of the pool, and how many copies it keeps.
-func (s *Store) Pool(ctx context.Context) (quotaBytes int64, copies int, err error) {
-	var pools []struct {
-		Name  string `json:"pool_name"`
-		Size  int
-		Quota int64 `json:"quota_max_bytes"`
-	}
-	if err := s.client.read(ctx, &pools, "ceph", "osd", "pool", "ls", "detail"); err != nil {
-		return 0, 0, err
-	}
-	for _, p := range pools {
-		if p.Name == s.client.Pool && p.Quota > 0 {
-			s.mu.Lock()
-			defer s.mu.Unlock()
-			s.quota = p.Quota
-			return p.Quota, p.Size, nil
-		}
-	}
-	return 0, 0, fmt.Errorf("%w: want a pool %s with a quota, which vcn books: ceph osd pool set-quota %[2]s max_bytes 10T", ErrPool, s.client.Pool)
-}
-
-// Capacity is hostops.Volumes. It counts each volume at its full size.
-func (s *Store) Capacity(ctx context.Context) (total, free int64, err error) {
-	if total, _, err = s.Pool(ctx); err != nil {
-		return 0, 0, err
-	}
-	volumes, err := s.List(ctx)
-	free = total
-	for _, v := range volumes {
-		free -= v.SizeBytes
-	}
-	return total, max(free, 0), err
 }
 
 // List is hostops.Volumes.
@@ -209,10 +174,13 @@ func (s *Store) Ensure(ctx context.Context, spec hostops.VolumeSpec) (hostops.Vo
 	name := volumePrefix + spec.ID
 	im, there, err := s.look(ctx, name)
 	if err == nil && im.Size < spec.SizeBytes {
-		if err = s.fits(ctx, spec); err == nil && there {
-			err = s.rbd(ctx, "resize", name, sizeArg(spec.SizeBytes))
-		} else if err == nil {
-			err = s.create(ctx, spec)
+		if err = s.fits(ctx, spec); err == nil {
+			err = s.needingRoom(ctx, func(ctx context.Context) error {
+				if there {
+					return s.rbd(ctx, "resize", name, sizeArg(spec.SizeBytes))
+				}
+				return s.create(ctx, spec)
+			})
 		}
 		if err == nil {
 			im, _, err = s.look(ctx, name)
@@ -248,6 +216,7 @@ func (s *Store) remove(ctx context.Context, name string) error {
 		return err
 	}
 	s.mu.Lock()
+	s.parts = slices.DeleteFunc(s.parts, func(part string) bool { return part == name })
 	im := s.images[name]
 	_, labelled := s.labels[im.ID]
 	delete(s.images, name)

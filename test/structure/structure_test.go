@@ -92,7 +92,7 @@ var ours = map[string][]string{
 	"daemon/machine":     {"api", "fsm", "hostops", "rolls", "daemon/config", "daemon/identity", "daemon/target", "internal"},
 	"daemon/process":     {},
 	"daemon/rescue":      {"api", "cluster", "fsm", "daemon/config", "daemon/control", "daemon/identity"},
-	"daemon/sharedstore": {"api", "fsm", "hostops/rbd", "daemon/agent", "internal"},
+	"daemon/sharedstore": {"api", "fsm", "hostops", "daemon/agent", "internal"},
 	"daemon/snapshots":   {"api", "fsm", "internal"},
 	"daemon/target":      {"api", "hostops", "daemon/admission", "daemon/config", "daemon/process"},
 	"daemon/transfer":    {"hostops", "daemon/agent"},

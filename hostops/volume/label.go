@@ -82,5 +82,9 @@ func (l *LVM) setLabel(ctx context.Context, id, label string) error {
 	} else if has {
 		args = append(args, "--deltag", tagLabel+old)
 	}
-	return l.change(ctx, "lvchange", append(args, l.cfg.VolumeGroup+"/"+v.name)...)
+	if err := l.change(ctx, "lvchange", append(args, l.cfg.VolumeGroup+"/"+v.name)...); err != nil {
+		return err
+	}
+	_, err = l.settled(ctx, v.name)
+	return err
 }

@@ -63,7 +63,10 @@ func (l *LVM) ensure(ctx context.Context, s hostops.VolumeSpec) (hostops.Volume,
 	case v == nil:
 		v, err = l.create(ctx, st, s, name, size)
 	case v.sizeBytes < size:
-		v, err = l.grow(ctx, st, v, size)
+		tags := v.tags // with the label
+		if v, err = l.grow(ctx, st, v, size); err == nil {
+			v.tags = tags
+		}
 	default:
 		err = l.activate(ctx, v)
 	}

@@ -133,7 +133,7 @@ type volumes struct {
 
 func (v volumes) Ensure(ctx context.Context, s hostops.VolumeSpec) (got hostops.Volume, err error) {
 	err = v.p.do(ctx, "make volume", func() (err error) {
-		if v.p.h.full && s.SizeBytes > 0 {
+		if (v.p.h.full || v.p.h.filled) && s.SizeBytes > 0 {
 			return hostops.ErrNoSpace
 		}
 		v.p.h.w.disks.ensure(v.p.h, s)

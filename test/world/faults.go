@@ -51,6 +51,12 @@ func planFaults(seed uint64, only ...string) []fault {
 	if rng.IntN(8) == 0 {
 		out = append(out, fault{kind: "upgrade", host: rng.IntN(4), step: rng.IntN(stepsPlanned / 2), lasts: time.Duration(rng.Int64N(int64(2 * time.Hour)))})
 	}
+	if risky(seed) { // these come last, so that they change no other fault
+		for range rng.IntN(4) {
+			longest := []time.Duration{time.Minute, 20 * time.Minute, time.Hour}[rng.IntN(3)]
+			out = append(out, fault{kind: []string{"restore", "restore", "fill"}[rng.IntN(3)], host: rng.IntN(4), step: rng.IntN(2 * stepsPlanned), lasts: time.Duration(rng.Int64N(int64(longest)))})
+		}
+	}
 	slices.SortStableFunc(out, func(a, b fault) int { return a.step - b.step })
 	return out
 }
@@ -67,8 +73,10 @@ func (w *World) befall() {
 		w.note("fault: " + f.String())
 		w.stir()
 		if end := w.hosts[f.host%len(w.hosts)].suffer(f); end != nil {
+			w.suffering++
 			w.sched.after(f.lasts, "over: "+f.String(), func() {
 				w.stir()
+				w.suffering--
 				end()
 			})
 		}
@@ -116,6 +124,10 @@ func (h *host) suffer(f fault) (end func()) {
 	case "full":
 		h.full = true
 		return func() { h.full = false }
+	case "fill":
+		return h.fill()
+	case "restore":
+		return h.saveState(f)
 	case "trouble":
 		h.troubled = true
 		return func() { h.troubled = false }
@@ -279,6 +291,9 @@ func (h *host) heard() {
 // heal ends all faults.
 func (w *World) heal() {
 	w.stray, w.faults, w.healed = 0, nil, true
+	for _, h := range w.keepers() {
+		h.filled = false
+	}
 	for _, h := range w.hosts {
 		h.deaf, h.mute, h.slow, h.full, h.troubled, h.skew = false, false, 0, false, false, 0
 		h.unheardBy, h.brittle = nil, false

@@ -48,6 +48,8 @@ type host struct {
 	skew      time.Duration // of its clock
 	slow      int           // how much slower than usual
 	full      bool          // its disks
+	filled    bool          // its store alone
+	room      fsm.StoreRoom // as it has measured last
 	troubled  bool          // its drivers fail now and then
 	kernel    kernel
 
@@ -197,6 +199,7 @@ func (h *host) poke(in time.Duration) {
 
 // look looks at the host once, as the agent's loop does.
 func (p *process) look(ctx context.Context) time.Duration {
+	p.measure(ctx)
 	rep, next := p.agent.Look(ctx)
 	if p.agent.LeasesWait() && p.h != p.h.w.store {
 		p.leases.soon(0)
@@ -328,7 +331,7 @@ func (h *host) describe() fsm.Host {
 	}
 	return fsm.Host{ID: h.id, Name: "h" + string(rune('0'+h.n)), Classes: h.classes, Internal: ip + ":7443", API: ip + ":8443",
 		Storage: ip + ":3260", Underlay: ip, CPUs: 8, MemoryBytes: 16 << 30, StorageBytes: 200 << 30, Accel: "tcg", Platform: h.w.platform, Network: "vxlan", Version: "test",
-		Incarnation: h.place.Incarnation, Devices: h.devices(), StoreAddr: storeAddr, SharesBlocks: h.machine.Volumes().SharesBlocks()}
+		Incarnation: h.place.Incarnation, Devices: h.devices(), StoreAddr: storeAddr, Room: h.room, SharesBlocks: h.machine.Volumes().SharesBlocks()}
 }
 
 // peer is how an agent reaches the others. Its assignments and reports go their own way.

@@ -21,6 +21,7 @@ func (w *World) settle(what string, within time.Duration, wrong func() error) {
 		if err = wrong(); err == nil {
 			return
 		}
+		w.attend()
 		w.wakeAll()
 	}
 	w.fail("%s after %s without faults: %v", what, within, err)
@@ -121,12 +122,12 @@ func (w *World) giveAllUp(ctx context.Context) {
 	clear(w.people.kept)
 	for _, r := range w.log.view.Reservations(fsm.ReservationFilter{}) {
 		if w.leader != nil && r.Live() {
-			_, _ = w.leader.proc.control.Release(ctx, who, r.ID)
+			_ = w.people.release(ctx, w.leader.proc.control, who, r.ID)
 		}
 	}
 	for _, d := range w.log.view.DataVolumes("") {
 		if w.leader != nil && d.GoneIndex == 0 {
-			_ = w.leader.proc.control.DeleteVolume(ctx, who, d.ID)
+			_ = w.people.deleteVolume(ctx, w.leader.proc.control, who, d.ID)
 		}
 	}
 }
@@ -174,7 +175,9 @@ func (w *World) live() {
 	w.queues.begin()
 	w.idling.begin()
 	w.people.begin(busyFor, 90*time.Minute)
-	if w.copying || w.queues.used {
+	if w.copying && risky(w.seed) {
+		w.people.beginHaste()
+	} else if w.copying || w.queues.used {
 		w.people.begin(busyFor, 90*time.Minute)
 	}
 	w.budgets.begin()
@@ -188,6 +191,7 @@ func (w *World) live() {
 	for range (busyFor + time.Hour) / examineEvery {
 		w.run(examineEvery)
 		w.examine()
+		w.attend()
 		w.dun()
 		w.checkPace()
 	}

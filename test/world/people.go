@@ -173,9 +173,7 @@ func (p *people) makeRoom(ctx context.Context) {
 	w := p.w
 	for _, r := range w.log.view.Reservations(fsm.ReservationFilter{}) {
 		if t := p.told[r.ID]; t != nil && r.State != api.StateWaitlisted && w.leader != nil && !w.healed {
-			t.given = true
-			_, err := w.leader.proc.control.Release(ctx, somebody(), r.ID)
-			p.hears("release "+r.Name, nil, err)
+			p.hears("release "+r.Name, nil, p.release(ctx, w.leader.proc.control, somebody(), r.ID))
 			return
 		}
 	}
@@ -219,8 +217,7 @@ func (p *people) change(ctx context.Context, c *control.Control, who caller.Call
 	what := ""
 	switch pick := w.rng.IntN(10); {
 	case pick == 0:
-		what, old.given = "release", true
-		got, err = c.Release(ctx, who, r.ID)
+		what, err = "release", p.release(ctx, c, who, r.ID)
 		if err == nil {
 			w.note("release " + r.Name)
 			return
@@ -230,6 +227,8 @@ func (p *people) change(ctx context.Context, c *control.Control, who caller.Call
 		got, err = c.Park(ctx, who, r.ID, api.ParkRequest{For: "1d"})
 	case pick == 4 && r.OwnsHomes() && r.Modified%2 == 0:
 		what = "change the homes of"
+		homes, _ := w.log.view.HomeDisk(&r)
+		w.custody.spoiled[homes.ID] = time.Now()
 		ch := api.Change{Home: new(r.Spec.HomeSize() + api.GiB)}
 		if r.Modified%4 == 0 {
 			ch.AtEnd = keepingHomes(r.Spec)
@@ -265,8 +264,7 @@ func (p *people) change(ctx context.Context, c *control.Control, who caller.Call
 func (p *people) volume(ctx context.Context, c *control.Control, who caller.Caller) {
 	w := p.w
 	if len(p.disks) > 1 && w.rng.IntN(2) == 0 {
-		delete(p.kept, p.disks[0])
-		err := c.DeleteVolume(ctx, who, p.disks[0])
+		err := p.deleteVolume(ctx, c, who, p.disks[0])
 		p.hears("delete volume", nil, err)
 		if err == nil {
 			p.disks = p.disks[1:]

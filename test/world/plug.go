@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"vcn/api"
 	"vcn/daemon/control"
@@ -20,6 +21,7 @@ func (p *people) plug(ctx context.Context, c *control.Control, who caller.Caller
 		return
 	}
 	if w.rng.IntN(5) == 0 {
+		w.custody.spoiled[d.ID] = time.Now()
 		p.hears("grow volume", nil, c.ChangeVolume(ctx, who, d.ID, api.VolumeChange{Size: new(api.Quantity(d.SizeBytes) + api.GiB)}))
 		return
 	}

@@ -35,7 +35,10 @@ func (d *disks) ensure(h *host, s hostops.VolumeSpec) {
 // remove is told before a volume is removed.
 func (d *disks) remove(h *host, id string) {
 	v := d.w.log.view
-	if disk := diskOf(v, id); disk.ID == "" || disk.Made && disk.Location().On(h.id) {
+	if h.hasLast(id) {
+		d.w.must("remove volume", d.w.custody.checkRemoval(h, id))
+	}
+	if disk := diskOf(v, id); h.hasLast(id) && (disk.ID == "" || disk.Made || d.used[id]) {
 		d.lost[id] = true // a node that is ending may still have it
 	}
 	if data, ok := v.DataVolume(id); ok && data.GoneIndex == 0 && !data.Filling && data.Location().On(h.id) {
@@ -134,6 +137,7 @@ func (w *World) checkAddresses() (err error) {
 		for j := range all {
 			switch a, b := &all[i], &all[j]; {
 			case i == j || a.value != b.value:
+			case a.node.Reservation != b.node.Reservation && (w.gaps.orphans[a.node.Reservation] || w.gaps.orphans[b.node.Reservation]):
 			case a.node.Reservation != b.node.Reservation:
 				err = least(err, fmt.Errorf("%s is the address of a node of %s and, on %s, of %s", a.value, a.node.Reservation, b.on.id, b.node.Reservation))
 			case a.heard() && b.heard():
@@ -148,7 +152,7 @@ func (w *World) checkAddresses() (err error) {
 func (w *World) checkVLANs() (err error) {
 	for _, h := range w.hosts {
 		for vlan, id := range h.machine.Carried {
-			if w.vlans[vlan] != id && h.alone[vlan] != id {
+			if w.vlans[vlan] != id && h.alone[vlan] != id && !w.gaps.orphans[id] {
 				err = least(err, fmt.Errorf("%s carries VLAN %d for %s, which has given it back", h.id, vlan, id))
 			}
 		}
@@ -191,7 +195,7 @@ func (w *World) checkEntry(e *entry, before *fsm.View) {
 	if w.maintains {
 		w.must("a commit", checkClosed(before, v))
 	}
-	w.must("a commit", w.quotas.check(before, v))
+	w.must("a commit", cmp.Or(w.quotas.check(before, v), w.custody.check(before, v)))
 }
 
 // checkEvery is how many entries are committed between two full checks of the state. What is wrong

@@ -18,14 +18,13 @@ import (
 	"vcn/daemon/plan"
 	"vcn/fsm"
 	"vcn/hostops"
-	"vcn/hostops/extents"
 	"vcn/hostops/fake"
 	"vcn/internal/caller"
 )
 
 // furnish has people move, copy and back up their data in one world of four. Half of these have a shared store.
 func (w *World) furnish(dir string) {
-	if w.copying = w.seed%4 == 1 && w.log.format == fsm.FormatReads; !w.copying || w.seed%8 != 1 {
+	if w.copying = w.seed%4 == 1 && w.log.format >= formatCopies; !w.copying || w.seed%8 != 1 {
 		return
 	}
 	h := &host{w: w, id: "ceph-world", classes: []api.Class{api.ClassStorage}, gossip: fsm.HostAlive, reads: fsm.FormatReads, alone: map[int]string{}}
@@ -58,7 +57,7 @@ func (h *host) speaker() *host {
 }
 
 func (h *host) describeStore() fsm.Host {
-	return fsm.Host{ID: h.id, Name: "ceph", Classes: h.classes, Storage: "rbd", StorageClass: "ceph", StorageBytes: 200 << 30, Shared: true, SharesBlocks: true, Copies: 3}
+	return fsm.Host{ID: h.id, Name: "ceph", Classes: h.classes, Storage: "rbd", StorageClass: "ceph", StorageBytes: 200 << 30, Shared: true, SharesBlocks: true, Copies: 3, Room: h.room}
 }
 
 // storeAddr is the address from which a host reaches the shared store. It has a network of its own.
@@ -88,27 +87,21 @@ func (p *people) copyData(ctx context.Context, c *control.Control, who caller.Ca
 		p.volume(ctx, c, who)
 		return
 	}
-	name := v.DataName(&d)
-	p.made++
-	switch made := (api.VolumeRequest{Name: fmt.Sprintf("d%d", p.made), Project: d.Project}); w.rng.IntN(8) {
+	d.Name = v.DataName(&d)
+	switch w.rng.IntN(8) {
 	case 0:
-		made.From = name
-		_, err := c.CreateVolume(ctx, who, made)
-		p.hears("snapshot "+name, nil, err)
+		p.snapshot(ctx, c, &d)
 	case 1:
-		p.hears("back up "+name, nil, c.BackUpVolume(ctx, who, d.ID))
+		p.backUp(ctx, c, &d)
 	case 2:
-		every := &api.VolumeSchedule{Every: "2h", Keep: 1}
-		p.hears("schedule "+name, nil, c.ChangeVolume(ctx, who, d.ID, []api.VolumeChange{{Snapshots: every}, {Backups: every}}[w.rng.IntN(2)]))
+		p.schedule(ctx, c, &d)
 	case 3:
 		if all, _ := c.Backups(ctx, who, d.Project); len(all) > 0 {
-			made.Backup = all[len(all)-1].ID
-			_, err := c.CreateVolume(ctx, who, made)
+			_, err := c.CreateVolume(ctx, who, api.VolumeRequest{Name: p.newName(), Project: d.Project, Backup: all[len(all)-1].ID})
 			p.hears("restore a backup", nil, err)
 		}
 	default:
-		to := w.keepers()[w.rng.IntN(len(w.keepers()))].id
-		p.hears("move "+name+" to "+to, nil, c.MoveVolume(ctx, somebody(), d.ID, api.VolumeMove{To: to}))
+		p.move(ctx, c, &d)
 	}
 }
 
@@ -127,6 +120,7 @@ func (w *World) disturbCopy() {
 		w.sched.after(w.some(3*time.Second), "cancel", func() {
 			for _, x := range w.log.view.Transfers() {
 				w.operator("cancel a "+x.Kind, func(ctx context.Context, c *control.Control) error {
+					w.custody.spoiled[x.Volume] = time.Now()
 					return c.CancelTransfer(ctx, somebody(), x.Volume)
 				})
 			}
@@ -293,37 +287,4 @@ func (b bars) Bar(ctx context.Context, barred, admitted []netip.Addr) error {
 		defer b.p.h.w.sessionsMoved()
 		return b.p.h.machine.Bar(ctx, barred, admitted)
 	})
-}
-
-// backupKey names a backup by what its host tells the repository.
-type backupKey struct {
-	project, volume string
-	copiedNanos     int64
-}
-
-// repository fails the world if a backup is damaged, unless its source was lost.
-type repository struct {
-	*fake.Repository
-	w *World
-}
-
-func (r repository) Save(ctx context.Context, b hostops.Backup, content hostops.Content) (string, int64, error) {
-	r.w.copied["backup"]++
-	source := r.w.disks.sources[backupKey{b.Project, b.Volume, b.Time.UnixNano()}]
-	return r.Repository.Save(ctx, b, func(ctx context.Context, to io.WriterAt) error {
-		return content(ctx, extents.WriterAt(func(data []byte, at int64) (int, error) {
-			if data[len(data)-1] >= 0x80 && !r.w.disks.lost[source] { // the sign of its number of records
-				r.w.fail("a backup of %s is damaged", b.Volume)
-			}
-			return to.WriteAt(data, at)
-		}))
-	})
-}
-
-func (w *World) listBackups(ctx context.Context, project string) (out []api.Backup, err error) {
-	all, err := w.repository.List(ctx, project)
-	for _, b := range all {
-		out = append(out, api.Backup{ID: b.ID, Project: b.Project, Volume: b.Volume, Size: api.Quantity(b.SizeBytes), Time: b.Time, Site: b.Site})
-	}
-	return out, err
 }

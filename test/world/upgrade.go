@@ -13,6 +13,12 @@ import (
 // releasedFormats are those of d7e2db0, 8f51829 and 73f6de87.
 var releasedFormats = []byte{3, 5, 6}
 
+// Disks are copied from the first of these log formats on. From the second on, an end waits for its copies.
+const (
+	formatCopies    = 6
+	formatKeepsData = 7
+)
+
 // olderFormats leaves out this program's own format, from which there is nothing to upgrade.
 var olderFormats = slices.DeleteFunc(slices.Clone(releasedFormats), func(f byte) bool { return f == fsm.FormatReads })
 

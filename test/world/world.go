@@ -36,6 +36,8 @@ type World struct {
 	copies     []*host        // of data directories, that were not refused
 	log        *log
 	disks      disks
+	custody    custody
+	gaps       gaps
 	people     people
 	quotas     quotas
 	budgets    budgets
@@ -61,6 +63,7 @@ type World struct {
 	stirred   time.Time     // when something last went wrong
 	stray     int           // one report in so many comes again, or late
 	befallen  int           // faults so far
+	suffering int           // faults that are not over
 
 	vlans     map[int]string                  // the reservation of each, by the state
 	addresses []address                       // room for checkAddresses
@@ -162,6 +165,8 @@ func newWorld(seed uint64, faults []fault, dir string, catalog *rolls.Catalog, s
 	w.log.local.FSM, w.log.view = w.log.state, w.log.state.View()
 	w.quotas.w, w.queues.w, w.idling.w = w, w, w
 	w.disks = disks{w: w, used: map[string]bool{}, lost: map[string]bool{}, records: map[string]int64{}, sources: map[backupKey]string{}}
+	w.custody = custody{w: w, data: map[string]*datum{}, consents: map[string][]*consent{}, keeps: map[series]int{}, spoiled: map[string]time.Time{}}
+	w.gaps.orphans = map[string]bool{}
 	w.copied = map[string]int{}
 	w.people = people{w: w, life: newLife(), told: map[string]*promise{}, kept: map[string]bool{}}
 	w.budgets = budgets{w: w}

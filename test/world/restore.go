@@ -1,0 +1,89 @@
+package world
+
+import (
+	"bytes"
+	"context"
+	"io"
+	"maps"
+	"slices"
+	"time"
+
+	"vcn/api"
+	"vcn/daemon/control"
+	"vcn/fsm"
+)
+
+// gaps is what restores of the control state have made it forget.
+type gaps struct {
+	era uint64
+	// orphans are the clusters that hosts may run with a VLAN and addresses of which the state does not know.
+	orphans map[string]bool
+}
+
+// saveState takes a snapshot of the control state, and returns a function that restores it on this host.
+func (h *host) saveState(f fault) (restore func()) {
+	w := h.w
+	saved, consents := w.log.view, maps.Clone(w.custody.consents)
+	w.sched.spawn(w.people.life.ctx, w.people.life, w.some(f.lasts/2+time.Second), "a hasty owner", func(ctx context.Context) {
+		w.people.hurry(ctx, pick(w, [][]act{{(*people).move}, pick(w, habits)}))
+	})
+	return func() {
+		if w.healed || h.dark || w.log.format < fsm.FormatReads {
+			return
+		}
+		h.crash()
+		w.loseLeader()
+		w.forgetSince(saved)
+		for id, then := range consents { // the operator takes back what owners have asked for since
+			w.custody.consents[id] = slices.Concat(w.custody.consents[id], then)
+		}
+		w.log.restore(saved)
+		w.gaps.era++
+		w.mustApply(fsm.GroupFounded{Era: w.gaps.era, From: saved.Clock()}, time.Now())
+		for _, o := range w.hosts {
+			if p := o.proc; p != nil {
+				p.sent = fsm.HostReport{}
+				w.sched.spawn(p.ctx, p.life, w.some(time.Second), "register "+o.id, p.register)
+			}
+		}
+		h.start()
+		w.forgetGone()
+		w.sched.after(w.some(time.Minute), "the operator asks the doctor", w.attend)
+	}
+}
+
+// restore replaces the state. Indexes go on rising, as those of a new Raft group do.
+func (l *log) restore(saved *fsm.View) {
+	var file bytes.Buffer
+	l.w.must("a snapshot of the state", saved.WriteSnapshot(&file))
+	l.w.must("a restore of the state", l.state.Restore(io.NopCloser(&file)))
+	l.view, l.views = l.state.View(), nil
+}
+
+// forgetSince has the checks of the state expect no more than a snapshot of it knows. The checks of data forget nothing.
+func (w *World) forgetSince(saved *fsm.View) {
+	for r := range w.log.view.EachReservation() {
+		if old, ok := saved.Reservation(r.ID); !ok || old.VLAN != r.VLAN || !old.ParkedAt.Equal(r.ParkedAt) {
+			w.gaps.orphans[r.ID] = true
+		}
+	}
+	for id, t := range w.people.told {
+		old, ok := saved.Reservation(id)
+		t.silent = t.silent || !ok || old.Modified < t.index
+	}
+	maps.DeleteFunc(w.people.kept, func(id string, _ bool) bool { return diskOf(saved, id).ID == "" })
+	w.mail.owed = nil
+	clear(w.books)
+	clear(w.budgets.ran)
+}
+
+// attend has the operator do what the manual says after a restore. Sometimes the operator takes a while.
+func (w *World) attend() {
+	if w.gaps.era == 0 || !w.healed && w.rng.IntN(3) == 0 {
+		return
+	}
+	found, _ := w.findings()
+	if slices.ContainsFunc(found, func(f api.Finding) bool { return f.Kind == api.FindingKept && f.Fixable }) {
+		w.operator("doctor --fix", func(ctx context.Context, c *control.Control) error { return c.AllowRemovals(ctx, operator()) })
+	}
+}

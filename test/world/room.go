@@ -1,0 +1,37 @@
+package world
+
+import (
+	"context"
+	"time"
+
+	"vcn/api"
+)
+
+// fill has other files take all that a store has left, and returns a function that removes them.
+func (h *host) fill() (end func()) {
+	if !h.has(api.ClassStorage) && h.w.store != nil {
+		h = h.w.store
+	}
+	h.filled = true
+	h.poke(0)
+	return func() {
+		h.filled = false
+		h.poke(0)
+	}
+}
+
+// measure has a store of a risky world register anew when its room has changed.
+func (p *process) measure(ctx context.Context) {
+	h, w := p.h, p.h.w
+	if !risky(w.seed) || !h.has(api.ClassStorage) || w.log.format < formatKeepsData {
+		return
+	}
+	total, free, err := h.machine.Volumes().Capacity(ctx)
+	if h.filled {
+		free = 0
+	}
+	if room := h.room.Measured(total, free); err == nil && room != h.room {
+		h.room = room
+		w.sched.spawn(p.ctx, p.life, w.some(time.Second), "register "+h.id, p.register)
+	}
+}

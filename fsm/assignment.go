@@ -23,6 +23,10 @@ type Assignment struct {
 	// Discards says that Allowed alone frees no volume that is kept: Discard has to name it.
 	Discards bool     `json:",omitempty"`
 	Discard  []string `json:",omitempty"`
+	// Census says that the host only reports what it has; see census.go.
+	Census bool `json:",omitempty"`
+	// Places are objects of KindPlace. The host adds them itself, from its last assignment of the era before.
+	Places []Object `json:",omitempty"`
 	// Moved names nodes that run on other hosts now. They are not kept.
 	Moved    []string `json:",omitempty"`
 	Host     string
@@ -138,6 +142,7 @@ type DiskWork struct {
 	Secret  string
 	// Shared is the generation of a disk in the shared store, which the host reaches by its own configuration.
 	Shared uint64 `json:",omitempty"`
+	Moves  int    `json:",omitempty"` // see Disk
 	// ReadOnly says that the hypervisor refuses the node's writes.
 	ReadOnly bool `json:",omitempty"`
 }
@@ -192,7 +197,7 @@ type NoticeWork struct {
 // command that changes one of these touches the hosts concerned; a property
 // test compares, after every apply, all assignments with their versions.
 func (v *View) AssignmentFor(host string) Assignment {
-	a := Assignment{Index: v.st.Index, Version: v.AssignmentVersion(host), Era: v.st.Era, Allowed: v.st.Allowed, Host: host, Clusters: map[string]ClusterWork{}}
+	a := Assignment{Index: v.st.Index, Version: v.AssignmentVersion(host), Era: v.st.Era, Allowed: v.st.Allowed, Census: v.st.Census, Host: host, Clusters: map[string]ClusterWork{}}
 	if v.forgotten(host) {
 		return a
 	}

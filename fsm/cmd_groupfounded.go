@@ -37,6 +37,7 @@ func (c GroupFounded) apply(t *tx) error {
 	t.touchHosts()
 	if t.rules >= formatFourthRelease {
 		t.distrustData()
+		t.beginCensus()
 	}
 	if err := t.skipIdentifiers(); err != nil {
 		return err

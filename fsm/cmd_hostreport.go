@@ -42,6 +42,9 @@ func (c HostReport) apply(t *tx) error {
 			return invalid("report of host %s has an object of kind %q, id %q, state %q", c.Host, o.Kind, o.ID, o.State)
 		}
 	}
+	if c.Applied < t.state.Founded { // it answers an assignment of the group before
+		return nil
+	}
 	t.put(tabReports, &reportRow{Host: c.Host, Applied: c.Applied, Time: t.now})
 	s := &survey{t: t, host: c.Host, concerned: map[string]bool{}}
 	s.merge(c.Objects)
@@ -106,7 +109,7 @@ func (s *survey) merge(objects []Object) {
 			s.changed(old, nil)
 		case now.Object != old.Object:
 			if now.State == ObjKept {
-				now.Discard = old.Discard
+				now.Discard, now.Disputed = old.Discard, old.Disputed
 			}
 			t.put(tabObjects, now)
 			s.changed(old, now)

@@ -146,6 +146,7 @@ func TestRestoredStateTakesTheNewerOfTwoDisks(t *testing.T) {
 			w := restored(t, day)
 			w.reportWith("a", keptVolume("dv-1", c.onA))
 			w.reportWith("b", c.onB...)
+			w.reportWith("c")
 			w.must(RemovalsAllow{})
 			discarded := slices.Contains(w.f.View().AssignmentFor("a").Discard, "dv-1")
 			if !w.assigned(c.host, "dv-1") || discarded != c.discarded || w.hasEvent("volume.lost") {

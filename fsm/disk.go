@@ -171,7 +171,7 @@ func (w *work) open(row diskRow, n *Node) DiskWork {
 	if m := n.Migration; n.Destination() == w.self {
 		d = row.handedTo(m.Generation, m.User, m.Secret)
 	}
-	out := DiskWork{Volume: d.ID}
+	out := DiskWork{Volume: d.ID, Moves: d.Moves}
 	if server := d.Location().Server(); server != w.self {
 		out.User, out.Secret = d.User, d.Secret
 		if h, err := w.host(server); err == nil {

@@ -24,3 +24,43 @@ func TestStateOfANewGroupKnowsWhatItMissed(t *testing.T) {
 		t.Errorf("the same era again: %v", res.Err)
 	}
 }
+
+func TestCensusLastsUntilAllHostsHaveReportedOrItsTimeIsOver(t *testing.T) {
+	for name, end := range map[string]func(*world){
+		"the last host reports": func(w *world) { w.reportWith("c") },
+		"it stays silent":       func(w *world) { w.pass(censusMax + time.Second) },
+	} {
+		w := restored(t, day)
+		w.work(1, "a", "b")
+		w.must(HostReport{Host: "c", Applied: 1})
+		w.must(RemovalsAllow{})
+		during := w.f.View().AssignmentFor("a").Census
+		if end(w); !during || w.f.View().AssignmentFor("a").Census {
+			t.Errorf("%s: want a census before that, and none after it; before: %v", name, during)
+		}
+	}
+}
+
+func TestCopyWithoutALabelIsTheDiskIfItsNodeHasSwitched(t *testing.T) {
+	w := restored(t, day)
+	w.reportWith("a", keptVolume("dv-1", DiskLabel{}))
+	w.reportWith("b")
+	w.must(RemovalsAllow{})
+	w.reportWith("c", Object{Kind: KindPlace, ID: "dv-1", State: ObjReady, Digest: "a", Label: DiskLabel{Moves: 1}})
+	if !w.assigned("a", "dv-1") || len(w.f.View().AssignmentFor("a").Discard) > 0 {
+		t.Errorf("it is %+v", w.volume("course").Disk)
+	}
+}
+
+func TestNewerDiskThatComesAfterTheOlderWasUsedWaitsForAnOperator(t *testing.T) {
+	w := restored(t, day)
+	w.must(w.class("class", 0, time.Hour))
+	w.work(4, abc...)
+	w.reportWith("a", keptVolume("dv-1", DiskLabel{"studio", "course", 1}))
+	w.must(RemovalsAllow{})
+	w.reportWith("b", Object{Kind: KindVolume, ID: "dv-1", State: ObjWorking})
+	w.reportWith("b", Object{Kind: KindVolume, ID: "dv-1", State: ObjReady, Label: DiskLabel{Moves: 2}})
+	if unknown := w.f.View().UnknownVolumes(); !w.assigned("b", "dv-1") || len(unknown) != 1 {
+		t.Errorf("it is %+v, and unknown are %+v", w.volume("course").Disk, unknown)
+	}
+}

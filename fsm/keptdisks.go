@@ -43,6 +43,13 @@ func (t *tx) followKept() {
 	if t.state.Era == 0 || t.rules < formatFourthRelease {
 		return
 	}
+	t.judgeKept()
+	if t.endCensus() {
+		t.judgeKept()
+	}
+}
+
+func (t *tx) judgeKept() {
 	for _, o := range all(scan[objectRow](t.reader, tabObjects, "kept", "")) {
 		switch d := t.disk(o.ID); {
 		case o.Discard != "":
@@ -73,7 +80,7 @@ func (t *tx) judgeOwn(o *objectRow) {
 			t.filled(*v, "")
 			t.touch(o.Host)
 		}
-	case v.GoneCause == api.CauseAsked, !t.keepsBack() && v.GoneIndex > t.state.Allowed && v.GoneCause != "" && (v.GoneCause != api.CauseEmpty || !whole):
+	case v.GoneCause == api.CauseAsked, !t.keepsBack() && v.GoneIndex > t.state.Allowed && v.GoneCause != "" && v.GoneCause != api.CauseEmpty: // a whole copy may lack its label
 		t.discard(o, v.GoneCause)
 	default:
 		t.forgetData(v)
@@ -85,20 +92,29 @@ func (t *tx) judgeOwn(o *objectRow) {
 // judgeRival judges a kept volume that the state has on another host.
 func (t *tx) judgeRival(o *objectRow, d *Disk) {
 	home := d.Location().Server()
-	rep, heard := first[reportRow](t.reader, tabReports, "id", key(home))
-	heard = heard && rep.Time.After(t.state.Gap.To)
-	if !heard && t.alive(home) {
+	heard := t.counted(home)
+	if !heard && t.alive(home) && t.state.Census {
 		return
 	}
 	there, reported := t.diskReport(d)
 	has := heard && reported && there.State == ObjReady && d.Made
 	misses := heard && reported && there.Missing() || t.forgotten(home)
-	switch whole := o.Label != (DiskLabel{}); {
-	case o.Label.Moves > d.Moves && (t.keepsBack() || !has), misses && o.Label.Moves >= d.Moves, whole && !d.Made:
+	switch whole, newer := o.Label != (DiskLabel{}), o.Label.Moves > d.Moves; {
+	case newer && t.untouched(d), misses && o.Label.Moves >= d.Moves, whole && !d.Made:
 		t.foundDisk(o)
-	case has && !t.keepsBack() && o.outdatedBy(d):
+	case !has || t.state.Census || o.Disputed:
+	case newer && IsDataID(o.ID):
+		t.dispute(o)
+	case !t.keepsBack() && (!IsDataID(o.ID) || o.outdatedBy(d) && (whole || t.allCounted())):
 		t.discard(o, api.CauseReplaced)
 	}
+}
+
+// untouched reports whether no node can have written to a disk under the restored state.
+func (t *tx) untouched(d *Disk) bool {
+	there, reported := t.diskReport(d)
+	v, isData := first[DataVolume](t.reader, tabDataVolumes, "id", key(d.ID))
+	return t.state.Census || !t.counted(d.Location().Server()) || reported && there.Missing() || isData && v.Reservation == "" && v.Modified <= t.state.Founded
 }
 
 // outdatedBy reports whether a kept volume is what a move of a disk has left behind: the original, or half a copy.
@@ -122,8 +138,10 @@ func (t *tx) foundDisk(o *objectRow) {
 	for _, d := range disks {
 		t.editDisk(d.ID, func(d *Disk) {
 			d.locate(Location{o.Host})
-			if kept, ok := t.object(o.Host, KindVolume, d.ID); ok {
-				d.Moves = kept.Label.Moves
+			if d.ID == o.ID {
+				d.Moves = o.Label.Moves
+			} else if kept, ok := t.object(o.Host, KindVolume, d.ID); ok {
+				d.Moves = max(d.Moves, kept.Label.Moves)
 			}
 		})
 	}
@@ -157,56 +175,49 @@ func (t *tx) foundData(was *DataVolume) []string {
 	return t.concerned(v.ID)
 }
 
-// moved takes over the count of a disk that has left its host, and has come back, in the time that the state has missed.
+// moved follows the moves of a disk in the time that the state has missed. It may have come back to its host.
 func (s *survey) moved(o *objectRow) {
 	if o.Label.Moves == 0 {
 		return
 	}
-	if d := s.t.disk(o.ID); d.Location().On(s.host) && o.Label.Moves > d.Moves {
-		s.t.editDisk(d.ID, func(d *Disk) { d.Moves = o.Label.Moves })
-		s.t.touch(s.host)
+	t, seen := s.t, *o
+	if o.Kind == KindPlace {
+		seen.Host = o.Digest
+	}
+	_, err := t.member(seen.Host)
+	switch d := t.disk(o.ID); {
+	case d.ID == "" || o.Label.Moves <= d.Moves || err != nil:
+	case d.Location().On(seen.Host):
+		t.editDisk(d.ID, func(d *Disk) { d.Moves = o.Label.Moves })
+		t.touch(seen.Host)
+		t.touchUserOf(d.ID)
+	case o.Kind != KindPlace:
+	case t.untouched(&d):
+		t.foundDisk(&seen)
+	default:
+		if rival, ok := t.object(seen.Host, KindVolume, o.ID); ok && rival.State == ObjKept && IsDataID(o.ID) {
+			t.dispute(rival)
+		}
 	}
 }
 
-// overtaken handles a disk that its host serves to a later generation than the state knows of. Somebody else has written
-// to it since, so its node starts anew, under a generation beyond that one.
-func (s *survey) overtaken(o *objectRow) {
-	t := s.t
-	if o.Kind != KindVolume || o.State != ObjFailed || t.state.Era == 0 || t.rules < formatFourthRelease {
-		return
-	}
-	if d := t.disk(o.ID); !d.Location().On(s.host) || o.Generation <= d.Generation {
-		return
-	}
-	own, isOwn := get[Volume](t.reader, tabVolumes, key(o.ID))
-	if data, ok := first[DataVolume](t.reader, tabDataVolumes, "id", key(o.ID)); ok {
-		own = Volume{Reservation: data.Reservation, Node: api.FrontendName}
-	}
-	r, err := t.reservation(own.Reservation)
-	if err != nil || !r.Running() {
-		return
-	}
-	r = clone(r)
-	n, ok := nodeNamed(r, own.Node)
-	if !ok || n.Migration != nil {
-		return
-	}
-	if n.Generation++; isOwn {
-		n.Generation = o.Generation + 1
-	} else {
-		t.editDisk(o.ID, func(d *Disk) { d.Generation = o.Generation })
-	}
-	t.editDisk(n.Volume, func(d *Disk) { *d = d.servedTo(n.Generation, d.User, dataSecret(d.Secret, d.ID, n.Generation)) })
-	t.event(r.ID, n.Host, "node.restarting", "%s of %s starts anew: its disk was used in the time that the restored state has missed", n.Name, r.Name)
-	t.save(r)
-	t.touchAll(r.ID)
-	s.concerned[r.ID] = true
+func (t *tx) touchUserOf(disk string) {
+	own, _ := get[Volume](t.reader, tabVolumes, key(disk))
+	data, _ := get[DataVolume](t.reader, tabDataVolumes, key(disk))
+	t.touchAll(own.Reservation + data.Reservation)
+}
+
+// dispute leaves a kept volume to an operator, because both it and the disk may have writes that the other lacks.
+func (t *tx) dispute(o *objectRow) {
+	row := *o
+	row.Disputed = true
+	t.put(tabObjects, &row)
 }
 
 // unknown reports whether only an operator can decide about a kept volume.
 func (r reader) unknown(o *objectRow) bool {
 	d := r.disk(o.ID)
-	return o.State == ObjKept && o.Discard == "" && IsDataID(o.ID) && (d.ID == "" || !d.Location().On(o.Host) && !o.outdatedBy(&d))
+	return o.State == ObjKept && o.Discard == "" && IsDataID(o.ID) && (d.ID == "" || !d.Location().On(o.Host) && (o.Disputed || !o.outdatedBy(&d)))
 }
 
 // UnknownVolumes returns the data volumes and homes that hosts have, and that the state does not have there.

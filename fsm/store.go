@@ -48,6 +48,9 @@ type stateRow struct {
 	Era     uint64 // see GroupFounded
 	Gap     Gap    // the last one; zero if there was none
 	Allowed uint64 // Raft index of the last RemovalsAllow of this era
+	// Founded is the Raft index of the last GroupFounded. Census says that hosts have yet to report to it.
+	Founded uint64 `json:",omitempty"`
+	Census  bool   `json:",omitempty"`
 }
 
 // reportRow is HostStatus without its objects.
@@ -60,7 +63,8 @@ type reportRow struct {
 type objectRow struct {
 	Host string
 	Object
-	Discard api.DeletionCause `json:",omitempty"` // why a kept volume may go; see keptdisks.go
+	Discard  api.DeletionCause `json:",omitempty"` // why a kept volume may go; see keptdisks.go
+	Disputed bool              `json:",omitempty"` // only an operator lets it go
 }
 
 type touchedRow struct {

@@ -481,6 +481,7 @@ func (v *View) NextDeadline() (time.Time, bool) {
 	}
 	v.holdDeadlines(sooner)
 	v.transferDeadlines(sooner)
+	v.censusDeadline(sooner)
 	for k := range scan[keyRow](v.reader, tabKeys, "due", "") {
 		sooner(k.Expires)
 		break

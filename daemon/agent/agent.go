@@ -345,6 +345,7 @@ func (a *Agent) Learn(as fsm.Assignment) error {
 // take keeps an assignment on disk and then makes it the one to reconcile with:
 // what is reported as seen must be what a restart would know.
 func (a *Agent) take(as fsm.Assignment) error {
+	as.Places = a.placesFor(as)
 	clusters, sums := a.memos.keep(as, a.cfg.Site)
 	if err := saveAssignment(a.cfg.Files, a.assignmentPath(), as, clusters); err != nil {
 		return err
@@ -412,7 +413,7 @@ func (a *Agent) Look(ctx context.Context) (fsm.HostReport, time.Duration) {
 	if next == resyncEvery && nothingHeld(acts) {
 		next = resyncIdle
 	}
-	objects := describe(acts, a.steps, ranBefore)
+	objects := describe(acts, a.steps, append(ranBefore, as.Places...))
 	a.mu.Unlock()
 	if !live {
 		return fsm.HostReport{}, next

@@ -183,6 +183,10 @@ func diffNode(in diffInput, n fsm.NodeWork) action {
 		return act
 	}
 	d, have := in.seen.domains[key]
+	if in.assign.Discards && d.Generation > n.Generation { // the restored state goes beyond it then
+		act.object.Generation = d.Generation
+		return act
+	}
 	if have && d.Generation >= n.Generation {
 		switch d.State {
 		case hostops.DomainRunning:

@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -82,6 +83,7 @@ func (a *Agent) keptNow(as fsm.Assignment, s seen) keptBack {
 }
 
 // keepBack stores the result of keptNow, and takes the removals of kept nodes and networks out of the actions.
+// During a census it takes out all steps on nodes and disks.
 // The caller holds a.mu. An error means that nothing may be done now.
 func (a *Agent) keepBack(as fsm.Assignment, now keptBack, acts []action) error {
 	newEra := now.Era != a.kept.Era
@@ -107,10 +109,57 @@ func (a *Agent) keepBack(as fsm.Assignment, now keptBack, acts []action) error {
 	}
 	for i := range acts {
 		act := &acts[i]
+		if as.Census && act.object.Kind != fsm.KindNetwork && act.object.Kind != fsm.KindImage {
+			act.run = nil
+		}
 		if act.removes && act.object.Kind != fsm.KindVolume && now.has(act.key) && !slices.Contains(as.Moved, act.object.ID) {
 			act.run = nil
 			act.object.State, act.object.Message = fsm.ObjKept, keptMessage
 		}
 	}
 	return nil
+}
+
+// strangerHas reports whether a machine of this host has a volume that a restored state gives to another one. No export
+// shuts that machine out.
+func (in diffInput) strangerHas(v fsm.VolumeWork) bool {
+	if in.assign.Era == 0 || v.Node == "" {
+		return false
+	}
+	for _, d := range in.seen.domains {
+		same := d.Reservation == v.Reservation && d.Node == v.Node
+		assigned := slices.ContainsFunc(in.assign.Nodes, func(n fsm.NodeWork) bool { return n.Reservation == d.Reservation && n.Node == d.Node })
+		if up(d) && !d.Sent && (same && !assigned || !same && slices.Contains(d.Data, v.ID)) {
+			return true
+		}
+	}
+	return false
+}
+
+// placesFor returns where the group before had the disks that have moved, until the restored state has settled.
+func (a *Agent) placesFor(as fsm.Assignment) (out []fsm.Object) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	old := a.assign
+	if !as.Discards || as.Era == a.kept.Era && as.Allowed > a.kept.Version && !as.Census {
+		return nil
+	} else if as.Era == old.Era {
+		return old.Places
+	}
+	add := func(id, store string, moves int) {
+		if moves > 0 {
+			out = append(out, fsm.Object{Kind: fsm.KindPlace, ID: id, State: fsm.ObjReady, Digest: store, Label: fsm.DiskLabel{Moves: moves}})
+		}
+	}
+	for _, v := range old.Volumes {
+		add(v.ID, as.Host, v.Label.Moves)
+	}
+	for _, n := range old.Nodes {
+		for _, d := range n.Disks() {
+			add(d.Volume, cmp.Or(d.Storage, as.Host), d.Moves)
+		}
+	}
+	out = append(out, old.Places...)
+	slices.SortStableFunc(out, func(a, b fsm.Object) int { return cmp.Or(cmp.Compare(a.ID, b.ID), b.Label.Moves-a.Label.Moves) })
+	return slices.CompactFunc(out, func(a, b fsm.Object) bool { return a.ID == b.ID })
 }

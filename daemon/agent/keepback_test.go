@@ -179,3 +179,15 @@ func TestRestoredStateIsToldOfLaterMovesAndGenerations(t *testing.T) {
 		}
 	})
 }
+
+func TestHostOnlyReportsDuringACensus(t *testing.T) {
+	withStore(t, func(t *testing.T, r *rig) {
+		r.follow(fsm.Assignment{Version: 5, Volumes: thesis(2)})
+		r.follow(fsm.Assignment{Version: 100, Era: 1, Discards: true, Census: true, Volumes: blanks("dv-new")})
+		said := r.peer.reports[len(r.peer.reports)-1].Objects
+		place := fsm.Object{Kind: fsm.KindPlace, ID: "dv-a", State: fsm.ObjReady, Digest: "h1", Label: fsm.DiskLabel{Moves: 2}}
+		if has := r.host.Inventory().Volumes; !slices.Equal(has, []string{"dv-a"}) || !slices.Contains(said, place) {
+			t.Errorf("it has %v, and reports %+v", has, said)
+		}
+	})
+}

@@ -74,6 +74,8 @@ func diffVolume(in diffInput, v fsm.VolumeWork) action {
 		// To serve an earlier generation again would admit a node that was cut off.
 		act.object.State, act.object.Generation = fsm.ObjFailed, exp.Generation
 		act.object.Message = "it is served to a later generation than the control state knows"
+	case have && in.strangerHas(v):
+		act.object.State, act.object.Message = fsm.ObjWorking, "a node that the control state does not have on this host still uses it"
 	case !have && v.Made:
 		// To clone it again would hand its users an empty disk as theirs.
 		act.object.State, act.object.Message = fsm.ObjFailed, fsm.DataGone

@@ -1,0 +1,130 @@
+package fsm
+
+import (
+	"time"
+
+	"vcn/api"
+)
+
+// A restored state may be wrong about where each disk and node is. So it takes a census first: hosts report what they
+// have, and change nothing. Otherwise one would start a node on the original of a disk that has moved, or make a disk anew.
+
+// censusMax bounds the wait for a host that lives and does not report.
+const censusMax = 5 * time.Minute
+
+// KindPlace is the kind of an object that says where the group before had a disk that has moved. Digest is the store, and
+// the label counts the moves. A node may write to the copy before its store has heard of the switch, and has labelled it.
+const KindPlace = "place"
+
+// counted reports whether a host has reported to the restored state.
+func (t *tx) counted(host string) bool {
+	rep, ok := first[reportRow](t.reader, tabReports, "id", key(host))
+	return ok && rep.Applied >= t.state.Founded
+}
+
+func (t *tx) allCounted() bool {
+	for h := range scan[Host](t.reader, tabHosts, "id", "") {
+		if h.Status != HostForgotten && !t.counted(h.ID) {
+			return false
+		}
+	}
+	return true
+}
+
+// beginCensus also ends all migrations. A node may have run on its new host since, so its old memory is void.
+func (t *tx) beginCensus() {
+	t.state.Founded, t.state.Census = t.index, true
+	for _, r := range (&View{reader: t.reader}).live() {
+		for _, n := range r.Nodes {
+			if n.Destination() != "" {
+				t.startAnew(r.ID, n.Name, n.Migration.Generation)
+				t.settle(r.ID)
+			}
+		}
+	}
+}
+
+func (v *View) censusDeadline(due func(time.Time)) {
+	if v.st.Census {
+		due(v.st.Gap.To.Add(censusMax))
+	}
+}
+
+// endCensus ends the census once all living hosts have reported, and reports whether it did.
+func (t *tx) endCensus() bool {
+	if !t.state.Census {
+		return false
+	}
+	for h := range scan[Host](t.reader, tabHosts, "id", "") {
+		if h.Status == HostAlive && !t.counted(h.ID) && t.now.Sub(t.state.Gap.To) < censusMax {
+			return false
+		}
+	}
+	t.state.Census = false
+	t.touchHosts()
+	return true
+}
+
+// overtaken restarts a node of which a host reports what the state has not caused: a later generation of the node or of
+// its disk, or a machine without the disk that the state has given it.
+func (s *survey) overtaken(o *objectRow) {
+	t := s.t
+	if t.state.Era == 0 || t.rules < formatFourthRelease {
+		return
+	}
+	reservation, node, beyond := o.Reservation, o.Node, o.Generation
+	switch d := t.disk(o.ID); {
+	case o.Kind == KindNode && t.strange(o):
+	case o.Kind != KindVolume || o.State != ObjFailed || !d.Location().On(s.host) || o.Generation <= d.Generation:
+		return
+	default:
+		own, _ := get[Volume](t.reader, tabVolumes, key(o.ID))
+		reservation, node = own.Reservation, own.Node
+		if data, ok := first[DataVolume](t.reader, tabDataVolumes, "id", key(o.ID)); ok {
+			reservation, node, beyond = data.Reservation, api.FrontendName, 0
+			t.editDisk(o.ID, func(d *Disk) { d.Generation = o.Generation + 1 })
+			t.touch(s.host)
+			t.touchAll(reservation)
+		}
+	}
+	t.startAnew(reservation, node, beyond)
+	s.concerned[reservation] = true
+}
+
+// strange reports whether a machine has the name of a node, and was started in the time that the state has missed.
+func (t *tx) strange(o *objectRow) bool {
+	r, err := t.reservation(o.Reservation)
+	if err != nil {
+		return false
+	}
+	n, ok := nodeNamed(r, o.Node)
+	switch {
+	case !ok || o.Host != n.Host && o.State != ObjKept:
+		return false
+	case o.Generation != n.Generation:
+		return o.Generation > n.Generation
+	}
+	d := t.disk(n.Volume)
+	return !t.state.Census && d.ID != "" && !d.Made && t.counted(d.Location().Server()) && (o.State == ObjReady || o.State == ObjBooting || o.State == ObjPaused)
+}
+
+// startAnew gives a node a generation beyond its own and another one. The caller settles its reservation.
+func (t *tx) startAnew(reservation, node string, beyond uint64) {
+	r, err := t.reservation(reservation)
+	if err != nil || !r.Running() {
+		return
+	}
+	r = clone(r)
+	n, ok := nodeNamed(r, node)
+	if !ok {
+		return
+	}
+	if n.Migration != nil {
+		beyond = max(beyond, n.Migration.Generation)
+	}
+	n.Generation = max(n.Generation, beyond) + 1
+	t.editDisk(n.Volume, func(d *Disk) { *d = d.servedTo(n.Generation, d.User, dataSecret(d.Secret, d.ID, n.Generation)) })
+	t.event(r.ID, n.Host, "node.restarting", "%s of %s starts anew: its disk was used in the time that the restored state has missed", n.Name, r.Name)
+	t.save(r)
+	t.touchAll(r.ID)
+}

@@ -2,9 +2,11 @@ package world
 
 import (
 	"context"
+	"encoding/binary"
 	"fmt"
 	"io"
 	"slices"
+	"time"
 
 	"vcn/api"
 	"vcn/fsm"
@@ -41,7 +43,11 @@ func (r repository) Save(ctx context.Context, b hostops.Backup, content hostops.
 func (w *World) listBackups(ctx context.Context, project string) (out []api.Backup, err error) {
 	all, err := w.repository.List(ctx, project)
 	for _, b := range all {
-		out = append(out, api.Backup{ID: b.ID, Project: b.Project, Volume: b.Volume, Size: api.Quantity(b.SizeBytes), Time: b.Time, Site: b.Site})
+		out = append(out, api.Backup{ID: b.ID, Project: b.Project, Volume: b.Volume, Size: api.Quantity(b.SizeBytes), Time: b.Time, Site: b.Site,
+			VolumeID: b.VolumeID, Scheduled: b.Scheduled})
+	}
+	if w.tamper.backups != nil {
+		w.tamper.backups(out)
 	}
 	return out, err
 }
@@ -50,12 +56,25 @@ func (w *World) sourceOf(b hostops.Backup) string {
 	return w.disks.sources[backupKey{b.Project, b.Volume, b.Time.UnixNano()}]
 }
 
-func (r repository) Forget(ctx context.Context, b hostops.Backup, keep int) error {
-	had, _ := r.List(ctx, "")
-	err := r.Repository.Forget(ctx, b, keep)
-	has, _ := r.List(ctx, "")
-	r.w.must("forget backups", r.w.custody.checkBackups(had, has))
+func (w *World) forgetBackups(ctx context.Context, ids []string) error {
+	actorOf(ctx).wait(w.some(time.Second), "forget backups")
+	had, _ := w.repository.List(ctx, "")
+	err := w.repository.Forget(ctx, ids)
+	has, _ := w.repository.List(ctx, "")
+	w.must("forget backups", w.custody.checkBackups(had, has))
 	return err
+}
+
+// backedUp reports whether the repository has a backup of a volume with so many records.
+func (w *World) backedUp(id string, records int64) (has bool) {
+	all, _ := w.repository.List(context.Background(), "")
+	for _, b := range all {
+		_ = w.repository.Load(context.Background(), b.ID, extents.WriterAt(func(data []byte, _ int64) (int, error) {
+			has = has || w.sourceOf(b) == id && int64(binary.LittleEndian.Uint64(data)) >= records
+			return len(data), nil
+		}))
+	}
+	return has
 }
 
 // checkBackups returns an error if a backup has gone, unless its own volume has as many newer ones as its schedule keeps.
@@ -64,10 +83,10 @@ func (c *custody) checkBackups(had, has []hostops.Backup) error {
 		if slices.Contains(has, b) {
 			continue
 		}
-		source := c.w.sourceOf(b)
+		source := c.first(c.w.sourceOf(b))
 		keep, newer := c.keeps[series{source, fsm.TransferBackup}], 0
 		for _, o := range has {
-			if c.w.sourceOf(o) == source && !o.Time.Before(b.Time) {
+			if c.first(c.w.sourceOf(o)) == source && !o.Time.Before(b.Time) {
 				newer++
 			}
 		}

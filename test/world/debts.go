@@ -26,7 +26,7 @@ func (w *World) debts() []debt {
 	if v.Clock().After(now) {
 		now = v.Clock()
 	}
-	return slices.Concat(maintenanceDebts(v, now), w.planDebts(v, now), w.copyDebts(v, now), imageDebts(v, now), accountDebts(v), linkDebts(v, now), w.mail.debts(),
+	return slices.Concat(maintenanceDebts(v, now), w.planDebts(v, now), w.copyDebts(v, now), roomDebts(v), imageDebts(v, now), accountDebts(v), linkDebts(v, now), w.mail.debts(),
 		w.queues.debts(v, now), w.idling.debts(v, now))
 }
 

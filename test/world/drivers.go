@@ -150,6 +150,10 @@ func (v volumes) Remove(ctx context.Context, id string) error {
 	})
 }
 
+func (v volumes) SetLabel(ctx context.Context, id, label string) error {
+	return v.p.do(ctx, "label volume", func() error { return v.Volumes.SetLabel(ctx, id, label) })
+}
+
 func (v volumes) List(ctx context.Context) ([]hostops.Volume, error) {
 	if err := v.p.read(ctx, "list volumes"); err != nil {
 		return nil, err

@@ -130,6 +130,11 @@ func (w *World) giveAllUp(ctx context.Context) {
 			_ = w.people.deleteVolume(ctx, w.leader.proc.control, who, d.ID)
 		}
 	}
+	for _, d := range w.log.view.DeletedVolumes("") {
+		if w.leader != nil && (len(d.Deleted.Owes) == 0 || time.Since(d.Deleted.At) > 5*time.Minute) { // most last copies are made before
+			w.people.purge(ctx, w.leader.proc.control, &d)
+		}
+	}
 }
 
 // left returns something that is left over of clusters that are no more.
@@ -141,9 +146,9 @@ func (w *World) left() error {
 			return fmt.Errorf("%s is %s: %s", r.Name, r.State, r.Message)
 		}
 	}
-	if n := len(v.Leases()) + len(v.Volumes("")) + len(v.DataVolumes("")) + len(v.Bookings()); n > 0 {
+	if n := len(v.Leases()) + len(v.Volumes("")) + len(v.DataVolumes("")) + len(v.DeletedVolumes("")) + len(v.Bookings()); n > 0 {
 		w.sched.begin(w.people.life.ctx, w.people.life, "give up", w.giveAllUp)
-		return fmt.Errorf("leases %v, volumes %v, data volumes %v, bookings %v", v.Leases(), v.Volumes(""), v.DataVolumes(""), v.Bookings())
+		return fmt.Errorf("leases %v, volumes %v, data volumes %v, bookings %v", v.Leases(), v.Volumes(""), append(v.DataVolumes(""), v.DeletedVolumes("")...), v.Bookings())
 	}
 	for _, h := range w.keepers() {
 		if h.gone {

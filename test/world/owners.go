@@ -3,6 +3,7 @@ package world
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"vcn/api"
@@ -32,6 +33,12 @@ var habits = [][]act{
 	{(*people).snapshot, (*people).end},
 	{(*people).backUp, (*people).end},
 	{(*people).schedule, (*people).end, (*people).reuseName, (*people).schedule},
+	{(*people).end, (*people).undelete, (*people).mount},
+	{(*people).schedule, (*people).end, (*people).purge},
+	{(*people).snapshot, (*people).purge},
+	{(*people).backUp, (*people).snapshot, (*people).restore},
+	{(*people).snapshot, (*people).turnToSnapshot, (*people).mount},
+	{(*people).hoard, (*people).end, (*people).hoard, (*people).end},
 }
 
 // hurry has an owner follow a habit. Now and then an act of another habit comes between.
@@ -86,7 +93,7 @@ func (p *people) move(ctx context.Context, c *control.Control, d *fsm.DataVolume
 }
 
 func (p *people) snapshot(ctx context.Context, c *control.Control, d *fsm.DataVolume) {
-	_, err := c.CreateVolume(ctx, somebody(), api.VolumeRequest{Name: p.newName(), Project: d.Project, From: d.Name})
+	_, err := c.CreateVolume(ctx, somebody(), api.VolumeRequest{Name: p.newName(), Project: d.Project, From: d.Name, For: pick(p.w, []string{"", "", "1h"})})
 	p.hears("snapshot "+d.Name, nil, err)
 }
 
@@ -101,7 +108,11 @@ func (p *people) schedule(ctx context.Context, c *control.Control, d *fsm.DataVo
 		kind, change = fsm.TransferSnapshot, api.VolumeChange{Snapshots: every}
 	}
 	p.w.custody.schedule(series{d.ID, kind}, every.Keep)
-	p.hears("schedule a "+kind+" of "+d.Name, nil, c.ChangeVolume(ctx, somebody(), d.ID, change))
+	err := c.ChangeVolume(ctx, somebody(), d.ID, change)
+	p.hears("schedule a "+kind+" of "+d.Name, nil, err)
+	if known := p.w.custody.data[d.ID]; known != nil && err == nil && change.Backups != nil && p.w.log.format >= formatKeepsData {
+		known.backedUp = true
+	}
 }
 
 // end deletes a data volume, or releases the cluster whose homes it has.
@@ -148,6 +159,72 @@ func (p *people) reuseName(ctx context.Context, c *control.Control, d *fsm.DataV
 }
 
 func (p *people) smallCluster(name string) api.Spec {
-	return api.Spec{Name: name, Project: "studio", Slot: api.Slot{Start: api.StartAsap, For: p.length()},
+	spec := api.Spec{Name: name, Project: "studio", Slot: api.Slot{Start: api.StartAsap, For: p.length()},
 		Workers: []api.WorkerGroup{{Count: 1}}, Users: []api.User{{Name: "alice", Keys: []string{aliceKey}, Admin: true}}}
+	switch every := (&api.Schedule{Every: "2h", Keep: 1}); p.w.rng.IntN(4) {
+	case 0:
+		spec.HomeSnapshots = every
+	case 1:
+		spec.HomeBackups = every
+	}
+	return spec
+}
+
+// purge does what end does, for good. It also takes what is deleted already.
+func (p *people) purge(ctx context.Context, c *control.Control, d *fsm.DataVolume) {
+	if delete(p.kept, d.ID); d.Of == "" {
+		p.hears("purge "+d.Name, nil, p.w.custody.ask(d.ID, true, func() error { return c.PurgeVolume(ctx, somebody(), d.ID) }))
+		return
+	}
+	p.told[d.Of] = &promise{given: true}
+	p.hears("release and purge "+d.Name, nil, p.w.custody.ask(d.Of, true, func() error {
+		_, err := c.ReleaseAndPurge(ctx, somebody(), d.Of)
+		return err
+	}))
+}
+
+func (p *people) undelete(ctx context.Context, c *control.Control, d *fsm.DataVolume) {
+	err := c.UndeleteVolume(ctx, somebody(), d.ID, api.VolumeUndelete{})
+	if p.hears("undelete "+d.Name, nil, err); err == nil {
+		d.Name, d.Of = api.OwnName(d.Name), ""
+	}
+}
+
+// turnToSnapshot has the owner go on with a snapshot of the volume, if it has one.
+func (p *people) turnToSnapshot(_ context.Context, _ *control.Control, d *fsm.DataVolume) {
+	all := p.w.log.view.DataVolumes(d.Project)
+	if i := slices.IndexFunc(all, func(s fsm.DataVolume) bool { return s.Original.ID == d.ID }); i >= 0 {
+		*d = all[i]
+	}
+}
+
+// restore gives a volume the content of the latest backup, or of a snapshot.
+func (p *people) restore(ctx context.Context, c *control.Control, d *fsm.DataVolume) {
+	from := *d
+	p.turnToSnapshot(ctx, c, &from)
+	req := api.VolumeRestore{From: from.Name}
+	if all, _ := c.Backups(ctx, somebody(), d.Project); len(all) > 0 && p.w.rng.IntN(2) == 0 {
+		req = api.VolumeRestore{Backup: all[len(all)-1].ID}
+	}
+	if known := p.w.custody.data[d.ID]; known != nil {
+		known.restored = true
+		delete(p.kept, d.ID)
+		p.hears("restore "+d.Name+" in place", nil, c.RestoreVolume(ctx, somebody(), d.ID, req))
+	}
+}
+
+// mount reserves a cluster with a volume, which is mostly read-only.
+func (p *people) mount(ctx context.Context, c *control.Control, d *fsm.DataVolume) {
+	spec := p.smallCluster("c" + p.newName())
+	spec.Volumes = []api.VolumeMount{{Name: d.Name, Mount: "/old", ReadOnly: p.w.rng.IntN(3) > 0}}
+	r, err := c.Reserve(ctx, somebody(), spec)
+	p.hears("reserve "+spec.Name+" with "+spec.Volumes[0].Text(), r, err)
+}
+
+// hoard makes a volume that takes more than half of a store. The owner goes on with that one.
+func (p *people) hoard(ctx context.Context, c *control.Control, d *fsm.DataVolume) {
+	made, err := c.CreateVolume(ctx, somebody(), api.VolumeRequest{Name: p.newName(), Project: d.Project, Size: 110 * api.GiB})
+	if p.hears("create a large volume", nil, err); err == nil {
+		*d = made
+	}
 }

@@ -20,13 +20,20 @@ const plantedWithin = 2000
 
 // TestPlantedMistakesAreFound_NoRace shows what the worlds' checks are worth.
 func TestPlantedMistakesAreFound_NoRace(t *testing.T) {
+	findPlants(t, plants, func(uint64) bool { return true })
+	findPlants(t, dataPlants, risky)
+}
+
+func findPlants(t *testing.T, plants map[string]tamper, suits func(seed uint64) bool) {
 	c := oneRoll(t)
 	for _, name := range slices.Sorted(maps.Keys(plants)) {
 		t.Run(name, func(t *testing.T) {
 			var out outcome
 			seed := uint64(0)
 			for out.failure == "" && seed < plantedWithin {
-				seed++
+				if seed++; !suits(seed) {
+					continue
+				}
 				out = play(t, c, seed, planFaults(seed, plantedAmong[name]...), plants[name], nil)
 			}
 			if out.failure == "" {
@@ -274,5 +281,49 @@ var plants = map[string]tamper{
 			o.Generation, o.State = v.Generation, fsm.ObjReady
 		}
 		return true
+	}),
+}
+
+// dataPlants are mistakes that show only in the worlds that put data at risk. The first four were released once.
+var dataPlants = map[string]tamper{
+	"a host takes what a restored state does not know for rubbish": assigns(func(_ *host, a *fsm.Assignment) { a.Discards = false }),
+	"a disk that has moved is not looked for after a restore": {
+		report: reports(func(h *host, o *fsm.Object) bool {
+			return o.Kind != fsm.KindPlace && (o.State != fsm.ObjKept || diskOf(h.w.log.view, o.ID).ID == "")
+		}).report,
+		assignment: func(h *host, a *fsm.Assignment) {
+			for _, id := range h.machine.Inventory().Volumes {
+				if a.Allowed > 0 && diskOf(h.w.log.view, id).ID != "" {
+					a.Discard = append(a.Discard, id)
+				}
+			}
+		},
+	},
+	"backups are counted by the name of their volume": {backups: func(all []api.Backup) {
+		for i := range all {
+			for _, later := range all[i:] {
+				if later.Volume == all[i].Volume {
+					all[i].VolumeID = later.VolumeID
+				}
+			}
+		}
+	}},
+	"an end destroys the copy that is under way": overdoes("purges", func(ctx context.Context, c *control.Control, v *fsm.View) {
+		for _, d := range v.DeletedVolumes("") {
+			_ = c.CancelTransfer(ctx, somebody(), d.ID)
+		}
+	}),
+	"deleted volumes go before their time": overdoes("purges", func(ctx context.Context, c *control.Control, v *fsm.View) {
+		for _, d := range v.DeletedVolumes("") {
+			_ = c.PurgeVolume(ctx, somebody(), d.ID)
+		}
+	}),
+	"deleted volumes give way to no promise": {asleep: "purges"},
+	"a read-only volume is opened for writing": assigns(func(_ *host, a *fsm.Assignment) {
+		for _, n := range a.Nodes {
+			for i := range n.Data {
+				n.Data[i].ReadOnly = false
+			}
+		}
 	}),
 }

@@ -45,10 +45,15 @@ func regroup(r fsm.Reservation) api.Change {
 func (w *World) checkPlugged() (err error) {
 	v := w.log.view
 	for _, h := range w.hosts {
-		for d := range h.machine.Active {
+		for d, spec := range h.machine.Active {
 			for _, id := range d.Data {
 				r, ok := v.Reservation(d.Reservation)
-				if data, _ := v.DataVolume(id); ok && r.Running() && r.Nodes[0].Generation == d.Generation && data.Reservation != r.ID {
+				data, _ := v.DataVolume(id)
+				if slices.ContainsFunc(r.Spec.Volumes, func(m api.VolumeMount) bool { return m.Name == data.Name && m.ReadOnly }) &&
+					slices.ContainsFunc(spec.Data, func(o hostops.DataDisk) bool { return o.Serial == id && !o.ReadOnly }) {
+					err = least(err, fmt.Errorf("%s mounts %s read-only, and can write to it", r.Name, data.Name))
+				}
+				if ok && r.Running() && r.Nodes[0].Generation == d.Generation && data.Reservation != r.ID && !w.gaps.plugged[[2]string{r.ID, id}] && !w.disks.lost[id] {
 					err = least(err, fmt.Errorf("%s has given back %s, and its frontend on %s still has the disk", r.Name, data.Name, h.id))
 				}
 			}

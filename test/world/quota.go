@@ -111,7 +111,7 @@ func stays(v *fsm.View) (out []stay) {
 	}
 	for _, d := range v.DataVolumes("studio") {
 		if d.GoneIndex == 0 {
-			out = append(out, stay{from: d.Created, until: fsm.Forever, holding: holding{2: d.SizeBytes}})
+			out = append(out, stay{from: d.Created, until: cmp.Or(d.Expires, fsm.Forever), holding: holding{2: d.SizeBytes}})
 		}
 	}
 	for _, h := range slices.DeleteFunc(v.Holds(), func(h fsm.Hold) bool { return h.Project != "studio" }) {

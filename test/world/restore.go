@@ -18,6 +18,10 @@ type gaps struct {
 	era uint64
 	// orphans are the clusters that hosts may run with a VLAN and addresses of which the state does not know.
 	orphans map[string]bool
+	// unmade has the disks that were made in a gap.
+	unmade map[string]bool
+	// plugged has the reservations and data volumes that came together in a gap.
+	plugged map[[2]string]bool
 }
 
 // saveState takes a snapshot of the control state, and returns a function that restores it on this host.
@@ -60,7 +64,7 @@ func (l *log) restore(saved *fsm.View) {
 	l.view, l.views = l.state.View(), nil
 }
 
-// forgetSince has the checks of the state expect no more than a snapshot of it knows. The checks of data forget nothing.
+// forgetSince has the checks of the state expect no more than a snapshot of it knows.
 func (w *World) forgetSince(saved *fsm.View) {
 	for r := range w.log.view.EachReservation() {
 		if old, ok := saved.Reservation(r.ID); !ok || old.VLAN != r.VLAN || !old.ParkedAt.Equal(r.ParkedAt) {
@@ -72,6 +76,18 @@ func (w *World) forgetSince(saved *fsm.View) {
 		t.silent = t.silent || !ok || old.Modified < t.index
 	}
 	maps.DeleteFunc(w.people.kept, func(id string, _ bool) bool { return diskOf(saved, id).ID == "" })
+	for _, d := range w.log.view.DataVolumes("") {
+		if old, _ := saved.DataVolume(d.ID); old.Reservation != d.Reservation {
+			w.gaps.plugged[[2]string{d.Reservation, d.ID}] = true
+		}
+	}
+	for id, d := range w.custody.data {
+		old, _ := saved.DataVolume(id)
+		d.backedUp = d.backedUp && old.Backups.Every > 0
+	}
+	for id := range w.disks.used {
+		w.gaps.unmade[id] = !diskOf(saved, id).Made
+	}
 	w.mail.owed = nil
 	clear(w.books)
 	clear(w.budgets.ran)
@@ -85,5 +101,16 @@ func (w *World) attend() {
 	found, _ := w.findings()
 	if slices.ContainsFunc(found, func(f api.Finding) bool { return f.Kind == api.FindingKept && f.Fixable }) {
 		w.operator("doctor --fix", func(ctx context.Context, c *control.Control) error { return c.AllowRemovals(ctx, operator()) })
+	}
+	for _, o := range w.log.view.UnknownVolumes() {
+		if w.rng.IntN(4) > 0 {
+			w.operator("adopt "+o.ID, func(ctx context.Context, c *control.Control) error {
+				return c.AdoptVolume(ctx, operator(), o.Host, o.ID, api.VolumeAdopt{Name: w.people.newName(), Project: "found"})
+			})
+		} else if diskOf(w.log.view, o.ID).ID == "" {
+			w.operator("discard "+o.ID, func(ctx context.Context, c *control.Control) error {
+				return w.custody.ask(o.ID, true, func() error { return c.DiscardVolume(ctx, operator(), o.Host, o.ID) })
+			})
+		}
 	}
 }

@@ -5,6 +5,9 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm"
+	"vcn/hostops/fake"
+	"vcn/internal/calendar"
 )
 
 // fill has other files take all that a store has left, and returns a function that removes them.
@@ -34,4 +37,48 @@ func (p *process) measure(ctx context.Context) {
 		h.room = room
 		w.sched.spawn(p.ctx, p.life, w.some(time.Second), "register "+h.id, p.register)
 	}
+}
+
+// refuses reports whether a full store refuses a write. The guest stops then.
+func (w *World) refuses(writer fake.Writer) bool {
+	h := w.host(writer.Host)
+	if store := w.host(writer.Storage); h == nil || store == nil || !store.filled || !fsm.IsDataID(writer.Volume) {
+		return false
+	}
+	h.machine.PauseOn(writer.Reservation, writer.Node, writer.Volume)
+	h.poke(0)
+	return true
+}
+
+func (h *host) lacksRoom(bytes int64) bool {
+	_, free, _ := h.machine.Volumes().Capacity(context.Background())
+	return free < bytes
+}
+
+// squeezed reports whether a store has said that it is full, or has no room for its deleted volumes beside its promises.
+func (h *host) squeezed(v *fsm.View) bool {
+	known, _ := v.Host(h.id)
+	free := known.StorageBytes
+	for _, b := range v.Bookings() {
+		if b.Host == h.id && !b.From.After(v.Clock()) {
+			free -= b.Amounts[calendar.Storage]
+		}
+	}
+	for _, d := range v.DeletedVolumes("") {
+		if d.Location().On(h.id) {
+			free -= d.SizeBytes
+		}
+	}
+	return free < 0 || known.Room.Level == api.RoomFull
+}
+
+// roomDebts lists the deleted volumes that are in the way of a promise.
+func roomDebts(v *fsm.View) (out []debt) {
+	for _, d := range v.DeletedVolumes("") {
+		h, _ := v.Host(d.Location().Server())
+		if h.Status == fsm.HostAlive && !v.KeepsBack() && !v.BeingRead(&d) && v.Used(h.ID)[calendar.Storage]+d.SizeBytes > h.StorageBytes {
+			out = append(out, debt{"the deleted volume " + d.ID + " has room that is promised", examineEvery})
+		}
+	}
+	return out
 }

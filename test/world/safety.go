@@ -27,6 +27,9 @@ func (d *disks) ensure(h *host, s hostops.VolumeSpec) {
 			return
 		}
 	}
+	if d.w.gaps.unmade[s.ID] && d.lost[s.ID] { // its whole life was in a gap, and begins again
+		return
+	}
 	if d.used[s.ID] && !slices.Contains(h.incoming, s.ID) {
 		d.w.fail("%s makes volume %s anew, which a node has written to", h.id, s.ID)
 	}

@@ -131,6 +131,9 @@ func (w *World) disturbCopy() {
 // write has each guest write a record, and returns an error if one does not find all that was written before.
 func (w *World) write(all []fake.Writer) (err error) {
 	for _, writer := range all {
+		if w.refuses(writer) {
+			continue
+		}
 		id := writer.Volume
 		wrote, known := w.disks.records[id]
 		if found := w.fabric.Write(writer); (known && found != wrote || found < 0) && !w.disks.lost[id] {

@@ -18,6 +18,7 @@ type tamper struct {
 	driver     func(h *host, call string, op func() error) func() error      // instead of a driver's call
 	overdo     map[string]func(context.Context, *control.Control, *fsm.View) // by task of the leader: after each of its rounds
 	quota      func(*api.Quota)                                              // before the leader learns it
+	backups    func([]api.Backup)                                            // before the leader reads their list
 	posted     bool                                                          // a message counts as delivered once it is queued
 	asleep     string                                                        // this task of the leader never does a round
 	hasty      bool                                                          // commands are acknowledged before they are committed

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"math"
 	"math/rand/v2"
 	"path/filepath"
 	"regexp"
@@ -165,8 +166,8 @@ func newWorld(seed uint64, faults []fault, dir string, catalog *rolls.Catalog, s
 	w.log.local.FSM, w.log.view = w.log.state, w.log.state.View()
 	w.quotas.w, w.queues.w, w.idling.w = w, w, w
 	w.disks = disks{w: w, used: map[string]bool{}, lost: map[string]bool{}, records: map[string]int64{}, sources: map[backupKey]string{}}
-	w.custody = custody{w: w, data: map[string]*datum{}, consents: map[string][]*consent{}, keeps: map[series]int{}, spoiled: map[string]time.Time{}}
-	w.gaps.orphans = map[string]bool{}
+	w.custody = custody{w: w, data: map[string]*datum{}, consents: map[string][]*consent{}, keeps: map[series]int{}, spoiled: map[string]time.Time{}, replaces: map[string]string{}}
+	w.gaps = gaps{unmade: map[string]bool{}, orphans: map[string]bool{}, plugged: map[[2]string]bool{}}
 	w.copied = map[string]int{}
 	w.people = people{w: w, life: newLife(), told: map[string]*promise{}, kept: map[string]bool{}}
 	w.budgets = budgets{w: w}
@@ -220,6 +221,7 @@ func (w *World) found() {
 	if ages {
 		w.wantImagesAt(at)
 	}
+	w.keepDeleted(at)
 }
 
 func (w *World) mustApply(cmd fsm.Command, at time.Time) {
@@ -270,6 +272,11 @@ func (w *World) committed(e *entry, before *fsm.View) {
 		w.note(ids.ReplaceAllString(err.Error(), "ID"))
 	} else if _, task := w.worked[e.by]; task {
 		w.worked[e.by]++
+	}
+	if w.story != nil {
+		for _, event := range w.log.view.Events(before.Index(), math.MaxInt, "") {
+			fmt.Fprintf(w.story, "%12s  event %s: %s\n", time.Since(w.began).Round(time.Millisecond), event.Kind, event.Message)
+		}
 	}
 	w.must("a commit", w.idling.check(before, w.log.view, e)) // it ends promises that checkState knows of
 	w.checkState()

@@ -49,7 +49,7 @@ func oneRoll(t *testing.T) *rolls.Catalog {
 	t.Helper()
 	r, err := rolls.Load(fstest.MapFS{
 		"base/roll.yaml": &fstest.MapFile{Data: []byte("name: base\nversion: \"1\"\ndescription: for tests\nsecrets: [{name: hostkey, kind: ssh-ed25519, per: node}]\napply:\n  \"*\":\n" +
-			"    files: [{path: /usr/lib/vcn/handover, source: hostname}, {path: /usr/lib/vcn/queue, source: hostname}, {path: /usr/lib/vcn/queue.d/one, source: hostname}]\n" +
+			"    files: [{path: /usr/lib/vcn/handover, source: hostname}, {path: /usr/lib/vcn/mount-read-only, source: hostname}, {path: /usr/lib/vcn/queue, source: hostname}, {path: /usr/lib/vcn/queue.d/one, source: hostname}]\n" +
 			"    seed: [{path: /etc/hostname, source: hostname}, {path: /etc/vcn/volumes, source: hostname}, {path: /etc/hosts, source: hosts, live: true}]\n    reload: [\"true {{.Node.Name}}\"]\n")},
 		"base/hosts":    &fstest.MapFile{Data: []byte("{{range .Nodes}}{{.Name}} {{end}}\n")},
 		"base/hostname": &fstest.MapFile{Data: []byte("{{.Node.Name}}\n")},

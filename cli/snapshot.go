@@ -125,7 +125,7 @@ func (a *app) snapshotListCommand() *cobra.Command {
 	return &cobra.Command{
 		Use: "list", Short: "List the snapshots that hosts have saved",
 		Long: `Lists the snapshots that hosts have saved by themselves: one an hour on three hosts while
-something changes, the last 24 and one for each of seven days before.`,
+something changes. Hosts keep the newest six, and one for each of 24 hours and seven days.`,
 		Example: examples("Where are they, and how old?", "vcnctl snapshot list"),
 		Args:    exactly(0, "no arguments"),
 		RunE: a.run(func(ctx context.Context, _ []string) error {

@@ -47,11 +47,6 @@ func (r Recipe) MountsVolumes() bool {
 	return slices.ContainsFunc(r.Seed(), func(f File) bool { return f.Path == mountsFile })
 }
 
-// MountsReadOnly says whether a frontend made of this recipe mounts read-only volumes.
-func (r Recipe) MountsReadOnly() bool {
-	return slices.ContainsFunc(r.Files(), func(f File) bool { return f.Path == "/usr/lib/vcn/mount-read-only" })
-}
-
 func (c *Cluster) checkMounts() error {
 	for i, m := range c.Mounts {
 		if err := CheckMountPath(m.Path); err != nil {

@@ -143,9 +143,6 @@ func newRenderer(c Cluster, node string, r Recipe, m Manifest) (*renderer, error
 	if len(c.Mounts) > 0 && !r.MountsVolumes() {
 		return nil, fmt.Errorf("%w: its rolls (%s) cannot mount data volumes: want home 1.1 or later", ErrCluster, strings.Join(r.Names(), " "))
 	}
-	if r.Appliance == ApplianceFrontend && slices.ContainsFunc(c.Mounts, func(m Mount) bool { return m.ReadOnly }) && !r.MountsReadOnly() {
-		return nil, fmt.Errorf("%w: its rolls (%s) cannot mount a volume read-only: want home 1.3 or later", ErrCluster, strings.Join(r.Names(), " "))
-	}
 	if len(c.Exposed) > 0 && !r.ExposesPorts() {
 		return nil, fmt.Errorf("%w: its rolls (%s) cannot open ports to the public: want base 1.2 or later", ErrCluster, strings.Join(r.Names(), " "))
 	}

@@ -86,13 +86,6 @@ func TestReadOnlyVolumeIsSharedSoAndNeverGrown(t *testing.T) {
 	if string(list) != "v-1 old /old ro\n" || len(sizes) != 0 || !strings.Contains(string(exports), "/old 10.1.0.0/16(ro,") {
 		t.Errorf("volumes %q, sizes %q, exports %q", list, sizes, exports)
 	}
-	c, err := Builtin()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, err := Render(cl, "frontend", mustResolve(t, c, "frontend", "slurm", "home@1.2"), ms["frontend"]); !errors.Is(err, ErrCluster) {
-		t.Errorf("a roll that would write to it: %v", err)
-	}
 }
 
 // frontend is a node in a directory: its disks are files, and what is mounted is a list.

@@ -161,7 +161,7 @@ func (p *peer) stateOf(kind string) string {
 func oneRoll(t *testing.T) *rolls.Catalog {
 	t.Helper()
 	return catalogOf(t, fstest.MapFS{
-		"base/roll.yaml": &fstest.MapFile{Data: []byte("name: base\nversion: \"1\"\ndescription: for tests\napply:\n  \"*\":\n    files: [{path: /usr/lib/vcn/mount-read-only, source: volumes}]\n    seed: [{path: /etc/vcn/volumes, source: volumes, live: true}, {path: /etc/hostname, source: hostname}, {path: /etc/hosts, source: hosts, live: true}]\n    reload: [\"true {{.Node.Name}}\"]\n")},
+		"base/roll.yaml": &fstest.MapFile{Data: []byte("name: base\nversion: \"1\"\ndescription: for tests\napply:\n  \"*\":\n    seed: [{path: /etc/vcn/volumes, source: volumes, live: true}, {path: /etc/hostname, source: hostname}, {path: /etc/hosts, source: hosts, live: true}]\n    reload: [\"true {{.Node.Name}}\"]\n")},
 		"base/hosts":     &fstest.MapFile{Data: []byte("{{range .Nodes}}{{.Name}} {{end}}\n")},
 		"base/volumes":   &fstest.MapFile{Data: []byte("{{range .Mounts}}{{.Volume}} {{end}}\n")},
 		"base/hostname":  &fstest.MapFile{Data: []byte("{{.Node.Name}}\n")},

@@ -115,8 +115,8 @@ func readOnly(t *testing.T, h *host) {
 		}
 		// QEMU refuses the writes, and a migration goes by libvirt's definition.
 		blocks, definition := h.virsh(t, "qemu-monitor-command", name, "query-block"), h.virsh(t, "dumpxml", name)
-		if !strings.Contains(blocks, `"ro":true`) || !strings.Contains(definition, "<readonly/>") {
-			t.Errorf("after %d moves it is writable:\n%s\n%s", i, blocks, definition)
+		if !strings.Contains(blocks, `"ro":true`) || !strings.Contains(definition, "<readonly/>") || !strings.Contains(definition, " error_policy='report'") {
+			t.Errorf("after %d moves it is writable, or a write stops the guest:\n%s\n%s", i, blocks, definition)
 		}
 	}
 }

@@ -173,6 +173,9 @@ func dataDisk(in input, data hostops.DataDisk, number int) libvirtxml.DomainDisk
 	disk.Serial = data.Serial
 	if data.ReadOnly {
 		disk.ReadOnly = &libvirtxml.DomainDiskReadOnly{}
+		if in.accel != facts.Xen { // a write can never succeed, so it must not stop the guest
+			disk.Driver.ErrorPolicy = "report"
+		}
 	}
 	return disk
 }

@@ -173,7 +173,7 @@ func release(b *testing.B, t *testbed.Testbed, sum map[string]time.Duration) {
 	ctx, cancel := context.WithTimeout(context.Background(), releaseMax)
 	defer cancel()
 	began := time.Now()
-	r, err := query[api.Reservation](ctx, t, "release", slurmCluster)
+	r, err := query[api.Reservation](ctx, t, "release", slurmCluster, "--purge")
 	if err != nil {
 		b.Fatal(err)
 	}

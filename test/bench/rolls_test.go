@@ -185,7 +185,7 @@ func pairCosts(ctx context.Context, b *testing.B, t *testbed.Testbed, p rollPair
 		}
 	}
 	for _, r := range clusters {
-		_, err := t.Vcnctl(ctx, "release", r.ID)
+		_, err := t.Vcnctl(ctx, "release", r.ID, "--purge")
 		check(b, err)
 	}
 	check(b, testbed.Wait(ctx, releaseMax, "both clusters to end", func() (bool, string) {

@@ -207,7 +207,7 @@ func (c crowd) life(nodes int) {
 		b.ReportMetric(float64(c.status().Index-index), "entries/"+change.name)
 	}
 	began = time.Now()
-	c.ctl("release", "farm", "--yes")
+	c.ctl("release", "farm", "--purge", "--yes")
 	c.ctl("watch", "farm")
 	b.ReportMetric(time.Since(began).Seconds(), "s-release")
 	b.ReportMetric(float64(c.elections()-elections), "elections")

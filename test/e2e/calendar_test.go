@@ -204,7 +204,9 @@ func (l *life) parkAndResume(t *testing.T) {
 		if len(h.Domains)+len(h.Guests)+len(h.Exports)+len(h.Nodes)+len(h.Secrets) != len(l.empty[name].Domains)+len(l.empty[name].Guests)+len(l.empty[name].Exports)+len(l.empty[name].Nodes)+len(l.empty[name].Secrets) {
 			t.Errorf("with alpha parked %s holds %+v", name, h)
 		}
-		disks := slices.DeleteFunc(h.Volumes, func(file string) bool { return strings.HasSuffix(file, qcow2.BaseSuffix) })
+		disks := slices.DeleteFunc(h.Volumes, func(file string) bool {
+			return strings.HasSuffix(file, qcow2.BaseSuffix) || strings.HasSuffix(file, ".label")
+		})
 		volumes += len(disks) - len(l.empty[name].Volumes)
 	}
 	if volumes != 4 {

@@ -58,10 +58,10 @@ func (l login) copies(t *testing.T, cluster string) {
 	r.end(t)
 	l.hasHostsTime(t, cluster, api.FrontendName)
 	ctl(t, "volume", "restore", "results", "restored")
-	ctl(t, "change", cluster, "--add-volume", snapshot.Name+":/mnt/snapshot", "--add-volume", "restored:/mnt/restored")
+	ctl(t, "change", cluster, "--add-volume", snapshot.Name+":/mnt/snapshot:ro", "--add-volume", "restored:/mnt/restored")
 	r.areIn(t, "/mnt/snapshot/records", least)
 	r.areIn(t, "/mnt/restored/records", least)
 	ctl(t, "change", cluster, "--remove-volume", snapshot.Name, "--remove-volume", "restored")
-	ctl(t, "volume", "delete", snapshot.Name)
-	ctl(t, "volume", "delete", "restored")
+	ctl(t, "volume", "delete", snapshot.Name, "--purge")
+	ctl(t, "volume", "delete", "restored", "--purge")
 }

@@ -87,9 +87,23 @@ func (l *life) comesUp(t *testing.T) {
 	l.alphaAlone = lookAround(t)
 }
 
-// leavesNothing releases alpha.
+// purgeHomes removes the homes that a cluster has left at its end.
+func purgeHomes(t *testing.T, cluster string) {
+	t.Helper()
+	kept := mustList[api.Volume](t, "volume", "list", "--deleted")
+	if len(kept) != 1 || kept[0].Name != api.HomesName(cluster) {
+		t.Fatalf("after the end of %s the deleted volumes are %+v", cluster, kept)
+	}
+	ctl(t, "volume", "delete", kept[0].Name, "--deleted", "--purge")
+	until(t, releaseMax, "the homes to go", func(context.Context) (bool, string) {
+		left := files(t, filepath.Join(places.run, "h*", "data", "volumes", kept[0].ID+"*"))
+		return len(left) == 0, fmt.Sprint(left)
+	})
+}
+
+// leavesNothing releases alpha with its homes.
 func (l *life) leavesNothing(t *testing.T) {
-	ctl(t, "release", "alpha")
+	ctl(t, "release", "alpha", "--purge")
 	awaitState(t, l.alpha.ID, api.StateEnded, releaseMax)
 	same(t, l.empty)
 	l.alphaEvents(t)
@@ -200,6 +214,7 @@ func (l *life) betaEnds(t *testing.T) {
 		t.Errorf("beta was ended %v after its end", d)
 	}
 	t.Logf("end of the slot %s, ending %s, ended %s", l.beta.End.Format(time.TimeOnly), ending.Format(time.TimeOnly), ended.Format(time.TimeOnly))
+	purgeHomes(t, "beta")
 	same(t, l.alphaAlone)
 	exactly(t, l.alpha)
 	awaitWhole(t, "alpha")

@@ -205,10 +205,19 @@ func up(ctx context.Context) (err error) {
 func down() error {
 	ctx, cancel := context.WithTimeout(context.Background(), bedMax)
 	defer cancel()
+	defer unmountStores()
 	if err := errors.Join(connections.Close(), bed.Down(ctx)); err != nil {
 		return err
 	}
 	return leftovers()
+}
+
+// unmountStores unmounts the file systems that a test has given its stores.
+func unmountStores() {
+	paths, _ := filepath.Glob(filepath.Join(places.slot, "stores", "*"))
+	for _, path := range paths {
+		_ = syscall.Unmount(path, syscall.MNT_DETACH) // their images are among them
+	}
 }
 
 // leftovers looks for everything that carries the testbed's name or lies in its

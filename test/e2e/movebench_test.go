@@ -29,12 +29,12 @@ func BenchmarkMove(b *testing.B) {
 		return v
 	}
 	v := ask("create", "moved", "--project", "e2e", "--size", "8GiB")
-	defer ask("delete", "moved")
+	defer ask("delete", "moved", "--purge")
 	for v.State != api.VolumeFree {
 		v = ask("show", "moved")
 	}
 	file := func() string {
-		found, _ := filepath.Glob(filepath.Join(places.run, "h"+v.Host[len("host"):], "data", "volumes", "*"+v.ID+"*"))
+		found, _ := filepath.Glob(filepath.Join(places.run, "h"+v.Host[len("host"):], "data", "volumes", "*"+v.ID+".raw"))
 		if len(found) != 1 {
 			b.Fatalf("the volume has the files %q", found)
 		}

@@ -131,7 +131,7 @@ func (k *keeper) intoCeph(t *testing.T) {
 	snapshot := must[api.Volume](t, "volume", "snapshot", "results")
 	t.Logf("the snapshot held up writes for %v", r.goOn(t))
 	r.end(t)
-	ctl(t, "change", "keep", "--add-volume", snapshot.Name+":/mnt/snapshot")
+	ctl(t, "change", "keep", "--add-volume", snapshot.Name+":/mnt/snapshot:ro")
 	r.areIn(t, "/mnt/snapshot/records", least)
 }
 

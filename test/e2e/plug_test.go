@@ -43,7 +43,7 @@ func (l *life) volumeComesAndGoes(t *testing.T) {
 	}
 	l.run(t, askMax, "alpha", api.FrontendName, "! grep -q ^dv- /sys/block/vd*/serial && test ! -e /data\n")
 	l.sameGuests(t, l.alpha, pids, boots)
-	ctl(t, "volume", "delete", "results")
+	ctl(t, "volume", "delete", "results", "--purge")
 	until(t, changeMax, "the volume to be deleted", func(ctx context.Context) (bool, string) {
 		left, err := list[api.Volume](ctx, "volume", "list")
 		return err == nil && len(left) == 0, fmt.Sprint(left, err)

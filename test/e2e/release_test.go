@@ -35,7 +35,7 @@ func (l *life) release(t *testing.T) {
 		t.Fatal(err)
 	}
 	began := time.Now()
-	ctl(t, "release", "alpha")
+	ctl(t, "release", "alpha", "--purge")
 	// All others come clean of guests; the one that is down still has its own.
 	until(t, releaseMax, "the guests elsewhere to go", func(ctx context.Context) (bool, string) {
 		r, err := query[api.Reservation](ctx, "show", l.alpha.ID)

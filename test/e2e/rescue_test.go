@@ -21,30 +21,6 @@ func controlStateIsLost(t *testing.T) {
 	before := must[api.Token](t, "token", "create", "--kind", "project", "--project", "kept", "--for", "1h")
 	file := filepath.Join(t.TempDir(), "state")
 	must[api.Snapshot](t, "snapshot", "save", file)
-	killAll := func() {
-		t.Helper()
-		for _, h := range bed.Hosts {
-			if err := h.Kill(); err != nil {
-				t.Fatal(err)
-			}
-		}
-	}
-	// rescue runs a command of vcnd on the first host, and starts all.
-	rescue := func(args ...string) {
-		t.Helper()
-		began := time.Now()
-		out, err := bed.Hosts[0].Vcnd(t.Context(), append(args, "--yes")...)
-		if err != nil {
-			t.Fatalf("%v: %v\n%s", args, err, out)
-		}
-		for _, h := range bed.Hosts {
-			if err := h.Start(t.Context()); err != nil {
-				t.Fatal(err)
-			}
-		}
-		awaitHosts(t)
-		t.Logf("%s: all hosts are back after %v", args[0], time.Since(began).Round(100*time.Millisecond))
-	}
 	knows := func(token api.Token) bool {
 		return slices.ContainsFunc(must[api.List[api.Token]](t, "token", "list").Items, func(o api.Token) bool { return o.ID == token.ID })
 	}
@@ -70,13 +46,13 @@ func controlStateIsLost(t *testing.T) {
 	}
 	after := must[api.Token](t, "token", "create", "--kind", "project", "--project", "forgotten", "--for", "1h")
 
-	killAll()
+	killAll(t)
 	for _, h := range bed.Hosts {
 		if err := os.RemoveAll(filepath.Join(h.Dir, "data", "raft")); err != nil {
 			t.Fatal(err)
 		}
 	}
-	rescue("restore", file, "--key", key)
+	rescue(t, "restore", file, "--key", key)
 	if !knows(before) || knows(after) {
 		t.Errorf("the token of before: %v, that of after: %v", knows(before), knows(after))
 	}
@@ -87,10 +63,37 @@ func controlStateIsLost(t *testing.T) {
 	})
 	last := must[api.Token](t, "token", "create", "--kind", "project", "--project", "last", "--for", "1h")
 	awaitHosts(t) // every voter has heard of it by then
-	killAll()
-	rescue("recover")
+	killAll(t)
+	rescue(t, "recover")
 	if !knows(before) || !knows(last) {
 		t.Errorf("the survivor knows the token of before: %v, the last: %v", knows(before), knows(last))
 	}
 	must[api.List[api.Finding]](t, "doctor", "--fix", "--yes")
+}
+
+// killAll kills the vcnd of each host.
+func killAll(t *testing.T) {
+	t.Helper()
+	for _, h := range bed.Hosts {
+		if err := h.Kill(); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+// rescue runs a command of vcnd on the first host, and starts all.
+func rescue(t *testing.T, args ...string) {
+	t.Helper()
+	began := time.Now()
+	out, err := bed.Hosts[0].Vcnd(t.Context(), append(args, "--yes")...)
+	if err != nil {
+		t.Fatalf("%v: %v\n%s", args, err, out)
+	}
+	for _, h := range bed.Hosts {
+		if err := h.Start(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+	}
+	awaitHosts(t)
+	t.Logf("%s: all hosts are back after %v", args[0], time.Since(began).Round(100*time.Millisecond))
 }

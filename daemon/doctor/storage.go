@@ -11,13 +11,11 @@ import (
 
 // stores finds stores that are down or nearly full, and hosts that cannot use the shared one.
 func (e *exam) stores() {
-	shared := false
 	for store := range e.View.SharedStores() {
-		shared = shared || store.Status != fsm.HostForgotten
 		switch store.Status {
 		case fsm.HostDead:
 			e.alarm(api.Finding{Kind: api.FindingStore, Problem: "the store " + store.Name + " cannot be reached, so none of its disks is made, moved or handed over",
-				Remedy: "see the leader's log, and ceph status"})
+				Remedy: "see the warning of the host that leads, and ceph status"})
 		case fsm.HostAlive:
 			e.room(store)
 			for _, h := range e.hosts {
@@ -33,10 +31,7 @@ func (e *exam) stores() {
 		}
 		if h.NoStoreKey && e.Members[h.ID].Votes {
 			e.warn(api.Finding{Kind: api.FindingStore, Host: h.Name, Problem: "it votes and lacks the key of Ceph, so that store stands still while it leads",
-				Remedy: "give it ceph.keyring, or pin it as no voter"})
-		}
-		if h.ID == e.Leader && h.StoreAddr != "" && !shared {
-			e.warn(api.Finding{Kind: api.FindingStore, Host: h.Name, Problem: "its vcnd.yaml names a pool of Ceph that is no store", Remedy: "see its log, or remove the section ceph"})
+				Remedy: "give it ceph.keyring, or set raft.neverPeer in its vcnd.yaml"})
 		}
 	}
 }
@@ -52,7 +47,11 @@ func (e *exam) room(h *fsm.Host) {
 		e.warn(f)
 	}
 	if h.Room.Warning != "" {
-		e.warn(api.Finding{Kind: api.FindingStore, Problem: "the store " + h.Name + " warns: " + h.Room.Warning, Remedy: "see ceph status"})
+		f.Problem, f.Remedy = "the store "+h.Name+" warns: "+h.Room.Warning, "see docs/howto/host-storage.md"
+		if h.Shared {
+			f.Remedy = "see ceph status"
+		}
+		e.warn(f)
 	}
 }
 

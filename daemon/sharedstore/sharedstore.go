@@ -27,6 +27,8 @@ const (
 	waitEvery   = time.Second
 )
 
+var errSlow = errors.New("it takes long to open: see ceph status")
+
 // Leader is the control of the host that leads.
 type Leader interface {
 	RegisterHost(ctx context.Context, h fsm.Host) error
@@ -104,7 +106,9 @@ func (k *Keeper) work(ctx context.Context) error {
 	defer cancel()
 	opening, opened := context.WithTimeout(ctx, openTimeMax)
 	defer opened()
+	slow := time.AfterFunc(lookTimeMax, func() { k.fault.Store(&errSlow) })
 	store, err := rbd.Open(opening, *k.Pool, "cluster "+k.Agent.ClusterID, k.Leads)
+	slow.Stop()
 	if err != nil {
 		return err
 	}

@@ -54,7 +54,7 @@ func (p pool) measure(t *testing.T) Room {
 
 func (p pool) interrupted(t *testing.T) {
 	p.empty(t)
-	p.PruneImages(t.Context(), 0) // of earlier cases
+	p.PruneImages(t.Context(), 0)                               // of earlier cases
 	p.must(t, "ceph config set osd osd_client_watch_timeout 6") // for so long the image of a killed program is busy
 	other := p.ensure(t, hostops.VolumeSpec{ID: "other", SizeBytes: mib})
 	p.must(t, "rbd create vcn/vcn.v.disk --size 8G")

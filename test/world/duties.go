@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"vcn/daemon/control"
@@ -28,7 +29,7 @@ func (w *World) dutiesOf(l *life, tasks []*control.Task) *duties {
 	d := &duties{w: w, life: l, began: time.Now()}
 	for _, t := range tasks {
 		w.worked[t.Name] += 0
-		if t.Name == w.tamper.asleep {
+		if slices.Contains(strings.Fields(w.tamper.asleep), t.Name) {
 			continue
 		}
 		u := &duty{task: &task{w: w, life: l, name: t.Name}, of: t}

@@ -9,7 +9,9 @@ import (
 
 	"vcn/api"
 	"vcn/daemon/control"
+	"vcn/daemon/plan"
 	"vcn/fsm"
+	"vcn/internal/calendar"
 )
 
 const (
@@ -104,7 +106,11 @@ func checkCordons(before, v *fsm.View, e *entry) error {
 	}
 	for _, h := range v.Hosts() {
 		old, _ := before.Host(h.ID)
-		near := slices.ContainsFunc(h.Maintenance, func(m fsm.Maintenance) bool { return m.Start.Sub(v.Clock()) <= drainAhead })
+		ahead := drainAhead
+		if before.Used(h.ID)[calendar.Storage] >= int64(largeVolume) { // that takes longer to leave
+			ahead += plan.CopyTime(before, h.ID)
+		}
+		near := slices.ContainsFunc(h.Maintenance, func(m fsm.Maintenance) bool { return m.Start.Sub(v.Clock()) <= ahead })
 		switch {
 		case old.Cordoned != "" && !strings.HasPrefix(old.Cordoned, underMaintenance) && h.Cordoned != old.Cordoned:
 			return fmt.Errorf("an operator has cordoned %s (%s), and the leader makes that %q", h.ID, old.Cordoned, h.Cordoned)

@@ -221,9 +221,12 @@ func (p *people) mount(ctx context.Context, c *control.Control, d *fsm.DataVolum
 	p.hears("reserve "+spec.Name+" with "+spec.Volumes[0].Text(), r, err)
 }
 
-// hoard makes a volume that takes more than half of a store. The owner goes on with that one.
+// largeVolume takes more than half of a store.
+const largeVolume = 110 * api.GiB
+
+// hoard makes a large volume. The owner goes on with that one.
 func (p *people) hoard(ctx context.Context, c *control.Control, d *fsm.DataVolume) {
-	made, err := c.CreateVolume(ctx, somebody(), api.VolumeRequest{Name: p.newName(), Project: d.Project, Size: 110 * api.GiB})
+	made, err := c.CreateVolume(ctx, somebody(), api.VolumeRequest{Name: p.newName(), Project: d.Project, Size: largeVolume})
 	if p.hears("create a large volume", nil, err); err == nil {
 		*d = made
 	}

@@ -18,6 +18,11 @@ type gaps struct {
 	era uint64
 	// orphans are the clusters that hosts may run with a VLAN and addresses of which the state does not know.
 	orphans map[string]bool
+	founded uint64 // index of the last restore, until its census is over
+	// absent has the stores that were away during a census, by the volumes of which they had the last copy.
+	absent map[string]*host
+	// forked has those of these volumes with whose older copy, or with a blank one, a guest has gone on.
+	forked map[string]bool
 	// unmade has the disks that were made in a gap.
 	unmade map[string]bool
 	// plugged has the reservations and data volumes that came together in a gap.
@@ -44,6 +49,7 @@ func (h *host) saveState(f fault) (restore func()) {
 		w.log.restore(saved)
 		w.gaps.era++
 		w.mustApply(fsm.GroupFounded{Era: w.gaps.era, From: saved.Clock()}, time.Now())
+		w.gaps.founded = w.log.index
 		for _, o := range w.hosts {
 			if p := o.proc; p != nil {
 				p.sent = fsm.HostReport{}
@@ -113,4 +119,32 @@ func (w *World) attend() {
 			})
 		}
 	}
+}
+
+// noteAbsent notes what the stores have that a census has not reached.
+func (w *World) noteAbsent(v *fsm.View) {
+	if w.gaps.founded == 0 || v.AssignmentFor("").Census {
+		return
+	}
+	for _, h := range w.hosts {
+		known, _ := v.Host(h.id)
+		away := known.Status != fsm.HostAlive || v.Clock().Sub(v.Gap().To) >= 5*time.Minute
+		if said, _ := v.HostStatus(h.id); away && said.Applied < w.gaps.founded {
+			for _, id := range h.machine.Inventory().Volumes {
+				if h.hasLast(id) && diskOf(v, id).Host != h.id {
+					w.gaps.absent[id] = h
+				}
+			}
+		}
+	}
+	w.gaps.founded = 0
+}
+
+// fork reports whether the state could not know of the newest copy of a volume. From then on that copy is a datum by itself.
+func (g *gaps) fork(id string) bool {
+	if h := g.absent[id]; h != nil && h.holds(id) {
+		g.forked[id] = true
+		return true
+	}
+	return false
 }

@@ -30,7 +30,7 @@ func (d *disks) ensure(h *host, s hostops.VolumeSpec) {
 	if d.w.gaps.unmade[s.ID] && d.lost[s.ID] { // its whole life was in a gap, and begins again
 		return
 	}
-	if d.used[s.ID] && !slices.Contains(h.incoming, s.ID) {
+	if d.used[s.ID] && !slices.Contains(h.incoming, s.ID) && !d.w.gaps.fork(s.ID) {
 		d.w.fail("%s makes volume %s anew, which a node has written to", h.id, s.ID)
 	}
 }
@@ -38,7 +38,7 @@ func (d *disks) ensure(h *host, s hostops.VolumeSpec) {
 // remove is told before a volume is removed.
 func (d *disks) remove(h *host, id string) {
 	v := d.w.log.view
-	if h.hasLast(id) {
+	if h.hasLast(id) || d.w.gaps.forked[id] && d.w.gaps.absent[id] == h {
 		d.w.must("remove volume", d.w.custody.checkRemoval(h, id))
 	}
 	if disk := diskOf(v, id); h.hasLast(id) && (disk.ID == "" || disk.Made || d.used[id]) {

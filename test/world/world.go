@@ -167,7 +167,7 @@ func newWorld(seed uint64, faults []fault, dir string, catalog *rolls.Catalog, s
 	w.quotas.w, w.queues.w, w.idling.w = w, w, w
 	w.disks = disks{w: w, used: map[string]bool{}, lost: map[string]bool{}, records: map[string]int64{}, sources: map[backupKey]string{}}
 	w.custody = custody{w: w, data: map[string]*datum{}, consents: map[string][]*consent{}, keeps: map[series]int{}, spoiled: map[string]time.Time{}, replaces: map[string]string{}}
-	w.gaps = gaps{unmade: map[string]bool{}, orphans: map[string]bool{}, plugged: map[[2]string]bool{}}
+	w.gaps = gaps{absent: map[string]*host{}, forked: map[string]bool{}, unmade: map[string]bool{}, orphans: map[string]bool{}, plugged: map[[2]string]bool{}}
 	w.copied = map[string]int{}
 	w.people = people{w: w, life: newLife(), told: map[string]*promise{}, kept: map[string]bool{}}
 	w.budgets = budgets{w: w}
@@ -279,6 +279,7 @@ func (w *World) committed(e *entry, before *fsm.View) {
 		}
 	}
 	w.must("a commit", w.idling.check(before, w.log.view, e)) // it ends promises that checkState knows of
+	w.noteAbsent(w.log.view)
 	w.checkState()
 	w.checkEntry(e, before)
 	for _, h := range w.keepers() {

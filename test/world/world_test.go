@@ -21,6 +21,7 @@ import (
 	"time"
 	_ "unsafe" // for lastIDTime
 
+	"vcn/fsm"
 	"vcn/rolls"
 )
 
@@ -127,12 +128,22 @@ var foundFaults = map[uint64]string{
 	30626693901321890: "a restored host starts a node on a disk that has moved",
 }
 
+// asRecorded leaves out the steps that vcn has got since. Each takes from a world's chance, and so changes its story.
+var asRecorded = tamper{asleep: "backups purges", assignment: func(_ *host, a *fsm.Assignment) {
+	for i := range a.Volumes {
+		a.Volumes[i].Label = fsm.DiskLabel{}
+	}
+}}
+
 func TestMendedFaultsStayMended(t *testing.T) {
 	c := oneRoll(t)
 	for _, seed := range slices.Sorted(maps.Keys(foundFaults)) {
 		t.Run(foundFaults[seed], func(t *testing.T) {
 			if out := play(t, c, seed, planFaults(seed), tamper{}, nil); out.failure != "" {
 				tellOf(t, c, seed, out)
+			}
+			if out := play(t, c, seed, planFaults(seed), asRecorded, nil); out.failure != "" {
+				t.Errorf("as it was recorded: %s", out.failure)
 			}
 		})
 	}

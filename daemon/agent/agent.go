@@ -243,7 +243,7 @@ func New(cfg Config) (*Agent, error) {
 	return a, nil
 }
 
-func (a *Agent) assignmentPath() string { return filepath.Join(a.cfg.DataDir, "assignment.json") }
+func (a *Agent) assignmentPath() string { return filepath.Join(a.cfg.DataDir, assignmentFile) }
 func (a *Agent) nodesDir() string       { return filepath.Join(a.cfg.DataDir, "nodes") }
 
 // Run reconciles until ctx ends, then cancels steps and waits for them. It

@@ -33,11 +33,18 @@ type Files interface {
 // hostFiles are Files on the host's disk.
 type hostFiles struct{}
 
-func (hostFiles) Read(path string) ([]byte, error)     { return os.ReadFile(path) }
-func (hostFiles) Write(path string, data []byte) error { return durable.WriteFile(path, data, 0o600) }
-func (hostFiles) Mkdir(dir string) error               { return qemupath.Mkdir(dir) }
-func (hostFiles) Remove(path string) error             { return os.Remove(path) }
-func (hostFiles) RemoveAll(path string) error          { return os.RemoveAll(path) }
+func (hostFiles) Read(path string) ([]byte, error) { return os.ReadFile(path) }
+
+// Write lets a host whose disks have filled the file system learn which of them are to move or to go.
+func (hostFiles) Write(path string, data []byte) error {
+	if name := filepath.Base(path); name == assignmentFile || name == assignmentFile+stampSuffix {
+		return durable.WriteWithBallast(path, data, 0o600)
+	}
+	return durable.WriteFile(path, data, 0o600)
+}
+func (hostFiles) Mkdir(dir string) error      { return qemupath.Mkdir(dir) }
+func (hostFiles) Remove(path string) error    { return os.Remove(path) }
+func (hostFiles) RemoveAll(path string) error { return os.RemoveAll(path) }
 
 // Stamp returns the file's ctime. No program can set it, so a file that comes back from a backup has another one.
 func (hostFiles) Stamp(path string) (string, error) {

@@ -9,6 +9,8 @@ import (
 	"vcn/fsm"
 )
 
+const assignmentFile = "assignment.json"
+
 // loadAssignment reads the assignment kept on disk; a missing file is an empty
 // assignment.
 func loadAssignment(files Files, path string) (fsm.Assignment, error) {

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"vcn/hostops"
+	"vcn/internal/durable"
 )
 
 const (
@@ -71,33 +72,7 @@ func saveTable(dir string, rows map[string]row) (err error) {
 	if err != nil {
 		return fmt.Errorf("write export table: %w", err)
 	}
-	tmp := filepath.Join(dir, tableName+".new")
-	if err := writeSynced(tmp, b); err != nil {
-		return fmt.Errorf("write export table: %w", err)
-	}
-	if err := os.Rename(tmp, filepath.Join(dir, tableName)); err != nil {
-		return fmt.Errorf("write export table: %w", err)
-	}
-	d, err := os.Open(dir)
-	if err != nil {
-		return fmt.Errorf("write export table: %w", err)
-	}
-	if err := errors.Join(d.Sync(), d.Close()); err != nil {
-		return fmt.Errorf("write export table: %w", err)
-	}
-	return nil
-}
-
-func writeSynced(path string, b []byte) error {
-	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
-	if err != nil {
-		return err
-	}
-	_, err = f.Write(b)
-	if err == nil {
-		err = f.Sync()
-	}
-	return errors.Join(err, f.Close())
+	return durable.WriteWithBallast(filepath.Join(dir, tableName), b, 0o600) // a disk is withdrawn before it is removed
 }
 
 // lockState keeps a second target process off the same volumes.

@@ -41,7 +41,7 @@ func TestBookingWithALostVolumeIsAFinding(t *testing.T) {
 func TestUnknownVolumeIsNothingToFix(t *testing.T) {
 	rig := controltest.New(t, controltest.Options{})
 	rig.Apply(fsm.GroupFounded{Era: 1})
-	rig.Apply(fsm.HostReport{Host: id(1), Objects: []fsm.Object{{Kind: fsm.KindVolume, ID: "dv-1", State: fsm.ObjKept}}})
+	rig.Apply(fsm.HostReport{Host: id(1), Applied: rig.FSM.Index(), Objects: []fsm.Object{{Kind: fsm.KindVolume, ID: "dv-1", State: fsm.ObjKept}}})
 	rig.Apply(fsm.RemovalsAllow{})
 	report := doctor.Examine(well(rig))
 	if wants(t, report, "stores have 1 volume that the restored control state does not know"); report.Findings[0].Fixable {

@@ -27,7 +27,7 @@ func TestDoctorFindsWhatIsWrongAndAllowsRemovals(t *testing.T) {
 	}
 	host := controltest.HostID(1)
 	w.rig.Apply(fsm.GroupFounded{Era: 1, From: w.rig.FSM.View().Clock()})
-	w.rig.Apply(fsm.HostReport{Host: host, Objects: []fsm.Object{
+	w.rig.Apply(fsm.HostReport{Host: host, Applied: w.rig.FSM.Index(), Objects: []fsm.Object{
 		{Kind: fsm.KindVolume, ID: "v9", State: fsm.ObjKept}, {Kind: fsm.KindNetwork, ID: "150", State: fsm.ObjFailed, Message: "no such link"}}})
 	w.rig.Apply(fsm.HostStatusSet{Host: controltest.HostID(2), Status: fsm.HostDead})
 	var kinds []string

@@ -152,7 +152,7 @@ func TestPagesOfHostsSayWhatAnOlderLeaderCannotTell(t *testing.T) {
 func TestHostsPageLetsHostsRemoveWhatTheyKeep(t *testing.T) {
 	s := newStage(t, controltest.Options{})
 	s.Apply(fsm.GroupFounded{Era: 1, From: s.FSM.View().Clock()})
-	s.Apply(fsm.HostReport{Host: controltest.HostID(1), Objects: []fsm.Object{{Kind: fsm.KindVolume, ID: "v9", State: fsm.ObjKept}}})
+	s.Apply(fsm.HostReport{Host: controltest.HostID(1), Applied: s.FSM.Index(), Objects: []fsm.Object{{Kind: fsm.KindVolume, ID: "v9", State: fsm.ObjKept}}})
 	v := s.visitor(s.Operator)
 	v.get("/hosts").wants(t, "volume v9", "Delete them for good")
 	v.post("/hosts/fix", nil)

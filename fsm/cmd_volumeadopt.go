@@ -42,6 +42,11 @@ func (c VolumeAdopt) apply(t *tx) error {
 	if err := t.checkDataName(c.Project, c.Name); err != nil {
 		return err
 	}
+	// The copy for a backup has the id of its transfer, whose end would take the volume's booking.
+	t.forgetFailed(func(x *Transfer) bool { return x.ID == c.ID })
+	if _, ends := first[Transfer](t.reader, tabTransfers, "id", key(c.ID)); ends {
+		return fmt.Errorf("the backup that has made %s is still being ended: %w", c.ID, ErrState)
+	}
 	v := t.holdData(DataVolume{Name: c.Name, Project: c.Project, Owner: c.Owner, Created: t.now, Until: Forever,
 		Disk: Disk{ID: c.ID, Host: c.Host, SizeBytes: o.SizeBytes, Generation: o.Generation + 1, Made: true, Moves: o.Label.Moves}})
 	t.noteShort(c.Host)

@@ -64,3 +64,14 @@ func TestNewerDiskThatComesAfterTheOlderWasUsedWaitsForAnOperator(t *testing.T) 
 		t.Errorf("it is %+v, and unknown are %+v", w.volume("course").Disk, unknown)
 	}
 }
+
+func TestAdoptedCopyOfABackupKeepsItsBooking(t *testing.T) {
+	w := restored(t, day)
+	w.must(VolumeBackup{ID: "dv-2", Volume: "dv-1", Host: "b"})
+	w.must(GroupFounded{Era: 2, From: w.now})
+	w.reportWith("b", keptVolume("dv-2", DiskLabel{}))
+	w.must(VolumeAdopt{Host: "b", ID: "dv-2", Name: "found", Project: "studio"})
+	if w.pass(time.Hour); len(w.f.View().BookingsOf("dv-2")) != 1 {
+		t.Error("it has no booking")
+	}
+}

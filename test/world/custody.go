@@ -207,7 +207,8 @@ func (c *custody) checkRemoval(h *host, id string) error {
 	default:
 		return nil
 	}
-	return fmt.Errorf("%s removes the last copy of %s (%s, by the state on %q): %w", h.id, d.name, id, diskOf(w.log.view, id).Host, err)
+	known := diskOf(w.log.view, id)
+	return fmt.Errorf("%s removes the last copy of %s (%s, by the state on %q): %w", h.id, d.name, id, known.Location().Server(), err)
 }
 
 // wanted returns an error unless a datum may be deleted.

@@ -73,7 +73,7 @@ func (l *log) restore(saved *fsm.View) {
 // forgetSince has the checks of the state expect no more than a snapshot of it knows.
 func (w *World) forgetSince(saved *fsm.View) {
 	for r := range w.log.view.EachReservation() {
-		if old, ok := saved.Reservation(r.ID); !ok || old.VLAN != r.VLAN || !old.ParkedAt.Equal(r.ParkedAt) {
+		if old, ok := saved.Reservation(r.ID); !ok || !old.Live() && r.Live() || old.VLAN != r.VLAN || !old.ParkedAt.Equal(r.ParkedAt) {
 			w.gaps.orphans[r.ID] = true
 		}
 	}
@@ -131,7 +131,7 @@ func (w *World) noteAbsent(v *fsm.View) {
 		away := known.Status != fsm.HostAlive || v.Clock().Sub(v.Gap().To) >= 5*time.Minute
 		if said, _ := v.HostStatus(h.id); away && said.Applied < w.gaps.founded {
 			for _, id := range h.machine.Inventory().Volumes {
-				if h.hasLast(id) && diskOf(v, id).Host != h.id {
+				if known := diskOf(v, id); h.hasLast(id) && !known.Location().On(h.id) {
 					w.gaps.absent[id] = h
 				}
 			}

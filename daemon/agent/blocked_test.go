@@ -67,10 +67,16 @@ func TestBlockedNodeGoesOnWithItsMovedDisk(t *testing.T) {
 		if d := r.domain(); !d.Blocked || r.peer.stateOf(fsm.KindMirror) != fsm.ObjReady {
 			t.Fatalf("before the switch it is %+v, and its copy %+v", d, r.peer.last(fsm.KindMirror))
 		}
+		stale := seen{domains: map[string]hostops.Domain{"res-1/frontend": r.domain()}}
 		switched := r.remote(3, 1)
 		switched.Nodes[0].Storage = "storage"
 		r.peer.set(switched)
 		r.await("the node to go on", r.ready)
+		spec, _ := r.host.Spec("res-1", "frontend")
+		late := &Agent{cfg: Config{Domains: r.host.Domains(), Initiators: r.initiators}} // a try to resume, by a look from before the pivot
+		if err := late.attachDisks(t.Context(), stale, &spec, func(string) {}); err != nil {
+			t.Fatal(err)
+		}
 		r.staysBlocked(volumeID) // by the new store, with which the kernel has no session
 		r.await("the node to go on again", r.ready)
 		if d := r.domain(); !d.Started.Equal(started) || len(d.Targets) != 1 {

@@ -96,6 +96,15 @@ func (a *Agent) attachDisks(ctx context.Context, s seen, spec *hostops.DomainSpe
 		remote = append(remote, &spec.Data[i].Disk)
 	}
 	dom, have := s.domains[nodeKey(spec.Reservation, spec.Node)]
+	if dom.State == hostops.DomainPaused { // a move may have ended during the look
+		all, err := a.cfg.Domains.List(ctx)
+		if err != nil {
+			return err
+		}
+		if i := slices.IndexFunc(all, func(d hostops.Domain) bool { return d.Reservation == spec.Reservation && d.Node == spec.Node }); i >= 0 {
+			dom = all[i]
+		}
+	}
 	remote = slices.DeleteFunc(remote, func(d *hostops.Disk) bool { // the hypervisor has its own session with a disk that has moved
 		return d.ISCSI == nil || dom.Generation == spec.Generation && slices.Contains(dom.Targets, d.ISCSI.IQN)
 	})

@@ -331,16 +331,17 @@ func Wait(ctx context.Context, limit time.Duration, what string, ok func() (bool
 // Down ends every process and removes every namespace, link and file of the
 // testbed, except Config.Images and Config.ImageCache where they lie elsewhere.
 func (t *Testbed) Down(ctx context.Context) error {
+	// These go first. Without the LANs, a vcnctl would look for the hosts by the machine's default route.
+	for _, f := range []string{"operator.token", "join.token", "vcnctl.yaml"} {
+		if err := os.Remove(filepath.Join(t.cfg.Dir, f)); err != nil && !errors.Is(err, os.ErrNotExist) {
+			return fmt.Errorf("take down testbed %s: %w", t.cfg.Name, err)
+		}
+	}
 	if err := t.tearDown(ctx); err != nil {
 		return fmt.Errorf("take down testbed %s: %w", t.cfg.Name, err)
 	}
 	for i := range t.cfg.Hosts {
 		if err := os.RemoveAll(filepath.Join(t.cfg.Dir, fmt.Sprintf("h%d", i+1))); err != nil {
-			return fmt.Errorf("take down testbed %s: %w", t.cfg.Name, err)
-		}
-	}
-	for _, f := range []string{"operator.token", "join.token", "vcnctl.yaml"} {
-		if err := os.Remove(filepath.Join(t.cfg.Dir, f)); err != nil && !errors.Is(err, os.ErrNotExist) {
 			return fmt.Errorf("take down testbed %s: %w", t.cfg.Name, err)
 		}
 	}

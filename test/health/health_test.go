@@ -52,7 +52,7 @@ func up(t *testing.T) *bed {
 	host := testbed.HostConfig{Classes: []api.Class{api.ClassCompute}, CPUs: 2, Memory: 4 << 30}
 	b.Testbed, err = testbed.New(testbed.Config{
 		Name: bedName, Subnet: bedSubnet, Dir: filepath.Join(b.dir, "bed"), Bin: bin, Hosts: slices.Repeat([]testbed.HostConfig{host}, 4),
-		Configure: func(c *config.Config) { c.DataDir = filepath.Join(b.dir, c.Name) },
+		Configure: func(c *config.Config) { c.DataDir, c.Storage.Reserve = filepath.Join(b.dir, c.Name), 1 }, // the default would leave no room
 	})
 	b.must(err)
 	for _, h := range b.Hosts {

@@ -76,4 +76,5 @@ func (l *life) keyboard(t *testing.T) {
 	})
 	b.Type("echo $((6*7)) at $(hostname)\r")
 	b.Until(terminalScreen + `.includes("42 at compute-0")`)
+	ctl(t, "release", booked.ID, "--purge") // the page leaves its homes for three days
 }

@@ -23,20 +23,18 @@ func (BackupsNote) Type() Type { return TypeBackupsNote }
 
 func (c BackupsNote) apply(t *tx) error {
 	d, ok := get[DataVolume](t.reader, tabDataVolumes, key(c.Volume))
-	if !ok || !d.Present() || c.Missing == "" && (d.Backups.Every == 0 || d.Backups.Keep != c.Keep || t.keepsBack()) || c.Missing != "" && c.Missing != d.SavedAs {
+	switch {
+	case !ok || !d.Present() || c.Missing != "" && c.Missing != d.SavedAs:
 		return fmt.Errorf("backups of data volume %q: %w", c.Volume, ErrChanged)
+	case c.Missing == "":
+		return t.deleteSurplusBackups(&d, c.Surplus, c.Keep)
 	}
-	for _, id := range c.Surplus {
-		t.transferEvent(&Transfer{Volume: d.ID}, "backup_deleted", "its backup %.8s is deleted: its schedule keeps the latest %d", clip(id), c.Keep)
+	left := "it has no other"
+	if c.SavedAs != "" {
+		left = "the latest one is now that of " + c.Saved.UTC().Format(time.RFC3339)
 	}
-	if c.Missing != "" {
-		left := "it has no other"
-		if c.SavedAs != "" {
-			left = "the latest one is now that of " + c.Saved.UTC().Format(time.RFC3339)
-		}
-		d.Saved, d.SavedAs, d.BackupMissing = c.Saved.UTC(), clip(c.SavedAs), c.Missing
-		t.putData(d)
-		t.transferTrouble(&Transfer{Volume: d.ID}, "backup_missing", fmt.Sprintf("its backup %.8s is not in the repository any more; %s", c.Missing, left))
-	}
+	d.Saved, d.SavedAs, d.BackupMissing = c.Saved.UTC(), clip(c.SavedAs), c.Missing
+	t.putData(d)
+	t.transferTrouble(&Transfer{Volume: d.ID}, "backup_missing", fmt.Sprintf("its backup %.8s is not in the repository any more; %s", c.Missing, left))
 	return nil
 }

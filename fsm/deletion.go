@@ -284,6 +284,18 @@ func (t *tx) deleteDisk(id string, cause api.DeletionCause) {
 	}
 }
 
+// deleteSurplusBackups lets the leader forget backups, if the schedule still keeps the number that the leader saw.
+// No other cause deletes a backup.
+func (t *tx) deleteSurplusBackups(v *DataVolume, ids []string, keep int) error {
+	if v.Backups.Every == 0 || v.Backups.Keep != keep || t.keepsBack() {
+		return fmt.Errorf("backups of data volume %q: %w", v.ID, ErrChanged)
+	}
+	for _, id := range ids {
+		t.transferEvent(&Transfer{Volume: v.ID}, "backup_deleted", "its backup %.8s is deleted: its schedule keeps the latest %d (%s)", clip(id), keep, api.CauseSurplus)
+	}
+	return nil
+}
+
 // discard lets a host remove a volume that it has kept since the state was restored.
 func (t *tx) discard(o *objectRow, cause api.DeletionCause) {
 	row := *o

@@ -266,6 +266,7 @@ func (b *bed) restartServices(t *testing.T, l *login, r api.Reservation, sum str
 // release gives the cluster back; then hosts are as they were.
 func (b *bed) release(t *testing.T, r api.Reservation, before state) {
 	t.Helper()
+	b.ctl(t, "policy", "set", "--keep-deleted", "0s") // or the homes would stay
 	b.ctl(t, "release", cluster)
 	b.await(t, endedMax, cluster+" to be ended", func(ctx context.Context) (bool, string) {
 		now, err := query[api.Reservation](ctx, b, "show", r.ID)

@@ -19,7 +19,7 @@ import (
 	"github.com/chromedp/chromedp"
 )
 
-// patience only ends what hangs.
+// patience only ends a step that hangs. A page may stay open for longer.
 const patience = 15 * time.Minute
 
 // wide is the width of a screen on which the navigation is no menu.
@@ -33,6 +33,7 @@ type Page struct {
 	t      testing.TB
 	origin string
 	ctx    context.Context
+	close  context.CancelFunc
 	mu     sync.Mutex
 	bad    []string // what the browser's console said of scripts and of the content policy
 }
@@ -56,13 +57,13 @@ func Open(t testing.TB, link string) *Page {
 	if os.Geteuid() == 0 {
 		options = append(options, chromedp.NoSandbox) // Chromium does not start as root with it
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
-	t.Cleanup(cancel)
-	ctx, cancel = chromedp.NewExecAllocator(ctx, options...)
+	ctx, end := context.WithCancel(context.Background())
+	t.Cleanup(end)
+	ctx, cancel := chromedp.NewExecAllocator(ctx, options...)
 	t.Cleanup(cancel)
 	ctx, cancel = chromedp.NewContext(ctx)
 	t.Cleanup(cancel)
-	b := &Page{t: t, origin: at.Scheme + "://" + at.Host, ctx: ctx}
+	b := &Page{t: t, origin: at.Scheme + "://" + at.Host, ctx: ctx, close: end}
 	messages := chromedp.Console(ctx)
 	go func() {
 		for m, err := range messages {
@@ -83,9 +84,13 @@ func Open(t testing.TB, link string) *Page {
 	return b
 }
 
+// watchdog closes the browser unless it is stopped in time.
+func (b *Page) watchdog() *time.Timer { return time.AfterFunc(patience, b.close) }
+
 // Do takes steps.
 func (b *Page) Do(steps ...chromedp.Action[chromedp.Void]) {
 	b.t.Helper()
+	defer b.watchdog().Stop()
 	if err := chromedp.Do(b.ctx, steps...); err != nil {
 		b.t.Fatal(err)
 	}
@@ -94,6 +99,7 @@ func (b *Page) Do(steps ...chromedp.Action[chromedp.Void]) {
 // Value runs an action that answers something.
 func Value[T any](b *Page, a chromedp.Action[T]) T {
 	b.t.Helper()
+	defer b.watchdog().Stop()
 	v, err := chromedp.Run(b.ctx, a)
 	if err != nil {
 		b.t.Fatal(err)
@@ -110,6 +116,7 @@ func (b *Page) Go(path string) {
 // Look sets how the page is seen: its width in pixels, and dark or light.
 func (b *Page) Look(width int64, scheme string) {
 	b.t.Helper()
+	defer b.watchdog().Stop()
 	b.Do(chromedp.EmulateViewport(width, 900))
 	_, err := chromedp.Call(b.ctx, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{
 		Features: []*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: scheme}}})
@@ -205,6 +212,7 @@ func (b *Page) Press(selector string) {
 // Until waits for a condition on the page. If it does not come, the test shows the page.
 func (b *Page) Until(condition string) {
 	b.t.Helper()
+	defer b.watchdog().Stop()
 	ends := time.Now().Add(patience / 2)
 	for {
 		// The question fails if the browser leaves the page meanwhile. The next one goes to the new page.
@@ -246,6 +254,7 @@ func (b *Page) TabTo(selector string) {
 // Insert inserts text without key events, as on-screen keyboards do.
 func (b *Page) Insert(text string) {
 	b.t.Helper()
+	defer b.watchdog().Stop()
 	if _, err := chromedp.Call(b.ctx, input.InsertText, input.InsertTextParams{Text: text}); err != nil {
 		b.t.Fatal(err)
 	}

@@ -22,6 +22,7 @@ func (b *Page) Choose(selector, name, content string) {
 // Download clicks what a selector names, and returns the file that the browser saves under a name.
 func (b *Page) Download(selector, name string) string {
 	b.t.Helper()
+	defer b.watchdog().Stop()
 	dir := b.t.TempDir()
 	if _, err := chromedp.Call(b.ctx, cdpbrowser.SetDownloadBehavior, cdpbrowser.SetDownloadBehaviorParams{Behavior: "allow", DownloadPath: dir}); err != nil {
 		b.t.Fatal(err)

@@ -7,11 +7,12 @@ import (
 	"vcn/api"
 	"vcn/daemon/control/controltest"
 	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 func TestReserveAsksForApprovalAndShowsTheDecision(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T, h *realHost) {
-		h.Apply(fsm.ProjectSet{Project: fsm.Project{Name: "studio", Budgets: []api.Budget{{Hours: 20, Per: api.PerMonth}}}})
+		h.Apply(fsm.ProjectSet{Project: model.Project{Name: "studio", Budgets: []api.Budget{{Hours: 20, Per: api.PerMonth}}}})
 		reserve := "reserve --project studio --key " + h.file(t, "key.pub", controltest.Key) + " --start 2035-05-07T09:00 --for "
 		for _, step := range []struct {
 			command string

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"vcn/api"
-	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 const addCarol = "user add mine carol --key KEY"
@@ -16,8 +16,8 @@ type mishap func(*testing.T, *realHost)
 // reports has the host of a node report it with a state of its configuration.
 func reports(node, config, message, full string) mishap {
 	return func(_ *testing.T, h *realHost) {
-		h.agents.report(func(o *fsm.Object) {
-			if o.Kind == fsm.KindNode && o.Node == node {
+		h.agents.report(func(o *model.Object) {
+			if o.Kind == model.KindNode && o.Node == node {
 				o.Config, o.Message, o.Measured, o.Full = config, message, true, full
 			}
 		})
@@ -26,7 +26,7 @@ func reports(node, config, message, full string) mishap {
 
 var nodeFailed = reports("frontend", api.ConfigFailed, "update failed: no room", "the disk at / is full")
 
-func nodeLost(_ *testing.T, h *realHost)    { h.setStatus(h.mine().Nodes[2].Host, fsm.HostDead) }
+func nodeLost(_ *testing.T, h *realHost)    { h.setStatus(h.mine().Nodes[2].Host, model.HostDead) }
 func nodeStopped(t *testing.T, h *realHost) { h.prepare(t, "node stop mine compute-1 --wait") }
 
 func TestCommandsSayWhatTheNodesMadeOfAChange(t *testing.T) {

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"vcn/daemon/control/controltest"
-	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 func TestShowSaysWhenAWaitingJobGetsItsWorkers(t *testing.T) {
@@ -15,7 +15,7 @@ func TestShowSaysWhenAWaitingJobGetsItsWorkers(t *testing.T) {
 	h.says(t, reserve+" other --for 1h --workers 44", ExitOK)
 	h.Settle()
 	h.says(t, "change lab --up-to 9 --dry-run", ExitOK, `upTo +8 +9`)
-	h.ReportNodes(func(o *fsm.Object) { o.Queue = "jobs 1 1 0 0 0 600\njobs 1 5 0 0 0 600" })
+	h.ReportNodes(func(o *model.Object) { o.Queue = "jobs 1 1 0 0 0 600\njobs 1 5 0 0 0 600" })
 	if _, err := h.Control.Step(t.Context()); err != nil {
 		t.Fatal(err)
 	}

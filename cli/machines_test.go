@@ -20,6 +20,7 @@ import (
 	"vcn/daemon/httpapi"
 	"vcn/daemon/httpapi/diskstore"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops/fake"
 	"vcn/rolls"
 )
@@ -40,7 +41,7 @@ type machines struct {
 func newMachines(state *fsm.FSM) *machines {
 	m := &machines{state: state, looks: map[string]int64{}}
 	for _, h := range state.View().Hosts() {
-		m.members = append(m.members, httpapi.Member{HostID: h.ID, Status: fsm.HostAlive, Raft: "voter"})
+		m.members = append(m.members, httpapi.Member{HostID: h.ID, Status: model.HostAlive, Raft: "voter"})
 	}
 	m.members[0].Raft = "leader"
 	return m

@@ -29,6 +29,7 @@ import (
 	"vcn/daemon/control/controltest"
 	"vcn/daemon/httpapi"
 	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // deadAddress refuses connections.
@@ -170,7 +171,7 @@ const tokenLife = 365 * 24 * time.Hour
 func (h *realHost) token(kind api.TokenKind, id, project string, life time.Duration) string {
 	meta, _ := h.FSM.View().Meta()
 	text := api.TokenText{Kind: kind, ClusterID: meta.ClusterID, ID: id, Secret: strings.Repeat("5", 64), CAFingerprint: pki.Fingerprint(h.CA.CertPEM)}.String()
-	h.Apply(fsm.TokenCreate{Token: fsm.Token{ID: id, Kind: kind, Project: project, Hash: api.HashToken(text), Expires: time.Now().Add(life)}, By: "an operator"})
+	h.Apply(fsm.TokenCreate{Token: model.Token{ID: id, Kind: kind, Project: project, Hash: api.HashToken(text), Expires: time.Now().Add(life)}, By: "an operator"})
 	return text
 }
 
@@ -250,9 +251,9 @@ func argsOf(line string) []string {
 }
 
 // mine returns the reservation that reserveMine has made.
-func (h *realHost) mine() fsm.Reservation {
+func (h *realHost) mine() model.Reservation {
 	all := h.FSM.View().Reservations(fsm.ReservationFilter{})
-	return all[slices.IndexFunc(all, func(r fsm.Reservation) bool { return r.Name == "mine" })]
+	return all[slices.IndexFunc(all, func(r model.Reservation) bool { return r.Name == "mine" })]
 }
 
 // hostWithCluster starts a single host on the wall clock, on which the cluster mine runs.

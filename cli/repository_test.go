@@ -9,6 +9,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // repository has the backups that the agents have saved. Their ids begin with 00000001, 00000002…
@@ -35,7 +36,7 @@ func (r *repository) forget(_ context.Context, ids []string) error {
 }
 
 // save stores the backup that a host reports as whole, and gives the report its id.
-func (r *repository) save(v *fsm.View, o *fsm.Object) {
+func (r *repository) save(v *fsm.View, o *model.Object) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, x := range v.Transfers() {

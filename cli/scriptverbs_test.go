@@ -16,6 +16,7 @@ import (
 	"vcn/api"
 	"vcn/cluster/pki"
 	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // api shows and disturbs requests:
@@ -71,7 +72,7 @@ func (sc *scripted) api(_ *script.State, args []string) (string, string, error) 
 
 // site sets up what no command can:
 //
-//	site reports KIND END JSON  hosts report these fields of fsm.Object, for objects whose id has that end
+//	site reports KIND END JSON  hosts report these fields of model.Object, for objects whose id has that end
 //	site mended                 undoes that
 //	site token ID [PROJECT]     makes a project's token, or a join token
 //	site pinned                 all hosts have shown their keys
@@ -86,12 +87,12 @@ func (sc *scripted) site(_ *script.State, args []string) (string, string, error)
 	host, _ := h.FSM.View().HostByName(args[1])
 	switch args[0] {
 	case "reports":
-		h.agents.report(func(o *fsm.Object) {
+		h.agents.report(func(o *model.Object) {
 			if o.Kind == args[1] && strings.HasSuffix(o.ID, args[2]) {
 				json.Unmarshal([]byte(args[3]), o)
 			}
 		})
-		return "", "", json.Unmarshal([]byte(args[3]), &fsm.Object{})
+		return "", "", json.Unmarshal([]byte(args[3]), &model.Object{})
 	case "mended":
 		h.agents.mend()
 	case "token":
@@ -104,7 +105,7 @@ func (sc *scripted) site(_ *script.State, args []string) (string, string, error)
 		for _, host := range h.FSM.View().Hosts() {
 			h.Apply(fsm.HostPinSet{Host: host.ID, Key: host.Name})
 		}
-	case fsm.HostDead, fsm.HostAlive:
+	case model.HostDead, model.HostAlive:
 		h.setStatus(host.ID, args[0])
 	case "silent":
 		h.locked(func() { h.silent = host.ID })
@@ -117,14 +118,14 @@ func (sc *scripted) site(_ *script.State, args []string) (string, string, error)
 		h.Apply(fsm.HostRegister{Host: host})
 	case "keeps":
 		h.agents.stop()
-		kept := func(id, name string) fsm.Object {
-			return fsm.Object{Kind: fsm.KindVolume, ID: id, State: fsm.ObjKept, SizeBytes: 1 << 30, Label: fsm.DiskLabel{Project: "studio", Name: name}}
+		kept := func(id, name string) model.Object {
+			return model.Object{Kind: model.KindVolume, ID: id, State: model.ObjKept, SizeBytes: 1 << 30, Label: model.DiskLabel{Project: "studio", Name: name}}
 		}
-		h.Apply(fsm.HostReport{Host: host.ID, Applied: h.FSM.View().Index(), Objects: []fsm.Object{kept("h-lab", "lab.homes"), kept("dv-input", "input")}})
+		h.Apply(fsm.HostReport{Host: host.ID, Applied: h.FSM.View().Index(), Objects: []model.Object{kept("h-lab", "lab.homes"), kept("dv-input", "input")}})
 	case "restored":
 		h.Apply(fsm.GroupFounded{Era: 1, From: time.Now().Add(-time.Hour)})
-		h.Apply(fsm.HostReport{Host: host.ID, Applied: h.FSM.View().Index(), Objects: []fsm.Object{
-			{Kind: fsm.KindNode, ID: "r9/frontend", State: fsm.ObjKept}, {Kind: fsm.KindVolume, ID: "v9", State: fsm.ObjKept}}})
+		h.Apply(fsm.HostReport{Host: host.ID, Applied: h.FSM.View().Index(), Objects: []model.Object{
+			{Kind: model.KindNode, ID: "r9/frontend", State: model.ObjKept}, {Kind: model.KindVolume, ID: "v9", State: model.ObjKept}}})
 	default:
 		return "", "", script.ErrUsage
 	}

@@ -23,7 +23,7 @@ import (
 
 	"vcn/api"
 	"vcn/daemon/control/controltest"
-	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // sshCluster is a cluster whose frontend and worker are real sshds on loopback: at
@@ -196,9 +196,9 @@ func TestLoginsReachTheirNodeWithPinnedKeysAndSSHsOptions(t *testing.T) {
 func TestLoginsDoNotWaitForWorkers(t *testing.T) {
 	c := bookSSHCluster(t)
 	for range 6 {
-		c.ReportNodes(func(o *fsm.Object) {
+		c.ReportNodes(func(o *model.Object) {
 			if o.Node != api.FrontendName {
-				o.State = fsm.ObjBooting
+				o.State = model.ObjBooting
 			}
 		})
 	}

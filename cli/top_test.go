@@ -11,7 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"vcn/api"
-	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // typist is a person at a terminal who runs vcnctl top.
@@ -28,7 +28,7 @@ type typist struct {
 func runTop(t *testing.T, rows, cols uint16, args ...string) *typist {
 	t.Helper()
 	h := hostWithCluster(t)
-	h.ReportNodes(func(o *fsm.Object) {
+	h.ReportNodes(func(o *model.Object) {
 		if o.Node == api.FrontendName {
 			o.Measured, o.Full = true, "the disk at /data is nearly full"
 		}

@@ -7,11 +7,12 @@ import (
 	"time"
 
 	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 func TestUsageIsATableJSONOrAFile(t *testing.T) {
 	h := newRealHost(t)
-	h.Apply(fsm.ProjectSet{Project: fsm.Project{Name: "physics"}})
+	h.Apply(fsm.ProjectSet{Project: model.Project{Name: "physics"}})
 	h.FillUsage([]string{"physics", "studio"}, 6)
 	old := time.Now().UTC().AddDate(0, -6, 0).Format("2006-01")
 	for args, c := range map[string]struct {

@@ -15,6 +15,7 @@ import (
 	"vcn/daemon/control/controltest"
 	"vcn/daemon/httpapi"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/pause"
 )
 
@@ -66,7 +67,7 @@ type agents struct {
 
 	mu     sync.Mutex
 	held   map[string]bool
-	faults []func(*fsm.Object)
+	faults []func(*model.Object)
 }
 
 func (a *agents) start(ctx context.Context) {
@@ -81,7 +82,7 @@ func (a *agents) start(ctx context.Context) {
 }
 
 // report has the hosts report what edit makes of their objects, from now on.
-func (a *agents) report(edit func(*fsm.Object)) {
+func (a *agents) report(edit func(*model.Object)) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.faults = append(a.faults, edit)
@@ -99,7 +100,7 @@ func (a *agents) step(ctx context.Context) {
 	defer a.mu.Unlock()
 	v, held := a.rig.FSM.View(), map[string]bool{}
 	for _, h := range v.Hosts() {
-		if h.Status != fsm.HostAlive {
+		if h.Status != model.HostAlive {
 			continue
 		}
 		if k := v.Keyring(); k.Phase != "" {
@@ -109,7 +110,7 @@ func (a *agents) step(ctx context.Context) {
 		for _, n := range v.AssignmentFor(h.ID).Nodes {
 			restarts[n.Reservation+"/"+n.Node] = n.Restarts
 		}
-		a.rig.ReportObjects(h.ID, func(o *fsm.Object) {
+		a.rig.ReportObjects(h.ID, func(o *model.Object) {
 			key := fmt.Sprintln(h.ID, o.Kind, o.ID, o.Generation, o.State, restarts[o.ID])
 			if held[key] = true; !a.held[key] {
 				inTheMaking(o)
@@ -118,7 +119,7 @@ func (a *agents) step(ctx context.Context) {
 			for _, edit := range a.faults {
 				edit(o)
 			}
-			if o.Kind == fsm.KindBackup && o.State == fsm.ObjReady {
+			if o.Kind == model.KindBackup && o.State == model.ObjReady {
 				a.saved.save(v, o)
 			}
 		})
@@ -129,18 +130,18 @@ func (a *agents) step(ctx context.Context) {
 	}
 }
 
-func inTheMaking(o *fsm.Object) {
+func inTheMaking(o *model.Object) {
 	switch {
-	case o.State == fsm.ObjOff:
-		o.State = fsm.ObjStopping
-	case o.Kind == fsm.KindNode:
-		o.State = fsm.ObjBooting
-	case o.Kind == fsm.KindImage:
-		o.State, o.Message, o.Digest = fsm.ObjWorking, "installing packages", ""
-	case o.Kind == fsm.KindDrain:
-		o.State, o.Message = fsm.ObjWorking, "jobs 7"
+	case o.State == model.ObjOff:
+		o.State = model.ObjStopping
+	case o.Kind == model.KindNode:
+		o.State = model.ObjBooting
+	case o.Kind == model.KindImage:
+		o.State, o.Message, o.Digest = model.ObjWorking, "installing packages", ""
+	case o.Kind == model.KindDrain:
+		o.State, o.Message = model.ObjWorking, "jobs 7"
 	default:
-		o.State = fsm.ObjWorking
+		o.State = model.ObjWorking
 	}
 }
 

@@ -9,7 +9,7 @@ import (
 
 	"vcn/api"
 	"vcn/daemon/control/controltest"
-	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // withBackups returns the options of a site whose repository has these backups.
@@ -20,9 +20,9 @@ func withBackups(list ...api.Backup) controltest.Options {
 func TestCtrlCGivesUpABackupUnlessAScheduleHasBegunIt(t *testing.T) {
 	for _, automatic := range []bool{false, true} {
 		inVirtualTimeWith(t, withBackups(), network{}, func(t *testing.T, h *realHost) {
-			h.agents.report(func(o *fsm.Object) {
-				if o.Kind == fsm.KindBackup {
-					o.State = fsm.ObjWorking
+			h.agents.report(func(o *model.Object) {
+				if o.Kind == model.KindBackup {
+					o.State = model.ObjWorking
 				}
 			})
 			h.prepare(t, "volume create course --size 1GiB", reserveMine+" --volume course:/data --wait") // a schedule skips a blank volume

@@ -15,6 +15,7 @@ import (
 	"vcn/daemon/transfer"
 	"vcn/daemon/webcert"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/vitals"
 )
 
@@ -162,7 +163,7 @@ type agentSource struct {
 }
 
 // Report hands the host's account to the leader, and gossips a failure that lasts.
-func (s agentSource) Report(ctx context.Context, r fsm.HostReport) error {
+func (s agentSource) Report(ctx context.Context, r model.HostReport) error {
 	err := s.Client.Report(ctx, r)
 	_, _, led := s.node.Leader()
 	why := s.reports.Note(err, led, time.Now())

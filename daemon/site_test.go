@@ -22,6 +22,7 @@ import (
 	"vcn/daemon/identity"
 	"vcn/daemon/machine"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/pause"
 	"vcn/rolls"
 )
@@ -135,7 +136,7 @@ func (s *site) start(n int) {
 			return d.saveCredentials(c)
 		}
 	}
-	record := fsm.Host{ID: d.id.HostID, Name: d.cfg.Name, Internal: d.cfg.Internal.Listen, API: d.cfg.APIAddress(), CPUs: 1, MemoryBytes: 1 << 30}
+	record := model.Host{ID: d.id.HostID, Name: d.cfg.Name, Internal: d.cfg.Internal.Listen, API: d.cfg.APIAddress(), CPUs: 1, MemoryBytes: 1 << 30}
 	register := func(ctx context.Context) error {
 		for d.agents.Register(ctx, fsm.HostRegister{Host: record}) != nil && pause.For(ctx, 100*time.Millisecond) {
 		}
@@ -192,7 +193,7 @@ func (s *site) declareDead(n int) {
 				return fmt.Errorf("h%d still hears h%d", other, n)
 			}
 		}
-		entry, err := fsm.Encode(fsm.HostStatusSet{Host: id, Status: fsm.HostDead}, time.Now())
+		entry, err := fsm.Encode(fsm.HostStatusSet{Host: id, Status: model.HostDead}, time.Now())
 		s.must(err)
 		for _, h := range s.hosts {
 			if _, _, err = h.node.Apply(s.t.Context(), entry); err == nil {

@@ -5,7 +5,7 @@ import (
 
 	"vcn/api"
 	"vcn/daemon/transfer"
-	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // hostOfDisks returns the host that answers for the disks of a storage host, or of the shared store.
@@ -33,7 +33,7 @@ func (d *Daemon) repository() transfer.Backups {
 	}
 	return transfer.RemoteBackups{HTTPClient: d.node.HTTPClient, Hosts: func() (ids []string) {
 		for _, h := range d.state.View().Machines() {
-			if h.Status == fsm.HostAlive && !h.NoBackups && h.ID != d.id.HostID {
+			if h.Status == model.HostAlive && !h.NoBackups && h.ID != d.id.HostID {
 				ids = append(ids, h.ID)
 			}
 		}

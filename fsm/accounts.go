@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // An account whose User.Member is set belongs to a person. It has the keys of the person's profile,
@@ -17,19 +18,14 @@ func (v *View) MembersIndex() uint64 { return v.state().MembersIndex }
 // movesAccounts reports whether a write may leave the accounts of some reservation behind.
 func movesAccounts(w write) bool {
 	switch now := w.row.(type) {
-	case *Person:
-		old, ok := w.old.(*Person)
+	case *model.Person:
+		old, ok := w.old.(*model.Person)
 		return !ok || old.Account != now.Account || !slices.Equal(old.Keys, now.Keys) || !slices.Equal(old.Groups, now.Groups)
-	case *Reservation: // it was planned on an earlier state
-		old, ok := w.old.(*Reservation)
-		return now.followsMembers() && (!ok || !old.followsMembers() || old.Spec.AllMembers != now.Spec.AllMembers || !slices.EqualFunc(old.Spec.Users, now.Spec.Users, sameAccount))
+	case *model.Reservation: // it was planned on an earlier state
+		old, ok := w.old.(*model.Reservation)
+		return now.FollowsMembers() && (!ok || !old.FollowsMembers() || old.Spec.AllMembers != now.Spec.AllMembers || !slices.EqualFunc(old.Spec.Users, now.Spec.Users, sameAccount))
 	}
 	return w.table.name == string(tabMembers) || w.table.name == string(tabProjects)
-}
-
-// followsMembers reports whether a reservation has accounts of members, and people can use them now or later.
-func (r *Reservation) followsMembers() bool {
-	return (r.TakesCodes() || !r.StopAt.IsZero()) && (r.Spec.AllMembers || slices.ContainsFunc(r.Spec.Users, func(u api.User) bool { return u.Member != "" }))
 }
 
 func sameAccount(a, b api.User) bool {
@@ -37,30 +33,30 @@ func sameAccount(a, b api.User) bool {
 }
 
 // AccountHolder returns a person who may have an account in the clusters of a project.
-func (v *View) AccountHolder(project, person string) (Person, bool) {
+func (v *View) AccountHolder(project, person string) (model.Person, bool) {
 	return v.accountHolder(project, person)
 }
 
-func (r reader) accountHolder(project, person string) (Person, bool) {
+func (r reader) accountHolder(project, person string) (model.Person, bool) {
 	s := r.standing(project, person)
 	return s.Person, s.Role.Includes(api.RoleMember)
 }
 
 // PersonByAccount returns the person whose profile has an account name.
-func (v *View) PersonByAccount(name string) (Person, bool) {
-	if p, ok := first[Person](v.reader, tabPeople, "account", key(name)); ok {
+func (v *View) PersonByAccount(name string) (model.Person, bool) {
+	if p, ok := first[model.Person](v.reader, tabPeople, "account", key(name)); ok {
 		return *p, true
 	}
-	return Person{}, false
+	return model.Person{}, false
 }
 
 // AccountsDue returns the accounts that a reservation shall have now. full says that some members
 // get none, because the reservation has no room for more.
-func (v *View) AccountsDue(r *Reservation) (users []api.User, full bool) {
+func (v *View) AccountsDue(r *model.Reservation) (users []api.User, full bool) {
 	return v.accountsDue(r, v.Format())
 }
 
-func (r reader) accountsDue(res *Reservation, rules byte) (users []api.User, full bool) {
+func (r reader) accountsDue(res *model.Reservation, rules byte) (users []api.User, full bool) {
 	served := map[string]bool{}
 	for _, u := range res.Spec.Users {
 		if u.Member != "" {
@@ -79,10 +75,10 @@ func (r reader) accountsDue(res *Reservation, rules byte) (users []api.User, ful
 	for _, s := range r.roster(res.Project) {
 		p := s.Person
 		// A name that goes now is given anew only in a later entry, so that the nodes see it go.
-		if served[p.ID] || !s.Role.Includes(api.RoleMember) || p.Account == "" || res.HasAccount(p.Account) || res.code(p.Account) >= 0 {
+		if served[p.ID] || !s.Role.Includes(api.RoleMember) || p.Account == "" || res.HasAccount(p.Account) || res.CodeIndex(p.Account) >= 0 {
 			continue
 		}
-		if !slices.ContainsFunc(res.Users, func(u User) bool { return u.Name == p.Account }) {
+		if !slices.ContainsFunc(res.Users, func(u model.User) bool { return u.Name == p.Account }) {
 			ever++
 		}
 		if len(users)+len(res.Codes) >= accountsMax(rules) || ever > accountsEverMax(rules) {
@@ -94,12 +90,12 @@ func (r reader) accountsDue(res *Reservation, rules byte) (users []api.User, ful
 }
 
 // AccountsBehind returns the accounts that a reservation shall have, if it has others.
-func (v *View) AccountsBehind(r *Reservation) (users []api.User, behind bool) {
+func (v *View) AccountsBehind(r *model.Reservation) (users []api.User, behind bool) {
 	return v.accountsBehind(r, v.Format())
 }
 
-func (r reader) accountsBehind(res *Reservation, rules byte) ([]api.User, bool) {
-	if !res.followsMembers() {
+func (r reader) accountsBehind(res *model.Reservation, rules byte) ([]api.User, bool) {
+	if !res.FollowsMembers() {
 		return nil, false
 	}
 	users, _ := r.accountsDue(res, rules)

@@ -5,7 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
+
+	"vcn/fsm/model"
 )
 
 // Refusals about added rolls.
@@ -20,46 +21,26 @@ var (
 	ErrRollRoom = errors.New("no room for the roll")
 )
 
-// Roll is a registered roll.
-type Roll struct {
-	Name, Version, Digest string
-	Registered            time.Time
-}
+const tabAddedRolls table[model.AddedRoll] = "addedrolls"
 
-// AddedRoll is a roll that an operator or a project added, with its files.
-type AddedRoll struct {
-	Name, Version string
-	Digest        string   // of its content
-	Requires      []string // name, or name@version
-	Archive       []byte   // its files
-	Added         time.Time
-	By            string
-	Project       string `json:",omitempty"` // the only one that may use it; empty: all may
-}
-
-const tabAddedRolls table[AddedRoll] = "addedrolls"
-
-var _ = registerTable(tabAddedRolls, schema[AddedRoll]{
+var _ = registerTable(tabAddedRolls, schema[model.AddedRoll]{
 	place: 18, since: 4,
-	id:     func(r *AddedRoll) string { return key(r.Name, r.Version) },
+	id:     func(r *model.AddedRoll) string { return key(r.Name, r.Version) },
 	checks: []func(*View) error{(*View).checkAddedRolls},
 })
 
-// ID returns name@version.
-func (r *AddedRoll) ID() string { return r.Name + "@" + r.Version }
-
 // AddedRolls returns the rolls that operators added, by name and version.
-func (v *View) AddedRolls() []AddedRoll {
-	return list(scan[AddedRoll](v.reader, tabAddedRolls, "id", ""))
+func (v *View) AddedRolls() []model.AddedRoll {
+	return list(scan[model.AddedRoll](v.reader, tabAddedRolls, "id", ""))
 }
 
 // RollsMark returns a value that stays equal as long as no roll is added or removed.
 func (v *View) RollsMark() any { return v.db.by(tabAddedRolls.name(), "id") }
 
 // rollRow returns the record of name@version.
-func (r reader) rollRow(id string) (*Roll, bool) {
+func (r reader) rollRow(id string) (*model.Roll, bool) {
 	name, version, _ := strings.Cut(id, "@")
-	return first[Roll](r, tabRolls, "id", key(name, version))
+	return first[model.Roll](r, tabRolls, "id", key(name, version))
 }
 
 // checkRolls refuses rolls that were removed since the leader planned with them. Their records stay,
@@ -77,10 +58,10 @@ func (r reader) checkRolls(ids []string) error {
 func (v *View) RollsRemoved(ids []string) bool { return v.checkRolls(ids) != nil }
 
 // checkRollsOf refuses a reservation with rolls of another project.
-func (r reader) checkRollsOf(res *Reservation) error {
+func (r reader) checkRollsOf(res *model.Reservation) error {
 	for _, id := range res.Rolls {
 		name, version, _ := strings.Cut(id, "@")
-		if a, ok := first[AddedRoll](r, tabAddedRolls, "id", key(name, version)); ok && a.Project != "" && a.Project != res.Project {
+		if a, ok := first[model.AddedRoll](r, tabAddedRolls, "id", key(name, version)); ok && a.Project != "" && a.Project != res.Project {
 			return invalid("roll %s of project %s in a reservation of project %s", id, a.Project, res.Project)
 		}
 	}
@@ -88,14 +69,14 @@ func (r reader) checkRollsOf(res *Reservation) error {
 }
 
 // rollUser names one who needs a roll: a reservation that is not over, or another added roll.
-func (t *tx) rollUser(gone *AddedRoll) string {
+func (t *tx) rollUser(gone *model.AddedRoll) string {
 	id := gone.ID()
-	for r := range scan[Reservation](t.reader, tabReservations, "name", "") {
+	for r := range scan[model.Reservation](t.reader, tabReservations, "name", "") {
 		if slices.Contains(r.Rolls, id) {
 			return fmt.Sprintf("reservation %s of project %s, which is %s", r.Name, r.Project, r.State)
 		}
 	}
-	for img := range scan[Image](t.reader, tabImages, "id", "") {
+	for img := range scan[model.Image](t.reader, tabImages, "id", "") {
 		if !slices.Contains(img.Rolls, id) {
 			continue
 		}
@@ -106,10 +87,10 @@ func (t *tx) rollUser(gone *AddedRoll) string {
 		}
 	}
 	others := false // other versions
-	for r := range scan[Roll](t.reader, tabRolls, "id", key(gone.Name)) {
+	for r := range scan[model.Roll](t.reader, tabRolls, "id", key(gone.Name)) {
 		others = others || r.Version != gone.Version && r.Digest != ""
 	}
-	for r := range scan[AddedRoll](t.reader, tabAddedRolls, "id", "") {
+	for r := range scan[model.AddedRoll](t.reader, tabAddedRolls, "id", "") {
 		if r.ID() != id && (slices.Contains(r.Requires, id) || !others && slices.Contains(r.Requires, gone.Name)) {
 			return "roll " + r.ID() + ", which requires it"
 		}
@@ -119,24 +100,17 @@ func (t *tx) rollUser(gone *AddedRoll) string {
 
 // abandonImages gives up the images with a roll that nobody has built and nobody needs.
 func (t *tx) abandonImages(id string) {
-	for _, old := range all(scan[Image](t.reader, tabImages, "id", "")) {
+	for _, old := range all(scan[model.Image](t.reader, tabImages, "id", "")) {
 		if old.Digest != "" || !slices.Contains(old.Rolls, id) {
 			continue
 		}
 		img := *old
-		img.Builder, img.State, img.Message, img.Lasting = "", ImageFailed, "roll "+id+" was removed", false
+		img.Builder, img.State, img.Message, img.Lasting = "", model.ImageFailed, "roll "+id+" was removed", false
 		t.put(tabImages, &img)
 		if old.Builder != "" {
 			t.touch(old.Builder)
 		}
 	}
-}
-
-// RollWork is an added roll that a host needs for its nodes or images.
-type RollWork struct {
-	ID      string // name@version
-	Digest  string
-	Project string `json:",omitempty"` // whose it is; hosts do not run what a project wrote
 }
 
 // rolls lists the added rolls among those of the clusters, of their disks and of the images to build.
@@ -159,8 +133,8 @@ func (w *work) rolls() {
 	slices.Sort(named)
 	for _, id := range slices.Compact(named) {
 		name, version, _ := strings.Cut(id, "@")
-		if r, ok := first[AddedRoll](w.reader, tabAddedRolls, "id", key(name, version)); ok {
-			w.a.Rolls = append(w.a.Rolls, RollWork{ID: id, Digest: r.Digest, Project: r.Project})
+		if r, ok := first[model.AddedRoll](w.reader, tabAddedRolls, "id", key(name, version)); ok {
+			w.a.Rolls = append(w.a.Rolls, model.RollWork{ID: id, Digest: r.Digest, Project: r.Project})
 		}
 	}
 }
@@ -174,7 +148,7 @@ func (v *View) checkAddedRolls() error {
 			return fmt.Errorf("roll %s is added and has no record", r.ID())
 		}
 	}
-	if sum > AddedRollsBytesMax {
+	if sum > model.AddedRollsBytesMax {
 		return fmt.Errorf("added rolls have %d bytes", sum)
 	}
 	for _, r := range v.live() {

@@ -9,10 +9,11 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 func render(version, digest string, requires ...string) RollAdd {
-	return RollAdd{AddedRoll{Name: "render", Version: version, Digest: digest, Requires: requires, Archive: []byte(digest), By: "op"}}
+	return RollAdd{model.AddedRoll{Name: "render", Version: version, Digest: digest, Requires: requires, Archive: []byte(digest), By: "op"}}
 }
 
 // farm is a cluster with the roll.
@@ -27,7 +28,7 @@ func (w *world) farm(name, roll string) ReservationBook {
 
 func TestARollIsAddedOnceAndNeverReplaced(t *testing.T) {
 	w := formed(t)
-	w.must(RollsRegister{[]Roll{{Name: "slurm", Version: "1", Digest: "s"}}})
+	w.must(RollsRegister{[]model.Roll{{Name: "slurm", Version: "1", Digest: "s"}}})
 	w.must(render("1", "x"))
 	mark := w.f.View().RollsMark()
 	w.must(render("1", "x"))
@@ -38,7 +39,7 @@ func TestARollIsAddedOnceAndNeverReplaced(t *testing.T) {
 	if res := w.do(render("1", "y")); !errors.Is(res.Err, ErrRollExists) {
 		t.Errorf("another content: %v", res.Err)
 	}
-	if res := w.do(RollAdd{AddedRoll{Name: "slurm", Version: "1", Digest: "s", Archive: []byte("s")}}); !errors.Is(res.Err, ErrRollExists) {
+	if res := w.do(RollAdd{model.AddedRoll{Name: "slurm", Version: "1", Digest: "s", Archive: []byte("s")}}); !errors.Is(res.Err, ErrRollExists) {
 		t.Errorf("a built-in roll: %v", res.Err)
 	}
 	w.must(render("2", "y"))
@@ -54,12 +55,12 @@ func TestAddedRollsAreBounded_NoRace(t *testing.T) {
 	w := formed(t)
 	w.check = false // it would write 32 MiB after each
 	c := render("1", "x")
-	c.Roll.Archive = make([]byte, RollArchiveBytesMax+1)
+	c.Roll.Archive = make([]byte, model.RollArchiveBytesMax+1)
 	if res := w.do(c); !errors.Is(res.Err, ErrInvalid) {
 		t.Errorf("a large roll: %v", res.Err)
 	}
-	c.Roll.Archive = c.Roll.Archive[:RollArchiveBytesMax]
-	for i := range AddedRollsBytesMax / RollArchiveBytesMax {
+	c.Roll.Archive = c.Roll.Archive[:model.RollArchiveBytesMax]
+	for i := range model.AddedRollsBytesMax / model.RollArchiveBytesMax {
 		c.Roll.Version = strings.Repeat("1", i+1)
 		w.must(c)
 	}
@@ -74,12 +75,12 @@ func TestHostsAreToldOfTheAddedRollsThatTheyNeed(t *testing.T) {
 	w.must(render("1", "x"))
 	w.must(render("2", "y"))
 	w.must(w.farm("farm", "render@1"))
-	want := []RollWork{{ID: "render@1", Digest: "x"}}
+	want := []model.RollWork{{ID: "render@1", Digest: "x"}}
 	if got := w.f.View().AssignmentFor("b").Rolls; !slices.Equal(got, want) {
 		t.Errorf("the builder is told of %v, want %v", got, want)
 	}
 	w.work(3, abc...)
-	for host, want := range map[string][]RollWork{"a": want, "b": nil, "c": want} {
+	for host, want := range map[string][]model.RollWork{"a": want, "b": nil, "c": want} {
 		if got := w.f.View().AssignmentFor(host).Rolls; !slices.Equal(got, want) {
 			t.Errorf("once it is built host %s is told of %v, want %v", host, got, want)
 		}
@@ -89,7 +90,7 @@ func TestHostsAreToldOfTheAddedRollsThatTheyNeed(t *testing.T) {
 func TestARollStaysWhileItIsNeeded(t *testing.T) {
 	w := formed(t)
 	w.must(render("1", "x"))
-	w.must(RollAdd{AddedRoll{Name: "farm", Version: "1", Digest: "f", Requires: []string{"render"}, Archive: []byte("f")}})
+	w.must(RollAdd{model.AddedRoll{Name: "farm", Version: "1", Digest: "f", Requires: []string{"render"}, Archive: []byte("f")}})
 	refused := func(by string) {
 		t.Helper()
 		if res := w.do(RollRemove{Name: "render", Version: "1"}); !errors.Is(res.Err, ErrRollUsed) || !strings.Contains(res.Err.Error(), by) {
@@ -131,7 +132,7 @@ func TestABuildWithARemovedRollIsGivenUp(t *testing.T) {
 	if a := w.f.View().AssignmentFor("b"); len(a.Images)+len(a.Rolls) != 0 {
 		t.Errorf("host b is still to build %+v of %+v", a.Images, a.Rolls)
 	}
-	if img, _ := w.f.View().Image("r"); img.State != ImageFailed || !strings.Contains(img.Message, "render@1 was removed") {
+	if img, _ := w.f.View().Image("r"); img.State != model.ImageFailed || !strings.Contains(img.Message, "render@1 was removed") {
 		t.Errorf("the image is %+v", img)
 	}
 }

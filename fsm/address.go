@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 	"vcn/internal/calendar"
 )
 
@@ -30,44 +31,29 @@ type AddressError struct {
 func (e *AddressError) Error() string { return ErrAddress.Error() + ": " + e.Reason }
 func (e *AddressError) Unwrap() error { return ErrAddress }
 
-// Address is the public address of a keeper that has a live reservation.
-type Address struct {
-	ID            string // of the keeper
-	Name, Project string
-	Value         string
-	// It is promised during [From, Until). Both are zero if it is only preferred.
-	From, Until time.Time
-}
+const tabAddresses table[model.Address] = "addresses"
 
-const tabAddresses table[Address] = "addresses"
-
-var _ = registerTable(tabAddresses, schema[Address]{
+var _ = registerTable(tabAddresses, schema[model.Address]{
 	place: 31, since: 6,
-	id: func(a *Address) string { return key(a.ID) },
-	indexes: []index[Address]{
-		{"value", func(a *Address) string { return key(a.Value, a.ID) }},
+	id: func(a *model.Address) string { return key(a.ID) },
+	indexes: []index[model.Address]{
+		{"value", func(a *model.Address) string { return key(a.Value, a.ID) }},
 	},
-	books:  (*Address).bookings,
+	books:  addressBookings,
 	checks: []func(*View) error{(*View).checkAddresses},
 })
 
-// Promised reports whether nobody else gets the address.
-func (a *Address) Promised() bool { return !a.Until.IsZero() }
-
-// owner returns the owner of the address's booking.
-func (a *Address) owner() string { return "address/" + a.ID }
-
-func (a *Address) bookings() []*Booking {
+func addressBookings(a *model.Address) []*Booking {
 	if !a.Promised() {
 		return nil
 	}
-	return []*Booking{{Host: Identifiers, Owner: a.owner(), From: a.From, Until: a.Until, Amounts: clusterNeeds()}}
+	return []*Booking{{Host: Identifiers, Owner: a.Owner(), From: a.From, Until: a.Until, Amounts: model.ClusterNeeds()}}
 }
 
 // keeper returns the id and the name of what has a reservation's address.
-func (x reader) keeper(r *Reservation) (id, name string) {
+func (x reader) keeper(r *model.Reservation) (id, name string) {
 	if r.Series != "" {
-		if s, ok := first[Series](x, tabSeries, "id", key(r.Series)); ok && s.Spec.Slot.Repeat != "" {
+		if s, ok := first[model.Series](x, tabSeries, "id", key(r.Series)); ok && s.Spec.Slot.Repeat != "" {
 			return s.ID, s.Name
 		}
 	}
@@ -75,23 +61,23 @@ func (x reader) keeper(r *Reservation) (id, name string) {
 }
 
 // usersOfAddress returns the live reservations of a keeper, by their start. Waitlisted ones have no address.
-func (x reader) usersOfAddress(keeper string) []*Reservation {
-	rows := all(scan[Reservation](x, tabReservations, "series", key(keeper)))
+func (x reader) usersOfAddress(keeper string) []*model.Reservation {
+	rows := all(scan[model.Reservation](x, tabReservations, "series", key(keeper)))
 	if r, err := x.reservation(keeper); err == nil {
 		rows = append(rows, r)
 	}
-	return slices.DeleteFunc(rows, func(r *Reservation) bool { return !r.Live() || r.State == api.StateWaitlisted })
+	return slices.DeleteFunc(rows, func(r *model.Reservation) bool { return !r.Live() || r.State == api.StateWaitlisted })
 }
 
 // addressUntil returns until when a reservation may need its address: for as long as it may have disks.
-func addressUntil(r *Reservation) time.Time {
+func addressUntil(r *model.Reservation) time.Time {
 	switch {
 	case r == nil || !r.Live() || r.State == api.StateWaitlisted:
 		return time.Time{}
 	case r.State == api.StateParked, r.State == api.StateEnding && !r.Bound:
-		return r.ParkedUntil.Add(Turnaround)
+		return r.ParkedUntil.Add(model.Turnaround)
 	}
-	return storageUntil(r)
+	return model.StorageUntil(r)
 }
 
 // followAddresses runs after each command, and brings the addresses up to the reservations that it wrote.
@@ -102,7 +88,7 @@ func (t *tx) followAddresses() error {
 	var keepers []string
 	longer := map[string]bool{}
 	for _, w := range t.writes {
-		r, ok := w.row.(*Reservation)
+		r, ok := w.row.(*model.Reservation)
 		if !ok || r.Live() && !r.Spec.KeepAddress {
 			continue
 		}
@@ -110,7 +96,7 @@ func (t *tx) followAddresses() error {
 		if _, seen := longer[id]; !seen {
 			keepers = append(keepers, id)
 		}
-		old, _ := w.old.(*Reservation)
+		old, _ := w.old.(*model.Reservation)
 		longer[id] = longer[id] || t.asks && addressUntil(r).After(addressUntil(old))
 	}
 	for _, id := range keepers {
@@ -124,10 +110,10 @@ func (t *tx) followAddresses() error {
 // keepAddress makes, changes or ends the promise of a keeper's address. It lasts longer than before only if
 // the command asks for that, so that reports and the passing of time are never refused.
 func (t *tx) keepAddress(keeper string, longer bool) error {
-	old, had := first[Address](t.reader, tabAddresses, "id", key(keeper))
+	old, had := first[model.Address](t.reader, tabAddresses, "id", key(keeper))
 	users := t.usersOfAddress(keeper)
 	if len(users) == 0 && had {
-		t.unbookAll(old.owner())
+		t.unbookAll(old.Owner())
 		t.del(tabAddresses, old)
 	}
 	if len(users) == 0 || !users[0].Spec.KeepAddress {
@@ -136,7 +122,7 @@ func (t *tx) keepAddress(keeper string, longer bool) error {
 	if err := overlap(users); err != nil && t.asks {
 		return err
 	}
-	a := Address{ID: keeper, Project: users[0].Project, From: t.now}
+	a := model.Address{ID: keeper, Project: users[0].Project, From: t.now}
 	if had {
 		a = *old
 	}
@@ -148,12 +134,12 @@ func (t *tx) keepAddress(keeper string, longer bool) error {
 		}
 	}
 	if had && !longer {
-		a.Until = earliest(a.Until, old.Until)
+		a.Until = model.Earliest(a.Until, old.Until)
 	}
 	if had && a == *old {
 		return nil
 	}
-	b, before := a.bookings()[0], t.unbookAll(a.owner())
+	b, before := addressBookings(&a)[0], t.unbookAll(a.Owner())
 	if !had || a.Until.After(old.Until) {
 		if err := t.checkAddressRoom(a.Name, b, before); err != nil {
 			return err
@@ -170,15 +156,15 @@ func (t *tx) keepAddress(keeper string, longer bool) error {
 }
 
 // overlap returns an error if two reservations would need their common address at once.
-func overlap(users []*Reservation) error {
-	var last *Reservation
+func overlap(users []*model.Reservation) error {
+	var last *model.Reservation
 	for _, r := range users {
-		if r.State != api.StateBooked && !r.Running() && !r.inGrace() {
+		if r.State != api.StateBooked && !r.Running() && !r.InGrace() {
 			continue
 		}
-		if last != nil && r.Provision.Before(heldUntil(last)) {
+		if last != nil && r.Provision.Before(model.HeldUntil(last)) {
 			return &AddressError{Overlap: true, Reason: fmt.Sprintf("%s needs the address until %s, and the provisioning of %s begins at %s",
-				last.Name, heldUntil(last).Format(time.RFC3339), r.Name, r.Provision.Format(time.RFC3339))}
+				last.Name, model.HeldUntil(last).Format(time.RFC3339), r.Name, r.Provision.Format(time.RFC3339))}
 		}
 		last = r
 	}
@@ -208,7 +194,7 @@ func (t *tx) checkAddressRoom(name string, b *Booking, had []*Booking) error {
 }
 
 // promiseAddress chooses the address of a new promise. r is the keeper's first reservation.
-func (t *tx) promiseAddress(a *Address, r *Reservation) (err error) {
+func (t *tx) promiseAddress(a *model.Address, r *model.Reservation) (err error) {
 	if err := t.checkAddressQuota(a.Project); err != nil {
 		return err
 	}
@@ -226,7 +212,7 @@ func (t *tx) checkAddressQuota(project string) error {
 		return nil
 	}
 	n := int64(0)
-	for a := range scan[Address](t.reader, tabAddresses, "id", "") {
+	for a := range scan[model.Address](t.reader, tabAddresses, "id", "") {
 		if a.Promised() && a.Project == project {
 			n++
 		}
@@ -241,8 +227,8 @@ func (t *tx) checkAddressQuota(project string) error {
 
 // claims reports whether an address is leased or promised, and whether somebody prefers it.
 func (x reader) claims(value string) (taken, preferred bool) {
-	_, taken = first[Lease](x, tabLeases, "id", key(LeasePublic, value))
-	for a := range scan[Address](x, tabAddresses, "value", key(value)) {
+	_, taken = first[model.Lease](x, tabLeases, "id", key(LeasePublic, value))
+	for a := range scan[model.Address](x, tabAddresses, "value", key(value)) {
 		taken, preferred = taken || a.Promised(), true
 	}
 	return taken, preferred
@@ -277,12 +263,12 @@ func (t *tx) nextAddress() (string, error) {
 }
 
 // addressFor returns the public address for a frontend that has none. publics is the pool.
-func (t *tx) addressFor(r *Reservation, publics pool) (string, error) {
+func (t *tx) addressFor(r *model.Reservation, publics pool) (string, error) {
 	id, _ := t.keeper(r)
 	if r.Spec.KeepAddress {
 		return t.promisedAddress(id)
 	}
-	old, had := first[Address](t.reader, tabAddresses, "id", key(id))
+	old, had := first[model.Address](t.reader, tabAddresses, "id", key(id))
 	if !had {
 		return t.nextAddress()
 	}
@@ -307,11 +293,11 @@ func (t *tx) promisedAddress(keeper string) (string, error) {
 	if err := t.keepAddress(keeper, t.asks); err != nil { // the same command may have booked it
 		return "", err
 	}
-	a, ok := first[Address](t.reader, tabAddresses, "id", key(keeper))
+	a, ok := first[model.Address](t.reader, tabAddresses, "id", key(keeper))
 	if !ok {
 		return "", fmt.Errorf("address of %s: %w", keeper, ErrNotFound)
 	}
-	l, leased := first[Lease](t.reader, tabLeases, "id", key(LeasePublic, a.Value))
+	l, leased := first[model.Lease](t.reader, tabLeases, "id", key(LeasePublic, a.Value))
 	if !leased {
 		return a.Value, nil
 	}
@@ -319,7 +305,7 @@ func (t *tx) promisedAddress(keeper string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if !old.NodesGone || old.Nodes[0].State != NodeGone {
+	if !old.NodesGone || old.Nodes[0].State != model.NodeGone {
 		return "", fmt.Errorf("the frontend of %s still has the address %s: %w", old.Name, a.Value, ErrPoolEmpty)
 	}
 	r := clone(old)
@@ -331,36 +317,36 @@ func (t *tx) promisedAddress(keeper string) (string, error) {
 
 // preferAddress notes the address that a reservation gives back. followAddresses drops the note if nothing
 // comes after the reservation.
-func (t *tx) preferAddress(r *Reservation) {
+func (t *tx) preferAddress(r *model.Reservation) {
 	if t.rules < formatThirdRelease || r.Spec.KeepAddress || len(r.Nodes) == 0 || r.Nodes[0].PublicIP == "" {
 		return
 	}
-	a := Address{Project: r.Project, Value: r.Nodes[0].PublicIP}
+	a := model.Address{Project: r.Project, Value: r.Nodes[0].PublicIP}
 	a.ID, a.Name = t.keeper(r)
 	t.put(tabAddresses, &a)
 }
 
 // PromisedAddress returns the promise of a live reservation's public address.
-func (v *View) PromisedAddress(r *Reservation) (Address, bool) {
+func (v *View) PromisedAddress(r *model.Reservation) (model.Address, bool) {
 	if r.Spec.KeepAddress && r.Live() {
 		id, _ := v.keeper(r)
-		if a, ok := first[Address](v.reader, tabAddresses, "id", key(id)); ok {
+		if a, ok := first[model.Address](v.reader, tabAddresses, "id", key(id)); ok {
 			return *a, true
 		}
 	}
-	return Address{}, false
+	return model.Address{}, false
 }
 
 // PromisedAddresses returns all addresses that are promised.
-func (v *View) PromisedAddresses() []Address {
-	return slices.DeleteFunc(list(scan[Address](v.reader, tabAddresses, "value", "")), func(a Address) bool { return !a.Promised() })
+func (v *View) PromisedAddresses() []model.Address {
+	return slices.DeleteFunc(list(scan[model.Address](v.reader, tabAddresses, "value", "")), func(a model.Address) bool { return !a.Promised() })
 }
 
 // addressOverruns returns the bookings of addresses whose keepers are late in ending.
 func (v *View) addressOverruns() (out []Booking) {
 	for _, a := range v.PromisedAddresses() {
 		if !a.Until.After(v.st.Clock) {
-			out = append(out, v.BookingsOf(a.owner())...)
+			out = append(out, v.BookingsOf(a.Owner())...)
 		}
 	}
 	return out
@@ -368,11 +354,11 @@ func (v *View) addressOverruns() (out []Booking) {
 
 // RestingAddresses returns a lease for each promised address that no frontend has. It names the first
 // reservation that may use the address.
-func (v *View) RestingAddresses() (out []Lease) {
+func (v *View) RestingAddresses() (out []model.Lease) {
 	for _, a := range v.PromisedAddresses() {
-		_, leased := first[Lease](v.reader, tabLeases, "id", key(LeasePublic, a.Value))
+		_, leased := first[model.Lease](v.reader, tabLeases, "id", key(LeasePublic, a.Value))
 		if users := v.usersOfAddress(a.ID); !leased && len(users) > 0 {
-			out = append(out, Lease{Kind: LeasePublic, Value: a.Value, Reservation: users[0].ID})
+			out = append(out, model.Lease{Kind: LeasePublic, Value: a.Value, Reservation: users[0].ID})
 		}
 	}
 	return out
@@ -383,7 +369,7 @@ func (v *View) RestingAddresses() (out []Lease) {
 func (v *View) checkAddresses() error {
 	m, _ := v.Meta()
 	promised := map[string]string{} // keepers by address
-	for a := range scan[Address](v.reader, tabAddresses, "id", "") {
+	for a := range scan[model.Address](v.reader, tabAddresses, "id", "") {
 		users := v.usersOfAddress(a.ID)
 		switch {
 		case len(users) == 0 || users[0].Spec.KeepAddress != a.Promised():
@@ -405,7 +391,7 @@ func (v *View) checkAddresses() error {
 			return fmt.Errorf("reservation %s has the address %s, which is promised to %s", r.ID, has, to)
 		}
 		a, _ := v.PromisedAddress(&r)
-		if r.Spec.KeepAddress && (r.State == api.StateBooked || r.Running()) && (a.Until.Before(heldUntil(&r)) || r.Bound && has != a.Value) {
+		if r.Spec.KeepAddress && (r.State == api.StateBooked || r.Running()) && (a.Until.Before(model.HeldUntil(&r)) || r.Bound && has != a.Value) {
 			return fmt.Errorf("reservation %s keeps its address, has %q, and is promised %+v", r.ID, has, a)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"vcn/fsm/model"
 	"vcn/internal/calendar"
 )
 
@@ -100,7 +101,7 @@ func ahead(b *Booking, now time.Time) (from, until int64) {
 // time. They are expected to be gone a Turnaround from now.
 func (t *tx) checkInstant(b *Booking, s *Step, late, have Amounts, kept own) error {
 	free := have.Minus(s.Amounts)
-	if s.At < calendar.Instant(t.now.Add(Turnaround)) {
+	if s.At < calendar.Instant(t.now.Add(model.Turnaround)) {
 		free = free.Minus(late)
 	}
 	want := b.Amounts.Above(kept.at(b.Host, s.At))
@@ -157,7 +158,7 @@ func (r reader) overrun(host string, clock time.Time, rules byte) (sum Amounts) 
 		if IsMaintenance(b) { // it runs nothing
 			continue
 		}
-		if _, held := first[Hold](r, tabHolds, "id", key(b.Owner)); !held || rules < FormatFirstRelease {
+		if _, held := first[model.Hold](r, tabHolds, "id", key(b.Owner)); !held || rules < FormatFirstRelease {
 			sum = sum.Plus(b.Amounts)
 		}
 	}
@@ -166,7 +167,7 @@ func (r reader) overrun(host string, clock time.Time, rules byte) (sum Amounts) 
 
 // shortFor reports whether a host that has shrunk cannot carry what it has promised to an owner: at
 // some instant from now on it is overbooked, of a resource that the owner holds then.
-func (r reader) shortFor(owner string, h *Host, now time.Time) bool {
+func (r reader) shortFor(owner string, h *model.Host, now time.Time) bool {
 	for b := range scan[Booking](r, tabBookings, "id", key(owner, h.ID)) {
 		line, own := r.window(b).line, b.Amounts
 		if len(h.Maintenance) > 0 {

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // ErrPoolEmpty says that every identifier of the pool is leased.
@@ -37,7 +38,7 @@ func (r reader) next(p pool, last string, n int) ([]string, error) {
 	var out []string
 	for i := uint64(0); i < p.size && len(out) < n; i++ {
 		v := p.name((start + i) % p.size)
-		if _, held := first[Lease](r, tabLeases, "id", key(p.kind, v)); !held {
+		if _, held := first[model.Lease](r, tabLeases, "id", key(p.kind, v)); !held {
 			out = append(out, v)
 		}
 	}
@@ -241,21 +242,21 @@ func usable(n netip.Prefix) (first, last netip.Addr) {
 }
 
 // leasesOf returns the leases that a bound reservation holds, in order.
-func leasesOf(r *Reservation) []Lease {
+func leasesOf(r *model.Reservation) []model.Lease {
 	if r.VLAN == 0 {
 		return nil
 	}
-	out := []Lease{
+	out := []model.Lease{
 		{Kind: LeaseVLAN, Value: strconv.Itoa(r.VLAN), Reservation: r.ID},
 		{Kind: LeaseSubnet, Value: r.Subnet, Reservation: r.ID},
 	}
 	for _, n := range r.Nodes {
-		out = append(out, Lease{Kind: LeaseMAC, Value: n.PrivateMAC, Reservation: r.ID, Node: n.Name})
+		out = append(out, model.Lease{Kind: LeaseMAC, Value: n.PrivateMAC, Reservation: r.ID, Node: n.Name})
 		if n.PublicMAC != "" {
-			out = append(out, Lease{Kind: LeaseMAC, Value: n.PublicMAC, Reservation: r.ID, Node: n.Name})
+			out = append(out, model.Lease{Kind: LeaseMAC, Value: n.PublicMAC, Reservation: r.ID, Node: n.Name})
 		}
 		if n.PublicIP != "" {
-			out = append(out, Lease{Kind: LeasePublic, Value: n.PublicIP, Reservation: r.ID, Node: n.Name})
+			out = append(out, model.Lease{Kind: LeasePublic, Value: n.PublicIP, Reservation: r.ID, Node: n.Name})
 		}
 	}
 	return out

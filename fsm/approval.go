@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 	"vcn/internal/calendar"
 )
 
@@ -28,41 +29,19 @@ const (
 // ErrApprovals says that a project has as many requests for approval as it may.
 var ErrApprovals = errors.New("too many requests")
 
-// Asking is what a request for approval tells the operator.
-type Asking struct {
-	By, Reason string
-	Beyond     []string // what the limits lack
-}
+const tabApprovals table[model.Approval] = "approvals"
 
-// Decision is an operator's word on a request.
-type Decision struct{ By, Reason string }
-
-// Approval is a request for approval. While it is pending, a hold has the same ID.
-type Approval struct {
-	ID, Project, Owner string
-	Asking
-	Offer            api.Offer
-	Held             bool // its hold books hosts
-	State            api.ApprovalState
-	Created, Expires time.Time
-	Closed           time.Time `json:",omitzero"`
-	Decision         Decision  `json:",omitzero"`
-	Reservation      string    `json:",omitempty"` // that the approval has booked
-}
-
-const tabApprovals table[Approval] = "approvals"
-
-var _ = registerTable(tabApprovals, schema[Approval]{
+var _ = registerTable(tabApprovals, schema[model.Approval]{
 	place: 28, since: 6,
-	id: func(a *Approval) string { return key(a.ID) },
-	indexes: []index[Approval]{
-		{"project", func(a *Approval) string { return key(a.Project, a.ID) }},
+	id: func(a *model.Approval) string { return key(a.ID) },
+	indexes: []index[model.Approval]{
+		{"project", func(a *model.Approval) string { return key(a.Project, a.ID) }},
 		{"due", approvalByDue},
 	},
 	checks: []func(*View) error{(*View).checkApprovals},
 })
 
-func approvalByDue(a *Approval) string {
+func approvalByDue(a *model.Approval) string {
 	if a.Closed.IsZero() {
 		return ""
 	}
@@ -70,20 +49,22 @@ func approvalByDue(a *Approval) string {
 }
 
 // Approval returns one request by id.
-func (v *View) Approval(id string) (Approval, bool) {
-	return get[Approval](v.reader, tabApprovals, key(id))
+func (v *View) Approval(id string) (model.Approval, bool) {
+	return get[model.Approval](v.reader, tabApprovals, key(id))
 }
 
 // Approvals returns all requests by id.
-func (v *View) Approvals() []Approval { return list(scan[Approval](v.reader, tabApprovals, "id", "")) }
+func (v *View) Approvals() []model.Approval {
+	return list(scan[model.Approval](v.reader, tabApprovals, "id", ""))
+}
 
 // ask makes a request for approval of a hold that is about to be written.
-func (t *tx) ask(h *Hold, q Asking) error {
+func (t *tx) ask(h *model.Hold, q model.Asking) error {
 	if len(h.Offers) != 1 || len(h.Offers[0].Parts) != 1 || len(h.Offers[0].Offer.Parts) != 1 {
 		return invalid("request %s: want one offer of one slot", h.ID)
 	}
 	offer, kept, pending := h.Offers[0].Offer, 0, 0
-	for o := range scan[Approval](t.reader, tabApprovals, "project", key(h.Project)) {
+	for o := range scan[model.Approval](t.reader, tabApprovals, "project", key(h.Project)) {
 		if kept++; o.State != api.ApprovalPending {
 			continue
 		}
@@ -100,7 +81,7 @@ func (t *tx) ask(h *Hold, q Asking) error {
 		q.Beyond[i] = clip(q.Beyond[i])
 	}
 	h.Approval, h.Seatless = true, !t.requestsMayHold(h)
-	t.put(tabApprovals, &Approval{ID: h.ID, Project: h.Project, Owner: h.Owner, Asking: q, Offer: offer, Held: !h.Seatless,
+	t.put(tabApprovals, &model.Approval{ID: h.ID, Project: h.Project, Owner: h.Owner, Asking: q, Offer: offer, Held: !h.Seatless,
 		State: api.ApprovalPending, Created: t.now, Expires: h.Expires})
 	t.eventOf(h.Project, "", "", "approval.pending", "%s of project %s: %s: %s", offer.Name, h.Project, by("approval is asked for", q.By), q.Reason)
 	return nil
@@ -108,35 +89,35 @@ func (t *tx) ask(h *Hold, q Asking) error {
 
 // requestsMayHold reports whether all requests together, with h, hold at most half of each resource of
 // the site. No limit binds a request, so a stranger could keep everybody out otherwise.
-func (t *tx) requestsMayHold(h *Hold) bool {
+func (t *tx) requestsMayHold(h *model.Hold) bool {
 	var held Amounts
-	count := func(h *Hold) {
-		held = held.Plus(clusterNeeds())
+	count := func(h *model.Hold) {
+		held = held.Plus(model.ClusterNeeds())
 		for _, n := range h.Offers[0].Parts[0].Nodes {
 			held = held.Plus(n.Needs()).Plus(n.DiskNeeds())
 		}
 	}
 	count(h)
-	for o := range scan[Hold](t.reader, tabHolds, "id", "") {
+	for o := range scan[model.Hold](t.reader, tabHolds, "id", "") {
 		if o.Approval && !o.Seatless {
 			count(o)
 		}
 	}
 	site, _ := t.capacity(Identifiers)
-	for host := range scan[Host](t.reader, tabHosts, "name", "") {
+	for host := range scan[model.Host](t.reader, tabHosts, "name", "") {
 		site = site.Plus(host.Offered())
 	}
 	return calendar.Fits(held.Plus(held), site)
 }
 
 // closeApproval ends the pending request of a hold. reservation is what an approval books.
-func (t *tx) closeApproval(id string, state api.ApprovalState, d Decision, reservation string) error {
-	old, ok := first[Approval](t.reader, tabApprovals, "id", key(id))
+func (t *tx) closeApproval(id string, state api.ApprovalState, d model.Decision, reservation string) error {
+	old, ok := first[model.Approval](t.reader, tabApprovals, "id", key(id))
 	if !ok || old.State != api.ApprovalPending {
 		return fmt.Errorf("request for approval %q: %w", id, ErrNoHold)
 	}
 	a := *old
-	a.State, a.Closed, a.Held, a.Decision, a.Reservation = state, t.now, false, Decision{clip(d.By), clip(d.Reason)}, reservation
+	a.State, a.Closed, a.Held, a.Decision, a.Reservation = state, t.now, false, model.Decision{clip(d.By), clip(d.Reason)}, reservation
 	t.put(tabApprovals, &a)
 	text := strings.TrimSuffix(by(string(state), d.By)+": "+a.Decision.Reason, ": ")
 	t.eventOf(a.Project, "", "", "approval."+string(state), "the request for %s of project %s is %s", a.Offer.Name, a.Project, text)
@@ -144,41 +125,41 @@ func (t *tx) closeApproval(id string, state api.ApprovalState, d Decision, reser
 }
 
 // undecided closes the request of a hold that ends, unless an operator has decided it.
-func (t *tx) undecided(h *Hold) {
+func (t *tx) undecided(h *model.Hold) {
 	state := api.ApprovalWithdrawn
 	if !h.Expires.After(t.now) {
 		state = api.ApprovalExpired
 	}
-	_ = t.closeApproval(h.ID, state, Decision{}, "") // it fails for a request that is decided
+	_ = t.closeApproval(h.ID, state, model.Decision{}, "") // it fails for a request that is decided
 }
 
 // forgetApprovals removes the requests that were closed ClosedLife ago.
 func (t *tx) forgetApprovals() {
-	for _, a := range all(upTo(scan[Approval](t.reader, tabApprovals, "due", ""), func(a *Approval) bool { return !a.Closed.Add(ClosedLife).After(t.now) })) {
+	for _, a := range all(upTo(scan[model.Approval](t.reader, tabApprovals, "due", ""), func(a *model.Approval) bool { return !a.Closed.Add(model.ClosedLife).After(t.now) })) {
 		t.del(tabApprovals, a)
 	}
 }
 
 // holdDeadlines tells when the next hold expires, and when the next request is forgotten.
 func (r reader) holdDeadlines(tell func(time.Time)) {
-	for h := range scan[Hold](r, tabHolds, "due", "") {
+	for h := range scan[model.Hold](r, tabHolds, "due", "") {
 		tell(h.Expires)
 		break
 	}
-	for a := range scan[Approval](r, tabApprovals, "due", "") {
-		tell(a.Closed.Add(ClosedLife))
+	for a := range scan[model.Approval](r, tabApprovals, "due", "") {
+		tell(a.Closed.Add(model.ClosedLife))
 		break
 	}
 }
 
 // checkApprovals returns an error unless pending requests and their holds come in pairs.
 func (v *View) checkApprovals() error {
-	for a := range scan[Approval](v.reader, tabApprovals, "id", "") {
+	for a := range scan[model.Approval](v.reader, tabApprovals, "id", "") {
 		if h, _ := v.Hold(a.ID); h.Approval != (a.State == api.ApprovalPending) {
 			return fmt.Errorf("request %s is %s, and has a hold: %t", a.ID, a.State, h.Approval)
 		}
 	}
-	for h := range scan[Hold](v.reader, tabHolds, "id", "") {
+	for h := range scan[model.Hold](v.reader, tabHolds, "id", "") {
 		if _, ok := v.Approval(h.ID); ok != h.Approval {
 			return fmt.Errorf("hold %s has a request for approval: %t, and wants one: %t", h.ID, ok, h.Approval)
 		}

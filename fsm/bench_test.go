@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // crowd is a state of many hosts and reservations: each has a frontend and two
@@ -61,9 +62,9 @@ func (c *crowd) next() ReservationBook {
 	c.n++
 	id := "r" + strconv.Itoa(i)
 	start := epoch.Add(time.Duration(1+i/min(c.hosts, 4000))*10*time.Hour + time.Duration(i%60)*time.Minute)
-	r := Reservation{
+	r := model.Reservation{
 		ID: id, Name: id, Project: "p", Provision: start, Start: start, End: start.Add(8 * time.Hour),
-		Recipes: map[string]string{"frontend": "f", "worker": "w"}, Users: []User{{Name: "alice", UID: 2000, Keys: []string{"k"}}},
+		Recipes: map[string]string{"frontend": "f", "worker": "w"}, Users: []model.User{{Name: "alice", UID: 2000, Keys: []string{"k"}}},
 	}
 	for k := range 3 {
 		host := "h" + strconv.Itoa((i*7+k*331)%c.hosts)
@@ -71,7 +72,7 @@ func (c *crowd) next() ReservationBook {
 		n.MemoryBytes, n.DiskBytes = 8*gib, 40*gib
 		r.Nodes = append(r.Nodes, n)
 	}
-	return ReservationBook{Reservations: []Reservation{r}, Images: []ImageWant{{Recipe: "f", Appliance: "frontend"}, {Recipe: "w", Appliance: "worker"}}}
+	return ReservationBook{Reservations: []model.Reservation{r}, Images: []ImageWant{{Recipe: "f", Appliance: "frontend"}, {Recipe: "w", Appliance: "worker"}}}
 }
 
 // BenchmarkReservationBook applies bookings, one by one and in batches as Raft

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 	"vcn/internal/calendar"
 )
 
@@ -37,11 +38,11 @@ func resourceOf(b api.Budget) calendar.Resource {
 // state, so one goroutine uses it.
 type purse struct {
 	reader
-	project, owner string  // owner is empty for the project's own budgets
-	member         *Member // of owner
+	project, owner string        // owner is empty for the project's own budgets
+	member         *model.Member // of owner
 	budgets        []api.Budget
 	now            time.Time
-	future         *Share            // nil until it is needed
+	future         *model.Share      // nil until it is needed
 	past           map[[2]string]Sum // by Budget.Per and pool: charged in the present period
 }
 
@@ -55,7 +56,7 @@ func (r reader) purses(project string, now time.Time, owners ...string) (out []*
 		out = append(out, &purse{reader: r, project: project, budgets: p.Budgets, now: now})
 	}
 	for _, owner := range owners {
-		if m, ok := first[Member](r, tabMembers, "id", key(project, owner)); ok && len(m.Budgets) > 0 {
+		if m, ok := first[model.Member](r, tabMembers, "id", key(project, owner)); ok && len(m.Budgets) > 0 {
 			out = append(out, &purse{reader: r, project: project, owner: owner, member: m, budgets: m.Budgets, now: now})
 		}
 	}
@@ -66,9 +67,9 @@ func (r reader) purses(project string, now time.Time, owners ...string) (out []*
 // until it is taken.
 func payer(row sharer) (owner string, ok bool) {
 	switch row := row.(type) {
-	case *Reservation:
+	case *model.Reservation:
 		return row.Owner, true
-	case *DataVolume:
+	case *model.DataVolume:
 		return row.Owner, true
 	}
 	return "", false
@@ -80,7 +81,7 @@ func (p *purse) pays(row sharer) bool {
 }
 
 // booked returns what the purse's rows hold over time.
-func (p *purse) booked() *Share {
+func (p *purse) booked() *model.Share {
 	if p.future == nil {
 		p.future = new(p.sumRows(p.project, p.pays))
 	}
@@ -105,8 +106,8 @@ func (p *purse) used(b api.Budget, from, until time.Time) int64 {
 
 // cost returns what a share comes to in a period of a budget, from now on. It counts whole seconds, as the
 // ledger does.
-func (p *purse) cost(share *Share, b api.Budget, from, until time.Time) int64 {
-	l := share.of(b.Pool())
+func (p *purse) cost(share *model.Share, b api.Budget, from, until time.Time) int64 {
+	l := share.Of(b.Pool())
 	var sum Sum
 	var held Amounts
 	var since int64
@@ -127,10 +128,10 @@ func hour(b api.Budget) int64 {
 
 // debit is a change of what a purse's rows hold: want replaces had.
 type debit struct {
-	had, want Share
-	beside    Share // is about to be booked, too
-	written   bool  // the rows have want already, and had no longer
-	alone     bool  // the other rows do not count
+	had, want model.Share
+	beside    model.Share // is about to be booked, too
+	written   bool        // the rows have want already, and had no longer
+	alone     bool        // the other rows do not count
 }
 
 // overdraft is a period of a budget that cannot pay for a debit.
@@ -145,7 +146,7 @@ type overdraft struct {
 // is left. So what is booked stays when a budget is lowered, and may still be shortened.
 func (p *purse) overdraft(d debit) (overdraft, bool) {
 	steps := d.want.Line.Steps()
-	if len(steps) == 0 || slices.Equal(steps, d.had.Line.Steps()) && d.want.devices == nil {
+	if len(steps) == 0 || slices.Equal(steps, d.had.Line.Steps()) && d.want.Devices == nil {
 		return overdraft{}, false
 	}
 	begin, end := later(time.Unix(0, steps[0].At), p.now), time.Unix(0, d.want.Line.Last())
@@ -230,14 +231,14 @@ func (t *tx) debit(c *projectChange) error {
 func (v *View) Limits(project, payer string, now time.Time) (a Allowance, ok bool) {
 	purses := v.purses(project, now, payer)
 	if a, ok = v.Allowance(project); !ok && len(purses) > 0 {
-		a, ok = Allowance{onlyBudgets: true, project: &Project{Name: project}, Zone: time.UTC}, true
+		a, ok = Allowance{onlyBudgets: true, project: &model.Project{Name: project}, Zone: time.UTC}, true
 	}
 	a.purses = purses
 	return a, ok
 }
 
 // afford returns a *LimitError if a budget cannot pay for want.
-func (a Allowance) afford(want Share) error {
+func (a Allowance) afford(want model.Share) error {
 	a.debit.want = want
 	for _, p := range a.purses {
 		if err := p.check(a.debit); err != nil {
@@ -249,14 +250,14 @@ func (a Allowance) afford(want Share) error {
 
 // affordableFrom returns start if the budgets can pay for want, which begins then. Else it returns the first
 // start from which the slot takes no more of the short period than is left.
-func (a Allowance) affordableFrom(want Share, start time.Time) time.Time {
+func (a Allowance) affordableFrom(want model.Share, start time.Time) time.Time {
 	a.debit.want = want
 	for _, p := range a.purses {
 		o, over := p.overdraft(a.debit)
 		if !over {
 			continue
 		}
-		line := want.of(o.budget.Pool())
+		line := want.Of(o.budget.Pool())
 		rate := SumOf(line.Peak(calendar.Instant(o.from), calendar.Instant(o.until)), 1).Of(resourceOf(o.budget))
 		next := o.until.Add(-time.Duration((o.had+max(o.left, 0))/rate) * time.Second)
 		if !next.After(start) { // the period is short of disks that are parked before the slot, and stays so
@@ -268,7 +269,7 @@ func (a Allowance) affordableFrom(want Share, start time.Time) time.Time {
 }
 
 // affordableEnd returns the latest end, at most that of d, that the budgets can pay for.
-func (a Allowance) affordableEnd(d Demand) time.Time {
+func (a Allowance) affordableEnd(d model.Demand) time.Time {
 	if len(a.purses) == 0 || a.afford(d.Share()) == nil {
 		return d.End
 	}
@@ -286,7 +287,7 @@ func (a Allowance) affordableEnd(d Demand) time.Time {
 // periods.
 func (v *View) Balances(project string, now time.Time) (out []api.Balance) {
 	var people []string
-	for m := range scan[Member](v.reader, tabMembers, "id", key(project)) {
+	for m := range scan[model.Member](v.reader, tabMembers, "id", key(project)) {
 		people = append(people, m.Person)
 	}
 	for _, p := range v.purses(project, now, people...) {

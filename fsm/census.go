@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // A restored state may be wrong about where each disk and node is. So it takes a census first: hosts report what they
@@ -12,10 +13,6 @@ import (
 // censusMax bounds the wait for a host that lives and does not report.
 const censusMax = 5 * time.Minute
 
-// KindPlace is the kind of an object that says where the group before had a disk that has moved. Digest is the store, and
-// the label counts the moves. A node may write to the copy before its store has heard of the switch, and has labelled it.
-const KindPlace = "place"
-
 // counted reports whether a host has reported to the restored state.
 func (t *tx) counted(host string) bool {
 	rep, ok := first[reportRow](t.reader, tabReports, "id", key(host))
@@ -23,8 +20,8 @@ func (t *tx) counted(host string) bool {
 }
 
 func (t *tx) allCounted() bool {
-	for h := range scan[Host](t.reader, tabHosts, "id", "") {
-		if h.Status != HostForgotten && !t.counted(h.ID) {
+	for h := range scan[model.Host](t.reader, tabHosts, "id", "") {
+		if h.Status != model.HostForgotten && !t.counted(h.ID) {
 			return false
 		}
 	}
@@ -55,8 +52,8 @@ func (t *tx) endCensus() bool {
 	if !t.state.Census {
 		return false
 	}
-	for h := range scan[Host](t.reader, tabHosts, "id", "") {
-		if h.Status == HostAlive && !t.counted(h.ID) && t.now.Sub(t.state.Gap.To) < censusMax {
+	for h := range scan[model.Host](t.reader, tabHosts, "id", "") {
+		if h.Status == model.HostAlive && !t.counted(h.ID) && t.now.Sub(t.state.Gap.To) < censusMax {
 			return false
 		}
 	}
@@ -74,15 +71,15 @@ func (s *survey) overtaken(o *objectRow) {
 	}
 	reservation, node, beyond := o.Reservation, o.Node, o.Generation
 	switch d := t.disk(o.ID); {
-	case o.Kind == KindNode && t.strange(o):
-	case o.Kind != KindVolume || o.State != ObjFailed || !d.Location().On(s.host) || o.Generation <= d.Generation:
+	case o.Kind == model.KindNode && t.strange(o):
+	case o.Kind != model.KindVolume || o.State != model.ObjFailed || !d.Location().On(s.host) || o.Generation <= d.Generation:
 		return
 	default:
-		own, _ := get[Volume](t.reader, tabVolumes, key(o.ID))
+		own, _ := get[model.Volume](t.reader, tabVolumes, key(o.ID))
 		reservation, node = own.Reservation, own.Node
-		if data, ok := first[DataVolume](t.reader, tabDataVolumes, "id", key(o.ID)); ok {
+		if data, ok := first[model.DataVolume](t.reader, tabDataVolumes, "id", key(o.ID)); ok {
 			reservation, node, beyond = data.Reservation, api.FrontendName, 0
-			t.editDisk(o.ID, func(d *Disk) { d.Generation = o.Generation + 1 })
+			t.editDisk(o.ID, func(d *model.Disk) { d.Generation = o.Generation + 1 })
 			t.touch(s.host)
 			t.touchAll(reservation)
 		}
@@ -99,13 +96,13 @@ func (t *tx) strange(o *objectRow) bool {
 	}
 	n, ok := nodeNamed(r, o.Node)
 	switch {
-	case !ok || o.Host != n.Host && o.State != ObjKept:
+	case !ok || o.Host != n.Host && o.State != model.ObjKept:
 		return false
 	case o.Generation != n.Generation:
 		return o.Generation > n.Generation
 	}
 	d := t.disk(n.Volume)
-	return !t.state.Census && d.ID != "" && !d.Made && t.counted(d.Location().Server()) && (o.State == ObjReady || o.State == ObjBooting || o.State == ObjPaused)
+	return !t.state.Census && d.ID != "" && !d.Made && t.counted(d.Location().Server()) && (o.State == model.ObjReady || o.State == model.ObjBooting || o.State == model.ObjPaused)
 }
 
 // startAnew gives a node a generation beyond its own and another one. The caller settles its reservation.
@@ -123,7 +120,9 @@ func (t *tx) startAnew(reservation, node string, beyond uint64) {
 		beyond = max(beyond, n.Migration.Generation)
 	}
 	n.Generation = max(n.Generation, beyond) + 1
-	t.editDisk(n.Volume, func(d *Disk) { *d = d.servedTo(n.Generation, d.User, dataSecret(d.Secret, d.ID, n.Generation)) })
+	t.editDisk(n.Volume, func(d *model.Disk) {
+		*d = d.ServedTo(n.Generation, d.User, model.DataSecret(d.Secret, d.ID, n.Generation))
+	})
 	t.event(r.ID, n.Host, "node.restarting", "%s of %s starts anew: its disk was used in the time that the restored state has missed", n.Name, r.Name)
 	t.save(r)
 	t.touchAll(r.ID)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 	"vcn/internal/calendar"
 )
 
@@ -23,7 +24,7 @@ func running(t *testing.T) (*world, ReservationChange) {
 func (w *world) drains(state string) {
 	rep := w.obedient("a")
 	for i := range rep.Objects {
-		if rep.Objects[i].Kind == KindDrain {
+		if rep.Objects[i].Kind == model.KindDrain {
 			rep.Objects[i].State = state
 		}
 	}
@@ -35,19 +36,19 @@ func TestWorkerThatLeavesIsStoppedOnlyWhenItsJobsAreKnown(t *testing.T) {
 	c.Leave = []Leave{{Node: "compute-1", By: w.now.Add(time.Hour)}}
 	w.must(c)
 	stopped := func() bool { return w.get("r1").Nodes[2].Power.Off }
-	w.drains(ObjWaiting)
+	w.drains(model.ObjWaiting)
 	w.now = w.now.Add(2 * time.Hour)
 	w.must(ClockAdvance{})
-	w.drains(ObjWaiting)
+	w.drains(model.ObjWaiting)
 	if stopped() {
 		t.Fatal("its deadline is over and its jobs are not known: it is stopped")
 	}
-	w.must(HostStatusSet{Host: "a", Status: HostDead})
+	w.must(HostStatusSet{Host: "a", Status: model.HostDead})
 	if stopped() {
 		t.Fatal("its frontend is lost: it is stopped")
 	}
-	w.must(HostStatusSet{Host: "a", Status: HostAlive})
-	w.drains(ObjWorking)
+	w.must(HostStatusSet{Host: "a", Status: model.HostAlive})
+	w.drains(model.ObjWorking)
 	if !stopped() {
 		t.Fatal("its deadline is over and jobs are known to run: it is not stopped")
 	}
@@ -65,8 +66,8 @@ func TestWhatTheFrontendSaidBeforeDoesNotStopAWorker(t *testing.T) {
 	w.must(c)
 	rep := w.obedient("a")
 	for i := range rep.Objects {
-		if rep.Objects[i].Kind == KindNode {
-			rep.Objects[i].State = ObjBooting // so that its word does not count
+		if rep.Objects[i].Kind == model.KindNode {
+			rep.Objects[i].State = model.ObjBooting // so that its word does not count
 		}
 	}
 	w.must(rep)
@@ -80,8 +81,8 @@ func TestWhatTheFrontendSaidBeforeDoesNotStopAWorker(t *testing.T) {
 	w.must(c)
 	rep.Objects = slices.Clone(rep.Objects)
 	for i := range rep.Objects {
-		if rep.Objects[i].Kind == KindNode {
-			rep.Objects[i].State = ObjReady
+		if rep.Objects[i].Kind == model.KindNode {
+			rep.Objects[i].State = model.ObjReady
 		}
 	}
 	w.must(rep) // it has not seen the new request
@@ -98,13 +99,13 @@ func TestLeavingCanBeTakenBackUntilTheWorkerIsStopped(t *testing.T) {
 	w, c := running(t)
 	c.Leave = []Leave{{Node: "compute-1"}}
 	w.must(c)
-	w.drains(ObjWorking)
+	w.drains(model.ObjWorking)
 	r := w.get("r1")
 	c = unchanged(&r)
 	c.Leave = nil
 	w.must(c)
 	w.work(1, abc...)
-	if n := w.get("r1").Nodes[2]; n.Leaving || n.State != NodeReady {
+	if n := w.get("r1").Nodes[2]; n.Leaving || n.State != model.NodeReady {
 		t.Fatalf("%+v", n)
 	}
 	r = w.get("r1")
@@ -122,17 +123,17 @@ func TestLeavingCanBeTakenBackUntilTheWorkerIsStopped(t *testing.T) {
 
 func TestGrownClusterTakesTheNewWorkersInAlsoWhileItsFrontendIsLost(t *testing.T) {
 	w, c := running(t)
-	w.must(HostStatusSet{Host: "a", Status: HostDead})
+	w.must(HostStatusSet{Host: "a", Status: model.HostDead})
 	r := w.get("r1")
 	c = unchanged(&r)
 	n := testNode(3, "c", "b", 1)
 	c.Nodes = append(c.Nodes, n)
-	c.Binding = binding(&Reservation{ID: "r1", Modified: c.Modified, Nodes: []Node{n}})
+	c.Binding = binding(&model.Reservation{ID: "r1", Modified: c.Modified, Nodes: []model.Node{n}})
 	w.must(c)
-	w.must(HostStatusSet{Host: "a", Status: HostAlive})
+	w.must(HostStatusSet{Host: "a", Status: model.HostAlive})
 	w.work(4, abc...)
 	r = w.state("r1", api.StateActive)
-	if got := r.Nodes[3]; got.State != NodeReady || got.Joining || got.PrivateIP == "" || len(r.Conditions) > 0 {
+	if got := r.Nodes[3]; got.State != model.NodeReady || got.Joining || got.PrivateIP == "" || len(r.Conditions) > 0 {
 		t.Fatalf("%+v, conditions %+v", got, r.Conditions)
 	}
 }
@@ -144,12 +145,12 @@ func TestClusterGrowsWhileTheDiskOfAWorkerThatLeftIsStillThere(t *testing.T) {
 	w.work(1, "a") // no job runs on it
 	w.work(2, "c") // it is stopped; a has its disk
 	r := w.get("r1")
-	if n := r.Nodes[2]; n.Storage != "a" || n.State != NodeGone {
+	if n := r.Nodes[2]; n.Storage != "a" || n.State != model.NodeGone {
 		t.Fatalf("%+v", n)
 	}
 	w.must(joining(unchanged(&r), Leave{Node: "compute-1"}))
 	w.work(4, abc...)
-	if r := w.get("r1"); len(r.Nodes) != 3 || r.Nodes[2].Name != "compute-2" || r.Nodes[2].State != NodeReady {
+	if r := w.get("r1"); len(r.Nodes) != 3 || r.Nodes[2].Name != "compute-2" || r.Nodes[2].State != model.NodeReady {
 		t.Fatalf("%+v", r.Nodes)
 	}
 }
@@ -180,7 +181,7 @@ func TestWorkerGoesOnUntilTheOneThatTakesItsPlaceIsReady(t *testing.T) {
 func joining(c ReservationChange, leave ...Leave) ReservationChange {
 	n := testNode(len(c.Nodes), "c", "b", 1)
 	c.Nodes = append(c.Nodes, n)
-	c.Binding = binding(&Reservation{ID: c.ID, Modified: c.Modified, Nodes: []Node{n}})
+	c.Binding = binding(&model.Reservation{ID: c.ID, Modified: c.Modified, Nodes: []model.Node{n}})
 	c.Leave = leave
 	return c
 }
@@ -216,11 +217,11 @@ func TestWorkerThatIsGivenJobsAgainDoesNotSayThatItDrains(t *testing.T) {
 	w, c := running(t)
 	c.Leave = []Leave{{Node: "compute-1"}}
 	w.must(c)
-	w.drains(ObjWorking)
+	w.drains(model.ObjWorking)
 	r := w.get("r1")
 	w.must(joining(unchanged(&r), Leave{Node: "compute-1"}))
 	w.must(w.obedient("a"))
-	if n := w.get("r1").Nodes[2]; n.State != NodeReady {
+	if n := w.get("r1").Nodes[2]; n.State != model.NodeReady {
 		t.Errorf("it says %s: %s", n.State, n.Message)
 	}
 }
@@ -231,7 +232,7 @@ func TestWorkerWhoseDeadlineIsOverIsDrainedWhateverElseChanges(t *testing.T) {
 	w.must(joining(c, Leave{"compute-1", by}))
 	w.now = w.now.Add(2 * time.Hour)
 	w.must(ClockAdvance{})
-	w.drains(ObjWaiting)
+	w.drains(model.ObjWaiting)
 	if w.drained() != 1 {
 		t.Fatal("not drained")
 	}
@@ -246,7 +247,7 @@ func TestWorkerWhoseDeadlineIsOverIsDrainedWhateverElseChanges(t *testing.T) {
 
 func TestChangeThatComesAgainUnderItsKeyIsMadeOnce(t *testing.T) {
 	w, c := running(t)
-	c.End, c.Requested = c.End.Add(time.Hour), Requested{"k", []byte("longer")}
+	c.End, c.Requested = c.End.Add(time.Hour), model.Requested{"k", []byte("longer")}
 	again := c
 	again.End = c.End.Add(time.Hour)
 	first := w.must(c).Reservation
@@ -258,7 +259,7 @@ func TestChangeThatComesAgainUnderItsKeyIsMadeOnce(t *testing.T) {
 	if res := w.do(again); !errors.Is(res.Err, ErrKeyReused) {
 		t.Errorf("another change under its key: %v", res.Err)
 	}
-	w.pass(KeyLife + time.Second)
+	w.pass(model.KeyLife + time.Second)
 	if r := w.get("r1"); r.End.Equal(again.End) {
 		t.Error("it was made twice")
 	}
@@ -266,7 +267,7 @@ func TestChangeThatComesAgainUnderItsKeyIsMadeOnce(t *testing.T) {
 
 func TestRefusedChangeMayBeMadeLaterUnderItsKey(t *testing.T) {
 	w, c := running(t)
-	c.Requested = Requested{"k", []byte("longer")}
+	c.Requested = model.Requested{"k", []byte("longer")}
 	bad := c
 	bad.Modified--
 	if res := w.do(bad); !errors.Is(res.Err, ErrChanged) {
@@ -320,7 +321,7 @@ func TestChangedRollsReachNewDisksAndOldOnesKeepTheirImage(t *testing.T) {
 	c.Images = []ImageWant{{Recipe: "rec-w2", Appliance: "worker", Builder: "a"}}
 	n := testNode(3, "c", "b", 1)
 	c.Nodes = append(c.Nodes, n)
-	c.Binding = binding(&Reservation{ID: "r1", Modified: c.Modified, Nodes: []Node{n}})
+	c.Binding = binding(&model.Reservation{ID: "r1", Modified: c.Modified, Nodes: []model.Node{n}})
 	w.must(c)
 	w.work(4, abc...)
 	have := map[string]bool{}
@@ -346,7 +347,7 @@ func TestReinstalledClusterHasNewDisksAndComesBack(t *testing.T) {
 	for i := range blank {
 		blank[i].Volume = ""
 	}
-	c.Binding = binding(&Reservation{ID: "r1", Modified: c.Modified, Nodes: blank})
+	c.Binding = binding(&model.Reservation{ID: "r1", Modified: c.Modified, Nodes: blank})
 	w.must(c)
 	w.state("r1", api.StateProvisioning)
 	w.work(3, abc...)
@@ -392,30 +393,30 @@ func TestExpiredHoldIsNotTakenAlsoBeforeTheClockHasRemovedIt(t *testing.T) {
 
 // bigHold holds offers of a lab with so many cores each, for half an hour.
 func (w *world) bigHold(id string, cpus ...int) {
-	h := Hold{ID: id, Project: "studio", Expires: w.now.Add(30 * time.Minute)}
+	h := model.Hold{ID: id, Project: "studio", Expires: w.now.Add(30 * time.Minute)}
 	for i, n := range cpus {
 		r := w.create(want{name: "x", front: "a", workers: []string{"b", "c"}, disks: []string{"a", "b"}, so: 8 * time.Hour, cpus: n}).Reservations[0]
-		h.Offers = append(h.Offers, HeldOffer{ID: id + string(rune('a'+i)), Spec: r.Spec,
-			Parts: []Promise{{Start: r.Start, End: r.End, Provision: r.Provision, Nodes: r.Nodes}}})
+		h.Offers = append(h.Offers, model.HeldOffer{ID: id + string(rune('a'+i)), Spec: r.Spec,
+			Parts: []model.Promise{{Start: r.Start, End: r.End, Provision: r.Provision, Nodes: r.Nodes}}})
 	}
 	w.must(HoldPlace{Hold: h})
 }
 
 func TestWhoWasPassedTooOftenInTheWaitlistLetsNobodyBy(t *testing.T) {
 	w := formed(t)
-	wait := func(name string) Reservation {
+	wait := func(name string) model.Reservation {
 		c := w.lab(name)
 		c.Bind, c.Reservations[0].State = nil, api.StateWaitlisted
-		c.Reservations[0].Wait = &Wait{Earliest: w.now, Latest: w.now.Add(24 * time.Hour), Length: time.Hour}
+		c.Reservations[0].Wait = &model.Wait{Earliest: w.now, Latest: w.now.Add(24 * time.Hour), Length: time.Hour}
 		return *w.must(c).Reservation
 	}
-	claim := func(r Reservation, in time.Duration) error {
+	claim := func(r model.Reservation, in time.Duration) error {
 		start := w.now.Add(in)
 		return w.do(ReservationClaim{ID: r.ID, Modified: r.Modified, Start: start, End: start.Add(time.Hour), Provision: start,
-			Seats: []Seat{{"a", "a"}, {"b", "b"}, {"c", "b"}}, Passed: []string{"r1"}}).Err
+			Seats: []model.Seat{{"a", "a"}, {"b", "b"}, {"c", "b"}}, Passed: []string{"r1"}}).Err
 	}
 	first := wait("first")
-	for i := range PassedMax {
+	for i := range model.PassedMax {
 		r := wait("n" + string(rune('a'+i)))
 		if err := claim(r, time.Minute); err != nil {
 			t.Fatalf("%d were let by, then: %v", i, err)
@@ -426,12 +427,12 @@ func TestWhoWasPassedTooOftenInTheWaitlistLetsNobodyBy(t *testing.T) {
 	if err := claim(r, time.Minute); !errors.Is(err, ErrTurn) {
 		t.Fatalf("passed once more: %v", err)
 	}
-	if got := w.get(first.ID); got.Wait.Passed != PassedMax {
+	if got := w.get(first.ID); got.Wait.Passed != model.PassedMax {
 		t.Fatalf("passed %d times", got.Wait.Passed)
 	}
 	direct := w.lab("direct") // what only ends a hold is no offer
-	hold := Hold{ID: "h", Project: "studio", Expires: w.now.Add(time.Hour), Offers: []HeldOffer{{ID: "o", Offer: api.Offer{Kind: api.OfferExact}, Spec: direct.Reservations[0].Spec,
-		Parts: []Promise{{Start: w.now.Add(30 * time.Hour), End: w.now.Add(31 * time.Hour), Provision: w.now.Add(30 * time.Hour), Nodes: direct.Reservations[0].Nodes}}}}}
+	hold := model.Hold{ID: "h", Project: "studio", Expires: w.now.Add(time.Hour), Offers: []model.HeldOffer{{ID: "o", Offer: api.Offer{Kind: api.OfferExact}, Spec: direct.Reservations[0].Spec,
+		Parts: []model.Promise{{Start: w.now.Add(30 * time.Hour), End: w.now.Add(31 * time.Hour), Provision: w.now.Add(30 * time.Hour), Nodes: direct.Reservations[0].Nodes}}}}}
 	w.must(HoldPlace{Hold: hold})
 	direct.Hold, direct.Passed = hold.ID, []string{"r1"}
 	if res := w.do(direct); !errors.Is(res.Err, ErrTurn) {
@@ -439,11 +440,11 @@ func TestWhoWasPassedTooOftenInTheWaitlistLetsNobodyBy(t *testing.T) {
 	}
 	direct.Taken = true
 	w.must(direct)
-	if got := w.get(first.ID); got.Wait.Passed != PassedMax {
+	if got := w.get(first.ID); got.Wait.Passed != model.PassedMax {
 		t.Fatalf("counted %d times", got.Wait.Passed)
 	}
 	if res := w.do(ReservationClaim{ID: r.ID, Modified: r.Modified, Start: w.now.Add(25 * time.Hour), End: w.now.Add(26 * time.Hour), Provision: w.now.Add(25 * time.Hour),
-		Seats: []Seat{{"a", "a"}, {"b", "b"}, {"c", "b"}}}); !errors.Is(res.Err, ErrInvalid) {
+		Seats: []model.Seat{{"a", "a"}, {"b", "b"}, {"c", "b"}}}); !errors.Is(res.Err, ErrInvalid) {
 		t.Fatalf("claimed outside its window: %v", res.Err)
 	}
 }
@@ -451,14 +452,14 @@ func TestWhoWasPassedTooOftenInTheWaitlistLetsNobodyBy(t *testing.T) {
 func TestPromiseOnADeadHostSaysSoUntilItIsReseated(t *testing.T) {
 	w := formed(t)
 	w.must(w.create(want{name: "lab", front: "a", workers: []string{"c"}, disks: []string{"b"}, in: 5 * time.Hour, so: time.Hour}))
-	w.must(HostStatusSet{Host: "c", Status: HostDead})
+	w.must(HostStatusSet{Host: "c", Status: model.HostDead})
 	r := w.get("r1")
-	if len(r.Conditions) != 1 || r.Conditions[0].Type != condMissing {
+	if len(r.Conditions) != 1 || r.Conditions[0].Type != model.CondMissing {
 		t.Fatalf("conditions %+v", r.Conditions)
 	}
-	w.must(ReservationReseat{Moves: []Move{{"r1", r.Modified, []Seat{{"a", "b"}, {"b", "b"}}}}, Why: "host-c is dead"})
+	w.must(ReservationReseat{Moves: []Move{{"r1", r.Modified, []model.Seat{{"a", "b"}, {"b", "b"}}}}, Why: "host-c is dead"})
 	r = w.get("r1")
-	if len(r.Conditions) != 1 || r.Conditions[0].Type != condChanged || r.Nodes[1].Host != "b" {
+	if len(r.Conditions) != 1 || r.Conditions[0].Type != model.CondChanged || r.Nodes[1].Host != "b" {
 		t.Fatalf("conditions %+v, nodes %+v", r.Conditions, r.Nodes)
 	}
 }
@@ -467,8 +468,8 @@ func TestQuestionThatComesAgainUnderItsKeyHoldsOnce(t *testing.T) {
 	w := formed(t)
 	ask := func(id, hash string) error {
 		r := w.lab("lab").Reservations[0]
-		return w.do(HoldPlace{Hold: Hold{ID: id, Project: "studio", Requested: Requested{"k", []byte(hash)}, Expires: w.now.Add(30 * time.Minute),
-			Offers: []HeldOffer{{ID: id + "-1", Spec: r.Spec, Parts: []Promise{{Start: r.Start, End: r.End, Provision: r.Provision, Nodes: r.Nodes}}}}}}).Err
+		return w.do(HoldPlace{Hold: model.Hold{ID: id, Project: "studio", Requested: model.Requested{"k", []byte(hash)}, Expires: w.now.Add(30 * time.Minute),
+			Offers: []model.HeldOffer{{ID: id + "-1", Spec: r.Spec, Parts: []model.Promise{{Start: r.Start, End: r.End, Provision: r.Provision, Nodes: r.Nodes}}}}}}).Err
 	}
 	held := func() string {
 		h, _ := w.f.View().HoldByKey("studio", "k")

@@ -5,13 +5,14 @@ import (
 	"slices"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // AccountKeysSet gives an account other ssh keys on all dates of a course that have it. It changes
 // nothing else, so it cannot bring back an account that was removed meanwhile.
 type AccountKeysSet struct {
 	Course string
-	Holder Holder
+	Holder model.Holder
 	Keys   []string `json:",omitempty"`
 	By     string
 }
@@ -54,7 +55,7 @@ func (c AccountKeysSet) apply(t *tx) error {
 }
 
 // set gives the keys to account i of one date.
-func (c AccountKeysSet) set(t *tx, old *Reservation, i int) error {
+func (c AccountKeysSet) set(t *tx, old *model.Reservation, i int) error {
 	if len(c.Keys) == 0 && !old.Spec.Users[i].Link {
 		return invalid("the account %q needs a key on %s", c.Holder.Account, old.Name)
 	}
@@ -76,7 +77,7 @@ func (c AccountKeysSet) set(t *tx, old *Reservation, i int) error {
 	return nil
 }
 
-func keysBytes(r *Reservation) (n int) {
+func keysBytes(r *model.Reservation) (n int) {
 	for _, u := range r.Spec.Users {
 		for _, k := range u.Keys {
 			n += len(k)

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // AccountsFollow gives a reservation the accounts that its project's members are due. It changes
@@ -53,7 +54,7 @@ func (c AccountsFollow) apply(t *tx) error {
 }
 
 // accountNews says which accounts have gone, come and changed.
-func accountNews(old, r *Reservation) (news []string) {
+func accountNews(old, r *model.Reservation) (news []string) {
 	for _, u := range old.Spec.Users {
 		if !r.HasAccount(u.Name) {
 			news = append(news, u.Name+" is removed")

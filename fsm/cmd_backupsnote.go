@@ -3,6 +3,8 @@ package fsm
 import (
 	"fmt"
 	"time"
+
+	"vcn/fsm/model"
 )
 
 // BackupsNote records what the leader has found in the repository about the backups of one data volume.
@@ -22,7 +24,7 @@ var _ = register[BackupsNote](TypeBackupsNote, "BackupsNote")
 func (BackupsNote) Type() Type { return TypeBackupsNote }
 
 func (c BackupsNote) apply(t *tx) error {
-	d, ok := get[DataVolume](t.reader, tabDataVolumes, key(c.Volume))
+	d, ok := get[model.DataVolume](t.reader, tabDataVolumes, key(c.Volume))
 	switch {
 	case !ok || !d.Present() || c.Missing != "" && c.Missing != d.SavedAs:
 		return fmt.Errorf("backups of data volume %q: %w", c.Volume, ErrChanged)
@@ -35,6 +37,6 @@ func (c BackupsNote) apply(t *tx) error {
 	}
 	d.Saved, d.SavedAs, d.BackupMissing = c.Saved.UTC(), clip(c.SavedAs), c.Missing
 	t.putData(d)
-	t.transferTrouble(&Transfer{Volume: d.ID}, "backup_missing", fmt.Sprintf("its backup %.8s is not in the repository any more; %s", c.Missing, left))
+	t.transferTrouble(&model.Transfer{Volume: d.ID}, "backup_missing", fmt.Sprintf("its backup %.8s is not in the repository any more; %s", c.Missing, left))
 	return nil
 }

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // ClockAdvance carries the leader's time; everything due by it happens.
@@ -19,7 +20,7 @@ func (ClockAdvance) apply(t *tx) error {
 	// step moves its deadline on, so that this ends.
 	for again := true; again; {
 		again = false
-		for _, r := range all(upTo(scan[Reservation](t.reader, tabReservations, "due", ""), func(r *Reservation) bool {
+		for _, r := range all(upTo(scan[model.Reservation](t.reader, tabReservations, "due", ""), func(r *model.Reservation) bool {
 			at, ok := due(r)
 			return ok && !at.After(t.now)
 		})) {
@@ -35,7 +36,7 @@ func (ClockAdvance) apply(t *tx) error {
 }
 
 // elapse does what is due for r.
-func (t *tx) elapse(r *Reservation) {
+func (t *tx) elapse(r *model.Reservation) {
 	over := !r.End.After(t.now)
 	switch {
 	case !r.Live():
@@ -52,7 +53,7 @@ func (t *tx) elapse(r *Reservation) {
 	case r.State == api.StateBooked:
 		r.Outcome, r.Message = api.StateFailed, "its slot passed before it could be provisioned"
 		t.close(r)
-	case r.State == api.StateProvisioning && over && resumed(r):
+	case r.State == api.StateProvisioning && over && model.Resumed(r):
 		t.end(r, api.StateParked, "its slot ended before it was ready again")
 	case r.State == api.StateProvisioning && over:
 		t.end(r, api.StateFailed, "its slot ended before it was ready")
@@ -64,7 +65,7 @@ func (t *tx) elapse(r *Reservation) {
 		t.settle(r.ID)
 	case r.State == api.StateParked:
 		t.end(r, api.StateEnded, "it was parked for as long as was asked for")
-	case over && parks(r):
+	case over && model.Parks(r):
 		t.endBy(r, api.StateParked, "its slot is over", r.End.Add(r.Grace))
 	case over:
 		t.endBy(r, api.StateEnded, "its slot is over", r.End.Add(r.Grace))
@@ -74,7 +75,7 @@ func (t *tx) elapse(r *Reservation) {
 }
 
 // passing does what is due while a reservation goes on.
-func (t *tx) passing(r *Reservation) {
+func (t *tx) passing(r *model.Reservation) {
 	if r.State == api.StateReady && !r.Start.After(t.now) {
 		t.activate(r)
 	}
@@ -89,7 +90,7 @@ func (t *tx) passing(r *Reservation) {
 		if !n.Power.BackBy.After(t.now) {
 			n.Power.BackBy = time.Time{} // from now on it is missed
 		}
-		if n.drains() && !n.LeaveBy.IsZero() && !n.LeaveBy.After(t.now) {
+		if n.Drains() && !n.LeaveBy.IsZero() && !n.LeaveBy.After(t.now) {
 			n.LeaveDue = true
 			if t.rules >= FormatFirstRelease {
 				t.touch(r.Nodes[0].Host) // which may have to drain it now
@@ -102,7 +103,7 @@ func (t *tx) passing(r *Reservation) {
 
 // expire removes holds, idempotency keys and tokens past their time.
 func (t *tx) expire() {
-	for _, h := range all(upTo(scan[Hold](t.reader, tabHolds, "due", ""), func(h *Hold) bool { return !h.Expires.After(t.now) })) {
+	for _, h := range all(upTo(scan[model.Hold](t.reader, tabHolds, "due", ""), func(h *model.Hold) bool { return !h.Expires.After(t.now) })) {
 		t.endHold(h)
 	}
 	t.forgetApprovals()
@@ -111,8 +112,8 @@ func (t *tx) expire() {
 	})) {
 		t.del(tabKeys, k)
 	}
-	for _, k := range all(upTo(scan[Token](t.reader, tabTokens, "due", ""), func(k *Token) bool {
-		return !k.Expires.Add(TokenGrace).After(t.now)
+	for _, k := range all(upTo(scan[model.Token](t.reader, tabTokens, "due", ""), func(k *model.Token) bool {
+		return !k.Expires.Add(model.TokenGrace).After(t.now)
 	})) {
 		t.del(tabTokens, k)
 	}

@@ -1,6 +1,10 @@
 package fsm
 
-import "errors"
+import (
+	"errors"
+
+	"vcn/fsm/model"
+)
 
 // ErrInitialized: ClusterInit was applied before.
 var ErrInitialized = errors.New("cluster is initialized already")
@@ -9,7 +13,7 @@ var ErrInitialized = errors.New("cluster is initialized already")
 // second one is refused (ErrInitialized).
 type ClusterInit struct {
 	Meta  Meta
-	Token Token // the operator's
+	Token model.Token // the operator's
 }
 
 var _ = register[ClusterInit](TypeClusterInit, "ClusterInit")

@@ -3,25 +3,16 @@ package fsm
 import (
 	"fmt"
 	"slices"
-	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
-
-// Code is a one-time code, with which somebody sets the key of an account that a reservation does
-// not have yet. It ends when the account is there, which is how it is used, and with the reservation.
-type Code struct {
-	Account string
-	Admin   bool
-	Hash    []byte       // SHA-256 of the code's whole text
-	Person  api.Identity `json:",omitzero"`
-}
 
 // CodesChange makes one-time codes for new accounts of a reservation, and ends others: all of it or
 // nothing. A new code for an account replaces its old one.
 type CodesChange struct {
 	ID  string
-	New []Code
+	New []model.Code
 	End []string // accounts
 	By  string
 }
@@ -45,7 +36,7 @@ func (c CodesChange) apply(t *tx) error {
 	r := clone(old)
 	r.Codes = slices.Clone(old.Codes)
 	for _, account := range c.End {
-		i := r.code(account)
+		i := r.CodeIndex(account)
 		if i < 0 {
 			return fmt.Errorf("code for the account %q of reservation %q: %w", account, r.ID, ErrNotFound)
 		}
@@ -60,7 +51,7 @@ func (c CodesChange) apply(t *tx) error {
 			return invalid("hash of %d bytes for a code: want a SHA-256", len(k.Hash))
 		}
 		names[i] = k.Account
-		if j := r.code(k.Account); j >= 0 {
+		if j := r.CodeIndex(k.Account); j >= 0 {
 			r.Codes[j] = k
 		} else {
 			r.Codes = append(r.Codes, k)
@@ -79,43 +70,12 @@ func (c CodesChange) apply(t *tx) error {
 	return nil
 }
 
-// TakesCodes reports whether accounts may come to a reservation with one-time codes.
-func (r *Reservation) TakesCodes() bool { return r.Live() && r.State != api.StateEnding }
-
-// HasAccount reports whether a reservation has an account of this name now.
-func (r *Reservation) HasAccount(name string) bool {
-	return slices.ContainsFunc(r.Spec.Users, func(u api.User) bool { return u.Name == name })
-}
-
-// CodeOf returns the one-time code of an account. ok is false if there is none.
-func (r *Reservation) CodeOf(account string) (k Code, ok bool) {
-	if i := r.code(account); i >= 0 {
-		return r.Codes[i], true
-	}
-	return k, false
-}
-
-func (r *Reservation) code(account string) int {
-	return slices.IndexFunc(r.Codes, func(k Code) bool { return k.Account == account })
-}
-
-// CodesEnd returns when the codes of a reservation expire: when its slot ends, wherever that moves.
-func (r *Reservation) CodesEnd() time.Time {
-	switch {
-	case r.State == api.StateWaitlisted && r.Wait != nil:
-		return r.Wait.Latest.Add(r.Wait.Length)
-	case r.State == api.StateParked:
-		return r.ParkedUntil
-	}
-	return r.End
-}
-
 // endCodes ends those codes of which the account is there, and all with their reservation.
-func (r *Reservation) endCodes() {
+func endCodes(r *model.Reservation) {
 	if len(r.Codes) == 0 {
 		return
 	}
-	var left []Code
+	var left []model.Code
 	for _, k := range r.Codes {
 		if r.Live() && !r.HasAccount(k.Account) {
 			left = append(left, k)

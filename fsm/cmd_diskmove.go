@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // DiskMove moves a data volume, or the own disk of a node, to another storage host. The homes of a cluster move
@@ -25,7 +26,7 @@ var _ = register[DiskMove](TypeDiskMove, "DiskMove")
 func (DiskMove) Type() Type { return TypeDiskMove }
 
 func (c DiskMove) apply(t *tx) error {
-	x := Transfer{ID: c.ID, Kind: TransferMove, Volume: c.Volume, Reservation: c.Reservation, Node: c.Node, To: c.To, Rate: c.Rate, Automatic: c.Drain, By: c.By}
+	x := model.Transfer{ID: c.ID, Kind: model.TransferMove, Volume: c.Volume, Reservation: c.Reservation, Node: c.Node, To: c.To, Rate: c.Rate, Automatic: c.Drain, By: c.By}
 	disks, r, n := t.subjectOf(&x)
 	if len(disks) == 0 || c.Volume != "" && c.Reservation != "" {
 		return fmt.Errorf("disk %q, or that of node %q: %w", c.Volume, c.Node, ErrNotFound)
@@ -37,7 +38,7 @@ func (c DiskMove) apply(t *tx) error {
 			err = invalid("the homes of a cluster move with the disk of its frontend")
 		}
 	} else {
-		x.Project, x.HeldBytes, x.Until, err = r.Project, n.DiskBytes+n.HomeBytes, r.DisksUntil().Add(Turnaround), underWay(v.TransferOfNode(r, n))
+		x.Project, x.HeldBytes, x.Until, err = r.Project, n.DiskBytes+n.HomeBytes, r.DisksUntil().Add(model.Turnaround), underWay(v.TransferOfNode(r, n))
 		if n.LocalDisk {
 			err = invalid("the disk of %s is local", n.Name)
 		}
@@ -59,7 +60,7 @@ func (c DiskMove) apply(t *tx) error {
 }
 
 // switchDisks makes the copies of a move the disks. It changes nothing if the target has no room for them any more.
-func (t *tx) switchDisks(x *Transfer) error {
+func (t *tx) switchDisks(x *model.Transfer) error {
 	mark := len(t.writes)
 	t.unbookAll(x.ID)
 	concerned, err := t.relocateDisks(x)
@@ -81,15 +82,15 @@ func (t *tx) switchDisks(x *Transfer) error {
 }
 
 // relocateDisks books the disks on the target. It returns the reservations that have them.
-func (t *tx) relocateDisks(x *Transfer) (concerned []string, err error) {
-	for _, d := range x.Try.disks() {
-		t.editDisk(d.ID, func(d *Disk) {
-			if d.locate(Location{x.To}); t.rules >= formatFourthRelease {
+func (t *tx) relocateDisks(x *model.Transfer) (concerned []string, err error) {
+	for _, d := range x.Try.DiskIDs() {
+		t.editDisk(d.ID, func(d *model.Disk) {
+			if d.Locate(model.LocationOn(x.To)); t.rules >= formatFourthRelease {
 				d.Moves++
 			}
 		})
 	}
-	if data, ok := first[DataVolume](t.reader, tabDataVolumes, "id", key(x.Volume)); ok {
+	if data, ok := first[model.DataVolume](t.reader, tabDataVolumes, "id", key(x.Volume)); ok {
 		return t.concerned(x.Volume), t.rebook(x.Volume, dataVolumeBookings(data))
 	}
 	old, err := t.reservation(x.Reservation)
@@ -98,7 +99,7 @@ func (t *tx) relocateDisks(x *Transfer) (concerned []string, err error) {
 	}
 	r := clone(old)
 	n, _ := nodeNamed(r, x.Node)
-	n.Sit(Seat{n.Host, x.To})
+	n.Sit(model.Seat{n.Host, x.To})
 	if err := t.rebook(r.ID, bookingsOf(r)); err != nil {
 		return nil, err
 	}
@@ -115,7 +116,7 @@ var _ = register[TransferCancel](TypeTransferCancel, "TransferCancel")
 func (TransferCancel) Type() Type { return TypeTransferCancel }
 
 func (c TransferCancel) apply(t *tx) error {
-	x, ok := first[Transfer](t.reader, tabTransfers, "id", key(c.ID))
+	x, ok := first[model.Transfer](t.reader, tabTransfers, "id", key(c.ID))
 	if !ok {
 		return fmt.Errorf("transfer %q: %w", c.ID, ErrNotFound)
 	}
@@ -123,7 +124,7 @@ func (c TransferCancel) apply(t *tx) error {
 	return nil
 }
 
-func (t *tx) cancelTransfer(x Transfer, why string) {
+func (t *tx) cancelTransfer(x model.Transfer, why string) {
 	if !x.Active() {
 		return
 	}
@@ -136,8 +137,8 @@ func (t *tx) cancelTransfer(x Transfer, why string) {
 
 // endDrainMoves gives up the moves that the drain of a host has begun.
 func (t *tx) endDrainMoves(host string) {
-	for _, x := range all(scan[Transfer](t.reader, tabTransfers, "id", "")) {
-		if x.Kind == TransferMove && x.Automatic && x.From == host {
+	for _, x := range all(scan[model.Transfer](t.reader, tabTransfers, "id", "")) {
+		if x.Kind == model.TransferMove && x.Automatic && x.From == host {
 			t.cancelTransfer(*x, "its host is drained no more")
 		}
 	}
@@ -145,5 +146,5 @@ func (t *tx) endDrainMoves(host string) {
 
 // retryDrainMoves forgets the moves from a host that have failed, so that a drain tries them again at once.
 func (t *tx) retryDrainMoves(host string) {
-	t.forgetFailed(func(x *Transfer) bool { return x.Kind == TransferMove && x.From == host })
+	t.forgetFailed(func(x *model.Transfer) bool { return x.Kind == model.TransferMove && x.From == host })
 }

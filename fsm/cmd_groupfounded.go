@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strconv"
 	"time"
+
+	"vcn/fsm/model"
 )
 
 // GroupFounded is the first command of a Raft group that was founded anew from a copy of the state,
@@ -19,20 +21,17 @@ var _ = register[GroupFounded](TypeGroupFounded, "GroupFounded")
 // Type is the command's number.
 func (GroupFounded) Type() Type { return TypeGroupFounded }
 
-// Gap is a time of which the state knows nothing.
-type Gap struct{ From, To time.Time }
-
 // Era counts how often the Raft group was founded anew, as far as this state knows.
 func (v *View) Era() uint64 { return v.st.Era }
 
 // Gap returns the last time of which the state knows nothing; zero if there was none.
-func (v *View) Gap() Gap { return v.st.Gap }
+func (v *View) Gap() model.Gap { return v.st.Gap }
 
 func (c GroupFounded) apply(t *tx) error {
 	if c.Era <= t.state.Era {
 		return fmt.Errorf("raft group of era %d, after that of era %d: %w", c.Era, t.state.Era, ErrState)
 	}
-	t.state.Era, t.state.Gap, t.state.Allowed = c.Era, Gap{From: c.From, To: t.now}, 0
+	t.state.Era, t.state.Gap, t.state.Allowed = c.Era, model.Gap{From: c.From, To: t.now}, 0
 	// Hosts may have seen later versions of their assignments than this state has.
 	t.touchHosts()
 	if t.rules >= formatFourthRelease {
@@ -86,8 +85,8 @@ func (t *tx) freeVLAN(p pool) (vlan string, err error) {
 
 // wired reports whether a host has a network on the VLAN.
 func (t *tx) wired(vlan string) bool {
-	for h := range scan[Host](t.reader, tabHosts, "id", "") {
-		if _, has := t.object(h.ID, KindNetwork, vlan); has {
+	for h := range scan[model.Host](t.reader, tabHosts, "id", "") {
+		if _, has := t.object(h.ID, model.KindNetwork, vlan); has {
 			return true
 		}
 	}

@@ -6,16 +6,17 @@ import (
 	"slices"
 
 	"vcn/api"
+	"vcn/fsm/model"
 	"vcn/internal/calendar"
 )
 
 // HoldPlace holds the offers that answer one question. It does nothing if the same question came
 // before, under the same key, and its hold is still there.
 type HoldPlace struct {
-	Hold    Hold
+	Hold    model.Hold
 	Instead string `json:",omitempty"` // id of a hold that ends with this
 	// Asking makes it a request for approval.
-	Asking *Asking `json:",omitempty"`
+	Asking *model.Asking `json:",omitempty"`
 	// SameAccounts says that all offers have the accounts of the first one. EncodeAs sets it.
 	SameAccounts bool `json:",omitzero"`
 }
@@ -23,7 +24,7 @@ type HoldPlace struct {
 // HoldRelease gives a hold back before it expires.
 type HoldRelease struct {
 	ID     string
-	Denied *Decision `json:",omitempty"` // of a request for approval; without it the request is withdrawn
+	Denied *model.Decision `json:",omitempty"` // of a request for approval; without it the request is withdrawn
 }
 
 var (
@@ -39,10 +40,10 @@ func (HoldRelease) Type() Type { return TypeHoldRelease }
 
 func (c HoldPlace) apply(t *tx) error {
 	h := c.Hold
-	if !validID(h.ID) || !validID(h.Project) || len(h.Offers) == 0 || len(h.Offers) > OffersMax {
-		return invalid("hold %q of project %q with %d offers: want 1-%d", h.ID, h.Project, len(h.Offers), OffersMax)
+	if !validID(h.ID) || !validID(h.Project) || len(h.Offers) == 0 || len(h.Offers) > model.OffersMax {
+		return invalid("hold %q of project %q with %d offers: want 1-%d", h.ID, h.Project, len(h.Offers), model.OffersMax)
 	}
-	if _, dup := first[Hold](t.reader, tabHolds, "id", key(h.ID)); dup {
+	if _, dup := first[model.Hold](t.reader, tabHolds, "id", key(h.ID)); dup {
 		return fmt.Errorf("hold %q: %w", h.ID, ErrExists)
 	}
 	if held, err := t.answered(&h); held || err != nil {
@@ -56,7 +57,7 @@ func (c HoldPlace) apply(t *tx) error {
 		return err
 	}
 	policy, have := m.Policy.OrDefault(), 0
-	for o := range scan[Hold](t.reader, tabHolds, "id", "") {
+	for o := range scan[model.Hold](t.reader, tabHolds, "id", "") {
 		if o.Project == h.Project {
 			have++
 		}
@@ -103,11 +104,11 @@ func (c HoldPlace) apply(t *tx) error {
 }
 
 // answered reports whether the question of h has a hold already. A hold that has expired ends here.
-func (t *tx) answered(h *Hold) (bool, error) {
+func (t *tx) answered(h *model.Hold) (bool, error) {
 	if h.Key == "" {
 		return false, nil
 	}
-	old, ok := first[Hold](t.reader, tabHolds, "asked", key(h.Project, h.Key))
+	old, ok := first[model.Hold](t.reader, tabHolds, "asked", key(h.Project, h.Key))
 	switch {
 	case !ok:
 		return false, nil
@@ -115,15 +116,15 @@ func (t *tx) answered(h *Hold) (bool, error) {
 		t.endHold(old)
 		return false, nil
 	}
-	return true, h.sameAs(old.RequestHash)
+	return true, sameRequest(h.Requested, old.RequestHash)
 }
 
-func (t *tx) checkOffer(o HeldOffer) error {
-	if !validID(o.ID) || len(o.Parts) < 1 || len(o.Parts) > OfferPartsMax {
-		return invalid("offer %q of %d slots: want 1-%d", o.ID, len(o.Parts), OfferPartsMax)
+func (t *tx) checkOffer(o model.HeldOffer) error {
+	if !validID(o.ID) || len(o.Parts) < 1 || len(o.Parts) > model.OfferPartsMax {
+		return invalid("offer %q of %d slots: want 1-%d", o.ID, len(o.Parts), model.OfferPartsMax)
 	}
 	for _, p := range o.Parts {
-		r := Reservation{Start: p.Start, End: p.End, Provision: p.Provision, Lead: p.Lead, Grace: p.Grace, Nodes: p.Nodes, Spec: o.Spec}
+		r := model.Reservation{Start: p.Start, End: p.End, Provision: p.Provision, Lead: p.Lead, Grace: p.Grace, Nodes: p.Nodes, Spec: o.Spec}
 		if err := t.checkPromise(&r); err != nil {
 			return fmt.Errorf("offer %s: %w", o.ID, err)
 		}
@@ -132,7 +133,7 @@ func (t *tx) checkOffer(o HeldOffer) error {
 }
 
 func (c HoldRelease) apply(t *tx) error {
-	h, ok := first[Hold](t.reader, tabHolds, "id", key(c.ID))
+	h, ok := first[model.Hold](t.reader, tabHolds, "id", key(c.ID))
 	if !ok {
 		return fmt.Errorf("hold %q: %w", c.ID, ErrNotFound)
 	}
@@ -145,7 +146,7 @@ func (c HoldRelease) apply(t *tx) error {
 	return nil
 }
 
-func (t *tx) endHold(h *Hold) {
+func (t *tx) endHold(h *model.Hold) {
 	if h.Approval {
 		t.undecided(h)
 	}
@@ -158,7 +159,7 @@ func (t *tx) takeHold(id, project string) error {
 	if id == "" {
 		return nil
 	}
-	h, ok := first[Hold](t.reader, tabHolds, "id", key(id))
+	h, ok := first[model.Hold](t.reader, tabHolds, "id", key(id))
 	if !ok || h.Project != project || !h.Expires.After(t.now) {
 		return fmt.Errorf("hold %q: %w", id, ErrNoHold)
 	}
@@ -168,7 +169,7 @@ func (t *tx) takeHold(id, project string) error {
 
 // heldBy returns what a hold books: of each host, at each instant, the most that any one of its
 // offers needs.
-func heldBy(h *Hold) []*Booking {
+func heldBy(h *model.Hold) []*Booking {
 	if h.Seatless {
 		return nil
 	}
@@ -176,12 +177,12 @@ func heldBy(h *Hold) []*Booking {
 	for _, o := range h.Offers {
 		byHost := map[string][]*Booking{}
 		for _, p := range o.Parts {
-			r := Reservation{ID: h.ID, State: "booked", Start: p.Start, End: p.End, Provision: p.Provision, Grace: p.Grace, Nodes: p.Nodes, Spec: o.Spec}
-			address := Address{From: h.Created}
+			r := model.Reservation{ID: h.ID, State: "booked", Start: p.Start, End: p.End, Provision: p.Provision, Grace: p.Grace, Nodes: p.Nodes, Spec: o.Spec}
+			address := model.Address{From: h.Created}
 			if o.Spec.KeepAddress {
 				address.Until = addressUntil(&r)
 			}
-			for _, b := range append(bookingsOf(&r), address.bookings()...) {
+			for _, b := range append(bookingsOf(&r), addressBookings(&address)...) {
 				byHost[b.Host] = append(byHost[b.Host], b)
 			}
 		}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // HostDrain has the nodes of a host move to other hosts, with the disks that they have. Each goes
@@ -37,12 +38,6 @@ var _ = register[HostDrain](TypeHostDrain, "HostDrain")
 // Type is the command's number.
 func (HostDrain) Type() Type { return TypeHostDrain }
 
-// evicted begins the text of a power command that a drain has given.
-const evicted = "stopped to start on another host"
-
-// leavesHost is true of a node that is off only because its host is drained.
-func (p *Power) leavesHost() bool { return p.Off && p.Last == evicted }
-
 func (c HostDrain) apply(t *tx) error {
 	old, err := t.member(c.Host)
 	if err != nil {
@@ -51,7 +46,7 @@ func (c HostDrain) apply(t *tx) error {
 	if err := checkReason(c.Reason, c.Off); err != nil {
 		return err
 	}
-	if c.Maintenance != "" && !slices.ContainsFunc(old.Maintenance, func(m Maintenance) bool { return m.ID == c.Maintenance }) {
+	if c.Maintenance != "" && !slices.ContainsFunc(old.Maintenance, func(m model.Maintenance) bool { return m.ID == c.Maintenance }) {
 		return fmt.Errorf("host %s has no maintenance %s any more: %w", old.Name, c.Maintenance, ErrChanged)
 	}
 	h := *old
@@ -77,7 +72,7 @@ func (c HostDrain) apply(t *tx) error {
 	return nil
 }
 
-func (t *tx) beginDrain(h *Host, c HostDrain) {
+func (t *tx) beginDrain(h *model.Host, c HostDrain) {
 	if h.Cordoned == "" {
 		h.Cordoned, h.CordonedBy, h.CordonedAt = c.Reason, clip(c.By), t.now
 	}
@@ -92,7 +87,7 @@ func (t *tx) beginDrain(h *Host, c HostDrain) {
 }
 
 // evict marks the nodes of a cluster that are to leave a host, and tells its owner and its users.
-func (t *tx) evict(r *Reservation, h *Host, reason string) {
+func (t *tx) evict(r *model.Reservation, h *model.Host, reason string) {
 	var live, restart, renew []string
 	for i := range r.Nodes {
 		n := &r.Nodes[i]
@@ -131,9 +126,9 @@ func (t *tx) evict(r *Reservation, h *Host, reason string) {
 }
 
 // EvictRefused says why a node cannot leave its host for another one. It is empty if it can.
-func (v *View) EvictRefused(r *Reservation, n *Node) string { return v.evictRefused(r, n) }
+func (v *View) EvictRefused(r *model.Reservation, n *model.Node) string { return v.evictRefused(r, n) }
 
-func (r reader) evictRefused(res *Reservation, n *Node) string {
+func (r reader) evictRefused(res *model.Reservation, n *model.Node) string {
 	if why := r.diskHere(res, n); why != "" {
 		return why
 	}
@@ -141,7 +136,7 @@ func (r reader) evictRefused(res *Reservation, n *Node) string {
 }
 
 // diskHere names a disk of a node that is on the node's host, and has to leave before it.
-func (r reader) diskHere(res *Reservation, n *Node) string {
+func (r reader) diskHere(res *model.Reservation, n *model.Node) string {
 	if n.Location().On(n.Host) && !n.LocalDisk {
 		return "its disk is here"
 	}
@@ -156,7 +151,7 @@ func (r reader) diskHere(res *Reservation, n *Node) string {
 }
 
 // EvictRefusedAfterDisks is EvictRefused for the time when the node's disks have left its host.
-func (r reader) EvictRefusedAfterDisks(n *Node) string {
+func (r reader) EvictRefusedAfterDisks(n *model.Node) string {
 	switch {
 	case n.Leaving:
 		return "it is leaving its cluster"
@@ -172,12 +167,12 @@ func (r reader) EvictRefusedAfterDisks(n *Node) string {
 }
 
 // endDrain lets the nodes that are still on a host stay there.
-func (t *tx) endDrain(h *Host) {
+func (t *tx) endDrain(h *model.Host) {
 	h.Drained, h.DrainRate = time.Time{}, 0
 	t.endDrainMoves(h.ID)
 	for _, id := range t.ownersOn(h.ID) {
 		old, err := t.reservation(id)
-		if err != nil || !slices.ContainsFunc(old.Nodes, func(n Node) bool { return n.Evict && n.Host == h.ID }) {
+		if err != nil || !slices.ContainsFunc(old.Nodes, func(n model.Node) bool { return n.Evict && n.Host == h.ID }) {
 			continue
 		}
 		r := clone(old)
@@ -193,13 +188,13 @@ func (t *tx) endDrain(h *Host) {
 }
 
 // remain ends the eviction of a node. It starts again if it was off for that.
-func (t *tx) remain(n *Node, why string) {
+func (t *tx) remain(n *model.Node, why string) {
 	if !n.Evict {
 		return
 	}
 	n.Evict, n.Cold = false, false
-	if n.Power.leavesHost() {
-		n.Power = Power{Restarts: n.Power.Restarts + 1, Last: clip("started again: " + why), Index: t.index}
+	if n.Power.LeavesHost() {
+		n.Power = model.Power{Restarts: n.Power.Restarts + 1, Last: clip("started again: " + why), Index: t.index}
 	}
 	n.LeaveIndex = 0
 }
@@ -211,22 +206,22 @@ func (e *edit) evicting() {
 	}
 	for i := range e.r.Nodes {
 		n := &e.r.Nodes[i]
-		if !n.Evict || n.Power.Off || n.Leaving || n.Joining || n.Renews() || n.State == NodeLost || e.t.movesLive(n) {
+		if !n.Evict || n.Power.Off || n.Leaving || n.Joining || n.Renews() || n.State == model.NodeLost || e.t.movesLive(n) {
 			continue
 		}
 		why := ""
 		if i > 0 {
 			why = e.drained(n)
-		} else if !slices.ContainsFunc(e.r.Nodes[1:], func(o Node) bool { return o.Evict }) {
+		} else if !slices.ContainsFunc(e.r.Nodes[1:], func(o model.Node) bool { return o.Evict }) {
 			why = "no worker waits for it"
 		}
 		if why == "" {
 			continue
 		}
-		n.Power = Power{Off: true, Restarts: n.Power.Restarts, Last: evicted, Index: e.t.index}
+		n.Power = model.Power{Off: true, Restarts: n.Power.Restarts, Last: model.Evicted, Index: e.t.index}
 		e.dirty = true
 		e.t.touch(n.Host)
-		e.t.event(e.r.ID, n.Host, "node.stop", "%s: %s is %s: %s", e.r.Name, n.Name, evicted, why)
+		e.t.event(e.r.ID, n.Host, "node.stop", "%s: %s is %s: %s", e.r.Name, n.Name, model.Evicted, why)
 		e.node(i, e.t.nodeState)
 	}
 }

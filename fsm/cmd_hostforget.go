@@ -3,9 +3,9 @@ package fsm
 import (
 	"fmt"
 	"slices"
-	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // HostForget removes a host for good: one that is dead or has left. Nobody waits for its word any
@@ -20,19 +20,11 @@ type HostForget struct {
 	Notice string // signed by the CA, for hosts without the replicated state
 }
 
-// Forgotten is a host that is no member any more.
-type Forgotten struct {
-	ID, Name   string
-	Time       time.Time
-	Reason, By string
-	Notice     string
-}
+const tabForgotten table[model.Forgotten] = "forgotten"
 
-const tabForgotten table[Forgotten] = "forgotten"
-
-var _ = registerTable(tabForgotten, schema[Forgotten]{
+var _ = registerTable(tabForgotten, schema[model.Forgotten]{
 	place: 19, since: 5,
-	id:     func(h *Forgotten) string { return key(h.ID) },
+	id:     func(h *model.Forgotten) string { return key(h.ID) },
 	checks: []func(*View) error{(*View).checkForgotten},
 })
 
@@ -53,20 +45,20 @@ func (c HostForget) apply(t *tx) error {
 		return err
 	}
 	switch {
-	case old.Status == HostForgotten:
+	case old.Status == model.HostForgotten:
 		return nil
-	case old.Status == HostAlive:
+	case old.Status == model.HostAlive:
 		return fmt.Errorf("host %s is alive: %w", old.Name, ErrState)
-	case c.Notice == "" || len(c.Notice) > NoticeBytesMax:
-		return invalid("notice of %d bytes: want 1-%d", len(c.Notice), NoticeBytesMax)
+	case c.Notice == "" || len(c.Notice) > model.NoticeBytesMax:
+		return invalid("notice of %d bytes: want 1-%d", len(c.Notice), model.NoticeBytesMax)
 	}
 	h := *old
 	for _, m := range old.Maintenance {
-		t.unbookAll(m.owner())
+		t.unbookAll(m.Owner())
 	}
-	h.Status, h.StatusSince, h.Maintenance = HostForgotten, t.now, nil
+	h.Status, h.StatusSince, h.Maintenance = model.HostForgotten, t.now, nil
 	t.put(tabHosts, &h)
-	t.put(tabForgotten, &Forgotten{ID: h.ID, Name: h.Name, Time: t.now, Reason: c.Reason, By: clip(c.By), Notice: c.Notice})
+	t.put(tabForgotten, &model.Forgotten{ID: h.ID, Name: h.Name, Time: t.now, Reason: c.Reason, By: clip(c.By), Notice: c.Notice})
 	text := by("was forgotten", c.By)
 	if c.Reason != "" {
 		text += ": " + c.Reason
@@ -80,7 +72,7 @@ func (c HostForget) apply(t *tx) error {
 	t.keepImports()
 	t.loseDeleted(&h)
 	t.dataGone(h.ID)
-	for _, o := range all(scan[Host](t.reader, tabHosts, "id", "")) {
+	for _, o := range all(scan[model.Host](t.reader, tabHosts, "id", "")) {
 		t.touch(o.ID) // its images, disks and networks may be in any assignment
 	}
 	for _, id := range t.ownersOn(h.ID) {
@@ -97,12 +89,12 @@ func (c HostForget) apply(t *tx) error {
 
 // loseImages has images built again that no host has any more.
 func (t *tx) loseImages() {
-	for _, old := range all(scan[Image](t.reader, tabImages, "id", "")) {
+	for _, old := range all(scan[model.Image](t.reader, tabImages, "id", "")) {
 		if old.Digest == "" || old.Retired || old.Imported != nil || len(t.imageHosts(old.Recipe)) > 0 {
 			continue
 		}
 		img := *old
-		img.Digest, img.SizeBytes, img.State, img.Message, img.Builder, img.Wanted = "", 0, ImageWanted, "", "", t.now
+		img.Digest, img.SizeBytes, img.State, img.Message, img.Builder, img.Wanted = "", 0, model.ImageWanted, "", "", t.now
 		t.put(tabImages, &img)
 		t.imageChanged(img.Recipe)
 	}
@@ -130,7 +122,7 @@ func (r reader) ownersOn(host string) []string {
 
 // loseDisks tells a reservation that its disks on a forgotten host are lost. Without the frontend's
 // disk there is no cluster. A worker of a parked cluster gets a new disk when that comes back.
-func (t *tx) loseDisks(r *Reservation, h *Host) {
+func (t *tx) loseDisks(r *model.Reservation, h *model.Host) {
 	if !r.Placed() || len(r.Nodes) == 0 {
 		return
 	}
@@ -151,7 +143,7 @@ func (t *tx) loseDisks(r *Reservation, h *Host) {
 }
 
 // dropLostDisks makes the workers of a cluster whose disks are kept forget those on forgotten hosts.
-func (t *tx) dropLostDisks(r *Reservation) (any bool) {
+func (t *tx) dropLostDisks(r *model.Reservation) (any bool) {
 	for i := range r.Nodes {
 		n := &r.Nodes[i]
 		if i == 0 || n.Volume == "" || !t.locationGone(n.Location()) {
@@ -163,7 +155,7 @@ func (t *tx) dropLostDisks(r *Reservation) (any bool) {
 				"the disk of %s of %s was on host %s, which is gone for good; it gets a new one", n.Name, r.Name, t.locationName(n.Location()))
 		}
 		n.Volume = ""
-		n.Sit(Seat{Host: n.Host})
+		n.Sit(model.Seat{Host: n.Host})
 		any = true
 	}
 	return any
@@ -171,12 +163,12 @@ func (t *tx) dropLostDisks(r *Reservation) (any bool) {
 
 // forgotten reports whether a host was forgotten, also after its record is gone.
 func (r reader) forgotten(host string) bool {
-	_, ok := first[Forgotten](r, tabForgotten, "id", key(host))
+	_, ok := first[model.Forgotten](r, tabForgotten, "id", key(host))
 	return ok
 }
 
 // bury removes the record of a forgotten host once nothing is booked on it.
-func (t *tx) bury(h *Host) {
+func (t *tx) bury(h *model.Host) {
 	for range scan[Booking](t.reader, tabBookings, "host", key(h.ID)) {
 		return
 	}
@@ -188,22 +180,22 @@ func (t *tx) bury(h *Host) {
 }
 
 // member returns a host that was not forgotten.
-func (r reader) member(id string) (*Host, error) {
+func (r reader) member(id string) (*model.Host, error) {
 	h, err := r.host(id)
-	if err == nil && h.Status == HostForgotten {
+	if err == nil && h.Status == model.HostForgotten {
 		return nil, fmt.Errorf("host %s: %w", h.Name, ErrForgotten)
 	}
 	return h, err
 }
 
 // Forgotten returns the hosts that are no members any more, by id.
-func (v *View) Forgotten() []Forgotten {
-	return list(scan[Forgotten](v.reader, tabForgotten, "id", ""))
+func (v *View) Forgotten() []model.Forgotten {
+	return list(scan[model.Forgotten](v.reader, tabForgotten, "id", ""))
 }
 
 // ForgottenHost returns one of them.
-func (v *View) ForgottenHost(id string) (Forgotten, bool) {
-	return get[Forgotten](v.reader, tabForgotten, key(id))
+func (v *View) ForgottenHost(id string) (model.Forgotten, bool) {
+	return get[model.Forgotten](v.reader, tabForgotten, key(id))
 }
 
 // checkForgotten checks that a forgotten host holds nothing back: it has no reports, and its record is
@@ -212,7 +204,7 @@ func (v *View) checkForgotten() error {
 	for _, h := range v.Forgotten() {
 		row, there := v.Host(h.ID)
 		_, reported := v.HostStatus(h.ID)
-		if booked := len(v.OwnersOn(h.ID)) > 0; there != booked || there && row.Status != HostForgotten || reported {
+		if booked := len(v.OwnersOn(h.ID)) > 0; there != booked || there && row.Status != model.HostForgotten || reported {
 			return fmt.Errorf("host %s was forgotten: its record is %+v, there is %v, booked %v, reported %v", h.ID, row, there, booked, reported)
 		}
 	}

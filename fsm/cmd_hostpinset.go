@@ -1,6 +1,10 @@
 package fsm
 
-import "fmt"
+import (
+	"fmt"
+
+	"vcn/fsm/model"
+)
 
 // HostPinSet records the key of a host, and which step of a rotation the host has taken. The key of a registered
 // host never changes. So a certificate in the host's name, for another key, proves nothing.
@@ -22,8 +26,8 @@ func (c HostPinSet) apply(t *tx) error {
 	if t.forgotten(c.Host) {
 		return fmt.Errorf("host %s: %w", c.Host, ErrForgotten)
 	}
-	p := HostPin{Host: c.Host, Key: c.Key, Since: t.now, Has: c.Has}
-	old, known := first[HostPin](t.reader, tabHostPins, "id", key(c.Host))
+	p := model.HostPin{Host: c.Host, Key: c.Key, Since: t.now, Has: c.Has}
+	old, known := first[model.HostPin](t.reader, tabHostPins, "id", key(c.Host))
 	if known && old.Key == c.Key {
 		p.Since = old.Since
 	} else if h, err := t.host(c.Host); known && err == nil {

@@ -8,13 +8,14 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 	"vcn/internal/calendar"
 	"vcn/internal/place"
 )
 
 // HostRegister adds or updates a host. The state machine keeps its status, registration time and
 // cordon.
-type HostRegister struct{ Host Host }
+type HostRegister struct{ Host model.Host }
 
 var _ = register[HostRegister](TypeHostRegister, "HostRegister")
 
@@ -29,10 +30,10 @@ func (c HostRegister) apply(t *tx) error {
 	if t.forgotten(h.ID) {
 		return fmt.Errorf("host %s named %q: %w", h.ID, h.Name, ErrForgotten)
 	}
-	if o, ok := first[Host](t.reader, tabHosts, "name", key(h.Name)); ok && o.ID != h.ID {
+	if o, ok := first[model.Host](t.reader, tabHosts, "name", key(h.Name)); ok && o.ID != h.ID {
 		return fmt.Errorf("host name %q is that of host %s: %w", h.Name, o.ID, ErrNameTaken)
 	}
-	h.Status, h.StatusSince, h.Registered, h.Short = HostAlive, t.now, t.now, ""
+	h.Status, h.StatusSince, h.Registered, h.Short = model.HostAlive, t.now, t.now, ""
 	h.Cordoned, h.CordonedBy, h.CordonedAt, h.Drained, h.Maintenance = "", "", time.Time{}, time.Time{}, nil
 	h.Away, h.DrainRate = time.Time{}, 0
 	old, err := t.host(h.ID)
@@ -50,8 +51,8 @@ func (c HostRegister) apply(t *tx) error {
 			t.pastMaintenance(&h)
 		}
 		h.Away = old.Away
-		if old.Status == HostLeft { // the host has come back by itself
-			h.Status, h.StatusSince = HostAlive, t.now
+		if old.Status == model.HostLeft { // the host has come back by itself
+			h.Status, h.StatusSince = model.HostAlive, t.now
 		}
 		h.Short = t.short(&h)
 	}
@@ -64,7 +65,7 @@ func (c HostRegister) apply(t *tx) error {
 	}
 	switch {
 	case !known:
-		t.event("", h.ID, "host.registered", "host %s: %s, classes %v", h.Name, h.sizeText(), h.Classes)
+		t.event("", h.ID, "host.registered", "host %s: %s, classes %v", h.Name, hostSizeText(&h), h.Classes)
 	case h.Short != "" && h.Short != old.Short:
 		t.event("", h.ID, "host.short", "host %s %s", h.Name, h.Short)
 	}
@@ -73,7 +74,7 @@ func (c HostRegister) apply(t *tx) error {
 		t.tellRoom(old, &h)
 		t.hostMoved(h.ID)
 		if h.Name != old.Name || h.Underlay != old.Underlay || h.Storage != old.Storage || h.StoreAddr != old.StoreAddr || !sameHardware(old, &h) {
-			for _, x := range all(scan[Transfer](t.reader, tabTransfers, "id", "")) {
+			for _, x := range all(scan[model.Transfer](t.reader, tabTransfers, "id", "")) {
 				t.touchTransfer(x)
 			}
 			for _, b := range all(scan[Booking](t.reader, tabBookings, "host", key(h.ID))) {
@@ -88,7 +89,7 @@ func (c HostRegister) apply(t *tx) error {
 
 // relocate refuses a machine that was the host before another one became it, and tells of a new address or
 // machine.
-func (t *tx) relocate(old, h *Host) error {
+func (t *tx) relocate(old, h *model.Host) error {
 	if (place.Claim{Address: h.Internal, Incarnation: h.Incarnation}).Outdated(place.Claim{Address: old.Internal, Incarnation: old.Incarnation}) {
 		return fmt.Errorf("host %s has gone on at %s, and the data directory at %s is outdated: %w", old.Name, old.Internal, h.Internal, ErrState)
 	}
@@ -101,17 +102,17 @@ func (t *tx) relocate(old, h *Host) error {
 	return nil
 }
 
-func sameHost(a, b *Host) bool {
+func sameHost(a, b *model.Host) bool {
 	x, y := *a, *b
 	x.Classes, y.Classes = nil, nil
 	return reflect.DeepEqual(x, y) && slices.Equal(a.Classes, b.Classes)
 }
 
-func checkHost(h *Host) error {
+func checkHost(h *model.Host) error {
 	if !validID(h.ID) || !validID(h.Name) {
 		return invalid("host %q named %q", h.ID, h.Name)
 	}
-	if err := h.checkSize(); err != nil {
+	if err := checkHostSize(h); err != nil {
 		return err
 	}
 	for _, c := range h.Classes {
@@ -129,7 +130,7 @@ func checkHost(h *Host) error {
 
 // short says of which resource more is booked than the host now offers. It is empty if the host has
 // enough.
-func (t *tx) short(h *Host) string {
+func (t *tx) short(h *model.Host) string {
 	line, have := t.usedLine(h), h.Capacity()
 	for s := range line.Within(calendar.Instant(t.now), math.MaxInt64) {
 		lack := calendar.Lack(s.Amounts, have)
@@ -148,7 +149,7 @@ func (t *tx) short(h *Host) string {
 
 // noteShort is called when something was booked on a host without asking for room.
 func (t *tx) noteShort(id string) {
-	h, _ := get[Host](t.reader, tabHosts, key(id))
+	h, _ := get[model.Host](t.reader, tabHosts, key(id))
 	if short := t.short(&h); short != "" && short != h.Short {
 		h.Short = short
 		t.put(tabHosts, &h)
@@ -164,7 +165,7 @@ func (t *tx) ease() {
 		id := t.eased[0]
 		t.eased = t.eased[1:]
 		old, err := t.host(id)
-		if err == nil && old.Status == HostForgotten {
+		if err == nil && old.Status == model.HostForgotten {
 			t.bury(old)
 			continue
 		}

@@ -8,14 +8,11 @@ import (
 	"strings"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
-// HostReport is a host's full account of what it holds.
-type HostReport struct {
-	Host    string
-	Applied uint64
-	Objects []Object
-}
+// HostReport stores the report of a host.
+type HostReport model.HostReport
 
 var _ = register[HostReport](TypeHostReport, "HostReport")
 
@@ -34,8 +31,8 @@ func (c HostReport) apply(t *tx) error {
 	if c.Applied > t.index {
 		return invalid("report of host %s has seen index %d, which is ahead of %d", c.Host, c.Applied, t.index)
 	}
-	if len(c.Objects) > ObjectsMax {
-		return invalid("report of %d objects: at most %d", len(c.Objects), ObjectsMax)
+	if len(c.Objects) > model.ObjectsMax {
+		return invalid("report of %d objects: at most %d", len(c.Objects), model.ObjectsMax)
 	}
 	for _, o := range c.Objects {
 		if o.Kind == "" || o.ID == "" || o.State == "" {
@@ -71,7 +68,7 @@ type survey struct {
 }
 
 // merge replaces the host's objects; the last of two with one name counts.
-func (s *survey) merge(objects []Object) {
+func (s *survey) merge(objects []model.Object) {
 	t := s.t
 	fresh := map[string]*objectRow{}
 	for _, o := range objects {
@@ -80,14 +77,14 @@ func (s *survey) merge(objects []Object) {
 		if o.Output = t.clipOutput(o.Output); len(o.Queue) > queueBytesMax {
 			o.Queue = ""
 		}
-		switch data, ok := first[DataVolume](t.reader, tabDataVolumes, "id", key(o.ID)); {
-		case ok && o.Kind == KindVolume:
-			o.Reservation = data.awaitedBy() // a project's outlives each
+		switch data, ok := first[model.DataVolume](t.reader, tabDataVolumes, "id", key(o.ID)); {
+		case ok && o.Kind == model.KindVolume:
+			o.Reservation = data.AwaitedBy() // a project's outlives each
 		case o.Reservation == "":
 			o.Reservation = t.ownerOf(&o)
 		}
 		k := string(key(o.Kind, o.ID))
-		if old := fresh[k]; old != nil && o.Kind == KindImage && t.prefers(&old.Object) {
+		if old := fresh[k]; old != nil && o.Kind == model.KindImage && t.prefers(&old.Object) {
 			continue // two builds of one recipe: the one that clusters use counts
 		}
 		fresh[k] = &objectRow{Host: s.host, Object: o}
@@ -108,7 +105,7 @@ func (s *survey) merge(objects []Object) {
 			t.del(tabObjects, old)
 			s.changed(old, nil)
 		case now.Object != old.Object:
-			if now.State == ObjKept {
+			if now.State == model.ObjKept {
 				now.Discard, now.Disputed = old.Discard, old.Disputed
 			}
 			t.put(tabObjects, now)
@@ -130,10 +127,10 @@ func (s *survey) merge(objects []Object) {
 // made remembers that a volume has been made. It looks at what is there, not at
 // what changed, so that no order of commands can leave it out.
 func (s *survey) made(o *objectRow) {
-	if o.Kind != KindVolume || o.State != ObjReady {
+	if o.Kind != model.KindVolume || o.State != model.ObjReady {
 		return
 	}
-	if d, ok := first[DataVolume](s.t.reader, tabDataVolumes, "id", key(o.ID)); ok && d.Location().On(s.host) && !d.Made && !d.Filling {
+	if d, ok := first[model.DataVolume](s.t.reader, tabDataVolumes, "id", key(o.ID)); ok && d.Location().On(s.host) && !d.Made && !d.Filling {
 		now := *d
 		now.Made, now.From = true, ""
 		s.t.dataEvent(s.t.putData(now), "ready", "it is ready on host %s", s.t.hostName(s.host))
@@ -142,13 +139,13 @@ func (s *survey) made(o *objectRow) {
 			s.t.copied(d)
 		}
 	}
-	v, ok := first[Volume](s.t.reader, tabVolumes, "id", key(o.ID))
+	v, ok := first[model.Volume](s.t.reader, tabVolumes, "id", key(o.ID))
 	if !ok || !v.Location().On(s.host) || v.Made {
 		return
 	}
 	now := *v
 	now.Made = true
-	if img, ok := first[Image](s.t.reader, tabImages, "id", key(v.Recipe)); ok {
+	if img, ok := first[model.Image](s.t.reader, tabImages, "id", key(v.Recipe)); ok {
 		now.ImageDigest = img.Digest
 	}
 	s.t.put(tabVolumes, &now)
@@ -156,15 +153,15 @@ func (s *survey) made(o *objectRow) {
 }
 
 // prefers says whether the object is the very image that the record names.
-func (t *tx) prefers(o *Object) bool {
-	img, ok := first[Image](t.reader, tabImages, "id", key(o.ID))
+func (t *tx) prefers(o *model.Object) bool {
+	img, ok := first[model.Image](t.reader, tabImages, "id", key(o.ID))
 	return ok && img.Digest != "" && img.Digest == o.Digest
 }
 
 // found learns of an image that is wanted and is here already. Like made it
 // looks at what is there: the host may have said the same before it was asked.
-func (s *survey) found(o Object) {
-	if o.Kind == KindImage && s.t.findImage(s.host, o.ID) {
+func (s *survey) found(o model.Object) {
+	if o.Kind == model.KindImage && s.t.findImage(s.host, o.ID) {
 		for _, r := range append(s.t.users(o.ID), s.t.awaiting(o.ID)...) {
 			s.concerned[r] = true
 		}
@@ -173,17 +170,17 @@ func (s *survey) found(o Object) {
 }
 
 // ownerOf finds whose an object is that does not say so.
-func (t *tx) ownerOf(o *Object) string {
+func (t *tx) ownerOf(o *model.Object) string {
 	switch o.Kind {
-	case KindNode, KindDrain:
+	case model.KindNode, model.KindDrain:
 		id, _, _ := strings.Cut(o.ID, "/")
 		return id
-	case KindVolume:
-		if v, ok := first[Volume](t.reader, tabVolumes, "id", key(o.ID)); ok {
+	case model.KindVolume:
+		if v, ok := first[model.Volume](t.reader, tabVolumes, "id", key(o.ID)); ok {
 			return v.Reservation
 		}
-	case KindNetwork:
-		if l, ok := first[Lease](t.reader, tabLeases, "id", key(LeaseVLAN, o.ID)); ok {
+	case model.KindNetwork:
+		if l, ok := first[model.Lease](t.reader, tabLeases, "id", key(LeaseVLAN, o.ID)); ok {
 			return l.Reservation
 		}
 	}
@@ -201,12 +198,12 @@ func (s *survey) changed(old, now *objectRow) {
 			s.concerned[x.Reservation] = true
 		}
 	}
-	if (old != nil && old.State == ObjKept) != (now != nil && now.State == ObjKept) {
+	if (old != nil && old.State == model.ObjKept) != (now != nil && now.State == model.ObjKept) {
 		t.touch(s.host) // which is told whether it runs elsewhere
 	}
 	moved := old == nil || now == nil || old.State != now.State || old.Generation != now.Generation || old.Migration != now.Migration
-	data, isData := first[DataVolume](t.reader, tabDataVolumes, "id", key(o.ID))
-	isData = isData && o.Kind == KindVolume && data.Location().On(s.host)
+	data, isData := first[model.DataVolume](t.reader, tabDataVolumes, "id", key(o.ID))
+	isData = isData && o.Kind == model.KindVolume && data.Location().On(s.host)
 	if isData && moved && data.Reservation != "" {
 		t.touchAll(data.Reservation)
 		s.concerned[data.Reservation] = true
@@ -219,8 +216,8 @@ func (s *survey) changed(old, now *objectRow) {
 		t.event(o.Reservation, s.host, o.Kind+"."+kind, o.Kind+" "+o.ID+" on "+t.hostName(s.host)+": "+format, args...)
 	}
 	switch o.Kind {
-	case KindVolume:
-		if v, ok := first[Volume](t.reader, tabVolumes, "id", key(o.ID)); ok && moved && v.Location().On(s.host) {
+	case model.KindVolume:
+		if v, ok := first[model.Volume](t.reader, tabVolumes, "id", key(o.ID)); ok && moved && v.Location().On(s.host) {
 			if r, err := t.reservation(v.Reservation); err == nil {
 				if n, ok := nodeNamed(r, v.Node); ok {
 					t.touch(n.Host)
@@ -230,7 +227,7 @@ func (s *survey) changed(old, now *objectRow) {
 				}
 			}
 		}
-	case KindImage:
+	case model.KindImage:
 		s.images = true
 		learned := t.learnImage(s.host, o.ID)
 		if learned || old.whole("") != now.whole("") || old.whole("") && old.Digest != now.Digest {
@@ -240,16 +237,16 @@ func (s *survey) changed(old, now *objectRow) {
 			}
 		}
 	}
-	if now != nil && now.Kind == KindVolume && now.State == ObjReady && now.Message != "" && (old == nil || old.Message != now.Message) {
+	if now != nil && now.Kind == model.KindVolume && now.State == model.ObjReady && now.Message != "" && (old == nil || old.Message != now.Message) {
 		tell("damaged", "%s", now.Message)
 	}
 	if now != nil && now.Missing() && t.keepsBack() {
 		return // another host may have it; RemovalsAllow tells of those that none has
 	}
-	if now != nil && now.Missing() && (old == nil || old.Message != DataGone) && t.rules >= formatThirdRelease {
+	if now != nil && now.Missing() && (old == nil || old.Message != model.DataGone) && t.rules >= formatThirdRelease {
 		t.tellGone(s.host, o.ID)
 	}
-	if now != nil && now.State == ObjFailed && moved && (o.Kind == KindVolume || o.Kind == KindNetwork) {
+	if now != nil && now.State == model.ObjFailed && moved && (o.Kind == model.KindVolume || o.Kind == model.KindNetwork) {
 		tell("failed", "%s", now.Message)
 	}
 }
@@ -263,11 +260,11 @@ func (s *survey) rest() {
 			continue
 		}
 		waits := r.State == api.StateEnding || r.State == api.StateProvisioning && s.images ||
-			slices.ContainsFunc(r.Vacated, func(v Vacated) bool { return v.Host == s.host })
+			slices.ContainsFunc(r.Vacated, func(v model.Vacated) bool { return v.Host == s.host })
 		for i := 0; i < len(r.Nodes) && !waits; i++ {
 			n := &r.Nodes[i]
-			waits = n.State == NodeLost && n.Host == s.host || n.LeftIndex != 0 && (n.Host == s.host || n.Location().On(s.host)) ||
-				n.drains() && n.LeftIndex == 0 && r.Nodes[0].Host == s.host || (n.Power.Index != 0 || n.Lag.Index != 0) && n.Host == s.host ||
+			waits = n.State == model.NodeLost && n.Host == s.host || n.LeftIndex != 0 && (n.Host == s.host || n.Location().On(s.host)) ||
+				n.Drains() && n.LeftIndex == 0 && r.Nodes[0].Host == s.host || (n.Power.Index != 0 || n.Lag.Index != 0) && n.Host == s.host ||
 				n.Destination() == s.host
 		}
 		if waits {

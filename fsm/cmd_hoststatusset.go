@@ -3,6 +3,8 @@ package fsm
 import (
 	"fmt"
 	"time"
+
+	"vcn/fsm/model"
 )
 
 // HostStatusSet is the leader's word on hosts: alive, dead or left.
@@ -24,20 +26,20 @@ func (c HostStatusSet) apply(t *tx) error {
 		return err
 	}
 	switch c.Status {
-	case HostAlive, HostDead, HostLeft:
+	case model.HostAlive, model.HostDead, model.HostLeft:
 	default:
 		return invalid("host status %q: want alive, dead or left", c.Status)
 	}
 	h := *old
-	if c.Status == HostAlive && t.rules >= FormatSecondRelease {
+	if c.Status == model.HostAlive && t.rules >= FormatSecondRelease {
 		h.Away = c.Away.UTC()
 	}
 	switch {
-	case old.Status == HostForgotten:
+	case old.Status == model.HostForgotten:
 		return nil
-	case h.Away.After(t.now.Add(AwayMax)):
-		return invalid("host %s is to be away until %s: want at most %s from now", h.Name, h.Away, AwayMax)
-	case h.Away.After(old.Away) && old.Status != HostAlive:
+	case h.Away.After(t.now.Add(model.AwayMax)):
+		return invalid("host %s is to be away until %s: want at most %s from now", h.Name, h.Away, model.AwayMax)
+	case h.Away.After(old.Away) && old.Status != model.HostAlive:
 		return fmt.Errorf("host %s is %s: %w", h.Name, old.Status, ErrState) // its nodes may run elsewhere
 	case old.Status == c.Status && h.Away.Equal(old.Away):
 		return nil
@@ -60,7 +62,7 @@ func (c HostStatusSet) apply(t *tx) error {
 // hostMoved settles whatever has to do with a host that came or went. Its
 // images count as sources only while it lives.
 func (t *tx) hostMoved(host string) {
-	for _, o := range all(scan[objectRow](t.reader, tabObjects, "id", key(host, KindImage))) {
+	for _, o := range all(scan[objectRow](t.reader, tabObjects, "id", key(host, model.KindImage))) {
 		t.touchUsers(o.ID)
 		if t.alive(host) && t.findImage(host, o.ID) {
 			t.imageChanged(o.ID)
@@ -78,7 +80,7 @@ func (t *tx) touchUsers(recipe string) {
 	for _, r := range t.users(recipe) {
 		t.touchAll(r)
 	}
-	if img, ok := first[Image](t.reader, tabImages, "id", key(recipe)); ok && img.Builder != "" {
+	if img, ok := first[model.Image](t.reader, tabImages, "id", key(recipe)); ok && img.Builder != "" {
 		t.touch(img.Builder)
 	} else if ok && img.Imported != nil {
 		for _, id := range img.Imported.Keepers {

@@ -1,6 +1,10 @@
 package fsm
 
-import "fmt"
+import (
+	"fmt"
+
+	"vcn/fsm/model"
+)
 
 // ImageAssign gives an unbuilt image another builder, or with an empty Builder
 // none: what has failed then rests until it is wanted again. A built image may
@@ -14,7 +18,7 @@ var _ = register[ImageAssign](TypeImageAssign, "ImageAssign")
 func (ImageAssign) Type() Type { return TypeImageAssign }
 
 func (c ImageAssign) apply(t *tx) error {
-	old, ok := first[Image](t.reader, tabImages, "id", key(c.Recipe))
+	old, ok := first[model.Image](t.reader, tabImages, "id", key(c.Recipe))
 	if !ok {
 		return fmt.Errorf("image %q: %w", c.Recipe, ErrNotFound)
 	}
@@ -32,8 +36,8 @@ func (c ImageAssign) apply(t *tx) error {
 	img := *old
 	img.Digest, img.SizeBytes = "", 0
 	img.Builder = c.Builder
-	if c.Builder != "" || img.State != ImageFailed {
-		img.State, img.Message, img.Lasting = ImageWanted, "", false
+	if c.Builder != "" || img.State != model.ImageFailed {
+		img.State, img.Message, img.Lasting = model.ImageWanted, "", false
 	}
 	t.put(tabImages, &img)
 	for _, h := range []string{c.Builder, old.Builder} {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // ImageImport records an image that a host has taken from a file. To do it again changes nothing.
@@ -28,7 +29,7 @@ func (c ImageImport) apply(t *tx) error {
 		return err
 	}
 	// The host's report may have come first, and has made a row without a name.
-	switch old, had := first[Image](t.reader, tabImages, "id", key(c.Recipe)); {
+	switch old, had := first[model.Image](t.reader, tabImages, "id", key(c.Recipe)); {
 	case !had:
 	case old.Digest != c.Digest || old.Appliance != "" || old.Retired:
 		return fmt.Errorf("image %q: %w", c.Recipe, ErrExists)
@@ -44,8 +45,8 @@ func (c ImageImport) apply(t *tx) error {
 	if c.SizeBytes > room {
 		return fmt.Errorf("%w: it has %s of data, and %s are left", ErrImageRoom, api.Quantity(c.SizeBytes).Short(), api.Quantity(room).Short())
 	}
-	img := &Image{Recipe: c.Recipe, Digest: c.Digest, State: ImageReady, SizeBytes: c.SizeBytes, Wanted: t.now,
-		Imported: &Imported{Name: c.Name, Project: c.Project, By: clip(c.By), DiskBytes: c.DiskBytes, Keepers: []string{c.Host}}}
+	img := &model.Image{Recipe: c.Recipe, Digest: c.Digest, State: model.ImageReady, SizeBytes: c.SizeBytes, Wanted: t.now,
+		Imported: &model.Imported{Name: c.Name, Project: c.Project, By: clip(c.By), DiskBytes: c.DiskBytes, Keepers: []string{c.Host}}}
 	t.put(tabImages, img)
 	t.touch(c.Host)
 	t.chooseKeepers(img)

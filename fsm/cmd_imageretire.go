@@ -1,6 +1,10 @@
 package fsm
 
-import "fmt"
+import (
+	"fmt"
+
+	"vcn/fsm/model"
+)
 
 // ImageRetire has hosts remove an image that nobody needs: no disk was cloned from it, and it has a
 // later edition, or no reservation of the last 30 days names it. Asked once more when no host has it,
@@ -14,7 +18,7 @@ var _ = register[ImageRetire](TypeImageRetire, "ImageRetire")
 func (ImageRetire) Type() Type { return TypeImageRetire }
 
 func (c ImageRetire) apply(t *tx) error {
-	old, ok := first[Image](t.reader, tabImages, "id", key(c.Recipe))
+	old, ok := first[model.Image](t.reader, tabImages, "id", key(c.Recipe))
 	if !ok {
 		return fmt.Errorf("image %q: %w", c.Recipe, ErrNotFound)
 	}

@@ -3,6 +3,8 @@ package fsm
 import (
 	"errors"
 	"fmt"
+
+	"vcn/fsm/model"
 )
 
 // ImageWant asks that an image of the recipe exist.
@@ -44,7 +46,7 @@ func (t *tx) askImage(c ImageWant, booked bool) error {
 	if (c.Edition == "") != (c.First == "") {
 		return invalid("image of recipe %s: edition %q of recipe %q", c.Recipe, c.Edition, c.First)
 	}
-	if other, taken := first[Image](t.reader, tabImages, "edition", key(c.First, c.Edition)); taken && other.Recipe != c.Recipe {
+	if other, taken := first[model.Image](t.reader, tabImages, "edition", key(c.First, c.Edition)); taken && other.Recipe != c.Recipe {
 		return invalid("image of recipe %s: edition %q of recipe %s is %s", c.Recipe, c.Edition, c.First, other.Recipe)
 	}
 	if err := t.checkRolls(c.Rolls); err != nil {
@@ -55,8 +57,8 @@ func (t *tx) askImage(c ImageWant, booked bool) error {
 			return err
 		}
 	}
-	old, had := first[Image](t.reader, tabImages, "id", key(c.Recipe))
-	img := Image{Recipe: c.Recipe, State: ImageWanted, Wanted: t.now}
+	old, had := first[model.Image](t.reader, tabImages, "id", key(c.Recipe))
+	img := model.Image{Recipe: c.Recipe, State: model.ImageWanted, Wanted: t.now}
 	if had {
 		img = *old
 	}
@@ -65,7 +67,7 @@ func (t *tx) askImage(c ImageWant, booked bool) error {
 	}
 	back := img.Retired && t.latest(c.Recipe) == c.Recipe
 	if back { // hosts have removed it, or do so now
-		img.Retired, img.Digest, img.SizeBytes, img.State, img.Wanted = false, "", 0, ImageWanted, t.now
+		img.Retired, img.Digest, img.SizeBytes, img.State, img.Wanted = false, "", 0, model.ImageWanted, t.now
 		img.Lasting = false
 		t.touchHosts()
 	}
@@ -80,7 +82,7 @@ func (t *tx) askImage(c ImageWant, booked bool) error {
 			return err
 		}
 		img.Project = c.Project
-		img.Builder, img.State, img.Message, img.Lasting = c.Builder, ImageWanted, clip(c.Unchecked), false
+		img.Builder, img.State, img.Message, img.Lasting = c.Builder, model.ImageWanted, clip(c.Unchecked), false
 		img.Output = ""
 		t.touch(c.Builder)
 	}
@@ -108,13 +110,13 @@ func (t *tx) checkBuilds(project string) error {
 		return nil
 	}
 	open := 0
-	for img := range scan[Image](t.reader, tabImages, "id", "") {
+	for img := range scan[model.Image](t.reader, tabImages, "id", "") {
 		if img.Project == project && img.Digest == "" && img.Builder != "" {
 			open++
 		}
 	}
-	if open >= BuildsMax {
-		return fmt.Errorf("%w: project %s would wait for more than %d images at once", ErrBuilds, project, BuildsMax)
+	if open >= model.BuildsMax {
+		return fmt.Errorf("%w: project %s would wait for more than %d images at once", ErrBuilds, project, model.BuildsMax)
 	}
 	return nil
 }

@@ -6,11 +6,12 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // InvitationSet makes an invitation, which replaces that of the same name. With Revoke it ends that one.
 type InvitationSet struct {
-	Invitation Invitation
+	Invitation model.Invitation
 	Revoke     bool `json:",omitempty"`
 }
 
@@ -18,8 +19,8 @@ type InvitationSet struct {
 // any other takes the Session to begin.
 type InvitationAccept struct {
 	Hash    []byte
-	Person  string   `json:",omitempty"`
-	Session *Session `json:",omitempty"`
+	Person  string         `json:",omitempty"`
+	Session *model.Session `json:",omitempty"`
 }
 
 var (
@@ -35,7 +36,7 @@ func (InvitationAccept) Type() Type { return TypeInvitationAccept }
 
 func (c InvitationSet) apply(t *tx) error {
 	i := c.Invitation
-	old, had := first[Invitation](t.reader, tabInvitations, "id", key(i.Project, i.Name))
+	old, had := first[model.Invitation](t.reader, tabInvitations, "id", key(i.Project, i.Name))
 	if had {
 		t.del(tabInvitations, old)
 	}
@@ -49,19 +50,19 @@ func (c InvitationSet) apply(t *tx) error {
 	if errs := (api.InvitationRequest{Name: i.Name, Role: i.Role, Again: i.Again}).Validate(); len(errs) > 0 {
 		return invalid("%s", errs[0])
 	}
-	switch _, dup := first[Invitation](t.reader, tabInvitations, "hash", key(hex.EncodeToString(i.Hash))); {
+	switch _, dup := first[model.Invitation](t.reader, tabInvitations, "hash", key(hex.EncodeToString(i.Hash))); {
 	case len(i.Hash) != 32 || dup:
 		return invalid("hash of an invitation: want a new SHA-256")
 	case i.Again == (i.Role != "") || i.Again && i.Provider:
 		return invalid("an invitation gives a role, or it lets an invited person in again")
-	case !i.Expires.After(t.now) || i.Expires.After(t.now.Add(HorizonMax)):
+	case !i.Expires.After(t.now) || i.Expires.After(t.now.Add(model.HorizonMax)):
 		return invalid("expiry %s of an invitation: want a time ahead", i.Expires)
 	}
 	if err := t.checkInvitation(&i); err != nil {
 		return err
 	}
-	sweep(t, tabInvitations, func(i *Invitation) time.Time { return i.Expires })
-	if n := len(all(scan[Invitation](t.reader, tabInvitations, "id", key(i.Project)))); n >= InvitationsMax {
+	sweep(t, tabInvitations, func(i *model.Invitation) time.Time { return i.Expires })
+	if n := len(all(scan[model.Invitation](t.reader, tabInvitations, "id", key(i.Project)))); n >= InvitationsMax {
 		return fmt.Errorf("project %s has %d invitations that nobody has used: %w", i.Project, n, ErrTooLarge)
 	}
 	i.By, i.Expires = clip(i.By), i.Expires.UTC()
@@ -75,7 +76,7 @@ func (c InvitationSet) apply(t *tx) error {
 }
 
 func (c InvitationAccept) apply(t *tx) error {
-	i, ok := first[Invitation](t.reader, tabInvitations, "hash", key(hex.EncodeToString(c.Hash)))
+	i, ok := first[model.Invitation](t.reader, tabInvitations, "hash", key(hex.EncodeToString(c.Hash)))
 	if !ok || !i.Expires.After(t.now) {
 		return fmt.Errorf("invitation: %w", ErrNotFound)
 	}
@@ -83,7 +84,7 @@ func (c InvitationAccept) apply(t *tx) error {
 		return err
 	}
 	t.del(tabInvitations, i)
-	p, known := first[Person](t.reader, tabPeople, "id", key(c.Person))
+	p, known := first[model.Person](t.reader, tabPeople, "id", key(c.Person))
 	switch {
 	case !i.Provider && c.Session != nil:
 		var err error
@@ -101,7 +102,7 @@ func (c InvitationAccept) apply(t *tx) error {
 }
 
 // letIn logs the holder of a link in. Whoever was this person before is logged out.
-func (t *tx) letIn(i *Invitation, s Session) (*Person, error) {
+func (t *tx) letIn(i *model.Invitation, s model.Session) (*model.Person, error) {
 	p := t.personOf(api.IssuerInvited, i.Subject())
 	if !i.Again { // a former member of this name may be somebody else
 		p.Account, p.Keys, p.Only = "", nil, ""
@@ -117,8 +118,8 @@ func (t *tx) letIn(i *Invitation, s Session) (*Person, error) {
 
 // raiseMember gives a person a role in a project, unless they were added with a higher one.
 func (t *tx) raiseMember(project, person string, role api.ProjectRole) error {
-	m := Member{Project: project, Person: person}
-	if old, ok := first[Member](t.reader, tabMembers, "id", key(project, person)); ok {
+	m := model.Member{Project: project, Person: person}
+	if old, ok := first[model.Member](t.reader, tabMembers, "id", key(project, person)); ok {
 		if m = *old; m.Role == api.RoleManager || role == api.RoleViewer {
 			return nil
 		}

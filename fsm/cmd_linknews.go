@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // LinkUsed notes that a link was opened for the first time. Like LinkMailed it writes no event,
@@ -38,7 +39,7 @@ func (LinkUsed) Type() Type { return TypeLinkUsed }
 func (LinkMailed) Type() Type { return TypeLinkMailed }
 
 func (c LinkUsed) apply(t *tx) error {
-	l, _ := get[Link](t.reader, tabLinks, key(c.Course, c.Account))
+	l, _ := get[model.Link](t.reader, tabLinks, key(c.Course, c.Account))
 	if l.Code == "" || l.Used || !l.Created.Equal(c.Created) {
 		return fmt.Errorf("the link of %q was used, or has ended: %w", c.Account, ErrChanged)
 	}
@@ -48,7 +49,7 @@ func (c LinkUsed) apply(t *tx) error {
 }
 
 func (c LinkMailed) apply(t *tx) error {
-	l, _ := get[Link](t.reader, tabLinks, key(c.Course, c.Account))
+	l, _ := get[model.Link](t.reader, tabLinks, key(c.Course, c.Account))
 	m := &l.Mail
 	if m.State != api.LinkMailing || !m.Asked.Equal(c.Asked) {
 		return fmt.Errorf("the mail to %q is not under way: %w", c.Account, ErrChanged)

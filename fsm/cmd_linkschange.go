@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // LinksChange makes, replaces, revokes and mails the personal links of a course: all of it or nothing.
@@ -57,7 +58,7 @@ func (LinksChange) Type() Type { return TypeLinksChange }
 type linksEdit struct {
 	*tx
 	LinksChange
-	next     *Reservation // the course's first date
+	next     *model.Reservation // the course's first date
 	accounts map[string]*CourseAccount
 }
 
@@ -87,7 +88,7 @@ func (e linksEdit) account(name string) (*CourseAccount, error) {
 }
 
 // store writes the link of an account. A zero link becomes a revoked one.
-func (e linksEdit) store(a *CourseAccount, l Link) {
+func (e linksEdit) store(a *CourseAccount, l model.Link) {
 	l.Course, l.Project, l.Holder = e.Course, e.next.Project, HolderOf(a.User)
 	a.Link = &l
 	e.put(tabLinks, a.Link)
@@ -109,10 +110,10 @@ func (e linksEdit) give(links []NewLink, replace bool) error {
 		if a.Link != nil && !replace {
 			continue
 		}
-		if _, taken := first[Link](e.reader, tabLinks, "code", codeKey(n.Code)); taken || len(n.Code) != api.LinkCodeSize || n.Code != clip(n.Code) {
+		if _, taken := first[model.Link](e.reader, tabLinks, "code", codeKey(n.Code)); taken || len(n.Code) != api.LinkCodeSize || n.Code != clip(n.Code) {
 			return invalid("the code for the account %q: want a new one of %d characters", n.Account, api.LinkCodeSize)
 		}
-		e.store(a, Link{Code: n.Code, Created: e.now})
+		e.store(a, model.Link{Code: n.Code, Created: e.now})
 		names = append(names, n.Account)
 	}
 	if replace {
@@ -131,7 +132,7 @@ func (e linksEdit) revoke() error {
 			return err
 		}
 		if a.Link == nil || a.Link.Code != "" {
-			e.store(a, Link{Created: e.now})
+			e.store(a, model.Link{Created: e.now})
 			names = append(names, name)
 		}
 	}
@@ -158,7 +159,7 @@ func (e linksEdit) mail() error {
 		}
 		if a.Mailable(e.Again) {
 			l := *a.Link
-			l.Mail = LinkMail{State: api.LinkMailing, Asked: e.now, Due: e.now}
+			l.Mail = model.LinkMail{State: api.LinkMailing, Asked: e.now, Due: e.now}
 			e.store(a, l)
 			names = append(names, name)
 		}

@@ -4,11 +4,12 @@ import (
 	"fmt"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // MemberSet adds a person to a project, or replaces their row. A row without a role removes them.
 type MemberSet struct {
-	Member Member
+	Member model.Member
 	By     string `json:",omitempty"` // for people
 }
 
@@ -22,7 +23,7 @@ func (c MemberSet) apply(t *tx) error {
 	if !t.hasProject(m.Project) {
 		return fmt.Errorf("project %q: %w", m.Project, ErrNotFound)
 	}
-	old, had := first[Member](t.reader, tabMembers, "id", key(m.Project, m.Person))
+	old, had := first[model.Member](t.reader, tabMembers, "id", key(m.Project, m.Person))
 	if m.Role == "" {
 		if !had {
 			return fmt.Errorf("member %q: %w", m.Person, ErrNotFound)
@@ -37,12 +38,12 @@ func (c MemberSet) apply(t *tx) error {
 	if err := t.mayJoin(m.Person, m.Project); err != nil {
 		return err
 	}
-	if !had && len(all(scan[Member](t.reader, tabMembers, "id", key(m.Project)))) >= api.MembersMax {
+	if !had && len(all(scan[model.Member](t.reader, tabMembers, "id", key(m.Project)))) >= api.MembersMax {
 		return invalid("project %s has %d members, and can have no more", m.Project, api.MembersMax)
 	}
 	if _, stored := t.project(m.Project); !stored { // or the project would end with its last token
 		t.beginProjectRow(m.Project)
-		t.put(tabProjects, &Project{Name: m.Project, Created: t.now, Modified: t.index})
+		t.put(tabProjects, &model.Project{Name: m.Project, Created: t.now, Modified: t.index})
 	}
 	t.put(tabMembers, &m)
 	kind, what := "member.added", "added as "+string(m.Role)
@@ -54,8 +55,8 @@ func (c MemberSet) apply(t *tx) error {
 }
 
 // memberName returns how events call a member.
-func (r reader) memberName(m *Member) string {
-	if p, ok := first[Person](r, tabPeople, "id", key(m.Person)); ok {
+func (r reader) memberName(m *model.Member) string {
+	if p, ok := first[model.Person](r, tabPeople, "id", key(m.Person)); ok {
 		return p.Shown()
 	}
 	return m.Subject

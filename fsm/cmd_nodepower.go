@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // NodePower restarts, stops or starts nodes of a cluster that runs: all that are named,
@@ -12,7 +13,7 @@ import (
 // started, or its cluster is parked or installed anew.
 type NodePower struct {
 	ID string
-	Requested
+	model.Requested
 	Nodes  []string
 	Action string // api.PowerRestart, …
 	Now    bool   // without asking its guest
@@ -49,15 +50,15 @@ func (c NodePower) apply(t *tx) error {
 	if t.result, err = t.repeated(old.Project, c.Requested); t.result != nil || err != nil {
 		return err
 	}
-	if c.done() == "" || len(c.Nodes) == 0 || len(c.Nodes) > NodesMax {
+	if c.done() == "" || len(c.Nodes) == 0 || len(c.Nodes) > model.NodesMax {
 		return invalid("action %q on %d nodes", c.Action, len(c.Nodes))
 	}
 	r := clone(old)
-	have := make(map[string]*Node, len(r.Nodes))
+	have := make(map[string]*model.Node, len(r.Nodes))
 	for i := range r.Nodes {
 		have[r.Nodes[i].Name] = &r.Nodes[i]
 	}
-	var changed []*Node
+	var changed []*model.Node
 	for _, name := range c.Nodes {
 		n := have[name]
 		if n == nil {
@@ -83,7 +84,7 @@ func (c NodePower) apply(t *tx) error {
 
 // PowerRefused says why an action is not possible on a node in its present state. It is
 // empty if the action is possible.
-func PowerRefused(r *Reservation, n *Node, action string) string {
+func PowerRefused(r *model.Reservation, n *model.Node, action string) string {
 	switch {
 	case !r.Running():
 		return fmt.Sprintf("%s is %s: its nodes do not run", r.Name, r.State)
@@ -102,7 +103,7 @@ func PowerRefused(r *Reservation, n *Node, action string) string {
 }
 
 // power sets the wanted power state of a node. It returns false if nothing changes.
-func (c NodePower) power(t *tx, n *Node) bool {
+func (c NodePower) power(t *tx, n *model.Node) bool {
 	p := n.Power
 	switch {
 	case c.Action == api.PowerStop && p.Off && (p.Cut || !c.Now):
@@ -115,8 +116,8 @@ func (c NodePower) power(t *tx, n *Node) bool {
 		// It may be on its way off still: it is to get there first.
 		p.Off, p.Restarts = false, p.Restarts+1
 	default:
-		if n.State == NodeReady {
-			p.BackBy = t.now.Add(RestartMax)
+		if n.State == model.NodeReady {
+			p.BackBy = t.now.Add(model.RestartMax)
 		}
 		p.Off, p.Cut, p.Restarts = false, c.Now, p.Restarts+1
 	}
@@ -127,7 +128,7 @@ func (c NodePower) power(t *tx, n *Node) bool {
 }
 
 // tell records one event for all of them.
-func (c NodePower) tell(t *tx, r *Reservation, nodes []*Node) {
+func (c NodePower) tell(t *tx, r *model.Reservation, nodes []*model.Node) {
 	host, names := nodes[0].Host, make([]string, len(nodes))
 	for i, n := range nodes {
 		names[i] = n.Name

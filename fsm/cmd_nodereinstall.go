@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // NodeReinstall gives workers of a cluster new disks, once no job runs on them: all that are
@@ -12,9 +13,9 @@ import (
 // A frontend has neither a turn nor a deadline; see handover.go.
 type NodeReinstall struct {
 	ID string
-	Requested
+	model.Requested
 	// Volumes are the new disks, one for each worker: ID, Node and credentials.
-	Volumes []Volume
+	Volumes []model.Volume
 	// Deadline is when workers get them even if jobs are known to run; zero: never.
 	Deadline time.Time
 	// AtOnce bounds the workers that are drained or away at the same time; 0: all are. The others wait
@@ -38,15 +39,15 @@ func (c NodeReinstall) apply(t *tx) error {
 		return err
 	}
 	switch {
-	case len(c.Volumes) == 0 || len(c.Volumes) > NodesMax:
+	case len(c.Volumes) == 0 || len(c.Volumes) > model.NodesMax:
 		return invalid("new disks for %d nodes", len(c.Volumes))
-	case c.AtOnce < 0 || c.Patience < 0 || c.Patience > HorizonMax:
+	case c.AtOnce < 0 || c.Patience < 0 || c.Patience > model.HorizonMax:
 		return invalid("%d workers at once, after %s", c.AtOnce, c.Patience)
-	case c.Deadline.After(t.now.Add(HorizonMax)):
-		return invalid("deadline %s: want at most %s from now", c.Deadline, HorizonMax)
+	case c.Deadline.After(t.now.Add(model.HorizonMax)):
+		return invalid("deadline %s: want at most %s from now", c.Deadline, model.HorizonMax)
 	}
 	r := clone(old)
-	have := make(map[string]*Node, len(r.Nodes))
+	have := make(map[string]*model.Node, len(r.Nodes))
 	for i := range r.Nodes {
 		have[r.Nodes[i].Name] = &r.Nodes[i]
 	}
@@ -70,20 +71,20 @@ func (c NodeReinstall) apply(t *tx) error {
 				return fmt.Errorf("%s has the homes of all users on its disk: it cannot get a new one: %w", n.Name, ErrState)
 			}
 			if n.Unrenewed = ""; n.Renewal == nil {
-				n.Queued = &Queued{ID: v.ID, User: v.User, Secret: v.Secret}
+				n.Queued = &model.Queued{ID: v.ID, User: v.User, Secret: v.Secret}
 			}
 			continue
 		}
 		if c.AtOnce > 0 && n.Renewal == nil {
-			n.Queued = &Queued{ID: v.ID, User: v.User, Secret: v.Secret, AtOnce: c.AtOnce, Patience: c.Patience}
+			n.Queued = &model.Queued{ID: v.ID, User: v.User, Secret: v.Secret, AtOnce: c.AtOnce, Patience: c.Patience}
 			continue
 		}
 		n.Queued = nil
 		if n.Renewal == nil {
 			n.LeaveIndex = t.index
 		}
-		if n.Renewal == nil || n.forRollout() {
-			n.Renewal = &Volume{Disk: Disk{ID: v.ID, User: v.User, Secret: v.Secret}}
+		if n.Renewal == nil || n.ForRollout() {
+			n.Renewal = &model.Volume{Disk: model.Disk{ID: v.ID, User: v.User, Secret: v.Secret}}
 		}
 		n.LeaveBy, n.LeaveDue = c.Deadline.UTC(), !c.Deadline.IsZero() && !c.Deadline.After(t.now)
 	}
@@ -97,12 +98,12 @@ func (c NodeReinstall) apply(t *tx) error {
 }
 
 // checkNewVolume checks what a leader gives of a volume that is to be made.
-func (t *tx) checkNewVolume(v *Volume, seen map[string]bool) error {
+func (t *tx) checkNewVolume(v *model.Volume, seen map[string]bool) error {
 	if !validID(v.ID) || seen[v.ID] || !validCHAP(v.User, v.Secret) {
 		return invalid("volume %q of node %s: user %q, secret of %d characters: want 12-64", v.ID, v.Node, v.User, len(v.Secret))
 	}
 	seen[v.ID] = true
-	if _, exists := first[Volume](t.reader, tabVolumes, "id", key(v.ID)); exists {
+	if _, exists := first[model.Volume](t.reader, tabVolumes, "id", key(v.ID)); exists {
 		return fmt.Errorf("volume %q: %w", v.ID, ErrExists)
 	}
 	return nil

@@ -2,10 +2,10 @@ package fsm
 
 import (
 	"fmt"
-	"slices"
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // NodesMove has nodes of a cluster that runs start on other hosts, with the disks that they have:
@@ -47,11 +47,11 @@ func (c NodesMove) apply(t *tx) error {
 	if !r.Running() {
 		return fmt.Errorf("reservation %q is %s: %w", r.ID, r.State, ErrState)
 	}
-	have := make(map[string]*Node, len(r.Nodes))
+	have := make(map[string]*model.Node, len(r.Nodes))
 	for i := range r.Nodes {
 		have[r.Nodes[i].Name] = &r.Nodes[i]
 	}
-	named := func(name string) (*Node, error) {
+	named := func(name string) (*model.Node, error) {
 		n := have[name]
 		if n == nil {
 			return nil, invalid("node %q is not of reservation %s, or is named twice", name, r.ID)
@@ -100,20 +100,20 @@ func (c NodesMove) apply(t *tx) error {
 
 // moveNode gives a node its new host. Data volumes follow their frontend when the reservation is
 // settled: see attach.
-func (t *tx) moveNode(r *Reservation, n *Node, m NodeMove, why string) error {
+func (t *tx) moveNode(r *model.Reservation, n *model.Node, m NodeMove, why string) error {
 	if no := t.moveRefused(r, n, t.now); no != "" {
 		return fmt.Errorf("%s: %w", no, ErrState)
 	}
-	if err := t.checkHost(m.Host, n.class()); err != nil {
+	if err := t.checkHost(m.Host, n.Class()); err != nil {
 		return fmt.Errorf("node %s: %w", n.Name, err)
 	}
-	_, ok := first[Volume](t.reader, tabVolumes, "id", key(n.Volume))
+	_, ok := first[model.Volume](t.reader, tabVolumes, "id", key(n.Volume))
 	if !ok || m.Host == n.Host || !validCHAP(m.User, m.Secret) {
 		return invalid("node %s on host %q with volume %q: new host %q, user %q, secret of %d characters: want another host, a user, and 12-64 characters",
 			n.Name, n.Host, n.Volume, m.Host, m.User, len(m.Secret))
 	}
 	if t.awaitsDestination(n) {
-		n.Migration = &Migration{From: n.Host, To: m.Host, Index: t.index, Generation: n.Generation + 1, User: m.User, Secret: m.Secret}
+		n.Migration = &model.Migration{From: n.Host, To: m.Host, Index: t.index, Generation: n.Generation + 1, User: m.User, Secret: m.Secret}
 		t.event(r.ID, m.Host, "node.migration", "%s of %s migrates from host %s to %s: %s", n.Name, r.Name, t.hostName(n.Host), t.hostName(m.Host), why)
 		return nil
 	}
@@ -122,66 +122,49 @@ func (t *tx) moveNode(r *Reservation, n *Node, m NodeMove, why string) error {
 }
 
 // handOver gives a node and its disk to another host, under the next generation.
-func (t *tx) handOver(r *Reservation, n *Node, m NodeMove, why string) {
+func (t *tx) handOver(r *model.Reservation, n *model.Node, m NodeMove, why string) {
 	old := n.Host
 	t.bar(r, n)
 	if !t.alive(old) {
-		n.rehosted(t.now)
-		r.vacate(old, t.index)
+		n.NoteFailover(t.now)
+		r.Vacate(old, t.index)
 	}
 	n.Host, n.Stays = m.Host, ""
 	if n.Evict {
 		n.Evict, n.Cold, n.LeaveIndex = false, false, 0
-		if n.Power.leavesHost() {
-			n.Power = Power{Restarts: n.Power.Restarts, BackBy: n.Power.BackBy}
+		if n.Power.LeavesHost() {
+			n.Power = model.Power{Restarts: n.Power.Restarts, BackBy: n.Power.BackBy}
 		}
 	}
 	n.Generation++
-	if vol, ok := first[Volume](t.reader, tabVolumes, "id", key(n.Volume)); ok {
+	if vol, ok := first[model.Volume](t.reader, tabVolumes, "id", key(n.Volume)); ok {
 		row := *vol
-		row.Disk = vol.handedTo(n.Generation, m.User, m.Secret)
+		row.Disk = vol.HandedTo(n.Generation, m.User, m.Secret)
 		t.put(tabVolumes, &row)
 	}
-	n.State, n.Since, n.Message = NodeVolume, t.now, ""
+	n.State, n.Since, n.Message = model.NodeVolume, t.now, ""
 	t.event(r.ID, m.Host, "node.moved", "%s of %s moves from host %s to %s, with its disk: %s", n.Name, r.Name, t.hostName(old), t.hostName(m.Host), why)
-}
-
-// vacate notes that a node has left a host of which nobody knows what it does.
-func (r *Reservation) vacate(host string, index uint64) {
-	r.Vacated = slices.DeleteFunc(slices.Clone(r.Vacated), func(v Vacated) bool { return v.Host == host })
-	r.Vacated = append(r.Vacated, Vacated{host, index})
-}
-
-// rehosted notes that the node has to leave a lost host.
-func (n *Node) rehosted(now time.Time) {
-	copy(n.Rehosted[1:], n.Rehosted[:])
-	n.Rehosted[0] = now
-}
-
-// RehostedOften reports whether a node has left so many lost hosts lately that it is left alone.
-func (n *Node) RehostedOften(now time.Time) bool {
-	return n.Rehosted[RehostedMax-1].After(now.Add(-RehostedWithin))
 }
 
 // MoveRefused says why a node cannot start on another host in its present state, wherever there is
 // room. It is empty if it can.
-func (v *View) MoveRefused(r *Reservation, n *Node, now time.Time) string {
+func (v *View) MoveRefused(r *model.Reservation, n *model.Node, now time.Time) string {
 	return v.moveRefused(r, n, now)
 }
 
-func (r reader) moveRefused(res *Reservation, n *Node, now time.Time) string {
+func (r reader) moveRefused(res *model.Reservation, n *model.Node, now time.Time) string {
 	h, err := r.host(n.Host)
 	switch {
 	case err != nil:
 		return err.Error()
 	case n.Leaving:
 		return n.Name + " is leaving " + res.Name
-	case h.Status == HostAlive && r.lacksDevice(res, n): // it does not run, and the next generation fences it
+	case h.Status == model.HostAlive && r.lacksDevice(res, n): // it does not run, and the next generation fences it
 	case n.Location().On(n.Host) && !n.LocalDisk:
 		return "its disk is on host " + h.Name
-	case h.Status != HostAlive && h.Away.After(now):
+	case h.Status != model.HostAlive && h.Away.After(now):
 		return "vcnd was stopped on host " + h.Name + ", where the node goes on until " + h.Away.Format(time.TimeOnly) + " UTC"
-	case h.Status == HostAlive && !(n.Power.Off && n.State == NodeStopped) && !r.awaitsDestination(n):
+	case h.Status == model.HostAlive && !(n.Power.Off && n.State == model.NodeStopped) && !r.awaitsDestination(n):
 		// What a living host last said may be out of date, unless the node shall be off.
 		return n.Name + " may run on host " + h.Name + ": stop it first"
 	}

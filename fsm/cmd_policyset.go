@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // PolicySet replaces what the operator sets for all projects.
@@ -52,20 +53,20 @@ func (p Policy) OrDefault() Policy { return cmp.Or(p, DefaultPolicy) }
 func (c PolicySet) apply(t *tx) error {
 	p := c.Policy
 	switch {
-	case p.HoldMax < 0 || p.HoldMax > HoldMax:
-		return invalid("holdMax %s: want 0s-%s", p.HoldMax, HoldMax)
-	case p.HoldsMax < 0 || p.HoldsMax > HoldsMax:
-		return invalid("holdsMax %d: want 0-%d", p.HoldsMax, HoldsMax)
-	case p.ParkMax < time.Hour || p.ParkMax > ParkMax:
-		return invalid("parkMax %s: want 1h-%s", p.ParkMax, ParkMax)
-	case p.ParkBytes < 0 || p.ParkBytes > BytesMax:
-		return invalid("parkBytes %d: want 0-%d", p.ParkBytes, BytesMax)
-	case p.DataBytes < 0 || p.DataBytes > BytesMax:
-		return invalid("dataBytes %d: want 0-%d", p.DataBytes, BytesMax)
-	case p.SeriesMax < 1 || p.SeriesMax > SeriesMax:
-		return invalid("seriesMax %d: want 1-%d", p.SeriesMax, SeriesMax)
-	case p.WaitMax < 0 || p.WaitMax > WaitlistMax:
-		return invalid("waitMax %d: want 0-%d", p.WaitMax, WaitlistMax)
+	case p.HoldMax < 0 || p.HoldMax > model.HoldMax:
+		return invalid("holdMax %s: want 0s-%s", p.HoldMax, model.HoldMax)
+	case p.HoldsMax < 0 || p.HoldsMax > model.HoldsMax:
+		return invalid("holdsMax %d: want 0-%d", p.HoldsMax, model.HoldsMax)
+	case p.ParkMax < time.Hour || p.ParkMax > model.ParkMax:
+		return invalid("parkMax %s: want 1h-%s", p.ParkMax, model.ParkMax)
+	case p.ParkBytes < 0 || p.ParkBytes > model.BytesMax:
+		return invalid("parkBytes %d: want 0-%d", p.ParkBytes, model.BytesMax)
+	case p.DataBytes < 0 || p.DataBytes > model.BytesMax:
+		return invalid("dataBytes %d: want 0-%d", p.DataBytes, model.BytesMax)
+	case p.SeriesMax < 1 || p.SeriesMax > model.SeriesMax:
+		return invalid("seriesMax %d: want 1-%d", p.SeriesMax, model.SeriesMax)
+	case p.WaitMax < 0 || p.WaitMax > model.WaitlistMax:
+		return invalid("waitMax %d: want 0-%d", p.WaitMax, model.WaitlistMax)
 	case p.FreshImages != 0 && (p.FreshImages < api.FreshMin || p.FreshImages > api.FreshMax):
 		return invalid("freshImages %s: want 0s or %s-%s", p.FreshImages, api.FreshMin, api.FreshMax)
 	case p.IdleAfter != 0 && (p.IdleAfter < api.IdleAfterMin || p.IdleAfter > api.IdleAfterMax):

@@ -5,6 +5,8 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+
+	"vcn/fsm/model"
 )
 
 // PoolsChange adds ranges to the pools of identifiers, or takes added ones back: all of them, or none.
@@ -86,7 +88,7 @@ func (t *tx) addRange(p Pools, r PoolRange) ([]PoolRange, error) {
 	if x.Kind == LeasePublic && x.Gateway == "" && p.PublicGateway != "" {
 		return nil, wrongPool("public-gateway", "", fmt.Sprintf("the gateway of %s, which is a new network", x.network))
 	}
-	for h := range scan[Host](t.reader, tabHosts, "id", "") {
+	for h := range scan[model.Host](t.reader, tabHosts, "id", "") {
 		for _, at := range []string{h.Internal, h.API, h.Storage, h.Underlay} {
 			if address, _, _ := strings.Cut(at, ":"); x.Kind == LeasePublic && x.has(address) {
 				return nil, x.wrong("addresses that no machine has: %s is that of host %s", address, h.Name)
@@ -138,12 +140,12 @@ func (t *tx) removeRange(p Pools, r PoolRange) ([]PoolRange, error) {
 		}
 		return p.Added, nil
 	}
-	for l := range scan[Lease](t.reader, tabLeases, "id", key(x.Kind)) {
+	for l := range scan[model.Lease](t.reader, tabLeases, "id", key(x.Kind)) {
 		if holder, err := t.reservation(l.Reservation); err == nil && x.has(l.Value) {
 			return nil, fmt.Errorf("%s is leased to %s/%s: %w", l.Value, holder.Project, holder.Name, ErrState)
 		}
 	}
-	for a := range scan[Address](t.reader, tabAddresses, "id", "") {
+	for a := range scan[model.Address](t.reader, tabAddresses, "id", "") {
 		if a.Promised() && x.has(a.Value) {
 			return nil, fmt.Errorf("%s is promised to %s/%s: %w", a.Value, a.Project, a.Name, ErrState)
 		}

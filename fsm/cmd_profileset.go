@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // ProfileSet replaces the account name and the ssh keys of a person.
@@ -19,14 +20,14 @@ var _ = register[ProfileSet](TypeProfileSet, "ProfileSet")
 func (ProfileSet) Type() Type { return TypeProfileSet }
 
 func (c ProfileSet) apply(t *tx) error {
-	old, ok := first[Person](t.reader, tabPeople, "id", key(c.Person))
+	old, ok := first[model.Person](t.reader, tabPeople, "id", key(c.Person))
 	if !ok {
 		return fmt.Errorf("person %q: %w", c.Person, ErrNotFound)
 	}
 	if errs := (api.Profile{Account: c.Account, Keys: c.Keys}).Validate(); len(errs) > 0 {
 		return invalid("%s", errs[0])
 	}
-	if other, taken := first[Person](t.reader, tabPeople, "account", key(c.Account)); taken && other.ID != c.Person {
+	if other, taken := first[model.Person](t.reader, tabPeople, "account", key(c.Account)); taken && other.ID != c.Person {
 		return fmt.Errorf("account %q: %w", c.Account, ErrNameTaken)
 	}
 	p := *old

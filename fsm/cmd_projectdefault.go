@@ -1,6 +1,9 @@
 package fsm
 
-import "vcn/api"
+import (
+	"vcn/api"
+	"vcn/fsm/model"
+)
 
 // ProjectDefaultSet replaces the limits that new projects get.
 type ProjectDefaultSet struct {
@@ -34,5 +37,5 @@ func (t *tx) limitIfNew(name, who string) error {
 	if err != nil || m.NewProjects == nil || name == "" || t.hasProject(name) {
 		return nil
 	}
-	return ProjectSet{Project: Project{Name: name, Quota: m.NewProjects.Quota, Budgets: m.NewProjects.Budgets}, By: who}.apply(t)
+	return ProjectSet{Project: model.Project{Name: name, Quota: m.NewProjects.Quota, Budgets: m.NewProjects.Budgets}, By: who}.apply(t)
 }

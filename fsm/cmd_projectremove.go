@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // ProjectRemove removes a project that holds nothing, with its members, tokens and deleted volumes. What the project
@@ -30,7 +31,7 @@ func (c ProjectRemove) apply(t *tx) error {
 		if t.copying(&v) {
 			return fmt.Errorf("%w: project %s has the deleted volume %s, whose last copy is not whole yet", ErrProjectUsed, c.Name, v.Name)
 		}
-		t.deleteData(&v, Deletion{Cause: api.CauseAsked, Why: by("its project was removed", c.By), Purge: true})
+		t.deleteData(&v, model.Deletion{Cause: api.CauseAsked, Why: by("its project was removed", c.By), Purge: true})
 	}
 	if t.rules >= formatFourthRelease {
 		t.put(tabProjectNames, &projectName{Name: c.Name, Since: t.now})
@@ -42,7 +43,7 @@ func (c ProjectRemove) apply(t *tx) error {
 	if p, ok := t.project(c.Name); ok {
 		t.del(tabProjects, p)
 	}
-	for _, k := range all(scan[Token](t.reader, tabTokens, "project", key(c.Name))) {
+	for _, k := range all(scan[model.Token](t.reader, tabTokens, "project", key(c.Name))) {
 		t.del(tabTokens, k)
 	}
 	t.event("", "", "project.removed", "project %s was %s", c.Name, by("removed", c.By))

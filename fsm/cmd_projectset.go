@@ -4,14 +4,15 @@ import (
 	"fmt"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // ProjectSet makes or replaces the row of a project.
 type ProjectSet struct {
-	Project Project
+	Project model.Project
 	// Members replaces all members, if SetMembers.
-	Members    []Member `json:",omitempty"`
-	SetMembers bool     `json:",omitempty"`
+	Members    []model.Member `json:",omitempty"`
+	SetMembers bool           `json:",omitempty"`
 	// Was is the Modified of the row that the command was decided on; 0 if there was no row.
 	Was uint64 `json:",omitempty"`
 	By  string `json:",omitempty"` // for people
@@ -30,7 +31,7 @@ func (c ProjectSet) apply(t *tx) error {
 	}
 	old, known := t.project(p.Name)
 	if !known {
-		old = &Project{Created: t.now}
+		old = &model.Project{Created: t.now}
 		t.beginProjectRow(p.Name)
 	}
 	if old.Modified != c.Was {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // RemovalsAllow ends the time after GroupFounded in which hosts keep what they had then. An operator
@@ -36,7 +37,7 @@ func (v *View) KeepsBack() bool { return v.st.Era > 0 && v.st.Allowed == 0 }
 
 // touchHosts gives every host a new version of its assignment.
 func (t *tx) touchHosts() {
-	for _, h := range all(scan[Host](t.reader, tabHosts, "id", "")) {
+	for _, h := range all(scan[model.Host](t.reader, tabHosts, "id", "")) {
 		t.touch(h.ID)
 	}
 }
@@ -44,7 +45,7 @@ func (t *tx) touchHosts() {
 // HostObject is an object with the host that has it.
 type HostObject struct {
 	Host string
-	Object
+	model.Object
 }
 
 // ObjectsIn lists the objects of all hosts that are in one of the states, by host.
@@ -60,13 +61,13 @@ func (v *View) ObjectsIn(states ...string) []HostObject {
 
 // HeldBackBy returns the hosts that are away and may still run something of a reservation
 // that is ending.
-func (v *View) HeldBackBy(r Reservation) []string {
+func (v *View) HeldBackBy(r model.Reservation) []string {
 	if r.State != api.StateEnding || !r.NodesGone {
 		return nil
 	}
 	var out []string
 	for _, b := range v.BookingsOf(r.ID) {
-		if h, ok := v.Host(b.Host); ok && h.Status != HostAlive && !slices.Contains(out, h.ID) {
+		if h, ok := v.Host(b.Host); ok && h.Status != model.HostAlive && !slices.Contains(out, h.ID) {
 			out = append(out, h.ID)
 		}
 	}

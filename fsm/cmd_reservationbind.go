@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // ReservationBind begins provisioning: it turns a promise into hosts,
@@ -13,8 +14,8 @@ import (
 // hosts may have died since.
 type ReservationBind struct {
 	ID       string
-	Modified uint64 // the record's, that the leader planned on
-	Seats    []Seat // by node; empty: as they are
+	Modified uint64       // the record's, that the leader planned on
+	Seats    []model.Seat // by node; empty: as they are
 	Binding  Binding
 }
 
@@ -48,7 +49,7 @@ func (c ReservationBind) apply(t *tx) error {
 }
 
 // unchanged returns a copy of a reservation that is still as it was.
-func (t *tx) unchanged(id string, modified uint64) (*Reservation, error) {
+func (t *tx) unchanged(id string, modified uint64) (*model.Reservation, error) {
 	old, err := t.reservation(id)
 	if err != nil {
 		return nil, err
@@ -60,7 +61,7 @@ func (t *tx) unchanged(id string, modified uint64) (*Reservation, error) {
 }
 
 // reseat moves a promise to other hosts.
-func (t *tx) reseat(r *Reservation, seats []Seat) error {
+func (t *tx) reseat(r *model.Reservation, seats []model.Seat) error {
 	if err := t.sit(r, seats); err != nil {
 		return err
 	}
@@ -68,7 +69,7 @@ func (t *tx) reseat(r *Reservation, seats []Seat) error {
 }
 
 // sit gives each node its seat. Volumes that exist stay where they are.
-func (t *tx) sit(r *Reservation, seats []Seat) error {
+func (t *tx) sit(r *model.Reservation, seats []model.Seat) error {
 	if len(seats) != len(r.Nodes) {
 		return invalid("%d seats for %d nodes", len(seats), len(r.Nodes))
 	}
@@ -129,8 +130,8 @@ func mergeSecrets(old, more map[string][]byte) map[string][]byte {
 // new credentials and a new generation of that which the node has. Every node
 // has one in the end, but those that have left. What was parked goes one generation
 // on in any case.
-func (t *tx) giveVolumes(r *Reservation, vols []Volume) error {
-	seen, given := map[string]bool{}, map[string]*Volume{}
+func (t *tx) giveVolumes(r *model.Reservation, vols []model.Volume) error {
+	seen, given := map[string]bool{}, map[string]*model.Volume{}
 	for i := range vols {
 		v := &vols[i]
 		if !validID(v.ID) || seen[v.ID] || given[v.Node] != nil {
@@ -146,7 +147,7 @@ func (t *tx) giveVolumes(r *Reservation, vols []Volume) error {
 			continue // its disk is being deleted
 		}
 		if v == nil {
-			old, ok := first[Volume](t.reader, tabVolumes, "id", key(n.Volume))
+			old, ok := first[model.Volume](t.reader, tabVolumes, "id", key(n.Volume))
 			if !ok {
 				return invalid("node %s has no volume", n.Name)
 			}
@@ -162,8 +163,8 @@ func (t *tx) giveVolumes(r *Reservation, vols []Volume) error {
 		if v.Reservation != r.ID || !validCHAP(v.User, v.Secret) {
 			return invalid("volume %s of %q: user %q, secret of %d characters: want 12-64", v.ID, v.Reservation, v.User, len(v.Secret))
 		}
-		row := Volume{Reservation: r.ID, Node: n.Name, Recipe: t.recipeFor(r, n, r.Recipes[n.Appliance]), Disk: Disk{ID: v.ID, User: v.User, Secret: v.Secret}}
-		old, exists := first[Volume](t.reader, tabVolumes, "id", key(v.ID))
+		row := model.Volume{Reservation: r.ID, Node: n.Name, Recipe: t.recipeFor(r, n, r.Recipes[n.Appliance]), Disk: model.Disk{ID: v.ID, User: v.User, Secret: v.Secret}}
+		old, exists := first[model.Volume](t.reader, tabVolumes, "id", key(v.ID))
 		switch {
 		case exists && (old.Reservation != r.ID || old.Node != n.Name || n.Volume != v.ID):
 			return fmt.Errorf("volume %q: %w", v.ID, ErrExists)
@@ -175,7 +176,7 @@ func (t *tx) giveVolumes(r *Reservation, vols []Volume) error {
 		case row.Recipe == "":
 			return invalid("volume %s: appliance %s has no recipe", v.ID, n.Appliance)
 		}
-		row.fit(n)
+		row.Fit(n)
 		n.Volume = v.ID
 		t.put(tabVolumes, &row)
 		t.keepImage(row.Recipe)

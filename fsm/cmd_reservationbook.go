@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 var (
@@ -19,18 +20,18 @@ var (
 // offer, or the dates of a series. A reservation whose State is waitlisted is
 // put into the waitlist. The leader has chosen the seats; Apply checks each again.
 type ReservationBook struct {
-	Requested
+	model.Requested
 	Hold         string // id of a hold of the same project that ends with this. Empty: none
 	Taken        bool   // they are an offer of Hold: what was held is kept, whoever waits
-	Series       *Series
-	Reservations []Reservation
+	Series       *model.Series
+	Reservations []model.Reservation
 	Images       []ImageWant
 	// Passed are those in the waitlist whose windows they take from: who books
 	// directly is behind them, too.
 	Passed []string `json:",omitempty"`
 	Bind   *Binding // of the first one, which is to be provisioned at once
 	// Approved says that Hold is a request for approval, and that the project's limits do not refuse it.
-	Approved *Decision `json:",omitempty"`
+	Approved *model.Decision `json:",omitempty"`
 	// SameAccounts says that all reservations have the accounts of the first one. EncodeAs sets it.
 	SameAccounts bool `json:",omitzero"`
 }
@@ -38,7 +39,7 @@ type ReservationBook struct {
 // Binding is what makes a promise concrete, besides the identifiers, which Apply
 // chooses.
 type Binding struct {
-	Volumes []Volume // one of each node that has none
+	Volumes []model.Volume // one of each node that has none
 	Secrets map[string][]byte
 }
 
@@ -48,8 +49,8 @@ var _ = register[ReservationBook](TypeReservationBook, "ReservationBook")
 func (ReservationBook) Type() Type { return TypeReservationBook }
 
 func (c ReservationBook) apply(t *tx) error {
-	if len(c.Reservations) == 0 || len(c.Reservations) > SeriesMax {
-		return invalid("%d reservations: want 1-%d", len(c.Reservations), SeriesMax)
+	if len(c.Reservations) == 0 || len(c.Reservations) > model.SeriesMax {
+		return invalid("%d reservations: want 1-%d", len(c.Reservations), model.SeriesMax)
 	}
 	project := c.Reservations[0].Project
 	var err error
@@ -79,7 +80,7 @@ func (c ReservationBook) apply(t *tx) error {
 			return err
 		}
 	}
-	var booked []*Reservation
+	var booked []*model.Reservation
 	for i := range c.Reservations {
 		r := &c.Reservations[i] // decoded for this apply alone
 		if r.Project != project {
@@ -104,13 +105,13 @@ func (c ReservationBook) apply(t *tx) error {
 }
 
 // bookOne checks and writes one reservation with what it holds.
-func (t *tx) bookOne(r *Reservation, images []ImageWant) error {
+func (t *tx) bookOne(r *model.Reservation, images []ImageWant) error {
 	normalize(r, t.now)
 	if err := t.checkIdentity(r); err != nil {
 		return err
 	}
 	if r.Series != "" {
-		if _, ok := first[Series](t.reader, tabSeries, "id", key(r.Series)); !ok {
+		if _, ok := first[model.Series](t.reader, tabSeries, "id", key(r.Series)); !ok {
 			return fmt.Errorf("series %q: %w", r.Series, ErrNotFound)
 		}
 	}
@@ -139,7 +140,7 @@ func (t *tx) bookOne(r *Reservation, images []ImageWant) error {
 }
 
 // checkPromise looks at the slot and the seats.
-func (t *tx) checkPromise(r *Reservation) error {
+func (t *tx) checkPromise(r *model.Reservation) error {
 	if err := checkTimes(r, t.now); err != nil {
 		return err
 	}
@@ -147,7 +148,7 @@ func (t *tx) checkPromise(r *Reservation) error {
 }
 
 // normalize sets what the FSM keeps itself.
-func normalize(r *Reservation, now time.Time) {
+func normalize(r *model.Reservation, now time.Time) {
 	if r.State != api.StateWaitlisted {
 		r.State, r.Wait = api.StateBooked, nil
 	}
@@ -165,18 +166,18 @@ func normalize(r *Reservation, now time.Time) {
 }
 
 // fresh is a node before anything of it exists.
-func fresh(n *Node, now time.Time) {
-	n.State, n.Since, n.Message = NodeWaiting, now, ""
+func fresh(n *model.Node, now time.Time) {
+	n.State, n.Since, n.Message = model.NodeWaiting, now, ""
 	n.Volume, n.PrivateMAC, n.PrivateIP, n.PublicMAC, n.PublicIP = "", "", "", "", ""
 	n.Leaving, n.LeaveBy, n.LeaveDue, n.LeaveIndex, n.LeftIndex, n.Joining = false, time.Time{}, false, 0, 0, false
-	n.Power, n.Renewal, n.Renewed = Power{}, nil, false
+	n.Power, n.Renewal, n.Renewed = model.Power{}, nil, false
 	n.Migration, n.Cold, n.Queued = nil, false, nil
-	n.Lag, n.Full, n.Successor, n.Unrenewed, n.Stalls = Lag{}, "", false, "", 0
+	n.Lag, n.Full, n.Successor, n.Unrenewed, n.Stalls = model.Lag{}, "", false, "", 0
 	n.Until, n.ToEnd, n.Quiet = time.Time{}, false, false
 }
 
 // enlist puts a reservation into the waitlist.
-func (t *tx) enlist(r *Reservation) error {
+func (t *tx) enlist(r *model.Reservation) error {
 	if err := t.waits(r, r.Wait); err != nil {
 		return err
 	}
@@ -184,7 +185,7 @@ func (t *tx) enlist(r *Reservation) error {
 		return err
 	}
 	n := 0
-	for o := range scan[Reservation](t.reader, tabReservations, "waiting", "") {
+	for o := range scan[model.Reservation](t.reader, tabReservations, "waiting", "") {
 		if o.Project == r.Project {
 			n++
 		}
@@ -203,28 +204,28 @@ func (t *tx) enlist(r *Reservation) error {
 }
 
 // waits gives a waitlisted reservation its window.
-func (t *tx) waits(r *Reservation, window *Wait) error {
+func (t *tx) waits(r *model.Reservation, window *model.Wait) error {
 	w := window
-	if w == nil || w.Length <= 0 || w.Length > SlotMax || w.Earliest.Before(time.Unix(0, 0)) || w.Latest.Before(w.Earliest) ||
-		!w.Latest.After(t.now) || w.Latest.After(t.now.Add(HorizonMax)) {
+	if w == nil || w.Length <= 0 || w.Length > model.SlotMax || w.Earliest.Before(time.Unix(0, 0)) || w.Latest.Before(w.Earliest) ||
+		!w.Latest.After(t.now) || w.Latest.After(t.now.Add(model.HorizonMax)) {
 		return invalid("reservation %s waits for %+v", r.ID, w)
 	}
-	r.Wait = &Wait{Earliest: w.Earliest.UTC(), Latest: w.Latest.UTC(), Length: w.Length, Message: clip(w.Message)}
+	r.Wait = &model.Wait{Earliest: w.Earliest.UTC(), Latest: w.Latest.UTC(), Length: w.Length, Message: clip(w.Message)}
 	r.Start, r.End, r.Provision = r.Wait.Earliest, r.Wait.Earliest.Add(w.Length), r.Wait.Earliest
 	for i := range r.Nodes {
-		r.Nodes[i].Sit(Seat{})
+		r.Nodes[i].Sit(model.Seat{})
 	}
 	return nil
 }
 
-func (t *tx) putSeries(s *Series, project string) error {
+func (t *tx) putSeries(s *model.Series, project string) error {
 	if s == nil {
 		return nil
 	}
 	if !validID(s.ID) || !validID(s.Name) || s.Project != project {
 		return invalid("series %q named %q of project %q", s.ID, s.Name, s.Project)
 	}
-	if _, dup := first[Series](t.reader, tabSeries, "id", key(s.ID)); dup {
+	if _, dup := first[model.Series](t.reader, tabSeries, "id", key(s.ID)); dup {
 		return fmt.Errorf("series %q: %w", s.ID, ErrExists)
 	}
 	row := *s
@@ -238,10 +239,10 @@ func (t *tx) dropSeries(id string) {
 	if id == "" {
 		return
 	}
-	for range scan[Reservation](t.reader, tabReservations, "series", key(id)) {
+	for range scan[model.Reservation](t.reader, tabReservations, "series", key(id)) {
 		return
 	}
-	if s, ok := first[Series](t.reader, tabSeries, "id", key(id)); ok {
+	if s, ok := first[model.Series](t.reader, tabSeries, "id", key(id)); ok {
 		t.del(tabSeries, s)
 	}
 }

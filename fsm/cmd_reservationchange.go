@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // ReservationChange replaces what an owner may change of a reservation, all of
@@ -15,20 +16,20 @@ import (
 type ReservationChange struct {
 	ID       string
 	Modified uint64
-	Requested
+	model.Requested
 	By                    string
 	Name                  string
 	Start, End, Provision time.Time
 	Lead, Grace           time.Duration
 	Asap                  bool // of a booked one: active as soon as it is ready
 	Zone                  string
-	Wait                  *Wait // of a waitlisted one: its new window
+	Wait                  *model.Wait // of a waitlisted one: its new window
 	Spec                  api.Spec
 	// Accounts stands for Spec.Users if it is not nil; see Against.
 	Accounts *AccountChanges `json:",omitempty"`
 	// Nodes are all that it shall have: those that exist, by name, and new ones
 	// with their seats. Those that Leave are among them.
-	Nodes   []Node
+	Nodes   []model.Node
 	Leave   []Leave
 	Rolls   []string
 	Recipes map[string]string
@@ -39,7 +40,7 @@ type ReservationChange struct {
 	// lost. Binding is then for all nodes.
 	Reinstall bool
 	// Rollout says that Rolls and Recipes reach the disks one by one.
-	Rollout *Rollout `json:",omitempty"`
+	Rollout *model.Rollout `json:",omitempty"`
 }
 
 // Leave is a worker that is to leave a running cluster, once no job runs on it.
@@ -128,7 +129,7 @@ func (c ReservationChange) apply(t *tx) error {
 }
 
 // rebook takes over the slot and the nodes, as far as the reservation's state allows it.
-func (c ReservationChange) rebook(t *tx, r, old *Reservation) error {
+func (c ReservationChange) rebook(t *tx, r, old *model.Reservation) error {
 	if err := resizeHomes(r, c.Nodes); err != nil {
 		return err
 	}
@@ -146,7 +147,7 @@ func (c ReservationChange) rebook(t *tx, r, old *Reservation) error {
 }
 
 // announce tells the people and the nodes of a cluster that runs what has changed.
-func (c ReservationChange) announce(t *tx, r, old *Reservation) {
+func (c ReservationChange) announce(t *tx, r, old *model.Reservation) {
 	switch {
 	case !old.End.Equal(r.End):
 		t.rewarn(r, old.End)
@@ -162,12 +163,12 @@ func (c ReservationChange) announce(t *tx, r, old *Reservation) {
 }
 
 // content takes over what the nodes are made of.
-func (c ReservationChange) content(t *tx, r *Reservation) error {
+func (c ReservationChange) content(t *tx, r *model.Reservation) error {
 	r.Rolls, r.Recipes = c.Rolls, c.Recipes
 	return t.checkImages(r, c.Images)
 }
 
-func (c ReservationChange) waiting(t *tx, r *Reservation) error {
+func (c ReservationChange) waiting(t *tx, r *model.Reservation) error {
 	if err := c.content(t, r); err != nil {
 		return err
 	}
@@ -183,7 +184,7 @@ func (c ReservationChange) waiting(t *tx, r *Reservation) error {
 	return checkShapes(r.Nodes)
 }
 
-func (c ReservationChange) promise(t *tx, r *Reservation) error {
+func (c ReservationChange) promise(t *tx, r *model.Reservation) error {
 	r.Start, r.End, r.Provision, r.Lead, r.Grace = c.Start.UTC(), c.End.UTC(), c.Provision.UTC(), c.Lead, c.Grace
 	r.Asap = c.Asap
 	r.Warned = passedWarnings(r, t.now)
@@ -207,7 +208,7 @@ func (c ReservationChange) promise(t *tx, r *Reservation) error {
 }
 
 // keptNodes takes over seats, cores and memory of nodes whose disks exist.
-func (c ReservationChange) keptNodes(t *tx, r *Reservation) error {
+func (c ReservationChange) keptNodes(t *tx, r *model.Reservation) error {
 	if err := c.keptWorkers(t, r); err != nil {
 		return err
 	}
@@ -228,14 +229,14 @@ func (c ReservationChange) keptNodes(t *tx, r *Reservation) error {
 	return nil
 }
 
-func (c ReservationChange) parked(t *tx, r, old *Reservation) error {
+func (c ReservationChange) parked(t *tx, r, old *model.Reservation) error {
 	if err := c.keptNodes(t, r); err != nil {
 		return err
 	}
 	if keep := r.Spec.ParkFor(); keep != old.Spec.ParkFor() {
 		until := r.ParkedAt.Add(keep)
-		if !until.After(t.now) || keep > ParkMax {
-			return invalid("parked until %s: want a time ahead, at most %s after %s", until, ParkMax, r.ParkedAt)
+		if !until.After(t.now) || keep > model.ParkMax {
+			return invalid("parked until %s: want a time ahead, at most %s after %s", until, model.ParkMax, r.ParkedAt)
 		}
 		r.ParkedUntil = until
 	}
@@ -245,7 +246,7 @@ func (c ReservationChange) parked(t *tx, r, old *Reservation) error {
 	return t.rebook(r.ID, bookingsOf(r))
 }
 
-func (c ReservationChange) running(t *tx, r *Reservation) error {
+func (c ReservationChange) running(t *tx, r *model.Reservation) error {
 	r.End, r.Grace = c.End.UTC(), c.Grace
 	if err := checkEnd(r, t.now); err != nil {
 		return err
@@ -290,8 +291,8 @@ func (c ReservationChange) running(t *tx, r *Reservation) error {
 }
 
 // join appends the nodes that are new.
-func (c ReservationChange) join(t *tx, r *Reservation) error {
-	have := map[string]*Node{}
+func (c ReservationChange) join(t *tx, r *model.Reservation) error {
+	have := map[string]*model.Node{}
 	for i := range r.Nodes {
 		have[r.Nodes[i].Name] = &r.Nodes[i]
 	}
@@ -329,11 +330,11 @@ func (c ReservationChange) join(t *tx, r *Reservation) error {
 
 // leave marks the workers that are to be drained, and takes the mark from those
 // that are not to leave any more and have not been stopped yet.
-func (c ReservationChange) leave(t *tx, r *Reservation) error {
+func (c ReservationChange) leave(t *tx, r *model.Reservation) error {
 	by := map[string]time.Time{}
 	for _, l := range c.Leave {
-		if l.By.After(t.now.Add(HorizonMax)) {
-			return invalid("node %s is to leave by %s: want at most %s from now", l.Node, l.By, HorizonMax)
+		if l.By.After(t.now.Add(model.HorizonMax)) {
+			return invalid("node %s is to leave by %s: want at most %s from now", l.Node, l.By, model.HorizonMax)
 		}
 		by[l.Node] = l.By.UTC()
 	}
@@ -380,18 +381,18 @@ func (c ReservationChange) leave(t *tx, r *Reservation) error {
 }
 
 // reinstall forgets all disks: their hosts delete them, and new ones are cloned.
-func (c ReservationChange) reinstall(t *tx, r *Reservation) error {
+func (c ReservationChange) reinstall(t *tx, r *model.Reservation) error {
 	for i := range r.Nodes {
 		n := &r.Nodes[i]
 		if n.Leaving || n.Extra() {
 			return fmt.Errorf("node %s is leaving, or is an extra worker: %w", n.Name, ErrState)
 		}
-		n.stay()
+		n.Stay()
 		t.deleteDisk(n.Volume, api.CauseReplaced)
 		n.Volume = ""
 		n.Generation++
-		n.State, n.Since, n.Message, n.Power = NodeWaiting, t.now, "", Power{}
-		n.Lag, n.Full, n.Owed, n.Stalls = Lag{}, "", time.Time{}, 0
+		n.State, n.Since, n.Message, n.Power = model.NodeWaiting, t.now, "", model.Power{}
+		n.Lag, n.Full, n.Owed, n.Stalls = model.Lag{}, "", time.Time{}, 0
 	}
 	r.State, r.Message, r.ReadyAt = api.StateProvisioning, "being installed anew", time.Time{}
 	r.Phases, r.Waiting = firstPhases(t.now), api.Waiting{}

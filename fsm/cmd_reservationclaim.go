@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // ErrTurn: one before it in the waitlist has been passed as often as is fair.
@@ -20,7 +21,7 @@ type ReservationClaim struct {
 	Start, End, Provision time.Time
 	Lead                  time.Duration
 	Asap                  bool // active as soon as it is ready
-	Seats                 []Seat
+	Seats                 []model.Seat
 	Passed                []string
 	Bind                  *Binding // if it is to be provisioned at once
 }
@@ -83,7 +84,7 @@ func (c ReservationClaim) apply(t *tx) error {
 // pass counts that those in the waitlist were passed by what was booked, which came
 // at since. One that was passed PassedMax times lets nobody by any more whose slot
 // it might need, but for an offer that is taken: it was held before.
-func (t *tx) pass(passed []string, since time.Time, taken bool, booked ...*Reservation) error {
+func (t *tx) pass(passed []string, since time.Time, taken bool, booked ...*model.Reservation) error {
 	for i, id := range passed {
 		o, err := t.reservation(id)
 		if err != nil || o.State != api.StateWaitlisted || slices.Contains(passed[:i], id) {
@@ -94,12 +95,12 @@ func (t *tx) pass(passed []string, since time.Time, taken bool, booked ...*Reser
 		}
 		w := *o.Wait
 		for _, r := range booked {
-			if w.Passed >= PassedMax && !taken && r.Provision.Before(w.Latest.Add(w.Length)) && w.Earliest.Before(r.End) {
+			if w.Passed >= model.PassedMax && !taken && r.Provision.Before(w.Latest.Add(w.Length)) && w.Earliest.Before(r.End) {
 				return fmt.Errorf("reservation %s was passed %d times and waits for %s-%s: %w", id, w.Passed,
 					w.Earliest.Format(time.RFC3339), w.Latest.Add(w.Length).Format(time.RFC3339), ErrTurn)
 			}
 		}
-		if !taken || w.Passed < PassedMax {
+		if !taken || w.Passed < model.PassedMax {
 			w.Passed++
 		}
 		p := clone(o)

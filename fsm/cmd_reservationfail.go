@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // ReservationFail ends a reservation that cannot be provisioned. One that was
@@ -33,7 +34,7 @@ func (c ReservationFail) apply(t *tx) error {
 		r.Outcome, r.Message = api.StateFailed, clip(c.Message)
 		t.close(r)
 	case api.StateProvisioning:
-		if resumed(r) {
+		if model.Resumed(r) {
 			t.end(r, api.StateParked, clip(c.Message))
 			break
 		}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // ReservationPark ends a running reservation now and keeps its volumes for a
@@ -44,7 +45,7 @@ func (c ReservationPark) apply(t *tx) error {
 	if limit := m.Policy.OrDefault().ParkMax; c.For < time.Hour || c.For > limit {
 		return invalid("parking for %s: want 1h-%s", c.For, limit)
 	}
-	r.parkAt(t.now, c.For)
+	parkAt(r, t.now, c.For)
 	if err := t.parkQuota(r, nil, t.rules); err != nil {
 		return err
 	}
@@ -52,7 +53,7 @@ func (c ReservationPark) apply(t *tx) error {
 }
 
 // parkAt ends the slot at a time, and has the volumes kept for a while after it.
-func (r *Reservation) parkAt(now time.Time, keep time.Duration) {
+func parkAt(r *model.Reservation, now time.Time, keep time.Duration) {
 	end := api.AtEnd{}
 	if r.Spec.AtEnd != nil {
 		end = *r.Spec.AtEnd
@@ -65,7 +66,7 @@ func (r *Reservation) parkAt(now time.Time, keep time.Duration) {
 }
 
 // park begins to end a reservation whose slot parkAt has ended.
-func (t *tx) park(r *Reservation, why string) error {
+func (t *tx) park(r *model.Reservation, why string) error {
 	r.State, r.Outcome = api.StateEnding, api.StateParked
 	if err := t.rebook(r.ID, bookingsOf(r)); err != nil {
 		return err
@@ -77,10 +78,10 @@ func (t *tx) park(r *Reservation, why string) error {
 // ParkQuota bounds what a project's parked volumes may hold together, those
 // included that are promised to be parked. Who was within it and grows no
 // larger is not asked again; old may be nil.
-func (v *View) ParkQuota(r, old *Reservation) error { return v.parkQuota(r, old, entryFormat) }
+func (v *View) ParkQuota(r, old *model.Reservation) error { return v.parkQuota(r, old, entryFormat) }
 
-func (x reader) parkQuota(r, old *Reservation, rules byte) error {
-	if !parks(r) && !r.Kept {
+func (x reader) parkQuota(r, old *model.Reservation, rules byte) error {
+	if !model.Parks(r) && !r.Kept {
 		return nil
 	}
 	m, err := x.meta()
@@ -88,11 +89,11 @@ func (x reader) parkQuota(r, old *Reservation, rules byte) error {
 		return err
 	}
 	limit, sum := m.Policy.OrDefault().ParkBytes, diskBytes(r, rules)
-	if limit == 0 || old != nil && (parks(old) || old.Kept) && sum <= diskBytes(old, rules) {
+	if limit == 0 || old != nil && (model.Parks(old) || old.Kept) && sum <= diskBytes(old, rules) {
 		return nil
 	}
-	for o := range scan[Reservation](x, tabReservations, "name", "") {
-		if o.Project == r.Project && o.ID != r.ID && (parks(o) || o.Kept) {
+	for o := range scan[model.Reservation](x, tabReservations, "name", "") {
+		if o.Project == r.Project && o.ID != r.ID && (model.Parks(o) || o.Kept) {
 			sum += diskBytes(o, rules)
 		}
 	}
@@ -103,7 +104,7 @@ func (x reader) parkQuota(r, old *Reservation, rules byte) error {
 }
 
 // diskBytes is what would be kept of it: nothing of workers that leave.
-func diskBytes(r *Reservation, rules byte) (sum int64) {
+func diskBytes(r *model.Reservation, rules byte) (sum int64) {
 	for i := range r.Nodes {
 		if rules < FormatFirstRelease || !r.Nodes[i].Leaving && !r.Nodes[i].Extra() {
 			sum += r.Nodes[i].DiskBytes + r.Nodes[i].HomeBytes
@@ -113,33 +114,33 @@ func diskBytes(r *Reservation, rules byte) (sum int64) {
 }
 
 // parked takes from a reservation that has ended all but its volumes.
-func (t *tx) parked(r *Reservation) {
+func (t *tx) parked(r *model.Reservation) {
 	t.preferAddress(r)
 	t.unlease(r.ID, "")
 	r.FormerAddress = ""
 	until := r.End.Add(r.Grace + r.Spec.ParkFor())
-	if resumed(r) { // it was not to be parked now, or not yet
+	if model.Resumed(r) { // it was not to be parked now, or not yet
 		until = keptUntil(r, t.now)
 	}
 	r.State, r.Outcome, r.Kept, r.Bound = api.StateParked, "", true, false
 	// Not later than its end, also if a dead host held it up for longer than it was
 	// to be parked: what it holds must be some span of time, to be known to its hosts.
-	r.ParkedAt, r.ParkedUntil, r.StopAt = earliest(t.now, r.End.Add(r.Grace)), until, time.Time{}
-	r.Nodes = slices.DeleteFunc(r.Nodes, func(n Node) bool { return n.Leaving }) // with their disks
+	r.ParkedAt, r.ParkedUntil, r.StopAt = model.Earliest(t.now, r.End.Add(r.Grace)), until, time.Time{}
+	r.Nodes = slices.DeleteFunc(r.Nodes, func(n model.Node) bool { return n.Leaving }) // with their disks
 	r.VLAN, r.Subnet, r.Conditions, r.Notices, r.NodesGone, r.EndIndex, r.Vacated = 0, "", nil, nil, false, 0, nil
 	closePhases(r, t)
 	for i := range r.Nodes {
 		n := &r.Nodes[i]
 		n.Host, n.PrivateMAC, n.PrivateIP, n.PublicMAC, n.PublicIP = "", "", "", "", ""
-		n.State, n.Since, n.Message, n.Joining, n.Power = NodeGone, t.now, "", false, Power{}
-		n.stay()
+		n.State, n.Since, n.Message, n.Joining, n.Power = model.NodeGone, t.now, "", false, model.Power{}
+		n.Stay()
 		n.Migration = nil
 	}
 	t.touchAll(r.ID)
 	t.dropLostDisks(r)
 	t.rehold(r)
 	t.event(r.ID, "", "reservation.parked", "%s: %s; its volumes are kept until %s", r.Name, r.Message, r.ParkedUntil.Format(time.RFC3339))
-	going := r.givingBack()
+	going := r.GivingBack()
 	r.Plugs = nil
 	t.save(r)
 	t.giveBack(r, going)
@@ -147,13 +148,13 @@ func (t *tx) parked(r *Reservation) {
 }
 
 // parkAgain gives the slot back that a parked reservation had been booked for.
-func (t *tx) parkAgain(r *Reservation, why string) {
+func (t *tx) parkAgain(r *model.Reservation, why string) {
 	t.touchAll(r.ID)
 	r.ParkedUntil = keptUntil(r, t.now)
 	r.State, r.Message, r.Conditions = api.StateParked, why, nil
 	for i := range r.Nodes {
 		n := &r.Nodes[i]
-		n.Host, n.State, n.Since = "", NodeGone, t.now
+		n.Host, n.State, n.Since = "", model.NodeGone, t.now
 	}
 	t.dropLostDisks(r)
 	t.rehold(r)
@@ -166,7 +167,7 @@ func (t *tx) parkAgain(r *Reservation, why string) {
 }
 
 // rehold replaces what the reservation holds by less: that needs no admission.
-func (t *tx) rehold(r *Reservation) {
+func (t *tx) rehold(r *model.Reservation) {
 	t.unbookAll(r.ID)
 	for _, b := range bookingsOf(r) {
 		t.book(b)

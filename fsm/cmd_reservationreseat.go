@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // ReservationReseat moves promises to other hosts, all of them or none: because
@@ -19,7 +20,7 @@ type ReservationReseat struct {
 type Move struct {
 	ID       string
 	Modified uint64
-	Seats    []Seat
+	Seats    []model.Seat
 }
 
 var _ = register[ReservationReseat](TypeReservationReseat, "ReservationReseat")
@@ -28,18 +29,18 @@ var _ = register[ReservationReseat](TypeReservationReseat, "ReservationReseat")
 func (ReservationReseat) Type() Type { return TypeReservationReseat }
 
 func (c ReservationReseat) apply(t *tx) error {
-	if len(c.Moves) == 0 || len(c.Moves) > MovesMax {
-		return invalid("%d moves: want 1-%d", len(c.Moves), MovesMax)
+	if len(c.Moves) == 0 || len(c.Moves) > model.MovesMax {
+		return invalid("%d moves: want 1-%d", len(c.Moves), model.MovesMax)
 	}
 	// All leave before the first one sits down: they may swap.
-	var moved []*Reservation
+	var moved []*model.Reservation
 	var had [][]*Booking
 	for _, m := range c.Moves {
 		r, err := t.unchanged(m.ID, m.Modified)
 		if err != nil {
 			return err
 		}
-		if r.State != api.StateBooked || slices.ContainsFunc(moved, func(o *Reservation) bool { return o.ID == r.ID }) {
+		if r.State != api.StateBooked || slices.ContainsFunc(moved, func(o *model.Reservation) bool { return o.ID == r.ID }) {
 			return fmt.Errorf("reservation %q is %s, or moved twice: %w", m.ID, r.State, ErrState)
 		}
 		moved, had = append(moved, r), append(had, t.unbookAll(r.ID))
@@ -57,14 +58,14 @@ func (c ReservationReseat) apply(t *tx) error {
 		}
 		e := &edit{t: t, r: r}
 		e.resources()
-		e.condition(condChanged, clip(fmt.Sprintf("%s: %s", c.Why, t.fewHosts(from))))
+		e.condition(model.CondChanged, clip(fmt.Sprintf("%s: %s", c.Why, t.fewHosts(from))))
 		t.save(r)
 	}
 	return nil
 }
 
 // movedFrom names the hosts that lose something.
-func movedFrom(nodes []Node, seats []Seat) []string {
+func movedFrom(nodes []model.Node, seats []model.Seat) []string {
 	var out []string
 	for i := 0; i < len(nodes) && i < len(seats); i++ {
 		if nodes[i].Host != seats[i].Host {

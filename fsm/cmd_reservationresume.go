@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // ReservationResume books a parked reservation for a new slot: its volumes stay
@@ -12,13 +13,13 @@ import (
 type ReservationResume struct {
 	ID       string
 	Modified uint64
-	Requested
+	model.Requested
 	Spec                  api.Spec
 	Start, End, Provision time.Time
 	Lead, Grace           time.Duration
 	Asap                  bool // active as soon as it is ready
 	Zone                  string
-	Seats                 []Seat
+	Seats                 []model.Seat
 	Bind                  *Binding // if it is to be provisioned at once
 }
 
@@ -53,7 +54,7 @@ func (c ReservationResume) apply(t *tx) error {
 		return err
 	}
 	for i := range r.Nodes {
-		r.Nodes[i].State, r.Nodes[i].Since = NodeWaiting, t.now
+		r.Nodes[i].State, r.Nodes[i].Since = model.NodeWaiting, t.now
 	}
 	if err := t.reseat(r, c.Seats); err != nil {
 		return err

@@ -1,6 +1,10 @@
 package fsm
 
-import "fmt"
+import (
+	"fmt"
+
+	"vcn/fsm/model"
+)
 
 // RollRemove removes an added roll that nobody needs. To do it again changes nothing.
 type RollRemove struct {
@@ -14,7 +18,7 @@ var _ = register[RollRemove](TypeRollRemove, "RollRemove")
 func (RollRemove) Type() Type { return TypeRollRemove }
 
 func (c RollRemove) apply(t *tx) error {
-	r, ok := first[AddedRoll](t.reader, tabAddedRolls, "id", key(c.Name, c.Version))
+	r, ok := first[model.AddedRoll](t.reader, tabAddedRolls, "id", key(c.Name, c.Version))
 	if row, known := t.rollRow(c.Name + "@" + c.Version); !ok && known && row.Digest == "" {
 		return nil // it was removed before
 	}
@@ -25,7 +29,7 @@ func (c RollRemove) apply(t *tx) error {
 		return fmt.Errorf("%w: %s by %s", ErrRollUsed, r.ID(), user)
 	}
 	t.del(tabAddedRolls, r)
-	t.put(tabRolls, &Roll{Name: r.Name, Version: r.Version, Registered: t.now}) // see checkRolls
+	t.put(tabRolls, &model.Roll{Name: r.Name, Version: r.Version, Registered: t.now}) // see checkRolls
 	t.abandonImages(r.ID())
 	t.eventOf(r.Project, "", "", "roll.removed", "roll %s: %s", r.ID(), by("removed", c.By))
 	return nil

@@ -1,7 +1,9 @@
 package fsm
 
+import "vcn/fsm/model"
+
 // RollsRegister records the rolls the leader knows.
-type RollsRegister struct{ Rolls []Roll }
+type RollsRegister struct{ Rolls []model.Roll }
 
 var _ = register[RollsRegister](TypeRollsRegister, "RollsRegister")
 
@@ -16,7 +18,7 @@ func (c RollsRegister) apply(t *tx) error {
 		if r.Name == "" || r.Version == "" || r.Digest == "" {
 			return invalid("roll %q@%q with digest %q", r.Name, r.Version, r.Digest)
 		}
-		old, had := first[Roll](t.reader, tabRolls, "id", key(r.Name, r.Version))
+		old, had := first[model.Roll](t.reader, tabRolls, "id", key(r.Name, r.Version))
 		if had && old.Digest == r.Digest {
 			continue
 		}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 const (
@@ -24,7 +25,7 @@ type RotationStep struct {
 	From uint64 // the Keyring's serial that it was decided on
 	To   string // the phase; empty ends the rotation
 	// Next and Link belong to the step to the phase offer. Before that a thief could still read the log.
-	Next SiteKeys
+	Next model.SiteKeys
 	Link []byte
 	By   string
 }
@@ -63,10 +64,10 @@ func (c RotationStep) apply(t *tx) error {
 		}
 		k.Other, k.Link = c.Next, c.Link
 	case api.PhaseUse:
-		k.Handovers = append([]Handover{{k.Used.CACert, k.Link}}, k.Handovers[:min(len(k.Handovers), handoversMax-1)]...)
+		k.Handovers = append([]model.Handover{{k.Used.CACert, k.Link}}, k.Handovers[:min(len(k.Handovers), handoversMax-1)]...)
 		k.Used, k.Other, k.Link, m.GossipKey = k.Other, k.Used, nil, nil
 	case api.PhaseWithdraw:
-		k.Other = SiteKeys{}
+		k.Other = model.SiteKeys{}
 	case api.PhaseRetire:
 		if bytes.Equal(m.CACert, k.Used.CACert) {
 			return fmt.Errorf("clients get certificates of the newest CA already: %w", ErrState)
@@ -85,7 +86,7 @@ func (c RotationStep) apply(t *tx) error {
 }
 
 // check refuses a step that is not the next one, or for which a host is not ready.
-func (c RotationStep) check(t *tx, k *Keyring) error {
+func (c RotationStep) check(t *tx, k *model.Keyring) error {
 	begins := c.To == api.PhasePin || c.To == api.PhaseRetire
 	switch {
 	case begins && k.Phase != "":
@@ -105,15 +106,15 @@ var ErrUnpinned = fmt.Errorf("they have not run this version of vcnd yet: %w", E
 // pinHosts checks that the key of each host is known, and drops the keys of machines that are no hosts.
 func (t *tx) pinHosts() error {
 	var unknown []string
-	for h := range scan[Host](t.reader, tabHosts, "name", "") {
-		if _, ok := first[HostPin](t.reader, tabHostPins, "id", key(h.ID)); !ok && h.Status != HostForgotten && !h.Shared {
+	for h := range scan[model.Host](t.reader, tabHosts, "name", "") {
+		if _, ok := first[model.HostPin](t.reader, tabHostPins, "id", key(h.ID)); !ok && h.Status != model.HostForgotten && !h.Shared {
 			unknown = append(unknown, h.Name)
 		}
 	}
 	if len(unknown) > 0 {
 		return fmt.Errorf("the keys of these hosts are not known: %s; %w", strings.Join(unknown, ", "), ErrUnpinned)
 	}
-	for _, p := range all(scan[HostPin](t.reader, tabHostPins, "id", "")) {
+	for _, p := range all(scan[model.HostPin](t.reader, tabHostPins, "id", "")) {
 		if _, err := t.host(p.Host); t.forgotten(p.Host) || err != nil && t.now.Sub(p.Since) > joinTimeMax {
 			t.del(tabHostPins, p)
 		}

@@ -5,12 +5,13 @@ import (
 	"slices"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // SessionBegin logs a person in: by the provider's word, or by another session of theirs. It writes
 // no event, because the logins of a large site would push out all other events.
 type SessionBegin struct {
-	Session Session
+	Session model.Session
 	Claims  *Claims `json:",omitempty"`
 	// From is the session that has confirmed this one. Both end at the same time, so that nobody
 	// stays logged in without asking the provider again.
@@ -52,7 +53,7 @@ func (c SessionBegin) apply(t *tx) error {
 		s.Person = PersonID(c.Claims.Issuer, c.Claims.Subject)
 		return t.addSession(s)
 	}
-	from, ok := first[Session](t.reader, tabSessions, "id", key(c.From))
+	from, ok := first[model.Session](t.reader, tabSessions, "id", key(c.From))
 	if !ok || !from.Expires.After(t.now) {
 		return fmt.Errorf("session %q: %w", c.From, ErrNotFound)
 	}
@@ -66,13 +67,13 @@ func (t *tx) believe(c Claims) error {
 	case c.Issuer == "" || c.Issuer == api.IssuerInvited || c.Issuer != clip(c.Issuer):
 		return invalid("issuer %.100q", c.Issuer)
 	case c.Subject == "" || c.Subject != clip(c.Subject):
-		return invalid("subject %.100q: want 1 to %d bytes", c.Subject, MessageBytesMax)
+		return invalid("subject %.100q: want 1 to %d bytes", c.Subject, model.MessageBytesMax)
 	case len(c.Groups) > GroupsMax:
 		return invalid("%d groups: want at most %d", len(c.Groups), GroupsMax)
 	}
 	for _, g := range c.Groups {
 		if g != clip(g) {
-			return invalid("group %.100q: want at most %d bytes", g, MessageBytesMax)
+			return invalid("group %.100q: want at most %d bytes", g, model.MessageBytesMax)
 		}
 	}
 	p := t.personOf(c.Issuer, c.Subject)
@@ -86,7 +87,7 @@ func (t *tx) believe(c Claims) error {
 func (c SessionEnd) apply(t *tx) error {
 	if c.ID == "" {
 		t.endSessions(c.Person)
-	} else if s, ok := first[Session](t.reader, tabSessions, "id", key(c.ID)); ok && s.Person == c.Person {
+	} else if s, ok := first[model.Session](t.reader, tabSessions, "id", key(c.ID)); ok && s.Person == c.Person {
 		t.del(tabSessions, s)
 	}
 	return nil

@@ -6,11 +6,12 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // TokenCreate adds a token.
 type TokenCreate struct {
-	Token Token
+	Token model.Token
 	By    string `json:",omitempty"` // who made it, for people
 }
 
@@ -48,7 +49,7 @@ func (c TokenCreate) apply(t *tx) error {
 	return nil
 }
 
-func (t *tx) addToken(k Token) error {
+func (t *tx) addToken(k model.Token) error {
 	if !validID(k.ID) {
 		return invalid("token id %q", k.ID)
 	}
@@ -68,12 +69,12 @@ func (t *tx) addToken(k Token) error {
 		return invalid("role %q of a %s token", k.Role, k.Kind)
 	}
 	if !t.backed(&k) {
-		return fmt.Errorf("%w %s in project %s", ErrRole, k.makerRole(), k.Project)
+		return fmt.Errorf("%w %s in project %s", ErrRole, k.MakerRole(), k.Project)
 	}
-	if !k.Expires.After(t.now) || k.Expires.After(t.now.Add(HorizonMax)) {
+	if !k.Expires.After(t.now) || k.Expires.After(t.now.Add(model.HorizonMax)) {
 		return invalid("token expiry %s: want a time ahead", k.Expires)
 	}
-	if _, dup := first[Token](t.reader, tabTokens, "id", key(k.ID)); dup {
+	if _, dup := first[model.Token](t.reader, tabTokens, "id", key(k.ID)); dup {
 		return fmt.Errorf("token %q: %w", k.ID, ErrExists)
 	}
 	k.Created, k.Expires = t.now, k.Expires.UTC()

@@ -1,6 +1,10 @@
 package fsm
 
-import "fmt"
+import (
+	"fmt"
+
+	"vcn/fsm/model"
+)
 
 // TokenRevoke removes one. Unknown ids are ErrNotFound.
 type TokenRevoke struct {
@@ -14,7 +18,7 @@ var _ = register[TokenRevoke](TypeTokenRevoke, "TokenRevoke")
 func (TokenRevoke) Type() Type { return TypeTokenRevoke }
 
 func (c TokenRevoke) apply(t *tx) error {
-	k, ok := first[Token](t.reader, tabTokens, "id", key(c.ID))
+	k, ok := first[model.Token](t.reader, tabTokens, "id", key(c.ID))
 	if !ok {
 		return fmt.Errorf("token %q: %w", c.ID, ErrNotFound)
 	}

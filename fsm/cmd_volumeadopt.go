@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // VolumeAdopt makes an unknown volume a data volume. The data is there already, so neither room nor quota refuses it.
@@ -24,17 +25,17 @@ func (VolumeAdopt) Type() Type { return TypeVolumeAdopt }
 func (VolumeDiscard) Type() Type { return TypeVolumeDiscard }
 
 func (c VolumeAdopt) apply(t *tx) error {
-	o, ok := t.object(c.Host, KindVolume, c.ID)
+	o, ok := t.object(c.Host, model.KindVolume, c.ID)
 	switch {
 	case !ok || !t.unknown(o):
 		return fmt.Errorf("unknown volume %q: %w", c.ID, ErrNotFound)
-	case !validDataID(c.ID) || o.SizeBytes < 1 || o.SizeBytes > BytesMax:
+	case !validDataID(c.ID) || o.SizeBytes < 1 || o.SizeBytes > model.BytesMax:
 		return invalid("volume %q of %d bytes", c.ID, o.SizeBytes)
 	case t.disk(c.ID).ID != "":
 		return fmt.Errorf("data volume %q: %w", c.ID, ErrExists)
 	}
 	// A host can cut the sessions of other hosts. Its own nodes have the disk open until they are removed.
-	for n := range scan[objectRow](t.reader, tabObjects, "id", key(c.Host, KindNode)) {
+	for n := range scan[objectRow](t.reader, tabObjects, "id", key(c.Host, model.KindNode)) {
 		if _, err := t.reservation(n.Reservation); err != nil && n.Node == api.FrontendName {
 			return fmt.Errorf("%w: an unknown node may write to %s", ErrVolumeBooked, c.ID)
 		}
@@ -43,12 +44,12 @@ func (c VolumeAdopt) apply(t *tx) error {
 		return err
 	}
 	// The copy for a backup has the id of its transfer, whose end would take the volume's booking.
-	t.forgetFailed(func(x *Transfer) bool { return x.ID == c.ID })
-	if _, ends := first[Transfer](t.reader, tabTransfers, "id", key(c.ID)); ends {
+	t.forgetFailed(func(x *model.Transfer) bool { return x.ID == c.ID })
+	if _, ends := first[model.Transfer](t.reader, tabTransfers, "id", key(c.ID)); ends {
 		return fmt.Errorf("the backup that has made %s is still being ended: %w", c.ID, ErrState)
 	}
-	v := t.holdData(DataVolume{Name: c.Name, Project: c.Project, Owner: c.Owner, Created: t.now, Until: Forever,
-		Disk: Disk{ID: c.ID, Host: c.Host, SizeBytes: o.SizeBytes, Generation: o.Generation + 1, Made: true, Moves: o.Label.Moves}})
+	v := t.holdData(model.DataVolume{Name: c.Name, Project: c.Project, Owner: c.Owner, Created: t.now, Until: Forever,
+		Disk: model.Disk{ID: c.ID, Host: c.Host, SizeBytes: o.SizeBytes, Generation: o.Generation + 1, Made: true, Moves: o.Label.Moves}})
 	t.noteShort(c.Host)
 	t.touch(c.Host)
 	t.dataEvent(v, "adopted", "%s: %s on host %s", by("adopted", c.By), api.Quantity(v.SizeBytes).Short(), t.hostName(c.Host))
@@ -56,7 +57,7 @@ func (c VolumeAdopt) apply(t *tx) error {
 }
 
 func (c VolumeDiscard) apply(t *tx) error {
-	o, ok := t.object(c.Host, KindVolume, c.ID)
+	o, ok := t.object(c.Host, model.KindVolume, c.ID)
 	if ok && o.Discard != "" {
 		return nil
 	} else if !ok || !t.unknown(o) {

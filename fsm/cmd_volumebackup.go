@@ -1,6 +1,10 @@
 package fsm
 
-import "fmt"
+import (
+	"fmt"
+
+	"vcn/fsm/model"
+)
 
 // VolumeBackup backs up a data volume, or the homes of a cluster. Host makes a copy, and saves that. See transfer.go.
 type VolumeBackup struct {
@@ -19,7 +23,7 @@ func (VolumeBackup) Type() Type { return TypeVolumeBackup }
 func (c VolumeBackup) apply(t *tx) error {
 	v := &View{reader: t.reader}
 	d, ok := v.DataVolume(c.Volume)
-	if !ok || !d.readable(c.Scheduled) {
+	if !ok || !readable(&d, c.Scheduled) {
 		return fmt.Errorf("data volume %q: %w", c.Volume, ErrNotFound)
 	}
 	if !validDataID(c.ID) || v.disk(c.ID).ID != "" {
@@ -28,6 +32,6 @@ func (c VolumeBackup) apply(t *tx) error {
 	if err := underWay(v.TransferOf(&d)); err != nil {
 		return err
 	}
-	return t.beginTransfer(Transfer{ID: c.ID, Kind: TransferBackup, Project: d.Project, Volume: d.ID, Into: c.ID, From: d.Location().Server(), To: c.Host,
-		HeldBytes: d.SizeBytes, Until: t.now.Add(BackupHeld), Automatic: c.Scheduled, By: c.By})
+	return t.beginTransfer(model.Transfer{ID: c.ID, Kind: model.TransferBackup, Project: d.Project, Volume: d.ID, Into: c.ID, From: d.Location().Server(), To: c.Host,
+		HeldBytes: d.SizeBytes, Until: t.now.Add(model.BackupHeld), Automatic: c.Scheduled, By: c.By})
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // VolumeChange makes a data volume larger, or gives it another expiry. The frontend that has it sees
@@ -23,7 +24,7 @@ var _ = register[VolumeChange](TypeVolumeChange, "VolumeChange")
 func (VolumeChange) Type() Type { return TypeVolumeChange }
 
 func (c VolumeChange) apply(t *tx) error {
-	old, ok := first[DataVolume](t.reader, tabDataVolumes, "id", key(c.ID))
+	old, ok := first[model.DataVolume](t.reader, tabDataVolumes, "id", key(c.ID))
 	switch {
 	case !ok || !old.Named():
 		return fmt.Errorf("data volume %q: %w", c.ID, ErrNotFound)

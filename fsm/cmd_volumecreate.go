@@ -6,11 +6,12 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // VolumeCreate makes a data volume. The leader has chosen its host.
 type VolumeCreate struct {
-	Requested
+	model.Requested
 	ID, Name, Project, Owner string
 	Host                     string
 	SizeBytes                int64
@@ -41,7 +42,7 @@ func (c VolumeCreate) apply(t *tx) error {
 	if !validDataID(c.ID) || !validID(c.Name) || !validID(c.Project) {
 		return invalid("data volume %q named %q of project %q", c.ID, c.Name, c.Project)
 	}
-	if _, dup := first[DataVolume](t.reader, tabDataVolumes, "id", key(c.ID)); dup {
+	if _, dup := first[model.DataVolume](t.reader, tabDataVolumes, "id", key(c.ID)); dup {
 		return fmt.Errorf("data volume %q: %w", c.ID, ErrExists)
 	}
 	err := t.checkDataName(c.Project, c.Name)
@@ -51,7 +52,7 @@ func (c VolumeCreate) apply(t *tx) error {
 	if err != nil {
 		return err
 	}
-	disk := Disk{ID: c.ID, Host: c.Host, Generation: 1}
+	disk := model.Disk{ID: c.ID, Host: c.Host, Generation: 1}
 	if err := t.checkLocation(disk.Location()); err != nil {
 		return err
 	}
@@ -59,9 +60,9 @@ func (c VolumeCreate) apply(t *tx) error {
 	if err != nil {
 		return err
 	}
-	v := &DataVolume{Name: c.Name, Project: c.Project, Owner: c.Owner, Created: t.now, Disk: disk, From: c.From, Replaces: c.Replaces}
+	v := &model.DataVolume{Name: c.Name, Project: c.Project, Owner: c.Owner, Created: t.now, Disk: disk, From: c.From, Replaces: c.Replaces}
 	t.firstHomes(v)
-	if from, ok := first[DataVolume](t.reader, tabDataVolumes, "id", key(c.From)); t.rules >= formatFourthRelease {
+	if from, ok := first[model.DataVolume](t.reader, tabDataVolumes, "id", key(c.From)); t.rules >= formatFourthRelease {
 		if v.Unused = c.From+c.Backup == ""; ok {
 			v.Original = api.Original{ID: from.ID, Name: t.dataName(from)}
 		}
@@ -89,14 +90,14 @@ func (c VolumeCreate) apply(t *tx) error {
 }
 
 // readable reports whether a copy of the volume may begin. Only its schedule copies a deleted one.
-func (v *DataVolume) readable(scheduled bool) bool {
+func readable(v *model.DataVolume, scheduled bool) bool {
 	return v.Present() || scheduled && v.Recoverable() && len(v.Deleted.Owes) > 0
 }
 
 // filling returns the transfer that gives the new data volume its content. A blank one needs none. Nor does the copy
 // of a volume at rest on the same host: clusters wait for that.
-func (t *tx) filling(c VolumeCreate) (*Transfer, error) {
-	x := &Transfer{ID: c.ID + "-fill", Kind: TransferRestore, Project: c.Project, Into: c.ID, Replaces: c.Replaces, Backup: c.Backup, To: c.Host, Automatic: c.Scheduled, By: c.By}
+func (t *tx) filling(c VolumeCreate) (*model.Transfer, error) {
+	x := &model.Transfer{ID: c.ID + "-fill", Kind: model.TransferRestore, Project: c.Project, Into: c.ID, Replaces: c.Replaces, Backup: c.Backup, To: c.Host, Automatic: c.Scheduled, By: c.By}
 	if c.Backup != "" && (c.From != "" || !validID(c.Backup)) {
 		return nil, invalid("backup %q and original %q: want one of them", c.Backup, c.From)
 	} else if c.Backup != "" {
@@ -104,7 +105,7 @@ func (t *tx) filling(c VolumeCreate) (*Transfer, error) {
 	}
 	v := &View{reader: t.reader}
 	from, ok := v.DataVolume(c.From)
-	if !ok || t.rules < formatThirdRelease || !from.readable(c.Scheduled) || from.Project != c.Project || from.SizeBytes > c.SizeBytes {
+	if !ok || t.rules < formatThirdRelease || !readable(&from, c.Scheduled) || from.Project != c.Project || from.SizeBytes > c.SizeBytes {
 		return nil, t.checkCopy(c)
 	}
 	if err := underWay(v.TransferOf(&from)); err != nil {
@@ -113,7 +114,7 @@ func (t *tx) filling(c VolumeCreate) (*Transfer, error) {
 	if from.Reservation == "" && from.Of == "" && from.Location().On(c.Host) && !c.Scheduled && c.Replaces == "" {
 		return nil, t.checkCopy(c)
 	}
-	x.Kind, x.Volume, x.From = TransferSnapshot, from.ID, from.Location().Server()
+	x.Kind, x.Volume, x.From = model.TransferSnapshot, from.ID, from.Location().Server()
 	return x, nil
 }
 
@@ -123,7 +124,7 @@ func (t *tx) checkCopy(c VolumeCreate) error {
 	if c.From == "" {
 		return nil
 	}
-	from, ok := first[DataVolume](t.reader, tabDataVolumes, "id", key(c.From))
+	from, ok := first[model.DataVolume](t.reader, tabDataVolumes, "id", key(c.From))
 	switch {
 	case !ok || !from.Named() || from.Project != c.Project:
 		return fmt.Errorf("data volume %q, to be copied: %w", c.From, ErrNotFound)
@@ -143,11 +144,11 @@ func keptText(expires time.Time) string {
 }
 
 // sizeData sets the size and the expiry of a data volume, and books its storage.
-func (t *tx) sizeData(v *DataVolume, size int64, expires time.Time) error {
-	if size < 1 || size > BytesMax || size < v.SizeBytes {
-		return invalid("data volume %s: %d bytes: want %d-%d", v.Name, size, max(v.SizeBytes, 1), BytesMax)
+func (t *tx) sizeData(v *model.DataVolume, size int64, expires time.Time) error {
+	if size < 1 || size > model.BytesMax || size < v.SizeBytes {
+		return invalid("data volume %s: %d bytes: want %d-%d", v.Name, size, max(v.SizeBytes, 1), model.BytesMax)
 	}
-	if expires = expires.UTC(); !expires.IsZero() && !expires.Equal(v.Expires) && (!expires.After(t.now) || expires.After(t.now.Add(HorizonMax))) {
+	if expires = expires.UTC(); !expires.IsZero() && !expires.Equal(v.Expires) && (!expires.After(t.now) || expires.After(t.now.Add(model.HorizonMax))) {
 		return invalid("data volume %s: expiry %s: want a time ahead", v.Name, expires)
 	}
 	if err := t.dataQuota(v, size); err != nil {
@@ -166,15 +167,10 @@ func (t *tx) sizeData(v *DataVolume, size int64, expires time.Time) error {
 	return t.admit(dataVolumeBookings(v), had)
 }
 
-// Equal reports whether two states of a data volume have the same size and expiry.
-func (v *DataVolume) Equal(o *DataVolume) bool {
-	return v.SizeBytes == o.SizeBytes && v.Expires.Equal(o.Expires) && v.Until.Equal(o.Until)
-}
-
 // DataQuota returns an error if a project may not have a data volume of this size besides its others.
-func (v *View) DataQuota(d DataVolume, size int64) error { return v.dataQuota(&d, size) }
+func (v *View) DataQuota(d model.DataVolume, size int64) error { return v.dataQuota(&d, size) }
 
-func (r reader) dataQuota(v *DataVolume, size int64) error {
+func (r reader) dataQuota(v *model.DataVolume, size int64) error {
 	m, err := r.meta()
 	if err != nil {
 		return err
@@ -184,7 +180,7 @@ func (r reader) dataQuota(v *DataVolume, size int64) error {
 		return nil
 	}
 	sum := size
-	for o := range scan[DataVolume](r, tabDataVolumes, "name", key(v.Project)) {
+	for o := range scan[model.DataVolume](r, tabDataVolumes, "name", key(v.Project)) {
 		if o.ID != v.ID {
 			sum += o.SizeBytes
 		}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // VolumeDelete deletes a data volume that no reservation names. To do it again changes nothing.
@@ -22,7 +23,7 @@ var _ = register[VolumeDelete](TypeVolumeDelete, "VolumeDelete")
 func (VolumeDelete) Type() Type { return TypeVolumeDelete }
 
 func (c VolumeDelete) apply(t *tx) error {
-	v, ok := first[DataVolume](t.reader, tabDataVolumes, "id", key(c.ID))
+	v, ok := first[model.DataVolume](t.reader, tabDataVolumes, "id", key(c.ID))
 	switch {
 	case !ok || v.Of != "" || v.Replaces != "":
 		return fmt.Errorf("data volume %q: %w", c.ID, ErrNotFound)
@@ -37,7 +38,7 @@ func (c VolumeDelete) apply(t *tx) error {
 	if to, ok := t.copyOf(v); ok {
 		return fmt.Errorf("%w: %s is being copied to %s", ErrVolumeBooked, v.Name, to.Name)
 	}
-	d := Deletion{Cause: c.Cause, Why: by("deleted", c.By), Purge: c.Purge}
+	d := model.Deletion{Cause: c.Cause, Why: by("deleted", c.By), Purge: c.Purge}
 	switch {
 	case c.Cause == "":
 		d.Cause = api.CauseAsked
@@ -54,13 +55,13 @@ func (c VolumeDelete) apply(t *tx) error {
 }
 
 // surplus reports whether a snapshot's schedule has enough newer ones that are whole.
-func (r reader) surplus(v *DataVolume) bool {
-	of, ok := first[DataVolume](r, tabDataVolumes, "id", key(v.Origin))
+func (r reader) surplus(v *model.DataVolume) bool {
+	of, ok := first[model.DataVolume](r, tabDataVolumes, "id", key(v.Origin))
 	if !ok || of.Snapshots.Every == 0 {
 		return false
 	}
 	newer := 0
-	for s := range scan[DataVolume](r, tabDataVolumes, "origin", key(of.ID)) {
+	for s := range scan[model.DataVolume](r, tabDataVolumes, "origin", key(of.ID)) {
 		if s.Made && s.Created.After(v.Created) {
 			newer++
 		}

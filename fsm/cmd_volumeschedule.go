@@ -3,63 +3,32 @@ package fsm
 import (
 	"fmt"
 	"slices"
-	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
-// Schedule says how often the leader makes a snapshot or a backup, and how many of them stay. Zero makes none.
-type Schedule struct {
-	Every time.Duration
-	Keep  int
-	// Missed says why the last copy that was due was not made.
-	Missed string `json:",omitempty"`
-}
-
 // ScheduleOf returns the stored form of a valid schedule, or of nil.
-func ScheduleOf(s *api.Schedule) Schedule {
+func ScheduleOf(s *api.Schedule) model.Schedule {
 	if s = s.Over(nil); s == nil {
-		return Schedule{}
+		return model.Schedule{}
 	}
 	every, _ := api.ParseDuration(s.Every)
-	return Schedule{Every: every, Keep: s.Keep}
-}
-
-// Spec is the inverse of ScheduleOf.
-func (s Schedule) Spec() *api.Schedule {
-	if s.Every == 0 {
-		return nil
-	}
-	return &api.Schedule{Every: api.FormatDuration(s.Every), Keep: s.Keep}
-}
-
-// schedule returns the schedule of snapshots or of backups.
-func (v *DataVolume) schedule(kind string) *Schedule {
-	if kind == TransferBackup {
-		return &v.Backups
-	}
-	return &v.Snapshots
+	return model.Schedule{Every: every, Keep: s.Keep}
 }
 
 // missed notes why a schedule was not kept. An empty text says that it was.
 func (t *tx) missed(volume, kind, why string) {
-	if d, ok := get[DataVolume](t.reader, tabDataVolumes, key(volume)); ok && d.schedule(kind).Every != 0 && d.schedule(kind).Missed != why {
-		d.schedule(kind).Missed = clip(why)
+	if d, ok := get[model.DataVolume](t.reader, tabDataVolumes, key(volume)); ok && d.Schedule(kind).Every != 0 && d.Schedule(kind).Missed != why {
+		d.Schedule(kind).Missed = clip(why)
 		t.putData(d)
 	}
-}
-
-func (s Schedule) String() string {
-	if s.Every == 0 {
-		return "none"
-	}
-	return fmt.Sprintf("every %s, of which %d stay", api.FormatDuration(s.Every), s.Keep)
 }
 
 // VolumeSchedule sets the schedules of a data volume, or of the homes of a cluster. A nil schedule stays as it is.
 type VolumeSchedule struct {
 	ID                 string
-	Snapshots, Backups *Schedule `json:",omitempty"`
+	Snapshots, Backups *model.Schedule `json:",omitempty"`
 	// Missed says why the leader cannot make a copy of this Kind. With it, the command changes no schedule.
 	Kind, Missed string `json:",omitempty"`
 	By           string
@@ -71,18 +40,18 @@ var _ = register[VolumeSchedule](TypeVolumeSchedule, "VolumeSchedule")
 func (VolumeSchedule) Type() Type { return TypeVolumeSchedule }
 
 func (c VolumeSchedule) apply(t *tx) error {
-	d, ok := get[DataVolume](t.reader, tabDataVolumes, key(c.ID))
+	d, ok := get[model.DataVolume](t.reader, tabDataVolumes, key(c.ID))
 	if !ok || d.GoneIndex != 0 || !d.Present() && c.Missed == "" {
 		return fmt.Errorf("data volume %q: %w", c.ID, ErrNotFound)
 	}
-	about := &Transfer{Volume: d.ID}
+	about := &model.Transfer{Volume: d.ID}
 	if c.Missed != "" {
 		t.missed(d.ID, c.Kind, c.Missed)
 		t.transferTrouble(about, "schedule_missed", "its schedule makes no "+clip(c.Kind)+": "+clip(c.Missed))
 		return nil
 	}
-	for _, s := range []*Schedule{c.Snapshots, c.Backups} {
-		if s != nil && *s != (Schedule{}) && (s.Every < api.ScheduleEveryMin || s.Keep < 1 || s.Keep > api.ScheduleKeepMax) {
+	for _, s := range []*model.Schedule{c.Snapshots, c.Backups} {
+		if s != nil && *s != (model.Schedule{}) && (s.Every < api.ScheduleEveryMin || s.Keep < 1 || s.Keep > api.ScheduleKeepMax) {
 			return invalid("schedule %s: want at least %s, and 1-%d", s, api.ScheduleEveryMin, api.ScheduleKeepMax)
 		}
 	}
@@ -99,8 +68,8 @@ func (c VolumeSchedule) apply(t *tx) error {
 }
 
 // respecifyHomes keeps a specification true that names a schedule of these homes.
-func (t *tx) respecifyHomes(d *DataVolume) {
-	for _, old := range all(scan[Reservation](t.reader, tabReservations, "name", key(d.Project))) {
+func (t *tx) respecifyHomes(d *model.DataVolume) {
+	for _, old := range all(scan[model.Reservation](t.reader, tabReservations, "name", key(d.Project))) {
 		if homes, ok := (&View{reader: t.reader}).HomeDisk(old); !ok || homes.ID != d.ID || old.Spec.HomeSnapshots == nil && old.Spec.HomeBackups == nil {
 			continue
 		}
@@ -116,8 +85,8 @@ func (t *tx) respecifyHomes(d *DataVolume) {
 }
 
 // BackedUp returns the data volumes and homes that have a backup, or have lost one.
-func (v *View) BackedUp() (out []DataVolume) {
-	for d := range scan[DataVolume](v.reader, tabDataVolumes, "id", "") {
+func (v *View) BackedUp() (out []model.DataVolume) {
+	for d := range scan[model.DataVolume](v.reader, tabDataVolumes, "id", "") {
 		if d.Present() && d.SavedAs+d.BackupMissing != "" {
 			out = append(out, *d)
 		}
@@ -125,14 +94,14 @@ func (v *View) BackedUp() (out []DataVolume) {
 	return out
 }
 
-func dataVolumeScheduled(v *DataVolume) string {
+func dataVolumeScheduled(v *model.DataVolume) string {
 	if v.GoneIndex != 0 || v.Deleted != nil && len(v.Deleted.Owes) == 0 || v.Snapshots.Every == 0 && v.Backups.Every == 0 {
 		return ""
 	}
 	return key(v.ID)
 }
 
-func dataVolumeByOrigin(v *DataVolume) string {
+func dataVolumeByOrigin(v *model.DataVolume) string {
 	if !v.Named() || v.Origin == "" {
 		return ""
 	}
@@ -140,22 +109,22 @@ func dataVolumeByOrigin(v *DataVolume) string {
 }
 
 // Scheduled returns the data volumes and homes that have a schedule.
-func (v *View) Scheduled() []DataVolume {
-	return slices.DeleteFunc(list(scan[DataVolume](v.reader, tabDataVolumes, "scheduled", "")), func(d DataVolume) bool {
+func (v *View) Scheduled() []model.DataVolume {
+	return slices.DeleteFunc(list(scan[model.DataVolume](v.reader, tabDataVolumes, "scheduled", "")), func(d model.DataVolume) bool {
 		r, err := v.reservation(d.Of)
-		return err == nil && !r.keepsDisks()
+		return err == nil && !r.KeepsDisks()
 	})
 }
 
 // HasSchedules reports whether any data volume has a schedule.
 func (v *View) HasSchedules() bool {
-	for range scan[DataVolume](v.reader, tabDataVolumes, "scheduled", "") {
+	for range scan[model.DataVolume](v.reader, tabDataVolumes, "scheduled", "") {
 		return true
 	}
 	return false
 }
 
 // ScheduledSnapshots returns the snapshots that the schedule of a data volume has made, the oldest first.
-func (v *View) ScheduledSnapshots(d *DataVolume) []DataVolume {
-	return list(scan[DataVolume](v.reader, tabDataVolumes, "origin", key(d.ID)))
+func (v *View) ScheduledSnapshots(d *model.DataVolume) []model.DataVolume {
+	return list(scan[model.DataVolume](v.reader, tabDataVolumes, "origin", key(d.ID)))
 }

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"vcn/fsm/model"
 )
 
 // VolumeUndelete makes a deleted volume a data volume of its project again. It has its schedules, and needs room
@@ -20,7 +22,7 @@ var _ = register[VolumeUndelete](TypeVolumeUndelete, "VolumeUndelete")
 func (VolumeUndelete) Type() Type { return TypeVolumeUndelete }
 
 func (c VolumeUndelete) apply(t *tx) error {
-	v, ok := get[DataVolume](t.reader, tabDataVolumes, key(c.ID))
+	v, ok := get[model.DataVolume](t.reader, tabDataVolumes, key(c.ID))
 	switch {
 	case ok && v.Named() && v.Name == c.Name:
 		return nil
@@ -36,7 +38,7 @@ func (c VolumeUndelete) apply(t *tx) error {
 	if err := t.sizeData(&v, size, c.Expires); err != nil {
 		return err
 	}
-	for _, o := range all(scan[DataVolume](t.reader, tabDataVolumes, "id", "")) {
+	for _, o := range all(scan[model.DataVolume](t.reader, tabDataVolumes, "id", "")) {
 		if i := slices.Index(o.Former, v.ID); i >= 0 { // its backups are its own again
 			row := *o
 			row.Former = slices.Concat(o.Former[:i], o.Former[i+1:])

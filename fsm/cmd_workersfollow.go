@@ -5,14 +5,15 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 	"vcn/internal/hostlist"
 )
 
 // WorkersFollow books, prolongs and gives back extra workers of an active cluster: all of it, or nothing.
 type WorkersFollow struct {
 	ID       string
-	Modified uint64 // the record's, that the leader planned on
-	Join     []Node // with their seats and ends
+	Modified uint64       // the record's, that the leader planned on
+	Join     []model.Node // with their seats and ends
 	Binding  Binding
 	Prolong  []WorkerEnd
 	Leave    []string
@@ -65,7 +66,7 @@ func (c WorkersFollow) apply(t *tx) error {
 }
 
 // stayingExtra returns an extra worker that is not leaving.
-func stayingExtra(r *Reservation, name string) (*Node, error) {
+func stayingExtra(r *model.Reservation, name string) (*model.Node, error) {
 	n, ok := nodeNamed(r, name)
 	if !ok || !n.Extra() || n.Leaving {
 		return nil, invalid("%q is no extra worker of reservation %s, or is leaving", name, r.ID)
@@ -74,7 +75,7 @@ func stayingExtra(r *Reservation, name string) (*Node, error) {
 }
 
 // promiseUntil sets the end of an extra worker. It must be later than the one that the worker has.
-func (t *tx) promiseUntil(r *Reservation, n *Node, until time.Time) error {
+func (t *tx) promiseUntil(r *model.Reservation, n *model.Node, until time.Time) error {
 	if !until.After(later(t.now, n.Until)) || until.After(r.End) {
 		return invalid("worker %s until %s: want a time after %s, at most %s", n.Name, until, later(t.now, n.Until), r.End)
 	}
@@ -82,7 +83,7 @@ func (t *tx) promiseUntil(r *Reservation, n *Node, until time.Time) error {
 	return nil
 }
 
-func (c WorkersFollow) prolong(t *tx, r *Reservation) error {
+func (c WorkersFollow) prolong(t *tx, r *model.Reservation) error {
 	for _, p := range c.Prolong {
 		n, err := stayingExtra(r, p.Node)
 		if err == nil {
@@ -98,7 +99,7 @@ func (c WorkersFollow) prolong(t *tx, r *Reservation) error {
 	return nil
 }
 
-func (c WorkersFollow) join(t *tx, r *Reservation) error {
+func (c WorkersFollow) join(t *tx, r *model.Reservation) error {
 	if len(c.Join) == 0 {
 		return nil
 	}
@@ -107,7 +108,7 @@ func (c WorkersFollow) join(t *tx, r *Reservation) error {
 	var last time.Time
 	for _, n := range c.Join {
 		g, _ := r.Group(n.Group)
-		if like := WorkerOf(g, r.Spec.Storage, n.Name); Room(g, r.Nodes) == 0 || !like.SameShape(&n) || like.Appliance != n.Appliance {
+		if like := model.WorkerOf(g, r.Spec.Storage, n.Name); model.Room(g, r.Nodes) == 0 || !like.SameShape(&n) || like.Appliance != n.Appliance {
 			return invalid("worker %s is not like its group, or beyond its upTo of %d", n.Name, g.UpTo)
 		}
 		until := n.Until

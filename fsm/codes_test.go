@@ -10,13 +10,14 @@ import (
 	"pgregory.net/rapid"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // codesFor returns a command that makes codes.
 func codesFor(reservation string, accounts ...string) CodesChange {
 	c := CodesChange{ID: reservation, By: "op"}
 	for _, a := range accounts {
-		c.New = append(c.New, Code{Account: a, Hash: make([]byte, 32)})
+		c.New = append(c.New, model.Code{Account: a, Hash: make([]byte, 32)})
 	}
 	return c
 }
@@ -62,7 +63,7 @@ func TestCodesAreForNewAccountsOfALiveReservation(t *testing.T) {
 		"of the system's account":    {codesFor("r1", "root"), ErrInvalid},
 		"two of one account":         {codesFor("r1", "anna", "anna"), ErrInvalid},
 		"more than accounts can be":  {codesFor("r1", many...), ErrTooLarge},
-		"whose secret is not hashed": {CodesChange{ID: "r1", New: []Code{{Account: "anna", Hash: []byte("secret")}}}, ErrInvalid},
+		"whose secret is not hashed": {CodesChange{ID: "r1", New: []model.Code{{Account: "anna", Hash: []byte("secret")}}}, ErrInvalid},
 		"ended, and never made":      {CodesChange{ID: "r1", End: []string{"anna"}}, ErrNotFound},
 	} {
 		if res := w.do(q.cmd); !errors.Is(res.Err, q.want) {

@@ -9,6 +9,8 @@ import (
 
 	"github.com/go-json-experiment/json"
 	jsonv1 "github.com/go-json-experiment/json/v1"
+
+	"vcn/fsm/model"
 )
 
 // jsonOptions: as encoding/json has it, without fields that are zero. Every voter
@@ -184,8 +186,8 @@ func EncodeAs(cmd Command, now time.Time, format byte) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("encode %s: %w", k.name, err)
 	}
-	if n := entryHeaderBytes + len(body); n > CommandBytesMax {
-		return nil, fmt.Errorf("encode %s: %w: %d bytes, at most %d", k.name, ErrTooLarge, n, CommandBytesMax)
+	if n := entryHeaderBytes + len(body); n > model.CommandBytesMax {
+		return nil, fmt.Errorf("encode %s: %w: %d bytes, at most %d", k.name, ErrTooLarge, n, model.CommandBytesMax)
 	}
 	b := make([]byte, 0, entryHeaderBytes+len(body))
 	b = append(b, format)

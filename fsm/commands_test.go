@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // refusal is one way in which a command may be wrong.
@@ -41,33 +42,33 @@ func labWorld(t *testing.T) *world { return formed(t) }
 func TestReservationBookRefuses(t *testing.T) {
 	type C = ReservationBook
 	lab := func(w *world) C { return w.lab("lab") }
-	node := func(i int, f func(*Node)) func(*C) { return func(c *C) { f(&c.Reservations[0].Nodes[i]) } }
-	res := func(f func(*Reservation)) func(*C) { return func(c *C) { f(&c.Reservations[0]) } }
+	node := func(i int, f func(*model.Node)) func(*C) { return func(c *C) { f(&c.Reservations[0].Nodes[i]) } }
+	res := func(f func(*model.Reservation)) func(*C) { return func(c *C) { f(&c.Reservations[0]) } }
 	refuse(t, labWorld, lab, []refusal[C]{
 		{"nothing", func(c *C) { c.Reservations = nil }, ErrInvalid},
-		{"no id", res(func(r *Reservation) { r.ID = "" }), ErrInvalid},
-		{"a name with a slash", res(func(r *Reservation) { r.Name = "a/b" }), ErrInvalid},
-		{"an end before the start", res(func(r *Reservation) { r.End = r.Start.Add(-1) }), ErrInvalid},
-		{"an end in the past", res(func(r *Reservation) {
+		{"no id", res(func(r *model.Reservation) { r.ID = "" }), ErrInvalid},
+		{"a name with a slash", res(func(r *model.Reservation) { r.Name = "a/b" }), ErrInvalid},
+		{"an end before the start", res(func(r *model.Reservation) { r.End = r.Start.Add(-1) }), ErrInvalid},
+		{"an end in the past", res(func(r *model.Reservation) {
 			r.Provision, r.Start, r.End = epoch.Add(-3*time.Hour), epoch.Add(-2*time.Hour), epoch.Add(-time.Hour)
 		}), ErrInvalid},
-		{"a start before provisioning", res(func(r *Reservation) { r.Provision = r.Start.Add(1) }), ErrInvalid},
-		{"a grace of a day", res(func(r *Reservation) { r.Grace = 24 * time.Hour }), ErrInvalid},
-		{"parking for ever", res(func(r *Reservation) { r.Spec.AtEnd = &api.AtEnd{Action: api.EndPark, ParkFor: "10y"} }), ErrInvalid},
-		{"no nodes", res(func(r *Reservation) { r.Nodes = nil }), ErrInvalid},
-		{"no frontend first", node(0, func(n *Node) { n.Role = api.RoleWorker }), ErrInvalid},
-		{"two frontends", node(1, func(n *Node) { n.Role = api.RoleFrontend }), ErrInvalid},
-		{"two nodes of one name", node(2, func(n *Node) { n.Name = "compute-0" }), ErrInvalid},
-		{"a node without cores", node(1, func(n *Node) { n.CPUs = 0 }), ErrInvalid},
-		{"a size that overflows sums", node(1, func(n *Node) { n.MemoryBytes = 1 << 62 }), ErrInvalid},
-		{"generation 0", node(1, func(n *Node) { n.Generation = 0 }), ErrInvalid},
-		{"an unknown host", node(1, func(n *Node) { n.Host = "z" }), ErrUnknownHost},
-		{"no host", node(1, func(n *Node) { n.Host = "" }), ErrUnknownHost},
-		{"a frontend off the gateways", node(0, func(n *Node) { n.Host = "b" }), ErrHostUnfit},
-		{"a volume off the storage hosts", node(0, func(n *Node) { n.Storage = "c" }), ErrHostUnfit},
-		{"more cores than a host has", node(1, func(n *Node) { n.CPUs = 9 }), ErrNoCapacity},
-		{"more memory than a host has", node(1, func(n *Node) { n.MemoryBytes = 17 * gib }), ErrNoCapacity},
-		{"more storage than a host has", node(0, func(n *Node) { n.DiskBytes = 101 * gib }), ErrNoCapacity},
+		{"a start before provisioning", res(func(r *model.Reservation) { r.Provision = r.Start.Add(1) }), ErrInvalid},
+		{"a grace of a day", res(func(r *model.Reservation) { r.Grace = 24 * time.Hour }), ErrInvalid},
+		{"parking for ever", res(func(r *model.Reservation) { r.Spec.AtEnd = &api.AtEnd{Action: api.EndPark, ParkFor: "10y"} }), ErrInvalid},
+		{"no nodes", res(func(r *model.Reservation) { r.Nodes = nil }), ErrInvalid},
+		{"no frontend first", node(0, func(n *model.Node) { n.Role = api.RoleWorker }), ErrInvalid},
+		{"two frontends", node(1, func(n *model.Node) { n.Role = api.RoleFrontend }), ErrInvalid},
+		{"two nodes of one name", node(2, func(n *model.Node) { n.Name = "compute-0" }), ErrInvalid},
+		{"a node without cores", node(1, func(n *model.Node) { n.CPUs = 0 }), ErrInvalid},
+		{"a size that overflows sums", node(1, func(n *model.Node) { n.MemoryBytes = 1 << 62 }), ErrInvalid},
+		{"generation 0", node(1, func(n *model.Node) { n.Generation = 0 }), ErrInvalid},
+		{"an unknown host", node(1, func(n *model.Node) { n.Host = "z" }), ErrUnknownHost},
+		{"no host", node(1, func(n *model.Node) { n.Host = "" }), ErrUnknownHost},
+		{"a frontend off the gateways", node(0, func(n *model.Node) { n.Host = "b" }), ErrHostUnfit},
+		{"a volume off the storage hosts", node(0, func(n *model.Node) { n.Storage = "c" }), ErrHostUnfit},
+		{"more cores than a host has", node(1, func(n *model.Node) { n.CPUs = 9 }), ErrNoCapacity},
+		{"more memory than a host has", node(1, func(n *model.Node) { n.MemoryBytes = 17 * gib }), ErrNoCapacity},
+		{"more storage than a host has", node(0, func(n *model.Node) { n.DiskBytes = 101 * gib }), ErrNoCapacity},
 		{"a volume too few", func(c *C) { c.Bind.Volumes = c.Bind.Volumes[1:] }, ErrInvalid},
 		{"a volume of no node", func(c *C) { c.Bind.Volumes[0].Node = "nobody" }, ErrInvalid},
 		{"two volumes of one node", func(c *C) { c.Bind.Volumes[0].Node = "compute-0" }, ErrInvalid},
@@ -76,7 +77,7 @@ func TestReservationBookRefuses(t *testing.T) {
 		{"a short CHAP secret", func(c *C) { c.Bind.Volumes[0].Secret = "short" }, ErrInvalid},
 		{"an unknown image", func(c *C) { c.Images = c.Images[:1] }, ErrUnknownImage},
 		{"an unknown builder", func(c *C) { c.Images[0].Builder = "z" }, ErrUnknownHost},
-		{"a series that is not there", res(func(r *Reservation) { r.Series = "s" }), ErrNotFound},
+		{"a series that is not there", res(func(r *model.Reservation) { r.Series = "s" }), ErrNotFound},
 		{"a hold that is not there", func(c *C) { c.Hold = "h" }, ErrNoHold},
 		{"reservations of two projects", func(c *C) {
 			other := c.Reservations[0]
@@ -110,7 +111,7 @@ func TestReservationsShareAHostAtDifferentTimes(t *testing.T) {
 	if res := w.do(w.create(day)); !errors.Is(res.Err, ErrNoCapacity) {
 		t.Fatalf("no turnaround was kept: %v", res.Err)
 	}
-	day.in += Turnaround
+	day.in += model.Turnaround
 	w.must(w.create(day))
 	day.name, day.in, day.so = "between", 12*time.Hour, time.Minute
 	if res := w.do(w.create(day)); !errors.Is(res.Err, ErrNoCapacity) {
@@ -155,7 +156,7 @@ func TestIdempotencyKeyAnswersWithTheFirst(t *testing.T) {
 	}
 	again.Reservations[0].Project = "other" // keys are a project's own
 	w.must(again)
-	w.pass(KeyLife + time.Second)
+	w.pass(model.KeyLife + time.Second)
 	third := w.create(want{name: "third", front: "a", workers: []string{"b"}, disks: []string{"b"}, so: time.Hour})
 	third.Key, third.RequestHash = "k", []byte("third")
 	w.must(third)
@@ -220,16 +221,16 @@ func TestHostRegisterRefuses(t *testing.T) {
 
 func TestHostRegisterKeepsStatusAndSaysWhenItShrank(t *testing.T) {
 	w := formed(t)
-	w.must(HostStatusSet{Host: "b", Status: HostDead})
+	w.must(HostStatusSet{Host: "b", Status: model.HostDead})
 	before, _ := w.f.View().Host("b")
 	h := testHost("b", api.ClassCompute, api.ClassStorage)
-	h.Underlay, h.Status, h.Cordoned = "new", HostLeft, "made up"
+	h.Underlay, h.Status, h.Cordoned = "new", model.HostLeft, "made up"
 	w.must(HostRegister{h})
 	after, _ := w.f.View().Host("b")
-	if after.Status != HostDead || after.Registered != before.Registered || after.Cordoned != "" || after.Underlay != "new" {
+	if after.Status != model.HostDead || after.Registered != before.Registered || after.Cordoned != "" || after.Underlay != "new" {
 		t.Fatalf("host %+v", after)
 	}
-	w.must(HostStatusSet{Host: "b", Status: HostAlive})
+	w.must(HostStatusSet{Host: "b", Status: model.HostAlive})
 	w.must(w.create(want{name: "lab", front: "a", workers: []string{"b"}, disks: []string{"b"}, cpus: 4, in: time.Hour, so: time.Hour}))
 	h.CPUs = 3
 	w.must(HostRegister{h})
@@ -247,12 +248,12 @@ func TestHostRegisterKeepsStatusAndSaysWhenItShrank(t *testing.T) {
 }
 
 func TestHostStatusSetAndReportRefuse(t *testing.T) {
-	refuse(t, labWorld, func(*world) HostStatusSet { return HostStatusSet{Host: "a", Status: HostDead} }, []refusal[HostStatusSet]{
+	refuse(t, labWorld, func(*world) HostStatusSet { return HostStatusSet{Host: "a", Status: model.HostDead} }, []refusal[HostStatusSet]{
 		{"an unknown host", func(c *HostStatusSet) { c.Host = "z" }, ErrUnknownHost},
 		{"an unknown status", func(c *HostStatusSet) { c.Status = "ill" }, ErrInvalid},
 	})
 	good := func(*world) HostReport {
-		return HostReport{Host: "a", Objects: []Object{{Kind: KindNetwork, ID: "1", State: ObjReady}}}
+		return HostReport{Host: "a", Objects: []model.Object{{Kind: model.KindNetwork, ID: "1", State: model.ObjReady}}}
 	}
 	refuse(t, labWorld, good, []refusal[HostReport]{
 		{"an unknown host", func(c *HostReport) { c.Host = "z" }, ErrUnknownHost},
@@ -263,16 +264,16 @@ func TestHostStatusSetAndReportRefuse(t *testing.T) {
 
 func TestHostReportTeachesImages(t *testing.T) {
 	w := formed(t)
-	whole := Object{Kind: KindImage, ID: "rec-w", State: ObjReady, Digest: "d1", SizeBytes: gib}
+	whole := model.Object{Kind: model.KindImage, ID: "rec-w", State: model.ObjReady, Digest: "d1", SizeBytes: gib}
 	boot := whole
 	boot.BootOnly = true
-	w.must(HostReport{Host: "c", Objects: []Object{boot}})
+	w.must(HostReport{Host: "c", Objects: []model.Object{boot}})
 	if n := len(w.f.View().Images()); n != 0 {
 		t.Fatal("boot files alone are no image")
 	}
-	w.must(HostReport{Host: "b", Objects: []Object{whole}})
+	w.must(HostReport{Host: "b", Objects: []model.Object{whole}})
 	i, ok := w.f.View().Image("rec-w")
-	if !ok || i.State != ImageReady || i.Digest != "d1" {
+	if !ok || i.State != model.ImageReady || i.Digest != "d1" {
 		t.Fatalf("a cached image was not learned: %+v", i)
 	}
 	w.must(ImageWant{Recipe: "rec-w", Appliance: "worker", Rolls: []string{"base@1"}, Builder: "a"})
@@ -284,7 +285,7 @@ func TestHostReportTeachesImages(t *testing.T) {
 	}
 	w.must(HostReport{Host: "b"})
 	w.must(ImageAssign{"rec-w", "c"})
-	if i, _ = w.f.View().Image("rec-w"); i.Digest != "" || i.Builder != "c" || i.State != ImageWanted {
+	if i, _ = w.f.View().Image("rec-w"); i.Digest != "" || i.Builder != "c" || i.State != model.ImageWanted {
 		t.Fatalf("image %+v", i)
 	}
 }
@@ -293,14 +294,14 @@ func TestImageBuildProgressIsToldWithoutFlooding(t *testing.T) {
 	w := formed(t)
 	w.must(ImageWant{Recipe: "rec-w", Appliance: "worker", Builder: "a"})
 	step := func(state, msg string) {
-		w.must(HostReport{Host: "a", Objects: []Object{{Kind: KindImage, ID: "rec-w", State: state, Message: msg}}})
+		w.must(HostReport{Host: "a", Objects: []model.Object{{Kind: model.KindImage, ID: "rec-w", State: state, Message: msg}}})
 	}
 	for range 5 {
-		step(ObjWorking, "unpacking")
-		step(ObjWorking, "running scripts")
+		step(model.ObjWorking, "unpacking")
+		step(model.ObjWorking, "running scripts")
 	}
-	step(ObjFailed, "script 3 failed")
-	if i, _ := w.f.View().Image("rec-w"); i.State != ImageFailed || i.Message != "script 3 failed" || i.Builder != "a" {
+	step(model.ObjFailed, "script 3 failed")
+	if i, _ := w.f.View().Image("rec-w"); i.State != model.ImageFailed || i.Message != "script 3 failed" || i.Builder != "a" {
 		t.Fatalf("image %+v", i)
 	}
 	var kinds []string
@@ -324,7 +325,7 @@ func TestImageBuildProgressIsToldWithoutFlooding(t *testing.T) {
 func TestTokensAreUniqueBoundedAndRevocable(t *testing.T) {
 	type C = TokenCreate
 	good := func(*world) C {
-		return C{Token: Token{ID: "t1", Kind: api.TokenProject, Project: "studio", Hash: make([]byte, 32), Expires: epoch.Add(time.Hour)}}
+		return C{Token: model.Token{ID: "t1", Kind: api.TokenProject, Project: "studio", Hash: make([]byte, 32), Expires: epoch.Add(time.Hour)}}
 	}
 	refuse(t, labWorld, good, []refusal[C]{
 		{"an id in use", func(c *C) { c.Token.ID = "op" }, ErrExists},
@@ -340,7 +341,7 @@ func TestTokensAreUniqueBoundedAndRevocable(t *testing.T) {
 		t.Fatalf("error %v", res.Err)
 	}
 	w.must(good(w))
-	w.pass(time.Hour + TokenGrace)
+	w.pass(time.Hour + model.TokenGrace)
 	if _, ok := w.f.View().TokenByID("t1"); ok {
 		t.Fatal("an expired token is kept for ever")
 	}
@@ -348,17 +349,17 @@ func TestTokensAreUniqueBoundedAndRevocable(t *testing.T) {
 
 func TestRollsRegisterTellsOnlyWhatIsNew(t *testing.T) {
 	w := formed(t)
-	w.must(RollsRegister{[]Roll{{Name: "slurm", Version: "1", Digest: "x"}}})
+	w.must(RollsRegister{[]model.Roll{{Name: "slurm", Version: "1", Digest: "x"}}})
 	n := len(w.f.View().Events(0, 1000, ""))
-	w.must(RollsRegister{[]Roll{{Name: "slurm", Version: "1", Digest: "x"}}})
+	w.must(RollsRegister{[]model.Roll{{Name: "slurm", Version: "1", Digest: "x"}}})
 	if len(w.f.View().Events(0, 1000, "")) != n {
 		t.Fatal("an event for nothing new")
 	}
-	w.must(RollsRegister{[]Roll{{Name: "slurm", Version: "1", Digest: "y"}, {Name: "slurm", Version: "2", Digest: "z"}}})
+	w.must(RollsRegister{[]model.Roll{{Name: "slurm", Version: "1", Digest: "y"}, {Name: "slurm", Version: "2", Digest: "z"}}})
 	if r := w.f.View().Rolls(); len(r) != 2 || r[0].Digest != "y" {
 		t.Fatalf("rolls %+v", r)
 	}
-	if res := w.do(RollsRegister{[]Roll{{Name: "slurm"}}}); !errors.Is(res.Err, ErrInvalid) {
+	if res := w.do(RollsRegister{[]model.Roll{{Name: "slurm"}}}); !errors.Is(res.Err, ErrInvalid) {
 		t.Fatalf("error %v", res.Err)
 	}
 }
@@ -405,7 +406,7 @@ func TestUnreadableEntriesStopTheProcess(t *testing.T) {
 
 func TestEventsSayWhoMadeATokenAndWhatOfThePolicyChanged(t *testing.T) {
 	w := formed(t)
-	w.must(TokenCreate{Token: Token{ID: "t1", Kind: api.TokenProject, Project: "studio", Note: "farm", Hash: make([]byte, 32), Expires: w.now.Add(time.Hour)}, By: "an operator"})
+	w.must(TokenCreate{Token: model.Token{ID: "t1", Kind: api.TokenProject, Project: "studio", Note: "farm", Hash: make([]byte, 32), Expires: w.now.Add(time.Hour)}, By: "an operator"})
 	p := DefaultPolicy
 	p.SeriesMax, p.ParkMax = 50, 24*time.Hour
 	w.must(PolicySet{Policy: p, By: "an operator"})

@@ -1,14 +1,12 @@
 package fsm
 
 import (
-	"crypto/sha256"
-	"encoding/base64"
-
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // attach gives a running cluster its data volumes, as far as no other cluster has them.
-func (t *tx) attach(r *Reservation) {
+func (t *tx) attach(r *model.Reservation) {
 	for _, m := range t.mounted(r) {
 		v := m.data
 		if v == nil || v.Reservation != "" && v.Reservation != r.ID || v.Reservation == r.ID && v.Node == r.Nodes[0].Generation {
@@ -17,12 +15,12 @@ func (t *tx) attach(r *Reservation) {
 		if _, copied := t.copyOf(v); copied || v.Reservation == "" && t.restoring(v) {
 			continue
 		}
-		disk, ok := first[Volume](t.reader, tabVolumes, "id", key(r.Nodes[0].Volume))
+		disk, ok := first[model.Volume](t.reader, tabVolumes, "id", key(r.Nodes[0].Volume))
 		if !ok {
 			continue
 		}
 		row := *v
-		row.Disk = v.handedTo(disk.Generation, disk.User, disk.Secret)
+		row.Disk = v.HandedTo(disk.Generation, disk.User, disk.Secret)
 		row.Reservation, row.Node, row.Last = r.ID, r.Nodes[0].Generation, r.ID
 		if t.rules >= formatFourthRelease && !m.ReadOnly && v.Original.ID+v.Origin != "" {
 			row.Original, row.Origin = api.Original{}, ""
@@ -37,9 +35,9 @@ func (t *tx) attach(r *Reservation) {
 }
 
 // formatted notes that a frontend which is ready has given its data volumes a file system.
-func (t *tx) formatted(r *Reservation) {
+func (t *tx) formatted(r *model.Reservation) {
 	for _, m := range t.mounted(r) {
-		if v := m.data; v != nil && v.Unused && v.Reservation == r.ID && r.Nodes[0].State == NodeReady && r.stageOf(m.VolumeMount) == "" {
+		if v := m.data; v != nil && v.Unused && v.Reservation == r.ID && r.Nodes[0].State == model.NodeReady && r.StageOf(m.VolumeMount) == "" {
 			row := *v
 			row.Unused = false
 			t.putData(row)
@@ -47,35 +45,28 @@ func (t *tx) formatted(r *Reservation) {
 	}
 }
 
-// dataSecret returns the CHAP secret of a data volume. It is made of that of the frontend's own disk,
-// which is new for each generation of the frontend, so that the host of one disk cannot read another.
-func dataSecret(secret, volume string, generation uint64) string {
-	sum := sha256.Sum256([]byte(key(secret, volume, generation)))
-	return base64.RawURLEncoding.EncodeToString(sum[:12])
-}
-
 // detach takes its data volumes from a cluster whose nodes are gone. The next cluster that waits for
 // one gets it.
-func (t *tx) detach(r *Reservation) {
-	for _, v := range all(scan[DataVolume](t.reader, tabDataVolumes, "reservation", key(r.ID))) {
+func (t *tx) detach(r *model.Reservation) {
+	for _, v := range all(scan[model.DataVolume](t.reader, tabDataVolumes, "reservation", key(r.ID))) {
 		t.detachOne(r, v)
 	}
 }
 
-func (t *tx) detachOne(r *Reservation, v *DataVolume) {
+func (t *tx) detachOne(r *model.Reservation, v *model.DataVolume) {
 	t.dataEvent(v, "detached", "%s does not use it any more", r.Name)
 	t.touchAll(r.ID)
 	row := *v
 	row.Reservation, row.Node, row.User, row.Secret = "", 0, "", ""
 	row.Unused = v.Unused && v.Of != "" // a frontend that never got ready may have written to it all the same
-	if r.hasHomesOn(v) {
+	if r.HasHomesOn(v) {
 		t.recordHomes(&row, r)
 	}
 	t.attachNext(t.putData(row), r.ID)
 }
 
 // attachNext gives a data volume that has come free to the cluster that waits for it.
-func (t *tx) attachNext(v *DataVolume, but string) {
+func (t *tx) attachNext(v *model.DataVolume, but string) {
 	for _, o := range t.usersOf(v) {
 		if o.ID != but && o.Running() {
 			t.attach(o)
@@ -85,8 +76,8 @@ func (t *tx) attachNext(v *DataVolume, but string) {
 }
 
 // copyOf returns the data volume that one is being copied to.
-func (r reader) copyOf(v *DataVolume) (*DataVolume, bool) {
-	for c := range scan[DataVolume](r, tabDataVolumes, "host", key(v.Location().Server())) {
+func (r reader) copyOf(v *model.DataVolume) (*model.DataVolume, bool) {
+	for c := range scan[model.DataVolume](r, tabDataVolumes, "host", key(v.Location().Server())) {
 		if c.From == v.ID && c.GoneIndex == 0 {
 			return c, true
 		}
@@ -95,8 +86,8 @@ func (r reader) copyOf(v *DataVolume) (*DataVolume, bool) {
 }
 
 // copied is called when a data volume is no copy in the making any more: it is whole, or is deleted.
-func (t *tx) copied(v *DataVolume) {
-	from, ok := first[DataVolume](t.reader, tabDataVolumes, "id", key(v.From))
+func (t *tx) copied(v *model.DataVolume) {
+	from, ok := first[model.DataVolume](t.reader, tabDataVolumes, "id", key(v.From))
 	if !ok || !from.Present() {
 		return
 	}
@@ -112,16 +103,16 @@ func (t *tx) copied(v *DataVolume) {
 
 // dataWait says what a frontend waits for before it can have its data volumes. It is empty when all
 // are served under their generation.
-func (r reader) dataWait(res *Reservation) string {
+func (r reader) dataWait(res *model.Reservation) string {
 	for _, m := range r.mounted(res) {
-		if why := r.diskWait(res, m); why != "" && res.plugged(m.VolumeMount) {
+		if why := r.diskWait(res, m); why != "" && res.Plugged(m.VolumeMount) {
 			return why
 		}
 	}
 	return ""
 }
 
-func (r reader) diskWait(res *Reservation, m mounted) string {
+func (r reader) diskWait(res *model.Reservation, m mounted) string {
 	v := m.data
 	switch {
 	case v == nil:
@@ -149,7 +140,7 @@ func (r reader) diskWait(res *Reservation, m mounted) string {
 }
 
 // dataDead names the data volumes of a reservation whose hosts are not alive.
-func (t *tx) dataDead(r *Reservation) (bad []string) {
+func (t *tx) dataDead(r *model.Reservation) (bad []string) {
 	for _, m := range r.Mounts() {
 		v, ok := t.dataVolume(r.Project, m.Name)
 		if !ok {
@@ -166,6 +157,6 @@ func (t *tx) dataDead(r *Reservation) (bad []string) {
 
 // stopsCleanly reports whether the nodes of a reservation that is ending are powered off, workers
 // first, before they are removed. What is on disks that stay has to be written.
-func stopsCleanly(r *Reservation) bool {
+func stopsCleanly(r *model.Reservation) bool {
 	return r.Outcome == api.StateParked || r.HomesStay || len(r.Mounts()) > 0
 }

@@ -4,12 +4,13 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // expireData gives the warnings that are due, and deletes data volumes that have expired and that no
 // reservation names.
 func (t *tx) expireData() {
-	for _, v := range all(upTo(scan[DataVolume](t.reader, tabDataVolumes, "due", ""), func(v *DataVolume) bool {
+	for _, v := range all(upTo(scan[model.DataVolume](t.reader, tabDataVolumes, "due", ""), func(v *model.DataVolume) bool {
 		at, ok := dataVolumeDue(v)
 		return ok && !at.After(t.now)
 	})) {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // A data volume belongs to a project. Reservations name it in their specifications, one at a time:
@@ -23,72 +24,14 @@ var (
 	ErrVolumeBooked = errors.New("data volume is booked")
 )
 
-// DataVolume is a disk of a project that outlives the clusters that use it.
-type DataVolume struct {
-	Name, Project, Owner string
-	// Of is the reservation whose homes it has, and with which it goes. It has no name then; see homedisk.go.
-	Of      string `json:",omitempty"`
-	Created time.Time
-	Expires time.Time `json:",omitzero"` // zero: never
-	// Until is the end of the time for which its storage is booked.
-	Until time.Time
-	// Warned counts the warnings before its expiry that were given. Overdue says that it has expired
-	// and goes as soon as no reservation names it any more.
-	Warned  int  `json:",omitempty"`
-	Overdue bool `json:",omitempty"`
-	// Reservation is the cluster that has the volume; empty if none has. Node is the generation of
-	// its frontend. Last is the reservation that had the volume last.
-	Reservation string `json:",omitempty"`
-	Node        uint64 `json:",omitempty"`
-	Last        string `json:",omitempty"`
-	// Disk has an ID of at most 20 characters of a-z 0-9 '-'. Its generation rises whenever another node
-	// generation gets it.
-	Disk
-	// ServedBytes is the size that its host has reported. It is less than SizeBytes while it grows.
-	ServedBytes int64 `json:",omitzero"`
-	// From is the data volume of the same host that it becomes a copy of; empty once it is made.
-	From string `json:",omitempty"`
-	// Filling says that a transfer has yet to give it its content.
-	Filling bool `json:",omitempty"`
-	// Origin is the data volume whose schedule has made it, and will delete it.
-	Origin             string   `json:",omitempty"`
-	Snapshots, Backups Schedule `json:",omitzero"`
-	// Saved is the instant that its latest backup shows, and SavedAs the id of that backup.
-	Saved   time.Time `json:",omitzero"`
-	SavedAs string    `json:",omitempty"`
-	// Homes are those that clusters have left on it, the latest last. HomesKnown says that it has
-	// no others.
-	Homes      []api.Home `json:",omitempty"`
-	HomesKnown bool       `json:",omitempty"`
-	// GoneIndex is the Raft index from which on its host shall not have it any more; 0 until then.
-	GoneIndex uint64            `json:",omitempty"`
-	GoneCause api.DeletionCause `json:",omitempty"`
-	// Deleted is set once it is deleted, unless it goes at once; see deletion.go.
-	Deleted *Deletion `json:",omitempty"`
-	// Unused says that no cluster has given it a file system yet.
-	Unused bool `json:",omitempty"`
-	// Original is what it is a snapshot of, until a cluster may write to it.
-	Original api.Original `json:",omitzero"`
-	// Replaces is the data volume whose place it takes once it is filled. Former has the ids of those whose place
-	// it has taken. See restore.go.
-	Replaces string   `json:",omitempty"`
-	Former   []string `json:",omitempty"`
-	// BackupMissing is a backup that the repository has lost. The next backup clears it.
-	BackupMissing string `json:",omitempty"`
-	// Metered is up to when the ledger has the volume. It is zero while the ledger has nothing of it.
-	Metered time.Time `json:",omitzero"`
-	// Modified is the Raft index of the last change to this record.
-	Modified uint64
-}
+const tabDataVolumes table[model.DataVolume] = "datavolumes"
 
-const tabDataVolumes table[DataVolume] = "datavolumes"
-
-var _ = registerTable(tabDataVolumes, schema[DataVolume]{
+var _ = registerTable(tabDataVolumes, schema[model.DataVolume]{
 	place: 17, since: 3,
-	id: func(v *DataVolume) string { return key(v.ID) },
-	indexes: []index[DataVolume]{
+	id: func(v *model.DataVolume) string { return key(v.ID) },
+	indexes: []index[model.DataVolume]{
 		{"name", dataVolumeByName},
-		{"host", func(v *DataVolume) string { return diskByHost(&v.Disk) }},
+		{"host", func(v *model.DataVolume) string { return diskByHost(&v.Disk) }},
 		{"reservation", dataVolumeByReservation},
 		{"due", dataVolumeByDue},
 		{"scheduled", dataVolumeScheduled},
@@ -116,7 +59,7 @@ func passedExpiryWarnings(expires, now time.Time) int {
 }
 
 // dataVolumeDue returns when time will next change a data volume.
-func dataVolumeDue(v *DataVolume) (time.Time, bool) {
+func dataVolumeDue(v *model.DataVolume) (time.Time, bool) {
 	switch {
 	case v.Expires.IsZero() || v.Overdue || v.GoneIndex != 0 || v.Replaces != "":
 		return time.Time{}, false
@@ -126,7 +69,7 @@ func dataVolumeDue(v *DataVolume) (time.Time, bool) {
 	return v.Expires, true
 }
 
-func dataVolumeByDue(v *DataVolume) string {
+func dataVolumeByDue(v *model.DataVolume) string {
 	if at, ok := dataVolumeDue(v); ok {
 		return key(at, v.ID)
 	}
@@ -135,14 +78,14 @@ func dataVolumeByDue(v *DataVolume) string {
 
 // dataVolumeByName leaves out volumes that are being deleted: their names are free. A cluster's own disk has no
 // name. So it is neither listed, nor counted or metered as the project's.
-func dataVolumeByName(v *DataVolume) string {
+func dataVolumeByName(v *model.DataVolume) string {
 	if !v.Named() {
 		return ""
 	}
 	return key(v.Project, v.Name)
 }
 
-func dataVolumeByReservation(v *DataVolume) string {
+func dataVolumeByReservation(v *model.DataVolume) string {
 	if v.Reservation == "" {
 		return ""
 	}
@@ -150,22 +93,22 @@ func dataVolumeByReservation(v *DataVolume) string {
 }
 
 // dataVolumeBookings returns what a data volume holds of its hosts.
-func dataVolumeBookings(v *DataVolume) (out []*Booking) {
+func dataVolumeBookings(v *model.DataVolume) (out []*Booking) {
 	if v.Of != "" || v.Deleted != nil {
 		return nil
 	}
 	for host := range v.Location().Hosts() {
-		out = append(out, &Booking{Host: host, Owner: v.ID, From: v.Created, Until: v.Until, Amounts: DiskNeeds(v.SizeBytes)})
+		out = append(out, &Booking{Host: host, Owner: v.ID, From: v.Created, Until: v.Until, Amounts: model.DiskNeeds(v.SizeBytes)})
 	}
 	return out
 }
 
-func (r reader) dataVolume(project, name string) (*DataVolume, bool) {
-	return first[DataVolume](r, tabDataVolumes, "name", key(project, name))
+func (r reader) dataVolume(project, name string) (*model.DataVolume, bool) {
+	return first[model.DataVolume](r, tabDataVolumes, "name", key(project, name))
 }
 
 // putData writes a changed copy of a data volume.
-func (t *tx) putData(v DataVolume) *DataVolume {
+func (t *tx) putData(v model.DataVolume) *model.DataVolume {
 	v.Modified = t.index
 	t.meterData(&v)
 	t.put(tabDataVolumes, &v)
@@ -173,7 +116,7 @@ func (t *tx) putData(v DataVolume) *DataVolume {
 }
 
 // holdData writes a data volume, and books it without asking for room.
-func (t *tx) holdData(row DataVolume) *DataVolume {
+func (t *tx) holdData(row model.DataVolume) *model.DataVolume {
 	t.unbookAll(row.ID)
 	v := t.putData(row)
 	for _, b := range dataVolumeBookings(v) {
@@ -183,7 +126,7 @@ func (t *tx) holdData(row DataVolume) *DataVolume {
 }
 
 // dataEvent records something about a data volume. Its project sees it.
-func (t *tx) dataEvent(v *DataVolume, kind, format string, args ...any) {
+func (t *tx) dataEvent(v *model.DataVolume, kind, format string, args ...any) {
 	if v.Of != "" || v.Replaces != "" {
 		return
 	}
@@ -194,37 +137,30 @@ func (t *tx) dataEvent(v *DataVolume, kind, format string, args ...any) {
 	t.eventOf(v.Project, about, v.Location().Server(), "volume."+kind, "%s", "data volume "+v.Name+": "+fmt.Sprintf(format, args...))
 }
 
-// names reports whether a reservation uses a data volume or will use it. One that is ending has
-// given its volumes back once its nodes are gone.
-func (r *Reservation) names(v *DataVolume) bool {
-	return r.Project == v.Project && r.Live() && (r.State != api.StateEnding || !r.NodesGone || parks(r)) &&
-		slices.ContainsFunc(r.Mounts(), func(m api.VolumeMount) bool { return m.Name == v.Name })
-}
-
 // usersOf returns the reservations that name a data volume, by when their hosts are held.
-func (r reader) usersOf(v *DataVolume) []*Reservation {
+func (r reader) usersOf(v *model.DataVolume) []*model.Reservation {
 	if !v.Present() {
 		return nil
 	}
-	var out []*Reservation
-	for o := range scan[Reservation](r, tabReservations, "name", key(v.Project)) {
-		if o.names(v) {
+	var out []*model.Reservation
+	for o := range scan[model.Reservation](r, tabReservations, "name", key(v.Project)) {
+		if o.Names(v) {
 			out = append(out, o)
 		}
 	}
-	slices.SortStableFunc(out, func(a, b *Reservation) int { return a.Provision.Compare(b.Provision) })
+	slices.SortStableFunc(out, func(a, b *model.Reservation) int { return a.Provision.Compare(b.Provision) })
 	return out
 }
 
 // holdsData returns the time in which a reservation needs its data volumes for itself. ok is false
 // while it needs none: it only waits, is parked, or is ending. The next cluster gets a volume when
 // the one that is ending has given it back.
-func holdsData(r *Reservation) (from, until time.Time, ok bool) {
+func holdsData(r *model.Reservation) (from, until time.Time, ok bool) {
 	switch {
 	case r.State == api.StateEnding && !r.StopAt.IsZero():
-		return r.Provision, r.StopAt.Add(Turnaround), true
+		return r.Provision, r.StopAt.Add(model.Turnaround), true
 	case r.State == api.StateBooked || r.Running():
-		return r.Provision, heldUntil(r), true
+		return r.Provision, model.HeldUntil(r), true
 	}
 	return from, until, false
 }
@@ -283,7 +219,7 @@ func (r reader) volumeClash(project, id string, mounts []api.VolumeMount, from, 
 // takeVolumes is called for a reservation that was saved with a slot, or in the waitlist. It returns
 // an error if another one needs a data volume of it at the same time, or if a volume cannot be kept
 // for so long.
-func (t *tx) takeVolumes(r *Reservation) error {
+func (t *tx) takeVolumes(r *model.Reservation) error {
 	if len(r.Mounts()) == 0 {
 		return nil
 	}
@@ -307,24 +243,24 @@ func (t *tx) takeVolumes(r *Reservation) error {
 
 // keepUntil returns the end of the time for which a data volume is kept at least: its expiry, or the
 // end of the last reservation that names it if that is later.
-func (r reader) keepUntil(v *DataVolume) time.Time {
+func (r reader) keepUntil(v *model.DataVolume) time.Time {
 	if v.Expires.IsZero() {
 		return Forever
 	}
 	until := v.Expires
 	for _, o := range r.usersOf(v) {
 		if o.State != api.StateWaitlisted {
-			if at := storageUntil(o); at.After(until) {
+			if at := model.StorageUntil(o); at.After(until) {
 				until = at
 			}
 		}
 	}
-	return until.Add(Turnaround)
+	return until.Add(model.Turnaround)
 }
 
 // leaveVolumes is called when a reservation is closed. Its data volumes are kept no longer for it,
 // and those that have expired meanwhile go.
-func (t *tx) leaveVolumes(r *Reservation) {
+func (t *tx) leaveVolumes(r *model.Reservation) {
 	for _, m := range r.Mounts() {
 		t.leaveVolume(r.Project, m.Name)
 	}

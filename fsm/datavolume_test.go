@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 	"vcn/internal/calendar"
 )
 
@@ -25,7 +26,7 @@ func course(t *testing.T, kept time.Duration) *world {
 	return w
 }
 
-func (w *world) volume(name string) DataVolume {
+func (w *world) volume(name string) model.DataVolume {
 	w.t.Helper()
 	d, ok := w.f.View().DataVolumeByName("studio", name)
 	if !ok {
@@ -39,8 +40,8 @@ func (w *world) class(name string, in, so time.Duration) ReservationBook {
 	return w.create(want{name: name, front: "a", workers: []string{"c"}, disks: []string{"a"}, in: in, so: so, volumes: []string{"course"}})
 }
 
-func workOf(a Assignment, volume string) *VolumeWork {
-	if i := slices.IndexFunc(a.Volumes, func(v VolumeWork) bool { return v.ID == volume }); i >= 0 {
+func workOf(a model.Assignment, volume string) *model.VolumeWork {
+	if i := slices.IndexFunc(a.Volumes, func(v model.VolumeWork) bool { return v.ID == volume }); i >= 0 {
 		return &a.Volumes[i]
 	}
 	return nil
@@ -66,10 +67,10 @@ func TestDataVolumeOutlivesTheClustersThatUseIt(t *testing.T) {
 		secrets = append(secrets, v.Access[0].Secret)
 		a := w.f.View().AssignmentFor("a")
 		n := a.Nodes[0]
-		if len(n.Data) != 1 || n.Data[0] != (DiskWork{Volume: "d1", Portal: "s-b:3260", Storage: "b", User: v.Access[0].User, Secret: v.Access[0].Secret}) || n.Run {
+		if len(n.Data) != 1 || n.Data[0] != (model.DiskWork{Volume: "d1", Portal: "s-b:3260", Storage: "b", User: v.Access[0].User, Secret: v.Access[0].Secret}) || n.Run {
 			t.Fatalf("the frontend has %+v, run %v", n.Data, n.Run)
 		}
-		if m := a.Clusters[n.Reservation].Mounts; len(m) != 1 || m[0] != (MountWork{Volume: "d1", Name: "course", Path: "/course"}) {
+		if m := a.Clusters[n.Reservation].Mounts; len(m) != 1 || m[0] != (model.MountWork{Volume: "d1", Name: "course", Path: "/course"}) {
 			t.Fatalf("the nodes are told of %+v", m)
 		}
 		w.work(4, abc...)
@@ -92,7 +93,7 @@ func TestFrontendWaitsForItsDataVolumes(t *testing.T) {
 	if n.Run || !strings.Contains(n.Wait, "data volume course on host-b") {
 		t.Fatalf("run %v, wait %q", n.Run, n.Wait)
 	}
-	if front := w.get("r1").Nodes[0]; front.State != NodeVolume || !strings.Contains(front.Message, "course") {
+	if front := w.get("r1").Nodes[0]; front.State != model.NodeVolume || !strings.Contains(front.Message, "course") {
 		t.Errorf("the frontend is %s: %s", front.State, front.Message)
 	}
 	w.work(1, "b")
@@ -132,7 +133,7 @@ func TestDataVolumeIsOfOneReservationAtATime(t *testing.T) {
 	if !errors.As(res.Err, &clash) || !errors.Is(res.Err, ErrVolumeBooked) || clash.Reservation != "monday" || !clash.From.Equal(w.get("r1").Provision) {
 		t.Fatalf("an overlap is answered with %v", res.Err)
 	}
-	w.must(w.class("tuesday", time.Hour+time.Hour+Turnaround, time.Hour))
+	w.must(w.class("tuesday", time.Hour+time.Hour+model.Turnaround, time.Hour))
 	r := w.get("r1")
 	c := unchanged(&r)
 	c.End = c.End.Add(time.Minute)
@@ -276,7 +277,7 @@ func TestDataVolumesOfAProjectAreBounded(t *testing.T) {
 // TestRepeatedVolumeCreateMakesOneVolume, also when the volume is gone again.
 func TestRepeatedVolumeCreateMakesOneVolume(t *testing.T) {
 	w := formed(t)
-	c := VolumeCreate{Requested: Requested{Key: "k", RequestHash: []byte("h")}, ID: "d1", Name: "course", Project: "studio", Host: "b", SizeBytes: gib}
+	c := VolumeCreate{Requested: model.Requested{Key: "k", RequestHash: []byte("h")}, ID: "d1", Name: "course", Project: "studio", Host: "b", SizeBytes: gib}
 	w.must(c)
 	again := c
 	again.ID = "d2"
@@ -347,7 +348,7 @@ func TestClusterGetsItsDataVolumeWhenTheCopyIsMade(t *testing.T) {
 		w.work(5, abc...)
 		w.state("r1", api.StateActive)
 		w.must(VolumeCreate{ID: "d3", Name: "late", Project: "studio", Host: "b", SizeBytes: 10 * gib, From: "d1"})
-		if x, _ := w.f.View().Transfer("d3-fill"); x.Try.Way != WayMirror {
+		if x, _ := w.f.View().Transfer("d3-fill"); x.Try.Way != model.WayMirror {
 			t.Errorf("what a cluster uses is copied by %+v", x)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // This file alone lets data go; a test checks that. docs/design/data.md has the reasons.
@@ -23,38 +24,16 @@ const (
 	orphansKeptMin = 30 * 24 * time.Hour
 )
 
-// Deletion says why a data volume is deleted.
-type Deletion struct {
-	Cause api.DeletionCause
-	Why   string // for people
-	// Purge says that it goes as soon as no copy reads it.
-	Purge bool `json:",omitempty"`
-	At    time.Time
-	Index uint64
-	Of    string `json:",omitempty"` // the reservation whose own homes it had
-	// Owes has the kinds of which a schedule has yet to make the last copy.
-	Owes []string `json:",omitempty"`
-}
+var expiry = model.Deletion{Cause: api.CauseExpired, Why: "it has expired"}
 
-var expiry = Deletion{Cause: api.CauseExpired, Why: "it has expired"}
-
-// Named reports whether the volume is one of its project's: it holds a name, counts for the quota, and is metered.
-func (v *DataVolume) Named() bool { return v.Present() && v.Of == "" }
-
-// Present reports whether people can work with the volume. The homes of a cluster are present, too.
-func (v *DataVolume) Present() bool { return v.GoneIndex == 0 && v.Deleted == nil && v.Replaces == "" }
-
-// Recoverable reports whether the volume is deleted, and can be taken back.
-func (v *DataVolume) Recoverable() bool { return v.Deleted != nil && v.GoneIndex == 0 }
-
-func dataVolumeByDeletion(v *DataVolume) string {
+func dataVolumeByDeletion(v *model.DataVolume) string {
 	if !v.Recoverable() {
 		return ""
 	}
 	return key(v.Deleted.At, v.ID)
 }
 
-func dataVolumeIfGoing(v *DataVolume) string {
+func dataVolumeIfGoing(v *model.DataVolume) string {
 	if !v.Recoverable() || !v.Overdue {
 		return ""
 	}
@@ -65,10 +44,10 @@ func dataVolumeIfGoing(v *DataVolume) string {
 func (v *View) KeepsDeleted() bool { return v.Format() >= formatFourthRelease }
 
 // DeletedVolumes returns the volumes of a project that can be taken back, the oldest deletion first; with "" those of all.
-func (v *View) DeletedVolumes(project string) []DataVolume { return v.deletedVolumes(project) }
+func (v *View) DeletedVolumes(project string) []model.DataVolume { return v.deletedVolumes(project) }
 
-func (r reader) deletedVolumes(project string) (out []DataVolume) {
-	for d := range scan[DataVolume](r, tabDataVolumes, "deleted", "") {
+func (r reader) deletedVolumes(project string) (out []model.DataVolume) {
+	for d := range scan[model.DataVolume](r, tabDataVolumes, "deleted", "") {
 		if project == "" || d.Project == project {
 			out = append(out, *d)
 		}
@@ -78,7 +57,7 @@ func (r reader) deletedVolumes(project string) (out []DataVolume) {
 
 // HasDeleted reports whether there is any such volume.
 func (v *View) HasDeleted() bool {
-	for range scan[DataVolume](v.reader, tabDataVolumes, "deleted", "") {
+	for range scan[model.DataVolume](v.reader, tabDataVolumes, "deleted", "") {
 		return true
 	}
 	return false
@@ -90,7 +69,7 @@ func (r reader) keepDeleted() time.Duration {
 }
 
 // deleteData deletes a data volume, or the homes of a cluster. It keeps them for as long as the policy says, or a copy needs.
-func (t *tx) deleteData(v *DataVolume, d Deletion) {
+func (t *tx) deleteData(v *model.DataVolume, d model.Deletion) {
 	if t.rules < formatFourthRelease {
 		t.dropData(v, d)
 		return
@@ -104,7 +83,7 @@ func (t *tx) deleteData(v *DataVolume, d Deletion) {
 	if d.Purge = d.Purge || d.Cause == api.CauseEmpty || !v.Made || t.locationGone(v.Location()); d.Purge {
 		keep = 0
 	} else {
-		d.Owes = v.lastCopies(d.Cause)
+		d.Owes = lastCopies(v, d.Cause)
 	}
 	row.Name, row.Of, row.Deleted = t.dataName(v), "", &d
 	row.Expires, row.Warned, row.Overdue = t.now.Add(keep), len(expiryWarnings), keep == 0
@@ -127,24 +106,24 @@ func (t *tx) deleteData(v *DataVolume, d Deletion) {
 	}
 }
 
-func undeleteAdvice(v *DataVolume) string {
+func undeleteAdvice(v *model.DataVolume) string {
 	return fmt.Sprintf("vcnctl volume undelete %s takes it back until %s, unless its store needs the room", v.Name, v.Expires.Format(time.RFC3339))
 }
 
 // lastCopies returns the kinds of copies that the schedules make of a volume that is deleted. An owner who deletes a
 // volume wants its quota back, and so gets no snapshot.
-func (v *DataVolume) lastCopies(cause api.DeletionCause) (kinds []string) {
+func lastCopies(v *model.DataVolume, cause api.DeletionCause) (kinds []string) {
 	if !v.Unused && v.Backups.Every > 0 {
-		kinds = append(kinds, TransferBackup)
+		kinds = append(kinds, model.TransferBackup)
 	}
 	if !v.Unused && v.Snapshots.Every > 0 && cause != api.CauseAsked {
-		kinds = append(kinds, TransferSnapshot)
+		kinds = append(kinds, model.TransferSnapshot)
 	}
 	return kinds
 }
 
 // purgeDeleted ends the time in which a deleted volume can be taken back.
-func (t *tx) purgeDeleted(v *DataVolume, by Deletion) {
+func (t *tx) purgeDeleted(v *model.DataVolume, by model.Deletion) {
 	row, d := *v, *v.Deleted
 	for _, kind := range d.Owes {
 		t.tellOwners(v, "schedule_missed", "its schedule makes no last "+kind+": "+by.Why)
@@ -155,26 +134,26 @@ func (t *tx) purgeDeleted(v *DataVolume, by Deletion) {
 }
 
 // Copying reports whether a deleted volume has to stay for a snapshot or a backup.
-func (v *View) Copying(d *DataVolume) bool { return v.copying(d) }
+func (v *View) Copying(d *model.DataVolume) bool { return v.copying(d) }
 
-func (r reader) copying(v *DataVolume) bool { return len(v.Deleted.Owes) > 0 || r.beingRead(v) }
+func (r reader) copying(v *model.DataVolume) bool { return len(v.Deleted.Owes) > 0 || r.beingRead(v) }
 
 // BeingRead reports whether a snapshot or a backup of a volume is under way.
-func (v *View) BeingRead(d *DataVolume) bool { return v.beingRead(d) }
+func (v *View) BeingRead(d *model.DataVolume) bool { return v.beingRead(d) }
 
-func (r reader) beingRead(v *DataVolume) bool {
+func (r reader) beingRead(v *model.DataVolume) bool {
 	_, copied := r.copyOf(v)
-	return copied || r.hasCopy(v, (*Transfer).Active)
+	return copied || r.hasCopy(v, (*model.Transfer).Active)
 }
 
 // copyBroke reports whether a copy has just failed on which the owner of a deleted volume may have counted.
-func (r reader) copyBroke(v *DataVolume) bool {
-	return !v.Deleted.Purge && r.hasCopy(v, func(x *Transfer) bool { return x.Broke && !x.Automatic })
+func (r reader) copyBroke(v *model.DataVolume) bool {
+	return !v.Deleted.Purge && r.hasCopy(v, func(x *model.Transfer) bool { return x.Broke && !x.Automatic })
 }
 
-func (r reader) hasCopy(v *DataVolume, is func(*Transfer) bool) bool {
-	for x := range scan[Transfer](r, tabTransfers, "id", "") {
-		if x.Volume == v.ID && x.Kind != TransferMove && is(x) {
+func (r reader) hasCopy(v *model.DataVolume, is func(*model.Transfer) bool) bool {
+	for x := range scan[model.Transfer](r, tabTransfers, "id", "") {
+		if x.Volume == v.ID && x.Kind != model.TransferMove && is(x) {
 			return true
 		}
 	}
@@ -182,8 +161,8 @@ func (r reader) hasCopy(v *DataVolume, is func(*Transfer) bool) bool {
 }
 
 // copyMade notes a whole snapshot or backup. One that began after its volume was deleted is the last one.
-func (t *tx) copyMade(x *Transfer) {
-	if v, ok := get[DataVolume](t.reader, tabDataVolumes, key(x.Volume)); ok && v.Recoverable() && x.Try.Index >= v.Deleted.Index {
+func (t *tx) copyMade(x *model.Transfer) {
+	if v, ok := get[model.DataVolume](t.reader, tabDataVolumes, key(x.Volume)); ok && v.Recoverable() && x.Try.Index >= v.Deleted.Index {
 		d := *v.Deleted
 		d.Owes = append([]string(nil), slices.DeleteFunc(slices.Clone(d.Owes), func(kind string) bool { return kind == x.Kind })...)
 		v.Deleted = &d
@@ -192,13 +171,13 @@ func (t *tx) copyMade(x *Transfer) {
 }
 
 // expireSnapshotsOf gives the snapshots of a schedule that ends an expiry: the time that the schedule looks back.
-func (t *tx) expireSnapshotsOf(v *DataVolume) {
+func (t *tx) expireSnapshotsOf(v *model.DataVolume) {
 	if v.Snapshots.Every == 0 {
 		return
 	}
 	keep := time.Duration(v.Snapshots.Keep)
 	expires := t.now.Add(max(min(v.Snapshots.Every, api.VolumeLifeMax/keep)*keep, orphansKeptMin))
-	for _, s := range list(scan[DataVolume](t.reader, tabDataVolumes, "origin", key(v.ID))) {
+	for _, s := range list(scan[model.DataVolume](t.reader, tabDataVolumes, "origin", key(v.ID))) {
 		if s.Expires.IsZero() {
 			s.Expires, s.Warned = expires, 0
 			s.Until = t.keepUntil(&s)
@@ -209,7 +188,7 @@ func (t *tx) expireSnapshotsOf(v *DataVolume) {
 
 // followDeleted drops the deleted volumes whose time is over, once no copy needs them. It runs after every command.
 func (t *tx) followDeleted() {
-	for _, v := range all(scan[DataVolume](t.reader, tabDataVolumes, "going", "")) {
+	for _, v := range all(scan[model.DataVolume](t.reader, tabDataVolumes, "going", "")) {
 		switch {
 		case t.copying(v):
 		case t.copyBroke(v):
@@ -223,18 +202,18 @@ func (t *tx) followDeleted() {
 }
 
 // loseDeleted drops the deleted volumes of a host that is forgotten.
-func (t *tx) loseDeleted(h *Host) {
+func (t *tx) loseDeleted(h *model.Host) {
 	for _, v := range t.deletedVolumes("") {
 		if v.Location().On(h.ID) {
-			t.purgeDeleted(&v, Deletion{Cause: api.CauseLost, Why: "host " + h.Name + " is gone for good"})
-			v, _ = get[DataVolume](t.reader, tabDataVolumes, key(v.ID))
+			t.purgeDeleted(&v, model.Deletion{Cause: api.CauseLost, Why: "host " + h.Name + " is gone for good"})
+			v, _ = get[model.DataVolume](t.reader, tabDataVolumes, key(v.ID))
 			t.dropData(&v, *v.Deleted)
 		}
 	}
 }
 
 // dropData has a data volume removed by its host.
-func (t *tx) dropData(v *DataVolume, d Deletion) {
+func (t *tx) dropData(v *model.DataVolume, d model.Deletion) {
 	row := *v
 	if row.GoneIndex = t.index; t.rules >= formatFourthRelease {
 		row.GoneCause = d.Cause
@@ -258,7 +237,7 @@ func (t *tx) dropData(v *DataVolume, d Deletion) {
 
 // dataGone forgets the data volumes that were to be deleted and that their host does not have any more.
 func (t *tx) dataGone(host string) {
-	for _, v := range all(scan[DataVolume](t.reader, tabDataVolumes, "host", key(host))) {
+	for _, v := range all(scan[model.DataVolume](t.reader, tabDataVolumes, "host", key(host))) {
 		if v.GoneIndex != 0 && !t.holdsDisk(v.Location(), v.ID, v.GoneIndex) {
 			t.forgetData(v)
 			t.dataEvent(v, "deleted", "it is gone from host %s", t.hostName(host))
@@ -267,14 +246,14 @@ func (t *tx) dataGone(host string) {
 }
 
 // forgetData removes the row of a volume that is in no assignment.
-func (t *tx) forgetData(v *DataVolume) {
+func (t *tx) forgetData(v *model.DataVolume) {
 	t.unbookAll(v.ID)
 	t.del(tabDataVolumes, v)
 }
 
 // deleteDisk has the own disk of a node removed, if it has one. Only a disk with homes on it gets an event.
 func (t *tx) deleteDisk(id string, cause api.DeletionCause) {
-	v, ok := first[Volume](t.reader, tabVolumes, "id", key(id))
+	v, ok := first[model.Volume](t.reader, tabVolumes, "id", key(id))
 	if !ok {
 		return
 	}
@@ -286,12 +265,12 @@ func (t *tx) deleteDisk(id string, cause api.DeletionCause) {
 
 // deleteSurplusBackups lets the leader forget backups, if the schedule still keeps the number that the leader saw.
 // No other cause deletes a backup.
-func (t *tx) deleteSurplusBackups(v *DataVolume, ids []string, keep int) error {
+func (t *tx) deleteSurplusBackups(v *model.DataVolume, ids []string, keep int) error {
 	if v.Backups.Every == 0 || v.Backups.Keep != keep || t.keepsBack() {
 		return fmt.Errorf("backups of data volume %q: %w", v.ID, ErrChanged)
 	}
 	for _, id := range ids {
-		t.transferEvent(&Transfer{Volume: v.ID}, "backup_deleted", "its backup %.8s is deleted: its schedule keeps the latest %d (%s)", clip(id), keep, api.CauseSurplus)
+		t.transferEvent(&model.Transfer{Volume: v.ID}, "backup_deleted", "its backup %.8s is deleted: its schedule keeps the latest %d (%s)", clip(id), keep, api.CauseSurplus)
 	}
 	return nil
 }

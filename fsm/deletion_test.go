@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 func (w *world) keepDeleted(d time.Duration) {
@@ -23,11 +24,11 @@ func (w *world) assigned(host, volume string) bool {
 }
 
 func (w *world) hasEvent(kind string) bool {
-	return len(w.f.View().LastEvents(1, func(e *Event) bool { return e.Kind == kind })) > 0
+	return len(w.f.View().LastEvents(1, func(e *model.Event) bool { return e.Kind == kind })) > 0
 }
 
 // reportWith is an obedient report, in which these objects are added or replace others.
-func (w *world) reportWith(host string, more ...Object) {
+func (w *world) reportWith(host string, more ...model.Object) {
 	w.t.Helper()
 	report := w.obedient(host)
 	report.Objects = append(report.Objects, more...)
@@ -86,7 +87,7 @@ func TestDeletedVolumeStaysWhenItsBackupFails(t *testing.T) {
 		end   Command
 		stays bool
 	}{
-		"its target is lost": {HostStatusSet{Host: "a", Status: HostDead}, true},
+		"its target is lost": {HostStatusSet{Host: "a", Status: model.HostDead}, true},
 		"it is cancelled":    {TransferCancel{ID: "x"}, false},
 	} {
 		w := course(t, 0)
@@ -122,25 +123,25 @@ func restored(t *testing.T, kept time.Duration) *world {
 	return w
 }
 
-func keptVolume(id string, label DiskLabel) Object {
-	return Object{Kind: KindVolume, ID: id, State: ObjKept, SizeBytes: gib, Label: label}
+func keptVolume(id string, label model.DiskLabel) model.Object {
+	return model.Object{Kind: model.KindVolume, ID: id, State: model.ObjKept, SizeBytes: gib, Label: label}
 }
 
 func TestRestoredStateTakesTheNewerOfTwoDisks(t *testing.T) {
-	missing := []Object{{Kind: KindVolume, ID: "dv-1", State: ObjFailed, Message: DataGone}}
+	missing := []model.Object{{Kind: model.KindVolume, ID: "dv-1", State: model.ObjFailed, Message: model.DataGone}}
 	for name, c := range map[string]struct {
-		onB       []Object
-		onA       DiskLabel
+		onB       []model.Object
+		onA       model.DiskLabel
 		host      string
 		discarded bool
 	}{
-		"it has moved":                        {missing, DiskLabel{"studio", "course", 1}, "a", false},
-		"an older release has moved it":       {missing, DiskLabel{}, "a", false},
-		"the old host still has the original": {nil, DiskLabel{"studio", "course", 1}, "a", false},
-		"a move has left half a copy":         {nil, DiskLabel{}, "b", true},
-		"neither is newer":                    {nil, DiskLabel{"studio", "course", 0}, "b", false},
-		"it has moved back": {[]Object{{Kind: KindVolume, ID: "dv-1", State: ObjReady, Label: DiskLabel{Moves: 2}}},
-			DiskLabel{"studio", "course", 1}, "b", true},
+		"it has moved":                        {missing, model.DiskLabel{"studio", "course", 1}, "a", false},
+		"an older release has moved it":       {missing, model.DiskLabel{}, "a", false},
+		"the old host still has the original": {nil, model.DiskLabel{"studio", "course", 1}, "a", false},
+		"a move has left half a copy":         {nil, model.DiskLabel{}, "b", true},
+		"neither is newer":                    {nil, model.DiskLabel{"studio", "course", 0}, "b", false},
+		"it has moved back": {[]model.Object{{Kind: model.KindVolume, ID: "dv-1", State: model.ObjReady, Label: model.DiskLabel{Moves: 2}}},
+			model.DiskLabel{"studio", "course", 1}, "b", true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := restored(t, day)
@@ -159,7 +160,7 @@ func TestRestoredStateTakesTheNewerOfTwoDisks(t *testing.T) {
 func TestUnknownDataWaitsForAnOperator(t *testing.T) {
 	w := restored(t, time.Hour)
 	w.pass(2 * time.Hour) // its owner may have kept it longer
-	w.reportWith("b", keptVolume("dv-1", DiskLabel{"studio", "course", 0}), keptVolume("h-2", DiskLabel{"studio", "lab.homes", 0}), keptVolume("of-a-node", DiskLabel{}))
+	w.reportWith("b", keptVolume("dv-1", model.DiskLabel{"studio", "course", 0}), keptVolume("h-2", model.DiskLabel{"studio", "lab.homes", 0}), keptVolume("of-a-node", model.DiskLabel{}))
 	w.must(RemovalsAllow{})
 	if v := w.f.View(); len(v.UnknownVolumes()) != 2 || !slices.Equal(v.AssignmentFor("b").Discard, []string{"of-a-node"}) {
 		t.Fatalf("unknown are %+v, and discarded %v", v.UnknownVolumes(), v.AssignmentFor("b").Discard)
@@ -179,14 +180,14 @@ func TestRestoredStateGoesBeyondTheGenerationThatAHostServes(t *testing.T) {
 	id := w.must(w.class("class", 0, time.Hour)).Reservation.ID
 	w.work(4, abc...)
 	front := w.get(id).Nodes[0]
-	w.reportWith("b", Object{Kind: KindVolume, ID: "dv-1", State: ObjFailed, Generation: 9})
+	w.reportWith("b", model.Object{Kind: model.KindVolume, ID: "dv-1", State: model.ObjFailed, Generation: 9})
 	if d, n := w.volume("course"), w.get(id).Nodes[0]; d.Generation <= 9 || n.Generation <= front.Generation {
 		t.Errorf("the volume has generation %d, and its frontend %d", d.Generation, n.Generation)
 	}
 }
 
 func TestStoreChangesItsLevelOnlyWithAMargin(t *testing.T) {
-	var r StoreRoom
+	var r model.StoreRoom
 	for _, step := range []struct {
 		free int64
 		want api.RoomLevel

@@ -1,12 +1,12 @@
 package fsm
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
 	"vcn/api"
+	"vcn/fsm/model"
 	"vcn/internal/calendar"
 )
 
@@ -15,100 +15,14 @@ import (
 // host's next registration. Then the host is short, and promises leave it like any host that has shrunk.
 // A node that is left without a device moves, too; see lacksDevice.
 
-// Device is one device of a host's pools.
-type Device struct {
-	Pool, Address string
-	Card          bool   `json:",omitempty"` // it is a network card, which all jobs of a node share
-	Fault         string `json:",omitempty"` // why it is out of service
-}
-
-// Topology is how the threads of a dedicated node are arranged. A socket is one NUMA node of the host.
-type Topology struct{ Sockets, Cores, Threads int } // cores of a socket, threads of a core
+// cores of a socket, threads of a core
 
 // hostDevicesMax bounds the devices of one host.
 const hostDevicesMax = 1024
 
-func byKind(a, b calendar.Count) int { return cmp.Compare(a.Kind, b.Kind) }
-
-// Stocks returns what the host has of each kind, sorted. A pool whose devices are all out of service has 0.
-func (h *Host) Stocks() (out []calendar.Count) {
-	for pool, n := range h.Pools().All() {
-		out = append(out, calendar.Count{Kind: calendar.Kind(pool), N: int64(n)})
-	}
-	for _, label := range h.Labels {
-		out = append(out, calendar.Count{Kind: calendar.Label(label), N: calendar.Plenty})
-	}
-	if h.Pinnable > 0 {
-		out = append(out, calendar.Count{Kind: calendar.Pinned, N: int64(h.Pinnable)})
-	}
-	slices.SortFunc(out, byKind)
-	return out
-}
-
-// Pools returns the numbers of the host's devices that are in service.
-func (h *Host) Pools() api.Devices {
-	if len(h.Devices) == 0 {
-		return ""
-	}
-	counts := map[string]int{}
-	for _, d := range h.Devices {
-		if counts[d.Pool] += 0; d.Fault == "" {
-			counts[d.Pool]++
-		}
-	}
-	return api.DevicesOf(counts)
-}
-
-// Stock returns the capacity of the host's stock of a kind.
-func (h *Host) Stock(kind calendar.Kind) Amounts {
-	for _, c := range h.Stocks() {
-		if c.Kind == kind {
-			return c.Amounts()
-		}
-	}
-	return Amounts{}
-}
-
-// Kinds returns what the node books of its host's stocks, sorted.
-func (n *Node) Kinds() (out []calendar.Count) {
-	if n.Devices == "" && n.Labels == "" && !n.Dedicated {
-		return nil
-	}
-	for pool, count := range n.Devices.All() {
-		out = append(out, calendar.Count{Kind: calendar.Kind(pool), N: int64(count)})
-	}
-	for _, label := range n.Labels.List() {
-		out = append(out, calendar.Count{Kind: calendar.Label(label), N: 1})
-	}
-	if n.Dedicated {
-		out = append(out, calendar.Count{Kind: calendar.Pinned, N: n.Guest()[calendar.Cores]})
-	}
-	slices.SortFunc(out, byKind)
-	return out
-}
-
-// Offers reports whether the host has all kinds that a node needs, whatever is booked of them.
-func (h *Host) Offers(kinds []calendar.Count) bool {
-	return !slices.ContainsFunc(kinds, func(c calendar.Count) bool { return !calendar.Fits(c.Amounts(), h.Stock(c.Kind)) })
-}
-
-// DevicesOf returns the devices of all nodes together.
-func DevicesOf(nodes []Node) api.Devices {
-	counts := map[string]int{}
-	for i := range nodes {
-		for pool, n := range nodes[i].Devices.All() {
-			counts[pool] += n
-		}
-	}
-	if len(counts) == 0 {
-		return ""
-	}
-	return api.DevicesOf(counts)
-}
-
-// topology returns the arrangement of a dedicated node on the host: as few NUMA nodes as can hold it, with
+// topologyOn returns the arrangement of a dedicated node on the host: as few NUMA nodes as can hold it, with
 // equal parts.
-func (h *Host) topology(n *Node) Topology {
+func topologyOn(h *model.Host, n *model.Node) model.Topology {
 	threads, all := max(h.CoreThreads, 1), int(n.Guest()[calendar.Cores])
 	if all%threads != 0 {
 		threads = 1
@@ -117,11 +31,11 @@ func (h *Host) topology(n *Node) Topology {
 	for h.CellThreads > 0 && sockets < cores && (cores%sockets != 0 || all/sockets > h.CellThreads) {
 		sockets++
 	}
-	return Topology{sockets, cores / sockets, threads}
+	return model.Topology{sockets, cores / sockets, threads}
 }
 
 // hardware adds to a cluster what its seeds need to know of its nodes' hosts.
-func (w *work) hardware(r *Reservation, c *ClusterWork) {
+func (w *work) hardware(r *model.Reservation, c *model.ClusterWork) {
 	for i := range r.Nodes {
 		n := &r.Nodes[i]
 		if n.Devices == "" && !n.Dedicated {
@@ -133,9 +47,9 @@ func (w *work) hardware(r *Reservation, c *ClusterWork) {
 		}
 		if n.Dedicated {
 			if c.Topologies == nil {
-				c.Topologies = map[string]Topology{}
+				c.Topologies = map[string]model.Topology{}
 			}
-			c.Topologies[n.Name] = h.topology(n)
+			c.Topologies[n.Name] = topologyOn(h, n)
 		}
 		for _, d := range h.Devices {
 			if _, has := n.Devices.Of(d.Pool); has && d.Card && !slices.Contains(c.Cards, d.Pool) {
@@ -146,11 +60,11 @@ func (w *work) hardware(r *Reservation, c *ClusterWork) {
 }
 
 // sameHardware reports whether two records of a host give the same seeds.
-func sameHardware(a, b *Host) bool {
+func sameHardware(a, b *model.Host) bool {
 	return a.CoreThreads == b.CoreThreads && a.CellThreads == b.CellThreads && slices.Equal(a.Devices, b.Devices)
 }
 
-func (h *Host) checkHardware() error {
+func checkHostHardware(h *model.Host) error {
 	if len(h.Devices) > hostDevicesMax || len(h.Labels) > api.PoolsMax || min(h.Pinnable, h.CoreThreads, h.CellThreads) < 0 {
 		return invalid("host %s: %d devices, %d labels, %d threads to pin", h.Name, len(h.Devices), len(h.Labels), h.Pinnable)
 	}
@@ -168,7 +82,7 @@ func (h *Host) checkHardware() error {
 	return nil
 }
 
-func (n *Node) checkHardware() error {
+func checkNodeHardware(n *model.Node) error {
 	for pool, count := range n.Devices.All() {
 		if !api.ValidPoolName(pool) || count < 1 || count > api.DevicesMax {
 			return invalid("node %s: devices %q", n.Name, n.Devices)
@@ -178,9 +92,9 @@ func (n *Node) checkHardware() error {
 }
 
 // tellDevices writes an event for each device that has gone out of service, or has come back.
-func (t *tx) tellDevices(old, h *Host) {
+func (t *tx) tellDevices(old, h *model.Host) {
 	for _, d := range h.Devices {
-		i := slices.IndexFunc(old.Devices, func(o Device) bool { return o.Address == d.Address })
+		i := slices.IndexFunc(old.Devices, func(o model.Device) bool { return o.Address == d.Address })
 		switch failed := i >= 0 && old.Devices[i].Fault != ""; {
 		case d.Fault != "" && !failed:
 			t.event("", h.ID, "host.device.failed", "host %s: %s %s is out of service: %s", h.Name, d.Pool, d.Address, d.Fault)
@@ -206,7 +120,7 @@ func (r reader) bookedKinds(host string) (out []calendar.Kind) {
 }
 
 // shortStock says of which kind more is booked than the host has. It is empty if there is none.
-func (t *tx) shortStock(h *Host) string {
+func (t *tx) shortStock(h *model.Host) string {
 	for _, kind := range t.bookedKinds(h.ID) {
 		line := t.line(kind.StockOf(h.ID))
 		booked, have := line.Peak(calendar.Instant(t.now), calendar.Instant(Forever))[calendar.Units], h.Stock(kind)[calendar.Units]
@@ -220,12 +134,12 @@ func (t *tx) shortStock(h *Host) string {
 }
 
 // LacksDevice reports whether a node's host has said that it has too few working devices to start it.
-func (v *View) LacksDevice(r *Reservation, n *Node) bool { return v.lacksDevice(r, n) }
+func (v *View) LacksDevice(r *model.Reservation, n *model.Node) bool { return v.lacksDevice(r, n) }
 
-func (x reader) lacksDevice(r *Reservation, n *Node) bool {
+func (x reader) lacksDevice(r *model.Reservation, n *model.Node) bool {
 	if n.Devices == "" {
 		return false
 	}
-	o, ok := x.object(n.Host, KindNode, nodeID(r.ID, n.Name))
+	o, ok := x.object(n.Host, model.KindNode, nodeID(r.ID, n.Name))
 	return ok && o.Lacks && o.Generation == n.Generation
 }

@@ -1,7 +1,6 @@
 package fsm
 
 import (
-	"maps"
 	"math"
 	"slices"
 	"time"
@@ -9,50 +8,6 @@ import (
 	"vcn/api"
 	"vcn/internal/calendar"
 )
-
-// deviceLines has a line of Units for each pool of devices. It is nil for most projects. Its methods return copies.
-//
-// Unlike a project's own line these are not stored. They are summed from the project's rows when a quota or a
-// budget of devices is asked.
-type deviceLines map[string]calendar.Line
-
-// with returns f of both lines, for each pool of other.
-func (d deviceLines) with(other deviceLines, f func(*calendar.Line, calendar.Line) calendar.Line) deviceLines {
-	if len(other) == 0 {
-		return d
-	}
-	out := deviceLines{}
-	maps.Copy(out, d)
-	for _, pool := range other.pools() {
-		line := out[pool]
-		out[pool] = f(&line, other[pool])
-	}
-	return out
-}
-
-func (d deviceLines) plus(o deviceLines) deviceLines  { return d.with(o, (*calendar.Line).Plus) }
-func (d deviceLines) minus(o deviceLines) deviceLines { return d.with(o, (*calendar.Line).Minus) }
-
-func (d deviceLines) pools() []string { return slices.Sorted(maps.Keys(d)) }
-
-// deviceLinesOf returns the lines of devices that are held in [from, until).
-func deviceLinesOf(devices api.Devices, from, until time.Time) (out deviceLines) {
-	for pool, n := range devices.All() {
-		if out == nil {
-			out = deviceLines{}
-		}
-		out[pool] = calendar.Sum(&Booking{From: from, Until: until, Amounts: Amounts{calendar.Units: int64(n)}})
-	}
-	return out
-}
-
-// of returns the share's line of a pool; with "" its own.
-func (s Share) of(pool string) calendar.Line {
-	if pool == "" {
-		return s.Line
-	}
-	return s.devices[pool]
-}
 
 // deviceLimits returns the limits that a period of a quota sets for a pool. Where it names none, those of base hold.
 func deviceLimits(pool string) func(api.QuotaPeriod, Amounts) Amounts {
@@ -82,7 +37,7 @@ func (a Allowance) stock(pool string) calendar.Limited {
 
 // heldDevices returns what a project holds of each pool that it uses, or that its quota limits.
 func (a Allowance) heldDevices(now time.Time) (out []api.Held) {
-	pools := slices.Concat(a.devices.pools(), limitedPools(a.project.Quota))
+	pools := slices.Concat(a.devices.Pools(), limitedPools(a.project.Quota))
 	slices.Sort(pools)
 	for _, pool := range slices.Compact(pools) {
 		out = append(out, heldOf(a.stock(pool), calendar.Units, api.DeviceResource(pool), now))

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // drainable has a cluster with a worker on c, whose disk is on b.
@@ -26,21 +27,21 @@ func TestDrainedWorkerStartsElsewhereOnceItsJobsAreDone(t *testing.T) {
 	}
 	busy := w.obedient("a")
 	for i := range busy.Objects {
-		if busy.Objects[i].Kind == KindDrain {
-			busy.Objects[i].State, busy.Objects[i].Message = ObjWorking, "job 7"
+		if busy.Objects[i].Kind == model.KindDrain {
+			busy.Objects[i].State, busy.Objects[i].Message = model.ObjWorking, "job 7"
 		}
 	}
 	w.must(busy)
-	if n := w.get(id).Nodes[1]; n.State != NodeDraining || n.Power.Off {
+	if n := w.get(id).Nodes[1]; n.State != model.NodeDraining || n.Power.Off {
 		t.Fatalf("with a job it is %+v", n)
 	}
 	w.work(3, "a", "b", "c")
-	if n := w.get(id).Nodes[1]; n.State != NodeStopped || !n.Evict {
+	if n := w.get(id).Nodes[1]; n.State != model.NodeStopped || !n.Evict {
 		t.Fatalf("without jobs it is %+v", n)
 	}
 	w.must(NodesMove{Reservation: id, Modified: w.get(id).Modified, Why: "w", Moves: []NodeMove{{Node: "compute-0", Host: "a", User: "u", Secret: "0123456789abcdef"}}})
 	w.work(4, "a", "b", "c")
-	if n := w.get(id).Nodes[1]; n.State != NodeReady || n.Host != "a" || n.Evict || n.Power.Off || n.Storage != "b" {
+	if n := w.get(id).Nodes[1]; n.State != model.NodeReady || n.Host != "a" || n.Evict || n.Power.Off || n.Storage != "b" {
 		t.Errorf("in the end it is %+v", n)
 	}
 }
@@ -51,7 +52,7 @@ func TestNodeWithoutRoomElsewhereStartsAgain(t *testing.T) {
 	w.work(3, "a", "b", "c")
 	w.must(NodesMove{Reservation: id, Modified: w.get(id).Modified, Why: "w", Stays: []NodeStay{{"compute-0", "no other host has room for it"}}})
 	w.work(4, "a", "b", "c")
-	if n := w.get(id).Nodes[1]; n.State != NodeReady || n.Host != "c" || n.Evict {
+	if n := w.get(id).Nodes[1]; n.State != model.NodeReady || n.Host != "c" || n.Evict {
 		t.Errorf("it is %+v", n)
 	}
 }
@@ -62,7 +63,7 @@ func TestCancelledDrainLeavesNodesWhereTheyAre(t *testing.T) {
 	w.work(3, "a", "b", "c") // it is off by now
 	w.must(HostDrain{Host: "c", Off: true})
 	w.work(4, "a", "b", "c")
-	if n := w.get(id).Nodes[1]; n.State != NodeReady || n.Host != "c" || n.Evict || n.Power.Off {
+	if n := w.get(id).Nodes[1]; n.State != model.NodeReady || n.Host != "c" || n.Evict || n.Power.Off {
 		t.Errorf("it is %+v", n)
 	}
 	if h, _ := w.f.View().Host("c"); h.Cordoned != "a fan is loud" || !h.Drained.IsZero() {
@@ -77,7 +78,7 @@ func TestNodeStaysWithItsDisk(t *testing.T) {
 	w.must(HostDrain{Host: "b", Reason: "a fan is loud"})
 	w.work(2, "a", "b", "c")
 	r := w.get(id)
-	if n := r.Nodes[1]; n.Evict || n.State != NodeReady || !strings.Contains(w.f.View().EvictRefused(&r, &n), "its disk is here") {
+	if n := r.Nodes[1]; n.Evict || n.State != model.NodeReady || !strings.Contains(w.f.View().EvictRefused(&r, &n), "its disk is here") {
 		t.Errorf("it is %+v", n)
 	}
 }

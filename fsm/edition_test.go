@@ -5,6 +5,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"vcn/fsm/model"
 )
 
 // edition has the workers' image built anew.
@@ -24,22 +26,22 @@ func TestNewDisksAreClonedFromTheLatestImageThatIsBuilt(t *testing.T) {
 	w, _ := running(t)
 	later := w.edition("2026-12-02")
 	w.must(reinstall("compute-0"))
-	w.jobsOn("compute-0", ObjReady)
+	w.jobsOn("compute-0", model.ObjReady)
 	off := w.obedient("b")
-	off.Objects = slices.DeleteFunc(off.Objects, func(o Object) bool { return o.ID == later })
+	off.Objects = slices.DeleteFunc(off.Objects, func(o model.Object) bool { return o.ID == later })
 	w.must(off)
 	if got := w.madeFrom("r1", 1); got != "rec-w" {
 		t.Errorf("while the later image is being built, a new disk is made from %q", got)
 	}
 	w.work(3, abc...)
 	w.must(reinstall("compute-1"))
-	w.jobsOn("compute-1", ObjReady)
+	w.jobsOn("compute-1", model.ObjReady)
 	w.work(1, "c")
 	if got := w.madeFrom("r1", 2); got != later {
 		t.Errorf("once it is built, a new disk is made from %q, want %q", got, later)
 	}
 	w.work(3, abc...)
-	w.nodeIs("compute-1", NodeReady)
+	w.nodeIs("compute-1", model.NodeReady)
 }
 
 func TestHostsRemoveAnImageOnceNoDiskNeedsItAndThereIsALaterOne(t *testing.T) {
@@ -93,7 +95,7 @@ func TestARetiredImageIsKeptWhenADiskNeedsItAfterAll(t *testing.T) {
 func TestAnImageThatNobodyHasUsedForAMonthIsRemovedAndBuiltAgainWhenItIsWanted(t *testing.T) {
 	w, _ := running(t)
 	w.over("r1")
-	w.pass(ClosedLife - time.Hour)
+	w.pass(model.ClosedLife - time.Hour)
 	if res := w.do(ImageRetire{"rec-w"}); !errors.Is(res.Err, ErrState) {
 		t.Fatalf("a reservation of this month names the image, and it is removed: %v", res.Err)
 	}
@@ -107,7 +109,7 @@ func TestAnImageThatNobodyHasUsedForAMonthIsRemovedAndBuiltAgainWhenItIsWanted(t
 		t.Errorf("it is wanted since this minute, and it is removed: %v", res.Err)
 	}
 	w.work(2, abc...)
-	if img, _ := w.f.View().Image("rec-w"); img.State != ImageReady {
+	if img, _ := w.f.View().Image("rec-w"); img.State != model.ImageReady {
 		t.Errorf("it was wanted again, and is %+v", img)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 	"vcn/internal/calendar"
 )
 
@@ -33,12 +34,12 @@ import (
 const heldBack = "; held back: "
 
 // end begins ending, with the outcome and reason, at once.
-func (t *tx) end(r *Reservation, outcome api.State, why string) {
+func (t *tx) end(r *model.Reservation, outcome api.State, why string) {
 	t.endBy(r, outcome, why, time.Time{})
 }
 
 // endBy begins ending, with a grace until stop if that is still to come.
-func (t *tx) endBy(r *Reservation, outcome api.State, why string, stop time.Time) {
+func (t *tx) endBy(r *model.Reservation, outcome api.State, why string, stop time.Time) {
 	r.State, r.Outcome, r.Message = api.StateEnding, outcome, why
 	r.EndIndex, r.NodesGone, r.HomesStay = t.index, false, t.homesStay(r)
 	r.Conditions, r.StopAt, r.FrontendStops = nil, time.Time{}, false
@@ -49,7 +50,7 @@ func (t *tx) endBy(r *Reservation, outcome api.State, why string, stop time.Time
 		t.farewell(r, why)
 	}
 	for i := range r.Nodes {
-		r.Nodes[i].Lag, r.Nodes[i].Full, r.Nodes[i].Quiet = Lag{}, "", false
+		r.Nodes[i].Lag, r.Nodes[i].Full, r.Nodes[i].Quiet = model.Lag{}, "", false
 	}
 	r.Idle = api.Idle{}
 	t.dismissExtras(r)
@@ -68,7 +69,7 @@ func (t *tx) endBy(r *Reservation, outcome api.State, why string, stop time.Time
 	t.save(r)
 }
 
-func closePhases(r *Reservation, t *tx) {
+func closePhases(r *model.Reservation, t *tx) {
 	for i := range r.Phases {
 		if r.Phases[i].End == nil {
 			at := t.now
@@ -92,9 +93,9 @@ func (e *edit) ending() {
 	e.workersOff()
 	t.deleteHomes(r)
 	if !r.NodesGone {
-		waiting := t.unclean(r, t.carriers(r), KindNode)
+		waiting := t.unclean(r, t.carriers(r), model.KindNode)
 		for i := range r.Nodes {
-			e.node(i, func(r *Reservation, n *Node) (string, string) { return t.endingState(n, waiting) })
+			e.node(i, func(r *model.Reservation, n *model.Node) (string, string) { return t.endingState(n, waiting) })
 		}
 		e.holdBack(waiting)
 		if slices.ContainsFunc(waiting, t.alive) {
@@ -130,7 +131,7 @@ func (e *edit) ending() {
 		return
 	}
 	for i := range r.Nodes { // those of dead hosts are left
-		e.node(i, func(r *Reservation, n *Node) (string, string) { return t.endingState(n, waiting) })
+		e.node(i, func(r *model.Reservation, n *model.Node) (string, string) { return t.endingState(n, waiting) })
 	}
 	e.free(waiting)
 }
@@ -147,8 +148,8 @@ func (e *edit) workersOff() {
 		if n.Host == "" || !t.alive(n.Host) {
 			continue
 		}
-		o, ok := t.object(n.Host, KindNode, nodeID(r.ID, n.Name))
-		if ok && o.State != ObjOff {
+		o, ok := t.object(n.Host, model.KindNode, nodeID(r.ID, n.Name))
+		if ok && o.State != model.ObjOff {
 			return
 		}
 		if rep, ok := first[reportRow](t.reader, tabReports, "id", key(n.Host)); !ok || rep.Applied < r.EndIndex {
@@ -175,11 +176,11 @@ func (e *edit) dropLeaving() {
 
 func (t *tx) alive(host string) bool {
 	h, err := t.host(host)
-	return err == nil && h.Status == HostAlive
+	return err == nil && h.Status == model.HostAlive
 }
 
 // hurry ends a grace, and deletes what was to be parked: then outcome is the state after ending.
-func (t *tx) hurry(r *Reservation, outcome api.State, why string) {
+func (t *tx) hurry(r *model.Reservation, outcome api.State, why string) {
 	if r.StopAt.IsZero() && r.Outcome != api.StateParked {
 		return
 	}
@@ -216,18 +217,18 @@ func (e *edit) free(waiting []string) {
 	e.r.Freed = slices.Compact(freed)
 }
 
-func (t *tx) endingState(n *Node, waiting []string) (state, message string) {
-	if n.State == NodeGone || !slices.Contains(waiting, n.Host) {
-		return NodeGone, ""
+func (t *tx) endingState(n *model.Node, waiting []string) (state, message string) {
+	if n.State == model.NodeGone || !slices.Contains(waiting, n.Host) {
+		return model.NodeGone, ""
 	}
-	if h, err := t.host(n.Host); err == nil && h.Status != HostAlive {
-		return NodeLost, "host " + h.Name + " is " + h.Status
+	if h, err := t.host(n.Host); err == nil && h.Status != model.HostAlive {
+		return model.NodeLost, "host " + h.Name + " is " + h.Status
 	}
-	return NodeStopping, ""
+	return model.NodeStopping, ""
 }
 
 // carriers returns the hosts of the nodes, sorted.
-func (t *tx) carriers(r *Reservation) []string {
+func (t *tx) carriers(r *model.Reservation) []string {
 	var hosts []string
 	for _, n := range r.Nodes {
 		if n.Host != "" {
@@ -240,18 +241,18 @@ func (t *tx) carriers(r *Reservation) []string {
 
 // unclean returns which of the hosts, and of any others that hold something of
 // the kind (or, with "", anything), are still to be waited for.
-func (t *tx) unclean(r *Reservation, hosts []string, kind string) []string {
+func (t *tx) unclean(r *model.Reservation, hosts []string, kind string) []string {
 	bad := map[string]bool{}
 	for o := range scan[objectRow](t.reader, tabObjects, "reservation", key(r.ID)) {
-		keeps := o.Kind == KindImage || o.Kind == KindDrain
+		keeps := o.Kind == model.KindImage || o.Kind == model.KindDrain
 		switch {
-		case o.Kind == KindVolume && o.State == ObjKept && IsDataID(o.ID) && t.rules >= formatFourthRelease:
+		case o.Kind == model.KindVolume && o.State == model.ObjKept && model.IsDataID(o.ID) && t.rules >= formatFourthRelease:
 			keeps = true // it may wait for an operator
-		case o.Kind == KindVolume && r.Outcome == api.StateParked:
-			_, keeps = first[Volume](t.reader, tabVolumes, "id", key(o.ID))
+		case o.Kind == model.KindVolume && r.Outcome == api.StateParked:
+			_, keeps = first[model.Volume](t.reader, tabVolumes, "id", key(o.ID))
 			keeps = keeps || o.ID == homeDiskID(r.ID)
-		case o.Kind == KindNode && stopsCleanly(r): // powered off, as NodeWork.Stop says
-			keeps = o.State == ObjOff && !r.NodesGone
+		case o.Kind == model.KindNode && stopsCleanly(r): // powered off, as NodeWork.Stop says
+			keeps = o.State == model.ObjOff && !r.NodesGone
 		}
 		if !keeps && (kind == "" || o.Kind == kind) {
 			bad[o.Host] = true
@@ -275,7 +276,7 @@ func (t *tx) unclean(r *Reservation, hosts []string, kind string) []string {
 func (e *edit) holdBack(waiting []string) {
 	var dead []string
 	for _, id := range waiting {
-		if h, err := e.t.host(id); err == nil && h.Status != HostAlive {
+		if h, err := e.t.host(id); err == nil && h.Status != model.HostAlive {
 			dead = append(dead, "host "+h.Name+" is "+h.Status)
 		}
 	}
@@ -293,16 +294,16 @@ func (e *edit) holdBack(waiting []string) {
 		e.r.Message = message
 		e.dirty = true
 	}
-	e.condition(condDegraded, cond)
+	e.condition(model.CondDegraded, cond)
 }
 
 // close ends the reservation for good and frees everything it held. Nothing of
 // it may be left on any host, and none is assigned anything of it, so that no
 // assignment changes here.
-func (t *tx) close(r *Reservation) {
+func (t *tx) close(r *model.Reservation) {
 	t.preferAddress(r)
 	t.unlease(r.ID, "")
-	for _, v := range all(scan[Volume](t.reader, tabVolumes, "reservation", key(r.ID))) {
+	for _, v := range all(scan[model.Volume](t.reader, tabVolumes, "reservation", key(r.ID))) {
 		t.deleteDisk(v.ID, api.CauseEnded)
 	}
 	t.unbookAll(r.ID)
@@ -313,10 +314,10 @@ func (t *tx) close(r *Reservation) {
 	r.Notices, r.Kept, r.Wait, r.StopAt, r.Vacated = nil, false, nil, time.Time{}, nil
 	for i := range r.Nodes {
 		n := &r.Nodes[i]
-		n.Power, n.Renewal, n.Renewed, n.Evict = Power{}, nil, false, false
+		n.Power, n.Renewal, n.Renewed, n.Evict = model.Power{}, nil, false, false
 		n.Migration, n.Cold, n.Queued = nil, false, nil
-		if n.State != NodeGone {
-			n.State, n.Since, n.Message = NodeGone, t.now, ""
+		if n.State != model.NodeGone {
+			n.State, n.Since, n.Message = model.NodeGone, t.now, ""
 		}
 	}
 	closePhases(r, t)
@@ -325,7 +326,7 @@ func (t *tx) close(r *Reservation) {
 		text += fmt.Sprintf("; VLAN %d is free", r.VLAN)
 	}
 	t.event(r.ID, "", "reservation."+string(r.State), "%s", text)
-	going := r.givingBack()
+	going := r.GivingBack()
 	r.Plugs = nil
 	t.save(r)
 	t.leaveVolumes(r)

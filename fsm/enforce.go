@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+
+	"vcn/fsm/model"
 )
 
 // ErrLimit says that a limit of the project refuses a command. The error is a *LimitError.
@@ -60,13 +62,13 @@ type projectChange struct {
 }
 
 // shares returns what the rows held before the command, and what they hold now.
-func (c *projectChange) shares() (had, want Share) {
+func (c *projectChange) shares() (had, want model.Share) {
 	for _, w := range c.rows {
 		if w.old != nil {
-			had = had.Plus(w.old.(sharer).share())
+			had = had.Plus(w.old.(sharer).Share())
 		}
 		if w.row != nil {
-			want = want.Plus(w.row.(sharer).share())
+			want = want.Plus(w.row.(sharer).Share())
 		}
 	}
 	return had, want
@@ -84,10 +86,10 @@ func (t *tx) projectChanges() (out []*projectChange) {
 	seen := map[rowKey]int{} // index in rows
 	for _, w := range t.writes {
 		switch row := cmp.Or(w.row, w.old).(type) {
-		case *Project:
+		case *model.Project:
 			of(row.Name).redraw = true
 		case sharer:
-			c, id := of(row.projectName()), rowKey{w.table.name, w.table.indexes[0].key(row)}
+			c, id := of(row.ProjectName()), rowKey{w.table.name, w.table.indexes[0].key(row)}
 			if i, again := seen[id]; again {
 				c.rows[i].row = w.row
 			} else {

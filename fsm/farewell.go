@@ -4,31 +4,24 @@ import (
 	"fmt"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
-// FarewellWork is a node on which people work, and that is about to be stopped with its cluster. Its
-// host shows them the notices first.
-type FarewellWork struct {
-	Reservation, Node string
-	Generation        uint64
-	Notices           []NoticeWork
-}
-
 // farewell tells those who are logged in that the nodes stop now.
-func (t *tx) farewell(r *Reservation, why string) {
+func (t *tx) farewell(r *model.Reservation, why string) {
 	if t.rules >= formatThirdRelease && r.Bound {
 		t.notice(r, fmt.Sprintf("%s ends now (%s): its nodes stop, and %s", r.Name, why, r.Spec.Fate(r.Outcome == api.StateParked)))
 	}
 }
 
 // farewells adds the nodes of this host that have to tell of their cluster's end.
-func (w *work) farewells(r *Reservation) {
+func (w *work) farewells(r *model.Reservation) {
 	if r.State != api.StateEnding || !r.StopAt.IsZero() || r.NodesGone || len(r.Notices) == 0 {
 		return
 	}
 	for i := range r.Nodes {
 		if n := &r.Nodes[i]; n.Host == w.self && (i == 0 || n.Appliance == api.LoginAppliance) {
-			w.a.Farewells = append(w.a.Farewells, FarewellWork{Reservation: r.ID, Node: n.Name, Generation: n.Generation, Notices: r.Notices})
+			w.a.Farewells = append(w.a.Farewells, model.FarewellWork{Reservation: r.ID, Node: n.Name, Generation: n.Generation, Notices: r.Notices})
 		}
 	}
 }

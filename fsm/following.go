@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // A change of a running cluster is decided in one log entry, and reaches each node later:
@@ -18,19 +19,8 @@ import (
 // seed is old or, after a migration, not known. That counts only after an entry has announced a change.
 // A Lag that is not over at its Due time lasts: the reservation is degraded until it ends.
 
-// Lag says how far a node is behind its cluster. It is zero if the node has the latest change.
-type Lag struct {
-	State string `json:",omitempty"` // api.ConfigUpdating, api.ConfigFailed or api.ConfigDeferred
-	Why   string `json:",omitempty"`
-	// Index is the Raft index of the latest change, until the node's host has seen it.
-	Index uint64 `json:",omitempty"`
-	// Due is when the lag begins to last. It is zero once it does, and while the node cannot be reached.
-	Due   time.Time `json:",omitzero"`
-	Lasts bool      `json:",omitempty"`
-}
-
 // reconfigure notes that nodes lack what this entry changes. The caller touches their hosts.
-func (t *tx) reconfigure(nodes []Node) {
+func (t *tx) reconfigure(nodes []model.Node) {
 	if t.rules < formatThirdRelease {
 		return
 	}
@@ -45,21 +35,17 @@ func (t *tx) reconfigure(nodes []Node) {
 
 // changedFor returns the nodes of r whose configuration differs from the one that they had in old.
 // Nodes that join start with the new one.
-func changedFor(old, r *Reservation) []Node {
+func changedFor(old, r *model.Reservation) []model.Node {
 	switch {
-	case old.Name != r.Name, len(old.Nodes) != len(r.Nodes), !slices.EqualFunc(old.Users, r.Users, sameUser):
+	case old.Name != r.Name, len(old.Nodes) != len(r.Nodes), !slices.EqualFunc(old.Users, r.Users, model.SameUser):
 		return r.Nodes[:len(old.Nodes)]
-	case !slices.EqualFunc(old.Nodes, r.Nodes, func(a, b Node) bool { return a.Limits == b.Limits }),
+	case !slices.EqualFunc(old.Nodes, r.Nodes, func(a, b model.Node) bool { return a.Limits == b.Limits }),
 		(old.Spec.Elastic() || r.Spec.Elastic()) && !slices.Equal(old.Spec.Workers, r.Spec.Workers):
 		return r.Nodes
 	case !old.End.Equal(r.End), !slices.Equal(old.Spec.Expose, r.Spec.Expose), old.Spec.HomeQuota != r.Spec.HomeQuota:
 		return r.Nodes[:1]
 	}
 	return nil
-}
-
-func sameUser(a, b User) bool {
-	return a.Name == b.Name && a.Admin == b.Admin && a.Gone == b.Gone && slices.Equal(a.Keys, b.Keys)
 }
 
 // following brings the lag of each node up to its host's report.
@@ -78,29 +64,29 @@ func (e *edit) following() {
 	}
 }
 
-func (t *tx) lag(r *Reservation, n *Node) Lag {
+func (t *tx) lag(r *model.Reservation, n *model.Node) model.Lag {
 	l := n.Lag
 	if l.Index != 0 {
 		if rep, ok := first[reportRow](t.reader, tabReports, "id", key(n.Host)); ok && rep.Applied >= l.Index {
 			l.Index = 0
 		}
 	}
-	o, ok := t.object(n.Host, KindNode, nodeID(r.ID, n.Name))
-	why := t.unreachable(n, ok && o.Generation == n.Generation && o.State == ObjReady)
-	patience := UpdateMax
+	o, ok := t.object(n.Host, model.KindNode, nodeID(r.ID, n.Name))
+	why := t.unreachable(n, ok && o.Generation == n.Generation && o.State == model.ObjReady)
+	patience := model.UpdateMax
 	switch {
 	case n.LeftIndex != 0, why != "" && l.State == "":
-		return Lag{}
+		return model.Lag{}
 	case why != "":
-		return Lag{State: api.ConfigDeferred, Why: clip(why), Index: l.Index}
+		return model.Lag{State: api.ConfigDeferred, Why: clip(why), Index: l.Index}
 	case l.Index != 0:
 		l.State, l.Why = api.ConfigUpdating, "its host has not seen the change yet"
 	case o.Config == "", o.Config == api.ConfigDeferred && l.State == "":
-		return Lag{}
+		return model.Lag{}
 	case o.Config == api.ConfigDeferred:
-		return Lag{State: api.ConfigDeferred, Why: "its image is imported, so it has to be restarted (vcnctl node restart)"}
+		return model.Lag{State: api.ConfigDeferred, Why: "its image is imported, so it has to be restarted (vcnctl node restart)"}
 	case o.Config == api.ConfigFailed:
-		l.State, l.Why, patience = api.ConfigFailed, o.Message, UpdateFailsMax
+		l.State, l.Why, patience = api.ConfigFailed, o.Message, model.UpdateFailsMax
 	default:
 		l.State, l.Why = api.ConfigUpdating, o.Message
 	}
@@ -112,7 +98,7 @@ func (t *tx) lag(r *Reservation, n *Node) Lag {
 
 // unreachable says why a node cannot take a change now. It is empty if it can. ready is what the
 // node's host has reported.
-func (t *tx) unreachable(n *Node, ready bool) string {
+func (t *tx) unreachable(n *model.Node, ready bool) string {
 	if why := t.lost(n); why != "" {
 		return why
 	}
@@ -128,7 +114,7 @@ func (t *tx) unreachable(n *Node, ready bool) string {
 }
 
 // overdue marks the lags that last from now on.
-func (t *tx) overdue(r *Reservation) {
+func (t *tx) overdue(r *model.Reservation) {
 	before := lasting(r)
 	for i := range r.Nodes {
 		if l := &r.Nodes[i].Lag; !l.Due.IsZero() && !l.Due.After(t.now) {
@@ -136,14 +122,14 @@ func (t *tx) overdue(r *Reservation) {
 		}
 	}
 	// The condition has an event only when it begins, and it may have begun for another reason.
-	degraded := slices.ContainsFunc(r.Conditions, func(c api.Condition) bool { return c.Type == condDegraded })
+	degraded := slices.ContainsFunc(r.Conditions, func(c api.Condition) bool { return c.Type == model.CondDegraded })
 	if now := lasting(r); degraded && len(before) == 0 && len(now) > 0 {
-		t.event(r.ID, "", "reservation."+condDegraded, "%s: %s", r.Name, clip(fewOf(now)))
+		t.event(r.ID, "", "reservation."+model.CondDegraded, "%s: %s", r.Name, clip(fewOf(now)))
 	}
 }
 
 // lasting returns a text for each node whose lag lasts.
-func lasting(r *Reservation) (texts []string) {
+func lasting(r *model.Reservation) (texts []string) {
 	for i := range r.Nodes {
 		if n := &r.Nodes[i]; n.Lag.Lasts {
 			texts = append(texts, n.Name+" lacks the latest change: "+n.Lag.Why)
@@ -154,13 +140,13 @@ func lasting(r *Reservation) (texts []string) {
 
 // Config returns api.Node.Config of a node, with its reason. It is empty while the cluster does not run,
 // and while hosts may be too old to report it.
-func (v *View) Config(r *Reservation, n *Node) (state, why string) {
+func (v *View) Config(r *model.Reservation, n *model.Node) (state, why string) {
 	switch {
 	case !r.Running() || v.Format() < formatThirdRelease:
 		return "", ""
 	case n.Lag.State != "":
 		return n.Lag.State, n.Lag.Why
-	case n.Role == api.RoleFrontend && n.State == NodeReady:
+	case n.Role == api.RoleFrontend && n.State == model.NodeReady:
 		if why := v.storageBehind(r); why != "" {
 			return api.ConfigUpdating, why
 		}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // change applies a change of the lab.
@@ -26,11 +27,11 @@ func (w *world) addUser(name string) {
 }
 
 // reportNodes has a host report its work, with something else about its nodes.
-func (w *world) reportNodes(host string, edit func(o *Object)) {
+func (w *world) reportNodes(host string, edit func(o *model.Object)) {
 	w.t.Helper()
 	rep := w.obedient(host)
 	for i := range rep.Objects {
-		if rep.Objects[i].Kind == KindNode {
+		if rep.Objects[i].Kind == model.KindNode {
 			edit(&rep.Objects[i])
 		}
 	}
@@ -60,7 +61,7 @@ func (w *world) told(kind string) (texts []string) {
 	return texts
 }
 
-func failing(o *Object) { o.Config, o.Message = api.ConfigFailed, "No space left on device" }
+func failing(o *model.Object) { o.Config, o.Message = api.ConfigFailed, "No space left on device" }
 
 func TestNodeHasAChangeOnlyOnceItsHostSaysSo(t *testing.T) {
 	w, _ := running(t)
@@ -69,13 +70,13 @@ func TestNodeHasAChangeOnlyOnceItsHostSaysSo(t *testing.T) {
 	w.addUser("carol")
 	w.must(before)
 	w.configIs("updating updating updating")
-	w.reportNodes("a", func(o *Object) { o.Config, o.Message = api.ConfigUpdating, "updating its configuration" })
+	w.reportNodes("a", func(o *model.Object) { o.Config, o.Message = api.ConfigUpdating, "updating its configuration" })
 	w.work(1, "b")
 	w.configIs("updating current updating")
-	w.reportNodes("a", func(o *Object) { o.Message = "kept as /etc/hosts.vcn-saved" })
+	w.reportNodes("a", func(o *model.Object) { o.Message = "kept as /etc/hosts.vcn-saved" })
 	w.work(1, "c")
 	w.configIs("current current current")
-	if n := w.nodeIs("frontend", NodeReady); n.Message != "kept as /etc/hosts.vcn-saved" {
+	if n := w.nodeIs("frontend", model.NodeReady); n.Message != "kept as /etc/hosts.vcn-saved" {
 		t.Errorf("the host's message became %q", n.Message)
 	}
 }
@@ -104,14 +105,14 @@ func TestChangeIsAwaitedOfTheNodesThatItConcerns(t *testing.T) {
 func TestNodeThatCannotBeReachedGetsTheChangeLater(t *testing.T) {
 	w, _ := running(t)
 	w.must(power(api.PowerStop, "compute-0"))
-	w.must(HostStatusSet{Host: "c", Status: HostDead})
+	w.must(HostStatusSet{Host: "c", Status: model.HostDead})
 	w.addUser("carol")
 	w.work(1, "a", "b")
 	w.configIs("current deferred deferred")
 	w.pass(time.Hour)
 	w.must(power(api.PowerStart, "compute-0"))
-	w.must(HostStatusSet{Host: "c", Status: HostAlive})
-	w.reportNodes("b", func(o *Object) { o.Config = api.ConfigUpdating })
+	w.must(HostStatusSet{Host: "c", Status: model.HostAlive})
+	w.reportNodes("b", func(o *model.Object) { o.Config = api.ConfigUpdating })
 	w.work(1, "c")
 	w.pass(time.Minute)
 	w.configIs("current updating current")
@@ -126,8 +127,8 @@ func TestLagThatLastsDegradesTheClusterUntilItEnds(t *testing.T) {
 		patience time.Duration
 		says     string
 	}{
-		"a failure":     {func(w *world) { w.reportNodes("a", failing) }, UpdateFailsMax, "No space left on device"},
-		"a silent host": {func(*world) {}, UpdateMax, "its host has not seen the change yet"},
+		"a failure":     {func(w *world) { w.reportNodes("a", failing) }, model.UpdateFailsMax, "No space left on device"},
+		"a silent host": {func(*world) {}, model.UpdateMax, "its host has not seen the change yet"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w, _ := running(t)
@@ -158,7 +159,7 @@ func TestLagIsToldAlsoOfAClusterThatIsDegradedAlready(t *testing.T) {
 	w.must(power(api.PowerStop, "compute-0"))
 	w.addUser("carol")
 	w.reportNodes("a", failing)
-	w.pass(UpdateFailsMax + time.Second)
+	w.pass(model.UpdateFailsMax + time.Second)
 	if told := w.told("reservation.degraded"); len(told) != 2 || !strings.Contains(told[1], "No space left") {
 		t.Errorf("events: %q", told)
 	}
@@ -166,7 +167,7 @@ func TestLagIsToldAlsoOfAClusterThatIsDegradedAlready(t *testing.T) {
 
 func TestFullDisksAreToldOnce(t *testing.T) {
 	w, _ := running(t)
-	full := func(o *Object) { o.Measured, o.Full = true, "/ is nearly full" }
+	full := func(o *model.Object) { o.Measured, o.Full = true, "/ is nearly full" }
 	for range 2 {
 		for _, host := range abc {
 			w.reportNodes(host, full)
@@ -177,7 +178,7 @@ func TestFullDisksAreToldOnce(t *testing.T) {
 	if got := w.told("reservation.disk_full"); !slices.Equal(got, want) || len(w.told("node.disk_full")) != 1 {
 		t.Errorf("owners are told %q, and of nodes %q", got, w.told("node.disk_full"))
 	}
-	w.reportNodes("a", func(o *Object) { o.Measured = true })
+	w.reportNodes("a", func(o *model.Object) { o.Measured = true })
 	if r := w.get("r1"); r.Nodes[0].Full != "" || r.Nodes[1].Full == "" || len(w.told("reservation.disk_full.cleared")) != 1 {
 		t.Errorf("the frontend has room again: %+v", r.Nodes)
 	}

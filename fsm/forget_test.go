@@ -7,14 +7,15 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 func (w *world) forget(host string) {
 	w.t.Helper()
-	w.must(HostStatusSet{Host: host, Status: HostDead})
+	w.must(HostStatusSet{Host: host, Status: model.HostDead})
 	w.must(HostForget{Host: host, Reason: "it burnt", By: "an operator", Notice: "signed"})
 	for _, img := range w.f.View().Images() {
-		if img.State == ImageWanted && img.Builder == "" { // as the leader does
+		if img.State == model.ImageWanted && img.Builder == "" { // as the leader does
 			w.must(ImageAssign{Recipe: img.Recipe, Builder: "a"})
 		}
 	}
@@ -25,7 +26,7 @@ func TestForgottenHostHoldsNothingBack(t *testing.T) {
 	id := w.booked(want{name: "lab", front: "a", workers: []string{"c"}, disks: []string{"b"}, so: 8 * time.Hour})
 	w.work(4, "a", "b", "c")
 	w.state(id, api.StateActive)
-	w.must(HostStatusSet{Host: "c", Status: HostDead})
+	w.must(HostStatusSet{Host: "c", Status: model.HostDead})
 	w.must(ReservationRelease{ID: id})
 	w.work(4, "a", "b")
 	if r := w.state(id, api.StateEnding); !strings.Contains(r.Message, "held back") {
@@ -52,7 +53,7 @@ func TestForgetRefusesALivingHost(t *testing.T) {
 	if res := w.do(HostForget{Host: "c", Notice: "signed"}); !errors.Is(res.Err, ErrState) {
 		t.Errorf("a living host: %v", res.Err)
 	}
-	w.must(HostStatusSet{Host: "c", Status: HostDead})
+	w.must(HostStatusSet{Host: "c", Status: model.HostDead})
 	if res := w.do(HostForget{Host: "c"}); !errors.Is(res.Err, ErrInvalid) {
 		t.Errorf("without a notice: %v", res.Err)
 	}
@@ -89,7 +90,7 @@ func TestParkedWorkerGetsANewDiskForALostOne(t *testing.T) {
 	}
 	b := binding(&r)
 	w.must(ReservationResume{ID: id, Modified: r.Modified, Spec: r.Spec, Start: w.now, End: w.now.Add(time.Hour), Provision: w.now,
-		Seats: []Seat{{"a", "a"}, {"c", "a"}}, Bind: &b})
+		Seats: []model.Seat{{"a", "a"}, {"c", "a"}}, Bind: &b})
 	w.work(4, "a", "c")
 	w.state(id, api.StateActive)
 }
@@ -107,7 +108,7 @@ func TestWorkerWithoutItsDiskIsReportedLost(t *testing.T) {
 	w.must(NodesMove{Reservation: id, Modified: r.Modified, Moves: []NodeMove{move}})
 	w.work(4, "a", "c")
 	r = w.state(id, api.StateActive)
-	if n := r.Nodes[1]; n.State != NodeReady || n.Storage != "a" || n.Volume != "new" || n.Renews() || len(r.Conditions) > 0 {
+	if n := r.Nodes[1]; n.State != model.NodeReady || n.Storage != "a" || n.Volume != "new" || n.Renews() || len(r.Conditions) > 0 {
 		t.Errorf("with a new disk it is %+v, the cluster %v", n, r.Conditions)
 	}
 	move.Volume = "newer"

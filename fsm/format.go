@@ -65,12 +65,12 @@ var dispensable = []string{
 	"fsm.VolumeDelete.Purge", "fsm.VolumeDelete.Cause", "fsm.VolumeDelete.Modified", "fsm.ReservationRelease.Purge", // what is deleted goes at once
 }
 
-// sayings are what hosts say about themselves. No newer field of them is ever refused: the older
+// hostFields are what hosts say about themselves. No newer field of them is ever refused: the older
 // program would lose the host. Hosts repeat themselves once the format is raised.
-var sayings = []string{"fsm.HostRegister.", "fsm.Host.", "fsm.HostReport.", "fsm.Object."}
+var hostFields = []string{"fsm.HostRegister.", "fsm.Host.", "fsm.HostReport.", "fsm.Object."}
 
 func isDispensable(field string) bool {
-	return slices.Contains(dispensable, field) || slices.ContainsFunc(sayings, func(s string) bool { return strings.HasPrefix(field, s) })
+	return slices.Contains(dispensable, field) || slices.ContainsFunc(hostFields, func(s string) bool { return strings.HasPrefix(field, s) })
 }
 
 // vocabulary is what programs of one format read: "TYPE.field" for each field of a struct, and
@@ -171,7 +171,7 @@ func (v vocabulary) fitObject(t reflect.Type, body jsontext.Value) (jsontext.Val
 		elem := fields[name]
 		if t.Kind() == reflect.Map {
 			elem = t.Elem()
-		} else if full := t.String() + "." + name; !v[full] {
+		} else if full := storedName(t) + "." + name; !v[full] {
 			if !isDispensable(full) {
 				return nil, fmt.Errorf("%q is new: %w", name, ErrFormat)
 			}
@@ -184,6 +184,14 @@ func (v vocabulary) fitObject(t reflect.Type, body jsontext.Value) (jsontext.Val
 		}
 	}
 	return json.Marshal(all, json.Deterministic(true))
+}
+
+// storedName returns the name of a type in the vocabularies. These know the rows as types of this package.
+func storedName(t reflect.Type) string {
+	if t.PkgPath() == "vcn/fsm/model" {
+		return "fsm." + t.Name()
+	}
+	return t.String()
 }
 
 // fieldsOf returns the types of a struct's fields by their names in JSON. Fields of embedded

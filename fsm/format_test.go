@@ -18,6 +18,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // vocabularyNow writes down what this program reads.
@@ -30,10 +31,10 @@ func vocabularyNow() string {
 			walk(t.Elem())
 		case reflect.Struct:
 			fields := fieldsOf(t)
-			if _, seen := structs[t.String()]; seen || len(fields) == 0 {
+			if _, seen := structs[storedName(t)]; seen || len(fields) == 0 {
 				return
 			}
-			structs[t.String()] = strings.Join(slices.Sorted(maps.Keys(fields)), " ")
+			structs[storedName(t)] = strings.Join(slices.Sorted(maps.Keys(fields)), " ")
 			for _, f := range fields {
 				walk(f)
 			}
@@ -138,21 +139,21 @@ func TestFormatsAreComparedByName(t *testing.T) {
 func TestOlderProgramsGetWhatTheyRead(t *testing.T) {
 	at := epoch
 	spec := api.Spec{Name: "lab", Slot: api.Slot{Start: "asap", For: "1h"}, Users: []api.User{{Name: "anna", Keys: []string{"k"}}}}
-	book := func(change func(r *Reservation)) ReservationBook {
-		r := Reservation{ID: "r", Name: "lab", Project: "p", Start: at, End: at.Add(time.Hour), Spec: spec, Nodes: LayOut(spec), Users: Accounts(spec)}
+	book := func(change func(r *model.Reservation)) ReservationBook {
+		r := model.Reservation{ID: "r", Name: "lab", Project: "p", Start: at, End: at.Add(time.Hour), Spec: spec, Nodes: LayOut(spec), Users: Accounts(spec)}
 		change(&r)
-		return ReservationBook{Requested: Requested{Key: "k", RequestHash: []byte("h")}, Reservations: []Reservation{r}}
+		return ReservationBook{Requested: model.Requested{Key: "k", RequestHash: []byte("h")}, Reservations: []model.Reservation{r}}
 	}
 	for _, c := range []struct {
 		name string
 		cmd  Command
 		want Command // after it was written and read; nil: it is refused
 	}{
-		{"nothing new", book(func(*Reservation) {}), book(func(*Reservation) {})},
-		{"a new field that only makes it faster", book(func(r *Reservation) { r.Asap = true }), book(func(*Reservation) {})},
+		{"nothing new", book(func(*model.Reservation) {}), book(func(*model.Reservation) {})},
+		{"a new field that only makes it faster", book(func(r *model.Reservation) { r.Asap = true }), book(func(*model.Reservation) {})},
 		{"a new field for people", TokenRevoke{ID: "t", By: "op"}, TokenRevoke{ID: "t"}},
-		{"a new field of what a host says", HostRegister{Host{ID: "a", CordonedBy: "op"}}, HostRegister{Host{ID: "a"}}},
-		{"a new field that matters", book(func(r *Reservation) { r.Spec.Packages = []string{"gcc"} }), nil},
+		{"a new field of what a host says", HostRegister{model.Host{ID: "a", CordonedBy: "op"}}, HostRegister{model.Host{ID: "a"}}},
+		{"a new field that matters", book(func(r *model.Reservation) { r.Spec.Packages = []string{"gcc"} }), nil},
 		{"a new command", VolumeDelete{ID: "v"}, nil},
 	} {
 		t.Run(c.name, func(t *testing.T) {

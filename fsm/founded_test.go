@@ -4,6 +4,8 @@ import (
 	"errors"
 	"testing"
 	"time"
+
+	"vcn/fsm/model"
 )
 
 func TestStateOfANewGroupKnowsWhatItMissed(t *testing.T) {
@@ -43,10 +45,10 @@ func TestCensusLastsUntilAllHostsHaveReportedOrItsTimeIsOver(t *testing.T) {
 
 func TestCopyWithoutALabelIsTheDiskIfItsNodeHasSwitched(t *testing.T) {
 	w := restored(t, day)
-	w.reportWith("a", keptVolume("dv-1", DiskLabel{}))
+	w.reportWith("a", keptVolume("dv-1", model.DiskLabel{}))
 	w.reportWith("b")
 	w.must(RemovalsAllow{})
-	w.reportWith("c", Object{Kind: KindPlace, ID: "dv-1", State: ObjReady, Digest: "a", Label: DiskLabel{Moves: 1}})
+	w.reportWith("c", model.Object{Kind: model.KindPlace, ID: "dv-1", State: model.ObjReady, Digest: "a", Label: model.DiskLabel{Moves: 1}})
 	if !w.assigned("a", "dv-1") || len(w.f.View().AssignmentFor("a").Discard) > 0 {
 		t.Errorf("it is %+v", w.volume("course").Disk)
 	}
@@ -56,10 +58,10 @@ func TestNewerDiskThatComesAfterTheOlderWasUsedWaitsForAnOperator(t *testing.T) 
 	w := restored(t, day)
 	w.must(w.class("class", 0, time.Hour))
 	w.work(4, abc...)
-	w.reportWith("a", keptVolume("dv-1", DiskLabel{"studio", "course", 1}))
+	w.reportWith("a", keptVolume("dv-1", model.DiskLabel{"studio", "course", 1}))
 	w.must(RemovalsAllow{})
-	w.reportWith("b", Object{Kind: KindVolume, ID: "dv-1", State: ObjWorking})
-	w.reportWith("b", Object{Kind: KindVolume, ID: "dv-1", State: ObjReady, Label: DiskLabel{Moves: 2}})
+	w.reportWith("b", model.Object{Kind: model.KindVolume, ID: "dv-1", State: model.ObjWorking})
+	w.reportWith("b", model.Object{Kind: model.KindVolume, ID: "dv-1", State: model.ObjReady, Label: model.DiskLabel{Moves: 2}})
 	if unknown := w.f.View().UnknownVolumes(); !w.assigned("b", "dv-1") || len(unknown) != 1 {
 		t.Errorf("it is %+v, and unknown are %+v", w.volume("course").Disk, unknown)
 	}
@@ -69,7 +71,7 @@ func TestAdoptedCopyOfABackupKeepsItsBooking(t *testing.T) {
 	w := restored(t, day)
 	w.must(VolumeBackup{ID: "dv-2", Volume: "dv-1", Host: "b"})
 	w.must(GroupFounded{Era: 2, From: w.now})
-	w.reportWith("b", keptVolume("dv-2", DiskLabel{}))
+	w.reportWith("b", keptVolume("dv-2", model.DiskLabel{}))
 	w.must(VolumeAdopt{Host: "b", ID: "dv-2", Name: "found", Project: "studio"})
 	if w.pass(time.Hour); len(w.f.View().BookingsOf("dv-2")) != 1 {
 		t.Error("it has no booking")

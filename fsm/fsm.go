@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"vcn/fsm/model"
 )
 
 // FSM is the replicated state. Raft calls Apply, ApplyBatch, Snapshot and
@@ -36,12 +38,12 @@ type Result struct {
 	Err   error // nil, or a refusal: nothing was changed
 	// Reservation is the one that the command made or changed or, for a repeated
 	// idempotency key with the same request hash, had made before.
-	Reservation *Reservation
+	Reservation *model.Reservation
 }
 
 // New returns an empty state.
 func New(log *slog.Logger) *FSM {
-	return &FSM{log: log, eventsMax: EventsMax, db: newStore(), waiters: waiters{}, changes: &changeLog{}}
+	return &FSM{log: log, eventsMax: model.EventsMax, db: newStore(), waiters: waiters{}, changes: &changeLog{}}
 }
 
 // Apply applies one log entry and returns a Result. An entry that this program
@@ -231,7 +233,7 @@ func (f *FSM) WatchHost(ctx context.Context, host string, after uint64) *View {
 // is no more, or ctx ends, and returns a view that was current then.
 func (f *FSM) WatchReservation(ctx context.Context, id string, after uint64) *View {
 	return f.watch(ctx, rowKey{tabReservations.name(), key(id)}, func(v *View) bool {
-		r, ok := first[Reservation](v.reader, tabReservations, "id", key(id))
+		r, ok := first[model.Reservation](v.reader, tabReservations, "id", key(id))
 		return !ok || r.Modified > after
 	})
 }

@@ -1,6 +1,10 @@
 package fsm
 
-import "slices"
+import (
+	"slices"
+
+	"vcn/fsm/model"
+)
 
 // fullDisks takes over what hosts report of nearly full disks, and writes an event for each change.
 // A node keeps its warning while nobody measures it: a node that is off has the same disks.
@@ -14,13 +18,13 @@ func (e *edit) fullDisks() {
 			continue
 		}
 		n := &r.Nodes[i]
-		o, ok := t.object(n.Host, KindNode, nodeID(r.ID, n.Name))
+		o, ok := t.object(n.Host, model.KindNode, nodeID(r.ID, n.Name))
 		if !ok || o.Generation != n.Generation || !o.Measured || o.Full == n.Full {
 			continue
 		}
 		// Owners are told of a reservation's events. Workers fill up together, so the first stands for all.
 		kind := "reservation.disk_full"
-		if i > 0 && slices.ContainsFunc(r.Nodes[1:], func(w Node) bool { return w.Full != "" && w.Name != n.Name }) {
+		if i > 0 && slices.ContainsFunc(r.Nodes[1:], func(w model.Node) bool { return w.Full != "" && w.Name != n.Name }) {
 			kind = "node.disk_full"
 		}
 		if n.Full, e.dirty = o.Full, true; n.Full != "" {

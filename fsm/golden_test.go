@@ -14,6 +14,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"vcn/api"
+	"vcn/fsm/model"
 	"vcn/internal/kept"
 )
 
@@ -23,60 +24,60 @@ var update = flag.Bool("update", false, "write golden files anew")
 // file shows its whole shape.
 func samples() []Command {
 	at := time.Date(2026, 12, 1, 9, 0, 0, 0, time.UTC)
-	node := Node{Name: "frontend", Role: api.RoleFrontend, Group: "g", Appliance: "frontend", CPUs: 2, MemoryBytes: gib, OverheadBytes: 1, HomeBytes: 1,
+	node := model.Node{Name: "frontend", Role: api.RoleFrontend, Group: "g", Appliance: "frontend", CPUs: 2, MemoryBytes: gib, OverheadBytes: 1, HomeBytes: 1,
 		Devices: "a100=2", Labels: "ib", DiskClass: "fast", Dedicated: true, Limits: api.NodeLimits{IOPS: 100},
 		DiskBytes: 4 * gib, Host: "a", Storage: "a", Volume: "v", Leaving: true, LeaveBy: at, LeaveDue: true, LeaveIndex: 2, Joining: true, LeftIndex: 3, PrivateMAC: "52:54:00:00:00:01", PrivateIP: "10.64.0.1",
-		PublicMAC: "52:54:00:00:00:02", PublicIP: "192.0.2.10", Generation: 1, State: NodeWaiting, Since: at, Message: "m",
-		Lag: Lag{State: api.ConfigFailed, Why: "w", Index: 5, Due: at, Lasts: true}, Full: "f", Owed: at, Until: at, ToEnd: true, Quiet: true,
-		Power:   Power{Off: true, Restarts: 1, Cut: true, Last: "l", Index: 4, BackBy: at},
-		Renewal: &Volume{Disk: Disk{ID: "w", User: "u", Secret: "0123456789ab"}}, Renewed: true, Evict: true, Rehosted: [RehostedMax]time.Time{at, at, at}, Stays: "s",
-		Migration: &Migration{"a", "b", 9, 2, "u", "0123456789ab", true}, Cold: true, Netboot: true, LocalDisk: true, Stalls: 1, Successor: true, Unrenewed: "why", Queued: &Queued{"x", "u", "0123456789ab", 1, time.Hour}}
-	vol := Volume{Reservation: "r", Node: "frontend", Recipe: "rec", ImageDigest: "d",
-		Disk: Disk{ID: "v", Host: "a", SizeBytes: 4 * gib, Generation: 1, User: "u", Secret: "0123456789ab", Made: true, Moves: 1}}
-	code := Code{Account: "anna", Admin: true, Hash: []byte("h"), Person: api.Identity{Name: "n", Login: "l", Mail: "m", Number: "1"}}
-	res := Reservation{ID: "r", Name: "lab", Project: "studio", Owner: "op", State: api.StateBooked, Outcome: api.StateEnded,
+		PublicMAC: "52:54:00:00:00:02", PublicIP: "192.0.2.10", Generation: 1, State: model.NodeWaiting, Since: at, Message: "m",
+		Lag: model.Lag{State: api.ConfigFailed, Why: "w", Index: 5, Due: at, Lasts: true}, Full: "f", Owed: at, Until: at, ToEnd: true, Quiet: true,
+		Power:   model.Power{Off: true, Restarts: 1, Cut: true, Last: "l", Index: 4, BackBy: at},
+		Renewal: &model.Volume{Disk: model.Disk{ID: "w", User: "u", Secret: "0123456789ab"}}, Renewed: true, Evict: true, Rehosted: [model.RehostedMax]time.Time{at, at, at}, Stays: "s",
+		Migration: &model.Migration{"a", "b", 9, 2, "u", "0123456789ab", true}, Cold: true, Netboot: true, LocalDisk: true, Stalls: 1, Successor: true, Unrenewed: "why", Queued: &model.Queued{"x", "u", "0123456789ab", 1, time.Hour}}
+	vol := model.Volume{Reservation: "r", Node: "frontend", Recipe: "rec", ImageDigest: "d",
+		Disk: model.Disk{ID: "v", Host: "a", SizeBytes: 4 * gib, Generation: 1, User: "u", Secret: "0123456789ab", Made: true, Moves: 1}}
+	code := model.Code{Account: "anna", Admin: true, Hash: []byte("h"), Person: api.Identity{Name: "n", Login: "l", Mail: "m", Number: "1"}}
+	res := model.Reservation{ID: "r", Name: "lab", Project: "studio", Owner: "op", State: api.StateBooked, Outcome: api.StateEnded,
 		Message: "m", Start: at, End: at.Add(time.Hour), Zone: "UTC", Grace: time.Minute, Provision: at, Lead: time.Minute, Asap: true, Created: at, ReadyAt: at, Closed: at,
-		Bound: true, Series: "s", Wait: &Wait{Earliest: at, Latest: at, Length: time.Hour, Passed: 1, Message: "m"}, Notices: []NoticeWork{{"n", "t"}}, Warned: 1,
-		Kept: true, ParkedAt: at, ParkedUntil: at, StopAt: at, FrontendStops: true, WorkersWait: true, StallAt: at, NodesGone: true, Freed: []string{"c"}, Vacated: []Vacated{{"a", 9}},
-		Plugs:     []Plug{{api.VolumeMount{Name: "results", Mount: "/data", ReadOnly: true}, plugUnsharing}},
+		Bound: true, Series: "s", Wait: &model.Wait{Earliest: at, Latest: at, Length: time.Hour, Passed: 1, Message: "m"}, Notices: []model.NoticeWork{{"n", "t"}}, Warned: 1,
+		Kept: true, ParkedAt: at, ParkedUntil: at, StopAt: at, FrontendStops: true, WorkersWait: true, StallAt: at, NodesGone: true, Freed: []string{"c"}, Vacated: []model.Vacated{{"a", 9}},
+		Plugs:     []model.Plug{{api.VolumeMount{Name: "results", Mount: "/data", ReadOnly: true}, model.PlugUnsharing}},
 		HomesStay: true, Purge: true, EndIndex: 7, Spec: api.Spec{Name: "lab", Slot: api.Slot{Start: "asap", For: "1h"}}, VLAN: 100, Subnet: "10.64.0.0/24", FormerAddress: "192.0.2.11", HomeVolume: "thesis",
-		Rollout: &Rollout{FrontendFirst: true, FrontendStays: "why", Patience: time.Hour, Served: map[string]string{"worker": "rec"}, Told: "waiting"},
-		Nodes:   []Node{node}, Users: []User{{Name: "alice", UID: 2000, Keys: []string{"k"}, Admin: true, Gone: true}}, Codes: []Code{code}, Left: map[string]api.Identity{"ben": code.Person}, Rolls: []string{"base@1"},
+		Rollout: &model.Rollout{FrontendFirst: true, FrontendStays: "why", Patience: time.Hour, Served: map[string]string{"worker": "rec"}, Told: "waiting"},
+		Nodes:   []model.Node{node}, Users: []model.User{{Name: "alice", UID: 2000, Keys: []string{"k"}, Admin: true, Gone: true}}, Codes: []model.Code{code}, Left: map[string]api.Identity{"ben": code.Person}, Rolls: []string{"base@1"},
 		Recipes: map[string]string{"frontend": "rec"}, Secrets: map[string][]byte{"munge/key": []byte("s")},
 		Conditions: []api.Condition{{Type: "degraded", Message: "m", Since: at}},
 		Phases:     []api.Phase{{Name: "images", Start: at, End: &at, Note: "n"}}, Modified: 9, Metered: at,
-		Periods: []Period{{Start: at, End: at, Reason: "why", PlannedStart: at, PlannedEnd: at, Ran: Ran{1, 2, 3, 4}, Counted: at, Size: Size{1, 2, 3}}}}
+		Periods: []model.Period{{Start: at, End: at, Reason: "why", PlannedStart: at, PlannedEnd: at, Ran: model.Ran{1, 2, 3, 4}, Counted: at, Size: model.Size{1, 2, 3}}}}
 	want := ImageWant{Recipe: "rec", Appliance: "frontend", OS: "debian-13", Rolls: []string{"base@1"}, Packages: []string{"gfortran"}, Builder: "a", Unchecked: "why", Project: "studio", Edition: "2026-12-01T00:00:00Z", First: "rec-0"}
 	host := testHost("a", api.ClassGateway, api.ClassStorage)
 	host.FailureDomain, host.Network, host.Version, host.Registered = "rack1", "vlan", "0.1", at
 	host.VolumeDriver, host.TargetEngine, host.Initiator = "lvm", "lio", "kernel"
 	host.System, host.NoBuilds = "rocky-9.5", "no apt"
 	host.StorageClass, host.SharesBlocks, host.Shared, host.Copies, host.StoreAddr, host.DrainRate = "fast", true, true, 3, "10.0.1.1", 1
-	host.Labels, host.Devices = []string{"ib"}, []Device{{Pool: "a100", Address: "0000:3b:00.0", Card: true, Fault: "hot"}}
+	host.Labels, host.Devices = []string{"ib"}, []model.Device{{Pool: "a100", Address: "0000:3b:00.0", Card: true, Fault: "hot"}}
 	host.Pinnable, host.CoreThreads, host.CellThreads, host.Rates = 8, 2, 4, api.NodeLimits{IOPS: 1000}
 	host.Away, host.Platform, host.Revision, host.ReserveBytes = at, "epyc", "microcode 0x1", 1
-	host.Status, host.StatusSince, host.Cordoned, host.Short = HostAlive, at, "c", "s"
+	host.Status, host.StatusSince, host.Cordoned, host.Short = model.HostAlive, at, "c", "s"
 	host.CordonedBy, host.CordonedAt = "op", at
 	host.Incarnation = 1
-	host.Room, host.NoBackups, host.NoStoreKey = StoreRoom{api.RoomLow, gib, "w"}, true, true
-	upkeep := Maintenance{ID: "m", Start: at, End: at.Add(time.Hour), Reason: "why", By: "op", CPUs: 1, MemoryBytes: 1}
-	host.Drained, host.Maintenance = at, []Maintenance{upkeep}
-	binding, seats := Binding{Volumes: []Volume{vol}, Secrets: res.Secrets}, []Seat{{"a", "b"}}
+	host.Room, host.NoBackups, host.NoStoreKey = model.StoreRoom{api.RoomLow, gib, "w"}, true, true
+	upkeep := model.Maintenance{ID: "m", Start: at, End: at.Add(time.Hour), Reason: "why", By: "op", CPUs: 1, MemoryBytes: 1}
+	host.Drained, host.Maintenance = at, []model.Maintenance{upkeep}
+	binding, seats := Binding{Volumes: []model.Volume{vol}, Secrets: res.Secrets}, []model.Seat{{"a", "b"}}
 	init := sampleInit()
 	init.Meta.Policy = Policy{KeepDeleted: time.Hour, IdleAfter: time.Hour, HoldMax: time.Hour, HoldsMax: 1, ParkMax: time.Hour, ParkBytes: 1, SeriesMax: 1, WaitMax: 1, DataBytes: 1, FreshImages: 24 * time.Hour, OS: "debian-13"}
 	init.Meta.Pools.Added = []PoolRange{{LeasePublic, "198.51.100.10-198.51.100.19/24", "198.51.100.1"}}
 	init.Meta.Formed, init.Meta.Created = true, at
-	token := Token{ID: "t", Kind: api.TokenProject, Project: "studio", Note: "n", Hash: []byte{1}, Created: at, Expires: at, Role: api.RoleViewer, Maker: "p"}
+	token := model.Token{ID: "t", Kind: api.TokenProject, Project: "studio", Note: "n", Hash: []byte{1}, Created: at, Expires: at, Role: api.RoleViewer, Maker: "p"}
 	init.Token = token
-	session := Session{ID: "s-1", Person: "p", Client: "c", Hash: []byte{1}, Created: at, Expires: at}
+	session := model.Session{ID: "s-1", Person: "p", Client: "c", Hash: []byte{1}, Created: at, Expires: at}
 	init.Meta.NewProjects = &api.Limits{}
 	init.Meta.SnapshotKey = "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08"
 	return []Command{
 		init,
 		HostRegister{host},
-		HostStatusSet{Host: "a", Status: HostDead, Away: at},
-		HostReport{Host: "a", Applied: 7, Objects: []Object{{Kind: KindImage, Label: DiskLabel{"studio", "course", 1}, Blocked: true, BlockedBy: "d", Lasting: true, Lacks: true, Output: "said", ID: "rec", Reservation: "r", Node: "n",
-			Generation: 1, State: ObjReady, Message: "m", Digest: "d", SizeBytes: 1, BootOnly: true, Migration: 9, Config: api.ConfigFailed, Measured: true, Full: "f", Outdated: true, Quiet: true, Queue: "q"}}},
+		HostStatusSet{Host: "a", Status: model.HostDead, Away: at},
+		HostReport{Host: "a", Applied: 7, Objects: []model.Object{{Kind: model.KindImage, Label: model.DiskLabel{"studio", "course", 1}, Blocked: true, BlockedBy: "d", Lasting: true, Lacks: true, Output: "said", ID: "rec", Reservation: "r", Node: "n",
+			Generation: 1, State: model.ObjReady, Message: "m", Digest: "d", SizeBytes: 1, BootOnly: true, Migration: 9, Config: api.ConfigFailed, Measured: true, Full: "f", Outdated: true, Quiet: true, Queue: "q"}}},
 		TokenCreate{Token: token, By: "op"},
 		TokenRevoke{ID: "t", By: "op"},
 		ReservationRelease{ID: "r", By: "op", Purge: true},
@@ -85,31 +86,31 @@ func samples() []Command {
 		want,
 		ImageAssign{"rec", "b"},
 		ImageRetire{"rec"},
-		RollsRegister{[]Roll{{Name: "base", Version: "1", Digest: "d", Registered: at}}},
+		RollsRegister{[]model.Roll{{Name: "base", Version: "1", Digest: "d", Registered: at}}},
 		Formed{},
-		ReservationBook{Requested: Requested{Key: "k", RequestHash: []byte("h")}, Hold: "o", Taken: true, SameAccounts: true, Approved: &Decision{By: "op", Reason: "yes"}, Passed: []string{"q"}, Series: &Series{ID: "s", Name: "lab", Project: "studio", Owner: "op", Spec: res.Spec, Created: at},
-			Reservations: []Reservation{res}, Images: []ImageWant{want}, Bind: &binding},
+		ReservationBook{Requested: model.Requested{Key: "k", RequestHash: []byte("h")}, Hold: "o", Taken: true, SameAccounts: true, Approved: &model.Decision{By: "op", Reason: "yes"}, Passed: []string{"q"}, Series: &model.Series{ID: "s", Name: "lab", Project: "studio", Owner: "op", Spec: res.Spec, Created: at},
+			Reservations: []model.Reservation{res}, Images: []ImageWant{want}, Bind: &binding},
 		ReservationBind{ID: "r", Modified: 9, Seats: seats, Binding: binding},
 		ReservationReseat{Moves: []Move{{"r", 9, seats}}, Why: "w"},
 		ReservationClaim{ID: "r", Modified: 9, Start: at, End: at, Provision: at, Lead: time.Minute, Asap: true, Seats: seats, Passed: []string{"q"}, Bind: &binding},
-		ReservationChange{ID: "r", Modified: 9, Requested: Requested{Key: "k", RequestHash: []byte("h")}, By: "op", Name: "lab", Start: at, End: at, Provision: at, Lead: time.Minute, Grace: time.Minute, Asap: true, Zone: "UTC",
-			Wait: res.Wait, Spec: res.Spec, Accounts: &AccountChanges{Remove: []string{"ben"}, Set: []api.User{{Name: "anna"}}}, Nodes: []Node{node}, Leave: []Leave{{"n", at}}, Rolls: res.Rolls, Recipes: res.Recipes, Images: []ImageWant{want}, Binding: binding, Reinstall: true, Rollout: res.Rollout},
+		ReservationChange{ID: "r", Modified: 9, Requested: model.Requested{Key: "k", RequestHash: []byte("h")}, By: "op", Name: "lab", Start: at, End: at, Provision: at, Lead: time.Minute, Grace: time.Minute, Asap: true, Zone: "UTC",
+			Wait: res.Wait, Spec: res.Spec, Accounts: &AccountChanges{Remove: []string{"ben"}, Set: []api.User{{Name: "anna"}}}, Nodes: []model.Node{node}, Leave: []Leave{{"n", at}}, Rolls: res.Rolls, Recipes: res.Recipes, Images: []ImageWant{want}, Binding: binding, Reinstall: true, Rollout: res.Rollout},
 		ReservationPark{ID: "r", By: "op", For: time.Hour},
-		ReservationResume{ID: "r", Modified: 9, Requested: Requested{Key: "k", RequestHash: []byte("h")}, Spec: res.Spec, Start: at, End: at, Provision: at, Lead: time.Minute, Grace: time.Minute, Asap: true,
+		ReservationResume{ID: "r", Modified: 9, Requested: model.Requested{Key: "k", RequestHash: []byte("h")}, Spec: res.Spec, Start: at, End: at, Provision: at, Lead: time.Minute, Grace: time.Minute, Asap: true,
 			Zone: "UTC", Seats: seats, Bind: &binding},
-		HoldPlace{Instead: "i", SameAccounts: true, Asking: &Asking{By: "ana", Reason: "why", Beyond: []string{"quota"}}, Hold: Hold{ID: "h", Approval: true, Seatless: true, Project: "studio", Owner: "op", Requested: Requested{Key: "k", RequestHash: []byte("h")}, Reasons: []string{"why"}, Created: at, Expires: at, Offers: []HeldOffer{{ID: "o", Offer: api.Offer{ID: "o", Kind: "exact"}, Spec: res.Spec,
-			Parts: []Promise{{Start: at, End: at, Provision: at, Lead: time.Minute, Grace: time.Minute, Nodes: []Node{node}}}}}}},
-		HoldRelease{ID: "h", Denied: &Decision{By: "op", Reason: "no"}},
+		HoldPlace{Instead: "i", SameAccounts: true, Asking: &model.Asking{By: "ana", Reason: "why", Beyond: []string{"quota"}}, Hold: model.Hold{ID: "h", Approval: true, Seatless: true, Project: "studio", Owner: "op", Requested: model.Requested{Key: "k", RequestHash: []byte("h")}, Reasons: []string{"why"}, Created: at, Expires: at, Offers: []model.HeldOffer{{ID: "o", Offer: api.Offer{ID: "o", Kind: "exact"}, Spec: res.Spec,
+			Parts: []model.Promise{{Start: at, End: at, Provision: at, Lead: time.Minute, Grace: time.Minute, Nodes: []model.Node{node}}}}}}},
+		HoldRelease{ID: "h", Denied: &model.Decision{By: "op", Reason: "no"}},
 		PolicySet{Policy: Policy{KeepDeleted: time.Hour, IdleAfter: time.Hour, HoldMax: time.Hour, HoldsMax: 1, ParkMax: time.Hour, ParkBytes: 1, SeriesMax: 1, WaitMax: 1, DataBytes: 1, FreshImages: 24 * time.Hour, OS: "debian-13"}, By: "op"},
 		NotifyDone{7},
-		NodePower{ID: "r", Requested: Requested{Key: "k", RequestHash: []byte("h")}, Nodes: []string{"frontend"}, Action: api.PowerRestart, Now: true, By: "op"},
-		NodeReinstall{ID: "r", Requested: Requested{Key: "k", RequestHash: []byte("h")}, Volumes: binding.Volumes, Deadline: at, AtOnce: 1, Patience: time.Hour, By: "op"},
-		VolumeCreate{Requested: Requested{Key: "k", RequestHash: []byte("h")}, ID: "d", Name: "course", Project: "studio", Owner: "op", Host: "a", SizeBytes: gib, Expires: at, From: "c", Backup: "4f2a91c7", Replaces: "e", Scheduled: true, By: "op"},
+		NodePower{ID: "r", Requested: model.Requested{Key: "k", RequestHash: []byte("h")}, Nodes: []string{"frontend"}, Action: api.PowerRestart, Now: true, By: "op"},
+		NodeReinstall{ID: "r", Requested: model.Requested{Key: "k", RequestHash: []byte("h")}, Volumes: binding.Volumes, Deadline: at, AtOnce: 1, Patience: time.Hour, By: "op"},
+		VolumeCreate{Requested: model.Requested{Key: "k", RequestHash: []byte("h")}, ID: "d", Name: "course", Project: "studio", Owner: "op", Host: "a", SizeBytes: gib, Expires: at, From: "c", Backup: "4f2a91c7", Replaces: "e", Scheduled: true, By: "op"},
 		DiskMove{ID: "x", Volume: "d", Reservation: "r", Node: "n", To: "b", Rate: 1, Drain: true, By: "op"},
 		TransferCancel{ID: "x", By: "op"},
 		VolumeBackup{ID: "x", Volume: "d", Host: "a", Scheduled: true, By: "op"},
-		VolumeSchedule{ID: "d", Snapshots: &Schedule{time.Hour, 7, "why"}, Backups: &Schedule{time.Hour, 7, "why"}, Kind: TransferBackup, Missed: "why", By: "op"},
-		WorkersFollow{ID: "r", Modified: 9, Join: []Node{node}, Binding: binding, Prolong: []WorkerEnd{{"compute-2", at}}, Leave: []string{"compute-3"},
+		VolumeSchedule{ID: "d", Snapshots: &model.Schedule{time.Hour, 7, "why"}, Backups: &model.Schedule{time.Hour, 7, "why"}, Kind: model.TransferBackup, Missed: "why", By: "op"},
+		WorkersFollow{ID: "r", Modified: 9, Join: []model.Node{node}, Binding: binding, Prolong: []WorkerEnd{{"compute-2", at}}, Leave: []string{"compute-3"},
 			Waiting: api.Waiting{Workers: 4, From: at, Reason: "why"}},
 		IdleStep{ID: "r", Longer: time.Hour},
 		ReservationKeep{ID: "r", By: "op"},
@@ -120,12 +121,12 @@ func samples() []Command {
 		VolumeAdopt{Host: "a", ID: "d", Name: "course", Project: "studio", Owner: "op", By: "op"},
 		VolumeDiscard{Host: "a", ID: "d", By: "op"},
 		BackupsNote{Volume: "d", Surplus: []string{"4f2a91c7"}, Keep: 7, Missing: "5e3b82d8", SavedAs: "6d4c73e9", Saved: at},
-		RollAdd{AddedRoll{Project: "studio", Name: "render", Version: "1.2", Digest: "d", Requires: []string{"base"}, Archive: []byte("a"), Added: at, By: "op"}},
+		RollAdd{model.AddedRoll{Project: "studio", Name: "render", Version: "1.2", Digest: "d", Requires: []string{"base"}, Archive: []byte("a"), Added: at, By: "op"}},
 		RollRemove{Project: "studio", Name: "render", Version: "1.2", By: "op"},
 		ImageImport{Recipe: "r", Digest: "d", Host: "a", Name: "rocky", Project: "studio", By: "op", DiskBytes: 2, SizeBytes: 1},
 		ImageRemove{Name: "rocky", Project: "studio", By: "op"},
 		NodesMove{Reservation: "r", Modified: 9, Moves: []NodeMove{{"frontend", "b", "u", "0123456789ab", "c", "v"}}, Stays: []NodeStay{{"n", "w"}}, Why: "w"},
-		CodesChange{ID: "r", New: []Code{code}, End: []string{"ben"}, By: "op"},
+		CodesChange{ID: "r", New: []model.Code{code}, End: []string{"ben"}, By: "op"},
 		FormatRaise{},
 		HostCordon{Host: "a", Off: true, Reason: "why", By: "op", Was: "fan"},
 		HostDrain{Host: "a", Off: true, Reason: "why", By: "op", Maintenance: "m1", Rate: 1},
@@ -136,23 +137,23 @@ func samples() []Command {
 		RemovalsAllow{By: "op"},
 		SnapshotKeySet{PublicKey: "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08", Replace: true, By: "op"},
 		PoolsChange{Ranges: init.Meta.Pools.Added, Remove: true, By: "op"},
-		MemberSet{Member: Member{Project: "studio", Person: "p", Role: api.RoleViewer, Issuer: "i", Subject: "s", Budgets: []api.Budget{{Hours: 9, Per: "week"}}}, By: "op"},
+		MemberSet{Member: model.Member{Project: "studio", Person: "p", Role: api.RoleViewer, Issuer: "i", Subject: "s", Budgets: []api.Budget{{Hours: 9, Per: "week"}}}, By: "op"},
 		AccountsFollow{ID: "r", For: []string{"ann"}, Binding: binding},
 		HostCopyRefused{Host: "a", Address: "10.0.0.9:7444"},
 		HostPinSet{Host: "a", Key: "k", Has: 2},
-		RotationStep{From: 2, To: api.PhaseOffer, Next: SiteKeys{[]byte("c"), []byte("k"), []byte("g")}, Link: []byte("l"), By: "op"},
-		ProjectSet{Project: Project{Name: "studio", Description: "d", Suspended: "unpaid", Quota: api.Quota{Cores: new(64), Longest: "30d"},
+		RotationStep{From: 2, To: api.PhaseOffer, Next: model.SiteKeys{[]byte("c"), []byte("k"), []byte("g")}, Link: []byte("l"), By: "op"},
+		ProjectSet{Project: model.Project{Name: "studio", Description: "d", Suspended: "unpaid", Quota: api.Quota{Cores: new(64), Longest: "30d"},
 			Budgets: []api.Budget{{Hours: 5000, Per: "month"}}, Groups: []api.GroupRule{{Group: "g", Role: api.RoleViewer}}, Created: at, Modified: 9},
-			Members: []Member{{Project: "studio", Person: "p", Issuer: "i", Subject: "s", Role: api.RoleManager, Budgets: []api.Budget{{Hours: 500, Per: "month"}}}}, SetMembers: true, Was: 9, By: "op"},
+			Members: []model.Member{{Project: "studio", Person: "p", Issuer: "i", Subject: "s", Role: api.RoleManager, Budgets: []api.Budget{{Hours: 500, Per: "month"}}}}, SetMembers: true, Was: 9, By: "op"},
 		SessionBegin{Session: session, From: "s-0", Claims: &Claims{"https://id.example.org", "ana", "Ana", "ana@example.org", []string{"g"}, true, true}},
 		SessionEnd{Person: "p", ID: "s-1"},
 		ProfileSet{Person: "p", Account: "ana", Keys: []string{"k"}},
-		InvitationSet{Invitation: Invitation{"studio", "ana", api.RoleViewer, true, true, true, []byte{1}, "op", at}, Revoke: true},
+		InvitationSet{Invitation: model.Invitation{"studio", "ana", api.RoleViewer, true, true, true, []byte{1}, "op", at}, Revoke: true},
 		InvitationAccept{Hash: []byte{1}, Person: "p", Session: &session},
 		LinksChange{Course: "s", Make: []NewLink{{"anna", "c"}}, Replace: []NewLink{{"ben", "d"}}, Revoke: []string{"carl"}, Mail: []string{"anna"}, Again: true, By: "op"},
 		LinkUsed{Course: "s", Account: "anna", Created: at},
 		LinkMailed{Course: "s", Account: "anna", Asked: at, Why: "w", Later: true},
-		AccountKeysSet{Course: "s", Holder: Holder{"anna", code.Person, "p"}, Keys: []string{"k"}, By: "op"},
+		AccountKeysSet{Course: "s", Holder: model.Holder{"anna", code.Person, "p"}, Keys: []string{"k"}, By: "op"},
 		ProjectRemove{Name: "studio", By: "op"},
 		ProjectDefaultSet{Limits: api.Limits{Quota: api.Quota{Clusters: new(2)}, Budgets: []api.Budget{{Hours: 10, Per: "week"}}}, By: "op"},
 	}

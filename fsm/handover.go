@@ -3,7 +3,7 @@ package fsm
 import (
 	"maps"
 
-	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // A frontend gets a new disk in the stages of a worker, and takes the state of its services along:
@@ -16,13 +16,13 @@ import (
 // The archive stays until a frontend is ready and not drained. So one that is Renewed can be renewed again.
 
 // frontendRefused says why the frontend of a cluster that runs cannot get a new disk now, or is empty.
-func frontendRefused(r *Reservation, n *Node) string {
+func frontendRefused(r *model.Reservation, n *model.Node) string {
 	switch {
 	case !r.HomesApart():
 		return n.Name + " has the homes of all users on its disk: it cannot get a new one"
 	case n.Evict:
 		return n.Name + " is moving to another host"
-	case n.State != NodeReady && !n.Renews():
+	case n.State != model.NodeReady && !n.Renews():
 		return n.Name + " is " + n.State + ": it must be ready to hand over the state of its services"
 	}
 	return ""
@@ -31,36 +31,36 @@ func frontendRefused(r *Reservation, n *Node) string {
 // handingOver takes the frontend one step further to its new disk.
 func (e *edit) handingOver() {
 	t, r, n := e.t, e.r, &e.r.Nodes[0]
-	if n.Renewed && n.State == NodeReady {
+	if n.Renewed && n.State == model.NodeReady {
 		n.Renewed, e.dirty = false, true
 		t.event(r.ID, n.Host, "node.reinstalled", "%s of %s is back, with a new disk", n.Name, r.Name)
 	}
 	switch img := t.unbuilt(r); {
 	case n.Queued == nil:
-	case img != nil && img.givenUp():
+	case img != nil && img.GivenUp():
 		e.keepsDisk("the image of " + img.Appliance + " cannot be built")
 	case img == nil && !n.Evict:
-		e.drain(n, n.Queued.volume(), 0)
+		e.drain(n, n.Queued.Volume(), 0)
 	}
 	if n.Renewal == nil {
 		return
 	}
 	rep, reported := first[reportRow](t.reader, tabReports, "id", key(n.Host))
 	seen := reported && rep.Applied >= n.LeaveIndex
-	o, answered := t.object(n.Host, KindDrain, nodeID(r.ID, n.Name))
+	o, answered := t.object(n.Host, model.KindDrain, nodeID(r.ID, n.Name))
 	why := ""
 	switch {
-	case n.Power.retires():
+	case n.Power.Retires():
 		why = "it is stopped"
 	case n.Power.Off:
 		e.keepsDisk("it was " + n.Power.Last)
 	case !seen:
 	case n.Renewed:
 		why = "it has not become ready with the last one"
-	case n.State != NodeReady || !answered:
-	case o.State == ObjReady:
+	case n.State != model.NodeReady || !answered:
+	case o.State == model.ObjReady:
 		why = "it has packed the state of its services"
-	case o.State == ObjFailed:
+	case o.State == model.ObjFailed:
 		e.keepsDisk("it could not pack the state of its services, which go on: " + o.Message)
 	}
 	if why != "" && e.retire(0, why) {
@@ -83,7 +83,7 @@ func (e *edit) succeed(why string) {
 	if r.Rollout != nil && t.unbuilt(r) == nil {
 		next := *r.Rollout
 		next.Served = maps.Clone(r.Recipes)
-		maps.DeleteFunc(next.Served, func(appliance, _ string) bool { return !r.installs(appliance) })
+		maps.DeleteFunc(next.Served, func(appliance, _ string) bool { return !r.Installs(appliance) })
 		for appliance, recipe := range next.Served {
 			next.Served[appliance] = t.latest(recipe)
 		}
@@ -91,15 +91,5 @@ func (e *edit) succeed(why string) {
 	}
 	e.renew(0, why)
 	t.attach(r)
-	n.Successor, n.Power.BackBy = true, t.now.Add(RestartMax)
-}
-
-// installs reports whether workers of an appliance install themselves from the frontend.
-func (r *Reservation) installs(appliance string) bool {
-	for i := range r.Nodes {
-		if n := &r.Nodes[i]; n.Role == api.RoleWorker && n.Netboot && n.Appliance == appliance {
-			return true
-		}
-	}
-	return false
+	n.Successor, n.Power.BackBy = true, t.now.Add(model.RestartMax)
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 	"vcn/internal/calendar"
 )
 
@@ -13,10 +14,10 @@ import (
 func (v *View) Held(project string, now time.Time) (held []api.Held, over string) {
 	p, ok := v.project(project)
 	if !ok {
-		p = &Project{}
+		p = &model.Project{}
 	}
 	all := v.sumShares(project)
-	a := allowanceOf(p, all.Line, all.devices)
+	a := allowanceOf(p, all.Line, all.Devices)
 	for r := range calendar.Resources {
 		if r.Info().Use != calendar.ByTraffic {
 			held = append(held, heldOf(a.room, r, quotaInfo(r).Name, now))

@@ -9,30 +9,31 @@ import (
 	"pgregory.net/rapid"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // What owners and the leader do to reservations in random histories; hosts and
 // time are in property_test.go.
 
-func (h *history) pick(name string, of func(*Reservation) bool) (Reservation, bool) {
-	list := slices.DeleteFunc(h.f.View().Reservations(ReservationFilter{}), func(r Reservation) bool { return !of(&r) })
+func (h *history) pick(name string, of func(*model.Reservation) bool) (model.Reservation, bool) {
+	list := slices.DeleteFunc(h.f.View().Reservations(ReservationFilter{}), func(r model.Reservation) bool { return !of(&r) })
 	if len(list) == 0 {
-		return Reservation{}, false
+		return model.Reservation{}, false
 	}
 	return rapid.SampledFrom(list).Draw(h.rt, name), true
 }
 
-func any1(*Reservation) bool { return true }
+func any1(*model.Reservation) bool { return true }
 
 func (h *history) minutes(name string, lo, hi int) time.Duration {
 	return time.Duration(rapid.IntRange(lo, hi).Draw(h.rt, name)) * time.Minute
 }
 
 // seats are at random; volumes that exist stay.
-func (h *history) seats(r *Reservation) []Seat {
-	var out []Seat
+func (h *history) seats(r *model.Reservation) []model.Seat {
+	var out []model.Seat
 	for i, n := range r.Nodes {
-		s := Seat{"a", rapid.SampledFrom([]string{"a", "b"}).Draw(h.rt, "storage")}
+		s := model.Seat{"a", rapid.SampledFrom([]string{"a", "b"}).Draw(h.rt, "storage")}
 		if i > 0 {
 			s.Host = h.host()
 		}
@@ -45,7 +46,7 @@ func (h *history) seats(r *Reservation) []Seat {
 }
 
 // unchanged is a change of nothing.
-func unchanged(r *Reservation) ReservationChange {
+func unchanged(r *model.Reservation) ReservationChange {
 	c := ReservationChange{ID: r.ID, Modified: r.Modified, By: "op", Name: r.Name, Start: r.Start, End: r.End, Provision: r.Provision,
 		Lead: r.Lead, Grace: r.Grace, Asap: r.Asap, Zone: r.Zone, Wait: r.Wait, Spec: r.Spec, Nodes: slices.Clone(r.Nodes), Rolls: r.Rolls, Recipes: r.Recipes}
 	for _, n := range r.Nodes {
@@ -89,22 +90,22 @@ func (h *history) change(*rapid.T) {
 			for i := range c.Nodes {
 				c.Nodes[i].Volume = ""
 			}
-			c.Binding = binding(&Reservation{ID: r.ID, Modified: r.Modified, Nodes: c.Nodes})
+			c.Binding = binding(&model.Reservation{ID: r.ID, Modified: r.Modified, Nodes: c.Nodes})
 		}
 	}
 	if c.Wait != nil {
-		c.Wait = &Wait{Earliest: c.Start, Latest: c.Start.Add(time.Hour), Length: c.End.Sub(c.Start)}
+		c.Wait = &model.Wait{Earliest: c.Start, Latest: c.Start.Add(time.Hour), Length: c.End.Sub(c.Start)}
 	}
 	h.do(c.Against(&r, entryFormat))
 }
 
 func (h *history) grow(c *ReservationChange) {
 	n := testNode(1+rapid.IntRange(0, 5).Draw(h.rt, "number"), h.host(), rapid.SampledFrom([]string{"a", "b"}).Draw(h.rt, "storage"), 1)
-	if slices.ContainsFunc(c.Nodes, func(o Node) bool { return o.Name == n.Name }) {
+	if slices.ContainsFunc(c.Nodes, func(o model.Node) bool { return o.Name == n.Name }) {
 		return
 	}
 	c.Nodes = append(c.Nodes, n)
-	c.Binding = binding(&Reservation{ID: c.ID, Modified: c.Modified, Nodes: []Node{n}})
+	c.Binding = binding(&model.Reservation{ID: c.ID, Modified: c.Modified, Nodes: []model.Node{n}})
 }
 
 func (h *history) shrink(c *ReservationChange) {
@@ -117,7 +118,7 @@ func (h *history) shrink(c *ReservationChange) {
 		c.Leave = append(slices.DeleteFunc(c.Leave, func(o Leave) bool { return o.Node == n.Name }), l)
 		return
 	}
-	c.Nodes = slices.DeleteFunc(c.Nodes, func(o Node) bool { return o.Name == n.Name })
+	c.Nodes = slices.DeleteFunc(c.Nodes, func(o model.Node) bool { return o.Name == n.Name })
 }
 
 func (h *history) atEnd() *api.AtEnd {
@@ -128,14 +129,14 @@ func (h *history) atEnd() *api.AtEnd {
 }
 
 func (h *history) park(*rapid.T) {
-	if r, ok := h.pick("parks", func(r *Reservation) bool { return r.State != api.StateWaitlisted }); ok {
+	if r, ok := h.pick("parks", func(r *model.Reservation) bool { return r.State != api.StateWaitlisted }); ok {
 		h.do(ReservationPark{ID: r.ID, By: "op", For: h.minutes("park", 60, 240)})
 	}
 }
 
 // power restarts, stops or starts some nodes of a reservation.
 func (h *history) power(*rapid.T) {
-	r, ok := h.pick("powered", func(r *Reservation) bool { return len(r.Nodes) > 0 })
+	r, ok := h.pick("powered", func(r *model.Reservation) bool { return len(r.Nodes) > 0 })
 	if !ok {
 		return
 	}
@@ -151,7 +152,7 @@ func (h *history) power(*rapid.T) {
 
 // reinstall gives some nodes of a reservation new disks.
 func (h *history) reinstall(*rapid.T) {
-	r, ok := h.pick("reinstalled", func(r *Reservation) bool { return len(r.Nodes) > 0 })
+	r, ok := h.pick("reinstalled", func(r *model.Reservation) bool { return len(r.Nodes) > 0 })
 	if !ok {
 		return
 	}
@@ -184,7 +185,7 @@ func (h *history) startAll() {
 }
 
 func (h *history) resume(*rapid.T) {
-	r, ok := h.pick("resumes", func(r *Reservation) bool { return r.State == api.StateParked })
+	r, ok := h.pick("resumes", func(r *model.Reservation) bool { return r.State == api.StateParked })
 	if !ok {
 		return
 	}
@@ -205,7 +206,7 @@ func (h *history) resume(*rapid.T) {
 func (h *history) reseat(*rapid.T) {
 	c := ReservationReseat{Why: "to make room"}
 	for range rapid.IntRange(1, 2).Draw(h.rt, "moves") {
-		if r, ok := h.pick("moved", func(r *Reservation) bool { return r.State == api.StateBooked }); ok {
+		if r, ok := h.pick("moved", func(r *model.Reservation) bool { return r.State == api.StateBooked }); ok {
 			c.Moves = append(c.Moves, Move{r.ID, r.Modified, h.seats(&r)})
 		}
 	}
@@ -215,13 +216,13 @@ func (h *history) reseat(*rapid.T) {
 // hold holds one or two offers of one or two slots.
 func (h *history) hold(*rapid.T) {
 	h.serial++
-	hold := Hold{ID: fmt.Sprint("h", h.serial), Project: "studio", Expires: h.now.Add(h.minutes("held", 1, 60))}
+	hold := model.Hold{ID: fmt.Sprint("h", h.serial), Project: "studio", Expires: h.now.Add(h.minutes("held", 1, 60))}
 	for i := range rapid.IntRange(1, 2).Draw(h.rt, "offers") {
-		o := HeldOffer{ID: fmt.Sprint(hold.ID, "-", i), Offer: api.Offer{Kind: api.OfferExact}}
+		o := model.HeldOffer{ID: fmt.Sprint(hold.ID, "-", i), Offer: api.Offer{Kind: api.OfferExact}}
 		for range rapid.IntRange(1, 2).Draw(h.rt, "parts") {
 			r := h.draft().Reservations[0]
 			o.Spec = r.Spec
-			o.Parts = append(o.Parts, Promise{Start: r.Start, End: r.End, Provision: r.Provision, Lead: r.Lead, Grace: r.Grace, Nodes: r.Nodes})
+			o.Parts = append(o.Parts, model.Promise{Start: r.Start, End: r.End, Provision: r.Provision, Lead: r.Lead, Grace: r.Grace, Nodes: r.Nodes})
 		}
 		hold.Offers = append(hold.Offers, o)
 	}
@@ -255,7 +256,7 @@ func (h *history) take(*rapid.T) {
 		c.Reservations = append(c.Reservations, r)
 	}
 	v := h.f.View()
-	healthy := !slices.ContainsFunc(v.Hosts(), func(x Host) bool { return x.Status != HostAlive || x.Short != "" || len(x.Maintenance) > 0 })
+	healthy := !slices.ContainsFunc(v.Hosts(), func(x model.Host) bool { return x.Status != model.HostAlive || x.Short != "" || len(x.Maintenance) > 0 })
 	res := h.do(c)
 	if late := v.Overruns(); (errors.Is(res.Err, ErrNoCapacity) || errors.Is(res.Err, ErrAddress)) && healthy && len(late) == 0 && hold.Expires.After(h.f.View().Clock()) && o.Parts[0].End.After(h.f.View().Clock()) {
 		for _, p := range o.Parts {
@@ -269,7 +270,7 @@ func (h *history) take(*rapid.T) {
 
 // move has nodes start on other hosts, or says why they stay.
 func (h *history) move(*rapid.T) {
-	r, ok := h.pick("moves", func(r *Reservation) bool { return r.Running() })
+	r, ok := h.pick("moves", func(r *model.Reservation) bool { return r.Running() })
 	if !ok {
 		return
 	}
@@ -280,7 +281,7 @@ func (h *history) move(*rapid.T) {
 		case h.f.View().DiskLost(n):
 			c.Moves = append(c.Moves, NodeMove{Node: n.Name, Host: h.host(), User: "u", Secret: "0123456789abcdef", Storage: h.host(), Volume: fmt.Sprint("disk-", h.f.Index())})
 		case rapid.IntRange(0, 9).Draw(h.rt, "anyway") > 0 && h.f.View().MoveRefused(&r, n, h.now) != "":
-			if ok && host.Status != HostAlive {
+			if ok && host.Status != model.HostAlive {
 				c.Stays = append(c.Stays, NodeStay{n.Name, "no room"})
 			}
 		default:
@@ -294,7 +295,7 @@ func (h *history) enlist(*rapid.T) {
 	c := h.draft()
 	r := &c.Reservations[0]
 	c.Bind, r.State = nil, api.StateWaitlisted
-	r.Wait = &Wait{Earliest: h.now, Latest: h.now.Add(h.minutes("latest", 1, 240)), Length: h.minutes("length", 1, 240)}
+	r.Wait = &model.Wait{Earliest: h.now, Latest: h.now.Add(h.minutes("latest", 1, 240)), Length: h.minutes("length", 1, 240)}
 	h.do(c)
 }
 
@@ -322,7 +323,7 @@ func (h *history) series(*rapid.T) {
 	c := h.draft()
 	first := c.Reservations[0]
 	c.Bind = nil
-	c.Series = &Series{ID: "s" + first.ID, Name: first.Name, Project: first.Project, Spec: first.Spec}
+	c.Series = &model.Series{ID: "s" + first.ID, Name: first.Name, Project: first.Project, Spec: first.Spec}
 	c.Series.Spec.Slot.Repeat = rapid.SampledFrom([]string{"FREQ=DAILY", ""}).Draw(h.rt, "rule")
 	c.Reservations = nil
 	for i := range rapid.IntRange(1, 3).Draw(h.rt, "dates") {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // The homes of a cluster have a disk of their own. It is a DataVolume, and is served, fenced and mounted
@@ -26,30 +27,12 @@ const homesName = "homes"
 
 // WithHomes gives the homes of nodes from LayOut a disk of their own, unless a data volume has them. What it
 // makes of a specification is part of the log's format.
-func WithHomes(nodes []Node, spec api.Spec) []Node {
+func WithHomes(nodes []model.Node, spec api.Spec) []model.Node {
 	nodes[0].DiskBytes -= int64(spec.Home)
 	if spec.HomeVolume() == "" {
 		nodes[0].HomeBytes = int64(spec.HomeSize())
 	}
 	return nodes
-}
-
-// HomesApart reports whether the homes outlive the frontend's disk: they have a disk of their own, or are on
-// a data volume.
-func (r *Reservation) HomesApart() bool { return r.OwnsHomes() || r.Spec.HomeVolume() != "" }
-
-// OwnsHomes reports whether the reservation has a disk of the homes, in either form.
-func (r *Reservation) OwnsHomes() bool {
-	return r.HomeVolume != "" || len(r.Nodes) > 0 && r.Nodes[0].HomeBytes > 0
-}
-
-// Mounts returns the data volumes of its project that a reservation uses, or has not given back yet.
-func (r *Reservation) Mounts() []api.VolumeMount {
-	named := append(slices.Clip(r.Spec.Volumes), r.givingBack()...)
-	if r.HomeVolume == "" {
-		return named
-	}
-	return append([]api.VolumeMount{{Name: r.HomeVolume, Mount: api.HomeMount}}, named...)
 }
 
 // homeDiskID returns the id of the disk of a reservation's homes.
@@ -59,9 +42,9 @@ func homeDiskID(reservation string) string {
 }
 
 // HomeDisk returns the disk of a reservation's homes in either form, once it has a record.
-func (v *View) HomeDisk(r *Reservation) (DataVolume, bool) {
+func (v *View) HomeDisk(r *model.Reservation) (model.DataVolume, bool) {
 	if !r.OwnsHomes() {
-		return DataVolume{}, false
+		return model.DataVolume{}, false
 	}
 	if r.HomeVolume != "" && r.Live() { // a restore gives it another id
 		return v.DataVolumeByName(r.Project, r.HomeVolume)
@@ -71,22 +54,22 @@ func (v *View) HomeDisk(r *Reservation) (DataVolume, bool) {
 }
 
 // clusterHomes returns the disk of the homes while it is the cluster's.
-func (r reader) clusterHomes(res *Reservation) (*DataVolume, bool) {
+func (r reader) clusterHomes(res *model.Reservation) (*model.DataVolume, bool) {
 	if len(res.Nodes) == 0 || res.Nodes[0].HomeBytes == 0 {
 		return nil, false
 	}
-	v, ok := first[DataVolume](r, tabDataVolumes, "id", key(homeDiskID(res.ID)))
+	v, ok := first[model.DataVolume](r, tabDataVolumes, "id", key(homeDiskID(res.ID)))
 	return v, ok && v.Of == res.ID
 }
 
 // mounted is a further disk of a frontend. data is nil if there is no data volume of that name.
 type mounted struct {
 	api.VolumeMount
-	data *DataVolume
+	data *model.DataVolume
 }
 
 // mounted returns the disks that a frontend has beside its own, in their order.
-func (r reader) mounted(res *Reservation) (out []mounted) {
+func (r reader) mounted(res *model.Reservation) (out []mounted) {
 	if v, ok := r.clusterHomes(res); ok {
 		out = append(out, mounted{api.VolumeMount{Name: homesName, Mount: api.HomeMount}, v})
 	}
@@ -106,17 +89,17 @@ func (m mounted) title() string {
 }
 
 // newHomeDisk returns the record of a reservation's homes that are not made yet.
-func (t *tx) newHomeDisk(r *Reservation) (DataVolume, error) {
-	v := DataVolume{Project: r.Project, Owner: r.Owner, Created: t.now, HomesKnown: true, Disk: Disk{ID: homeDiskID(r.ID), Generation: 1}}
+func (t *tx) newHomeDisk(r *model.Reservation) (model.DataVolume, error) {
+	v := model.DataVolume{Project: r.Project, Owner: r.Owner, Created: t.now, HomesKnown: true, Disk: model.Disk{ID: homeDiskID(r.ID), Generation: 1}}
 	v.Unused, v.Snapshots, v.Backups = t.rules >= formatFourthRelease, ScheduleOf(r.Spec.HomeSnapshots), ScheduleOf(r.Spec.HomeBackups)
-	if _, dup := first[DataVolume](t.reader, tabDataVolumes, "id", key(v.ID)); dup {
+	if _, dup := first[model.DataVolume](t.reader, tabDataVolumes, "id", key(v.ID)); dup {
 		return v, fmt.Errorf("disk %q of the homes: %w", v.ID, ErrExists)
 	}
 	return v, nil
 }
 
 // giveHomeDisk gives a reservation that is being bound the disk that its frontend has booked for the homes.
-func (t *tx) giveHomeDisk(r *Reservation) error {
+func (t *tx) giveHomeDisk(r *model.Reservation) error {
 	if _, has := t.clusterHomes(r); has || r.Nodes[0].HomeBytes == 0 {
 		return nil
 	}
@@ -125,13 +108,13 @@ func (t *tx) giveHomeDisk(r *Reservation) error {
 		return err
 	}
 	v.Of, v.SizeBytes = r.ID, r.Nodes[0].HomeBytes
-	v.locate(r.Nodes[0].Location())
+	v.Locate(r.Nodes[0].Location())
 	t.putData(v)
 	return nil
 }
 
 // resizeHomes takes over what the frontend of a cluster with disks books for the homes after a change.
-func resizeHomes(r *Reservation, nodes []Node) error {
+func resizeHomes(r *model.Reservation, nodes []model.Node) error {
 	if !r.Placed() || len(nodes) == 0 || nodes[0].Role != api.RoleFrontend {
 		return nil
 	}
@@ -145,7 +128,7 @@ func resizeHomes(r *Reservation, nodes []Node) error {
 
 // fitHomes brings the disk of the homes up to a reservation that is booked or changed. The reservation's own
 // bookings are up to date. old is nil for a new one.
-func (t *tx) fitHomes(r, old *Reservation) error {
+func (t *tx) fitHomes(r, old *model.Reservation) error {
 	t.rescheduleHomes(r, old)
 	name := r.Spec.KeptHomes()
 	if name == "" && r.HomeVolume == "" {
@@ -190,7 +173,7 @@ func (t *tx) fitHomes(r, old *Reservation) error {
 }
 
 // rescheduleHomes gives the disk of the homes the schedules that a change of the specification names.
-func (t *tx) rescheduleHomes(r, old *Reservation) {
+func (t *tx) rescheduleHomes(r, old *model.Reservation) {
 	if old == nil || t.rules < formatFourthRelease {
 		return
 	}
@@ -213,8 +196,8 @@ func (t *tx) rescheduleHomes(r, old *Reservation) {
 
 // keepHomes makes the homes the data volume r.HomeVolume, and books it for ever. A cluster that has no disks yet
 // gets a blank one.
-func (t *tx) keepHomes(r, old *Reservation) error {
-	var v DataVolume
+func (t *tx) keepHomes(r, old *model.Reservation) error {
+	var v model.DataVolume
 	size := int64(r.Spec.HomeSize())
 	if old != nil && old.Placed() {
 		had, ok := t.clusterHomes(old)
@@ -244,19 +227,19 @@ func (t *tx) keepHomes(r, old *Reservation) error {
 
 // locateHomes puts a new disk where there is room for it for ever: at a preferred location, or else on the first host
 // that has it.
-func (t *tx) locateHomes(d *Disk, size int64, preferred Location) error {
-	places := []Location{preferred}
-	for h := range scan[Host](t.reader, tabHosts, "id", "") {
-		places = append(places, Location{h.ID})
+func (t *tx) locateHomes(d *model.Disk, size int64, preferred model.Location) error {
+	places := []model.Location{preferred}
+	for h := range scan[model.Host](t.reader, tabHosts, "id", "") {
+		places = append(places, model.LocationOn(h.ID))
 	}
 	for _, l := range places {
 		if t.checkLocation(l) != nil {
 			continue
 		}
-		b := &Booking{Host: l.Server(), From: t.now, Until: Forever, Amounts: DiskNeeds(size)}
+		b := &Booking{Host: l.Server(), From: t.now, Until: Forever, Amounts: model.DiskNeeds(size)}
 		have, err := t.capacity(b.Host)
 		if w := t.window(b); errors.Join(err, t.checkRoom(b, &w.line, have, own{})) == nil {
-			d.locate(l)
+			d.Locate(l)
 			return nil
 		}
 	}
@@ -264,16 +247,16 @@ func (t *tx) locateHomes(d *Disk, size int64, preferred Location) error {
 }
 
 // otherUser returns a reservation that names a data volume, and is not the one with this id.
-func (r reader) otherUser(v *DataVolume, id string) (*Reservation, bool) {
+func (r reader) otherUser(v *model.DataVolume, id string) (*model.Reservation, bool) {
 	users := r.usersOf(v)
-	if i := slices.IndexFunc(users, func(o *Reservation) bool { return o.ID != id }); i >= 0 {
+	if i := slices.IndexFunc(users, func(o *model.Reservation) bool { return o.ID != id }); i >= 0 {
 		return users[i], true
 	}
 	return nil, false
 }
 
 // homeDisk adds the cluster's disk of the homes, if this host keeps it.
-func (w *work) homeDisk(r *Reservation) {
+func (w *work) homeDisk(r *model.Reservation) {
 	if v, ok := w.clusterHomes(r); ok && v.Location().On(w.self) {
 		w.serveData(v)
 	}
@@ -286,7 +269,7 @@ func (v *View) checkHomeDisks() error {
 		front := &r.Nodes[0]
 		d, has := v.clusterHomes(&r)
 		switch {
-		case !has && !r.keepsDisks() && r.State == api.StateEnding: // they are deleted
+		case !has && !r.KeepsDisks() && r.State == api.StateEnding: // they are deleted
 		case has != (front.HomeBytes > 0 && (r.Bound || r.Kept)), front.HomeBytes > 0 && r.HomeVolume != "":
 			return fmt.Errorf("reservation %s is %s and books %d bytes for the homes; their disk is there: %v", r.ID, r.State, front.HomeBytes, has)
 		case has && (d.Of != r.ID || d.SizeBytes != front.HomeBytes || d.Location() != front.Location()):
@@ -294,7 +277,7 @@ func (v *View) checkHomeDisks() error {
 				d.SizeBytes, d.Location().Server(), front.HomeBytes, front.Location().Server())
 		}
 	}
-	for d := range scan[DataVolume](v.reader, tabDataVolumes, "id", "") {
+	for d := range scan[model.DataVolume](v.reader, tabDataVolumes, "id", "") {
 		if r, err := v.reservation(d.Of); d.Of != "" && (err != nil || !r.Live() || r.Nodes[0].HomeBytes == 0) {
 			return fmt.Errorf("disk %s of the homes has outlived reservation %s", d.ID, d.Of)
 		}

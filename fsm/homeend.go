@@ -1,26 +1,29 @@
 package fsm
 
-import "vcn/api"
+import (
+	"vcn/api"
+	"vcn/fsm/model"
+)
 
 // homesStay reports whether the homes of a cluster that ends will be read afterwards.
-func (t *tx) homesStay(r *Reservation) bool {
+func (t *tx) homesStay(r *model.Reservation) bool {
 	v, ok := t.clusterHomes(r)
 	if !ok || t.rules < formatFourthRelease || v.Unused || t.locationGone(v.Location()) {
 		return false
 	}
-	return t.beingRead(v) || !r.Purge && (t.keepDeleted() > 0 || len(v.lastCopies(api.CauseEnded)) > 0)
+	return t.beingRead(v) || !r.Purge && (t.keepDeleted() > 0 || len(lastCopies(v, api.CauseEnded)) > 0)
 }
 
 // endOf returns why the homes of a reservation that ends are deleted.
-func endOf(r *Reservation, why string) Deletion {
+func endOf(r *model.Reservation, why string) model.Deletion {
 	if r.Purge {
-		return Deletion{Cause: api.CauseAsked, Why: why, Purge: true}
+		return model.Deletion{Cause: api.CauseAsked, Why: why, Purge: true}
 	}
-	return Deletion{Cause: api.CauseEnded, Why: why}
+	return model.Deletion{Cause: api.CauseEnded, Why: why}
 }
 
 // deleteHomes makes the homes of a cluster that has stopped for good a deleted volume.
-func (t *tx) deleteHomes(r *Reservation) {
+func (t *tx) deleteHomes(r *model.Reservation) {
 	v, ok := t.clusterHomes(r)
 	if !ok || t.rules < formatFourthRelease || r.Outcome == api.StateParked || r.Bound && !r.NodesGone {
 		return
@@ -31,26 +34,18 @@ func (t *tx) deleteHomes(r *Reservation) {
 }
 
 // purgeHomes notes that the homes of a reservation are not to be taken back, whether they are deleted yet or not.
-func (t *tx) purgeHomes(r *Reservation, who string) {
+func (t *tx) purgeHomes(r *model.Reservation, who string) {
 	if r.Purge = true; r.Live() {
 		t.save(clone(r))
 	}
-	if v, ok := first[DataVolume](t.reader, tabDataVolumes, "id", key(homeDiskID(r.ID))); ok && v.Recoverable() && v.Deleted.Of == r.ID {
+	if v, ok := first[model.DataVolume](t.reader, tabDataVolumes, "id", key(homeDiskID(r.ID))); ok && v.Recoverable() && v.Deleted.Of == r.ID {
 		t.deleteData(v, endOf(r, by("deleted", who)))
 	}
 }
 
-// awaitedBy returns the reservation that does not end before the disk is gone, or "".
-func (v *DataVolume) awaitedBy() string {
-	if v.Deleted != nil && v.GoneIndex != 0 {
-		return v.Deleted.Of
-	}
-	return v.Of
-}
-
 // leaveHomes is called when a reservation is closed. The cluster's disk is deleted by then. The
 // project's goes if it is not to be kept after all, or if no cluster has ever had it.
-func (t *tx) leaveHomes(r *Reservation) {
+func (t *tx) leaveHomes(r *model.Reservation) {
 	if v, ok := t.clusterHomes(r); ok {
 		t.forgetData(v)
 	}
@@ -61,7 +56,7 @@ func (t *tx) leaveHomes(r *Reservation) {
 	switch _, copied := t.copyOf(v); {
 	case copied:
 	case v.Last == "":
-		t.deleteData(v, Deletion{Cause: api.CauseEmpty, Why: r.Name + " has ended before it had homes"})
+		t.deleteData(v, model.Deletion{Cause: api.CauseEmpty, Why: r.Name + " has ended before it had homes"})
 	case r.Spec.KeptHomes() == "" && v.Last == r.ID:
 		t.deleteData(v, endOf(r, "the homes of "+r.Name+" were not to be kept"))
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // Homes go by the names of accounts, and outlive them: on the frontend, and on a data volume. The
@@ -14,19 +15,8 @@ import (
 // homesMax bounds the records of a data volume. Beyond it the oldest ones are forgotten.
 const homesMax = 10_000
 
-// Removed returns the homes of the accounts that a reservation had and has no more.
-func (r *Reservation) Removed() []api.Home {
-	var out []api.Home
-	for _, u := range r.Users {
-		if u.Gone {
-			out = append(out, api.User{Name: u.Name, Keys: u.Keys, Admin: u.Admin, Person: r.Left[u.Name]}.Home())
-		}
-	}
-	return out
-}
-
 // leftAfter returns Left of a reservation whose accounts become those of a specification.
-func leftAfter(old *Reservation, spec api.Spec) map[string]api.Identity {
+func leftAfter(old *model.Reservation, spec api.Spec) map[string]api.Identity {
 	left := map[string]api.Identity{}
 	maps.Copy(left, old.Left)
 	for _, u := range old.Spec.Users {
@@ -43,14 +33,9 @@ func leftAfter(old *Reservation, spec api.Spec) map[string]api.Identity {
 	return left
 }
 
-// hasHomesOn reports whether a reservation mounts a data volume as its homes.
-func (r *Reservation) hasHomesOn(v *DataVolume) bool {
-	return r.Project == v.Project && slices.Contains(r.Mounts(), api.VolumeMount{Name: v.Name, Mount: api.HomeMount})
-}
-
 // withHomesOf returns homes, with those of a reservation last. An account without a person does
 // not erase the person that its home had.
-func withHomesOf(homes []api.Home, r *Reservation) []api.Home {
+func withHomesOf(homes []api.Home, r *model.Reservation) []api.Home {
 	add := r.Removed()
 	for _, u := range r.Spec.Users {
 		add = append(add, u.Home())
@@ -81,7 +66,7 @@ func mergeHomes(homes, add []api.Home) []api.Home {
 }
 
 // recordHomes notes on a data volume whose homes a reservation leaves on it.
-func (t *tx) recordHomes(v *DataVolume, r *Reservation) {
+func (t *tx) recordHomes(v *model.DataVolume, r *model.Reservation) {
 	if t.rules < formatThirdRelease {
 		return
 	}
@@ -94,30 +79,30 @@ func (t *tx) recordHomes(v *DataVolume, r *Reservation) {
 }
 
 // firstHomes gives a new data volume its records: none, or those of the volume that it copies.
-func (t *tx) firstHomes(v *DataVolume) {
+func (t *tx) firstHomes(v *model.DataVolume) {
 	if t.rules < formatThirdRelease {
 		return
 	}
 	v.HomesKnown = true
-	if from, ok := first[DataVolume](t.reader, tabDataVolumes, "id", key(v.From)); ok && v.From != "" {
+	if from, ok := first[model.DataVolume](t.reader, tabDataVolumes, "id", key(v.From)); ok && v.From != "" {
 		v.Homes, v.HomesKnown = from.Homes, from.HomesKnown
 	}
 }
 
 // Homes returns the homes that a data volume has, and those that live reservations will make on it.
 // Reservations that ended before the volume kept records count as long as the state has them.
-func (v *View) Homes(d DataVolume) []api.Home {
-	var ended, live []*Reservation
+func (v *View) Homes(d model.DataVolume) []api.Home {
+	var ended, live []*model.Reservation
 	for r := range v.EachReservation() {
 		switch {
-		case !r.hasHomesOn(&d) || r.Created.Before(d.Created) && d.ID != homeDiskID(r.ID):
+		case !r.HasHomesOn(&d) || r.Created.Before(d.Created) && d.ID != homeDiskID(r.ID):
 		case r.Live():
 			live = append(live, r)
 		case !d.HomesKnown && (!r.ReadyAt.IsZero() || len(r.Periods) > 0):
 			ended = append(ended, r)
 		}
 	}
-	slices.SortStableFunc(ended, func(a, b *Reservation) int { return a.Closed.Compare(b.Closed) })
+	slices.SortStableFunc(ended, func(a, b *model.Reservation) int { return a.Closed.Compare(b.Closed) })
 	var homes []api.Home
 	for _, r := range ended {
 		homes = withHomesOf(homes, r)
@@ -130,7 +115,7 @@ func (v *View) Homes(d DataVolume) []api.Home {
 }
 
 // HomesOf returns the disk that has the homes of a cluster.
-func (v *View) HomesOf(r *Reservation) (DataVolume, bool) {
+func (v *View) HomesOf(r *model.Reservation) (model.DataVolume, bool) {
 	if name := r.Spec.HomeVolume(); name != "" {
 		return v.DataVolumeByName(r.Project, name)
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 var weiWang = api.Identity{Name: "Wei Wang", Mail: "ww101@uni.example"}
@@ -50,7 +51,7 @@ func TestADataVolumeKnowsItsHomesAfterItsClustersAreForgotten(t *testing.T) {
 		w.work(4, abc...)
 		w.state(r.ID, api.StateEnded)
 	}
-	w.pass(ClosedLife + day)
+	w.pass(model.ClosedLife + day)
 	w.must(VolumeCreate{ID: "d2", Name: "copy", Project: "studio", Owner: "op", Host: "b", SizeBytes: 10 * gib, From: "d1"})
 	for _, name := range []string{"course", "copy"} {
 		d := w.volume(name)

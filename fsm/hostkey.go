@@ -1,6 +1,9 @@
 package fsm
 
-import "vcn/api"
+import (
+	"vcn/api"
+	"vcn/fsm/model"
+)
 
 // hostKeyOf begins the names of the frontend's ssh host key among a reservation's secrets.
 const hostKeyOf = "base/hostkey/" + api.FrontendName
@@ -20,7 +23,7 @@ func hostKey(secrets map[string][]byte) map[string][]byte {
 }
 
 // reservationByHostKey finds the host keys that ended reservations have left, by project and name.
-func reservationByHostKey(r *Reservation) string {
+func reservationByHostKey(r *model.Reservation) string {
 	if r.Live() || len(r.Secrets) == 0 {
 		return ""
 	}
@@ -30,16 +33,16 @@ func reservationByHostKey(r *Reservation) string {
 // inheritHostKey gives a reservation, before it has secrets, the host key that people know: that of
 // another date of its series, or of the last one of its project that ended with its name. The latter
 // key is moved, so that of two clusters that run only dates of one series can have the same key.
-func (t *tx) inheritHostKey(r *Reservation) {
+func (t *tx) inheritHostKey(r *model.Reservation) {
 	if t.rules < FormatSecondRelease || hostKey(r.Secrets) != nil {
 		return
 	}
-	if o := t.otherDate(r, func(o *Reservation) bool { return hostKey(o.Secrets) != nil }); o != nil {
+	if o := t.otherDate(r, func(o *model.Reservation) bool { return hostKey(o.Secrets) != nil }); o != nil {
 		r.Secrets = mergeSecrets(r.Secrets, hostKey(o.Secrets))
 		return
 	}
-	var last *Reservation
-	for o := range scan[Reservation](t.reader, tabReservations, "hostkey", key(r.Project, r.Name)) {
+	var last *model.Reservation
+	for o := range scan[model.Reservation](t.reader, tabReservations, "hostkey", key(r.Project, r.Name)) {
 		if !t.isDate(o) { // others of its series may run with this key
 			last = o
 		}
@@ -55,12 +58,12 @@ func (t *tx) inheritHostKey(r *Reservation) {
 
 // passHostKey gives the host key of a date that is forgotten to the next one of its series, which
 // may be more than ClosedLife later.
-func (t *tx) passHostKey(r *Reservation) {
+func (t *tx) passHostKey(r *model.Reservation) {
 	k := hostKey(r.Secrets)
 	if k == nil {
 		return
 	}
-	if o := t.otherDate(r, func(o *Reservation) bool { return o.Live() && hostKey(o.Secrets) == nil }); o != nil {
+	if o := t.otherDate(r, func(o *model.Reservation) bool { return o.Live() && hostKey(o.Secrets) == nil }); o != nil {
 		next := clone(o)
 		next.Secrets = mergeSecrets(next.Secrets, k)
 		t.save(next)
@@ -69,17 +72,17 @@ func (t *tx) passHostKey(r *Reservation) {
 
 // isDate reports whether a reservation is a date of a recurring slot. A cluster for one of several
 // people is none: they are not to know the host keys of each other.
-func (t *tx) isDate(r *Reservation) bool {
-	s, ok := first[Series](t.reader, tabSeries, "id", key(r.Series))
+func (t *tx) isDate(r *model.Reservation) bool {
+	s, ok := first[model.Series](t.reader, tabSeries, "id", key(r.Series))
 	return ok && s.Spec.Slot.Repeat != ""
 }
 
 // otherDate returns the first other date of a reservation's series that ok takes, or nil.
-func (t *tx) otherDate(r *Reservation, ok func(*Reservation) bool) *Reservation {
+func (t *tx) otherDate(r *model.Reservation, ok func(*model.Reservation) bool) *model.Reservation {
 	if !t.isDate(r) {
 		return nil
 	}
-	for o := range scan[Reservation](t.reader, tabReservations, "series", key(r.Series)) {
+	for o := range scan[model.Reservation](t.reader, tabReservations, "series", key(r.Series)) {
 		if o.ID != r.ID && ok(o) {
 			return o
 		}

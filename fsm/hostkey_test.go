@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // hostKeyIn returns the host key of a reservation's frontend, as its host is told it.
@@ -61,7 +62,7 @@ func TestClusterOfTheSameNameHasTheSameHostKey(t *testing.T) {
 	}
 	w.over("r4")
 	w.over("r5")
-	w.pass(ClosedLife + time.Hour)
+	w.pass(model.ClosedLife + time.Hour)
 	w.must(w.lab("lab")) // r6
 	if got := w.hostKeyIn("r6"); got != "r6" {
 		t.Errorf("after a long time it has %q", got)
@@ -79,7 +80,7 @@ func TestDatesOfASeriesHaveOneHostKey(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			w := formed(t)
 			const gap = 31 * 24 * time.Hour // more than ClosedLife
-			book := ReservationBook{Series: &Series{ID: "s", Name: "s", Project: "studio", Spec: q.spec}}
+			book := ReservationBook{Series: &model.Series{ID: "s", Name: "s", Project: "studio", Spec: q.spec}}
 			for i, name := range []string{"s-1", "s-2", "s-3"} {
 				c := w.create(want{name: name, front: "a", workers: []string{"b"}, disks: []string{"a"}, in: time.Hour + time.Duration(i)*gap, so: time.Hour})
 				c.Reservations[0].Series = "s"

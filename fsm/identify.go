@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"net/netip"
 	"strconv"
+
+	"vcn/fsm/model"
 )
 
 const (
@@ -20,17 +22,12 @@ const (
 	LeasePublic = "public"
 )
 
-// Lease holds a scarce identifier. Kind is vlan, subnet, mac or public.
-type Lease struct {
-	Kind, Value, Reservation, Node string
-}
-
 // identify gives the reservation, and each of its nodes that has none, its
 // identifiers and leases them: the next free ones after those given last, so
 // that one just given back rests as long as the pool allows. It is done here,
 // and not by the leader, because it needs nothing but the state, and so never
 // conflicts.
-func (t *tx) identify(r *Reservation) error {
+func (t *tx) identify(r *model.Reservation) error {
 	m, err := t.meta()
 	if err != nil {
 		return err
@@ -53,8 +50,8 @@ func (t *tx) identify(r *Reservation) error {
 		}
 		r.Subnet = subnet[0]
 		t.state.LastVLAN, t.state.LastSubnet = r.VLAN, r.Subnet
-		t.put(tabLeases, &Lease{Kind: LeaseVLAN, Value: strconv.Itoa(r.VLAN), Reservation: r.ID})
-		t.put(tabLeases, &Lease{Kind: LeaseSubnet, Value: r.Subnet, Reservation: r.ID})
+		t.put(tabLeases, &model.Lease{Kind: LeaseVLAN, Value: strconv.Itoa(r.VLAN), Reservation: r.ID})
+		t.put(tabLeases, &model.Lease{Kind: LeaseSubnet, Value: r.Subnet, Reservation: r.ID})
 	}
 	if r.Nodes[0].PublicIP == "" {
 		public, err := t.addressFor(r, pools.publics)
@@ -62,7 +59,7 @@ func (t *tx) identify(r *Reservation) error {
 			return err
 		}
 		r.Nodes[0].PublicIP = public
-		t.put(tabLeases, &Lease{Kind: LeasePublic, Value: public, Reservation: r.ID, Node: r.Nodes[0].Name})
+		t.put(tabLeases, &model.Lease{Kind: LeasePublic, Value: public, Reservation: r.ID, Node: r.Nodes[0].Name})
 	}
 	if err := t.giveMACs(r, pools.macs); err != nil {
 		return err
@@ -70,7 +67,7 @@ func (t *tx) identify(r *Reservation) error {
 	return giveAddresses(r)
 }
 
-func (t *tx) giveMACs(r *Reservation, macs pool) error {
+func (t *tx) giveMACs(r *model.Reservation, macs pool) error {
 	var want []*string
 	var nodes []string
 	for i := range r.Nodes {
@@ -91,14 +88,14 @@ func (t *tx) giveMACs(r *Reservation, macs pool) error {
 	}
 	for i, c := range cards {
 		*want[i] = c
-		t.put(tabLeases, &Lease{Kind: LeaseMAC, Value: c, Reservation: r.ID, Node: nodes[i]})
+		t.put(tabLeases, &model.Lease{Kind: LeaseMAC, Value: c, Reservation: r.ID, Node: nodes[i]})
 	}
 	t.state.LastMAC = cmp.Or(cards[len(cards)-1], t.state.LastMAC)
 	return nil
 }
 
 // giveAddresses gives each node without one the lowest free address of the subnet.
-func giveAddresses(r *Reservation) error {
+func giveAddresses(r *model.Reservation) error {
 	subnet, err := netip.ParsePrefix(r.Subnet)
 	if err != nil {
 		return invalid("subnet %q", r.Subnet)
@@ -135,7 +132,7 @@ func (p Pools) NodesFit() int { return max(1<<(32-p.SubnetBits)-1-workersFrom, 0
 
 // free gives leases of the reservation back: of one node, or all with "".
 func (t *tx) unlease(reservation, node string) {
-	for _, l := range all(scan[Lease](t.reader, tabLeases, "reservation", key(reservation))) {
+	for _, l := range all(scan[model.Lease](t.reader, tabLeases, "reservation", key(reservation))) {
 		if node == "" || l.Node == node {
 			t.del(tabLeases, l)
 		}

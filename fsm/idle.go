@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // An active cluster is idle while the hosts of all its nodes call them quiet. A node of which nothing is known is
@@ -13,13 +14,6 @@ import (
 //
 //	warned   Idle.ParkAt is set. Any use ends that, and so does ReservationKeep
 //	parked   its disks are kept at least as long as its slot would have kept them
-
-const (
-	// QuietAfter is how long a node is without use before its host calls it quiet.
-	QuietAfter = 5 * time.Minute
-	// idleNoticeMax bounds the time between the warning and the parking.
-	idleNoticeMax = time.Hour
-)
 
 // idle brings the reservation up to what hosts say of the use of its nodes.
 func (e *edit) idle() {
@@ -31,17 +25,17 @@ func (e *edit) idle() {
 	for i := range r.Nodes {
 		n := &r.Nodes[i]
 		if !e.apart(i) {
-			o, ok := t.object(n.Host, KindNode, nodeID(r.ID, n.Name))
-			if quiet := n.State == NodeStopped || n.State == NodeReady && ok && o.Quiet; quiet != n.Quiet {
+			o, ok := t.object(n.Host, model.KindNode, nodeID(r.ID, n.Name))
+			if quiet := n.State == model.NodeStopped || n.State == model.NodeReady && ok && o.Quiet; quiet != n.Quiet {
 				n.Quiet, e.dirty = quiet, true
-				r.countPeriod(t.now)
+				countPeriod(r, t.now)
 			}
 		}
 		idle = idle && n.Quiet
 	}
 	switch {
 	case idle && r.Idle.Since.IsZero():
-		r.Idle.Since, e.dirty = later(t.now.Add(-QuietAfter), usableFrom(r)), true
+		r.Idle.Since, e.dirty = later(t.now.Add(-model.QuietAfter), usableFrom(r)), true
 	case !idle && !r.Idle.Since.IsZero():
 		t.unwarn(r, "it is in use")
 		r.Idle, e.dirty = api.Idle{}, true
@@ -49,7 +43,7 @@ func (e *edit) idle() {
 }
 
 // unwarn takes back the warning that an idle cluster will be parked.
-func (t *tx) unwarn(r *Reservation, why string) {
+func (t *tx) unwarn(r *model.Reservation, why string) {
 	if r.Idle.ParkAt.IsZero() {
 		return
 	}
@@ -60,14 +54,14 @@ func (t *tx) unwarn(r *Reservation, why string) {
 		return
 	}
 	r.Notices = nil
-	for _, h := range r.noticeHosts() {
+	for _, h := range noticeHosts(r) {
 		t.touch(h)
 	}
 }
 
 // withdrawIdleWarnings is for a new Policy.IdleAfter. Clusters that it concerns are warned anew.
 func (t *tx) withdrawIdleWarnings() {
-	for _, old := range all(scan[Reservation](t.reader, tabReservations, "idle", "")) {
+	for _, old := range all(scan[model.Reservation](t.reader, tabReservations, "idle", "")) {
 		if !old.Idle.ParkAt.IsZero() {
 			r := clone(old)
 			t.unwarn(r, "the operator has changed the policy")
@@ -76,7 +70,7 @@ func (t *tx) withdrawIdleWarnings() {
 	}
 }
 
-func reservationByIdle(r *Reservation) string {
+func reservationByIdle(r *model.Reservation) string {
 	if r.Idle.Since.IsZero() {
 		return ""
 	}
@@ -90,7 +84,7 @@ func (v *View) IdleClusters() iter.Seq2[string, time.Time] {
 		if m.Policy.IdleAfter == 0 {
 			return
 		}
-		for r := range scan[Reservation](v.reader, tabReservations, "idle", "") {
+		for r := range scan[model.Reservation](v.reader, tabReservations, "idle", "") {
 			if at, ok := idleStepAt(r, m.Policy.IdleAfter, v.st.Clock); ok && !yield(r.ID, at) {
 				return
 			}
@@ -100,19 +94,19 @@ func (v *View) IdleClusters() iter.Seq2[string, time.Time] {
 
 // idleStepAt returns when an idle cluster is warned or parked. ok is false if its slot ends before it would be
 // parked, or if its disks are booked for less or more than any parking lasts.
-func idleStepAt(r *Reservation, after time.Duration, now time.Time) (at time.Time, ok bool) {
+func idleStepAt(r *model.Reservation, after time.Duration, now time.Time) (at time.Time, ok bool) {
 	if at = r.Idle.ParkAt; !at.IsZero() {
-		return at, at.Before(r.End) && r.idleParking(at) <= api.ParkMax
+		return at, at.Before(r.End) && idleParking(r, at) <= api.ParkMax
 	}
 	at = r.Idle.Since.Add(after)
-	parkAt := later(at, now).Add(min(after, idleNoticeMax))
-	keep := r.idleParking(parkAt)
+	parkAt := later(at, now).Add(min(after, model.IdleNoticeMax))
+	keep := idleParking(r, parkAt)
 	return at, after > 0 && !r.Idle.Since.IsZero() && parkAt.Before(r.End) && keep >= time.Hour && keep <= api.ParkMax
 }
 
 // idleParking returns for how long from a time the disks of the cluster are booked.
-func (r *Reservation) idleParking(from time.Time) time.Duration {
-	return max(storageUntil(r).Add(-Turnaround).Sub(from).Truncate(time.Second), time.Second)
+func idleParking(r *model.Reservation, from time.Time) time.Duration {
+	return max(model.StorageUntil(r).Add(-model.Turnaround).Sub(from).Truncate(time.Second), time.Second)
 }
 
 // IdleStep warns a cluster that has been idle for too long, or parks one that was warned.
@@ -150,7 +144,7 @@ func (c IdleStep) apply(t *tx) error {
 	}
 	r, idle := clone(old), api.FormatDuration(t.now.Sub(old.Idle.Since).Round(time.Minute))
 	if r.Idle.ParkAt.IsZero() {
-		r.Idle.ParkAt = t.now.Add(min(m.Policy.IdleAfter, idleNoticeMax)).Truncate(time.Second)
+		r.Idle.ParkAt = t.now.Add(min(m.Policy.IdleAfter, model.IdleNoticeMax)).Truncate(time.Second)
 		text := fmt.Sprintf("%s has had no login, job or load for %s. At %s it is parked, and its disks are kept. To prevent that, use it, press Keep on its page, or run: vcnctl keep %s",
 			r.Name, idle, r.Idle.ParkAt.Format(time.RFC3339), r.Name)
 		t.event(r.ID, "", "reservation.idle", "%s", text)
@@ -158,9 +152,9 @@ func (c IdleStep) apply(t *tx) error {
 		t.save(r)
 		return nil
 	}
-	keep := max(r.idleParking(t.now), min(c.Longer, api.ParkMax), time.Hour)
-	longer := keep > r.idleParking(t.now)
-	if r.parkAt(t.now, keep); longer {
+	keep := max(idleParking(r, t.now), min(c.Longer, api.ParkMax), time.Hour)
+	longer := keep > idleParking(r, t.now)
+	if parkAt(r, t.now, keep); longer {
 		if err := t.parkQuota(r, nil, t.rules); err != nil {
 			return err
 		}

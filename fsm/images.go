@@ -7,20 +7,22 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"vcn/fsm/model"
 )
 
 // whole says whether the object is a complete image with that digest.
 func (o *objectRow) whole(digest string) bool {
-	return o != nil && o.Kind == KindImage && o.State == ObjReady && !o.BootOnly && o.Digest != "" &&
+	return o != nil && o.Kind == model.KindImage && o.State == model.ObjReady && !o.BootOnly && o.Digest != "" &&
 		(digest == "" || o.Digest == digest)
 }
 
 // learnImage brings the record up to what the host now says of its image, and
 // says whether anything changed that assignments depend on.
 func (t *tx) learnImage(host, recipe string) bool {
-	o, _ := t.object(host, KindImage, recipe)
-	old, had := first[Image](t.reader, tabImages, "id", key(recipe))
-	img := Image{Recipe: recipe, State: ImageWanted, Wanted: t.now}
+	o, _ := t.object(host, model.KindImage, recipe)
+	old, had := first[model.Image](t.reader, tabImages, "id", key(recipe))
+	img := model.Image{Recipe: recipe, State: model.ImageWanted, Wanted: t.now}
 	if had {
 		img = *old
 	}
@@ -29,14 +31,14 @@ func (t *tx) learnImage(host, recipe string) bool {
 		return false
 	case o.whole(""):
 		img.Digest, img.SizeBytes, img.Output = o.Digest, o.SizeBytes, o.Output
-		img.State, img.Message, img.Failure, img.Builder, img.Lasting = ImageReady, "", "", "", false
+		img.State, img.Message, img.Failure, img.Builder, img.Lasting = model.ImageReady, "", "", "", false
 		if had && old.Builder != "" {
 			t.touch(old.Builder)
 		}
 	case !had || o == nil || img.Builder != host:
 		return false
-	case o.State == ObjFailed:
-		img.State, img.Message, img.Output = ImageFailed, o.Message, o.Output
+	case o.State == model.ObjFailed:
+		img.State, img.Message, img.Output = model.ImageFailed, o.Message, o.Output
 		if t.rules >= FormatSecondRelease {
 			img.Failure = clip("on " + t.hostName(host) + ": " + o.Message)
 		}
@@ -48,8 +50,8 @@ func (t *tx) learnImage(host, recipe string) bool {
 			t.touch(host)
 			t.tellUnbuildable(&img)
 		}
-	case o.State == ObjWorking:
-		img.State, img.Message = ImageBuilding, o.Message
+	case o.State == model.ObjWorking:
+		img.State, img.Message = model.ImageBuilding, o.Message
 	default:
 		return false
 	}
@@ -68,19 +70,8 @@ func (t *tx) learnImage(host, recipe string) bool {
 	return moved
 }
 
-// Cause returns in one line why the last build of a failed image has failed.
-func (i *Image) Cause() string {
-	line, _, _ := strings.Cut(i.Message, "\n")
-	return cmp.Or(line, "the builder did not say why")
-}
-
-// Unbuildable returns what a reservation that has not begun is told of an image whose failure lasts.
-func (i *Image) Unbuildable() string {
-	return i.Cause() + "; so the image of " + i.Appliance + " cannot be built. Change the rolls or packages before the start, or the reservation fails"
-}
-
 // tellUnbuildable tells the reservations that have not begun of a lasting failure. They keep their slots.
-func (t *tx) tellUnbuildable(img *Image) {
+func (t *tx) tellUnbuildable(img *model.Image) {
 	for _, r := range all(t.naming(img.Recipe)) {
 		if !r.Placed() {
 			t.event(r.ID, "", "reservation.image_failed", "%s: %s", r.Name, img.Unbuildable())
@@ -90,9 +81,9 @@ func (t *tx) tellUnbuildable(img *Image) {
 }
 
 // naming yields the live reservations that name a recipe.
-func (r reader) naming(recipe string) func(func(*Reservation) bool) {
-	return func(yield func(*Reservation) bool) {
-		for b := range scan[Reservation](r, tabReservations, "name", "") {
+func (r reader) naming(recipe string) func(func(*model.Reservation) bool) {
+	return func(yield func(*model.Reservation) bool) {
+		for b := range scan[model.Reservation](r, tabReservations, "name", "") {
 			for _, named := range b.Recipes {
 				if named == recipe && !yield(b) {
 					return
@@ -103,11 +94,11 @@ func (r reader) naming(recipe string) func(func(*Reservation) bool) {
 }
 
 // unwanted says that an image is still to be built, and that all who asked for it are gone.
-func (r reader) unwanted(img *Image) bool {
-	if !img.Booked || img.Digest != "" || img.givenUp() || len(r.users(img.Recipe)) > 0 {
+func (r reader) unwanted(img *model.Image) bool {
+	if !img.Booked || img.Digest != "" || img.GivenUp() || len(r.users(img.Recipe)) > 0 {
 		return false
 	}
-	for range scan[Image](r, tabImages, "edition", key(img.Recipe)) {
+	for range scan[model.Image](r, tabImages, "edition", key(img.Recipe)) {
 		return false // later editions name the first one
 	}
 	for range r.naming(img.Recipe) {
@@ -117,16 +108,16 @@ func (r reader) unwanted(img *Image) bool {
 }
 
 // ImageUnwanted says whether ImageRetire would drop the build of an image. It may look at all live reservations.
-func (v *View) ImageUnwanted(i Image) bool { return v.unwanted(&i) }
+func (v *View) ImageUnwanted(i model.Image) bool { return v.unwanted(&i) }
 
 // findImage takes a whole image that the host has for one whose record has
 // none, and says whether it did.
 func (t *tx) findImage(host, recipe string) bool {
-	img, ok := first[Image](t.reader, tabImages, "id", key(recipe))
+	img, ok := first[model.Image](t.reader, tabImages, "id", key(recipe))
 	if !ok || img.Digest != "" {
 		return false
 	}
-	if o, ok := t.object(host, KindImage, recipe); !ok || !o.whole("") || !t.learnImage(host, recipe) {
+	if o, ok := t.object(host, model.KindImage, recipe); !ok || !o.whole("") || !t.learnImage(host, recipe) {
 		return false
 	}
 	t.touchUsers(recipe)
@@ -136,12 +127,12 @@ func (t *tx) findImage(host, recipe string) bool {
 // latest returns the recipe of the latest edition of an image that is built. It is the recipe itself
 // if there is no other.
 func (r reader) latest(recipe string) string {
-	img, ok := first[Image](r, tabImages, "id", key(recipe))
+	img, ok := first[model.Image](r, tabImages, "id", key(recipe))
 	if !ok {
 		return recipe
 	}
 	best := recipe
-	for e := range scan[Image](r, tabImages, "edition", key(cmp.Or(img.First, recipe))) {
+	for e := range scan[model.Image](r, tabImages, "edition", key(cmp.Or(img.First, recipe))) {
 		if e.Digest != "" && !e.Retired && e.Edition > img.Edition {
 			best = e.Recipe // later ones come later
 		}
@@ -153,7 +144,7 @@ func (r reader) latest(recipe string) string {
 func (r reader) imageHosts(recipe string) []string {
 	var out []string
 	for o := range scan[objectRow](r, tabObjects, "image", key(recipe)) {
-		if o.State == ObjReady && !o.BootOnly {
+		if o.State == model.ObjReady && !o.BootOnly {
 			out = append(out, o.Host)
 		}
 	}
@@ -163,8 +154,8 @@ func (r reader) imageHosts(recipe string) []string {
 // ImagesOn returns the sorted digests of the whole images that a host has reported.
 func (v *View) ImagesOn(host string) []string {
 	var out []string
-	for o := range scan[objectRow](v.reader, tabObjects, "id", key(host, KindImage)) {
-		if o.State == ObjReady && !o.BootOnly {
+	for o := range scan[objectRow](v.reader, tabObjects, "id", key(host, model.KindImage)) {
+		if o.State == model.ObjReady && !o.BootOnly {
 			out = append(out, o.Digest)
 		}
 	}
@@ -175,7 +166,7 @@ func (v *View) ImagesOn(host string) []string {
 // useless says that no disk was cloned from an image, and that none will be: it has a later edition, or
 // it is not young and no reservation of the last ClosedLife names it.
 func (r reader) useless(recipe string, now time.Time) bool {
-	img, ok := first[Image](r, tabImages, "id", key(recipe))
+	img, ok := first[model.Image](r, tabImages, "id", key(recipe))
 	switch {
 	case !ok || len(r.users(recipe)) > 0:
 		return false
@@ -187,7 +178,7 @@ func (r reader) useless(recipe string, now time.Time) bool {
 		return false
 	}
 	named := cmp.Or(img.First, recipe)
-	for b := range scan[Reservation](r, tabReservations, "id", "") {
+	for b := range scan[model.Reservation](r, tabReservations, "id", "") {
 		for _, a := range b.Recipes {
 			if a == named {
 				return false
@@ -198,12 +189,12 @@ func (r reader) useless(recipe string, now time.Time) bool {
 }
 
 // retires says whether ImageRetire would do anything.
-func (r reader) retires(img *Image, now time.Time) bool {
+func (r reader) retires(img *model.Image, now time.Time) bool {
 	if img.Retired {
 		if len(r.imageHosts(img.Recipe)) > 0 {
 			return false
 		}
-		for range scan[Image](r, tabImages, "edition", key(img.Recipe)) {
+		for range scan[model.Image](r, tabImages, "edition", key(img.Recipe)) {
 			return false // later editions name the first one
 		}
 	}
@@ -212,7 +203,7 @@ func (r reader) retires(img *Image, now time.Time) bool {
 
 // keepImage has hosts keep an image from which a disk is to be cloned.
 func (t *tx) keepImage(recipe string) {
-	if old, ok := first[Image](t.reader, tabImages, "id", key(recipe)); ok && old.Retired {
+	if old, ok := first[model.Image](t.reader, tabImages, "id", key(recipe)); ok && old.Retired {
 		img := *old
 		img.Retired = false
 		t.put(tabImages, &img)
@@ -236,21 +227,21 @@ func (t *tx) imageChanged(recipe string) {
 // the image for a rollout counts, too. Until the image is built, so does a cluster whose extra workers would be made of it.
 func (r reader) users(recipe string) []string {
 	var out []string
-	for v := range scan[Volume](r, tabVolumes, "recipe", key(recipe)) {
+	for v := range scan[model.Volume](r, tabVolumes, "recipe", key(recipe)) {
 		if len(out) == 0 || out[len(out)-1] != v.Reservation {
 			out = append(out, v.Reservation)
 		}
 	}
-	for res := range scan[Reservation](r, tabReservations, "rollout", "") {
+	for res := range scan[model.Reservation](r, tabReservations, "rollout", "") {
 		if slices.Contains(slices.Collect(maps.Values(res.Rollout.Served)), recipe) && !slices.Contains(out, res.ID) {
 			out = append(out, res.ID)
 		}
 	}
-	if img, _ := first[Image](r, tabImages, "id", key(recipe)); img == nil || img.Digest != "" {
+	if img, _ := first[model.Image](r, tabImages, "id", key(recipe)); img == nil || img.Digest != "" {
 		return out
 	}
-	for res := range scan[Reservation](r, tabReservations, "elastic", "") {
-		if res.Placed() && res.growsFrom(recipe) && !slices.Contains(out, res.ID) {
+	for res := range scan[model.Reservation](r, tabReservations, "elastic", "") {
+		if res.Placed() && res.GrowsFrom(recipe) && !slices.Contains(out, res.ID) {
 			out = append(out, res.ID)
 		}
 	}
@@ -260,13 +251,13 @@ func (r reader) users(recipe string) []string {
 // sources returns up to n living hosts, other than host, that have the image
 // whole. The list begins at a place that depends on the host, so that a
 // thousand hosts do not all ask the first one.
-func (r reader) sources(img *Image, host string, n int) []string {
+func (r reader) sources(img *model.Image, host string, n int) []string {
 	var have []string
 	for o := range scan[objectRow](r, tabObjects, "image", key(img.Recipe)) {
 		if o.Host == host || !o.whole(img.Digest) {
 			continue
 		}
-		if h, err := r.host(o.Host); err == nil && h.Status == HostAlive {
+		if h, err := r.host(o.Host); err == nil && h.Status == model.HostAlive {
 			have = append(have, o.Host)
 		}
 	}

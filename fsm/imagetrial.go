@@ -4,20 +4,13 @@ import (
 	"slices"
 	"strings"
 	"time"
-)
 
-// Asked reports whether the record knows that a project has tried the image. Without a project it
-// reports whether the image is kept as an operator's.
-func (i *Image) Asked(project string) bool {
-	if project == "" {
-		return !i.Trial
-	}
-	return slices.Contains(i.TriedBy, project)
-}
+	"vcn/fsm/model"
+)
 
 // noteAsker records who asks for an image without a reservation, and reports whether that is news.
 // With made the image would not be there without this request, and with built a build begins for it.
-func (t *tx) noteAsker(img *Image, project string, made, built bool) bool {
+func (t *tx) noteAsker(img *model.Image, project string, made, built bool) bool {
 	if t.rules < formatThirdRelease {
 		return false
 	}
@@ -34,17 +27,17 @@ func (t *tx) noteAsker(img *Image, project string, made, built bool) bool {
 
 // young reports whether an image is kept even if no reservation names it. A project's later trials
 // push its earlier ones out, so that trials cannot fill the hosts' disks.
-func (r reader) young(img *Image, now time.Time) bool {
+func (r reader) young(img *model.Image, now time.Time) bool {
 	if !img.Trial {
-		return now.Sub(img.Wanted) < ClosedLife
+		return now.Sub(img.Wanted) < model.ClosedLife
 	}
 	later := 0
-	for other := range scan[Image](r, tabImages, "id", "") {
+	for other := range scan[model.Image](r, tabImages, "id", "") {
 		if other.Trial && other.Project == img.Project && other.Wanted.After(img.Wanted) {
 			later++
 		}
 	}
-	return later < TrialsKept && now.Sub(img.Wanted) < TrialLife
+	return later < model.TrialsKept && now.Sub(img.Wanted) < model.TrialLife
 }
 
 // clipOutput returns what the state keeps of the output in a report.
@@ -52,5 +45,5 @@ func (t *tx) clipOutput(s string) string {
 	if t.rules < formatThirdRelease {
 		return ""
 	}
-	return strings.ToValidUTF8(s[max(0, len(s)-OutputBytesMax):], "")
+	return strings.ToValidUTF8(s[max(0, len(s)-model.OutputBytesMax):], "")
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 const (
@@ -24,20 +25,9 @@ var (
 	ErrImageRoom = errors.New("no room for another image")
 )
 
-// Imported is the part of an Image that was imported. Such an image has no appliance and no builder. Its
-// recipe is a random id, and it keeps its digest for good.
-type Imported struct {
-	Name      string
-	Project   string `json:",omitempty"` // empty: it is for all
-	By        string `json:",omitempty"`
-	DiskBytes int64  // the size of the disk that it describes
-	// Keepers are the ids of the living hosts that have to have it. Hosts that had it keep it, too.
-	Keepers []string `json:",omitempty"`
-}
-
 // imports returns the imported images of an owner that were not removed.
-func (r reader) imports(project string) (out []*Image) {
-	for img := range scan[Image](r, tabImages, "id", "") {
+func (r reader) imports(project string) (out []*model.Image) {
+	for img := range scan[model.Image](r, tabImages, "id", "") {
 		if img.Imported != nil && !img.Retired && img.Imported.Project == project {
 			out = append(out, img)
 		}
@@ -45,7 +35,7 @@ func (r reader) imports(project string) (out []*Image) {
 	return out
 }
 
-func (r reader) imported(project, name string) (*Image, bool) {
+func (r reader) imported(project, name string) (*model.Image, bool) {
 	for _, img := range r.imports(project) {
 		if img.Imported.Name == name {
 			return img, true
@@ -55,18 +45,18 @@ func (r reader) imported(project, name string) (*Image, bool) {
 }
 
 // ImportedImage returns the image that a name means in a project: its own, or else the one for all.
-func (v *View) ImportedImage(project, name string) (Image, bool) {
+func (v *View) ImportedImage(project, name string) (model.Image, bool) {
 	for _, owner := range []string{project, ""} {
 		if img, ok := v.imported(owner, name); ok {
 			return *img, true
 		}
 	}
-	return Image{}, false
+	return model.Image{}, false
 }
 
 // ImageLives reports whether a living host has an image, or has just imported it and will report that.
 // It takes the time from its caller, because the state's clock stands still between commands.
-func (v *View) ImageLives(img Image, now time.Time) bool {
+func (v *View) ImageLives(img model.Image, now time.Time) bool {
 	return len(v.sources(&img, "", 1)) > 0 || len(v.imageHosts(img.Recipe)) == 0 && now.Sub(img.Wanted) < importNews
 }
 
@@ -93,7 +83,7 @@ func (r reader) importRoom(project, name string) (int64, error) {
 
 // keepImports gives each imported image its keepers, after hosts have come or gone.
 func (t *tx) keepImports() {
-	for _, img := range all(scan[Image](t.reader, tabImages, "id", "")) {
+	for _, img := range all(scan[model.Image](t.reader, tabImages, "id", "")) {
 		if img.Imported != nil && !img.Retired {
 			t.chooseKeepers(img)
 		}
@@ -102,18 +92,18 @@ func (t *tx) keepImports() {
 
 // chooseKeepers replaces keepers that do not live. Hosts that have the image come first, then those that
 // clone disks from it.
-func (t *tx) chooseKeepers(old *Image) {
+func (t *tx) chooseKeepers(old *model.Image) {
 	was := old.Imported.Keepers
 	now := slices.DeleteFunc(slices.Clone(was), func(id string) bool { return !t.alive(id) })
 	if len(now) < importCopies {
 		have := t.imageHosts(old.Recipe)
-		rank := func(h *Host) int {
+		rank := func(h *model.Host) int {
 			return slices.Index([]bool{slices.Contains(have, h.ID), slices.Contains(h.Classes, api.ClassStorage), true}, true)
 		}
-		hosts := all(scan[Host](t.reader, tabHosts, "id", ""))
-		slices.SortStableFunc(hosts, func(a, b *Host) int { return cmp.Compare(rank(a), rank(b)) })
+		hosts := all(scan[model.Host](t.reader, tabHosts, "id", ""))
+		slices.SortStableFunc(hosts, func(a, b *model.Host) int { return cmp.Compare(rank(a), rank(b)) })
 		for _, h := range hosts {
-			if len(now) < importCopies && h.Status == HostAlive && !h.Shared && !slices.Contains(now, h.ID) {
+			if len(now) < importCopies && h.Status == model.HostAlive && !h.Shared && !slices.Contains(now, h.ID) {
 				now = append(now, h.ID)
 			}
 		}
@@ -130,8 +120,8 @@ func (t *tx) chooseKeepers(old *Image) {
 }
 
 // checkImported returns an error unless a reservation's recipes are of the kind that it asks for.
-func (t *tx) checkImported(r *Reservation, recipe string) error {
-	img, ok := first[Image](t.reader, tabImages, "id", key(recipe))
+func (t *tx) checkImported(r *model.Reservation, recipe string) error {
+	img, ok := first[model.Image](t.reader, tabImages, "id", key(recipe))
 	imported := ok && img.Imported != nil
 	switch {
 	case !imported && r.Spec.Image == "":
@@ -146,7 +136,7 @@ func (t *tx) checkImported(r *Reservation, recipe string) error {
 func (v *View) checkImports() error {
 	living := 0
 	for _, h := range v.Machines() {
-		if h.Status == HostAlive {
+		if h.Status == model.HostAlive {
 			living++
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 func rocky(recipe, project string) ImageImport {
@@ -35,17 +36,17 @@ func (w *world) keepersAre(want ...string) {
 
 func TestAnImportedImageIsKeptOnTwoLivingHostsAndNeverRetired(t *testing.T) {
 	w := formed(t)
-	w.must(HostReport{Host: "c", Objects: []Object{{Kind: KindImage, ID: "i1", State: ObjReady, Digest: "dig-i1"}}}) // it may come first
+	w.must(HostReport{Host: "c", Objects: []model.Object{{Kind: model.KindImage, ID: "i1", State: model.ObjReady, Digest: "dig-i1"}}}) // it may come first
 	w.must(rocky("i1", ""))
 	w.must(rocky("i1", ""))
 	w.keepersAre("a", "c")
 	w.work(1, "a", "c")
-	w.must(HostStatusSet{Host: "c", Status: HostDead})
+	w.must(HostStatusSet{Host: "c", Status: model.HostDead})
 	w.keepersAre("a", "b")
 	if from := w.f.View().AssignmentFor("b").Images[0].Sources; !slices.Equal(from, []string{"a"}) {
 		t.Errorf("b fetches it from %v", from)
 	}
-	w.pass(2 * ClosedLife)
+	w.pass(2 * model.ClosedLife)
 	w.refusedWith(ErrState, ImageRetire{Recipe: "i1"})
 	w.forget("a")
 	w.forget("c")
@@ -88,13 +89,13 @@ func TestANodeOfAnImportedImageLacksAChangeUntilItRestarts(t *testing.T) {
 	w.bind()
 	w.work(4, "a", "b", "c")
 	w.state("r1", api.StateActive)
-	oldSeed := func(o *Object) { o.Config = api.ConfigDeferred }
+	oldSeed := func(o *model.Object) { o.Config = api.ConfigDeferred }
 	w.reportNodes("c", oldSeed) // as after a migration
 	w.configIs("current current")
 	w.addUser("ben")
 	w.reportNodes("a", oldSeed)
 	w.reportNodes("c", oldSeed)
-	w.pass(2 * UpdateMax)
+	w.pass(2 * model.UpdateMax)
 	w.configIs("deferred deferred")
 	w.work(1, "a")
 	w.configIs("current deferred")

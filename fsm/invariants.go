@@ -8,13 +8,14 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // CheckInvariants returns an error if the state is one that must never be. Tests call it after
 // every command. It works from the records, and compares its results with the indexes and derived
 // tables that Apply uses.
 func CheckInvariants(v *View) error {
-	var work []Assignment
+	var work []model.Assignment
 	for _, h := range v.Hosts() {
 		work = append(work, withoutCopies(v.AssignmentFor(h.ID)))
 	}
@@ -28,8 +29,8 @@ func CheckInvariants(v *View) error {
 }
 
 // live returns every live reservation, by a scan of all.
-func (v *View) live() []Reservation {
-	return slices.DeleteFunc(v.Reservations(ReservationFilter{Closed: true}), func(r Reservation) bool { return !r.Live() })
+func (v *View) live() []model.Reservation {
+	return slices.DeleteFunc(v.Reservations(ReservationFilter{Closed: true}), func(r model.Reservation) bool { return !r.Live() })
 }
 
 // checkBookings checks that no host is overbooked at any instant, and that bookings and lines
@@ -53,17 +54,17 @@ func (v *View) checkBookings() error {
 		byHost[b.Host] = append(byHost[b.Host], b)
 	}
 	var errs []error
-	check := func(h Host, have Amounts) {
+	check := func(h model.Host, have Amounts) {
 		errs = append(errs, v.checkHostTime(h, have, byHost[h.ID]))
 		delete(byHost, h.ID)
 	}
 	if m, ok := v.Meta(); ok {
-		check(Host{ID: Identifiers, Name: "the pool of identifiers"}, m.Pools.Capacity())
+		check(model.Host{ID: Identifiers, Name: "the pool of identifiers"}, m.Pools.Capacity())
 	}
 	for _, h := range v.Hosts() {
 		check(h, h.Capacity())
 		for _, kind := range v.bookedKinds(h.ID) {
-			check(Host{ID: kind.StockOf(h.ID), Name: kind.StockOf(h.Name), Short: h.Short}, h.Stock(kind))
+			check(model.Host{ID: kind.StockOf(h.ID), Name: kind.StockOf(h.Name), Short: h.Short}, h.Stock(kind))
 		}
 	}
 	if len(byHost) > 0 {
@@ -73,7 +74,7 @@ func (v *View) checkBookings() error {
 }
 
 // checkHostTime sums the bookings at every instant at which one begins or ends.
-func (v *View) checkHostTime(h Host, have Amounts, bookings []Booking) error {
+func (v *View) checkHostTime(h model.Host, have Amounts, bookings []Booking) error {
 	var instants []int64
 	for _, b := range bookings {
 		instants = append(instants, b.From.UnixNano(), b.Until.UnixNano())
@@ -111,7 +112,7 @@ func (v *View) checkHostTime(h Host, have Amounts, bookings []Booking) error {
 // checkLeasesHeld checks that live reservations hold exactly their leases, that each value is
 // leased once, that there are no other leases, and that names are unique.
 func (v *View) checkLeasesHeld() error {
-	want, names := map[[2]string]Lease{}, map[[2]string]bool{}
+	want, names := map[[2]string]model.Lease{}, map[[2]string]bool{}
 	for _, r := range v.live() {
 		if names[[2]string{r.Project, r.Name}] {
 			return fmt.Errorf("name %s/%s is held twice", r.Project, r.Name)
@@ -153,7 +154,7 @@ func (v *View) checkDisks() error {
 				}
 				continue
 			}
-			if !r.Bound && !r.Kept || r.Kept && node.Volume == "" || node.LeftIndex != 0 && node.State == NodeGone {
+			if !r.Bound && !r.Kept || r.Kept && node.Volume == "" || node.LeftIndex != 0 && node.State == model.NodeGone {
 				if vol, ok := v.Volume(node.Volume); ok {
 					return fmt.Errorf("node %s/%s is only promised, or gone, and has volume %s", r.ID, node.Name, vol.ID)
 				}
@@ -167,7 +168,7 @@ func (v *View) checkDisks() error {
 				return fmt.Errorf("volume %s is served to generation %d, node %s/%s has %d",
 					vol.ID, vol.Generation, r.ID, node.Name, node.Generation)
 			}
-			if o, ok := v.diskReport(&vol.Disk); ok && o.State == ObjReady && !vol.Made {
+			if o, ok := v.diskReport(&vol.Disk); ok && o.State == model.ObjReady && !vol.Made {
 				return fmt.Errorf("volume %s is ready on %s and not known to be made", vol.ID, v.locationName(vol.Location()))
 			}
 			n++
@@ -192,7 +193,7 @@ func (v *View) checkDataVolumes() error {
 	for _, d := range v.DataVolumes("") {
 		if d.Reservation != "" {
 			r, ok := v.Reservation(d.Reservation)
-			if !ok || !r.names(&d) || !r.Bound || r.NodesGone || d.GoneIndex != 0 || d.User == "" || d.Node > r.Nodes[0].Generation {
+			if !ok || !r.Names(&d) || !r.Bound || r.NodesGone || d.GoneIndex != 0 || d.User == "" || d.Node > r.Nodes[0].Generation {
 				return fmt.Errorf("data volume %s (generation %d of %d) is served to %s, which is %s", d.ID, d.Node, d.Generation, d.Reservation, r.State)
 			}
 		}
@@ -211,8 +212,8 @@ func (v *View) checkDataVolumes() error {
 			if ok {
 				last = until
 			}
-			if r.State != api.StateWaitlisted && d.Until.Before(storageUntil(r)) {
-				return fmt.Errorf("data volume %s is kept until %s, and %s needs it until %s", d.ID, d.Until, r.ID, storageUntil(r))
+			if r.State != api.StateWaitlisted && d.Until.Before(model.StorageUntil(r)) {
+				return fmt.Errorf("data volume %s is kept until %s, and %s needs it until %s", d.ID, d.Until, r.ID, model.StorageUntil(r))
 			}
 		}
 	}
@@ -221,19 +222,19 @@ func (v *View) checkDataVolumes() error {
 
 // withoutCopies leaves out the nodes that migrate to a host, and their access to disks. Such a copy
 // stays paused.
-func withoutCopies(a Assignment) Assignment {
-	a.Nodes = slices.DeleteFunc(a.Nodes, func(n NodeWork) bool {
+func withoutCopies(a model.Assignment) model.Assignment {
+	a.Nodes = slices.DeleteFunc(a.Nodes, func(n model.NodeWork) bool {
 		return n.Migration != nil && !n.Migration.Switched && n.Migration.To == a.Host
 	})
 	for i := range a.Volumes {
-		a.Volumes[i].Access = slices.DeleteFunc(a.Volumes[i].Access, func(w AccessWork) bool { return w.Next })
+		a.Volumes[i].Access = slices.DeleteFunc(a.Volumes[i].Access, func(w model.AccessWork) bool { return w.Next })
 	}
 	return a
 }
 
 // checkWork checks all assignments together: no node runs on two hosts, no volume is served by two
 // hosts or to more than one, no VLAN carries two clusters.
-func (v *View) checkWork(work []Assignment) error {
+func (v *View) checkWork(work []model.Assignment) error {
 	nodes, volumes, vlans := map[string]string{}, map[string]string{}, map[int]string{}
 	for _, a := range work {
 		for _, n := range a.Nodes {
@@ -245,8 +246,8 @@ func (v *View) checkWork(work []Assignment) error {
 			if vol, ok := v.Volume(n.Volume); n.Run && (!ok || vol.Generation != n.Generation) {
 				return fmt.Errorf("node %s may run, volume %s is not of its generation", id, n.Volume)
 			}
-			if n.Run && n.Frontend && slices.ContainsFunc(a.Clusters[n.Reservation].Mounts, func(m MountWork) bool {
-				return !slices.ContainsFunc(n.Data, func(d DiskWork) bool { return d.Volume == m.Volume })
+			if n.Run && n.Frontend && slices.ContainsFunc(a.Clusters[n.Reservation].Mounts, func(m model.MountWork) bool {
+				return !slices.ContainsFunc(n.Data, func(d model.DiskWork) bool { return d.Volume == m.Volume })
 			}) {
 				return fmt.Errorf("frontend %s may run with %d of its %d data volumes", id, len(n.Data), len(a.Clusters[n.Reservation].Mounts))
 			}
@@ -272,8 +273,8 @@ func (v *View) checkWork(work []Assignment) error {
 
 // checkWriters checks that a disk has one writer: at most one node on one host may run with it, the
 // storage host serves it to nobody else, and has reported that under the generation of that node.
-func (v *View) checkWriters(work []Assignment) error {
-	works, writers := map[string]VolumeWork{}, map[string]string{}
+func (v *View) checkWriters(work []model.Assignment) error {
+	works, writers := map[string]model.VolumeWork{}, map[string]string{}
 	for _, a := range work {
 		for _, w := range a.Volumes {
 			works[w.ID] = w
@@ -288,7 +289,7 @@ func (v *View) checkWriters(work []Assignment) error {
 				disk, w := v.disk(d.Volume), works[d.Volume]
 				o, _ := v.DiskReport(&disk)
 				local := disk.Location().On(a.Host) && len(w.Access) == 0
-				if o.Generation != w.Generation || o.State != ObjReady || !local && (len(w.Access) != 1 || w.Access[0].Host != a.Host) {
+				if o.Generation != w.Generation || o.State != model.ObjReady || !local && (len(w.Access) != 1 || w.Access[0].Host != a.Host) {
 					return fmt.Errorf("node %s may run on %s, and its disk %+v is reported as %+v", nodeID(n.Reservation, n.Node), a.Host, w, o)
 				}
 				if other, twice := writers[d.Volume]; twice {
@@ -303,7 +304,7 @@ func (v *View) checkWriters(work []Assignment) error {
 
 // checkStates checks that each record is possible for its state.
 func (v *View) checkStates() error {
-	hostKeys := map[string]Reservation{}
+	hostKeys := map[string]model.Reservation{}
 	for _, r := range v.Reservations(ReservationFilter{Closed: true}) {
 		bad := ""
 		if k := string(r.Secrets[hostKeyOf]); k != "" && r.Live() {
@@ -337,7 +338,7 @@ func (v *View) checkStates() error {
 			bad = "its index of change is impossible"
 		}
 		for _, n := range r.Nodes {
-			if n.Power != (Power{}) && !r.Running() && r.State != api.StateEnding || n.Power.Off && r.State == api.StateProvisioning {
+			if n.Power != (model.Power{}) && !r.Running() && r.State != api.StateEnding || n.Power.Off && r.State == api.StateProvisioning {
 				bad = fmt.Sprintf("people have decided of the power of %s: %+v", n.Name, n.Power)
 			}
 			misplaced := n.Role == api.RoleWorker && n.Renewed && n.Renewal != nil || n.Role != api.RoleWorker && !r.HomesApart()
@@ -354,7 +355,7 @@ func (v *View) checkStates() error {
 
 // periodsRight reports whether periods follow each other, and only a running reservation has an
 // open one.
-func periodsRight(r *Reservation) bool {
+func periodsRight(r *model.Reservation) bool {
 	for i, p := range r.Periods {
 		last := i == len(r.Periods)-1
 		switch {
@@ -366,7 +367,7 @@ func periodsRight(r *Reservation) bool {
 			return false
 		}
 	}
-	return len(r.Periods) <= PeriodsMax
+	return len(r.Periods) <= model.PeriodsMax
 }
 
 // checkPromises checks that a promise with a seat on an unusable host says so, and that no hold
@@ -379,17 +380,17 @@ func (v *View) checkPromises() error {
 		bad := ""
 		for i := range r.Nodes {
 			for id := range r.Nodes[i].Seat().Hosts() {
-				if h, ok := v.Host(id); !ok || h.Status != HostAlive || h.Cordoned != "" {
+				if h, ok := v.Host(id); !ok || h.Status != model.HostAlive || h.Cordoned != "" {
 					bad = id
 				}
 			}
 		}
-		if flagged := slices.ContainsFunc(r.Conditions, func(c api.Condition) bool { return c.Type == condMissing }); bad != "" && !flagged {
+		if flagged := slices.ContainsFunc(r.Conditions, func(c api.Condition) bool { return c.Type == model.CondMissing }); bad != "" && !flagged {
 			return fmt.Errorf("reservation %s has a seat on %s, which is not there, and does not say so", r.ID, bad)
 		}
 	}
 	for _, b := range v.Holds() {
-		if b.Expires.After(v.Clock().Add(HoldMax)) && !b.Approval || b.Expires.After(v.Clock().Add(ApprovalLife)) {
+		if b.Expires.After(v.Clock().Add(model.HoldMax)) && !b.Approval || b.Expires.After(v.Clock().Add(ApprovalLife)) {
 			return fmt.Errorf("hold %s expires too late", b.ID)
 		}
 	}
@@ -400,7 +401,7 @@ func (v *View) checkPromises() error {
 // it then, and that none is removed that disks were cloned from.
 func (v *View) checkImagesKept() error {
 	for _, i := range v.Images() {
-		if (i.Digest != "") != (i.State == ImageReady) || i.Digest != "" && i.Builder != "" {
+		if (i.Digest != "") != (i.State == model.ImageReady) || i.Digest != "" && i.Builder != "" {
 			return fmt.Errorf("image %s is %s with digest %q and builder %q", i.Recipe, i.State, i.Digest, i.Builder)
 		}
 		if i.Trial && len(i.TriedBy) == 0 {
@@ -415,11 +416,11 @@ func (v *View) checkImagesKept() error {
 
 // checkBounds checks that counters and times agree with the tables.
 func (v *View) checkBounds() error {
-	if n := v.count(tabEvents); n != v.st.Events || n > EventsMax {
-		return fmt.Errorf("%d events, counted %d, at most %d", n, v.st.Events, EventsMax)
+	if n := v.count(tabEvents); n != v.st.Events || n > model.EventsMax {
+		return fmt.Errorf("%d events, counted %d, at most %d", n, v.st.Events, model.EventsMax)
 	}
 	for k := range scan[keyRow](v.reader, tabKeys, "id", "") {
-		if k.Expires.After(v.Clock().Add(KeyLife)) {
+		if k.Expires.After(v.Clock().Add(model.KeyLife)) {
 			return fmt.Errorf("key %s expires too late", k.Key)
 		}
 	}

@@ -5,9 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // InvitationsMax bounds the unused invitations of one project.
@@ -23,62 +23,45 @@ var (
 	ErrElsewhere = errors.New("a person whom a manager's link lets in can be in that project only")
 )
 
-// Invitation is a link that works once.
-type Invitation struct {
-	Project, Name string
-	Role          api.ProjectRole `json:",omitempty"`
-	// Provider says that the link makes a member of whoever is logged in. Any other link logs its
-	// holder in, as the person with the subject Project/Name.
-	Provider bool `json:",omitempty"`
-	Again    bool `json:",omitempty"` // that person exists, and keeps roles and profile
-	Operator bool `json:",omitempty"` // an operator made the link
-	Hash     []byte
-	By       string
-	Expires  time.Time
-}
+const tabInvitations table[model.Invitation] = "invitations"
 
-const tabInvitations table[Invitation] = "invitations"
-
-var _ = registerTable(tabInvitations, schema[Invitation]{
+var _ = registerTable(tabInvitations, schema[model.Invitation]{
 	place: 24, since: 6,
-	id: func(i *Invitation) string { return key(i.Project, i.Name) },
-	indexes: []index[Invitation]{
-		{"hash", func(i *Invitation) string { return key(hex.EncodeToString(i.Hash)) }},
-		{"due", func(i *Invitation) string { return key(i.Expires, i.Project, i.Name) }},
+	id: func(i *model.Invitation) string { return key(i.Project, i.Name) },
+	indexes: []index[model.Invitation]{
+		{"hash", func(i *model.Invitation) string { return key(hex.EncodeToString(i.Hash)) }},
+		{"due", func(i *model.Invitation) string { return key(i.Expires, i.Project, i.Name) }},
 	},
 })
 
 // Invitations returns the invitations of a project by name. Some may have expired.
-func (v *View) Invitations(project string) []Invitation {
-	return list(scan[Invitation](v.reader, tabInvitations, "id", key(project)))
+func (v *View) Invitations(project string) []model.Invitation {
+	return list(scan[model.Invitation](v.reader, tabInvitations, "id", key(project)))
 }
 
 // InvitationByHash returns the invitation whose code has a hash. It may have expired.
-func (v *View) InvitationByHash(hash []byte) (Invitation, bool) {
-	if i, ok := first[Invitation](v.reader, tabInvitations, "hash", key(hex.EncodeToString(hash))); ok {
+func (v *View) InvitationByHash(hash []byte) (model.Invitation, bool) {
+	if i, ok := first[model.Invitation](v.reader, tabInvitations, "hash", key(hex.EncodeToString(hash))); ok {
 		return *i, true
 	}
-	return Invitation{}, false
+	return model.Invitation{}, false
 }
 
-// Subject returns the subject of the person whom the link logs in.
-func (i *Invitation) Subject() string { return i.Project + "/" + i.Name }
-
 // checkInvitation is asked when a link is made, and again when it is used.
-func (t *tx) checkInvitation(i *Invitation) error {
+func (t *tx) checkInvitation(i *model.Invitation) error {
 	if _, ok := t.project(i.Project); !ok {
 		return fmt.Errorf("project %q: %w", i.Project, ErrNotFound)
 	}
 	if i.Provider {
 		return nil
 	}
-	roles := all(scan[Member](t.reader, tabMembers, "person", key(PersonID(api.IssuerInvited, i.Subject()))))
+	roles := all(scan[model.Member](t.reader, tabMembers, "person", key(PersonID(api.IssuerInvited, i.Subject()))))
 	switch {
 	case !i.Again && len(roles) > 0:
 		return fmt.Errorf("%s: %w", i.Subject(), ErrHasRoles)
 	case i.Again && len(roles) == 0:
 		return fmt.Errorf("%s: %w", i.Subject(), ErrNoRole)
-	case !i.Operator && slices.ContainsFunc(roles, func(m *Member) bool { return m.Project != i.Project }):
+	case !i.Operator && slices.ContainsFunc(roles, func(m *model.Member) bool { return m.Project != i.Project }):
 		return fmt.Errorf("%s has a role in another project: %w", i.Subject(), ErrElsewhere)
 	}
 	return nil
@@ -86,7 +69,7 @@ func (t *tx) checkInvitation(i *Invitation) error {
 
 // endInvitations ends all invitations of a project.
 func (t *tx) endInvitations(project string) {
-	for _, i := range all(scan[Invitation](t.reader, tabInvitations, "id", key(project))) {
+	for _, i := range all(scan[model.Invitation](t.reader, tabInvitations, "id", key(project))) {
 		t.del(tabInvitations, i)
 	}
 }

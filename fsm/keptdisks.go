@@ -1,6 +1,9 @@
 package fsm
 
-import "vcn/api"
+import (
+	"vcn/api"
+	"vcn/fsm/model"
+)
 
 // A state that was restored from a copy knows nothing of the time since. So hosts keep each volume that they had then,
 // and report those that are not in their assignments as ObjKept. The state compares these with its disks:
@@ -10,7 +13,7 @@ import "vcn/api"
 //	the state does not know it                a node's disk goes after RemovalsAllow; other data waits for an operator
 
 func objectIfKeptVolume(o *objectRow) string {
-	if o.Kind != KindVolume || o.State != ObjKept {
+	if o.Kind != model.KindVolume || o.State != model.ObjKept {
 		return ""
 	}
 	return key(o.Host, o.ID)
@@ -24,13 +27,13 @@ func (t *tx) keepsBack() bool {
 // distrustData forgets what a restored state says of work under way. Hosts may have finished it long ago, and a new
 // try would overwrite the result.
 func (t *tx) distrustData() {
-	for _, x := range all(scan[Transfer](t.reader, tabTransfers, "id", "")) {
+	for _, x := range all(scan[model.Transfer](t.reader, tabTransfers, "id", "")) {
 		t.cancelTransfer(*x, "the control state was restored")
 	}
 	for _, o := range all(scan[objectRow](t.reader, tabObjects, "kept", "")) {
 		t.del(tabObjects, o)
 	}
-	for _, v := range list(scan[DataVolume](t.reader, tabDataVolumes, "id", "")) {
+	for _, v := range list(scan[model.DataVolume](t.reader, tabDataVolumes, "id", "")) {
 		if v.Unused {
 			v.Unused = false
 			t.putData(v)
@@ -54,7 +57,7 @@ func (t *tx) judgeKept() {
 		switch d := t.disk(o.ID); {
 		case o.Discard != "":
 		case d.ID == "":
-			if !IsDataID(o.ID) && !t.keepsBack() {
+			if !model.IsDataID(o.ID) && !t.keepsBack() {
 				t.discard(o, api.CauseEnded)
 			}
 		case d.Location().On(o.Host):
@@ -67,12 +70,12 @@ func (t *tx) judgeKept() {
 
 // judgeOwn judges a kept volume that the state has on this very host.
 func (t *tx) judgeOwn(o *objectRow) {
-	v, isData := first[DataVolume](t.reader, tabDataVolumes, "id", key(o.ID))
-	whole := o.Label != DiskLabel{}
+	v, isData := first[model.DataVolume](t.reader, tabDataVolumes, "id", key(o.ID))
+	whole := o.Label != model.DiskLabel{}
 	switch {
 	case !isData:
-		own, _ := first[Volume](t.reader, tabVolumes, "id", key(o.ID))
-		if r, err := t.reservation(own.Reservation); err == nil && !r.keepsDisks() && !t.keepsBack() {
+		own, _ := first[model.Volume](t.reader, tabVolumes, "id", key(o.ID))
+		if r, err := t.reservation(own.Reservation); err == nil && !r.KeepsDisks() && !t.keepsBack() {
 			t.discard(o, api.CauseEnded)
 		}
 	case v.GoneIndex == 0:
@@ -90,44 +93,46 @@ func (t *tx) judgeOwn(o *objectRow) {
 }
 
 // judgeRival judges a kept volume that the state has on another host.
-func (t *tx) judgeRival(o *objectRow, d *Disk) {
+func (t *tx) judgeRival(o *objectRow, d *model.Disk) {
 	home := d.Location().Server()
 	heard := t.counted(home)
 	if !heard && t.alive(home) && t.state.Census {
 		return
 	}
 	there, reported := t.diskReport(d)
-	has := heard && reported && there.State == ObjReady && d.Made
+	has := heard && reported && there.State == model.ObjReady && d.Made
 	misses := heard && reported && there.Missing() || t.forgotten(home)
-	switch whole, newer := o.Label != (DiskLabel{}), o.Label.Moves > d.Moves; {
+	switch whole, newer := o.Label != (model.DiskLabel{}), o.Label.Moves > d.Moves; {
 	case newer && t.untouched(d), misses && o.Label.Moves >= d.Moves, whole && !d.Made:
 		t.foundDisk(o)
 	case !has || t.state.Census || o.Disputed:
-	case newer && IsDataID(o.ID):
+	case newer && model.IsDataID(o.ID):
 		t.dispute(o)
-	case !t.keepsBack() && (!IsDataID(o.ID) || o.outdatedBy(d) && (whole || t.allCounted())):
+	case !t.keepsBack() && (!model.IsDataID(o.ID) || outdatedBy(&o.Object, d) && (whole || t.allCounted())):
 		t.discard(o, api.CauseReplaced)
 	}
 }
 
 // untouched reports whether no node can have written to a disk under the restored state.
-func (t *tx) untouched(d *Disk) bool {
+func (t *tx) untouched(d *model.Disk) bool {
 	there, reported := t.diskReport(d)
-	v, isData := first[DataVolume](t.reader, tabDataVolumes, "id", key(d.ID))
+	v, isData := first[model.DataVolume](t.reader, tabDataVolumes, "id", key(d.ID))
 	return t.state.Census || !t.counted(d.Location().Server()) || reported && there.Missing() || isData && v.Reservation == "" && v.Modified <= t.state.Founded
 }
 
 // outdatedBy reports whether a kept volume is what a move of a disk has left behind: the original, or half a copy.
-func (o *Object) outdatedBy(d *Disk) bool { return o.Label == DiskLabel{} || o.Label.Moves < d.Moves }
+func outdatedBy(o *model.Object, d *model.Disk) bool {
+	return o.Label == model.DiskLabel{} || o.Label.Moves < d.Moves
+}
 
 // foundDisk makes a kept volume the disk. Its host has the data already, so it is booked there even without room.
 func (t *tx) foundDisk(o *objectRow) {
-	x := &Transfer{Volume: o.ID, To: o.Host}
-	v, isData := first[DataVolume](t.reader, tabDataVolumes, "id", key(o.ID))
-	if own, ok := first[Volume](t.reader, tabVolumes, "id", key(o.ID)); ok {
-		x = &Transfer{Reservation: own.Reservation, Node: own.Node, To: o.Host}
+	x := &model.Transfer{Volume: o.ID, To: o.Host}
+	v, isData := first[model.DataVolume](t.reader, tabDataVolumes, "id", key(o.ID))
+	if own, ok := first[model.Volume](t.reader, tabVolumes, "id", key(o.ID)); ok {
+		x = &model.Transfer{Reservation: own.Reservation, Node: own.Node, To: o.Host}
 	} else if v.Of != "" {
-		x = &Transfer{Reservation: v.Of, Node: api.FrontendName, To: o.Host}
+		x = &model.Transfer{Reservation: v.Of, Node: api.FrontendName, To: o.Host}
 	}
 	disks, _, n := t.subjectOf(x)
 	if len(disks) == 0 || x.Volume == "" && n.LocalDisk || !isData && len(disks) > 1 { // a frontend's disk follows the homes
@@ -136,11 +141,11 @@ func (t *tx) foundDisk(o *objectRow) {
 	t.touchDisk(disks[0].Location())
 	t.touch(o.Host)
 	for _, d := range disks {
-		t.editDisk(d.ID, func(d *Disk) {
-			d.locate(Location{o.Host})
+		t.editDisk(d.ID, func(d *model.Disk) {
+			d.Locate(model.LocationOn(o.Host))
 			if d.ID == o.ID {
 				d.Moves = o.Label.Moves
-			} else if kept, ok := t.object(o.Host, KindVolume, d.ID); ok {
+			} else if kept, ok := t.object(o.Host, model.KindVolume, d.ID); ok {
 				d.Moves = max(d.Moves, kept.Label.Moves)
 			}
 		})
@@ -149,7 +154,7 @@ func (t *tx) foundDisk(o *objectRow) {
 	if r, err := t.reservation(x.Reservation); err == nil {
 		r = clone(r)
 		n, _ = nodeNamed(r, x.Node)
-		n.Sit(Seat{n.Host, o.Host})
+		n.Sit(model.Seat{n.Host, o.Host})
 		t.rehold(r)
 		t.save(r)
 	} else {
@@ -164,13 +169,13 @@ func (t *tx) foundDisk(o *objectRow) {
 }
 
 // foundData books a data volume on its new host, and ends the copies within its old store. It returns its reservations.
-func (t *tx) foundData(was *DataVolume) []string {
-	v, _ := get[DataVolume](t.reader, tabDataVolumes, key(was.ID))
+func (t *tx) foundData(was *model.DataVolume) []string {
+	v, _ := get[model.DataVolume](t.reader, tabDataVolumes, key(was.ID))
 	v.From, v.Made = "", !v.Filling
 	t.holdData(v)
 	t.copied(was)
 	for to, ok := t.copyOf(was); ok; to, ok = t.copyOf(was) {
-		t.deleteData(to, Deletion{Cause: api.CauseEmpty, Why: "its original has left the host"})
+		t.deleteData(to, model.Deletion{Cause: api.CauseEmpty, Why: "its original has left the host"})
 	}
 	return t.concerned(v.ID)
 }
@@ -181,29 +186,29 @@ func (s *survey) moved(o *objectRow) {
 		return
 	}
 	t, seen := s.t, *o
-	if o.Kind == KindPlace {
+	if o.Kind == model.KindPlace {
 		seen.Host = o.Digest
 	}
 	_, err := t.member(seen.Host)
 	switch d := t.disk(o.ID); {
 	case d.ID == "" || o.Label.Moves <= d.Moves || err != nil:
 	case d.Location().On(seen.Host):
-		t.editDisk(d.ID, func(d *Disk) { d.Moves = o.Label.Moves })
+		t.editDisk(d.ID, func(d *model.Disk) { d.Moves = o.Label.Moves })
 		t.touch(seen.Host)
 		t.touchUserOf(d.ID)
-	case o.Kind != KindPlace:
+	case o.Kind != model.KindPlace:
 	case t.untouched(&d):
 		t.foundDisk(&seen)
 	default:
-		if rival, ok := t.object(seen.Host, KindVolume, o.ID); ok && rival.State == ObjKept && IsDataID(o.ID) {
+		if rival, ok := t.object(seen.Host, model.KindVolume, o.ID); ok && rival.State == model.ObjKept && model.IsDataID(o.ID) {
 			t.dispute(rival)
 		}
 	}
 }
 
 func (t *tx) touchUserOf(disk string) {
-	own, _ := get[Volume](t.reader, tabVolumes, key(disk))
-	data, _ := get[DataVolume](t.reader, tabDataVolumes, key(disk))
+	own, _ := get[model.Volume](t.reader, tabVolumes, key(disk))
+	data, _ := get[model.DataVolume](t.reader, tabDataVolumes, key(disk))
 	t.touchAll(own.Reservation + data.Reservation)
 }
 
@@ -217,7 +222,7 @@ func (t *tx) dispute(o *objectRow) {
 // unknown reports whether only an operator can decide about a kept volume.
 func (r reader) unknown(o *objectRow) bool {
 	d := r.disk(o.ID)
-	return o.State == ObjKept && o.Discard == "" && IsDataID(o.ID) && (d.ID == "" || !d.Location().On(o.Host) && (o.Disputed || !o.outdatedBy(&d)))
+	return o.State == model.ObjKept && o.Discard == "" && model.IsDataID(o.ID) && (d.ID == "" || !d.Location().On(o.Host) && (o.Disputed || !outdatedBy(&o.Object, &d)))
 }
 
 // UnknownVolumes returns the data volumes and homes that hosts have, and that the state does not have there.

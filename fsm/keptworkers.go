@@ -5,15 +5,16 @@ import (
 	"slices"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // keptWorkers gives a cluster whose disks are kept the workers of a change. The disks of those that go are deleted.
 // Those that come get theirs when the cluster is bound, as workers do that have lost their disks.
-func (c ReservationChange) keptWorkers(t *tx, r *Reservation) error {
+func (c ReservationChange) keptWorkers(t *tx, r *model.Reservation) error {
 	if t.rules < formatThirdRelease || len(c.Nodes) == 0 || len(c.Nodes) == 1 && !r.Spec.Elastic() {
 		return nil
 	}
-	had := map[string]Node{}
+	had := map[string]model.Node{}
 	for _, n := range r.Nodes[1:] {
 		had[n.Name] = n
 	}
@@ -35,12 +36,12 @@ func (c ReservationChange) keptWorkers(t *tx, r *Reservation) error {
 			}
 		}
 		if fresh(&n, t.now); r.State == api.StateParked {
-			n.State = NodeGone
+			n.State = model.NodeGone
 		}
 		nodes = append(nodes, n)
 	}
 	for _, n := range r.Nodes[1:] {
-		if v, ok := first[Volume](t.reader, tabVolumes, "id", key(n.Volume)); ok && had[n.Name].Name != "" {
+		if v, ok := first[model.Volume](t.reader, tabVolumes, "id", key(n.Volume)); ok && had[n.Name].Name != "" {
 			t.deleteDisk(v.ID, api.CauseEnded)
 			t.touchDisk(v.Location())
 		}

@@ -3,17 +3,12 @@ package fsm
 import (
 	"bytes"
 	"fmt"
+
+	"vcn/fsm/model"
 )
 
-// Requested says which request a command answers, so that one that comes again,
-// also to another leader, is not carried out twice.
-type Requested struct {
-	Key         string // idempotency key, unique per project; empty: none
-	RequestHash []byte // of the request, to tell a reused key
-}
-
-// sameAs refuses a key that came before with a request of another hash.
-func (q Requested) sameAs(hash []byte) error {
+// sameRequest refuses a key that came before with a request of another hash.
+func sameRequest(q model.Requested, hash []byte) error {
 	if !bytes.Equal(hash, q.RequestHash) {
 		return fmt.Errorf("key %q: %w", q.Key, ErrKeyReused)
 	}
@@ -23,7 +18,7 @@ func (q Requested) sameAs(hash []byte) error {
 // repeated returns the reservation that the same request has made or changed
 // before; nil if there was none. The error wraps ErrKeyReused if the key came
 // with another one, and ErrNotFound if that reservation is forgotten.
-func (t *tx) repeated(project string, q Requested) (*Reservation, error) {
+func (t *tx) repeated(project string, q model.Requested) (*model.Reservation, error) {
 	if q.Key == "" {
 		return nil, nil
 	}
@@ -31,16 +26,16 @@ func (t *tx) repeated(project string, q Requested) (*Reservation, error) {
 	if !ok || !k.Expires.After(t.now) {
 		return nil, nil
 	}
-	if err := q.sameAs(k.Hash); err != nil {
+	if err := sameRequest(q, k.Hash); err != nil {
 		return nil, err
 	}
 	return t.reservation(k.Reservation)
 }
 
 // remember keeps the request for KeyLife. Only what was carried out is remembered.
-func (t *tx) remember(project string, q Requested, reservation string) {
+func (t *tx) remember(project string, q model.Requested, reservation string) {
 	if q.Key == "" {
 		return
 	}
-	t.put(tabKeys, &keyRow{Project: project, Key: q.Key, Hash: q.RequestHash, Reservation: reservation, Expires: t.now.Add(KeyLife)})
+	t.put(tabKeys, &keyRow{Project: project, Key: q.Key, Hash: q.RequestHash, Reservation: reservation, Expires: t.now.Add(model.KeyLife)})
 }

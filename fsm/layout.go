@@ -8,6 +8,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // firstUID is the number of a cluster's first user.
@@ -15,50 +16,39 @@ const firstUID = 2001
 
 // LayOut names the nodes of a specification and gives them their shapes, the
 // frontend first. What it makes of one is part of the log's format: see bookEntry.
-func LayOut(spec api.Spec) []Node {
+func LayOut(spec api.Spec) []model.Node {
 	count := 1
 	for _, g := range spec.Workers {
 		count += g.Count
 	}
-	nodes := make([]Node, 0, count)
+	nodes := make([]model.Node, 0, count)
 	spec.Frontend.Disk += spec.Home
-	frontend := NodeOf(spec.Frontend)
+	frontend := model.NodeOf(spec.Frontend)
 	frontend.Name, frontend.Role, frontend.Appliance = api.FrontendName, api.RoleFrontend, api.FrontendName
 	frontend.DiskClass = cmp.Or(spec.HomeStorage, spec.Storage)
 	nodes = append(nodes, frontend)
 	names := spec.NodeNames()
 	for _, g := range spec.Workers {
 		for range g.Count {
-			nodes = append(nodes, WorkerOf(g, spec.Storage, names[len(nodes)]))
+			nodes = append(nodes, model.WorkerOf(g, spec.Storage, names[len(nodes)]))
 		}
 	}
 	return nodes
 }
 
-// WorkerOf returns a worker of a group, without overhead.
-func WorkerOf(g api.WorkerGroup, diskClass, name string) Node {
-	n := NodeOf(g.NodeShape)
-	n.Name, n.Role, n.Group, n.Appliance = name, api.RoleWorker, g.Name, g.Appliance
-	n.Netboot, n.LocalDisk, n.Devices, n.Labels, n.Dedicated = g.Netboot(), g.LocalDisks(), g.Devices, g.Needs, g.Dedicated
-	if !n.LocalDisk {
-		n.DiskClass = diskClass
-	}
-	return n
-}
-
 // Accounts numbers the users of a specification, in its order. What it makes of
 // one is part of the log's format, too.
-func Accounts(spec api.Spec) []User {
-	users := make([]User, len(spec.Users))
+func Accounts(spec api.Spec) []model.User {
+	users := make([]model.User, len(spec.Users))
 	for i, u := range spec.Users {
-		users[i] = User{Name: u.Name, UID: firstUID + i, Keys: u.Keys, Admin: u.Admin}
+		users[i] = model.User{Name: u.Name, UID: firstUID + i, Keys: u.Keys, Admin: u.Admin}
 	}
 	return users
 }
 
 // accountsAfter returns the accounts of a reservation after its specification has changed.
 // Each account keeps its number.
-func accountsAfter(had []User, spec api.Spec) []User {
+func accountsAfter(had []model.User, spec api.Spec) []model.User {
 	out := slices.Clone(had)
 	at := make(map[string]int, len(out))
 	for i := range slices.Backward(out) {
@@ -67,7 +57,7 @@ func accountsAfter(had []User, spec api.Spec) []User {
 	for _, u := range spec.Users {
 		i, known := at[u.Name]
 		if !known {
-			i, out = len(out), append(out, User{Name: u.Name, UID: firstUID + len(out)})
+			i, out = len(out), append(out, model.User{Name: u.Name, UID: firstUID + len(out)})
 			at[u.Name] = i
 		}
 		out[i].Keys, out[i].Admin, out[i].Gone = u.Keys, u.Admin, false
@@ -80,7 +70,7 @@ func accountsAfter(had []User, spec api.Spec) []User {
 // nodes' seats: the rest would be most of the entry, and every voter reads it.
 type bookEntry struct {
 	bookPlain
-	Seats [][]Seat `json:",omitempty"` // of each reservation; nil: its nodes are there
+	Seats [][]model.Seat `json:",omitempty"` // of each reservation; nil: its nodes are there
 	// Overhead says that the nodes of all Seats have the overhead of their shapes. Else they have none.
 	Overhead bool `json:",omitzero"`
 	// Homes says that the homes of all Seats have disks of their own.
@@ -100,7 +90,7 @@ func (c ReservationBook) MarshalJSONTo(enc *jsontext.Encoder) error {
 		}
 		if seats := seatsOnly(r, e.layOut(r.Spec)); seats != nil {
 			if e.Seats == nil {
-				e.Seats = make([][]Seat, len(c.Reservations))
+				e.Seats = make([][]model.Seat, len(c.Reservations))
 			}
 			e.Seats[i], r.Nodes, r.Users = seats, nil, nil
 		}
@@ -110,7 +100,7 @@ func (c ReservationBook) MarshalJSONTo(enc *jsontext.Encoder) error {
 }
 
 // layOut returns the nodes that the entry means by a specification.
-func (e *bookEntry) layOut(spec api.Spec) []Node {
+func (e *bookEntry) layOut(spec api.Spec) []model.Node {
 	nodes := LayOut(spec)
 	if e.Homes {
 		nodes = WithHomes(nodes, spec)
@@ -148,17 +138,17 @@ func (c *ReservationBook) UnmarshalJSONFrom(dec *jsontext.Decoder) error {
 
 // seatsOnly returns the seats of a reservation if they are all that its
 // specification does not say of its nodes and users, else nil. plain are the nodes that it says.
-func seatsOnly(r *Reservation, plain []Node) []Seat {
-	same := func(a, b User) bool {
+func seatsOnly(r *model.Reservation, plain []model.Node) []model.Seat {
+	same := func(a, b model.User) bool {
 		return a.Name == b.Name && a.UID == b.UID && a.Admin == b.Admin && slices.Equal(a.Keys, b.Keys)
 	}
 	if len(plain) != len(r.Nodes) || !slices.EqualFunc(r.Users, Accounts(r.Spec), same) {
 		return nil
 	}
-	seats := make([]Seat, len(plain))
+	seats := make([]model.Seat, len(plain))
 	for i, n := range r.Nodes {
 		seats[i] = n.Seat()
-		if n.Sit(Seat{}); n != plain[i] {
+		if n.Sit(model.Seat{}); n != plain[i] {
 			return nil
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 func roundTrip(t rapid.TB, c Command) (applier, string) {
@@ -26,8 +27,8 @@ func roundTrip(t rapid.TB, c Command) (applier, string) {
 }
 
 // laidOut is what control books of a specification.
-func laidOut(spec api.Spec) Reservation {
-	r := Reservation{ID: "r", Name: spec.Name, Project: "p", Spec: spec, Nodes: LayOut(spec), Users: Accounts(spec)}
+func laidOut(spec api.Spec) model.Reservation {
+	r := model.Reservation{ID: "r", Name: spec.Name, Project: "p", Spec: spec, Nodes: LayOut(spec), Users: Accounts(spec)}
 	for i := range r.Nodes {
 		r.Nodes[i].Host, r.Nodes[i].Storage = fmt.Sprint("h", i), fmt.Sprint("s", i)
 	}
@@ -42,22 +43,22 @@ func TestWhatASpecificationMeansInTheLogStaysAsItIs(t *testing.T) {
 		Workers: []api.WorkerGroup{{Name: "compute", Count: 1, NodeShape: shape, Appliance: "worker"}},
 		Users:   []api.User{{Name: "alice", Keys: []string{"k"}, Admin: true}, {Name: "bob"}}}
 	want := laidOut(spec)
-	back, text := roundTrip(t, ReservationBook{Reservations: []Reservation{want}})
+	back, text := roundTrip(t, ReservationBook{Reservations: []model.Reservation{want}})
 	if strings.Contains(text, "Nodes") || strings.Contains(text, "UID") || !strings.HasSuffix(text, `"Seats":[[{"Host":"h0","Storage":"s0"},{"Host":"h1","Storage":"s1"}]]}`) {
 		t.Errorf("the entry is %s, want seats and neither nodes nor users", text)
 	}
 	got := back.(ReservationBook).Reservations[0]
-	if d := cmp.Diff([]Node{
+	if d := cmp.Diff([]model.Node{
 		{Name: "frontend", Role: "frontend", Appliance: "frontend", CPUs: 2, MemoryBytes: 1 << 30, DiskBytes: 5 << 30, Host: "h0", Storage: "s0", Generation: 1},
 		{Name: "compute-0", Role: "worker", Group: "compute", Appliance: "worker", CPUs: 2, MemoryBytes: 1 << 30, DiskBytes: 4 << 30, Host: "h1", Storage: "s1", Generation: 1},
 	}, got.Nodes); d != "" {
 		t.Errorf("nodes (-want +got):\n%s", d)
 	}
-	if d := cmp.Diff([]User{{Name: "alice", UID: 2001, Keys: []string{"k"}, Admin: true}, {Name: "bob", UID: 2002}}, got.Users); d != "" {
+	if d := cmp.Diff([]model.User{{Name: "alice", UID: 2001, Keys: []string{"k"}, Admin: true}, {Name: "bob", UID: 2002}}, got.Users); d != "" {
 		t.Errorf("users (-want +got):\n%s", d)
 	}
 	WithOverhead(want.Nodes)
-	back, text = roundTrip(t, ReservationBook{Reservations: []Reservation{want}})
+	back, text = roundTrip(t, ReservationBook{Reservations: []model.Reservation{want}})
 	if n := back.(ReservationBook).Reservations[0].Nodes[1]; strings.Contains(text, "Nodes") || n.OverheadBytes != 148<<20 {
 		t.Errorf("the entry is %s, and a node has an overhead of %d bytes", text, n.OverheadBytes)
 	}
@@ -90,16 +91,16 @@ func TestBookingsComeOutOfTheLogAsTheyWentIn(t *testing.T) {
 			case 2:
 				r.Nodes = r.Nodes[:len(r.Nodes)-1]
 			case 3:
-				r.Users = append(r.Users, User{Name: "carol", UID: 7})
+				r.Users = append(r.Users, model.User{Name: "carol", UID: 7})
 			case 4:
 				last.Host, last.Storage = "", ""
 			}
 			c.Reservations = append(c.Reservations, r)
 		}
 		back, text := roundTrip(t, c)
-		if d := cmp.Diff(c.Reservations, back.(ReservationBook).Reservations, cmp.Comparer(func(a, b []Node) bool {
+		if d := cmp.Diff(c.Reservations, back.(ReservationBook).Reservations, cmp.Comparer(func(a, b []model.Node) bool {
 			return len(a) == 0 && len(b) == 0 || cmp.Equal(a, b)
-		}), cmp.Comparer(func(a, b []User) bool { return len(a) == 0 && len(b) == 0 || cmp.Equal(a, b) })); d != "" {
+		}), cmp.Comparer(func(a, b []model.User) bool { return len(a) == 0 && len(b) == 0 || cmp.Equal(a, b) })); d != "" {
 			t.Fatalf("%s\n(-in +out):\n%s", text, d)
 		}
 	})
@@ -115,7 +116,7 @@ func TestAccountsKeepTheirNumbers(t *testing.T) {
 	users := Accounts(spec("alice", "bob"))
 	users = accountsAfter(users, spec("bob", "carol"))
 	users = accountsAfter(users, spec("dave", "alice"))
-	want := []User{{Name: "alice", UID: firstUID, Keys: []string{"alice"}}, {Name: "bob", UID: firstUID + 1, Keys: []string{"bob"}, Gone: true},
+	want := []model.User{{Name: "alice", UID: firstUID, Keys: []string{"alice"}}, {Name: "bob", UID: firstUID + 1, Keys: []string{"bob"}, Gone: true},
 		{Name: "carol", UID: firstUID + 2, Keys: []string{"carol"}, Gone: true}, {Name: "dave", UID: firstUID + 3, Keys: []string{"dave"}}}
 	if d := cmp.Diff(want, users); d != "" {
 		t.Errorf("accounts after two changes (-want +got):\n%s", d)

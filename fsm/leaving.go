@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // A worker leaves its cluster in four stages:
@@ -28,9 +29,9 @@ func (e *edit) leaving() {
 			continue
 		}
 		switch {
-		case n.LeftIndex == 0 && n.Power.retires():
+		case n.LeftIndex == 0 && n.Power.Retires():
 			e.depart(i, "it was shut down")
-		case n.LeftIndex == 0 && (t.rules < FormatFirstRelease || r.relieved(n)):
+		case n.LeftIndex == 0 && (t.rules < FormatFirstRelease || r.Relieved(n)):
 			if n.LeaveIndex == 0 {
 				n.LeaveIndex, e.dirty = t.index, true
 			}
@@ -40,8 +41,8 @@ func (e *edit) leaving() {
 		case n.LeftIndex == 0: // it is given jobs: what was said of them before counts no more
 			e.dirty = e.dirty || n.LeaveIndex != 0
 			n.LeaveIndex = 0
-		case n.State != NodeGone:
-			if !t.holds(n.Host, KindNode, nodeID(r.ID, n.Name), n.LeftIndex) {
+		case n.State != model.NodeGone:
+			if !t.holds(n.Host, model.KindNode, nodeID(r.ID, n.Name), n.LeftIndex) {
 				e.nodeGone(n)
 			}
 		case !t.holdsDisk(n.Location(), n.Volume, n.LeftIndex):
@@ -49,11 +50,6 @@ func (e *edit) leaving() {
 			i--
 		}
 	}
-}
-
-// relieved is true of a worker that leaves once those that join its group are ready.
-func (r *Reservation) relieved(n *Node) bool {
-	return n.LeaveDue || n.Extra() || !slices.ContainsFunc(r.Nodes, func(o Node) bool { return o.Joining && !o.Leaving && !o.Extra() && o.Group == n.Group })
 }
 
 // depart takes a drained worker out of the assignments, once it has shut down.
@@ -71,40 +67,40 @@ func (e *edit) depart(i int, why string) {
 
 // drained says why a worker that is being drained may be stopped now. While it may not, it
 // is empty, and the worker's message says what it waits for.
-func (e *edit) drained(n *Node) string {
+func (e *edit) drained(n *model.Node) string {
 	idle, busy, why := e.t.jobs(e.r, n)
 	switch {
 	case idle:
 		return "no job runs on it"
 	case n.Extra() && !n.Until.After(e.t.now):
 		return "its promised end has come"
-	case n.State == NodeStopped && e.r.Nodes[0].State == NodeStopped && e.t.rules >= formatThirdRelease:
+	case n.State == model.NodeStopped && e.r.Nodes[0].State == model.NodeStopped && e.t.rules >= formatThirdRelease:
 		return "it is stopped, and so is its frontend" // which cannot answer, and no job is left to lose
 	case busy && n.LeaveDue:
 		return "its deadline is over; " + why
 	case n.LeaveDue:
 		why += "; it is not stopped until that is known"
 	}
-	e.setNode(n, NodeDraining, why)
+	e.setNode(n, model.NodeDraining, why)
 	return ""
 }
 
 // jobs is what the frontend says of the jobs on a worker; neither if unknown.
-func (t *tx) jobs(r *Reservation, n *Node) (idle, busy bool, why string) {
+func (t *tx) jobs(r *model.Reservation, n *model.Node) (idle, busy bool, why string) {
 	front := &r.Nodes[0]
-	if front.State != NodeReady {
+	if front.State != model.NodeReady {
 		return false, false, "whether jobs run on it is not known: the frontend is " + front.State
 	}
 	if rep, ok := first[reportRow](t.reader, tabReports, "id", key(front.Host)); !ok || rep.Applied < n.LeaveIndex {
 		return false, false, "asking the frontend whether jobs run on it" // what it said before was of another time
 	}
-	o, ok := t.object(front.Host, KindDrain, nodeID(r.ID, n.Name))
+	o, ok := t.object(front.Host, model.KindDrain, nodeID(r.ID, n.Name))
 	switch {
-	case ok && o.State == ObjReady:
+	case ok && o.State == model.ObjReady:
 		return true, false, ""
-	case ok && o.State == ObjWorking && t.rules < FormatSecondRelease:
+	case ok && o.State == model.ObjWorking && t.rules < FormatSecondRelease:
 		return false, true, "jobs run on it: " + o.Message
-	case ok && o.State == ObjWorking:
+	case ok && o.State == model.ObjWorking:
 		return false, true, "it is in use: " + o.Message
 	case ok:
 		return false, false, "whether jobs run on it is not known: " + o.Message
@@ -122,12 +118,12 @@ func (t *tx) holds(host, kind, id string, index uint64) bool {
 	return (!ok || rep.Applied < index) && !t.forgotten(host)
 }
 
-func (e *edit) nodeGone(n *Node) {
+func (e *edit) nodeGone(n *model.Node) {
 	t := e.t
 	t.deleteDisk(n.Volume, api.CauseEnded)
 	n.LeftIndex = t.index
 	t.touchDisk(n.Location())
-	e.setNode(n, NodeGone, "")
+	e.setNode(n, model.NodeGone, "")
 }
 
 // left takes the node out of the reservation with all that was held for it.
@@ -144,22 +140,22 @@ func (e *edit) left(i int) {
 		return
 	}
 	t.event(r.ID, n.Host, "node.left", "%s has left %s", n.Name, r.Name)
-	if !slices.ContainsFunc(r.Nodes, func(n Node) bool { return n.Leaving && !n.Extra() }) {
+	if !slices.ContainsFunc(r.Nodes, func(n model.Node) bool { return n.Leaving && !n.Extra() }) {
 		t.event(r.ID, "", "reservation.shrunk", "%s has %d nodes now", r.Name, len(r.Nodes))
 	}
 }
 
 // setNode moves a node to a state that was found out here.
-func (e *edit) setNode(n *Node, state, message string) {
-	e.node(slices.IndexFunc(e.r.Nodes, func(o Node) bool { return o.Name == n.Name }),
-		func(*Reservation, *Node) (string, string) { return state, message })
+func (e *edit) setNode(n *model.Node, state, message string) {
+	e.node(slices.IndexFunc(e.r.Nodes, func(o model.Node) bool { return o.Name == n.Name }),
+		func(*model.Reservation, *model.Node) (string, string) { return state, message })
 }
 
 // joined notes workers that have become ready for the first time.
 func (e *edit) joined() {
 	for i := range e.r.Nodes {
 		n := &e.r.Nodes[i]
-		if n.Joining && n.State == NodeReady {
+		if n.Joining && n.State == model.NodeReady {
 			n.Joining = false
 			e.dirty = true
 			if e.t.rules >= FormatFirstRelease {
@@ -170,14 +166,4 @@ func (e *edit) joined() {
 			}
 		}
 	}
-}
-
-// DrainWork is a worker that is to be given no more jobs by the cluster's
-// scheduler. What is not listed, and was drained by vcn, is to be given jobs
-// again. Reported as an object of KindDrain with the worker's nodeID: ready when
-// no job runs on it, working while one does, waiting while that is not known.
-// A frontend that is listed packs what its rolls keep, and that may also have failed.
-type DrainWork struct {
-	Node   string
-	Reason string
 }

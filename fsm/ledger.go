@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"vcn/fsm/model"
 	"vcn/internal/calendar"
 )
 
@@ -170,18 +171,18 @@ func (r *ledgerRow) due() time.Time {
 	january := r.Month/100*100 + 1
 	switch {
 	case r.ID != "":
-		return r.Month.plus(1 + LedgerDayMonths)
+		return r.Month.plus(1 + model.LedgerDayMonths)
 	case r.Owner != "":
-		return january.plus(12 * (1 + LedgerOwnerYears))
+		return january.plus(12 * (1 + model.LedgerOwnerYears))
 	}
-	return january.plus(12 * (1 + LedgerYears))
+	return january.plus(12 * (1 + model.LedgerYears))
 }
 
 // LedgerDetail returns from when on the ledger has days and clusters, and from when on it has owners.
 // Before that it has sums of whole months.
 func LedgerDetail(now time.Time) (days, owners time.Time) {
 	m := monthOf(now)
-	return m.plus(-LedgerDayMonths), (m/100*100 + 1).plus(-12 * LedgerOwnerYears)
+	return m.plus(-model.LedgerDayMonths), (m/100*100 + 1).plus(-12 * model.LedgerOwnerYears)
 }
 
 // ledgerRow returns a copy of an account's month, or a new one.
@@ -307,8 +308,8 @@ func (r reader) charged(project, owner, pool string, from, until, now time.Time)
 func (v *View) LedgerProjects() []string {
 	names := slices.Concat(
 		projectsIn(v.reader, tabLedger, "id", func(r *ledgerRow) string { return r.Project }),
-		projectsIn(v.reader, tabReservations, "metered", func(r *Reservation) string { return r.Project }),
-		projectsIn(v.reader, tabDataVolumes, "name", func(d *DataVolume) string { return d.Project }))
+		projectsIn(v.reader, tabReservations, "metered", func(r *model.Reservation) string { return r.Project }),
+		projectsIn(v.reader, tabDataVolumes, "name", func(d *model.DataVolume) string { return d.Project }))
 	slices.Sort(names)
 	return slices.Compact(names)
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 	"vcn/internal/calendar"
 )
 
@@ -48,7 +49,7 @@ func (w *world) reports(state string) {
 	w.t.Helper()
 	rep := w.obedient("c")
 	for i := range rep.Objects {
-		if rep.Objects[i].Kind == KindNode {
+		if rep.Objects[i].Kind == model.KindNode {
 			rep.Objects[i].State = state
 		}
 	}
@@ -66,7 +67,7 @@ func TestLedgerBooksTheSlotUntilAnEarlyReleaseAndRefundsTheLateStart(t *testing.
 	if got := w.tally(); got != want || late == 0 {
 		t.Fatalf("the ledger has %v, want %v", got, want)
 	}
-	w.pass(ClosedLife + time.Hour)
+	w.pass(model.ClosedLife + time.Hour)
 	if _, kept := w.f.View().Reservation("r1"); kept || w.tally() != want {
 		t.Errorf("when the reservation is forgotten (%t) the ledger has %v, want %v", !kept, w.tally(), want)
 	}
@@ -78,32 +79,36 @@ func TestLedgerBooksTheSlotUntilAnEarlyReleaseAndRefundsTheLateStart(t *testing.
 }
 
 func TestLedgerRefundsOnlyFaultsOfVcn(t *testing.T) {
-	lose := func(w *world) { w.must(HostStatusSet{Host: "c", Status: HostDead}) }
-	boots := func(w *world) { lose(w); w.must(HostStatusSet{Host: "c", Status: HostAlive}); w.reports(ObjBooting) }
+	lose := func(w *world) { w.must(HostStatusSet{Host: "c", Status: model.HostDead}) }
+	boots := func(w *world) {
+		lose(w)
+		w.must(HostStatusSet{Host: "c", Status: model.HostAlive})
+		w.reports(model.ObjBooting)
+	}
 	for name, c := range map[string]struct {
 		do    func(*world)
 		nodes time.Duration // of the next hour
 	}{
 		"nothing happens":         {func(*world) {}, 0},
 		"a host is lost":          {lose, time.Hour},
-		"the node is back":        {func(w *world) { boots(w); w.reports(ObjReady) }, 0},
-		"its guest stays unready": {boots, BootOwedMax},
+		"the node is back":        {func(w *world) { boots(w); w.reports(model.ObjReady) }, 0},
+		"its guest stays unready": {boots, model.BootOwedMax},
 		"its owner restarts it":   {func(w *world) { boots(w); w.must(power(api.PowerRestart, "compute-1")) }, 0},
 		"the host of a disk is lost": {func(w *world) {
-			w.must(HostStatusSet{Host: "a", Status: HostDead})
-			w.reports(ObjPaused)
+			w.must(HostStatusSet{Host: "a", Status: model.HostDead})
+			w.reports(model.ObjPaused)
 		}, 2 * time.Hour},
 		"a worker joins":          {func(w *world) { r := w.get("r1"); w.must(joining(unchanged(&r))) }, time.Hour},
 		"stopped":                 {func(w *world) { w.must(power(api.PowerStop, "compute-1")); w.work(1, abc...) }, 0},
 		"stopped, then lost":      {func(w *world) { w.must(power(api.PowerStop, "compute-1")); lose(w) }, 0},
-		"restarted":               {func(w *world) { w.must(power(api.PowerRestart, "compute-1")); w.reports(ObjBooting) }, 0},
-		"powered off from inside": {func(w *world) { w.reports(ObjOff) }, 0},
-		"suspended from inside":   {func(w *world) { w.reports(ObjPaused); w.reports(ObjFailed) }, 0},
+		"restarted":               {func(w *world) { w.must(power(api.PowerRestart, "compute-1")); w.reports(model.ObjBooting) }, 0},
+		"powered off from inside": {func(w *world) { w.reports(model.ObjOff) }, 0},
+		"suspended from inside":   {func(w *world) { w.reports(model.ObjPaused); w.reports(model.ObjFailed) }, 0},
 		"given a new disk":        {func(w *world) { w.must(reinstall("compute-1")); w.work(1, abc...) }, 0},
 		"installed anew": {func(w *world) {
 			r := w.get("r1")
 			c := unchanged(&r)
-			c.Reinstall, c.Binding = true, binding(&Reservation{ID: r.ID, Nodes: slices.Clone(r.Nodes)})
+			c.Reinstall, c.Binding = true, binding(&model.Reservation{ID: r.ID, Nodes: slices.Clone(r.Nodes)})
 			for i := range c.Binding.Volumes {
 				c.Binding.Volumes[i].ID += "-new"
 			}
@@ -241,7 +246,7 @@ func TestLedgerTakesOverThePeriodsOfARelease(t *testing.T) {
 		w.work(3, abc...)
 		equal("after it")
 		all := w.tally()
-		if w.pass(ClosedLife); w.tally() != all || w.f.View().count(tabReservations) != 0 {
+		if w.pass(model.ClosedLife); w.tally() != all || w.f.View().count(tabReservations) != 0 {
 			t.Errorf("%s: without the reservation the ledger has %v, want %v", name, w.tally(), all)
 		}
 	}

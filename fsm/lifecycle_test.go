@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 func TestReservationGoesThroughItsWholeLife(t *testing.T) {
@@ -68,7 +69,7 @@ func TestReservationGoesThroughItsWholeLife(t *testing.T) {
 	if n := len(w.f.View().Leases()); n != 0 {
 		t.Fatalf("%d leases are left", n)
 	}
-	w.pass(ClosedLife)
+	w.pass(model.ClosedLife)
 	if _, ok := w.f.View().Reservation("r1"); ok {
 		t.Fatal("an ended reservation is kept for ever")
 	}
@@ -82,14 +83,14 @@ func TestNodesSayWhyTheirImageFailed(t *testing.T) {
 	recipe := r.Recipes[r.Nodes[1].Appliance]
 	img, _ := w.f.View().Image(recipe)
 	build := func(state, message string) {
-		w.must(HostReport{Host: img.Builder, Objects: []Object{{Kind: KindImage, ID: recipe, State: state, Message: message}}})
+		w.must(HostReport{Host: img.Builder, Objects: []model.Object{{Kind: model.KindImage, ID: recipe, State: state, Message: message}}})
 	}
-	build(ObjFailed, "script setup.sh of roll render: exit status 3")
+	build(model.ObjFailed, "script setup.sh of roll render: exit status 3")
 	reason := "failed on host-a: script setup.sh of roll render: exit status 3"
 	if got := said(); got != "image of worker "+reason {
 		t.Errorf("after a failure the node says %q", got)
 	}
-	build(ObjWorking, "installing packages")
+	build(model.ObjWorking, "installing packages")
 	if got := said(); got != "image of worker is building again; it "+reason {
 		t.Errorf("while it is built again the node says %q", got)
 	}
@@ -114,7 +115,7 @@ func TestNodeWaitsForItsVolumeUnderItsGeneration(t *testing.T) {
 	w.work(1, "a") // builds both images
 	rep := w.obedient("a")
 	for i := range rep.Objects {
-		if rep.Objects[i].Kind == KindVolume {
+		if rep.Objects[i].Kind == model.KindVolume {
 			rep.Objects[i].Generation = 0
 		}
 	}
@@ -152,8 +153,8 @@ func TestAVolumeOnceReadyIsMadeForEver(t *testing.T) {
 	w.work(1, "a") // builds both images
 	rep := w.obedient("a")
 	for i := range rep.Objects {
-		if rep.Objects[i].Kind == KindVolume {
-			rep.Objects[i].State = ObjWorking
+		if rep.Objects[i].Kind == model.KindVolume {
+			rep.Objects[i].State = model.ObjWorking
 		}
 	}
 	w.must(rep)
@@ -212,7 +213,7 @@ func TestWhatIsWrongWithAVolumeIsAnEventOnce(t *testing.T) {
 	for range 3 {
 		r := w.obedient("a")
 		for i, o := range r.Objects {
-			if o.Kind == KindVolume {
+			if o.Kind == model.KindVolume {
 				r.Objects[i].Message = "this host lost power"
 			}
 		}
@@ -250,7 +251,7 @@ func TestImagesTravelWholeToDisksAndBootOnlyToCarriers(t *testing.T) {
 	if len(c) != 1 || !c[0].BootOnly || c[0].Digest != "dig-rec-w" {
 		t.Errorf("carrier's image: %+v", c)
 	}
-	w.must(HostStatusSet{Host: "a", Status: HostDead})
+	w.must(HostStatusSet{Host: "a", Status: model.HostDead})
 	if s := w.f.View().AssignmentFor("c").Images[0].Sources; len(s) != 0 {
 		t.Errorf("a dead host is a source: %v", s)
 	}
@@ -262,8 +263,8 @@ func TestDegradedWhileANodeIsNotReady(t *testing.T) {
 	w.work(3, "a", "b", "c")
 	rep := w.obedient("c")
 	for i := range rep.Objects {
-		if rep.Objects[i].Kind == KindNode {
-			rep.Objects[i].State, rep.Objects[i].Message = ObjPaused, "I/O error"
+		if rep.Objects[i].Kind == model.KindNode {
+			rep.Objects[i].State, rep.Objects[i].Message = model.ObjPaused, "I/O error"
 		}
 	}
 	w.must(rep)
@@ -272,7 +273,7 @@ func TestDegradedWhileANodeIsNotReady(t *testing.T) {
 		t.Fatalf("conditions %+v, node %+v", r.Conditions, r.Nodes[2])
 	}
 	w.work(1, "c")
-	if r = w.state("r1", api.StateActive); len(r.Conditions) != 0 || r.Nodes[2].State != NodeReady {
+	if r = w.state("r1", api.StateActive); len(r.Conditions) != 0 || r.Nodes[2].State != model.NodeReady {
 		t.Fatalf("not cleared: %+v", r)
 	}
 }
@@ -281,17 +282,17 @@ func TestDeadHostLosesItsNodesUntilItReportsAgain(t *testing.T) {
 	w := formed(t)
 	w.must(w.lab("lab"))
 	w.work(3, "a", "b", "c")
-	w.must(HostStatusSet{Host: "c", Status: HostDead})
+	w.must(HostStatusSet{Host: "c", Status: model.HostDead})
 	r := w.state("r1", api.StateActive)
-	if r.Nodes[2].State != NodeLost || len(r.Conditions) != 1 {
+	if r.Nodes[2].State != model.NodeLost || len(r.Conditions) != 1 {
 		t.Fatalf("node %+v, conditions %+v", r.Nodes[2], r.Conditions)
 	}
-	w.must(HostStatusSet{Host: "c", Status: HostAlive})
-	if r = w.get("r1"); r.Nodes[2].State != NodeLost {
+	w.must(HostStatusSet{Host: "c", Status: model.HostAlive})
+	if r = w.get("r1"); r.Nodes[2].State != model.NodeLost {
 		t.Fatalf("alive is not enough, its word is needed: %+v", r.Nodes[2])
 	}
 	w.work(1, "c")
-	if r = w.get("r1"); r.Nodes[2].State != NodeReady || len(r.Conditions) != 0 {
+	if r = w.get("r1"); r.Nodes[2].State != model.NodeReady || len(r.Conditions) != 0 {
 		t.Fatalf("node %+v, conditions %+v", r.Nodes[2], r.Conditions)
 	}
 }
@@ -300,7 +301,7 @@ func TestDeadHostHoldsTheVLANBackUntilItReports(t *testing.T) {
 	w := formed(t)
 	w.must(w.lab("lab"))
 	w.work(3, "a", "b", "c")
-	w.must(HostStatusSet{Host: "c", Status: HostDead})
+	w.must(HostStatusSet{Host: "c", Status: model.HostDead})
 	w.must(ReservationRelease{ID: "r1", By: "op"})
 	w.work(3, "a", "b")
 	r := w.state("r1", api.StateEnding)
@@ -310,7 +311,7 @@ func TestDeadHostHoldsTheVLANBackUntilItReports(t *testing.T) {
 	if n := w.leased(LeaseVLAN); n != 1 {
 		t.Fatalf("%d VLANs are leased, want 1", n)
 	}
-	w.must(HostStatusSet{Host: "c", Status: HostAlive})
+	w.must(HostStatusSet{Host: "c", Status: model.HostAlive})
 	w.work(2, "c")
 	w.work(1, "a", "b", "c")
 	if r = w.state("r1", api.StateEnded); strings.Contains(r.Message, "held back") {
@@ -336,7 +337,7 @@ func TestReportOlderThanTheEndDoesNotCountAsClean(t *testing.T) {
 func TestForeignHostThatStillHoldsSomethingIsWaitedFor(t *testing.T) {
 	w := formed(t)
 	w.must(w.create(want{name: "lab", front: "a", workers: []string{"b"}, disks: []string{"a"}, so: time.Hour}))
-	w.must(HostReport{Host: "c", Objects: []Object{{Kind: KindNetwork, ID: "100", State: ObjReady}}})
+	w.must(HostReport{Host: "c", Objects: []model.Object{{Kind: model.KindNetwork, ID: "100", State: model.ObjReady}}})
 	w.must(ReservationRelease{ID: "r1"})
 	w.work(3, "a", "b")
 	w.state("r1", api.StateEnding)

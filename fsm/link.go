@@ -1,14 +1,13 @@
 package fsm
 
 import (
-	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
 	"slices"
-	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // A course is a series, or a reservation outside any series. Its dates are its reservations that are
@@ -18,45 +17,17 @@ import (
 //	                 ├── LinksChange: replaced by another code, or revoked
 //	                 └── followLinks: removed when no date has the account any more
 
-// Holder says whose an account is. Accounts of one name on two dates may be those of namesakes.
-type Holder struct {
-	Account string
-	Person  api.Identity `json:",omitzero"`
-	Member  string       `json:",omitempty"`
-}
-
 // HolderOf returns whose an account is.
-func HolderOf(u api.User) Holder { return Holder{u.Name, u.Person, u.Member} }
+func HolderOf(u api.User) model.Holder { return model.Holder{u.Name, u.Person, u.Member} }
 
-// Link is the personal link of one account of a course.
-type Link struct {
-	Course, Project string
-	Holder
-	// Code is the secret. It is empty once the link is revoked: the row stays, so that the account gets
-	// no other link unless somebody names it.
-	Code    string    `json:",omitempty"`
-	Created time.Time // tells the link from the one that it has replaced
-	Used    bool      `json:",omitempty"`
-	Mail    LinkMail  `json:",omitzero"`
-}
+const tabLinks table[model.Link] = "links"
 
-// LinkMail is the last mail of a link.
-type LinkMail struct {
-	State api.LinkState // mailing, mailed or mailFailed
-	Asked time.Time     // tells the mail from an earlier one
-	Due   time.Time     `json:",omitzero"` // of the next try, while mailing
-	Tries int           `json:",omitempty"`
-	Why   string        `json:",omitempty"` // the last try has failed
-}
-
-const tabLinks table[Link] = "links"
-
-var _ = registerTable(tabLinks, schema[Link]{
+var _ = registerTable(tabLinks, schema[model.Link]{
 	place: 29, since: 6,
-	id: func(l *Link) string { return key(l.Course, l.Account) },
-	indexes: []index[Link]{
-		{"code", func(l *Link) string { return codeKey(l.Code) }},
-		{"due", func(l *Link) string {
+	id: func(l *model.Link) string { return key(l.Course, l.Account) },
+	indexes: []index[model.Link]{
+		{"code", func(l *model.Link) string { return codeKey(l.Code) }},
+		{"due", func(l *model.Link) string {
 			if l.Mail.State != api.LinkMailing {
 				return ""
 			}
@@ -75,40 +46,26 @@ func codeKey(code string) string {
 	return key(hex.EncodeToString(sum[:]))
 }
 
-// State returns how far a link has come.
-func (l *Link) State() api.LinkState {
-	switch {
-	case l.Code == "":
-		return api.LinkRevoked
-	case l.Used && l.Mail.State != api.LinkMailing:
-		return api.LinkUsed
-	}
-	return cmp.Or(l.Mail.State, api.LinkMade)
-}
-
 // Link returns the link of an account in a course. It may be revoked.
-func (v *View) Link(course, account string) (Link, bool) {
-	return get[Link](v.reader, tabLinks, key(course, account))
+func (v *View) Link(course, account string) (model.Link, bool) {
+	return get[model.Link](v.reader, tabLinks, key(course, account))
 }
 
 // LinkByCode returns the link that has a code.
-func (v *View) LinkByCode(code string) (Link, bool) {
-	if l, ok := first[Link](v.reader, tabLinks, "code", codeKey(code)); ok {
+func (v *View) LinkByCode(code string) (model.Link, bool) {
+	if l, ok := first[model.Link](v.reader, tabLinks, "code", codeKey(code)); ok {
 		return *l, true
 	}
-	return Link{}, false
+	return model.Link{}, false
 }
 
 // NextLinkToMail returns the link whose mail is due first.
-func (v *View) NextLinkToMail() (Link, bool) {
-	for l := range scan[Link](v.reader, tabLinks, "due", "") {
+func (v *View) NextLinkToMail() (model.Link, bool) {
+	for l := range scan[model.Link](v.reader, tabLinks, "due", "") {
 		return *l, true
 	}
-	return Link{}, false
+	return model.Link{}, false
 }
-
-// Course returns the id of the reservation's series, or else its own.
-func (r *Reservation) Course() string { return cmp.Or(r.Series, r.ID) }
 
 // CourseName returns the name of a series or of a reservation.
 func (v *View) CourseName(course string) string {
@@ -119,32 +76,24 @@ func (v *View) CourseName(course string) string {
 	return r.Name
 }
 
-// Account returns the account of a name that a reservation has now.
-func (r *Reservation) Account(name string) (api.User, bool) {
-	if i := slices.IndexFunc(r.Spec.Users, func(u api.User) bool { return u.Name == name }); i >= 0 {
-		return r.Spec.Users[i], true
-	}
-	return api.User{}, false
-}
-
 // Dates returns the reservations of a course that are not over, the earliest first. They are constants.
-func (v *View) Dates(course string) []*Reservation { return v.dates(course) }
+func (v *View) Dates(course string) []*model.Reservation { return v.dates(course) }
 
-func (r reader) dates(course string) []*Reservation {
-	out := all(scan[Reservation](r, tabReservations, "series", key(course)))
-	if one, ok := first[Reservation](r, tabReservations, "id", key(course)); ok && one.Series == "" {
+func (r reader) dates(course string) []*model.Reservation {
+	out := all(scan[model.Reservation](r, tabReservations, "series", key(course)))
+	if one, ok := first[model.Reservation](r, tabReservations, "id", key(course)); ok && one.Series == "" {
 		out = append(out, one)
 	}
-	out = slices.DeleteFunc(out, func(d *Reservation) bool { return !d.Live() })
-	slices.SortStableFunc(out, func(a, b *Reservation) int { return a.Start.Compare(b.Start) })
+	out = slices.DeleteFunc(out, func(d *model.Reservation) bool { return !d.Live() })
+	slices.SortStableFunc(out, func(a, b *model.Reservation) int { return a.Start.Compare(b.Start) })
 	return out
 }
 
 // CourseAccount is an account of a course, as its first date has it.
 type CourseAccount struct {
 	api.User
-	Dates int   // that have it
-	Link  *Link // a constant; nil if it has never had one
+	Dates int         // that have it
+	Link  *model.Link // a constant; nil if it has never had one
 }
 
 // CourseAccounts returns the accounts of a course by name. Of namesakes on different dates it returns
@@ -154,8 +103,8 @@ func (v *View) CourseAccounts(course string) map[string]*CourseAccount {
 }
 
 func (r reader) courseAccounts(course string) map[string]*CourseAccount {
-	links, out := map[string]*Link{}, map[string]*CourseAccount{}
-	for l := range scan[Link](r, tabLinks, "id", key(course)) {
+	links, out := map[string]*model.Link{}, map[string]*CourseAccount{}
+	for l := range scan[model.Link](r, tabLinks, "id", key(course)) {
 		links[l.Account] = l
 	}
 	for _, date := range r.dates(course) {
@@ -176,11 +125,11 @@ func (r reader) courseAccounts(course string) map[string]*CourseAccount {
 func (t *tx) followLinks() {
 	var courses []string
 	for _, w := range t.writes {
-		old, ok := w.old.(*Reservation)
+		old, ok := w.old.(*model.Reservation)
 		if !ok || !old.Live() || !t.hasLinks(old.Course()) || slices.Contains(courses, old.Course()) {
 			continue
 		}
-		now, ok := w.row.(*Reservation)
+		now, ok := w.row.(*model.Reservation)
 		if !ok || !now.Live() || !slices.EqualFunc(old.Spec.Users, now.Spec.Users, sameHolder) {
 			courses = append(courses, old.Course())
 		}
@@ -195,31 +144,31 @@ func (t *tx) followLinks() {
 func sameHolder(a, b api.User) bool { return HolderOf(a) == HolderOf(b) }
 
 func (r reader) hasLinks(course string) bool {
-	for range scan[Link](r, tabLinks, "id", key(course)) {
+	for range scan[model.Link](r, tabLinks, "id", key(course)) {
 		return true
 	}
 	return false
 }
 
 // orphanedLinks returns the links of a course whose accounts no date has.
-func (r reader) orphanedLinks(course string) []*Link {
-	links := all(scan[Link](r, tabLinks, "id", key(course)))
+func (r reader) orphanedLinks(course string) []*model.Link {
+	links := all(scan[model.Link](r, tabLinks, "id", key(course)))
 	for _, date := range r.dates(course) {
 		if len(links) == 0 {
 			break
 		}
-		has := make(map[Holder]bool, len(date.Spec.Users))
+		has := make(map[model.Holder]bool, len(date.Spec.Users))
 		for _, u := range date.Spec.Users {
 			has[HolderOf(u)] = true
 		}
-		links = slices.DeleteFunc(links, func(l *Link) bool { return has[l.Holder] })
+		links = slices.DeleteFunc(links, func(l *model.Link) bool { return has[l.Holder] })
 	}
 	return links
 }
 
 func (v *View) checkLinks() error {
 	checked := ""
-	for l := range scan[Link](v.reader, tabLinks, "id", "") {
+	for l := range scan[model.Link](v.reader, tabLinks, "id", "") {
 		if l.Mail.State == api.LinkMailing && (l.Code == "" || l.Person.Mail == "") {
 			return fmt.Errorf("the link of %s in course %s is to be mailed, and lacks the code or the address", l.Account, l.Course)
 		}

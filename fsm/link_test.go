@@ -10,6 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 var (
@@ -64,7 +65,7 @@ func linkedCourse(t *testing.T) *world {
 	first := c.Reservations[0]
 	first.Spec.Users = []api.User{annaAdler, linkedBen}
 	first.Users = Accounts(first.Spec)
-	c.Series, c.Reservations, c.Bind = &Series{ID: "s", Name: "lab", Project: first.Project, Spec: first.Spec}, nil, nil
+	c.Series, c.Reservations, c.Bind = &model.Series{ID: "s", Name: "lab", Project: first.Project, Spec: first.Spec}, nil, nil
 	for i := range 3 {
 		r, by := first, time.Duration(i)*7*24*time.Hour
 		r.ID, r.Name, r.Series = fmt.Sprint("d", i), fmt.Sprint("lab-", i), "s"
@@ -79,7 +80,7 @@ func linkedCourse(t *testing.T) *world {
 	return w
 }
 
-func (w *world) link(account string) Link {
+func (w *world) link(account string) model.Link {
 	l, _ := w.f.View().Link("s", account)
 	return l
 }
@@ -179,6 +180,6 @@ func TestKeysChangeOnAllDatesOfTheirPersonOrOnNone(t *testing.T) {
 		t.Errorf("the frontend is not told: %+v", lag)
 	}
 	w.refusedWith(ErrInvalid, AccountKeysSet{Course: "s", Holder: HolderOf(linkedBen)})
-	w.refusedWith(ErrNotFound, AccountKeysSet{Course: "s", Holder: Holder{Account: "anna"}, Keys: []string{"k"}})
+	w.refusedWith(ErrNotFound, AccountKeysSet{Course: "s", Holder: model.Holder{Account: "anna"}, Keys: []string{"k"}})
 	w.refusedWith(ErrTooLarge, AccountKeysSet{Course: "s", Holder: HolderOf(linkedBen), Keys: []string{strings.Repeat("k", keysBytesMax)}})
 }

@@ -7,10 +7,11 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // workerImage is the record of the image that the workers are cloned from.
-func workerImage(t *testing.T, w *world) Image {
+func workerImage(t *testing.T, w *world) model.Image {
 	t.Helper()
 	for _, img := range w.f.View().Images() {
 		if img.Appliance == "worker" {
@@ -18,12 +19,12 @@ func workerImage(t *testing.T, w *world) Image {
 		}
 	}
 	t.Fatal("there is no image of appliance worker")
-	return Image{}
+	return model.Image{}
 }
 
 func TestImageThatIsWantedAgainIsFoundWhereItStillIs(t *testing.T) {
 	for name, back := range map[string]func(w *world, host string, before HostReport){
-		"the host is called alive":            func(w *world, host string, _ HostReport) { w.must(HostStatusSet{Host: host, Status: HostAlive}) },
+		"the host is called alive":            func(w *world, host string, _ HostReport) { w.must(HostStatusSet{Host: host, Status: model.HostAlive}) },
 		"the host reports what it always had": func(w *world, _ string, before HostReport) { w.must(before) },
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -37,7 +38,7 @@ func TestImageThatIsWantedAgainIsFoundWhereItStillIs(t *testing.T) {
 			}
 			before := w.obedient(have[0])
 			for _, h := range have {
-				w.must(HostStatusSet{Host: h, Status: HostDead})
+				w.must(HostStatusSet{Host: h, Status: model.HostDead})
 			}
 			var other string
 			for _, h := range []string{"a", "b", "c"} {
@@ -53,7 +54,7 @@ func TestImageThatIsWantedAgainIsFoundWhereItStillIs(t *testing.T) {
 				t.Fatalf("image %+v, want it wanted of %s", got, other)
 			}
 			back(w, have[0], before)
-			if got := workerImage(t, w); got.Digest != img.Digest || got.State != ImageReady || got.Builder != "" {
+			if got := workerImage(t, w); got.Digest != img.Digest || got.State != model.ImageReady || got.Builder != "" {
 				t.Errorf("image %+v, want it ready with %s as before", got, img.Digest)
 			}
 		})
@@ -65,14 +66,14 @@ func TestNodesOfARunningClusterDoNotDependOnTheImageRecord(t *testing.T) {
 	w.must(w.lab("lab"))
 	w.work(3, "a", "b", "c")
 	img := workerImage(t, w)
-	before := map[string]Assignment{}
+	before := map[string]model.Assignment{}
 	for _, h := range []string{"a", "b", "c"} {
 		before[h] = w.f.View().AssignmentFor(h)
-		w.must(HostReport{Host: h, Applied: w.f.View().Index(), Objects: slices.DeleteFunc(w.obedient(h).Objects, func(o Object) bool { return o.Kind == KindImage })})
+		w.must(HostReport{Host: h, Applied: w.f.View().Index(), Objects: slices.DeleteFunc(w.obedient(h).Objects, func(o model.Object) bool { return o.Kind == model.KindImage })})
 	}
 	w.must(ImageAssign{Recipe: img.Recipe, Builder: "c"})
 	w.must(HostReport{Host: "c", Applied: w.f.View().Index(), Objects: append(w.obedient("c").Objects,
-		Object{Kind: KindImage, ID: img.Recipe, State: ObjReady, Digest: "built-later", SizeBytes: 1})})
+		model.Object{Kind: model.KindImage, ID: img.Recipe, State: model.ObjReady, Digest: "built-later", SizeBytes: 1})})
 	if now := workerImage(t, w); now.Digest == img.Digest {
 		t.Fatalf("the image is still %+v", now)
 	}
@@ -89,7 +90,7 @@ func TestDeadHostHoldsBackOnlyItsOwnShare(t *testing.T) {
 	w := formed(t)
 	w.must(w.lab("lab"))
 	w.work(3, "a", "b", "c")
-	w.must(HostStatusSet{Host: "c", Status: HostDead})
+	w.must(HostStatusSet{Host: "c", Status: model.HostDead})
 	w.must(ReservationRelease{ID: "r1"})
 	w.work(3, "a", "b")
 	r := w.state("r1", api.StateEnding)
@@ -112,7 +113,7 @@ func TestDeadHostHoldsBackOnlyItsOwnShare(t *testing.T) {
 	if n := w.leased(LeaseVLAN); n != 1 {
 		t.Errorf("%d VLANs are leased, want 1: c may still send frames of its own", n)
 	}
-	w.must(HostStatusSet{Host: "c", Status: HostAlive})
+	w.must(HostStatusSet{Host: "c", Status: model.HostAlive})
 	w.work(2, "c")
 	w.state("r1", api.StateEnded)
 	w.pass(time.Minute)

@@ -2,21 +2,15 @@ package fsm
 
 import (
 	"slices"
-	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
-// DataGone is a host's message about a volume that it had made, and does not find any more.
-const DataGone = "its data is gone from this host's storage"
-
-// Missing reports whether the object is such a volume.
-func (o *Object) Missing() bool { return o.State == ObjFailed && o.Message == DataGone }
-
 // DataLost says why the content of a data volume is lost. It is empty if it is not.
-func (v *View) DataLost(d DataVolume) string { return v.dataLost(&d) }
+func (v *View) DataLost(d model.DataVolume) string { return v.dataLost(&d) }
 
-func (r reader) dataLost(d *DataVolume) string {
+func (r reader) dataLost(d *model.DataVolume) string {
 	if r.locationGone(d.Location()) {
 		return "it was on host " + r.locationName(d.Location()) + ", which is gone for good"
 	}
@@ -31,9 +25,9 @@ func missingOn(host string) string {
 }
 
 // tellLosses records an event for each disk and data volume of a host that is forgotten.
-func (t *tx) tellLosses(h *Host) {
+func (t *tx) tellLosses(h *model.Host) {
 	for _, owner := range t.ownersOn(h.ID) {
-		if d, ok := first[DataVolume](t.reader, tabDataVolumes, "id", key(owner)); ok && d.Present() {
+		if d, ok := first[model.DataVolume](t.reader, tabDataVolumes, "id", key(owner)); ok && d.Present() {
 			t.tellDataLost(d)
 		}
 		r, err := t.reservation(owner)
@@ -52,31 +46,31 @@ func (t *tx) tellLosses(h *Host) {
 
 // tellGone records the loss of a volume that its host does not find any more.
 func (t *tx) tellGone(host, volume string) {
-	if d, ok := first[DataVolume](t.reader, tabDataVolumes, "id", key(volume)); ok && d.Location().On(host) {
+	if d, ok := first[model.DataVolume](t.reader, tabDataVolumes, "id", key(volume)); ok && d.Location().On(host) {
 		if r, err := t.reservation(d.Of); err == nil {
 			t.tellDiskLost(r, "the homes", host, missingOn(t.hostName(host)))
 		} else {
 			t.tellDataLost(d)
 		}
 	}
-	if v, ok := first[Volume](t.reader, tabVolumes, "id", key(volume)); ok && v.Location().On(host) {
+	if v, ok := first[model.Volume](t.reader, tabVolumes, "id", key(volume)); ok && v.Location().On(host) {
 		if r, err := t.reservation(v.Reservation); err == nil {
 			t.tellDiskLost(r, v.Node, host, missingOn(t.hostName(host)))
 		}
 	}
 }
 
-func (t *tx) tellDiskLost(r *Reservation, node, host, why string) {
+func (t *tx) tellDiskLost(r *model.Reservation, node, host, why string) {
 	t.event(r.ID, host, "node.disk_lost", "the disk of %s of %s is lost, with all that was on it: %s", node, r.Name, why)
 }
 
-func (t *tx) tellDataLost(d *DataVolume) {
+func (t *tx) tellDataLost(d *model.DataVolume) {
 	t.tellOwners(d, "lost", "it is lost, with all that was on it: "+t.dataLost(d))
 }
 
 // tellOwners records one event for each receiver that a reservation of the volume names, because
 // messages go to the receivers of reservations. Without any it records one for the project.
-func (t *tx) tellOwners(d *DataVolume, kind, text string) {
+func (t *tx) tellOwners(d *model.DataVolume, kind, text string) {
 	users := t.usersOf(d)
 	if last, err := t.reservation(d.Last); err == nil {
 		users = append(users, last)
@@ -96,25 +90,4 @@ func (t *tx) tellOwners(d *DataVolume, kind, text string) {
 		told.Reservation = id
 		t.dataEvent(&told, kind, "%s", text)
 	}
-}
-
-// DisksOn returns the nodes whose disks are on a host, and are not about to be deleted.
-func (r *Reservation) DisksOn(host string) (nodes []*Node) {
-	if !r.Placed() || r.State == api.StateEnding && r.Outcome != api.StateParked {
-		return nil
-	}
-	for i := range r.Nodes {
-		if n := &r.Nodes[i]; n.Location().On(host) && n.Volume != "" {
-			nodes = append(nodes, n)
-		}
-	}
-	return nodes
-}
-
-// DisksUntil returns how long the disks of a reservation are kept at most.
-func (r *Reservation) DisksUntil() time.Time {
-	if r.State == api.StateParked {
-		return r.ParkedUntil
-	}
-	return storageUntil(r).Add(-Turnaround)
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // losses returns the texts of the events that say "lost", without those of a degraded cluster.
@@ -46,7 +47,7 @@ func TestVolumesThatTheirHostDoesNotFindAreToldAsLost(t *testing.T) {
 	w.work(4, "a", "b", "c")
 	report := HostReport{Host: "b", Applied: w.f.View().Index()}
 	for _, volume := range []string{"d", w.state(id, api.StateActive).Nodes[1].Volume} {
-		report.Objects = append(report.Objects, Object{Kind: KindVolume, ID: volume, Generation: 1, State: ObjFailed, Message: DataGone})
+		report.Objects = append(report.Objects, model.Object{Kind: model.KindVolume, ID: volume, Generation: 1, State: model.ObjFailed, Message: model.DataGone})
 	}
 	w.must(report)
 	w.must(report)

@@ -3,6 +3,8 @@ package fsm
 import (
 	"fmt"
 	"strings"
+
+	"vcn/fsm/model"
 )
 
 // A host is lost when the leader calls it dead or left. Its nodes start on other hosts (NodesMove),
@@ -12,24 +14,24 @@ import (
 // LostTogether returns the lost hosts whose nodes wait for an operator, because more than a third of
 // all hosts vanished within LostWithin. One host alone is never too many. A lost host that an
 // operator has cordoned or forgotten does not count: he knows that it stays away.
-func (v *View) LostTogether() []Host { return v.lostTogether() }
+func (v *View) LostTogether() []model.Host { return v.lostTogether() }
 
-func (r reader) lostTogether() []Host {
+func (r reader) lostTogether() []model.Host {
 	alive := 0
-	var lost, out []Host
-	for h := range scan[Host](r, tabHosts, "id", "") {
+	var lost, out []model.Host
+	for h := range scan[model.Host](r, tabHosts, "id", "") {
 		switch {
 		case h.Shared:
-		case h.Status == HostAlive:
+		case h.Status == model.HostAlive:
 			alive++
-		case h.Cordoned == "" && h.Status != HostForgotten:
+		case h.Cordoned == "" && h.Status != model.HostForgotten:
 			lost = append(lost, *h)
 		}
 	}
 	for _, h := range lost {
 		n := 0
 		for _, o := range lost {
-			if h.StatusSince.Sub(o.StatusSince).Abs() <= LostWithin {
+			if h.StatusSince.Sub(o.StatusSince).Abs() <= model.LostWithin {
 				n++
 			}
 		}
@@ -41,7 +43,7 @@ func (r reader) lostTogether() []Host {
 }
 
 // ManyLost tells an operator that hosts were lost together, and what to do.
-func ManyLost(hosts []Host) string {
+func ManyLost(hosts []model.Host) string {
 	names := make([]string, len(hosts))
 	for i, h := range hosts {
 		names[i] = h.Name
@@ -62,7 +64,7 @@ func (e *edit) stays() {
 
 // cutsOff says which host has yet to serve a disk to the host that its node has now, and to no other.
 // It is empty if that is done, or if the disk is new.
-func (t *tx) cutsOff(v *Volume) string {
+func (t *tx) cutsOff(v *model.Volume) string {
 	if !v.Made || t.rules < FormatSecondRelease {
 		return ""
 	}
@@ -74,7 +76,7 @@ func (t *tx) cutsOff(v *Volume) string {
 		return err.Error()
 	}
 	why := "host " + h.Name + " has yet to cut off whoever had it"
-	if h.Status != HostAlive {
+	if h.Status != model.HostAlive {
 		why += ", and is " + h.Status
 	}
 	return why

@@ -4,20 +4,21 @@ import (
 	"fmt"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // DiskLost reports whether a worker of a cluster that runs needs a new disk, because the host of its old
 // one is gone for good. The frontend's disk cannot be replaced: the homes are lost with its host.
-func (v *View) DiskLost(n *Node) bool { return v.diskLost(n) }
+func (v *View) DiskLost(n *model.Node) bool { return v.diskLost(n) }
 
-func (r reader) diskLost(n *Node) bool {
+func (r reader) diskLost(n *model.Node) bool {
 	return n.Role == api.RoleWorker && !n.Leaving && r.locationGone(n.Location())
 }
 
 // replaceDisk gives a worker that has lost its disk a new one, and another host if its own is lost, too.
 // A local disk is lost whenever its worker leaves its host. No storage host shuts the old worker out then:
 // it is off, or its lease of the network has run out.
-func (t *tx) replaceDisk(r *Reservation, n *Node, m NodeMove) error {
+func (t *tx) replaceDisk(r *model.Reservation, n *model.Node, m NodeMove) error {
 	why := "the host of the old one is gone for good"
 	switch no := t.moveRefused(r, n, t.now); {
 	case t.diskLost(n):
@@ -31,22 +32,22 @@ func (t *tx) replaceDisk(r *Reservation, n *Node, m NodeMove) error {
 	if err := t.checkHost(m.Host, api.ClassCompute); err != nil {
 		return fmt.Errorf("node %s: %w", n.Name, err)
 	}
-	seat := Seat{m.Host, m.Storage}
+	seat := model.Seat{m.Host, m.Storage}
 	if err := t.checkDiskOf(n, seat); err != nil {
 		return fmt.Errorf("disk of node %s: %w", n.Name, err)
 	}
-	v := Volume{Node: n.Name, Disk: Disk{ID: m.Volume, User: m.User, Secret: m.Secret}}
+	v := model.Volume{Node: n.Name, Disk: model.Disk{ID: m.Volume, User: m.User, Secret: m.Secret}}
 	if err := t.checkNewVolume(&v, map[string]bool{}); err != nil {
 		return err
 	}
 	if !t.alive(n.Host) {
 		if n.LocalDisk {
-			n.rehosted(t.now)
+			n.NoteFailover(t.now)
 		}
-		r.vacate(n.Host, t.index)
+		r.Vacate(n.Host, t.index)
 	}
-	if n.Power.leavesHost() {
-		n.Power = Power{}
+	if n.Power.LeavesHost() {
+		n.Power = model.Power{}
 	}
 	if n.LocalDisk && n.Evict {
 		n.LeaveIndex = 0
@@ -57,7 +58,7 @@ func (t *tx) replaceDisk(r *Reservation, n *Node, m NodeMove) error {
 	if n.Role == api.RoleWorker && n.Power.Off { // it does not come back, so no other worker may wait for that
 		n.Renewed = false
 	}
-	n.State, n.Since, n.Message = NodeVolume, t.now, ""
+	n.State, n.Since, n.Message = model.NodeVolume, t.now, ""
 	t.event(r.ID, m.Host, "node.reinstalling", "%s of %s gets a new disk on host %s: %s", n.Name, r.Name, t.locationName(n.Location()), why)
 	return nil
 }

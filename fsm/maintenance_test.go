@@ -7,13 +7,14 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 func TestMaintenanceKeepsWhatIsNewAwayForItsTime(t *testing.T) {
 	w := formed(t)
 	runs := w.booked(want{name: "runs", front: "a", workers: []string{"c"}, disks: []string{"b"}, so: 8 * time.Hour})
 	w.work(4, "a", "b", "c")
-	plan := MaintenanceSet{Host: "c", Maintenance: Maintenance{ID: "m1", Start: w.now.Add(2 * time.Hour), End: w.now.Add(4 * time.Hour), Reason: "new memory", By: "an operator"}}
+	plan := MaintenanceSet{Host: "c", Maintenance: model.Maintenance{ID: "m1", Start: w.now.Add(2 * time.Hour), End: w.now.Add(4 * time.Hour), Reason: "new memory", By: "an operator"}}
 	w.must(plan)
 	w.must(plan) // a repeated one changes nothing
 	if r := w.state(runs, api.StateActive); len(r.Notices) != 1 || !strings.Contains(r.Notices[0].Text, "under maintenance from") {

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // A thousand accounts are some hundred KiB of a specification. So a log entry has them at most once,
@@ -82,7 +83,7 @@ type AccountChanges struct {
 }
 
 // Against returns the same change of was for a log of a format: if it can, with only the accounts that differ.
-func (c ReservationChange) Against(was *Reservation, format byte) ReservationChange {
+func (c ReservationChange) Against(was *model.Reservation, format byte) ReservationChange {
 	if format < formatThirdRelease {
 		return c
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 	"vcn/internal/calendar"
 )
 
@@ -16,15 +17,15 @@ import (
 
 // meter writes down what a reservation has accrued between its stored record and the one that is being
 // saved.
-func (t *tx) meter(was, r *Reservation) {
+func (t *tx) meter(was, r *model.Reservation) {
 	if t.rules < formatThirdRelease {
 		return
 	}
-	for m := range was.meters() {
-		record := func(s Span) { t.record(r.account(m.pool), s) }
+	for m := range metersOf(was) {
+		record := func(s Span) { t.record(clusterAccount(r, m.pool), s) }
 		m.accrued(t.now, record)
-		if p := was.openPeriod(); p != nil {
-			record(p.span(r.Periods[len(r.Periods)-1].Counted, m))
+		if p := was.OpenPeriod(); p != nil {
+			record(periodSpan(p, r.Periods[len(r.Periods)-1].Counted, m))
 		}
 	}
 	r.Metered = t.now
@@ -33,63 +34,63 @@ func (t *tx) meter(was, r *Reservation) {
 
 // meterLast writes down the periods of a closed reservation that is forgotten, if an older program has
 // closed it.
-func (t *tx) meterLast(r *Reservation) {
+func (t *tx) meterLast(r *model.Reservation) {
 	if t.rules >= formatThirdRelease {
-		metered{Reservation: r}.accrued(t.now, func(s Span) { t.record(r.account(""), s) })
+		metered{Reservation: r}.accrued(t.now, func(s Span) { t.record(clusterAccount(r, ""), s) })
 	}
 }
 
 // meterData writes down what a data volume has accrued until its record is replaced.
-func (t *tx) meterData(v *DataVolume) {
+func (t *tx) meterData(v *model.DataVolume) {
 	if t.rules < formatThirdRelease || v.Of != "" {
 		return
 	}
-	if was, ok := first[DataVolume](t.reader, tabDataVolumes, "id", key(v.ID)); ok && was.Of == "" {
-		t.record(v.account(), was.accrued(t.now))
+	if was, ok := first[model.DataVolume](t.reader, tabDataVolumes, "id", key(v.ID)); ok && was.Of == "" {
+		t.record(volumeAccount(v), volumeAccrued(was, t.now))
 	}
 	v.Metered = t.now
 }
 
 // unrecorded gives what the reservations and data volumes of a project have accrued since they were saved.
 func (x reader) unrecorded(project string, now time.Time, give func(Account, Span)) {
-	for r := range scan[Reservation](x, tabReservations, "metered", key(project)) {
-		for m := range r.meters() {
-			m.accrued(now, func(s Span) { give(r.account(m.pool), s) })
-			if p := r.openPeriod(); p != nil {
-				give(r.account(m.pool), p.span(earliest(now, r.End.Add(r.Grace)), m))
+	for r := range scan[model.Reservation](x, tabReservations, "metered", key(project)) {
+		for m := range metersOf(r) {
+			m.accrued(now, func(s Span) { give(clusterAccount(r, m.pool), s) })
+			if p := r.OpenPeriod(); p != nil {
+				give(clusterAccount(r, m.pool), periodSpan(p, model.Earliest(now, r.End.Add(r.Grace)), m))
 			}
 		}
 	}
-	for v := range scan[DataVolume](x, tabDataVolumes, "name", key(project)) {
-		give(v.account(), v.accrued(now))
+	for v := range scan[model.DataVolume](x, tabDataVolumes, "name", key(project)) {
+		give(volumeAccount(v), volumeAccrued(v, now))
 	}
 }
 
 // reservationByMetered has the reservations of which the ledger may lack something.
-func reservationByMetered(r *Reservation) string {
+func reservationByMetered(r *model.Reservation) string {
 	if !r.Live() && (!r.Metered.IsZero() || len(r.Periods) == 0) {
 		return ""
 	}
 	return key(r.Project, r.ID)
 }
 
-func (r *Reservation) account(pool string) Account {
+func clusterAccount(r *model.Reservation, pool string) Account {
 	return Account{Project: r.Project, Owner: r.Owner, ID: r.ID, Name: r.Name, Pool: pool}
 }
 
 // metered is a reservation as one of its accounts counts it: its devices of a pool or, without a pool, all else.
 type metered struct {
-	*Reservation
+	*model.Reservation
 	pool string
 	at   time.Time // extra workers that have ended by then count as nothing
 }
 
-func (r *Reservation) meters() iter.Seq[metered] {
+func metersOf(r *model.Reservation) iter.Seq[metered] {
 	return func(yield func(metered) bool) {
 		if !yield(metered{Reservation: r}) {
 			return
 		}
-		for pool := range DevicesOf(r.Nodes).All() {
+		for pool := range model.DevicesOf(r.Nodes).All() {
 			if !yield(metered{Reservation: r, pool: pool}) {
 				return
 			}
@@ -97,7 +98,7 @@ func (r *Reservation) meters() iter.Seq[metered] {
 	}
 }
 
-func (v *DataVolume) account() Account {
+func volumeAccount(v *model.DataVolume) Account {
 	return Account{Project: v.Project, Owner: v.Owner, ID: v.ID, Name: v.Name, Volume: true}
 }
 
@@ -117,18 +118,18 @@ func later(a, b time.Time) time.Time {
 	return a
 }
 
-func (v *DataVolume) accrued(now time.Time) Span {
+func volumeAccrued(v *model.DataVolume, now time.Time) Span {
 	if !v.Present() {
 		return Span{}
 	}
-	size := SumOf(DiskNeeds(v.SizeBytes), 1)
-	return steady(later(v.Created, v.Metered), earliest(now, v.Until), Tally{Booked: size, Ran: size})
+	size := SumOf(model.DiskNeeds(v.SizeBytes), 1)
+	return steady(later(v.Created, v.Metered), model.Earliest(now, v.Until), Tally{Booked: size, Ran: size})
 }
 
 // rateOf returns what one second of the i-th node comes to. The frontend stands for the cluster.
 func (r metered) rateOf(i int) Sum {
 	n := &r.Nodes[i]
-	if n.LeftIndex != 0 || n.Extra() && !earliest(n.Until, r.End).After(r.at) {
+	if n.LeftIndex != 0 || n.Extra() && !model.Earliest(n.Until, r.End).After(r.at) {
 		return Sum{}
 	} else if r.pool != "" {
 		count, _ := n.Devices.Of(r.pool)
@@ -136,15 +137,15 @@ func (r metered) rateOf(i int) Sum {
 	}
 	needs := n.Guest().Plus(n.DiskNeeds())
 	if i == 0 {
-		needs = needs.Plus(clusterNeeds())
+		needs = needs.Plus(model.ClusterNeeds())
 	}
 	s := SumOf(needs, 1)
 	s[SumNodes] = 1
 	return s
 }
 
-// Rate returns what one second of the slot books.
-func (r *Reservation) Rate() Sum { return metered{Reservation: r}.rate() }
+// RateOf returns what one second of the slot books.
+func RateOf(r *model.Reservation) Sum { return metered{Reservation: r}.rate() }
 
 func (r metered) rate() (s Sum) {
 	for i := range r.Nodes {
@@ -157,22 +158,22 @@ func (r metered) rate() (s Sum) {
 func (r metered) accrued(now time.Time, give func(Span)) {
 	since := r.Metered
 	if since.IsZero() {
-		since = r.beforeLedger(now, give)
+		since = beforeLedger(r.Reservation, now, give)
 	}
-	if from, until := later(since, r.Start), earliest(now, r.End.Add(r.Grace)); from.Before(until) && (r.State == api.StateBooked || r.Running() || r.inGrace()) {
+	if from, until := later(since, r.Start), model.Earliest(now, r.End.Add(r.Grace)); from.Before(until) && (r.State == api.StateBooked || r.Running() || r.InGrace()) {
 		r.booked(from, until, give)
 	}
 	var parked time.Time // until when its disks lie there outside of a slot
 	switch {
-	case r.State == api.StateParked, r.State == api.StateEnding && parks(r.Reservation) && !r.inGrace():
+	case r.State == api.StateParked, r.State == api.StateEnding && model.Parks(r.Reservation) && !r.InGrace():
 		parked = r.DisksUntil()
 	case !r.ParkedAt.IsZero() && (r.State == api.StateBooked || r.Running()):
 		parked = r.Start
 	}
-	if until := earliest(now, parked); since.Before(until) {
+	if until := model.Earliest(now, parked); since.Before(until) {
 		r.at = Forever // extra workers are not parked
 		second := Tally{Booked: Sum{SumStorage: r.rate().Of(calendar.Storage)}}
-		if r.openPeriod() == nil {
+		if r.OpenPeriod() == nil {
 			second.Ran = second.Booked
 		}
 		give(steady(since, until, second))
@@ -183,21 +184,17 @@ func (r metered) accrued(now time.Time, give func(Span)) {
 // if nobody led at that time.
 func (r metered) booked(from, until time.Time, give func(Span)) {
 	part := func(to time.Time) {
-		if r.at, to = from, earliest(to, until); from.Before(to) {
+		if r.at, to = from, model.Earliest(to, until); from.Before(to) {
 			give(steady(from, to, Tally{Booked: r.rate()}))
 			r.refunds(from, to, give)
 			from = to
 		}
 	}
-	for end := range byEnd(r.Nodes, r.End) {
+	for end := range model.ByEnd(r.Nodes, r.End) {
 		part(end)
 	}
 	part(until)
 }
-
-// inGrace reports whether the slot is over and the nodes still run. That time is booked, too: else a slot of
-// a minute with a grace of an hour would get around every budget.
-func (r *Reservation) inGrace() bool { return r.State == api.StateEnding && !r.StopAt.IsZero() }
 
 // refunds gives what is refunded of a part of the slot.
 func (r metered) refunds(from, until time.Time, give func(Span)) {
@@ -209,7 +206,7 @@ func (r metered) refunds(from, until time.Time, give func(Span)) {
 		for i := range r.Nodes {
 			owed = later(owed, r.Nodes[i].Owed)
 		}
-		give(steady(from, earliest(until, owed), Tally{Refunded: r.rate()}))
+		give(steady(from, model.Earliest(until, owed), Tally{Refunded: r.rate()}))
 	default:
 		var all Sum // of the nodes that are owed all the time, as most are
 		for i := range r.Nodes {
@@ -225,11 +222,11 @@ func (r metered) refunds(from, until time.Time, give func(Span)) {
 
 // beforeLedger gives the periods that an older program has counted. They are all that is known, so they
 // count as booked, too. It returns the time from which the record itself says what accrues.
-func (r *Reservation) beforeLedger(now time.Time, give func(Span)) time.Time {
+func beforeLedger(r *model.Reservation, now time.Time, give func(Span)) time.Time {
 	for i := range r.Periods {
-		give(r.Periods[i].past(r))
+		give(periodPast(&r.Periods[i], r))
 	}
-	switch p := r.openPeriod(); {
+	switch p := r.OpenPeriod(); {
 	case p != nil:
 		return p.Counted
 	case r.State == api.StateActive:
@@ -242,22 +239,22 @@ func (r *Reservation) beforeLedger(now time.Time, give func(Span)) time.Time {
 
 // owe notes of each node until when it is refunded. A node is owed from its first start, or from a fault
 // of vcn, until it is ready. What a guest does is up to its owner, so its boot is owed for BootOwedMax only.
-func (t *tx) owe(was, r *Reservation) {
+func (t *tx) owe(was, r *model.Reservation) {
 	begins := r.State == api.StateProvisioning && (was.State == api.StateBooked || was.Metered.IsZero())
 	for i := range r.Nodes {
 		switch n := &r.Nodes[i]; {
-		case !r.Running() && !r.inGrace(), n.Power.Off && !n.Power.leavesHost(), n.State == NodeReady, n.State == NodeDraining:
+		case !r.Running() && !r.InGrace(), n.Power.Off && !n.Power.LeavesHost(), n.State == model.NodeReady, n.State == model.NodeDraining:
 			n.Owed = time.Time{}
 		case begins, n.Joining && i >= len(was.Nodes), t.atFault(r, n):
 			n.Owed = Forever
-		case n.State == NodeBooting:
-			n.Owed = earliest(n.Owed, t.now.Add(BootOwedMax))
+		case n.State == model.NodeBooting:
+			n.Owed = model.Earliest(n.Owed, t.now.Add(model.BootOwedMax))
 		}
 	}
 }
 
 // atFault reports whether vcn is known to keep a node from being ready: a host of it or of its disks is
 // lost, or it is moved. A guest itself can make its node off, paused or failing, so these prove nothing.
-func (t *tx) atFault(r *Reservation, n *Node) bool {
-	return n.State == NodeLost || n.Power.leavesHost() || n.Migration != nil && n.Migration.Switched || t.disksAway(r, n) != ""
+func (t *tx) atFault(r *model.Reservation, n *model.Node) bool {
+	return n.State == model.NodeLost || n.Power.LeavesHost() || n.Migration != nil && n.Migration.Switched || t.disksAway(r, n) != ""
 }

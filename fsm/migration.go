@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // A node leaves a drained host by live migration where it can:
@@ -19,43 +20,23 @@ import (
 // copy runs. A node is drained and started anew instead if the hosts differ, if it is not ready, or if
 // a migration has failed (Cold).
 
-// Migration is one try to move a running node.
-type Migration struct {
-	From, To     string // host IDs
-	Index        uint64 // Raft index at which it began; it tells tries apart
-	Generation   uint64 // that the node has on the new host
-	User, Secret string // CHAP, of that generation
-	Switched     bool   `json:",omitempty"`
-}
-
-// Destination returns the host to which the node's memory is being copied, or nothing.
-func (n *Node) Destination() string {
-	if m := n.Migration; m != nil && !m.Switched {
-		return m.To
-	}
-	return ""
-}
-
 // MovesLive reports whether a node migrates if its host is drained now.
-func (v *View) MovesLive(n *Node) bool { return v.movesLive(n) }
+func (v *View) MovesLive(n *model.Node) bool { return v.movesLive(n) }
 
-func (r reader) movesLive(n *Node) bool {
-	return n.Migration != nil || !n.Cold && !n.LocalDisk && n.Devices == "" && !n.Dedicated && n.State == NodeReady && r.alike(n)
+func (r reader) movesLive(n *model.Node) bool {
+	return n.Migration != nil || !n.Cold && !n.LocalDisk && n.Devices == "" && !n.Dedicated && n.State == model.NodeReady && r.alike(n)
 }
 
 // AwaitsDestination reports whether a node is to migrate, and has no new host yet.
-func (v *View) AwaitsDestination(n *Node) bool { return v.awaitsDestination(n) }
+func (v *View) AwaitsDestination(n *model.Node) bool { return v.awaitsDestination(n) }
 
-func (r reader) awaitsDestination(n *Node) bool {
+func (r reader) awaitsDestination(n *model.Node) bool {
 	return n.Evict && n.Migration == nil && !n.Leaving && !n.Renews() && r.movesLive(n)
 }
 
-// Paravirtual reports whether the host has no full machines, only such without firmware and emulated devices.
-func (h *Host) Paravirtual() bool { return h.Accel == "xen" }
-
 // alike reports whether all hosts that a node may move to can go on from its memory. Paravirtual ones count only where
 // there is no other.
-func (r reader) alike(n *Node) bool {
+func (r reader) alike(n *model.Node) bool {
 	here, err := r.host(n.Host)
 	if err != nil || here.Platform == "" {
 		return false
@@ -72,13 +53,13 @@ func (r reader) alike(n *Node) bool {
 }
 
 // otherRevision reports whether two hosts are known to differ below their nodes.
-func otherRevision(a, b *Host) bool {
+func otherRevision(a, b *model.Host) bool {
 	return a.Revision != "" && b.Revision != "" && a.Revision != b.Revision
 }
 
 // WhyNotLive names the node's hardware, or a host whose system, microcode, kernel or QEMU differs, if that keeps
 // the node from migrating.
-func (v *View) WhyNotLive(n *Node) string {
+func (v *View) WhyNotLive(n *model.Node) string {
 	here, err := v.host(n.Host)
 	switch {
 	case err != nil:
@@ -102,7 +83,7 @@ func (v *View) WhyNotLive(n *Node) string {
 }
 
 // elsewhere reports whether there is any such host.
-func (r reader) elsewhere(n *Node) bool {
+func (r reader) elsewhere(n *model.Node) bool {
 	for range r.others(n) {
 		return true
 	}
@@ -110,22 +91,14 @@ func (r reader) elsewhere(n *Node) bool {
 }
 
 // others yields the hosts in service that may carry a node instead of its own, full or not.
-func (r reader) others(n *Node) iter.Seq[*Host] {
-	return func(yield func(*Host) bool) {
-		for h := range scan[Host](r, tabHosts, "id", "") {
-			if h.ID != n.Host && h.Status == HostAlive && h.Cordoned == "" && slices.Contains(h.Classes, n.class()) && h.Offers(n.Kinds()) && !yield(h) {
+func (r reader) others(n *model.Node) iter.Seq[*model.Host] {
+	return func(yield func(*model.Host) bool) {
+		for h := range scan[model.Host](r, tabHosts, "id", "") {
+			if h.ID != n.Host && h.Status == model.HostAlive && h.Cordoned == "" && slices.Contains(h.Classes, n.Class()) && h.Offers(n.Kinds()) && !yield(h) {
 				return
 			}
 		}
 	}
-}
-
-// class returns the class that a host needs to carry the node.
-func (n *Node) class() api.Class {
-	if n.Role == api.RoleFrontend {
-		return api.ClassGateway
-	}
-	return api.ClassCompute
 }
 
 // migrating switches the nodes whose memory has arrived, and ends the migrations that are over.
@@ -139,7 +112,7 @@ func (e *edit) migrating() {
 		}
 		state, _ := t.nodeState(r, n)
 		if m.Switched {
-			if n.Generation != m.Generation || state == NodeReady || state == NodeBooting || state == NodeStopped {
+			if n.Generation != m.Generation || state == model.NodeReady || state == model.NodeBooting || state == model.NodeStopped {
 				n.Migration, e.dirty = nil, true
 				t.touchAll(r.ID)
 			}
@@ -150,12 +123,12 @@ func (e *edit) migrating() {
 			continue
 		}
 		rep, reported := first[reportRow](t.reader, tabReports, "id", key(m.To))
-		o, has := t.object(m.To, KindNode, nodeID(r.ID, n.Name))
+		o, has := t.object(m.To, model.KindNode, nodeID(r.ID, n.Name))
 		switch {
 		case !reported || rep.Applied < m.Index || !has: // the host speaks of an earlier try
-		case o.State == ObjArrived:
+		case o.State == model.ObjArrived:
 			e.switchOver(n)
-		case o.State == ObjFailed:
+		case o.State == model.ObjFailed:
 			n.Cold = true
 			e.giveUp(n, o.Message+"; it restarts on another host instead")
 		}
@@ -163,14 +136,14 @@ func (e *edit) migrating() {
 }
 
 // hindrance says why a migration cannot go on. It is empty if it can.
-func (t *tx) hindrance(r *Reservation, n *Node, state string) string {
+func (t *tx) hindrance(r *model.Reservation, n *model.Node, state string) string {
 	m := n.Migration
-	switch err := t.checkHost(m.To, n.class()); {
+	switch err := t.checkHost(m.To, n.Class()); {
 	case !r.Running():
 		return "its cluster ends"
 	case !n.Evict || n.Leaving || n.Renews() || n.Generation+1 != m.Generation:
 		return "it need not move any more"
-	case state != NodeReady:
+	case state != model.NodeReady:
 		return "it is " + state
 	case err != nil:
 		return err.Error()
@@ -180,14 +153,14 @@ func (t *tx) hindrance(r *Reservation, n *Node, state string) string {
 
 // DisksAway says which disk of a node is on a lost host. Nobody could hand that disk to a new host.
 // A local disk is not handed over.
-func (v *View) DisksAway(r *Reservation, n *Node) string {
+func (v *View) DisksAway(r *model.Reservation, n *model.Node) string {
 	if n.LocalDisk {
 		return ""
 	}
 	return v.disksAway(r, n)
 }
 
-func (r reader) disksAway(res *Reservation, n *Node) string {
+func (r reader) disksAway(res *model.Reservation, n *model.Node) string {
 	for _, d := range r.disksOf(res, n) {
 		if h, out := r.outage(d.Location()); out {
 			return "its disk is on host " + h.Name + ", which is " + h.Status
@@ -197,12 +170,12 @@ func (r reader) disksAway(res *Reservation, n *Node) string {
 }
 
 // disksOf returns a node's own disk, and the data volumes of a frontend.
-func (r reader) disksOf(res *Reservation, n *Node) (out []*Disk) {
-	if v, ok := first[Volume](r, tabVolumes, "id", key(n.Volume)); ok {
+func (r reader) disksOf(res *model.Reservation, n *model.Node) (out []*model.Disk) {
+	if v, ok := first[model.Volume](r, tabVolumes, "id", key(n.Volume)); ok {
 		out = append(out, &v.Disk)
 	}
 	if n.Role == api.RoleFrontend {
-		for v := range scan[DataVolume](r, tabDataVolumes, "reservation", key(res.ID)) {
+		for v := range scan[model.DataVolume](r, tabDataVolumes, "reservation", key(res.ID)) {
 			out = append(out, &v.Disk)
 		}
 	}
@@ -210,31 +183,31 @@ func (r reader) disksOf(res *Reservation, n *Node) (out []*Disk) {
 }
 
 // giveUp lets a node go on where it is. The other host may hold something of it until it has reported.
-func (e *edit) giveUp(n *Node, why string) {
+func (e *edit) giveUp(n *model.Node, why string) {
 	t, r, to := e.t, e.r, n.Migration.To
 	t.event(r.ID, n.Host, "node.migration.aborted", "%s: %s does not migrate to host %s: %s", r.Name, n.Name, t.hostName(to), why)
 	n.Migration, e.dirty = nil, true
 	if n.Evict {
 		n.LeaveIndex = t.index // its scheduler is asked anew
 	}
-	r.vacate(to, t.index)
+	r.Vacate(to, t.index)
 	t.touchAll(r.ID)
 	t.rehold(r)
 }
 
 // switchOver gives a node to the host that has its memory.
-func (e *edit) switchOver(n *Node) {
+func (e *edit) switchOver(n *model.Node) {
 	t, r, m := e.t, e.r, *n.Migration
 	t.touchAll(r.ID)
 	t.handOver(r, n, NodeMove{Host: m.To, User: m.User, Secret: m.Secret}, "it goes on there from its memory")
 	m.Switched = true
-	n.Migration, n.Power.BackBy, e.dirty = &m, t.now.Add(RestartMax), true
+	n.Migration, n.Power.BackBy, e.dirty = &m, t.now.Add(model.RestartMax), true
 	t.rehold(r)
 }
 
 // incoming turns the work of a node into that of the host to which it migrates. Run says there that
 // the disks can be opened.
-func (w *work) incoming(r *Reservation, n *Node, node *NodeWork) {
+func (w *work) incoming(r *model.Reservation, n *model.Node, node *model.NodeWork) {
 	m := n.Migration
 	node.Generation = m.Generation
 	for _, d := range w.disksOf(r, n) {
@@ -245,9 +218,9 @@ func (w *work) incoming(r *Reservation, n *Node, node *NodeWork) {
 }
 
 // MigrationProgress says how far the new host of a node is.
-func (v *View) MigrationProgress(r *Reservation, n *Node) string {
+func (v *View) MigrationProgress(r *model.Reservation, n *model.Node) string {
 	text := "to host " + v.hostName(n.Destination())
-	if o, ok := v.object(n.Destination(), KindNode, nodeID(r.ID, n.Name)); ok && o.Message != "" {
+	if o, ok := v.object(n.Destination(), model.KindNode, nodeID(r.ID, n.Name)); ok && o.Message != "" {
 		text += ": " + o.Message
 	}
 	return text

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // alike has hosts between which nodes migrate.
@@ -26,19 +27,19 @@ func (w *world) migrate(id string) {
 	w.must(NodesMove{Reservation: id, Modified: w.get(id).Modified, Why: "w", Moves: []NodeMove{{Node: "compute-0", Host: "a", User: "u", Secret: "0123456789abcdef"}}})
 }
 
-func (w *world) workerOn(host string) NodeWork {
+func (w *world) workerOn(host string) model.NodeWork {
 	for _, n := range w.f.View().AssignmentFor(host).Nodes {
 		if n.Node == "compute-0" {
 			return n
 		}
 	}
-	return NodeWork{}
+	return model.NodeWork{}
 }
 
 func TestMigratedNodeGoesOnOnlyWhenItsOldHostIsCutOff(t *testing.T) {
 	w, id := alike(t)
 	w.migrate(id)
-	access := func() []AccessWork { return w.f.View().AssignmentFor("b").Volumes[0].Access }
+	access := func() []model.AccessWork { return w.f.View().AssignmentFor("b").Volumes[0].Access }
 	if a := access(); len(a) != 2 || a[0].Next || !a[1].Next || w.workerOn("a").Run || w.workerOn("a").Secret != a[1].Secret {
 		t.Fatalf("its disk admits %+v, and its new host is told %+v", a, w.workerOn("a"))
 	}
@@ -46,7 +47,7 @@ func TestMigratedNodeGoesOnOnlyWhenItsOldHostIsCutOff(t *testing.T) {
 		t.Errorf("it is drained, or its users are told %+v", r.Notices)
 	}
 	w.work(1, "b", "c")
-	if n := w.get(id).Nodes[1]; n.State != NodeReady || n.Host != "c" || !w.workerOn("a").Run {
+	if n := w.get(id).Nodes[1]; n.State != model.NodeReady || n.Host != "c" || !w.workerOn("a").Run {
 		t.Fatalf("while its memory is copied it is %+v", n)
 	}
 	w.work(1, "a")
@@ -57,7 +58,7 @@ func TestMigratedNodeGoesOnOnlyWhenItsOldHostIsCutOff(t *testing.T) {
 		t.Errorf("the cluster is %+v", c)
 	}
 	w.work(1, "b", "a", "c")
-	if n := w.get(id).Nodes[1]; n.State != NodeReady || n.Host != "a" || n.Generation != 2 || n.Evict || n.Migration != nil || n.Power != (Power{}) {
+	if n := w.get(id).Nodes[1]; n.State != model.NodeReady || n.Host != "a" || n.Generation != 2 || n.Evict || n.Migration != nil || n.Power != (model.Power{}) {
 		t.Errorf("in the end it is %+v", n)
 	}
 }
@@ -65,9 +66,9 @@ func TestMigratedNodeGoesOnOnlyWhenItsOldHostIsCutOff(t *testing.T) {
 func TestMigrationThatIsGivenUpNeverSwitches(t *testing.T) {
 	for name, command := range map[string]func(id string) Command{
 		"the drain is cancelled":   func(string) Command { return HostDrain{Host: "c", Off: true} },
-		"the old host is lost":     func(string) Command { return HostStatusSet{Host: "c", Status: HostDead} },
-		"the new host is lost":     func(string) Command { return HostStatusSet{Host: "a", Status: HostDead} },
-		"the storage host is lost": func(string) Command { return HostStatusSet{Host: "b", Status: HostDead} },
+		"the old host is lost":     func(string) Command { return HostStatusSet{Host: "c", Status: model.HostDead} },
+		"the new host is lost":     func(string) Command { return HostStatusSet{Host: "a", Status: model.HostDead} },
+		"the storage host is lost": func(string) Command { return HostStatusSet{Host: "b", Status: model.HostDead} },
 		"the cluster is released":  func(id string) Command { return ReservationRelease{ID: id} },
 		"the node is restarted": func(id string) Command {
 			return NodePower{ID: id, Nodes: []string{"compute-0"}, Action: api.PowerRestart}
@@ -103,13 +104,13 @@ func TestNodeThatCannotMigrateIsDrained(t *testing.T) {
 	w.migrate(id)
 	w.work(1, "b")
 	rep := w.obedient("a")
-	rep.Objects[slices.IndexFunc(rep.Objects, func(o Object) bool { return o.State == ObjArrived })].State = ObjFailed
+	rep.Objects[slices.IndexFunc(rep.Objects, func(o model.Object) bool { return o.State == model.ObjArrived })].State = model.ObjFailed
 	w.must(rep)
 	if n := w.get(id).Nodes[1]; n.Power.Off || !n.Evict || !n.Cold || len(w.f.View().AssignmentFor("a").Clusters[id].Drain) != 1 {
 		t.Fatalf("it is %+v", n)
 	}
 	w.work(3, "a", "b", "c")
-	if n := w.get(id).Nodes[1]; n.State != NodeStopped || n.Migration != nil {
+	if n := w.get(id).Nodes[1]; n.State != model.NodeStopped || n.Migration != nil {
 		t.Errorf("without jobs it is %+v", n)
 	}
 }

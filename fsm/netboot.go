@@ -3,6 +3,8 @@ package fsm
 import (
 	"maps"
 	"slices"
+
+	"vcn/fsm/model"
 )
 
 // A worker with Netboot gets an empty disk, and fills it with an image that the frontend serves. The
@@ -11,7 +13,7 @@ import (
 // the images of that as well.
 
 // recipeFor returns the edition of a recipe that a node's new disk gets.
-func (r reader) recipeFor(res *Reservation, n *Node, recipe string) string {
+func (r reader) recipeFor(res *model.Reservation, n *model.Node, recipe string) string {
 	switch {
 	case res.Rollout != nil && !n.Netboot:
 		return r.rolloutRecipe(res, n, recipe)
@@ -22,7 +24,7 @@ func (r reader) recipeFor(res *Reservation, n *Node, recipe string) string {
 	}
 	for i := range res.Nodes {
 		if o := &res.Nodes[i]; o.Netboot && o.Appliance == n.Appliance {
-			if v, ok := first[Volume](r, tabVolumes, "id", key(o.Volume)); ok {
+			if v, ok := first[model.Volume](r, tabVolumes, "id", key(o.Volume)); ok {
 				return v.Recipe
 			}
 		}
@@ -31,7 +33,7 @@ func (r reader) recipeFor(res *Reservation, n *Node, recipe string) string {
 }
 
 // serves gives the frontend the images that its workers install. It does not run before they are built.
-func (w *work) serves(r *Reservation, frontend *NodeWork) {
+func (w *work) serves(r *model.Reservation, frontend *model.NodeWork) {
 	for i := range r.Nodes {
 		if !r.Nodes[i].Netboot {
 			continue

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"vcn/api"
+	"vcn/fsm/model"
 	"vcn/internal/hostlist"
 )
 
@@ -22,16 +23,16 @@ type nodeStep struct {
 }
 
 // wayUp has the states of a node in the order in which it passes them.
-var wayUp = []string{NodeWaiting, NodeVolume, NodeStarting, NodeBooting, NodeReady}
+var wayUp = []string{model.NodeWaiting, model.NodeVolume, model.NodeStarting, model.NodeBooting, model.NodeReady}
 
 // tellStep tells that a node gets another state.
-func (e *edit) tellStep(n *Node, state, message string) {
+func (e *edit) tellStep(n *model.Node, state, message string) {
 	if len(e.r.Nodes) <= nodeEventsMax || n.Role == api.RoleFrontend || e.t.rules < formatThirdRelease {
 		e.stepEvent(nodeStep{n.State, state, message, n.Host, []string{n.Name}})
 		return
 	}
 	from := slices.Index(wayUp, n.State)
-	if up := from >= 0 && slices.Index(wayUp, state) > from; up && e.r.State == api.StateProvisioning || state != NodeLost && e.r.State == api.StateEnding {
+	if up := from >= 0 && slices.Index(wayUp, state) > from; up && e.r.State == api.StateProvisioning || state != model.NodeLost && e.r.State == api.StateEnding {
 		return
 	}
 	i := slices.IndexFunc(e.steps, func(s nodeStep) bool { return s.from == n.State && s.to == state && s.message == message })

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // moves is a command for nodes of the lab: name, host, name, host …
@@ -20,12 +21,12 @@ func (w *world) moves(pairs ...string) NodesMove {
 
 func TestNodeOfALostHostRunsElsewhereOnceItsDiskIsServedToNobodyElse(t *testing.T) {
 	w, _ := running(t)
-	disk := w.nodeIs("compute-1", NodeReady).Volume
-	w.must(HostStatusSet{Host: "c", Status: HostDead})
-	w.nodeIs("compute-1", NodeLost)
+	disk := w.nodeIs("compute-1", model.NodeReady).Volume
+	w.must(HostStatusSet{Host: "c", Status: model.HostDead})
+	w.nodeIs("compute-1", model.NodeLost)
 	w.must(w.moves("compute-1", "b"))
 
-	n := w.nodeIs("compute-1", NodeVolume)
+	n := w.nodeIs("compute-1", model.NodeVolume)
 	if n.Host != "b" || n.Generation != 2 || n.Volume != disk || n.Rehosted[0].IsZero() {
 		t.Errorf("it is %+v, want generation 2 on b with disk %s", n, disk)
 	}
@@ -37,11 +38,11 @@ func TestNodeOfALostHostRunsElsewhereOnceItsDiskIsServedToNobodyElse(t *testing.
 	if c := w.get("r1").Conditions; len(c) != 1 || !strings.Contains(c[0].Message, "compute-1 waits for its disk: host host-a has yet to cut off whoever had it") {
 		t.Errorf("conditions: %+v", c)
 	}
-	w.must(HostStatusSet{Host: "a", Status: HostDead})
-	if m := w.nodeIs("compute-1", NodeVolume).Message; !strings.Contains(m, "host host-a has yet to cut off whoever had it, and is dead") {
+	w.must(HostStatusSet{Host: "a", Status: model.HostDead})
+	if m := w.nodeIs("compute-1", model.NodeVolume).Message; !strings.Contains(m, "host host-a has yet to cut off whoever had it, and is dead") {
 		t.Errorf("with its storage host dead it says %q", m)
 	}
-	w.must(HostStatusSet{Host: "a", Status: HostAlive})
+	w.must(HostStatusSet{Host: "a", Status: model.HostAlive})
 
 	w.work(1, "a")
 	if v := workOf(w.f.View().AssignmentFor("a"), disk); v == nil || v.Generation != 2 || len(v.Access) != 1 || v.Access[0].Host != "b" || v.Access[0].Secret != "new-secret-0123" {
@@ -51,12 +52,12 @@ func TestNodeOfALostHostRunsElsewhereOnceItsDiskIsServedToNobodyElse(t *testing.
 		t.Errorf("with the old host cut off b is told %+v", work)
 	}
 	w.work(2, abc[:2]...)
-	w.nodeIs("compute-1", NodeReady)
+	w.nodeIs("compute-1", model.NodeReady)
 	if r := w.get("r1"); len(r.Conditions) != 0 {
 		t.Errorf("all is well, and it is %+v", r.Conditions)
 	}
 	// The old host comes back: it is told nothing of the node any more.
-	w.must(HostStatusSet{Host: "c", Status: HostAlive})
+	w.must(HostStatusSet{Host: "c", Status: model.HostAlive})
 	if a := w.f.View().AssignmentFor("c"); len(a.Nodes)+len(a.Networks) != 0 {
 		t.Errorf("the old host is to hold %+v", a)
 	}
@@ -72,24 +73,24 @@ func TestHostThatWasLostBeforeItSaidAnythingHoldsTheNetworkBack(t *testing.T) {
 		id := w.booked(want{name: "lab", front: "a", workers: []string{"c"}, disks: []string{"a", "a"}, so: 8 * time.Hour})
 		w.work(4, abc...)
 		move := func(from, to string) {
-			w.must(HostStatusSet{Host: from, Status: HostDead})
+			w.must(HostStatusSet{Host: from, Status: model.HostDead})
 			w.must(NodesMove{Reservation: id, Modified: w.get(id).Modified, Why: "w", Moves: []NodeMove{{Node: "compute-0", Host: to, User: "u", Secret: "0123456789abcdef"}}})
 		}
 		move("c", "b")
 		move("b", "a")
-		w.must(HostStatusSet{Host: "c", Status: HostAlive})
+		w.must(HostStatusSet{Host: "c", Status: model.HostAlive})
 		w.work(3, "a", "c")
 		if back {
-			w.must(HostStatusSet{Host: "b", Status: HostAlive})
+			w.must(HostStatusSet{Host: "b", Status: model.HostAlive})
 			w.work(1, "b")
-			w.must(HostStatusSet{Host: "b", Status: HostDead})
+			w.must(HostStatusSet{Host: "b", Status: model.HostDead})
 		}
 		w.must(ReservationRelease{ID: id})
 		w.work(3, "a", "c")
 		if r := w.get(id); (r.State == api.StateEnded) != back {
 			t.Errorf("%s: the reservation is %s: %s", name, r.State, r.Message)
 		}
-		w.must(HostStatusSet{Host: "b", Status: HostAlive})
+		w.must(HostStatusSet{Host: "b", Status: model.HostAlive})
 		w.work(2, abc...)
 		w.state(id, api.StateEnded)
 	}
@@ -97,7 +98,7 @@ func TestHostThatWasLostBeforeItSaidAnythingHoldsTheNetworkBack(t *testing.T) {
 
 func TestWhatALostHostMayStillRunHoldsTheNetworkBack(t *testing.T) {
 	w, _ := running(t)
-	w.must(HostStatusSet{Host: "c", Status: HostDead})
+	w.must(HostStatusSet{Host: "c", Status: model.HostDead})
 	w.must(w.moves("compute-1", "b"))
 	w.work(3, "a", "b")
 	w.must(ReservationRelease{ID: "r1"})
@@ -105,7 +106,7 @@ func TestWhatALostHostMayStillRunHoldsTheNetworkBack(t *testing.T) {
 	if r := w.state("r1", api.StateEnding); !strings.Contains(r.Message, "host host-c is dead") {
 		t.Errorf("it says %q", r.Message)
 	}
-	w.must(HostStatusSet{Host: "c", Status: HostAlive})
+	w.must(HostStatusSet{Host: "c", Status: model.HostAlive})
 	w.work(2, abc...)
 	w.state("r1", api.StateEnded)
 }
@@ -119,12 +120,12 @@ func TestNodesMoveOnlyWhereTheyCan(t *testing.T) {
 		says   string
 	}{
 		{"a node of a living host", nil, []string{"compute-1", "b"}, ErrState, "may run on host host-c: stop it first"},
-		{"a node whose disk is on the lost host", []Command{HostStatusSet{Host: "b", Status: HostDead}}, []string{"compute-0", "c"}, ErrState, "its disk is on host host-b"},
-		{"a frontend to a host that is no gateway", []Command{HostStatusSet{Host: "a", Status: HostDead}}, []string{"frontend", "c"}, ErrState, "its disk is on host host-a"},
-		{"to a dead host", []Command{HostStatusSet{Host: "c", Status: HostDead}, HostStatusSet{Host: "b", Status: HostDead}}, []string{"compute-1", "b"}, ErrHostUnfit, "host host-b is dead"},
-		{"to where it is", []Command{HostStatusSet{Host: "c", Status: HostLeft}}, []string{"compute-1", "c"}, ErrHostUnfit, "host host-c is left"},
-		{"an unknown node", []Command{HostStatusSet{Host: "c", Status: HostDead}}, []string{"compute-7", "b"}, ErrInvalid, `node "compute-7"`},
-		{"a node twice", []Command{HostStatusSet{Host: "c", Status: HostDead}}, []string{"compute-1", "b", "compute-1", "a"}, ErrInvalid, "is named twice"},
+		{"a node whose disk is on the lost host", []Command{HostStatusSet{Host: "b", Status: model.HostDead}}, []string{"compute-0", "c"}, ErrState, "its disk is on host host-b"},
+		{"a frontend to a host that is no gateway", []Command{HostStatusSet{Host: "a", Status: model.HostDead}}, []string{"frontend", "c"}, ErrState, "its disk is on host host-a"},
+		{"to a dead host", []Command{HostStatusSet{Host: "c", Status: model.HostDead}, HostStatusSet{Host: "b", Status: model.HostDead}}, []string{"compute-1", "b"}, ErrHostUnfit, "host host-b is dead"},
+		{"to where it is", []Command{HostStatusSet{Host: "c", Status: model.HostLeft}}, []string{"compute-1", "c"}, ErrHostUnfit, "host host-c is left"},
+		{"an unknown node", []Command{HostStatusSet{Host: "c", Status: model.HostDead}}, []string{"compute-7", "b"}, ErrInvalid, `node "compute-7"`},
+		{"a node twice", []Command{HostStatusSet{Host: "c", Status: model.HostDead}}, []string{"compute-1", "b", "compute-1", "a"}, ErrInvalid, "is named twice"},
 		{"nothing", nil, nil, ErrInvalid, "no node"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -143,7 +144,7 @@ func TestNodesMoveOnlyWhereTheyCan(t *testing.T) {
 func TestNodeMovesOnlyWhereThereIsRoom(t *testing.T) {
 	w, _ := running(t)
 	w.must(w.create(want{name: "full", front: "a", workers: []string{"b"}, disks: []string{"a"}, cpus: 7, so: time.Hour}))
-	w.must(HostStatusSet{Host: "c", Status: HostDead})
+	w.must(HostStatusSet{Host: "c", Status: model.HostDead})
 	if err := w.do(w.moves("compute-1", "b")).Err; !errors.Is(err, ErrNoCapacity) {
 		t.Errorf("b has no core left, and the move says %v", err)
 	}
@@ -156,15 +157,15 @@ func TestStoppedNodeMovesFromALivingHost(t *testing.T) {
 		t.Errorf("it is still on its way off, and the move says %v", err)
 	}
 	w.work(1, abc...)
-	w.nodeIs("compute-1", NodeStopped)
+	w.nodeIs("compute-1", model.NodeStopped)
 	w.must(w.moves("compute-1", "b"))
 	w.work(3, abc...)
-	if n := w.nodeIs("compute-1", NodeStopped); n.Host != "b" || !n.Rehosted[0].IsZero() {
+	if n := w.nodeIs("compute-1", model.NodeStopped); n.Host != "b" || !n.Rehosted[0].IsZero() {
 		t.Errorf("it is %+v", n)
 	}
 	w.must(power(api.PowerStart, "compute-1"))
 	w.work(2, abc...)
-	w.nodeIs("compute-1", NodeReady)
+	w.nodeIs("compute-1", model.NodeReady)
 }
 
 func TestDataVolumesFollowTheirFrontend(t *testing.T) {
@@ -172,9 +173,9 @@ func TestDataVolumesFollowTheirFrontend(t *testing.T) {
 	w.must(HostRegister{testHost("g", api.ClassGateway)})
 	w.must(w.create(want{name: "class", front: "g", workers: []string{"c"}, disks: []string{"a"}, so: 8 * time.Hour, volumes: []string{"course"}}))
 	w.work(6, "a", "b", "c", "g")
-	w.nodeIs("frontend", NodeReady)
+	w.nodeIs("frontend", model.NodeReady)
 	before := w.volume("course")
-	w.must(HostStatusSet{Host: "g", Status: HostDead})
+	w.must(HostStatusSet{Host: "g", Status: model.HostDead})
 	w.must(w.moves("frontend", "a"))
 	now := w.volume("course")
 	if now.Generation != before.Generation+1 || now.Node != 2 || now.Secret == before.Secret {
@@ -185,21 +186,21 @@ func TestDataVolumesFollowTheirFrontend(t *testing.T) {
 		t.Errorf("before its data volume is closed to the old host a is told %+v", work)
 	}
 	w.work(3, "b", "a")
-	w.nodeIs("frontend", NodeReady)
+	w.nodeIs("frontend", model.NodeReady)
 }
 
 func TestNodeSaysWhyItStaysOnALostHost(t *testing.T) {
 	w, _ := running(t)
-	w.must(HostStatusSet{Host: "c", Status: HostDead})
+	w.must(HostStatusSet{Host: "c", Status: model.HostDead})
 	c := w.moves()
 	c.Stays = []NodeStay{{"compute-1", "no other host has room for it"}}
 	w.must(c)
-	if m := w.nodeIs("compute-1", NodeLost).Message; m != "host host-c is dead; no other host has room for it" {
+	if m := w.nodeIs("compute-1", model.NodeLost).Message; m != "host host-c is dead; no other host has room for it" {
 		t.Errorf("it says %q", m)
 	}
-	w.must(HostStatusSet{Host: "c", Status: HostAlive})
+	w.must(HostStatusSet{Host: "c", Status: model.HostAlive})
 	w.work(2, abc...)
-	if n := w.nodeIs("compute-1", NodeReady); n.Stays != "" {
+	if n := w.nodeIs("compute-1", model.NodeReady); n.Stays != "" {
 		t.Errorf("its host is back, and it stays: %q", n.Stays)
 	}
 }
@@ -207,20 +208,20 @@ func TestNodeSaysWhyItStaysOnALostHost(t *testing.T) {
 func TestNodeThatLosesHostAfterHostIsLeftAlone(t *testing.T) {
 	w, _ := running(t)
 	for i, at := range []string{"b", "c", "b"} {
-		n := w.nodeIs("compute-1", NodeReady)
+		n := w.nodeIs("compute-1", model.NodeReady)
 		if n.RehostedOften(w.now) {
 			t.Fatalf("after %d moves it is left alone", i)
 		}
-		w.must(HostStatusSet{Host: n.Host, Status: HostDead})
+		w.must(HostStatusSet{Host: n.Host, Status: model.HostDead})
 		w.must(w.moves("compute-1", at))
-		w.must(HostStatusSet{Host: n.Host, Status: HostAlive})
+		w.must(HostStatusSet{Host: n.Host, Status: model.HostAlive})
 		w.work(4, abc...)
 	}
-	n := w.nodeIs("compute-1", NodeReady)
+	n := w.nodeIs("compute-1", model.NodeReady)
 	if !n.RehostedOften(w.now) {
 		t.Error("after three moves in a minute it moves on")
 	}
-	if n.RehostedOften(w.now.Add(RehostedWithin)) {
+	if n.RehostedOften(w.now.Add(model.RehostedWithin)) {
 		t.Error("after an hour it is still left alone")
 	}
 }
@@ -238,27 +239,27 @@ func TestHostsThatVanishTogetherAreTold(t *testing.T) {
 			t.Errorf("lost together: %q, want %q", got, want)
 		}
 	}
-	w.must(HostStatusSet{Host: "c", Status: HostDead})
+	w.must(HostStatusSet{Host: "c", Status: model.HostDead})
 	lost("") // one host may always go
 	w.now = w.now.Add(50 * time.Second)
-	w.must(HostStatusSet{Host: "d", Status: HostDead})
+	w.must(HostStatusSet{Host: "d", Status: model.HostDead})
 	lost("cd")
 	events := w.f.View().Events(0, 1000, "")
 	if n := len(events); n == 0 || !strings.Contains(events[n-1].Message, "2 hosts vanished together (host-c, host-d)") {
 		t.Errorf("the last event is %+v", events[len(events)-1])
 	}
-	w.must(HostStatusSet{Host: "c", Status: HostAlive})
+	w.must(HostStatusSet{Host: "c", Status: model.HostAlive})
 	lost("")
 	w.now = w.now.Add(2 * time.Minute)
-	w.must(HostStatusSet{Host: "c", Status: HostDead}) // long after d
+	w.must(HostStatusSet{Host: "c", Status: model.HostDead}) // long after d
 	lost("")
 }
 
 func TestNodesStayWhileTheirHostIsAwayOnPurpose(t *testing.T) {
 	w, _ := running(t)
-	away := HostStatusSet{Host: "c", Status: HostAlive, Away: w.now.Add(11 * time.Minute)}
+	away := HostStatusSet{Host: "c", Status: model.HostAlive, Away: w.now.Add(11 * time.Minute)}
 	w.must(away)
-	w.must(HostStatusSet{Host: "c", Status: HostDead})
+	w.must(HostStatusSet{Host: "c", Status: model.HostDead})
 	if err := w.do(w.moves("compute-1", "b")).Err; !errors.Is(err, ErrState) || !strings.Contains(err.Error(), "vcnd was stopped on host host-c") {
 		t.Errorf("its vcnd was stopped, and the move says %v", err)
 	}
@@ -268,7 +269,7 @@ func TestNodesStayWhileTheirHostIsAwayOnPurpose(t *testing.T) {
 	}
 	w.now = w.now.Add(12 * time.Minute)
 	w.must(w.moves("compute-1", "b"))
-	w.must(HostStatusSet{Host: "c", Status: HostAlive})
+	w.must(HostStatusSet{Host: "c", Status: model.HostAlive})
 	if h, _ := w.f.View().Host("c"); !h.Away.IsZero() {
 		t.Errorf("it is back, and away until %s", h.Away)
 	}

@@ -7,13 +7,14 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 	"vcn/internal/calendar"
 )
 
 var abc = []string{"a", "b", "c"}
 
 // parkedLab is a cluster over all hosts that ran and is parked for 30 days.
-func parkedLab(t *testing.T) (*world, Reservation) {
+func parkedLab(t *testing.T) (*world, model.Reservation) {
 	w := formed(t)
 	w.must(w.lab("lab"))
 	w.work(3, abc...)
@@ -22,11 +23,11 @@ func parkedLab(t *testing.T) (*world, Reservation) {
 	return w, w.state("r1", api.StateParked)
 }
 
-func resumeOf(r *Reservation, now time.Time, in, so time.Duration) ReservationResume {
+func resumeOf(r *model.Reservation, now time.Time, in, so time.Duration) ReservationResume {
 	c := ReservationResume{ID: r.ID, Modified: r.Modified, Spec: r.Spec, Provision: now.Add(in), Start: now.Add(in), End: now.Add(in + so)}
 	c.Spec.AtEnd = nil
 	for i, n := range r.Nodes {
-		c.Seats = append(c.Seats, Seat{Host: []string{"a", "c", "b"}[i], Storage: n.Storage})
+		c.Seats = append(c.Seats, model.Seat{Host: []string{"a", "c", "b"}[i], Storage: n.Storage})
 	}
 	return c
 }
@@ -38,7 +39,7 @@ func TestParkedClusterHoldsItsDisksAndNothingElse(t *testing.T) {
 		t.Fatalf("%d volumes, %d leases, VLAN %d, %d secrets", len(v.Volumes("r1")), len(v.Leases()), r.VLAN, len(r.Secrets))
 	}
 	for _, b := range v.BookingsOf("r1") {
-		if b.Amounts != b.Only(calendar.ByDisk) || !b.Until.Equal(r.ParkedUntil.Add(Turnaround)) {
+		if b.Amounts != b.Only(calendar.ByDisk) || !b.Until.Equal(r.ParkedUntil.Add(model.Turnaround)) {
 			t.Errorf("holds %+v", b)
 		}
 	}
@@ -74,7 +75,7 @@ func TestNodesToBeParkedStopCleanly(t *testing.T) {
 						t.Errorf("%s is not told to stop %s", h, n.Node)
 					}
 					if off {
-						rep.Objects = append(rep.Objects, Object{Kind: KindNode, ID: nodeID("r1", n.Node), Reservation: "r1", Node: n.Node, Generation: 1, State: ObjOff})
+						rep.Objects = append(rep.Objects, model.Object{Kind: model.KindNode, ID: nodeID("r1", n.Node), Reservation: "r1", Node: n.Node, Generation: 1, State: model.ObjOff})
 					}
 				}
 				w.must(rep)
@@ -192,7 +193,7 @@ func TestDeadHostKeepsAClusterFromBeingParkedUntilItReports(t *testing.T) {
 			w := formed(t)
 			w.must(w.lab("lab"))
 			w.work(3, abc...)
-			w.must(HostStatusSet{Host: dead, Status: HostDead})
+			w.must(HostStatusSet{Host: dead, Status: model.HostDead})
 			w.must(ReservationPark{ID: "r1", For: time.Hour})
 			for _, h := range abc {
 				if h != dead {
@@ -215,7 +216,7 @@ func TestDeadHostKeepsAClusterFromBeingParkedUntilItReports(t *testing.T) {
 			}
 			w.pass(5 * time.Hour) // longer than it was to be parked
 			w.state("r1", api.StateEnding)
-			w.must(HostStatusSet{Host: dead, Status: HostAlive})
+			w.must(HostStatusSet{Host: dead, Status: model.HostAlive})
 			w.work(3, abc...)
 			w.state("r1", api.StateParked)
 			w.pass(time.Minute)
@@ -277,11 +278,11 @@ func TestGraceKeepsNodesRunningUntilItIsOverAndReleaseCutsIt(t *testing.T) {
 	}
 	t.Run("over", func(t *testing.T) {
 		w := start(t)
-		w.must(HostStatusSet{Host: "c", Status: HostDead})
-		if r := w.get("r1"); r.Nodes[1].State != NodeLost {
+		w.must(HostStatusSet{Host: "c", Status: model.HostDead})
+		if r := w.get("r1"); r.Nodes[1].State != model.NodeLost {
 			t.Errorf("node %+v", r.Nodes[1])
 		}
-		w.must(HostStatusSet{Host: "c", Status: HostAlive})
+		w.must(HostStatusSet{Host: "c", Status: model.HostAlive})
 		w.pass(10 * time.Minute)
 		w.work(2, abc...)
 		w.state("r1", api.StateEnded)

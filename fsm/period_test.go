@@ -8,10 +8,11 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // period is the i-th of n periods of r1.
-func (w *world) period(i, n int) Period {
+func (w *world) period(i, n int) model.Period {
 	w.t.Helper()
 	r := w.get("r1")
 	if len(r.Periods) != n {
@@ -115,13 +116,13 @@ func TestPeriodGoesOnThroughTheGrace(t *testing.T) {
 }
 
 func TestOldPeriodsBecomeOneAndLoseNothingThatRan(t *testing.T) {
-	var list []Period
-	for i := range PeriodsMax + 3 {
+	var list []model.Period
+	for i := range model.PeriodsMax + 3 {
 		at := epoch.Add(time.Duration(i) * time.Hour)
-		list = append(list, Period{Start: at, End: at.Add(time.Minute), Reason: "parked", Ran: Ran{60, 180, 360, 60}})
+		list = append(list, model.Period{Start: at, End: at.Add(time.Minute), Reason: "parked", Ran: model.Ran{60, 180, 360, 60}})
 	}
 	few := fewPeriods(list)
-	if len(few) != PeriodsMax || !few[0].Start.Equal(epoch) || !few[0].End.Equal(list[3].End) || few[0].Ran != (Ran{240, 720, 1440, 240}) || few[1] != list[4] {
+	if len(few) != model.PeriodsMax || !few[0].Start.Equal(epoch) || !few[0].End.Equal(list[3].End) || few[0].Ran != (model.Ran{240, 720, 1440, 240}) || few[1] != list[4] {
 		t.Errorf("%d periods, the first one %+v", len(few), few[0])
 	}
 }

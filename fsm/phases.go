@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // Phases of provisioning, as people see them. They overlap: networks are made
@@ -41,20 +42,20 @@ func (e *edit) phases() {
 	if served {
 		e.phaseEnd(phaseVolumes)
 	}
-	inWork := func(n Node) bool {
-		return n.State == NodeBooting || n.State == NodeReady || n.State == NodeStarting && e.t.reported(e.r, &n)
+	inWork := func(n model.Node) bool {
+		return n.State == model.NodeBooting || n.State == model.NodeReady || n.State == model.NodeStarting && e.t.reported(e.r, &n)
 	}
 	if slices.ContainsFunc(e.r.Nodes, inWork) {
 		e.phaseStart(phaseBoot)
 	}
-	if slices.ContainsFunc(e.r.Nodes, func(n Node) bool { return n.State == NodeReady }) {
+	if slices.ContainsFunc(e.r.Nodes, func(n model.Node) bool { return n.State == model.NodeReady }) {
 		e.phaseEnd(phaseBoot)
 		e.phaseStart(phaseReady)
 	}
 }
 
-func (t *tx) reported(r *Reservation, n *Node) bool {
-	_, ok := t.object(n.Host, KindNode, nodeID(r.ID, n.Name))
+func (t *tx) reported(r *model.Reservation, n *model.Node) bool {
+	_, ok := t.object(n.Host, model.KindNode, nodeID(r.ID, n.Name))
 	return ok
 }
 
@@ -99,9 +100,9 @@ func (e *edit) volumesProgress() (begun, served bool) {
 		served = served && ok
 		if ok {
 			begun = true
-		} else if v, found := first[Volume](e.t.reader, tabVolumes, "id", key(n.Volume)); found {
+		} else if v, found := first[model.Volume](e.t.reader, tabVolumes, "id", key(n.Volume)); found {
 			o, seen := e.t.diskReport(&v.Disk)
-			begun = begun || seen && o.State != ObjWaiting
+			begun = begun || seen && o.State != model.ObjWaiting
 		}
 	}
 	return begun, served
@@ -112,15 +113,15 @@ func (e *edit) volumesProgress() (begun, served bool) {
 func (e *edit) imagesHere() bool {
 	for i := range e.r.Nodes {
 		n := &e.r.Nodes[i]
-		v, ok := first[Volume](e.t.reader, tabVolumes, "id", key(n.Volume))
+		v, ok := first[model.Volume](e.t.reader, tabVolumes, "id", key(n.Volume))
 		if !ok {
 			return false
 		}
-		if o, ok := e.t.object(n.Host, KindImage, v.Recipe); !ok || o.State != ObjReady {
+		if o, ok := e.t.object(n.Host, model.KindImage, v.Recipe); !ok || o.State != model.ObjReady {
 			return false
 		}
 		for host := range v.Location().Hosts() {
-			if o, ok := e.t.object(host, KindImage, v.Recipe); !ok || o.State != ObjReady || o.BootOnly {
+			if o, ok := e.t.object(host, model.KindImage, v.Recipe); !ok || o.State != model.ObjReady || o.BootOnly {
 				return false
 			}
 		}
@@ -132,7 +133,7 @@ func (e *edit) imagesHere() bool {
 func (e *edit) networksUp() bool {
 	id := vlanID(e.r.VLAN)
 	for i := range e.r.Nodes {
-		if o, ok := e.t.object(e.r.Nodes[i].Host, KindNetwork, id); !ok || o.State != ObjReady {
+		if o, ok := e.t.object(e.r.Nodes[i].Host, model.KindNetwork, id); !ok || o.State != model.ObjReady {
 			return false
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // A data volume comes to a running cluster, and leaves it, in stages. Each stage is over when the nodes that it
@@ -22,38 +23,21 @@ import (
 // The cluster holds the volume in all stages, also in the calendar. So a node that cannot unmount it keeps it, and no
 // other cluster is promised it meanwhile. A frontend that migrates has no change, so its disks stay the same.
 
-const (
-	plugWaiting    = "waiting"
-	plugMounting   = "mounting"
-	plugUnmounting = "unmounting"
-	plugUnsharing  = "unsharing"
-	plugDetaching  = "detaching"
-)
-
-// Plug is a data volume that is on its way into a running cluster, or out of it. One that comes is in the
-// specification already. One that goes is not there any more.
-type Plug struct {
-	api.VolumeMount
-	Stage string
-}
-
-func (p Plug) goes() bool { return p.Stage != plugWaiting && p.Stage != plugMounting }
-
 // ChangesDisks reports whether all hosts can change the data volumes of a reservation, and the workers of a parked one.
 func (v *View) ChangesDisks() bool { return v.Format() >= formatThirdRelease }
 
 // FollowsVolumes reports whether a node mounts, unmounts and grows data volumes while it runs.
-func (v *View) FollowsVolumes(n *Node) bool { return v.hasRolls(n, followsVolumes) }
+func (v *View) FollowsVolumes(n *model.Node) bool { return v.hasRolls(n, followsVolumes) }
 
 // MountsReadOnly reports whether a node can mount a data volume for reading only.
-func (v *View) MountsReadOnly(n *Node) bool { return v.hasRolls(n, MountReadOnly) }
+func (v *View) MountsReadOnly(n *model.Node) bool { return v.hasRolls(n, MountReadOnly) }
 
 // MountReadOnly reports whether nodes of these rolls can.
 func MountReadOnly(rolls []string) bool {
 	return followsVolumes(rolls) && !slices.Contains(rolls, "home@1.2")
 }
 
-func (v *View) hasRolls(n *Node, suffice func(rolls []string) bool) bool {
+func (v *View) hasRolls(n *model.Node, suffice func(rolls []string) bool) bool {
 	disk, ok := v.Volume(n.Volume)
 	if !ok {
 		return true // it has left
@@ -66,86 +50,9 @@ func followsVolumes(rolls []string) bool {
 	return slices.ContainsFunc(rolls, func(id string) bool { return strings.HasPrefix(id, "home@") && id != "home@1.0" && id != "home@1.1" })
 }
 
-// MountsWithout returns the mounts of a that b does not have.
-func MountsWithout(a, b []api.VolumeMount) []api.VolumeMount {
-	return slices.DeleteFunc(slices.Clone(a), func(m api.VolumeMount) bool { return slices.Contains(b, m) })
-}
-
-// givingBack returns the data volumes that the reservation still holds, although its specification does not name them.
-func (r *Reservation) givingBack() (out []api.VolumeMount) {
-	for _, p := range r.Plugs {
-		if p.goes() {
-			out = append(out, p.VolumeMount)
-		}
-	}
-	return out
-}
-
-// stageOf returns the stage of a data volume. It is empty for one that neither comes nor goes.
-func (r *Reservation) stageOf(m api.VolumeMount) string {
-	if i := slices.IndexFunc(r.Plugs, func(p Plug) bool { return p.VolumeMount == m }); i >= 0 {
-		return r.Plugs[i].Stage
-	}
-	return ""
-}
-
-// plugged reports whether the frontend shall have the disk of a data volume.
-func (r *Reservation) plugged(m api.VolumeMount) bool {
-	stage := r.stageOf(m)
-	return stage != plugWaiting && stage != plugDetaching
-}
-
-// PlugsAfter returns the reservation's plugs once its specification names these data volumes. A volume that is
-// being given back may be asked for again.
-func (r *Reservation) PlugsAfter(volumes []api.VolumeMount) []Plug {
-	if !r.Running() {
-		return nil
-	}
-	plugs := slices.Clone(r.Plugs)
-	set := func(m api.VolumeMount, stage string) {
-		plugs = slices.DeleteFunc(plugs, func(p Plug) bool { return p.VolumeMount == m })
-		if stage != "" {
-			plugs = append(plugs, Plug{m, stage})
-		}
-	}
-	for _, m := range MountsWithout(r.Spec.Volumes, volumes) {
-		if r.plugged(m) {
-			set(m, plugUnmounting)
-		} else {
-			set(m, "") // no node has seen it
-		}
-	}
-	for _, m := range MountsWithout(volumes, r.Spec.Volumes) {
-		if r.stageOf(m) == "" {
-			set(m, plugWaiting)
-		} else {
-			set(m, plugMounting)
-		}
-	}
-	return append([]Plug(nil), plugs...)
-}
-
-// InTheWay returns a data volume that has to be gone before m can come, when the specification names these volumes.
-func (r *Reservation) InTheWay(volumes []api.VolumeMount, m api.VolumeMount) (api.VolumeMount, bool) {
-	if r.stageOf(m) == plugDetaching { // the guest may release its disk at any time
-		return m, true
-	}
-	within := func(a, b string) bool { return strings.HasPrefix(a+"/", b+"/") }
-	held := len(volumes)
-	for _, p := range r.PlugsAfter(volumes) {
-		if !p.goes() {
-			continue
-		}
-		if held++; held > api.VolumesMax || p.Name == m.Name || within(p.Mount, m.Mount) || within(m.Mount, p.Mount) {
-			return p.VolumeMount, true
-		}
-	}
-	return api.VolumeMount{}, false
-}
-
 // replug notes the data volumes that come and go with a change. The caller touches the hosts.
-func (t *tx) replug(r, old *Reservation) error {
-	come, gone := MountsWithout(r.Spec.Volumes, old.Spec.Volumes), MountsWithout(old.Spec.Volumes, r.Spec.Volumes)
+func (t *tx) replug(r, old *model.Reservation) error {
+	come, gone := model.MountsWithout(r.Spec.Volumes, old.Spec.Volumes), model.MountsWithout(old.Spec.Volumes, r.Spec.Volumes)
 	if t.rules < formatThirdRelease || len(come)+len(gone) == 0 {
 		return nil
 	}
@@ -160,23 +67,23 @@ func (t *tx) replug(r, old *Reservation) error {
 	if r.Plugs = old.PlugsAfter(r.Spec.Volumes); !r.Running() {
 		return nil
 	}
-	if slices.ContainsFunc(gone, old.plugged) {
+	if slices.ContainsFunc(gone, old.Plugged) {
 		t.reconfigure(r.Nodes[1:])
 	}
-	if slices.ContainsFunc(come, r.plugged) {
+	if slices.ContainsFunc(come, r.Plugged) {
 		t.reconfigure(r.Nodes[:1])
 	}
 	return nil
 }
 
 // giveBack frees the data volumes of old that a saved reservation does not hold any more.
-func (t *tx) giveBack(r *Reservation, old []api.VolumeMount) {
+func (t *tx) giveBack(r *model.Reservation, old []api.VolumeMount) {
 	if t.rules < formatThirdRelease {
 		return
 	}
 	for _, m := range old {
 		v, ok := t.dataVolume(r.Project, m.Name)
-		if !ok || r.names(v) {
+		if !ok || r.Names(v) {
 			continue
 		}
 		if v.Reservation == r.ID {
@@ -193,20 +100,20 @@ func (e *edit) plugging() {
 		return
 	}
 	had := r.Mounts()
-	var plugs []Plug
-	var told [][]Node
+	var plugs []model.Plug
+	var told [][]model.Node
 	for _, p := range r.Plugs {
 		if t.plugWait(r, p) == "" {
 			switch p.Stage {
-			case plugWaiting:
-				p.Stage, told = plugMounting, append(told, r.Nodes[:1])
-			case plugMounting:
+			case model.PlugWaiting:
+				p.Stage, told = model.PlugMounting, append(told, r.Nodes[:1])
+			case model.PlugMounting:
 				p.Stage, told = "", append(told, r.Nodes[1:])
-			case plugUnmounting:
-				p.Stage, told = plugUnsharing, append(told, r.Nodes[:1])
-			case plugUnsharing:
-				p.Stage, told = plugDetaching, append(told, r.Nodes[:1])
-			case plugDetaching:
+			case model.PlugUnmounting:
+				p.Stage, told = model.PlugUnsharing, append(told, r.Nodes[:1])
+			case model.PlugUnsharing:
+				p.Stage, told = model.PlugDetaching, append(told, r.Nodes[:1])
+			case model.PlugDetaching:
 				p.Stage, told = "", append(told, nil)
 			}
 		}
@@ -229,19 +136,19 @@ func (e *edit) plugging() {
 }
 
 // plugWait says what a stage waits for. It is empty when the stage is over.
-func (r reader) plugWait(res *Reservation, p Plug) string {
+func (r reader) plugWait(res *model.Reservation, p model.Plug) string {
 	front := &res.Nodes[0]
 	switch p.Stage {
-	case plugWaiting:
+	case model.PlugWaiting:
 		if front.Migration != nil {
 			return "the frontend moves to another host"
 		}
 		v, _ := r.dataVolume(res.Project, p.Name)
 		return r.diskWait(res, mounted{p.VolumeMount, v})
-	case plugUnmounting:
+	case model.PlugUnmounting:
 		var waits []string
 		for i := range res.Nodes[1:] {
-			if n := &res.Nodes[1+i]; n.Lag.State != "" && n.State != NodeStopped {
+			if n := &res.Nodes[1+i]; n.Lag.State != "" && n.State != model.NodeStopped {
 				waits = append(waits, n.Name+": "+n.Lag.Why)
 			}
 		}
@@ -254,14 +161,14 @@ func (r reader) plugWait(res *Reservation, p Plug) string {
 }
 
 // Plugging says which data volumes of a cluster come or go, and what they wait for. It is empty if none does.
-func (v *View) Plugging(r *Reservation) string {
+func (v *View) Plugging(r *model.Reservation) string {
 	if !r.Running() {
 		return ""
 	}
 	var texts []string
 	for _, p := range r.Plugs {
 		what := "comes"
-		if p.goes() {
+		if p.Goes() {
 			what = "is being given back"
 		}
 		texts = append(texts, fmt.Sprintf("data volume %s %s (%s)", p.Name, what, v.plugWait(r, p)))
@@ -270,10 +177,10 @@ func (v *View) Plugging(r *Reservation) string {
 }
 
 // storageBehind says what a frontend will have to follow once the storage hosts are ready for it, or nothing.
-func (r reader) storageBehind(res *Reservation) string {
+func (r reader) storageBehind(res *model.Reservation) string {
 	for _, m := range r.mounted(res) {
-		if res.stageOf(m.VolumeMount) == plugWaiting {
-			return r.plugWait(res, Plug{m.VolumeMount, plugWaiting})
+		if res.StageOf(m.VolumeMount) == model.PlugWaiting {
+			return r.plugWait(res, model.Plug{m.VolumeMount, model.PlugWaiting})
 		}
 		if v := m.data; v != nil && v.Reservation == res.ID && v.ServedBytes != 0 && v.ServedBytes < v.SizeBytes {
 			return m.title() + " grows on host " + r.locationName(v.Location())
@@ -285,8 +192,8 @@ func (r reader) storageBehind(res *Reservation) string {
 // grown notes the size with which a host serves a data volume, and has its running frontend told.
 func (s *survey) grown(o *objectRow) {
 	t := s.t
-	v, ok := first[DataVolume](t.reader, tabDataVolumes, "id", key(o.ID))
-	if t.rules < formatThirdRelease || !ok || o.Kind != KindVolume || !v.Location().On(s.host) || o.SizeBytes <= v.ServedBytes || o.SizeBytes > v.SizeBytes {
+	v, ok := first[model.DataVolume](t.reader, tabDataVolumes, "id", key(o.ID))
+	if t.rules < formatThirdRelease || !ok || o.Kind != model.KindVolume || !v.Location().On(s.host) || o.SizeBytes <= v.ServedBytes || o.SizeBytes > v.SizeBytes {
 		return
 	}
 	row := *v
@@ -310,8 +217,8 @@ func (v *View) checkPlugs() error {
 	for r := range v.EachReservation() {
 		for _, p := range r.Plugs {
 			d, ok := v.dataVolume(r.Project, p.Name)
-			held := r.NodesGone || ok && (p.Stage == plugWaiting || d.Reservation == r.ID)
-			if !held || !r.Live() || !r.Bound || p.goes() == slices.Contains(r.Spec.Volumes, p.VolumeMount) {
+			held := r.NodesGone || ok && (p.Stage == model.PlugWaiting || d.Reservation == r.ID)
+			if !held || !r.Live() || !r.Bound || p.Goes() == slices.Contains(r.Spec.Volumes, p.VolumeMount) {
 				return fmt.Errorf("reservation %s is %s, and its data volume %s is %s", r.ID, r.State, p.Name, p.Stage)
 			}
 		}

@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 var courseAtData = api.VolumeMount{Name: "course", Mount: "/data"}
@@ -168,7 +169,7 @@ func TestFrontendIsToldOfASizeOnceTheVolumeHasIt(t *testing.T) {
 	w := withCourse(t)
 	serves := func(size int64) {
 		rep := w.obedient("b")
-		rep.Objects[slices.IndexFunc(rep.Objects, func(o Object) bool { return o.ID == "d1" })].SizeBytes = size
+		rep.Objects[slices.IndexFunc(rep.Objects, func(o model.Object) bool { return o.ID == "d1" })].SizeBytes = size
 		w.must(rep)
 	}
 	told := func() int64 { return w.f.View().AssignmentFor("a").Clusters["r1"].Mounts[0].SizeBytes }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"vcn/fsm/model"
 	"vcn/internal/calendar"
 )
 
@@ -235,7 +236,7 @@ func (v *View) PoolUses() (out []PoolUse) {
 		return nil
 	}
 	held := map[string]int{LeasePublic: len(v.RestingAddresses())}
-	for l := range scan[Lease](v.reader, tabLeases, "id", "") {
+	for l := range scan[model.Lease](v.reader, tabLeases, "id", "") {
 		held[l.Kind]++
 	}
 	for _, kind := range PoolKinds {

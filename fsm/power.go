@@ -1,6 +1,10 @@
 package fsm
 
-import "time"
+import (
+	"time"
+
+	"vcn/fsm/model"
+)
 
 // States of a node that people restart or stop (NodePower):
 //
@@ -10,39 +14,30 @@ import "time"
 //
 // A node that was ready and restarts counts as lost only after BackBy.
 
-// Shown returns the node's state in the API. The API's first release promised a fixed list
-// of states. So a stopped node is shown as stopping, and stopped tells it apart.
-func (n *Node) Shown() (state string, stopped bool) {
-	if n.State == NodeStopped {
-		return NodeStopping, true
-	}
-	return n.State, false
-}
-
 // powerState returns the state of a node that people restart or stop. ok is false if its
 // state follows from its host's report, as for any other node.
-func (t *tx) powerState(r *Reservation, n *Node) (state, message string, ok bool) {
+func (t *tx) powerState(r *model.Reservation, n *model.Node) (state, message string, ok bool) {
 	p := &n.Power
 	if !p.Off && p.Index == 0 {
 		return "", "", false
 	}
 	rep, reported := first[reportRow](t.reader, tabReports, "id", key(n.Host))
 	unseen := p.Index != 0 && (!reported || rep.Applied < p.Index)
-	o, has := t.object(n.Host, KindNode, nodeID(r.ID, n.Name))
-	off := !has || o.State == ObjOff
+	o, has := t.object(n.Host, model.KindNode, nodeID(r.ID, n.Name))
+	off := !has || o.State == model.ObjOff
 	switch {
 	case unseen && !p.Off && off:
-		return NodeStarting, p.Last, true
+		return model.NodeStarting, p.Last, true
 	case unseen:
-		return NodeStopping, p.Last, true
+		return model.NodeStopping, p.Last, true
 	case !p.Off:
 		return "", "", false
 	case off:
-		return NodeStopped, p.Last, true
-	case o.State == ObjFailed:
-		return NodeStopping, p.Last + ", and that fails: " + o.Message, true
+		return model.NodeStopped, p.Last, true
+	case o.State == model.ObjFailed:
+		return model.NodeStopping, p.Last + ", and that fails: " + o.Message, true
 	}
-	return NodeStopping, p.Last, true
+	return model.NodeStopping, p.Last, true
 }
 
 // powered records which hosts have seen the latest power command, and which nodes are
@@ -55,7 +50,7 @@ func (e *edit) powered() {
 				n.Power.Index, e.dirty = 0, true
 			}
 		}
-		if !n.Power.BackBy.IsZero() && n.Power.Index == 0 && n.State == NodeReady {
+		if !n.Power.BackBy.IsZero() && n.Power.Index == 0 && n.State == model.NodeReady {
 			n.Power.BackBy, e.dirty = time.Time{}, true
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // power is a command for nodes of the lab.
@@ -15,7 +16,7 @@ func power(action string, nodes ...string) NodePower {
 	return NodePower{ID: "r1", Action: action, Nodes: nodes, By: "op"}
 }
 
-func (w *world) nodeIs(name, state string) Node {
+func (w *world) nodeIs(name, state string) model.Node {
 	w.t.Helper()
 	r := w.get("r1")
 	n, ok := nodeNamed(&r, name)
@@ -26,7 +27,7 @@ func (w *world) nodeIs(name, state string) Node {
 }
 
 // work is what the host of compute-1 is told of it.
-func (w *world) workOf(host, node string) NodeWork {
+func (w *world) workOf(host, node string) model.NodeWork {
 	w.t.Helper()
 	for _, n := range w.f.View().AssignmentFor(host).Nodes {
 		if n.Node == node {
@@ -34,7 +35,7 @@ func (w *world) workOf(host, node string) NodeWork {
 		}
 	}
 	w.t.Fatalf("%s is told nothing of %s", host, node)
-	return NodeWork{}
+	return model.NodeWork{}
 }
 
 // says has a host report one state of its node, having seen all or nothing new.
@@ -46,7 +47,7 @@ func (w *world) says(host, state string, seen bool) {
 		rep.Applied = before.Applied
 	}
 	for i := range rep.Objects {
-		if rep.Objects[i].Kind == KindNode {
+		if rep.Objects[i].Kind == model.KindNode {
 			rep.Objects[i].State = state
 		}
 	}
@@ -59,20 +60,20 @@ func TestNodeThatRestartsIsNotReadyBeforeItsHostHasSeenToIt(t *testing.T) {
 	if n := w.workOf("c", "compute-1"); n.Restarts != 1 || n.Off || n.Cut || n.Generation != 1 {
 		t.Errorf("its host is told %+v", n)
 	}
-	if n := w.nodeIs("compute-1", NodeStopping); n.Message != "restarted by op" {
+	if n := w.nodeIs("compute-1", model.NodeStopping); n.Message != "restarted by op" {
 		t.Errorf("its message is %q", n.Message)
 	}
-	w.says("c", ObjReady, false) // an old word
-	w.nodeIs("compute-1", NodeStopping)
-	w.says("c", ObjStopping, true)
-	w.nodeIs("compute-1", NodeStopping)
-	w.says("c", ObjBooting, true)
-	w.nodeIs("compute-1", NodeBooting)
+	w.says("c", model.ObjReady, false) // an old word
+	w.nodeIs("compute-1", model.NodeStopping)
+	w.says("c", model.ObjStopping, true)
+	w.nodeIs("compute-1", model.NodeStopping)
+	w.says("c", model.ObjBooting, true)
+	w.nodeIs("compute-1", model.NodeBooting)
 	if r := w.get("r1"); len(r.Conditions) > 0 {
 		t.Errorf("a restart is no failure: %+v", r.Conditions)
 	}
-	w.says("c", ObjReady, true)
-	if n := w.nodeIs("compute-1", NodeReady); n.Power.Index != 0 || !n.Power.BackBy.IsZero() {
+	w.says("c", model.ObjReady, true)
+	if n := w.nodeIs("compute-1", model.NodeReady); n.Power.Index != 0 || !n.Power.BackBy.IsZero() {
 		t.Errorf("it is back, and %+v", n.Power)
 	}
 	for _, e := range w.f.View().Events(0, 1000, "r1") {
@@ -80,7 +81,7 @@ func TestNodeThatRestartsIsNotReadyBeforeItsHostHasSeenToIt(t *testing.T) {
 			t.Errorf("event %+v", e)
 		}
 	}
-	if e := w.f.View().Events(0, 1000, "r1"); !slices.ContainsFunc(e, func(e Event) bool {
+	if e := w.f.View().Events(0, 1000, "r1"); !slices.ContainsFunc(e, func(e model.Event) bool {
 		return e.Kind == "node.restart" && e.Host == "c" && e.Message == "lab: restarted by op: compute-1"
 	}) {
 		t.Errorf("no event says who restarted it: %+v", e)
@@ -90,8 +91,8 @@ func TestNodeThatRestartsIsNotReadyBeforeItsHostHasSeenToIt(t *testing.T) {
 func TestNodeThatDoesNotComeBackIsMissedAfterAWhile(t *testing.T) {
 	w, _ := running(t)
 	w.must(power(api.PowerRestart, "compute-1"))
-	w.says("c", ObjBooting, true)
-	w.pass(RestartMax - time.Minute)
+	w.says("c", model.ObjBooting, true)
+	w.pass(model.RestartMax - time.Minute)
 	if r := w.get("r1"); len(r.Conditions) > 0 {
 		t.Fatalf("too early: %+v", r.Conditions)
 	}
@@ -105,18 +106,18 @@ func TestStoppedNodeStaysOffAndSaysWhoStoppedIt(t *testing.T) {
 	w, _ := running(t)
 	w.must(power(api.PowerStop, "compute-0", "compute-1"))
 	w.work(2, abc...)
-	if n := w.nodeIs("compute-1", NodeStopped); n.Message != "stopped by op" {
+	if n := w.nodeIs("compute-1", model.NodeStopped); n.Message != "stopped by op" {
 		t.Errorf("its message is %q", n.Message)
 	}
 	degraded := w.get("r1").Conditions
 	if len(degraded) != 1 || degraded[0].Message != "compute-0 was stopped by op; compute-1 was stopped by op" {
 		t.Errorf("conditions are %+v", degraded)
 	}
-	w.must(HostStatusSet{Host: "c", Status: HostDead}) // the host restarts
-	w.nodeIs("compute-1", NodeLost)
-	w.must(HostStatusSet{Host: "c", Status: HostAlive})
+	w.must(HostStatusSet{Host: "c", Status: model.HostDead}) // the host restarts
+	w.nodeIs("compute-1", model.NodeLost)
+	w.must(HostStatusSet{Host: "c", Status: model.HostAlive})
 	w.work(2, abc...)
-	w.nodeIs("compute-1", NodeStopped)
+	w.nodeIs("compute-1", model.NodeStopped)
 	if n := w.workOf("c", "compute-1"); !n.Off {
 		t.Errorf("its host is told %+v", n)
 	}
@@ -127,12 +128,12 @@ func TestStoppedNodeStaysOffAndSaysWhoStoppedIt(t *testing.T) {
 		t.Errorf("stopped twice, the assignment went from version %d to %d", before, now)
 	}
 	w.must(power(api.PowerStart, "compute-0", "compute-1"))
-	w.nodeIs("compute-1", NodeStarting)
+	w.nodeIs("compute-1", model.NodeStarting)
 	if n := w.workOf("c", "compute-1"); n.Off || n.Restarts != 1 {
 		t.Errorf("its host is told %+v", n)
 	}
 	w.work(2, abc...)
-	w.nodeIs("compute-1", NodeReady)
+	w.nodeIs("compute-1", model.NodeReady)
 	if r := w.get("r1"); len(r.Conditions) > 0 {
 		t.Errorf("conditions are %+v", r.Conditions)
 	}
@@ -143,14 +144,14 @@ func TestStoppedNodeStaysOffAndSaysWhoStoppedIt(t *testing.T) {
 func TestNodeThatIsStillPoweringOffIsOffBeforeItStarts(t *testing.T) {
 	w, _ := running(t)
 	w.must(power(api.PowerStop, "compute-1"))
-	w.says("c", ObjStopping, true)
-	w.nodeIs("compute-1", NodeStopping)
+	w.says("c", model.ObjStopping, true)
+	w.nodeIs("compute-1", model.NodeStopping)
 	w.must(power(api.PowerStart, "compute-1"))
 	if n := w.workOf("c", "compute-1"); n.Off || n.Restarts != 1 {
 		t.Errorf("its host is told %+v", n)
 	}
-	w.says("c", ObjReady, false)
-	w.nodeIs("compute-1", NodeStopping)
+	w.says("c", model.ObjReady, false)
+	w.nodeIs("compute-1", model.NodeStopping)
 }
 
 func TestStopWithoutAskingOvertakesOneThatAsks(t *testing.T) {
@@ -163,7 +164,7 @@ func TestStopWithoutAskingOvertakesOneThatAsks(t *testing.T) {
 		t.Errorf("its host is told %+v", n)
 	}
 	w.work(1, "c")
-	if n := w.nodeIs("compute-1", NodeStopped); n.Message != "cut off by op" {
+	if n := w.nodeIs("compute-1", model.NodeStopped); n.Message != "cut off by op" {
 		t.Errorf("its message is %q", n.Message)
 	}
 }
@@ -215,7 +216,7 @@ func TestNodesAreStoppedOnlyOnceTheyHaveBeenReady(t *testing.T) {
 	c := unchanged(&r)
 	n := testNode(3, "c", "b", 1)
 	c.Nodes = append(c.Nodes, n)
-	c.Binding = binding(&Reservation{ID: "r1", Modified: r.Modified, Nodes: []Node{n}})
+	c.Binding = binding(&model.Reservation{ID: "r1", Modified: r.Modified, Nodes: []model.Node{n}})
 	w.must(c)
 	if res := w.do(power(api.PowerStop, "compute-2")); !errors.Is(res.Err, ErrState) || !strings.Contains(res.Err.Error(), "compute-2 is joining lab") {
 		t.Errorf("stopped while joining: %v", res.Err)
@@ -239,7 +240,7 @@ func TestPowerIsForgottenWithTheRunOfTheCluster(t *testing.T) {
 			for i := range c.Nodes {
 				c.Nodes[i].Volume = ""
 			}
-			c.Reinstall, c.Binding = true, binding(&Reservation{ID: "r1", Modified: r.Modified, Nodes: c.Nodes})
+			c.Reinstall, c.Binding = true, binding(&model.Reservation{ID: "r1", Modified: r.Modified, Nodes: c.Nodes})
 			w.must(c)
 		},
 	} {
@@ -250,8 +251,8 @@ func TestPowerIsForgottenWithTheRunOfTheCluster(t *testing.T) {
 			then(w)
 			w.work(3, abc...)
 			w.state("r1", api.StateActive)
-			w.nodeIs("frontend", NodeReady)
-			w.nodeIs("compute-1", NodeReady)
+			w.nodeIs("frontend", model.NodeReady)
+			w.nodeIs("compute-1", model.NodeReady)
 		})
 	}
 }

@@ -1,6 +1,10 @@
 package fsm
 
-import "time"
+import (
+	"time"
+
+	"vcn/fsm/model"
+)
 
 // projectName says since when a name means its present project. Backups outlive projects, and know only their names.
 type projectName struct {
@@ -27,11 +31,11 @@ func (v *View) ProjectSince(name string) time.Time {
 	// No token and no volume outlives its project, so each proves that the project is as old.
 	p, _ := v.Project(name)
 	since := p.Created
-	for k := range scan[Token](v.reader, tabTokens, "project", key(name)) {
-		since = earliest(since, k.Created)
+	for k := range scan[model.Token](v.reader, tabTokens, "project", key(name)) {
+		since = model.Earliest(since, k.Created)
 	}
-	for d := range scan[DataVolume](v.reader, tabDataVolumes, "name", key(name)) {
-		since = earliest(since, d.Created)
+	for d := range scan[model.DataVolume](v.reader, tabDataVolumes, "name", key(name)) {
+		since = model.Earliest(since, d.Created)
 	}
 	return since
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 	"vcn/internal/calendar"
 )
 
@@ -29,22 +30,22 @@ var (
 
 // bookingsOf returns what a live reservation holds of each host over time, in the order of hosts.
 // It depends on the record alone.
-func bookingsOf(r *Reservation) []*Booking {
+func bookingsOf(r *model.Reservation) []*Booking {
 	var out []*Booking
-	switch nodes := Fixed(r.Nodes); {
+	switch nodes := model.Fixed(r.Nodes); {
 	case r.State == api.StateWaitlisted || !r.Live():
 		return nil
 	case r.State == api.StateParked, r.State == api.StateEnding && !r.Bound: // volumes, and nothing else
-		out = promised(r.ID, nodes, time.Time{}, time.Time{}, r.ParkedAt, r.ParkedUntil.Add(Turnaround), false)
-	case r.Kept, resumed(r): // its volumes lie there already
-		out = promised(r.ID, nodes, r.Provision, heldUntil(r), r.ParkedAt, storageUntil(r), !r.Spec.KeepAddress)
+		out = promised(r.ID, nodes, time.Time{}, time.Time{}, r.ParkedAt, r.ParkedUntil.Add(model.Turnaround), false)
+	case r.Kept, model.Resumed(r): // its volumes lie there already
+		out = promised(r.ID, nodes, r.Provision, model.HeldUntil(r), r.ParkedAt, model.StorageUntil(r), !r.Spec.KeepAddress)
 	default:
-		out = promised(r.ID, nodes, r.Provision, heldUntil(r), r.Provision, storageUntil(r), !r.Spec.KeepAddress)
+		out = promised(r.ID, nodes, r.Provision, model.HeldUntil(r), r.Provision, model.StorageUntil(r), !r.Spec.KeepAddress)
 	}
 	out = withExtraBookings(r, out)
 	for _, v := range r.Vacated {
 		if !slices.ContainsFunc(out, func(b *Booking) bool { return b.Host == v.Host }) {
-			out = append(out, &Booking{Host: v.Host, Owner: r.ID, From: r.Provision, Until: heldUntil(r)})
+			out = append(out, &Booking{Host: v.Host, Owner: r.ID, From: r.Provision, Until: model.HeldUntil(r)})
 		}
 	}
 	if len(r.Vacated) > 0 {
@@ -56,47 +57,19 @@ func bookingsOf(r *Reservation) []*Booking {
 	})
 }
 
-// heldUntil returns the end of the time for which nodes hold their hosts.
-func heldUntil(r *Reservation) time.Time { return r.End.Add(r.Grace + Turnaround) }
-
-// storageUntil returns the end of the time for which volumes are held. It includes the parking
-// after the slot.
-func storageUntil(r *Reservation) time.Time {
-	until := heldUntil(r)
-	if parks(r) {
-		until = until.Add(r.Spec.ParkFor())
-	}
-	if again := r.ParkedUntil.Add(Turnaround); (r.Kept || resumed(r)) && again.After(until) {
-		until = again
-	}
-	return until
-}
-
-// resumed reports whether the reservation comes back from being parked and has not been ready
-// since. A failure until then must not cost its owner the disks.
-func resumed(r *Reservation) bool { return !r.ParkedAt.IsZero() && r.ReadyAt.IsZero() }
-
 // keptUntil returns how long the volumes are kept of a reservation that is parked again: until the
 // time that was promised or, if that is over by now, for as long as its slot would have held them.
 // Its storage is booked for either already.
-func keptUntil(r *Reservation, now time.Time) time.Time {
+func keptUntil(r *model.Reservation, now time.Time) time.Time {
 	if r.ParkedUntil.After(now) {
 		return r.ParkedUntil
 	}
-	return storageUntil(r).Add(-Turnaround)
-}
-
-// parks reports whether the volumes are kept at the end.
-func parks(r *Reservation) bool {
-	if r.State == api.StateEnding {
-		return r.Outcome == api.StateParked
-	}
-	return r.Spec.AtEnd != nil && r.Spec.AtEnd.Action == api.EndPark
+	return model.StorageUntil(r).Add(-model.Turnaround)
 }
 
 // promised returns the bookings of some nodes, summed by host: the nodes in [from, until),
 // their disks in [storageFrom, storageUntil). cluster adds a set of identifiers.
-func promised(owner string, nodes []Node, from, until, storageFrom, storageUntil time.Time, cluster bool) []*Booking {
+func promised(owner string, nodes []model.Node, from, until, storageFrom, storageUntil time.Time, cluster bool) []*Booking {
 	type span struct {
 		host        string
 		from, until int64
@@ -132,7 +105,7 @@ func promised(owner string, nodes []Node, from, until, storageFrom, storageUntil
 		}
 	}
 	if cluster && from.Before(until) {
-		of(Identifiers, from, until).Amounts = clusterNeeds()
+		of(Identifiers, from, until).Amounts = model.ClusterNeeds()
 	}
 	out := make([]*Booking, 0, len(sums))
 	for _, k := range slices.SortedFunc(maps.Keys(sums), func(a, b span) int {
@@ -153,52 +126,52 @@ func compareBookings(a, b *Booking) int {
 	return a.Until.Compare(b.Until)
 }
 
-func (t *tx) checkIdentity(r *Reservation) error {
+func (t *tx) checkIdentity(r *model.Reservation) error {
 	if !validID(r.ID) || !validID(r.Name) || !validID(r.Project) {
 		return invalid("reservation %q named %q of project %q", r.ID, r.Name, r.Project)
 	}
-	if _, dup := first[Reservation](t.reader, tabReservations, "id", key(r.ID)); dup {
+	if _, dup := first[model.Reservation](t.reader, tabReservations, "id", key(r.ID)); dup {
 		return fmt.Errorf("reservation %q: %w", r.ID, ErrExists)
 	}
 	return t.checkName(r)
 }
 
-func (t *tx) checkName(r *Reservation) error {
-	if o, taken := first[Reservation](t.reader, tabReservations, "name", key(r.Project, r.Name)); taken && o.ID != r.ID {
+func (t *tx) checkName(r *model.Reservation) error {
+	if o, taken := first[model.Reservation](t.reader, tabReservations, "name", key(r.Project, r.Name)); taken && o.ID != r.ID {
 		return fmt.Errorf("%q is the name of reservation %s of project %s: %w", r.Name, o.ID, r.Project, ErrNameTaken)
 	}
 	return nil
 }
 
 // checkTimes returns an error if a reservation that has not begun cannot have its slot.
-func checkTimes(r *Reservation, now time.Time) error {
+func checkTimes(r *model.Reservation, now time.Time) error {
 	switch {
-	case r.Provision.Before(now.Add(-LeadMax)):
+	case r.Provision.Before(now.Add(-model.LeadMax)):
 		return invalid("provisioning time %s is too long ago", r.Provision)
-	case r.Start.Before(r.Provision) || r.Start.Sub(r.Provision) > LeadMax:
-		return invalid("start %s: want at most %s after provisioning at %s", r.Start, LeadMax, r.Provision)
-	case r.Lead < 0 || r.Lead > LeadMax:
-		return invalid("lead time %s: want 0s-%s", r.Lead, LeadMax)
+	case r.Start.Before(r.Provision) || r.Start.Sub(r.Provision) > model.LeadMax:
+		return invalid("start %s: want at most %s after provisioning at %s", r.Start, model.LeadMax, r.Provision)
+	case r.Lead < 0 || r.Lead > model.LeadMax:
+		return invalid("lead time %s: want 0s-%s", r.Lead, model.LeadMax)
 	}
 	return checkEnd(r, now)
 }
 
-func checkEnd(r *Reservation, now time.Time) error {
+func checkEnd(r *model.Reservation, now time.Time) error {
 	switch {
-	case !r.End.After(r.Start) || r.End.Sub(r.Start) > SlotMax:
-		return invalid("end %s: want at most %s after start %s", r.End, SlotMax, r.Start)
-	case !r.End.After(now) || r.End.After(now.Add(HorizonMax)):
+	case !r.End.After(r.Start) || r.End.Sub(r.Start) > model.SlotMax:
+		return invalid("end %s: want at most %s after start %s", r.End, model.SlotMax, r.Start)
+	case !r.End.After(now) || r.End.After(now.Add(model.HorizonMax)):
 		return invalid("end %s: want a time ahead", r.End)
-	case r.Grace < 0 || r.Grace > GraceMax:
-		return invalid("grace %s: want 0s-%s", r.Grace, GraceMax)
-	case r.Spec.ParkFor() > ParkMax:
-		return invalid("parking for %s: want at most %s", r.Spec.ParkFor(), ParkMax)
+	case r.Grace < 0 || r.Grace > model.GraceMax:
+		return invalid("grace %s: want 0s-%s", r.Grace, model.GraceMax)
+	case r.Spec.ParkFor() > model.ParkMax:
+		return invalid("parking for %s: want at most %s", r.Spec.ParkFor(), model.ParkMax)
 	}
 	return nil
 }
 
 // checkNodes returns an error about the names, roles, shapes and hosts of nodes.
-func (t *tx) checkNodes(nodes []Node) error {
+func (t *tx) checkNodes(nodes []model.Node) error {
 	if err := checkShapes(nodes); err != nil {
 		return err
 	}
@@ -210,9 +183,9 @@ func (t *tx) checkNodes(nodes []Node) error {
 	return nil
 }
 
-func checkShapes(nodes []Node) error {
-	if len(nodes) < 1 || len(nodes) > NodesMax {
-		return invalid("%d nodes: want 1-%d", len(nodes), NodesMax)
+func checkShapes(nodes []model.Node) error {
+	if len(nodes) < 1 || len(nodes) > model.NodesMax {
+		return invalid("%d nodes: want 1-%d", len(nodes), model.NodesMax)
 	}
 	names := make(map[string]bool, len(nodes))
 	for i := range nodes {
@@ -225,7 +198,7 @@ func checkShapes(nodes []Node) error {
 		case !validID(n.Name) || names[n.Name]:
 			return invalid("node name %q, or it comes twice", n.Name)
 		}
-		if err := n.checkSize(); err != nil {
+		if err := checkNodeSize(n); err != nil {
 			return err
 		}
 		names[n.Name] = true
@@ -234,8 +207,8 @@ func checkShapes(nodes []Node) error {
 }
 
 // checkSeat returns an error if the host or the storage host of a node cannot carry it.
-func (t *tx) checkSeat(n *Node) error {
-	if err := t.checkHost(n.Host, n.class()); err != nil {
+func (t *tx) checkSeat(n *model.Node) error {
+	if err := t.checkHost(n.Host, n.Class()); err != nil {
 		return fmt.Errorf("node %s: %w", n.Name, err)
 	}
 	if err := t.checkDiskOf(n, n.Seat()); err != nil {
@@ -249,7 +222,7 @@ func (t *tx) checkHost(id string, class api.Class) error {
 	switch {
 	case err != nil:
 		return err
-	case h.Status != HostAlive:
+	case h.Status != model.HostAlive:
 		return fmt.Errorf("host %s is %s: %w", h.Name, h.Status, ErrHostUnfit)
 	case h.Cordoned != "":
 		return fmt.Errorf("host %s is cordoned (%s): %w", h.Name, h.Cordoned, ErrHostUnfit)
@@ -260,7 +233,7 @@ func (t *tx) checkHost(id string, class api.Class) error {
 }
 
 // checkImages returns an error if the recipe of an appliance is neither known nor among wants.
-func (t *tx) checkImages(r *Reservation, wants []ImageWant) error {
+func (t *tx) checkImages(r *model.Reservation, wants []ImageWant) error {
 	if err := t.checkRollsOf(r); err != nil {
 		return err
 	}
@@ -269,7 +242,7 @@ func (t *tx) checkImages(r *Reservation, wants []ImageWant) error {
 		if err := t.checkImported(r, recipe); err != nil {
 			return err
 		}
-		_, known := first[Image](t.reader, tabImages, "id", key(recipe))
+		_, known := first[model.Image](t.reader, tabImages, "id", key(recipe))
 		if !known && !slices.ContainsFunc(wants, func(w ImageWant) bool { return w.Recipe == recipe }) {
 			return fmt.Errorf("appliance %s: recipe %q: %w", a, recipe, ErrUnknownImage)
 		}

@@ -12,6 +12,7 @@ import (
 	"pgregory.net/rapid"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // history plays a random but plausible history: reservations come and go,
@@ -88,7 +89,7 @@ func (h *history) allObey(*rapid.T) { h.work(2, h.hosts...) }
 // limp reports part of what an obedient host would, with states at random.
 func (h *history) limp(*rapid.T) {
 	rep := h.obedient(h.host())
-	states := []string{ObjWaiting, ObjWorking, ObjReady, ObjBooting, ObjPaused, ObjOff, ObjStopping, ObjFailed, ObjKept}
+	states := []string{model.ObjWaiting, model.ObjWorking, model.ObjReady, model.ObjBooting, model.ObjPaused, model.ObjOff, model.ObjStopping, model.ObjFailed, model.ObjKept}
 	kept := rep.Objects[:0]
 	for _, o := range rep.Objects {
 		switch rapid.IntRange(0, 3).Draw(h.rt, "fate") {
@@ -138,14 +139,14 @@ func (h *history) release(*rapid.T) {
 
 func (h *history) fail(*rapid.T) {
 	id := h.id()
-	if r, ok := h.pick("fails", func(r *Reservation) bool { return r.State != api.StateWaitlisted }); ok {
+	if r, ok := h.pick("fails", func(r *model.Reservation) bool { return r.State != api.StateWaitlisted }); ok {
 		id = r.ID
 	}
 	h.do(ReservationFail{ID: id, Message: "no"})
 }
 
 func (h *history) status(*rapid.T) {
-	c := HostStatusSet{Host: h.host(), Status: rapid.SampledFrom([]string{HostAlive, HostAlive, HostDead, HostLeft}).Draw(h.rt, "status")}
+	c := HostStatusSet{Host: h.host(), Status: rapid.SampledFrom([]string{model.HostAlive, model.HostAlive, model.HostDead, model.HostLeft}).Draw(h.rt, "status")}
 	if rapid.IntRange(0, 3).Draw(h.rt, "away") == 0 {
 		c.Away = h.now.Add(h.minutes("for", 0, 70))
 	}
@@ -175,7 +176,7 @@ func (h *history) maintain(*rapid.T) {
 	}
 	start := h.now.Add(time.Duration(rapid.IntRange(-10, 200).Draw(h.rt, "starts")) * time.Minute)
 	h.serial++
-	h.do(MaintenanceSet{Host: host.ID, Maintenance: Maintenance{ID: fmt.Sprint("m", h.serial), Reason: "why", By: "op",
+	h.do(MaintenanceSet{Host: host.ID, Maintenance: model.Maintenance{ID: fmt.Sprint("m", h.serial), Reason: "why", By: "op",
 		Start: start, End: start.Add(time.Duration(rapid.IntRange(1, 200).Draw(h.rt, "lasts")) * time.Minute)}})
 }
 
@@ -185,7 +186,7 @@ func (h *history) forget(*rapid.T) {
 		return
 	}
 	id := rapid.SampledFrom(h.hosts[1:]).Draw(h.rt, "forgotten")
-	h.must(HostStatusSet{Host: id, Status: HostDead})
+	h.must(HostStatusSet{Host: id, Status: model.HostDead})
 	h.must(HostForget{Host: id, Reason: "why", By: "op", Notice: "signed"})
 	h.hosts = slices.DeleteFunc(slices.Clone(h.hosts), func(o string) bool { return o == id })
 }
@@ -243,7 +244,7 @@ func TestInvariantsHoldThroughAnyHistory_NoRace(t *testing.T) {
 // recover turns the faults off and demands an end.
 func (h *history) recover() {
 	for _, host := range h.hosts {
-		h.must(HostStatusSet{Host: host, Status: HostAlive})
+		h.must(HostStatusSet{Host: host, Status: model.HostAlive})
 		h.must(HostCordon{Host: host, Off: true})
 		now, _ := h.f.View().Host(host)
 		for _, m := range now.Maintenance {
@@ -293,7 +294,7 @@ func (h *history) recover() {
 func (h *history) abandon() {
 	v := h.f.View()
 	for _, r := range v.Reservations(ReservationFilter{}) {
-		lost := slices.ContainsFunc(r.Nodes, func(n Node) bool { return v.forgotten(n.Host) || v.forgotten(n.Storage) })
+		lost := slices.ContainsFunc(r.Nodes, func(n model.Node) bool { return v.forgotten(n.Host) || v.forgotten(n.Storage) })
 		for _, m := range r.Spec.Volumes {
 			d, ok := v.dataVolume(r.Project, m.Name)
 			lost = lost || ok && v.forgotten(d.Host)
@@ -312,12 +313,12 @@ func (h *history) lively() {
 		stuck := r.State == api.StateProvisioning || r.State == api.StateEnding && r.StopAt.IsZero()
 		if r.State == api.StateReady || r.State == api.StateActive {
 			for _, n := range r.Nodes {
-				stuck = stuck || n.State != NodeReady || n.Leaving || n.Joining || n.Renews()
+				stuck = stuck || n.State != model.NodeReady || n.Leaving || n.Joining || n.Renews()
 			}
 			stuck = stuck || len(r.Conditions) > 0
 		}
 		if r.State == api.StateBooked || r.State == api.StateParked {
-			stuck = stuck || slices.ContainsFunc(r.Conditions, func(c api.Condition) bool { return c.Type != condChanged })
+			stuck = stuck || slices.ContainsFunc(r.Conditions, func(c api.Condition) bool { return c.Type != model.CondChanged })
 		}
 		if stuck {
 			h.rt.Fatalf("all hosts are well, and reservation %s is %s: %s, %+v, %+v", r.ID, r.State, r.Message, r.Conditions, r.Nodes)
@@ -401,8 +402,8 @@ func TestTimelineIsTheSumOfItsBookings_Slow(t *testing.T) {
 		var ids []string
 		for i := range rapid.IntRange(1, 12).Draw(rt, "n") {
 			c := w.create(want{name: fmt.Sprint("n", i), front: "a", workers: []string{"b"}, disks: []string{"b"}, cpus: 1,
-				in: time.Duration(rapid.IntRange(1, 6).Draw(rt, "in")) * Turnaround,
-				so: time.Duration(rapid.IntRange(1, 6).Draw(rt, "for")) * Turnaround})
+				in: time.Duration(rapid.IntRange(1, 6).Draw(rt, "in")) * model.Turnaround,
+				so: time.Duration(rapid.IntRange(1, 6).Draw(rt, "for")) * model.Turnaround})
 			if w.do(c).Err == nil {
 				ids = append(ids, c.Reservations[0].ID)
 			}

@@ -50,7 +50,7 @@ func TestNothingReachesClockRandomnessEnvironmentOrNetwork(t *testing.T) {
 		}
 	}
 	for pkg := range done {
-		if pkg != "vcn/fsm" && pkg != "vcn/api" && !strings.HasPrefix(pkg, "vcn/internal/") {
+		if pkg != "vcn/fsm" && pkg != "vcn/fsm/model" && pkg != "vcn/api" && !strings.HasPrefix(pkg, "vcn/internal/") {
 			t.Errorf("fsm reaches %s: it may import api and internal leaves", pkg)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 	"vcn/internal/calendar"
 )
 
@@ -15,7 +16,7 @@ import (
 func projectHolder(project string) string { return "/" + project }
 
 // limited returns the row of a project that has a quota. Only such a project has a line.
-func (r reader) limited(project string) (*Project, bool) {
+func (r reader) limited(project string) (*model.Project, bool) {
 	p, ok := r.project(project)
 	return p, ok && !p.Quota.Unlimited()
 }
@@ -31,15 +32,15 @@ func (t *tx) redraw(project string) {
 }
 
 // reshare replaces a share in a project's line. If the command asks for it, it must be within the quota.
-func (t *tx) reshare(p *Project, had, want Share) error {
+func (t *tx) reshare(p *model.Project, had, want model.Share) error {
 	var parts []*timelinePart
 	holder, both := projectHolder(p.Name), had.Line.Plus(want.Line)
 	if steps := both.Steps(); len(steps) > 0 {
 		parts = t.parts(holder, steps[0].At, both.Last())
 	}
-	var devices deviceLines
-	if t.asks && len(want.devices) > 0 && len(limitedPools(p.Quota)) > 0 { // the rows are written already
-		devices = t.sumShares(p.Name).devices.minus(want.devices).plus(had.devices)
+	var devices model.DeviceLines
+	if t.asks && len(want.Devices) > 0 && len(limitedPools(p.Quota)) > 0 { // the rows are written already
+		devices = t.sumShares(p.Name).Devices.Minus(want.Devices).Plus(had.Devices)
 	}
 	a := allowanceOf(p, joined(parts), devices).Replacing(had)
 	if t.asks && !t.approved {
@@ -56,14 +57,14 @@ func (t *tx) reshare(p *Project, had, want Share) error {
 // Allowance is what a project's quota, and its budgets, leave to one asker. The planner and the state machine
 // both decide by its Check. Its methods return changed copies.
 type Allowance struct {
-	project        *Project
+	project        *model.Project
 	longest, ahead time.Duration // 0: no limit
 	room           calendar.Limited
-	devices        deviceLines // held beside room.Held; right only for pools that the quota limits
-	had            Share       // the asker's own; it is not in room.Held
-	onlyBudgets    bool        // the project has no quota, and no line
-	purses         []*purse    // see View.Limits
-	debit          debit       // without its want
+	devices        model.DeviceLines // held beside room.Held; right only for pools that the quota limits
+	had            model.Share       // the asker's own; it is not in room.Held
+	onlyBudgets    bool              // the project has no quota, and no line
+	purses         []*purse          // see View.Limits
+	debit          debit             // without its want
 	// Zone is the zone of times in refusals.
 	Zone *time.Location
 }
@@ -74,14 +75,14 @@ func (v *View) Allowance(project string) (a Allowance, ok bool) {
 	if !ok {
 		return a, false
 	}
-	var devices deviceLines
+	var devices model.DeviceLines
 	if len(limitedPools(p.Quota)) > 0 {
-		devices = v.sumShares(project).devices
+		devices = v.sumShares(project).Devices
 	}
 	return allowanceOf(p, v.line(projectHolder(project)), devices), true
 }
 
-func allowanceOf(p *Project, held calendar.Line, devices deviceLines) Allowance {
+func allowanceOf(p *model.Project, held calendar.Line, devices model.DeviceLines) Allowance {
 	a := Allowance{project: p, room: calendar.Limited{Capacity: capacityOf(p.Quota, limitsOf), Held: held}, devices: devices, Zone: time.UTC}
 	if p.Quota.Longest != "" {
 		a.longest, _ = api.ParseDuration(p.Quota.Longest) // it was validated
@@ -112,7 +113,7 @@ func capacityOf(q api.Quota, limitsOf func(p api.QuotaPeriod, base Amounts) Amou
 
 // Replacing returns the allowance of an asker who gives up a share that the project holds. The asker may
 // keep it, also where the quota was lowered since.
-func (a Allowance) Replacing(had Share) Allowance {
+func (a Allowance) Replacing(had model.Share) Allowance {
 	if a.had = a.had.Plus(had); !had.Free {
 		a.debit.had = a.debit.had.Plus(had)
 	}
@@ -120,14 +121,14 @@ func (a Allowance) Replacing(had Share) Allowance {
 }
 
 // Without returns the allowance that is left once the project has given up a share.
-func (a Allowance) Without(s Share) Allowance {
-	a.room.Held, a.devices = a.room.Held.Minus(s.Line), a.devices.minus(s.devices)
+func (a Allowance) Without(s model.Share) Allowance {
+	a.room.Held, a.devices = a.room.Held.Minus(s.Line), a.devices.Minus(s.Devices)
 	return a
 }
 
 // Beside returns the allowance that is left once the project holds another share.
-func (a Allowance) Beside(s Share) Allowance {
-	if a.room.Held, a.devices = a.room.Held.Plus(s.Line), a.devices.plus(s.devices); !s.Free && len(a.purses) > 0 {
+func (a Allowance) Beside(s model.Share) Allowance {
+	if a.room.Held, a.devices = a.room.Held.Plus(s.Line), a.devices.Plus(s.Devices); !s.Free && len(a.purses) > 0 {
 		a.debit.beside = a.debit.beside.Plus(s)
 	}
 	return a
@@ -140,7 +141,7 @@ func (a Allowance) Alone() Allowance {
 }
 
 // Check returns a *LimitError if quota or budgets do not allow the asker to hold want from now on.
-func (a Allowance) Check(want Share, now time.Time) error {
+func (a Allowance) Check(want model.Share, now time.Time) error {
 	reason := ""
 	if most := a.longestSlot(); want.Longest > most {
 		reason = fmt.Sprintf("needs a slot of %s, and the quota allows at most %s", api.FormatDuration(want.Longest), api.FormatDuration(a.longest))
@@ -157,7 +158,7 @@ func (a Allowance) Check(want Share, now time.Time) error {
 
 func (a Allowance) longestSlot() time.Duration {
 	if a.longest == 0 {
-		return SlotMax
+		return model.SlotMax
 	}
 	return max(a.longest, a.had.Longest)
 }
@@ -186,16 +187,16 @@ func (x excess) text(n int64) string {
 	return quotaText(x.Resource, n)
 }
 
-func (a Allowance) exceeds(want Share, now time.Time) (excess, bool) {
+func (a Allowance) exceeds(want model.Share, now time.Time) (excess, bool) {
 	if a.onlyBudgets {
 		return excess{}, false
 	}
-	if x, over := a.room.Exceeds(&want.Line, &a.had.Line, calendar.Instant(now)); over || want.devices == nil {
+	if x, over := a.room.Exceeds(&want.Line, &a.had.Line, calendar.Instant(now)); over || want.Devices == nil {
 		return excess{Excess: x}, over
 	}
 	for _, pool := range limitedPools(a.project.Quota) {
 		stock := a.stock(pool)
-		if x, over := stock.Exceeds(new(want.of(pool)), new(a.had.of(pool)), calendar.Instant(now)); over {
+		if x, over := stock.Exceeds(new(want.Of(pool)), new(a.had.Of(pool)), calendar.Instant(now)); over {
 			return excess{x, pool}, true
 		}
 	}
@@ -242,8 +243,8 @@ func quotaText(r calendar.Resource, n int64) string {
 
 // FirstStart returns the first start within [from, last] that the limits allow. at returns the demand
 // for a start; all of them are equally long.
-func (a Allowance) FirstStart(at func(start time.Time) Demand, from, last, now time.Time) (time.Time, bool) {
-	for last = earliest(last, a.lastStart(now)); !from.After(last); {
+func (a Allowance) FirstStart(at func(start time.Time) model.Demand, from, last, now time.Time) (time.Time, bool) {
+	for last = model.Earliest(last, a.lastStart(now)); !from.After(last); {
 		want := at(from).Share()
 		if want.Longest > a.longestSlot() {
 			break
@@ -267,8 +268,8 @@ func (a Allowance) FirstStart(at func(start time.Time) Demand, from, last, now t
 
 // LastEnd returns the latest end, at most that of d, that the limits allow. It is d's start if there is
 // none. Disks that are parked after the end stay parked for as long.
-func (a Allowance) LastEnd(d Demand, now time.Time) time.Time {
-	for end := earliest(d.End, d.Start.Add(a.longestSlot())); end.After(d.Start) && !d.Start.After(a.lastStart(now)); {
+func (a Allowance) LastEnd(d model.Demand, now time.Time) time.Time {
+	for end := model.Earliest(d.End, d.Start.Add(a.longestSlot())); end.After(d.Start) && !d.Start.After(a.lastStart(now)); {
 		if !d.DisksUntil.IsZero() {
 			d.DisksUntil = end.Add(d.DisksUntil.Sub(d.End))
 		}
@@ -279,7 +280,7 @@ func (a Allowance) LastEnd(d Demand, now time.Time) time.Time {
 		}
 		after := d.Grace
 		if x.Resource.Info().Use == calendar.ByDisk {
-			after = d.disks().Until.Sub(d.End)
+			after = d.Disks().Until.Sub(d.End)
 		}
 		end = time.Unix(0, x.At).In(end.Location()).Add(-after)
 	}

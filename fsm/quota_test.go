@@ -9,6 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // quota sets the quota of the project studio.
@@ -120,13 +121,13 @@ func TestProjectOverItsQuotaKeepsWhatItHolds(t *testing.T) {
 	w.quota(api.Quota{Cores: new(1), Storage: gibs(1), Longest: "1h"})
 	w.change(func(c *ReservationChange) { c.Name = "renamed" })
 	w.change(func(c *ReservationChange) { c.End = c.End.Add(-time.Hour) })
-	w.must(HostStatusSet{Host: "c", Status: HostDead})
+	w.must(HostStatusSet{Host: "c", Status: model.HostDead})
 	w.must(w.moves("compute-1", "b"))
 
 	r := w.get("r1")
 	more := unchanged(&r)
 	more.Nodes = append(more.Nodes, testNode(3, "b", "b", 1))
-	more.Binding = binding(&Reservation{ID: r.ID, Nodes: more.Nodes[3:]})
+	more.Binding = binding(&model.Reservation{ID: r.ID, Nodes: more.Nodes[3:]})
 	w.beyondQuota(more, "needs 4 cores")
 	w.beyondQuota(VolumeChange{ID: "d1", Modified: w.volume("course").Modified, SizeBytes: 2 * gib}, "needs 2GiB of storage")
 	w.beyondQuota(ReservationPark{ID: "r1", For: 24 * time.Hour}, "needs 12GiB of storage")
@@ -172,11 +173,11 @@ func TestWaitlistedReservationIsCheckedWhenItIsBooked(t *testing.T) {
 	w.quota(api.Quota{Clusters: new(1)})
 	c := w.lab("waits")
 	c.Bind, c.Reservations[0].State = nil, api.StateWaitlisted
-	c.Reservations[0].Wait = &Wait{Earliest: w.now, Latest: w.now.Add(24 * time.Hour), Length: time.Hour}
+	c.Reservations[0].Wait = &model.Wait{Earliest: w.now, Latest: w.now.Add(24 * time.Hour), Length: time.Hour}
 	r := w.must(c).Reservation
 	claim := func(start time.Time) ReservationClaim {
 		return ReservationClaim{ID: r.ID, Modified: r.Modified, Start: start, End: start.Add(time.Hour), Provision: start,
-			Seats: []Seat{{"a", "a"}, {"b", "b"}, {"c", "b"}}}
+			Seats: []model.Seat{{"a", "a"}, {"b", "b"}, {"c", "b"}}}
 	}
 	w.beyondQuota(claim(w.now.Add(time.Hour)), "needs 1 cluster")
 	w.must(claim(w.get("r1").End))
@@ -187,16 +188,16 @@ func TestAllowanceFindsWhatCheckAllows(t *testing.T) {
 	hour := func(n int) time.Time { return epoch.Add(time.Duration(n) * time.Hour) }
 	rapid.Check(t, func(rt *rapid.T) {
 		number := func(lo, hi int) int { return rapid.IntRange(lo, hi).Draw(rt, "n") }
-		demand := func() func(time.Time) Demand {
-			size, length, parked := SizeOf([]Node{testNode(0, "", "", number(1, 4))}), time.Duration(number(1, 8))*time.Hour, time.Duration(number(0, 3))*time.Hour
+		demand := func() func(time.Time) model.Demand {
+			size, length, parked := model.SizeOf([]model.Node{testNode(0, "", "", number(1, 4))}), time.Duration(number(1, 8))*time.Hour, time.Duration(number(0, 3))*time.Hour
 			grace := time.Duration(number(0, 1)) * time.Hour
-			return func(start time.Time) Demand {
-				return Demand{Size: size, Start: start, End: start.Add(length), Grace: grace, DisksUntil: start.Add(length + parked)}
+			return func(start time.Time) model.Demand {
+				return model.Demand{Size: size, Start: start, End: start.Add(length), Grace: grace, DisksUntil: start.Add(length + parked)}
 			}
 		}
 		q := api.Quota{Cores: new(number(2, 8)), Storage: gibs(int64(number(4, 16))), Longest: "7h", Ahead: "1d",
 			Periods: []api.QuotaPeriod{{Name: "p", From: hour(10).Format(time.RFC3339), Until: hour(15).Format(time.RFC3339), Cores: new(number(0, 12))}}}
-		a := allowanceOf(&Project{Quota: q}, Share{}.Line, nil)
+		a := allowanceOf(&model.Project{Quota: q}, model.Share{}.Line, nil)
 		for i := range number(0, 8) {
 			s := demand()(hour(number(0, 24))).Share()
 			if a = a.Beside(s); i == 3 {
@@ -216,7 +217,7 @@ func TestAllowanceFindsWhatCheckAllows(t *testing.T) {
 		d := at(hour(number(0, 26)))
 		last := d.Start
 		for end := d.Start.Add(time.Hour); !end.After(d.End); end = end.Add(time.Hour) {
-			if a.Check(Demand{Size: d.Size, Start: d.Start, End: end, Grace: d.Grace, DisksUntil: end.Add(d.DisksUntil.Sub(d.End))}.Share(), epoch) == nil {
+			if a.Check(model.Demand{Size: d.Size, Start: d.Start, End: end, Grace: d.Grace, DisksUntil: end.Add(d.DisksUntil.Sub(d.End))}.Share(), epoch) == nil {
 				last = end
 			}
 		}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // The state remembers the requests for which hosts had no room, so that operators see what more hosts would serve.
@@ -65,7 +66,7 @@ func (RefusalNote) Type() Type { return TypeRefusalNote }
 
 func (c RefusalNote) apply(t *tx) error {
 	q := c.Request
-	if !validID(q.Project) || !validID(q.Name) || q.Seconds < 1 || q.Seconds > int64(SlotMax/time.Second) || len(q.Workers) > api.WorkerGroupsMax {
+	if !validID(q.Project) || !validID(q.Name) || q.Seconds < 1 || q.Seconds > int64(model.SlotMax/time.Second) || len(q.Workers) > api.WorkerGroupsMax {
 		return invalid("refusal of %q of project %q: %d seconds, %d groups", q.Name, q.Project, q.Seconds, len(q.Workers))
 	}
 	t.noteRefusal(q)
@@ -85,7 +86,7 @@ func (t *tx) noteRefusal(q api.RefusedRequest) {
 }
 
 // noteWaited records a reservation that has waited in vain.
-func (t *tx) noteWaited(r *Reservation) {
+func (t *tx) noteWaited(r *model.Reservation) {
 	if t.rules >= formatThirdRelease {
 		t.noteRefusal(api.RefusedRequest{Project: r.Project, Name: r.Name, Start: r.Wait.Earliest, Seconds: int64(r.Wait.Length / time.Second),
 			Frontend: r.Spec.Frontend, Workers: r.Spec.Workers, Waited: true})

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 func TestAHostMovesWithAnEventAndItsOldMachineIsRefused(t *testing.T) {
@@ -29,7 +30,7 @@ func TestAHostMovesWithAnEventAndItsOldMachineIsRefused(t *testing.T) {
 	w.must(HostRegister{moved})
 	w.must(HostCopyRefused{Host: "c", Address: "10.0.0.67:7444"})
 	var kinds []string
-	for _, e := range w.f.View().LastEvents(10, func(e *Event) bool { return strings.HasPrefix(e.Kind, "host.") && e.Host == "c" }) {
+	for _, e := range w.f.View().LastEvents(10, func(e *model.Event) bool { return strings.HasPrefix(e.Kind, "host.") && e.Host == "c" }) {
 		kinds = append(kinds, e.Kind)
 	}
 	if want := []string{"host.registered", "host.address_changed", "host.adopted", "host.copy_refused"}; !slices.Equal(kinds, want) {

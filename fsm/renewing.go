@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // A worker gets a new disk (NodeReinstall) in two stages, and keeps its name, addresses and
@@ -15,50 +16,21 @@ import (
 //
 // The scheduler gives it no jobs before it is ready again.
 
-// Queued is a new disk for a worker whose turn has not come.
-type Queued struct {
-	ID, User, Secret string
-	AtOnce           int           // how many workers of the cluster may be without their disks then
-	Patience         time.Duration // for jobs, from its turn on; zero: for ever
-}
-
-func (q *Queued) volume() *Volume {
-	return &Volume{Disk: Disk{ID: q.ID, User: q.User, Secret: q.Secret}}
-}
-
-// Renews is true of a node in either stage.
-func (n *Node) Renews() bool { return n.Renewal != nil || n.Renewed }
-
-// drains is true of a worker that is stopped once no job runs on it.
-func (n *Node) drains() bool {
-	return n.Leaving || n.Renewal != nil || n.Evict && n.Role == api.RoleWorker && !n.Power.Off
-}
-
-// stay ends the way of a worker to a new disk, wherever it is.
-func (n *Node) stay() {
-	n.Evict, n.Cold = false, false
-	n.Queued, n.Unrenewed = nil, ""
-	if n.Renews() {
-		n.Renewal, n.Renewed = nil, false
-		n.LeaveBy, n.LeaveDue, n.LeaveIndex = time.Time{}, false, 0
-	}
-}
-
 func (e *edit) renewing() {
 	e.handingOver()
 	for i := 1; i < len(e.r.Nodes); i++ {
 		n := &e.r.Nodes[i]
 		switch {
 		case n.Renewal != nil && n.Power.Off:
-			if n.State == NodeStopped || n.Power.retires() && !e.t.alive(n.Host) {
+			if n.State == model.NodeStopped || n.Power.Retires() && !e.t.alive(n.Host) {
 				e.renew(i, "it is stopped")
 			}
 		case n.Renewal != nil:
 			if why := e.drained(n); why != "" && e.retire(i, why) {
 				e.renew(i, why)
 			}
-		case n.Renewed && n.State == NodeReady:
-			n.stay()
+		case n.Renewed && n.State == model.NodeReady:
+			n.Stay()
 			e.dirty = true
 			e.t.touch(e.r.Nodes[0].Host) // whose scheduler gives it jobs again
 			e.t.event(e.r.ID, n.Host, "node.reinstalled", "%s of %s is back, with a new disk", n.Name, e.r.Name)
@@ -87,12 +59,12 @@ func (e *edit) dequeue() {
 			continue
 		}
 		away++
-		e.drain(n, q.volume(), q.Patience)
+		e.drain(n, q.Volume(), q.Patience)
 	}
 }
 
 // drain begins the renewal of a node whose turn has come.
-func (e *edit) drain(n *Node, disk *Volume, patience time.Duration) {
+func (e *edit) drain(n *model.Node, disk *model.Volume, patience time.Duration) {
 	n.Queued, n.Renewal, n.LeaveIndex = nil, disk, e.t.index
 	if patience > 0 {
 		n.LeaveBy = e.t.now.Add(patience)
@@ -105,7 +77,7 @@ func (e *edit) drain(n *Node, disk *Volume, patience time.Duration) {
 func (e *edit) renew(i int, why string) {
 	t, n := e.t, &e.r.Nodes[i]
 	t.swapDisk(e.r, n, *n.Renewal)
-	n.Power = Power{}
+	n.Power = model.Power{}
 	t.touchAll(e.r.ID)
 	t.event(e.r.ID, n.Host, "node.reinstalling", "%s of %s gets a new disk: %s", n.Name, e.r.Name, why)
 	e.node(i, t.nodeState)
@@ -114,18 +86,18 @@ func (e *edit) renew(i int, why string) {
 
 // swapDisk replaces a node's volume by one of which the id and the credentials are given, or else are
 // derived. It is cloned from the latest edition of the old one's image, unless a rollout has another one.
-func (t *tx) swapDisk(r *Reservation, n *Node, v Volume) {
+func (t *tx) swapDisk(r *model.Reservation, n *model.Node, v model.Volume) {
 	v.Reservation, v.Node, v.Recipe = r.ID, n.Name, t.latest(r.Recipes[n.Appliance])
-	if old, ok := first[Volume](t.reader, tabVolumes, "id", key(n.Volume)); ok {
+	if old, ok := first[model.Volume](t.reader, tabVolumes, "id", key(n.Volume)); ok {
 		v.Recipe = t.recipeFor(r, n, old.Recipe)
 		if v.ID == "" {
 			v.Disk = t.nextDisk(old)
 		}
 		t.deleteDisk(old.ID, api.CauseReplaced)
 	}
-	n.stay()
+	n.Stay()
 	n.Generation++
-	v.fit(n)
+	v.Fit(n)
 	t.put(tabVolumes, &v)
 	t.keepImage(v.Recipe)
 	n.Volume, n.Renewed, n.Full = v.ID, true, ""
@@ -133,7 +105,7 @@ func (t *tx) swapDisk(r *Reservation, n *Node, v Volume) {
 
 // ReinstallRefused says why a node cannot get a new disk in its present state. It is empty if
 // it can.
-func ReinstallRefused(r *Reservation, n *Node) string {
+func ReinstallRefused(r *model.Reservation, n *model.Node) string {
 	switch {
 	case r.State != api.StateReady && r.State != api.StateActive:
 		return r.Name + " is " + string(r.State) + ": its nodes can get new disks only while it runs"

@@ -9,10 +9,11 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
-func newDisk(node string, serial int) Volume {
-	return Volume{Node: node, Disk: Disk{ID: fmt.Sprintf("new-%s-%d", node, serial), User: "u2", Secret: "fedcba9876543210"}}
+func newDisk(node string, serial int) model.Volume {
+	return model.Volume{Node: node, Disk: model.Disk{ID: fmt.Sprintf("new-%s-%d", node, serial), User: "u2", Secret: "fedcba9876543210"}}
 }
 
 // reinstall is a command for workers of the lab.
@@ -29,7 +30,7 @@ func (w *world) jobsOn(node, state string) {
 	w.t.Helper()
 	rep := w.obedient("a")
 	for i := range rep.Objects {
-		if o := &rep.Objects[i]; o.Kind == KindDrain && o.Node == node {
+		if o := &rep.Objects[i]; o.Kind == model.KindDrain && o.Node == node {
 			o.State, o.Message = state, "jobs 7"
 		}
 	}
@@ -38,19 +39,19 @@ func (w *world) jobsOn(node, state string) {
 
 func TestWorkerGetsANewDiskOnceNoJobRunsOnIt(t *testing.T) {
 	w, _ := running(t)
-	old := w.nodeIs("compute-1", NodeReady)
+	old := w.nodeIs("compute-1", model.NodeReady)
 	was, _ := w.f.View().Volume(old.Volume)
 	w.must(reinstall("compute-1"))
-	w.jobsOn("compute-1", ObjWorking)
-	if n := w.nodeIs("compute-1", NodeDraining); n.Message != "it is in use: jobs 7" || n.Volume != old.Volume {
+	w.jobsOn("compute-1", model.ObjWorking)
+	if n := w.nodeIs("compute-1", model.NodeDraining); n.Message != "it is in use: jobs 7" || n.Volume != old.Volume {
 		t.Errorf("while a job runs it is %+v", n)
 	}
-	w.jobsOn("compute-1", ObjReady)
-	if n := w.nodeIs("compute-1", NodeStopping); n.Volume != old.Volume {
+	w.jobsOn("compute-1", model.ObjReady)
+	if n := w.nodeIs("compute-1", model.NodeStopping); n.Volume != old.Volume {
 		t.Errorf("it has lost its disk before it has shut down: %+v", n)
 	}
 	w.work(1, "c")
-	n := w.nodeIs("compute-1", NodeVolume)
+	n := w.nodeIs("compute-1", model.NodeVolume)
 	now, ok := w.f.View().Volume(n.Volume)
 	if !ok || n.Volume == old.Volume || n.Generation != old.Generation+1 || now.Recipe != was.Recipe || now.Host != was.Host || now.Secret == was.Secret || now.Made {
 		t.Errorf("its new disk is %+v, for %+v", now, n)
@@ -62,7 +63,7 @@ func TestWorkerGetsANewDiskOnceNoJobRunsOnIt(t *testing.T) {
 		t.Errorf("it would be given jobs before it is back: %+v", d)
 	}
 	w.work(3, abc...)
-	if n := w.nodeIs("compute-1", NodeReady); n.Renews() || !n.LeaveBy.IsZero() {
+	if n := w.nodeIs("compute-1", model.NodeReady); n.Renews() || !n.LeaveBy.IsZero() {
 		t.Errorf("it is back, and %+v", n)
 	}
 	if r := w.get("r1"); len(r.Conditions) > 0 || len(w.f.View().AssignmentFor("a").Clusters["r1"].Drain) > 0 {
@@ -84,33 +85,33 @@ func TestWorkerThatCannotBeAskedGetsItsNewDiskWhenItIsStopped(t *testing.T) {
 	c := reinstall("compute-1")
 	c.Deadline = w.now.Add(time.Hour)
 	w.must(c)
-	w.jobsOn("compute-1", ObjWaiting)
+	w.jobsOn("compute-1", model.ObjWaiting)
 	w.pass(2 * time.Hour)
-	w.jobsOn("compute-1", ObjWaiting) // nobody knows: not even the deadline counts
-	w.nodeIs("compute-1", NodeDraining)
+	w.jobsOn("compute-1", model.ObjWaiting) // nobody knows: not even the deadline counts
+	w.nodeIs("compute-1", model.NodeDraining)
 	stop := power(api.PowerStop, "compute-1")
 	stop.Now = true
 	w.must(stop)
-	w.says("c", ObjOff, true)
-	if n := w.get("r1").Nodes[2]; !n.Renewed || n.Power != (Power{}) {
+	w.says("c", model.ObjOff, true)
+	if n := w.get("r1").Nodes[2]; !n.Renewed || n.Power != (model.Power{}) {
 		t.Errorf("it is off, and %+v", n)
 	}
 	w.work(3, abc...)
-	w.nodeIs("compute-1", NodeReady)
+	w.nodeIs("compute-1", model.NodeReady)
 }
 
 func TestDeadlineOfANewDiskCountsAndCanBeChanged(t *testing.T) {
 	w, _ := running(t)
 	w.must(reinstall("compute-0", "compute-1"))
-	w.jobsOn("compute-1", ObjWorking)
+	w.jobsOn("compute-1", model.ObjWorking)
 	c := reinstall("compute-1")
 	c.Deadline = w.now.Add(time.Hour)
 	w.must(c)
-	w.jobsOn("compute-1", ObjWorking)
+	w.jobsOn("compute-1", model.ObjWorking)
 	w.pass(59 * time.Minute)
-	w.nodeIs("compute-1", NodeDraining)
+	w.nodeIs("compute-1", model.NodeDraining)
 	w.pass(time.Minute)
-	w.jobsOn("compute-1", ObjWorking)
+	w.jobsOn("compute-1", model.ObjWorking)
 	w.work(1, "c")
 	if n := w.get("r1").Nodes[2]; !n.Renewed {
 		t.Errorf("after its deadline it is %+v", n)
@@ -166,7 +167,7 @@ func TestNewDisksAreRefusedWhereTheyWouldHarm(t *testing.T) {
 			if c.before != nil {
 				w.must(c.before)
 				if c.before.Type() == TypeNodeReinstall {
-					w.jobsOn("compute-1", ObjReady)
+					w.jobsOn("compute-1", model.ObjReady)
 					w.work(1, "c")
 				}
 			}
@@ -193,10 +194,10 @@ func TestWorkersGetNewDisksOneAfterTheOther(t *testing.T) {
 	if got := renewing(); !slices.Equal(got, []string{"compute-0"}) {
 		t.Fatalf("at first %q get new disks", got)
 	}
-	w.jobsOn("compute-0", ObjWorking)
+	w.jobsOn("compute-0", model.ObjWorking)
 	w.now = w.now.Add(2 * time.Hour)
 	w.must(ClockAdvance{})
-	w.jobsOn("compute-0", ObjWorking) // its time is over
+	w.jobsOn("compute-0", model.ObjWorking) // its time is over
 	for range 4 {
 		w.work(1, abc...)
 		if got := renewing(); len(got) > 1 {
@@ -205,7 +206,7 @@ func TestWorkersGetNewDisksOneAfterTheOther(t *testing.T) {
 	}
 	w.work(6, abc...)
 	for _, name := range []string{"compute-0", "compute-1"} {
-		if n := w.nodeIs(name, NodeReady); !strings.HasPrefix(n.Volume, "new-") || n.Queued != nil {
+		if n := w.nodeIs(name, model.NodeReady); !strings.HasPrefix(n.Volume, "new-") || n.Queued != nil {
 			t.Errorf("in the end it is %+v", n)
 		}
 	}

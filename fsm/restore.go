@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // A restore in place fills a new disk, which nobody sees. Once that is whole it takes the place of the data volume, and
@@ -13,7 +14,7 @@ import (
 // formerMax bounds DataVolume.Former. The backups of older ids stay until an operator forgets them.
 const formerMax = 50
 
-func dataVolumeByReplaced(v *DataVolume) string {
+func dataVolumeByReplaced(v *model.DataVolume) string {
 	if v.Replaces == "" || v.GoneIndex != 0 {
 		return ""
 	}
@@ -21,14 +22,14 @@ func dataVolumeByReplaced(v *DataVolume) string {
 }
 
 // restoring reports whether a data volume is being restored. No cluster gets it meanwhile.
-func (r reader) restoring(v *DataVolume) bool {
-	_, is := first[DataVolume](r, tabDataVolumes, "replaces", key(v.ID))
+func (r reader) restoring(v *model.DataVolume) bool {
+	_, is := first[model.DataVolume](r, tabDataVolumes, "replaces", key(v.ID))
 	return is
 }
 
 // irreplaceable says why a disk of this size cannot take the place of a data volume now, or returns "".
 func (r reader) irreplaceable(id string, size int64) string {
-	v, ok := first[DataVolume](r, tabDataVolumes, "id", key(id))
+	v, ok := first[model.DataVolume](r, tabDataVolumes, "id", key(id))
 	switch {
 	case !ok || !v.Named():
 		return "the volume was deleted"
@@ -54,42 +55,42 @@ func (t *tx) checkReplace(c VolumeCreate) error {
 }
 
 // filled puts a data volume to use whose content is whole. note ends the sentence of its event.
-func (t *tx) filled(v DataVolume, note string) {
+func (t *tx) filled(v model.DataVolume, note string) {
 	v.Filling, v.Made = false, true
 	if v.Replaces != "" {
 		t.replaceData(v)
 		return
 	}
 	t.dataEvent(t.putData(v), "ready", "it is ready on host %s%s", t.locationName(v.Location()), note)
-	t.missed(v.Origin, TransferSnapshot, "")
+	t.missed(v.Origin, model.TransferSnapshot, "")
 	t.touchAll(v.Reservation)
 	t.settle(v.Reservation)
 }
 
 // replaceData gives a restored disk all that its data volume has but the content.
-func (t *tx) replaceData(restored DataVolume) {
-	old, _ := get[DataVolume](t.reader, tabDataVolumes, key(restored.Replaces))
+func (t *tx) replaceData(restored model.DataVolume) {
+	old, _ := get[model.DataVolume](t.reader, tabDataVolumes, key(restored.Replaces))
 	v, note := old, ""
 	v.Disk, v.ServedBytes, v.From, v.Filling, v.Unused, v.Origin, v.Original = restored.Disk, 0, "", false, false, "", api.Original{}
 	v.Homes, v.HomesKnown = mergeHomes(old.Homes, restored.Homes), false
 	v.Former = slices.Concat(old.Former[max(len(old.Former)+1-formerMax, 0):], []string{old.ID})
 	if v.Reservation != "" {
-		v.Disk, note = v.handedTo(0, old.User, old.Secret), "; a frontend that ran with the lost disk needs vcnctl node restart"
+		v.Disk, note = v.HandedTo(0, old.User, old.Secret), "; a frontend that ran with the lost disk needs vcnctl node restart"
 	}
-	for _, s := range list(scan[DataVolume](t.reader, tabDataVolumes, "origin", key(old.ID))) {
+	for _, s := range list(scan[model.DataVolume](t.reader, tabDataVolumes, "origin", key(old.ID))) {
 		s.Origin = v.ID
 		t.putData(s)
 	}
 	old.Reservation, old.Node, old.User, old.Secret = "", 0, "", ""
-	old.Snapshots, old.Backups, old.Former = Schedule{}, Schedule{}, nil
-	t.deleteData(&old, Deletion{Cause: api.CauseReplaced, Why: "a restore has replaced this content"})
+	old.Snapshots, old.Backups, old.Former = model.Schedule{}, model.Schedule{}, nil
+	t.deleteData(&old, model.Deletion{Cause: api.CauseReplaced, Why: "a restore has replaced this content"})
 	t.dataEvent(t.holdData(v), "restored", "it is restored on host %s%s", t.locationName(v.Location()), note)
 	t.noteShort(v.Location().Server())
 	t.settleUsers(v.ID)
 }
 
 // abandonRestore deletes the disk of a restore in place that has failed.
-func (t *tx) abandonRestore(x *Transfer) {
+func (t *tx) abandonRestore(x *model.Transfer) {
 	if x.Replaces != "" {
 		t.dropBlankCopy(x)
 		t.settleUsers(x.Replaces)

@@ -1,13 +1,9 @@
 package fsm
 
+import "vcn/fsm/model"
+
 // A worker that leaves, or gets a new disk, shuts down before it loses its place or its disk. Its
 // jobs then get their signal, and the scheduler hears of it while it still knows the worker.
-
-// retired is the text of the power command for that.
-const retired = "shut down after it was drained"
-
-// retires is true of a node that is off only to leave its cluster or to get a new disk.
-func (p *Power) retires() bool { return p.Off && p.Last == retired }
 
 // retire shuts down a worker that is drained. It returns true once nothing is left to wait for: the
 // worker does not run, or its host cannot be asked.
@@ -17,12 +13,12 @@ func (e *edit) retire(i int, why string) bool {
 		return true
 	}
 	if n.Power.Off {
-		return n.State == NodeStopped
+		return n.State == model.NodeStopped
 	}
-	if o, ok := t.object(n.Host, KindNode, nodeID(e.r.ID, n.Name)); !ok || o.State != ObjReady && o.State != ObjBooting {
+	if o, ok := t.object(n.Host, model.KindNode, nodeID(e.r.ID, n.Name)); !ok || o.State != model.ObjReady && o.State != model.ObjBooting {
 		return true
 	}
-	n.Power = Power{Off: true, Restarts: n.Power.Restarts, Last: retired, Index: t.index}
+	n.Power = model.Power{Off: true, Restarts: n.Power.Restarts, Last: model.Retired, Index: t.index}
 	e.dirty = true
 	t.touch(n.Host)
 	t.event(e.r.ID, n.Host, "node.stop", "%s of %s shuts down: %s", n.Name, e.r.Name, why)
@@ -33,8 +29,8 @@ func (e *edit) retire(i int, why string) bool {
 // recall starts the workers again that were shut down, and are to stay as they are after all.
 func (e *edit) recall() {
 	for i := range e.r.Nodes {
-		if n := &e.r.Nodes[i]; n.Power.retires() && !n.Leaving && n.Renewal == nil {
-			n.Power = Power{Restarts: n.Power.Restarts + 1, Last: "started again: it stays", Index: e.t.index}
+		if n := &e.r.Nodes[i]; n.Power.Retires() && !n.Leaving && n.Renewal == nil {
+			n.Power = model.Power{Restarts: n.Power.Restarts + 1, Last: "started again: it stays", Index: e.t.index}
 			e.dirty = true
 			e.t.touch(n.Host)
 		}

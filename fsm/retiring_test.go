@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // overdueWorker has the deadline of compute-1 pass while a job runs on it.
@@ -13,13 +14,13 @@ func overdueWorker(t *testing.T) *world {
 	c.Leave = []Leave{{Node: "compute-1", By: w.now.Add(time.Minute)}}
 	w.must(c)
 	w.pass(time.Minute)
-	w.drains(ObjWorking)
+	w.drains(model.ObjWorking)
 	return w
 }
 
 func TestWorkerShutsDownWhileItsSchedulerStillKnowsIt(t *testing.T) {
 	w := overdueWorker(t)
-	w.drains(ObjWaiting) // the scheduler's word no longer matters
+	w.drains(model.ObjWaiting) // the scheduler's word no longer matters
 	v := w.f.View()
 	if n := v.AssignmentFor("c").Nodes; len(n) != 1 || !n[0].Off || n[0].Cut {
 		t.Fatalf("its host is to do %+v", n)
@@ -37,7 +38,7 @@ func TestWorkerShutsDownWhileItsSchedulerStillKnowsIt(t *testing.T) {
 
 func TestShutdownOfAWorkerIsNotAwaitedOfADeadHost(t *testing.T) {
 	w := overdueWorker(t)
-	w.must(HostStatusSet{Host: "c", Status: HostDead})
+	w.must(HostStatusSet{Host: "c", Status: model.HostDead})
 	if n := w.get("r1").Nodes[2]; n.LeftIndex == 0 {
 		t.Fatalf("%+v", n)
 	}
@@ -47,7 +48,7 @@ func TestWorkerThatStaysAfterAllIsStartedAgain(t *testing.T) {
 	w := overdueWorker(t)
 	w.change(func(c *ReservationChange) { c.Leave = nil })
 	w.work(2, abc...)
-	if n := w.nodeIs("compute-1", NodeReady); n.Leaving || n.Power.Off {
+	if n := w.nodeIs("compute-1", model.NodeReady); n.Leaving || n.Power.Off {
 		t.Fatalf("%+v", n)
 	}
 }

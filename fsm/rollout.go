@@ -6,9 +6,9 @@ import (
 	"encoding/hex"
 	"maps"
 	"slices"
-	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // Each node has the rolls and packages of the image that its disk was cloned from. When those of a
@@ -20,19 +20,7 @@ import (
 //
 // No node is marked for this. Each settle compares disks and recipes, so another change needs no undoing.
 
-// Rollout is set while nodes of a cluster are outdated.
-type Rollout struct {
-	// FrontendFirst says that the workers need something that the frontend's rolls lack.
-	FrontendFirst bool `json:",omitempty"`
-	// FrontendStays says why the frontend cannot get a new disk. It is empty if it can.
-	FrontendStays string        `json:",omitempty"`
-	Patience      time.Duration `json:",omitempty"` // for the jobs of a worker, from its turn on; zero: for ever
-	// Served has the image of each appliance that the frontend serves since it got its new disk; see netboot.go.
-	Served map[string]string `json:",omitempty"`
-	Told   string            `json:",omitempty"` // the state of the last event
-}
-
-func reservationByRollout(r *Reservation) string {
+func reservationByRollout(r *model.Reservation) string {
 	if r.Rollout == nil {
 		return ""
 	}
@@ -44,53 +32,45 @@ func (v *View) KnowsRollouts() bool { return v.Format() >= formatThirdRelease }
 
 // origin returns the recipe of the first edition of an image.
 func (r reader) origin(recipe string) string {
-	if img, ok := first[Image](r, tabImages, "id", key(recipe)); ok && img.First != "" {
+	if img, ok := first[model.Image](r, tabImages, "id", key(recipe)); ok && img.First != "" {
 		return img.First
 	}
 	return recipe
 }
 
 // diskImage returns the image of a node's disk.
-func (r reader) diskImage(n *Node) (*Image, bool) {
-	v, ok := first[Volume](r, tabVolumes, "id", key(n.Volume))
+func (r reader) diskImage(n *model.Node) (*model.Image, bool) {
+	v, ok := first[model.Volume](r, tabVolumes, "id", key(n.Volume))
 	if !ok {
 		return nil, false
 	}
-	return first[Image](r, tabImages, "id", key(v.Recipe))
+	return first[model.Image](r, tabImages, "id", key(v.Recipe))
 }
 
 // Software returns the rolls and packages of a node's disk.
-func (v *View) Software(r *Reservation, n *Node) (rolls, packages []string) {
+func (v *View) Software(r *model.Reservation, n *model.Node) (rolls, packages []string) {
 	if img, other := v.otherImage(r, n); other && len(img.Rolls) > 0 {
 		return img.Rolls, img.Packages
 	}
 	return r.Rolls, r.Spec.Packages
 }
 
-// Software returns the rolls and packages of the node's disk.
-func (n NodeWork) Software(c ClusterWork) (rolls, packages []string) {
-	if len(n.Rolls) > 0 {
-		return n.Rolls, n.Packages
-	}
-	return c.Rolls, c.Packages
-}
-
 // otherImage returns the image of a node's disk if its recipe is not that of the reservation.
-func (r reader) otherImage(res *Reservation, n *Node) (*Image, bool) {
+func (r reader) otherImage(res *model.Reservation, n *model.Node) (*model.Image, bool) {
 	img, ok := r.diskImage(n)
 	return img, ok && cmp.Or(img.First, img.Recipe) != res.Recipes[n.Appliance]
 }
 
 // outdated is true of a node that lacks the software of its reservation. One that is leaving may still stay.
-func (r reader) outdated(res *Reservation, n *Node) bool {
+func (r reader) outdated(res *model.Reservation, n *model.Node) bool {
 	_, other := r.otherImage(res, n)
 	return other && n.LeftIndex == 0
 }
 
 // Outdated returns the nodes that lack the software that a reservation names.
-func (v *View) Outdated(r *Reservation) []string { return v.outdatedNodes(r) }
+func (v *View) Outdated(r *model.Reservation) []string { return v.outdatedNodes(r) }
 
-func (r reader) outdatedNodes(res *Reservation) (names []string) {
+func (r reader) outdatedNodes(res *model.Reservation) (names []string) {
 	for i := range res.Nodes {
 		if r.outdated(res, &res.Nodes[i]) {
 			names = append(names, res.Nodes[i].Name)
@@ -100,23 +80,20 @@ func (r reader) outdatedNodes(res *Reservation) (names []string) {
 }
 
 // unbuilt returns an image of a rollout that is not built, one that was given up first. It is nil if all are.
-func (r reader) unbuilt(res *Reservation) (found *Image) {
+func (r reader) unbuilt(res *model.Reservation) (found *model.Image) {
 	if res.Rollout == nil {
 		return nil
 	}
 	for _, a := range slices.Sorted(maps.Keys(res.Recipes)) {
-		if img, ok := first[Image](r, tabImages, "id", key(res.Recipes[a])); ok && img.Digest == "" && (found == nil || img.givenUp()) {
+		if img, ok := first[model.Image](r, tabImages, "id", key(res.Recipes[a])); ok && img.Digest == "" && (found == nil || img.GivenUp()) {
 			found = img
 		}
 	}
 	return found
 }
 
-// givenUp is true of an image that no host tries to build any more.
-func (i *Image) givenUp() bool { return i.State == ImageFailed && i.Builder == "" }
-
 // awaitsFrontend is true of a worker whose new software would not work with the frontend as it is.
-func (r reader) awaitsFrontend(res *Reservation, n *Node) bool {
+func (r reader) awaitsFrontend(res *model.Reservation, n *model.Node) bool {
 	front := &res.Nodes[0]
 	switch {
 	case n.Role != api.RoleWorker:
@@ -129,7 +106,7 @@ func (r reader) awaitsFrontend(res *Reservation, n *Node) bool {
 
 // rolloutRecipe returns the recipe of a disk that a node gets during a rollout. A worker that cannot have the
 // new software yet gets that of another one, best of one with the frontend's rolls. own is the fallback.
-func (r reader) rolloutRecipe(res *Reservation, n *Node, own string) string {
+func (r reader) rolloutRecipe(res *model.Reservation, n *model.Node, own string) string {
 	if r.unbuilt(res) == nil && !r.awaitsFrontend(res, n) {
 		return r.latest(res.Recipes[n.Appliance])
 	}
@@ -146,23 +123,20 @@ func (r reader) rolloutRecipe(res *Reservation, n *Node, own string) string {
 	return r.latest(own)
 }
 
-// forRollout is true of a worker that is drained only because it is outdated. Its disk has no id yet.
-func (n *Node) forRollout() bool { return n.Renewal != nil && n.Renewal.ID == "" }
-
 // nextDisk returns a disk that follows another one. No leader has made random values for it, so its secret
 // is made of the old one's.
-func (t *tx) nextDisk(old *Volume) Disk {
+func (t *tx) nextDisk(old *model.Volume) model.Disk {
 	sum := sha256.Sum256([]byte(key(old.ID, t.index)))
 	id := "v-" + hex.EncodeToString(sum[:16])
-	return Disk{ID: id, User: old.User, Secret: dataSecret(old.Secret, id, old.Generation)}
+	return model.Disk{ID: id, User: old.User, Secret: model.DataSecret(old.Secret, id, old.Generation)}
 }
 
 // reconsider gives those workers jobs again that were drained for software which they are not to get now.
 func (e *edit) reconsider() {
 	for i := range e.r.Nodes {
 		n := &e.r.Nodes[i]
-		if n.forRollout() && (e.r.Rollout == nil || !e.t.outdated(e.r, n) || e.t.unbuilt(e.r) != nil || e.t.awaitsFrontend(e.r, n)) {
-			n.stay()
+		if n.ForRollout() && (e.r.Rollout == nil || !e.t.outdated(e.r, n) || e.t.unbuilt(e.r) != nil || e.t.awaitsFrontend(e.r, n)) {
+			n.Stay()
 			e.dirty = true
 			e.t.touch(e.r.Nodes[0].Host)
 		}
@@ -173,18 +147,18 @@ func (e *edit) reconsider() {
 // change goes again at once: that software may be why.
 func (e *edit) rollOut() {
 	t, r := e.t, e.r
-	if front := &r.Nodes[0]; r.Rollout == nil || r.State == api.StateProvisioning || front.State != NodeReady || front.Renews() || t.unbuilt(r) != nil {
+	if front := &r.Nodes[0]; r.Rollout == nil || r.State == api.StateProvisioning || front.State != model.NodeReady || front.Renews() || t.unbuilt(r) != nil {
 		return
 	}
-	away := slices.ContainsFunc(r.Nodes, func(n Node) bool { return n.Renews() })
+	away := slices.ContainsFunc(r.Nodes, func(n model.Node) bool { return n.Renews() })
 	for i := 1; i < len(r.Nodes); i++ {
 		n := &r.Nodes[i]
-		turn := !away && !n.Power.Off && n.State != NodeLost && n.Queued == nil && ReinstallRefused(r, n) == ""
+		turn := !away && !n.Power.Off && n.State != model.NodeLost && n.Queued == nil && ReinstallRefused(r, n) == ""
 		if !turn && !n.Renewed || !t.outdated(r, n) || t.awaitsFrontend(r, n) {
 			continue
 		}
 		away, n.Renewed = true, false
-		e.drain(n, &Volume{}, r.Rollout.Patience)
+		e.drain(n, &model.Volume{}, r.Rollout.Patience)
 	}
 }
 
@@ -208,14 +182,14 @@ func (e *edit) rolledOut() {
 }
 
 // Rollout returns how far the nodes of a reservation are with its software. It is nil if all have it.
-func (v *View) Rollout(r *Reservation) *api.Rollout {
+func (v *View) Rollout(r *model.Reservation) *api.Rollout {
 	if r.Rollout == nil || !r.Live() {
 		return nil
 	}
 	return v.rollout(r)
 }
 
-func (r reader) rollout(res *Reservation) *api.Rollout {
+func (r reader) rollout(res *model.Reservation) *api.Rollout {
 	out := &api.Rollout{State: api.RolloutWaiting, Outdated: append([]string{}, r.outdatedNodes(res)...)}
 	var moves, awaits, stopped bool
 	for i := range res.Nodes {
@@ -233,9 +207,9 @@ func (r reader) rollout(res *Reservation) *api.Rollout {
 	}
 	front, img := &res.Nodes[0], r.unbuilt(res)
 	switch {
-	case len(out.Outdated) == 0 && !slices.ContainsFunc(res.Nodes, func(n Node) bool { return n.Renewed }):
+	case len(out.Outdated) == 0 && !slices.ContainsFunc(res.Nodes, func(n model.Node) bool { return n.Renewed }):
 		return nil
-	case img != nil && img.givenUp():
+	case img != nil && img.GivenUp():
 		out.State, out.Message = api.RolloutFailed, img.Cause()+"; so the image of "+img.Appliance+" cannot be built, and the nodes stay as they are. Correct the rolls or packages, or change them back"
 		return out
 	case img != nil:
@@ -264,20 +238,20 @@ func (r reader) rollout(res *Reservation) *api.Rollout {
 }
 
 // rollOut takes over the rollout of a change.
-func (c ReservationChange) rollOut(t *tx, r *Reservation) error {
+func (c ReservationChange) rollOut(t *tx, r *model.Reservation) error {
 	if c.Reinstall {
 		r.Rollout, r.Nodes[0].Successor = nil, false
 	}
 	if c.Rollout == nil {
 		return nil
 	}
-	if c.Reinstall || !r.Running() && !r.Kept || c.Rollout.Patience < 0 || c.Rollout.Patience > HorizonMax {
+	if c.Reinstall || !r.Running() && !r.Kept || c.Rollout.Patience < 0 || c.Rollout.Patience > model.HorizonMax {
 		return invalid("a rollout with a patience of %s, of a reservation that is %s", c.Rollout.Patience, r.State)
 	}
 	if err := c.content(t, r); err != nil {
 		return err
 	}
-	next := Rollout{FrontendFirst: c.Rollout.FrontendFirst, FrontendStays: clip(c.Rollout.FrontendStays), Patience: c.Rollout.Patience}
+	next := model.Rollout{FrontendFirst: c.Rollout.FrontendFirst, FrontendStays: clip(c.Rollout.FrontendStays), Patience: c.Rollout.Patience}
 	if r.Rollout != nil {
 		next.Served = r.Rollout.Served
 	}
@@ -290,7 +264,7 @@ func (c ReservationChange) rollOut(t *tx, r *Reservation) error {
 
 // awaiting returns the reservations whose rollouts wait for an image, by id.
 func (r reader) awaiting(recipe string) (ids []string) {
-	for res := range scan[Reservation](r, tabReservations, "rollout", "") {
+	for res := range scan[model.Reservation](r, tabReservations, "rollout", "") {
 		if slices.Contains(slices.Collect(maps.Values(res.Recipes)), recipe) {
 			ids = append(ids, res.ID)
 		}

@@ -8,10 +8,11 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // withHomes is an active lab whose homes have a disk of their own. Host c builds for it.
-func withHomes(t *testing.T, edit func(*Reservation)) *world {
+func withHomes(t *testing.T, edit func(*model.Reservation)) *world {
 	w := formed(t)
 	c := w.lab("lab")
 	c.Reservations[0].Nodes[0].HomeBytes = gib
@@ -25,7 +26,7 @@ func withHomes(t *testing.T, edit func(*Reservation)) *world {
 }
 
 // software changes the lab to the recipes with a suffix, which host c builds. "" are its first ones.
-func (w *world) software(suffix string, plan Rollout) {
+func (w *world) software(suffix string, plan model.Rollout) {
 	w.t.Helper()
 	r := w.get("r1")
 	c := unchanged(&r)
@@ -67,13 +68,13 @@ func TestOtherSoftwareReachesWorkersOneByOneAndTheFrontendWhenAsked(t *testing.T
 	w := withHomes(t, nil)
 	before := w.get("r1")
 	homes, _ := w.f.View().HomeDisk(&before)
-	w.software("2", Rollout{})
+	w.software("2", model.Rollout{})
 	w.work(2, "a", "b")
 	w.wantDisks("rec-f rec-w rec-w", api.RolloutBuilding)
 	if w.drained() > 0 {
 		t.Error("a worker is drained before its image is built")
 	}
-	w.busy("compute-0", ObjWorking)
+	w.busy("compute-0", model.ObjWorking)
 	w.wantDisks("rec-f rec-w rec-w", api.RolloutRenewing)
 	if n := w.f.View().AssignmentFor("b").Nodes[0]; w.drained() != 1 || !slices.Equal(n.Rolls, []string{"base@1"}) {
 		t.Errorf("%d workers are drained, and the first one has the rolls %v", w.drained(), n.Rolls)
@@ -81,12 +82,12 @@ func TestOtherSoftwareReachesWorkersOneByOneAndTheFrontendWhenAsked(t *testing.T
 	w.work(10, abc...)
 	w.wantDisks("rec-f rec-w2 rec-w2", api.RolloutWaiting)
 	w.must(reinstall("frontend"))
-	w.busy("frontend", ObjWorking)
+	w.busy("frontend", model.ObjWorking)
 	w.wantDisks("rec-f rec-w2 rec-w2", api.RolloutRenewing)
 	w.work(5, abc...)
 	w.wantDisks("rec-f2 rec-w2 rec-w2", "")
 	r := w.get("r1")
-	front := w.nodeIs("frontend", NodeReady)
+	front := w.nodeIs("frontend", model.NodeReady)
 	now, _ := w.f.View().HomeDisk(&r)
 	if !front.Successor || front.Renews() || front.PublicIP != before.Nodes[0].PublicIP || now.ID != homes.ID || !now.Made || now.Generation <= homes.Generation || w.drained() > 0 {
 		t.Errorf("the frontend is %+v, with the homes %+v", front, now)
@@ -95,46 +96,46 @@ func TestOtherSoftwareReachesWorkersOneByOneAndTheFrontendWhenAsked(t *testing.T
 
 func TestFailedBuildLeavesEveryNodeAndChangingBackEndsTheRollout(t *testing.T) {
 	w := withHomes(t, nil)
-	w.software("2", Rollout{})
+	w.software("2", model.Rollout{})
 	w.must(reinstall("frontend"))
 	rep := w.obedient("c")
 	for i := range rep.Objects {
 		if o := &rep.Objects[i]; o.ID == "rec-f2" {
-			*o = Object{Kind: KindImage, ID: o.ID, State: ObjFailed, Message: "the script fails", Lasting: true}
+			*o = model.Object{Kind: model.KindImage, ID: o.ID, State: model.ObjFailed, Message: "the script fails", Lasting: true}
 		}
 	}
 	w.must(rep)
 	w.must(reinstall("compute-1"))
 	w.work(5, abc...)
 	w.wantDisks("rec-f rec-w rec-w", api.RolloutFailed)
-	if n := w.nodeIs("frontend", NodeReady); n.Queued != nil || !strings.Contains(n.Unrenewed, "cannot be built") {
+	if n := w.nodeIs("frontend", model.NodeReady); n.Queued != nil || !strings.Contains(n.Unrenewed, "cannot be built") {
 		t.Errorf("the frontend is %+v", n)
 	}
-	w.software("", Rollout{})
+	w.software("", model.Rollout{})
 	w.wantDisks("rec-f rec-w rec-w", "")
 }
 
 func TestChangingBackGivesADrainedWorkerJobsAgain(t *testing.T) {
 	w := withHomes(t, nil)
-	w.software("2", Rollout{})
-	w.busy("compute-0", ObjWorking)
-	w.software("", Rollout{})
+	w.software("2", model.Rollout{})
+	w.busy("compute-0", model.ObjWorking)
+	w.software("", model.Rollout{})
 	w.wantDisks("rec-f rec-w rec-w", "")
-	if n := w.nodeIs("compute-0", NodeReady); n.Renews() || w.drained() > 0 {
+	if n := w.nodeIs("compute-0", model.NodeReady); n.Renews() || w.drained() > 0 {
 		t.Errorf("it is %+v", n)
 	}
 }
 
 func TestWorkerThatDoesNotComeBackHoldsUpTheOthersUntilTheSoftwareChangesAgain(t *testing.T) {
 	w := withHomes(t, nil)
-	w.software("2", Rollout{})
+	w.software("2", model.Rollout{})
 	w.work(1, "c", "a", "b")
 	for range 4 {
-		w.says("b", ObjBooting, true)
+		w.says("b", model.ObjBooting, true)
 		w.work(1, "a", "c")
 	}
 	w.wantDisks("rec-f rec-w2 rec-w", api.RolloutRenewing)
-	w.software("", Rollout{})
+	w.software("", model.Rollout{})
 	w.work(5, abc...)
 	w.wantDisks("rec-f rec-w rec-w", "")
 }
@@ -142,14 +143,14 @@ func TestWorkerThatDoesNotComeBackHoldsUpTheOthersUntilTheSoftwareChangesAgain(t
 func TestWorkersWaitForAFrontendThatTheyNeed(t *testing.T) {
 	for name, netboot := range map[string]bool{"for its rolls": false, "for their image": true} {
 		t.Run(name, func(t *testing.T) {
-			w := withHomes(t, func(r *Reservation) { r.Nodes[1].Netboot, r.Nodes[2].Netboot = netboot, netboot })
-			w.software("2", Rollout{FrontendFirst: !netboot})
+			w := withHomes(t, func(r *model.Reservation) { r.Nodes[1].Netboot, r.Nodes[2].Netboot = netboot, netboot })
+			w.software("2", model.Rollout{FrontendFirst: !netboot})
 			w.work(2, abc...)
 			r := w.get("r1")
 			c := unchanged(&r)
 			n := testNode(3, "c", "b", 1)
 			n.Netboot = netboot
-			c.Nodes, c.Binding = append(c.Nodes, n), binding(&Reservation{ID: "r1", Modified: c.Modified, Nodes: []Node{n}})
+			c.Nodes, c.Binding = append(c.Nodes, n), binding(&model.Reservation{ID: "r1", Modified: c.Modified, Nodes: []model.Node{n}})
 			w.must(c)
 			w.work(4, abc...)
 			w.wantDisks("rec-f rec-w rec-w rec-w", api.RolloutWaiting)
@@ -166,13 +167,13 @@ func TestWorkersWaitForAFrontendThatTheyNeed(t *testing.T) {
 
 func TestParkedClusterIsRenewedAfterItIsResumed(t *testing.T) {
 	w := withHomes(t, nil)
-	seats := []Seat{}
+	seats := []model.Seat{}
 	for _, n := range w.get("r1").Nodes {
 		seats = append(seats, n.Seat())
 	}
 	w.must(ReservationPark{ID: "r1", For: 24 * time.Hour})
 	w.work(5, abc...)
-	w.software("2", Rollout{})
+	w.software("2", model.Rollout{})
 	w.work(1, abc...)
 	w.wantDisks("rec-f rec-w rec-w", api.RolloutWaiting)
 	r := w.state("r1", api.StateParked)
@@ -184,7 +185,7 @@ func TestParkedClusterIsRenewedAfterItIsResumed(t *testing.T) {
 
 func TestFrontendKeepsItsDiskUnlessItHasPacked(t *testing.T) {
 	w := withHomes(t, nil)
-	old := w.nodeIs("frontend", NodeReady)
+	old := w.nodeIs("frontend", model.NodeReady)
 	keeps := func(why string) {
 		t.Helper()
 		if n := w.get("r1").Nodes[0]; n.Volume != old.Volume || n.Renews() || !strings.Contains(n.Unrenewed, why) || w.drained() > 0 {
@@ -192,12 +193,12 @@ func TestFrontendKeepsItsDiskUnlessItHasPacked(t *testing.T) {
 		}
 	}
 	w.must(reinstall("frontend"))
-	w.busy("frontend", ObjWaiting)
-	w.nodeIs("frontend", NodeReady)
+	w.busy("frontend", model.ObjWaiting)
+	w.nodeIs("frontend", model.NodeReady)
 	if res := w.do(power(api.PowerRestart, "frontend")); !errors.Is(res.Err, ErrState) {
 		t.Errorf("a restart while it packs: %v", res.Err)
 	}
-	w.jobsOn("frontend", ObjFailed)
+	w.jobsOn("frontend", model.ObjFailed)
 	keeps("could not pack")
 	w.must(reinstall("frontend"))
 	w.must(power(api.PowerStop, "frontend"))
@@ -212,18 +213,18 @@ func TestFrontendThatDoesNotComeBackGetsAnotherDiskWithoutPacking(t *testing.T) 
 	w := withHomes(t, nil)
 	w.must(reinstall("frontend"))
 	w.work(3, "a")
-	w.says("a", ObjBooting, true)
-	hangs := w.nodeIs("frontend", NodeBooting)
-	w.pass(RestartMax)
+	w.says("a", model.ObjBooting, true)
+	hangs := w.nodeIs("frontend", model.NodeBooting)
+	w.pass(model.RestartMax)
 	if r := w.get("r1"); len(r.Conditions) == 0 {
 		t.Error("it is not degraded")
 	}
 	again := reinstall("frontend")
 	again.Volumes[0].ID = "third"
 	w.must(again)
-	w.says("a", ObjBooting, true)
+	w.says("a", model.ObjBooting, true)
 	w.work(4, abc...)
-	if n := w.nodeIs("frontend", NodeReady); !hangs.Renewed || n.Volume != "third" || n.Renews() {
+	if n := w.nodeIs("frontend", model.NodeReady); !hangs.Renewed || n.Volume != "third" || n.Renews() {
 		t.Errorf("%+v became %+v", hangs, n)
 	}
 }

@@ -7,14 +7,15 @@ import (
 	"slices"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // Standing is what a person is in a project.
 type Standing struct {
 	// Person has only an id, an issuer and a subject before the first login.
-	Person Person
+	Person model.Person
 	Role   api.ProjectRole // empty if the person has none
-	Added  Member          // zero if nobody has added the person
+	Added  model.Member    // zero if nobody has added the person
 	Group  string          // whose rule gives the role; empty if Added does
 }
 
@@ -22,17 +23,17 @@ type Standing struct {
 func (v *View) Standing(project, person string) Standing { return v.standing(project, person) }
 
 func (r reader) standing(project, person string) (s Standing) {
-	if m, ok := first[Member](r, tabMembers, "id", key(project, person)); ok {
+	if m, ok := first[model.Member](r, tabMembers, "id", key(project, person)); ok {
 		s.Role, s.Added = m.Role, *m
 	}
-	p, known := first[Person](r, tabPeople, "id", key(person))
+	p, known := first[model.Person](r, tabPeople, "id", key(person))
 	if !known {
-		s.Person = Person{ID: person, Issuer: s.Added.Issuer, Subject: s.Added.Subject}
+		s.Person = model.Person{ID: person, Issuer: s.Added.Issuer, Subject: s.Added.Subject}
 		return s
 	}
 	s.Person = *p
 	if row, ok := r.project(project); ok {
-		if rule, ok := row.ruleFor(p); ok && !s.Role.Includes(rule.Role) {
+		if rule, ok := row.RuleFor(p); ok && !s.Role.Includes(rule.Role) {
 			s.Role, s.Group = rule.Role, rule.Group
 		}
 	}
@@ -45,12 +46,12 @@ func (v *View) Roster(project string) []Standing { return v.roster(project) }
 
 func (r reader) roster(project string) []Standing {
 	ids := map[string]bool{}
-	for m := range scan[Member](r, tabMembers, "id", key(project)) {
+	for m := range scan[model.Member](r, tabMembers, "id", key(project)) {
 		ids[m.Person] = true
 	}
 	if row, ok := r.project(project); ok && len(row.Groups) > 0 {
-		for p := range scan[Person](r, tabPeople, "id", "") {
-			if _, ruled := row.ruleFor(p); ruled {
+		for p := range scan[model.Person](r, tabPeople, "id", "") {
+			if _, ruled := row.RuleFor(p); ruled {
 				ids[p.ID] = true
 			}
 		}
@@ -64,7 +65,9 @@ func (r reader) roster(project string) []Standing {
 }
 
 // EachPerson yields everybody who has logged in. The rows must not be changed.
-func (v *View) EachPerson() iter.Seq[*Person] { return scan[Person](v.reader, tabPeople, "id", "") }
+func (v *View) EachPerson() iter.Seq[*model.Person] {
+	return scan[model.Person](v.reader, tabPeople, "id", "")
+}
 
 // Shown returns a standing as the API shows it.
 func (s Standing) Shown() api.ProjectMember {

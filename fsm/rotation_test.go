@@ -7,12 +7,13 @@ import (
 	"pgregory.net/rapid"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 func stepTo(v *View, phase string) RotationStep {
 	step := RotationStep{From: v.Keyring().Serial, To: phase}
 	if phase == api.PhaseOffer {
-		step.Next, step.Link = SiteKeys{[]byte{byte(step.From)}, []byte("key"), []byte("gossip")}, []byte("link")
+		step.Next, step.Link = model.SiteKeys{[]byte{byte(step.From)}, []byte("key"), []byte("gossip")}, []byte("link")
 	}
 	return step
 }
@@ -42,7 +43,7 @@ func TestARotationWaitsForEachLivingHostInEachPhase(t *testing.T) {
 	}
 	refused("another key for a host", HostPinSet{Host: hosts[0].ID, Key: "minted"}, ErrState)
 	refused("to retire the only CA", step(api.PhaseRetire), ErrState)
-	w.must(HostStatusSet{Host: hosts[0].ID, Status: HostDead})
+	w.must(HostStatusSet{Host: hosts[0].ID, Status: model.HostDead})
 	w.must(step(api.PhasePin))
 	for _, phase := range []string{api.PhaseOffer, api.PhaseUse, api.PhaseWithdraw, ""} {
 		for _, h := range hosts[1:] {

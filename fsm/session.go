@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 const (
@@ -16,45 +17,35 @@ const (
 	sweptMax = 8
 )
 
-// Session is a token of a person. It has no rights of its own: those of the person count.
-type Session struct {
-	ID      string
-	Person  string
-	Client  string `json:",omitempty"` // the program that it was made for; empty for a browser
-	Hash    []byte // SHA-256 of the token's whole text
-	Created time.Time
-	Expires time.Time
-}
+const tabSessions table[model.Session] = "sessions"
 
-const tabSessions table[Session] = "sessions"
-
-var _ = registerTable(tabSessions, schema[Session]{
+var _ = registerTable(tabSessions, schema[model.Session]{
 	place: 23, since: 6, restless: true,
-	id: func(s *Session) string { return key(s.ID) },
-	indexes: []index[Session]{
-		{"person", func(s *Session) string { return key(s.Person, s.Created, s.ID) }},
-		{"due", func(s *Session) string { return key(s.Expires, s.ID) }},
+	id: func(s *model.Session) string { return key(s.ID) },
+	indexes: []index[model.Session]{
+		{"person", func(s *model.Session) string { return key(s.Person, s.Created, s.ID) }},
+		{"due", func(s *model.Session) string { return key(s.Expires, s.ID) }},
 	},
 })
 
 // Session returns a session by id. It may have expired.
-func (v *View) Session(id string) (Session, bool) {
-	return get[Session](v.reader, tabSessions, key(id))
+func (v *View) Session(id string) (model.Session, bool) {
+	return get[model.Session](v.reader, tabSessions, key(id))
 }
 
-func (t *tx) addSession(s Session) error {
-	switch _, dup := first[Session](t.reader, tabSessions, "id", key(s.ID)); {
+func (t *tx) addSession(s model.Session) error {
+	switch _, dup := first[model.Session](t.reader, tabSessions, "id", key(s.ID)); {
 	case !validID(s.ID) || !strings.HasPrefix(s.ID, api.SessionPrefix):
 		return invalid("session id %q", s.ID)
 	case len(s.Hash) != 32:
 		return invalid("session hash of %d bytes: want a SHA-256", len(s.Hash))
-	case !s.Expires.After(t.now) || s.Expires.After(t.now.Add(HorizonMax)):
+	case !s.Expires.After(t.now) || s.Expires.After(t.now.Add(model.HorizonMax)):
 		return invalid("session expiry %s: want a time ahead", s.Expires)
 	case dup:
 		return fmt.Errorf("session %q: %w", s.ID, ErrExists)
 	}
-	sweep(t, tabSessions, func(s *Session) time.Time { return s.Expires })
-	if own := all(scan[Session](t.reader, tabSessions, "person", key(s.Person))); len(own) >= SessionsMax {
+	sweep(t, tabSessions, func(s *model.Session) time.Time { return s.Expires })
+	if own := all(scan[model.Session](t.reader, tabSessions, "person", key(s.Person))); len(own) >= SessionsMax {
 		t.del(tabSessions, own[0])
 	}
 	s.Client, s.Created, s.Expires = clip(s.Client), t.now, s.Expires.UTC()
@@ -64,7 +55,7 @@ func (t *tx) addSession(s Session) error {
 
 // endSessions ends all sessions of a person.
 func (t *tx) endSessions(person string) {
-	for _, s := range all(scan[Session](t.reader, tabSessions, "person", key(person))) {
+	for _, s := range all(scan[model.Session](t.reader, tabSessions, "person", key(person))) {
 		t.del(tabSessions, s)
 	}
 }

@@ -9,12 +9,13 @@ import (
 	"pgregory.net/rapid"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 const testIssuer = "https://id.example.org"
 
-func (w *world) session(name string) Session {
-	return Session{ID: api.SessionPrefix + name, Hash: api.HashToken(name), Expires: w.now.Add(time.Hour)}
+func (w *world) session(name string) model.Session {
+	return model.Session{ID: api.SessionPrefix + name, Hash: api.HashToken(name), Expires: w.now.Add(time.Hour)}
 }
 
 // logIn logs a person of the provider in, and returns their id.
@@ -94,15 +95,15 @@ func TestSessionsAreBoundedAndMakeNeitherEventsNorDeadlines(t *testing.T) {
 }
 
 // invitation returns a manager's link for ana to physics. Its code is also the name of its session.
-func (w *world) invitation(code string, edit func(*Invitation)) (InvitationSet, InvitationAccept) {
-	i := Invitation{Project: "physics", Name: "ana", Role: api.RoleMember, Hash: api.HashToken(code), Expires: w.now.Add(time.Hour)}
+func (w *world) invitation(code string, edit func(*model.Invitation)) (InvitationSet, InvitationAccept) {
+	i := model.Invitation{Project: "physics", Name: "ana", Role: api.RoleMember, Hash: api.HashToken(code), Expires: w.now.Add(time.Hour)}
 	if edit(&i); i.Again {
 		i.Role = ""
 	}
 	return InvitationSet{Invitation: i}, InvitationAccept{Hash: i.Hash, Session: new(w.session(code))}
 }
 
-func (w *world) invite(code string, edit func(*Invitation)) {
+func (w *world) invite(code string, edit func(*model.Invitation)) {
 	set, accept := w.invitation(code, edit)
 	w.must(set)
 	w.must(accept)
@@ -111,9 +112,9 @@ func (w *world) invite(code string, edit func(*Invitation)) {
 // onlyMembers returns the command that makes these people all members of a project.
 func (w *world) onlyMembers(project string, people ...string) ProjectSet {
 	old, _ := w.f.View().Project(project)
-	c := ProjectSet{Project: Project{Name: project}, SetMembers: true, Was: old.Modified}
+	c := ProjectSet{Project: model.Project{Name: project}, SetMembers: true, Was: old.Modified}
 	for _, p := range people {
-		c.Members = append(c.Members, Member{Project: project, Person: p, Role: api.RoleMember})
+		c.Members = append(c.Members, model.Member{Project: project, Person: p, Role: api.RoleMember})
 	}
 	return c
 }
@@ -122,7 +123,7 @@ var invitedAna = PersonID(api.IssuerInvited, "physics/ana")
 
 func TestAnInvitationWorksOnceAndInTime(t *testing.T) {
 	w := formed(t)
-	set, accept := w.invitation("first", func(*Invitation) {})
+	set, accept := w.invitation("first", func(*model.Invitation) {})
 	w.refusedWith(ErrNotFound, set)
 	w.must(w.onlyMembers("physics"))
 	w.must(set)
@@ -132,7 +133,7 @@ func TestAnInvitationWorksOnceAndInTime(t *testing.T) {
 	}
 	w.refusedWith(ErrNotFound, accept)
 	w.refusedWith(ErrHasRoles, set)
-	set, accept = w.invitation("late", func(i *Invitation) { i.Name = "ben" })
+	set, accept = w.invitation("late", func(i *model.Invitation) { i.Name = "ben" })
 	w.must(set)
 	w.now = w.now.Add(time.Hour)
 	w.refusedWith(ErrNotFound, accept)
@@ -141,17 +142,17 @@ func TestAnInvitationWorksOnceAndInTime(t *testing.T) {
 func TestANewLinkKeepsTheProfileAndANewPersonInheritsNothing(t *testing.T) {
 	w := formed(t)
 	w.must(w.onlyMembers("physics"))
-	w.invite("first", func(*Invitation) {})
+	w.invite("first", func(*model.Invitation) {})
 	w.must(ProfileSet{Person: invitedAna, Account: "ana"})
-	w.invite("again", func(i *Invitation) { i.Again = true })
+	w.invite("again", func(i *model.Invitation) { i.Again = true })
 	if p, _ := w.f.View().Person(invitedAna); p.Account != "ana" || w.loggedIn("first") || !w.loggedIn("again") {
 		t.Errorf("after a new link: %+v, want the profile and only the new session", p)
 	}
-	set, accept := w.invitation("left", func(i *Invitation) { i.Again = true })
+	set, accept := w.invitation("left", func(i *model.Invitation) { i.Again = true })
 	w.must(set)
 	w.must(w.onlyMembers("physics"))
 	w.refusedWith(ErrNoRole, accept)
-	w.invite("namesake", func(*Invitation) {})
+	w.invite("namesake", func(*model.Invitation) {})
 	if p, _ := w.f.View().Person(invitedAna); p.Account != "" || w.loggedIn("again") {
 		t.Errorf("a namesake is %+v, want neither the profile nor the sessions of the former member", p)
 	}
@@ -160,13 +161,13 @@ func TestANewLinkKeepsTheProfileAndANewPersonInheritsNothing(t *testing.T) {
 func TestAManagersLinkNeverReachesAnotherProject(t *testing.T) {
 	w := formed(t)
 	w.must(w.onlyMembers("physics"))
-	w.invite("operator", func(i *Invitation) { i.Operator = true })
-	set, accept := w.invitation("manager", func(i *Invitation) { i.Again = true })
+	w.invite("operator", func(i *model.Invitation) { i.Operator = true })
+	set, accept := w.invitation("manager", func(i *model.Invitation) { i.Again = true })
 	w.must(set)
 	w.must(w.onlyMembers("chemistry", invitedAna))
 	w.refusedWith(ErrElsewhere, accept) // the role came after the link
 	w.refusedWith(ErrElsewhere, set)
-	w.invite("operator-again", func(i *Invitation) { i.Again, i.Operator = true, true })
+	w.invite("operator-again", func(i *model.Invitation) { i.Again, i.Operator = true, true })
 	w.must(w.onlyMembers("chemistry"))
 	w.must(set)
 	w.must(accept)
@@ -178,7 +179,7 @@ func TestAnInvitationForTheProviderLowersNoRoleAndLogsNobodyIn(t *testing.T) {
 	w.must(w.onlyMembers("physics"))
 	ana := w.logIn("ana", "1")
 	for _, step := range [][2]api.ProjectRole{{api.RoleViewer, api.RoleViewer}, {api.RoleManager, api.RoleManager}, {api.RoleMember, api.RoleManager}} {
-		set, accept := w.invitation(string(step[0]), func(i *Invitation) { i.Provider, i.Role = true, step[0] })
+		set, accept := w.invitation(string(step[0]), func(i *model.Invitation) { i.Provider, i.Role = true, step[0] })
 		w.must(set)
 		w.refusedWith(ErrInvalid, accept)
 		w.must(InvitationAccept{Hash: accept.Hash, Person: ana})
@@ -193,7 +194,7 @@ func (h *history) login(*rapid.T) {
 	flag := func(name string) bool { return rapid.Bool().Draw(h.rt, name) }
 	code := rapid.SampledFrom([]string{"a", "b", "c"}).Draw(h.rt, "code")
 	person := rapid.SampledFrom([]string{invitedAna, PersonID(testIssuer, "ana")}).Draw(h.rt, "person")
-	set, accept := h.invitation(code, func(i *Invitation) {
+	set, accept := h.invitation(code, func(i *model.Invitation) {
 		i.Again, i.Operator, i.Provider = flag("again"), flag("operator"), flag("provider")
 	})
 	accept.Person = person

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // settle brings the record of a reservation up to everything else that the state knows about it.
@@ -16,7 +17,7 @@ func (t *tx) settle(id string) { t.settleAfter(id, "") }
 
 // settleAfter is settle, when only what this host reports of nodes and disks has changed. Empty: anything may have.
 func (t *tx) settleAfter(id, reporter string) {
-	old, ok := first[Reservation](t.reader, tabReservations, "id", key(id))
+	old, ok := first[model.Reservation](t.reader, tabReservations, "id", key(id))
 	if !ok || !old.Live() {
 		return
 	}
@@ -40,7 +41,7 @@ func (t *tx) settleAfter(id, reporter string) {
 }
 
 // clone returns a copy of the record, with copies of the lists that settling changes.
-func clone(r *Reservation) *Reservation {
+func clone(r *model.Reservation) *model.Reservation {
 	c := *r
 	c.Nodes = slices.Clone(r.Nodes)
 	c.Conditions = slices.Clone(r.Conditions)
@@ -49,16 +50,16 @@ func clone(r *Reservation) *Reservation {
 	return &c
 }
 
-func (t *tx) save(r *Reservation) {
-	var was Reservation // a copy, because r may be the stored record of this very command
-	if stored, ok := first[Reservation](t.reader, tabReservations, "id", key(r.ID)); ok {
+func (t *tx) save(r *model.Reservation) {
+	var was model.Reservation // a copy, because r may be the stored record of this very command
+	if stored, ok := first[model.Reservation](t.reader, tabReservations, "id", key(r.ID)); ok {
 		was = *stored
 	}
 	t.ran(r)
 	t.meter(&was, r)
-	r.endCodes()
+	endCodes(r)
 	if !r.Running() {
-		r.forgetBoot()
+		r.ForgetBoot()
 	}
 	r.Modified = t.index
 	t.put(tabReservations, r)
@@ -67,7 +68,7 @@ func (t *tx) save(r *Reservation) {
 // edit is a copy of a reservation being changed.
 type edit struct {
 	t        *tx
-	r        *Reservation
+	r        *model.Reservation
 	dirty    bool
 	progress bool       // a node that is awaited has another state or message
 	steps    []nodeStep // that have no event yet
@@ -90,7 +91,7 @@ func (e *edit) up() {
 	e.recall()
 	e.t.attach(e.r)
 	for i := range e.r.Nodes {
-		if n := &e.r.Nodes[i]; !e.apart(i) && n.LeftIndex == 0 && (n.State != NodeDraining || !n.drains() || n.Power.Off || n.Leaving && e.t.rules >= FormatFirstRelease && !e.r.relieved(n)) {
+		if n := &e.r.Nodes[i]; !e.apart(i) && n.LeftIndex == 0 && (n.State != model.NodeDraining || !n.Drains() || n.Power.Off || n.Leaving && e.t.rules >= FormatFirstRelease && !e.r.Relieved(n)) {
 			e.node(i, e.t.nodeState)
 		}
 	}
@@ -102,7 +103,7 @@ func (e *edit) up() {
 	e.evicting()
 	if e.r.State == api.StateProvisioning {
 		e.phases()
-		if e.r.Nodes[0].State == NodeReady && e.r.workersReady() {
+		if e.r.Nodes[0].State == model.NodeReady && e.r.WorkersReady() {
 			e.ready()
 			e.rollOut()
 			e.rolledOut()
@@ -124,7 +125,7 @@ func (e *edit) vacated() {
 	if n == 0 {
 		return
 	}
-	e.r.Vacated = slices.DeleteFunc(slices.Clone(e.r.Vacated), func(v Vacated) bool {
+	e.r.Vacated = slices.DeleteFunc(slices.Clone(e.r.Vacated), func(v model.Vacated) bool {
 		rep, ok := first[reportRow](e.t.reader, tabReports, "id", key(v.Host))
 		return ok && rep.Applied >= v.Index || e.t.forgotten(v.Host)
 	})
@@ -150,7 +151,7 @@ func (e *edit) ready() {
 		t.rehold(r) // from now on a failure does not park it again
 	}
 	nodes := strconv.Itoa(len(r.Nodes))
-	if late := r.leaveBehind(); late > 0 {
+	if late := r.LeaveBehind(); late > 0 {
 		nodes = fmt.Sprintf("%d of %d", len(r.Nodes)-late, len(r.Nodes))
 	}
 	t.event(r.ID, "", "reservation.ready", "%s is ready: %s nodes, %s after provisioning began",
@@ -160,13 +161,13 @@ func (e *edit) ready() {
 	}
 }
 
-func (t *tx) activate(r *Reservation) {
+func (t *tx) activate(r *model.Reservation) {
 	r.State = api.StateActive
 	t.event(r.ID, "", "reservation.active", "%s is active until %s", r.Name, r.End.Format(time.RFC3339))
 }
 
 // node gives one node the state that find returns, and writes an event if that is another one.
-func (e *edit) node(i int, find func(*Reservation, *Node) (state, message string)) {
+func (e *edit) node(i int, find func(*model.Reservation, *model.Node) (state, message string)) {
 	n := &e.r.Nodes[i]
 	state, message := find(e.r, n)
 	message = clip(message)
@@ -178,77 +179,77 @@ func (e *edit) node(i int, find func(*Reservation, *Node) (state, message string
 		n.State, n.Since = state, e.t.now
 	}
 	n.Message = message
-	e.dirty, e.progress = true, e.progress || e.r.awaits(n)
+	e.dirty, e.progress = true, e.progress || e.r.Awaits(n)
 }
 
 // nodeState returns the state of a node that is to run, by what its hosts have reported.
-func (t *tx) nodeState(r *Reservation, n *Node) (state, message string) {
+func (t *tx) nodeState(r *model.Reservation, n *model.Node) (state, message string) {
 	if why := t.lost(n); why != "" {
-		return NodeLost, why
+		return model.NodeLost, why
 	}
 	if state, message, ok := t.powerState(r, n); ok {
 		return state, message
 	}
 	waitsFor := ""
-	if o, ok := t.object(n.Host, KindNode, nodeID(r.ID, n.Name)); ok && o.Generation == n.Generation {
+	if o, ok := t.object(n.Host, model.KindNode, nodeID(r.ID, n.Name)); ok && o.Generation == n.Generation {
 		switch o.State {
-		case ObjWaiting:
+		case model.ObjWaiting:
 			if t.rules >= formatThirdRelease && !strings.HasPrefix(o.Message, "volume ") { // of that the state knows better
 				waitsFor = o.Message
 			}
-		case ObjReady:
+		case model.ObjReady:
 			if t.rules < formatThirdRelease {
-				return NodeReady, ""
+				return model.NodeReady, ""
 			}
-			return NodeReady, o.Message
-		case ObjBooting:
-			return NodeBooting, o.Message
-		case ObjStopping:
-			return NodeStopping, o.Message
-		case ObjWorking:
-			return NodeStarting, o.Message
-		case ObjPaused, ObjOff, ObjFailed:
+			return model.NodeReady, o.Message
+		case model.ObjBooting:
+			return model.NodeBooting, o.Message
+		case model.ObjStopping:
+			return model.NodeStopping, o.Message
+		case model.ObjWorking:
+			return model.NodeStarting, o.Message
+		case model.ObjPaused, model.ObjOff, model.ObjFailed:
 			if why := t.blocked(r, n); why != "" {
-				return NodeStarting, why
+				return model.NodeStarting, why
 			}
-			return NodeStarting, strings.TrimSuffix(o.State+": "+o.Message, ": ")
+			return model.NodeStarting, strings.TrimSuffix(o.State+": "+o.Message, ": ")
 		}
 	}
 	if ok, _ := t.volumeReady(n.Volume, n.Generation); ok {
 		if n.Role == api.RoleFrontend {
 			if why := t.dataWait(r); why != "" {
-				return NodeVolume, why
+				return model.NodeVolume, why
 			}
 		}
-		return NodeStarting, waitsFor
+		return model.NodeStarting, waitsFor
 	}
 	if digest, why := t.imageFor(n.Volume); digest == "" {
-		return NodeWaiting, why
+		return model.NodeWaiting, why
 	}
-	v, ok := first[Volume](t.reader, tabVolumes, "id", key(n.Volume))
+	v, ok := first[model.Volume](t.reader, tabVolumes, "id", key(n.Volume))
 	if !ok {
-		return NodeVolume, ""
+		return model.NodeVolume, ""
 	}
 	if why := t.cutsOff(v); why != "" {
-		return NodeVolume, why
+		return model.NodeVolume, why
 	}
 	if o, ok := t.diskReport(&v.Disk); ok {
-		return NodeVolume, o.Message
+		return model.NodeVolume, o.Message
 	}
-	return NodeVolume, ""
+	return model.NodeVolume, ""
 }
 
 // lost says why nobody knows whether a node runs: its host is dead, or has come back and not
 // reported since. It is empty if that is known.
-func (t *tx) lost(n *Node) string {
+func (t *tx) lost(n *model.Node) string {
 	h, err := t.host(n.Host)
 	if err != nil {
 		return err.Error()
 	}
-	if h.Status != HostAlive {
+	if h.Status != model.HostAlive {
 		return strings.TrimSuffix("host "+h.Name+" is "+h.Status+"; "+n.Stays, "; ")
 	}
-	if n.State != NodeLost {
+	if n.State != model.NodeLost {
 		return ""
 	}
 	rep, ok := first[reportRow](t.reader, tabReports, "id", key(h.ID))
@@ -263,7 +264,7 @@ func nodeID(reservation, node string) string { return reservation + "/" + node }
 // volumeReady reports whether a volume is served under a generation. If it is not, the text says
 // how far it is.
 func (r reader) volumeReady(id string, generation uint64) (bool, string) {
-	v, ok := first[Volume](r, tabVolumes, "id", key(id))
+	v, ok := first[model.Volume](r, tabVolumes, "id", key(id))
 	if !ok {
 		return false, "volume " + id + " does not exist"
 	}
@@ -276,21 +277,21 @@ func (r reader) volumeReady(id string, generation uint64) (bool, string) {
 // imageFor returns the digest of the image from which a volume is cloned, or will be. While there
 // is no image, why says how far it is.
 func (r reader) imageFor(volume string) (digest, why string) {
-	v, ok := first[Volume](r, tabVolumes, "id", key(volume))
+	v, ok := first[model.Volume](r, tabVolumes, "id", key(volume))
 	if !ok {
 		return "", "volume " + volume + " does not exist"
 	}
 	if v.ImageDigest != "" {
 		return v.ImageDigest, ""
 	}
-	i, ok := first[Image](r, tabImages, "id", key(v.Recipe))
+	i, ok := first[model.Image](r, tabImages, "id", key(v.Recipe))
 	if !ok {
 		return "", "the image is unknown"
 	}
 	switch {
 	case i.Digest != "":
 		return i.Digest, ""
-	case i.Failure != "" && i.State != ImageFailed:
+	case i.Failure != "" && i.State != model.ImageFailed:
 		return "", "image of " + i.Appliance + " is " + i.State + " again; it failed " + i.Failure
 	case i.Failure != "":
 		return "", "image of " + i.Appliance + " failed " + i.Failure
@@ -322,42 +323,26 @@ func (e *edit) condition(kind, message string) {
 	}
 }
 
-const (
-	condDegraded = "degraded"
-	condMissing  = "missing_resources"
-	condChanged  = "resources_changed"
-)
-
-// Lacks says what a booked reservation cannot have now, or returns "".
-func (r *Reservation) Lacks() string {
-	for _, c := range r.Conditions {
-		if c.Type == condMissing {
-			return c.Message
-		}
-	}
-	return ""
-}
-
 // degraded sets the condition "degraded" by the state of all nodes and of the hosts of their disks.
 // While provisioning, only lost nodes and disks count, and changes that nodes do not take.
 func (e *edit) degraded() {
-	bad, well := lasting(e.r), map[Location]bool{}
+	bad, well := lasting(e.r), map[model.Location]bool{}
 	for i := range e.r.Nodes {
 		n := &e.r.Nodes[i]
 		switch {
 		case n.DoesNotBoot() && !n.Leaving:
 			bad = append(bad, n.Name+" does not boot")
 		case n.Leaving || n.Joining || n.Renewal != nil || n.Renewed && i > 0:
-		case n.State == NodeLost:
+		case n.State == model.NodeLost:
 			bad = append(bad, n.Name+": "+n.Message)
 		case n.Power.Off:
 			bad = append(bad, n.Name+" was "+n.Power.Last)
-		case n.State == NodeVolume && !n.Rehosted[0].IsZero() && n.Migration == nil:
+		case n.State == model.NodeVolume && !n.Rehosted[0].IsZero() && n.Migration == nil:
 			bad = append(bad, strings.TrimSuffix(n.Name+" waits for its disk: "+n.Message, ": "))
-		case n.State == NodeStarting && e.t.blocked(e.r, n) != "":
+		case n.State == model.NodeStarting && e.t.blocked(e.r, n) != "":
 			bad = append(bad, n.Name+" is "+n.Message)
-		case n.State != NodeReady && !n.Power.BackBy.IsZero(): // it restarts, or moves
-		case n.State != NodeReady && e.r.State != api.StateProvisioning:
+		case n.State != model.NodeReady && !n.Power.BackBy.IsZero(): // it restarts, or moves
+		case n.State != model.NodeReady && e.r.State != api.StateProvisioning:
 			bad = append(bad, n.Name+" is "+n.State)
 		case !well[n.Location()]:
 			if why := e.t.storageDead(n); why != "" {
@@ -367,11 +352,11 @@ func (e *edit) degraded() {
 			}
 		}
 	}
-	e.condition(condDegraded, fewOf(append(bad, e.t.dataDead(e.r)...)))
+	e.condition(model.CondDegraded, fewOf(append(bad, e.t.dataDead(e.r)...)))
 }
 
-func (t *tx) storageDead(n *Node) string {
-	v, ok := first[Volume](t.reader, tabVolumes, "id", key(n.Volume))
+func (t *tx) storageDead(n *model.Node) string {
+	v, ok := first[model.Volume](t.reader, tabVolumes, "id", key(n.Volume))
 	if !ok {
 		return ""
 	}
@@ -393,17 +378,17 @@ func (e *edit) resources() {
 		switch {
 		case err != nil:
 			bad = append(bad, err.Error())
-		case h.Status != HostAlive:
+		case h.Status != model.HostAlive:
 			bad = append(bad, "host "+h.Name+" is "+h.Status)
 		case h.Cordoned != "":
 			bad = append(bad, "host "+h.Name+" is cordoned: "+h.Cordoned)
 		case h.Meeting(e.r) != nil:
-			bad = append(bad, "host "+h.Name+" is under maintenance "+h.Meeting(e.r).span())
+			bad = append(bad, "host "+h.Name+" is under maintenance "+h.Meeting(e.r).Span())
 		case h.Short != "" && e.t.shortFor(e.r.ID, h, e.t.now):
 			bad = append(bad, "host "+h.Name+" "+h.Short)
 		}
 	}
-	e.condition(condMissing, fewOf(append(bad, e.t.dataDead(e.r)...)))
+	e.condition(model.CondMissing, fewOf(append(bad, e.t.dataDead(e.r)...)))
 }
 
 // storage settles a reservation that is parked: it is degraded if the host of a volume is dead.
@@ -414,7 +399,7 @@ func (e *edit) storage() {
 			bad = append(bad, why)
 		}
 	}
-	e.condition(condDegraded, fewOf(bad))
+	e.condition(model.CondDegraded, fewOf(bad))
 }
 
 // fewOf joins the first texts of a list, and counts the others.
@@ -427,7 +412,7 @@ func fewOf(list []string) string {
 }
 
 // provision makes a booked reservation provisioning.
-func (t *tx) provision(r *Reservation) {
+func (t *tx) provision(r *model.Reservation) {
 	r.State, r.Message, r.Conditions = api.StateProvisioning, "", nil
 	r.Phases = firstPhases(t.now)
 	t.event(r.ID, "", "reservation.provisioning", "%s: provisioning %d nodes begins", r.Name, len(r.Nodes))

@@ -5,7 +5,7 @@ import (
 	"iter"
 	"slices"
 
-	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // A shared store, such as a pool of Ceph, is a Host with Shared set. It is booked, cordoned and drained as any
@@ -14,67 +14,46 @@ import (
 // A storage host cuts the session of an old writer. A shared store cannot tell which sessions a lost host has. So
 // it bars that host's address before a disk goes to anybody else, until the host has removed its old nodes.
 
-// Bar keeps a host away from the shared store.
-type Bar struct {
-	Host, Addr string
-	Index      uint64 // Raft index at which the host last lost a disk
-}
+const tabBars table[model.Bar] = "bars"
 
-const tabBars table[Bar] = "bars"
-
-var _ = registerTable(tabBars, schema[Bar]{place: 33, since: 6, id: func(b *Bar) string { return key(b.Addr) }})
-
-// ClientWork is an address from which a host reaches the shared store.
-type ClientWork struct {
-	Addr   string
-	Barred bool `json:",omitempty"`
-}
+var _ = registerTable(tabBars, schema[model.Bar]{place: 33, since: 6, id: func(b *model.Bar) string { return key(b.Addr) }})
 
 // Machines returns the hosts that are no shared store, by id.
-func (v *View) Machines() []Host {
-	return slices.DeleteFunc(v.Hosts(), func(h Host) bool { return h.Shared })
+func (v *View) Machines() []model.Host {
+	return slices.DeleteFunc(v.Hosts(), func(h model.Host) bool { return h.Shared })
 }
 
 // SharedStores yields the shared stores.
-func (v *View) SharedStores() iter.Seq[*Host] { return scan[Host](v.reader, tabHosts, "shared", "") }
+func (v *View) SharedStores() iter.Seq[*model.Host] {
+	return scan[model.Host](v.reader, tabHosts, "shared", "")
+}
 
-func hostIfShared(h *Host) string {
+func hostIfShared(h *model.Host) string {
 	if !h.Shared {
 		return ""
 	}
 	return key(h.ID)
 }
 
-// DiskCopies returns how many copies the disks of a storage host have.
-func (h *Host) DiskCopies() int { return max(h.Copies, 1) }
-
-// Class returns the host's class of storage.
-func (h *Host) Class() string {
-	if h.StorageClass == "" {
-		return api.StorageStandard
-	}
-	return h.StorageClass
-}
-
-func (r reader) shared(l Location) bool {
+func (r reader) shared(l model.Location) bool {
 	h, err := r.host(l.Server())
 	return err == nil && h.Shared
 }
 
 // bar keeps a node's lost host away from the shared store. It is called before the node's disks are taken from that host.
-func (t *tx) bar(r *Reservation, n *Node) {
+func (t *tx) bar(r *model.Reservation, n *model.Node) {
 	h, err := t.host(n.Host)
-	if err != nil || h.Status == HostAlive || h.StoreAddr == "" {
+	if err != nil || h.Status == model.HostAlive || h.StoreAddr == "" {
 		return
 	}
 	for _, d := range t.disksOf(r, n) {
 		if !t.shared(d.Location()) {
 			continue
 		}
-		if _, is := first[Bar](t.reader, tabBars, "id", key(h.StoreAddr)); !is {
+		if _, is := first[model.Bar](t.reader, tabBars, "id", key(h.StoreAddr)); !is {
 			t.event("", h.ID, "host.barred", "host %s is barred from %s until it is back and has removed its old nodes", h.Name, t.locationName(d.Location()))
 		}
-		t.put(tabBars, &Bar{Host: h.ID, Addr: h.StoreAddr, Index: t.index})
+		t.put(tabBars, &model.Bar{Host: h.ID, Addr: h.StoreAddr, Index: t.index})
 		t.touchDisk(d.Location())
 	}
 }
@@ -86,9 +65,9 @@ func (t *tx) unbar(c HostReport) {
 		return
 	}
 	h, _ := t.host(c.Host)
-	for _, b := range all(scan[Bar](t.reader, tabBars, "id", "")) {
+	for _, b := range all(scan[model.Bar](t.reader, tabBars, "id", "")) {
 		mine := b.Host == h.ID || b.Addr == h.StoreAddr && t.forgotten(b.Host)
-		if !mine || h.Status != HostAlive || c.Applied < b.Index || slices.ContainsFunc(c.Objects, func(o Object) bool { return t.runsElsewhere(h.ID, o) }) {
+		if !mine || h.Status != model.HostAlive || c.Applied < b.Index || slices.ContainsFunc(c.Objects, func(o model.Object) bool { return t.runsElsewhere(h.ID, o) }) {
 			continue
 		}
 		t.del(tabBars, b)
@@ -98,15 +77,15 @@ func (t *tx) unbar(c HostReport) {
 }
 
 // runsElsewhere reports whether an object is a node that its host shall not have.
-func (t *tx) runsElsewhere(host string, o Object) bool {
-	if o.Kind != KindNode {
+func (t *tx) runsElsewhere(host string, o model.Object) bool {
+	if o.Kind != model.KindNode {
 		return false
 	}
-	return o.Outdated || o.State == ObjStopping || !t.stillThere(DiskUser{o.Reservation, o.Node, host, o.Generation})
+	return o.Outdated || o.State == model.ObjStopping || !t.stillThere(model.DiskUser{o.Reservation, o.Node, host, o.Generation})
 }
 
 func (t *tx) touchStores() {
-	for _, h := range all(scan[Host](t.reader, tabHosts, "shared", "")) {
+	for _, h := range all(scan[model.Host](t.reader, tabHosts, "shared", "")) {
 		t.touch(h.ID)
 	}
 }
@@ -116,19 +95,19 @@ func (w *work) clients() {
 	if self, err := w.host(w.self); err != nil || !self.Shared {
 		return
 	}
-	for b := range scan[Bar](w.reader, tabBars, "id", "") {
-		w.a.Clients = append(w.a.Clients, ClientWork{b.Addr, true})
+	for b := range scan[model.Bar](w.reader, tabBars, "id", "") {
+		w.a.Clients = append(w.a.Clients, model.ClientWork{b.Addr, true})
 	}
-	for h := range scan[Host](w.reader, tabHosts, "id", "") {
-		if _, barred := first[Bar](w.reader, tabBars, "id", key(h.StoreAddr)); !barred && h.StoreAddr != "" && h.Status != HostForgotten {
-			w.a.Clients = append(w.a.Clients, ClientWork{Addr: h.StoreAddr})
+	for h := range scan[model.Host](w.reader, tabHosts, "id", "") {
+		if _, barred := first[model.Bar](w.reader, tabBars, "id", key(h.StoreAddr)); !barred && h.StoreAddr != "" && h.Status != model.HostForgotten {
+			w.a.Clients = append(w.a.Clients, model.ClientWork{Addr: h.StoreAddr})
 		}
 	}
 }
 
 // checkBars checks that a bar names a host.
 func (v *View) checkBars() error {
-	for b := range scan[Bar](v.reader, tabBars, "id", "") {
+	for b := range scan[model.Bar](v.reader, tabBars, "id", "") {
 		if _, err := v.host(b.Host); err != nil && !v.forgotten(b.Host) {
 			return fmt.Errorf("address %s is barred for %w", b.Addr, err)
 		}

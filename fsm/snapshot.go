@@ -12,6 +12,8 @@ import (
 
 	"github.com/go-json-experiment/json"
 	"github.com/hashicorp/raft"
+
+	"vcn/fsm/model"
 )
 
 // A snapshot is lines of JSON:
@@ -210,7 +212,7 @@ func readSnapshot(r io.Reader) (*store, snapshotHeader, error) {
 	for b := range t.rowBookings() { // which fills the derived tables
 		t.book(b)
 	}
-	for p := range scan[Project](t.reader, tabProjects, "id", "") {
+	for p := range scan[model.Project](t.reader, tabProjects, "id", "") {
 		t.redraw(p.Name)
 	}
 	return db, h, nil

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"vcn/fsm/model"
 )
 
 func busy(t *testing.T) *world {
@@ -17,8 +19,8 @@ func busy(t *testing.T) *world {
 	w.must(c)
 	w.work(2, "a", "b", "c")
 	w.must(w.create(want{name: "next", front: "a", workers: []string{"b"}, disks: []string{"b"}, in: 9 * time.Hour, so: time.Hour}))
-	w.must(RollsRegister{[]Roll{{Name: "base", Version: "1", Digest: "x"}}})
-	w.must(HostStatusSet{Host: "c", Status: HostDead})
+	w.must(RollsRegister{[]model.Roll{{Name: "base", Version: "1", Digest: "x"}}})
+	w.must(HostStatusSet{Host: "c", Status: model.HostDead})
 	return w
 }
 
@@ -29,7 +31,7 @@ func TestSnapshotRestoresTheSameState(t *testing.T) {
 	if err := g.Restore(io.NopCloser(bytes.NewReader(saved))); err != nil {
 		t.Fatal(err)
 	}
-	v := &world{t: t, f: g, now: w.now, check: true, before: map[string]Assignment{}, log: w.log, serial: w.serial}
+	v := &world{t: t, f: g, now: w.now, check: true, before: map[string]model.Assignment{}, log: w.log, serial: w.serial}
 	if err := CheckInvariants(g.View()); err != nil {
 		t.Fatal(err)
 	}
@@ -38,7 +40,7 @@ func TestSnapshotRestoresTheSameState(t *testing.T) {
 	}
 	// Both go on alike.
 	for _, x := range []*world{w, v} {
-		x.must(HostStatusSet{Host: "c", Status: HostAlive})
+		x.must(HostStatusSet{Host: "c", Status: model.HostAlive})
 		x.work(3, "a", "b", "c")
 		x.must(ReservationRelease{ID: "r1"})
 		x.work(3, "a", "b", "c")

@@ -5,26 +5,27 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // The tables of the first snapshot format. Later ones are registered beside their rows.
 const (
-	tabState        table[stateRow]    = "state"
-	tabMeta         table[Meta]        = "meta"
-	tabHosts        table[Host]        = "hosts"
-	tabReports      table[reportRow]   = "reports" // a host's last report without its objects
-	tabObjects      table[objectRow]   = "objects"
-	tabTouched      table[touchedRow]  = "touched" // versions of assignments
-	tabReservations table[Reservation] = "reservations"
-	tabVolumes      table[Volume]      = "volumes"
-	tabLeases       table[Lease]       = "leases"
-	tabImages       table[Image]       = "images"
-	tabRolls        table[Roll]        = "rolls"
-	tabTokens       table[Token]       = "tokens"
-	tabKeys         table[keyRow]      = "keys" // idempotency keys
-	tabEvents       table[Event]       = "events"
-	tabSeries       table[Series]      = "series"
-	tabHolds        table[Hold]        = "holds"
+	tabState        table[stateRow]          = "state"
+	tabMeta         table[Meta]              = "meta"
+	tabHosts        table[model.Host]        = "hosts"
+	tabReports      table[reportRow]         = "reports" // a host's last report without its objects
+	tabObjects      table[objectRow]         = "objects"
+	tabTouched      table[touchedRow]        = "touched" // versions of assignments
+	tabReservations table[model.Reservation] = "reservations"
+	tabVolumes      table[model.Volume]      = "volumes"
+	tabLeases       table[model.Lease]       = "leases"
+	tabImages       table[model.Image]       = "images"
+	tabRolls        table[model.Roll]        = "rolls"
+	tabTokens       table[model.Token]       = "tokens"
+	tabKeys         table[keyRow]            = "keys" // idempotency keys
+	tabEvents       table[model.Event]       = "events"
+	tabSeries       table[model.Series]      = "series"
+	tabHolds        table[model.Hold]        = "holds"
 )
 
 // stateRow is what is not about anything in particular.
@@ -45,9 +46,9 @@ type stateRow struct {
 	LastMAC    string
 	// Format is the newest format of any entry of the log; 0 is FormatUnsaid or older.
 	Format  byte
-	Era     uint64 // see GroupFounded
-	Gap     Gap    // the last one; zero if there was none
-	Allowed uint64 // Raft index of the last RemovalsAllow of this era
+	Era     uint64    // see GroupFounded
+	Gap     model.Gap // the last one; zero if there was none
+	Allowed uint64    // Raft index of the last RemovalsAllow of this era
 	// Founded is the Raft index of the last GroupFounded. Census says that hosts have yet to report to it.
 	Founded uint64 `json:",omitempty"`
 	Census  bool   `json:",omitempty"`
@@ -62,7 +63,7 @@ type reportRow struct {
 
 type objectRow struct {
 	Host string
-	Object
+	model.Object
 	Discard  api.DeletionCause `json:",omitempty"` // why a kept volume may go; see keptdisks.go
 	Disputed bool              `json:",omitempty"` // only an operator lets it go
 }
@@ -112,10 +113,10 @@ var _ = registerTable(tabMeta, schema[Meta]{
 	id: func(*Meta) string { return theOne },
 })
 
-var _ = registerTable(tabHosts, schema[Host]{
+var _ = registerTable(tabHosts, schema[model.Host]{
 	place: 3, since: 2,
-	id: func(h *Host) string { return key(h.ID) },
-	indexes: []index[Host]{
+	id: func(h *model.Host) string { return key(h.ID) },
+	indexes: []index[model.Host]{
 		{"name", hostByName},
 		{"shared", hostIfShared},
 	},
@@ -142,10 +143,10 @@ var _ = registerTable(tabTouched, schema[touchedRow]{
 	id: func(r *touchedRow) string { return key(r.Host) },
 })
 
-var _ = registerTable(tabReservations, schema[Reservation]{
+var _ = registerTable(tabReservations, schema[model.Reservation]{
 	place: 7, since: 2, watched: true,
-	id: func(r *Reservation) string { return key(r.ID) },
-	indexes: []index[Reservation]{
+	id: func(r *model.Reservation) string { return key(r.ID) },
+	indexes: []index[model.Reservation]{
 		{"name", reservationByName},
 		{"ending", reservationByEnding},
 		{"placed", reservationByPlaced},
@@ -164,45 +165,45 @@ var _ = registerTable(tabReservations, schema[Reservation]{
 	checks: []func(*View) error{(*View).checkStates, (*View).checkPromises, (*View).checkCodes},
 })
 
-var _ = registerTable(tabVolumes, schema[Volume]{
+var _ = registerTable(tabVolumes, schema[model.Volume]{
 	place: 8, since: 2,
-	id: func(v *Volume) string { return key(v.ID) },
-	indexes: []index[Volume]{
-		{"host", func(v *Volume) string { return diskByHost(&v.Disk) }},
-		{"recipe", func(v *Volume) string { return key(v.Recipe, v.Reservation, v.ID) }},
-		{"reservation", func(v *Volume) string { return key(v.Reservation, v.ID) }},
+	id: func(v *model.Volume) string { return key(v.ID) },
+	indexes: []index[model.Volume]{
+		{"host", func(v *model.Volume) string { return diskByHost(&v.Disk) }},
+		{"recipe", func(v *model.Volume) string { return key(v.Recipe, v.Reservation, v.ID) }},
+		{"reservation", func(v *model.Volume) string { return key(v.Reservation, v.ID) }},
 	},
 	checks: []func(*View) error{(*View).checkDisks},
 })
 
-var _ = registerTable(tabLeases, schema[Lease]{
+var _ = registerTable(tabLeases, schema[model.Lease]{
 	place: 9, since: 2,
-	id: func(l *Lease) string { return key(l.Kind, l.Value) },
-	indexes: []index[Lease]{
-		{"reservation", func(l *Lease) string { return key(l.Reservation, l.Kind, l.Value) }},
+	id: func(l *model.Lease) string { return key(l.Kind, l.Value) },
+	indexes: []index[model.Lease]{
+		{"reservation", func(l *model.Lease) string { return key(l.Reservation, l.Kind, l.Value) }},
 	},
 	checks: []func(*View) error{(*View).checkLeasesHeld},
 })
 
-var _ = registerTable(tabImages, schema[Image]{
+var _ = registerTable(tabImages, schema[model.Image]{
 	place: 10, since: 2,
-	id: func(i *Image) string { return key(i.Recipe) },
-	indexes: []index[Image]{
+	id: func(i *model.Image) string { return key(i.Recipe) },
+	indexes: []index[model.Image]{
 		{"edition", imageByEdition},
 	},
 	checks: []func(*View) error{(*View).checkImagesKept, (*View).checkImports},
 })
 
-var _ = registerTable(tabRolls, schema[Roll]{
+var _ = registerTable(tabRolls, schema[model.Roll]{
 	place: 11, since: 2,
-	id: func(r *Roll) string { return key(r.Name, r.Version) },
+	id: func(r *model.Roll) string { return key(r.Name, r.Version) },
 })
 
-var _ = registerTable(tabTokens, schema[Token]{
+var _ = registerTable(tabTokens, schema[model.Token]{
 	place: 12, since: 2,
-	id: func(t *Token) string { return key(t.ID) },
-	indexes: []index[Token]{
-		{"due", func(t *Token) string { return key(t.Expires.Add(TokenGrace), t.ID) }},
+	id: func(t *model.Token) string { return key(t.ID) },
+	indexes: []index[model.Token]{
+		{"due", func(t *model.Token) string { return key(t.Expires.Add(model.TokenGrace), t.ID) }},
 		{"project", tokenByProject},
 		{"maker", tokenByMaker},
 	},
@@ -216,31 +217,31 @@ var _ = registerTable(tabKeys, schema[keyRow]{
 	},
 })
 
-var _ = registerTable(tabEvents, schema[Event]{
+var _ = registerTable(tabEvents, schema[model.Event]{
 	place: 14, since: 2, restless: true,
-	id: func(e *Event) string { return key(e.Index, e.Sub) },
-	indexes: []index[Event]{
+	id: func(e *model.Event) string { return key(e.Index, e.Sub) },
+	indexes: []index[model.Event]{
 		{"reservation", eventByReservation},
 	},
 })
 
-var _ = registerTable(tabSeries, schema[Series]{
+var _ = registerTable(tabSeries, schema[model.Series]{
 	place: 15, since: 2,
-	id: func(s *Series) string { return key(s.ID) },
+	id: func(s *model.Series) string { return key(s.ID) },
 })
 
-var _ = registerTable(tabHolds, schema[Hold]{
+var _ = registerTable(tabHolds, schema[model.Hold]{
 	place: 16, since: 2,
-	id: func(h *Hold) string { return key(h.ID) },
-	indexes: []index[Hold]{
+	id: func(h *model.Hold) string { return key(h.ID) },
+	indexes: []index[model.Hold]{
 		{"asked", holdByQuestion},
 		{"name", holdByName},
-		{"due", func(h *Hold) string { return key(h.Expires, h.ID) }},
+		{"due", func(h *model.Hold) string { return key(h.Expires, h.ID) }},
 	},
 	books: heldBy,
 })
 
-func imageByEdition(i *Image) string {
+func imageByEdition(i *model.Image) string {
 	if i.First == "" {
 		return ""
 	}
@@ -248,8 +249,8 @@ func imageByEdition(i *Image) string {
 }
 
 // hostByName leaves out forgotten hosts: their names are free.
-func hostByName(h *Host) string {
-	if h.Status == HostForgotten {
+func hostByName(h *model.Host) string {
+	if h.Status == model.HostForgotten {
 		return ""
 	}
 	return key(h.Name)
@@ -263,27 +264,27 @@ func objectByReservation(o *objectRow) string {
 }
 
 func objectByImage(o *objectRow) string {
-	if o.Kind != KindImage {
+	if o.Kind != model.KindImage {
 		return ""
 	}
 	return key(o.ID, o.Host)
 }
 
-func reservationByName(r *Reservation) string {
+func reservationByName(r *model.Reservation) string {
 	if !r.Live() {
 		return ""
 	}
 	return key(r.Project, r.Name)
 }
 
-func reservationByEnding(r *Reservation) string {
+func reservationByEnding(r *model.Reservation) string {
 	if r.State != api.StateEnding {
 		return ""
 	}
 	return key(r.ID)
 }
 
-func reservationByPlaced(r *Reservation) string {
+func reservationByPlaced(r *model.Reservation) string {
 	if !r.Placed() {
 		return ""
 	}
@@ -291,7 +292,7 @@ func reservationByPlaced(r *Reservation) string {
 }
 
 // reservationByBind orders what is promised by when it is to be provisioned.
-func reservationByBind(r *Reservation) string {
+func reservationByBind(r *model.Reservation) string {
 	if r.State != api.StateBooked {
 		return ""
 	}
@@ -299,7 +300,7 @@ func reservationByBind(r *Reservation) string {
 }
 
 // reservationByWait is the order of the waitlist.
-func reservationByWait(r *Reservation) string {
+func reservationByWait(r *model.Reservation) string {
 	if r.State != api.StateWaitlisted {
 		return ""
 	}
@@ -307,28 +308,28 @@ func reservationByWait(r *Reservation) string {
 }
 
 // reservationByReady orders what has become ready by when, to learn lead times from.
-func reservationByReady(r *Reservation) string {
+func reservationByReady(r *model.Reservation) string {
 	if r.ReadyAt.IsZero() {
 		return ""
 	}
 	return key(r.ReadyAt, r.ID)
 }
 
-func reservationBySeries(r *Reservation) string {
+func reservationBySeries(r *model.Reservation) string {
 	if r.Series == "" {
 		return ""
 	}
 	return key(r.Series, r.Start, r.ID)
 }
 
-func reservationByDue(r *Reservation) string {
+func reservationByDue(r *model.Reservation) string {
 	if at, ok := due(r); ok {
 		return key(at, r.ID)
 	}
 	return ""
 }
 
-func holdByQuestion(h *Hold) string {
+func holdByQuestion(h *model.Hold) string {
 	if h.Key == "" {
 		return ""
 	}
@@ -337,14 +338,14 @@ func holdByQuestion(h *Hold) string {
 
 // holdByName orders holds by what their offers would be called. It leaves out requests for approval: a
 // booking or a question of the same name does not end them.
-func holdByName(h *Hold) string {
+func holdByName(h *model.Hold) string {
 	if h.Approval {
 		return ""
 	}
 	return key(h.Project, h.Offers[0].Spec.Name, h.ID)
 }
 
-func eventByReservation(e *Event) string {
+func eventByReservation(e *model.Event) string {
 	if e.Reservation == "" {
 		return ""
 	}

@@ -4,10 +4,12 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"vcn/fsm/model"
 )
 
 // transfer returns the transfer that is shown for the data volume "course".
-func (w *world) transfer() Transfer {
+func (w *world) transfer() model.Transfer {
 	w.t.Helper()
 	x, _ := w.f.View().TransferOf(new(w.volume("course")))
 	return x
@@ -28,16 +30,16 @@ func TestTimeAloneEndsATransferThatKeepsFailing(t *testing.T) {
 	w.work(1, abc...)
 	w.must(DiskMove{ID: "x1", Volume: "d1", To: "a"})
 	report := w.obedient("b")
-	report.Objects = append(report.Objects, Object{Kind: KindOutgoing, ID: "d1", Migration: w.transfer().Try.Index, State: ObjFailed, Message: "bad block"})
+	report.Objects = append(report.Objects, model.Object{Kind: model.KindOutgoing, ID: "d1", Migration: w.transfer().Try.Index, State: model.ObjFailed, Message: "bad block"})
 	w.must(report)
 
-	w.awaitDeadline(w.f.View().Clock().Add(failingMax))
-	if x := w.transfer(); x.Stage != StageFailed {
-		t.Fatalf("after %s of failures the move is %+v", failingMax, x)
+	w.awaitDeadline(w.f.View().Clock().Add(model.FailingMax))
+	if x := w.transfer(); x.Stage != model.StageFailed {
+		t.Fatalf("after %s of failures the move is %+v", model.FailingMax, x)
 	}
-	w.awaitDeadline(w.f.View().Clock().Add(failedKept))
+	w.awaitDeadline(w.f.View().Clock().Add(model.FailedKept))
 	if x := w.transfer(); x.ID != "" {
-		t.Errorf("after %s more the move is still there: %+v", failedKept, x)
+		t.Errorf("after %s more the move is still there: %+v", model.FailedKept, x)
 	}
 }
 
@@ -47,8 +49,8 @@ func TestFailedRestoreHasNoDeadlineWhileAReservationNamesItsVolume(t *testing.T)
 	w.must(VolumeCreate{ID: "d1", Name: "course", Project: "studio", Host: "b", SizeBytes: 10 * gib, Backup: "4f2a91c7"})
 	w.must(w.class("class", day, time.Hour))
 	w.must(TransferCancel{ID: "d1-fill"})
-	w.pass(failedKept + time.Second)
-	if at, _ := w.f.View().NextDeadline(); !at.After(w.now) || w.transfer().Stage != StageFailed {
+	w.pass(model.FailedKept + time.Second)
+	if at, _ := w.f.View().NextDeadline(); !at.After(w.now) || w.transfer().Stage != model.StageFailed {
 		t.Errorf("at %v the next deadline is %v, and the restore is %+v", w.now, at, w.transfer())
 	}
 }
@@ -60,8 +62,8 @@ func TestRepeatedMoveHidesTheFailureOfTheFirst(t *testing.T) {
 	w.must(TransferCancel{ID: "x1"})
 	w.must(DiskMove{ID: "x2", Volume: "d1", To: "a"})
 	try := w.transfer().Try.Index
-	w.must(HostReport{Host: "b", Applied: try, Objects: []Object{{Kind: KindOutgoing, ID: "d1", Migration: try, State: ObjReady}}})
-	w.must(HostReport{Host: "a", Applied: try, Objects: []Object{{Kind: KindIncoming, ID: "d1", Migration: try, State: ObjReady}}})
+	w.must(HostReport{Host: "b", Applied: try, Objects: []model.Object{{Kind: model.KindOutgoing, ID: "d1", Migration: try, State: model.ObjReady}}})
+	w.must(HostReport{Host: "a", Applied: try, Objects: []model.Object{{Kind: model.KindIncoming, ID: "d1", Migration: try, State: model.ObjReady}}})
 	if d, x := w.volume("course"), w.transfer(); !d.Location().On("a") || x.ID != "" {
 		t.Errorf("the volume is on %s, and shows the transfer %+v", d.Location().Server(), x)
 	}
@@ -95,17 +97,17 @@ func TestEventSaysWhenACopyMayNotBeOfAFrozenFileSystem(t *testing.T) {
 			try := w.transfer().Try
 			done := func(host, kind, id, message string) {
 				report := w.obedient(host)
-				report.Objects = append(report.Objects, Object{Kind: kind, ID: id, Migration: try.Index, State: ObjReady, Message: message})
+				report.Objects = append(report.Objects, model.Object{Kind: kind, ID: id, Migration: try.Index, State: model.ObjReady, Message: message})
 				w.must(report)
 			}
-			done("b", KindOutgoing, "d1", "")
-			done("a", KindMirror, nodeID(try.User.Reservation, try.User.Node), c.guest)
+			done("b", model.KindOutgoing, "d1", "")
+			done("a", model.KindMirror, nodeID(try.User.Reservation, try.User.Node), c.guest)
 			w.pass(c.clone)
-			done("b", KindIncoming, "d2", "")
+			done("b", model.KindIncoming, "d2", "")
 			w.work(1, "a")
 			w.pass(time.Minute) // the file system need not be frozen while a backup is saved
-			done("b", KindBackup, "d2", "")
-			got := w.f.View().LastEvents(1, func(e *Event) bool { return e.Kind == c.event })[0].Message
+			done("b", model.KindBackup, "d2", "")
+			got := w.f.View().LastEvents(1, func(e *model.Event) bool { return e.Kind == c.event })[0].Message
 			if !strings.Contains(got, c.want) || c.want == "" && strings.Contains(got, "power cut") {
 				t.Errorf("the event says %q, want %q", got, c.want)
 			}

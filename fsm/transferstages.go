@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // followTransfers brings each transfer up to the state. It runs after every command, because almost any
@@ -16,15 +17,15 @@ func (t *tx) followTransfers() {
 		return
 	}
 	defer func(asks bool) { t.asks = asks }(t.asks) // a switch books, and no limit may refuse the report that brings it
-	for _, row := range all(scan[Transfer](t.reader, tabTransfers, "id", "")) {
+	for _, row := range all(scan[model.Transfer](t.reader, tabTransfers, "id", "")) {
 		for x := *row; ; {
 			was := x
 			goesOn := t.advance(&x)
 			if goesOn && x == was {
 				break
 			}
-			if into, ok := first[DataVolume](t.reader, tabDataVolumes, "id", key(x.Into)); x.Failed != was.Failed && t.rules >= formatFourthRelease {
-				x.Broke = x.Kind == TransferBackup || ok && into.GoneIndex == 0
+			if into, ok := first[model.DataVolume](t.reader, tabDataVolumes, "id", key(x.Into)); x.Failed != was.Failed && t.rules >= formatFourthRelease {
+				x.Broke = x.Kind == model.TransferBackup || ok && into.GoneIndex == 0
 			}
 			if x.Stage != was.Stage {
 				x.Index = t.index
@@ -45,25 +46,25 @@ func (t *tx) followTransfers() {
 
 // transferDeadlines tells when time alone takes a transfer further. A quiet site has no other command that would.
 func (v *View) transferDeadlines(due func(time.Time)) {
-	for x := range scan[Transfer](v.reader, tabTransfers, "id", "") {
-		if x.Stage == StageFailed {
-			if d, ok := first[DataVolume](v.reader, tabDataVolumes, "id", key(x.Into)); !ok || !d.Filling || len(v.DataUsers(*d)) == 0 {
-				due(x.Since.Add(failedKept))
+	for x := range scan[model.Transfer](v.reader, tabTransfers, "id", "") {
+		if x.Stage == model.StageFailed {
+			if d, ok := first[model.DataVolume](v.reader, tabDataVolumes, "id", key(x.Into)); !ok || !d.Filling || len(v.DataUsers(*d)) == 0 {
+				due(x.Since.Add(model.FailedKept))
 			}
-		} else if !x.Since.IsZero() && slices.ContainsFunc(v.stepReports(x), func(o *objectRow) bool { return o != nil && o.State == ObjFailed }) {
-			due(x.Since.Add(failingMax))
+		} else if !x.Since.IsZero() && slices.ContainsFunc(v.stepReports(x), func(o *objectRow) bool { return o != nil && o.State == model.ObjFailed }) {
+			due(x.Since.Add(model.FailingMax))
 		}
 	}
 }
 
 // advance takes a transfer one step further, if it can. It returns false when the transfer is over.
-func (t *tx) advance(x *Transfer) bool {
+func (t *tx) advance(x *model.Transfer) bool {
 	switch x.Stage {
-	case StageFailed:
-		return t.now.Sub(x.Since) < failedKept || !t.dropBlankCopy(x)
-	case StageReleasing:
+	case model.StageFailed:
+		return t.now.Sub(x.Since) < model.FailedKept || !t.dropBlankCopy(x)
+	case model.StageReleasing:
 		return t.release(x)
-	case StageSaving:
+	case model.StageSaving:
 		return t.awaitBackup(x)
 	}
 	now, waits, fails := t.tryFor(x)
@@ -72,15 +73,15 @@ func (t *tx) advance(x *Transfer) bool {
 	switch {
 	case fails != "":
 		t.failTransfer(x, fails)
-	case x.Stage == StageWaiting && waits != "":
+	case x.Stage == model.StageWaiting && waits != "":
 		x.Waits = clip(waits)
-	case x.Stage == StageWaiting:
-		x.Try, x.Waits, x.Stage = now, "", StageMeasuring
-		if now.Way == WayLoad {
-			x.Stage = StageCopying
+	case x.Stage == model.StageWaiting:
+		x.Try, x.Waits, x.Stage = now, "", model.StageMeasuring
+		if now.Way == model.WayLoad {
+			x.Stage = model.StageCopying
 		}
 	case waits != "" || same != x.Try:
-		x.Stage, x.Since = StageReleasing, time.Time{}
+		x.Stage, x.Since = model.StageReleasing, time.Time{}
 	case t.stepDone(x):
 		t.nextStage(x)
 	}
@@ -88,7 +89,7 @@ func (t *tx) advance(x *Transfer) bool {
 }
 
 // stepReports returns what hosts have reported of the stage. A report that is not there yet is nil.
-func (r reader) stepReports(x *Transfer) (out []*objectRow) {
+func (r reader) stepReports(x *model.Transfer) (out []*objectRow) {
 	add := func(host, kind, id string) {
 		o, ok := r.object(host, kind, id)
 		if !ok || o.Migration != x.Try.Index {
@@ -96,29 +97,29 @@ func (r reader) stepReports(x *Transfer) (out []*objectRow) {
 		}
 		out = append(out, o)
 	}
-	if u := x.Try.User; x.Stage == StageFreezing || x.Stage == StageCopying && x.Try.Way == WayMirror {
-		add(u.Host, KindMirror, nodeID(u.Reservation, u.Node))
+	if u := x.Try.User; x.Stage == model.StageFreezing || x.Stage == model.StageCopying && x.Try.Way == model.WayMirror {
+		add(u.Host, model.KindMirror, nodeID(u.Reservation, u.Node))
 		return out
 	}
-	for _, d := range x.Try.disks() {
+	for _, d := range x.Try.DiskIDs() {
 		switch x.Stage {
-		case StageMeasuring:
-			add(x.From, KindOutgoing, d.ID)
-		case StageOpening, StageCopying:
-			add(x.To, KindIncoming, x.copyID(d))
-		case StageSaving:
-			add(x.To, KindBackup, x.Into)
+		case model.StageMeasuring:
+			add(x.From, model.KindOutgoing, d.ID)
+		case model.StageOpening, model.StageCopying:
+			add(x.To, model.KindIncoming, x.CopyID(d))
+		case model.StageSaving:
+			add(x.To, model.KindBackup, x.Into)
 		}
 	}
 	return out
 }
 
 // stepDone reports whether hosts have done the stage. It gives up a transfer at which they fail for too long.
-func (t *tx) stepDone(x *Transfer) bool {
+func (t *tx) stepDone(x *model.Transfer) bool {
 	done, failure := true, ""
 	for _, o := range t.stepReports(x) {
-		done = done && o != nil && o.State == ObjReady
-		if o != nil && o.State == ObjFailed {
+		done = done && o != nil && o.State == model.ObjReady
+		if o != nil && o.State == model.ObjFailed {
 			failure = "host " + t.hostName(o.Host) + ": " + o.Message
 		}
 	}
@@ -128,78 +129,78 @@ func (t *tx) stepDone(x *Transfer) bool {
 	case failure == "":
 	case x.Since.IsZero():
 		x.Since = t.now
-	case t.now.Sub(x.Since) >= failingMax:
+	case t.now.Sub(x.Since) >= model.FailingMax:
 		t.failTransfer(x, failure)
 	}
 	return done
 }
 
-func (t *tx) nextStage(x *Transfer) {
+func (t *tx) nextStage(x *model.Transfer) {
 	reports := t.stepReports(x)
 	switch x.Stage {
-	case StageMeasuring:
+	case model.StageMeasuring:
 		for i, o := range reports {
 			x.Try.Disks[i].Bytes = o.SizeBytes
 		}
-		x.Stage = cmp.Or(map[string]string{WayMirror: StageOpening, WayFreeze: StageFreezing}[x.Try.Way], StageCopying)
-		if x.Stage == StageFreezing {
+		x.Stage = cmp.Or(map[string]string{model.WayMirror: model.StageOpening, model.WayFreeze: model.StageFreezing}[x.Try.Way], model.StageCopying)
+		if x.Stage == model.StageFreezing {
 			x.Freezing = t.now
 		}
-	case StageOpening, StageFreezing:
-		x.Stage = StageCopying
-	case StageCopying:
+	case model.StageOpening, model.StageFreezing:
+		x.Stage = model.StageCopying
+	case model.StageCopying:
 		t.arrived(x)
 	}
 }
 
 // arrived puts a whole copy to use: it switches a move, or marks a new data volume as made.
-func (t *tx) arrived(x *Transfer) {
+func (t *tx) arrived(x *model.Transfer) {
 	switch x.Kind {
-	case TransferMove:
+	case model.TransferMove:
 		if err := t.switchDisks(x); err != nil {
 			t.failTransfer(x, err.Error())
 			return
 		}
-	case TransferBackup:
+	case model.TransferBackup:
 		x.Unfrozen = t.unfrozen(x)
-	case TransferSnapshot, TransferRestore:
-		d, _ := get[DataVolume](t.reader, tabDataVolumes, key(x.Into))
+	case model.TransferSnapshot, model.TransferRestore:
+		d, _ := get[model.DataVolume](t.reader, tabDataVolumes, key(x.Into))
 		t.filled(d, t.unfrozen(x))
 		t.copyMade(x)
 	}
-	x.Stage, x.Copied = StageReleasing, t.now
+	x.Stage, x.Copied = model.StageReleasing, t.now
 }
 
 // unfrozen says, as the end of a sentence, why a file system was copied while it was not frozen.
-func (t *tx) unfrozen(x *Transfer) string {
+func (t *tx) unfrozen(x *model.Transfer) string {
 	u := x.Try.User
-	if o, ok := t.object(u.Host, KindMirror, nodeID(u.Reservation, u.Node)); ok && o.Message != "" {
+	if o, ok := t.object(u.Host, model.KindMirror, nodeID(u.Reservation, u.Node)); ok && o.Message != "" {
 		return "; it is as after a power cut: " + o.Message
 	}
 	// The freeze came after Freezing, and the clone before now. The state knows no closer bounds.
-	if x.Try.Way == WayFreeze && x.Try.Freeze != "" && t.now.Sub(x.Freezing) >= FrozenMax {
-		return "; it may be as after a power cut: its file system thaws after " + FrozenMax.String() + ", and the copy took longer"
+	if x.Try.Way == model.WayFreeze && x.Try.Freeze != "" && t.now.Sub(x.Freezing) >= model.FrozenMax {
+		return "; it may be as after a power cut: its file system thaws after " + model.FrozenMax.String() + ", and the copy took longer"
 	}
 	return ""
 }
 
 // holdsNode reports whether a node's host may have something of the transfer in hand.
-func (x *Transfer) holdsNode() bool {
-	return x.Try.User.Host != "" && x.Stage != StageWaiting && x.Stage != StageSaving && x.Stage != StageFailed
+func holdsNode(x *model.Transfer) bool {
+	return x.Try.User.Host != "" && x.Stage != model.StageWaiting && x.Stage != model.StageSaving && x.Stage != model.StageFailed
 }
 
 // release waits until the node's host has let go of the try. A hypervisor hangs if it loses either disk before.
-func (t *tx) release(x *Transfer) bool {
-	if u := x.Try.User; u.Host != "" && t.holds(u.Host, KindMirror, nodeID(u.Reservation, u.Node), x.Index) && t.stillThere(u) {
+func (t *tx) release(x *model.Transfer) bool {
+	if u := x.Try.User; u.Host != "" && t.holds(u.Host, model.KindMirror, nodeID(u.Reservation, u.Node), x.Index) && t.stillThere(u) {
 		return true
 	}
 	switch {
 	case x.Failed != "":
-		x.Stage, x.Try = StageFailed, Try{}
+		x.Stage, x.Try = model.StageFailed, model.Try{}
 	case x.Copied.IsZero():
-		x.Stage, x.Try = StageWaiting, Try{}
-	case x.Kind == TransferBackup:
-		x.Stage = StageSaving
+		x.Stage, x.Try = model.StageWaiting, model.Try{}
+	case x.Kind == model.TransferBackup:
+		x.Stage = model.StageSaving
 	default:
 		return false
 	}
@@ -207,7 +208,7 @@ func (t *tx) release(x *Transfer) bool {
 }
 
 // stillThere reports whether a node is to run where it did, in the same generation.
-func (r reader) stillThere(u DiskUser) bool {
+func (r reader) stillThere(u model.DiskUser) bool {
 	res, err := r.reservation(u.Reservation)
 	if err != nil || !res.Live() || res.Kept || res.NodesGone {
 		return false
@@ -217,14 +218,14 @@ func (r reader) stillThere(u DiskUser) bool {
 }
 
 // awaitBackup notes a backup in its data volume once the repository has it.
-func (t *tx) awaitBackup(x *Transfer) bool {
+func (t *tx) awaitBackup(x *model.Transfer) bool {
 	if !t.alive(x.To) {
 		t.failTransfer(x, "host "+t.hostName(x.To)+" is lost")
 	}
 	if x.Failed != "" || !t.stepDone(x) {
 		return true
 	}
-	if d, ok := get[DataVolume](t.reader, tabDataVolumes, key(x.Volume)); ok {
+	if d, ok := get[model.DataVolume](t.reader, tabDataVolumes, key(x.Volume)); ok {
 		o := t.stepReports(x)[0]
 		d.Saved, d.SavedAs, d.Backups.Missed, d.BackupMissing = x.Copied, clip(o.Digest), "", ""
 		t.putData(d)
@@ -235,31 +236,31 @@ func (t *tx) awaitBackup(x *Transfer) bool {
 }
 
 // failTransfer gives a transfer up. The original is as it was.
-func (t *tx) failTransfer(x *Transfer, why string) {
-	x.Failed, x.Since, x.HeldBytes, x.Stage = clip(why), t.now, 0, StageReleasing
+func (t *tx) failTransfer(x *model.Transfer, why string) {
+	x.Failed, x.Since, x.HeldBytes, x.Stage = clip(why), t.now, 0, model.StageReleasing
 	t.transferTrouble(x, x.Purpose()+"_failed", "its "+x.Purpose()+" has failed: "+x.Failed)
 	t.abandonRestore(x)
-	if x.Automatic && x.Kind != TransferMove {
+	if x.Automatic && x.Kind != model.TransferMove {
 		t.missed(x.Volume, x.Kind, why)
 	}
 }
 
 // dropBlankCopy deletes the data volume that a failed transfer was to fill. It returns false while reservations name it.
-func (t *tx) dropBlankCopy(x *Transfer) bool {
-	d, ok := first[DataVolume](t.reader, tabDataVolumes, "id", key(x.Into))
+func (t *tx) dropBlankCopy(x *model.Transfer) bool {
+	d, ok := first[model.DataVolume](t.reader, tabDataVolumes, "id", key(x.Into))
 	if ok && d.GoneIndex == 0 && d.Filling {
 		if len(t.usersOf(d)) > 0 {
 			return false
 		}
-		t.deleteData(d, Deletion{Cause: api.CauseEmpty, Why: "its " + x.Kind + " has failed"})
+		t.deleteData(d, model.Deletion{Cause: api.CauseEmpty, Why: "its " + x.Kind + " has failed"})
 	}
 	return true
 }
 
 // transferEvent records something about the disk that a transfer reads, or restores.
-func (t *tx) transferEvent(x *Transfer, kind, format string, args ...any) {
+func (t *tx) transferEvent(x *model.Transfer, kind, format string, args ...any) {
 	text := fmt.Sprintf(format, args...)
-	d, isData := first[DataVolume](t.reader, tabDataVolumes, "id", key(cmp.Or(x.Replaces, x.Volume, x.Into)))
+	d, isData := first[model.DataVolume](t.reader, tabDataVolumes, "id", key(cmp.Or(x.Replaces, x.Volume, x.Into)))
 	of, disk := x.Reservation, "the disk of "+x.Node
 	if isData && d.Of == "" {
 		t.dataEvent(d, kind, "%s", text)
@@ -273,8 +274,8 @@ func (t *tx) transferEvent(x *Transfer, kind, format string, args ...any) {
 }
 
 // transferTrouble is transferEvent for what owners must hear, also while no cluster has the volume.
-func (t *tx) transferTrouble(x *Transfer, kind, text string) {
-	if d, ok := first[DataVolume](t.reader, tabDataVolumes, "id", key(cmp.Or(x.Replaces, x.Volume))); ok && d.Of == "" && t.rules >= formatFourthRelease {
+func (t *tx) transferTrouble(x *model.Transfer, kind, text string) {
+	if d, ok := first[model.DataVolume](t.reader, tabDataVolumes, "id", key(cmp.Or(x.Replaces, x.Volume))); ok && d.Of == "" && t.rules >= formatFourthRelease {
 		t.tellOwners(d, kind, text)
 	} else {
 		t.transferEvent(x, kind, "%s", text)

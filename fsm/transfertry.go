@@ -4,22 +4,23 @@ import (
 	"slices"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // tryFor returns the try that a transfer would begin now. Otherwise it says what the transfer waits for, or why it
 // can never be done.
-func (t *tx) tryFor(x *Transfer) (try Try, waits, fails string) {
+func (t *tx) tryFor(x *model.Transfer) (try model.Try, waits, fails string) {
 	try.Index = t.index
-	into, has := first[DataVolume](t.reader, tabDataVolumes, "id", key(x.Into))
+	into, has := first[model.DataVolume](t.reader, tabDataVolumes, "id", key(x.Into))
 	switch {
-	case x.Into != "" && x.Kind != TransferBackup && (!has || into.GoneIndex != 0):
+	case x.Into != "" && x.Kind != model.TransferBackup && (!has || into.GoneIndex != 0):
 		return try, "", "the copy was deleted"
 	case x.Replaces != "" && t.irreplaceable(x.Replaces, into.SizeBytes) != "":
 		return try, "", t.irreplaceable(x.Replaces, into.SizeBytes)
 	case !t.alive(x.To):
 		return try, "", "host " + t.hostName(x.To) + " is lost"
-	case x.Kind == TransferRestore:
-		try.Way, try.Disks[0] = WayLoad, TryDisk{ID: into.ID, SizeBytes: into.SizeBytes}
+	case x.Kind == model.TransferRestore:
+		try.Way, try.Disks[0] = model.WayLoad, model.TryDisk{ID: into.ID, SizeBytes: into.SizeBytes}
 		return try, "", ""
 	}
 	disks, r, n := t.subjectOf(x)
@@ -34,7 +35,7 @@ func (t *tx) tryFor(x *Transfer) (try Try, waits, fails string) {
 		return try, "host " + t.hostName(x.From) + " is lost", ""
 	}
 	for i, d := range disks {
-		if try.Disks[i] = (TryDisk{ID: d.ID, Generation: d.Generation, SizeBytes: d.SizeBytes}); !d.Made {
+		if try.Disks[i] = (model.TryDisk{ID: d.ID, Generation: d.Generation, SizeBytes: d.SizeBytes}); !d.Made {
 			return try, "the disk is being made", ""
 		}
 	}
@@ -45,62 +46,57 @@ func (t *tx) tryFor(x *Transfer) (try Try, waits, fails string) {
 	to, _ := t.host(x.To)
 	switch within := x.From == x.To; {
 	case try.User.Host == "" && within:
-		try.Way = WayClone
+		try.Way = model.WayClone
 	case try.User.Host == "":
-		try.Way = WayPull
+		try.Way = model.WayPull
 	case within && to.SharesBlocks:
-		try.Way = WayFreeze
+		try.Way = model.WayFreeze
 	default:
-		try.Way = WayMirror
+		try.Way = model.WayMirror
 	}
 	return try, waits, ""
 }
 
 // subjectOf returns the disks that a transfer reads; none if they are gone. n is the node that has them, or nil.
-func (t *tx) subjectOf(x *Transfer) (disks []*Disk, res *Reservation, n *Node) {
+func (t *tx) subjectOf(x *model.Transfer) (disks []*model.Disk, res *model.Reservation, n *model.Node) {
 	r := t.reader
 	if x.Volume != "" {
-		d, ok := first[DataVolume](r, tabDataVolumes, "id", key(x.Volume))
-		if !ok || d.GoneIndex != 0 || !d.Present() && x.Kind == TransferMove {
+		d, ok := first[model.DataVolume](r, tabDataVolumes, "id", key(x.Volume))
+		if !ok || d.GoneIndex != 0 || !d.Present() && x.Kind == model.TransferMove {
 			return nil, nil, nil
 		}
-		if owner, err := r.reservation(d.Of); err == nil && !owner.keepsDisks() && t.rules < formatFourthRelease {
+		if owner, err := r.reservation(d.Of); err == nil && !owner.KeepsDisks() && t.rules < formatFourthRelease {
 			return nil, nil, nil
 		}
 		if res, err := r.reservation(d.Reservation); err == nil {
-			return []*Disk{&d.Disk}, res, &res.Nodes[0]
+			return []*model.Disk{&d.Disk}, res, &res.Nodes[0]
 		}
-		return []*Disk{&d.Disk}, nil, nil
+		return []*model.Disk{&d.Disk}, nil, nil
 	}
 	res, err := r.reservation(x.Reservation)
-	if err != nil || !res.keepsDisks() {
+	if err != nil || !res.KeepsDisks() {
 		return nil, nil, nil
 	}
 	n, ok := nodeNamed(res, x.Node)
 	if !ok {
 		return nil, nil, nil
 	}
-	own, ok := first[Volume](r, tabVolumes, "id", key(n.Volume))
+	own, ok := first[model.Volume](r, tabVolumes, "id", key(n.Volume))
 	if !ok {
 		return nil, nil, nil
 	}
-	disks = []*Disk{&own.Disk}
+	disks = []*model.Disk{&own.Disk}
 	if homes, ok := r.clusterHomes(res); ok && n.Role == api.RoleFrontend {
 		disks = append(disks, &homes.Disk)
 	}
 	return disks, res, n
 }
 
-// keepsDisks reports whether a reservation has disks that are not about to be deleted.
-func (r *Reservation) keepsDisks() bool {
-	return r.Live() && r.Placed() && (r.State != api.StateEnding || r.Outcome == api.StateParked)
-}
-
 // userOf returns the node that runs with the disks of a transfer; none if the disks are at rest. It says what
 // to wait for while neither is certain.
-func (r reader) userOf(x *Transfer, res *Reservation, n *Node) (u DiskUser, waits string) {
-	d, isData := first[DataVolume](r, tabDataVolumes, "id", key(x.Volume))
-	if isData && x.Kind == TransferMove {
+func (r reader) userOf(x *model.Transfer, res *model.Reservation, n *model.Node) (u model.DiskUser, waits string) {
+	d, isData := first[model.DataVolume](r, tabDataVolumes, "id", key(x.Volume))
+	if isData && x.Kind == model.TransferMove {
 		if to, copied := r.copyOf(d); copied {
 			return u, "it is being copied to " + to.Name
 		}
@@ -116,26 +112,26 @@ func (r reader) userOf(x *Transfer, res *Reservation, n *Node) (u DiskUser, wait
 		return u, of + " moves to another host"
 	case n.Renews() || n.Queued != nil || n.Leaving:
 		return u, of + " is getting a new disk, or leaves"
-	case n.Power.Index != 0 || n.Power.Off != (n.State == NodeStopped):
+	case n.Power.Index != 0 || n.Power.Off != (n.State == model.NodeStopped):
 		return u, of + " is being stopped or started"
-	case isData && (d.Node != n.Generation || slices.ContainsFunc(res.Plugs, func(p Plug) bool { return p.Name == d.Name })):
+	case isData && (d.Node != n.Generation || slices.ContainsFunc(res.Plugs, func(p model.Plug) bool { return p.Name == d.Name })):
 		return u, "it comes to " + res.Name + ", or is being given back"
-	case n.State == NodeStopped:
+	case n.State == model.NodeStopped:
 		return u, ""
-	case n.State != NodeReady && n.State != NodeDraining && n.State != NodeBooting && (n.State != NodeStarting || r.blocked(res, n) == ""):
+	case n.State != model.NodeReady && n.State != model.NodeDraining && n.State != model.NodeBooting && (n.State != model.NodeStarting || r.blocked(res, n) == ""):
 		return u, of + " is " + n.State
 	}
-	return DiskUser{res.ID, n.Name, n.Host, n.Generation}, ""
+	return model.DiskUser{res.ID, n.Name, n.Host, n.Generation}, ""
 }
 
 // rival names another transfer that has the node or a disk of a try in hand.
-func (r reader) rival(x *Transfer, try *Try) string {
-	if x.Stage != StageWaiting {
+func (r reader) rival(x *model.Transfer, try *model.Try) string {
+	if x.Stage != model.StageWaiting {
 		return ""
 	}
-	for o := range scan[Transfer](r, tabTransfers, "id", "") {
-		sameNode := o.holdsNode() && o.Try.User.Reservation == try.User.Reservation && o.Try.User.Node == try.User.Node
-		sameDisk := o.Stage != StageSaving && slices.ContainsFunc(o.Try.disks(), func(d TryDisk) bool {
+	for o := range scan[model.Transfer](r, tabTransfers, "id", "") {
+		sameNode := holdsNode(o) && o.Try.User.Reservation == try.User.Reservation && o.Try.User.Node == try.User.Node
+		sameDisk := o.Stage != model.StageSaving && slices.ContainsFunc(o.Try.DiskIDs(), func(d model.TryDisk) bool {
 			return d.ID != "" && (d.ID == try.Disks[0].ID || d.ID == try.Disks[1].ID)
 		})
 		if o.ID != x.ID && (sameNode || sameDisk) {

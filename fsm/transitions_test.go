@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // checkTransition compares the states before and after one command: what must
@@ -51,25 +52,25 @@ func checkTransition(old, v *View, c Command) error {
 
 // checkStopped: no worker that leaves is stopped unless its frontend, running
 // and asked since, said that no job runs on it, or that jobs do and its time is over.
-func checkStopped(v *View, before, after *Reservation) error {
+func checkStopped(v *View, before, after *model.Reservation) error {
 	for _, n := range after.Nodes {
 		o, had := nodeNamed(before, n.Name)
-		stopped := func(n *Node) bool { return n.LeftIndex != 0 || n.Power.retires() }
+		stopped := func(n *model.Node) bool { return n.LeftIndex != 0 || n.Power.Retires() }
 		if !stopped(&n) || had && stopped(o) {
 			continue
 		}
 		front := after.Nodes[0]
-		if had && o.Power.Off && n.Leaving && front.State == NodeStopped { // its owner has stopped both
+		if had && o.Power.Off && n.Leaving && front.State == model.NodeStopped { // its owner has stopped both
 			continue
 		}
-		drain, said := v.Object(front.Host, KindDrain, nodeID(after.ID, n.Name))
+		drain, said := v.Object(front.Host, model.KindDrain, nodeID(after.ID, n.Name))
 		report, _ := v.HostStatus(front.Host)
 		overdue := !n.LeaveBy.IsZero() && !n.LeaveBy.After(v.Clock())
-		known := said && (drain.State == ObjReady || drain.State == ObjWorking && overdue)
+		known := said && (drain.State == model.ObjReady || drain.State == model.ObjWorking && overdue)
 		if n.Role == api.RoleFrontend { // it has packed, or has never been ready with this disk
-			known, front.State = n.Renewed || said && drain.State == ObjReady, NodeReady
+			known, front.State = n.Renewed || said && drain.State == model.ObjReady, model.NodeReady
 		}
-		if !n.Leaving && n.Renewal == nil || !known || front.State != NodeReady || report.Applied < n.LeaveIndex {
+		if !n.Leaving && n.Renewal == nil || !known || front.State != model.NodeReady || report.Applied < n.LeaveIndex {
 			return fmt.Errorf("worker %s of %s was stopped: leaving %v, frontend %s says %+v", n.Name, after.ID, n.Leaving, front.State, drain)
 		}
 	}
@@ -77,17 +78,17 @@ func checkStopped(v *View, before, after *Reservation) error {
 }
 
 // checkRenewed: no worker loses its disk for a new one while a job may run on it.
-func checkRenewed(v *View, before, after *Reservation) error {
+func checkRenewed(v *View, before, after *model.Reservation) error {
 	for _, n := range after.Nodes {
 		o, had := nodeNamed(before, n.Name)
 		if !had || !n.Renewed || o.Renewed || v.forgotten(o.Storage) {
 			continue
 		}
 		front := after.Nodes[0]
-		drain, said := v.Object(front.Host, KindDrain, nodeID(after.ID, n.Name))
+		drain, said := v.Object(front.Host, model.KindDrain, nodeID(after.ID, n.Name))
 		report, _ := v.HostStatus(front.Host)
 		overdue := o.LeaveDue || !o.LeaveBy.IsZero() && !o.LeaveBy.After(v.Clock())
-		known := said && (drain.State == ObjReady || drain.State == ObjWorking && overdue) && front.State == NodeReady && report.Applied >= o.LeaveIndex
+		known := said && (drain.State == model.ObjReady || drain.State == model.ObjWorking && overdue) && front.State == model.NodeReady && report.Applied >= o.LeaveIndex
 		if !o.Power.Off && (o.Renewal == nil || !known) { // one that is off has no jobs, and loses it at once
 			return fmt.Errorf("worker %s of %s lost its disk: frontend %s says %+v of it", n.Name, after.ID, front.State, drain)
 		}
@@ -100,10 +101,10 @@ func checkRenewed(v *View, before, after *Reservation) error {
 
 // checkKept: what is parked, or is to be, keeps its disks until its time is
 // over, whatever fails meanwhile; only its owner may have them deleted.
-func checkKept(v *View, before, after *Reservation, c Command) error {
+func checkKept(v *View, before, after *model.Reservation, c Command) error {
 	kept := before.Kept && (before.State == api.StateParked || before.State == api.StateBooked) ||
 		before.State == api.StateEnding && before.Outcome == api.StateParked ||
-		before.State == api.StateProvisioning && resumed(before)
+		before.State == api.StateProvisioning && model.Resumed(before)
 	if x, ok := c.(ReservationRelease); !kept || ok && x.ID == before.ID {
 		return nil
 	}
@@ -127,7 +128,7 @@ func checkKept(v *View, before, after *Reservation, c Command) error {
 		if _, gone := v.ForgottenHost(n.Storage); gone || n.Leaving {
 			continue
 		}
-		if x, ok := c.(ReservationChange); ok && x.ID == before.ID && !slices.ContainsFunc(x.Nodes, func(o Node) bool { return o.Name == n.Name }) {
+		if x, ok := c.(ReservationChange); ok && x.ID == before.ID && !slices.ContainsFunc(x.Nodes, func(o model.Node) bool { return o.Name == n.Name }) {
 			continue // its owner has removed the worker
 		}
 		if _, ok := v.Volume(n.Volume); !ok && n.Volume != "" {

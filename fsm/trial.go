@@ -3,6 +3,8 @@ package fsm
 import (
 	"log/slog"
 	"time"
+
+	"vcn/fsm/model"
 )
 
 // Trial is a private copy of the state, on which a dry run applies its commands. The copy shares all
@@ -11,7 +13,7 @@ type Trial struct{ f *FSM }
 
 // Trial returns a copy of this state.
 func (v *View) Trial() Trial {
-	return Trial{&FSM{log: slog.New(slog.DiscardHandler), eventsMax: EventsMax, db: v.db, index: v.Index(),
+	return Trial{&FSM{log: slog.New(slog.DiscardHandler), eventsMax: model.EventsMax, db: v.db, index: v.Index(),
 		waiters: waiters{}, changes: &changeLog{base: v.Index()}}}
 }
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"vcn/fsm/model"
 	"vcn/internal/calendar"
 )
 
@@ -20,12 +21,12 @@ type tx struct {
 	writes    []write
 	sub       int // events so far
 	eventsMax int
-	result    *Reservation
+	result    *model.Reservation
 	asks      bool // the command has asked hosts for room, so limits may refuse it: see enforce
 	approved  bool // an operator has exempted it from the limits
 	moved     []hostChange
-	eased     []string         // hosts of which less is booked than before
-	hosts     map[string]*Host // looked up already; nil again when one is written
+	eased     []string               // hosts of which less is booked than before
+	hosts     map[string]*model.Host // looked up already; nil again when one is written
 }
 
 // write is one change of a table, with what is needed to take it back.
@@ -92,8 +93,8 @@ func (r reader) meta() (*Meta, error) {
 	return m, nil
 }
 
-func (r reader) host(id string) (*Host, error) {
-	h, ok := first[Host](r, tabHosts, "id", key(id))
+func (r reader) host(id string) (*model.Host, error) {
+	h, ok := first[model.Host](r, tabHosts, "id", key(id))
 	if !ok {
 		return nil, fmt.Errorf("%w %q", ErrUnknownHost, id)
 	}
@@ -101,14 +102,14 @@ func (r reader) host(id string) (*Host, error) {
 }
 
 // host is asked for the same few hosts again and again by one command.
-func (t *tx) host(id string) (*Host, error) {
+func (t *tx) host(id string) (*model.Host, error) {
 	if h := t.hosts[id]; h != nil {
 		return h, nil
 	}
 	h, err := t.reader.host(id)
 	if err == nil {
 		if t.hosts == nil {
-			t.hosts = map[string]*Host{}
+			t.hosts = map[string]*model.Host{}
 		}
 		t.hosts[id] = h
 	}
@@ -120,14 +121,14 @@ func (r reader) hostName(id string) string {
 	if h, err := r.host(id); err == nil {
 		return h.Name
 	}
-	if h, ok := first[Forgotten](r, tabForgotten, "id", key(id)); ok {
+	if h, ok := first[model.Forgotten](r, tabForgotten, "id", key(id)); ok {
 		return h.Name
 	}
 	return id
 }
 
-func (r reader) reservation(id string) (*Reservation, error) {
-	v, ok := first[Reservation](r, tabReservations, "id", key(id))
+func (r reader) reservation(id string) (*model.Reservation, error) {
+	v, ok := first[model.Reservation](r, tabReservations, "id", key(id))
 	if !ok {
 		return nil, fmt.Errorf("reservation %q: %w", id, ErrNotFound)
 	}
@@ -147,7 +148,7 @@ func (t *tx) touchAll(reservation string) {
 	for _, h := range t.involved(reservation) {
 		t.touch(h)
 	}
-	for _, v := range all(scan[DataVolume](t.reader, tabDataVolumes, "reservation", key(reservation))) {
+	for _, v := range all(scan[model.DataVolume](t.reader, tabDataVolumes, "reservation", key(reservation))) {
 		t.touchDisk(v.Location())
 	}
 }
@@ -155,7 +156,7 @@ func (t *tx) touchAll(reservation string) {
 // concerned returns the reservations that a booking's owner stands for: itself, or those that name
 // a data volume.
 func (t *tx) concerned(owner string) []string {
-	v, ok := first[DataVolume](t.reader, tabDataVolumes, "id", key(owner))
+	v, ok := first[model.DataVolume](t.reader, tabDataVolumes, "id", key(owner))
 	if !ok {
 		return []string{owner}
 	}
@@ -185,14 +186,14 @@ func (t *tx) event(reservation, host, kind, format string, args ...any) {
 
 // eventOf does the same for something that belongs to a project and to no reservation.
 func (t *tx) eventOf(project, reservation, host, kind, format string, args ...any) {
-	t.put(tabEvents, &Event{
+	t.put(tabEvents, &model.Event{
 		Index: t.index, Sub: t.sub, Time: t.now, Project: project,
 		Reservation: reservation, Host: host, Kind: kind, Message: fmt.Sprintf(format, args...),
 	})
 	t.sub++
 	t.state.Events++
 	for t.state.Events > t.eventsMax {
-		for e := range from[Event](t.reader, tabEvents, "id", key(uint64(0))) {
+		for e := range from[model.Event](t.reader, tabEvents, "id", key(uint64(0))) {
 			t.del(tabEvents, e)
 			break
 		}
@@ -203,5 +204,5 @@ func (t *tx) eventOf(project, reservation, host, kind, format string, args ...an
 // clip bounds a text from outside. What is not UTF-8, or is cut to pieces here,
 // goes: a snapshot would write it otherwise than it was.
 func clip(s string) string {
-	return strings.ToValidUTF8(s[:min(len(s), MessageBytesMax)], "")
+	return strings.ToValidUTF8(s[:min(len(s), model.MessageBytesMax)], "")
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 	"vcn/internal/calendar"
 )
 
@@ -46,32 +47,34 @@ func list[T any](seq func(func(*T) bool)) []T {
 }
 
 // Host returns one host by id.
-func (v *View) Host(id string) (Host, bool) { return get[Host](v.reader, tabHosts, key(id)) }
+func (v *View) Host(id string) (model.Host, bool) {
+	return get[model.Host](v.reader, tabHosts, key(id))
+}
 
 // HostByName returns one host by name.
-func (v *View) HostByName(name string) (Host, bool) {
-	if h, ok := first[Host](v.reader, tabHosts, "name", key(name)); ok {
+func (v *View) HostByName(name string) (model.Host, bool) {
+	if h, ok := first[model.Host](v.reader, tabHosts, "name", key(name)); ok {
 		return *h, true
 	}
-	return Host{}, false
+	return model.Host{}, false
 }
 
 // Hosts returns all hosts by id.
-func (v *View) Hosts() []Host {
-	out := slices.Grow([]Host(nil), v.count(tabHosts))
-	for h := range scan[Host](v.reader, tabHosts, "id", "") {
+func (v *View) Hosts() []model.Host {
+	out := slices.Grow([]model.Host(nil), v.count(tabHosts))
+	for h := range scan[model.Host](v.reader, tabHosts, "id", "") {
 		out = append(out, *h)
 	}
 	return out
 }
 
 // HostStatus returns the host's last report; false if it never made one.
-func (v *View) HostStatus(host string) (HostStatus, bool) {
+func (v *View) HostStatus(host string) (model.HostStatus, bool) {
 	r, ok := first[reportRow](v.reader, tabReports, "id", key(host))
 	if !ok {
-		return HostStatus{}, false
+		return model.HostStatus{}, false
 	}
-	s := HostStatus{Host: host, Applied: r.Applied, Time: r.Time}
+	s := model.HostStatus{Host: host, Applied: r.Applied, Time: r.Time}
 	for o := range scan[objectRow](v.reader, tabObjects, "id", key(host)) {
 		s.Objects = append(s.Objects, o.Object)
 	}
@@ -79,10 +82,10 @@ func (v *View) HostStatus(host string) (HostStatus, bool) {
 }
 
 // Object returns a host's last report about one object.
-func (v *View) Object(host, kind, id string) (Object, bool) {
+func (v *View) Object(host, kind, id string) (model.Object, bool) {
 	o, ok := v.object(host, kind, id)
 	if !ok {
-		return Object{}, false
+		return model.Object{}, false
 	}
 	return o.Object, true
 }
@@ -92,16 +95,16 @@ func (r reader) object(host, kind, id string) (*objectRow, bool) {
 }
 
 // Reservation returns one by id, live or closed.
-func (v *View) Reservation(id string) (Reservation, bool) {
-	return get[Reservation](v.reader, tabReservations, key(id))
+func (v *View) Reservation(id string) (model.Reservation, bool) {
+	return get[model.Reservation](v.reader, tabReservations, key(id))
 }
 
 // ReservationByName returns the project's live reservation of that name.
-func (v *View) ReservationByName(project, name string) (Reservation, bool) {
-	if r, ok := first[Reservation](v.reader, tabReservations, "name", key(project, name)); ok {
+func (v *View) ReservationByName(project, name string) (model.Reservation, bool) {
+	if r, ok := first[model.Reservation](v.reader, tabReservations, "name", key(project, name)); ok {
 		return *r, true
 	}
-	return Reservation{}, false
+	return model.Reservation{}, false
 }
 
 // ReservationFilter chooses reservations. The zero value chooses all live ones.
@@ -112,7 +115,7 @@ type ReservationFilter struct {
 }
 
 // Reservations returns the reservations that a filter chooses, by id.
-func (v *View) Reservations(f ReservationFilter) []Reservation {
+func (v *View) Reservations(f ReservationFilter) []model.Reservation {
 	ix := "name" // that of live ones only
 	switch {
 	case f.Placed:
@@ -120,56 +123,58 @@ func (v *View) Reservations(f ReservationFilter) []Reservation {
 	case f.Closed:
 		ix = "id"
 	}
-	var out []Reservation
+	var out []model.Reservation
 	if f.Project == "" {
 		out = slices.Grow(out, v.db.by(tabReservations.name(), ix).Len())
 	}
-	for r := range scan[Reservation](v.reader, tabReservations, ix, "") {
+	for r := range scan[model.Reservation](v.reader, tabReservations, ix, "") {
 		if f.Project == "" || f.Project == r.Project {
 			out = append(out, *r)
 		}
 	}
 	if ix == "name" {
-		slices.SortFunc(out, func(a, b Reservation) int { return strings.Compare(a.ID, b.ID) })
+		slices.SortFunc(out, func(a, b model.Reservation) int { return strings.Compare(a.ID, b.ID) })
 	}
 	return out
 }
 
 // EachReservation yields all reservations by id, also those that are over, without copying them. They
 // must not be changed.
-func (v *View) EachReservation() iter.Seq[*Reservation] {
-	return scan[Reservation](v.reader, tabReservations, "id", "")
+func (v *View) EachReservation() iter.Seq[*model.Reservation] {
+	return scan[model.Reservation](v.reader, tabReservations, "id", "")
 }
 
 // ReservationCount returns the number of live reservations.
 func (v *View) ReservationCount() int {
 	n := 0
-	for range scan[Reservation](v.reader, tabReservations, "name", "") {
+	for range scan[model.Reservation](v.reader, tabReservations, "name", "") {
 		n++
 	}
 	return n
 }
 
 // Volumes returns the reservation's volumes by id; with "" those of all reservations.
-func (v *View) Volumes(reservation string) []Volume {
+func (v *View) Volumes(reservation string) []model.Volume {
 	if reservation == "" {
-		return list(scan[Volume](v.reader, tabVolumes, "id", ""))
+		return list(scan[model.Volume](v.reader, tabVolumes, "id", ""))
 	}
-	return list(scan[Volume](v.reader, tabVolumes, "reservation", key(reservation)))
+	return list(scan[model.Volume](v.reader, tabVolumes, "reservation", key(reservation)))
 }
 
 // Volume returns one by id.
-func (v *View) Volume(id string) (Volume, bool) { return get[Volume](v.reader, tabVolumes, key(id)) }
+func (v *View) Volume(id string) (model.Volume, bool) {
+	return get[model.Volume](v.reader, tabVolumes, key(id))
+}
 
 // DataVolumes returns the data volumes of a project by name; with "" those of all projects. Volumes
 // that are being deleted come last, by id.
-func (v *View) DataVolumes(project string) []DataVolume {
+func (v *View) DataVolumes(project string) []model.DataVolume {
 	prefix := ""
 	if project != "" {
 		prefix = key(project)
 	}
-	out := list(scan[DataVolume](v.reader, tabDataVolumes, "name", prefix))
-	for d := range scan[DataVolume](v.reader, tabDataVolumes, "id", "") {
+	out := list(scan[model.DataVolume](v.reader, tabDataVolumes, "name", prefix))
+	for d := range scan[model.DataVolume](v.reader, tabDataVolumes, "id", "") {
 		if d.GoneIndex != 0 && d.Deleted == nil && d.Replaces == "" && (project == "" || project == d.Project) {
 			out = append(out, *d)
 		}
@@ -178,29 +183,29 @@ func (v *View) DataVolumes(project string) []DataVolume {
 }
 
 // DataVolume returns one by id.
-func (v *View) DataVolume(id string) (DataVolume, bool) {
-	return get[DataVolume](v.reader, tabDataVolumes, key(id))
+func (v *View) DataVolume(id string) (model.DataVolume, bool) {
+	return get[model.DataVolume](v.reader, tabDataVolumes, key(id))
 }
 
 // DataVolumeByName returns the project's data volume of that name.
-func (v *View) DataVolumeByName(project, name string) (DataVolume, bool) {
+func (v *View) DataVolumeByName(project, name string) (model.DataVolume, bool) {
 	if d, ok := v.dataVolume(project, name); ok {
 		return *d, true
 	}
-	return DataVolume{}, false
+	return model.DataVolume{}, false
 }
 
 // DataCopy returns the data volume that one is being copied to.
-func (v *View) DataCopy(d DataVolume) (DataVolume, bool) {
+func (v *View) DataCopy(d model.DataVolume) (model.DataVolume, bool) {
 	if to, ok := v.copyOf(&d); ok {
 		return *to, true
 	}
-	return DataVolume{}, false
+	return model.DataVolume{}, false
 }
 
 // DataUsers returns the live reservations that name a data volume, by when their hosts are held.
-func (v *View) DataUsers(d DataVolume) []Reservation {
-	var out []Reservation
+func (v *View) DataUsers(d model.DataVolume) []model.Reservation {
+	var out []model.Reservation
 	for _, r := range v.usersOf(&d) {
 		out = append(out, *r)
 	}
@@ -214,14 +219,14 @@ func (v *View) VolumeClash(project, id string, mounts []api.VolumeMount, from, u
 }
 
 // Leases returns all leases by kind and value.
-func (v *View) Leases() []Lease { return list(scan[Lease](v.reader, tabLeases, "id", "")) }
+func (v *View) Leases() []model.Lease { return list(scan[model.Lease](v.reader, tabLeases, "id", "")) }
 
 // Images returns all images by recipe.
-func (v *View) Images() []Image { return list(scan[Image](v.reader, tabImages, "id", "")) }
+func (v *View) Images() []model.Image { return list(scan[model.Image](v.reader, tabImages, "id", "")) }
 
 // Image returns one by recipe.
-func (v *View) Image(recipe string) (Image, bool) {
-	return get[Image](v.reader, tabImages, key(recipe))
+func (v *View) Image(recipe string) (model.Image, bool) {
+	return get[model.Image](v.reader, tabImages, key(recipe))
 }
 
 // ImageHosts returns the ids of the hosts that report the whole image of a recipe, dead ones too.
@@ -231,33 +236,35 @@ func (v *View) ImageHosts(recipe string) []string { return v.imageHosts(recipe) 
 func (v *View) LatestImage(recipe string) string { return v.latest(recipe) }
 
 // Editions returns the later editions of a recipe's image, built or not, the latest last.
-func (v *View) Editions(recipe string) []Image {
-	return list(scan[Image](v.reader, tabImages, "edition", key(recipe)))
+func (v *View) Editions(recipe string) []model.Image {
+	return list(scan[model.Image](v.reader, tabImages, "edition", key(recipe)))
 }
 
 // ImageUsers returns the ids of the reservations that have disks of an image.
 func (v *View) ImageUsers(recipe string) []string { return v.users(recipe) }
 
 // ImageRetires says whether ImageRetire would do anything. It may look at all reservations.
-func (v *View) ImageRetires(i Image, now time.Time) bool { return v.retires(&i, now) }
+func (v *View) ImageRetires(i model.Image, now time.Time) bool { return v.retires(&i, now) }
 
 // ImageGone says that an image was retired, and that no later edition takes its place: whoever needs it
 // has to want it again.
-func (v *View) ImageGone(i Image) bool { return i.Retired && v.latest(i.Recipe) == i.Recipe }
+func (v *View) ImageGone(i model.Image) bool { return i.Retired && v.latest(i.Recipe) == i.Recipe }
 
 // Rolls returns all registered rolls by name and version.
-func (v *View) Rolls() []Roll { return list(scan[Roll](v.reader, tabRolls, "id", "")) }
+func (v *View) Rolls() []model.Roll { return list(scan[model.Roll](v.reader, tabRolls, "id", "")) }
 
 // Tokens returns all tokens by id, expired ones too.
-func (v *View) Tokens() []Token { return list(scan[Token](v.reader, tabTokens, "id", "")) }
+func (v *View) Tokens() []model.Token { return list(scan[model.Token](v.reader, tabTokens, "id", "")) }
 
 // TokenByID returns one token, expired or not.
-func (v *View) TokenByID(id string) (Token, bool) { return get[Token](v.reader, tabTokens, key(id)) }
+func (v *View) TokenByID(id string) (model.Token, bool) {
+	return get[model.Token](v.reader, tabTokens, key(id))
+}
 
 // Events returns at most limit events with an index above after, oldest first: those of one
 // reservation, or with "" all. Events of one index stay together, so that a caller that asks again
 // after the last index misses none. For that the list may be longer than limit.
-func (v *View) Events(after uint64, limit int, reservation string) []Event {
+func (v *View) Events(after uint64, limit int, reservation string) []model.Event {
 	if after == math.MaxUint64 {
 		return nil
 	}
@@ -265,8 +272,8 @@ func (v *View) Events(after uint64, limit int, reservation string) []Event {
 	if reservation != "" {
 		ix, k = "reservation", key(reservation, after+1)
 	}
-	var out []Event
-	for e := range from[Event](v.reader, tabEvents, ix, k) {
+	var out []model.Event
+	for e := range from[model.Event](v.reader, tabEvents, ix, k) {
 		if reservation != "" && e.Reservation != reservation {
 			break
 		}
@@ -279,9 +286,9 @@ func (v *View) Events(after uint64, limit int, reservation string) []Event {
 }
 
 // LastEvents returns the latest events that match, oldest first. limit is more than 0.
-func (v *View) LastEvents(limit int, match func(*Event) bool) []Event {
-	var out []Event
-	for e := range back[Event](v.reader, tabEvents, "id", "") {
+func (v *View) LastEvents(limit int, match func(*model.Event) bool) []model.Event {
+	var out []model.Event
+	for e := range back[model.Event](v.reader, tabEvents, "id", "") {
 		if match(e) {
 			if out = append(out, *e); len(out) == limit {
 				break
@@ -299,7 +306,7 @@ func (v *View) Bookings() []Booking {
 	for b := range scan[Booking](v.reader, tabBookings, "host", "") {
 		c := *b
 		if !c.Until.After(v.st.Clock) {
-			c.Until = v.st.Clock.Add(Turnaround)
+			c.Until = v.st.Clock.Add(model.Turnaround)
 		}
 		out = append(out, c)
 	}
@@ -315,14 +322,14 @@ func (v *View) BookingsOf(reservation string) []Booking {
 // yet.
 func (v *View) Overruns() []Booking {
 	out := append(v.addressOverruns(), v.overdueExtras()...)
-	for r := range scan[Reservation](v.reader, tabReservations, "ending", "") {
+	for r := range scan[model.Reservation](v.reader, tabReservations, "ending", "") {
 		for b := range scan[Booking](v.reader, tabBookings, "id", key(r.ID)) {
 			if !b.Until.After(v.st.Clock) {
 				out = append(out, *b)
 			}
 		}
 	}
-	for d := range scan[DataVolume](v.reader, tabDataVolumes, "id", "") {
+	for d := range scan[model.DataVolume](v.reader, tabDataVolumes, "id", "") {
 		if !d.Until.After(v.st.Clock) {
 			out = append(out, v.BookingsOf(d.ID)...)
 		}
@@ -337,7 +344,7 @@ func (v *View) Steps(host string) []Step {
 }
 
 // ShortFor reports whether a host that has shrunk cannot carry what it has promised to an owner.
-func (v *View) ShortFor(owner string, h Host) bool { return v.shortFor(owner, &h, v.st.Clock) }
+func (v *View) ShortFor(owner string, h model.Host) bool { return v.shortFor(owner, &h, v.st.Clock) }
 
 // ChangedHosts returns the hosts whose bookings changed after a Raft index, and perhaps some that
 // changed after this View. It returns false if that is not known any more: then the bookings of any
@@ -345,9 +352,9 @@ func (v *View) ShortFor(owner string, h Host) bool { return v.shortFor(owner, &h
 func (v *View) ChangedHosts(after uint64) ([]string, bool) { return v.changes.since(after) }
 
 // ToBind returns the promises that are to be provisioned by a time, earliest first, at most limit.
-func (v *View) ToBind(by time.Time, limit int) []Reservation {
-	var out []Reservation
-	for r := range scan[Reservation](v.reader, tabReservations, "bind", "") {
+func (v *View) ToBind(by time.Time, limit int) []model.Reservation {
+	var out []model.Reservation
+	for r := range scan[model.Reservation](v.reader, tabReservations, "bind", "") {
 		if r.Provision.After(by) || len(out) >= limit {
 			break
 		}
@@ -358,62 +365,68 @@ func (v *View) ToBind(by time.Time, limit int) []Reservation {
 
 // NextBind returns when the next promise is to be provisioned after a time.
 func (v *View) NextBind(after time.Time) (time.Time, bool) {
-	for r := range from[Reservation](v.reader, tabReservations, "bind", key(after.Add(1))) {
+	for r := range from[model.Reservation](v.reader, tabReservations, "bind", key(after.Add(1))) {
 		return r.Provision, true
 	}
 	return time.Time{}, false
 }
 
 // Waitlist returns the waitlisted reservations, first come first.
-func (v *View) Waitlist() []Reservation {
-	return list(scan[Reservation](v.reader, tabReservations, "waiting", ""))
+func (v *View) Waitlist() []model.Reservation {
+	return list(scan[model.Reservation](v.reader, tabReservations, "waiting", ""))
 }
 
 // OfSeries returns the reservations of a series by start, also those that are over.
-func (v *View) OfSeries(id string) []Reservation {
-	return list(scan[Reservation](v.reader, tabReservations, "series", key(id)))
+func (v *View) OfSeries(id string) []model.Reservation {
+	return list(scan[model.Reservation](v.reader, tabReservations, "series", key(id)))
 }
 
 // AllSeries returns all series by id.
-func (v *View) AllSeries() []Series { return list(scan[Series](v.reader, tabSeries, "id", "")) }
+func (v *View) AllSeries() []model.Series {
+	return list(scan[model.Series](v.reader, tabSeries, "id", ""))
+}
 
 // Series returns one series by id.
-func (v *View) Series(id string) (Series, bool) { return get[Series](v.reader, tabSeries, key(id)) }
+func (v *View) Series(id string) (model.Series, bool) {
+	return get[model.Series](v.reader, tabSeries, key(id))
+}
 
 // Holds returns the holds by id.
-func (v *View) Holds() []Hold { return list(scan[Hold](v.reader, tabHolds, "id", "")) }
+func (v *View) Holds() []model.Hold { return list(scan[model.Hold](v.reader, tabHolds, "id", "")) }
 
 // Hold returns one hold by id.
-func (v *View) Hold(id string) (Hold, bool) { return get[Hold](v.reader, tabHolds, key(id)) }
+func (v *View) Hold(id string) (model.Hold, bool) {
+	return get[model.Hold](v.reader, tabHolds, key(id))
+}
 
 // HoldByKey returns the hold that answered a question with this idempotency key.
-func (v *View) HoldByKey(project, idempotencyKey string) (Hold, bool) {
-	h, ok := first[Hold](v.reader, tabHolds, "asked", key(project, idempotencyKey))
+func (v *View) HoldByKey(project, idempotencyKey string) (model.Hold, bool) {
+	h, ok := first[model.Hold](v.reader, tabHolds, "asked", key(project, idempotencyKey))
 	if !ok || idempotencyKey == "" {
-		return Hold{}, false
+		return model.Hold{}, false
 	}
 	return *h, true
 }
 
 // HoldByName returns the hold whose offers would have this name. If there are several, it returns
 // the first by id.
-func (v *View) HoldByName(project, name string) (Hold, bool) {
-	for h := range scan[Hold](v.reader, tabHolds, "name", key(project, name)) {
+func (v *View) HoldByName(project, name string) (model.Hold, bool) {
+	for h := range scan[model.Hold](v.reader, tabHolds, "name", key(project, name)) {
 		return *h, true
 	}
-	return Hold{}, false
+	return model.Hold{}, false
 }
 
 // OfferByID returns a held offer and its hold.
-func (v *View) OfferByID(id string) (Hold, HeldOffer, bool) {
-	for h := range scan[Hold](v.reader, tabHolds, "id", "") {
+func (v *View) OfferByID(id string) (model.Hold, model.HeldOffer, bool) {
+	for h := range scan[model.Hold](v.reader, tabHolds, "id", "") {
 		for _, o := range h.Offers {
 			if o.ID == id {
 				return *h, o, true
 			}
 		}
 	}
-	return Hold{}, HeldOffer{}, false
+	return model.Hold{}, model.HeldOffer{}, false
 }
 
 // BookingsOn returns the bookings of a host that hold at some instant of [start, until).
@@ -444,9 +457,9 @@ func (v *View) OwnersOn(host string) []string {
 func (v *View) HostsIndex() uint64 { return v.st.HostsIndex }
 
 // LastReady returns the reservations that became ready last, the newest first, at most limit.
-func (v *View) LastReady(limit int) []Reservation {
-	var out []Reservation
-	for r := range back[Reservation](v.reader, tabReservations, "ready", "") {
+func (v *View) LastReady(limit int) []model.Reservation {
+	var out []model.Reservation
+	for r := range back[model.Reservation](v.reader, tabReservations, "ready", "") {
 		if len(out) >= limit {
 			break
 		}
@@ -474,7 +487,7 @@ func (v *View) NextDeadline() (time.Time, bool) {
 			at = d
 		}
 	}
-	for r := range scan[Reservation](v.reader, tabReservations, "due", "") {
+	for r := range scan[model.Reservation](v.reader, tabReservations, "due", "") {
 		d, _ := due(r)
 		sooner(d)
 		break
@@ -486,13 +499,13 @@ func (v *View) NextDeadline() (time.Time, bool) {
 		sooner(k.Expires)
 		break
 	}
-	for d := range scan[DataVolume](v.reader, tabDataVolumes, "due", "") {
+	for d := range scan[model.DataVolume](v.reader, tabDataVolumes, "due", "") {
 		due, _ := dataVolumeDue(d)
 		sooner(due)
 		break
 	}
-	for t := range scan[Token](v.reader, tabTokens, "due", "") {
-		sooner(t.Expires.Add(TokenGrace))
+	for t := range scan[model.Token](v.reader, tabTokens, "due", "") {
+		sooner(t.Expires.Add(model.TokenGrace))
 		break
 	}
 	return at, !at.IsZero()

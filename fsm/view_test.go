@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 func TestIdentifiersRestBeforeTheyAreUsedAgain(t *testing.T) {
@@ -44,7 +45,7 @@ func TestNoMoreClustersArePromisedForAnInstantThanThereAreIdentifiers(t *testing
 	if res := w.do(w.create(q)); !errors.Is(res.Err, ErrNoCapacity) || !strings.Contains(res.Err.Error(), "pool of identifiers") {
 		t.Fatalf("error %v", res.Err)
 	}
-	q.in += q.so + Turnaround
+	q.in += q.so + model.Turnaround
 	w.must(w.create(q))
 }
 
@@ -55,14 +56,14 @@ func TestEventsAreBoundedAndPagedWithoutGaps(t *testing.T) {
 		c := w.create(want{name: "lab", front: "a", workers: []string{"b"}, disks: []string{"b"}, in: time.Hour, so: time.Hour})
 		w.must(c)
 		w.must(ReservationRelease{ID: c.Reservations[0].ID})
-		w.must(HostStatusSet{Host: "c", Status: HostDead})
-		w.must(HostStatusSet{Host: "c", Status: HostAlive})
+		w.must(HostStatusSet{Host: "c", Status: model.HostDead})
+		w.must(HostStatusSet{Host: "c", Status: model.HostAlive})
 	}
 	every := w.f.View().Events(0, 1000, "")
 	if len(every) != 30 {
 		t.Fatalf("%d events are kept", len(every))
 	}
-	var paged []Event
+	var paged []model.Event
 	for after := uint64(0); ; {
 		page := w.f.View().Events(after, 3, "")
 		if len(page) == 0 {

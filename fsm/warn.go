@@ -2,17 +2,17 @@ package fsm
 
 import (
 	"fmt"
-	"slices"
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // Warnings before the end of a slot: an event, for whoever is to be told, and a
 // notice inside the cluster.
 
 // passedWarnings counts the warnings whose time is over.
-func passedWarnings(r *Reservation, now time.Time) int {
+func passedWarnings(r *model.Reservation, now time.Time) int {
 	n := 0
 	for _, w := range r.Spec.Warnings() {
 		if !r.End.Add(-w).After(now) {
@@ -23,7 +23,7 @@ func passedWarnings(r *Reservation, now time.Time) int {
 }
 
 // nextWarning is when the next one is due.
-func nextWarning(r *Reservation) (time.Time, bool) {
+func nextWarning(r *model.Reservation) (time.Time, bool) {
 	list := r.Spec.Warnings()
 	if r.Warned >= len(list) {
 		return time.Time{}, false
@@ -32,7 +32,7 @@ func nextWarning(r *Reservation) (time.Time, bool) {
 }
 
 // warn gives the warnings that are due, as one.
-func (t *tx) warn(r *Reservation) {
+func (t *tx) warn(r *model.Reservation) {
 	r.Warned = passedWarnings(r, t.now)
 	text := t.endText(r)
 	t.event(r.ID, "", "reservation.ends_soon", "%s", text)
@@ -40,13 +40,13 @@ func (t *tx) warn(r *Reservation) {
 }
 
 // endText says when the slot ends, and what happens then.
-func (t *tx) endText(r *Reservation) string {
+func (t *tx) endText(r *model.Reservation) string {
 	left := r.End.Sub(t.now).Round(time.Minute)
 	if t.rules >= formatThirdRelease && left == 0 {
 		left = r.End.Sub(t.now).Round(time.Second)
 	}
 	what := "it is released, with all that is on its disks"
-	if parks(r) {
+	if model.Parks(r) {
 		what = "it is parked: its disks are kept"
 	} else if t.rules >= formatThirdRelease {
 		what = "it is released: " + r.Spec.Fate(false)
@@ -55,9 +55,9 @@ func (t *tx) endText(r *Reservation) string {
 }
 
 // notice shows a text inside the cluster, in place of those before it.
-func (t *tx) notice(r *Reservation, text string) {
-	r.Notices = []NoticeWork{{ID: fmt.Sprintf("%s-%d", r.ID, t.index), Text: clip(text)}}
-	for _, h := range r.noticeHosts() {
+func (t *tx) notice(r *model.Reservation, text string) {
+	r.Notices = []model.NoticeWork{{ID: fmt.Sprintf("%s-%d", r.ID, t.index), Text: clip(text)}}
+	for _, h := range noticeHosts(r) {
 		if t.rules >= FormatSecondRelease || h == r.Nodes[0].Host {
 			t.touch(h)
 		}
@@ -65,7 +65,7 @@ func (t *tx) notice(r *Reservation, text string) {
 }
 
 // noticeHosts are the hosts of the nodes on which people work: the frontend and login nodes.
-func (r *Reservation) noticeHosts() []string {
+func noticeHosts(r *model.Reservation) []string {
 	var hosts []string
 	for i, n := range r.Nodes {
 		if n.Host != "" && (i == 0 || n.Appliance == api.LoginAppliance) {
@@ -77,7 +77,7 @@ func (r *Reservation) noticeHosts() []string {
 
 // rewarn follows a change of the end: the warnings of the new one are to come,
 // and who was warned of the old one is told.
-func (t *tx) rewarn(r *Reservation, old time.Time) {
+func (t *tx) rewarn(r *model.Reservation, old time.Time) {
 	r.Warned = passedWarnings(r, t.now)
 	if t.rules >= formatBetweenReleases && r.Placed() {
 		t.touch(r.Nodes[0].Host) // its scheduler plans with the end
@@ -90,23 +90,23 @@ func (t *tx) rewarn(r *Reservation, old time.Time) {
 
 // overtaken reports whether a change makes a warning due at once: the time of a warning is over, and people
 // have less time than they were told, or have not been told, or were told of another end.
-func overtaken(old, r *Reservation, now time.Time) bool {
+func overtaken(old, r *model.Reservation, now time.Time) bool {
 	if passedWarnings(r, now) == 0 {
 		return false
 	}
-	last := func(x *Reservation) time.Duration { return x.Spec.Warnings()[passedWarnings(x, now)-1] }
-	return r.End.Before(old.End) || parks(r) != parks(old) || passedWarnings(old, now) == 0 || last(r) < last(old)
+	last := func(x *model.Reservation) time.Duration { return x.Spec.Warnings()[passedWarnings(x, now)-1] }
+	return r.End.Before(old.End) || model.Parks(r) != model.Parks(old) || passedWarnings(old, now) == 0 || last(r) < last(old)
 }
 
 // due is when time will next change the reservation.
-func due(r *Reservation) (time.Time, bool) {
+func due(r *model.Reservation) (time.Time, bool) {
 	switch r.State {
 	case api.StateWaitlisted:
 		return r.Wait.Latest, true
 	case api.StateBooked:
 		return r.End, true
 	case api.StateReady:
-		return earliest(r.Start, runningDue(r)), true
+		return model.Earliest(r.Start, runningDue(r)), true
 	case api.StateProvisioning, api.StateActive:
 		return runningDue(r), true
 	case api.StateEnding:
@@ -114,33 +114,31 @@ func due(r *Reservation) (time.Time, bool) {
 	case api.StateParked:
 		return r.ParkedUntil, true
 	}
-	return r.Closed.Add(ClosedLife), true
+	return r.Closed.Add(model.ClosedLife), true
 }
 
-func runningDue(r *Reservation) time.Time {
+func runningDue(r *model.Reservation) time.Time {
 	at := r.End
 	if !r.StallAt.IsZero() {
-		at = earliest(at, r.StallAt)
+		at = model.Earliest(at, r.StallAt)
 	}
 	if w, ok := nextWarning(r); ok {
-		at = earliest(at, w)
+		at = model.Earliest(at, w)
 	}
 	for i := range r.Nodes {
 		n := &r.Nodes[i]
-		if n.drains() && !n.LeaveDue && !n.LeaveBy.IsZero() {
-			at = earliest(at, n.LeaveBy)
+		if n.Drains() && !n.LeaveDue && !n.LeaveBy.IsZero() {
+			at = model.Earliest(at, n.LeaveBy)
 		}
-		if n.awaitsEnd() {
-			at = earliest(at, n.Until)
+		if n.AwaitsEnd() {
+			at = model.Earliest(at, n.Until)
 		}
 		if !n.Power.BackBy.IsZero() {
-			at = earliest(at, n.Power.BackBy)
+			at = model.Earliest(at, n.Power.BackBy)
 		}
 		if !n.Lag.Due.IsZero() {
-			at = earliest(at, n.Lag.Due)
+			at = model.Earliest(at, n.Lag.Due)
 		}
 	}
 	return at
 }
-
-func earliest(list ...time.Time) time.Time { return slices.MinFunc(list, time.Time.Compare) }

@@ -9,6 +9,7 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -54,7 +55,7 @@ type Applied struct {
 	Command string
 	Origin  caller.Origin
 	// Reservation is the one that the command made or changed, as in Result.
-	Reservation *Reservation
+	Reservation *model.Reservation
 	writes      []tableChange
 }
 

@@ -12,12 +12,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/hashicorp/raft"
-
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
+	"github.com/hashicorp/raft"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // tester is what tests and properties have in common.
@@ -38,14 +38,14 @@ type world struct {
 	now    time.Time
 	log    []*raft.Log
 	check  bool
-	before map[string]Assignment
+	before map[string]model.Assignment
 	serial int
 }
 
 func quiet() *slog.Logger { return slog.New(slog.NewTextHandler(io.Discard, nil)) }
 
 func newWorld(t tester) *world {
-	return &world{t: t, f: New(quiet()), now: epoch, check: true, before: map[string]Assignment{}}
+	return &world{t: t, f: New(quiet()), now: epoch, check: true, before: map[string]model.Assignment{}}
 }
 
 var testPools = Pools{
@@ -70,12 +70,12 @@ func sampleInit() ClusterInit {
 	return ClusterInit{
 		Meta: Meta{ClusterID: "cl-1", Name: "lab", CACert: []byte("ca"), CAKey: []byte("key"),
 			GossipKey: []byte("gossip"), Expect: 3, Pools: testPools},
-		Token: Token{ID: "op", Kind: api.TokenOperator, Hash: make([]byte, 32), Expires: epoch.Add(365 * 24 * time.Hour)},
+		Token: model.Token{ID: "op", Kind: api.TokenOperator, Hash: make([]byte, 32), Expires: epoch.Add(365 * 24 * time.Hour)},
 	}
 }
 
-func testHost(id string, classes ...api.Class) Host {
-	h := Host{ID: id, Name: "host-" + id, Classes: classes, Internal: "10.0.0." + id, API: "api-" + id,
+func testHost(id string, classes ...api.Class) model.Host {
+	h := model.Host{ID: id, Name: "host-" + id, Classes: classes, Internal: "10.0.0." + id, API: "api-" + id,
 		Underlay: "u-" + id, CPUs: 8, MemoryBytes: 16 * gib, StorageBytes: 100 * gib, Accel: "tcg"}
 	if slices.Contains(classes, api.ClassStorage) {
 		h.Storage = "s-" + id + ":3260"
@@ -180,9 +180,9 @@ func (w *world) create(q want) ReservationBook {
 	w.serial++
 	id := "r" + strconv.Itoa(w.serial)
 	start := w.now.Add(q.in)
-	r := Reservation{
+	r := model.Reservation{
 		ID: id, Name: q.name, Project: "studio", Owner: "op", Provision: start.Add(-q.lead), Lead: q.lead, Start: start, End: start.Add(q.so),
-		Grace: q.grace, Rolls: []string{"base@1"}, Users: []User{{Name: "alice", UID: 2000}},
+		Grace: q.grace, Rolls: []string{"base@1"}, Users: []model.User{{Name: "alice", UID: 2000}},
 		Recipes: map[string]string{"frontend": "rec-f", "worker": "rec-w"},
 		Spec:    api.Spec{Name: q.name, Project: "studio", AtEnd: &api.AtEnd{Action: q.atEnd, ParkFor: "30d", Warn: q.warn}},
 	}
@@ -196,7 +196,7 @@ func (w *world) create(q want) ReservationBook {
 	for i, host := range append([]string{q.front}, q.workers...) {
 		r.Nodes = append(r.Nodes, testNode(i, host, q.disks[i%len(q.disks)], max(1, q.cpus)))
 	}
-	c.Reservations = []Reservation{r}
+	c.Reservations = []model.Reservation{r}
 	if !r.Provision.After(w.now) {
 		b := binding(&r)
 		c.Bind = &b
@@ -205,8 +205,8 @@ func (w *world) create(q want) ReservationBook {
 }
 
 // testNode is the i-th node of a cluster: the frontend, compute-0, ...
-func testNode(i int, host, storage string, cpus int) Node {
-	n := Node{Name: "frontend", Role: api.RoleFrontend, Appliance: "frontend", CPUs: cpus, MemoryBytes: gib,
+func testNode(i int, host, storage string, cpus int) model.Node {
+	n := model.Node{Name: "frontend", Role: api.RoleFrontend, Appliance: "frontend", CPUs: cpus, MemoryBytes: gib,
 		DiskBytes: 4 * gib, Host: host, Storage: storage, Generation: 1}
 	if i > 0 {
 		n.Name, n.Role, n.Group, n.Appliance = fmt.Sprintf("compute-%d", i-1), api.RoleWorker, "compute", "worker"
@@ -215,14 +215,14 @@ func testNode(i int, host, storage string, cpus int) Node {
 }
 
 // binding is what a leader makes at random, without chance.
-func binding(r *Reservation) Binding {
+func binding(r *model.Reservation) Binding {
 	b := Binding{Secrets: map[string][]byte{"munge/key": []byte("s"), hostKeyOf: []byte(r.ID), hostKeyOf + ".pub": []byte(r.ID)}}
 	for _, n := range r.Nodes {
 		id := n.Volume
 		if id == "" {
 			id = fmt.Sprintf("%s-%s-%d", r.ID, n.Name, n.Generation+r.Modified)
 		}
-		b.Volumes = append(b.Volumes, Volume{Reservation: r.ID, Node: n.Name, Disk: Disk{ID: id, User: "u", Secret: "0123456789abcdef"}})
+		b.Volumes = append(b.Volumes, model.Volume{Reservation: r.ID, Node: n.Name, Disk: model.Disk{ID: id, User: "u", Secret: "0123456789abcdef"}})
 	}
 	return b
 }
@@ -240,7 +240,7 @@ func (w *world) lab(name string) ReservationBook {
 	return w.create(want{name: name, front: "a", workers: []string{"b", "c"}, disks: []string{"a", "b"}, so: 8 * time.Hour})
 }
 
-func (w *world) get(id string) Reservation {
+func (w *world) get(id string) model.Reservation {
 	w.t.Helper()
 	r, ok := w.f.View().Reservation(id)
 	if !ok {
@@ -249,7 +249,7 @@ func (w *world) get(id string) Reservation {
 	return r
 }
 
-func (w *world) state(id string, want api.State) Reservation {
+func (w *world) state(id string, want api.State) model.Reservation {
 	w.t.Helper()
 	r := w.get(id)
 	if r.State != want {
@@ -265,36 +265,36 @@ func (w *world) obedient(host string) HostReport {
 	rep := HostReport{Host: host, Applied: a.Index}
 	for _, i := range a.Images {
 		if i.Build || i.Digest != "" {
-			rep.Objects = append(rep.Objects, Object{Kind: KindImage, ID: i.Recipe, State: ObjReady,
+			rep.Objects = append(rep.Objects, model.Object{Kind: model.KindImage, ID: i.Recipe, State: model.ObjReady,
 				Digest: "dig-" + i.Recipe, SizeBytes: gib, BootOnly: i.BootOnly})
 		}
 	}
 	for _, n := range a.Networks {
-		rep.Objects = append(rep.Objects, Object{Kind: KindNetwork, ID: vlanID(n.VLAN), Reservation: n.Reservation, State: ObjReady})
+		rep.Objects = append(rep.Objects, model.Object{Kind: model.KindNetwork, ID: vlanID(n.VLAN), Reservation: n.Reservation, State: model.ObjReady})
 	}
 	for _, v := range a.Volumes {
 		if v.ImageDigest != "" || v.Blank {
-			rep.Objects = append(rep.Objects, Object{Kind: KindVolume, ID: v.ID, Reservation: v.Reservation,
-				Node: v.Node, Generation: v.Generation, Migration: v.Migration, State: ObjReady})
+			rep.Objects = append(rep.Objects, model.Object{Kind: model.KindVolume, ID: v.ID, Reservation: v.Reservation,
+				Node: v.Node, Generation: v.Generation, Migration: v.Migration, State: model.ObjReady})
 		}
 	}
 	for _, n := range a.Nodes {
 		switch {
 		case n.Stop:
 		case n.Off:
-			rep.Objects = append(rep.Objects, Object{Kind: KindNode, ID: nodeID(n.Reservation, n.Node),
-				Reservation: n.Reservation, Node: n.Node, Generation: n.Generation, State: ObjOff})
+			rep.Objects = append(rep.Objects, model.Object{Kind: model.KindNode, ID: nodeID(n.Reservation, n.Node),
+				Reservation: n.Reservation, Node: n.Node, Generation: n.Generation, State: model.ObjOff})
 		case n.Run && n.Migration != nil && !n.Migration.Switched && n.Migration.To == host:
-			rep.Objects = append(rep.Objects, Object{Kind: KindNode, ID: nodeID(n.Reservation, n.Node),
-				Reservation: n.Reservation, Node: n.Node, Generation: n.Generation, State: ObjArrived})
+			rep.Objects = append(rep.Objects, model.Object{Kind: model.KindNode, ID: nodeID(n.Reservation, n.Node),
+				Reservation: n.Reservation, Node: n.Node, Generation: n.Generation, State: model.ObjArrived})
 		case n.Run:
-			rep.Objects = append(rep.Objects, Object{Kind: KindNode, ID: nodeID(n.Reservation, n.Node),
-				Reservation: n.Reservation, Node: n.Node, Generation: n.Generation, State: ObjReady})
+			rep.Objects = append(rep.Objects, model.Object{Kind: model.KindNode, ID: nodeID(n.Reservation, n.Node),
+				Reservation: n.Reservation, Node: n.Node, Generation: n.Generation, State: model.ObjReady})
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(a.Clusters)) {
 		for _, d := range a.Clusters[id].Drain {
-			rep.Objects = append(rep.Objects, Object{Kind: KindDrain, ID: nodeID(id, d.Node), Reservation: id, Node: d.Node, State: ObjReady})
+			rep.Objects = append(rep.Objects, model.Object{Kind: model.KindDrain, ID: nodeID(id, d.Node), Reservation: id, Node: d.Node, State: model.ObjReady})
 		}
 	}
 	return rep

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 	"vcn/internal/calendar"
 	"vcn/test/seed"
 )
@@ -55,7 +56,7 @@ func (y *year) fit(class api.Class, b Booking) string {
 	at := y.rnd.IntN(len(y.hosts))
 	for i := range y.hosts {
 		h, _ := v.Host(y.hosts[(at+i)%len(y.hosts)])
-		if h.Status != HostAlive || !slices.Contains(h.Classes, class) {
+		if h.Status != model.HostAlive || !slices.Contains(h.Classes, class) {
 			continue
 		}
 		line, late := v.line(h.ID), v.overrun(h.ID, v.Clock(), entryFormat)
@@ -68,17 +69,17 @@ func (y *year) fit(class api.Class, b Booking) string {
 
 // seats finds hosts for all nodes, or none. Two nodes may find the same room; the
 // state machine refuses what does not fit.
-func (y *year) seats(r *Reservation) []Seat {
-	var out []Seat
+func (y *year) seats(r *model.Reservation) []model.Seat {
+	var out []model.Seat
 	for i, n := range r.Nodes {
 		class := api.ClassCompute
 		if i == 0 {
 			class = api.ClassGateway
 		}
-		s := Seat{Storage: n.Storage}
-		s.Host = y.fit(class, Booking{From: r.Provision, Until: heldUntil(r), Amounts: n.Guest()})
+		s := model.Seat{Storage: n.Storage}
+		s.Host = y.fit(class, Booking{From: r.Provision, Until: model.HeldUntil(r), Amounts: n.Guest()})
 		if n.Volume == "" {
-			s.Storage = y.fit(api.ClassStorage, Booking{From: r.Provision, Until: storageUntil(r), Amounts: n.DiskNeeds()})
+			s.Storage = y.fit(api.ClassStorage, Booking{From: r.Provision, Until: model.StorageUntil(r), Amounts: n.DiskNeeds()})
 		}
 		if s.Host == "" || s.Storage == "" {
 			return nil
@@ -114,7 +115,7 @@ func (y *year) arrive() {
 			y.t.Fatal(res.Err)
 		}
 	}
-	r.State, r.Wait = api.StateWaitlisted, &Wait{Earliest: r.Start, Latest: r.Start.Add(48 * time.Hour), Length: r.End.Sub(r.Start)}
+	r.State, r.Wait = api.StateWaitlisted, &model.Wait{Earliest: r.Start, Latest: r.Start.Add(48 * time.Hour), Length: r.End.Sub(r.Start)}
 	if res := y.do(c); errors.Is(res.Err, ErrQuota) {
 		y.counts["turned away"]++
 	} else if res.Err != nil {
@@ -139,7 +140,7 @@ func (y *year) lead() {
 		}
 	}
 	for _, r := range v.Reservations(ReservationFilter{}) {
-		if r.State != api.StateBooked || !slices.ContainsFunc(r.Conditions, func(c api.Condition) bool { return c.Type == condMissing }) {
+		if r.State != api.StateBooked || !slices.ContainsFunc(r.Conditions, func(c api.Condition) bool { return c.Type == model.CondMissing }) {
 			continue
 		}
 		if seats := y.seats(&r); seats != nil && y.do(ReservationReseat{Moves: []Move{{r.ID, r.Modified, seats}}, Why: "dead host"}).Err == nil {
@@ -161,7 +162,7 @@ func (y *year) obey() {
 			v := y.f.View()
 			h, _ := v.Host(id)
 			row, _ := first[touchedRow](v.reader, tabTouched, "id", key(id))
-			if h.Status != HostAlive || row == nil || row.Index == y.seen[id] {
+			if h.Status != model.HostAlive || row == nil || row.Index == y.seen[id] {
 				continue
 			}
 			y.seen[id] = row.Index
@@ -193,7 +194,7 @@ func (y *year) whim() {
 	}
 }
 
-func (y *year) resume(r *Reservation) {
+func (y *year) resume(r *model.Reservation) {
 	c := ReservationResume{ID: r.ID, Modified: r.Modified, Spec: r.Spec, Lead: 10 * time.Minute}
 	c.Provision = y.now.Add(y.hours(0, 48))
 	c.Start = c.Provision.Add(c.Lead)
@@ -204,7 +205,7 @@ func (y *year) resume(r *Reservation) {
 	}
 }
 
-func (y *year) alter(r *Reservation) {
+func (y *year) alter(r *model.Reservation) {
 	c := unchanged(r)
 	last := r.Nodes[len(r.Nodes)-1]
 	what := "extended"
@@ -214,10 +215,10 @@ func (y *year) alter(r *Reservation) {
 	case 1:
 		what = "grown"
 		n := testNode(10+y.rnd.IntN(1000), "", "", 1)
-		n.Host = y.fit(api.ClassCompute, Booking{From: y.now, Until: heldUntil(r), Amounts: Amounts{calendar.Cores: 1, calendar.Memory: gib}})
-		n.Storage = y.fit(api.ClassStorage, Booking{From: y.now, Until: storageUntil(r), Amounts: n.DiskNeeds()})
+		n.Host = y.fit(api.ClassCompute, Booking{From: y.now, Until: model.HeldUntil(r), Amounts: Amounts{calendar.Cores: 1, calendar.Memory: gib}})
+		n.Storage = y.fit(api.ClassStorage, Booking{From: y.now, Until: model.StorageUntil(r), Amounts: n.DiskNeeds()})
 		c.Nodes = append(c.Nodes, n)
-		c.Binding = binding(&Reservation{ID: r.ID, Modified: r.Modified, Nodes: []Node{n}})
+		c.Binding = binding(&model.Reservation{ID: r.ID, Modified: r.Modified, Nodes: []model.Node{n}})
 	case 2:
 		what = "shrunk"
 		c.Leave = append(c.Leave, Leave{Node: last.Name, By: y.now.Add(time.Hour)})
@@ -231,7 +232,7 @@ func (y *year) alter(r *Reservation) {
 func (y *year) revive() {
 	for _, id := range y.hosts {
 		if at, dead := y.back[id]; dead && !y.now.Before(at) {
-			y.must(HostStatusSet{Host: id, Status: HostAlive})
+			y.must(HostStatusSet{Host: id, Status: model.HostAlive})
 			delete(y.back, id)
 			y.seen[id] = 0 // it looks at everything anew
 		}
@@ -243,7 +244,7 @@ func (y *year) fate() {
 	y.revive()
 	if id := y.hosts[y.rnd.IntN(len(y.hosts))]; y.rnd.IntN(40) == 0 && len(y.back) < 2 {
 		if _, dead := y.back[id]; !dead {
-			y.must(HostStatusSet{Host: id, Status: HostDead})
+			y.must(HostStatusSet{Host: id, Status: model.HostDead})
 			y.back[id] = y.now.Add(y.hours(0, 30))
 			y.counts["host deaths"]++
 		}
@@ -323,13 +324,13 @@ func (y *year) soonest(next time.Time) time.Time {
 	v := y.f.View()
 	at := next
 	if d, ok := v.NextDeadline(); ok {
-		at = earliest(at, d)
+		at = model.Earliest(at, d)
 	}
 	if d, ok := v.NextBind(y.now); ok {
-		at = earliest(at, d)
+		at = model.Earliest(at, d)
 	}
 	for _, d := range y.back {
-		at = earliest(at, d)
+		at = model.Earliest(at, d)
 	}
 	if floor := y.now.Add(time.Second); at.Before(floor) {
 		return floor
@@ -351,7 +352,7 @@ func (y *year) judge(old *View) {
 		}
 		told := false
 		for _, e := range v.Events(0, 1000, r.ID) {
-			told = told || e.Kind == "reservation."+condMissing || e.Kind == "reservation."+condDegraded
+			told = told || e.Kind == "reservation."+model.CondMissing || e.Kind == "reservation."+model.CondDegraded
 		}
 		if !told {
 			y.t.Fatalf("reservation %s failed (%s), and nobody was told before", r.ID, r.Message)
@@ -364,7 +365,7 @@ func (y *year) settled() {
 	for _, r := range y.f.View().Reservations(ReservationFilter{}) {
 		stuck := r.State == api.StateProvisioning || r.State == api.StateEnding && r.StopAt.IsZero()
 		for _, n := range r.Nodes {
-			stuck = stuck || r.State == api.StateActive && (n.State != NodeReady || n.Leaving)
+			stuck = stuck || r.State == api.StateActive && (n.State != model.NodeReady || n.Leaving)
 		}
 		if stuck {
 			y.t.Errorf("all hosts are well, and reservation %s is %s: %s", r.ID, r.State, r.Message)

@@ -9,12 +9,12 @@ import (
 	"time"
 
 	"vcn/api"
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
 // book asks control as the policy says.
-func (p *player) book(ctx context.Context, n int, req *Request) (*fsm.Reservation, error) {
+func (p *player) book(ctx context.Context, n int, req *Request) (*model.Reservation, error) {
 	spec := req.spec(n, p.rig.now)
 	c := p.rig.control
 	switch {
@@ -30,7 +30,7 @@ func (p *player) book(ctx context.Context, n int, req *Request) (*fsm.Reservatio
 const offerHold = "10m"
 
 // offered takes the earliest offer of the size asked for.
-func (p *player) offered(ctx context.Context, spec api.Spec, latest time.Time) (*fsm.Reservation, error) {
+func (p *player) offered(ctx context.Context, spec api.Spec, latest time.Time) (*model.Reservation, error) {
 	list, err := p.rig.control.Offers(ctx, caller.Caller{Project: spec.Project}, api.OfferRequest{Spec: spec, Latest: latest.UTC().Format(time.RFC3339), Hold: offerHold})
 	if err != nil {
 		return nil, err

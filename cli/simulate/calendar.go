@@ -9,6 +9,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // CalendarOptions select the reservations of a calendar to replay.
@@ -56,7 +57,7 @@ func Calendar(list []api.Reservation, o CalendarOptions) Replay {
 // reservations. So are those of a time whose clusters the hosts have forgotten, because they would meet empty hosts.
 func Refused(list []api.RefusedRequest, now time.Time, o CalendarOptions) (out []Request) {
 	for _, q := range slices.Backward(list) {
-		if q.Waited || q.Time.Before(later(now.Add(-fsm.ClosedLife), o.From)) || !o.Until.IsZero() && !q.Time.Before(o.Until) {
+		if q.Waited || q.Time.Before(later(now.Add(-model.ClosedLife), o.From)) || !o.Until.IsZero() && !q.Time.Before(o.Until) {
 			continue
 		}
 		r := api.Reservation{Project: q.Project, Created: q.Time, Start: q.Start, End: q.Start.Add(q.Length()), Spec: api.Spec{Frontend: q.Frontend, Workers: q.Workers}}

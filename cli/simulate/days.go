@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"vcn/api"
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/jobqueue"
 )
 
@@ -58,10 +58,10 @@ func daysOf(jobs []Request, order []int, mode Clusters) map[*Request]*sharedClus
 const slotSlack = 5 * time.Minute
 
 // usable returns the workers that have no job and may get one that lasts until a time. Fixed ones come first.
-func (c *sharedCluster) usable(r *fsm.Reservation, until time.Time) (names []string) {
+func (c *sharedCluster) usable(r *model.Reservation, until time.Time) (names []string) {
 	for i := range r.Nodes[1:] {
 		n := &r.Nodes[1+i]
-		if _, free := c.free[n.Name]; free && n.State == fsm.NodeReady && !n.Leaving && (!n.Extra() || !until.After(n.Until)) {
+		if _, free := c.free[n.Name]; free && n.State == model.NodeReady && !n.Leaving && (!n.Extra() || !until.After(n.Until)) {
 			names = append(names, n.Name)
 		}
 	}
@@ -69,7 +69,7 @@ func (c *sharedCluster) usable(r *fsm.Reservation, until time.Time) (names []str
 }
 
 // follow notes the workers that have come and gone. It returns the number of jobs that have lost a worker.
-func (c *sharedCluster) follow(r *fsm.Reservation, now time.Time) (cut int) {
+func (c *sharedCluster) follow(r *model.Reservation, now time.Time) (cut int) {
 	busy, free := map[string]bool{}, map[string]time.Time{}
 	for _, j := range c.running {
 		for _, w := range j.workers {
@@ -100,13 +100,13 @@ func (c *sharedCluster) follow(r *fsm.Reservation, now time.Time) (cut int) {
 // drainState returns the state of a drain: working while the worker has a job, and else ready.
 func (c *sharedCluster) drainState(worker string) string {
 	if slices.ContainsFunc(c.running, func(j *runningJob) bool { return slices.Contains(j.workers, worker) }) {
-		return fsm.ObjWorking
+		return model.ObjWorking
 	}
-	return fsm.ObjReady
+	return model.ObjReady
 }
 
 // report returns the queue as a host would report it, and when time alone changes that.
-func (c *sharedCluster) report(r *fsm.Reservation, now time.Time) (text string, next time.Time) {
+func (c *sharedCluster) report(r *model.Reservation, now time.Time) (text string, next time.Time) {
 	var q jobqueue.Queue
 	for _, j := range c.queue {
 		q.Add(jobqueue.Jobs{Count: 1, Need: jobqueue.Need{Workers: j.Workers, Seconds: int(j.Length / time.Second)}})

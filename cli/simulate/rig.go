@@ -13,6 +13,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/control"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/rolls"
 )
 
@@ -41,7 +42,7 @@ func (a applier) Apply(ctx context.Context, cmd []byte) (any, uint64, error) {
 type members struct{ r *rig }
 
 func (m members) Members() []control.Member {
-	return []control.Member{{HostID: "a", Status: fsm.HostAlive, Wall: m.r.now}, {HostID: "b", Status: fsm.HostAlive, Wall: m.r.now}}
+	return []control.Member{{HostID: "a", Status: model.HostAlive, Wall: m.r.now}, {HostID: "b", Status: model.HostAlive, Wall: m.r.now}}
 }
 
 func (members) Voters() int { return 3 }
@@ -68,8 +69,8 @@ func newRig(ctx context.Context, s *Scenario, hosts []Host, start time.Time) (*r
 	}
 	setup := []fsm.Command{
 		fsm.ClusterInit{Meta: fsm.Meta{ClusterID: "simulation", Name: "simulation", Expect: 1, Pools: pools(clusters)},
-			Token: fsm.Token{ID: "simulation", Kind: api.TokenOperator, Hash: make([]byte, 32), Expires: start.AddDate(19, 0, 0)}},
-		fsm.PolicySet{Policy: fsm.Policy{HoldMax: fsm.HoldMax, HoldsMax: fsm.HoldsMax, ParkMax: fsm.ParkMax, SeriesMax: fsm.SeriesMax, WaitMax: waitMax}},
+			Token: model.Token{ID: "simulation", Kind: api.TokenOperator, Hash: make([]byte, 32), Expires: start.AddDate(19, 0, 0)}},
+		fsm.PolicySet{Policy: fsm.Policy{HoldMax: model.HoldMax, HoldsMax: model.HoldsMax, ParkMax: model.ParkMax, SeriesMax: model.SeriesMax, WaitMax: waitMax}},
 		fsm.Formed{},
 	}
 	for i, h := range hosts {
@@ -84,14 +85,14 @@ func newRig(ctx context.Context, s *Scenario, hosts []Host, start time.Time) (*r
 }
 
 // record returns the n-th host as it would register itself.
-func (h *Host) record(n int) fsm.Host {
+func (h *Host) record(n int) model.Host {
 	id := hostID(n)
-	rec := fsm.Host{ID: id, Name: h.Name, Classes: h.Classes, FailureDomain: h.FailureDomain, CPUs: h.CPUs,
+	rec := model.Host{ID: id, Name: h.Name, Classes: h.Classes, FailureDomain: h.FailureDomain, CPUs: h.CPUs,
 		MemoryBytes: int64(h.Memory), StorageBytes: int64(h.Storage), Internal: id, API: id, Underlay: id, Accel: "kvm", Network: "vlan", Version: "simulation",
 		Labels: h.Labels.List(), Rates: h.Rates, Pinnable: h.CPUs}
 	for pool, count := range h.Devices.All() {
 		for range count {
-			rec.Devices = append(rec.Devices, fsm.Device{Pool: pool, Address: fmt.Sprint(len(rec.Devices))})
+			rec.Devices = append(rec.Devices, model.Device{Pool: pool, Address: fmt.Sprint(len(rec.Devices))})
 		}
 	}
 	if slices.Contains(h.Classes, api.ClassStorage) {
@@ -169,7 +170,7 @@ func (r *rig) emptyReport(host string) fsm.HostReport {
 	rep := fsm.HostReport{Host: host, Applied: r.index}
 	if host == hostID(0) {
 		for _, img := range r.fsm.View().Images() {
-			rep.Objects = append(rep.Objects, fsm.Object{Kind: fsm.KindImage, ID: img.Recipe, State: fsm.ObjReady, Digest: img.Recipe, SizeBytes: 1 << 30})
+			rep.Objects = append(rep.Objects, model.Object{Kind: model.KindImage, ID: img.Recipe, State: model.ObjReady, Digest: img.Recipe, SizeBytes: 1 << 30})
 		}
 	}
 	return rep
@@ -189,7 +190,7 @@ func (r *rig) settle(ctx context.Context, hosts []string) error {
 }
 
 // hostsOf returns the hosts that carry nodes or volumes of a reservation.
-func hostsOf(res *fsm.Reservation) []string {
+func hostsOf(res *model.Reservation) []string {
 	var out []string
 	for i := range res.Nodes {
 		for h := range res.Nodes[i].Seat().Hosts() {

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"vcn/api"
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -192,7 +192,7 @@ func (p *player) release(ctx context.Context, ended []*job) error {
 
 // close notes that the state forgets these nodes after a while.
 func (p *player) close(nodes int) {
-	p.kept = append(p.kept, closed{p.rig.now.Add(fsm.ClosedLife), nodes})
+	p.kept = append(p.kept, closed{p.rig.now.Add(model.ClosedLife), nodes})
 }
 
 // claimed accepts or refuses the jobs that have left the waitlist.
@@ -254,7 +254,7 @@ func (p *player) ask(ctx context.Context, n int) error {
 
 // accept plans the events of a reservation that has its slot. waited says that it was in the
 // waitlist before.
-func (p *player) accept(j *job, r *fsm.Reservation, waited bool) {
+func (p *player) accept(j *job, r *model.Reservation, waited bool) {
 	now := p.rig.now
 	asked := j.req.At.Truncate(time.Second).UTC()
 	provision := later(r.Provision.Truncate(time.Second), now)

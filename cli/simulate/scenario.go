@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"vcn/api"
-	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // Bounds of a scenario.
@@ -19,7 +19,7 @@ const (
 	HostDevicesMax = 256
 	ClustersMax    = 4094 // as many as there are VLANs
 	// NodesKeptMax bounds the nodes that the state knows at one time. It knows the nodes of
-	// live reservations, and those of reservations that were closed within fsm.ClosedLife.
+	// live reservations, and those of reservations that were closed within model.ClosedLife.
 	// Each node takes some kilobytes.
 	NodesKeptMax = 1_500_000
 	LeadMax      = 24 * time.Hour
@@ -227,7 +227,7 @@ func (r *Request) check() error {
 	switch {
 	case r.At.Unix() <= 2*86400 || r.At.Year() > yearMax:
 		return invalid("it comes at %s: want a time of 1970-%d", r.At.Format(time.RFC3339), yearMax)
-	case r.Length < 0 || r.Length > fsm.SlotMax || r.Runs < 0:
+	case r.Length < 0 || r.Length > model.SlotMax || r.Runs < 0:
 		return invalid("its length is %s, of which it runs %s", r.Length, r.Runs)
 	case r.Wait < 0 || r.Wait > WaitMax:
 		return invalid("it waits for %s: want 0s-1y", r.Wait)
@@ -235,8 +235,8 @@ func (r *Request) check() error {
 		return invalid("it has %d workers and %d more groups", r.Workers, len(r.More))
 	}
 	for _, g := range append(r.More[:len(r.More):len(r.More)], api.WorkerGroup{NodeShape: r.Shape}, api.WorkerGroup{NodeShape: r.Frontend}) {
-		if g.Count < 0 || g.Count > math.MaxInt32 || g.CPUs < 0 || g.CPUs > fsm.CPUsMax || g.Memory < 0 || g.Disk < 0 ||
-			int64(g.Memory) > fsm.BytesMax || int64(g.Disk) > fsm.BytesMax {
+		if g.Count < 0 || g.Count > math.MaxInt32 || g.CPUs < 0 || g.CPUs > model.CPUsMax || g.Memory < 0 || g.Disk < 0 ||
+			int64(g.Memory) > model.BytesMax || int64(g.Disk) > model.BytesMax {
 			return invalid("a group of %d workers of %+v", g.Count, g.NodeShape)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/calendar"
 	"vcn/internal/caller"
 )
@@ -105,7 +106,7 @@ func (c *sharing) round(ctx context.Context) error {
 			continue
 		}
 		if live = append(live, cl); r.Placed() {
-			size := fsm.SizeOf(r.Nodes)
+			size := model.SizeOf(r.Nodes)
 			held = held.plus(amounts{int(size[calendar.Cores]), size[calendar.Memory], size[calendar.Storage]})
 		}
 		if r.State == api.StateActive {
@@ -125,7 +126,7 @@ func (c *sharing) round(ctx context.Context) error {
 }
 
 // schedule ends and starts the jobs of a cluster, and releases it after the last one.
-func (c *sharing) schedule(ctx context.Context, cl *sharedCluster, r *fsm.Reservation) error {
+func (c *sharing) schedule(ctx context.Context, cl *sharedCluster, r *model.Reservation) error {
 	now, had := c.rig.now, len(cl.running)
 	cl.running = slices.DeleteFunc(cl.running, func(j *runningJob) bool { return !j.end.After(now) })
 	c.tally.rep.Cut += cl.follow(r, now)
@@ -152,7 +153,7 @@ func (c *sharing) schedule(ctx context.Context, cl *sharedCluster, r *fsm.Reserv
 }
 
 // start starts a job if enough workers are free for its time limit.
-func (c *sharing) start(cl *sharedCluster, r *fsm.Reservation, j *Request) bool {
+func (c *sharing) start(cl *sharedCluster, r *model.Reservation, j *Request) bool {
 	now := c.rig.now
 	if len(cl.free) < j.Workers || now.Add(j.Length).After(r.End) {
 		return false
@@ -174,7 +175,7 @@ func (c *sharing) start(cl *sharedCluster, r *fsm.Reservation, j *Request) bool 
 }
 
 // closed counts the jobs that a cluster has not run, and whether it was ready later than promised.
-func (c *sharing) closed(cl *sharedCluster, r *fsm.Reservation) {
+func (c *sharing) closed(cl *sharedCluster, r *model.Reservation) {
 	if cl.refused = ClassSlot; r.ReadyAt.IsZero() {
 		cl.refused = ClassWaited
 	} else if r.ReadyAt.Sub(r.Due()) >= time.Second {
@@ -210,22 +211,22 @@ func (c *sharing) runHosts(ctx context.Context) error {
 }
 
 // hold returns the report of a host that holds its assignment.
-func (c *sharing) hold(as fsm.Assignment) fsm.HostReport {
+func (c *sharing) hold(as model.Assignment) fsm.HostReport {
 	rep := c.rig.emptyReport(as.Host)
-	add := func(o fsm.Object) { rep.Objects = append(rep.Objects, o) }
+	add := func(o model.Object) { rep.Objects = append(rep.Objects, o) }
 	for _, n := range as.Networks {
-		add(fsm.Object{Kind: fsm.KindNetwork, ID: strconv.Itoa(n.VLAN), Reservation: n.Reservation, State: fsm.ObjReady})
+		add(model.Object{Kind: model.KindNetwork, ID: strconv.Itoa(n.VLAN), Reservation: n.Reservation, State: model.ObjReady})
 	}
 	for _, v := range as.Volumes {
-		add(fsm.Object{Kind: fsm.KindVolume, ID: v.ID, Reservation: v.Reservation, Node: v.Node, Generation: v.Generation, SizeBytes: v.SizeBytes, State: fsm.ObjReady})
+		add(model.Object{Kind: model.KindVolume, ID: v.ID, Reservation: v.Reservation, Node: v.Node, Generation: v.Generation, SizeBytes: v.SizeBytes, State: model.ObjReady})
 	}
 	delete(c.news, as.Host)
 	for _, n := range as.Nodes {
-		o := fsm.Object{Kind: fsm.KindNode, ID: n.Reservation + "/" + n.Node, Reservation: n.Reservation, Node: n.Node, Generation: n.Generation, State: c.nodeState(as.Host, n)}
+		o := model.Object{Kind: model.KindNode, ID: n.Reservation + "/" + n.Node, Reservation: n.Reservation, Node: n.Node, Generation: n.Generation, State: c.nodeState(as.Host, n)}
 		if i := slices.IndexFunc(c.live, func(cl *sharedCluster) bool { return n.Frontend && cl.id == n.Reservation }); i >= 0 {
 			o.Queue = c.live[i].told
 			for _, d := range as.Clusters[n.Reservation].Drain {
-				add(fsm.Object{Kind: fsm.KindDrain, ID: n.Reservation + "/" + d.Node, Reservation: n.Reservation, Node: d.Node, State: c.live[i].drainState(d.Node)})
+				add(model.Object{Kind: model.KindDrain, ID: n.Reservation + "/" + d.Node, Reservation: n.Reservation, Node: d.Node, State: c.live[i].drainState(d.Node)})
 			}
 		}
 		add(o)
@@ -233,22 +234,22 @@ func (c *sharing) hold(as fsm.Assignment) fsm.HostReport {
 	return rep
 }
 
-func (c *sharing) nodeState(host string, n fsm.NodeWork) string {
+func (c *sharing) nodeState(host string, n model.NodeWork) string {
 	ready, started := c.readyAt[n.Volume]
 	switch {
 	case n.Stop || n.Off:
-		return fsm.ObjOff
+		return model.ObjOff
 	case !n.Run:
-		return fsm.ObjWaiting
+		return model.ObjWaiting
 	case !started:
 		ready = c.rig.now.Add(c.boot())
 		c.readyAt[n.Volume] = ready
 	}
 	if !ready.After(c.rig.now) {
-		return fsm.ObjReady
+		return model.ObjReady
 	}
 	c.news[host] = sooner(c.news[host], ready)
-	return fsm.ObjBooting
+	return model.ObjBooting
 }
 
 // sum reads the booked hours from the ledger.

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"slices"
 
-	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // Abandon stops all nodes of a host that is no member any more, and removes its networks: others may
@@ -16,7 +16,7 @@ func (a *Agent) Abandon() error {
 	if as.Host != a.cfg.HostID {
 		return errors.New("abandon host: what it held is not known")
 	}
-	as.Nodes, as.Networks, as.Clusters = nil, nil, map[string]fsm.ClusterWork{}
+	as.Nodes, as.Networks, as.Clusters = nil, nil, map[string]model.ClusterWork{}
 	as.Volumes = slices.Clone(as.Volumes)
 	for i := range as.Volumes {
 		as.Volumes[i].Access = nil

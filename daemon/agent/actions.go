@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops"
 	"vcn/rolls"
 	"vcn/rolls/nocloud"
@@ -16,7 +16,7 @@ import (
 
 type runFunc = func(ctx context.Context, a *Agent, progress func(string)) error
 
-func ensureNetwork(n fsm.NetworkWork) runFunc {
+func ensureNetwork(n model.NetworkWork) runFunc {
 	return func(ctx context.Context, a *Agent, _ func(string)) error {
 		spec := hostops.NetworkSpec{Reservation: n.Reservation, VLAN: n.VLAN}
 		for _, p := range n.Peers {
@@ -50,7 +50,7 @@ func removeNetwork(vlan int) runFunc {
 
 // makeVolume makes or grows a volume and, in the same step, serves it: the next round would
 // find nothing else to do between the two.
-func makeVolume(v fsm.VolumeWork, base string) runFunc {
+func makeVolume(v model.VolumeWork, base string) runFunc {
 	return func(ctx context.Context, a *Agent, progress func(string)) error {
 		got, err := a.cfg.Volumes.Ensure(ctx, hostops.VolumeSpec{ID: v.ID, SizeBytes: v.SizeBytes, Base: base, Image: v.ImageDigest, Copy: v.Copy, MayOverlay: v.MayOverlay})
 		if err != nil {
@@ -65,9 +65,9 @@ func makeVolume(v fsm.VolumeWork, base string) runFunc {
 }
 
 // servedAs names what is served of a volume, and to whom.
-func servedAs(v fsm.VolumeWork) string { return digest([]any{v.Access, v.SizeBytes}) }
+func servedAs(v model.VolumeWork) string { return digest([]any{v.Access, v.SizeBytes}) }
 
-func serveVolume(v fsm.VolumeWork, path string) runFunc {
+func serveVolume(v model.VolumeWork, path string) runFunc {
 	return func(ctx context.Context, a *Agent, _ func(string)) error {
 		e := hostops.Export{Volume: v.ID, Path: path, IQN: hostops.TargetIQN(v.ID), Generation: v.Generation}
 		for _, w := range v.Access {
@@ -134,7 +134,7 @@ func removeVolume(id string) runFunc {
 	}
 }
 
-func buildImage(w fsm.ImageWork) runFunc {
+func buildImage(w model.ImageWork) runFunc {
 	return func(ctx context.Context, a *Agent, progress func(string)) error {
 		r, err := a.resolve(ctx, w.Rolls, w.Packages, w.Appliance)
 		if err != nil {
@@ -164,7 +164,7 @@ func removeImage(digest string) runFunc {
 }
 
 // fetchImage tries the sources in order. It is no failure if some are busy: the step is repeated.
-func fetchImage(w fsm.ImageWork) runFunc {
+func fetchImage(w model.ImageWork) runFunc {
 	return func(ctx context.Context, a *Agent, progress func(string)) error {
 		var errs []error
 		busy := false
@@ -190,7 +190,7 @@ func fetchImage(w fsm.ImageWork) runFunc {
 	}
 }
 
-func fetchFrom(ctx context.Context, a *Agent, host string, w fsm.ImageWork) error {
+func fetchFrom(ctx context.Context, a *Agent, host string, w model.ImageWork) error {
 	body, err := a.cfg.Source.Image(ctx, host, w.Digest, w.BootOnly)
 	if err != nil {
 		return fmt.Errorf("open image at host %s: %w", host, err)
@@ -224,7 +224,7 @@ func (a *Agent) makeNodeDir(dir string) error {
 	return nil
 }
 
-func startNode(n fsm.NodeWork, c fsm.ClusterWork, s seen) runFunc {
+func startNode(n model.NodeWork, c model.ClusterWork, s seen) runFunc {
 	return func(ctx context.Context, a *Agent, progress func(string)) error {
 		spec, err := a.prepareNode(ctx, n, c, s, progress)
 		if err != nil {
@@ -238,7 +238,7 @@ func startNode(n fsm.NodeWork, c fsm.ClusterWork, s seen) runFunc {
 }
 
 // prepareNode makes the files of a node, attaches its disks, and describes its machine.
-func (a *Agent) prepareNode(ctx context.Context, n fsm.NodeWork, c fsm.ClusterWork, s seen, progress func(string)) (spec hostops.DomainSpec, err error) {
+func (a *Agent) prepareNode(ctx context.Context, n model.NodeWork, c model.ClusterWork, s seen, progress func(string)) (spec hostops.DomainSpec, err error) {
 	image := s.images[n.ImageDigest]
 	dir, console := a.nodeFiles(n.Reservation, n.Node)
 	if err := a.makeNodeDir(dir); err != nil {

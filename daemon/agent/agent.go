@@ -13,7 +13,7 @@ import (
 
 	"vcn/api"
 	"vcn/daemon/agent/terminal"
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops"
 	"vcn/internal/pause"
 	"vcn/rolls"
@@ -24,8 +24,8 @@ type Source interface {
 	// Assignment returns the host's assignment once its version is above after,
 	// or the unchanged one when the server's wait has run out. With after 0 it
 	// returns at once, and what it returns is no older than the call.
-	Assignment(ctx context.Context, after uint64) (fsm.Assignment, error)
-	Report(ctx context.Context, r fsm.HostReport) error
+	Assignment(ctx context.Context, after uint64) (model.Assignment, error)
+	Report(ctx context.Context, r model.HostReport) error
 	// Image opens the image stream of a host that has it.
 	Image(ctx context.Context, host, digest string, bootOnly bool) (io.ReadCloser, error)
 	// Memory opens the stream that another host's SendMemory writes, and carries the answers there.
@@ -129,7 +129,7 @@ type Agent struct {
 	wake chan struct{}
 
 	mu     sync.Mutex
-	assign fsm.Assignment
+	assign model.Assignment
 	live   bool // assign came from a peer since the start
 	steps  map[string]*step
 	netted map[int]string    // VLAN to digest of what was last ensured
@@ -172,7 +172,7 @@ type Agent struct {
 
 // step is the work on one object.
 type step struct {
-	object  fsm.Object // what is reported while it runs
+	object  model.Object // what is reported while it runs
 	running bool
 	removes bool
 	cancel  context.CancelFunc
@@ -327,7 +327,7 @@ func (a *Agent) pollAssignments(ctx context.Context) {
 
 // Learn takes an assignment that a peer has answered since the start. It refuses one of another
 // host, and one that is older than the one held.
-func (a *Agent) Learn(as fsm.Assignment) error {
+func (a *Agent) Learn(as model.Assignment) error {
 	a.mu.Lock()
 	held, live := a.assign.Version, a.live
 	a.mu.Unlock()
@@ -344,7 +344,7 @@ func (a *Agent) Learn(as fsm.Assignment) error {
 
 // take keeps an assignment on disk and then makes it the one to reconcile with:
 // what is reported as seen must be what a restart would know.
-func (a *Agent) take(as fsm.Assignment) error {
+func (a *Agent) take(as model.Assignment) error {
 	as.Places = a.placesFor(as)
 	clusters, sums := a.memos.keep(as, a.cfg.Site)
 	if err := saveAssignment(a.cfg.Files, a.assignmentPath(), as, clusters); err != nil {
@@ -363,7 +363,7 @@ func (a *Agent) take(as fsm.Assignment) error {
 // Look observes the host once and starts the steps that are needed. It returns what to report,
 // which has no host while there is nothing to say, and after how long the next look is due at the
 // latest. Run does it again and again. Whoever calls it instead of Run drives time: see Config.Go.
-func (a *Agent) Look(ctx context.Context) (fsm.HostReport, time.Duration) {
+func (a *Agent) Look(ctx context.Context) (model.HostReport, time.Duration) {
 	a.mu.Lock()
 	as, live, sums := a.assign, a.live, a.sums
 	// Read before the host is: a step that ends between the two is then seen
@@ -379,7 +379,7 @@ func (a *Agent) Look(ctx context.Context) (fsm.HostReport, time.Duration) {
 		if ctx.Err() == nil {
 			a.log.Warn("observe host", "err", err)
 		}
-		return fsm.HostReport{}, time.Second
+		return model.HostReport{}, time.Second
 	}
 	now := time.Now()
 	a.mu.Lock()
@@ -387,10 +387,10 @@ func (a *Agent) Look(ctx context.Context) (fsm.HostReport, time.Duration) {
 	a.sawNodes(seen)
 	if wait := aloneAfter - now.Sub(a.began); !live && wait > 0 {
 		a.mu.Unlock()
-		return fsm.HostReport{}, wait
+		return model.HostReport{}, wait
 	} else if !live && a.restored {
 		a.mu.Unlock()
-		return fsm.HostReport{}, resyncEvery
+		return model.HostReport{}, resyncEvery
 	}
 	kept := a.keptNow(as, seen)
 	acts := diff(diffInput{
@@ -406,7 +406,7 @@ func (a *Agent) Look(ctx context.Context) (fsm.HostReport, time.Duration) {
 		if err := a.keepBack(as, kept, acts); err != nil {
 			a.mu.Unlock()
 			a.log.Error("nothing is changed on this host", "err", err)
-			return fsm.HostReport{}, resyncEvery
+			return model.HostReport{}, resyncEvery
 		}
 	}
 	next := a.dispatch(ctx, acts, now)
@@ -416,9 +416,9 @@ func (a *Agent) Look(ctx context.Context) (fsm.HostReport, time.Duration) {
 	objects := describe(acts, a.steps, append(ranBefore, as.Places...))
 	a.mu.Unlock()
 	if !live {
-		return fsm.HostReport{}, next
+		return model.HostReport{}, next
 	}
-	return fsm.HostReport{Host: a.cfg.HostID, Applied: as.Version, Objects: objects}, next
+	return model.HostReport{Host: a.cfg.HostID, Applied: as.Version, Objects: objects}, next
 }
 
 // dispatch starts the actions whose object is idle and due, cancels steps that

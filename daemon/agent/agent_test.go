@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"vcn/api"
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops"
 	"vcn/hostops/fake"
 	"vcn/rolls"
@@ -25,10 +25,10 @@ import (
 // peer is a Source in memory: it hands out what set gave it and keeps reports.
 type peer struct {
 	mu      sync.Mutex
-	assign  fsm.Assignment
+	assign  model.Assignment
 	changed chan struct{}
 	down    error
-	reports []fsm.HostReport
+	reports []model.HostReport
 	images  map[string]hostops.Images // by host id
 	rolls   map[string][]byte         // by digest
 	// memories are those that other hosts have, by host/name.
@@ -41,7 +41,7 @@ type peer struct {
 
 func newPeer() *peer { return &peer{changed: make(chan struct{}), images: map[string]hostops.Images{}} }
 
-func (p *peer) set(a fsm.Assignment) {
+func (p *peer) set(a model.Assignment) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.assign = a
@@ -49,26 +49,26 @@ func (p *peer) set(a fsm.Assignment) {
 	p.changed = make(chan struct{})
 }
 
-func (p *peer) Assignment(ctx context.Context, after uint64) (fsm.Assignment, error) {
+func (p *peer) Assignment(ctx context.Context, after uint64) (model.Assignment, error) {
 	for {
 		p.mu.Lock()
 		a, ch, down := p.assign, p.changed, p.down
 		p.mu.Unlock()
 		if down != nil {
-			return fsm.Assignment{}, down
+			return model.Assignment{}, down
 		}
 		if a.Version > after {
 			return a, nil
 		}
 		select {
 		case <-ctx.Done():
-			return fsm.Assignment{}, ctx.Err()
+			return model.Assignment{}, ctx.Err()
 		case <-ch:
 		}
 	}
 }
 
-func (p *peer) Report(_ context.Context, r fsm.HostReport) error {
+func (p *peer) Report(_ context.Context, r model.HostReport) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.down != nil {
@@ -137,14 +137,14 @@ func (p *peer) FlushCopy(context.Context, string, string, uint64) (string, error
 }
 
 // last returns the latest report's object of a kind, nil if it has none.
-func (p *peer) last(kind string) *fsm.Object {
+func (p *peer) last(kind string) *model.Object {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if len(p.reports) == 0 {
 		return nil
 	}
 	objs := p.reports[len(p.reports)-1].Objects
-	if i := slices.IndexFunc(objs, func(o fsm.Object) bool { return o.Kind == kind }); i >= 0 {
+	if i := slices.IndexFunc(objs, func(o model.Object) bool { return o.Kind == kind }); i >= 0 {
 		return &objs[i]
 	}
 	return nil
@@ -248,18 +248,18 @@ func (r *rig) end() {
 }
 
 // cluster is an assignment with a frontend whose volume is on the same host.
-func (r *rig) cluster(index, generation uint64) fsm.Assignment {
+func (r *rig) cluster(index, generation uint64) model.Assignment {
 	const res = "res-1"
-	node := fsm.Node{Name: "frontend", Role: api.RoleFrontend, Appliance: "frontend", CPUs: 1, MemoryBytes: 1 << 29,
+	node := model.Node{Name: "frontend", Role: api.RoleFrontend, Appliance: "frontend", CPUs: 1, MemoryBytes: 1 << 29,
 		PrivateMAC: "02:76:63:00:00:01", PrivateIP: "10.64.0.1", PublicMAC: "02:76:63:00:00:02", PublicIP: "192.0.2.10"}
-	return fsm.Assignment{
+	return model.Assignment{
 		Version: index, Host: "h1",
-		Networks: []fsm.NetworkWork{{Reservation: res, VLAN: 100}},
-		Volumes:  []fsm.VolumeWork{{ID: volumeID, Reservation: res, Node: "frontend", SizeBytes: 4 << 30, Recipe: r.image.Recipe, ImageDigest: r.image.Digest, Generation: generation}},
-		Nodes: []fsm.NodeWork{{Reservation: res, Node: "frontend", Generation: generation, CPUs: 1, MemoryBytes: 1 << 29, VLAN: 100,
-			PrivateMAC: node.PrivateMAC, PublicMAC: node.PublicMAC, ImageDigest: r.image.Digest, Appliance: "frontend", Frontend: true, DiskWork: fsm.DiskWork{Volume: volumeID}, Run: true}},
-		Images:   []fsm.ImageWork{{Recipe: r.image.Recipe, Appliance: "frontend", Digest: r.image.Digest}},
-		Clusters: map[string]fsm.ClusterWork{res: {ID: res, Name: "c", Project: "p", Subnet: "10.64.0.0/20", PublicBits: 24, Nodes: []fsm.Node{node}}},
+		Networks: []model.NetworkWork{{Reservation: res, VLAN: 100}},
+		Volumes:  []model.VolumeWork{{ID: volumeID, Reservation: res, Node: "frontend", SizeBytes: 4 << 30, Recipe: r.image.Recipe, ImageDigest: r.image.Digest, Generation: generation}},
+		Nodes: []model.NodeWork{{Reservation: res, Node: "frontend", Generation: generation, CPUs: 1, MemoryBytes: 1 << 29, VLAN: 100,
+			PrivateMAC: node.PrivateMAC, PublicMAC: node.PublicMAC, ImageDigest: r.image.Digest, Appliance: "frontend", Frontend: true, DiskWork: model.DiskWork{Volume: volumeID}, Run: true}},
+		Images:   []model.ImageWork{{Recipe: r.image.Recipe, Appliance: "frontend", Digest: r.image.Digest}},
+		Clusters: map[string]model.ClusterWork{res: {ID: res, Name: "c", Project: "p", Subnet: "10.64.0.0/20", PublicBits: 24, Nodes: []model.Node{node}}},
 	}
 }
 
@@ -294,15 +294,15 @@ func TestAssignedClusterIsMadeReportedReadyAndRemovedWhenDropped(t *testing.T) {
 		r.start()
 		defer r.end()
 		r.peer.set(r.cluster(1, 1))
-		r.await("the node to be ready", func() bool { return r.peer.stateOf(fsm.KindNode) == fsm.ObjReady })
-		for _, kind := range []string{fsm.KindNetwork, fsm.KindVolume, fsm.KindImage} {
-			if s := r.peer.stateOf(kind); s != fsm.ObjReady {
+		r.await("the node to be ready", func() bool { return r.peer.stateOf(model.KindNode) == model.ObjReady })
+		for _, kind := range []string{model.KindNetwork, model.KindVolume, model.KindImage} {
+			if s := r.peer.stateOf(kind); s != model.ObjReady {
 				t.Errorf("%s is %s, want ready", kind, s)
 			}
 		}
-		r.peer.set(fsm.Assignment{Version: 2, Host: "h1"})
+		r.peer.set(model.Assignment{Version: 2, Host: "h1"})
 		r.await("everything to go", func() bool {
-			return r.nothingLeft() && r.peer.stateOf(fsm.KindNode)+r.peer.stateOf(fsm.KindVolume)+r.peer.stateOf(fsm.KindNetwork) == "absentabsentabsent"
+			return r.nothingLeft() && r.peer.stateOf(model.KindNode)+r.peer.stateOf(model.KindVolume)+r.peer.stateOf(model.KindNetwork) == "absentabsentabsent"
 		})
 		if left, _ := filepath.Glob(filepath.Join(r.dir, "nodes", "*")); len(left) != 0 {
 			t.Errorf("files of nodes are left: %v", left)
@@ -315,10 +315,10 @@ func TestNothingIsRemovedBeforeAPeerHasAnswered(t *testing.T) {
 		r := newRig(t, fake.Config{})
 		r.start()
 		r.peer.set(r.cluster(1, 1))
-		r.await("the node to be ready", func() bool { return r.peer.stateOf(fsm.KindNode) == fsm.ObjReady })
+		r.await("the node to be ready", func() bool { return r.peer.stateOf(model.KindNode) == model.ObjReady })
 		r.end()
 		// A restart alone, with a kept assignment that says less than the host holds.
-		if err := keepIn(r.dir, fsm.Assignment{Version: 1, Host: "h1"}); err != nil {
+		if err := keepIn(r.dir, model.Assignment{Version: 1, Host: "h1"}); err != nil {
 			t.Fatal(err)
 		}
 		r.peer.down = errors.New("no peer answers")
@@ -331,7 +331,7 @@ func TestNothingIsRemovedBeforeAPeerHasAnswered(t *testing.T) {
 		r.peer.mu.Lock()
 		r.peer.down = nil
 		r.peer.mu.Unlock()
-		r.peer.set(fsm.Assignment{Version: 2, Host: "h1"})
+		r.peer.set(model.Assignment{Version: 2, Host: "h1"})
 		r.await("removal on a peer's word", r.nothingLeft)
 		r.end()
 	})
@@ -342,10 +342,10 @@ func TestAssignmentOfAPeerThatLagsBehindIsNotTaken(t *testing.T) {
 		r := newRig(t, fake.Config{})
 		r.start()
 		r.peer.set(r.cluster(7, 1))
-		r.await("the node to be ready", func() bool { return r.peer.stateOf(fsm.KindNode) == fsm.ObjReady })
+		r.await("the node to be ready", func() bool { return r.peer.stateOf(model.KindNode) == model.ObjReady })
 		r.end()
 		// After the restart a peer answers that has not heard of the cluster yet.
-		r.peer.set(fsm.Assignment{Version: 6, Host: "h1"})
+		r.peer.set(model.Assignment{Version: 6, Host: "h1"})
 		r.start()
 		defer r.end()
 		time.Sleep(time.Minute)
@@ -363,7 +363,7 @@ func TestHostThatRestartsAloneStartsWhatItRan(t *testing.T) {
 		r := newRig(t, fake.Config{})
 		r.start()
 		r.peer.set(r.cluster(1, 1))
-		r.await("the node to be ready", func() bool { return r.peer.stateOf(fsm.KindNode) == fsm.ObjReady })
+		r.await("the node to be ready", func() bool { return r.peer.stateOf(model.KindNode) == model.ObjReady })
 		r.end()
 		if err := r.host.Domains().Remove(t.Context(), "res-1", "frontend"); err != nil { // the machine was off
 			t.Fatal(err)
@@ -416,10 +416,10 @@ func TestFailureIsReportedAndTriedAgain(t *testing.T) {
 		defer r.end()
 		r.peer.set(r.cluster(1, 1))
 		r.await("the failure's report", func() bool {
-			o := r.peer.last(fsm.KindVolume)
-			return o != nil && o.State == fsm.ObjFailed && strings.Contains(o.Message, "no space")
+			o := r.peer.last(model.KindVolume)
+			return o != nil && o.State == model.ObjFailed && strings.Contains(o.Message, "no space")
 		})
-		r.await("the node to be ready all the same", func() bool { return r.peer.stateOf(fsm.KindNode) == fsm.ObjReady })
+		r.await("the node to be ready all the same", func() bool { return r.peer.stateOf(model.KindNode) == model.ObjReady })
 	})
 }
 
@@ -430,10 +430,10 @@ func TestStepThatStillRunsCountsAsHeldUntilItHasEnded(t *testing.T) {
 		r.start()
 		defer r.end()
 		r.peer.set(r.cluster(1, 1))
-		r.await("the clone to be reported", func() bool { return r.peer.stateOf(fsm.KindVolume) == fsm.ObjWorking })
+		r.await("the clone to be reported", func() bool { return r.peer.stateOf(model.KindVolume) == model.ObjWorking })
 		began := time.Now()
-		r.peer.set(fsm.Assignment{Version: 2, Host: "h1"})
-		r.await("everything to go", func() bool { return r.nothingLeft() && r.peer.stateOf(fsm.KindVolume) == "absent" })
+		r.peer.set(model.Assignment{Version: 2, Host: "h1"})
+		r.await("everything to go", func() bool { return r.nothingLeft() && r.peer.stateOf(model.KindVolume) == "absent" })
 		if took := time.Since(began); took > time.Minute {
 			t.Errorf("the unwanted clone was waited for, %v: want it cancelled", took)
 		}
@@ -441,7 +441,7 @@ func TestStepThatStillRunsCountsAsHeldUntilItHasEnded(t *testing.T) {
 		defer r.peer.mu.Unlock()
 		for _, rep := range r.peer.reports {
 			for _, o := range rep.Objects {
-				if rep.Applied == 2 && o.Kind == fsm.KindVolume && o.ID != volumeID {
+				if rep.Applied == 2 && o.Kind == model.KindVolume && o.ID != volumeID {
 					t.Errorf("reported volume %q", o.ID)
 				}
 			}
@@ -455,11 +455,11 @@ func TestNewGenerationReplacesTheRunningNode(t *testing.T) {
 		r.start()
 		defer r.end()
 		r.peer.set(r.cluster(1, 1))
-		r.await("the node to be ready", func() bool { return r.peer.stateOf(fsm.KindNode) == fsm.ObjReady })
+		r.await("the node to be ready", func() bool { return r.peer.stateOf(model.KindNode) == model.ObjReady })
 		r.peer.set(r.cluster(2, 2))
 		r.await("generation 2 to be ready", func() bool {
-			o := r.peer.last(fsm.KindNode)
-			return o != nil && o.State == fsm.ObjReady && o.Generation == 2
+			o := r.peer.last(model.KindNode)
+			return o != nil && o.State == model.ObjReady && o.Generation == 2
 		})
 	})
 }
@@ -473,7 +473,7 @@ func TestWorkerLetsTheFrontendBootFirst(t *testing.T) {
 		defer r.end()
 		began := time.Now()
 		r.peer.set(as)
-		r.await("the worker to be ready", func() bool { return r.peer.stateOf(fsm.KindNode) == fsm.ObjReady })
+		r.await("the worker to be ready", func() bool { return r.peer.stateOf(model.KindNode) == model.ObjReady })
 		if took := time.Since(began); took < 5*time.Second || took > 7*time.Second {
 			t.Errorf("ready after %v, want the delay of 4 s and the boot of 1 s", took)
 		}
@@ -486,9 +486,9 @@ func TestDeadHypervisorKeepsTheAgentFromActingAndItRecovers(t *testing.T) {
 		r.start()
 		defer r.end()
 		r.peer.set(r.cluster(1, 1))
-		r.await("the node to be ready", func() bool { return r.peer.stateOf(fsm.KindNode) == fsm.ObjReady })
+		r.await("the node to be ready", func() bool { return r.peer.stateOf(model.KindNode) == model.ObjReady })
 		r.host.Fail("Domains.List", 1000, errors.New("connection refused"))
-		r.peer.set(fsm.Assignment{Version: 2, Host: "h1"})
+		r.peer.set(model.Assignment{Version: 2, Host: "h1"})
 		time.Sleep(time.Minute)
 		synctest.Wait()
 		if n, err := r.host.Networks().List(t.Context()); err != nil || len(n) != 1 {

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // The agent of a shared store bars lost hosts before it gives their disks to others; see fsm/sharedstore.go.
@@ -23,7 +23,7 @@ type bars struct {
 
 // barsWait reports whether the store has yet to bar a host.
 func (in diffInput) barsWait() bool {
-	return in.bars.done != digest(in.assign.Clients) && slices.ContainsFunc(in.assign.Clients, func(c fsm.ClientWork) bool { return c.Barred })
+	return in.bars.done != digest(in.assign.Clients) && slices.ContainsFunc(in.assign.Clients, func(c model.ClientWork) bool { return c.Barred })
 }
 
 func diffBars(in diffInput) []action {
@@ -33,7 +33,7 @@ func diffBars(in diffInput) []action {
 	return []action{{key: "bars", what: "bar lost hosts, admit others: " + digest(in.assign.Clients), run: setBars(in.assign.Clients)}}
 }
 
-func setBars(clients []fsm.ClientWork) runFunc {
+func setBars(clients []model.ClientWork) runFunc {
 	return func(ctx context.Context, a *Agent, _ func(string)) error {
 		a.mu.Lock()
 		a.bars.done = "" // a call that fails may have done a part
@@ -60,7 +60,7 @@ func setBars(clients []fsm.ClientWork) runFunc {
 
 // vouch asks a storage host which disks this host still has. A shared store answers for all of them: it gives none
 // away before it has barred this host, and has then waited for vouchLasts.
-func (a *Agent) vouch(ctx context.Context, storage string, disks map[string]string, shared []fsm.DiskWork) (time.Duration, []string, error) {
+func (a *Agent) vouch(ctx context.Context, storage string, disks map[string]string, shared []model.DiskWork) (time.Duration, []string, error) {
 	if len(shared) == 0 || a.cfg.Shared == nil {
 		return a.cfg.Source.Vouch(ctx, storage, disks)
 	}
@@ -72,14 +72,14 @@ func (a *Agent) vouch(ctx context.Context, storage string, disks map[string]stri
 
 // barred asks the shared store with the key of one disk. A disk may just have been taken away, so it chooses the
 // first of those that have failed least.
-func (a *Agent) barred(ctx context.Context, disks []fsm.DiskWork) (bool, error) {
+func (a *Agent) barred(ctx context.Context, disks []model.DiskWork) (bool, error) {
 	a.mu.Lock()
 	unanswered := map[string]int{}
 	for _, d := range disks {
 		unanswered[d.Volume] = a.bars.unanswered[d.Volume]
 	}
 	a.mu.Unlock()
-	d := slices.MinFunc(disks, func(x, y fsm.DiskWork) int { return unanswered[x.Volume] - unanswered[y.Volume] })
+	d := slices.MinFunc(disks, func(x, y model.DiskWork) int { return unanswered[x.Volume] - unanswered[y.Volume] })
 	barred, err := a.cfg.Shared.Barred(ctx, a.cfg.Shared.Disk(d.Volume, d.Shared, d.User, d.Secret))
 	if err != nil {
 		unanswered[d.Volume]++

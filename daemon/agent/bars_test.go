@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops"
 )
 
@@ -30,7 +30,7 @@ func TestSharedStoreIsAskedWithAKeyThatStillWorks(t *testing.T) {
 	store := &oneKey{volume: "b"}
 	a := &Agent{cfg: Config{Shared: store}}
 	vouches := func() bool {
-		_, kept, _ := a.vouch(t.Context(), "ceph", map[string]string{"a": "", "b": ""}, []fsm.DiskWork{{Volume: "a"}, {Volume: "b"}})
+		_, kept, _ := a.vouch(t.Context(), "ceph", map[string]string{"a": "", "b": ""}, []model.DiskWork{{Volume: "a"}, {Volume: "b"}})
 		return slices.Contains(kept, "b")
 	}
 	if got := [3]bool{vouches(), vouches(), vouches()}; got != [3]bool{false, true, true} {

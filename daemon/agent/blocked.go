@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops"
 )
 
@@ -21,7 +21,7 @@ type block struct {
 }
 
 // blockOf notes the state of a node's machine, and returns its I/O error for as long as that counts.
-func (b *boots) blockOf(n fsm.NodeWork, d hostops.Domain, now time.Time) (block, bool) {
+func (b *boots) blockOf(n model.NodeWork, d hostops.Domain, now time.Time) (block, bool) {
 	if b == nil {
 		return block{}, false
 	}
@@ -45,7 +45,7 @@ func (b *boots) blockOf(n fsm.NodeWork, d hostops.Domain, now time.Time) (block,
 }
 
 // diffBlocked corrects the action of a node that waits for a store, which the hypervisor may call running.
-func diffBlocked(in diffInput, n fsm.NodeWork, act action) action {
+func diffBlocked(in diffInput, n model.NodeWork, act action) action {
 	key := nodeKey(n.Reservation, n.Node)
 	d, m := in.seen.domains[key], in.seen.mirrors[key]
 	b, blocked := in.boots.blockOf(n, d, in.now)
@@ -54,14 +54,14 @@ func diffBlocked(in diffInput, n fsm.NodeWork, act action) action {
 			"its writes wait for a store that was lost during a copy of its disk. The disk itself is whole. Run \"vcnctl node restart %s %s --now\", or its host does so at %s",
 			in.assign.Clusters[n.Reservation].Name, n.Node, m.Ending.Add(mirrorStuckMax).UTC().Format("15:04 MST"))}, true
 	}
-	if state := act.object.State; !blocked || n.Migration != nil || state != fsm.ObjReady && state != fsm.ObjBooting && state != fsm.ObjPaused {
+	if state := act.object.State; !blocked || n.Migration != nil || state != model.ObjReady && state != model.ObjBooting && state != model.ObjPaused {
 		return act
 	}
 	if d.State == hostops.DomainRunning { // another step would reset the pause between the tries to resume
 		act = action{key: act.key, due: b.ends}
 	}
 	in.uses[leasedNode(n)] = use{last: in.now} // it is not idle
-	act.object = nodeObject(n.Reservation, n.Node, n.Generation, fsm.ObjPaused, b.why)
+	act.object = nodeObject(n.Reservation, n.Node, n.Generation, model.ObjPaused, b.why)
 	act.object.Blocked, act.object.BlockedBy = true, b.disk
 	return act
 }

@@ -6,21 +6,21 @@ import (
 	"testing/synctest"
 	"time"
 
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops"
 )
 
 // moving returns an assignment in which the frontend's disk is mirrored from its own host to the storage host.
-func (r *remoteRig) moving(version uint64) fsm.Assignment {
+func (r *remoteRig) moving(version uint64) model.Assignment {
 	r.peer.mu.Lock()
 	r.peer.epoch = "before"
 	r.peer.mu.Unlock()
 	target := r.remote(version, 1).Nodes[0].DiskWork
 	as := r.cluster(version, 1)
-	as.Transfers = []fsm.TransferWork{{
-		Kind: fsm.TransferMove, Way: fsm.WayMirror, Stage: fsm.StageCopying, Try: version, From: "h1", To: "storage",
-		User:   fsm.DiskUser{Reservation: "res-1", Node: "frontend", Host: "h1", Generation: 1},
-		Copies: []fsm.CopyWork{{Source: volumeID, Target: fsm.VolumeWork{ID: volumeID}, Open: target}},
+	as.Transfers = []model.TransferWork{{
+		Kind: model.TransferMove, Way: model.WayMirror, Stage: model.StageCopying, Try: version, From: "h1", To: "storage",
+		User:   model.DiskUser{Reservation: "res-1", Node: "frontend", Host: "h1", Generation: 1},
+		Copies: []model.CopyWork{{Source: volumeID, Target: model.VolumeWork{ID: volumeID}, Open: target}},
 	}}
 	return as
 }
@@ -31,7 +31,7 @@ func (r *rig) staysBlocked(volume string) {
 	for range 20 {
 		r.host.PauseOn("res-1", "frontend", volume)
 		time.Sleep(3 * time.Second)
-		if o := r.peer.last(fsm.KindNode); o.State != fsm.ObjPaused || !o.Blocked || o.BlockedBy != volume {
+		if o := r.peer.last(model.KindNode); o.State != model.ObjPaused || !o.Blocked || o.BlockedBy != volume {
 			r.t.Fatalf("a node that %s blocks is reported as %+v", volume, o)
 		}
 	}
@@ -64,8 +64,8 @@ func TestBlockedNodeGoesOnWithItsMovedDisk(t *testing.T) {
 		r.host.Pause("res-1", "frontend")
 		r.peer.set(r.moving(2))
 		time.Sleep(time.Minute)
-		if d := r.domain(); !d.Blocked || r.peer.stateOf(fsm.KindMirror) != fsm.ObjReady {
-			t.Fatalf("before the switch it is %+v, and its copy %+v", d, r.peer.last(fsm.KindMirror))
+		if d := r.domain(); !d.Blocked || r.peer.stateOf(model.KindMirror) != model.ObjReady {
+			t.Fatalf("before the switch it is %+v, and its copy %+v", d, r.peer.last(model.KindMirror))
 		}
 		stale := seen{domains: map[string]hostops.Domain{"res-1/frontend": r.domain()}}
 		switched := r.remote(3, 1)
@@ -104,12 +104,12 @@ func TestNodeThatWaitsForTheLostTargetOfAMirrorNamesRemedyAndDeadline(t *testing
 				stick(r)
 				r.peer.set(r.cluster(3, 1))
 				time.Sleep(mirrorStuckMax - time.Minute)
-				if o := r.peer.last(fsm.KindNode); o.State != fsm.ObjPaused || !o.Blocked || !strings.HasSuffix(o.Message, `frontend --now", or its host does so at 00:10 UTC`) {
+				if o := r.peer.last(model.KindNode); o.State != model.ObjPaused || !o.Blocked || !strings.HasSuffix(o.Message, `frontend --now", or its host does so at 00:10 UTC`) {
 					t.Errorf("it is reported as %+v", o)
 				}
 				time.Sleep(4 * time.Minute)
 				if !r.ready() || r.domain().Started.Equal(started) {
-					t.Errorf("after the deadline it is %+v", r.peer.last(fsm.KindNode))
+					t.Errorf("after the deadline it is %+v", r.peer.last(model.KindNode))
 				}
 			})
 		})

@@ -5,7 +5,7 @@ import (
 	"maps"
 	"time"
 
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops"
 )
 
@@ -59,7 +59,7 @@ func (b *boots) count(in diffInput) {
 }
 
 // admit reports whether a node may start now. A frontend never waits.
-func (b *boots) admit(n fsm.NodeWork, now time.Time) bool {
+func (b *boots) admit(n model.NodeWork, now time.Time) bool {
 	if b == nil || b.most == 0 {
 		return true
 	}
@@ -83,7 +83,7 @@ func (b *boots) worked(m hostops.Meter) {
 
 // message returns the message of a node that boots. It changes each minute while the node's disks work, so
 // that a long check of a file system, or a roll's script, does not count as a stall.
-func (b *boots) message(n fsm.NodeWork, waits string) string {
+func (b *boots) message(n model.NodeWork, waits string) string {
 	if b == nil || b.busy[leasedNode(n)] == 0 {
 		return waits
 	}

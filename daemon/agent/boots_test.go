@@ -6,14 +6,14 @@ import (
 	"testing"
 	"time"
 
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops"
 )
 
 func TestHostBootsOnlyAsManyNodesAsItCanCarry(t *testing.T) {
 	b, in := newBoots(2), diffInput{now: time.Now(), seen: seen{domains: map[string]hostops.Domain{}, waits: map[string]string{}}}
 	for i := range 6 {
-		in.assign.Nodes = append(in.assign.Nodes, fsm.NodeWork{Reservation: res, Node: fmt.Sprint(i), Generation: 1})
+		in.assign.Nodes = append(in.assign.Nodes, model.NodeWork{Reservation: res, Node: fmt.Sprint(i), Generation: 1})
 	}
 	started := func(when, want string) {
 		t.Helper()
@@ -34,14 +34,14 @@ func TestHostBootsOnlyAsManyNodesAsItCanCarry(t *testing.T) {
 	started("one is ready", "012")
 	in.seen.domains[nodeKey(res, "1")], in.seen.waits[nodeKey(res, "1")] = hostops.Domain{Generation: 1}, "waiting for home"
 	started("one waits for others", "0123")
-	in.assign.Nodes = append(in.assign.Nodes, fsm.NodeWork{Reservation: "other", Node: "F", Frontend: true})
+	in.assign.Nodes = append(in.assign.Nodes, model.NodeWork{Reservation: "other", Node: "F", Frontend: true})
 	started("a frontend comes", "0123F")
 	in.now = b.next
 	started("their turns are over", "012345F")
 }
 
 func TestBusyDisksAreProgressOfABoot(t *testing.T) {
-	b, n, began := newBoots(0), fsm.NodeWork{Reservation: res, Node: "frontend", Generation: 1}, time.Now()
+	b, n, began := newBoots(0), model.NodeWork{Reservation: res, Node: "frontend", Generation: 1}, time.Now()
 	said := map[string]bool{}
 	for seconds := 30; seconds <= 180; seconds += 30 {
 		b.worked(hostops.Meter{Reservation: res, Node: "frontend", Generation: 1, Started: began, Read: began.Add(time.Duration(seconds) * time.Second)})
@@ -53,9 +53,9 @@ func TestBusyDisksAreProgressOfABoot(t *testing.T) {
 }
 
 func TestMachineThatIsBeingSetUpIsNotCalledPaused(t *testing.T) {
-	n := fsm.NodeWork{Reservation: "res-1", Node: "frontend", Generation: 1, Run: true}
+	n := model.NodeWork{Reservation: "res-1", Node: "frontend", Generation: 1, Run: true}
 	domains := map[string]hostops.Domain{"res-1/frontend": {Generation: 1, State: hostops.DomainPaused, Starting: true}}
-	if act := diffNode(diffInput{seen: seen{domains: domains}}, n); act.object.State != fsm.ObjWorking || act.run != nil {
+	if act := diffNode(diffInput{seen: seen{domains: domains}}, n); act.object.State != model.ObjWorking || act.run != nil {
 		t.Errorf("it is reported as %+v, with the step %q", act.object, act.what)
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops"
 	"vcn/hostops/fake"
 )
@@ -16,8 +16,8 @@ import (
 const homesID = "v-homes"
 
 // blank is an assignment of a data volume that no cluster uses.
-func blank(version uint64, size int64) fsm.Assignment {
-	return fsm.Assignment{Version: version, Host: "h1", Volumes: []fsm.VolumeWork{{ID: homesID, Blank: true, SizeBytes: size, Generation: version}}}
+func blank(version uint64, size int64) model.Assignment {
+	return model.Assignment{Version: version, Host: "h1", Volumes: []model.VolumeWork{{ID: homesID, Blank: true, SizeBytes: size, Generation: version}}}
 }
 
 // volume is the data volume as its host has it.
@@ -49,14 +49,14 @@ func TestDataVolumeIsMadeServedGrownAndKept(t *testing.T) {
 		r.start()
 		defer r.end()
 		r.peer.set(blank(1, 1<<30))
-		r.await("the volume to be ready", func() bool { return r.peer.stateOf(fsm.KindVolume) == fsm.ObjReady })
+		r.await("the volume to be ready", func() bool { return r.peer.stateOf(model.KindVolume) == model.ObjReady })
 		if v, ok := r.volume(); !ok || v.SizeBytes != 1<<30 || len(r.exports()) != 0 {
 			t.Fatalf("%+v, served %+v", v, r.exports())
 		}
 
 		as := blank(2, 1<<30)
 		as.Volumes[0].Made = true
-		as.Volumes[0].Access = []fsm.AccessWork{{Host: "h2", Addr: "192.0.2.2", User: "h2", Secret: secretOf(2)}}
+		as.Volumes[0].Access = []model.AccessWork{{Host: "h2", Addr: "192.0.2.2", User: "h2", Secret: secretOf(2)}}
 		r.peer.set(as)
 		r.await("it to be served", func() bool { x := r.exports(); return len(x) == 1 && x[0].Generation == 2 })
 
@@ -78,19 +78,19 @@ func TestDataVolumeIsMadeServedGrownAndKept(t *testing.T) {
 		if _, ok := r.volume(); !ok {
 			t.Error("it is gone with the cluster that used it")
 		}
-		r.await("it to be ready", func() bool { return r.peer.stateOf(fsm.KindVolume) == fsm.ObjReady })
+		r.await("it to be ready", func() bool { return r.peer.stateOf(model.KindVolume) == model.ObjReady })
 
 		if err := r.host.Volumes().Remove(t.Context(), homesID); err != nil {
 			t.Fatal(err)
 		}
 		r.await("its loss to be reported", func() bool {
-			o := r.peer.last(fsm.KindVolume)
-			return o != nil && o.State == fsm.ObjFailed && strings.Contains(o.Message, "gone")
+			o := r.peer.last(model.KindVolume)
+			return o != nil && o.State == model.ObjFailed && strings.Contains(o.Message, "gone")
 		})
 		if _, ok := r.volume(); ok {
 			t.Error("a lost volume was made anew")
 		}
-		r.peer.set(fsm.Assignment{Version: 5, Host: "h1"})
+		r.peer.set(model.Assignment{Version: 5, Host: "h1"})
 		r.await("everything to go", r.nothingLeft)
 	})
 }
@@ -102,7 +102,7 @@ func TestDataVolumeIsCopiedWhenNobodyIsServedTheOther(t *testing.T) {
 		r.start()
 		defer r.end()
 		as := blank(1, 1<<30)
-		as.Volumes[0].Access = []fsm.AccessWork{{Host: "h2", Addr: "192.0.2.2", User: "h2", Secret: secretOf(1)}}
+		as.Volumes[0].Access = []model.AccessWork{{Host: "h2", Addr: "192.0.2.2", User: "h2", Secret: secretOf(1)}}
 		r.peer.set(as)
 		r.await("it to be served", func() bool { return len(r.exports()) == 1 })
 
@@ -113,7 +113,7 @@ func TestDataVolumeIsCopiedWhenNobodyIsServedTheOther(t *testing.T) {
 		}
 		as = blank(2, 1<<30)
 		as.Volumes[0].Made = true
-		as.Volumes = append(as.Volumes, fsm.VolumeWork{ID: copyID, Blank: true, Copy: homesID, SizeBytes: 1 << 30, Generation: 1})
+		as.Volumes = append(as.Volumes, model.VolumeWork{ID: copyID, Blank: true, Copy: homesID, SizeBytes: 1 << 30, Generation: 1})
 		r.host.Fail("Targets.Withdraw", 3, hostops.ErrBusy)
 		r.peer.set(as)
 		r.await("the copy", func() bool {
@@ -126,11 +126,11 @@ func TestDataVolumeIsCopiedWhenNobodyIsServedTheOther(t *testing.T) {
 }
 
 // withData gives the rig's node two data volumes: one of its own host, one of the storage host.
-func (r *remoteRig) withData(version, generation uint64) fsm.Assignment {
+func (r *remoteRig) withData(version, generation uint64) model.Assignment {
 	r.t.Helper()
 	as := r.cluster(version, generation)
-	as.Volumes = append(as.Volumes, fsm.VolumeWork{ID: "v-local", Blank: true, SizeBytes: 1 << 30, Generation: generation})
-	as.Nodes[0].Data = []fsm.DiskWork{{Volume: "v-local"}, {Volume: homesID, Portal: "192.0.2.5:3260", User: "h1", Secret: secretOf(generation)}}
+	as.Volumes = append(as.Volumes, model.VolumeWork{ID: "v-local", Blank: true, SizeBytes: 1 << 30, Generation: generation})
+	as.Nodes[0].Data = []model.DiskWork{{Volume: "v-local"}, {Volume: homesID, Portal: "192.0.2.5:3260", User: "h1", Secret: secretOf(generation)}}
 	if err := r.storage.Targets().Publish(r.t.Context(), hostops.Export{
 		Volume: homesID, Path: "/fake/storage/" + homesID, IQN: hostops.TargetIQN(homesID), Generation: generation,
 		Access: []hostops.Access{{Initiator: hostops.InitiatorIQN("h1"), Addr: netip.MustParseAddr("192.0.2.1"), User: "h1", Secret: secretOf(generation)}},
@@ -163,7 +163,7 @@ func TestNodeHasItsDataVolumesBehindItsOwnDisk(t *testing.T) {
 				r.peer.set(r.withData(2, 2))
 				r.await("generation 2 to run", r.running(2))
 				r.await("it to be ready", r.ready)
-				r.peer.set(fsm.Assignment{Version: 3, Host: "h1"})
+				r.peer.set(model.Assignment{Version: 3, Host: "h1"})
 				r.await("everything to go", r.clean)
 			})
 		})
@@ -181,7 +181,7 @@ func TestNodeThatLosesADataVolumeStops(t *testing.T) {
 		if err := r.storage.Targets().Withdraw(t.Context(), homesID); err != nil {
 			t.Fatal(err)
 		}
-		r.await("the node to stop", func() bool { return r.peer.stateOf(fsm.KindNode) == fsm.ObjPaused })
+		r.await("the node to stop", func() bool { return r.peer.stateOf(model.KindNode) == model.ObjPaused })
 	})
 }
 
@@ -191,13 +191,13 @@ func TestBootingNodesMessageIsWhatItWaitsFor(t *testing.T) {
 		r.start()
 		defer r.end()
 		r.peer.set(r.cluster(1, 1))
-		r.await("the node to boot", func() bool { return r.peer.stateOf(fsm.KindNode) == fsm.ObjBooting })
+		r.await("the node to boot", func() bool { return r.peer.stateOf(model.KindNode) == model.ObjBooting })
 		_, console := r.agent.nodeFiles("res-1", "frontend")
 		if err := os.WriteFile(console, []byte("[ 6.2] vcn: waiting for volume homes at /home: it is damaged\r\n"), 0o600); err != nil {
 			t.Fatal(err)
 		}
 		r.await("its message", func() bool {
-			return r.peer.last(fsm.KindNode).Message == "waiting for volume homes at /home: it is damaged"
+			return r.peer.last(model.KindNode).Message == "waiting for volume homes at /home: it is damaged"
 		})
 	})
 }

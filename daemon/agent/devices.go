@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops"
 )
 
@@ -69,7 +69,7 @@ func (s *stock) holder(address string) string {
 // choose returns the claims that a node should have, in the order of its pools: its own that are in service,
 // and then free devices. short names a pool of which there are too few. Devices of nodes for which gone is true
 // count as free.
-func (s *stock) choose(n fsm.NodeWork, gone func(key string) bool) (claims []claim, short string) {
+func (s *stock) choose(n model.NodeWork, gone func(key string) bool) (claims []claim, short string) {
 	key := nodeKey(n.Reservation, n.Node)
 	for pool, count := range n.Devices.All() {
 		usable := func(d hostops.Device) bool { return d.Pool == pool && d.Fault == "" }
@@ -90,7 +90,7 @@ func (s *stock) choose(n fsm.NodeWork, gone func(key string) bool) (claims []cla
 func nobody(string) bool { return false }
 
 // diffDevices claims and prepares the devices of a node that does not run. It returns false if all are ready.
-func diffDevices(in diffInput, n fsm.NodeWork, act *action) bool {
+func diffDevices(in diffInput, n model.NodeWork, act *action) bool {
 	if n.Devices == "" {
 		return false
 	}
@@ -101,13 +101,13 @@ func diffDevices(in diffInput, n fsm.NodeWork, act *action) bool {
 		return false
 	case short == "":
 		act.what, act.run, act.pool = "prepare devices", prepareDevices(n), deviceSteps
-		act.object.State, act.object.Message = fsm.ObjWorking, "resetting and checking its devices"
+		act.object.State, act.object.Message = model.ObjWorking, "resetting and checking its devices"
 		return true
 	}
 	leaves := func(key string) bool {
-		return !slices.ContainsFunc(in.assign.Nodes, func(o fsm.NodeWork) bool { return nodeKey(o.Reservation, o.Node) == key && !o.Stop })
+		return !slices.ContainsFunc(in.assign.Nodes, func(o model.NodeWork) bool { return nodeKey(o.Reservation, o.Node) == key && !o.Stop })
 	}
-	act.object.State, act.object.Message = fsm.ObjWaiting, "the last tenant of its devices is still being removed"
+	act.object.State, act.object.Message = model.ObjWaiting, "the last tenant of its devices is still being removed"
 	if _, short = in.seen.stock.choose(n, leaves); short != "" {
 		act.object.Lacks, act.object.Message = true, "too few devices of "+short+" on its host are in service: it moves when another host has room"
 	}
@@ -116,14 +116,14 @@ func diffDevices(in diffInput, n fsm.NodeWork, act *action) bool {
 
 // stillHere reports whether a disk's node has left this host for lack of devices, and has yet to be removed. It
 // has opened the disk directly if it has started after all, and no target could cut it off.
-func (in diffInput) stillHere(v fsm.VolumeWork) bool {
+func (in diffInput) stillHere(v model.VolumeWork) bool {
 	key := nodeKey(v.Reservation, v.Node)
-	return len(in.seen.stock.claims[key]) > 0 && !slices.ContainsFunc(in.assign.Nodes, func(n fsm.NodeWork) bool { return nodeKey(n.Reservation, n.Node) == key })
+	return len(in.seen.stock.claims[key]) > 0 && !slices.ContainsFunc(in.assign.Nodes, func(n model.NodeWork) bool { return nodeKey(n.Reservation, n.Node) == key })
 }
 
 // prepareDevices claims the devices of a node, and resets and checks each. One that fails is replaced by the next
 // round, if the host has another.
-func prepareDevices(n fsm.NodeWork) runFunc {
+func prepareDevices(n model.NodeWork) runFunc {
 	return func(ctx context.Context, a *Agent, progress func(string)) error {
 		dir, _ := a.nodeFiles(n.Reservation, n.Node)
 		claims, err := a.claimDevices(ctx, n, dir)
@@ -152,7 +152,7 @@ func prepareDevices(n fsm.NodeWork) runFunc {
 }
 
 // claimDevices reads all claims anew and adds those of a node. Steps do that one at a time.
-func (a *Agent) claimDevices(ctx context.Context, n fsm.NodeWork, dir string) ([]claim, error) {
+func (a *Agent) claimDevices(ctx context.Context, n model.NodeWork, dir string) ([]claim, error) {
 	devices, err := a.cfg.Devices.List(ctx)
 	if err != nil {
 		return nil, err
@@ -200,7 +200,7 @@ func (s *stock) read(ctx context.Context, c Config, nodesDir string) (err error)
 }
 
 // functionsOf returns the devices of a node as its machine needs them.
-func (s *stock) functionsOf(n fsm.NodeWork) (out [][]string) {
+func (s *stock) functionsOf(n model.NodeWork) (out [][]string) {
 	if n.Devices == "" {
 		return nil
 	}

@@ -7,13 +7,13 @@ import (
 	"time"
 
 	"vcn/api"
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops"
 	"vcn/hostops/fake"
 )
 
 // withDevices is a cluster whose node has some devices of the pool gpu.
-func (r *rig) withDevices(index uint64, devices api.Devices) fsm.Assignment {
+func (r *rig) withDevices(index uint64, devices api.Devices) model.Assignment {
 	as := r.cluster(index, 1)
 	as.Nodes[0].Devices = devices
 	return as
@@ -27,7 +27,7 @@ func (r *rig) passed() (addresses []string) {
 	return addresses
 }
 
-func (r *rig) nodeIsReady() bool { return r.peer.stateOf(fsm.KindNode) == fsm.ObjReady }
+func (r *rig) nodeIsReady() bool { return r.peer.stateOf(model.KindNode) == model.ObjReady }
 
 func TestDeviceThatFailsItsCheckIsReplacedBeforeTheNodeStarts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -52,7 +52,7 @@ func TestNodeWithoutAWorkingDeviceSaysSoAndDoesNotStart(t *testing.T) {
 		r.start()
 		defer r.end()
 		r.peer.set(r.withDevices(1, "gpu=1"))
-		r.await("the lack to be reported", func() bool { o := r.peer.last(fsm.KindNode); return o != nil && o.Lacks })
+		r.await("the lack to be reported", func() bool { o := r.peer.last(model.KindNode); return o != nil && o.Lacks })
 		if n := len(r.host.Inventory().Domains); n > 0 {
 			t.Errorf("%d nodes have started", n)
 		}

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops"
 )
 
@@ -28,12 +28,12 @@ type action struct {
 	paced     bool      // wanted again and again, when it says so itself
 	due       time.Time // with run nil: look again then
 	run       func(ctx context.Context, a *Agent, progress func(string)) error
-	object    fsm.Object
+	object    model.Object
 }
 
 // diffInput is all that diff looks at.
 type diffInput struct {
-	assign      fsm.Assignment
+	assign      model.Assignment
 	live        bool
 	seen        seen
 	now         time.Time
@@ -79,14 +79,14 @@ func diffNetworks(in diffInput) []action {
 	want := map[int]bool{}
 	for _, n := range in.assign.Networks {
 		want[n.VLAN] = true
-		act := action{key: networkKey(n.VLAN), object: fsm.Object{
-			Kind: fsm.KindNetwork, ID: strconv.Itoa(n.VLAN), Reservation: n.Reservation, State: fsm.ObjReady,
+		act := action{key: networkKey(n.VLAN), object: model.Object{
+			Kind: model.KindNetwork, ID: strconv.Itoa(n.VLAN), Reservation: n.Reservation, State: model.ObjReady,
 		}}
 		got, ok := in.seen.networks[n.VLAN]
 		if !ok || !got.Healthy || got.Reservation != n.Reservation || in.netted[n.VLAN] != digest(n) {
 			act.what, act.run = "make network", ensureNetwork(n)
 			if !ok || !got.Healthy {
-				act.object.State, act.object.Message = fsm.ObjWorking, got.Detail
+				act.object.State, act.object.Message = model.ObjWorking, got.Detail
 			}
 		}
 		acts = append(acts, act)
@@ -95,8 +95,8 @@ func diffNetworks(in diffInput) []action {
 		if want[vlan] {
 			continue
 		}
-		act := action{key: networkKey(vlan), removes: true, object: fsm.Object{
-			Kind: fsm.KindNetwork, ID: strconv.Itoa(vlan), Reservation: n.Reservation, State: fsm.ObjStopping,
+		act := action{key: networkKey(vlan), removes: true, object: model.Object{
+			Kind: model.KindNetwork, ID: strconv.Itoa(vlan), Reservation: n.Reservation, State: model.ObjStopping,
 		}}
 		if in.live && !holdsDomain(in.seen, n.Reservation) {
 			act.what, act.run = "remove network", removeNetwork(vlan)
@@ -127,7 +127,7 @@ func diffNodes(in diffInput) []action {
 		if want[key] {
 			continue
 		}
-		act := action{key: fsm.KindNode + "/" + key, removes: true, object: nodeObject(d.Reservation, d.Node, d.Generation, fsm.ObjStopping, "")}
+		act := action{key: model.KindNode + "/" + key, removes: true, object: nodeObject(d.Reservation, d.Node, d.Generation, model.ObjStopping, "")}
 		if in.live {
 			act.what, act.run = "remove node", afterFarewell(in, d, removeNode(d.Reservation, d.Node))
 			if farewellOf(in.assign, leasedDomain(d)) >= 0 {
@@ -141,7 +141,7 @@ func diffNodes(in diffInput) []action {
 			continue
 		}
 		reservation, node, _ := strings.Cut(key, "/")
-		act := action{key: fsm.KindNode + "/" + key, removes: true, object: nodeObject(reservation, node, 0, fsm.ObjStopping, "")}
+		act := action{key: model.KindNode + "/" + key, removes: true, object: nodeObject(reservation, node, 0, model.ObjStopping, "")}
 		if in.live {
 			act.what, act.run = "remove node", removeNode(reservation, node)
 		}
@@ -160,16 +160,16 @@ func diffNodes(in diffInput) []action {
 	return acts
 }
 
-func nodeObject(reservation, node string, generation uint64, state, msg string) fsm.Object {
-	return fsm.Object{
-		Kind: fsm.KindNode, ID: nodeKey(reservation, node), Reservation: reservation, Node: node,
+func nodeObject(reservation, node string, generation uint64, state, msg string) model.Object {
+	return model.Object{
+		Kind: model.KindNode, ID: nodeKey(reservation, node), Reservation: reservation, Node: node,
 		Generation: generation, State: state, Message: msg,
 	}
 }
 
-func diffNode(in diffInput, n fsm.NodeWork) action {
+func diffNode(in diffInput, n model.NodeWork) action {
 	key := nodeKey(n.Reservation, n.Node)
-	act := action{key: fsm.KindNode + "/" + key, object: nodeObject(n.Reservation, n.Node, n.Generation, fsm.ObjWaiting, "")}
+	act := action{key: model.KindNode + "/" + key, object: nodeObject(n.Reservation, n.Node, n.Generation, model.ObjWaiting, "")}
 	if d := in.seen.domains[key]; up(d) && d.Generation < n.Generation {
 		act.object.Outdated = true
 	}
@@ -190,9 +190,9 @@ func diffNode(in diffInput, n fsm.NodeWork) action {
 	if have && d.Generation >= n.Generation {
 		switch d.State {
 		case hostops.DomainRunning:
-			act.object.State, act.object.Message = fsm.ObjBooting, in.boots.message(n, in.seen.waits[key])
+			act.object.State, act.object.Message = model.ObjBooting, in.boots.message(n, in.seen.waits[key])
 			if d.Ready {
-				act.object.State = fsm.ObjReady
+				act.object.State = model.ObjReady
 				act.object.Message = in.rivalMessage(n)
 				act.object.Measured, act.object.Full = in.spaces[leasedNode(n)].measured, in.spaces[leasedNode(n)].warning
 				act.object.Queue, act.object.Quiet = in.queueOf(n), in.uses[leasedNode(n)].quiet
@@ -213,25 +213,25 @@ func diffNode(in diffInput, n fsm.NodeWork) action {
 			return act
 		case hostops.DomainPaused:
 			if d.Starting {
-				act.object.State, act.object.Message = fsm.ObjWorking, "starting"
+				act.object.State, act.object.Message = model.ObjWorking, "starting"
 				return act
 			}
 			// Stopped on an I/O error: it goes on once its disk answers again,
 			// and stops again if it does not.
-			act.object.State, act.object.Message = fsm.ObjPaused, d.Detail
+			act.object.State, act.object.Message = model.ObjPaused, d.Detail
 			if nodeWaits(in, n) == "" {
 				act.what, act.run = "resume node", startNode(n, in.assign.Clusters[n.Reservation], in.seen)
 			}
 			return act
 		}
-		act.object.State, act.object.Message = fsm.ObjOff, d.Detail
+		act.object.State, act.object.Message = model.ObjOff, d.Detail
 	}
 	return diffStart(in, n, act)
 }
 
 // diffStart starts a node that does not run, once it has all that it needs. Its devices are checked while its disk
 // is made.
-func diffStart(in diffInput, n fsm.NodeWork, act action) action {
+func diffStart(in diffInput, n model.NodeWork, act action) action {
 	key := nodeKey(n.Reservation, n.Node)
 	d, have := in.seen.domains[key]
 	if up(d) && n.Devices != "" {
@@ -268,19 +268,19 @@ func diffStart(in diffInput, n fsm.NodeWork, act action) action {
 	if len(n.Serves) > 0 {
 		act.pool = longSteps // images may have to be packed
 	}
-	act.object.State, act.object.Message = fsm.ObjWorking, "starting"
+	act.object.State, act.object.Message = model.ObjWorking, "starting"
 	return act
 }
 
 // diffStop powers a node off cleanly and takes it from this host.
-func diffStop(in diffInput, n fsm.NodeWork, act action) action {
+func diffStop(in diffInput, n model.NodeWork, act action) action {
 	key := nodeKey(n.Reservation, n.Node)
 	delete(in.ranAt, key)
 	if _, runs := in.seen.domains[key]; !runs && !in.seen.files[key] {
-		act.object.State = fsm.ObjOff
+		act.object.State = model.ObjOff
 		return act
 	}
-	act.removes, act.object.State, act.object.Message = true, fsm.ObjStopping, "powering off"
+	act.removes, act.object.State, act.object.Message = true, model.ObjStopping, "powering off"
 	if in.live {
 		act.what, act.run, act.pool = "stop node", afterFarewell(in, in.seen.domains[key], stopNode(n.Reservation, n.Node)), stopSteps
 	}
@@ -288,7 +288,7 @@ func diffStop(in diffInput, n fsm.NodeWork, act action) action {
 }
 
 // nodeWaits says what a node needs before it can start, or nothing.
-func nodeWaits(in diffInput, n fsm.NodeWork) string {
+func nodeWaits(in diffInput, n model.NodeWork) string {
 	if !n.Run {
 		if n.Wait != "" {
 			return n.Wait
@@ -319,7 +319,7 @@ func diffImages(in diffInput) []action {
 	var acts []action
 	covered := map[string]bool{} // digests that an assigned image reports
 	for _, w := range in.assign.Images {
-		act := action{key: imageKey(w.Recipe), object: fsm.Object{Kind: fsm.KindImage, ID: w.Recipe, State: fsm.ObjReady}}
+		act := action{key: imageKey(w.Recipe), object: model.Object{Kind: model.KindImage, ID: w.Recipe, State: model.ObjReady}}
 		digestHere := w.Digest
 		if digestHere == "" {
 			digestHere = in.seen.recipes[w.Recipe]
@@ -334,15 +334,15 @@ func diffImages(in diffInput) []action {
 			}
 		case w.Build:
 			act.what, act.run, act.pool, act.project = "build image", buildImage(w), buildSteps, w.Project
-			act.object.State, act.object.Message = fsm.ObjWorking, "starting"
+			act.object.State, act.object.Message = model.ObjWorking, "starting"
 		case w.Digest == "":
-			act.object.State, act.object.Message = fsm.ObjWaiting, "another host builds it"
+			act.object.State, act.object.Message = model.ObjWaiting, "another host builds it"
 		case len(w.Sources) == 0:
-			act.object.State, act.object.Message = fsm.ObjWaiting, noSource
+			act.object.State, act.object.Message = model.ObjWaiting, noSource
 		default:
 			// New sources give the step another name, so that it does not wait.
 			act.what, act.run, act.pool = "fetch image from "+digest(w.Sources), fetchImage(w), longSteps
-			act.object.State, act.object.Message = fsm.ObjWorking, "fetching"
+			act.object.State, act.object.Message = model.ObjWorking, "fetching"
 			act.object.BootOnly = w.BootOnly
 		}
 		acts = append(acts, act)
@@ -351,8 +351,8 @@ func diffImages(in diffInput) []action {
 		if covered[d] {
 			continue
 		}
-		act := action{key: "kept-image/" + d, object: fsm.Object{
-			Kind: fsm.KindImage, ID: im.Recipe, State: fsm.ObjReady, Digest: d, SizeBytes: im.SizeBytes, BootOnly: im.Root == "",
+		act := action{key: "kept-image/" + d, object: model.Object{
+			Kind: model.KindImage, ID: im.Recipe, State: model.ObjReady, Digest: d, SizeBytes: im.SizeBytes, BootOnly: im.Root == "",
 		}}
 		if in.live && slices.Contains(in.assign.Retired, im.Recipe) {
 			act.removes, act.what, act.run = true, "remove image", removeImage(d)
@@ -365,12 +365,12 @@ func diffImages(in diffInput) []action {
 // nothingHeld is true where nothing could be damaged: whole images at most are
 // here or wanted.
 func nothingHeld(acts []action) bool {
-	return !slices.ContainsFunc(acts, func(act action) bool { return act.run != nil || act.object.Kind != fsm.KindImage })
+	return !slices.ContainsFunc(acts, func(act action) bool { return act.run != nil || act.object.Kind != model.KindImage })
 }
 
-func networkKey(vlan int) string    { return fsm.KindNetwork + "/" + strconv.Itoa(vlan) }
-func volumeKey(id string) string    { return fsm.KindVolume + "/" + id }
-func imageKey(recipe string) string { return fsm.KindImage + "/" + recipe }
+func networkKey(vlan int) string    { return model.KindNetwork + "/" + strconv.Itoa(vlan) }
+func volumeKey(id string) string    { return model.KindVolume + "/" + id }
+func imageKey(recipe string) string { return model.KindImage + "/" + recipe }
 
 // digest identifies a value by its JSON, to tell whether it is what was last
 // made so.

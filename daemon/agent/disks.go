@@ -11,7 +11,7 @@ import (
 	"strings"
 	"syscall"
 
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops"
 )
 
@@ -37,7 +37,7 @@ func readDisks(files Files, dir string) (iqns []string, err error) {
 }
 
 // listDisks writes volumeFile. A volume that has left it, and that is still attached, is found by diffDisks.
-func (a *Agent) listDisks(n fsm.NodeWork, s seen) error {
+func (a *Agent) listDisks(n model.NodeWork, s seen) error {
 	var volumes strings.Builder
 	for _, d := range n.Disks() {
 		if !d.Local() && d.Shared == 0 {
@@ -52,7 +52,7 @@ func (a *Agent) listDisks(n fsm.NodeWork, s seen) error {
 }
 
 // diskOf returns the volume itself where that is on this host, else its export.
-func (a *Agent) diskOf(w fsm.DiskWork, s seen) (hostops.Disk, error) {
+func (a *Agent) diskOf(w model.DiskWork, s seen) (hostops.Disk, error) {
 	if w.Shared != 0 && a.cfg.Shared == nil {
 		return hostops.Disk{}, fmt.Errorf("volume %s is in Ceph, and the vcnd.yaml of this host has no section ceph", w.Volume)
 	} else if w.Shared != 0 {
@@ -72,7 +72,7 @@ func (a *Agent) diskOf(w fsm.DiskWork, s seen) (hostops.Disk, error) {
 }
 
 // nodeDisks returns a node's own disk and its data volumes.
-func (a *Agent) nodeDisks(n fsm.NodeWork, s seen) (own hostops.Disk, data []hostops.DataDisk, err error) {
+func (a *Agent) nodeDisks(n model.NodeWork, s seen) (own hostops.Disk, data []hostops.DataDisk, err error) {
 	if own, err = a.diskOf(n.DiskWork, s); err != nil {
 		return own, nil, err
 	}
@@ -208,7 +208,7 @@ func diffDisks(in diffInput) []action {
 		act := action{key: "disk/" + iqn, removes: true}
 		id := strings.TrimPrefix(iqn, hostops.TargetIQN(""))
 		if _, here := in.seen.volumes[id]; !here && !carved[id] {
-			act.object = fsm.Object{Kind: fsm.KindVolume, ID: id, State: fsm.ObjStopping}
+			act.object = model.Object{Kind: model.KindVolume, ID: id, State: model.ObjStopping}
 		}
 		if in.live {
 			act.what, act.run = "detach disk", detachDisk(iqn)

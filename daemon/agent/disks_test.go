@@ -10,7 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops"
 	"vcn/hostops/fake"
 )
@@ -35,7 +35,7 @@ func secretOf(generation uint64) string { return "0123456789abcde" + string(rune
 
 // remote is the rig's cluster with its volume elsewhere, served to this host
 // under that generation.
-func (r *remoteRig) remote(version, generation uint64) fsm.Assignment {
+func (r *remoteRig) remote(version, generation uint64) model.Assignment {
 	r.t.Helper()
 	if err := r.storage.Targets().Publish(r.t.Context(), hostops.Export{
 		Volume: volumeID, Path: "/fake/storage/" + volumeID, IQN: hostops.TargetIQN(volumeID), Generation: generation,
@@ -66,7 +66,7 @@ func (r *remoteRig) running(generation uint64) func() bool {
 	}
 }
 
-func (r *remoteRig) ready() bool { return r.peer.stateOf(fsm.KindNode) == fsm.ObjReady }
+func (r *remoteRig) ready() bool { return r.peer.stateOf(model.KindNode) == model.ObjReady }
 
 func (r *remoteRig) clean() bool { return r.nothingLeft() && len(r.attached()) == 0 }
 
@@ -86,15 +86,15 @@ func TestRemoteDiskIsAttachedBeforeItsNodeStarts(t *testing.T) {
 		defer r.end()
 		r.peer.set(r.remote(1, 1))
 		r.await("the report of it", func() bool {
-			o := r.peer.last(fsm.KindNode)
-			return o != nil && o.State == fsm.ObjWorking && o.Message == "attaching its disk"
+			o := r.peer.last(model.KindNode)
+			return o != nil && o.State == model.ObjWorking && o.Message == "attaching its disk"
 		})
 		r.await("the node to be ready", r.ready)
 		s, ok := r.host.Spec("res-1", "frontend")
 		if at := r.attached(); !ok || len(at) != 1 || s.Disk.Path != at[0].Path || s.Disk.ISCSI != nil {
 			t.Errorf("disk %+v, attached %+v", s.Disk, at)
 		}
-		r.peer.set(fsm.Assignment{Version: 2, Host: "h1"})
+		r.peer.set(model.Assignment{Version: 2, Host: "h1"})
 		r.await("everything to go", r.clean)
 	})
 }
@@ -120,8 +120,8 @@ func TestRefusedDiskIsReportedAndTriedAgain(t *testing.T) {
 		as.Nodes[0].Secret = secretOf(2) // the storage host has not heard of it yet
 		r.peer.set(as)
 		r.await("the refusal's report", func() bool {
-			o := r.peer.last(fsm.KindNode)
-			return o != nil && o.State == fsm.ObjFailed && strings.Contains(o.Message, "attach disk of node frontend") && strings.Contains(o.Message, "access denied")
+			o := r.peer.last(model.KindNode)
+			return o != nil && o.State == model.ObjFailed && strings.Contains(o.Message, "attach disk of node frontend") && strings.Contains(o.Message, "access denied")
 		})
 		if at := r.attached(); len(at) != 0 {
 			t.Errorf("attached %+v", at)
@@ -140,7 +140,7 @@ func TestNewGenerationReattaches(t *testing.T) {
 		defer r.end()
 		r.peer.set(r.remote(2, 2))
 		r.await("generation 2 to run", r.running(2))
-		r.await("it to be ready", func() bool { o := r.peer.last(fsm.KindNode); return r.ready() && o.Generation == 2 })
+		r.await("it to be ready", func() bool { o := r.peer.last(model.KindNode); return r.ready() && o.Generation == 2 })
 		if at := r.attached(); len(at) != 1 || at[0].Detail != "" {
 			t.Errorf("attached %+v: want the new generation's, and let in", at)
 		}
@@ -173,7 +173,7 @@ func TestNodeUnassignedBetweenAttachAndStartLeavesNothing(t *testing.T) {
 		r.peer.set(r.remote(1, 1))
 		r.await("the disk to be attached", func() bool { return len(r.attached()) == 1 })
 		r.end()
-		r.peer.set(fsm.Assignment{Version: 2, Host: "h1"})
+		r.peer.set(model.Assignment{Version: 2, Host: "h1"})
 		r.start()
 		defer r.end()
 		r.await("everything to go", r.clean)
@@ -185,12 +185,12 @@ func TestAgentKilledBetweenDomainAndDetachGoesOn(t *testing.T) {
 		r := newRemoteRig(t)
 		r.up()
 		r.host.Hang("Initiators.Detach", 1)
-		r.peer.set(fsm.Assignment{Version: 2, Host: "h1"})
+		r.peer.set(model.Assignment{Version: 2, Host: "h1"})
 		r.await("the domain to go", func() bool {
 			d, err := r.host.Domains().List(t.Context())
 			return err == nil && len(d) == 0
 		})
-		if o := r.peer.last(fsm.KindNode); o == nil {
+		if o := r.peer.last(model.KindNode); o == nil {
 			t.Error("the node counts as gone while its disk is attached")
 		}
 		r.end()
@@ -200,7 +200,7 @@ func TestAgentKilledBetweenDomainAndDetachGoesOn(t *testing.T) {
 		r.start()
 		defer r.end()
 		r.await("everything to go", r.clean)
-		r.await("the node's report to go", func() bool { return r.peer.stateOf(fsm.KindNode) == "absent" })
+		r.await("the node's report to go", func() bool { return r.peer.stateOf(model.KindNode) == "absent" })
 	})
 }
 
@@ -210,9 +210,9 @@ func TestDiskInUseIsDetachedLater(t *testing.T) {
 		r.up()
 		defer r.end()
 		release := r.host.OpenDevice(r.attached()[0].Path)
-		r.peer.set(fsm.Assignment{Version: 2, Host: "h1"})
+		r.peer.set(model.Assignment{Version: 2, Host: "h1"})
 		r.await("the report of it", func() bool {
-			o := r.peer.last(fsm.KindNode)
+			o := r.peer.last(model.KindNode)
 			return o != nil && strings.Contains(o.Message, "busy")
 		})
 		release()
@@ -246,11 +246,11 @@ func TestStrayAttachmentIsDetachedOnlyOnAPeersWord(t *testing.T) {
 		r.host.Delay("Initiators.Detach", 1, time.Minute)
 		r.peer.set(as)
 		r.await("the report of it", func() bool {
-			o := r.peer.last(fsm.KindVolume)
-			return o != nil && o.ID == volumeID && o.State == fsm.ObjStopping
+			o := r.peer.last(model.KindVolume)
+			return o != nil && o.ID == volumeID && o.State == model.ObjStopping
 		})
 		r.await("it to go", func() bool { return len(r.attached()) == 0 })
-		r.await("its report to go", func() bool { return r.peer.stateOf(fsm.KindVolume) == "absent" })
+		r.await("its report to go", func() bool { return r.peer.stateOf(model.KindVolume) == "absent" })
 	})
 }
 
@@ -264,10 +264,10 @@ func TestLostTargetPausesNothing(t *testing.T) {
 		time.Sleep(10 * time.Minute)
 		synctest.Wait()
 		if !r.ready() || r.calls("Domains.Ensure") != before {
-			t.Errorf("the node is %s: want it left alone", r.peer.stateOf(fsm.KindNode))
+			t.Errorf("the node is %s: want it left alone", r.peer.stateOf(model.KindNode))
 		}
 		// And it can be removed meanwhile.
-		r.peer.set(fsm.Assignment{Version: 2, Host: "h1"})
+		r.peer.set(model.Assignment{Version: 2, Host: "h1"})
 		r.await("everything to go", r.clean)
 	})
 }
@@ -296,7 +296,7 @@ func TestOldCopyGoesAlthoughItsDiskIsServedToAnother(t *testing.T) {
 				time.Sleep(10 * time.Minute)
 				r.host.CutStorage(false)
 				r.peer.silence(nil)
-				r.peer.set(fsm.Assignment{Version: 2, Host: "h1"})
+				r.peer.set(model.Assignment{Version: 2, Host: "h1"})
 				r.await("everything to go", r.clean)
 			})
 		})
@@ -338,7 +338,7 @@ func TestHungHypervisorIsFreedByTheEndOfItsSession(t *testing.T) {
 		defer r.end()
 		r.host.Crash("res-1", "frontend") // it is killed; libvirt does not see it end
 		r.host.Fail("Domains.Remove", 1, errors.New("failed to terminate process: device or resource busy"))
-		r.peer.set(fsm.Assignment{Version: 2, Host: "h1"})
+		r.peer.set(model.Assignment{Version: 2, Host: "h1"})
 		r.await("everything to go", r.clean)
 	})
 }
@@ -352,7 +352,7 @@ func TestDamagedVolumeFileStopsNothing(t *testing.T) {
 		if err := os.WriteFile(path, []byte("../../etc\n"), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		r.peer.set(fsm.Assignment{Version: 2, Host: "h1"})
+		r.peer.set(model.Assignment{Version: 2, Host: "h1"})
 		r.await("everything to go", r.clean)
 	})
 }

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"vcn/api"
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/rolls"
 )
 
@@ -90,13 +90,13 @@ func diffDrains(in diffInput) []action {
 
 // drainAction is one worker's object. It is ready only on a fresh and positive
 // answer.
-func drainAction(in diffInput, n fsm.NodeWork, w fsm.DrainWork, st *drainState) action {
+func drainAction(in diffInput, n model.NodeWork, w model.DrainWork, st *drainState) action {
 	id := nodeKey(n.Reservation, w.Node)
-	o := fsm.Object{Kind: fsm.KindDrain, ID: id, Reservation: n.Reservation, Node: w.Node, State: fsm.ObjWaiting}
-	act := action{key: fsm.KindDrain + "/" + id}
+	o := model.Object{Kind: model.KindDrain, ID: id, Reservation: n.Reservation, Node: w.Node, State: model.ObjWaiting}
+	act := action{key: model.KindDrain + "/" + id}
 	switch {
 	case n.Imported:
-		o.State, o.Message = fsm.ObjReady, "vcn knows no scheduler in an imported image"
+		o.State, o.Message = model.ObjReady, "vcn knows no scheduler in an imported image"
 	case !in.guests:
 		o.Message = "this host cannot ask its nodes"
 	case !in.answers(n):
@@ -115,11 +115,11 @@ func drainAction(in diffInput, n fsm.NodeWork, w fsm.DrainWork, st *drainState) 
 		case !ok:
 			o.Message = "the scheduler is being asked"
 		case line.state == "idle":
-			o.State = fsm.ObjReady
+			o.State = model.ObjReady
 		case line.state == "busy":
-			o.State = fsm.ObjWorking
+			o.State = model.ObjWorking
 		case line.state == "failed":
-			o.State = fsm.ObjFailed
+			o.State = model.ObjFailed
 		}
 	}
 	act.object = o
@@ -128,9 +128,9 @@ func drainAction(in diffInput, n fsm.NodeWork, w fsm.DrainWork, st *drainState) 
 
 // schedulers returns the workers that schedulers are to drain, and apart from them the login
 // nodes, which no scheduler knows.
-func schedulers(c fsm.ClusterWork) (drains, login []fsm.DrainWork) {
+func schedulers(c model.ClusterWork) (drains, login []model.DrainWork) {
 	for _, w := range c.Drain {
-		if slices.ContainsFunc(c.Nodes, func(n fsm.Node) bool { return n.Name == w.Node && n.Appliance == rolls.ApplianceLogin }) {
+		if slices.ContainsFunc(c.Nodes, func(n model.Node) bool { return n.Name == w.Node && n.Appliance == rolls.ApplianceLogin }) {
 			login = append(login, w)
 		} else {
 			drains = append(drains, w)
@@ -140,29 +140,29 @@ func schedulers(c fsm.ClusterWork) (drains, login []fsm.DrainWork) {
 }
 
 // loginDrain is a login node's object: it has no jobs to wait for.
-func loginDrain(n fsm.NodeWork, w fsm.DrainWork) action {
+func loginDrain(n model.NodeWork, w model.DrainWork) action {
 	id := nodeKey(n.Reservation, w.Node)
-	return action{key: fsm.KindDrain + "/" + id, object: fsm.Object{Kind: fsm.KindDrain, ID: id, Reservation: n.Reservation,
-		Node: w.Node, State: fsm.ObjReady, Message: "a login node runs no jobs"}}
+	return action{key: model.KindDrain + "/" + id, object: model.Object{Kind: model.KindDrain, ID: id, Reservation: n.Reservation,
+		Node: w.Node, State: model.ObjReady, Message: "a login node runs no jobs"}}
 }
 
 // givesBackTooEarly: a worker that has left the cluster is gone from the list, too.
 // Its scheduler must forget it, which the frontend's new configuration brings,
 // before it would be given jobs again.
-func givesBackTooEarly(in diffInput, n fsm.NodeWork, drains []fsm.DrainWork, st *drainState) bool {
+func givesBackTooEarly(in diffInput, n model.NodeWork, drains []model.DrainWork, st *drainState) bool {
 	key := nodeKey(n.Reservation, n.Node)
 	have := in.seen.lives[key]
 	if have == nil || have.Cluster == in.sums[n.Reservation] || in.seen.drains[key] != drainListed {
 		return false
 	}
-	if slices.ContainsFunc(drains, func(d fsm.DrainWork) bool { return d.Node == n.Node }) {
+	if slices.ContainsFunc(drains, func(d model.DrainWork) bool { return d.Node == n.Node }) {
 		return false // a frontend that hands over gives nobody back, and takes no configuration
 	}
 	if st == nil || st.failed != "" {
 		return true // whom it had drained is not known
 	}
 	for w := range st.lines {
-		if !slices.ContainsFunc(drains, func(d fsm.DrainWork) bool { return d.Node == w }) {
+		if !slices.ContainsFunc(drains, func(d model.DrainWork) bool { return d.Node == w }) {
 			return true
 		}
 	}
@@ -171,7 +171,7 @@ func givesBackTooEarly(in diffInput, n fsm.NodeWork, drains []fsm.DrainWork, st 
 
 // askDrains has the scheduler's hooks drain exactly the listed workers, and keeps
 // what they say.
-func askDrains(n fsm.NodeWork, drains []fsm.DrainWork, known string) runFunc {
+func askDrains(n model.NodeWork, drains []model.DrainWork, known string) runFunc {
 	return func(ctx context.Context, a *Agent, _ func(string)) error {
 		dir, _ := a.nodeFiles(n.Reservation, n.Node)
 		if len(drains) > 0 && known == drainNone {
@@ -214,7 +214,7 @@ func askDrains(n fsm.NodeWork, drains []fsm.DrainWork, known string) runFunc {
 }
 
 // firstQuestion is what is known while a scheduler is asked that had drained nobody.
-func firstQuestion(drains []fsm.DrainWork) *drainState {
+func firstQuestion(drains []model.DrainWork) *drainState {
 	st := &drainState{began: time.Now(), lines: map[string]drainLine{}}
 	for _, w := range drains {
 		st.lines[w.Node] = drainLine{"unknown", "the scheduler is being asked"}
@@ -232,7 +232,7 @@ type asking struct {
 // drainBegins forgets what was known of workers that this question does not name:
 // it gives them back, whether or not its answer arrives, so that what was said of
 // them before is no longer true.
-func (a *Agent) drainBegins(reservation string, drains []fsm.DrainWork) asking {
+func (a *Agent) drainBegins(reservation string, drains []model.DrainWork) asking {
 	asked := asking{began: time.Now()}
 	for _, w := range drains {
 		asked.workers = append(asked.workers, w.Node)
@@ -270,7 +270,7 @@ func (st *drainState) uncertain() bool {
 }
 
 // drainReason is one reason for all; hooks take but one.
-func drainReason(drains []fsm.DrainWork) string {
+func drainReason(drains []model.DrainWork) string {
 	var all []string
 	for _, w := range drains {
 		if !slices.Contains(all, w.Reason) {

@@ -11,32 +11,32 @@ import (
 	"testing/synctest"
 	"time"
 
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops"
 	"vcn/rolls"
 )
 
 // draining is the rig's cluster with some workers to drain.
-func (r *rig) draining(index uint64, workers ...string) fsm.Assignment {
+func (r *rig) draining(index uint64, workers ...string) model.Assignment {
 	as := r.grown(index, 1, 3)
 	c := as.Clusters[res]
 	for _, w := range workers {
-		c.Drain = append(c.Drain, fsm.DrainWork{Node: w, Reason: "vcn: leaves the cluster"})
+		c.Drain = append(c.Drain, model.DrainWork{Node: w, Reason: "vcn: leaves the cluster"})
 	}
 	as.Clusters[res] = c
 	return as
 }
 
 // drained returns the last reported object of a worker's drain.
-func (r *rig) drained(worker string) fsm.Object {
+func (r *rig) drained(worker string) model.Object {
 	r.peer.mu.Lock()
 	defer r.peer.mu.Unlock()
 	for _, o := range r.peer.reports[len(r.peer.reports)-1].Objects {
-		if o.Kind == fsm.KindDrain && o.Node == worker {
+		if o.Kind == model.KindDrain && o.Node == worker {
 			return o
 		}
 	}
-	return fsm.Object{State: "absent"}
+	return model.Object{State: "absent"}
 }
 
 func drainRig(t *testing.T) *rig {
@@ -59,7 +59,7 @@ func TestDrainFollowsTheSchedulerAndGivesBack(t *testing.T) {
 		r.host.SetJobs(res, "frontend", "compute-1", "17 18")
 		r.peer.set(r.draining(3, "compute-1", "compute-2"))
 		r.await("answers", func() bool {
-			return r.drained("compute-1").State == fsm.ObjWorking && r.drained("compute-2").State == fsm.ObjReady
+			return r.drained("compute-1").State == model.ObjWorking && r.drained("compute-2").State == model.ObjReady
 		})
 		o := r.drained("compute-1")
 		if o.ID != "res-1/compute-1" || o.Reservation != res || o.Message != "17 18" {
@@ -69,13 +69,13 @@ func TestDrainFollowsTheSchedulerAndGivesBack(t *testing.T) {
 			t.Errorf("%v", d)
 		}
 		r.host.SetJobs(res, "frontend", "compute-1", "")
-		r.await("the jobs' end", func() bool { return r.drained("compute-1").State == fsm.ObjReady })
+		r.await("the jobs' end", func() bool { return r.drained("compute-1").State == model.ObjReady })
 		began := r.calls("Guests.Run")
 		pass(time.Minute)
 		if n := r.calls("Guests.Run") - began; n < 10 || n > 14 {
 			t.Errorf("asked %d times in a minute", n)
 		}
-		if s := r.drained("compute-1").State; s != fsm.ObjReady {
+		if s := r.drained("compute-1").State; s != model.ObjReady {
 			t.Errorf("%s while it is asked again", s)
 		}
 		r.peer.set(r.draining(4, "compute-2"))
@@ -100,7 +100,7 @@ func TestLoginNodeLeavesWithoutTheSchedulersWord(t *testing.T) {
 		as.Clusters[res].Nodes[3].Appliance = rolls.ApplianceLogin // compute-2
 		r.peer.set(as)
 		r.await("answers", func() bool {
-			return r.drained("compute-1").State == fsm.ObjWorking && r.drained("compute-2").State == fsm.ObjReady
+			return r.drained("compute-1").State == model.ObjWorking && r.drained("compute-2").State == model.ObjReady
 		})
 		if d := r.host.Drained(res, "frontend"); len(d) != 1 || d["compute-1"] == "" {
 			t.Errorf("the scheduler was asked to drain %v, want compute-1 alone", d)
@@ -131,10 +131,10 @@ func TestDrainIsNeverReadyWithoutAFreshAnswer(t *testing.T) {
 				r := drainRig(t)
 				defer r.end()
 				r.peer.set(r.draining(3, "compute-1"))
-				r.await("the answer", func() bool { return r.drained("compute-1").State == fsm.ObjReady })
+				r.await("the answer", func() bool { return r.drained("compute-1").State == model.ObjReady })
 				spoil(r)
 				began := time.Now()
-				r.await("the doubt", func() bool { return r.drained("compute-1").State == fsm.ObjWaiting })
+				r.await("the doubt", func() bool { return r.drained("compute-1").State == model.ObjWaiting })
 				limit := 2 * drainEvery // a question that fails, or has no good answer
 				if name == "the agent hangs" {
 					limit = drainLife + time.Second
@@ -147,7 +147,7 @@ func TestDrainIsNeverReadyWithoutAFreshAnswer(t *testing.T) {
 				}
 				for range 60 { // and it stays so
 					pass(time.Second)
-					if o := r.drained("compute-1"); o.State != fsm.ObjWaiting {
+					if o := r.drained("compute-1"); o.State != model.ObjWaiting {
 						t.Fatalf("%+v", o)
 					}
 				}
@@ -170,7 +170,7 @@ func TestWorkerGivenBackAndListedAgainIsAskedAnew(t *testing.T) {
 		r := drainRig(t)
 		defer r.end()
 		r.peer.set(r.draining(3, "compute-1"))
-		r.await("the answer", func() bool { return r.drained("compute-1").State == fsm.ObjReady })
+		r.await("the answer", func() bool { return r.drained("compute-1").State == model.ObjReady })
 		asked := make(chan struct{}, 100)
 		r.host.Handle(drainProgram, func(ctx context.Context, _, _ string, c hostops.GuestCommand) hostops.GuestResult {
 			asked <- struct{}{}
@@ -182,7 +182,7 @@ func TestWorkerGivenBackAndListedAgainIsAskedAnew(t *testing.T) {
 		r.peer.set(r.draining(5, "compute-1"))
 		for range 40 {
 			pass(time.Second)
-			if o := r.drained("compute-1"); o.State == fsm.ObjReady {
+			if o := r.drained("compute-1"); o.State == model.ObjReady {
 				t.Fatalf("%+v", o)
 			}
 		}
@@ -195,7 +195,7 @@ func TestWorkerThatLeftIsForgottenBeforeAnythingIsGivenBack(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			r := drainRig(t)
 			r.peer.set(r.draining(3, "compute-1", "compute-2"))
-			r.await("the answer", func() bool { return r.drained("compute-2").State == fsm.ObjReady })
+			r.await("the answer", func() bool { return r.drained("compute-2").State == model.ObjReady })
 			var broken atomic.Bool
 			broken.Store(true)
 			r.host.Handle(liveProgram, func(context.Context, string, string, hostops.GuestCommand) hostops.GuestResult {
@@ -218,12 +218,12 @@ func TestWorkerThatLeftIsForgottenBeforeAnythingIsGivenBack(t *testing.T) {
 			if d := r.host.Drained(res, "frontend"); d["compute-2"] == "" {
 				t.Error("given back while the scheduler still knows it")
 			}
-			if o := r.drained("compute-1"); o.State == fsm.ObjReady {
+			if o := r.drained("compute-1"); o.State == model.ObjReady {
 				t.Errorf("nobody was asked: %+v", o)
 			}
 			broken.Store(false)
 			r.await("the rest", func() bool {
-				return len(r.host.Drained(res, "frontend")) == 1 && r.drained("compute-1").State == fsm.ObjReady
+				return len(r.host.Drained(res, "frontend")) == 1 && r.drained("compute-1").State == model.ObjReady
 			})
 			r.end()
 		})
@@ -234,7 +234,7 @@ func TestAgentThatRestartsGivesBackWhatItHadDrained(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := drainRig(t)
 		r.peer.set(r.draining(3, "compute-1"))
-		r.await("the answer", func() bool { return r.drained("compute-1").State == fsm.ObjReady })
+		r.await("the answer", func() bool { return r.drained("compute-1").State == model.ObjReady })
 		r.end()
 		r.peer.set(r.draining(4))
 		r.start()
@@ -245,8 +245,8 @@ func TestAgentThatRestartsGivesBackWhatItHadDrained(t *testing.T) {
 		r.host.Delay("Guests.Run", 1, 10*time.Second)
 		r.start()
 		defer r.end()
-		r.await("a report", func() bool { return r.drained("compute-1").State == fsm.ObjWaiting })
-		r.await("the answer", func() bool { return r.drained("compute-1").State == fsm.ObjReady })
+		r.await("a report", func() bool { return r.drained("compute-1").State == model.ObjWaiting })
+		r.await("the answer", func() bool { return r.drained("compute-1").State == model.ObjReady })
 	})
 }
 
@@ -281,9 +281,9 @@ func TestReasonsAreOneAndBeginWithOurName(t *testing.T) {
 		{[]string{"vcn: a", "vcn: a"}, "vcn: a"},
 		{[]string{"leaves\nnow", "vcn: b"}, "vcn: leaves now; vcn: b"},
 	} {
-		var ws []fsm.DrainWork
+		var ws []model.DrainWork
 		for i, s := range c.in {
-			ws = append(ws, fsm.DrainWork{Node: fmt.Sprint("w-", i), Reason: s})
+			ws = append(ws, model.DrainWork{Node: fmt.Sprint("w-", i), Reason: s})
 		}
 		if got := drainReason(ws); got != c.want {
 			t.Errorf("%q: %q, want %q", c.in, got, c.want)
@@ -291,11 +291,11 @@ func TestReasonsAreOneAndBeginWithOurName(t *testing.T) {
 	}
 }
 
-func (r *rig) telling(index uint64, ids ...string) fsm.Assignment {
+func (r *rig) telling(index uint64, ids ...string) model.Assignment {
 	as := r.cluster(index, 1)
 	c := as.Clusters[res]
 	for _, id := range ids {
-		c.Notices = append(c.Notices, fsm.NoticeWork{ID: id, Text: "it ends soon: " + id})
+		c.Notices = append(c.Notices, model.NoticeWork{ID: id, Text: "it ends soon: " + id})
 	}
 	as.Clusters[res] = c
 	return as
@@ -365,12 +365,12 @@ func TestNoticesGoToLoginNodesToo(t *testing.T) {
 }
 
 func TestNoticeLinesAreOfTheFormTheProgramReads(t *testing.T) {
-	got := string(noticeLines([]fsm.NoticeWork{{ID: "a.b-1", Text: "x\x1b[2J\ny"}, {ID: "../etc", Text: strings.Repeat("z", 2*noticeBytesMax)}}))
+	got := string(noticeLines([]model.NoticeWork{{ID: "a.b-1", Text: "x\x1b[2J\ny"}, {ID: "../etc", Text: strings.Repeat("z", 2*noticeBytesMax)}}))
 	lines := strings.Split(got, "\n")
 	if lines[0] != "a.b-1 eCBbMkoKeQ==" || strings.Contains(lines[1], "/etc") || len(lines[1]) > 2*noticeBytesMax || len(lines) != 3 {
 		t.Errorf("%q", got)
 	}
-	if len(noticeLines(make([]fsm.NoticeWork, 1000))) > noticesMax*100 {
+	if len(noticeLines(make([]model.NoticeWork, 1000))) > noticesMax*100 {
 		t.Error("no bound")
 	}
 }

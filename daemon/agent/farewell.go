@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops"
 )
 
@@ -13,8 +13,8 @@ import (
 const farewellMax = 10 * time.Second
 
 // farewellOf returns the index of a node's farewell in an assignment, or -1.
-func farewellOf(as fsm.Assignment, n hostops.LeasedNode) int {
-	return slices.IndexFunc(as.Farewells, func(f fsm.FarewellWork) bool {
+func farewellOf(as model.Assignment, n hostops.LeasedNode) int {
+	return slices.IndexFunc(as.Farewells, func(f model.FarewellWork) bool {
 		return f.Reservation == n.Reservation && f.Node == n.Node && f.Generation == n.Generation
 	})
 }
@@ -26,7 +26,7 @@ func afterFarewell(in diffInput, d hostops.Domain, stop runFunc) runFunc {
 	if i < 0 || !in.guests || d.State != hostops.DomainRunning || !d.Ready {
 		return stop
 	}
-	n := fsm.NodeWork{Reservation: d.Reservation, Node: d.Node, Generation: d.Generation}
+	n := model.NodeWork{Reservation: d.Reservation, Node: d.Node, Generation: d.Generation}
 	return func(ctx context.Context, a *Agent, progress func(string)) error {
 		telling, cancel := context.WithTimeout(ctx, farewellMax)
 		defer cancel()

@@ -10,12 +10,12 @@ import (
 	"time"
 
 	"vcn/api"
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops"
 )
 
 // reported returns the objects of a kind that the host has reported, from an assignment on.
-func (r *rig) reported(kind string, from uint64) (all []fsm.Object) {
+func (r *rig) reported(kind string, from uint64) (all []model.Object) {
 	r.peer.mu.Lock()
 	defer r.peer.mu.Unlock()
 	for _, rep := range r.peer.reports {
@@ -51,11 +51,11 @@ func TestNodeIsBehindInEachReportUntilItHasTheChange(t *testing.T) {
 				r.peer.set(r.grown(2, 1, 1))
 				pass(time.Hour)
 				var got []string // the tries make no reports of their own
-				for _, o := range r.reported(fsm.KindNode, 2) {
+				for _, o := range r.reported(model.KindNode, 2) {
 					got = append(got, o.Config)
 				}
 				if !slices.Equal(got, c.want) {
-					t.Errorf("reported %+v, want %q", r.reported(fsm.KindNode, 2), c.want)
+					t.Errorf("reported %+v, want %q", r.reported(model.KindNode, 2), c.want)
 				}
 			})
 		})
@@ -67,7 +67,7 @@ func TestQuestionThatANewerChangeEndsIsNoFailure(t *testing.T) {
 		r := drainRig(t)
 		defer r.end()
 		r.peer.set(r.draining(3, "compute-1", "compute-2"))
-		r.await("an answer", func() bool { return r.drained("compute-1").State == fsm.ObjReady })
+		r.await("an answer", func() bool { return r.drained("compute-1").State == model.ObjReady })
 		r.host.Delay("Guests.Run", 2, 20*time.Second)
 		pass(2 * drainEvery)
 		as := r.draining(4, "compute-1") // compute-2 has left
@@ -76,12 +76,12 @@ func TestQuestionThatANewerChangeEndsIsNoFailure(t *testing.T) {
 		as.Clusters[res] = c
 		r.peer.set(as)
 		pass(time.Minute)
-		for _, o := range r.reported(fsm.KindDrain, 4) {
+		for _, o := range r.reported(model.KindDrain, 4) {
 			if strings.Contains(o.Message, "cancel") {
 				t.Errorf("people read %q", o.Message)
 			}
 		}
-		if o := r.drained("compute-1"); o.State != fsm.ObjReady {
+		if o := r.drained("compute-1"); o.State != model.ObjReady {
 			t.Errorf("in the end: %+v", o)
 		}
 	})
@@ -100,14 +100,14 @@ func TestUpdateThatFailsDoesNotHoldUpADrain(t *testing.T) {
 		c.Nodes = r.grown(3, 1, 4).Clusters[res].Nodes
 		as.Clusters[res] = c
 		r.peer.set(as)
-		r.await("the scheduler's answer", func() bool { return r.drained("compute-1").State == fsm.ObjReady })
+		r.await("the scheduler's answer", func() bool { return r.drained("compute-1").State == model.ObjReady })
 	})
 }
 
 func TestUsersAreToldBeforeTheirNodeStops(t *testing.T) {
-	for name, end := range map[string]func(as *fsm.Assignment){
-		"released": func(as *fsm.Assignment) { as.Nodes, as.Clusters = nil, nil },
-		"parked":   func(as *fsm.Assignment) { as.Nodes[0].Stop = true },
+	for name, end := range map[string]func(as *model.Assignment){
+		"released": func(as *model.Assignment) { as.Nodes, as.Clusters = nil, nil },
+		"parked":   func(as *model.Assignment) { as.Nodes[0].Stop = true },
 	} {
 		for _, hangs := range []bool{false, true} {
 			t.Run(name, func(t *testing.T) {
@@ -118,7 +118,7 @@ func TestUsersAreToldBeforeTheirNodeStops(t *testing.T) {
 					r.host.Delay("Guests.Run", 1, map[bool]time.Duration{false: 2 * time.Second, true: time.Hour}[hangs])
 					as := r.cluster(2, 1)
 					end(&as)
-					as.Farewells = []fsm.FarewellWork{{Reservation: res, Node: "frontend", Generation: 1, Notices: []fsm.NoticeWork{{ID: "end", Text: "it ends"}}}}
+					as.Farewells = []model.FarewellWork{{Reservation: res, Node: "frontend", Generation: 1, Notices: []model.NoticeWork{{ID: "end", Text: "it ends"}}}}
 					r.peer.set(as)
 					pass(time.Second)
 					if !r.host.Speaks(hostops.LeasedNode{Reservation: res, Node: "frontend", Generation: 1}) {
@@ -143,10 +143,10 @@ func TestNodeThatComesBackLosesOldNoticesAtOnce(t *testing.T) {
 		defer r.end()
 		r.peer.set(r.telling(2, "end-10m"))
 		pass(time.Minute)
-		r.peer.set(fsm.Assignment{Version: 3, Host: "h1"})
+		r.peer.set(model.Assignment{Version: 3, Host: "h1"})
 		pass(time.Minute)
 		r.peer.set(r.cluster(4, 2))
-		r.await("the node", func() bool { return r.node().State == fsm.ObjReady })
+		r.await("the node", func() bool { return r.node().State == model.ObjReady })
 		pass(time.Second)
 		if now, _ := r.host.Notices(res, "frontend"); len(now) > 0 {
 			t.Errorf("it shows %v", now)

@@ -12,7 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops"
 	"vcn/hostops/fake"
 )
@@ -52,7 +52,7 @@ func TestNodeWithManyAccountsGetsOnlyTheFilesThatItMayLack(t *testing.T) {
 			as := r.cluster(index, 1)
 			c := as.Clusters[res]
 			for i := from; i < until; i++ {
-				c.Users = append(c.Users, fsm.User{Name: fmt.Sprint("u", i), UID: 2001 + i})
+				c.Users = append(c.Users, model.User{Name: fmt.Sprint("u", i), UID: 2001 + i})
 			}
 			as.Clusters[res] = c
 			r.peer.set(as)

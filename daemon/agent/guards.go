@@ -3,13 +3,13 @@ package agent
 import (
 	"context"
 
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops"
 )
 
 // bindCards lets the frontends of an assignment use their public addresses. A failure stops nothing else: a
 // frontend that starts without its guard is cut off from the public network, and the next look tries again.
-func (a *Agent) bindCards(ctx context.Context, as fsm.Assignment) {
+func (a *Agent) bindCards(ctx context.Context, as model.Assignment) {
 	if a.cfg.Guards == nil || as.Host == "" { // without an assignment, running frontends stay as they are
 		return
 	}

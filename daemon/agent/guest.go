@@ -11,7 +11,7 @@ import (
 	"time"
 	"unicode"
 
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops"
 )
 
@@ -71,7 +71,7 @@ func absent(err error) bool {
 
 // inGuest runs a program in a node; one that does not succeed is an error, with
 // the last line it said. What it printed comes in any case.
-func (a *Agent) inGuest(ctx context.Context, n fsm.NodeWork, stdin []byte, args ...string) (string, error) {
+func (a *Agent) inGuest(ctx context.Context, n model.NodeWork, stdin []byte, args ...string) (string, error) {
 	res, err := a.cfg.Guests.Run(ctx, n.Reservation, n.Node, n.Generation, hostops.GuestCommand{Args: args, Stdin: stdin})
 	if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		err = fmt.Errorf("the node has not finished %s in time", args[0])
@@ -102,7 +102,7 @@ func words(s string) string {
 }
 
 // answers tells whether a node of this assignment can be asked now.
-func (in diffInput) answers(n fsm.NodeWork) bool {
+func (in diffInput) answers(n model.NodeWork) bool {
 	d, ok := in.seen.domains[nodeKey(n.Reservation, n.Node)]
 	return in.guests && in.live && ok && !n.Imported && !n.Stop && !n.Off && d.State == hostops.DomainRunning && d.Ready && d.Generation == n.Generation
 }
@@ -113,7 +113,7 @@ func (in diffInput) answers(n fsm.NodeWork) bool {
 const quietAfterReady = 30 * time.Second
 
 // tidyAt is when that may be done.
-func (in diffInput) tidyAt(n fsm.NodeWork) time.Time {
+func (in diffInput) tidyAt(n model.NodeWork) time.Time {
 	key := nodeKey(n.Reservation, n.Node)
 	if _, ok := in.readyAt[key]; !ok {
 		in.readyAt[key] = in.now

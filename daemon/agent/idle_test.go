@@ -6,7 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops/fake"
 )
 
@@ -25,7 +25,7 @@ func TestAHostThatHoldsNothingIsLookedAtSeldom(t *testing.T) {
 		r := newRig(t, fake.Config{})
 		r.start()
 		defer r.end()
-		r.peer.set(fsm.Assignment{Version: 1, Host: "h1"})
+		r.peer.set(model.Assignment{Version: 1, Host: "h1"})
 		time.Sleep(time.Minute)
 		before := r.looks()
 		time.Sleep(9 * time.Minute)
@@ -39,7 +39,7 @@ func TestAHostThatHoldsNothingIsLookedAtSeldom(t *testing.T) {
 			t.Errorf("%d reports in 10 minutes, want one a minute all the same", n)
 		}
 		r.peer.set(r.cluster(2, 1))
-		r.await("the node to be ready", func() bool { return r.peer.stateOf(fsm.KindNode) == fsm.ObjReady })
+		r.await("the node to be ready", func() bool { return r.peer.stateOf(model.KindNode) == model.ObjReady })
 		time.Sleep(time.Minute)
 		before = r.looks()
 		time.Sleep(9 * time.Minute)

@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops"
 	"vcn/hostops/fake"
 )
@@ -38,7 +38,7 @@ func TestALaterEditionIsBuiltBesideTheImageAndTakesItsPlace(t *testing.T) {
 				return err == nil && len(list) == len(recipes)
 			}
 		}
-		as := fsm.Assignment{Version: 1, Host: "h1", Images: []fsm.ImageWork{{
+		as := model.Assignment{Version: 1, Host: "h1", Images: []model.ImageWork{{
 			Recipe: recipe.Digest(), Appliance: "frontend", Rolls: recipe.Names(), Edition: recipe.Edition, Build: true}}}
 		r.peer.set(as)
 		r.await("the later edition to be built", have(r.image.Recipe, recipe.Digest()))
@@ -49,23 +49,23 @@ func TestALaterEditionIsBuiltBesideTheImageAndTakesItsPlace(t *testing.T) {
 }
 
 // builds returns an assignment of so many builds.
-func (r *rig) builds(n int) fsm.Assignment {
-	as := fsm.Assignment{Version: 1, Host: "h1"}
+func (r *rig) builds(n int) model.Assignment {
+	as := model.Assignment{Version: 1, Host: "h1"}
 	for i := range n {
 		recipe, err := r.catalog.Resolve(nil, "frontend")
 		if err != nil {
 			r.t.Fatal(err)
 		}
 		recipe = recipe.With([]string{fmt.Sprint("package", i)})
-		as.Images = append(as.Images, fsm.ImageWork{Recipe: recipe.Digest(), Appliance: "frontend", Rolls: recipe.Names(), Packages: recipe.Extra, Build: true})
+		as.Images = append(as.Images, model.ImageWork{Recipe: recipe.Digest(), Appliance: "frontend", Rolls: recipe.Names(), Packages: recipe.Extra, Build: true})
 	}
 	return as
 }
 
 // images counts the reported images that match.
-func (r *rig) images(match func(fsm.Object) bool) int {
+func (r *rig) images(match func(model.Object) bool) int {
 	report, _ := r.agent.Look(r.t.Context())
-	return len(slices.DeleteFunc(report.Objects, func(o fsm.Object) bool { return o.Kind != fsm.KindImage || !match(o) }))
+	return len(slices.DeleteFunc(report.Objects, func(o model.Object) bool { return o.Kind != model.KindImage || !match(o) }))
 }
 
 func TestBuildsThatWaitSaySoKeepNoDiskWaitingAndCanBeDropped(t *testing.T) {
@@ -76,13 +76,15 @@ func TestBuildsThatWaitSaySoKeepNoDiskWaitingAndCanBeDropped(t *testing.T) {
 		defer r.end()
 		as := r.builds(6)
 		r.peer.set(as)
-		r.await("five builds to wait", func() bool { return r.images(func(o fsm.Object) bool { return o.Message == hostops.BuildWaits }) == 5 })
+		r.await("five builds to wait", func() bool {
+			return r.images(func(o model.Object) bool { return o.Message == hostops.BuildWaits }) == 5
+		})
 		cluster := r.cluster(2, 1)
 		cluster.Images = append(cluster.Images, as.Images...)
 		r.peer.set(cluster)
-		r.await("a node beside them", func() bool { return r.peer.stateOf(fsm.KindNode) == fsm.ObjReady })
+		r.await("a node beside them", func() bool { return r.peer.stateOf(model.KindNode) == model.ObjReady })
 		r.peer.set(r.cluster(3, 1))
-		r.await("all builds to end", func() bool { return r.images(func(o fsm.Object) bool { return o.State != fsm.ObjReady }) == 0 })
+		r.await("all builds to end", func() bool { return r.images(func(o model.Object) bool { return o.State != model.ObjReady }) == 0 })
 	})
 }
 
@@ -94,8 +96,8 @@ func TestALastingFailureOfABuildIsReportedAsOneAndRests(t *testing.T) {
 		defer r.end()
 		r.peer.set(r.builds(1))
 		time.Sleep(time.Minute)
-		if n := r.images(func(o fsm.Object) bool {
-			return o.State == fsm.ObjFailed && o.Lasting && o.Message == "mkdri: not found" && o.Output == "so far"
+		if n := r.images(func(o model.Object) bool {
+			return o.State == model.ObjFailed && o.Lasting && o.Message == "mkdri: not found" && o.Output == "so far"
 		}); n != 1 {
 			t.Errorf("after a minute %d builds are reported as failed for good", n)
 		}
@@ -107,7 +109,7 @@ func TestOnlyTheBuilderReportsTheOutputOfScripts(t *testing.T) {
 	im.Manifest.Output = "all done"
 	for build, want := range map[bool]string{true: "all done", false: ""} {
 		var in diffInput
-		in.assign.Images = []fsm.ImageWork{{Recipe: "r", Build: build}}
+		in.assign.Images = []model.ImageWork{{Recipe: "r", Build: build}}
 		in.seen.images, in.seen.recipes = map[string]hostops.Image{"d": im}, map[string]string{"r": "d"}
 		if got := diffImages(in)[0].object.Output; got != want {
 			t.Errorf("as the builder (%t) it reports %q", build, got)
@@ -134,6 +136,6 @@ func TestMissingImageIsFetchedFromTheHostThatHasIt(t *testing.T) {
 		r.start()
 		defer r.end()
 		r.peer.set(as)
-		r.await("the node to be ready", func() bool { return r.peer.stateOf(fsm.KindNode) == fsm.ObjReady })
+		r.await("the node to be ready", func() bool { return r.peer.stateOf(model.KindNode) == model.ObjReady })
 	})
 }

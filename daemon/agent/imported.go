@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"vcn/api"
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops"
 	"vcn/rolls/nocloud"
 )
@@ -21,7 +21,7 @@ import (
 const bootLookEvery = time.Second
 
 // keepCloudSeed returns the path of a node's seed. It is made anew unless the node's machine is up.
-func (a *Agent) keepCloudSeed(dir string, n fsm.NodeWork, c fsm.ClusterWork, s seen) (string, error) {
+func (a *Agent) keepCloudSeed(dir string, n model.NodeWork, c model.ClusterWork, s seen) (string, error) {
 	path := filepath.Join(dir, "seed-"+strconv.FormatUint(n.Generation, 10)+".iso")
 	d, have := s.domains[nodeKey(n.Reservation, n.Node)]
 	up := have && d.Generation >= n.Generation && (d.State == hostops.DomainRunning || d.State == hostops.DomainPaused)
@@ -47,8 +47,8 @@ func (a *Agent) keepCloudSeed(dir string, n fsm.NodeWork, c fsm.ClusterWork, s s
 }
 
 // diffCloudSeed adds to a running node's action whether it may have booted with another configuration.
-func diffCloudSeed(in diffInput, n fsm.NodeWork, act *action) {
-	if act.object.State != fsm.ObjReady {
+func diffCloudSeed(in diffInput, n model.NodeWork, act *action) {
+	if act.object.State != model.ObjReady {
 		act.due = in.now.Add(bootLookEvery)
 	} else if have := in.seen.lives[nodeKey(n.Reservation, n.Node)]; have == nil || have.Cluster != in.sums[n.Reservation] {
 		act.object.Config = api.ConfigDeferred

@@ -9,16 +9,16 @@ import (
 	"time"
 
 	"vcn/api"
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops/fake"
 	"vcn/hostops/hosttest"
 )
 
 // imported makes an assignment of the rig one of an imported image.
-func imported(as fsm.Assignment, restarts uint64) fsm.Assignment {
+func imported(as model.Assignment, restarts uint64) model.Assignment {
 	c := as.Clusters[res]
 	c.Imported, c.UserData, c.Secrets = true, "#!/bin/true", map[string][]byte{"base/hostkey/frontend.pub": []byte("ssh-ed25519 AAAA")}
-	c.Notices = []fsm.NoticeWork{{ID: "end", Text: "it ends"}}
+	c.Notices = []model.NoticeWork{{ID: "end", Text: "it ends"}}
 	as.Clusters[res], as.Nodes[0].Imported, as.Nodes[0].Restarts = c, true, restarts
 	return as
 }
@@ -38,18 +38,18 @@ func TestANodeOfAnImportedImageGetsNoCommandsAndANewSeedAtEachStart(t *testing.T
 		r.peer.set(imported(r.cluster(1, 1), 0))
 		r.start()
 		defer r.end()
-		r.awaitNode(fsm.ObjReady)
+		r.awaitNode(model.ObjReady)
 		if r.node().Config != "" || !seedHas("#!/bin/true") {
 			t.Errorf("the node is %+v, or its seed lacks the user data", r.node())
 		}
 		r.peer.set(imported(r.draining(2, "compute-2"), 0))
 		r.await("the node to lack the change", func() bool { return r.node().Config == api.ConfigDeferred })
 		time.Sleep(10 * time.Minute)
-		if o := r.drained("compute-2"); o.State != fsm.ObjReady || seedHas("compute-1") {
+		if o := r.drained("compute-2"); o.State != model.ObjReady || seedHas("compute-1") {
 			t.Errorf("the drain is %+v, or the seed has changed under the node", o)
 		}
 		r.peer.set(imported(r.grown(3, 1, 3), 1))
-		r.await("the node to have the change", func() bool { return r.node().State == fsm.ObjReady && r.node().Config == "" })
+		r.await("the node to have the change", func() bool { return r.node().State == model.ObjReady && r.node().Config == "" })
 		if n := r.calls("Guests."); n > 0 || !seedHas("compute-1") {
 			t.Errorf("%d commands were run in it, or its seed is old", n)
 		}

@@ -6,15 +6,15 @@ import (
 	"fmt"
 	"io/fs"
 
-	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 const assignmentFile = "assignment.json"
 
 // loadAssignment reads the assignment kept on disk; a missing file is an empty
 // assignment.
-func loadAssignment(files Files, path string) (fsm.Assignment, error) {
-	var as fsm.Assignment
+func loadAssignment(files Files, path string) (model.Assignment, error) {
+	var as model.Assignment
 	b, err := files.Read(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return as, nil
@@ -23,15 +23,15 @@ func loadAssignment(files Files, path string) (fsm.Assignment, error) {
 		return as, fmt.Errorf("read kept assignment: %w", err)
 	}
 	if err := json.Unmarshal(b, &as); err != nil {
-		return fsm.Assignment{}, fmt.Errorf("read kept assignment %s: %w", path, err)
+		return model.Assignment{}, fmt.Errorf("read kept assignment %s: %w", path, err)
 	}
 	return as, nil
 }
 
 // saveAssignment writes it whole or not at all. It holds secrets: mode 0600.
-func saveAssignment(files Files, path string, as fsm.Assignment, clusters map[string]*clusterMemo) error {
+func saveAssignment(files Files, path string, as model.Assignment, clusters map[string]*clusterMemo) error {
 	rest, err := json.Marshal(struct {
-		fsm.Assignment
+		model.Assignment
 		Clusters struct{} `json:",omitzero"`
 	}{Assignment: as})
 	// The clusters are encoded already. As json.RawMessage they would be scanned again.

@@ -6,22 +6,22 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/rolls"
 )
 
 // keepIn leaves an assignment in a data directory, as an earlier process would.
-func keepIn(dir string, as fsm.Assignment) error {
+func keepIn(dir string, as model.Assignment) error {
 	clusters, _ := new(clusterMemos).keep(as, rolls.Site{})
 	return saveAssignment(hostFiles{}, filepath.Join(dir, "assignment.json"), as, clusters)
 }
 
 func TestAnAssignmentIsKeptWhole(t *testing.T) {
 	dir := t.TempDir()
-	as := fsm.Assignment{Version: 7, Host: "h1", Retired: []string{"old"}, Clusters: map[string]fsm.ClusterWork{}}
+	as := model.Assignment{Version: 7, Host: "h1", Retired: []string{"old"}, Clusters: map[string]model.ClusterWork{}}
 	for _, id := range []string{"", "r1", `r"2`} {
 		if id != "" {
-			as.Clusters[id] = fsm.ClusterWork{ID: id, Nodes: []fsm.Node{{Name: "frontend"}}, Secrets: map[string][]byte{"key": {1}}}
+			as.Clusters[id] = model.ClusterWork{ID: id, Nodes: []model.Node{{Name: "frontend"}}, Secrets: map[string][]byte{"key": {1}}}
 		}
 		if err := keepIn(dir, as); err != nil {
 			t.Fatal(err)
@@ -35,12 +35,12 @@ func TestAnAssignmentIsKeptWhole(t *testing.T) {
 
 func TestTheSumOfAClusterFollowsEachChange(t *testing.T) {
 	var memos clusterMemos
-	c := fsm.ClusterWork{ID: "r1", Subnet: "10.0.0.0/24"}
-	kept, sums := memos.keep(fsm.Assignment{Clusters: map[string]fsm.ClusterWork{"r1": c}}, rolls.Site{})
+	c := model.ClusterWork{ID: "r1", Subnet: "10.0.0.0/24"}
+	kept, sums := memos.keep(model.Assignment{Clusters: map[string]model.ClusterWork{"r1": c}}, rolls.Site{})
 	if memos.of(c, rolls.Site{}) != kept["r1"] {
 		t.Error("it is computed again for the same cluster")
 	}
-	if c.Users = []fsm.User{{Name: "bob"}}; memos.of(c, rolls.Site{}).sum() == sums["r1"] {
+	if c.Users = []model.User{{Name: "bob"}}; memos.of(c, rolls.Site{}).sum() == sums["r1"] {
 		t.Error("a new user leaves it as it was")
 	}
 }

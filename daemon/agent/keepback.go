@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // keptBack is what this host does not remove, because the control state may have forgotten
@@ -18,7 +18,7 @@ import (
 // nothing of the time since that copy. An operator ends it (fsm.RemovalsAllow). A volume that the state does not
 // know stays even then, until the assignment discards it.
 type keptBack struct {
-	Era     uint64   // fsm.Assignment.Era of which this is
+	Era     uint64   // model.Assignment.Era of which this is
 	Version uint64   // of the first assignment of that era
 	Keys    []string // of everything that was here then, sorted: see action
 }
@@ -51,14 +51,14 @@ func (k keptBack) has(key string) bool {
 }
 
 // holds reports whether a volume must stay although it is not assigned.
-func (k keptBack) holds(as fsm.Assignment, id string) bool {
-	discarded := slices.Contains(as.Discard, id) && (fsm.IsDataID(id) || as.Allowed > k.Version)
+func (k keptBack) holds(as model.Assignment, id string) bool {
+	discarded := slices.Contains(as.Discard, id) && (model.IsDataID(id) || as.Allowed > k.Version)
 	return as.Era > k.Era || k.has(volumeKey(id)) && !discarded
 }
 
 // keptNow returns what is kept under an assignment. In a new era it has only the volumes: keepBack adds the rest.
 // The caller holds a.mu.
-func (a *Agent) keptNow(as fsm.Assignment, s seen) keptBack {
+func (a *Agent) keptNow(as model.Assignment, s seen) keptBack {
 	k := a.kept
 	if as.Era > k.Era {
 		k = keptBack{Era: as.Era, Version: as.Version}
@@ -77,7 +77,7 @@ func (a *Agent) keptNow(as fsm.Assignment, s seen) keptBack {
 		if _, here := s.volumes[id]; !here {
 			return a.cfg.Volumes != nil // a store that is not configured may come back
 		}
-		return allowed && (!as.Discards || slices.ContainsFunc(as.Volumes, func(v fsm.VolumeWork) bool { return v.ID == id }))
+		return allowed && (!as.Discards || slices.ContainsFunc(as.Volumes, func(v model.VolumeWork) bool { return v.ID == id }))
 	})
 	return k
 }
@@ -85,11 +85,11 @@ func (a *Agent) keptNow(as fsm.Assignment, s seen) keptBack {
 // keepBack stores the result of keptNow, and takes the removals of kept nodes and networks out of the actions.
 // During a census it takes out all steps on nodes and disks.
 // The caller holds a.mu. An error means that nothing may be done now.
-func (a *Agent) keepBack(as fsm.Assignment, now keptBack, acts []action) error {
+func (a *Agent) keepBack(as model.Assignment, now keptBack, acts []action) error {
 	newEra := now.Era != a.kept.Era
 	if newEra {
 		for _, act := range acts {
-			if act.object.Kind != fsm.KindImage && !strings.HasPrefix(act.key, volumeKey("")) {
+			if act.object.Kind != model.KindImage && !strings.HasPrefix(act.key, volumeKey("")) {
 				now.Keys = append(now.Keys, act.key)
 			}
 		}
@@ -109,12 +109,12 @@ func (a *Agent) keepBack(as fsm.Assignment, now keptBack, acts []action) error {
 	}
 	for i := range acts {
 		act := &acts[i]
-		if as.Census && act.object.Kind != fsm.KindNetwork && act.object.Kind != fsm.KindImage {
+		if as.Census && act.object.Kind != model.KindNetwork && act.object.Kind != model.KindImage {
 			act.run = nil
 		}
-		if act.removes && act.object.Kind != fsm.KindVolume && now.has(act.key) && !slices.Contains(as.Moved, act.object.ID) {
+		if act.removes && act.object.Kind != model.KindVolume && now.has(act.key) && !slices.Contains(as.Moved, act.object.ID) {
 			act.run = nil
-			act.object.State, act.object.Message = fsm.ObjKept, keptMessage
+			act.object.State, act.object.Message = model.ObjKept, keptMessage
 		}
 	}
 	return nil
@@ -122,13 +122,13 @@ func (a *Agent) keepBack(as fsm.Assignment, now keptBack, acts []action) error {
 
 // strangerHas reports whether a machine of this host has a volume that a restored state gives to another one. No export
 // shuts that machine out.
-func (in diffInput) strangerHas(v fsm.VolumeWork) bool {
+func (in diffInput) strangerHas(v model.VolumeWork) bool {
 	if in.assign.Era == 0 || v.Node == "" {
 		return false
 	}
 	for _, d := range in.seen.domains {
 		same := d.Reservation == v.Reservation && d.Node == v.Node
-		assigned := slices.ContainsFunc(in.assign.Nodes, func(n fsm.NodeWork) bool { return n.Reservation == d.Reservation && n.Node == d.Node })
+		assigned := slices.ContainsFunc(in.assign.Nodes, func(n model.NodeWork) bool { return n.Reservation == d.Reservation && n.Node == d.Node })
 		if up(d) && !d.Sent && (same && !assigned || !same && slices.Contains(d.Data, v.ID)) {
 			return true
 		}
@@ -137,7 +137,7 @@ func (in diffInput) strangerHas(v fsm.VolumeWork) bool {
 }
 
 // placesFor returns where the group before had the disks that have moved, until the restored state has settled.
-func (a *Agent) placesFor(as fsm.Assignment) (out []fsm.Object) {
+func (a *Agent) placesFor(as model.Assignment) (out []model.Object) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	old := a.assign
@@ -148,7 +148,7 @@ func (a *Agent) placesFor(as fsm.Assignment) (out []fsm.Object) {
 	}
 	add := func(id, store string, moves int) {
 		if moves > 0 {
-			out = append(out, fsm.Object{Kind: fsm.KindPlace, ID: id, State: fsm.ObjReady, Digest: store, Label: fsm.DiskLabel{Moves: moves}})
+			out = append(out, model.Object{Kind: model.KindPlace, ID: id, State: model.ObjReady, Digest: store, Label: model.DiskLabel{Moves: moves}})
 		}
 	}
 	for _, v := range old.Volumes {
@@ -160,6 +160,6 @@ func (a *Agent) placesFor(as fsm.Assignment) (out []fsm.Object) {
 		}
 	}
 	out = append(out, old.Places...)
-	slices.SortStableFunc(out, func(a, b fsm.Object) int { return cmp.Or(cmp.Compare(a.ID, b.ID), b.Label.Moves-a.Label.Moves) })
-	return slices.CompactFunc(out, func(a, b fsm.Object) bool { return a.ID == b.ID })
+	slices.SortStableFunc(out, func(a, b model.Object) int { return cmp.Or(cmp.Compare(a.ID, b.ID), b.Label.Moves-a.Label.Moves) })
+	return slices.CompactFunc(out, func(a, b model.Object) bool { return a.ID == b.ID })
 }

@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops"
 	"vcn/hostops/fake"
 )
@@ -25,28 +25,28 @@ func withStore(t *testing.T, test func(t *testing.T, r *rig)) {
 }
 
 // follow lets the agent do all that an assignment asks for.
-func (r *rig) follow(as fsm.Assignment) {
+func (r *rig) follow(as model.Assignment) {
 	as.Host = "h1"
 	r.peer.set(as)
 	time.Sleep(time.Minute)
 	synctest.Wait()
 }
 
-func blanks(ids string) (out []fsm.VolumeWork) {
+func blanks(ids string) (out []model.VolumeWork) {
 	for id := range strings.FieldsSeq(ids) {
-		out = append(out, fsm.VolumeWork{ID: id, Blank: true, SizeBytes: 1 << 20, Generation: 1})
+		out = append(out, model.VolumeWork{ID: id, Blank: true, SizeBytes: 1 << 20, Generation: 1})
 	}
 	return out
 }
 
-func thesis(moves int) []fsm.VolumeWork {
+func thesis(moves int) []model.VolumeWork {
 	out := blanks("dv-a")
-	out[0].Label = fsm.DiskLabel{Project: "studio", Name: "thesis", Moves: moves}
+	out[0].Label = model.DiskLabel{Project: "studio", Name: "thesis", Moves: moves}
 	return out
 }
 
 func TestHostKeepsWhatARestoredStateDoesNotKnow(t *testing.T) {
-	type as = fsm.Assignment
+	type as = model.Assignment
 	withStore(t, func(t *testing.T, r *rig) {
 		both := []string{"dv-a", "v-a"}
 		for _, step := range []struct {
@@ -72,7 +72,7 @@ func TestHostKeepsWhatARestoredStateDoesNotKnow(t *testing.T) {
 			r.end()
 			var kept []string
 			for _, o := range r.peer.reports[len(r.peer.reports)-1].Objects {
-				if o.State == fsm.ObjKept {
+				if o.State == model.ObjKept {
 					kept = append(kept, o.ID)
 				}
 			}
@@ -88,16 +88,16 @@ func TestKeptNodeGoesWhenItRunsElsewhereAndItsNetworkWithThePermission(t *testin
 	withStore(t, func(t *testing.T, r *rig) {
 		r.follow(r.cluster(1, 1))
 		for _, step := range []struct {
-			as            fsm.Assignment
+			as            model.Assignment
 			node, network string
 		}{
-			{fsm.Assignment{Version: 100}, fsm.ObjKept, fsm.ObjKept},
-			{fsm.Assignment{Version: 101, Moved: []string{"res-1/frontend"}}, "absent", fsm.ObjKept},
-			{fsm.Assignment{Version: 102, Allowed: 102}, "absent", "absent"},
+			{model.Assignment{Version: 100}, model.ObjKept, model.ObjKept},
+			{model.Assignment{Version: 101, Moved: []string{"res-1/frontend"}}, "absent", model.ObjKept},
+			{model.Assignment{Version: 102, Allowed: 102}, "absent", "absent"},
 		} {
 			step.as.Era, step.as.Discards = 1, true
 			r.follow(step.as)
-			if node, network := r.peer.stateOf(fsm.KindNode), r.peer.stateOf(fsm.KindNetwork); node != step.node || network != step.network {
+			if node, network := r.peer.stateOf(model.KindNode), r.peer.stateOf(model.KindNetwork); node != step.node || network != step.network {
 				t.Errorf("version %d: the node is %s, the network %s", step.as.Version, node, network)
 			}
 		}
@@ -106,13 +106,13 @@ func TestKeptNodeGoesWhenItRunsElsewhereAndItsNetworkWithThePermission(t *testin
 
 func TestWhatAnEarlierReleaseKeptStaysKept(t *testing.T) {
 	withStore(t, func(t *testing.T, r *rig) {
-		r.follow(fsm.Assignment{Version: 1, Volumes: blanks("dv-a dv-b")})
+		r.follow(model.Assignment{Version: 1, Volumes: blanks("dv-a dv-b")})
 		r.end()
 		if err := os.WriteFile(filepath.Join(r.dir, KeptFile), []byte(`{"Era":1,"Version":100,"Keys":["network/100","volume/dv-a"]}`), 0o600); err != nil {
 			t.Error(err)
 		}
 		r.start()
-		r.follow(fsm.Assignment{Version: 101, Era: 1, Allowed: 101, Discards: true})
+		r.follow(model.Assignment{Version: 101, Era: 1, Allowed: 101, Discards: true})
 		if here := r.host.Inventory().Volumes; !slices.Equal(here, []string{"dv-a"}) {
 			t.Errorf("it has %v", here)
 		}
@@ -121,27 +121,27 @@ func TestWhatAnEarlierReleaseKeptStaysKept(t *testing.T) {
 
 func TestNoTransferOverwritesAKeptVolume(t *testing.T) {
 	withStore(t, func(t *testing.T, r *rig) {
-		r.follow(fsm.Assignment{Version: 9, Volumes: thesis(1)})
+		r.follow(model.Assignment{Version: 9, Volumes: thesis(1)})
 		// The restored state is from the middle of the move that has brought the volume here.
-		as := fsm.Assignment{Version: 100, Era: 1, Discards: true, Transfers: []fsm.TransferWork{{
-			Kind: fsm.TransferMove, Way: fsm.WayMirror, Try: 5, From: "h2", To: "h1", Copies: []fsm.CopyWork{{Source: "dv-a", Target: blanks("dv-a")[0]}},
+		as := model.Assignment{Version: 100, Era: 1, Discards: true, Transfers: []model.TransferWork{{
+			Kind: model.TransferMove, Way: model.WayMirror, Try: 5, From: "h2", To: "h1", Copies: []model.CopyWork{{Source: "dv-a", Target: blanks("dv-a")[0]}},
 		}}}
-		for _, stage := range []string{fsm.StageMeasuring, fsm.StageOpening} {
+		for _, stage := range []string{model.StageMeasuring, model.StageOpening} {
 			as.Version, as.Transfers = as.Version+1, slices.Clone(as.Transfers)
 			as.Transfers[0].Stage = stage
 			r.follow(as)
-			if o := r.peer.last(fsm.KindVolume); o == nil || o.State != fsm.ObjKept || o.Label != thesis(1)[0].Label || o.SizeBytes != 1<<20 {
+			if o := r.peer.last(model.KindVolume); o == nil || o.State != model.ObjKept || o.Label != thesis(1)[0].Label || o.SizeBytes != 1<<20 {
 				t.Fatalf("%s: the volume is %+v", stage, o)
 			}
 		}
-		if err := removeVolume("dv-a")(t.Context(), r.agent, nil); err == nil || r.peer.stateOf(fsm.KindIncoming) != fsm.ObjFailed {
-			t.Errorf("a late removal: %v; the copy is %s", err, r.peer.stateOf(fsm.KindIncoming))
+		if err := removeVolume("dv-a")(t.Context(), r.agent, nil); err == nil || r.peer.stateOf(model.KindIncoming) != model.ObjFailed {
+			t.Errorf("a late removal: %v; the copy is %s", err, r.peer.stateOf(model.KindIncoming))
 		}
 		for _, discard := range [][]string{{"dv-a"}, nil} {
 			as.Version, as.Discard = as.Version+1, discard
 			r.follow(as)
-			if state := r.peer.stateOf(fsm.KindIncoming); state != fsm.ObjReady || r.peer.last(fsm.KindVolume) != nil {
-				t.Errorf("after the volume was discarded the copy is %s, beside %+v", state, r.peer.last(fsm.KindVolume))
+			if state := r.peer.stateOf(model.KindIncoming); state != model.ObjReady || r.peer.last(model.KindVolume) != nil {
+				t.Errorf("after the volume was discarded the copy is %s, beside %+v", state, r.peer.last(model.KindVolume))
 			}
 		}
 	})
@@ -150,9 +150,9 @@ func TestNoTransferOverwritesAKeptVolume(t *testing.T) {
 func TestVolumeIsServedWhileItsLabelFails(t *testing.T) {
 	withStore(t, func(t *testing.T, r *rig) {
 		r.host.Fail("Volumes.SetLabel", 1000, hostops.ErrNoSpace)
-		r.follow(fsm.Assignment{Version: 1, Volumes: thesis(0)})
-		r.follow(fsm.Assignment{Version: 2, Volumes: servedTo(1, thesis(0))})
-		if o := r.peer.last(fsm.KindVolume); o.State != fsm.ObjReady || o.Message != "" || len(r.exports()) != 1 {
+		r.follow(model.Assignment{Version: 1, Volumes: thesis(0)})
+		r.follow(model.Assignment{Version: 2, Volumes: servedTo(1, thesis(0))})
+		if o := r.peer.last(model.KindVolume); o.State != model.ObjReady || o.Message != "" || len(r.exports()) != 1 {
 			t.Errorf("it is %+v, served as %+v", o, r.exports())
 		}
 		r.host.Heal("Volumes.SetLabel")
@@ -163,17 +163,17 @@ func TestVolumeIsServedWhileItsLabelFails(t *testing.T) {
 	})
 }
 
-func servedTo(generation uint64, v []fsm.VolumeWork) []fsm.VolumeWork {
-	v[0].Generation, v[0].Access = generation, []fsm.AccessWork{{Host: "h2", Addr: "192.0.2.2", User: "h2", Secret: secretOf(generation)}}
+func servedTo(generation uint64, v []model.VolumeWork) []model.VolumeWork {
+	v[0].Generation, v[0].Access = generation, []model.AccessWork{{Host: "h2", Addr: "192.0.2.2", User: "h2", Secret: secretOf(generation)}}
 	return v
 }
 
 func TestRestoredStateIsToldOfLaterMovesAndGenerations(t *testing.T) {
 	withStore(t, func(t *testing.T, r *rig) {
-		r.follow(fsm.Assignment{Version: 1, Volumes: servedTo(3, thesis(2))})
-		for i, older := range [][]fsm.VolumeWork{thesis(0), blanks("dv-a")} {
-			r.follow(fsm.Assignment{Version: uint64(100 + i), Era: 1, Volumes: servedTo(1, older)})
-			if o := r.peer.last(fsm.KindVolume); o.State != fsm.ObjFailed || o.Label != thesis(2)[0].Label || o.Generation != 3 {
+		r.follow(model.Assignment{Version: 1, Volumes: servedTo(3, thesis(2))})
+		for i, older := range [][]model.VolumeWork{thesis(0), blanks("dv-a")} {
+			r.follow(model.Assignment{Version: uint64(100 + i), Era: 1, Volumes: servedTo(1, older)})
+			if o := r.peer.last(model.KindVolume); o.State != model.ObjFailed || o.Label != thesis(2)[0].Label || o.Generation != 3 {
 				t.Errorf("it is %+v", o)
 			}
 		}
@@ -182,10 +182,10 @@ func TestRestoredStateIsToldOfLaterMovesAndGenerations(t *testing.T) {
 
 func TestHostOnlyReportsDuringACensus(t *testing.T) {
 	withStore(t, func(t *testing.T, r *rig) {
-		r.follow(fsm.Assignment{Version: 5, Volumes: thesis(2)})
-		r.follow(fsm.Assignment{Version: 100, Era: 1, Discards: true, Census: true, Volumes: blanks("dv-new")})
+		r.follow(model.Assignment{Version: 5, Volumes: thesis(2)})
+		r.follow(model.Assignment{Version: 100, Era: 1, Discards: true, Census: true, Volumes: blanks("dv-new")})
 		said := r.peer.reports[len(r.peer.reports)-1].Objects
-		place := fsm.Object{Kind: fsm.KindPlace, ID: "dv-a", State: fsm.ObjReady, Digest: "h1", Label: fsm.DiskLabel{Moves: 2}}
+		place := model.Object{Kind: model.KindPlace, ID: "dv-a", State: model.ObjReady, Digest: "h1", Label: model.DiskLabel{Moves: 2}}
 		if has := r.host.Inventory().Volumes; !slices.Equal(has, []string{"dv-a"}) || !slices.Contains(said, place) {
 			t.Errorf("it has %v, and reports %+v", has, said)
 		}

@@ -5,22 +5,22 @@ import (
 	"strconv"
 	"strings"
 
-	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // formatLabel returns a label as stores keep it: PROJECT+NAME+MOVES.
-func formatLabel(l fsm.DiskLabel) string {
+func formatLabel(l model.DiskLabel) string {
 	return l.Project + "+" + l.Name + "+" + strconv.Itoa(l.Moves)
 }
 
 // parseLabel returns the zero label for a text that is none. It ignores fields that a later release may append.
-func parseLabel(text string) fsm.DiskLabel {
+func parseLabel(text string) model.DiskLabel {
 	if fields := strings.Split(text, "+"); len(fields) >= 3 {
 		if moves, err := strconv.Atoi(fields[2]); err == nil {
-			return fsm.DiskLabel{Project: fields[0], Name: fields[1], Moves: moves}
+			return model.DiskLabel{Project: fields[0], Name: fields[1], Moves: moves}
 		}
 	}
-	return fsm.DiskLabel{}
+	return model.DiskLabel{}
 }
 
 // diffLabels labels the assigned volumes. Its actions have keys of their own and no objects, so that a label that
@@ -28,7 +28,7 @@ func parseLabel(text string) fsm.DiskLabel {
 func diffLabels(in diffInput) (acts []action) {
 	for _, v := range in.assign.Volumes {
 		got, have := in.seen.volumes[v.ID]
-		if !have || v.Label == (fsm.DiskLabel{}) {
+		if !have || v.Label == (model.DiskLabel{}) {
 			continue
 		}
 		id, has, want := v.ID, parseLabel(got.Label), v.Label

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops"
 )
 
@@ -46,11 +46,11 @@ type lease struct {
 
 // restartable reports whether a node may be started on another host when this one is lost. It is
 // what fsm.View.MoveRefused says of a node's disks.
-func restartable(n fsm.NodeWork) bool {
-	return n.LocalDisk || !slices.ContainsFunc(n.Disks(), fsm.DiskWork.Local)
+func restartable(n model.NodeWork) bool {
+	return n.LocalDisk || !slices.ContainsFunc(n.Disks(), model.DiskWork.Local)
 }
 
-func leasedNode(n fsm.NodeWork) hostops.LeasedNode {
+func leasedNode(n model.NodeWork) hostops.LeasedNode {
 	return hostops.LeasedNode{Reservation: n.Reservation, Node: n.Node, Generation: n.Generation}
 }
 
@@ -59,7 +59,7 @@ func leasedDomain(d hostops.Domain) hostops.LeasedNode {
 }
 
 // leaseWaits says what a node waits for that needs a lease and has none.
-func (in diffInput) leaseWaits(n fsm.NodeWork) string {
+func (in diffInput) leaseWaits(n model.NodeWork) string {
 	if in.leased == nil || !restartable(n) || in.leased[leasedNode(n)] {
 		return ""
 	}

@@ -7,13 +7,13 @@ import (
 	"testing/synctest"
 	"time"
 
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops"
 	"vcn/hostops/fake"
 )
 
 // elsewhere is a cluster whose frontend has its disk on another host.
-func (r *rig) elsewhere(index, generation uint64) fsm.Assignment {
+func (r *rig) elsewhere(index, generation uint64) model.Assignment {
 	as := r.cluster(index, generation)
 	as.Volumes = nil
 	as.Nodes[0].Portal, as.Nodes[0].User, as.Nodes[0].Secret = "192.0.2.2:3260", "u", "0123456789ab"
@@ -32,7 +32,7 @@ func (r *rig) speaks(generation uint64) bool {
 
 func (r *rig) ready() {
 	r.t.Helper()
-	r.await("the node to be ready", func() bool { return r.peer.stateOf(fsm.KindNode) == fsm.ObjReady })
+	r.await("the node to be ready", func() bool { return r.peer.stateOf(model.KindNode) == model.ObjReady })
 }
 
 func TestNodeThatMayBeRestartedElsewhereIsSilentWithoutTheLeadersWord(t *testing.T) {
@@ -74,7 +74,7 @@ func TestNodeThatWasMovedStaysSilentUntilItIsRemoved(t *testing.T) {
 		time.Sleep(time.Minute)
 		r.host.Fail("Domains.Remove", -1, hostops.ErrBusy)
 		r.peer.silence(nil)
-		r.peer.set(fsm.Assignment{Version: 5, Host: "h1"}) // it runs elsewhere
+		r.peer.set(model.Assignment{Version: 5, Host: "h1"}) // it runs elsewhere
 		for range 600 {
 			time.Sleep(100 * time.Millisecond)
 			if r.speaks(1) {
@@ -97,7 +97,7 @@ func TestNodeThatWasMovedStaysSilentWhileANewAgentHasNotSeenIt(t *testing.T) {
 		r.end()
 		r.host.Fail("Domains.List", -1, hostops.ErrBusy)
 		r.peer.silence(nil)
-		r.peer.set(fsm.Assignment{Version: 5, Host: "h1"}) // it runs elsewhere
+		r.peer.set(model.Assignment{Version: 5, Host: "h1"}) // it runs elsewhere
 		r.start()
 		defer r.end()
 		for range 600 {
@@ -142,7 +142,7 @@ func TestNodeWaitsForALeaseBeforeItStarts(t *testing.T) {
 		defer r.end()
 		r.peer.set(r.elsewhere(1, 1))
 		r.await("it to say what it waits for", func() bool {
-			o := r.peer.last(fsm.KindNode)
+			o := r.peer.last(model.KindNode)
 			return o != nil && strings.Contains(o.Message, "the leader has not confirmed yet")
 		})
 		time.Sleep(time.Minute)

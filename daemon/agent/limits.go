@@ -7,17 +7,17 @@ import (
 	"time"
 
 	"vcn/api"
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops"
 )
 
-func diskLimits(n fsm.NodeWork) hostops.DiskLimits {
+func diskLimits(n model.NodeWork) hostops.DiskLimits {
 	return hostops.DiskLimits{IOPS: int64(n.Limits.IOPS), BytesPerSecond: int64(n.Limits.DiskRate)}
 }
 
 // diffLimits brings the disks of a node that runs to their limits. It returns false if they have them. It comes
 // before all steps in the guest, which the guest's owner could keep from ever ending.
-func diffLimits(in diffInput, n fsm.NodeWork, act *action) bool {
+func diffLimits(in diffInput, n model.NodeWork, act *action) bool {
 	want := diskLimits(n)
 	if in.seen.domains[nodeKey(n.Reservation, n.Node)].Limits == want {
 		return false
@@ -25,7 +25,7 @@ func diffLimits(in diffInput, n fsm.NodeWork, act *action) bool {
 	act.what, act.run = fmt.Sprint("limit disks to ", want), func(ctx context.Context, a *Agent, _ func(string)) error {
 		return a.cfg.Domains.Limit(ctx, n.Reservation, n.Node, n.Generation, want)
 	}
-	if act.object.State == fsm.ObjReady {
+	if act.object.State == model.ObjReady {
 		act.object.Config, act.object.Message = api.ConfigUpdating, "changing its limits"
 	}
 	return true
@@ -41,7 +41,7 @@ type throttled struct {
 }
 
 // throttle sets the network rates of an assignment. A failure stops nothing else, and the next look tries again.
-func (a *Agent) throttle(ctx context.Context, as fsm.Assignment) {
+func (a *Agent) throttle(ctx context.Context, as model.Assignment) {
 	if a.cfg.Throttles == nil || as.Host == "" {
 		return
 	}

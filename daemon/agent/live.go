@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"vcn/api"
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops"
 	"vcn/rolls"
 )
@@ -56,7 +56,7 @@ func (l liveState) message() string {
 
 // clusterSum names all that a cluster's seeds are rendered from, empty if that
 // cannot be read.
-func clusterSum(c fsm.ClusterWork, site rolls.Site) string {
+func clusterSum(c model.ClusterWork, site rolls.Site) string {
 	data, err := clusterData(c, site)
 	if err != nil {
 		return ""
@@ -94,7 +94,7 @@ func writeLive(files Files, dir string, l liveState) error {
 
 // diffLive adds to a ready node's action what brings its live files up to date.
 // The node stays ready meanwhile.
-func diffLive(in diffInput, n fsm.NodeWork, act *action) {
+func diffLive(in diffInput, n model.NodeWork, act *action) {
 	want := in.sums[n.Reservation]
 	if want == "" || !in.answers(n) {
 		return
@@ -115,13 +115,13 @@ func diffLive(in diffInput, n fsm.NodeWork, act *action) {
 }
 
 // behind reports whether a node lacks live files or disks of its assignment.
-func (in diffInput) behind(n fsm.NodeWork) bool {
+func (in diffInput) behind(n model.NodeWork) bool {
 	have, want := in.seen.lives[nodeKey(n.Reservation, n.Node)], in.sums[n.Reservation]
 	return have != nil && want != "" && (have.Cluster != want || have.Sizes != sizesSum(n, in.assign.Clusters[n.Reservation]) || disksDiffer(n, in.seen))
 }
 
 // diffBooting has a node that has migrated here get all live files again after it has booted by itself.
-func diffBooting(in diffInput, n fsm.NodeWork, act *action) {
+func diffBooting(in diffInput, n model.NodeWork, act *action) {
 	if have := in.seen.lives[nodeKey(n.Reservation, n.Node)]; have != nil && have.Arrived && have.Tar != "" {
 		act.what, act.run = "forget configuration", func(_ context.Context, a *Agent, _ func(string)) error {
 			dir, _ := a.nodeFiles(n.Reservation, n.Node)
@@ -135,7 +135,7 @@ const failedTries = 2
 
 // describeUpdate adds to the object of a node that is being updated why the last try failed. The text stands
 // while the next try runs, so that tries are no news. How an older change has ended is left out.
-func describeUpdate(o *fsm.Object, act action, s *step) {
+func describeUpdate(o *model.Object, act action, s *step) {
 	if s.failed == "" || s.what != act.what {
 		return
 	}
@@ -146,7 +146,7 @@ func describeUpdate(o *fsm.Object, act action, s *step) {
 
 // noteLive takes a node of an older release as up to date: nothing in it could
 // take an update.
-func noteLive(n fsm.NodeWork, sum string) runFunc {
+func noteLive(n model.NodeWork, sum string) runFunc {
 	return func(_ context.Context, a *Agent, _ func(string)) error {
 		dir, _ := a.nodeFiles(n.Reservation, n.Node)
 		return writeLive(a.cfg.Files, dir, liveState{Cluster: sum})
@@ -154,7 +154,7 @@ func noteLive(n fsm.NodeWork, sum string) runFunc {
 }
 
 // pushLive writes the live files of the present assignment into a running node.
-func pushLive(n fsm.NodeWork, c fsm.ClusterWork, image hostops.Image, have liveState) runFunc {
+func pushLive(n model.NodeWork, c model.ClusterWork, image hostops.Image, have liveState) runFunc {
 	return func(ctx context.Context, a *Agent, _ func(string)) error {
 		fail := func(err error) error { return fmt.Errorf("update failed: %w", err) }
 		dir, _ := a.nodeFiles(n.Reservation, n.Node)

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"vcn/api"
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops"
 	"vcn/hostops/fake"
 )
@@ -22,22 +22,22 @@ import (
 const res = "res-1"
 
 // grown is the rig's cluster with n workers, which run on other hosts.
-func (r *rig) grown(index, generation uint64, n int) fsm.Assignment {
+func (r *rig) grown(index, generation uint64, n int) model.Assignment {
 	as := r.cluster(index, generation)
 	c := as.Clusters[res]
 	for i := range n {
-		c.Nodes = append(c.Nodes, fsm.Node{Name: fmt.Sprintf("compute-%d", i), Role: api.RoleWorker, Appliance: "worker", CPUs: 1, MemoryBytes: 1 << 29,
+		c.Nodes = append(c.Nodes, model.Node{Name: fmt.Sprintf("compute-%d", i), Role: api.RoleWorker, Appliance: "worker", CPUs: 1, MemoryBytes: 1 << 29,
 			PrivateMAC: fmt.Sprintf("02:76:63:00:01:%02x", i), PrivateIP: fmt.Sprintf("10.64.0.%d", 10+i)})
 	}
 	as.Clusters[res] = c
 	return as
 }
 
-func (r *rig) node() fsm.Object {
-	if o := r.peer.last(fsm.KindNode); o != nil {
+func (r *rig) node() model.Object {
+	if o := r.peer.last(model.KindNode); o != nil {
 		return *o
 	}
-	return fsm.Object{}
+	return model.Object{}
 }
 
 func (r *rig) hosts() string { return strings.TrimSpace(r.host.Live(res, "frontend", "etc/hosts")) }
@@ -58,7 +58,7 @@ func TestChangedClusterReachesARunningNodeWhichStaysReady(t *testing.T) {
 		r.host.Delay("Guests.Run", 1, 10*time.Second)
 		r.peer.set(r.grown(2, 1, 1))
 		r.await("the update to be told", func() bool { return r.node().Message == "updating its configuration" })
-		if s := r.node().State; s != fsm.ObjReady {
+		if s := r.node().State; s != model.ObjReady {
 			t.Errorf("the node is %s meanwhile", s)
 		}
 		r.await("the update", func() bool { return r.hosts() == "frontend compute-0" && r.node().Message == "" })
@@ -90,7 +90,7 @@ func TestChangeThatConcernsNoLiveFileIsNotPushed(t *testing.T) {
 		before := r.calls("Guests.Run")
 		as := r.cluster(2, 1)
 		c := as.Clusters[res]
-		c.Users = append(c.Users, fsm.User{Name: "alice", UID: 2001})
+		c.Users = append(c.Users, model.User{Name: "alice", UID: 2001})
 		as.Clusters[res] = c
 		r.peer.set(as)
 		pass(time.Minute)
@@ -115,7 +115,7 @@ func TestUpdateThatFailsIsToldAndTriedAgain(t *testing.T) {
 		r.peer.set(r.grown(2, 1, 1))
 		r.await("the failure", func() bool {
 			o := r.node()
-			return o.State == fsm.ObjReady && strings.HasSuffix(o.Message, "the disk is full") && !strings.ContainsRune(o.Message, '\x1b')
+			return o.State == model.ObjReady && strings.HasSuffix(o.Message, "the disk is full") && !strings.ContainsRune(o.Message, '\x1b')
 		})
 		// What the first try replaced is told although the last replaced nothing.
 		r.await("the success", func() bool { return strings.Contains(r.node().Message, "kept as /etc/x.vcn-saved") })
@@ -195,7 +195,7 @@ func TestNewGenerationIsNotPushedWhatItsSeedGaveIt(t *testing.T) {
 		defer r.end()
 		pass(time.Minute)
 		r.peer.set(r.grown(2, 2, 3))
-		r.await("generation 2", func() bool { o := r.node(); return o.Generation == 2 && o.State == fsm.ObjReady })
+		r.await("generation 2", func() bool { o := r.node(); return o.Generation == 2 && o.State == model.ObjReady })
 		pass(time.Minute)
 		if n := r.calls("Guests.Run res-1/frontend " + liveProgram); n != 0 {
 			t.Errorf("pushed %d times", n)
@@ -217,7 +217,7 @@ func TestNodeOfAnOlderReleaseIsLeftAloneUntilItsClusterChanges(t *testing.T) {
 			}
 		}
 		pass(10 * time.Minute)
-		if o := r.node(); o.State != fsm.ObjReady || o.Message != "" {
+		if o := r.node(); o.State != model.ObjReady || o.Message != "" {
 			t.Errorf("%+v", o)
 		}
 		if n := r.calls("Guests.Run"); n > 4 {
@@ -234,7 +234,7 @@ func TestSilentGuestsDelayNobodyElse(t *testing.T) {
 		r := readyRig(t)
 		defer r.end()
 		const silent = 20
-		build := func(index uint64, users int, more bool) fsm.Assignment {
+		build := func(index uint64, users int, more bool) model.Assignment {
 			as := r.cluster(index, 1)
 			add := func(name string, n int) {
 				c, node := as.Clusters[res], as.Nodes[0]
@@ -243,7 +243,7 @@ func TestSilentGuestsDelayNobodyElse(t *testing.T) {
 					c.Nodes = append(c.Nodes[:1:1], r.grown(index, 1, users).Clusters[res].Nodes[1:]...)
 				}
 				as.Clusters[name], as.Nodes = c, append(as.Nodes, node)
-				as.Networks = append(as.Networks, fsm.NetworkWork{Reservation: name, VLAN: node.VLAN})
+				as.Networks = append(as.Networks, model.NetworkWork{Reservation: name, VLAN: node.VLAN})
 				v := as.Volumes[0]
 				v.ID, v.Reservation = node.Volume, name
 				as.Volumes = append(as.Volumes, v)
@@ -302,13 +302,13 @@ func TestStopPowersOffCleanlyAndLeavesTheVolume(t *testing.T) {
 				r.start()
 				defer r.end()
 				r.peer.set(r.cluster(1, 1))
-				r.await("the node to be ready", func() bool { return r.node().State == fsm.ObjReady })
+				r.await("the node to be ready", func() bool { return r.node().State == model.ObjReady })
 				began := time.Now()
 				as := r.cluster(2, 1)
 				as.Nodes[0].Stop = true
 				r.peer.set(as)
-				r.await("the node to stop", func() bool { return r.node().State == fsm.ObjStopping })
-				r.await("the node to be off", func() bool { return r.node().State == fsm.ObjOff })
+				r.await("the node to stop", func() bool { return r.node().State == model.ObjStopping })
+				r.await("the node to be off", func() bool { return r.node().State == model.ObjOff })
 				if took := time.Since(began); took < c.atLeast || took > c.atMost {
 					t.Errorf("off after %v", took)
 				}
@@ -321,11 +321,11 @@ func TestStopPowersOffCleanlyAndLeavesTheVolume(t *testing.T) {
 					t.Errorf("files of nodes are left: %v", left)
 				}
 				pass(10 * time.Minute)
-				if o := r.node(); o.State != fsm.ObjOff || r.calls("Domains.Stop") != 1 {
+				if o := r.node(); o.State != model.ObjOff || r.calls("Domains.Stop") != 1 {
 					t.Errorf("later: %+v, stopped %d times", o, r.calls("Domains.Stop"))
 				}
 				r.peer.set(r.cluster(3, 2)) // it comes back
-				r.await("the node to be ready", func() bool { o := r.node(); return o.State == fsm.ObjReady && o.Generation == 2 })
+				r.await("the node to be ready", func() bool { o := r.node(); return o.State == model.ObjReady && o.Generation == 2 })
 			})
 		})
 	}
@@ -342,6 +342,6 @@ func TestNodeThatIsStartingIsStopped(t *testing.T) {
 		as := r.cluster(2, 1)
 		as.Nodes[0].Stop = true
 		r.peer.set(as)
-		r.await("the node to be off", func() bool { return r.node().State == fsm.ObjOff })
+		r.await("the node to be off", func() bool { return r.node().State == model.ObjOff })
 	})
 }

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"sync"
 
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/rolls"
 )
 
@@ -20,13 +20,13 @@ type clusterMemos struct {
 }
 
 type clusterMemo struct {
-	work    fsm.ClusterWork
+	work    model.ClusterWork
 	sum     func() string
 	encoded func() ([]byte, error)
 }
 
 // of returns the kept memo of a cluster, or a new one if the cluster is another now.
-func (m *clusterMemos) of(c fsm.ClusterWork, site rolls.Site) *clusterMemo {
+func (m *clusterMemos) of(c model.ClusterWork, site rolls.Site) *clusterMemo {
 	m.mu.Lock()
 	have := m.byID[c.ID]
 	m.mu.Unlock()
@@ -39,14 +39,14 @@ func (m *clusterMemos) of(c fsm.ClusterWork, site rolls.Site) *clusterMemo {
 }
 
 // sameCluster compares the large parts without reflection, which would take as long as to encode them.
-func sameCluster(a, b fsm.ClusterWork) bool {
+func sameCluster(a, b model.ClusterWork) bool {
 	same := slices.Equal(a.Nodes, b.Nodes) && maps.EqualFunc(a.Secrets, b.Secrets, bytes.Equal)
 	a.Nodes, a.Secrets, b.Nodes, b.Secrets = nil, nil, nil, nil
 	return same && reflect.DeepEqual(a, b)
 }
 
 // keep replaces the memos by those of an assignment, and returns them with their sums.
-func (m *clusterMemos) keep(as fsm.Assignment, site rolls.Site) (byID map[string]*clusterMemo, sums map[string]string) {
+func (m *clusterMemos) keep(as model.Assignment, site rolls.Site) (byID map[string]*clusterMemo, sums map[string]string) {
 	byID, sums = map[string]*clusterMemo{}, map[string]string{}
 	for id, c := range as.Clusters {
 		byID[id] = m.of(c, site)

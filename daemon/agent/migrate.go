@@ -14,12 +14,12 @@ import (
 	"time"
 
 	"vcn/api"
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops"
 	"vcn/internal/pause"
 )
 
-// The new host of a node that migrates (fsm.Migration) fetches the memory from the old one. Then both
+// The new host of a node that migrates (model.Migration) fetches the memory from the old one. Then both
 // have a paused copy, and each waits for its assignment to say whether that copy goes on.
 
 const (
@@ -48,7 +48,7 @@ type offer struct {
 }
 
 // ticket names a migration, and entitles to the memory: it is made of the secret of the node's disk.
-func ticket(m *fsm.Migration) string {
+func ticket(m *model.Migration) string {
 	if m == nil {
 		return ""
 	}
@@ -58,7 +58,7 @@ func ticket(m *fsm.Migration) string {
 
 // diffMigration finds the step of a node that migrates or has migrated. It returns false if the node is
 // as any other.
-func diffMigration(in diffInput, n fsm.NodeWork, act *action) bool {
+func diffMigration(in diffInput, n model.NodeWork, act *action) bool {
 	key := nodeKey(n.Reservation, n.Node)
 	m, d, arrival := n.Migration, in.seen.domains[key], in.seen.arrivals[key]
 	switch {
@@ -71,7 +71,7 @@ func diffMigration(in diffInput, n fsm.NodeWork, act *action) bool {
 	case arrival != "" && !strings.HasSuffix(arrival, arrivalWhole):
 		discard(n, act)
 	case arrival != "" || d.Sent && d.Generation == n.Generation:
-		act.object.State, act.object.Message = fsm.ObjWorking, nodeWaits(in, n)
+		act.object.State, act.object.Message = model.ObjWorking, nodeWaits(in, n)
 		if act.object.Message != "" {
 			return !n.Stop && !n.Off // nobody waits to power it off
 		}
@@ -86,21 +86,21 @@ func diffMigration(in diffInput, n fsm.NodeWork, act *action) bool {
 }
 
 // discard removes a copy that must never go on, because the disk may have changed since.
-func discard(n fsm.NodeWork, act *action) {
-	act.object.State, act.object.Message = fsm.ObjWorking, "removing an old copy"
+func discard(n model.NodeWork, act *action) {
+	act.object.State, act.object.Message = model.ObjWorking, "removing an old copy"
 	act.overtakes, act.what, act.run = true, "remove old copy of node", removeNode(n.Reservation, n.Node)
 }
 
 // diffSource neither starts nor resumes the node: its memory may be whole on the new host.
-func diffSource(in diffInput, n fsm.NodeWork, d hostops.Domain, act *action) {
+func diffSource(in diffInput, n model.NodeWork, d hostops.Domain, act *action) {
 	if !d.Ready && !d.Sent {
-		act.object.State, act.object.Message = fsm.ObjOff, d.Detail
+		act.object.State, act.object.Message = model.ObjOff, d.Detail
 		if d.State == hostops.DomainRunning {
-			act.object.State = fsm.ObjBooting
+			act.object.State = model.ObjBooting
 		}
 		return
 	}
-	act.object.State = fsm.ObjReady
+	act.object.State = model.ObjReady
 	if in.guests && in.behind(n) { // else a migration that is given up would look like the end of a change
 		act.object.Config = api.ConfigUpdating
 	}
@@ -114,18 +114,18 @@ func diffSource(in diffInput, n fsm.NodeWork, d hostops.Domain, act *action) {
 }
 
 // diffDestination fetches the memory, once.
-func diffDestination(in diffInput, n fsm.NodeWork, act *action) {
+func diffDestination(in diffInput, n model.NodeWork, act *action) {
 	key := nodeKey(n.Reservation, n.Node)
 	d, have := in.seen.domains[key]
 	switch arrival := in.seen.arrivals[key]; {
 	case strings.HasSuffix(arrival, arrivalWhole) && d.State == hostops.DomainPaused:
-		act.object.State = fsm.ObjArrived
+		act.object.State = model.ObjArrived
 	case arrival == "" && have:
 		discard(n, act)
 	case arrival == "" && nodeWaits(in, n) != "":
 		act.object.Message = nodeWaits(in, n)
 	default:
-		act.object.State, act.object.Message = fsm.ObjWorking, "waiting for its turn"
+		act.object.State, act.object.Message = model.ObjWorking, "waiting for its turn"
 		// With a name of its own, the failure of an earlier try is not reported of this one.
 		act.what = "receive node, migration " + strconv.FormatUint(n.Migration.Index, 10)
 		act.overtakes, act.pool, act.run = true, moveSteps, receiveNode(n, in.assign.Clusters[n.Reservation], in.seen)
@@ -133,7 +133,7 @@ func diffDestination(in diffInput, n fsm.NodeWork, act *action) {
 }
 
 // offerNode is a step, so that no earlier step of the node is left that could resume it.
-func offerNode(n fsm.NodeWork) runFunc {
+func offerNode(n model.NodeWork) runFunc {
 	return func(_ context.Context, a *Agent, _ func(string)) error {
 		a.mu.Lock()
 		defer a.mu.Unlock()
@@ -146,7 +146,7 @@ func offerNode(n fsm.NodeWork) runFunc {
 // withdrawOffers ends the migrations that the assignment names no more. The caller holds a.mu.
 func (a *Agent) withdrawOffers() {
 	for t, o := range a.offers {
-		if slices.ContainsFunc(a.assign.Nodes, func(n fsm.NodeWork) bool { return ticket(n.Migration) == t }) {
+		if slices.ContainsFunc(a.assign.Nodes, func(n model.NodeWork) bool { return ticket(n.Migration) == t }) {
 			continue
 		}
 		if o.cancel != nil {
@@ -173,7 +173,7 @@ func (a *Agent) SendMemory(ctx context.Context, ticket string, answers io.Reader
 	return a.cfg.Domains.Send(ctx, o.reservation, o.node, open(ctx), answers)
 }
 
-func receiveNode(n fsm.NodeWork, c fsm.ClusterWork, s seen) runFunc {
+func receiveNode(n model.NodeWork, c model.ClusterWork, s seen) runFunc {
 	return func(ctx context.Context, a *Agent, progress func(string)) error {
 		dir, _ := a.nodeFiles(n.Reservation, n.Node)
 		if begun, err := readWord(a.cfg.Files, dir, arrivalFile); err != nil || begun != "" {
@@ -212,7 +212,7 @@ func receiveMemory(ctx context.Context, d hostops.Domains, spec hostops.DomainSp
 }
 
 // openMemory asks the old host until it has heard of the migration, too.
-func (a *Agent) openMemory(ctx context.Context, m *fsm.Migration) (io.ReadCloser, io.WriteCloser, error) {
+func (a *Agent) openMemory(ctx context.Context, m *model.Migration) (io.ReadCloser, io.WriteCloser, error) {
 	for until := time.Now().Add(offerPatience); ; {
 		back, answers := io.Pipe()
 		memory, err := a.cfg.Source.Memory(ctx, m.From, ticket(m), back)
@@ -240,7 +240,7 @@ func (c *counted) Read(b []byte) (int, error) {
 }
 
 // resumeNode lets the copy go on that the state has chosen.
-func resumeNode(n fsm.NodeWork) runFunc {
+func resumeNode(n model.NodeWork) runFunc {
 	return func(ctx context.Context, a *Agent, _ func(string)) error {
 		if err := a.cfg.Domains.Resume(ctx, n.Reservation, n.Node); err != nil {
 			return err

@@ -9,18 +9,18 @@ import (
 	"testing/synctest"
 	"time"
 
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops"
 	"vcn/hostops/fake"
 )
 
 var (
-	outward = fsm.Migration{From: "h1", To: "h2", Index: 7, Generation: 2, Secret: "0123456789ab"}
-	inward  = fsm.Migration{From: "h2", To: "h1", Index: 7, Generation: 1, Secret: "0123456789ab"}
+	outward = model.Migration{From: "h1", To: "h2", Index: 7, Generation: 2, Secret: "0123456789ab"}
+	inward  = model.Migration{From: "h2", To: "h1", Index: 7, Generation: 1, Secret: "0123456789ab"}
 )
 
-func migrates(m fsm.Migration) func(*fsm.NodeWork) {
-	return func(n *fsm.NodeWork) { n.Migration = &m }
+func migrates(m model.Migration) func(*model.NodeWork) {
+	return func(n *model.NodeWork) { n.Migration = &m }
 }
 
 // stays fails unless the node is in that state after the agent had all the time.
@@ -32,7 +32,7 @@ func (r *rig) stays(want hostops.DomainState) {
 	}
 }
 
-func (r *rig) send(m fsm.Migration) error {
+func (r *rig) send(m model.Migration) error {
 	synctest.Wait()
 	return r.agent.SendMemory(r.t.Context(), ticket(&m), nil, func(context.Context) io.Writer { return io.Discard })
 }
@@ -45,7 +45,7 @@ func TestSentNodeGoesOnOnlyWhenItsMigrationIsGivenUp(t *testing.T) {
 			t.Errorf("before the migration: %v", err)
 		}
 		r.peer.set(r.powered(2, migrates(outward)))
-		if err := r.send(fsm.Migration{Index: 7, Secret: "a wrong secret"}); !errors.Is(err, ErrNoOffer) {
+		if err := r.send(model.Migration{Index: 7, Secret: "a wrong secret"}); !errors.Is(err, ErrNoOffer) {
 			t.Errorf("with another ticket: %v", err)
 		}
 		if err := r.send(outward); err != nil {
@@ -68,7 +68,7 @@ func TestNodeIsNotStartedAnewWhileItsCopyMayGoOn(t *testing.T) {
 		synctest.Wait()
 		r.host.Crash("res-1", "frontend")
 		r.stays(hostops.DomainCrashed)
-		r.awaitNode(fsm.ObjOff)
+		r.awaitNode(model.ObjOff)
 	})
 }
 
@@ -87,14 +87,14 @@ func TestCopyGoesOnAfterTheSwitchAndTheFence(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := receiving(t, wholeMemory)
 		defer r.end()
-		r.awaitNode(fsm.ObjArrived)
+		r.awaitNode(model.ObjArrived)
 		r.stays(hostops.DomainPaused)
 		switched := inward
 		switched.Switched = true
-		r.peer.set(r.powered(2, func(n *fsm.NodeWork) { n.Migration, n.Run = &switched, false }))
+		r.peer.set(r.powered(2, func(n *model.NodeWork) { n.Migration, n.Run = &switched, false }))
 		r.stays(hostops.DomainPaused)
 		r.peer.set(r.powered(3, migrates(switched)))
-		r.awaitNode(fsm.ObjReady)
+		r.awaitNode(model.ObjReady)
 		r.peer.set(r.cluster(4, 1))
 		r.stays(hostops.DomainRunning)
 		if n := r.calls("Domains.Ensure"); n != 0 {
@@ -108,9 +108,9 @@ func TestCopyOfAMigrationThatWasGivenUpNeverGoesOn(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := receiving(t, wholeMemory)
 		defer r.end()
-		r.awaitNode(fsm.ObjArrived)
+		r.awaitNode(model.ObjArrived)
 		r.peer.set(r.cluster(2, 1))
-		r.awaitNode(fsm.ObjReady)
+		r.awaitNode(model.ObjReady)
 		if r.calls("Domains.Resume") != 0 || r.calls("Domains.Ensure") != 1 {
 			t.Errorf("the calls were %q", r.host.Calls())
 		}
@@ -121,7 +121,7 @@ func TestBrokenStreamFailsTheMigration(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := receiving(t, wholeMemory[:20])
 		defer r.end()
-		r.awaitNode(fsm.ObjFailed)
+		r.awaitNode(model.ObjFailed)
 	})
 }
 

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"vcn/api"
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops"
 	"vcn/internal/pause"
 )
@@ -69,7 +69,7 @@ func readMirror(files Files, dir string) (*mirrorState, error) {
 	return m, json.Unmarshal([]byte(text), m)
 }
 
-func (a *Agent) writeMirror(n fsm.NodeWork, m *mirrorState) error {
+func (a *Agent) writeMirror(n model.NodeWork, m *mirrorState) error {
 	dir, _ := a.nodeFiles(n.Reservation, n.Node)
 	b, err := json.Marshal(m)
 	if err != nil {
@@ -80,7 +80,7 @@ func (a *Agent) writeMirror(n fsm.NodeWork, m *mirrorState) error {
 
 // diffHeld keeps a node from being started, resumed or sent away while its host has a part in a transfer. It returns
 // false if no transfer holds the node.
-func diffHeld(in diffInput, n fsm.NodeWork, act *action) bool {
+func diffHeld(in diffInput, n model.NodeWork, act *action) bool {
 	key := nodeKey(n.Reservation, n.Node)
 	m, d := in.seen.mirrors[key], in.seen.domains[key]
 	switch {
@@ -89,16 +89,16 @@ func diffHeld(in diffInput, n fsm.NodeWork, act *action) bool {
 	case !up(d) || d.Generation != n.Generation:
 		act.object.Message = "the copy of its disk is being ended"
 	case d.Blocked && m.Done && len(m.Serials) > 0: // the state may switch at any time
-		act.object.State = fsm.ObjPaused
+		act.object.State = model.ObjPaused
 	case !d.Held && n.Migration == nil:
 		return false
 	case d.Ready || d.Held && m.Ready:
-		act.object.State = fsm.ObjReady
+		act.object.State = model.ObjReady
 		if in.guests && in.behind(n) {
 			act.object.Config = api.ConfigUpdating
 		}
 	default:
-		act.object.State = fsm.ObjBooting
+		act.object.State = model.ObjBooting
 	}
 	return true
 }
@@ -111,14 +111,14 @@ func diffMirrors(in diffInput) (acts []action) {
 		if m == nil && !wanted {
 			continue
 		}
-		act := action{key: fsm.KindMirror + "/" + key, overtakes: true, object: transferObject(fsm.KindMirror, key, x)}
+		act := action{key: model.KindMirror + "/" + key, overtakes: true, object: transferObject(model.KindMirror, key, x)}
 		switch {
 		case !in.live: // the copy of the assignment on disk may be of a time before the switch
 		case m != nil && m.Try != x.Try:
 			act.object.Migration, act.object.Message = m.Try, "going on"
 			act.what, act.run, act.pool = "end copy of disk", endMirror(n, in.seen), holdSteps
 		case m != nil && m.Done:
-			act.object.State, act.object.Message = fsm.ObjReady, m.Unfrozen
+			act.object.State, act.object.Message = model.ObjReady, m.Unfrozen
 		default:
 			act.object.Message = "beginning"
 			act.what, act.run, act.pool = "copy disk, try "+strconv.FormatUint(x.Try, 10), beginMirror(x, n, in.seen), holdSteps
@@ -129,18 +129,18 @@ func diffMirrors(in diffInput) (acts []action) {
 }
 
 // mirrorOf returns the try for which a node must now be frozen or mirrored.
-func mirrorOf(as fsm.Assignment, n fsm.NodeWork) (fsm.TransferWork, bool) {
+func mirrorOf(as model.Assignment, n model.NodeWork) (model.TransferWork, bool) {
 	for _, x := range as.Transfers {
-		if x.User == (fsm.DiskUser{Reservation: n.Reservation, Node: n.Node, Host: as.Host, Generation: n.Generation}) &&
-			(x.Stage == fsm.StageFreezing || x.Stage == fsm.StageCopying) {
+		if x.User == (model.DiskUser{Reservation: n.Reservation, Node: n.Node, Host: as.Host, Generation: n.Generation}) &&
+			(x.Stage == model.StageFreezing || x.Stage == model.StageCopying) {
 			return x, true
 		}
 	}
-	return fsm.TransferWork{}, false
+	return model.TransferWork{}, false
 }
 
 // beginMirror does a try up to its report. After a failure the guest goes on with the original.
-func beginMirror(x fsm.TransferWork, n fsm.NodeWork, s seen) runFunc {
+func beginMirror(x model.TransferWork, n model.NodeWork, s seen) runFunc {
 	return func(ctx context.Context, a *Agent, progress func(string)) error {
 		dir, _ := a.nodeFiles(n.Reservation, n.Node)
 		m, err := readMirror(a.cfg.Files, dir) // a step may have ended since the look
@@ -154,17 +154,17 @@ func beginMirror(x fsm.TransferWork, n fsm.NodeWork, s seen) runFunc {
 		}
 		m = &mirrorState{Try: x.Try, Generation: n.Generation, To: x.To, Freeze: x.Freeze, Ready: s.domains[nodeKey(n.Reservation, n.Node)].Ready}
 		for _, c := range x.Copies {
-			if x.Kind == fsm.TransferMove {
+			if x.Kind == model.TransferMove {
 				m.Serials = append(m.Serials, c.Serial)
 			}
-			if slices.ContainsFunc(n.Data, func(d fsm.DiskWork) bool { return d.Volume == c.Source && d.ReadOnly }) {
+			if slices.ContainsFunc(n.Data, func(d model.DiskWork) bool { return d.Volume == c.Source && d.ReadOnly }) {
 				m.Freeze = ""
 			}
 		}
 		if err := a.writeMirror(n, m); err != nil {
 			return err
 		}
-		if x.Way == fsm.WayFreeze {
+		if x.Way == model.WayFreeze {
 			a.freeze(ctx, n, m)
 		} else if err := a.mirror(ctx, x, n, m, progress); err != nil {
 			if ctx.Err() != nil { // vcnd ends, or the next step ends the try
@@ -178,7 +178,7 @@ func beginMirror(x fsm.TransferWork, n fsm.NodeWork, s seen) runFunc {
 }
 
 // mirror returns when the copies are whole and durable. The guest of a move is paused then.
-func (a *Agent) mirror(ctx context.Context, x fsm.TransferWork, n fsm.NodeWork, m *mirrorState, progress func(string)) error {
+func (a *Agent) mirror(ctx context.Context, x model.TransferWork, n model.NodeWork, m *mirrorState, progress func(string)) error {
 	epoch, err := a.flushCopies(ctx, x)
 	if err != nil {
 		return err
@@ -204,7 +204,7 @@ func (a *Agent) mirror(ctx context.Context, x fsm.TransferWork, n fsm.NodeWork, 
 	if state, err := a.cfg.Mirrors.Mirrored(ctx, n.Reservation, n.Node); err != nil || !state.Ready || state.Disks != len(x.Copies) {
 		return errors.Join(errMirrorBroke, err)
 	}
-	if x.Kind == fsm.TransferMove {
+	if x.Kind == model.TransferMove {
 		return nil
 	}
 	if err := a.cfg.Mirrors.Unmirror(ctx, n.Reservation, n.Node); err != nil { // before the guest writes again
@@ -216,7 +216,7 @@ func (a *Agent) mirror(ctx context.Context, x fsm.TransferWork, n fsm.NodeWork, 
 var errMirrorBroke = errors.New("the hypervisor has given the copy up: a disk has failed or is full, or the node has stopped")
 
 // fillCopies begins the mirrors, and waits until they are ready.
-func (a *Agent) fillCopies(ctx context.Context, x fsm.TransferWork, n fsm.NodeWork, progress func(string)) error {
+func (a *Agent) fillCopies(ctx context.Context, x model.TransferWork, n model.NodeWork, progress func(string)) error {
 	var s seen
 	if x.To == a.cfg.HostID {
 		s.volumes, s.exports = map[string]hostops.Volume{}, map[string]hostops.ExportStatus{}
@@ -252,7 +252,7 @@ func (a *Agent) fillCopies(ctx context.Context, x fsm.TransferWork, n fsm.NodeWo
 }
 
 // flushCopies has the target flush the copies, and returns its epochs. A shared store has no cache to lose.
-func (a *Agent) flushCopies(ctx context.Context, x fsm.TransferWork) (epochs string, err error) {
+func (a *Agent) flushCopies(ctx context.Context, x model.TransferWork) (epochs string, err error) {
 	for _, c := range x.Copies {
 		epoch := ""
 		if c.Open.Local() {
@@ -269,7 +269,7 @@ func (a *Agent) flushCopies(ctx context.Context, x fsm.TransferWork) (epochs str
 }
 
 // freeze has the guest write out its file system, and hold further writes. A copy is whole without that, too.
-func (a *Agent) freeze(ctx context.Context, n fsm.NodeWork, m *mirrorState) {
+func (a *Agent) freeze(ctx context.Context, n model.NodeWork, m *mirrorState) {
 	if m.Freeze == "" {
 		return
 	}
@@ -279,14 +279,14 @@ func (a *Agent) freeze(ctx context.Context, n fsm.NodeWork, m *mirrorState) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, freezeTimeMax)
 	defer cancel()
-	thawSeconds := strconv.Itoa(int(fsm.FrozenMax / time.Second))
+	thawSeconds := strconv.Itoa(int(model.FrozenMax / time.Second))
 	if _, err := a.inGuest(ctx, n, nil, "/bin/sh", "-c", freezeScript, "freeze", m.Freeze, thawSeconds, "/run"); err != nil {
 		m.Unfrozen = "its file system was not frozen: " + err.Error()
 	}
 }
 
 // resume lets the guest go on, and thaws its file system. A guest that does not hear that thaws by itself.
-func (a *Agent) resume(ctx context.Context, n fsm.NodeWork, m *mirrorState) error {
+func (a *Agent) resume(ctx context.Context, n model.NodeWork, m *mirrorState) error {
 	ctx, cancel := context.WithTimeout(ctx, freezeTimeMax)
 	defer cancel()
 	if err := a.cfg.Domains.Resume(ctx, n.Reservation, n.Node); err != nil {
@@ -300,7 +300,7 @@ func (a *Agent) resume(ctx context.Context, n fsm.NodeWork, m *mirrorState) erro
 }
 
 // letGo has the guest go on with the original alone.
-func (a *Agent) letGo(ctx context.Context, n fsm.NodeWork, m *mirrorState) error {
+func (a *Agent) letGo(ctx context.Context, n model.NodeWork, m *mirrorState) error {
 	err := a.resume(ctx, n, m)
 	if err == nil {
 		bounded, cancel := context.WithTimeout(ctx, unmirrorTimeMax)
@@ -320,7 +320,7 @@ func (a *Agent) letGo(ctx context.Context, n fsm.NodeWork, m *mirrorState) error
 }
 
 // endMirror ends a try that the assignment names no more. The place of the node's disks tells whether it has switched.
-func endMirror(n fsm.NodeWork, s seen) runFunc {
+func endMirror(n model.NodeWork, s seen) runFunc {
 	return func(ctx context.Context, a *Agent, _ func(string)) error {
 		dir, _ := a.nodeFiles(n.Reservation, n.Node)
 		m, err := readMirror(a.cfg.Files, dir)
@@ -343,7 +343,7 @@ func endMirror(n fsm.NodeWork, s seen) runFunc {
 	}
 }
 
-func (a *Agent) endMove(ctx context.Context, n fsm.NodeWork, m *mirrorState, s seen) error {
+func (a *Agent) endMove(ctx context.Context, n model.NodeWork, m *mirrorState, s seen) error {
 	var to []hostops.DataDisk
 	var volumes []string
 	for i, w := range n.Disks() {

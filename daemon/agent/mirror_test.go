@@ -11,7 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops"
 )
 
@@ -31,18 +31,18 @@ func TestCopyIsMadeAgainWhenItsHostRestartsDuringAMove(t *testing.T) {
 		r.peer.epoch = "after"
 		r.peer.mu.Unlock()
 
-		var report *fsm.Object
+		var report *model.Object
 		r.await("the copy to end", func() bool {
-			report = r.peer.last(fsm.KindMirror)
-			return report != nil && report.State != fsm.ObjWorking
+			report = r.peer.last(model.KindMirror)
+			return report != nil && report.State != model.ObjWorking
 		})
-		if report.State == fsm.ObjReady || !strings.Contains(report.Message, "has restarted") {
+		if report.State == model.ObjReady || !strings.Contains(report.Message, "has restarted") {
 			t.Fatalf("a copy that may have lost writes is reported as %+v", report)
 		}
 		if d := r.host.Inventory().Domains[0]; d.State != hostops.DomainRunning {
 			t.Errorf("the guest does not go on with the original: %+v", d)
 		}
-		r.await("the next copy to be whole", func() bool { return r.peer.stateOf(fsm.KindMirror) == fsm.ObjReady })
+		r.await("the next copy to be whole", func() bool { return r.peer.stateOf(model.KindMirror) == model.ObjReady })
 	})
 }
 

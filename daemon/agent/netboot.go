@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops"
 )
 
@@ -30,8 +30,8 @@ func servedSerial(digest string) string { return fmt.Sprintf("%s%.14s", servedPr
 
 // netboot gives a frontend the images that it serves, as disks. It tells a worker that installs itself
 // where its image is; rolls/vcninit reads that.
-func (a *Agent) netboot(ctx context.Context, dir string, n fsm.NodeWork, c fsm.ClusterWork, spec *hostops.DomainSpec) error {
-	if i := slices.IndexFunc(c.Nodes, func(o fsm.Node) bool { return o.Name == n.Node }); i >= 0 && c.Nodes[i].Netboot {
+func (a *Agent) netboot(ctx context.Context, dir string, n model.NodeWork, c model.ClusterWork, spec *hostops.DomainSpec) error {
+	if i := slices.IndexFunc(c.Nodes, func(o model.Node) bool { return o.Name == n.Node }); i >= 0 && c.Nodes[i].Netboot {
 		_, bits, _ := strings.Cut(c.Subnet, "/")
 		spec.Cmdline += fmt.Sprintf(" vcn.install=%s,%s,%s/%s,%s", servedSerial(n.ImageDigest), n.PrivateMAC, c.Nodes[i].PrivateIP, bits, c.Nodes[0].PrivateIP)
 	}

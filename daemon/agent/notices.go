@@ -7,7 +7,7 @@ import (
 	"regexp"
 	"strings"
 
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/rolls"
 )
 
@@ -51,7 +51,7 @@ func diffNotices(in diffInput) []action {
 	return acts
 }
 
-func showNotices(n fsm.NodeWork, notices []fsm.NoticeWork, have, want string) runFunc {
+func showNotices(n model.NodeWork, notices []model.NoticeWork, have, want string) runFunc {
 	return func(ctx context.Context, a *Agent, _ func(string)) error {
 		_, err := a.inGuest(ctx, n, noticeLines(notices), noticesProgram, "sync")
 		if err != nil && !(have == "" && want == noticesNone && absent(err)) { // an older release's node shows none
@@ -63,7 +63,7 @@ func showNotices(n fsm.NodeWork, notices []fsm.NoticeWork, have, want string) ru
 }
 
 // noticeLines is what the guest's program reads: ID TEXT-IN-BASE64.
-func noticeLines(notices []fsm.NoticeWork) []byte {
+func noticeLines(notices []model.NoticeWork) []byte {
 	var b strings.Builder
 	for _, w := range notices[:min(len(notices), noticesMax)] {
 		id := w.ID

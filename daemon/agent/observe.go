@@ -23,7 +23,7 @@ type seen struct {
 	lives    map[string]*liveState         // by nodeKey: configuration it was given; nil: not known
 	drains   map[string]string             // by nodeKey: drainListed, drainNone or not known
 	notices  map[string]string             // by nodeKey: digest of those shown, noticesNone or not known
-	restarts map[string]string             // by nodeKey: fsm.NodeWork.Restarts when it was last started
+	restarts map[string]string             // by nodeKey: model.NodeWork.Restarts when it was last started
 	arrivals map[string]string             // by nodeKey: arrivalFile
 	waits    map[string]string             // by nodeKey: what a node that boots waits for, in its own words
 	mirrors  map[string]*mirrorState       // by nodeKey: mirrorFile

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"vcn/api"
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops"
 )
 
@@ -16,7 +16,7 @@ func TestFrontendsDiskIsClonedBeforeThoseOfItsWorkers(t *testing.T) {
 	for _, v := range []struct{ id, reservation, node string }{
 		{"v-1", "res-1", "compute-0"}, {"v-2", "res-1", api.FrontendName}, {"v-3", "res-2", "compute-0"},
 	} {
-		in.assign.Volumes = append(in.assign.Volumes, fsm.VolumeWork{ID: v.id, Reservation: v.reservation, Node: v.node, SizeBytes: 1, ImageDigest: "sha"})
+		in.assign.Volumes = append(in.assign.Volumes, model.VolumeWork{ID: v.id, Reservation: v.reservation, Node: v.node, SizeBytes: 1, ImageDigest: "sha"})
 	}
 	clones := func() (ids []string) {
 		for _, act := range diffVolumes(in) {
@@ -39,7 +39,7 @@ func TestOnlyRetiredImagesThatNothingNeedsAreRemoved(t *testing.T) {
 	in := diffInput{live: true, seen: seen{images: map[string]hostops.Image{
 		"old": {Digest: "old", Recipe: "worker", Root: "/r"}, "used": {Digest: "used", Recipe: "frontend", Root: "/r"}, "spare": {Digest: "spare", Recipe: "login", Root: "/r"},
 	}}}
-	in.assign.Images = []fsm.ImageWork{{Recipe: "frontend", Digest: "used"}}
+	in.assign.Images = []model.ImageWork{{Recipe: "frontend", Digest: "used"}}
 	in.assign.Retired = []string{"frontend", "worker"}
 	for _, live := range []bool{true, false} {
 		in.live = live

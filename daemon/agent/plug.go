@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"slices"
 
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops"
 )
 
@@ -15,23 +15,23 @@ import (
 // guest's word that it has unmounted what it shall not have. fsm/plug.go has the order of the whole cluster.
 
 // diskChanges returns the data disks that a node's machine lacks, and the serial numbers of those that it shall not have.
-func diskChanges(n fsm.NodeWork, s seen) (come []fsm.DiskWork, gone []string) {
+func diskChanges(n model.NodeWork, s seen) (come []model.DiskWork, gone []string) {
 	has := s.domains[nodeKey(n.Reservation, n.Node)].Data
-	come = slices.DeleteFunc(slices.Clone(n.Data), func(d fsm.DiskWork) bool { return slices.Contains(has, d.Volume) })
+	come = slices.DeleteFunc(slices.Clone(n.Data), func(d model.DiskWork) bool { return slices.Contains(has, d.Volume) })
 	gone = slices.DeleteFunc(slices.Clone(has), func(serial string) bool {
-		return slices.ContainsFunc(n.Data, func(d fsm.DiskWork) bool { return d.Volume == serial })
+		return slices.ContainsFunc(n.Data, func(d model.DiskWork) bool { return d.Volume == serial })
 	})
 	return come, gone
 }
 
 // disksDiffer reports whether a node's machine has other data disks than its assignment.
-func disksDiffer(n fsm.NodeWork, s seen) bool {
+func disksDiffer(n model.NodeWork, s seen) bool {
 	come, gone := diskChanges(n, s)
 	return len(come)+len(gone) > 0
 }
 
 // sizesSum names the sizes of a node's data disks. It is empty without any.
-func sizesSum(n fsm.NodeWork, c fsm.ClusterWork) string {
+func sizesSum(n model.NodeWork, c model.ClusterWork) string {
 	sizes := map[string]int64{}
 	for _, m := range c.Mounts {
 		if n.Frontend && m.SizeBytes > 0 {
@@ -46,7 +46,7 @@ func sizesSum(n fsm.NodeWork, c fsm.ClusterWork) string {
 
 // updateNode brings the disks and the live files of a running node up to date. A disk that fails holds up no file:
 // the files may take access away.
-func updateNode(n fsm.NodeWork, c fsm.ClusterWork, s seen, have liveState, sum string) runFunc {
+func updateNode(n model.NodeWork, c model.ClusterWork, s seen, have liveState, sum string) runFunc {
 	return func(ctx context.Context, a *Agent, progress func(string)) error {
 		failed := a.plugDisks(ctx, n, s)
 		if sizes := sizesSum(n, c); sizes != have.Sizes {
@@ -66,13 +66,13 @@ func updateNode(n fsm.NodeWork, c fsm.ClusterWork, s seen, have liveState, sum s
 
 // matchDisks gives a node the disks of its assignment before it migrates, because its new host opens exactly these.
 // The state takes a disk from that list only after the node has unmounted it.
-func matchDisks(n fsm.NodeWork, s seen) runFunc {
+func matchDisks(n model.NodeWork, s seen) runFunc {
 	return func(ctx context.Context, a *Agent, _ func(string)) error {
 		return errors.Join(a.plugDisks(ctx, n, s), a.unplugDisks(ctx, n, s))
 	}
 }
 
-func (a *Agent) plugDisks(ctx context.Context, n fsm.NodeWork, s seen) (failed error) {
+func (a *Agent) plugDisks(ctx context.Context, n model.NodeWork, s seen) (failed error) {
 	if !disksDiffer(n, s) {
 		return nil
 	}
@@ -98,9 +98,9 @@ func (a *Agent) plugDisks(ctx context.Context, n fsm.NodeWork, s seen) (failed e
 	return failed
 }
 
-func (a *Agent) growDisks(ctx context.Context, n fsm.NodeWork, c fsm.ClusterWork, s seen) (failed error) {
+func (a *Agent) growDisks(ctx context.Context, n model.NodeWork, c model.ClusterWork, s seen) (failed error) {
 	for _, m := range c.Mounts {
-		i := slices.IndexFunc(n.Data, func(d fsm.DiskWork) bool { return d.Volume == m.Volume })
+		i := slices.IndexFunc(n.Data, func(d model.DiskWork) bool { return d.Volume == m.Volume })
 		if i < 0 || m.SizeBytes == 0 || m.ReadOnly {
 			continue
 		}
@@ -111,7 +111,7 @@ func (a *Agent) growDisks(ctx context.Context, n fsm.NodeWork, c fsm.ClusterWork
 	return failed
 }
 
-func (a *Agent) growDisk(ctx context.Context, n fsm.NodeWork, w fsm.DiskWork, sizeBytes int64, s seen) error {
+func (a *Agent) growDisk(ctx context.Context, n model.NodeWork, w model.DiskWork, sizeBytes int64, s seen) error {
 	d, err := a.diskOf(w, s)
 	if err == nil && d.ISCSI != nil && s.attached[d.ISCSI.IQN].Path != "" { // a disk that has moved is not attached
 		_, err = a.cfg.Initiators.Attach(ctx, *d.ISCSI) // the kernel reads the size again
@@ -126,7 +126,7 @@ func (a *Agent) growDisk(ctx context.Context, n fsm.NodeWork, w fsm.DiskWork, si
 	return nil
 }
 
-func (a *Agent) unplugDisks(ctx context.Context, n fsm.NodeWork, s seen) (failed error) {
+func (a *Agent) unplugDisks(ctx context.Context, n model.NodeWork, s seen) (failed error) {
 	_, gone := diskChanges(n, s)
 	for _, serial := range gone {
 		err := a.cfg.Domains.Unplug(ctx, n.Reservation, n.Node, n.Generation, serial)

@@ -9,15 +9,15 @@ import (
 	"time"
 
 	"vcn/api"
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops"
 )
 
 // mounting is withData, with the cluster's word that the volumes of that size are mounted.
-func (r *remoteRig) mounting(version uint64, size int64) fsm.Assignment {
+func (r *remoteRig) mounting(version uint64, size int64) model.Assignment {
 	as := r.withData(version, 1)
 	c := as.Clusters["res-1"]
-	c.Mounts = []fsm.MountWork{{Volume: "v-local", Name: "near", Path: "/near", SizeBytes: 1 << 30}, {Volume: homesID, Name: "far", Path: "/far", SizeBytes: size}}
+	c.Mounts = []model.MountWork{{Volume: "v-local", Name: "near", Path: "/near", SizeBytes: 1 << 30}, {Volume: homesID, Name: "far", Path: "/far", SizeBytes: size}}
 	as.Clusters["res-1"] = c
 	return as
 }
@@ -26,7 +26,7 @@ func (r *rig) awaitDisks(config string, serials ...string) {
 	r.t.Helper()
 	synctest.Wait()
 	r.await("the node's disks", func() bool {
-		return slices.Equal(slices.Sorted(slices.Values(r.domain().Data)), slices.Sorted(slices.Values(serials))) && r.peer.last(fsm.KindNode).Config == config
+		return slices.Equal(slices.Sorted(slices.Values(r.domain().Data)), slices.Sorted(slices.Values(serials))) && r.peer.last(model.KindNode).Config == config
 	})
 }
 
@@ -88,7 +88,7 @@ func TestSessionThatCannotBeRenewedHoldsUpNoDiskThatIsLargeEnough(t *testing.T) 
 		grown := r.calls("Domains.Grow")
 		r.peer.set(as)
 		time.Sleep(10 * time.Minute)
-		if n, node := r.calls("Domains.Grow")-grown, r.peer.last(fsm.KindNode); n != 2 || node.Config != "" {
+		if n, node := r.calls("Domains.Grow")-grown, r.peer.last(model.KindNode); n != 2 || node.Config != "" {
 			t.Errorf("two disks were told their sizes %d times, and the node is %+v", n, node)
 		}
 	})

@@ -6,13 +6,13 @@ import (
 	"testing/synctest"
 	"time"
 
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops"
 	"vcn/hostops/fake"
 )
 
 // powered is the cluster with something decided of its node's power.
-func (r *rig) powered(version uint64, change func(n *fsm.NodeWork)) fsm.Assignment {
+func (r *rig) powered(version uint64, change func(n *model.NodeWork)) model.Assignment {
 	as := r.cluster(version, 1)
 	change(&as.Nodes[0])
 	return as
@@ -30,10 +30,10 @@ func (r *rig) domain() hostops.Domain {
 
 func (r *rig) awaitNode(state string) {
 	r.t.Helper()
-	r.await("the node to be "+state, func() bool { return r.peer.stateOf(fsm.KindNode) == state })
+	r.await("the node to be "+state, func() bool { return r.peer.stateOf(model.KindNode) == state })
 }
 
-func restarts(n uint64) func(*fsm.NodeWork) { return func(w *fsm.NodeWork) { w.Restarts = n } }
+func restarts(n uint64) func(*model.NodeWork) { return func(w *model.NodeWork) { w.Restarts = n } }
 
 func TestNodeIsRestartedOnceForEachTimeThatItIsAskedFor(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -41,7 +41,9 @@ func TestNodeIsRestartedOnceForEachTimeThatItIsAskedFor(t *testing.T) {
 		first := r.domain().Started
 		time.Sleep(time.Second)
 		r.peer.set(r.powered(2, restarts(1)))
-		r.await("the node to be ready anew", func() bool { return r.domain().Started.After(first) && r.peer.stateOf(fsm.KindNode) == fsm.ObjReady })
+		r.await("the node to be ready anew", func() bool {
+			return r.domain().Started.After(first) && r.peer.stateOf(model.KindNode) == model.ObjReady
+		})
 		second := r.domain().Started
 		if r.calls("Domains.Stop") != 1 || r.domain().Generation != 1 {
 			t.Errorf("it is %+v and was stopped %d times", r.domain(), r.calls("Domains.Stop"))
@@ -71,7 +73,9 @@ func TestRestartThatTheAgentDidNotFinishIsFinishedByTheNext(t *testing.T) {
 				r.end()
 				r.start()
 				defer r.end()
-				r.await("the node to be ready anew", func() bool { return r.domain().Started.After(first) && r.peer.stateOf(fsm.KindNode) == fsm.ObjReady })
+				r.await("the node to be ready anew", func() bool {
+					return r.domain().Started.After(first) && r.peer.stateOf(model.KindNode) == model.ObjReady
+				})
 			})
 		})
 	}
@@ -80,9 +84,9 @@ func TestRestartThatTheAgentDidNotFinishIsFinishedByTheNext(t *testing.T) {
 func TestStoppedNodeStaysOffWhateverRestarts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := readyRig(t)
-		off := func(w *fsm.NodeWork) { w.Off = true }
+		off := func(w *model.NodeWork) { w.Off = true }
 		r.peer.set(r.powered(2, off))
-		r.awaitNode(fsm.ObjOff)
+		r.awaitNode(model.ObjOff)
 		stays := func(when string) {
 			t.Helper()
 			time.Sleep(5 * time.Minute)
@@ -105,7 +109,7 @@ func TestStoppedNodeStaysOffWhateverRestarts(t *testing.T) {
 		r.peer.mu.Unlock()
 		stays("with peers again")
 		r.peer.set(r.powered(3, restarts(1)))
-		r.awaitNode(fsm.ObjReady)
+		r.awaitNode(model.ObjReady)
 		if n := r.calls("Domains.Stop"); n != 1 {
 			t.Errorf("it was stopped %d times, want once", n)
 		}
@@ -117,7 +121,7 @@ func TestRunningNodeIsNotPoweredOffOnTheWordOfTheKeptCopy(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := readyRig(t)
 		r.end()
-		as := r.powered(1, func(w *fsm.NodeWork) { w.Off, w.Restarts = true, 3 })
+		as := r.powered(1, func(w *model.NodeWork) { w.Off, w.Restarts = true, 3 })
 		if err := keepIn(r.dir, as); err != nil {
 			t.Fatal(err)
 		}
@@ -134,12 +138,12 @@ func TestRunningNodeIsNotPoweredOffOnTheWordOfTheKeptCopy(t *testing.T) {
 
 func TestPowerOffIsNotKeptWaiting(t *testing.T) {
 	for name, c := range map[string]struct {
-		hangs string                // what the agent is busy with
-		first func(w *fsm.NodeWork) // what makes it so
-		then  func(w *fsm.NodeWork) // what is to overtake it
+		hangs string                  // what the agent is busy with
+		first func(w *model.NodeWork) // what makes it so
+		then  func(w *model.NodeWork) // what is to overtake it
 	}{
-		"by a guest that does not power off": {"", func(w *fsm.NodeWork) { w.Off = true }, func(w *fsm.NodeWork) { w.Off, w.Cut = true, true }},
-		"by a start that hangs":              {"Domains.Ensure", restarts(1), func(w *fsm.NodeWork) { w.Restarts, w.Off = 1, true }},
+		"by a guest that does not power off": {"", func(w *model.NodeWork) { w.Off = true }, func(w *model.NodeWork) { w.Off, w.Cut = true, true }},
+		"by a start that hangs":              {"Domains.Ensure", restarts(1), func(w *model.NodeWork) { w.Restarts, w.Off = 1, true }},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -147,18 +151,18 @@ func TestPowerOffIsNotKeptWaiting(t *testing.T) {
 				r.start()
 				defer r.end()
 				r.peer.set(r.cluster(1, 1))
-				r.awaitNode(fsm.ObjReady)
+				r.awaitNode(model.ObjReady)
 				if c.hangs != "" {
 					r.host.Hang(c.hangs, 1)
 				}
 				before := r.calls(c.hangs)
 				r.peer.set(r.powered(2, c.first))
 				r.await("the agent to be busy", func() bool {
-					return r.peer.stateOf(fsm.KindNode) != fsm.ObjReady && (c.hangs == "" || r.calls(c.hangs) > before)
+					return r.peer.stateOf(model.KindNode) != model.ObjReady && (c.hangs == "" || r.calls(c.hangs) > before)
 				})
 				began := time.Now()
 				r.peer.set(r.powered(3, c.then))
-				r.awaitNode(fsm.ObjOff)
+				r.awaitNode(model.ObjOff)
 				if took := time.Since(began); took > 5*time.Second {
 					t.Errorf("it took %v", took)
 				}

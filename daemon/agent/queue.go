@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops"
 	"vcn/internal/jobqueue"
 	"vcn/internal/pause"
@@ -64,7 +64,7 @@ func (a *Agent) LookAtQueues(ctx context.Context) {
 }
 
 // queuesDue returns the frontends to ask now, and whether this host has any with a queue to follow.
-func (a *Agent) queuesDue() (as fsm.Assignment, due []fsm.NodeWork, some bool) {
+func (a *Agent) queuesDue() (as model.Assignment, due []model.NodeWork, some bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	here := map[hostops.LeasedNode]bool{}
@@ -83,7 +83,7 @@ func (a *Agent) queuesDue() (as fsm.Assignment, due []fsm.NodeWork, some bool) {
 }
 
 // queueOf returns what a node that is ready reports of its queue. From then on it is asked.
-func (in diffInput) queueOf(n fsm.NodeWork) string {
+func (in diffInput) queueOf(n model.NodeWork) string {
 	q := in.queues[leasedNode(n)]
 	if n.Frontend && len(in.assign.Clusters[n.Reservation].Elastic) > 0 {
 		q.ready = true
@@ -93,11 +93,11 @@ func (in diffInput) queueOf(n fsm.NodeWork) string {
 }
 
 // askable reports whether programs may be run in a node, by its assignment.
-func askable(n fsm.NodeWork) bool {
+func askable(n model.NodeWork) bool {
 	return n.Run && !n.Imported && !n.Off && !n.Stop && n.Migration == nil
 }
 
-func (a *Agent) askQueue(ctx context.Context, n fsm.NodeWork, c fsm.ClusterWork) {
+func (a *Agent) askQueue(ctx context.Context, n model.NodeWork, c model.ClusterWork) {
 	ctx, cancel := context.WithTimeout(ctx, queueTimeMax)
 	defer cancel()
 	began := time.Now()
@@ -120,7 +120,7 @@ func (a *Agent) askQueue(ctx context.Context, n fsm.NodeWork, c fsm.ClusterWork)
 
 // with returns what is known after an answer. Its text has only what can change the leader's plan, because each other
 // text is a log entry: workers of this cluster, and no more jobs than all of them could run.
-func (s queueState) with(said jobqueue.Queue, c fsm.ClusterWork, at time.Time) queueState {
+func (s queueState) with(said jobqueue.Queue, c model.ClusterWork, at time.Time) queueState {
 	now, q := queueState{answered: at, free: map[string]time.Time{}}, jobqueue.Queue{Jobs: said.Jobs}
 	cores := 0
 	for _, g := range c.Elastic {

@@ -10,6 +10,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops"
 	"vcn/hostops/fake"
 	"vcn/rolls"
@@ -40,13 +41,13 @@ func TestTheQueueIsReportedWithoutWhatCannotMatter(t *testing.T) {
 		as := r.cluster(1, 1)
 		c := as.Clusters[res]
 		c.Elastic = []api.WorkerGroup{{Name: "compute", UpTo: 4, NodeShape: api.NodeShape{CPUs: 1, Memory: api.GiB}}}
-		worker := fsm.Node{Name: "compute-0", Role: api.RoleWorker, Group: "compute", CPUs: 1, MemoryBytes: 1 << 30, PrivateMAC: "02:76:63:00:00:03", PrivateIP: "10.64.0.2"}
+		worker := model.Node{Name: "compute-0", Role: api.RoleWorker, Group: "compute", CPUs: 1, MemoryBytes: 1 << 30, PrivateMAC: "02:76:63:00:00:03", PrivateIP: "10.64.0.2"}
 		extra := worker
 		extra.Name, extra.PrivateMAC, extra.PrivateIP, extra.Until = "compute-1", "02:76:63:00:00:04", "10.64.0.3", fsm.Forever
 		c.Nodes = append(c.Nodes, worker, extra)
 		as.Clusters[res] = c
 		r.peer.set(as)
-		r.await("the frontend", func() bool { return r.node().State == fsm.ObjReady })
+		r.await("the frontend", func() bool { return r.node().State == model.ObjReady })
 		pass(resyncEvery)
 		for _, step := range []struct {
 			says  string

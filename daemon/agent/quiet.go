@@ -8,11 +8,11 @@ import (
 	"time"
 
 	"vcn/api"
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops"
 )
 
-// A node is quiet when the host's meters have shown no load for fsm.QuietAfter, and the node itself says that it has
+// A node is quiet when the host's meters have shown no load for model.QuietAfter, and the node itself says that it has
 // no login and no job. A node that cannot say so is never quiet. Only ready nodes without load are asked.
 
 const (
@@ -57,7 +57,7 @@ func (a *Agent) askUnloaded(ctx context.Context, sampled map[hostops.LeasedNode]
 	a.mu.Unlock()
 	for n, ok := a.nextUnloaded(); ok && ctx.Err() == nil; n, ok = a.nextUnloaded() {
 		actx, cancel := context.WithTimeout(ctx, inUseTimeMax)
-		out, err := a.inGuest(actx, n, nil, inUseProgram, strconv.Itoa(int(fsm.QuietAfter/time.Second)))
+		out, err := a.inGuest(actx, n, nil, inUseProgram, strconv.Itoa(int(model.QuietAfter/time.Second)))
 		cancel()
 		a.mu.Lock()
 		switch was := a.uses[leasedNode(n)]; {
@@ -74,7 +74,7 @@ func (a *Agent) askUnloaded(ctx context.Context, sampled map[hostops.LeasedNode]
 }
 
 // nextUnloaded returns the node to ask next.
-func (a *Agent) nextUnloaded() (next fsm.NodeWork, ok bool) {
+func (a *Agent) nextUnloaded() (next model.NodeWork, ok bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.cfg.Guests == nil || a.cfg.InUseEvery <= 0 {
@@ -82,7 +82,7 @@ func (a *Agent) nextUnloaded() (next fsm.NodeWork, ok bool) {
 	}
 	oldest := time.Now().Add(-a.cfg.InUseEvery)
 	for _, n := range a.assign.Nodes {
-		if u, known := a.uses[leasedNode(n)]; known && askable(n) && time.Since(u.last) >= fsm.QuietAfter && u.asked.Before(oldest) {
+		if u, known := a.uses[leasedNode(n)]; known && askable(n) && time.Since(u.last) >= model.QuietAfter && u.asked.Before(oldest) {
 			next, ok, oldest = n, true, u.asked
 		}
 	}

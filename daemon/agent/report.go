@@ -8,17 +8,17 @@ import (
 	"sync"
 	"time"
 
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/pause"
 )
 
 // describe is the host's account: one object for each action, with what its
 // step does or why it failed, and the objects of steps that nobody wants any
 // more but that still run.
-func describe(acts []action, steps map[string]*step, ranBefore []fsm.Object) []fsm.Object {
-	out := slices.Grow([]fsm.Object(nil), len(acts))
+func describe(acts []action, steps map[string]*step, ranBefore []model.Object) []model.Object {
+	out := slices.Grow([]model.Object(nil), len(acts))
 	have := map[[3]string]bool{}
-	add := func(o fsm.Object) {
+	add := func(o model.Object) {
 		key := [3]string{o.Kind, o.ID, o.Digest}
 		if o.Kind != "" && !have[key] {
 			have[key] = true
@@ -31,16 +31,16 @@ func describe(acts []action, steps map[string]*step, ranBefore []fsm.Object) []f
 			switch {
 			case o.Config != "":
 				describeUpdate(&o, act, s)
-			case s.running && s.object.Config != "" && o.State == fsm.ObjReady: // of a change that was taken back
+			case s.running && s.object.Config != "" && o.State == model.ObjReady: // of a change that was taken back
 				o.Config, o.Message = s.object.Config, s.object.Message
-			case s.running && act.overtakes && o.State == fsm.ObjOff: // until what is cancelled has ended
-				o.State = fsm.ObjStopping
-			case s.running && o.State == fsm.ObjWorking && s.object.Message != "":
+			case s.running && act.overtakes && o.State == model.ObjOff: // until what is cancelled has ended
+				o.State = model.ObjStopping
+			case s.running && o.State == model.ObjWorking && s.object.Message != "":
 				o.Message = s.object.Message
 			case !s.running && s.failed != "" && act.run != nil:
 				o.Message, o.Lasting, o.Output = s.failed, s.lasting, s.output
-				if o.State != fsm.ObjReady && !o.Blocked {
-					o.State = fsm.ObjFailed
+				if o.State != model.ObjReady && !o.Blocked {
+					o.State = model.ObjFailed
 				}
 			}
 		}
@@ -54,15 +54,15 @@ func describe(acts []action, steps map[string]*step, ranBefore []fsm.Object) []f
 	for _, o := range ranBefore {
 		add(o)
 	}
-	slices.SortFunc(out, func(a, b fsm.Object) int {
+	slices.SortFunc(out, func(a, b model.Object) int {
 		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.ID, b.ID), cmp.Compare(a.Digest, b.Digest))
 	})
 	return out
 }
 
 // running lists the objects that steps work on now. The caller holds a.mu.
-func (a *Agent) running() []fsm.Object {
-	var out []fsm.Object
+func (a *Agent) running() []model.Object {
+	var out []model.Object
 	for _, s := range a.steps {
 		if s.running {
 			out = append(out, s.object)
@@ -78,7 +78,7 @@ type reporter struct {
 	log    *slog.Logger
 
 	mu   sync.Mutex
-	last fsm.HostReport
+	last model.HostReport
 	at   time.Time // when it was true
 	wake chan struct{}
 }
@@ -96,7 +96,7 @@ const (
 // reportGap returns the pause after a report. Each report names all objects, and each object brings news.
 // So the bytes of a busy host would grow with the square of its objects, if the pause did not grow.
 // A leader that is slow to take reports gets fewer.
-func reportGap(r fsm.HostReport, took time.Duration) time.Duration {
+func reportGap(r model.HostReport, took time.Duration) time.Duration {
 	return min(max(reportGapMin, time.Duration(len(r.Objects))*15*time.Millisecond, 4*took), reportGapMax)
 }
 
@@ -105,7 +105,7 @@ func newReporter(source Source, log *slog.Logger) *reporter {
 }
 
 // set replaces what is to be sent.
-func (r *reporter) set(rep fsm.HostReport) {
+func (r *reporter) set(rep model.HostReport) {
 	r.mu.Lock()
 	r.last, r.at = rep, time.Now()
 	r.mu.Unlock()
@@ -164,10 +164,10 @@ func (r *reporter) run(ctx context.Context) {
 }
 
 // withoutProgress is the report without the words of running steps.
-func withoutProgress(r fsm.HostReport) fsm.HostReport {
+func withoutProgress(r model.HostReport) model.HostReport {
 	r.Objects = slices.Clone(r.Objects)
 	for i := range r.Objects {
-		if r.Objects[i].State == fsm.ObjWorking {
+		if r.Objects[i].State == model.ObjWorking {
 			r.Objects[i].Message = ""
 		}
 	}

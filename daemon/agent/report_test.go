@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 func TestLargeReportsAndASlowLeaderLengthenThePause(t *testing.T) {
@@ -17,7 +17,7 @@ func TestLargeReportsAndASlowLeaderLengthenThePause(t *testing.T) {
 		{2, 200 * time.Millisecond, 800 * time.Millisecond},
 		{5000, time.Minute, reportGapMax},
 	} {
-		if got := reportGap(fsm.HostReport{Objects: make([]fsm.Object, c.objects)}, c.took); got != c.want {
+		if got := reportGap(model.HostReport{Objects: make([]model.Object, c.objects)}, c.took); got != c.want {
 			t.Errorf("%d objects, taken in %v: %v, want %v", c.objects, c.took, got, c.want)
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // rivalsEvery is the time between two questions to the public network.
@@ -49,9 +49,9 @@ func diffRivals(in diffInput) []action {
 	return acts
 }
 
-func askRivals(n fsm.NodeWork, c fsm.ClusterWork) runFunc {
+func askRivals(n model.NodeWork, c model.ClusterWork) runFunc {
 	return func(ctx context.Context, a *Agent, _ func(string)) error {
-		i := slices.IndexFunc(c.Nodes, func(m fsm.Node) bool { return m.Name == n.Node })
+		i := slices.IndexFunc(c.Nodes, func(m model.Node) bool { return m.Name == n.Node })
 		if i < 0 {
 			return fmt.Errorf("find address of %s: its cluster does not name it", n.Node)
 		}
@@ -79,7 +79,7 @@ func askRivals(n fsm.NodeWork, c fsm.ClusterWork) runFunc {
 }
 
 // rivalMessage says who else answers for a frontend's address, or nothing.
-func (in diffInput) rivalMessage(n fsm.NodeWork) string {
+func (in diffInput) rivalMessage(n model.NodeWork) string {
 	macs := in.rivals[n.Reservation].macs
 	if !n.Frontend || len(macs) == 0 {
 		return ""

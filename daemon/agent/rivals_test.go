@@ -6,7 +6,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops/fake"
 )
 
@@ -20,7 +20,7 @@ func TestAnotherMachineWithAFrontendsAddressIsNamed(t *testing.T) {
 		r.host.Join(addr, assign.Nodes[0].PublicMAC)
 		r.peer.set(assign)
 		message := func() string {
-			if o := r.peer.last(fsm.KindNode); o != nil && o.State == fsm.ObjReady {
+			if o := r.peer.last(model.KindNode); o != nil && o.State == model.ObjReady {
 				return o.Message
 			}
 			return "not ready"

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/durable"
 	"vcn/rolls"
 )
@@ -44,7 +44,7 @@ const partLife = time.Hour
 func (a *Agent) rollsDir() string { return filepath.Join(a.cfg.DataDir, "rolls") }
 
 // addedRoll reads a roll from disk, or gets it if it is not there whole.
-func (a *Agent) addedRoll(ctx context.Context, w fsm.RollWork) (*rolls.Roll, error) {
+func (a *Agent) addedRoll(ctx context.Context, w model.RollWork) (*rolls.Roll, error) {
 	read := func(archive []byte) (*rolls.Roll, error) {
 		r, err := rolls.OpenArchive(archive)
 		if err == nil && r.Digest() != w.Digest {
@@ -73,7 +73,7 @@ func (a *Agent) addedRoll(ctx context.Context, w fsm.RollWork) (*rolls.Roll, err
 }
 
 // forgetRolls removes the kept rolls that an assignment does not name.
-func (a *Agent) forgetRolls(as fsm.Assignment) {
+func (a *Agent) forgetRolls(as model.Assignment) {
 	kept, err := os.ReadDir(a.rollsDir())
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		a.log.Warn("list kept rolls", "err", err)
@@ -82,7 +82,7 @@ func (a *Agent) forgetRolls(as fsm.Assignment) {
 		if info, err := f.Info(); err != nil || strings.HasPrefix(f.Name(), ".") && time.Since(info.ModTime()) < partLife {
 			continue // it is being written, or has got its name meanwhile
 		}
-		if slices.ContainsFunc(as.Rolls, func(w fsm.RollWork) bool { return w.Digest == f.Name() }) {
+		if slices.ContainsFunc(as.Rolls, func(w model.RollWork) bool { return w.Digest == f.Name() }) {
 			continue
 		}
 		if err := os.Remove(filepath.Join(a.rollsDir(), f.Name())); err != nil {

@@ -11,7 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops/fake"
 	"vcn/rolls"
 )
@@ -43,12 +43,12 @@ func TestAHostBuildsAndSeedsWithAddedRolls(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		build := fsm.Assignment{Version: 1, Host: "h1", Rolls: []fsm.RollWork{{ID: "render@1", Digest: added.Digest()}},
-			Images: []fsm.ImageWork{{Recipe: recipe.Digest(), Appliance: "frontend", Rolls: names, Build: true}}}
+		build := model.Assignment{Version: 1, Host: "h1", Rolls: []model.RollWork{{ID: "render@1", Digest: added.Digest()}},
+			Images: []model.ImageWork{{Recipe: recipe.Digest(), Appliance: "frontend", Rolls: names, Build: true}}}
 		r.start()
 		defer func() { r.end() }()
 		r.peer.set(build)
-		image := func() (o fsm.Object) {
+		image := func() (o model.Object) {
 			r.peer.mu.Lock()
 			defer r.peer.mu.Unlock()
 			if n := len(r.peer.reports); n > 0 {
@@ -64,7 +64,7 @@ func TestAHostBuildsAndSeedsWithAddedRolls(t *testing.T) {
 		r.peer.mu.Lock()
 		r.peer.rolls = map[string][]byte{added.Digest(): archive}
 		r.peer.mu.Unlock()
-		r.await("the image", func() bool { return image().State == fsm.ObjReady })
+		r.await("the image", func() bool { return image().State == model.ObjReady })
 		r.image.Recipe, r.image.Digest = recipe.Digest(), image().Digest
 
 		// The roll is on disk now.
@@ -78,7 +78,7 @@ func TestAHostBuildsAndSeedsWithAddedRolls(t *testing.T) {
 		c.Rolls = names
 		as.Clusters["res-1"], as.Rolls = c, build.Rolls
 		r.peer.set(as)
-		r.await("the node to be ready", func() bool { return r.peer.stateOf(fsm.KindNode) == fsm.ObjReady })
+		r.await("the node to be ready", func() bool { return r.peer.stateOf(model.KindNode) == model.ObjReady })
 		seeds, _ := filepath.Glob(filepath.Join(r.dir, "nodes", "res-1", "frontend", "seed-*.iso"))
 		if len(seeds) != 1 {
 			t.Fatalf("seeds are %v", seeds)
@@ -87,7 +87,7 @@ func TestAHostBuildsAndSeedsWithAddedRolls(t *testing.T) {
 			t.Errorf("the seed lacks the roll's file (%v)", err)
 		}
 
-		r.peer.set(fsm.Assignment{Version: 3, Host: "h1"})
+		r.peer.set(model.Assignment{Version: 3, Host: "h1"})
 		r.await("the roll to go from the disk", func() bool {
 			kept, _ := os.ReadDir(r.agent.rollsDir())
 			return len(kept) == 0
@@ -106,7 +106,7 @@ func TestARollThatIsBeingWrittenIsNotForgotten(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	a.forgetRolls(fsm.Assignment{Rolls: []fsm.RollWork{{Digest: "d4"}}})
+	a.forgetRolls(model.Assignment{Rolls: []model.RollWork{{Digest: "d4"}}})
 	left, err := os.ReadDir(a.rollsDir())
 	if err != nil || len(left) != 2 || left[0].Name() != ".d1-part" || left[1].Name() != "d4" {
 		t.Errorf("left are %v (%v), want the part that is being written, and the roll that is named", left, err)

@@ -12,7 +12,7 @@ import (
 	"strings"
 
 	"vcn/api"
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops"
 	"vcn/rolls"
 )
@@ -21,7 +21,7 @@ import (
 // A seed is made once for each generation: one that another version of vcnd
 // renders differently would undo what the node's owner has changed since. Only the seed of a node
 // that has migrated here is made again, because its first boot here would apply it.
-func (a *Agent) keepSeed(ctx context.Context, dir string, n fsm.NodeWork, c fsm.ClusterWork, s seen) (string, error) {
+func (a *Agent) keepSeed(ctx context.Context, dir string, n model.NodeWork, c model.ClusterWork, s seen) (string, error) {
 	key, image := nodeKey(n.Reservation, n.Node), s.images[n.ImageDigest]
 	path := filepath.Join(dir, "seed-"+strconv.FormatUint(n.Generation, 10)+".iso")
 	outdated := s.lives[key] != nil && s.lives[key].Arrived && s.domains[key].State != hostops.DomainPaused
@@ -55,7 +55,7 @@ type rendered struct {
 }
 
 // render makes the part of a node's seed that changes while it runs, and with whole also the seed.
-func (a *Agent) render(ctx context.Context, n fsm.NodeWork, c fsm.ClusterWork, image hostops.Image, whole bool) (rendered, error) {
+func (a *Agent) render(ctx context.Context, n model.NodeWork, c model.ClusterWork, image hostops.Image, whole bool) (rendered, error) {
 	var out rendered
 	if image.Recipe == "" {
 		return out, fmt.Errorf("render seed of node %s: its image is not here", n.Node)
@@ -92,7 +92,7 @@ func (a *Agent) render(ctx context.Context, n fsm.NodeWork, c fsm.ClusterWork, i
 
 // clusterData turns what the state says of a cluster, and the host of the site, into
 // what seeds are rendered from. The frontend is every worker's gateway.
-func clusterData(c fsm.ClusterWork, site rolls.Site) (rolls.Cluster, error) {
+func clusterData(c model.ClusterWork, site rolls.Site) (rolls.Cluster, error) {
 	out := rolls.Cluster{ID: c.ID, Name: c.Name, Project: c.Project, Subnet: c.Subnet, End: c.End, Secrets: c.Secrets, Site: site, HomeQuota: c.HomeQuota, MinWorkers: c.MinWorkers}
 	subnet, err := netip.ParsePrefix(c.Subnet)
 	if err != nil {
@@ -117,8 +117,8 @@ func clusterData(c fsm.ClusterWork, site rolls.Site) (rolls.Cluster, error) {
 		out.Nodes = append(out.Nodes, node)
 	}
 	for _, g := range c.Elastic {
-		for _, name := range fsm.FreeNames(g.Name, c.Nodes, fsm.Room(g, c.Nodes)) {
-			out.Spare = append(out.Spare, nodeData(c, fsm.WorkerOf(g, "", name)))
+		for _, name := range model.FreeNames(g.Name, c.Nodes, model.Room(g, c.Nodes)) {
+			out.Spare = append(out.Spare, nodeData(c, model.WorkerOf(g, "", name)))
 		}
 	}
 	for _, u := range c.Users {
@@ -143,7 +143,7 @@ func clusterData(c fsm.ClusterWork, site rolls.Site) (rolls.Cluster, error) {
 }
 
 // nodeData returns a node of a cluster without its addresses.
-func nodeData(c fsm.ClusterWork, n fsm.Node) rolls.Node {
+func nodeData(c model.ClusterWork, n model.Node) rolls.Node {
 	node := rolls.Node{Name: n.Name, Role: string(n.Role), Appliance: n.Appliance, Group: n.Group, CPUs: n.CPUs, MemoryMiB: int(n.MemoryBytes >> 20),
 		Topology: rolls.Topology(c.Topologies[n.Name]), Extra: n.Extra(), End: c.Ends[n.Name]}
 	for pool, count := range n.Devices.All() {

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"vcn/api"
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops"
 	"vcn/internal/pause"
 )
@@ -109,7 +109,7 @@ func (a *Agent) watchSpace(ctx context.Context) {
 }
 
 // spaceDue returns the nodes that are to be asked now, and forgets those that are no longer here.
-func (a *Agent) spaceDue() (as fsm.Assignment, due []fsm.NodeWork) {
+func (a *Agent) spaceDue() (as model.Assignment, due []model.NodeWork) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	here := map[hostops.LeasedNode]bool{}
@@ -124,7 +124,7 @@ func (a *Agent) spaceDue() (as fsm.Assignment, due []fsm.NodeWork) {
 }
 
 // measure asks one node. What it said before stands if it does not answer.
-func (a *Agent) measure(ctx context.Context, n fsm.NodeWork, c fsm.ClusterWork) {
+func (a *Agent) measure(ctx context.Context, n model.NodeWork, c model.ClusterWork) {
 	ctx, cancel := context.WithTimeout(ctx, spaceTimeMax)
 	defer cancel()
 	a.mu.Lock()
@@ -158,7 +158,7 @@ func (a *Agent) measure(ctx context.Context, n fsm.NodeWork, c fsm.ClusterWork) 
 }
 
 // df returns the file systems that a node's df lists with these arguments, sorted by path.
-func (a *Agent) df(ctx context.Context, n fsm.NodeWork, which ...string) ([]api.FileSystem, error) {
+func (a *Agent) df(ctx context.Context, n model.NodeWork, which ...string) ([]api.FileSystem, error) {
 	args := []string{timeoutProgram, "--signal=KILL", "10", "df", "--block-size=1", "--output=used,avail,iused,iavail,target"}
 	out, err := a.inGuest(ctx, n, nil, append(args, which...)...)
 	if err != nil {

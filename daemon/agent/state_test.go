@@ -10,7 +10,7 @@ import (
 
 	"vcn/api"
 	"vcn/daemon/control/controltest"
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops"
 	"vcn/hostops/fake"
 	"vcn/internal/caller"
@@ -19,7 +19,7 @@ import (
 // stateSource is a real replicated state, without Raft, as an agent's source.
 type stateSource struct{ *controltest.Rig }
 
-func (s stateSource) Assignment(ctx context.Context, after uint64) (fsm.Assignment, error) {
+func (s stateSource) Assignment(ctx context.Context, after uint64) (model.Assignment, error) {
 	if after == 0 {
 		return s.FSM.View().AssignmentFor(controltest.HostID(0)), nil
 	}
@@ -28,7 +28,7 @@ func (s stateSource) Assignment(ctx context.Context, after uint64) (fsm.Assignme
 	return s.FSM.WatchHost(ctx, controltest.HostID(0), after).AssignmentFor(controltest.HostID(0)), nil
 }
 
-func (s stateSource) Report(ctx context.Context, r fsm.HostReport) error {
+func (s stateSource) Report(ctx context.Context, r model.HostReport) error {
 	return s.Control.Report(ctx, r)
 }
 
@@ -92,7 +92,7 @@ func TestPowerAsTheStateSeesIt(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		worker := func() fsm.Node {
+		worker := func() model.Node {
 			r, _ := s.FSM.View().Reservation(res.ID)
 			return r.Nodes[1]
 		}
@@ -124,25 +124,25 @@ func TestPowerAsTheStateSeesIt(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		last := becomes(fsm.NodeReady)
+		last := becomes(model.NodeReady)
 		for range 3 {
 			time.Sleep(time.Second)
 			power(api.PowerRestart)
-			if now := becomes(fsm.NodeReady); !now.After(last) {
+			if now := becomes(model.NodeReady); !now.After(last) {
 				t.Fatalf("it is called ready, and was started at %v, before it was restarted", now)
 			} else {
 				last = now
 			}
 		}
 		power(api.PowerStop)
-		if now := becomes(fsm.NodeStopped); !now.IsZero() {
+		if now := becomes(model.NodeStopped); !now.IsZero() {
 			t.Errorf("it is called stopped, and runs since %v", now)
 		}
 		power(api.PowerStart)
-		becomes(fsm.NodeReady)
+		becomes(model.NodeReady)
 		power(api.PowerStop)
 		power(api.PowerStart) // at once: it is on its way off
-		if now := becomes(fsm.NodeReady); !now.After(last) {
+		if now := becomes(model.NodeReady); !now.After(last) {
 			t.Errorf("it is called ready, and was started at %v", now)
 		}
 		if r, _ := s.FSM.View().Reservation(res.ID); len(r.Conditions) > 0 {

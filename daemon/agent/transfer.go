@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"vcn/api"
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops"
 	"vcn/hostops/extents"
 	"vcn/internal/pause"
@@ -63,7 +63,7 @@ func keptByTransfers(in diffInput, want map[string]bool) {
 	as := in.assign
 	for _, x := range as.Transfers {
 		for _, c := range x.Copies {
-			want[c.Source] = want[c.Source] || x.From == as.Host && x.Stage != fsm.StageSaving
+			want[c.Source] = want[c.Source] || x.From == as.Host && x.Stage != model.StageSaving
 			want[c.Target.ID] = want[c.Target.ID] || x.To == as.Host && !in.kept.has(volumeKey(c.Target.ID))
 		}
 	}
@@ -73,45 +73,45 @@ func diffTransfers(in diffInput) (acts []action) {
 	for _, x := range in.assign.Transfers {
 		for _, c := range x.Copies {
 			switch target := x.To == in.assign.Host; {
-			case x.Stage == fsm.StageMeasuring && x.From == in.assign.Host:
+			case x.Stage == model.StageMeasuring && x.From == in.assign.Host:
 				acts = append(acts, diffOutgoing(in, x, c))
-			case target && (x.Stage == fsm.StageOpening || x.Stage == fsm.StageCopying):
+			case target && (x.Stage == model.StageOpening || x.Stage == model.StageCopying):
 				acts = append(acts, diffIncoming(in, x, c))
-			case target && x.Stage == fsm.StageSaving:
+			case target && x.Stage == model.StageSaving:
 				acts = append(acts, diffBackup(in, x, c))
 			}
 		}
 	}
 	maps.DeleteFunc(in.transfers.saved, func(id string, _ saved) bool {
-		return !slices.ContainsFunc(in.assign.Transfers, func(x fsm.TransferWork) bool { return x.Copies[0].Target.ID == id })
+		return !slices.ContainsFunc(in.assign.Transfers, func(x model.TransferWork) bool { return x.Copies[0].Target.ID == id })
 	})
 	return acts
 }
 
-func transferObject(kind, id string, x fsm.TransferWork) fsm.Object {
-	return fsm.Object{Kind: kind, ID: id, Migration: x.Try, State: fsm.ObjWorking}
+func transferObject(kind, id string, x model.TransferWork) model.Object {
+	return model.Object{Kind: kind, ID: id, Migration: x.Try, State: model.ObjWorking}
 }
 
 // diffOutgoing reports the size of the original, once only the users that the assignment names have access to it.
-func diffOutgoing(in diffInput, x fsm.TransferWork, c fsm.CopyWork) action {
-	act := action{key: fsm.KindOutgoing + "/" + c.Source, object: transferObject(fsm.KindOutgoing, c.Source, x)}
-	i := slices.IndexFunc(in.assign.Volumes, func(v fsm.VolumeWork) bool { return v.ID == c.Source })
+func diffOutgoing(in diffInput, x model.TransferWork, c model.CopyWork) action {
+	act := action{key: model.KindOutgoing + "/" + c.Source, object: transferObject(model.KindOutgoing, c.Source, x)}
+	i := slices.IndexFunc(in.assign.Volumes, func(v model.VolumeWork) bool { return v.ID == c.Source })
 	if i < 0 {
 		return act
 	}
 	switch own := diffVolume(in, in.assign.Volumes[i]); {
-	case own.object.State == fsm.ObjFailed:
-		act.object.State, act.object.Message = fsm.ObjFailed, own.object.Message
-	case own.object.State != fsm.ObjReady || own.run != nil || x.User.Host == "" && opensHere(in, in.assign.Volumes[i]):
+	case own.object.State == model.ObjFailed:
+		act.object.State, act.object.Message = model.ObjFailed, own.object.Message
+	case own.object.State != model.ObjReady || own.run != nil || x.User.Host == "" && opensHere(in, in.assign.Volumes[i]):
 		act.object.Message = "its last user is being cut off"
 	default:
-		act.object.State, act.object.SizeBytes = fsm.ObjReady, in.seen.volumes[c.Source].SizeBytes
+		act.object.State, act.object.SizeBytes = model.ObjReady, in.seen.volumes[c.Source].SizeBytes
 	}
 	return act
 }
 
 // opensHere reports whether a machine of this host has a volume.
-func opensHere(in diffInput, v fsm.VolumeWork) bool {
+func opensHere(in diffInput, v model.VolumeWork) bool {
 	for _, d := range in.seen.domains {
 		if up(d) && (slices.Contains(d.Data, v.ID) || d.Reservation == v.Reservation && d.Node == v.Node) {
 			return true
@@ -125,49 +125,49 @@ func up(d hostops.Domain) bool {
 }
 
 // diffIncoming makes the copy. The target of a mirror is ready when it is blank and served, and any other copy when it is whole.
-func diffIncoming(in diffInput, x fsm.TransferWork, c fsm.CopyWork) action {
+func diffIncoming(in diffInput, x model.TransferWork, c model.CopyWork) action {
 	v := c.Target
-	act := action{key: volumeKey(v.ID), overtakes: true, object: transferObject(fsm.KindIncoming, v.ID, x)}
+	act := action{key: volumeKey(v.ID), overtakes: true, object: transferObject(model.KindIncoming, v.ID, x)}
 	got, have := in.seen.volumes[v.ID]
 	exp, exported := in.seen.exports[v.ID]
 	try := " of try " + strconv.FormatUint(x.Try, 10)
 	switch {
 	case !in.live: // the copy of the assignment on disk may be of a time before the switch
 	case in.kept.has(act.key):
-		act.key, act.object.Message = fsm.KindIncoming+"/"+v.ID, "an earlier copy is being removed"
+		act.key, act.object.Message = model.KindIncoming+"/"+v.ID, "an earlier copy is being removed"
 		if in.kept.holds(in.assign, v.ID) {
-			act.object.State, act.object.Message = fsm.ObjFailed, "it keeps a disk with this ID from before the control state was restored: vcnctl doctor"
+			act.object.State, act.object.Message = model.ObjFailed, "it keeps a disk with this ID from before the control state was restored: vcnctl doctor"
 		}
 	case in.transfers.begun[v.ID] != x.Try || !have:
 		act.what, act.run = "make copy"+try, makeCopy(x, c)
-		if act.object.Message = "making the copy"; x.Way != fsm.WayMirror && x.Way != fsm.WayFreeze {
+		if act.object.Message = "making the copy"; x.Way != model.WayMirror && x.Way != model.WayFreeze {
 			act.pool, act.object.Message = copySteps, "waiting for its turn"
 		}
-	case x.Way == fsm.WayMirror && got.SizeBytes != v.SizeBytes:
-		act.object.State = fsm.ObjFailed
+	case x.Way == model.WayMirror && got.SizeBytes != v.SizeBytes:
+		act.object.State = model.ObjFailed
 		act.object.Message = fmt.Sprintf("its store makes disks of %s where %s are wanted: resize the disk to that, or stop its node",
 			api.Quantity(got.SizeBytes), api.Quantity(v.SizeBytes))
 	case len(v.Access) > 0 && (!exported || in.served[v.ID] != servedAs(v)):
 		act.what, act.run = "serve copy"+try, serveVolume(v, got.Path)
 	case exp.Failed != "":
-		act.object.State, act.object.Message = fsm.ObjFailed, exp.Failed
+		act.object.State, act.object.Message = model.ObjFailed, exp.Failed
 	default:
-		act.object.State = fsm.ObjReady
+		act.object.State = model.ObjReady
 	}
 	return act
 }
 
-func makeCopy(x fsm.TransferWork, c fsm.CopyWork) runFunc {
+func makeCopy(x model.TransferWork, c model.CopyWork) runFunc {
 	return func(ctx context.Context, a *Agent, progress func(string)) error {
 		if err := a.beginCopy(ctx, x, c.Target.ID); err != nil {
 			return err
 		}
 		spec := hostops.VolumeSpec{ID: c.Target.ID, SizeBytes: c.Target.SizeBytes}
 		switch x.Way {
-		case fsm.WayClone, fsm.WayFreeze:
+		case model.WayClone, model.WayFreeze:
 			progress("copying")
 			spec.Copy = c.Source
-		case fsm.WayPull:
+		case model.WayPull:
 			spec.Fill = func(ctx context.Context, w io.WriterAt) error {
 				stream, err := a.cfg.Source.Disk(ctx, x.From, c.Source, x.Try)
 				if err != nil {
@@ -176,7 +176,7 @@ func makeCopy(x fsm.TransferWork, c fsm.CopyWork) runFunc {
 				defer stream.Close()
 				return extents.Unpack(ctx, paced(ctx, w, x.Rate/int64(len(x.Copies)), spec.SizeBytes, "copying", progress), stream)
 			}
-		case fsm.WayLoad:
+		case model.WayLoad:
 			spec.Fill = func(ctx context.Context, w io.WriterAt) error {
 				if a.cfg.Backups == nil {
 					return errNoRepository
@@ -193,7 +193,7 @@ func makeCopy(x fsm.TransferWork, c fsm.CopyWork) runFunc {
 }
 
 // beginCopy removes any volume with the copy's ID, once for each try.
-func (a *Agent) beginCopy(ctx context.Context, x fsm.TransferWork, id string) error {
+func (a *Agent) beginCopy(ctx context.Context, x model.TransferWork, id string) error {
 	a.mu.Lock()
 	begun := a.transfers.begun[id] == x.Try
 	a.mu.Unlock()
@@ -208,7 +208,7 @@ func (a *Agent) beginCopy(ctx context.Context, x fsm.TransferWork, id string) er
 	a.mu.Lock()
 	now := map[string]uint64{id: x.Try}
 	for other, try := range a.transfers.begun {
-		if other != id && slices.ContainsFunc(a.assign.Transfers, func(o fsm.TransferWork) bool { return o.Try == try }) {
+		if other != id && slices.ContainsFunc(a.assign.Transfers, func(o model.TransferWork) bool { return o.Try == try }) {
 			now[other] = try
 		}
 	}
@@ -251,8 +251,8 @@ func paced(ctx context.Context, w io.WriterAt, rate, sizeBytes int64, doing stri
 func (a *Agent) sends(volume string, try uint64) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return a.live && slices.ContainsFunc(a.assign.Transfers, func(x fsm.TransferWork) bool {
-		return x.Try == try && x.From == a.cfg.HostID && x.Way == fsm.WayPull && slices.ContainsFunc(x.Copies, func(c fsm.CopyWork) bool { return c.Source == volume })
+	return a.live && slices.ContainsFunc(a.assign.Transfers, func(x model.TransferWork) bool {
+		return x.Try == try && x.From == a.cfg.HostID && x.Way == model.WayPull && slices.ContainsFunc(x.Copies, func(c model.CopyWork) bool { return c.Source == volume })
 	})
 }
 
@@ -286,17 +286,17 @@ func (a *Agent) FlushCopy(ctx context.Context, volume string, try uint64) (epoch
 
 var errNoRepository = errors.New("its vcnd.yaml names no repository of backups")
 
-func diffBackup(in diffInput, x fsm.TransferWork, c fsm.CopyWork) action {
-	act := action{key: fsm.KindBackup + "/" + c.Target.ID, object: transferObject(fsm.KindBackup, c.Target.ID, x)}
+func diffBackup(in diffInput, x model.TransferWork, c model.CopyWork) action {
+	act := action{key: model.KindBackup + "/" + c.Target.ID, object: transferObject(model.KindBackup, c.Target.ID, x)}
 	if s, ok := in.transfers.saved[c.Target.ID]; ok {
-		act.object.State, act.object.Digest, act.object.SizeBytes = fsm.ObjReady, s.id, s.addedBytes
+		act.object.State, act.object.Digest, act.object.SizeBytes = model.ObjReady, s.id, s.addedBytes
 	} else if act.object.Message = "waiting for its turn"; in.live {
 		act.what, act.run, act.pool = "save backup", saveBackup(x, c), backupSteps
 	}
 	return act
 }
 
-func saveBackup(x fsm.TransferWork, c fsm.CopyWork) runFunc {
+func saveBackup(x model.TransferWork, c model.CopyWork) runFunc {
 	v := c.Target
 	return func(ctx context.Context, a *Agent, progress func(string)) error {
 		if a.cfg.Backups == nil {

@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops"
 	"vcn/hostops/fake"
 )
@@ -20,7 +20,7 @@ func readyRig(t *testing.T) *rig {
 	r := newRig(t, fake.Config{})
 	r.start()
 	r.peer.set(r.cluster(1, 1))
-	r.await("the node to be ready", func() bool { return r.peer.stateOf(fsm.KindNode) == fsm.ObjReady })
+	r.await("the node to be ready", func() bool { return r.peer.stateOf(model.KindNode) == model.ObjReady })
 	return r
 }
 
@@ -77,7 +77,7 @@ func TestDriverThatHangsDoesNotFreezeTheHost(t *testing.T) {
 		r := readyRig(t)
 		defer r.end()
 		r.host.Hang("Domains.List", 1)
-		r.peer.set(fsm.Assignment{Version: 2, Host: "h1"})
+		r.peer.set(model.Assignment{Version: 2, Host: "h1"})
 		r.await("everything to go", r.nothingLeft)
 	})
 }
@@ -112,7 +112,7 @@ func TestVolumeWhoseDataIsGoneIsNeverClonedAgain(t *testing.T) {
 		if err := r.host.Volumes().Remove(t.Context(), volumeID); err != nil { // its file system is not mounted
 			t.Fatal(err)
 		}
-		r.await("the loss to be reported", func() bool { return r.peer.stateOf(fsm.KindVolume) == fsm.ObjFailed })
+		r.await("the loss to be reported", func() bool { return r.peer.stateOf(model.KindVolume) == model.ObjFailed })
 		time.Sleep(10 * time.Minute)
 		synctest.Wait()
 		if v, err := r.host.Volumes().List(t.Context()); err != nil || len(v) != 0 {
@@ -122,7 +122,7 @@ func TestVolumeWhoseDataIsGoneIsNeverClonedAgain(t *testing.T) {
 }
 
 func TestLossOfPowerIsSaidOfTheVolume(t *testing.T) {
-	w := fsm.VolumeWork{ID: "v-1", SizeBytes: 1 << 30, Generation: 3, ImageDigest: "d", Access: []fsm.AccessWork{{Host: "h2"}}}
+	w := model.VolumeWork{ID: "v-1", SizeBytes: 1 << 30, Generation: 3, ImageDigest: "d", Access: []model.AccessWork{{Host: "h2"}}}
 	status := hostops.ExportStatus{Volume: "v-1", Generation: 3, Lost: true}
 	act := diffVolume(diffInput{
 		seen: seen{
@@ -131,7 +131,7 @@ func TestLossOfPowerIsSaidOfTheVolume(t *testing.T) {
 		},
 		served: map[string]string{"v-1": servedAs(w)},
 	}, w)
-	if act.run != nil || act.object.State != fsm.ObjReady || !strings.Contains(act.object.Message, "lost power") {
+	if act.run != nil || act.object.State != model.ObjReady || !strings.Contains(act.object.Message, "lost power") {
 		t.Errorf("%+v: want nothing done, and the loss said", act.object)
 	}
 }
@@ -225,7 +225,7 @@ func TestDamagedKeptAssignmentIsSetAside(t *testing.T) {
 		}
 		r.start()
 		defer r.end()
-		r.await("a report", func() bool { return r.peer.stateOf(fsm.KindNode) == fsm.ObjReady })
+		r.await("a report", func() bool { return r.peer.stateOf(model.KindNode) == model.ObjReady })
 		if _, err := os.Stat(path + ".damaged"); err != nil {
 			t.Errorf("the damaged file is gone: %v", err)
 		}
@@ -244,7 +244,7 @@ func TestAssignmentThatCannotBeKeptIsNotActedOn(t *testing.T) {
 		if err := errors.Join(os.Remove(path), os.MkdirAll(filepath.Join(path, "in the way"), 0o700)); err != nil {
 			t.Fatal(err)
 		}
-		r.peer.set(fsm.Assignment{Version: 2, Host: "h1"})
+		r.peer.set(model.Assignment{Version: 2, Host: "h1"})
 		time.Sleep(time.Minute)
 		synctest.Wait()
 		if r.nothingLeft() {
@@ -276,7 +276,7 @@ func TestNoVolumeIsMadeBeforeAPeerHasAnswered(t *testing.T) {
 		r.peer.down = nil
 		r.peer.mu.Unlock()
 		r.peer.set(r.cluster(2, 1))
-		r.await("the node to be ready", func() bool { return r.peer.stateOf(fsm.KindNode) == fsm.ObjReady })
+		r.await("the node to be ready", func() bool { return r.peer.stateOf(model.KindNode) == model.ObjReady })
 	})
 }
 

@@ -5,7 +5,7 @@ import (
 	"strconv"
 
 	"vcn/api"
-	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 const cloneVolume = "make volume" // of a node, from its image
@@ -40,9 +40,9 @@ func diffVolumes(in diffInput) []action {
 		if !isGone {
 			continue
 		}
-		act := action{key: volumeKey(id), removes: true, object: fsm.Object{Kind: fsm.KindVolume, ID: id, State: fsm.ObjStopping}}
+		act := action{key: volumeKey(id), removes: true, object: model.Object{Kind: model.KindVolume, ID: id, State: model.ObjStopping}}
 		if got := in.seen.volumes[id]; in.kept.holds(in.assign, id) {
-			act.object.State, act.object.Message = fsm.ObjKept, keptMessage
+			act.object.State, act.object.Message = model.ObjKept, keptMessage
 			act.object.Label, act.object.SizeBytes, act.object.Generation = parseLabel(got.Label), got.SizeBytes, in.seen.exports[id].Generation
 		} else if in.live {
 			act.what, act.run = "remove volume", removeVolume(id)
@@ -52,9 +52,9 @@ func diffVolumes(in diffInput) []action {
 	return append(acts, diffLabels(in)...)
 }
 
-func diffVolume(in diffInput, v fsm.VolumeWork) action {
-	act := action{key: volumeKey(v.ID), object: fsm.Object{
-		Kind: fsm.KindVolume, ID: v.ID, Reservation: v.Reservation, Node: v.Node, Generation: v.Generation, State: fsm.ObjReady,
+func diffVolume(in diffInput, v model.VolumeWork) action {
+	act := action{key: volumeKey(v.ID), object: model.Object{
+		Kind: model.KindVolume, ID: v.ID, Reservation: v.Reservation, Node: v.Node, Generation: v.Generation, State: model.ObjReady,
 	}}
 	got, have := in.seen.volumes[v.ID]
 	exp, exported := in.seen.exports[v.ID]
@@ -72,39 +72,39 @@ func diffVolume(in diffInput, v fsm.VolumeWork) action {
 	switch {
 	case len(v.Access) > 0 && have && exp.Generation > v.Generation:
 		// To serve an earlier generation again would admit a node that was cut off.
-		act.object.State, act.object.Generation = fsm.ObjFailed, exp.Generation
+		act.object.State, act.object.Generation = model.ObjFailed, exp.Generation
 		act.object.Message = "it is served to a later generation than the control state knows"
 	case have && in.strangerHas(v):
-		act.object.State, act.object.Message = fsm.ObjWorking, "a node that the control state does not have on this host still uses it"
+		act.object.State, act.object.Message = model.ObjWorking, "a node that the control state does not have on this host still uses it"
 	case !have && v.Made:
 		// To clone it again would hand its users an empty disk as theirs.
-		act.object.State, act.object.Message = fsm.ObjFailed, fsm.DataGone
+		act.object.State, act.object.Message = model.ObjFailed, model.DataGone
 	case !have && !in.live:
 		// The copy of the assignment on disk may be of a time before it was made.
-		act.object.State, act.object.Message = fsm.ObjWaiting, "no other host has said yet whether it was made before"
+		act.object.State, act.object.Message = model.ObjWaiting, "no other host has said yet whether it was made before"
 	case !have && served:
-		act.object.State, act.object.Message = fsm.ObjWaiting, "what it becomes a copy of is still served"
+		act.object.State, act.object.Message = model.ObjWaiting, "what it becomes a copy of is still served"
 	case v.Blank && (!have || got.SizeBytes < v.SizeBytes):
 		act.what, act.run = "make data volume", makeVolume(v, "")
 		if !have { // else it is ready all the time: a message would say that it is damaged
-			act.object.State, act.object.Message = fsm.ObjWorking, "making it"
+			act.object.State, act.object.Message = model.ObjWorking, "making it"
 			if v.Copy != "" {
 				act.pool = longSteps
 			}
 		}
 	case !have && v.ImageDigest == "":
-		act.object.State, act.object.Message = fsm.ObjWaiting, "the image is being built"
+		act.object.State, act.object.Message = model.ObjWaiting, "the image is being built"
 	case v.Empty && (!have || got.SizeBytes < v.SizeBytes):
 		v.ImageDigest = "" // it shares no blocks with the image
 		act.what, act.run = "make empty volume", makeVolume(v, "")
-		act.object.State, act.object.Message = fsm.ObjWorking, "making it"
-	case !have && image.Root == "" && slices.ContainsFunc(in.assign.Images, func(w fsm.ImageWork) bool { return w.Recipe == v.Recipe && w.Appliance == "" && len(w.Sources) == 0 }):
-		act.object.State, act.object.Message = fsm.ObjWaiting, noSource
+		act.object.State, act.object.Message = model.ObjWorking, "making it"
+	case !have && image.Root == "" && slices.ContainsFunc(in.assign.Images, func(w model.ImageWork) bool { return w.Recipe == v.Recipe && w.Appliance == "" && len(w.Sources) == 0 }):
+		act.object.State, act.object.Message = model.ObjWaiting, noSource
 	case !have && (!haveImage || image.Root == ""):
-		act.object.State, act.object.Message = fsm.ObjWaiting, "the image is being fetched"
+		act.object.State, act.object.Message = model.ObjWaiting, "the image is being fetched"
 	case !have || got.SizeBytes < v.SizeBytes:
 		act.what, act.run, act.pool = cloneVolume, makeVolume(v, image.Root), longSteps
-		act.object.State, act.object.Message = fsm.ObjWorking, "cloning the image"
+		act.object.State, act.object.Message = model.ObjWorking, "cloning the image"
 	default:
 		return diffExport(in, v, act)
 	}
@@ -112,36 +112,36 @@ func diffVolume(in diffInput, v fsm.VolumeWork) action {
 }
 
 // diffExport completes the action of a volume that is whole, so that only its present user reaches it.
-func diffExport(in diffInput, v fsm.VolumeWork, act action) action {
+func diffExport(in diffInput, v model.VolumeWork, act action) action {
 	got := in.seen.volumes[v.ID]
 	exp, exported := in.seen.exports[v.ID]
 	switch {
 	case (len(v.Access) > 0 && !exported || exported && exp.Generation != v.Generation) && in.barsWait():
-		act.object.State, act.object.Message = fsm.ObjWorking, "barring a lost host"
+		act.object.State, act.object.Message = model.ObjWorking, "barring a lost host"
 	case len(v.Access) > 0 && !exported && v.Made && in.bars.at.Add(vouchLasts+vouchMargin).After(in.now):
 		act.due = in.bars.at.Add(vouchLasts + vouchMargin)
-		act.object.State, act.object.Message = fsm.ObjWorking, "waiting until a lost host has cut off its nodes"
+		act.object.State, act.object.Message = model.ObjWorking, "waiting until a lost host has cut off its nodes"
 	case exported && exp.Generation != v.Generation && in.promised(v.ID).After(in.now):
 		act.due = in.promised(v.ID)
-		act.object.State, act.object.Message = fsm.ObjWorking, "waiting until the host that had it has cut off its node"
+		act.object.State, act.object.Message = model.ObjWorking, "waiting until the host that had it has cut off its node"
 	case len(v.Access) > 0 && !exported && in.stillHere(v):
-		act.object.State, act.object.Message = fsm.ObjWorking, "its node is still being removed from this host"
+		act.object.State, act.object.Message = model.ObjWorking, "its node is still being removed from this host"
 	case len(v.Access) > 0 && (!exported || exp.Generation != v.Generation || in.served[v.ID] != servedAs(v)):
 		// Each generation has a name of its own, so that no backoff keeps a migrated node waiting.
 		act.what, act.run = "serve volume to generation "+strconv.FormatUint(v.Generation, 10), serveVolume(v, got.Path)
 		if !exported || exp.Generation != v.Generation {
-			act.object.State, act.object.Message = fsm.ObjWorking, "publishing"
+			act.object.State, act.object.Message = model.ObjWorking, "publishing"
 		}
 	case len(v.Access) == 0 && exported:
 		act.what, act.run = "stop serving volume", withdrawVolume(v.ID)
 		if exp.Generation != v.Generation { // whoever had it may still write
-			act.object.State, act.object.Message = fsm.ObjWorking, "taking it from the host that had it"
+			act.object.State, act.object.Message = model.ObjWorking, "taking it from the host that had it"
 		}
 	case exp.Failed != "":
 		// Publishing again heals an export whose file could not be opened; one
 		// whose disk failed stays failed.
 		act.what, act.run = "serve volume again", serveVolume(v, got.Path)
-		act.object.State, act.object.Message = fsm.ObjFailed, exp.Failed
+		act.object.State, act.object.Message = model.ObjFailed, exp.Failed
 	case exp.Lost:
 		act.object.Message = "this host lost power and with it what the node had written and not flushed: restart the node"
 	}

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops"
 )
 
@@ -36,7 +36,7 @@ func (a *Agent) Vouch(host string, disks map[string]string) (lasts time.Duration
 	for _, v := range a.assign.Volumes {
 		user, asked := disks[v.ID]
 		// A host that has forgotten a migration must not start the node anew: its copy may yet go on.
-		if asked && user != "" && v.Migration == 0 && slices.ContainsFunc(v.Access, func(w fsm.AccessWork) bool { return w.Host == host && w.User == user }) {
+		if asked && user != "" && v.Migration == 0 && slices.ContainsFunc(v.Access, func(w model.AccessWork) bool { return w.Host == host && w.User == user }) {
 			a.vouched[v.ID] = time.Now()
 			kept = append(kept, v.ID)
 		}
@@ -61,10 +61,10 @@ func (in diffInput) promised(volume string) time.Time {
 // whether they vouch for any node.
 func (a *Agent) askStorage(ctx context.Context) bool {
 	a.mu.Lock()
-	nodes := slices.DeleteFunc(slices.Clone(a.assign.Nodes), func(n fsm.NodeWork) bool { return !restartable(n) })
+	nodes := slices.DeleteFunc(slices.Clone(a.assign.Nodes), func(n model.NodeWork) bool { return !restartable(n) })
 	a.mu.Unlock()
 	ask := map[string]map[string]string{} // by storage host
-	shared := map[string][]fsm.DiskWork{}
+	shared := map[string][]model.DiskWork{}
 	for _, n := range nodes {
 		for _, d := range n.Disks() {
 			if ask[d.Storage] == nil {
@@ -104,7 +104,7 @@ func (a *Agent) askStorage(ctx context.Context) bool {
 	wg.Wait()
 	vouched := map[hostops.LeasedNode]bool{}
 	for _, n := range nodes {
-		if !slices.ContainsFunc(n.Disks(), func(d fsm.DiskWork) bool { return !kept[d.Volume] }) {
+		if !slices.ContainsFunc(n.Disks(), func(d model.DiskWork) bool { return !kept[d.Volume] }) {
 			vouched[leasedNode(n)] = true
 		}
 	}

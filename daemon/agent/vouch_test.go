@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops/fake"
 )
 
@@ -57,7 +57,7 @@ func TestADiskIsGivenToNobodyElseWhileItsHostVouches(t *testing.T) {
 		served := func(version, generation uint64, host, user string) {
 			as := r.cluster(version, generation)
 			as.Nodes, as.Clusters, as.Networks = nil, nil, nil
-			as.Volumes[0].Access = []fsm.AccessWork{{Host: host, Addr: "192.0.2.7", User: user, Secret: "0123456789ab"}}
+			as.Volumes[0].Access = []model.AccessWork{{Host: host, Addr: "192.0.2.7", User: user, Secret: "0123456789ab"}}
 			r.peer.set(as)
 		}
 		generation := func() uint64 {

@@ -7,6 +7,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -30,7 +31,7 @@ func entryOf(a fsm.Applied, v *fsm.View) (api.AuditEntry, bool) {
 	rows := a.Rows()
 	slices.SortStableFunc(rows, func(x, y fsm.RowChange) int { return cmp.Compare(rank(a, x), rank(a, y)) })
 	for _, row := range rows {
-		if s, ok := row.After.(*fsm.Session); ok && e.Who == "" { // whoever logs in has no token yet
+		if s, ok := row.After.(*model.Session); ok && e.Who == "" { // whoever logs in has no token yet
 			e.Person, e.Who = s.Person, nameOf(v, s.Person)
 		}
 		switch {
@@ -65,13 +66,13 @@ const (
 func rank(a fsm.Applied, c fsm.RowChange) int {
 	row := cmp.Or(c.After, c.Before)
 	switch r := row.(type) {
-	case *fsm.Volume, *fsm.Lease:
+	case *model.Volume, *model.Lease:
 		return unlisted
-	case *fsm.Host, *fsm.Meta, *fsm.Forgotten:
+	case *model.Host, *fsm.Meta, *model.Forgotten:
 		return ofSite
-	case *fsm.Project:
+	case *model.Project:
 		return subject
-	case *fsm.Reservation:
+	case *model.Reservation:
 		if a.Reservation != nil && a.Reservation.ID == r.ID {
 			return subject
 		}
@@ -84,7 +85,7 @@ func rank(a fsm.Applied, c fsm.RowChange) int {
 
 // projectOf returns the project that a row belongs to: a row says it in a field named Project.
 func projectOf(row any) string {
-	if p, ok := row.(*fsm.Project); ok {
+	if p, ok := row.(*model.Project); ok {
 		return p.Name
 	}
 	return textField(reflect.ValueOf(row), "Project")

@@ -14,7 +14,7 @@ import (
 	"unicode"
 
 	"vcn/api"
-	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 const (
@@ -60,7 +60,7 @@ func (d *difference) compare(path, field string, a, b reflect.Value) {
 	switch t := some.Type(); {
 	case secretNames.MatchString(field) || isBytes(t):
 		d.add(path, masked(a), masked(b))
-	case t == reflect.TypeFor[fsm.Node]() && a.IsValid() != b.IsValid(): // the specification says it
+	case t == reflect.TypeFor[model.Node]() && a.IsValid() != b.IsValid(): // the specification says it
 	case isPlain(t):
 		if before, after := text(field, a), text(field, b); before != after || t.Kind() == reflect.String {
 			d.add(path, before, after)

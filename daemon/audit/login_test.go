@@ -8,6 +8,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/control/controltest"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -17,7 +18,7 @@ func TestALoginIsTheDeedOfThePersonWhoLogsIn(t *testing.T) {
 	trail, ana := r.Trail(), fsm.PersonID("https://id.example", "7")
 	entry, err := fsm.Encode(fsm.SessionBegin{
 		Claims:  &fsm.Claims{Issuer: "https://id.example", Subject: "7", Name: "Ana"},
-		Session: fsm.Session{ID: api.SessionPrefix + "1", Person: ana, Hash: api.HashToken("t"), Expires: time.Now().Add(time.Hour)},
+		Session: model.Session{ID: api.SessionPrefix + "1", Person: ana, Hash: api.HashToken("t"), Expires: time.Now().Add(time.Hour)},
 	}, time.Now())
 	if err == nil {
 		entry, err = fsm.WithOrigin(entry, caller.Origin{From: "192.0.2.7", Request: "POST /v1/login/provider/finish"})

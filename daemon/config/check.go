@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"vcn/api"
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops"
 )
 
@@ -177,15 +177,15 @@ func (c *Config) checkSizes(bad func(field string, value any, want string)) {
 	if m := c.Network.MTU; m != 0 && (m < hostops.MTUMin || m > hostops.MTUMax) {
 		bad("network.mtu", m, fmt.Sprintf("%d-%d bytes, or nothing for 1500", hostops.MTUMin, hostops.MTUMax))
 	}
-	if n := c.Capacity.CPUs; n < 0 || n > fsm.CPUsMax {
-		bad("capacity.cpus", n, fmt.Sprintf("1-%d, or nothing for what the machine has", fsm.CPUsMax))
+	if n := c.Capacity.CPUs; n < 0 || n > model.CPUsMax {
+		bad("capacity.cpus", n, fmt.Sprintf("1-%d, or nothing for what the machine has", model.CPUsMax))
 	}
 	for _, f := range []struct {
 		name  string
 		value api.Quantity
 	}{{"capacity.memory", c.Capacity.Memory}, {"capacity.storage", c.Capacity.Storage}, {"storage.reserve", c.Storage.Reserve}} {
-		if f.value < 0 || f.value > fsm.BytesMax {
-			bad(f.name, f.value, fmt.Sprintf("at most %s", api.Quantity(fsm.BytesMax)))
+		if f.value < 0 || f.value > model.BytesMax {
+			bad(f.name, f.value, fmt.Sprintf("at most %s", api.Quantity(model.BytesMax)))
 		}
 	}
 }

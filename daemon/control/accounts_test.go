@@ -6,7 +6,7 @@ import (
 
 	"vcn/api"
 	"vcn/daemon/control/controltest"
-	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 func TestAccountsComeAndGoInEveryState(t *testing.T) {
@@ -28,10 +28,10 @@ func TestAccountsComeAndGoInEveryState(t *testing.T) {
 	}
 }
 
-func account(r *fsm.Reservation, name string) fsm.User {
-	i := slices.IndexFunc(r.Users, func(u fsm.User) bool { return u.Name == name })
+func account(r *model.Reservation, name string) model.User {
+	i := slices.IndexFunc(r.Users, func(u model.User) bool { return u.Name == name })
 	if i < 0 {
-		return fsm.User{}
+		return model.User{}
 	}
 	return r.Users[i]
 }

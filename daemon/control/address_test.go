@@ -9,6 +9,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/control/controltest"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -58,7 +59,7 @@ func (s addressed) park(id string) {
 	s.Settle()
 }
 
-func (s addressed) resume(id string) *fsm.Reservation {
+func (s addressed) resume(id string) *model.Reservation {
 	s.t.Helper()
 	r, err := s.Control.Resume(s.t.Context(), caller.Caller{}, id, api.Slot{Start: api.StartAsap, For: "1h"})
 	if err != nil {
@@ -68,7 +69,7 @@ func (s addressed) resume(id string) *fsm.Reservation {
 	return r
 }
 
-func (s addressed) series(spec api.Spec) ([]fsm.Reservation, error) {
+func (s addressed) series(spec api.Spec) ([]model.Reservation, error) {
 	_, row, err := s.Control.ReserveSeries(s.t.Context(), caller.Caller{Token: "op"}, spec, false, false)
 	if err != nil {
 		return nil, err
@@ -139,7 +140,7 @@ func TestDatesHaveOneAddressAlsoMonthsApart(t *testing.T) {
 		s.passTo(dates[0].Start)
 		first := s.address(dates[0].ID)
 		s.passTo(dates[0].End)
-		s.passTo(dates[0].End.Add(fsm.ClosedLife + time.Hour))
+		s.passTo(dates[0].End.Add(model.ClosedLife + time.Hour))
 		s.passTo(dates[1].Start)
 		if second := s.address(dates[1].ID); second != first || first == "" {
 			t.Errorf("the dates have %q and %q", first, second)

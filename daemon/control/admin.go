@@ -19,6 +19,7 @@ import (
 	"vcn/cluster/pki"
 	"vcn/daemon/plan"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 	"vcn/rolls"
 )
@@ -89,13 +90,13 @@ func (c *Control) makeToken(ctx context.Context, who caller.Caller, req api.Toke
 
 // NewToken returns the text of a new token, and its row without project and expiry. vcnd init
 // makes the first operator's token with it.
-func NewToken(clusterID string, caPEM []byte, kind api.TokenKind) (text string, row fsm.Token, err error) {
+func NewToken(clusterID string, caPEM []byte, kind api.TokenKind) (text string, row model.Token, err error) {
 	id, err := uuid.NewV7()
 	if err != nil {
 		return "", row, fmt.Errorf("make token id: %w", err)
 	}
 	text, err = tokenText(clusterID, caPEM, kind, id.String())
-	return text, fsm.Token{ID: id.String(), Kind: kind, Hash: api.HashToken(text)}, err
+	return text, model.Token{ID: id.String(), Kind: kind, Hash: api.HashToken(text)}, err
 }
 
 // tokenText returns the text of a new token with a secret at random.
@@ -141,7 +142,7 @@ func (c *Control) RevokeToken(ctx context.Context, who caller.Caller, id string)
 // otherOperator reports whether an operator has a valid token other than id.
 func (c *Control) otherOperator(id string) bool {
 	now := c.now()
-	return slices.ContainsFunc(c.cfg.State.View().Tokens(), func(t fsm.Token) bool {
+	return slices.ContainsFunc(c.cfg.State.View().Tokens(), func(t model.Token) bool {
 		return t.Operates() && t.ID != id && t.Expires.After(now)
 	})
 }
@@ -168,7 +169,7 @@ func (c *Control) wantImages(ctx context.Context, project string, req api.ImageR
 }
 
 // RegisterHost adds a host, or updates what the state knows about it.
-func (c *Control) RegisterHost(ctx context.Context, h fsm.Host) error {
+func (c *Control) RegisterHost(ctx context.Context, h model.Host) error {
 	if err := forgotten(c.cfg.State.View(), h.ID); err != nil {
 		return err
 	}
@@ -185,9 +186,9 @@ func (c *Control) RegisterHost(ctx context.Context, h fsm.Host) error {
 }
 
 // Report records what a host says that it holds.
-func (c *Control) Report(ctx context.Context, r fsm.HostReport) error {
+func (c *Control) Report(ctx context.Context, r model.HostReport) error {
 	c.reporters.heard(&r, c.cfg.State.View().AssignmentVersion(r.Host), time.Now())
-	err := c.applyHeartbeat(ctx, r.Host, r)
+	err := c.applyHeartbeat(ctx, r.Host, fsm.HostReport(r))
 	switch {
 	case errors.Is(err, fsm.ErrUnknownHost):
 		return refuse(api.CodeNotFound, "this host is not registered", "it registers by itself when it joins")
@@ -285,7 +286,7 @@ func remoteIP(remote string) net.IP {
 func (c *Control) gossipPeers() []string {
 	var out []string
 	for _, m := range c.cfg.Members.Members() {
-		if m.Status == fsm.HostAlive && m.Gossip != "" && len(out) < joinPeersMax {
+		if m.Status == model.HostAlive && m.Gossip != "" && len(out) < joinPeersMax {
 			out = append(out, m.Gossip)
 		}
 	}
@@ -294,7 +295,7 @@ func (c *Control) gossipPeers() []string {
 
 // HostKey returns the public ssh host key of a node, in the form of authorized_keys. It is empty
 // once the reservation has no secrets any more.
-func (c *Control) HostKey(r fsm.Reservation, node string) string {
+func (c *Control) HostKey(r model.Reservation, node string) string {
 	if !r.Live() { // the key is kept for the next one of its name
 		return ""
 	}
@@ -302,6 +303,6 @@ func (c *Control) HostKey(r fsm.Reservation, node string) string {
 }
 
 // AccountKey returns the private ssh key with which an account logs in between the nodes, or nil.
-func (c *Control) AccountKey(r fsm.Reservation, account string) []byte {
+func (c *Control) AccountKey(r model.Reservation, account string) []byte {
 	return rolls.Secrets(r.Secrets).AccountKey(account)
 }

@@ -12,6 +12,7 @@ import (
 	"vcn/cluster/pki"
 	"vcn/daemon/control/controltest"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -106,7 +107,7 @@ func TestSignJoin(t *testing.T) {
 	if res.CA != string(r.CA.CertPEM) || len(res.Peers) != 3 || res.GossipKey == "" || strings.Contains(res.Cert, string(key)) {
 		t.Errorf("answer is %+v", res)
 	}
-	for _, status := range []string{fsm.HostAlive, fsm.HostDead, fsm.HostLeft} {
+	for _, status := range []string{model.HostAlive, model.HostDead, model.HostLeft} {
 		r.Apply(fsm.HostStatusSet{Host: controltest.HostID(0), Status: status})
 		for _, name := range []string{"hn", "h0"} { // h0 is its name
 			csr, _, err := pki.NewCSR(controltest.HostID(0), name)

@@ -9,6 +9,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/plan"
 	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // ageingEvery is how often the leader looks for images that are old or that nobody needs, which may
@@ -19,7 +20,7 @@ const ageingEvery = time.Hour
 // New disks are cloned from the old ones until that is done.
 func (c *Control) ageImages(ctx context.Context, v *fsm.View) (Next, error) {
 	now := c.now()
-	c.applyToImages(ctx, retirements(v, now, func(fsm.Image) bool { return true }))
+	c.applyToImages(ctx, retirements(v, now, func(model.Image) bool { return true }))
 	for _, img := range stale(v, now) {
 		a := &plan.Images{OS: cmp.Or(img.OS, api.OSDebian12), Rolls: img.Rolls, Packages: img.Packages, Appliances: []string{img.Appliance}, Fresh: true}
 		if _, err := c.commitAsk(ctx, request{}, a); err != nil && ctx.Err() == nil {
@@ -30,9 +31,9 @@ func (c *Control) ageImages(ctx context.Context, v *fsm.View) (Next, error) {
 }
 
 // retirements returns a command for each of some images that nobody needs any more.
-func retirements(v *fsm.View, now time.Time, among func(fsm.Image) bool) (out []fsm.Command) {
+func retirements(v *fsm.View, now time.Time, among func(model.Image) bool) (out []fsm.Command) {
 	for _, img := range v.Images() {
-		idle := img.State == fsm.ImageReady || img.State == fsm.ImageFailed && img.Builder == ""
+		idle := img.State == model.ImageReady || img.State == model.ImageFailed && img.Builder == ""
 		if idle && among(img) && v.ImageRetires(img, now) {
 			out = append(out, fsm.ImageRetire{Recipe: img.Recipe})
 		}
@@ -42,20 +43,20 @@ func retirements(v *fsm.View, now time.Time, among func(fsm.Image) bool) (out []
 
 // stale lists the first editions of images whose latest edition is older than the policy allows,
 // and from which a reservation has or will have disks.
-func stale(v *fsm.View, now time.Time) []fsm.Image {
+func stale(v *fsm.View, now time.Time) []model.Image {
 	m, _ := v.Meta()
 	age := m.Policy.FreshImages
 	if age == 0 {
 		return nil
 	}
-	var old []fsm.Image
+	var old []model.Image
 	for _, img := range v.Images() {
 		last := img
 		if all := v.Editions(img.Recipe); len(all) > 0 {
 			last = all[len(all)-1]
 		}
-		underWay := last.State != fsm.ImageReady && last.Builder != ""
-		if img.First == "" && img.Appliance != "" && img.State == fsm.ImageReady && !underWay && now.Sub(last.Wanted) >= age {
+		underWay := last.State != model.ImageReady && last.Builder != ""
+		if img.First == "" && img.Appliance != "" && img.State == model.ImageReady && !underWay && now.Sub(last.Wanted) >= age {
 			old = append(old, img)
 		}
 	}
@@ -71,5 +72,5 @@ func stale(v *fsm.View, now time.Time) []fsm.Image {
 			used[recipe] = true
 		}
 	}
-	return slices.DeleteFunc(old, func(img fsm.Image) bool { return !used[img.Recipe] })
+	return slices.DeleteFunc(old, func(img model.Image) bool { return !used[img.Recipe] })
 }

@@ -8,13 +8,14 @@ import (
 	"vcn/api"
 	"vcn/daemon/control/controltest"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
 // built counts the images that are built, of all editions.
 func built(r *controltest.Rig) (n int) {
 	for _, img := range r.FSM.View().Images() {
-		if img.State == fsm.ImageReady && !img.Retired {
+		if img.State == model.ImageReady && !img.Retired {
 			n++
 		}
 	}
@@ -51,7 +52,7 @@ func TestImagesThatClustersUseAreBuiltAnewAtTheAgeOfThePolicy_NoRace(t *testing.
 		}
 		days(1)
 		first := res.Recipes[api.FrontendName]
-		if e := r.FSM.View().Editions(first); len(e) != 1 || e[0].State != fsm.ImageReady {
+		if e := r.FSM.View().Editions(first); len(e) != 1 || e[0].State != model.ImageReady {
 			t.Fatalf("later editions of the frontend's image: %+v, want one that is built", e)
 		}
 		if n := built(r); n != 4 {
@@ -107,13 +108,13 @@ func TestAnImageThatAHostHadBeforeCanBeBuiltAgain(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r.Apply(fsm.HostReport{Host: controltest.HostID(1), Objects: []fsm.Object{
-		{Kind: fsm.KindImage, ID: recipe.Digest(), State: fsm.ObjReady, Digest: "d", SizeBytes: 1 << 30}}})
+	r.Apply(fsm.HostReport{Host: controltest.HostID(1), Objects: []model.Object{
+		{Kind: model.KindImage, ID: recipe.Digest(), State: model.ObjReady, Digest: "d", SizeBytes: 1 << 30}}})
 	if _, err := r.Control.Reserve(t.Context(), caller.Caller{Token: "op"}, controltest.Spec("lab", 1)); err != nil {
 		t.Fatal(err)
 	}
 	img, _ := r.FSM.View().Image(recipe.Digest())
-	if img.State != fsm.ImageReady || img.Appliance != api.FrontendName || len(img.Rolls) == 0 {
+	if img.State != model.ImageReady || img.Appliance != api.FrontendName || len(img.Rolls) == 0 {
 		t.Errorf("a cluster needs it, and another host could not build it: %+v", img)
 	}
 }

@@ -20,6 +20,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/control/controltest"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 	"vcn/rolls"
 )
@@ -42,7 +43,7 @@ func sent[T any](f failer, v T) (got T) {
 // applyRig returns hosts that have the data volumes and packages that specFields names.
 func applyRig(t *testing.T, f failer, spec api.Spec) *controltest.Rig {
 	r := newHistory(t, f, controltest.Options{Packages: archive{"gfortran", "make"}}).r
-	r.Apply2(fsm.ProjectSet{Project: fsm.Project{Name: "studio"}})
+	r.Apply2(fsm.ProjectSet{Project: model.Project{Name: "studio"}})
 	r.Member("studio", "vera", api.RoleMember)
 	if spec.Image != "" {
 		importImage(r, "", spec.Image)
@@ -57,7 +58,7 @@ func applyRig(t *testing.T, f failer, spec api.Spec) *controltest.Rig {
 }
 
 // difference returns the change that vcnctl apply would send.
-func difference(f failer, r fsm.Reservation, spec api.Spec) (api.Change, []api.FieldError) {
+func difference(f failer, r model.Reservation, spec api.Spec) (api.Change, []api.FieldError) {
 	ch, errs := api.Reservation{Name: r.Name, State: r.State, Start: r.Start, End: r.End, Spec: sent(f, r.Spec)}.ChangeTo(spec)
 	return sent(f, ch), errs
 }
@@ -72,7 +73,7 @@ type essence struct {
 	Recipes             map[string]string
 }
 
-func essenceOf(r fsm.Reservation) essence {
+func essenceOf(r model.Reservation) essence {
 	s := r.Spec
 	e := essence{Name: r.Name, Zone: r.Zone, Grace: r.Grace, ParkFor: s.ParkFor(), Warnings: s.Warnings(), Rolls: r.Rolls, Recipes: r.Recipes}
 	sorted := func(list []string) []string { return slices.Sorted(slices.Values(list)) }
@@ -110,7 +111,7 @@ func checkApply(t *testing.T, f failer, first, second api.Spec, running bool) bo
 	if running {
 		r.Settle()
 	}
-	get := func() fsm.Reservation { now, _ := r.FSM.View().Reservation(res.ID); return now }
+	get := func() model.Reservation { now, _ := r.FSM.View().Reservation(res.ID); return now }
 	if ch, errs := difference(f, get(), first); !reflect.ValueOf(ch).IsZero() || errs != nil {
 		f.Fatalf("a new reservation differs from its specification: %+v, %v", ch, errs)
 	}
@@ -138,7 +139,7 @@ func checkApply(t *testing.T, f failer, first, second api.Spec, running bool) bo
 }
 
 // compareWithNew compares a reservation that was changed with a new one of the same specification.
-func compareWithNew(f failer, now, fresh fsm.Reservation, slot api.Slot) {
+func compareWithNew(f failer, now, fresh model.Reservation, slot api.Slot) {
 	got, want := essenceOf(now), essenceOf(fresh)
 	if now.Placed() && len(got.Rolls) > len(want.Rolls) && !slices.ContainsFunc(now.Spec.Workers, api.WorkerGroup.Netboot) {
 		got.Rolls, got.Recipes = want.Rolls, want.Recipes // the disks keep the roll of a group that has left
@@ -218,7 +219,7 @@ func TestAClusterWithoutDisksLosesNoData(t *testing.T) {
 	if _, err := r.Control.Change(t.Context(), op, id, api.Change{Rolls: &[]string{"devel"}}, ""); err != nil {
 		t.Fatalf("before any disk is made: %v", err)
 	}
-	for !slices.ContainsFunc(r.FSM.View().Volumes(id), func(v fsm.Volume) bool { return v.Made }) {
+	for !slices.ContainsFunc(r.FSM.View().Volumes(id), func(v model.Volume) bool { return v.Made }) {
 		r.SettleOnce()
 	}
 	_, err := r.Control.Change(t.Context(), op, id, api.Change{Rolls: &[]string{"slurm"}}, "")

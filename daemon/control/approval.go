@@ -8,33 +8,34 @@ import (
 	"vcn/api"
 	"vcn/daemon/plan"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
 // AskApproval asks the operators for a cluster that only the project's limits refuse.
-func (c *Control) AskApproval(ctx context.Context, who caller.Caller, req api.ApprovalRequest) (fsm.Approval, error) {
+func (c *Control) AskApproval(ctx context.Context, who caller.Caller, req api.ApprovalRequest) (model.Approval, error) {
 	if errs := req.Validate(); len(errs) > 0 {
-		return fsm.Approval{}, api.Invalid("", errs)
+		return model.Approval{}, api.Invalid("", errs)
 	}
 	req.Spec = settled(req.Spec, who)
 	q, done, err := c.begin(ctx, who.Key, req.Spec.Project, req)
 	if err != nil {
-		return fsm.Approval{}, err
+		return model.Approval{}, err
 	}
 	defer done()
-	return commit(c, q, c.approvalOf, func() (fsm.Approval, error) {
+	return commit(c, q, c.approvalOf, func() (model.Approval, error) {
 		_, err := c.preview(ctx, &plan.Reserve{Spec: req.Spec, Owner: who.Owner()})
 		if err == nil {
-			return fsm.Approval{}, refuse(api.CodeConflict, req.Spec.Name+" is within the limits of its project, and needs no approval", "reserve it")
+			return model.Approval{}, refuse(api.CodeConflict, req.Spec.Name+" is within the limits of its project, and needs no approval", "reserve it")
 		}
 		refused, ok := errors.AsType[*api.Problem](err)
 		if !ok || refused.Limit == "" {
-			return fsm.Approval{}, err
+			return model.Approval{}, err
 		}
 		a := &plan.AskApproval{Spec: req.Spec, Owner: who.Owner(), Asked: q.Requested,
-			Asking: fsm.Asking{By: who.Name, Reason: req.Reason, Beyond: refused.Reasons}}
+			Asking: model.Asking{By: who.Name, Reason: req.Reason, Beyond: refused.Reasons}}
 		if _, err := c.carryOut(ctx, a); err != nil {
-			return fsm.Approval{}, err
+			return model.Approval{}, err
 		}
 		if same, ok, _ := c.approvalOf(q); ok { // the same request may have been answered elsewhere meanwhile
 			return same, nil
@@ -45,9 +46,9 @@ func (c *Control) AskApproval(ctx context.Context, who caller.Caller, req api.Ap
 }
 
 // approvalOf returns what a request made when it came before, while that is pending.
-func (c *Control) approvalOf(q request) (fsm.Approval, bool, error) {
+func (c *Control) approvalOf(q request) (model.Approval, bool, error) {
 	if _, held, err := c.answered(q); !held {
-		return fsm.Approval{}, false, err
+		return model.Approval{}, false, err
 	}
 	v := c.cfg.State.View()
 	h, _ := v.HoldByKey(q.project, q.Key)
@@ -56,13 +57,13 @@ func (c *Control) approvalOf(q request) (fsm.Approval, bool, error) {
 }
 
 // CloseApproval approves, denies or withdraws a pending request. To do the same again changes nothing.
-func (c *Control) CloseApproval(ctx context.Context, who caller.Caller, id string, state api.ApprovalState, d api.Decision) (fsm.Approval, error) {
+func (c *Control) CloseApproval(ctx context.Context, who caller.Caller, id string, state api.ApprovalState, d api.Decision) (model.Approval, error) {
 	if errs := d.Validate(state); len(errs) > 0 {
-		return fsm.Approval{}, api.Invalid("", errs)
+		return model.Approval{}, api.Invalid("", errs)
 	}
 	var err error
 	if a, _ := c.cfg.State.View().Approval(id); a.State == api.ApprovalPending {
-		decision := &fsm.Decision{By: who.Name, Reason: d.Reason}
+		decision := &model.Decision{By: who.Name, Reason: d.Reason}
 		switch state {
 		case api.ApprovalApproved:
 			_, err = c.commitAsk(ctx, request{}, &plan.Take{Offer: a.Offer.ID, Project: a.Project, Owner: a.Owner, Approved: decision})

@@ -8,12 +8,13 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
 var approver = caller.Caller{Token: "op", Name: "olga"}
 
-func (s thrifty) ask(spec api.Spec) fsm.Approval {
+func (s thrifty) ask(spec api.Spec) model.Approval {
 	s.t.Helper()
 	a, err := s.Control.AskApproval(s.t.Context(), spenderAna.WithKey("key of "+spec.Name), api.ApprovalRequest{Spec: spec, Reason: "deadline"})
 	if err != nil {
@@ -22,7 +23,7 @@ func (s thrifty) ask(spec api.Spec) fsm.Approval {
 	return a
 }
 
-func (s thrifty) close(a fsm.Approval, state api.ApprovalState) fsm.Approval {
+func (s thrifty) close(a model.Approval, state api.ApprovalState) model.Approval {
 	s.t.Helper()
 	a, err := s.Control.CloseApproval(s.t.Context(), approver, a.ID, state, api.Decision{Reason: "because"})
 	if err != nil || a.State != state {
@@ -48,7 +49,7 @@ func TestApprovedReservationIsExemptAsApprovedAndCharged(t *testing.T) {
 		s.close(a, api.ApprovalApproved)
 		a = s.close(a, api.ApprovalApproved)
 		r, _ := s.FSM.View().Reservation(a.Reservation)
-		if r.Name != "big-2" || r.Owner != spenderAna.Person || a.Decision != (fsm.Decision{By: "olga", Reason: "because"}) {
+		if r.Name != "big-2" || r.Owner != spenderAna.Person || a.Decision != (model.Decision{By: "olga", Reason: "because"}) {
 			t.Errorf("%+v has booked %s for %s", a, r.Name, r.Owner)
 		}
 		s.left(-60)
@@ -79,7 +80,7 @@ func TestRequestKeepsItsPlaceUntilItEnds(t *testing.T) {
 			}
 			s.close(a, state)
 			s.book(approver, spec)
-			time.Sleep(fsm.ClosedLife + time.Second)
+			time.Sleep(model.ClosedLife + time.Second)
 			if s.Apply(fsm.ClockAdvance{}); len(s.FSM.View().Approvals()) > 0 {
 				t.Errorf("the request that is %s is never forgotten", state)
 			}
@@ -102,7 +103,7 @@ func TestAsapRequestBeginsWithItsApproval(t *testing.T) {
 
 func TestRequestsAreBounded(t *testing.T) {
 	withBudgets(t, "0h/month", func(t *testing.T, s thrifty) {
-		var all []fsm.Approval
+		var all []model.Approval
 		for i := range fsm.ApprovalsPendingMax { // each has a third of the site's 192 cores
 			spec := tenCores(fmt.Sprint("c", i), fmt.Sprintf("01-1%dT00", i), "1h")
 			spec.Workers[0].Count = 12

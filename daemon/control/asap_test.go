@@ -8,7 +8,7 @@ import (
 
 	"vcn/api"
 	"vcn/daemon/control/controltest"
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -33,13 +33,13 @@ func TestAsapThatCannotBeAsLongSaysSo(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := controltest.New(t, controltest.Options{Hosts: 1, CPUs: 4})
 		next := reserve(t, r, big("next", 3, at(2*time.Hour, "1h")))
-		free := time.Until(next.Provision) - fsm.Turnaround
+		free := time.Until(next.Provision) - model.Turnaround
 		_, err := r.Control.Reserve(t.Context(), caller.Caller{Token: "op"}, big("lab", 3, api.Slot{Start: api.StartAsap, For: api.FormatDuration(free.Truncate(time.Second))}))
 		if p := problem(t, err, api.CodeNoFit); len(p.Nearest) == 0 {
 			t.Errorf("the problem is %+v, want what would fit", p)
 		}
 		res := reserve(t, r, big("lab", 3, api.Slot{Start: api.StartAsap, For: api.FormatDuration((free - next.Lead - time.Second).Truncate(time.Second))}))
-		if !res.End.Add(fsm.Turnaround).After(next.Provision.Add(-3 * time.Second)) {
+		if !res.End.Add(model.Turnaround).After(next.Provision.Add(-3 * time.Second)) {
 			t.Errorf("it ends at %s, and the next is provisioned at %s", res.End, next.Provision)
 		}
 	})

@@ -10,6 +10,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/plan"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -42,7 +43,7 @@ func (t *backupTask) round(ctx context.Context, v *fsm.View) (Next, error) {
 		now[d.ID] = thinning{d.SavedAs, d.Backups.Keep}
 	}
 	// restic forgets only while nobody else has the repository locked. A restore needs its backup until it is done.
-	busy := slices.ContainsFunc(v.Transfers(), func(x fsm.Transfer) bool { return x.Stage == fsm.StageSaving || x.Backup != "" && x.Active() })
+	busy := slices.ContainsFunc(v.Transfers(), func(x model.Transfer) bool { return x.Stage == model.StageSaving || x.Backup != "" && x.Active() })
 	audits := t.c.now().Sub(t.audited) >= auditEvery
 	if !audits && (busy || maps.Equal(now, t.thinned)) {
 		return next, nil

@@ -11,6 +11,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/control/controltest"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -47,7 +48,7 @@ func (s thrifty) parse(texts string) (out []api.Budget) {
 	return out
 }
 
-func (s thrifty) set(budgets string, members ...fsm.Member) {
+func (s thrifty) set(budgets string, members ...model.Member) {
 	p, _ := s.FSM.View().Project("studio")
 	p.Name, p.Budgets = "studio", s.parse(budgets)
 	s.Apply(fsm.ProjectSet{Project: p, Was: p.Modified, Members: members, SetMembers: true})
@@ -74,7 +75,7 @@ func in2000(text string) time.Time {
 	return t
 }
 
-func (s thrifty) book(who caller.Caller, spec api.Spec) *fsm.Reservation {
+func (s thrifty) book(who caller.Caller, spec api.Spec) *model.Reservation {
 	s.t.Helper()
 	r, err := s.Control.Reserve(s.t.Context(), who, spec)
 	if err != nil {
@@ -111,7 +112,7 @@ func (s thrifty) left(want ...float64) {
 }
 
 // run makes a cluster that begins as soon as possible active, and waits for the start of its slot.
-func (s thrifty) run(who caller.Caller, spec api.Spec) *fsm.Reservation {
+func (s thrifty) run(who caller.Caller, spec api.Spec) *model.Reservation {
 	r := s.book(who, spec)
 	s.Settle()
 	time.Sleep(time.Until(r.Start))
@@ -171,7 +172,7 @@ func TestEarlyReleaseAndLostNodesAreRefunded(t *testing.T) {
 		s.left(0)
 		time.Sleep(time.Hour)
 		for _, n := range r.Nodes {
-			s.Apply(fsm.HostStatusSet{Host: n.Host, Status: fsm.HostDead})
+			s.Apply(fsm.HostStatusSet{Host: n.Host, Status: model.HostDead})
 		}
 		time.Sleep(2 * time.Hour)
 		s.left(20)
@@ -199,7 +200,7 @@ func TestGraceIsDebited(t *testing.T) {
 
 func TestMemberBudgetBindsTheOwnerAndTheProjectBindsAll(t *testing.T) {
 	withBudgets(t, "", func(t *testing.T, s thrifty) {
-		s.set("100h/month", fsm.Member{Project: "studio", Person: spenderAna.Person, Subject: "ana", Role: api.RoleMember, Budgets: s.parse("30h/month")})
+		s.set("100h/month", model.Member{Project: "studio", Person: spenderAna.Person, Subject: "ana", Role: api.RoleMember, Budgets: s.parse("30h/month")})
 		anas := s.book(spenderAna, tenCores("a", "01-10T00", "2h"))
 		bens := s.book(spenderBen, tenCores("b", "01-10T00", "5h"))
 		s.left(30, 10)

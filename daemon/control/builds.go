@@ -10,6 +10,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/plan"
 	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 const (
@@ -55,14 +56,14 @@ func (g *buildTask) look(v *fsm.View, now time.Time) []fsm.Command {
 		if img.Imported != nil {
 			continue
 		}
-		if img.State == fsm.ImageReady {
+		if img.State == model.ImageReady {
 			out = append(out, g.revive(v, img, load, now)...)
 			continue
 		}
 		if img.Lasting {
 			out = append(out, failUsers(v, img)...)
 		}
-		if img.State == fsm.ImageFailed && img.Builder == "" {
+		if img.State == model.ImageFailed && img.Builder == "" {
 			continue // given up; it rests until somebody wants it again
 		}
 		if v.ImageUnwanted(img) {
@@ -78,7 +79,7 @@ func (g *buildTask) look(v *fsm.View, now time.Time) []fsm.Command {
 		if img.Builder != w.builder {
 			w.builder, w.failedSince = img.Builder, time.Time{}
 		}
-		if img.State == fsm.ImageFailed && w.failedSince.IsZero() {
+		if img.State == model.ImageFailed && w.failedSince.IsZero() {
 			w.failedSince = now
 		}
 		out = append(out, g.judge(v, img, w, load, now)...)
@@ -93,7 +94,7 @@ func (g *buildTask) look(v *fsm.View, now time.Time) []fsm.Command {
 
 // revive has an image built again if no living host has it any more and a reservation waits for
 // it.
-func (g *buildTask) revive(v *fsm.View, img fsm.Image, load map[string]int, now time.Time) []fsm.Command {
+func (g *buildTask) revive(v *fsm.View, img model.Image, load map[string]int, now time.Time) []fsm.Command {
 	have := v.ImageHosts(img.Recipe)
 	if slices.ContainsFunc(have, func(id string) bool { return !builderGone(v, id) }) || len(waiting(v, img.Recipe)) == 0 {
 		delete(g.missed, img.Recipe)
@@ -117,9 +118,9 @@ func (g *buildTask) revive(v *fsm.View, img fsm.Image, load map[string]int, now 
 }
 
 // waiting lists the reservations that cannot be provisioned without the image.
-func waiting(v *fsm.View, recipe string) []fsm.Reservation {
+func waiting(v *fsm.View, recipe string) []model.Reservation {
 	users, latest := v.ImageUsers(recipe), v.LatestImage(recipe) == recipe
-	var out []fsm.Reservation
+	var out []model.Reservation
 	for _, r := range v.Reservations(fsm.ReservationFilter{}) {
 		if r.State != api.StateBooked && r.State != api.StateProvisioning {
 			continue
@@ -133,10 +134,10 @@ func waiting(v *fsm.View, recipe string) []fsm.Reservation {
 
 // judge returns what to do about an image that is not built: nothing, another builder, or to give
 // up.
-func (g *buildTask) judge(v *fsm.View, img fsm.Image, w *buildWatch, load map[string]int, now time.Time) []fsm.Command {
+func (g *buildTask) judge(v *fsm.View, img model.Image, w *buildWatch, load map[string]int, now time.Time) []fsm.Command {
 	gone := builderGone(v, img.Builder)
 	// The builder first gets time to try again by itself.
-	failed := img.State == fsm.ImageFailed && now.Sub(w.failedSince) >= buildRetryAfter
+	failed := img.State == model.ImageFailed && now.Sub(w.failedSince) >= buildRetryAfter
 	if !gone && !failed {
 		return nil
 	}
@@ -165,7 +166,7 @@ func (g *buildTask) judge(v *fsm.View, img fsm.Image, w *buildWatch, load map[st
 
 // giveUp fails the reservations that wait for an image that no host could build, and lets its
 // last builder rest.
-func (g *buildTask) giveUp(v *fsm.View, img fsm.Image, w *buildWatch, now time.Time) []fsm.Command {
+func (g *buildTask) giveUp(v *fsm.View, img model.Image, w *buildWatch, now time.Time) []fsm.Command {
 	if now.Sub(w.failedSince) < buildFailAfter {
 		return nil
 	}
@@ -178,7 +179,7 @@ func (g *buildTask) giveUp(v *fsm.View, img fsm.Image, w *buildWatch, now time.T
 
 // failUsers fails the reservations that are being provisioned from an image whose failure lasts. Those
 // that have not begun keep their slots, and may still be changed.
-func failUsers(v *fsm.View, img fsm.Image) (out []fsm.Command) {
+func failUsers(v *fsm.View, img model.Image) (out []fsm.Command) {
 	for _, id := range v.ImageUsers(img.Recipe) {
 		if r, ok := v.Reservation(id); ok && r.State == api.StateProvisioning {
 			out = append(out, failFor(img, id))
@@ -187,13 +188,13 @@ func failUsers(v *fsm.View, img fsm.Image) (out []fsm.Command) {
 	return out
 }
 
-func failFor(img fsm.Image, reservation string) fsm.Command {
+func failFor(img model.Image, reservation string) fsm.Command {
 	return fsm.ReservationFail{ID: reservation, Message: img.Cause() + "; so the image of " + img.Appliance + " could not be built"}
 }
 
 func builderGone(v *fsm.View, id string) bool {
 	h, ok := v.Host(id)
-	return !ok || h.Status != fsm.HostAlive
+	return !ok || h.Status != model.HostAlive
 }
 
 func (g *buildTask) round(ctx context.Context, v *fsm.View) (Next, error) {

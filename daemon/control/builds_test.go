@@ -11,6 +11,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/control/controltest"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 	"vcn/rolls"
 )
@@ -71,7 +72,7 @@ const typo = "./post.sh: 4: mkdri: not found"
 func failForGood(r *controltest.Rig) {
 	for _, i := range r.FSM.View().Images() {
 		if i.Builder != "" {
-			r.Apply(fsm.HostReport{Host: i.Builder, Objects: []fsm.Object{{Kind: fsm.KindImage, ID: i.Recipe, State: fsm.ObjFailed, Lasting: true, Message: typo + "\nbefore that: much"}}})
+			r.Apply(fsm.HostReport{Host: i.Builder, Objects: []model.Object{{Kind: model.KindImage, ID: i.Recipe, State: model.ObjFailed, Lasting: true, Message: typo + "\nbefore that: much"}}})
 		}
 	}
 }
@@ -92,7 +93,7 @@ func TestALastingFailureIsToldAtOnceAndNotTriedAgain(t *testing.T) {
 		if got := booked(t, r, now.ID); got.Outcome != api.StateFailed || !strings.HasPrefix(got.Message, typo) || len(got.Message) > 100 {
 			t.Errorf("the one that was being provisioned is to be %q: %s", got.Outcome, got.Message)
 		}
-		told := slices.ContainsFunc(r.FSM.View().Events(0, 100, later.ID), func(e fsm.Event) bool {
+		told := slices.ContainsFunc(r.FSM.View().Events(0, 100, later.ID), func(e model.Event) bool {
 			return e.Kind == "reservation.image_failed" && strings.Contains(e.Message, typo)
 		})
 		if got := booked(t, r, later.ID); got.State != api.StateBooked || !told {

@@ -9,6 +9,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/control/controltest"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -20,7 +21,7 @@ func TestAProjectHasABoundedNumberOfBuildsOpen(t *testing.T) {
 		_, err := r.Control.Reserve(t.Context(), caller.Caller{Token: "op"}, spec)
 		return err
 	}
-	const fit = fsm.BuildsMax / 2 // each has a frontend's image and a worker's
+	const fit = model.BuildsMax / 2 // each has a frontend's image and a worker's
 	for i := range fit {
 		if err := reserve("loud", i); err != nil {
 			t.Fatal(err)
@@ -41,7 +42,7 @@ func TestAProjectHasABoundedNumberOfBuildsOpen(t *testing.T) {
 			}
 		}
 	}
-	if len(builds) != 2 || builds["loud"] != fsm.BuildsMax || builds["quiet"] != 2 {
+	if len(builds) != 2 || builds["loud"] != model.BuildsMax || builds["quiet"] != 2 {
 		t.Errorf("the hosts are to build %v", builds)
 	}
 	r.Settle()

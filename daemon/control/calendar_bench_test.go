@@ -18,6 +18,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/control/controltest"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	amounts "vcn/internal/calendar"
 	"vcn/internal/caller"
 )
@@ -156,7 +157,7 @@ func (c *calendar) limitProjects() {
 	budgets := []api.Budget{{Hours: 1e8, Per: api.PerMonth}, {Resource: api.BudgetStorage, Hours: 1e10, Per: api.PerYear}}
 	for _, name := range calendarProjects() {
 		old, _ := c.FSM.View().Project(name)
-		c.Apply(fsm.ProjectSet{Project: fsm.Project{Name: name, Quota: q, Budgets: budgets}, Was: old.Modified})
+		c.Apply(fsm.ProjectSet{Project: model.Project{Name: name, Quota: q, Budgets: budgets}, Was: old.Modified})
 	}
 	c.FillUsage(calendarProjects(), 36)
 }

@@ -6,7 +6,7 @@ import (
 
 	"vcn/api"
 	"vcn/daemon/plan"
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -19,7 +19,7 @@ type changeRequest struct {
 
 // Change makes all changes of ch to a reservation, or none. The owner confirms a loss of data by
 // giving the reservation's name as lossOf.
-func (c *Control) Change(ctx context.Context, who caller.Caller, id string, ch api.Change, lossOf string) (*fsm.Reservation, error) {
+func (c *Control) Change(ctx context.Context, who caller.Caller, id string, ch api.Change, lossOf string) (*model.Reservation, error) {
 	r, _ := c.cfg.State.View().Reservation(id) // the planner refuses an unknown one
 	q, done, err := c.begin(ctx, who.Key, r.Project, changeRequest{id, ch, lossOf})
 	if err != nil {
@@ -30,7 +30,7 @@ func (c *Control) Change(ctx context.Context, who caller.Caller, id string, ch a
 }
 
 // change does what Change does, for a request that has begun.
-func (c *Control) change(ctx context.Context, who caller.Caller, q request, id string, ch api.Change, lossOf string) (*fsm.Reservation, error) {
+func (c *Control) change(ctx context.Context, who caller.Caller, q request, id string, ch api.Change, lossOf string) (*model.Reservation, error) {
 	a := &plan.Change{ID: id, Change: ch, By: who.Name, LossOf: lossOf, Sees: who.Sees, Asked: q.Requested}
 	r, err := c.commitAsk(ctx, q, a)
 	if errors.Is(err, plan.ErrNothingToDo) {

@@ -13,16 +13,17 @@ import (
 	"vcn/api"
 	"vcn/daemon/control/controltest"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
-func change(t *testing.T, r *controltest.Rig, id string, ch api.Change) (*fsm.Reservation, error) {
+func change(t *testing.T, r *controltest.Rig, id string, ch api.Change) (*model.Reservation, error) {
 	t.Helper()
 	now := booked(t, r, id)
 	return r.Control.Change(t.Context(), caller.Caller{Name: "op", Grants: operators}, id, ch, now.Name)
 }
 
-func mustChange(t *testing.T, r *controltest.Rig, id string, ch api.Change) *fsm.Reservation {
+func mustChange(t *testing.T, r *controltest.Rig, id string, ch api.Change) *model.Reservation {
 	t.Helper()
 	now, err := change(t, r, id, ch)
 	if err != nil {
@@ -173,7 +174,7 @@ func TestRenamedPromiseKeepsItsPlaceAndItsLead(t *testing.T) {
 func TestRunningOnADeadHostItCanStillBeRenamedAndShortened(t *testing.T) {
 	r := controltest.New(t, controltest.Options{})
 	id := inState(t, r, "active")
-	r.Apply(fsm.HostStatusSet{Host: booked(t, r, id).Nodes[1].Host, Status: fsm.HostDead})
+	r.Apply(fsm.HostStatusSet{Host: booked(t, r, id).Nodes[1].Host, Status: model.HostDead})
 	mustChange(t, r, id, api.Change{Name: new("renamed")})
 	mustChange(t, r, id, api.Change{Shorten: new("1h")})
 	mustChange(t, r, id, api.Change{Extend: new("30m")})
@@ -384,7 +385,7 @@ func TestChangesThatComeAgainAtOnceAreMadeOnce(t *testing.T) {
 // TestExtensionThatComesAgainDoesNotNeedRoomTwice: what the first one took is in the
 // way of a second hour, which is not asked for.
 func TestExtensionThatComesAgainDoesNotNeedRoomTwice(t *testing.T) {
-	onThree(t, func(t *testing.T, r *controltest.Rig, lab *fsm.Reservation, _, _ string) {
+	onThree(t, func(t *testing.T, r *controltest.Rig, lab *model.Reservation, _, _ string) {
 		reserve(t, r, big("next", 4, at(time.Until(lab.End)+90*time.Minute, "4h")))
 		reserve(t, r, big("next2", 4, at(time.Until(lab.End)+90*time.Minute, "4h")))
 		for range 2 {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // A reservation that has ended does not come back. So the leader does not write a jump of time
@@ -58,7 +59,7 @@ func (c *clock) now() (time.Time, error) {
 func (c *clock) confirm(v *fsm.View, wall time.Time) error {
 	alive, agree := 0, 0
 	for _, m := range c.members.Members() {
-		if m.Status != fsm.HostAlive {
+		if m.Status != model.HostAlive {
 			continue
 		}
 		alive++
@@ -77,7 +78,7 @@ func (c *clock) confirm(v *fsm.View, wall time.Time) error {
 	}
 	others := 0
 	for _, h := range v.Machines() {
-		if h.Status != fsm.HostLeft {
+		if h.Status != model.HostLeft {
 			others++
 		}
 	}

@@ -11,7 +11,7 @@ import (
 
 	"vcn/api"
 	"vcn/daemon/control/controltest"
-	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 const week = 7 * 24 * time.Hour
@@ -128,7 +128,7 @@ func TestAJumpOfTimeIsBelievedOnlyFromAMajority(t *testing.T) {
 					r.Gossip.Mute(controltest.HostID(n))
 				}
 				for _, n := range c.dead {
-					r.Gossip.Set(controltest.HostID(n), fsm.HostDead)
+					r.Gossip.Set(controltest.HostID(n), model.HostDead)
 				}
 				if c.voters > 0 {
 					r.Gossip.SetVoters(c.voters)

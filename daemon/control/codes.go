@@ -8,6 +8,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/plan"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -52,7 +53,7 @@ func (c *Control) CreateCodes(ctx context.Context, who caller.Caller, id string,
 		}
 		old, _ := r.CodeOf(a.Name)
 		a.Person = cmp.Or(a.Person, old.Person) // a lost code is made anew by its account alone
-		cmd.New = append(cmd.New, fsm.Code{Account: a.Name, Admin: a.Admin, Person: a.Person, Hash: api.HashToken(text)})
+		cmd.New = append(cmd.New, model.Code{Account: a.Name, Admin: a.Admin, Person: a.Person, Hash: api.HashToken(text)})
 		out = append(out, api.KeyCode{Account: a.Name, Admin: a.Admin, Person: a.Person, Code: text, Expires: r.CodesEnd()})
 	}
 	if _, err := c.apply(ctx, cmd); err != nil {
@@ -63,7 +64,7 @@ func (c *Control) CreateCodes(ctx context.Context, who caller.Caller, id string,
 }
 
 // withCodes returns the accounts that have a code after a request.
-func withCodes(r *fsm.Reservation, req api.CodesRequest) map[string]bool {
+func withCodes(r *model.Reservation, req api.CodesRequest) map[string]bool {
 	out := map[string]bool{}
 	for _, k := range r.Codes {
 		out[k.Account] = true
@@ -87,7 +88,7 @@ func (c *Control) RevokeCode(ctx context.Context, who caller.Caller, id, account
 // SetKey adds the account that a code is for, with the keys of its owner. code is the id of the
 // code, whose secret was checked. The state ends it together with that. If the cluster is a date of
 // a series, the later dates get the account, too.
-func (c *Control) SetKey(ctx context.Context, code string, req api.KeyRequest) (*fsm.Reservation, string, error) {
+func (c *Control) SetKey(ctx context.Context, code string, req api.KeyRequest) (*model.Reservation, string, error) {
 	if errs := req.Validate(); len(errs) > 0 {
 		return nil, "", api.Invalid("", errs)
 	}
@@ -106,14 +107,14 @@ func (c *Control) SetKey(ctx context.Context, code string, req api.KeyRequest) (
 }
 
 // addByCode adds an account that its reservation does not have yet.
-func (c *Control) addByCode(ctx context.Context, id string, u api.User) (*fsm.Reservation, error) {
+func (c *Control) addByCode(ctx context.Context, id string, u api.User) (*model.Reservation, error) {
 	return c.commitAsk(ctx, request{}, &plan.Change{ID: id, NewAccounts: true, By: "the code of " + u.Name,
 		Change: api.Change{Users: []api.User{u}}, Sees: func(string) bool { return false }})
 }
 
 // addToLaterDates adds an account to the dates of a series that follow one. A date that has an
 // account of this name keeps it as it is. If a date refuses, its owner can still add the account.
-func (c *Control) addToLaterDates(ctx context.Context, date *fsm.Reservation, u api.User) {
+func (c *Control) addToLaterDates(ctx context.Context, date *model.Reservation, u api.User) {
 	v := c.cfg.State.View()
 	s, ok := v.Series(date.Series)
 	if !ok || s.Spec.Slot.Repeat == "" {

@@ -6,7 +6,7 @@ import (
 
 	"vcn/api"
 	"vcn/daemon/control/controltest"
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -62,7 +62,7 @@ func TestAKeySetOnOneDateIsSetOnTheLaterOnes(t *testing.T) {
 	if _, _, err := r.Control.ReserveSeries(t.Context(), owner, spec, false, false); err != nil {
 		t.Fatal(err)
 	}
-	date := func(day string) *fsm.Reservation {
+	date := func(day string) *model.Reservation {
 		res, ok := r.FSM.View().ReservationByName(spec.Project, "course-203001"+day)
 		if !ok {
 			t.Fatalf("there is no date on day %s", day)

@@ -11,6 +11,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/plan"
 	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 const (
@@ -49,13 +50,13 @@ func commit[T any](c *Control, q request, earlier func(request) (T, bool, error)
 // request says which request a commit answers, so that a repeated one finds what the first one
 // made.
 type request struct {
-	fsm.Requested
+	model.Requested
 	project string
 }
 
 // commitAsk commits an ask, and returns the reservation that was made or changed.
-func (c *Control) commitAsk(ctx context.Context, q request, a plan.Ask) (*fsm.Reservation, error) {
-	return commit(c, q, c.reservationOf, func() (*fsm.Reservation, error) {
+func (c *Control) commitAsk(ctx context.Context, q request, a plan.Ask) (*model.Reservation, error) {
+	return commit(c, q, c.reservationOf, func() (*model.Reservation, error) {
 		res, err := c.carryOut(ctx, a)
 		return res.Reservation, err
 	})
@@ -129,7 +130,7 @@ func (c *Control) begin(ctx context.Context, key, project string, asked any) (q 
 	if done, err = c.keys.Claim(ctx, key); err != nil {
 		return q, nil, unconfirmed()
 	}
-	return request{fsm.Requested{Key: key, RequestHash: hash[:]}, project}, done, nil
+	return request{model.Requested{Key: key, RequestHash: hash[:]}, project}, done, nil
 }
 
 // madeBy returns the id of the object that a request made when it came before. It fails if the key was
@@ -146,7 +147,7 @@ func madeBy(v *fsm.View, q request) (id string, ok bool, err error) {
 }
 
 // reservationOf returns the reservation that a request made or changed when it came before.
-func (c *Control) reservationOf(q request) (*fsm.Reservation, bool, error) {
+func (c *Control) reservationOf(q request) (*model.Reservation, bool, error) {
 	v := c.cfg.State.View()
 	id, ok, err := madeBy(v, q)
 	if !ok {

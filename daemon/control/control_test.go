@@ -16,6 +16,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/control/controltest"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -31,7 +32,7 @@ func problem(t *testing.T, err error, code api.Code) *api.Problem {
 	return p
 }
 
-func reserve(t *testing.T, r *controltest.Rig, spec api.Spec) *fsm.Reservation {
+func reserve(t *testing.T, r *controltest.Rig, spec api.Spec) *model.Reservation {
 	t.Helper()
 	res, err := r.Control.Reserve(t.Context(), caller.Caller{Token: "op"}, spec)
 	if err != nil {
@@ -357,7 +358,7 @@ func TestReplansWhenTheStateMovedUnderIt(t *testing.T) {
 	var once sync.Once
 	r.Applier.SetHook(func([]byte) error {
 		once.Do(func() { // the host that would build and store is lost just now
-			r.Apply2(fsm.HostStatusSet{Host: controltest.HostID(1), Status: fsm.HostDead})
+			r.Apply2(fsm.HostStatusSet{Host: controltest.HostID(1), Status: model.HostDead})
 		})
 		return nil
 	})
@@ -382,15 +383,15 @@ func TestReplanIsBounded(t *testing.T) {
 		}
 		r.Apply(fsm.HostRegister{Host: h})
 	}
-	r.Apply(fsm.HostStatusSet{Host: controltest.HostID(1), Status: fsm.HostDead})
+	r.Apply(fsm.HostStatusSet{Host: controltest.HostID(1), Status: model.HostDead})
 	tries := 0
 	r.Applier.SetHook(func([]byte) error {
 		before := r.Applier.Hook()
 		r.Applier.SetHook(nil)
 		defer func() { r.Applier.SetHook(before) }()
-		r.Apply(fsm.HostStatusSet{Host: controltest.HostID(tries % 2), Status: fsm.HostDead})
+		r.Apply(fsm.HostStatusSet{Host: controltest.HostID(tries % 2), Status: model.HostDead})
 		tries++
-		r.Apply(fsm.HostStatusSet{Host: controltest.HostID(tries % 2), Status: fsm.HostAlive})
+		r.Apply(fsm.HostStatusSet{Host: controltest.HostID(tries % 2), Status: model.HostAlive})
 		return nil
 	})
 	_, err := r.Control.Reserve(t.Context(), caller.Caller{Token: "op"}, controltest.Spec("lab", 1))

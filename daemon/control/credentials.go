@@ -10,6 +10,7 @@ import (
 	"vcn/api"
 	"vcn/cluster/pki"
 	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // HostsCA returns the CA that signs for hosts. The one in fsm.Meta signs for clients.
@@ -32,7 +33,7 @@ func Credentials(v *fsm.View, sign func(pki.CA) ([]byte, error)) (c pki.Credenti
 			return c, err
 		}
 		older = nil
-		if i := slices.IndexFunc(k.Handovers, func(h fsm.Handover) bool { return bytes.Equal(h.Former, meta.CACert) }); i >= 0 {
+		if i := slices.IndexFunc(k.Handovers, func(h model.Handover) bool { return bytes.Equal(h.Former, meta.CACert) }); i >= 0 {
 			older = k.Handovers[i+1:]
 		}
 	}
@@ -115,7 +116,7 @@ func (c *Control) pinKey(ctx context.Context, v *fsm.View, host string, certPEM 
 }
 
 // checkPin refuses a certificate that is for another key than the one known of its host.
-func checkPin(v *fsm.View, h fsm.Host, certPEM []byte) error {
+func checkPin(v *fsm.View, h model.Host, certPEM []byte) error {
 	cert, err := pki.ParseCert(certPEM)
 	if pin, known := v.HostPin(h.ID); err == nil && known && pin.Key != pki.KeyID(cert) {
 		return refuse(api.CodeForbidden, "this is not the key of host "+h.Name, "a host keeps its key; if the host runs an older vcnd, upgrade it")

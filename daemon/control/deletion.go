@@ -10,6 +10,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/plan"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -35,7 +36,7 @@ func (c *Control) deleteVolume(ctx context.Context, cmd fsm.VolumeDelete) error 
 }
 
 // ReleaseAndPurge ends a reservation, so that its homes cannot be taken back.
-func (c *Control) ReleaseAndPurge(ctx context.Context, who caller.Caller, id string) (*fsm.Reservation, error) {
+func (c *Control) ReleaseAndPurge(ctx context.Context, who caller.Caller, id string) (*model.Reservation, error) {
 	res, err := c.apply(ctx, fsm.ReservationRelease{ID: id, By: who.Name, Purge: true})
 	return c.answer(id, res, err)
 }

@@ -13,6 +13,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/control/controltest"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -47,8 +48,8 @@ func (s *dataSite) backupsOf(id string) []api.Backup {
 	return slices.DeleteFunc(s.forget(), func(b api.Backup) bool { return b.VolumeID != id })
 }
 
-func (s *dataSite) save(o *fsm.Object) {
-	if x, _ := s.FSM.View().Transfer(o.ID); o.Kind == fsm.KindBackup {
+func (s *dataSite) save(o *model.Object) {
+	if x, _ := s.FSM.View().Transfer(o.ID); o.Kind == model.KindBackup {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		o.Digest = fmt.Sprintf("%08x", x.Try.Index)
@@ -64,7 +65,7 @@ func (s *dataSite) pass(minutes int) {
 		time.Sleep(30 * time.Second)
 		synctest.Wait()
 		for _, h := range s.FSM.View().Hosts() {
-			if h.Status == fsm.HostAlive {
+			if h.Status == model.HostAlive {
 				s.ReportObjects(h.ID, s.save)
 			}
 		}
@@ -96,16 +97,16 @@ func (s *dataSite) release(id string) {
 	s.pass(8)
 }
 
-func (s *dataSite) named(name string) fsm.DataVolume {
+func (s *dataSite) named(name string) model.DataVolume {
 	d, _ := s.FSM.View().DataVolumeByName("studio", name)
 	return d
 }
 
-func (s *dataSite) events(kind string) []fsm.Event {
-	return s.FSM.View().LastEvents(100, func(e *fsm.Event) bool { return e.Kind == kind })
+func (s *dataSite) events(kind string) []model.Event {
+	return s.FSM.View().LastEvents(100, func(e *model.Event) bool { return e.Kind == kind })
 }
 
-func (s *dataSite) setRoom(host string, room fsm.StoreRoom) {
+func (s *dataSite) setRoom(host string, room model.StoreRoom) {
 	h, _ := s.FSM.View().Host(host)
 	h.Room = room
 	s.Apply(fsm.HostRegister{Host: h})
@@ -210,10 +211,10 @@ func TestLostVolumeIsRestoredForTheBookingsThatNameIt(t *testing.T) {
 		s.pass(1)
 		s.must(s.Control.BackUpVolume(t.Context(), op, d.ID))
 		s.pass(3)
-		s.Gossip.Set(d.Location().Server(), fsm.HostDead)
-		s.Apply(fsm.HostStatusSet{Host: d.Location().Server(), Status: fsm.HostDead})
+		s.Gossip.Set(d.Location().Server(), model.HostDead)
+		s.Apply(fsm.HostStatusSet{Host: d.Location().Server(), Status: model.HostDead})
 		s.Apply(fsm.HostForget{Host: d.Location().Server(), Notice: "gone"})
-		s.Apply(fsm.ProjectSet{Project: fsm.Project{Name: "studio"}}) // its first row hides no backup
+		s.Apply(fsm.ProjectSet{Project: model.Project{Name: "studio"}}) // its first row hides no backup
 		member := studio
 		member.Action = caller.Read
 		s.must(s.Control.RestoreVolume(t.Context(), member, d.ID, api.VolumeRestore{Backup: s.backupsOf(d.ID)[0].ID}))
@@ -260,7 +261,7 @@ func TestDeletedVolumesGiveWayTheOldestFirst(t *testing.T) {
 		if left := s.FSM.View().DeletedVolumes(""); len(left) != 2 || left[0].ID != "b" {
 			t.Fatalf("a promise has left %+v", left)
 		}
-		s.setRoom(h.ID, fsm.StoreRoom{Level: api.RoomFull})
+		s.setRoom(h.ID, model.StoreRoom{Level: api.RoomFull})
 		time.Sleep(10 * time.Second)
 		if left := s.FSM.View().DeletedVolumes(""); len(left) != 1 || left[0].ID != "a" {
 			t.Errorf("before it has measured again, a full store has left %+v", left)
@@ -272,9 +273,9 @@ func TestFullStoreTakesNoDiskAndLetsThoseOfAPausedNodeMove(t *testing.T) {
 	withData(t, "0s", func(t *testing.T, s *dataSite) {
 		id, homes := s.lab(leftOut)
 		d, _ := s.FSM.View().DataVolume(homes)
-		var full, other fsm.Host
+		var full, other model.Host
 		for _, h := range s.FSM.View().Hosts() {
-			if s.setRoom(h.ID, fsm.StoreRoom{Level: api.RoomFull}); d.Location().On(h.ID) {
+			if s.setRoom(h.ID, model.StoreRoom{Level: api.RoomFull}); d.Location().On(h.ID) {
 				full = h
 			} else {
 				other = h
@@ -284,20 +285,20 @@ func TestFullStoreTakesNoDiskAndLetsThoseOfAPausedNodeMove(t *testing.T) {
 		if p := problem(t, err, api.CodeNoFit); !strings.Contains(fmt.Sprint(p.Reasons), "nearly full") {
 			t.Errorf("the reasons are %q", p.Reasons)
 		}
-		s.setRoom(other.ID, fsm.StoreRoom{Level: api.RoomLow, FreeBytes: int64(15 * api.GiB)})
+		s.setRoom(other.ID, model.StoreRoom{Level: api.RoomLow, FreeBytes: int64(15 * api.GiB)})
 		_, err = s.Control.CreateVolume(t.Context(), studio, api.VolumeRequest{Name: "large", Size: 20 * api.GiB})
 		problem(t, err, api.CodeNoFit)
 
-		s.ReportNodes(func(o *fsm.Object) {
+		s.ReportNodes(func(o *model.Object) {
 			if o.Node == api.FrontendName {
-				o.State, o.Blocked, o.BlockedBy = fsm.ObjPaused, true, homes
+				o.State, o.Blocked, o.BlockedBy = model.ObjPaused, true, homes
 			}
 		})
 		if r, _ := s.FSM.View().Reservation(id); !strings.Contains(fmt.Sprint(r.Conditions), "the store "+full.Name+" is full") {
 			t.Errorf("the cluster has the conditions %v", r.Conditions)
 		}
 		s.must(s.Control.MoveVolume(t.Context(), op, homes, api.VolumeMove{To: other.Name}))
-		if x, _ := s.FSM.View().TransferOf(&d); x.Stage == fsm.StageWaiting {
+		if x, _ := s.FSM.View().TransferOf(&d); x.Stage == model.StageWaiting {
 			t.Errorf("the move waits: %s", x.Waits)
 		}
 	})

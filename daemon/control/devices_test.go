@@ -10,26 +10,27 @@ import (
 	"vcn/api"
 	"vcn/daemon/control/controltest"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
 // equip changes the record of the n-th host.
-func equip(r *controltest.Rig, n int, edit func(*fsm.Host)) {
+func equip(r *controltest.Rig, n int, edit func(*model.Host)) {
 	h, _ := r.FSM.View().Host(controltest.HostID(n))
 	h.Devices = slices.Clone(h.Devices)
 	edit(&h)
 	r.Apply(fsm.HostRegister{Host: h})
 }
 
-func gpus(n int) func(*fsm.Host) {
-	return func(h *fsm.Host) {
+func gpus(n int) func(*model.Host) {
+	return func(h *model.Host) {
 		for i := range n {
-			h.Devices = append(h.Devices, fsm.Device{Pool: "a100", Address: fmt.Sprintf("0000:%02x:00.0", i)})
+			h.Devices = append(h.Devices, model.Device{Pool: "a100", Address: fmt.Sprintf("0000:%02x:00.0", i)})
 		}
 	}
 }
 
-func breakOne(h *fsm.Host) { h.Devices[0].Fault = "its check has failed" }
+func breakOne(h *model.Host) { h.Devices[0].Fault = "its check has failed" }
 
 // withGPUs runs a test on four hosts. The second and the third have two devices each.
 func withGPUs(t *testing.T, f func(*testing.T, *controltest.Rig)) {
@@ -50,7 +51,7 @@ func gpuSpec(name string, workers int, devices api.Devices, slot api.Slot) api.S
 }
 
 // workerHosts returns the numbers of the workers' hosts, sorted.
-func workerHosts(res fsm.Reservation) string {
+func workerHosts(res model.Reservation) string {
 	var hosts []string
 	for _, n := range res.Nodes[1:] {
 		hosts = append(hosts, n.Host[len(n.Host)-1:])
@@ -92,8 +93,8 @@ func TestDevicesAreBookedLikeCores(t *testing.T) {
 			t.Fatal(err)
 		}
 		time.Sleep(time.Minute)
-		if now := booked(t, r, waits.ID); now.State != api.StateBooked || fsm.DevicesOf(now.Nodes) != "a100=2" {
-			t.Errorf("once the devices are free, it is %s with %q", now.State, fsm.DevicesOf(now.Nodes))
+		if now := booked(t, r, waits.ID); now.State != api.StateBooked || model.DevicesOf(now.Nodes) != "a100=2" {
+			t.Errorf("once the devices are free, it is %s with %q", now.State, model.DevicesOf(now.Nodes))
 		}
 	})
 }
@@ -104,7 +105,7 @@ func TestHeldOfferKeepsItsDevices(t *testing.T) {
 		_, err := r.Control.Reserve(t.Context(), caller.Caller{Token: "other"}, gpuSpec("other", 1, "a100=1", at(2*time.Hour, "1h")))
 		refusedFor(t, err, "a100")
 		res, err := r.Control.TakeOffer(t.Context(), caller.Caller{Project: "studio", Token: "op"}, list.Items[0].ID, "")
-		if err != nil || fsm.DevicesOf(res.Nodes) != "a100=4" {
+		if err != nil || model.DevicesOf(res.Nodes) != "a100=4" {
 			t.Errorf("the offer gives %+v, %v", res, err)
 		}
 	})
@@ -123,7 +124,7 @@ func TestPoolOrLabelThatNoHostHasIsRefusedByName(t *testing.T) {
 
 func TestWorkersGoToHostsWithTheirLabels(t *testing.T) {
 	withGPUs(t, func(t *testing.T, r *controltest.Rig) {
-		equip(r, 3, func(h *fsm.Host) { h.Labels = []string{"ib"} })
+		equip(r, 3, func(h *model.Host) { h.Labels = []string{"ib"} })
 		spec := specAt("lab", 3, at(time.Hour, "4h"))
 		spec.Workers[0].Needs = "ib"
 		if got := workerHosts(*reserve(t, r, spec)); got != "3 3 3" {
@@ -194,9 +195,9 @@ func TestWorkerWhoseDeviceFailsInTheLeadTimeStartsElsewhere(t *testing.T) {
 		was := res.Nodes[1]
 		equip(r, int(was.Host[len(was.Host)-1]-'0'), breakOne)
 		for range 10 {
-			r.ReportNodes(func(o *fsm.Object) {
+			r.ReportNodes(func(o *model.Object) {
 				if o.Node == was.Name && o.Generation == was.Generation {
-					o.State, o.Lacks = fsm.ObjWaiting, true
+					o.State, o.Lacks = model.ObjWaiting, true
 				}
 			})
 			time.Sleep(2 * time.Second)
@@ -210,7 +211,7 @@ func TestWorkerWhoseDeviceFailsInTheLeadTimeStartsElsewhere(t *testing.T) {
 func TestDrainSaysThatItRestartsNodesWithDevices(t *testing.T) {
 	withGPUs(t, func(t *testing.T, r *controltest.Rig) {
 		for n := range 4 {
-			equip(r, n, func(h *fsm.Host) { h.Platform = "alike" })
+			equip(r, n, func(h *model.Host) { h.Platform = "alike" })
 		}
 		res := reserve(t, r, gpuSpec("lab", 1, "a100=1", api.Slot{Start: api.StartAsap, For: "4h"}))
 		r.Settle()
@@ -223,7 +224,7 @@ func TestDrainSaysThatItRestartsNodesWithDevices(t *testing.T) {
 
 func TestRatesAreBookedOnHostsThatStateTheirs(t *testing.T) {
 	lead(t, controltest.Options{Hosts: 1}, func(t *testing.T, r *controltest.Rig) {
-		equip(r, 0, func(h *fsm.Host) { h.Rates = api.NodeLimits{IOPS: 10_000, NetRate: api.GiB} })
+		equip(r, 0, func(h *model.Host) { h.Rates = api.NodeLimits{IOPS: 10_000, NetRate: api.GiB} })
 		spec := controltest.Spec("lab", 2)
 		spec.Workers[0].Limits = api.NodeLimits{IOPS: 4000, DiskRate: 50 * api.GiB}
 		res := reserve(t, r, spec)
@@ -265,11 +266,11 @@ func TestNodesWithoutRatesGetThoseOfThePolicy(t *testing.T) {
 
 func TestDedicatedWorkersTakeOnlyThreadsThatCanBePinned(t *testing.T) {
 	lead(t, controltest.Options{}, func(t *testing.T, r *controltest.Rig) {
-		equip(r, 1, func(h *fsm.Host) { h.Pinnable, h.CoreThreads, h.CellThreads = 8, 2, 4 })
+		equip(r, 1, func(h *model.Host) { h.Pinnable, h.CoreThreads, h.CellThreads = 8, 2, 4 })
 		spec := controltest.Spec("lab", 1)
 		spec.Workers[0].Dedicated, spec.Workers[0].CPUs = true, 8
 		res := reserve(t, r, spec)
-		if got := r.FSM.View().AssignmentFor(controltest.HostID(1)).Clusters[res.ID].Topologies["compute-0"]; got != (fsm.Topology{Sockets: 2, Cores: 2, Threads: 2}) {
+		if got := r.FSM.View().AssignmentFor(controltest.HostID(1)).Clusters[res.ID].Topologies["compute-0"]; got != (model.Topology{Sockets: 2, Cores: 2, Threads: 2}) {
 			t.Errorf("the worker's topology is %+v", got)
 		}
 		spec.Name, spec.Workers[0].CPUs = "second", 2
@@ -280,7 +281,7 @@ func TestDedicatedWorkersTakeOnlyThreadsThatCanBePinned(t *testing.T) {
 func TestPackedWorkersLieInTheSmallestRackThatHoldsThem(t *testing.T) {
 	lead(t, controltest.Options{Hosts: 6}, func(t *testing.T, r *controltest.Rig) {
 		for n, rack := range []string{"a", "b", "b", "b", "c", "c"} {
-			equip(r, n, func(h *fsm.Host) { h.FailureDomain = rack })
+			equip(r, n, func(h *model.Host) { h.FailureDomain = rack })
 		}
 		spec := controltest.Spec("lab", 4)
 		spec.Placement, spec.Workers[0].CPUs = api.PlacementPack, 8

@@ -9,6 +9,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/plan"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -31,16 +32,16 @@ func (c *Control) EndDrain(ctx context.Context, who caller.Caller, host string) 
 }
 
 // DrainOf returns what is on a host, and what a drain does to it.
-func (c *Control) DrainOf(h fsm.Host) api.Drain { return c.planner.DrainOf(h, c.now()) }
+func (c *Control) DrainOf(h model.Host) api.Drain { return c.planner.DrainOf(h, c.now()) }
 
 // moveEvicted finds other hosts for nodes that are ready to leave theirs, and for those that lack a device there.
 func (c *Control) moveEvicted(ctx context.Context, v *fsm.View) (Next, error) {
 	hosts := v.Hosts()
 	next := Next{Rest: drainEvery, Poll: drainEvery}
-	if !slices.ContainsFunc(hosts, func(h fsm.Host) bool { return !h.Drained.IsZero() }) {
+	if !slices.ContainsFunc(hosts, func(h model.Host) bool { return !h.Drained.IsZero() }) {
 		next.Poll = rehostIdle // a host that is short may yet report a node without devices
 	}
-	if !slices.ContainsFunc(hosts, func(h fsm.Host) bool { return !h.Drained.IsZero() || h.Short != "" }) {
+	if !slices.ContainsFunc(hosts, func(h model.Host) bool { return !h.Drained.IsZero() || h.Short != "" }) {
 		return Next{}, nil
 	}
 	move := func(clusters []plan.Lost, why string) {

@@ -8,6 +8,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/control/controltest"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -79,18 +80,18 @@ func TestHostIsNotDrainedWhileADiskIsArriving(t *testing.T) {
 func TestLocalDiskOfAWorkerDoesNotKeepItsFrontendOnADrainedHost(t *testing.T) {
 	lead(t, controltest.Options{Hosts: 2}, func(t *testing.T, r *controltest.Rig) {
 		all := []api.Class{api.ClassCompute, api.ClassGateway, api.ClassStorage}
-		equip(r, 1, func(h *fsm.Host) { h.Classes = all })
-		equip(r, 0, func(h *fsm.Host) { h.Classes, h.StorageBytes = []api.Class{api.ClassStorage}, 1 })
+		equip(r, 1, func(h *model.Host) { h.Classes = all })
+		equip(r, 0, func(h *model.Host) { h.Classes, h.StorageBytes = []api.Class{api.ClassStorage}, 1 })
 		spec := controltest.Spec("lab", 1)
 		spec.Workers[0].Disks = api.DisksLocal
 		reserve(t, r, spec)
 		r.Settle()
-		equip(r, 0, func(h *fsm.Host) { h.Classes, h.StorageBytes = all, 2<<40 })
+		equip(r, 0, func(h *model.Host) { h.Classes, h.StorageBytes = all, 2<<40 })
 		h, _ := r.FSM.View().Host(controltest.HostID(1))
 		if dry := r.Control.DrainOf(h); len(dry.Nodes) != 2 || dry.Stay != 0 || dry.Nodes[0].Why != "its disks move first" {
 			t.Errorf("the dry run says %+v", dry)
 		}
-		equip(r, 0, func(h *fsm.Host) { h.StorageClass = "other" })
+		equip(r, 0, func(h *model.Host) { h.StorageClass = "other" })
 		if dry := r.Control.DrainOf(h); dry.Nodes[0].Moves {
 			t.Errorf("without a store for the frontend's disk, the dry run says %+v", dry)
 		}

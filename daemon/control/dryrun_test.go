@@ -12,6 +12,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/control/controltest"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -103,7 +104,7 @@ func (l *limited) series() attempt {
 	}
 }
 
-func (l *limited) changeOne(all []fsm.Reservation) attempt {
+func (l *limited) changeOne(all []model.Reservation) attempt {
 	id, ch := all[rapid.IntRange(0, len(all)-1).Draw(l.rt, "which")].ID, l.change()
 	return func(dry bool) (string, error) {
 		if dry {

@@ -10,6 +10,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/plan"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/jobqueue"
 )
 
@@ -77,12 +78,12 @@ func (t *followTask) follow(ctx context.Context, ask *plan.FollowQueue) error {
 }
 
 // stuck reports whether the scheduler has not used the workers that these very jobs have got.
-func (f *followed) stuck(r *fsm.Reservation, q jobqueue.Queue, now time.Time) bool {
+func (f *followed) stuck(r *model.Reservation, q jobqueue.Queue, now time.Time) bool {
 	if !slices.Equal(f.jobs, q.Jobs) {
 		f.jobs, f.spurned, f.stuckUntil = q.Jobs, time.Time{}, time.Time{}
 	}
 	switch {
-	case len(q.Jobs) == 0 || len(q.Idle) == 0 || slices.ContainsFunc(r.Nodes, func(n fsm.Node) bool { return n.Joining }):
+	case len(q.Jobs) == 0 || len(q.Idle) == 0 || slices.ContainsFunc(r.Nodes, func(n model.Node) bool { return n.Joining }):
 		f.spurned = time.Time{}
 	case f.spurned.IsZero(), now.Sub(f.at).Abs() > stuckAfter/2: // nobody saw them wait while the cluster's time jumped
 		f.spurned = now

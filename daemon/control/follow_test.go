@@ -11,6 +11,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/control/controltest"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -43,7 +44,7 @@ func watch(t *testing.T, o controltest.Options, spec api.Spec, f func(*testing.T
 	})
 }
 
-func (w *watched) now() fsm.Reservation { return get(w.t, w.Rig, w.id) }
+func (w *watched) now() model.Reservation { return get(w.t, w.Rig, w.id) }
 
 // pass lets time pass, in which hosts report some times.
 func (w *watched) pass(d time.Duration) {
@@ -51,7 +52,7 @@ func (w *watched) pass(d time.Duration) {
 	for range rounds {
 		time.Sleep(d / rounds)
 		synctest.Wait()
-		w.ReportNodes(func(o *fsm.Object) {
+		w.ReportNodes(func(o *model.Object) {
 			if o.Quiet = w.quiet; o.Reservation == w.id && o.Node == api.FrontendName {
 				o.Queue = w.queue
 			}
@@ -61,13 +62,13 @@ func (w *watched) pass(d time.Duration) {
 }
 
 // says has the frontend say something of its queue, and returns the extra workers after a while.
-func (w *watched) says(queue string) []fsm.Node {
+func (w *watched) says(queue string) []model.Node {
 	w.queue = queue
 	w.pass(20 * time.Second)
-	return slices.DeleteFunc(slices.Clone(w.now().Nodes), func(n fsm.Node) bool { return !n.Extra() })
+	return slices.DeleteFunc(slices.Clone(w.now().Nodes), func(n model.Node) bool { return !n.Extra() })
 }
 
-func (w *watched) wantExtras(queue string, n int) []fsm.Node {
+func (w *watched) wantExtras(queue string, n int) []model.Node {
 	w.t.Helper()
 	extras := w.says(queue)
 	if len(extras) != n {
@@ -88,7 +89,7 @@ func (w *watched) wantWaiting(words string) api.Waiting {
 func TestExtraWorkersComeForAJobAndGoWhenIdle(t *testing.T) {
 	elastic(t, 5, func(t *testing.T, w *watched) {
 		for _, n := range w.wantExtras("jobs 1 3 0 0 0 1800", 2) {
-			if left := time.Until(n.Until); n.State != fsm.NodeReady || left < 30*time.Minute || left > 45*time.Minute {
+			if left := time.Until(n.Until); n.State != model.NodeReady || left < 30*time.Minute || left > 45*time.Minute {
 				t.Errorf("%s is %s, for %s", n.Name, n.State, left)
 			}
 		}
@@ -154,7 +155,7 @@ func TestOnlyJobsThatEndBeforeThePromisesGetTheGap(t *testing.T) {
 	elastic(t, 5, func(t *testing.T, w *watched) {
 		next := reserve(t, w.Rig, specAt("next", 9, at(2*time.Hour, "1h")))
 		w.wantExtras("jobs 1 5 0 0 0 10800", 0)
-		if got := w.wantWaiting("hosts are booked"); got.Workers != 4 || !got.From.Equal(next.End.Add(fsm.Turnaround)) {
+		if got := w.wantWaiting("hosts are booked"); got.Workers != 4 || !got.From.Equal(next.End.Add(model.Turnaround)) {
 			t.Errorf("waiting: %+v, want 4 workers after %s", got, next.End)
 		}
 		entries := w.now().Modified

@@ -11,24 +11,25 @@ import (
 	"vcn/api"
 	"vcn/daemon/plan"
 	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // behind returns the living hosts whose program reads no newer log than format, and the newest
 // format that all living hosts read. A host that names an older format than the one in use is left out:
 // it has stopped, or will, until it is upgraded. A host that names none counts as reading the one in use:
 // a leader that has just restarted may lack its advert.
-func behind(v *fsm.View, members []Member, format byte) (hosts []fsm.Host, all byte) {
+func behind(v *fsm.View, members []Member, format byte) (hosts []model.Host, all byte) {
 	all = fsm.FormatReads
 	reads, heard := map[string]byte{}, map[string]bool{}
 	for _, m := range members {
 		reads[m.HostID] = m.Reads
-		heard[m.HostID] = m.Status == fsm.HostAlive
+		heard[m.HostID] = m.Status == model.HostAlive
 	}
 	for _, h := range v.Machines() {
 		// The state calls a host dead some seconds after gossip. So a restart lets nobody get ahead.
 		n := max(cmp.Or(reads[h.ID], v.Format()), fsm.FormatUnsaid)
-		back := h.Status == fsm.HostDead && heard[h.ID] // the state says so in a second
-		if h.Status != fsm.HostAlive && !back || n < v.Format() {
+		back := h.Status == model.HostDead && heard[h.ID] // the state says so in a second
+		if h.Status != model.HostAlive && !back || n < v.Format() {
 			continue
 		}
 		if all = min(all, n); n <= format {

@@ -10,6 +10,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/control/controltest"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -37,7 +38,7 @@ func TestNewFormatWaitsForLivingHosts(t *testing.T) {
 		if err := reserve("new", packages); !errors.As(err, &p) || p.Code != api.CodeConflict || !strings.Contains(p.Next, "h2 (test)") {
 			t.Errorf("a cluster with packages: got %v, want a conflict that names h2", err)
 		}
-		r.Gossip.Set(controltest.HostID(2), fsm.HostDead)
+		r.Gossip.Set(controltest.HostID(2), model.HostDead)
 		time.Sleep(17 * time.Second)
 		synctest.Wait()
 		if got := r.FSM.View().Format(); got != fsm.FormatReads {
@@ -63,9 +64,9 @@ func TestHostIsRestartedWhileOthersRunTheFirstRelease(t *testing.T) {
 func TestNewFormatWaitsForAHostThatHasJustReturned(t *testing.T) {
 	lead(t, controltest.Options{Format: fsm.FormatUnsaid}, func(t *testing.T, r *controltest.Rig) {
 		old := controltest.HostID(2)
-		r.Gossip.Set(old, fsm.HostDead)
+		r.Gossip.Set(old, model.HostDead)
 		time.Sleep(20*time.Second + 500*time.Millisecond)
-		r.Gossip.Set(old, fsm.HostAlive)
+		r.Gossip.Set(old, model.HostAlive)
 		time.Sleep(750 * time.Millisecond)
 		r.Gossip.SetReads(controltest.HostID(0), fsm.FormatReads)
 		r.Gossip.SetReads(controltest.HostID(1), fsm.FormatReads)

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"vcn/daemon/control/controltest"
-	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // speak has every host register and report, as living hosts do each minute.
@@ -17,7 +17,7 @@ func speak(t *testing.T, r *controltest.Rig, minutes int) {
 			if err := r.Control.RegisterHost(t.Context(), h); err != nil {
 				t.Fatal(err)
 			}
-			if err := r.Control.Report(t.Context(), fsm.HostReport{Host: h.ID}); err != nil {
+			if err := r.Control.Report(t.Context(), model.HostReport{Host: h.ID}); err != nil {
 				t.Fatal(err)
 			}
 		}

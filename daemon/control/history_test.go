@@ -15,6 +15,7 @@ import (
 	"vcn/daemon/control"
 	"vcn/daemon/control/controltest"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 	_ "vcn/test/seed"
 )
@@ -53,9 +54,9 @@ func memberOf(project string) []caller.Grant {
 }
 
 // live lists the live ones in the order in which they were made: ids are random.
-func (h *history) live() []fsm.Reservation {
+func (h *history) live() []model.Reservation {
 	all := h.r.FSM.View().Reservations(fsm.ReservationFilter{})
-	slices.SortFunc(all, func(a, b fsm.Reservation) int { return a.Created.Compare(b.Created) })
+	slices.SortFunc(all, func(a, b model.Reservation) int { return a.Created.Compare(b.Created) })
 	return all
 }
 
@@ -117,7 +118,7 @@ func (h *history) act(ctx context.Context, p picker) {
 
 func (h *history) reserve(ctx context.Context, p picker) error {
 	s := h.spec(p)
-	var r *fsm.Reservation
+	var r *model.Reservation
 	var err error
 	switch p.n("how", 6) {
 	case 0:
@@ -128,7 +129,7 @@ func (h *history) reserve(ctx context.Context, p picker) error {
 			return nil
 		}
 		s.Slot.Latest, s.Slot.Zone, s.Slot.Repeat = "", "Europe/Berlin", "FREQ=DAILY;COUNT=3"
-		var row *fsm.Series
+		var row *model.Series
 		if _, row, err = h.r.Control.ReserveSeries(ctx, caller.Caller{Token: "op"}, s, p.n("partial", 2) == 0, false); row != nil {
 			h.series = append(h.series, row.ID)
 		}
@@ -223,9 +224,9 @@ func (h *history) host(p picker) {
 	x := hosts[p.n("host", len(hosts))]
 	switch p.n("fate", 4) {
 	case 0, 1:
-		status := fsm.HostDead
-		if x.Status != fsm.HostAlive {
-			status = fsm.HostAlive
+		status := model.HostDead
+		if x.Status != model.HostAlive {
+			status = model.HostAlive
 		}
 		h.r.Apply(fsm.HostStatusSet{Host: x.ID, Status: status})
 	case 2: // memory modules were taken out, or put in again
@@ -250,21 +251,21 @@ func (h *history) check(after string) {
 		fail(fmt.Errorf("%d plans are pending, nothing is under way", n))
 	}
 	live := v.Reservations(fsm.ReservationFilter{})
-	late := h.scarce && slices.ContainsFunc(live, func(r fsm.Reservation) bool { return r.State == api.StateEnding }) // it still has its address
+	late := h.scarce && slices.ContainsFunc(live, func(r model.Reservation) bool { return r.State == api.StateEnding }) // it still has its address
 	for _, r := range live {
 		if !late {
 			fail(kept(&r, v.Clock()))
 		}
 	}
 	for _, w := range v.Waitlist() {
-		if w.Wait.Passed > fsm.PassedMax {
+		if w.Wait.Passed > model.PassedMax {
 			fail(fmt.Errorf("%s was passed %d times", w.Name, w.Wait.Passed))
 		}
 	}
 }
 
 // kept is nil if a promise is kept, or says that it is in danger.
-func kept(r *fsm.Reservation, now time.Time) error {
+func kept(r *model.Reservation, now time.Time) error {
 	flagged := slices.ContainsFunc(r.Conditions, func(c api.Condition) bool { return c.Type == "missing_resources" })
 	if r.State == api.StateBooked && !r.Provision.After(now) && !flagged {
 		return fmt.Errorf("%s was to be provisioned at %s, and is booked without a word", r.Name, r.Provision)

@@ -7,10 +7,11 @@ import (
 	"vcn/api"
 	"vcn/daemon/control/controltest"
 	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // homesDisk returns the disk of a reservation's homes as its host is told of it.
-func homesDisk(r *controltest.Rig, id string) (fsm.VolumeWork, bool) {
+func homesDisk(r *controltest.Rig, id string) (model.VolumeWork, bool) {
 	v := r.FSM.View()
 	res, _ := v.Reservation(id)
 	d, _ := v.HomeDisk(&res)
@@ -19,7 +20,7 @@ func homesDisk(r *controltest.Rig, id string) (fsm.VolumeWork, bool) {
 			return work, true
 		}
 	}
-	return fsm.VolumeWork{}, false
+	return model.VolumeWork{}, false
 }
 
 func changeHomes(t *testing.T, r *controltest.Rig, id string, ch api.Change) error {

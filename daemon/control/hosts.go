@@ -9,6 +9,7 @@ import (
 	"vcn/cluster/pki"
 	"vcn/daemon/plan"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -78,14 +79,14 @@ func (c *Control) Forget(ctx context.Context, who caller.Caller, host string, re
 }
 
 // forgettable returns a host that can be forgotten.
-func (c *Control) forgettable(host string) (fsm.Host, error) {
+func (c *Control) forgettable(host string) (model.Host, error) {
 	h, ok := c.cfg.State.View().Host(host)
 	switch {
 	case !ok:
 		return h, noHost(host)
-	case h.Status == fsm.HostAlive && h.Shared:
+	case h.Status == model.HostAlive && h.Shared:
 		return h, refuse(api.CodeConflict, "the store "+h.Name+" is alive", "drain it (vcnctl host drain "+h.Name+" --reason TEXT --wait), and take the section ceph out of each vcnd.yaml")
-	case h.Status == fsm.HostAlive:
+	case h.Status == model.HostAlive:
 		return h, refuse(api.CodeConflict, "host "+h.Name+" is alive",
 			fmt.Sprintf("drain it (vcnctl host drain %s --reason TEXT --wait), see with --dry-run what would be lost, and stop vcnd on it for good (systemctl disable --now vcnd); it counts as dead after %s", h.Name, deadAfter))
 	}
@@ -110,7 +111,7 @@ func forgotten(v *fsm.View, host string) error {
 
 // nameTaken returns the problem of a new host that has the name of another one.
 func nameTaken(v *fsm.View, name string) error {
-	if h, ok := v.HostByName(name); ok && h.Status != fsm.HostAlive {
+	if h, ok := v.HostByName(name); ok && h.Status != model.HostAlive {
 		return refuse(api.CodeConflict, fmt.Sprintf("another host is named %s, and it is %s", name, h.Status),
 			fmt.Sprintf("if this machine replaces it, remove the old one first: vcnctl host forget %s. Else give this host another name in its configuration", name))
 	}

@@ -10,6 +10,7 @@ import (
 	"vcn/cluster/pki"
 	"vcn/daemon/control/controltest"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -47,7 +48,7 @@ func TestForgottenHostCannotComeBack(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r.Apply(fsm.HostStatusSet{Host: host, Status: fsm.HostDead})
+	r.Apply(fsm.HostStatusSet{Host: host, Status: model.HostDead})
 	if _, err := r.Control.Forget(t.Context(), who, host, api.ForgetRequest{Reason: "stolen"}); err != nil {
 		t.Fatal(err)
 	}
@@ -64,7 +65,7 @@ func TestForgottenHostCannotComeBack(t *testing.T) {
 		t.Errorf("the host is told %+v", p)
 	}
 	problem(t, second(r.Control.RenewHost(t.Context(), host, proof, old)), api.CodeForbidden)
-	problem(t, r.Control.RegisterHost(t.Context(), fsm.Host{ID: host, Name: "h2", CPUs: 1, MemoryBytes: 1}), api.CodeForbidden)
+	problem(t, r.Control.RegisterHost(t.Context(), model.Host{ID: host, Name: "h2", CPUs: 1, MemoryBytes: 1}), api.CodeForbidden)
 	if _, err = r.Control.SignJoin(t.Context(), api.JoinRequest{HostID: "new-id", Name: "h2", CSR: string(csr)}, "10.9.0.1:1"); err != nil {
 		t.Errorf("the same machine as a new host: %v", err)
 	}
@@ -129,7 +130,7 @@ func TestDrainedHostGivesItsNodesToOthers(t *testing.T) {
 		res := reserve(t, r, controltest.Spec("lab", 3))
 		r.Settle()
 		now, _ := r.FSM.View().Reservation(res.ID)
-		var moving fsm.Node
+		var moving model.Node
 		for _, n := range now.Nodes[1:] {
 			if n.Host != n.Storage {
 				moving = n
@@ -148,7 +149,7 @@ func TestDrainedHostGivesItsNodesToOthers(t *testing.T) {
 		}
 		now, _ = r.FSM.View().Reservation(res.ID)
 		for _, n := range now.Nodes {
-			if n.Name == moving.Name && (n.Host == moving.Host || n.Storage != moving.Storage || n.State != fsm.NodeReady) {
+			if n.Name == moving.Name && (n.Host == moving.Host || n.Storage != moving.Storage || n.State != model.NodeReady) {
 				t.Errorf("it was %+v and is %+v", moving, n)
 			}
 		}
@@ -168,7 +169,7 @@ func TestHostIsDrainedForItsMaintenanceAndComesBack(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		state := func(after time.Duration) fsm.Host {
+		state := func(after time.Duration) model.Host {
 			time.Sleep(after)
 			synctest.Wait()
 			h, _ := r.FSM.View().Host(host)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/vitals"
 )
 
@@ -36,7 +37,7 @@ type hostWatch struct {
 }
 
 // look returns the statuses to set, in the order of hosts.
-func (w *hostWatch) look(hosts []fsm.Host, members []Member, now time.Time) []fsm.HostStatusSet {
+func (w *hostWatch) look(hosts []model.Host, members []Member, now time.Time) []fsm.HostStatusSet {
 	gossip := map[string]string{}
 	for _, m := range members {
 		gossip[m.HostID] = m.Status
@@ -44,7 +45,7 @@ func (w *hostWatch) look(hosts []fsm.Host, members []Member, now time.Time) []fs
 	known := map[string]bool{}
 	var out []fsm.HostStatusSet
 	for _, h := range hosts {
-		if h.Status == fsm.HostForgotten {
+		if h.Status == model.HostForgotten {
 			continue
 		}
 		known[h.ID] = true
@@ -55,10 +56,10 @@ func (w *hostWatch) look(hosts []fsm.Host, members []Member, now time.Time) []fs
 			w.seen[h.ID] = old
 		}
 		switch {
-		case s == h.Status && s == fsm.HostAlive:
+		case s == h.Status && s == model.HostAlive:
 			w.c.leases.allow(h.ID)
 		case s == h.Status || now.Sub(old.since) < patience(s):
-		case s == fsm.HostAlive || w.c.leases.bar(h.ID, time.Now()):
+		case s == model.HostAlive || w.c.leases.bar(h.ID, time.Now()):
 			out = append(out, fsm.HostStatusSet{Host: h.ID, Status: s, Away: h.Away})
 		}
 	}
@@ -74,17 +75,17 @@ func (w *hostWatch) look(hosts []fsm.Host, members []Member, now time.Time) []fs
 // does not know it, or if it says itself that it cannot see what it runs.
 func normal(gossip string) string {
 	switch gossip {
-	case fsm.HostAlive, fsm.HostLeft:
+	case model.HostAlive, model.HostLeft:
 		return gossip
 	}
-	return fsm.HostDead
+	return model.HostDead
 }
 
 func patience(status string) time.Duration {
 	switch status {
-	case fsm.HostLeft:
+	case model.HostLeft:
 		return 0
-	case fsm.HostAlive:
+	case model.HostAlive:
 		return aliveAfter
 	}
 	return deadAfter
@@ -105,7 +106,7 @@ func (w *hostWatch) round(ctx context.Context, v *fsm.View) (next Next, err erro
 	for _, cmd := range w.look(v.Machines(), members, time.Now()) {
 		if _, err := c.apply(ctx, cmd); err != nil && ctx.Err() == nil {
 			c.cfg.Log.Warn("set host status", "host", cmd.Host, "status", cmd.Status, "err", err)
-		} else if cmd.Status == fsm.HostAlive {
+		} else if cmd.Status == model.HostAlive {
 			c.leases.allow(cmd.Host)
 		}
 	}
@@ -129,7 +130,7 @@ func (c *Control) tellCopies(ctx context.Context, w *hostWatch, members []Member
 	var told []vitals.Copy
 	for _, m := range members {
 		for _, cp := range m.Copies {
-			if m.Status != fsm.HostAlive || slices.Contains(told, cp) {
+			if m.Status != model.HostAlive || slices.Contains(told, cp) {
 				continue
 			}
 			if _, known := c.cfg.State.View().Host(cp.Host); known && !slices.Contains(w.copies, cp) {
@@ -145,6 +146,6 @@ func (c *Control) tellCopies(ctx context.Context, w *hostWatch, members []Member
 }
 
 // inDoubt reports whether gossip and the state differ about a host.
-func (w *hostWatch) inDoubt(hosts []fsm.Host) bool {
-	return slices.ContainsFunc(hosts, func(h fsm.Host) bool { return h.Status != fsm.HostForgotten && w.seen[h.ID].status != h.Status })
+func (w *hostWatch) inDoubt(hosts []model.Host) bool {
+	return slices.ContainsFunc(hosts, func(h model.Host) bool { return h.Status != model.HostForgotten && w.seen[h.ID].status != h.Status })
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -48,7 +49,7 @@ func (t *idleTask) round(ctx context.Context, v *fsm.View) (next Next, err error
 }
 
 // Keep says that an idle cluster is still wanted.
-func (c *Control) Keep(ctx context.Context, who caller.Caller, id string) (*fsm.Reservation, error) {
+func (c *Control) Keep(ctx context.Context, who caller.Caller, id string) (*model.Reservation, error) {
 	res, err := c.apply(ctx, fsm.ReservationKeep{ID: id, By: who.Name})
 	return c.answer(id, res, err)
 }

@@ -12,6 +12,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/control/controltest"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -95,7 +96,7 @@ func TestAWarnedClusterStays(t *testing.T) {
 func TestOneNodeInUseKeepsItsCluster(t *testing.T) {
 	watch(t, controltest.Options{}, controltest.Spec("lab", 2), func(t *testing.T, w *watched) {
 		w.idleAfter("5m")
-		w.ReportNodes(func(o *fsm.Object) { o.Quiet = o.Node != "compute-1" })
+		w.ReportNodes(func(o *model.Object) { o.Quiet = o.Node != "compute-1" })
 		if time.Sleep(time.Hour); w.now().State != api.StateActive || !w.now().Idle.Since.IsZero() {
 			t.Errorf("it is %s: %+v", w.now().State, w.now().Idle)
 		}

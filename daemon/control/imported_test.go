@@ -9,6 +9,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/control/controltest"
 	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // importImage has the first host import an image of 3 GiB.
@@ -40,7 +41,7 @@ func TestABookingSaysWhyAnImportedImageCannotBeUsed(t *testing.T) {
 	r.Settle()
 	img, _ := r.FSM.View().ImportedImage("studio", "rocky")
 	for _, host := range r.FSM.View().ImageHosts(img.Recipe) {
-		r.Apply2(fsm.HostStatusSet{Host: host, Status: fsm.HostDead})
+		r.Apply2(fsm.HostStatusSet{Host: host, Status: model.HostDead})
 	}
 	refused("rocky", "no living host has the image rocky")
 }

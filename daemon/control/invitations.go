@@ -9,6 +9,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -21,7 +22,7 @@ func (c *Control) Invite(ctx context.Context, who caller.Caller, project string,
 		return api.Invitation{}, api.Invalid("", errs)
 	}
 	code := rand.Text()
-	i := fsm.Invitation{Project: project, Name: req.Name, Again: req.Again, Provider: provider && !req.Again, Hash: api.HashToken(code),
+	i := model.Invitation{Project: project, Name: req.Name, Again: req.Again, Provider: provider && !req.Again, Hash: api.HashToken(code),
 		Operator: who.May(caller.ManageMembers, caller.Site), By: who.Name, Expires: c.now().Add(invitationLife).Truncate(time.Second)}
 	if !req.Again {
 		i.Role = cmp.Or(req.Role, api.RoleMember)
@@ -46,7 +47,7 @@ func (c *Control) Invite(ctx context.Context, who caller.Caller, project string,
 	return out, nil
 }
 
-func showInvitation(i fsm.Invitation) api.Invitation {
+func showInvitation(i model.Invitation) api.Invitation {
 	return api.Invitation{Project: i.Project, Name: i.Name, Role: i.Role, Again: i.Again, Provider: i.Provider, By: i.By, Expires: i.Expires}
 }
 
@@ -63,7 +64,7 @@ func (c *Control) Invitations(project string) []api.Invitation {
 
 // RevokeInvitation ends the link for a name.
 func (c *Control) RevokeInvitation(ctx context.Context, who caller.Caller, project, name string) error {
-	_, err := c.apply(ctx, fsm.InvitationSet{Invitation: fsm.Invitation{Project: project, Name: name, By: who.Name}, Revoke: true})
+	_, err := c.apply(ctx, fsm.InvitationSet{Invitation: model.Invitation{Project: project, Name: name, By: who.Name}, Revoke: true})
 	if errors.Is(err, fsm.ErrNotFound) {
 		return refuse(api.CodeNotFound, "project "+project+" has no unused link for "+name, "vcnctl member invitations lists those there are")
 	}

@@ -9,16 +9,16 @@ import (
 
 	"vcn/api"
 	"vcn/daemon/control/controltest"
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
 // hanging lets hosts report that some nodes boot, and all others are ready.
 func hanging(r *controltest.Rig, message string, nodes ...string) {
 	for range 5 {
-		r.ReportNodes(func(o *fsm.Object) {
+		r.ReportNodes(func(o *model.Object) {
 			if slices.Contains(nodes, o.Node) {
-				o.State, o.Message = fsm.ObjBooting, message
+				o.State, o.Message = model.ObjBooting, message
 			}
 		})
 	}
@@ -30,7 +30,7 @@ func passes(d time.Duration) {
 }
 
 func eventsOf(r *controltest.Rig, kind string) (texts []string) {
-	for _, e := range r.FSM.View().LastEvents(1000, func(e *fsm.Event) bool { return strings.HasPrefix(e.Kind, kind) }) {
+	for _, e := range r.FSM.View().LastEvents(1000, func(e *model.Event) bool { return strings.HasPrefix(e.Kind, kind) }) {
 		texts = append(texts, e.Message)
 	}
 	return texts
@@ -40,14 +40,14 @@ func TestWorkersStartAfterTheirFrontend(t *testing.T) {
 	lead(t, controltest.Options{}, func(t *testing.T, r *controltest.Rig) {
 		id := reserve(t, r, controltest.Spec("lab", 2)).ID
 		for range 5 {
-			r.ReportNodes(func(o *fsm.Object) {
-				if o.State = fsm.ObjWorking; o.Node != api.FrontendName {
+			r.ReportNodes(func(o *model.Object) {
+				if o.State = model.ObjWorking; o.Node != api.FrontendName {
 					t.Fatalf("%s may start before its frontend runs", o.Node)
 				}
 			})
 		}
 		hanging(r, "", api.FrontendName)
-		if n := nodeOf(get(t, r, id), "compute-1"); n.State != fsm.NodeReady {
+		if n := nodeOf(get(t, r, id), "compute-1"); n.State != model.NodeReady {
 			t.Errorf("while the frontend boots, compute-1 is %s", n.State)
 		}
 	})
@@ -57,13 +57,13 @@ func TestANodeThatWaitsForItsTurnSaysSo(t *testing.T) {
 	lead(t, controltest.Options{}, func(t *testing.T, r *controltest.Rig) {
 		id, why := reserve(t, r, controltest.Spec("lab", 2)).ID, "other nodes of its host boot first"
 		for range 5 {
-			r.ReportNodes(func(o *fsm.Object) {
+			r.ReportNodes(func(o *model.Object) {
 				if o.Node == "compute-1" {
-					o.State, o.Message = fsm.ObjWaiting, why
+					o.State, o.Message = model.ObjWaiting, why
 				}
 			})
 		}
-		if n := nodeOf(get(t, r, id), "compute-1"); n.State != fsm.NodeStarting || n.Message != why {
+		if n := nodeOf(get(t, r, id), "compute-1"); n.State != model.NodeStarting || n.Message != why {
 			t.Errorf("it is %s: %s", n.State, n.Message)
 		}
 	})
@@ -72,23 +72,23 @@ func TestANodeThatWaitsForItsTurnSaysSo(t *testing.T) {
 func TestWorkerThatHangsIsRestartedThenReplacedThenGivenUp(t *testing.T) {
 	lead(t, controltest.Options{}, func(t *testing.T, r *controltest.Rig) {
 		id := reserve(t, r, controltest.Spec("lab", 3)).ID
-		hang := func(message string) fsm.Node {
+		hang := func(message string) model.Node {
 			hanging(r, message, api.FrontendName, "compute-1")
 			return nodeOf(get(t, r, id), "compute-1")
 		}
 		first := hang("")
 		for _, progress := range []string{"one", "two"} {
-			if passes(fsm.StallAfter - time.Second); hang(progress).Power.Restarts > 0 {
+			if passes(model.StallAfter - time.Second); hang(progress).Power.Restarts > 0 {
 				t.Fatal("a node that makes progress is restarted")
 			}
 		}
-		if passes(fsm.StallAfter + time.Second); hang("").Power.Restarts != 1 || hang("").Volume != first.Volume {
+		if passes(model.StallAfter + time.Second); hang("").Power.Restarts != 1 || hang("").Volume != first.Volume {
 			t.Fatalf("after the first stall: %+v", hang(""))
 		}
-		if passes(fsm.StallAfter + time.Second); hang("").Volume == first.Volume || hang("").Generation != first.Generation+1 {
+		if passes(model.StallAfter + time.Second); hang("").Volume == first.Volume || hang("").Generation != first.Generation+1 {
 			t.Fatalf("after the second stall: %+v", hang(""))
 		}
-		passes(3 * fsm.StallAfter)
+		passes(3 * model.StallAfter)
 		res := get(t, r, id)
 		if len(res.Conditions) != 1 || res.Conditions[0].Message != "compute-1 does not boot" || len(eventsOf(r, "node.stalled")) != 1 {
 			t.Errorf("after the third stall: %+v, %q", res.Conditions, eventsOf(r, "node.stalled"))
@@ -118,7 +118,7 @@ func TestDisksThatWereUsedAreNeverReplacedForAStall(t *testing.T) {
 		for range 4 {
 			passes(time.Second)
 			hanging(r, "", api.FrontendName, "compute-0")
-			passes(fsm.StallAfter)
+			passes(model.StallAfter)
 		}
 		for i, n := range get(t, r, id).Nodes {
 			if n.Volume != was.Nodes[i].Volume || n.Power.Restarts != 2 || !n.DoesNotBoot() {
@@ -143,7 +143,7 @@ func TestLargeClusterIsReadyWithMinWorkersAndTellsOnlyTheExceptions(t *testing.T
 		if told := eventsOf(r, "node."); slices.ContainsFunc(told, func(s string) bool { return strings.Contains(s, "compute") }) {
 			t.Errorf("workers have events for their way up: %q", told)
 		}
-		passes(fsm.StallAfter + time.Second)
+		passes(model.StallAfter + time.Second)
 		if told := eventsOf(r, "node.restart"); len(told) != 1 || !strings.HasPrefix(told[0], "farm: compute-[3-5]: its boot has made no progress for 5m") {
 			t.Errorf("the restarts are told as %q", told)
 		}
@@ -154,14 +154,14 @@ func TestLargeClusterIsReadyWithMinWorkersAndTellsOnlyTheExceptions(t *testing.T
 }
 
 // localWorker starts a cluster whose workers have local disks. It returns a worker on a host that the frontend does not need.
-func localWorker(t *testing.T, r *controltest.Rig) (id string, worker fsm.Node) {
+func localWorker(t *testing.T, r *controltest.Rig) (id string, worker model.Node) {
 	t.Helper()
 	spec := controltest.Spec("lab", 5)
 	spec.Workers[0].Disks = api.DisksLocal
 	id = reserve(t, r, spec).ID
 	settle(r, 5)
 	res := get(t, r, id)
-	return id, res.Nodes[slices.IndexFunc(res.Nodes, func(n fsm.Node) bool { return n.Host != res.Nodes[0].Host && n.Host != res.Nodes[0].Storage })]
+	return id, res.Nodes[slices.IndexFunc(res.Nodes, func(n model.Node) bool { return n.Host != res.Nodes[0].Host && n.Host != res.Nodes[0].Storage })]
 }
 
 func TestWorkerWithALocalDiskGetsANewOneWhenItLeavesItsHost(t *testing.T) {
@@ -179,7 +179,7 @@ func TestWorkerWithALocalDiskGetsANewOneWhenItLeavesItsHost(t *testing.T) {
 			passes(20 * time.Second)
 			settle(r, 10)
 			res := get(t, r, id)
-			if now := nodeOf(res, was.Name); now.Host == was.Host || now.Volume == was.Volume || now.State != fsm.NodeReady || len(res.Conditions) > 0 {
+			if now := nodeOf(res, was.Name); now.Host == was.Host || now.Volume == was.Volume || now.State != model.NodeReady || len(res.Conditions) > 0 {
 				t.Errorf("%s: %s is %+v, and its cluster %+v", how, was.Name, now, res.Conditions)
 			}
 			for _, n := range res.Nodes[1:] {
@@ -205,7 +205,7 @@ func TestStoppedWorkerThatLeavesItsLocalDiskIsNotWaitedFor(t *testing.T) {
 			t.Fatal(err)
 		}
 		settle(r, 10)
-		if now := nodeOf(get(t, r, id), was.Name); now.Volume == was.Volume || now.State != fsm.NodeStopped || now.Renews() {
+		if now := nodeOf(get(t, r, id), was.Name); now.Volume == was.Volume || now.State != model.NodeStopped || now.Renews() {
 			t.Errorf("%s is %+v", was.Name, now)
 		}
 	})

@@ -10,6 +10,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/control/controltest"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -38,15 +39,15 @@ func TestHostWatch(t *testing.T) {
 		steps []string // gossip's word, then how long it stands
 		want  string
 	}{
-		"a blink is not a death":            {[]string{"dead", "10s", "alive", "10s"}, fsm.HostAlive},
-		"dead for long is dead":             {[]string{"dead", "17s"}, fsm.HostDead},
-		"suspect for long is dead":          {[]string{"suspect", "17s"}, fsm.HostDead},
-		"blind for long is dead":            {[]string{"blind", "17s"}, fsm.HostDead},
-		"blinks do not add up":              {[]string{"dead", "10s", "alive", "2s", "dead", "10s"}, fsm.HostAlive},
-		"a goodbye waits for a lease":       {[]string{"left", "12s"}, fsm.HostAlive},
-		"a goodbye needs no more than that": {[]string{"left", "14s"}, fsm.HostLeft},
-		"alive again after a moment":        {[]string{"dead", "17s", "alive", "3s"}, fsm.HostAlive},
-		"not alive again at the first sign": {[]string{"dead", "17s", "alive", "500ms"}, fsm.HostDead},
+		"a blink is not a death":            {[]string{"dead", "10s", "alive", "10s"}, model.HostAlive},
+		"dead for long is dead":             {[]string{"dead", "17s"}, model.HostDead},
+		"suspect for long is dead":          {[]string{"suspect", "17s"}, model.HostDead},
+		"blind for long is dead":            {[]string{"blind", "17s"}, model.HostDead},
+		"blinks do not add up":              {[]string{"dead", "10s", "alive", "2s", "dead", "10s"}, model.HostAlive},
+		"a goodbye waits for a lease":       {[]string{"left", "12s"}, model.HostAlive},
+		"a goodbye needs no more than that": {[]string{"left", "14s"}, model.HostLeft},
+		"alive again after a moment":        {[]string{"dead", "17s", "alive", "3s"}, model.HostAlive},
+		"not alive again at the first sign": {[]string{"dead", "17s", "alive", "500ms"}, model.HostDead},
 	} {
 		t.Run(name, func(t *testing.T) {
 			lead(t, controltest.Options{}, func(t *testing.T, r *controltest.Rig) {
@@ -62,7 +63,7 @@ func TestHostWatch(t *testing.T) {
 				if got := status(r, host); got != c.want {
 					t.Errorf("status is %s, want %s", got, c.want)
 				}
-				if got := status(r, controltest.HostID(0)); got != fsm.HostAlive {
+				if got := status(r, controltest.HostID(0)); got != model.HostAlive {
 					t.Errorf("another host is %s, want alive", got)
 				}
 			})
@@ -97,7 +98,7 @@ func TestANewLeaderCatchesUp(t *testing.T) {
 			t.Fatal(err)
 		}
 		res := reserve(t, r, controltest.Spec("lab", 1))
-		time.Sleep(time.Hour + fsm.TokenGrace + time.Second) // nobody leads
+		time.Sleep(time.Hour + model.TokenGrace + time.Second) // nobody leads
 		if _, ok := r.FSM.View().TokenByID(tok.ID); !ok {
 			t.Fatal("time passed without a leader")
 		}
@@ -127,7 +128,7 @@ func builders(r *controltest.Rig) map[string]string {
 func failBuild(r *controltest.Rig, appliance, message string) {
 	for _, i := range r.FSM.View().Images() {
 		if i.Appliance == appliance {
-			r.Apply(fsm.HostReport{Host: i.Builder, Objects: []fsm.Object{{Kind: fsm.KindImage, ID: i.Recipe, State: fsm.ObjFailed, Message: message}}})
+			r.Apply(fsm.HostReport{Host: i.Builder, Objects: []model.Object{{Kind: model.KindImage, ID: i.Recipe, State: model.ObjFailed, Message: message}}})
 		}
 	}
 }
@@ -176,7 +177,7 @@ func TestImageWhoseBuildFailsSlowlyFailsItsReservations(t *testing.T) {
 		say := func(state, message string) string {
 			for _, i := range r.FSM.View().Images() {
 				if i.Appliance == "worker" && i.Builder != "" {
-					r.Apply(fsm.HostReport{Host: i.Builder, Objects: []fsm.Object{{Kind: fsm.KindImage, ID: i.Recipe, State: state, Message: message}}})
+					r.Apply(fsm.HostReport{Host: i.Builder, Objects: []model.Object{{Kind: model.KindImage, ID: i.Recipe, State: state, Message: message}}})
 					return i.Builder
 				}
 			}
@@ -184,9 +185,9 @@ func TestImageWhoseBuildFailsSlowlyFailsItsReservations(t *testing.T) {
 		}
 		seen := map[string]bool{}
 		for range 60 {
-			seen[say(fsm.ObjWorking, "installing")] = true
+			seen[say(model.ObjWorking, "installing")] = true
 			time.Sleep(90 * time.Second)
-			say(fsm.ObjFailed, "the mirror does not answer")
+			say(model.ObjFailed, "the mirror does not answer")
 			time.Sleep(5 * time.Second)
 			synctest.Wait()
 			if now, _ := r.FSM.View().Reservation(res.ID); now.Outcome == api.StateFailed {

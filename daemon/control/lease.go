@@ -8,6 +8,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // A host may let its nodes use their networks as long as it has a lease from the leader. The leader
@@ -94,10 +95,10 @@ func (c *Control) Lease(ctx context.Context, host string, away bool) (lasts time
 	}
 	v := c.cfg.State.View()
 	h, ok := v.Host(host)
-	if !ok || h.Status != fsm.HostAlive {
+	if !ok || h.Status != model.HostAlive {
 		return 0, 0, refuse(api.CodeConflict, fmt.Sprintf("host %s is not known as alive", host), "it is as soon as the others have seen it for a moment")
 	}
-	set := fsm.HostStatusSet{Host: host, Status: fsm.HostAlive}
+	set := fsm.HostStatusSet{Host: host, Status: model.HostAlive}
 	switch {
 	case away && v.Format() < fsm.FormatSecondRelease:
 		// The state cannot keep a long lease while hosts run the first release. A restart takes less

@@ -8,6 +8,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // LinkMailer hands the mail of a personal link to the site's mail system, with one try. An error
@@ -59,7 +60,7 @@ func (t *linkMailTask) round(ctx context.Context, v *fsm.View) (Next, error) {
 
 // send returns why a mail has failed, for the members of its project. What the mail system has said
 // is for the operator, and goes to the log.
-func (t *linkMailTask) send(ctx context.Context, v *fsm.View, l fsm.Link) (why string, later bool) {
+func (t *linkMailTask) send(ctx context.Context, v *fsm.View, l model.Link) (why string, later bool) {
 	if !t.c.mailsLinks() {
 		return noLinkMail, false
 	}

@@ -12,6 +12,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/plan"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -124,7 +125,7 @@ func (c *Control) NoteLinkUsed(ctx context.Context, course, account string) {
 }
 
 // SetAccountKeys gives an account other ssh keys on all dates of a course.
-func (c *Control) SetAccountKeys(ctx context.Context, who caller.Caller, course string, holder fsm.Holder, keys []string) error {
+func (c *Control) SetAccountKeys(ctx context.Context, who caller.Caller, course string, holder model.Holder, keys []string) error {
 	if holder.Member != "" {
 		return refuse(api.CodeConflict, "this account has the keys of its member's profile", "change the keys in the profile")
 	}

@@ -14,6 +14,7 @@ import (
 	"vcn/daemon/control"
 	"vcn/daemon/control/controltest"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -122,7 +123,7 @@ func TestEachPersonWithALinkHasTheAccountOnTheOwnCluster(t *testing.T) {
 
 func TestAMemberWithoutAKeyGetsAnAccount(t *testing.T) {
 	r := controltest.New(t, controltest.Options{})
-	r.Apply2(fsm.ProjectSet{Project: fsm.Project{Name: "studio"}})
+	r.Apply2(fsm.ProjectSet{Project: model.Project{Name: "studio"}})
 	r.Apply2(fsm.ProfileSet{Person: r.Member("studio", "ann", api.RoleMember), Account: "ann"})
 	for name, edit := range map[string]func(*api.Spec){
 		"all":   func(s *api.Spec) { s.AllMembers = true },

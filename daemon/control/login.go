@@ -10,6 +10,7 @@ import (
 	"vcn/api"
 	"vcn/cluster/pki"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -35,17 +36,17 @@ func newSessionSecret() string {
 
 // session returns the token that a secret makes, and its row without person and expiry. The kind
 // in the text is a hint for clients: the person's roles give the rights.
-func (c *Control) session(secret string, operator bool) (string, fsm.Session, error) {
+func (c *Control) session(secret string, operator bool) (string, model.Session, error) {
 	meta, ok := c.cfg.State.View().Meta()
 	if !ok {
-		return "", fsm.Session{}, refuse(api.CodeForming, "this cluster of hosts is not set up yet", "finish vcnd init on the first host")
+		return "", model.Session{}, refuse(api.CodeForming, "this cluster of hosts is not set up yet", "finish vcnd init on the first host")
 	}
 	t := api.TokenText{Kind: api.TokenProject, ClusterID: meta.ClusterID, Secret: secret, CAFingerprint: pki.Fingerprint(meta.CACert),
 		ID: api.SessionPrefix + hex.EncodeToString(api.HashToken(secret)[:16])}
 	if operator {
 		t.Kind = api.TokenOperator
 	}
-	return t.String(), fsm.Session{ID: t.ID, Hash: api.HashToken(t.String())}, nil
+	return t.String(), model.Session{ID: t.ID, Hash: api.HashToken(t.String())}, nil
 }
 
 // LogOut ends a session of a person, or all of them if session is empty.

@@ -10,6 +10,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/control/controltest"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -59,7 +60,7 @@ func TestDisksOfAHostAreListedBeforeTheyAreLostAndToldAfter(t *testing.T) {
 			t.Errorf("of the living host would be lost %+v, %v", loss, err)
 		}
 
-		r.Gossip.Set(h.ID, fsm.HostDead)
+		r.Gossip.Set(h.ID, model.HostDead)
 		time.Sleep(time.Minute)
 		if _, err := r.Control.Forget(t.Context(), who, h.ID, api.ForgetRequest{}); err != nil {
 			t.Fatal(err)

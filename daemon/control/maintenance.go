@@ -14,6 +14,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/plan"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -36,7 +37,7 @@ func (c *Control) Maintain(ctx context.Context, who caller.Caller, host string, 
 	if err != nil {
 		return out, fmt.Errorf("make id: %w", err)
 	}
-	m := fsm.Maintenance{ID: id.String(), Start: start, End: end, Reason: req.Reason, By: who.Name}
+	m := model.Maintenance{ID: id.String(), Start: start, End: end, Reason: req.Reason, By: who.Name}
 	out.Maintenance = api.Maintenance{ID: m.ID, Host: h.Name, Start: start, End: end, Reason: m.Reason, By: m.By}
 	moves, stays, runs := c.planner.Maintenance(h, start, end, c.now())
 	out.Moves, out.Stays, out.Runs = append([]string{}, moves...), append([]string{}, stays...), append([]string{}, runs...)
@@ -56,7 +57,7 @@ func (c *Control) Maintain(ctx context.Context, who caller.Caller, host string, 
 // EndMaintenance takes a maintenance back, or ends it early.
 func (c *Control) EndMaintenance(ctx context.Context, who caller.Caller, host, id string) error {
 	h, ok := c.cfg.State.View().Host(host)
-	if !ok || !slices.ContainsFunc(h.Maintenance, func(m fsm.Maintenance) bool { return m.ID == id }) {
+	if !ok || !slices.ContainsFunc(h.Maintenance, func(m model.Maintenance) bool { return m.ID == id }) {
 		return &api.Problem{Status: http.StatusNotFound, Code: api.CodeNotFound, Title: "Not Found", Detail: "there is no such maintenance", Next: "vcnctl host maintenance shows those there are"}
 	}
 	_, err := c.apply(ctx, fsm.MaintenanceEnd{Host: host, ID: id, By: who.Name})
@@ -76,16 +77,16 @@ const (
 	maintenanceWord = "under maintenance until "
 )
 
-func forMaintenance(h *fsm.Host) bool { return strings.HasPrefix(h.Cordoned, maintenanceWord) }
+func forMaintenance(h *model.Host) bool { return strings.HasPrefix(h.Cordoned, maintenanceWord) }
 
 // maintenanceReason begins the reason for which a host is cordoned for this maintenance.
-func maintenanceReason(m *fsm.Maintenance) string {
+func maintenanceReason(m *model.Maintenance) string {
 	return maintenanceWord + m.End.Format(time.RFC3339) + ": "
 }
 
 // drainTime returns when a host is to be drained for a maintenance. A drain that has begun goes on,
 // although the estimate shrinks with each node that leaves.
-func drainTime(v *fsm.View, h *fsm.Host, m *fsm.Maintenance, now time.Time) time.Time {
+func drainTime(v *fsm.View, h *model.Host, m *model.Maintenance, now time.Time) time.Time {
 	earliest := m.Start.Add(-maintenanceDrainMax)
 	if now.Before(earliest) || strings.HasPrefix(h.Cordoned, maintenanceReason(m)) {
 		return earliest
@@ -95,7 +96,7 @@ func drainTime(v *fsm.View, h *fsm.Host, m *fsm.Maintenance, now time.Time) time
 
 // maintenanceNow returns the maintenance for which a host is not to be used now, or nil. Of several it
 // returns the earliest.
-func maintenanceNow(v *fsm.View, h *fsm.Host, now time.Time) (first *fsm.Maintenance) {
+func maintenanceNow(v *fsm.View, h *model.Host, now time.Time) (first *model.Maintenance) {
 	for i := range h.Maintenance {
 		m := &h.Maintenance[i]
 		if now.Before(m.End) && (first == nil || m.Start.Before(first.Start)) && !now.Before(drainTime(v, h, m, now)) {
@@ -146,7 +147,7 @@ func (t *maintenanceTask) round(ctx context.Context, v *fsm.View) (next Next, er
 
 // keepMaintenance returns the commands that a host needs now for its maintenances. Each names what it was
 // decided on, so that the state refuses it if an operator was quicker.
-func keepMaintenance(v *fsm.View, h *fsm.Host, now time.Time) []fsm.Command {
+func keepMaintenance(v *fsm.View, h *model.Host, now time.Time) []fsm.Command {
 	m := maintenanceNow(v, h, now)
 	if m == nil {
 		if forMaintenance(h) {
@@ -158,7 +159,7 @@ func keepMaintenance(v *fsm.View, h *fsm.Host, now time.Time) []fsm.Command {
 	reason = strings.ToValidUTF8(reason[:min(len(reason), api.ReasonBytesMax)], "")
 	drain := fsm.HostDrain{Host: h.ID, Reason: reason, By: m.By, Maintenance: m.ID}
 	switch {
-	case h.Cordoned == "" && h.Status == fsm.HostAlive:
+	case h.Cordoned == "" && h.Status == model.HostAlive:
 		return []fsm.Command{drain}
 	case forMaintenance(h) && !strings.HasPrefix(h.Cordoned, maintenanceReason(m)): // m follows another one
 		return []fsm.Command{drain, fsm.HostCordon{Host: h.ID, Reason: reason, By: m.By, Was: h.Cordoned}}

@@ -9,6 +9,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/control/controltest"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -26,7 +27,7 @@ func announce(t *testing.T, r *controltest.Rig, in time.Duration, reason string)
 }
 
 // maintainedAfter returns the host after some time.
-func maintainedAfter(r *controltest.Rig, d time.Duration) fsm.Host {
+func maintainedAfter(r *controltest.Rig, d time.Duration) model.Host {
 	time.Sleep(d)
 	synctest.Wait()
 	h, _ := r.FSM.View().Host(maintained)
@@ -50,7 +51,7 @@ func TestMaintenanceThatIsCancelledAtTheLastMomentDrainsNothing(t *testing.T) {
 		if h := maintainedAfter(r, 2*time.Minute); len(h.Maintenance) > 0 {
 			t.Fatal("the leader has not tried to drain the host")
 		}
-		if e := r.FSM.View().LastEvents(1, func(e *fsm.Event) bool { return e.Kind == "host.drain" }); len(e) > 0 {
+		if e := r.FSM.View().LastEvents(1, func(e *model.Event) bool { return e.Kind == "host.drain" }); len(e) > 0 {
 			t.Errorf("after the cancellation: %s", e[0].Message)
 		}
 	})

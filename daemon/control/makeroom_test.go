@@ -13,6 +13,7 @@ import (
 	"vcn/daemon/control"
 	"vcn/daemon/control/controltest"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -28,7 +29,7 @@ func big(name string, cores int, slot api.Slot) api.Spec {
 }
 
 // elsewhere is a promise of another project, with its workers on one host.
-func elsewhere(t *testing.T, r *controltest.Rig, name, host string, slot api.Slot) fsm.Reservation {
+func elsewhere(t *testing.T, r *controltest.Rig, name, host string, slot api.Slot) model.Reservation {
 	t.Helper()
 	spec := big(name, 3, slot)
 	spec.Project = "elsewhere"
@@ -36,12 +37,12 @@ func elsewhere(t *testing.T, r *controltest.Rig, name, host string, slot api.Slo
 }
 
 // put moves a promise's workers to a host.
-func put(t *testing.T, r *controltest.Rig, id, host string) fsm.Reservation {
+func put(t *testing.T, r *controltest.Rig, id, host string) model.Reservation {
 	t.Helper()
 	res := booked(t, r, id)
 	m := fsm.Move{ID: id, Modified: res.Modified}
 	for _, n := range res.Nodes {
-		s := fsm.Seat{Host: n.Host, Storage: n.Storage}
+		s := model.Seat{Host: n.Host, Storage: n.Storage}
 		if n.Role == api.RoleWorker {
 			s.Host = host
 		}
@@ -51,9 +52,9 @@ func put(t *testing.T, r *controltest.Rig, id, host string) fsm.Reservation {
 	return booked(t, r, id)
 }
 
-func workersOn(r fsm.Reservation) string { return r.Nodes[1].Host }
+func workersOn(r model.Reservation) string { return r.Nodes[1].Host }
 
-func movedForRoom(r fsm.Reservation) bool {
+func movedForRoom(r model.Reservation) bool {
 	return slices.ContainsFunc(r.Conditions, func(c api.Condition) bool { return strings.HasPrefix(c.Message, control.RoomWhy) })
 }
 
@@ -73,7 +74,7 @@ func sound(t *testing.T, r *controltest.Rig) {
 
 // onThree runs f in virtual time, with a cluster that runs for two hours: its worker is on
 // host, other is free.
-func onThree(t *testing.T, f func(t *testing.T, r *controltest.Rig, lab *fsm.Reservation, host, other string)) {
+func onThree(t *testing.T, f func(t *testing.T, r *controltest.Rig, lab *model.Reservation, host, other string)) {
 	synctest.Test(t, func(t *testing.T) {
 		r := controltest.New(t, three)
 		lab := reserve(t, r, big("lab", 3, api.Slot{Start: api.StartAsap, For: "2h"}))
@@ -88,7 +89,7 @@ func onThree(t *testing.T, f func(t *testing.T, r *controltest.Rig, lab *fsm.Res
 }
 
 func TestExtensionMovesThePromiseThatIsInItsWay(t *testing.T) {
-	onThree(t, func(t *testing.T, r *controltest.Rig, lab *fsm.Reservation, host, other string) {
+	onThree(t, func(t *testing.T, r *controltest.Rig, lab *model.Reservation, host, other string) {
 		p := elsewhere(t, r, "secret", host, at(4*time.Hour, "2h"))
 		plan, err := r.Control.PlanChange(t.Context(), caller.Caller{Grants: memberOf("studio")}, lab.ID, api.Change{Extend: new("3h")}, "")
 		if err != nil {
@@ -113,7 +114,7 @@ func TestExtensionMovesThePromiseThatIsInItsWay(t *testing.T) {
 }
 
 func TestExtensionMovesNobodyWhoIsNotInItsWay(t *testing.T) {
-	onThree(t, func(t *testing.T, r *controltest.Rig, lab *fsm.Reservation, host, _ string) {
+	onThree(t, func(t *testing.T, r *controltest.Rig, lab *model.Reservation, host, _ string) {
 		p := elsewhere(t, r, "secret", host, at(6*time.Hour, "2h"))
 		plan, err := r.Control.PlanChange(t.Context(), caller.Caller{Grants: memberOf("studio")}, lab.ID, api.Change{Extend: new("3h")}, "")
 		if err != nil || strings.Contains(fmt.Sprint(plan.Fields), "others") {
@@ -127,7 +128,7 @@ func TestExtensionMovesNobodyWhoIsNotInItsWay(t *testing.T) {
 }
 
 func TestExtensionMovesTwoPromisesWhereItNeedsTo(t *testing.T) {
-	onThree(t, func(t *testing.T, r *controltest.Rig, lab *fsm.Reservation, host, other string) {
+	onThree(t, func(t *testing.T, r *controltest.Rig, lab *model.Reservation, host, other string) {
 		a := elsewhere(t, r, "a", host, at(4*time.Hour, "1h"))
 		b := elsewhere(t, r, "b", host, at(7*time.Hour, "1h"))
 		plan, err := r.Control.PlanChange(t.Context(), caller.Caller{Grants: memberOf("studio")}, lab.ID, api.Change{Extend: new("8h")}, "")
@@ -142,7 +143,7 @@ func TestExtensionMovesTwoPromisesWhereItNeedsTo(t *testing.T) {
 }
 
 func TestRefusedExtensionNamesOnlyWhatCannotMoveAndTheLongestEnd(t *testing.T) {
-	onThree(t, func(t *testing.T, r *controltest.Rig, lab *fsm.Reservation, host, other string) {
+	onThree(t, func(t *testing.T, r *controltest.Rig, lab *model.Reservation, host, other string) {
 		goes := elsewhere(t, r, "goes", host, at(4*time.Hour, "1h"))
 		stays := elsewhere(t, r, "stays", host, at(8*time.Hour, "1h"))
 		elsewhere(t, r, "full", other, at(8*time.Hour, "1h"))
@@ -151,7 +152,7 @@ func TestRefusedExtensionNamesOnlyWhatCannotMoveAndTheLongestEnd(t *testing.T) {
 		if text := fmt.Sprint(p.Reasons); !strings.Contains(text, "stays of project elsewhere") || strings.Contains(text, "goes") {
 			t.Errorf("the reasons are %v; want the one that has nowhere to go, not the one that has", p.Reasons)
 		}
-		if want := stays.Provision.Add(-fsm.Turnaround); p.Until != want.Format(time.RFC3339) {
+		if want := stays.Provision.Add(-model.Turnaround); p.Until != want.Format(time.RFC3339) {
 			t.Errorf("it can last until %s, want %s", p.Until, want.Format(time.RFC3339))
 		}
 		if now := booked(t, r, goes.ID); now.Modified != goes.Modified {
@@ -176,7 +177,7 @@ func TestRefusedExtensionNamesOnlyWhatCannotMoveAndTheLongestEnd(t *testing.T) {
 }
 
 func TestWhatRunsOrIsHeldForAnOfferIsNotMoved(t *testing.T) {
-	onThree(t, func(t *testing.T, r *controltest.Rig, lab *fsm.Reservation, host, other string) {
+	onThree(t, func(t *testing.T, r *controltest.Rig, lab *model.Reservation, host, other string) {
 		full := elsewhere(t, r, "full", other, at(4*time.Hour, "1h"))
 		spec := big("offered", 3, at(4*time.Hour, "1h"))
 		spec.Project = "elsewhere"
@@ -192,7 +193,7 @@ func TestWhatRunsOrIsHeldForAnOfferIsNotMoved(t *testing.T) {
 }
 
 func TestKeptDisksAndTheirPromisesAreNotMoved(t *testing.T) {
-	onThree(t, func(t *testing.T, r *controltest.Rig, lab *fsm.Reservation, host, _ string) {
+	onThree(t, func(t *testing.T, r *controltest.Rig, lab *model.Reservation, host, _ string) {
 		old := reserve(t, r, big("old", 3, api.Slot{Start: api.StartAsap, For: "2h"}))
 		r.Settle()
 		step(t, r)
@@ -216,13 +217,13 @@ func TestKeptDisksAndTheirPromisesAreNotMoved(t *testing.T) {
 
 // broken books two promises, so that no host has four cores for all of the day, though one
 // of them could be on the other's host.
-func broken(t *testing.T, r *controltest.Rig) (a, b fsm.Reservation) {
+func broken(t *testing.T, r *controltest.Rig) (a, b model.Reservation) {
 	t.Helper()
 	a = elsewhere(t, r, "a", controltest.HostID(1), at(2*time.Hour, "2h"))
 	return a, elsewhere(t, r, "b", controltest.HostID(2), at(6*time.Hour, "2h"))
 }
 
-func oneMoved(t *testing.T, r *controltest.Rig, a, b fsm.Reservation) {
+func oneMoved(t *testing.T, r *controltest.Rig, a, b model.Reservation) {
 	t.Helper()
 	x, y := booked(t, r, a.ID), booked(t, r, b.ID)
 	if movedForRoom(x) == movedForRoom(y) || workersOn(x) != workersOn(y) {
@@ -289,7 +290,7 @@ func TestRefusedReserveMovesNobodyAndStillNamesTheNearest(t *testing.T) {
 		if p := problem(t, err, api.CodeNoFit); len(p.Reasons) == 0 || len(p.Nearest) == 0 {
 			t.Errorf("the problem is %+v", p)
 		}
-		for _, p := range []fsm.Reservation{a, b} {
+		for _, p := range []model.Reservation{a, b} {
 			if now := booked(t, r, p.ID); now.Modified != p.Modified {
 				t.Errorf("%s was moved in vain", p.Name)
 			}
@@ -361,7 +362,7 @@ func TestResumeAndGrowthMoveAPromise(t *testing.T) {
 }
 
 func TestPromiseThatChangesWhileItIsToBeMovedIsPlannedAgain(t *testing.T) {
-	onThree(t, func(t *testing.T, r *controltest.Rig, lab *fsm.Reservation, host, other string) {
+	onThree(t, func(t *testing.T, r *controltest.Rig, lab *model.Reservation, host, other string) {
 		p := elsewhere(t, r, "secret", host, at(4*time.Hour, "2h"))
 		r.Applier.SetHook(func([]byte) error { // between planning and moving
 			r.Applier.SetHook(nil)
@@ -376,7 +377,7 @@ func TestPromiseThatChangesWhileItIsToBeMovedIsPlannedAgain(t *testing.T) {
 }
 
 func TestPromiseMovedForOneThatIsRefusedThenLosesNothing(t *testing.T) {
-	onThree(t, func(t *testing.T, r *controltest.Rig, lab *fsm.Reservation, host, other string) {
+	onThree(t, func(t *testing.T, r *controltest.Rig, lab *model.Reservation, host, other string) {
 		p := elsewhere(t, r, "secret", host, at(4*time.Hour, "2h"))
 		moves := 0
 		r.Applier.SetHook(func([]byte) error {
@@ -399,7 +400,7 @@ func TestPromiseMovedForOneThatIsRefusedThenLosesNothing(t *testing.T) {
 
 func TestSoManyMoveForOneAndNotMore(t *testing.T) {
 	for more, want := range map[int]bool{0: true, 1: false} {
-		onThree(t, func(t *testing.T, r *controltest.Rig, lab *fsm.Reservation, host, _ string) {
+		onThree(t, func(t *testing.T, r *controltest.Rig, lab *model.Reservation, host, _ string) {
 			n := control.RoomMovesMax + more
 			for i := range n {
 				elsewhere(t, r, fmt.Sprintf("p%d", i), host, at(time.Duration(4+2*i)*time.Hour, "1h"))

@@ -11,6 +11,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -26,7 +27,7 @@ func (c *Control) SetMember(ctx context.Context, who caller.Caller, project stri
 		return api.ProjectMember{}, err
 	}
 	had := v.Standing(project, p.ID).Added
-	m := fsm.Member{Project: project, Person: p.ID, Issuer: p.Issuer, Subject: p.Subject, Role: cmp.Or(req.Role, had.Role, api.RoleMember), Budgets: had.Budgets}
+	m := model.Member{Project: project, Person: p.ID, Issuer: p.Issuer, Subject: p.Subject, Role: cmp.Or(req.Role, had.Role, api.RoleMember), Budgets: had.Budgets}
 	if req.Budgets != nil {
 		m.Budgets = req.Budgets
 	}
@@ -60,7 +61,7 @@ func (c *Control) RemoveMember(ctx context.Context, who caller.Caller, project, 
 	case s.Person.ID == c.personBehind(who) && len(s.Added.Budgets) > 0 && s.Group != "":
 		return api.ProjectMember{}, ownBudget()
 	}
-	_, err := c.apply(ctx, fsm.MemberSet{Member: fsm.Member{Project: project, Person: s.Person.ID}, By: who.Name})
+	_, err := c.apply(ctx, fsm.MemberSet{Member: model.Member{Project: project, Person: s.Person.ID}, By: who.Name})
 	left := c.cfg.State.View().Standing(project, s.Person.ID)
 	left.Person = s.Person
 	return left.Shown(), memberProblem(err)
@@ -69,15 +70,15 @@ func (c *Control) RemoveMember(ctx context.Context, who caller.Caller, project, 
 // applyMembers makes a command replace the members of its project, if the list differs from them.
 func (c *Control) applyMembers(v *fsm.View, cmd *fsm.ProjectSet, list []api.Member) error {
 	project := cmd.Project.Name
-	var members []fsm.Member
+	var members []model.Member
 	for i, m := range list {
 		p, err := c.bySubject(v, m.Issuer, m.Subject)
 		if err != nil {
 			return api.Invalid("the project is not right", []api.FieldError{{Field: fmt.Sprintf("members[%d].subject", i), Value: m.Subject, Want: err.Error()}})
 		}
-		members = append(members, fsm.Member{Project: project, Person: p.ID, Issuer: p.Issuer, Subject: p.Subject, Role: cmp.Or(m.Role, api.RoleMember), Budgets: m.Budgets})
+		members = append(members, model.Member{Project: project, Person: p.ID, Issuer: p.Issuer, Subject: p.Subject, Role: cmp.Or(m.Role, api.RoleMember), Budgets: m.Budgets})
 	}
-	slices.SortFunc(members, func(a, b fsm.Member) int { return cmp.Compare(a.Person, b.Person) })
+	slices.SortFunc(members, func(a, b model.Member) int { return cmp.Compare(a.Person, b.Person) })
 	for i := 1; i < len(members); i++ {
 		if members[i].Person == members[i-1].Person {
 			return api.Invalid("the project is not right", []api.FieldError{{Field: "members", Value: members[i].Subject, Want: "each person once"}})
@@ -89,7 +90,7 @@ func (c *Control) applyMembers(v *fsm.View, cmd *fsm.ProjectSet, list []api.Memb
 	return nil
 }
 
-func sameMember(a, b fsm.Member) bool {
+func sameMember(a, b model.Member) bool {
 	return a.Person == b.Person && a.Role == b.Role && slices.Equal(a.Budgets, b.Budgets)
 }
 
@@ -100,7 +101,7 @@ const (
 	byIdentity // the id, or the subject
 )
 
-func match(p *fsm.Person, text, issuer string) int {
+func match(p *model.Person, text, issuer string) int {
 	switch {
 	case issuer != "" && issuer != p.Issuer:
 	case text == p.ID || text == p.Subject:
@@ -113,13 +114,13 @@ func match(p *fsm.Person, text, issuer string) int {
 
 // whoIs returns the person whom a text names. A text that names no known person is the subject of
 // somebody who has not logged in yet.
-func (c *Control) whoIs(v *fsm.View, project, text, issuer string) (fsm.Person, error) {
-	var found []fsm.Person
+func (c *Control) whoIs(v *fsm.View, project, text, issuer string) (model.Person, error) {
+	var found []model.Person
 	best := byName
-	consider := func(p *fsm.Person) {
+	consider := func(p *model.Person) {
 		switch m := match(p, text, issuer); {
 		case m > best:
-			best, found = m, []fsm.Person{*p}
+			best, found = m, []model.Person{*p}
 		case m == best:
 			found = append(found, *p)
 		}
@@ -131,11 +132,11 @@ func (c *Control) whoIs(v *fsm.View, project, text, issuer string) (fsm.Person, 
 	}
 	for _, m := range v.Members(project) {
 		if _, known := v.Person(m.Person); !known {
-			consider(&fsm.Person{ID: m.Person, Issuer: m.Issuer, Subject: m.Subject})
+			consider(&model.Person{ID: m.Person, Issuer: m.Issuer, Subject: m.Subject})
 		}
 	}
 	if len(found) > 1 {
-		return fsm.Person{}, ambiguous(text, len(found))
+		return model.Person{}, ambiguous(text, len(found))
 	}
 	if len(found) == 1 {
 		return found[0], nil
@@ -148,9 +149,9 @@ func (c *Control) whoIs(v *fsm.View, project, text, issuer string) (fsm.Person, 
 }
 
 // bySubject returns the identity of a person. The error says what is wanted instead.
-func (c *Control) bySubject(v *fsm.View, issuer, subject string) (fsm.Person, error) {
+func (c *Control) bySubject(v *fsm.View, issuer, subject string) (model.Person, error) {
 	issuer = cmp.Or(issuer, c.cfg.Issuer)
-	p := fsm.Person{ID: fsm.PersonID(issuer, subject), Issuer: issuer, Subject: subject}
+	p := model.Person{ID: fsm.PersonID(issuer, subject), Issuer: issuer, Subject: subject}
 	if _, known := v.Person(p.ID); !known && (issuer == "" || issuer == api.IssuerInvited) {
 		return p, errors.New("somebody who has logged in, or a subject with the issuer of a provider; invite other people")
 	}

@@ -11,6 +11,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/control/controltest"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -19,7 +20,7 @@ var memberOperator = caller.Caller{Name: "op", Grants: []caller.Grant{{Role: cal
 // staffed returns a rig with the project studio, whose members are ann and ben, and the group staff.
 func staffed(t *testing.T, o controltest.Options) *controltest.Rig {
 	r := controltest.New(t, o)
-	r.Apply2(fsm.ProjectSet{Project: fsm.Project{Name: "studio", Groups: []api.GroupRule{{Group: "staff"}}}})
+	r.Apply2(fsm.ProjectSet{Project: model.Project{Name: "studio", Groups: []api.GroupRule{{Group: "staff"}}}})
 	r.Member("studio", "ann", api.RoleManager)
 	r.Member("studio", "ben", api.RoleMember)
 	return r

@@ -9,19 +9,20 @@ import (
 	"vcn/api"
 	"vcn/daemon/control/controltest"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	amounts "vcn/internal/calendar"
 	"vcn/internal/caller"
 )
 
 // registerAll lets every host register again with something changed.
-func registerAll(r *controltest.Rig, change func(*fsm.Host)) {
+func registerAll(r *controltest.Rig, change func(*model.Host)) {
 	for _, h := range r.FSM.View().Hosts() {
 		change(&h)
 		r.Apply(fsm.HostRegister{Host: h})
 	}
 }
 
-func keepReserve(h *fsm.Host) { h.MemoryBytes, h.ReserveBytes = 64<<30, fsm.HostReserve(64<<30) }
+func keepReserve(h *model.Host) { h.MemoryBytes, h.ReserveBytes = 64<<30, fsm.HostReserve(64<<30) }
 
 func withMemory(spec api.Spec, memory api.Quantity) api.Spec {
 	spec.Workers[0].Memory = memory
@@ -55,7 +56,7 @@ func TestNodesBookTheirOverheadAndLeaveTheReserve(t *testing.T) {
 
 func TestReservationsThatFillTheirHostsOutliveAnUpgrade(t *testing.T) {
 	lead(t, controltest.Options{Hosts: 6, Format: fsm.FormatUnsaid}, func(t *testing.T, r *controltest.Rig) {
-		registerAll(r, func(h *fsm.Host) { h.MemoryBytes = 65 << 30 }) // this planner counts what the old one did not
+		registerAll(r, func(h *model.Host) { h.MemoryBytes = 65 << 30 }) // this planner counts what the old one did not
 		running := reserve(t, r, withMemory(controltest.Spec("running", 4), 64*api.GiB))
 		later := reserve(t, r, withMemory(specAt("later", 4, at(24*time.Hour, "4h")), 64*api.GiB))
 		settle(r, 3)
@@ -68,7 +69,7 @@ func TestReservationsThatFillTheirHostsOutliveAnUpgrade(t *testing.T) {
 		if h, _ := r.FSM.View().Host(controltest.HostID(1)); h.OfferedMemory() != 61<<30 {
 			t.Fatalf("a host offers %d bytes", h.OfferedMemory())
 		}
-		for _, was := range []*fsm.Reservation{running, later} {
+		for _, was := range []*model.Reservation{running, later} {
 			now := mustChange(t, r, was.ID, api.Change{Extend: new("1h")})
 			for i, n := range now.Nodes {
 				if n.Host != was.Nodes[i].Host || n.OverheadBytes != 0 || has(now, "missing_resources") {
@@ -89,7 +90,7 @@ func TestReservationsThatFillTheirHostsOutliveAnUpgrade(t *testing.T) {
 
 func TestHostWithMuchMemoryIsDrainedEarlyAndStaysSo(t *testing.T) {
 	lead(t, controltest.Options{Hosts: 6}, func(t *testing.T, r *controltest.Rig) {
-		registerAll(r, func(h *fsm.Host) { h.MemoryBytes, h.Platform = 512<<30, "epyc" })
+		registerAll(r, func(h *model.Host) { h.MemoryBytes, h.Platform = 512<<30, "epyc" })
 		res := reserve(t, r, withMemory(controltest.Spec("lab", 3), 256*api.GiB)) // twice that takes 80 minutes
 		settle(r, 3)
 		node := loser(t, get(t, r, res.ID))

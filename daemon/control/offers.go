@@ -9,6 +9,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/plan"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -102,7 +103,7 @@ func (c *Control) ReleaseOffer(ctx context.Context, id string) error {
 }
 
 // TakeOffer books a held offer. name, if not empty, replaces the name in the offer.
-func (c *Control) TakeOffer(ctx context.Context, who caller.Caller, id, name string) (*fsm.Reservation, error) {
+func (c *Control) TakeOffer(ctx context.Context, who caller.Caller, id, name string) (*model.Reservation, error) {
 	q, done, err := c.begin(ctx, who.Key, who.Project, struct{ Offer, Name string }{id, name})
 	if err != nil {
 		return nil, err

@@ -14,7 +14,7 @@ import (
 
 	"vcn/api"
 	"vcn/daemon/control/controltest"
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -227,7 +227,7 @@ func TestTheSecondSlotOfASplitTakesNothingOfTheFirst(t *testing.T) {
 				if !ok {
 					t.Fatal("no split is offered")
 				}
-				if two.Start.Equal(one.End) != c.atOnce || !c.atOnce && two.Provision.Before(one.End.Add(fsm.Turnaround)) {
+				if two.Start.Equal(one.End) != c.atOnce || !c.atOnce && two.Provision.Before(one.End.Add(model.Turnaround)) {
 					t.Errorf("the first slot is %+v, the second %+v", one, two)
 				}
 			})

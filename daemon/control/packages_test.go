@@ -12,7 +12,7 @@ import (
 
 	"vcn/api"
 	"vcn/daemon/control/controltest"
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 	"vcn/rolls"
 )
@@ -126,7 +126,7 @@ func TestABookingSaysWhenPackagesWereNotChecked(t *testing.T) {
 	r := controltest.New(t, controltest.Options{Packages: archive(nil)})
 	res := reserve(t, r, withPackages("lab", "gfortran"))
 	for _, recipe := range res.Recipes {
-		if img, ok := r.FSM.View().Image(recipe); !ok || img.State != fsm.ImageWanted || !strings.Contains(img.Message, "it has no lists") {
+		if img, ok := r.FSM.View().Image(recipe); !ok || img.State != model.ImageWanted || !strings.Contains(img.Message, "it has no lists") {
 			t.Errorf("the image is %+v", img)
 		}
 	}

@@ -7,14 +7,14 @@ import (
 
 	"vcn/api"
 	"vcn/daemon/control/controltest"
-	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // mixed runs a test on four hosts of four cores. The second and the third are under Xen; the others are the gateways.
 func mixed(t *testing.T, f func(*testing.T, *controltest.Rig)) {
 	lead(t, controltest.Options{Hosts: 4, CPUs: 4}, func(t *testing.T, r *controltest.Rig) {
 		for n, accel := range []string{"kvm", "xen", "xen", "kvm"} {
-			equip(r, n, func(h *fsm.Host) { h.Accel, h.Platform = accel, map[string]string{"kvm": "epyc"}[accel] })
+			equip(r, n, func(h *model.Host) { h.Accel, h.Platform = accel, map[string]string{"kvm": "epyc"}[accel] })
 		}
 		f(t, r)
 	})
@@ -30,7 +30,7 @@ func TestOnlyNodesThatCanBeParavirtualComeToSuchHosts(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			mixed(t, func(t *testing.T, r *controltest.Rig) {
 				for _, n := range []int{0, 3} {
-					equip(r, n, func(h *fsm.Host) { h.Classes = append(h.Classes[:2:2], api.ClassStorage) })
+					equip(r, n, func(h *model.Host) { h.Classes = append(h.Classes[:2:2], api.ClassStorage) })
 				}
 				spec := specAt("lab", 8, at(time.Hour, "1h"))
 				edit(&spec)

@@ -7,11 +7,12 @@ import (
 	"vcn/api"
 	"vcn/daemon/plan"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
 // Park ends a reservation now and keeps its volumes.
-func (c *Control) Park(ctx context.Context, who caller.Caller, id string, req api.ParkRequest) (*fsm.Reservation, error) {
+func (c *Control) Park(ctx context.Context, who caller.Caller, id string, req api.ParkRequest) (*model.Reservation, error) {
 	if r, ok := c.cfg.State.View().Reservation(id); ok && req.For == "" && r.Spec.AtEnd != nil {
 		req.For = r.Spec.AtEnd.ParkFor
 	}
@@ -36,7 +37,7 @@ func (c *Control) Park(ctx context.Context, who caller.Caller, id string, req ap
 }
 
 // Resume books a parked reservation for a new slot.
-func (c *Control) Resume(ctx context.Context, who caller.Caller, id string, slot api.Slot) (*fsm.Reservation, error) {
+func (c *Control) Resume(ctx context.Context, who caller.Caller, id string, slot api.Slot) (*model.Reservation, error) {
 	r, ok := c.cfg.State.View().Reservation(id)
 	if !ok {
 		return nil, problem(plan.NoReservation(id))

@@ -8,13 +8,13 @@ import (
 
 	"vcn/api"
 	"vcn/daemon/control/controltest"
-	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 var resultsAtData = []api.VolumeMount{{Name: "results", Mount: "/data"}}
 
 // runNow brings a reservation in any state with a slot or with disks to its nodes.
-func runNow(t *testing.T, r *controltest.Rig, id string) fsm.Reservation {
+func runNow(t *testing.T, r *controltest.Rig, id string) model.Reservation {
 	t.Helper()
 	switch booked(t, r, id).State {
 	case api.StateParked:
@@ -27,7 +27,7 @@ func runNow(t *testing.T, r *controltest.Rig, id string) fsm.Reservation {
 	step(t, r)
 	r.Settle()
 	now, _ := r.FSM.View().Reservation(id)
-	if slices.ContainsFunc(now.Nodes, func(n fsm.Node) bool { return n.State != fsm.NodeReady }) {
+	if slices.ContainsFunc(now.Nodes, func(n model.Node) bool { return n.State != model.NodeReady }) {
 		t.Fatalf("it is %s, with the nodes %+v", now.State, now.Nodes)
 	}
 	return now

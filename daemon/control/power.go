@@ -9,11 +9,12 @@ import (
 	"vcn/api"
 	"vcn/daemon/plan"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
 // Power restarts, stops or starts nodes.
-func (c *Control) Power(ctx context.Context, who caller.Caller, id string, req api.PowerRequest) (*fsm.Reservation, error) {
+func (c *Control) Power(ctx context.Context, who caller.Caller, id string, req api.PowerRequest) (*model.Reservation, error) {
 	if errs := req.Validate(); len(errs) > 0 {
 		return nil, api.Invalid("", errs)
 	}
@@ -21,14 +22,14 @@ func (c *Control) Power(ctx context.Context, who caller.Caller, id string, req a
 		ID    string
 		Power api.PowerRequest
 	}{id, req}
-	return c.commandNodes(ctx, who, id, asked, func(r *fsm.Reservation, q fsm.Requested) (fsm.Command, error) {
+	return c.commandNodes(ctx, who, id, asked, func(r *model.Reservation, q model.Requested) (fsm.Command, error) {
 		cmd := fsm.NodePower{ID: id, Requested: q, Nodes: req.Nodes, Action: req.Action, Now: req.Now, By: who.Name}
-		return cmd, nodesProblem(r, req.Nodes, func(n *fsm.Node) string { return fsm.PowerRefused(r, n, req.Action) })
+		return cmd, nodesProblem(r, req.Nodes, func(n *model.Node) string { return fsm.PowerRefused(r, n, req.Action) })
 	})
 }
 
 // Reinstall gives nodes new disks: workers once no job runs on them, and the frontend once it has packed its state.
-func (c *Control) Reinstall(ctx context.Context, who caller.Caller, id string, req api.ReinstallRequest) (*fsm.Reservation, error) {
+func (c *Control) Reinstall(ctx context.Context, who caller.Caller, id string, req api.ReinstallRequest) (*model.Reservation, error) {
 	if errs := req.Validate(); len(errs) > 0 {
 		return nil, api.Invalid("", errs)
 	}
@@ -36,8 +37,8 @@ func (c *Control) Reinstall(ctx context.Context, who caller.Caller, id string, r
 		ID        string
 		Reinstall api.ReinstallRequest
 	}{id, req}
-	return c.commandNodes(ctx, who, id, asked, func(r *fsm.Reservation, q fsm.Requested) (_ fsm.Command, err error) {
-		if err := nodesProblem(r, req.Nodes, func(n *fsm.Node) string { return c.reinstallRefused(r, n) }); err != nil {
+	return c.commandNodes(ctx, who, id, asked, func(r *model.Reservation, q model.Requested) (_ fsm.Command, err error) {
+		if err := nodesProblem(r, req.Nodes, func(n *model.Node) string { return c.reinstallRefused(r, n) }); err != nil {
 			return nil, err
 		}
 		cmd := fsm.NodeReinstall{ID: id, Requested: q, AtOnce: req.AtOnce, By: who.Name}
@@ -55,7 +56,7 @@ func (c *Control) Reinstall(ctx context.Context, who caller.Caller, id string, r
 }
 
 // reinstallRefused says why a node cannot get a new disk, or is empty.
-func (c *Control) reinstallRefused(r *fsm.Reservation, n *fsm.Node) string {
+func (c *Control) reinstallRefused(r *model.Reservation, n *model.Node) string {
 	if why := fsm.ReinstallRefused(r, n); why != "" || n.Role == api.RoleWorker {
 		return why
 	}
@@ -73,7 +74,7 @@ func (c *Control) reinstallRefused(r *fsm.Reservation, n *fsm.Node) string {
 // commandNodes commits the command that decide makes for the nodes of a reservation. asked tells the
 // request from others under its idempotency key.
 func (c *Control) commandNodes(ctx context.Context, who caller.Caller, id string, asked any,
-	decide func(*fsm.Reservation, fsm.Requested) (fsm.Command, error)) (*fsm.Reservation, error) {
+	decide func(*model.Reservation, model.Requested) (fsm.Command, error)) (*model.Reservation, error) {
 	r, ok := c.cfg.State.View().Reservation(id)
 	if !ok {
 		return nil, problem(plan.NoReservation(id))
@@ -83,7 +84,7 @@ func (c *Control) commandNodes(ctx context.Context, who caller.Caller, id string
 		return nil, err
 	}
 	defer done()
-	return commit(c, q, c.reservationOf, func() (*fsm.Reservation, error) {
+	return commit(c, q, c.reservationOf, func() (*model.Reservation, error) {
 		r, ok := c.cfg.State.View().Reservation(id)
 		if !ok {
 			return nil, plan.NoReservation(id)
@@ -99,8 +100,8 @@ func (c *Control) commandNodes(ctx context.Context, who caller.Caller, id string
 
 // nodesProblem returns why the state would refuse a request about nodes, or nil. refused
 // says it of one node.
-func nodesProblem(r *fsm.Reservation, asked []string, refused func(*fsm.Node) string) error {
-	have, names := make(map[string]*fsm.Node, len(r.Nodes)), make([]string, len(r.Nodes))
+func nodesProblem(r *model.Reservation, asked []string, refused func(*model.Node) string) error {
+	have, names := make(map[string]*model.Node, len(r.Nodes)), make([]string, len(r.Nodes))
 	for i := range r.Nodes {
 		names[i] = r.Nodes[i].Name
 		have[names[i]] = &r.Nodes[i]
@@ -123,7 +124,7 @@ func nodesProblem(r *fsm.Reservation, asked []string, refused func(*fsm.Node) st
 }
 
 // powerNext returns what to do about a refusal.
-func powerNext(r *fsm.Reservation) string {
+func powerNext(r *model.Reservation) string {
 	switch r.State {
 	case api.StateBooked, api.StateWaitlisted, api.StateProvisioning:
 		return "wait until it is ready: vcnctl watch " + r.Name

@@ -8,7 +8,7 @@ import (
 
 	"vcn/api"
 	"vcn/daemon/control/controltest"
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -52,7 +52,7 @@ func TestRestartIsRepeatedUnderItsKeyWithoutASecondOne(t *testing.T) {
 			if n.Name == "compute-0" {
 				want = 0
 			}
-			if n.Power.Restarts != want || n.State != fsm.NodeReady {
+			if n.Power.Restarts != want || n.State != model.NodeReady {
 				t.Errorf("%s is %s and was restarted %d times, want %d", n.Name, n.State, n.Power.Restarts, want)
 			}
 		}
@@ -74,10 +74,10 @@ func TestNodeThatDoesNotComeBackIsSaidInTime(t *testing.T) {
 			t.Fatal(err)
 		}
 		at, ok := r.FSM.View().NextDeadline()
-		if in := time.Until(at); !ok || (in-fsm.RestartMax).Abs() > time.Second {
+		if in := time.Until(at); !ok || (in-model.RestartMax).Abs() > time.Second {
 			t.Fatalf("the next deadline is in %v", in)
 		}
-		time.Sleep(fsm.RestartMax + time.Second)
+		time.Sleep(model.RestartMax + time.Second)
 		step(t, r)
 		if c := booked(t, r, id).Conditions; len(c) != 1 || c[0].Type != "degraded" {
 			t.Errorf("conditions are %+v", c)

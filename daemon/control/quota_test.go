@@ -11,6 +11,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/control/controltest"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -197,7 +198,7 @@ func TestWaitlistWaitsForTheQuota(t *testing.T) {
 		if waits.State != api.StateWaitlisted {
 			t.Fatalf("it is %s", waits.State)
 		}
-		for i := range fsm.PassedMax + 2 { // it keeps nobody from hosts that it could not use
+		for i := range model.PassedMax + 2 { // it keeps nobody from hosts that it could not use
 			other := controltest.Spec(fmt.Sprint("other", i), 1)
 			other.Project = "other"
 			reserve(t, r, other)
@@ -223,7 +224,7 @@ func TestWhoWasPassedTooOftenStopsBlockingOnceOverItsQuota(t *testing.T) {
 		}
 		reserve(t, r, other("busy"))
 		wait(t, r, "large", 15, "1h")
-		for i := range fsm.PassedMax {
+		for i := range model.PassedMax {
 			release(t, r, reserve(t, r, other(fmt.Sprint("small", i))).ID)
 		}
 		problem(t, tryReserve(t, r, other("last")), api.CodeNoFit)

@@ -8,6 +8,7 @@ import (
 
 	"vcn/daemon/plan"
 	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 const (
@@ -27,7 +28,7 @@ const (
 // rehost starts the nodes of lost hosts on other hosts. Clusters that have lost their frontend come
 // first. Nodes that cannot move say why, and are tried again when the state has changed.
 func (c *Control) rehost(ctx context.Context, v *fsm.View) (Next, error) {
-	if !slices.ContainsFunc(v.Hosts(), func(h fsm.Host) bool { return h.Status != fsm.HostAlive }) {
+	if !slices.ContainsFunc(v.Hosts(), func(h model.Host) bool { return h.Status != model.HostAlive }) {
 		return Next{}, nil
 	}
 	switch lost := plan.LostNodes(v); {
@@ -54,7 +55,7 @@ func (c *Control) moveLost(ctx context.Context, v *fsm.View, lost []plan.Lost) (
 		switch {
 		case err == nil:
 			for _, n := range r.Nodes {
-				if old, ok := v.Reservation(l.ID); ok && slices.ContainsFunc(old.Nodes, func(o fsm.Node) bool { return o.Name == n.Name && o.Host != n.Host }) {
+				if old, ok := v.Reservation(l.ID); ok && slices.ContainsFunc(old.Nodes, func(o model.Node) bool { return o.Name == n.Name && o.Host != n.Host }) {
 					free--
 				}
 			}
@@ -75,10 +76,10 @@ func (c *Control) moreMayBeLost(v *fsm.View) bool {
 	}
 	doubt, last := false, time.Time{}
 	for _, h := range v.Machines() {
-		if h.Status != fsm.HostAlive && h.StatusSince.After(last) {
+		if h.Status != model.HostAlive && h.StatusSince.After(last) {
 			last = h.StatusSince
 		}
-		doubt = doubt || h.Status == fsm.HostAlive && normal(gossip[h.ID]) != fsm.HostAlive
+		doubt = doubt || h.Status == model.HostAlive && normal(gossip[h.ID]) != model.HostAlive
 	}
 	return doubt && c.now().Sub(last) < rehostDoubtMax
 }
@@ -87,7 +88,7 @@ func (c *Control) moreMayBeLost(v *fsm.View) bool {
 func rehosting(v *fsm.View, now time.Time) (n int) {
 	for _, r := range v.Reservations(fsm.ReservationFilter{}) {
 		for i := range r.Nodes {
-			if m := &r.Nodes[i]; m.State != fsm.NodeReady && now.Sub(m.Rehosted[0]) < rehostTakesMax {
+			if m := &r.Nodes[i]; m.State != model.NodeReady && now.Sub(m.Rehosted[0]) < rehostTakesMax {
 				n++
 			}
 		}

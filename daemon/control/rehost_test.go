@@ -9,6 +9,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/control/controltest"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	amounts "vcn/internal/calendar"
 	"vcn/internal/caller"
 )
@@ -17,7 +18,7 @@ import (
 func settle(r *controltest.Rig, rounds int) {
 	for range rounds {
 		for _, h := range r.FSM.View().Hosts() {
-			if h.Status == fsm.HostAlive {
+			if h.Status == model.HostAlive {
 				r.Report(h.ID)
 			}
 		}
@@ -26,7 +27,7 @@ func settle(r *controltest.Rig, rounds int) {
 	}
 }
 
-func get(t *testing.T, r *controltest.Rig, id string) fsm.Reservation {
+func get(t *testing.T, r *controltest.Rig, id string) model.Reservation {
 	t.Helper()
 	res, ok := r.FSM.View().Reservation(id)
 	if !ok {
@@ -36,7 +37,7 @@ func get(t *testing.T, r *controltest.Rig, id string) fsm.Reservation {
 }
 
 // loser returns a host that carries a worker of a reservation and not its disk, with that worker.
-func loser(t *testing.T, res fsm.Reservation) fsm.Node {
+func loser(t *testing.T, res model.Reservation) model.Node {
 	t.Helper()
 	for _, n := range res.Nodes {
 		if n.Role == api.RoleWorker && n.Host != n.Storage && n.Host != res.Nodes[0].Storage {
@@ -44,16 +45,16 @@ func loser(t *testing.T, res fsm.Reservation) fsm.Node {
 		}
 	}
 	t.Fatalf("no worker has its disk elsewhere: %+v", res.Nodes)
-	return fsm.Node{}
+	return model.Node{}
 }
 
-func nodeOf(res fsm.Reservation, name string) fsm.Node {
+func nodeOf(res model.Reservation, name string) model.Node {
 	for _, n := range res.Nodes {
 		if n.Name == name {
 			return n
 		}
 	}
-	return fsm.Node{}
+	return model.Node{}
 }
 
 func TestNodesOfALostHostStartElsewhere(t *testing.T) {
@@ -67,7 +68,7 @@ func TestNodesOfALostHostStartElsewhere(t *testing.T) {
 		settle(r, 3)
 		res := get(t, r, id)
 		now := nodeOf(res, was.Name)
-		if now.Host == was.Host || now.Volume != was.Volume || now.Generation != was.Generation+1 || now.State != fsm.NodeReady {
+		if now.Host == was.Host || now.Volume != was.Volume || now.Generation != was.Generation+1 || now.State != model.NodeReady {
 			t.Errorf("%s was %+v and is %+v: want it ready elsewhere, with its disk", was.Name, was, now)
 		}
 		for _, n := range res.Nodes {
@@ -96,7 +97,7 @@ func TestWorkerWhoseDiskIsGoneForGoodGetsANewOne(t *testing.T) {
 		synctest.Wait()
 		settle(r, 6)
 		res := get(t, r, id)
-		if now := nodeOf(res, was.Name); now.State != fsm.NodeReady || now.Storage == was.Storage || now.Volume == was.Volume || now.Host != was.Host {
+		if now := nodeOf(res, was.Name); now.State != model.NodeReady || now.Storage == was.Storage || now.Volume == was.Volume || now.Host != was.Host {
 			t.Errorf("%s was %+v and is %+v: want it ready on its host, with a new disk", was.Name, was, now)
 		}
 		if len(res.Conditions) > 0 {
@@ -209,11 +210,11 @@ func TestHostIsNotCalledDeadBeforeItsLeaseIsOver(t *testing.T) {
 			if ask() == nil {
 				last = time.Now()
 			}
-			if status(r, host) == fsm.HostDead {
+			if status(r, host) == model.HostDead {
 				break
 			}
 		}
-		if since := time.Since(last); status(r, host) != fsm.HostDead || since < 13*time.Second || since > 16*time.Second {
+		if since := time.Since(last); status(r, host) != model.HostDead || since < 13*time.Second || since > 16*time.Second {
 			t.Errorf("it is %s, %v after its last lease: want it dead 13 s after", status(r, host), since)
 		}
 		if ask() == nil {
@@ -291,7 +292,7 @@ func TestFrontendKeepsItsAddressOnAnotherGateway(t *testing.T) {
 		synctest.Wait()
 		settle(r, 3)
 		res := get(t, r, id)
-		if now := res.Nodes[0]; now.Host == front.Host || now.PublicIP != front.PublicIP || now.PublicMAC != front.PublicMAC || now.State != fsm.NodeReady {
+		if now := res.Nodes[0]; now.Host == front.Host || now.PublicIP != front.PublicIP || now.PublicMAC != front.PublicMAC || now.State != model.NodeReady {
 			t.Errorf("the frontend was %+v and is %+v", front, now)
 		}
 		if res.VLAN != was.VLAN || res.State != api.StateActive && res.State != api.StateReady || len(res.Conditions) > 0 {

@@ -13,6 +13,7 @@ import (
 	"vcn/daemon/control"
 	"vcn/daemon/control/controltest"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -31,7 +32,7 @@ func twice(r *controltest.Rig, request func(nth int)) {
 }
 
 func TestChangeThatComesAgainWhileUnderWayIsAnsweredAsTheFirst(t *testing.T) {
-	onThree(t, func(t *testing.T, r *controltest.Rig, lab *fsm.Reservation, _, _ string) {
+	onThree(t, func(t *testing.T, r *controltest.Rig, lab *model.Reservation, _, _ string) {
 		twice(r, func(nth int) {
 			now, err := r.Control.Change(t.Context(), caller.Caller{Name: "op", Key: "k", Grants: operators}, lab.ID, api.Change{Extend: new("1h")}, "")
 			if err != nil {
@@ -67,7 +68,7 @@ func TestReserveThatComesAgainWhileUnderWayMovesNobody(t *testing.T) {
 
 func TestNobodyMovesForWhatIsRefusedAllTheSame(t *testing.T) {
 	t.Run("name taken", func(t *testing.T) {
-		onThree(t, func(t *testing.T, r *controltest.Rig, lab *fsm.Reservation, host, _ string) {
+		onThree(t, func(t *testing.T, r *controltest.Rig, lab *model.Reservation, host, _ string) {
 			p := elsewhere(t, r, "secret", host, at(4*time.Hour, "2h"))
 			reserve(t, r, big("taken", 1, at(100*time.Hour, "2h")))
 			_, err := change(t, r, lab.ID, api.Change{Extend: new("3h"), Name: new("taken")})
@@ -88,7 +89,7 @@ func TestNobodyMovesForWhatIsRefusedAllTheSame(t *testing.T) {
 			spec.AtEnd = &api.AtEnd{Action: api.EndPark, ParkFor: "1d"}
 			_, err := r.Control.Reserve(t.Context(), caller.Caller{Token: "op"}, spec)
 			problem(t, err, api.CodeNoFit)
-			for _, p := range []fsm.Reservation{a, b} {
+			for _, p := range []model.Reservation{a, b} {
 				if now := booked(t, r, p.ID); now.Modified != p.Modified {
 					t.Errorf("%s moved to %s: %v", p.Name, workersOn(now), now.Conditions)
 				}
@@ -135,7 +136,7 @@ func TestDryRunSaysSomethingUsefulWhateverHappensMeanwhile(t *testing.T) {
 // TestRefusalNamesSomebodyWhereNotAllCanMove: each of two could go elsewhere, and both cannot.
 func TestRefusalNamesSomebodyWhereNotAllCanMove(t *testing.T) {
 	for _, order := range [][]string{{"s", "q"}, {"q", "s"}} {
-		onThree(t, func(t *testing.T, r *controltest.Rig, lab *fsm.Reservation, host, other string) {
+		onThree(t, func(t *testing.T, r *controltest.Rig, lab *model.Reservation, host, other string) {
 			put2 := func(name, on string, from time.Duration, long string) {
 				time.Sleep(time.Second) // who was booked first is looked at first
 				spec := big(name, 2, at(from, long))

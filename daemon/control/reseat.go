@@ -8,6 +8,7 @@ import (
 
 	"vcn/daemon/plan"
 	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 const (
@@ -31,7 +32,7 @@ type reseatTask struct {
 func (s *reseatTask) round(ctx context.Context, v *fsm.View) (Next, error) {
 	c := s.c
 	danger := plan.InDanger(v, c.now())
-	from, _ := slices.BinarySearchFunc(danger, s.done, func(r fsm.Reservation, done string) int {
+	from, _ := slices.BinarySearchFunc(danger, s.done, func(r model.Reservation, done string) int {
 		if plan.Rank(&r) <= done {
 			return -1
 		}

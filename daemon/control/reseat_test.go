@@ -13,19 +13,20 @@ import (
 	"vcn/daemon/control"
 	"vcn/daemon/control/controltest"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
-func on(r *fsm.Reservation, host string) bool {
-	return slices.ContainsFunc(r.Nodes, func(n fsm.Node) bool { return n.Host == host || n.Storage == host })
+func on(r *model.Reservation, host string) bool {
+	return slices.ContainsFunc(r.Nodes, func(n model.Node) bool { return n.Host == host || n.Storage == host })
 }
 
-func has(r *fsm.Reservation, condition string) bool {
+func has(r *model.Reservation, condition string) bool {
 	return slices.ContainsFunc(r.Conditions, func(c api.Condition) bool { return c.Type == condition })
 }
 
 // promise is a reservation for tomorrow, and a host of its workers.
-func promise(t *testing.T, r *controltest.Rig) (*fsm.Reservation, string) {
+func promise(t *testing.T, r *controltest.Rig) (*model.Reservation, string) {
 	t.Helper()
 	res := reserve(t, r, specAt("lab", 2, at(24*time.Hour, "4h")))
 	return res, res.Nodes[1].Host
@@ -100,7 +101,7 @@ func TestPromiseMovesOnlyAsManyAsAHostThatShrankCannotKeep(t *testing.T) {
 	})
 }
 
-func seatsOf(r *fsm.Reservation) (out []string) {
+func seatsOf(r *model.Reservation) (out []string) {
 	for _, n := range r.Nodes {
 		out = append(out, n.Host+"/"+n.Storage)
 	}

@@ -8,11 +8,12 @@ import (
 	"vcn/api"
 	"vcn/daemon/plan"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
 // Reserve books a cluster. Errors are *api.Problem where the owner can do something about them.
-func (c *Control) Reserve(ctx context.Context, who caller.Caller, spec api.Spec) (*fsm.Reservation, error) {
+func (c *Control) Reserve(ctx context.Context, who caller.Caller, spec api.Spec) (*model.Reservation, error) {
 	if spec.Slot.Repeat != "" {
 		return nil, api.Invalid("this is a series", []api.FieldError{{Field: "slot.repeat", Value: spec.Slot.Repeat, Want: "nothing here"}})
 	}
@@ -29,7 +30,7 @@ func (c *Control) Reserve(ctx context.Context, who caller.Caller, spec api.Spec)
 }
 
 // reserve commits a request for one cluster. If hosts have no room, the state remembers that for the operator.
-func (c *Control) reserve(ctx context.Context, q request, a *plan.Reserve) (*fsm.Reservation, error) {
+func (c *Control) reserve(ctx context.Context, q request, a *plan.Reserve) (*model.Reservation, error) {
 	r, err := c.commitAsk(ctx, q, a)
 	v := c.cfg.State.View()
 	if refused, ok := a.Refused(v, err); ok && v.TakesRefusal(refused.Project, refused.Name, c.now()) {
@@ -55,7 +56,7 @@ func settled(spec api.Spec, who caller.Caller) api.Spec {
 
 // ReserveWait books a cluster or, if it does not fit now, puts it into the waitlist. It then
 // starts as soon as it fits, at the latest waitFor after its earliest start.
-func (c *Control) ReserveWait(ctx context.Context, who caller.Caller, spec api.Spec, waitFor string) (*fsm.Reservation, error) {
+func (c *Control) ReserveWait(ctx context.Context, who caller.Caller, spec api.Spec, waitFor string) (*model.Reservation, error) {
 	spec = settled(spec, who)
 	q, done, err := c.begin(ctx, who.Key, spec.Project, struct {
 		Spec    api.Spec
@@ -83,13 +84,13 @@ func (c *Control) show(ctx context.Context, a plan.Ask) (api.Plan, error) {
 }
 
 // Release ends a reservation, whatever its state.
-func (c *Control) Release(ctx context.Context, who caller.Caller, id string) (*fsm.Reservation, error) {
+func (c *Control) Release(ctx context.Context, who caller.Caller, id string) (*model.Reservation, error) {
 	res, err := c.apply(ctx, fsm.ReservationRelease{ID: id, By: who.Name})
 	return c.answer(id, res, err)
 }
 
 // answer returns the reservation that a command has changed, or the refusal of the command.
-func (c *Control) answer(id string, res fsm.Result, err error) (*fsm.Reservation, error) {
+func (c *Control) answer(id string, res fsm.Result, err error) (*model.Reservation, error) {
 	if errors.Is(err, fsm.ErrNotFound) {
 		return nil, problem(plan.NoReservation(id))
 	}

@@ -8,6 +8,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/control/controltest"
 	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // rolling makes a change that confirms no loss of data, and returns the note of its plan.
@@ -84,7 +85,7 @@ func TestNodesAndAccountsHaveTheSecretsOfOldAndNewRolls(t *testing.T) {
 		t.Error("a secret is missing, or the host key has changed")
 	}
 	wantOutdated(t, r, id, "frontend")
-	if rolls := r.FSM.View().AssignmentFor(now.Nodes[0].Host).Rolls; !slices.ContainsFunc(rolls, func(w fsm.RollWork) bool { return w.ID == "old@1" }) {
+	if rolls := r.FSM.View().AssignmentFor(now.Nodes[0].Host).Rolls; !slices.ContainsFunc(rolls, func(w model.RollWork) bool { return w.ID == "old@1" }) {
 		t.Errorf("the frontend's host has the rolls %+v", rolls)
 	}
 	if err := r.Control.RemoveRoll(t.Context(), op, "old@1"); err == nil {

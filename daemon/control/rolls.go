@@ -11,6 +11,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/plan"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 	"vcn/rolls"
 )
@@ -82,10 +83,10 @@ func (c *Control) Roll(ctx context.Context, who caller.Caller, ref string) (api.
 	return out, nil
 }
 
-func showRoll(catalog *rolls.Catalog, r *rolls.Roll, added []fsm.AddedRoll) api.Roll {
+func showRoll(catalog *rolls.Catalog, r *rolls.Roll, added []model.AddedRoll) api.Roll {
 	out := api.Roll{Name: r.Name, Version: r.Version, Description: r.Description, Systems: rolls.SystemNames(catalog.SystemsOf(r)),
 		Requires: r.Requires, Conflicts: r.Conflicts, Appliances: r.Appliances(), Digest: r.Digest(), Apps: showApps(r.Apps), Sources: showSources(r)}
-	if i := slices.IndexFunc(added, func(a fsm.AddedRoll) bool { return a.ID() == r.ID() }); i >= 0 {
+	if i := slices.IndexFunc(added, func(a model.AddedRoll) bool { return a.ID() == r.ID() }); i >= 0 {
 		out.Added, out.AddedBy, out.Project = &added[i].Added, added[i].By, added[i].Project
 		out.Notes = r.Notes()
 	}
@@ -93,7 +94,7 @@ func showRoll(catalog *rolls.Catalog, r *rolls.Roll, added []fsm.AddedRoll) api.
 }
 
 // Apps returns the web applications of the rolls that a reservation's frontend has.
-func (c *Control) Apps(r fsm.Reservation) []api.RollApp {
+func (c *Control) Apps(r model.Reservation) []api.RollApp {
 	names := r.Rolls
 	if r.Rollout != nil {
 		names, _ = c.cfg.State.View().Software(&r, &r.Nodes[0])
@@ -156,7 +157,7 @@ func (c *Control) AddRoll(ctx context.Context, who caller.Caller, archive []byte
 	if archive, err = rolls.Repack(archive); err != nil {
 		return api.Roll{}, wrongRoll(err)
 	}
-	_, err = c.apply(ctx, fsm.RollAdd{Roll: fsm.AddedRoll{Name: r.Name, Version: r.Version, Digest: r.Digest(), Requires: r.Requires, Archive: archive, By: who.Name, Project: owner}})
+	_, err = c.apply(ctx, fsm.RollAdd{Roll: model.AddedRoll{Name: r.Name, Version: r.Version, Digest: r.Digest(), Requires: r.Requires, Archive: archive, By: who.Name, Project: owner}})
 	switch {
 	case errors.Is(err, fsm.ErrRollExists):
 		return api.Roll{}, rollExists(r.ID())
@@ -271,7 +272,7 @@ func (c *Control) registerRolls(ctx context.Context) {
 	var cmd fsm.RollsRegister
 	for _, r := range c.cfg.Catalog.Rolls() {
 		if d := r.Digest(); known[r.ID()] != d {
-			cmd.Rolls = append(cmd.Rolls, fsm.Roll{Name: r.Name, Version: r.Version, Digest: d})
+			cmd.Rolls = append(cmd.Rolls, model.Roll{Name: r.Name, Version: r.Version, Digest: d})
 		}
 	}
 	if len(cmd.Rolls) == 0 {

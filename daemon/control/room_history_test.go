@@ -12,7 +12,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/control"
 	"vcn/daemon/control/controltest"
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -28,7 +28,7 @@ func newTight(t *testing.T, tb interface{ Fatalf(string, ...any) }) *tight {
 }
 
 func (h *tight) act(t *testing.T, p picker) {
-	before := map[string]fsm.Reservation{}
+	before := map[string]model.Reservation{}
 	at := h.now
 	for _, r := range h.live() {
 		before[r.ID] = r
@@ -71,7 +71,7 @@ func (h *tight) exact(t *testing.T, p picker) {
 
 // longer extends something that is live, as far as a refusal says that it can be.
 func (h *tight) longer(t *testing.T, p picker) {
-	all := slices.DeleteFunc(h.live(), func(r fsm.Reservation) bool { return r.State != api.StateBooked && !r.Running() })
+	all := slices.DeleteFunc(h.live(), func(r model.Reservation) bool { return r.State != api.StateBooked && !r.Running() })
 	if len(all) == 0 {
 		return
 	}

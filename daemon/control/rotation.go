@@ -9,6 +9,7 @@ import (
 	"vcn/api"
 	"vcn/cluster/pki"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -67,7 +68,7 @@ func (c *Control) advanceRotation(ctx context.Context, v *fsm.View) error {
 		if err != nil {
 			return err
 		}
-		step.Next, step.Link = fsm.SiteKeys{CACert: next.CertPEM, CAKey: next.KeyPEM, GossipKey: make([]byte, gossipKeyBytes)}, link
+		step.Next, step.Link = model.SiteKeys{CACert: next.CertPEM, CAKey: next.KeyPEM, GossipKey: make([]byte, gossipKeyBytes)}, link
 		rand.Read(step.Next.GossipKey) // never fails
 	}
 	_, err := c.apply(ctx, step)

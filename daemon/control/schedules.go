@@ -10,6 +10,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/plan"
 	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 const (
@@ -34,12 +35,12 @@ func (t *scheduleTask) round(ctx context.Context, v *fsm.View) (next Next, err e
 	maps.DeleteFunc(t.refused, func(_ [2]string, at time.Time) bool { return now.Sub(at) >= scheduleAgain })
 	turns := scheduledMax
 	for _, x := range v.Transfers() {
-		if x.Automatic && x.Kind != fsm.TransferMove && x.Active() && x.Stage != fsm.StageWaiting {
+		if x.Automatic && x.Kind != model.TransferMove && x.Active() && x.Stage != model.StageWaiting {
 			turns--
 		}
 	}
 	// Backups that wait longest come first.
-	slices.SortStableFunc(volumes, func(a, b fsm.DataVolume) int { return a.Saved.Compare(b.Saved) })
+	slices.SortStableFunc(volumes, func(a, b model.DataVolume) int { return a.Saved.Compare(b.Saved) })
 	for i := range volumes {
 		d := &volumes[i]
 		// Several are surplus after a change of the schedule, which may have been a mistake.
@@ -63,9 +64,9 @@ func (t *scheduleTask) round(ctx context.Context, v *fsm.View) (next Next, err e
 	return Next{Rest: drainEvery, Poll: idleEvery}, err
 }
 
-func (t *scheduleTask) begin(ctx context.Context, v *fsm.View, d *fsm.DataVolume, kind string, now time.Time) error {
+func (t *scheduleTask) begin(ctx context.Context, v *fsm.View, d *model.DataVolume, kind string, now time.Time) error {
 	var ask plan.Ask = &plan.NewBackup{Volume: d.ID, Scheduled: true, By: scheduleActor}
-	if kind == fsm.TransferSnapshot {
+	if kind == model.TransferSnapshot {
 		name := api.SnapshotName(v.DataName(d), now)
 		for at := now; plan.VolumeNameFree(t.c.cfg.State.View(), d.Project, name) != nil; name = api.SnapshotName(v.DataName(d), at) {
 			at = at.Add(time.Second) // a namesake has had its snapshot in this very second
@@ -77,13 +78,13 @@ func (t *scheduleTask) begin(ctx context.Context, v *fsm.View, d *fsm.DataVolume
 }
 
 // miss tells the volume's project why its schedule is not kept, once for each reason.
-func (t *scheduleTask) miss(ctx context.Context, d *fsm.DataVolume, kind string, failed error) error {
+func (t *scheduleTask) miss(ctx context.Context, d *model.DataVolume, kind string, failed error) error {
 	t.refused[[2]string{d.ID, kind}] = t.c.now()
 	p, ok := errors.AsType[*api.Problem](failed)
 	if !ok {
 		return failed
 	}
-	if known := map[string]string{fsm.TransferSnapshot: d.Snapshots.Missed, fsm.TransferBackup: d.Backups.Missed}[kind]; known == p.Detail {
+	if known := map[string]string{model.TransferSnapshot: d.Snapshots.Missed, model.TransferBackup: d.Backups.Missed}[kind]; known == p.Detail {
 		return nil
 	}
 	_, err := t.c.apply(ctx, fsm.VolumeSchedule{ID: d.ID, Kind: kind, Missed: p.Detail})

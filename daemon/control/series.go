@@ -8,14 +8,14 @@ import (
 
 	"vcn/api"
 	"vcn/daemon/plan"
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
 // ReserveSeries books the dates of a recurring slot, or a cluster for each of several people,
 // together: all of them or none. With partial it books those that fit. A dry run only says which
 // of them fit. People who have their cluster already keep it, and only the others get one.
-func (c *Control) ReserveSeries(ctx context.Context, who caller.Caller, spec api.Spec, partial, dryRun bool) (api.SeriesResult, *fsm.Series, error) {
+func (c *Control) ReserveSeries(ctx context.Context, who caller.Caller, spec api.Spec, partial, dryRun bool) (api.SeriesResult, *model.Series, error) {
 	none := api.SeriesResult{}
 	spec = settled(spec, who)
 	q, done, err := c.begin(ctx, who.Key, spec.Project, spec)
@@ -56,11 +56,11 @@ func (c *Control) ReserveSeries(ctx context.Context, who caller.Caller, spec api
 
 // newcomers returns the series in which people have clusters of a specification's name, if there
 // is one, and those who have none there yet.
-func (c *Control) newcomers(spec api.Spec) (*fsm.Series, []api.User) {
+func (c *Control) newcomers(spec api.Spec) (*model.Series, []api.User) {
 	v := c.cfg.State.View()
-	var joins *fsm.Series
+	var joins *model.Series
 	for _, s := range v.AllSeries() {
-		live := func(r fsm.Reservation) bool { return r.Live() }
+		live := func(r model.Reservation) bool { return r.Live() }
 		if s.Name == spec.Name && s.Project == spec.Project && len(s.Spec.Each) > 0 && slices.ContainsFunc(v.OfSeries(s.ID), live) {
 			joins = &s
 		}
@@ -81,7 +81,7 @@ func (c *Control) newcomers(spec api.Spec) (*fsm.Series, []api.User) {
 }
 
 // seriesResult returns the series of a reservation, and what was booked together with it.
-func (c *Control) seriesResult(first *fsm.Reservation) (api.SeriesResult, *fsm.Series, error) {
+func (c *Control) seriesResult(first *model.Reservation) (api.SeriesResult, *model.Series, error) {
 	v := c.cfg.State.View()
 	s, ok := v.Series(first.Series)
 	if !ok {
@@ -120,7 +120,7 @@ func (c *Control) ChangeSeries(ctx context.Context, who caller.Caller, id string
 		return api.SeriesResult{}, err
 	}
 	out := api.SeriesResult{Booked: []api.SeriesDate{}}
-	change := func(id string, one api.Change) (*fsm.Reservation, error) {
+	change := func(id string, one api.Change) (*model.Reservation, error) {
 		return c.change(ctx, who, ask(id), id, one, "")
 	}
 	if dryRun {
@@ -153,7 +153,7 @@ func (c *Control) ChangeSeries(ctx context.Context, who caller.Caller, id string
 }
 
 // seriesToChange returns a series, and refuses a change that its dates cannot have in common.
-func (c *Control) seriesToChange(id string, ch api.Change) (fsm.Series, error) {
+func (c *Control) seriesToChange(id string, ch api.Change) (model.Series, error) {
 	s, ok := c.cfg.State.View().Series(id)
 	if !ok {
 		return s, noSeries(id)
@@ -184,7 +184,7 @@ func whyNot(p *api.Problem, err error) []string {
 
 // askDates returns a function that gives each date a request of its own, whose key is made from
 // the key of q. It fails if one of these keys was used for another request.
-func (c *Control) askDates(s fsm.Series, q request) (func(date string) request, error) {
+func (c *Control) askDates(s model.Series, q request) (func(date string) request, error) {
 	ask := func(date string) request {
 		one := q
 		if q.Key != "" {
@@ -201,14 +201,14 @@ func (c *Control) askDates(s fsm.Series, q request) (func(date string) request, 
 }
 
 // changeFunc changes the reservation with this id.
-type changeFunc func(id string, ch api.Change) (*fsm.Reservation, error)
+type changeFunc func(id string, ch api.Change) (*model.Reservation, error)
 
 // changeInTrial returns a function that changes reservations in one copy of the state. So each
 // change of a dry run finds what those before it have taken.
 func (c *Control) changeInTrial(ctx context.Context, who caller.Caller) changeFunc {
 	trial := c.cfg.State.View().Trial()
 	planner := c.planner.On(trial)
-	return func(id string, ch api.Change) (*fsm.Reservation, error) {
+	return func(id string, ch api.Change) (*model.Reservation, error) {
 		a := &plan.Change{ID: id, Change: ch, Sees: who.Sees}
 		p, err := planner.Preview(ctx, a, c.now())
 		if err == nil && a.Show().LosesData {
@@ -226,7 +226,7 @@ func (c *Control) changeInTrial(ctx context.Context, who caller.Caller) changeFu
 }
 
 // changeDate changes one date.
-func changeDate(r *fsm.Reservation, ch api.Change, zone *time.Location, change changeFunc) (api.SeriesDate, error) {
+func changeDate(r *model.Reservation, ch api.Change, zone *time.Location, change changeFunc) (api.SeriesDate, error) {
 	date := api.SeriesDate{Name: r.Name, Start: r.Start, End: r.End}
 	one, err := ofDate(ch, r, zone)
 	if err != nil {
@@ -241,7 +241,7 @@ func changeDate(r *fsm.Reservation, ch api.Change, zone *time.Location, change c
 
 // ofDate returns the change of one date. A new time of day becomes a time on that date's day; it
 // is refused if the clocks skip it on that day.
-func ofDate(ch api.Change, r *fsm.Reservation, zone *time.Location) (api.Change, error) {
+func ofDate(ch api.Change, r *model.Reservation, zone *time.Location) (api.Change, error) {
 	if ch.Start == nil {
 		return ch, nil
 	}

@@ -11,6 +11,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/plan"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -46,7 +47,7 @@ func (c *Control) ChangeSeriesFrom(ctx context.Context, who caller.Caller, id, f
 	if err != nil {
 		return none, err
 	}
-	changed := func(r fsm.Reservation) bool { _, ok, _ := c.reservationOf(ask(r.ID)); return ok }
+	changed := func(r model.Reservation) bool { _, ok, _ := c.reservationOf(ask(r.ID)); return ok }
 	if !slices.ContainsFunc(dates, changed) {
 		if err := checkLeavers(dates, ch); err != nil {
 			return none, err
@@ -65,7 +66,7 @@ func (c *Control) ChangeSeriesFrom(ctx context.Context, who caller.Caller, id, f
 	defer cancel()
 	out.Booked = out.Booked[:0]
 	for i, r := range dates {
-		date, err := changeDate(&r, forAccountsOf(&r, ch), zone, func(id string, one api.Change) (*fsm.Reservation, error) {
+		date, err := changeDate(&r, forAccountsOf(&r, ch), zone, func(id string, one api.Change) (*model.Reservation, error) {
 			return c.change(ctx, who, ask(id), id, one, "")
 		})
 		if err != nil {
@@ -77,10 +78,10 @@ func (c *Control) ChangeSeriesFrom(ctx context.Context, who caller.Caller, id, f
 }
 
 // datesFrom returns the dates that can still be changed, from one on and by their start.
-func datesFrom(v *fsm.View, s fsm.Series, from string) ([]fsm.Reservation, error) {
+func datesFrom(v *fsm.View, s model.Series, from string) ([]model.Reservation, error) {
 	dates := v.OfSeries(s.ID)
 	var start time.Time
-	if i := slices.IndexFunc(dates, func(r fsm.Reservation) bool { return r.ID == from || r.Name == from }); i >= 0 {
+	if i := slices.IndexFunc(dates, func(r model.Reservation) bool { return r.ID == from || r.Name == from }); i >= 0 {
 		start = dates[i].Start
 	} else if from != api.FromNow {
 		var err error
@@ -88,20 +89,20 @@ func datesFrom(v *fsm.View, s fsm.Series, from string) ([]fsm.Reservation, error
 			return nil, api.Invalid("", []api.FieldError{{Field: "from", Value: from, Want: "the name of a date of " + s.Name + ", a day such as 2030-12-02, or now"}})
 		}
 	}
-	dates = slices.DeleteFunc(dates, func(r fsm.Reservation) bool {
+	dates = slices.DeleteFunc(dates, func(r model.Reservation) bool {
 		return !r.Live() || r.State == api.StateEnding || r.Start.Before(start)
 	})
 	if len(dates) == 0 {
 		return nil, refuse(api.CodeConflict, s.Name+" has no date left from then on", "vcnctl series show "+s.Name+" lists its dates")
 	}
-	slices.SortStableFunc(dates, func(a, b fsm.Reservation) int { return a.Start.Compare(b.Start) })
+	slices.SortStableFunc(dates, func(a, b model.Reservation) int { return a.Start.Compare(b.Start) })
 	return dates, nil
 }
 
 // checkLeavers refuses to remove an account that none of the dates has.
-func checkLeavers(dates []fsm.Reservation, ch api.Change) error {
+func checkLeavers(dates []model.Reservation, ch api.Change) error {
 	for i, name := range ch.RemoveUsers {
-		if !slices.ContainsFunc(dates, func(r fsm.Reservation) bool { return r.HasAccount(name) }) {
+		if !slices.ContainsFunc(dates, func(r model.Reservation) bool { return r.HasAccount(name) }) {
 			return api.Invalid("", []api.FieldError{{Field: fmt.Sprintf("removeUsers[%d]", i), Value: name, Want: "an account of one of these dates"}})
 		}
 	}
@@ -109,13 +110,13 @@ func checkLeavers(dates []fsm.Reservation, ch api.Change) error {
 }
 
 // forAccountsOf returns the change without the removal of accounts that a date does not have.
-func forAccountsOf(r *fsm.Reservation, ch api.Change) api.Change {
+func forAccountsOf(r *model.Reservation, ch api.Change) api.Change {
 	ch.RemoveUsers = slices.DeleteFunc(slices.Clone(ch.RemoveUsers), func(name string) bool { return !r.HasAccount(name) })
 	return ch
 }
 
 // tryDates says which dates take a change. If some do not, it also returns the refusal of the whole.
-func tryDates(dates []fsm.Reservation, ch api.Change, zone *time.Location, try changeFunc) (api.SeriesResult, error) {
+func tryDates(dates []model.Reservation, ch api.Change, zone *time.Location, try changeFunc) (api.SeriesResult, error) {
 	out := api.SeriesResult{Booked: []api.SeriesDate{}}
 	var first *api.Problem
 	for i, r := range dates {

@@ -4,7 +4,7 @@ import (
 	"sync"
 	"time"
 
-	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // reporters remembers when each host last showed in this term that it works on its assignment. The state
@@ -28,7 +28,7 @@ func (r *reporters) begin(now time.Time) {
 
 // heard notes a report. It counts if it is about the host's present assignment, which has this version, or
 // about a newer one than the host's last report.
-func (r *reporters) heard(rep *fsm.HostReport, version uint64, now time.Time) {
+func (r *reporters) heard(rep *model.HostReport, version uint64, now time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.last != nil && (rep.Applied >= version || rep.Applied > r.last[rep.Host].applied) {
@@ -38,7 +38,7 @@ func (r *reporters) heard(rep *fsm.HostReport, version uint64, now time.Time) {
 
 // Silence returns how long a host has sent no report that keeps up with its assignment. It counts only the
 // time in which this host has led and that host has been alive.
-func (c *Control) Silence(h *fsm.Host) time.Duration {
+func (c *Control) Silence(h *model.Host) time.Duration {
 	r := &c.reporters
 	r.mu.Lock()
 	last, since := r.last[h.ID].at, r.since

@@ -10,6 +10,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/control/controltest"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -27,7 +28,7 @@ func TestAHostIsSilentUntilItReportsOnItsAssignment(t *testing.T) {
 			silence time.Duration
 		}{{0, time.Minute}, {version - 1, 0}, {version - 1, time.Minute}, {version, 0}, {version, 0}} {
 			time.Sleep(time.Minute)
-			if err := r.Control.Report(t.Context(), fsm.HostReport{Host: h.ID, Applied: c.applied}); err != nil {
+			if err := r.Control.Report(t.Context(), model.HostReport{Host: h.ID, Applied: c.applied}); err != nil {
 				t.Fatal(err)
 			}
 			if got := r.Control.Silence(&h).Round(time.Second); got != c.silence {
@@ -39,7 +40,7 @@ func TestAHostIsSilentUntilItReportsOnItsAssignment(t *testing.T) {
 
 func TestAReinstalledHostIsToldToForgetItsNamesake(t *testing.T) {
 	r := controltest.New(t, controltest.Options{})
-	r.Apply(fsm.HostStatusSet{Host: controltest.HostID(1), Status: fsm.HostDead})
+	r.Apply(fsm.HostStatusSet{Host: controltest.HostID(1), Status: model.HostDead})
 	_, err := r.Control.SignJoin(t.Context(), api.JoinRequest{HostID: "new", Name: "h1"}, "")
 	if p, ok := errors.AsType[*api.Problem](err); !ok || !strings.Contains(p.Detail, "dead") || !strings.Contains(p.Next, "vcnctl host forget h1") {
 		t.Errorf("it is refused with %#v", err)

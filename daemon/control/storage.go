@@ -10,6 +10,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/plan"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -34,7 +35,7 @@ func (c *Control) MoveVolume(ctx context.Context, who caller.Caller, id string, 
 			return fsm.Result{}, noVolume(id)
 		case !known || !slices.Contains(to.Classes, api.ClassStorage):
 			return fsm.Result{}, api.Invalid("", []api.FieldError{{Field: "to", Value: req.To, Want: "the name of a store: vcnctl storage list shows them"}})
-		case d.Location().On(to.ID), has && x.Active() && x.Kind == fsm.TransferMove && x.To == to.ID:
+		case d.Location().On(to.ID), has && x.Active() && x.Kind == model.TransferMove && x.To == to.ID:
 			return fsm.Result{}, nil
 		case has && x.Active():
 			return fsm.Result{}, refuse(api.CodeConflict, "a "+x.Kind+" of "+v.DataName(&d)+" is under way", "try again when that is done")
@@ -56,7 +57,7 @@ func (c *Control) CancelTransfer(ctx context.Context, who caller.Caller, id stri
 	if !ok || !x.Active() {
 		return nil
 	}
-	if x.Kind == fsm.TransferMove && !who.May(caller.ManageHosts, caller.Site) {
+	if x.Kind == model.TransferMove && !who.May(caller.ManageHosts, caller.Site) {
 		return refuse(api.CodeForbidden, "only an operator can cancel a move", "")
 	}
 	if _, err := c.apply(ctx, fsm.TransferCancel{ID: x.ID, By: who.Name}); !errors.Is(err, fsm.ErrNotFound) {
@@ -77,7 +78,7 @@ func (c *Control) BackUpVolume(ctx context.Context, who caller.Caller, id string
 	_, err := commit(c, request{}, nil, func() (fsm.Result, error) {
 		v := c.cfg.State.View()
 		d, _ := v.DataVolume(id)
-		if x, ok := v.TransferOf(&d); ok && x.Active() && x.Kind == fsm.TransferBackup {
+		if x, ok := v.TransferOf(&d); ok && x.Active() && x.Kind == model.TransferBackup {
 			return fsm.Result{}, nil
 		}
 		return c.carryOut(ctx, &plan.NewBackup{Volume: id, By: who.Name})
@@ -131,7 +132,7 @@ func (c *Control) findBackup(ctx context.Context, who caller.Caller, req *api.Vo
 // schedules returns the command that sets the schedules that a change names. What a schedule leaves out stays.
 func (c *Control) schedules(who caller.Caller, id string, req api.VolumeChange) (cmd fsm.VolumeSchedule, err error) {
 	d, _ := c.cfg.State.View().DataVolume(id)
-	over := func(field string, s *api.VolumeSchedule, old fsm.Schedule) *fsm.Schedule {
+	over := func(field string, s *api.VolumeSchedule, old model.Schedule) *model.Schedule {
 		if s == nil {
 			return nil
 		} else if s.Every == "" && old.Every == 0 {

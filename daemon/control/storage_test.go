@@ -8,7 +8,7 @@ import (
 
 	"vcn/api"
 	"vcn/daemon/control/controltest"
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -64,7 +64,7 @@ func TestOnlyOperatorsSeeAndRestoreTheBackupsOfOthers(t *testing.T) {
 
 func TestOfferOfFewerWorkersKeepsTheClassOfStorage(t *testing.T) {
 	withGPUs(t, func(t *testing.T, r *controltest.Rig) {
-		equip(r, 3, func(h *fsm.Host) {
+		equip(r, 3, func(h *model.Host) {
 			h.Classes, h.StorageClass, h.Storage, h.StorageBytes = []api.Class{api.ClassStorage}, "fast", h.ID, int64(100*api.GiB)
 		})
 		spec := gpuSpec("lab", 5, "a100=1", at(time.Hour, "4h"))

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/jobqueue"
 )
 
@@ -14,7 +14,7 @@ func TestJobsAreStuckOnlyAfterTheyWereSeenToWait(t *testing.T) {
 	now := time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
 	stuckIn := func(d time.Duration) bool {
 		now = now.Add(d)
-		stuck := f.stuck(&fsm.Reservation{}, q, now)
+		stuck := f.stuck(&model.Reservation{}, q, now)
 		f.at = now
 		return stuck
 	}

@@ -6,7 +6,7 @@ import (
 
 	"vcn/api"
 	"vcn/daemon/control/controltest"
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -20,7 +20,7 @@ func setDefaultOS(t *testing.T, r *controltest.Rig, os string) {
 }
 
 // imageOS returns the system of a reservation's worker image.
-func imageOS(r *controltest.Rig, res *fsm.Reservation) string {
+func imageOS(r *controltest.Rig, res *model.Reservation) string {
 	img, _ := r.FSM.View().Image(res.Recipes[api.DefaultWorkerAppliance])
 	return api.Spec{OS: img.OS}.System()
 }

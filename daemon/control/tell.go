@@ -9,6 +9,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // Notifier tells owners what happened. It queues messages, and delivers them in its own time.
@@ -144,7 +145,7 @@ func (t *tellTask) handOver(p *tellings) bool {
 }
 
 // wanted returns the reservation of an event if its owner wants to be told about it, or else nil.
-func wanted(v *fsm.View, e fsm.Event) *fsm.Reservation {
+func wanted(v *fsm.View, e model.Event) *model.Reservation {
 	if e.Reservation == "" || !told[e.Kind] {
 		return nil
 	}
@@ -157,7 +158,7 @@ func wanted(v *fsm.View, e fsm.Event) *fsm.Reservation {
 
 // joinLosses makes one event of those about the disks that a cluster has lost together. A cluster
 // may lose hundreds with one host.
-func joinLosses(page []fsm.Event) (out []fsm.Event) {
+func joinLosses(page []model.Event) (out []model.Event) {
 	for _, e := range page {
 		if n := len(out) - 1; n >= 0 && e.Kind == diskLost && out[n].Kind == diskLost && out[n].Index == e.Index && out[n].Reservation == e.Reservation {
 			out[n].Message += "\n" + e.Message
@@ -169,7 +170,7 @@ func joinLosses(page []fsm.Event) (out []fsm.Event) {
 }
 
 // messagesOf returns a message for each event that an owner wants to know.
-func messagesOf(v *fsm.View, events []fsm.Event) (out []Telling) {
+func messagesOf(v *fsm.View, events []model.Event) (out []Telling) {
 	for _, e := range joinLosses(events) {
 		if r := wanted(v, e); r != nil {
 			out = append(out, Telling{ID: fmt.Sprintf("%d-%d", e.Index, e.Sub), Kind: e.Kind, Time: e.Time, Reservation: r.ID, Name: r.Name, Project: r.Project,

@@ -13,6 +13,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/control/controltest"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -35,7 +36,7 @@ func logBytes(r *controltest.Rig, request func()) (n int) {
 	return n
 }
 
-func bookCourse(ctx context.Context, r *controltest.Rig, spec api.Spec) (*fsm.Series, error) {
+func bookCourse(ctx context.Context, r *controltest.Rig, spec api.Spec) (*model.Series, error) {
 	_, row, err := r.Control.ReserveSeries(ctx, caller.Caller{Token: "op"}, spec, false, false)
 	return row, err
 }
@@ -43,7 +44,7 @@ func bookCourse(ctx context.Context, r *controltest.Rig, spec api.Spec) (*fsm.Se
 func TestLogHasTheAccountsOfACourseOnce_NoRace(t *testing.T) {
 	r, spec := controltest.New(t, controltest.Options{}), course(1000, 30)
 	request, _ := json.Marshal(spec)
-	var row *fsm.Series
+	var row *model.Series
 	var err error
 	if n := logBytes(r, func() { row, err = bookCourse(t.Context(), r, spec) }); err != nil || n > 3*len(request) {
 		t.Fatalf("a request of %d bytes is %d in the log, %v", len(request), n, err)
@@ -77,7 +78,7 @@ func TestRunningClusterGetsSecretsOfTheNewAccountAlone_NoRace(t *testing.T) {
 func TestSeriesWhoseAccountsAreTooLargeSaysHowManyDatesFit_NoRace(t *testing.T) {
 	r := controltest.New(t, controltest.Options{})
 	policy := fsm.DefaultPolicy
-	policy.SeriesMax = fsm.SeriesMax
+	policy.SeriesMax = model.SeriesMax
 	r.Apply(fsm.PolicySet{Policy: policy})
 	accounts, _ := json.Marshal(course(1000, 1).Users)
 	wantDates := func(err error) {
@@ -129,7 +130,7 @@ func BenchmarkCourse(b *testing.B) {
 	for b.Loop() {
 		r, spec := controltest.New(b, controltest.Options{}), course(1000, 30)
 		empty, began := heap(), cpuTime(b)
-		var row *fsm.Series
+		var row *model.Series
 		var err error
 		measure := func(what string, request func()) {
 			began = cpuTime(b)

@@ -8,6 +8,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 	"vcn/rolls"
 )
@@ -25,7 +26,7 @@ func (c *Control) TryImages(ctx context.Context, project string, req api.ImageRe
 	if err != nil {
 		return nil, err
 	}
-	c.applyToImages(ctx, retirements(c.cfg.State.View(), c.now(), func(img fsm.Image) bool {
+	c.applyToImages(ctx, retirements(c.cfg.State.View(), c.now(), func(img model.Image) bool {
 		return img.Trial && img.Project == project && !img.Retired && !slices.Contains(recipes, img.Recipe)
 	}))
 	return recipes, nil

@@ -11,6 +11,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/control/controltest"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/rolls"
 )
 
@@ -27,7 +28,7 @@ func tried(t *testing.T, r *controltest.Rig, req api.ImageRequest) string {
 		t.Fatal(err)
 	}
 	if img, _ := r.FSM.View().Image(recipes[0]); img.Builder != "" {
-		r.Apply(fsm.HostReport{Host: img.Builder, Objects: []fsm.Object{{Kind: fsm.KindImage, ID: img.Recipe, State: fsm.ObjReady, Digest: "d" + img.Recipe}}})
+		r.Apply(fsm.HostReport{Host: img.Builder, Objects: []model.Object{{Kind: model.KindImage, ID: img.Recipe, State: model.ObjReady, Digest: "d" + img.Recipe}}})
 	}
 	return recipes[0]
 }
@@ -46,8 +47,8 @@ func TestTriedImagesGoUnlessSomebodyUsesThem(t *testing.T) {
 			t.Fatal(err)
 		}
 		var last string
-		for i := range fsm.TrialsKept {
-			if i == fsm.TrialsKept-2 && !kept(first) {
+		for i := range model.TrialsKept {
+			if i == model.TrialsKept-2 && !kept(first) {
 				t.Errorf("the first image is gone after %d later ones", i+1)
 			}
 			last = tried(t, r, workerWith(fmt.Sprint("package", i)))
@@ -55,7 +56,7 @@ func TestTriedImagesGoUnlessSomebodyUsesThem(t *testing.T) {
 		if kept(first) || !kept(booked) || !kept(operators) || !kept(last) {
 			t.Errorf("after many trials are kept: the first %t, the booked %t, the operator's %t, the last %t", kept(first), kept(booked), kept(operators), kept(last))
 		}
-		later := r.FSM.View().Clock().Add(fsm.TrialLife + time.Minute)
+		later := r.FSM.View().Clock().Add(model.TrialLife + time.Minute)
 		for recipe, want := range map[string]bool{last: true, booked: false, operators: false} {
 			if img, _ := r.FSM.View().Image(recipe); r.FSM.View().ImageRetires(img, later) != want {
 				t.Errorf("after a week the image with %s goes: %t", img.Packages, !want)
@@ -78,7 +79,7 @@ func TestTrialsAreBounded(t *testing.T) {
 	}
 	refused(workerWith("one", "two"), api.CodeConflict, "at most 16GiB")
 	refused(api.ImageRequest{Rolls: []string{"slurm"}, Fresh: true}, api.CodeInvalid, "only an operator")
-	for i := range fsm.BuildsMax {
+	for i := range model.BuildsMax {
 		if _, err := r.Control.TryImages(t.Context(), "studio", workerWith(fmt.Sprint("package", i))); err != nil {
 			t.Fatal(err)
 		}

@@ -10,11 +10,12 @@ import (
 	"vcn/api"
 	"vcn/daemon/plan"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
 // CreateVolume makes a data volume on a storage host with room.
-func (c *Control) CreateVolume(ctx context.Context, who caller.Caller, req api.VolumeRequest) (fsm.DataVolume, error) {
+func (c *Control) CreateVolume(ctx context.Context, who caller.Caller, req api.VolumeRequest) (model.DataVolume, error) {
 	if req.Project == "" {
 		req.Project = who.Project
 	}
@@ -23,32 +24,32 @@ func (c *Control) CreateVolume(ctx context.Context, who caller.Caller, req api.V
 		errs = append(errs, api.FieldError{Field: "project", Want: "the project whose volume it is (an operator's token has none of its own)"})
 	}
 	if len(errs) > 0 {
-		return fsm.DataVolume{}, api.Invalid("", errs)
+		return model.DataVolume{}, api.Invalid("", errs)
 	}
 	q, done, err := c.begin(ctx, who.Key, req.Project, req)
 	if err != nil {
-		return fsm.DataVolume{}, err
+		return model.DataVolume{}, err
 	}
 	defer done()
-	return commit(c, q, c.volumeOfKey, func() (fsm.DataVolume, error) {
+	return commit(c, q, c.volumeOfKey, func() (model.DataVolume, error) {
 		if req.Backup != "" {
 			if err := c.findBackup(ctx, who, &req); err != nil {
-				return fsm.DataVolume{}, err
+				return model.DataVolume{}, err
 			}
 		}
 		a := &plan.NewVolume{Request: req, Owner: who.Owner(), By: who.Name, Asked: q.Requested}
 		if _, err := c.carryOut(ctx, a); err != nil {
-			return fsm.DataVolume{}, err
+			return model.DataVolume{}, err
 		}
 		if d, ok := c.cfg.State.View().DataVolume(a.ID); ok {
 			return d, nil
 		}
-		return fsm.DataVolume{}, noVolume(req.Name) // unless an earlier call with this key has made it
+		return model.DataVolume{}, noVolume(req.Name) // unless an earlier call with this key has made it
 	})
 }
 
 // volumeOfKey returns the data volume that the same request has made before.
-func (c *Control) volumeOfKey(q request) (d fsm.DataVolume, ok bool, err error) {
+func (c *Control) volumeOfKey(q request) (d model.DataVolume, ok bool, err error) {
 	v := c.cfg.State.View()
 	id, ok, err := madeBy(v, q)
 	if !ok {
@@ -116,7 +117,7 @@ func (c *Control) sizeVolume(ctx context.Context, who caller.Caller, id string, 
 }
 
 // noRoom says how large a data volume can become on its host.
-func noRoom(v *fsm.View, d fsm.DataVolume, most int64, err error) error {
+func noRoom(v *fsm.View, d model.DataVolume, most int64, err error) error {
 	h, _ := v.Host(d.Location().Server())
 	p := refuse(api.CodeNoFit, "the host of "+d.Name+" has no room for that", "ask for less, or for an earlier expiry: the storage is promised to others")
 	p.Reasons = []string{fmt.Sprintf("host %s has room for %s of it in all that time", h.Name, api.Quantity(max(most, 0)).Short())}

@@ -9,11 +9,11 @@ import (
 
 	"vcn/api"
 	"vcn/daemon/control/controltest"
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
-func createVolume(t *testing.T, r *controltest.Rig, name string, size api.Quantity, life string) fsm.DataVolume {
+func createVolume(t *testing.T, r *controltest.Rig, name string, size api.Quantity, life string) model.DataVolume {
 	t.Helper()
 	d, err := r.Control.CreateVolume(t.Context(), caller.Caller{Token: "op"}, api.VolumeRequest{Name: name, Project: "studio", Size: size, For: life})
 	if err != nil {

@@ -22,7 +22,7 @@ const (
 )
 
 // waitlistTask books waitlisted reservations as soon as they fit: first come, first served. A
-// reservation that does not fit is skipped, at most fsm.PassedMax times. After that no other
+// reservation that does not fit is skipped, at most model.PassedMax times. After that no other
 // reservation is booked in its window before it, neither from the waitlist nor directly.
 type waitlistTask struct {
 	c      *Control

@@ -14,10 +14,11 @@ import (
 	"vcn/api"
 	"vcn/daemon/control/controltest"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
-func wait(t *testing.T, r *controltest.Rig, name string, workers int, waitFor string) *fsm.Reservation {
+func wait(t *testing.T, r *controltest.Rig, name string, workers int, waitFor string) *model.Reservation {
 	t.Helper()
 	res, err := r.Control.ReserveWait(t.Context(), caller.Caller{Token: "op"}, controltest.Spec(name, workers), waitFor)
 	if err != nil {
@@ -81,7 +82,7 @@ func TestWhatCanNeverFitDoesNotWait(t *testing.T) {
 		t.Errorf("the problem is %+v, want what would fit", p)
 	}
 	// One host that is dead now comes back: that is worth waiting for.
-	r.Apply(fsm.HostStatusSet{Host: controltest.HostID(0), Status: fsm.HostDead})
+	r.Apply(fsm.HostStatusSet{Host: controltest.HostID(0), Status: model.HostDead})
 	if res := wait(t, r, "lab", 3, "2d"); res.State != api.StateWaitlisted {
 		t.Errorf("it is %s", res.State)
 	}
@@ -111,10 +112,10 @@ func TestHeldOfferIsKept(t *testing.T) {
 		reserve(t, r, controltest.Spec("hog", 1))
 		giant := wait(t, r, "giant", 15, "4h")
 		held := offers(t, r, api.OfferRequest{Spec: controltest.Spec("mine", 1), Hold: "1h"}).Items[0]
-		for i := range fsm.PassedMax {
+		for i := range model.PassedMax {
 			reserve(t, r, specAt(fmt.Sprint("s", i), 1, at(time.Duration(i+1)*time.Hour, "10m")))
 		}
-		if got := booked(t, r, giant.ID).Wait.Passed; got != fsm.PassedMax {
+		if got := booked(t, r, giant.ID).Wait.Passed; got != model.PassedMax {
 			t.Fatalf("the giant was passed %d times", got)
 		}
 		if _, err := r.Control.TakeOffer(t.Context(), caller.Caller{Project: "studio", Token: "op"}, held.ID, ""); err != nil {
@@ -132,10 +133,10 @@ func TestAtMostSoManyPassAndThenNobody(t *testing.T) {
 			t.Fatalf("the giant is %s", giant.State)
 		}
 		passed := 0
-		for i := range 2 * fsm.PassedMax {
+		for i := range 2 * model.PassedMax {
 			spec := controltest.Spec(fmt.Sprintf("s%d", i), 1)
 			spec.Slot.For = "10m"
-			var res *fsm.Reservation
+			var res *model.Reservation
 			var err error
 			if i%2 == 0 {
 				res, err = r.Control.Reserve(t.Context(), caller.Caller{Token: "op"}, spec)
@@ -148,8 +149,8 @@ func TestAtMostSoManyPassAndThenNobody(t *testing.T) {
 			}
 			step(t, r)
 		}
-		if got := booked(t, r, giant.ID).Wait.Passed; passed != fsm.PassedMax || got != fsm.PassedMax {
-			t.Errorf("%d passed, counted %d; want %d", passed, got, fsm.PassedMax)
+		if got := booked(t, r, giant.ID).Wait.Passed; passed != model.PassedMax || got != model.PassedMax {
+			t.Errorf("%d passed, counted %d; want %d", passed, got, model.PassedMax)
 		}
 		_, err := r.Control.Reserve(t.Context(), caller.Caller{Token: "op"}, controltest.Spec("direct", 1))
 		if p := problem(t, err, api.CodeNoFit); !strings.Contains(p.Detail, "waited") || len(p.Nearest) == 0 || p.Nearest[0].Parts[0].Provision.Before(giant.Wait.Latest.Add(giant.Wait.Length)) {
@@ -207,13 +208,13 @@ func TestNobodyIsPassedMoreOftenThanIsFair_NoRace(t *testing.T) {
 			h.r.SettleOnce()
 			for _, w := range before {
 				for _, r := range h.live() {
-					took := r.Provision.Before(w.Wait.Latest.Add(w.Wait.Length)) && r.End.Add(fsm.Turnaround).After(w.Wait.Earliest)
+					took := r.Provision.Before(w.Wait.Latest.Add(w.Wait.Length)) && r.End.Add(model.Turnaround).After(w.Wait.Earliest)
 					if now, ok := h.r.FSM.View().Reservation(w.ID); ok && now.State == api.StateWaitlisted && !was[r.ID] &&
 						r.State != api.StateWaitlisted && r.Created.After(w.Created) && took {
 						behind[w.ID]++
 					}
 				}
-				if behind[w.ID] > fsm.PassedMax {
+				if behind[w.ID] > model.PassedMax {
 					rt.Fatalf("%s was passed by %d", w.Name, behind[w.ID])
 				}
 			}

@@ -15,6 +15,7 @@ import (
 	"vcn/daemon/control"
 	"vcn/daemon/control/controltest"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	amounts "vcn/internal/calendar"
 	"vcn/internal/caller"
 )
@@ -50,7 +51,7 @@ func kinds(list api.OfferList) string {
 	return strings.Join(out, " ")
 }
 
-func booked(t *testing.T, r *controltest.Rig, id string) fsm.Reservation {
+func booked(t *testing.T, r *controltest.Rig, id string) model.Reservation {
 	t.Helper()
 	now, ok := r.FSM.View().Reservation(id)
 	if !ok {
@@ -158,7 +159,7 @@ func TestOfferWhoseHostDiesIsTakenOnAnother(t *testing.T) {
 			dead = b.Host
 		}
 	}
-	r.Apply(fsm.HostStatusSet{Host: dead, Status: fsm.HostDead})
+	r.Apply(fsm.HostStatusSet{Host: dead, Status: model.HostDead})
 	res, err := r.Control.TakeOffer(t.Context(), caller.Caller{Project: "studio", Token: "op"}, list.Items[0].ID, "")
 	if err != nil {
 		t.Fatal(err)
@@ -197,7 +198,7 @@ func TestWindowStartsAsEarlyAsItFits(t *testing.T) {
 		slot := at(3*time.Hour, "2h")
 		slot.Latest = at(24*time.Hour, "").Start
 		res := reserve(t, r, specAt("lab", 3, slot))
-		free := busy.End.Add(fsm.Turnaround)
+		free := busy.End.Add(model.Turnaround)
 		if res.Provision.Before(free) || res.Provision.After(free.Add(time.Minute)) || res.Start.Second() != 0 {
 			t.Errorf("it is provisioned at %v and starts at %v; hosts are free from %v", res.Provision, res.Start, free)
 		}

@@ -11,6 +11,7 @@ import (
 	"vcn/daemon/control"
 	"vcn/daemon/control/controltest"
 	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // TestAYearOfABusyCentre_NoRace drives a control through a year: reservations, series, a
@@ -66,9 +67,9 @@ func (y *year) hosts() {
 	switch y.steps % 40 {
 	case 20:
 		y.dead = controltest.HostID(y.rng.IntN(4))
-		y.r.Apply(fsm.HostStatusSet{Host: y.dead, Status: fsm.HostDead})
+		y.r.Apply(fsm.HostStatusSet{Host: y.dead, Status: model.HostDead})
 	case 35:
-		y.r.Apply(fsm.HostStatusSet{Host: y.dead, Status: fsm.HostAlive})
+		y.r.Apply(fsm.HostStatusSet{Host: y.dead, Status: model.HostAlive})
 		y.r.SettleOnce()
 	}
 }
@@ -81,7 +82,7 @@ func (y *year) pass(t *testing.T, until time.Time) {
 			t.Fatal(err)
 		}
 		for _, x := range y.r.FSM.View().Hosts() { // those that have something to do
-			if v := y.r.FSM.View(); x.Status == fsm.HostAlive && v.AssignmentFor(x.ID).Index != y.seen[x.ID] {
+			if v := y.r.FSM.View(); x.Status == model.HostAlive && v.AssignmentFor(x.ID).Index != y.seen[x.ID] {
 				y.seen[x.ID] = y.r.Report(x.ID)
 			}
 		}

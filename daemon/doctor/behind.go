@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"vcn/api"
-	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // behindMax bounds the nodes that one finding names.
@@ -14,7 +14,7 @@ const behindMax = 20
 // where its owner decides. So the status of the hosts stays as it is.
 func (e *exam) behind() {
 	for r := range e.View.EachReservation() {
-		var nodes []*fsm.Node
+		var nodes []*model.Node
 		for i := range r.Nodes {
 			if r.Nodes[i].Lag.Lasts {
 				nodes = append(nodes, &r.Nodes[i])

@@ -9,6 +9,7 @@ import (
 	"vcn/daemon/control/controltest"
 	"vcn/daemon/doctor"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -19,13 +20,13 @@ func TestNodeThatLacksAChangeForLongIsFound(t *testing.T) {
 		t.Fatal(err)
 	}
 	rig.Settle()
-	rig.ReportNodes(func(o *fsm.Object) {
+	rig.ReportNodes(func(o *model.Object) {
 		if o.Node == api.FrontendName {
 			o.Config, o.Message = api.ConfigFailed, "no room"
 		}
 	})
 	wants(t, doctor.Examine(well(rig)))
-	ahead.Store(int64(fsm.UpdateFailsMax))
+	ahead.Store(int64(model.UpdateFailsMax))
 	rig.Apply(fsm.ClockAdvance{})
 	got := doctor.Examine(well(rig))
 	wants(t, got, "lab has not reached 1 node; frontend: no room")

@@ -8,6 +8,7 @@ import (
 	"vcn/daemon/control/controltest"
 	"vcn/daemon/doctor"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -21,14 +22,14 @@ func TestFindingOfABlockedGuestNamesTheFullStoreAtOnce(t *testing.T) {
 	h, _ := rig.FSM.View().Host(id(0))
 	h.Room = h.Room.Measured(40<<30, 20<<20)
 	rig.Apply(fsm.HostRegister{Host: h})
-	rig.ReportNodes(func(o *fsm.Object) { o.State, o.Blocked, o.BlockedBy = fsm.ObjPaused, true, r.Nodes[0].Volume })
+	rig.ReportNodes(func(o *model.Object) { o.State, o.Blocked, o.BlockedBy = model.ObjPaused, true, r.Nodes[0].Volume })
 	wants(t, doctor.Examine(well(rig)), "the store h0 is nearly full, and takes no new disks: 20MiB", "is paused: the store h0 is full")
 }
 
 func TestBookingWithALostVolumeIsAFinding(t *testing.T) {
 	rig := controltest.New(t, controltest.Options{})
 	rig.Apply(fsm.VolumeCreate{ID: "dv-1", Name: "course", Project: "studio", Host: id(2), SizeBytes: 1 << 30})
-	rig.Apply(fsm.HostStatusSet{Host: id(2), Status: fsm.HostDead})
+	rig.Apply(fsm.HostStatusSet{Host: id(2), Status: model.HostDead})
 	spec := controltest.Spec("date", 1)
 	spec.Slot.Start, spec.Volumes = time.Now().Add(24*time.Hour).Format(time.RFC3339), []api.VolumeMount{{Name: "course", Mount: "/home"}}
 	if _, err := rig.Control.Reserve(t.Context(), caller.Caller{Token: "op"}, spec); err != nil {
@@ -41,7 +42,7 @@ func TestBookingWithALostVolumeIsAFinding(t *testing.T) {
 func TestUnknownVolumeIsNothingToFix(t *testing.T) {
 	rig := controltest.New(t, controltest.Options{})
 	rig.Apply(fsm.GroupFounded{Era: 1})
-	rig.Apply(fsm.HostReport{Host: id(1), Applied: rig.FSM.Index(), Objects: []fsm.Object{{Kind: fsm.KindVolume, ID: "dv-1", State: fsm.ObjKept}}})
+	rig.Apply(fsm.HostReport{Host: id(1), Applied: rig.FSM.Index(), Objects: []model.Object{{Kind: model.KindVolume, ID: "dv-1", State: model.ObjKept}}})
 	rig.Apply(fsm.RemovalsAllow{})
 	report := doctor.Examine(well(rig))
 	if wants(t, report, "stores have 1 volume that the restored control state does not know"); report.Findings[0].Fixable {

@@ -7,6 +7,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/vitals"
 )
 
@@ -57,13 +58,13 @@ const (
 type exam struct {
 	Sight
 	Report
-	hosts []fsm.Host // without forgotten ones
+	hosts []model.Host // without forgotten ones
 }
 
 // Examine returns all that is wrong, the worst first.
 func Examine(s Sight) Report {
-	e := &exam{Sight: s, hosts: slices.DeleteFunc(s.View.Machines(), func(h fsm.Host) bool { return h.Status == fsm.HostForgotten })}
-	slices.SortFunc(e.hosts, func(a, b fsm.Host) int { return cmp.Compare(a.Name, b.Name) })
+	e := &exam{Sight: s, hosts: slices.DeleteFunc(s.View.Machines(), func(h model.Host) bool { return h.Status == model.HostForgotten })}
+	slices.SortFunc(e.hosts, func(a, b model.Host) int { return cmp.Compare(a.Name, b.Name) })
 	e.leader()
 	e.paths()
 	for i := range e.hosts {

@@ -11,6 +11,7 @@ import (
 	"vcn/daemon/control/controltest"
 	"vcn/daemon/doctor"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 	"vcn/internal/vitals"
 )
@@ -104,7 +105,7 @@ func TestFindingsRestOnWhatHostsDo(t *testing.T) {
 	}
 }
 
-func reserve(t *testing.T, rig *controltest.Rig) *fsm.Reservation {
+func reserve(t *testing.T, rig *controltest.Rig) *model.Reservation {
 	t.Helper()
 	r, err := rig.Control.Reserve(t.Context(), caller.Caller{Token: "op", Name: "operator", Project: "studio"}, controltest.Spec("lab", 2))
 	if err != nil {
@@ -128,8 +129,8 @@ func TestAReservationThatMakesNoStepIsFound(t *testing.T) {
 	now, _ := rig.FSM.View().Reservation(r.ID)
 	rep, _ := rig.FSM.View().HostStatus(now.Nodes[0].Host)
 	for i, o := range rep.Objects {
-		if o.Kind == fsm.KindNode {
-			rep.Objects[i].State = fsm.ObjPaused
+		if o.Kind == model.KindNode {
+			rep.Objects[i].State = model.ObjPaused
 		}
 	}
 	rig.Apply(fsm.HostReport{Host: rep.Host, Applied: rep.Applied, Objects: rep.Objects})
@@ -150,7 +151,7 @@ func TestAFailedImageIsFoundAndItsRollsStayOutOfTheStatus(t *testing.T) {
 	rig := controltest.New(t, controltest.Options{})
 	reserve(t, rig)
 	img := rig.FSM.View().Images()[0]
-	rig.Apply(fsm.HostReport{Host: img.Builder, Objects: []fsm.Object{{Kind: fsm.KindImage, ID: img.Recipe, State: fsm.ObjFailed, Message: "no such package"}}})
+	rig.Apply(fsm.HostReport{Host: img.Builder, Objects: []model.Object{{Kind: model.KindImage, ID: img.Recipe, State: model.ObjFailed, Message: "no such package"}}})
 	got := doctor.Examine(well(rig))
 	wants(t, got, "no such package")
 	if len(got.Warnings) != 1 || strings.Contains(got.Warnings[0], "slurm") || got.Trouble == "" {
@@ -169,7 +170,7 @@ func TestAForgottenHostIsNotToBeStarted(t *testing.T) {
 		t.Fatal(err)
 	}
 	rig.Settle()
-	rig.Apply(fsm.HostStatusSet{Host: d.Host, Status: fsm.HostDead})
+	rig.Apply(fsm.HostStatusSet{Host: d.Host, Status: model.HostDead})
 	wants(t, doctor.Examine(well(rig)), "it is dead since")
 	if _, err := rig.Control.Forget(t.Context(), who, d.Host, api.ForgetRequest{Reason: "burnt"}); err != nil {
 		t.Fatal(err)

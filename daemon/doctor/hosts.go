@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"vcn/api"
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/vitals"
 )
 
@@ -22,7 +22,7 @@ const (
 )
 
 // host finds what is wrong with one host.
-func (e *exam) host(h *fsm.Host) {
+func (e *exam) host(h *model.Host) {
 	m := e.Members[h.ID]
 	about := func(problem, remedy string) api.Finding {
 		return api.Finding{Kind: api.FindingHost, Host: h.Name, Problem: problem, Remedy: remedy}
@@ -32,7 +32,7 @@ func (e *exam) host(h *fsm.Host) {
 	case m.Blind && !m.Away:
 		e.alarm(about("it cannot see its nodes and disks", "look at libvirtd and at the volume store there; journalctl -u vcnd says what fails"))
 		return
-	case h.Status != fsm.HostAlive:
+	case h.Status != model.HostAlive:
 		e.find(about("it is "+h.Status+" since "+utc(h.StatusSince), start))
 		return
 	case m.Away:

@@ -6,7 +6,7 @@ import (
 
 	"vcn/daemon/control/controltest"
 	"vcn/daemon/doctor"
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -17,9 +17,9 @@ func TestClusterThatIsLateIsFoundAndExpectedLater(t *testing.T) {
 		t.Fatal(err)
 	}
 	for range 5 {
-		rig.ReportNodes(func(o *fsm.Object) {
+		rig.ReportNodes(func(o *model.Object) {
 			if o.Node == "compute-1" || o.Node == "compute-2" {
-				o.State = fsm.ObjBooting
+				o.State = model.ObjBooting
 			}
 		})
 	}

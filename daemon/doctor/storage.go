@@ -7,16 +7,17 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // stores finds stores that are down or nearly full, and hosts that cannot use the shared one.
 func (e *exam) stores() {
 	for store := range e.View.SharedStores() {
 		switch store.Status {
-		case fsm.HostDead:
+		case model.HostDead:
 			e.alarm(api.Finding{Kind: api.FindingStore, Problem: "the store " + store.Name + " cannot be reached, so none of its disks is made, moved or handed over",
 				Remedy: "see the warning of the host that leads, and ceph status"})
-		case fsm.HostAlive:
+		case model.HostAlive:
 			e.room(store)
 			for _, h := range e.hosts {
 				if h.StoreAddr == "" {
@@ -26,7 +27,7 @@ func (e *exam) stores() {
 		}
 	}
 	for _, h := range e.hosts {
-		if h.Status == fsm.HostAlive {
+		if h.Status == model.HostAlive {
 			e.room(&h)
 		}
 		if h.NoStoreKey && e.Members[h.ID].Votes {
@@ -36,7 +37,7 @@ func (e *exam) stores() {
 	}
 }
 
-func (e *exam) room(h *fsm.Host) {
+func (e *exam) room(h *model.Host) {
 	f := api.Finding{Kind: api.FindingStore, Remedy: "make room in its file system or pool, or move disks away: vcnctl volume move"}
 	switch left := api.Quantity(h.Room.FreeBytes).Short(); h.Room.Level {
 	case api.RoomFull:
@@ -94,7 +95,7 @@ func (e *exam) backups() {
 	}
 }
 
-func missingBackup(v *fsm.View, d *fsm.DataVolume, id string) api.Finding {
+func missingBackup(v *fsm.View, d *model.DataVolume, id string) api.Finding {
 	return api.Finding{Kind: api.FindingBackup, Problem: fmt.Sprintf("the backup %.8s of %s/%s is not in the repository any more", id, d.Project, v.DataName(d)),
 		Remedy: "make a new one: vcnctl volume backup " + v.DataName(d)}
 }
@@ -112,7 +113,7 @@ func Repository(v *fsm.View, missing []string, err error) (out []api.Finding) {
 	return out
 }
 
-func (e *exam) age(d *fsm.DataVolume) string {
+func (e *exam) age(d *model.DataVolume) string {
 	if d.Saved.IsZero() {
 		return "it has none"
 	}

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"vcn/api"
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/hostlist"
 )
 
@@ -30,7 +30,7 @@ const (
 func (e *exam) images() {
 	failed := 0
 	for _, img := range e.View.Images() {
-		if img.Digest != "" || img.Retired || img.State != fsm.ImageFailed && img.Failure == "" {
+		if img.Digest != "" || img.Retired || img.State != model.ImageFailed && img.Failure == "" {
 			continue
 		}
 		f := api.Finding{Kind: api.FindingImage, Things: e.waitingFor(img.Recipe), Remedy: "mend the cause, and build it again: vcnctl image build",
@@ -77,17 +77,17 @@ func (e *exam) objects() {
 	}
 	var out []api.Finding
 	kept := map[string][]string{}
-	for _, o := range v.ObjectsIn(fsm.ObjKept, fsm.ObjFailed) {
+	for _, o := range v.ObjectsIn(model.ObjKept, model.ObjFailed) {
 		what := o.Kind + " " + o.ID
 		if r, ok := v.Reservation(o.Reservation); ok {
 			what += " of " + r.Name
 		}
-		if o.State == fsm.ObjKept && o.Kind == fsm.KindVolume && fsm.IsDataID(o.ID) && v.KeepsDeleted() {
+		if o.State == model.ObjKept && o.Kind == model.KindVolume && model.IsDataID(o.ID) && v.KeepsDeleted() {
 			continue // see unknownVolumes
 		}
-		if o.State == fsm.ObjKept {
+		if o.State == model.ObjKept {
 			kept[o.Host] = append(kept[o.Host], what)
-		} else if img, ok := v.Image(o.ID); o.Kind != fsm.KindImage || !ok || img.Builder != o.Host { // images tells of builds
+		} else if img, ok := v.Image(o.ID); o.Kind != model.KindImage || !ok || img.Builder != o.Host { // images tells of builds
 			out = append(out, api.Finding{Kind: api.FindingFailed, Host: e.name(o.Host), Problem: what + ": " + o.Message, Remedy: "the host tries again by itself once the cause is gone"})
 		}
 	}
@@ -151,11 +151,11 @@ func (e *exam) bookings() {
 
 // late returns the end of a sentence about a cluster that is not ready when it was promised, or has nodes that
 // do not boot. It is empty for any other.
-func (e *exam) late(r *fsm.Reservation) string {
+func (e *exam) late(r *model.Reservation) string {
 	overdue := r.State == api.StateProvisioning && e.Now.Sub(r.Due()) > lateMax
 	var names []string
 	for i := range r.Nodes {
-		if n := &r.Nodes[i]; n.DoesNotBoot() || overdue && n.State != fsm.NodeReady {
+		if n := &r.Nodes[i]; n.DoesNotBoot() || overdue && n.State != model.NodeReady {
 			names = append(names, n.Name)
 		}
 	}
@@ -169,7 +169,7 @@ func (e *exam) late(r *fsm.Reservation) string {
 }
 
 // standsStill returns the end of a sentence about a reservation that has long made no step, or "".
-func (e *exam) standsStill(r *fsm.Reservation) string {
+func (e *exam) standsStill(r *model.Reservation) string {
 	late := func(t time.Time) bool { return e.Now.Sub(t) > StillMax }
 	switch {
 	case r.State == api.StateBooked && late(r.Provision):
@@ -179,7 +179,7 @@ func (e *exam) standsStill(r *fsm.Reservation) string {
 	case r.State == api.StateActive && late(r.End):
 		return "was to end at " + utc(r.End)
 	case r.State == api.StateEnding && late(r.StopAt):
-		last := e.View.LastEvents(1, func(ev *fsm.Event) bool { return ev.Reservation == r.ID })
+		last := e.View.LastEvents(1, func(ev *model.Event) bool { return ev.Reservation == r.ID })
 		if len(last) == 0 || late(last[0].Time) {
 			return "does not end: " + r.Message
 		}
@@ -191,23 +191,23 @@ func (e *exam) standsStill(r *fsm.Reservation) string {
 
 // nodesStandStill is standsStill for the nodes of a cluster. Nodes wait for each other, so a step of any
 // node counts for all.
-func (e *exam) nodesStandStill(r *fsm.Reservation) string {
-	var stuck *fsm.Node
+func (e *exam) nodesStandStill(r *model.Reservation) string {
+	var stuck *model.Node
 	moved, patience := r.Provision, StillMax
 	for i := range r.Nodes {
 		n := &r.Nodes[i]
-		paused := n.Migration == nil && strings.HasPrefix(n.Message, fsm.ObjPaused) && e.Now.Sub(n.Since) > pausedMax
-		if n.State == fsm.NodeStarting && (paused || e.View.Blocked(r, n) != "") {
+		paused := n.Migration == nil && strings.HasPrefix(n.Message, model.ObjPaused) && e.Now.Sub(n.Since) > pausedMax
+		if n.State == model.NodeStarting && (paused || e.View.Blocked(r, n) != "") {
 			return fmt.Sprintf("stands still: since %s %s on %s is %s", utc(n.Since), n.Name, e.name(n.Host), n.Message)
 		}
 		if n.Since.After(moved) {
 			moved = n.Since
 		}
-		if n.State == fsm.NodeWaiting {
+		if n.State == model.NodeWaiting {
 			patience = buildMax
 		}
 		// Jobs decide how long a worker drains.
-		rests := n.State == fsm.NodeReady && !n.Power.Off || n.State == fsm.NodeStopped && n.Power.Off || n.State == fsm.NodeDraining
+		rests := n.State == model.NodeReady && !n.Power.Off || n.State == model.NodeStopped && n.Power.Off || n.State == model.NodeDraining
 		if !rests && stuck == nil {
 			stuck = n
 		}

@@ -6,35 +6,36 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
 // accountOf returns a reservation and one of its accounts, if the caller may work as that account.
 // Everybody may use their own, and names its reservation by id. Members of the project may use any:
 // the consoles make them root there.
-func (s *Server) accountOf(who caller.Caller, ref FindIn, account string) (fsm.Reservation, api.User, error) {
+func (s *Server) accountOf(who caller.Caller, ref FindIn, account string) (model.Reservation, api.User, error) {
 	v := s.cfg.State.View()
 	if r, ok := v.Reservation(ref.ID); ok && r.Live() && !who.Reaches(r.Project) {
 		if u, ok := r.Account(account); ok && ownerIn(v, who).owns(&r, u) {
 			if err := checkNotSuspended(v, r.Project); err != nil {
-				return fsm.Reservation{}, api.User{}, err
+				return model.Reservation{}, api.User{}, err
 			}
 			return r, u, nil
 		}
 	}
 	r, err := ownedReservations.find(v, who, ref)
 	if err != nil {
-		return fsm.Reservation{}, api.User{}, err
+		return model.Reservation{}, api.User{}, err
 	}
 	if u, ok := r.Account(account); ok {
 		return r, u, nil
 	}
-	return fsm.Reservation{}, api.User{}, newProblem(http.StatusNotFound, api.CodeNotFound, fmt.Sprintf("%s has no account %.100s", r.Name, account), "")
+	return model.Reservation{}, api.User{}, newProblem(http.StatusNotFound, api.CodeNotFound, fmt.Sprintf("%s has no account %.100s", r.Name, account), "")
 }
 
 // accountOwner is what makes accounts a caller's own. The zero value owns none.
 type accountOwner struct {
-	link   fsm.Link // that the caller holds
+	link   model.Link // that the caller holds
 	member func(project, person string) bool
 	mail   string // that the provider has verified
 }
@@ -57,7 +58,7 @@ func ownerIn(v *fsm.View, who caller.Caller) (o accountOwner) {
 }
 
 // owns reports whether an account of a reservation is the caller's own.
-func (o accountOwner) owns(r *fsm.Reservation, u api.User) bool {
+func (o accountOwner) owns(r *model.Reservation, u api.User) bool {
 	switch {
 	case o.link.Course != "":
 		return o.link.Course == r.Course() && o.link.Holder == fsm.HolderOf(u)

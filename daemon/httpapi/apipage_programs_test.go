@@ -20,6 +20,7 @@ import (
 	"vcn/cluster/pki"
 	"vcn/daemon/control/controltest"
 	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // examplesPatience only ends what hangs. The Go example may have to be compiled with an empty cache.
@@ -73,7 +74,7 @@ func TestExamplesOfTheAPIPageRun(t *testing.T) {
 func (w *world) playHosts(ctx context.Context) {
 	for ctx.Err() == nil {
 		v := w.rig.FSM.View()
-		if slices.ContainsFunc(v.Reservations(fsm.ReservationFilter{}), func(r fsm.Reservation) bool {
+		if slices.ContainsFunc(v.Reservations(fsm.ReservationFilter{}), func(r model.Reservation) bool {
 			return r.State == api.StateProvisioning || r.State == api.StateEnding
 		}) {
 			w.rig.SettleOnce()

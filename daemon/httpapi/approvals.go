@@ -11,23 +11,24 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
-var ownedApprovals = owned[fsm.Approval]{
+var ownedApprovals = owned[model.Approval]{
 	byID:    (*fsm.View).Approval,
-	all:     func(v *fsm.View) iter.Seq[*fsm.Approval] { return pointers(v.Approvals()) },
-	name:    func(a *fsm.Approval) (string, string) { return a.Project, a.Offer.Name },
-	live:    func(_ *fsm.View, a *fsm.Approval) bool { return a.State == api.ApprovalPending },
-	created: func(a *fsm.Approval) time.Time { return a.Created },
+	all:     func(v *fsm.View) iter.Seq[*model.Approval] { return pointers(v.Approvals()) },
+	name:    func(a *model.Approval) (string, string) { return a.Project, a.Offer.Name },
+	live:    func(_ *fsm.View, a *model.Approval) bool { return a.State == api.ApprovalPending },
+	created: func(a *model.Approval) time.Time { return a.Created },
 	missing: "there is no request for approval %.100s", whereListed: "vcnctl approval list shows those there are",
 	ambiguous: "%d projects ask for a cluster named %.100s", howChosen: "give the request's id, or ?project=",
 }
 
 // ApprovalControl is the leader's part in requests for approval.
 type ApprovalControl interface {
-	AskApproval(ctx context.Context, who caller.Caller, req api.ApprovalRequest) (fsm.Approval, error)
-	CloseApproval(ctx context.Context, who caller.Caller, id string, state api.ApprovalState, d api.Decision) (fsm.Approval, error)
+	AskApproval(ctx context.Context, who caller.Caller, req api.ApprovalRequest) (model.Approval, error)
+	CloseApproval(ctx context.Context, who caller.Caller, id string, state api.ApprovalState, d api.Decision) (model.Approval, error)
 }
 
 func (s *Server) registerApprovals() {
@@ -44,7 +45,7 @@ func (s *Server) registerApprovals() {
 	addBody[api.Decision](s, repeats(always, operation("deny", http.MethodPost, one+"/deny", "Refuse a request for approval", "", 200, caller.ManageProjects, byName...)), s.decide(api.ApprovalDenied))
 }
 
-func showApproval(a *fsm.Approval) api.Approval {
+func showApproval(a *model.Approval) api.Approval {
 	out := api.Approval{ID: a.ID, Name: a.Offer.Name, Devices: a.Offer.Devices, Project: a.Project, State: a.State, By: a.By, Reason: a.Reason, Beyond: append([]string{}, a.Beyond...),
 		Start: a.Offer.Parts[0].Start, End: a.Offer.Parts[0].End, Workers: a.Offer.Workers, Shape: a.Offer.Shape, Held: a.Held,
 		Created: a.Created, Expires: a.Expires, DecidedBy: a.Decision.By, Answer: a.Decision.Reason, Reservation: a.Reservation}
@@ -63,7 +64,7 @@ func (s *Server) listApprovals(ctx context.Context, in *listApprovalsIn) (*listO
 	if err := checkListed(who, in.Project); err != nil {
 		return nil, err
 	}
-	rows := slices.SortedFunc(ownedApprovals.list(v, who, in.Project), func(a, b *fsm.Approval) int {
+	rows := slices.SortedFunc(ownedApprovals.list(v, who, in.Project), func(a, b *model.Approval) int {
 		return cmp.Or(cmp.Or(b.Closed, fsm.Forever).Compare(cmp.Or(a.Closed, fsm.Forever)), a.Created.Compare(b.Created))
 	})
 	var out []api.Approval
@@ -77,7 +78,7 @@ func (s *Server) getApproval(ctx context.Context, in *FindIn) (*oneOf[api.Approv
 	return s.approvalAnswer(ownedApprovals.find(s.cfg.State.View(), callerOf(ctx), *in))
 }
 
-func (s *Server) approvalAnswer(a fsm.Approval, err error) (*oneOf[api.Approval], error) {
+func (s *Server) approvalAnswer(a model.Approval, err error) (*oneOf[api.Approval], error) {
 	if err != nil {
 		return nil, err
 	}

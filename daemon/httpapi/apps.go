@@ -10,7 +10,7 @@ import (
 
 	"vcn/api"
 	"vcn/daemon/appproxy"
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -66,7 +66,7 @@ func (s *Server) openApp(ctx context.Context, in *appIn) (*oneOf[api.AppAddress]
 }
 
 // appOf returns a reservation and one of its applications, if the caller may open that as an account.
-func (s *Server) appOf(who caller.Caller, ref FindIn, account, name string) (fsm.Reservation, api.RollApp, error) {
+func (s *Server) appOf(who caller.Caller, ref FindIn, account, name string) (model.Reservation, api.RollApp, error) {
 	r, user, err := s.accountOf(who, ref, account)
 	if err != nil {
 		return r, api.RollApp{}, err

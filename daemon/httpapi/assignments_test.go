@@ -11,6 +11,7 @@ import (
 	"vcn/daemon/control/controltest"
 	"vcn/daemon/httpapi/agentclient"
 	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 func TestAHostThatAsksLateGetsOnlyTheDifference(t *testing.T) {
@@ -19,7 +20,7 @@ func TestAHostThatAsksLateGetsOnlyTheDifference(t *testing.T) {
 	w.rig.Settle()
 	booked, _ := w.rig.FSM.View().Reservation(r.ID)
 	id := booked.Nodes[1].Host
-	ask := func(after uint64) (a fsm.Assignment) {
+	ask := func(after uint64) (a model.Assignment) {
 		url := fmt.Sprintf("%s?index=%d&wait=1s&delta", agentclient.PathAssignment, after)
 		rec := httptest.NewRecorder()
 		w.hosts[controltest.HostID(0)].server.Internal().ServeHTTP(rec, httptest.NewRequestWithContext(asPeer(t.Context(), id), "GET", url, nil))
@@ -46,10 +47,10 @@ func TestAHostThatAsksLateGetsOnlyTheDifference(t *testing.T) {
 func TestHostsAreListedWithTheImagesThatTheyReport(t *testing.T) {
 	w := newWorld(t, controltest.Options{}, 3)
 	id := controltest.HostID(1)
-	w.rig.Apply(fsm.HostReport{Host: id, Objects: []fsm.Object{
-		{Kind: fsm.KindImage, ID: "r1", State: fsm.ObjReady, Digest: "whole"},
-		{Kind: fsm.KindImage, ID: "r2", State: fsm.ObjReady, Digest: "kernel", BootOnly: true},
-		{Kind: fsm.KindImage, ID: "r3", State: fsm.ObjWorking},
+	w.rig.Apply(fsm.HostReport{Host: id, Objects: []model.Object{
+		{Kind: model.KindImage, ID: "r1", State: model.ObjReady, Digest: "whole"},
+		{Kind: model.KindImage, ID: "r2", State: model.ObjReady, Digest: "kernel", BootOnly: true},
+		{Kind: model.KindImage, ID: "r3", State: model.ObjWorking},
 	}})
 	hosts := decode[api.List[api.Host]](t, w.op("GET", api.PathHosts, ""), 200).Items
 	if h := hosts[slices.IndexFunc(hosts, func(h api.Host) bool { return h.ID == id })]; !slices.Equal(h.Images, []string{"whole"}) {

@@ -15,6 +15,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/control/controltest"
 	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // TestThePublicCannotKeepHostsFromEachOther_Slow fills the public listener with
@@ -111,7 +112,7 @@ func TestABodyThatDribblesIsGivenUp(t *testing.T) {
 		poll := fmt.Sprintf("%s?after=%d&wait=60s", api.PathEvents, w.rig.FSM.View().Index())
 		io.WriteString(c, head("GET", poll, 0))
 		time.Sleep(50 * time.Second)
-		w.rig.Apply(fsm.HostStatusSet{Host: controltest.HostID(1), Status: fsm.HostDead})
+		w.rig.Apply(fsm.HostStatusSet{Host: controltest.HostID(1), Status: model.HostDead})
 		res, err = http.ReadResponse(r, nil)
 		if err != nil {
 			t.Fatal(err)

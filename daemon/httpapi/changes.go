@@ -11,6 +11,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -71,7 +72,7 @@ func (s *Server) changeReservation(ctx context.Context, in *changeIn) (*anyOut, 
 
 // keyOf is the key as the state remembers it: of one reservation, whether it was
 // asked for by name or by id, as the same text may be a key for another.
-func (in *changeIn) keyOf(r fsm.Reservation) string {
+func (in *changeIn) keyOf(r model.Reservation) string {
 	if in.Key == "" {
 		return ""
 	}
@@ -81,13 +82,13 @@ func (in *changeIn) keyOf(r fsm.Reservation) string {
 // before is the reservation that this request has changed when it came before, if
 // that is not the one found now: its name is another since, the one that it was
 // given, or it is over and a new one has its name.
-func (in *changeIn) before(v *fsm.View, who caller.Caller, found fsm.Reservation, newName *string) (fsm.Reservation, bool) {
-	changed := func(r fsm.Reservation) bool {
+func (in *changeIn) before(v *fsm.View, who caller.Caller, found model.Reservation, newName *string) (model.Reservation, bool) {
+	changed := func(r model.Reservation) bool {
 		_, _, ok := v.KeyOf(r.Project, in.keyOf(r))
 		return ok
 	}
 	if in.Key == "" || found.ID == in.ID || changed(found) {
-		return fsm.Reservation{}, false
+		return model.Reservation{}, false
 	}
 	for r := range ownedReservations.list(v, who, cmp.Or(in.Project, who.Project)) {
 		named := r.Name == in.ID || newName != nil && r.Name == *newName
@@ -95,11 +96,11 @@ func (in *changeIn) before(v *fsm.View, who caller.Caller, found fsm.Reservation
 			return *r, true
 		}
 	}
-	return fsm.Reservation{}, false
+	return model.Reservation{}, false
 }
 
 // shown is a reservation as it is after a command about it.
-func (s *Server) shown(r *fsm.Reservation, err error) (*anyOut, error) {
+func (s *Server) shown(r *model.Reservation, err error) (*anyOut, error) {
 	if err != nil {
 		return nil, err
 	}

@@ -13,6 +13,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/control/controltest"
 	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // advance carries the time into the state, as the leader does.
@@ -30,10 +31,10 @@ func (w *world) stopNodes() {
 			a := w.rig.FSM.View().AssignmentFor(h.ID)
 			rep := fsm.HostReport{Host: h.ID, Applied: a.Index}
 			for _, n := range a.Networks {
-				rep.Objects = append(rep.Objects, fsm.Object{Kind: fsm.KindNetwork, ID: fmt.Sprint(n.VLAN), Reservation: n.Reservation, State: fsm.ObjReady})
+				rep.Objects = append(rep.Objects, model.Object{Kind: model.KindNetwork, ID: fmt.Sprint(n.VLAN), Reservation: n.Reservation, State: model.ObjReady})
 			}
 			for _, v := range a.Volumes {
-				rep.Objects = append(rep.Objects, fsm.Object{Kind: fsm.KindVolume, ID: v.ID, Reservation: v.Reservation, Generation: v.Generation, State: fsm.ObjReady})
+				rep.Objects = append(rep.Objects, model.Object{Kind: model.KindVolume, ID: v.ID, Reservation: v.Reservation, Generation: v.Generation, State: model.ObjReady})
 			}
 			w.rig.Apply(rep)
 		}

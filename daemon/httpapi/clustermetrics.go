@@ -11,6 +11,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -164,10 +165,10 @@ var liveStates = []api.State{api.StateWaitlisted, api.StateBooked, api.StateProv
 func (s *Server) hostFamilies() families {
 	var out families
 	v := s.cfg.State.View()
-	statuses := map[string]int{fsm.HostAlive: 0, fsm.HostDead: 0}
+	statuses := map[string]int{model.HostAlive: 0, model.HostDead: 0}
 	for _, h := range s.newShower(v).hosts(s.cfg.Cluster.Members()) {
 		statuses[h.Status]++
-		if h.Status != fsm.HostAlive {
+		if h.Status != model.HostAlive {
 			continue
 		}
 		out.add(hostCPUs, float64(h.CPUs), h.Name)
@@ -212,7 +213,7 @@ func (s *Server) hostFamilies() families {
 	return out
 }
 
-func (f *families) provisioning(ready []fsm.Reservation) {
+func (f *families) provisioning(ready []model.Reservation) {
 	var took []float64
 	for i := range ready {
 		took = append(took, max(ready[i].ReadyAt.Sub(ready[i].Provision).Seconds(), 0))

@@ -10,7 +10,7 @@ import (
 
 	"vcn/api"
 	"vcn/daemon/control/controltest"
-	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // codeFor makes a code for one account of the reservation lab.
@@ -74,7 +74,7 @@ func TestAnswerToACodeSaysWhetherTheFrontendHasTheAccount(t *testing.T) {
 			{"anna", api.ConfigCurrent, w.rig.SettleOnce},
 			{"ben", api.ConfigUpdating, func() {}},
 			{"carl", api.ConfigFailed, func() {
-				w.rig.ReportNodes(func(o *fsm.Object) { o.Config, o.Message = api.ConfigFailed, "No space left on device" })
+				w.rig.ReportNodes(func(o *model.Object) { o.Config, o.Message = api.ConfigFailed, "No space left on device" })
 			}},
 		} {
 			code := w.codeFor(c.account).Code

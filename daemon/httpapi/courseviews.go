@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"vcn/api"
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -28,11 +28,11 @@ type listCoursesIn struct {
 
 // courseRows are the reservations of one course.
 type courseRows struct {
-	dates   []*fsm.Reservation
-	current *fsm.Reservation
+	dates   []*model.Reservation
+	current *model.Reservation
 }
 
-func (c *courseRows) add(r *fsm.Reservation) {
+func (c *courseRows) add(r *model.Reservation) {
 	c.dates = append(c.dates, r)
 	if c.current == nil || moreCurrent(r, c.current) {
 		c.current = r
@@ -44,7 +44,7 @@ var currency = map[api.State]int{api.StateActive: 6, api.StateReady: 5, api.Stat
 	api.StateBooked: 3, api.StateWaitlisted: 3, api.StateEnding: 2, api.StateParked: 1}
 
 // moreCurrent prefers the earlier of two dates to come, and the later of two that are past.
-func moreCurrent(a, b *fsm.Reservation) bool {
+func moreCurrent(a, b *model.Reservation) bool {
 	switch x, y := currency[a.State], currency[b.State]; {
 	case x != y:
 		return x > y
@@ -70,7 +70,7 @@ func (s *Server) listCourses(ctx context.Context, in *listCoursesIn) (*listOf[ap
 		byID[id].add(r)
 	}
 	search := strings.ToLower(strings.TrimSpace(in.Search))
-	found := func(r *fsm.Reservation) bool {
+	found := func(r *model.Reservation) bool {
 		return search == "" || strings.Contains(strings.ToLower(r.Name+"\n"+r.Spec.Title+"\n"+r.Project+"\n"+r.ID), search)
 	}
 	all = slices.DeleteFunc(all, func(c *courseRows) bool { return !in.All && !c.current.Live() || !slices.ContainsFunc(c.dates, found) })
@@ -130,7 +130,9 @@ func (s *shower) courseOf(rows *courseRows, who caller.Caller) api.Course {
 	if x, ok := s.v.Series(r.Series); ok {
 		c.ID, c.Name, c.Repeat, c.Each = x.ID, x.Name, x.Spec.Slot.Repeat, len(x.Spec.Each) > 0
 	}
-	slices.SortFunc(rows.dates, func(a, b *fsm.Reservation) int { return cmp.Or(a.Start.Compare(b.Start), cmp.Compare(a.Name, b.Name)) })
+	slices.SortFunc(rows.dates, func(a, b *model.Reservation) int {
+		return cmp.Or(a.Start.Compare(b.Start), cmp.Compare(a.Name, b.Name))
+	})
 	for _, r := range rows.dates {
 		d := api.CourseDate{ID: r.ID, Name: r.Name, State: r.State, Message: r.Message, Start: r.Start, End: r.End, Accounts: len(r.Spec.Users)}
 		for _, g := range r.Spec.Workers {

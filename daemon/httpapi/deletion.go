@@ -11,6 +11,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -18,7 +19,7 @@ import (
 type DeletionControl interface {
 	DeleteVolume(ctx context.Context, who caller.Caller, id string) error
 	PurgeVolume(ctx context.Context, who caller.Caller, id string) error
-	ReleaseAndPurge(ctx context.Context, who caller.Caller, id string) (*fsm.Reservation, error)
+	ReleaseAndPurge(ctx context.Context, who caller.Caller, id string) (*model.Reservation, error)
 	UndeleteVolume(ctx context.Context, who caller.Caller, id string, req api.VolumeUndelete) error
 	AdoptVolume(ctx context.Context, who caller.Caller, host, id string, req api.VolumeAdopt) error
 	DiscardVolume(ctx context.Context, who caller.Caller, host, id string) error
@@ -43,7 +44,7 @@ func (s *Server) registerDeletion() {
 	add(s, repeats(always, operation("purgeDeletedVolume", http.MethodDelete, deleted, "Remove a deleted volume for good, by its id",
 		"A snapshot or backup that is under way is finished first.", 202, caller.DeleteVolume, refusals...)),
 		func(ctx context.Context, in *FindIn) (*oneOf[api.Volume], error) {
-			return s.toDeleted(ctx, *in, func(d *fsm.DataVolume) bool { return d.Deleted != nil }, s.cfg.Control.PurgeVolume)
+			return s.toDeleted(ctx, *in, func(d *model.DataVolume) bool { return d.Deleted != nil }, s.cfg.Control.PurgeVolume)
 		})
 	add(s, operation("listUnknownVolumes", http.MethodGet, api.PathUnknownVolumes, "The data that stores have, and that a restored control state does not know",
 		"It stays until an operator adopts or discards it.", 200, caller.ReadHosts), s.listUnknown)
@@ -61,12 +62,12 @@ type PurgeIn struct {
 	Purge bool `query:"purge" doc:"its data cannot be taken back, and its schedules make no last copy"`
 }
 
-var ownedDeleted = owned[fsm.DataVolume]{
-	byID: func(v *fsm.View, id string) (fsm.DataVolume, bool) {
+var ownedDeleted = owned[model.DataVolume]{
+	byID: func(v *fsm.View, id string) (model.DataVolume, bool) {
 		d, ok := v.DataVolume(id)
 		return d, ok && d.Recoverable()
 	},
-	all:     func(v *fsm.View) iter.Seq[*fsm.DataVolume] { return pointers(v.DeletedVolumes("")) },
+	all:     func(v *fsm.View) iter.Seq[*model.DataVolume] { return pointers(v.DeletedVolumes("")) },
 	name:    ownedVolumes.name,
 	live:    meantByName,
 	missing: "there is no deleted volume %.100s", whereListed: "vcnctl volume list --deleted shows those there are",
@@ -74,8 +75,8 @@ var ownedDeleted = owned[fsm.DataVolume]{
 }
 
 // meantByName reports whether a deleted volume is the one that its name means in its project.
-func meantByName(v *fsm.View, d *fsm.DataVolume) bool {
-	meant := &fsm.DataVolume{Unused: true}
+func meantByName(v *fsm.View, d *model.DataVolume) bool {
+	meant := &model.DataVolume{Unused: true}
 	for o := range pointers(v.DeletedVolumes(d.Project)) {
 		if o.Name == d.Name && (meant.Unused || !o.Unused) {
 			meant = o
@@ -90,11 +91,11 @@ func (s *Server) listDeleted(ctx context.Context, in *listVolumesIn) (*listOf[ap
 
 // toDeleted does something to a deleted volume, and answers with it. It takes only an id, because a repeated request
 // with a name would hit the next volume of that name.
-func (s *Server) toDeleted(ctx context.Context, in FindIn, takes func(*fsm.DataVolume) bool, do func(context.Context, caller.Caller, string) error) (*oneOf[api.Volume], error) {
+func (s *Server) toDeleted(ctx context.Context, in FindIn, takes func(*model.DataVolume) bool, do func(context.Context, caller.Caller, string) error) (*oneOf[api.Volume], error) {
 	byID := ownedDeleted
-	byID.all = func(*fsm.View) iter.Seq[*fsm.DataVolume] { return pointers[fsm.DataVolume](nil) }
+	byID.all = func(*fsm.View) iter.Seq[*model.DataVolume] { return pointers[model.DataVolume](nil) }
 	byID.missing = "there is no deleted volume with the id %.100s"
-	byID.byID = func(v *fsm.View, id string) (fsm.DataVolume, bool) {
+	byID.byID = func(v *fsm.View, id string) (model.DataVolume, bool) {
 		d, ok := v.DataVolume(id)
 		return d, ok && takes(&d)
 	}
@@ -113,7 +114,7 @@ func (s *Server) undelete(ctx context.Context, in *changeVolumeIn) (*oneOf[api.V
 	if err := api.ReadStrict(bytes.NewReader(in.RawBody), BodyBytesMax, &req); err != nil {
 		return nil, err
 	}
-	return s.toDeleted(ctx, in.FindIn, func(d *fsm.DataVolume) bool { return d.Deleted != nil || d.Named() },
+	return s.toDeleted(ctx, in.FindIn, func(d *model.DataVolume) bool { return d.Deleted != nil || d.Named() },
 		func(ctx context.Context, who caller.Caller, id string) error {
 			return s.cfg.Control.UndeleteVolume(ctx, who, id, req)
 		})

@@ -12,6 +12,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/doctor"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -111,7 +112,7 @@ func (s *Server) leader() string {
 func (s *Server) examined() map[string]doctor.Member {
 	out := map[string]doctor.Member{}
 	for _, m := range s.cfg.Cluster.Members() {
-		out[m.HostID] = doctor.Member{Away: m.Status != fsm.HostAlive, Blind: m.Blind, Votes: votes(m.Raft), ClockAhead: m.ClockAhead, Vitals: m.Vitals}
+		out[m.HostID] = doctor.Member{Away: m.Status != model.HostAlive, Blind: m.Blind, Votes: votes(m.Raft), ClockAhead: m.ClockAhead, Vitals: m.Vitals}
 	}
 	return out
 }

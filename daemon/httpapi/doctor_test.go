@@ -8,6 +8,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/control/controltest"
 	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 func TestDoctorFindsWhatIsWrongAndAllowsRemovals(t *testing.T) {
@@ -27,9 +28,9 @@ func TestDoctorFindsWhatIsWrongAndAllowsRemovals(t *testing.T) {
 	}
 	host := controltest.HostID(1)
 	w.rig.Apply(fsm.GroupFounded{Era: 1, From: w.rig.FSM.View().Clock()})
-	w.rig.Apply(fsm.HostReport{Host: host, Applied: w.rig.FSM.Index(), Objects: []fsm.Object{
-		{Kind: fsm.KindVolume, ID: "v9", State: fsm.ObjKept}, {Kind: fsm.KindNetwork, ID: "150", State: fsm.ObjFailed, Message: "no such link"}}})
-	w.rig.Apply(fsm.HostStatusSet{Host: controltest.HostID(2), Status: fsm.HostDead})
+	w.rig.Apply(fsm.HostReport{Host: host, Applied: w.rig.FSM.Index(), Objects: []model.Object{
+		{Kind: model.KindVolume, ID: "v9", State: model.ObjKept}, {Kind: model.KindNetwork, ID: "150", State: model.ObjFailed, Message: "no such link"}}})
+	w.rig.Apply(fsm.HostStatusSet{Host: controltest.HostID(2), Status: model.HostDead})
 	var kinds []string
 	for _, f := range found("GET", api.PathDoctor) {
 		kinds = append(kinds, f.Kind)

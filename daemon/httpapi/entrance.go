@@ -13,7 +13,7 @@ import (
 
 	"vcn/api"
 	"vcn/daemon/httpapi/sshpool"
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -64,7 +64,7 @@ func (s *Server) entranceFor(ctx context.Context, q accessRequest) (_ entrance, 
 }
 
 // checkFrontend refuses a cluster whose frontend does not run.
-func (s *Server) checkFrontend(r *fsm.Reservation) error {
+func (s *Server) checkFrontend(r *model.Reservation) error {
 	switch {
 	case r.State == api.StateEnding && usable(r): // in its grace people save their work
 	case r.State == api.StateEnding && r.Outcome != api.StateParked, !r.Live():
@@ -76,7 +76,7 @@ func (s *Server) checkFrontend(r *fsm.Reservation) error {
 	case r.Nodes[0].Power.Off:
 		return newProblem(http.StatusConflict, api.CodeConflict, "the frontend of "+r.Name+" is stopped", "its owner can start it")
 	}
-	if h, ok := s.cfg.State.View().Host(r.Nodes[0].Host); !ok || h.Status != fsm.HostAlive {
+	if h, ok := s.cfg.State.View().Host(r.Nodes[0].Host); !ok || h.Status != model.HostAlive {
 		return carrierSilent()
 	}
 	return nil

@@ -9,6 +9,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -60,7 +61,7 @@ func (s *Server) eventPage(ctx context.Context, in EventsIn, reservation string)
 			last = rows[len(rows)-1].Index
 		}
 		sees := eventsSeenBy(v, callerOf(ctx))
-		rows = slices.DeleteFunc(rows, func(e fsm.Event) bool { return !sees(&e) })
+		rows = slices.DeleteFunc(rows, func(e model.Event) bool { return !sees(&e) })
 		page := api.EventList{Items: s.showEvents(v, rows), Index: max(v.Index(), after)}
 		if full { // there may be more: ask again after the last one
 			page.Index = last
@@ -88,7 +89,7 @@ func (s *Server) lastEvents(ctx context.Context, in EventsIn, reservation string
 	v := s.cfg.State.View()
 	sees := eventsSeenBy(v, callerOf(ctx))
 	show := s.newShower(v)
-	rows := v.LastEvents(in.Last, func(e *fsm.Event) bool {
+	rows := v.LastEvents(in.Last, func(e *model.Event) bool {
 		return (reservation == "" || e.Reservation == reservation) && strings.HasPrefix(e.Kind, in.Kind) &&
 			(in.Host == "" || show.host(e.Host) == in.Host) && (!in.Failures || api.IsFailure(e.Kind)) && sees(e)
 	})
@@ -97,12 +98,12 @@ func (s *Server) lastEvents(ctx context.Context, in EventsIn, reservation string
 
 // eventsSeenBy returns the filter for events. An event belongs to the project that it names, or else to
 // its reservation.
-func eventsSeenBy(v *fsm.View, who caller.Caller) func(*fsm.Event) bool {
+func eventsSeenBy(v *fsm.View, who caller.Caller) func(*model.Event) bool {
 	reaches := reachesReservation(v, who)
-	return func(e *fsm.Event) bool { return who.Reaches(e.Project) || reaches(e.Reservation) }
+	return func(e *model.Event) bool { return who.Reaches(e.Project) || reaches(e.Reservation) }
 }
 
-func (s *Server) showEvents(v *fsm.View, rows []fsm.Event) []api.Event {
+func (s *Server) showEvents(v *fsm.View, rows []model.Event) []api.Event {
 	show := s.newShower(v)
 	out := []api.Event{}
 	for i := range rows {

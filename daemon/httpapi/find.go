@@ -10,6 +10,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -27,34 +28,34 @@ type owned[T any] struct {
 }
 
 var (
-	ownedReservations = owned[fsm.Reservation]{
+	ownedReservations = owned[model.Reservation]{
 		byID:    (*fsm.View).Reservation,
 		all:     (*fsm.View).EachReservation,
-		name:    func(r *fsm.Reservation) (string, string) { return r.Project, r.Name },
-		live:    func(_ *fsm.View, r *fsm.Reservation) bool { return r.Live() },
-		created: func(r *fsm.Reservation) time.Time { return r.Created },
+		name:    func(r *model.Reservation) (string, string) { return r.Project, r.Name },
+		live:    func(_ *fsm.View, r *model.Reservation) bool { return r.Live() },
+		created: func(r *model.Reservation) time.Time { return r.Created },
 		missing: "there is no reservation %.100s", whereListed: "vcnctl list shows those there are (--all: also those that are over)",
 		ambiguous: "%d projects have a reservation named %.100s", howChosen: "give its id, or ?project=",
 	}
-	ownedSeries = owned[fsm.Series]{
+	ownedSeries = owned[model.Series]{
 		byID: (*fsm.View).Series,
-		all:  func(v *fsm.View) iter.Seq[*fsm.Series] { return pointers(v.AllSeries()) },
-		name: func(x *fsm.Series) (string, string) { return x.Project, x.Name },
-		live: func(v *fsm.View, x *fsm.Series) bool {
-			return slices.ContainsFunc(v.OfSeries(x.ID), func(r fsm.Reservation) bool { return r.Live() })
+		all:  func(v *fsm.View) iter.Seq[*model.Series] { return pointers(v.AllSeries()) },
+		name: func(x *model.Series) (string, string) { return x.Project, x.Name },
+		live: func(v *fsm.View, x *model.Series) bool {
+			return slices.ContainsFunc(v.OfSeries(x.ID), func(r model.Reservation) bool { return r.Live() })
 		},
-		created: func(x *fsm.Series) time.Time { return x.Created },
+		created: func(x *model.Series) time.Time { return x.Created },
 		missing: "there is no series %.100s", whereListed: "vcnctl series list shows those there are",
 		ambiguous: "%d series are named %.100s", howChosen: "give its id",
 	}
-	ownedVolumes = owned[fsm.DataVolume]{
-		byID: func(v *fsm.View, id string) (fsm.DataVolume, bool) {
+	ownedVolumes = owned[model.DataVolume]{
+		byID: func(v *fsm.View, id string) (model.DataVolume, bool) {
 			d, ok := v.DataVolume(id)
 			return d, ok && d.Of == "" && d.Deleted == nil && d.Replaces == ""
 		},
-		all:     func(v *fsm.View) iter.Seq[*fsm.DataVolume] { return pointers(v.DataVolumes("")) },
-		name:    func(d *fsm.DataVolume) (string, string) { return d.Project, d.Name },
-		live:    func(_ *fsm.View, d *fsm.DataVolume) bool { return d.GoneIndex == 0 },
+		all:     func(v *fsm.View) iter.Seq[*model.DataVolume] { return pointers(v.DataVolumes("")) },
+		name:    func(d *model.DataVolume) (string, string) { return d.Project, d.Name },
+		live:    func(_ *fsm.View, d *model.DataVolume) bool { return d.GoneIndex == 0 },
 		missing: "there is no data volume %.100s", whereListed: "vcnctl volume list shows those there are",
 		ambiguous: "%d projects have a data volume named %.100s", howChosen: "give its id, or ?project=",
 	}

@@ -10,6 +10,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -47,14 +48,14 @@ func (s *Server) listGuests(ctx context.Context, in *hostRefIn) (*listOf[api.Gue
 }
 
 // guestsOn returns the nodes of running clusters on a host, without counters.
-func guestsOn(v *fsm.View, h fsm.Host) (out []api.Guest) {
+func guestsOn(v *fsm.View, h model.Host) (out []api.Guest) {
 	for _, id := range v.OwnersOn(h.ID) {
 		r, ok := v.Reservation(id)
 		if !ok || !r.Running() && r.State != api.StateEnding {
 			continue
 		}
 		for _, n := range r.Nodes {
-			if state, stopped := n.Shown(); n.Host == h.ID && state != fsm.NodeGone {
+			if state, stopped := n.Shown(); n.Host == h.ID && state != model.NodeGone {
 				out = append(out, api.Guest{NodeUsage: api.NodeUsage{Name: n.Name, Host: h.Name, State: state, DiskWarning: n.Full}, Stopped: stopped,
 					Reservation: r.ID, Cluster: r.Name, Project: r.Project, CPUs: n.CPUs, MemoryBytes: n.MemoryBytes, DiskBytes: n.DiskBytes})
 			}

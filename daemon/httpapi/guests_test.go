@@ -7,6 +7,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/control/controltest"
 	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 func TestEachNodeIsAGuestOfItsHostWithItsOwnCounters(t *testing.T) {
@@ -33,7 +34,7 @@ func TestEachNodeIsAGuestOfItsHostWithItsOwnCounters(t *testing.T) {
 func TestLastEventsAreChosenByHostAndByFailure(t *testing.T) {
 	w := newWorld(t, controltest.Options{}, 1)
 	r, _ := lab(w)
-	w.rig.Apply(fsm.HostStatusSet{Host: controltest.HostID(1), Status: fsm.HostDead})
+	w.rig.Apply(fsm.HostStatusSet{Host: controltest.HostID(1), Status: model.HostDead})
 	last := func(query string) []api.Event {
 		return decode[api.EventList](t, w.op("GET", api.PathEvents+"?last=1000&"+query, nil), 200).Items
 	}

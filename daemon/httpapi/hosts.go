@@ -8,6 +8,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -19,7 +20,7 @@ type HostControl interface {
 	EndMaintenance(ctx context.Context, who caller.Caller, host, id string) error
 	Drain(ctx context.Context, who caller.Caller, host string, req api.DrainRequest) error
 	EndDrain(ctx context.Context, who caller.Caller, host string) error
-	DrainOf(h fsm.Host) api.Drain
+	DrainOf(h model.Host) api.Drain
 	Loss(host string) (api.HostLoss, error)
 	Forget(ctx context.Context, who caller.Caller, host string, req api.ForgetRequest) (api.HostLoss, error)
 }
@@ -115,14 +116,14 @@ func toHost[T any](ctx context.Context, s *Server, in *hostIn, do func(context.C
 }
 
 // findHost looks a host up by id or name.
-func findHost(v *fsm.View, ref string) (fsm.Host, error) {
+func findHost(v *fsm.View, ref string) (model.Host, error) {
 	if h, ok := v.Host(ref); ok {
 		return h, nil
 	}
 	if h, ok := v.HostByName(ref); ok {
 		return h, nil
 	}
-	return fsm.Host{}, noHost(ref)
+	return model.Host{}, noHost(ref)
 }
 
 func noHost(ref string) error {
@@ -130,7 +131,7 @@ func noHost(ref string) error {
 }
 
 // cordonOf returns why a host takes nothing new, or nil.
-func cordonOf(h fsm.Host) *api.Cordon {
+func cordonOf(h model.Host) *api.Cordon {
 	if h.Cordoned == "" {
 		return nil
 	}
@@ -166,7 +167,7 @@ func (s *Server) endMaintenance(ctx context.Context, in *endMaintenanceIn) (*str
 	return nil, s.cfg.Control.EndMaintenance(ctx, callerOf(ctx), h.ID, in.Maintenance)
 }
 
-func maintenanceOf(h fsm.Host) []api.Maintenance {
+func maintenanceOf(h model.Host) []api.Maintenance {
 	var out []api.Maintenance
 	for _, m := range h.Maintenance {
 		out = append(out, api.Maintenance{ID: m.ID, Host: h.Name, Start: m.Start, End: m.End, Reason: m.Reason, By: m.By})

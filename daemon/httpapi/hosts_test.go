@@ -7,6 +7,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/control/controltest"
 	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 func TestCordonIsSeenWithReasonAndName(t *testing.T) {
@@ -30,7 +31,7 @@ func TestForgettingTellsWhatIsLost(t *testing.T) {
 	w := newWorld(t, controltest.Options{}, 1)
 	path := api.PathHosts + "/h2/forget"
 	decode[api.Problem](t, w.op("POST", path, api.ForgetRequest{}), 409) // it is alive
-	w.rig.Apply(fsm.HostStatusSet{Host: controltest.HostID(2), Status: fsm.HostDead})
+	w.rig.Apply(fsm.HostStatusSet{Host: controltest.HostID(2), Status: model.HostDead})
 	if l := decode[api.HostLoss](t, w.op("POST", path+"?dryRun=true", api.ForgetRequest{}), 200); l.Host != "h2" {
 		t.Errorf("a dry run says %+v", l)
 	}

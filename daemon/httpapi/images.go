@@ -9,6 +9,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -19,9 +20,9 @@ func (s *Server) listImages(ctx context.Context, _ *nothing) (*listOf[api.Image]
 
 // imagesSeenBy returns a function that tells of an image whether the asker may know of it. An image
 // names its rolls and packages, and those of a project are its own business.
-func imagesSeenBy(v *fsm.View, who caller.Caller) func(*fsm.Image) bool {
+func imagesSeenBy(v *fsm.View, who caller.Caller) func(*model.Image) bool {
 	if who.Reaches(caller.Site) {
-		return func(i *fsm.Image) bool { return i.Imported == nil || !i.Retired }
+		return func(i *model.Image) bool { return i.Imported == nil || !i.Retired }
 	}
 	named := map[string]bool{}
 	for r := range ownedReservations.list(v, who, "") {
@@ -34,7 +35,7 @@ func imagesSeenBy(v *fsm.View, who caller.Caller) func(*fsm.Image) bool {
 		own[r.ID()] = who.Reaches(r.Project)
 		hidden[r.ID()] = r.Project != caller.Site && !own[r.ID()]
 	}
-	return func(i *fsm.Image) bool {
+	return func(i *model.Image) bool {
 		switch {
 		case i.Imported != nil:
 			return !i.Retired && (i.Imported.Project == caller.Site || who.Reaches(i.Imported.Project))
@@ -48,7 +49,7 @@ func imagesSeenBy(v *fsm.View, who caller.Caller) func(*fsm.Image) bool {
 }
 
 // images returns the images for which keep is true.
-func (s *shower) images(keep func(*fsm.Image) bool) []api.Image {
+func (s *shower) images(keep func(*model.Image) bool) []api.Image {
 	out := []api.Image{}
 	for _, i := range s.v.Images() {
 		if keep(&i) {
@@ -61,7 +62,7 @@ func (s *shower) images(keep func(*fsm.Image) bool) []api.Image {
 	return out
 }
 
-func (s *shower) image(i fsm.Image) api.Image {
+func (s *shower) image(i model.Image) api.Image {
 	out := api.Image{Recipe: i.Recipe, Digest: i.Digest, Appliance: i.Appliance, OS: cmp.Or(i.OS, api.OSDebian12), Rolls: orEmpty(i.Rolls), Packages: i.Packages, Edition: i.Edition, Removed: i.Retired,
 		State: i.State, Message: i.Message, Failure: i.Failure, Output: i.Output, Size: api.Quantity(i.SizeBytes), SizeBytes: i.SizeBytes}
 	for _, id := range s.v.ImageHosts(i.Recipe) {
@@ -80,11 +81,11 @@ func (s *shower) image(i fsm.Image) api.Image {
 
 // imageNews adds what a reservation's images that are not built have to say. Once provisioning has
 // begun, its nodes tell of failures.
-func (s *shower) imageNews(out *api.Reservation, r *fsm.Reservation) {
+func (s *shower) imageNews(out *api.Reservation, r *model.Reservation) {
 	ahead := r.Live() && !r.Placed()
 	for _, appliance := range slices.Sorted(maps.Keys(r.Recipes)) {
 		img, _ := s.v.Image(r.Recipes[appliance])
-		if img.State == fsm.ImageWanted { // all have the same reason
+		if img.State == model.ImageWanted { // all have the same reason
 			out.Unchecked = cmp.Or(out.Unchecked, img.Message)
 		}
 		switch {

@@ -11,6 +11,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/control/controltest"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 	"vcn/rolls"
 )
@@ -52,7 +53,7 @@ func TestAProjectSeesOnlySharedImagesAndItsOwn(t *testing.T) {
 	check(ofAlpha, "alpha-hush")
 	check(ofBeta, "hashcat")
 	check(w.rig.Operator, "alpha-hush", "hashcat")
-	must[*fsm.Reservation](t)(w.rig.Control.Release(t.Context(), alpha, private.ID))
+	must[*model.Reservation](t)(w.rig.Control.Release(t.Context(), alpha, private.ID))
 	if err := w.rig.Control.RemoveRoll(t.Context(), alpha, "alpha-hush@1"); err != nil {
 		t.Fatal(err)
 	}
@@ -63,21 +64,21 @@ func TestABookingTellsOfTheFailuresOfItsImage(t *testing.T) {
 	w := newWorld(t, controltest.Options{}, 1)
 	r := w.bookLater("studio", "lab", nil)
 	img := w.rig.FSM.View().Images()[0]
-	report := func(o fsm.Object) string {
-		o.Kind, o.ID = fsm.KindImage, img.Recipe
-		w.rig.Apply(fsm.HostReport{Host: img.Builder, Objects: []fsm.Object{o}})
+	report := func(o model.Object) string {
+		o.Kind, o.ID = model.KindImage, img.Recipe
+		w.rig.Apply(fsm.HostReport{Host: img.Builder, Objects: []model.Object{o}})
 		return decode[api.Reservation](t, w.op(http.MethodGet, api.PathReservations+"/"+r.ID, nil), 200).Message
 	}
-	report(fsm.Object{State: fsm.ObjFailed, Message: "the mirror does not answer\nbefore that: much"})
-	if got := report(fsm.Object{State: fsm.ObjWorking, Message: "starting"}); !strings.Contains(got, "tried again") || !strings.HasSuffix(got, "the mirror does not answer") {
+	report(model.Object{State: model.ObjFailed, Message: "the mirror does not answer\nbefore that: much"})
+	if got := report(model.Object{State: model.ObjWorking, Message: "starting"}); !strings.Contains(got, "tried again") || !strings.HasSuffix(got, "the mirror does not answer") {
 		t.Errorf("while it is tried again: %q", got)
 	}
 	if got := decode[api.List[api.Image]](t, w.op(http.MethodGet, api.PathImages, nil), 200).Items; !slices.ContainsFunc(got, func(i api.Image) bool {
-		return i.State == fsm.ImageBuilding && strings.Contains(i.Failure, "mirror")
+		return i.State == model.ImageBuilding && strings.Contains(i.Failure, "mirror")
 	}) {
 		t.Errorf("the images are %+v", got)
 	}
-	if got := report(fsm.Object{State: fsm.ObjFailed, Message: "mkdri: not found", Lasting: true}); !strings.HasPrefix(got, "mkdri: not found; ") {
+	if got := report(model.Object{State: model.ObjFailed, Message: "mkdri: not found", Lasting: true}); !strings.HasPrefix(got, "mkdri: not found; ") {
 		t.Errorf("after a lasting failure: %q", got)
 	}
 }
@@ -98,20 +99,20 @@ func TestAProjectSeesTheImageThatItTriesWithTheOutputOfItsScripts(t *testing.T) 
 		}
 		return out
 	}
-	report := func(o fsm.Object) {
+	report := func(o model.Object) {
 		img := w.rig.FSM.View().Images()[0]
-		o.Kind, o.ID = fsm.KindImage, img.Recipe
-		w.rig.Apply(fsm.HostReport{Host: img.Builder, Objects: []fsm.Object{o}})
+		o.Kind, o.ID = model.KindImage, img.Recipe
+		w.rig.Apply(fsm.HostReport{Host: img.Builder, Objects: []model.Object{o}})
 	}
 	try("alpha")
-	report(fsm.Object{State: fsm.ObjFailed, Lasting: true, Message: "mkdri: not found", Output: strings.Repeat("x", 2*fsm.OutputBytesMax) + "the end"})
-	if got := seen("alpha"); len(got) != 1 || !strings.HasSuffix(got[0], "the end") || len(got[0]) != len("failed: ")+fsm.OutputBytesMax {
+	report(model.Object{State: model.ObjFailed, Lasting: true, Message: "mkdri: not found", Output: strings.Repeat("x", 2*model.OutputBytesMax) + "the end"})
+	if got := seen("alpha"); len(got) != 1 || !strings.HasSuffix(got[0], "the end") || len(got[0]) != len("failed: ")+model.OutputBytesMax {
 		t.Errorf("after a failure alpha sees %.100q", got)
 	}
-	if again := try("alpha"); again.State != fsm.ImageWanted || again.Output != "" {
+	if again := try("alpha"); again.State != model.ImageWanted || again.Output != "" {
 		t.Errorf("tried again it is %s, with %.100q", again.State, again.Output)
 	}
-	report(fsm.Object{State: fsm.ObjReady, Digest: "d", Output: "all done"})
+	report(model.Object{State: model.ObjReady, Digest: "d", Output: "all done"})
 	try("beta")
 	for project, want := range map[string][]string{"alpha": {"ready: all done"}, "beta": {"ready: all done"}, "gamma": nil} {
 		if got := seen(project); !slices.Equal(got, want) {

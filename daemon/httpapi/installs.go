@@ -12,6 +12,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -64,13 +65,13 @@ func (s *Server) registerInstalls() {
 }
 
 // installers are the hosts that install machines now.
-func (s *Server) installers(v *fsm.View) (out []fsm.Host) {
+func (s *Server) installers(v *fsm.View) (out []model.Host) {
 	for _, m := range s.cfg.Cluster.Members() {
-		if h, ok := v.Host(m.HostID); ok && m.Installs && m.Status == fsm.HostAlive {
+		if h, ok := v.Host(m.HostID); ok && m.Installs && m.Status == model.HostAlive {
 			out = append(out, h)
 		}
 	}
-	slices.SortFunc(out, func(a, b fsm.Host) int { return strings.Compare(a.Name, b.Name) })
+	slices.SortFunc(out, func(a, b model.Host) int { return strings.Compare(a.Name, b.Name) })
 	return out
 }
 
@@ -84,7 +85,7 @@ func (s *Server) installs(ctx context.Context, v *fsm.View) []api.Install {
 		}
 		for _, i := range list {
 			i.From = h.Name
-			if there, ok := v.HostByName(i.Name); ok && i.State == api.InstallRestarting && there.Status == fsm.HostAlive {
+			if there, ok := v.HostByName(i.Name); ok && i.State == api.InstallRestarting && there.Status == model.HostAlive {
 				i.State, i.Message = api.InstallJoined, ""
 			}
 			all = append(all, i)
@@ -109,12 +110,12 @@ func (s *Server) orderInstall(ctx context.Context, in *installIn) (*oneOf[api.In
 	if err != nil {
 		return nil, err
 	}
-	if h, ok := v.HostByName(req.Name); ok && h.Status != fsm.HostForgotten {
+	if h, ok := v.HostByName(req.Name); ok && h.Status != model.HostForgotten {
 		return nil, newProblem(http.StatusConflict, api.CodeConflict, "there is a host "+req.Name, "give the new one another name, or remove the old one: vcnctl host forget "+req.Name)
 	}
 	o := InstallOrder{InstallRequest: req}
 	for _, h := range s.newShower(v).hosts(s.cfg.Cluster.Members()) {
-		if h.Status == fsm.HostAlive && len(o.Hosts) < installHostsMax {
+		if h.Status == model.HostAlive && len(o.Hosts) < installHostsMax {
 			o.Hosts = append(o.Hosts, "https://"+h.APIAddress)
 		}
 	}
@@ -134,7 +135,7 @@ func (s *Server) orderInstall(ctx context.Context, in *installIn) (*oneOf[api.In
 }
 
 // installerFor returns the host that people mean, or the only one.
-func (s *Server) installerFor(v *fsm.View, ref string) (fsm.Host, error) {
+func (s *Server) installerFor(v *fsm.View, ref string) (model.Host, error) {
 	all := s.installers(v)
 	var names []string
 	for _, h := range all {
@@ -145,12 +146,12 @@ func (s *Server) installerFor(v *fsm.View, ref string) (fsm.Host, error) {
 	}
 	switch {
 	case len(all) == 0:
-		return fsm.Host{}, newProblem(http.StatusConflict, api.CodeConflict, "no host installs machines",
+		return model.Host{}, newProblem(http.StatusConflict, api.CodeConflict, "no host installs machines",
 			"write install: {interface: CARD} into the vcnd.yaml of a host with a card in the installation network, and restart its vcnd")
 	case ref == "":
-		return fsm.Host{}, newProblem(http.StatusConflict, api.CodeConflict, "several hosts install machines: "+strings.Join(names, ", "), "say which with --from")
+		return model.Host{}, newProblem(http.StatusConflict, api.CodeConflict, "several hosts install machines: "+strings.Join(names, ", "), "say which with --from")
 	}
-	return fsm.Host{}, api.Invalid("", []api.FieldError{{Field: "from", Value: ref, Want: "a host that installs machines: " + strings.Join(names, ", ")}})
+	return model.Host{}, api.Invalid("", []api.FieldError{{Field: "from", Value: ref, Want: "a host that installs machines: " + strings.Join(names, ", ")}})
 }
 
 func installNote(mac string) string { return "installs " + mac }
@@ -206,10 +207,10 @@ func (s *Server) cancelInstall(ctx context.Context, in *installRefIn) (*struct{}
 }
 
 // findInstall looks for a machine's installation on all hosts.
-func (s *Server) findInstall(ctx context.Context, ref string) (api.Install, fsm.Host, error) {
+func (s *Server) findInstall(ctx context.Context, ref string) (api.Install, model.Host, error) {
 	mac, err := api.ParseMAC(ref)
 	if err != nil {
-		return api.Install{}, fsm.Host{}, api.Invalid("", []api.FieldError{err.(api.FieldError)})
+		return api.Install{}, model.Host{}, api.Invalid("", []api.FieldError{err.(api.FieldError)})
 	}
 	v := s.cfg.State.View()
 	for _, i := range s.installs(ctx, v) {
@@ -218,11 +219,11 @@ func (s *Server) findInstall(ctx context.Context, ref string) (api.Install, fsm.
 			return i, h, nil
 		}
 	}
-	return api.Install{}, fsm.Host{}, newProblem(http.StatusNotFound, api.CodeNotFound, "nobody has ordered the installation of "+mac, "vcnctl host install --list shows those that were")
+	return api.Install{}, model.Host{}, newProblem(http.StatusNotFound, api.CodeNotFound, "nobody has ordered the installation of "+mac, "vcnctl host install --list shows those that were")
 }
 
 // askInstaller asks a host, which may be this one. A call about one machine is answered by its installation.
-func (s *Server) askInstaller(ctx context.Context, h fsm.Host, call installCall) ([]api.Install, error) {
+func (s *Server) askInstaller(ctx context.Context, h model.Host, call installCall) ([]api.Install, error) {
 	if h.ID == s.cfg.HostID {
 		return s.install(call)
 	}

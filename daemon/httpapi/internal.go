@@ -13,6 +13,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/httpapi/agentclient"
 	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // freshMax is how long a peer may not have heard from its leader and still
@@ -36,10 +37,10 @@ func (s *Server) Fresh() bool {
 // old state and does not know it: heartbeats do not say how far the log is. So
 // only the leader answers that, at once, after a barrier. Later ones may come
 // from any peer, since versions only rise and the agent takes no lower one.
-func (s *Server) Assignment(ctx context.Context, host string, after uint64, wait time.Duration) (fsm.Assignment, error) {
+func (s *Server) Assignment(ctx context.Context, host string, after uint64, wait time.Duration) (model.Assignment, error) {
 	v, err := s.awaitAssignment(ctx, host, after, wait)
 	if err != nil {
-		return fsm.Assignment{}, err
+		return model.Assignment{}, err
 	}
 	return v.AssignmentFor(host), nil
 }
@@ -149,7 +150,7 @@ func (s *Server) serveRoll(w http.ResponseWriter, r *http.Request) {
 }
 
 func (s *Server) serveReport(w http.ResponseWriter, r *http.Request) {
-	var in fsm.HostReport
+	var in model.HostReport
 	s.serveAgent(w, r, &in, func(ctx context.Context, sender string) (any, error) {
 		if in.Host != sender {
 			return nil, foreign(sender, in.Host)
@@ -267,7 +268,7 @@ func (s *Server) serveAgent(w http.ResponseWriter, r *http.Request, in any, do f
 // headerSender names the host whose report or registration another passes on.
 const headerSender = "X-Vcn-Sender"
 
-// reportBytesMax bounds a report: fsm.ObjectsMax objects are some 16 MiB.
+// reportBytesMax bounds a report: model.ObjectsMax objects are some 16 MiB.
 const reportBytesMax = 16 << 20
 
 // passOn hands an agent's request to the leader. The agent itself repeats it

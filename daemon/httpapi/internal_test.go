@@ -19,6 +19,7 @@ import (
 	"vcn/daemon/httpapi"
 	"vcn/daemon/httpapi/agentclient"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -82,7 +83,7 @@ func TestAgentsGetTheirAssignment(t *testing.T) {
 			if err != nil || first.Host != id {
 				t.Fatalf("%s: %+v, %v", id, first, err)
 			}
-			got := make(chan fsm.Assignment, 1)
+			got := make(chan model.Assignment, 1)
 			go func() {
 				a, err := c.Assignment(ctx, max(first.Version, 1))
 				if err != nil {
@@ -164,7 +165,7 @@ func TestReportAndRegisterReachTheLeader(t *testing.T) {
 		if now, _ := w.rig.FSM.View().Host(id); now.Version != "v-"+id {
 			t.Errorf("%s is registered as %+v", id, now)
 		}
-		rep := fsm.HostReport{Host: id, Applied: 1, Objects: []fsm.Object{{Kind: fsm.KindImage, ID: "r", State: fsm.ObjWorking, Message: "step"}}}
+		rep := model.HostReport{Host: id, Applied: 1, Objects: []model.Object{{Kind: model.KindImage, ID: "r", State: model.ObjWorking, Message: "step"}}}
 		if err := w.agent(id).Report(t.Context(), rep); err != nil {
 			t.Fatalf("%s: %v", id, err)
 		}
@@ -176,7 +177,7 @@ func TestReportAndRegisterReachTheLeader(t *testing.T) {
 
 func TestReportThroughAPeerThatDoesNotLead(t *testing.T) {
 	w := newWorld(t, controltest.Options{}, 3)
-	body, _ := json.Marshal(fsm.HostReport{Host: controltest.HostID(2)})
+	body, _ := json.Marshal(model.HostReport{Host: controltest.HostID(2)})
 	req := httptest.NewRequest("POST", agentclient.PathReport, bytes.NewReader(body))
 	rec := httptest.NewRecorder()
 	w.hosts[controltest.HostID(1)].server.Internal().ServeHTTP(rec, req.WithContext(asPeer(t.Context(), controltest.HostID(2))))
@@ -189,11 +190,11 @@ func TestAHostSpeaksForItselfOnly(t *testing.T) {
 	w := newWorld(t, controltest.Options{}, 3)
 	w.unchanged(func() {
 		c := w.agent(controltest.HostID(2))
-		err := c.Report(t.Context(), fsm.HostReport{Host: controltest.HostID(1)})
+		err := c.Report(t.Context(), model.HostReport{Host: controltest.HostID(1)})
 		if !errors.Is(err, agentclient.ErrRefused) {
 			t.Errorf("report for another: %v, want it refused", err)
 		}
-		err = c.Register(t.Context(), fsm.HostRegister{Host: fsm.Host{ID: controltest.HostID(0), Name: "mine-now"}})
+		err = c.Register(t.Context(), fsm.HostRegister{Host: model.Host{ID: controltest.HostID(0), Name: "mine-now"}})
 		if !errors.Is(err, agentclient.ErrRefused) {
 			t.Errorf("registration of another: %v, want it refused", err)
 		}
@@ -212,7 +213,7 @@ func TestAgentRetriesUntilTheLeaderIsBack(t *testing.T) {
 		w.setLeader("")
 		go func() { time.Sleep(4 * time.Second); w.setLeader(controltest.HostID(0)) }()
 		begin := time.Now()
-		if err := w.agent(controltest.HostID(2)).Report(t.Context(), fsm.HostReport{Host: controltest.HostID(2)}); err != nil {
+		if err := w.agent(controltest.HostID(2)).Report(t.Context(), model.HostReport{Host: controltest.HostID(2)}); err != nil {
 			t.Error(err)
 		}
 		if took := time.Since(begin); took < 4*time.Second || took > 9*time.Second {
@@ -275,7 +276,7 @@ func TestLeasesComeFromTheLeader(t *testing.T) {
 				t.Errorf("host %d gets %v, version %d, %v, want version %d", i, lasts, version, err, want)
 			}
 		}
-		w.rig.Apply(fsm.HostStatusSet{Host: controltest.HostID(2), Status: fsm.HostDead})
+		w.rig.Apply(fsm.HostStatusSet{Host: controltest.HostID(2), Status: model.HostDead})
 		if _, _, err := ask(2); !errors.Is(err, agentclient.ErrRefused) {
 			t.Errorf("a dead host gets a lease: %v", err)
 		}

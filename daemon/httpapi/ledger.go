@@ -13,6 +13,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/calendar"
 	"vcn/internal/caller"
 )
@@ -20,7 +21,7 @@ import (
 func (s *Server) registerLedger() {
 	add(s, operation("getLedger", http.MethodGet, api.PathLedger, "What was booked, ran and is refunded",
 		fmt.Sprintf("Of the caller's projects, with what runs now, in at most %d rows. Days are in UTC. "+
-			"Days and clusters are kept for this month and the %d before, and older months as sums.", api.LedgerRowsMax, fsm.LedgerDayMonths), 200, caller.Read),
+			"Days and clusters are kept for this month and the %d before, and older months as sums.", api.LedgerRowsMax, model.LedgerDayMonths), 200, caller.Read),
 		func(ctx context.Context, in *LedgerIn) (*oneOf[api.LedgerReport], error) {
 			v := s.cfg.State.View()
 			report, err := ledgerReport(v, callerOf(ctx), api.LedgerRequest(*in))

@@ -14,6 +14,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/control/controltest"
 	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // usedWorld has three cores of studio and two of physics for 8 hours from 22:00 on 31 March 2040. The
@@ -93,7 +94,7 @@ func TestLedgerReportSaysWhichMonthsAreSummed(t *testing.T) {
 			t.Errorf("a part of a summed month is answered with %+v", p)
 		}
 	}
-	w.rig.Apply(fsm.ProjectSet{Project: fsm.Project{Name: "studio"}})
+	w.rig.Apply(fsm.ProjectSet{Project: model.Project{Name: "studio"}})
 	list := decode[api.List[api.Project]](t, w.op("GET", api.PathProjects, nil), 200).Items
 	if len(list) != 1 || list[0].Reservations != 0 || (list[0].CPUSeconds+30)/60 != 3*450 {
 		t.Errorf("when its reservations are forgotten the projects are %+v", list)

@@ -8,6 +8,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -17,7 +18,7 @@ type LinkControl interface {
 	MakeLinks(ctx context.Context, who caller.Caller, course string, req api.LinksRequest) error
 	RevokeLink(ctx context.Context, who caller.Caller, course, account string) error
 	NoteLinkUsed(ctx context.Context, course, account string)
-	SetAccountKeys(ctx context.Context, who caller.Caller, course string, holder fsm.Holder, keys []string) error
+	SetAccountKeys(ctx context.Context, who caller.Caller, course string, holder model.Holder, keys []string) error
 }
 
 func (s *Server) registerLinks() {

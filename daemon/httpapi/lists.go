@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"vcn/api"
-	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 type listReservationsIn struct {
@@ -36,7 +36,7 @@ func (s *Server) listReservations(ctx context.Context, in *listReservationsIn) (
 	}
 	v := s.cfg.State.View()
 	search := strings.ToLower(strings.TrimSpace(in.Search))
-	var rows []*fsm.Reservation
+	var rows []*model.Reservation
 	for r := range ownedReservations.list(v, who, cmp.Or(in.Project, who.Project)) {
 		if (closed || r.Live()) && (in.State == "" || string(r.State) == in.State) &&
 			(search == "" || strings.Contains(r.Name+"\n"+strings.ToLower(r.Project)+"\n"+r.ID, search)) {
@@ -45,7 +45,7 @@ func (s *Server) listReservations(ctx context.Context, in *listReservationsIn) (
 	}
 	total := len(rows)
 	if in.Limit > 0 {
-		slices.SortStableFunc(rows, func(a, b *fsm.Reservation) int {
+		slices.SortStableFunc(rows, func(a, b *model.Reservation) int {
 			return cmp.Or(cmp.Compare(urgency(a), urgency(b)), a.Start.Compare(b.Start))
 		})
 		rows = rows[:min(in.Limit, total)]
@@ -64,7 +64,7 @@ func (s *Server) listReservations(ctx context.Context, in *listReservationsIn) (
 }
 
 // urgency orders reservations by how much people want to see them.
-func urgency(r *fsm.Reservation) int {
+func urgency(r *model.Reservation) int {
 	if r.Live() && len(r.Conditions) > 0 {
 		return 0
 	}

@@ -9,6 +9,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -100,7 +101,7 @@ func authenticateSession(v *fsm.View, id, text string, now time.Time) (bearer, *
 }
 
 // sessionBearer returns a person with the roles that they have now.
-func sessionBearer(v *fsm.View, s fsm.Session) bearer {
+func sessionBearer(v *fsm.View, s model.Session) bearer {
 	p, _ := v.Person(s.Person)
 	b := bearer{TokenID: s.ID, Kind: api.TokenProject, Person: p.ID, Note: p.Subject, Roles: membershipsOf(v, p.ID)}
 	if p.Issuer != api.IssuerInvited && p.Shown() != p.Subject { // people choose their names, and two may have the same

@@ -10,6 +10,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // pathName is asked by hosts without state: GET ?project=&name= answers a named.
@@ -67,7 +68,7 @@ func lookUp(v *fsm.View, project, name string) named {
 }
 
 // publicAddress is that of a cluster's frontend while hosts carry it.
-func publicAddress(r *fsm.Reservation) netip.Addr {
+func publicAddress(r *model.Reservation) netip.Addr {
 	if r.Bound && r.State != api.StateParked {
 		for i := range r.Nodes {
 			if r.Nodes[i].Role == api.RoleFrontend {

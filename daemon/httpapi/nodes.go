@@ -14,6 +14,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -65,7 +66,7 @@ func (s *Server) reinstall(ctx context.Context, in *powerIn) (*oneOf[api.Reserva
 }
 
 // toNodes reads a request about nodes, and has it done to the reservation of its path.
-func toNodes[T any](ctx context.Context, s *Server, in *powerIn, do func(context.Context, caller.Caller, string, T) (*fsm.Reservation, error)) (*oneOf[api.Reservation], error) {
+func toNodes[T any](ctx context.Context, s *Server, in *powerIn, do func(context.Context, caller.Caller, string, T) (*model.Reservation, error)) (*oneOf[api.Reservation], error) {
 	var req T
 	if err := api.ReadStrict(bytes.NewReader(in.RawBody), BodyBytesMax, &req); err != nil {
 		return nil, err
@@ -120,8 +121,8 @@ func (s *Server) nodeConsole(ctx context.Context, in *consoleIn) (*oneOf[api.Con
 }
 
 // carried returns a node of a cluster if a living host carries it.
-func carried(v *fsm.View, r *fsm.Reservation, name string) (*fsm.Node, error) {
-	var n *fsm.Node
+func carried(v *fsm.View, r *model.Reservation, name string) (*model.Node, error) {
+	var n *model.Node
 	var names []string
 	for i := range r.Nodes {
 		if names = append(names, r.Nodes[i].Name); r.Nodes[i].Name == name {
@@ -135,7 +136,7 @@ func carried(v *fsm.View, r *fsm.Reservation, name string) (*fsm.Node, error) {
 	if !r.Bound || !r.Live() || n.Host == "" {
 		return nil, newProblem(http.StatusConflict, api.CodeConflict, fmt.Sprintf("%s is %s: no host carries its nodes", r.Name, r.State), "")
 	}
-	if h, ok := v.Host(n.Host); ok && h.Status != fsm.HostAlive {
+	if h, ok := v.Host(n.Host); ok && h.Status != model.HostAlive {
 		return nil, newProblem(http.StatusConflict, api.CodeConflict, fmt.Sprintf("host %s, which carries %s and has its console, is %s", h.Name, name, h.Status), "")
 	}
 	return n, nil

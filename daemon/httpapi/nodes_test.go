@@ -13,6 +13,7 @@ import (
 	"vcn/daemon/control/controltest"
 	"vcn/daemon/httpapi"
 	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // lab is a cluster that runs, and its path.
@@ -39,12 +40,12 @@ func TestNodesAreStoppedStartedAndRestarted(t *testing.T) {
 		t.Helper()
 		return decode[api.Reservation](t, w.op("POST", one+"/power", body, header...), 202)
 	}
-	if n := nodeIn(t, power(`{"action":"stop","nodes":["compute-1"]}`), "compute-1"); n.State != fsm.NodeStopping || n.Message != "stopped by an operator" {
+	if n := nodeIn(t, power(`{"action":"stop","nodes":["compute-1"]}`), "compute-1"); n.State != model.NodeStopping || n.Message != "stopped by an operator" {
 		t.Errorf("it is %+v", n)
 	}
 	w.rig.Settle()
 	r := decode[api.Reservation](t, w.op("GET", one, nil), 200)
-	if n := nodeIn(t, r, "compute-1"); n.State != fsm.NodeStopping || !n.Stopped || len(r.Conditions) != 1 || r.Conditions[0].Message != "compute-1 was stopped by an operator" {
+	if n := nodeIn(t, r, "compute-1"); n.State != model.NodeStopping || !n.Stopped || len(r.Conditions) != 1 || r.Conditions[0].Message != "compute-1 was stopped by an operator" {
 		t.Errorf("stopped, it is %+v, and %+v", nodeIn(t, r, "compute-1"), r.Conditions)
 	}
 	power(`{"action":"start","nodes":["compute-1"]}`)
@@ -52,12 +53,12 @@ func TestNodesAreStoppedStartedAndRestarted(t *testing.T) {
 	restart := func() api.Reservation {
 		return power(`{"action":"restart","nodes":["compute-0","compute-1"],"now":true}`, api.HeaderIdempotencyKey, "k")
 	}
-	if n := nodeIn(t, restart(), "compute-0"); n.State != fsm.NodeStopping || n.Message != "cut off and restarted by an operator" {
+	if n := nodeIn(t, restart(), "compute-0"); n.State != model.NodeStopping || n.Message != "cut off and restarted by an operator" {
 		t.Errorf("it is %+v", n)
 	}
 	w.rig.Settle()
 	w.unchanged(func() {
-		if n := nodeIn(t, restart(), "compute-0"); n.State != fsm.NodeReady {
+		if n := nodeIn(t, restart(), "compute-0"); n.State != model.NodeReady {
 			t.Errorf("repeated under its key, it is %+v", n)
 		}
 		if p := w.op("POST", one+"/power", `{"action":"stop","nodes":["compute-0"]}`, api.HeaderIdempotencyKey, "k").problem(t); p.Code != api.CodeConflict {
@@ -132,7 +133,7 @@ func TestWorkersGetNewDisksAndNobodyElse(t *testing.T) {
 	w.rig.Settle()
 	w.unchanged(func() { ask() }) // repeated under its key
 	before, now := nodeIn(t, r, "compute-1"), nodeIn(t, decode[api.Reservation](t, w.op("GET", one, nil), 200), "compute-1")
-	if now.State != fsm.NodeReady || now.Renewing || now.Generation != before.Generation+1 || now.HostKey != before.HostKey || now.PrivateIP != before.PrivateIP {
+	if now.State != model.NodeReady || now.Renewing || now.Generation != before.Generation+1 || now.HostKey != before.HostKey || now.PrivateIP != before.PrivateIP {
 		t.Errorf("it was %+v and is %+v", before, now)
 	}
 }
@@ -213,7 +214,7 @@ func TestConsoleOfAHostThatDoesNotAnswerSaysSo(t *testing.T) {
 	if p := w.op("GET", path, nil).problem(t); p.Status != 503 || !strings.Contains(p.Detail, "does not answer") {
 		t.Errorf("cut off, it is %+v", p)
 	}
-	w.rig.Apply(fsm.HostStatusSet{Host: host.ID, Status: fsm.HostDead})
+	w.rig.Apply(fsm.HostStatusSet{Host: host.ID, Status: model.HostDead})
 	if p := w.op("GET", path, nil).problem(t); p.Status != 409 || !strings.Contains(p.Detail, "is dead") {
 		t.Errorf("dead, it is %+v", p)
 	}

@@ -12,7 +12,7 @@ import (
 
 	"vcn/api"
 	"vcn/daemon/control/controltest"
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -236,11 +236,11 @@ func TestEnumsAreTheWordsInUse(t *testing.T) {
 		{"Offer", "kind", []string{api.OfferExact, api.OfferLater, api.OfferFewer, api.OfferShape, api.OfferShorter, api.OfferSplit}},
 		{"FieldChange", "how", []string{api.HowInPlace, api.HowRolling, api.HowReplace, api.HowLosesData}},
 		{"AtEnd", "action", []string{api.EndRelease, api.EndPark}},
-		{"Node", "state", []string{fsm.NodeWaiting, fsm.NodeVolume, fsm.NodeStarting, fsm.NodeBooting, fsm.NodeReady, fsm.NodeDraining, fsm.NodeStopping, fsm.NodeGone, fsm.NodeLost}},
+		{"Node", "state", []string{model.NodeWaiting, model.NodeVolume, model.NodeStarting, model.NodeBooting, model.NodeReady, model.NodeDraining, model.NodeStopping, model.NodeGone, model.NodeLost}},
 		{"PowerRequest", "action", []string{api.PowerRestart, api.PowerStop, api.PowerStart}},
 		{"Node", "role", words(api.RoleFrontend, api.RoleWorker)},
 		{"Host", "classes", words(api.ClassGateway, api.ClassCompute, api.ClassStorage)},
-		{"Host", "status", []string{fsm.HostAlive, fsm.HostDead, fsm.HostLeft, "unknown"}},
+		{"Host", "status", []string{model.HostAlive, model.HostDead, model.HostLeft, "unknown"}},
 		{"Token", "kind", words(api.TokenOperator, api.TokenProject, api.TokenJoin, api.TokenFeed)},
 		{"TokenRequest", "kind", words(api.TokenOperator, api.TokenProject, api.TokenJoin)}, // feeds are made at their own route
 		{"Problem", "code", words(api.CodeInvalid, api.CodeUnauthorized, api.CodeForbidden, api.CodeNotFound, api.CodeConflict, api.CodeNoFit,

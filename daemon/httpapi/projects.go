@@ -10,6 +10,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -57,12 +58,12 @@ func (s *Server) registerProjects() {
 
 // findProject returns the row of a project, which has only a name if the operator has set nothing. A
 // project that the caller does not see is missing.
-func findProject(v *fsm.View, who caller.Caller, name string) (fsm.Project, error) {
+func findProject(v *fsm.View, who caller.Caller, name string) (model.Project, error) {
 	if who.Sees(name) && !who.Reaches(name) {
-		return fsm.Project{}, needsRole(who, name)
+		return model.Project{}, needsRole(who, name)
 	}
 	if !who.Reaches(name) || !v.HasProject(name) {
-		return fsm.Project{}, newProblem(http.StatusNotFound, api.CodeNotFound, fmt.Sprintf("there is no project %.100s", name), "vcnctl project list shows those there are")
+		return model.Project{}, newProblem(http.StatusNotFound, api.CodeNotFound, fmt.Sprintf("there is no project %.100s", name), "vcnctl project list shows those there are")
 	}
 	p, _ := v.Project(name)
 	p.Name = name

@@ -10,7 +10,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"vcn/api"
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -113,7 +113,7 @@ func oneWrong(field, value, want string) error {
 	return api.Invalid("one field is wrong", []api.FieldError{{Field: field, Value: value, Want: want}})
 }
 
-func (s *Server) created(r *fsm.Reservation, err error) (*reserveOut, error) {
+func (s *Server) created(r *model.Reservation, err error) (*reserveOut, error) {
 	if err != nil {
 		return nil, err
 	}

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"vcn/api"
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -61,10 +61,10 @@ func (s *Server) restartHost(ctx context.Context, in *hostIn) (*oneOf[api.Host],
 }
 
 // spared refuses to restart a host that is away, or without which the others have no majority.
-func spared(h fsm.Host, members []Member) error {
+func spared(h model.Host, members []Member) error {
 	voters, others, alive, votes := 0, 0, false, false
 	for _, m := range members {
-		lives, voter := m.Status == fsm.HostAlive, m.Raft == "leader" || m.Raft == "voter"
+		lives, voter := m.Status == model.HostAlive, m.Raft == "leader" || m.Raft == "voter"
 		if voter {
 			voters++
 		}
@@ -85,7 +85,7 @@ func spared(h fsm.Host, members []Member) error {
 }
 
 // restartAt restarts a host, which may be this one.
-func (s *Server) restartAt(ctx context.Context, h fsm.Host, req api.RestartRequest) error {
+func (s *Server) restartAt(ctx context.Context, h model.Host, req api.RestartRequest) error {
 	if h.ID == s.cfg.HostID {
 		return s.restartSelf(ctx, req)
 	}
@@ -142,7 +142,7 @@ func (s *Server) serveRestart(w http.ResponseWriter, r *http.Request) {
 // showProgram adds to a host what it gossips of its programs.
 func showProgram(h *api.Host, m Member) {
 	h.Version = cmp.Or(m.Program.Version, h.Version)
-	h.HostProgram = api.HostProgram{Ready: m.Status == fsm.HostAlive && !m.Blind, Started: timeOrNil(m.Program.Started), Newer: m.Program.Newer, NewerForTarget: m.Program.NewerTarget}
+	h.HostProgram = api.HostProgram{Ready: m.Status == model.HostAlive && !m.Blind, Started: timeOrNil(m.Program.Started), Newer: m.Program.Newer, NewerForTarget: m.Program.NewerTarget}
 }
 
 // upgradeWarnings tells of hosts that run another program than is installed on them, or than others
@@ -151,7 +151,7 @@ func upgradeWarnings(hosts []api.Host) []string {
 	var old []string
 	versions := map[string][]string{}
 	for _, h := range hosts {
-		if h.Status != fsm.HostAlive {
+		if h.Status != model.HostAlive {
 			continue
 		}
 		versions[h.Version] = append(versions[h.Version], h.Name)

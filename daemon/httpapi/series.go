@@ -6,7 +6,7 @@ import (
 	"net/http"
 
 	"vcn/api"
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -22,7 +22,7 @@ func (s *Server) registerSeries() {
 	add(s, repeats(always, operation("cancelSeries", http.MethodDelete, one, "Cancel all dates that have not begun", "", 202, caller.Release, byName...)), s.cancelSeries)
 }
 
-func (s *shower) series(x fsm.Series) api.Series {
+func (s *shower) series(x model.Series) api.Series {
 	out := api.Series{ID: x.ID, Name: x.Name, Project: x.Project, Zone: x.Spec.Slot.Zone, Repeat: x.Spec.Slot.Repeat, Except: x.Spec.Slot.Except,
 		Created: x.Created, Reservations: []api.Reservation{}}
 	for _, r := range s.v.OfSeries(x.ID) {

@@ -23,6 +23,7 @@ import (
 	"vcn/daemon/httpapi/agentclient"
 	"vcn/daemon/httpapi/sshpool"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 	"vcn/internal/claims"
 	"vcn/internal/vitals"
@@ -43,11 +44,11 @@ type State interface {
 // Control is what only the leader does. Errors are *api.Problem where the
 // asker can do something about them.
 type Control interface {
-	Reserve(ctx context.Context, who caller.Caller, spec api.Spec) (*fsm.Reservation, error)
+	Reserve(ctx context.Context, who caller.Caller, spec api.Spec) (*model.Reservation, error)
 	DryRun(ctx context.Context, who caller.Caller, spec api.Spec) (api.Plan, error)
-	Release(ctx context.Context, who caller.Caller, id string) (*fsm.Reservation, error)
-	ReserveWait(ctx context.Context, who caller.Caller, spec api.Spec, waitFor string) (*fsm.Reservation, error)
-	ReserveSeries(ctx context.Context, who caller.Caller, spec api.Spec, partial, dryRun bool) (api.SeriesResult, *fsm.Series, error)
+	Release(ctx context.Context, who caller.Caller, id string) (*model.Reservation, error)
+	ReserveWait(ctx context.Context, who caller.Caller, spec api.Spec, waitFor string) (*model.Reservation, error)
+	ReserveSeries(ctx context.Context, who caller.Caller, spec api.Spec, partial, dryRun bool) (api.SeriesResult, *model.Series, error)
 	ChangeSeries(ctx context.Context, who caller.Caller, id string, ch api.Change, dryRun bool) (api.SeriesResult, error)
 	ChangeSeriesFrom(ctx context.Context, who caller.Caller, id, from string, ch api.Change, dryRun bool) (api.SeriesResult, error)
 	CancelSeries(ctx context.Context, who caller.Caller, id string) error
@@ -55,26 +56,26 @@ type Control interface {
 	Offer(id string) (api.Offer, error)
 	HeldOffers(who caller.Caller) []api.Offer
 	ReleaseOffer(ctx context.Context, id string) error
-	TakeOffer(ctx context.Context, who caller.Caller, id, name string) (*fsm.Reservation, error)
+	TakeOffer(ctx context.Context, who caller.Caller, id, name string) (*model.Reservation, error)
 	ApprovalControl
-	Change(ctx context.Context, who caller.Caller, id string, ch api.Change, lossOf string) (*fsm.Reservation, error)
+	Change(ctx context.Context, who caller.Caller, id string, ch api.Change, lossOf string) (*model.Reservation, error)
 	PlanChange(ctx context.Context, who caller.Caller, id string, ch api.Change, lossOf string) (api.ChangePlan, error)
 	CreateCodes(ctx context.Context, who caller.Caller, id string, req api.CodesRequest) ([]api.KeyCode, error)
 	RevokeCode(ctx context.Context, who caller.Caller, id, account string) error
-	SetKey(ctx context.Context, code string, req api.KeyRequest) (*fsm.Reservation, string, error)
-	Park(ctx context.Context, who caller.Caller, id string, req api.ParkRequest) (*fsm.Reservation, error)
-	Keep(ctx context.Context, who caller.Caller, id string) (*fsm.Reservation, error)
+	SetKey(ctx context.Context, code string, req api.KeyRequest) (*model.Reservation, string, error)
+	Park(ctx context.Context, who caller.Caller, id string, req api.ParkRequest) (*model.Reservation, error)
+	Keep(ctx context.Context, who caller.Caller, id string) (*model.Reservation, error)
 	Waste(weeks int) api.Waste
-	Power(ctx context.Context, who caller.Caller, id string, req api.PowerRequest) (*fsm.Reservation, error)
-	Reinstall(ctx context.Context, who caller.Caller, id string, req api.ReinstallRequest) (*fsm.Reservation, error)
-	Resume(ctx context.Context, who caller.Caller, id string, slot api.Slot) (*fsm.Reservation, error)
+	Power(ctx context.Context, who caller.Caller, id string, req api.PowerRequest) (*model.Reservation, error)
+	Reinstall(ctx context.Context, who caller.Caller, id string, req api.ReinstallRequest) (*model.Reservation, error)
+	Resume(ctx context.Context, who caller.Caller, id string, slot api.Slot) (*model.Reservation, error)
 	PlanResume(ctx context.Context, id string, slot api.Slot) (api.Plan, error)
 	Explain(who caller.Caller, id string) (api.Explanation, error)
 	Calendar(who caller.Caller, from, until time.Time, project string) (api.Calendar, error)
 	Overview(who caller.Caller, q api.OverviewRequest) (api.Overview, error)
 	CalendarSlots(who caller.Caller, from, until time.Time, project string) []api.CalendarSlot
 	CreateFeed(ctx context.Context, who caller.Caller, req api.FeedRequest) (api.Feed, error)
-	CreateVolume(ctx context.Context, who caller.Caller, req api.VolumeRequest) (fsm.DataVolume, error)
+	CreateVolume(ctx context.Context, who caller.Caller, req api.VolumeRequest) (model.DataVolume, error)
 	ChangeVolume(ctx context.Context, who caller.Caller, id string, req api.VolumeChange) error
 	MoveVolume(ctx context.Context, who caller.Caller, id string, req api.VolumeMove) error
 	BackUpVolume(ctx context.Context, who caller.Caller, id string) error
@@ -102,20 +103,20 @@ type Control interface {
 	TryImages(ctx context.Context, project string, req api.ImageRequest) ([]string, error)
 	SignJoin(ctx context.Context, req api.JoinRequest, remote string) (api.JoinResponse, error)
 	RenewHost(ctx context.Context, host string, csr, old []byte) (cert []byte, err error)
-	RegisterHost(ctx context.Context, h fsm.Host) error
+	RegisterHost(ctx context.Context, h model.Host) error
 	Lease(ctx context.Context, host string, away bool) (lasts time.Duration, version uint64, err error)
-	Report(ctx context.Context, r fsm.HostReport) error
+	Report(ctx context.Context, r model.HostReport) error
 	Rolls(ctx context.Context, who caller.Caller) []api.Roll
 	Roll(ctx context.Context, who caller.Caller, ref string) (api.Roll, error)
 	AddRoll(ctx context.Context, who caller.Caller, archive []byte) (api.Roll, error)
 	CheckRoll(ctx context.Context, who caller.Caller, archive []byte) (api.Roll, error)
 	RemoveRoll(ctx context.Context, who caller.Caller, ref string) error
 	// Apps returns the web applications of a reservation's rolls.
-	Apps(r fsm.Reservation) []api.RollApp
+	Apps(r model.Reservation) []api.RollApp
 	// HostKey is the public ssh host key of a node, to pin; empty if there is none.
-	HostKey(r fsm.Reservation, node string) string
+	HostKey(r model.Reservation, node string) string
 	// AccountKey is the private ssh key with which an account logs in between the nodes; nil if there is none.
-	AccountKey(r fsm.Reservation, account string) []byte
+	AccountKey(r model.Reservation, account string) []byte
 	// Health says why what it does cannot go well on this host; nil for nothing.
 	Health() error
 }
@@ -179,7 +180,7 @@ type Config struct {
 	// for nothing more to say.
 	Health func() error
 	// Silence returns how long a host has not reported to this one, which leads. Nil: it is not known.
-	Silence func(h *fsm.Host) time.Duration
+	Silence func(h *model.Host) time.Duration
 	// Vouch returns which disks another host still has of this one, each asked for with its user, and
 	// for how long nobody else gets them. Nil: this host has no disks.
 	Vouch func(host string, disks map[string]string) (lasts time.Duration, kept []string)

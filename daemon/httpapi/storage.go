@@ -9,6 +9,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -65,7 +66,7 @@ type restoreVolumeIn struct {
 const homesOnFrontend = "they are on the disk of its frontend, and can have neither snapshot nor backup"
 
 // findVolume returns a data volume, or the homes of a cluster.
-func findVolume(v *fsm.View, who caller.Caller, in FindIn) (fsm.DataVolume, error) {
+func findVolume(v *fsm.View, who caller.Caller, in FindIn) (model.DataVolume, error) {
 	cluster, homes := api.HomesOf(in.ID)
 	if d, ok := v.DataVolume(in.ID); ok && d.Of != "" && who.Reaches(d.Project) {
 		return d, nil
@@ -74,7 +75,7 @@ func findVolume(v *fsm.View, who caller.Caller, in FindIn) (fsm.DataVolume, erro
 	}
 	r, err := ownedReservations.find(v, who, FindIn{cluster, in.Project})
 	if err != nil {
-		return fsm.DataVolume{}, err
+		return model.DataVolume{}, err
 	}
 	d, ok := v.HomesOf(&r)
 	switch {
@@ -127,14 +128,14 @@ func (s *Server) listBackups(ctx context.Context, in *listBackupsIn) (*listOf[ap
 }
 
 // copies returns how many copies the disks at a location have; 0 if there is no such store.
-func (s *shower) copies(l fsm.Location) int { return s.stores[l.Server()].copies }
+func (s *shower) copies(l model.Location) int { return s.stores[l.Server()].copies }
 
-func (s *shower) safety(d *fsm.DataVolume) api.Safety {
+func (s *shower) safety(d *model.DataVolume) api.Safety {
 	return api.Safety{Copies: s.copies(d.Location()), Saved: timeOrNil(d.Saved)}
 }
 
 // data lists the homes of a reservation, and its data volumes.
-func (s *shower) data(r *fsm.Reservation) (out []api.ClusterData) {
+func (s *shower) data(r *model.Reservation) (out []api.ClusterData) {
 	if !r.Live() {
 		return nil
 	}
@@ -151,7 +152,7 @@ func (s *shower) data(r *fsm.Reservation) (out []api.ClusterData) {
 	return out
 }
 
-func showSchedule(s fsm.Schedule) *api.VolumeSchedule {
+func showSchedule(s model.Schedule) *api.VolumeSchedule {
 	if s.Every == 0 {
 		return nil
 	}

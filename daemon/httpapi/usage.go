@@ -15,6 +15,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -86,7 +87,7 @@ func (s *Server) usage(ctx context.Context, in *usageQuery) (*oneOf[api.Usage], 
 }
 
 // notRunning says why a reservation has no nodes that use anything.
-func notRunning(r *fsm.Reservation) *api.Problem {
+func notRunning(r *model.Reservation) *api.Problem {
 	next := ""
 	switch {
 	case r.State == api.StateParked:
@@ -111,7 +112,7 @@ func (s *Server) collect(ctx context.Context, v *fsm.View, reservation string, w
 		switch {
 		case !known:
 			missing = "no host carries it yet"
-		case h.Status != fsm.HostAlive:
+		case h.Status != model.HostAlive:
 			missing = fmt.Sprintf("host %s is %s", h.Name, h.Status)
 		default:
 			wg.Go(func() {

@@ -13,6 +13,7 @@ import (
 	"vcn/daemon/control/controltest"
 	"vcn/daemon/httpapi"
 	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // metered lets each host tell what the nodes that it carries have used: a node's seconds of
@@ -128,10 +129,10 @@ func TestASilentHostHoldsUpNoOther(t *testing.T) {
 		h.meters = func(context.Context) ([]httpapi.Metered, error) { return nil, nil }
 		check("no machine")
 		h.meters = read
-		w.rig.Apply(fsm.HostStatusSet{Host: host.ID, Status: fsm.HostDead})
+		w.rig.Apply(fsm.HostStatusSet{Host: host.ID, Status: model.HostDead})
 		check("is dead")
 		if host.ID != controltest.HostID(0) {
-			w.rig.Apply(fsm.HostStatusSet{Host: host.ID, Status: fsm.HostAlive})
+			w.rig.Apply(fsm.HostStatusSet{Host: host.ID, Status: model.HostAlive})
 			h.broken = func(*http.Request) error { return errors.New("no route to host") }
 			check("does not answer")
 		}

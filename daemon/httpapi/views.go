@@ -9,6 +9,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/calendar"
 	"vcn/internal/caller"
 )
@@ -21,8 +22,8 @@ import (
 type shower struct {
 	v       *fsm.View
 	names   map[string]string // hosts by id
-	hostKey func(r fsm.Reservation, node string) string
-	apps    func(r fsm.Reservation) []api.RollApp
+	hostKey func(r model.Reservation, node string) string
+	apps    func(r model.Reservation) []api.RollApp
 	stores  map[string]storeFacts // by host ID
 	waiting map[string]int        // places in the waitlist by id, once one was asked for
 	reader  *caller.Caller        // set on routes that viewers may call
@@ -40,7 +41,7 @@ func (srv *Server) newShower(v *fsm.View) *shower {
 		s.names[h.ID] = h.Name
 	}
 	for _, h := range v.Hosts() {
-		if s.names[h.ID] = h.Name; h.Status != fsm.HostForgotten {
+		if s.names[h.ID] = h.Name; h.Status != model.HostForgotten {
 			s.stores[h.ID] = storeFacts{h.Class(), h.DiskCopies()}
 		}
 	}
@@ -55,7 +56,7 @@ func (s *shower) to(who caller.Caller) *shower {
 
 func (s *shower) host(id string) string { return cmp.Or(s.names[id], id) }
 
-func (s *shower) reservation(r fsm.Reservation) api.Reservation {
+func (s *shower) reservation(r model.Reservation) api.Reservation {
 	out := api.Reservation{
 		ID: r.ID, Name: r.Name, Project: r.Project, Owner: r.Owner, State: r.State, Message: r.Message,
 		Conditions: r.Conditions, Start: r.Start, End: r.End, Provision: r.Provision, Created: r.Created,
@@ -76,7 +77,7 @@ func (s *shower) reservation(r fsm.Reservation) api.Reservation {
 	}
 	for _, n := range r.Nodes {
 		state, stopped := n.Shown()
-		if n.Role == api.RoleFrontend && n.Renewal != nil && state == fsm.NodeReady {
+		if n.Role == api.RoleFrontend && n.Renewal != nil && state == model.NodeReady {
 			n.Message = "it packs the state of its services"
 		}
 		config, why := s.v.Config(&r, &n)
@@ -119,7 +120,7 @@ func (s *shower) reservation(r fsm.Reservation) api.Reservation {
 }
 
 // periods returns the times in which a reservation ran. The last one may still be open.
-func (s *shower) periods(r *fsm.Reservation) []api.Period {
+func (s *shower) periods(r *model.Reservation) []api.Period {
 	var out []api.Period
 	for i := range r.Periods {
 		p := &r.Periods[i]
@@ -131,7 +132,7 @@ func (s *shower) periods(r *fsm.Reservation) []api.Period {
 }
 
 // times adds what is said about the slot beyond its start and end.
-func (s *shower) times(out *api.Reservation, r *fsm.Reservation) {
+func (s *shower) times(out *api.Reservation, r *model.Reservation) {
 	switch {
 	case !r.ReadyAt.IsZero() && r.Provision.Before(r.Start): // what started at once was neither
 		early := int64(r.Start.Sub(r.ReadyAt) / time.Second)
@@ -155,7 +156,7 @@ func (s *shower) times(out *api.Reservation, r *fsm.Reservation) {
 }
 
 // pending is the change of a running cluster that is still under way.
-func pending(v *fsm.View, r *fsm.Reservation) *api.PendingChange {
+func pending(v *fsm.View, r *model.Reservation) *api.PendingChange {
 	p := &api.PendingChange{}
 	for i := range r.Nodes {
 		n := &r.Nodes[i]
@@ -201,7 +202,7 @@ func (s *shower) hosts(members []Member) []api.Host {
 	}
 	out := []api.Host{}
 	for _, h := range s.v.Machines() {
-		if h.Status == fsm.HostForgotten {
+		if h.Status == model.HostForgotten {
 			continue
 		}
 		free, m := h.Offered().Minus(s.v.Used(h.ID)).Max(fsm.Amounts{}), sight[h.ID]
@@ -231,7 +232,7 @@ func (s *shower) hosts(members []Member) []api.Host {
 }
 
 // devices adds the devices of a host, and a warning for each that is out of service.
-func (s *shower) devices(out *api.Host, h *fsm.Host) {
+func (s *shower) devices(out *api.Host, h *model.Host) {
 	free := map[string]int{}
 	for pool, n := range h.Pools().All() {
 		free[pool] = max(n-int(s.v.Used(calendar.Kind(pool).StockOf(h.ID))[calendar.Units]), 0)
@@ -245,7 +246,7 @@ func (s *shower) devices(out *api.Host, h *fsm.Host) {
 	}
 }
 
-func (s *shower) event(e fsm.Event) api.Event {
+func (s *shower) event(e model.Event) api.Event {
 	out := api.Event{Index: e.Index, Time: e.Time, Reservation: e.Reservation, Kind: e.Kind, Message: e.Message}
 	if e.Host != "" {
 		out.Host = s.host(e.Host)
@@ -285,13 +286,13 @@ func (s *Server) plainStatus(v *fsm.View) api.Status {
 	out.Warnings = append(upgradeWarnings(hosts), tokenWarnings(v, time.Now())...)
 	for _, h := range hosts {
 		out.Hosts++
-		if h.Status == fsm.HostAlive {
+		if h.Status == model.HostAlive {
 			out.HostsAlive++
 			out.Addresses = append(out.Addresses, h.APIAddress)
 		}
 		if votes(h.Raft) {
 			out.Seats++
-			if h.Status == fsm.HostAlive {
+			if h.Status == model.HostAlive {
 				out.Voters++
 			}
 		}
@@ -307,7 +308,7 @@ func (s *Server) plainStatus(v *fsm.View) api.Status {
 			out.Warnings = append(out.Warnings, h.Name+": "+text)
 		}
 		// The doctor warns of what is really left.
-		if size, free := h.StorageBytes, max(h.StorageBytes-v.Used(h.ID)[calendar.Storage], 0); h.Status == fsm.HostAlive && size > 0 && scarce(size, free) {
+		if size, free := h.StorageBytes, max(h.StorageBytes-v.Used(h.ID)[calendar.Storage], 0); h.Status == model.HostAlive && size > 0 && scarce(size, free) {
 			what := "local disks are free; give it a larger store"
 			if slices.Contains(h.Classes, api.ClassStorage) {
 				what = "volumes are free; give it a larger store, or add a storage host"

@@ -9,7 +9,7 @@ import (
 	"net/http"
 
 	"vcn/api"
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -38,7 +38,7 @@ func (s *Server) listVolumes(ctx context.Context, in *listVolumesIn) (*listOf[ap
 	return s.listVolumesOf(ctx, ownedVolumes, in.Project)
 }
 
-func (s *Server) listVolumesOf(ctx context.Context, kind owned[fsm.DataVolume], project string) (*listOf[api.Volume], error) {
+func (s *Server) listVolumesOf(ctx context.Context, kind owned[model.DataVolume], project string) (*listOf[api.Volume], error) {
 	who := callerOf(ctx)
 	if err := checkListed(who, project); err != nil {
 		return nil, err
@@ -74,7 +74,7 @@ func (s *Server) createVolume(ctx context.Context, in *createVolumeIn) (*oneOf[a
 }
 
 // shownVolume answers with a data volume as it is now.
-func (s *Server) shownVolume(d fsm.DataVolume) *oneOf[api.Volume] {
+func (s *Server) shownVolume(d model.DataVolume) *oneOf[api.Volume] {
 	v := s.cfg.State.View()
 	if now, ok := v.DataVolume(d.ID); ok {
 		d = now
@@ -130,7 +130,7 @@ func (s *Server) deleteVolume(ctx context.Context, in *PurgeIn) (*oneOf[api.Volu
 }
 
 // volume shows a data volume with the reservations that name it.
-func (s *shower) volume(d fsm.DataVolume) api.Volume {
+func (s *shower) volume(d model.DataVolume) api.Volume {
 	out := api.Volume{ID: d.ID, Name: s.v.DataName(&d), Project: d.Project, Owner: d.Owner, Size: api.Quantity(d.SizeBytes), SizeBytes: d.SizeBytes,
 		Host: s.host(d.Location().Server()), State: api.VolumeFree, Uses: []api.VolumeUse{}, Created: d.Created, Expires: timeOrNil(d.Expires),
 		Storage: s.stores[d.Location().Server()].class, Safety: s.safety(&d), SavedAs: d.SavedAs, Snapshots: showSchedule(d.Snapshots), Backups: showSchedule(d.Backups),

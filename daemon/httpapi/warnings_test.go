@@ -10,6 +10,7 @@ import (
 	"vcn/daemon/control/controltest"
 	"vcn/daemon/httpapi"
 	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // What people should know of a host that serves stands below the ok, in its line of
@@ -72,7 +73,7 @@ func (w warner) Members() []httpapi.Member {
 func TestStatusWarnsOfHostsThatVanishedTogether(t *testing.T) {
 	w := newWorld(t, controltest.Options{Hosts: 4}, 1)
 	for _, i := range []int{1, 2} {
-		w.rig.Apply(fsm.HostStatusSet{Host: controltest.HostID(i), Status: fsm.HostDead})
+		w.rig.Apply(fsm.HostStatusSet{Host: controltest.HostID(i), Status: model.HostDead})
 	}
 	got := decode[api.Status](t, w.op("GET", api.PathStatus, nil), 200).Warnings
 	if len(got) != 1 || !strings.Contains(got[0], "2 hosts vanished together") || !strings.Contains(got[0], "vcnctl host cordon") {

@@ -10,6 +10,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -34,7 +35,7 @@ func (s *Server) registerWorkspaces() {
 // workspace is an account with the dates that have it, the earliest first.
 type workspace struct {
 	user  api.User
-	dates []*fsm.Reservation
+	dates []*model.Reservation
 }
 
 // findWorkspace returns a workspace that the caller may use. It has only the dates on which the account
@@ -46,7 +47,7 @@ func findWorkspace(v *fsm.View, who caller.Caller, id string) (workspace, error)
 	switch {
 	case len(dates) > 0 && who.Reaches(dates[0].Project):
 		if len(w.dates) == 0 {
-			w = workspaceAmong(dates, account, func(*fsm.Reservation, api.User) bool { return true })
+			w = workspaceAmong(dates, account, func(*model.Reservation, api.User) bool { return true })
 		}
 	case len(w.dates) > 0:
 		return w, checkNotSuspended(v, dates[0].Project)
@@ -59,12 +60,12 @@ func findWorkspace(v *fsm.View, who caller.Caller, id string) (workspace, error)
 	return w, nil
 }
 
-func workspaceAmong(dates []*fsm.Reservation, account string, may func(*fsm.Reservation, api.User) bool) (w workspace) {
+func workspaceAmong(dates []*model.Reservation, account string, may func(*model.Reservation, api.User) bool) (w workspace) {
 	for _, r := range dates {
 		switch u, ok := r.Account(account); {
 		case !ok || !may(r, u):
 		case len(w.dates) == 0:
-			w = workspace{u, []*fsm.Reservation{r}}
+			w = workspace{u, []*model.Reservation{r}}
 		case fsm.HolderOf(u) == fsm.HolderOf(w.user):
 			w.dates = append(w.dates, r)
 		}
@@ -181,10 +182,10 @@ func (s *Server) showWorkspace(v *fsm.View, w workspace) api.Workspace {
 }
 
 // usable reports whether people can work on a reservation's frontend now, also in its grace.
-func usable(r *fsm.Reservation) bool {
+func usable(r *model.Reservation) bool {
 	switch r.State {
 	case api.StateReady, api.StateActive:
-		return r.Nodes[0].State == fsm.NodeReady
+		return r.Nodes[0].State == model.NodeReady
 	case api.StateEnding:
 		return !r.StopAt.IsZero() && !r.Nodes[0].Power.Off
 	}

@@ -9,7 +9,7 @@ import (
 
 	"vcn/api"
 	"vcn/daemon/config"
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops"
 	"vcn/hostops/facts"
 	"vcn/hostops/libvirt"
@@ -49,15 +49,15 @@ func (m *Machine) openHardware(ctx context.Context, c config.Config, log *slog.L
 
 // noteDevices keeps the devices for the record.
 func (m *Machine) noteDevices(list []hostops.Device) {
-	var out []fsm.Device
+	var out []model.Device
 	for _, d := range list {
-		out = append(out, fsm.Device{Pool: d.Pool, Address: d.Address, Card: d.Card, Fault: d.Fault})
+		out = append(out, model.Device{Pool: d.Pool, Address: d.Address, Card: d.Card, Fault: d.Fault})
 	}
 	m.devices.Store(&out)
 }
 
 // listDevices returns the devices for the record; the last ones if they cannot be read now.
-func (m *Machine) listDevices(ctx context.Context) []fsm.Device {
+func (m *Machine) listDevices(ctx context.Context) []model.Device {
 	if m.Devices == nil {
 		return nil
 	}

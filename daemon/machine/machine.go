@@ -14,6 +14,7 @@ import (
 	"vcn/daemon/identity"
 	"vcn/daemon/target"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops"
 	"vcn/hostops/facts"
 	"vcn/hostops/images"
@@ -40,10 +41,10 @@ type Machine struct {
 	Changed chan struct{}
 
 	facts      hostops.Facts
-	record     fsm.Host // the part of the host's record that does not change
-	storageMax int64    // capacity.storage; 0 for no limit
+	record     model.Host // the part of the host's record that does not change
+	storageMax int64      // capacity.storage; 0 for no limit
 	room       storeRoom
-	devices    atomic.Pointer[[]fsm.Device]
+	devices    atomic.Pointer[[]model.Device]
 }
 
 // Open reads what the machine is and opens a driver for each thing.
@@ -136,7 +137,7 @@ func (m *Machine) openStorage(ctx context.Context, c config.Config, id identity.
 
 // describe fills the record that the host registers.
 func (m *Machine) describe(c config.Config, id identity.Identity, network, version string) {
-	m.record = fsm.Host{
+	m.record = model.Host{
 		ID: id.HostID, Name: c.Name, Classes: c.Classes, Internal: c.Internal.Listen, API: c.APIAddress(),
 		Underlay: c.Address, FailureDomain: c.FailureDomain, Incarnation: id.Place.Incarnation,
 		CPUs: m.facts.CPUs, MemoryBytes: m.facts.MemoryBytes, ReserveBytes: fsm.HostReserve(m.facts.MemoryBytes),
@@ -163,7 +164,7 @@ func (m *Machine) changed() {
 
 // Sized returns this host's record with the present size and room of its store. Each advert calls it, and so Changed
 // tells of a store that fills.
-func (m *Machine) Sized(ctx context.Context) fsm.Host {
+func (m *Machine) Sized(ctx context.Context) model.Host {
 	h := m.record
 	if m.Volumes == nil {
 		return h
@@ -176,7 +177,7 @@ func (m *Machine) Sized(ctx context.Context) fsm.Host {
 }
 
 // Record returns the record that this host registers: Sized, which keys it lacks, its devices, and the engine of the target process.
-func (m *Machine) Record(ctx context.Context) fsm.Host {
+func (m *Machine) Record(ctx context.Context) model.Host {
 	h := m.Sized(ctx)
 	h.NoBackups, h.NoStoreKey = m.Backups == nil, m.Ceph != nil && !m.Ceph.HasKey()
 	if h.Devices = m.listDevices(ctx); m.Targets == nil {

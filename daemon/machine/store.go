@@ -17,7 +17,7 @@ import (
 
 	"vcn/daemon/config"
 	"vcn/daemon/identity"
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops"
 	"vcn/hostops/iscsi/targetd"
 	"vcn/hostops/rbd"
@@ -110,13 +110,13 @@ type storeRoom struct {
 	mu         sync.Mutex
 	asked      time.Time
 	totalBytes int64
-	left       fsm.StoreRoom
+	left       model.StoreRoom
 	err        error
 }
 
 // look returns the size of the store and what it has left, and calls changed if the latter is news. Both are zero if
 // the store cannot say. Then it gets nothing new, and what it holds goes on.
-func (r *storeRoom) look(ctx context.Context, v hostops.Volumes, changed func()) (totalBytes int64, left fsm.StoreRoom) {
+func (r *storeRoom) look(ctx context.Context, v hostops.Volumes, changed func()) (totalBytes int64, left model.StoreRoom) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if !r.asked.IsZero() && time.Since(r.asked) < roomEvery {

@@ -5,7 +5,7 @@ import (
 	"math"
 
 	"vcn/api"
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/calendar"
 	"vcn/placement"
 )
@@ -14,7 +14,7 @@ import (
 // those fields; all else counts in calendar.Amounts. A test in test/structure sees to that.
 
 // nodeShape returns a node's size as a specification has it.
-func nodeShape(n *fsm.Node) api.NodeShape {
+func nodeShape(n *model.Node) api.NodeShape {
 	return api.NodeShape{CPUs: n.CPUs, Memory: api.Quantity(n.MemoryBytes), Disk: api.Quantity(n.DiskBytes)}
 }
 
@@ -25,7 +25,7 @@ func withGuestOf(s, other api.NodeShape) api.NodeShape {
 }
 
 // resized returns a copy of a node with the cores and memory of a shape.
-func resized(n fsm.Node, s api.NodeShape) *fsm.Node {
+func resized(n model.Node, s api.NodeShape) *model.Node {
 	n.CPUs, n.MemoryBytes = s.CPUs, int64(s.Memory)
 	n.SetOverhead()
 	return &n
@@ -58,7 +58,7 @@ func numberText(of calendar.Info, n int64) string {
 }
 
 // fillNode sets the size of a node of the API.
-func fillNode(out *api.Node, n *fsm.Node) {
+func fillNode(out *api.Node, n *model.Node) {
 	out.CPUs, out.MemoryBytes, out.DiskBytes = n.CPUs, n.MemoryBytes, n.DiskBytes
 	out.Memory, out.Disk = api.Quantity(n.MemoryBytes), api.Quantity(n.DiskBytes)
 	out.Devices, out.Dedicated, out.Limits = n.Devices, n.Dedicated, n.Limits

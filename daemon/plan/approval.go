@@ -5,6 +5,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/placement"
 )
 
@@ -13,8 +14,8 @@ import (
 type AskApproval struct {
 	Spec   api.Spec // with its project
 	Owner  string
-	Asking fsm.Asking
-	Asked  fsm.Requested
+	Asking model.Asking
+	Asked  model.Requested
 	ID     string // of the request, as planned last
 }
 
@@ -40,7 +41,7 @@ func (a *AskApproval) propose(r *round) (*Proposal, error) {
 	}
 	o := s.out[0]
 	a.ID, o.offer.ID = d.id, fmt.Sprintf("%s-1", d.id)
-	h := fsm.Hold{ID: d.id, Project: d.spec.Project, Owner: a.Owner, Requested: a.Asked, Expires: expires, Offers: []fsm.HeldOffer{o.heldOffer()}}
+	h := model.Hold{ID: d.id, Project: d.spec.Project, Owner: a.Owner, Requested: a.Asked, Expires: expires, Offers: []model.HeldOffer{o.heldOffer()}}
 	return &Proposal{Steps: []Step{{Command: fsm.HoldPlace{Hold: h, Instead: own, Asking: &a.Asking}}}}, nil
 }
 
@@ -52,6 +53,6 @@ func approvedName(v *fsm.View, spec api.Spec) string {
 		if _, taken := v.ReservationByName(spec.Project, name); !taken {
 			return name
 		}
-		name = partSpec(spec, "", i, fsm.Promise{}).Name
+		name = partSpec(spec, "", i, model.Promise{}).Name
 	}
 }

@@ -6,6 +6,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/calendar"
 	"vcn/placement"
 )
@@ -38,7 +39,7 @@ func (a *Bind) propose(r *round) (*Proposal, error) {
 }
 
 // seatsGood reports whether all hosts of an owner's nodes can be used.
-func seatsGood(v *fsm.View, owner string, nodes []fsm.Node) bool {
+func seatsGood(v *fsm.View, owner string, nodes []model.Node) bool {
 	for i := range nodes {
 		seat := nodes[i].Seat()
 		if seat.Host == "" || !seat.Location().Placed() {
@@ -65,7 +66,7 @@ func hostServes(v *fsm.View, owner, id string) bool {
 // moveSeats finds new seats for a promise that cannot use all of its own. Seats on good hosts are
 // kept if possible. It also returns what the promise will hold beyond what it holds now. The
 // planner's lock is held.
-func (r *round) moveSeats(b *fsm.Reservation) (placement.Plan, *pending, error) {
+func (r *round) moveSeats(b *model.Reservation) (placement.Plan, *pending, error) {
 	s, err := r.site(b.ID, nil)
 	if err != nil {
 		return placement.Plan{}, nil, err
@@ -114,17 +115,17 @@ func unpinned(q placement.Request, kept bool) placement.Request {
 }
 
 // sit gives nodes the seats of a plan.
-func sit(nodes []fsm.Node, plan placement.Plan) {
+func sit(nodes []model.Node, plan placement.Plan) {
 	for i, s := range seats(plan) {
 		nodes[i].Sit(s)
 	}
 }
 
 // seats returns the seats of a plan as commands have them.
-func seats(plan placement.Plan) []fsm.Seat {
-	out := make([]fsm.Seat, 0, len(plan.Nodes))
+func seats(plan placement.Plan) []model.Seat {
+	out := make([]model.Seat, 0, len(plan.Nodes))
 	for _, a := range plan.Nodes {
-		out = append(out, fsm.Seat{Host: a.Host, Storage: a.Storage})
+		out = append(out, model.Seat{Host: a.Host, Storage: a.Storage})
 	}
 	return out
 }

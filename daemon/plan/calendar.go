@@ -7,6 +7,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/calendar"
 )
 
@@ -57,7 +58,7 @@ func (p *Planner) Calendar(from, until time.Time, project string, sees func(stri
 }
 
 // maintenanceAt returns why a host is under maintenance from a time on.
-func maintenanceAt(h fsm.Host, from time.Time) string {
+func maintenanceAt(h model.Host, from time.Time) string {
 	for _, m := range h.Maintenance {
 		if m.Start.Equal(from) {
 			return m.Reason
@@ -125,8 +126,8 @@ func calendarSlots(v *fsm.View, from, until time.Time, project string, sees func
 }
 
 // slotsWithin returns the reservations that are in a calendar. They must not be changed.
-func slotsWithin(v *fsm.View, from, until time.Time, project string, sees func(string) bool) []*fsm.Reservation {
-	var out []*fsm.Reservation
+func slotsWithin(v *fsm.View, from, until time.Time, project string, sees func(string) bool) []*model.Reservation {
+	var out []*model.Reservation
 	for r := range v.EachReservation() {
 		if project != "" && r.Project != project || !sees(r.Project) || !r.Start.Before(until) || !r.End.After(from) && r.State != api.StateParked {
 			continue
@@ -139,8 +140,8 @@ func slotsWithin(v *fsm.View, from, until time.Time, project string, sees func(s
 }
 
 // showSlots returns reservations as a calendar has them, by start.
-func showSlots(v *fsm.View, list []*fsm.Reservation) []api.CalendarSlot {
-	slices.SortFunc(list, func(a, b *fsm.Reservation) int { return cmp.Or(a.Start.Compare(b.Start), cmp.Compare(a.ID, b.ID)) })
+func showSlots(v *fsm.View, list []*model.Reservation) []api.CalendarSlot {
+	slices.SortFunc(list, func(a, b *model.Reservation) int { return cmp.Or(a.Start.Compare(b.Start), cmp.Compare(a.ID, b.ID)) })
 	out := make([]api.CalendarSlot, len(list))
 	for i, r := range list {
 		n := 0

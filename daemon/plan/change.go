@@ -8,6 +8,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // Change asks for a change of a reservation. It is made as a whole or not at all.
@@ -19,7 +20,7 @@ type Change struct {
 	// NewAccounts refuses to change accounts that exist: the caller may only add one.
 	NewAccounts bool
 	Sees        func(project string) bool
-	Asked       fsm.Requested
+	Asked       model.Requested
 	plan        *changePlan // from the last propose
 }
 
@@ -27,7 +28,7 @@ type Change struct {
 type changePlan struct {
 	*round
 	v    *fsm.View
-	r    fsm.Reservation
+	r    model.Reservation
 	ch   api.Change
 	sees func(project string) bool
 	// confirmed says that the caller accepts a loss of data.
@@ -35,7 +36,7 @@ type changePlan struct {
 
 	cmd      fsm.ReservationChange
 	times    slotTimes
-	joining  []fsm.Node // new workers of a running cluster
+	joining  []model.Node // new workers of a running cluster
 	fields   []api.FieldChange
 	proposal *Proposal
 	moves    relocations // promises of others that move for it
@@ -82,7 +83,7 @@ func (a *Change) propose(r *round) (*Proposal, error) {
 func (a *Change) workOutMoving(w *changePlan, why error) (*changePlan, error) {
 	changed := w.r
 	changed.Spec = w.cmd.Spec
-	changed.Nodes = slices.DeleteFunc(slices.Clone(w.cmd.Nodes), func(n fsm.Node) bool { return w.leaves(n.Name) })
+	changed.Nodes = slices.DeleteFunc(slices.Clone(w.cmd.Nodes), func(n model.Node) bool { return w.leaves(n.Name) })
 	if wantsRoom(why) && w.v.ParkQuota(&changed, &w.r) == nil { // else the state would refuse the change after the moves
 		if m, ok := w.search.find(); ok {
 			again, err := a.workOut(w.round, m)
@@ -127,7 +128,7 @@ func (a *Change) workOut(r *round, m relocations) (*changePlan, error) {
 	w.ch.AddGroups = withSiteLimits(v, api.Spec{Workers: w.ch.AddGroups}).Workers
 	rest := w.ch // without extra workers and those that are leaving already: they are not counted
 	rest.Remove = slices.DeleteFunc(slices.Clone(rest.Remove), func(name string) bool {
-		return slices.ContainsFunc(was.Nodes, func(n fsm.Node) bool { return n.Name == name && (n.Leaving || n.Extra()) })
+		return slices.ContainsFunc(was.Nodes, func(n model.Node) bool { return n.Name == name && (n.Leaving || n.Extra()) })
 	})
 	from := was.Spec
 	if w.ch.Zone != nil && *w.ch.Zone != was.Zone { // its times may be local ones of the old zone
@@ -309,7 +310,7 @@ func (a *Change) Show() api.ChangePlan {
 			n.Since = w.r.Nodes[i].Since
 		}
 		if w.leaves(n.Name) {
-			n.State, n.Stopped = fsm.NodeDraining, false
+			n.State, n.Stopped = model.NodeDraining, false
 		}
 		p.Nodes = append(p.Nodes, n)
 	}
@@ -317,4 +318,4 @@ func (a *Change) Show() api.ChangePlan {
 }
 
 // Reservation returns the reservation as it was when the change was planned last.
-func (a *Change) Reservation() *fsm.Reservation { return &a.plan.r }
+func (a *Change) Reservation() *model.Reservation { return &a.plan.r }

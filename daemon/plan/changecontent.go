@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"vcn/api"
-	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // content works out rolls and nodes.
@@ -105,7 +105,7 @@ func (w *changePlan) noteSoftware(d *draft) error {
 		return nil
 	}
 	how, note := api.HowInPlace, "images are built before the start"
-	made := slices.ContainsFunc(w.v.Volumes(w.r.ID), func(v fsm.Volume) bool { return v.Made })
+	made := slices.ContainsFunc(w.v.Volumes(w.r.ID), func(v model.Volume) bool { return v.Made })
 	said, rolling := "", false
 	if w.mayRollOut() && (made || w.r.Kept) {
 		said, rolling = w.rollOut(d)

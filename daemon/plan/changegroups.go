@@ -7,6 +7,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // newGroups checks the worker groups that come, and gives d the recipes that it lacks for them. These are made of
@@ -41,12 +42,12 @@ func (w *changePlan) newGroups(d *draft) (err error) {
 // checkNewGroup refuses a group that cannot join the nodes that exist.
 func (w *changePlan) checkNewGroup(g api.WorkerGroup, rolls []string) error {
 	switch {
-	case slices.ContainsFunc(w.r.Nodes, func(n fsm.Node) bool { return n.Group == g.Name }):
+	case slices.ContainsFunc(w.r.Nodes, func(n model.Node) bool { return n.Group == g.Name }):
 		return w.conflict("workers of an earlier group "+g.Name+" are still leaving", "add the group when they are gone, or choose another name")
 	case !g.Netboot():
 	case !hasRoll(rolls, api.NetbootRoll):
 		return w.conflict("it lacks the roll "+api.NetbootRoll+", which workers need to install themselves", "leave boot out, or give it that roll first (--rolls)")
-	case w.r.Running() && !slices.ContainsFunc(w.r.Nodes, func(n fsm.Node) bool { return n.Netboot && n.Appliance == g.Appliance && n.LeftIndex == 0 }):
+	case w.r.Running() && !slices.ContainsFunc(w.r.Nodes, func(n model.Node) bool { return n.Netboot && n.Appliance == g.Appliance && n.LeftIndex == 0 }):
 		return w.conflict("its frontend gets the images that workers install when it starts, and has none of "+g.Appliance,
 			"leave boot out; or park it, make this change, and resume it")
 	}
@@ -84,7 +85,7 @@ func (w *changePlan) keptWorkers() error {
 	if err := w.setCounts(leaving); err != nil {
 		return err
 	}
-	w.cmd.Nodes = slices.DeleteFunc(w.cmd.Nodes, func(n fsm.Node) bool { return leaving[n.Name] })
+	w.cmd.Nodes = slices.DeleteFunc(w.cmd.Nodes, func(n model.Node) bool { return leaving[n.Name] })
 	var come []string
 	for _, n := range w.joining {
 		come = append(come, n.Name)

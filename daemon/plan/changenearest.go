@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"vcn/api"
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/placement"
 )
 
@@ -29,7 +29,7 @@ func (w *changePlan) nearest(no *Refusal) error {
 	allows := func(q *quota, joining int) bool {
 		return q.check(w.demand(w.cmd.Nodes[:len(w.cmd.Nodes)-all+joining], w.times.end)) == nil
 	}
-	holds := heldInTheWay(w.v, inv, w.r.Project, "", w.now, func(inv *placement.Inventory, without []fsm.Hold) bool {
+	holds := heldInTheWay(w.v, inv, w.r.Project, "", w.now, func(inv *placement.Inventory, without []model.Hold) bool {
 		_, err := inv.Plan(w.withJoining(all))
 		return err == nil && allows(left.without(w.v, without), all)
 	})
@@ -57,7 +57,7 @@ func (w *changePlan) withJoining(n int) placement.Request {
 // not held.
 func (w *changePlan) offerFewer(n int) api.Offer {
 	g := w.joining[0]
-	stay := len(slices.DeleteFunc(slices.Clone(fsm.Fixed(w.r.Nodes)[1:]), func(old fsm.Node) bool { return w.leaves(old.Name) }))
+	stay := len(slices.DeleteFunc(slices.Clone(model.Fixed(w.r.Nodes)[1:]), func(old model.Node) bool { return w.leaves(old.Name) }))
 	now := w.now.UTC().Truncate(time.Second)
 	o := api.Offer{Kind: api.OfferFewer, Name: w.r.Name, Project: w.r.Project, Workers: stay + n,
 		Shape: nodeShape(&g),

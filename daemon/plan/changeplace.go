@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"vcn/api"
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/calendar"
 	"vcn/placement"
 )
@@ -43,7 +43,7 @@ func (w *changePlan) place() error {
 // would wait in vain and keep others out.
 func (w *changePlan) placeWaiting() error {
 	for i := range w.cmd.Nodes {
-		w.cmd.Nodes[i].Sit(fsm.Seat{})
+		w.cmd.Nodes[i].Sit(model.Seat{})
 	}
 	wait, shift := *w.r.Wait, w.times.start.Sub(w.r.Start)
 	differs := shift != 0 || wait.Length != w.times.end.Sub(w.times.start) || w.nodesDiffer()
@@ -116,7 +116,7 @@ func (w *changePlan) placeParked(s site) error {
 		return nil
 	}
 	if parkFor == w.r.Spec.ParkFor() { // new workers count from now on, although they have no disks yet
-		if err := w.quota().check(disksDemand(fsm.SizeOf(w.cmd.Nodes), w.now, w.r.ParkedUntil)); err != nil {
+		if err := w.quota().check(disksDemand(model.SizeOf(w.cmd.Nodes), w.now, w.r.ParkedUntil)); err != nil {
 			return noFit(err)
 		}
 		return nil
@@ -126,14 +126,14 @@ func (w *changePlan) placeParked(s site) error {
 		return invalid("", []api.FieldError{{Field: "atEnd.parkFor", Value: api.FormatDuration(parkFor),
 			Want: "more than the time since it was parked, " + w.clock(w.r.ParkedAt)}})
 	}
-	if err := w.quota().check(disksDemand(fsm.SizeOf(w.cmd.Nodes), w.now, until)); err != nil {
+	if err := w.quota().check(disksDemand(model.SizeOf(w.cmd.Nodes), w.now, until)); err != nil {
 		return noFit(err)
 	}
 	s.inv.Add(s.held...)
-	until = until.Add(fsm.Turnaround)
-	if free, blocks := s.inv.Extend(s.held, until); free.Before(until) && until.After(w.r.ParkedUntil.Add(fsm.Turnaround)) {
+	until = until.Add(model.Turnaround)
+	if free, blocks := s.inv.Extend(s.held, until); free.Before(until) && until.After(w.r.ParkedUntil.Add(model.Turnaround)) {
 		return &Refusal{Code: api.CodeNoFit, Detail: "its disks cannot be kept for so long", Reasons: w.blockers(reach{blocks: blocks}),
-			Until: w.clock(free.Add(-fsm.Turnaround)), Next: "keep them until " + w.clock(free.Add(-fsm.Turnaround)) + " at most"}
+			Until: w.clock(free.Add(-model.Turnaround)), Next: "keep them until " + w.clock(free.Add(-model.Turnaround)) + " at most"}
 	}
 	longer := slices.Clone(s.held)
 	for i := range longer {
@@ -145,7 +145,7 @@ func (w *changePlan) placeParked(s site) error {
 
 // nodesDiffer reports whether the change needs other nodes or images.
 func (w *changePlan) nodesDiffer() bool {
-	return !maps.Equal(w.cmd.Recipes, w.r.Recipes) || !slices.EqualFunc(w.cmd.Nodes, w.r.Nodes, func(a, b fsm.Node) bool {
+	return !maps.Equal(w.cmd.Recipes, w.r.Recipes) || !slices.EqualFunc(w.cmd.Nodes, w.r.Nodes, func(a, b model.Node) bool {
 		return a.Name == b.Name && a.SameShape(&b) && a.Limits == b.Limits
 	})
 }

@@ -8,6 +8,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/rolls"
 )
 
@@ -48,12 +49,12 @@ func named(roll string) func(id string) bool {
 
 // FrontendStays says why the frontend of a reservation can never get a new disk while the cluster goes on. It
 // is empty if it can.
-func (p *Planner) FrontendStays(v *fsm.View, r *fsm.Reservation) string {
+func (p *Planner) FrontendStays(v *fsm.View, r *model.Reservation) string {
 	return p.frontendStays(v, r, r.Rolls)
 }
 
 // frontendStays does that for a new disk with the rolls next.
-func (p *Planner) frontendStays(v *fsm.View, r *fsm.Reservation, next []string) string {
+func (p *Planner) frontendStays(v *fsm.View, r *model.Reservation, next []string) string {
 	if !r.HomesApart() {
 		return "it has the homes of all users on its disk"
 	}
@@ -99,7 +100,7 @@ func (w *changePlan) rollOut(d *draft) (text string, ok bool) {
 	after := w.r
 	after.Recipes = w.cmd.Recipes
 	outdated, tie := w.v.Outdated(&after), w.tying(d.rolls)
-	plan := fsm.Rollout{FrontendFirst: tie != "", FrontendStays: w.frontendStays(w.v, &w.r, d.rolls)}
+	plan := model.Rollout{FrontendFirst: tie != "", FrontendStays: w.frontendStays(w.v, &w.r, d.rolls)}
 	if w.ch.Deadline != nil {
 		plan.Patience = max(duration(*w.ch.Deadline), time.Second) // zero would be for ever
 	}
@@ -111,7 +112,7 @@ func (w *changePlan) rollOut(d *draft) (text string, ok bool) {
 	switch {
 	case tie != "":
 		waits = "the workers need a new frontend for " + tie
-	case slices.ContainsFunc(w.r.Nodes, func(n fsm.Node) bool { return n.Netboot }):
+	case slices.ContainsFunc(w.r.Nodes, func(n model.Node) bool { return n.Netboot }):
 		waits = "workers that boot from the network need a new frontend to serve their image"
 	}
 	if waits != "" && plan.FrontendStays != "" {
@@ -139,7 +140,7 @@ func (w *changePlan) rollOut(d *draft) (text string, ok bool) {
 
 // recipesInUse returns a recipe for each set of rolls that the disks of a reservation have beside its own.
 // Nodes and accounts that come need the secrets of these, too.
-func (p *Planner) recipesInUse(r *fsm.Reservation) (out []rolls.Recipe) {
+func (p *Planner) recipesInUse(r *model.Reservation) (out []rolls.Recipe) {
 	if r.Rollout == nil {
 		return nil
 	}

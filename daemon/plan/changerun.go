@@ -10,6 +10,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/calendar"
 )
 
@@ -136,7 +137,7 @@ func (w *changePlan) chooseLeaving() (map[string]bool, error) {
 	for _, g := range w.cmd.Spec.Workers {
 		shape[g.Name] = g.Size()
 	}
-	groups := map[string][]fsm.Node{}
+	groups := map[string][]model.Node{}
 	for _, n := range w.r.Nodes[1:] {
 		if !n.Extra() {
 			groups[n.Group] = append(groups[n.Group], n)
@@ -148,7 +149,7 @@ func (w *changePlan) chooseLeaving() (map[string]bool, error) {
 		}
 	}
 	for _, name := range w.ch.Remove {
-		if !slices.ContainsFunc(w.r.Nodes[1:], func(n fsm.Node) bool { return n.Name == name }) {
+		if !slices.ContainsFunc(w.r.Nodes[1:], func(n model.Node) bool { return n.Name == name }) {
 			return nil, invalid("", []api.FieldError{{Field: "remove", Value: name, Want: "a worker of " + w.r.Name}})
 		}
 		out[name] = true
@@ -162,7 +163,7 @@ func (w *changePlan) chooseLeaving() (map[string]bool, error) {
 			}
 		}
 		// Workers that are leaving already go first, then those with the highest numbers.
-		slices.SortStableFunc(nodes, func(a, b fsm.Node) int {
+		slices.SortStableFunc(nodes, func(a, b model.Node) int {
 			if a.Leaving != b.Leaving {
 				if a.Leaving {
 					return -1
@@ -191,14 +192,14 @@ func number(name string) int {
 func (w *changePlan) addJoining(leaving map[string]bool) {
 	counts := w.counts()
 	staying := map[string]int{}
-	for _, n := range fsm.Fixed(w.r.Nodes) {
+	for _, n := range model.Fixed(w.r.Nodes) {
 		if !leaving[n.Name] {
 			staying[n.Group]++
 		}
 	}
 	for _, g := range w.cmd.Spec.Workers {
-		for _, name := range fsm.FreeNames(g.Name, w.r.Nodes, counts[g.Name]-staying[g.Name]) {
-			n := fsm.WorkerOf(g, w.r.Spec.Storage, name)
+		for _, name := range model.FreeNames(g.Name, w.r.Nodes, counts[g.Name]-staying[g.Name]) {
+			n := model.WorkerOf(g, w.r.Spec.Storage, name)
 			n.SetOverhead()
 			w.joining = append(w.joining, n)
 		}
@@ -209,7 +210,7 @@ func (w *changePlan) addJoining(leaving map[string]bool) {
 // setCounts sets the specification's numbers of workers to those that there will be.
 func (w *changePlan) setCounts(leaving map[string]bool) error {
 	count := map[string]int{}
-	for _, n := range fsm.Fixed(w.cmd.Nodes)[1:] {
+	for _, n := range model.Fixed(w.cmd.Nodes)[1:] {
 		if !leaving[n.Name] {
 			count[n.Group]++
 		}
@@ -229,7 +230,7 @@ func (w *changePlan) setCounts(leaving map[string]bool) error {
 }
 
 // bind makes the secrets of nodes and accounts that are new to a running cluster.
-func (w *changePlan) bind(fresh []fsm.Node) (err error) {
+func (w *changePlan) bind(fresh []model.Node) (err error) {
 	r := w.r
 	r.Rolls, r.Users = w.cmd.Rolls, fsm.Accounts(api.Spec{Users: w.ch.Users})
 	if w.cmd.Reinstall { // other rolls may have other secrets

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"vcn/api"
-	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // promisedNodes changes the nodes of a cluster that does not exist yet. So everything changes in place.
@@ -14,7 +14,7 @@ func (w *changePlan) promisedNodes() error {
 	if len(w.ch.Remove) > 0 {
 		return w.conflict("its workers do not exist yet", "give a new count instead (--workers)")
 	}
-	seats := map[string]fsm.Node{}
+	seats := map[string]model.Node{}
 	for _, n := range w.r.Nodes {
 		seats[n.Name] = n
 	}
@@ -31,7 +31,7 @@ func (w *changePlan) promisedNodes() error {
 }
 
 // overheadAfter returns the overhead of a node after a change. A node that keeps its size books what it has booked.
-func overheadAfter(was, now fsm.Node) int64 {
+func overheadAfter(was, now model.Node) int64 {
 	if was.Guest() == now.Guest() {
 		return was.OverheadBytes
 	}
@@ -73,7 +73,7 @@ func (w *changePlan) keptNodes() error {
 	if err := w.keptWorkers(); err != nil {
 		return err
 	}
-	shapes := map[string]fsm.Node{}
+	shapes := map[string]model.Node{}
 	for _, n := range w.layOut() {
 		shapes[n.Group] = n // all nodes of a group are alike
 	}

@@ -7,13 +7,14 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // fixedUsers is the version of the roll users that cannot change accounts on a node that exists.
 const fixedUsers = "users@1.0"
 
 // HasFixedAccounts reports whether the nodes of a reservation cannot take a change of accounts.
-func HasFixedAccounts(r *fsm.Reservation) bool {
+func HasFixedAccounts(r *model.Reservation) bool {
 	return r.Placed() && slices.Contains(r.Rolls, fixedUsers)
 }
 

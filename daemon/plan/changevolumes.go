@@ -7,12 +7,13 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // volumes notes which data volumes come and go. Whether the calendar has them free is checked with the seats.
 func (w *changePlan) volumes() error {
 	old, now := w.r.Spec.Volumes, w.cmd.Spec.Volumes
-	come, gone := fsm.MountsWithout(now, old), fsm.MountsWithout(old, now)
+	come, gone := model.MountsWithout(now, old), model.MountsWithout(old, now)
 	if len(come)+len(gone) == 0 {
 		return nil
 	}
@@ -88,7 +89,7 @@ func (w *changePlan) checkPlugging(come []api.VolumeMount) error {
 }
 
 // changed returns the reservation with the data volumes that it holds after the change.
-func (w *changePlan) changed() *fsm.Reservation {
+func (w *changePlan) changed() *model.Reservation {
 	r := w.r
 	r.Spec.Volumes = w.cmd.Spec.Volumes
 	r.Plugs = w.r.PlugsAfter(w.cmd.Spec.Volumes)

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/calendar"
 	"vcn/placement"
 )
@@ -29,9 +29,9 @@ func (p *Planner) Check() error {
 		}
 	}
 	for _, b := range v.Overruns() {
-		want.Add(calendar.Booking{Host: b.Host, From: v.Clock(), Until: v.Clock().Add(fsm.Turnaround), Amounts: b.Amounts})
+		want.Add(calendar.Booking{Host: b.Host, From: v.Clock(), Until: v.Clock().Add(model.Turnaround), Amounts: b.Amounts})
 	}
-	instants = append(instants, v.Clock().Add(fsm.Turnaround).UnixNano())
+	instants = append(instants, v.Clock().Add(model.Turnaround).UnixNano())
 	for f := range p.inv.pending {
 		want.Add(f.bookings...)
 		for _, b := range f.bookings {

@@ -7,6 +7,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/calendar"
 )
 
@@ -24,12 +25,12 @@ func deletedBytes(v *fsm.View) map[string]int64 {
 // loses one at a time, and only if measured says that it has measured since it lost the last.
 func Purges(v *fsm.View, now time.Time, measured func(host string) bool) (out []fsm.VolumeDelete) {
 	all, kept, eased := v.DeletedVolumes(""), deletedBytes(v), map[string]bool{}
-	slices.SortStableFunc(all, func(a, b fsm.DataVolume) int { return min(len(a.Deleted.Owes), 1) - min(len(b.Deleted.Owes), 1) })
+	slices.SortStableFunc(all, func(a, b model.DataVolume) int { return min(len(a.Deleted.Owes), 1) - min(len(b.Deleted.Owes), 1) })
 	for _, d := range all {
 		h, _ := v.Host(d.Location().Server())
 		purge := fsm.VolumeDelete{ID: d.ID, Purge: true, Cause: api.CauseRoom, Modified: d.Modified}
 		switch size := h.Capacity()[calendar.Storage]; {
-		case v.BeingRead(&d) || h.Status != fsm.HostAlive:
+		case v.BeingRead(&d) || h.Status != model.HostAlive:
 			continue
 		case d.Overdue && now.Sub(d.Deleted.At) >= fsm.LastCopyWait:
 			purge.Cause = api.CauseExpired
@@ -46,7 +47,7 @@ func Purges(v *fsm.View, now time.Time, measured func(host string) bool) (out []
 
 // BackupsOf compares a data volume with all backups in the repository, the oldest first. A backup without the id of a
 // volume may be a namesake's, so it is never surplus.
-func BackupsOf(v *fsm.View, d *fsm.DataVolume, all []api.Backup) fsm.BackupsNote {
+func BackupsOf(v *fsm.View, d *model.DataVolume, all []api.Backup) fsm.BackupsNote {
 	m, _ := v.Meta()
 	note := fsm.BackupsNote{Volume: d.ID, Keep: d.Backups.Keep, Missing: d.SavedAs}
 	var scheduled []string

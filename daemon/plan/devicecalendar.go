@@ -6,12 +6,13 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/calendar"
 	"vcn/placement"
 )
 
 // devicesOfSpan returns the devices that a booking's owner holds of its host beside it.
-func devicesOfSpan(v *fsm.View, h *fsm.Host, b *calendar.Booking) api.Devices {
+func devicesOfSpan(v *fsm.View, h *model.Host, b *calendar.Booking) api.Devices {
 	if len(h.Devices) == 0 || b.Only(calendar.ByNode).IsZero() {
 		return ""
 	}
@@ -27,7 +28,7 @@ func devicesOfSpan(v *fsm.View, h *fsm.Host, b *calendar.Booking) api.Devices {
 }
 
 // poolRows returns a row of the overview for each pool of devices.
-func (o overview) poolRows(v *fsm.View, hosts []fsm.Host) (rows []api.OverviewRow) {
+func (o overview) poolRows(v *fsm.View, hosts []model.Host) (rows []api.OverviewRow) {
 	pools, _ := siteHardware(v)
 	for _, pool := range pools {
 		row, stocks := api.OverviewRow{Name: api.DeviceResource(pool), Steps: make([]api.OverviewStep, o.steps)}, map[string]bool{}

@@ -13,6 +13,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/placement"
 	"vcn/rolls"
 )
@@ -25,8 +26,8 @@ type draft struct {
 	grace   time.Duration
 	parkFor time.Duration
 	id      string
-	nodes   []fsm.Node
-	users   []fsm.User
+	nodes   []model.Node
+	users   []model.User
 	rolls   []string
 	recipes map[string]resolved // by appliance
 	// pinStorage means that the volumes exist, and stay on the hosts in the nodes' Storage.
@@ -184,7 +185,7 @@ func noAppliance(field string, e *rolls.ApplianceError, not string) error {
 
 // nodeRequests returns what nodes need of placement. pinned keeps them on their hosts. Extra workers need nothing:
 // they are not booked for the slot, and site leaves their bookings in the inventory.
-func nodeRequests(nodes []fsm.Node, pinned bool) []placement.NodeRequest {
+func nodeRequests(nodes []model.Node, pinned bool) []placement.NodeRequest {
 	out := make([]placement.NodeRequest, len(nodes))
 	for i := range nodes {
 		n := &nodes[i]
@@ -199,7 +200,7 @@ func nodeRequests(nodes []fsm.Node, pinned bool) []placement.NodeRequest {
 }
 
 // nodeRequest returns what one node needs, on any host.
-func nodeRequest(n *fsm.Node) placement.NodeRequest {
+func nodeRequest(n *model.Node) placement.NodeRequest {
 	q := placement.NodeRequest{Name: n.Name, Frontend: n.Role == api.RoleFrontend, Apart: n.Appliance == api.DataAppliance, Local: n.LocalDisk,
 		Needs: n.Needs(), Disk: n.DiskNeeds().Plus(n.DiskRates()), Overhead: n.Overhead(), Kinds: n.Kinds(), DiskClass: n.DiskClass, Full: needsFullMachine(n)}
 	if q.Local {
@@ -209,8 +210,8 @@ func nodeRequest(n *fsm.Node) placement.NodeRequest {
 }
 
 // record returns the draft as a reservation: in a slot, and on the seats of a plan.
-func (d *draft) record(s slotTimes, plan placement.Plan) fsm.Reservation {
-	r := fsm.Reservation{
+func (d *draft) record(s slotTimes, plan placement.Plan) model.Reservation {
+	r := model.Reservation{
 		ID: d.id, Name: d.spec.Name, Project: d.spec.Project, Owner: d.owner, State: api.StateBooked,
 		Start: s.start, End: s.end, Provision: s.provision, Lead: s.lead, Asap: d.window.Asap, Grace: s.grace, Zone: d.spec.Slot.Zone,
 		Spec: d.spec, Nodes: slices.Clone(d.nodes), Users: d.users, Rolls: d.rolls, Recipes: map[string]string{},

@@ -8,6 +8,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/calendar"
 )
 
@@ -20,7 +21,7 @@ const (
 )
 
 // DrainOf returns what is on a host, and what a drain does to it.
-func (p *Planner) DrainOf(h fsm.Host, now time.Time) api.Drain {
+func (p *Planner) DrainOf(h model.Host, now time.Time) api.Drain {
 	v, inv := p.snapshot()
 	disks, stuck := disksOn(v, inv, &h, now)
 	out := api.Drain{Host: h.Name, State: api.DrainNone, Nodes: []api.DrainNode{}, Disks: disks}
@@ -65,12 +66,12 @@ func (p *Planner) DrainOf(h fsm.Host, now time.Time) api.Drain {
 }
 
 // followsDisks reports whether a node can leave its host once the disks there have moved.
-func followsDisks(v *fsm.View, stuck []fsm.DiskMove, r *fsm.Reservation, n *fsm.Node) bool {
+func followsDisks(v *fsm.View, stuck []fsm.DiskMove, r *model.Reservation, n *model.Node) bool {
 	return v.EvictRefused(r, n) != "" && v.EvictRefusedAfterDisks(n) == "" && disksLeave(v, stuck, r, n)
 }
 
 // disksLeave reports whether a node's own disk, and the data volumes of a frontend, are not among the stuck ones.
-func disksLeave(v *fsm.View, stuck []fsm.DiskMove, r *fsm.Reservation, n *fsm.Node) bool {
+func disksLeave(v *fsm.View, stuck []fsm.DiskMove, r *model.Reservation, n *model.Node) bool {
 	return !slices.ContainsFunc(stuck, func(move fsm.DiskMove) bool {
 		d, isData := v.DataVolume(move.Volume)
 		if !isData {
@@ -122,7 +123,7 @@ func (p *Planner) withoutRoom(host string, stuck []fsm.DiskMove, now time.Time) 
 
 // bootSeconds returns how long the nodes of a cluster took from their start until all were ready; 0 if
 // that is not known.
-func bootSeconds(r *fsm.Reservation) int {
+func bootSeconds(r *model.Reservation) int {
 	var from, to time.Time
 	for _, p := range r.Phases {
 		if p.Name == "boot" {
@@ -155,7 +156,7 @@ func Evicted(v *fsm.View) []Lost {
 		for r, n := range nodesOn(v, h.ID) {
 			if turns > 0 && v.AwaitsDestination(n) {
 				turns--
-			} else if !n.Evict || n.State != fsm.NodeStopped {
+			} else if !n.Evict || n.State != model.NodeStopped {
 				continue
 			}
 			if len(out) == 0 || out[len(out)-1].ID != r.ID {
@@ -169,8 +170,8 @@ func Evicted(v *fsm.View) []Lost {
 }
 
 // nodesOn yields the nodes of running clusters that are on a host.
-func nodesOn(v *fsm.View, host string) iter.Seq2[*fsm.Reservation, *fsm.Node] {
-	return func(yield func(*fsm.Reservation, *fsm.Node) bool) {
+func nodesOn(v *fsm.View, host string) iter.Seq2[*model.Reservation, *model.Node] {
+	return func(yield func(*model.Reservation, *model.Node) bool) {
 		for _, id := range v.OwnersOn(host) {
 			r, ok := v.Reservation(id)
 			if !ok || !r.Running() {

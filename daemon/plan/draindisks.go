@@ -9,6 +9,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/placement"
 )
 
@@ -19,12 +20,12 @@ const movesMax = 2
 type leaver struct {
 	owner string
 	move  fsm.DiskMove
-	stays string       // why it cannot move, even if another store has room
-	last  fsm.Transfer // its latest transfer; without an ID if it has none
+	stays string         // why it cannot move, even if another store has room
+	last  model.Transfer // its latest transfer; without an ID if it has none
 }
 
 // leavers returns the disks on a host that are not about to be deleted.
-func leavers(v *fsm.View, h *fsm.Host) (out []leaver) {
+func leavers(v *fsm.View, h *model.Host) (out []leaver) {
 	for _, owner := range v.OwnersOn(h.ID) {
 		l := leaver{owner: owner, move: fsm.DiskMove{Rate: h.DrainRate, Drain: true, By: h.CordonedBy}}
 		if !v.ChangesDisks() {
@@ -50,14 +51,14 @@ func leavers(v *fsm.View, h *fsm.Host) (out []leaver) {
 }
 
 // DrainMoves returns the moves that may begin now on a host that is drained, and how many of them at most.
-func DrainMoves(v *fsm.View, h *fsm.Host) (moves []fsm.DiskMove, turns int) {
-	if h.Drained.IsZero() || h.Status != fsm.HostAlive {
+func DrainMoves(v *fsm.View, h *model.Host) (moves []fsm.DiskMove, turns int) {
+	if h.Drained.IsZero() || h.Status != model.HostAlive {
 		return nil, 0
 	}
 	turns = movesMax
 	for _, l := range leavers(v, h) {
-		switch moving := l.last.Kind == fsm.TransferMove; {
-		case moving && l.last.Active() && l.last.Stage != fsm.StageWaiting:
+		switch moving := l.last.Kind == model.TransferMove; {
+		case moving && l.last.Active() && l.last.Stage != model.StageWaiting:
 			turns--
 		case l.stays == "" && !moving && (l.last.ID == "" || !l.last.Active()):
 			moves = append(moves, l.move)
@@ -68,7 +69,7 @@ func DrainMoves(v *fsm.View, h *fsm.Host) (moves []fsm.DiskMove, turns int) {
 
 // disksOn returns the disks and data volumes of a host, and what a drain does to them. It books their moves in inv.
 // stuck has the moves that cannot be made.
-func disksOn(v *fsm.View, inv *placement.Inventory, h *fsm.Host, now time.Time) (out []api.DrainDisks, stuck []fsm.DiskMove) {
+func disksOn(v *fsm.View, inv *placement.Inventory, h *model.Host, now time.Time) (out []api.DrainDisks, stuck []fsm.DiskMove) {
 	all := leavers(v, h)
 	for i, l := range all {
 		if i == 0 || all[i-1].owner != l.owner {
@@ -89,9 +90,9 @@ func disksOn(v *fsm.View, inv *placement.Inventory, h *fsm.Host, now time.Time) 
 }
 
 // arrivals returns the disks that are being moved to a host. A drain has to move them on once they are there.
-func arrivals(v *fsm.View, h *fsm.Host) (out []api.DrainDisks) {
+func arrivals(v *fsm.View, h *model.Host) (out []api.DrainDisks) {
 	for _, x := range v.Transfers() {
-		if x.Kind != fsm.TransferMove || x.To != h.ID || !x.Active() {
+		if x.Kind != model.TransferMove || x.To != h.ID || !x.Active() {
 			continue
 		}
 		d := disksOf(v, cmp.Or(x.Volume, x.Reservation), x.From)
@@ -109,7 +110,7 @@ func (l *leaver) fate(v *fsm.View, inv *placement.Inventory, now time.Time) (mov
 	switch x := &l.last; {
 	case l.stays != "":
 		return false, l.stays
-	case x.ID != "" && (x.Active() || x.Kind == fsm.TransferMove && x.Failed != ""):
+	case x.ID != "" && (x.Active() || x.Kind == model.TransferMove && x.Failed != ""):
 		return x.Active(), v.ShowTransfer(x).Text()
 	}
 	b, err := placeMove(v, inv, l.move, now)
@@ -126,7 +127,7 @@ func disksOf(v *fsm.View, owner, host string) (d api.DrainDisks) {
 	if data, ok := v.DataVolume(owner); ok {
 		d = api.DrainDisks{Project: data.Project, Name: data.Name, SizeBytes: data.SizeBytes}
 		if !data.Expires.IsZero() {
-			d.Until = new(data.Until.Add(-fsm.Turnaround))
+			d.Until = new(data.Until.Add(-model.Turnaround))
 		}
 	} else if r, ok := v.Reservation(owner); ok {
 		d = api.DrainDisks{Project: r.Project, Name: r.Name, State: r.State, Until: new(r.DisksUntil())}

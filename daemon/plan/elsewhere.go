@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/calendar"
 	"vcn/placement"
 )
@@ -36,7 +37,7 @@ func (a *Elsewhere) propose(r *round) (*Proposal, error) {
 		m.together = v.LostTogether()
 	}
 	for _, name := range a.Nodes {
-		if i := slices.IndexFunc(was.Nodes, func(n fsm.Node) bool { return n.Name == name }); i >= 0 {
+		if i := slices.IndexFunc(was.Nodes, func(n model.Node) bool { return n.Name == name }); i >= 0 {
 			m.choose(&was.Nodes[i], a)
 		}
 	}
@@ -74,9 +75,9 @@ func (a *Elsewhere) propose(r *round) (*Proposal, error) {
 // moving finds new hosts for some nodes of one reservation.
 type moving struct {
 	site
-	r        *fsm.Reservation
+	r        *model.Reservation
 	now      time.Time
-	together []fsm.Host      // hosts that are waited for, because too many vanished together
+	together []model.Host    // hosts that are waited for, because too many vanished together
 	nodes    []string        // that can move
 	disks    map[string]bool // those of them that get new disks, because their old ones are lost or local
 	to       map[string]placement.Assigned
@@ -84,7 +85,7 @@ type moving struct {
 }
 
 // choose notes whether a node can move at all.
-func (m *moving) choose(n *fsm.Node, a *Elsewhere) {
+func (m *moving) choose(n *model.Node, a *Elsewhere) {
 	refused, away := m.v.MoveRefused(m.r, n, m.now), m.v.DisksAway(m.r, n)
 	switch {
 	case m.v.DiskLost(n):
@@ -94,10 +95,10 @@ func (m *moving) choose(n *fsm.Node, a *Elsewhere) {
 		m.stays[n.Name] = refused + ": it waits for that host"
 	case away != "":
 		m.stays[n.Name] = away
-	case slices.ContainsFunc(m.together, func(h fsm.Host) bool { return h.ID == n.Host }):
+	case slices.ContainsFunc(m.together, func(h model.Host) bool { return h.ID == n.Host }):
 		m.stays[n.Name] = "many hosts vanished together: it waits for them, or for an operator"
 	case a.Unasked && n.RehostedOften(m.now):
-		m.stays[n.Name] = fmt.Sprintf("it has left %d lost hosts within an hour: it waits for this one", fsm.RehostedMax)
+		m.stays[n.Name] = fmt.Sprintf("it has left %d lost hosts within an hour: it waits for this one", model.RehostedMax)
 	case a.Most == 0 || len(m.nodes) < a.Most:
 		m.disks[n.Name] = n.LocalDisk
 		m.nodes = append(m.nodes, n.Name)
@@ -140,7 +141,7 @@ func (m *moving) try(names []string) (placement.Plan, placement.Request, error) 
 	if !q.From.Before(q.Until) {
 		return placement.Plan{}, q, ErrNothingToDo // its slot is over
 	}
-	last := m.now.Add(fsm.Turnaround) // until when the nodes that move need their new hosts
+	last := m.now.Add(model.Turnaround) // until when the nodes that move need their new hosts
 	for i := range q.Nodes {
 		n := &q.Nodes[i]
 		if !slices.Contains(names, n.Name) {
@@ -152,13 +153,13 @@ func (m *moving) try(names []string) (placement.Plan, placement.Request, error) 
 			if n.Needs, n.Kinds, n.DiskClass = whole.Needs, whole.Kinds, whole.DiskClass; m.disks[n.Name] {
 				n.Disk = whole.Disk
 			}
-			last = latest(last, extra.Until.Add(fsm.Turnaround))
+			last = latest(last, extra.Until.Add(model.Turnaround))
 		} else {
 			last = q.Until
 		}
 		if m.disks[n.Name] {
 			n.Storage = ""
-			if h, ok := m.v.Host(n.Host); ok && h.Status == fsm.HostAlive && !n.Local {
+			if h, ok := m.v.Host(n.Host); ok && h.Status == model.HostAlive && !n.Local {
 				continue
 			}
 		}
@@ -185,7 +186,7 @@ func (m *moving) command(why string) (fsm.NodesMove, error) {
 		n := &m.r.Nodes[i]
 		if why, stays := m.stays[n.Name]; stays {
 			// The state keeps no reason for a node on a living host. There it only ends an eviction.
-			if h, _ := m.v.Host(n.Host); why != n.Stays && (n.Evict || h.Status != fsm.HostAlive) {
+			if h, _ := m.v.Host(n.Host); why != n.Stays && (n.Evict || h.Status != model.HostAlive) {
 				cmd.Stays = append(cmd.Stays, fsm.NodeStay{Node: n.Name, Why: why})
 			}
 			continue
@@ -231,7 +232,7 @@ func LostNodes(v *fsm.View) []Lost {
 	var found []ranked
 	seen, gone := map[string]bool{}, map[string]bool{}
 	for _, h := range v.Hosts() {
-		gone[h.ID] = h.Status != fsm.HostAlive
+		gone[h.ID] = h.Status != model.HostAlive
 	}
 	for _, h := range v.Hosts() {
 		if !gone[h.ID] {

@@ -8,13 +8,14 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/placement"
 )
 
 // explainer explains one reservation, line by line.
 type explainer struct {
 	v    *fsm.View
-	r    fsm.Reservation
+	r    model.Reservation
 	now  time.Time
 	zone *time.Location
 	out  *api.Explanation
@@ -68,9 +69,9 @@ func (x *explainer) waiting() {
 		x.say("when it came this was short: %s", w.Message)
 	}
 	list := x.v.Waitlist()
-	at := slices.IndexFunc(list, func(o fsm.Reservation) bool { return o.ID == x.r.ID })
+	at := slices.IndexFunc(list, func(o model.Reservation) bool { return o.ID == x.r.ID })
 	x.say("it is number %d of %d in the waitlist; who is before it is tried first", at+1, len(list))
-	x.say("it was passed by %d that fitted where it did not; after %d nobody whose slot overlaps its window is booked before it", w.Passed, fsm.PassedMax)
+	x.say("it was passed by %d that fitted where it did not; after %d nobody whose slot overlaps its window is booked before it", w.Passed, model.PassedMax)
 }
 
 // nodes explains the hosts of each node. inv leaves out the reservation.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"vcn/api"
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/calendar"
 	"vcn/placement"
 )
@@ -59,7 +59,7 @@ func (w *changePlan) longest(inv *placement.Inventory, held []calendar.Booking, 
 				q.Nodes[i].Storage = ""
 			}
 		}
-		around := w.times.grace + fsm.Turnaround
+		around := w.times.grace + model.Turnaround
 		until, _, err := without.Longest(q, latest(x.end, w.r.End).Add(around).Sub(q.From))
 		if err == nil {
 			x.end = latest(x.end, until.Add(-around))
@@ -85,7 +85,7 @@ func (w *changePlan) stayUntil(end time.Time) placement.Request {
 // longestInPlace returns the latest possible end on the reservation's own hosts. Promises of others
 // may move for it.
 func (w *changePlan) longestInPlace(s *moveSearch, to time.Time) reach {
-	held, around := s.want.held, w.times.grace+fsm.Turnaround
+	held, around := s.want.held, w.times.grace+model.Turnaround
 	x := reach{}
 	if x.end, x.blocks = w.prolong(s.inv, held, to); !x.end.Before(to) {
 		return x
@@ -164,7 +164,7 @@ func hostsOf(list []calendar.Booking) []string {
 // prolong returns the latest end until which the bookings held can last on their hosts, and the blocks
 // in the way of a later one. Disks that are parked after the end must last for that time, too.
 func (w *changePlan) prolong(inv *placement.Inventory, held []calendar.Booking, to time.Time) (time.Time, []placement.Block) {
-	around := w.times.grace + fsm.Turnaround
+	around := w.times.grace + model.Turnaround
 	var nodes, disks []calendar.Booking
 	for _, b := range held {
 		n, d := b, b
@@ -250,7 +250,7 @@ func (w *changePlan) holders(b placement.Block, moving map[string]bool) string {
 }
 
 // holdSeen returns a hold if the caller sees its project.
-func (w *changePlan) holdSeen(id string) (fsm.Hold, bool) {
+func (w *changePlan) holdSeen(id string) (model.Hold, bool) {
 	h, ok := w.v.Hold(id)
 	return h, ok && w.sees(h.Project)
 }

@@ -9,6 +9,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/calendar"
 	"vcn/internal/jobqueue"
 	"vcn/placement"
@@ -26,7 +27,7 @@ type FollowQueue struct {
 type following struct {
 	*round
 	v     *fsm.View
-	r     *fsm.Reservation
+	r     *model.Reservation
 	inv   *placement.Inventory // with all that the cluster holds
 	quota *quota
 	ahead waitlist      // reservations that go first
@@ -144,7 +145,7 @@ func (f *following) assign(ro roster, need jobqueue.Need, count int, g api.Worke
 	if f.now.Add(f.boot + startWithin).After(f.r.End) {
 		g.UpTo = 0 // it would not be ready in time
 	}
-	return ro.assign(need, count, g, least, granted, func(n *fsm.Node) bool { return f.canLast(n, granted) })
+	return ro.assign(need, count, g, least, granted, func(n *model.Node) bool { return f.canLast(n, granted) })
 }
 
 // prolong gives a later end to each chosen extra worker that ends before least, as far as there is room.
@@ -162,17 +163,17 @@ func (f *following) prolong(ro roster, chosen func(*worker) bool, least, until t
 }
 
 // canLast reports whether the hosts of an extra worker have room for it until a later end.
-func (f *following) canLast(n *fsm.Node, until time.Time) bool {
+func (f *following) canLast(n *model.Node, until time.Time) bool {
 	k := fsm.WorkerEnd{Node: n.Name, Until: until}
 	if _, known := f.lasts[k]; !known {
-		_, err := f.inv.Plan(f.request([]*fsm.Node{n}, n.Until, until))
+		_, err := f.inv.Plan(f.request([]*model.Node{n}, n.Until, until))
 		f.lasts[k] = err == nil
 	}
 	return f.lasts[k]
 }
 
 // request returns what workers need whose end moves from one time to another. New ones have had no end.
-func (f *following) request(nodes []*fsm.Node, had, until time.Time) placement.Request {
+func (f *following) request(nodes []*model.Node, had, until time.Time) placement.Request {
 	var wants []placement.NodeRequest
 	for _, n := range nodes {
 		want := nodeRequest(n)
@@ -181,7 +182,7 @@ func (f *following) request(nodes []*fsm.Node, had, until time.Time) placement.R
 		}
 		wants = append(wants, want)
 	}
-	q := placeRequest(wants, slotTimes{provision: latest(f.now, had.Add(fsm.Turnaround)), end: until, pack: packs(&f.r.Spec), paravirtual: mayBeParavirtual(f.r.Rolls)})
+	q := placeRequest(wants, slotTimes{provision: latest(f.now, had.Add(model.Turnaround)), end: until, pack: packs(&f.r.Spec), paravirtual: mayBeParavirtual(f.r.Rolls)})
 	q.Clusters = 0
 	return q
 }
@@ -251,7 +252,7 @@ func (f *following) roomFrom(ro, with roster, need jobqueue.Need) (time.Time, st
 	if booked, err := f.book(ro); err == nil {
 		inv.Add(booked...)
 	}
-	var more []*fsm.Node
+	var more []*model.Node
 	for i := range with.workers[len(ro.workers):] {
 		more = append(more, &with.workers[len(ro.workers)+i].node)
 	}
@@ -266,9 +267,9 @@ func (f *following) roomFrom(ro, with roster, need jobqueue.Need) (time.Time, st
 }
 
 // groupsFor returns the groups that follow the queue and whose workers can run a job. Those without devices come first.
-func groupsFor(r *fsm.Reservation, need jobqueue.Need) []api.WorkerGroup {
+func groupsFor(r *model.Reservation, need jobqueue.Need) []api.WorkerGroup {
 	groups := slices.DeleteFunc(slices.Clone(r.Spec.Workers), func(g api.WorkerGroup) bool {
-		return g.UpTo == 0 || sizeOfWorker(new(fsm.WorkerOf(g, "", ""))).takes(need) == 0
+		return g.UpTo == 0 || sizeOfWorker(new(model.WorkerOf(g, "", ""))).takes(need) == 0
 	})
 	sort.SliceStable(groups, func(i, j int) bool { return groups[i].Devices == "" && groups[j].Devices != "" })
 	return groups

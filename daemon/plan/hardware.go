@@ -8,6 +8,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/calendar"
 )
 
@@ -105,9 +106,9 @@ func (w *changePlan) newLimits() {
 }
 
 // WithoutDevices lists the clusters with nodes that cannot start, because devices of their hosts are out of service.
-func WithoutDevices(v *fsm.View, hosts []fsm.Host) (out []Lost) {
+func WithoutDevices(v *fsm.View, hosts []model.Host) (out []Lost) {
 	for i := range hosts {
-		if hosts[i].Short == "" || hosts[i].Status != fsm.HostAlive {
+		if hosts[i].Short == "" || hosts[i].Status != model.HostAlive {
 			continue
 		}
 		for r, n := range nodesOn(v, hosts[i].ID) {

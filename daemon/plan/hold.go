@@ -8,6 +8,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/placement"
 )
 
@@ -26,13 +27,13 @@ func (a *offerSearch) offer(kind string, d *draft, times []slotTimes, plans []pl
 }
 
 // heldOffer returns the part of a candidate that the state keeps.
-func (f *candidate) heldOffer() fsm.HeldOffer {
-	h := fsm.HeldOffer{ID: f.offer.ID, Offer: f.offer, Spec: f.draft.spec}
+func (f *candidate) heldOffer() model.HeldOffer {
+	h := model.HeldOffer{ID: f.offer.ID, Offer: f.offer, Spec: f.draft.spec}
 	if f.draft.nodes == nil {
 		f.draft.nodes = fsm.WithOverhead(layOut(f.draft.spec, f.draft.ownHomes))
 	}
 	for i, t := range f.times {
-		h.Parts = append(h.Parts, fsm.Promise{Start: t.start.UTC(), End: t.end.UTC(), Provision: t.provision.UTC(),
+		h.Parts = append(h.Parts, model.Promise{Start: t.start.UTC(), End: t.end.UTC(), Provision: t.provision.UTC(),
 			Lead: t.lead, Grace: t.grace, Nodes: f.draft.record(t, f.plans[i]).Nodes})
 	}
 	return h
@@ -83,7 +84,7 @@ func (a *offerSearch) hold(q *Offers) (*Proposal, error) {
 		return nil, fmt.Errorf("make id of hold: %w", err)
 	}
 	expires := a.now.Add(life).UTC()
-	h := fsm.Hold{ID: id.String(), Project: a.d.spec.Project, Owner: a.d.owner, Requested: q.Asked, Expires: expires, Reasons: q.Answer.Reasons}
+	h := model.Hold{ID: id.String(), Project: a.d.spec.Project, Owner: a.d.owner, Requested: q.Asked, Expires: expires, Reasons: q.Answer.Reasons}
 	for i, o := range a.out {
 		o.offer.ID, o.offer.Expires = fmt.Sprintf("%s-%d", h.ID, i+1), &expires
 		h.Offers = append(h.Offers, o.heldOffer())

@@ -8,6 +8,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/calendar"
 	"vcn/placement"
 )
@@ -22,7 +23,7 @@ func servesHomeDisk(rolls []string) bool {
 }
 
 // layOut returns the nodes of a specification. With ownHomes the homes are no part of the frontend's disk.
-func layOut(spec api.Spec, ownHomes bool) []fsm.Node {
+func layOut(spec api.Spec, ownHomes bool) []model.Node {
 	if ownHomes {
 		return fsm.WithHomes(fsm.LayOut(spec), spec)
 	}
@@ -63,7 +64,7 @@ func admitKeptHomes(v *fsm.View, spec api.Spec) error {
 	if err := homesNameFree(v, spec); err != nil {
 		return err
 	}
-	return v.DataQuota(fsm.DataVolume{Project: spec.Project}, int64(spec.HomeSize()))
+	return v.DataQuota(model.DataVolume{Project: spec.Project}, int64(spec.HomeSize()))
 }
 
 func homesNameFree(v *fsm.View, spec api.Spec) error {
@@ -82,7 +83,7 @@ func homesRoom(v *fsm.View, inv *placement.Inventory, beside []calendar.Booking,
 	}
 	inv = inv.Clone()
 	inv.Add(beside...)
-	_, err := roomiest(v, inv, calendar.Booking{From: from, Until: until, Amounts: fsm.DiskNeeds(size)}, storeFilter{host: host, exists: host != ""})
+	_, err := roomiest(v, inv, calendar.Booking{From: from, Until: until, Amounts: model.DiskNeeds(size)}, storeFilter{host: host, exists: host != ""})
 	if no, ok := err.(*Refusal); ok {
 		no.Detail, no.Next = "there is no room for "+api.Quantity(size).Short()+" of homes", "ask for smaller homes (--home)"
 		if until.Equal(fsm.Forever) {
@@ -105,7 +106,7 @@ func (w *changePlan) ownHomes() bool {
 }
 
 // layOut returns the nodes of the specification after the change.
-func (w *changePlan) layOut() []fsm.Node {
+func (w *changePlan) layOut() []model.Node {
 	nodes := layOut(w.cmd.Spec, w.ownHomes())
 	if w.r.HomeVolume != "" { // also if they are not to be kept any more
 		nodes[0].HomeBytes = 0
@@ -211,7 +212,7 @@ func (w *changePlan) homesFit(s site) error {
 	case !exists:
 		return nil
 	}
-	end := w.r.DisksUntil().Add(fsm.Turnaround)
+	end := w.r.DisksUntil().Add(model.Turnaround)
 	if kept {
 		if err := room(size, end, fsm.Forever); err != nil {
 			return err

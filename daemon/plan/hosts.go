@@ -8,6 +8,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/calendar"
 	"vcn/placement"
 )
@@ -55,7 +56,7 @@ func forOwner(v *fsm.View, inv *placement.Inventory, owner string) *placement.In
 func commonNetwork(v *fsm.View) string {
 	count := map[string]int{}
 	for _, h := range v.Hosts() {
-		if h.Status == fsm.HostAlive && carriesNodes(h) {
+		if h.Status == model.HostAlive && carriesNodes(h) {
 			count[h.Network]++
 		}
 	}
@@ -68,23 +69,23 @@ func commonNetwork(v *fsm.View) string {
 	return best
 }
 
-func carriesNodes(h fsm.Host) bool {
+func carriesNodes(h model.Host) bool {
 	return slices.Contains(h.Classes, api.ClassGateway) || slices.Contains(h.Classes, api.ClassCompute)
 }
 
 // unusable returns why nothing new may go to a host, or "".
-func unusable(h fsm.Host) string {
+func unusable(h model.Host) string {
 	switch {
 	case h.Cordoned != "":
 		return "cordoned: " + h.Cordoned
-	case h.Status != fsm.HostAlive:
+	case h.Status != model.HostAlive:
 		return h.Status
 	}
 	return ""
 }
 
 // storeFull returns why no new disk may go to a host that is usable otherwise, or "".
-func storeFull(h fsm.Host) string {
+func storeFull(h model.Host) string {
 	if h.Room.Level != api.RoomFull {
 		return ""
 	}
@@ -93,7 +94,7 @@ func storeFull(h fsm.Host) string {
 
 // oddNetwork returns why a host may carry no nodes, or "". With a network driver of its own it
 // would be alone on their clusters' networks.
-func oddNetwork(h fsm.Host, common string) string {
+func oddNetwork(h model.Host, common string) string {
 	if h.Network == common || !carriesNodes(h) {
 		return ""
 	}

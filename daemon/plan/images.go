@@ -10,6 +10,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/rolls"
 )
 
@@ -26,14 +27,14 @@ func building(v *fsm.View, recipes map[string]resolved) bool {
 // built reports whether an image exists.
 func built(v *fsm.View, recipe string) bool {
 	img, ok := v.Image(recipe)
-	return ok && img.State == fsm.ImageReady && !v.ImageGone(img)
+	return ok && img.State == model.ImageReady && !v.ImageGone(img)
 }
 
 // there reports whether an image is built, or will be, and could be built again. The record of an image
 // that only a host has reported names no rolls, so no other host could build it.
 func there(v *fsm.View, recipe string) bool {
 	img, ok := v.Image(recipe)
-	return ok && img.State != fsm.ImageFailed && img.Appliance != "" && !v.ImageGone(img)
+	return ok && img.State != model.ImageFailed && img.Appliance != "" && !v.ImageGone(img)
 }
 
 // images lists the images that have to be built for drafts, each with a builder. The planner's
@@ -100,7 +101,7 @@ func (p *Planner) buildLoad(v *fsm.View) map[string]int {
 func BuildLoad(v *fsm.View) map[string]int {
 	load := map[string]int{}
 	for _, img := range v.Images() {
-		if img.State != fsm.ImageReady && img.Builder != "" {
+		if img.State != model.ImageReady && img.Builder != "" {
 			load[img.Builder]++
 		}
 	}
@@ -113,7 +114,7 @@ func BuildLoad(v *fsm.View) map[string]int {
 // if none can: its build then fails with the reason.
 func ChooseBuilder(v *fsm.View, load map[string]int, not string, avoid ...string) string {
 	best, bestScore, hosts := "", 0, v.Machines()
-	someCan := slices.ContainsFunc(hosts, func(h fsm.Host) bool { return h.NoBuilds == "" && unusable(h) == "" })
+	someCan := slices.ContainsFunc(hosts, func(h model.Host) bool { return h.NoBuilds == "" && unusable(h) == "" })
 	for _, h := range hosts {
 		if unusable(h) != "" || someCan && h.NoBuilds != "" || h.ID == not || slices.Contains(avoid, h.ID) {
 			continue
@@ -213,7 +214,7 @@ func (r *round) edition(v *fsm.View, rec resolved, want *fsm.ImageWant) {
 	rec.recipe.Edition = r.now.UTC().Format(time.RFC3339)
 	if all := v.Editions(rec.digest); len(all) > 0 {
 		last := all[len(all)-1]
-		underWay := last.State != fsm.ImageReady && last.Builder != ""
+		underWay := last.State != model.ImageReady && last.Builder != ""
 		if underWay || last.Edition >= rec.recipe.Edition {
 			rec.recipe.Edition = last.Edition
 		}

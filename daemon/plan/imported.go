@@ -8,6 +8,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // importedRecipes returns the recipes of a cluster whose nodes all have one imported image.
@@ -31,7 +32,7 @@ func (d *draft) useImported(v *fsm.View, now time.Time) error {
 }
 
 // checkImageLives refuses new disks of an image that no living host has.
-func checkImageLives(v *fsm.View, img fsm.Image, now time.Time) error {
+func checkImageLives(v *fsm.View, img model.Image, now time.Time) error {
 	if v.ImageLives(img, now) {
 		return nil
 	}
@@ -43,7 +44,7 @@ func checkImageLives(v *fsm.View, img fsm.Image, now time.Time) error {
 }
 
 // checkImportedDisks refuses disks that are smaller than an image.
-func checkImportedDisks(spec api.Spec, img fsm.Image) error {
+func checkImportedDisks(spec api.Spec, img model.Image) error {
 	var errs []api.FieldError
 	check := func(field string, disk api.Quantity) {
 		if need := api.Quantity(img.Imported.DiskBytes); disk < need {
@@ -100,7 +101,7 @@ func (w *changePlan) imported() error {
 }
 
 // showImported returns what the API says of an imported image, or nil for one that is built.
-func showImported(img fsm.Image) *api.Imported {
+func showImported(img model.Image) *api.Imported {
 	i := img.Imported
 	if i == nil {
 		return nil

@@ -5,6 +5,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/calendar"
 	"vcn/placement"
 )
@@ -27,7 +28,7 @@ type pending struct {
 	bookings []calendar.Booking
 	images   []fsm.ImageWant // that will be built
 	project  string          // whose quota will hold share
-	share    fsm.Share
+	share    model.Share
 	// landed reports whether a state has the plan. done is set once that is known.
 	landed func(v *fsm.View) bool
 	done   bool
@@ -43,7 +44,7 @@ func newPending(id string, bookings []calendar.Booking, images []fsm.ImageWant) 
 
 // changePending returns what a change of a reservation will hold. It lands when the
 // reservation has changed.
-func changePending(r *fsm.Reservation, bookings []calendar.Booking) *pending {
+func changePending(r *model.Reservation, bookings []calendar.Booking) *pending {
 	id, modified := r.ID, r.Modified
 	return &pending{bookings: bookings, landed: func(v *fsm.View) bool {
 		now, ok := v.Reservation(id)
@@ -90,7 +91,7 @@ func overruns(v *fsm.View) []calendar.Booking {
 		if !ok {
 			k = len(out)
 			at[b.Host] = k
-			out = append(out, calendar.Booking{Host: b.Host, From: v.Clock(), Until: v.Clock().Add(fsm.Turnaround)})
+			out = append(out, calendar.Booking{Host: b.Host, From: v.Clock(), Until: v.Clock().Add(model.Turnaround)})
 		}
 		out[k].Add(&b.Amounts)
 	}
@@ -168,10 +169,10 @@ type slotTimes struct {
 }
 
 // until returns the end of what hosts hold.
-func (s slotTimes) until() time.Time { return s.end.Add(s.grace + fsm.Turnaround) }
+func (s slotTimes) until() time.Time { return s.end.Add(s.grace + model.Turnaround) }
 
 // timesOf returns the slot of a reservation.
-func timesOf(r *fsm.Reservation) slotTimes {
+func timesOf(r *model.Reservation) slotTimes {
 	s := slotTimes{start: r.Start, end: r.End, provision: r.Provision, lead: r.Lead, grace: r.Grace, keepsAddress: r.Spec.KeepAddress, pack: packs(&r.Spec),
 		paravirtual: mayBeParavirtual(r.Rolls)}
 	if r.Spec.AtEnd != nil && r.Spec.AtEnd.Action == api.EndPark {

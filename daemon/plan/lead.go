@@ -8,6 +8,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // The lead time is the time kept before a slot for provisioning. It is learned from measured
@@ -97,7 +98,7 @@ func (l *leads) of(v *fsm.View, d *draft, now time.Time) time.Duration {
 func admitting(users []api.User) time.Duration { return time.Duration(len(users)/100) * leadAccounts }
 
 // installing returns the time that workers need to install themselves from the frontend.
-func installing(nodes []fsm.Node) (d time.Duration) {
+func installing(nodes []model.Node) (d time.Duration) {
 	for i := range nodes {
 		if nodes[i].Netboot {
 			d = max(d, leadInstall) + leadPerNode
@@ -116,7 +117,7 @@ func (l *leads) learn(v *fsm.View, now time.Time) {
 
 // samples leaves out provisionings that waited for an image build or an installation, or had many
 // accounts: leadImage, leadInstall and leadAccounts count for those.
-func samples(past []fsm.Reservation) []leadSample {
+func samples(past []model.Reservation) []leadSample {
 	var out []leadSample
 	for _, r := range past {
 		if len(r.Phases) == 0 || imagesBuilt(r) || installing(r.Nodes)+admitting(r.Spec.Users) > 0 {
@@ -168,7 +169,7 @@ func (l *leads) worst(set string) float64 {
 // imagesWaitMax is how long the images phase takes when all images are there.
 const imagesWaitMax = 10 * time.Second
 
-func imagesBuilt(r fsm.Reservation) bool {
+func imagesBuilt(r model.Reservation) bool {
 	return slices.ContainsFunc(r.Phases, func(p api.Phase) bool {
 		return p.Name == "images" && p.End != nil && p.End.Sub(p.Start) > imagesWaitMax
 	})

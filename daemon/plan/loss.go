@@ -5,11 +5,12 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // LossOf returns what is lost if a host is forgotten now, and what becomes of the rest.
-func LossOf(v *fsm.View, host fsm.Host) api.HostLoss {
-	out := api.HostLoss{Host: host.Name, Alive: host.Status == fsm.HostAlive, Reservations: []api.ReservationLoss{}, Volumes: []string{}}
+func LossOf(v *fsm.View, host model.Host) api.HostLoss {
+	out := api.HostLoss{Host: host.Name, Alive: host.Status == model.HostAlive, Reservations: []api.ReservationLoss{}, Volumes: []string{}}
 	for _, owner := range v.OwnersOn(host.ID) {
 		if d, ok := v.DataVolume(owner); ok && d.Present() {
 			out.Volumes = append(out.Volumes, d.Project+"/"+d.Name)
@@ -26,7 +27,7 @@ func LossOf(v *fsm.View, host fsm.Host) api.HostLoss {
 	return out
 }
 
-func lossOf(r *fsm.Reservation, host string) api.ReservationLoss {
+func lossOf(r *model.Reservation, host string) api.ReservationLoss {
 	l := api.ReservationLoss{ID: r.ID, Name: r.Name, Project: r.Project, State: r.State, Disks: []string{}}
 	carried := 0
 	for i := range r.Nodes {

@@ -7,17 +7,18 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/calendar"
 	"vcn/placement"
 )
 
 // Maintenance says what a maintenance of a host in [start, end) does to reservations. It changes
 // nothing: promises move once it is planned.
-func (p *Planner) Maintenance(host fsm.Host, start, end, now time.Time) (moves, stays, runs []string) {
+func (p *Planner) Maintenance(host model.Host, start, end, now time.Time) (moves, stays, runs []string) {
 	v, inv := p.snapshot()
-	m := fsm.Maintenance{Start: start, End: end}
+	m := model.Maintenance{Start: start, End: end}
 	inv.Add(calendar.Booking{Host: host.ID, From: start, Until: end, Amounts: host.Capacity()})
-	var booked []fsm.Reservation
+	var booked []model.Reservation
 	for _, id := range v.OwnersOn(host.ID) {
 		r, ok := v.Reservation(id)
 		switch {
@@ -28,7 +29,7 @@ func (p *Planner) Maintenance(host fsm.Host, start, end, now time.Time) (moves, 
 			booked = append(booked, r)
 		}
 	}
-	slices.SortFunc(booked, func(a, b fsm.Reservation) int { return cmp.Compare(Rank(&a), Rank(&b)) })
+	slices.SortFunc(booked, func(a, b model.Reservation) int { return cmp.Compare(Rank(&a), Rank(&b)) })
 	for i := range booked {
 		r := &booked[i]
 		held := v.BookingsOf(r.ID)
@@ -64,11 +65,11 @@ func CopyTime(v *fsm.View, host string) time.Duration {
 	return time.Duration((copiesExpected*bytes+disks)/copyBytesPerSecond) * time.Second
 }
 
-func refOf(r *fsm.Reservation) string { return r.Project + "/" + r.Name }
+func refOf(r *model.Reservation) string { return r.Project + "/" + r.Name }
 
 // closedFor returns bookings that keep the disks of a promise away from hosts that are under
 // maintenance in its time.
-func closedFor(v *fsm.View, r *fsm.Reservation) []calendar.Booking {
+func closedFor(v *fsm.View, r *model.Reservation) []calendar.Booking {
 	var out []calendar.Booking
 	for _, h := range v.Hosts() {
 		if m := h.Meeting(r); m != nil {
@@ -82,7 +83,7 @@ func closedFor(v *fsm.View, r *fsm.Reservation) []calendar.Booking {
 // slot. The disks would have to move then. If other hosts have no room,
 // it returns the plan that was found.
 func avoidMaintenance(v *fsm.View, inv *placement.Inventory, d *draft, s slotTimes, found placement.Plan) placement.Plan {
-	slot := &fsm.Reservation{Provision: s.provision, End: s.end, Grace: s.grace}
+	slot := &model.Reservation{Provision: s.provision, End: s.end, Grace: s.grace}
 	seen, meets := map[string]bool{}, false
 	for _, n := range found.Nodes {
 		if !meets && !seen[n.Storage] {

@@ -6,6 +6,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // withMembers returns the accounts of a new reservation, in which those of members are resolved. An
@@ -23,7 +24,7 @@ func withMembers(v *fsm.View, spec api.Spec, owner string) ([]api.User, error) {
 	if spec.Users, err = resolveMembers(v, spec.Project, users); err != nil {
 		return nil, err
 	}
-	return withAllMembers(v, &fsm.Reservation{Project: spec.Project, Spec: spec})
+	return withAllMembers(v, &model.Reservation{Project: spec.Project, Spec: spec})
 }
 
 // resolveMembers gives each account that names a member the person's id and keys.
@@ -57,7 +58,7 @@ func resolveMembers(v *fsm.View, project string, users []api.User) ([]api.User, 
 }
 
 // withAllMembers returns the accounts of a reservation with those of all members, if it names them all.
-func withAllMembers(v *fsm.View, r *fsm.Reservation) ([]api.User, error) {
+func withAllMembers(v *fsm.View, r *model.Reservation) ([]api.User, error) {
 	users, full := v.AccountsDue(r)
 	want := ""
 	switch {

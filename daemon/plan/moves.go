@@ -7,6 +7,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/calendar"
 	"vcn/placement"
 )
@@ -99,7 +100,7 @@ func (r *round) moveFor(v *fsm.View, inv *placement.Inventory, d *draft, held []
 	if times.end.Sub(times.start) < api.SlotLengthMin || ahead.before(times) != nil || d.overQuota(times) != nil {
 		return nil, times, false
 	}
-	own := fsm.Reservation{ID: d.id, Project: d.spec.Project, Spec: d.spec, Nodes: d.nodes}
+	own := model.Reservation{ID: d.id, Project: d.spec.Project, Spec: d.spec, Nodes: d.nodes}
 	if !d.pinStorage && v.ParkQuota(&own, nil) != nil {
 		return nil, times, false // the state would refuse the draft after the others have moved
 	}

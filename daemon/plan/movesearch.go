@@ -9,6 +9,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/calendar"
 	"vcn/placement"
 )
@@ -38,7 +39,7 @@ func (w *wanted) place(inv *placement.Inventory, q placement.Request) ([]calenda
 // movable is a promise that may move. load sets held and request, without identifiers: these do
 // not move, and have by far the longest timeline.
 type movable struct {
-	r       fsm.Reservation
+	r       model.Reservation
 	held    []calendar.Booking
 	request placement.Request // pinned to its seats
 }

@@ -5,6 +5,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/placement"
 )
 
@@ -39,7 +40,7 @@ func (r *round) nearestOn(v *fsm.View, inv *placement.Inventory, d *draft, no *R
 // ownOffers names the offers of the draft's own project that take its room, and says how to
 // release them. It is empty if there are none.
 func (a *offerSearch) ownOffers() (why, next string) {
-	holds := heldInTheWay(a.v, a.inv, a.d.spec.Project, a.oldHold, a.now, func(inv *placement.Inventory, without []fsm.Hold) bool {
+	holds := heldInTheWay(a.v, a.inv, a.d.spec.Project, a.oldHold, a.now, func(inv *placement.Inventory, without []model.Hold) bool {
 		d := *a.d
 		d.quota = d.quota.without(a.v, without)
 		_, _, err := a.find(inv, &d)

@@ -9,6 +9,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/calendar"
 	"vcn/placement"
 )
@@ -39,7 +40,7 @@ func tooLarge(v *fsm.View, nodes []placement.NodeRequest) string {
 		}
 		able, with := hosts, ""
 		if len(n.Kinds) > 0 {
-			able, with = slices.DeleteFunc(slices.Clone(hosts), func(h fsm.Host) bool { return !h.Offers(n.Kinds) }), " with "+s.kinds
+			able, with = slices.DeleteFunc(slices.Clone(hosts), func(h model.Host) bool { return !h.Offers(n.Kinds) }), " with "+s.kinds
 			if len(able) == 0 {
 				return fmt.Sprintf("%s: %s wants %s, and no host has that in service", class, n.Name, s.kinds)
 			}
@@ -65,7 +66,7 @@ func tooLarge(v *fsm.View, nodes []placement.NodeRequest) string {
 
 // largestOf describes the hosts of a class that have most of each resource that is needed. It is empty
 // if need fits one of them, or if the class has no hosts: then the size is not the reason.
-func largestOf(hosts []fsm.Host, class api.Class, need calendar.Amounts) string {
+func largestOf(hosts []model.Host, class api.Class, need calendar.Amounts) string {
 	var largest [calendar.Resources]calendar.Amounts // by the resource of which the host has most
 	found := false
 	for i := range hosts {
@@ -132,8 +133,8 @@ func outsized(no *Refusal, why string) error {
 // heldInTheWay returns the offers that a project has to give up for its request to fit: one offer
 // if that is enough, else all of them. inv already leaves out the hold except. fits gets an inventory
 // without some holds, and these holds.
-func heldInTheWay(v *fsm.View, inv *placement.Inventory, project, except string, now time.Time, fits func(*placement.Inventory, []fsm.Hold) bool) []fsm.Hold {
-	own := slices.DeleteFunc(v.Holds(), func(h fsm.Hold) bool { return h.Project != project || h.ID == except || !h.Expires.After(now) })
+func heldInTheWay(v *fsm.View, inv *placement.Inventory, project, except string, now time.Time, fits func(*placement.Inventory, []model.Hold) bool) []model.Hold {
+	own := slices.DeleteFunc(v.Holds(), func(h model.Hold) bool { return h.Project != project || h.ID == except || !h.Expires.After(now) })
 	if len(own) == 0 {
 		return nil
 	}
@@ -147,15 +148,15 @@ func heldInTheWay(v *fsm.View, inv *placement.Inventory, project, except string,
 	for _, h := range own[:min(len(own), blockersMax)] {
 		one := inv.Clone()
 		one.Remove(v.BookingsOf(h.ID)...)
-		if fits(one, []fsm.Hold{h}) {
-			return []fsm.Hold{h}
+		if fits(one, []model.Hold{h}) {
+			return []model.Hold{h}
 		}
 	}
 	return own
 }
 
 // heldText describes the offers that are in the way, and says how to release them.
-func heldText(holds []fsm.Hold, zone *time.Location) (why, next string) {
+func heldText(holds []model.Hold, zone *time.Location) (why, next string) {
 	var names, commands []string
 	for _, h := range holds {
 		o := h.Offers[0]

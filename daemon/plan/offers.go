@@ -7,6 +7,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/placement"
 )
 
@@ -45,7 +46,7 @@ type candidate struct {
 type Offers struct {
 	Request        api.OfferRequest
 	Project, Owner string
-	Asked          fsm.Requested
+	Asked          model.Requested
 	Answer         api.OfferList // as answered last
 }
 
@@ -170,7 +171,7 @@ func (a *offerSearch) variant(change func(*api.Spec)) *draft {
 	all, groups := a.wants[1:], d.spec.Workers
 	for _, had := range a.d.spec.Workers {
 		if len(groups) > 0 && groups[0].Name == had.Name {
-			like := fsm.WorkerOf(groups[0], d.spec.Storage, "")
+			like := model.WorkerOf(groups[0], d.spec.Storage, "")
 			like.SetOverhead()
 			sized := nodeRequest(&like)
 			for i := range groups[0].Count { // the first ones keep their names

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"vcn/api"
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/calendar"
 	"vcn/placement"
 )
@@ -23,18 +23,18 @@ func (p *Planner) Overview(q api.OverviewRequest, sees func(string) bool, now ti
 	o := overview{inv: inv, from: from, until: until, steps: q.Steps}
 	hosts := v.Hosts()
 	if q.By == api.OverviewByHost {
-		slices.SortFunc(hosts, func(a, b fsm.Host) int { return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.ID, b.ID)) })
+		slices.SortFunc(hosts, func(a, b model.Host) int { return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.ID, b.ID)) })
 		hosts = hosts[min(q.Skip, len(hosts)):]
 		out.RowsMore = max(len(hosts)-api.OverviewRowsMax, 0)
 		common := commonNetwork(v)
 		for _, h := range hosts[:len(hosts)-out.RowsMore] {
-			row := o.row(h.Name, []fsm.Host{h}, h.Classes)
+			row := o.row(h.Name, []model.Host{h}, h.Classes)
 			row.Unusable = cmp.Or(unusable(h), oddNetwork(h, common))
 			out.Rows = append(out.Rows, row)
 		}
 	} else {
 		for _, class := range []api.Class{api.ClassGateway, api.ClassCompute, api.ClassStorage} {
-			var has []fsm.Host
+			var has []model.Host
 			for _, h := range hosts {
 				if slices.Contains(h.Classes, class) && inv.Usable(h.ID) {
 					has = append(has, h)
@@ -65,7 +65,7 @@ type overview struct {
 }
 
 // row returns what hosts have of what their classes are for.
-func (o overview) row(name string, hosts []fsm.Host, classes []api.Class) api.OverviewRow {
+func (o overview) row(name string, hosts []model.Host, classes []api.Class) api.OverviewRow {
 	row := api.OverviewRow{Name: name, Steps: make([]api.OverviewStep, o.steps)}
 	var use calendar.Use
 	if slices.Contains(classes, api.ClassGateway) || slices.Contains(classes, api.ClassCompute) {
@@ -93,7 +93,7 @@ func (o overview) row(name string, hosts []fsm.Host, classes []api.Class) api.Ov
 }
 
 // longest returns those reservations that take most of [from, until), in the order that they had.
-func longest(list []*fsm.Reservation, from, until time.Time, most int) []*fsm.Reservation {
+func longest(list []*model.Reservation, from, until time.Time, most int) []*model.Reservation {
 	if len(list) <= most {
 		return list
 	}
@@ -111,7 +111,7 @@ func longest(list []*fsm.Reservation, from, until time.Time, most int) []*fsm.Re
 	for alike < most && kept[alike] == kept[0] {
 		alike++
 	}
-	var out []*fsm.Reservation
+	var out []*model.Reservation
 	for i, r := range list {
 		if takes[i] > kept[0] {
 			out = append(out, r)

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"vcn/api"
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/rolls"
 )
 
@@ -78,7 +78,7 @@ func (p *Planner) custom(r rolls.Recipe) bool {
 func (p *Planner) checkPackages(ctx context.Context, asked []string, recipes map[string]resolved) (unchecked string, err error) {
 	v := p.state.View()
 	for _, appliance := range slices.Sorted(maps.Keys(recipes)) {
-		if img, ok := v.Image(recipes[appliance].digest); ok && img.State == fsm.ImageReady || !p.custom(recipes[appliance].recipe) {
+		if img, ok := v.Image(recipes[appliance].digest); ok && img.State == model.ImageReady || !p.custom(recipes[appliance].recipe) {
 			continue
 		}
 		problems, why := p.problemsOf(ctx, recipes[appliance].recipe)

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // Some hosts run only paravirtual machines. These have no firmware, and the host's kernel serves their disks.
@@ -21,12 +22,12 @@ func mayBeParavirtual(rolls []string) bool {
 }
 
 // needsFullMachine reports whether a node needs more than a paravirtual machine, whatever its rolls are.
-func needsFullMachine(n *fsm.Node) bool { return n.LocalDisk || !n.DiskRates().IsZero() }
+func needsFullMachine(n *model.Node) bool { return n.LocalDisk || !n.DiskRates().IsZero() }
 
 // besideSharedStore returns why a host may carry no nodes, or "". Any disk may come to lie in the shared store.
-func besideSharedStore(v *fsm.View, h *fsm.Host) string {
+func besideSharedStore(v *fsm.View, h *model.Host) string {
 	for store := range v.SharedStores() {
-		if h.Paravirtual() && store.Status != fsm.HostForgotten {
+		if h.Paravirtual() && store.Status != model.HostForgotten {
 			return "its paravirtual machines cannot open disks of the shared store " + store.Name
 		}
 	}

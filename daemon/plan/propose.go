@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/calendar"
 	"vcn/placement"
 )
@@ -31,7 +32,7 @@ type Proposal struct {
 	// Moved counts the promises of others that move to make room.
 	Moved int
 	// made is the reservation that is booked or comes back. recipes are its new images.
-	made    *fsm.Reservation
+	made    *model.Reservation
 	recipes map[string]resolved
 	// unchecked says why the packages of made were not checked.
 	unchecked string
@@ -133,14 +134,14 @@ func (p *Planner) site(owner string, m relocations) (site, error) {
 		return s, err
 	}
 	if r, ok := v.Reservation(owner); ok && r.HasExtras() {
-		s.held = calendar.Beyond(s.held, r.ExtraBookings())
+		s.held = calendar.Beyond(s.held, fsm.ExtraBookings(&r))
 	}
 	s.inv.Remove(s.held...)
 	return s, nil
 }
 
 // checkUnchanged returns fsm.ErrChanged if a reservation is not what a plan was made for.
-func checkUnchanged(v *fsm.View, r *fsm.Reservation) error {
+func checkUnchanged(v *fsm.View, r *model.Reservation) error {
 	if now, ok := v.Reservation(r.ID); !ok || now.Modified != r.Modified {
 		return fsm.ErrChanged
 	}

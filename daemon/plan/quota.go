@@ -7,6 +7,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/calendar"
 )
 
@@ -67,7 +68,7 @@ func (i *inventory) besidePending(v *fsm.View, project string, q *quota) *quota 
 	return q
 }
 
-func (q *quota) beside(s fsm.Share) *quota {
+func (q *quota) beside(s model.Share) *quota {
 	if q == nil {
 		return nil
 	}
@@ -75,7 +76,7 @@ func (q *quota) beside(s fsm.Share) *quota {
 }
 
 // without returns what is left once the project has given up some holds.
-func (q *quota) without(v *fsm.View, holds []fsm.Hold) *quota {
+func (q *quota) without(v *fsm.View, holds []model.Hold) *quota {
 	if q == nil {
 		return nil
 	}
@@ -87,14 +88,14 @@ func (q *quota) without(v *fsm.View, holds []fsm.Hold) *quota {
 }
 
 // check returns a *limitError if the quota does not allow a demand.
-func (q *quota) check(d fsm.Demand) error {
+func (q *quota) check(d model.Demand) error {
 	if q == nil {
 		return nil
 	}
 	return q.checkShare(d.Share())
 }
 
-func (q *quota) checkShare(s fsm.Share) error {
+func (q *quota) checkShare(s model.Share) error {
 	var limit *fsm.LimitError
 	if q != nil && errors.As(q.left.Check(s, q.now), &limit) {
 		return &limitError{limit}
@@ -103,7 +104,7 @@ func (q *quota) checkShare(s fsm.Share) error {
 }
 
 // lastEnd returns the latest end that the quota allows, at most that of the demand.
-func (q *quota) lastEnd(d fsm.Demand) time.Time {
+func (q *quota) lastEnd(d model.Demand) time.Time {
 	if q == nil {
 		return d.End
 	}
@@ -111,8 +112,8 @@ func (q *quota) lastEnd(d fsm.Demand) time.Time {
 }
 
 // demand returns what nodes of some size need in the slot. kept says that their disks exist already.
-func (s slotTimes) demand(size calendar.Amounts, devices api.Devices, kept bool) fsm.Demand {
-	d := fsm.Demand{Size: size, Devices: devices, Start: s.start, End: s.end, Grace: s.grace}
+func (s slotTimes) demand(size calendar.Amounts, devices api.Devices, kept bool) model.Demand {
+	d := model.Demand{Size: size, Devices: devices, Start: s.start, End: s.end, Grace: s.grace}
 	if s.parkFor > 0 {
 		d.DisksUntil = s.end.Add(s.grace + s.parkFor)
 	}
@@ -123,14 +124,14 @@ func (s slotTimes) demand(size calendar.Amounts, devices api.Devices, kept bool)
 }
 
 // disksDemand returns what disks without a cluster need.
-func disksDemand(size calendar.Amounts, from, until time.Time) fsm.Demand {
-	return fsm.Demand{Size: size, Start: from, End: from, DisksUntil: until}
+func disksDemand(size calendar.Amounts, from, until time.Time) model.Demand {
+	return model.Demand{Size: size, Start: from, End: from, DisksUntil: until}
 }
 
 // amounts returns the size and the devices of the draft's nodes, laid out or not.
 func (d *draft) amounts() (sum calendar.Amounts, devices api.Devices) {
 	if d.nodes != nil {
-		return fsm.SizeOf(d.nodes), fsm.DevicesOf(d.nodes)
+		return model.SizeOf(d.nodes), model.DevicesOf(d.nodes)
 	}
 	for i := range d.wants {
 		sum = sum.Plus(d.wants[i].Needs).Minus(d.wants[i].Overhead).Plus(d.wants[i].Disk)
@@ -138,7 +139,7 @@ func (d *draft) amounts() (sum calendar.Amounts, devices api.Devices) {
 	return sum, d.spec.Devices()
 }
 
-func (d *draft) demand(s slotTimes) fsm.Demand {
+func (d *draft) demand(s slotTimes) model.Demand {
 	size, devices := d.amounts()
 	return s.demand(size, devices, d.pinStorage)
 }
@@ -166,7 +167,7 @@ func (d *draft) firstWithinQuota(at slotsAt, from, last time.Time) (time.Time, b
 		return from, true
 	}
 	size, devices := d.amounts()
-	return d.quota.left.FirstStart(func(start time.Time) fsm.Demand { return at(start).demand(size, devices, d.pinStorage) }, from, last, d.quota.now)
+	return d.quota.left.FirstStart(func(start time.Time) model.Demand { return at(start).demand(size, devices, d.pinStorage) }, from, last, d.quota.now)
 }
 
 // neverWithinQuota returns a *limitError if the quota would allow the draft no start of its window, even if the
@@ -233,8 +234,8 @@ func (w *changePlan) quota() *quota {
 }
 
 // demand returns what the reservation needs with some nodes, until an end.
-func (w *changePlan) demand(nodes []fsm.Node, end time.Time) fsm.Demand {
+func (w *changePlan) demand(nodes []model.Node, end time.Time) model.Demand {
 	times := w.times
-	times.end, nodes = end, fsm.Fixed(nodes)
-	return times.demand(fsm.SizeOf(nodes), fsm.DevicesOf(nodes), w.r.Kept)
+	times.end, nodes = end, model.Fixed(nodes)
+	return times.demand(model.SizeOf(nodes), model.DevicesOf(nodes), w.r.Kept)
 }

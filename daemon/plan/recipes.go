@@ -6,7 +6,7 @@ import (
 	"strings"
 	"sync"
 
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/rolls"
 )
 
@@ -56,7 +56,7 @@ func (r *recipes) now(project string) *rolls.Catalog {
 
 // follow makes the catalog anew. An added roll goes before one that a later release of vcn brings
 // with the same name and version: clusters were made with it.
-func (r *recipes) follow(rows []fsm.AddedRoll) {
+func (r *recipes) follow(rows []model.AddedRoll) {
 	added, lists := map[string]*rolls.Roll{}, map[string][]*rolls.Roll{} // by project
 	for _, row := range rows {
 		roll := r.added[row.Digest]

@@ -9,6 +9,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/calendar"
 	"vcn/placement"
 	"vcn/rolls"
@@ -79,7 +80,7 @@ func invalid(detail string, errs []api.FieldError) *Refusal {
 }
 
 // nameTaken refuses the name of another reservation.
-func nameTaken(other *fsm.Reservation) *Refusal {
+func nameTaken(other *model.Reservation) *Refusal {
 	project, name := other.Project, other.Name
 	if other.State == api.StateEnding && other.Outcome != api.StateParked {
 		return &Refusal{Code: api.CodeConflict, Detail: fmt.Sprintf("the reservation %s of project %s is still ending", name, project),

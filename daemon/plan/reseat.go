@@ -7,6 +7,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // Reseat asks for other hosts for a promise in danger.
@@ -24,7 +25,7 @@ func (a *Reseat) propose(r *round) (*Proposal, error) {
 	if err != nil {
 		return nil, err
 	}
-	if slices.EqualFunc(b.Nodes, seats(plan), func(n fsm.Node, s fsm.Seat) bool { return n.Seat() == s }) {
+	if slices.EqualFunc(b.Nodes, seats(plan), func(n model.Node, s model.Seat) bool { return n.Seat() == s }) {
 		return nil, ErrNothingToDo
 	}
 	m := fsm.Move{ID: b.ID, Modified: b.Modified, Seats: seats(plan)}
@@ -40,9 +41,9 @@ const (
 
 // InDanger lists the promises with a seat on a host that cannot be used, and will not come back
 // soon enough by itself. Promises that were booked first come first.
-func InDanger(v *fsm.View, now time.Time) []fsm.Reservation {
+func InDanger(v *fsm.View, now time.Time) []model.Reservation {
 	bad := badHosts(v)
-	var out []fsm.Reservation
+	var out []model.Reservation
 	seen := map[string]bool{}
 	for host := range bad {
 		for _, id := range v.OwnersOn(host) {
@@ -53,12 +54,12 @@ func InDanger(v *fsm.View, now time.Time) []fsm.Reservation {
 			seen[id] = true
 		}
 	}
-	slices.SortFunc(out, func(a, b fsm.Reservation) int { return cmp.Compare(Rank(&a), Rank(&b)) })
+	slices.SortFunc(out, func(a, b model.Reservation) int { return cmp.Compare(Rank(&a), Rank(&b)) })
 	return out
 }
 
-func badHosts(v *fsm.View) map[string]fsm.Host {
-	bad := map[string]fsm.Host{}
+func badHosts(v *fsm.View) map[string]model.Host {
+	bad := map[string]model.Host{}
 	for _, h := range v.Hosts() {
 		if unusable(h) != "" || h.Short != "" || len(h.Maintenance) > 0 {
 			bad[h.ID] = h
@@ -69,7 +70,7 @@ func badHosts(v *fsm.View) map[string]fsm.Host {
 
 // endangered reports whether a promise has to leave one of the bad hosts. A dead host may come
 // back, so the promise waits for it, unless it begins soon.
-func endangered(v *fsm.View, r *fsm.Reservation, bad map[string]fsm.Host, now time.Time) bool {
+func endangered(v *fsm.View, r *model.Reservation, bad map[string]model.Host, now time.Time) bool {
 	if r.State != api.StateBooked {
 		return false
 	}
@@ -85,7 +86,7 @@ func endangered(v *fsm.View, r *fsm.Reservation, bad map[string]fsm.Host, now ti
 				}
 				continue
 			}
-			dead := h.Status != fsm.HostAlive && h.Status != fsm.HostForgotten && h.Cordoned == ""
+			dead := h.Status != model.HostAlive && h.Status != model.HostForgotten && h.Cordoned == ""
 			if !dead || now.Sub(h.StatusSince) >= reseatAfter || r.Provision.Sub(now) <= reseatSoon {
 				return true
 			}
@@ -95,6 +96,6 @@ func endangered(v *fsm.View, r *fsm.Reservation, bad map[string]fsm.Host, now ti
 }
 
 // Rank returns a text that orders promises by when they were booked.
-func Rank(r *fsm.Reservation) string {
+func Rank(r *model.Reservation) string {
 	return r.Created.UTC().Format("20060102T150405.000000000") + r.ID
 }

@@ -7,6 +7,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/calendar"
 	"vcn/placement"
 )
@@ -18,7 +19,7 @@ type Reserve struct {
 	// WaitFor, if not nil, is how long the cluster may wait for a start if it does not fit
 	// now. It is then put into the waitlist.
 	WaitFor *string
-	Asked   fsm.Requested
+	Asked   model.Requested
 
 	draft *draft
 }
@@ -60,7 +61,7 @@ func (a *Reserve) Refused(v *fsm.View, err error) (q api.RefusedRequest, ok bool
 	}
 	hosts := v.Hosts()
 	for i := range a.draft.nodes {
-		if !slices.ContainsFunc(hosts, func(h fsm.Host) bool { return calendar.Fits(a.draft.nodes[i].Guest(), h.Capacity()) }) {
+		if !slices.ContainsFunc(hosts, func(h model.Host) bool { return calendar.Fits(a.draft.nodes[i].Guest(), h.Capacity()) }) {
 			return q, false
 		}
 	}
@@ -71,7 +72,7 @@ func (a *Reserve) Refused(v *fsm.View, err error) (q api.RefusedRequest, ok bool
 
 // book proposes new reservations, which are booked together or not at all. s is the series
 // whose dates they are; nil for a single reservation.
-func (r *round) book(drafts []*draft, s *fsm.Series, asked fsm.Requested) (*Proposal, error) {
+func (r *round) book(drafts []*draft, s *model.Series, asked model.Requested) (*Proposal, error) {
 	b, err := r.place(drafts)
 	if err != nil && s == nil && wantsRoom(err) {
 		b, err = r.placeMoving(drafts[0], err)
@@ -170,7 +171,7 @@ func (r *round) placeDrafts(drafts []*draft, m relocations) (placed, error) {
 	}
 	out := placed{images: r.images(v, drafts), hold: hold}
 	var booked []calendar.Booking
-	var share fsm.Share
+	var share model.Share
 	left := r.inv.besidePending(v, drafts[0].spec.Project, quotaFor(v, drafts[0], r.now))
 	for _, d := range drafts {
 		d.quota = left.beside(share)

@@ -5,6 +5,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/calendar"
 )
 
@@ -12,7 +13,7 @@ import (
 type Restore struct {
 	Volume string            // id
 	Source api.VolumeRequest // its From, or its Backup with the Size; and Storage
-	Asked  fsm.Requested
+	Asked  model.Requested
 	By     string
 }
 
@@ -37,11 +38,11 @@ func (a *Restore) propose(r *round) (*Proposal, error) {
 	if own, _ := v.Host(d.Location().Server()); q.Storage == "" && checkClass(v, "storage", own.Class()) == nil {
 		q.Storage = own.Class()
 	}
-	b := calendar.Booking{From: r.now, Until: fsm.Forever, Amounts: fsm.DiskNeeds(d.SizeBytes)}
+	b := calendar.Booking{From: r.now, Until: fsm.Forever, Amounts: model.DiskNeeds(d.SizeBytes)}
 	cmd := fsm.VolumeCreate{Requested: a.Asked, ID: id, Name: d.Name, Project: d.Project, Owner: d.Owner, SizeBytes: d.SizeBytes,
 		From: from.ID, Backup: q.Backup, Replaces: d.ID, By: a.By}
 	if !d.Expires.IsZero() {
-		cmd.Expires = latest(d.Until.Add(-fsm.Turnaround), r.now.Add(api.VolumeLifeMin))
+		cmd.Expires = latest(d.Until.Add(-model.Turnaround), r.now.Add(api.VolumeLifeMin))
 		b.Until = heldUntil(cmd.Expires)
 	}
 	if b.Host, err = placeVolume(v, r.inv.follow(v), b, q, &from); err != nil {
@@ -52,7 +53,7 @@ func (a *Restore) propose(r *round) (*Proposal, error) {
 }
 
 // restorable refuses a data volume that cannot take another content of this size now.
-func restorable(v *fsm.View, d *fsm.DataVolume, size api.Quantity) error {
+func restorable(v *fsm.View, d *model.DataVolume, size api.Quantity) error {
 	if r, own := v.Reservation(d.Of); own {
 		return &Refusal{Code: api.CodeConflict, Detail: "the homes of " + r.Name + " are no data volume",
 			Next: "make them one (vcnctl change " + r.Name + " --keep-homes-as NAME), park the cluster, and restore that"}

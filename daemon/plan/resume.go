@@ -5,11 +5,12 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/calendar"
 )
 
 // resumeDraft returns a parked reservation in a new slot as a draft.
-func resumeDraft(r *fsm.Reservation, slot api.Slot, now time.Time) (*draft, error) {
+func resumeDraft(r *model.Reservation, slot api.Slot, now time.Time) (*draft, error) {
 	if r.State != api.StateParked {
 		return nil, &Refusal{Code: api.CodeConflict, Detail: r.Name + " is " + string(r.State) + ", not parked",
 			Next: "vcnctl show " + r.Name}
@@ -31,7 +32,7 @@ func resumeDraft(r *fsm.Reservation, slot api.Slot, now time.Time) (*draft, erro
 type Resume struct {
 	ID    string
 	Slot  api.Slot
-	Asked fsm.Requested
+	Asked model.Requested
 }
 
 func (a *Resume) propose(r *round) (*Proposal, error) {
@@ -82,7 +83,7 @@ func (a *Resume) propose(r *round) (*Proposal, error) {
 }
 
 // findResume finds the slot on a snapshot. If nothing fits, it also finds promises to move.
-func (r *round) findResume(was *fsm.Reservation, d *draft) (slotTimes, relocations, error) {
+func (r *round) findResume(was *model.Reservation, d *draft) (slotTimes, relocations, error) {
 	v, inv := r.snapshot()
 	inv = forOwner(v, inv, was.ID)
 	held := v.BookingsOf(was.ID)

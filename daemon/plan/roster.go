@@ -7,6 +7,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/calendar"
 	"vcn/internal/jobqueue"
 )
@@ -14,13 +15,13 @@ import (
 // roster has the workers of a cluster, and the waiting jobs that each is meant for. It only estimates how many
 // workers the jobs need: the scheduler decides where they run.
 type roster struct {
-	r       *fsm.Reservation
+	r       *model.Reservation
 	workers []worker // those that exist first
 }
 
 // worker is one that runs jobs and stays, or a new one.
 type worker struct {
-	node        fsm.Node // a new one has no end here
+	node        model.Node // a new one has no end here
 	isNew       bool
 	until       time.Time // its end in this plan; zero if it is no extra worker
 	busy        bool      // it takes no waiting job now
@@ -34,7 +35,7 @@ type workerSize struct {
 	shared                 bool // a job has a part of it
 }
 
-func sizeOfWorker(n *fsm.Node) workerSize {
+func sizeOfWorker(n *model.Node) workerSize {
 	s := workerSize{cores: int(n.Guest()[calendar.Cores]), memoryMiB: int(n.Guest()[calendar.Memory] >> 20), devices: n.Devices}
 	for _, count := range n.Devices.All() {
 		s.gpus += count
@@ -70,7 +71,7 @@ func (s *workerSize) give(need jobqueue.Need, jobs int) {
 }
 
 // newRoster returns the workers that a cluster has. One that still boots counts as free.
-func newRoster(r *fsm.Reservation, busy []string) roster {
+func newRoster(r *model.Reservation, busy []string) roster {
 	ro := roster{r: r}
 	busy = slices.Sorted(slices.Values(busy))
 	for _, n := range r.Nodes[1:] {
@@ -78,9 +79,9 @@ func newRoster(r *fsm.Reservation, busy []string) roster {
 			continue
 		}
 		_, named := slices.BinarySearch(busy, n.Name)
-		comes := n.Joining && !n.DoesNotBoot() && !n.Power.Off && n.State != fsm.NodeLost
+		comes := n.Joining && !n.DoesNotBoot() && !n.Power.Off && n.State != model.NodeLost
 		size := sizeOfWorker(&n)
-		ro.workers = append(ro.workers, worker{node: n, until: n.Until, busy: !comes && (named || n.State != fsm.NodeReady), whole: size, free: size})
+		ro.workers = append(ro.workers, worker{node: n, until: n.Until, busy: !comes && (named || n.State != model.NodeReady), whole: size, free: size})
 	}
 	return ro
 }
@@ -89,7 +90,7 @@ func (ro roster) clone() roster { return roster{ro.r, slices.Clone(ro.workers)} 
 
 // assign returns a roster with up to count more jobs, and their number. A job needs workers that last until least.
 // Extra workers that end before, and new ones of the group g, get the end granted.
-func (ro roster) assign(need jobqueue.Need, count int, g api.WorkerGroup, least, granted time.Time, canLast func(*fsm.Node) bool) (roster, int) {
+func (ro roster) assign(need jobqueue.Need, count int, g api.WorkerGroup, least, granted time.Time, canLast func(*model.Node) bool) (roster, int) {
 	ro = ro.clone()
 	var free, short []int
 	for i := range ro.workers {
@@ -103,10 +104,10 @@ func (ro roster) assign(need jobqueue.Need, count int, g api.WorkerGroup, least,
 	}
 	free = append(free, short...)
 	nodes := ro.nodes()
-	names, done := fsm.FreeNames(g.Name, nodes, fsm.Room(g, nodes)), 0
+	names, done := model.FreeNames(g.Name, nodes, model.Room(g, nodes)), 0
 	for done < count && len(free)+len(names) >= need.Workers {
 		for ; len(free) < need.Workers; names = names[1:] {
-			n := fsm.WorkerOf(g, ro.r.Spec.Storage, names[0])
+			n := model.WorkerOf(g, ro.r.Spec.Storage, names[0])
 			n.SetOverhead()
 			free, ro.workers = append(free, len(ro.workers)), append(ro.workers, worker{node: n, isNew: true, until: granted, whole: sizeOfWorker(&n), free: sizeOfWorker(&n)})
 		}
@@ -127,7 +128,7 @@ func (ro roster) assign(need jobqueue.Need, count int, g api.WorkerGroup, least,
 }
 
 // nodes returns all nodes that the cluster would have, with their ends.
-func (ro roster) nodes() []fsm.Node {
+func (ro roster) nodes() []model.Node {
 	nodes, ends := slices.Clone(ro.r.Nodes), map[string]time.Time{}
 	for i := range ro.workers {
 		w := &ro.workers[i]
@@ -144,7 +145,7 @@ func (ro roster) nodes() []fsm.Node {
 // endStep is some workers whose end moves from one time to another.
 type endStep struct {
 	had, until time.Time
-	nodes      []*fsm.Node
+	nodes      []*model.Node
 }
 
 // steps returns the workers that get a later end, and then the new ones.

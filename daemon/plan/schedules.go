@@ -5,11 +5,12 @@ import (
 	"time"
 
 	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // DueCopies returns the kinds of copies that the schedules of a data volume want now. A backup comes first.
 // A kind that has just failed is not due. Nor is a copy of a disk that a booting frontend has yet to format.
-func DueCopies(v *fsm.View, d *fsm.DataVolume, now time.Time) (kinds []string) {
+func DueCopies(v *fsm.View, d *model.DataVolume, now time.Time) (kinds []string) {
 	x, has := v.TransferOf(d)
 	if !d.Made || has && x.Active() {
 		return nil
@@ -19,10 +20,10 @@ func DueCopies(v *fsm.View, d *fsm.DataVolume, now time.Time) (kinds []string) {
 		snapped = all[len(all)-1].Created
 	}
 	if d.Backups.Every > 0 && !d.Unused && !d.Saved.Add(d.Backups.Every).After(now) {
-		kinds = append(kinds, fsm.TransferBackup)
+		kinds = append(kinds, model.TransferBackup)
 	}
 	if d.Snapshots.Every > 0 && (!d.Unused || d.Reservation == "") && !snapped.Add(d.Snapshots.Every).After(now) {
-		kinds = append(kinds, fsm.TransferSnapshot)
+		kinds = append(kinds, model.TransferSnapshot)
 	}
 	if d.Deleted != nil {
 		kinds = slices.Clone(d.Deleted.Owes)
@@ -32,12 +33,12 @@ func DueCopies(v *fsm.View, d *fsm.DataVolume, now time.Time) (kinds []string) {
 
 // SurplusSnapshots returns the snapshots that the schedule of a data volume has made, and keeps no more. Only whole
 // ones count. One that is in use stays.
-func SurplusSnapshots(v *fsm.View, d *fsm.DataVolume) []fsm.DataVolume {
+func SurplusSnapshots(v *fsm.View, d *model.DataVolume) []model.DataVolume {
 	if d.Snapshots.Every == 0 || v.KeepsBack() { // the owner may have changed the schedule in the time that the state has missed
 		return nil
 	}
-	whole := slices.DeleteFunc(v.ScheduledSnapshots(d), func(s fsm.DataVolume) bool { return !s.Made })
-	return slices.DeleteFunc(whole[:max(len(whole)-d.Snapshots.Keep, 0)], func(s fsm.DataVolume) bool {
+	whole := slices.DeleteFunc(v.ScheduledSnapshots(d), func(s model.DataVolume) bool { return !s.Made })
+	return slices.DeleteFunc(whole[:max(len(whole)-d.Snapshots.Keep, 0)], func(s model.DataVolume) bool {
 		x, has := v.TransferOf(&s)
 		_, copied := v.DataCopy(s)
 		return len(v.DataUsers(s)) > 0 || copied || has && x.Active()

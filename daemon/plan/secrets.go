@@ -9,6 +9,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/rolls"
 )
 
@@ -22,7 +23,7 @@ const chapAlphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz012345
 // binding returns the random parts of a reservation: its secrets, and volumes for the nodes.
 // Volumes that exist get new credentials. All of it travels in the command, so that Apply needs
 // no randomness.
-func (p *Planner) binding(r *fsm.Reservation, nodes []fsm.Node) (fsm.Binding, error) {
+func (p *Planner) binding(r *model.Reservation, nodes []model.Node) (fsm.Binding, error) {
 	var b fsm.Binding
 	appliances := map[string]bool{}
 	recipes := p.recipesInUse(r)
@@ -57,7 +58,7 @@ func (p *Planner) binding(r *fsm.Reservation, nodes []fsm.Node) (fsm.Binding, er
 
 // accountSecrets makes the secrets of the accounts that a running cluster gets. The state keeps
 // those that it has already.
-func (p *Planner) accountSecrets(r *fsm.Reservation) (fsm.Binding, error) {
+func (p *Planner) accountSecrets(r *model.Reservation) (fsm.Binding, error) {
 	var b fsm.Binding
 	res, err := p.recipes.resolve(r.Project, systemOf(r.Spec.OS), r.Rolls, nil, api.FrontendName)
 	if err != nil {
@@ -69,7 +70,7 @@ func (p *Planner) accountSecrets(r *fsm.Reservation) (fsm.Binding, error) {
 	return b, nil
 }
 
-func accountNames(r *fsm.Reservation) []string {
+func accountNames(r *model.Reservation) []string {
 	var out []string
 	for _, u := range r.Users {
 		if !u.Gone {
@@ -79,8 +80,8 @@ func accountNames(r *fsm.Reservation) []string {
 	return out
 }
 
-func newVolume(reservation string, n *fsm.Node) (fsm.Volume, error) {
-	v := fsm.Volume{Reservation: reservation, Node: n.Name, Disk: fsm.Disk{ID: n.Volume}}
+func newVolume(reservation string, n *model.Node) (model.Volume, error) {
+	v := model.Volume{Reservation: reservation, Node: n.Name, Disk: model.Disk{ID: n.Volume}}
 	if v.ID == "" {
 		id, err := uuid.NewV7()
 		if err != nil {
@@ -97,11 +98,11 @@ func newVolume(reservation string, n *fsm.Node) (fsm.Volume, error) {
 }
 
 // NewDisks returns volumes for nodes that lose theirs: with new ids and credentials.
-func NewDisks(reservation string, nodes []string) ([]fsm.Volume, error) {
-	vols := make([]fsm.Volume, len(nodes))
+func NewDisks(reservation string, nodes []string) ([]model.Volume, error) {
+	vols := make([]model.Volume, len(nodes))
 	for i, name := range nodes {
 		var err error
-		if vols[i], err = newVolume(reservation, &fsm.Node{Name: name}); err != nil {
+		if vols[i], err = newVolume(reservation, &model.Node{Name: name}); err != nil {
 			return nil, err
 		}
 	}

@@ -10,16 +10,17 @@ import (
 	"vcn/api"
 	"vcn/api/recur"
 	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // Series asks for the dates of a recurring slot, or for a cluster for each of several people: all
 // of them, or with Partial those that fit.
 type Series struct {
 	Spec    api.Spec
-	Joins   *fsm.Series // the series that they become a part of; nil: a new one
+	Joins   *model.Series // the series that they become a part of; nil: a new one
 	Owner   string
 	Partial bool
-	Asked   fsm.Requested
+	Asked   model.Requested
 	Dates   *api.SeriesResult // which of them fitted last
 	Short   bool              // the last plan was refused because of the dates that Dates lists as missing
 }
@@ -51,12 +52,12 @@ func (a *Series) propose(r *round) (*Proposal, error) {
 	return p, err
 }
 
-func newSeries(spec api.Spec, owner string) (*fsm.Series, error) {
+func newSeries(spec api.Spec, owner string) (*model.Series, error) {
 	id, err := uuid.NewV7()
 	if err != nil {
 		return nil, fmt.Errorf("make series id: %w", err)
 	}
-	return &fsm.Series{ID: id.String(), Name: spec.Name, Project: spec.Project, Owner: owner, Spec: spec}, nil
+	return &model.Series{ID: id.String(), Name: spec.Name, Project: spec.Project, Owner: owner, Spec: spec}, nil
 }
 
 // several returns one draft for each reservation.

@@ -7,14 +7,15 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/calendar"
 )
 
-func showNode(v *fsm.View, n *fsm.Node, since time.Time) api.Node {
+func showNode(v *fsm.View, n *model.Node, since time.Time) api.Node {
 	out := api.Node{
 		Name: n.Name, Role: n.Role, Host: hostName(v, n.Host), Storage: hostName(v, n.Location().Server()),
 		PrivateIP: n.PrivateIP, PublicIP: n.PublicIP, MAC: n.PrivateMAC,
-		Generation: n.Generation, State: fsm.NodeWaiting, Since: since,
+		Generation: n.Generation, State: model.NodeWaiting, Since: since,
 	}
 	fillNode(&out, n)
 	return out
@@ -47,7 +48,7 @@ func (p *Planner) Show(made *Proposal, now time.Time) api.Plan {
 		out.Nodes = append(out.Nodes, showNode(v, &r.Nodes[i], now))
 	}
 	for a, rec := range made.recipes {
-		img := api.Image{Recipe: rec.digest, Appliance: a, OS: rec.system.String(), Rolls: rec.names, Packages: rec.extra, State: fsm.ImageWanted}
+		img := api.Image{Recipe: rec.digest, Appliance: a, OS: rec.system.String(), Rolls: rec.names, Packages: rec.extra, State: model.ImageWanted}
 		if have, ok := v.Image(rec.digest); ok {
 			img.Digest, img.State, img.Message, img.Size = have.Digest, have.State, have.Message, api.Quantity(have.SizeBytes)
 			img.SizeBytes = have.SizeBytes

@@ -10,14 +10,15 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/calendar"
 	"vcn/placement"
 )
 
 // stores returns the storage hosts and the shared store.
-func stores(v *fsm.View) []fsm.Host {
-	return slices.DeleteFunc(v.Hosts(), func(h fsm.Host) bool {
-		return h.Status == fsm.HostForgotten || !slices.Contains(h.Classes, api.ClassStorage)
+func stores(v *fsm.View) []model.Host {
+	return slices.DeleteFunc(v.Hosts(), func(h model.Host) bool {
+		return h.Status == model.HostForgotten || !slices.Contains(h.Classes, api.ClassStorage)
 	})
 }
 
@@ -37,14 +38,14 @@ func Stores(v *fsm.View) (out []api.Store) {
 
 // MakesBackups reports whether any store can reach a repository of backups.
 func MakesBackups(v *fsm.View) bool {
-	return slices.ContainsFunc(stores(v), func(h fsm.Host) bool { return !h.NoBackups })
+	return slices.ContainsFunc(stores(v), func(h model.Host) bool { return !h.NoBackups })
 }
 
 // safestClass returns the class that keeps several copies; none if no class does. A store that is down still
 // counts: a refusal is better than one copy where people expect more.
 func safestClass(v *fsm.View) string {
 	for h := range v.SharedStores() {
-		if h.DiskCopies() > 1 && h.Cordoned == "" && h.Status != fsm.HostForgotten {
+		if h.DiskCopies() > 1 && h.Cordoned == "" && h.Status != model.HostForgotten {
 			return h.Class()
 		}
 	}
@@ -85,7 +86,7 @@ type storeFilter struct {
 }
 
 // refuses returns why a store cannot take the disk whatever room the calendar has, or "".
-func (w storeFilter) refuses(h fsm.Host) string {
+func (w storeFilter) refuses(h model.Host) string {
 	switch {
 	case unusable(h) != "" || w.exists:
 		return unusable(h)
@@ -133,7 +134,7 @@ func roomiest(v *fsm.View, inv *placement.Inventory, b calendar.Booking, w store
 }
 
 // beside returns the store for the copy of a data volume: its own if that has the class and room, else another one.
-func beside(v *fsm.View, inv *placement.Inventory, b calendar.Booking, from *fsm.DataVolume, w storeFilter) (string, error) {
+func beside(v *fsm.View, inv *placement.Inventory, b calendar.Booking, from *model.DataVolume, w storeFilter) (string, error) {
 	own, _ := v.Host(from.Location().Server())
 	if w.class = cmp.Or(w.class, own.Class()); w.class == own.Class() {
 		if host, err := roomiest(v, inv, b, storeFilter{host: own.ID, repository: w.repository}); err == nil || !v.ChangesDisks() {
@@ -144,7 +145,7 @@ func beside(v *fsm.View, inv *placement.Inventory, b calendar.Booking, from *fsm
 }
 
 // placeVolume returns the store for a new data volume. If its class has none, the refusal names a class that has.
-func placeVolume(v *fsm.View, inv *placement.Inventory, b calendar.Booking, q api.VolumeRequest, from *fsm.DataVolume) (host string, err error) {
+func placeVolume(v *fsm.View, inv *placement.Inventory, b calendar.Booking, q api.VolumeRequest, from *model.DataVolume) (host string, err error) {
 	restores := q.Backup != ""
 	if from.ID != "" {
 		host, err = beside(v, inv, b, from, storeFilter{class: q.Storage})
@@ -163,20 +164,20 @@ func placeVolume(v *fsm.View, inv *placement.Inventory, b calendar.Booking, q ap
 }
 
 // VolumeByName returns a data volume of a project, or the homes of one of its clusters.
-func VolumeByName(v *fsm.View, project, name string) (fsm.DataVolume, bool) {
+func VolumeByName(v *fsm.View, project, name string) (model.DataVolume, bool) {
 	cluster, homes := api.HomesOf(name)
 	if !homes {
 		return v.DataVolumeByName(project, name)
 	}
 	r, ok := v.ReservationByName(project, cluster)
 	if !ok {
-		return fsm.DataVolume{}, false
+		return model.DataVolume{}, false
 	}
 	return v.HomesOf(&r)
 }
 
 // transferring refuses a second transfer of a disk.
-func transferring(v *fsm.View, d *fsm.DataVolume) error {
+func transferring(v *fsm.View, d *model.DataVolume) error {
 	if x, ok := v.TransferOf(d); ok && x.Active() {
 		name := v.DataName(d)
 		return &Refusal{Code: api.CodeConflict, Detail: "a " + x.Purpose() + " of " + name + " is under way", Next: "try again when that is done: vcnctl volume show " + name}
@@ -185,7 +186,7 @@ func transferring(v *fsm.View, d *fsm.DataVolume) error {
 }
 
 // underWay refuses a disk that cannot be read now.
-func underWay(v *fsm.View, d *fsm.DataVolume) error {
+func underWay(v *fsm.View, d *model.DataVolume) error {
 	name := v.DataName(d)
 	if err := transferring(v, d); err != nil {
 		return err
@@ -229,7 +230,7 @@ func (a *NewBackup) propose(r *round) (*Proposal, error) {
 	if err := underWay(v, &d); err != nil {
 		return nil, err
 	}
-	b := calendar.Booking{From: r.now, Until: r.now.Add(fsm.BackupHeld), Amounts: fsm.DiskNeeds(d.SizeBytes)}
+	b := calendar.Booking{From: r.now, Until: r.now.Add(model.BackupHeld), Amounts: model.DiskNeeds(d.SizeBytes)}
 	if b.Host, err = beside(v, r.inv.follow(v), b, &d, storeFilter{repository: true}); err != nil {
 		if b.Host, err = roomiest(v, r.inv.follow(v), b, storeFilter{repository: true}); err != nil {
 			return nil, noRoomFor("the copy of "+v.DataName(&d)+" that a backup reads", err)
@@ -271,15 +272,15 @@ func (a *DiskMove) propose(r *round) (*Proposal, error) {
 
 // placeMove chooses the target of a move, and returns the booking there.
 func placeMove(v *fsm.View, inv *placement.Inventory, cmd fsm.DiskMove, now time.Time) (b calendar.Booking, err error) {
-	var from fsm.Location
+	var from model.Location
 	var name string
 	b.From = now
 	if d, ok := v.DataVolume(cmd.Volume); ok {
-		from, name, b.Until, b.Amounts, err = d.Location(), d.Name, d.Until, fsm.DiskNeeds(d.SizeBytes), underWay(v, &d)
+		from, name, b.Until, b.Amounts, err = d.Location(), d.Name, d.Until, model.DiskNeeds(d.SizeBytes), underWay(v, &d)
 	} else if r, ok := v.Reservation(cmd.Reservation); ok {
 		for i := range r.Nodes {
 			if n := &r.Nodes[i]; n.Name == cmd.Node {
-				from, name, b.Until, b.Amounts = n.Location(), "the disk of "+n.Name, r.DisksUntil().Add(fsm.Turnaround), n.DiskNeeds().Plus(n.DiskRates())
+				from, name, b.Until, b.Amounts = n.Location(), "the disk of "+n.Name, r.DisksUntil().Add(model.Turnaround), n.DiskNeeds().Plus(n.DiskRates())
 			}
 		}
 	}

@@ -7,6 +7,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/calendar"
 	"vcn/placement"
 )
@@ -16,8 +17,8 @@ import (
 type Take struct {
 	Offer, Name    string
 	Project, Owner string
-	Asked          fsm.Requested
-	Approved       *fsm.Decision // of an operator, if the offer is a request for approval
+	Asked          model.Requested
+	Approved       *model.Decision // of an operator, if the offer is a request for approval
 }
 
 func (a *Take) propose(r *round) (*Proposal, error) {
@@ -77,25 +78,25 @@ func (r *round) take(a *Take) (*Proposal, fsm.ReservationBook, error) {
 // slotsNow returns the slots that a part of an offer can become now, best first. For an asap
 // offer the first one has the whole length: it ends later than the held slot, and may not fit.
 // The second one ends with the held slot.
-func slotsNow(o fsm.HeldOffer, i int, now time.Time) []fsm.Promise {
+func slotsNow(o model.HeldOffer, i int, now time.Time) []model.Promise {
 	p := o.Parts[i]
 	ready := now.Add(p.Lead)
 	if i > 0 || o.Spec.Slot.Start != api.StartAsap || !ready.After(p.Start) {
-		return []fsm.Promise{p}
+		return []model.Promise{p}
 	}
 	rest, whole := p, p
 	rest.Start, whole.Start, whole.End = ready, ready, ready.Add(p.End.Sub(p.Start))
 	if len(o.Parts) > 1 || o.Spec.Slot.End != "" {
-		return []fsm.Promise{rest}
+		return []model.Promise{rest}
 	}
 	if now.After(p.End) { // as of a request that has waited for its approval
-		return []fsm.Promise{whole}
+		return []model.Promise{whole}
 	}
-	return []fsm.Promise{whole, rest}
+	return []model.Promise{whole, rest}
 }
 
 // seatPart places one part of an offer. It keeps the held hosts if they can be used.
-func (r *round) seatPart(inv *placement.Inventory, left *quota, spec api.Spec, part fsm.Promise, owner string) (seated, error) {
+func (r *round) seatPart(inv *placement.Inventory, left *quota, spec api.Spec, part model.Promise, owner string) (seated, error) {
 	d, times, err := r.offerDraft(spec, part, owner)
 	if err != nil {
 		return seated{}, err
@@ -115,7 +116,7 @@ func (r *round) seatPart(inv *placement.Inventory, left *quota, spec api.Spec, p
 }
 
 // partSpec returns the specification of one slot of an offer.
-func partSpec(spec api.Spec, name string, i int, p fsm.Promise) api.Spec {
+func partSpec(spec api.Spec, name string, i int, p model.Promise) api.Spec {
 	if name != "" {
 		spec.Name = name
 	}
@@ -128,7 +129,7 @@ func partSpec(spec api.Spec, name string, i int, p fsm.Promise) api.Spec {
 }
 
 // offerDraft returns one slot of an offer as a draft, with its times.
-func (r *round) offerDraft(spec api.Spec, p fsm.Promise, owner string) (*draft, slotTimes, error) {
+func (r *round) offerDraft(spec api.Spec, p model.Promise, owner string) (*draft, slotTimes, error) {
 	s := slotTimes{start: p.Start, end: p.End, provision: p.Provision, lead: p.Lead, grace: p.Grace, keepsAddress: spec.KeepAddress, pack: packs(&spec)}
 	if errs := spec.Validate(); len(errs) > 0 {
 		return nil, s, invalid("", errs)

@@ -11,6 +11,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/calendar"
 	"vcn/placement"
 )
@@ -20,7 +21,7 @@ type NewVolume struct {
 	Request api.VolumeRequest // valid, with its project
 	Owner   string            // id of the caller's token
 	By      string
-	Asked   fsm.Requested
+	Asked   model.Requested
 	// Schedule is the id of the volume whose schedule asks for a snapshot, in place of Request.From.
 	Schedule string
 	ID       string
@@ -52,10 +53,10 @@ func (a *NewVolume) propose(r *round) (*Proposal, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := v.DataQuota(fsm.DataVolume{Project: q.Project}, int64(q.Size)); err != nil {
+	if err := v.DataQuota(model.DataVolume{Project: q.Project}, int64(q.Size)); err != nil {
 		return nil, err
 	}
-	b := calendar.Booking{From: r.now, Until: heldUntil(expires), Amounts: fsm.DiskNeeds(int64(q.Size))}
+	b := calendar.Booking{From: r.now, Until: heldUntil(expires), Amounts: model.DiskNeeds(int64(q.Size))}
 	if err := quotaOf(v, q.Project, a.Owner, "", "", r.now).check(disksDemand(b.Amounts, r.now, cmp.Or(expires, fsm.Forever))); err != nil {
 		return nil, noFit(err)
 	}
@@ -88,9 +89,9 @@ func landsAsVolume(id string, b calendar.Booking) *pending {
 
 // copied returns the data volume that a new one becomes a copy of, if it names one, and gives the new
 // one its size.
-func copied(v *fsm.View, q *api.VolumeRequest) (fsm.DataVolume, error) {
+func copied(v *fsm.View, q *api.VolumeRequest) (model.DataVolume, error) {
 	if q.From == "" {
-		return fsm.DataVolume{}, nil
+		return model.DataVolume{}, nil
 	}
 	from, ok := VolumeByName(v, q.Project, q.From)
 	if !ok {
@@ -116,7 +117,7 @@ func heldUntil(expires time.Time) time.Time {
 	if expires.IsZero() {
 		return fsm.Forever
 	}
-	return expires.Add(fsm.Turnaround)
+	return expires.Add(model.Turnaround)
 }
 
 // expiryRefusal turns an error of api.VolumeExpiry into one that people can read.
@@ -129,7 +130,7 @@ func expiryRefusal(err error) error {
 }
 
 // VolumeSizeMax returns the size that a data volume can have on its host until it expires.
-func (p *Planner) VolumeSizeMax(d fsm.DataVolume, expires, now time.Time) int64 {
+func (p *Planner) VolumeSizeMax(d model.DataVolume, expires, now time.Time) int64 {
 	v, inv := p.snapshot()
 	inv.Remove(v.BookingsOf(d.ID)...)
 	free, _ := inv.Free(d.Location().Server(), now, heldUntil(expires))
@@ -201,9 +202,9 @@ func (d *draft) behind(v *fsm.View, waiting waitlist) waitlist {
 
 // heldVolume returns the time for which a reservation has a data volume, as a place in the waitlist
 // that nobody may overlap.
-func heldVolume(c fsm.VolumeClash) fsm.Reservation {
-	return fsm.Reservation{Name: c.Reservation, State: api.StateBooked, Message: c.Error(),
-		Wait: &fsm.Wait{Earliest: c.From, Latest: c.From, Length: c.Until.Sub(c.From)}}
+func heldVolume(c fsm.VolumeClash) model.Reservation {
+	return model.Reservation{Name: c.Reservation, State: api.StateBooked, Message: c.Error(),
+		Wait: &model.Wait{Earliest: c.From, Latest: c.From, Length: c.Until.Sub(c.From)}}
 }
 
 // volumeError means that another reservation has a data volume in that slot.
@@ -223,7 +224,7 @@ func (e *volumeError) refusal() *Refusal {
 // reservation that has them.
 func (w *changePlan) untilVolumesTaken(to time.Time) time.Time {
 	for _, c := range w.v.VolumeHolds(w.r.Project, w.r.ID, w.r.Mounts()) {
-		if end := c.From.Add(-w.times.grace - fsm.Turnaround); !end.Before(w.r.End) {
+		if end := c.From.Add(-w.times.grace - model.Turnaround); !end.Before(w.r.End) {
 			to = earliest(to, end)
 		}
 	}
@@ -234,7 +235,7 @@ func (w *changePlan) untilVolumesTaken(to time.Time) time.Time {
 func (w *changePlan) volumesWanted(end time.Time) []string {
 	var out []string
 	for _, c := range w.v.VolumeHolds(w.r.Project, w.r.ID, w.r.Mounts()) {
-		if last := c.From.Add(-w.times.grace - fsm.Turnaround); !last.Before(w.r.End) && last.Before(end.Add(time.Second)) {
+		if last := c.From.Add(-w.times.grace - model.Turnaround); !last.Before(w.r.End) && last.Before(end.Add(time.Second)) {
 			out = append(out, fmt.Sprintf("%s needs the data volume %s from %s", c.Reservation, c.Volume, w.clock(c.From)))
 		}
 	}
@@ -242,13 +243,13 @@ func (w *changePlan) volumesWanted(end time.Time) []string {
 }
 
 // volumesTaken refuses a slot of a reservation in which another one has a data volume of it.
-func volumesTaken(v *fsm.View, r *fsm.Reservation, s slotTimes) error {
+func volumesTaken(v *fsm.View, r *model.Reservation, s slotTimes) error {
 	var clash *fsm.VolumeClash
 	if err := v.VolumeClash(r.Project, r.ID, r.Mounts(), s.provision, s.until()); errors.As(err, &clash) {
 		p := (&volumeError{clash.Error()}).refusal()
 		p.short = nil
 		p.Next = "choose a slot before or after that, or change the other reservation"
-		if end := clash.From.Add(-s.grace - fsm.Turnaround); s.start.Equal(r.Start) && !end.Before(r.End) {
+		if end := clash.From.Add(-s.grace - model.Turnaround); s.start.Equal(r.Start) && !end.Before(r.End) {
 			p.Until = end.In(Zone(r.Zone)).Truncate(time.Second).Format(time.RFC3339)
 			p.Next = "the longest possible end is " + p.Until
 		}
@@ -258,7 +259,7 @@ func volumesTaken(v *fsm.View, r *fsm.Reservation, s slotTimes) error {
 }
 
 // ChangeVolume returns the command that changes a data volume.
-func ChangeVolume(d fsm.DataVolume, q api.VolumeChange, by string, now time.Time) (fsm.VolumeChange, error) {
+func ChangeVolume(d model.DataVolume, q api.VolumeChange, by string, now time.Time) (fsm.VolumeChange, error) {
 	cmd := fsm.VolumeChange{ID: d.ID, Modified: d.Modified, SizeBytes: d.SizeBytes, Expires: d.Expires, By: by}
 	if q.For != nil || q.Expires != nil {
 		var life, expires string

@@ -7,6 +7,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/placement"
 )
 
@@ -31,15 +32,15 @@ func (r *round) waitUntil(d *draft, waitFor string) error {
 }
 
 // enlist proposes a place in the waitlist for a draft that does not fit.
-func (r *round) enlist(d *draft, asked fsm.Requested, why *Refusal) *Proposal {
+func (r *round) enlist(d *draft, asked model.Requested, why *Refusal) *Proposal {
 	w, v := d.window, r.state.View()
 	made := d.record(slotTimes{start: w.Earliest, end: w.EndOf(w.Earliest), provision: w.Earliest, grace: d.grace}, placement.Plan{})
 	made.State = api.StateWaitlisted
-	made.Wait = &fsm.Wait{Earliest: w.Earliest, Latest: w.Latest, Length: w.Length}
+	made.Wait = &model.Wait{Earliest: w.Earliest, Latest: w.Latest, Length: w.Length}
 	if len(why.Reasons) > 0 {
 		made.Wait.Message = why.Reasons[0]
 	}
-	cmd := fsm.ReservationBook{Requested: asked, Reservations: []fsm.Reservation{made}}
+	cmd := fsm.ReservationBook{Requested: asked, Reservations: []model.Reservation{made}}
 	cmd.Hold, _ = ownOffers(v, d, r.now) // nobody can take them now that the name is taken
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -111,7 +112,7 @@ func suspended(v *fsm.View, project string) bool {
 }
 
 // claimDraft returns a waitlisted reservation as a draft.
-func claimDraft(r *fsm.Reservation, now time.Time) *draft {
+func claimDraft(r *model.Reservation, now time.Time) *draft {
 	d := &draft{spec: r.Spec, id: r.ID, nodes: r.Nodes, grace: r.Grace, parkFor: timesOf(r).parkFor, rolls: r.Rolls, recipes: digests(r.Recipes)}
 	d.window = api.Window{Earliest: r.Wait.Earliest, Latest: r.Wait.Latest, Length: r.Wait.Length}
 	if !d.window.Earliest.After(now) {
@@ -149,13 +150,13 @@ func (r *round) couldFit(d *draft) error {
 }
 
 // waitlist has waitlisted reservations, first come first.
-type waitlist []fsm.Reservation
+type waitlist []model.Reservation
 
 // span is the half-open time [from, until).
 type span struct{ from, until time.Time }
 
 // waitSpan returns the window of a waitlisted reservation: all the time that it might use.
-func waitSpan(r *fsm.Reservation) span {
+func waitSpan(r *model.Reservation) span {
 	return span{r.Wait.Earliest, r.Wait.Latest.Add(r.Wait.Length)}
 }
 
@@ -167,7 +168,7 @@ func (s span) overlaps(from, until time.Time) bool {
 func (q waitlist) starving() waitlist {
 	var out waitlist
 	for _, r := range q {
-		if r.Wait.Passed >= fsm.PassedMax {
+		if r.Wait.Passed >= model.PassedMax {
 			out = append(out, r)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/calendar"
 )
 
@@ -69,9 +70,9 @@ func Waste(v *fsm.View, weeks int, now time.Time) api.Waste {
 
 // guestsOf returns the cores and memory of all nodes of a specification.
 func guestsOf(spec api.Spec) calendar.Amounts {
-	sum := new(fsm.NodeOf(spec.Frontend)).Guest()
+	sum := new(model.NodeOf(spec.Frontend)).Guest()
 	for _, g := range spec.Workers {
-		for r, n := range new(fsm.NodeOf(g.NodeShape)).Guest() {
+		for r, n := range new(model.NodeOf(g.NodeShape)).Guest() {
 			sum[r] += n * int64(g.Count)
 		}
 	}

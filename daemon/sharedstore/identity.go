@@ -7,7 +7,7 @@ import (
 	"io/fs"
 	"strings"
 
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops/rbd"
 )
 
@@ -57,7 +57,7 @@ func (k *Keeper) chooseID(had string, empty bool) (string, error) {
 			"make another pool, and name it as ceph.pool on all hosts", old.Name)
 	}
 	for h := range v.SharedStores() {
-		if h.Status != fsm.HostForgotten {
+		if h.Status != model.HostForgotten {
 			return "", fmt.Errorf("it is new, and not that of the store %s: correct the section ceph, or, if the old pool is gone for good, "+
 				"run vcnctl host forget %[1]s", h.Name)
 		}

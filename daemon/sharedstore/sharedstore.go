@@ -14,6 +14,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/agent"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops/rbd"
 	"vcn/internal/pause"
 )
@@ -31,8 +32,8 @@ var errSlow = errors.New("it takes long to open: see ceph status")
 
 // Leader is the control of the host that leads.
 type Leader interface {
-	RegisterHost(ctx context.Context, h fsm.Host) error
-	Report(ctx context.Context, r fsm.HostReport) error
+	RegisterHost(ctx context.Context, h model.Host) error
+	Report(ctx context.Context, r model.HostReport) error
 	SetStoreStatus(ctx context.Context, id, status string) error
 }
 
@@ -87,8 +88,8 @@ func (k *Keeper) Run(ctx context.Context) {
 // lose marks the shared stores for which is returns true as dead.
 func (k *Keeper) lose(ctx context.Context, is func(id string) bool) {
 	for h := range k.State.View().SharedStores() {
-		if is(h.ID) && h.Status == fsm.HostAlive {
-			if err := k.Leader.SetStoreStatus(ctx, h.ID, fsm.HostDead); err != nil && ctx.Err() == nil {
+		if is(h.ID) && h.Status == model.HostAlive {
+			if err := k.Leader.SetStoreStatus(ctx, h.ID, model.HostDead); err != nil && ctx.Err() == nil {
 				k.Log.Warn("mark a store as dead", "store", h.Name, "err", err)
 			}
 		}
@@ -162,15 +163,15 @@ func (k *Keeper) register(ctx context.Context, id string, store *rbd.Store) erro
 	if err == nil {
 		err = k.Leader.RegisterHost(ctx, record)
 	}
-	if h, _ := k.State.View().Host(id); err == nil && h.Status != fsm.HostAlive {
-		err = k.Leader.SetStoreStatus(ctx, id, fsm.HostAlive)
+	if h, _ := k.State.View().Host(id); err == nil && h.Status != model.HostAlive {
+		err = k.Leader.SetStoreStatus(ctx, id, model.HostAlive)
 	}
 	return err
 }
 
 // record describes the pool as a host.
-func (k *Keeper) record(id string, room rbd.Room) (fsm.Host, error) {
-	h := fsm.Host{ID: id, Name: k.Class, Classes: []api.Class{api.ClassStorage}, Storage: "rbd", VolumeDriver: "rbd", StorageClass: k.Class,
+func (k *Keeper) record(id string, room rbd.Room) (model.Host, error) {
+	h := model.Host{ID: id, Name: k.Class, Classes: []api.Class{api.ClassStorage}, Storage: "rbd", VolumeDriver: "rbd", StorageClass: k.Class,
 		StorageBytes: room.OfferBytes, Shared: true, SharesBlocks: true, Copies: room.Copies, Version: k.Version, NoBackups: k.Agent.Backups == nil}
 	if old, _ := k.State.View().Host(id); room.Measured {
 		h.Room = old.Room.Measured(room.TotalBytes, room.FreeBytes)
@@ -186,7 +187,7 @@ type source struct {
 	id string
 }
 
-func (s source) Assignment(ctx context.Context, after uint64) (fsm.Assignment, error) {
+func (s source) Assignment(ctx context.Context, after uint64) (model.Assignment, error) {
 	if after == 0 {
 		err := s.k.Leads(ctx)
 		return s.k.State.View().AssignmentFor(s.id), err
@@ -195,7 +196,7 @@ func (s source) Assignment(ctx context.Context, after uint64) (fsm.Assignment, e
 }
 
 // Report leaves out the images. They are this host's, and nobody can fetch them from the pool.
-func (s source) Report(ctx context.Context, r fsm.HostReport) error {
-	r.Objects = slices.DeleteFunc(slices.Clone(r.Objects), func(o fsm.Object) bool { return o.Kind == fsm.KindImage })
+func (s source) Report(ctx context.Context, r model.HostReport) error {
+	r.Objects = slices.DeleteFunc(slices.Clone(r.Objects), func(o model.Object) bool { return o.Kind == model.KindImage })
 	return s.k.Leader.Report(ctx, r)
 }

@@ -12,6 +12,7 @@ import (
 	"vcn/daemon/agent"
 	"vcn/daemon/control/controltest"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops"
 	"vcn/hostops/rbd"
 	"vcn/internal/caller"
@@ -38,7 +39,7 @@ func (s site) add(t *testing.T, id string) {
 }
 
 func (s site) forget(id string) {
-	s.Apply(fsm.HostStatusSet{Host: id, Status: fsm.HostDead})
+	s.Apply(fsm.HostStatusSet{Host: id, Status: model.HostDead})
 	s.Apply(fsm.HostForget{Host: id, Notice: "notice"})
 }
 
@@ -81,14 +82,14 @@ func TestNewStoreTakesTheNameWhileLostVolumesKeepTheOldRecord(t *testing.T) {
 	s.forget("ceph-vcn")
 	s.add(t, "ceph-vcn.2")
 	old, _ := s.State.View().Host("ceph-vcn")
-	if h, _ := s.State.View().HostByName("ceph"); h.ID != "ceph-vcn.2" || old.Status != fsm.HostForgotten {
+	if h, _ := s.State.View().HostByName("ceph"); h.ID != "ceph-vcn.2" || old.Status != model.HostForgotten {
 		t.Errorf("the name is that of %q, and the old store is %q", h.ID, old.Status)
 	}
 }
 
 func TestRecordTellsWhatThePoolLacks(t *testing.T) {
 	h, err := newSite(t).record("ceph-vcn", rbd.Room{Measured: true, TotalBytes: 1 << 40, Warning: "an OSD is down"})
-	if err != nil || !h.NoBackups || h.Room != (fsm.StoreRoom{Level: api.RoomFull, Warning: "an OSD is down"}) {
+	if err != nil || !h.NoBackups || h.Room != (model.StoreRoom{Level: api.RoomFull, Warning: "an OSD is down"}) {
 		t.Errorf("%+v, %v", h, err)
 	}
 }
@@ -100,7 +101,7 @@ func TestLeaderWithoutTheKeySaysSo(t *testing.T) {
 		term, end := context.WithCancel(t.Context())
 		go s.Run(term)
 		synctest.Wait()
-		if h, _ := s.State.View().Host("ceph-vcn"); h.Status != fsm.HostDead || !strings.Contains(s.Warning(), "lacks the key of client.vcn") {
+		if h, _ := s.State.View().Host("ceph-vcn"); h.Status != model.HostDead || !strings.Contains(s.Warning(), "lacks the key of client.vcn") {
 			t.Errorf("the store is %s, and the warning %q", h.Status, s.Warning())
 		}
 		end()

@@ -13,6 +13,7 @@ import (
 	"vcn/api"
 	"vcn/api/snapshot"
 	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 const (
@@ -93,7 +94,7 @@ func (k *Keeper) await(ctx context.Context, wait time.Duration, seen mark) bool 
 		if markOf(v).keys != seen.keys {
 			return true
 		}
-		if slices.ContainsFunc(v.Events(seen.index, math.MaxInt, ""), func(e fsm.Event) bool { return e.Kind == "volume.moved" }) {
+		if slices.ContainsFunc(v.Events(seen.index, math.MaxInt, ""), func(e model.Event) bool { return e.Kind == "volume.moved" }) {
 			wait = gapMin
 		}
 		seen = markOf(v)

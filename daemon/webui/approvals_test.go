@@ -8,11 +8,12 @@ import (
 	"vcn/api"
 	"vcn/daemon/control/controltest"
 	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 func TestFormAsksForApprovalAndAnOperatorDecides(t *testing.T) {
 	s := newStage(t, controltest.Options{})
-	s.Apply(fsm.ProjectSet{Project: fsm.Project{Name: "studio", Budgets: []api.Budget{{Per: api.PerMonth}}}})
+	s.Apply(fsm.ProjectSet{Project: model.Project{Name: "studio", Budgets: []api.Budget{{Per: api.PerMonth}}}})
 	asker, operator := s.visitor(s.token("studio")), s.visitor(s.Operator)
 	form := formOf(t, asker.get("/reserve"))
 	form.Set("key", controltest.Key)

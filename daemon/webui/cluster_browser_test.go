@@ -10,7 +10,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/control/controltest"
 	"vcn/daemon/httpapi"
-	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // TestClusterFollowsWhatHappensAndKeepsWhatIsTyped looks at the page of a cluster while it
@@ -21,7 +21,7 @@ func TestClusterFollowsWhatHappensAndKeepsWhatIsTyped(t *testing.T) {
 	spec.Title, spec.Rolls = "Title sequence", []string{"slurm", "jupyter"}
 	c := s.reserve(spec)
 	s.SettleOnce()
-	s.ReportNodes(func(o *fsm.Object) { o.State = fsm.ObjBooting })
+	s.ReportNodes(func(o *model.Object) { o.State = model.ObjBooting })
 	s.meters = func() []httpapi.Metered {
 		now := time.Now()
 		return []httpapi.Metered{{Reservation: c.ID, Node: "frontend", Counters: api.Counters{Time: now, Started: c.Created, CPUs: 1,

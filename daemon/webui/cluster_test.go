@@ -11,6 +11,7 @@ import (
 	"vcn/daemon/control/controltest"
 	"vcn/daemon/httpapi"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -272,7 +273,7 @@ func TestPagesSayWhichNodesLackAChangeOrRoom(t *testing.T) {
 	for _, path := range pages {
 		v.get(path).wants(t, "frontend, compute-0, compute-1: the latest change is still on its way")
 	}
-	s.ReportNodes(func(o *fsm.Object) {
+	s.ReportNodes(func(o *model.Object) {
 		if o.Node == api.FrontendName {
 			o.Config, o.Message, o.Measured, o.Full = api.ConfigFailed, "no room", true, "the disk at / is full"
 		}
@@ -280,7 +281,7 @@ func TestPagesSayWhichNodesLackAChangeOrRoom(t *testing.T) {
 	for _, path := range pages {
 		v.get(path).wants(t, "frontend: the latest change has failed here, and is tried again (no room)", "frontend: the disk at / is full")
 	}
-	s.ReportNodes(func(o *fsm.Object) { o.Measured = true })
+	s.ReportNodes(func(o *model.Object) { o.Measured = true })
 	if p := v.get(pages[1]); p.has("latest change") || p.has("is full") {
 		t.Error("the notices stay")
 	}

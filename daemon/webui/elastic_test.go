@@ -7,6 +7,7 @@ import (
 
 	"vcn/daemon/control/controltest"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -31,7 +32,7 @@ func TestThePageSaysWhyAJobWaitsAndWhenWorkersEnd(t *testing.T) {
 	s.Settle()
 	v := s.visitor(s.token("studio"))
 	v.post(page(c)+"/workers", url.Values{"count-compute": {"1"}, "upto-compute": {"2"}}).wants(t, "up to 2 while jobs wait")
-	s.ReportNodes(func(o *fsm.Object) { o.Queue = "jobs 3 1 0 0 0 600" })
+	s.ReportNodes(func(o *model.Object) { o.Queue = "jobs 3 1 0 0 0 600" })
 	if _, err := s.Control.Step(t.Context()); err != nil {
 		t.Fatal(err)
 	}
@@ -46,7 +47,7 @@ func TestOneClickKeepsAnIdleCluster(t *testing.T) {
 	policy := fsm.Policy{}.OrDefault()
 	policy.IdleAfter = 5 * time.Minute
 	s.Apply(fsm.PolicySet{Policy: policy})
-	s.ReportNodes(func(o *fsm.Object) { o.Quiet = true })
+	s.ReportNodes(func(o *model.Object) { o.Quiet = true })
 	ahead = 6 * time.Minute
 	s.Apply(fsm.IdleStep{ID: c.ID})
 	v := s.visitor(s.token("studio"))

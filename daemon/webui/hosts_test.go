@@ -14,6 +14,7 @@ import (
 	"vcn/daemon/httpapi"
 	"vcn/daemon/webui"
 	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 func TestHostsPageSaysInOneSentenceWhetherAllIsWell(t *testing.T) {
@@ -22,8 +23,8 @@ func TestHostsPageSaysInOneSentenceWhetherAllIsWell(t *testing.T) {
 	s.reserve(controltest.Spec("render", 2))
 	s.Settle()
 	v.get("/hosts").wants(t, "All is well: 3 hosts alive, 1 cluster running.", "Nothing has failed")
-	s.Gossip.Set(controltest.HostID(1), fsm.HostDead)
-	s.Apply(fsm.HostStatusSet{Host: controltest.HostID(1), Status: fsm.HostDead})
+	s.Gossip.Set(controltest.HostID(1), model.HostDead)
+	s.Apply(fsm.HostStatusSet{Host: controltest.HostID(1), Status: model.HostDead})
 	v.get("/hosts").wants(t, "to look at", `>h1</a>: it is dead`, "Host dead")
 	if page := s.visitor(s.token("studio")).get("/hosts"); page.status != 403 {
 		t.Errorf("a project sees the hosts: %d", page.status)
@@ -152,7 +153,7 @@ func TestPagesOfHostsSayWhatAnOlderLeaderCannotTell(t *testing.T) {
 func TestHostsPageLetsHostsRemoveWhatTheyKeep(t *testing.T) {
 	s := newStage(t, controltest.Options{})
 	s.Apply(fsm.GroupFounded{Era: 1, From: s.FSM.View().Clock()})
-	s.Apply(fsm.HostReport{Host: controltest.HostID(1), Applied: s.FSM.Index(), Objects: []fsm.Object{{Kind: fsm.KindVolume, ID: "v9", State: fsm.ObjKept}}})
+	s.Apply(fsm.HostReport{Host: controltest.HostID(1), Applied: s.FSM.Index(), Objects: []model.Object{{Kind: model.KindVolume, ID: "v9", State: model.ObjKept}}})
 	v := s.visitor(s.Operator)
 	v.get("/hosts").wants(t, "volume v9", "Delete them for good")
 	v.post("/hosts/fix", nil)

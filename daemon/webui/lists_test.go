@@ -12,6 +12,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/control/controltest"
 	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // refused fails the test unless a page has a status and says each text.
@@ -155,18 +156,18 @@ func TestPackagesAreSearched(t *testing.T) {
 }
 
 // failImage lets the build of an image that is wanted fail for good, and returns that image.
-func (s *stage) failImage() fsm.Image {
+func (s *stage) failImage() model.Image {
 	s.t.Helper()
 	for _, img := range s.FSM.View().Images() {
 		if img.Builder != "" {
-			s.Apply(fsm.HostReport{Host: img.Builder, Objects: []fsm.Object{{Kind: fsm.KindImage, ID: img.Recipe, State: fsm.ObjFailed, Lasting: true,
+			s.Apply(fsm.HostReport{Host: img.Builder, Objects: []model.Object{{Kind: model.KindImage, ID: img.Recipe, State: model.ObjFailed, Lasting: true,
 				Message: "mkdri: not found\n+ mkdri /var/spool/render"}}})
 			s.Settle()
 			return img
 		}
 	}
 	s.t.Fatal("no image is being built")
-	return fsm.Image{}
+	return model.Image{}
 }
 
 func TestAFailedImageIsToldEverywhereAndBuiltAgain(t *testing.T) {
@@ -199,6 +200,6 @@ func TestAProjectTriesAnImageAndReadsWhatItsScriptsPrinted(t *testing.T) {
 	}
 	v.post("/images", url.Values{"rolls": {"slurm"}, "appliances": {"worker"}}).wants(t, "worker", "waiting")
 	img := s.FSM.View().Images()[0]
-	s.Apply(fsm.HostReport{Host: img.Builder, Objects: []fsm.Object{{Kind: fsm.KindImage, ID: img.Recipe, State: fsm.ObjReady, Digest: "d", Output: "licence accepted"}}})
+	s.Apply(fsm.HostReport{Host: img.Builder, Objects: []model.Object{{Kind: model.KindImage, ID: img.Recipe, State: model.ObjReady, Digest: "d", Output: "licence accepted"}}})
 	v.get("/images").wants(t, "What the scripts printed", "licence accepted")
 }

@@ -11,6 +11,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/control/controltest"
 	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // usedStage has projects p0, p1 and so on, with usage in so many past months.
@@ -19,7 +20,7 @@ func usedStage(t testing.TB, projects, months int) *stage {
 	var names []string
 	for i := range projects {
 		names = append(names, fmt.Sprint("p", i))
-		s.Apply(fsm.ProjectSet{Project: fsm.Project{Name: names[i]}})
+		s.Apply(fsm.ProjectSet{Project: model.Project{Name: names[i]}})
 	}
 	s.FillUsage(names, months)
 	return s

@@ -11,6 +11,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/control/controltest"
 	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 func TestReleasedHomesAreTakenBackUntilTheyArePurged(t *testing.T) {
@@ -42,9 +43,9 @@ func TestReleasedHomesAreTakenBackUntilTheyArePurged(t *testing.T) {
 func TestAnOperatorAdoptsAndDiscardsUnknownVolumes(t *testing.T) {
 	s := newStage(t, controltest.Options{})
 	s.Apply(fsm.GroupFounded{Era: 1, From: time.Now().Add(-time.Hour)})
-	s.Apply(fsm.HostReport{Host: controltest.HostID(1), Applied: s.FSM.View().Index(), Objects: []fsm.Object{
-		{Kind: fsm.KindVolume, ID: "dv-a", State: fsm.ObjKept, SizeBytes: 1 << 30, Label: fsm.DiskLabel{Project: "studio", Name: "input"}},
-		{Kind: fsm.KindVolume, ID: "dv-b", State: fsm.ObjKept, SizeBytes: 1 << 30}}})
+	s.Apply(fsm.HostReport{Host: controltest.HostID(1), Applied: s.FSM.View().Index(), Objects: []model.Object{
+		{Kind: model.KindVolume, ID: "dv-a", State: model.ObjKept, SizeBytes: 1 << 30, Label: model.DiskLabel{Project: "studio", Name: "input"}},
+		{Kind: model.KindVolume, ID: "dv-b", State: model.ObjKept, SizeBytes: 1 << 30}}})
 	full, _ := s.FSM.View().HostByName("h2")
 	full.Room = full.Room.Measured(1<<40, 20<<20)
 	s.Apply(fsm.HostRegister{Host: full})

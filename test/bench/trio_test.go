@@ -17,6 +17,7 @@ import (
 	"vcn/cluster/pki"
 	"vcn/daemon/control"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 	"vcn/rolls"
 )
@@ -185,7 +186,7 @@ type alive struct{ n *cluster.Node }
 func (alive) Members() []control.Member {
 	out := make([]control.Member, hostsCount)
 	for i := range out {
-		out[i] = control.Member{HostID: hostID(i), Status: fsm.HostAlive}
+		out[i] = control.Member{HostID: hostID(i), Status: model.HostAlive}
 	}
 	return out
 }
@@ -265,12 +266,12 @@ func (s *site) commit(cmd fsm.Command) {
 }
 
 // host is a large host of every class.
-func (s *site) host(i int) fsm.Host {
+func (s *site) host(i int) model.Host {
 	internal := fmt.Sprintf("10.9.0.%d:7443", i+1)
 	if i < len(s.nodes) {
 		internal = s.nodes[i].Addr().String()
 	}
-	return fsm.Host{ID: hostID(i), Name: fmt.Sprintf("h%d", i), Classes: []api.Class{api.ClassCompute, api.ClassGateway, api.ClassStorage},
+	return model.Host{ID: hostID(i), Name: fmt.Sprintf("h%d", i), Classes: []api.Class{api.ClassCompute, api.ClassGateway, api.ClassStorage},
 		Internal: internal, API: fmt.Sprintf("10.9.0.%d:8443", i+1), Storage: fmt.Sprintf("10.9.0.%d:3260", i+1), Underlay: fmt.Sprintf("10.9.0.%d", i+1),
 		CPUs: 1 << 16, MemoryBytes: 1 << 46, StorageBytes: 1 << 48, Accel: "tcg", Network: "vxlan", Version: "bench"}
 }
@@ -286,14 +287,14 @@ func (s *site) haveImages() {
 		a := state.View().AssignmentFor(h.ID)
 		rep := fsm.HostReport{Host: h.ID, Applied: a.Index}
 		for _, im := range a.Images {
-			rep.Objects = append(rep.Objects, fsm.Object{Kind: fsm.KindImage, ID: im.Recipe, State: fsm.ObjReady, Digest: "sha256-" + im.Recipe[:16], SizeBytes: 1 << 30})
+			rep.Objects = append(rep.Objects, model.Object{Kind: model.KindImage, ID: im.Recipe, State: model.ObjReady, Digest: "sha256-" + im.Recipe[:16], SizeBytes: 1 << 30})
 		}
 		s.commit(rep)
 	}
 	_, err = ctl.Release(context.Background(), caller.Caller{Name: "op"}, r.ID)
 	s.must(err)
 	for _, im := range state.View().Images() {
-		if im.State != fsm.ImageReady {
+		if im.State != model.ImageReady {
 			s.b.Fatalf("image of %s is %s after all hosts have reported", im.Appliance, im.State)
 		}
 	}

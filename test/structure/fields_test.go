@@ -25,13 +25,13 @@ var fieldHomes = []struct {
 	files   []string
 	instead string
 }{
-	{"Node.Storage", []string{"fsm/location.go"}, "Node.Location, Node.Seat or Node.Sit"},
-	{"Seat.Storage", []string{"fsm/location.go"}, "Seat.Location"},
-	{"Disk.Host", []string{"fsm/location.go", "fsm/diskjson.go"}, "Disk.Location"},
+	{"Node.Storage", []string{"fsm/model/location.go"}, "Node.Location, Node.Seat or Node.Sit"},
+	{"Seat.Storage", []string{"fsm/model/location.go"}, "Seat.Location"},
+	{"Disk.Host", []string{"fsm/model/location.go", "fsm/model/disk_json.go"}, "Disk.Location"},
 }
 
 const (
-	fsmPath    = "vcn/fsm"
+	fsmPath    = "vcn/fsm/model"
 	moduleRoot = "../.."
 )
 

@@ -56,7 +56,8 @@ var ours = map[string][]string{
 	"internal/copies":            {"api"}, // the command and the pages share it
 	"placement":                  {"internal"},
 	"cluster":                    {"cluster", "internal"},
-	"fsm":                        {"api", "internal"},
+	"fsm":                        {"api", "fsm/model", "internal"},
+	"fsm/model":                  {"api", "internal"},
 	"rolls":                      {"rolls", "internal"},
 	"hostops":                    {"hostops", "rolls", "internal"},
 	"cli":                        {"api", "cli", "internal"},
@@ -64,7 +65,7 @@ var ours = map[string][]string{
 	"cli/simulate":               {"api", "fsm", "placement", "rolls", "daemon/control", "internal"}, // it plays what decides on the hosts
 	"cli/simulate/swf":           {},
 	"cli/vcnctl":                 {"cli"},
-	"daemon/agent":               {"api", "fsm", "hostops", "rolls", "internal"},
+	"daemon/agent":               {"api", "fsm/model", "hostops", "rolls", "internal"},
 	"daemon/control":             {"api", "fsm", "placement", "rolls", "cluster/pki", "daemon/plan", "internal"},
 	"daemon/control/controltest": {"api", "fsm", "rolls", "cluster/pki", "daemon/audit", "daemon/control", "daemon/plan", "internal"},
 	"daemon/plan":                {"api", "fsm", "placement", "rolls", "internal"},

@@ -9,6 +9,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/plan"
 	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // A policy lets images live for a day at least, and a world lasts some hours. So a world in which images
@@ -62,14 +63,14 @@ func checkImages(before, v *fsm.View, e *entry) error {
 func imageDebts(v *fsm.View, now time.Time) (out []debt) {
 	m, _ := v.Meta()
 	for _, img := range v.Images() {
-		if img.State != fsm.ImageReady || img.Imported != nil {
+		if img.State != model.ImageReady || img.Imported != nil {
 			continue
 		}
 		if !img.Retired && v.LatestImage(img.Recipe) != img.Recipe && len(v.ImageUsers(img.Recipe)) == 0 {
 			out = append(out, debt{"an image of " + img.Appliance + " " + img.Edition + " is kept, and has a later edition and no disks", pollsWithin})
 		}
-		old := func(e fsm.Image) bool { return now.Sub(e.Wanted) >= m.Policy.FreshImages }
-		young := func(e fsm.Image) bool { return !old(e) }
+		old := func(e model.Image) bool { return now.Sub(e.Wanted) >= m.Policy.FreshImages }
+		young := func(e model.Image) bool { return !old(e) }
 		if m.Policy.FreshImages > 0 && img.First == "" && old(img) && !slices.ContainsFunc(v.Editions(img.Recipe), young) &&
 			named(v, img.Recipe) && plan.ChooseBuilder(v, nil, "") != "" {
 			out = append(out, debt{"the image of " + img.Appliance + " is in use and too old", pollsWithin})
@@ -94,7 +95,7 @@ func named(v *fsm.View, recipe string) bool {
 func (w *World) imagesLeft() error {
 	v := w.log.view
 	for _, img := range v.Images() {
-		if img.State != fsm.ImageReady && img.Builder != "" {
+		if img.State != model.ImageReady && img.Builder != "" {
 			return fmt.Errorf("the image of %s is %s on %s", img.Appliance, img.State, img.Builder)
 		}
 		if have := v.ImageHosts(img.Recipe); img.Retired && len(have) > 0 {

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"vcn/api"
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops"
 	"vcn/hostops/extents"
 	"vcn/hostops/fake"
@@ -84,7 +84,7 @@ func (c *custody) checkBackups(had, has []hostops.Backup) error {
 			continue
 		}
 		source := c.first(c.w.sourceOf(b))
-		keep, newer := c.keeps[series{source, fsm.TransferBackup}], 0
+		keep, newer := c.keeps[series{source, model.TransferBackup}], 0
 		for _, o := range has {
 			if c.first(c.w.sourceOf(o)) == source && !o.Time.Before(b.Time) {
 				newer++

@@ -10,6 +10,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/control"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -62,7 +63,7 @@ func (b *budgets) set(ctx context.Context, c *control.Control) error {
 	hours := func() []api.Budget { return []api.Budget{{Hours: 4 + b.w.rng.Int64N(20), Per: api.PerDay}} }
 	p, _ := b.w.log.view.Project(thrift)
 	p.Name, p.Budgets = thrift, hours()
-	set := fsm.ProjectSet{Project: p, Was: p.Modified, SetMembers: true, Members: []fsm.Member{{Project: thrift, Person: saver, Role: api.RoleMember, Budgets: hours()}}}
+	set := fsm.ProjectSet{Project: p, Was: p.Modified, SetMembers: true, Members: []model.Member{{Project: thrift, Person: saver, Role: api.RoleMember, Budgets: hours()}}}
 	entry, err := fsm.Encode(set, time.Now()) // nothing here would doubt a false clock of the leader
 	if err == nil {
 		_, _, _ = applier{b.w.leader}.Apply(ctx, entry) // the old budgets may stay
@@ -104,8 +105,8 @@ func (b *budgets) decide(ctx context.Context, c *control.Control) error {
 	return err
 }
 
-func (b *budgets) pending() []fsm.Approval {
-	return slices.DeleteFunc(b.w.log.view.Approvals(), func(a fsm.Approval) bool { return a.State != api.ApprovalPending })
+func (b *budgets) pending() []model.Approval {
+	return slices.DeleteFunc(b.w.log.view.Approvals(), func(a model.Approval) bool { return a.State != api.ApprovalPending })
 }
 
 func (b *budgets) withdrawAll(ctx context.Context) {
@@ -121,7 +122,7 @@ func (b *budgets) withdrawAll(ctx context.Context) {
 func coreTime(count map[spender]time.Duration, v *fsm.View, from, until time.Time, ready bool) map[spender]time.Duration {
 	for _, r := range v.Reservations(fsm.ReservationFilter{Project: thrift}) {
 		for _, n := range r.Nodes {
-			counts := ready && r.State == api.StateActive && n.State == fsm.NodeReady && n.LeftIndex == 0 || !ready && (r.State == api.StateBooked || r.Running())
+			counts := ready && r.State == api.StateActive && n.State == model.NodeReady && n.LeftIndex == 0 || !ready && (r.State == api.StateBooked || r.Running())
 			if !counts || n.Extra() && n.LeftIndex != 0 {
 				continue
 			}

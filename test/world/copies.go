@@ -5,7 +5,7 @@ import (
 	"net/netip"
 	"slices"
 
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops/fake"
 	"vcn/internal/place"
 	"vcn/internal/vitals"
@@ -37,7 +37,7 @@ func (h *host) renumber() (end func()) {
 func (h *host) clone(f fault) (end func()) {
 	w := h.w
 	c := &host{w: w, id: h.id, n: h.n, classes: h.classes, dir: h.dir, files: h.files.clone(), bootTime: h.bootTime, reads: h.reads,
-		gossip: fsm.HostAlive, alone: map[int]string{}, marks: h.marks, place: h.place, original: h}
+		gossip: model.HostAlive, alone: map[int]string{}, marks: h.marks, place: h.place, original: h}
 	c.kernel = kernel{w: w, h: c}
 	c.moveTo(100 + w.befallen)
 	if f.step%2 == 0 {
@@ -108,7 +108,7 @@ func (w *World) untold() error {
 			return fmt.Errorf("%s is at %s, and the state has it at %s", h.id, h.marks.Address, known.Internal)
 		}
 		for _, c := range h.proc.refused {
-			told := v.LastEvents(1, func(e *fsm.Event) bool { return e.Kind == "host.copy_refused" && e.Host == c.Host })
+			told := v.LastEvents(1, func(e *model.Event) bool { return e.Kind == "host.copy_refused" && e.Host == c.Host })
 			if len(told) == 0 && !w.host(c.Host).gone {
 				return fmt.Errorf("no event tells of the copy of %s", c.Host)
 			}

@@ -8,6 +8,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // custody checks that data goes only because its owner asked, its time ended, or its last host was lost. It judges
@@ -129,10 +130,10 @@ func (c *custody) check(before, v *fsm.View) error {
 // specified notes the schedules that a specification gives its homes.
 func (c *custody) specified(id string, spec *api.Spec) {
 	if s := spec.HomeSnapshots; s != nil {
-		c.schedule(series{id, fsm.TransferSnapshot}, s.Keep)
+		c.schedule(series{id, model.TransferSnapshot}, s.Keep)
 	}
 	if s := spec.HomeBackups; s != nil {
-		c.schedule(series{id, fsm.TransferBackup}, s.Keep)
+		c.schedule(series{id, model.TransferBackup}, s.Keep)
 		c.data[id].backedUp = true
 	}
 }
@@ -146,11 +147,11 @@ func (c *custody) replaced(old, id string) {
 	c.replaces[id] = old
 }
 
-func dropsDisks(r *fsm.Reservation) bool {
+func dropsDisks(r *model.Reservation) bool {
 	return !r.Live() || r.State == api.StateEnding && r.Outcome != api.StateParked
 }
 
-func (c *custody) learn(v *fsm.View, d *fsm.DataVolume, cluster string) {
+func (c *custody) learn(v *fsm.View, d *model.DataVolume, cluster string) {
 	if c.data[d.ID] == nil && (d.Made && d.GoneIndex == 0 || cluster != "") {
 		c.data[d.ID] = &datum{name: v.DataName(d), cluster: cluster, origin: c.first(d.Origin), created: d.Created}
 	}
@@ -160,7 +161,7 @@ func (c *custody) learn(v *fsm.View, d *fsm.DataVolume, cluster string) {
 }
 
 // ended lets the homes of a reservation go, if its owner has released it or its time is over.
-func (c *custody) ended(before *fsm.View, old, r *fsm.Reservation) {
+func (c *custody) ended(before *fsm.View, old, r *model.Reservation) {
 	d, ok := before.HomeDisk(old)
 	if !ok || r.Spec.KeptHomes() != "" {
 		return
@@ -224,7 +225,7 @@ func expired(t time.Time) bool { return !t.IsZero() && time.Until(t) < early }
 // surplus reports whether the schedule that has made a snapshot has made enough newer ones.
 func (c *custody) surplus(id string) bool {
 	d := c.data[id]
-	keep, scheduled := c.keeps[series{d.origin, fsm.TransferSnapshot}]
+	keep, scheduled := c.keeps[series{d.origin, model.TransferSnapshot}]
 	for _, o := range c.data {
 		if o.origin == d.origin && o.created.After(d.created) {
 			keep--
@@ -237,7 +238,7 @@ func (c *custody) surplus(id string) bool {
 func (c *custody) checkCopies(before, v *fsm.View) error {
 	w := c.w
 	for _, x := range before.Transfers() {
-		if !x.Active() || x.Kind != fsm.TransferSnapshot && x.Kind != fsm.TransferBackup || w.log.format < formatKeepsData {
+		if !x.Active() || x.Kind != model.TransferSnapshot && x.Kind != model.TransferBackup || w.log.format < formatKeepsData {
 			continue
 		}
 		now, there := v.Transfer(x.ID)

@@ -8,6 +8,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops"
 )
 
@@ -44,10 +45,10 @@ func (h *host) devicesChanged() {
 }
 
 // devices returns the host's devices for its record.
-func (h *host) devices() (out []fsm.Device) {
+func (h *host) devices() (out []model.Device) {
 	list, _ := h.machine.Devices().List(context.Background()) // the fake fails only when it is told to
 	for _, d := range list {
-		out = append(out, fsm.Device{Pool: d.Pool, Address: d.Address, Fault: d.Fault})
+		out = append(out, model.Device{Pool: d.Pool, Address: d.Address, Fault: d.Fault})
 	}
 	return out
 }

@@ -7,7 +7,7 @@ import (
 
 	"vcn/api"
 	"vcn/daemon/doctor"
-	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 const (
@@ -38,7 +38,7 @@ func (w *World) findings() (found []api.Finding, ok bool) {
 		s.Leader = at.id
 	}
 	for _, h := range w.hosts {
-		m := doctor.Member{Away: h.gossip != fsm.HostAlive, Votes: true, ClockAhead: h.skew - at.skew}
+		m := doctor.Member{Away: h.gossip != model.HostAlive, Votes: true, ClockAhead: h.skew - at.skew}
 		// Real hosts repeat their last report every minute. These do not, so that the world stays fast.
 		repeats := h.proc != nil && h.tells(at) && h.proc.latest.Host != "" && h.proc.latest.Applied >= v.AssignmentVersion(h.id)
 		if known, ok := v.Host(h.id); ok && s.Leads && !repeats {
@@ -73,7 +73,7 @@ func (w *World) examine() {
 			continue
 		}
 		// A build may take an hour, and the doctor knows no better.
-		builds := slices.ContainsFunc(r.Nodes, func(n fsm.Node) bool { return n.State == fsm.NodeWaiting })
+		builds := slices.ContainsFunc(r.Nodes, func(n model.Node) bool { return n.State == model.NodeWaiting })
 		if (now.Sub(s.since) < stillMax || builds) && !slices.ContainsFunc(w.hosts, (*host).longOutOfOrder) {
 			continue
 		}
@@ -88,7 +88,7 @@ func (w *World) examine() {
 func (h *host) longOutOfOrder() bool {
 	w := h.w
 	known, member := w.log.view.Host(h.id)
-	if !member || known.Status == fsm.HostForgotten || time.Since(w.stirred) < examineEvery || h.wall().Sub(known.StatusSince) < examineEvery {
+	if !member || known.Status == model.HostForgotten || time.Since(w.stirred) < examineEvery || h.wall().Sub(known.StatusSince) < examineEvery {
 		return false
 	}
 	return h.proc == nil || h.mute || h.deaf || h.full || w.leader != nil && h.unheardBy == w.leader

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"vcn/api"
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops"
 	"vcn/internal/caller"
 )
@@ -269,19 +269,19 @@ func (h *host) guestFails() {
 func (h *host) heard() {
 	w := h.w
 	w.sched.after(w.some(10*time.Second), "gossip about "+h.id, func() {
-		status := fsm.HostAlive
+		status := model.HostAlive
 		if h.proc == nil || h.deaf || h.mute {
-			status = fsm.HostDead
+			status = model.HostDead
 		}
 		if h.gossip == status {
 			return
 		}
 		w.stir()
 		h.gossip = status
-		if w.tamper.buries && status == fsm.HostDead {
+		if w.tamper.buries && status == model.HostDead {
 			w.bury(h)
 		}
-		if w.leader == h && status != fsm.HostAlive {
+		if w.leader == h && status != model.HostAlive {
 			w.loseLeader()
 		}
 		w.duties.gossip()

@@ -12,7 +12,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/agent"
 	"vcn/daemon/control"
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops"
 	"vcn/hostops/fake"
 	"vcn/internal/place"
@@ -43,21 +43,21 @@ type host struct {
 	mute      bool             // nothing it says reaches others
 	unheardBy *host            // its messages do not reach this one
 	gossip    string
-	reads     byte          // the newest log format that its program reads
-	brittle   bool          // vcnd dies at one of its next changes of a file
-	skew      time.Duration // of its clock
-	slow      int           // how much slower than usual
-	full      bool          // its disks
-	filled    bool          // its store alone
-	room      fsm.StoreRoom // as it has measured last
-	troubled  bool          // its drivers fail now and then
+	reads     byte            // the newest log format that its program reads
+	brittle   bool            // vcnd dies at one of its next changes of a file
+	skew      time.Duration   // of its clock
+	slow      int             // how much slower than usual
+	full      bool            // its disks
+	filled    bool            // its store alone
+	room      model.StoreRoom // as it has measured last
+	troubled  bool            // its drivers fail now and then
 	kernel    kernel
 
 	// alone has the networks that it made while nobody answered, by what it knew. They may be of
 	// clusters that are over.
 	alone    map[int]string
-	incoming []string                    // volumes of which it was ever the target of a move
-	granted  map[string][]fsm.AccessWork // for a planted mistake: who ever had access to a volume
+	incoming []string                      // volumes of which it was ever the target of a move
+	granted  map[string][]model.AccessWork // for a planted mistake: who ever had access to a volume
 }
 
 func (h *host) takes() time.Duration {
@@ -76,14 +76,14 @@ type process struct {
 	leased  bool  // the leader granted the last lease that was asked for
 	dying   bool
 	polling bool
-	latest  fsm.HostReport
-	sent    fsm.HostReport // the last report that arrived
+	latest  model.HostReport
+	sent    model.HostReport // the last report that arrived
 	sending bool
-	retry   time.Duration  // of a report that got no answer
-	fresh   bool           // a peer has answered since the start
-	version uint64         // of the assignment that it got last
-	nodes   []fsm.NodeWork // of that assignment
-	refused []vitals.Copy  // copies that told it of themselves
+	retry   time.Duration    // of a report that got no answer
+	fresh   bool             // a peer has answered since the start
+	version uint64           // of the assignment that it got last
+	nodes   []model.NodeWork // of that assignment
+	refused []vitals.Copy    // copies that told it of themselves
 }
 
 // aloneKey marks the context of a step that an agent chose before any peer had answered. The answer may
@@ -206,7 +206,7 @@ func (p *process) look(ctx context.Context) time.Duration {
 	}
 	if rep.Host != "" {
 		if p.h == p.h.w.store { // the images are the leader's
-			rep.Objects = slices.DeleteFunc(rep.Objects, func(o fsm.Object) bool { return o.Kind == fsm.KindImage })
+			rep.Objects = slices.DeleteFunc(rep.Objects, func(o model.Object) bool { return o.Kind == model.KindImage })
 		}
 		p.h.w.idling.mark(&rep)
 		if f := p.h.w.tamper.report; f != nil {
@@ -241,7 +241,7 @@ func (p *process) report() {
 		if err == nil && leader.tells(p.h) {
 			p.sent, p.retry = rep, 0
 		} else {
-			p.sent = fsm.HostReport{} // the leader may have either
+			p.sent = model.HostReport{} // the leader may have either
 			p.retry = min(2*p.retry+2*time.Second, time.Minute)
 			actorOf(ctx).wait(w.some(p.retry), "report again")
 		}
@@ -250,7 +250,7 @@ func (p *process) report() {
 	})
 }
 
-func same(a, b fsm.HostReport) bool {
+func same(a, b model.HostReport) bool {
 	return a.Host == b.Host && a.Applied == b.Applied && slices.Equal(a.Objects, b.Objects)
 }
 
@@ -321,7 +321,7 @@ func (p *process) poll() {
 	}
 }
 
-func (h *host) describe() fsm.Host {
+func (h *host) describe() model.Host {
 	if h == h.w.store {
 		return h.describeStore()
 	}
@@ -329,7 +329,7 @@ func (h *host) describe() fsm.Host {
 	if h.w.store != nil {
 		storeAddr = h.storeAddr().String()
 	}
-	return fsm.Host{ID: h.id, Name: "h" + string(rune('0'+h.n)), Classes: h.classes, Internal: ip + ":7443", API: ip + ":8443",
+	return model.Host{ID: h.id, Name: "h" + string(rune('0'+h.n)), Classes: h.classes, Internal: ip + ":7443", API: ip + ":8443",
 		Storage: ip + ":3260", Underlay: ip, CPUs: 8, MemoryBytes: 16 << 30, StorageBytes: 200 << 30, Accel: "tcg", Platform: h.w.platform, Network: "vxlan", Version: "test",
 		Incarnation: h.place.Incarnation, Devices: h.devices(), StoreAddr: storeAddr, Room: h.room, SharesBlocks: h.machine.Volumes().SharesBlocks()}
 }
@@ -337,11 +337,11 @@ func (h *host) describe() fsm.Host {
 // peer is how an agent reaches the others. Its assignments and reports go their own way.
 type peer struct{ p *process }
 
-func (s peer) Assignment(context.Context, uint64) (fsm.Assignment, error) {
-	return fsm.Assignment{}, errors.New("the world hands out assignments")
+func (s peer) Assignment(context.Context, uint64) (model.Assignment, error) {
+	return model.Assignment{}, errors.New("the world hands out assignments")
 }
 
-func (s peer) Report(context.Context, fsm.HostReport) error {
+func (s peer) Report(context.Context, model.HostReport) error {
 	return errors.New("the world takes reports")
 }
 
@@ -419,7 +419,7 @@ func (m members) Voters() int { return min(3, len(m.w.hosts)) }
 func (h *host) nodesDir() string { return filepath.Join(h.dir, "nodes") }
 
 // strays has a report come once more, some time later: the network had kept it.
-func (w *World) strays(rep fsm.HostReport) {
+func (w *World) strays(rep model.HostReport) {
 	l := newLife()
 	w.sched.spawn(l.ctx, l, w.some(10*time.Second), "stray report of "+rep.Host, func(ctx context.Context) {
 		if w.leader != nil {
@@ -427,7 +427,7 @@ func (w *World) strays(rep fsm.HostReport) {
 		}
 		actorOf(ctx).wait(time.Minute, "repeat the report of "+rep.Host) // as hosts do every minute
 		if p := w.host(rep.Host).proc; p != nil {
-			p.sent = fsm.HostReport{}
+			p.sent = model.HostReport{}
 			p.report()
 		}
 	})

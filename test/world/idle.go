@@ -9,6 +9,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/control"
 	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // idleAfter is the policy of worlds in which people forsake their clusters.
@@ -56,9 +57,9 @@ func (i *idling) turn() {
 }
 
 // mark calls the nodes of forsaken clusters quiet.
-func (i *idling) mark(rep *fsm.HostReport) {
+func (i *idling) mark(rep *model.HostReport) {
 	for k := range rep.Objects {
-		if o := &rep.Objects[k]; o.Kind == fsm.KindNode && o.State == fsm.ObjReady {
+		if o := &rep.Objects[k]; o.Kind == model.KindNode && o.State == model.ObjReady {
 			o.Quiet = i.forsaken[o.Reservation]
 		}
 	}
@@ -76,7 +77,7 @@ func (i *idling) check(before, v *fsm.View, e *entry) error {
 			continue
 		}
 		_, ever := i.forsaken[r.ID]
-		switch runs := slices.ContainsFunc(old.Nodes, func(n fsm.Node) bool { return !n.Power.Off }); {
+		switch runs := slices.ContainsFunc(old.Nodes, func(n model.Node) bool { return !n.Power.Off }); {
 		case !ever && runs:
 			return fmt.Errorf("%s is in use, and is parked", r.Name)
 		case old.Idle.ParkAt.IsZero() || v.Clock().Before(old.Idle.ParkAt) || v.Clock().Sub(old.Idle.Since) < 2*idleAfter-time.Second:

@@ -10,6 +10,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/control"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops"
 	"vcn/internal/caller"
 )
@@ -35,7 +36,7 @@ func (p *people) importFor(ctx context.Context, c *control.Control, who caller.C
 
 // importLost reports whether a reservation's imported image went with its host, before a second host had
 // fetched it. vcn must know that, or it could not tell the owner.
-func (w *World) importLost(v *fsm.View, r *fsm.Reservation) bool {
+func (w *World) importLost(v *fsm.View, r *model.Reservation) bool {
 	img, ok := v.ImportedImage(r.Project, r.Spec.Image)
 	return ok && !v.ImageLives(img, time.Now()) && !slices.ContainsFunc(w.hosts, func(h *host) bool {
 		im, err := h.machine.Images().Get(context.Background(), img.Digest)

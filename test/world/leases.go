@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops"
 )
 
@@ -64,7 +64,7 @@ func (p *process) lookAtLeases(ctx context.Context) time.Duration {
 	if k.starved = next > 0 && !p.h.reaches() && time.Since(k.until) > calmAfter && time.Since(p.h.w.stirred) > calmAfter; k.starved {
 		return calmAfter
 	}
-	if w := p.h.w; next == 0 || !k.granted || !p.leased || !p.h.reaches() || p.h.gossip != fsm.HostAlive ||
+	if w := p.h.w; next == 0 || !k.granted || !p.leased || !p.h.reaches() || p.h.gossip != model.HostAlive ||
 		p.h.slow > 0 || p.h.troubled || time.Since(w.stirred) < calmAfter || k.awaited() {
 		return next
 	}
@@ -81,7 +81,7 @@ func (k *kernel) awaited() bool {
 			}
 		}
 		// A node that may not run needs no lease before the next assignment.
-		return !slices.ContainsFunc(k.h.proc.nodes, func(o fsm.NodeWork) bool {
+		return !slices.ContainsFunc(k.h.proc.nodes, func(o model.NodeWork) bool {
 			return (o.Off || !o.Run) && o.Reservation == n.Reservation && o.Node == n.Node
 		})
 	})

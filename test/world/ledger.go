@@ -6,6 +6,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // books counts core seconds by itself, from each state and the time until the next, to compare them with
@@ -31,7 +32,7 @@ func (b books) check(before, v *fsm.View) error {
 	}
 	for r := range v.EachReservation() {
 		has := ledger[r.ID]
-		if want := ranOf(r, now); want != (fsm.Ran{Seconds: has.Ran[fsm.SumClusters], NodeSeconds: has.Ran[fsm.SumNodes],
+		if want := ranOf(r, now); want != (model.Ran{Seconds: has.Ran[fsm.SumClusters], NodeSeconds: has.Ran[fsm.SumNodes],
 			CPUSeconds: has.Ran[fsm.SumCores], MemoryMiBSeconds: has.Ran[fsm.SumMemory]}) {
 			return fmt.Errorf("the ledger says that %v ran of %s, and its periods say %+v", has.Ran, r.Name, want)
 		}
@@ -48,7 +49,7 @@ func (b books) check(before, v *fsm.View) error {
 }
 
 // pass adds the time in which a reservation stayed as it is.
-func (a *account) pass(r *fsm.Reservation, from, until time.Time) {
+func (a *account) pass(r *model.Reservation, from, until time.Time) {
 	begins := max(from.Unix(), r.Start.Unix())
 	seconds := min(until.Unix(), r.End.Add(r.Grace).Unix()) - begins
 	if seconds <= 0 || r.State != api.StateBooked && !r.Running() && r.StopAt.IsZero() {
@@ -60,23 +61,23 @@ func (a *account) pass(r *fsm.Reservation, from, until time.Time) {
 		}
 		cores := max(min(seconds, endOf(n, fsm.Forever).Unix()-begins), 0) * int64(n.CPUs)
 		a.booked += cores
-		if r.State == api.StateBooked || n.State == fsm.NodeLost && !n.Power.Off {
+		if r.State == api.StateBooked || n.State == model.NodeLost && !n.Power.Off {
 			a.refundMin += cores
 		}
-		if r.State == api.StateBooked || r.State == api.StateProvisioning || n.State != fsm.NodeReady && (!n.Power.Off || n.Evict) {
+		if r.State == api.StateBooked || r.State == api.StateProvisioning || n.State != model.NodeReady && (!n.Power.Off || n.Evict) {
 			a.refundMax += cores
 		}
 	}
 }
 
 // ranOf sums the periods of a reservation. An open one counts no further than its slot and grace.
-func ranOf(r *fsm.Reservation, now time.Time) (sum fsm.Ran) {
+func ranOf(r *model.Reservation, now time.Time) (sum model.Ran) {
 	if end := r.End.Add(r.Grace); end.Before(now) {
 		now = end
 	}
 	for i := range r.Periods {
 		p := r.Periods[i].RanUntil(now)
-		sum = fsm.Ran{Seconds: sum.Seconds + p.Seconds, NodeSeconds: sum.NodeSeconds + p.NodeSeconds,
+		sum = model.Ran{Seconds: sum.Seconds + p.Seconds, NodeSeconds: sum.NodeSeconds + p.NodeSeconds,
 			CPUSeconds: sum.CPUSeconds + p.CPUSeconds, MemoryMiBSeconds: sum.MemoryMiBSeconds + p.MemoryMiBSeconds}
 	}
 	return sum

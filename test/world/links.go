@@ -9,6 +9,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/control"
 	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // In the worlds of members.go all clusters have the account of lina, whose link is mailed now and then.
@@ -30,7 +31,7 @@ func (w *World) mailLink(_ context.Context, m control.LinkMail) error {
 }
 
 // mailLina mails the link of lina, or a new one.
-func (p *people) mailLina(ctx context.Context, c *control.Control, r fsm.Reservation) {
+func (p *people) mailLina(ctx context.Context, c *control.Control, r model.Reservation) {
 	req := api.LinksRequest{Accounts: []string{lina.Name}, Mail: true, Replace: p.w.rng.IntN(2) == 0}
 	p.hears("mail a link", nil, c.MakeLinks(ctx, somebody(), r.Course(), req))
 }

@@ -9,6 +9,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/calendar"
 	"vcn/internal/caller"
 )
@@ -48,7 +49,7 @@ func (w *World) misplaced() error {
 }
 
 // behind says why a reservation is not where its time wants it, or returns "".
-func (w *World) behind(r *fsm.Reservation) string {
+func (w *World) behind(r *model.Reservation) string {
 	if !r.Live() || w.hurt(w.log.view, r) {
 		return ""
 	}
@@ -56,7 +57,7 @@ func (w *World) behind(r *fsm.Reservation) string {
 	switch {
 	case r.State == api.StateBooked && r.Provision.Before(now):
 		bad = "its provisioning is due"
-	case r.State == api.StateProvisioning && !slices.ContainsFunc(r.Nodes, func(n fsm.Node) bool { return w.homeless(r, &n) }):
+	case r.State == api.StateProvisioning && !slices.ContainsFunc(r.Nodes, func(n model.Node) bool { return w.homeless(r, &n) }):
 		bad = "it is not ready"
 	case r.State == api.StateEnding && r.StopAt.Before(now):
 		bad = "it does not end: " + r.Message
@@ -65,15 +66,15 @@ func (w *World) behind(r *fsm.Reservation) string {
 	case r.State == api.StateActive && r.End.Before(now):
 		bad = "it is over"
 	}
-	if r.State == api.StateActive && !slices.ContainsFunc(r.Nodes, func(n fsm.Node) bool { return n.State != fsm.NodeReady }) {
+	if r.State == api.StateActive && !slices.ContainsFunc(r.Nodes, func(n model.Node) bool { return n.State != model.NodeReady }) {
 		bad = cmp.Or(bad, w.unplugged(r))
 	}
 	for _, n := range r.Nodes {
-		if r.State == api.StateActive && n.Power.Off && n.State != fsm.NodeStopped {
+		if r.State == api.StateActive && n.Power.Off && n.State != model.NodeStopped {
 			bad = fmt.Sprintf("%s shall be off and is %s: %s", n.Name, n.State, n.Message)
 		}
-		asks := n.State == fsm.NodeDraining && (r.Nodes[0].Power.Off || w.queues.runsOn(r.ID, n.Name)) // and nobody answers, or a job runs
-		if r.State == api.StateActive && n.State != fsm.NodeReady && !n.Power.Off && !asks && !w.homeless(r, &n) {
+		asks := n.State == model.NodeDraining && (r.Nodes[0].Power.Off || w.queues.runsOn(r.ID, n.Name)) // and nobody answers, or a job runs
+		if r.State == api.StateActive && n.State != model.NodeReady && !n.Power.Off && !asks && !w.homeless(r, &n) {
 			bad = fmt.Sprintf("%s is %s: %s", n.Name, n.State, n.Message)
 		}
 	}
@@ -82,7 +83,7 @@ func (w *World) behind(r *fsm.Reservation) string {
 
 // homeless says whether a node's host is gone for good, and no other host has the cores for it until the
 // end of its slot.
-func (w *World) homeless(r *fsm.Reservation, n *fsm.Node) bool {
+func (w *World) homeless(r *model.Reservation, n *model.Node) bool {
 	if h := w.host(n.Host); h == nil || !h.gone {
 		return false
 	}
@@ -96,7 +97,7 @@ func (w *World) homeless(r *fsm.Reservation, n *fsm.Node) bool {
 }
 
 // hurt says whether a reservation has lost a disk with its host's.
-func (w *World) hurt(v *fsm.View, r *fsm.Reservation) bool {
+func (w *World) hurt(v *fsm.View, r *model.Reservation) bool {
 	for _, n := range r.Nodes {
 		if w.disks.lost[n.Volume] {
 			return true

@@ -9,19 +9,20 @@ import (
 
 	"vcn/daemon/control"
 	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // mail follows the messages to owners, from their events to their delivery.
 type mail struct {
-	used bool        // owners of this world want to be told
-	owed []fsm.Event // not delivered yet, oldest first
+	used bool          // owners of this world want to be told
+	owed []model.Event // not delivered yet, oldest first
 }
 
 // mailed has kinds of events that an owner must hear of. Owners are told of more.
 var mailed = []string{"reservation.waitlisted", "reservation.booked", "reservation.ready", "reservation.active", "reservation.maintenance",
 	"reservation.ending", "reservation.ended", "reservation.failed", "reservation.parked"}
 
-func messageID(e fsm.Event) string { return fmt.Sprintf("%d-%d", e.Index, e.Sub) }
+func messageID(e model.Event) string { return fmt.Sprintf("%d-%d", e.Index, e.Sub) }
 
 // check notes the events of the last entry. It returns an error if the state calls an event told that
 // no owner has got.
@@ -66,7 +67,7 @@ func (o *outbox) Tell(m control.Telling) error {
 	o.pending[m.ID] = true
 	w.sched.after(w.some(time.Second), "deliver "+m.Kind, func() {
 		if delete(o.pending, m.ID); !o.p.over {
-			w.mail.owed = slices.DeleteFunc(w.mail.owed, func(e fsm.Event) bool { return messageID(e) == m.ID })
+			w.mail.owed = slices.DeleteFunc(w.mail.owed, func(e model.Event) bool { return messageID(e) == m.ID })
 		}
 	})
 	return nil

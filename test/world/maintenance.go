@@ -11,6 +11,7 @@ import (
 	"vcn/daemon/control"
 	"vcn/daemon/plan"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/calendar"
 )
 
@@ -110,7 +111,7 @@ func checkCordons(before, v *fsm.View, e *entry) error {
 		if before.Used(h.ID)[calendar.Storage] >= int64(largeVolume) { // that takes longer to leave
 			ahead += plan.CopyTime(before, h.ID)
 		}
-		near := slices.ContainsFunc(h.Maintenance, func(m fsm.Maintenance) bool { return m.Start.Sub(v.Clock()) <= ahead })
+		near := slices.ContainsFunc(h.Maintenance, func(m model.Maintenance) bool { return m.Start.Sub(v.Clock()) <= ahead })
 		switch {
 		case old.Cordoned != "" && !strings.HasPrefix(old.Cordoned, underMaintenance) && h.Cordoned != old.Cordoned:
 			return fmt.Errorf("an operator has cordoned %s (%s), and the leader makes that %q", h.ID, old.Cordoned, h.Cordoned)
@@ -139,7 +140,7 @@ func checkClosed(before, v *fsm.View) error {
 }
 
 // coresIn counts the cores of a reservation's nodes that are on a host at some time of a maintenance.
-func coresIn(v *fsm.View, id, host string, m *fsm.Maintenance) (cores int) {
+func coresIn(v *fsm.View, id, host string, m *model.Maintenance) (cores int) {
 	r, ok := v.Reservation(id)
 	if !ok || !r.Running() && r.State != api.StateBooked || !m.Meets(&r) {
 		return 0
@@ -161,11 +162,11 @@ func maintenanceDebts(v *fsm.View, now time.Time) (out []debt) {
 				continue
 			}
 			named = named || strings.HasPrefix(h.Cordoned, underMaintenance+m.End.Format(time.RFC3339))
-			if m.Start.Sub(now) <= drainAhead && h.Status == fsm.HostAlive && h.Cordoned == "" {
+			if m.Start.Sub(now) <= drainAhead && h.Status == model.HostAlive && h.Cordoned == "" {
 				out = append(out, debt{h.ID + " is in service, and its maintenance is near", examineEvery})
 			}
 		}
-		if strings.HasPrefix(h.Cordoned, underMaintenance) && !named && h.Status != fsm.HostForgotten {
+		if strings.HasPrefix(h.Cordoned, underMaintenance) && !named && h.Status != model.HostForgotten {
 			out = append(out, debt{fmt.Sprintf("%s is %s, and has no such maintenance to come", h.ID, h.Cordoned), examineEvery})
 		}
 	}

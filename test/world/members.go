@@ -8,6 +8,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/control"
 	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // In some worlds all clusters name all members of their project, and ben comes and goes.
@@ -18,7 +19,7 @@ var benID = fsm.PersonID(worldIssuer, "ben")
 
 // introduceBen writes the login and the profile of ben.
 func (w *World) introduceBen(at time.Time) {
-	w.mustApply(fsm.SessionBegin{Session: fsm.Session{ID: api.SessionPrefix + "ben", Hash: make([]byte, 32), Expires: at.Add(time.Hour)},
+	w.mustApply(fsm.SessionBegin{Session: model.Session{ID: api.SessionPrefix + "ben", Hash: make([]byte, 32), Expires: at.Add(time.Hour)},
 		Claims: &fsm.Claims{Issuer: worldIssuer, Subject: "ben"}}, at)
 	w.mustApply(fsm.ProfileSet{Person: benID, Account: "ben", Keys: []string{aliceKey}}, at)
 }

@@ -8,7 +8,7 @@ import (
 
 	"vcn/api"
 	"vcn/daemon/control"
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -25,7 +25,7 @@ func (p *people) beginHaste() {
 }
 
 // act is something that an owner does with a data volume, or with the homes of a cluster.
-type act func(p *people, ctx context.Context, c *control.Control, d *fsm.DataVolume)
+type act func(p *people, ctx context.Context, c *control.Control, d *model.DataVolume)
 
 // habits are what hasty owners do in a row. Data is lost where two features meet, and chance alone seldom brings them together.
 var habits = [][]act{
@@ -63,7 +63,7 @@ func (p *people) hurry(ctx context.Context, next []act) {
 func pick[T any](w *World, from []T) T { return from[w.rng.IntN(len(from))] }
 
 // someData returns a data volume or the homes of a cluster, with the name that people call it by.
-func (p *people) someData() (d fsm.DataVolume, ok bool) {
+func (p *people) someData() (d model.DataVolume, ok bool) {
 	v := p.w.log.view
 	all := v.DataVolumes("studio")
 	for r := range v.EachReservation() {
@@ -84,7 +84,7 @@ func (p *people) newName() string {
 	return fmt.Sprintf("d%d", p.made)
 }
 
-func (p *people) move(ctx context.Context, c *control.Control, d *fsm.DataVolume) {
+func (p *people) move(ctx context.Context, c *control.Control, d *model.DataVolume) {
 	to := pick(p.w, p.w.keepers()).id
 	if h := p.w.host(to); !h.has(api.ClassStorage) || h.holds(d.ID) { // most moves should happen
 		to = pick(p.w, p.w.keepers()).id
@@ -92,20 +92,20 @@ func (p *people) move(ctx context.Context, c *control.Control, d *fsm.DataVolume
 	p.hears("move "+d.Name+" to "+to, nil, c.MoveVolume(ctx, somebody(), d.ID, api.VolumeMove{To: to}))
 }
 
-func (p *people) snapshot(ctx context.Context, c *control.Control, d *fsm.DataVolume) {
+func (p *people) snapshot(ctx context.Context, c *control.Control, d *model.DataVolume) {
 	_, err := c.CreateVolume(ctx, somebody(), api.VolumeRequest{Name: p.newName(), Project: d.Project, From: d.Name, For: pick(p.w, []string{"", "", "1h"})})
 	p.hears("snapshot "+d.Name, nil, err)
 }
 
-func (p *people) backUp(ctx context.Context, c *control.Control, d *fsm.DataVolume) {
+func (p *people) backUp(ctx context.Context, c *control.Control, d *model.DataVolume) {
 	p.hears("back up "+d.Name, nil, c.BackUpVolume(ctx, somebody(), d.ID))
 }
 
-func (p *people) schedule(ctx context.Context, c *control.Control, d *fsm.DataVolume) {
+func (p *people) schedule(ctx context.Context, c *control.Control, d *model.DataVolume) {
 	every := &api.VolumeSchedule{Every: "2h", Keep: pick(p.w, []int{1, 1, 2})}
-	kind, change := fsm.TransferBackup, api.VolumeChange{Backups: every}
+	kind, change := model.TransferBackup, api.VolumeChange{Backups: every}
 	if p.w.rng.IntN(3) == 0 {
-		kind, change = fsm.TransferSnapshot, api.VolumeChange{Snapshots: every}
+		kind, change = model.TransferSnapshot, api.VolumeChange{Snapshots: every}
 	}
 	p.w.custody.schedule(series{d.ID, kind}, every.Keep)
 	err := c.ChangeVolume(ctx, somebody(), d.ID, change)
@@ -116,7 +116,7 @@ func (p *people) schedule(ctx context.Context, c *control.Control, d *fsm.DataVo
 }
 
 // end deletes a data volume, or releases the cluster whose homes it has.
-func (p *people) end(ctx context.Context, c *control.Control, d *fsm.DataVolume) {
+func (p *people) end(ctx context.Context, c *control.Control, d *model.DataVolume) {
 	if d.Of != "" {
 		p.hears("release the cluster of "+d.Name, nil, p.release(ctx, c, somebody(), d.Of))
 	} else {
@@ -141,7 +141,7 @@ func (p *people) deleteVolume(ctx context.Context, c *control.Control, who calle
 }
 
 // reuseName makes another volume or cluster of the same name. The owner goes on with that one.
-func (p *people) reuseName(ctx context.Context, c *control.Control, d *fsm.DataVolume) {
+func (p *people) reuseName(ctx context.Context, c *control.Control, d *model.DataVolume) {
 	cluster, homes := api.HomesOf(d.Name)
 	if !homes {
 		made, err := c.CreateVolume(ctx, somebody(), api.VolumeRequest{Name: d.Name, Project: d.Project, Size: api.GiB})
@@ -171,7 +171,7 @@ func (p *people) smallCluster(name string) api.Spec {
 }
 
 // purge does what end does, for good. It also takes what is deleted already.
-func (p *people) purge(ctx context.Context, c *control.Control, d *fsm.DataVolume) {
+func (p *people) purge(ctx context.Context, c *control.Control, d *model.DataVolume) {
 	if delete(p.kept, d.ID); d.Of == "" {
 		p.hears("purge "+d.Name, nil, p.w.custody.ask(d.ID, true, func() error { return c.PurgeVolume(ctx, somebody(), d.ID) }))
 		return
@@ -183,7 +183,7 @@ func (p *people) purge(ctx context.Context, c *control.Control, d *fsm.DataVolum
 	}))
 }
 
-func (p *people) undelete(ctx context.Context, c *control.Control, d *fsm.DataVolume) {
+func (p *people) undelete(ctx context.Context, c *control.Control, d *model.DataVolume) {
 	err := c.UndeleteVolume(ctx, somebody(), d.ID, api.VolumeUndelete{})
 	if p.hears("undelete "+d.Name, nil, err); err == nil {
 		d.Name, d.Of = api.OwnName(d.Name), ""
@@ -191,15 +191,15 @@ func (p *people) undelete(ctx context.Context, c *control.Control, d *fsm.DataVo
 }
 
 // turnToSnapshot has the owner go on with a snapshot of the volume, if it has one.
-func (p *people) turnToSnapshot(_ context.Context, _ *control.Control, d *fsm.DataVolume) {
+func (p *people) turnToSnapshot(_ context.Context, _ *control.Control, d *model.DataVolume) {
 	all := p.w.log.view.DataVolumes(d.Project)
-	if i := slices.IndexFunc(all, func(s fsm.DataVolume) bool { return s.Original.ID == d.ID }); i >= 0 {
+	if i := slices.IndexFunc(all, func(s model.DataVolume) bool { return s.Original.ID == d.ID }); i >= 0 {
 		*d = all[i]
 	}
 }
 
 // restore gives a volume the content of the latest backup, or of a snapshot.
-func (p *people) restore(ctx context.Context, c *control.Control, d *fsm.DataVolume) {
+func (p *people) restore(ctx context.Context, c *control.Control, d *model.DataVolume) {
 	from := *d
 	p.turnToSnapshot(ctx, c, &from)
 	req := api.VolumeRestore{From: from.Name}
@@ -214,7 +214,7 @@ func (p *people) restore(ctx context.Context, c *control.Control, d *fsm.DataVol
 }
 
 // mount reserves a cluster with a volume, which is mostly read-only.
-func (p *people) mount(ctx context.Context, c *control.Control, d *fsm.DataVolume) {
+func (p *people) mount(ctx context.Context, c *control.Control, d *model.DataVolume) {
 	spec := p.smallCluster("c" + p.newName())
 	spec.Volumes = []api.VolumeMount{{Name: d.Name, Mount: "/old", ReadOnly: p.w.rng.IntN(3) > 0}}
 	r, err := c.Reserve(ctx, somebody(), spec)
@@ -225,7 +225,7 @@ func (p *people) mount(ctx context.Context, c *control.Control, d *fsm.DataVolum
 const largeVolume = 110 * api.GiB
 
 // hoard makes a large volume. The owner goes on with that one.
-func (p *people) hoard(ctx context.Context, c *control.Control, d *fsm.DataVolume) {
+func (p *people) hoard(ctx context.Context, c *control.Control, d *model.DataVolume) {
 	made, err := c.CreateVolume(ctx, somebody(), api.VolumeRequest{Name: p.newName(), Project: d.Project, Size: largeVolume})
 	if p.hears("create a large volume", nil, err); err == nil {
 		*d = made

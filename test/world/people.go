@@ -12,6 +12,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/control"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -60,7 +61,7 @@ func (p *people) ask(ctx context.Context) {
 	w := p.w
 	c := w.leader.proc.control
 	who := somebody()
-	var live []fsm.Reservation
+	var live []model.Reservation
 	for _, r := range w.log.view.Reservations(fsm.ReservationFilter{}) {
 		if r.Live() {
 			live = append(live, r)
@@ -139,7 +140,7 @@ func (p *people) reserve(ctx context.Context, c *control.Control, who caller.Cal
 		spec.Workers[0].Count, spec.Workers[0].CPUs, spec.Slot.For, waitFor = len(w.hosts)-1, 5, "8h", "3h"
 	}
 	w.queues.wantExtras(&spec)
-	var r *fsm.Reservation
+	var r *model.Reservation
 	var err error
 	if w.crowded || w.rng.IntN(4) == 0 {
 		r, err = c.ReserveWait(ctx, who, spec, waitFor)
@@ -186,7 +187,7 @@ func somebody() caller.Caller {
 func (p *people) length() string { return fmt.Sprintf("%dm", 10+p.w.rng.IntN(300)) }
 
 // hears notes what an owner is told.
-func (p *people) hears(what string, r *fsm.Reservation, err error) {
+func (p *people) hears(what string, r *model.Reservation, err error) {
 	w := p.w
 	if err != nil {
 		text, _, _ := strings.Cut(err.Error(), "\n")
@@ -204,7 +205,7 @@ func (p *people) hears(what string, r *fsm.Reservation, err error) {
 	}
 }
 
-func (p *people) change(ctx context.Context, c *control.Control, who caller.Caller, r fsm.Reservation) {
+func (p *people) change(ctx context.Context, c *control.Control, who caller.Caller, r model.Reservation) {
 	w := p.w
 	old := p.told[r.ID]
 	if old == nil {
@@ -212,7 +213,7 @@ func (p *people) change(ctx context.Context, c *control.Control, who caller.Call
 		p.told[r.ID] = old
 	}
 	old.silent = true // until the answer is here
-	var got *fsm.Reservation
+	var got *model.Reservation
 	var err error
 	what := ""
 	switch pick := w.rng.IntN(10); {

@@ -13,6 +13,7 @@ import (
 	"vcn/daemon/control"
 	"vcn/fsm"
 	"vcn/fsm/fsmtest"
+	"vcn/fsm/model"
 )
 
 // plantedWithin is how many worlds it may take to notice a mistake.
@@ -69,12 +70,12 @@ func skip(names ...string) tamper {
 }
 
 // assigns changes what hosts are told to do.
-func assigns(f func(h *host, a *fsm.Assignment)) tamper { return tamper{assignment: f} }
+func assigns(f func(h *host, a *model.Assignment)) tamper { return tamper{assignment: f} }
 
 // reports changes what hosts say of each object. It leaves out those for which f is false.
-func reports(f func(h *host, o *fsm.Object) bool) tamper {
-	return tamper{report: func(h *host, r *fsm.HostReport) {
-		r.Objects = slices.DeleteFunc(slices.Clone(r.Objects), func(o fsm.Object) bool { return !f(h, &o) })
+func reports(f func(h *host, o *model.Object) bool) tamper {
+	return tamper{report: func(h *host, r *model.HostReport) {
+		r.Objects = slices.DeleteFunc(slices.Clone(r.Objects), func(o model.Object) bool { return !f(h, &o) })
 		for i := range r.Objects {
 			f(h, &r.Objects[i])
 		}
@@ -110,16 +111,16 @@ var plants = map[string]tamper{
 	"a message counts as told once it is queued":       {posted: true},
 	"a retired image is not removed":                   skip("remove image"),
 	"a frontend is said to have packed, and is never asked": {
-		assignment: func(_ *host, a *fsm.Assignment) {
+		assignment: func(_ *host, a *model.Assignment) {
 			for id, c := range a.Clusters {
-				c.Drain = slices.DeleteFunc(slices.Clone(c.Drain), func(d fsm.DrainWork) bool { return d.Node == api.FrontendName })
+				c.Drain = slices.DeleteFunc(slices.Clone(c.Drain), func(d model.DrainWork) bool { return d.Node == api.FrontendName })
 				a.Clusters[id] = c
 			}
 		},
-		report: func(_ *host, r *fsm.HostReport) {
+		report: func(_ *host, r *model.HostReport) {
 			for _, o := range r.Objects {
-				if o.Kind == fsm.KindNode && o.Node == api.FrontendName {
-					o.Kind, o.State = fsm.KindDrain, fsm.ObjReady
+				if o.Kind == model.KindNode && o.Node == api.FrontendName {
+					o.Kind, o.State = model.KindDrain, model.ObjReady
 					r.Objects = append(slices.Clip(r.Objects), o)
 				}
 			}
@@ -162,10 +163,10 @@ var plants = map[string]tamper{
 			_, _ = c.WantImages(ctx, api.ImageRequest{Rolls: []string{"base"}, Fresh: true})
 		}
 	}),
-	"the ledger is missing in snapshots": assigns(func(h *host, _ *fsm.Assignment) {
+	"the ledger is missing in snapshots": assigns(func(h *host, _ *model.Assignment) {
 		_ = fsmtest.EditTable(h.w.log.state, "ledger", func([]string) []string { return nil })
 	}),
-	"the ledger loses its refunds": assigns(func(h *host, _ *fsm.Assignment) {
+	"the ledger loses its refunds": assigns(func(h *host, _ *model.Assignment) {
 		_ = fsmtest.EditTable(h.w.log.state, "ledger", func(rows []string) []string {
 			for i := range rows {
 				rows[i] = regexp.MustCompile(`,"Refunded":\[.*?]`).ReplaceAllString(rows[i], "")
@@ -183,7 +184,7 @@ var plants = map[string]tamper{
 	"a node is not removed":                    skip("remove domain"),
 	"a volume is not removed":                  skip("remove volume"),
 	"a node that was stopped goes on":          skip("stop domain"),
-	"a volume that was made is made anew": assigns(func(_ *host, a *fsm.Assignment) {
+	"a volume that was made is made anew": assigns(func(_ *host, a *model.Assignment) {
 		for i := range a.Volumes {
 			a.Volumes[i].Made = false
 		}
@@ -192,27 +193,27 @@ var plants = map[string]tamper{
 	"a host that does not answer counts as clean": {buries: true},
 	"a leader believes its clock":                 {gullible: true},
 	"leases last longer than granted":             {lease: 10 * time.Minute},
-	"the disk of a worker that leaves is removed at once": assigns(func(h *host, a *fsm.Assignment) {
-		a.Volumes = slices.DeleteFunc(slices.Clone(a.Volumes), func(v fsm.VolumeWork) bool {
+	"the disk of a worker that leaves is removed at once": assigns(func(h *host, a *model.Assignment) {
+		a.Volumes = slices.DeleteFunc(slices.Clone(a.Volumes), func(v model.VolumeWork) bool {
 			r, ok := h.w.log.view.Reservation(v.Reservation)
-			return ok && slices.ContainsFunc(r.Nodes, func(n fsm.Node) bool { return n.Volume == v.ID && n.Leaving })
+			return ok && slices.ContainsFunc(r.Nodes, func(n model.Node) bool { return n.Volume == v.ID && n.Leaving })
 		})
 	}),
-	"whoever had a disk keeps its access": assigns(func(h *host, a *fsm.Assignment) {
+	"whoever had a disk keeps its access": assigns(func(h *host, a *model.Assignment) {
 		for i := range a.Volumes {
 			v := &a.Volumes[i]
 			if v.Access = slices.Clone(v.Access); h.granted == nil {
-				h.granted = map[string][]fsm.AccessWork{}
+				h.granted = map[string][]model.AccessWork{}
 			}
 			for _, old := range h.granted[v.ID] {
-				if !slices.ContainsFunc(v.Access, func(x fsm.AccessWork) bool { return x.Host == old.Host }) {
+				if !slices.ContainsFunc(v.Access, func(x model.AccessWork) bool { return x.Host == old.Host }) {
 					v.Access = append(slices.Clone(v.Access), old)
 				}
 			}
 			h.granted[v.ID] = v.Access
 		}
 	}),
-	"the old host goes on with a node that it has sent": assigns(func(h *host, a *fsm.Assignment) {
+	"the old host goes on with a node that it has sent": assigns(func(h *host, a *model.Assignment) {
 		for _, n := range a.Nodes {
 			if n.Migration != nil && !n.Migration.Switched && n.Migration.To == h.id {
 				h.w.sched.after(2*time.Second, "resume", func() {
@@ -222,63 +223,63 @@ var plants = map[string]tamper{
 		}
 	}),
 	"a node that has migrated is not resumed": skip("resume domain"),
-	"a generation is not raised": assigns(func(_ *host, a *fsm.Assignment) {
+	"a generation is not raised": assigns(func(_ *host, a *model.Assignment) {
 		for i := range a.Nodes {
 			a.Nodes[i].Generation = 1
 		}
 	}),
-	"two clusters get one public address": assigns(func(_ *host, a *fsm.Assignment) {
+	"two clusters get one public address": assigns(func(_ *host, a *model.Assignment) {
 		for id, c := range a.Clusters {
 			c.Nodes = slices.Clone(c.Nodes)
 			c.Nodes[0].PublicIP = "192.0.2.10"
 			a.Clusters[id] = c
 		}
 	}),
-	"an old assignment is taken for a new one": assigns(func(h *host, a *fsm.Assignment) {
+	"an old assignment is taken for a new one": assigns(func(h *host, a *model.Assignment) {
 		old := h.w.log.views[0].AssignmentFor(h.id)
 		old.Version = a.Version
 		*a = old
 	}),
-	"an assignment forgets parked volumes": assigns(func(h *host, a *fsm.Assignment) {
-		a.Volumes = slices.DeleteFunc(slices.Clone(a.Volumes), func(v fsm.VolumeWork) bool {
+	"an assignment forgets parked volumes": assigns(func(h *host, a *model.Assignment) {
+		a.Volumes = slices.DeleteFunc(slices.Clone(a.Volumes), func(v model.VolumeWork) bool {
 			r, ok := h.w.log.view.Reservation(v.Reservation)
 			return ok && r.Kept
 		})
 	}),
-	"an assignment forgets data volumes that nobody uses": assigns(func(_ *host, a *fsm.Assignment) {
-		a.Volumes = slices.DeleteFunc(slices.Clone(a.Volumes), func(v fsm.VolumeWork) bool { return v.Blank && v.Reservation == "" })
+	"an assignment forgets data volumes that nobody uses": assigns(func(_ *host, a *model.Assignment) {
+		a.Volumes = slices.DeleteFunc(slices.Clone(a.Volumes), func(v model.VolumeWork) bool { return v.Blank && v.Reservation == "" })
 	}),
-	"a node is off and nobody wanted it": assigns(func(_ *host, a *fsm.Assignment) {
+	"a node is off and nobody wanted it": assigns(func(_ *host, a *model.Assignment) {
 		for i := range a.Nodes {
 			a.Nodes[i].Off = a.Nodes[i].Restarts > 0
 		}
 	}),
-	"a worker with a job is taken for idle": reports(func(_ *host, o *fsm.Object) bool {
-		if o.Queue = strings.ReplaceAll(o.Queue, "busy", "idle"); o.Kind == fsm.KindDrain {
-			o.State = fsm.ObjReady
+	"a worker with a job is taken for idle": reports(func(_ *host, o *model.Object) bool {
+		if o.Queue = strings.ReplaceAll(o.Queue, "busy", "idle"); o.Kind == model.KindDrain {
+			o.State = model.ObjReady
 		}
 		return true
 	}),
-	"every node is taken for quiet": reports(func(_ *host, o *fsm.Object) bool {
+	"every node is taken for quiet": reports(func(_ *host, o *model.Object) bool {
 		o.Quiet = true
 		return true
 	}),
-	"a host takes an extra worker for one of the whole slot": assigns(func(h *host, a *fsm.Assignment) {
+	"a host takes an extra worker for one of the whole slot": assigns(func(h *host, a *model.Assignment) {
 		if h.proc == nil {
 			return
 		}
 		for _, n := range h.proc.nodes {
 			r, _ := h.w.log.view.Reservation(n.Reservation)
-			if slices.ContainsFunc(r.Nodes, func(o fsm.Node) bool { return o.Name == n.Node && o.Extra() && o.Leaving }) {
-				a.Nodes = append(slices.DeleteFunc(slices.Clone(a.Nodes), func(o fsm.NodeWork) bool { return o.Reservation == n.Reservation && o.Node == n.Node }), n)
+			if slices.ContainsFunc(r.Nodes, func(o model.Node) bool { return o.Name == n.Node && o.Extra() && o.Leaving }) {
+				a.Nodes = append(slices.DeleteFunc(slices.Clone(a.Nodes), func(o model.NodeWork) bool { return o.Reservation == n.Reservation && o.Node == n.Node }), n)
 			}
 		}
 	}),
-	"what is being removed is not reported": reports(func(_ *host, o *fsm.Object) bool { return o.State != fsm.ObjStopping }),
-	"networks are not reported":             reports(func(_ *host, o *fsm.Object) bool { return o.Kind != fsm.KindNetwork }),
-	"a report says that a volume is served to the new generation": reports(func(h *host, o *fsm.Object) bool {
+	"what is being removed is not reported": reports(func(_ *host, o *model.Object) bool { return o.State != model.ObjStopping }),
+	"networks are not reported":             reports(func(_ *host, o *model.Object) bool { return o.Kind != model.KindNetwork }),
+	"a report says that a volume is served to the new generation": reports(func(h *host, o *model.Object) bool {
 		if v, ok := h.w.log.view.Volume(o.ID); ok {
-			o.Generation, o.State = v.Generation, fsm.ObjReady
+			o.Generation, o.State = v.Generation, model.ObjReady
 		}
 		return true
 	}),
@@ -286,12 +287,12 @@ var plants = map[string]tamper{
 
 // dataPlants are mistakes that show only in the worlds that put data at risk. The first four were released once.
 var dataPlants = map[string]tamper{
-	"a host takes what a restored state does not know for rubbish": assigns(func(_ *host, a *fsm.Assignment) { a.Discards = false }),
+	"a host takes what a restored state does not know for rubbish": assigns(func(_ *host, a *model.Assignment) { a.Discards = false }),
 	"a disk that has moved is not looked for after a restore": {
-		report: reports(func(h *host, o *fsm.Object) bool {
-			return o.Kind != fsm.KindPlace && (o.State != fsm.ObjKept || diskOf(h.w.log.view, o.ID).ID == "")
+		report: reports(func(h *host, o *model.Object) bool {
+			return o.Kind != model.KindPlace && (o.State != model.ObjKept || diskOf(h.w.log.view, o.ID).ID == "")
 		}).report,
-		assignment: func(h *host, a *fsm.Assignment) {
+		assignment: func(h *host, a *model.Assignment) {
 			for _, id := range h.machine.Inventory().Volumes {
 				if a.Allowed > 0 && diskOf(h.w.log.view, id).ID != "" {
 					a.Discard = append(a.Discard, id)
@@ -319,7 +320,7 @@ var dataPlants = map[string]tamper{
 		}
 	}),
 	"deleted volumes give way to no promise": {asleep: "purges"},
-	"a read-only volume is opened for writing": assigns(func(_ *host, a *fsm.Assignment) {
+	"a read-only volume is opened for writing": assigns(func(_ *host, a *model.Assignment) {
 		for _, n := range a.Nodes {
 			for i := range n.Data {
 				n.Data[i].ReadOnly = false

@@ -8,13 +8,13 @@ import (
 
 	"vcn/api"
 	"vcn/daemon/control"
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops"
 	"vcn/internal/caller"
 )
 
 // plug has somebody grow a data volume, give it to a cluster, or take it from one.
-func (p *people) plug(ctx context.Context, c *control.Control, who caller.Caller, r fsm.Reservation) {
+func (p *people) plug(ctx context.Context, c *control.Control, who caller.Caller, r model.Reservation) {
 	w := p.w
 	d, ok := w.log.view.DataVolume(p.disks[w.rng.IntN(len(p.disks))])
 	if !ok {
@@ -34,7 +34,7 @@ func (p *people) plug(ctx context.Context, c *control.Control, who caller.Caller
 }
 
 // regroup returns a change that gives a cluster a login node, or takes it away.
-func regroup(r fsm.Reservation) api.Change {
+func regroup(r model.Reservation) api.Change {
 	if len(r.Spec.Workers) > 1 {
 		return api.Change{Workers: map[string]int{"login": 0}, Deadline: new("10m")}
 	}
@@ -63,7 +63,7 @@ func (w *World) checkPlugged() (err error) {
 }
 
 // unplugged says what a cluster whose nodes are ready still lacks of its data volumes, or nothing.
-func (w *World) unplugged(r *fsm.Reservation) string {
+func (w *World) unplugged(r *model.Reservation) string {
 	v := w.log.view
 	if len(r.Plugs) > 0 {
 		return v.Plugging(r)

@@ -10,6 +10,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/plan"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops"
 	"vcn/internal/jobqueue"
 )
@@ -114,14 +115,14 @@ func (q *queues) answer(_ context.Context, cluster, _ string, _ hostops.GuestCom
 }
 
 // start starts a job if enough workers are free until its limit.
-func (q *queues) start(j *job, r *fsm.Reservation, busy []string) {
+func (q *queues) start(j *job, r *model.Reservation, busy []string) {
 	end := r.End
 	if j.limit > 0 && time.Now().Add(j.limit).Before(end) {
 		end = time.Now().Add(j.limit)
 	}
 	var free []string
 	for _, n := range r.Nodes {
-		if n.Group == "compute" && n.State == fsm.NodeReady && !n.Leaving && !slices.Contains(busy, n.Name) && (!n.Extra() || !n.Until.Before(end)) {
+		if n.Group == "compute" && n.State == model.NodeReady && !n.Leaving && !slices.Contains(busy, n.Name) && (!n.Extra() || !n.Until.Before(end)) {
 			free = append(free, n.Name)
 		}
 	}
@@ -179,11 +180,11 @@ func (q *queues) check(before, v *fsm.View, e *entry) error {
 	return nil
 }
 
-func sameHost(a, b fsm.Node) bool { return a.Host == b.Host }
+func sameHost(a, b model.Node) bool { return a.Host == b.Host }
 
 // checkWorker compares a node with what it was. An extra worker goes before its end only without a job.
-func (q *queues) checkWorker(r *fsm.Reservation, was fsm.Node, now time.Time) error {
-	i := slices.IndexFunc(r.Nodes, func(n fsm.Node) bool { return n.Name == was.Name })
+func (q *queues) checkWorker(r *model.Reservation, was model.Node, now time.Time) error {
+	i := slices.IndexFunc(r.Nodes, func(n model.Node) bool { return n.Name == was.Name })
 	if !was.Extra() || was.LeftIndex != 0 || !r.Running() || !was.Until.After(now) {
 		return nil
 	} else if i < 0 {
@@ -193,7 +194,7 @@ func (q *queues) checkWorker(r *fsm.Reservation, was fsm.Node, now time.Time) er
 	switch {
 	case n.Until.Before(was.Until):
 		return fmt.Errorf("was promised until %s, and now until %s", was.Until, n.Until)
-	case n.LeftIndex != 0 && q.runsOn(r.ID, n.Name) && was.State != fsm.NodeStopped:
+	case n.LeftIndex != 0 && q.runsOn(r.ID, n.Name) && was.State != model.NodeStopped:
 		return fmt.Errorf("leaves %s before its end, and has a job", was.Until.Sub(now))
 	}
 	return nil
@@ -204,7 +205,7 @@ func (q *queues) runsOn(cluster, worker string) bool {
 }
 
 // endOf returns the end of a node in a cluster whose own nodes last until a time.
-func endOf(n fsm.Node, others time.Time) time.Time {
+func endOf(n model.Node, others time.Time) time.Time {
 	if n.Extra() && n.Until.Before(others) {
 		return n.Until
 	}
@@ -215,7 +216,7 @@ func endOf(n fsm.Node, others time.Time) time.Time {
 func coresAt(v *fsm.View, host string, at time.Time) (cores int) {
 	for r := range v.EachReservation() {
 		for _, n := range r.Nodes {
-			if n.Host == host && (r.State == api.StateBooked || r.Running()) && !at.Before(r.Provision) && at.Before(endOf(n, r.End.Add(r.Grace)).Add(fsm.Turnaround)) {
+			if n.Host == host && (r.State == api.StateBooked || r.Running()) && !at.Before(r.Provision) && at.Before(endOf(n, r.End.Add(r.Grace)).Add(model.Turnaround)) {
 				cores += n.CPUs
 			}
 		}
@@ -233,7 +234,7 @@ func (q *queues) debts(v *fsm.View, now time.Time) (out []debt) {
 		}
 		for _, n := range r.Nodes {
 			if h := q.w.host(n.Host); n.Extra() && n.Until.Before(now) && h.inOrder() && h.runs(r.ID, n.Name) {
-				out = append(out, debt{fmt.Sprintf("%s of %s runs after its end at %s", n.Name, r.Name, n.Until), fsm.Turnaround})
+				out = append(out, debt{fmt.Sprintf("%s of %s runs after its end at %s", n.Name, r.Name, n.Until), model.Turnaround})
 			}
 		}
 	}

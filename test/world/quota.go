@@ -10,6 +10,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/control"
 	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // quotas are the quotas that an operator gives the project studio. Their check counts by itself, and reads
@@ -85,7 +86,7 @@ type stay struct {
 // stays lists what the project holds.
 func stays(v *fsm.View) (out []stay) {
 	for _, r := range v.Reservations(fsm.ReservationFilter{Project: "studio"}) {
-		nodes, disks := sizes(fsm.Fixed(r.Nodes))
+		nodes, disks := sizes(model.Fixed(r.Nodes))
 		stop := r.End.Add(r.Grace)
 		for _, n := range r.Nodes {
 			if n.Extra() && n.LeftIndex == 0 && r.Running() {
@@ -114,7 +115,7 @@ func stays(v *fsm.View) (out []stay) {
 			out = append(out, stay{from: d.Created, until: cmp.Or(d.Expires, fsm.Forever), holding: holding{2: d.SizeBytes}})
 		}
 	}
-	for _, h := range slices.DeleteFunc(v.Holds(), func(h fsm.Hold) bool { return h.Project != "studio" }) {
+	for _, h := range slices.DeleteFunc(v.Holds(), func(h model.Hold) bool { return h.Project != "studio" }) {
 		for _, o := range h.Offers {
 			for _, p := range o.Parts {
 				nodes, disks := sizes(p.Nodes)
@@ -126,7 +127,7 @@ func stays(v *fsm.View) (out []stay) {
 	return out
 }
 
-func sizes(nodes []fsm.Node) (running, disks holding) {
+func sizes(nodes []model.Node) (running, disks holding) {
 	running[3] = 1
 	for _, n := range nodes {
 		running[0], running[1], disks[2] = running[0]+int64(n.CPUs), running[1]+n.MemoryBytes, disks[2]+n.DiskBytes+n.HomeBytes
@@ -190,7 +191,7 @@ func (a allowed) checkSlots(before, v *fsm.View) (err error) {
 	for _, r := range v.Reservations(fsm.ReservationFilter{Project: "studio"}) {
 		old, _ := before.Reservation(r.ID)
 		if old.State != api.StateBooked && !old.Running() {
-			old = fsm.Reservation{}
+			old = model.Reservation{}
 		}
 		tooLong := r.End.Sub(r.Start) > max(a.longest, old.End.Sub(old.Start))
 		if (r.State == api.StateBooked || r.Running()) && (tooLong || r.Start.After(v.Clock().Add(a.ahead)) && r.Start.After(old.Start)) {

@@ -11,6 +11,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/control"
 	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // gaps is what restores of the control state have made it forget.
@@ -52,7 +53,7 @@ func (h *host) saveState(f fault) (restore func()) {
 		w.gaps.founded = w.log.index
 		for _, o := range w.hosts {
 			if p := o.proc; p != nil {
-				p.sent = fsm.HostReport{}
+				p.sent = model.HostReport{}
 				w.sched.spawn(p.ctx, p.life, w.some(time.Second), "register "+o.id, p.register)
 			}
 		}
@@ -128,7 +129,7 @@ func (w *World) noteAbsent(v *fsm.View) {
 	}
 	for _, h := range w.hosts {
 		known, _ := v.Host(h.id)
-		away := known.Status != fsm.HostAlive || v.Clock().Sub(v.Gap().To) >= 5*time.Minute
+		away := known.Status != model.HostAlive || v.Clock().Sub(v.Gap().To) >= 5*time.Minute
 		if said, _ := v.HostStatus(h.id); away && said.Applied < w.gaps.founded {
 			for _, id := range h.machine.Inventory().Volumes {
 				if known := diskOf(v, id); h.hasLast(id) && !known.Location().On(h.id) {

@@ -6,6 +6,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops/fake"
 	"vcn/internal/calendar"
 )
@@ -42,7 +43,7 @@ func (p *process) measure(ctx context.Context) {
 // refuses reports whether a full store refuses a write. The guest stops then.
 func (w *World) refuses(writer fake.Writer) bool {
 	h := w.host(writer.Host)
-	if store := w.host(writer.Storage); h == nil || store == nil || !store.filled || !fsm.IsDataID(writer.Volume) {
+	if store := w.host(writer.Storage); h == nil || store == nil || !store.filled || !model.IsDataID(writer.Volume) {
 		return false
 	}
 	h.machine.PauseOn(writer.Reservation, writer.Node, writer.Volume)
@@ -76,7 +77,7 @@ func (h *host) squeezed(v *fsm.View) bool {
 func roomDebts(v *fsm.View) (out []debt) {
 	for _, d := range v.DeletedVolumes("") {
 		h, _ := v.Host(d.Location().Server())
-		if h.Status == fsm.HostAlive && !v.KeepsBack() && !v.BeingRead(&d) && v.Used(h.ID)[calendar.Storage]+d.SizeBytes > h.StorageBytes {
+		if h.Status == model.HostAlive && !v.KeepsBack() && !v.BeingRead(&d) && v.Used(h.ID)[calendar.Storage]+d.SizeBytes > h.StorageBytes {
 			out = append(out, debt{"the deleted volume " + d.ID + " has room that is promised", examineEvery})
 		}
 	}

@@ -7,6 +7,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops"
 )
 
@@ -101,7 +102,7 @@ func (w *World) checkWriters() (err error) {
 }
 
 // noteIPs remembers the IP addresses that an assignment puts into the seeds of its nodes.
-func (w *World) noteIPs(as *fsm.Assignment) {
+func (w *World) noteIPs(as *model.Assignment) {
 	for _, n := range as.Nodes {
 		for _, o := range as.Clusters[n.Reservation].Nodes {
 			if o.Name == n.Node {

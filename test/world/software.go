@@ -8,12 +8,13 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops"
 )
 
 // otherPackages returns the packages that an owner asks for beside a change, or nil. Some time later the
 // owner renews the frontend.
-func (p *people) otherPackages(r *fsm.Reservation) *[]string {
+func (p *people) otherPackages(r *model.Reservation) *[]string {
 	w := p.w
 	if r.Modified%3 == 0 || !w.log.view.KnowsRollouts() || r.State == api.StateProvisioning {
 		return nil
@@ -52,7 +53,7 @@ func (w *World) checkRenewals(before, v *fsm.View) error {
 		}
 		old, _ := before.Reservation(r.ID)
 		for _, o := range old.Nodes {
-			i := slices.IndexFunc(r.Nodes, func(n fsm.Node) bool { return n.Name == o.Name })
+			i := slices.IndexFunc(r.Nodes, func(n model.Node) bool { return n.Name == o.Name })
 			if i < 0 || r.Nodes[i].Volume == o.Volume {
 				continue
 			}
@@ -70,9 +71,9 @@ func (w *World) checkRenewals(before, v *fsm.View) error {
 }
 
 // stalled says why the rollout of an active cluster has not got as far as it can, or returns "".
-func (w *World) stalled(r *fsm.Reservation) string {
+func (w *World) stalled(r *model.Reservation) string {
 	p := w.log.view.Rollout(r)
-	held := r.Nodes[0].Power.Off || slices.ContainsFunc(r.Nodes, func(n fsm.Node) bool {
+	held := r.Nodes[0].Power.Off || slices.ContainsFunc(r.Nodes, func(n model.Node) bool {
 		return w.homeless(r, &n) || n.Renewal != nil && !n.LeaveDue && w.queues.runsOn(r.ID, n.Name) // a rollout kills no job
 	})
 	if p == nil || r.State != api.StateActive || p.State == api.RolloutWaiting || held {

@@ -17,6 +17,7 @@ import (
 	"vcn/daemon/control"
 	"vcn/daemon/plan"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops"
 	"vcn/hostops/fake"
 	"vcn/internal/caller"
@@ -27,13 +28,13 @@ func (w *World) furnish(dir string) {
 	if w.copying = w.seed%4 == 1 && w.log.format >= formatCopies; !w.copying || w.seed%8 != 1 {
 		return
 	}
-	h := &host{w: w, id: "ceph-world", classes: []api.Class{api.ClassStorage}, gossip: fsm.HostAlive, reads: fsm.FormatReads, alone: map[int]string{}}
+	h := &host{w: w, id: "ceph-world", classes: []api.Class{api.ClassStorage}, gossip: model.HostAlive, reads: fsm.FormatReads, alone: map[int]string{}}
 	h.dir, h.files = filepath.Join(dir, h.id), &tree{data: map[string][]byte{}}
 	h.machine = fake.New(fake.Config{Name: h.id, Fabric: w.fabric, TotalBytes: 200 << 30, Shared: true, SharesBlocks: true})
 	h.machine.Unreachable(func(initiator string) bool {
 		return slices.ContainsFunc(w.hosts, func(o *host) bool {
 			known, _ := w.log.view.Host(o.id)
-			return hostops.InitiatorIQN(o.id) == initiator && known.Status != fsm.HostAlive && (o.deaf || o.mute || o.proc == nil)
+			return hostops.InitiatorIQN(o.id) == initiator && known.Status != model.HostAlive && (o.deaf || o.mute || o.proc == nil)
 		})
 	})
 	w.fabric.Listen(fake.SharedPortal, h.machine)
@@ -56,8 +57,8 @@ func (h *host) speaker() *host {
 	return h
 }
 
-func (h *host) describeStore() fsm.Host {
-	return fsm.Host{ID: h.id, Name: "ceph", Classes: h.classes, Storage: "rbd", StorageClass: "ceph", StorageBytes: 200 << 30, Shared: true, SharesBlocks: true, Copies: 3, Room: h.room}
+func (h *host) describeStore() model.Host {
+	return model.Host{ID: h.id, Name: "ceph", Classes: h.classes, Storage: "rbd", StorageClass: "ceph", StorageBytes: 200 << 30, Shared: true, SharesBlocks: true, Copies: 3, Room: h.room}
 }
 
 // storeAddr is the address from which a host reaches the shared store. It has a network of its own.
@@ -77,7 +78,7 @@ func (p *process) equipCopies(c agent.Config) agent.Config {
 }
 
 // copyData has somebody move, copy or back up a data volume or the homes of a cluster.
-func (p *people) copyData(ctx context.Context, c *control.Control, who caller.Caller, r fsm.Reservation) {
+func (p *people) copyData(ctx context.Context, c *control.Control, who caller.Caller, r model.Reservation) {
 	w, v := p.w, p.w.log.view
 	d, ok := v.HomesOf(&r)
 	if len(p.disks) > 0 && (!ok || w.rng.IntN(2) == 0) {
@@ -148,7 +149,7 @@ func (w *World) write(all []fake.Writer) (err error) {
 // checkContents returns an error if a disk that has just moved, or a copy that has just been made, is not whole.
 func (w *World) checkContents(before, v *fsm.View) (err error) {
 	for _, x := range v.Transfers() {
-		if x.Stage == fsm.StageSaving {
+		if x.Stage == model.StageSaving {
 			w.disks.sources[backupKey{x.Try.Save.Project, x.Try.Save.Volume, x.Copied.UnixNano()}] = x.Volume
 		}
 	}
@@ -162,7 +163,7 @@ func (w *World) checkContents(before, v *fsm.View) (err error) {
 			// A host that has lost its disks, or has gone back in time, may have said that it has the copy.
 			if to := w.host(x.To); to.gone || w.disks.lost[d.ID] || w.disks.lost[id] {
 				w.disks.lost[id] = true
-			} else if has, wrote := to.machine.Records(id), w.disks.records[d.ID]; has < 0 || x.Kind == fsm.TransferMove && has < wrote && !w.gaps.fork(id) {
+			} else if has, wrote := to.machine.Records(id), w.disks.records[d.ID]; has < 0 || x.Kind == model.TransferMove && has < wrote && !w.gaps.fork(id) {
 				err = least(err, fmt.Errorf("the %s of %s is done with %d of %d records", x.Kind, d.ID, has, wrote))
 			}
 			w.copied[x.Kind+" by "+x.Try.Way]++
@@ -171,7 +172,7 @@ func (w *World) checkContents(before, v *fsm.View) (err error) {
 	return err
 }
 
-func diskOf(v *fsm.View, id string) fsm.Disk {
+func diskOf(v *fsm.View, id string) model.Disk {
 	if d, ok := v.DataVolume(id); ok {
 		return d.Disk
 	}
@@ -190,7 +191,7 @@ func (w *World) copyDebts(v *fsm.View, now time.Time) (out []debt) {
 		}
 	}
 	for _, d := range v.Scheduled() {
-		if _, err := w.planner().Preview(context.Background(), &plan.NewBackup{Volume: d.ID}, now); err == nil && slices.Contains(plan.DueCopies(v, &d, now), fsm.TransferBackup) {
+		if _, err := w.planner().Preview(context.Background(), &plan.NewBackup{Volume: d.ID}, now); err == nil && slices.Contains(plan.DueCopies(v, &d, now), model.TransferBackup) {
 			out = append(out, debt{"the backup of " + d.ID + " is due", 2 * pollsWithin})
 		}
 	}
@@ -201,7 +202,7 @@ func (w *World) copyDebts(v *fsm.View, now time.Time) (out []debt) {
 func (w *World) stuck() error {
 	v := w.log.view
 	for _, x := range v.Transfers() {
-		if x.Stage != fsm.StageWaiting && x.Stage != fsm.StageFailed && time.Since(x.Began) > 10*time.Minute && !w.host(x.To).gone {
+		if x.Stage != model.StageWaiting && x.Stage != model.StageFailed && time.Since(x.Began) > 10*time.Minute && !w.host(x.To).gone {
 			return fmt.Errorf("the %s %s is %s: %s", x.Kind, x.ID, x.Stage, v.TransferProgress(&x))
 		}
 	}

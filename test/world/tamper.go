@@ -8,13 +8,14 @@ import (
 	"vcn/api"
 	"vcn/daemon/control"
 	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // tamper makes a part of vcn wrong on purpose, so that a test can see whether the world notices.
 // The zero value leaves everything as it is.
 type tamper struct {
-	assignment func(h *host, a *fsm.Assignment)                              // before the host learns it
-	report     func(h *host, r *fsm.HostReport)                              // before the host sends it
+	assignment func(h *host, a *model.Assignment)                            // before the host learns it
+	report     func(h *host, r *model.HostReport)                            // before the host sends it
 	driver     func(h *host, call string, op func() error) func() error      // instead of a driver's call
 	overdo     map[string]func(context.Context, *control.Control, *fsm.View) // by task of the leader: after each of its rounds
 	quota      func(*api.Quota)                                              // before the leader learns it
@@ -35,12 +36,12 @@ type tamper struct {
 func (l *log) apply(e *entry) {
 	v := l.state.View()
 	if p, ok := v.Project(thrift); ok && l.w.tamper.lavish && fsm.Type(binary.BigEndian.Uint16(e.cmd[1:])) == fsm.TypeReservationBook {
-		set := func(p fsm.Project, members []fsm.Member) {
+		set := func(p model.Project, members []model.Member) {
 			now, _ := l.state.View().Project(thrift)
 			cmd, _ := fsm.Encode(fsm.ProjectSet{Project: p, Was: now.Modified, Members: members, SetMembers: true}, v.Clock())
 			_, _, _ = l.local.Apply(context.Background(), cmd)
 		}
-		set(fsm.Project{Name: thrift}, nil)
+		set(model.Project{Name: thrift}, nil)
 		defer set(p, v.Members(thrift))
 	}
 	e.result, e.index, _ = l.local.Apply(context.Background(), e.cmd) // it never fails
@@ -60,8 +61,8 @@ func (w *World) hasty(e *entry) (any, uint64, error) {
 // bury has the leader report for a host that it cannot hear.
 func (w *World) bury(h *host) {
 	w.sched.spawn(w.people.life.ctx, w.people.life, w.some(time.Minute), "bury "+h.id, func(ctx context.Context) {
-		if w.leader != nil && h.gossip == fsm.HostDead {
-			_ = w.leader.proc.control.Report(ctx, fsm.HostReport{Host: h.id, Applied: w.log.index})
+		if w.leader != nil && h.gossip == model.HostDead {
+			_ = w.leader.proc.control.Report(ctx, model.HostReport{Host: h.id, Applied: w.log.index})
 		}
 	})
 }

@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 const (
@@ -94,7 +94,7 @@ func (w *World) elect() {
 		w.duties = w.dutiesOf(term, p.control.Begin(ctx))
 		if w.store != nil && !term.over {
 			delete(w.store.files.data, filepath.Join(w.store.dir, "assignment.json")) // the store keeps none
-			w.store.room = fsm.StoreRoom{}                                            // each leader registers it anew
+			w.store.room = model.StoreRoom{}                                          // each leader registers it anew
 			w.store.start()
 		}
 	})

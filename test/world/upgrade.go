@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // A world with an upgrade among its faults begins with the log format of a release. All hosts run
@@ -77,7 +78,7 @@ func (w *World) checkFormat(format byte) {
 		return
 	}
 	for _, known := range w.log.view.Hosts() {
-		if h := w.host(known.ID); known.Status == fsm.HostAlive && h.reads < format {
+		if h := w.host(known.ID); known.Status == model.HostAlive && h.reads < format {
 			w.fail("the leader writes log format %d, and %s is alive and reads %d", format, h.id, h.reads)
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"vcn/api"
 	"vcn/cluster/pki"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/hostops"
 	"vcn/hostops/fake"
 	"vcn/rolls"
@@ -176,7 +177,7 @@ func newWorld(seed uint64, faults []fault, dir string, catalog *rolls.Catalog, s
 	w.books = books{}
 	w.maintains, w.crowded, w.mail = w.rng.IntN(7) == 0, w.rng.IntN(14) == 0, mail{used: w.rng.IntN(8) == 0}
 	for i := range 3 + w.rng.IntN(2) {
-		h := &host{w: w, n: i, id: fmt.Sprintf("host-%d", i), gossip: fsm.HostAlive, reads: w.log.format, alone: map[int]string{}, bootTime: 2 * time.Second}
+		h := &host{w: w, n: i, id: fmt.Sprintf("host-%d", i), gossip: model.HostAlive, reads: w.log.format, alone: map[int]string{}, bootTime: 2 * time.Second}
 		h.dir, h.files = filepath.Join(dir, h.id), &tree{data: map[string][]byte{}}
 		h.classes = [][]api.Class{
 			{api.ClassGateway, api.ClassCompute, api.ClassStorage}, {api.ClassCompute, api.ClassStorage}, {api.ClassGateway, api.ClassCompute}, {api.ClassCompute, api.ClassStorage},
@@ -206,7 +207,7 @@ func (w *World) found() {
 	if err != nil {
 		panic(err) // the world's own
 	}
-	w.mustApply(fsm.ClusterInit{Token: fsm.Token{ID: "op", Kind: api.TokenOperator, Hash: make([]byte, 32), Expires: w.began.Add(10 * 365 * 24 * time.Hour)},
+	w.mustApply(fsm.ClusterInit{Token: model.Token{ID: "op", Kind: api.TokenOperator, Hash: make([]byte, 32), Expires: w.began.Add(10 * 365 * 24 * time.Hour)},
 		Meta: fsm.Meta{ClusterID: "world", Name: "world", CACert: ca.CertPEM, CAKey: ca.KeyPEM, GossipKey: []byte("gossip"), Expect: 3,
 			Pools: fsm.Pools{VLANFirst: 100, VLANLast: 101 + w.rng.IntN(4), Subnets: "10.64.0.0/16", SubnetBits: 24, PublicFirst: "192.0.2.10", PublicLast: "192.0.2.15",
 				PublicBits: 24, PublicGateway: "192.0.2.1", MACPrefix: "02:76:63"}}}, at)

@@ -21,7 +21,7 @@ import (
 	"time"
 	_ "unsafe" // for lastIDTime
 
-	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/rolls"
 )
 
@@ -129,9 +129,9 @@ var foundFaults = map[uint64]string{
 }
 
 // asRecorded leaves out the steps that vcn has got since. Each takes from a world's chance, and so changes its story.
-var asRecorded = tamper{asleep: "backups purges", assignment: func(_ *host, a *fsm.Assignment) {
+var asRecorded = tamper{asleep: "backups purges", assignment: func(_ *host, a *model.Assignment) {
 	for i := range a.Volumes {
-		a.Volumes[i].Label = fsm.DiskLabel{}
+		a.Volumes[i].Label = model.DiskLabel{}
 	}
 }}
 

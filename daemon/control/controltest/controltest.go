@@ -17,6 +17,7 @@ import (
 	"vcn/daemon/plan"
 	"vcn/fsm"
 	"vcn/fsm/fsmtest"
+	"vcn/fsm/model"
 	"vcn/rolls"
 )
 
@@ -228,11 +229,11 @@ func (r *Rig) addHosts(o Options) {
 		if o.Hosts == 1 {
 			classes = []api.Class{api.ClassCompute, api.ClassGateway, api.ClassStorage}
 		}
-		r.Apply(fsm.HostRegister{Host: fsm.Host{ID: HostID(i), Name: fmt.Sprintf("h%d", i), Classes: classes,
+		r.Apply(fsm.HostRegister{Host: model.Host{ID: HostID(i), Name: fmt.Sprintf("h%d", i), Classes: classes,
 			Internal: fmt.Sprintf("10.9.%d.%d:7443", i/250, i%250+1), API: fmt.Sprintf("10.9.%d.%d:8443", i/250, i%250+1),
 			Storage: fmt.Sprintf("10.9.%d.%d:3260", i/250, i%250+1), Underlay: fmt.Sprintf("10.9.%d.%d", i/250, i%250+1),
 			CPUs: o.CPUs, MemoryBytes: 64 << 30, StorageBytes: 2 << 40, Accel: "tcg", Network: "vxlan", Version: "test"}})
-		r.Gossip.members = append(r.Gossip.members, control.Member{HostID: HostID(i), Status: fsm.HostAlive, Gossip: fmt.Sprintf("10.9.%d.%d:7946", i/250, i%250+1)})
+		r.Gossip.members = append(r.Gossip.members, control.Member{HostID: HostID(i), Status: model.HostAlive, Gossip: fmt.Sprintf("10.9.%d.%d:7946", i/250, i%250+1)})
 	}
 }
 
@@ -277,15 +278,15 @@ func (r *Rig) Apply(cmd fsm.Command) fsm.Result {
 // It returns the index of the assignment it reported on.
 func (r *Rig) Report(host string) uint64 {
 	r.tb.Helper()
-	return r.ReportObjects(host, func(*fsm.Object) {})
+	return r.ReportObjects(host, func(*model.Object) {})
 }
 
 // ReportNodes lets every host report, with what edit makes of its nodes.
-func (r *Rig) ReportNodes(edit func(*fsm.Object)) {
+func (r *Rig) ReportNodes(edit func(*model.Object)) {
 	r.tb.Helper()
 	for _, h := range r.FSM.View().Hosts() {
-		r.ReportObjects(h.ID, func(o *fsm.Object) {
-			if o.Kind == fsm.KindNode {
+		r.ReportObjects(h.ID, func(o *model.Object) {
+			if o.Kind == model.KindNode {
 				edit(o)
 			}
 		})
@@ -293,37 +294,37 @@ func (r *Rig) ReportNodes(edit func(*fsm.Object)) {
 }
 
 // ReportObjects is Report with what edit makes of each object.
-func (r *Rig) ReportObjects(host string, edit func(*fsm.Object)) uint64 {
+func (r *Rig) ReportObjects(host string, edit func(*model.Object)) uint64 {
 	r.tb.Helper()
 	a := r.FSM.View().AssignmentFor(host)
 	rep := fsm.HostReport{Host: host, Applied: a.Index}
 	for _, n := range a.Networks {
-		rep.Objects = append(rep.Objects, fsm.Object{Kind: fsm.KindNetwork, ID: fmt.Sprint(n.VLAN), Reservation: n.Reservation, State: fsm.ObjReady})
+		rep.Objects = append(rep.Objects, model.Object{Kind: model.KindNetwork, ID: fmt.Sprint(n.VLAN), Reservation: n.Reservation, State: model.ObjReady})
 	}
 	for _, i := range a.Images {
-		rep.Objects = append(rep.Objects, fsm.Object{Kind: fsm.KindImage, ID: i.Recipe, State: fsm.ObjReady, Digest: "sha256-" + i.Recipe[:16], SizeBytes: 1 << 30})
+		rep.Objects = append(rep.Objects, model.Object{Kind: model.KindImage, ID: i.Recipe, State: model.ObjReady, Digest: "sha256-" + i.Recipe[:16], SizeBytes: 1 << 30})
 	}
-	for _, o := range r.FSM.View().ObjectsIn(fsm.ObjReady) { // hosts keep images
-		wanted := slices.ContainsFunc(a.Images, func(i fsm.ImageWork) bool { return i.Recipe == o.ID })
-		if o.Host == host && o.Kind == fsm.KindImage && !wanted && !slices.Contains(a.Retired, o.ID) {
+	for _, o := range r.FSM.View().ObjectsIn(model.ObjReady) { // hosts keep images
+		wanted := slices.ContainsFunc(a.Images, func(i model.ImageWork) bool { return i.Recipe == o.ID })
+		if o.Host == host && o.Kind == model.KindImage && !wanted && !slices.Contains(a.Retired, o.ID) {
 			rep.Objects = append(rep.Objects, o.Object)
 		}
 	}
 	for _, v := range a.Volumes {
-		rep.Objects = append(rep.Objects, fsm.Object{Kind: fsm.KindVolume, ID: v.ID, Reservation: v.Reservation, Generation: v.Generation, State: fsm.ObjReady})
+		rep.Objects = append(rep.Objects, model.Object{Kind: model.KindVolume, ID: v.ID, Reservation: v.Reservation, Generation: v.Generation, State: model.ObjReady})
 	}
 	for _, n := range a.Nodes {
-		state := fsm.ObjReady
+		state := model.ObjReady
 		if n.Off {
-			state = fsm.ObjOff
+			state = model.ObjOff
 		}
 		if n.Run && !n.Stop {
-			rep.Objects = append(rep.Objects, fsm.Object{Kind: fsm.KindNode, ID: n.Reservation + "/" + n.Node, Reservation: n.Reservation, Node: n.Node, Generation: n.Generation, State: state})
+			rep.Objects = append(rep.Objects, model.Object{Kind: model.KindNode, ID: n.Reservation + "/" + n.Node, Reservation: n.Reservation, Node: n.Node, Generation: n.Generation, State: state})
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(a.Clusters)) {
 		for _, d := range a.Clusters[id].Drain {
-			rep.Objects = append(rep.Objects, fsm.Object{Kind: fsm.KindDrain, ID: id + "/" + d.Node, Reservation: id, Node: d.Node, State: fsm.ObjReady})
+			rep.Objects = append(rep.Objects, model.Object{Kind: model.KindDrain, ID: id + "/" + d.Node, Reservation: id, Node: d.Node, State: model.ObjReady})
 		}
 	}
 	for _, x := range a.Transfers {
@@ -337,17 +338,17 @@ func (r *Rig) ReportObjects(host string, edit func(*fsm.Object)) uint64 {
 }
 
 // transferDone returns the objects that a host reports once it has done its part of a transfer's stage.
-func transferDone(host string, x fsm.TransferWork) (out []fsm.Object) {
+func transferDone(host string, x model.TransferWork) (out []model.Object) {
 	add := func(mine bool, kind, id string, size int64) {
 		if mine {
-			out = append(out, fsm.Object{Kind: kind, ID: id, Migration: x.Try, State: fsm.ObjReady, SizeBytes: size, Digest: "4f2a91c7"})
+			out = append(out, model.Object{Kind: kind, ID: id, Migration: x.Try, State: model.ObjReady, SizeBytes: size, Digest: "4f2a91c7"})
 		}
 	}
-	add(host == x.User.Host && (x.Stage == fsm.StageFreezing || x.Stage == fsm.StageCopying), fsm.KindMirror, x.User.Reservation+"/"+x.User.Node, 0)
+	add(host == x.User.Host && (x.Stage == model.StageFreezing || x.Stage == model.StageCopying), model.KindMirror, x.User.Reservation+"/"+x.User.Node, 0)
 	for _, c := range x.Copies {
-		add(host == x.From, fsm.KindOutgoing, c.Source, c.Target.SizeBytes)
-		add(host == x.To, fsm.KindIncoming, c.Target.ID, 0)
-		add(host == x.To && x.Stage == fsm.StageSaving, fsm.KindBackup, c.Target.ID, 0)
+		add(host == x.From, model.KindOutgoing, c.Source, c.Target.SizeBytes)
+		add(host == x.To, model.KindIncoming, c.Target.ID, 0)
+		add(host == x.To && x.Stage == model.StageSaving, model.KindBackup, c.Target.ID, 0)
 	}
 	return out
 }
@@ -356,7 +357,7 @@ func transferDone(host string, x fsm.TransferWork) (out []fsm.Object) {
 func (r *Rig) SettleOnce() {
 	r.tb.Helper()
 	for _, h := range r.FSM.View().Hosts() {
-		if h.Status == fsm.HostAlive {
+		if h.Status == model.HostAlive {
 			r.Report(h.ID)
 		}
 	}

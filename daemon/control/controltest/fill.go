@@ -7,12 +7,13 @@ import (
 	"time"
 
 	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // Fill books clusters like sample for four hours each, somewhere in the hours from day on, on hosts
 // chosen by chance, where there is room. It goes past the planner: state is what counts then.
 // The clusters are of some projects in turn, or else of the sample's.
-func (r *Rig) Fill(sample *fsm.Reservation, rng *rand.Rand, day time.Time, hours, reservations int, projects ...string) {
+func (r *Rig) Fill(sample *model.Reservation, rng *rand.Rand, day time.Time, hours, reservations int, projects ...string) {
 	r.tb.Helper()
 	hosts := len(r.FSM.View().Hosts())
 	next := func(i int) []byte {
@@ -32,12 +33,12 @@ func (r *Rig) Fill(sample *fsm.Reservation, rng *rand.Rand, day time.Time, hours
 			}
 			for s := rng.IntN(hosts); ; s = (s + 1) % hosts {
 				if s%3 != 0 {
-					n.Sit(fsm.Seat{Host: n.Host, Storage: HostID(s)})
+					n.Sit(model.Seat{Host: n.Host, Storage: HostID(s)})
 					break
 				}
 			}
 		}
-		entry, err := fsm.Encode(fsm.ReservationBook{Reservations: []fsm.Reservation{one}}, time.Now())
+		entry, err := fsm.Encode(fsm.ReservationBook{Reservations: []model.Reservation{one}}, time.Now())
 		r.must(err)
 		return entry
 	}

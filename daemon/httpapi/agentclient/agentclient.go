@@ -17,12 +17,13 @@ import (
 	"time"
 
 	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // The internal routes.
 const (
-	PathAssignment = "/internal/assignment" // GET ?index=N&wait=30s: fsm.Assignment; with &delta it may be one Since version N
-	PathReport     = "/internal/report"     // POST fsm.HostReport: 204
+	PathAssignment = "/internal/assignment" // GET ?index=N&wait=30s: model.Assignment; with &delta it may be one Since version N
+	PathReport     = "/internal/report"     // POST model.HostReport: 204
 	PathRegister   = "/internal/register"   // POST fsm.HostRegister: 204
 	PathRenew      = "/internal/renew"      // POST Renewal: Renewed
 	PathLease      = "/internal/lease"      // POST LeaseRequest: Lease
@@ -94,7 +95,7 @@ type Local interface {
 	// Fresh tells whether this host is a peer that hears from its leader.
 	Fresh() bool
 	// Assignment is what the internal route answers.
-	Assignment(ctx context.Context, host string, after uint64, wait time.Duration) (fsm.Assignment, error)
+	Assignment(ctx context.Context, host string, after uint64, wait time.Duration) (model.Assignment, error)
 }
 
 // Config is what New needs.
@@ -112,7 +113,7 @@ type Config struct {
 // goroutines.
 type Client struct {
 	cfg  Config
-	last atomic.Pointer[fsm.Assignment] // that was fetched
+	last atomic.Pointer[model.Assignment] // that was fetched
 }
 
 // New makes a client.
@@ -129,8 +130,8 @@ func New(cfg Config) *Client {
 // Assignment returns what this host has to hold, as soon as its version is
 // above after, or as it is when the long poll has ended. With after 0 the leader
 // itself answers at once. It tries until ctx ends.
-func (c *Client) Assignment(ctx context.Context, after uint64) (fsm.Assignment, error) {
-	var a fsm.Assignment
+func (c *Client) Assignment(ctx context.Context, after uint64) (model.Assignment, error) {
+	var a model.Assignment
 	err := c.retry(ctx, "get assignment", func(ctx context.Context, peer string) error {
 		if peer == c.cfg.Host && after > 0 {
 			var err error
@@ -140,11 +141,11 @@ func (c *Client) Assignment(ctx context.Context, after uint64) (fsm.Assignment, 
 		url := "https://" + peer + PathAssignment + "?index=" + strconv.FormatUint(after, 10) + "&wait=" + c.cfg.Wait.String()
 		ctx, cancel := context.WithTimeout(ctx, c.cfg.Wait+requestTimeMax)
 		defer cancel()
-		var base fsm.Assignment
+		var base model.Assignment
 		if last := c.last.Load(); last != nil && last.Version == after {
 			base, url = *last, url+"&delta"
 		}
-		a = fsm.Assignment{}
+		a = model.Assignment{}
 		err := c.do(ctx, peer, http.MethodGet, url, nil, &a)
 		if err != nil {
 			return err
@@ -157,13 +158,13 @@ func (c *Client) Assignment(ctx context.Context, after uint64) (fsm.Assignment, 
 		return err
 	}, after > 0)
 	if err == nil && a.Host != c.cfg.Host {
-		return fsm.Assignment{}, fmt.Errorf("get assignment: it is of host %q: %w", a.Host, ErrRefused)
+		return model.Assignment{}, fmt.Errorf("get assignment: it is of host %q: %w", a.Host, ErrRefused)
 	}
 	return a, err
 }
 
 // Report hands the host's account to the leader. It tries until ctx ends.
-func (c *Client) Report(ctx context.Context, r fsm.HostReport) error {
+func (c *Client) Report(ctx context.Context, r model.HostReport) error {
 	return c.post(ctx, "report", PathReport, r, nil)
 }
 

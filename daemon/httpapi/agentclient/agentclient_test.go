@@ -11,7 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"vcn/fsm"
+	"vcn/fsm/model"
 )
 
 // peers answers for every host with a function.
@@ -49,7 +49,7 @@ func TestTheLeaderFirstThenTheOthersThenAgain(t *testing.T) {
 			return []int{503, 0}[round%2], "nobody leads"
 		}}
 		c := New(Config{Host: "me", Peers: p, RaftPeers: func() []string { return []string{"a", "b", "c"} }})
-		if err := c.Report(t.Context(), fsm.HostReport{Host: "me"}); err != nil {
+		if err := c.Report(t.Context(), model.HostReport{Host: "me"}); err != nil {
 			t.Fatal(err)
 		}
 		if want := []string{"b", "a", "c", "b", "a", "c"}; !slices.Equal(p.asked, want) {
@@ -60,7 +60,7 @@ func TestTheLeaderFirstThenTheOthersThenAgain(t *testing.T) {
 
 func TestRefusalsAreNotRepeated(t *testing.T) {
 	p := &peers{leader: "b", answer: func(string, *http.Request) (int, string) { return 403, `{"detail":"not yours"}` }}
-	err := New(Config{Host: "me", Peers: p}).Report(t.Context(), fsm.HostReport{Host: "me"})
+	err := New(Config{Host: "me", Peers: p}).Report(t.Context(), model.HostReport{Host: "me"})
 	if !errors.Is(err, ErrRefused) || !strings.Contains(err.Error(), "not yours") || len(p.asked) != 1 {
 		t.Errorf("%v after %d requests, want it refused at once with the reason", err, len(p.asked))
 	}
@@ -71,7 +71,7 @@ func TestBackoffIsBoundedAndEndsWithTheContext(t *testing.T) {
 		p := &peers{leader: "b", answer: func(string, *http.Request) (int, string) { return 503, "" }}
 		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute)
 		defer cancel()
-		err := New(Config{Host: "me", Peers: p}).Report(ctx, fsm.HostReport{Host: "me"})
+		err := New(Config{Host: "me", Peers: p}).Report(ctx, model.HostReport{Host: "me"})
 		if !errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("error is %v", err)
 		}

@@ -1,6 +1,20 @@
-package fsm
+package model
 
 import "time"
+
+// KindPlace is the kind of an object that says where the group before had a disk that has moved. Digest is the store, and
+// the label counts the moves. A node may write to the copy before its store has heard of the switch, and has labelled it.
+const KindPlace = "place"
+
+// DataGone is a host's message about a volume that it had made, and does not find any more.
+const DataGone = "its data is gone from this host's storage"
+
+// HostReport is a host's full account of what it holds.
+type HostReport struct {
+	Host    string
+	Applied uint64
+	Objects []Object
+}
 
 // HostStatus is the last report of a host.
 type HostStatus struct {
@@ -48,6 +62,9 @@ type Object struct {
 	BlockedBy string `json:",omitempty"`
 }
 
+// Missing reports whether the object is such a volume.
+func (o *Object) Missing() bool { return o.State == ObjFailed && o.Message == DataGone }
+
 // Object kinds and states. A volume is ready when it is cloned and, where it
 // has access entries, published under its generation.
 const (
@@ -67,4 +84,12 @@ const (
 	ObjArrived  = "arrived"  // node: its whole memory is here, and both copies are paused
 	ObjKept     = "kept"     // not assigned, and not removed before RemovalsAllow
 	ObjFailed   = "failed"   // Message says why; it is tried again
+)
+
+// Kinds of the objects by which hosts report on transfers. Object.Migration names the try.
+const (
+	KindOutgoing = "outgoing" // by the disk's ID
+	KindIncoming = "incoming" // by the copy's ID
+	KindMirror   = "mirror"   // by reservation/node
+	KindBackup   = "backup"   // by the copy's ID
 )

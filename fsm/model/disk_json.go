@@ -1,4 +1,4 @@
-package fsm
+package model
 
 import (
 	"github.com/go-json-experiment/json"

@@ -1,6 +1,9 @@
-package fsm
+package model
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // Limits and periods. Every peer must agree on them, so they are constants: a
 // change is a change of the state machine and needs a new command type.
@@ -93,3 +96,23 @@ const (
 	// CommandBytesMax bounds an encoded command. Raft takes 4 MiB, and the origin is added later.
 	CommandBytesMax = 4<<20 - 8<<10
 )
+
+const (
+	// QuietAfter is how long a node is without use before its host calls it quiet.
+	QuietAfter = 5 * time.Minute
+	// IdleNoticeMax bounds the time between the warning and the parking.
+	IdleNoticeMax = time.Hour
+)
+
+const (
+	// FailingMax is how long hosts try a step of a transfer again.
+	FailingMax = 3 * time.Minute
+	// FailedKept is how long a transfer that has failed is shown. Drains and schedules try again after it.
+	FailedKept = 10 * time.Minute
+	// FrozenMax is how long a guest stays frozen. Then it thaws by itself, whatever has become of its host.
+	FrozenMax = 20 * time.Second
+	// BackupHeld is how long a backup books room for its copy. A backup that takes longer goes on without a booking.
+	BackupHeld = 12 * time.Hour
+)
+
+func Earliest(list ...time.Time) time.Time { return slices.MinFunc(list, time.Time.Compare) }

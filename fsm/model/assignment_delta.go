@@ -1,4 +1,4 @@
-package fsm
+package model
 
 import (
 	"bytes"
@@ -32,7 +32,7 @@ func (a Assignment) Since(old Assignment) Assignment {
 		}
 		same, fresh := &SameWork{}, map[string][]byte{}
 		c.Nodes, same.Nodes = middle(was.Nodes, c.Nodes, func(x, y Node) bool { return x == y })
-		c.Users, same.Users = middle(was.Users, c.Users, func(x, y User) bool { return x.UID == y.UID && sameUser(x, y) })
+		c.Users, same.Users = middle(was.Users, c.Users, func(x, y User) bool { return x.UID == y.UID && SameUser(x, y) })
 		for name, secret := range c.Secrets {
 			if had, ok := was.Secrets[name]; !ok || !bytes.Equal(had, secret) {
 				fresh[name] = secret
@@ -117,4 +117,8 @@ func between[T any](old, rest []T, same sameEnds) []T {
 		return old // the very same list is the quickest to compare
 	}
 	return slices.Concat(old[:same.Head], rest, old[len(old)-same.Tail:])
+}
+
+func SameUser(a, b User) bool {
+	return a.Name == b.Name && a.Admin == b.Admin && a.Gone == b.Gone && slices.Equal(a.Keys, b.Keys)
 }

@@ -1,0 +1,202 @@
+package model
+
+import (
+	"crypto/sha256"
+	"encoding/base64"
+	"encoding/binary"
+	"fmt"
+	"strings"
+	"time"
+
+	"vcn/api"
+)
+
+// Disk is what a storage host keeps, and serves to one generation of one node at a time. A node's own
+// disk (Volume) and a project's data volume (DataVolume) both embed it.
+type Disk struct {
+	ID         string
+	Host       string // storage host ID; see Location
+	SizeBytes  int64
+	Generation uint64 // the one that it is served to
+	User       string // CHAP, of that generation
+	Secret     string
+	// Made is set by the first report that the disk is ready. From then on its content is its
+	// owner's: a disk that is missing is lost, and is never made anew.
+	Made bool
+	// Moves counts how often it has changed its store.
+	Moves int `json:",omitempty"`
+}
+
+func (d *Disk) Served() *Disk { return d }
+
+// ServedTo returns the disk under another generation. Its host cuts off whoever had it before.
+func (d Disk) ServedTo(generation uint64, user, secret string) Disk {
+	d.Generation, d.User, d.Secret = generation, user, secret
+	return d
+}
+
+// Fit gives a new disk the location, size and generation of its node.
+func (d *Disk) Fit(n *Node) {
+	d.Locate(n.Location())
+	d.SizeBytes, d.Generation = n.DiskBytes, n.Generation
+}
+
+// DiskLabel is what a store keeps beside a disk. It identifies the disk to a state that was restored from an older copy.
+type DiskLabel struct {
+	Project, Name string `json:",omitempty"` // of a data volume, or of the homes
+	Moves         int    `json:",omitempty"` // of two disks with one ID, the one with more is the newer
+}
+
+// IsDataID reports whether an ID is that of a data volume or of homes, and not that of a node's own disk.
+func IsDataID(id string) bool { return strings.HasPrefix(id, "dv-") || strings.HasPrefix(id, "h-") }
+
+// Volume is the disk of one node. Its generation is that of the node.
+type Volume struct {
+	Reservation string
+	Node        string
+	Recipe      string
+	Disk
+	// ImageDigest is the image from which it was cloned. It is set with Made. The kernel of this image
+	// boots the node, also if another image is built from the same recipe later.
+	ImageDigest string
+}
+
+func (v *Volume) HandedTo(generation uint64, user, secret string) Disk {
+	return v.ServedTo(generation, user, secret)
+}
+
+// Schedule says how often the leader makes a snapshot or a backup, and how many of them stay. Zero makes none.
+type Schedule struct {
+	Every time.Duration
+	Keep  int
+	// Missed says why the last copy that was due was not made.
+	Missed string `json:",omitempty"`
+}
+
+// Spec is the inverse of ScheduleOf.
+func (s Schedule) Spec() *api.Schedule {
+	if s.Every == 0 {
+		return nil
+	}
+	return &api.Schedule{Every: api.FormatDuration(s.Every), Keep: s.Keep}
+}
+
+func (s Schedule) String() string {
+	if s.Every == 0 {
+		return "none"
+	}
+	return fmt.Sprintf("every %s, of which %d stay", api.FormatDuration(s.Every), s.Keep)
+}
+
+// DataSecret returns the CHAP secret of a data volume. It is made of that of the frontend's own disk,
+// which is new for each generation of the frontend, so that the host of one disk cannot read another.
+func DataSecret(secret, volume string, generation uint64) string {
+	sum := sha256.Sum256(binary.BigEndian.AppendUint64([]byte(secret+"\x00"+volume+"\x00"), generation))
+	return base64.RawURLEncoding.EncodeToString(sum[:12])
+}
+
+// DataVolume is a disk of a project that outlives the clusters that use it.
+type DataVolume struct {
+	Name, Project, Owner string
+	// Of is the reservation whose homes it has, and with which it goes. It has no name then; see homedisk.go.
+	Of      string `json:",omitempty"`
+	Created time.Time
+	Expires time.Time `json:",omitzero"` // zero: never
+	// Until is the end of the time for which its storage is booked.
+	Until time.Time
+	// Warned counts the warnings before its expiry that were given. Overdue says that it has expired
+	// and goes as soon as no reservation names it any more.
+	Warned  int  `json:",omitempty"`
+	Overdue bool `json:",omitempty"`
+	// Reservation is the cluster that has the volume; empty if none has. Node is the generation of
+	// its frontend. Last is the reservation that had the volume last.
+	Reservation string `json:",omitempty"`
+	Node        uint64 `json:",omitempty"`
+	Last        string `json:",omitempty"`
+	// Disk has an ID of at most 20 characters of a-z 0-9 '-'. Its generation rises whenever another node
+	// generation gets it.
+	Disk
+	// ServedBytes is the size that its host has reported. It is less than SizeBytes while it grows.
+	ServedBytes int64 `json:",omitzero"`
+	// From is the data volume of the same host that it becomes a copy of; empty once it is made.
+	From string `json:",omitempty"`
+	// Filling says that a transfer has yet to give it its content.
+	Filling bool `json:",omitempty"`
+	// Origin is the data volume whose schedule has made it, and will delete it.
+	Origin             string   `json:",omitempty"`
+	Snapshots, Backups Schedule `json:",omitzero"`
+	// Saved is the instant that its latest backup shows, and SavedAs the id of that backup.
+	Saved   time.Time `json:",omitzero"`
+	SavedAs string    `json:",omitempty"`
+	// Homes are those that clusters have left on it, the latest last. HomesKnown says that it has
+	// no others.
+	Homes      []api.Home `json:",omitempty"`
+	HomesKnown bool       `json:",omitempty"`
+	// GoneIndex is the Raft index from which on its host shall not have it any more; 0 until then.
+	GoneIndex uint64            `json:",omitempty"`
+	GoneCause api.DeletionCause `json:",omitempty"`
+	// Deleted is set once it is deleted, unless it goes at once; see deletion.go.
+	Deleted *Deletion `json:",omitempty"`
+	// Unused says that no cluster has given it a file system yet.
+	Unused bool `json:",omitempty"`
+	// Original is what it is a snapshot of, until a cluster may write to it.
+	Original api.Original `json:",omitzero"`
+	// Replaces is the data volume whose place it takes once it is filled. Former has the ids of those whose place
+	// it has taken. See restore.go.
+	Replaces string   `json:",omitempty"`
+	Former   []string `json:",omitempty"`
+	// BackupMissing is a backup that the repository has lost. The next backup clears it.
+	BackupMissing string `json:",omitempty"`
+	// Metered is up to when the ledger has the volume. It is zero while the ledger has nothing of it.
+	Metered time.Time `json:",omitzero"`
+	// Modified is the Raft index of the last change to this record.
+	Modified uint64
+}
+
+// Equal reports whether two states of a data volume have the same size and expiry.
+func (v *DataVolume) Equal(o *DataVolume) bool {
+	return v.SizeBytes == o.SizeBytes && v.Expires.Equal(o.Expires) && v.Until.Equal(o.Until)
+}
+
+// Schedule returns the schedule of snapshots or of backups.
+func (v *DataVolume) Schedule(kind string) *Schedule {
+	if kind == TransferBackup {
+		return &v.Backups
+	}
+	return &v.Snapshots
+}
+
+// Named reports whether the volume is one of its project's: it holds a name, counts for the quota, and is metered.
+func (v *DataVolume) Named() bool { return v.Present() && v.Of == "" }
+
+// Present reports whether people can work with the volume. The homes of a cluster are present, too.
+func (v *DataVolume) Present() bool { return v.GoneIndex == 0 && v.Deleted == nil && v.Replaces == "" }
+
+// Recoverable reports whether the volume is deleted, and can be taken back.
+func (v *DataVolume) Recoverable() bool { return v.Deleted != nil && v.GoneIndex == 0 }
+
+// HandedTo counts the data volume's own generations, because it goes from cluster to cluster.
+func (v *DataVolume) HandedTo(_ uint64, user, secret string) Disk {
+	return v.ServedTo(v.Generation+1, user, DataSecret(secret, v.ID, v.Generation+1))
+}
+
+// AwaitedBy returns the reservation that does not end before the disk is gone, or "".
+func (v *DataVolume) AwaitedBy() string {
+	if v.Deleted != nil && v.GoneIndex != 0 {
+		return v.Deleted.Of
+	}
+	return v.Of
+}
+
+// Deletion says why a data volume is deleted.
+type Deletion struct {
+	Cause api.DeletionCause
+	Why   string // for people
+	// Purge says that it goes as soon as no copy reads it.
+	Purge bool `json:",omitempty"`
+	At    time.Time
+	Index uint64
+	Of    string `json:",omitempty"` // the reservation whose own homes it had
+	// Owes has the kinds of which a schedule has yet to make the last copy.
+	Owes []string `json:",omitempty"`
+}

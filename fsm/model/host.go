@@ -1,0 +1,261 @@
+package model
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"vcn/api"
+	"vcn/internal/calendar"
+)
+
+// Host is a registered physical machine.
+type Host struct {
+	ID, Name      string
+	Classes       []api.Class
+	Internal      string // mTLS address
+	API           string // public API address
+	Storage       string // address:port of its iSCSI portal; empty without class storage
+	Underlay      string // address of its end of the cluster networks, and source of its iSCSI sessions
+	FailureDomain string
+	CPUs          int
+	MemoryBytes   int64
+	ReserveBytes  int64 `json:",omitzero"` // the part of MemoryBytes that it keeps for itself; see memory.go
+	StorageBytes  int64
+	Accel         string
+	Network       string
+	VolumeDriver  string `json:",omitempty"` // file or lvm; empty without class storage
+	TargetEngine  string `json:",omitempty"` // embedded or lio; empty without class storage
+	Initiator     string `json:",omitempty"` // qemu or kernel; empty: qemu
+	StorageClass  string `json:",omitempty"` // see Class
+	// SharesBlocks says that its store copies a volume in one instant.
+	SharesBlocks bool `json:",omitempty"`
+	// Shared says that this is a shared store, which keeps so many Copies of each disk; see sharedstore.go.
+	// StoreAddr is the address from which a machine reaches that store.
+	Shared    bool   `json:",omitempty"`
+	Copies    int    `json:",omitempty"`
+	StoreAddr string `json:",omitempty"`
+	// Room is what its store has really left. NoBackups says that it cannot reach the repository of backups, and
+	// NoStoreKey that it cannot do the work of the shared store.
+	Room                  StoreRoom `json:",omitzero"`
+	NoBackups, NoStoreKey bool      `json:",omitempty"`
+	// Platform names the processor and the hypervisor. Between hosts of one platform a node can go on
+	// from its memory. Empty: unknown.
+	Platform string `json:",omitempty"`
+	// Revision names the microcode, kernel and QEMU below a node that runs on the host's own processor. They
+	// must be equal for that, too. Empty: the host emulates, or its vcnd does not say.
+	Revision string `json:",omitempty"`
+	// System is the host's operating system, such as debian-13. Empty: its vcnd does not say.
+	System string `json:",omitempty"`
+	// NoBuilds says why the host can build no images. It is empty if the host can.
+	NoBuilds string   `json:",omitempty"`
+	Labels   []string `json:",omitempty"`
+	Devices  []Device `json:",omitempty"`
+	// Pinnable is how many threads it can give to dedicated nodes. CoreThreads and CellThreads are the
+	// threads of one core and of one NUMA node.
+	Pinnable, CoreThreads, CellThreads int `json:",omitempty"`
+	// Rates are the highest rates that the host can deliver. A rate of 0 has no bound.
+	Rates   api.NodeLimits `json:",omitzero"`
+	Version string
+	// Incarnation rises when the host takes another address or another machine; see place.Claim.
+	Incarnation uint64 `json:",omitempty"`
+	Registered  time.Time
+	Status      string // alive, dead, left (by the leader's hostwatch)
+	StatusSince time.Time
+	Cordoned    string    // reason; empty if not
+	CordonedBy  string    `json:",omitempty"`
+	CordonedAt  time.Time `json:",omitzero"`
+	// Drained is when it was last asked to be drained; zero if it is not.
+	Drained   time.Time `json:",omitzero"`
+	DrainRate int64     `json:",omitzero"` // Transfer.Rate of the moves of that drain
+	// Maintenance has the times in which it is not to be used.
+	Maintenance []Maintenance `json:",omitempty"`
+	// Away is until when the host's nodes keep running and using their networks although its vcnd was
+	// stopped. They are not started elsewhere before.
+	Away time.Time `json:",omitzero"`
+	// Short says that the host registered with less than was already booked on
+	// it. It is the only way a host may be overbooked; empty otherwise.
+	Short string
+}
+
+// Meeting returns the maintenance of a host that a reservation meets first, or nil.
+func (h *Host) Meeting(r *Reservation) *Maintenance {
+	for i := range h.Maintenance {
+		if h.Maintenance[i].Meets(r) {
+			return &h.Maintenance[i]
+		}
+	}
+	return nil
+}
+
+// Stocks returns what the host has of each kind, sorted. A pool whose devices are all out of service has 0.
+func (h *Host) Stocks() (out []calendar.Count) {
+	for pool, n := range h.Pools().All() {
+		out = append(out, calendar.Count{Kind: calendar.Kind(pool), N: int64(n)})
+	}
+	for _, label := range h.Labels {
+		out = append(out, calendar.Count{Kind: calendar.Label(label), N: calendar.Plenty})
+	}
+	if h.Pinnable > 0 {
+		out = append(out, calendar.Count{Kind: calendar.Pinned, N: int64(h.Pinnable)})
+	}
+	slices.SortFunc(out, byKind)
+	return out
+}
+
+// Pools returns the numbers of the host's devices that are in service.
+func (h *Host) Pools() api.Devices {
+	if len(h.Devices) == 0 {
+		return ""
+	}
+	counts := map[string]int{}
+	for _, d := range h.Devices {
+		if counts[d.Pool] += 0; d.Fault == "" {
+			counts[d.Pool]++
+		}
+	}
+	return api.DevicesOf(counts)
+}
+
+// Stock returns the capacity of the host's stock of a kind.
+func (h *Host) Stock(kind calendar.Kind) calendar.Amounts {
+	for _, c := range h.Stocks() {
+		if c.Kind == kind {
+			return c.Amounts()
+		}
+	}
+	return calendar.Amounts{}
+}
+
+// Offers reports whether the host has all kinds that a node needs, whatever is booked of them.
+func (h *Host) Offers(kinds []calendar.Count) bool {
+	return !slices.ContainsFunc(kinds, func(c calendar.Count) bool { return !calendar.Fits(c.Amounts(), h.Stock(c.Kind)) })
+}
+
+// Paravirtual reports whether the host has no full machines, only such without firmware and emulated devices.
+func (h *Host) Paravirtual() bool { return h.Accel == "xen" }
+
+// DiskCopies returns how many copies the disks of a storage host have.
+func (h *Host) DiskCopies() int { return max(h.Copies, 1) }
+
+// Class returns the host's class of storage.
+func (h *Host) Class() string {
+	if h.StorageClass == "" {
+		return api.StorageStandard
+	}
+	return h.StorageClass
+}
+
+// Forgotten is a host that is no member any more.
+type Forgotten struct {
+	ID, Name   string
+	Time       time.Time
+	Reason, By string
+	Notice     string
+}
+
+// Maintenance is a time in which a host is not to be used. It is booked like a reservation: with all
+// cores and memory that the host had when it was planned. It may overlap what was booked before.
+type Maintenance struct {
+	ID          string
+	Start, End  time.Time
+	Reason, By  string
+	CPUs        int
+	MemoryBytes int64
+}
+
+// Span is the time of a maintenance, for messages.
+func (m *Maintenance) Span() string {
+	return "from " + m.Start.Format(time.RFC3339) + " to " + m.End.Format(time.RFC3339)
+}
+
+func (m *Maintenance) Owner() string { return MaintenanceOwner + m.ID }
+
+func (m *Maintenance) Booking(host string) *calendar.Booking {
+	return &calendar.Booking{Host: host, Owner: m.Owner(), From: m.Start, Until: m.End, Amounts: m.needs()}
+}
+
+// Meets reports whether a reservation uses its hosts at some time of a maintenance.
+func (m *Maintenance) Meets(r *Reservation) bool {
+	return r.Provision.Before(m.End) && m.Start.Before(r.End.Add(r.Grace))
+}
+
+// MaintenanceOwner begins the owner of each booking for a maintenance.
+const MaintenanceOwner = "maintenance-"
+
+// Device is one device of a host's pools.
+type Device struct {
+	Pool, Address string
+	Card          bool   `json:",omitempty"` // it is a network card, which all jobs of a node share
+	Fault         string `json:",omitempty"` // why it is out of service
+}
+
+// Topology is how the threads of a dedicated node are arranged. A socket is one NUMA node of the host.
+type Topology struct{ Sockets, Cores, Threads int }
+
+func byKind(a, b calendar.Count) int { return cmp.Compare(a.Kind, b.Kind) }
+
+// Bar keeps a host away from the shared store.
+type Bar struct {
+	Host, Addr string
+	Index      uint64 // Raft index at which the host last lost a disk
+}
+
+// StoreRoom is what the file system or pool of a store has left. Thin disks and other files take it, whatever the calendar
+// has booked. The zero value is that of a store that has not measured.
+type StoreRoom struct {
+	Level     api.RoomLevel
+	FreeBytes int64
+	// Warning is another fault of the store, such as missing replicas. It has no numbers that change often.
+	Warning string `json:",omitempty"`
+}
+
+// Measured returns the room after a measurement. A small change returns r itself, because each change is an
+// entry of the log. A store leaves a level only with a quarter more than it entered it with.
+func (r StoreRoom) Measured(totalBytes, freeBytes int64) StoreRoom {
+	full, low := min(totalBytes/50, int64(20*api.GiB)), min(totalBytes/10, int64(200*api.GiB))
+	now := StoreRoom{Level: api.RoomEnough, FreeBytes: max(freeBytes, 0), Warning: r.Warning}
+	switch {
+	case freeBytes <= full, r.Level == api.RoomFull && freeBytes <= full+full/4:
+		now.Level = api.RoomFull
+	case freeBytes <= low, r.Level == api.RoomLow && freeBytes <= low+low/4:
+		now.Level = api.RoomLow
+	}
+	if change := now.FreeBytes - r.FreeBytes; now.Level == r.Level && max(change, -change) <= max(r.FreeBytes/20, int64(16*api.MiB)) {
+		return r
+	}
+	return now
+}
+
+// Bound returns a number of free bytes, or what is really left if that is less.
+func (r StoreRoom) Bound(freeBytes int64) int64 {
+	if r.Level == "" {
+		return freeBytes
+	}
+	return min(freeBytes, r.FreeBytes)
+}
+
+// States of hosts, nodes and images, as the API shows them.
+const (
+	HostAlive = "alive"
+	HostDead  = "dead"
+	HostLeft  = "left"
+	// HostForgotten is a host that is gone for good, while something is still booked on it.
+	HostForgotten = "forgotten"
+
+	NodeWaiting  = "waiting"  // for its slot, or for an image
+	NodeVolume   = "volume"   // for its volume to be served
+	NodeStarting = "starting" // for its host to run it; also when it stopped by itself
+	NodeBooting  = "booting"
+	NodeReady    = "ready"
+	NodeDraining = "draining" // takes no new jobs, to leave its cluster
+	NodeStopping = "stopping"
+	NodeStopped  = "stopped" // somebody had it stopped, and it is off; see Node.Shown
+	NodeGone     = "gone"
+	NodeLost     = "lost" // its host is dead, or has not reported since it came back
+
+	ImageWanted   = "wanted"
+	ImageBuilding = "building"
+	ImageReady    = "ready"
+	ImageFailed   = "failed"
+)

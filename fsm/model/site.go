@@ -1,0 +1,70 @@
+package model
+
+import "time"
+
+// Address is the public address of a keeper that has a live reservation.
+type Address struct {
+	ID            string // of the keeper
+	Name, Project string
+	Value         string
+	// It is promised during [From, Until). Both are zero if it is only preferred.
+	From, Until time.Time
+}
+
+// Promised reports whether nobody else gets the address.
+func (a *Address) Promised() bool { return !a.Until.IsZero() }
+
+// Owner returns the owner of the address's booking.
+func (a *Address) Owner() string { return "address/" + a.ID }
+
+// Gap is a time of which the state knows nothing.
+type Gap struct{ From, To time.Time }
+
+// Event is something that happened.
+type Event struct {
+	Index       uint64 // Raft index; unique with Sub
+	Sub         int
+	Time        time.Time
+	Project     string `json:",omitempty"` // of a data volume; else that of the reservation
+	Reservation string
+	Host        string
+	Kind        string
+	Message     string
+}
+
+// Lease holds a scarce identifier. Kind is vlan, subnet, mac or public.
+type Lease struct {
+	Kind, Value, Reservation, Node string
+}
+
+// SiteKeys are the secrets that all hosts rely on.
+type SiteKeys struct {
+	CACert    []byte // PEM
+	CAKey     []byte // PEM
+	GossipKey []byte
+}
+
+// Handover is pki.Handover.
+type Handover struct{ Former, Link []byte }
+
+// Keyring has the keys of the hosts, and the rotation that replaces them. Until the first rotation they are those
+// of Meta. Afterwards Meta keeps the CA that clients are shown.
+type Keyring struct {
+	// Serial rises with each step. It is 0 while hosts with older programs keep the state from knowing their keys.
+	Serial uint64
+	Phase  string   // one of api.RotationPhases or api.PhaseRetire; empty while nothing is under way
+	Used   SiteKeys // sign certificates and encrypt gossip
+	Other  SiteKeys // accepted, too: the next ones in the phase offer, the previous ones in the phase use
+	Link   []byte   // from Used to Other, in the phase offer
+	// Handovers lead from earlier CAs to that of Used. The newest comes first.
+	Handovers []Handover
+	Since     time.Time // of the last step
+}
+
+// HostPin is the public key by which a host proves itself. A host keeps its key for life.
+type HostPin struct {
+	Host  string
+	Key   string // pki.KeyID
+	Since time.Time
+	Has   uint64 // the Serial that the host has last acknowledged
+}

@@ -15,26 +15,19 @@
 //   - A log entry always does what it did when it was written, also after an upgrade.
 //   - A View is one version of the state. It never changes, and costs nothing.
 //
-// Where things are:
+// Package model has the rows. The name of a file here begins with its subject, and SUBJECT_cmd_NAME.go is a command:
 //
-//	cmd_*.go                  one command each
-//	layout.go                 which nodes a specification means
-//	schema.go, store.go       how a table is registered, and the first tables; table.go has their versions
-//	disk.go, location.go      a served disk, and where it is; homedisk.go has that of the homes
-//	deletion.go               the one place where data may go; keptdisks.go judges what hosts have after a restore
-//	watch.go, witness.go      waking callers that wait for a change, and telling the audit trail of it
-//	amounts.go                the sizes in stored rows as Amounts
-//	promise.go                what a reservation holds of hosts over time
-//	admit.go, timeline.go     whether there is room, and what is held of each host
-//	share.go, quota.go        what a row holds of its project's quota, and whether more fits; held.go shows it
-//	enforce.go, budget.go     the one place where limits refuse a command; approval.go goes beyond them
-//	identify.go, pools.go     identifiers; address.go has the public addresses that last
-//	settle.go and phases.go, leaving.go, plug.go, ending.go, power.go, period.go, warn.go, renewing.go, handover.go, rollout.go,
-//	extra.go, idle.go         bringing a reservation up to what is known
-//	ledger.go, meter.go       what was booked and used, by day, and what accrues to it
-//	assignment.go, view.go    what hosts are told, and all other reading
-//	snapshot.go               the whole state, written and read
-//	invariants.go             what must never be true; tests call it after each command
+//	account_       the users of a cluster, their codes and links
+//	assignment_    the work that each host is told
+//	calendar_      the bookings of hosts over time, and whether there is room
+//	disk_          disks, data volumes and their copies; only disk_deletion.go lets data go
+//	host_, image_  hosts and stores; images and rolls
+//	log_, store_   entries and their formats; tables, transactions and snapshots
+//	network_       VLANs, subnets and addresses
+//	node_          the operations of a node, one file each
+//	project_       people, roles, quotas, budgets and the ledger; only project_limits.go refuses by a limit
+//	reservation_   from booking to the end; reservation_settle.go brings a record up to the rest of the state
+//	site_          settings, keys and the clock
 //
-// The life of a reservation and all decisions are in docs/design/fsm.md.
+// view.go is for readers, and tests call invariants.go after each command. docs/design/fsm.md has the decisions.
 package fsm

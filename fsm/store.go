@@ -64,7 +64,7 @@ type reportRow struct {
 type objectRow struct {
 	Host string
 	model.Object
-	Discard  api.DeletionCause `json:",omitempty"` // why a kept volume may go; see keptdisks.go
+	Discard  api.DeletionCause `json:",omitempty"` // why a kept volume may go; see disk_unknown.go
 	Disputed bool              `json:",omitempty"` // only an operator lets it go
 }
 

@@ -11,7 +11,7 @@ import (
 	"vcn/fsm/model"
 )
 
-// The agent of a shared store bars lost hosts before it gives their disks to others; see fsm/sharedstore.go.
+// The agent of a shared store bars lost hosts before it gives their disks to others; see fsm/host_shared_store.go.
 
 // bars records the last call of Bars.Bar that succeeded. Agent.mu guards it.
 type bars struct {

@@ -12,7 +12,7 @@ import (
 
 // The data disks of a running frontend follow its assignment in the step that brings its live files. Disks
 // come and grow before the files. They go after them, and only if the node has taken the files: that is the
-// guest's word that it has unmounted what it shall not have. fsm/plug.go has the order of the whole cluster.
+// guest's word that it has unmounted what it shall not have. fsm/disk_hotplug.go has the order of the whole cluster.
 
 // diskChanges returns the data disks that a node's machine lacks, and the serial numbers of those that it shall not have.
 func diskChanges(n model.NodeWork, s seen) (come []model.DiskWork, gone []string) {

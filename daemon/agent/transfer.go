@@ -21,7 +21,7 @@ import (
 	"vcn/internal/pause"
 )
 
-// A host has up to three parts in a transfer (fsm/transfer.go). It is the source, the target, or the host of the node
+// A host has up to three parts in a transfer (fsm/disk_transfer.go). It is the source, the target, or the host of the node
 // that runs with the disk. This file has the first two, and mirror.go the third.
 
 // IncomingFile names the try of each copy that this host has begun. A volume with the copy's ID may otherwise

@@ -14,7 +14,7 @@ func (h *Host) Capacity() calendar.Amounts {
 		calendar.NetRate: cmp.Or(int64(h.Rates.NetRate), calendar.Plenty)}
 }
 
-// Reserve returns the part of its capacity that the host keeps for itself; see memory.go.
+// Reserve returns the part of its capacity that the host keeps for itself; see fsm/host_memory.go.
 func (h *Host) Reserve() calendar.Amounts { return calendar.Amounts{calendar.Memory: h.ReserveBytes} }
 
 // Offered returns what new reservations may book of the host.
@@ -33,7 +33,7 @@ func (n *Node) Guest() calendar.Amounts {
 	return calendar.Amounts{calendar.Cores: int64(n.CPUs), calendar.Memory: n.MemoryBytes}
 }
 
-// Overhead returns what the node's hypervisor takes beside the guest; see memory.go.
+// Overhead returns what the node's hypervisor takes beside the guest; see fsm/host_memory.go.
 func (n *Node) Overhead() calendar.Amounts { return calendar.Amounts{calendar.Memory: n.OverheadBytes} }
 
 // Needs returns what the node books of its host.

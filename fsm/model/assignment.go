@@ -21,7 +21,7 @@ type Assignment struct {
 	// Discards says that Allowed alone frees no volume that is kept: Discard has to name it.
 	Discards bool     `json:",omitempty"`
 	Discard  []string `json:",omitempty"`
-	// Census says that the host only reports what it has; see census.go.
+	// Census says that the host only reports what it has; see fsm/disk_census.go.
 	Census bool `json:",omitempty"`
 	// Places are objects of KindPlace. The host adds them itself, from its last assignment of the era before.
 	Places []Object `json:",omitempty"`

@@ -98,7 +98,7 @@ func DataSecret(secret, volume string, generation uint64) string {
 // DataVolume is a disk of a project that outlives the clusters that use it.
 type DataVolume struct {
 	Name, Project, Owner string
-	// Of is the reservation whose homes it has, and with which it goes. It has no name then; see homedisk.go.
+	// Of is the reservation whose homes it has, and with which it goes. It has no name then; see fsm/disk_homes.go.
 	Of      string `json:",omitempty"`
 	Created time.Time
 	Expires time.Time `json:",omitzero"` // zero: never
@@ -135,14 +135,14 @@ type DataVolume struct {
 	// GoneIndex is the Raft index from which on its host shall not have it any more; 0 until then.
 	GoneIndex uint64            `json:",omitempty"`
 	GoneCause api.DeletionCause `json:",omitempty"`
-	// Deleted is set once it is deleted, unless it goes at once; see deletion.go.
+	// Deleted is set once it is deleted, unless it goes at once; see fsm/disk_deletion.go.
 	Deleted *Deletion `json:",omitempty"`
 	// Unused says that no cluster has given it a file system yet.
 	Unused bool `json:",omitempty"`
 	// Original is what it is a snapshot of, until a cluster may write to it.
 	Original api.Original `json:",omitzero"`
 	// Replaces is the data volume whose place it takes once it is filled. Former has the ids of those whose place
-	// it has taken. See restore.go.
+	// it has taken. See fsm/disk_restore.go.
 	Replaces string   `json:",omitempty"`
 	Former   []string `json:",omitempty"`
 	// BackupMissing is a backup that the repository has lost. The next backup clears it.

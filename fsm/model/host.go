@@ -20,7 +20,7 @@ type Host struct {
 	FailureDomain string
 	CPUs          int
 	MemoryBytes   int64
-	ReserveBytes  int64 `json:",omitzero"` // the part of MemoryBytes that it keeps for itself; see memory.go
+	ReserveBytes  int64 `json:",omitzero"` // the part of MemoryBytes that it keeps for itself; see fsm/host_memory.go
 	StorageBytes  int64
 	Accel         string
 	Network       string
@@ -30,7 +30,7 @@ type Host struct {
 	StorageClass  string `json:",omitempty"` // see Class
 	// SharesBlocks says that its store copies a volume in one instant.
 	SharesBlocks bool `json:",omitempty"`
-	// Shared says that this is a shared store, which keeps so many Copies of each disk; see sharedstore.go.
+	// Shared says that this is a shared store, which keeps so many Copies of each disk; see fsm/host_shared_store.go.
 	// StoreAddr is the address from which a machine reaches that store.
 	Shared    bool   `json:",omitempty"`
 	Copies    int    `json:",omitempty"`

@@ -15,15 +15,15 @@ type Node struct {
 	Role        api.Role
 	Group       string
 	Appliance   string
-	Netboot     bool `json:",omitempty"` // it installs itself from the frontend; see netboot.go
-	LocalDisk   bool `json:",omitempty"` // its disk is on its own host; see lostdisk.go
+	Netboot     bool `json:",omitempty"` // it installs itself from the frontend; see fsm/assignment_netboot.go
+	LocalDisk   bool `json:",omitempty"` // its disk is on its own host; see fsm/node_disk_lost.go
 	CPUs        int
 	MemoryBytes int64
-	// OverheadBytes is booked beside MemoryBytes; see memory.go. Nodes of older releases have none.
+	// OverheadBytes is booked beside MemoryBytes; see fsm/host_memory.go. Nodes of older releases have none.
 	OverheadBytes int64 `json:",omitzero"`
 	DiskBytes     int64
-	HomeBytes     int64 `json:",omitzero"` // of a frontend: booked beside DiskBytes; see homedisk.go
-	// Devices, Labels and Dedicated are what it needs of its host's stocks; see devices.go.
+	HomeBytes     int64 `json:",omitzero"` // of a frontend: booked beside DiskBytes; see fsm/disk_homes.go
+	// Devices, Labels and Dedicated are what it needs of its host's stocks; see fsm/host_devices.go.
 	Devices    api.Devices    `json:",omitempty"`
 	Labels     api.Labels     `json:",omitempty"`
 	Dedicated  bool           `json:",omitempty"`
@@ -61,25 +61,25 @@ type Node struct {
 	// Queued is a disk that the worker gets after others (NodeReinstall.AtOnce).
 	Queued *Queued `json:",omitempty"`
 	// Successor says that the frontend's disk came while the cluster ran. Unrenewed says why its last
-	// renewal was given up. See handover.go.
+	// renewal was given up. See fsm/node_handover.go.
 	Successor bool   `json:",omitempty"`
 	Unrenewed string `json:",omitempty"`
 	// Evict says that its host is being drained, and that it is to start on another one.
 	Evict bool `json:",omitempty"`
 	// Migration is set while the node moves to another host as it runs. Cold says that this has failed.
-	// See migration.go.
+	// See fsm/node_migration.go.
 	Migration *Migration `json:",omitempty"`
 	Cold      bool       `json:",omitempty"`
 	// Rehosted is when the node last had to leave lost hosts, the latest first. Stays says why it does
 	// not leave the lost host that it is on.
 	Rehosted [RehostedMax]time.Time `json:",omitzero"`
 	Stays    string                 `json:",omitempty"`
-	Lag      Lag                    `json:",omitzero"`  // see following.go
+	Lag      Lag                    `json:",omitzero"`  // see fsm/node_config.go
 	Full     string                 `json:",omitempty"` // Object.Full, as last measured
-	Stalls   int                    `json:",omitempty"` // how often its boot has stood still; see boot.go
-	// Owed is until when the node is refunded, because it is not ready by vcn's fault; see meter.go.
+	Stalls   int                    `json:",omitempty"` // how often its boot has stood still; see fsm/node_boot.go
+	// Owed is until when the node is refunded, because it is not ready by vcn's fault; see fsm/project_metering.go.
 	Owed time.Time `json:",omitzero"`
-	// Until is the promised end of an extra worker, and zero for any other node; see extra.go.
+	// Until is the promised end of an extra worker, and zero for any other node; see fsm/node_autoscaling.go.
 	// ToEnd says that this was the end of the slot when it was promised.
 	Until time.Time `json:",omitzero"`
 	ToEnd bool      `json:",omitempty"`

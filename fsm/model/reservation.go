@@ -48,7 +48,7 @@ type Reservation struct {
 	// HomesStay says that the homes are read after the end, so that the nodes stop cleanly. Purge says that the owner
 	// wants them gone at once.
 	HomesStay, Purge bool `json:",omitempty"`
-	// WorkersWait says that the frontend has yet to start. StallAt is when the boot counts as stalled. See boot.go.
+	// WorkersWait says that the frontend has yet to start. StallAt is when the boot counts as stalled. See fsm/node_boot.go.
 	WorkersWait bool      `json:",omitempty"`
 	StallAt     time.Time `json:",omitzero"`
 	// NodesGone is set while ending, once no host holds a node any more. Volumes and networks go
@@ -57,7 +57,7 @@ type Reservation struct {
 	// Freed lists the clean hosts of an ending reservation while others are not clean yet. Nothing is
 	// booked on them any more.
 	Freed []string
-	// Plugs are the data volumes that come or go while it runs; see plug.go.
+	// Plugs are the data volumes that come or go while it runs; see fsm/disk_hotplug.go.
 	Plugs []Plug `json:",omitempty"`
 	// Vacated are hosts that nodes have left while nobody knew what they do.
 	Vacated []Vacated `json:",omitempty"`
@@ -65,11 +65,11 @@ type Reservation struct {
 	// only after a report that had seen it.
 	EndIndex uint64
 	Spec     api.Spec
-	// HomeVolume is the data volume that atEnd.keepHomes has made of the homes; see homedisk.go.
+	// HomeVolume is the data volume that atEnd.keepHomes has made of the homes; see fsm/disk_homes.go.
 	HomeVolume string `json:",omitempty"`
 	VLAN       int
 	Subnet     string
-	// FormerAddress is the public address that it preferred and did not get; see address.go.
+	// FormerAddress is the public address that it preferred and did not get; see fsm/network_address.go.
 	FormerAddress string `json:",omitempty"`
 	Nodes         []Node
 	Users         []User
@@ -83,7 +83,7 @@ type Reservation struct {
 	Phases        []api.Phase
 	// Periods are the times in which the reservation ran, oldest first.
 	Periods []Period
-	// Waiting says why a job gets no extra workers; see extra.go. Idle is set while nobody uses the cluster; see idle.go.
+	// Waiting says why a job gets no extra workers; see fsm/node_autoscaling.go. Idle is set while nobody uses the cluster; see fsm/reservation_idle.go.
 	Waiting api.Waiting `json:",omitzero"`
 	Idle    api.Idle    `json:",omitzero"`
 	// Metered is up to when the ledger has what was booked. It is zero while the ledger has nothing of it.
@@ -297,7 +297,7 @@ type Hold struct {
 	Created, Expires   time.Time
 	Offers             []HeldOffer
 	Reasons            []string // why the request does not fit as it is
-	// Approval says that it is a request for approval, and Seatless that it books no hosts; see approval.go.
+	// Approval says that it is a request for approval, and Seatless that it books no hosts; see fsm/project_approval.go.
 	Approval, Seatless bool `json:",omitempty"`
 }
 
@@ -365,7 +365,7 @@ type Rollout struct {
 	// FrontendStays says why the frontend cannot get a new disk. It is empty if it can.
 	FrontendStays string        `json:",omitempty"`
 	Patience      time.Duration `json:",omitempty"` // for the jobs of a worker, from its turn on; zero: for ever
-	// Served has the image of each appliance that the frontend serves since it got its new disk; see netboot.go.
+	// Served has the image of each appliance that the frontend serves since it got its new disk; see fsm/assignment_netboot.go.
 	Served map[string]string `json:",omitempty"`
 	Told   string            `json:",omitempty"` // the state of the last event
 }

@@ -14,12 +14,12 @@ var resourceFields = []string{"CPUs", "MemoryBytes", "StorageBytes", "ReserveByt
 
 // converters are the files of countingRooms that may use resourceFields, and why.
 var converters = map[string]string{
-	"fsm/amounts.go":                  "it converts stored rows",
+	"fsm/calendar_amounts.go":         "it converts stored rows",
 	"daemon/plan/amounts.go":          "it converts the specification and the API's types",
 	"fsm/model/amounts.go":            "it converts stored rows, with the rules of overhead and reserve that only memory has",
 	"fsm/assignment.go":               "it tells the hypervisor a guest's size, and books nothing",
 	"fsm/model/reservation_period.go": "it sums usage in stored fields, and books nothing",
-	"fsm/period.go":                   "it sums usage in stored fields, and books nothing",
+	"fsm/reservation_period.go":       "it sums usage in stored fields, and books nothing",
 }
 
 func TestOnlyConvertersNameSingleResources(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 )
 
 // A data volume comes to a running cluster, and leaves it, in stages. Each stage is over when the nodes that it
-// concerns have the change (following.go).
+// concerns have the change (node_config.go).
 //
 //	stage       frontend's disk   frontend mounts   workers mount   it is over when
 //	waiting     -                 -                 -               the volume is served, and the frontend does not migrate

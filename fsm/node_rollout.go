@@ -15,8 +15,8 @@ import (
 // cluster with disks change, the reservation names the new recipes at once, and its nodes are outdated:
 //
 //	building   no node changes until all images are built
-//	renewing   outdated workers get new disks, one after the other (renewing.go)
-//	waiting    the frontend gets its new disk when the owner asks for it (handover.go)
+//	renewing   outdated workers get new disks, one after the other (node_reinstall.go)
+//	waiting    the frontend gets its new disk when the owner asks for it (node_handover.go)
 //
 // No node is marked for this. Each settle compares disks and recipes, so another change needs no undoing.
 

@@ -42,7 +42,7 @@ func TestOnlyOneFileLetsDataGo(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if found := lets.Find(src); (found != nil) != (filepath.Base(file) == "deletion.go") {
+		if found := lets.Find(src); (found != nil) != (filepath.Base(file) == "disk_deletion.go") {
 			t.Errorf("%s has %q: data goes by deleteData, deleteDisk and discard", file, found)
 		}
 	}

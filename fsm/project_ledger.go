@@ -11,7 +11,7 @@ import (
 )
 
 // The ledger has what clusters and data volumes have booked and used, by day in UTC. It outlives them.
-// Each save of a reservation or data volume writes down what has accrued since the last one (meter.go).
+// Each save of a reservation or data volume writes down what has accrued since the last one (project_metering.go).
 // Readers add what has accrued since, so time alone writes nothing.
 
 // Sum is resources multiplied by seconds. Sizes count in MiB, because byte seconds would overflow.

@@ -22,7 +22,7 @@ type VolumeCreate struct {
 	Backup string `json:",omitempty"`
 	// Scheduled says that the schedule of From makes it.
 	Scheduled bool `json:",omitempty"`
-	// Replaces is the data volume that is restored in place; see restore.go.
+	// Replaces is the data volume that is restored in place; see disk_restore.go.
 	Replaces string `json:",omitempty"`
 	By       string
 }

@@ -130,7 +130,7 @@ func TestFormatsAreComparedByName(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, found := range bare.FindAll(src, -1) {
-			t.Errorf("%s has %q: use the format's name from format.go", file, found)
+			t.Errorf("%s has %q: use the format's name from log_format.go", file, found)
 		}
 	}
 }

@@ -10,7 +10,7 @@ import (
 // A worker leaves its cluster in four stages:
 //
 //	draining   the scheduler gives it no more jobs (AssignmentFor: Drain)
-//	off        it shuts down: see retiring.go
+//	off        it shuts down: see node_shutdown.go
 //	stopping   LeftIndex: it is in no assignment any more; its host is waited for
 //	gone       its volume is in none either; its storage host is waited for
 //

@@ -14,7 +14,7 @@ import (
 // the times in which they hold it do not overlap. Its storage is booked from its creation on.
 //
 // A cluster that runs gets the volume as soon as no other one has it (attach), and gives it back when
-// its nodes are gone (detach), or before (plug.go). The volume is served to one generation of one frontend only, as the
+// its nodes are gone (detach), or before (disk_hotplug.go). The volume is served to one generation of one frontend only, as the
 // disks of nodes are.
 
 var (

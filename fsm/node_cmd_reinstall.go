@@ -10,7 +10,7 @@ import (
 
 // NodeReinstall gives workers of a cluster new disks, once no job runs on them: all that are
 // named, or none. Asked again for a worker that is still being drained, it changes the deadline.
-// A frontend has neither a turn nor a deadline; see handover.go.
+// A frontend has neither a turn nor a deadline; see node_handover.go.
 type NodeReinstall struct {
 	ID string
 	model.Requested

@@ -6,7 +6,7 @@ import (
 	"vcn/fsm/model"
 )
 
-// VolumeBackup backs up a data volume, or the homes of a cluster. Host makes a copy, and saves that. See transfer.go.
+// VolumeBackup backs up a data volume, or the homes of a cluster. Host makes a copy, and saves that. See disk_transfer.go.
 type VolumeBackup struct {
 	ID        string // of the transfer and of the copy
 	Volume    string

@@ -10,7 +10,7 @@ import (
 
 // NodesMove has nodes of a cluster that runs start on other hosts, with the disks that they have:
 // all that are named, or none. Their old hosts are lost, or the nodes are stopped (MoveRefused).
-// A node that awaits a destination begins to migrate instead: see migration.go.
+// A node that awaits a destination begins to migrate instead: see node_migration.go.
 //
 // A node gets a new generation. So its new host runs it only after the storage host has reported
 // that it serves the disk to that generation, and thus has cut off the old host.

@@ -18,7 +18,7 @@ import (
 //	moved      the leader gives it another host (NodesMove), and it starts there
 //
 // The leader moves the host's disks away (DiskMove). A node whose disk is on its own host leaves after that.
-// A node that can migrate waits for nobody and is not powered off: see migration.go.
+// A node that can migrate waits for nobody and is not powered off: see node_migration.go.
 // If no host has room, it starts again where it was. The host is cordoned, and stays so when the drain
 // is cancelled. Asked again, the command drains what has come since.
 type HostDrain struct {

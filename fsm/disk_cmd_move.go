@@ -9,7 +9,7 @@ import (
 )
 
 // DiskMove moves a data volume, or the own disk of a node, to another storage host. The homes of a cluster move
-// with the disk of its frontend. See transfer.go.
+// with the disk of its frontend. See disk_transfer.go.
 type DiskMove struct {
 	ID                string // of the transfer
 	Volume            string `json:",omitempty"`

@@ -15,10 +15,12 @@ import (
 //
 //	LinksChange ──▶ made ──▶ LinkUsed, LinkMailed
 //	                 ├── LinksChange: replaced by another code, or revoked
-//	                 └── followLinks: removed when no date has the account any more
+//	                 └── reconcileLinks: removed when no date has the account any more
 
 // HolderOf returns whose an account is.
-func HolderOf(u api.User) model.Holder { return model.Holder{u.Name, u.Person, u.Member} }
+func HolderOf(u api.User) model.Holder {
+	return model.Holder{Account: u.Name, Person: u.Person, Member: u.Member}
+}
 
 const tabLinks table[model.Link] = "links"
 
@@ -120,9 +122,9 @@ func (r reader) courseAccounts(course string) map[string]*CourseAccount {
 	return out
 }
 
-// followLinks removes the links whose accounts have left the last date of their course by the writes
+// reconcileLinks removes the links whose accounts have left the last date of their course by the writes
 // of a command. It runs after each command, so none can forget it.
-func (t *tx) followLinks() {
+func (t *tx) reconcileLinks() {
 	var courses []string
 	for _, w := range t.writes {
 		old, ok := w.old.(*model.Reservation)

@@ -23,7 +23,7 @@ func movesAccounts(w write) bool {
 		return !ok || old.Account != now.Account || !slices.Equal(old.Keys, now.Keys) || !slices.Equal(old.Groups, now.Groups)
 	case *model.Reservation: // it was planned on an earlier state
 		old, ok := w.old.(*model.Reservation)
-		return now.FollowsMembers() && (!ok || !old.FollowsMembers() || old.Spec.AllMembers != now.Spec.AllMembers || !slices.EqualFunc(old.Spec.Users, now.Spec.Users, sameAccount))
+		return now.SyncsMembers() && (!ok || !old.SyncsMembers() || old.Spec.AllMembers != now.Spec.AllMembers || !slices.EqualFunc(old.Spec.Users, now.Spec.Users, sameAccount))
 	}
 	return w.table.name == string(tabMembers) || w.table.name == string(tabProjects)
 }
@@ -95,7 +95,7 @@ func (v *View) AccountsBehind(r *model.Reservation) (users []api.User, behind bo
 }
 
 func (r reader) accountsBehind(res *model.Reservation, rules byte) ([]api.User, bool) {
-	if !res.FollowsMembers() {
+	if !res.SyncsMembers() {
 		return nil, false
 	}
 	users, _ := r.accountsDue(res, rules)

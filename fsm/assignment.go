@@ -214,7 +214,7 @@ func (w *work) nodes(r *model.Reservation) {
 		work.DiskWork = w.open(vol, n)
 		work.Run, work.Wait = w.volumeReady(n.Volume, n.Generation)
 		digest, why := w.imageFor(n.Volume)
-		if work.ImageDigest = digest; digest == "" {
+		if work.ImageDigest, work.NoDisk = digest, !work.Run && digest != ""; digest == "" {
 			work.Run, work.Wait = false, why
 		}
 		if work.Frontend {

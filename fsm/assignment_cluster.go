@@ -2,7 +2,6 @@ package fsm
 
 import (
 	"slices"
-	"time"
 
 	"vcn/fsm/model"
 )
@@ -11,7 +10,7 @@ func (w *work) cluster(r *model.Reservation) {
 	m, _ := w.Meta()
 	c := model.ClusterWork{
 		ID: r.ID, Name: r.Name, Project: r.Project, Subnet: r.Subnet,
-		Nodes: bare(r.Nodes), Users: r.Users, Rolls: r.Rolls, Packages: r.Spec.Packages, Secrets: r.Secrets,
+		Nodes: seedNodes(r.Nodes), Users: r.Users, Rolls: r.Rolls, Packages: r.Spec.Packages, Secrets: r.Secrets,
 		Expose: r.Spec.Expose, HomeQuota: int64(r.Spec.HomeQuota), MinWorkers: r.Spec.MinWorkers,
 		Imported: r.Spec.Image != "", UserData: r.Spec.UserData,
 	}
@@ -49,19 +48,12 @@ func (w *work) cluster(r *model.Reservation) {
 	w.a.Clusters[r.ID] = c
 }
 
-// bare leaves out what changes while a cluster lives and no seed is made of, and
-// the workers that have been stopped to leave it.
-func bare(nodes []model.Node) []model.Node {
+// seedNodes returns the nodes as seeds know them, without the workers that have been stopped to leave.
+func seedNodes(nodes []model.Node) []model.Node {
 	out := slices.DeleteFunc(slices.Clone(nodes), func(n model.Node) bool { return n.LeftIndex != 0 })
 	for i := range out {
-		n := &out[i]
-		n.State, n.Message, n.Since = "", "", time.Time{}
-		n.Leaving, n.LeaveBy, n.LeaveDue, n.LeaveIndex, n.Joining = false, time.Time{}, false, 0, false
-		n.Power, n.Renewal, n.Renewed, n.Evict = model.Power{}, nil, false, false
-		n.Migration, n.Cold, n.Queued, n.Unrenewed, n.Stalls = nil, false, nil, "", 0
-		n.Rehosted, n.Stays, n.Lag, n.Full, n.Owed = [model.RehostedMax]time.Time{}, "", model.Lag{}, "", time.Time{}
-		if n.ToEnd, n.Quiet = false, false; n.Extra() {
-			n.Until = Forever // see Ends
+		if out[i].StripForSeed(); out[i].Extra() {
+			out[i].Until = Forever // see ClusterWork.Ends
 		}
 	}
 	return out

@@ -119,7 +119,7 @@ func (t *tx) startAnew(reservation, node string, beyond uint64) {
 	if n.Migration != nil {
 		beyond = max(beyond, n.Migration.Generation)
 	}
-	n.Generation = max(n.Generation, beyond) + 1
+	n.Fence(beyond)
 	t.editDisk(n.Volume, func(d *model.Disk) {
 		*d = d.ServedTo(n.Generation, d.User, model.DataSecret(d.Secret, d.ID, n.Generation))
 	})

@@ -99,7 +99,7 @@ func (t *tx) relocateDisks(x *model.Transfer) (concerned []string, err error) {
 	}
 	r := clone(old)
 	n, _ := nodeNamed(r, x.Node)
-	n.Sit(model.Seat{n.Host, x.To})
+	n.Sit(model.Seat{Host: n.Host, Storage: x.To})
 	if err := t.rebook(r.ID, bookingsOf(r)); err != nil {
 		return nil, err
 	}

@@ -186,8 +186,8 @@ func (t *tx) expireSnapshotsOf(v *model.DataVolume) {
 	}
 }
 
-// followDeleted drops the deleted volumes whose time is over, once no copy needs them. It runs after every command.
-func (t *tx) followDeleted() {
+// reconcileDeleted drops the deleted volumes whose time is over, once no copy needs them. It runs after every command.
+func (t *tx) reconcileDeleted() {
 	for _, v := range all(scan[model.DataVolume](t.reader, tabDataVolumes, "going", "")) {
 		switch {
 		case t.copying(v):

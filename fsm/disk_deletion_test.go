@@ -135,13 +135,13 @@ func TestRestoredStateTakesTheNewerOfTwoDisks(t *testing.T) {
 		host      string
 		discarded bool
 	}{
-		"it has moved":                        {missing, model.DiskLabel{"studio", "course", 1}, "a", false},
+		"it has moved":                        {missing, model.DiskLabel{Project: "studio", Name: "course", Moves: 1}, "a", false},
 		"an older release has moved it":       {missing, model.DiskLabel{}, "a", false},
-		"the old host still has the original": {nil, model.DiskLabel{"studio", "course", 1}, "a", false},
+		"the old host still has the original": {nil, model.DiskLabel{Project: "studio", Name: "course", Moves: 1}, "a", false},
 		"a move has left half a copy":         {nil, model.DiskLabel{}, "b", true},
-		"neither is newer":                    {nil, model.DiskLabel{"studio", "course", 0}, "b", false},
+		"neither is newer":                    {nil, model.DiskLabel{Project: "studio", Name: "course", Moves: 0}, "b", false},
 		"it has moved back": {[]model.Object{{Kind: model.KindVolume, ID: "dv-1", State: model.ObjReady, Label: model.DiskLabel{Moves: 2}}},
-			model.DiskLabel{"studio", "course", 1}, "b", true},
+			model.DiskLabel{Project: "studio", Name: "course", Moves: 1}, "b", true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := restored(t, day)
@@ -160,7 +160,7 @@ func TestRestoredStateTakesTheNewerOfTwoDisks(t *testing.T) {
 func TestUnknownDataWaitsForAnOperator(t *testing.T) {
 	w := restored(t, time.Hour)
 	w.pass(2 * time.Hour) // its owner may have kept it longer
-	w.reportWith("b", keptVolume("dv-1", model.DiskLabel{"studio", "course", 0}), keptVolume("h-2", model.DiskLabel{"studio", "lab.homes", 0}), keptVolume("of-a-node", model.DiskLabel{}))
+	w.reportWith("b", keptVolume("dv-1", model.DiskLabel{Project: "studio", Name: "course", Moves: 0}), keptVolume("h-2", model.DiskLabel{Project: "studio", Name: "lab.homes", Moves: 0}), keptVolume("of-a-node", model.DiskLabel{}))
 	w.must(RemovalsAllow{})
 	if v := w.f.View(); len(v.UnknownVolumes()) != 2 || !slices.Equal(v.AssignmentFor("b").Discard, []string{"of-a-node"}) {
 		t.Fatalf("unknown are %+v, and discarded %v", v.UnknownVolumes(), v.AssignmentFor("b").Discard)

@@ -16,7 +16,7 @@ func (t *tx) expireData() {
 	})) {
 		row := *v
 		if v.Deleted != nil {
-			row.Overdue = true // see followDeleted
+			row.Overdue = true // see reconcileDeleted
 			t.putData(row)
 			continue
 		}

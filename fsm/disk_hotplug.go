@@ -26,15 +26,15 @@ import (
 // ChangesDisks reports whether all hosts can change the data volumes of a reservation, and the workers of a parked one.
 func (v *View) ChangesDisks() bool { return v.Format() >= formatThirdRelease }
 
-// FollowsVolumes reports whether a node mounts, unmounts and grows data volumes while it runs.
-func (v *View) FollowsVolumes(n *model.Node) bool { return v.hasRolls(n, followsVolumes) }
+// CanHotplug reports whether a node mounts, unmounts and grows data volumes while it runs.
+func (v *View) CanHotplug(n *model.Node) bool { return v.hasRolls(n, hotplugs) }
 
 // MountsReadOnly reports whether a node can mount a data volume for reading only.
 func (v *View) MountsReadOnly(n *model.Node) bool { return v.hasRolls(n, MountReadOnly) }
 
 // MountReadOnly reports whether nodes of these rolls can.
 func MountReadOnly(rolls []string) bool {
-	return followsVolumes(rolls) && !slices.Contains(rolls, "home@1.2")
+	return hotplugs(rolls) && !slices.Contains(rolls, "home@1.2")
 }
 
 func (v *View) hasRolls(n *model.Node, suffice func(rolls []string) bool) bool {
@@ -46,7 +46,7 @@ func (v *View) hasRolls(n *model.Node, suffice func(rolls []string) bool) bool {
 	return suffice(img.Rolls)
 }
 
-func followsVolumes(rolls []string) bool {
+func hotplugs(rolls []string) bool {
 	return slices.ContainsFunc(rolls, func(id string) bool { return strings.HasPrefix(id, "home@") && id != "home@1.0" && id != "home@1.1" })
 }
 
@@ -128,7 +128,7 @@ func (e *edit) plugging() {
 	for _, nodes := range told {
 		t.reconfigure(nodes)
 	}
-	e.following()
+	e.configLag()
 	t.touchAll(r.ID)
 	t.save(r) // others that wait for a volume find it free
 	t.giveBack(r, had)
@@ -180,7 +180,7 @@ func (v *View) Plugging(r *model.Reservation) string {
 func (r reader) storageBehind(res *model.Reservation) string {
 	for _, m := range r.mounted(res) {
 		if res.StageOf(m.VolumeMount) == model.PlugWaiting {
-			return r.plugWait(res, model.Plug{m.VolumeMount, model.PlugWaiting})
+			return r.plugWait(res, model.Plug{VolumeMount: m.VolumeMount, Stage: model.PlugWaiting})
 		}
 		if v := m.data; v != nil && v.Reservation == res.ID && v.ServedBytes != 0 && v.ServedBytes < v.SizeBytes {
 			return m.title() + " grows on host " + r.locationName(v.Location())

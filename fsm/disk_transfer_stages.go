@@ -10,9 +10,9 @@ import (
 	"vcn/fsm/model"
 )
 
-// followTransfers brings each transfer up to the state. It runs after every command, because almost any
+// reconcileTransfers brings each transfer up to the state. It runs after every command, because almost any
 // command may change what a try was begun for.
-func (t *tx) followTransfers() {
+func (t *tx) reconcileTransfers() {
 	if t.count(tabTransfers) == 0 {
 		return
 	}

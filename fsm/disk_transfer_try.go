@@ -121,7 +121,7 @@ func (r reader) userOf(x *model.Transfer, res *model.Reservation, n *model.Node)
 	case n.State != model.NodeReady && n.State != model.NodeDraining && n.State != model.NodeBooting && (n.State != model.NodeStarting || r.blocked(res, n) == ""):
 		return u, of + " is " + n.State
 	}
-	return model.DiskUser{res.ID, n.Name, n.Host, n.Generation}, ""
+	return model.DiskUser{Reservation: res.ID, Node: n.Name, Host: n.Host, Generation: n.Generation}, ""
 }
 
 // rival names another transfer that has the node or a disk of a try in hand.

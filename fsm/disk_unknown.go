@@ -41,8 +41,8 @@ func (t *tx) distrustData() {
 	}
 }
 
-// followKept judges each volume that a host keeps. It runs after every command.
-func (t *tx) followKept() {
+// reconcileKept judges each volume that a host keeps. It runs after every command.
+func (t *tx) reconcileKept() {
 	if t.state.Era == 0 || t.rules < formatFourthRelease {
 		return
 	}
@@ -154,7 +154,7 @@ func (t *tx) foundDisk(o *objectRow) {
 	if r, err := t.reservation(x.Reservation); err == nil {
 		r = clone(r)
 		n, _ = nodeNamed(r, x.Node)
-		n.Sit(model.Seat{n.Host, o.Host})
+		n.Sit(model.Seat{Host: n.Host, Storage: o.Host})
 		t.rehold(r)
 		t.save(r)
 	} else {

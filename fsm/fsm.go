@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -104,20 +105,20 @@ func (f *FSM) apply(l *raft.Log, b *batch) Result {
 		err = cmd.apply(t)
 	}
 	if err == nil {
-		t.followKept()
-		t.followTransfers()
-		t.followDeleted()
-		err = t.followAddresses()
+		t.reconcileKept()
+		t.reconcileTransfers()
+		t.reconcileDeleted()
+		err = t.reconcileAddresses()
 	}
 	if err == nil {
-		err = t.enforce()
+		err = cmp.Or(t.illegal, t.enforce())
 	}
 	if t.rules >= FormatSecondRelease { // earlier programs did not write it down
 		t.state.Format = max(t.state.Format, t.rules)
 	}
 	if err == nil {
-		t.followRoles()
-		t.followLinks()
+		t.reconcileRoles()
+		t.reconcileLinks()
 		t.ease()
 		b.state, b.subs = t.state, t.sub
 		b.moved = append(b.moved, t.moved...)

@@ -33,7 +33,7 @@ func (h *history) minutes(name string, lo, hi int) time.Duration {
 func (h *history) seats(r *model.Reservation) []model.Seat {
 	var out []model.Seat
 	for i, n := range r.Nodes {
-		s := model.Seat{"a", rapid.SampledFrom([]string{"a", "b"}).Draw(h.rt, "storage")}
+		s := model.Seat{Host: "a", Storage: rapid.SampledFrom([]string{"a", "b"}).Draw(h.rt, "storage")}
 		if i > 0 {
 			s.Host = h.host()
 		}

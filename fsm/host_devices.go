@@ -31,7 +31,7 @@ func topologyOn(h *model.Host, n *model.Node) model.Topology {
 	for h.CellThreads > 0 && sockets < cores && (cores%sockets != 0 || all/sockets > h.CellThreads) {
 		sockets++
 	}
-	return model.Topology{sockets, cores / sockets, threads}
+	return model.Topology{Sockets: sockets, Cores: cores / sockets, Threads: threads}
 }
 
 // hardware adds to a cluster what its seeds need to know of its nodes' hosts.

@@ -90,7 +90,7 @@ func TestParkedWorkerGetsANewDiskForALostOne(t *testing.T) {
 	}
 	b := binding(&r)
 	w.must(ReservationResume{ID: id, Modified: r.Modified, Spec: r.Spec, Start: w.now, End: w.now.Add(time.Hour), Provision: w.now,
-		Seats: []model.Seat{{"a", "a"}, {"c", "a"}}, Bind: &b})
+		Seats: []model.Seat{{Host: "a", Storage: "a"}, {Host: "c", Storage: "a"}}, Bind: &b})
 	w.work(4, "a", "c")
 	w.state(id, api.StateActive)
 }

@@ -57,7 +57,7 @@ func ManyLost(hosts []model.Host) string {
 func (e *edit) stays() {
 	for i := range e.r.Nodes {
 		if n := &e.r.Nodes[i]; n.Stays != "" && e.t.alive(n.Host) {
-			n.Stays, e.dirty = "", true
+			e.change(n).SetStays("")
 		}
 	}
 }

@@ -81,7 +81,7 @@ func (t *tx) runsElsewhere(host string, o model.Object) bool {
 	if o.Kind != model.KindNode {
 		return false
 	}
-	return o.Outdated || o.State == model.ObjStopping || !t.stillThere(model.DiskUser{o.Reservation, o.Node, host, o.Generation})
+	return o.Outdated || o.State == model.ObjStopping || !t.stillThere(model.DiskUser{Reservation: o.Reservation, Node: o.Node, Host: host, Generation: o.Generation})
 }
 
 func (t *tx) touchStores() {
@@ -96,7 +96,7 @@ func (w *work) clients() {
 		return
 	}
 	for b := range scan[model.Bar](w.reader, tabBars, "id", "") {
-		w.a.Clients = append(w.a.Clients, model.ClientWork{b.Addr, true})
+		w.a.Clients = append(w.a.Clients, model.ClientWork{Addr: b.Addr, Barred: true})
 	}
 	for h := range scan[model.Host](w.reader, tabHosts, "id", "") {
 		if _, barred := first[model.Bar](w.reader, tabBars, "id", key(h.StoreAddr)); !barred && h.StoreAddr != "" && h.Status != model.HostForgotten {

@@ -31,22 +31,22 @@ func samples() []Command {
 		Lag: model.Lag{State: api.ConfigFailed, Why: "w", Index: 5, Due: at, Lasts: true}, Full: "f", Owed: at, Until: at, ToEnd: true, Quiet: true,
 		Power:   model.Power{Off: true, Restarts: 1, Cut: true, Last: "l", Index: 4, BackBy: at},
 		Renewal: &model.Volume{Disk: model.Disk{ID: "w", User: "u", Secret: "0123456789ab"}}, Renewed: true, Evict: true, Rehosted: [model.RehostedMax]time.Time{at, at, at}, Stays: "s",
-		Migration: &model.Migration{"a", "b", 9, 2, "u", "0123456789ab", true}, Cold: true, Netboot: true, LocalDisk: true, Stalls: 1, Successor: true, Unrenewed: "why", Queued: &model.Queued{"x", "u", "0123456789ab", 1, time.Hour}}
+		Migration: &model.Migration{From: "a", To: "b", Index: 9, Generation: 2, User: "u", Secret: "0123456789ab", Switched: true}, Cold: true, Netboot: true, LocalDisk: true, Stalls: 1, Successor: true, Unrenewed: "why", Queued: &model.Queued{ID: "x", User: "u", Secret: "0123456789ab", AtOnce: 1, Patience: time.Hour}}
 	vol := model.Volume{Reservation: "r", Node: "frontend", Recipe: "rec", ImageDigest: "d",
 		Disk: model.Disk{ID: "v", Host: "a", SizeBytes: 4 * gib, Generation: 1, User: "u", Secret: "0123456789ab", Made: true, Moves: 1}}
 	code := model.Code{Account: "anna", Admin: true, Hash: []byte("h"), Person: api.Identity{Name: "n", Login: "l", Mail: "m", Number: "1"}}
 	res := model.Reservation{ID: "r", Name: "lab", Project: "studio", Owner: "op", State: api.StateBooked, Outcome: api.StateEnded,
 		Message: "m", Start: at, End: at.Add(time.Hour), Zone: "UTC", Grace: time.Minute, Provision: at, Lead: time.Minute, Asap: true, Created: at, ReadyAt: at, Closed: at,
-		Bound: true, Series: "s", Wait: &model.Wait{Earliest: at, Latest: at, Length: time.Hour, Passed: 1, Message: "m"}, Notices: []model.NoticeWork{{"n", "t"}}, Warned: 1,
-		Kept: true, ParkedAt: at, ParkedUntil: at, StopAt: at, FrontendStops: true, WorkersWait: true, StallAt: at, NodesGone: true, Freed: []string{"c"}, Vacated: []model.Vacated{{"a", 9}},
-		Plugs:     []model.Plug{{api.VolumeMount{Name: "results", Mount: "/data", ReadOnly: true}, model.PlugUnsharing}},
+		Bound: true, Series: "s", Wait: &model.Wait{Earliest: at, Latest: at, Length: time.Hour, Passed: 1, Message: "m"}, Notices: []model.NoticeWork{{ID: "n", Text: "t"}}, Warned: 1,
+		Kept: true, ParkedAt: at, ParkedUntil: at, StopAt: at, FrontendStops: true, WorkersWait: true, StallAt: at, NodesGone: true, Freed: []string{"c"}, Vacated: []model.Vacated{{Host: "a", Index: 9}},
+		Plugs:     []model.Plug{{VolumeMount: api.VolumeMount{Name: "results", Mount: "/data", ReadOnly: true}, Stage: model.PlugUnsharing}},
 		HomesStay: true, Purge: true, EndIndex: 7, Spec: api.Spec{Name: "lab", Slot: api.Slot{Start: "asap", For: "1h"}}, VLAN: 100, Subnet: "10.64.0.0/24", FormerAddress: "192.0.2.11", HomeVolume: "thesis",
 		Rollout: &model.Rollout{FrontendFirst: true, FrontendStays: "why", Patience: time.Hour, Served: map[string]string{"worker": "rec"}, Told: "waiting"},
 		Nodes:   []model.Node{node}, Users: []model.User{{Name: "alice", UID: 2000, Keys: []string{"k"}, Admin: true, Gone: true}}, Codes: []model.Code{code}, Left: map[string]api.Identity{"ben": code.Person}, Rolls: []string{"base@1"},
 		Recipes: map[string]string{"frontend": "rec"}, Secrets: map[string][]byte{"munge/key": []byte("s")},
 		Conditions: []api.Condition{{Type: "degraded", Message: "m", Since: at}},
 		Phases:     []api.Phase{{Name: "images", Start: at, End: &at, Note: "n"}}, Modified: 9, Metered: at,
-		Periods: []model.Period{{Start: at, End: at, Reason: "why", PlannedStart: at, PlannedEnd: at, Ran: model.Ran{1, 2, 3, 4}, Counted: at, Size: model.Size{1, 2, 3}}}}
+		Periods: []model.Period{{Start: at, End: at, Reason: "why", PlannedStart: at, PlannedEnd: at, Ran: model.Ran{Seconds: 1, NodeSeconds: 2, CPUSeconds: 3, MemoryMiBSeconds: 4}, Counted: at, Size: model.Size{Nodes: 1, CPUs: 2, MemoryBytes: 3}}}}
 	want := ImageWant{Recipe: "rec", Appliance: "frontend", OS: "debian-13", Rolls: []string{"base@1"}, Packages: []string{"gfortran"}, Builder: "a", Unchecked: "why", Project: "studio", Edition: "2026-12-01T00:00:00Z", First: "rec-0"}
 	host := testHost("a", api.ClassGateway, api.ClassStorage)
 	host.FailureDomain, host.Network, host.Version, host.Registered = "rack1", "vlan", "0.1", at
@@ -59,10 +59,10 @@ func samples() []Command {
 	host.Status, host.StatusSince, host.Cordoned, host.Short = model.HostAlive, at, "c", "s"
 	host.CordonedBy, host.CordonedAt = "op", at
 	host.Incarnation = 1
-	host.Room, host.NoBackups, host.NoStoreKey = model.StoreRoom{api.RoomLow, gib, "w"}, true, true
+	host.Room, host.NoBackups, host.NoStoreKey = model.StoreRoom{Level: api.RoomLow, FreeBytes: gib, Warning: "w"}, true, true
 	upkeep := model.Maintenance{ID: "m", Start: at, End: at.Add(time.Hour), Reason: "why", By: "op", CPUs: 1, MemoryBytes: 1}
 	host.Drained, host.Maintenance = at, []model.Maintenance{upkeep}
-	binding, seats := Binding{Volumes: []model.Volume{vol}, Secrets: res.Secrets}, []model.Seat{{"a", "b"}}
+	binding, seats := Binding{Volumes: []model.Volume{vol}, Secrets: res.Secrets}, []model.Seat{{Host: "a", Storage: "b"}}
 	init := sampleInit()
 	init.Meta.Policy = Policy{KeepDeleted: time.Hour, IdleAfter: time.Hour, HoldMax: time.Hour, HoldsMax: 1, ParkMax: time.Hour, ParkBytes: 1, SeriesMax: 1, WaitMax: 1, DataBytes: 1, FreshImages: 24 * time.Hour, OS: "debian-13"}
 	init.Meta.Pools.Added = []PoolRange{{LeasePublic, "198.51.100.10-198.51.100.19/24", "198.51.100.1"}}
@@ -76,7 +76,7 @@ func samples() []Command {
 		init,
 		HostRegister{host},
 		HostStatusSet{Host: "a", Status: model.HostDead, Away: at},
-		HostReport{Host: "a", Applied: 7, Objects: []model.Object{{Kind: model.KindImage, Label: model.DiskLabel{"studio", "course", 1}, Blocked: true, BlockedBy: "d", Lasting: true, Lacks: true, Output: "said", ID: "rec", Reservation: "r", Node: "n",
+		HostReport{Host: "a", Applied: 7, Objects: []model.Object{{Kind: model.KindImage, Label: model.DiskLabel{Project: "studio", Name: "course", Moves: 1}, Blocked: true, BlockedBy: "d", Lasting: true, Lacks: true, NoDisk: true, Output: "said", ID: "rec", Reservation: "r", Node: "n",
 			Generation: 1, State: model.ObjReady, Message: "m", Digest: "d", SizeBytes: 1, BootOnly: true, Migration: 9, Config: api.ConfigFailed, Measured: true, Full: "f", Outdated: true, Quiet: true, Queue: "q"}}},
 		TokenCreate{Token: token, By: "op"},
 		TokenRevoke{ID: "t", By: "op"},
@@ -109,7 +109,7 @@ func samples() []Command {
 		DiskMove{ID: "x", Volume: "d", Reservation: "r", Node: "n", To: "b", Rate: 1, Drain: true, By: "op"},
 		TransferCancel{ID: "x", By: "op"},
 		VolumeBackup{ID: "x", Volume: "d", Host: "a", Scheduled: true, By: "op"},
-		VolumeSchedule{ID: "d", Snapshots: &model.Schedule{time.Hour, 7, "why"}, Backups: &model.Schedule{time.Hour, 7, "why"}, Kind: model.TransferBackup, Missed: "why", By: "op"},
+		VolumeSchedule{ID: "d", Snapshots: &model.Schedule{Every: time.Hour, Keep: 7, Missed: "why"}, Backups: &model.Schedule{Every: time.Hour, Keep: 7, Missed: "why"}, Kind: model.TransferBackup, Missed: "why", By: "op"},
 		WorkersFollow{ID: "r", Modified: 9, Join: []model.Node{node}, Binding: binding, Prolong: []WorkerEnd{{"compute-2", at}}, Leave: []string{"compute-3"},
 			Waiting: api.Waiting{Workers: 4, From: at, Reason: "why"}},
 		IdleStep{ID: "r", Longer: time.Hour},
@@ -141,19 +141,19 @@ func samples() []Command {
 		AccountsFollow{ID: "r", For: []string{"ann"}, Binding: binding},
 		HostCopyRefused{Host: "a", Address: "10.0.0.9:7444"},
 		HostPinSet{Host: "a", Key: "k", Has: 2},
-		RotationStep{From: 2, To: api.PhaseOffer, Next: model.SiteKeys{[]byte("c"), []byte("k"), []byte("g")}, Link: []byte("l"), By: "op"},
+		RotationStep{From: 2, To: api.PhaseOffer, Next: model.SiteKeys{CACert: []byte("c"), CAKey: []byte("k"), GossipKey: []byte("g")}, Link: []byte("l"), By: "op"},
 		ProjectSet{Project: model.Project{Name: "studio", Description: "d", Suspended: "unpaid", Quota: api.Quota{Cores: new(64), Longest: "30d"},
 			Budgets: []api.Budget{{Hours: 5000, Per: "month"}}, Groups: []api.GroupRule{{Group: "g", Role: api.RoleViewer}}, Created: at, Modified: 9},
 			Members: []model.Member{{Project: "studio", Person: "p", Issuer: "i", Subject: "s", Role: api.RoleManager, Budgets: []api.Budget{{Hours: 500, Per: "month"}}}}, SetMembers: true, Was: 9, By: "op"},
 		SessionBegin{Session: session, From: "s-0", Claims: &Claims{"https://id.example.org", "ana", "Ana", "ana@example.org", []string{"g"}, true, true}},
 		SessionEnd{Person: "p", ID: "s-1"},
 		ProfileSet{Person: "p", Account: "ana", Keys: []string{"k"}},
-		InvitationSet{Invitation: model.Invitation{"studio", "ana", api.RoleViewer, true, true, true, []byte{1}, "op", at}, Revoke: true},
+		InvitationSet{Invitation: model.Invitation{Project: "studio", Name: "ana", Role: api.RoleViewer, Provider: true, Again: true, Operator: true, Hash: []byte{1}, By: "op", Expires: at}, Revoke: true},
 		InvitationAccept{Hash: []byte{1}, Person: "p", Session: &session},
 		LinksChange{Course: "s", Make: []NewLink{{"anna", "c"}}, Replace: []NewLink{{"ben", "d"}}, Revoke: []string{"carl"}, Mail: []string{"anna"}, Again: true, By: "op"},
 		LinkUsed{Course: "s", Account: "anna", Created: at},
 		LinkMailed{Course: "s", Account: "anna", Asked: at, Why: "w", Later: true},
-		AccountKeysSet{Course: "s", Holder: model.Holder{"anna", code.Person, "p"}, Keys: []string{"k"}, By: "op"},
+		AccountKeysSet{Course: "s", Holder: model.Holder{Account: "anna", Person: code.Person, Member: "p"}, Keys: []string{"k"}, By: "op"},
 		ProjectRemove{Name: "studio", By: "op"},
 		ProjectDefaultSet{Limits: api.Limits{Quota: api.Quota{Clusters: new(2)}, Budgets: []api.Budget{{Hours: 10, Per: "week"}}}, By: "op"},
 	}

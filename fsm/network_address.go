@@ -80,8 +80,8 @@ func addressUntil(r *model.Reservation) time.Time {
 	return model.StorageUntil(r)
 }
 
-// followAddresses runs after each command, and brings the addresses up to the reservations that it wrote.
-func (t *tx) followAddresses() error {
+// reconcileAddresses runs after each command, and brings the addresses up to the reservations that it wrote.
+func (t *tx) reconcileAddresses() error {
 	if t.rules < formatThirdRelease {
 		return nil
 	}
@@ -315,7 +315,7 @@ func (t *tx) promisedAddress(keeper string) (string, error) {
 	return a.Value, nil
 }
 
-// preferAddress notes the address that a reservation gives back. followAddresses drops the note if nothing
+// preferAddress notes the address that a reservation gives back. reconcileAddresses drops the note if nothing
 // comes after the reservation.
 func (t *tx) preferAddress(r *model.Reservation) {
 	if t.rules < formatThirdRelease || r.Spec.KeepAddress || len(r.Nodes) == 0 || r.Nodes[0].PublicIP == "" {

@@ -99,8 +99,8 @@ func (v *View) overdueExtras() (out []Booking) {
 // giveBackWorker has an extra worker drained, so that it leaves.
 func (t *tx) giveBackWorker(r *model.Reservation, n *model.Node) {
 	if !n.Leaving {
-		n.Stay()
-		n.Leaving, n.LeaveIndex = true, t.index
+		n.CancelMoves()
+		n.BeginLeave(t.index)
 		t.touch(r.Nodes[0].Host)
 	}
 }
@@ -110,7 +110,7 @@ func (t *tx) endExtras(r *model.Reservation) {
 	for i := range r.Nodes {
 		if n := &r.Nodes[i]; n.AwaitsEnd() && !n.Until.After(t.now) {
 			t.giveBackWorker(r, n)
-			n.LeaveBy, n.LeaveDue = n.Until, true
+			n.SetDeadline(n.Until, true)
 		}
 	}
 }
@@ -121,7 +121,7 @@ func (t *tx) dismissExtras(r *model.Reservation) {
 	for i := range r.Nodes {
 		if n := &r.Nodes[i]; n.Extra() && n.LeftIndex == 0 {
 			if t.giveBackWorker(r, n); !r.StopAt.IsZero() {
-				n.LeftIndex = t.index
+				n.Remove(t.index)
 			}
 		}
 	}

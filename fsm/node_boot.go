@@ -34,7 +34,7 @@ func (e *edit) booting() {
 	}
 	for i := range r.Nodes {
 		if n := &r.Nodes[i]; n.State == model.NodeReady && n.Stalls > 0 {
-			n.Stalls, e.dirty = 0, true
+			e.change(n).SetStalls(0)
 		}
 	}
 	at := r.StallAt
@@ -75,17 +75,18 @@ func (t *tx) unstall(r *model.Reservation) {
 	r.StallAt = time.Time{}
 	var restarted, replaced, givenUp []string
 	for _, n := range stallSuspects(r) {
-		unused := n.Role == api.RoleWorker && (r.ParkedAt.IsZero() || n.Renewed) && !n.Evict && n.Renewal == nil && n.Queued == nil
-		switch n.Stalls++; {
+		unused := n.Role == api.RoleWorker && (r.ParkedAt.IsZero() || n.Renewed) && n.Queued == nil && n.Admits(model.OpRetryBoot)
+		switch n.SetStalls(n.Stalls + 1); {
 		case n.DoesNotBoot():
 			givenUp = append(givenUp, n.Name)
 		case n.Stalls > 1 && unused:
 			renewed := n.Renewed
-			t.swapDisk(r, n, model.Volume{})
-			n.Renewed, n.Power = renewed, model.Power{}
+			if t.swapDisk(r, n, model.Volume{}, true); !renewed {
+				n.EndNewDisk()
+			}
 			replaced = append(replaced, n.Name)
 		default:
-			n.Power = model.Power{Restarts: n.Power.Restarts + 1, Last: "restarted: " + stalled, Index: t.index}
+			n.Restart("restarted: "+stalled, t.index)
 			restarted = append(restarted, n.Name)
 		}
 	}

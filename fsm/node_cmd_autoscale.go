@@ -112,8 +112,8 @@ func (c WorkersFollow) join(t *tx, r *model.Reservation) error {
 			return invalid("worker %s is not like its group, or beyond its upTo of %d", n.Name, g.UpTo)
 		}
 		until := n.Until
-		fresh(&n, t.now)
-		n.Joining = true
+		n.Reset(t.now)
+		n.SetJoining(true)
 		if err := t.promiseUntil(r, &n, until); err != nil {
 			return err
 		}

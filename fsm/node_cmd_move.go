@@ -82,7 +82,7 @@ func (c NodesMove) apply(t *tx) error {
 		if err != nil {
 			return err
 		}
-		if n.Stays = clip(s.Why); s.Why != "" {
+		if n.SetStays(clip(s.Why)); s.Why != "" {
 			t.remain(n, s.Why)
 		}
 	}
@@ -113,7 +113,7 @@ func (t *tx) moveNode(r *model.Reservation, n *model.Node, m NodeMove, why strin
 			n.Name, n.Host, n.Volume, m.Host, m.User, len(m.Secret))
 	}
 	if t.awaitsDestination(n) {
-		n.Migration = &model.Migration{From: n.Host, To: m.Host, Index: t.index, Generation: n.Generation + 1, User: m.User, Secret: m.Secret}
+		n.BeginMigration(m.Host, m.User, m.Secret, t.index)
 		t.event(r.ID, m.Host, "node.migration", "%s of %s migrates from host %s to %s: %s", n.Name, r.Name, t.hostName(n.Host), t.hostName(m.Host), why)
 		return nil
 	}
@@ -129,20 +129,12 @@ func (t *tx) handOver(r *model.Reservation, n *model.Node, m NodeMove, why strin
 		n.NoteFailover(t.now)
 		r.Vacate(old, t.index)
 	}
-	n.Host, n.Stays = m.Host, ""
-	if n.Evict {
-		n.Evict, n.Cold, n.LeaveIndex = false, false, 0
-		if n.Power.LeavesHost() {
-			n.Power = model.Power{Restarts: n.Power.Restarts, BackBy: n.Power.BackBy}
-		}
-	}
-	n.Generation++
+	n.MoveTo(m.Host, t.now)
 	if vol, ok := first[model.Volume](t.reader, tabVolumes, "id", key(n.Volume)); ok {
 		row := *vol
 		row.Disk = vol.HandedTo(n.Generation, m.User, m.Secret)
 		t.put(tabVolumes, &row)
 	}
-	n.State, n.Since, n.Message = model.NodeVolume, t.now, ""
 	t.event(r.ID, m.Host, "node.moved", "%s of %s moves from host %s to %s, with its disk: %s", n.Name, r.Name, t.hostName(old), t.hostName(m.Host), why)
 }
 
@@ -157,8 +149,8 @@ func (r reader) moveRefused(res *model.Reservation, n *model.Node, now time.Time
 	switch {
 	case err != nil:
 		return err.Error()
-	case n.Leaving:
-		return n.Name + " is leaving " + res.Name
+	case !n.Admits(model.OpFailover):
+		return busyWith(res, n, n.RefusedBy(model.OpFailover))
 	case h.Status == model.HostAlive && r.lacksDevice(res, n): // it does not run, and the next generation fences it
 	case n.Location().On(n.Host) && !n.LocalDisk:
 		return "its disk is on host " + h.Name

@@ -2,7 +2,6 @@ package fsm
 
 import (
 	"fmt"
-	"time"
 
 	"vcn/api"
 	"vcn/fsm/model"
@@ -68,7 +67,8 @@ func (c NodePower) apply(t *tx) error {
 		if why := PowerRefused(r, n, c.Action); why != "" {
 			return fmt.Errorf("%s: %w", why, ErrState)
 		}
-		if c.power(t, n) {
+		if n.Command(c.Action, c.Now, c.done(), t.index, t.now) {
+			t.touch(n.Host)
 			changed = append(changed, n)
 		}
 	}
@@ -85,46 +85,24 @@ func (c NodePower) apply(t *tx) error {
 // PowerRefused says why an action is not possible on a node in its present state. It is
 // empty if the action is possible.
 func PowerRefused(r *model.Reservation, n *model.Node, action string) string {
-	switch {
+	next := model.OpRestart
+	if action == api.PowerStop {
+		next = model.OpStop
+	}
+	switch by := n.RefusedBy(next); {
 	case !r.Running():
 		return fmt.Sprintf("%s is %s: its nodes do not run", r.Name, r.State)
-	case n.Leaving:
-		return n.Name + " is leaving " + r.Name
-	case action == api.PowerStop && r.State == api.StateProvisioning:
+	case by == model.OpLeave:
+		return busyWith(r, n, by)
+	case next == model.OpStop && r.State == api.StateProvisioning:
 		return fmt.Sprintf("%s is provisioning: its nodes can be stopped when all are ready", r.Name)
-	case action == api.PowerStop && n.Joining:
-		return fmt.Sprintf("%s is joining %s: it can be stopped when it is ready", n.Name, r.Name)
-	case action != api.PowerStop && n.Role == api.RoleFrontend && n.Renewal != nil:
-		return n.Name + " is handing over to its new disk: to end that, stop it"
-	case action == api.PowerStop && n.Renewed:
-		return fmt.Sprintf("%s is getting a new disk: it can be stopped when it is ready", n.Name)
-	}
-	return ""
-}
-
-// power sets the wanted power state of a node. It returns false if nothing changes.
-func (c NodePower) power(t *tx, n *model.Node) bool {
-	p := n.Power
-	switch {
-	case c.Action == api.PowerStop && p.Off && (p.Cut || !c.Now):
-		return false
-	case c.Action == api.PowerStop:
-		p.Off, p.Cut, p.BackBy = true, c.Now, time.Time{}
-	case c.Action == api.PowerStart && !p.Off:
-		return false
-	case c.Action == api.PowerStart:
-		// It may be on its way off still: it is to get there first.
-		p.Off, p.Restarts = false, p.Restarts+1
+	case by == model.OpNone:
+		return ""
+	case next == model.OpStop:
+		return busyWith(r, n, by) + ": it can be stopped when it is ready"
 	default:
-		if n.State == model.NodeReady {
-			p.BackBy = t.now.Add(model.RestartMax)
-		}
-		p.Off, p.Cut, p.Restarts = false, c.Now, p.Restarts+1
+		return busyWith(r, n, by) + ": to end that, stop it"
 	}
-	p.Last, p.Index = c.done(), t.index
-	n.Power, n.Owed = p, time.Time{}
-	t.touch(n.Host)
-	return true
 }
 
 // tell records one event for all of them.

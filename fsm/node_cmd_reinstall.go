@@ -66,27 +66,19 @@ func (c NodeReinstall) apply(t *tx) error {
 			return err
 		}
 		names[i] = n.Name
-		if n.Role == api.RoleFrontend {
-			if t.rules < formatThirdRelease {
-				return fmt.Errorf("%s has the homes of all users on its disk: it cannot get a new one: %w", n.Name, ErrState)
-			}
-			if n.Unrenewed = ""; n.Renewal == nil {
-				n.Queued = &model.Queued{ID: v.ID, User: v.User, Secret: v.Secret}
-			}
-			continue
+		q := model.Queued{ID: v.ID, User: v.User, Secret: v.Secret}
+		switch front := n.Role == api.RoleFrontend; {
+		case front && t.rules < formatThirdRelease:
+			return fmt.Errorf("%s has the homes of all users on its disk: it cannot get a new one: %w", n.Name, ErrState)
+		case front:
+			n.QueueRenewal(q)
+		case c.AtOnce > 0 && n.Renewal == nil:
+			q.AtOnce, q.Patience = c.AtOnce, c.Patience
+			n.QueueRenewal(q)
+		default:
+			n.BeginRenewal(q.Volume(), t.index)
+			n.SetDeadline(c.Deadline.UTC(), !c.Deadline.IsZero() && !c.Deadline.After(t.now))
 		}
-		if c.AtOnce > 0 && n.Renewal == nil {
-			n.Queued = &model.Queued{ID: v.ID, User: v.User, Secret: v.Secret, AtOnce: c.AtOnce, Patience: c.Patience}
-			continue
-		}
-		n.Queued = nil
-		if n.Renewal == nil {
-			n.LeaveIndex = t.index
-		}
-		if n.Renewal == nil || n.ForRollout() {
-			n.Renewal = &model.Volume{Disk: model.Disk{ID: v.ID, User: v.User, Secret: v.Secret}}
-		}
-		n.LeaveBy, n.LeaveDue = c.Deadline.UTC(), !c.Deadline.IsZero() && !c.Deadline.After(t.now)
 	}
 	t.touch(r.Nodes[0].Host) // whose scheduler drains them
 	t.event(r.ID, "", "node.reinstall", "%s: %s: %s", r.Name, by("new disks asked for", c.By), t.nodeList(names))

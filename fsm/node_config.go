@@ -48,8 +48,8 @@ func changedFor(old, r *model.Reservation) []model.Node {
 	return nil
 }
 
-// following brings the lag of each node up to its host's report.
-func (e *edit) following() {
+// configLag brings the lag of each node up to its host's report.
+func (e *edit) configLag() {
 	if e.t.rules < formatThirdRelease {
 		return
 	}

@@ -12,7 +12,7 @@ import (
 func (v *View) DiskLost(n *model.Node) bool { return v.diskLost(n) }
 
 func (r reader) diskLost(n *model.Node) bool {
-	return n.Role == api.RoleWorker && !n.Leaving && r.locationGone(n.Location())
+	return n.Role == api.RoleWorker && r.locationGone(n.Location()) && n.Admits(model.OpNewDisk)
 }
 
 // replaceDisk gives a worker that has lost its disk a new one, and another host if its own is lost, too.
@@ -32,7 +32,7 @@ func (t *tx) replaceDisk(r *model.Reservation, n *model.Node, m NodeMove) error 
 	if err := t.checkHost(m.Host, api.ClassCompute); err != nil {
 		return fmt.Errorf("node %s: %w", n.Name, err)
 	}
-	seat := model.Seat{m.Host, m.Storage}
+	seat := model.Seat{Host: m.Host, Storage: m.Storage}
 	if err := t.checkDiskOf(n, seat); err != nil {
 		return fmt.Errorf("disk of node %s: %w", n.Name, err)
 	}
@@ -46,19 +46,16 @@ func (t *tx) replaceDisk(r *model.Reservation, n *model.Node, m NodeMove) error 
 		}
 		r.Vacate(n.Host, t.index)
 	}
-	if n.Power.LeavesHost() {
-		n.Power = model.Power{}
-	}
 	if n.LocalDisk && n.Evict {
-		n.LeaveIndex = 0
+		n.DrainFrom(0)
 	}
 	n.Sit(seat)
-	n.Stays = ""
-	t.swapDisk(r, n, v)
+	n.SetStays("")
+	t.swapDisk(r, n, v, n.Power.OffCause() == model.OffEvicted)
 	if n.Role == api.RoleWorker && n.Power.Off { // it does not come back, so no other worker may wait for that
-		n.Renewed = false
+		n.EndNewDisk()
 	}
-	n.State, n.Since, n.Message = model.NodeVolume, t.now, ""
+	n.SetState(model.NodeVolume, "", t.now)
 	t.event(r.ID, m.Host, "node.reinstalling", "%s of %s gets a new disk on host %s: %s", n.Name, r.Name, t.locationName(n.Location()), why)
 	return nil
 }

@@ -65,3 +65,29 @@ func (t *tx) nodeList(names []string) string {
 	}
 	return clip(hostlist.Fold(names))
 }
+
+// busyWith words the operation of a node that refuses another one. It is empty for none.
+func busyWith(r *model.Reservation, n *model.Node, op model.OpKind) string {
+	if op == model.OpNone {
+		return ""
+	}
+	return n.Name + " is " + doing(op, r.Name)
+}
+
+func doing(op model.OpKind, cluster string) string {
+	switch op {
+	case model.OpLeave:
+		return "leaving " + cluster
+	case model.OpJoin:
+		return "joining " + cluster
+	case model.OpHandover:
+		return "handing over to its new disk"
+	case model.OpReinstall, model.OpRollout, model.OpNewDisk:
+		return "getting a new disk"
+	case model.OpMigrate, model.OpEvict:
+		return "moving to another host"
+	case model.OpStop:
+		return "stopped"
+	}
+	return "busy: " + op.String()
+}

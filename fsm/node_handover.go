@@ -20,8 +20,8 @@ func frontendRefused(r *model.Reservation, n *model.Node) string {
 	switch {
 	case !r.HomesApart():
 		return n.Name + " has the homes of all users on its disk: it cannot get a new one"
-	case n.Evict:
-		return n.Name + " is moving to another host"
+	case !n.Admits(model.OpHandover):
+		return busyWith(r, n, n.RefusedBy(model.OpHandover))
 	case n.State != model.NodeReady && !n.Renews():
 		return n.Name + " is " + n.State + ": it must be ready to hand over the state of its services"
 	}
@@ -32,14 +32,14 @@ func frontendRefused(r *model.Reservation, n *model.Node) string {
 func (e *edit) handingOver() {
 	t, r, n := e.t, e.r, &e.r.Nodes[0]
 	if n.Renewed && n.State == model.NodeReady {
-		n.Renewed, e.dirty = false, true
+		e.change(n).EndNewDisk()
 		t.event(r.ID, n.Host, "node.reinstalled", "%s of %s is back, with a new disk", n.Name, r.Name)
 	}
 	switch img := t.unbuilt(r); {
 	case n.Queued == nil:
 	case img != nil && img.GivenUp():
 		e.keepsDisk("the image of " + img.Appliance + " cannot be built")
-	case img == nil && !n.Evict:
+	case img == nil && n.Admits(model.OpHandover):
 		e.drain(n, n.Queued.Volume(), 0)
 	}
 	if n.Renewal == nil {
@@ -50,7 +50,7 @@ func (e *edit) handingOver() {
 	o, answered := t.object(n.Host, model.KindDrain, nodeID(r.ID, n.Name))
 	why := ""
 	switch {
-	case n.Power.Retires():
+	case n.Power.OffCause() == model.OffDrained:
 		why = "it is stopped"
 	case n.Power.Off:
 		e.keepsDisk("it was " + n.Power.Last)
@@ -71,8 +71,7 @@ func (e *edit) handingOver() {
 // keepsDisk ends the renewal of a frontend that still has its old disk.
 func (e *edit) keepsDisk(why string) {
 	n := &e.r.Nodes[0]
-	n.Queued, n.Renewal, n.LeaveIndex, n.Unrenewed = nil, nil, 0, clip(why)
-	e.dirty = true
+	e.change(n).FailHandover(clip(why))
 	e.t.touch(n.Host)
 	e.t.event(e.r.ID, n.Host, "node.reinstall_failed", "%s of %s keeps its disk: %s", n.Name, e.r.Name, n.Unrenewed)
 }
@@ -91,5 +90,5 @@ func (e *edit) succeed(why string) {
 	}
 	e.renew(0, why)
 	t.attach(r)
-	n.Successor, n.Power.BackBy = true, t.now.Add(model.RestartMax)
+	n.Succeed(t.now)
 }

@@ -29,18 +29,18 @@ func (e *edit) leaving() {
 			continue
 		}
 		switch {
-		case n.LeftIndex == 0 && n.Power.Retires():
+		case n.LeftIndex == 0 && n.Power.OffCause() == model.OffDrained:
 			e.depart(i, "it was shut down")
 		case n.LeftIndex == 0 && (t.rules < FormatFirstRelease || r.Relieved(n)):
 			if n.LeaveIndex == 0 {
-				n.LeaveIndex, e.dirty = t.index, true
+				e.change(n).DrainFrom(t.index)
 			}
 			if why := e.drained(n); why != "" {
 				e.depart(i, why)
 			}
 		case n.LeftIndex == 0: // it is given jobs: what was said of them before counts no more
 			e.dirty = e.dirty || n.LeaveIndex != 0
-			n.LeaveIndex = 0
+			n.DrainFrom(0)
 		case n.State != model.NodeGone:
 			if !t.holds(n.Host, model.KindNode, nodeID(r.ID, n.Name), n.LeftIndex) {
 				e.nodeGone(n)
@@ -58,8 +58,7 @@ func (e *edit) depart(i int, why string) {
 		return
 	}
 	n := &e.r.Nodes[i]
-	n.LeftIndex = e.t.index
-	e.dirty = true
+	e.change(n).Remove(e.t.index)
 	e.t.reconfigure(e.r.Nodes) // the others forget it
 	e.t.touchAll(e.r.ID)
 	e.t.event(e.r.ID, n.Host, "node.stopping", "%s leaves %s: %s", n.Name, e.r.Name, why)
@@ -121,7 +120,7 @@ func (t *tx) holds(host, kind, id string, index uint64) bool {
 func (e *edit) nodeGone(n *model.Node) {
 	t := e.t
 	t.deleteDisk(n.Volume, api.CauseEnded)
-	n.LeftIndex = t.index
+	n.Remove(t.index)
 	t.touchDisk(n.Location())
 	e.setNode(n, model.NodeGone, "")
 }
@@ -156,8 +155,7 @@ func (e *edit) joined() {
 	for i := range e.r.Nodes {
 		n := &e.r.Nodes[i]
 		if n.Joining && n.State == model.NodeReady {
-			n.Joining = false
-			e.dirty = true
+			e.change(n).SetJoining(false)
 			if e.t.rules >= FormatFirstRelease {
 				e.t.touch(e.r.Nodes[0].Host) // which may now drain those that it relieves
 			}

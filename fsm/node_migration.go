@@ -31,7 +31,7 @@ func (r reader) movesLive(n *model.Node) bool {
 func (v *View) AwaitsDestination(n *model.Node) bool { return v.awaitsDestination(n) }
 
 func (r reader) awaitsDestination(n *model.Node) bool {
-	return n.Evict && n.Migration == nil && !n.Leaving && !n.Renews() && r.movesLive(n)
+	return n.Evict && n.Migration == nil && n.Admits(model.OpMigrate) && r.movesLive(n)
 }
 
 // alike reports whether all hosts that a node may move to can go on from its memory. Paravirtual ones count only where
@@ -113,13 +113,13 @@ func (e *edit) migrating() {
 		state, _ := t.nodeState(r, n)
 		if m.Switched {
 			if n.Generation != m.Generation || state == model.NodeReady || state == model.NodeBooting || state == model.NodeStopped {
-				n.Migration, e.dirty = nil, true
+				e.change(n).EndMigration(false)
 				t.touchAll(r.ID)
 			}
 			continue
 		}
 		if why := t.hindrance(r, n, state); why != "" {
-			e.giveUp(n, why)
+			e.abortMigration(n, false, why)
 			continue
 		}
 		rep, reported := first[reportRow](t.reader, tabReports, "id", key(m.To))
@@ -129,8 +129,7 @@ func (e *edit) migrating() {
 		case o.State == model.ObjArrived:
 			e.switchOver(n)
 		case o.State == model.ObjFailed:
-			n.Cold = true
-			e.giveUp(n, o.Message+"; it restarts on another host instead")
+			e.abortMigration(n, true, o.Message+"; it restarts on another host instead")
 		}
 	}
 }
@@ -182,13 +181,13 @@ func (r reader) disksOf(res *model.Reservation, n *model.Node) (out []*model.Dis
 	return out
 }
 
-// giveUp lets a node go on where it is. The other host may hold something of it until it has reported.
-func (e *edit) giveUp(n *model.Node, why string) {
+// abortMigration lets a node go on where it is. The other host may hold something of it until it has reported.
+func (e *edit) abortMigration(n *model.Node, failed bool, why string) {
 	t, r, to := e.t, e.r, n.Migration.To
 	t.event(r.ID, n.Host, "node.migration.aborted", "%s: %s does not migrate to host %s: %s", r.Name, n.Name, t.hostName(to), why)
-	n.Migration, e.dirty = nil, true
+	e.change(n).EndMigration(failed)
 	if n.Evict {
-		n.LeaveIndex = t.index // its scheduler is asked anew
+		n.DrainFrom(t.index) // its scheduler is asked anew
 	}
 	r.Vacate(to, t.index)
 	t.touchAll(r.ID)
@@ -200,8 +199,7 @@ func (e *edit) switchOver(n *model.Node) {
 	t, r, m := e.t, e.r, *n.Migration
 	t.touchAll(r.ID)
 	t.handOver(r, n, NodeMove{Host: m.To, User: m.User, Secret: m.Secret}, "it goes on there from its memory")
-	m.Switched = true
-	n.Migration, n.Power.BackBy, e.dirty = &m, t.now.Add(model.RestartMax), true
+	e.change(n).SwitchMigration(t.now)
 	t.rehold(r)
 }
 

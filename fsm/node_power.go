@@ -1,10 +1,6 @@
 package fsm
 
-import (
-	"time"
-
-	"vcn/fsm/model"
-)
+import "vcn/fsm/model"
 
 // States of a node that people restart or stop (NodePower):
 //
@@ -47,11 +43,11 @@ func (e *edit) powered() {
 		n := &e.r.Nodes[i]
 		if n.Power.Index != 0 {
 			if rep, ok := first[reportRow](e.t.reader, tabReports, "id", key(n.Host)); ok && rep.Applied >= n.Power.Index {
-				n.Power.Index, e.dirty = 0, true
+				e.change(n).PowerSeen()
 			}
 		}
 		if !n.Power.BackBy.IsZero() && n.Power.Index == 0 && n.State == model.NodeReady {
-			n.Power.BackBy, e.dirty = time.Time{}, true
+			e.change(n).EndRestart()
 		}
 	}
 }

@@ -22,7 +22,7 @@ func (e *edit) renewing() {
 		n := &e.r.Nodes[i]
 		switch {
 		case n.Renewal != nil && n.Power.Off:
-			if n.State == model.NodeStopped || n.Power.Retires() && !e.t.alive(n.Host) {
+			if n.State == model.NodeStopped || n.Power.OffCause() == model.OffDrained && !e.t.alive(n.Host) {
 				e.renew(i, "it is stopped")
 			}
 		case n.Renewal != nil:
@@ -30,8 +30,7 @@ func (e *edit) renewing() {
 				e.renew(i, why)
 			}
 		case n.Renewed && n.State == model.NodeReady:
-			n.Stay()
-			e.dirty = true
+			e.change(n).CancelMoves()
 			e.t.touch(e.r.Nodes[0].Host) // whose scheduler gives it jobs again
 			e.t.event(e.r.ID, n.Host, "node.reinstalled", "%s of %s is back, with a new disk", n.Name, e.r.Name)
 		}
@@ -55,7 +54,7 @@ func (e *edit) dequeue() {
 	for i := 1; i < len(e.r.Nodes); i++ {
 		n := &e.r.Nodes[i]
 		q := n.Queued
-		if q == nil || away >= q.AtOnce || n.Evict || ReinstallRefused(e.r, n) != "" {
+		if q == nil || away >= q.AtOnce || ReinstallRefused(e.r, n) != "" {
 			continue
 		}
 		away++
@@ -65,28 +64,25 @@ func (e *edit) dequeue() {
 
 // drain begins the renewal of a node whose turn has come.
 func (e *edit) drain(n *model.Node, disk *model.Volume, patience time.Duration) {
-	n.Queued, n.Renewal, n.LeaveIndex = nil, disk, e.t.index
+	e.change(n).BeginRenewal(disk, e.t.index)
 	if patience > 0 {
-		n.LeaveBy = e.t.now.Add(patience)
+		n.SetDeadline(e.t.now.Add(patience), n.LeaveDue)
 	}
-	e.dirty = true
 	e.t.touch(e.r.Nodes[0].Host) // whose scheduler drains it
 }
 
 // renew gives a node the disk that it was to get.
 func (e *edit) renew(i int, why string) {
 	t, n := e.t, &e.r.Nodes[i]
-	t.swapDisk(e.r, n, *n.Renewal)
-	n.Power = model.Power{}
+	t.swapDisk(e.r, e.change(n), *n.Renewal, true)
 	t.touchAll(e.r.ID)
 	t.event(e.r.ID, n.Host, "node.reinstalling", "%s of %s gets a new disk: %s", n.Name, e.r.Name, why)
 	e.node(i, t.nodeState)
-	e.dirty = true
 }
 
 // swapDisk replaces a node's volume by one of which the id and the credentials are given, or else are
 // derived. It is cloned from the latest edition of the old one's image, unless a rollout has another one.
-func (t *tx) swapDisk(r *model.Reservation, n *model.Node, v model.Volume) {
+func (t *tx) swapDisk(r *model.Reservation, n *model.Node, v model.Volume, start bool) {
 	v.Reservation, v.Node, v.Recipe = r.ID, n.Name, t.latest(r.Recipes[n.Appliance])
 	if old, ok := first[model.Volume](t.reader, tabVolumes, "id", key(n.Volume)); ok {
 		v.Recipe = t.recipeFor(r, n, old.Recipe)
@@ -95,30 +91,23 @@ func (t *tx) swapDisk(r *model.Reservation, n *model.Node, v model.Volume) {
 		}
 		t.deleteDisk(old.ID, api.CauseReplaced)
 	}
-	n.Stay()
-	n.Generation++
+	n.TakeDisk(v.ID, start)
 	v.Fit(n)
 	t.put(tabVolumes, &v)
 	t.keepImage(v.Recipe)
-	n.Volume, n.Renewed, n.Full = v.ID, true, ""
 }
 
 // ReinstallRefused says why a node cannot get a new disk in its present state. It is empty if
 // it can.
 func ReinstallRefused(r *model.Reservation, n *model.Node) string {
+	by := n.RefusedBy(model.OpReinstall)
 	switch {
 	case r.State != api.StateReady && r.State != api.StateActive:
 		return r.Name + " is " + string(r.State) + ": its nodes can get new disks only while it runs"
 	case n.Role != api.RoleWorker:
 		return frontendRefused(r, n)
-	case n.Leaving:
-		return n.Name + " is leaving " + r.Name
-	case n.Joining:
-		return n.Name + " is joining " + r.Name + ", with a new disk"
-	case n.Renewed:
-		return n.Name + " is getting a new disk already"
-	case n.Evict:
-		return n.Name + " is moving to another host"
+	case by == model.OpNewDisk:
+		return busyWith(r, n, by) + " already"
 	}
-	return ""
+	return busyWith(r, n, by)
 }

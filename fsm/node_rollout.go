@@ -136,8 +136,7 @@ func (e *edit) reconsider() {
 	for i := range e.r.Nodes {
 		n := &e.r.Nodes[i]
 		if n.ForRollout() && (e.r.Rollout == nil || !e.t.outdated(e.r, n) || e.t.unbuilt(e.r) != nil || e.t.awaitsFrontend(e.r, n)) {
-			n.Stay()
-			e.dirty = true
+			e.change(n).CancelMoves()
 			e.t.touch(e.r.Nodes[0].Host)
 		}
 	}
@@ -153,11 +152,12 @@ func (e *edit) rollOut() {
 	away := slices.ContainsFunc(r.Nodes, func(n model.Node) bool { return n.Renews() })
 	for i := 1; i < len(r.Nodes); i++ {
 		n := &r.Nodes[i]
-		turn := !away && !n.Power.Off && n.State != model.NodeLost && n.Queued == nil && ReinstallRefused(r, n) == ""
+		turn := !away && n.Queued == nil && n.Admits(model.OpRollout)
 		if !turn && !n.Renewed || !t.outdated(r, n) || t.awaitsFrontend(r, n) {
 			continue
 		}
-		away, n.Renewed = true, false
+		away = true
+		n.EndNewDisk()
 		e.drain(n, &model.Volume{}, r.Rollout.Patience)
 	}
 }
@@ -240,7 +240,7 @@ func (r reader) rollout(res *model.Reservation) *api.Rollout {
 // rollOut takes over the rollout of a change.
 func (c ReservationChange) rollOut(t *tx, r *model.Reservation) error {
 	if c.Reinstall {
-		r.Rollout, r.Nodes[0].Successor = nil, false
+		r.Rollout = nil
 	}
 	if c.Rollout == nil {
 		return nil

@@ -1,6 +1,10 @@
 package fsm
 
-import "vcn/fsm/model"
+import (
+	"fmt"
+
+	"vcn/fsm/model"
+)
 
 // A worker that leaves, or gets a new disk, shuts down before it loses its place or its disk. Its
 // jobs then get their signal, and the scheduler hears of it while it still knows the worker.
@@ -18,20 +22,24 @@ func (e *edit) retire(i int, why string) bool {
 	if o, ok := t.object(n.Host, model.KindNode, nodeID(e.r.ID, n.Name)); !ok || o.State != model.ObjReady && o.State != model.ObjBooting {
 		return true
 	}
-	n.Power = model.Power{Off: true, Restarts: n.Power.Restarts, Last: model.Retired, Index: t.index}
-	e.dirty = true
-	t.touch(n.Host)
-	t.event(e.r.ID, n.Host, "node.stop", "%s of %s shuts down: %s", n.Name, e.r.Name, why)
-	e.node(i, t.nodeState)
+	e.shutDown(i, model.OffDrained, fmt.Sprintf("%s of %s shuts down: %s", n.Name, e.r.Name, why))
 	return false
+}
+
+// shutDown powers a node off for its operation, with the text of an event.
+func (e *edit) shutDown(i int, cause model.OffCause, text string) {
+	n := e.change(&e.r.Nodes[i])
+	n.ShutDown(cause, e.t.index)
+	e.t.touch(n.Host)
+	e.t.event(e.r.ID, n.Host, "node.stop", "%s", text)
+	e.node(i, e.t.nodeState)
 }
 
 // recall starts the workers again that were shut down, and are to stay as they are after all.
 func (e *edit) recall() {
 	for i := range e.r.Nodes {
-		if n := &e.r.Nodes[i]; n.Power.Retires() && !n.Leaving && n.Renewal == nil {
-			n.Power = model.Power{Restarts: n.Power.Restarts + 1, Last: "started again: it stays", Index: e.t.index}
-			e.dirty = true
+		if n := &e.r.Nodes[i]; n.Power.OffCause() == model.OffDrained && !n.Leaving && n.Renewal == nil {
+			e.change(n).Restart("started again: it stays", e.t.index)
 			e.t.touch(n.Host)
 		}
 	}

@@ -117,7 +117,7 @@ func (t *tx) closeApproval(id string, state api.ApprovalState, d model.Decision,
 		return fmt.Errorf("request for approval %q: %w", id, ErrNoHold)
 	}
 	a := *old
-	a.State, a.Closed, a.Held, a.Decision, a.Reservation = state, t.now, false, model.Decision{clip(d.By), clip(d.Reason)}, reservation
+	a.State, a.Closed, a.Held, a.Decision, a.Reservation = state, t.now, false, model.Decision{By: clip(d.By), Reason: clip(d.Reason)}, reservation
 	t.put(tabApprovals, &a)
 	text := strings.TrimSuffix(by(string(state), d.By)+": "+a.Decision.Reason, ": ")
 	t.eventOf(a.Project, "", "", "approval."+string(state), "the request for %s of project %s is %s", a.Offer.Name, a.Project, text)

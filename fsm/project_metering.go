@@ -144,9 +144,6 @@ func (r metered) rateOf(i int) Sum {
 	return s
 }
 
-// RateOf returns what one second of the slot books.
-func RateOf(r *model.Reservation) Sum { return metered{Reservation: r}.rate() }
-
 func (r metered) rate() (s Sum) {
 	for i := range r.Nodes {
 		s = s.Plus(r.rateOf(i), 1)
@@ -243,7 +240,7 @@ func (t *tx) owe(was, r *model.Reservation) {
 	begins := r.State == api.StateProvisioning && (was.State == api.StateBooked || was.Metered.IsZero())
 	for i := range r.Nodes {
 		switch n := &r.Nodes[i]; {
-		case !r.Running() && !r.InGrace(), n.Power.Off && !n.Power.LeavesHost(), n.State == model.NodeReady, n.State == model.NodeDraining:
+		case !r.Running() && !r.InGrace(), n.Power.Off && n.Power.OffCause() != model.OffEvicted, n.State == model.NodeReady, n.State == model.NodeDraining:
 			n.Owed = time.Time{}
 		case begins, n.Joining && i >= len(was.Nodes), t.atFault(r, n):
 			n.Owed = Forever
@@ -256,5 +253,5 @@ func (t *tx) owe(was, r *model.Reservation) {
 // atFault reports whether vcn is known to keep a node from being ready: a host of it or of its disks is
 // lost, or it is moved. A guest itself can make its node off, paused or failing, so these prove nothing.
 func (t *tx) atFault(r *model.Reservation, n *model.Node) bool {
-	return n.State == model.NodeLost || n.Power.LeavesHost() || n.Migration != nil && n.Migration.Switched || t.disksAway(r, n) != ""
+	return n.State == model.NodeLost || n.Power.OffCause() == model.OffEvicted || n.Migration != nil && n.Migration.Switched || t.disksAway(r, n) != ""
 }

@@ -177,7 +177,7 @@ func TestWaitlistedReservationIsCheckedWhenItIsBooked(t *testing.T) {
 	r := w.must(c).Reservation
 	claim := func(start time.Time) ReservationClaim {
 		return ReservationClaim{ID: r.ID, Modified: r.Modified, Start: start, End: start.Add(time.Hour), Provision: start,
-			Seats: []model.Seat{{"a", "a"}, {"b", "b"}, {"c", "b"}}}
+			Seats: []model.Seat{{Host: "a", Storage: "a"}, {Host: "b", Storage: "b"}, {Host: "c", Storage: "b"}}}
 	}
 	w.beyondQuota(claim(w.now.Add(time.Hour)), "needs 1 cluster")
 	w.must(claim(w.get("r1").End))

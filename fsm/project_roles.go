@@ -14,7 +14,7 @@ import (
 //	Member                           somebody has added the person
 //	Project.Groups × Person.Groups   a rule names one of the person's groups
 //
-// Many commands write these rows. followRoles runs after each of them, so none can forget what
+// Many commands write these rows. reconcileRoles runs after each of them, so none can forget what
 // depends on a role.
 
 // RolesOf returns a person's role in each of their projects, by project.
@@ -43,9 +43,9 @@ func (v *View) RoleIn(project, person string) api.ProjectRole {
 	return v.standing(project, person).Role
 }
 
-// followRoles ends the tokens whose makers have lost their role by the writes of a command, and notes
+// reconcileRoles ends the tokens whose makers have lost their role by the writes of a command, and notes
 // that accounts may be behind.
-func (t *tx) followRoles() {
+func (t *tx) reconcileRoles() {
 	var makers []string // prefixes in the index of tokens by maker
 	for _, w := range t.writes {
 		if movesAccounts(w) {

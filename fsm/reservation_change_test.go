@@ -247,7 +247,7 @@ func TestWorkerWhoseDeadlineIsOverIsDrainedWhateverElseChanges(t *testing.T) {
 
 func TestChangeThatComesAgainUnderItsKeyIsMadeOnce(t *testing.T) {
 	w, c := running(t)
-	c.End, c.Requested = c.End.Add(time.Hour), model.Requested{"k", []byte("longer")}
+	c.End, c.Requested = c.End.Add(time.Hour), model.Requested{Key: "k", RequestHash: []byte("longer")}
 	again := c
 	again.End = c.End.Add(time.Hour)
 	first := w.must(c).Reservation
@@ -267,7 +267,7 @@ func TestChangeThatComesAgainUnderItsKeyIsMadeOnce(t *testing.T) {
 
 func TestRefusedChangeMayBeMadeLaterUnderItsKey(t *testing.T) {
 	w, c := running(t)
-	c.Requested = model.Requested{"k", []byte("longer")}
+	c.Requested = model.Requested{Key: "k", RequestHash: []byte("longer")}
 	bad := c
 	bad.Modified--
 	if res := w.do(bad); !errors.Is(res.Err, ErrChanged) {
@@ -413,7 +413,7 @@ func TestWhoWasPassedTooOftenInTheWaitlistLetsNobodyBy(t *testing.T) {
 	claim := func(r model.Reservation, in time.Duration) error {
 		start := w.now.Add(in)
 		return w.do(ReservationClaim{ID: r.ID, Modified: r.Modified, Start: start, End: start.Add(time.Hour), Provision: start,
-			Seats: []model.Seat{{"a", "a"}, {"b", "b"}, {"c", "b"}}, Passed: []string{"r1"}}).Err
+			Seats: []model.Seat{{Host: "a", Storage: "a"}, {Host: "b", Storage: "b"}, {Host: "c", Storage: "b"}}, Passed: []string{"r1"}}).Err
 	}
 	first := wait("first")
 	for i := range model.PassedMax {
@@ -444,7 +444,7 @@ func TestWhoWasPassedTooOftenInTheWaitlistLetsNobodyBy(t *testing.T) {
 		t.Fatalf("counted %d times", got.Wait.Passed)
 	}
 	if res := w.do(ReservationClaim{ID: r.ID, Modified: r.Modified, Start: w.now.Add(25 * time.Hour), End: w.now.Add(26 * time.Hour), Provision: w.now.Add(25 * time.Hour),
-		Seats: []model.Seat{{"a", "a"}, {"b", "b"}, {"c", "b"}}}); !errors.Is(res.Err, ErrInvalid) {
+		Seats: []model.Seat{{Host: "a", Storage: "a"}, {Host: "b", Storage: "b"}, {Host: "c", Storage: "b"}}}); !errors.Is(res.Err, ErrInvalid) {
 		t.Fatalf("claimed outside its window: %v", res.Err)
 	}
 }
@@ -457,7 +457,7 @@ func TestPromiseOnADeadHostSaysSoUntilItIsReseated(t *testing.T) {
 	if len(r.Conditions) != 1 || r.Conditions[0].Type != model.CondMissing {
 		t.Fatalf("conditions %+v", r.Conditions)
 	}
-	w.must(ReservationReseat{Moves: []Move{{"r1", r.Modified, []model.Seat{{"a", "b"}, {"b", "b"}}}}, Why: "host-c is dead"})
+	w.must(ReservationReseat{Moves: []Move{{"r1", r.Modified, []model.Seat{{Host: "a", Storage: "b"}, {Host: "b", Storage: "b"}}}}, Why: "host-c is dead"})
 	r = w.get("r1")
 	if len(r.Conditions) != 1 || r.Conditions[0].Type != model.CondChanged || r.Nodes[1].Host != "b" {
 		t.Fatalf("conditions %+v, nodes %+v", r.Conditions, r.Nodes)
@@ -468,7 +468,7 @@ func TestQuestionThatComesAgainUnderItsKeyHoldsOnce(t *testing.T) {
 	w := formed(t)
 	ask := func(id, hash string) error {
 		r := w.lab("lab").Reservations[0]
-		return w.do(HoldPlace{Hold: model.Hold{ID: id, Project: "studio", Requested: model.Requested{"k", []byte(hash)}, Expires: w.now.Add(30 * time.Minute),
+		return w.do(HoldPlace{Hold: model.Hold{ID: id, Project: "studio", Requested: model.Requested{Key: "k", RequestHash: []byte(hash)}, Expires: w.now.Add(30 * time.Minute),
 			Offers: []model.HeldOffer{{ID: id + "-1", Spec: r.Spec, Parts: []model.Promise{{Start: r.Start, End: r.End, Provision: r.Provision, Nodes: r.Nodes}}}}}}).Err
 	}
 	held := func() string {

@@ -153,7 +153,7 @@ func (t *tx) giveVolumes(r *model.Reservation, vols []model.Volume) error {
 			}
 			if r.Kept {
 				row := *old
-				n.Generation++
+				n.Fence(0)
 				row.Generation = n.Generation
 				t.put(tabVolumes, &row)
 			}
@@ -171,7 +171,7 @@ func (t *tx) giveVolumes(r *model.Reservation, vols []model.Volume) error {
 		case exists:
 			// The disk of a cluster that was parked: other credentials, one
 			// generation on, the same content.
-			n.Generation++
+			n.Fence(0)
 			row.Made, row.ImageDigest, row.Recipe = old.Made, old.ImageDigest, old.Recipe
 		case row.Recipe == "":
 			return invalid("volume %s: appliance %s has no recipe", v.ID, n.Appliance)

@@ -149,9 +149,7 @@ func (t *tx) checkPromise(r *model.Reservation) error {
 
 // normalize sets what the FSM keeps itself.
 func normalize(r *model.Reservation, now time.Time) {
-	if r.State != api.StateWaitlisted {
-		r.State, r.Wait = api.StateBooked, nil
-	}
+	enter(r)
 	r.Outcome, r.NodesGone, r.EndIndex, r.Freed, r.Vacated = "", false, 0, nil, nil
 	r.Start, r.End, r.Provision = r.Start.UTC(), r.End.UTC(), r.Provision.UTC()
 	r.Created, r.ReadyAt, r.Closed = now, time.Time{}, time.Time{}
@@ -161,19 +159,8 @@ func normalize(r *model.Reservation, now time.Time) {
 	r.Notices, r.Warned, r.StopAt = nil, passedWarnings(r, now), time.Time{}
 	r.Conditions, r.Phases, r.Periods, r.HomeVolume, r.Rollout = nil, nil, nil, "", nil
 	for i := range r.Nodes {
-		fresh(&r.Nodes[i], now)
+		r.Nodes[i].Reset(now)
 	}
-}
-
-// fresh is a node before anything of it exists.
-func fresh(n *model.Node, now time.Time) {
-	n.State, n.Since, n.Message = model.NodeWaiting, now, ""
-	n.Volume, n.PrivateMAC, n.PrivateIP, n.PublicMAC, n.PublicIP = "", "", "", "", ""
-	n.Leaving, n.LeaveBy, n.LeaveDue, n.LeaveIndex, n.LeftIndex, n.Joining = false, time.Time{}, false, 0, 0, false
-	n.Power, n.Renewal, n.Renewed = model.Power{}, nil, false
-	n.Migration, n.Cold, n.Queued = nil, false, nil
-	n.Lag, n.Full, n.Successor, n.Unrenewed, n.Stalls = model.Lag{}, "", false, "", 0
-	n.Until, n.ToEnd, n.Quiet = time.Time{}, false, false
 }
 
 // enlist puts a reservation into the waitlist.

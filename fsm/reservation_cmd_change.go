@@ -175,7 +175,7 @@ func (c ReservationChange) waiting(t *tx, r *model.Reservation) error {
 	passed := r.Wait.Passed
 	r.Nodes, r.Lead, r.Grace = slices.Clone(c.Nodes), c.Lead, c.Grace
 	for i := range r.Nodes {
-		fresh(&r.Nodes[i], t.now)
+		r.Nodes[i].Reset(t.now)
 	}
 	if err := t.waits(r, c.Wait); err != nil {
 		return err
@@ -198,7 +198,7 @@ func (c ReservationChange) promise(t *tx, r *model.Reservation) error {
 		}
 		r.Nodes = slices.Clone(c.Nodes)
 		for i := range r.Nodes {
-			fresh(&r.Nodes[i], t.now)
+			r.Nodes[i].Reset(t.now)
 		}
 	}
 	if err := t.checkPromise(r); err != nil {
@@ -312,8 +312,8 @@ func (c ReservationChange) join(t *tx, r *model.Reservation) error {
 		if r.Recipes[n.Appliance] == "" && c.Recipes[n.Appliance] == "" {
 			return invalid("node %s is of appliance %q, which has no recipe", n.Name, n.Appliance)
 		}
-		fresh(&n, t.now)
-		n.Joining = true
+		n.Reset(t.now)
+		n.SetJoining(true)
 		if err := t.checkSeat(&n); err != nil {
 			return err
 		}
@@ -350,11 +350,8 @@ func (c ReservationChange) leave(t *tx, r *model.Reservation) error {
 		case leaves && n.Role != api.RoleWorker:
 			return invalid("node %s is no worker", n.Name)
 		case leaves:
-			if !n.Leaving {
-				n.LeaveIndex = t.index
-			}
-			n.Leaving, n.LeaveBy, n.LeaveDue = true, at, t.rules >= FormatFirstRelease && !at.IsZero() && !at.After(t.now)
-			n.Renewal, n.Renewed, n.Evict, n.Queued = nil, false, false, nil
+			n.BeginLeave(t.index)
+			n.SetDeadline(at, t.rules >= FormatFirstRelease && !at.IsZero() && !at.After(t.now))
 			delete(by, n.Name)
 		case n.Renews() && i == 0:
 		case n.Renews():
@@ -362,10 +359,7 @@ func (c ReservationChange) leave(t *tx, r *model.Reservation) error {
 		case n.LeftIndex != 0:
 			return fmt.Errorf("node %s has been stopped to leave: %w", n.Name, ErrState)
 		default:
-			n.Leaving, n.LeaveBy, n.LeaveDue, n.LeaveIndex = false, time.Time{}, false, 0
-			if n.Evict {
-				n.LeaveIndex = t.index
-			}
+			n.CancelLeave(t.index)
 			if n.Role == api.RoleWorker {
 				staying++
 			}
@@ -387,14 +381,11 @@ func (c ReservationChange) reinstall(t *tx, r *model.Reservation) error {
 		if n.Leaving || n.Extra() {
 			return fmt.Errorf("node %s is leaving, or is an extra worker: %w", n.Name, ErrState)
 		}
-		n.Stay()
 		t.deleteDisk(n.Volume, api.CauseReplaced)
-		n.Volume = ""
-		n.Generation++
-		n.State, n.Since, n.Message, n.Power = model.NodeWaiting, t.now, "", model.Power{}
-		n.Lag, n.Full, n.Owed, n.Stalls = model.Lag{}, "", time.Time{}, 0
+		n.Reprovision(t.now)
 	}
-	r.State, r.Message, r.ReadyAt = api.StateProvisioning, "being installed anew", time.Time{}
+	t.setState(r, api.StateProvisioning)
+	r.Message, r.ReadyAt = "being installed anew", time.Time{}
 	r.Phases, r.Waiting = firstPhases(t.now), api.Waiting{}
 	r.ParkedAt, r.ParkedUntil = time.Time{}, time.Time{} // those disks are no more
 	return nil

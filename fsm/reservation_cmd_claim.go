@@ -47,7 +47,8 @@ func (c ReservationClaim) apply(t *tx) error {
 	}
 	waiting := r.Created
 	waited := t.now.Sub(r.Created).Round(time.Second)
-	r.State, r.Wait, r.Message = api.StateBooked, nil, ""
+	t.setState(r, api.StateBooked)
+	r.Wait, r.Message = nil, ""
 	r.Start, r.End, r.Provision, r.Lead = c.Start.UTC(), c.End.UTC(), c.Provision.UTC(), c.Lead
 	r.Asap = c.Asap
 	r.Warned = passedWarnings(r, t.now)

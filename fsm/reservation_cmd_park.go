@@ -67,7 +67,8 @@ func parkAt(r *model.Reservation, now time.Time, keep time.Duration) {
 
 // park begins to end a reservation whose slot parkAt has ended.
 func (t *tx) park(r *model.Reservation, why string) error {
-	r.State, r.Outcome = api.StateEnding, api.StateParked
+	t.setState(r, api.StateEnding)
+	r.Outcome = api.StateParked
 	if err := t.rebook(r.ID, bookingsOf(r)); err != nil {
 		return err
 	}
@@ -122,7 +123,8 @@ func (t *tx) parked(r *model.Reservation) {
 	if model.Resumed(r) { // it was not to be parked now, or not yet
 		until = keptUntil(r, t.now)
 	}
-	r.State, r.Outcome, r.Kept, r.Bound = api.StateParked, "", true, false
+	t.setState(r, api.StateParked)
+	r.Outcome, r.Kept, r.Bound = "", true, false
 	// Not later than its end, also if a dead host held it up for longer than it was
 	// to be parked: what it holds must be some span of time, to be known to its hosts.
 	r.ParkedAt, r.ParkedUntil, r.StopAt = model.Earliest(t.now, r.End.Add(r.Grace)), until, time.Time{}
@@ -130,11 +132,7 @@ func (t *tx) parked(r *model.Reservation) {
 	r.VLAN, r.Subnet, r.Conditions, r.Notices, r.NodesGone, r.EndIndex, r.Vacated = 0, "", nil, nil, false, 0, nil
 	closePhases(r, t)
 	for i := range r.Nodes {
-		n := &r.Nodes[i]
-		n.Host, n.PrivateMAC, n.PrivateIP, n.PublicMAC, n.PublicIP = "", "", "", "", ""
-		n.State, n.Since, n.Message, n.Joining, n.Power = model.NodeGone, t.now, "", false, model.Power{}
-		n.Stay()
-		n.Migration = nil
+		r.Nodes[i].Park(t.now)
 	}
 	t.touchAll(r.ID)
 	t.dropLostDisks(r)
@@ -151,10 +149,12 @@ func (t *tx) parked(r *model.Reservation) {
 func (t *tx) parkAgain(r *model.Reservation, why string) {
 	t.touchAll(r.ID)
 	r.ParkedUntil = keptUntil(r, t.now)
-	r.State, r.Message, r.Conditions = api.StateParked, why, nil
+	t.setState(r, api.StateParked)
+	r.Message, r.Conditions = why, nil
 	for i := range r.Nodes {
 		n := &r.Nodes[i]
-		n.Host, n.State, n.Since = "", model.NodeGone, t.now
+		n.Host = ""
+		n.SetState(model.NodeGone, n.Message, t.now)
 	}
 	t.dropLostDisks(r)
 	t.rehold(r)

@@ -46,7 +46,8 @@ func (c ReservationResume) apply(t *tx) error {
 	if c.Spec.KeepAddress != r.Spec.KeepAddress {
 		return invalid("whether reservation %s keeps its address cannot change", r.ID)
 	}
-	r.State, r.Spec, r.Zone, r.Message = api.StateBooked, c.Spec, c.Zone, ""
+	t.setState(r, api.StateBooked)
+	r.Spec, r.Zone, r.Message = c.Spec, c.Zone, ""
 	r.Start, r.End, r.Provision = c.Start.UTC(), c.End.UTC(), c.Provision.UTC()
 	r.Lead, r.Grace, r.Asap, r.ReadyAt, r.Phases = c.Lead, c.Grace, c.Asap, time.Time{}, nil
 	r.Warned = passedWarnings(r, t.now)
@@ -54,7 +55,7 @@ func (c ReservationResume) apply(t *tx) error {
 		return err
 	}
 	for i := range r.Nodes {
-		r.Nodes[i].State, r.Nodes[i].Since = model.NodeWaiting, t.now
+		r.Nodes[i].SetState(model.NodeWaiting, r.Nodes[i].Message, t.now)
 	}
 	if err := t.reseat(r, c.Seats); err != nil {
 		return err

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"vcn/api"
@@ -30,9 +29,6 @@ import (
 // still runs is unknown. What was booked on the other hosts is free as soon as
 // each of them is clean.
 
-// heldBack begins the part of Message that says who is waited for.
-const heldBack = "; held back: "
-
 // end begins ending, with the outcome and reason, at once.
 func (t *tx) end(r *model.Reservation, outcome api.State, why string) {
 	t.endBy(r, outcome, why, time.Time{})
@@ -40,7 +36,8 @@ func (t *tx) end(r *model.Reservation, outcome api.State, why string) {
 
 // endBy begins ending, with a grace until stop if that is still to come.
 func (t *tx) endBy(r *model.Reservation, outcome api.State, why string, stop time.Time) {
-	r.State, r.Outcome, r.Message = api.StateEnding, outcome, why
+	t.setState(r, api.StateEnding)
+	r.Outcome, r.Message = outcome, why
 	r.EndIndex, r.NodesGone, r.HomesStay = t.index, false, t.homesStay(r)
 	r.Conditions, r.StopAt, r.FrontendStops = nil, time.Time{}, false
 	if stop.After(t.now) {
@@ -280,17 +277,15 @@ func (e *edit) holdBack(waiting []string) {
 			dead = append(dead, "host "+h.Name+" is "+h.Status)
 		}
 	}
-	reason, _, _ := strings.Cut(e.r.Message, heldBack)
-	message, cond := reason, ""
+	cond := ""
 	if len(dead) > 0 {
 		what := "deleting its volumes"
 		if e.r.VLAN != 0 {
 			what = fmt.Sprintf("VLAN %d", e.r.VLAN)
 		}
 		cond = fmt.Sprintf("%s is held back until a report: %s", what, fewOf(dead))
-		message = reason + heldBack + cond
 	}
-	if message != e.r.Message {
+	if message := e.r.EndMessage(cond); message != e.r.Message {
 		e.r.Message = message
 		e.dirty = true
 	}
@@ -307,17 +302,17 @@ func (t *tx) close(r *model.Reservation) {
 		t.deleteDisk(v.ID, api.CauseEnded)
 	}
 	t.unbookAll(r.ID)
-	r.State, r.Closed, r.Conditions, r.Rollout = r.Outcome, t.now, nil, nil
+	t.setState(r, r.Outcome)
+	r.Closed, r.Conditions, r.Rollout = t.now, nil, nil
 	if r.Secrets = hostKey(r.Secrets); t.rules < FormatSecondRelease {
 		r.Secrets = nil
 	}
 	r.Notices, r.Kept, r.Wait, r.StopAt, r.Vacated = nil, false, nil, time.Time{}, nil
 	for i := range r.Nodes {
 		n := &r.Nodes[i]
-		n.Power, n.Renewal, n.Renewed, n.Evict = model.Power{}, nil, false, false
-		n.Migration, n.Cold, n.Queued = nil, false, nil
+		n.EndOperations()
 		if n.State != model.NodeGone {
-			n.State, n.Since, n.Message = model.NodeGone, t.now, ""
+			n.SetState(model.NodeGone, "", t.now)
 		}
 	}
 	closePhases(r, t)

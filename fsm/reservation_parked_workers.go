@@ -35,8 +35,8 @@ func (c ReservationChange) keptWorkers(t *tx, r *model.Reservation) error {
 				return err
 			}
 		}
-		if fresh(&n, t.now); r.State == api.StateParked {
-			n.State = model.NodeGone
+		if n.Reset(t.now); r.State == api.StateParked {
+			n.SetState(model.NodeGone, "", t.now)
 		}
 		nodes = append(nodes, n)
 	}

@@ -2,7 +2,6 @@ package fsm
 
 import (
 	"slices"
-	"strings"
 	"time"
 
 	"vcn/api"
@@ -115,7 +114,7 @@ func endPeriod(p *model.Period, r *model.Reservation, now time.Time) {
 	}
 	p.Count(at)
 	p.End = at
-	p.Reason, _, _ = strings.Cut(r.Message, heldBack)
+	p.Reason = r.EndReason()
 }
 
 // fewPeriods joins the first two periods while there are more than PeriodsMax. It keeps

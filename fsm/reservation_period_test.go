@@ -119,10 +119,10 @@ func TestOldPeriodsBecomeOneAndLoseNothingThatRan(t *testing.T) {
 	var list []model.Period
 	for i := range model.PeriodsMax + 3 {
 		at := epoch.Add(time.Duration(i) * time.Hour)
-		list = append(list, model.Period{Start: at, End: at.Add(time.Minute), Reason: "parked", Ran: model.Ran{60, 180, 360, 60}})
+		list = append(list, model.Period{Start: at, End: at.Add(time.Minute), Reason: "parked", Ran: model.Ran{Seconds: 60, NodeSeconds: 180, CPUSeconds: 360, MemoryMiBSeconds: 60}})
 	}
 	few := fewPeriods(list)
-	if len(few) != model.PeriodsMax || !few[0].Start.Equal(epoch) || !few[0].End.Equal(list[3].End) || few[0].Ran != (model.Ran{240, 720, 1440, 240}) || few[1] != list[4] {
+	if len(few) != model.PeriodsMax || !few[0].Start.Equal(epoch) || !few[0].End.Equal(list[3].End) || few[0].Ran != (model.Ran{Seconds: 240, NodeSeconds: 720, CPUSeconds: 1440, MemoryMiBSeconds: 240}) || few[1] != list[4] {
 		t.Errorf("%d periods, the first one %+v", len(few), few[0])
 	}
 }

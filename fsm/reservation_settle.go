@@ -75,6 +75,12 @@ type edit struct {
 	reporter string     // see settleAfter
 }
 
+// change returns the node for a transition, and has the record saved.
+func (e *edit) change(n *model.Node) *model.Node {
+	e.dirty = true
+	return n
+}
+
 // apart reports whether node i is a worker that nothing is being done to, and that the reporter knows nothing of.
 // A large cluster gets many reports, so the work for one must not grow with its nodes.
 func (e *edit) apart(i int) bool {
@@ -84,7 +90,9 @@ func (e *edit) apart(i int) bool {
 		!n.Leaving && !n.Evict && !n.Renewed && n.Renewal == nil && n.Migration == nil && n.Power.Index == 0
 }
 
-// up settles a reservation that is provisioning, ready or active.
+// up settles a reservation that is provisioning, ready or active. Operations that have lost their reason end first.
+// Then nodes get their states, and operations advance: joins before the leaves that wait for them, and evictions last,
+// because they yield to all others. The rest only sums up the nodes.
 func (e *edit) up() {
 	e.migrating()
 	e.reconsider()
@@ -111,7 +119,7 @@ func (e *edit) up() {
 	}
 	e.booting()
 	e.vacated()
-	e.following()
+	e.configLag()
 	e.plugging()
 	e.t.formatted(e.r)
 	e.fullDisks()
@@ -141,7 +149,8 @@ func (e *edit) vacated() {
 func (e *edit) ready() {
 	t, r := e.t, e.r
 	e.dirty = true
-	r.State, r.ReadyAt, r.Message = api.StateReady, t.now, ""
+	t.setState(r, api.StateReady)
+	r.ReadyAt, r.Message = t.now, ""
 	for i := range r.Phases {
 		if r.Phases[i].End == nil {
 			r.Phases[i].End = &t.now
@@ -162,141 +171,8 @@ func (e *edit) ready() {
 }
 
 func (t *tx) activate(r *model.Reservation) {
-	r.State = api.StateActive
+	t.setState(r, api.StateActive)
 	t.event(r.ID, "", "reservation.active", "%s is active until %s", r.Name, r.End.Format(time.RFC3339))
-}
-
-// node gives one node the state that find returns, and writes an event if that is another one.
-func (e *edit) node(i int, find func(*model.Reservation, *model.Node) (state, message string)) {
-	n := &e.r.Nodes[i]
-	state, message := find(e.r, n)
-	message = clip(message)
-	if state == n.State && message == n.Message {
-		return
-	}
-	if state != n.State {
-		e.tellStep(n, state, message)
-		n.State, n.Since = state, e.t.now
-	}
-	n.Message = message
-	e.dirty, e.progress = true, e.progress || e.r.Awaits(n)
-}
-
-// nodeState returns the state of a node that is to run, by what its hosts have reported.
-func (t *tx) nodeState(r *model.Reservation, n *model.Node) (state, message string) {
-	if why := t.lost(n); why != "" {
-		return model.NodeLost, why
-	}
-	if state, message, ok := t.powerState(r, n); ok {
-		return state, message
-	}
-	waitsFor := ""
-	if o, ok := t.object(n.Host, model.KindNode, nodeID(r.ID, n.Name)); ok && o.Generation == n.Generation {
-		switch o.State {
-		case model.ObjWaiting:
-			if t.rules >= formatThirdRelease && !strings.HasPrefix(o.Message, "volume ") { // of that the state knows better
-				waitsFor = o.Message
-			}
-		case model.ObjReady:
-			if t.rules < formatThirdRelease {
-				return model.NodeReady, ""
-			}
-			return model.NodeReady, o.Message
-		case model.ObjBooting:
-			return model.NodeBooting, o.Message
-		case model.ObjStopping:
-			return model.NodeStopping, o.Message
-		case model.ObjWorking:
-			return model.NodeStarting, o.Message
-		case model.ObjPaused, model.ObjOff, model.ObjFailed:
-			if why := t.blocked(r, n); why != "" {
-				return model.NodeStarting, why
-			}
-			return model.NodeStarting, strings.TrimSuffix(o.State+": "+o.Message, ": ")
-		}
-	}
-	if ok, _ := t.volumeReady(n.Volume, n.Generation); ok {
-		if n.Role == api.RoleFrontend {
-			if why := t.dataWait(r); why != "" {
-				return model.NodeVolume, why
-			}
-		}
-		return model.NodeStarting, waitsFor
-	}
-	if digest, why := t.imageFor(n.Volume); digest == "" {
-		return model.NodeWaiting, why
-	}
-	v, ok := first[model.Volume](t.reader, tabVolumes, "id", key(n.Volume))
-	if !ok {
-		return model.NodeVolume, ""
-	}
-	if why := t.cutsOff(v); why != "" {
-		return model.NodeVolume, why
-	}
-	if o, ok := t.diskReport(&v.Disk); ok {
-		return model.NodeVolume, o.Message
-	}
-	return model.NodeVolume, ""
-}
-
-// lost says why nobody knows whether a node runs: its host is dead, or has come back and not
-// reported since. It is empty if that is known.
-func (t *tx) lost(n *model.Node) string {
-	h, err := t.host(n.Host)
-	if err != nil {
-		return err.Error()
-	}
-	if h.Status != model.HostAlive {
-		return strings.TrimSuffix("host "+h.Name+" is "+h.Status+"; "+n.Stays, "; ")
-	}
-	if n.State != model.NodeLost {
-		return ""
-	}
-	rep, ok := first[reportRow](t.reader, tabReports, "id", key(h.ID))
-	if !ok || rep.Time.Before(h.StatusSince) {
-		return "host " + h.Name + " is back and has not reported yet"
-	}
-	return ""
-}
-
-func nodeID(reservation, node string) string { return reservation + "/" + node }
-
-// volumeReady reports whether a volume is served under a generation. If it is not, the text says
-// how far it is.
-func (r reader) volumeReady(id string, generation uint64) (bool, string) {
-	v, ok := first[model.Volume](r, tabVolumes, "id", key(id))
-	if !ok {
-		return false, "volume " + id + " does not exist"
-	}
-	if why := r.unserved(&v.Disk, generation); why != "" {
-		return false, "volume " + id + why
-	}
-	return true, ""
-}
-
-// imageFor returns the digest of the image from which a volume is cloned, or will be. While there
-// is no image, why says how far it is.
-func (r reader) imageFor(volume string) (digest, why string) {
-	v, ok := first[model.Volume](r, tabVolumes, "id", key(volume))
-	if !ok {
-		return "", "volume " + volume + " does not exist"
-	}
-	if v.ImageDigest != "" {
-		return v.ImageDigest, ""
-	}
-	i, ok := first[model.Image](r, tabImages, "id", key(v.Recipe))
-	if !ok {
-		return "", "the image is unknown"
-	}
-	switch {
-	case i.Digest != "":
-		return i.Digest, ""
-	case i.Failure != "" && i.State != model.ImageFailed:
-		return "", "image of " + i.Appliance + " is " + i.State + " again; it failed " + i.Failure
-	case i.Failure != "":
-		return "", "image of " + i.Appliance + " failed " + i.Failure
-	}
-	return "", "image of " + i.Appliance + " is " + i.State
 }
 
 // condition sets a condition. An empty message clears it.
@@ -413,7 +289,8 @@ func fewOf(list []string) string {
 
 // provision makes a booked reservation provisioning.
 func (t *tx) provision(r *model.Reservation) {
-	r.State, r.Message, r.Conditions = api.StateProvisioning, "", nil
+	t.setState(r, api.StateProvisioning)
+	r.Message, r.Conditions = "", nil
 	r.Phases = firstPhases(t.now)
 	t.event(r.ID, "", "reservation.provisioning", "%s: provisioning %d nodes begins", r.Name, len(r.Nodes))
 	t.save(r)

@@ -88,10 +88,10 @@ func (t *tx) passing(r *model.Reservation) {
 	for i := range r.Nodes {
 		n := &r.Nodes[i]
 		if !n.Power.BackBy.After(t.now) {
-			n.Power.BackBy = time.Time{} // from now on it is missed
+			n.EndRestart()
 		}
 		if n.Drains() && !n.LeaveBy.IsZero() && !n.LeaveBy.After(t.now) {
-			n.LeaveDue = true
+			n.SetDeadline(n.LeaveBy, true)
 			if t.rules >= FormatFirstRelease {
 				t.touch(r.Nodes[0].Host) // which may have to drain it now
 			}

@@ -64,7 +64,7 @@ func (c RotationStep) apply(t *tx) error {
 		}
 		k.Other, k.Link = c.Next, c.Link
 	case api.PhaseUse:
-		k.Handovers = append([]model.Handover{{k.Used.CACert, k.Link}}, k.Handovers[:min(len(k.Handovers), handoversMax-1)]...)
+		k.Handovers = append([]model.Handover{{Former: k.Used.CACert, Link: k.Link}}, k.Handovers[:min(len(k.Handovers), handoversMax-1)]...)
 		k.Used, k.Other, k.Link, m.GossipKey = k.Other, k.Used, nil, nil
 	case api.PhaseWithdraw:
 		k.Other = model.SiteKeys{}

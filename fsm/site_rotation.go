@@ -41,7 +41,7 @@ func (r reader) keyring() model.Keyring {
 	if err != nil {
 		return model.Keyring{}
 	}
-	return model.Keyring{Serial: 1, Used: model.SiteKeys{m.CACert, m.CAKey, m.GossipKey}}
+	return model.Keyring{Serial: 1, Used: model.SiteKeys{CACert: m.CACert, CAKey: m.CAKey, GossipKey: m.GossipKey}}
 }
 
 // HostPin returns the key that is known of a host.

@@ -13,7 +13,7 @@ import (
 func stepTo(v *View, phase string) RotationStep {
 	step := RotationStep{From: v.Keyring().Serial, To: phase}
 	if phase == api.PhaseOffer {
-		step.Next, step.Link = model.SiteKeys{[]byte{byte(step.From)}, []byte("key"), []byte("gossip")}, []byte("link")
+		step.Next, step.Link = model.SiteKeys{CACert: []byte{byte(step.From)}, CAKey: []byte("key"), GossipKey: []byte("gossip")}, []byte("link")
 	}
 	return step
 }

@@ -22,8 +22,9 @@ type tx struct {
 	sub       int // events so far
 	eventsMax int
 	result    *model.Reservation
-	asks      bool // the command has asked hosts for room, so limits may refuse it: see enforce
-	approved  bool // an operator has exempted it from the limits
+	asks      bool  // the command has asked hosts for room, so limits may refuse it: see enforce
+	approved  bool  // an operator has exempted it from the limits
+	illegal   error // see setState
 	moved     []hostChange
 	eased     []string               // hosts of which less is booked than before
 	hosts     map[string]*model.Host // looked up already; nil again when one is written

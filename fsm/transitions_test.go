@@ -55,7 +55,7 @@ func checkTransition(old, v *View, c Command) error {
 func checkStopped(v *View, before, after *model.Reservation) error {
 	for _, n := range after.Nodes {
 		o, had := nodeNamed(before, n.Name)
-		stopped := func(n *model.Node) bool { return n.LeftIndex != 0 || n.Power.Retires() }
+		stopped := func(n *model.Node) bool { return n.LeftIndex != 0 || n.Power.OffCause() == model.OffDrained }
 		if !stopped(&n) || had && stopped(o) {
 			continue
 		}

@@ -244,7 +244,7 @@ func diffStart(in diffInput, n model.NodeWork, act action) action {
 	}
 	if wait := nodeWaits(in, n); wait != "" {
 		if !have {
-			act.object.Message = wait
+			act.object.Message, act.object.NoDisk = wait, n.NoDisk
 		}
 		return act
 	}

@@ -198,7 +198,7 @@ func TestPromisedAddressIsHeldWhileParkedAndKeepsItsRange(t *testing.T) {
 		s.park(lab)
 		s.release(first)
 		remove := fsm.PoolsChange{Ranges: more, Remove: true}
-		if err := s.FSM.View().Trial().Apply(remove, time.Now()); err == nil || !strings.Contains(err.Error(), "192.0.2.20 is promised to studio/lab") {
+		if err := s.FSM.View().DryRun().Apply(remove, time.Now()); err == nil || !strings.Contains(err.Error(), "192.0.2.20 is promised to studio/lab") {
 			t.Errorf("its range is removed: %v", err)
 		}
 		s.release(lab)

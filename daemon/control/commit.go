@@ -89,12 +89,12 @@ func (c *Control) preview(ctx context.Context, a plan.Ask) (*plan.Proposal, erro
 		if err != nil {
 			return nil, err
 		}
-		return p, c.try(c.cfg.State.View().Trial(), p)
+		return p, c.try(c.cfg.State.View().DryRun(), p)
 	})
 }
 
 // try applies the steps of a proposal to a copy of the state.
-func (c *Control) try(trial fsm.Trial, p *plan.Proposal) error {
+func (c *Control) try(trial fsm.DryRun, p *plan.Proposal) error {
 	for i, s := range p.Steps {
 		if err := trial.Apply(s.Command, c.now()); err != nil {
 			return stepError(p, i, err)

@@ -143,7 +143,7 @@ func (l *limited) draw() attempt {
 }
 
 // isAs reports whether the state is that of a copy.
-func (l *limited) isAs(want fsm.Trial) bool {
+func (l *limited) isAs(want fsm.DryRun) bool {
 	a, errA := l.r.FSM.View().Digest()
 	b, errB := want.View().Digest()
 	if err := errors.Join(errA, errB); err != nil {
@@ -153,7 +153,7 @@ func (l *limited) isAs(want fsm.Trial) bool {
 }
 
 // noteRefusal adds to a copy the only trace of a request that found no room: one row for the operator, with its name.
-func (l *limited) noteRefusal(to fsm.Trial, err error) {
+func (l *limited) noteRefusal(to fsm.DryRun, err error) {
 	var p *api.Problem
 	if !errors.As(err, &p) || p.Code != api.CodeNoFit {
 		return
@@ -176,7 +176,7 @@ func TestADryRunAndTheRealRequestAgree_Slow(t *testing.T) {
 			rt.Fatalf("set the policy: %v", err)
 		}
 		for range rapid.IntRange(2, 6).Draw(rt, "steps") {
-			try, before := l.draw(), l.r.FSM.View().Trial()
+			try, before := l.draw(), l.r.FSM.View().DryRun()
 			would, dryErr := try(true)
 			if !l.isAs(before) {
 				rt.Fatalf("the dry run changed the state")

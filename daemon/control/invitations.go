@@ -102,7 +102,7 @@ func (c *Control) JoinProject(ctx context.Context, who caller.Caller, code strin
 // accept tries the command on a copy of the state first: a link that does not work writes nothing
 // to the log, however often it is sent.
 func (c *Control) accept(ctx context.Context, cmd fsm.InvitationAccept) error {
-	err := c.cfg.State.View().Trial().Apply(cmd, c.now())
+	err := c.cfg.State.View().DryRun().Apply(cmd, c.now())
 	if err == nil {
 		_, err = c.apply(ctx, cmd)
 	}

@@ -206,7 +206,7 @@ type changeFunc func(id string, ch api.Change) (*model.Reservation, error)
 // changeInTrial returns a function that changes reservations in one copy of the state. So each
 // change of a dry run finds what those before it have taken.
 func (c *Control) changeInTrial(ctx context.Context, who caller.Caller) changeFunc {
-	trial := c.cfg.State.View().Trial()
+	trial := c.cfg.State.View().DryRun()
 	planner := c.planner.On(trial)
 	return func(id string, ch api.Change) (*model.Reservation, error) {
 		a := &plan.Change{ID: id, Change: ch, Sees: who.Sees}

@@ -196,8 +196,8 @@ func (e *exam) nodesStandStill(r *model.Reservation) string {
 	moved, patience := r.Provision, StillMax
 	for i := range r.Nodes {
 		n := &r.Nodes[i]
-		paused := n.Migration == nil && strings.HasPrefix(n.Message, model.ObjPaused) && e.Now.Sub(n.Since) > pausedMax
-		if n.State == model.NodeStarting && (paused || e.View.Blocked(r, n) != "") {
+		paused := n.Migration == nil && n.State == model.NodeStarting && e.Now.Sub(n.Since) > pausedMax && e.View.Paused(r, n)
+		if paused || n.State == model.NodeStarting && e.View.Blocked(r, n) != "" {
 			return fmt.Sprintf("stands still: since %s %s on %s is %s", utc(n.Since), n.Name, e.name(n.Host), n.Message)
 		}
 		if n.Since.After(moved) {

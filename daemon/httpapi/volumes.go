@@ -152,7 +152,7 @@ func (s *shower) volume(d model.DataVolume) api.Volume {
 	}
 	if r, ok := s.v.Reservation(d.Reservation); ok {
 		out.Reservation, out.State = r.Name, api.VolumeUsed
-		out.NeedsRestart = !s.v.FollowsVolumes(&r.Nodes[0])
+		out.NeedsRestart = !s.v.CanHotplug(&r.Nodes[0])
 	}
 	o, reported := s.v.DiskReport(&d.Disk)
 	h, down := s.v.Outage(d.Location())

@@ -71,7 +71,7 @@ func (w *changePlan) checkPlugging(come []api.VolumeMount) error {
 		return w.conflict("it is being provisioned", "change its data volumes when it is ready")
 	}
 	for i := range w.r.Nodes {
-		if n := &w.r.Nodes[i]; !w.v.FollowsVolumes(n) {
+		if n := &w.r.Nodes[i]; !w.v.CanHotplug(n) {
 			return w.conflict(n.Name+" has no version of the roll home that mounts data volumes while it runs",
 				fmt.Sprintf("park it (vcnctl park %[1]s), make this change, and resume it (vcnctl resume %[1]s)", w.r.Name))
 		}

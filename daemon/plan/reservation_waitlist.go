@@ -35,8 +35,7 @@ func (r *round) waitUntil(d *draft, waitFor string) error {
 func (r *round) enlist(d *draft, asked model.Requested, why *Refusal) *Proposal {
 	w, v := d.window, r.state.View()
 	made := d.record(slotTimes{start: w.Earliest, end: w.EndOf(w.Earliest), provision: w.Earliest, grace: d.grace}, placement.Plan{})
-	made.State = api.StateWaitlisted
-	made.Wait = &model.Wait{Earliest: w.Earliest, Latest: w.Latest, Length: w.Length}
+	fsm.Waitlist(&made, model.Wait{Earliest: w.Earliest, Latest: w.Latest, Length: w.Length})
 	if len(why.Reasons) > 0 {
 		made.Wait.Message = why.Reasons[0]
 	}

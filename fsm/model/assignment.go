@@ -117,9 +117,10 @@ type NodeWork struct {
 	// Serves lists the digests of the images that workers install from this frontend.
 	Serves []string `json:",omitempty"`
 	// Run is true once the volume is ready under this generation. Wait says
-	// what is missing while it is false.
-	Run  bool
-	Wait string
+	// what is missing while it is false, and NoDisk that this is its own disk.
+	Run    bool
+	Wait   string
+	NoDisk bool `json:",omitempty"`
 	// Stop: it is to be powered off cleanly and then not to run; its volume stays.
 	Stop bool
 	// Off says that the node shall be off, and keeps its disk and files. Restarts is

@@ -89,12 +89,6 @@ type Node struct {
 // DoesNotBoot reports whether vcn has given up on the node's boot.
 func (n *Node) DoesNotBoot() bool { return n.Stalls >= stallsMax }
 
-// NoteFailover notes that the node has to leave a lost host.
-func (n *Node) NoteFailover(now time.Time) {
-	copy(n.Rehosted[1:], n.Rehosted[:])
-	n.Rehosted[0] = now
-}
-
 // RehostedOften reports whether a node has left so many lost hosts lately that it is left alone.
 func (n *Node) RehostedOften(now time.Time) bool {
 	return n.Rehosted[RehostedMax-1].After(now.Add(-RehostedWithin))
@@ -159,16 +153,6 @@ func (n *Node) Drains() bool {
 	return n.Leaving || n.Renewal != nil || n.Evict && n.Role == api.RoleWorker && !n.Power.Off
 }
 
-// Stay ends the way of a worker to a new disk, wherever it is.
-func (n *Node) Stay() {
-	n.Evict, n.Cold = false, false
-	n.Queued, n.Unrenewed = nil, ""
-	if n.Renews() {
-		n.Renewal, n.Renewed = nil, false
-		n.LeaveBy, n.LeaveDue, n.LeaveIndex = time.Time{}, false, 0
-	}
-}
-
 // ForRollout is true of a worker that is drained only because it is outdated. Its disk has no id yet.
 func (n *Node) ForRollout() bool { return n.Renewal != nil && n.Renewal.ID == "" }
 
@@ -181,7 +165,7 @@ type Power struct {
 	Restarts uint64 `json:",omitempty"`
 	// Cut says that the last command cuts the power without asking the guest.
 	Cut bool `json:",omitempty"`
-	// Last names the last command and its author: "stopped by an operator".
+	// Last names the last command and its author: "stopped by an operator". Code asks OffCause.
 	Last string `json:",omitempty"`
 	// Index is the Raft index of the last command until the node's host has seen it.
 	// Reports from before then are out of date.
@@ -191,17 +175,8 @@ type Power struct {
 	BackBy time.Time `json:",omitzero"`
 }
 
-// LeavesHost is true of a node that is off only because its host is drained.
-func (p *Power) LeavesHost() bool { return p.Off && p.Last == Evicted }
-
-// Retires is true of a node that is off only to leave its cluster or to get a new disk.
-func (p *Power) Retires() bool { return p.Off && p.Last == Retired }
-
 // stallsMax is the stall at which vcn gives up.
 const stallsMax = 3
-
-// Evicted begins the text of a power command that a drain has given.
-const Evicted = "stopped to start on another host"
 
 // DevicesOf returns the devices of all nodes together.
 func DevicesOf(nodes []Node) api.Devices {
@@ -291,6 +266,3 @@ type Queued struct {
 func (q *Queued) Volume() *Volume {
 	return &Volume{Disk: Disk{ID: q.ID, User: q.User, Secret: q.Secret}}
 }
-
-// Retired is the text of the power command for that.
-const Retired = "shut down after it was drained"

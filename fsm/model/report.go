@@ -46,6 +46,8 @@ type Object struct {
 	// numbers, so that a measurement is no news.
 	Measured bool   `json:",omitempty"`
 	Full     string `json:",omitempty"`
+	// NoDisk repeats NodeWork.NoDisk; see AwaitsDisk.
+	NoDisk bool `json:",omitempty"`
 	// Lacks says that a node does not run, and that the host has too few working devices to start it.
 	Lacks bool `json:",omitempty"`
 	// Outdated says that the host still has a machine of an older generation of the node.

@@ -166,7 +166,7 @@ func (r *Reservation) Expected(now time.Time) time.Time {
 func (r *Reservation) LeaveBehind() (late int) {
 	for i := range r.Nodes {
 		if n := &r.Nodes[i]; n.State != NodeReady && !n.Leaving {
-			n.Joining = true
+			n.SetJoining(true)
 			late++
 		}
 	}
@@ -177,7 +177,7 @@ func (r *Reservation) LeaveBehind() (late int) {
 func (r *Reservation) ForgetBoot() {
 	r.WorkersWait, r.StallAt = false, time.Time{}
 	for i := range r.Nodes {
-		r.Nodes[i].Stalls = 0
+		r.Nodes[i].SetStalls(0)
 	}
 }
 

@@ -8,8 +8,8 @@ import (
 	"vcn/api"
 )
 
-// FollowsMembers reports whether a reservation has accounts of members, and people can use them now or later.
-func (r *Reservation) FollowsMembers() bool {
+// SyncsMembers reports whether a reservation has accounts of members, and people can use them now or later.
+func (r *Reservation) SyncsMembers() bool {
 	return (r.TakesCodes() || !r.StopAt.IsZero()) && (r.Spec.AllMembers || slices.ContainsFunc(r.Spec.Users, func(u api.User) bool { return u.Member != "" }))
 }
 

@@ -30,13 +30,35 @@ var fieldHomes = []struct {
 	{"Disk.Host", []string{"fsm/model/location.go", "fsm/model/disk_json.go"}, "Disk.Location"},
 }
 
+// lifeFields lists the fields that only named transitions assign, by the file that has these.
+var lifeFields = map[string]string{
+	"fsm/model/node_transition.go": `Node.State Node.Since Node.Message Node.Generation Node.Joining Node.Stalls
+		Node.Leaving Node.LeaveBy Node.LeaveDue Node.LeaveIndex Node.LeftIndex
+		Node.Renewal Node.Renewed Node.Queued Node.Successor Node.Unrenewed
+		Node.Evict Node.Migration Node.Cold Node.Rehosted Node.Stays Migration.Switched
+		Node.Power Power.Off Power.Restarts Power.Cut Power.Last Power.Index Power.BackBy`,
+	"fsm/reservation_state.go": "Reservation.State",
+}
+
 const (
 	fsmPath    = "vcn/fsm/model"
 	moduleRoot = "../.."
 )
 
 func TestStoredFieldsAreUsedOnlyInTheirFiles(t *testing.T) {
-	used := fsmFieldUses(t)
+	used, assigned := fsmFieldUses(t)
+	for home, fields := range lifeFields {
+		for field := range strings.FieldsSeq(fields) {
+			if len(assigned[field]) == 0 {
+				t.Errorf("no file assigns %s: the list or the search is wrong", field)
+			}
+			for _, at := range assigned[field] {
+				if at.Filename != home {
+					t.Errorf("%s assigns %s: call a transition of %s", at, field, home)
+				}
+			}
+		}
+	}
 	for _, home := range fieldHomes {
 		if len(used[home.field]) == 0 {
 			t.Errorf("no file uses fsm.%s: the list or the search is wrong", home.field)
@@ -83,10 +105,10 @@ func (c checkedFirst) Import(path string) (*types.Package, error) {
 	return c.compiled.Import(path)
 }
 
-// fsmFieldUses returns where fields of fsm's structs are selected, by "Type.Field". A name does not say
+// fsmFieldUses returns where fields of fsm's structs are selected and assigned, by "Type.Field". A name does not say
 // whose field it is, so it checks the types of fsm and of all packages that depend on fsm. It has only
 // their other imports compiled.
-func fsmFieldUses(t *testing.T) map[string][]token.Position {
+func fsmFieldUses(t *testing.T) (used, assigned map[string][]token.Position) {
 	t.Helper()
 	// With -deps a package comes after those that it imports.
 	users := slices.DeleteFunc(goList(t, "-deps", "./..."), func(p listed) bool { return p.ImportPath != fsmPath && !slices.Contains(p.Deps, fsmPath) })
@@ -102,7 +124,7 @@ func fsmFieldUses(t *testing.T) map[string][]token.Position {
 	for _, p := range goList(t, append([]string{"-export"}, slices.Sorted(maps.Keys(exports))...)...) {
 		exports[p.ImportPath] = p.Export
 	}
-	fset, used := token.NewFileSet(), map[string][]token.Position{}
+	fset, used, assigned := token.NewFileSet(), map[string][]token.Position{}, map[string][]token.Position{}
 	imported := checkedFirst{map[string]*types.Package{}, importer.ForCompiler(fset, "gc", func(path string) (io.ReadCloser, error) { return os.Open(exports[path]) })}
 	checker := types.Config{Importer: imported}
 	for _, p := range users {
@@ -125,13 +147,37 @@ func fsmFieldUses(t *testing.T) map[string][]token.Position {
 			t.Fatalf("check the types of %s: %v", p.ImportPath, err)
 		}
 		imported.checked[p.ImportPath] = checked
+		targets := assignedIn(files)
 		for expr, s := range info.Selections {
 			if name, ok := fsmField(s); ok {
 				used[name] = append(used[name], fset.Position(expr.Sel.Pos()))
+				if targets[expr] {
+					assigned[name] = append(assigned[name], fset.Position(expr.Sel.Pos()))
+				}
 			}
 		}
 	}
-	return used
+	return used, assigned
+}
+
+// assignedIn returns the expressions that statements assign, as a whole or in an element.
+func assignedIn(files []*ast.File) map[ast.Expr]bool {
+	targets := map[ast.Expr]bool{}
+	for _, f := range files {
+		for n := range ast.Preorder(f) {
+			switch n := n.(type) {
+			case *ast.AssignStmt:
+				for _, x := range n.Lhs {
+					targets[x] = true
+				}
+			case *ast.IncDecStmt:
+				targets[n.X] = true
+			case *ast.IndexExpr:
+				targets[n.X] = targets[n]
+			}
+		}
+	}
+	return targets
 }
 
 // fsmField names a selected field of fsm after the struct that declares it, also if that is embedded.

@@ -58,7 +58,7 @@ func (w *World) planDebts(v *fsm.View, now time.Time) (out []debt) {
 // lacksAddress reports whether the pool or the quota has no address to promise for a proposal. The state
 // alone decides that, and dry runs ask it in the same way.
 func lacksAddress(v *fsm.View, p *plan.Proposal, now time.Time) bool {
-	err := v.Trial().Apply(p.Steps[len(p.Steps)-1].Command, now)
+	err := v.DryRun().Apply(p.Steps[len(p.Steps)-1].Command, now)
 	return errors.Is(err, fsm.ErrAddress) || errors.Is(err, fsm.ErrLimit)
 }
 

@@ -31,7 +31,7 @@ func (c AccountKeysSet) apply(t *tx) error {
 		return invalid("the account %q has the keys of a profile", c.Holder.Account)
 	}
 	found, told := false, false
-	for _, date := range t.dates(c.Course) {
+	for _, date := range t.Dates(c.Course) {
 		old, err := t.reservation(date.ID) // to settle one date may write another
 		if err != nil {
 			return err

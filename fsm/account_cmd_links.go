@@ -63,11 +63,11 @@ type linksEdit struct {
 }
 
 func (c LinksChange) apply(t *tx) error {
-	dates := t.dates(c.Course)
+	dates := t.Dates(c.Course)
 	if len(dates) == 0 {
 		return fmt.Errorf("course %q has no date that is not over: %w", c.Course, ErrState)
 	}
-	e := linksEdit{t, c, dates[0], t.courseAccounts(c.Course)}
+	e := linksEdit{t, c, dates[0], t.CourseAccounts(c.Course)}
 	if err := e.give(c.Make, false); err != nil {
 		return err
 	}

@@ -79,9 +79,7 @@ func (v *View) CourseName(course string) string {
 }
 
 // Dates returns the reservations of a course that are not over, the earliest first. They are constants.
-func (v *View) Dates(course string) []*model.Reservation { return v.dates(course) }
-
-func (r reader) dates(course string) []*model.Reservation {
+func (r reader) Dates(course string) []*model.Reservation {
 	out := all(scan[model.Reservation](r, tabReservations, "series", key(course)))
 	if one, ok := first[model.Reservation](r, tabReservations, "id", key(course)); ok && one.Series == "" {
 		out = append(out, one)
@@ -100,16 +98,12 @@ type CourseAccount struct {
 
 // CourseAccounts returns the accounts of a course by name. Of namesakes on different dates it returns
 // the one who has the link, or else the earlier one.
-func (v *View) CourseAccounts(course string) map[string]*CourseAccount {
-	return v.courseAccounts(course)
-}
-
-func (r reader) courseAccounts(course string) map[string]*CourseAccount {
+func (r reader) CourseAccounts(course string) map[string]*CourseAccount {
 	links, out := map[string]*model.Link{}, map[string]*CourseAccount{}
 	for l := range scan[model.Link](r, tabLinks, "id", key(course)) {
 		links[l.Account] = l
 	}
-	for _, date := range r.dates(course) {
+	for _, date := range r.Dates(course) {
 		for _, u := range date.Spec.Users {
 			switch a, l := out[u.Name], links[u.Name]; {
 			case a == nil && (l == nil || l.Holder == HolderOf(u)):
@@ -155,7 +149,7 @@ func (r reader) hasLinks(course string) bool {
 // orphanedLinks returns the links of a course whose accounts no date has.
 func (r reader) orphanedLinks(course string) []*model.Link {
 	links := all(scan[model.Link](r, tabLinks, "id", key(course)))
-	for _, date := range r.dates(course) {
+	for _, date := range r.Dates(course) {
 		if len(links) == 0 {
 			break
 		}

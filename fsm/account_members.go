@@ -33,12 +33,8 @@ func sameAccount(a, b api.User) bool {
 }
 
 // AccountHolder returns a person who may have an account in the clusters of a project.
-func (v *View) AccountHolder(project, person string) (model.Person, bool) {
-	return v.accountHolder(project, person)
-}
-
-func (r reader) accountHolder(project, person string) (model.Person, bool) {
-	s := r.standing(project, person)
+func (r reader) AccountHolder(project, person string) (model.Person, bool) {
+	s := r.Standing(project, person)
 	return s.Person, s.Role.Includes(api.RoleMember)
 }
 
@@ -60,7 +56,7 @@ func (r reader) accountsDue(res *model.Reservation, rules byte) (users []api.Use
 	served := map[string]bool{}
 	for _, u := range res.Spec.Users {
 		if u.Member != "" {
-			p, ok := r.accountHolder(res.Project, u.Member)
+			p, ok := r.AccountHolder(res.Project, u.Member)
 			if !ok {
 				continue
 			}
@@ -72,7 +68,7 @@ func (r reader) accountsDue(res *model.Reservation, rules byte) (users []api.Use
 		return users, false
 	}
 	ever := len(res.Users)
-	for _, s := range r.roster(res.Project) {
+	for _, s := range r.Roster(res.Project) {
 		p := s.Person
 		// A name that goes now is given anew only in a later entry, so that the nodes see it go.
 		if served[p.ID] || !s.Role.Includes(api.RoleMember) || p.Account == "" || res.HasAccount(p.Account) || res.CodeIndex(p.Account) >= 0 {

@@ -160,7 +160,7 @@ func (w *work) serveData(v *model.DataVolume) {
 		work = w.serve(v, nil)
 	}
 	if work.Blank, work.Copy = true, v.From; w.KeepsDeleted() {
-		work.Label.Project, work.Label.Name = v.Project, w.dataName(v)
+		work.Label.Project, work.Label.Name = v.Project, w.DataName(v)
 	}
 	w.a.Volumes = append(w.a.Volumes, work)
 }

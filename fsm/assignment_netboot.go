@@ -20,7 +20,7 @@ func (r reader) recipeFor(res *model.Reservation, n *model.Node, recipe string) 
 	case res.Rollout != nil && res.Rollout.Served[n.Appliance] != "":
 		return res.Rollout.Served[n.Appliance]
 	case !n.Netboot:
-		return r.latest(recipe)
+		return r.LatestImage(recipe)
 	}
 	for i := range res.Nodes {
 		if o := &res.Nodes[i]; o.Netboot && o.Appliance == n.Appliance {
@@ -29,7 +29,7 @@ func (r reader) recipeFor(res *model.Reservation, n *model.Node, recipe string) 
 			}
 		}
 	}
-	return r.latest(recipe)
+	return r.LatestImage(recipe)
 }
 
 // serves gives the frontend the images that its workers install. It does not run before they are built.

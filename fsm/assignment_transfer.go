@@ -13,7 +13,7 @@ func (w *work) transfers() {
 		}
 		out := model.TransferWork{Kind: x.Kind, Way: x.Try.Way, Stage: x.Stage, Try: x.Try.Index, From: x.From, To: x.To, Rate: x.Rate,
 			User: x.Try.User, Backup: x.Backup, Save: x.Try.Save, Freeze: x.Try.Freeze, Copied: x.Copied}
-		for _, d := range x.Try.DiskIDs() {
+		for _, d := range x.Try.AllDisks() {
 			out.Copies = append(out.Copies, w.copyWork(x, d))
 		}
 		w.a.Transfers = append(w.a.Transfers, out)
@@ -60,16 +60,14 @@ func (r reader) describeTry(x *model.Transfer, try *model.Try) {
 		}
 	}
 	if x.Kind == model.TransferBackup {
-		if try.Save = (model.SaveWork{Project: d.Project, Volume: r.dataName(d)}); x.Automatic {
+		if try.Save = (model.SaveWork{Project: d.Project, Volume: r.DataName(d)}); x.Automatic {
 			try.Save.Keep = d.Backups.Keep
 		}
 	}
 }
 
 // DataName returns the name of a data volume. The homes of a cluster have one that is made of the cluster's.
-func (v *View) DataName(d *model.DataVolume) string { return v.dataName(d) }
-
-func (r reader) dataName(d *model.DataVolume) string {
+func (r reader) DataName(d *model.DataVolume) string {
 	if res, err := r.reservation(d.Of); err == nil {
 		return api.HomesName(res.Name)
 	}

@@ -148,7 +148,7 @@ func (t *tx) dataDead(r *model.Reservation) (bad []string) {
 		}
 		if t.rules >= formatThirdRelease && t.locationGone(v.Location()) {
 			bad = append(bad, "data volume "+v.Name+" is lost: "+t.dataLost(v))
-		} else if h, out := t.outage(v.Location()); out {
+		} else if h, out := t.Outage(v.Location()); out {
 			bad = append(bad, "data volume "+v.Name+": host "+h.Name+" is "+h.Status)
 		}
 	}

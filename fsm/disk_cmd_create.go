@@ -64,7 +64,7 @@ func (c VolumeCreate) apply(t *tx) error {
 	t.firstHomes(v)
 	if from, ok := first[model.DataVolume](t.reader, tabDataVolumes, "id", key(c.From)); t.rules >= formatFourthRelease {
 		if v.Unused = c.From+c.Backup == ""; ok {
-			v.Original = api.Original{ID: from.ID, Name: t.dataName(from)}
+			v.Original = api.Original{ID: from.ID, Name: t.DataName(from)}
 		}
 	}
 	if c.Scheduled {

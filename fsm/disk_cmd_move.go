@@ -83,7 +83,7 @@ func (t *tx) switchDisks(x *model.Transfer) error {
 
 // relocateDisks books the disks on the target. It returns the reservations that have them.
 func (t *tx) relocateDisks(x *model.Transfer) (concerned []string, err error) {
-	for _, d := range x.Try.DiskIDs() {
+	for _, d := range x.Try.AllDisks() {
 		t.editDisk(d.ID, func(d *model.Disk) {
 			if d.Locate(model.LocationOn(x.To)); t.rules >= formatFourthRelease {
 				d.Moves++

@@ -44,9 +44,7 @@ func dataVolumeIfGoing(v *model.DataVolume) string {
 func (v *View) KeepsDeleted() bool { return v.Format() >= formatFourthRelease }
 
 // DeletedVolumes returns the volumes of a project that can be taken back, the oldest deletion first; with "" those of all.
-func (v *View) DeletedVolumes(project string) []model.DataVolume { return v.deletedVolumes(project) }
-
-func (r reader) deletedVolumes(project string) (out []model.DataVolume) {
+func (r reader) DeletedVolumes(project string) (out []model.DataVolume) {
 	for d := range scan[model.DataVolume](r, tabDataVolumes, "deleted", "") {
 		if project == "" || d.Project == project {
 			out = append(out, *d)
@@ -85,10 +83,10 @@ func (t *tx) deleteData(v *model.DataVolume, d model.Deletion) {
 	} else {
 		d.Owes = lastCopies(v, d.Cause)
 	}
-	row.Name, row.Of, row.Deleted = t.dataName(v), "", &d
+	row.Name, row.Of, row.Deleted = t.DataName(v), "", &d
 	row.Expires, row.Warned, row.Overdue = t.now.Add(keep), len(expiryWarnings), keep == 0
 	t.expireSnapshotsOf(v)
-	stays := v.Made && (keep > 0 || t.copying(&row) || t.copyBroke(&row))
+	stays := v.Made && (keep > 0 || t.Copying(&row) || t.copyBroke(&row))
 	if !stays && v.Of == "" {
 		t.dropData(v, d) // it holds its room until it is gone
 		return
@@ -134,14 +132,10 @@ func (t *tx) purgeDeleted(v *model.DataVolume, by model.Deletion) {
 }
 
 // Copying reports whether a deleted volume has to stay for a snapshot or a backup.
-func (v *View) Copying(d *model.DataVolume) bool { return v.copying(d) }
-
-func (r reader) copying(v *model.DataVolume) bool { return len(v.Deleted.Owes) > 0 || r.beingRead(v) }
+func (r reader) Copying(v *model.DataVolume) bool { return len(v.Deleted.Owes) > 0 || r.BeingRead(v) }
 
 // BeingRead reports whether a snapshot or a backup of a volume is under way.
-func (v *View) BeingRead(d *model.DataVolume) bool { return v.beingRead(d) }
-
-func (r reader) beingRead(v *model.DataVolume) bool {
+func (r reader) BeingRead(v *model.DataVolume) bool {
 	_, copied := r.copyOf(v)
 	return copied || r.hasCopy(v, (*model.Transfer).Active)
 }
@@ -190,7 +184,7 @@ func (t *tx) expireSnapshotsOf(v *model.DataVolume) {
 func (t *tx) reconcileDeleted() {
 	for _, v := range all(scan[model.DataVolume](t.reader, tabDataVolumes, "going", "")) {
 		switch {
-		case t.copying(v):
+		case t.Copying(v):
 		case t.copyBroke(v):
 			row := *v
 			row.Expires, row.Overdue = t.now.Add(api.KeepDeletedDefault), false
@@ -203,7 +197,7 @@ func (t *tx) reconcileDeleted() {
 
 // loseDeleted drops the deleted volumes of a host that is forgotten.
 func (t *tx) loseDeleted(h *model.Host) {
-	for _, v := range t.deletedVolumes("") {
+	for _, v := range t.DeletedVolumes("") {
 		if v.Location().On(h.ID) {
 			t.purgeDeleted(&v, model.Deletion{Cause: api.CauseLost, Why: "host " + h.Name + " is gone for good"})
 			v, _ = get[model.DataVolume](t.reader, tabDataVolumes, key(v.ID))
@@ -286,7 +280,7 @@ func (t *tx) discard(o *objectRow, cause api.DeletionCause) {
 // checkDeleted checks that nobody uses a deleted volume, and that none stays without a reason.
 func (v *View) checkDeleted() error {
 	for _, d := range v.DeletedVolumes("") {
-		if d.Reservation != "" || d.Of != "" || !d.Made || d.Expires.IsZero() || d.Overdue && !v.copying(&d) || v.locationGone(d.Location()) {
+		if d.Reservation != "" || d.Of != "" || !d.Made || d.Expires.IsZero() || d.Overdue && !v.Copying(&d) || v.locationGone(d.Location()) {
 			return fmt.Errorf("data volume %s is deleted (%+v), and is %+v", d.ID, *d.Deleted, d)
 		}
 	}

@@ -11,7 +11,7 @@ func (t *tx) homesStay(r *model.Reservation) bool {
 	if !ok || t.rules < formatFourthRelease || v.Unused || t.locationGone(v.Location()) {
 		return false
 	}
-	return t.beingRead(v) || !r.Purge && (t.keepDeleted() > 0 || len(lastCopies(v, api.CauseEnded)) > 0)
+	return t.BeingRead(v) || !r.Purge && (t.keepDeleted() > 0 || len(lastCopies(v, api.CauseEnded)) > 0)
 }
 
 // endOf returns why the homes of a reservation that ends are deleted.

@@ -26,9 +26,7 @@ func (r reader) locationName(l model.Location) string { return r.hostName(l.Serv
 func (r reader) locationGone(l model.Location) bool { return r.forgotten(l.Server()) }
 
 // Outage returns the host that is not alive and so keeps the disks at a location from being used.
-func (v *View) Outage(l model.Location) (*model.Host, bool) { return v.outage(l) }
-
-func (r reader) outage(l model.Location) (*model.Host, bool) {
+func (r reader) Outage(l model.Location) (*model.Host, bool) {
 	h, err := r.host(l.Server())
 	return h, err == nil && h.Status != model.HostAlive
 }

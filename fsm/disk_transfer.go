@@ -142,7 +142,7 @@ func (v *View) checkTransfers() error {
 	for _, x := range v.Transfers() {
 		var mine []string
 		if x.Active() && x.Copied.IsZero() && x.Stage != model.StageWaiting && x.Stage != model.StageReleasing {
-			for _, d := range x.Try.DiskIDs() {
+			for _, d := range x.Try.AllDisks() {
 				mine = append(mine, d.ID)
 			}
 		}

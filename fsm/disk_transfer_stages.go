@@ -101,7 +101,7 @@ func (r reader) stepReports(x *model.Transfer) (out []*objectRow) {
 		add(u.Host, model.KindMirror, nodeID(u.Reservation, u.Node))
 		return out
 	}
-	for _, d := range x.Try.DiskIDs() {
+	for _, d := range x.Try.AllDisks() {
 		switch x.Stage {
 		case model.StageMeasuring:
 			add(x.From, model.KindOutgoing, d.ID)

@@ -118,7 +118,7 @@ func (r reader) userOf(x *model.Transfer, res *model.Reservation, n *model.Node)
 		return u, "it comes to " + res.Name + ", or is being given back"
 	case n.State == model.NodeStopped:
 		return u, ""
-	case n.State != model.NodeReady && n.State != model.NodeDraining && n.State != model.NodeBooting && (n.State != model.NodeStarting || r.blocked(res, n) == ""):
+	case n.State != model.NodeReady && n.State != model.NodeDraining && n.State != model.NodeBooting && (n.State != model.NodeStarting || r.Blocked(res, n) == ""):
 		return u, of + " is " + n.State
 	}
 	return model.DiskUser{Reservation: res.ID, Node: n.Name, Host: n.Host, Generation: n.Generation}, ""
@@ -131,7 +131,7 @@ func (r reader) rival(x *model.Transfer, try *model.Try) string {
 	}
 	for o := range scan[model.Transfer](r, tabTransfers, "id", "") {
 		sameNode := holdsNode(o) && o.Try.User.Reservation == try.User.Reservation && o.Try.User.Node == try.User.Node
-		sameDisk := o.Stage != model.StageSaving && slices.ContainsFunc(o.Try.DiskIDs(), func(d model.TryDisk) bool {
+		sameDisk := o.Stage != model.StageSaving && slices.ContainsFunc(o.Try.AllDisks(), func(d model.TryDisk) bool {
 			return d.ID != "" && (d.ID == try.Disks[0].ID || d.ID == try.Disks[1].ID)
 		})
 		if o.ID != x.ID && (sameNode || sameDisk) {

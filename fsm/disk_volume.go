@@ -198,10 +198,10 @@ func (v *View) VolumeHolds(project, id string, mounts []api.VolumeMount) []Volum
 	return out
 }
 
-// volumeClash returns an error if a reservation cannot have its data volumes in [from, until):
+// VolumeClash returns an error if a reservation cannot have its data volumes in [from, until):
 // ErrNoVolume, or a *VolumeClash with the first other reservation that needs one of them. It leaves
 // out the reservation with this id.
-func (r reader) volumeClash(project, id string, mounts []api.VolumeMount, from, until time.Time) error {
+func (r reader) VolumeClash(project, id string, mounts []api.VolumeMount, from, until time.Time) error {
 	for _, m := range mounts {
 		v, ok := r.dataVolume(project, m.Name)
 		if !ok {
@@ -224,7 +224,7 @@ func (t *tx) takeVolumes(r *model.Reservation) error {
 		return nil
 	}
 	from, until, _ := holdsData(r) // of one that holds none: a time that overlaps no other
-	if err := t.volumeClash(r.Project, r.ID, r.Mounts(), from, until); err != nil {
+	if err := t.VolumeClash(r.Project, r.ID, r.Mounts(), from, until); err != nil {
 		return err
 	}
 	for _, m := range r.Mounts() {

@@ -90,7 +90,7 @@ func (c HostForget) apply(t *tx) error {
 // loseImages has images built again that no host has any more.
 func (t *tx) loseImages() {
 	for _, old := range all(scan[model.Image](t.reader, tabImages, "id", "")) {
-		if old.Digest == "" || old.Retired || old.Imported != nil || len(t.imageHosts(old.Recipe)) > 0 {
+		if old.Digest == "" || old.Retired || old.Imported != nil || len(t.ImageHosts(old.Recipe)) > 0 {
 			continue
 		}
 		img := *old

@@ -162,7 +162,7 @@ func (t *tx) prefers(o *model.Object) bool {
 // looks at what is there: the host may have said the same before it was asked.
 func (s *survey) found(o model.Object) {
 	if o.Kind == model.KindImage && s.t.findImage(s.host, o.ID) {
-		for _, r := range append(s.t.users(o.ID), s.t.awaiting(o.ID)...) {
+		for _, r := range append(s.t.ImageUsers(o.ID), s.t.awaiting(o.ID)...) {
 			s.concerned[r] = true
 		}
 		s.learned = true
@@ -232,7 +232,7 @@ func (s *survey) changed(old, now *objectRow) {
 		learned := t.learnImage(s.host, o.ID)
 		if learned || old.whole("") != now.whole("") || old.whole("") && old.Digest != now.Digest {
 			t.touchUsers(o.ID)
-			for _, r := range append(t.users(o.ID), t.awaiting(o.ID)...) {
+			for _, r := range append(t.ImageUsers(o.ID), t.awaiting(o.ID)...) {
 				s.concerned[r] = true
 			}
 		}

@@ -47,13 +47,13 @@ func (c HostStatusSet) apply(t *tx) error {
 		t.put(tabHosts, &h)
 		return nil
 	}
-	many := len(t.lostTogether()) > 0
+	many := len(t.LostTogether()) > 0
 	h.Status, h.StatusSince = c.Status, t.now
 	t.put(tabHosts, &h)
 	t.event("", h.ID, "host."+h.Status, "host %s is %s", h.Name, h.Status)
 	t.keepImports()
 	t.hostMoved(h.ID)
-	if lost := t.lostTogether(); len(lost) > 0 && !many && t.rules >= FormatSecondRelease {
+	if lost := t.LostTogether(); len(lost) > 0 && !many && t.rules >= FormatSecondRelease {
 		t.event("", h.ID, "host.many_lost", "%s", ManyLost(lost))
 	}
 	return nil
@@ -77,7 +77,7 @@ func (t *tx) hostMoved(host string) {
 
 // touchUsers touches every host that has to have the image.
 func (t *tx) touchUsers(recipe string) {
-	for _, r := range t.users(recipe) {
+	for _, r := range t.ImageUsers(recipe) {
 		t.touchAll(r)
 	}
 	if img, ok := first[model.Image](t.reader, tabImages, "id", key(recipe)); ok && img.Builder != "" {

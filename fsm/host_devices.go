@@ -134,9 +134,7 @@ func (t *tx) shortStock(h *model.Host) string {
 }
 
 // LacksDevice reports whether a node's host has said that it has too few working devices to start it.
-func (v *View) LacksDevice(r *model.Reservation, n *model.Node) bool { return v.lacksDevice(r, n) }
-
-func (x reader) lacksDevice(r *model.Reservation, n *model.Node) bool {
+func (x reader) LacksDevice(r *model.Reservation, n *model.Node) bool {
 	if n.Devices == "" {
 		return false
 	}

@@ -14,9 +14,7 @@ import (
 // LostTogether returns the lost hosts whose nodes wait for an operator, because more than a third of
 // all hosts vanished within LostWithin. One host alone is never too many. A lost host that an
 // operator has cordoned or forgotten does not count: he knows that it stays away.
-func (v *View) LostTogether() []model.Host { return v.lostTogether() }
-
-func (r reader) lostTogether() []model.Host {
+func (r reader) LostTogether() []model.Host {
 	alive := 0
 	var lost, out []model.Host
 	for h := range scan[model.Host](r, tabHosts, "id", "") {

@@ -6,9 +6,7 @@ import (
 )
 
 // Blocked says which store keeps a node paused, or returns "".
-func (v *View) Blocked(r *model.Reservation, n *model.Node) string { return v.blocked(r, n) }
-
-func (r reader) blocked(res *model.Reservation, n *model.Node) string {
+func (r reader) Blocked(res *model.Reservation, n *model.Node) string {
 	o, ok := r.object(n.Host, model.KindNode, nodeID(res.ID, n.Name))
 	if !ok || !o.Blocked || o.Generation != n.Generation {
 		return ""

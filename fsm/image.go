@@ -95,7 +95,7 @@ func (r reader) naming(recipe string) func(func(*model.Reservation) bool) {
 
 // unwanted says that an image is still to be built, and that all who asked for it are gone.
 func (r reader) unwanted(img *model.Image) bool {
-	if !img.Booked || img.Digest != "" || img.GivenUp() || len(r.users(img.Recipe)) > 0 {
+	if !img.Booked || img.Digest != "" || img.GivenUp() || len(r.ImageUsers(img.Recipe)) > 0 {
 		return false
 	}
 	for range scan[model.Image](r, tabImages, "edition", key(img.Recipe)) {
@@ -124,9 +124,9 @@ func (t *tx) findImage(host, recipe string) bool {
 	return true
 }
 
-// latest returns the recipe of the latest edition of an image that is built. It is the recipe itself
+// LatestImage returns the recipe of the latest edition of an image that is built. It is the recipe itself
 // if there is no other.
-func (r reader) latest(recipe string) string {
+func (r reader) LatestImage(recipe string) string {
 	img, ok := first[model.Image](r, tabImages, "id", key(recipe))
 	if !ok {
 		return recipe
@@ -140,8 +140,8 @@ func (r reader) latest(recipe string) string {
 	return best
 }
 
-// imageHosts returns the ids of the hosts that report the whole image of a recipe, dead ones too.
-func (r reader) imageHosts(recipe string) []string {
+// ImageHosts returns the ids of the hosts that report the whole image of a recipe, dead ones too.
+func (r reader) ImageHosts(recipe string) []string {
 	var out []string
 	for o := range scan[objectRow](r, tabObjects, "image", key(recipe)) {
 		if o.State == model.ObjReady && !o.BootOnly {
@@ -168,11 +168,11 @@ func (v *View) ImagesOn(host string) []string {
 func (r reader) useless(recipe string, now time.Time) bool {
 	img, ok := first[model.Image](r, tabImages, "id", key(recipe))
 	switch {
-	case !ok || len(r.users(recipe)) > 0:
+	case !ok || len(r.ImageUsers(recipe)) > 0:
 		return false
 	case img.Imported != nil:
 		return img.Retired // only ImageRemove retires it
-	case r.latest(recipe) != recipe:
+	case r.LatestImage(recipe) != recipe:
 		return true
 	case r.young(img, now):
 		return false
@@ -191,7 +191,7 @@ func (r reader) useless(recipe string, now time.Time) bool {
 // retires says whether ImageRetire would do anything.
 func (r reader) retires(img *model.Image, now time.Time) bool {
 	if img.Retired {
-		if len(r.imageHosts(img.Recipe)) > 0 {
+		if len(r.ImageHosts(img.Recipe)) > 0 {
 			return false
 		}
 		for range scan[model.Image](r, tabImages, "edition", key(img.Recipe)) {
@@ -213,7 +213,7 @@ func (t *tx) keepImage(recipe string) {
 
 // imageChanged touches and settles every reservation that uses the recipe.
 func (t *tx) imageChanged(recipe string) {
-	for _, r := range t.users(recipe) {
+	for _, r := range t.ImageUsers(recipe) {
 		t.touchAll(r)
 		t.settle(r)
 	}
@@ -222,10 +222,10 @@ func (t *tx) imageChanged(recipe string) {
 	}
 }
 
-// users returns the reservations with volumes of the recipe, by id. Volumes
+// ImageUsers returns the reservations with volumes of the recipe, by id. Volumes
 // count, and not what the reservation says: rolls may have been changed since. A frontend that serves
 // the image for a rollout counts, too. Until the image is built, so does a cluster whose extra workers would be made of it.
-func (r reader) users(recipe string) []string {
+func (r reader) ImageUsers(recipe string) []string {
 	var out []string
 	for v := range scan[model.Volume](r, tabVolumes, "recipe", key(recipe)) {
 		if len(out) == 0 || out[len(out)-1] != v.Reservation {
@@ -273,3 +273,26 @@ func (r reader) sources(img *model.Image, host string, n int) []string {
 	}
 	return out
 }
+
+// Images returns all images by recipe.
+func (v *View) Images() []model.Image { return list(scan[model.Image](v.reader, tabImages, "id", "")) }
+
+// Image returns one by recipe.
+func (v *View) Image(recipe string) (model.Image, bool) {
+	return get[model.Image](v.reader, tabImages, key(recipe))
+}
+
+// Editions returns the later editions of a recipe's image, built or not, the latest last.
+func (v *View) Editions(recipe string) []model.Image {
+	return list(scan[model.Image](v.reader, tabImages, "edition", key(recipe)))
+}
+
+// ImageRetires says whether ImageRetire would do anything. It may look at all reservations.
+func (v *View) ImageRetires(i model.Image, now time.Time) bool { return v.retires(&i, now) }
+
+// ImageGone says that an image was retired, and that no later edition takes its place: whoever needs it
+// has to want it again.
+func (v *View) ImageGone(i model.Image) bool { return i.Retired && v.LatestImage(i.Recipe) == i.Recipe }
+
+// Rolls returns all registered rolls by name and version.
+func (v *View) Rolls() []model.Roll { return list(scan[model.Roll](v.reader, tabRolls, "id", "")) }

@@ -38,7 +38,7 @@ func (c ImageImport) apply(t *tx) error {
 	case t.needsImage(c.Recipe) != "":
 		return fmt.Errorf("image %q: %w", c.Recipe, ErrExists)
 	}
-	room, err := t.importRoom(c.Project, c.Name)
+	room, err := t.ImportRoom(c.Project, c.Name)
 	if err != nil {
 		return err
 	}

@@ -32,7 +32,7 @@ func (r reader) needsImage(recipe string) string {
 	for res := range r.naming(recipe) {
 		return res.Project + "/" + res.Name
 	}
-	for _, id := range r.users(recipe) {
+	for _, id := range r.ImageUsers(recipe) {
 		return id
 	}
 	return ""

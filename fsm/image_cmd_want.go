@@ -65,7 +65,7 @@ func (t *tx) askImage(c ImageWant, booked bool) error {
 	if img.Imported != nil {
 		return invalid("image of recipe %s is imported", c.Recipe)
 	}
-	back := img.Retired && t.latest(c.Recipe) == c.Recipe
+	back := img.Retired && t.LatestImage(c.Recipe) == c.Recipe
 	if back { // hosts have removed it, or do so now
 		img.Retired, img.Digest, img.SizeBytes, img.State, img.Wanted = false, "", 0, model.ImageWanted, t.now
 		img.Lasting = false
@@ -94,7 +94,7 @@ func (t *tx) askImage(c ImageWant, booked bool) error {
 		return nil // as most bookings find it
 	}
 	t.put(tabImages, &img)
-	if have := t.imageHosts(c.Recipe); back && len(have) > 0 {
+	if have := t.ImageHosts(c.Recipe); back && len(have) > 0 {
 		t.findImage(have[0], c.Recipe)
 	}
 	if !had {

@@ -57,13 +57,11 @@ func (v *View) ImportedImage(project, name string) (model.Image, bool) {
 // ImageLives reports whether a living host has an image, or has just imported it and will report that.
 // It takes the time from its caller, because the state's clock stands still between commands.
 func (v *View) ImageLives(img model.Image, now time.Time) bool {
-	return len(v.sources(&img, "", 1)) > 0 || len(v.imageHosts(img.Recipe)) == 0 && now.Sub(img.Wanted) < importNews
+	return len(v.sources(&img, "", 1)) > 0 || len(v.ImageHosts(img.Recipe)) == 0 && now.Sub(img.Wanted) < importNews
 }
 
 // ImportRoom returns how many bytes of data an owner's new image may have, or why it cannot be imported.
-func (v *View) ImportRoom(project, name string) (int64, error) { return v.importRoom(project, name) }
-
-func (r reader) importRoom(project, name string) (int64, error) {
+func (r reader) ImportRoom(project, name string) (int64, error) {
 	if _, taken := r.imported(project, name); taken {
 		return 0, fmt.Errorf("image %s: %w", name, ErrNameTaken)
 	}
@@ -96,7 +94,7 @@ func (t *tx) chooseKeepers(old *model.Image) {
 	was := old.Imported.Keepers
 	now := slices.DeleteFunc(slices.Clone(was), func(id string) bool { return !t.alive(id) })
 	if len(now) < importCopies {
-		have := t.imageHosts(old.Recipe)
+		have := t.ImageHosts(old.Recipe)
 		rank := func(h *model.Host) int {
 			return slices.Index([]bool{slices.Contains(have, h.ID), slices.Contains(h.Classes, api.ClassStorage), true}, true)
 		}

@@ -80,7 +80,7 @@ func (t *tx) rollUser(gone *model.AddedRoll) string {
 		if !slices.Contains(img.Rolls, id) {
 			continue
 		}
-		for _, user := range t.users(img.Recipe) { // its rolls were changed, and some disks have the old ones
+		for _, user := range t.ImageUsers(img.Recipe) { // its rolls were changed, and some disks have the old ones
 			if r, err := t.reservation(user); err == nil {
 				return fmt.Sprintf("disks of reservation %s of project %s", r.Name, r.Project)
 			}

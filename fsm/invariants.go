@@ -407,7 +407,7 @@ func (v *View) checkImagesKept() error {
 		if i.Trial && len(i.TriedBy) == 0 {
 			return fmt.Errorf("image %s is a trial of no project", i.Recipe)
 		}
-		if users := v.users(i.Recipe); i.Retired && len(users) > 0 {
+		if users := v.ImageUsers(i.Recipe); i.Retired && len(users) > 0 {
 			return fmt.Errorf("hosts remove image %s, and %s has disks of it", i.Recipe, users[0])
 		}
 	}

@@ -39,3 +39,13 @@ func (t *tx) remember(project string, q model.Requested, reservation string) {
 	}
 	t.put(tabKeys, &keyRow{Project: project, Key: q.Key, Hash: q.RequestHash, Reservation: reservation, Expires: t.now.Add(model.KeyLife)})
 }
+
+// KeyOf returns what an idempotency key has made: the reservation's id and the
+// hash of the request. False for a key never used, or forgotten (KeyLife).
+func (v *View) KeyOf(project, idempotencyKey string) (reservation string, hash []byte, ok bool) {
+	row, ok := first[keyRow](v.reader, tabKeys, "id", key(project, idempotencyKey))
+	if !ok || !row.Expires.After(v.st.Clock) {
+		return "", nil, false
+	}
+	return row.Reservation, row.Hash, true
+}

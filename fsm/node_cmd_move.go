@@ -101,7 +101,7 @@ func (c NodesMove) apply(t *tx) error {
 // moveNode gives a node its new host. Data volumes follow their frontend when the reservation is
 // settled: see attach.
 func (t *tx) moveNode(r *model.Reservation, n *model.Node, m NodeMove, why string) error {
-	if no := t.moveRefused(r, n, t.now); no != "" {
+	if no := t.MoveRefused(r, n, t.now); no != "" {
 		return fmt.Errorf("%s: %w", no, ErrState)
 	}
 	if err := t.checkHost(m.Host, n.Class()); err != nil {
@@ -112,7 +112,7 @@ func (t *tx) moveNode(r *model.Reservation, n *model.Node, m NodeMove, why strin
 		return invalid("node %s on host %q with volume %q: new host %q, user %q, secret of %d characters: want another host, a user, and 12-64 characters",
 			n.Name, n.Host, n.Volume, m.Host, m.User, len(m.Secret))
 	}
-	if t.awaitsDestination(n) {
+	if t.AwaitsDestination(n) {
 		n.BeginMigration(m.Host, m.User, m.Secret, t.index)
 		t.event(r.ID, m.Host, "node.migration", "%s of %s migrates from host %s to %s: %s", n.Name, r.Name, t.hostName(n.Host), t.hostName(m.Host), why)
 		return nil
@@ -140,23 +140,19 @@ func (t *tx) handOver(r *model.Reservation, n *model.Node, m NodeMove, why strin
 
 // MoveRefused says why a node cannot start on another host in its present state, wherever there is
 // room. It is empty if it can.
-func (v *View) MoveRefused(r *model.Reservation, n *model.Node, now time.Time) string {
-	return v.moveRefused(r, n, now)
-}
-
-func (r reader) moveRefused(res *model.Reservation, n *model.Node, now time.Time) string {
+func (r reader) MoveRefused(res *model.Reservation, n *model.Node, now time.Time) string {
 	h, err := r.host(n.Host)
 	switch {
 	case err != nil:
 		return err.Error()
 	case !n.Admits(model.OpFailover):
 		return busyWith(res, n, n.RefusedBy(model.OpFailover))
-	case h.Status == model.HostAlive && r.lacksDevice(res, n): // it does not run, and the next generation fences it
+	case h.Status == model.HostAlive && r.LacksDevice(res, n): // it does not run, and the next generation fences it
 	case n.Location().On(n.Host) && !n.LocalDisk:
 		return "its disk is on host " + h.Name
 	case h.Status != model.HostAlive && h.Away.After(now):
 		return "vcnd was stopped on host " + h.Name + ", where the node goes on until " + h.Away.Format(time.TimeOnly) + " UTC"
-	case h.Status == model.HostAlive && !(n.Power.Off && n.State == model.NodeStopped) && !r.awaitsDestination(n):
+	case h.Status == model.HostAlive && !(n.Power.Off && n.State == model.NodeStopped) && !r.AwaitsDestination(n):
 		// What a living host last said may be out of date, unless the node shall be off.
 		return n.Name + " may run on host " + h.Name + ": stop it first"
 	}

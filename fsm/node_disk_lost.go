@@ -9,9 +9,7 @@ import (
 
 // DiskLost reports whether a worker of a cluster that runs needs a new disk, because the host of its old
 // one is gone for good. The frontend's disk cannot be replaced: the homes are lost with its host.
-func (v *View) DiskLost(n *model.Node) bool { return v.diskLost(n) }
-
-func (r reader) diskLost(n *model.Node) bool {
+func (r reader) DiskLost(n *model.Node) bool {
 	return n.Role == api.RoleWorker && r.locationGone(n.Location()) && n.Admits(model.OpNewDisk)
 }
 
@@ -20,8 +18,8 @@ func (r reader) diskLost(n *model.Node) bool {
 // it is off, or its lease of the network has run out.
 func (t *tx) replaceDisk(r *model.Reservation, n *model.Node, m NodeMove) error {
 	why := "the host of the old one is gone for good"
-	switch no := t.moveRefused(r, n, t.now); {
-	case t.diskLost(n):
+	switch no := t.MoveRefused(r, n, t.now); {
+	case t.DiskLost(n):
 	case !n.LocalDisk || m.Host == n.Host:
 		return invalid("node %s: its disk on host %q is not lost", n.Name, n.Location().Server())
 	case no != "":

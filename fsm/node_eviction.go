@@ -14,12 +14,12 @@ func (t *tx) evict(r *model.Reservation, h *model.Host, reason string) {
 	var live, restart, renew []string
 	for i := range r.Nodes {
 		n := &r.Nodes[i]
-		if n.Host != h.ID || n.Evict || t.evictRefused(r, n) != "" {
+		if n.Host != h.ID || n.Evict || t.EvictRefused(r, n) != "" {
 			continue
 		}
 		n.BeginEviction(t.index)
 		switch {
-		case t.movesLive(n):
+		case t.MovesLive(n):
 			live = append(live, n.Name)
 		case n.LocalDisk:
 			renew = append(renew, n.Name)
@@ -49,9 +49,7 @@ func (t *tx) evict(r *model.Reservation, h *model.Host, reason string) {
 }
 
 // EvictRefused says why a node cannot leave its host for another one. It is empty if it can.
-func (v *View) EvictRefused(r *model.Reservation, n *model.Node) string { return v.evictRefused(r, n) }
-
-func (r reader) evictRefused(res *model.Reservation, n *model.Node) string {
+func (r reader) EvictRefused(res *model.Reservation, n *model.Node) string {
 	if why := r.diskHere(res, n); why != "" {
 		return why
 	}
@@ -96,7 +94,7 @@ func (e *edit) evicting() {
 	}
 	for i := range e.r.Nodes {
 		n := &e.r.Nodes[i]
-		if !n.Evict || n.Power.Off || !n.Admits(model.OpEvict) || e.t.movesLive(n) {
+		if !n.Evict || n.Power.Off || !n.Admits(model.OpEvict) || e.t.MovesLive(n) {
 			continue
 		}
 		why := ""

@@ -84,7 +84,7 @@ func (e *edit) succeed(why string) {
 		next.Served = maps.Clone(r.Recipes)
 		maps.DeleteFunc(next.Served, func(appliance, _ string) bool { return !r.Installs(appliance) })
 		for appliance, recipe := range next.Served {
-			next.Served[appliance] = t.latest(recipe)
+			next.Served[appliance] = t.LatestImage(recipe)
 		}
 		r.Rollout = &next
 	}

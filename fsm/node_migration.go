@@ -21,17 +21,13 @@ import (
 // a migration has failed (Cold).
 
 // MovesLive reports whether a node migrates if its host is drained now.
-func (v *View) MovesLive(n *model.Node) bool { return v.movesLive(n) }
-
-func (r reader) movesLive(n *model.Node) bool {
+func (r reader) MovesLive(n *model.Node) bool {
 	return n.Migration != nil || !n.Cold && !n.LocalDisk && n.Devices == "" && !n.Dedicated && n.State == model.NodeReady && r.alike(n)
 }
 
 // AwaitsDestination reports whether a node is to migrate, and has no new host yet.
-func (v *View) AwaitsDestination(n *model.Node) bool { return v.awaitsDestination(n) }
-
-func (r reader) awaitsDestination(n *model.Node) bool {
-	return n.Evict && n.Migration == nil && n.Admits(model.OpMigrate) && r.movesLive(n)
+func (r reader) AwaitsDestination(n *model.Node) bool {
+	return n.Evict && n.Migration == nil && n.Admits(model.OpMigrate) && r.MovesLive(n)
 }
 
 // alike reports whether all hosts that a node may move to can go on from its memory. Paravirtual ones count only where
@@ -161,7 +157,7 @@ func (v *View) DisksAway(r *model.Reservation, n *model.Node) string {
 
 func (r reader) disksAway(res *model.Reservation, n *model.Node) string {
 	for _, d := range r.disksOf(res, n) {
-		if h, out := r.outage(d.Location()); out {
+		if h, out := r.Outage(d.Location()); out {
 			return "its disk is on host " + h.Name + ", which is " + h.Status
 		}
 	}

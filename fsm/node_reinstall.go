@@ -83,7 +83,7 @@ func (e *edit) renew(i int, why string) {
 // swapDisk replaces a node's volume by one of which the id and the credentials are given, or else are
 // derived. It is cloned from the latest edition of the old one's image, unless a rollout has another one.
 func (t *tx) swapDisk(r *model.Reservation, n *model.Node, v model.Volume, start bool) {
-	v.Reservation, v.Node, v.Recipe = r.ID, n.Name, t.latest(r.Recipes[n.Appliance])
+	v.Reservation, v.Node, v.Recipe = r.ID, n.Name, t.LatestImage(r.Recipes[n.Appliance])
 	if old, ok := first[model.Volume](t.reader, tabVolumes, "id", key(n.Volume)); ok {
 		v.Recipe = t.recipeFor(r, n, old.Recipe)
 		if v.ID == "" {

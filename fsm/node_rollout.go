@@ -68,9 +68,7 @@ func (r reader) outdated(res *model.Reservation, n *model.Node) bool {
 }
 
 // Outdated returns the nodes that lack the software that a reservation names.
-func (v *View) Outdated(r *model.Reservation) []string { return v.outdatedNodes(r) }
-
-func (r reader) outdatedNodes(res *model.Reservation) (names []string) {
+func (r reader) Outdated(res *model.Reservation) (names []string) {
 	for i := range res.Nodes {
 		if r.outdated(res, &res.Nodes[i]) {
 			names = append(names, res.Nodes[i].Name)
@@ -108,7 +106,7 @@ func (r reader) awaitsFrontend(res *model.Reservation, n *model.Node) bool {
 // new software yet gets that of another one, best of one with the frontend's rolls. own is the fallback.
 func (r reader) rolloutRecipe(res *model.Reservation, n *model.Node, own string) string {
 	if r.unbuilt(res) == nil && !r.awaitsFrontend(res, n) {
-		return r.latest(res.Recipes[n.Appliance])
+		return r.LatestImage(res.Recipes[n.Appliance])
 	}
 	front, _ := r.diskImage(&res.Nodes[0])
 	for i := range res.Nodes {
@@ -120,7 +118,7 @@ func (r reader) rolloutRecipe(res *model.Reservation, n *model.Node, own string)
 			break
 		}
 	}
-	return r.latest(own)
+	return r.LatestImage(own)
 }
 
 // nextDisk returns a disk that follows another one. No leader has made random values for it, so its secret
@@ -190,7 +188,7 @@ func (v *View) Rollout(r *model.Reservation) *api.Rollout {
 }
 
 func (r reader) rollout(res *model.Reservation) *api.Rollout {
-	out := &api.Rollout{State: api.RolloutWaiting, Outdated: append([]string{}, r.outdatedNodes(res)...)}
+	out := &api.Rollout{State: api.RolloutWaiting, Outdated: append([]string{}, r.Outdated(res)...)}
 	var moves, awaits, stopped bool
 	for i := range res.Nodes {
 		switch n := &res.Nodes[i]; {
@@ -255,7 +253,7 @@ func (c ReservationChange) rollOut(t *tx, r *model.Reservation) error {
 	if r.Rollout != nil {
 		next.Served = r.Rollout.Served
 	}
-	if r.Rollout = &next; r.Kept && len(t.outdatedNodes(r)) == 0 {
+	if r.Rollout = &next; r.Kept && len(t.Outdated(r)) == 0 {
 		r.Rollout = nil
 	}
 	t.touchAll(r.ID)

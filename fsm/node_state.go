@@ -51,7 +51,7 @@ func (t *tx) nodeState(r *model.Reservation, n *model.Node) (state, message stri
 		case model.ObjWorking:
 			return model.NodeStarting, o.Message
 		case model.ObjPaused, model.ObjOff, model.ObjFailed:
-			if why := t.blocked(r, n); why != "" {
+			if why := t.Blocked(r, n); why != "" {
 				return model.NodeStarting, why
 			}
 			return model.NodeStarting, strings.TrimSuffix(o.State+": "+o.Message, ": ")

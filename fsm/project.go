@@ -37,16 +37,14 @@ func (v *View) Projects() []model.Project {
 }
 
 // HasProject reports whether a project has a row, a token, or anything that it holds.
-func (v *View) HasProject(name string) bool { return v.hasProject(name) }
-
-func (r reader) hasProject(name string) bool {
+func (r reader) HasProject(name string) bool {
 	if _, ok := r.project(name); ok {
 		return true
 	}
 	for range scan[model.Token](r, tabTokens, "project", key(name)) {
 		return true
 	}
-	return len(r.belongings(name)) > 0 || len(r.deletedVolumes(name)) > 0
+	return len(r.belongings(name)) > 0 || len(r.DeletedVolumes(name)) > 0
 }
 
 // belongings names the first object of each kind that a project holds.

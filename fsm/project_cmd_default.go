@@ -34,7 +34,7 @@ func (c ProjectDefaultSet) apply(t *tx) error {
 // limitIfNew gives the default limits to a project that is named for the first time.
 func (t *tx) limitIfNew(name, who string) error {
 	m, err := t.meta()
-	if err != nil || m.NewProjects == nil || name == "" || t.hasProject(name) {
+	if err != nil || m.NewProjects == nil || name == "" || t.HasProject(name) {
 		return nil
 	}
 	return ProjectSet{Project: model.Project{Name: name, Quota: m.NewProjects.Quota, Budgets: m.NewProjects.Budgets}, By: who}.apply(t)

@@ -20,7 +20,7 @@ func (MemberSet) Type() Type { return TypeMemberSet }
 
 func (c MemberSet) apply(t *tx) error {
 	m := c.Member
-	if !t.hasProject(m.Project) {
+	if !t.HasProject(m.Project) {
 		return fmt.Errorf("project %q: %w", m.Project, ErrNotFound)
 	}
 	old, had := first[model.Member](t.reader, tabMembers, "id", key(m.Project, m.Person))

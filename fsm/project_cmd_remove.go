@@ -21,14 +21,14 @@ var _ = register[ProjectRemove](TypeProjectRemove, "ProjectRemove")
 func (ProjectRemove) Type() Type { return TypeProjectRemove }
 
 func (c ProjectRemove) apply(t *tx) error {
-	if !t.hasProject(c.Name) {
+	if !t.HasProject(c.Name) {
 		return fmt.Errorf("project %q: %w", c.Name, ErrNotFound)
 	}
 	if held := t.belongings(c.Name); len(held) > 0 {
 		return fmt.Errorf("%w: project %s has %s", ErrProjectUsed, c.Name, strings.Join(held, ", "))
 	}
-	for _, v := range t.deletedVolumes(c.Name) { // the next project of this name must not find them
-		if t.copying(&v) {
+	for _, v := range t.DeletedVolumes(c.Name) { // the next project of this name must not find them
+		if t.Copying(&v) {
 			return fmt.Errorf("%w: project %s has the deleted volume %s, whose last copy is not whole yet", ErrProjectUsed, c.Name, v.Name)
 		}
 		t.deleteData(&v, model.Deletion{Cause: api.CauseAsked, Why: by("its project was removed", c.By), Purge: true})

@@ -263,11 +263,7 @@ func (t *tx) sumInto(a Account, r *ledgerRow) {
 
 // Ledger yields what a project has booked and used in the days [from, until), with what has accrued until
 // now. An account may come many times. Of a month that is summed, each day has an equal share.
-func (v *View) Ledger(project string, from, until, now time.Time) iter.Seq2[Account, Span] {
-	return v.ledger(project, from, until, now)
-}
-
-func (r reader) ledger(project string, since, until, now time.Time) iter.Seq2[Account, Span] {
+func (r reader) Ledger(project string, since, until, now time.Time) iter.Seq2[Account, Span] {
 	return func(yield func(Account, Span) bool) {
 		more := true
 		give := func(a Account, s Span) {
@@ -296,7 +292,7 @@ func (v *View) Charged(project, owner string, from, until, now time.Time) Sum {
 }
 
 func (r reader) charged(project, owner, pool string, from, until, now time.Time) (sum Sum) {
-	for a, s := range r.ledger(project, from, until, now) {
+	for a, s := range r.Ledger(project, from, until, now) {
 		if a.Pool == pool && (owner == "" || a.Owner == owner) {
 			sum = sum.Plus(s.Charged(), 1)
 		}

@@ -40,7 +40,7 @@ func (v *View) RolesOf(person string) []model.Member {
 
 // RoleIn returns a person's role in a project. It is empty if the person has none.
 func (v *View) RoleIn(project, person string) api.ProjectRole {
-	return v.standing(project, person).Role
+	return v.Standing(project, person).Role
 }
 
 // reconcileRoles ends the tokens whose makers have lost their role by the writes of a command, and notes
@@ -74,7 +74,7 @@ func (t *tx) reconcileRoles() {
 
 // backed reports whether the person who made a token could still make it. It is true if no person did.
 func (r reader) backed(k *model.Token) bool {
-	return k.Maker == "" || r.standing(k.Project, k.Maker).Role.Includes(k.MakerRole())
+	return k.Maker == "" || r.Standing(k.Project, k.Maker).Role.Includes(k.MakerRole())
 }
 
 func tokenByMaker(k *model.Token) string {

@@ -20,9 +20,7 @@ type Standing struct {
 }
 
 // Standing returns what a person is in a project.
-func (v *View) Standing(project, person string) Standing { return v.standing(project, person) }
-
-func (r reader) standing(project, person string) (s Standing) {
+func (r reader) Standing(project, person string) (s Standing) {
 	if m, ok := first[model.Member](r, tabMembers, "id", key(project, person)); ok {
 		s.Role, s.Added = m.Role, *m
 	}
@@ -42,9 +40,7 @@ func (r reader) standing(project, person string) (s Standing) {
 
 // Roster returns everybody who has a role in a project, by subject. If the project has rules, it
 // reads all people.
-func (v *View) Roster(project string) []Standing { return v.roster(project) }
-
-func (r reader) roster(project string) []Standing {
+func (r reader) Roster(project string) []Standing {
 	ids := map[string]bool{}
 	for m := range scan[model.Member](r, tabMembers, "id", key(project)) {
 		ids[m.Person] = true
@@ -58,7 +54,7 @@ func (r reader) roster(project string) []Standing {
 	}
 	var out []Standing
 	for _, id := range slices.Sorted(maps.Keys(ids)) {
-		out = append(out, r.standing(project, id))
+		out = append(out, r.Standing(project, id))
 	}
 	slices.SortStableFunc(out, func(a, b Standing) int { return cmp.Compare(a.Person.Subject, b.Person.Subject) })
 	return out

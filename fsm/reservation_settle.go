@@ -215,7 +215,7 @@ func (e *edit) degraded() {
 			bad = append(bad, n.Name+" was "+n.Power.Last)
 		case n.State == model.NodeVolume && !n.Rehosted[0].IsZero() && n.Migration == nil:
 			bad = append(bad, strings.TrimSuffix(n.Name+" waits for its disk: "+n.Message, ": "))
-		case n.State == model.NodeStarting && e.t.blocked(e.r, n) != "":
+		case n.State == model.NodeStarting && e.t.Blocked(e.r, n) != "":
 			bad = append(bad, n.Name+" is "+n.Message)
 		case n.State != model.NodeReady && !n.Power.BackBy.IsZero(): // it restarts, or moves
 		case n.State != model.NodeReady && e.r.State != api.StateProvisioning:
@@ -223,7 +223,7 @@ func (e *edit) degraded() {
 		case !well[n.Location()]:
 			if why := e.t.storageDead(n); why != "" {
 				bad = append(bad, why)
-			} else if h, out := e.t.outage(n.Location()); h != nil && !out {
+			} else if h, out := e.t.Outage(n.Location()); h != nil && !out {
 				well[n.Location()] = true
 			}
 		}
@@ -239,7 +239,7 @@ func (t *tx) storageDead(n *model.Node) string {
 	if t.locationGone(v.Location()) {
 		return "the disk of " + n.Name + " was on host " + t.locationName(v.Location()) + ", which is gone for good"
 	}
-	if h, out := t.outage(v.Location()); out {
+	if h, out := t.Outage(v.Location()); out {
 		return "disk of " + n.Name + ": host " + h.Name + " is " + h.Status
 	}
 	return ""

@@ -94,7 +94,7 @@ func (c RotationStep) check(t *tx, k *model.Keyring) error {
 	case c.From != k.Serial || !begins && (k.Phase == "" || c.To != NextPhase(k.Phase)):
 		return fmt.Errorf("the keys have changed meanwhile: %w", ErrState)
 	}
-	if living, _ := t.hostsBehind(k.Serial); !begins && len(living) > 0 {
+	if living, _ := t.HostsBehind(k.Serial); !begins && len(living) > 0 {
 		return fmt.Errorf("the phase %s waits for %s: %w", k.Phase, strings.Join(living, ", "), ErrState)
 	}
 	return nil

@@ -60,9 +60,7 @@ func (v *View) HostPins() (out []model.HostPin) {
 }
 
 // HostsBehind returns the names of the hosts that have not acknowledged a serial. A rotation waits for the living ones.
-func (v *View) HostsBehind(serial uint64) (living, off []string) { return v.hostsBehind(serial) }
-
-func (r reader) hostsBehind(serial uint64) (living, off []string) {
+func (r reader) HostsBehind(serial uint64) (living, off []string) {
 	for h := range scan[model.Host](r, tabHosts, "name", "") {
 		switch p, _ := get[model.HostPin](r, tabHostPins, key(h.ID)); {
 		case p.Has == serial || h.Status == model.HostForgotten || h.Shared:

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"vcn/api"
 	"vcn/fsm/model"
 	"vcn/internal/calendar"
 )
@@ -212,46 +211,8 @@ func (v *View) DataUsers(d model.DataVolume) []model.Reservation {
 	return out
 }
 
-// VolumeClash returns an error if a reservation of a project cannot have its data volumes in [from,
-// until): ErrNoVolume, or a *VolumeClash. The reservation with this id is left out.
-func (v *View) VolumeClash(project, id string, mounts []api.VolumeMount, from, until time.Time) error {
-	return v.volumeClash(project, id, mounts, from, until)
-}
-
 // Leases returns all leases by kind and value.
 func (v *View) Leases() []model.Lease { return list(scan[model.Lease](v.reader, tabLeases, "id", "")) }
-
-// Images returns all images by recipe.
-func (v *View) Images() []model.Image { return list(scan[model.Image](v.reader, tabImages, "id", "")) }
-
-// Image returns one by recipe.
-func (v *View) Image(recipe string) (model.Image, bool) {
-	return get[model.Image](v.reader, tabImages, key(recipe))
-}
-
-// ImageHosts returns the ids of the hosts that report the whole image of a recipe, dead ones too.
-func (v *View) ImageHosts(recipe string) []string { return v.imageHosts(recipe) }
-
-// LatestImage returns the recipe of the latest edition of an image that is built.
-func (v *View) LatestImage(recipe string) string { return v.latest(recipe) }
-
-// Editions returns the later editions of a recipe's image, built or not, the latest last.
-func (v *View) Editions(recipe string) []model.Image {
-	return list(scan[model.Image](v.reader, tabImages, "edition", key(recipe)))
-}
-
-// ImageUsers returns the ids of the reservations that have disks of an image.
-func (v *View) ImageUsers(recipe string) []string { return v.users(recipe) }
-
-// ImageRetires says whether ImageRetire would do anything. It may look at all reservations.
-func (v *View) ImageRetires(i model.Image, now time.Time) bool { return v.retires(&i, now) }
-
-// ImageGone says that an image was retired, and that no later edition takes its place: whoever needs it
-// has to want it again.
-func (v *View) ImageGone(i model.Image) bool { return i.Retired && v.latest(i.Recipe) == i.Recipe }
-
-// Rolls returns all registered rolls by name and version.
-func (v *View) Rolls() []model.Roll { return list(scan[model.Roll](v.reader, tabRolls, "id", "")) }
 
 // Tokens returns all tokens by id, expired ones too.
 func (v *View) Tokens() []model.Token { return list(scan[model.Token](v.reader, tabTokens, "id", "")) }

@@ -88,8 +88,8 @@ type DiskUser struct {
 	Generation              uint64
 }
 
-// DiskIDs returns the disks of the try.
-func (y *Try) DiskIDs() []TryDisk {
+// AllDisks returns the disks of the try.
+func (y *Try) AllDisks() []TryDisk {
 	if y.Disks[1].ID != "" {
 		return y.Disks[:]
 	}

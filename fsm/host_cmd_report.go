@@ -243,7 +243,7 @@ func (s *survey) changed(old, now *objectRow) {
 	if now != nil && now.Missing() && t.keepsBack() {
 		return // another host may have it; RemovalsAllow tells of those that none has
 	}
-	if now != nil && now.Missing() && (old == nil || old.Message != model.DataGone) && t.rules >= formatThirdRelease {
+	if now != nil && now.Missing() && (old == nil || !old.Missing()) && t.rules >= formatThirdRelease {
 		t.tellGone(s.host, o.ID)
 	}
 	if now != nil && now.State == model.ObjFailed && moved && (o.Kind == model.KindVolume || o.Kind == model.KindNetwork) {

@@ -112,7 +112,7 @@ func (n *Node) Kinds() (out []calendar.Count) {
 	return out
 }
 
-// Extra reports whether the node is a worker that follows the queue.
+// Extra reports whether the node is a worker that autoscaling has added.
 func (n *Node) Extra() bool { return !n.Until.IsZero() }
 
 // AwaitsEnd reports whether the node is an extra worker whose promised end has not been acted on.
@@ -145,7 +145,7 @@ func (n *Node) Shown() (state string, stopped bool) {
 	return n.State, false
 }
 
-// Renews is true of a node in either stage.
+// Renews reports whether the node is drained for a new disk, or boots from one.
 func (n *Node) Renews() bool { return n.Renewal != nil || n.Renewed }
 
 // Drains is true of a worker that is stopped once no job runs on it.

@@ -6,9 +6,6 @@ import "time"
 // the label counts the moves. A node may write to the copy before its store has heard of the switch, and has labelled it.
 const KindPlace = "place"
 
-// DataGone is a host's message about a volume that it had made, and does not find any more.
-const DataGone = "its data is gone from this host's storage"
-
 // HostReport is a host's full account of what it holds.
 type HostReport struct {
 	Host    string
@@ -63,9 +60,6 @@ type Object struct {
 	Blocked   bool   `json:",omitempty"`
 	BlockedBy string `json:",omitempty"`
 }
-
-// Missing reports whether the object is such a volume.
-func (o *Object) Missing() bool { return o.State == ObjFailed && o.Message == DataGone }
 
 // Object kinds and states. A volume is ready when it is cloned and, where it
 // has access entries, published under its generation.

@@ -9,6 +9,8 @@ const (
 	storedEvicted  = "stopped to start on another host"
 	storedHeldBack = "; held back: "
 	storedNoDisk   = "volume "
+	// DataGone is a host's message about a volume that it had made, and does not find any more.
+	DataGone = "its data is gone from this host's storage"
 )
 
 // OffCause says why a node is to be off.
@@ -36,6 +38,9 @@ func (p *Power) OffCause() OffCause {
 	}
 	return OffByOwner
 }
+
+// Missing reports whether the object is such a volume.
+func (o *Object) Missing() bool { return o.State == ObjFailed && o.Message == DataGone }
 
 // EndReason returns why a reservation ends, without the hosts that hold it back.
 func (r *Reservation) EndReason() string {

@@ -7,7 +7,7 @@ import (
 )
 
 // countingRooms count in calendar.Amounts, so that a new resource needs no new line in them.
-var countingRooms = []string{"internal/calendar", "placement", "daemon/plan", "fsm"}
+var countingRooms = []string{"internal/calendar", "placement", "daemon/plan", "fsm", "fsm/model"}
 
 // resourceFields name one resource each, in stored rows and in the API's types.
 var resourceFields = []string{"CPUs", "MemoryBytes", "StorageBytes", "ReserveBytes"}

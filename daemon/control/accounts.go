@@ -20,9 +20,9 @@ func onMembers(v *fsm.View, last lastRound) time.Duration {
 	return nowIf(v.MembersIndex() != last.members)
 }
 
-// followMembers gives reservations the accounts that their projects' members are due. Running
+// syncAccounts gives reservations the accounts that their projects' members are due. Running
 // clusters come first: a former member may be at work there.
-func (c *Control) followMembers(ctx context.Context, v *fsm.View) (Next, error) {
+func (c *Control) syncAccounts(ctx context.Context, v *fsm.View) (Next, error) {
 	if v.MembersIndex() == 0 {
 		return Next{}, nil
 	}
@@ -37,7 +37,7 @@ func (c *Control) followMembers(ctx context.Context, v *fsm.View) (Next, error) 
 	}
 	var failed error
 	for _, id := range append(running, later...) {
-		if _, err := c.commitAsk(ctx, request{}, &plan.Follow{ID: id}); err != nil && !errors.Is(err, plan.ErrNothingToDo) {
+		if _, err := c.commitAsk(ctx, request{}, &plan.SyncAccounts{ID: id}); err != nil && !errors.Is(err, plan.ErrNothingToDo) {
 			failed = fmt.Errorf("change the accounts of %s: %w", id, err)
 		}
 	}

@@ -15,23 +15,23 @@ import (
 )
 
 const (
-	followPace = 200 * time.Millisecond
-	// followAgain is how often a queue is planned while neither it nor its cluster changes: room may have come free.
-	followAgain = 15 * time.Second
+	autoscalePace = 200 * time.Millisecond
+	// autoscaleAgain is how often a queue is planned while neither it nor its cluster changes: room may have come free.
+	autoscaleAgain = 15 * time.Second
 	// Jobs that have waited beside idle extra workers for stuckAfter need something that vcn does not know of. They get
 	// no workers for stuckFor.
 	stuckAfter = 10 * time.Minute
 	stuckFor   = time.Hour
 )
 
-// followTask has the workers of clusters follow their queues.
-type followTask struct {
+// autoscaleTask scales the workers of clusters by their queues.
+type autoscaleTask struct {
 	c    *Control
-	seen map[string]followed // by reservation
+	seen map[string]queueSeen // by reservation
 }
 
-// followed is what the task has last seen of one cluster.
-type followed struct {
+// queueSeen is what the task has last seen of one cluster.
+type queueSeen struct {
 	at         time.Time // of the last plan
 	modified   uint64
 	text       string
@@ -40,28 +40,28 @@ type followed struct {
 	stuckUntil time.Time
 }
 
-func (*followTask) wakes(v *fsm.View, last lastRound) time.Duration {
+func (*autoscaleTask) wakes(v *fsm.View, last lastRound) time.Duration {
 	for range v.Elastic() {
 		return onAnyChange(v, last)
 	}
 	return Never
 }
 
-func (t *followTask) round(ctx context.Context, v *fsm.View) (next Next, err error) {
-	seen := map[string]followed{}
+func (t *autoscaleTask) round(ctx context.Context, v *fsm.View) (next Next, err error) {
+	seen := map[string]queueSeen{}
 	for r := range v.Elastic() {
 		if r.State != api.StateActive {
 			continue
 		}
 		f, now, text := t.seen[r.ID], t.c.now(), v.QueueText(r)
-		if next.Rest = followPace; text != "" {
-			next.Poll = followAgain
+		if next.Rest = autoscalePace; text != "" {
+			next.Poll = autoscaleAgain
 		}
-		if f.modified != r.Modified || f.text != text || text != "" && now.Sub(f.at).Abs() >= followAgain {
-			ask := &plan.FollowQueue{ID: r.ID, Stuck: f.stuck(r, jobqueue.Parse(text), now)}
+		if f.modified != r.Modified || f.text != text || text != "" && now.Sub(f.at).Abs() >= autoscaleAgain {
+			ask := &plan.Autoscale{ID: r.ID, Stuck: f.stuck(r, jobqueue.Parse(text), now)}
 			f.at, f.modified, f.text = now, r.Modified, text
-			if failed := t.follow(ctx, ask); failed != nil {
-				f.modified, next.Poll, err = 0, followAgain, errors.Join(err, fmt.Errorf("%s: %w", r.Name, failed))
+			if failed := t.scale(ctx, ask); failed != nil {
+				f.modified, next.Poll, err = 0, autoscaleAgain, errors.Join(err, fmt.Errorf("%s: %w", r.Name, failed))
 			}
 		}
 		seen[r.ID] = f
@@ -70,7 +70,7 @@ func (t *followTask) round(ctx context.Context, v *fsm.View) (next Next, err err
 	return next, err
 }
 
-func (t *followTask) follow(ctx context.Context, ask *plan.FollowQueue) error {
+func (t *autoscaleTask) scale(ctx context.Context, ask *plan.Autoscale) error {
 	if _, err := t.c.commitAsk(ctx, request{}, ask); !errors.Is(err, plan.ErrNothingToDo) {
 		return err
 	}
@@ -78,7 +78,7 @@ func (t *followTask) follow(ctx context.Context, ask *plan.FollowQueue) error {
 }
 
 // stuck reports whether the scheduler has not used the workers that these very jobs have got.
-func (f *followed) stuck(r *model.Reservation, q jobqueue.Queue, now time.Time) bool {
+func (f *queueSeen) stuck(r *model.Reservation, q jobqueue.Queue, now time.Time) bool {
 	if !slices.Equal(f.jobs, q.Jobs) {
 		f.jobs, f.spurned, f.stuckUntil = q.Jobs, time.Time{}, time.Time{}
 	}

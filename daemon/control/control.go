@@ -110,12 +110,12 @@ type Control struct {
 	moveTurn int
 	// keys are the idempotency keys of requests that are under way; asked are the names in
 	// questions for offers. A request that claims both claims its key first.
-	keys, asked claims.Set
-	revoking    claims.Set // claimed while an operator's token is revoked
-	heartbeats  heartbeats
-	reporters   reporters
-	leases      leases
-	devices     devices
+	keys, asked  claims.Set
+	revoking     claims.Set // claimed while an operator's token is revoked
+	heartbeats   heartbeats
+	reporters    reporters
+	leases       leases
+	deviceLogins deviceLogins
 }
 
 // applyTimeMax bounds one command from here to its answer.

@@ -15,10 +15,10 @@ import (
 // deviceWaitMax is how long a person waits for the next request of a program, which asks every two seconds.
 const deviceWaitMax = 8 * time.Second
 
-// devices brings the requests of programs that wait for a login to the people who look for them.
+// deviceLogins brings the requests of programs that wait for a login to the people who look for them.
 // Only a person's request takes room here, and only while it is served. So anonymous requests can
 // neither fill it nor push anybody out.
-type devices struct {
+type deviceLogins struct {
 	mu      sync.Mutex
 	waiting map[chan device]string // the code that each request looks for
 }
@@ -30,7 +30,7 @@ type device struct {
 }
 
 // offer hands a request to all who wait for its code.
-func (d *devices) offer(asks device) {
+func (d *deviceLogins) offer(asks device) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for to, code := range d.waiting {
@@ -42,7 +42,7 @@ func (d *devices) offer(asks device) {
 }
 
 // await returns the next request with a code.
-func (d *devices) await(ctx context.Context, typed string) (device, error) {
+func (d *deviceLogins) await(ctx context.Context, typed string) (device, error) {
 	code, err := api.ParseDeviceCode(typed)
 	if f, ok := errors.AsType[api.FieldError](err); ok {
 		return device{}, api.Invalid("this is no code of a login", []api.FieldError{f})
@@ -84,19 +84,19 @@ func (c *Control) PollDevice(req api.DeviceRequest, address string) (string, err
 			return text, nil
 		}
 	}
-	c.devices.offer(device{api.Device{Code: api.DeviceCode(req.Secret), Client: req.Client, Address: remoteIP(address).String()}, req.Secret})
+	c.deviceLogins.offer(device{api.Device{Code: api.DeviceCode(req.Secret), Client: req.Client, Address: remoteIP(address).String()}, req.Secret})
 	return "", nil
 }
 
 // Device returns the program that waits with a code.
 func (c *Control) Device(ctx context.Context, code string) (api.Device, error) {
-	asks, err := c.devices.await(ctx, code)
+	asks, err := c.deviceLogins.await(ctx, code)
 	return asks.Device, err
 }
 
 // ConfirmDevice logs the program that waits with a code in, as the person who asks.
 func (c *Control) ConfirmDevice(ctx context.Context, who caller.Caller, code string) (api.Device, error) {
-	asks, err := c.devices.await(ctx, code)
+	asks, err := c.deviceLogins.await(ctx, code)
 	if err != nil {
 		return api.Device{}, err
 	}

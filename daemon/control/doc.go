@@ -11,7 +11,7 @@
 //	   reseat       promises on hosts out of use      ──▶ ReservationReseat
 //	   binder       provisioning has to begin         ──▶ ReservationBind
 //	   waitlist     something was booked or freed     ──▶ ReservationClaim
-//	   follow       jobs wait, or workers are idle    ──▶ WorkersFollow
+//	   autoscale    jobs wait, or workers are idle    ──▶ WorkersFollow
 //	   idle         a cluster is idle for too long    ──▶ IdleStep
 //	   hostwatch    gossip, with hysteresis           ──▶ HostStatusSet, Formed, FormatRaise, RotationStep
 //	   rehost       nodes of lost hosts               ──▶ NodesMove

@@ -10,7 +10,7 @@ import (
 
 func TestJobsAreStuckOnlyAfterTheyWereSeenToWait(t *testing.T) {
 	q := jobqueue.Queue{Jobs: []jobqueue.Jobs{{Count: 1, Need: jobqueue.Need{Workers: 1}}}, Idle: []string{"compute-0"}}
-	var f followed
+	var f queueSeen
 	now := time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
 	stuckIn := func(d time.Duration) bool {
 		now = now.Add(d)
@@ -21,8 +21,8 @@ func TestJobsAreStuckOnlyAfterTheyWereSeenToWait(t *testing.T) {
 	if stuckIn(0) || stuckIn(3*stuckAfter) {
 		t.Fatal("a jump of the cluster's time counts as waiting")
 	}
-	for waited := followAgain; waited <= stuckAfter; waited += followAgain {
-		if stuck := stuckIn(followAgain); stuck != (waited == stuckAfter) {
+	for waited := autoscaleAgain; waited <= stuckAfter; waited += autoscaleAgain {
+		if stuck := stuckIn(autoscaleAgain); stuck != (waited == stuckAfter) {
 			t.Fatalf("after %v: stuck is %t", waited, stuck)
 		}
 	}

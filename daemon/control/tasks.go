@@ -27,14 +27,14 @@ func (c *Control) tasks() []*Task {
 	backups := &backupTask{c: c, told: map[string]bool{}}
 	purges := &purgeTask{c: c, last: map[string]purged{}}
 	links := &linkMailTask{c: c}
-	follow := &followTask{c: c}
+	autoscale := &autoscaleTask{c: c}
 	idle := &idleTask{c: c}
 	all := []*Task{
 		{Name: "clockwork", wakes: clock.wakes, round: clock.round, perStep: stepRoundsMax},
 		{Name: "reseat", wakes: onHosts, round: reseat.round, perStep: 1},
 		{Name: "binder", wakes: binder.wakes, round: binder.round, perStep: stepRoundsMax},
 		{Name: "waitlist", wakes: waitlist.wakes, round: waitlist.round, perStep: 1},
-		{Name: "follow", wakes: follow.wakes, round: follow.round, perStep: 1},
+		{Name: "autoscale", wakes: autoscale.wakes, round: autoscale.round, perStep: 1},
 		{Name: "idle", wakes: idle.wakes, round: idle.round},
 		{Name: "hostwatch", wakes: hosts.wakes, round: hosts.round, Gossip: true},
 		{Name: "rehost", wakes: onHostsOrWork, round: c.rehost},
@@ -46,7 +46,7 @@ func (c *Control) tasks() []*Task {
 		{Name: "purges", wakes: purges.wakes, round: purges.round},
 		{Name: "builds", wakes: onAnyChange, round: builds.round},
 		{Name: "ageing", wakes: onNoChange, round: c.ageImages},
-		{Name: "accounts", wakes: onMembers, round: c.followMembers, perStep: stepRoundsMax},
+		{Name: "accounts", wakes: onMembers, round: c.syncAccounts, perStep: stepRoundsMax},
 		{Name: "tell", wakes: tell.wakes, round: tell.round},
 		{Name: "linkmail", wakes: links.wakes, round: links.round},
 	}

@@ -120,10 +120,10 @@ func (w *changePlan) allMembers() error {
 	return err
 }
 
-// Follow asks that the accounts of a reservation follow the members of its project.
-type Follow struct{ ID string }
+// SyncAccounts asks that the accounts of a reservation match the members of its project.
+type SyncAccounts struct{ ID string }
 
-func (a *Follow) propose(r *round) (*Proposal, error) {
+func (a *SyncAccounts) propose(r *round) (*Proposal, error) {
 	v := r.state.View()
 	res, _ := v.Reservation(a.ID)
 	users, behind := v.AccountsBehind(&res)

@@ -83,7 +83,7 @@ func (a *Undelete) propose(r *round) (*Proposal, error) {
 		return nil, err
 	}
 	// Its store may be promised to others later. Then it comes back for as long as there is room, so that it can be copied.
-	cmd, inv := fsm.VolumeUndelete{ID: d.ID, Name: a.Name, By: a.By}, r.inv.follow(v)
+	cmd, inv := fsm.VolumeUndelete{ID: d.ID, Name: a.Name, By: a.By}, r.inv.sync(v)
 	for life := api.VolumeLifeMax / 2; ; life /= 2 {
 		if free, _ := inv.Free(d.Location().Server(), r.now, heldUntil(cmd.Expires)); free[calendar.Storage] >= d.SizeBytes {
 			break

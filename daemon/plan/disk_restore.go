@@ -45,7 +45,7 @@ func (a *Restore) propose(r *round) (*Proposal, error) {
 		cmd.Expires = latest(d.Until.Add(-model.Turnaround), r.now.Add(api.VolumeLifeMin))
 		b.Until = heldUntil(cmd.Expires)
 	}
-	if b.Host, err = placeVolume(v, r.inv.follow(v), b, q, &from); err != nil {
+	if b.Host, err = placeVolume(v, r.inv.sync(v), b, q, &from); err != nil {
 		return nil, err
 	}
 	cmd.Host = b.Host

@@ -231,8 +231,8 @@ func (a *NewBackup) propose(r *round) (*Proposal, error) {
 		return nil, err
 	}
 	b := calendar.Booking{From: r.now, Until: r.now.Add(model.BackupHeld), Amounts: model.DiskNeeds(d.SizeBytes)}
-	if b.Host, err = beside(v, r.inv.follow(v), b, &d, storeFilter{repository: true}); err != nil {
-		if b.Host, err = roomiest(v, r.inv.follow(v), b, storeFilter{repository: true}); err != nil {
+	if b.Host, err = beside(v, r.inv.sync(v), b, &d, storeFilter{repository: true}); err != nil {
+		if b.Host, err = roomiest(v, r.inv.sync(v), b, storeFilter{repository: true}); err != nil {
 			return nil, noRoomFor("the copy of "+v.DataName(&d)+" that a backup reads", err)
 		}
 	}
@@ -262,7 +262,7 @@ func (a *DiskMove) propose(r *round) (*Proposal, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	v := r.state.View()
-	b, err := placeMove(v, r.inv.follow(v), cmd, r.now)
+	b, err := placeMove(v, r.inv.sync(v), cmd, r.now)
 	if err != nil {
 		return nil, err
 	}

@@ -63,7 +63,7 @@ func (a *NewVolume) propose(r *round) (*Proposal, error) {
 	if err := checkClass(v, "storage", q.Storage); err != nil {
 		return nil, err
 	}
-	if b.Host, err = placeVolume(v, r.inv.follow(v), b, q, &from); err != nil {
+	if b.Host, err = placeVolume(v, r.inv.sync(v), b, q, &from); err != nil {
 		return nil, err
 	}
 	return r.keep(nil, landsAsVolume(a.ID, b)).with(fsm.VolumeCreate{Requested: a.Asked, ID: a.ID, Name: q.Name, Project: q.Project, Owner: a.Owner,

@@ -38,7 +38,7 @@ func (p *Planner) DrainOf(h model.Host, now time.Time) api.Drain {
 	}
 	for r, n := range nodesOn(v, h.ID) {
 		d := api.DrainNode{Cluster: refOf(r), Node: n.Name, Why: cmp.Or(stays[nodeRef{r.ID, n.Name}], v.EvictRefused(r, n))}
-		if stays[nodeRef{r.ID, n.Name}] == "" && followsDisks(v, stuck, r, n) {
+		if stays[nodeRef{r.ID, n.Name}] == "" && leavesAfterDisks(v, stuck, r, n) {
 			d.Moves, d.Live, d.Why = true, v.MovesLive(n), "its disks move first"
 		} else if d.Moves = d.Why == "" && (h.Drained.IsZero() || n.Evict); d.Moves {
 			d.Why = n.Message
@@ -65,8 +65,8 @@ func (p *Planner) DrainOf(h model.Host, now time.Time) api.Drain {
 	return out
 }
 
-// followsDisks reports whether a node can leave its host once the disks there have moved.
-func followsDisks(v *fsm.View, stuck []fsm.DiskMove, r *model.Reservation, n *model.Node) bool {
+// leavesAfterDisks reports whether a node can leave its host once the disks there have moved.
+func leavesAfterDisks(v *fsm.View, stuck []fsm.DiskMove, r *model.Reservation, n *model.Node) bool {
 	return v.EvictRefused(r, n) != "" && v.EvictRefusedAfterDisks(n) == "" && disksLeave(v, stuck, r, n)
 }
 
@@ -101,7 +101,7 @@ func (p *Planner) withoutRoom(host string, stuck []fsm.DiskMove, now time.Time) 
 		if len(moves) == 0 || moves[len(moves)-1].r.ID != r.ID {
 			moves = append(moves, &moving{r: r, now: now, stays: map[string]string{}})
 		}
-		if m := moves[len(moves)-1]; v.EvictRefused(r, n) == "" || followsDisks(v, stuck, r, n) {
+		if m := moves[len(moves)-1]; v.EvictRefused(r, n) == "" || leavesAfterDisks(v, stuck, r, n) {
 			m.nodes = append(m.nodes, n.Name)
 		}
 	}

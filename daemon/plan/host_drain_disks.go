@@ -16,18 +16,18 @@ import (
 // movesMax is how many disks leave one host at a time. They share its disks and its network.
 const movesMax = 2
 
-// leaver is a data volume, or the own disk of a node, on a host that is drained or may be.
-type leaver struct {
+// diskToMove is a data volume, or the own disk of a node, on a host that is drained or may be.
+type diskToMove struct {
 	owner string
 	move  fsm.DiskMove
 	stays string         // why it cannot move, even if another store has room
 	last  model.Transfer // its latest transfer; without an ID if it has none
 }
 
-// leavers returns the disks on a host that are not about to be deleted.
-func leavers(v *fsm.View, h *model.Host) (out []leaver) {
+// disksToMove returns the disks on a host that are not about to be deleted.
+func disksToMove(v *fsm.View, h *model.Host) (out []diskToMove) {
 	for _, owner := range v.OwnersOn(h.ID) {
-		l := leaver{owner: owner, move: fsm.DiskMove{Rate: h.DrainRate, Drain: true, By: h.CordonedBy}}
+		l := diskToMove{owner: owner, move: fsm.DiskMove{Rate: h.DrainRate, Drain: true, By: h.CordonedBy}}
 		if !v.ChangesDisks() {
 			l.stays = "disks move once all hosts run this version"
 		}
@@ -56,7 +56,7 @@ func DrainMoves(v *fsm.View, h *model.Host) (moves []fsm.DiskMove, turns int) {
 		return nil, 0
 	}
 	turns = movesMax
-	for _, l := range leavers(v, h) {
+	for _, l := range disksToMove(v, h) {
 		switch moving := l.last.Kind == model.TransferMove; {
 		case moving && l.last.Active() && l.last.Stage != model.StageWaiting:
 			turns--
@@ -70,7 +70,7 @@ func DrainMoves(v *fsm.View, h *model.Host) (moves []fsm.DiskMove, turns int) {
 // disksOn returns the disks and data volumes of a host, and what a drain does to them. It books their moves in inv.
 // stuck has the moves that cannot be made.
 func disksOn(v *fsm.View, inv *placement.Inventory, h *model.Host, now time.Time) (out []api.DrainDisks, stuck []fsm.DiskMove) {
-	all := leavers(v, h)
+	all := disksToMove(v, h)
 	for i, l := range all {
 		if i == 0 || all[i-1].owner != l.owner {
 			out = append(out, disksOf(v, l.owner, h.ID))
@@ -106,7 +106,7 @@ func arrivals(v *fsm.View, h *model.Host) (out []api.DrainDisks) {
 }
 
 // fate reports whether a disk moves. why is the progress of its move, or the reason that it stays.
-func (l *leaver) fate(v *fsm.View, inv *placement.Inventory, now time.Time) (moves bool, why string) {
+func (l *diskToMove) fate(v *fsm.View, inv *placement.Inventory, now time.Time) (moves bool, why string) {
 	switch x := &l.last; {
 	case l.stays != "":
 		return false, l.stays

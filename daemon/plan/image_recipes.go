@@ -46,7 +46,7 @@ func (r *recipes) now(project string) *rolls.Catalog {
 	v := r.state.View()
 	if mark := v.RollsMark(); mark != r.mark {
 		r.mark = mark
-		r.follow(v.AddedRolls())
+		r.sync(v.AddedRolls())
 	}
 	if own := r.own[project]; own != nil {
 		return own
@@ -54,9 +54,9 @@ func (r *recipes) now(project string) *rolls.Catalog {
 	return r.catalog
 }
 
-// follow makes the catalog anew. An added roll goes before one that a later release of vcn brings
+// sync makes the catalog anew. An added roll goes before one that a later release of vcn brings
 // with the same name and version: clusters were made with it.
-func (r *recipes) follow(rows []model.AddedRoll) {
+func (r *recipes) sync(rows []model.AddedRoll) {
 	added, lists := map[string]*rolls.Roll{}, map[string][]*rolls.Roll{} // by project
 	for _, row := range rows {
 		roll := r.added[row.Digest]

@@ -52,9 +52,9 @@ func changePending(r *model.Reservation, bookings []calendar.Booking) *pending {
 	}}
 }
 
-// follow brings the inventory up to the state. The caller takes the View under the planner's
+// sync brings the inventory up to the state. The caller takes the View under the planner's
 // lock, so that states come in order.
-func (i *inventory) follow(v *fsm.View) *placement.Inventory {
+func (i *inventory) sync(v *fsm.View) *placement.Inventory {
 	if i.inv != nil && v.Index() == i.index {
 		return i.inv
 	}

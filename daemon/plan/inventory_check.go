@@ -16,7 +16,7 @@ func (p *Planner) Check() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	v := p.state.View()
-	have := p.inv.follow(v)
+	have := p.inv.sync(v)
 	m, _ := v.Meta()
 	hosts := append(placeHosts(v), poolHost(m.Pools))
 	want := placement.New(hosts, nil)
@@ -42,9 +42,9 @@ func (p *Planner) Check() error {
 	for _, at := range slices.Compact(instants) {
 		for _, id := range holders(hosts) {
 			from := time.Unix(0, at)
-			followed, _ := have.Free(id, from, from.Add(1))
-			if anew, _ := want.Free(id, from, from.Add(1)); followed != anew {
-				return fmt.Errorf("host %s at %s: the inventory followed has %+v free; made anew %+v", id, from.UTC(), followed, anew)
+			synced, _ := have.Free(id, from, from.Add(1))
+			if anew, _ := want.Free(id, from, from.Add(1)); synced != anew {
+				return fmt.Errorf("host %s at %s: the inventory followed has %+v free; made anew %+v", id, from.UTC(), synced, anew)
 			}
 		}
 	}
@@ -55,6 +55,6 @@ func (p *Planner) Check() error {
 func (p *Planner) Pending() int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.inv.follow(p.state.View())
+	p.inv.sync(p.state.View())
 	return len(p.inv.pending)
 }

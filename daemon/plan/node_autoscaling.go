@@ -15,16 +15,16 @@ import (
 	"vcn/placement"
 )
 
-// FollowQueue asks for the extra workers that the queue of a cluster needs, and gives back those that it does not need.
+// Autoscale asks for the extra workers that the queue of a cluster needs, and gives back those that it does not need.
 // Jobs get workers in the order of the queue. One that cannot have them is skipped.
-type FollowQueue struct {
+type Autoscale struct {
 	ID string
 	// Stuck says that the scheduler does not start the jobs, although they have had workers for long.
 	Stuck bool
 }
 
-// following works out one FollowQueue.
-type following struct {
+// autoscaler works out one Autoscale.
+type autoscaler struct {
 	*round
 	v     *fsm.View
 	r     *model.Reservation
@@ -35,7 +35,7 @@ type following struct {
 	lasts map[fsm.WorkerEnd]bool
 }
 
-func (a *FollowQueue) propose(r *round) (*Proposal, error) {
+func (a *Autoscale) propose(r *round) (*Proposal, error) {
 	v := r.state.View()
 	was, ok := v.Reservation(a.ID)
 	if !ok || was.State != api.StateActive || !was.End.After(r.now) {
@@ -49,7 +49,7 @@ func (a *FollowQueue) propose(r *round) (*Proposal, error) {
 	case suspended(v, was.Project):
 		queue.Jobs, cmd.Waiting.Reason = nil, "waiting jobs get no extra workers, because the project is suspended"
 	}
-	f := &following{round: r, r: &was, lasts: map[fsm.WorkerEnd]bool{}}
+	f := &autoscaler{round: r, r: &was, lasts: map[fsm.WorkerEnd]bool{}}
 	p, err := f.decide(queue, &cmd)
 	if err != nil {
 		return nil, err
@@ -60,15 +60,15 @@ func (a *FollowQueue) propose(r *round) (*Proposal, error) {
 	return r.finish(p, cmd, err)
 }
 
-// decide fills in the command but for its binding, and keeps the room for it.
-func (f *following) decide(queue jobqueue.Queue, cmd *fsm.WorkersFollow) (*Proposal, error) {
+// decide fills in cmd and reserves its capacity. The caller adds the binding.
+func (f *autoscaler) decide(queue jobqueue.Queue, cmd *fsm.WorkersFollow) (*Proposal, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.v = f.state.View()
 	if err := checkUnchanged(f.v, f.r); err != nil {
 		return nil, err
 	}
-	f.inv = f.Planner.inv.follow(f.v)
+	f.inv = f.Planner.inv.sync(f.v)
 	f.quota = f.Planner.inv.besidePending(f.v, f.r.Project, quotaOf(f.v, f.r.Project, f.r.Owner, f.r.ID, f.r.Zone, f.now))
 	f.ahead = waitlist(f.v.Waitlist()).starving().contenders(f.v)
 	f.boot = f.lead.of(f.v, &draft{recipes: digests(f.r.Recipes), nodes: f.r.Nodes[:1]}, f.now)
@@ -101,7 +101,7 @@ func (f *following) decide(queue jobqueue.Queue, cmd *fsm.WorkersFollow) (*Propo
 const startWithin = time.Minute
 
 // limit returns for how long a job may run.
-func (f *following) limit(need jobqueue.Need) time.Duration {
+func (f *autoscaler) limit(need jobqueue.Need) time.Duration {
 	if need.Seconds == 0 {
 		return f.r.End.Sub(f.now)
 	}
@@ -109,18 +109,18 @@ func (f *following) limit(need jobqueue.Need) time.Duration {
 }
 
 // end returns the first whole minute after a time from now, or the end of the slot if that is earlier.
-func (f *following) end(after time.Duration) time.Time {
+func (f *autoscaler) end(after time.Duration) time.Time {
 	return earliest(f.now.Add(after+time.Minute-1).Truncate(time.Minute), f.r.End).UTC()
 }
 
 // ends returns the earliest end of a worker on which a job can start, and the end that a worker gets for it. That one
 // is later by a boot, so that it is still good when all workers of the job are ready.
-func (f *following) ends(need jobqueue.Need) (least, granted time.Time) {
+func (f *autoscaler) ends(need jobqueue.Need) (least, granted time.Time) {
 	return f.end(f.limit(need) + startWithin), f.end(f.limit(need) + 2*startWithin + f.boot)
 }
 
 // serve gives workers to as many of some jobs as possible.
-func (f *following) serve(ro roster, jobs jobqueue.Jobs) (roster, int) {
+func (f *autoscaler) serve(ro roster, jobs jobqueue.Jobs) (roster, int) {
 	served := 0
 	for _, g := range append([]api.WorkerGroup{{}}, groupsFor(f.r, jobs.Need)...) { // first without new workers
 		most, n := f.assign(ro, jobs.Need, jobs.Count-served, g)
@@ -140,7 +140,7 @@ func (f *following) serve(ro roster, jobs jobqueue.Jobs) (roster, int) {
 }
 
 // assign returns the roster with up to count jobs on it, and their number. It may add workers of a group.
-func (f *following) assign(ro roster, need jobqueue.Need, count int, g api.WorkerGroup) (roster, int) {
+func (f *autoscaler) assign(ro roster, need jobqueue.Need, count int, g api.WorkerGroup) (roster, int) {
 	least, granted := f.ends(need)
 	if f.now.Add(f.boot + startWithin).After(f.r.End) {
 		g.UpTo = 0 // it would not be ready in time
@@ -149,7 +149,7 @@ func (f *following) assign(ro roster, need jobqueue.Need, count int, g api.Worke
 }
 
 // prolong gives a later end to each chosen extra worker that ends before least, as far as there is room.
-func (f *following) prolong(ro roster, chosen func(*worker) bool, least, until time.Time) roster {
+func (f *autoscaler) prolong(ro roster, chosen func(*worker) bool, least, until time.Time) roster {
 	longer := ro.clone()
 	for i := range longer.workers {
 		if w := &longer.workers[i]; w.node.Extra() && w.until.Before(least) && chosen(w) && f.canLast(&w.node, until) {
@@ -163,7 +163,7 @@ func (f *following) prolong(ro roster, chosen func(*worker) bool, least, until t
 }
 
 // canLast reports whether the hosts of an extra worker have room for it until a later end.
-func (f *following) canLast(n *model.Node, until time.Time) bool {
+func (f *autoscaler) canLast(n *model.Node, until time.Time) bool {
 	k := fsm.WorkerEnd{Node: n.Name, Until: until}
 	if _, known := f.lasts[k]; !known {
 		_, err := f.inv.Plan(f.request([]*model.Node{n}, n.Until, until))
@@ -173,7 +173,7 @@ func (f *following) canLast(n *model.Node, until time.Time) bool {
 }
 
 // request returns what workers need whose end moves from one time to another. New ones have had no end.
-func (f *following) request(nodes []*model.Node, had, until time.Time) placement.Request {
+func (f *autoscaler) request(nodes []*model.Node, had, until time.Time) placement.Request {
 	var wants []placement.NodeRequest
 	for _, n := range nodes {
 		want := nodeRequest(n)
@@ -189,7 +189,7 @@ func (f *following) request(nodes []*model.Node, had, until time.Time) placement
 
 // book seats the new workers of a roster, and returns all that the roster holds beyond the cluster's bookings. The
 // error says that hosts, quota or budget have no room for it.
-func (f *following) book(ro roster) (booked []calendar.Booking, err error) {
+func (f *autoscaler) book(ro roster) (booked []calendar.Booking, err error) {
 	steps := ro.steps()
 	if len(steps) == 0 {
 		return nil, nil
@@ -217,7 +217,7 @@ func (f *following) book(ro roster) (booked []calendar.Booking, err error) {
 }
 
 // why says why a job has got no workers. Its text names no present time, so that it is no news when it is found again.
-func (f *following) why(ro roster, need jobqueue.Need) api.Waiting {
+func (f *autoscaler) why(ro roster, need jobqueue.Need) api.Waiting {
 	groups := groupsFor(f.r, need)
 	for _, g := range groups {
 		with, n := f.assign(ro, need, 1, g)
@@ -247,7 +247,7 @@ func (f *following) why(ro roster, need jobqueue.Need) api.Waiting {
 }
 
 // roomFrom returns when hosts have room for the workers that one roster has more than another.
-func (f *following) roomFrom(ro, with roster, need jobqueue.Need) (time.Time, string) {
+func (f *autoscaler) roomFrom(ro, with roster, need jobqueue.Need) (time.Time, string) {
 	inv := f.inv.Clone()
 	if booked, err := f.book(ro); err == nil {
 		inv.Add(booked...)

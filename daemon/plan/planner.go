@@ -66,7 +66,7 @@ func (p *Planner) snapshot() (*fsm.View, *placement.Inventory) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	v := p.state.View()
-	return v, p.inv.follow(v).Clone()
+	return v, p.inv.sync(v).Clone()
 }
 
 // snapshotFor returns a snapshot without the offers that are held for the draft's name. The

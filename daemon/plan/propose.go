@@ -129,7 +129,7 @@ type site struct {
 // site returns the latest state for the owner of some bookings, after the moves m.
 func (p *Planner) site(owner string, m relocations) (site, error) {
 	v := p.state.View()
-	s := site{v: v, inv: forOwner(v, p.inv.follow(v).Clone(), owner), held: v.BookingsOf(owner)}
+	s := site{v: v, inv: forOwner(v, p.inv.sync(v).Clone(), owner), held: v.BookingsOf(owner)}
 	if err := m.lay(v, s.inv); err != nil {
 		return s, err
 	}

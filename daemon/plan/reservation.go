@@ -160,7 +160,7 @@ func (r *round) placeDrafts(drafts []*draft, m relocations) (placed, error) {
 		return placed{}, err
 	}
 	waiting := waitlist(v.Waitlist()).contenders(v)
-	inv := r.inv.follow(v)
+	inv := r.inv.sync(v)
 	hold, held := ownOffers(v, drafts[0], r.now)
 	if len(drafts) > 1 || hold != "" || len(m) > 0 { // else the inventory is only read
 		inv = inv.Clone()

@@ -101,7 +101,7 @@ var plants = map[string]tamper{
 	"nodes never leave a host that is drained":         {asleep: "drain"},
 	"promises stay on a host that is out of use":       {asleep: "reseat"},
 	"the waitlist is not served":                       {asleep: "waitlist"},
-	"workers do not follow the queue":                  {asleep: "follow"},
+	"workers do not follow the queue":                  {asleep: "autoscale"},
 	"idle clusters are not parked":                     {asleep: "idle"},
 	"images do not age":                                {asleep: "ageing"},
 	"accounts do not follow members":                   {asleep: "accounts"},

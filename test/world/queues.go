@@ -157,7 +157,7 @@ func (q *queues) check(before, v *fsm.View, e *entry) error {
 	}
 	for old := range before.EachReservation() {
 		r, _ := v.Reservation(old.ID)
-		if e.by == "follow" && old.State == api.StateBooked && (!r.Provision.Equal(old.Provision) || !slices.EqualFunc(r.Nodes, old.Nodes, sameHost)) {
+		if e.by == "autoscale" && old.State == api.StateBooked && (!r.Provision.Equal(old.Provision) || !slices.EqualFunc(r.Nodes, old.Nodes, sameHost)) {
 			return fmt.Errorf("the promise %s has moved for an extra worker", r.Name)
 		}
 		for _, was := range old.Nodes {
@@ -166,7 +166,7 @@ func (q *queues) check(before, v *fsm.View, e *entry) error {
 			}
 		}
 	}
-	if e.by != "follow" {
+	if e.by != "autoscale" {
 		return nil
 	}
 	for _, h := range v.Hosts() {
@@ -227,7 +227,7 @@ func coresAt(v *fsm.View, host string, at time.Time) (cores int) {
 // debts lists the workers that queues could get or give back, and those that are there after their ends.
 func (q *queues) debts(v *fsm.View, now time.Time) (out []debt) {
 	for r := range v.Elastic() {
-		if p, err := q.w.planner().Preview(context.Background(), &plan.FollowQueue{ID: r.ID}, now); err == nil {
+		if p, err := q.w.planner().Preview(context.Background(), &plan.Autoscale{ID: r.ID}, now); err == nil {
 			if cmd := p.Steps[len(p.Steps)-1].Command.(fsm.WorkersFollow); len(cmd.Join)+len(cmd.Leave) > 0 {
 				out = append(out, debt{fmt.Sprintf("the workers of %s do not follow its queue since entry %d", r.Name, r.Modified), 3 * examineEvery})
 			}

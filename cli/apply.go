@@ -141,7 +141,7 @@ func (a *app) applyTo(ctx context.Context, c *client.Client, r api.Reservation, 
 		plan, _ := c.PlanChange(ctx, r.ID, ch) // only for the note: the answer holds without it
 		done()
 		a.tellNewerRolls(plan)
-		switch codes := len(a.people.wanted())+len(a.people.left) > 0; {
+		switch codes := len(a.givenList().wanted())+len(a.givenList().left) > 0; {
 		case codes && how.dryRun:
 			return a.print(applyPlan{Action: "change", Change: &plan}, func() { fmt.Fprintln(a.stdout, "Only codes would change. Nothing was changed.") })
 		case codes:

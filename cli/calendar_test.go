@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -305,7 +306,7 @@ func TestCalendarIsColouredOnATerminal(t *testing.T) {
 			if strings.Contains(text, "\x1b[38;5;") != c.colour || strings.Contains(text, "▅") != c.colour || strings.Contains(text, "aa") == c.colour {
 				t.Errorf("%s:\n%s", c.name, text)
 			}
-			if got := strings.Split(plainText(text), "\n")[3]; len([]rune(got)) > 70 || !strings.Contains(got, "|") || !strings.Contains(text, "mine (studio)") {
+			if got := strings.Split(regexp.MustCompile("\x1b[^m]*m").ReplaceAllString(text, ""), "\n")[3]; len([]rune(got)) > 70 || !strings.Contains(got, "|") || !strings.Contains(text, "mine (studio)") {
 				t.Errorf("%s: %d columns\n%s", c.name, len([]rune(got)), text)
 			}
 		}

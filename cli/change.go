@@ -92,7 +92,7 @@ func (a *app) changeCommand() *cobra.Command {
 			"Other rolls", "vcnctl change mine --rolls slurm,openmpi",
 			"Other packages", "vcnctl change mine --packages gfortran,python3-numpy --dry-run",
 			"Keep the disks at the end", "vcnctl change mine --at-end park --park-for 60d"),
-		Args: exactly(1, "a NAME"), ValidArgsFunction: a.completeReservation,
+		Args: exactly(1, "a NAME"), ValidArgsFunction: a.completeReservation(),
 	}
 	fl := c.Flags()
 	f.registerSlot(fl)

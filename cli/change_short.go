@@ -22,7 +22,7 @@ all that is possible now, where others are in the way of more; vcnctl explain sa
 long that is.`,
 		Example: examples("Two hours more", "vcnctl extend mine 2h", "Would it fit?", "vcnctl extend mine 2h --dry-run",
 			"Until others need the hosts", "vcnctl extend mine --longest"),
-		ValidArgsFunction: a.completeReservation,
+		ValidArgsFunction: a.completeReservation(),
 	}
 	c.Args = func(cmd *cobra.Command, args []string) error {
 		if longest {
@@ -88,7 +88,7 @@ func (a *app) shrinkCommand() *cobra.Command {
 runs jobs is waited for, for ever or until --deadline; one whose jobs are not
 known is never stopped. A worker shuts down as at any power-off: its jobs get SIGTERM.`,
 		Example: examples("Down to four workers", "vcnctl shrink mine --workers 4 --wait", "Without these two", "vcnctl shrink mine --remove compute-3,compute-7 --deadline 1h"),
-		Args:    exactly(1, "a NAME"), ValidArgsFunction: a.completeReservation,
+		Args:    exactly(1, "a NAME"), ValidArgsFunction: a.completeReservation(),
 	}
 	fl := c.Flags()
 	f.registerWorkers(fl)
@@ -109,7 +109,7 @@ func (a *app) growCommand() *cobra.Command {
 		Use: "grow NAME --workers N", Short: "Add workers",
 		Long:    "Adds workers to a reservation; the short form of vcnctl change --workers. They join the running cluster.",
 		Example: examples("Up to sixteen workers", "vcnctl grow mine --workers 16 --wait", "Of one group", "vcnctl grow mine --workers bigmem=4"),
-		Args:    exactly(1, "a NAME"), ValidArgsFunction: a.completeReservation,
+		Args:    exactly(1, "a NAME"), ValidArgsFunction: a.completeReservation(),
 	}
 	fl := c.Flags()
 	f.registerWorkers(fl)

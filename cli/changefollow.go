@@ -66,7 +66,7 @@ func (a *app) carryOut(ctx context.Context, c *client.Client, f changeFlags, ref
 		a.note("%s ends in %s now: %s", r.Name, span(r.End.Sub(a.now()).Round(time.Second)), r.Spec.Cut())
 	}
 	if r, err = a.followChange(ctx, c, f.followFlags, r, changesAccounts(ch)); err != nil {
-		if a.people.codes() > 0 { // they are shown only this once
+		if a.givenList().codes() > 0 { // they are shown only this once
 			return cmp.Or(a.print(r, func() {}), err)
 		}
 		return err

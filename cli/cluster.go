@@ -225,7 +225,7 @@ func (a *app) eventsCommand() *cobra.Command {
 		Use: "events [NAME]", Short: "Show what happened", Long: "Shows what happened, on the whole or to one reservation; with --follow also what happens from now on, until Ctrl-C.\nWithout --last it begins with the oldest event that is kept, and shows 1000 at most.",
 		Example: examples("What happened to it", "vcnctl events mine", "All that happens", "vcnctl events --follow", "What happened to hosts lately", "vcnctl events --last 20 --kind host",
 			"What failed on one host", "vcnctl events --last 20 --failures --on h3"),
-		Args: atMost(1, "at most a NAME"), ValidArgsFunction: a.completeReservation,
+		Args: atMost(1, "at most a NAME"), ValidArgsFunction: a.completeReservation(),
 		RunE: a.run(func(ctx context.Context, args []string) error {
 			ref := ""
 			if len(args) == 1 {
@@ -306,9 +306,8 @@ func (a *app) eventsFollowed(items []api.Event) error {
 		a.eventLines(items)
 		return nil
 	}
-	v := &documentView{form: a.flags.output, out: a.stdout}
 	for _, e := range items {
-		v.write(e)
+		a.printNext(e)
 	}
 	return nil
 }

@@ -62,18 +62,18 @@ func (a *app) changeCodes(ctx context.Context, c *client.Client, r api.Reservati
 			a.note("the accounts of %s are as asked, but its codes are not; run the command again, and add --new-codes to vcnctl user add if somebody has a code that was never shown", r.Name)
 		}
 	}()
-	for _, account := range a.people.left {
+	for _, account := range a.givenList().left {
 		if err := c.RevokeCode(ctx, r.ID, account); err != nil {
 			return err
 		}
 	}
-	accounts := a.people.wanted()
+	accounts := a.givenList().wanted()
 	if len(accounts) == 0 {
 		return nil
 	}
 	codes, err := c.CreateCodes(ctx, r.ID, api.CodesRequest{Accounts: accounts})
 	for _, k := range codes {
-		a.people.give(k, c.Current())
+		a.givenList().give(k, c.Current())
 	}
 	return err
 }
@@ -83,18 +83,18 @@ func (a *app) changeOnlyCodes(ctx context.Context, c *client.Client, r api.Reser
 	if err := a.changeCodes(ctx, c, r); err != nil {
 		return err
 	}
-	return a.print(answer, func() { fmt.Fprintf(a.stdout, "%s: 0 new accounts, %d new codes.\n", r.Name, a.people.codes()) })
+	return a.print(answer, func() { fmt.Fprintf(a.stdout, "%s: 0 new accounts, %d new codes.\n", r.Name, a.givenList().codes()) })
 }
 
 // bookWithCodes books with reserve, which returns the reservations by their start. For a list of
 // people it makes the links or the codes, too, and leaves no booking if the codes fail.
 func (a *app) bookWithCodes(ctx context.Context, c *client.Client, reserve func(context.Context) ([]api.Reservation, error)) error {
-	if len(a.people.people) == 0 {
+	if len(a.givenList().people) == 0 {
 		_, err := reserve(ctx)
 		return err
 	}
-	course := a.people.spec.Name
-	codes, err := people.Book(ctx, c, people.Booking{Spec: a.people.spec, Codes: a.people.wanted(), Reserve: func(ctx context.Context) ([]api.Reservation, error) {
+	course := a.givenList().spec.Name
+	codes, err := people.Book(ctx, c, people.Booking{Spec: a.givenList().spec, Codes: a.givenList().wanted(), Reserve: func(ctx context.Context) ([]api.Reservation, error) {
 		made, err := reserve(ctx)
 		if err == nil && len(made) > 0 {
 			course = made[0].Course()
@@ -102,10 +102,10 @@ func (a *app) bookWithCodes(ctx context.Context, c *client.Client, reserve func(
 		return made, err
 	}})
 	if err == nil {
-		err = a.giveLinks(ctx, c, course, a.people.spec.Name)
+		err = a.giveLinks(ctx, c, course, a.givenList().spec.Name)
 	}
 	for _, k := range codes {
-		a.people.give(k.KeyCode, c.Current())
+		a.givenList().give(k.KeyCode, c.Current())
 	}
 	var left *people.LeftError
 	if errors.As(err, &left) {
@@ -135,11 +135,11 @@ func (l userList) codes() int {
 
 // showCodes tells people what to send to whom.
 func (a *app) showCodes() {
-	if a.people.codes() == 0 {
+	if a.givenList().codes() == 0 {
 		return
 	}
 	fmt.Fprintln(a.stdout, "\nSend each of these people their own command, and nobody else's. It sets their key, once:")
-	for _, p := range a.people.people {
+	for _, p := range a.givenList().people {
 		if p.Code != "" {
 			who := p.Account
 			if p.Person != p.Account {

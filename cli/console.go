@@ -78,7 +78,7 @@ func (a *app) console(ctx context.Context, ref, node string, lines int, follow b
 			case a.flags.output == outputTable:
 				io.WriteString(a.stdout, shown(part.Text, false))
 			default:
-				(&documentView{form: a.flags.output, out: a.stdout}).write(part)
+				a.printNext(part)
 			}
 			asked := time.Now()
 			next, err := c.ConsoleAfter(ctx, ref, node, part.Position, pollWait)

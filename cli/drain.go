@@ -34,7 +34,7 @@ drains what has come since. --cancel leaves the rest where it is; vcnctl host un
 takes the host back into service.`,
 		Example: examples("What would happen?", "vcnctl host drain h3 --dry-run", "Do it, and see it through", "vcnctl host drain h3 --reason 'new memory' --wait",
 			"Not today", "vcnctl host drain h3 --cancel"),
-		Args: exactly(1, "a HOST"), ValidArgsFunction: a.completeHost,
+		Args: exactly(1, "a HOST"), ValidArgsFunction: a.completeHost(),
 		RunE: a.run(func(ctx context.Context, args []string) error {
 			if cancel {
 				if err := a.withClient(ctx, func(c *client.Client) error { return c.EndDrain(ctx, args[0]) }); err != nil {

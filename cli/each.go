@@ -68,7 +68,7 @@ func (a *app) addEach(ctx context.Context, f specFlags, spec *api.Spec) error {
 		}
 		spec.Each = append(spec.Each, p.user())
 	}
-	a.people = list
+	a.appendix = &list
 	return list.fits(len(spec.Users)+own, 0)
 }
 
@@ -80,7 +80,7 @@ func (a *app) showEach(r api.SeriesResult, did, name string) {
 	}
 	fmt.Fprintf(a.stdout, "%s %d of %s of %s.\n", did, len(r.Booked), counted(len(r.Booked)+len(r.Missing), "cluster"), oneLine(name))
 	person := map[string]string{}
-	for _, p := range a.people.people {
+	for _, p := range a.givenList().people {
 		person[p.Cluster] = p.Person
 	}
 	var rows [][]string

@@ -19,7 +19,7 @@ func (a *app) explainCommand() *cobra.Command {
 over, or why there is no place for it; how long the slot could be, and what
 stands in the way of a longer one.`,
 		Example: examples("Why is it there?", "vcnctl explain mine", "How long could it be?", "vcnctl explain mine -o json | jq -r .until"),
-		Args:    exactly(1, "a NAME"), ValidArgsFunction: a.completeReservation,
+		Args:    exactly(1, "a NAME"), ValidArgsFunction: a.completeReservation(),
 		RunE: a.run(func(ctx context.Context, args []string) error {
 			e, err := asking(ctx, a, "the explanation", func(c *client.Client) (api.Explanation, error) { return c.Explain(ctx, args[0]) })
 			if err != nil {

@@ -40,7 +40,7 @@ func (a *app) guestsCommand() *cobra.Command {
 		Use: "guests HOST", Short: "List the nodes that a host carries",
 		Long:    "Lists the nodes on a host, with their clusters and sizes. CPU% is the mean since the node\nstarted, in percent of its cores. vcnctl top shows what a cluster uses now.",
 		Example: examples("Who is on it?", "vcnctl host guests h3"),
-		Args:    exactly(1, "a HOST"), ValidArgsFunction: a.completeHost,
+		Args:    exactly(1, "a HOST"), ValidArgsFunction: a.completeHost(),
 		RunE: a.run(func(ctx context.Context, args []string) error {
 			guests, err := asking(ctx, a, "the host", func(c *client.Client) ([]api.Guest, error) { return c.Guests(ctx, args[0]) })
 			if err != nil {
@@ -74,7 +74,7 @@ move say so, and keep their place.
 
 vcnctl status and vcnctl host list show who cordoned which host, and why.`,
 		Example: examples("A disk is failing", "vcnctl host cordon h3 --reason 'a disk fails'", "Take it back into service", "vcnctl host uncordon h3"),
-		Args:    exactly(1, "a HOST"), ValidArgsFunction: a.completeHost,
+		Args:    exactly(1, "a HOST"), ValidArgsFunction: a.completeHost(),
 		RunE: a.run(func(ctx context.Context, args []string) error {
 			return a.toHost(ctx, req.Validate(), func(c *client.Client) (api.Host, error) { return c.Cordon(ctx, args[0], req) },
 				func(h api.Host) {
@@ -92,7 +92,7 @@ func (a *app) uncordonCommand() *cobra.Command {
 		Use: "uncordon HOST", Short: "Let a host take new clusters again",
 		Long:    "Ends a cordon, and a maintenance that has begun: the host takes new clusters again.",
 		Example: examples("Its disk was replaced", "vcnctl host uncordon h3 --reason 'new disk'"),
-		Args:    exactly(1, "a HOST"), ValidArgsFunction: a.completeHost,
+		Args:    exactly(1, "a HOST"), ValidArgsFunction: a.completeHost(),
 		RunE: a.run(func(ctx context.Context, args []string) error {
 			return a.toHost(ctx, req.Validate(), func(c *client.Client) (api.Host, error) { return c.Uncordon(ctx, args[0], req) },
 				func(h api.Host) { fmt.Fprintf(a.stdout, "Host %s takes new clusters.\n", printable(h.Name)) })
@@ -115,8 +115,8 @@ func (a *app) toHost(ctx context.Context, wrong []api.FieldError, do func(*clien
 }
 
 // completeHost completes the name of a host.
-func (a *app) completeHost(cmd *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
-	return a.complete(cmd, args, func(ctx context.Context, c *client.Client) (names []string, err error) {
+func (a *app) completeHost() cobra.CompletionFunc {
+	return a.complete(func(ctx context.Context, c *client.Client) (names []string, err error) {
 		list, err := c.ListHosts(ctx)
 		for _, h := range list {
 			names = append(names, h.Name)

@@ -29,7 +29,7 @@ using their old VLANs and addresses until it meets another host.
 At a terminal the command shows what is lost, and asks. A script needs --yes.
 --dry-run only shows it, also while the host is alive.`,
 		Example: examples("What would be lost?", "vcnctl host forget h3 --dry-run", "It was stolen", "vcnctl host forget h3 --reason stolen --yes"),
-		Args:    exactly(1, "a HOST"), ValidArgsFunction: a.completeHost,
+		Args:    exactly(1, "a HOST"), ValidArgsFunction: a.completeHost(),
 		RunE: a.run(func(ctx context.Context, args []string) error { return a.forget(ctx, args[0], req, yes, dryRun) }),
 	}
 	c.Flags().StringVar(&req.Reason, "reason", "", "why, for the events and for the host itself")

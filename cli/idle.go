@@ -18,7 +18,7 @@ func (a *app) keepCommand() *cobra.Command {
 have had no login, job or load for some time (vcnctl policy show). That time
 begins anew now. A login or a job does the same.`,
 		Example: examples("After the warning", "vcnctl keep mine"),
-		Args:    exactly(1, "a NAME"), ValidArgsFunction: a.completeReservation,
+		Args:    exactly(1, "a NAME"), ValidArgsFunction: a.completeReservation(),
 		RunE: a.run(func(ctx context.Context, args []string) error {
 			r, err := asking(ctx, a, "the keeping", func(c *client.Client) (api.Reservation, error) { return c.Keep(ctx, args[0]) })
 			if err != nil {

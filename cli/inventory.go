@@ -30,7 +30,7 @@ rolls, add the package python3.`,
 		Example: examples("Write an inventory", "vcnctl inventory mine > hosts.yaml", "And then", "ansible -i hosts.yaml workers -m raw -a uptime",
 			"As somebody else, with another key", "vcnctl inventory mine --user bob -i ~/.ssh/bob > hosts.yaml",
 			"In an inventory script, which is always up to date", "vcnctl inventory mine -o json"),
-		Args: exactly(1, "one CLUSTER"), ValidArgsFunction: a.completeReservation,
+		Args: exactly(1, "one CLUSTER"), ValidArgsFunction: a.completeReservation(),
 		RunE: a.run(func(ctx context.Context, args []string) error { return a.inventory(ctx, args[0], f) }),
 	}
 	c.Flags().StringVar(&f.user, "user", "", "account to log in to (default: the specification's first user)")

@@ -81,7 +81,12 @@ users: [{name: alice, keys: [`+testKey+`]}]`))
 	}
 	for _, file := range []string{"hosts.yaml", "script"} {
 		out, err := c.ansible(t, "ansible-inventory", "-i", filepath.Join(c.home, file), "--list")
-		var got map[string]dynamicGroup
+		var got map[string]struct {
+			Hosts, Children []string
+			HostVars        map[string]struct {
+				User string `json:"ansible_user"`
+			}
+		}
 		if err := errors.Join(err, json.Unmarshal([]byte(out), &got)); err != nil { // also for a warning
 			t.Fatalf("%s: %v\n%s", file, err, out)
 		}

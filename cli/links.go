@@ -43,7 +43,7 @@ in the background: run the command again to see how far they are.`,
 			"Mail the links that were not mailed yet", "vcnctl user links numerik --mail",
 			"A table for a mail merge", "vcnctl user links numerik --format csv > links.csv",
 			"Somebody else has seen a link", "vcnctl user links numerik anna-muster --replace --mail"),
-		Args: atLeast(1, "a COURSE"), ValidArgsFunction: a.completeReservation,
+		Args: atLeast(1, "a COURSE"), ValidArgsFunction: a.completeReservation(),
 	}
 	fl := c.Flags()
 	fl.BoolVar(&f.make, "make", false, "make the links that are missing")
@@ -155,8 +155,8 @@ func linkURL(site string, l api.Link) string {
 // person. name is how people call the course.
 func (a *app) giveLinks(ctx context.Context, c *client.Client, course, name string) error {
 	listed := map[string]*listed{}
-	for i := range a.people.people {
-		if p := &a.people.people[i]; p.linked {
+	for i := range a.givenList().people {
+		if p := &a.givenList().people[i]; p.linked {
 			listed[p.Account] = p
 		}
 	}
@@ -182,22 +182,22 @@ func (a *app) giveLinks(ctx context.Context, c *client.Client, course, name stri
 			p.Link = linkURL(cmp.Or(links.Site, c.Current()), l)
 		}
 	}
-	a.people.course, a.people.mails = name, links.Mails
+	a.givenList().course, a.givenList().mails = name, links.Mails
 	return nil
 }
 
 // showLinks tells people what to send to whom.
 func (a *app) showLinks() {
-	if a.people.course == "" {
+	if a.givenList().course == "" {
 		return
 	}
 	var rows [][]string
-	for _, p := range a.people.people {
+	for _, p := range a.givenList().people {
 		rows = append(rows, []string{p.Person, p.Account, p.Link})
 	}
 	fmt.Fprint(a.stdout, "\n"+renderTable([]string{"PERSON", "ACCOUNT", "LINK"}, rows))
-	fmt.Fprintf(a.stdout, "Send each person their own link. A table for a mail merge: vcnctl user links %s --format csv\n", a.people.course)
-	if a.people.mails {
-		fmt.Fprintf(a.stdout, "Or let vcn mail them: vcnctl user links %s --mail\n", a.people.course)
+	fmt.Fprintf(a.stdout, "Send each person their own link. A table for a mail merge: vcnctl user links %s --format csv\n", a.givenList().course)
+	if a.givenList().mails {
+		fmt.Fprintf(a.stdout, "Or let vcn mail them: vcnctl user links %s --mail\n", a.givenList().course)
 	}
 }

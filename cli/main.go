@@ -32,7 +32,7 @@ var Version = "dev"
 // Ending ctx interrupts the command.
 func Main(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.Writer, getenv func(string) string) int {
 	a := &app{
-		stdin: stdin, stdout: stdout, stderr: stderr, getenv: getenv,
+		stdin: stdin, stdout: stdout, stderr: stderr, getenv: getenv, version: Version,
 		now: time.Now, zone: readerZone(getenv), pollEvery: 2 * time.Second, beatEvery: 15 * time.Second,
 		patienceAfter: 2 * time.Second,
 	}
@@ -45,6 +45,7 @@ type app struct {
 	stdin          io.Reader
 	stdout, stderr io.Writer
 	getenv         func(string) string
+	version        string // of vcnctl
 
 	// Tests set these; see Main for what they are otherwise.
 	now           func() time.Time
@@ -57,6 +58,7 @@ type app struct {
 
 	flags   globalFlags
 	running bool // a command's own code has begun: errors are no longer usage errors
+	printed bool // the answer was written
 
 	// These are set with the access in use.
 	operator    bool   // the token is an operator's
@@ -64,7 +66,17 @@ type app struct {
 	systemRoots bool   // hosts are trusted as browsers trust them, too
 	project     string // counts where a request names none
 
-	people userList // those of a list that the command was given
+	appendix appendix // nil for most commands
+}
+
+// appendix is printed with a command's answer: the accounts, codes and links of a list of people.
+type appendix interface {
+	// AddTo returns the answer for programs, with the appendix's fields.
+	AddTo(answer any) any
+	// Show writes the appendix for people.
+	Show(a *app)
+	// HasSecrets tells whether it holds something that no later command can show.
+	HasSecrets() bool
 }
 
 func (a *app) main(ctx context.Context, args []string) int {
@@ -74,11 +86,15 @@ func (a *app) main(ctx context.Context, args []string) int {
 	root.SetOut(a.stdout)
 	root.SetErr(a.stderr)
 	strictHelpers(root)
-	err := root.ExecuteContext(ctx)
+	return a.exit(ctx, args, root.ExecuteContext(ctx))
+}
+
+// exit tells the error of the command line args, and returns the exit code.
+func (a *app) exit(ctx context.Context, args []string, err error) int {
 	if err == nil {
 		return ExitOK
 	}
-	if a.people.codes() > 0 && !a.people.shown { // they are valid, and nothing shows them again
+	if a.appendix != nil && a.appendix.HasSecrets() && !a.printed { // they are valid although the command failed
 		err = cmp.Or(a.print(struct{}{}, func() {}), err)
 	}
 	if !a.running {

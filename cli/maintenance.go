@@ -32,7 +32,7 @@ Without a time it lists what is planned, of one host or of all.`,
 		Example: examples("New memory on Sunday", "vcnctl host maintenance h3 --start 2030-12-01T08:00 --for 4h --reason 'new memory'",
 			"What would that do?", "vcnctl host maintenance h3 --start 2030-12-01T08:00 --for 4h --reason 'new memory' --dry-run",
 			"What is planned?", "vcnctl host maintenance", "It is not needed, or it is over early", "vcnctl host maintenance h3 --cancel"),
-		Args: atMost(1, "at most a HOST"), ValidArgsFunction: a.completeHost,
+		Args: atMost(1, "at most a HOST"), ValidArgsFunction: a.completeHost(),
 	}
 	fl := c.Flags()
 	fl.StringVar(&f.slot.start, "start", "", "asap, or a time, such as 2030-12-01T09:00+09:00, or 2030-12-01T09:00 in your zone; with --cancel: of the one that is meant")

@@ -27,7 +27,7 @@ func (a *app) completeNode(most int) func(*cobra.Command, []string, string) ([]s
 	return func(cmd *cobra.Command, args []string, part string) ([]string, cobra.ShellCompDirective) {
 		switch {
 		case len(args) == 0:
-			return a.completeReservation(cmd, args, part)
+			return a.completeReservation()(cmd, args, part)
 		case most > 0 && len(args) > most:
 			return nil, cobra.ShellCompDirectiveNoFileComp
 		}
@@ -47,7 +47,7 @@ func (a *app) nodeListCommand() *cobra.Command {
 	return &cobra.Command{
 		Use: "list CLUSTER", Short: "List a cluster's nodes", Long: "Lists a cluster's nodes: state and since when, the host that carries each, its addresses.",
 		Example: examples("See them", "vcnctl node list mine", "Those that are not ready, for a script", `vcnctl node list mine -o json | jq -r '.items[] | select(.state != "ready").name'`),
-		Args:    exactly(1, "a CLUSTER"), ValidArgsFunction: a.completeReservation,
+		Args:    exactly(1, "a CLUSTER"), ValidArgsFunction: a.completeReservation(),
 		RunE: a.run(func(ctx context.Context, args []string) error {
 			r, err := a.reservation(ctx, args[0])
 			if err != nil {

@@ -20,7 +20,7 @@ your token may. Without APP, it lists the applications that the cluster's rolls 
 		Example: examples("List the applications", "vcnctl open lab", "Open your notebooks", `xdg-open "$(vcnctl open lab jupyter)"`,
 			"See what bob sees", "vcnctl open lab jupyter --user bob"),
 		Args:              cobra.MatchAll(atLeast(1, "a CLUSTER"), atMost(2, "a CLUSTER and an APP")),
-		ValidArgsFunction: a.completeReservation,
+		ValidArgsFunction: a.completeReservation(),
 		RunE: a.run(func(ctx context.Context, args []string) error {
 			r, err := a.reservation(ctx, args[0])
 			if err != nil {
@@ -47,11 +47,11 @@ func (a *app) listApps(r api.Reservation) error {
 	if len(r.Apps) == 0 {
 		a.note("%s has no web applications. Rolls such as jupyter bring them.", r.Name)
 	}
-	return printList(a, r.Apps, []string{"NAME", "WHO", "DESCRIPTION"}, func(app api.App) []string { return []string{app.Name, whoOpens(app), app.Description} })
+	return printList(a, r.Apps, []string{"NAME", "WHO", "DESCRIPTION"}, func(web api.App) []string { return []string{web.Name, whoOpens(web), web.Description} })
 }
 
-func whoOpens(app api.App) string {
-	if app.Admins {
+func whoOpens(web api.App) string {
+	if web.Admins {
 		return "admins"
 	}
 	return "everybody"

@@ -36,10 +36,17 @@ func encodeNext(form string, v any) ([]byte, error) {
 	return append(b, '\n'), err
 }
 
+// printNext writes v as one document of many.
+func (a *app) printNext(v any) {
+	if b, err := encodeNext(a.flags.output, v); err == nil {
+		fmt.Fprintf(a.stdout, "%s", b)
+	}
+}
+
 // print writes v in the form asked for; asTable writes it for people.
 func (a *app) print(v any, asTable func()) error {
-	if len(a.people.people) > 0 {
-		v = withPeople{v, a.people}
+	if a.appendix != nil {
+		v = a.appendix.AddTo(v)
 	}
 	b, err := encode(a.flags.output, v)
 	switch {
@@ -47,12 +54,13 @@ func (a *app) print(v any, asTable func()) error {
 		return fmt.Errorf("encode answer: %w", err)
 	case b == nil:
 		asTable()
-		a.showCodes()
-		a.showLinks()
+		if a.appendix != nil {
+			a.appendix.Show(a)
+		}
 	default:
 		fmt.Fprintf(a.stdout, "%s", b)
 	}
-	a.people.shown = true
+	a.printed = true
 	return nil
 }
 

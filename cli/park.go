@@ -24,7 +24,7 @@ slot; vcnctl release deletes the volumes before their time.
 From then on it is parked at the end of each slot, so that its disks are not lost
 unawares. After resuming, vcnctl change NAME --at-end release undoes that.`,
 		Example: examples("Until next month", "vcnctl park mine --for 30d", "And see it go", "vcnctl park mine && vcnctl watch mine"),
-		Args:    exactly(1, "a NAME"), ValidArgsFunction: a.completeReservation,
+		Args:    exactly(1, "a NAME"), ValidArgsFunction: a.completeReservation(),
 		RunE: a.run(func(ctx context.Context, args []string) error {
 			if errs := req.Defaults().Validate(); len(errs) > 0 {
 				errs[0].Field = "--for"
@@ -73,7 +73,7 @@ if that is free, and always if it was booked with --keep-address. With --wait
 it shows the progress until the cluster can be used; Ctrl-C then ends the
 waiting, not the reservation.`,
 		Example: examples("For eight hours, from now on", "vcnctl resume mine --for 8h --wait", "Would it fit on Monday?", "vcnctl resume mine --start 2030-12-02T09:00 --for 8h --dry-run"),
-		Args:    exactly(1, "a NAME"), ValidArgsFunction: a.completeReservation,
+		Args:    exactly(1, "a NAME"), ValidArgsFunction: a.completeReservation(),
 	}
 	fl := c.Flags()
 	f.slot.register(fl)

@@ -200,7 +200,7 @@ func (h *realHost) appOf(token string, stdout, stderr io.Writer) *app {
 	time.Sleep(stepLag) // the clock of the state gains a nanosecond with each commit, and must not be ahead
 	env := map[string]string{"HOME": h.home, "USER": "alice", "VCN_HOST": h.url, "VCN_TOKEN": token}
 	a := &app{stdin: strings.NewReader(""), stdout: stdout, stderr: stderr, getenv: func(k string) string { return env[k] },
-		now: time.Now, zone: time.UTC, pollEvery: stepEvery, beatEvery: time.Hour, patienceAfter: time.Hour, direct: h.dial}
+		now: time.Now, zone: time.UTC, pollEvery: stepEvery, beatEvery: time.Hour, patienceAfter: time.Hour, direct: h.dial, version: Version}
 	a.atTerminal = a.hasTerminal
 	return a
 }

@@ -45,8 +45,8 @@ func (a *app) reservation(ctx context.Context, ref string) (api.Reservation, err
 }
 
 // completeReservation offers the names of live reservations to the shell.
-func (a *app) completeReservation(cmd *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
-	return a.complete(cmd, args, func(ctx context.Context, c *client.Client) (names []string, err error) {
+func (a *app) completeReservation() cobra.CompletionFunc {
+	return a.complete(func(ctx context.Context, c *client.Client) (names []string, err error) {
 		list, _, err := c.FindReservations(ctx, client.Find{Brief: true})
 		for _, r := range list {
 			names = append(names, r.Name)
@@ -56,11 +56,13 @@ func (a *app) completeReservation(cmd *cobra.Command, args []string, _ string) (
 }
 
 // complete offers names for a command's first argument, if a host answers soon.
-func (a *app) complete(cmd *cobra.Command, args []string, ask func(context.Context, *client.Client) ([]string, error)) (names []string, _ cobra.ShellCompDirective) {
-	if len(args) > 0 {
-		return nil, cobra.ShellCompDirectiveNoFileComp
+func (a *app) complete(ask func(context.Context, *client.Client) ([]string, error)) cobra.CompletionFunc {
+	return func(cmd *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
+		if len(args) > 0 {
+			return nil, cobra.ShellCompDirectiveNoFileComp
+		}
+		return a.completeBy(cmd, ask)
 	}
-	return a.completeBy(cmd, ask)
 }
 
 // completeBy completes with the names that ask returns, if a host answers soon.
@@ -165,7 +167,7 @@ func (a *app) showCommand() *cobra.Command {
 	return &cobra.Command{
 		Use: "show NAME", Short: "Show a reservation", Long: "Shows a reservation, by name or id: state, slot, nodes and phases.",
 		Example: examples("All about it", "vcnctl show mine", "Its private subnet, for a script", "vcnctl show mine -o json | jq -r .subnet"),
-		Args:    exactly(1, "a NAME"), ValidArgsFunction: a.completeReservation,
+		Args:    exactly(1, "a NAME"), ValidArgsFunction: a.completeReservation(),
 		RunE: a.run(func(ctx context.Context, args []string) error {
 			r, err := a.reservation(ctx, args[0])
 			if err != nil {
@@ -320,7 +322,7 @@ show says. Data volumes, snapshots and backups stay, and a copy under way is fin
 			"The homes stay, as a data volume", "vcnctl release mine --keep-homes-as thesis",
 			"Nobody is to get the homes back", "vcnctl release mine --purge",
 			"All clusters of a class", "vcnctl release lab --series"),
-		Args: exactly(1, "a NAME"), ValidArgsFunction: a.completeReservation,
+		Args: exactly(1, "a NAME"), ValidArgsFunction: a.completeReservation(),
 		RunE: a.run(func(ctx context.Context, args []string) error {
 			if !f.purge {
 				var err error

@@ -231,7 +231,7 @@ func (a *app) book(ctx context.Context, f reserveFlags, name string, call func(c
 	if a.flags.output == outputTable { // people can use their codes meanwhile, and nothing shows them again
 		a.showCodes()
 		a.showLinks()
-		a.people = userList{}
+		a.appendix = nil
 	}
 	return a.waitReady(ctx, c, r, time.Duration(f.waitMax), began)
 }

@@ -54,8 +54,8 @@ func (a *app) rollAdded(r api.Roll) string {
 	return strings.TrimSpace(a.clockTime(*r.Added) + " " + r.AddedBy)
 }
 
-func (a *app) completeRoll(cmd *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
-	return a.complete(cmd, args, func(ctx context.Context, c *client.Client) (names []string, err error) {
+func (a *app) completeRoll() cobra.CompletionFunc {
+	return a.complete(func(ctx context.Context, c *client.Client) (names []string, err error) {
 		list, err := c.ListRolls(ctx)
 		for _, r := range list {
 			names = append(names, r.Name+"@"+r.Version)
@@ -69,7 +69,7 @@ func (a *app) rollShowCommand() *cobra.Command {
 		Use: "show NAME[@VERSION]", Short: "Show what a roll brings",
 		Long:    "Shows a roll, and the packages, files, services and scripts that it brings to each kind of node.\nWithout a version it shows the highest one.",
 		Example: examples("The newest", "vcnctl roll show slurm", "A version", "vcnctl roll show slurm@1.1"),
-		Args:    exactly(1, "the NAME of a roll, or NAME@VERSION"), ValidArgsFunction: a.completeRoll,
+		Args:    exactly(1, "the NAME of a roll, or NAME@VERSION"), ValidArgsFunction: a.completeRoll(),
 		RunE: a.run(func(ctx context.Context, args []string) error {
 			r, err := asking(ctx, a, "the roll", func(c *client.Client) (api.Roll, error) { return c.Roll(ctx, args[0]) })
 			if err != nil {
@@ -87,10 +87,10 @@ func (a *app) showRoll(r api.Roll) {
 	for _, s := range r.Sources {
 		a.pairs("Source on "+printable(s.OS), s.Line)
 	}
-	for _, app := range r.Apps {
-		fmt.Fprintf(a.stdout, "\nWeb application %s:\n", printable(app.Name))
-		at := cmp.Or(app.Socket, fmt.Sprint("port ", app.Port))
-		for _, row := range [][2]string{{"title", app.Title}, {"who", whoOpens(app.App)}, {"at", at}, {"path", app.Path}, {"login", app.Login}} {
+	for _, web := range r.Apps {
+		fmt.Fprintf(a.stdout, "\nWeb application %s:\n", printable(web.Name))
+		at := cmp.Or(web.Socket, fmt.Sprint("port ", web.Port))
+		for _, row := range [][2]string{{"title", web.Title}, {"who", whoOpens(web.App)}, {"at", at}, {"path", web.Path}, {"login", web.Login}} {
 			if row[1] != "" {
 				fmt.Fprintf(a.stdout, "  %-9s %s\n", row[0], printable(row[1]))
 			}
@@ -187,7 +187,7 @@ func (a *app) rollRemoveCommand() *cobra.Command {
 		Long: `Removes a version of an added roll. One that a reservation has which is
 not over stays, and one that another added roll requires.`,
 		Example: examples("An old version", "vcnctl roll remove render@1.1"),
-		Args:    exactly(1, "NAME@VERSION of a roll"), ValidArgsFunction: a.completeRoll,
+		Args:    exactly(1, "NAME@VERSION of a roll"), ValidArgsFunction: a.completeRoll(),
 		RunE: a.run(func(ctx context.Context, args []string) error {
 			_, err := asking(ctx, a, "the roll", func(c *client.Client) (struct{}, error) { return struct{}{}, c.RemoveRoll(ctx, args[0]) })
 			if err != nil {

@@ -77,8 +77,8 @@ func (a *app) firstToChange(s api.Series, from string) (first *api.Reservation) 
 }
 
 // completeSeries offers the names of series to the shell.
-func (a *app) completeSeries(cmd *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
-	return a.complete(cmd, args, func(ctx context.Context, c *client.Client) (names []string, err error) {
+func (a *app) completeSeries() cobra.CompletionFunc {
+	return a.complete(func(ctx context.Context, c *client.Client) (names []string, err error) {
 		list, err := c.BriefSeries(ctx)
 		for _, s := range list {
 			names = append(names, s.Name)
@@ -91,7 +91,7 @@ func (a *app) seriesShowCommand() *cobra.Command {
 	return &cobra.Command{
 		Use: "show NAME", Short: "Show a series", Long: "Shows a series, by name or id, with its reservations.",
 		Example: examples("All dates of one", "vcnctl series show course"),
-		Args:    exactly(1, "a NAME"), ValidArgsFunction: a.completeSeries,
+		Args:    exactly(1, "a NAME"), ValidArgsFunction: a.completeSeries(),
 		RunE: a.run(func(ctx context.Context, args []string) error {
 			s, err := asking(ctx, a, "the series", func(c *client.Client) (api.Series, error) { return c.Series(ctx, args[0]) })
 			if err != nil {
@@ -135,7 +135,7 @@ func (a *app) seriesCancelCommand() *cobra.Command {
 		Use: "cancel NAME", Short: "Cancel what has not begun of a series",
 		Long:    "Cancels all reservations of a series, by name or id, that have not begun. One that runs goes on; end it with vcnctl release.",
 		Example: examples("No more of it", "vcnctl series cancel course"),
-		Args:    exactly(1, "a NAME"), ValidArgsFunction: a.completeSeries,
+		Args:    exactly(1, "a NAME"), ValidArgsFunction: a.completeSeries(),
 		RunE: a.run(func(ctx context.Context, args []string) error {
 			s, err := asking(ctx, a, "the cancellation", func(c *client.Client) (api.Series, error) {
 				s, err := c.Series(ctx, args[0])
@@ -173,7 +173,7 @@ With --from it changes that date and all that follow, also one that runs. If one
 them refuses, none is changed.`,
 		Example: examples("An hour longer from now on", "vcnctl series change course --extend 1h --dry-run", "More workers", "vcnctl series change course --workers compute=12",
 			"From a day on, all or none", "vcnctl series change course --workers compute=12 --from 2030-12-02"),
-		Args: exactly(1, "a NAME"), ValidArgsFunction: a.completeSeries,
+		Args: exactly(1, "a NAME"), ValidArgsFunction: a.completeSeries(),
 	}
 	f.registerSeries(c)
 	c.Flags().StringVar(&f.title, "title", "", titleChangeText)

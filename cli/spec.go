@@ -173,7 +173,7 @@ func (a *app) specOf(ctx context.Context, f specFlags, args []string, set *pflag
 		p.Next = "Nothing was changed. Correct it and try again."
 		return spec, p
 	}
-	if a.people.spec = spec; f.applied {
+	if a.givenList().spec = spec; f.applied {
 		spec.Frontend = frontend // a cluster that stands keeps its default
 	}
 	if f.blueprint != "" {

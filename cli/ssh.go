@@ -43,7 +43,7 @@ the others of its manual. They stand before the command.`,
 			}
 			return nil
 		},
-		ValidArgsFunction: a.completeReservation,
+		ValidArgsFunction: a.completeReservation(),
 		RunE: a.run(func(ctx context.Context, args []string) error {
 			return a.ssh(ctx, args[0], user, identity, own, args[1:])
 		}),

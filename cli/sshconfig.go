@@ -35,7 +35,7 @@ Each cluster has a long name too, CLUSTER.PROJECT.CONTEXT. A short name that is 
 use already, by another cluster or a host of your own, stays with that.`,
 		Example: examples("From now on: ssh mine", "vcnctl ssh-config mine --write", "And then", "rsync -a project/ mine:project/",
 			"Take it out again", "vcnctl ssh-config mine --remove", "Into a file of your choice", "vcnctl ssh-config mine >> ~/.ssh/config"),
-		Args: atLeast(1, "one CLUSTER or more"), ValidArgsFunction: a.completeReservation,
+		Args: atLeast(1, "one CLUSTER or more"), ValidArgsFunction: a.completeReservation(),
 	}
 	fl := c.Flags()
 	fl.BoolVar(&f.write, "write", false, "write them to ~/.ssh, for all that use ssh")

@@ -48,7 +48,7 @@ the data volumes and /scratch. Disks that are nearly full are named beside the t
 together, with a bar for each minute.`,
 		Example: examples("Is it busy?", "vcnctl top mine", "The node that writes most, over a minute", "vcnctl top mine --once --every 1m --sort write",
 			"Was it busy lately?", "vcnctl top mine --history", "Idle workers, for a script", `vcnctl top mine -o json | jq -r '.nodes[] | select(.cpuPercent != null and .cpuPercent < 5).name'`),
-		Args: exactly(1, "a CLUSTER"), ValidArgsFunction: a.completeReservation,
+		Args: exactly(1, "a CLUSTER"), ValidArgsFunction: a.completeReservation(),
 		RunE: a.run(func(ctx context.Context, args []string) error {
 			if err := f.check(); err != nil {
 				return err

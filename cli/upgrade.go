@@ -96,7 +96,7 @@ func (a *app) upgrade(ctx context.Context, c *client.Client, targets, dryRun boo
 	if err != nil {
 		return err
 	}
-	steps := upgradeSteps(hosts, Version, targets)
+	steps := upgradeSteps(hosts, a.version, targets)
 	if dryRun {
 		if len(steps) == 0 {
 			a.upgradeNotes(hosts, 0, targets)
@@ -117,7 +117,7 @@ func (a *app) upgrade(ctx context.Context, c *client.Client, targets, dryRun boo
 		if hosts, err = a.hostsAgain(ctx, c, hosts, min(timeout, rejoinMax)); err != nil {
 			return err
 		}
-		steps = upgradeSteps(hosts, Version, targets) // another host may lead now
+		steps = upgradeSteps(hosts, a.version, targets) // another host may lead now
 	}
 	a.upgradeNotes(hosts, len(done), targets)
 	return a.showUpgrade(done)

@@ -29,7 +29,7 @@ func (a *app) userListCommand() *cobra.Command {
 	return &cobra.Command{
 		Use: "list CLUSTER", Short: "List a cluster's accounts", Long: "Lists a cluster's accounts with their keys. Of a cluster that runs it shows the address and\nthe fingerprint of the host key, to pass on.",
 		Example: examples("See them", "vcnctl user list mine", "Their names, for a script", "vcnctl user list mine -o json | jq -r '.items[].name'"),
-		Args:    exactly(1, "a CLUSTER"), ValidArgsFunction: a.completeReservation,
+		Args:    exactly(1, "a CLUSTER"), ValidArgsFunction: a.completeReservation(),
 		RunE: a.run(func(ctx context.Context, args []string) error {
 			r, err := a.reservation(ctx, args[0])
 			if err != nil {
@@ -125,7 +125,7 @@ vcnctl user add CLUSTER NAME --codes.`,
 			"A class", "vcnctl user add mine --users students.csv --dry-run",
 			"A class that works in a browser", "vcnctl user add mine --users students.csv --links",
 			"In all weeks of a course", "vcnctl user add course carol --key carol.pub --series"),
-		ValidArgsFunction: a.completeReservation,
+		ValidArgsFunction: a.completeReservation(),
 	}
 	c.Args = func(cmd *cobra.Command, args []string) error {
 		if f.list != "" || f.members.given() {
@@ -192,7 +192,7 @@ func (a *app) addList(ctx context.Context, f userFlags, args []string) error {
 	if f.list != "" {
 		a.tellPeople(f.dryRun)
 	}
-	if n := a.people.count(people.Waits); n > 0 {
+	if n := a.givenList().count(people.Waits); n > 0 {
 		a.note("codes that nobody has used yet: %d. To make others for these people, add --new-codes", n)
 	}
 	switch {
@@ -277,7 +277,7 @@ func (a *app) newcomers(ctx context.Context, f userFlags, args []string, r api.R
 			codes[p.Account] = true
 		}
 	}
-	a.people = list
+	a.appendix = &list
 	return add, list.fits(len(r.Spec.Users)+len(add), len(codes))
 }
 
@@ -287,7 +287,7 @@ func (a *app) userKeyCommand() *cobra.Command {
 		Use: "key CLUSTER NAME --key FILE", Short: "Give an account other keys",
 		Long:    "Replaces the ssh keys with which the owner of an account logs in. Sessions that are open go on.",
 		Example: examples("A new laptop", "vcnctl user key mine carol --key new.pub", "Both", "vcnctl user key mine carol --key old.pub --key new.pub"),
-		Args:    exactly(2, "a CLUSTER and a NAME"), ValidArgsFunction: a.completeReservation,
+		Args:    exactly(2, "a CLUSTER and a NAME"), ValidArgsFunction: a.completeReservation(),
 	}
 	fl := c.Flags()
 	fl.StringArrayVar(&f.keys, "key", nil, "file of an ssh public key; may be repeated")
@@ -315,7 +315,7 @@ stay on the frontend; an account that comes back under the same name has its hom
 again. At a terminal that is asked about first. Of somebody who has not set a key yet,
 the code ends.`,
 		Example:           examples("She has left", "vcnctl user remove mine carol", "From a course, also from the date that runs", "vcnctl user remove course carol --from now"),
-		ValidArgsFunction: a.completeReservation,
+		ValidArgsFunction: a.completeReservation(),
 	}
 	c.Args = func(cmd *cobra.Command, args []string) error {
 		if f.members.all {

@@ -57,7 +57,28 @@ type userList struct {
 	left    []string // accounts whose codes end, because their people have left the list
 	course  string   // its name, once the links are made
 	mails   bool     // the site can mail them
-	shown   bool     // the codes were printed
+}
+
+// givenList returns the command's list of people. It is empty if the command was given none.
+func (a *app) givenList() *userList {
+	if a.appendix == nil {
+		a.appendix = &userList{}
+	}
+	return a.appendix.(*userList)
+}
+
+func (l *userList) HasSecrets() bool { return l.codes() > 0 }
+
+func (l *userList) Show(a *app) {
+	a.showCodes()
+	a.showLinks()
+}
+
+func (l *userList) AddTo(answer any) any {
+	if len(l.people) == 0 {
+		return answer
+	}
+	return withPeople{answer, *l}
 }
 
 func listFlag(fl *pflag.FlagSet, to *string) { fl.StringVar(to, "users", "", usersFlagText) }
@@ -218,7 +239,7 @@ func (a *app) addPeople(ctx context.Context, f specFlags, spec *api.Spec) error 
 		delete(codes, u.Name)
 	}
 	list.left = slices.Sorted(maps.Keys(codes))
-	a.people = list
+	a.appendix = &list
 	return list.fits(len(spec.Users), list.count(people.Keyless)+list.count(people.Waits))
 }
 
@@ -239,7 +260,7 @@ func knownFor(ctx context.Context, c *client.Client, spec api.Spec, applied bool
 // keepListed returns the users of a specification that is applied without a list, with the accounts
 // that lists have made. To leave the list out by mistake must not end a class's sessions and jobs.
 func (a *app) keepListed(r api.Reservation, users []api.User) []api.User {
-	if len(a.people.people) > 0 {
+	if len(a.givenList().people) > 0 {
 		return users
 	}
 	var kept []string
@@ -320,27 +341,27 @@ func (l userList) check(codes bool, want func(account string) string) error {
 // tellPeople shows who gets which account, before anything is done. It is a part of the answer
 // of a dry run. Programs have it in the answer anyway.
 func (a *app) tellPeople(answer bool) {
-	if len(a.people.people) == 0 || a.flags.output != outputTable {
+	if len(a.givenList().people) == 0 || a.flags.output != outputTable {
 		return
 	}
 	w := a.stderr
 	if answer {
 		w = a.stdout
 	}
-	header, noted := []string{"PERSON", "ACCOUNT", "KEYS"}, slices.ContainsFunc(a.people.people, func(p listed) bool { return p.Note != "" })
+	header, noted := []string{"PERSON", "ACCOUNT", "KEYS"}, slices.ContainsFunc(a.givenList().people, func(p listed) bool { return p.Note != "" })
 	if noted {
 		header = append(header, "NOTE")
 	}
-	rows := make([][]string, len(a.people.people))
-	for i, p := range a.people.people {
+	rows := make([][]string, len(a.givenList().people))
+	for i, p := range a.givenList().people {
 		rows[i] = []string{p.Person, p.Account, strings.Join(keyComments(p.Keys), ", ")}
 		if noted {
 			rows[i] = append(rows[i], p.Note)
 		}
 	}
 	fmt.Fprint(w, renderTable(header, rows)+"\n")
-	if len(a.people.left) > 0 {
-		fmt.Fprintf(w, "These codes end, as their people are not on the list: %s\n\n", strings.Join(a.people.left, ", "))
+	if len(a.givenList().left) > 0 {
+		fmt.Fprintf(w, "These codes end, as their people are not on the list: %s\n\n", strings.Join(a.givenList().left, ", "))
 	}
 }
 
@@ -389,9 +410,9 @@ func (a *app) ofList(errs []api.FieldError, spec api.Spec) []api.FieldError {
 		if err != nil || n >= len(users) {
 			continue
 		}
-		for _, p := range a.people.people {
+		for _, p := range a.givenList().people {
 			if p.Account == users[n].Name && p.Note != hasAccount {
-				errs[i].Field = fmt.Sprintf("line %d of %s", p.Line, a.people.file)
+				errs[i].Field = fmt.Sprintf("line %d of %s", p.Line, a.givenList().file)
 			}
 		}
 	}

@@ -23,7 +23,7 @@ import (
 // listAnswer is what a command says to programs of its list.
 type listAnswer struct {
 	Action  string
-	People  []listed
+	People  []struct{ Code string }
 	Skipped []people.SkippedRow
 }
 
@@ -95,7 +95,7 @@ func TestDryRunsOfListsAgreeWithTheirCommands_Slow(t *testing.T) {
 			if dry != code || between != before || code != 0 && after != before {
 				t.Fatalf("seed %d: %q of %d people: the dry run ends with %d, the command with %d\n%.500s\n%.500s", seed, args, size, dry, code, dryErr, errs)
 			}
-			if told := strings.Count(errs, needsCode); code == 0 && strings.Count(out, "vcnctl key set") != told {
+			if told := strings.Count(errs, "gets a code"); code == 0 && strings.Count(out, "vcnctl key set") != told {
 				t.Fatalf("seed %d: %q: %d people were to get a code:\n%.500s", seed, args, told, out)
 			}
 		}

@@ -88,7 +88,7 @@ func (a *app) volumeCloneCommand() *cobra.Command {
 Later the two have nothing in common. A cluster that has the original goes on.`,
 		Example:           examples("For a second class", "vcnctl volume clone course course-b --size 200GiB"),
 		Args:              exactly(2, "the NAME of a data volume and a NEW name"),
-		ValidArgsFunction: a.completeVolume,
+		ValidArgsFunction: a.completeVolume(),
 		RunE: a.run(func(ctx context.Context, args []string) error {
 			req.From, req.Name = args[0], args[1]
 			v, err := a.makeVolume(ctx, req, "clone")
@@ -206,7 +206,7 @@ func (a *app) volumeShowCommand() *cobra.Command {
 		Example: examples("One", "vcnctl volume show course"),
 	}, func(ctx context.Context, c *client.Client, ref, project string) (api.Volume, error) {
 		return c.Volume(ctx, ref, project)
-	}, a.showVolume)
+	}, func(v api.Volume) { a.showVolume(v) })
 }
 
 const whoseVolume = "whose it is, where several projects have one of that name"
@@ -221,7 +221,7 @@ func (a *app) oneVolumeThen(c *cobra.Command, ask func(ctx context.Context, c *c
 	then func(context.Context, api.Volume) (api.Volume, error), show func(api.Volume)) *cobra.Command {
 	var project string
 	c.Args = exactly(1, "the NAME or id of a data volume")
-	c.ValidArgsFunction = a.completeVolume
+	c.ValidArgsFunction = a.completeVolume()
 	c.RunE = a.run(func(ctx context.Context, args []string) error {
 		v, err := asking(ctx, a, "the data volume", func(c *client.Client) (api.Volume, error) { return ask(ctx, c, args[0], project) })
 		if err == nil {
@@ -236,12 +236,12 @@ func (a *app) oneVolumeThen(c *cobra.Command, ask func(ctx context.Context, c *c
 	return c
 }
 
-func (a *app) completeVolume(cmd *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
-	return a.completeVolumeOf(cmd, args, (*client.Client).Volumes)
+func (a *app) completeVolume() cobra.CompletionFunc {
+	return a.completeVolumeOf((*client.Client).Volumes)
 }
 
-func (a *app) completeVolumeOf(cmd *cobra.Command, args []string, ask func(*client.Client, context.Context, string) ([]api.Volume, error)) ([]string, cobra.ShellCompDirective) {
-	return a.complete(cmd, args, func(ctx context.Context, c *client.Client) (names []string, err error) {
+func (a *app) completeVolumeOf(ask func(*client.Client, context.Context, string) ([]api.Volume, error)) cobra.CompletionFunc {
+	return a.complete(func(ctx context.Context, c *client.Client) (names []string, err error) {
 		list, err := ask(c, ctx, "")
 		for _, v := range list {
 			names = append(names, v.Name)
@@ -319,7 +319,7 @@ unless a reservation names it: then it goes with the last of these.`,
 			return api.Volume{}, usage("how long is not said", "Add --for 180d, --expires DATE or --expires never")
 		}
 		return a.changeVolume(ctx, c, ref, project, ch)
-	}, a.showVolume)
+	}, func(v api.Volume) { a.showVolume(v) })
 	registerExpiry(c, &life, &expires)
 	return c
 }

@@ -196,7 +196,7 @@ func (a *app) volumeBackupsCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use: "backups [NAME]", Short: "List backups", Long: "Lists the backups in the site's repository, the oldest first. Those of deleted volumes are among them.\nVOLUME ID tells apart the volumes that had one name.",
 		Example: examples("Of one volume", "vcnctl volume backups course"),
-		Args:    cobra.MaximumNArgs(1), ValidArgsFunction: a.completeVolume,
+		Args:    cobra.MaximumNArgs(1), ValidArgsFunction: a.completeVolume(),
 		RunE: a.run(func(ctx context.Context, args []string) error {
 			listed, err := asking(ctx, a, "the backups", func(c *client.Client) ([]copies.Listed, error) {
 				return copies.List(ctx, c, project, append(args, "")[0])
@@ -227,7 +227,7 @@ func (a *app) volumeCancelCommand() *cobra.Command {
 		Example: examples("It takes too long", "vcnctl volume cancel course"),
 	}, func(ctx context.Context, c *client.Client, ref, project string) (api.Volume, error) {
 		return c.CancelTransfer(ctx, ref, project)
-	}, a.showVolume)
+	}, func(v api.Volume) { a.showVolume(v) })
 }
 
 func (a *app) storageCommand() *cobra.Command {

@@ -31,7 +31,7 @@ vcnctl policy show says. Its snapshots and backups stay, and one under way is fi
 One that a reservation names is refused: release that first. At a terminal it asks before.`,
 		Example: examples("It is not needed any more", "vcnctl volume delete course", "For good", "vcnctl volume delete course --purge",
 			"One that was deleted before, for good", "vcnctl volume delete course --deleted --purge"),
-		Args: exactly(1, "the NAME or id of a data volume"), ValidArgsFunction: a.completeVolume,
+		Args: exactly(1, "the NAME or id of a data volume"), ValidArgsFunction: a.completeVolume(),
 		RunE: a.run(func(ctx context.Context, args []string) error { return a.deleteVolume(ctx, f, args[0]) }),
 	}
 	c.Flags().StringVar(&f.project, "project", "", whoseVolume)
@@ -186,10 +186,8 @@ deleted last, but a blank one only if there is no other. It counts against the q
 CLUSTER.homes becomes the data volume CLUSTER-homes; the command waits while the cluster ends.`,
 		Example: examples("After a release by mistake", "vcnctl volume undelete mine.homes\n  vcnctl reserve mine --for 8h --volume mine-homes:/home",
 			"Its name is taken by now", "vcnctl volume undelete course course-old"),
-		Args: cobra.MatchAll(atLeast(1, "a NAME"), atMost(2, "a NAME and at most a NEW-NAME")),
-		ValidArgsFunction: func(cmd *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
-			return a.completeVolumeOf(cmd, args, (*client.Client).DeletedVolumes)
-		},
+		Args:              cobra.MatchAll(atLeast(1, "a NAME"), atMost(2, "a NAME and at most a NEW-NAME")),
+		ValidArgsFunction: a.completeVolumeOf((*client.Client).DeletedVolumes),
 		RunE: a.run(func(ctx context.Context, args []string) error {
 			return a.undelete(ctx, args[0], project, api.VolumeUndelete{Name: append(args, "")[1]})
 		}),

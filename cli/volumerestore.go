@@ -36,7 +36,7 @@ At a terminal the command asks before that.`,
 			"An earlier one", "vcnctl volume backups course\n  vcnctl volume restore 4f2a91c7 course-monday --for 7d",
 			"Its host is lost", "vcnctl volume restore course course",
 			"Back to a snapshot", "vcnctl volume restore course-20301008-091500 course --in-place"),
-		Args: exactly(2, "a SOURCE and a NAME"), ValidArgsFunction: a.completeVolume,
+		Args: exactly(2, "a SOURCE and a NAME"), ValidArgsFunction: a.completeVolume(),
 		RunE: a.run(func(ctx context.Context, args []string) error {
 			f.req.Name = args[1]
 			v, err := a.restore(ctx, f, args[0])

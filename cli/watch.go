@@ -27,7 +27,7 @@ line. With -o json each change is one JSON object on a line, with -o yaml one
 YAML document. Exits with 1 if the reservation failed, or ended instead of
 coming up; not if it was ending or over already, or is parked.`,
 		Example: examples("Watch it", "vcnctl watch mine", "Wait for it in a script", "vcnctl watch mine && vcnctl ssh mine -- srun -N2 hostname"),
-		Args:    exactly(1, "a NAME"), ValidArgsFunction: a.completeReservation,
+		Args:    exactly(1, "a NAME"), ValidArgsFunction: a.completeReservation(),
 		RunE: a.run(func(ctx context.Context, args []string) error {
 			return a.withClient(ctx, func(c *client.Client) error {
 				r, first, err := a.follow(ctx, c, args[0], a.stdout, settled)
@@ -214,7 +214,7 @@ func (v partView) close(r api.Reservation, now time.Time)  { v.view.close(v.show
 func (a *app) newView(out io.Writer) view {
 	if a.flags.output != outputTable {
 		if out == a.stdout {
-			return &documentView{form: a.flags.output, out: out}
+			return &documentView{a}
 		}
 		return &plainView{a: a, out: out}
 	}
@@ -225,18 +225,9 @@ func (a *app) newView(out io.Writer) view {
 }
 
 // documentView writes one document per change.
-type documentView struct {
-	form string // outputJSON or outputYAML
-	out  io.Writer
-}
+type documentView struct{ a *app }
 
 func (v *documentView) every() time.Duration                  { return time.Hour }
 func (v *documentView) tick(api.Reservation, time.Time)       {}
 func (v *documentView) close(api.Reservation, time.Time)      {}
-func (v *documentView) update(r api.Reservation, _ time.Time) { v.write(r) }
-
-func (v *documentView) write(x any) {
-	if b, err := encodeNext(v.form, x); err == nil {
-		fmt.Fprintf(v.out, "%s", b)
-	}
-}
+func (v *documentView) update(r api.Reservation, _ time.Time) { v.a.printNext(r) }

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"vcn/api"
+	"vcn/cli/app"
 	"vcn/daemon/control/controltest"
 	"vcn/fsm"
 	"vcn/fsm/model"
@@ -19,22 +20,22 @@ func TestReserveAsksForApprovalAndShowsTheDecision(t *testing.T) {
 			code    int
 			want    string
 		}{
-			{reserve + "2d big", ExitNoFit, "--ask-approval"},
-			{reserve + "2d big --ask-approval=", ExitUsage, "--ask-approval: want why"},
-			{reserve + "2d big --ask-approval deadline --wait", ExitUsage, "one cluster in one slot"},
+			{reserve + "2d big", app.ExitNoFit, "--ask-approval"},
+			{reserve + "2d big --ask-approval=", app.ExitUsage, "--ask-approval: want why"},
+			{reserve + "2d big --ask-approval deadline --wait", app.ExitUsage, "one cluster in one slot"},
 			{reserve + "1h small --ask-approval deadline", 0, "Reserved small"},
 			{reserve + "2d big --ask-approval deadline", 0, "It keeps its place"},
-			{reserve + "2d big --ask-approval again", ExitError, "has a pending request for big"},
+			{reserve + "2d big --ask-approval again", app.ExitError, "has a pending request for big"},
 			{"approval list", 0, "pending"},
-			{"approval deny big", ExitUsage, "--reason: want a line"},
+			{"approval deny big", app.ExitUsage, "--reason: want a line"},
 			{"approval deny big --reason exams", 0, "is denied"},
 			{"approval show big", 0, ": exams"},
-			{"approval approve big", ExitError, "no longer pending"},
+			{"approval approve big", app.ExitError, "no longer pending"},
 			{reserve + "2d big --ask-approval please -o json", 0, `"state": "pending"`},
 			{"approval approve big", 0, "vcnctl watch"},
 			{"show big", 0, "booked"},
 			{"project show studio", 0, "20h/month  the project  0.0   0.0     20.0  core hours"},
-			{"approval withdraw nothing", ExitNotFound, "vcnctl approval list"},
+			{"approval withdraw nothing", app.ExitNotFound, "vcnctl approval list"},
 		} {
 			if code, out, errs := h.vcnctl(t.Context(), strings.Fields(step.command)...); code != step.code || !strings.Contains(out+errs, step.want) {
 				t.Fatalf("%s: exit %d, want %d and %q:\n%s%s", step.command, code, step.code, step.want, out, errs)

@@ -3,6 +3,8 @@ package cli
 import (
 	"regexp"
 	"testing"
+
+	"vcn/cli/app"
 )
 
 func TestAuditShowsChangesAndRefusals(t *testing.T) {
@@ -19,9 +21,9 @@ func TestAuditShowsChangesAndRefusals(t *testing.T) {
 		{[]string{"--refused", "-o", "json"}, 0, `(?s)^\{\n  "items": \[\n[^\[]*"status": 404[^\[]*\]\n\}\n$`},
 		{[]string{"--last", "1"}, 0, `older entries.* --before [0-9a-f]{24}`},
 		{[]string{"--until", "2001-01-01"}, 0, `^TIME .* RESULT\n$`},
-		{[]string{"--last", "0"}, ExitUsage, `--last: "0": want a number from 1`},
-		{[]string{"--from", "March"}, ExitUsage, `--from: "March"`},
-		{[]string{"--before", "x"}, ExitUsage, `before: "x": want next of an earlier answer`},
+		{[]string{"--last", "0"}, app.ExitUsage, `--last: "0": want a number from 1`},
+		{[]string{"--from", "March"}, app.ExitUsage, `--from: "March"`},
+		{[]string{"--before", "x"}, app.ExitUsage, `before: "x": want next of an earlier answer`},
 	} {
 		code, stdout, stderr := h.vcnctl(t.Context(), append([]string{"audit"}, c.args...)...)
 		if code != c.code || !regexp.MustCompile(c.want).MatchString(stdout+stderr) {

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"testing"
 
+	"vcn/cli/app"
 	"vcn/cluster/pki"
 	"vcn/daemon/control/controltest"
 )
@@ -32,14 +33,14 @@ func TestCAWritesTheSuccessorOfARetiredCA(t *testing.T) {
 	host.StartTLS()
 	defer host.Close()
 	file := filepath.Join(t.TempDir(), "config.yaml")
-	saved, err := json.Marshal(config{Current: "lab", Contexts: []savedContext{{Name: "lab", Hosts: []string{host.URL}, CA: string(rig.CA.CertPEM), Token: rig.Operator}}})
+	saved, err := json.Marshal(app.Config{Current: "lab", Contexts: []app.SavedContext{{Name: "lab", Hosts: []string{host.URL}, CA: string(rig.CA.CertPEM), Token: rig.Operator}}})
 	noError(t, err)
 	noError(t, os.WriteFile(file, saved, 0o600))
 	writes := func(want pki.CA, note string) {
 		t.Helper()
 		var stdout, stderr safeBuffer
 		code := Main(t.Context(), []string{"ca", "--config", file}, strings.NewReader(""), &stdout, &stderr, func(string) string { return "" })
-		if code != ExitOK || stdout.String() != string(want.CertPEM) || !strings.Contains(stderr.String(), note) {
+		if code != app.ExitOK || stdout.String() != string(want.CertPEM) || !strings.Contains(stderr.String(), note) {
 			t.Errorf("exit code %d, want the CA %s and %q:\n%s", code, pki.Fingerprint(want.CertPEM), note, stderr.String())
 		}
 	}

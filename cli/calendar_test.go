@@ -3,7 +3,6 @@ package cli
 import (
 	"bytes"
 	"encoding/json"
-	"fmt"
 	"io"
 	"net/http"
 	"regexp"
@@ -11,9 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"pgregory.net/rapid"
-
 	"vcn/api"
+	"vcn/cli/app"
 )
 
 // TestSlowAnswersCanBeInterrupted: whatever is asked, a slow answer is said to
@@ -33,12 +31,12 @@ func TestSlowAnswersCanBeInterrupted(t *testing.T) {
 		} {
 			var stdout, stderr safeBuffer
 			a := h.app(&stdout, &stderr)
-			a.patienceAfter = time.Millisecond
-			got := a.main(ctrlC(t), argsOf(line+" -o json"))
+			a.PatienceAfter = time.Millisecond
+			got := run(ctrlC(t), a, argsOf(line+" -o json"))
 			if !strings.Contains(stderr.String(), "vcnctl: waiting for ") {
 				t.Errorf("%s: no sign of life: %s", line, stderr.String())
 			}
-			if got != ExitInterrupted || !strings.Contains(stderr.String(), `"code": "interrupted"`) || stdout.String() != "" {
+			if got != app.ExitInterrupted || !strings.Contains(stderr.String(), `"code": "interrupted"`) || stdout.String() != "" {
 				t.Errorf("%s: exit code %d, stdout %q, stderr %s", line, got, stdout.String(), stderr.String())
 			}
 		}
@@ -86,14 +84,14 @@ func TestEveryAnswerIsADocument(t *testing.T) {
 func TestCtrlCWhileWaitingLeavesTheChange(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T, h *realHost) {
 		h.prepare(t, reserveMine+" --wait")
-		if code, _, stderr := h.asMember(ctrlC(t), "grow mine --workers 3 --wait"); code != ExitInterrupted || !strings.Contains(stderr, "interrupted; the reservation mine goes on") {
+		if code, _, stderr := h.asMember(ctrlC(t), "grow mine --workers 3 --wait"); code != app.ExitInterrupted || !strings.Contains(stderr, "interrupted; the reservation mine goes on") {
 			t.Errorf("exit code %d, %s", code, stderr)
 		}
 		if r := h.mine(); r.Spec.Workers[0].Count != 3 || !r.Nodes[3].Joining {
 			t.Error("the change was touched:", r.Nodes)
 		}
 		code, _, stderr := h.asMember(t.Context(), "grow mine --workers 4 --wait --wait-timeout 1s")
-		if code != ExitError || !strings.Contains(stderr, "mine is not changed after 1.0s; it is active") {
+		if code != app.ExitError || !strings.Contains(stderr, "mine is not changed after 1.0s; it is active") {
 			t.Errorf("exit code %d, %s", code, stderr)
 		}
 	})
@@ -121,28 +119,28 @@ func TestReaderZoneIsThatOfTZ(t *testing.T) {
 		"<+0530>-5:30":                      {"", "+05:30", "+05:30"},
 		"UTC+2":                             {"", "-02:00", "-02:00"},
 	} {
-		got := &app{zone: readerZone(env(tz))}
-		if name := got.zoneName(); name != want.name {
+		got := &app.App{Zone: app.ReaderZone(env(tz))}
+		if name := got.ZoneName(); name != want.name {
 			t.Errorf("%s: name %q, want %q", tz, name, want.name)
 		}
-		if s, w := summer.In(got.zone).Format("Z07:00"), winter.In(got.zone).Format("Z07:00"); s != want.summer || w != want.winter {
+		if s, w := summer.In(got.Zone).Format("Z07:00"), winter.In(got.Zone).Format("Z07:00"); s != want.summer || w != want.winter {
 			t.Errorf("%s: %s in summer and %s in winter, want %s and %s", tz, s, w, want.summer, want.winter)
 		}
 	}
 	for _, tz := range []string{"Europe/Berln", "Berlin", "europe/berlin", "CET-1CEST,M3.5.0", "CE-1", "CET\n-1"} {
-		if got := readerZone(env(tz)); got != unknownZone {
+		if got := app.ReaderZone(env(tz)); got != app.UnknownZone {
 			t.Errorf("%s: %s, want it to be unknown", tz, got)
 		}
 	}
-	if readerZone(env("")) == nil {
+	if app.ReaderZone(env("")) == nil {
 		t.Error("no zone at all")
 	}
 }
 
 func TestLocalTimesOfAZoneWithoutANameGetItsOffset(t *testing.T) {
-	a := &app{zone: time.Local}
+	a := &app.App{Zone: time.Local}
 	s := api.Slot{Start: "2030-07-01T09:00", Latest: "asap", End: "2030-07-01T17:00+02:00"}
-	if err := a.inZone(&s, ""); err != nil {
+	if err := a.InZone(&s, ""); err != nil {
 		t.Fatal(err)
 	}
 	want := time.Date(2030, 7, 1, 9, 0, 0, 0, time.Local).Format(time.RFC3339)
@@ -150,116 +148,8 @@ func TestLocalTimesOfAZoneWithoutANameGetItsOffset(t *testing.T) {
 		t.Errorf("%+v, want start %s", s, want)
 	}
 	s = api.Slot{Start: "2030-07-01T09:00", Repeat: "FREQ=DAILY;COUNT=2"}
-	if err := a.inZone(&s, ""); err != nil || s.Zone != "" || s.Start != "2030-07-01T09:00" {
+	if err := a.InZone(&s, ""); err != nil || s.Zone != "" || s.Start != "2030-07-01T09:00" {
 		t.Errorf("%+v, %v: a series needs a zone that somebody names", s, err)
-	}
-}
-
-// randomCalendar is a calendar of one host in minutes.
-func randomCalendar(t *rapid.T) (api.Calendar, int) {
-	minutes := rapid.IntRange(1, 6000).Draw(t, "minutes")
-	from := testNow.Truncate(time.Minute)
-	at := func(m int) time.Time { return from.Add(time.Duration(m) * time.Minute) }
-	h := api.CalendarHost{Name: rapid.StringMatching(`[a-z]{1,30}`).Draw(t, "name"), CPUs: 8, Memory: 16 * api.GiB}
-	for range rapid.IntRange(0, 40).Draw(t, "spans") {
-		lo := rapid.IntRange(-100, minutes).Draw(t, "from")
-		s := api.CalendarSpan{From: at(lo), Until: at(lo + rapid.IntRange(1, minutes+100).Draw(t, "length")), Kind: rapid.SampledFrom([]string{"reservation", "hold", "parked"}).Draw(t, "kind"),
-			CPUs: rapid.IntRange(0, 8).Draw(t, "cpus"), Memory: api.Quantity(rapid.IntRange(0, 16).Draw(t, "memory")) * api.GiB}
-		if rapid.Bool().Draw(t, "named") {
-			s.Name, s.Project = rapid.StringMatching(`[a-z]{1,60}`).Draw(t, "reservation"), "p"
-		}
-		h.Spans = append(h.Spans, s)
-	}
-	cal := api.Calendar{From: from, Until: at(minutes), Hosts: []api.CalendarHost{h, {Name: "empty"}}, Free: []api.CalendarFree{{From: from, CPUs: 4}, {From: at(minutes / 2), CPUs: 8, Memory: 16 * api.GiB}}}
-	return cal, minutes
-}
-
-// TestCellsAreThePeakOfEachColumn compares with a look at every minute.
-func TestCellsAreThePeakOfEachColumn(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		cal, minutes := randomCalendar(t)
-		c := newChart(cal, time.UTC, rapid.IntRange(widthMin, 200).Draw(t, "width"), false)
-		h := cal.Hosts[0]
-		cells := c.cells(h)
-		if len(cells) != c.columns || c.at(c.columns) != cal.Until || !c.at(c.columns-1).Before(cal.Until) {
-			t.Fatalf("%d columns of %s do not make %d minutes", c.columns, c.step, minutes)
-		}
-		want := make([]float64, c.columns)
-		somebody := make([]bool, c.columns)
-		for m := range minutes {
-			now := cal.From.Add(time.Duration(m) * time.Minute)
-			cpus, memory := 0, api.Quantity(0)
-			i := int(now.Sub(cal.From) / c.step)
-			for _, s := range h.Spans {
-				if !s.From.After(now) && s.Until.After(now) {
-					cpus, memory, somebody[i] = cpus+s.CPUs, memory+s.Memory, true
-				}
-			}
-			want[i] = max(want[i], shareOf(cpus, memory, 0, nil, h))
-		}
-		for i, x := range cells {
-			if x.held != want[i] || (x.who != "") != somebody[i] {
-				t.Fatalf("column %d: %+v, want %v held, %v", i, x, want[i], somebody[i])
-			}
-		}
-	})
-}
-
-func TestChartFitsTheWidth(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		cal, _ := randomCalendar(t)
-		width := rapid.IntRange(widthMin, 200).Draw(t, "width")
-		colours := rapid.Bool().Draw(t, "colours")
-		text := newChart(cal, time.UTC, width, colours).render((&app{zone: time.UTC}).clockTime)
-		_, text, _ = strings.Cut(text, "\n") // the range, which is said whole
-		for line := range strings.Lines(text) {
-			line = strings.TrimSuffix(plainText(line), "\n")
-			if n := len([]rune(line)); n > max(width, 45) {
-				t.Fatalf("%d columns, want %d:\n%s", n, width, line)
-			}
-		}
-	})
-}
-
-// TestAxisFollowsDaylightSaving: days begin at midnight of the reader's clocks.
-func TestAxisFollowsDaylightSaving(t *testing.T) {
-	berlin, err := api.LoadZone("Europe/Berlin")
-	if err != nil {
-		t.Fatal(err)
-	}
-	from := time.Date(2026, 3, 28, 0, 0, 0, 0, berlin)
-	c := newChart(api.Calendar{From: from, Until: from.AddDate(0, 0, 3)}, berlin, 100, false)
-	labels, ticks := c.axis()
-	if c.step != time.Hour || labels != "Sat 28 Mar              Sun 29 Mar             Mon 30 Mar" || strings.Count(ticks, "|") != 3 || ticks[24] != '|' || ticks[47] != '|' {
-		t.Errorf("%s\n%s\n%s", c.step, labels, ticks)
-	}
-}
-
-func TestOffersDoNotHideAReservation(t *testing.T) {
-	span := func(kind, name string, cpus int) api.CalendarSpan {
-		return api.CalendarSpan{From: testNow, Until: testNow.Add(time.Hour), Kind: kind, Name: name, CPUs: cpus}
-	}
-	h := api.CalendarHost{Name: "h", CPUs: 8, Spans: []api.CalendarSpan{span("hold", "", 7), span("reservation", "lab", 1)}}
-	c := newChart(api.Calendar{From: testNow, Until: testNow.Add(time.Hour), Hosts: []api.CalendarHost{h}}, time.UTC, 100, false)
-	if x := c.cells(h)[0]; x.who != "lab" || x.held != 1 {
-		t.Errorf("%+v, want lab on a full host", x)
-	}
-}
-
-func TestMoreHoldersThanLettersAreCounted(t *testing.T) {
-	cal := api.Calendar{From: testNow, Until: testNow.Add(30 * time.Hour), Hosts: []api.CalendarHost{{Name: "h1", CPUs: 4}}}
-	for i := range 30 {
-		cal.Hosts[0].Spans = append(cal.Hosts[0].Spans, api.CalendarSpan{From: testNow.Add(time.Duration(i) * time.Hour), Until: testNow.Add(time.Duration(i+1) * time.Hour),
-			Kind: "reservation", Name: fmt.Sprintf("r%d\x1b[2J", i), CPUs: 1})
-	}
-	text := newChart(cal, time.UTC, 100, false).render((&app{zone: time.UTC}).clockTime)
-	for _, want := range []string{"  aabb", "zz@@@@@@@@\n", "Z r25", "@ 4 more"} {
-		if !strings.Contains(text, want) {
-			t.Errorf("%q is missing in\n%s", want, text)
-		}
-	}
-	if strings.Contains(text, "\x1b") {
-		t.Errorf("a name drives the terminal: %q", text)
 	}
 }
 
@@ -285,8 +175,8 @@ func TestCalendarIsColouredOnATerminal(t *testing.T) {
 			master, slave := openPTY(t, 24, 70)
 			var stderr safeBuffer
 			a := h.app(slave, &stderr)
-			env := a.getenv
-			a.getenv = func(k string) string {
+			env := a.Getenv
+			a.Getenv = func(k string) string {
 				if v, ok := c.env[k]; ok {
 					return v
 				}
@@ -298,7 +188,7 @@ func TestCalendarIsColouredOnATerminal(t *testing.T) {
 				io.Copy(&b, master)
 				read <- b.String()
 			}()
-			if code := a.main(t.Context(), c.args); code != 0 {
+			if code := run(t.Context(), a, c.args); code != 0 {
 				t.Fatal(c.name, stderr.String())
 			}
 			slave.Close()

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"vcn/api"
+	"vcn/cli/app"
 	"vcn/fsm/model"
 )
 
@@ -96,7 +97,7 @@ func TestCtrlCSaysThatTheChangeStands(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T, h *realHost) {
 		h.prepare(t, reserveMine+" --wait")
 		for _, line := range []string{addCarol, "grow mine --workers 3 --wait"} {
-			if code, _, stderr := h.asMember(ctrlC(t), line); code != ExitInterrupted || !strings.Contains(stderr, "the change stands") {
+			if code, _, stderr := h.asMember(ctrlC(t), line); code != app.ExitInterrupted || !strings.Contains(stderr, "the change stands") {
 				t.Errorf("%s: exit code %d:\n%s", line, code, stderr)
 			}
 		}

@@ -8,37 +8,9 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
-)
 
-func TestTildeOrdersAtTheStartOfALineOnly(t *testing.T) {
-	for _, c := range []struct{ typed, out, orders string }{
-		{"hostname\r~.", "hostname\r", "."},
-		{"~.", "", "."},
-		{"a~.", "a~.", ""},
-		{"~~.\r~?", "~.\r", "?"},
-		{"ls ~/x\r~x\r", "ls ~/x\r~x\r", ""},
-		{"\r~\r~.", "\r~\r", "."},
-		{"~t~s~t", "", "tst"},
-		{"x\r~tab", "x\rab", "t"},
-	} {
-		for _, atOnce := range []int{len(c.typed), 1} { // pasted, and typed
-			var esc tilde
-			out, orders := "", ""
-			for at := 0; at < len(c.typed); at += atOnce {
-				for b := []byte(c.typed[at : at+atOnce]); len(b) > 0; {
-					o, order, rest := esc.read(b)
-					if out += string(o); order != 0 {
-						orders += string(order)
-					}
-					b = rest
-				}
-			}
-			if out != c.out || orders != c.orders {
-				t.Errorf("%q, %d at once: %q goes to the node, orders are %q", c.typed, atOnce, out, orders)
-			}
-		}
-	}
-}
+	"vcn/cli/app"
+)
 
 // shows waits until a terminal has shown a text, and returns all since the last call.
 func shows(t *testing.T, master *os.File, want string) string {
@@ -76,8 +48,8 @@ func typesAtConsole(ctx context.Context, t *testing.T, h *realHost) *atConsole {
 	p.master, p.slave = openPTY(t, 40, 120)
 	p.before = modes(t, p.slave)
 	a := h.app(p.slave, p.slave)
-	a.stdin = p.slave
-	go func() { p.code <- a.main(ctx, []string{"node", "console", "mine", "compute-1", "-i"}) }()
+	a.Stdin = p.slave
+	go func() { p.code <- run(ctx, a, []string{"node", "console", "mine", "compute-1", "-i"}) }()
 	return p
 }
 
@@ -123,7 +95,7 @@ func TestConsoleIsTypedAtUntilItIsLeft(t *testing.T) {
 	shows(t, p.master, "vcnd stops; connecting again")
 	shows(t, p.master, "project forge has the keyboard")
 	p.types("\r~.")
-	p.ends(ExitOK)
+	p.ends(app.ExitOK)
 }
 
 func TestConsoleThatIsTypedAtEndsWithTheNodeOrTheCommand(t *testing.T) {
@@ -131,20 +103,20 @@ func TestConsoleThatIsTypedAtEndsWithTheNodeOrTheCommand(t *testing.T) {
 	p := typesAtConsole(t.Context(), t, h)
 	shows(t, p.master, "project forge")
 	p.types("gone")
-	p.ends(ExitError)
+	p.ends(app.ExitError)
 
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	p = typesAtConsole(ctx, t, h)
 	shows(t, p.master, "project forge")
 	cancel()
-	p.ends(ExitInterrupted)
+	p.ends(app.ExitInterrupted)
 }
 
 func TestConsoleIsTypedAtOnlyFromATerminal(t *testing.T) {
 	h := hostWithCluster(t)
 	var out, errs safeBuffer
-	if code := h.app(&out, &errs).main(t.Context(), []string{"node", "console", "mine", "compute-1", "-i"}); code != ExitUsage || !strings.Contains(errs.String(), "needs a terminal") {
+	if code := run(t.Context(), h.app(&out, &errs), []string{"node", "console", "mine", "compute-1", "-i"}); code != app.ExitUsage || !strings.Contains(errs.String(), "needs a terminal") {
 		t.Errorf("exit code %d: %s", code, errs.String())
 	}
 }

@@ -12,6 +12,9 @@
 // [Main] takes everything that it touches (arguments, streams, environment) and returns
 // the exit code. Only the answer to a command goes to stdout.
 //
+// This package builds the command tree and tests it whole. The commands are in one package for each
+// subject, over cli/app.
+//
 // A test writes the reference docs/reference/cli.md from the command tree, and fails when it is stale.
 //
 // Decisions: docs/design/cli.md.

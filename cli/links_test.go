@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"vcn/api"
+	"vcn/cli/app"
 )
 
 const linkedClass = "name;mail\nAnna Muster;anna@example.org\nBen Bauer;ben@example.org\n"
@@ -48,8 +49,8 @@ func TestLinksOfASeriesStayUntilTheyAreReplacedOrRevoked(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T, host *realHost) {
 		h := linkHost{host, t}
 		list := h.file(t, "class.csv", linkedClass)
-		h.says(ExitUsage, "reserve numerik --project studio --for 2h --links --codes --users "+list, "exclude each other")
-		h.says(ExitUsage, "reserve numerik --project studio --for 2h --users "+list, "add --links")
+		h.says(app.ExitUsage, "reserve numerik --project studio --for 2h --links --codes --users "+list, "exclude each other")
+		h.says(app.ExitUsage, "reserve numerik --project studio --for 2h --users "+list, "add --links")
 		h.says(0, "reserve numerik --project studio --title Übung --start 2030-10-07T09:00 --for 2h --repeat FREQ=WEEKLY;COUNT=3 --links --users "+list,
 			`Anna Muster +anna-muster +https://vcn.example.org/p/[a-z2-7]{20}\n`, "vcnctl user links numerik --format csv")
 		h.says(0, "series change numerik --title Numerik", "Changed 3 of 3")
@@ -64,8 +65,8 @@ func TestLinksOfASeriesStayUntilTheyAreReplacedOrRevoked(t *testing.T) {
 		if now := h.links("numerik"); now["anna-muster"] != first["anna-muster"] || now["ben-bauer"].State != api.LinkRevoked || now["cleo-cord"].Dates != 3 {
 			t.Errorf("with a longer list: %+v", now)
 		}
-		h.says(ExitUsage, "user links numerik --replace", "need the ACCOUNTs")
-		h.says(ExitUsage, "user links numerik anna-muster nobody --revoke", "has no account nobody")
+		h.says(app.ExitUsage, "user links numerik --replace", "need the ACCOUNTs")
+		h.says(app.ExitUsage, "user links numerik anna-muster nobody --revoke", "has no account nobody")
 		h.says(0, "user links numerik ben-bauer --replace --format csv", "^\uFEFFname,mail,account,link,state\r\nBen Bauer,ben@example.org,ben-bauer,https://.*,made\r\n$")
 		if code, _, stderr := h.vcnctl(t.Context(), "user", "links", "numerik", "--mail"); code == 0 || !strings.Contains(stderr, "cannot mail links") {
 			t.Errorf("mail at a site that has none: exit %d, %s", code, stderr)

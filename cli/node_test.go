@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/spf13/cobra"
+
+	"vcn/cli/app"
 )
 
 func TestFrontendGoesOffOnlyOnceItIsConfirmedAtATerminal(t *testing.T) {
@@ -16,12 +18,12 @@ func TestFrontendGoesOffOnlyOnceItIsConfirmedAtATerminal(t *testing.T) {
 		code   int
 		asked  bool
 	}{
-		"yes":                {[]string{"node", "restart", "mine", "frontend"}, "y\n", ExitOK, true},
-		"no":                 {[]string{"node", "restart", "mine", "frontend"}, "n\n", ExitInterrupted, true},
-		"nothing":            {[]string{"node", "stop", "mine", "compute-0", "frontend"}, "\n", ExitInterrupted, true},
-		"not asked":          {[]string{"node", "stop", "mine", "frontend", "--yes"}, "", ExitOK, false},
-		"a worker":           {[]string{"node", "restart", "mine", "compute-0"}, "", ExitOK, false},
-		"the frontend comes": {[]string{"node", "start", "mine", "frontend"}, "", ExitOK, false},
+		"yes":                {[]string{"node", "restart", "mine", "frontend"}, "y\n", app.ExitOK, true},
+		"no":                 {[]string{"node", "restart", "mine", "frontend"}, "n\n", app.ExitInterrupted, true},
+		"nothing":            {[]string{"node", "stop", "mine", "compute-0", "frontend"}, "\n", app.ExitInterrupted, true},
+		"not asked":          {[]string{"node", "stop", "mine", "frontend", "--yes"}, "", app.ExitOK, false},
+		"a worker":           {[]string{"node", "restart", "mine", "compute-0"}, "", app.ExitOK, false},
+		"the frontend comes": {[]string{"node", "start", "mine", "frontend"}, "", app.ExitOK, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			h.prepare(t, "node start mine frontend compute-0")
@@ -35,15 +37,15 @@ func TestFrontendGoesOffOnlyOnceItIsConfirmedAtATerminal(t *testing.T) {
 			}()
 			var out safeBuffer
 			a := h.app(&out, slave)
-			a.stdin = slave
+			a.Stdin = slave
 			io.WriteString(master, c.answer)
-			code := a.main(t.Context(), c.args)
+			code := run(t.Context(), a, c.args)
 			slave.Close()
 			shown := <-screen
 			if code != c.code || strings.Contains(shown, "[y/N]") != c.asked {
 				t.Errorf("exit code %d, and the terminal shows\n%s\nwant %d, asked: %v", code, shown, c.code, c.asked)
 			}
-			if done := strings.Contains(strings.Join(h.asked()[before:], " "), "/power"); done != (c.code == ExitOK) {
+			if done := strings.Contains(strings.Join(h.asked()[before:], " "), "/power"); done != (c.code == app.ExitOK) {
 				t.Errorf("the host was asked for it: %v", done)
 			}
 		})
@@ -67,7 +69,7 @@ func TestNodesAreCompletedByTheirCluster(t *testing.T) {
 		{1, []string{"mine", "compute-0"}, ""},
 		{1, []string{"nosuch"}, ""},
 	} {
-		if got, _ := a.completeNode(c.most)(cmd, c.args, ""); strings.Join(got, " ") != c.want {
+		if got, _ := a.CompleteNode(c.most)(cmd, c.args, ""); strings.Join(got, " ") != c.want {
 			t.Errorf("after %v: %v, want %s", c.args, got, c.want)
 		}
 	}
@@ -82,7 +84,7 @@ func TestConsoleOnATerminalIsHarmlessAndEndsItsLine(t *testing.T) {
 		screen <- string(b)
 	}()
 	var errs safeBuffer
-	if code := h.app(slave, &errs).main(t.Context(), []string{"node", "console", "mine", "compute-1"}); code != 0 {
+	if code := run(t.Context(), h.app(slave, &errs), []string{"node", "console", "mine", "compute-1"}); code != 0 {
 		t.Fatal(errs.String())
 	}
 	slave.Close()

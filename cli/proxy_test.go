@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"vcn/cli/app"
 	"vcn/cli/proxy"
 )
 
@@ -49,20 +50,20 @@ func TestRequestsAndTheCAGoThroughTheProxy(t *testing.T) {
 		code int
 		says string
 	}{
-		"http://me:secret@" + address: {ExitOK, ""},
-		"me:wrong@" + address:         {ExitUnavailable, "407 Proxy Authentication Required\nTo reach the hosts without the proxy, add their addresses to NO_PROXY."},
-		"ftp://me:secret@" + address:  {ExitUsage, "HTTPS_PROXY: \"" + address + "\": want an address such as"},
+		"http://me:secret@" + address: {app.ExitOK, ""},
+		"me:wrong@" + address:         {app.ExitUnavailable, "407 Proxy Authentication Required\nTo reach the hosts without the proxy, add their addresses to NO_PROXY."},
+		"ftp://me:secret@" + address:  {app.ExitUsage, "HTTPS_PROXY: \"" + address + "\": want an address such as"},
 	} {
 		var stderr bytes.Buffer
 		a := h.app(io.Discard, &stderr)
-		getenv := a.getenv
-		a.getenv = func(name string) string {
+		getenv := a.Getenv
+		a.Getenv = func(name string) string {
 			if name == "https_proxy" {
 				return value
 			}
 			return getenv(name)
 		}
-		code := a.main(t.Context(), []string{"list", "--host", behindProxy})
+		code := run(t.Context(), a, []string{"list", "--host", behindProxy})
 		if said := stderr.String(); code != want.code || !strings.Contains(said, want.says) || strings.Contains(said, "me:") {
 			t.Errorf("%s: exit code %d: %s", value, code, said)
 		}

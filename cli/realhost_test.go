@@ -25,6 +25,7 @@ import (
 
 	"vcn/api"
 	"vcn/api/client"
+	"vcn/cli/app"
 	"vcn/cluster/pki"
 	"vcn/daemon/control/controltest"
 	"vcn/daemon/httpapi"
@@ -192,16 +193,16 @@ func (h *realHost) file(t *testing.T, name, text string) string {
 }
 
 // app returns the command of a member of the project studio.
-func (h *realHost) app(stdout, stderr io.Writer) *app {
+func (h *realHost) app(stdout, stderr io.Writer) *app.App {
 	return h.appOf(h.studioToken(), stdout, stderr)
 }
 
-func (h *realHost) appOf(token string, stdout, stderr io.Writer) *app {
+func (h *realHost) appOf(token string, stdout, stderr io.Writer) *app.App {
 	time.Sleep(stepLag) // the clock of the state gains a nanosecond with each commit, and must not be ahead
 	env := map[string]string{"HOME": h.home, "USER": "alice", "VCN_HOST": h.url, "VCN_TOKEN": token}
-	a := &app{stdin: strings.NewReader(""), stdout: stdout, stderr: stderr, getenv: func(k string) string { return env[k] },
-		now: time.Now, zone: time.UTC, pollEvery: stepEvery, beatEvery: time.Hour, patienceAfter: time.Hour, direct: h.dial, version: Version}
-	a.atTerminal = a.hasTerminal
+	a := &app.App{Stdin: strings.NewReader(""), Stdout: stdout, Stderr: stderr, Getenv: func(k string) string { return env[k] },
+		Now: time.Now, Zone: time.UTC, PollEvery: stepEvery, BeatEvery: time.Hour, PatienceAfter: time.Hour, Direct: h.dial, Version: Version}
+	a.AtTerminal = a.HasTerminal
 	return a
 }
 
@@ -212,7 +213,7 @@ func (h *realHost) runAs(ctx context.Context, token string, args ...string) (cod
 	ctx, cancel := context.WithTimeout(ctx, commandMax)
 	defer cancel()
 	var out, errs safeBuffer
-	code = h.appOf(token, &out, &errs).main(ctx, args)
+	code = run(ctx, h.appOf(token, &out, &errs), args)
 	return code, out.String(), errs.String()
 }
 
@@ -230,7 +231,7 @@ func (h *realHost) asMember(ctx context.Context, line string) (code int, stdout,
 func (h *realHost) prepare(t *testing.T, lines ...string) {
 	t.Helper()
 	for _, line := range lines {
-		if code, _, stderr := h.asMember(t.Context(), line); code != ExitOK {
+		if code, _, stderr := h.asMember(t.Context(), line); code != app.ExitOK {
 			t.Fatalf("%s: exit code %d: %s", line, code, stderr)
 		}
 	}

@@ -12,6 +12,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"vcn/cli/app"
 )
 
 const referenceFile = "../docs/reference/cli.md"
@@ -45,11 +47,11 @@ func TestEveryCommandHasTextAndExamples(t *testing.T) {
 			walk(s)
 		}
 	}
-	walk((&app{}).root())
+	walk(rootCommand(&app.App{}))
 }
 
 func TestHelpListsEachCommandUnderATask(t *testing.T) {
-	root := (&app{}).root()
+	root := rootCommand(&app.App{})
 	strictHelpers(root)
 	help := root.UsageString()
 	first, last := strings.Index(help, "Reserve and use a cluster:\n  reserve "), strings.Index(help, "Operate the site:\n")
@@ -61,8 +63,8 @@ func TestHelpListsEachCommandUnderATask(t *testing.T) {
 // reference returns docs/reference/cli.md: every command of the tree, with its text, flags and examples,
 // in Markdown. cobra's own generator would bring a Markdown parser along for its manual pages.
 func reference() []byte {
-	a := &app{stdin: strings.NewReader(""), stdout: io.Discard, stderr: io.Discard, getenv: func(string) string { return "" }, now: time.Now, zone: time.UTC}
-	root := a.root()
+	a := &app.App{Stdin: strings.NewReader(""), Stdout: io.Discard, Stderr: io.Discard, Getenv: func(string) string { return "" }, Now: time.Now, Zone: time.UTC}
+	root := rootCommand(a)
 	root.InitDefaultCompletionCmd() // which running the tree does by itself
 	var b bytes.Buffer
 	b.WriteString("# vcnctl\n\nWritten by `make update`; do not edit.\n\n")

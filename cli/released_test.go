@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"vcn/cli/app"
 	"vcn/internal/kept"
 )
 
@@ -32,7 +33,7 @@ func commandLines(c *cobra.Command) []string {
 // Each document holds the command lines of one release. Scripts that were written for
 // that release still run.
 func TestReleasedCommandsAndFlagsAreStillThere(t *testing.T) {
-	now := commandLines((&app{}).root())
+	now := commandLines(rootCommand(&app.App{}))
 	kept.Each(t, func(t *testing.T, _ string, released []byte) {
 		for line := range strings.Lines(string(released)) {
 			if line = strings.TrimSpace(line); !slices.Contains(now, line) {

@@ -22,6 +22,7 @@ import (
 	"rsc.io/script/scripttest"
 
 	"vcn/api"
+	"vcn/cli/app"
 	"vcn/cluster/pki"
 	"vcn/daemon/control/controltest"
 )
@@ -157,14 +158,14 @@ func (sc *scripted) run(s *script.State, want int, args []string) (string, strin
 		args[i] = cmp.Or(sc.ids[args[i]], args[i])
 	}
 	a := sc.host.app(&stdout, &stderr)
-	a.stdin, a.getenv, a.atTerminal = stdin, getenv, func() bool { return getenv("TERMINAL") != "" }
+	a.Stdin, a.Getenv, a.AtTerminal = stdin, getenv, func() bool { return getenv("TERMINAL") != "" }
 	if getenv("TZ") != "" {
-		a.zone = readerZone(getenv)
+		a.Zone = app.ReaderZone(getenv)
 	}
 	ctx, cancel := context.WithTimeout(s.Context(), commandMax)
 	defer cancel()
 	var err error
-	if code := a.main(ctx, args); code != want {
+	if code := run(ctx, a, args); code != want {
 		err = fmt.Errorf("exit code %d, want %d", code, want)
 	} else if shown := oneTimeCode.FindString(stdout.String()); shown != "" {
 		err = s.Setenv("CODE", shown)

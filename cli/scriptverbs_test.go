@@ -14,6 +14,7 @@ import (
 	"rsc.io/script"
 
 	"vcn/api"
+	"vcn/cli/app"
 	"vcn/cluster/pki"
 	"vcn/fsm"
 	"vcn/fsm/model"
@@ -137,7 +138,7 @@ func (sc *scripted) occupy(s *script.State, args []string) (string, string, erro
 	if len(args) != 3 {
 		return "", "", script.ErrUsage
 	}
-	return sc.run(s, ExitOK, argsOf(fmt.Sprintf("reserve %s --start %s --for %s --workers 3 --cpus 15 --key KEY --project forge --token %s", args[0], args[1], args[2], sc.host.Operator)))
+	return sc.run(s, app.ExitOK, argsOf(fmt.Sprintf("reserve %s --start %s --for %s --workers 3 --cpus 15 --key KEY --project forge --token %s", args[0], args[1], args[2], sc.host.Operator)))
 }
 
 func (sc *scripted) meanwhile(s *script.State, args []string) (string, string, error) {
@@ -147,7 +148,7 @@ func (sc *scripted) meanwhile(s *script.State, args []string) (string, string, e
 	}
 	sc.background.Go(func() {
 		time.Sleep(d + stepEvery/2) // apart from the steps, and from the script's own command
-		if code, _, stderr := sc.host.vcnctl(s.Context(), args[1:]...); code != ExitOK {
+		if code, _, stderr := sc.host.vcnctl(s.Context(), args[1:]...); code != app.ExitOK {
 			sc.t.Errorf("meanwhile %q: %s", args, stderr)
 		}
 	})

@@ -9,9 +9,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
-	"vcn/cli/simulate"
+	"vcn/cli/app"
 )
 
 const smallTrace = "simulate/swf/testdata/small.swf"
@@ -40,7 +39,7 @@ func TestATraceIsReplayedOnHostsOfAFile(t *testing.T) {
 	hosts := hostsFile(t)
 	code, stdout, stderr := simulateOffline(t, "--trace", smallTrace, "--hosts", hosts, "--cpus-per-worker", "4", "-o", "json",
 		"--compare", "scale=2", "--compare", "add=1:cpus=64,memory=256GiB,classes=compute")
-	if code != ExitOK {
+	if code != app.ExitOK {
 		t.Fatalf("exit code %d: %s", code, stderr)
 	}
 	var answer struct {
@@ -74,7 +73,7 @@ func TestATraceIsReplayedOnHostsOfAFile(t *testing.T) {
 func TestTheTableComparesCases(t *testing.T) {
 	hosts := hostsFile(t)
 	code, stdout, stderr := simulateOffline(t, "--trace", smallTrace, "--hosts", hosts, "--cpus-per-worker", "4", "--days", "--compare", "policy=wait")
-	if code != ExitOK {
+	if code != app.ExitOK {
 		t.Fatalf("exit code %d: %s", code, stderr)
 	}
 	for _, line := range []string{"CASE book policy=wait", "accepted 80.0% 80.0%", "no room for workers 1 1",
@@ -92,7 +91,7 @@ func TestTheTableComparesCases(t *testing.T) {
 func TestABadTraceIsAUsageErrorWithItsLine(t *testing.T) {
 	hosts := hostsFile(t)
 	code, _, stderr := simulateOffline(t, "--trace", "-", "--hosts", hosts)
-	if code != ExitUsage || !strings.Contains(stderr, "line 1: want 18 fields, and there are 3") {
+	if code != app.ExitUsage || !strings.Contains(stderr, "line 1: want 18 fields, and there are 3") {
 		t.Errorf("%d %s", code, stderr)
 	}
 }
@@ -100,27 +99,8 @@ func TestABadTraceIsAUsageErrorWithItsLine(t *testing.T) {
 func TestHostsThatCannotBeAreAUsageError(t *testing.T) {
 	hosts := hostsFile(t)
 	code, _, stderr := simulateOffline(t, "--trace", smallTrace, "--hosts", hosts, "--add", "1:cpus=4,memory=1GiB,name=box")
-	if code != ExitUsage || !strings.Contains(stderr, "box") {
+	if code != app.ExitUsage || !strings.Contains(stderr, "box") {
 		t.Errorf("%d %s", code, stderr)
-	}
-}
-
-func TestASimulationTellsHowFarItIs(t *testing.T) {
-	now := testNow
-	var stderr bytes.Buffer
-	a := &app{stderr: &stderr, zone: time.UTC, now: func() time.Time { return now }, patienceAfter: 2 * time.Second}
-	tell := a.simulateProgress(3)
-	tell(1, simulate.Progress{Done: 1, Total: 9, At: testNow})
-	now = now.Add(1999 * time.Millisecond)
-	tell(1, simulate.Progress{Done: 2, Total: 9, At: testNow})
-	if stderr.Len() > 0 {
-		t.Errorf("it says %q within two seconds", stderr.String())
-	}
-	now = now.Add(time.Millisecond)
-	tell(2, simulate.Progress{Done: 3, Total: 9, At: testNow})
-	tell(2, simulate.Progress{Done: 4, Total: 9, At: testNow})
-	if got := stderr.String(); got != "vcnctl: case 2 of 3: 3 of 9 requests, at 2026-11-23T08:00Z (2.0s)\n" {
-		t.Errorf("it says %q", got)
 	}
 }
 
@@ -129,7 +109,7 @@ func TestCtrlCEndsASimulation(t *testing.T) {
 	defer cancel()
 	var stderr bytes.Buffer
 	code := Main(ctx, []string{"simulate", "--trace", "-", "--hosts", hostsFile(t)}, &endlessTrace{end: cancel}, io.Discard, &stderr, func(string) string { return "" })
-	if code != ExitInterrupted {
+	if code != app.ExitInterrupted {
 		t.Errorf("exit code %d: %s", code, stderr.String())
 	}
 }

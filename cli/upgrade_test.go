@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"vcn/api"
+	"vcn/cli/app"
 	"vcn/daemon/control/controltest"
 	"vcn/daemon/httpapi"
 )
@@ -68,18 +68,18 @@ func TestUpgradeRestartsOneHostAfterTheOther(t *testing.T) {
 		restarts string
 		says     []string
 	}{
-		"followers first, the leader last": {nil, done(), ExitOK, "3120", []string{"h3: restarting vcnd, 0.1 → 0.2 (4 to go)", "h0: well again", "on 1 host the process that serves disks goes on"}},
-		"with targets at the end":          {[]string{"--targets"}, done(), ExitOK, "31201", []string{"h1: restarting vcnd-target"}},
-		"a dry run restarts nothing":       {[]string{"--dry-run"}, done(), ExitOK, "", []string{"h0    leader    vcnd      0.1   0.2  vcnctl"}},
-		"what is done is not done again":   {nil, done(1, 3), ExitOK, "20", nil},
-		"nothing to do":                    {nil, done(0, 1, 2, 3), ExitOK, "", []string{"nothing to restart"}},
-		"a host that is off blocks nobody": {nil, away(2, "spare", "dead", ""), ExitOK, "310", []string{"h2 is away; it runs the program"}},
-		"unless the majority needs it":     {[]string{"--timeout", "3500ms"}, away(2, "voter", "dead", ""), ExitError, "3", []string{"only 1 of 3 voters would be left"}},
-		"it waits for a host that is late": {nil, late, ExitOK, "3120", nil},
-		"it goes on without a lost host":   {[]string{"--timeout", "3500ms"}, away(2, "spare", "unknown", "3"), ExitOK, "310", []string{"h2 is away"}},
-		"it stops at a host that is not well": {[]string{"--timeout", "3500ms"}, away(1, "voter", "dead", "31"), ExitError, "31",
+		"followers first, the leader last": {nil, done(), app.ExitOK, "3120", []string{"h3: restarting vcnd, 0.1 → 0.2 (4 to go)", "h0: well again", "on 1 host the process that serves disks goes on"}},
+		"with targets at the end":          {[]string{"--targets"}, done(), app.ExitOK, "31201", []string{"h1: restarting vcnd-target"}},
+		"a dry run restarts nothing":       {[]string{"--dry-run"}, done(), app.ExitOK, "", []string{"h0    leader    vcnd      0.1   0.2  vcnctl"}},
+		"what is done is not done again":   {nil, done(1, 3), app.ExitOK, "20", nil},
+		"nothing to do":                    {nil, done(0, 1, 2, 3), app.ExitOK, "", []string{"nothing to restart"}},
+		"a host that is off blocks nobody": {nil, away(2, "spare", "dead", ""), app.ExitOK, "310", []string{"h2 is away; it runs the program"}},
+		"unless the majority needs it":     {[]string{"--timeout", "3500ms"}, away(2, "voter", "dead", ""), app.ExitError, "3", []string{"only 1 of 3 voters would be left"}},
+		"it waits for a host that is late": {nil, late, app.ExitOK, "3120", nil},
+		"it goes on without a lost host":   {[]string{"--timeout", "3500ms"}, away(2, "spare", "unknown", "3"), app.ExitOK, "310", []string{"h2 is away"}},
+		"it stops at a host that is not well": {[]string{"--timeout", "3500ms"}, away(1, "voter", "dead", "31"), app.ExitError, "31",
 			[]string{"h1 is not well", "journalctl -u vcnd", "install the old package there", "vcnctl upgrade"}},
-		"a wrong time": {[]string{"--timeout", "0s"}, done(), ExitUsage, "", []string{"--timeout"}},
+		"a wrong time": {[]string{"--timeout", "0s"}, done(), app.ExitUsage, "", []string{"--timeout"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			code, notes, restarts := upgraded(t, c.change, c.args...)
@@ -92,24 +92,5 @@ func TestUpgradeRestartsOneHostAfterTheOther(t *testing.T) {
 				}
 			}
 		})
-	}
-}
-
-// TestUpgradeFromTheFirstRelease asks a leader that does not say what is installed on hosts.
-func TestUpgradeFromTheFirstRelease(t *testing.T) {
-	hosts := []api.Host{{Name: "h1", Raft: "leader"}, {Name: "h2", Raft: "voter"}, {Name: "h3", Raft: "voter"}, {Name: "h4", Raft: "follower"}}
-	for i := range hosts {
-		hosts[i].Status, hosts[i].Version = "alive", "0.1"
-	}
-	hosts[3].Version = "0.2" // restarted already
-	steps := upgradeSteps(hosts, "0.2", false)
-	if len(steps) != 3 || steps[0].Host != "h2" || steps[2].Host != "h1" || !steps[0].ByHand {
-		t.Fatalf("the steps are %+v", steps)
-	}
-	if steps[0].well(hosts, 1) {
-		t.Error("a host that runs the old program counts as upgraded")
-	}
-	if hosts[1].Version = "0.2"; !steps[0].well(hosts, 1) {
-		t.Error("a host that runs the new program does not count as upgraded")
 	}
 }

@@ -16,6 +16,7 @@ import (
 
 	"vcn/api"
 	"vcn/api/people"
+	"vcn/cli/app"
 	"vcn/daemon/control/controltest"
 	"vcn/fsm"
 )
@@ -170,7 +171,7 @@ func TestANamesakeGetsNoHomeOfAnotherPerson(t *testing.T) {
 	second := h.file(t, "second.csv", "Name,Email\nWei Wang,wei.wang@uni.example\n")
 	refused := func(args ...string) {
 		t.Helper()
-		if code, _, errs := h.vcnctl(t.Context(), append(args, second, "--codes")...); code != ExitUsage || !strings.Contains(errs, "namesake (Wei Wang, ww101@uni.example)") {
+		if code, _, errs := h.vcnctl(t.Context(), append(args, second, "--codes")...); code != app.ExitUsage || !strings.Contains(errs, "namesake (Wei Wang, ww101@uni.example)") {
 			t.Errorf("%q ends with %d: %s", args, code, errs)
 		}
 	}
@@ -201,7 +202,7 @@ func TestAnInterruptEndsTheReadingOfStdin(t *testing.T) {
 			cancel()
 		}()
 		home := t.TempDir()
-		if code := Main(ctx, args, stdin, io.Discard, io.Discard, func(k string) string { return map[string]string{"HOME": home}[k] }); code != ExitInterrupted {
+		if code := Main(ctx, args, stdin, io.Discard, io.Discard, func(k string) string { return map[string]string{"HOME": home}[k] }); code != app.ExitInterrupted {
 			t.Errorf("%q ends with %d", args, code)
 		}
 		writer.Close()

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/cli/app"
 	"vcn/daemon/control/controltest"
 	"vcn/fsm/model"
 )
@@ -32,7 +33,7 @@ func TestCtrlCGivesUpABackupUnlessAScheduleHasBegunIt(t *testing.T) {
 			time.Sleep(5 * stepEvery)
 			code, _, stderr := h.asMember(ctrlC(t), "volume backup course")
 			cancelled := strings.Contains(strings.Join(h.asked(), " "), "/transfer")
-			if code != ExitInterrupted || cancelled == automatic || strings.Contains(stderr, "goes on") != automatic {
+			if code != app.ExitInterrupted || cancelled == automatic || strings.Contains(stderr, "goes on") != automatic {
 				t.Errorf("automatic %v: cancelled %v, exit code %d:\n%s", automatic, cancelled, code, stderr)
 			}
 		})
@@ -63,7 +64,7 @@ func TestCtrlCOnTheWayBackLosesNothing(t *testing.T) {
 			{"volume undelete mine.homes", "are not taken back"},
 			{"volume restore mine-homes mine-homes --in-place", "the original is as it was"},
 		} {
-			if code, _, stderr := h.asMember(ctrlC(t), step[0]); code != ExitInterrupted || !strings.Contains(stderr, step[1]) {
+			if code, _, stderr := h.asMember(ctrlC(t), step[0]); code != app.ExitInterrupted || !strings.Contains(stderr, step[1]) {
 				t.Errorf("%s: exit code %d:\n%s", step[0], code, stderr)
 			}
 			time.Sleep(5 * stepEvery)

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"vcn/api"
+	"vcn/cli/app"
 )
 
 // safeBuffer may be written and read at once.
@@ -31,7 +32,7 @@ func (s *safeBuffer) String() string { s.mu.Lock(); defer s.mu.Unlock(); return 
 func TestCtrlCWhileWaitingLeavesTheReservation(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T, h *realHost) {
 		got, stdout, stderr := h.asMember(ctrlC(t), reserveMine+" --wait")
-		if got != ExitInterrupted {
+		if got != app.ExitInterrupted {
 			t.Errorf("exit code %d", got)
 		}
 		for _, want := range []string{"interrupted; the reservation mine goes on", "vcnctl watch mine", "vcnctl release mine"} {
@@ -59,34 +60,17 @@ func TestCtrlCIsSaidInTheFormAskedFor(t *testing.T) {
 			{"watch mine -o json", "{\n  \"status\": 499,\n  \"detail\": \"interrupted\",\n  \"code\": \"interrupted\"\n}\n"},
 			{"watch mine -o yaml", "code: interrupted\ndetail: interrupted\nstatus: 499\n"},
 		} {
-			if got, _, stderr := h.asMember(ctrlC(t), c.line); got != ExitInterrupted || !strings.Contains(stderr, c.want) {
+			if got, _, stderr := h.asMember(ctrlC(t), c.line); got != app.ExitInterrupted || !strings.Contains(stderr, c.want) {
 				t.Errorf("%v: exit code %d and\n%s\nwant\n%s", c.line, got, stderr, c.want)
 			}
 		}
 	})
 }
 
-func TestFollowedEventsAreDocuments(t *testing.T) {
-	for form, want := range map[string]string{
-		outputJSON: `{"index":12,`,
-		outputYAML: "---\nhost: h1\nindex: 12\n",
-	} {
-		var out bytes.Buffer
-		a := &app{stdout: &out, zone: time.UTC}
-		a.flags.output = form
-		if err := a.eventsFollowed([]api.Event{{Index: 12, Host: "h1"}, {Index: 13}}); err != nil {
-			t.Fatal(err)
-		}
-		if !strings.HasPrefix(out.String(), want) || strings.Count(out.String(), "---\n") != map[string]int{outputYAML: 2}[form] {
-			t.Errorf("%s:\n%s", form, out.String())
-		}
-	}
-}
-
 func TestCtrlCWhileWatching(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T, h *realHost) {
 		h.prepare(t, reserveMine)
-		if got, _, stderr := h.asMember(ctrlC(t), "watch mine"); got != ExitInterrupted || !strings.Contains(stderr, "vcnctl: interrupted") {
+		if got, _, stderr := h.asMember(ctrlC(t), "watch mine"); got != app.ExitInterrupted || !strings.Contains(stderr, "vcnctl: interrupted") {
 			t.Errorf("exit code %d, %s", got, stderr)
 		}
 	})
@@ -95,7 +79,7 @@ func TestCtrlCWhileWatching(t *testing.T) {
 func TestWaitTimeoutLeavesTheReservation(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T, h *realHost) {
 		code, _, stderr := h.asMember(t.Context(), reserveMine+" --wait --wait-timeout 1s")
-		if code != ExitError || !strings.Contains(stderr, "mine is not ready after 1.0s; it is provisioning, and the reservation goes on") {
+		if code != app.ExitError || !strings.Contains(stderr, "mine is not ready after 1.0s; it is provisioning, and the reservation goes on") {
 			t.Errorf("%d %s", code, stderr)
 		}
 	})
@@ -105,16 +89,16 @@ func TestSlowAnswersAreSaidToBe(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T, h *realHost) {
 		var stdout, stderr safeBuffer
 		a := h.app(&stdout, &stderr)
-		a.beatEvery = 5 * time.Millisecond
-		if a.main(ctrlC(t), argsOf(reserveMine+" --wait")); !strings.Contains(stderr.String(), "nodes: 3 waiting") {
+		a.BeatEvery = 5 * time.Millisecond
+		if run(ctrlC(t), a, argsOf(reserveMine+" --wait")); !strings.Contains(stderr.String(), "nodes: 3 waiting") {
 			t.Fatal("no sign of life:", stderr.String())
 		}
 
 		var out safeBuffer
 		a = h.app(io.Discard, &out)
-		a.patienceAfter = time.Millisecond
-		stop := a.patience("the plan")
-		if time.Sleep(2 * a.patienceAfter); !strings.Contains(out.String(), "waiting for the plan") {
+		a.PatienceAfter = time.Millisecond
+		stop := a.Patience("the plan")
+		if time.Sleep(2 * a.PatienceAfter); !strings.Contains(out.String(), "waiting for the plan") {
 			t.Error("patience said nothing")
 		}
 		stop()
@@ -158,7 +142,7 @@ func TestTerminalIsRedrawnInPlace(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T, h *realHost) {
 		for _, line := range []string{reserveMine, "watch mine"} {
 			var stderr safeBuffer
-			if code := h.app(slave, &stderr).main(t.Context(), argsOf(line)); code != 0 {
+			if code := run(t.Context(), h.app(slave, &stderr), argsOf(line)); code != 0 {
 				t.Fatal(stderr.String())
 			}
 		}
@@ -226,48 +210,6 @@ func replay(s string) string {
 	return strings.Join(lines, "\n") + "\n"
 }
 
-func TestLiveLinesFitTheScreen(t *testing.T) {
-	a := &app{zone: time.UTC}
-	r := api.Reservation{Name: "big", State: api.StateProvisioning, Phases: []api.Phase{{Name: "boot", Start: testNow.Add(-time.Minute), Note: "a\x1b[2Jb"}}}
-	for i := range 1000 {
-		n := api.Node{Name: fmt.Sprintf("compute-%d", i), Host: "h1", State: "ready", Since: testNow}
-		if i >= 990 {
-			n.State = "booting"
-		}
-		r.Nodes = append(r.Nodes, n)
-	}
-	lines := a.liveLines(r, testNow, 10)
-	text := strings.Join(lines, "\n")
-	if len(lines) != 5 || !strings.Contains(text, "compute-[990-999]  booting\n  ✓ compute-[0-989]  ready") || !strings.Contains(text, "10 booting, 990 ready") {
-		t.Errorf("%d lines:\n%s", len(lines), text)
-	}
-	if !strings.Contains(text, "boot       since 07:59:30        1m") || strings.Contains(text, "\x1b") {
-		t.Error(text)
-	}
-	if got := cut("añbc", 3); got != "añ…" {
-		t.Error(got)
-	}
-}
-
-func TestPlainViewCountsManyNodes(t *testing.T) {
-	var out bytes.Buffer
-	v := &plainView{a: &app{zone: time.UTC}, out: &out}
-	r := api.Reservation{Name: "big", State: api.StateProvisioning}
-	for i := range 9 {
-		r.Nodes = append(r.Nodes, api.Node{Name: fmt.Sprint(i), State: "booting"})
-	}
-	v.update(r, testNow)
-	v.update(r, testNow) // nothing new
-	r.Nodes = append([]api.Node(nil), r.Nodes...)
-	r.Nodes[0].State, r.Nodes[0].Host, r.Nodes[0].Message = "lost", "h1", "host h1 is dead"
-	r.Conditions = []api.Condition{{Type: "degraded", Message: "one node is lost"}}
-	v.update(r, testNow)
-	want := "08:00:30 big is provisioning\n08:00:30 nodes: 9 booting\n08:00:30 degraded: one node is lost\n08:00:30 0: lost on h1: host h1 is dead\n"
-	if out.String() != want {
-		t.Errorf("got\n%swant\n%s", out.String(), want)
-	}
-}
-
 func TestFollowingRidesOutAnOutage(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T, h *realHost) {
 		h.prepare(t, reserveMine)
@@ -282,19 +224,5 @@ func TestMainRuns(t *testing.T) {
 	var out, errs bytes.Buffer
 	if code := Main(t.Context(), []string{"version", "-o", "yaml"}, nil, &out, &errs, func(string) string { return "" }); code != 0 || !strings.Contains(out.String(), "version: dev") {
 		t.Errorf("%d %s %s", code, out.String(), errs.String())
-	}
-}
-
-// TestWhoeverCallsHasAnAccountOnTheCluster also as root, which no cluster takes, and
-// where the environment does not say who it is.
-func TestWhoeverCallsHasAnAccountOnTheCluster(t *testing.T) {
-	for env, want := range map[string]string{"alice": "alice", "root": "owner"} {
-		a := &app{getenv: func(string) string { return env }}
-		if got := a.account(); got != want {
-			t.Errorf("USER=%s: %s, want %s", env, got, want)
-		}
-	}
-	if (&app{getenv: func(string) string { return "" }}).account() == "" {
-		t.Error("without USER there is no name")
 	}
 }

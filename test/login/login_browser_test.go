@@ -9,7 +9,7 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"vcn/api"
-	"vcn/cli"
+	"vcn/cli/app"
 	"vcn/daemon/control/controltest"
 	"vcn/test/browser"
 )
@@ -46,11 +46,11 @@ func TestAPersonLogsInWithChromiumAndVcnctl(t *testing.T) {
 
 	key := c.file("key.pub", controltest.Key)
 	c.run(0, "profile").says("ana", controltest.Key)
-	c.run(cli.ExitError, "reserve", "lab", "--workers", "1", "--for", "1h", "--key", key).says("you are in several projects")
+	c.run(app.ExitError, "reserve", "lab", "--workers", "1", "--for", "1h", "--key", key).says("you are in several projects")
 	c.run(0, "reserve", "lab", "--workers", "1", "--for", "1h", "--key", key, "--project", "physics")
 	context := strings.Fields(c.run(0, "context", "show").text)[1]
 	c.run(0, "context", "use", context, "--project", "chemistry")
-	c.run(cli.ExitNotFound, "show", "lab")
+	c.run(app.ExitNotFound, "show", "lab")
 	c.run(0, "show", "lab", "--project", "physics").says("physics")
 
 	b.Go("/clusters")
@@ -65,7 +65,7 @@ func TestAPersonLogsInWithChromiumAndVcnctl(t *testing.T) {
 	follow(b, ".who button", "#provider")
 	c.run(0, "whoami").says("ana Muster") // it has a session of its own
 	c.run(0, "logout")
-	c.run(cli.ExitError, "list").says("this login has ended")
+	c.run(app.ExitError, "list").says("this login has ended")
 
 	b.Go(link)
 	b.EveryLook("invitation")

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"vcn/api"
-	"vcn/cli"
+	"vcn/cli/app"
 	"vcn/cluster/pki"
 	"vcn/daemon/control/controltest"
 )
@@ -68,15 +68,15 @@ func TestASiteWithoutAProviderInvitesByLinks(t *testing.T) {
 		return v.post(api.PageInvitation, "code", code)
 	}
 	op.run(0, "project", "create", "chemistry")
-	op.run(cli.ExitUsage, "member", "invite", "ana").says("Add --project")
+	op.run(app.ExitUsage, "member", "invite", "ana").says("Add --project")
 	link := op.run(0, "member", "invite", "ana", "--project", "physics", "--role", "manager")
 	accept(ana, link).says("physics (manager)", "--fingerprint "+pki.Fingerprint(s.CA.CertPEM))
 	s.visitor().get(strings.TrimPrefix(link.text, s.byAddress)).says("This link was used")
 
-	c.run(cli.ExitUsage, "login", link.text).says("this is the link of an invitation")
-	c.run(cli.ExitUsage, "login", s.byAddress).says("does not trust the certificate")
-	c.run(cli.ExitError, "login", s.byAddress, "--fingerprint", pki.Fingerprint(publicCA.CertPEM))
-	c.run(cli.ExitUsage, "login", s.byName, "--fingerprint", pki.Fingerprint(publicCA.CertPEM)).says("another fingerprint")
+	c.run(app.ExitUsage, "login", link.text).says("this is the link of an invitation")
+	c.run(app.ExitUsage, "login", s.byAddress).says("does not trust the certificate")
+	c.run(app.ExitError, "login", s.byAddress, "--fingerprint", pki.Fingerprint(publicCA.CertPEM))
+	c.run(app.ExitUsage, "login", s.byName, "--fingerprint", pki.Fingerprint(publicCA.CertPEM)).says("another fingerprint")
 	c.login(ana.confirm, s.byAddress, "--fingerprint", pki.Fingerprint(s.CA.CertPEM)).says("manager of physics")
 	c.run(0, "profile", "set", "--account", "ana", "--key", c.file("key.pub", controltest.Key)).says(controltest.Key)
 
@@ -89,15 +89,15 @@ func TestASiteWithoutAProviderInvitesByLinks(t *testing.T) {
 	accept(ben, c.run(0, "member", "invite", "ben")).says("physics (member)")
 	ben.post("/profile", "account", "ana").says("Somebody else has the account name ana")
 	ben.post("/projects/physics/invitations", "name", "eve", "role", "manager").says("needs the role manager")
-	c.run(cli.ExitError, "member", "invite", "ben").says("add --again")
-	op.run(cli.ExitError, "member", "add", "physics/ben", "--issuer", api.IssuerInvited, "--project", "chemistry")
+	c.run(app.ExitError, "member", "invite", "ben").says("add --again")
+	op.run(app.ExitError, "member", "add", "physics/ben", "--issuer", api.IssuerInvited, "--project", "chemistry")
 	c.run(0, "member", "invite", "carl")
 	c.run(0, "member", "invitations").says("carl", "physics/ana")
 	c.run(0, "member", "invite", "carl", "--revoke")
-	c.run(cli.ExitNotFound, "member", "invite", "carl", "--revoke")
+	c.run(app.ExitNotFound, "member", "invite", "carl", "--revoke")
 
 	again := s.visitor()
 	accept(again, op.run(0, "member", "invite", "ana", "--project", "physics", "--again")).says("physics (manager)", `value="ana"`)
-	c.run(cli.ExitError, "whoami").says("this login has ended")
+	c.run(app.ExitError, "whoami").says("this login has ended")
 	c.login(again.confirm).says("manager of physics")
 }

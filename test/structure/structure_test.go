@@ -61,6 +61,17 @@ var ours = map[string][]string{
 	"rolls":                      {"rolls", "internal"},
 	"hostops":                    {"hostops", "rolls", "internal"},
 	"cli":                        {"api", "cli", "internal"},
+	"cli/access":                 {"api", "cli/app", "internal"},
+	"cli/app":                    {"api", "cli/proxy", "internal"},
+	"cli/monitor":                {"api", "cli/app", "cli/progress", "internal"},
+	"cli/progress":               {"api", "cli/app", "internal"},
+	"cli/project":                {"api", "cli/app", "internal"},
+	"cli/remote":                 {"api", "cli/app", "cli/treecopy", "internal"},
+	"cli/reservation":            {"api", "cli/app", "cli/access", "cli/progress", "cli/project", "cli/remote", "cli/software", "cli/volume", "internal"},
+	"cli/simcmd":                 {"api", "cli/app", "cli/simulate", "internal"},
+	"cli/site":                   {"api", "cli/app", "cli/access", "cli/reservation", "internal"},
+	"cli/software":               {"api", "cli/app", "cli/rolldir", "internal"},
+	"cli/volume":                 {"api", "cli/app", "cli/progress", "internal"},
 	"cli/rolldir":                {"api", "rolls", "internal"},                                       // it checks what hosts will read
 	"cli/simulate":               {"api", "fsm", "placement", "rolls", "daemon/control", "internal"}, // it plays what decides on the hosts
 	"cli/simulate/swf":           {},

@@ -1,0 +1,107 @@
+package app
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"vcn/api"
+)
+
+// Output forms.
+const (
+	OutputTable = "table"
+	OutputJSON  = "json"
+	OutputYAML  = "yaml"
+)
+
+// GlobalFlags are those that every command takes.
+type GlobalFlags struct {
+	Context string
+	Config  string
+	Hosts   []string
+	Token   string
+	Project string
+	Output  string
+
+	ProjectGiven bool // also if it is empty
+}
+
+func (g *GlobalFlags) check() error {
+	if !slices.Contains([]string{OutputTable, OutputJSON, OutputYAML}, g.Output) {
+		value := g.Output
+		g.Output = OutputTable
+		return Usage("a flag's value is not right", "", api.FieldError{Field: "--output", Value: value, Want: "table, json or yaml"})
+	}
+	return nil
+}
+
+// Examples makes cobra's example text of pairs of comment and command.
+func Examples(pairs ...string) string {
+	var b strings.Builder
+	for i := 0; i+1 < len(pairs); i += 2 {
+		if i > 0 {
+			b.WriteString("\n")
+		}
+		fmt.Fprintf(&b, "  # %s\n  %s", pairs[i], pairs[i+1])
+	}
+	return b.String()
+}
+
+// Group is a command that only has sub-commands.
+func Group(use, short, long, example string, subs ...*cobra.Command) *cobra.Command {
+	c := &cobra.Command{
+		Use: use, Short: short, Long: long, Example: example,
+		Args: func(cmd *cobra.Command, args []string) error { return UnknownCommand(cmd, args) },
+		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+	}
+	c.AddCommand(subs...)
+	return c
+}
+
+func UnknownCommand(cmd *cobra.Command, args []string) error {
+	if len(args) == 0 {
+		return nil
+	}
+	near := ""
+	for distance := 1; distance <= 2 && near == ""; distance++ {
+		cmd.SuggestionsMinimumDistance = distance
+		if s := cmd.SuggestionsFor(args[0]); len(s) > 0 {
+			slices.Sort(s)
+			near = "; did you mean " + strings.Join(s, " or ") + "?"
+		}
+	}
+	return Usage(fmt.Sprintf("unknown command %q for %q%s", args[0], cmd.CommandPath(), near), "Try: "+cmd.CommandPath()+" --help")
+}
+
+// ExactArgs wants n arguments and says what they are.
+func ExactArgs(n int, what string) cobra.PositionalArgs {
+	return func(cmd *cobra.Command, args []string) error {
+		if len(args) != n {
+			return Usage(fmt.Sprintf("%s wants %s, and got %s", cmd.CommandPath(), what, Counted(len(args), "argument")), "Try: "+cmd.CommandPath()+" --help")
+		}
+		return nil
+	}
+}
+
+// MinArgs wants n arguments or more.
+func MinArgs(n int, what string) cobra.PositionalArgs {
+	return func(cmd *cobra.Command, args []string) error {
+		if len(args) < n {
+			return Usage(fmt.Sprintf("%s wants %s, and got %s", cmd.CommandPath(), what, Counted(len(args), "argument")), "Try: "+cmd.CommandPath()+" --help")
+		}
+		return nil
+	}
+}
+
+// MaxArgs wants up to n arguments.
+func MaxArgs(n int, what string) cobra.PositionalArgs {
+	return func(cmd *cobra.Command, args []string) error {
+		if len(args) > n {
+			return Usage(fmt.Sprintf("%s wants %s, and got %s", cmd.CommandPath(), what, Counted(len(args), "argument")), "Try: "+cmd.CommandPath()+" --help")
+		}
+		return nil
+	}
+}

@@ -1,0 +1,164 @@
+package app
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"vcn/api"
+	"vcn/api/client"
+)
+
+// ListOf is a command that lists something of the cluster of hosts.
+func ListOf[T any](a *App, short, long, example string, ask func(context.Context, *client.Client) ([]T, error), header []string, row func(T) []string) *cobra.Command {
+	return &cobra.Command{
+		Use: "list", Short: short, Long: long, Example: Examples(short, example),
+		Args: ExactArgs(0, "no arguments"),
+		RunE: a.Run(func(ctx context.Context, _ []string) error {
+			items, err := Ask(ctx, a, "the list", func(c *client.Client) ([]T, error) { return ask(ctx, c) })
+			if err != nil {
+				return err
+			}
+			return PrintList(a, items, header, row)
+		}),
+	}
+}
+
+// ReservationNamed is the reservation that has a specification's name, if one has.
+func ReservationNamed(ctx context.Context, c *client.Client, spec api.Spec) (api.Reservation, bool, error) {
+	if spec.Project != "" { // an operator's token sees several of a name
+		list, err := c.Reservations(ctx, spec.Project, false)
+		i := slices.IndexFunc(list, func(r api.Reservation) bool { return r.Name == spec.Name && HoldsName(r) })
+		if i < 0 {
+			return api.Reservation{}, false, err
+		}
+		return list[i], true, nil
+	}
+	r, _, err := c.Reservation(ctx, spec.Name, 0, 0)
+	if IsNotFound(err) {
+		return r, false, nil
+	}
+	return r, err == nil && HoldsName(r), err
+}
+
+// HoldsName reports whether no other reservation of the project can have this one's name.
+func HoldsName(r api.Reservation) bool { return !IsOver(r.State) || r.State == api.StateEnding }
+
+// CompleteNode offers a reservation first, and then its nodes, as many as may be given.
+func (a *App) CompleteNode(most int) func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
+	return func(cmd *cobra.Command, args []string, part string) ([]string, cobra.ShellCompDirective) {
+		switch {
+		case len(args) == 0:
+			return a.CompleteReservation()(cmd, args, part)
+		case most > 0 && len(args) > most:
+			return nil, cobra.ShellCompDirectiveNoFileComp
+		}
+		return a.completeBy(cmd, func(ctx context.Context, c *client.Client) (names []string, err error) {
+			r, _, err := c.Reservation(ctx, args[0], 0, 0)
+			for _, n := range r.Nodes {
+				if !slices.Contains(args[1:], n.Name) {
+					names = append(names, n.Name)
+				}
+			}
+			return names, err
+		})
+	}
+}
+
+// WithClient runs f with a connected client.
+func (a *App) WithClient(ctx context.Context, f func(c *client.Client) error) error {
+	c, err := a.Connect(ctx)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	return f(c)
+}
+
+// Ask is WithClient for one question: it says so when the answer is slow.
+func Ask[T any](ctx context.Context, a *App, what string, ask func(*client.Client) (T, error)) (answer T, err error) {
+	err = a.WithClient(ctx, func(c *client.Client) error {
+		done := a.Patience(what)
+		defer done()
+		answer, err = ask(c)
+		return err
+	})
+	return answer, err
+}
+
+// Reservation asks for one reservation, by name or id.
+func (a *App) Reservation(ctx context.Context, ref string) (api.Reservation, error) {
+	return Ask(ctx, a, "the reservation", func(c *client.Client) (api.Reservation, error) {
+		r, _, err := c.Reservation(ctx, ref, 0, 0)
+		return r, err
+	})
+}
+
+// CompleteReservation offers the names of live reservations to the shell.
+func (a *App) CompleteReservation() cobra.CompletionFunc {
+	return a.Complete(func(ctx context.Context, c *client.Client) (names []string, err error) {
+		list, _, err := c.FindReservations(ctx, client.Find{Brief: true})
+		for _, r := range list {
+			names = append(names, r.Name)
+		}
+		return names, err
+	})
+}
+
+// Complete offers names for a command's first argument, if a host answers soon.
+func (a *App) Complete(ask func(context.Context, *client.Client) ([]string, error)) cobra.CompletionFunc {
+	return func(cmd *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
+		if len(args) > 0 {
+			return nil, cobra.ShellCompDirectiveNoFileComp
+		}
+		return a.completeBy(cmd, ask)
+	}
+}
+
+// completeBy completes with the names that ask returns, if a host answers soon.
+func (a *App) completeBy(cmd *cobra.Command, ask func(context.Context, *client.Client) ([]string, error)) (names []string, _ cobra.ShellCompDirective) {
+	ctx, cancel := context.WithTimeout(cmd.Context(), 2*time.Second)
+	defer cancel()
+	_ = a.WithClient(ctx, func(c *client.Client) (err error) {
+		names, err = ask(ctx, c)
+		return err
+	})
+	return names, cobra.ShellCompDirectiveNoFileComp
+}
+
+// LoggedIn returns the person who is logged in. It is zero for any other token. It is also zero if the
+// hosts cannot be asked: the command's own request will say why.
+func (a *App) LoggedIn(ctx context.Context) (me api.Me) {
+	saved, _ := a.ContextInUse(false)
+	if token, _ := api.ParseToken(cmp.Or(a.Flags.Token, a.Getenv("VCN_TOKEN"), saved.Token)); !token.IsSession() {
+		return me
+	}
+	if c, err := a.Connect(ctx); err == nil {
+		defer c.Close()
+		me, _ = c.Me(ctx)
+	}
+	return me
+}
+
+// AccountIn returns the account that whoever calls logs in to by default.
+func (a *App) AccountIn(ctx context.Context, r api.Reservation) string {
+	if len(r.Spec.Users) < 2 {
+		return r.Spec.AccountOf("")
+	}
+	return r.Spec.AccountOf(a.LoggedIn(ctx).ID)
+}
+
+// PollWait is how long the server is asked to hold an answer.
+const PollWait = 30 * time.Second
+
+// IsOver: it cannot be used any more.
+func IsOver(s api.State) bool {
+	switch s {
+	case api.StateEnding, api.StateEnded, api.StateFailed, api.StateCancelled:
+		return true
+	}
+	return false
+}

@@ -1,0 +1,2 @@
+// Package monitor has the commands that only look: top, events, explain and calendar.
+package monitor

@@ -1,0 +1,92 @@
+package project
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"vcn/api"
+	"vcn/api/client"
+	"vcn/cli/app"
+)
+
+const auditLastMax = 100_000
+
+func AuditCommand(a *app.App) *cobra.Command {
+	var q api.AuditQuery
+	var from, until string
+	var details bool
+	c := &cobra.Command{
+		Use: "audit", Short: "Show who did what, and who was refused (operators and managers)",
+		Long: `Shows the audit trail, the latest entry last: each change with who asked for it and from where,
+each console that was opened or read, each download of a snapshot, and refusals. Operators see
+all entries, and managers those of their projects. With -o json the latest entry is the first.`,
+		Example: app.Examples("What happened lately", "vcnctl audit",
+			"What Ana did in a project in March, with before and after", "vcnctl audit --project physics --who ana --from 2030-03-01 --until 2030-04-01 --details",
+			"Who was refused", "vcnctl audit --refused",
+			"For an archive", "vcnctl audit --from 2030-03-01 --until 2030-03-02 --last 100000 -o json"),
+		Args: app.ExactArgs(0, "no arguments"),
+		RunE: a.Run(func(ctx context.Context, _ []string) error {
+			var err1, err2 error
+			q.From, err1 = dayOrMoment(a, "--from", from)
+			q.Until, err2 = dayOrMoment(a, "--until", until)
+			if err := cmp.Or(err1, err2); err != nil {
+				return err
+			}
+			if q.Limit < 1 || q.Limit > auditLastMax {
+				return app.Usage("a flag's value is not right", "", api.FieldError{Field: "--last", Value: strconv.Itoa(q.Limit), Want: fmt.Sprintf("a number from 1 to %d", auditLastMax)})
+			}
+			list, err := app.Ask(ctx, a, "the audit trail", func(c *client.Client) (api.AuditList, error) { return c.Audit(ctx, q) })
+			if err != nil {
+				return err
+			}
+			return a.Print(list, func() { showAudit(a, list, details) })
+		}),
+	}
+	f := c.Flags()
+	f.StringVar(&from, "from", "", "only entries at or after this date or time")
+	f.StringVar(&until, "until", "", "only entries before this date or time")
+	f.StringVar(&q.Project, "project", "", "only entries of this project")
+	f.StringVar(&q.Who, "who", "", "only those of one caller: a part of a name, the id of a person or token, or an address")
+	f.BoolVar(&q.Refused, "refused", false, "only refusals")
+	f.IntVar(&q.Limit, "last", api.AuditLimitDefault, "so many of the latest")
+	f.StringVar(&q.Before, "before", "", "only entries before the one with this id")
+	f.BoolVar(&details, "details", false, "show each entry whole, with the fields before and after")
+	return c
+}
+
+// dayOrMoment reads a flag's time. A date alone is the beginning of that day in the reader's zone.
+func dayOrMoment(a *app.App, flag, text string) (time.Time, error) {
+	if day, err := time.ParseInLocation(time.DateOnly, text, a.Zone); err == nil {
+		return day, nil
+	}
+	return app.Moment(flag, text, a.Zone)
+}
+
+func showAudit(a *app.App, list api.AuditList, details bool) {
+	var rows [][]string
+	for _, e := range slices.Backward(list.Items) {
+		at := e.Time.In(a.Zone).Format("2006-01-02T15:04:05Z07:00")
+		if rows = append(rows, []string{at, e.Who, e.From, e.Project, e.What, e.Object, e.Summary()}); !details {
+			continue
+		}
+		fmt.Fprintln(a.Stdout, at)
+		a.Pairs("  who", e.Who, "  person", e.Person, "  token", e.Token, "  from", e.From, "  project", e.Project,
+			"  what", strings.TrimSpace(e.What+" "+e.Object), "  request", e.Request, "  id", e.ID)
+		for _, line := range e.Lines() {
+			fmt.Fprintln(a.Stdout, "  "+strings.ReplaceAll(app.Printable(line), "\n", " "))
+		}
+	}
+	if !details {
+		fmt.Fprint(a.Stdout, app.RenderTable([]string{"TIME", "WHO", "FROM", "PROJECT", "WHAT", "OBJECT", "RESULT"}, rows))
+	}
+	if list.Next != "" {
+		a.Note("there may be older entries; see them with a higher --last, or with --before %s", list.Next)
+	}
+}

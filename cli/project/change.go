@@ -1,0 +1,264 @@
+package project
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"reflect"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"vcn/api"
+	"vcn/api/client"
+	"vcn/cli/app"
+)
+
+const limitsLong = `The quota is what the project may hold at one instant. With --period, the amounts
+are for that time only. A budget is what the project may spend; --budget replaces all
+budgets. The value "unlimited" removes a limit.`
+
+// projectFileMax bounds the file of project apply. It is what the hosts take in one request.
+const projectFileMax = 1 << 20
+
+func limitFlags(fl *pflag.FlagSet, t *api.LimitsText) {
+	fl.StringVar(&t.Cores, "cores", "", "cores of all nodes together")
+	fl.StringVar(&t.Memory, "memory", "", "memory of all nodes together, such as 256GiB")
+	fl.StringVar(&t.Storage, "storage", "", "disks, parked disks and data volumes together, such as 2TiB")
+	fl.StringVar(&t.Clusters, "clusters", "", "clusters at one time")
+	fl.StringVar(&t.Devices, "devices", "", "devices by pool, such as a100=4,h100=0; a pool that is not named has no limit")
+	fl.StringVar(&t.Longest, "longest", "", "length of one slot, such as 30d")
+	fl.StringVar(&t.Ahead, "ahead", "", "how far ahead a slot may start, such as 180d")
+	fl.StringVar(&t.Period, "period", "", "name of the period that the amounts are for")
+	fl.StringVar(&t.From, "from", "", "with --period: its first date (UTC)")
+	fl.StringVar(&t.Until, "until", "", "with --period: the first date after it (UTC)")
+	fl.StringVar(&t.RemovePeriod, "remove-period", "", "name of a period to remove")
+	fl.StringArrayVar(&t.Budgets, "budget", nil, "hours in a period, such as 5000h/month or device:a100=500h/month; repeat it for several budgets")
+}
+
+// withFlags returns limits as the flags change them.
+func withFlags(l api.Limits, t api.LimitsText) (api.Limits, error) {
+	l, errs := l.With(t)
+	for i := range errs {
+		errs[i].Field = "--" + errs[i].Field
+	}
+	return l, app.UsageIf("the limits are not right", errs)
+}
+
+// projectAnswer runs a request that answers with a project, and shows it.
+func projectAnswer(ctx context.Context, a *app.App, ask func(*client.Client) (api.ProjectDetail, error)) error {
+	p, err := app.Ask(ctx, a, "the project", ask)
+	if err != nil {
+		return err
+	}
+	return a.Print(p, func() { showProject(a, p) })
+}
+
+func projectCreateCommand(a *app.App) *cobra.Command {
+	var text api.LimitsText
+	var description string
+	c := &cobra.Command{
+		Use: "create NAME", Short: "Create a project (operators)",
+		Long: "Creates a project. It gets the default (vcnctl project default) for each limit that is\nleft out.\n\n" + limitsLong,
+		Example: app.Examples("With a quota", "vcnctl project create physics --cores 64 --memory 256GiB --storage 2TiB --clusters 4 --longest 30d --ahead 180d",
+			"With a budget", "vcnctl project create course --budget 5000h/month"),
+		Args: app.ExactArgs(1, "the project's name"),
+	}
+	limitFlags(c.Flags(), &text)
+	c.Flags().StringVar(&description, "description", "", "one line for people, such as the number of a grant")
+	c.RunE = a.Run(func(ctx context.Context, args []string) error {
+		return projectAnswer(ctx, a, func(c *client.Client) (none api.ProjectDetail, err error) {
+			limits, err := c.ProjectDefault(ctx)
+			if err != nil {
+				return none, err
+			}
+			if limits, err = withFlags(limits, text); err != nil {
+				return none, err
+			}
+			return c.CreateProject(ctx, api.ProjectSpec{Name: args[0], Description: description, Quota: &limits.Quota, Budgets: limits.Budgets})
+		})
+	})
+	return c
+}
+
+func projectChangeCommand(a *app.App) *cobra.Command {
+	var text api.LimitsText
+	var description string
+	c := &cobra.Command{
+		Use: "change NAME", Short: "Change the limits of a project (operators)",
+		Long: "Changes a project. What is left out stays. What the project has booked stays too, also\nabove a lower limit.\n\n" + limitsLong,
+		Example: app.Examples("More cores, and no limit of length", "vcnctl project change physics --cores 128 --longest unlimited",
+			"More cores in March", "vcnctl project change physics --period exams --from 2031-03-01 --until 2031-04-01 --cores 256"),
+		Args: app.ExactArgs(1, "the project's name"),
+	}
+	fl := c.Flags()
+	limitFlags(fl, &text)
+	fl.StringVar(&description, "description", "", "one line for people, such as the number of a grant")
+	c.RunE = a.Run(func(ctx context.Context, args []string) error {
+		if reflect.ValueOf(text).IsZero() && !fl.Changed("description") {
+			return app.Usage("nothing is to be changed", "Say what: vcnctl project change --help")
+		}
+		return projectAnswer(ctx, a, func(c *client.Client) (api.ProjectDetail, error) {
+			p, err := c.Project(ctx, args[0])
+			if err != nil {
+				return p, err
+			}
+			limits, err := withFlags(p.Limits(), text)
+			if err != nil {
+				return p, err
+			}
+			if fl.Changed("description") {
+				p.Description = description
+			}
+			return c.ApplyProject(ctx, api.ProjectSpec{Name: p.Name, Description: p.Description, Quota: &limits.Quota, Budgets: limits.Budgets})
+		})
+	})
+	return c
+}
+
+func projectDefaultCommand(a *app.App) *cobra.Command {
+	var text api.LimitsText
+	c := &cobra.Command{
+		Use: "default", Short: "Show or change the limits that new projects get (operators)",
+		Long: `Shows the limits that new projects get, or changes them. A project is also new when a
+token names it for the first time. Projects that exist keep their limits.
+
+` + limitsLong,
+		Example: app.Examples("Show them", "vcnctl project default", "Small, until the operator gives more", "vcnctl project default --cores 16 --clusters 2 --longest 7d"),
+		Args:    app.ExactArgs(0, "no arguments"),
+	}
+	limitFlags(c.Flags(), &text)
+	c.RunE = a.Run(func(ctx context.Context, _ []string) error {
+		limits, err := app.Ask(ctx, a, "the limits", func(c *client.Client) (api.Limits, error) {
+			limits, err := c.ProjectDefault(ctx)
+			if err != nil || reflect.ValueOf(text).IsZero() {
+				return limits, err
+			}
+			if limits, err = withFlags(limits, text); err != nil {
+				return limits, err
+			}
+			return c.SetProjectDefault(ctx, limits)
+		})
+		if err != nil {
+			return err
+		}
+		return a.Print(limits, func() { a.Pairs(limitPairs(limits)...) })
+	})
+	return c
+}
+
+func projectApplyCommand(a *app.App) *cobra.Command {
+	var path string
+	c := &cobra.Command{
+		Use: "apply -f FILE", Short: "Create a project from a file, or change it to that (operators)",
+		Long: `Makes a project what a file says (YAML or JSON, - for stdin). Run twice, it changes
+nothing the second time. Each of quota, budgets, members and groups is replaced as a
+whole if the file has it, and stays if the file leaves it out.
+
+  name: physics
+  description: grant 4711
+  quota: {cores: 64, memory: 256GiB, longest: 30d}
+  budgets: [{hours: 5000, per: month}]
+  members: [{subject: ana, role: manager}]
+  groups: [{group: physics-staff, role: member}]`,
+		Example: app.Examples("From a centre's portal", "vcnctl project apply -f physics.yaml"),
+		Args:    app.ExactArgs(0, "no arguments: the name is the file's"),
+	}
+	c.Flags().StringVarP(&path, "file", "f", "", "the project, YAML or JSON; - for stdin")
+	c.RunE = a.Run(func(ctx context.Context, _ []string) error {
+		spec, err := readProjectFile(a, path)
+		if err != nil {
+			return err
+		}
+		return projectAnswer(ctx, a, func(c *client.Client) (api.ProjectDetail, error) { return c.ApplyProject(ctx, spec) })
+	})
+	return c
+}
+
+func readProjectFile(a *app.App, path string) (spec api.ProjectSpec, err error) {
+	if path == "" {
+		return spec, app.Usage("there is no file", "Give one with --file; an example is in: vcnctl project apply --help")
+	}
+	in := a.Stdin
+	if path != "-" {
+		file, err := os.Open(path)
+		if err != nil {
+			return spec, app.Usage("cannot read the project: "+err.Error(), "Check the path after --file")
+		}
+		defer file.Close()
+		in = file
+	}
+	if err = api.ReadStrict(in, projectFileMax, &spec); err == nil {
+		err = app.UsageIf("the project is not right", spec.Validate())
+	}
+	if p, ok := errors.AsType[*api.Problem](err); ok {
+		p.Detail, p.Next = app.FileName(path)+": "+p.Detail, "Nothing was changed. An example is in: vcnctl project apply --help"
+	}
+	return spec, err
+}
+
+func projectSuspendCommand(a *app.App) *cobra.Command {
+	var req api.SuspendRequest
+	c := &cobra.Command{
+		Use: "suspend NAME --reason TEXT", Short: "Let a project only read and release (operators)",
+		Long: `Suspends a project: its people and tokens may only read and release, and see the reason.
+Its waitlisted reservations are not booked. What it has booked stays, and its clusters
+go on: end them with vcnctl release or vcnctl park.`,
+		Example: app.Examples("The grant has ended", `vcnctl project suspend physics --reason "the grant has ended"`),
+		Args:    app.ExactArgs(1, "the project's name"),
+	}
+	c.Flags().StringVar(&req.Reason, "reason", "", "why, for the project's people")
+	c.RunE = a.Run(func(ctx context.Context, args []string) error {
+		if errs := req.Validate(); len(errs) > 0 {
+			errs[0].Field = "--reason"
+			return app.UsageIf("the project is not suspended", errs)
+		}
+		return projectAnswer(ctx, a, func(c *client.Client) (api.ProjectDetail, error) { return c.SuspendProject(ctx, args[0], req) })
+	})
+	return c
+}
+
+func projectResumeCommand(a *app.App) *cobra.Command {
+	return &cobra.Command{
+		Use: "resume NAME", Short: "End the suspension of a project (operators)", Long: "Gives a suspended project its rights back.",
+		Example: app.Examples("The grant was renewed", "vcnctl project resume physics"),
+		Args:    app.ExactArgs(1, "the project's name"),
+		RunE: a.Run(func(ctx context.Context, args []string) error {
+			return projectAnswer(ctx, a, func(c *client.Client) (api.ProjectDetail, error) { return c.ResumeProject(ctx, args[0]) })
+		}),
+	}
+}
+
+func projectRemoveCommand(a *app.App) *cobra.Command {
+	var yes bool
+	c := &cobra.Command{
+		Use: "remove NAME", Short: "Remove a project with its members and tokens (operators)",
+		Long: `Removes a project that has no reservations, volumes or rolls. Its members leave, and its
+tokens end. Its usage stays, and a later project of the same name continues it. At a
+terminal it asks first.`,
+		Example: app.Examples("The course is over", "vcnctl project remove course"),
+		Args:    app.ExactArgs(1, "the project's name"),
+	}
+	c.Flags().BoolVar(&yes, "yes", false, "do not ask")
+	c.RunE = a.Run(func(ctx context.Context, args []string) error {
+		name := args[0]
+		if !yes && a.HasTerminal() {
+			if err := a.Confirm(ctx, "Remove project "+name+"? Its members leave, and its tokens end.", name+" was not removed"); err != nil {
+				return err
+			}
+		}
+		p, err := app.Ask(ctx, a, "the removal", func(c *client.Client) (api.ProjectDetail, error) {
+			p, err := c.Project(ctx, name)
+			if err != nil {
+				return p, err
+			}
+			return p, c.RemoveProject(ctx, name)
+		})
+		if err != nil {
+			return err
+		}
+		return a.Print(p, func() { fmt.Fprintf(a.Stdout, "Project %s is removed.\n", p.Name) })
+	})
+	return c
+}

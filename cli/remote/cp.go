@@ -1,0 +1,173 @@
+package remote
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"vcn/api"
+	"vcn/cli/app"
+)
+
+// What scp takes, by its manual, but -i, -o and -S; -r is always on.
+const (
+	scpSwitches = "346ABCOpqRrsTv"
+	scpValues   = "cDFJlPX"
+)
+
+func CopyCommand(a *app.App) *cobra.Command {
+	var user, identity string
+	var own passedOn
+	c := &cobra.Command{
+		Use: "cp SRC... DST", Short: "Copy files into a cluster, or out of it",
+		Long: `Copies files and whole directories to or from a cluster, through the system's ssh.
+One side is here. The other is CLUSTER:PATH on the frontend, or CLUSTER/NODE:PATH on a
+worker; both take USER@ before them. A PATH without a leading slash is below the
+account's home, which all nodes share. A file here that has a colon in its name is
+written ./NAME.
+
+Links inside a directory are copied as links. A link that is named as SRC is followed.
+A copy to this machine writes through no link below DST. Whatever cannot be copied is
+named, and the exit code is 1 then; it is 255 if ssh fails.
+
+The host key is the one that the API tells, so nothing is asked. A terminal shows the
+progress. The options are those of scp, such as -p, -C, -q, -l and -F. If VCN_SCP names
+an scp, that program copies instead, and treats links in its own way.`,
+		Example: app.Examples("A directory, to the home", "vcnctl cp project mine:", "Results back to here", "vcnctl cp mine:project/out.csv 'mine:logs/*.txt' .",
+			"The log of a worker", "vcnctl cp mine/compute-0:/var/log/dpkg.log .", "As somebody else, with another key", "vcnctl cp -i ~/.ssh/bob data.tar bob@mine:/tmp/"),
+		Args: app.MinArgs(2, "one SRC or more, and a DST"),
+		RunE: a.Run(func(ctx context.Context, args []string) error { return cp(ctx, a, args, user, identity, own) }),
+	}
+	c.Flags().StringVar(&user, "user", "", "account in the cluster (default: the specification's first user)")
+	c.Flags().StringVarP(&identity, "identity", "i", "", "file of the private key, for ssh -i")
+	own.register(a, c, scpSwitches, scpValues)
+	return c
+}
+
+// side is an argument of cp: a path here, or one on a node.
+type side struct {
+	at   *target // nil: here
+	path string
+}
+
+// clusterPath is [USER@]CLUSTER[/NODE]:PATH. Other texts with a slash before the colon
+// are paths here, as scp has it.
+var clusterPath = regexp.MustCompile(`(?s)^((?:[^@/:]+@)?[A-Za-z0-9][A-Za-z0-9-]*(?:/(?:` + api.FrontendName + `|[a-z][a-z0-9-]*-[0-9]+))?):(.*)$`)
+
+func parseSide(text string) side {
+	m := clusterPath.FindStringSubmatch(text)
+	if m == nil {
+		return side{path: text}
+	}
+	t := parseTarget(m[1])
+	return side{&t, m[2]}
+}
+
+func cp(ctx context.Context, a *app.App, args []string, user, identity string, own passedOn) error {
+	sides := make([]side, len(args))
+	for i, text := range args {
+		sides[i] = parseSide(text)
+	}
+	t, err := oneTarget(args, sides)
+	if err != nil {
+		return err
+	}
+	if err := checkHere(sides); err != nil {
+		return err
+	}
+	d, err := doorOf(ctx, a, t, user, identity)
+	if err != nil {
+		return err
+	}
+	ssh, err := findProgram(a, "VCN_SSH", "ssh")
+	if err != nil {
+		return &api.Problem{Status: 500, Code: api.CodeInternal, Detail: "there is no ssh on this machine: " + err.Error(), Next: "Install it: apt install openssh-client"}
+	}
+	dir, err := d.pin()
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir)
+	if a.Getenv("VCN_SCP") == "" {
+		return copyTrees(ctx, a, ssh, d, sides, own)
+	}
+	program, err := findProgram(a, "VCN_SCP", "scp")
+	if err != nil {
+		return app.Usage("the scp in VCN_SCP is not on this machine: "+app.OneLine(err.Error()), "Unset VCN_SCP: vcnctl copies without it")
+	}
+	run := append([]string{"-r", "-S", ssh}, d.options(ssh, own)...)
+	run = append(append(run, d.account("-o", "User=")...), "--")
+	for _, s := range sides {
+		run = append(run, s.forSCP(d.address()))
+	}
+	return runSSH(ctx, a, program, run)
+}
+
+// forSCP is the side as scp wants it.
+func (s side) forSCP(address string) string {
+	switch {
+	case s.at == nil:
+		return s.path
+	case strings.Contains(address, ":"):
+		return "[" + address + "]:" + s.path
+	}
+	return address + ":" + s.path
+}
+
+// oneTarget is the node that one side is on. The other side must be here.
+func oneTarget(args []string, sides []side) (target, error) {
+	last := len(sides) - 1
+	to, sources := sides[last], sides[:last]
+	from := sources[0]
+	for i, s := range sources[1:] {
+		if (s.at == nil) != (from.at == nil) || s.at != nil && *s.at != *from.at {
+			return target{}, app.Usage("the sources are in different places", "Copy from one place at a time.",
+				api.FieldError{Field: "SRC", Value: args[i+1], Want: "one in the same place as " + app.OneLine(args[0])})
+		}
+	}
+	switch {
+	case from.at == nil && to.at == nil:
+		return target{}, app.Usage("both sides are on this machine", "Name a path in a cluster as CLUSTER:PATH, or as CLUSTER: for the home there")
+	case from.at != nil && to.at != nil && from.at.cluster == to.at.cluster:
+		return target{}, app.Usage("both sides are in "+from.at.cluster, fmt.Sprintf("Copy there: vcnctl ssh %s -- cp -r FROM TO", from.at.cluster))
+	case from.at != nil && to.at != nil:
+		return target{}, app.Usage(fmt.Sprintf("both sides are in clusters: %s and %s", from.at.cluster, to.at.cluster),
+			"Copy to this machine first, and from here to the other cluster")
+	case to.at != nil:
+		return *to.at, nil
+	}
+	return *from.at, nil
+}
+
+// checkHere looks whether what is to be copied from here exists, and whether there is
+// a place for what comes.
+func checkHere(sides []side) error {
+	last := len(sides) - 1
+	for _, s := range sides[:last] {
+		if s.at != nil {
+			break
+		}
+		if _, err := os.Stat(s.path); err != nil {
+			return app.Usage("cannot read what is to be copied: "+app.OneLine(err.Error()), "Nothing was copied.",
+				api.FieldError{Field: "SRC", Value: s.path, Want: "a file or directory here, or CLUSTER:PATH"})
+		}
+	}
+	if to := sides[last]; to.at == nil {
+		st, err := os.Stat(to.path)
+		if err != nil {
+			_, err = os.Stat(filepath.Dir(filepath.Clean(to.path)))
+		} else if last > 1 && !st.IsDir() {
+			err = fmt.Errorf("%s is a file", to.path)
+		}
+		if err != nil {
+			return app.Usage("there is no place for the copy: "+app.OneLine(err.Error()), "Nothing was copied.",
+				api.FieldError{Field: "DST", Value: to.path, Want: "a directory, or a new name in one, or CLUSTER:PATH"})
+		}
+	}
+	return nil
+}

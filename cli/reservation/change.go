@@ -1,0 +1,456 @@
+package reservation
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"vcn/api"
+	"vcn/api/client"
+	"vcn/cli/app"
+	"vcn/cli/progress"
+	"vcn/cli/volume"
+)
+
+const changeLong = `Changes a reservation: its slot, its workers, their shape, its data volumes, its
+rolls, its name, its end. All of it is changed, or nothing. What is left out stays.
+
+--dry-run prints the plan, field by field: in_place (nothing restarts), rolling
+(one node after another), replace (nodes are made anew) or LOSES_DATA (disks are
+deleted). The last is only done with --allow-data-loss and the reservation's
+name. If a longer slot does not fit, it says what blocks it and how long it
+could be.
+
+Other rolls or packages lose no home and no job. When the images are built, the
+workers are drained and get new disks, one after the other. The frontend follows
+with vcnctl node reinstall NAME frontend. With --allow-data-loss all nodes get new
+disks at once instead, and jobs are lost.
+
+Workers that leave are drained in the scheduler first. One that still runs jobs
+is waited for, for ever or until --deadline; one whose jobs are not known is
+never stopped. A worker shuts down as at any power-off: its jobs get SIGTERM.
+
+A data volume that is given back is free once all nodes have unmounted it. While a
+program uses it, it stays, and the command names the program.
+
+` + progress.WaitLong + `
+--wait also waits until workers have joined, left and got their new disks. Ctrl-C
+ends the waiting, not the change.`
+
+// changeFlags are those of change and of its short forms.
+type changeFlags struct {
+	slot            SlotFlags
+	extend, shorten string
+	timeOfDay       string // a series' start
+	workers, upTo   []string
+	remove          []string
+	deadline        string
+	shape, frontend api.NodeShape
+	shapes          []string
+	rolls, packages []string
+	expose          portsValue
+	home, homeQuota api.Quantity
+	schedules       volume.HomeSchedules
+	rename, title   string
+	end             endFlags
+	plug            plugFlags
+	allow           string
+	dryRun          bool
+	progress.WaitFlags
+	endBefore        time.Time // of the slot, where the change may shorten it
+	grow, shrinkOnly bool      // the short forms go in one direction
+}
+
+const titleChangeText = "what people call it; empty: its name"
+
+// changes are the flags that change something, as against how it is done.
+var changes = append([]string{"start", "end", "for", "extend", "shorten", "workers", "up-to", "remove", "cpus", "memory", "disk", "limits", "shape", "add-group", "add-volume", "remove-volume",
+	"frontend-cpus", "frontend-memory", "frontend-disk", "frontend-limits", "rolls", "packages", "expose", "home", "home-quota", "keep-homes-as", "rename", "title", "at-end", "grace", "park-for", "warn", "webhook", "mail"}, volume.HomeScheduleFlags...)
+
+func ChangeCommand(a *app.App) *cobra.Command {
+	var f changeFlags
+	c := &cobra.Command{
+		Use: "change NAME", Short: "Change a reservation", Long: changeLong,
+		Example: app.Examples(
+			"What would it do?", "vcnctl change mine --for 12h --workers 8 --dry-run",
+			"Two hours more", "vcnctl change mine --extend 2h",
+			"Move it, before it begins", "vcnctl change mine --start 2030-12-02T09:00",
+			"Without these two workers, once their jobs are done, but in an hour at the latest", "vcnctl change mine --remove compute-3,compute-7 --deadline 1h --wait",
+			"Up to 20 workers while jobs wait, and none else", "vcnctl change mine --workers 0 --up-to 20",
+			"Larger workers", "vcnctl change mine --shape compute:cpus=8,memory=16GiB",
+			"Faster disks, while they run", "vcnctl change mine --limits iops=5000,diskRate=200MiB",
+			"Another group of workers", "vcnctl change mine --add-group bigmem:count=2,memory=64GiB --wait",
+			"One data volume comes, another one goes", "vcnctl change mine --add-volume results:/data --remove-volume input",
+			"Open a port to the public", "vcnctl change mine --expose 443",
+			"Larger homes, and at most 5 GiB for each person", "vcnctl change mine --home 100GiB --home-quota 5GiB",
+			"A backup of the homes each day, and one after the end", "vcnctl change mine --home-backups 1d --home-backups-keep 30",
+			"Other rolls", "vcnctl change mine --rolls slurm,openmpi",
+			"Other packages", "vcnctl change mine --packages gfortran,python3-numpy --dry-run",
+			"Keep the disks at the end", "vcnctl change mine --at-end park --park-for 60d"),
+		Args: app.ExactArgs(1, "a NAME"), ValidArgsFunction: a.CompleteReservation(),
+	}
+	fl := c.Flags()
+	f.registerSlot(fl)
+	f.registerNodes(fl)
+	f.end.register(c, false)
+	f.registerHow(fl)
+	fl.StringVar(&f.rename, "rename", "", "its new name")
+	fl.StringVar(&f.title, "title", "", titleChangeText)
+	c.RunE = a.Run(func(ctx context.Context, args []string) error { return change(ctx, a, f, args[0], fl) })
+	return c
+}
+
+func (f *changeFlags) registerSlot(fl *pflag.FlagSet) {
+	fl.StringVar(&f.slot.Start, "start", "", "move it to this start; before provisioning only")
+	fl.StringVar(&f.slot.End, "end", "", "its new end")
+	fl.StringVar(&f.slot.Zone, "zone", "", "IANA time zone of times without an offset (default: TZ, or this machine's)")
+	f.registerLength(fl)
+}
+
+func (f *changeFlags) registerLength(fl *pflag.FlagSet) {
+	fl.StringVar(&f.slot.Length, "for", "", "its new length, the whole of it")
+	fl.StringVar(&f.extend, "extend", "", "how much longer, such as 2h")
+	fl.StringVar(&f.shorten, "shorten", "", "how much shorter")
+}
+
+func (f *changeFlags) registerWorkers(fl *pflag.FlagSet) {
+	fl.StringSliceVar(&f.workers, "workers", nil, "new number of workers: N, or GROUP=N, with commas")
+}
+
+func (f *changeFlags) registerLeaving(fl *pflag.FlagSet) {
+	fl.StringSliceVar(&f.remove, "remove", nil, "workers that leave, by name or as compute-[4-7], with commas, instead of the last ones")
+	fl.StringVar(&f.deadline, "deadline", "", "stop workers that leave or get new disks after this long even if jobs run on them; never if that is not known (default: wait for ever)")
+}
+
+func (f *changeFlags) registerShapes(fl *pflag.FlagSet) {
+	fl.StringSliceVar(&f.upTo, "up-to", nil, "most workers while jobs wait: N, or GROUP=N, with commas; 0: no autoscaling")
+	shapeFlagSet(fl, &f.shape, "", "each worker, where there is one group", false)
+	fl.StringArrayVar(&f.shapes, "shape", nil, "new shape of the workers of a group, as GROUP:cpus=8,memory=16GiB,disk=40GiB; may be repeated")
+	f.plug.register(fl)
+	shapeFlagSet(fl, &f.frontend, "frontend-", "the frontend", false)
+	fl.StringSliceVar(&f.rolls, "rolls", nil, "all rolls it shall have, with commas")
+	fl.StringSliceVar(&f.packages, "packages", nil, "all Debian packages it shall have beside those of its rolls, with commas")
+	fl.Var((*app.QuantityValue)(&f.home), "home", "new size of the homes; once their disk exists it can only grow")
+	fl.Var((*app.QuantityValue)(&f.homeQuota), "home-quota", "how much each account may have in /home; 0: no limit")
+	f.schedules.Register(fl)
+	exposeFlag(fl, &f.expose, "all ports of the frontend that shall be open to the public beside ssh ('' for none)")
+}
+
+func (f *changeFlags) registerNodes(fl *pflag.FlagSet) {
+	f.registerWorkers(fl)
+	f.registerLeaving(fl)
+	f.registerShapes(fl)
+}
+
+func (f *changeFlags) registerHow(fl *pflag.FlagSet) {
+	fl.BoolVar(&f.dryRun, "dry-run", false, "say what would be done, field by field, and change nothing")
+	fl.StringVar(&f.allow, "allow-data-loss", "", "the reservation's name: do it even if disks are deleted; other software then reaches all nodes at once")
+	fl.BoolVar(&f.Wait, "wait", false, "also wait until workers have joined and left, with progress")
+	f.WaitFlags.Register(fl, "3m, and with --wait as long as it takes")
+}
+
+// registerSeries makes the flags of what all dates of a series can have in
+// common.
+func (f *changeFlags) registerSeries(c *cobra.Command) {
+	fl := c.Flags()
+	fl.StringVar(&f.timeOfDay, "start", "", "move each date to this time of day, such as 09:30, in the series' zone")
+	f.registerLength(fl)
+	f.registerWorkers(fl)
+	f.registerShapes(fl)
+	f.end.register(c, false)
+	fl.BoolVar(&f.dryRun, "dry-run", false, "say which dates could be changed, and change nothing")
+}
+
+// check refuses what can be seen to be wrong without asking. A size of 0 would
+// silently mean that it stays.
+func (f *changeFlags) check(set *pflag.FlagSet) error {
+	if err := f.WaitFlags.Check(set, f.dryRun); err != nil {
+		return err
+	}
+	var lengths []string
+	for _, name := range []string{"end", "for", "extend", "shorten"} {
+		if set.Changed(name) {
+			lengths = append(lengths, "--"+name)
+		}
+	}
+	if len(lengths) > 1 {
+		return app.Usage(strings.Join(lengths, " and ")+" exclude each other", "Give one of them")
+	}
+	if !slices.ContainsFunc(changes, set.Changed) {
+		return app.Usage("nothing is to be changed", "Say what: --extend 2h, --workers 8, …")
+	}
+	var errs []api.FieldError
+	for name, n := range map[string]int{"cpus": f.shape.CPUs, "frontend-cpus": f.frontend.CPUs} {
+		if set.Changed(name) && (n < 1 || n > api.CPUsMax) {
+			errs = append(errs, api.FieldError{Field: "--" + name, Value: strconv.Itoa(n), Want: fmt.Sprintf("1 to %d", api.CPUsMax)})
+		}
+	}
+	for name, q := range map[string]api.Quantity{"memory": f.shape.Memory, "frontend-memory": f.frontend.Memory, "disk": f.shape.Disk, "frontend-disk": f.frontend.Disk} {
+		lo, hi := api.MemoryMin, api.MemoryMax
+		if strings.HasSuffix(name, "disk") {
+			lo, hi = api.DiskMin, api.DiskMax
+		}
+		if set.Changed(name) && (q < lo || q > hi) {
+			errs = append(errs, api.FieldError{Field: "--" + name, Value: q.String(), Want: fmt.Sprintf("%s to %s", lo, hi)})
+		}
+	}
+	return app.UsageIf("the change is not right", errs)
+}
+
+// changeOf makes the change of flags; spec is what is there.
+func changeOf(a *app.App, f changeFlags, spec api.Spec, set *pflag.FlagSet) (ch api.Change, err error) {
+	zone, err := a.NamedZone(f.slot.Zone)
+	if err != nil {
+		return ch, err
+	}
+	// A change has no zone of its own: its local times are made absolute here.
+	start, err := app.Absolute("--start", f.slot.Start, zone)
+	if err != nil {
+		return ch, err
+	}
+	end, err := app.Absolute("--end", f.slot.End, zone)
+	if err != nil {
+		return ch, err
+	}
+	for name, to := range map[string]struct {
+		to   **string
+		from string
+	}{
+		"start": {&ch.Start, start}, "end": {&ch.End, end}, "for": {&ch.For, api.NormalLength(f.slot.Length)}, "extend": {&ch.Extend, api.NormalLength(f.extend)},
+		"shorten": {&ch.Shorten, api.NormalLength(f.shorten)}, "deadline": {&ch.Deadline, f.deadline}, "rename": {&ch.Name, f.rename}, "title": {&ch.Title, f.title},
+	} {
+		if set.Changed(name) && (name != "start" || f.timeOfDay == "") {
+			*to.to = &to.from
+		}
+	}
+	if set.Changed("rolls") {
+		ch.Rolls = &f.rolls
+	}
+	if set.Changed("packages") {
+		ch.Packages = new(app.NamesIn(f.packages))
+	}
+	if set.Changed("expose") {
+		ch.Expose = (*[]string)(&f.expose)
+	}
+	if set.Changed("home") {
+		ch.Home = &f.home
+	}
+	if set.Changed("home-quota") {
+		ch.HomeQuota = &f.homeQuota
+	}
+	ch.HomeSnapshots, ch.HomeBackups = f.schedules.Given()
+	if len(f.remove) > 0 { // the flag has cut ranges at their commas
+		if ch.Remove, err = progress.ExpandNodes("--remove", []string{strings.Join(f.remove, ",")}); err != nil {
+			return ch, err
+		}
+	}
+	if err := f.plug.addTo(&ch); err != nil {
+		return ch, err
+	}
+	ch.AtEnd, ch.Notify = f.end.apply(set, spec.AtEnd, spec.Notify)
+	if ch.Workers, err = f.counts(spec, "--workers", f.workers); err != nil {
+		return ch, err
+	}
+	if ch.UpTo, err = f.counts(spec, "--up-to", f.upTo); err != nil {
+		return ch, err
+	}
+	if ch.Shapes, err = f.newShapes(spec); err != nil {
+		return ch, err
+	}
+	if f.frontend != (api.NodeShape{}) {
+		ch.Frontend = &f.frontend
+	}
+	if ch.AtEnd != nil && ch.AtEnd.Action == api.EndRelease && !set.Changed("park-for") {
+		ch.AtEnd.ParkFor = "" // what was said of parking says nothing now
+	}
+	errs := ch.Validate()
+	for i, e := range errs {
+		errs[i].Field = changeFlag(e.Field)
+	}
+	return ch, app.UsageIf("the change is not right", errs)
+}
+
+// changeFlag is the flag that a wrong field of a change came from.
+func changeFlag(field string) string {
+	if n := FlagOfField(field); n != "" {
+		return n
+	}
+	first, _, _ := strings.Cut(strings.ReplaceAll(field, "[", "."), ".")
+	switch first {
+	case "name":
+		return "--rename"
+	case "shapes":
+		if strings.Contains(field, ".limits.") {
+			return "--limits " + path.Ext(field)[1:]
+		}
+		return "--shape"
+	case "upTo":
+		return "--up-to"
+	case "addGroups":
+		return strings.TrimSpace("--add-group " + strings.TrimPrefix(path.Ext(field), "."))
+	case "addVolumes":
+		return "--add-volume"
+	case "removeVolumes":
+		return "--remove-volume"
+	case "frontend":
+		return "--" + strings.Replace(strings.Replace(field, ".", "-", 1), ".", " ", 1)
+	}
+	return "--" + first
+}
+
+// groupNames are for messages.
+func groupNames(spec api.Spec) string {
+	var names []string
+	for _, g := range spec.Workers {
+		names = append(names, g.Name)
+	}
+	return strings.Join(names, ", ")
+}
+
+// onlyGroup is the group that is meant where none is named: the only one that runs jobs.
+func onlyGroup(spec api.Spec, flag, value, form string) (string, error) {
+	if groups := slices.DeleteFunc(slices.Clone(spec.Workers), func(g api.WorkerGroup) bool { return !g.RunsJobs() }); len(groups) == 1 {
+		return groups[0].Name, nil
+	}
+	return "", app.Usage("it has more than one worker group", "Nothing was changed.",
+		api.FieldError{Field: flag, Value: value, Want: form + "; the groups are " + groupNames(spec)})
+}
+
+// counts reads N and GROUP=N.
+func (f *changeFlags) counts(spec api.Spec, flag string, texts []string) (map[string]int, error) {
+	var out map[string]int
+	for _, text := range texts {
+		group, number, named := strings.Cut(text, "=")
+		if !named {
+			group, number = "", text
+		}
+		n, err := strconv.Atoi(number)
+		if err != nil || n < 0 || n > api.WorkersMax || named && group == "" {
+			return nil, app.Usage("the change is not right", "Nothing was changed.",
+				api.FieldError{Field: flag, Value: text, Want: "a number of workers, or GROUP=N, such as compute=8"})
+		}
+		if group == "" {
+			if group, err = onlyGroup(spec, flag, text, "GROUP=N"); err != nil {
+				return nil, err
+			}
+		}
+		i := slices.IndexFunc(spec.Workers, func(g api.WorkerGroup) bool { return g.Name == group })
+		if i < 0 && len(spec.Workers) > 0 {
+			return nil, app.Usage("the change is not right", "Nothing was changed.",
+				api.FieldError{Field: flag, Value: text, Want: "one of its groups: " + groupNames(spec) + "; vcnctl change --add-group adds one"})
+		}
+		if i >= 0 && flag == "--workers" && (f.grow && n <= spec.Workers[i].Count || f.shrinkOnly && n >= spec.Workers[i].Count) {
+			way := "more"
+			if f.shrinkOnly {
+				way = "less"
+			}
+			return nil, app.Usage("the change is not right", "Nothing was changed.",
+				api.FieldError{Field: flag, Value: text, Want: fmt.Sprintf("%s than the %d there are", way, spec.Workers[i].Count)})
+		}
+		if out == nil {
+			out = map[string]int{}
+		}
+		out[group] = n
+	}
+	return out, nil
+}
+
+// newShapes is what was given of shapes; the rest of them stays.
+func (f *changeFlags) newShapes(spec api.Spec) (map[string]api.NodeShape, error) {
+	out := map[string]api.NodeShape{}
+	if f.shape != (api.NodeShape{}) {
+		group, err := onlyGroup(spec, "--cpus, --memory, --disk, --limits", "", "--shape GROUP:cpus=…")
+		if err != nil {
+			return nil, err
+		}
+		out[group] = f.shape
+	}
+	for _, text := range f.shapes {
+		group, shape, named := strings.Cut(text, ":")
+		n, err := out[group], error(nil)
+		switch {
+		case !named:
+			err = api.FieldError{Field: "--shape", Value: text, Want: "GROUP:cpus=N,memory=SIZE,disk=SIZE, such as compute:cpus=8"}
+		case !slices.ContainsFunc(spec.Workers, func(g api.WorkerGroup) bool { return g.Name == group }):
+			err = api.FieldError{Field: "--shape", Value: text, Want: "one of its groups: " + groupNames(spec)}
+		default:
+			err = parseShape("--shape", shape, &n)
+		}
+		if err != nil {
+			return nil, app.Usage("the change is not right", "Nothing was changed.", err.(api.FieldError))
+		}
+		out[group] = n
+	}
+	if len(out) == 0 {
+		return nil, nil
+	}
+	return out, nil
+}
+
+func change(ctx context.Context, a *app.App, f changeFlags, ref string, set *pflag.FlagSet) error {
+	if err := f.check(set); err != nil {
+		return err
+	}
+	c, err := a.Connect(ctx)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	done := a.Patience("the change to be planned")
+	defer done()
+	ch, err := readAndChange(ctx, a, c, f, ref, set)
+	if err != nil {
+		return err
+	}
+	if f.dryRun {
+		plan, err := c.PlanChangeAllowing(ctx, ref, ch, f.allow)
+		done()
+		if err != nil {
+			return asFarAsItGoes(a, err, ref)
+		}
+		return a.Print(plan, func() { showChangePlan(a, plan) })
+	}
+	if ch.End != nil || ch.For != nil || ch.Shorten != nil {
+		r, _, err := c.Reservation(ctx, ref, 0, 0)
+		if err != nil {
+			return err
+		}
+		f.endBefore = r.End
+	}
+	return carryOut(ctx, a, c, f, ref, ch, done)
+}
+
+// asFarAsItGoes adds to a refused extension how to have what there is.
+func asFarAsItGoes(a *app.App, err error, ref string) error {
+	var p *api.Problem
+	if errors.As(err, &p) && p.Until != "" {
+		p.Next = strings.TrimSpace(fmt.Sprintf("%s\nExtend it as far as it goes: vcnctl change %s --end %s", p.Next, ref, a.Zoned(p.Until)))
+	}
+	return err
+}
+
+// readAndChange reads what is there only if the change builds on it.
+func readAndChange(ctx context.Context, a *app.App, c *client.Client, f changeFlags, ref string, set *pflag.FlagSet) (api.Change, error) {
+	var r api.Reservation
+	builds := []string{"workers", "up-to", "cpus", "memory", "disk", "limits", "shape", "at-end", "grace", "park-for", "keep-homes-as", "warn", "webhook", "mail", "add-volume"}
+	if slices.ContainsFunc(append(builds, volume.HomeScheduleFlags...), set.Changed) {
+		var err error
+		if r, _, err = c.Reservation(ctx, ref, 0, 0); err != nil {
+			return api.Change{}, err
+		}
+	}
+	ch, err := changeOf(a, f, r.Spec, set)
+	if err == nil {
+		volume.WarnOfMounts(ctx, a, r.Project, ch.AddVolumes)
+		volume.WarnOfSurplus(ctx, a, c, r, ch)
+	}
+	return ch, err
+}

@@ -1,0 +1,150 @@
+package reservation
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"vcn/api"
+	"vcn/api/client"
+	"vcn/cli/app"
+	"vcn/cli/progress"
+)
+
+func nodeReinstallCommand(a *app.App) *cobra.Command {
+	var req api.ReinstallRequest
+	var f powerFlags
+	c := &cobra.Command{
+		Use: "reinstall CLUSTER [NODE...]", Short: "Give workers or the frontend new disks",
+		Long: `Gives nodes a new disk, from the latest image of the cluster's rolls and packages: nodes
+whose system is damaged, or that are to get newer packages. Each keeps its name, addresses
+and keys. What was on its old disk is lost.
+
+The frontend takes along what its rolls keep, such as the queue and the accounting. The
+homes stay. Logins end, and jobs on workers wait for their files until it is back. A
+frontend that has the homes on its own disk is refused.
+
+A worker is drained in the scheduler first. One that still runs jobs is waited for, for
+ever or until --deadline; one whose jobs are not known is never stopped. One that was
+stopped by vcnctl node stop gets its new disk at once.
+
+--all takes all workers, one after the other, so that the cluster goes on meanwhile. With
+--at-once 4 four are away at a time. If one does not come back, the others keep their disks.`,
+		Example: app.Examples("Make it anew, and wait until it is back", "vcnctl node reinstall mine compute-1 --wait",
+			"Bring the whole cluster up to date while it works", "vcnctl node reinstall mine --all",
+			"Renew the frontend, with its queue", "vcnctl node reinstall mine frontend --wait",
+			"Jobs may take another hour", "vcnctl node reinstall mine compute-1 compute-2 --deadline 1h",
+			"It hangs, and its jobs are lost anyway", "vcnctl node stop mine compute-1 --now && vcnctl node reinstall mine compute-1"),
+		Args: app.MinArgs(1, "a CLUSTER, and one or more NODEs or --all"), ValidArgsFunction: a.CompleteNode(0),
+	}
+	all := false
+	fl := c.Flags()
+	fl.BoolVar(&all, "all", false, "all workers")
+	fl.IntVar(&req.AtOnce, "at-once", 0, "how many workers may be away at the same time (default: 1 with --all, else all that are named)")
+	fl.StringVar(&req.Deadline, "deadline", "", "go on after this long even if jobs run; never if that is not known (default: wait for ever)")
+	fl.BoolVar(&f.yes, "yes", false, "do not ask before disks are deleted")
+	fl.BoolVar(&f.wait, "wait", false, "wait until the nodes are ready again, with progress")
+	fl.Var(&f.waitMax, "wait-timeout", "stop waiting after this long, such as 30m (default: wait as long as it takes)")
+	c.RunE = a.Run(func(ctx context.Context, args []string) error {
+		if err := progress.CheckWait(fl, f.wait, false); err != nil {
+			return err
+		}
+		if all == (len(args) > 1) {
+			return app.Usage("want the names of workers, or --all", "Try: vcnctl node reinstall --help")
+		}
+		var err error
+		if req.Nodes, err = progress.ExpandNodes("NODE", args[1:]); err != nil {
+			return err
+		}
+		if all {
+			r, err := app.Ask(ctx, a, "the cluster", func(c *client.Client) (api.Reservation, error) {
+				r, _, err := c.Reservation(ctx, args[0], 0, 0)
+				return r, err
+			})
+			if err != nil {
+				return err
+			}
+			for _, n := range r.Nodes {
+				if n.Role == api.RoleWorker {
+					req.Nodes = append(req.Nodes, n.Name)
+				}
+			}
+			if !fl.Changed("at-once") {
+				req.AtOnce = 1
+			}
+		}
+		return reinstall(ctx, a, f, args[0], req)
+	})
+	return c
+}
+
+func reinstall(ctx context.Context, a *app.App, f powerFlags, ref string, req api.ReinstallRequest) error {
+	if errs := req.Validate(); len(errs) > 0 {
+		return app.Usage("the request is not right", "Try: vcnctl node reinstall --help", ofReinstall(errs)...)
+	}
+	frontend := slices.Contains(req.Nodes, api.FrontendName)
+	if !f.yes && a.AtTerminal() {
+		question := fmt.Sprintf("All that is on the disks of %s of %s is deleted, but no home.\nGive them new disks?", app.OneLine(progress.SomeNodes(req.Nodes)), app.OneLine(ref))
+		if frontend {
+			question = "The frontend keeps the state of its rolls, such as the queue. Whoever is logged in is cut off.\n" + question
+		}
+		if err := a.Confirm(ctx, question, "nothing was done"); err != nil {
+			return err
+		}
+	}
+	c, err := a.Connect(ctx)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	done := a.Patience("the request to be taken")
+	r, err := c.Reinstall(ctx, ref, req, client.NewKey())
+	done()
+	if err != nil {
+		if ctx.Err() != nil {
+			a.Note("whether that was begun is not known; see: vcnctl node list %s", ref)
+		}
+		if p := (*api.Problem)(nil); errors.As(err, &p) {
+			p.Errors = ofReinstall(p.Errors)
+		}
+		return err
+	}
+	if !f.wait {
+		return a.Print(r, func() {
+			when := ", once no job runs there"
+			if frontend {
+				when = ""
+			}
+			fmt.Fprintf(a.Stdout, "Reinstalling %s of %s (%s)%s.\nSee how it goes: vcnctl node list %s\n", progress.SomeNodes(req.Nodes), r.Name, r.ID, when, r.Name)
+		})
+	}
+	back := func(n api.Node) bool { return n.State == "ready" && !n.Renewing || n.NotRenewed != "" }
+	if r, err = waitNodes(ctx, a, c, r, time.Duration(f.waitMax), req.Nodes, back, "done with reinstalling "+progress.SomeNodes(req.Nodes)); err != nil {
+		return err
+	}
+	if why := r.Nodes[0].NotRenewed; frontend && why != "" {
+		return &api.Problem{Status: http.StatusConflict, Code: api.CodeConflict, Detail: "the frontend of " + r.Name + " keeps its disk: " + why,
+			Next: "mend that, and ask again"}
+	}
+	return a.Print(r, func() {
+		fmt.Fprintf(a.Stdout, "Reinstalled %s of %s (%s).\n", progress.SomeNodes(req.Nodes), r.Name, r.ID)
+	})
+}
+
+// ofReinstall renames errors in the request's fields to the command's words.
+func ofReinstall(errs []api.FieldError) []api.FieldError {
+	for i := range errs {
+		switch errs[i].Field {
+		case "deadline":
+			errs[i].Field = "--deadline"
+		case "atOnce":
+			errs[i].Field = "--at-once"
+		}
+	}
+	return ofNodes(errs)
+}

@@ -1,0 +1,165 @@
+package reservation
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"vcn/api"
+	"vcn/api/client"
+	"vcn/cli/app"
+	"vcn/cli/volume"
+	"vcn/internal/copies"
+)
+
+// keepHomes makes the homes of a reservation a data volume, and returns the reservation's id.
+func keepHomes(ctx context.Context, a *app.App, ref, name string) (string, error) {
+	r, err := a.Reservation(ctx, ref)
+	if err != nil || r.Spec.KeptHomes() == name {
+		return r.ID, err
+	}
+	var end api.AtEnd
+	if r.Spec.AtEnd != nil {
+		end = *r.Spec.AtEnd
+	}
+	end.KeepHomes = name
+	_, err = app.Ask(ctx, a, "the change", func(c *client.Client) (api.Reservation, error) {
+		return c.Change(ctx, r.ID, api.Change{AtEnd: &end}, "")
+	})
+	if err == nil && (r.Held || r.ParkedUntil != nil) {
+		a.Note("The homes of %s are the data volume %s now. A new cluster gets them with --volume %s:/home.", r.Name, name, name)
+	}
+	return r.ID, err
+}
+
+// releaseQuestion asks whether a reservation shall go, and names what its owner loses.
+// An owner who loses nothing is not asked: then the question is empty.
+func releaseQuestion(a *app.App, r api.Reservation, f releaseFlags) string {
+	what := ""
+	if f.purge && app.IsOver(r.State) && r.Spec.HomeVolume() == "" {
+		return "Release " + r.Name + "? It is " + string(r.State) + ". Now its homes are deleted for good."
+	}
+	switch r.State {
+	case api.StateWaitlisted:
+		what = "it is on the waitlist, and loses its place"
+	case api.StateBooked:
+		what = fmt.Sprintf("it is booked from %s to %s, and others may take that", a.ClockTime(r.Start), a.ClockTime(r.End))
+	case api.StateParked:
+		what = "it is parked: its disks, with all data on them, are deleted"
+	case api.StateProvisioning:
+		what = "it is being provisioned"
+	case api.StateReady, api.StateActive:
+		what = fmt.Sprintf("it runs with %s until %s: whoever is logged in is cut off, and its disks, with all data on them, are deleted", app.Counted(len(r.Nodes), "node"), a.ClockTime(r.End))
+	case api.StateEnding:
+		if r.ParkedUntil == nil && (r.Spec.AtEnd == nil || r.Spec.AtEnd.Action != api.EndPark) {
+			return ""
+		}
+		what = "it is being parked: its disks, with all data on them, are deleted instead"
+	default:
+		return ""
+	}
+	if r.State == api.StateBooked && r.ParkedUntil != nil {
+		what += "; its disks, with all data on them, are deleted"
+	}
+	if len(r.Spec.Volumes) > 0 && r.State != api.StateWaitlisted {
+		what += "; its data volumes stay"
+	}
+	if name := r.Spec.KeptHomes(); name != "" && (r.Held || r.ParkedUntil != nil) {
+		what += "; the homes stay, as the data volume " + name
+	}
+	if text := f.homesStay(r); text != "" {
+		what += "; " + text
+	} else if r.Spec.HomeVolume() == "" && (r.Held || r.ParkedUntil != nil) {
+		what += "; the homes cannot be taken back"
+	}
+	return fmt.Sprintf("Release %s? Now %s.", r.Name, what)
+}
+
+type releaseFlags struct {
+	yes, purge bool
+	keepHomes  string
+	keep       time.Duration // how long the homes can be taken back
+}
+
+func (f releaseFlags) release(ctx context.Context, c *client.Client, id string) (api.Reservation, error) {
+	if f.purge {
+		return c.ReleaseAndPurge(ctx, id)
+	}
+	return c.Release(ctx, id)
+}
+
+// homesStay says how long the homes of these reservations stay. It is empty if none do.
+func (f releaseFlags) homesStay(all ...api.Reservation) string {
+	if f.keep == 0 || !slices.ContainsFunc(all, copies.LeavesHomes) {
+		return ""
+	}
+	return "the homes can be taken back for " + app.Span(f.keep) + volume.UnlessRoom
+}
+
+func ReleaseCommand(a *app.App) *cobra.Command {
+	var f releaseFlags
+	var series bool
+	c := &cobra.Command{
+		Use: "release NAME", Short: "End a reservation now",
+		Long: `Ends a reservation now, by name or id, in whatever state: its nodes stop and its
+disks are deleted. People who are logged in are told. At a terminal it asks before,
+unless --yes is given; a script is not asked.
+
+vcnctl volume undelete NAME.homes takes the homes back for as long as vcnctl policy
+show says. Data volumes, snapshots and backups stay, and a copy under way is finished.`,
+		Example: app.Examples("Give it back", "vcnctl release mine", "Without a question, and see it go", "vcnctl release mine --yes && vcnctl watch mine",
+			"The homes stay, as a data volume", "vcnctl release mine --keep-homes-as thesis",
+			"Nobody is to get the homes back", "vcnctl release mine --purge",
+			"All clusters of a class", "vcnctl release lab --series"),
+		Args: app.ExactArgs(1, "a NAME"), ValidArgsFunction: a.CompleteReservation(),
+		RunE: a.Run(func(ctx context.Context, args []string) error {
+			if !f.purge {
+				var err error
+				if f.keep, err = volume.KeepDeleted(ctx, a); err != nil {
+					return err
+				}
+			}
+			if series {
+				return releaseSeries(ctx, a, args[0], f)
+			}
+			return release(ctx, a, args[0], f)
+		}),
+	}
+	c.Flags().BoolVar(&f.yes, "yes", false, "do not ask")
+	c.Flags().BoolVar(&series, "series", false, "NAME is a series: end all its reservations, also those that run")
+	c.Flags().StringVar(&f.keepHomes, "keep-homes-as", "", keepHomesText)
+	c.Flags().BoolVar(&f.purge, "purge", false, "delete the homes for good, and make no last copy")
+	c.MarkFlagsMutuallyExclusive("purge", "keep-homes-as")
+	c.MarkFlagsMutuallyExclusive("series", "keep-homes-as")
+	return c
+}
+
+func release(ctx context.Context, a *app.App, ref string, f releaseFlags) (err error) {
+	if f.keepHomes != "" {
+		if ref, err = keepHomes(ctx, a, ref, f.keepHomes); err != nil {
+			return err
+		}
+	}
+	was, err := a.Reservation(ctx, ref)
+	if err != nil {
+		return err
+	}
+	if question := releaseQuestion(a, was, f); question != "" && !f.yes && a.AtTerminal() {
+		if err := a.Confirm(ctx, question, was.Name+" was not released"); err != nil {
+			return err
+		}
+	}
+	r, err := app.Ask(ctx, a, "the release", func(c *client.Client) (api.Reservation, error) { return f.release(ctx, c, was.ID) })
+	if err != nil {
+		return err
+	}
+	return a.Print(r, func() {
+		fmt.Fprintf(a.Stdout, "Released %s (%s): %s.\n", r.Name, r.ID, r.State)
+		if text := f.homesStay(was); text != "" && !app.IsOver(was.State) { // an earlier release may have purged them
+			a.Note("%s: vcnctl volume undelete %s", text, api.HomesName(r.Name))
+		}
+	})
+}

@@ -1,0 +1,290 @@
+package reservation
+
+import (
+	"context"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"vcn/api"
+	"vcn/api/client"
+	"vcn/cli/app"
+	"vcn/cli/volume"
+)
+
+func SeriesCommand(a *app.App) *cobra.Command {
+	return app.Group("series", "Look at series of reservations, and change them",
+		`Looks at series: reservations booked together, by one recurrence rule (vcnctl reserve
+--repeat) or for each of several people (vcnctl reserve --each). Each of them is a
+reservation of its own, NAME-YYYYMMDD or NAME-ACCOUNT, that can also be changed or
+released by itself.`,
+		app.Examples("All dates of one", "vcnctl series show course"),
+		seriesListCommand(a), seriesShowCommand(a), seriesChangeCommand(a), seriesCancelCommand(a))
+}
+
+func seriesListCommand(a *app.App) *cobra.Command {
+	return app.ListOf(a, "List series", "Lists the series that the token may see.", "vcnctl series list",
+		func(ctx context.Context, c *client.Client) ([]api.Series, error) {
+			if a.Flags.Output == "table" {
+				return c.BriefSeries(ctx)
+			}
+			return c.ListSeries(ctx)
+		},
+		[]string{"NAME", "PROJECT", "REPEAT", "ZONE", "DATES", "NEXT", "ID"},
+		func(s api.Series) []string {
+			next := ""
+			if r := nextOf(a, s); r != nil {
+				next = a.ClockTime(r.Start)
+			}
+			return []string{s.Name, s.Project, s.Repeat, s.Zone, strconv.Itoa(len(s.Reservations)), next, s.ID}
+		})
+}
+
+// nextOf is the next date of a series that has not begun; nil if there is none.
+func nextOf(a *app.App, s api.Series) (next *api.Reservation) {
+	for i := range s.Reservations {
+		r := &s.Reservations[i]
+		if r.Start.After(a.Now()) && !app.IsOver(r.State) && (next == nil || r.Start.Before(next.Start)) {
+			next = r
+		}
+	}
+	return next
+}
+
+// firstToChange returns the first date that a change reaches; nil if there is none. from is the value of --from.
+func firstToChange(a *app.App, s api.Series, from string) (first *api.Reservation) {
+	if from == "" {
+		return nextOf(a, s)
+	}
+	zone, err := api.LoadZone(s.Zone)
+	if err != nil {
+		zone = time.UTC
+	}
+	start, _ := time.ParseInLocation(time.DateOnly, from, zone) // zero unless it is a day
+	for _, r := range s.Reservations {
+		if r.ID == from || r.Name == from {
+			start = r.Start
+		}
+	}
+	for i, r := range s.Reservations {
+		if !app.IsOver(r.State) && r.State != api.StateEnding && !r.Start.Before(start) && (first == nil || r.Start.Before(first.Start)) {
+			first = &s.Reservations[i]
+		}
+	}
+	return first
+}
+
+// completeSeries offers the names of series to the shell.
+func completeSeries(a *app.App) cobra.CompletionFunc {
+	return a.Complete(func(ctx context.Context, c *client.Client) (names []string, err error) {
+		list, err := c.BriefSeries(ctx)
+		for _, s := range list {
+			names = append(names, s.Name)
+		}
+		return names, err
+	})
+}
+
+func seriesShowCommand(a *app.App) *cobra.Command {
+	return &cobra.Command{
+		Use: "show NAME", Short: "Show a series", Long: "Shows a series, by name or id, with its reservations.",
+		Example: app.Examples("All dates of one", "vcnctl series show course"),
+		Args:    app.ExactArgs(1, "a NAME"), ValidArgsFunction: completeSeries(a),
+		RunE: a.Run(func(ctx context.Context, args []string) error {
+			s, err := app.Ask(ctx, a, "the series", func(c *client.Client) (api.Series, error) { return c.Series(ctx, args[0]) })
+			if err != nil {
+				return seriesGone(err)
+			}
+			return a.Print(s, func() { showSeries(a, s) })
+		}),
+	}
+}
+
+func showSeries(a *app.App, s api.Series) {
+	a.Pairs("Name", s.Name, "ID", s.ID, "Project", s.Project, "Repeats", s.Repeat, "Zone", s.Zone,
+		"Except", strings.Join(s.Except, " "), "Address", keptAddress(s), "Created", a.ClockTime(s.Created))
+	rows := make([][]string, len(s.Reservations))
+	for i, r := range s.Reservations {
+		r.Series = "" // known here
+		rows[i] = []string{r.Name, stateText(r), a.ClockTime(r.Start), a.ClockTime(r.End), noteOf(a, r), r.ID}
+	}
+	header := []string{"RESERVATION", "STATE", "START", "END", "NOTE", "ID"}
+	if s.Repeat == "" { // a cluster for each of several people
+		header[4] = "LOG IN"
+		for i, r := range s.Reservations {
+			rows[i][4] = loginText(r)
+		}
+	}
+	fmt.Fprint(a.Stdout, "\n"+app.RenderTable(header, rows))
+}
+
+// keptAddress returns the public address that is promised to all dates of a series, if there is one.
+func keptAddress(s api.Series) string {
+	for _, r := range s.Reservations {
+		if s.Repeat != "" && r.KeptAddress != "" {
+			return r.KeptAddress
+		}
+	}
+	return ""
+}
+
+func seriesCancelCommand(a *app.App) *cobra.Command {
+	return &cobra.Command{
+		Use: "cancel NAME", Short: "Cancel what has not begun of a series",
+		Long:    "Cancels all reservations of a series, by name or id, that have not begun. One that runs goes on; end it with vcnctl release.",
+		Example: app.Examples("No more of it", "vcnctl series cancel course"),
+		Args:    app.ExactArgs(1, "a NAME"), ValidArgsFunction: completeSeries(a),
+		RunE: a.Run(func(ctx context.Context, args []string) error {
+			s, err := app.Ask(ctx, a, "the cancellation", func(c *client.Client) (api.Series, error) {
+				s, err := c.Series(ctx, args[0])
+				if err != nil {
+					return s, err
+				}
+				return c.CancelSeries(ctx, s.ID)
+			})
+			if err != nil {
+				return seriesGone(err)
+			}
+			return a.Print(s, func() {
+				going := 0
+				for _, r := range s.Reservations {
+					if !app.IsOver(r.State) && r.State != api.StateParked {
+						going++
+					}
+				}
+				fmt.Fprintf(a.Stdout, "Cancelled what had not begun of %s (%s); %d of %d reservations go on.\n", s.Name, s.ID, going, len(s.Reservations))
+			})
+		}),
+	}
+}
+
+func seriesChangeCommand(a *app.App) *cobra.Command {
+	var f changeFlags
+	var from string
+	c := &cobra.Command{
+		Use: "change NAME", Short: "Change what has not begun of a series",
+		Long: `Changes all reservations of a series, by name or id, that have not begun. With
+--dry-run it says which dates could be changed, and changes nothing. To change
+one date only: vcnctl change NAME-YYYYMMDD.
+
+With --from it changes that date and all that follow, also one that runs. If one of
+them refuses, none is changed.`,
+		Example: app.Examples("An hour longer from now on", "vcnctl series change course --extend 1h --dry-run", "More workers", "vcnctl series change course --workers compute=12",
+			"From a day on, all or none", "vcnctl series change course --workers compute=12 --from 2030-12-02"),
+		Args: app.ExactArgs(1, "a NAME"), ValidArgsFunction: completeSeries(a),
+	}
+	f.registerSeries(c)
+	c.Flags().StringVar(&f.title, "title", "", titleChangeText)
+	c.Flags().StringVar(&from, "from", "", fromFlagText)
+	c.RunE = a.Run(func(ctx context.Context, args []string) error {
+		return seriesChange(ctx, a, f, args[0], from, c.Flags())
+	})
+	return c
+}
+
+const fromFlagText = "change this `date` and all that follow, also one that runs, or else none: its name, a day such as 2030-12-02, or now"
+
+func seriesChange(ctx context.Context, a *app.App, f changeFlags, ref, from string, set *pflag.FlagSet) error {
+	if err := f.check(set); err != nil {
+		return err
+	}
+	if _, err := time.Parse("15:04", f.timeOfDay); set.Changed("start") && err != nil {
+		return app.Usage("the change is not right", "Nothing was changed.",
+			api.FieldError{Field: "--start", Value: f.timeOfDay, Want: "a time of day, such as 09:30, in the series' zone"})
+	}
+	return changeDates(ctx, a, ref, from, f.dryRun, func(spec api.Spec) (api.Change, error) {
+		ch, err := changeOf(a, f, spec, set)
+		volume.WarnOfMounts(ctx, a, spec.Project, ch.AddVolumes)
+		if set.Changed("start") {
+			ch.Start = &f.timeOfDay
+		}
+		return ch, err
+	})
+}
+
+// changeDates changes all dates of a series that have not begun, or those from a date on. of makes
+// the change from the specification of the first of them.
+func changeDates(ctx context.Context, a *app.App, ref, from string, dryRun bool, of func(api.Spec) (api.Change, error)) error {
+	result, err := app.Ask(ctx, a, "the change", func(c *client.Client) (api.SeriesResult, error) {
+		s, err := c.Series(ctx, ref)
+		if err != nil {
+			return api.SeriesResult{}, seriesGone(err)
+		}
+		spec := api.Spec{}
+		if r := firstToChange(a, s, from); r != nil {
+			spec = r.Spec
+		} else if len(s.Reservations) > 0 {
+			spec = s.Reservations[len(s.Reservations)-1].Spec
+		}
+		ch, err := of(spec)
+		if err != nil {
+			return api.SeriesResult{}, err
+		}
+		var result api.SeriesResult
+		if from != "" {
+			result, err = c.ChangeSeriesFrom(ctx, s.ID, from, ch, dryRun)
+		} else {
+			result, err = c.ChangeSeries(ctx, s.ID, ch, dryRun)
+		}
+		if err == nil && !dryRun && len(result.Booked) > 0 {
+			err = giveLinks(ctx, a, c, s.ID, s.Name)
+		}
+		return result, err
+	})
+	if err != nil {
+		if ctx.Err() != nil && !dryRun {
+			a.Note("whether %s was changed is not known; see: vcnctl series show %s", ref, ref)
+		}
+		return err
+	}
+	did := "Changed"
+	if dryRun {
+		did = "Would change"
+	}
+	if err := a.Print(result, func() { showSeriesResult(a, result, did) }); err != nil {
+		return err
+	}
+	if (len(result.Booked) == 0 || from != "") && len(result.Missing) > 0 {
+		return &app.SilentExit{Code: app.ExitNoFit}
+	}
+	return nil
+}
+
+// showSeriesResult says what became of each date.
+func showSeriesResult(a *app.App, r api.SeriesResult, did string) {
+	all := len(r.Booked) + len(r.Missing)
+	of := ""
+	if r.Series != nil {
+		of = fmt.Sprintf(" of %s (%s)", r.Series.Name, r.Series.ID)
+	}
+	fmt.Fprintf(a.Stdout, "%s %d of %d dates%s.\n", did, len(r.Booked), all, app.Printable(of))
+	if r.Series != nil {
+		showAddress(a, api.Reservation{KeptAddress: keptAddress(*r.Series)})
+	}
+	var rows [][]string
+	for _, d := range r.Booked {
+		rows = append(rows, []string{d.Name, a.ClockTime(d.Start), a.ClockTime(d.End), a.InReaderZone(strings.Join(d.Reasons, "; "))})
+	}
+	for _, d := range r.Missing {
+		why := a.InReaderZone(strings.Join(d.Reasons, "; "))
+		if why == "" {
+			why = "no reason was given"
+		}
+		rows = append(rows, []string{d.Name, a.ClockTime(d.Start), a.ClockTime(d.End), "MISSING: " + why})
+	}
+	if len(rows) > 0 {
+		fmt.Fprint(a.Stdout, app.RenderTable([]string{"RESERVATION", "START", "END", "NOTE"}, rows))
+	}
+}
+
+// seriesGone says where to look for a series, instead of for a reservation.
+func seriesGone(err error) error {
+	if p, ok := err.(*api.Problem); ok && p.Code == api.CodeNotFound && p.Next == "" {
+		p.Next = "See what there is: vcnctl series list"
+	}
+	return err
+}

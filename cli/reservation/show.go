@@ -1,0 +1,246 @@
+package reservation
+
+import (
+	"context"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"vcn/api"
+	"vcn/api/client"
+	"vcn/cli/app"
+	"vcn/cli/progress"
+	"vcn/cli/software"
+	"vcn/cli/volume"
+)
+
+func ListCommand(a *app.App) *cobra.Command {
+	var all bool
+	var project, search string
+	c := &cobra.Command{
+		Use: "list", Short: "List reservations", Long: "Lists the reservations that the token may see.",
+		Example: app.Examples("Live ones", "vcnctl list", "Those that are over too, of one project", "vcnctl list --all --project studio", "Those with a text in their name", "vcnctl list --search render"),
+		Args:    app.ExactArgs(0, "no arguments"),
+		RunE: a.Run(func(ctx context.Context, _ []string) error {
+			list, err := app.Ask(ctx, a, "the list", func(c *client.Client) ([]api.Reservation, error) {
+				found, _, err := c.FindReservations(ctx, client.Find{Project: project, Search: search, All: all, Brief: a.Flags.Output == "table"})
+				return found, err
+			})
+			if err != nil {
+				return err
+			}
+			return app.PrintList(a, list, []string{"NAME", "PROJECT", "STATE", "START", "END", "NODES", "FRONTEND", "ID", "NOTE"}, func(r api.Reservation) []string {
+				return []string{r.Name, r.Project, stateText(r), a.ClockTime(r.Start), a.ClockTime(r.End), nodesText(r), addressOf(r), r.ID, noteOf(a, r)}
+			})
+		}),
+	}
+	c.Flags().BoolVar(&all, "all", false, "also those that are over")
+	c.Flags().StringVar(&project, "project", "", "of this project only")
+	c.Flags().StringVar(&search, "search", "", "only those with this text in their name, project or id")
+	return c
+}
+
+// stateText is the state with its conditions.
+func stateText(r api.Reservation) string {
+	s := string(r.State)
+	for _, c := range r.Conditions {
+		s += "," + c.Type
+	}
+	return s
+}
+
+// nodesText is ready nodes of all.
+func nodesText(r api.Reservation) string {
+	ready := 0
+	for _, n := range r.Nodes {
+		if n.State == "ready" {
+			ready++
+		}
+	}
+	return fmt.Sprintf("%d/%d", ready, len(r.Nodes))
+}
+
+func addressOf(r api.Reservation) string {
+	if r.Frontend == nil {
+		return r.KeptAddress
+	}
+	return r.Frontend.Address
+}
+
+// showAddress says that a cluster keeps its public address, or that it has another one than before.
+func showAddress(a *app.App, r api.Reservation) {
+	switch {
+	case r.KeptAddress != "":
+		fmt.Fprintf(a.Stdout, "It keeps the public address %s.\n", app.OneLine(r.KeptAddress))
+	case r.Frontend != nil && r.Frontend.Former != "":
+		fmt.Fprintf(a.Stdout, "Its public address has changed from %s, which was not free, to %s.\n", app.OneLine(r.Frontend.Former), app.OneLine(r.Frontend.Address))
+	}
+}
+
+// scratchText says how large /scratch is, if data nodes keep it.
+func scratchText(spec api.Spec) string {
+	if s := spec.ScratchSpace(); s != nil {
+		return s.String()
+	}
+	return ""
+}
+
+// openPorts names the ports that are open to the public beside ssh.
+func openPorts(spec api.Spec) string {
+	if len(spec.Expose) == 0 {
+		return ""
+	}
+	return "ssh, " + strings.Join(spec.Expose, ", ")
+}
+
+func ShowCommand(a *app.App) *cobra.Command {
+	return &cobra.Command{
+		Use: "show NAME", Short: "Show a reservation", Long: "Shows a reservation, by name or id: state, slot, nodes and phases.",
+		Example: app.Examples("All about it", "vcnctl show mine", "Its private subnet, for a script", "vcnctl show mine -o json | jq -r .subnet"),
+		Args:    app.ExactArgs(1, "a NAME"), ValidArgsFunction: a.CompleteReservation(),
+		RunE: a.Run(func(ctx context.Context, args []string) error {
+			r, err := a.Reservation(ctx, args[0])
+			if err != nil {
+				return err
+			}
+			return a.Print(r, func() { showReservation(a, r) })
+		}),
+	}
+}
+
+func showReservation(a *app.App, r api.Reservation) {
+	vlan := ""
+	if r.VLAN != 0 {
+		vlan = strconv.Itoa(r.VLAN)
+	}
+	state := string(r.State)
+	if r.Message != "" {
+		state += " (" + r.Message + ")"
+	}
+	begins := a.ClockTime(r.Provision)
+	if r.State == api.StateWaitlisted || r.State == api.StateParked {
+		begins = "" // nothing is booked
+	}
+	a.Pairs(append([]string{"Name", r.Name, "Title", r.Spec.Title, "ID", r.ID, "Project", r.Project, "State", state,
+		"Slot", a.ClockTime(r.Start) + " to " + a.ClockTime(r.End), "Zone", r.Zone, "Series", r.Series,
+		"Provisioning from", begins, "Lead time", r.Lead, "Usable", usableLine(a, r), "Hosts", heldText(a, r),
+		"Waitlist", waitLine(a, r), "At end", atEndText(r.Spec.AtEnd), "Parked until", parkedUntil(a, r), "Change", progress.ChangeText(a, r.Change),
+		"Software", progress.RolloutText(r.Rollout), "Renew frontend", progress.RenewCommand(r.Rollout),
+		"System", r.Spec.System(), "Rolls", strings.Join(r.Rolls, " "), "Packages", strings.Join(r.Spec.Packages, " "), "Not checked", r.Unchecked, "Volumes", (*volume.VolumesValue)(&r.Spec.Volumes).String(), "VLAN", vlan, "Subnet", r.Subnet, "Frontend", addressOf(r),
+		"Open ports", openPorts(r.Spec), "Homes", volume.HomesText(r), "Scratch", scratchText(r.Spec)}, hardwarePairs(r.Spec)...)...)
+	a.Pairs(queuePairs(a, r)...)
+	for _, c := range r.Conditions {
+		a.Pairs("Condition", fmt.Sprintf("%s since %s: %s", c.Type, a.ClockTime(c.Since), c.Message))
+	}
+	if len(r.Nodes) > 0 {
+		fmt.Fprint(a.Stdout, "\n"+nodeTable(a, r.Nodes))
+	}
+	if len(r.Data) > 0 {
+		fmt.Fprint(a.Stdout, "\n"+volume.DataTable(a, r.Data))
+	}
+	if len(r.Phases) > 0 {
+		fmt.Fprint(a.Stdout, "\n"+phaseTable(a, r.Phases))
+	}
+	if len(r.Periods) > 0 {
+		fmt.Fprint(a.Stdout, "\n"+periodTable(a, r.Periods))
+	}
+	if r.State == api.StateReady || r.State == api.StateActive {
+		fmt.Fprintln(a.Stdout)
+		showLogin(a, r)
+	}
+}
+
+func nodeTable(a *app.App, nodes []api.Node) string {
+	if len(nodes) > progress.NodeRowsMax {
+		return progress.NodeSummary(a, nodes)
+	}
+	rows := make([][]string, len(nodes))
+	for i, n := range nodes {
+		rows[i] = []string{n.Name, app.NodeState(n), n.Host, volume.StorageText(n), n.PrivateIP, n.PublicIP, strconv.Itoa(n.CPUs), n.Memory.Short(), n.Disk.Short(), a.InReaderZone(progress.NodeNotes(n))}
+	}
+	return app.RenderTable([]string{"NODE", "STATE", "HOST", "STORAGE", "PRIVATE", "PUBLIC", "CPUS", "MEMORY", "DISK", "MESSAGE"}, rows)
+}
+
+func phaseTable(a *app.App, phases []api.Phase) string {
+	rows := make([][]string, len(phases))
+	for i, p := range phases {
+		rows[i] = []string{p.Name, p.Start.In(a.Zone).Format("15:04:05"), phaseTook(a, p), p.Note}
+	}
+	return app.RenderTable([]string{"PHASE", "SINCE", "TOOK", "NOTE"}, rows)
+}
+
+// periodTable shows the periods in which a reservation ran.
+func periodTable(a *app.App, periods []api.Period) string {
+	rows := make([][]string, len(periods))
+	for i, p := range periods {
+		until := "now"
+		if p.End != nil {
+			until = a.ClockTime(*p.End)
+		}
+		rows[i] = []string{a.ClockTime(p.Start), until, app.Span(time.Duration(p.Seconds) * time.Second), a.ClockTime(p.PlannedEnd), p.Reason}
+	}
+	return app.RenderTable([]string{"RAN FROM", "TO", "FOR", "PLANNED TO", "WHY IT ENDED"}, rows)
+}
+
+func phaseTook(a *app.App, p api.Phase) string {
+	if p.End == nil {
+		return app.Span(a.Now().Sub(p.Start)) + " so far"
+	}
+	return app.Span(p.End.Sub(p.Start))
+}
+
+func showLogin(a *app.App, r api.Reservation) {
+	if r.Frontend == nil {
+		return
+	}
+	user := ""
+	if len(r.Spec.Users) > 0 {
+		user = " (as " + r.Spec.Users[0].Name + ")"
+	}
+	showAddress(a, r)
+	fmt.Fprintf(a.Stdout, "Log in: vcnctl ssh %s%s\n", r.Name, user)
+}
+
+func showPlan(a *app.App, name string, p api.Plan) {
+	fmt.Fprintf(a.Stdout, "%s fits. Nothing was booked.\n", app.OneLine(name))
+	a.Pairs("Slot", a.ClockTime(p.Start)+" to "+a.ClockTime(p.End), "Provisioning from", a.ClockTime(p.Provision),
+		"Lead time", p.Lead, "Usable", planUsable(a, p), "System", p.OS, "Rolls", strings.Join(p.Rolls, " "), "Packages", strings.Join(p.Packages, " "), "Others", movedText(p.Moved),
+		"Not checked", p.Unchecked, "Warning", p.Warning)
+	fmt.Fprint(a.Stdout, "\n"+nodeTable(a, p.Nodes))
+	if len(p.Images) > 0 {
+		rows := make([][]string, len(p.Images))
+		for i, m := range p.Images {
+			rows[i] = software.ImageRow(m)
+		}
+		fmt.Fprint(a.Stdout, "\n"+app.RenderTable(software.ImageHeader, rows))
+	}
+}
+
+func WatchCommand(a *app.App) *cobra.Command {
+	return &cobra.Command{
+		Use: "watch NAME", Short: "Watch a reservation come up, or go",
+		Long: `Shows state, phases and nodes of a reservation until it can be used, or, once it
+is ending, until it is gone or parked. One on the waitlist is watched until it
+is booked, and on. On a terminal the view is redrawn; otherwise each change is a
+line. With -o json each change is one JSON object on a line, with -o yaml one
+YAML document. Exits with 1 if the reservation failed, or ended instead of
+coming up; not if it was ending or over already, or is parked.`,
+		Example: app.Examples("Watch it", "vcnctl watch mine", "Wait for it in a script", "vcnctl watch mine && vcnctl ssh mine -- srun -N2 hostname"),
+		Args:    app.ExactArgs(1, "a NAME"), ValidArgsFunction: a.CompleteReservation(),
+		RunE: a.Run(func(ctx context.Context, args []string) error {
+			return a.WithClient(ctx, func(c *client.Client) error {
+				r, first, err := progress.Watch(ctx, a, c, args[0], a.Stdout, progress.Settled)
+				if err != nil {
+					return err
+				}
+				if a.Flags.Output == app.OutputTable && (r.State == api.StateReady || r.State == api.StateActive) {
+					showLogin(a, r)
+				}
+				return progress.Outcome(r, !app.IsOver(first))
+			})
+		}),
+	}
+}

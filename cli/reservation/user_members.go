@@ -1,0 +1,62 @@
+package reservation
+
+import (
+	"context"
+
+	"github.com/spf13/pflag"
+
+	"vcn/api"
+	"vcn/cli/app"
+)
+
+// memberFlags name the members of a project who get accounts in a cluster.
+type memberFlags struct {
+	names []string
+	all   bool
+}
+
+func (f *memberFlags) register(fl *pflag.FlagSet) {
+	fl.StringSliceVar(&f.names, "members", nil, "members of the project who get an account, by the account names of their profiles, with commas")
+	fl.BoolVar(&f.all, "all-members", false, "all members of the project get an account, also those who join later")
+}
+
+func (f memberFlags) given() bool { return len(f.names) > 0 || f.all }
+
+// with returns accounts, and those of the named members. Whoever reserves and is named keeps sudo, and
+// gets the keys of the profile.
+func (f memberFlags) with(users []api.User) []api.User {
+	for _, name := range f.names {
+		if i := userNamed(users, name); i >= 0 {
+			users[i].Keys = nil
+		} else {
+			users = append(users, api.User{Name: name})
+		}
+	}
+	return users
+}
+
+// addMembers gives members accounts in a cluster.
+func addMembers(ctx context.Context, a *app.App, f userFlags, ref string) error {
+	switch {
+	case f.codes || f.newCodes || f.list != "" || len(f.keys) > 0:
+		return app.Usage("--members and --all-members exclude --key, --codes and --users", "The keys of members are those of their profiles")
+	case f.links:
+		return app.Usage("--members and --all-members exclude --links", "Members open their accounts with their login")
+	case f.admin && len(f.members.names) == 0:
+		return app.Usage("--admin is for members by their names", "Name those who may use sudo: --members NAMES --admin")
+	}
+	return changeUsers(ctx, a, f, ref, func(had []api.User) (api.Change, error) {
+		ch := api.Change{Users: f.members.with(nil)}
+		for i, u := range ch.Users {
+			j := userNamed(had, u.Name)
+			if j >= 0 && had[j].Member == "" {
+				return ch, accountExists(ref, u.Name)
+			}
+			ch.Users[i].Admin = f.admin || j >= 0 && had[j].Admin
+		}
+		if f.members.all {
+			ch.AllMembers = new(true)
+		}
+		return ch, nil
+	})
+}

@@ -1,3 +1,0 @@
-package cli
-
-import _ "vcn/test/seed"

@@ -1,0 +1,77 @@
+package simcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"vcn/api"
+	"vcn/api/client"
+	"vcn/cli/app"
+	"vcn/cli/simulate"
+	"vcn/cli/simulate/swf"
+)
+
+// calendarRequests returns a request for each reservation that the hosts know, and for each that they have refused.
+func calendarRequests(ctx context.Context, a *app.App, o simulate.TraceOptions) ([]simulate.Request, error) {
+	list, err := app.Ask(ctx, a, "the reservations", func(c *client.Client) ([]api.Reservation, error) { return c.Reservations(ctx, "", true) })
+	if err != nil {
+		return nil, err
+	}
+	if !a.Operator {
+		a.Note("this token shows one project's reservations only: what others hold is not replayed, so the answer is better than the truth")
+	}
+	options := simulate.CalendarOptions{Wait: o.Wait, From: o.From, Until: o.Until}
+	r := simulate.Calendar(list, options)
+	if r.Cancelled > 0 {
+		a.Note("%d cancelled reservations are left out", r.Cancelled)
+	}
+	if a.Operator {
+		waste, err := app.Ask(ctx, a, "the refused requests", func(c *client.Client) (api.Waste, error) { return c.Waste(ctx, api.WasteWeeksMax) })
+		if p, ok := errors.AsType[*api.Problem](err); err != nil && (!ok || p.Code != api.CodeNotFound) { // an older host remembers none
+			return nil, err
+		}
+		r.Requests = append(r.Requests, simulate.Refused(waste.Refused, a.Now(), options)...)
+	}
+	if len(r.Requests) == 0 {
+		return nil, fmt.Errorf("%w: there are no reservations to replay", simulate.ErrInvalid)
+	}
+	return r.Requests, nil
+}
+
+// traceRequests returns a request for each job of a trace.
+func traceRequests(ctx context.Context, a *app.App, path string, o simulate.TraceOptions) ([]simulate.Request, error) {
+	in, closeTrace, err := openTrace(ctx, a, path)
+	if err != nil {
+		return nil, err
+	}
+	defer closeTrace()
+	t, err := simulate.ReadTrace(in, o)
+	if err != nil {
+		return nil, err
+	}
+	if t.Skipped > 0 {
+		a.Note("%d jobs are left out: they have no processors, or never ran", t.Skipped)
+	}
+	if len(t.Requests) == 0 {
+		return nil, fmt.Errorf("%w: there are no jobs to replay", simulate.ErrInvalid)
+	}
+	return t.Requests, nil
+}
+
+// simulateProblem returns err as people can read it, if what they gave is wrong.
+func simulateProblem(err error) error {
+	var line *swf.Error
+	switch {
+	case errors.As(err, &line):
+		shown := *line
+		shown.Value = api.Hide(line.Value) // it may be another file by mistake
+		p := api.Invalid("the trace is not right: "+shown.Error(), nil)
+		p.Next = "It has to be in the Standard Workload Format, version 2.2, plain or compressed by gzip"
+		return p
+	case errors.Is(err, simulate.ErrInvalid):
+		return api.Invalid(strings.TrimPrefix(err.Error(), simulate.ErrInvalid.Error()+": "), nil)
+	}
+	return err
+}

@@ -1,0 +1,124 @@
+package site
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"vcn/api"
+	"vcn/api/client"
+	"vcn/cli/app"
+)
+
+func DoctorCommand(a *app.App) *cobra.Command {
+	var fix, yes bool
+	c := &cobra.Command{
+		Use: "doctor", Short: "Find what is not as it should be (operators)",
+		Long: `Looks at all hosts and says what is not as it should be, each with its remedy: no leader,
+changes that do not commit, hosts that are away, silent, full, old or late, a wrong MTU, copied
+data directories, reservations that stand still, images, disks and networks that cannot be made,
+things that no reservation names, stores that are nearly full, copies of the control state that
+are too old.
+
+The exit status is 0 if all is well, and 1 if not. After a restore of the control state, --fix
+removes the nodes, networks and disks of nodes that it does not know. It never removes a data
+volume or homes: see vcnctl volume list --unknown.`,
+		Example: app.Examples("Is all well?", "vcnctl doctor", "After a restore: remove the nodes that the control state does not know", "vcnctl doctor --fix"),
+		Args:    app.ExactArgs(0, "no arguments"),
+		RunE: a.Run(func(ctx context.Context, _ []string) error {
+			found, err := app.Ask(ctx, a, "what is wrong", func(c *client.Client) ([]api.Finding, error) { return c.Findings(ctx) })
+			if err == nil && fix {
+				return fixFindings(ctx, a, found, yes)
+			}
+			if err != nil {
+				return err
+			}
+			return showFindings(a, found)
+		}),
+	}
+	c.Flags().BoolVar(&fix, "fix", false, "remove unknown nodes, networks and disks of nodes; it asks first")
+	c.Flags().BoolVar(&yes, "yes", false, "with --fix: do not ask")
+	return c
+}
+
+// showFindings prints them, and is the exit status 1 if there are any.
+func showFindings(a *app.App, found []api.Finding) error {
+	if found == nil {
+		found = []api.Finding{}
+	}
+	err := a.Print(api.List[api.Finding]{Items: found}, func() {
+		if len(found) == 0 {
+			fmt.Fprintln(a.Stdout, "All is well.")
+		}
+		for i, f := range found {
+			fmt.Fprint(a.Stdout, app.Printable(findingText(f)))
+			if f.Manual != "" && !slices.ContainsFunc(found[:i], func(o api.Finding) bool { return o.Manual == f.Manual }) {
+				fmt.Fprintln(a.Stdout, "  Manual: "+app.Printable(f.Manual))
+			}
+		}
+	})
+	if err == nil && len(found) > 0 {
+		return &app.SilentExit{Code: 1}
+	}
+	return err
+}
+
+func findingText(f api.Finding) string {
+	text := f.Problem
+	if f.Host != "" {
+		text = f.Host + ": " + text
+	}
+	text += "\n"
+	for _, t := range f.Things {
+		text += "    " + t + "\n"
+	}
+	if f.Remedy != "" {
+		text += "  Remedy: " + f.Remedy + "\n"
+	}
+	return text
+}
+
+func fixFindings(ctx context.Context, a *app.App, found []api.Finding, yes bool) error {
+	can := slices.DeleteFunc(slices.Clone(found), func(f api.Finding) bool { return !f.Fixable })
+	if len(can) == 0 {
+		a.Note("there is nothing that --fix can do")
+		return showFindings(a, found)
+	}
+	var question strings.Builder
+	for _, f := range can {
+		for _, t := range f.Things {
+			fmt.Fprintf(&question, "    %s: %s\n", f.Host, t)
+		}
+	}
+	ask := "Hosts go on to remove the nodes, networks and disks of nodes that no reservation names. They have nothing of that kind now. Go on?"
+	if question.Len() > 0 {
+		ask = "This is removed from the hosts, with all data on it:\n" + question.String() + "Data volumes and homes stay. Remove it?"
+	}
+	switch {
+	case yes:
+	case !a.AtTerminal():
+		return app.Usage("there is nobody to ask", "Look at vcnctl doctor, and repeat with --yes")
+	default:
+		if err := a.Confirm(ctx, ask, "Nothing is removed"); err != nil {
+			return err
+		}
+	}
+	done, err := app.Ask(ctx, a, "the removal", func(c *client.Client) ([]api.Finding, error) { return c.Fix(ctx) })
+	if err != nil {
+		return err
+	}
+	return a.Print(api.List[api.Finding]{Items: done}, func() {
+		for _, f := range done {
+			if len(f.Things) > 0 {
+				fmt.Fprintf(a.Stdout, "%s removes %s now.\n", app.Printable(f.Host), app.Counted(len(f.Things), "thing"))
+			}
+		}
+		fmt.Fprintln(a.Stdout, "Hosts remove again the nodes, networks and disks of nodes that no reservation names.")
+		if slices.ContainsFunc(found, func(f api.Finding) bool { return f.Kind == api.FindingUnknown }) {
+			fmt.Fprintln(a.Stdout, "Unknown data volumes and homes stay until you adopt or discard them: vcnctl volume list --unknown")
+		}
+	})
+}

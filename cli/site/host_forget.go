@@ -1,0 +1,96 @@
+package site
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"vcn/api"
+	"vcn/api/client"
+	"vcn/cli/app"
+)
+
+func forgetCommand(a *app.App) *cobra.Command {
+	var req api.ForgetRequest
+	var yes, dryRun bool
+	c := &cobra.Command{
+		Use: "forget HOST", Short: "Remove a dead host for good",
+		Long: `Removes a host for good that is dead. Nobody waits for it any more: VLANs, addresses
+and names that were held back for it are free. Reservations that have not begun move to
+other hosts. Nodes whose disks were on the host are lost, and a cluster fails with the
+disk of its frontend.
+
+Within seconds no other host talks to it, whoever has its certificate. It can come back
+only as a new host, with a new join token. Be sure that it is off: its nodes would go on
+using their old VLANs and addresses until it meets another host.
+
+At a terminal the command shows what is lost, and asks. A script needs --yes.
+--dry-run only shows it, also while the host is alive.`,
+		Example: app.Examples("What would be lost?", "vcnctl host forget h3 --dry-run", "It was stolen", "vcnctl host forget h3 --reason stolen --yes"),
+		Args:    app.ExactArgs(1, "a HOST"), ValidArgsFunction: completeHost(a),
+		RunE: a.Run(func(ctx context.Context, args []string) error { return forget(ctx, a, args[0], req, yes, dryRun) }),
+	}
+	c.Flags().StringVar(&req.Reason, "reason", "", "why, for the events and for the host itself")
+	c.Flags().BoolVar(&yes, "yes", false, "do not ask")
+	c.Flags().BoolVar(&dryRun, "dry-run", false, "show what would be lost, and change nothing")
+	return c
+}
+
+func forget(ctx context.Context, a *app.App, host string, req api.ForgetRequest, yes, dryRun bool) error {
+	if err := app.FlagErrors(req.Validate()); err != nil {
+		return err
+	}
+	if !yes && !dryRun && !a.HasTerminal() {
+		return app.Usage("forgetting a host cannot be taken back", "See what is lost with --dry-run, and say --yes.")
+	}
+	if !yes || dryRun {
+		loss, err := app.Ask(ctx, a, "the hosts", func(c *client.Client) (api.HostLoss, error) { return c.Forget(ctx, host, req, true) })
+		if err != nil {
+			return err
+		}
+		if dryRun {
+			if loss.Alive {
+				a.Note("%s is alive: it can be forgotten only when vcnd is stopped there", app.Printable(loss.Host))
+			}
+			return a.Print(loss, func() { fmt.Fprint(a.Stdout, lossText(loss)) })
+		}
+		if loss.Alive {
+			return &api.Problem{Status: http.StatusConflict, Code: api.CodeConflict, Detail: "host " + loss.Host + " is alive",
+				Next: "drain it, see with --dry-run what would be lost, and stop vcnd on it for good: systemctl disable --now vcnd"}
+		}
+		question := lossText(loss) + "Be sure that " + loss.Host + " is off. This cannot be taken back. Forget it?"
+		if err := a.Confirm(ctx, question, "not forgotten"); err != nil {
+			return err
+		}
+	}
+	loss, err := app.Ask(ctx, a, "the hosts", func(c *client.Client) (api.HostLoss, error) { return c.Forget(ctx, host, req, false) })
+	if err != nil {
+		return err
+	}
+	return a.Print(loss, func() { fmt.Fprintf(a.Stdout, "Host %s is forgotten.\n%s", app.Printable(loss.Host), lossText(loss)) })
+}
+
+// lossText lists what is lost with a host.
+func lossText(l api.HostLoss) string {
+	if len(l.Reservations)+len(l.Volumes)+len(l.Deleted) == 0 {
+		return "Nothing is lost with " + app.Printable(l.Host) + ".\n"
+	}
+	var b strings.Builder
+	if len(l.Reservations) > 0 {
+		var rows [][]string
+		for _, r := range l.Reservations {
+			rows = append(rows, []string{r.Name, r.Project, string(r.State), strings.Join(r.Disks, ","), r.Effect})
+		}
+		b.WriteString(app.RenderTable([]string{"RESERVATION", "PROJECT", "STATE", "LOST DISKS", "WHAT HAPPENS"}, rows))
+	}
+	for _, v := range l.Volumes {
+		fmt.Fprintf(&b, "Data volume %s is lost.\n", app.Printable(v))
+	}
+	for _, v := range l.Deleted {
+		fmt.Fprintf(&b, "Deleted volume %s cannot be taken back any more.\n", app.Printable(v))
+	}
+	return b.String()
+}

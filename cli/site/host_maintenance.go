@@ -1,0 +1,151 @@
+package site
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"vcn/api"
+	"vcn/api/client"
+	"vcn/cli/app"
+	"vcn/cli/reservation"
+)
+
+// maintenanceFlags are those of vcnctl host maintenance.
+type maintenanceFlags struct {
+	slot           reservation.SlotFlags
+	req            api.MaintenanceRequest
+	cancel, dryRun bool
+}
+
+func maintenanceCommand(a *app.App) *cobra.Command {
+	var f maintenanceFlags
+	c := &cobra.Command{
+		Use: "maintenance [HOST]", Short: "Plan when a host is not to be used",
+		Long: `Plans a maintenance of a host: a time for which nothing new is booked there. Reservations
+that are booked then move to other hosts. If some have no room there, the command names
+them and changes nothing; --anyway plans it all the same. The owners of clusters that run
+on the host now, and will then, are told. The host is drained half an hour before, or
+earlier if its nodes need longer to migrate. Afterwards it takes new clusters again.
+
+Without a time it lists what is planned, of one host or of all.`,
+		Example: app.Examples("New memory on Sunday", "vcnctl host maintenance h3 --start 2030-12-01T08:00 --for 4h --reason 'new memory'",
+			"What would that do?", "vcnctl host maintenance h3 --start 2030-12-01T08:00 --for 4h --reason 'new memory' --dry-run",
+			"What is planned?", "vcnctl host maintenance", "It is not needed, or it is over early", "vcnctl host maintenance h3 --cancel"),
+		Args: app.MaxArgs(1, "at most a HOST"), ValidArgsFunction: completeHost(a),
+	}
+	fl := c.Flags()
+	fl.StringVar(&f.slot.Start, "start", "", "asap, or a time, such as 2030-12-01T09:00+09:00, or 2030-12-01T09:00 in your zone; with --cancel: of the one that is meant")
+	fl.StringVar(&f.slot.Zone, "zone", "", "IANA time zone of times without an offset, such as Europe/Berlin (default: TZ, or this machine's)")
+	f.slot.RegisterEnd(fl)
+	fl.StringVar(&f.req.Reason, "reason", "", "why, for everybody whom it concerns")
+	fl.BoolVar(&f.req.Anyway, "anyway", false, "plan it although booked reservations have no room on other hosts")
+	fl.BoolVar(&f.cancel, "cancel", false, "take it back, or end it early")
+	fl.BoolVar(&f.dryRun, "dry-run", false, "show what would happen, and change nothing")
+	c.RunE = a.Run(func(ctx context.Context, args []string) error {
+		plans := f.slot.Start != "" || f.slot.End != "" || f.slot.Length != "" || f.req.Reason != "" || f.dryRun || f.req.Anyway
+		switch {
+		case len(args) == 0 && (f.cancel || plans):
+			return app.Usage("which host?", "Try: vcnctl host maintenance --help")
+		case f.cancel:
+			return endMaintenance(ctx, a, args[0], f.slot)
+		case plans:
+			return planMaintenance(ctx, a, args[0], &f)
+		}
+		return listMaintenance(ctx, a, args)
+	})
+	return c
+}
+
+func planMaintenance(ctx context.Context, a *app.App, host string, f *maintenanceFlags) error {
+	f.req.Slot.Start = api.StartAsap
+	if err := f.slot.Apply(a, &f.req.Slot); err != nil {
+		return err
+	}
+	wrong := f.req.Validate()
+	for i := range wrong {
+		if flag := reservation.FlagOfField(wrong[i].Field); flag != "" {
+			wrong[i].Field = strings.TrimPrefix(flag, "--")
+		}
+	}
+	if err := app.FlagErrors(wrong); err != nil {
+		return err
+	}
+	p, err := app.Ask(ctx, a, "the hosts", func(c *client.Client) (api.MaintenancePlan, error) { return c.Maintain(ctx, host, f.req, f.dryRun) })
+	if err != nil {
+		return err
+	}
+	return a.Print(p, func() {
+		verb := "is"
+		if f.dryRun {
+			verb = "would be"
+		}
+		fmt.Fprintf(a.Stdout, "Host %s %s under maintenance from %s to %s.\n", app.Printable(p.Maintenance.Host), verb, a.ClockTime(p.Maintenance.Start), a.ClockTime(p.Maintenance.End))
+		a.Pairs("Move to other hosts", strings.Join(p.Moves, ", "), "Have no room elsewhere", strings.Join(p.Stays, ", "), "Run there then", strings.Join(p.Runs, ", "))
+	})
+}
+
+func listMaintenance(ctx context.Context, a *app.App, of []string) error {
+	list, err := plannedMaintenance(ctx, a, of)
+	if err != nil {
+		return err
+	}
+	return app.PrintList(a, list, []string{"HOST", "START", "END", "REASON", "BY"}, func(m api.Maintenance) []string {
+		return []string{m.Host, a.ClockTime(m.Start), a.ClockTime(m.End), m.Reason, m.By}
+	})
+}
+
+// plannedMaintenance returns what is planned for one host, or for all.
+func plannedMaintenance(ctx context.Context, a *app.App, of []string) ([]api.Maintenance, error) {
+	hosts, err := app.Ask(ctx, a, "the hosts", func(c *client.Client) ([]api.Host, error) { return c.ListHosts(ctx) })
+	if err != nil {
+		return nil, err
+	}
+	var out []api.Maintenance
+	found := len(of) == 0
+	for _, h := range hosts {
+		if len(of) == 0 || h.Name == of[0] || h.ID == of[0] {
+			out, found = append(out, h.Maintenance...), true
+		}
+	}
+	if !found {
+		return nil, &api.Problem{Status: 404, Code: api.CodeNotFound, Detail: "there is no host " + of[0], Next: "vcnctl host list shows those there are"}
+	}
+	return out, nil
+}
+
+func endMaintenance(ctx context.Context, a *app.App, host string, slot reservation.SlotFlags) error {
+	list, err := plannedMaintenance(ctx, a, []string{host})
+	if err != nil {
+		return err
+	}
+	if slot.Start != "" {
+		at, err := api.ParseTimeIn(slot.Start, a.Zone)
+		if err != nil {
+			return app.Usage("a flag's value is not right", "", api.FieldError{Field: "--start", Value: slot.Start, Want: "the start of a maintenance, as vcnctl host maintenance shows it"})
+		}
+		var meant []api.Maintenance
+		for _, m := range list {
+			if m.Start.Equal(at) {
+				meant = append(meant, m)
+			}
+		}
+		list = meant
+	}
+	switch len(list) {
+	case 0:
+		return &api.Problem{Status: 404, Code: api.CodeNotFound, Detail: "no such maintenance of " + host + " is planned", Next: "vcnctl host maintenance shows those there are"}
+	case 1:
+	default:
+		return app.Usage(fmt.Sprintf("%d maintenances of %s are planned", len(list), host), "Say which with --start: vcnctl host maintenance "+host+" shows them.")
+	}
+	m := list[0]
+	if err := a.WithClient(ctx, func(c *client.Client) error { return c.EndMaintenance(ctx, host, m.ID) }); err != nil {
+		return err
+	}
+	return a.Print(m, func() {
+		fmt.Fprintf(a.Stdout, "The maintenance of %s from %s to %s is cancelled.\n", app.Printable(m.Host), a.ClockTime(m.Start), a.ClockTime(m.End))
+	})
+}

@@ -1,0 +1,153 @@
+package site
+
+import (
+	"context"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"vcn/api"
+	"vcn/api/client"
+	"vcn/cli/app"
+)
+
+func PolicyCommand(a *app.App) *cobra.Command {
+	return app.Group("policy", "Look at the policy, and set it", "Looks at what the operator has set for all projects: how long offers are held and volumes parked, and how many.",
+		app.Examples("What holds now", "vcnctl policy show"), policyShowCommand(a), policySetCommand(a))
+}
+
+func policyShowCommand(a *app.App) *cobra.Command {
+	return &cobra.Command{
+		Use: "show", Short: "Show the policy", Long: "Shows the policy for all projects.",
+		Example: app.Examples("What holds now", "vcnctl policy show"),
+		Args:    app.ExactArgs(0, "no arguments"),
+		RunE: a.Run(func(ctx context.Context, _ []string) error {
+			p, err := app.Ask(ctx, a, "the policy", func(c *client.Client) (api.Policy, error) { return c.Policy(ctx) })
+			if err != nil {
+				return err
+			}
+			return a.Print(p, func() { showPolicy(a, p) })
+		}),
+	}
+}
+
+func showPolicy(a *app.App, p api.Policy) {
+	bytes := "unlimited"
+	if p.ParkBytes > 0 {
+		bytes = p.ParkBytes.Short()
+	}
+	data := "unlimited"
+	if p.DataBytes > 0 {
+		data = p.DataBytes.Short()
+	}
+	fresh := "never"
+	if d, err := api.ParseDuration(p.FreshImages); err == nil && d > 0 {
+		fresh = "when they are " + p.FreshImages + " old"
+	}
+	idle := "never"
+	if d, err := api.ParseDuration(p.IdleAfter); err == nil && d > 0 {
+		idle = "warned after " + p.IdleAfter
+	}
+	deleted := "not at all"
+	if d, err := api.ParseDuration(p.KeepDeleted); err == nil && d > 0 {
+		deleted = p.KeepDeleted
+	}
+	a.Pairs("Longest hold of offers", p.HoldMax, "Holds of one project", strconv.Itoa(p.HoldsMax), "Longest parking", p.ParkMax,
+		"Parked volumes of one project", bytes, "Dates of one series", strconv.Itoa(p.SeriesMax), "Waitlisted of one project", strconv.Itoa(p.WaitMax),
+		"Data volumes of one project", data, "Images are built anew", fresh, "System of new clusters", p.OS, "Rates of a new node", p.Limits.String(), "Idle clusters are parked", idle,
+		"Deleted volumes are kept", deleted)
+}
+
+// policyFlags are the fields of a policy by flag.
+var policyFlags = map[string]string{"holdMax": "hold-max", "holdsMax": "holds-max", "parkMax": "park-max", "parkBytes": "park-bytes", "seriesMax": "series-max", "waitMax": "wait-max", "dataBytes": "data-bytes", "freshImages": "fresh-images", "os": "os", "limits": "limits", "idleAfter": "idle-after", "keepDeleted": "keep-deleted"}
+
+func policySetCommand(a *app.App) *cobra.Command {
+	var given api.Policy
+	c := &cobra.Command{
+		Use: "set", Short: "Set the policy (operators)", Long: "Sets the policy for all projects. What is left out stays.",
+		Example: app.Examples("Parking for half a year, of a tebibyte", "vcnctl policy set --park-max 180d --park-bytes 1TiB", "No waitlist", "vcnctl policy set --wait-max 0",
+			"New images each week, with what Debian has corrected", "vcnctl policy set --fresh-images 7d",
+			"Warn clusters that have been idle for 8 hours, and park them an hour later", "vcnctl policy set --idle-after 8h",
+			"Deleted volumes and homes stay for a week", "vcnctl policy set --keep-deleted 7d",
+			"New clusters get Debian 13", "vcnctl policy set --os debian-13"),
+		Args: app.ExactArgs(0, "no arguments"),
+	}
+	fl := c.Flags()
+	fl.StringVar(&given.HoldMax, "hold-max", "", "longest hold of offers, 0s-1h")
+	fl.IntVar(&given.HoldsMax, "holds-max", 0, "holds of one project at a time, 0-100")
+	fl.StringVar(&given.ParkMax, "park-max", "", "longest parking, 1h-1y")
+	fl.Var((*app.QuantityValue)(&given.ParkBytes), "park-bytes", "parked volumes of one project; 0: unlimited")
+	fl.IntVar(&given.SeriesMax, "series-max", 0, "dates of one series, 1-400")
+	fl.IntVar(&given.WaitMax, "wait-max", 0, "waitlisted reservations of one project, 0-1000")
+	fl.Var((*app.QuantityValue)(&given.DataBytes), "data-bytes", "data volumes of one project; 0: unlimited")
+	fl.StringVar(&given.FreshImages, "fresh-images", "", "age at which images that clusters use are built anew, 1d-1y; 0s: never")
+	fl.Var((*app.OSValue)(&given.OS), "os", "operating system of new clusters that name none: debian-12 or debian-13")
+	fl.Var((*app.LimitsValue)(&given.Limits), "limits", "all rates of each new node that names none, as iops=5000,diskRate=200MiB,netRate=1GiB; '': none")
+	fl.StringVar(&given.IdleAfter, "idle-after", "", "time without a login, a job or load after which a cluster is warned, and then parked, 5m-1y; 0s: never")
+	fl.StringVar(&given.KeepDeleted, "keep-deleted", "", "how long deleted volumes, and the homes of clusters that have ended, can be taken back, 0s-90d")
+	c.RunE = a.Run(func(ctx context.Context, _ []string) error { return policySet(ctx, a, given, fl) })
+	return c
+}
+
+func policySet(ctx context.Context, a *app.App, given api.Policy, set *pflag.FlagSet) error {
+	some := false
+	for _, name := range policyFlags {
+		some = some || set.Changed(name)
+	}
+	if !some {
+		return app.Usage("nothing is to be set", "Say what: vcnctl policy set --help")
+	}
+	// What was not given is the default here, which is right: only what was
+	// given can be wrong. The hosts hold the rest.
+	if err := wrongPolicy(policyOver(api.DefaultPolicy(), given, set)); err != nil {
+		return err
+	}
+	p, err := app.Ask(ctx, a, "the policy", func(c *client.Client) (api.Policy, error) {
+		now, err := c.Policy(ctx)
+		if err != nil {
+			return now, err
+		}
+		return c.SetPolicy(ctx, policyOver(now, given, set))
+	})
+	if err != nil {
+		return err
+	}
+	return a.Print(p, func() { showPolicy(a, p) })
+}
+
+// policyOver is a policy with what was given in its place.
+func policyOver(p, given api.Policy, set *pflag.FlagSet) api.Policy {
+	for name, put := range map[string]func(){
+		"hold-max":     func() { p.HoldMax = given.HoldMax },
+		"holds-max":    func() { p.HoldsMax = given.HoldsMax },
+		"park-max":     func() { p.ParkMax = given.ParkMax },
+		"park-bytes":   func() { p.ParkBytes = given.ParkBytes },
+		"series-max":   func() { p.SeriesMax = given.SeriesMax },
+		"wait-max":     func() { p.WaitMax = given.WaitMax },
+		"data-bytes":   func() { p.DataBytes = given.DataBytes },
+		"fresh-images": func() { p.FreshImages = given.FreshImages },
+		"idle-after":   func() { p.IdleAfter = given.IdleAfter },
+		"keep-deleted": func() { p.KeepDeleted = given.KeepDeleted },
+		"os":           func() { p.OS = given.OS },
+		"limits":       func() { p.Limits = given.Limits },
+	} {
+		if set.Changed(name) {
+			put()
+		}
+	}
+	return p
+}
+
+func wrongPolicy(p api.Policy) error {
+	errs := p.Validate()
+	for i, e := range errs {
+		field, part, _ := strings.Cut(e.Field, ".")
+		errs[i].Field = strings.TrimSpace("--" + policyFlags[field] + " " + part)
+	}
+	if len(errs) == 0 {
+		return nil
+	}
+	return app.Usage("the policy is not right", "Nothing was changed.", errs...)
+}

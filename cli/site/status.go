@@ -1,0 +1,55 @@
+package site
+
+import (
+	"context"
+	"fmt"
+	"strconv"
+
+	"github.com/spf13/cobra"
+
+	"vcn/api"
+	"vcn/api/client"
+	"vcn/cli/app"
+)
+
+func StatusCommand(a *app.App) *cobra.Command {
+	return &cobra.Command{
+		Use: "status", Short: "Show the cluster of hosts at a glance", Long: "Shows the cluster of hosts at a glance: who leads, how many hosts live.",
+		Example: app.Examples("At a glance", "vcnctl status", "Is there a leader?", "vcnctl status -o json | jq -r .leader"),
+		Args:    app.ExactArgs(0, "no arguments"),
+		RunE: a.Run(func(ctx context.Context, _ []string) error {
+			s, err := app.Ask(ctx, a, "the status", func(c *client.Client) (api.Status, error) { return c.Status(ctx) })
+			if err != nil {
+				return err
+			}
+			return a.Print(s, func() {
+				state := "ready"
+				switch {
+				case s.Forming:
+					state = fmt.Sprintf("forming: %d of %d voters are here", s.Voters, s.Expect)
+				case s.Leader == "":
+					state = "without a leader: read only"
+				case s.Trouble != "":
+					state = s.Trouble
+				}
+				leader := s.Leader
+				if leader == "" {
+					leader = "none"
+				}
+				about := []string{"Cluster", s.Name + " (" + s.ClusterID + ")", "State", state, "Answered by", s.Host, "Leader", leader,
+					"Voters", fmt.Sprintf("%d of %d", s.Voters, max(s.Expect, s.Seats)), "Hosts", fmt.Sprintf("%d alive of %d", s.HostsAlive, s.Hosts),
+					"Reservations", strconv.Itoa(s.Reservations), "Index", strconv.FormatUint(s.Index, 10), "Version", s.Version}
+				if s.Rotation != "" {
+					about = append(about, "Rotation", s.Rotation)
+				}
+				for _, text := range s.OutOfService {
+					about = append(about, "Out of service", text)
+				}
+				for _, text := range s.Warnings {
+					about = append(about, "Warning", text)
+				}
+				a.Pairs(about...)
+			})
+		}),
+	}
+}

@@ -1,0 +1,265 @@
+package site
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"vcn/api"
+	"vcn/api/client"
+	"vcn/cli/app"
+	"vcn/internal/pause"
+)
+
+// rejoinMax is how long a leader that has just restarted may take to find the other hosts.
+const rejoinMax = 30 * time.Second
+
+// upgradeStep is the restart of one process of one host.
+type upgradeStep struct {
+	Host   string `json:"host"`
+	Raft   string `json:"raft"`
+	Target bool   `json:"target"`           // the process that serves disks, and not the daemon
+	From   string `json:"from"`             // versions
+	To     string `json:"to"`               //
+	ByHand bool   `json:"byHand,omitempty"` // the program that runs cannot restart itself
+	Done   bool   `json:"done"`
+
+	before api.Host
+}
+
+func (s *upgradeStep) process() string {
+	if s.Target {
+		return "vcnd-target"
+	}
+	return "vcnd"
+}
+
+func UpgradeCommand(a *app.App) *cobra.Command {
+	var dryRun, targets bool
+	var timeout time.Duration
+	c := &cobra.Command{
+		Use: "upgrade", Short: "Restart hosts one after the other, as the program that is installed on them",
+		Long: `Install the new package on the hosts first. Each host goes on with the old program until it is restarted.
+This command restarts the daemons one at a time, that of the leader last. It waits until each is well, and stops at the
+first that is not. No guest stops. Ctrl-C leaves the remaining hosts as they are; the same command goes on later.
+
+The process that serves a host's disks goes on with the old program. --targets restarts these processes too, when all
+daemons are done. Guests with a disk there pause for a moment.`,
+		Example: app.Examples("What would be restarted, and in which order", "vcnctl upgrade --dry-run", "Restart all daemons that run an old program", "vcnctl upgrade",
+			"Also the processes that serve disks", "vcnctl upgrade --targets"),
+		Args: app.ExactArgs(0, "no arguments"),
+		RunE: a.Run(func(ctx context.Context, _ []string) error {
+			if timeout <= 0 {
+				return app.Usage("a flag's value is not right", "", api.FieldError{Field: "--timeout", Value: timeout.String(), Want: "a time above 0, such as 5m"})
+			}
+			return a.WithClient(ctx, func(c *client.Client) error { return upgrade(ctx, a, c, targets, dryRun, timeout) })
+		}),
+	}
+	c.Flags().BoolVar(&dryRun, "dry-run", false, "show the steps, and restart nothing")
+	c.Flags().BoolVar(&targets, "targets", false, "restart the processes that serve disks too")
+	c.Flags().DurationVar(&timeout, "timeout", 5*time.Minute, "longest time until a host is well again")
+	return c
+}
+
+// upgradeSteps returns what is to restart, in order: hosts outside the Raft group first and the
+// leader last, then the processes that serve disks. version is that of vcnctl: the first release
+// does not say what is installed.
+func upgradeSteps(hosts []api.Host, version string, targets bool) []upgradeStep {
+	rank := func(h api.Host) int { return slices.Index([]string{"follower", "spare", "voter", "leader"}, h.Raft) }
+	hosts = slices.SortedFunc(slices.Values(hosts), func(a, b api.Host) int { return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(a.Name, b.Name)) })
+	var daemons, disks []upgradeStep
+	for _, h := range hosts {
+		if h.Status != "alive" {
+			continue
+		}
+		s := upgradeStep{Host: h.Name, Raft: h.Raft, From: h.Version, To: h.Newer, before: h}
+		if h.Newer == "" && h.Started == nil && h.Version != version {
+			s.To, s.ByHand = version, true
+		}
+		if s.To != "" {
+			daemons = append(daemons, s)
+		}
+		if targets && h.NewerForTarget != "" {
+			disks = append(disks, upgradeStep{Host: h.Name, Raft: h.Raft, Target: true, From: "older", To: h.NewerForTarget, before: h})
+		}
+	}
+	return append(daemons, disks...)
+}
+
+func upgrade(ctx context.Context, a *app.App, c *client.Client, targets, dryRun bool, timeout time.Duration) error {
+	hosts, err := c.ListHosts(ctx)
+	if err != nil {
+		return err
+	}
+	steps := upgradeSteps(hosts, a.Version, targets)
+	if dryRun {
+		if len(steps) == 0 {
+			upgradeNotes(a, hosts, 0, targets)
+		}
+		return showUpgrade(a, steps)
+	}
+	var done []upgradeStep
+	for len(steps) > 0 {
+		s := steps[0]
+		a.Note("%s: restarting %s, %s → %s (%d to go)", s.Host, s.process(), s.From, s.To, len(steps))
+		began := a.Now()
+		if err := upgradeOne(ctx, a, c, &s, timeout); err != nil {
+			return upgradeStopped(ctx, a, s, targets, err)
+		}
+		a.Note("%s: well again after %s", s.Host, app.Span(a.Now().Sub(began)))
+		s.Done = true
+		done = append(done, s)
+		if hosts, err = hostsAgain(ctx, a, c, hosts, min(timeout, rejoinMax)); err != nil {
+			return err
+		}
+		steps = upgradeSteps(hosts, a.Version, targets) // another host may lead now
+	}
+	upgradeNotes(a, hosts, len(done), targets)
+	return showUpgrade(a, done)
+}
+
+// hostsAgain lists the hosts after a restart. It waits a while for those that were alive before: the restarted host
+// may lead now, and know nothing of them yet.
+func hostsAgain(ctx context.Context, a *app.App, c *client.Client, before []api.Host, wait time.Duration) ([]api.Host, error) {
+	alive := map[string]bool{}
+	for _, h := range before {
+		alive[h.ID] = h.Status == "alive"
+	}
+	missing := func(h api.Host) bool { return alive[h.ID] && h.Status != "alive" }
+	limited, cancel := context.WithTimeout(ctx, wait)
+	defer cancel()
+	for {
+		hosts, err := c.ListHosts(ctx)
+		if err != nil || !slices.ContainsFunc(hosts, missing) || !pause.For(limited, a.PollEvery) {
+			return hosts, cmp.Or(err, context.Cause(ctx))
+		}
+	}
+}
+
+func showUpgrade(a *app.App, steps []upgradeStep) error {
+	if len(steps) == 0 && a.Flags.Output == app.OutputTable {
+		return nil
+	}
+	return app.PrintList(a, steps, []string{"HOST", "RAFT", "RESTARTS", "FROM", "TO", "BY"}, func(s upgradeStep) []string {
+		by := "vcnctl"
+		if s.ByHand {
+			by = "hand"
+		}
+		return []string{s.Host, s.Raft, s.process(), s.From, s.To, by}
+	})
+}
+
+// upgradeNotes says what is left to do.
+func upgradeNotes(a *app.App, hosts []api.Host, done int, targets bool) {
+	if done == 0 {
+		a.Note("nothing to restart: each host runs the program that is installed on it (hosts notice a new one within seconds)")
+	}
+	old := 0
+	for _, h := range hosts {
+		switch {
+		case h.Status != "alive":
+			a.Note("%s is away; it runs the program that is installed there when it starts", h.Name)
+		case h.NewerForTarget != "":
+			old++
+		}
+	}
+	if old > 0 && !targets {
+		a.Note("on %s the process that serves disks goes on with the old program. To restart them too, with a short pause for guests: vcnctl upgrade --targets", app.Counted(old, "host"))
+	}
+}
+
+// upgradeOne restarts one process and waits until its host is well. It goes on asking while the host
+// or another one is away for a moment.
+func upgradeOne(ctx context.Context, a *app.App, c *client.Client, s *upgradeStep, timeout time.Duration) error {
+	if s.ByHand {
+		a.Note("%s runs %s, which cannot restart itself. Install the new package there, and run on it: systemctl restart %s", s.Host, s.From, s.process())
+	}
+	limited, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	asked, seen := s.ByHand, ""
+	for {
+		hosts, err := c.ListHosts(limited)
+		i := slices.IndexFunc(hosts, func(h api.Host) bool { return h.ID == s.before.ID })
+		switch {
+		case err != nil:
+			seen = cmp.Or(seen, err.Error())
+		case i >= 0 && s.well(hosts, i):
+			return nil
+		case i >= 0:
+			seen = fmt.Sprintf("it is %s and runs %s", hosts[i].Status, hosts[i].Version)
+		}
+		if !asked {
+			req := api.RestartRequest{Target: s.Target}
+			if s.before.Started != nil && !s.Target {
+				req.Started = s.before.Started.Format(time.RFC3339Nano)
+			}
+			err := c.RestartHost(limited, s.before.ID, req)
+			var p *api.Problem
+			if errors.As(err, &p) && p.Status < http.StatusInternalServerError {
+				return err
+			}
+			if asked = err == nil; !asked && limited.Err() == nil {
+				seen = err.Error()
+			}
+		}
+		if !pause.For(limited, a.PollEvery) {
+			break
+		}
+	}
+	if ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
+	return &api.Problem{Status: http.StatusConflict, Code: api.CodeConflict, Detail: fmt.Sprintf("%s is not well %s after its restart: %s", s.Host, app.Span(timeout), seen)}
+}
+
+// well reports whether a host of the list has come back with the new program.
+func (s *upgradeStep) well(hosts []api.Host, i int) bool {
+	h := hosts[i]
+	tells := slices.ContainsFunc(hosts, func(h api.Host) bool { return h.Started != nil })
+	switch {
+	case h.Status != "alive":
+		return false
+	case s.Target:
+		return h.NewerForTarget == "" && h.Ready
+	case !tells: // a leader of the first release answers: it knows only the version
+		return s.ByHand && h.Version == s.To
+	case h.Started == nil:
+		return false
+	}
+	return h.Ready && h.Newer == "" && (s.before.Started == nil || h.Started.After(*s.before.Started))
+}
+
+// upgradeStopped says how to go on, or back.
+func upgradeStopped(ctx context.Context, a *app.App, s upgradeStep, targets bool, err error) error {
+	again := "vcnctl upgrade"
+	if targets {
+		again += " --targets"
+	}
+	if ctx.Err() != nil {
+		a.Note("%s comes back by itself, and the other hosts go on as they are; to go on: %s", s.Host, again)
+		return err
+	}
+	p := a.ProblemOf(err)
+	p.Next = fmt.Sprintf(`The other hosts go on as they are. See on %s: journalctl -u %s
+To go back, install the old package there and run: systemctl restart %s
+To go on when it is mended: %s`, s.Host, s.process(), s.process(), again)
+	var told *api.Problem
+	if errors.As(err, &told) && told.Next != "" {
+		p.Next = told.Next + "\n" + p.Next
+	}
+	return p
+}
+
+// versionOf tells what a host runs, and what it would run after a restart.
+func versionOf(h api.Host) string {
+	if h.Newer == "" {
+		return h.Version
+	}
+	return h.Version + " (installed: " + h.Newer + ")"
+}

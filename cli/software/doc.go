@@ -1,0 +1,2 @@
+// Package software has the commands for rolls, packages and images.
+package software

@@ -1,0 +1,2 @@
+// Package volume has the commands for data volumes, their snapshots and backups, and stores.
+package volume

@@ -1,0 +1,190 @@
+package volume
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"vcn/api"
+	"vcn/api/client"
+	"vcn/cli/app"
+	"vcn/internal/copies"
+)
+
+// keepValue is the flag for how many copies stay. It refuses 0, which the API reads as "not given".
+type keepValue int
+
+func (k *keepValue) String() string { return strconv.Itoa(int(*k)) }
+func (k *keepValue) Type() string   { return "int" }
+func (k *keepValue) Set(s string) error {
+	n, err := strconv.Atoi(s)
+	if err != nil || n < 1 || n > api.ScheduleKeepMax {
+		return api.FieldError{Value: s, Want: fmt.Sprintf("1 to %d", api.ScheduleKeepMax)}
+	}
+	*k = keepValue(n)
+	return nil
+}
+
+func scheduleFlags(fl *pflag.FlagSet, s *api.Schedule, every, keep, what string) {
+	fl.StringVar(&s.Every, every, "", "make "+what+" at this interval, 15m-1y, such as 1d; the value never ends the schedule")
+	fl.Var((*keepValue)(&s.Keep), keep, fmt.Sprintf("how many of these stay (default: as before, or %d)", api.ScheduleKeepDefault))
+}
+
+// orSchedule lets a command that makes one copy change the schedule instead, if --every or --keep is given.
+func orSchedule(a *app.App, c *cobra.Command, kind copies.Kind) {
+	var given api.Schedule
+	var yes bool
+	scheduleFlags(c.Flags(), &given, "every", "keep", string(kind))
+	c.Flags().BoolVar(&yes, "yes", false, "do not ask before a lower --keep deletes "+string(kind))
+	once := c.RunE
+	c.RunE = func(cmd *cobra.Command, args []string) error {
+		if given == (api.Schedule{}) {
+			return once(cmd, args)
+		}
+		return a.Run(func(ctx context.Context, args []string) error {
+			return changeSchedule(ctx, a, args[0], c.Flag("project").Value.String(), kind, &given, yes)
+		})(cmd, args)
+	}
+}
+
+func scheduleChange(kind copies.Kind, s *api.Schedule) api.VolumeChange {
+	to := &api.VolumeSchedule{Every: s.Every, Keep: s.Keep}
+	if kind == copies.Snapshots {
+		return api.VolumeChange{Snapshots: to}
+	}
+	return api.VolumeChange{Backups: to}
+}
+
+func changeSchedule(ctx context.Context, a *app.App, ref, project string, kind copies.Kind, given *api.Schedule, yes bool) error {
+	if err := app.UsageIf("the change is not right", volumeFields(scheduleChange(kind, given).Validate())); err != nil {
+		return err
+	}
+	v, err := app.Ask(ctx, a, "the data volume", func(c *client.Client) (api.Volume, error) { return c.Volume(ctx, ref, project) })
+	if cluster, homes := api.HomesOf(ref); homes && app.IsNotFound(err) {
+		return scheduleHomes(ctx, a, api.Spec{Name: cluster, Project: project}, kind, given, err)
+	} else if err != nil {
+		return err
+	}
+	whole := cmp.Or(given.Over(kind.Schedule(v)), given) // hosts of earlier releases want both fields
+	if whole.Every == "" {
+		return app.Usage(fmt.Sprintf("%s has no schedule of %s", v.Name, kind), "--keep is part of one: add --every, such as --every 1d")
+	}
+	warning, err := app.Ask(ctx, a, "the "+string(kind), func(c *client.Client) (string, error) { return surplusWarning(ctx, c, v, kind, given), nil })
+	if warning != "" && !yes && a.AtTerminal() {
+		err = a.Confirm(ctx, "Change the schedule? Then "+warning+".", "the schedule was not changed")
+	} else if warning != "" {
+		a.Note("%s", warning)
+	}
+	if err == nil {
+		v, err = app.Ask(ctx, a, "the change", func(c *client.Client) (api.Volume, error) {
+			return c.ChangeVolume(ctx, v.ID, "", scheduleChange(kind, whole))
+		})
+	}
+	if err != nil {
+		return err
+	}
+	return a.Print(v, func() { showVolume(a, v) })
+}
+
+// surplusWarning says how many copies the change of a schedule deletes. It is empty if none go.
+func surplusWarning(ctx context.Context, c *client.Client, v api.Volume, kind copies.Kind, change *api.Schedule) string {
+	n, err := kind.Surplus(ctx, c, v, change)
+	count := strconv.Itoa(n)
+	if err != nil {
+		count = "an unknown number"
+	} else if n == 0 {
+		return ""
+	}
+	return fmt.Sprintf("the schedule deletes %s of the %s of %s, and keeps the latest %d", count, kind, app.Printable(v.Name), change.Over(kind.Schedule(v)).Keep)
+}
+
+// scheduleHomes puts a schedule into the specification of a cluster whose homes have no disk yet.
+func scheduleHomes(ctx context.Context, a *app.App, cluster api.Spec, kind copies.Kind, s *api.Schedule, noDisk error) error {
+	ch := api.Change{HomeBackups: s}
+	if kind == copies.Snapshots {
+		ch = api.Change{HomeSnapshots: s}
+	}
+	r, err := app.Ask(ctx, a, "the change", func(c *client.Client) (api.Reservation, error) {
+		r, ok, err := app.ReservationNamed(ctx, c, cluster)
+		if !ok {
+			return r, cmp.Or(err, noDisk)
+		}
+		return c.Change(ctx, r.ID, ch, "")
+	})
+	if err != nil {
+		return err
+	}
+	return a.Print(r, func() { a.Pairs("Name", r.Name, "Homes", HomesText(r)) })
+}
+
+// HomeSchedules are the flags of reserve and change for copies of the homes.
+type HomeSchedules struct{ snapshots, backups api.Schedule }
+
+var HomeScheduleFlags = []string{"home-snapshots", "home-snapshots-keep", "home-backups", "home-backups-keep"}
+
+func (f *HomeSchedules) Register(fl *pflag.FlagSet) {
+	scheduleFlags(fl, &f.snapshots, "home-snapshots", "home-snapshots-keep", "snapshots of the homes")
+	scheduleFlags(fl, &f.backups, "home-backups", "home-backups-keep", "backups of the homes")
+}
+
+// Given returns nil for a schedule that no flag names.
+func (f HomeSchedules) Given() (snapshots, backups *api.Schedule) {
+	if f.snapshots != (api.Schedule{}) {
+		snapshots = &f.snapshots
+	}
+	if f.backups != (api.Schedule{}) {
+		backups = &f.backups
+	}
+	return snapshots, backups
+}
+
+// ScheduleArgs returns the flags for a schedule of the homes.
+func ScheduleArgs(flag string, s *api.Schedule) (out []string) {
+	if s != nil && s.Every != "" {
+		out = append(out, flag+" "+s.Every)
+	}
+	if s != nil && s.Keep != 0 {
+		out = append(out, flag+"-keep "+strconv.Itoa(s.Keep))
+	}
+	return out
+}
+
+// WarnOfSurplus says how many copies of the homes a change deletes.
+func WarnOfSurplus(ctx context.Context, a *app.App, c *client.Client, r api.Reservation, ch api.Change) {
+	if ch.HomeSnapshots == nil && ch.HomeBackups == nil {
+		return
+	}
+	v, err := c.Volume(ctx, cmp.Or(r.Spec.HomeVolume(), api.HomesName(r.Name)), r.Project)
+	if err != nil { // homes without a disk have no copies
+		return
+	}
+	if text := joinNotes(surplusWarning(ctx, c, v, copies.Snapshots, ch.HomeSnapshots), surplusWarning(ctx, c, v, copies.Backups, ch.HomeBackups)); text != "" {
+		a.Note("with this change %s", text)
+	}
+}
+
+// HomesText says how large the homes are, and what holds for them.
+func HomesText(r api.Reservation) string {
+	var parts []string
+	if r.HomeDisk > 0 {
+		parts = append(parts, r.HomeDisk.Short())
+	}
+	if q := r.Spec.HomeQuota; q > 0 {
+		parts = append(parts, "at most "+q.Short()+" for each account")
+	}
+	if name := r.Spec.KeptHomes(); name != "" {
+		parts = append(parts, "kept as the data volume "+name)
+	}
+	if s := r.Spec.HomeSnapshots.Over(nil); s != nil {
+		parts = append(parts, fmt.Sprintf("a snapshot every %s (%d stay)", s.Every, s.Keep))
+	}
+	if s := r.Spec.HomeBackups.Over(nil); s != nil {
+		parts = append(parts, fmt.Sprintf("a backup every %s (%d stay)", s.Every, s.Keep))
+	}
+	return strings.Join(parts, ", ")
+}

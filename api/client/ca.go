@@ -9,9 +9,7 @@ import (
 
 // CA returns the certificate authority of the hosts, and how far its replacement is.
 func (c *Client) CA(ctx context.Context) (api.CA, error) {
-	var ca api.CA
-	_, err := c.get(ctx, api.PathCA, nil, &ca)
-	return ca, err
+	return get[api.CA](ctx, c, api.PathCA, nil)
 }
 
 // RotateCA begins to replace the CA and the key of the gossip. That is done when CA has no phase any more.
@@ -21,7 +19,5 @@ func (c *Client) RotateCA(ctx context.Context) (api.CA, error) { return c.change
 func (c *Client) RetireCA(ctx context.Context) (api.CA, error) { return c.changeCA(ctx, "/retire") }
 
 func (c *Client) changeCA(ctx context.Context, verb string) (api.CA, error) {
-	var ca api.CA
-	_, err := c.do(ctx, call{method: http.MethodPost, path: api.PathCA + verb, out: &ca})
-	return ca, err
+	return ask[api.CA](ctx, c, call{method: http.MethodPost, path: api.PathCA + verb})
 }

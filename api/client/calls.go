@@ -13,33 +13,16 @@ import (
 // WaitMax bounds what a long poll asks the server to wait.
 const WaitMax = 5 * time.Minute
 
-func (c *Client) get(ctx context.Context, path string, query url.Values, out any) (http.Header, error) {
-	return c.do(ctx, call{method: http.MethodGet, path: path, query: query, repeatable: true, out: out})
-}
-
-func list[T any](ctx context.Context, c *Client, path string, query url.Values) ([]T, error) {
-	var l api.List[T]
-	_, err := c.get(ctx, path, query, &l)
-	return l.Items, err
-}
-
 // Reserve books a specification. key is the idempotency key; empty makes a new
 // one. Give the same key to repeat a call that was interrupted.
 func (c *Client) Reserve(ctx context.Context, s api.Spec, key string) (api.Reservation, error) {
-	if key == "" {
-		key = NewKey()
-	}
-	var r api.Reservation
-	_, err := c.do(ctx, call{method: http.MethodPost, path: api.PathReservations, body: s, key: key, repeatable: true, out: &r})
-	return r, err
+	return ask[api.Reservation](ctx, c, call{method: http.MethodPost, path: api.PathReservations, body: s, key: keyOr(key), repeatable: true})
 }
 
 // DryRun answers what Reserve would book, and books nothing.
 func (c *Client) DryRun(ctx context.Context, s api.Spec) (api.Plan, error) {
-	var p api.Plan
-	_, err := c.do(ctx, call{method: http.MethodPost, path: api.PathReservations, query: url.Values{"dryRun": {"true"}},
-		body: s, repeatable: true, out: &p})
-	return p, err
+	return ask[api.Plan](ctx, c, call{method: http.MethodPost, path: api.PathReservations, query: url.Values{"dryRun": {"true"}},
+		body: s, repeatable: true})
 }
 
 // Reservations lists the live ones, of one project if it is not empty; all
@@ -59,29 +42,12 @@ type Find struct {
 }
 
 func (f Find) query() url.Values {
-	q := url.Values{}
-	if f.Project != "" {
-		q.Set("project", f.Project)
-	}
-	if f.Search != "" {
-		q.Set("search", f.Search)
-	}
-	if f.All {
-		q.Set("all", "true")
-	}
-	if f.Brief {
-		q.Set("brief", "true")
-	}
-	if f.Limit > 0 {
-		q.Set("limit", strconv.Itoa(f.Limit))
-	}
-	return q
+	return given(params{"project": f.Project, "search": f.Search, "all": flag(f.All), "brief": flag(f.Brief), "limit": number(max(f.Limit, 0))})
 }
 
 // FindReservations lists reservations, and says how many there are beyond the limit.
 func (c *Client) FindReservations(ctx context.Context, f Find) (found []api.Reservation, total int, err error) {
-	var l api.List[api.Reservation]
-	_, err = c.get(ctx, api.PathReservations, f.query(), &l)
+	l, err := get[api.List[api.Reservation]](ctx, c, api.PathReservations, f.query())
 	return l.Items, max(l.Total, len(l.Items)), err
 }
 
@@ -119,20 +85,16 @@ func indexOf(h http.Header) uint64 {
 
 // Release ends a reservation early.
 func (c *Client) Release(ctx context.Context, ref string) (api.Reservation, error) {
-	var r api.Reservation
-	_, err := c.do(ctx, call{method: http.MethodDelete, path: api.PathReservations + "/" + url.PathEscape(ref),
-		repeatable: true, out: &r})
-	return r, err
+	return ask[api.Reservation](ctx, c, call{method: http.MethodDelete, path: api.PathReservations + "/" + url.PathEscape(ref),
+		repeatable: true})
 }
 
 // Events lists events after an index, of one reservation if ref is not empty.
 // With wait > 0 the server holds the answer until there is one.
 func (c *Client) Events(ctx context.Context, ref string, after uint64, wait time.Duration) (api.EventList, error) {
-	var l api.EventList
-	k := call{method: http.MethodGet, path: eventsPath(ref), repeatable: true, out: &l}
+	k := call{method: http.MethodGet, path: eventsPath(ref), repeatable: true}
 	k.longPoll("after", after, wait)
-	_, err := c.do(ctx, k)
-	return l, err
+	return ask[api.EventList](ctx, c, k)
 }
 
 // LastEvents returns the latest events whose kind begins with kind, oldest first, of one
@@ -152,19 +114,8 @@ type EventFilter struct {
 
 // FindEvents is LastEvents with more to choose by.
 func (c *Client) FindEvents(ctx context.Context, f EventFilter) (api.EventList, error) {
-	query := url.Values{"last": {strconv.Itoa(f.Last)}}
-	if f.Kind != "" {
-		query.Set("kind", f.Kind)
-	}
-	if f.Host != "" {
-		query.Set("host", f.Host)
-	}
-	if f.Failures {
-		query.Set("failures", "true")
-	}
-	var l api.EventList
-	_, err := c.get(ctx, eventsPath(f.Reservation), query, &l)
-	return l, err
+	query := given(params{"last": strconv.Itoa(f.Last), "kind": f.Kind, "host": f.Host, "failures": flag(f.Failures)})
+	return get[api.EventList](ctx, c, eventsPath(f.Reservation), query)
 }
 
 func eventsPath(ref string) string {
@@ -176,9 +127,7 @@ func eventsPath(ref string) string {
 
 // Status is the cluster of hosts at a glance.
 func (c *Client) Status(ctx context.Context) (api.Status, error) {
-	var s api.Status
-	_, err := c.get(ctx, api.PathStatus, nil, &s)
-	return s, err
+	return get[api.Status](ctx, c, api.PathStatus, nil)
 }
 
 // ListHosts lists the hosts of the cluster.
@@ -198,9 +147,7 @@ func (c *Client) ListImages(ctx context.Context) ([]api.Image, error) {
 
 // BuildImages asks that images exist and answers those, built or not.
 func (c *Client) BuildImages(ctx context.Context, r api.ImageRequest) ([]api.Image, error) {
-	var l api.List[api.Image]
-	_, err := c.do(ctx, call{method: http.MethodPost, path: api.PathImages, body: r, key: NewKey(), repeatable: true, out: &l})
-	return l.Items, err
+	return askList[api.Image](ctx, c, call{method: http.MethodPost, path: api.PathImages, body: r, key: NewKey(), repeatable: true})
 }
 
 // ListRolls lists the rolls that may be asked for.
@@ -210,29 +157,22 @@ func (c *Client) ListRolls(ctx context.Context) ([]api.Roll, error) {
 
 // Roll returns one roll, by name or name@version, with what it brings.
 func (c *Client) Roll(ctx context.Context, ref string) (api.Roll, error) {
-	var r api.Roll
-	_, err := c.do(ctx, call{method: http.MethodGet, path: api.PathRolls + "/" + url.PathEscape(ref), repeatable: true, out: &r})
-	return r, err
+	return get[api.Roll](ctx, c, api.PathRolls+"/"+url.PathEscape(ref), nil)
 }
 
 // AddRoll adds a roll, of which archive has the files. An operator's is for everybody, a project's for that project.
 func (c *Client) AddRoll(ctx context.Context, archive []byte) (api.Roll, error) {
-	var r api.Roll
-	_, err := c.do(ctx, call{method: http.MethodPost, path: api.PathRolls, body: archive, repeatable: true, out: &r})
-	return r, err
+	return ask[api.Roll](ctx, c, call{method: http.MethodPost, path: api.PathRolls, body: archive, repeatable: true})
 }
 
 // CheckRoll checks the packages of a roll, of which archive has the files, and adds nothing.
 func (c *Client) CheckRoll(ctx context.Context, archive []byte) (api.Roll, error) {
-	var r api.Roll
-	_, err := c.do(ctx, call{method: http.MethodPost, path: api.PathRollChecks, body: archive, repeatable: true, out: &r})
-	return r, err
+	return ask[api.Roll](ctx, c, call{method: http.MethodPost, path: api.PathRollChecks, body: archive, repeatable: true})
 }
 
 // RemoveRoll removes an added roll, by name@version. A project's token removes those of the project.
 func (c *Client) RemoveRoll(ctx context.Context, ref string) error {
-	_, err := c.do(ctx, call{method: http.MethodDelete, path: api.PathRolls + "/" + url.PathEscape(ref), repeatable: true})
-	return err
+	return c.tell(ctx, call{method: http.MethodDelete, path: api.PathRolls + "/" + url.PathEscape(ref), repeatable: true})
 }
 
 // SearchPackages finds Debian packages that a specification may ask for, best first.
@@ -242,10 +182,7 @@ func (c *Client) SearchPackages(ctx context.Context, words string) ([]api.Packag
 
 // SearchPackagesOf does so for an operating system. The empty one is the default of new clusters.
 func (c *Client) SearchPackagesOf(ctx context.Context, os, words string) ([]api.Package, error) {
-	query := url.Values{"search": {words}}
-	if os != "" {
-		query.Set("os", os)
-	}
+	query := given(params{"search": words, "os": os})
 	return list[api.Package](ctx, c, api.PathPackages, query)
 }
 
@@ -256,9 +193,7 @@ func (c *Client) ListTokens(ctx context.Context) ([]api.Token, error) {
 
 // OwnToken returns the token that asks, without its secret.
 func (c *Client) OwnToken(ctx context.Context) (api.Token, error) {
-	var out api.Token
-	_, err := c.get(ctx, api.PathTokens+"/self", nil, &out)
-	return out, err
+	return get[api.Token](ctx, c, api.PathTokens+"/self", nil)
 }
 
 // LoginLink makes a link that lets a browser in with this token, once. It returns its
@@ -274,34 +209,26 @@ func (c *Client) LoginLink(ctx context.Context) (string, time.Time, error) {
 // CreateToken makes a token; its Secret is shown this once. It is not repeated
 // once it may have been taken, as a second token would be left over.
 func (c *Client) CreateToken(ctx context.Context, r api.TokenRequest) (api.Token, error) {
-	var t api.Token
-	_, err := c.do(ctx, call{method: http.MethodPost, path: api.PathTokens, body: r, key: NewKey(), out: &t})
-	return t, err
+	return ask[api.Token](ctx, c, call{method: http.MethodPost, path: api.PathTokens, body: r, key: NewKey()})
 }
 
 // RevokeToken makes a token worthless.
 func (c *Client) RevokeToken(ctx context.Context, id string) error {
-	_, err := c.do(ctx, call{method: http.MethodDelete, path: api.PathTokens + "/" + url.PathEscape(id), repeatable: true})
-	return err
+	return c.tell(ctx, call{method: http.MethodDelete, path: api.PathTokens + "/" + url.PathEscape(id), repeatable: true})
 }
 
 // Join makes a host a member; the client's token must be a join token. The
 // answer is the same for a repeated request but for a new certificate.
 func (c *Client) Join(ctx context.Context, r api.JoinRequest) (api.JoinResponse, error) {
-	var j api.JoinResponse
-	_, err := c.do(ctx, call{method: http.MethodPost, path: api.PathJoin, body: r, key: NewKey(), repeatable: true, out: &j})
-	return j, err
+	return ask[api.JoinResponse](ctx, c, call{method: http.MethodPost, path: api.PathJoin, body: r, key: NewKey(), repeatable: true})
 }
 
 // Health asks whether a host can serve; an error says why not.
 func (c *Client) Health(ctx context.Context) (string, error) {
-	var text string
-	_, err := c.do(ctx, call{method: http.MethodGet, path: api.PathHealth, repeatable: true, out: &text})
-	return text, err
+	return get[string](ctx, c, api.PathHealth, nil)
 }
 
 // RestartHost restarts the daemon of a host, or the process that serves its disks.
 func (c *Client) RestartHost(ctx context.Context, host string, r api.RestartRequest) error {
-	_, err := c.do(ctx, call{method: http.MethodPost, path: api.PathHosts + "/" + url.PathEscape(host) + "/restart", body: r})
-	return err
+	return c.tell(ctx, call{method: http.MethodPost, path: api.PathHosts + "/" + url.PathEscape(host) + "/restart", body: r})
 }

@@ -11,29 +11,28 @@ import (
 // FindCourses lists series, and reservations outside any series, the most urgent first. It also says
 // how many there are beyond the limit.
 func (c *Client) FindCourses(ctx context.Context, f Find) (found []api.Course, total int, err error) {
-	var l api.List[api.Course]
-	_, err = c.get(ctx, api.PathCourses, f.query(), &l)
+	l, err := get[api.List[api.Course]](ctx, c, api.PathCourses, f.query())
 	return l.Items, max(l.Total, len(l.Items)), err
 }
 
 // Course gets a course by the id or the name of its series, or of one of its reservations.
 func (c *Client) Course(ctx context.Context, ref string) (api.Course, error) {
-	var out api.Course
-	_, err := c.get(ctx, api.PathCourses+"/"+url.PathEscape(ref), nil, &out)
-	return out, err
+	return get[api.Course](ctx, c, api.PathCourses+"/"+url.PathEscape(ref), nil)
 }
 
 // ChangeSeriesFrom changes one date of a series and all that follow, also a date that runs. If one
 // of them refuses, none is changed. from is the id or the name of a date, a day such as 2030-12-02,
 // or [api.FromNow]. With dryRun it says which dates could be changed.
 func (c *Client) ChangeSeriesFrom(ctx context.Context, id, from string, ch api.Change, dryRun bool) (api.SeriesResult, error) {
-	var r api.SeriesResult
-	k := call{method: http.MethodPatch, path: api.PathSeries + "/" + url.PathEscape(id), query: url.Values{"from": {from}}, body: ch, repeatable: true, out: &r}
+	return c.changeSeries(ctx, id, url.Values{"from": {from}}, ch, dryRun)
+}
+
+func (c *Client) changeSeries(ctx context.Context, id string, query url.Values, ch api.Change, dryRun bool) (api.SeriesResult, error) {
+	k := call{method: http.MethodPatch, path: api.PathSeries + "/" + url.PathEscape(id), query: query, body: ch, repeatable: true}
 	if dryRun {
 		k.query.Set("dryRun", "true")
 	} else {
 		k.key = NewKey()
 	}
-	_, err := c.do(ctx, k)
-	return r, err
+	return ask[api.SeriesResult](ctx, c, k)
 }

@@ -10,16 +10,12 @@ import (
 
 // PurgeVolume deletes a data volume, so that it cannot be taken back.
 func (c *Client) PurgeVolume(ctx context.Context, ref, project string) (api.Volume, error) {
-	var v api.Volume
-	_, err := c.do(ctx, call{method: http.MethodDelete, path: volumePath(ref), query: url.Values{"project": {project}, "purge": {"true"}}, repeatable: true, out: &v})
-	return v, err
+	return ask[api.Volume](ctx, c, call{method: http.MethodDelete, path: volumePath(ref), query: url.Values{"project": {project}, "purge": {"true"}}, repeatable: true})
 }
 
 // ReleaseAndPurge ends a reservation, so that its homes cannot be taken back.
 func (c *Client) ReleaseAndPurge(ctx context.Context, ref string) (api.Reservation, error) {
-	var r api.Reservation
-	_, err := c.do(ctx, call{method: http.MethodDelete, path: reservationPath(ref, ""), query: url.Values{"purge": {"true"}}, repeatable: true, out: &r})
-	return r, err
+	return ask[api.Reservation](ctx, c, call{method: http.MethodDelete, path: reservationPath(ref, ""), query: url.Values{"purge": {"true"}}, repeatable: true})
 }
 
 // DeletedVolumes lists the data volumes and homes that can be taken back, the oldest deletion first.
@@ -29,23 +25,17 @@ func (c *Client) DeletedVolumes(ctx context.Context, project string) ([]api.Volu
 
 // DeletedVolume gets one of them by id or name. A name means the one that was deleted last.
 func (c *Client) DeletedVolume(ctx context.Context, ref, project string) (api.Volume, error) {
-	var v api.Volume
-	_, err := c.get(ctx, deletedPath(ref), ofProject(project), &v)
-	return v, err
+	return get[api.Volume](ctx, c, deletedPath(ref), ofProject(project))
 }
 
 // UndeleteVolume takes back the deleted volume with this id.
 func (c *Client) UndeleteVolume(ctx context.Context, id string, r api.VolumeUndelete) (api.Volume, error) {
-	var v api.Volume
-	_, err := c.do(ctx, call{method: http.MethodPost, path: deletedPath(id) + "/undelete", body: r, repeatable: true, out: &v})
-	return v, err
+	return ask[api.Volume](ctx, c, call{method: http.MethodPost, path: deletedPath(id) + "/undelete", body: r, repeatable: true})
 }
 
 // PurgeDeletedVolume removes the deleted volume with this id for good.
 func (c *Client) PurgeDeletedVolume(ctx context.Context, id string) (api.Volume, error) {
-	var v api.Volume
-	_, err := c.do(ctx, call{method: http.MethodDelete, path: deletedPath(id), repeatable: true, out: &v})
-	return v, err
+	return ask[api.Volume](ctx, c, call{method: http.MethodDelete, path: deletedPath(id), repeatable: true})
 }
 
 func deletedPath(ref string) string { return api.PathDeletedVolumes + "/" + url.PathEscape(ref) }
@@ -57,15 +47,12 @@ func (c *Client) UnknownVolumes(ctx context.Context) ([]api.UnknownVolume, error
 
 // AdoptVolume makes an unknown volume of a store a data volume.
 func (c *Client) AdoptVolume(ctx context.Context, host, id string, r api.VolumeAdopt) (api.Volume, error) {
-	var v api.Volume
-	_, err := c.do(ctx, call{method: http.MethodPost, path: unknownPath(host, id) + "/adopt", body: r, repeatable: true, out: &v})
-	return v, err
+	return ask[api.Volume](ctx, c, call{method: http.MethodPost, path: unknownPath(host, id) + "/adopt", body: r, repeatable: true})
 }
 
 // DiscardVolume removes an unknown volume of a store for good.
 func (c *Client) DiscardVolume(ctx context.Context, host, id string) error {
-	_, err := c.do(ctx, call{method: http.MethodDelete, path: unknownPath(host, id), repeatable: true})
-	return err
+	return c.tell(ctx, call{method: http.MethodDelete, path: unknownPath(host, id), repeatable: true})
 }
 
 func unknownPath(host, id string) string {

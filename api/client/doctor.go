@@ -14,7 +14,5 @@ func (c *Client) Findings(ctx context.Context) ([]api.Finding, error) {
 
 // Fix has done what can be done about findings, and returns those.
 func (c *Client) Fix(ctx context.Context) ([]api.Finding, error) {
-	var l api.List[api.Finding]
-	_, err := c.do(ctx, call{method: http.MethodPost, path: api.PathDoctor + "/fix", repeatable: true, out: &l})
-	return l.Items, err
+	return askList[api.Finding](ctx, c, call{method: http.MethodPost, path: api.PathDoctor + "/fix", repeatable: true})
 }

@@ -10,40 +10,29 @@ import (
 
 // Cordon keeps everything new away from a host, by its id or name.
 func (c *Client) Cordon(ctx context.Context, host string, r api.CordonRequest) (api.Host, error) {
-	return c.toHost(ctx, host, "cordon", r)
+	return ask[api.Host](ctx, c, call{method: http.MethodPost, path: hostPath(host) + "/cordon", body: r, repeatable: true})
 }
 
 // Uncordon lets a host take new clusters again.
 func (c *Client) Uncordon(ctx context.Context, host string, r api.UncordonRequest) (api.Host, error) {
-	return c.toHost(ctx, host, "uncordon", r)
+	return ask[api.Host](ctx, c, call{method: http.MethodPost, path: hostPath(host) + "/uncordon", body: r, repeatable: true})
 }
 
 // Forget removes a host for good, and returns what is lost with it. With dryRun it changes nothing.
 func (c *Client) Forget(ctx context.Context, host string, r api.ForgetRequest, dryRun bool) (api.HostLoss, error) {
-	var l api.HostLoss
-	q := url.Values{}
-	if dryRun {
-		q.Set("dryRun", "true")
-	}
-	_, err := c.do(ctx, call{method: http.MethodPost, path: hostPath(host) + "/forget", query: q, body: r, repeatable: true, out: &l})
-	return l, err
+	q := given(params{"dryRun": flag(dryRun)})
+	return ask[api.HostLoss](ctx, c, call{method: http.MethodPost, path: hostPath(host) + "/forget", query: q, body: r, repeatable: true})
 }
 
 // Maintain plans a maintenance of a host. With dryRun it only says what that would do.
 func (c *Client) Maintain(ctx context.Context, host string, r api.MaintenanceRequest, dryRun bool) (api.MaintenancePlan, error) {
-	var p api.MaintenancePlan
-	q := url.Values{}
-	if dryRun {
-		q.Set("dryRun", "true")
-	}
-	_, err := c.do(ctx, call{method: http.MethodPost, path: hostPath(host) + "/maintenance", query: q, body: r, out: &p})
-	return p, err
+	q := given(params{"dryRun": flag(dryRun)})
+	return ask[api.MaintenancePlan](ctx, c, call{method: http.MethodPost, path: hostPath(host) + "/maintenance", query: q, body: r})
 }
 
 // EndMaintenance takes a maintenance back, or ends it early.
 func (c *Client) EndMaintenance(ctx context.Context, host, id string) error {
-	_, err := c.do(ctx, call{method: http.MethodDelete, path: hostPath(host) + "/maintenance/" + url.PathEscape(id), repeatable: true})
-	return err
+	return c.tell(ctx, call{method: http.MethodDelete, path: hostPath(host) + "/maintenance/" + url.PathEscape(id), repeatable: true})
 }
 
 // Guests lists the nodes that a host carries, with what they have used.
@@ -53,28 +42,17 @@ func (c *Client) Guests(ctx context.Context, host string) ([]api.Guest, error) {
 
 // DrainOf returns what is on a host, and what a drain does to it.
 func (c *Client) DrainOf(ctx context.Context, host string) (api.Drain, error) {
-	var d api.Drain
-	_, err := c.get(ctx, hostPath(host)+"/drain", nil, &d)
-	return d, err
+	return get[api.Drain](ctx, c, hostPath(host)+"/drain", nil)
 }
 
 // Drain has the nodes of a host start on other hosts.
 func (c *Client) Drain(ctx context.Context, host string, r api.DrainRequest) (api.Drain, error) {
-	var d api.Drain
-	_, err := c.do(ctx, call{method: http.MethodPost, path: hostPath(host) + "/drain", body: r, repeatable: true, out: &d})
-	return d, err
+	return ask[api.Drain](ctx, c, call{method: http.MethodPost, path: hostPath(host) + "/drain", body: r, repeatable: true})
 }
 
 // EndDrain lets the nodes that are still on a host stay there.
 func (c *Client) EndDrain(ctx context.Context, host string) error {
-	_, err := c.do(ctx, call{method: http.MethodDelete, path: hostPath(host) + "/drain", repeatable: true})
-	return err
-}
-
-func (c *Client) toHost(ctx context.Context, host, what string, body any) (api.Host, error) {
-	var h api.Host
-	_, err := c.do(ctx, call{method: http.MethodPost, path: hostPath(host) + "/" + what, body: body, repeatable: true, out: &h})
-	return h, err
+	return c.tell(ctx, call{method: http.MethodDelete, path: hostPath(host) + "/drain", repeatable: true})
 }
 
 func hostPath(host string) string { return api.PathHosts + "/" + url.PathEscape(host) }

@@ -30,17 +30,10 @@ func (c *Client) ImportImage(ctx context.Context, r api.ImageImport, content io.
 // RemoveImage removes an imported image that no reservation needs.
 func (c *Client) RemoveImage(ctx context.Context, r api.ImageImport) error {
 	path, query := importedAt(r)
-	_, err := c.do(ctx, call{method: http.MethodDelete, path: path, query: query})
-	return err
+	return c.tell(ctx, call{method: http.MethodDelete, path: path, query: query})
 }
 
 func importedAt(r api.ImageImport) (path string, query url.Values) {
-	query = url.Values{}
-	if r.Project != "" {
-		query.Set("project", r.Project)
-	}
-	if r.All {
-		query.Set("all", "true")
-	}
+	query = given(params{"project": r.Project, "all": flag(r.All)})
 	return api.PathImported + "/" + url.PathEscape(r.Name), query
 }

@@ -10,31 +10,19 @@ import (
 
 // Ledger returns what the caller's projects have booked and used.
 func (c *Client) Ledger(ctx context.Context, q api.LedgerRequest) (api.LedgerReport, error) {
-	var out api.LedgerReport
-	_, err := c.get(ctx, api.PathLedger, ledgerQuery(q, ""), &out)
-	return out, err
+	return get[api.LedgerReport](ctx, c, api.PathLedger, ledgerQuery(q, ""))
 }
 
 // ExportLedger returns the same as a file. format is api.LedgerCSV or api.LedgerFOCUS.
 func (c *Client) ExportLedger(ctx context.Context, q api.LedgerRequest, format string) (string, error) {
-	var out string
-	_, err := c.get(ctx, api.PathLedgerExport, ledgerQuery(q, format), &out)
-	return out, err
+	return get[string](ctx, c, api.PathLedgerExport, ledgerQuery(q, format))
 }
 
 // Waste returns the booked, used and refused hours of all projects in the last weeks.
 func (c *Client) Waste(ctx context.Context, weeks int) (api.Waste, error) {
-	var out api.Waste
-	_, err := c.get(ctx, api.PathWaste, url.Values{"weeks": {strconv.Itoa(weeks)}}, &out)
-	return out, err
+	return get[api.Waste](ctx, c, api.PathWaste, url.Values{"weeks": {strconv.Itoa(weeks)}})
 }
 
 func ledgerQuery(q api.LedgerRequest, format string) url.Values {
-	values := url.Values{}
-	for name, value := range map[string]string{"from": q.From, "until": q.Until, "by": q.By, "project": q.Project, "format": format} {
-		if value != "" {
-			values.Set(name, value)
-		}
-	}
-	return values
+	return given(params{"from": q.From, "until": q.Until, "by": q.By, "project": q.Project, "format": format})
 }

@@ -10,17 +10,9 @@ import (
 	"vcn/api"
 )
 
-// ask makes a call that answers one T.
-func ask[T any](ctx context.Context, c *Client, k call) (T, error) {
-	var out T
-	k.out = &out
-	_, err := c.do(ctx, k)
-	return out, err
-}
-
 // LoginSite returns how people log in. Like the next five calls, it needs no token.
 func (c *Client) LoginSite(ctx context.Context) (api.LoginSite, error) {
-	return ask[api.LoginSite](ctx, c, call{method: http.MethodGet, path: api.PathLogin, repeatable: true})
+	return get[api.LoginSite](ctx, c, api.PathLogin, nil)
 }
 
 // BeginLogin returns where a browser logs in at the site's provider.
@@ -50,7 +42,7 @@ func (c *Client) AcceptInvitation(ctx context.Context, code string) (api.Token, 
 
 // Me returns the person whose session the token is.
 func (c *Client) Me(ctx context.Context) (api.Me, error) {
-	return ask[api.Me](ctx, c, call{method: http.MethodGet, path: api.PathMe, repeatable: true})
+	return get[api.Me](ctx, c, api.PathMe, nil)
 }
 
 // SetProfile replaces the person's account name and ssh keys.
@@ -60,17 +52,13 @@ func (c *Client) SetProfile(ctx context.Context, p api.Profile) (api.Me, error) 
 
 // LogOut ends this session, or all sessions of the person.
 func (c *Client) LogOut(ctx context.Context, all bool) error {
-	k := call{method: http.MethodDelete, path: api.PathMe + "/session", repeatable: true}
-	if all {
-		k.query = url.Values{"all": {"true"}}
-	}
-	_, err := c.do(ctx, k)
-	return err
+	q := given(params{"all": flag(all)})
+	return c.tell(ctx, call{method: http.MethodDelete, path: api.PathMe + "/session", query: q, repeatable: true})
 }
 
 // Device returns the program that waits for its login with a code.
 func (c *Client) Device(ctx context.Context, code string) (api.Device, error) {
-	return ask[api.Device](ctx, c, call{method: http.MethodGet, path: api.PathMe + "/devices/" + url.PathEscape(code), repeatable: true})
+	return get[api.Device](ctx, c, api.PathMe+"/devices/"+url.PathEscape(code), nil)
 }
 
 // ConfirmDevice logs that program in as the person.
@@ -99,8 +87,7 @@ func (c *Client) Invitations(ctx context.Context, project string) ([]api.Invitat
 
 // RevokeInvitation ends the link that was made for a name.
 func (c *Client) RevokeInvitation(ctx context.Context, project, name string) error {
-	_, err := c.do(ctx, call{method: http.MethodDelete, path: invitationsPath(project) + "/" + url.PathEscape(name), repeatable: true})
-	return err
+	return c.tell(ctx, call{method: http.MethodDelete, path: invitationsPath(project) + "/" + url.PathEscape(name), repeatable: true})
 }
 
 // orSystemRoots also takes a certificate that this machine trusts for the name that was dialled. A host

@@ -10,26 +10,17 @@ import (
 
 // Members returns everybody who has a role in a project.
 func (c *Client) Members(ctx context.Context, project string) ([]api.ProjectMember, error) {
-	var list api.List[api.ProjectMember]
-	_, err := c.get(ctx, projectPath(project)+"/members", nil, &list)
-	return list.Items, err
+	return list[api.ProjectMember](ctx, c, projectPath(project)+"/members", nil)
 }
 
 // SetMember adds a person to a project, or changes their role or budgets.
 func (c *Client) SetMember(ctx context.Context, project string, req api.MemberRequest) (api.ProjectMember, error) {
-	var m api.ProjectMember
-	_, err := c.do(ctx, call{method: http.MethodPost, path: projectPath(project) + "/members", body: req, repeatable: true, out: &m})
-	return m, err
+	return ask[api.ProjectMember](ctx, c, call{method: http.MethodPost, path: projectPath(project) + "/members", body: req, repeatable: true})
 }
 
 // RemoveMember removes a person from a project. who and issuer are as in api.MemberRequest. The
 // answer has the role that a rule still gives the person.
 func (c *Client) RemoveMember(ctx context.Context, project, who, issuer string) (api.ProjectMember, error) {
-	var m api.ProjectMember
-	q := url.Values{}
-	if issuer != "" {
-		q.Set("issuer", issuer)
-	}
-	_, err := c.do(ctx, call{method: http.MethodDelete, path: projectPath(project) + "/members/" + url.PathEscape(who), query: q, out: &m})
-	return m, err
+	q := given(params{"issuer": issuer})
+	return ask[api.ProjectMember](ctx, c, call{method: http.MethodDelete, path: projectPath(project) + "/members/" + url.PathEscape(who), query: q})
 }

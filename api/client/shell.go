@@ -60,21 +60,18 @@ func (s *Shell) Close() { s.terminal.Close() }
 // Folder lists a directory of the frontend, with the rights of an account. In all calls for files, a
 // relative path begins at the account's home.
 func (c *Client) Folder(ctx context.Context, ref, account, path string) (out api.Folder, err error) {
-	_, err = c.do(ctx, call{method: http.MethodGet, path: accountPath(ref, account, "/files"), query: url.Values{"path": {path}}, repeatable: true, wait: frontendWait, out: &out})
-	return out, err
+	return ask[api.Folder](ctx, c, call{method: http.MethodGet, path: accountPath(ref, account, "/files"), query: url.Values{"path": {path}}, repeatable: true, wait: frontendWait})
 }
 
 // MakeFolder makes one directory.
 func (c *Client) MakeFolder(ctx context.Context, ref, account, path string) error {
-	_, err := c.do(ctx, call{method: http.MethodPost, path: accountPath(ref, account, "/files"), query: url.Values{"path": {path}}, wait: frontendWait})
-	return err
+	return c.tell(ctx, call{method: http.MethodPost, path: accountPath(ref, account, "/files"), query: url.Values{"path": {path}}, wait: frontendWait})
 }
 
 // DeleteFile deletes a file, a link or an empty folder. With recursive it also deletes a folder with all in it.
 func (c *Client) DeleteFile(ctx context.Context, ref, account, path string, recursive bool) error {
-	_, err := c.do(ctx, call{method: http.MethodDelete, path: accountPath(ref, account, "/files"),
+	return c.tell(ctx, call{method: http.MethodDelete, path: accountPath(ref, account, "/files"),
 		query: url.Values{"path": {path}, "recursive": {strconv.FormatBool(recursive)}}, wait: frontendWait})
-	return err
 }
 
 // Download returns the content of a file, which the caller has to close. Reading fails if the transfer

@@ -22,7 +22,5 @@ func (c *Client) Snapshots(ctx context.Context) ([]api.SnapshotCopy, error) {
 
 // SetSnapshotKey has all snapshots sealed to a public key, that of a snapshot.Key.
 func (c *Client) SetSnapshotKey(ctx context.Context, k api.SnapshotKey) (api.SnapshotKey, error) {
-	var set api.SnapshotKey
-	_, err := c.do(ctx, call{method: http.MethodPut, path: api.PathSnapshotKey, body: k, repeatable: true, out: &set})
-	return set, err
+	return ask[api.SnapshotKey](ctx, c, call{method: http.MethodPut, path: api.PathSnapshotKey, body: k, repeatable: true})
 }

@@ -20,29 +20,21 @@ func (c *Client) Backups(ctx context.Context, project, volume string) ([]api.Bac
 
 // MoveVolume begins to move a data volume to another store.
 func (c *Client) MoveVolume(ctx context.Context, ref, project string, m api.VolumeMove) (api.Volume, error) {
-	var v api.Volume
-	_, err := c.do(ctx, call{method: http.MethodPost, path: volumePath(ref) + "/move", query: ofProject(project), body: m, repeatable: true, out: &v})
-	return v, err
+	return ask[api.Volume](ctx, c, call{method: http.MethodPost, path: volumePath(ref) + "/move", query: ofProject(project), body: m, repeatable: true})
 }
 
 // BackUpVolume begins a backup of a data volume, unless one is under way.
 func (c *Client) BackUpVolume(ctx context.Context, ref, project string) (api.Volume, error) {
-	var v api.Volume
-	_, err := c.do(ctx, call{method: http.MethodPost, path: volumePath(ref) + "/backup", query: ofProject(project), repeatable: true, out: &v})
-	return v, err
+	return ask[api.Volume](ctx, c, call{method: http.MethodPost, path: volumePath(ref) + "/backup", query: ofProject(project), repeatable: true})
 }
 
 // CancelTransfer gives up the move, snapshot, backup or restore of a data volume, if one is under way.
 func (c *Client) CancelTransfer(ctx context.Context, ref, project string) (api.Volume, error) {
-	var v api.Volume
-	_, err := c.do(ctx, call{method: http.MethodDelete, path: volumePath(ref) + "/transfer", query: ofProject(project), repeatable: true, out: &v})
-	return v, err
+	return ask[api.Volume](ctx, c, call{method: http.MethodDelete, path: volumePath(ref) + "/transfer", query: ofProject(project), repeatable: true})
 }
 
 // RestoreVolume begins to give a data volume the content of a backup or a snapshot. Once that is whole, the volume has
 // a new id, and its old content is a deleted volume.
 func (c *Client) RestoreVolume(ctx context.Context, ref, project string, r api.VolumeRestore) (api.Volume, error) {
-	var v api.Volume
-	_, err := c.do(ctx, call{method: http.MethodPost, path: volumePath(ref) + "/restore", query: ofProject(project), body: r, key: NewKey(), repeatable: true, out: &v})
-	return v, err
+	return ask[api.Volume](ctx, c, call{method: http.MethodPost, path: volumePath(ref) + "/restore", query: ofProject(project), body: r, key: NewKey(), repeatable: true})
 }

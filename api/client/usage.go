@@ -9,14 +9,10 @@ import (
 
 // Usage returns what the nodes of a running cluster have used so far.
 func (c *Client) Usage(ctx context.Context, ref string) (api.Usage, error) {
-	var out api.Usage
-	_, err := c.get(ctx, reservationPath(ref, "/usage"), nil, &out)
-	return out, err
+	return get[api.Usage](ctx, c, reservationPath(ref, "/usage"), nil)
 }
 
 // UsageWithHistory is Usage with the load of the last half hour. Hosts of earlier releases leave it out.
 func (c *Client) UsageWithHistory(ctx context.Context, ref string) (api.Usage, error) {
-	var out api.Usage
-	_, err := c.get(ctx, reservationPath(ref, "/usage"), url.Values{"history": {"true"}}, &out)
-	return out, err
+	return get[api.Usage](ctx, c, reservationPath(ref, "/usage"), url.Values{"history": {"true"}})
 }

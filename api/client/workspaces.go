@@ -10,24 +10,18 @@ import (
 
 // Workspaces lists the caller's own workspaces. The token of a link has one.
 func (c *Client) Workspaces(ctx context.Context) ([]api.Workspace, error) {
-	var out api.List[api.Workspace]
-	_, err := c.do(ctx, call{method: http.MethodGet, path: api.PathWorkspaces, repeatable: true, out: &out})
-	return out.Items, err
+	return list[api.Workspace](ctx, c, api.PathWorkspaces, nil)
 }
 
 // Workspace returns a workspace by its id.
 func (c *Client) Workspace(ctx context.Context, id string) (api.Workspace, error) {
-	var out api.Workspace
-	_, err := c.do(ctx, call{method: http.MethodGet, path: api.PathWorkspaces + "/" + url.PathEscape(id), repeatable: true, out: &out})
-	return out, err
+	return get[api.Workspace](ctx, c, api.PathWorkspaces+"/"+url.PathEscape(id), nil)
 }
 
 // SetWorkspaceKeys replaces the ssh keys of a workspace's account, on all its dates.
 func (c *Client) SetWorkspaceKeys(ctx context.Context, id string, r api.KeyRequest) (api.Workspace, error) {
-	var out api.Workspace
 	r.Keys = append([]string{}, r.Keys...) // no keys are an empty list, not null
-	_, err := c.do(ctx, call{method: http.MethodPut, path: api.PathWorkspaces + "/" + url.PathEscape(id) + "/keys", body: r, repeatable: true, out: &out})
-	return out, err
+	return ask[api.Workspace](ctx, c, call{method: http.MethodPut, path: api.PathWorkspaces + "/" + url.PathEscape(id) + "/keys", body: r, repeatable: true})
 }
 
 func linksPath(course string) string {
@@ -37,20 +31,15 @@ func linksPath(course string) string {
 // Links lists the accounts of a course with their personal links. course is the id or the name of
 // a series or a reservation.
 func (c *Client) Links(ctx context.Context, course string) (api.Links, error) {
-	var out api.Links
-	_, err := c.do(ctx, call{method: http.MethodGet, path: linksPath(course), repeatable: true, out: &out})
-	return out, err
+	return get[api.Links](ctx, c, linksPath(course), nil)
 }
 
 // MakeLinks makes, replaces or mails personal links, and returns all of the course.
 func (c *Client) MakeLinks(ctx context.Context, course string, r api.LinksRequest) (api.Links, error) {
-	var out api.Links
-	_, err := c.do(ctx, call{method: http.MethodPost, path: linksPath(course), body: r, repeatable: !r.Replace && !r.Mail, out: &out})
-	return out, err
+	return ask[api.Links](ctx, c, call{method: http.MethodPost, path: linksPath(course), body: r, repeatable: !r.Replace && !r.Mail})
 }
 
 // RevokeLink ends the personal link of an account. The account stays.
 func (c *Client) RevokeLink(ctx context.Context, course, account string) error {
-	_, err := c.do(ctx, call{method: http.MethodDelete, path: linksPath(course) + "/" + url.PathEscape(account), repeatable: true})
-	return err
+	return c.tell(ctx, call{method: http.MethodDelete, path: linksPath(course) + "/" + url.PathEscape(account), repeatable: true})
 }

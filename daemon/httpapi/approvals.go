@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/daemon/httpapi/present"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
@@ -45,16 +46,6 @@ func (s *Server) registerApprovals() {
 	addBody[api.Decision](s, repeats(always, operation("deny", http.MethodPost, one+"/deny", "Refuse a request for approval", "", 200, caller.ManageProjects, byName...)), s.decide(api.ApprovalDenied))
 }
 
-func showApproval(a *model.Approval) api.Approval {
-	out := api.Approval{ID: a.ID, Name: a.Offer.Name, Devices: a.Offer.Devices, Project: a.Project, State: a.State, By: a.By, Reason: a.Reason, Beyond: append([]string{}, a.Beyond...),
-		Start: a.Offer.Parts[0].Start, End: a.Offer.Parts[0].End, Workers: a.Offer.Workers, Shape: a.Offer.Shape, Held: a.Held,
-		Created: a.Created, Expires: a.Expires, DecidedBy: a.Decision.By, Answer: a.Decision.Reason, Reservation: a.Reservation}
-	if !a.Closed.IsZero() {
-		out.Closed = &a.Closed
-	}
-	return out
-}
-
 type listApprovalsIn struct {
 	Project string `query:"project" maxLength:"100" doc:"only those of this project"`
 }
@@ -69,7 +60,7 @@ func (s *Server) listApprovals(ctx context.Context, in *listApprovalsIn) (*listO
 	})
 	var out []api.Approval
 	for _, a := range rows {
-		out = append(out, showApproval(a))
+		out = append(out, present.Approval(a))
 	}
 	return listAt(v.Index(), out), nil
 }
@@ -82,7 +73,7 @@ func (s *Server) approvalAnswer(a model.Approval, err error) (*oneOf[api.Approva
 	if err != nil {
 		return nil, err
 	}
-	return &oneOf[api.Approval]{at(s.cfg.State.View().Index()), showApproval(&a)}, nil
+	return &oneOf[api.Approval]{at(s.cfg.State.View().Index()), present.Approval(&a)}, nil
 }
 
 func (s *Server) askApproval(ctx context.Context, in *keyedIn) (*oneOf[api.Approval], error) {

@@ -72,7 +72,7 @@ func (s *Server) appOf(who caller.Caller, ref FindIn, account, name string) (mod
 		return r, api.RollApp{}, err
 	}
 	var names []string
-	for _, a := range s.cfg.Control.Apps(r) {
+	for _, a := range s.source.Apps(r) {
 		switch allowed := user.Admin || !a.Admins; {
 		case a.Name == name && allowed:
 			return r, a, nil
@@ -84,14 +84,4 @@ func (s *Server) appOf(who caller.Caller, ref FindIn, account, name string) (mod
 	}
 	return r, api.RollApp{}, newProblem(http.StatusNotFound, api.CodeNotFound, fmt.Sprintf("%s has no web application %s", r.Name, name),
 		"it has "+cmp.Or(strings.Join(names, ", "), "none: rolls such as jupyter bring them"))
-}
-
-// appsFor returns the applications that an account may open.
-func appsFor(apps []api.RollApp, admin bool) (out []api.App) {
-	for _, a := range apps {
-		if admin || !a.Admins {
-			out = append(out, a.App)
-		}
-	}
-	return out
 }

@@ -108,7 +108,7 @@ func (s *Server) shown(r *model.Reservation, err error) (*anyOut, error) {
 	if now, ok := v.Reservation(r.ID); ok {
 		r = &now
 	}
-	return &anyOut{at(v.Index()), s.newShower(v).reservation(*r)}, nil
+	return &anyOut{at(v.Index()), s.presenter(v).Reservation(*r)}, nil
 }
 
 type parkIn struct {

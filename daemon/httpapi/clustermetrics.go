@@ -166,7 +166,7 @@ func (s *Server) hostFamilies() families {
 	var out families
 	v := s.cfg.State.View()
 	statuses := map[string]int{model.HostAlive: 0, model.HostDead: 0}
-	for _, h := range s.newShower(v).hosts(s.cfg.Cluster.Members()) {
+	for _, h := range s.presenter(v).Hosts(s.cfg.Cluster.Members()) {
 		statuses[h.Status]++
 		if h.Status != model.HostAlive {
 			continue

@@ -95,7 +95,7 @@ func (s *Server) setKey(ctx context.Context, in *bodyIn) (*oneOf[api.KeyAnswer],
 	out := api.KeyAnswer{Cluster: r.Name, Account: account, Start: r.Start, End: r.End}
 	out.Config, out.ConfigMessage = s.awaitFrontend(ctx, r.ID)
 	v := s.cfg.State.View()
-	if shown := s.newShower(v).reservation(*r); shown.Frontend != nil {
+	if shown := s.presenter(v).Reservation(*r); shown.Frontend != nil {
 		out.Address, out.HostKey = shown.Frontend.Address, shown.Frontend.HostKey
 	}
 	return &oneOf[api.KeyAnswer]{at(v.Index()), out}, nil

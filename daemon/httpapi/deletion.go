@@ -4,10 +4,8 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"fmt"
 	"iter"
 	"net/http"
-	"slices"
 
 	"vcn/api"
 	"vcn/fsm"
@@ -133,19 +131,7 @@ func (in *UnknownIn) hostID(v *fsm.View) string {
 
 func (s *Server) listUnknown(context.Context, *nothing) (*listOf[api.UnknownVolume], error) {
 	v := s.cfg.State.View()
-	show := s.newShower(v)
-	var out []api.UnknownVolume
-	for _, o := range v.UnknownVolumes() {
-		u := api.UnknownVolume{ID: o.ID, Host: show.host(o.Host), Name: o.Label.Name, Project: o.Label.Project, Size: api.Quantity(o.SizeBytes), SizeBytes: o.SizeBytes}
-		if d, ok := v.DataVolume(o.ID); ok {
-			u.Message = fmt.Sprintf("%s on %s has the same id, and may have another content", v.DataName(&d), show.host(d.Location().Server()))
-		}
-		out = append(out, u)
-	}
-	slices.SortStableFunc(out, func(a, b api.UnknownVolume) int {
-		return cmp.Or(cmp.Compare(a.Project, b.Project), cmp.Compare(a.Name, b.Name))
-	})
-	return listAt(v.Index(), out), nil
+	return listAt(v.Index(), s.presenter(v).UnknownVolumes()), nil
 }
 
 type adoptIn struct {

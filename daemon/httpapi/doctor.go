@@ -11,6 +11,7 @@ import (
 
 	"vcn/api"
 	"vcn/daemon/doctor"
+	"vcn/daemon/httpapi/present"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
@@ -112,12 +113,10 @@ func (s *Server) leader() string {
 func (s *Server) examined() map[string]doctor.Member {
 	out := map[string]doctor.Member{}
 	for _, m := range s.cfg.Cluster.Members() {
-		out[m.HostID] = doctor.Member{Away: m.Status != model.HostAlive, Blind: m.Blind, Votes: votes(m.Raft), ClockAhead: m.ClockAhead, Vitals: m.Vitals}
+		out[m.HostID] = doctor.Member{Away: m.Status != model.HostAlive, Blind: m.Blind, Votes: present.Votes(m.Raft), ClockAhead: m.ClockAhead, Vitals: m.Vitals}
 	}
 	return out
 }
-
-func votes(raft string) bool { return raft == "leader" || raft == "voter" }
 
 // serveHealth says whether this host can serve: it can write, it knows a leader, it follows that leader and
 // reports to it, and nothing else is wrong with it.
@@ -171,6 +170,26 @@ func (s *Server) snapshotFindings(ctx context.Context, v *fsm.View) []api.Findin
 	}
 	if want := min(snapshotsMin, len(v.Machines())); len(hosts) < want {
 		return append(bad("%d hosts have a copy of the control state that is younger than %s; want %d or more", len(hosts), api.FormatDuration(snapshotAgeMax), want), out...)
+	}
+	return out
+}
+
+// status returns the cluster of hosts at a glance. The doctor's warnings come first.
+func (s *Server) status() api.Status {
+	v := s.cfg.State.View()
+	out, found := s.plainStatus(v), s.examine(v, false)
+	out.Trouble, out.Warnings = found.Trouble, append(found.Warnings, out.Warnings...)
+	out.Rotation = s.cfg.Control.CA().Progress()
+	return out
+}
+
+// plainStatus returns the status without the doctor's part.
+func (s *Server) plainStatus(v *fsm.View) api.Status {
+	show := s.presenter(v)
+	out := show.Status(s.cfg.Cluster.Members())
+	out.Host, out.Version, out.Leader = s.cfg.HostName, s.cfg.Version, show.HostName(s.leader())
+	if s.cfg.Cluster.IsLeader() {
+		out.Leader = s.cfg.HostName
 	}
 	return out
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
 	"vcn/api"
+	"vcn/daemon/httpapi/present"
 	"vcn/daemon/httpapi/sshpool"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
@@ -56,7 +57,7 @@ func (s *Server) entranceFor(ctx context.Context, q accessRequest) (_ entrance, 
 		return entrance{}, err
 	}
 	at := entrance{Cluster: r.Name, Login: sshpool.Login{Reservation: r.ID, Host: r.Nodes[0].Host, Account: user.Name,
-		Key: s.cfg.Control.AccountKey(r, user.Name), HostKey: s.cfg.Control.HostKey(r, r.Nodes[0].Name)}}
+		Key: s.cfg.Control.AccountKey(r, user.Name), HostKey: s.source.HostKey(r, r.Nodes[0].Name)}}
 	if len(at.Key) == 0 || at.HostKey == "" {
 		return entrance{}, newProblem(http.StatusConflict, api.CodeConflict, fmt.Sprintf("%s has no key for the account %s", r.Name, user.Name), "log in with ssh and your own key")
 	}
@@ -66,7 +67,7 @@ func (s *Server) entranceFor(ctx context.Context, q accessRequest) (_ entrance, 
 // checkFrontend refuses a cluster whose frontend does not run.
 func (s *Server) checkFrontend(r *model.Reservation) error {
 	switch {
-	case r.State == api.StateEnding && usable(r): // in its grace people save their work
+	case r.State == api.StateEnding && present.Usable(r): // in its grace people save their work
 	case r.State == api.StateEnding && r.Outcome != api.StateParked, !r.Live():
 		return newProblem(http.StatusConflict, api.CodeConflict, "the time of "+r.Name+" is over", "")
 	case r.State == api.StateEnding, r.State == api.StateParked:

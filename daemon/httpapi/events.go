@@ -62,7 +62,7 @@ func (s *Server) eventPage(ctx context.Context, in EventsIn, reservation string)
 		}
 		sees := eventsSeenBy(v, callerOf(ctx))
 		rows = slices.DeleteFunc(rows, func(e model.Event) bool { return !sees(&e) })
-		page := api.EventList{Items: s.showEvents(v, rows), Index: max(v.Index(), after)}
+		page := api.EventList{Items: s.presenter(v).Events(rows), Index: max(v.Index(), after)}
 		if full { // there may be more: ask again after the last one
 			page.Index = last
 		}
@@ -88,12 +88,12 @@ func (s *Server) lastEvents(ctx context.Context, in EventsIn, reservation string
 	}
 	v := s.cfg.State.View()
 	sees := eventsSeenBy(v, callerOf(ctx))
-	show := s.newShower(v)
+	show := s.presenter(v)
 	rows := v.LastEvents(in.Last, func(e *model.Event) bool {
 		return (reservation == "" || e.Reservation == reservation) && strings.HasPrefix(e.Kind, in.Kind) &&
-			(in.Host == "" || show.host(e.Host) == in.Host) && (!in.Failures || api.IsFailure(e.Kind)) && sees(e)
+			(in.Host == "" || show.HostName(e.Host) == in.Host) && (!in.Failures || api.IsFailure(e.Kind)) && sees(e)
 	})
-	return &oneOf[api.EventList]{at(v.Index()), api.EventList{Items: s.showEvents(v, rows), Index: v.Index()}}, nil
+	return &oneOf[api.EventList]{at(v.Index()), api.EventList{Items: show.Events(rows), Index: v.Index()}}, nil
 }
 
 // eventsSeenBy returns the filter for events. An event belongs to the project that it names, or else to
@@ -101,13 +101,4 @@ func (s *Server) lastEvents(ctx context.Context, in EventsIn, reservation string
 func eventsSeenBy(v *fsm.View, who caller.Caller) func(*model.Event) bool {
 	reaches := reachesReservation(v, who)
 	return func(e *model.Event) bool { return who.Reaches(e.Project) || reaches(e.Reservation) }
-}
-
-func (s *Server) showEvents(v *fsm.View, rows []model.Event) []api.Event {
-	show := s.newShower(v)
-	out := []api.Event{}
-	for i := range rows {
-		out = append(out, show.event(rows[i]))
-	}
-	return out
 }

@@ -1,16 +1,13 @@
 package httpapi
 
 import (
-	"cmp"
 	"context"
 	"net/http"
-	"slices"
 
 	"golang.org/x/sync/errgroup"
 
 	"vcn/api"
-	"vcn/fsm"
-	"vcn/fsm/model"
+	"vcn/daemon/httpapi/present"
 	"vcn/internal/caller"
 )
 
@@ -29,7 +26,7 @@ func (s *Server) listGuests(ctx context.Context, in *hostRefIn) (*listOf[api.Gue
 	if err != nil {
 		return nil, err
 	}
-	guests := guestsOn(v, h)
+	guests := present.Guests(v, h)
 	byCluster := map[string][]*api.NodeUsage{}
 	for i, g := range guests {
 		byCluster[g.Reservation] = append(byCluster[g.Reservation], &guests[i].NodeUsage)
@@ -45,24 +42,4 @@ func (s *Server) listGuests(ctx context.Context, in *hostRefIn) (*listOf[api.Gue
 		})
 	}
 	return listAt(v.Index(), guests), asks.Wait()
-}
-
-// guestsOn returns the nodes of running clusters on a host, without counters.
-func guestsOn(v *fsm.View, h model.Host) (out []api.Guest) {
-	for _, id := range v.OwnersOn(h.ID) {
-		r, ok := v.Reservation(id)
-		if !ok || !r.Running() && r.State != api.StateEnding {
-			continue
-		}
-		for _, n := range r.Nodes {
-			if state, stopped := n.Shown(); n.Host == h.ID && state != model.NodeGone {
-				out = append(out, api.Guest{NodeUsage: api.NodeUsage{Name: n.Name, Host: h.Name, State: state, DiskWarning: n.Full}, Stopped: stopped,
-					Reservation: r.ID, Cluster: r.Name, Project: r.Project, CPUs: n.CPUs, MemoryBytes: n.MemoryBytes, DiskBytes: n.DiskBytes})
-			}
-		}
-	}
-	slices.SortStableFunc(out, func(a, b api.Guest) int {
-		return cmp.Or(cmp.Compare(a.Project, b.Project), cmp.Compare(a.Cluster, b.Cluster))
-	})
-	return out
 }

@@ -7,6 +7,7 @@ import (
 	"net/http"
 
 	"vcn/api"
+	"vcn/daemon/httpapi/present"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
@@ -30,7 +31,7 @@ func (s *Server) registerHosts() {
 	add(s, operation("listHosts", http.MethodGet, api.PathHosts, "The hosts there are, with what is free on each now", "", 200, caller.ReadHosts),
 		func(context.Context, *nothing) (*listOf[api.Host], error) {
 			v := s.cfg.State.View()
-			return listAt(v.Index(), s.newShower(v).hosts(s.cfg.Cluster.Members())), nil
+			return listAt(v.Index(), s.presenter(v).Hosts(s.cfg.Cluster.Members())), nil
 		})
 	addBody[api.CordonRequest](s, repeats(always, operation("cordonHost", http.MethodPost, one+"/cordon", "Keep everything new away from a host",
 		"What runs on it goes on. Reservations that have not begun move to other hosts, if these have room.", 200, caller.ManageHosts, http.StatusNotFound)),
@@ -105,9 +106,9 @@ func toHost[T any](ctx context.Context, s *Server, in *hostIn, do func(context.C
 	}
 	v := s.cfg.State.View()
 	if now, _ := v.Host(h.ID); now.Shared { // it is no machine, so the list does not have it
-		return &oneOf[api.Host]{at(v.Index()), api.Host{ID: h.ID, Name: h.Name, Classes: h.Classes, Status: now.Status, Cordon: cordonOf(now)}}, nil
+		return &oneOf[api.Host]{at(v.Index()), api.Host{ID: h.ID, Name: h.Name, Classes: h.Classes, Status: now.Status, Cordon: present.Cordon(now)}}, nil
 	}
-	for _, now := range s.newShower(v).hosts(s.cfg.Cluster.Members()) {
+	for _, now := range s.presenter(v).Hosts(s.cfg.Cluster.Members()) {
 		if now.ID == h.ID {
 			return &oneOf[api.Host]{at(v.Index()), now}, nil
 		}
@@ -128,14 +129,6 @@ func findHost(v *fsm.View, ref string) (model.Host, error) {
 
 func noHost(ref string) error {
 	return newProblem(http.StatusNotFound, api.CodeNotFound, fmt.Sprintf("there is no host %.100s", ref), "vcnctl host list shows those there are")
-}
-
-// cordonOf returns why a host takes nothing new, or nil.
-func cordonOf(h model.Host) *api.Cordon {
-	if h.Cordoned == "" {
-		return nil
-	}
-	return &api.Cordon{Reason: h.Cordoned, By: h.CordonedBy, Since: h.CordonedAt}
 }
 
 func (s *Server) planMaintenance(ctx context.Context, in *dryHostIn) (*oneOf[api.MaintenancePlan], error) {
@@ -165,12 +158,4 @@ func (s *Server) endMaintenance(ctx context.Context, in *endMaintenanceIn) (*str
 		return nil, err
 	}
 	return nil, s.cfg.Control.EndMaintenance(ctx, callerOf(ctx), h.ID, in.Maintenance)
-}
-
-func maintenanceOf(h model.Host) []api.Maintenance {
-	var out []api.Maintenance
-	for _, m := range h.Maintenance {
-		out = append(out, api.Maintenance{ID: m.ID, Host: h.Name, Start: m.Start, End: m.End, Reason: m.Reason, By: m.By})
-	}
-	return out
 }

@@ -189,7 +189,7 @@ func (s *Server) decideImport(ctx context.Context, q accessRequest) (grant impor
 	}
 	v := s.cfg.State.View()
 	img, _ := v.Image(cmd.Recipe)
-	grant.Image, grant.Index = s.newShower(v).image(img), v.Index()
+	grant.Image, grant.Index = s.presenter(v).Image(img), v.Index()
 	return grant, nil
 }
 

@@ -114,7 +114,7 @@ func (s *Server) orderInstall(ctx context.Context, in *installIn) (*oneOf[api.In
 		return nil, newProblem(http.StatusConflict, api.CodeConflict, "there is a host "+req.Name, "give the new one another name, or remove the old one: vcnctl host forget "+req.Name)
 	}
 	o := InstallOrder{InstallRequest: req}
-	for _, h := range s.newShower(v).hosts(s.cfg.Cluster.Members()) {
+	for _, h := range s.presenter(v).Hosts(s.cfg.Cluster.Members()) {
 		if h.Status == model.HostAlive && len(o.Hosts) < installHostsMax {
 			o.Hosts = append(o.Hosts, "https://"+h.APIAddress)
 		}

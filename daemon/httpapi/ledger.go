@@ -1,20 +1,21 @@
 package httpapi
 
 import (
+	"bytes"
 	"cmp"
 	"context"
+	"encoding/csv"
 	"fmt"
 	"net/http"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 
 	"vcn/api"
+	"vcn/daemon/httpapi/present"
 	"vcn/fsm"
 	"vcn/fsm/model"
-	"vcn/internal/calendar"
 	"vcn/internal/caller"
 )
 
@@ -50,22 +51,11 @@ type LedgerIn struct {
 	Project string `query:"project" maxLength:"100" doc:"only this project's"`
 }
 
-// ledgerNow returns the time up to which what runs is counted. The state's clock stands still between commands.
-func ledgerNow(v *fsm.View) time.Time {
-	return slices.MaxFunc([]time.Time{time.Now(), v.Clock()}, time.Time.Compare)
-}
-
-// ledgerKey says which row of a report something belongs to.
-type ledgerKey struct {
-	fsm.Account
-	month, day time.Time
-}
-
 func ledgerReport(v *fsm.View, who caller.Caller, q api.LedgerRequest) (report api.LedgerReport, err error) {
 	if err := checkListed(who, q.Project); err != nil {
 		return report, err
 	}
-	now := ledgerNow(v)
+	now := present.Now(v)
 	from, until, by, wrong := q.Resolve(now)
 	if len(wrong) > 0 {
 		return report, api.Invalid("the report cannot be made", wrong)
@@ -87,15 +77,9 @@ func ledgerReport(v *fsm.View, who caller.Caller, q api.LedgerRequest) (report a
 	if q.Project == "" {
 		projects = slices.DeleteFunc(v.LedgerProjects(), func(p string) bool { return !who.Reaches(p) })
 	}
-	sums := newLedgerSums(by)
-	for _, project := range projects {
-		for account, span := range v.Ledger(project, from, until, now) {
-			if sums.add(account, span); len(sums.rows) > api.LedgerRowsMax {
-				return report, tooLongReport()
-			}
-		}
+	if !present.FillLedger(&report, v, who, projects, from, until, now) {
+		return report, tooLongReport()
 	}
-	report.Rows, report.Total = sums.sorted(v, who), ledgerTally(sums.total)
 	return report, nil
 }
 
@@ -103,114 +87,36 @@ func tooLongReport() error {
 	return newProblem(http.StatusUnprocessableEntity, api.CodeInvalid, "the report would be too long", "ask for fewer days, or for one project")
 }
 
-// ledgerSums collects the rows of a report.
-type ledgerSums struct {
-	project, person, cluster, day, month bool // what it is summed by
-
-	rows  map[ledgerKey]tallies
-	names map[string]string // the latest of each cluster and volume
-	total tallies
+type exportLedgerIn struct {
+	LedgerIn
+	Format string `query:"format" enum:"csv,focus" default:"csv" doc:"focus has the columns of FinOps FOCUS 1.2. Its rows are always by project and month, and by default by cluster"`
 }
 
-// tallies has a tally for each fsm.Account.Pool.
-type tallies map[string]fsm.Tally
-
-func newLedgerSums(by []string) *ledgerSums {
-	has := func(name string) bool { return slices.Contains(by, name) }
-	return &ledgerSums{project: has(api.LedgerByProject), person: has(api.LedgerByPerson), cluster: has(api.LedgerByCluster),
-		day: has(api.LedgerByDay), month: has(api.LedgerByMonth), rows: map[ledgerKey]tallies{}, total: tallies{}, names: map[string]string{}}
+type exportLedgerOut struct {
+	Indexed
+	ContentType string `header:"Content-Type"`
+	Body        []byte
 }
 
-func (l *ledgerSums) add(a fsm.Account, s fsm.Span) {
-	l.total[a.Pool] = l.total[a.Pool].Plus(s.Tally)
-	var k ledgerKey
-	if l.project || l.cluster {
-		k.Project = a.Project
+func (s *Server) exportLedger(ctx context.Context, in *exportLedgerIn) (*exportLedgerOut, error) {
+	v, q := s.cfg.State.View(), api.LedgerRequest(in.LedgerIn)
+	if _, _, _, wrong := q.Resolve(present.Now(v)); in.Format == api.LedgerFOCUS && len(wrong) == 0 {
+		q.By = cmp.Or(q.By, api.LedgerByCluster) + "," + api.LedgerByProject + "," + api.LedgerByMonth
 	}
-	if l.person || l.cluster {
-		k.Owner = a.Owner
+	report, err := ledgerReport(v, callerOf(ctx), q)
+	if err != nil {
+		return nil, err
 	}
-	if l.cluster {
-		k.ID, k.Volume, l.names[a.ID] = a.ID, a.Volume, a.Name
+	var b bytes.Buffer
+	w := csv.NewWriter(&b)
+	if in.Format == api.LedgerFOCUS {
+		site, _ := v.Meta()
+		err = w.WriteAll(present.LedgerFOCUS(report, site.Name))
+	} else {
+		err = w.WriteAll(present.LedgerCSV(report))
 	}
-	if !l.day && !l.month {
-		l.addTo(k, a.Pool, s.Tally)
-		return
+	if b.Len() > forwardedBytesMax {
+		return nil, tooLongReport()
 	}
-	for day, tally := range s.Days() {
-		k.month = day.AddDate(0, 0, 1-day.Day())
-		if l.day && a.ID != "" {
-			k.day = day
-		}
-		l.addTo(k, a.Pool, tally)
-	}
-}
-
-func (l *ledgerSums) addTo(k ledgerKey, pool string, t fsm.Tally) {
-	if l.rows[k] == nil {
-		l.rows[k] = tallies{}
-	}
-	l.rows[k][pool] = l.rows[k][pool].Plus(t)
-}
-
-func (l *ledgerSums) sorted(v *fsm.View, who caller.Caller) []api.LedgerRow {
-	rows := make([]api.LedgerRow, 0, len(l.rows))
-	for k, tally := range l.rows {
-		row := api.LedgerRow{Project: k.Project, Owner: k.Owner, ID: k.ID, Name: l.names[k.ID], LedgerTally: ledgerTally(tally)}
-		row.OwnerName, row.Token = ledgerOwner(v, who, k.Owner)
-		if !k.month.IsZero() {
-			row.Month = k.month.Format("2006-01")
-		}
-		if !k.day.IsZero() {
-			row.Day = k.day.Format(time.DateOnly)
-		}
-		if k.Volume {
-			row.Kind = "volume"
-		} else if k.ID != "" {
-			row.Kind = "cluster"
-		}
-		rows = append(rows, row)
-	}
-	slices.SortFunc(rows, func(a, b api.LedgerRow) int {
-		return cmp.Or(cmp.Compare(a.Month, b.Month), cmp.Compare(a.Day, b.Day), cmp.Compare(b.Booked.CPUSeconds, a.Booked.CPUSeconds),
-			cmp.Compare(a.Project, b.Project), cmp.Compare(a.Owner, b.Owner), cmp.Compare(a.ID, b.ID))
-	})
-	return rows
-}
-
-// ledgerOwner returns what people call an owner. An operator's token keeps its note to operators.
-func ledgerOwner(v *fsm.View, who caller.Caller, id string) (name string, token bool) {
-	if p, ok := v.Person(id); ok {
-		return cmp.Or(p.Name, p.Account), false
-	}
-	if t, ok := v.TokenByID(id); ok && who.Reaches(t.Project) {
-		return t.Note, true
-	}
-	return "", id != "" && !strings.HasPrefix(id, "p-") // see fsm.PersonID
-}
-
-func ledgerTally(all tallies) api.LedgerTally {
-	sum := func(of func(fsm.Tally) fsm.Sum) api.LedgerSum {
-		s := of(all[""])
-		out := api.LedgerSum{NodeSeconds: s[fsm.SumNodes], CPUSeconds: s[fsm.SumCores], MemoryMiBSeconds: s[fsm.SumMemory], DiskMiBSeconds: s[fsm.SumStorage]}
-		for pool, t := range all {
-			if pool == "" {
-				continue
-			} else if out.DeviceSeconds == nil {
-				out.DeviceSeconds = map[string]int64{}
-			}
-			out.DeviceSeconds[pool] = of(t).Of(calendar.Units)
-		}
-		return out
-	}
-	return api.LedgerTally{Booked: sum(func(t fsm.Tally) fsm.Sum { return t.Booked }), Ran: sum(func(t fsm.Tally) fsm.Sum { return t.Ran }),
-		Refunded: sum(func(t fsm.Tally) fsm.Sum { return t.Refunded }), Charged: sum(fsm.Tally.Charged)}
-}
-
-// ranEver returns what has run for a project, as far back as the ledger goes.
-func ranEver(v *fsm.View, project string) (nodeSeconds, cpuSeconds int64) {
-	for _, s := range v.Ledger(project, time.Time{}, fsm.Forever, ledgerNow(v)) {
-		nodeSeconds, cpuSeconds = nodeSeconds+s.Ran[fsm.SumNodes], cpuSeconds+s.Ran[fsm.SumCores]
-	}
-	return nodeSeconds, cpuSeconds
+	return &exportLedgerOut{at(v.Index()), "text/csv; charset=utf-8", b.Bytes()}, err
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"vcn/api"
+	"vcn/daemon/httpapi/present"
 	"vcn/fsm/model"
 )
 
@@ -50,11 +51,11 @@ func (s *Server) listReservations(ctx context.Context, in *listReservationsIn) (
 		})
 		rows = rows[:min(in.Limit, total)]
 	}
-	show := s.newShower(v).to(who)
-	show.brief = in.Brief
+	show := s.presenter(v).For(who)
+	show.Brief = in.Brief
 	var out []api.Reservation
 	for _, r := range rows {
-		out = append(out, show.reservation(*r))
+		out = append(out, show.Reservation(*r))
 	}
 	list := listAt(v.Index(), out)
 	if total > len(out) {
@@ -97,7 +98,7 @@ func (s *Server) listProjects(ctx context.Context, _ *nothing) (*listOf[api.Proj
 	}
 	var out []api.Project
 	for _, p := range by {
-		p.NodeSeconds, p.CPUSeconds = ranEver(v, p.Name)
+		p.NodeSeconds, p.CPUSeconds = present.RanEver(v, p.Name)
 		out = append(out, *p)
 	}
 	slices.SortFunc(out, func(a, b api.Project) int {

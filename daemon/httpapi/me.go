@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/daemon/httpapi/present"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
@@ -64,20 +65,12 @@ func (s *Server) me(ctx context.Context) api.Me {
 	v, who := s.cfg.State.View(), callerOf(ctx)
 	p, _ := v.Person(who.Person)
 	me := api.Me{ID: p.ID, Issuer: p.Issuer, Subject: p.Subject, Name: p.Shown(), Mail: p.Mail, Groups: p.Groups, Operator: p.Operator,
-		Projects: membershipsOf(v, p.ID), Profile: api.Profile{Account: p.Account, Keys: p.Keys}, Session: showSession(v, who.Token)}
+		Projects: present.Memberships(v, p.ID), Profile: api.Profile{Account: p.Account, Keys: p.Keys}, Session: showSession(v, who.Token)}
 	if len(me.Projects) == 0 && !me.Operator {
 		me.Advice = fmt.Sprintf("You are in no project yet. Ask %s to add you, and tell them your subject: %s",
 			cmp.Or(s.cfg.Login.Contact, "the manager of a project or the operator"), p.Subject)
 	}
 	return me
-}
-
-func membershipsOf(v *fsm.View, person string) []api.Membership {
-	var out []api.Membership
-	for _, m := range v.RolesOf(person) {
-		out = append(out, api.Membership{Project: m.Project, Role: m.Role})
-	}
-	return out
 }
 
 // showSession shows a session as the token that is most like it.
@@ -103,7 +96,7 @@ func authenticateSession(v *fsm.View, id, text string, now time.Time) (bearer, *
 // sessionBearer returns a person with the roles that they have now.
 func sessionBearer(v *fsm.View, s model.Session) bearer {
 	p, _ := v.Person(s.Person)
-	b := bearer{TokenID: s.ID, Kind: api.TokenProject, Person: p.ID, Note: p.Subject, Roles: membershipsOf(v, p.ID)}
+	b := bearer{TokenID: s.ID, Kind: api.TokenProject, Person: p.ID, Note: p.Subject, Roles: present.Memberships(v, p.ID)}
 	if p.Issuer != api.IssuerInvited && p.Shown() != p.Subject { // people choose their names, and two may have the same
 		b.Note = fmt.Sprintf("%.60s (%s)", p.Shown(), p.Subject)
 	}

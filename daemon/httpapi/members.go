@@ -6,7 +6,7 @@ import (
 	"net/http"
 
 	"vcn/api"
-	"vcn/fsm"
+	"vcn/daemon/httpapi/present"
 	"vcn/internal/caller"
 )
 
@@ -33,19 +33,12 @@ func (s *Server) registerMembers() {
 			"409: several members have that name, or only a rule gives the role.", 200, caller.ManageMembers, http.StatusNotFound, http.StatusConflict)), s.removeMember)
 }
 
-func showMembers(v *fsm.View, project string) (out []api.ProjectMember) {
-	for _, s := range v.Roster(project) {
-		out = append(out, s.Shown())
-	}
-	return out
-}
-
 func (s *Server) listMembers(ctx context.Context, in *ProjectIn) (*listOf[api.ProjectMember], error) {
 	v := s.cfg.State.View()
 	if _, err := findProject(v, callerOf(ctx), in.Name); err != nil {
 		return nil, err
 	}
-	return listAt(v.Index(), showMembers(v, in.Name)), nil
+	return listAt(v.Index(), present.Members(v, in.Name)), nil
 }
 
 func (s *Server) setMember(ctx context.Context, in *projectBodyIn) (*oneOf[api.ProjectMember], error) {

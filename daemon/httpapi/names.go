@@ -8,9 +8,8 @@ import (
 	"net/netip"
 	"net/url"
 
-	"vcn/api"
+	"vcn/daemon/httpapi/present"
 	"vcn/fsm"
-	"vcn/fsm/model"
 )
 
 // pathName is asked by hosts without state: GET ?project=&name= answers a named.
@@ -51,31 +50,18 @@ func (s *Server) serveName(w http.ResponseWriter, r *http.Request) {
 // lookUp finds what a name stands for: a cluster, or the date of a series that has an address.
 func lookUp(v *fsm.View, project, name string) named {
 	if r, ok := v.ReservationByName(project, name); ok {
-		return named{true, publicAddress(&r)}
+		return named{true, present.PublicAddress(&r)}
 	}
 	for _, series := range v.AllSeries() {
 		if series.Project != project || series.Name != name {
 			continue
 		}
 		for _, r := range v.OfSeries(series.ID) {
-			if addr := publicAddress(&r); r.Live() && addr.IsValid() {
+			if addr := present.PublicAddress(&r); r.Live() && addr.IsValid() {
 				return named{true, addr}
 			}
 		}
 		return named{Known: true}
 	}
 	return named{}
-}
-
-// publicAddress is that of a cluster's frontend while hosts carry it.
-func publicAddress(r *model.Reservation) netip.Addr {
-	if r.Bound && r.State != api.StateParked {
-		for i := range r.Nodes {
-			if r.Nodes[i].Role == api.RoleFrontend {
-				addr, _ := netip.ParseAddr(r.Nodes[i].PublicIP) // the zero one is no address
-				return addr
-			}
-		}
-	}
-	return netip.Addr{}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"vcn/api"
+	"vcn/daemon/httpapi/present"
 	"vcn/internal/caller"
 )
 
@@ -199,7 +200,7 @@ type oneOf[T any] struct {
 type nothing struct{}
 
 func listAt[T any](index uint64, items []T) *listOf[T] {
-	return &listOf[T]{at(index), api.List[T]{Items: orEmpty(items)}}
+	return &listOf[T]{at(index), api.List[T]{Items: present.OrEmpty(items)}}
 }
 
 func (s *Server) registerOperations() {

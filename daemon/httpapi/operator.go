@@ -52,7 +52,7 @@ func (s *Server) wantImages(ctx context.Context, in *bodyIn) (*listOf[api.Image]
 		return nil, err
 	}
 	v := s.cfg.State.View()
-	images := s.newShower(v).images(func(i *model.Image) bool { return slices.Contains(recipes, i.Recipe) })
+	images := s.presenter(v).Images(func(i *model.Image) bool { return slices.Contains(recipes, i.Recipe) })
 	return listAt(v.Index(), images), nil
 }
 

@@ -6,7 +6,7 @@ import (
 	"net/http"
 
 	"vcn/api"
-	"vcn/fsm"
+	"vcn/daemon/httpapi/present"
 	"vcn/internal/caller"
 )
 
@@ -40,13 +40,5 @@ func (s *Server) changePools(remove bool) func(context.Context, *bodyIn) (*listO
 
 func (s *Server) pools() *listOf[api.Pool] {
 	v := s.cfg.State.View()
-	var out []api.Pool
-	for _, use := range v.PoolUses() {
-		p := api.Pool{Kind: use.Kind, Name: fsm.PoolNames[use.Kind], Size: use.Size, Free: use.Free, Booked: v.ClustersBooked()}
-		for _, r := range use.Ranges {
-			p.Ranges = append(p.Ranges, api.PoolRange{Range: r.Text, Gateway: r.Gateway})
-		}
-		out = append(out, p)
-	}
-	return listAt(v.Index(), out)
+	return listAt(v.Index(), present.Pools(v))
 }

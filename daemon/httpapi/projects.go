@@ -6,9 +6,9 @@ import (
 	"context"
 	"fmt"
 	"net/http"
-	"time"
 
 	"vcn/api"
+	"vcn/daemon/httpapi/present"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
@@ -76,14 +76,7 @@ func (s *Server) getProject(ctx context.Context, in *ProjectIn) (*oneOf[api.Proj
 	if err != nil {
 		return nil, err
 	}
-	d := api.ProjectDetail{Name: p.Name, Description: p.Description, Suspended: p.Suspended, Quota: p.Quota, Budgets: p.Budgets, Groups: p.Groups}
-	d.Held, d.OverQuota = v.Held(p.Name, time.Now())
-	d.Members = showMembers(v, p.Name)
-	d.Balances = v.Balances(p.Name, time.Now())
-	if !p.Created.IsZero() {
-		d.Created = &p.Created
-	}
-	return &oneOf[api.ProjectDetail]{at(v.Index()), d}, nil
+	return &oneOf[api.ProjectDetail]{at(v.Index()), present.Project(v, p)}, nil
 }
 
 // projectAfter answers a change of a project with its error, or with the project as it is now.

@@ -10,6 +10,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"vcn/api"
+	"vcn/daemon/httpapi/present"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
@@ -121,7 +122,7 @@ func (s *Server) created(r *model.Reservation, err error) (*reserveOut, error) {
 	if now, ok := v.Reservation(r.ID); ok {
 		r = &now
 	}
-	return &reserveOut{http.StatusCreated, at(v.Index()), api.PathReservations + "/" + r.ID, s.newShower(v).reservation(*r)}, nil
+	return &reserveOut{http.StatusCreated, at(v.Index()), api.PathReservations + "/" + r.ID, s.presenter(v).Reservation(*r)}, nil
 }
 
 func (s *Server) takeOffer(ctx context.Context, in *reserveIn) (*reserveOut, error) {
@@ -179,7 +180,7 @@ func (s *Server) reserveSeries(ctx context.Context, in *reserveIn, spec api.Spec
 	if series == nil {
 		return &reserveOut{Status: http.StatusOK, Indexed: at(v.Index()), Body: res}, nil
 	}
-	shown := s.newShower(v).series(*series)
+	shown := s.presenter(v).Series(*series)
 	res.Series = &shown
 	return &reserveOut{http.StatusCreated, at(v.Index()), api.PathSeries + "/" + series.ID, res}, nil
 }
@@ -224,7 +225,7 @@ func (s *Server) getReservation(ctx context.Context, in *getReservationIn) (*one
 			r = now
 		}
 	}
-	return &oneOf[api.Reservation]{at(v.Index()), s.newShower(v).to(callerOf(ctx)).reservation(r)}, nil
+	return &oneOf[api.Reservation]{at(v.Index()), s.presenter(v).For(callerOf(ctx)).Reservation(r)}, nil
 }
 
 func (s *Server) release(ctx context.Context, in *PurgeIn) (*oneOf[api.Reservation], error) {
@@ -244,21 +245,10 @@ func (s *Server) release(ctx context.Context, in *PurgeIn) (*oneOf[api.Reservati
 	if now, ok := v.Reservation(r.ID); ok {
 		done = &now
 	}
-	return &oneOf[api.Reservation]{at(v.Index()), s.newShower(v).reservation(*done)}, nil
+	return &oneOf[api.Reservation]{at(v.Index()), s.presenter(v).Reservation(*done)}, nil
 }
 
 func (s *Server) listLeases(ctx context.Context, _ *nothing) (*listOf[api.Lease], error) {
 	v := s.cfg.State.View()
-	reaches := reachesReservation(v, callerOf(ctx))
-	var out []api.Lease
-	kept := map[string]time.Time{}
-	for _, a := range v.PromisedAddresses() {
-		kept[a.Value] = a.Until
-	}
-	for _, l := range append(v.Leases(), v.RestingAddresses()...) {
-		if reaches(l.Reservation) {
-			out = append(out, api.Lease{Kind: l.Kind, Value: l.Value, Reservation: l.Reservation, Node: l.Node, KeptUntil: kept[l.Value]})
-		}
-	}
-	return listAt(v.Index(), out), nil
+	return listAt(v.Index(), present.Leases(v, reachesReservation(v, callerOf(ctx)))), nil
 }

@@ -2,18 +2,16 @@ package httpapi
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"net/http"
 	"slices"
-	"strings"
 	"time"
 
 	"vcn/api"
+	"vcn/daemon/httpapi/present"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
@@ -38,7 +36,7 @@ func (s *Server) restartHost(ctx context.Context, in *hostIn) (*oneOf[api.Host],
 		return nil, err
 	}
 	members := s.cfg.Cluster.Members()
-	all := s.newShower(v).hosts(members)
+	all := s.presenter(v).Hosts(members)
 	shown := all[slices.IndexFunc(all, func(a api.Host) bool { return a.ID == h.ID })]
 	began, err := time.Parse(time.RFC3339Nano, req.Started)
 	switch {
@@ -64,7 +62,7 @@ func (s *Server) restartHost(ctx context.Context, in *hostIn) (*oneOf[api.Host],
 func spared(h model.Host, members []Member) error {
 	voters, others, alive, votes := 0, 0, false, false
 	for _, m := range members {
-		lives, voter := m.Status == model.HostAlive, m.Raft == "leader" || m.Raft == "voter"
+		lives, voter := m.Status == model.HostAlive, present.Votes(m.Raft)
 		if voter {
 			voters++
 		}
@@ -137,37 +135,4 @@ func (s *Server) serveRestart(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	w.WriteHeader(http.StatusAccepted)
-}
-
-// showProgram adds to a host what it gossips of its programs.
-func showProgram(h *api.Host, m Member) {
-	h.Version = cmp.Or(m.Program.Version, h.Version)
-	h.HostProgram = api.HostProgram{Ready: m.Status == model.HostAlive && !m.Blind, Started: timeOrNil(m.Program.Started), Newer: m.Program.Newer, NewerForTarget: m.Program.NewerTarget}
-}
-
-// upgradeWarnings tells of hosts that run another program than is installed on them, or than others
-// run.
-func upgradeWarnings(hosts []api.Host) []string {
-	var old []string
-	versions := map[string][]string{}
-	for _, h := range hosts {
-		if h.Status != model.HostAlive {
-			continue
-		}
-		versions[h.Version] = append(versions[h.Version], h.Name)
-		if h.Newer != "" {
-			old = append(old, h.Name)
-		}
-	}
-	switch {
-	case len(old) > 0:
-		return []string{"an older program than is installed runs on " + strings.Join(old, ", ") + "; restart one host after the other with: vcnctl upgrade"}
-	case len(versions) > 1:
-		var all []string
-		for _, v := range slices.Sorted(maps.Keys(versions)) {
-			all = append(all, v+" on "+strings.Join(versions[v], ", "))
-		}
-		return []string{"hosts run several versions: " + strings.Join(all, "; ") + ". What is new waits until all run the newest one; install it everywhere, and then: vcnctl upgrade"}
-	}
-	return nil
 }

@@ -6,7 +6,6 @@ import (
 	"net/http"
 
 	"vcn/api"
-	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -22,22 +21,13 @@ func (s *Server) registerSeries() {
 	add(s, repeats(always, operation("cancelSeries", http.MethodDelete, one, "Cancel all dates that have not begun", "", 202, caller.Release, byName...)), s.cancelSeries)
 }
 
-func (s *shower) series(x model.Series) api.Series {
-	out := api.Series{ID: x.ID, Name: x.Name, Project: x.Project, Zone: x.Spec.Slot.Zone, Repeat: x.Spec.Slot.Repeat, Except: x.Spec.Slot.Except,
-		Created: x.Created, Reservations: []api.Reservation{}}
-	for _, r := range s.v.OfSeries(x.ID) {
-		out.Reservations = append(out.Reservations, s.reservation(r))
-	}
-	return out
-}
-
 func (s *Server) listSeries(ctx context.Context, in *BriefIn) (*listOf[api.Series], error) {
 	v := s.cfg.State.View()
-	show := s.newShower(v).to(callerOf(ctx))
-	show.brief = in.Brief
+	show := s.presenter(v).For(callerOf(ctx))
+	show.Brief = in.Brief
 	var out []api.Series
 	for x := range ownedSeries.list(v, callerOf(ctx), callerOf(ctx).Project) {
-		out = append(out, show.series(*x))
+		out = append(out, show.Series(*x))
 	}
 	return listAt(v.Index(), out), nil
 }
@@ -52,7 +42,7 @@ func (s *Server) getSeries(ctx context.Context, in *seriesIn) (*oneOf[api.Series
 		return nil, err
 	}
 	v := s.cfg.State.View()
-	return &oneOf[api.Series]{at(v.Index()), s.newShower(v).to(callerOf(ctx)).series(x)}, nil
+	return &oneOf[api.Series]{at(v.Index()), s.presenter(v).For(callerOf(ctx)).Series(x)}, nil
 }
 
 type changeSeriesIn struct {
@@ -91,7 +81,7 @@ func (s *Server) changeSeries(ctx context.Context, in *changeSeriesIn) (*oneOf[a
 		return &oneOf[api.SeriesResult]{at(before.Index()), res}, nil
 	}
 	v := s.cfg.State.View()
-	shown := s.newShower(v).series(x)
+	shown := s.presenter(v).Series(x)
 	res.Series = &shown
 	return &oneOf[api.SeriesResult]{at(v.Index()), res}, nil
 }
@@ -105,5 +95,5 @@ func (s *Server) cancelSeries(ctx context.Context, in *seriesIn) (*oneOf[api.Ser
 		return nil, err
 	}
 	v := s.cfg.State.View()
-	return &oneOf[api.Series]{at(v.Index()), s.newShower(v).series(x)}, nil
+	return &oneOf[api.Series]{at(v.Index()), s.presenter(v).Series(x)}, nil
 }

@@ -21,12 +21,12 @@ import (
 
 	"vcn/api"
 	"vcn/daemon/httpapi/agentclient"
+	"vcn/daemon/httpapi/present"
 	"vcn/daemon/httpapi/sshpool"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
 	"vcn/internal/claims"
-	"vcn/internal/vitals"
 )
 
 // headerRemote carries the first asker's address to the leader.
@@ -111,10 +111,7 @@ type Control interface {
 	AddRoll(ctx context.Context, who caller.Caller, archive []byte) (api.Roll, error)
 	CheckRoll(ctx context.Context, who caller.Caller, archive []byte) (api.Roll, error)
 	RemoveRoll(ctx context.Context, who caller.Caller, ref string) error
-	// Apps returns the web applications of a reservation's rolls.
-	Apps(r model.Reservation) []api.RollApp
-	// HostKey is the public ssh host key of a node, to pin; empty if there is none.
-	HostKey(r model.Reservation, node string) string
+	present.Source
 	// AccountKey is the private ssh key with which an account logs in between the nodes; nil if there is none.
 	AccountKey(r model.Reservation, account string) []byte
 	// Health says why what it does cannot go well on this host; nil for nothing.
@@ -143,29 +140,11 @@ type Cluster interface {
 	Members() []Member
 }
 
-// Member is a host as gossip sees it.
-type Member struct {
-	HostID string
-	Status string // alive, suspect, dead, left
-	Raft   string // leader, voter, spare, follower
-	// ClockAhead is how far its wall clock is before that of this host; 0 if unknown.
-	ClockAhead time.Duration
-	// Warnings are the host's own sentences. Each says what is wrong and what to do.
-	Warnings []string
-	Program  Program
-	Blind    bool // it does not see yet, or any more, which nodes and disks it runs
-	Installs bool // it has a card in an installation network, and installs machines there
-	Vitals   vitals.Vitals
-}
-
-// Program is what a host says of the programs that it runs. It is empty for the first release.
-type Program struct {
-	Version string
-	Started time.Time
-	// Newer is the version that is installed if the daemon runs another one, and NewerTarget if the
-	// process that serves disks does.
-	Newer, NewerTarget string
-}
+// Member is a host as gossip sees it, and Program is what it says of its programs.
+type (
+	Member  = present.Member
+	Program = present.Program
+)
 
 // Config is what New needs.
 type Config struct {
@@ -238,6 +217,7 @@ type Config struct {
 // Server answers the public API and the internal one.
 type Server struct {
 	cfg      Config
+	source   present.Source
 	api      huma.API
 	local    *http.ServeMux // the /v1 operations, on this host's state
 	public   http.Handler
@@ -275,7 +255,7 @@ func New(cfg Config) (*Server, error) {
 	if cfg.Registry == nil {
 		cfg.Registry = prometheus.NewRegistry()
 	}
-	s := &Server{cfg: cfg, local: http.NewServeMux(), repeats: map[string]repeat{}, limits: newLimits(cfg.Rate), encoders: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2))}
+	s := &Server{cfg: cfg, source: cfg.Control, local: http.NewServeMux(), repeats: map[string]repeat{}, limits: newLimits(cfg.Rate), encoders: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2))}
 	s.life, s.stop = context.WithCancel(context.Background())
 	s.frontends = sshpool.New(s.life, s.dialFrontend)
 	if err := s.registerMetrics(); err != nil {
@@ -303,6 +283,8 @@ func (s *Server) Public() http.Handler { return s.public }
 // Internal is the handler of the mTLS listener: the agents' routes, and what
 // other hosts forward. The caller adds its own routes beside it.
 func (s *Server) Internal() http.Handler { return s.internal }
+
+func (s *Server) presenter(v *fsm.View) *present.Presenter { return present.New(v, s.source) }
 
 // serveLocal answers a /v1 request from this host's own state.
 func (s *Server) serveLocal(w http.ResponseWriter, r *http.Request, body []byte) {

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"vcn/api"
+	"vcn/daemon/httpapi/present"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
@@ -63,8 +64,6 @@ type restoreVolumeIn struct {
 	RawBody []byte
 }
 
-const homesOnFrontend = "they are on the disk of its frontend, and can have neither snapshot nor backup"
-
 // findVolume returns a data volume, or the homes of a cluster.
 func findVolume(v *fsm.View, who caller.Caller, in FindIn) (model.DataVolume, error) {
 	cluster, homes := api.HomesOf(in.ID)
@@ -82,7 +81,7 @@ func findVolume(v *fsm.View, who caller.Caller, in FindIn) (model.DataVolume, er
 	case ok:
 		return d, nil
 	case !r.HomesApart():
-		return d, newProblem(http.StatusNotFound, api.CodeNotFound, "the homes of "+r.Name+" have no disk of their own: "+homesOnFrontend,
+		return d, newProblem(http.StatusNotFound, api.CodeNotFound, "the homes of "+r.Name+" have no disk of their own: "+present.HomesOnFrontend,
 			"copy them with vcnctl cp, or to a data volume")
 	case !r.Live() || r.State == api.StateEnding:
 		return d, newProblem(http.StatusNotFound, api.CodeNotFound, "the homes of "+r.Name+" are deleted", "vcnctl volume list --deleted shows those that can be taken back")
@@ -125,36 +124,4 @@ func (s *Server) listBackups(ctx context.Context, in *listBackupsIn) (*listOf[ap
 		})
 	}
 	return listAt(v.Index(), all), nil
-}
-
-// copies returns how many copies the disks at a location have; 0 if there is no such store.
-func (s *shower) copies(l model.Location) int { return s.stores[l.Server()].copies }
-
-func (s *shower) safety(d *model.DataVolume) api.Safety {
-	return api.Safety{Copies: s.copies(d.Location()), Saved: timeOrNil(d.Saved)}
-}
-
-// data lists the homes of a reservation, and its data volumes.
-func (s *shower) data(r *model.Reservation) (out []api.ClusterData) {
-	if !r.Live() {
-		return nil
-	}
-	if d, ok := s.v.HomeDisk(r); ok && d.Of != "" {
-		out = append(out, api.ClusterData{Name: api.HomesName(r.Name), Mount: api.HomeMount, Safety: s.safety(&d)})
-	} else if r.Placed() && !r.HomesApart() {
-		out = append(out, api.ClusterData{Name: api.HomesName(r.Name), Mount: api.HomeMount, Safety: api.Safety{Copies: s.copies(r.Nodes[0].Location())}, Note: homesOnFrontend})
-	}
-	for _, m := range r.Mounts() {
-		if d, ok := s.v.DataVolumeByName(r.Project, m.Name); ok {
-			out = append(out, api.ClusterData{Name: m.Name, Mount: m.Mount, ReadOnly: m.ReadOnly, Safety: s.safety(&d)})
-		}
-	}
-	return out
-}
-
-func showSchedule(s model.Schedule) *api.VolumeSchedule {
-	if s.Every == 0 {
-		return nil
-	}
-	return &api.VolumeSchedule{Every: api.FormatDuration(s.Every), Keep: s.Keep, Missed: s.Missed}
 }

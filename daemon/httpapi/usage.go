@@ -71,12 +71,12 @@ func (s *Server) usage(ctx context.Context, in *usageQuery) (*oneOf[api.Usage], 
 	if !r.Bound || !r.Live() || r.State == api.StateParked {
 		return nil, notRunning(&r)
 	}
-	show := s.newShower(v)
+	show := s.presenter(v)
 	out := api.Usage{ID: r.ID, Name: r.Name, Nodes: make([]api.NodeUsage, len(r.Nodes))}
 	byHost := map[string][]*api.NodeUsage{}
 	for i, n := range r.Nodes {
 		state, _ := n.Shown()
-		out.Nodes[i] = api.NodeUsage{Name: n.Name, Host: show.host(n.Host), State: state, DiskWarning: n.Full}
+		out.Nodes[i] = api.NodeUsage{Name: n.Name, Host: show.HostName(n.Host), State: state, DiskWarning: n.Full}
 		byHost[n.Host] = append(byHost[n.Host], &out.Nodes[i])
 	}
 	var history api.LoadHistory

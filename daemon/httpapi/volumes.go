@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"net/http"
 
 	"vcn/api"
@@ -44,10 +43,10 @@ func (s *Server) listVolumesOf(ctx context.Context, kind owned[model.DataVolume]
 		return nil, err
 	}
 	v := s.cfg.State.View()
-	show := s.newShower(v)
+	show := s.presenter(v)
 	var out []api.Volume
 	for d := range kind.list(v, who, cmp.Or(project, who.Project)) {
-		out = append(out, show.volume(*d))
+		out = append(out, show.Volume(*d))
 	}
 	return listAt(v.Index(), out), nil
 }
@@ -79,7 +78,7 @@ func (s *Server) shownVolume(d model.DataVolume) *oneOf[api.Volume] {
 	if now, ok := v.DataVolume(d.ID); ok {
 		d = now
 	}
-	return &oneOf[api.Volume]{at(v.Index()), s.newShower(v).volume(d)}
+	return &oneOf[api.Volume]{at(v.Index()), s.presenter(v).Volume(d)}
 }
 
 func (s *Server) getVolume(ctx context.Context, in *FindIn) (*oneOf[api.Volume], error) {
@@ -88,7 +87,7 @@ func (s *Server) getVolume(ctx context.Context, in *FindIn) (*oneOf[api.Volume],
 	if err != nil {
 		return nil, err
 	}
-	shown := s.newShower(v).volume(d)
+	shown := s.presenter(v).Volume(d)
 	shown.Homes, shown.HomesUnknown = v.Homes(d), !d.HomesKnown
 	return &oneOf[api.Volume]{at(v.Index()), shown}, nil
 }
@@ -127,58 +126,4 @@ func (s *Server) deleteVolume(ctx context.Context, in *PurgeIn) (*oneOf[api.Volu
 		return nil, err
 	}
 	return s.shownVolume(d), nil
-}
-
-// volume shows a data volume with the reservations that name it.
-func (s *shower) volume(d model.DataVolume) api.Volume {
-	out := api.Volume{ID: d.ID, Name: s.v.DataName(&d), Project: d.Project, Owner: d.Owner, Size: api.Quantity(d.SizeBytes), SizeBytes: d.SizeBytes,
-		Host: s.host(d.Location().Server()), State: api.VolumeFree, Uses: []api.VolumeUse{}, Created: d.Created, Expires: timeOrNil(d.Expires),
-		Storage: s.stores[d.Location().Server()].class, Safety: s.safety(&d), SavedAs: d.SavedAs, Snapshots: showSchedule(d.Snapshots), Backups: showSchedule(d.Backups),
-		Blank: d.Unused, FormerIDs: d.Former}
-	if of, ok := s.v.DataVolume(d.Origin); ok {
-		out.SnapshotOf = &api.Original{ID: of.ID, Name: cmp.Or(d.Original.Name, s.v.DataName(&of)), Scheduled: true}
-	} else if d.Original.ID != "" {
-		out.SnapshotOf = &d.Original
-	}
-	if d.Recoverable() {
-		out.Deleted = &api.Deletion{Time: d.Deleted.At, Cause: d.Deleted.Cause, Message: d.Deleted.Why, Copying: s.v.Copying(&d)}
-	}
-	if x, ok := s.v.TransferOf(&d); ok && (x.Active() || x.Failed != "") {
-		out.Transfer = s.v.ShowTransfer(&x)
-		out.Message = out.Transfer.Text()
-	}
-	for _, r := range s.v.DataUsers(d) {
-		out.Uses = append(out.Uses, api.VolumeUse{ID: r.ID, Name: r.Name, State: r.State, Start: r.Start, End: r.End})
-	}
-	if r, ok := s.v.Reservation(d.Reservation); ok {
-		out.Reservation, out.State = r.Name, api.VolumeUsed
-		out.NeedsRestart = !s.v.CanHotplug(&r.Nodes[0])
-	}
-	o, reported := s.v.DiskReport(&d.Disk)
-	h, down := s.v.Outage(d.Location())
-	switch lost := s.v.DataLost(d); {
-	case !d.Present():
-		out.State = api.VolumeDeleting
-	case lost != "":
-		out.State, out.Lost, out.Message = api.VolumeUnavailable, true, "it is lost: "+lost
-	case down:
-		out.State, out.Message = api.VolumeUnavailable, "host "+h.Name+" is "+h.Status
-	case d.Filling && out.Transfer != nil && out.Transfer.Failed:
-		out.State = api.VolumeUnavailable
-	case d.Filling || !d.Made && d.Reservation == "":
-		out.State = api.VolumeCreating
-	}
-	if reported && o.Message != "" && out.Message == "" {
-		out.Message = o.Message
-	}
-	if to, ok := s.v.DataCopy(d); ok && out.Message == "" {
-		out.Message = "it is being copied to " + to.Name
-	}
-	if d.BackupMissing != "" && out.Message == "" {
-		out.Message = fmt.Sprintf("its backup %.8s is not in the repository any more", d.BackupMissing)
-	}
-	if d.Overdue && d.Deleted == nil && out.Message == "" {
-		out.Message = "it has expired, and is deleted when no reservation names it any more"
-	}
-	return out
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/daemon/httpapi/present"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
@@ -104,7 +105,7 @@ func (s *Server) listWorkspaces(ctx context.Context, _ *nothing) (*listOf[api.Wo
 		if err != nil {
 			return nil, err
 		}
-		out = append(out, s.showWorkspace(v, w))
+		out = append(out, present.Workspace(v, s.source, w.user, w.dates, s.cfg.Zone))
 	}
 	slices.SortStableFunc(out, func(a, b api.Workspace) int { return a.Dates[0].Start.Compare(b.Dates[0].Start) })
 	s.noteLinkUsed(ctx, who)
@@ -123,7 +124,7 @@ func (s *Server) getWorkspace(ctx context.Context, in *WorkspaceIn) (*oneOf[api.
 		return nil, err
 	}
 	s.noteLinkUsed(ctx, callerOf(ctx))
-	return &oneOf[api.Workspace]{at(v.Index()), s.showWorkspace(v, w)}, nil
+	return &oneOf[api.Workspace]{at(v.Index()), present.Workspace(v, s.source, w.user, w.dates, s.cfg.Zone)}, nil
 }
 
 func (s *Server) noteLinkUsed(ctx context.Context, who caller.Caller) {
@@ -155,39 +156,4 @@ func (s *Server) setWorkspaceKeys(ctx context.Context, in *workspaceKeysIn) (*on
 		return nil, err
 	}
 	return s.getWorkspace(ctx, &in.WorkspaceIn)
-}
-
-func (s *Server) showWorkspace(v *fsm.View, w workspace) api.Workspace {
-	next, u := w.dates[0], w.user
-	out := api.Workspace{ID: api.WorkspaceID(next.Course(), u.Name), Course: next.Course(), Name: v.CourseName(next.Course()), Title: next.Spec.Title, Project: next.Project,
-		Account: u.Name, Admin: u.Admin, Person: u.Person, Keys: u.Keys, Member: u.Member != "",
-		Homes: next.Spec.HomeVolume() != ""}
-	series, _ := v.Series(next.Series)
-	for _, r := range w.dates {
-		d := api.WorkspaceDate{Reservation: r.ID, Name: r.Name, State: r.State, Start: r.Start, End: r.End, Zone: r.Zone, Usable: usable(r)}
-		d.Apps = appsFor(s.cfg.Control.Apps(*r), u.Admin)
-		if address := publicAddress(r); address.IsValid() {
-			d.Address, d.HostKey = address.String(), s.cfg.Control.HostKey(*r, api.FrontendName)
-		}
-		if s.cfg.Zone != "" {
-			name := r.Name
-			if series.Spec.Slot.Repeat != "" { // the name of a series leads to the date that runs
-				name = series.Name
-			}
-			d.DNSName = name + "." + r.Project + "." + s.cfg.Zone
-		}
-		out.Dates = append(out.Dates, d)
-	}
-	return out
-}
-
-// usable reports whether people can work on a reservation's frontend now, also in its grace.
-func usable(r *model.Reservation) bool {
-	switch r.State {
-	case api.StateReady, api.StateActive:
-		return r.Nodes[0].State == model.NodeReady
-	case api.StateEnding:
-		return !r.StopAt.IsZero() && !r.Nodes[0].Power.Off
-	}
-	return false
 }

@@ -84,6 +84,7 @@ var ours = map[string][]string{
 	"daemon/httpapi":             {"api", "fsm", "daemon/appproxy", "daemon/doctor", "daemon/httpapi", "internal"},
 	"daemon/httpapi/diskstore":   {"api", "fsm", "hostops"},
 	"daemon/httpapi/agentclient": {"api", "fsm", "internal"},
+	"daemon/httpapi/present":     {"api", "fsm", "internal"},
 	"daemon/names":               {},
 	"daemon/netboot":             {"api", "hostops/images", "daemon/config", "daemon/process", "internal"},
 	"daemon/netboot/installer":   {"daemon/netboot/wire"},

@@ -1,10 +1,7 @@
-package httpapi
+package present
 
 import (
-	"bytes"
 	"cmp"
-	"context"
-	"encoding/csv"
 	"maps"
 	"slices"
 	"strconv"
@@ -14,45 +11,11 @@ import (
 	"vcn/internal/plaintext"
 )
 
-type exportLedgerIn struct {
-	LedgerIn
-	Format string `query:"format" enum:"csv,focus" default:"csv" doc:"focus has the columns of FinOps FOCUS 1.2. Its rows are always by project and month, and by default by cluster"`
-}
-
-type exportLedgerOut struct {
-	Indexed
-	ContentType string `header:"Content-Type"`
-	Body        []byte
-}
-
-func (s *Server) exportLedger(ctx context.Context, in *exportLedgerIn) (*exportLedgerOut, error) {
-	v, q := s.cfg.State.View(), api.LedgerRequest(in.LedgerIn)
-	if _, _, _, wrong := q.Resolve(ledgerNow(v)); in.Format == api.LedgerFOCUS && len(wrong) == 0 {
-		q.By = cmp.Or(q.By, api.LedgerByCluster) + "," + api.LedgerByProject + "," + api.LedgerByMonth
-	}
-	report, err := ledgerReport(v, callerOf(ctx), q)
-	if err != nil {
-		return nil, err
-	}
-	var b bytes.Buffer
-	w := csv.NewWriter(&b)
-	if in.Format == api.LedgerFOCUS {
-		site, _ := v.Meta()
-		err = w.WriteAll(focusLines(report, site.Name))
-	} else {
-		err = w.WriteAll(csvLines(report))
-	}
-	if b.Len() > forwardedBytesMax {
-		return nil, tooLongReport()
-	}
-	return &exportLedgerOut{at(v.Index()), "text/csv; charset=utf-8", b.Bytes()}, err
-}
-
 func hoursCell(hours float64) string { return strconv.FormatFloat(hours, 'f', 4, 64) }
 
-// csvLines has the same columns whatever the report is summed by, so that a sheet's formulas stay right.
+// LedgerCSV has the same columns whatever the report is summed by, so that a sheet's formulas stay right.
 // Those of devices come last.
-func csvLines(r api.LedgerReport) [][]string {
+func LedgerCSV(r api.LedgerReport) [][]string {
 	head := []string{"from", "until", "project", "owner", "owner_name", "kind", "id", "name"}
 	for _, sum := range []string{"booked", "ran", "refunded", "charged"} {
 		head = append(head, sum+"_node_hours", sum+"_core_hours", sum+"_memory_gib_hours", sum+"_disk_gib_hours")
@@ -107,9 +70,9 @@ var focusServices = [3]struct{ category, name, description, unit string }{
 	{"Storage", "Disks and data volumes", "Disks", "GiB-Hours"},
 }
 
-// focusLines has a line for each resource of each row. vcn knows no prices, so costs are 0 in XXX, which
+// LedgerFOCUS has a line for each resource of each row. vcn knows no prices, so costs are 0 in XXX, which
 // is the code of ISO 4217 for no currency.
-func focusLines(r api.LedgerReport, site string) [][]string {
+func LedgerFOCUS(r api.LedgerReport, site string) [][]string {
 	hours := func(s api.LedgerSum) [3]float64 {
 		_, cores, memory, disks := s.Hours()
 		return [3]float64{cores, memory, disks}

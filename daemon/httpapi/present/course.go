@@ -1,0 +1,137 @@
+package present
+
+import (
+	"cmp"
+	"slices"
+
+	"vcn/api"
+	"vcn/fsm"
+	"vcn/fsm/model"
+	"vcn/internal/caller"
+)
+
+// CourseRows are the reservations of one course.
+type CourseRows struct {
+	Dates   []*model.Reservation
+	Current *model.Reservation
+}
+
+// Add adds a date.
+func (c *CourseRows) Add(r *model.Reservation) {
+	c.Dates = append(c.Dates, r)
+	if c.Current == nil || moreCurrent(r, c.Current) {
+		c.Current = r
+	}
+}
+
+// currency orders the states by which date stands for its course. States that are over come last.
+var currency = map[api.State]int{api.StateActive: 6, api.StateReady: 5, api.StateProvisioning: 4,
+	api.StateBooked: 3, api.StateWaitlisted: 3, api.StateEnding: 2, api.StateParked: 1}
+
+// moreCurrent prefers the earlier of two dates to come, and the later of two that are past.
+func moreCurrent(a, b *model.Reservation) bool {
+	switch x, y := currency[a.State], currency[b.State]; {
+	case x != y:
+		return x > y
+	case x >= currency[api.StateBooked]:
+		return a.Start.Before(b.Start)
+	}
+	return a.Start.After(b.Start)
+}
+
+// Course returns a course without its accounts. It sorts the rows as the answer's dates are sorted.
+func (pr *Presenter) Course(rows *CourseRows, who caller.Caller) api.Course {
+	r := rows.Current
+	c := api.Course{ID: r.ID, Name: r.Name, Title: r.Spec.Title, Project: r.Project, Total: len(rows.Dates),
+		People: len(r.Spec.Users) + len(r.Codes), Current: pr.Reservation(*r)}
+	if x, ok := pr.v.Series(r.Series); ok {
+		c.ID, c.Name, c.Repeat, c.Each = x.ID, x.Name, x.Spec.Slot.Repeat, len(x.Spec.Each) > 0
+	}
+	slices.SortFunc(rows.Dates, func(a, b *model.Reservation) int {
+		return cmp.Or(a.Start.Compare(b.Start), cmp.Compare(a.Name, b.Name))
+	})
+	for _, r := range rows.Dates {
+		d := api.CourseDate{ID: r.ID, Name: r.Name, State: r.State, Message: r.Message, Start: r.Start, End: r.End, Accounts: len(r.Spec.Users)}
+		for _, g := range r.Spec.Workers {
+			d.Workers += g.Count
+		}
+		for i := 0; c.Each && i < len(r.Spec.Users); i++ {
+			if account := r.Spec.Users[i].Name; (api.Spec{Name: c.Name}).EachName(account) == r.Name {
+				d.Account = account
+			}
+		}
+		if d.Left() {
+			c.Left++
+		}
+		c.Dates = append(c.Dates, d)
+	}
+	if c.Each {
+		c.People = c.Left
+	} else {
+		c.Account = accountToOpen(r.Spec.Users, who)
+	}
+	return c
+}
+
+// CourseWithUsers returns a course with the accounts of the dates that are left.
+func (pr *Presenter) CourseWithUsers(rows *CourseRows, who caller.Caller) api.Course {
+	c := pr.Course(rows, who)
+	seen := map[string]bool{}
+	for i, r := range rows.Dates {
+		for _, u := range r.Spec.Users {
+			if c.Dates[i].Left() && !seen[u.Name] {
+				seen[u.Name], c.Users = true, append(c.Users, u)
+			}
+		}
+	}
+	return c
+}
+
+// accountToOpen returns the caller's own account, or else the first that is no other person's. A
+// teacher without an account must not be led into a student's.
+func accountToOpen(users []api.User, who caller.Caller) string {
+	i := slices.IndexFunc(users, func(u api.User) bool { return who.Person != "" && u.Member == who.Person })
+	if i < 0 {
+		i = slices.IndexFunc(users, func(u api.User) bool { return u.Member == "" && (u.Admin || u.Person == api.Identity{}) })
+	}
+	if i < 0 {
+		return ""
+	}
+	return users[i].Name
+}
+
+// Workspace returns an account with its dates. zone is the domain in which clusters have names.
+func Workspace(v *fsm.View, source Source, u api.User, dates []*model.Reservation, zone string) api.Workspace {
+	next := dates[0]
+	out := api.Workspace{ID: api.WorkspaceID(next.Course(), u.Name), Course: next.Course(), Name: v.CourseName(next.Course()), Title: next.Spec.Title, Project: next.Project,
+		Account: u.Name, Admin: u.Admin, Person: u.Person, Keys: u.Keys, Member: u.Member != "",
+		Homes: next.Spec.HomeVolume() != ""}
+	series, _ := v.Series(next.Series)
+	for _, r := range dates {
+		d := api.WorkspaceDate{Reservation: r.ID, Name: r.Name, State: r.State, Start: r.Start, End: r.End, Zone: r.Zone, Usable: Usable(r)}
+		d.Apps = appsFor(source.Apps(*r), u.Admin)
+		if address := PublicAddress(r); address.IsValid() {
+			d.Address, d.HostKey = address.String(), source.HostKey(*r, api.FrontendName)
+		}
+		if zone != "" {
+			name := r.Name
+			if series.Spec.Slot.Repeat != "" { // the name of a series leads to the date that runs
+				name = series.Name
+			}
+			d.DNSName = name + "." + r.Project + "." + zone
+		}
+		out.Dates = append(out.Dates, d)
+	}
+	return out
+}
+
+// Usable reports whether people can work on a reservation's frontend now, also in its grace.
+func Usable(r *model.Reservation) bool {
+	switch r.State {
+	case api.StateReady, api.StateActive:
+		return r.Nodes[0].State == model.NodeReady
+	case api.StateEnding:
+		return !r.StopAt.IsZero() && !r.Nodes[0].Power.Off
+	}
+	return false
+}

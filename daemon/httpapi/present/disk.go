@@ -1,0 +1,115 @@
+package present
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"vcn/api"
+	"vcn/fsm/model"
+)
+
+// HomesOnFrontend says why some homes are no volume.
+const HomesOnFrontend = "they are on the disk of its frontend, and can have neither snapshot nor backup"
+
+// Volume shows a data volume with the reservations that name it.
+func (pr *Presenter) Volume(d model.DataVolume) api.Volume {
+	out := api.Volume{ID: d.ID, Name: pr.v.DataName(&d), Project: d.Project, Owner: d.Owner, Size: api.Quantity(d.SizeBytes), SizeBytes: d.SizeBytes,
+		Host: pr.HostName(d.Location().Server()), State: api.VolumeFree, Uses: []api.VolumeUse{}, Created: d.Created, Expires: timeOrNil(d.Expires),
+		Storage: pr.stores[d.Location().Server()].class, Safety: pr.safety(&d), SavedAs: d.SavedAs, Snapshots: showSchedule(d.Snapshots), Backups: showSchedule(d.Backups),
+		Blank: d.Unused, FormerIDs: d.Former}
+	if of, ok := pr.v.DataVolume(d.Origin); ok {
+		out.SnapshotOf = &api.Original{ID: of.ID, Name: cmp.Or(d.Original.Name, pr.v.DataName(&of)), Scheduled: true}
+	} else if d.Original.ID != "" {
+		out.SnapshotOf = &d.Original
+	}
+	if d.Recoverable() {
+		out.Deleted = &api.Deletion{Time: d.Deleted.At, Cause: d.Deleted.Cause, Message: d.Deleted.Why, Copying: pr.v.Copying(&d)}
+	}
+	if x, ok := pr.v.TransferOf(&d); ok && (x.Active() || x.Failed != "") {
+		out.Transfer = pr.v.ShowTransfer(&x)
+		out.Message = out.Transfer.Text()
+	}
+	for _, r := range pr.v.DataUsers(d) {
+		out.Uses = append(out.Uses, api.VolumeUse{ID: r.ID, Name: r.Name, State: r.State, Start: r.Start, End: r.End})
+	}
+	if r, ok := pr.v.Reservation(d.Reservation); ok {
+		out.Reservation, out.State = r.Name, api.VolumeUsed
+		out.NeedsRestart = !pr.v.CanHotplug(&r.Nodes[0])
+	}
+	o, reported := pr.v.DiskReport(&d.Disk)
+	h, down := pr.v.Outage(d.Location())
+	switch lost := pr.v.DataLost(d); {
+	case !d.Present():
+		out.State = api.VolumeDeleting
+	case lost != "":
+		out.State, out.Lost, out.Message = api.VolumeUnavailable, true, "it is lost: "+lost
+	case down:
+		out.State, out.Message = api.VolumeUnavailable, "host "+h.Name+" is "+h.Status
+	case d.Filling && out.Transfer != nil && out.Transfer.Failed:
+		out.State = api.VolumeUnavailable
+	case d.Filling || !d.Made && d.Reservation == "":
+		out.State = api.VolumeCreating
+	}
+	if reported && o.Message != "" && out.Message == "" {
+		out.Message = o.Message
+	}
+	if to, ok := pr.v.DataCopy(d); ok && out.Message == "" {
+		out.Message = "it is being copied to " + to.Name
+	}
+	if d.BackupMissing != "" && out.Message == "" {
+		out.Message = fmt.Sprintf("its backup %.8s is not in the repository any more", d.BackupMissing)
+	}
+	if d.Overdue && d.Deleted == nil && out.Message == "" {
+		out.Message = "it has expired, and is deleted when no reservation names it any more"
+	}
+	return out
+}
+
+// copies returns how many copies the disks at a location have; 0 if there is no such store.
+func (pr *Presenter) copies(l model.Location) int { return pr.stores[l.Server()].copies }
+
+func (pr *Presenter) safety(d *model.DataVolume) api.Safety {
+	return api.Safety{Copies: pr.copies(d.Location()), Saved: timeOrNil(d.Saved)}
+}
+
+// data lists the homes of a reservation, and its data volumes.
+func (pr *Presenter) data(r *model.Reservation) (out []api.ClusterData) {
+	if !r.Live() {
+		return nil
+	}
+	if d, ok := pr.v.HomeDisk(r); ok && d.Of != "" {
+		out = append(out, api.ClusterData{Name: api.HomesName(r.Name), Mount: api.HomeMount, Safety: pr.safety(&d)})
+	} else if r.Placed() && !r.HomesApart() {
+		out = append(out, api.ClusterData{Name: api.HomesName(r.Name), Mount: api.HomeMount, Safety: api.Safety{Copies: pr.copies(r.Nodes[0].Location())}, Note: HomesOnFrontend})
+	}
+	for _, m := range r.Mounts() {
+		if d, ok := pr.v.DataVolumeByName(r.Project, m.Name); ok {
+			out = append(out, api.ClusterData{Name: m.Name, Mount: m.Mount, ReadOnly: m.ReadOnly, Safety: pr.safety(&d)})
+		}
+	}
+	return out
+}
+
+func showSchedule(s model.Schedule) *api.VolumeSchedule {
+	if s.Every == 0 {
+		return nil
+	}
+	return &api.VolumeSchedule{Every: api.FormatDuration(s.Every), Keep: s.Keep, Missed: s.Missed}
+}
+
+// UnknownVolumes returns the data that stores have, and that the state does not know.
+func (pr *Presenter) UnknownVolumes() []api.UnknownVolume {
+	var out []api.UnknownVolume
+	for _, o := range pr.v.UnknownVolumes() {
+		u := api.UnknownVolume{ID: o.ID, Host: pr.HostName(o.Host), Name: o.Label.Name, Project: o.Label.Project, Size: api.Quantity(o.SizeBytes), SizeBytes: o.SizeBytes}
+		if d, ok := pr.v.DataVolume(o.ID); ok {
+			u.Message = fmt.Sprintf("%s on %s has the same id, and may have another content", pr.v.DataName(&d), pr.HostName(d.Location().Server()))
+		}
+		out = append(out, u)
+	}
+	slices.SortStableFunc(out, func(a, b api.UnknownVolume) int {
+		return cmp.Or(cmp.Compare(a.Project, b.Project), cmp.Compare(a.Name, b.Name))
+	})
+	return out
+}

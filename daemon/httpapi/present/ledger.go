@@ -1,0 +1,145 @@
+package present
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"vcn/api"
+	"vcn/fsm"
+	"vcn/internal/calendar"
+	"vcn/internal/caller"
+)
+
+// FillLedger gives a report its rows and its total. It reports false if there are more than api.LedgerRowsMax rows.
+func FillLedger(report *api.LedgerReport, v *fsm.View, who caller.Caller, projects []string, from, until, now time.Time) bool {
+	sums := newLedgerSums(report.By)
+	for _, project := range projects {
+		for account, span := range v.Ledger(project, from, until, now) {
+			if sums.add(account, span); len(sums.rows) > api.LedgerRowsMax {
+				return false
+			}
+		}
+	}
+	report.Rows, report.Total = sums.sorted(v, who), ledgerTally(sums.total)
+	return true
+}
+
+// ledgerKey says which row of a report something belongs to.
+type ledgerKey struct {
+	fsm.Account
+	month, day time.Time
+}
+
+// ledgerSums collects the rows of a report.
+type ledgerSums struct {
+	project, person, cluster, day, month bool // what it is summed by
+
+	rows  map[ledgerKey]tallies
+	names map[string]string // the latest of each cluster and volume
+	total tallies
+}
+
+// tallies has a tally for each fsm.Account.Pool.
+type tallies map[string]fsm.Tally
+
+func newLedgerSums(by []string) *ledgerSums {
+	has := func(name string) bool { return slices.Contains(by, name) }
+	return &ledgerSums{project: has(api.LedgerByProject), person: has(api.LedgerByPerson), cluster: has(api.LedgerByCluster),
+		day: has(api.LedgerByDay), month: has(api.LedgerByMonth), rows: map[ledgerKey]tallies{}, total: tallies{}, names: map[string]string{}}
+}
+
+func (l *ledgerSums) add(a fsm.Account, s fsm.Span) {
+	l.total[a.Pool] = l.total[a.Pool].Plus(s.Tally)
+	var k ledgerKey
+	if l.project || l.cluster {
+		k.Project = a.Project
+	}
+	if l.person || l.cluster {
+		k.Owner = a.Owner
+	}
+	if l.cluster {
+		k.ID, k.Volume, l.names[a.ID] = a.ID, a.Volume, a.Name
+	}
+	if !l.day && !l.month {
+		l.addTo(k, a.Pool, s.Tally)
+		return
+	}
+	for day, tally := range s.Days() {
+		k.month = day.AddDate(0, 0, 1-day.Day())
+		if l.day && a.ID != "" {
+			k.day = day
+		}
+		l.addTo(k, a.Pool, tally)
+	}
+}
+
+func (l *ledgerSums) addTo(k ledgerKey, pool string, t fsm.Tally) {
+	if l.rows[k] == nil {
+		l.rows[k] = tallies{}
+	}
+	l.rows[k][pool] = l.rows[k][pool].Plus(t)
+}
+
+func (l *ledgerSums) sorted(v *fsm.View, who caller.Caller) []api.LedgerRow {
+	rows := make([]api.LedgerRow, 0, len(l.rows))
+	for k, tally := range l.rows {
+		row := api.LedgerRow{Project: k.Project, Owner: k.Owner, ID: k.ID, Name: l.names[k.ID], LedgerTally: ledgerTally(tally)}
+		row.OwnerName, row.Token = ledgerOwner(v, who, k.Owner)
+		if !k.month.IsZero() {
+			row.Month = k.month.Format("2006-01")
+		}
+		if !k.day.IsZero() {
+			row.Day = k.day.Format(time.DateOnly)
+		}
+		if k.Volume {
+			row.Kind = "volume"
+		} else if k.ID != "" {
+			row.Kind = "cluster"
+		}
+		rows = append(rows, row)
+	}
+	slices.SortFunc(rows, func(a, b api.LedgerRow) int {
+		return cmp.Or(cmp.Compare(a.Month, b.Month), cmp.Compare(a.Day, b.Day), cmp.Compare(b.Booked.CPUSeconds, a.Booked.CPUSeconds),
+			cmp.Compare(a.Project, b.Project), cmp.Compare(a.Owner, b.Owner), cmp.Compare(a.ID, b.ID))
+	})
+	return rows
+}
+
+// ledgerOwner returns what people call an owner. An operator's token keeps its note to operators.
+func ledgerOwner(v *fsm.View, who caller.Caller, id string) (name string, token bool) {
+	if p, ok := v.Person(id); ok {
+		return cmp.Or(p.Name, p.Account), false
+	}
+	if t, ok := v.TokenByID(id); ok && who.Reaches(t.Project) {
+		return t.Note, true
+	}
+	return "", id != "" && !strings.HasPrefix(id, "p-") // see fsm.PersonID
+}
+
+func ledgerTally(all tallies) api.LedgerTally {
+	sum := func(of func(fsm.Tally) fsm.Sum) api.LedgerSum {
+		s := of(all[""])
+		out := api.LedgerSum{NodeSeconds: s[fsm.SumNodes], CPUSeconds: s[fsm.SumCores], MemoryMiBSeconds: s[fsm.SumMemory], DiskMiBSeconds: s[fsm.SumStorage]}
+		for pool, t := range all {
+			if pool == "" {
+				continue
+			} else if out.DeviceSeconds == nil {
+				out.DeviceSeconds = map[string]int64{}
+			}
+			out.DeviceSeconds[pool] = of(t).Of(calendar.Units)
+		}
+		return out
+	}
+	return api.LedgerTally{Booked: sum(func(t fsm.Tally) fsm.Sum { return t.Booked }), Ran: sum(func(t fsm.Tally) fsm.Sum { return t.Ran }),
+		Refunded: sum(func(t fsm.Tally) fsm.Sum { return t.Refunded }), Charged: sum(fsm.Tally.Charged)}
+}
+
+// RanEver returns what has run for a project, as far back as the ledger goes.
+func RanEver(v *fsm.View, project string) (nodeSeconds, cpuSeconds int64) {
+	for _, s := range v.Ledger(project, time.Time{}, fsm.Forever, Now(v)) {
+		nodeSeconds, cpuSeconds = nodeSeconds+s.Ran[fsm.SumNodes], cpuSeconds+s.Ran[fsm.SumCores]
+	}
+	return nodeSeconds, cpuSeconds
+}

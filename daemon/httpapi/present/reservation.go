@@ -1,0 +1,181 @@
+package present
+
+import (
+	"cmp"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+
+	"vcn/api"
+	"vcn/fsm"
+	"vcn/fsm/model"
+	"vcn/internal/caller"
+)
+
+// Reservation returns a reservation with its nodes.
+func (pr *Presenter) Reservation(r model.Reservation) api.Reservation {
+	out := api.Reservation{
+		ID: r.ID, Name: r.Name, Project: r.Project, Owner: r.Owner, State: r.State, Message: r.Message,
+		Conditions: r.Conditions, Start: r.Start, End: r.End, Provision: r.Provision, Created: r.Created,
+		Zone: r.Zone, Lead: api.FormatDuration(r.Lead), Held: r.Bound && r.Live(), Series: r.Series, ParkedUntil: timeOrNil(r.ParkedUntil),
+		ReadyAt: timeOrNil(r.ReadyAt), VLAN: r.VLAN, Subnet: r.Subnet, Phases: r.Phases,
+		Rolls: OrEmpty(r.Rolls), Spec: r.Spec.ForAnswer(), Removed: r.Removed(), Data: pr.data(&r), Nodes: make([]api.Node, 0, len(r.Nodes)),
+	}
+	if d, ok := pr.v.HomeDisk(&r); ok {
+		out.HomeDisk = api.Quantity(d.SizeBytes)
+	} else if r.OwnsHomes() {
+		out.HomeDisk = r.Spec.HomeSize()
+	}
+	outdated := map[string]bool{}
+	if out.Rollout = pr.v.Rollout(&r); out.Rollout != nil {
+		for _, name := range out.Rollout.Outdated {
+			outdated[name] = true
+		}
+	}
+	for _, n := range r.Nodes {
+		state, stopped := n.Shown()
+		if n.Role == api.RoleFrontend && n.Renewal != nil && state == model.NodeReady {
+			n.Message = "it packs the state of its services"
+		}
+		config, why := pr.v.Config(&r, &n)
+		out.Nodes = append(out.Nodes, api.Node{
+			Name: n.Name, Role: n.Role, Host: pr.HostName(n.Host), Storage: pr.HostName(n.Location().Server()),
+			PrivateIP: n.PrivateIP, PublicIP: n.PublicIP, MAC: n.PrivateMAC, HostKey: pr.source.HostKey(r, n.Name),
+			CPUs: n.CPUs, Memory: api.Quantity(n.MemoryBytes), Disk: api.Quantity(n.DiskBytes), MemoryBytes: n.MemoryBytes, DiskBytes: n.DiskBytes,
+			Generation: n.Generation, State: state, Stopped: stopped, Renewing: n.Renews() || n.Queued != nil, Since: n.Since, Message: n.Message,
+			Config: config, ConfigMessage: why, DiskWarning: n.Full, Outdated: outdated[n.Name], NotRenewed: n.Unrenewed,
+			Devices: n.Devices, Dedicated: n.Dedicated, Limits: n.Limits, Copies: pr.copies(n.Location()), Until: n.Until,
+		})
+		if n.Role == api.RoleFrontend && n.PublicIP != "" {
+			out.Frontend = &api.Frontend{Address: n.PublicIP, HostKey: pr.source.HostKey(r, n.Name), Former: r.FormerAddress}
+		}
+	}
+	out.Spec.Rolls, out.Periods = slices.Clone(r.Spec.Rolls), pr.periods(&r)
+	out.Spec.Users = OrEmpty(r.Spec.Users)
+	if pr.Brief {
+		out.Accounts, out.Spec.Users, out.Removed = len(r.Spec.Users), []api.User{}, nil
+	}
+	if a, ok := pr.v.PromisedAddress(&r); ok {
+		out.KeptAddress = a.Value
+	}
+	if pr.reader != nil && !pr.reader.May(caller.Change, r.Project) && r.Spec.Notify != nil {
+		out.Spec.Notify = new(r.Spec.Notify.WithoutSecrets())
+	}
+	if pr.reader == nil || !pr.reader.May(caller.Change, r.Project) {
+		out.Spec.UserData = ""
+	}
+	if r.Waiting.Reason != "" {
+		out.Waiting = &r.Waiting
+	}
+	if !r.Idle.Since.IsZero() {
+		out.Idle = &r.Idle
+	}
+	pr.imageNews(&out, &r)
+	pr.times(&out, &r)
+	out.Change, out.Apps = pending(pr.v, &r), appsFor(pr.source.Apps(r), true)
+	return out
+}
+
+// periods returns the times in which a reservation ran. The last one may still be open.
+func (pr *Presenter) periods(r *model.Reservation) []api.Period {
+	var out []api.Period
+	for i := range r.Periods {
+		p := &r.Periods[i]
+		ran := p.RanUntil(pr.v.Clock())
+		out = append(out, api.Period{Start: p.Start, End: timeOrNil(p.End), Reason: p.Reason, PlannedStart: p.PlannedStart, PlannedEnd: p.PlannedEnd,
+			Seconds: ran.Seconds, NodeSeconds: ran.NodeSeconds, CPUSeconds: ran.CPUSeconds, MemoryMiBSeconds: ran.MemoryMiBSeconds})
+	}
+	return out
+}
+
+// times adds what is said about the slot beyond its start and end.
+func (pr *Presenter) times(out *api.Reservation, r *model.Reservation) {
+	switch {
+	case !r.ReadyAt.IsZero() && r.Provision.Before(r.Start): // what started at once was neither
+		early := int64(r.Start.Sub(r.ReadyAt) / time.Second)
+		out.Early = &early
+	case r.State == api.StateBooked || r.State == api.StateProvisioning:
+		out.Expected = new(r.Expected(Now(pr.v)))
+	case r.State == api.StateWaitlisted:
+		w := &api.Wait{Earliest: r.Wait.Earliest, Latest: r.Wait.Latest, Passed: r.Wait.Passed, Message: r.Wait.Message}
+		if pr.waiting == nil {
+			pr.waiting = map[string]int{}
+			for i, o := range pr.v.Waitlist() {
+				pr.waiting[o.ID] = i + 1
+			}
+		}
+		w.Position = pr.waiting[r.ID]
+		out.Wait = w
+	}
+	if r.State != api.StateParked && !r.Kept {
+		out.ParkedUntil = nil
+	}
+}
+
+// pending is the change of a running cluster that is still under way.
+func pending(v *fsm.View, r *model.Reservation) *api.PendingChange {
+	p := &api.PendingChange{}
+	for i := range r.Nodes {
+		n := &r.Nodes[i]
+		switch {
+		case n.Extra(): // nobody has asked for it
+		case n.Leaving:
+			p.Leaving = append(p.Leaving, n.Name)
+			if !n.LeaveBy.IsZero() {
+				p.Deadline = &n.LeaveBy
+			}
+			p.Message = cmp.Or(p.Message, n.Message)
+		case n.Joining:
+			p.Joining = append(p.Joining, n.Name)
+		}
+	}
+	plugging := v.Plugging(r)
+	p.Message = strings.Trim(p.Message+"; "+plugging, "; ")
+	if !r.Live() || len(p.Leaving)+len(p.Joining) == 0 && plugging == "" {
+		return nil
+	}
+	return p
+}
+
+// Series returns a series with its dates.
+func (pr *Presenter) Series(x model.Series) api.Series {
+	out := api.Series{ID: x.ID, Name: x.Name, Project: x.Project, Zone: x.Spec.Slot.Zone, Repeat: x.Spec.Slot.Repeat, Except: x.Spec.Slot.Except,
+		Created: x.Created, Reservations: []api.Reservation{}}
+	for _, r := range pr.v.OfSeries(x.ID) {
+		out.Reservations = append(out.Reservations, pr.Reservation(r))
+	}
+	return out
+}
+
+// Approval returns a request for approval.
+func Approval(a *model.Approval) api.Approval {
+	out := api.Approval{ID: a.ID, Name: a.Offer.Name, Devices: a.Offer.Devices, Project: a.Project, State: a.State, By: a.By, Reason: a.Reason, Beyond: append([]string{}, a.Beyond...),
+		Start: a.Offer.Parts[0].Start, End: a.Offer.Parts[0].End, Workers: a.Offer.Workers, Shape: a.Offer.Shape, Held: a.Held,
+		Created: a.Created, Expires: a.Expires, DecidedBy: a.Decision.By, Answer: a.Decision.Reason, Reservation: a.Reservation}
+	out.Closed = timeOrNil(a.Closed)
+	return out
+}
+
+// appsFor returns the applications that an account may open.
+func appsFor(apps []api.RollApp, admin bool) (out []api.App) {
+	for _, a := range apps {
+		if admin || !a.Admins {
+			out = append(out, a.App)
+		}
+	}
+	return out
+}
+
+// PublicAddress is that of a cluster's frontend while hosts carry it.
+func PublicAddress(r *model.Reservation) netip.Addr {
+	if r.Bound && r.State != api.StateParked {
+		for i := range r.Nodes {
+			if r.Nodes[i].Role == api.RoleFrontend {
+				addr, _ := netip.ParseAddr(r.Nodes[i].PublicIP) // the zero one is no address
+				return addr
+			}
+		}
+	}
+	return netip.Addr{}
+}

@@ -1,0 +1,154 @@
+package present
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"vcn/api"
+	"vcn/fsm"
+	"vcn/fsm/model"
+	"vcn/internal/calendar"
+)
+
+// Status returns what the state and gossip say of the cluster of hosts.
+func (pr *Presenter) Status(members []Member) api.Status {
+	meta, _ := pr.v.Meta()
+	out := api.Status{
+		ClusterID: meta.ClusterID, Name: meta.Name, Forming: !meta.Formed, Expect: meta.Expect,
+		Reservations: pr.v.ReservationCount(), Index: pr.v.Index(), Addresses: []string{},
+	}
+	hosts := pr.Hosts(members)
+	out.Warnings = append(upgradeWarnings(hosts), tokenWarnings(pr.v, time.Now())...)
+	for _, h := range hosts {
+		out.Hosts++
+		if h.Status == model.HostAlive {
+			out.HostsAlive++
+			out.Addresses = append(out.Addresses, h.APIAddress)
+		}
+		if Votes(h.Raft) {
+			out.Seats++
+			if h.Status == model.HostAlive {
+				out.Voters++
+			}
+		}
+		if h.Cordon != nil {
+			out.OutOfService = append(out.OutOfService, h.Name+" is "+h.Cordon.String())
+		}
+		for _, m := range h.Maintenance {
+			if now := pr.v.Clock(); !m.Start.After(now) && m.End.After(now) {
+				out.OutOfService = append(out.OutOfService, fmt.Sprintf("%s is under maintenance until %s: %s", h.Name, m.End.Format(time.RFC3339), m.Reason))
+			}
+		}
+		for _, text := range h.Warnings {
+			out.Warnings = append(out.Warnings, h.Name+": "+text)
+		}
+		// The doctor warns of what is really left.
+		if size, free := h.StorageBytes, max(h.StorageBytes-pr.v.Used(h.ID)[calendar.Storage], 0); h.Status == model.HostAlive && size > 0 && scarce(size, free) {
+			what := "local disks are free; give it a larger store"
+			if slices.Contains(h.Classes, api.ClassStorage) {
+				what = "volumes are free; give it a larger store, or add a storage host"
+			}
+			out.Warnings = append(out.Warnings, fmt.Sprintf("%s: %s of %s for %s", h.Name, api.Quantity(free).Short(), h.Storage.Short(), what))
+		}
+	}
+	if lost := pr.v.LostTogether(); len(lost) > 0 {
+		out.Warnings = append(out.Warnings, fsm.ManyLost(lost))
+	}
+	for _, p := range pr.v.PoolUses() {
+		if scarce(int64(p.Size), int64(p.Free)) {
+			out.Warnings = append(out.Warnings, fmt.Sprintf("%d of %d %s are free, and each cluster needs one until it ends; vcnctl pool add gives more", p.Free, p.Size, fsm.PoolNames[p.Kind]))
+		}
+	}
+	return out
+}
+
+// scarce reports whether less than a tenth is free.
+func scarce(size, free int64) bool { return free < (size+9)/10 }
+
+// upgradeWarnings tells of hosts that run another program than is installed on them, or than others
+// run.
+func upgradeWarnings(hosts []api.Host) []string {
+	var old []string
+	versions := map[string][]string{}
+	for _, h := range hosts {
+		if h.Status != model.HostAlive {
+			continue
+		}
+		versions[h.Version] = append(versions[h.Version], h.Name)
+		if h.Newer != "" {
+			old = append(old, h.Name)
+		}
+	}
+	switch {
+	case len(old) > 0:
+		return []string{"an older program than is installed runs on " + strings.Join(old, ", ") + "; restart one host after the other with: vcnctl upgrade"}
+	case len(versions) > 1:
+		var all []string
+		for _, v := range slices.Sorted(maps.Keys(versions)) {
+			all = append(all, v+" on "+strings.Join(versions[v], ", "))
+		}
+		return []string{"hosts run several versions: " + strings.Join(all, "; ") + ". What is new waits until all run the newest one; install it everywhere, and then: vcnctl upgrade"}
+	}
+	return nil
+}
+
+// tokenWarnAhead is how long before the end of the last operator's token status warns.
+const tokenWarnAhead = 6 * 7 * 24 * time.Hour
+
+// tokenWarnings warns while all operators' tokens end soon.
+func tokenWarnings(v *fsm.View, now time.Time) []string {
+	var last time.Time
+	for _, t := range v.Tokens() {
+		if t.Operates() && t.Expires.After(last) {
+			last = t.Expires
+		}
+	}
+	if _, made := v.Meta(); !made || last.Sub(now) > tokenWarnAhead {
+		return nil
+	}
+	if !last.After(now) {
+		return []string{"no operator's token is valid; root on a voter makes one: vcnd token"}
+	}
+	return []string{fmt.Sprintf("the last operator's token ends at %s; make another: vcnctl token create --kind operator", last.UTC().Format(time.RFC3339))}
+}
+
+// Events returns events with the names of their hosts and clusters.
+func (pr *Presenter) Events(rows []model.Event) []api.Event {
+	out := []api.Event{}
+	for _, e := range rows {
+		r, _ := pr.v.Reservation(e.Reservation)
+		out = append(out, api.Event{Index: e.Index, Time: e.Time, Reservation: e.Reservation, Cluster: r.Name, Host: pr.HostName(e.Host), Kind: e.Kind, Message: e.Message})
+	}
+	return out
+}
+
+// Pools returns the pools of identifiers.
+func Pools(v *fsm.View) []api.Pool {
+	var out []api.Pool
+	for _, use := range v.PoolUses() {
+		p := api.Pool{Kind: use.Kind, Name: fsm.PoolNames[use.Kind], Size: use.Size, Free: use.Free, Booked: v.ClustersBooked()}
+		for _, r := range use.Ranges {
+			p.Ranges = append(p.Ranges, api.PoolRange{Range: r.Text, Gateway: r.Gateway})
+		}
+		out = append(out, p)
+	}
+	return out
+}
+
+// Leases returns the identifiers of the reservations that a caller reaches.
+func Leases(v *fsm.View, reaches func(reservation string) bool) []api.Lease {
+	var out []api.Lease
+	kept := map[string]time.Time{}
+	for _, a := range v.PromisedAddresses() {
+		kept[a.Value] = a.Until
+	}
+	for _, l := range append(v.Leases(), v.RestingAddresses()...) {
+		if reaches(l.Reservation) {
+			out = append(out, api.Lease{Kind: l.Kind, Value: l.Value, Reservation: l.Reservation, Node: l.Node, KeptUntil: kept[l.Value]})
+		}
+	}
+	return out
+}

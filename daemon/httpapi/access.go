@@ -2,7 +2,6 @@ package httpapi
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"net/http"
 	"net/url"
@@ -81,10 +80,7 @@ func serveDecision[T any](s *Server, decide func(context.Context, accessRequest)
 			writeProblem(w, err)
 			return
 		}
-		w.Header().Set("Content-Type", "application/json")
-		if err := json.NewEncoder(w).Encode(granted); err != nil {
-			s.cfg.Log.Debug("send a decision", "path", r.URL.Path, "err", err)
-		}
+		s.reply(w, r, granted, nil)
 	}
 }
 

@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"iter"
@@ -37,13 +36,13 @@ func (s *Server) registerApprovals() {
 	byName := []int{http.StatusNotFound, http.StatusConflict}
 	add(s, operation("listApprovals", http.MethodGet, api.PathApprovals, "The requests for approval",
 		"Pending ones come first, the oldest first. The others follow, the latest first, for 30 days. A project's token sees its own project's.", 200, caller.Read), s.listApprovals)
-	addBody[api.ApprovalRequest](s, repeats(withKey, operation("askApproval", http.MethodPost, api.PathApprovals, "Ask for a cluster beyond the project's limits",
+	addRequest(s, repeats(withKey, operation("askApproval", http.MethodPost, api.PathApprovals, "Ask for a cluster beyond the project's limits",
 		"It is for a reservation whose refusal names a limit. The request keeps its place on the hosts until an operator decides or it expires.", 201, caller.Book, http.StatusConflict)), s.askApproval)
 	add(s, operation("getApproval", http.MethodGet, one, "One request for approval, by id or by its cluster's name", "", 200, caller.Read, byName...), s.getApproval)
 	add(s, repeats(always, operation("withdrawApproval", http.MethodDelete, one, "Take a request for approval back", "", 200, caller.Book, byName...)), s.withdrawApproval)
-	addBody[api.Decision](s, repeats(always, operation("approve", http.MethodPost, one+"/approve", "Book what a request asks for",
+	addRequest(s, repeats(always, operation("approve", http.MethodPost, one+"/approve", "Book what a request asks for",
 		"Quota and budget are not checked. The reservation counts against both, as any other does.", 200, caller.ManageProjects, byName...)), s.decide(api.ApprovalApproved))
-	addBody[api.Decision](s, repeats(always, operation("deny", http.MethodPost, one+"/deny", "Refuse a request for approval", "", 200, caller.ManageProjects, byName...)), s.decide(api.ApprovalDenied))
+	addRequest(s, repeats(always, operation("deny", http.MethodPost, one+"/deny", "Refuse a request for approval", "", 200, caller.ManageProjects, byName...)), s.decide(api.ApprovalDenied))
 }
 
 type listApprovalsIn struct {
@@ -73,14 +72,10 @@ func (s *Server) approvalAnswer(a model.Approval, err error) (*oneOf[api.Approva
 	if err != nil {
 		return nil, err
 	}
-	return &oneOf[api.Approval]{at(s.cfg.State.View().Index()), present.Approval(&a)}, nil
+	return answerOf(s, present.Approval(&a), nil)
 }
 
-func (s *Server) askApproval(ctx context.Context, in *keyedIn) (*oneOf[api.Approval], error) {
-	var req api.ApprovalRequest
-	if err := api.ReadStrict(bytes.NewReader(in.RawBody), BodyBytesMax, &req); err != nil {
-		return nil, err
-	}
+func (s *Server) askApproval(ctx context.Context, in *keyedIn, req api.ApprovalRequest) (*oneOf[api.Approval], error) {
 	who := callerOf(ctx)
 	if err := checkOwner(who, req.Spec.Project); err != nil {
 		return nil, err
@@ -92,18 +87,9 @@ func (s *Server) withdrawApproval(ctx context.Context, in *FindIn) (*oneOf[api.A
 	return s.closeApproval(ctx, *in, api.ApprovalWithdrawn, api.Decision{})
 }
 
-type decideIn struct {
-	FindIn
-	RawBody []byte
-}
-
 // decide returns the handler that brings a request into a state.
-func (s *Server) decide(state api.ApprovalState) func(context.Context, *decideIn) (*oneOf[api.Approval], error) {
-	return func(ctx context.Context, in *decideIn) (*oneOf[api.Approval], error) {
-		var d api.Decision
-		if err := api.ReadStrict(bytes.NewReader(in.RawBody), BodyBytesMax, &d); err != nil {
-			return nil, err
-		}
+func (s *Server) decide(state api.ApprovalState) func(context.Context, *findBodyIn, api.Decision) (*oneOf[api.Approval], error) {
+	return func(ctx context.Context, in *findBodyIn, d api.Decision) (*oneOf[api.Approval], error) {
 		return s.closeApproval(ctx, in.FindIn, state, d)
 	}
 }

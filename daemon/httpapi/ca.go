@@ -16,12 +16,7 @@ type CAControl interface {
 }
 
 func (s *Server) registerCA() {
-	show := func(err error) (*oneOf[api.CA], error) {
-		if err != nil {
-			return nil, err
-		}
-		return &oneOf[api.CA]{at(s.cfg.State.View().Index()), s.cfg.Control.CA()}, nil
-	}
+	show := func(err error) (*oneOf[api.CA], error) { return answerOf(s, s.cfg.Control.CA(), err) }
 	add(s, operation("getCA", http.MethodGet, api.PathCA, "The certificate authority, and how far its replacement is", "", 200, caller.ReadSite),
 		func(context.Context, *nothing) (*oneOf[api.CA], error) { return show(nil) })
 	add(s, repeats(never, operation("rotateCA", http.MethodPost, api.PathCA+"/rotate", "Replace the CA and the key of the gossip",

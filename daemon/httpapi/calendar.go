@@ -32,11 +32,11 @@ func (s *Server) registerCalendar() {
 	feed.Security = []map[string][]string{{securityName: {}}, {securityFeedName: {}}}
 	feed.Responses["200"].Content = map[string]*huma.MediaType{"text/calendar": {Schema: &huma.Schema{Type: huma.TypeString}}}
 	add(s, feed, s.feed)
-	addBody[api.FeedRequest](s, repeats(never, operation("createFeed", http.MethodPost, api.PathFeeds, "Make a feed's address",
+	addRequest(s, repeats(never, operation("createFeed", http.MethodPost, api.PathFeeds, "Make a feed's address",
 		"It shows one project's times, names and states without a token, and nothing else. It is shown once; revoke it as a token.", 201, caller.CreateFeed)), s.createFeed)
 	add(s, operation("getPolicy", http.MethodGet, api.PathPolicy, "What the operator allows", "", 200, caller.ReadSite),
 		func(context.Context, *nothing) (*oneOf[api.Policy], error) {
-			return &oneOf[api.Policy]{at(s.cfg.State.View().Index()), s.cfg.Control.Policy()}, nil
+			return answerOf(s, s.cfg.Control.Policy(), nil)
 		})
 	addBody[api.Policy](s, repeats(always, operation("setPolicy", http.MethodPut, api.PathPolicy, "Set what is allowed", "What is left out stays.", 200, caller.SetPolicy)), s.setPolicy)
 }
@@ -68,10 +68,7 @@ func (s *Server) calendar(ctx context.Context, in *CalendarIn) (*oneOf[api.Calen
 		return nil, err
 	}
 	c, err := s.cfg.Control.Calendar(who, from, until, in.Project)
-	if err != nil {
-		return nil, err
-	}
-	return &oneOf[api.Calendar]{at(index), c}, nil
+	return &oneOf[api.Calendar]{at(index), c}, err
 }
 
 type overviewIn struct {
@@ -89,10 +86,7 @@ func (s *Server) overview(ctx context.Context, in *overviewIn) (*oneOf[api.Overv
 		return nil, err
 	}
 	o, err := s.cfg.Control.Overview(who, api.OverviewRequest{From: from, Until: until, Project: in.Project, By: in.By, Steps: in.Steps, Skip: in.Skip, Slots: in.Slots})
-	if err != nil {
-		return nil, err
-	}
-	return &oneOf[api.Overview]{at(index), o}, nil
+	return &oneOf[api.Overview]{at(index), o}, err
 }
 
 // calendarYearMax is the last whole year that nanoseconds since 1970 can hold, by
@@ -144,36 +138,29 @@ func (s *Server) feed(ctx context.Context, in *feedIn) (*feedOut, error) {
 	return &feedOut{Indexed: at(v.Index()), Type: ical.ContentType, Cache: "private, max-age=60", Body: b.Bytes()}, nil
 }
 
-func (s *Server) createFeed(ctx context.Context, in *bodyIn) (*oneOf[api.Feed], error) {
-	var req api.FeedRequest
-	if err := api.ReadStrict(bytes.NewReader(in.RawBody), BodyBytesMax, &req); err != nil {
-		return nil, err
-	}
+func (s *Server) createFeed(ctx context.Context, _ *BodyIn, req api.FeedRequest) (*oneOf[api.Feed], error) {
 	who := callerOf(ctx)
 	if err := checkOwner(who, req.Project); err != nil {
 		return nil, err
 	}
 	f, err := s.cfg.Control.CreateFeed(ctx, who, req)
-	if err != nil {
-		return nil, err
-	}
-	return &oneOf[api.Feed]{at(s.cfg.State.View().Index()), f}, nil
+	return answerOf(s, f, err)
 }
 
 // setPolicy reads the policy and writes all of it. Only the leader does, so that
 // two at once, of whom each sets another field, have to wait for each other here.
-func (s *Server) setPolicy(ctx context.Context, in *bodyIn) (*oneOf[api.Policy], error) {
+func (s *Server) setPolicy(ctx context.Context, in *BodyIn) (*oneOf[api.Policy], error) {
 	done, err := s.policy.Claim(ctx, "")
 	if err != nil {
 		return nil, noLeader("others are setting the policy; nothing was done")
 	}
 	defer done()
 	p := s.cfg.Control.Policy()
-	if err := api.ReadStrict(bytes.NewReader(in.RawBody), BodyBytesMax, &p); err != nil {
+	if err := in.read(&p); err != nil {
 		return nil, err
 	}
 	if err := s.cfg.Control.SetPolicy(ctx, callerOf(ctx), p); err != nil {
 		return nil, err
 	}
-	return &oneOf[api.Policy]{at(s.cfg.State.View().Index()), s.cfg.Control.Policy()}, nil
+	return answerOf(s, s.cfg.Control.Policy(), nil)
 }

@@ -23,7 +23,7 @@ func (s *Server) registerChanges() {
 			"without it the answer is 409 with code data_loss. An extension that does not fit is 409 with code no_fit, what blocks it in reasons and the longest possible end in until. "+
 			"With an Idempotency-Key, a change that was made is not made again within a day, however often it is asked for.", 200, caller.Change, byName...))
 	change.Responses = map[string]*huma.Response{"200": jsonAnswer(s, "With dryRun=true: a ChangePlan", reflect.TypeFor[api.Reservation](), reflect.TypeFor[api.ChangePlan]())}
-	addBody[api.Change](s, change, s.changeReservation)
+	addRequest(s, change, s.changeReservation)
 	addBody[api.ParkRequest](s, repeats(always, operation("parkReservation", http.MethodPost, one+"/park", "End a slot now and keep the volumes",
 		"Repeating it changes nothing.", 202, caller.Release, byName...)), s.park).Required = false
 	add(s, repeats(always, operation("keepReservation", http.MethodPost, one+"/keep", "Keep an idle cluster from being parked",
@@ -31,7 +31,7 @@ func (s *Server) registerChanges() {
 	resume := repeats(withKey, operation("resumeReservation", http.MethodPost, one+"/resume", "Bring a parked cluster back in a new slot",
 		"With dryRun=true the answer is a Plan, and nothing is booked.", 200, caller.Book, byName...))
 	resume.Responses = map[string]*huma.Response{"200": jsonAnswer(s, "With dryRun=true: a Plan", reflect.TypeFor[api.Reservation](), reflect.TypeFor[api.Plan]())}
-	addBody[api.Slot](s, resume, s.resume)
+	addRequest(s, resume, s.resume)
 	add(s, operation("explainReservation", http.MethodGet, one+"/explain", "Why it is where it is, and what stands in the way of more", "", 200, caller.Read, http.StatusNotFound, http.StatusConflict), s.explain)
 }
 
@@ -40,7 +40,7 @@ type changeIn struct {
 	Key           string `header:"Idempotency-Key" maxLength:"200" doc:"any text, new for each new request; remembered for a day"`
 	DryRun        bool   `query:"dryRun" doc:"only say what would be changed, and how"`
 	AllowDataLoss string `query:"allowDataLoss" maxLength:"100" doc:"the reservation's name: yes, what is on its disks may be deleted. With it, other rolls or packages reach all nodes of a running cluster at once, and its jobs are lost"`
-	RawBody       []byte
+	BodyIn
 }
 
 type anyOut struct {
@@ -48,11 +48,7 @@ type anyOut struct {
 	Body any
 }
 
-func (s *Server) changeReservation(ctx context.Context, in *changeIn) (*anyOut, error) {
-	var ch api.Change
-	if err := api.ReadStrict(bytes.NewReader(in.RawBody), BodyBytesMax, &ch); err != nil {
-		return nil, err
-	}
+func (s *Server) changeReservation(ctx context.Context, in *changeIn, ch api.Change) (*anyOut, error) {
 	who, v := callerOf(ctx), s.cfg.State.View()
 	r, err := ownedReservations.find(v, who, in.FindIn)
 	if had, ok := in.before(v, who, r, ch.Name); ok {
@@ -62,12 +58,9 @@ func (s *Server) changeReservation(ctx context.Context, in *changeIn) (*anyOut, 
 	}
 	if in.DryRun {
 		plan, err := s.cfg.Control.PlanChange(ctx, who, r.ID, ch, in.AllowDataLoss)
-		if err != nil {
-			return nil, err
-		}
-		return &anyOut{at(v.Index()), plan}, nil
+		return &anyOut{at(v.Index()), plan}, err
 	}
-	return s.shown(s.cfg.Control.Change(ctx, who.WithKey(in.keyOf(r)), r.ID, ch, in.AllowDataLoss))
+	return s.changed(s.cfg.Control.Change(ctx, who.WithKey(in.keyOf(r)), r.ID, ch, in.AllowDataLoss))
 }
 
 // keyOf is the key as the state remembers it: of one reservation, whether it was
@@ -99,68 +92,62 @@ func (in *changeIn) before(v *fsm.View, who caller.Caller, found model.Reservati
 	return model.Reservation{}, false
 }
 
-// shown is a reservation as it is after a command about it.
-func (s *Server) shown(r *model.Reservation, err error) (*anyOut, error) {
-	if err != nil {
-		return nil, err
-	}
+// shown returns a reservation as it is after a command about it.
+func (s *Server) shown(r *model.Reservation) (Indexed, api.Reservation) {
 	v := s.cfg.State.View()
 	if now, ok := v.Reservation(r.ID); ok {
 		r = &now
 	}
-	return &anyOut{at(v.Index()), s.presenter(v).Reservation(*r)}, nil
+	return at(v.Index()), s.presenter(v).Reservation(*r)
 }
 
-type parkIn struct {
-	FindIn
-	RawBody []byte
+// changed answers a request that could also have been a dry run.
+func (s *Server) changed(r *model.Reservation, err error) (*anyOut, error) {
+	if err != nil {
+		return nil, err
+	}
+	index, body := s.shown(r)
+	return &anyOut{index, body}, nil
 }
 
-func (s *Server) park(ctx context.Context, in *parkIn) (*oneOf[api.Reservation], error) {
+// toReservation does something to a reservation, and answers with it.
+func (s *Server) toReservation(ctx context.Context, in FindIn, do func(context.Context, caller.Caller, string) (*model.Reservation, error)) (*oneOf[api.Reservation], error) {
+	r, err := ownedReservations.find(s.cfg.State.View(), callerOf(ctx), in)
+	if err != nil {
+		return nil, err
+	}
+	done, err := do(ctx, callerOf(ctx), r.ID)
+	if err != nil {
+		return nil, err
+	}
+	index, body := s.shown(done)
+	return &oneOf[api.Reservation]{index, body}, nil
+}
+
+func (s *Server) park(ctx context.Context, in *findBodyIn) (*oneOf[api.Reservation], error) {
 	var req api.ParkRequest
 	if len(bytes.TrimSpace(in.RawBody)) > 0 {
-		if err := api.ReadStrict(bytes.NewReader(in.RawBody), BodyBytesMax, &req); err != nil {
+		if err := in.read(&req); err != nil {
 			return nil, err
 		}
 	}
-	who := callerOf(ctx)
-	r, err := ownedReservations.find(s.cfg.State.View(), who, in.FindIn)
-	if err != nil {
-		return nil, err
-	}
-	done, err := s.cfg.Control.Park(ctx, who, r.ID, req)
-	out, err := s.shown(done, err)
-	if err != nil {
-		return nil, err
-	}
-	return &oneOf[api.Reservation]{out.Indexed, out.Body.(api.Reservation)}, nil
+	return s.toReservation(ctx, in.FindIn, func(ctx context.Context, who caller.Caller, id string) (*model.Reservation, error) {
+		return s.cfg.Control.Park(ctx, who, id, req)
+	})
 }
 
 func (s *Server) keep(ctx context.Context, in *FindIn) (*oneOf[api.Reservation], error) {
-	who := callerOf(ctx)
-	r, err := ownedReservations.find(s.cfg.State.View(), who, *in)
-	if err != nil {
-		return nil, err
-	}
-	out, err := s.shown(s.cfg.Control.Keep(ctx, who, r.ID))
-	if err != nil {
-		return nil, err
-	}
-	return &oneOf[api.Reservation]{out.Indexed, out.Body.(api.Reservation)}, nil
+	return s.toReservation(ctx, *in, s.cfg.Control.Keep)
 }
 
 type resumeIn struct {
 	FindIn
-	DryRun  bool   `query:"dryRun" doc:"only say what would be booked"`
-	Key     string `header:"Idempotency-Key" maxLength:"200" doc:"any text, new for each new request; remembered for a day"`
-	RawBody []byte
+	DryRun bool   `query:"dryRun" doc:"only say what would be booked"`
+	Key    string `header:"Idempotency-Key" maxLength:"200" doc:"any text, new for each new request; remembered for a day"`
+	BodyIn
 }
 
-func (s *Server) resume(ctx context.Context, in *resumeIn) (*anyOut, error) {
-	var slot api.Slot
-	if err := api.ReadStrict(bytes.NewReader(in.RawBody), BodyBytesMax, &slot); err != nil {
-		return nil, err
-	}
+func (s *Server) resume(ctx context.Context, in *resumeIn, slot api.Slot) (*anyOut, error) {
 	v := s.cfg.State.View()
 	r, err := ownedReservations.find(v, callerOf(ctx), in.FindIn)
 	if err != nil {
@@ -168,13 +155,10 @@ func (s *Server) resume(ctx context.Context, in *resumeIn) (*anyOut, error) {
 	}
 	if in.DryRun {
 		plan, err := s.cfg.Control.PlanResume(ctx, r.ID, slot)
-		if err != nil {
-			return nil, err
-		}
-		return &anyOut{at(v.Index()), plan}, nil
+		return &anyOut{at(v.Index()), plan}, err
 	}
 	done, err := s.cfg.Control.Resume(ctx, callerOf(ctx).WithKey(in.Key), r.ID, slot)
-	return s.shown(done, err)
+	return s.changed(done, err)
 }
 
 func (s *Server) explain(ctx context.Context, in *FindIn) (*oneOf[api.Explanation], error) {
@@ -185,8 +169,5 @@ func (s *Server) explain(ctx context.Context, in *FindIn) (*oneOf[api.Explanatio
 		return nil, err
 	}
 	e, err := s.cfg.Control.Explain(who, r.ID)
-	if err != nil {
-		return nil, err
-	}
-	return &oneOf[api.Explanation]{at(v.Index()), e}, nil
+	return &oneOf[api.Explanation]{at(v.Index()), e}, err
 }

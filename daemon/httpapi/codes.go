@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"bytes"
 	"context"
 	"net/http"
 	"time"
@@ -18,12 +17,12 @@ func (s *Server) registerCodes() {
 	codes := api.PathReservations + "/{id}/codes"
 	byName := []int{http.StatusNotFound, http.StatusConflict} // none of that name, or several
 	add(s, operation("listCodes", http.MethodGet, codes, "The one-time codes of a reservation that nobody has used", "Without the codes themselves.", 200, caller.Invite, byName...), s.listCodes)
-	addBody[api.CodesRequest](s, repeats(never, operation("createCodes", http.MethodPost, codes, "Make one-time codes for new accounts",
+	addRequest(s, repeats(never, operation("createCodes", http.MethodPost, codes, "Make one-time codes for new accounts",
 		"With a code a person sets the ssh key of an account, which then comes to be. The codes are in this answer and cannot be had again. "+
 			"A new code for an account replaces its old one. Codes end with the slot. A key that is set on a date of a series is set on the later dates, too.", 201, caller.Invite, http.StatusNotFound)), s.createCodes)
 	add(s, repeats(always, operation("revokeCode", http.MethodDelete, codes+"/{account}", "End the one-time code of an account", "", 204, caller.Invite, byName...)), s.revokeCode)
 	add(s, operation("getCode", http.MethodGet, api.PathKey, "The account that a one-time code is for", "The token is the code. It stays valid.", 200, caller.SetAccountKey), s.getCode)
-	addBody[api.KeyRequest](s, repeats(never, operation("setKey", http.MethodPut, api.PathKey, "Set the ssh key of one's new account",
+	addRequest(s, repeats(never, operation("setKey", http.MethodPut, api.PathKey, "Set the ssh key of one's new account",
 		"The token is a one-time code. It works once.", 200, caller.SetAccountKey)), s.setKey)
 }
 
@@ -40,34 +39,17 @@ func (s *Server) listCodes(ctx context.Context, in *FindIn) (*listOf[api.KeyCode
 	return listAt(v.Index(), out), nil
 }
 
-type codesIn struct {
-	FindIn
-	RawBody []byte
-}
-
-func (s *Server) createCodes(ctx context.Context, in *codesIn) (*listOf[api.KeyCode], error) {
-	var req api.CodesRequest
-	if err := api.ReadStrict(bytes.NewReader(in.RawBody), BodyBytesMax, &req); err != nil {
-		return nil, err
-	}
+func (s *Server) createCodes(ctx context.Context, in *findBodyIn, req api.CodesRequest) (*listOf[api.KeyCode], error) {
 	who := callerOf(ctx)
 	r, err := ownedReservations.find(s.cfg.State.View(), who, in.FindIn)
 	if err != nil {
 		return nil, err
 	}
 	codes, err := s.cfg.Control.CreateCodes(ctx, who, r.ID, req)
-	if err != nil {
-		return nil, err
-	}
-	return listAt(s.cfg.State.View().Index(), codes), nil
+	return listAt(s.cfg.State.View().Index(), codes), err
 }
 
-type codeIn struct {
-	FindIn
-	Account string `path:"account" maxLength:"100"`
-}
-
-func (s *Server) revokeCode(ctx context.Context, in *codeIn) (*struct{}, error) {
+func (s *Server) revokeCode(ctx context.Context, in *findAccountIn) (*struct{}, error) {
 	who := callerOf(ctx)
 	r, err := ownedReservations.find(s.cfg.State.View(), who, in.FindIn)
 	if err != nil {
@@ -83,11 +65,7 @@ func (s *Server) getCode(ctx context.Context, _ *struct{}) (*oneOf[api.KeyAnswer
 	return &oneOf[api.KeyAnswer]{at(v.Index()), api.KeyAnswer{Cluster: r.Name, Account: account, Start: r.Start, End: r.End}}, nil
 }
 
-func (s *Server) setKey(ctx context.Context, in *bodyIn) (*oneOf[api.KeyAnswer], error) {
-	var req api.KeyRequest
-	if err := api.ReadStrict(bytes.NewReader(in.RawBody), BodyBytesMax, &req); err != nil {
-		return nil, err
-	}
+func (s *Server) setKey(ctx context.Context, _ *BodyIn, req api.KeyRequest) (*oneOf[api.KeyAnswer], error) {
 	r, account, err := s.cfg.Control.SetKey(ctx, callerOf(ctx).Token, req)
 	if err != nil {
 		return nil, err

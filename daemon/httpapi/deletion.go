@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"iter"
@@ -32,12 +31,9 @@ func (s *Server) registerDeletion() {
 		"A name means the one that was deleted last, but a blank one only if there is no other.", 200, caller.Read, refusals...),
 		func(ctx context.Context, in *FindIn) (*oneOf[api.Volume], error) {
 			d, err := ownedDeleted.find(s.cfg.State.View(), callerOf(ctx), *in)
-			if err != nil {
-				return nil, err
-			}
-			return s.shownVolume(d), nil
+			return s.shownVolume(d, err)
 		})
-	addBody[api.VolumeUndelete](s, repeats(always, operation("undeleteVolume", http.MethodPost, deleted+"/undelete", "Take a deleted volume back, by its id",
+	addRequest(s, repeats(always, operation("undeleteVolume", http.MethodPost, deleted+"/undelete", "Take a deleted volume back, by its id",
 		"It needs quota as a new one does. It expires only if its store is promised to others later. Repeating it changes nothing.", 200, caller.CreateVolume, refusals...)), s.undelete)
 	add(s, repeats(always, operation("purgeDeletedVolume", http.MethodDelete, deleted, "Remove a deleted volume for good, by its id",
 		"A snapshot or backup that is under way is finished first.", 202, caller.DeleteVolume, refusals...)),
@@ -46,7 +42,7 @@ func (s *Server) registerDeletion() {
 		})
 	add(s, operation("listUnknownVolumes", http.MethodGet, api.PathUnknownVolumes, "The data that stores have, and that a restored control state does not know",
 		"It stays until an operator adopts or discards it.", 200, caller.ReadHosts), s.listUnknown)
-	addBody[api.VolumeAdopt](s, repeats(always, operation("adoptVolume", http.MethodPost, unknown+"/adopt", "Make an unknown volume a data volume",
+	addRequest(s, repeats(always, operation("adoptVolume", http.MethodPost, unknown+"/adopt", "Make an unknown volume a data volume",
 		"Repeating it changes nothing.", 200, caller.ManageHosts, refusals...)), s.adopt)
 	add(s, repeats(always, operation("discardVolume", http.MethodDelete, unknown, "Remove an unknown volume for good", "", 204, caller.ManageHosts, refusals...)),
 		func(ctx context.Context, in *UnknownIn) (*struct{}, error) {
@@ -101,17 +97,10 @@ func (s *Server) toDeleted(ctx context.Context, in FindIn, takes func(*model.Dat
 	if err == nil {
 		err = do(ctx, callerOf(ctx), d.ID)
 	}
-	if err != nil {
-		return nil, err
-	}
-	return s.shownVolume(d), nil
+	return s.shownVolume(d, err)
 }
 
-func (s *Server) undelete(ctx context.Context, in *changeVolumeIn) (*oneOf[api.Volume], error) {
-	var req api.VolumeUndelete
-	if err := api.ReadStrict(bytes.NewReader(in.RawBody), BodyBytesMax, &req); err != nil {
-		return nil, err
-	}
+func (s *Server) undelete(ctx context.Context, in *findBodyIn, req api.VolumeUndelete) (*oneOf[api.Volume], error) {
 	return s.toDeleted(ctx, in.FindIn, func(d *model.DataVolume) bool { return d.Deleted != nil || d.Named() },
 		func(ctx context.Context, who caller.Caller, id string) error {
 			return s.cfg.Control.UndeleteVolume(ctx, who, id, req)
@@ -136,17 +125,13 @@ func (s *Server) listUnknown(context.Context, *nothing) (*listOf[api.UnknownVolu
 
 type adoptIn struct {
 	UnknownIn
-	RawBody []byte
+	BodyIn
 }
 
-func (s *Server) adopt(ctx context.Context, in *adoptIn) (*oneOf[api.Volume], error) {
-	var req api.VolumeAdopt
-	if err := api.ReadStrict(bytes.NewReader(in.RawBody), BodyBytesMax, &req); err != nil {
-		return nil, err
-	}
+func (s *Server) adopt(ctx context.Context, in *adoptIn, req api.VolumeAdopt) (*oneOf[api.Volume], error) {
 	if err := s.cfg.Control.AdoptVolume(ctx, callerOf(ctx), in.hostID(s.cfg.State.View()), in.ID, req); err != nil {
 		return nil, err
 	}
 	d, _ := s.cfg.State.View().DataVolume(in.ID)
-	return s.shownVolume(d), nil
+	return s.shownVolume(d, nil)
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"html/template"
+	"maps"
 	"net/http"
 	"slices"
 	"strings"
@@ -50,28 +51,16 @@ type docSchema struct {
 
 func renderDocs(o *huma.OpenAPI) ([]byte, error) {
 	page := docPage{Title: o.Info.Title, Version: o.Info.Version, About: o.Info.Description}
-	paths := make([]string, 0, len(o.Paths))
-	for p := range o.Paths {
-		paths = append(paths, p)
-	}
-	slices.Sort(paths)
-	for _, p := range paths {
-		for _, m := range []struct {
-			name string
-			op   *huma.Operation
-		}{{"GET", o.Paths[p].Get}, {"POST", o.Paths[p].Post}, {"PUT", o.Paths[p].Put}, {"PATCH", o.Paths[p].Patch}, {"DELETE", o.Paths[p].Delete}} {
-			if m.op != nil {
-				page.Routes = append(page.Routes, docRouteOf(m.name, p, m.op))
+	routes := operationsByPattern(o)
+	for _, p := range slices.Sorted(maps.Keys(o.Paths)) {
+		for _, method := range methods {
+			if op := routes[method+" "+p]; op != nil {
+				page.Routes = append(page.Routes, docRouteOf(method, p, op))
 			}
 		}
 	}
 	schemas := o.Components.Schemas.Map()
-	names := make([]string, 0, len(schemas))
-	for n := range schemas {
-		names = append(names, n)
-	}
-	slices.Sort(names)
-	for _, n := range names {
+	for _, n := range slices.Sorted(maps.Keys(schemas)) {
 		page.Schemas = append(page.Schemas, docSchemaOf(n, schemas[n]))
 	}
 	var b bytes.Buffer
@@ -93,12 +82,7 @@ func docRouteOf(method, path string, op *huma.Operation) docRoute {
 			r.Body = docType(m.Schema)
 		}
 	}
-	codes := make([]string, 0, len(op.Responses))
-	for c := range op.Responses {
-		codes = append(codes, c)
-	}
-	slices.Sort(codes)
-	for _, c := range codes {
+	for _, c := range slices.Sorted(maps.Keys(op.Responses)) {
 		a := docAnswer{Status: c, Text: op.Responses[c].Description}
 		for _, m := range op.Responses[c].Content {
 			a.Type = docType(m.Schema)
@@ -110,12 +94,7 @@ func docRouteOf(method, path string, op *huma.Operation) docRoute {
 
 func docSchemaOf(name string, s *huma.Schema) docSchema {
 	d := docSchema{Name: name, Text: s.Description}
-	props := make([]string, 0, len(s.Properties))
-	for p := range s.Properties {
-		props = append(props, p)
-	}
-	slices.Sort(props)
-	for _, p := range props {
+	for _, p := range slices.Sorted(maps.Keys(s.Properties)) {
 		f := s.Properties[p]
 		d.Fields = append(d.Fields, docField{p, "", f.Description, docType(f), slices.Contains(s.Required, p)})
 	}

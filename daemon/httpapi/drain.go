@@ -12,11 +12,11 @@ func (s *Server) registerDrain() {
 	path := api.PathHosts + "/{id}/drain"
 	add(s, operation("getDrain", http.MethodGet, path, "What is on a host, and what a drain does to it", "It changes nothing.", 200, caller.ReadHosts, http.StatusNotFound),
 		func(_ context.Context, in *hostRefIn) (*oneOf[api.Drain], error) { return s.drainOf(in.ID) })
-	addBody[api.DrainRequest](s, repeats(always, operation("drainHost", http.MethodPost, path, "Have the nodes and disks of a host move to other hosts",
+	addRequest(s, repeats(always, operation("drainHost", http.MethodPost, path, "Have the nodes and disks of a host move to other hosts",
 		"The host is cordoned. Its disks move to other stores of their class. A node migrates, or else restarts: a worker when no job runs on it, a frontend after its workers. "+
 			"Asking again drains what has come since.", 202, caller.ManageHosts, http.StatusNotFound)),
-		func(ctx context.Context, in *hostIn) (*oneOf[api.Drain], error) {
-			if _, err := toHost(ctx, s, in, s.cfg.Control.Drain); err != nil {
+		func(ctx context.Context, in *hostIn, req api.DrainRequest) (*oneOf[api.Drain], error) {
+			if _, err := toHost(ctx, s, in, req, s.cfg.Control.Drain); err != nil {
 				return nil, err
 			}
 			return s.drainOf(in.ID)

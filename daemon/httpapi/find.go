@@ -67,6 +67,26 @@ type FindIn struct {
 	Project string `query:"project" maxLength:"100" doc:"whose, where a name is given and several projects have it"`
 }
 
+type findBodyIn struct {
+	FindIn
+	BodyIn
+}
+
+type findKeyedIn struct {
+	FindIn
+	Key string `header:"Idempotency-Key" maxLength:"200" doc:"any text, new for each new request; remembered for a day"`
+	BodyIn
+}
+
+type findAccountIn struct {
+	FindIn
+	Account string `path:"account" maxLength:"100"`
+}
+
+type idIn struct {
+	ID string `path:"id" maxLength:"100"`
+}
+
 // list yields the objects that the caller reaches. If only is a project that the caller reaches, it
 // yields the objects of that project alone.
 func (k owned[T]) list(v *fsm.View, who caller.Caller, only string) iter.Seq[*T] {

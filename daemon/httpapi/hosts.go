@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"net/http"
@@ -33,20 +32,20 @@ func (s *Server) registerHosts() {
 			v := s.cfg.State.View()
 			return listAt(v.Index(), s.presenter(v).Hosts(s.cfg.Cluster.Members())), nil
 		})
-	addBody[api.CordonRequest](s, repeats(always, operation("cordonHost", http.MethodPost, one+"/cordon", "Keep everything new away from a host",
+	addRequest(s, repeats(always, operation("cordonHost", http.MethodPost, one+"/cordon", "Keep everything new away from a host",
 		"What runs on it goes on. Reservations that have not begun move to other hosts, if these have room.", 200, caller.ManageHosts, http.StatusNotFound)),
-		func(ctx context.Context, in *hostIn) (*oneOf[api.Host], error) {
-			return toHost(ctx, s, in, s.cfg.Control.Cordon)
+		func(ctx context.Context, in *hostIn, req api.CordonRequest) (*oneOf[api.Host], error) {
+			return toHost(ctx, s, in, req, s.cfg.Control.Cordon)
 		})
-	addBody[api.UncordonRequest](s, repeats(always, operation("uncordonHost", http.MethodPost, one+"/uncordon", "Let a host take new clusters again",
+	addRequest(s, repeats(always, operation("uncordonHost", http.MethodPost, one+"/uncordon", "Let a host take new clusters again",
 		"It changes nothing if the host is not cordoned.", 200, caller.ManageHosts, http.StatusNotFound)),
-		func(ctx context.Context, in *hostIn) (*oneOf[api.Host], error) {
-			return toHost(ctx, s, in, s.cfg.Control.Uncordon)
+		func(ctx context.Context, in *hostIn, req api.UncordonRequest) (*oneOf[api.Host], error) {
+			return toHost(ctx, s, in, req, s.cfg.Control.Uncordon)
 		})
-	addBody[api.ForgetRequest](s, repeats(always, operation("forgetHost", http.MethodPost, one+"/forget", "Remove a host for good",
+	addRequest(s, repeats(always, operation("forgetHost", http.MethodPost, one+"/forget", "Remove a host for good",
 		"The answer is what is lost with it. Nobody waits for the host any more, no other host talks to it, and it can come back only as a new one. "+
 			"409: it is alive. With dryRun nothing is changed, and it may be alive.", 200, caller.ManageHosts, http.StatusNotFound, http.StatusConflict)), s.forgetHost)
-	addBody[api.MaintenanceRequest](s, repeats(never, operation("planMaintenance", http.MethodPost, one+"/maintenance", "Plan a maintenance of a host",
+	addRequest(s, repeats(never, operation("planMaintenance", http.MethodPost, one+"/maintenance", "Plan a maintenance of a host",
 		"Nothing new is booked there for this time, and reservations that are booked then move to other hosts. Owners of clusters that run there and will then are told. "+
 			"409: some have no room elsewhere. With dryRun nothing is changed.", 200, caller.ManageHosts, http.StatusNotFound, http.StatusConflict)), s.planMaintenance)
 	add(s, repeats(always, operation("endMaintenance", http.MethodDelete, one+"/maintenance/{maintenance}", "Take a maintenance back, or end it early", "", 204,
@@ -54,16 +53,12 @@ func (s *Server) registerHosts() {
 }
 
 type dryHostIn struct {
-	ID      string `path:"id" maxLength:"100" doc:"id or name of the host"`
-	RawBody []byte
-	DryRun  bool `query:"dryRun" doc:"say what would happen, and change nothing"`
+	ID string `path:"id" maxLength:"100" doc:"id or name of the host"`
+	BodyIn
+	DryRun bool `query:"dryRun" doc:"say what would happen, and change nothing"`
 }
 
-func (s *Server) forgetHost(ctx context.Context, in *dryHostIn) (*oneOf[api.HostLoss], error) {
-	var req api.ForgetRequest
-	if err := api.ReadStrict(bytes.NewReader(in.RawBody), BodyBytesMax, &req); err != nil {
-		return nil, err
-	}
+func (s *Server) forgetHost(ctx context.Context, in *dryHostIn, req api.ForgetRequest) (*oneOf[api.HostLoss], error) {
 	v := s.cfg.State.View()
 	h, err := findHost(v, in.ID)
 	if err != nil {
@@ -80,23 +75,16 @@ func (s *Server) forgetHost(ctx context.Context, in *dryHostIn) (*oneOf[api.Host
 	} else {
 		loss, err = s.cfg.Control.Forget(ctx, callerOf(ctx), h.ID, req)
 	}
-	if err != nil {
-		return nil, err
-	}
-	return &oneOf[api.HostLoss]{at(s.cfg.State.View().Index()), loss}, nil
+	return answerOf(s, loss, err)
 }
 
 type hostIn struct {
-	ID      string `path:"id" maxLength:"100" doc:"id or name of the host"`
-	RawBody []byte
+	ID string `path:"id" maxLength:"100" doc:"id or name of the host"`
+	BodyIn
 }
 
-// toHost reads a request about a host, and has it done to the host of its path.
-func toHost[T any](ctx context.Context, s *Server, in *hostIn, do func(context.Context, caller.Caller, string, T) error) (*oneOf[api.Host], error) {
-	var req T
-	if err := api.ReadStrict(bytes.NewReader(in.RawBody), BodyBytesMax, &req); err != nil {
-		return nil, err
-	}
+// toHost has a request done to the host of its path.
+func toHost[T any](ctx context.Context, s *Server, in *hostIn, req T, do func(context.Context, caller.Caller, string, T) error) (*oneOf[api.Host], error) {
 	h, err := findHost(s.cfg.State.View(), in.ID)
 	if err != nil {
 		return nil, err
@@ -131,20 +119,13 @@ func noHost(ref string) error {
 	return newProblem(http.StatusNotFound, api.CodeNotFound, fmt.Sprintf("there is no host %.100s", ref), "vcnctl host list shows those there are")
 }
 
-func (s *Server) planMaintenance(ctx context.Context, in *dryHostIn) (*oneOf[api.MaintenancePlan], error) {
-	var req api.MaintenanceRequest
-	if err := api.ReadStrict(bytes.NewReader(in.RawBody), BodyBytesMax, &req); err != nil {
-		return nil, err
-	}
+func (s *Server) planMaintenance(ctx context.Context, in *dryHostIn, req api.MaintenanceRequest) (*oneOf[api.MaintenancePlan], error) {
 	h, err := findHost(s.cfg.State.View(), in.ID)
 	if err != nil {
 		return nil, err
 	}
 	p, err := s.cfg.Control.Maintain(ctx, callerOf(ctx), h.ID, req, in.DryRun)
-	if err != nil {
-		return nil, err
-	}
-	return &oneOf[api.MaintenancePlan]{at(s.cfg.State.View().Index()), p}, nil
+	return answerOf(s, p, err)
 }
 
 type endMaintenanceIn struct {

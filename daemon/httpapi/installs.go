@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -55,10 +54,10 @@ func (s *Server) registerInstalls() {
 			v := s.cfg.State.View()
 			return listAt(v.Index(), s.installs(ctx, v)), nil
 		})
-	addBody[api.InstallRequest](s, repeats(always, operation("orderInstall", http.MethodPost, api.PathInstalls, "Have a machine install itself as a host when it boots next",
+	addRequest(s, repeats(always, operation("orderInstall", http.MethodPost, api.PathInstalls, "Have a machine install itself as a host when it boots next",
 		"It boots from the network by the card with that hardware address, and may join for an hour. A disk with something on it is not written before that was confirmed. "+
 			"An earlier order for the machine ends. 409: no host has an installation network, or there is a host of that name.", 202, caller.ManageHosts, http.StatusConflict)), s.orderInstall)
-	addBody[api.EraseRequest](s, repeats(always, operation("eraseForInstall", http.MethodPost, one+"/erase", "Let a machine install itself on a disk that has something on it",
+	addRequest(s, repeats(always, operation("eraseForInstall", http.MethodPost, one+"/erase", "Let a machine install itself on a disk that has something on it",
 		"Model and size are those that the machine reports.", 200, caller.ManageHosts, http.StatusNotFound, http.StatusConflict)), s.eraseForInstall)
 	add(s, repeats(always, operation("cancelInstall", http.MethodDelete, one, "Take an installation back", "The machine cannot join any more. One that writes its disk stops.", 204, caller.ManageHosts, http.StatusNotFound)),
 		s.cancelInstall)
@@ -94,13 +93,7 @@ func (s *Server) installs(ctx context.Context, v *fsm.View) []api.Install {
 	return all
 }
 
-type installIn struct{ RawBody []byte }
-
-func (s *Server) orderInstall(ctx context.Context, in *installIn) (*oneOf[api.Install], error) {
-	var req api.InstallRequest
-	if err := api.ReadStrict(bytes.NewReader(in.RawBody), BodyBytesMax, &req); err != nil {
-		return nil, err
-	}
+func (s *Server) orderInstall(ctx context.Context, _ *BodyIn, req api.InstallRequest) (*oneOf[api.Install], error) {
 	req = req.Defaults()
 	if wrong := req.Validate(); len(wrong) > 0 {
 		return nil, api.Invalid("", wrong)
@@ -131,7 +124,7 @@ func (s *Server) orderInstall(ctx context.Context, in *installIn) (*oneOf[api.In
 		return nil, err
 	}
 	list[0].From = from.Name
-	return &oneOf[api.Install]{at(s.cfg.State.View().Index()), list[0]}, nil
+	return answerOf(s, list[0], nil)
 }
 
 // installerFor returns the host that people mean, or the only one.
@@ -168,15 +161,11 @@ func (s *Server) endInstallTokens(ctx context.Context, mac string) {
 }
 
 type eraseIn struct {
-	MAC     string `path:"mac" maxLength:"40" doc:"hardware address of the machine's card"`
-	RawBody []byte
+	MAC string `path:"mac" maxLength:"40" doc:"hardware address of the machine's card"`
+	BodyIn
 }
 
-func (s *Server) eraseForInstall(ctx context.Context, in *eraseIn) (*oneOf[api.Install], error) {
-	var req api.EraseRequest
-	if err := api.ReadStrict(bytes.NewReader(in.RawBody), BodyBytesMax, &req); err != nil {
-		return nil, err
-	}
+func (s *Server) eraseForInstall(ctx context.Context, in *eraseIn, req api.EraseRequest) (*oneOf[api.Install], error) {
 	if wrong := req.Validate(); len(wrong) > 0 {
 		return nil, api.Invalid("", wrong)
 	}
@@ -189,7 +178,7 @@ func (s *Server) eraseForInstall(ctx context.Context, in *eraseIn) (*oneOf[api.I
 		return nil, err
 	}
 	list[0].From = h.Name
-	return &oneOf[api.Install]{at(s.cfg.State.View().Index()), list[0]}, nil
+	return answerOf(s, list[0], nil)
 }
 
 type installRefIn struct {
@@ -229,29 +218,16 @@ func (s *Server) askInstaller(ctx context.Context, h model.Host, call installCal
 	}
 	ctx, cancel := context.WithTimeout(ctx, installAnswerMax)
 	defer cancel()
-	body, err := json.Marshal(call)
-	if err != nil {
-		return nil, fmt.Errorf("ask host %s to install: %w", h.Name, err)
-	}
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, "https://"+h.ID+pathInstalls, bytes.NewReader(body))
-	if err != nil {
-		return nil, fmt.Errorf("ask host %s to install: %w", h.Name, err)
-	}
-	res, err := s.cfg.Cluster.HTTPClient(h.ID).Do(req)
+	res, err := s.postHost(ctx, h.ID, pathInstalls, call)
 	if err != nil {
 		return nil, newProblem(http.StatusServiceUnavailable, api.CodeNoLeader, fmt.Sprintf("host %s, which installs machines, does not answer: %v", h.Name, err), "see on it: journalctl -u vcnd")
 	}
 	defer res.Body.Close()
-	in := json.NewDecoder(http.MaxBytesReader(nil, res.Body, BodyBytesMax))
 	if res.StatusCode != http.StatusOK {
-		p := &api.Problem{}
-		if in.Decode(p) != nil || p.Detail == "" {
-			return nil, fmt.Errorf("ask host %s to install: it answers %s", h.Name, res.Status)
-		}
-		return nil, p
+		return nil, fmt.Errorf("ask host %s to install: %w", h.Name, refusalIn(res))
 	}
 	var list api.List[api.Install]
-	if err := in.Decode(&list); err != nil {
+	if err := json.NewDecoder(http.MaxBytesReader(nil, res.Body, BodyBytesMax)).Decode(&list); err != nil {
 		return nil, fmt.Errorf("read the answer of host %s: %w", h.Name, err)
 	}
 	return list.Items, nil
@@ -281,17 +257,9 @@ func (s *Server) install(call installCall) ([]api.Install, error) {
 func (s *Server) serveInstalls(w http.ResponseWriter, r *http.Request) {
 	var call installCall
 	var list api.List[api.Install]
-	body, err := readBody(w, r, BodyBytesMax)
-	if err == nil {
-		err = json.Unmarshal(body, &call)
-	}
+	err := readJSON(w, r, BodyBytesMax, &call)
 	if err == nil {
 		list.Items, err = s.install(call)
 	}
-	if err != nil {
-		writeProblem(w, err)
-		return
-	}
-	w.Header().Set("Content-Type", "application/json")
-	_ = json.NewEncoder(w).Encode(list)
+	s.reply(w, r, list, err)
 }

@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -120,18 +121,53 @@ func (s *Server) askHost(ctx context.Context, host, path, auth string, bytesMax 
 		return err
 	}
 	defer res.Body.Close()
-	dec := json.NewDecoder(io.LimitReader(res.Body, bytesMax))
 	if res.StatusCode != http.StatusOK {
-		p := &api.Problem{}
-		if dec.Decode(p) != nil || p.Detail == "" {
-			return errors.New("it answers " + res.Status)
-		}
-		return p
+		return refusalIn(res)
 	}
-	if err := dec.Decode(out); err != nil {
+	if err := json.NewDecoder(io.LimitReader(res.Body, bytesMax)).Decode(out); err != nil {
 		return fmt.Errorf("read answer: %w", err)
 	}
 	return nil
+}
+
+// postHost sends JSON to another host. The caller closes the answer's body.
+func (s *Server) postHost(ctx context.Context, host, path string, in any) (*http.Response, error) {
+	body, _ := json.Marshal(in) // it is plain data
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, "https://"+host+path, bytes.NewReader(body))
+	if err != nil {
+		return nil, fmt.Errorf("make request: %w", err)
+	}
+	return s.cfg.Cluster.HTTPClient(host).Do(req)
+}
+
+// refusalIn returns the problem in another host's answer, or else an error with its status.
+func refusalIn(res *http.Response) error {
+	p := &api.Problem{}
+	if json.NewDecoder(io.LimitReader(res.Body, BodyBytesMax)).Decode(p) != nil || p.Detail == "" {
+		return errors.New("it answers " + res.Status)
+	}
+	return p
+}
+
+// readJSON reads another host's request. It ignores unknown fields, because that host may be newer.
+func readJSON(w http.ResponseWriter, r *http.Request, bytesMax int64, into any) error {
+	body, err := readBody(w, r, bytesMax)
+	if err != nil {
+		return err
+	}
+	return json.Unmarshal(body, into)
+}
+
+// reply answers another host with err, or else with out in JSON.
+func (s *Server) reply(w http.ResponseWriter, r *http.Request, out any, err error) {
+	if err != nil {
+		writeProblem(w, err)
+		return
+	}
+	w.Header().Set("Content-Type", "application/json")
+	if err := json.NewEncoder(w).Encode(out); err != nil {
+		s.cfg.Log.Debug("send answer", "path", r.URL.Path, "host", s.peer(r), "err", err)
+	}
 }
 
 // serveRoll sends the files of an added roll to a host that needs them.
@@ -140,10 +176,7 @@ func (s *Server) serveRoll(w http.ResponseWriter, r *http.Request) {
 		if a.Digest != r.PathValue("digest") {
 			continue
 		}
-		w.Header().Set("Content-Type", "application/json")
-		if err := json.NewEncoder(w).Encode(a.Archive); err != nil {
-			s.cfg.Log.Debug("send roll", "roll", a.ID(), "err", err)
-		}
+		s.reply(w, r, a.Archive, nil)
 		return
 	}
 	writeProblem(w, newProblem(http.StatusNotFound, api.CodeNotFound, "no added roll has this digest", ""))
@@ -189,10 +222,7 @@ func (s *Server) serveLease(w http.ResponseWriter, r *http.Request) {
 func (s *Server) serveVouch(w http.ResponseWriter, r *http.Request) {
 	peer := s.peer(r)
 	var in agentclient.VouchRequest
-	body, err := readBody(w, r, reportBytesMax)
-	if err == nil {
-		err = json.Unmarshal(body, &in)
-	}
+	err := readJSON(w, r, reportBytesMax, &in)
 	if err != nil {
 		writeProblem(w, api.Invalid("the body cannot be read: "+err.Error(), nil))
 		return
@@ -202,10 +232,7 @@ func (s *Server) serveVouch(w http.ResponseWriter, r *http.Request) {
 		lasts, kept := s.cfg.Vouch(peer, in.Disks)
 		out = agentclient.Vouched{Milliseconds: lasts.Milliseconds(), Disks: kept}
 	}
-	w.Header().Set("Content-Type", "application/json")
-	if err := json.NewEncoder(w).Encode(out); err != nil {
-		s.cfg.Log.Debug("send answer", "path", r.URL.Path, "host", peer, "err", err)
-	}
+	s.reply(w, r, out, nil)
 }
 
 func foreign(sender, named string) *api.Problem {
@@ -239,22 +266,14 @@ func (s *Server) serveAgent(w http.ResponseWriter, r *http.Request, in any, do f
 	}
 	if s.cfg.Cluster.IsLeader() {
 		out, err := do(r.Context(), sender)
-		if err != nil {
-			p := asProblem(err)
-			if p.Code == api.CodeInternal {
-				s.cfg.Log.Error("agent's request failed", "path", r.URL.Path, "host", sender, "err", err)
-			}
-			writeProblem(w, p)
-			return
+		if err != nil && asProblem(err).Code == api.CodeInternal {
+			s.cfg.Log.Error("agent's request failed", "path", r.URL.Path, "host", sender, "err", err)
 		}
-		if out == nil {
+		if err == nil && out == nil {
 			w.WriteHeader(http.StatusNoContent)
 			return
 		}
-		w.Header().Set("Content-Type", "application/json")
-		if err := json.NewEncoder(w).Encode(out); err != nil {
-			s.cfg.Log.Debug("send answer", "path", r.URL.Path, "host", sender, "err", err)
-		}
+		s.reply(w, r, out, err)
 		return
 	}
 	if forwarded != "" {

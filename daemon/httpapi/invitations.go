@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"bytes"
 	"context"
 	"net/http"
 
@@ -30,7 +29,7 @@ func (s *Server) invite(ctx context.Context, in *projectBodyIn) (*oneOf[api.Invi
 		return nil, err
 	}
 	var req api.InvitationRequest
-	if err := api.ReadStrict(bytes.NewReader(in.RawBody), BodyBytesMax, &req); err != nil {
+	if err := in.read(&req); err != nil {
 		return nil, err
 	}
 	made, err := s.cfg.Control.Invite(ctx, callerOf(ctx), in.Name, req, s.cfg.Login.Provider != nil)

@@ -35,7 +35,7 @@ func (s *Server) registerLedger() {
 	add(s, operation("getWaste", http.MethodGet, api.PathWaste, "What was booked, used and refused",
 		"Of all projects, by week and resource. Weeks begin on Monday, in UTC.", 200, caller.ReadHosts),
 		func(_ context.Context, in *wasteIn) (*oneOf[api.Waste], error) {
-			return &oneOf[api.Waste]{at(s.cfg.State.View().Index()), s.cfg.Control.Waste(in.Weeks)}, nil
+			return answerOf(s, s.cfg.Control.Waste(in.Weeks), nil)
 		})
 }
 

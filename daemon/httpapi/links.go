@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"net/http"
@@ -26,7 +25,7 @@ func (s *Server) registerLinks() {
 	byName := []int{http.StatusNotFound, http.StatusConflict}
 	add(s, operation("listLinks", http.MethodGet, links, "The accounts of a course, with their personal links",
 		"A course is a series, or a reservation outside any series. A date stands for its series. The answer has the links' secrets.", 200, caller.ManageLinks, byName...), s.listLinks)
-	addBody[api.LinksRequest](s, repeats(never, operation("makeLinks", http.MethodPost, links, "Make, replace or mail personal links",
+	addRequest(s, repeats(never, operation("makeLinks", http.MethodPost, links, "Make, replace or mail personal links",
 		"Links that exist stay, unless replace is set. An account whose link was revoked gets another one only if it is named. "+
 			fmt.Sprintf("Mails are sent in the background, at most %d a day for a project. The answer has all accounts of the course.", fsm.LinkMailsMax),
 		200, caller.ManageLinks, http.StatusNotFound)), s.makeLinks)
@@ -63,16 +62,7 @@ func (s *Server) listLinks(ctx context.Context, in *FindIn) (*oneOf[api.Links], 
 	return answerOf(s, s.cfg.Control.Links(course.id), nil)
 }
 
-type linksIn struct {
-	FindIn
-	RawBody []byte
-}
-
-func (s *Server) makeLinks(ctx context.Context, in *linksIn) (*oneOf[api.Links], error) {
-	var req api.LinksRequest
-	if err := api.ReadStrict(bytes.NewReader(in.RawBody), BodyBytesMax, &req); err != nil {
-		return nil, err
-	}
+func (s *Server) makeLinks(ctx context.Context, in *findBodyIn, req api.LinksRequest) (*oneOf[api.Links], error) {
 	course, err := findCourse(s.cfg.State.View(), callerOf(ctx), in.FindIn)
 	if err == nil {
 		err = s.cfg.Control.MakeLinks(ctx, callerOf(ctx), course.id, req)
@@ -83,12 +73,7 @@ func (s *Server) makeLinks(ctx context.Context, in *linksIn) (*oneOf[api.Links],
 	return answerOf(s, s.cfg.Control.Links(course.id), nil)
 }
 
-type linkIn struct {
-	FindIn
-	Account string `path:"account" maxLength:"100"`
-}
-
-func (s *Server) revokeLink(ctx context.Context, in *linkIn) (*struct{}, error) {
+func (s *Server) revokeLink(ctx context.Context, in *findAccountIn) (*struct{}, error) {
 	course, err := findCourse(s.cfg.State.View(), callerOf(ctx), in.FindIn)
 	if err != nil {
 		return nil, err

@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"net/http"
@@ -81,22 +80,6 @@ func (s *Server) registerLogin() {
 		func(ctx context.Context, link api.InvitationCode) (api.Token, error) {
 			return s.newSession(s.cfg.Control.LogInInvited(ctx, link.Code, cmp.Or(s.cfg.Login.SessionLife, invitedSessionLife)))
 		})
-}
-
-// addJSON registers an operation that has a body and no parameters.
-func addJSON[B, O any](s *Server, op huma.Operation, h func(context.Context, B) (O, error)) {
-	addBody[B](s, op, func(ctx context.Context, in *bodyIn) (*oneOf[O], error) {
-		var body B
-		if err := api.ReadStrict(bytes.NewReader(in.RawBody), BodyBytesMax, &body); err != nil {
-			return nil, err
-		}
-		out, err := h(ctx, body)
-		return answerOf(s, out, err)
-	})
-}
-
-func answerOf[T any](s *Server, body T, err error) (*oneOf[T], error) {
-	return &oneOf[T]{at(s.cfg.State.View().Index()), body}, err
 }
 
 func (s *Server) checkProviderStep(req api.ProviderRequest) error {

@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"bytes"
 	"context"
 	"net/http"
 
@@ -26,7 +25,7 @@ func (s *Server) registerMembers() {
 	members := api.PathProjects + "/{name}/members"
 	add(s, operation("listMembers", http.MethodGet, members, "Everybody who has a role in a project",
 		"Also those who have it by a rule for one of their groups, once they have logged in.", 200, caller.Read, http.StatusNotFound), s.listMembers)
-	addBody[api.MemberRequest](s, repeats(always, operation("setMember", http.MethodPost, members, "Add a person to a project, or change their role or budgets",
+	addRequest(s, repeats(always, operation("setMember", http.MethodPost, members, "Add a person to a project, or change their role or budgets",
 		"The same request changes nothing the second time. 409: several people have that name.", 200, caller.ManageMembers, http.StatusNotFound)), s.setMember)
 	add(s, repeats(always, operation("removeMember", http.MethodDelete, members+"/{who}", "Remove a person from a project",
 		"Their accounts in its clusters end, and so do the tokens that they made. The answer has the role that a rule still gives them. "+
@@ -41,16 +40,12 @@ func (s *Server) listMembers(ctx context.Context, in *ProjectIn) (*listOf[api.Pr
 	return listAt(v.Index(), present.Members(v, in.Name)), nil
 }
 
-func (s *Server) setMember(ctx context.Context, in *projectBodyIn) (*oneOf[api.ProjectMember], error) {
-	var req api.MemberRequest
-	if err := api.ReadStrict(bytes.NewReader(in.RawBody), BodyBytesMax, &req); err != nil {
-		return nil, err
-	}
+func (s *Server) setMember(ctx context.Context, in *projectBodyIn, req api.MemberRequest) (*oneOf[api.ProjectMember], error) {
 	if _, err := findProject(s.cfg.State.View(), callerOf(ctx), in.Name); err != nil {
 		return nil, err
 	}
 	m, err := s.cfg.Control.SetMember(ctx, callerOf(ctx), in.Name, req)
-	return &oneOf[api.ProjectMember]{at(s.cfg.State.View().Index()), m}, err
+	return answerOf(s, m, err)
 }
 
 func (s *Server) removeMember(ctx context.Context, in *memberIn) (*oneOf[api.ProjectMember], error) {
@@ -58,5 +53,5 @@ func (s *Server) removeMember(ctx context.Context, in *memberIn) (*oneOf[api.Pro
 		return nil, err
 	}
 	m, err := s.cfg.Control.RemoveMember(ctx, callerOf(ctx), in.Name, in.Who, in.Issuer)
-	return &oneOf[api.ProjectMember]{at(s.cfg.State.View().Index()), m}, err
+	return answerOf(s, m, err)
 }

@@ -2,7 +2,6 @@ package httpapi
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"net/http"
 	"net/netip"
@@ -41,10 +40,7 @@ func (s *Server) FrontendAddress(ctx context.Context, project, name string) (add
 
 func (s *Server) serveName(w http.ResponseWriter, r *http.Request) {
 	q := r.URL.Query()
-	w.Header().Set("Content-Type", "application/json")
-	if err := json.NewEncoder(w).Encode(lookUp(s.cfg.State.View(), q.Get("project"), q.Get("name"))); err != nil {
-		s.cfg.Log.Debug("send name", "err", err)
-	}
+	s.reply(w, r, lookUp(s.cfg.State.View(), q.Get("project"), q.Get("name")), nil)
 }
 
 // lookUp finds what a name stands for: a cluster, or the date of a series that has an address.

@@ -1,9 +1,7 @@
 package httpapi
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -37,51 +35,27 @@ type ConsoleQuery struct {
 
 func (s *Server) registerNodes() {
 	one := api.PathReservations + "/{id}"
-	addBody[api.PowerRequest](s, repeats(withKey, operation("powerNodes", http.MethodPost, one+"/power", "Restart, stop or start nodes",
+	addRequest(s, repeats(withKey, operation("powerNodes", http.MethodPost, one+"/power", "Restart, stop or start nodes",
 		"It is done to all nodes that are named, or to none. Their disks stay. Nodes are asked to power off, and are cut off after a minute. "+
 			"A node that is stopped keeps its place, and stays off until it is started, or its cluster is parked. "+
-			"With an Idempotency-Key, repeating the same request restarts nothing again.", 202, caller.Power, http.StatusNotFound)), s.power)
-	addBody[api.ReinstallRequest](s, repeats(withKey, operation("reinstallNodes", http.MethodPost, one+"/reinstall", "Give nodes new disks",
+			"With an Idempotency-Key, repeating the same request restarts nothing again.", 202, caller.Power, http.StatusNotFound)), onNodes(s, s.cfg.Control.Power))
+	addRequest(s, repeats(withKey, operation("reinstallNodes", http.MethodPost, one+"/reinstall", "Give nodes new disks",
 		"It is done to all nodes that are named, or to none. A worker is drained first, as one that leaves the cluster. Then it gets a new disk from the latest image of the cluster's rolls and packages, "+
 			"and starts under the same name, addresses and keys. What was on its old disk is lost. "+
 			"The frontend takes along what its rolls keep, such as the queue; it is refused if the homes are on its own disk. "+
-			"Asking again for a worker that still drains changes its deadline.", 202, caller.Reinstall, http.StatusNotFound)), s.reinstall)
+			"Asking again for a worker that still drains changes its deadline.", 202, caller.Reinstall, http.StatusNotFound)), onNodes(s, s.cfg.Control.Reinstall))
 	add(s, operation("nodeConsole", http.MethodGet, one+"/nodes/{node}/console", "What a node wrote to its serial console",
 		"The last lines; or, with after, what follows, at most 1 MiB of it. If nothing follows yet, the answer waits for it, at most as long as wait. "+
 			"It is the guest's own text: it may have control sequences in it.", 200, caller.ReadConsole, http.StatusNotFound, http.StatusConflict), s.nodeConsole)
 }
 
-type powerIn struct {
-	FindIn
-	Key     string `header:"Idempotency-Key" maxLength:"200" doc:"any text, new for each new request; remembered for a day"`
-	RawBody []byte
-}
-
-func (s *Server) power(ctx context.Context, in *powerIn) (*oneOf[api.Reservation], error) {
-	return toNodes(ctx, s, in, s.cfg.Control.Power)
-}
-
-func (s *Server) reinstall(ctx context.Context, in *powerIn) (*oneOf[api.Reservation], error) {
-	return toNodes(ctx, s, in, s.cfg.Control.Reinstall)
-}
-
-// toNodes reads a request about nodes, and has it done to the reservation of its path.
-func toNodes[T any](ctx context.Context, s *Server, in *powerIn, do func(context.Context, caller.Caller, string, T) (*model.Reservation, error)) (*oneOf[api.Reservation], error) {
-	var req T
-	if err := api.ReadStrict(bytes.NewReader(in.RawBody), BodyBytesMax, &req); err != nil {
-		return nil, err
+// onNodes returns the handler that has a request done to nodes of the reservation of its path.
+func onNodes[T any](s *Server, do func(context.Context, caller.Caller, string, T) (*model.Reservation, error)) handler[findKeyedIn, T, oneOf[api.Reservation]] {
+	return func(ctx context.Context, in *findKeyedIn, req T) (*oneOf[api.Reservation], error) {
+		return s.toReservation(ctx, in.FindIn, func(ctx context.Context, who caller.Caller, id string) (*model.Reservation, error) {
+			return do(ctx, who.WithKey(in.Key), id, req)
+		})
 	}
-	who := callerOf(ctx)
-	r, err := ownedReservations.find(s.cfg.State.View(), who, in.FindIn)
-	if err != nil {
-		return nil, err
-	}
-	done, err := do(ctx, who.WithKey(in.Key), r.ID, req)
-	out, err := s.shown(done, err)
-	if err != nil {
-		return nil, err
-	}
-	return &oneOf[api.Reservation]{out.Indexed, out.Body.(api.Reservation)}, nil
 }
 
 type consoleIn struct {
@@ -114,10 +88,7 @@ func (s *Server) nodeConsole(ctx context.Context, in *consoleIn) (*oneOf[api.Con
 		return nil, err
 	}
 	out, err := s.consoleAt(ctx, n.Host, r.ID, n.Name, q)
-	if err != nil {
-		return nil, err
-	}
-	return &oneOf[api.Console]{at(v.Index()), out}, nil
+	return &oneOf[api.Console]{at(v.Index()), out}, err
 }
 
 // carried returns a node of a cluster if a living host carries it.
@@ -178,15 +149,8 @@ func (s *Server) serveConsole(w http.ResponseWriter, r *http.Request) {
 	}
 	q := ConsoleQuery{After: v.Get("after"), Lines: lines, Wait: min(max(wait, 0), waitSecondsMax*time.Second)}
 	out, err := s.readConsole(r.Context(), v.Get("reservation"), v.Get("node"), q)
-	if err != nil {
-		if p := asProblem(err); p.Code == api.CodeInternal {
-			s.cfg.Log.Error("read console", "node", v.Get("node"), "err", err)
-		}
-		writeProblem(w, err)
-		return
+	if err != nil && asProblem(err).Code == api.CodeInternal {
+		s.cfg.Log.Error("read console", "node", v.Get("node"), "err", err)
 	}
-	w.Header().Set("Content-Type", "application/json")
-	if err := json.NewEncoder(w).Encode(out); err != nil {
-		s.cfg.Log.Debug("send console", "err", err)
-	}
+	s.reply(w, r, out, err)
 }

@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"net/http"
@@ -12,7 +11,7 @@ import (
 )
 
 func (s *Server) registerOffers() {
-	addBody[api.OfferRequest](s, repeats(withKey, operation("makeOffers", http.MethodPost, api.PathOffers, "When could I have this?",
+	addRequest(s, repeats(withKey, operation("makeOffers", http.MethodPost, api.PathOffers, "When could I have this?",
 		"Answers with what would fit: what was asked for, or the same later, fewer workers, another shape, a shorter slot, two slots. "+
 			"The offers are held together for a while; one of them can be taken (POST /v1/reservations?offer=ID). "+
 			"With an Idempotency-Key, repeating the same question answers with the same offers as long as they are held.", 200, caller.Book)), s.makeOffers)
@@ -31,28 +30,17 @@ func (s *Server) listOffers(ctx context.Context, _ *nothing) (*listOf[api.Offer]
 }
 
 type keyedIn struct {
-	Key     string `header:"Idempotency-Key" maxLength:"200" doc:"any text, new for each new request; remembered as long as the offers are held"`
-	RawBody []byte
+	Key string `header:"Idempotency-Key" maxLength:"200" doc:"any text, new for each new request; remembered as long as the offers are held"`
+	BodyIn
 }
 
-func (s *Server) makeOffers(ctx context.Context, in *keyedIn) (*oneOf[api.OfferList], error) {
-	var req api.OfferRequest
-	if err := api.ReadStrict(bytes.NewReader(in.RawBody), BodyBytesMax, &req); err != nil {
-		return nil, err
-	}
+func (s *Server) makeOffers(ctx context.Context, in *keyedIn, req api.OfferRequest) (*oneOf[api.OfferList], error) {
 	who := callerOf(ctx)
 	if err := checkOwner(who, req.Spec.Project); err != nil {
 		return nil, err
 	}
 	list, err := s.cfg.Control.Offers(ctx, who.WithKey(in.Key), req)
-	if err != nil {
-		return nil, err
-	}
-	return &oneOf[api.OfferList]{at(s.cfg.State.View().Index()), list}, nil
-}
-
-type offerIn struct {
-	ID string `path:"id" maxLength:"100"`
+	return answerOf(s, list, err)
 }
 
 // offerID is the form of an offer's id: that of its hold, and a number.
@@ -75,16 +63,13 @@ func (s *Server) offer(ctx context.Context, id string) (api.Offer, error) {
 	return o, err
 }
 
-func (s *Server) getOffer(ctx context.Context, in *offerIn) (*oneOf[api.Offer], error) {
+func (s *Server) getOffer(ctx context.Context, in *idIn) (*oneOf[api.Offer], error) {
 	index := s.cfg.State.View().Index() // read first: what follows is of this state or a later one
 	o, err := s.offer(ctx, in.ID)
-	if err != nil {
-		return nil, err
-	}
-	return &oneOf[api.Offer]{at(index), o}, nil
+	return &oneOf[api.Offer]{at(index), o}, err
 }
 
-func (s *Server) releaseOffer(ctx context.Context, in *offerIn) (*struct{}, error) {
+func (s *Server) releaseOffer(ctx context.Context, in *idIn) (*struct{}, error) {
 	if _, err := s.offer(ctx, in.ID); err != nil {
 		return nil, err
 	}

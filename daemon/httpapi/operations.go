@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"maps"
@@ -138,8 +139,8 @@ func jsonAnswer(s *Server, description string, types ...reflect.Type) *huma.Resp
 	}
 }
 
-// add registers an operation whose handler may return any error. It panics if no token may do the
-// operation's action.
+// add registers an operation whose handler may return any error. An answer beside an error is dropped.
+// It panics if no token may do the operation's action.
 func add[I, O any](s *Server, op huma.Operation, h func(context.Context, *I) (*O, error)) {
 	if kindsFor(actionOf(&op)) == "" {
 		panic("operation " + op.OperationID + " names no action that a token may do: see internal/caller/rights.go")
@@ -167,6 +168,35 @@ func addBody[B, I, O any](s *Server, op huma.Operation, h func(context.Context, 
 	op.Errors = append(op.Errors, http.StatusRequestEntityTooLarge, http.StatusConflict)
 	add(s, op, h)
 	return op.RequestBody // which is required, unless the caller says otherwise
+}
+
+// BodyIn is embedded in the input of an operation with a body.
+type BodyIn struct{ RawBody []byte }
+
+func (in BodyIn) read(into any) error {
+	return api.ReadStrict(bytes.NewReader(in.RawBody), BodyBytesMax, into)
+}
+
+// handler answers a request whose body, a B, was read.
+type handler[I, B, O any] = func(ctx context.Context, in *I, body B) (*O, error)
+
+// addRequest is addBody for a handler that gets the body once it is read.
+func addRequest[I interface{ read(any) error }, B, O any](s *Server, op huma.Operation, h handler[I, B, O]) {
+	addBody[B](s, op, func(ctx context.Context, in *I) (*O, error) {
+		var body B
+		if err := (*in).read(&body); err != nil {
+			return nil, err
+		}
+		return h(ctx, in, body)
+	})
+}
+
+// addJSON registers an operation that has a body and no parameters.
+func addJSON[B, O any](s *Server, op huma.Operation, h func(context.Context, B) (O, error)) {
+	addRequest(s, op, func(ctx context.Context, _ *BodyIn, body B) (*oneOf[O], error) {
+		out, err := h(ctx, body)
+		return answerOf(s, out, err)
+	})
 }
 
 // failure makes an answer of an error. What no asker can do anything about is
@@ -198,6 +228,11 @@ type oneOf[T any] struct {
 }
 
 type nothing struct{}
+
+// answerOf returns a body with the index that the state has now.
+func answerOf[T any](s *Server, body T, err error) (*oneOf[T], error) {
+	return &oneOf[T]{at(s.cfg.State.View().Index()), body}, err
+}
 
 func listAt[T any](index uint64, items []T) *listOf[T] {
 	return &listOf[T]{at(index), api.List[T]{Items: present.OrEmpty(items)}}

@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"bytes"
 	"context"
 	"net/http"
 	"slices"
@@ -19,25 +18,19 @@ func remoteOf(ctx context.Context) string {
 	return r
 }
 
-type bodyIn struct{ RawBody []byte }
-
 func (s *Server) registerOperator() {
-	addBody[api.ImageRequest](s, repeats(never, operation("wantImages", http.MethodPost, api.PathImages, "Have images built before they are needed",
+	addRequest(s, repeats(never, operation("wantImages", http.MethodPost, api.PathImages, "Have images built before they are needed",
 		"A project builds images of its own rolls and of those for everybody, in its turn, and not with fresh. 409: it has too many builds open, or the packages are too large.", 202, caller.BuildImages, http.StatusConflict)), s.wantImages)
 	add(s, operation("listTokens", http.MethodGet, api.PathTokens, "The tokens there are, without their secrets", "A manager sees those of the own project.", 200, caller.ManageTokens), s.listTokens)
 	add(s, operation("getOwnToken", http.MethodGet, api.PathTokens+"/self", "The token that asks", "Without its secret. It tells a program what it may do.", 200, caller.ReadSite), s.ownToken)
-	addBody[api.TokenRequest](s, repeats(never, operation("createToken", http.MethodPost, api.PathTokens, "Make a token", "The secret is in this answer and cannot be had again. A manager makes tokens of the own project only.", 201, caller.ManageTokens)), s.createToken)
+	addRequest(s, repeats(never, operation("createToken", http.MethodPost, api.PathTokens, "Make a token", "The secret is in this answer and cannot be had again. A manager makes tokens of the own project only.", 201, caller.ManageTokens)), s.createToken)
 	add(s, repeats(always, operation("revokeToken", http.MethodDelete, api.PathTokens+"/{id}", "Revoke a token",
 		"With the id of a person, an operator ends all sessions of that person. 409: it is the last operator token. Make another first.", 204, caller.ManageTokens, http.StatusNotFound, http.StatusConflict)), s.revokeToken)
-	addBody[api.JoinRequest](s, repeats(never, operation("join", http.MethodPost, api.PathJoin, "Make a host a member",
+	addRequest(s, repeats(never, operation("join", http.MethodPost, api.PathJoin, "Make a host a member",
 		"vcnd join calls this with a join token.", 200, caller.Join)), s.join)
 }
 
-func (s *Server) wantImages(ctx context.Context, in *bodyIn) (*listOf[api.Image], error) {
-	var req api.ImageRequest
-	if err := api.ReadStrict(bytes.NewReader(in.RawBody), BodyBytesMax, &req); err != nil {
-		return nil, err
-	}
+func (s *Server) wantImages(ctx context.Context, _ *BodyIn, req api.ImageRequest) (*listOf[api.Image], error) {
 	who := callerOf(ctx)
 	err := checkOwner(who, "")
 	var recipes []string
@@ -76,11 +69,7 @@ func (s *Server) ownToken(ctx context.Context, _ *nothing) (*oneOf[api.Token], e
 	return &oneOf[api.Token]{at(v.Index()), t.Shown()}, nil
 }
 
-func (s *Server) createToken(ctx context.Context, in *bodyIn) (*oneOf[api.Token], error) {
-	var req api.TokenRequest
-	if err := api.ReadStrict(bytes.NewReader(in.RawBody), BodyBytesMax, &req); err != nil {
-		return nil, err
-	}
+func (s *Server) createToken(ctx context.Context, _ *BodyIn, req api.TokenRequest) (*oneOf[api.Token], error) {
 	who := callerOf(ctx)
 	if req.Kind != api.TokenProject && !who.Reaches(caller.Site) {
 		return nil, newProblem(http.StatusForbidden, api.CodeForbidden, "a manager makes only tokens of kind project", "ask an operator")
@@ -89,17 +78,10 @@ func (s *Server) createToken(ctx context.Context, in *bodyIn) (*oneOf[api.Token]
 		return nil, err
 	}
 	t, err := s.cfg.Control.CreateToken(ctx, who, req)
-	if err != nil {
-		return nil, err
-	}
-	return &oneOf[api.Token]{at(s.cfg.State.View().Index()), t}, nil
+	return answerOf(s, t, err)
 }
 
-type tokenIn struct {
-	ID string `path:"id" maxLength:"100"`
-}
-
-func (s *Server) revokeToken(ctx context.Context, in *tokenIn) (*struct{}, error) {
+func (s *Server) revokeToken(ctx context.Context, in *idIn) (*struct{}, error) {
 	who := callerOf(ctx)
 	if p, ok := s.cfg.State.View().Person(in.ID); ok && who.Reaches(caller.Site) {
 		return nil, s.cfg.Control.LogOut(ctx, p.ID, "")
@@ -110,14 +92,7 @@ func (s *Server) revokeToken(ctx context.Context, in *tokenIn) (*struct{}, error
 	return nil, s.cfg.Control.RevokeToken(ctx, who, in.ID)
 }
 
-func (s *Server) join(ctx context.Context, in *bodyIn) (*oneOf[api.JoinResponse], error) {
-	var req api.JoinRequest
-	if err := api.ReadStrict(bytes.NewReader(in.RawBody), BodyBytesMax, &req); err != nil {
-		return nil, err
-	}
+func (s *Server) join(ctx context.Context, _ *BodyIn, req api.JoinRequest) (*oneOf[api.JoinResponse], error) {
 	res, err := s.cfg.Control.SignJoin(ctx, req, remoteOf(ctx))
-	if err != nil {
-		return nil, err
-	}
-	return &oneOf[api.JoinResponse]{at(s.cfg.State.View().Index()), res}, nil
+	return answerOf(s, res, err)
 }

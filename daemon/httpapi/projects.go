@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"fmt"
@@ -30,29 +29,29 @@ type ProjectIn struct {
 
 type projectBodyIn struct {
 	ProjectIn
-	RawBody []byte
+	BodyIn
 }
 
 func (s *Server) registerProjects() {
 	one := api.PathProjects + "/{name}"
-	addBody[api.ProjectSpec](s, repeats(never, operation("createProject", http.MethodPost, api.PathProjects, "Create a project",
+	addRequest(s, repeats(never, operation("createProject", http.MethodPost, api.PathProjects, "Create a project",
 		"409: it exists already.", 201, caller.ManageProjects)), s.createProject)
 	add(s, operation("getProject", http.MethodGet, one, "One project with its limits", "", 200, caller.Read, http.StatusNotFound), s.getProject)
-	addBody[api.ProjectSpec](s, repeats(always, operation("applyProject", http.MethodPut, one, "Create a project, or make it what the specification says",
+	addRequest(s, repeats(always, operation("applyProject", http.MethodPut, one, "Create a project, or make it what the specification says",
 		"The same request changes nothing the second time. What the project holds stays, also above new limits.", 200, caller.ManageProjects)), s.applyProject)
 	add(s, repeats(never, operation("removeProject", http.MethodDelete, one, "Remove a project with its members and tokens",
 		"409: it has a reservation, offers, a data volume or a roll.", 204, caller.ManageProjects, http.StatusNotFound, http.StatusConflict, http.StatusGatewayTimeout)),
 		func(ctx context.Context, in *ProjectIn) (*nothing, error) {
 			return nil, s.cfg.Control.RemoveProject(ctx, callerOf(ctx), in.Name)
 		})
-	addBody[api.SuspendRequest](s, repeats(always, operation("suspendProject", http.MethodPost, one+"/suspend", "Suspend a project",
+	addRequest(s, repeats(always, operation("suspendProject", http.MethodPost, one+"/suspend", "Suspend a project",
 		"Its people and tokens may only read and release. Its clusters go on.", 200, caller.ManageProjects, http.StatusNotFound)), s.suspendProject)
 	add(s, repeats(always, operation("resumeProject", http.MethodPost, one+"/resume", "End the suspension of a project", "", 200, caller.ManageProjects, http.StatusNotFound)),
 		func(ctx context.Context, in *ProjectIn) (*oneOf[api.ProjectDetail], error) {
 			return s.projectAfter(ctx, in.Name, s.cfg.Control.SuspendProject(ctx, callerOf(ctx), in.Name, ""))
 		})
 	add(s, operation("getProjectDefault", http.MethodGet, api.PathProjectDefault, "The limits that new projects get", "", 200, caller.ManageProjects), s.projectDefault)
-	addBody[api.Limits](s, repeats(always, operation("setProjectDefault", http.MethodPut, api.PathProjectDefault, "Replace the limits that new projects get",
+	addRequest(s, repeats(always, operation("setProjectDefault", http.MethodPut, api.PathProjectDefault, "Replace the limits that new projects get",
 		"Projects that exist keep their limits.", 200, caller.ManageProjects)), s.setProjectDefault)
 }
 
@@ -87,30 +86,18 @@ func (s *Server) projectAfter(ctx context.Context, name string, err error) (*one
 	return s.getProject(ctx, &ProjectIn{name})
 }
 
-func (s *Server) createProject(ctx context.Context, in *bodyIn) (*oneOf[api.ProjectDetail], error) {
-	var spec api.ProjectSpec
-	if err := api.ReadStrict(bytes.NewReader(in.RawBody), BodyBytesMax, &spec); err != nil {
-		return nil, err
-	}
+func (s *Server) createProject(ctx context.Context, _ *BodyIn, spec api.ProjectSpec) (*oneOf[api.ProjectDetail], error) {
 	return s.projectAfter(ctx, spec.Name, s.cfg.Control.ApplyProject(ctx, callerOf(ctx), spec, true))
 }
 
-func (s *Server) applyProject(ctx context.Context, in *projectBodyIn) (*oneOf[api.ProjectDetail], error) {
-	var spec api.ProjectSpec
-	if err := api.ReadStrict(bytes.NewReader(in.RawBody), BodyBytesMax, &spec); err != nil {
-		return nil, err
-	}
+func (s *Server) applyProject(ctx context.Context, in *projectBodyIn, spec api.ProjectSpec) (*oneOf[api.ProjectDetail], error) {
 	if spec.Name = cmp.Or(spec.Name, in.Name); spec.Name != in.Name {
 		return nil, api.Invalid("a project cannot be renamed", []api.FieldError{{Field: "name", Value: spec.Name, Want: "the name in the address"}})
 	}
 	return s.projectAfter(ctx, spec.Name, s.cfg.Control.ApplyProject(ctx, callerOf(ctx), spec, false))
 }
 
-func (s *Server) suspendProject(ctx context.Context, in *projectBodyIn) (*oneOf[api.ProjectDetail], error) {
-	var req api.SuspendRequest
-	if err := api.ReadStrict(bytes.NewReader(in.RawBody), BodyBytesMax, &req); err != nil {
-		return nil, err
-	}
+func (s *Server) suspendProject(ctx context.Context, in *projectBodyIn, req api.SuspendRequest) (*oneOf[api.ProjectDetail], error) {
 	if errs := req.Validate(); len(errs) > 0 {
 		return nil, api.Invalid("", errs)
 	}
@@ -118,14 +105,10 @@ func (s *Server) suspendProject(ctx context.Context, in *projectBodyIn) (*oneOf[
 }
 
 func (s *Server) projectDefault(context.Context, *nothing) (*oneOf[api.Limits], error) {
-	return &oneOf[api.Limits]{at(s.cfg.State.View().Index()), s.cfg.Control.ProjectDefault()}, nil
+	return answerOf(s, s.cfg.Control.ProjectDefault(), nil)
 }
 
-func (s *Server) setProjectDefault(ctx context.Context, in *bodyIn) (*oneOf[api.Limits], error) {
-	var limits api.Limits
-	if err := api.ReadStrict(bytes.NewReader(in.RawBody), BodyBytesMax, &limits); err != nil {
-		return nil, err
-	}
+func (s *Server) setProjectDefault(ctx context.Context, _ *BodyIn, limits api.Limits) (*oneOf[api.Limits], error) {
 	if err := s.cfg.Control.SetProjectDefault(ctx, callerOf(ctx), limits); err != nil {
 		return nil, err
 	}

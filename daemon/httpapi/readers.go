@@ -2,7 +2,6 @@ package httpapi
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"net/http"
 	"sync"
@@ -97,8 +96,5 @@ func (s *Server) serveWho(w http.ResponseWriter, r *http.Request) {
 		writeProblem(w, p)
 		return
 	}
-	w.Header().Set("Content-Type", "application/json")
-	if err := json.NewEncoder(w).Encode(who); err != nil {
-		s.cfg.Log.Debug("send whose token it is", "err", err)
-	}
+	s.reply(w, r, who, nil)
 }

@@ -53,7 +53,7 @@ type reserveIn struct {
 	WaitFor string `query:"waitFor" maxLength:"20" doc:"if it does not fit, wait for it: book it as soon as it does, to start at the latest so long after its earliest start (7d)"`
 	Partial bool   `query:"partial" doc:"of a series, or with each: book what fits"`
 	Key     string `header:"Idempotency-Key" maxLength:"200" doc:"any text, new for each new request; remembered for a day"`
-	RawBody []byte
+	BodyIn
 }
 
 type reserveOut struct {
@@ -86,10 +86,7 @@ func (s *Server) reserve(ctx context.Context, in *reserveIn) (*reserveOut, error
 	}
 	if in.DryRun {
 		plan, err := s.cfg.Control.DryRun(ctx, who, spec)
-		if err != nil {
-			return nil, err
-		}
-		return &reserveOut{Status: http.StatusOK, Indexed: at(s.cfg.State.View().Index()), Body: plan}, nil
+		return &reserveOut{Status: http.StatusOK, Indexed: at(s.cfg.State.View().Index()), Body: plan}, err
 	}
 	if in.WaitFor != "" {
 		return s.created(s.cfg.Control.ReserveWait(ctx, who.WithKey(in.Key), spec, in.WaitFor))
@@ -118,11 +115,8 @@ func (s *Server) created(r *model.Reservation, err error) (*reserveOut, error) {
 	if err != nil {
 		return nil, err
 	}
-	v := s.cfg.State.View()
-	if now, ok := v.Reservation(r.ID); ok {
-		r = &now
-	}
-	return &reserveOut{http.StatusCreated, at(v.Index()), api.PathReservations + "/" + r.ID, s.presenter(v).Reservation(*r)}, nil
+	index, body := s.shown(r)
+	return &reserveOut{http.StatusCreated, index, api.PathReservations + "/" + r.ID, body}, nil
 }
 
 func (s *Server) takeOffer(ctx context.Context, in *reserveIn) (*reserveOut, error) {
@@ -229,23 +223,10 @@ func (s *Server) getReservation(ctx context.Context, in *getReservationIn) (*one
 }
 
 func (s *Server) release(ctx context.Context, in *PurgeIn) (*oneOf[api.Reservation], error) {
-	who, release := callerOf(ctx), s.cfg.Control.Release
 	if in.Purge {
-		release = s.cfg.Control.ReleaseAndPurge
+		return s.toReservation(ctx, in.FindIn, s.cfg.Control.ReleaseAndPurge)
 	}
-	r, err := ownedReservations.find(s.cfg.State.View(), who, in.FindIn)
-	if err != nil {
-		return nil, err
-	}
-	done, err := release(ctx, who, r.ID)
-	if err != nil {
-		return nil, err
-	}
-	v := s.cfg.State.View()
-	if now, ok := v.Reservation(r.ID); ok {
-		done = &now
-	}
-	return &oneOf[api.Reservation]{at(v.Index()), s.presenter(v).Reservation(*done)}, nil
+	return s.toReservation(ctx, in.FindIn, s.cfg.Control.Release)
 }
 
 func (s *Server) listLeases(ctx context.Context, _ *nothing) (*listOf[api.Lease], error) {

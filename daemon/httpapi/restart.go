@@ -1,9 +1,7 @@
 package httpapi
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -20,16 +18,12 @@ import (
 const pathRestart = "/internal/restart"
 
 func (s *Server) registerRestart() {
-	addBody[api.RestartRequest](s, repeats(never, operation("restartHost", http.MethodPost, api.PathHosts+"/{id}/restart", "Restart the daemon of a host",
+	addRequest(s, repeats(never, operation("restartHost", http.MethodPost, api.PathHosts+"/{id}/restart", "Restart the daemon of a host",
 		"The host goes on as the program that is installed there, and no guest stops. The answer is the host before that; listHosts tells when it is back. 409: the host cannot restart itself. 503: it is away, or the others would be left without a leader. Nothing was done.",
 		202, caller.ManageHosts, http.StatusNotFound, http.StatusConflict)), s.restartHost)
 }
 
-func (s *Server) restartHost(ctx context.Context, in *hostIn) (*oneOf[api.Host], error) {
-	var req api.RestartRequest
-	if err := api.ReadStrict(bytes.NewReader(in.RawBody), BodyBytesMax, &req); err != nil {
-		return nil, err
-	}
+func (s *Server) restartHost(ctx context.Context, in *hostIn, req api.RestartRequest) (*oneOf[api.Host], error) {
 	v := s.cfg.State.View()
 	h, err := findHost(v, in.ID)
 	if err != nil {
@@ -87,15 +81,7 @@ func (s *Server) restartAt(ctx context.Context, h model.Host, req api.RestartReq
 	if h.ID == s.cfg.HostID {
 		return s.restartSelf(ctx, req)
 	}
-	body, err := json.Marshal(req)
-	if err != nil {
-		return fmt.Errorf("ask for restart: %w", err)
-	}
-	out, err := http.NewRequestWithContext(ctx, http.MethodPost, "https://"+h.ID+pathRestart, bytes.NewReader(body))
-	if err != nil {
-		return fmt.Errorf("ask for restart: %w", err)
-	}
-	res, err := s.cfg.Cluster.HTTPClient(h.ID).Do(out)
+	res, err := s.postHost(ctx, h.ID, pathRestart, req)
 	if err != nil {
 		return newProblem(http.StatusServiceUnavailable, api.CodeNoLeader, fmt.Sprintf("host %s cannot be asked to restart: %v", h.Name, err), "see on it: journalctl -u vcnd")
 	}
@@ -106,11 +92,7 @@ func (s *Server) restartAt(ctx context.Context, h model.Host, req api.RestartReq
 	case http.StatusNotFound: // the first release has no such route
 		return newProblem(http.StatusConflict, api.CodeConflict, fmt.Sprintf("host %s runs %s, which cannot restart itself", h.Name, h.Version), "run on it: systemctl restart vcnd")
 	}
-	p := &api.Problem{}
-	if json.NewDecoder(http.MaxBytesReader(nil, res.Body, BodyBytesMax)).Decode(p) != nil || p.Detail == "" {
-		return fmt.Errorf("ask host %s to restart: it answers %s", h.Name, res.Status)
-	}
-	return p
+	return fmt.Errorf("ask host %s to restart: %w", h.Name, refusalIn(res))
 }
 
 func (s *Server) restartSelf(ctx context.Context, req api.RestartRequest) error {
@@ -123,10 +105,7 @@ func (s *Server) restartSelf(ctx context.Context, req api.RestartRequest) error 
 // serveRestart is asked by the leader.
 func (s *Server) serveRestart(w http.ResponseWriter, r *http.Request) {
 	var req api.RestartRequest
-	body, err := readBody(w, r, BodyBytesMax)
-	if err == nil {
-		err = json.Unmarshal(body, &req)
-	}
+	err := readJSON(w, r, BodyBytesMax, &req)
 	if err == nil {
 		err = s.restartSelf(r.Context(), req)
 	}

@@ -28,23 +28,23 @@ func (s *Server) registerRolls() {
 	post.RequestBody = &huma.RequestBody{Required: true, Description: "a tar, compressed with gzip, of at most 1 MiB",
 		Content: map[string]*huma.MediaType{"application/gzip": {Schema: &huma.Schema{Type: huma.TypeString, Format: "binary"}}}}
 	post.SkipValidateBody = true
-	add(s, post, func(ctx context.Context, in *bodyIn) (*oneOf[api.Roll], error) {
+	add(s, post, func(ctx context.Context, in *BodyIn) (*oneOf[api.Roll], error) {
 		if err := checkOwner(callerOf(ctx), ""); err != nil {
 			return nil, err
 		}
 		r, err := s.cfg.Control.AddRoll(ctx, callerOf(ctx), in.RawBody)
-		return &oneOf[api.Roll]{at(s.cfg.State.View().Index()), r}, err
+		return answerOf(s, r, err)
 	})
 	check := repeats(always, operation("checkRoll", http.MethodPost, api.PathRollChecks, "Check the packages of a roll",
 		"The body is that of addRoll, and nothing is added. 422: a package cannot be installed on a system that the roll claims. The notes say what could not be checked.",
 		200, caller.ManageRolls, http.StatusConflict, http.StatusRequestEntityTooLarge))
 	check.RequestBody, check.SkipValidateBody = post.RequestBody, true
-	add(s, check, func(ctx context.Context, in *bodyIn) (*oneOf[api.Roll], error) {
+	add(s, check, func(ctx context.Context, in *BodyIn) (*oneOf[api.Roll], error) {
 		if err := checkOwner(callerOf(ctx), ""); err != nil {
 			return nil, err
 		}
 		r, err := s.cfg.Control.CheckRoll(ctx, callerOf(ctx), in.RawBody)
-		return &oneOf[api.Roll]{at(s.cfg.State.View().Index()), r}, err
+		return answerOf(s, r, err)
 	})
 	add(s, repeats(always, operation("removeRoll", http.MethodDelete, api.PathRolls+"/{name}", "Remove an added roll",
 		"409: a reservation that is not over has it, or another added roll requires it. Repeating it changes nothing.", 204, caller.ManageRolls, http.StatusNotFound, http.StatusConflict)),

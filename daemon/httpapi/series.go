@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"bytes"
 	"context"
 	"net/http"
 
@@ -14,7 +13,7 @@ func (s *Server) registerSeries() {
 	byName := []int{http.StatusNotFound, http.StatusConflict}
 	add(s, operation("listSeries", http.MethodGet, api.PathSeries, "The series there are", "A project's token sees its own project's.", 200, caller.Read), s.listSeries)
 	add(s, operation("getSeries", http.MethodGet, one, "One series with its reservations", "", 200, caller.Read, byName...), s.getSeries)
-	addBody[api.Change](s, repeats(withKey, operation("changeSeries", http.MethodPatch, one, "Change all dates that have not begun",
+	addRequest(s, repeats(withKey, operation("changeSeries", http.MethodPatch, one, "Change all dates that have not begun",
 		"One after another; those for which it is not possible stay as they are and are named. A start is a time of day. With dryRun=true nothing is changed. "+
 			"With from, it changes that date and all that follow, also one that runs, and none if one of them refuses; the answer has no series then. "+
 			"With an Idempotency-Key, repeating the same change within a day changes no date twice.", 200, caller.Change, byName...)), s.changeSeries)
@@ -46,18 +45,14 @@ func (s *Server) getSeries(ctx context.Context, in *seriesIn) (*oneOf[api.Series
 }
 
 type changeSeriesIn struct {
-	ID      string `path:"id" maxLength:"100" doc:"id, or name"`
-	Key     string `header:"Idempotency-Key" maxLength:"200" doc:"any text, new for each new request; remembered for a day"`
-	DryRun  bool   `query:"dryRun" doc:"only say what would be changed"`
-	From    string `query:"from" maxLength:"100" doc:"the first date to change: its id or name, a day such as 2030-12-02, or now for all that are not over"`
-	RawBody []byte
+	ID     string `path:"id" maxLength:"100" doc:"id, or name"`
+	Key    string `header:"Idempotency-Key" maxLength:"200" doc:"any text, new for each new request; remembered for a day"`
+	DryRun bool   `query:"dryRun" doc:"only say what would be changed"`
+	From   string `query:"from" maxLength:"100" doc:"the first date to change: its id or name, a day such as 2030-12-02, or now for all that are not over"`
+	BodyIn
 }
 
-func (s *Server) changeSeries(ctx context.Context, in *changeSeriesIn) (*oneOf[api.SeriesResult], error) {
-	var ch api.Change
-	if err := api.ReadStrict(bytes.NewReader(in.RawBody), BodyBytesMax, &ch); err != nil {
-		return nil, err
-	}
+func (s *Server) changeSeries(ctx context.Context, in *changeSeriesIn, ch api.Change) (*oneOf[api.SeriesResult], error) {
 	x, err := ownedSeries.find(s.cfg.State.View(), callerOf(ctx), FindIn{ID: in.ID})
 	if err != nil {
 		return nil, err
@@ -68,10 +63,7 @@ func (s *Server) changeSeries(ctx context.Context, in *changeSeriesIn) (*oneOf[a
 	}
 	if in.From != "" {
 		res, err := s.cfg.Control.ChangeSeriesFrom(ctx, who.WithKey(key), x.ID, in.From, ch, in.DryRun)
-		if err != nil {
-			return nil, err
-		}
-		return &oneOf[api.SeriesResult]{at(s.cfg.State.View().Index()), res}, nil
+		return answerOf(s, res, err)
 	}
 	res, err := s.cfg.Control.ChangeSeries(ctx, who.WithKey(key), x.ID, ch, in.DryRun)
 	if err != nil {

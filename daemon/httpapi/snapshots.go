@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"bytes"
 	"context"
 	"maps"
 	"net/http"
@@ -52,21 +51,17 @@ func (s *Server) registerSnapshots() {
 			list, err := s.cfg.Snapshots.List(ctx)
 			return listAt(index, list), err
 		})
-	addBody[api.SnapshotKey](s, repeats(always, operation("setSnapshotKey", http.MethodPut, api.PathSnapshotKey, "Seal all snapshots to a public key",
+	addRequest(s, repeats(always, operation("setSnapshotKey", http.MethodPut, api.PathSnapshotKey, "Seal all snapshots to a public key",
 		"Hosts also seal the plain copies that they keep. vcnd restore needs the private half from then on. Another key than the present one is a conflict, unless replace is set.",
 		200, caller.SaveSnapshot)), s.setSnapshotKey)
 }
 
-func (s *Server) setSnapshotKey(ctx context.Context, in *bodyIn) (*oneOf[api.SnapshotKey], error) {
-	var k api.SnapshotKey
-	if err := api.ReadStrict(bytes.NewReader(in.RawBody), BodyBytesMax, &k); err != nil {
-		return nil, err
-	}
+func (s *Server) setSnapshotKey(ctx context.Context, _ *BodyIn, k api.SnapshotKey) (*oneOf[api.SnapshotKey], error) {
 	if err := s.cfg.Control.SetSnapshotKey(ctx, callerOf(ctx), k); err != nil {
 		return nil, err
 	}
 	s.cfg.Snapshots.Wake()
-	return &oneOf[api.SnapshotKey]{at(s.cfg.State.View().Index()), api.SnapshotKey{PublicKey: k.PublicKey}}, nil
+	return answerOf(s, api.SnapshotKey{PublicKey: k.PublicKey}, nil)
 }
 
 // sealFindings says which copies of the control state can be read without a key.

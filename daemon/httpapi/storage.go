@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"net/http"
@@ -23,30 +22,18 @@ func (s *Server) registerStorage() {
 		})
 	add(s, operation("listBackups", http.MethodGet, api.PathBackups, "The backups in the site's repository, the oldest first",
 		"A backup outlives its data volume. Operators also see those of other installations.", 200, caller.Read, http.StatusConflict), s.listBackups)
-	addBody[api.VolumeMove](s, repeats(always, operation("moveVolume", http.MethodPost, one+"/move", "Move a data volume to another store",
+	addRequest(s, repeats(always, operation("moveVolume", http.MethodPost, one+"/move", "Move a data volume to another store",
 		"A cluster that has it goes on. The volume's transfer says how far it is. Repeating it changes nothing.", 202, caller.ManageHosts, refusals...)),
-		func(ctx context.Context, in *changeVolumeIn) (*oneOf[api.Volume], error) {
-			var req api.VolumeMove
-			if err := api.ReadStrict(bytes.NewReader(in.RawBody), BodyBytesMax, &req); err != nil {
-				return nil, err
-			}
-			return s.toVolume(ctx, in.FindIn, func(ctx context.Context, who caller.Caller, id string) error {
-				return s.cfg.Control.MoveVolume(ctx, who, id, req)
-			})
-		})
+		onVolume(s, s.cfg.Control.MoveVolume))
 	add(s, repeats(always, operation("backUpVolume", http.MethodPost, one+"/backup", "Back up a data volume",
 		"A cluster that has it goes on. The volume's transfer says how far it is, and saved when it is done. Nothing begins while a backup is under way.",
 		202, caller.ChangeVolume, refusals...)),
 		func(ctx context.Context, in *FindIn) (*oneOf[api.Volume], error) {
 			return s.toVolume(ctx, *in, s.cfg.Control.BackUpVolume)
 		})
-	addBody[api.VolumeRestore](s, repeats(withKey, operation("restoreVolume", http.MethodPost, one+"/restore", "Give a data volume the content of a backup or a snapshot",
+	addRequest(s, repeats(withKey, operation("restoreVolume", http.MethodPost, one+"/restore", "Give a data volume the content of a backup or a snapshot",
 		"It must be lost, or not in use. Its transfer says how far it is. Then it has a new id, and its old content is a deleted volume.", 202, caller.ChangeVolume, refusals...)),
-		func(ctx context.Context, in *restoreVolumeIn) (*oneOf[api.Volume], error) {
-			var req api.VolumeRestore
-			if err := api.ReadStrict(bytes.NewReader(in.RawBody), BodyBytesMax, &req); err != nil {
-				return nil, err
-			}
+		func(ctx context.Context, in *findKeyedIn, req api.VolumeRestore) (*oneOf[api.Volume], error) {
 			return s.toVolume(ctx, in.FindIn, func(ctx context.Context, who caller.Caller, id string) error {
 				return s.cfg.Control.RestoreVolume(ctx, who.WithKey(in.Key), id, req)
 			})
@@ -56,12 +43,6 @@ func (s *Server) registerStorage() {
 		func(ctx context.Context, in *FindIn) (*oneOf[api.Volume], error) {
 			return s.toVolume(ctx, *in, s.cfg.Control.CancelTransfer)
 		})
-}
-
-type restoreVolumeIn struct {
-	FindIn
-	Key     string `header:"Idempotency-Key" maxLength:"200" doc:"any text, new for each new request; remembered for a day"`
-	RawBody []byte
 }
 
 // findVolume returns a data volume, or the homes of a cluster.
@@ -96,10 +77,7 @@ func (s *Server) toVolume(ctx context.Context, in FindIn, do func(ctx context.Co
 	if err == nil {
 		err = do(ctx, who, d.ID)
 	}
-	if err != nil {
-		return nil, err
-	}
-	return s.shownVolume(d), nil
+	return s.shownVolume(d, err)
 }
 
 type listBackupsIn struct {

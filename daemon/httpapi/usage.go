@@ -2,7 +2,6 @@ package httpapi
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -209,8 +208,5 @@ func (s *Server) serveMeters(w http.ResponseWriter, r *http.Request) {
 		writeProblem(w, newProblem(http.StatusServiceUnavailable, api.CodeInternal, "this host cannot read its meters now", ""))
 		return
 	}
-	w.Header().Set("Content-Type", "application/json")
-	if err := json.NewEncoder(w).Encode(used); err != nil {
-		s.cfg.Log.Debug("send meters", "err", err)
-	}
+	s.reply(w, r, used, nil)
 }

@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -17,12 +16,12 @@ func (s *Server) registerVolumes() {
 	byName := []int{http.StatusNotFound, http.StatusConflict} // none of that name, or several
 	add(s, operation("listVolumes", http.MethodGet, api.PathVolumes, "The data volumes there are",
 		"A project's token sees its own project's.", 200, caller.Read), s.listVolumes)
-	addBody[api.VolumeRequest](s, repeats(withKey, operation("createVolume", http.MethodPost, api.PathVolumes, "Make a data volume",
+	addRequest(s, repeats(withKey, operation("createVolume", http.MethodPost, api.PathVolumes, "Make a data volume",
 		"It outlives the clusters that use it. A specification names it in volumes. It is blank, a copy of the one in from, or a backup that is restored. "+
 			"With an Idempotency-Key, repeating the same request answers with the same volume.", 201, caller.CreateVolume)), s.createVolume)
 	add(s, operation("getVolume", http.MethodGet, one, "One data volume, by id or name", "Here and in the routes that copy or change it, CLUSTER.homes names the homes of a cluster.", 200, caller.Read, byName...), s.getVolume)
-	addBody[api.VolumeChange](s, repeats(always, operation("changeVolume", http.MethodPatch, one, "Make a data volume larger, keep it longer, or set its schedules",
-		"A cluster that has it now gets the new size within seconds, unless the answer says needsRestart.", 200, caller.ChangeVolume, http.StatusNotFound)), s.changeVolume)
+	addRequest(s, repeats(always, operation("changeVolume", http.MethodPatch, one, "Make a data volume larger, keep it longer, or set its schedules",
+		"A cluster that has it now gets the new size within seconds, unless the answer says needsRestart.", 200, caller.ChangeVolume, http.StatusNotFound)), onVolume(s, s.cfg.Control.ChangeVolume))
 	add(s, repeats(always, operation("deleteVolume", http.MethodDelete, one, "Delete a data volume with all that is on it",
 		"It can be taken back for as long as the policy says. 409: a reservation names it. Repeating it changes nothing.", 202, caller.DeleteVolume, byName...)), s.deleteVolume)
 	s.registerStorage()
@@ -52,33 +51,29 @@ func (s *Server) listVolumesOf(ctx context.Context, kind owned[model.DataVolume]
 }
 
 type createVolumeIn struct {
-	Key     string `header:"Idempotency-Key" maxLength:"200" doc:"any text, new for each new request; remembered for a day"`
-	RawBody []byte
+	Key string `header:"Idempotency-Key" maxLength:"200" doc:"any text, new for each new request; remembered for a day"`
+	BodyIn
 }
 
-func (s *Server) createVolume(ctx context.Context, in *createVolumeIn) (*oneOf[api.Volume], error) {
-	var req api.VolumeRequest
-	if err := api.ReadStrict(bytes.NewReader(in.RawBody), BodyBytesMax, &req); err != nil {
-		return nil, err
-	}
+func (s *Server) createVolume(ctx context.Context, in *createVolumeIn, req api.VolumeRequest) (*oneOf[api.Volume], error) {
 	who := callerOf(ctx)
 	if err := checkOwner(who, req.Project); err != nil {
 		return nil, err
 	}
 	d, err := s.cfg.Control.CreateVolume(ctx, who.WithKey(in.Key), req)
-	if err != nil {
-		return nil, err
-	}
-	return s.shownVolume(d), nil
+	return s.shownVolume(d, err)
 }
 
 // shownVolume answers with a data volume as it is now.
-func (s *Server) shownVolume(d model.DataVolume) *oneOf[api.Volume] {
+func (s *Server) shownVolume(d model.DataVolume, err error) (*oneOf[api.Volume], error) {
+	if err != nil {
+		return nil, err
+	}
 	v := s.cfg.State.View()
 	if now, ok := v.DataVolume(d.ID); ok {
 		d = now
 	}
-	return &oneOf[api.Volume]{at(v.Index()), s.presenter(v).Volume(d)}
+	return &oneOf[api.Volume]{at(v.Index()), s.presenter(v).Volume(d)}, nil
 }
 
 func (s *Server) getVolume(ctx context.Context, in *FindIn) (*oneOf[api.Volume], error) {
@@ -92,19 +87,11 @@ func (s *Server) getVolume(ctx context.Context, in *FindIn) (*oneOf[api.Volume],
 	return &oneOf[api.Volume]{at(v.Index()), shown}, nil
 }
 
-type changeVolumeIn struct {
-	FindIn
-	RawBody []byte
-}
-
-func (s *Server) changeVolume(ctx context.Context, in *changeVolumeIn) (*oneOf[api.Volume], error) {
-	var req api.VolumeChange
-	if err := api.ReadStrict(bytes.NewReader(in.RawBody), BodyBytesMax, &req); err != nil {
-		return nil, err
+// onVolume returns the handler that has a request done to the data volume of its path.
+func onVolume[T any](s *Server, do func(context.Context, caller.Caller, string, T) error) handler[findBodyIn, T, oneOf[api.Volume]] {
+	return func(ctx context.Context, in *findBodyIn, req T) (*oneOf[api.Volume], error) {
+		return s.toVolume(ctx, in.FindIn, func(ctx context.Context, who caller.Caller, id string) error { return do(ctx, who, id, req) })
 	}
-	return s.toVolume(ctx, in.FindIn, func(ctx context.Context, who caller.Caller, id string) error {
-		return s.cfg.Control.ChangeVolume(ctx, who, id, req)
-	})
 }
 
 func (s *Server) deleteVolume(ctx context.Context, in *PurgeIn) (*oneOf[api.Volume], error) {
@@ -122,8 +109,5 @@ func (s *Server) deleteVolume(ctx context.Context, in *PurgeIn) (*oneOf[api.Volu
 	if err != nil {
 		return nil, err
 	}
-	if err := remove(ctx, who, d.ID); err != nil {
-		return nil, err
-	}
-	return s.shownVolume(d), nil
+	return s.shownVolume(d, remove(ctx, who, d.ID))
 }

@@ -136,7 +136,7 @@ func (s *Server) noteLinkUsed(ctx context.Context, who caller.Caller) {
 
 type workspaceKeysIn struct {
 	WorkspaceIn
-	RawBody []byte
+	BodyIn
 }
 
 func (s *Server) setWorkspaceKeys(ctx context.Context, in *workspaceKeysIn) (*oneOf[api.Workspace], error) {

@@ -71,11 +71,10 @@ func startHost(t *testing.T, o controltest.Options, l net.Listener, configure fu
 	}
 	h.machines = newMachines(h.FSM)
 	config := h.config()
-	config.Control = h.Control
 	configure(h, &config)
 	// A server is costly to make, and some hosts only show their certificate.
 	h.server = sync.OnceValue(func() *httpapi.Server {
-		s, err := httpapi.New(config)
+		s, err := httpapi.New(h.Control, config)
 		if err != nil {
 			t.Error(err)
 		}

@@ -73,11 +73,11 @@ func (d *Daemon) build() error {
 	}
 	registry := prometheus.NewRegistry()
 	registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
-	d.web, err = httpapi.New(httpapi.Config{
+	d.web, err = httpapi.New(d.ctl, httpapi.Config{
 		Audit: d.trail, Rate: httpapi.Rate(d.cfg.Rate), Proxies: d.cfg.ProxyNetworks(),
 		Images: diskstore.Store{Images: d.machine.Images}, Installer: d.installer(), Login: login, Zone: d.cfg.DNS.Zone, AppsDomain: d.cfg.AppsDomain(),
 		HostID: d.id.HostID, HostName: d.cfg.Name, Version: Version,
-		State: d.state, Control: d.ctl, Cluster: view, PeerHost: cluster.PeerHost, Registry: registry, Log: d.log.With("room", "httpapi"),
+		State: d.state, Cluster: view, PeerHost: cluster.PeerHost, Registry: registry, Log: d.log.With("room", "httpapi"),
 		Health: d.machine.StoreHealth, Silence: d.ctl.Silence, Warnings: d.warnings, Console: d.console, Terminal: d.terminal, Frontend: d.dialFrontend, Vouch: d.vouch, Meters: d.meters, LoadHistory: d.loadHistory, Packages: d.searchPackages, Restart: d.restartPart,
 		Snapshots: httpapi.Snapshots{Make: d.keeper.Make, List: d.keeper.List, Wake: d.keeper.Wake},
 	})

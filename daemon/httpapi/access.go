@@ -1,8 +1,12 @@
 package httpapi
 
 import (
+	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
+	"fmt"
+	"io"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -93,4 +97,68 @@ func (s *Server) awaitRefusal(ctx context.Context, ask func() error) *api.Proble
 		}
 	}
 	return nil
+}
+
+// askHost asks another host for path, with a header Authorization unless auth is empty, and reads its
+// answer into out. The error is an *api.Problem if the host answered with one.
+func (s *Server) askHost(ctx context.Context, host, path, auth string, bytesMax int64, out any) error {
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "https://"+host+path, nil)
+	if err != nil {
+		return fmt.Errorf("make request: %w", err)
+	}
+	if auth != "" {
+		req.Header.Set("Authorization", auth)
+	}
+	res, err := s.cfg.Cluster.HTTPClient(host).Do(req)
+	if err != nil {
+		return err
+	}
+	defer res.Body.Close()
+	if res.StatusCode != http.StatusOK {
+		return refusalIn(res)
+	}
+	if err := json.NewDecoder(io.LimitReader(res.Body, bytesMax)).Decode(out); err != nil {
+		return fmt.Errorf("read answer: %w", err)
+	}
+	return nil
+}
+
+// postHost sends JSON to another host. The caller closes the answer's body.
+func (s *Server) postHost(ctx context.Context, host, path string, in any) (*http.Response, error) {
+	body, _ := json.Marshal(in) // it is plain data
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, "https://"+host+path, bytes.NewReader(body))
+	if err != nil {
+		return nil, fmt.Errorf("make request: %w", err)
+	}
+	return s.cfg.Cluster.HTTPClient(host).Do(req)
+}
+
+// refusalIn returns the problem in another host's answer, or else an error with its status.
+func refusalIn(res *http.Response) error {
+	p := &api.Problem{}
+	if json.NewDecoder(io.LimitReader(res.Body, BodyBytesMax)).Decode(p) != nil || p.Detail == "" {
+		return errors.New("it answers " + res.Status)
+	}
+	return p
+}
+
+// readJSON reads another host's request. It ignores unknown fields, because that host may be newer.
+func readJSON(w http.ResponseWriter, r *http.Request, bytesMax int64, into any) error {
+	body, err := readBody(w, r, bytesMax)
+	if err != nil {
+		return err
+	}
+	return json.Unmarshal(body, into)
+}
+
+// reply answers another host with err, or else with out in JSON.
+func (s *Server) reply(w http.ResponseWriter, r *http.Request, out any, err error) {
+	if err != nil {
+		writeProblem(w, err)
+		return
+	}
+	w.Header().Set("Content-Type", "application/json")
+	if err := json.NewEncoder(w).Encode(out); err != nil {
+		s.cfg.Log.Debug("send answer", "path", r.URL.Path, "host", s.peer(r), "err", err)
+	}
 }

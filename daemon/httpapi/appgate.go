@@ -38,11 +38,11 @@ type appGrant struct {
 // WithApps returns a handler that serves the web applications of clusters under their names, and gives
 // all other names to others. Requests of applications do not count against Config.Rate.
 func (s *Server) WithApps(others http.Handler) http.Handler {
-	return appproxy.New(s.life, appproxy.Config{Domain: s.cfg.AppsDomain, Gate: appGate{s}, Others: others, Log: s.cfg.Log})
+	return appproxy.New(s.life, appproxy.Config{Domain: s.cfg.AppsDomain, Gate: s.apps, Others: others, Log: s.cfg.Log})
 }
 
 // appGrantFor is the leader's decision.
-func (s *Server) appGrantFor(ctx context.Context, q accessRequest) (g appGrant, err error) {
+func (s entranceRoutes) appGrantFor(ctx context.Context, q accessRequest) (g appGrant, err error) {
 	keys, err := passKeysOf(s.cfg.State.View())
 	if err != nil {
 		return g, err
@@ -73,7 +73,7 @@ func wrongPass() *api.Problem {
 }
 
 // appGate is the appproxy.Gate of a host.
-type appGate struct{ *Server }
+type appGate struct{ entranceRoutes }
 
 func (s appGate) ask(ctx context.Context, text, from string) (appGrant, error) {
 	return askLeader(ctx, s.Server, pathAppGrant, accessRequest{auth: text, from: from}, s.appGrantFor)

@@ -15,6 +15,13 @@ import (
 	"vcn/internal/caller"
 )
 
+type approvalRoutes group[approvalControl]
+
+type approvalControl interface {
+	AskApproval(ctx context.Context, who caller.Caller, req api.ApprovalRequest) (model.Approval, error)
+	CloseApproval(ctx context.Context, who caller.Caller, id string, state api.ApprovalState, d api.Decision) (model.Approval, error)
+}
+
 var ownedApprovals = owned[model.Approval]{
 	byID:    (*fsm.View).Approval,
 	all:     func(v *fsm.View) iter.Seq[*model.Approval] { return pointers(v.Approvals()) },
@@ -25,13 +32,7 @@ var ownedApprovals = owned[model.Approval]{
 	ambiguous: "%d projects ask for a cluster named %.100s", howChosen: "give the request's id, or ?project=",
 }
 
-// ApprovalControl is the leader's part in requests for approval.
-type ApprovalControl interface {
-	AskApproval(ctx context.Context, who caller.Caller, req api.ApprovalRequest) (model.Approval, error)
-	CloseApproval(ctx context.Context, who caller.Caller, id string, state api.ApprovalState, d api.Decision) (model.Approval, error)
-}
-
-func (s *Server) registerApprovals() {
+func (s approvalRoutes) registerApprovals() {
 	one := api.PathApprovals + "/{id}"
 	byName := []int{http.StatusNotFound, http.StatusConflict}
 	add(s, operation("listApprovals", http.MethodGet, api.PathApprovals, "The requests for approval",
@@ -49,7 +50,7 @@ type listApprovalsIn struct {
 	Project string `query:"project" maxLength:"100" doc:"only those of this project"`
 }
 
-func (s *Server) listApprovals(ctx context.Context, in *listApprovalsIn) (*listOf[api.Approval], error) {
+func (s approvalRoutes) listApprovals(ctx context.Context, in *listApprovalsIn) (*listOf[api.Approval], error) {
 	v, who := s.cfg.State.View(), callerOf(ctx)
 	if err := checkListed(who, in.Project); err != nil {
 		return nil, err
@@ -64,41 +65,41 @@ func (s *Server) listApprovals(ctx context.Context, in *listApprovalsIn) (*listO
 	return listAt(v.Index(), out), nil
 }
 
-func (s *Server) getApproval(ctx context.Context, in *FindIn) (*oneOf[api.Approval], error) {
+func (s approvalRoutes) getApproval(ctx context.Context, in *FindIn) (*oneOf[api.Approval], error) {
 	return s.approvalAnswer(ownedApprovals.find(s.cfg.State.View(), callerOf(ctx), *in))
 }
 
-func (s *Server) approvalAnswer(a model.Approval, err error) (*oneOf[api.Approval], error) {
+func (s approvalRoutes) approvalAnswer(a model.Approval, err error) (*oneOf[api.Approval], error) {
 	if err != nil {
 		return nil, err
 	}
 	return answerOf(s, present.Approval(&a), nil)
 }
 
-func (s *Server) askApproval(ctx context.Context, in *keyedIn, req api.ApprovalRequest) (*oneOf[api.Approval], error) {
+func (s approvalRoutes) askApproval(ctx context.Context, in *keyedIn, req api.ApprovalRequest) (*oneOf[api.Approval], error) {
 	who := callerOf(ctx)
 	if err := checkOwner(who, req.Spec.Project); err != nil {
 		return nil, err
 	}
-	return s.approvalAnswer(s.cfg.Control.AskApproval(ctx, who.WithKey(in.Key), req))
+	return s.approvalAnswer(s.control.AskApproval(ctx, who.WithKey(in.Key), req))
 }
 
-func (s *Server) withdrawApproval(ctx context.Context, in *FindIn) (*oneOf[api.Approval], error) {
+func (s approvalRoutes) withdrawApproval(ctx context.Context, in *FindIn) (*oneOf[api.Approval], error) {
 	return s.closeApproval(ctx, *in, api.ApprovalWithdrawn, api.Decision{})
 }
 
 // decide returns the handler that brings a request into a state.
-func (s *Server) decide(state api.ApprovalState) func(context.Context, *findBodyIn, api.Decision) (*oneOf[api.Approval], error) {
+func (s approvalRoutes) decide(state api.ApprovalState) func(context.Context, *findBodyIn, api.Decision) (*oneOf[api.Approval], error) {
 	return func(ctx context.Context, in *findBodyIn, d api.Decision) (*oneOf[api.Approval], error) {
 		return s.closeApproval(ctx, in.FindIn, state, d)
 	}
 }
 
-func (s *Server) closeApproval(ctx context.Context, in FindIn, state api.ApprovalState, d api.Decision) (*oneOf[api.Approval], error) {
+func (s approvalRoutes) closeApproval(ctx context.Context, in FindIn, state api.ApprovalState, d api.Decision) (*oneOf[api.Approval], error) {
 	who := callerOf(ctx)
 	a, err := ownedApprovals.find(s.cfg.State.View(), who, in)
 	if err != nil {
 		return nil, err
 	}
-	return s.approvalAnswer(s.cfg.Control.CloseApproval(ctx, who, a.ID, state, d))
+	return s.approvalAnswer(s.control.CloseApproval(ctx, who, a.ID, state, d))
 }

@@ -19,10 +19,10 @@ var FindReservation = ownedReservations.find
 
 // RawPatterns returns the patterns of the raw routes of both listeners, for the tests that walk them.
 func (s *Server) RawPatterns() (public, internal []string) {
-	for _, r := range s.publicRoutes() {
+	for _, r := range s.publicRoutes(nil) {
 		public = append(public, r.pattern)
 	}
-	for _, r := range s.internalRoutes() {
+	for _, r := range s.internalRoutes(nil) {
 		internal = append(internal, r.pattern)
 	}
 	return public, internal

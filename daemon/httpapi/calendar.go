@@ -15,13 +15,24 @@ import (
 	"vcn/internal/caller"
 )
 
+type calendarRoutes group[calendarControl]
+
+type calendarControl interface {
+	Calendar(who caller.Caller, from, until time.Time, project string) (api.Calendar, error)
+	Overview(who caller.Caller, q api.OverviewRequest) (api.Overview, error)
+	CalendarSlots(who caller.Caller, from, until time.Time, project string) []api.CalendarSlot
+	CreateFeed(ctx context.Context, who caller.Caller, req api.FeedRequest) (api.Feed, error)
+	Policy() api.Policy
+	SetPolicy(ctx context.Context, who caller.Caller, p api.Policy) error
+}
+
 const (
 	// feedPast and feedAhead bound what a feed shows.
 	feedPast  = 30 * 24 * time.Hour
 	feedAhead = 366 * 24 * time.Hour
 )
 
-func (s *Server) registerCalendar() {
+func (s calendarRoutes) registerCalendar() {
 	add(s, operation("getCalendar", http.MethodGet, api.PathCalendar, "Who holds what, and what is free, over time",
 		"Of reservations of other projects only times and amounts are shown. At most a year; by default the next seven days.", 200, caller.Read), s.calendar)
 	add(s, operation("getOverview", http.MethodGet, api.PathOverview, "What is free over time, at a glance",
@@ -36,7 +47,7 @@ func (s *Server) registerCalendar() {
 		"It shows one project's times, names and states without a token, and nothing else. It is shown once; revoke it as a token.", 201, caller.CreateFeed)), s.createFeed)
 	add(s, operation("getPolicy", http.MethodGet, api.PathPolicy, "What the operator allows", "", 200, caller.ReadSite),
 		func(context.Context, *nothing) (*oneOf[api.Policy], error) {
-			return answerOf(s, s.cfg.Control.Policy(), nil)
+			return answerOf(s, s.control.Policy(), nil)
 		})
 	addBody[api.Policy](s, repeats(always, operation("setPolicy", http.MethodPut, api.PathPolicy, "Set what is allowed", "What is left out stays.", 200, caller.SetPolicy)), s.setPolicy)
 }
@@ -61,13 +72,13 @@ func (in *CalendarIn) times(who caller.Caller) (from, until time.Time, err error
 	return from, until, err
 }
 
-func (s *Server) calendar(ctx context.Context, in *CalendarIn) (*oneOf[api.Calendar], error) {
+func (s calendarRoutes) calendar(ctx context.Context, in *CalendarIn) (*oneOf[api.Calendar], error) {
 	who, index := callerOf(ctx), s.cfg.State.View().Index() // read first: what follows is of this state or a later one
 	from, until, err := in.times(who)
 	if err != nil {
 		return nil, err
 	}
-	c, err := s.cfg.Control.Calendar(who, from, until, in.Project)
+	c, err := s.control.Calendar(who, from, until, in.Project)
 	return &oneOf[api.Calendar]{at(index), c}, err
 }
 
@@ -79,13 +90,13 @@ type overviewIn struct {
 	Slots int    `query:"slots" minimum:"0" maximum:"1000" default:"200" doc:"at most so many reservations, those that take most of the time"`
 }
 
-func (s *Server) overview(ctx context.Context, in *overviewIn) (*oneOf[api.Overview], error) {
+func (s calendarRoutes) overview(ctx context.Context, in *overviewIn) (*oneOf[api.Overview], error) {
 	who, index := callerOf(ctx), s.cfg.State.View().Index() // read first: what follows is of this state or a later one
 	from, until, err := in.times(who)
 	if err != nil {
 		return nil, err
 	}
-	o, err := s.cfg.Control.Overview(who, api.OverviewRequest{From: from, Until: until, Project: in.Project, By: in.By, Steps: in.Steps, Skip: in.Skip, Slots: in.Slots})
+	o, err := s.control.Overview(who, api.OverviewRequest{From: from, Until: until, Project: in.Project, By: in.By, Steps: in.Steps, Skip: in.Skip, Slots: in.Slots})
 	return &oneOf[api.Overview]{at(index), o}, err
 }
 
@@ -121,7 +132,7 @@ type feedOut struct {
 	Body  []byte
 }
 
-func (s *Server) feed(ctx context.Context, in *feedIn) (*feedOut, error) {
+func (s calendarRoutes) feed(ctx context.Context, in *feedIn) (*feedOut, error) {
 	v, who := s.cfg.State.View(), callerOf(ctx)
 	if err := checkListed(who, in.Project); err != nil {
 		return nil, err
@@ -130,7 +141,7 @@ func (s *Server) feed(ctx context.Context, in *feedIn) (*feedOut, error) {
 	if of := cmp.Or(who.Project, in.Project); of != "" {
 		name += ": " + of
 	}
-	cal := ical.Calendar{Name: name, Stamp: v.Clock(), Slots: s.cfg.Control.CalendarSlots(who, v.Clock().Add(-feedPast), v.Clock().Add(feedAhead), in.Project)}
+	cal := ical.Calendar{Name: name, Stamp: v.Clock(), Slots: s.control.CalendarSlots(who, v.Clock().Add(-feedPast), v.Clock().Add(feedAhead), in.Project)}
 	var b bytes.Buffer
 	if err := ical.Write(&b, cal); err != nil {
 		return nil, err
@@ -138,29 +149,29 @@ func (s *Server) feed(ctx context.Context, in *feedIn) (*feedOut, error) {
 	return &feedOut{Indexed: at(v.Index()), Type: ical.ContentType, Cache: "private, max-age=60", Body: b.Bytes()}, nil
 }
 
-func (s *Server) createFeed(ctx context.Context, _ *BodyIn, req api.FeedRequest) (*oneOf[api.Feed], error) {
+func (s calendarRoutes) createFeed(ctx context.Context, _ *BodyIn, req api.FeedRequest) (*oneOf[api.Feed], error) {
 	who := callerOf(ctx)
 	if err := checkOwner(who, req.Project); err != nil {
 		return nil, err
 	}
-	f, err := s.cfg.Control.CreateFeed(ctx, who, req)
+	f, err := s.control.CreateFeed(ctx, who, req)
 	return answerOf(s, f, err)
 }
 
 // setPolicy reads the policy and writes all of it. Only the leader does, so that
 // two at once, of whom each sets another field, have to wait for each other here.
-func (s *Server) setPolicy(ctx context.Context, in *BodyIn) (*oneOf[api.Policy], error) {
+func (s calendarRoutes) setPolicy(ctx context.Context, in *BodyIn) (*oneOf[api.Policy], error) {
 	done, err := s.policy.Claim(ctx, "")
 	if err != nil {
 		return nil, noLeader("others are setting the policy; nothing was done")
 	}
 	defer done()
-	p := s.cfg.Control.Policy()
+	p := s.control.Policy()
 	if err := in.read(&p); err != nil {
 		return nil, err
 	}
-	if err := s.cfg.Control.SetPolicy(ctx, callerOf(ctx), p); err != nil {
+	if err := s.control.SetPolicy(ctx, callerOf(ctx), p); err != nil {
 		return nil, err
 	}
-	return answerOf(s, s.cfg.Control.Policy(), nil)
+	return answerOf(s, s.control.Policy(), nil)
 }

@@ -15,7 +15,20 @@ import (
 	"vcn/internal/caller"
 )
 
-func (s *Server) registerChanges() {
+type changeRoutes group[changeControl]
+
+// changeControl changes, parks and resumes a reservation.
+type changeControl interface {
+	Change(ctx context.Context, who caller.Caller, id string, ch api.Change, lossOf string) (*model.Reservation, error)
+	PlanChange(ctx context.Context, who caller.Caller, id string, ch api.Change, lossOf string) (api.ChangePlan, error)
+	Park(ctx context.Context, who caller.Caller, id string, req api.ParkRequest) (*model.Reservation, error)
+	Keep(ctx context.Context, who caller.Caller, id string) (*model.Reservation, error)
+	Resume(ctx context.Context, who caller.Caller, id string, slot api.Slot) (*model.Reservation, error)
+	PlanResume(ctx context.Context, id string, slot api.Slot) (api.Plan, error)
+	Explain(who caller.Caller, id string) (api.Explanation, error)
+}
+
+func (s changeRoutes) registerChanges() {
 	one := api.PathReservations + "/{id}"
 	byName := []int{http.StatusNotFound}
 	change := repeats(withKey, operation("changeReservation", http.MethodPatch, one, "Change a reservation",
@@ -48,7 +61,7 @@ type anyOut struct {
 	Body any
 }
 
-func (s *Server) changeReservation(ctx context.Context, in *changeIn, ch api.Change) (*anyOut, error) {
+func (s changeRoutes) changeReservation(ctx context.Context, in *changeIn, ch api.Change) (*anyOut, error) {
 	who, v := callerOf(ctx), s.cfg.State.View()
 	r, err := ownedReservations.find(v, who, in.FindIn)
 	if had, ok := in.before(v, who, r, ch.Name); ok {
@@ -57,10 +70,10 @@ func (s *Server) changeReservation(ctx context.Context, in *changeIn, ch api.Cha
 		return nil, err
 	}
 	if in.DryRun {
-		plan, err := s.cfg.Control.PlanChange(ctx, who, r.ID, ch, in.AllowDataLoss)
+		plan, err := s.control.PlanChange(ctx, who, r.ID, ch, in.AllowDataLoss)
 		return &anyOut{at(v.Index()), plan}, err
 	}
-	return s.changed(s.cfg.Control.Change(ctx, who.WithKey(in.keyOf(r)), r.ID, ch, in.AllowDataLoss))
+	return s.changed(s.control.Change(ctx, who.WithKey(in.keyOf(r)), r.ID, ch, in.AllowDataLoss))
 }
 
 // keyOf is the key as the state remembers it: of one reservation, whether it was
@@ -102,7 +115,7 @@ func (s *Server) shown(r *model.Reservation) (Indexed, api.Reservation) {
 }
 
 // changed answers a request that could also have been a dry run.
-func (s *Server) changed(r *model.Reservation, err error) (*anyOut, error) {
+func (s changeRoutes) changed(r *model.Reservation, err error) (*anyOut, error) {
 	if err != nil {
 		return nil, err
 	}
@@ -124,7 +137,7 @@ func (s *Server) toReservation(ctx context.Context, in FindIn, do func(context.C
 	return &oneOf[api.Reservation]{index, body}, nil
 }
 
-func (s *Server) park(ctx context.Context, in *findBodyIn) (*oneOf[api.Reservation], error) {
+func (s changeRoutes) park(ctx context.Context, in *findBodyIn) (*oneOf[api.Reservation], error) {
 	var req api.ParkRequest
 	if len(bytes.TrimSpace(in.RawBody)) > 0 {
 		if err := in.read(&req); err != nil {
@@ -132,12 +145,12 @@ func (s *Server) park(ctx context.Context, in *findBodyIn) (*oneOf[api.Reservati
 		}
 	}
 	return s.toReservation(ctx, in.FindIn, func(ctx context.Context, who caller.Caller, id string) (*model.Reservation, error) {
-		return s.cfg.Control.Park(ctx, who, id, req)
+		return s.control.Park(ctx, who, id, req)
 	})
 }
 
-func (s *Server) keep(ctx context.Context, in *FindIn) (*oneOf[api.Reservation], error) {
-	return s.toReservation(ctx, *in, s.cfg.Control.Keep)
+func (s changeRoutes) keep(ctx context.Context, in *FindIn) (*oneOf[api.Reservation], error) {
+	return s.toReservation(ctx, *in, s.control.Keep)
 }
 
 type resumeIn struct {
@@ -147,27 +160,27 @@ type resumeIn struct {
 	BodyIn
 }
 
-func (s *Server) resume(ctx context.Context, in *resumeIn, slot api.Slot) (*anyOut, error) {
+func (s changeRoutes) resume(ctx context.Context, in *resumeIn, slot api.Slot) (*anyOut, error) {
 	v := s.cfg.State.View()
 	r, err := ownedReservations.find(v, callerOf(ctx), in.FindIn)
 	if err != nil {
 		return nil, err
 	}
 	if in.DryRun {
-		plan, err := s.cfg.Control.PlanResume(ctx, r.ID, slot)
+		plan, err := s.control.PlanResume(ctx, r.ID, slot)
 		return &anyOut{at(v.Index()), plan}, err
 	}
-	done, err := s.cfg.Control.Resume(ctx, callerOf(ctx).WithKey(in.Key), r.ID, slot)
+	done, err := s.control.Resume(ctx, callerOf(ctx).WithKey(in.Key), r.ID, slot)
 	return s.changed(done, err)
 }
 
-func (s *Server) explain(ctx context.Context, in *FindIn) (*oneOf[api.Explanation], error) {
+func (s changeRoutes) explain(ctx context.Context, in *FindIn) (*oneOf[api.Explanation], error) {
 	who := callerOf(ctx)
 	v := s.cfg.State.View()
 	r, err := ownedReservations.find(v, who, *in)
 	if err != nil {
 		return nil, err
 	}
-	e, err := s.cfg.Control.Explain(who, r.ID)
+	e, err := s.control.Explain(who, r.ID)
 	return &oneOf[api.Explanation]{at(v.Index()), e}, err
 }

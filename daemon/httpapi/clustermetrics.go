@@ -23,7 +23,7 @@ const (
 // serveMetrics answers with the numbers of this process. With a token it adds what the token
 // may see: an operator's all nodes of this host and, at the leader, the cluster of hosts; a
 // project's its own nodes.
-func (s *Server) serveMetrics(w http.ResponseWriter, r *http.Request) {
+func (s wasteRoutes) serveMetrics(w http.ResponseWriter, r *http.Request) {
 	all := prometheus.Gatherers{s.cfg.Registry}
 	if header := r.Header.Get("Authorization"); header != "" {
 		token, err := s.readerOf(r.Context(), header)
@@ -109,7 +109,7 @@ var (
 )
 
 // nodeFamilies reads what the nodes of this host use that who may see.
-func (s *Server) nodeFamilies(ctx context.Context, who caller.Caller) families {
+func (s wasteRoutes) nodeFamilies(ctx context.Context, who caller.Caller) families {
 	ctx, cancel := context.WithTimeout(ctx, metersTimeMax)
 	defer cancel()
 	var out families
@@ -162,7 +162,7 @@ var (
 var liveStates = []api.State{api.StateWaitlisted, api.StateBooked, api.StateProvisioning, api.StateReady, api.StateActive, api.StateEnding, api.StateParked}
 
 // hostFamilies reads the cluster of hosts from the leader's state.
-func (s *Server) hostFamilies() families {
+func (s wasteRoutes) hostFamilies() families {
 	var out families
 	v := s.cfg.State.View()
 	statuses := map[string]int{model.HostAlive: 0, model.HostDead: 0}
@@ -204,7 +204,7 @@ func (s *Server) hostFamilies() families {
 		out.add(poolSize, float64(p.Size), p.Kind)
 		out.add(poolFree, float64(p.Free), p.Kind)
 	}
-	for _, w := range s.cfg.Control.Waste(1).Weeks {
+	for _, w := range s.control.Waste(1).Weeks {
 		out.add(weekBooked, w.Booked, w.Resource)
 		out.add(weekUsed, w.Used, w.Resource)
 		out.add(weekRefused, w.Refused, w.Resource)

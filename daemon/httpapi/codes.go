@@ -6,14 +6,23 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
+
+type codeRoutes group[codeControl]
+
+type codeControl interface {
+	CreateCodes(ctx context.Context, who caller.Caller, id string, req api.CodesRequest) ([]api.KeyCode, error)
+	RevokeCode(ctx context.Context, who caller.Caller, id, account string) error
+	SetKey(ctx context.Context, code string, req api.KeyRequest) (*model.Reservation, string, error)
+}
 
 // keyWaitMax is how long the answer to a code waits for the frontend. The code is used by then, so its
 // owner cannot ask again. It is well below the time that released clients wait for an answer.
 const keyWaitMax = 8 * time.Second
 
-func (s *Server) registerCodes() {
+func (s codeRoutes) registerCodes() {
 	codes := api.PathReservations + "/{id}/codes"
 	byName := []int{http.StatusNotFound, http.StatusConflict} // none of that name, or several
 	add(s, operation("listCodes", http.MethodGet, codes, "The one-time codes of a reservation that nobody has used", "Without the codes themselves.", 200, caller.Invite, byName...), s.listCodes)
@@ -26,7 +35,7 @@ func (s *Server) registerCodes() {
 		"The token is a one-time code. It works once.", 200, caller.SetAccountKey)), s.setKey)
 }
 
-func (s *Server) listCodes(ctx context.Context, in *FindIn) (*listOf[api.KeyCode], error) {
+func (s codeRoutes) listCodes(ctx context.Context, in *FindIn) (*listOf[api.KeyCode], error) {
 	v := s.cfg.State.View()
 	r, err := ownedReservations.find(v, callerOf(ctx), *in)
 	if err != nil {
@@ -39,34 +48,34 @@ func (s *Server) listCodes(ctx context.Context, in *FindIn) (*listOf[api.KeyCode
 	return listAt(v.Index(), out), nil
 }
 
-func (s *Server) createCodes(ctx context.Context, in *findBodyIn, req api.CodesRequest) (*listOf[api.KeyCode], error) {
+func (s codeRoutes) createCodes(ctx context.Context, in *findBodyIn, req api.CodesRequest) (*listOf[api.KeyCode], error) {
 	who := callerOf(ctx)
 	r, err := ownedReservations.find(s.cfg.State.View(), who, in.FindIn)
 	if err != nil {
 		return nil, err
 	}
-	codes, err := s.cfg.Control.CreateCodes(ctx, who, r.ID, req)
+	codes, err := s.control.CreateCodes(ctx, who, r.ID, req)
 	return listAt(s.cfg.State.View().Index(), codes), err
 }
 
-func (s *Server) revokeCode(ctx context.Context, in *findAccountIn) (*struct{}, error) {
+func (s codeRoutes) revokeCode(ctx context.Context, in *findAccountIn) (*struct{}, error) {
 	who := callerOf(ctx)
 	r, err := ownedReservations.find(s.cfg.State.View(), who, in.FindIn)
 	if err != nil {
 		return nil, err
 	}
-	return nil, s.cfg.Control.RevokeCode(ctx, who, r.ID, in.Account)
+	return nil, s.control.RevokeCode(ctx, who, r.ID, in.Account)
 }
 
-func (s *Server) getCode(ctx context.Context, _ *struct{}) (*oneOf[api.KeyAnswer], error) {
+func (s codeRoutes) getCode(ctx context.Context, _ *struct{}) (*oneOf[api.KeyAnswer], error) {
 	v := s.cfg.State.View()
 	id, account := api.SplitCodeID(callerOf(ctx).Token)
 	r, _ := v.Reservation(id) // a code that was admitted has one
 	return &oneOf[api.KeyAnswer]{at(v.Index()), api.KeyAnswer{Cluster: r.Name, Account: account, Start: r.Start, End: r.End}}, nil
 }
 
-func (s *Server) setKey(ctx context.Context, _ *BodyIn, req api.KeyRequest) (*oneOf[api.KeyAnswer], error) {
-	r, account, err := s.cfg.Control.SetKey(ctx, callerOf(ctx).Token, req)
+func (s codeRoutes) setKey(ctx context.Context, _ *BodyIn, req api.KeyRequest) (*oneOf[api.KeyAnswer], error) {
+	r, account, err := s.control.SetKey(ctx, callerOf(ctx).Token, req)
 	if err != nil {
 		return nil, err
 	}
@@ -80,7 +89,7 @@ func (s *Server) setKey(ctx context.Context, _ *BodyIn, req api.KeyRequest) (*on
 }
 
 // awaitFrontend waits while a frontend takes a change, and returns how far it has come.
-func (s *Server) awaitFrontend(ctx context.Context, id string) (config, why string) {
+func (s codeRoutes) awaitFrontend(ctx context.Context, id string) (config, why string) {
 	ctx, cancel := context.WithTimeout(ctx, keyWaitMax)
 	defer cancel()
 	for v := s.cfg.State.View(); ; {

@@ -13,7 +13,7 @@ import (
 	"vcn/internal/caller"
 )
 
-func (s *Server) registerCourseViews() {
+func (s *Server) registerCourses() {
 	add(s, operation("listCourses", http.MethodGet, api.PathCourses, "Each series, and each reservation outside any series, at a glance",
 		"First those with conditions, then those that run, are booked, parked and over, each by start.", 200, caller.Read), s.listCourses)
 	add(s, operation("getCourse", http.MethodGet, api.PathCourses+"/{id}", "One course with its dates and accounts",

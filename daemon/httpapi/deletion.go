@@ -3,6 +3,7 @@ package httpapi
 import (
 	"cmp"
 	"context"
+	"errors"
 	"iter"
 	"net/http"
 
@@ -12,17 +13,18 @@ import (
 	"vcn/internal/caller"
 )
 
-// DeletionControl deletes data, and takes it back.
-type DeletionControl interface {
+type deletionRoutes group[deletionControl]
+
+// deletionControl deletes data, and takes it back.
+type deletionControl interface {
 	DeleteVolume(ctx context.Context, who caller.Caller, id string) error
 	PurgeVolume(ctx context.Context, who caller.Caller, id string) error
-	ReleaseAndPurge(ctx context.Context, who caller.Caller, id string) (*model.Reservation, error)
 	UndeleteVolume(ctx context.Context, who caller.Caller, id string, req api.VolumeUndelete) error
 	AdoptVolume(ctx context.Context, who caller.Caller, host, id string, req api.VolumeAdopt) error
 	DiscardVolume(ctx context.Context, who caller.Caller, host, id string) error
 }
 
-func (s *Server) registerDeletion() {
+func (s deletionRoutes) registerDeletion() {
 	deleted, unknown := api.PathDeletedVolumes+"/{id}", api.PathUnknownVolumes+"/{host}/{id}"
 	refusals := []int{http.StatusNotFound, http.StatusConflict}
 	add(s, operation("listDeletedVolumes", http.MethodGet, api.PathDeletedVolumes, "The data volumes and homes that can be taken back",
@@ -38,7 +40,7 @@ func (s *Server) registerDeletion() {
 	add(s, repeats(always, operation("purgeDeletedVolume", http.MethodDelete, deleted, "Remove a deleted volume for good, by its id",
 		"A snapshot or backup that is under way is finished first.", 202, caller.DeleteVolume, refusals...)),
 		func(ctx context.Context, in *FindIn) (*oneOf[api.Volume], error) {
-			return s.toDeleted(ctx, *in, func(d *model.DataVolume) bool { return d.Deleted != nil }, s.cfg.Control.PurgeVolume)
+			return s.toDeleted(ctx, *in, func(d *model.DataVolume) bool { return d.Deleted != nil }, s.control.PurgeVolume)
 		})
 	add(s, operation("listUnknownVolumes", http.MethodGet, api.PathUnknownVolumes, "The data that stores have, and that a restored control state does not know",
 		"It stays until an operator adopts or discards it.", 200, caller.ReadHosts), s.listUnknown)
@@ -46,8 +48,10 @@ func (s *Server) registerDeletion() {
 		"Repeating it changes nothing.", 200, caller.ManageHosts, refusals...)), s.adopt)
 	add(s, repeats(always, operation("discardVolume", http.MethodDelete, unknown, "Remove an unknown volume for good", "", 204, caller.ManageHosts, refusals...)),
 		func(ctx context.Context, in *UnknownIn) (*struct{}, error) {
-			return nil, s.cfg.Control.DiscardVolume(ctx, callerOf(ctx), in.hostID(s.cfg.State.View()), in.ID)
+			return nil, s.control.DiscardVolume(ctx, callerOf(ctx), in.hostID(s.cfg.State.View()), in.ID)
 		})
+	add(s, repeats(always, operation("deleteVolume", http.MethodDelete, api.PathVolumes+"/{id}", "Delete a data volume with all that is on it",
+		"It can be taken back for as long as the policy says. 409: a reservation names it. Repeating it changes nothing.", 202, caller.DeleteVolume, refusals...)), s.deleteVolume)
 }
 
 // PurgeIn names what is deleted.
@@ -79,13 +83,13 @@ func meantByName(v *fsm.View, d *model.DataVolume) bool {
 	return meant.ID == d.ID
 }
 
-func (s *Server) listDeleted(ctx context.Context, in *listVolumesIn) (*listOf[api.Volume], error) {
+func (s deletionRoutes) listDeleted(ctx context.Context, in *listVolumesIn) (*listOf[api.Volume], error) {
 	return s.listVolumesOf(ctx, ownedDeleted, in.Project)
 }
 
 // toDeleted does something to a deleted volume, and answers with it. It takes only an id, because a repeated request
 // with a name would hit the next volume of that name.
-func (s *Server) toDeleted(ctx context.Context, in FindIn, takes func(*model.DataVolume) bool, do func(context.Context, caller.Caller, string) error) (*oneOf[api.Volume], error) {
+func (s deletionRoutes) toDeleted(ctx context.Context, in FindIn, takes func(*model.DataVolume) bool, do func(context.Context, caller.Caller, string) error) (*oneOf[api.Volume], error) {
 	byID := ownedDeleted
 	byID.all = func(*fsm.View) iter.Seq[*model.DataVolume] { return pointers[model.DataVolume](nil) }
 	byID.missing = "there is no deleted volume with the id %.100s"
@@ -100,10 +104,10 @@ func (s *Server) toDeleted(ctx context.Context, in FindIn, takes func(*model.Dat
 	return s.shownVolume(d, err)
 }
 
-func (s *Server) undelete(ctx context.Context, in *findBodyIn, req api.VolumeUndelete) (*oneOf[api.Volume], error) {
+func (s deletionRoutes) undelete(ctx context.Context, in *findBodyIn, req api.VolumeUndelete) (*oneOf[api.Volume], error) {
 	return s.toDeleted(ctx, in.FindIn, func(d *model.DataVolume) bool { return d.Deleted != nil || d.Named() },
 		func(ctx context.Context, who caller.Caller, id string) error {
-			return s.cfg.Control.UndeleteVolume(ctx, who, id, req)
+			return s.control.UndeleteVolume(ctx, who, id, req)
 		})
 }
 
@@ -118,7 +122,7 @@ func (in *UnknownIn) hostID(v *fsm.View) string {
 	return cmp.Or(h.ID, in.Host)
 }
 
-func (s *Server) listUnknown(context.Context, *nothing) (*listOf[api.UnknownVolume], error) {
+func (s deletionRoutes) listUnknown(context.Context, *nothing) (*listOf[api.UnknownVolume], error) {
 	v := s.cfg.State.View()
 	return listAt(v.Index(), s.presenter(v).UnknownVolumes()), nil
 }
@@ -128,10 +132,28 @@ type adoptIn struct {
 	BodyIn
 }
 
-func (s *Server) adopt(ctx context.Context, in *adoptIn, req api.VolumeAdopt) (*oneOf[api.Volume], error) {
-	if err := s.cfg.Control.AdoptVolume(ctx, callerOf(ctx), in.hostID(s.cfg.State.View()), in.ID, req); err != nil {
+func (s deletionRoutes) adopt(ctx context.Context, in *adoptIn, req api.VolumeAdopt) (*oneOf[api.Volume], error) {
+	if err := s.control.AdoptVolume(ctx, callerOf(ctx), in.hostID(s.cfg.State.View()), in.ID, req); err != nil {
 		return nil, err
 	}
 	d, _ := s.cfg.State.View().DataVolume(in.ID)
 	return s.shownVolume(d, nil)
+}
+
+func (s deletionRoutes) deleteVolume(ctx context.Context, in *PurgeIn) (*oneOf[api.Volume], error) {
+	who, remove := callerOf(ctx), s.control.DeleteVolume
+	if in.Purge {
+		remove = s.control.PurgeVolume
+	}
+	d, err := ownedVolumes.find(s.cfg.State.View(), who, in.FindIn)
+	// A repeated request finds what the first one has deleted. A repeated purge by name must not hit a namesake.
+	if p, ok := errors.AsType[*api.Problem](err); ok && p.Code == api.CodeNotFound {
+		if deleted, missing := ownedDeleted.find(s.cfg.State.View(), who, in.FindIn); missing == nil && (!in.Purge || deleted.ID == in.ID) {
+			d, err = deleted, nil
+		}
+	}
+	if err != nil {
+		return nil, err
+	}
+	return s.shownVolume(d, remove(ctx, who, d.ID))
 }

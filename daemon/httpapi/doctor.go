@@ -17,6 +17,16 @@ import (
 	"vcn/internal/caller"
 )
 
+type doctorRoutes group[doctorControl]
+
+type doctorControl interface {
+	AllowRemovals(ctx context.Context, who caller.Caller) error
+	CA() api.CA
+	MissingBackups(ctx context.Context) (volumes []string, err error)
+	// Health says why what it does cannot go well on this host; nil for nothing.
+	Health() error
+}
+
 const (
 	// commitTimeMax is how long a change may take before its sender is told that it was not confirmed.
 	commitTimeMax = 10 * time.Second
@@ -26,12 +36,7 @@ const (
 	snapshotsMin   = 2 // hosts, where there are as many
 )
 
-// RemovalControl lets hosts remove what they have kept since the Raft group was founded anew.
-type RemovalControl interface {
-	AllowRemovals(ctx context.Context, who caller.Caller) error
-}
-
-func (s *Server) registerDoctor() {
+func (s doctorRoutes) registerDoctor() {
 	add(s, operation("getFindings", http.MethodGet, api.PathDoctor, "What is not as it should be, each with its remedy", "", 200, caller.ReadHosts),
 		func(ctx context.Context, _ *nothing) (*listOf[api.Finding], error) {
 			index := s.cfg.State.View().Index()
@@ -39,12 +44,17 @@ func (s *Server) registerDoctor() {
 		})
 	add(s, repeats(always, operation("fixFindings", http.MethodPost, api.PathDoctor+"/fix", "Do what can be done about the findings that say so",
 		"Hosts remove the nodes and networks that they keep and no reservation names. Data volumes and homes stay. It answers with the findings that it is about.", 202, caller.ManageHosts)), s.fix)
+	add(s, operation("getStatus", http.MethodGet, api.PathStatus, "The cluster of hosts at a glance", "", 200, caller.ReadSite),
+		func(context.Context, *nothing) (*oneOf[api.Status], error) {
+			st := s.status()
+			return &oneOf[api.Status]{at(st.Index), st}, nil
+		})
 }
 
-func (s *Server) fix(ctx context.Context, _ *nothing) (*listOf[api.Finding], error) {
+func (s doctorRoutes) fix(ctx context.Context, _ *nothing) (*listOf[api.Finding], error) {
 	found := slices.DeleteFunc(s.findings(ctx), func(f api.Finding) bool { return !f.Fixable })
 	if len(found) > 0 {
-		if err := s.cfg.Control.AllowRemovals(ctx, callerOf(ctx)); err != nil {
+		if err := s.control.AllowRemovals(ctx, callerOf(ctx)); err != nil {
 			return nil, err
 		}
 	}
@@ -53,7 +63,7 @@ func (s *Server) fix(ctx context.Context, _ *nothing) (*listOf[api.Finding], err
 
 // findings returns all that is wrong. The leader tries a commit first, because an idle log does not show
 // whether the voters can write.
-func (s *Server) findings(ctx context.Context) []api.Finding {
+func (s doctorRoutes) findings(ctx context.Context) []api.Finding {
 	stalled := s.stalled(ctx)
 	v := s.cfg.State.View()
 	out := s.examine(v, stalled).Findings
@@ -67,15 +77,15 @@ func (s *Server) findings(ctx context.Context) []api.Finding {
 	return out
 }
 
-func (s *Server) repositoryFindings(ctx context.Context, v *fsm.View) []api.Finding {
+func (s doctorRoutes) repositoryFindings(ctx context.Context, v *fsm.View) []api.Finding {
 	ctx, cancel := context.WithTimeout(ctx, commitTimeMax)
 	defer cancel()
-	missing, err := s.cfg.Control.MissingBackups(ctx)
+	missing, err := s.control.MissingBackups(ctx)
 	return doctor.Repository(v, missing, err)
 }
 
 // stalled reports whether this host leads and cannot commit an empty entry in time.
-func (s *Server) stalled(ctx context.Context) bool {
+func (s doctorRoutes) stalled(ctx context.Context) bool {
 	if !s.cfg.Cluster.IsLeader() {
 		return false
 	}
@@ -85,9 +95,9 @@ func (s *Server) stalled(ctx context.Context) bool {
 }
 
 // examine gives the doctor what this host knows.
-func (s *Server) examine(v *fsm.View, stalled bool) doctor.Report {
+func (s doctorRoutes) examine(v *fsm.View, stalled bool) doctor.Report {
 	in := doctor.Sight{View: v, Now: v.Clock(), Version: s.cfg.Version, Leader: s.leader(), Leads: s.cfg.Cluster.IsLeader(),
-		Stalled: stalled, ClockFault: s.cfg.Control.Health(), Members: s.examined()}
+		Stalled: stalled, ClockFault: s.control.Health(), Members: s.examined()}
 	if in.Leads && s.cfg.Silence != nil {
 		for _, h := range v.Machines() {
 			m := in.Members[h.ID]
@@ -99,7 +109,7 @@ func (s *Server) examine(v *fsm.View, stalled bool) doctor.Report {
 }
 
 // leader returns the id of the host that leads, or "".
-func (s *Server) leader() string {
+func (s doctorRoutes) leader() string {
 	if s.cfg.Cluster.IsLeader() {
 		return s.cfg.HostID
 	}
@@ -110,7 +120,7 @@ func (s *Server) leader() string {
 }
 
 // examined returns the hosts as gossip sees them, in the doctor's words.
-func (s *Server) examined() map[string]doctor.Member {
+func (s doctorRoutes) examined() map[string]doctor.Member {
 	out := map[string]doctor.Member{}
 	for _, m := range s.cfg.Cluster.Members() {
 		out[m.HostID] = doctor.Member{Away: m.Status != model.HostAlive, Blind: m.Blind, Votes: present.Votes(m.Raft), ClockAhead: m.ClockAhead, Vitals: m.Vitals}
@@ -120,10 +130,10 @@ func (s *Server) examined() map[string]doctor.Member {
 
 // serveHealth says whether this host can serve: it can write, it knows a leader, it follows that leader and
 // reports to it, and nothing else is wrong with it.
-func (s *Server) serveHealth(w http.ResponseWriter, _ *http.Request) {
+func (s doctorRoutes) serveHealth(w http.ResponseWriter, _ *http.Request) {
 	leader := s.leader()
 	faults, warnings := doctor.Health(s.cfg.HostID, leader, s.examined())
-	for _, check := range []func() error{s.cfg.Control.Health, s.cfg.Health} {
+	for _, check := range []func() error{s.control.Health, s.cfg.Health} {
 		if check == nil {
 			continue
 		}
@@ -148,7 +158,7 @@ func (s *Server) serveHealth(w http.ResponseWriter, _ *http.Request) {
 	}
 }
 
-func (s *Server) snapshotFindings(ctx context.Context, v *fsm.View) []api.Finding {
+func (s doctorRoutes) snapshotFindings(ctx context.Context, v *fsm.View) []api.Finding {
 	const remedy = "vcnctl snapshot save FILE makes one now; the log of the host that leads says why hosts have none"
 	bad := func(format string, a ...any) []api.Finding {
 		return []api.Finding{{Kind: api.FindingSnapshot, Problem: fmt.Sprintf(format, a...), Remedy: remedy}}
@@ -175,16 +185,16 @@ func (s *Server) snapshotFindings(ctx context.Context, v *fsm.View) []api.Findin
 }
 
 // status returns the cluster of hosts at a glance. The doctor's warnings come first.
-func (s *Server) status() api.Status {
+func (s doctorRoutes) status() api.Status {
 	v := s.cfg.State.View()
 	out, found := s.plainStatus(v), s.examine(v, false)
 	out.Trouble, out.Warnings = found.Trouble, append(found.Warnings, out.Warnings...)
-	out.Rotation = s.cfg.Control.CA().Progress()
+	out.Rotation = s.control.CA().Progress()
 	return out
 }
 
 // plainStatus returns the status without the doctor's part.
-func (s *Server) plainStatus(v *fsm.View) api.Status {
+func (s doctorRoutes) plainStatus(v *fsm.View) api.Status {
 	show := s.presenter(v)
 	out := show.Status(s.cfg.Cluster.Members())
 	out.Host, out.Version, out.Leader = s.cfg.HostName, s.cfg.Version, show.HostName(s.leader())

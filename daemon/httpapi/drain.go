@@ -8,7 +8,7 @@ import (
 	"vcn/internal/caller"
 )
 
-func (s *Server) registerDrain() {
+func (s hostRoutes) registerDrain() {
 	path := api.PathHosts + "/{id}/drain"
 	add(s, operation("getDrain", http.MethodGet, path, "What is on a host, and what a drain does to it", "It changes nothing.", 200, caller.ReadHosts, http.StatusNotFound),
 		func(_ context.Context, in *hostRefIn) (*oneOf[api.Drain], error) { return s.drainOf(in.ID) })
@@ -16,7 +16,7 @@ func (s *Server) registerDrain() {
 		"The host is cordoned. Its disks move to other stores of their class. A node migrates, or else restarts: a worker when no job runs on it, a frontend after its workers. "+
 			"Asking again drains what has come since.", 202, caller.ManageHosts, http.StatusNotFound)),
 		func(ctx context.Context, in *hostIn, req api.DrainRequest) (*oneOf[api.Drain], error) {
-			if _, err := toHost(ctx, s, in, req, s.cfg.Control.Drain); err != nil {
+			if _, err := toHost(ctx, s, in, req, s.control.Drain); err != nil {
 				return nil, err
 			}
 			return s.drainOf(in.ID)
@@ -27,7 +27,7 @@ func (s *Server) registerDrain() {
 			if err != nil {
 				return nil, err
 			}
-			return nil, s.cfg.Control.EndDrain(ctx, callerOf(ctx), h.ID)
+			return nil, s.control.EndDrain(ctx, callerOf(ctx), h.ID)
 		})
 }
 
@@ -35,11 +35,11 @@ type hostRefIn struct {
 	ID string `path:"id" maxLength:"100" doc:"id or name of the host"`
 }
 
-func (s *Server) drainOf(ref string) (*oneOf[api.Drain], error) {
+func (s hostRoutes) drainOf(ref string) (*oneOf[api.Drain], error) {
 	v := s.cfg.State.View()
 	h, err := findHost(v, ref)
 	if err != nil {
 		return nil, err
 	}
-	return &oneOf[api.Drain]{at(v.Index()), s.cfg.Control.DrainOf(h)}, nil
+	return &oneOf[api.Drain]{at(v.Index()), s.control.DrainOf(h)}, nil
 }

@@ -18,6 +18,13 @@ import (
 	"vcn/internal/caller"
 )
 
+type entranceRoutes group[entranceControl]
+
+type entranceControl interface {
+	// AccountKey is the private ssh key with which an account logs in between the nodes; nil if there is none.
+	AccountKey(r model.Reservation, account string) []byte
+}
+
 // pathEntrance is the route on which the leader says who may use which account: see askLeader.
 const pathEntrance = "/internal/entrance"
 
@@ -29,13 +36,13 @@ type entrance struct {
 }
 
 // askEntrance asks the leader whether the bearer of a token may use an account.
-func (s *Server) askEntrance(ctx context.Context, q accessRequest) (entrance, error) {
-	return askLeader(ctx, s, pathEntrance, q, s.entranceFor)
+func (s entranceRoutes) askEntrance(ctx context.Context, q accessRequest) (entrance, error) {
+	return askLeader(ctx, s.Server, pathEntrance, q, s.entranceFor)
 }
 
 // watchEntrance calls end with the leader's refusal, an *api.Problem, when the right to an entrance is
 // lost. It returns then, or when ctx ends.
-func (s *Server) watchEntrance(ctx context.Context, end context.CancelCauseFunc, q accessRequest, at entrance) {
+func (s entranceRoutes) watchEntrance(ctx context.Context, end context.CancelCauseFunc, q accessRequest, at entrance) {
 	q.ref, q.again = FindIn{ID: at.Reservation}, true
 	if p := s.awaitRefusal(ctx, func() error { _, err := s.askEntrance(ctx, q); return err }); p != nil {
 		end(p)
@@ -43,7 +50,7 @@ func (s *Server) watchEntrance(ctx context.Context, end context.CancelCauseFunc,
 }
 
 // entranceFor is the leader's decision.
-func (s *Server) entranceFor(ctx context.Context, q accessRequest) (_ entrance, err error) {
+func (s entranceRoutes) entranceFor(ctx context.Context, q accessRequest) (_ entrance, err error) {
 	defer func() { s.auditAccess(ctx, q, err) }()
 	who, p := s.admitHeader(q.auth, caller.UseAccount)
 	if p != nil {
@@ -57,7 +64,7 @@ func (s *Server) entranceFor(ctx context.Context, q accessRequest) (_ entrance, 
 		return entrance{}, err
 	}
 	at := entrance{Cluster: r.Name, Login: sshpool.Login{Reservation: r.ID, Host: r.Nodes[0].Host, Account: user.Name,
-		Key: s.cfg.Control.AccountKey(r, user.Name), HostKey: s.source.HostKey(r, r.Nodes[0].Name)}}
+		Key: s.control.AccountKey(r, user.Name), HostKey: s.source.HostKey(r, r.Nodes[0].Name)}}
 	if len(at.Key) == 0 || at.HostKey == "" {
 		return entrance{}, newProblem(http.StatusConflict, api.CodeConflict, fmt.Sprintf("%s has no key for the account %s", r.Name, user.Name), "log in with ssh and your own key")
 	}
@@ -132,7 +139,7 @@ func accountOperation(id, method, path, summary, text string, status int, more .
 
 // addForAccount registers an accountOperation. serve runs only with an entrance, and the context of its
 // request ends when the entrance is lost. It returns an error only if it has not answered.
-func addForAccount[I any](s *Server, op huma.Operation, serve func(http.ResponseWriter, *http.Request, entrance, *I) error) {
+func addForAccount[I any](s entranceRoutes, op huma.Operation, serve func(http.ResponseWriter, *http.Request, entrance, *I) error) {
 	add(s, op, func(_ context.Context, in *I) (*huma.StreamResponse, error) {
 		return &huma.StreamResponse{Body: func(c huma.Context) {
 			r, w := humago.Unwrap(c)

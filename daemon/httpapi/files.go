@@ -46,7 +46,7 @@ type deleteFileIn struct {
 
 func (in FileIn) path() string { return in.Path }
 
-func (s *Server) registerFiles() {
+func (s entranceRoutes) registerFiles() {
 	content := map[string]*huma.MediaType{contentType: {Schema: &huma.Schema{Type: huma.TypeString, Format: "binary"}}}
 
 	list := accountOperation("listFiles", http.MethodGet, "/files", "A folder on the frontend", "All routes for files work with the rights of the account.", http.StatusOK)
@@ -75,7 +75,7 @@ func (s *Server) registerFiles() {
 }
 
 // addForFile registers an accountOperation that works on a path, in a session of SFTP.
-func addForFile[I interface{ path() string }](s *Server, op huma.Operation, serve func(http.ResponseWriter, *http.Request, *files.Session, string, *I) error) {
+func addForFile[I interface{ path() string }](s entranceRoutes, op huma.Operation, serve func(http.ResponseWriter, *http.Request, *files.Session, string, *I) error) {
 	addForAccount(s, op, func(w http.ResponseWriter, r *http.Request, at entrance, in *I) error {
 		name := (*in).path()
 		if strings.ContainsRune(name, 0) {

@@ -35,7 +35,7 @@ func TestNothingIsGreenWhileChangesDoNotCommit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, controltest.Options{}, 1)
 		id := controltest.HostID(0)
-		s, err := httpapi.New(httpapi.Config{HostID: id, Version: "test", State: w.rig.FSM, Control: w.rig.Control, Cluster: stuck{w.hosts[id]}, Registry: prometheus.NewRegistry()})
+		s, err := httpapi.New(w.rig.Control, httpapi.Config{HostID: id, Version: "test", State: w.rig.FSM, Cluster: stuck{w.hosts[id]}, Registry: prometheus.NewRegistry()})
 		if err != nil {
 			t.Fatal(err)
 		}

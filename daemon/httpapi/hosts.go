@@ -12,8 +12,10 @@ import (
 	"vcn/internal/caller"
 )
 
-// HostControl takes hosts out of service and back. A host is named by its id.
-type HostControl interface {
+type hostRoutes group[hostControl]
+
+// hostControl takes hosts out of service and back. A host is named by its id.
+type hostControl interface {
 	Cordon(ctx context.Context, who caller.Caller, host string, req api.CordonRequest) error
 	Uncordon(ctx context.Context, who caller.Caller, host string, req api.UncordonRequest) error
 	Maintain(ctx context.Context, who caller.Caller, host string, req api.MaintenanceRequest, dryRun bool) (api.MaintenancePlan, error)
@@ -25,7 +27,7 @@ type HostControl interface {
 	Forget(ctx context.Context, who caller.Caller, host string, req api.ForgetRequest) (api.HostLoss, error)
 }
 
-func (s *Server) registerHosts() {
+func (s hostRoutes) registerHosts() {
 	one := api.PathHosts + "/{id}"
 	add(s, operation("listHosts", http.MethodGet, api.PathHosts, "The hosts there are, with what is free on each now", "", 200, caller.ReadHosts),
 		func(context.Context, *nothing) (*listOf[api.Host], error) {
@@ -35,12 +37,12 @@ func (s *Server) registerHosts() {
 	addRequest(s, repeats(always, operation("cordonHost", http.MethodPost, one+"/cordon", "Keep everything new away from a host",
 		"What runs on it goes on. Reservations that have not begun move to other hosts, if these have room.", 200, caller.ManageHosts, http.StatusNotFound)),
 		func(ctx context.Context, in *hostIn, req api.CordonRequest) (*oneOf[api.Host], error) {
-			return toHost(ctx, s, in, req, s.cfg.Control.Cordon)
+			return toHost(ctx, s, in, req, s.control.Cordon)
 		})
 	addRequest(s, repeats(always, operation("uncordonHost", http.MethodPost, one+"/uncordon", "Let a host take new clusters again",
 		"It changes nothing if the host is not cordoned.", 200, caller.ManageHosts, http.StatusNotFound)),
 		func(ctx context.Context, in *hostIn, req api.UncordonRequest) (*oneOf[api.Host], error) {
-			return toHost(ctx, s, in, req, s.cfg.Control.Uncordon)
+			return toHost(ctx, s, in, req, s.control.Uncordon)
 		})
 	addRequest(s, repeats(always, operation("forgetHost", http.MethodPost, one+"/forget", "Remove a host for good",
 		"The answer is what is lost with it. Nobody waits for the host any more, no other host talks to it, and it can come back only as a new one. "+
@@ -58,7 +60,7 @@ type dryHostIn struct {
 	DryRun bool `query:"dryRun" doc:"say what would happen, and change nothing"`
 }
 
-func (s *Server) forgetHost(ctx context.Context, in *dryHostIn, req api.ForgetRequest) (*oneOf[api.HostLoss], error) {
+func (s hostRoutes) forgetHost(ctx context.Context, in *dryHostIn, req api.ForgetRequest) (*oneOf[api.HostLoss], error) {
 	v := s.cfg.State.View()
 	h, err := findHost(v, in.ID)
 	if err != nil {
@@ -71,9 +73,9 @@ func (s *Server) forgetHost(ctx context.Context, in *dryHostIn, req api.ForgetRe
 	}
 	var loss api.HostLoss
 	if in.DryRun {
-		loss, err = s.cfg.Control.Loss(h.ID)
+		loss, err = s.control.Loss(h.ID)
 	} else {
-		loss, err = s.cfg.Control.Forget(ctx, callerOf(ctx), h.ID, req)
+		loss, err = s.control.Forget(ctx, callerOf(ctx), h.ID, req)
 	}
 	return answerOf(s, loss, err)
 }
@@ -84,7 +86,7 @@ type hostIn struct {
 }
 
 // toHost has a request done to the host of its path.
-func toHost[T any](ctx context.Context, s *Server, in *hostIn, req T, do func(context.Context, caller.Caller, string, T) error) (*oneOf[api.Host], error) {
+func toHost[T any](ctx context.Context, s hostRoutes, in *hostIn, req T, do func(context.Context, caller.Caller, string, T) error) (*oneOf[api.Host], error) {
 	h, err := findHost(s.cfg.State.View(), in.ID)
 	if err != nil {
 		return nil, err
@@ -119,12 +121,12 @@ func noHost(ref string) error {
 	return newProblem(http.StatusNotFound, api.CodeNotFound, fmt.Sprintf("there is no host %.100s", ref), "vcnctl host list shows those there are")
 }
 
-func (s *Server) planMaintenance(ctx context.Context, in *dryHostIn, req api.MaintenanceRequest) (*oneOf[api.MaintenancePlan], error) {
+func (s hostRoutes) planMaintenance(ctx context.Context, in *dryHostIn, req api.MaintenanceRequest) (*oneOf[api.MaintenancePlan], error) {
 	h, err := findHost(s.cfg.State.View(), in.ID)
 	if err != nil {
 		return nil, err
 	}
-	p, err := s.cfg.Control.Maintain(ctx, callerOf(ctx), h.ID, req, in.DryRun)
+	p, err := s.control.Maintain(ctx, callerOf(ctx), h.ID, req, in.DryRun)
 	return answerOf(s, p, err)
 }
 
@@ -133,10 +135,10 @@ type endMaintenanceIn struct {
 	Maintenance string `path:"maintenance" maxLength:"100"`
 }
 
-func (s *Server) endMaintenance(ctx context.Context, in *endMaintenanceIn) (*struct{}, error) {
+func (s hostRoutes) endMaintenance(ctx context.Context, in *endMaintenanceIn) (*struct{}, error) {
 	h, err := findHost(s.cfg.State.View(), in.ID)
 	if err != nil {
 		return nil, err
 	}
-	return nil, s.cfg.Control.EndMaintenance(ctx, callerOf(ctx), h.ID, in.Maintenance)
+	return nil, s.control.EndMaintenance(ctx, callerOf(ctx), h.ID, in.Maintenance)
 }

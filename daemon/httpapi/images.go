@@ -3,7 +3,10 @@ package httpapi
 import (
 	"cmp"
 	"context"
+	"fmt"
+	"net/http"
 	"slices"
+	"strings"
 
 	"vcn/api"
 	"vcn/fsm"
@@ -11,7 +14,47 @@ import (
 	"vcn/internal/caller"
 )
 
-func (s *Server) listImages(ctx context.Context, _ *nothing) (*listOf[api.Image], error) {
+type imageRoutes group[imageControl]
+
+type imageControl interface {
+	Policy() api.Policy
+	WantImages(ctx context.Context, req api.ImageRequest) ([]string, error)
+	TryImages(ctx context.Context, project string, req api.ImageRequest) ([]string, error)
+	ImportRoom(project, name string) (int64, error)
+	ImportImage(ctx context.Context, who caller.Caller, cmd fsm.ImageImport) error
+	RemoveImage(ctx context.Context, who caller.Caller, project, name string) error
+}
+
+func (s imageRoutes) registerImages() {
+	add(s, operation("listImages", http.MethodGet, api.PathImages, "The images there are or will be",
+		"A project's token sees those of its own rolls and reservations, those imported for it or for all, and those that have only rolls for everybody and no other packages.", 200, caller.Read), s.listImages)
+	addRequest(s, repeats(never, operation("wantImages", http.MethodPost, api.PathImages, "Have images built before they are needed",
+		"A project builds images of its own rolls and of those for everybody, in its turn, and not with fresh. 409: it has too many builds open, or the packages are too large.", 202, caller.BuildImages, http.StatusConflict)), s.wantImages)
+	add(s, operation("searchPackages", http.MethodGet, api.PathPackages, "Debian packages that a cluster can have",
+		fmt.Sprintf("Finds those whose name or description has all the words, best first, at most %d. They are those of the package sources of the host that answers.", packagesFoundMax),
+		200, caller.ReadSite), s.searchPackages)
+}
+
+func (s imageRoutes) wantImages(ctx context.Context, _ *BodyIn, req api.ImageRequest) (*listOf[api.Image], error) {
+	who := callerOf(ctx)
+	err := checkOwner(who, "")
+	var recipes []string
+	switch {
+	case err != nil:
+	case who.May(caller.BuildImages, caller.Site):
+		recipes, err = s.control.WantImages(ctx, req)
+	default:
+		recipes, err = s.control.TryImages(ctx, who.Project, req)
+	}
+	if err != nil {
+		return nil, err
+	}
+	v := s.cfg.State.View()
+	images := s.presenter(v).Images(func(i *model.Image) bool { return slices.Contains(recipes, i.Recipe) })
+	return listAt(v.Index(), images), nil
+}
+
+func (s imageRoutes) listImages(ctx context.Context, _ *nothing) (*listOf[api.Image], error) {
 	v := s.cfg.State.View()
 	return listAt(v.Index(), s.presenter(v).Images(imagesSeenBy(v, callerOf(ctx)))), nil
 }
@@ -44,4 +87,37 @@ func imagesSeenBy(v *fsm.View, who caller.Caller) func(*model.Image) bool {
 		}
 		return i.Appliance != "" && len(i.Packages) == 0 || slices.ContainsFunc(i.Rolls, func(id string) bool { return own[id] })
 	}
+}
+
+// packagesFoundMax bounds the answer to a search for packages.
+const packagesFoundMax = 50
+
+type packagesIn struct {
+	OS     string `query:"os" doc:"operating system; default: that of new clusters"`
+	Search string `query:"search" maxLength:"100" doc:"words of the name or the description, at least two letters"`
+}
+
+func (s imageRoutes) searchPackages(ctx context.Context, in *packagesIn) (*listOf[api.Package], error) {
+	words := strings.Join(strings.Fields(in.Search), " ")
+	if len(words) < 2 {
+		return nil, api.Invalid("the search is not valid", []api.FieldError{{Field: "search", Value: in.Search, Want: "words of at least two letters, such as gfortran"}})
+	}
+	if errs := api.CheckOS("os", in.OS); len(errs) > 0 {
+		return nil, api.Invalid("the search is not valid", errs)
+	}
+	index := s.cfg.State.View().Index()
+	if s.cfg.Packages == nil {
+		return nil, noPackages("it builds no images")
+	}
+	found, err := s.cfg.Packages(ctx, cmp.Or(in.OS, s.control.Policy().OS), words, packagesFoundMax)
+	if err != nil && ctx.Err() == nil {
+		s.cfg.Log.Warn("search packages", "err", err)
+		return nil, noPackages(err.Error())
+	}
+	return listAt(index, found), err
+}
+
+func noPackages(why string) error {
+	return &api.Problem{Status: http.StatusServiceUnavailable, Code: api.CodeInternal, Title: http.StatusText(http.StatusServiceUnavailable),
+		Detail: "this host cannot look for packages: " + why, Next: "ask another host"}
 }

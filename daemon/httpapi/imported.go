@@ -31,13 +31,6 @@ const (
 	importsAtOnce = 4
 )
 
-// ImportControl is the part of Control for imported images.
-type ImportControl interface {
-	ImportRoom(project, name string) (int64, error)
-	ImportImage(ctx context.Context, who caller.Caller, cmd fsm.ImageImport) error
-	RemoveImage(ctx context.Context, who caller.Caller, project, name string) error
-}
-
 // ImageStore is this host's store of images; see package diskstore.
 type ImageStore interface {
 	Take(ctx context.Context, content io.Reader, roomBytes int64) (fsm.ImageImport, error)
@@ -65,7 +58,7 @@ type importGrant struct {
 	Index     uint64    // of the state that has the image
 }
 
-func (s *Server) registerImported() {
+func (s imageRoutes) registerImported() {
 	one := api.PathImported + "/{name}"
 	put := repeats(never, operation("importImage", http.MethodPut, one, "Import a cloud image",
 		fmt.Sprintf("The body is the file, raw or qcow2, of at most %s. It describes a disk of at most %s that boots by BIOS and has cloud-init. "+
@@ -101,7 +94,7 @@ func (s *Server) registerImported() {
 			if err != nil {
 				return nil, err
 			}
-			return nil, s.cfg.Control.RemoveImage(ctx, callerOf(ctx), project, in.Name)
+			return nil, s.control.RemoveImage(ctx, callerOf(ctx), project, in.Name)
 		})
 }
 
@@ -119,7 +112,7 @@ func imageOwner(who caller.Caller, in api.ImageImport) (string, error) {
 }
 
 // importImage takes the body of a request into this host's store, and has the leader record it.
-func (s *Server) importImage(w http.ResponseWriter, r *http.Request, in api.ImageImport) (api.Image, error) {
+func (s imageRoutes) importImage(w http.ResponseWriter, r *http.Request, in api.ImageImport) (api.Image, error) {
 	ctx, end := s.untilStop(r)
 	defer end(nil)
 	ask := func(ctx context.Context, taken *fsm.ImageImport) (importGrant, error) {
@@ -127,7 +120,7 @@ func (s *Server) importImage(w http.ResponseWriter, r *http.Request, in api.Imag
 		if err != nil {
 			return importGrant{}, err
 		}
-		return askLeader(ctx, s, pathImport, accessRequest{auth: r.Header.Get("Authorization"), from: r.RemoteAddr, route: r.Pattern,
+		return askLeader(ctx, s.Server, pathImport, accessRequest{auth: r.Header.Get("Authorization"), from: r.RemoteAddr, route: r.Pattern,
 			ref: FindIn{ID: in.Name, Project: in.Project}, detail: string(detail), again: true}, s.decideImport)
 	}
 	grant, err := ask(ctx, nil)
@@ -161,7 +154,7 @@ func (s *Server) importImage(w http.ResponseWriter, r *http.Request, in api.Imag
 }
 
 // decideImport is the leader's side.
-func (s *Server) decideImport(ctx context.Context, q accessRequest) (grant importGrant, err error) {
+func (s imageRoutes) decideImport(ctx context.Context, q accessRequest) (grant importGrant, err error) {
 	defer func() { s.auditAccess(ctx, q, err) }()
 	var asked importQuestion
 	if err := json.Unmarshal([]byte(q.detail), &asked); err != nil {
@@ -178,13 +171,13 @@ func (s *Server) decideImport(ctx context.Context, q accessRequest) (grant impor
 		return grant, err
 	}
 	if asked.Taken == nil {
-		grant.RoomBytes, err = s.cfg.Control.ImportRoom(grant.Project, asked.Image.Name)
+		grant.RoomBytes, err = s.control.ImportRoom(grant.Project, asked.Image.Name)
 		return grant, err
 	}
 	cmd := *asked.Taken
 	cmd.Name, cmd.Project = asked.Image.Name, grant.Project
 	trace := &caller.Trace{Origin: originOf(who, q.from, http.MethodPut, api.PathImported+"/"+cmd.Name)}
-	if err := s.cfg.Control.ImportImage(caller.WithTrace(ctx, trace), who, cmd); err != nil {
+	if err := s.control.ImportImage(caller.WithTrace(ctx, trace), who, cmd); err != nil {
 		return grant, err
 	}
 	v := s.cfg.State.View()

@@ -15,6 +15,13 @@ import (
 	"vcn/internal/caller"
 )
 
+type installRoutes group[installControl]
+
+type installControl interface {
+	CreateToken(ctx context.Context, who caller.Caller, req api.TokenRequest) (api.Token, error)
+	RevokeToken(ctx context.Context, who caller.Caller, id string) error
+}
+
 const (
 	// pathInstalls is where a host is asked about the machines that it installs: POST installCall.
 	pathInstalls = "/internal/installs"
@@ -47,7 +54,7 @@ type installCall struct {
 	Cancel bool              `json:"cancel,omitempty"`
 }
 
-func (s *Server) registerInstalls() {
+func (s installRoutes) registerInstalls() {
 	one := api.PathInstalls + "/{mac}"
 	add(s, operation("listInstalls", http.MethodGet, api.PathInstalls, "Machines that install themselves as hosts", "", 200, caller.ReadHosts),
 		func(ctx context.Context, _ *nothing) (*listOf[api.Install], error) {
@@ -64,7 +71,7 @@ func (s *Server) registerInstalls() {
 }
 
 // installers are the hosts that install machines now.
-func (s *Server) installers(v *fsm.View) (out []model.Host) {
+func (s installRoutes) installers(v *fsm.View) (out []model.Host) {
 	for _, m := range s.cfg.Cluster.Members() {
 		if h, ok := v.Host(m.HostID); ok && m.Installs && m.Status == model.HostAlive {
 			out = append(out, h)
@@ -75,7 +82,7 @@ func (s *Server) installers(v *fsm.View) (out []model.Host) {
 }
 
 // installs collects what all hosts install. One that does not answer is passed over.
-func (s *Server) installs(ctx context.Context, v *fsm.View) []api.Install {
+func (s installRoutes) installs(ctx context.Context, v *fsm.View) []api.Install {
 	all := []api.Install{}
 	for _, h := range s.installers(v) {
 		list, err := s.askInstaller(ctx, h, installCall{})
@@ -93,7 +100,7 @@ func (s *Server) installs(ctx context.Context, v *fsm.View) []api.Install {
 	return all
 }
 
-func (s *Server) orderInstall(ctx context.Context, _ *BodyIn, req api.InstallRequest) (*oneOf[api.Install], error) {
+func (s installRoutes) orderInstall(ctx context.Context, _ *BodyIn, req api.InstallRequest) (*oneOf[api.Install], error) {
 	req = req.Defaults()
 	if wrong := req.Validate(); len(wrong) > 0 {
 		return nil, api.Invalid("", wrong)
@@ -113,7 +120,7 @@ func (s *Server) orderInstall(ctx context.Context, _ *BodyIn, req api.InstallReq
 		}
 	}
 	s.endInstallTokens(ctx, req.MAC)
-	t, err := s.cfg.Control.CreateToken(ctx, callerOf(ctx), api.TokenRequest{Kind: api.TokenJoin, For: installTokenLife, Note: installNote(req.MAC)})
+	t, err := s.control.CreateToken(ctx, callerOf(ctx), api.TokenRequest{Kind: api.TokenJoin, For: installTokenLife, Note: installNote(req.MAC)})
 	if err != nil {
 		return nil, err
 	}
@@ -128,7 +135,7 @@ func (s *Server) orderInstall(ctx context.Context, _ *BodyIn, req api.InstallReq
 }
 
 // installerFor returns the host that people mean, or the only one.
-func (s *Server) installerFor(v *fsm.View, ref string) (model.Host, error) {
+func (s installRoutes) installerFor(v *fsm.View, ref string) (model.Host, error) {
 	all := s.installers(v)
 	var names []string
 	for _, h := range all {
@@ -150,10 +157,10 @@ func (s *Server) installerFor(v *fsm.View, ref string) (model.Host, error) {
 func installNote(mac string) string { return "installs " + mac }
 
 // endInstallTokens revokes what an earlier order gave to a machine.
-func (s *Server) endInstallTokens(ctx context.Context, mac string) {
+func (s installRoutes) endInstallTokens(ctx context.Context, mac string) {
 	for _, t := range s.cfg.State.View().Tokens() {
 		if t.Kind == api.TokenJoin && t.Note == installNote(mac) {
-			if err := s.cfg.Control.RevokeToken(ctx, callerOf(ctx), t.ID); err != nil {
+			if err := s.control.RevokeToken(ctx, callerOf(ctx), t.ID); err != nil {
 				s.cfg.Log.Warn("revoke the token of a machine", "mac", mac, "err", err) // it ends by itself
 			}
 		}
@@ -165,7 +172,7 @@ type eraseIn struct {
 	BodyIn
 }
 
-func (s *Server) eraseForInstall(ctx context.Context, in *eraseIn, req api.EraseRequest) (*oneOf[api.Install], error) {
+func (s installRoutes) eraseForInstall(ctx context.Context, in *eraseIn, req api.EraseRequest) (*oneOf[api.Install], error) {
 	if wrong := req.Validate(); len(wrong) > 0 {
 		return nil, api.Invalid("", wrong)
 	}
@@ -185,7 +192,7 @@ type installRefIn struct {
 	MAC string `path:"mac" maxLength:"40" doc:"hardware address of the machine's card"`
 }
 
-func (s *Server) cancelInstall(ctx context.Context, in *installRefIn) (*struct{}, error) {
+func (s installRoutes) cancelInstall(ctx context.Context, in *installRefIn) (*struct{}, error) {
 	i, h, err := s.findInstall(ctx, in.MAC)
 	if err != nil {
 		return nil, err
@@ -196,7 +203,7 @@ func (s *Server) cancelInstall(ctx context.Context, in *installRefIn) (*struct{}
 }
 
 // findInstall looks for a machine's installation on all hosts.
-func (s *Server) findInstall(ctx context.Context, ref string) (api.Install, model.Host, error) {
+func (s installRoutes) findInstall(ctx context.Context, ref string) (api.Install, model.Host, error) {
 	mac, err := api.ParseMAC(ref)
 	if err != nil {
 		return api.Install{}, model.Host{}, api.Invalid("", []api.FieldError{err.(api.FieldError)})
@@ -212,7 +219,7 @@ func (s *Server) findInstall(ctx context.Context, ref string) (api.Install, mode
 }
 
 // askInstaller asks a host, which may be this one. A call about one machine is answered by its installation.
-func (s *Server) askInstaller(ctx context.Context, h model.Host, call installCall) ([]api.Install, error) {
+func (s installRoutes) askInstaller(ctx context.Context, h model.Host, call installCall) ([]api.Install, error) {
 	if h.ID == s.cfg.HostID {
 		return s.install(call)
 	}

@@ -1,12 +1,10 @@
 package httpapi
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"strconv"
 	"time"
@@ -16,6 +14,16 @@ import (
 	"vcn/fsm"
 	"vcn/fsm/model"
 )
+
+type agentRoutes group[agentControl]
+
+// agentControl takes what the agent of a host tells.
+type agentControl interface {
+	RenewHost(ctx context.Context, host string, csr, old []byte) (cert []byte, err error)
+	RegisterHost(ctx context.Context, h model.Host) error
+	Lease(ctx context.Context, host string, away bool) (lasts time.Duration, version uint64, err error)
+	Report(ctx context.Context, r model.HostReport) error
+}
 
 // freshMax is how long a peer may not have heard from its leader and still
 // hand out assignments. An agent of a cut-off peer keeps the last one it got.
@@ -106,70 +114,6 @@ func (s *Server) serveAssignment(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// askHost asks another host for path, with a header Authorization unless auth is empty, and reads its
-// answer into out. The error is an *api.Problem if the host answered with one.
-func (s *Server) askHost(ctx context.Context, host, path, auth string, bytesMax int64, out any) error {
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "https://"+host+path, nil)
-	if err != nil {
-		return fmt.Errorf("make request: %w", err)
-	}
-	if auth != "" {
-		req.Header.Set("Authorization", auth)
-	}
-	res, err := s.cfg.Cluster.HTTPClient(host).Do(req)
-	if err != nil {
-		return err
-	}
-	defer res.Body.Close()
-	if res.StatusCode != http.StatusOK {
-		return refusalIn(res)
-	}
-	if err := json.NewDecoder(io.LimitReader(res.Body, bytesMax)).Decode(out); err != nil {
-		return fmt.Errorf("read answer: %w", err)
-	}
-	return nil
-}
-
-// postHost sends JSON to another host. The caller closes the answer's body.
-func (s *Server) postHost(ctx context.Context, host, path string, in any) (*http.Response, error) {
-	body, _ := json.Marshal(in) // it is plain data
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, "https://"+host+path, bytes.NewReader(body))
-	if err != nil {
-		return nil, fmt.Errorf("make request: %w", err)
-	}
-	return s.cfg.Cluster.HTTPClient(host).Do(req)
-}
-
-// refusalIn returns the problem in another host's answer, or else an error with its status.
-func refusalIn(res *http.Response) error {
-	p := &api.Problem{}
-	if json.NewDecoder(io.LimitReader(res.Body, BodyBytesMax)).Decode(p) != nil || p.Detail == "" {
-		return errors.New("it answers " + res.Status)
-	}
-	return p
-}
-
-// readJSON reads another host's request. It ignores unknown fields, because that host may be newer.
-func readJSON(w http.ResponseWriter, r *http.Request, bytesMax int64, into any) error {
-	body, err := readBody(w, r, bytesMax)
-	if err != nil {
-		return err
-	}
-	return json.Unmarshal(body, into)
-}
-
-// reply answers another host with err, or else with out in JSON.
-func (s *Server) reply(w http.ResponseWriter, r *http.Request, out any, err error) {
-	if err != nil {
-		writeProblem(w, err)
-		return
-	}
-	w.Header().Set("Content-Type", "application/json")
-	if err := json.NewEncoder(w).Encode(out); err != nil {
-		s.cfg.Log.Debug("send answer", "path", r.URL.Path, "host", s.peer(r), "err", err)
-	}
-}
-
 // serveRoll sends the files of an added roll to a host that needs them.
 func (s *Server) serveRoll(w http.ResponseWriter, r *http.Request) {
 	for _, a := range s.cfg.State.View().AddedRolls() {
@@ -182,38 +126,38 @@ func (s *Server) serveRoll(w http.ResponseWriter, r *http.Request) {
 	writeProblem(w, newProblem(http.StatusNotFound, api.CodeNotFound, "no added roll has this digest", ""))
 }
 
-func (s *Server) serveReport(w http.ResponseWriter, r *http.Request) {
+func (s agentRoutes) serveReport(w http.ResponseWriter, r *http.Request) {
 	var in model.HostReport
 	s.serveAgent(w, r, &in, func(ctx context.Context, sender string) (any, error) {
 		if in.Host != sender {
 			return nil, foreign(sender, in.Host)
 		}
-		return nil, s.cfg.Control.Report(ctx, in)
+		return nil, s.control.Report(ctx, in)
 	})
 }
 
-func (s *Server) serveRegister(w http.ResponseWriter, r *http.Request) {
+func (s agentRoutes) serveRegister(w http.ResponseWriter, r *http.Request) {
 	var in fsm.HostRegister
 	s.serveAgent(w, r, &in, func(ctx context.Context, sender string) (any, error) {
 		if in.Host.ID != sender {
 			return nil, foreign(sender, in.Host.ID)
 		}
-		return nil, s.cfg.Control.RegisterHost(ctx, in.Host)
+		return nil, s.control.RegisterHost(ctx, in.Host)
 	})
 }
 
-func (s *Server) serveRenew(w http.ResponseWriter, r *http.Request) {
+func (s agentRoutes) serveRenew(w http.ResponseWriter, r *http.Request) {
 	var in agentclient.Renewal
 	s.serveAgent(w, r, &in, func(ctx context.Context, sender string) (any, error) {
-		cert, err := s.cfg.Control.RenewHost(ctx, sender, in.CSR, in.Old)
+		cert, err := s.control.RenewHost(ctx, sender, in.CSR, in.Old)
 		return agentclient.Renewed{Cert: cert}, err
 	})
 }
 
-func (s *Server) serveLease(w http.ResponseWriter, r *http.Request) {
+func (s agentRoutes) serveLease(w http.ResponseWriter, r *http.Request) {
 	var in agentclient.LeaseRequest
 	s.serveAgent(w, r, &in, func(ctx context.Context, sender string) (any, error) {
-		lasts, version, err := s.cfg.Control.Lease(ctx, sender, in.Away)
+		lasts, version, err := s.control.Lease(ctx, sender, in.Away)
 		return agentclient.Lease{Milliseconds: lasts.Milliseconds(), Version: version}, err
 	})
 }

@@ -57,7 +57,7 @@ func (b believer) Barrier(context.Context) error  { return errors.New("does not 
 func (b believer) IsPeer() bool                   { return false }
 
 func wrongBelief(w *world, id, leader string) *httpapi.Server {
-	s, err := httpapi.New(httpapi.Config{HostID: id, State: w.rig.FSM, Control: w.rig.Control,
+	s, err := httpapi.New(w.rig.Control, httpapi.Config{HostID: id, State: w.rig.FSM,
 		Cluster: believer{w.hosts[id], leader}, Registry: prometheus.NewRegistry()})
 	if err != nil {
 		w.t.Fatal(err)

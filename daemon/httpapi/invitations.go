@@ -8,7 +8,7 @@ import (
 	"vcn/internal/caller"
 )
 
-func (s *Server) registerInvitations() {
+func (s memberRoutes) registerInvitations() {
 	path := api.PathProjects + "/{name}/invitations"
 	add(s, operation("listInvitations", http.MethodGet, path, "The links to a project that nobody has used", "Without the links themselves.", 200, caller.ManageMembers, http.StatusNotFound), s.listInvitations)
 	addBody[api.InvitationRequest](s, repeats(never, operation("invite", http.MethodPost, path, "Make a link that lets one person into a project",
@@ -17,14 +17,14 @@ func (s *Server) registerInvitations() {
 	add(s, repeats(always, operation("revokeInvitation", http.MethodDelete, path+"/{invitee}", "End a link", "", 204, caller.ManageMembers, http.StatusNotFound)), s.revokeInvitation)
 }
 
-func (s *Server) listInvitations(ctx context.Context, in *ProjectIn) (*listOf[api.Invitation], error) {
+func (s memberRoutes) listInvitations(ctx context.Context, in *ProjectIn) (*listOf[api.Invitation], error) {
 	if _, err := findProject(s.cfg.State.View(), callerOf(ctx), in.Name); err != nil {
 		return nil, err
 	}
-	return listAt(s.cfg.State.View().Index(), s.cfg.Control.Invitations(in.Name)), nil
+	return listAt(s.cfg.State.View().Index(), s.control.Invitations(in.Name)), nil
 }
 
-func (s *Server) invite(ctx context.Context, in *projectBodyIn) (*oneOf[api.Invitation], error) {
+func (s memberRoutes) invite(ctx context.Context, in *projectBodyIn) (*oneOf[api.Invitation], error) {
 	if _, err := findProject(s.cfg.State.View(), callerOf(ctx), in.Name); err != nil {
 		return nil, err
 	}
@@ -32,7 +32,7 @@ func (s *Server) invite(ctx context.Context, in *projectBodyIn) (*oneOf[api.Invi
 	if err := in.read(&req); err != nil {
 		return nil, err
 	}
-	made, err := s.cfg.Control.Invite(ctx, callerOf(ctx), in.Name, req, s.cfg.Login.Provider != nil)
+	made, err := s.control.Invite(ctx, callerOf(ctx), in.Name, req, s.cfg.Login.Provider != nil)
 	return answerOf(s, made, err)
 }
 
@@ -41,9 +41,9 @@ type invitationIn struct {
 	Invitee string `path:"invitee" maxLength:"100" doc:"the name that the link was made for"`
 }
 
-func (s *Server) revokeInvitation(ctx context.Context, in *invitationIn) (*struct{}, error) {
+func (s memberRoutes) revokeInvitation(ctx context.Context, in *invitationIn) (*struct{}, error) {
 	if _, err := findProject(s.cfg.State.View(), callerOf(ctx), in.Name); err != nil {
 		return nil, err
 	}
-	return nil, s.cfg.Control.RevokeInvitation(ctx, callerOf(ctx), in.Name, in.Invitee)
+	return nil, s.control.RevokeInvitation(ctx, callerOf(ctx), in.Name, in.Invitee)
 }

@@ -17,7 +17,7 @@ const PathOperatorToken = "/internal/token"
 // serveOperatorToken makes an operator's token for root on a voter. A voter keeps the CA's key, so it
 // gains no right. Other hosts would. So the sender that a host names when it passes a request on does
 // not count here: only the certificate of the connection does.
-func (s *Server) serveOperatorToken(w http.ResponseWriter, r *http.Request) {
+func (s tokenRoutes) serveOperatorToken(w http.ResponseWriter, r *http.Request) {
 	peer := s.peer(r)
 	if _, _, leads := s.cfg.Cluster.Leader(); !leads && !s.cfg.Cluster.IsLeader() {
 		writeProblem(w, newProblem(http.StatusServiceUnavailable, api.CodeNoLeader, "no host leads now",
@@ -44,6 +44,6 @@ func (s *Server) serveOperatorToken(w http.ResponseWriter, r *http.Request) {
 			return nil, newProblem(http.StatusForbidden, api.CodeForbidden, "host "+show.HostName(peer)+" does not vote", "run this on one of "+strings.Join(voters, ", "))
 		}
 		root := caller.Origin{Who: "root on " + show.HostName(peer), From: addressOf(r.RemoteAddr), Request: "vcnd token"}
-		return s.cfg.Control.CreateToken(caller.WithTrace(ctx, &caller.Trace{Origin: root}), caller.Caller{Name: root.Who}, in)
+		return s.control.CreateToken(caller.WithTrace(ctx, &caller.Trace{Origin: root}), caller.Caller{Name: root.Who}, in)
 	})
 }

@@ -19,7 +19,13 @@ import (
 	"vcn/internal/caller"
 )
 
-func (s *Server) registerLedger() {
+type wasteRoutes group[wasteControl]
+
+type wasteControl interface {
+	Waste(weeks int) api.Waste
+}
+
+func (s wasteRoutes) registerLedger() {
 	add(s, operation("getLedger", http.MethodGet, api.PathLedger, "What was booked, ran and is refunded",
 		fmt.Sprintf("Of the caller's projects, with what runs now, in at most %d rows. Days are in UTC. "+
 			"Days and clusters are kept for this month and the %d before, and older months as sums.", api.LedgerRowsMax, model.LedgerDayMonths), 200, caller.Read),
@@ -35,7 +41,7 @@ func (s *Server) registerLedger() {
 	add(s, operation("getWaste", http.MethodGet, api.PathWaste, "What was booked, used and refused",
 		"Of all projects, by week and resource. Weeks begin on Monday, in UTC.", 200, caller.ReadHosts),
 		func(_ context.Context, in *wasteIn) (*oneOf[api.Waste], error) {
-			return answerOf(s, s.cfg.Control.Waste(in.Weeks), nil)
+			return answerOf(s, s.control.Waste(in.Weeks), nil)
 		})
 }
 
@@ -98,7 +104,7 @@ type exportLedgerOut struct {
 	Body        []byte
 }
 
-func (s *Server) exportLedger(ctx context.Context, in *exportLedgerIn) (*exportLedgerOut, error) {
+func (s wasteRoutes) exportLedger(ctx context.Context, in *exportLedgerIn) (*exportLedgerOut, error) {
 	v, q := s.cfg.State.View(), api.LedgerRequest(in.LedgerIn)
 	if _, _, _, wrong := q.Resolve(present.Now(v)); in.Format == api.LedgerFOCUS && len(wrong) == 0 {
 		q.By = cmp.Or(q.By, api.LedgerByCluster) + "," + api.LedgerByProject + "," + api.LedgerByMonth

@@ -11,8 +11,10 @@ import (
 	"vcn/internal/caller"
 )
 
-// LinkControl is the part of Control for personal links and workspaces. Courses are given by id.
-type LinkControl interface {
+type linkRoutes group[linkControl]
+
+// linkControl keeps personal links and workspaces. Courses are given by id.
+type linkControl interface {
 	Links(course string) api.Links
 	MakeLinks(ctx context.Context, who caller.Caller, course string, req api.LinksRequest) error
 	RevokeLink(ctx context.Context, who caller.Caller, course, account string) error
@@ -20,7 +22,7 @@ type LinkControl interface {
 	SetAccountKeys(ctx context.Context, who caller.Caller, course string, holder model.Holder, keys []string) error
 }
 
-func (s *Server) registerLinks() {
+func (s linkRoutes) registerLinks() {
 	links := api.PathCourses + "/{id}/links"
 	byName := []int{http.StatusNotFound, http.StatusConflict}
 	add(s, operation("listLinks", http.MethodGet, links, "The accounts of a course, with their personal links",
@@ -54,31 +56,31 @@ func findCourse(v *fsm.View, who caller.Caller, in FindIn) (foundCourse, error) 
 	return foundCourse{r.Course(), r.Project}, nil
 }
 
-func (s *Server) listLinks(ctx context.Context, in *FindIn) (*oneOf[api.Links], error) {
+func (s linkRoutes) listLinks(ctx context.Context, in *FindIn) (*oneOf[api.Links], error) {
 	course, err := findCourse(s.cfg.State.View(), callerOf(ctx), *in)
 	if err != nil {
 		return nil, err
 	}
-	return answerOf(s, s.cfg.Control.Links(course.id), nil)
+	return answerOf(s, s.control.Links(course.id), nil)
 }
 
-func (s *Server) makeLinks(ctx context.Context, in *findBodyIn, req api.LinksRequest) (*oneOf[api.Links], error) {
+func (s linkRoutes) makeLinks(ctx context.Context, in *findBodyIn, req api.LinksRequest) (*oneOf[api.Links], error) {
 	course, err := findCourse(s.cfg.State.View(), callerOf(ctx), in.FindIn)
 	if err == nil {
-		err = s.cfg.Control.MakeLinks(ctx, callerOf(ctx), course.id, req)
+		err = s.control.MakeLinks(ctx, callerOf(ctx), course.id, req)
 	}
 	if err != nil {
 		return nil, err
 	}
-	return answerOf(s, s.cfg.Control.Links(course.id), nil)
+	return answerOf(s, s.control.Links(course.id), nil)
 }
 
-func (s *Server) revokeLink(ctx context.Context, in *findAccountIn) (*struct{}, error) {
+func (s linkRoutes) revokeLink(ctx context.Context, in *findAccountIn) (*struct{}, error) {
 	course, err := findCourse(s.cfg.State.View(), callerOf(ctx), in.FindIn)
 	if err != nil {
 		return nil, err
 	}
-	return nil, s.cfg.Control.RevokeLink(ctx, callerOf(ctx), course.id, in.Account)
+	return nil, s.control.RevokeLink(ctx, callerOf(ctx), course.id, in.Account)
 }
 
 // authenticateLink finds out whose personal link this is. The id of the token is that of its workspace.

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"vcn/api"
-	"vcn/daemon/httpapi/present"
 	"vcn/fsm/model"
 )
 
@@ -78,31 +77,4 @@ func urgency(r *model.Reservation) int {
 		return 3
 	}
 	return 4
-}
-
-func (s *Server) listProjects(ctx context.Context, _ *nothing) (*listOf[api.Project], error) {
-	v, who := s.cfg.State.View(), callerOf(ctx)
-	by := knownProjects(v, who)
-	for r := range ownedReservations.list(v, who, "") {
-		p := by[r.Project]
-		if p == nil {
-			p = &api.Project{Name: r.Project}
-			by[r.Project] = p
-		}
-		if r.Live() {
-			p.Reservations++
-		}
-		if r.State == api.StateActive || r.State == api.StateReady {
-			p.Running++
-		}
-	}
-	var out []api.Project
-	for _, p := range by {
-		p.NodeSeconds, p.CPUSeconds = present.RanEver(v, p.Name)
-		out = append(out, *p)
-	}
-	slices.SortFunc(out, func(a, b api.Project) int {
-		return cmp.Or(cmp.Compare(b.CPUSeconds, a.CPUSeconds), cmp.Compare(a.Name, b.Name))
-	})
-	return listAt(v.Index(), out), nil
 }

@@ -13,6 +13,21 @@ import (
 	"vcn/internal/caller"
 )
 
+type loginRoutes group[loginControl]
+
+// loginControl logs people in and out. A session is returned as the text of its token.
+type loginControl interface {
+	LogIn(ctx context.Context, claims fsm.Claims, life time.Duration) (string, error)
+	LogInInvited(ctx context.Context, code string, life time.Duration) (string, error)
+	LogOut(ctx context.Context, person, session string) error
+	SetProfile(ctx context.Context, who caller.Caller, p api.Profile) error
+	PollDevice(req api.DeviceRequest, address string) (string, error)
+	Device(ctx context.Context, code string) (api.Device, error)
+	ConfirmDevice(ctx context.Context, who caller.Caller, code string) (api.Device, error)
+	Invitation(code string) (api.Invitation, error)
+	JoinProject(ctx context.Context, who caller.Caller, code string) error
+}
+
 // The lives of sessions, unless Login.SessionLife is set. Groups count as the provider said them at
 // the login, so that one is short. An invited person needs a new link afterwards, so that one is long.
 const (
@@ -36,25 +51,9 @@ type Provider interface {
 	Finish(ctx context.Context, r api.ProviderRequest) (fsm.Claims, error)
 }
 
-// LoginControl is the part of Control for people. A session is returned as the text of its token.
-type LoginControl interface {
-	LogIn(ctx context.Context, claims fsm.Claims, life time.Duration) (string, error)
-	LogInInvited(ctx context.Context, code string, life time.Duration) (string, error)
-	LogOut(ctx context.Context, person, session string) error
-	SetProfile(ctx context.Context, who caller.Caller, p api.Profile) error
-	PollDevice(req api.DeviceRequest, address string) (string, error)
-	Device(ctx context.Context, code string) (api.Device, error)
-	ConfirmDevice(ctx context.Context, who caller.Caller, code string) (api.Device, error)
-	Invite(ctx context.Context, who caller.Caller, project string, req api.InvitationRequest, provider bool) (api.Invitation, error)
-	Invitations(project string) []api.Invitation
-	Invitation(code string) (api.Invitation, error)
-	RevokeInvitation(ctx context.Context, who caller.Caller, project, name string) error
-	JoinProject(ctx context.Context, who caller.Caller, code string) error
-}
-
 // registerLogin registers the operations that take no token. None of them writes anything, or keeps
 // anything in memory, before the provider or a link has vouched for the caller.
-func (s *Server) registerLogin() {
+func (s loginRoutes) registerLogin() {
 	open := func(id, method, path, summary, text string, status int, more ...int) huma.Operation {
 		op := operation(id, method, api.PathLogin+path, summary, text, status, caller.LogIn, more...)
 		op.Security = []map[string][]string{{}}
@@ -73,16 +72,16 @@ func (s *Server) registerLogin() {
 		"vcnctl login calls this every two seconds. The hosts do not remember the request.", 200)), s.pollDevice)
 	addJSON(s, repeats(always, open("getInvitation", http.MethodPost, "/invitation", "What the link of an invitation is for", "This does not use the link up.", 200)),
 		func(_ context.Context, link api.InvitationCode) (api.Invitation, error) {
-			return s.cfg.Control.Invitation(link.Code)
+			return s.control.Invitation(link.Code)
 		})
 	addJSON(s, repeats(never, open("acceptInvitation", http.MethodPost, "/invitation/accept", "Log in by the link of an invitation",
 		"It works once. The answer is a session.", 201)),
 		func(ctx context.Context, link api.InvitationCode) (api.Token, error) {
-			return s.newSession(s.cfg.Control.LogInInvited(ctx, link.Code, cmp.Or(s.cfg.Login.SessionLife, invitedSessionLife)))
+			return s.newSession(s.control.LogInInvited(ctx, link.Code, cmp.Or(s.cfg.Login.SessionLife, invitedSessionLife)))
 		})
 }
 
-func (s *Server) checkProviderStep(req api.ProviderRequest) error {
+func (s loginRoutes) checkProviderStep(req api.ProviderRequest) error {
 	if errs := req.Validate(); len(errs) > 0 {
 		return api.Invalid("", errs)
 	}
@@ -92,14 +91,14 @@ func (s *Server) checkProviderStep(req api.ProviderRequest) error {
 	return nil
 }
 
-func (s *Server) beginLogin(ctx context.Context, req api.ProviderRequest) (out api.ProviderAnswer, err error) {
+func (s loginRoutes) beginLogin(ctx context.Context, req api.ProviderRequest) (out api.ProviderAnswer, err error) {
 	if err = s.checkProviderStep(req); err == nil {
 		out.URL, err = s.cfg.Login.Provider.Begin(ctx, req)
 	}
 	return out, err
 }
 
-func (s *Server) finishLogin(ctx context.Context, req api.ProviderRequest) (api.Token, error) {
+func (s loginRoutes) finishLogin(ctx context.Context, req api.ProviderRequest) (api.Token, error) {
 	if err := s.checkProviderStep(req); err != nil {
 		return api.Token{}, err
 	}
@@ -107,12 +106,12 @@ func (s *Server) finishLogin(ctx context.Context, req api.ProviderRequest) (api.
 	if err != nil {
 		return api.Token{}, err
 	}
-	return s.newSession(s.cfg.Control.LogIn(ctx, claims, cmp.Or(s.cfg.Login.SessionLife, providerSessionLife)))
+	return s.newSession(s.control.LogIn(ctx, claims, cmp.Or(s.cfg.Login.SessionLife, providerSessionLife)))
 }
 
-func (s *Server) pollDevice(ctx context.Context, req api.DeviceRequest) (api.DeviceAnswer, error) {
+func (s loginRoutes) pollDevice(ctx context.Context, req api.DeviceRequest) (api.DeviceAnswer, error) {
 	out := api.DeviceAnswer{Code: api.DeviceCode(req.Secret)}
-	text, err := s.cfg.Control.PollDevice(req, remoteOf(ctx))
+	text, err := s.control.PollDevice(req, remoteOf(ctx))
 	if text == "" {
 		return out, err
 	}
@@ -122,7 +121,7 @@ func (s *Server) pollDevice(ctx context.Context, req api.DeviceRequest) (api.Dev
 }
 
 // newSession shows a session with its text.
-func (s *Server) newSession(text string, err error) (api.Token, error) {
+func (s loginRoutes) newSession(text string, err error) (api.Token, error) {
 	if err != nil {
 		return api.Token{}, err
 	}

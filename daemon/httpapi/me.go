@@ -14,33 +14,33 @@ import (
 	"vcn/internal/caller"
 )
 
-func (s *Server) registerMe() {
+func (s loginRoutes) registerMe() {
 	device := api.PathMe + "/devices/{code}"
 	add(s, operation("getMe", http.MethodGet, api.PathMe, "The person who is logged in", "With projects, roles and profile.", 200, caller.BePerson),
 		func(ctx context.Context, _ *nothing) (*oneOf[api.Me], error) { return answerOf(s, s.me(ctx), nil) })
 	addJSON(s, repeats(always, operation("setProfile", http.MethodPut, api.PathMe+"/profile", "Replace one's account name and ssh keys",
 		"409: somebody else has the account name.", 200, caller.BePerson)),
 		func(ctx context.Context, p api.Profile) (api.Me, error) {
-			err := s.cfg.Control.SetProfile(ctx, callerOf(ctx), p)
+			err := s.control.SetProfile(ctx, callerOf(ctx), p)
 			return s.me(ctx), err
 		})
 	add(s, repeats(always, operation("logOut", http.MethodDelete, api.PathMe+"/session", "End the session that asks", "", 204, caller.BePerson)), s.logOut)
 	add(s, operation("getDevice", http.MethodGet, device, "The program that waits for its login with a code",
 		"The answer waits some seconds for the program's next request.", 200, caller.BePerson, http.StatusNotFound),
 		func(ctx context.Context, in *deviceIn) (*oneOf[api.Device], error) {
-			d, err := s.cfg.Control.Device(ctx, in.Code)
+			d, err := s.control.Device(ctx, in.Code)
 			return answerOf(s, d, err)
 		})
 	add(s, repeats(never, operation("confirmDevice", http.MethodPost, device, "Log a program in as oneself",
 		"Its session lasts as long as the one that asks.", 200, caller.BePerson, http.StatusNotFound, http.StatusConflict)),
 		func(ctx context.Context, in *deviceIn) (*oneOf[api.Device], error) {
-			d, err := s.cfg.Control.ConfirmDevice(ctx, callerOf(ctx), in.Code)
+			d, err := s.control.ConfirmDevice(ctx, callerOf(ctx), in.Code)
 			return answerOf(s, d, err)
 		})
 	addJSON(s, repeats(never, operation("joinProject", http.MethodPost, api.PathMe+"/projects", "Become a member by the link of an invitation",
 		"For sites with a provider. It works once.", 200, caller.BePerson)),
 		func(ctx context.Context, link api.InvitationCode) (api.Me, error) {
-			err := s.cfg.Control.JoinProject(ctx, callerOf(ctx), link.Code)
+			err := s.control.JoinProject(ctx, callerOf(ctx), link.Code)
 			return s.me(ctx), err
 		})
 }
@@ -53,15 +53,15 @@ type logOutIn struct {
 	All bool `query:"all" doc:"end all sessions of the person"`
 }
 
-func (s *Server) logOut(ctx context.Context, in *logOutIn) (*struct{}, error) {
+func (s loginRoutes) logOut(ctx context.Context, in *logOutIn) (*struct{}, error) {
 	who := callerOf(ctx)
 	if in.All {
-		return nil, s.cfg.Control.LogOut(ctx, who.Person, "")
+		return nil, s.control.LogOut(ctx, who.Person, "")
 	}
-	return nil, s.cfg.Control.LogOut(ctx, who.Person, who.Token)
+	return nil, s.control.LogOut(ctx, who.Person, who.Token)
 }
 
-func (s *Server) me(ctx context.Context) api.Me {
+func (s loginRoutes) me(ctx context.Context) api.Me {
 	v, who := s.cfg.State.View(), callerOf(ctx)
 	p, _ := v.Person(who.Person)
 	me := api.Me{ID: p.ID, Issuer: p.Issuer, Subject: p.Subject, Name: p.Shown(), Mail: p.Mail, Groups: p.Groups, Operator: p.Operator,

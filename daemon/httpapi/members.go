@@ -9,10 +9,15 @@ import (
 	"vcn/internal/caller"
 )
 
-// MemberControl changes who is in a project.
-type MemberControl interface {
+type memberRoutes group[memberControl]
+
+// memberControl changes who is in a project.
+type memberControl interface {
 	SetMember(ctx context.Context, who caller.Caller, project string, req api.MemberRequest) (api.ProjectMember, error)
 	RemoveMember(ctx context.Context, who caller.Caller, project, name, issuer string) (api.ProjectMember, error)
+	Invite(ctx context.Context, who caller.Caller, project string, req api.InvitationRequest, provider bool) (api.Invitation, error)
+	Invitations(project string) []api.Invitation
+	RevokeInvitation(ctx context.Context, who caller.Caller, project, name string) error
 }
 
 type memberIn struct {
@@ -21,7 +26,7 @@ type memberIn struct {
 	Issuer string `query:"issuer" maxLength:"255" doc:"of the subject, where several people have it"`
 }
 
-func (s *Server) registerMembers() {
+func (s memberRoutes) registerMembers() {
 	members := api.PathProjects + "/{name}/members"
 	add(s, operation("listMembers", http.MethodGet, members, "Everybody who has a role in a project",
 		"Also those who have it by a rule for one of their groups, once they have logged in.", 200, caller.Read, http.StatusNotFound), s.listMembers)
@@ -32,7 +37,7 @@ func (s *Server) registerMembers() {
 			"409: several members have that name, or only a rule gives the role.", 200, caller.ManageMembers, http.StatusNotFound, http.StatusConflict)), s.removeMember)
 }
 
-func (s *Server) listMembers(ctx context.Context, in *ProjectIn) (*listOf[api.ProjectMember], error) {
+func (s memberRoutes) listMembers(ctx context.Context, in *ProjectIn) (*listOf[api.ProjectMember], error) {
 	v := s.cfg.State.View()
 	if _, err := findProject(v, callerOf(ctx), in.Name); err != nil {
 		return nil, err
@@ -40,18 +45,18 @@ func (s *Server) listMembers(ctx context.Context, in *ProjectIn) (*listOf[api.Pr
 	return listAt(v.Index(), present.Members(v, in.Name)), nil
 }
 
-func (s *Server) setMember(ctx context.Context, in *projectBodyIn, req api.MemberRequest) (*oneOf[api.ProjectMember], error) {
+func (s memberRoutes) setMember(ctx context.Context, in *projectBodyIn, req api.MemberRequest) (*oneOf[api.ProjectMember], error) {
 	if _, err := findProject(s.cfg.State.View(), callerOf(ctx), in.Name); err != nil {
 		return nil, err
 	}
-	m, err := s.cfg.Control.SetMember(ctx, callerOf(ctx), in.Name, req)
+	m, err := s.control.SetMember(ctx, callerOf(ctx), in.Name, req)
 	return answerOf(s, m, err)
 }
 
-func (s *Server) removeMember(ctx context.Context, in *memberIn) (*oneOf[api.ProjectMember], error) {
+func (s memberRoutes) removeMember(ctx context.Context, in *memberIn) (*oneOf[api.ProjectMember], error) {
 	if _, err := findProject(s.cfg.State.View(), callerOf(ctx), in.Name); err != nil {
 		return nil, err
 	}
-	m, err := s.cfg.Control.RemoveMember(ctx, callerOf(ctx), in.Name, in.Who, in.Issuer)
+	m, err := s.control.RemoveMember(ctx, callerOf(ctx), in.Name, in.Who, in.Issuer)
 	return answerOf(s, m, err)
 }

@@ -16,6 +16,13 @@ import (
 	"vcn/internal/caller"
 )
 
+type nodeRoutes group[nodeControl]
+
+type nodeControl interface {
+	Power(ctx context.Context, who caller.Caller, id string, req api.PowerRequest) (*model.Reservation, error)
+	Reinstall(ctx context.Context, who caller.Caller, id string, req api.ReinstallRequest) (*model.Reservation, error)
+}
+
 // pathConsole is the route on which a host hands the leader the console of a node that it
 // carries: GET ?reservation=ID&node=NAME, with the fields of ConsoleQuery.
 const pathConsole = "/internal/console"
@@ -33,24 +40,24 @@ type ConsoleQuery struct {
 	Wait  time.Duration
 }
 
-func (s *Server) registerNodes() {
+func (s nodeRoutes) registerNodes() {
 	one := api.PathReservations + "/{id}"
 	addRequest(s, repeats(withKey, operation("powerNodes", http.MethodPost, one+"/power", "Restart, stop or start nodes",
 		"It is done to all nodes that are named, or to none. Their disks stay. Nodes are asked to power off, and are cut off after a minute. "+
 			"A node that is stopped keeps its place, and stays off until it is started, or its cluster is parked. "+
-			"With an Idempotency-Key, repeating the same request restarts nothing again.", 202, caller.Power, http.StatusNotFound)), onNodes(s, s.cfg.Control.Power))
+			"With an Idempotency-Key, repeating the same request restarts nothing again.", 202, caller.Power, http.StatusNotFound)), onNodes(s, s.control.Power))
 	addRequest(s, repeats(withKey, operation("reinstallNodes", http.MethodPost, one+"/reinstall", "Give nodes new disks",
 		"It is done to all nodes that are named, or to none. A worker is drained first, as one that leaves the cluster. Then it gets a new disk from the latest image of the cluster's rolls and packages, "+
 			"and starts under the same name, addresses and keys. What was on its old disk is lost. "+
 			"The frontend takes along what its rolls keep, such as the queue; it is refused if the homes are on its own disk. "+
-			"Asking again for a worker that still drains changes its deadline.", 202, caller.Reinstall, http.StatusNotFound)), onNodes(s, s.cfg.Control.Reinstall))
+			"Asking again for a worker that still drains changes its deadline.", 202, caller.Reinstall, http.StatusNotFound)), onNodes(s, s.control.Reinstall))
 	add(s, operation("nodeConsole", http.MethodGet, one+"/nodes/{node}/console", "What a node wrote to its serial console",
 		"The last lines; or, with after, what follows, at most 1 MiB of it. If nothing follows yet, the answer waits for it, at most as long as wait. "+
 			"It is the guest's own text: it may have control sequences in it.", 200, caller.ReadConsole, http.StatusNotFound, http.StatusConflict), s.nodeConsole)
 }
 
 // onNodes returns the handler that has a request done to nodes of the reservation of its path.
-func onNodes[T any](s *Server, do func(context.Context, caller.Caller, string, T) (*model.Reservation, error)) handler[findKeyedIn, T, oneOf[api.Reservation]] {
+func onNodes[T any](s nodeRoutes, do func(context.Context, caller.Caller, string, T) (*model.Reservation, error)) handler[findKeyedIn, T, oneOf[api.Reservation]] {
 	return func(ctx context.Context, in *findKeyedIn, req T) (*oneOf[api.Reservation], error) {
 		return s.toReservation(ctx, in.FindIn, func(ctx context.Context, who caller.Caller, id string) (*model.Reservation, error) {
 			return do(ctx, who.WithKey(in.Key), id, req)
@@ -66,7 +73,7 @@ type consoleIn struct {
 	After string `query:"after" maxLength:"60" doc:"position of an earlier answer: what follows it"`
 }
 
-func (s *Server) nodeConsole(ctx context.Context, in *consoleIn) (*oneOf[api.Console], error) {
+func (s nodeRoutes) nodeConsole(ctx context.Context, in *consoleIn) (*oneOf[api.Console], error) {
 	wait, err := in.duration()
 	if err != nil {
 		return nil, err
@@ -114,7 +121,7 @@ func carried(v *fsm.View, r *model.Reservation, name string) (*model.Node, error
 }
 
 // consoleAt reads a console at the host that has it.
-func (s *Server) consoleAt(ctx context.Context, host, reservation, node string, q ConsoleQuery) (api.Console, error) {
+func (s nodeRoutes) consoleAt(ctx context.Context, host, reservation, node string, q ConsoleQuery) (api.Console, error) {
 	if host == s.cfg.HostID {
 		return s.readConsole(ctx, reservation, node, q)
 	}

@@ -10,7 +10,7 @@ import (
 	"vcn/internal/caller"
 )
 
-func (s *Server) registerOffers() {
+func (s bookingRoutes) registerOffers() {
 	addRequest(s, repeats(withKey, operation("makeOffers", http.MethodPost, api.PathOffers, "When could I have this?",
 		"Answers with what would fit: what was asked for, or the same later, fewer workers, another shape, a shorter slot, two slots. "+
 			"The offers are held together for a while; one of them can be taken (POST /v1/reservations?offer=ID). "+
@@ -24,9 +24,9 @@ func (s *Server) registerOffers() {
 		"With all its alternatives. 409 with code expired: it is not held any more.", 204, caller.Book, http.StatusNotFound, http.StatusConflict)), s.releaseOffer)
 }
 
-func (s *Server) listOffers(ctx context.Context, _ *nothing) (*listOf[api.Offer], error) {
+func (s bookingRoutes) listOffers(ctx context.Context, _ *nothing) (*listOf[api.Offer], error) {
 	index := s.cfg.State.View().Index() // read first: what follows is of this state or a later one
-	return listAt(index, s.cfg.Control.HeldOffers(callerOf(ctx))), nil
+	return listAt(index, s.control.HeldOffers(callerOf(ctx))), nil
 }
 
 type keyedIn struct {
@@ -34,12 +34,12 @@ type keyedIn struct {
 	BodyIn
 }
 
-func (s *Server) makeOffers(ctx context.Context, in *keyedIn, req api.OfferRequest) (*oneOf[api.OfferList], error) {
+func (s bookingRoutes) makeOffers(ctx context.Context, in *keyedIn, req api.OfferRequest) (*oneOf[api.OfferList], error) {
 	who := callerOf(ctx)
 	if err := checkOwner(who, req.Spec.Project); err != nil {
 		return nil, err
 	}
-	list, err := s.cfg.Control.Offers(ctx, who.WithKey(in.Key), req)
+	list, err := s.control.Offers(ctx, who.WithKey(in.Key), req)
 	return answerOf(s, list, err)
 }
 
@@ -48,30 +48,30 @@ var offerID = regexp.MustCompile(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}-[0-
 
 // offer finds a held offer that the asker may see. What is over is forgotten, so
 // that any id of the right form may have been an offer.
-func (s *Server) offer(ctx context.Context, id string) (api.Offer, error) {
+func (s bookingRoutes) offer(ctx context.Context, id string) (api.Offer, error) {
 	if !offerID.MatchString(id) {
 		return api.Offer{}, newProblem(http.StatusNotFound, api.CodeNotFound, fmt.Sprintf("there is no offer %.100s", id), "ask for offers: vcnctl when")
 	}
-	o, err := s.cfg.Control.Offer(id)
+	o, err := s.control.Offer(id)
 	switch who := callerOf(ctx); {
 	case err != nil || who.Reaches(o.Project):
 	case who.Sees(o.Project):
 		err = needsRole(who, o.Project)
 	default:
-		_, err = s.cfg.Control.Offer("") // as if there were none
+		_, err = s.control.Offer("") // as if there were none
 	}
 	return o, err
 }
 
-func (s *Server) getOffer(ctx context.Context, in *idIn) (*oneOf[api.Offer], error) {
+func (s bookingRoutes) getOffer(ctx context.Context, in *idIn) (*oneOf[api.Offer], error) {
 	index := s.cfg.State.View().Index() // read first: what follows is of this state or a later one
 	o, err := s.offer(ctx, in.ID)
 	return &oneOf[api.Offer]{at(index), o}, err
 }
 
-func (s *Server) releaseOffer(ctx context.Context, in *idIn) (*struct{}, error) {
+func (s bookingRoutes) releaseOffer(ctx context.Context, in *idIn) (*struct{}, error) {
 	if _, err := s.offer(ctx, in.ID); err != nil {
 		return nil, err
 	}
-	return nil, s.cfg.Control.ReleaseOffer(ctx, in.ID)
+	return nil, s.control.ReleaseOffer(ctx, in.ID)
 }

@@ -3,7 +3,6 @@ package httpapi
 import (
 	"bytes"
 	"context"
-	"fmt"
 	"maps"
 	"net/http"
 	"reflect"
@@ -122,9 +121,9 @@ func operation(id, method, path, summary, text string, status int, action caller
 
 // jsonAnswer describes an answer of one of some types, where no handler's type
 // tells it.
-func jsonAnswer(s *Server, description string, types ...reflect.Type) *huma.Response {
+func jsonAnswer(g anyGroup, description string, types ...reflect.Type) *huma.Response {
 	index, _ := reflect.TypeFor[Indexed]().FieldByName("Index")
-	schemas := s.api.OpenAPI().Components.Schemas
+	schemas := g.server().api.OpenAPI().Components.Schemas
 	schema := &huma.Schema{}
 	for _, t := range types {
 		schema.OneOf = append(schema.OneOf, schemas.Schema(t, true, ""))
@@ -141,10 +140,11 @@ func jsonAnswer(s *Server, description string, types ...reflect.Type) *huma.Resp
 
 // add registers an operation whose handler may return any error. An answer beside an error is dropped.
 // It panics if no token may do the operation's action.
-func add[I, O any](s *Server, op huma.Operation, h func(context.Context, *I) (*O, error)) {
+func add[I, O any](g anyGroup, op huma.Operation, h func(context.Context, *I) (*O, error)) {
 	if kindsFor(actionOf(&op)) == "" {
 		panic("operation " + op.OperationID + " names no action that a token may do: see internal/caller/rights.go")
 	}
+	s := g.server()
 	s.noteRepeat(&op)
 	huma.Register(s.api, op, func(ctx context.Context, in *I) (*O, error) {
 		if p := admissionOf(ctx).refusal; p != nil {
@@ -160,13 +160,13 @@ func add[I, O any](s *Server, op huma.Operation, h func(context.Context, *I) (*O
 
 // addBody registers an operation with a body of type B, which is read strictly
 // by the contract's own reader: one set of messages for files, flags and requests.
-func addBody[B, I, O any](s *Server, op huma.Operation, h func(context.Context, *I) (*O, error)) *huma.RequestBody {
-	schema := s.api.OpenAPI().Components.Schemas.Schema(reflect.TypeFor[B](), true, "")
+func addBody[B, I, O any](g anyGroup, op huma.Operation, h func(context.Context, *I) (*O, error)) *huma.RequestBody {
+	schema := g.server().api.OpenAPI().Components.Schemas.Schema(reflect.TypeFor[B](), true, "")
 	op.RequestBody = &huma.RequestBody{Required: true, Content: map[string]*huma.MediaType{
 		"application/json": {Schema: schema}, "application/yaml": {Schema: schema}}}
 	op.SkipValidateBody = true
 	op.Errors = append(op.Errors, http.StatusRequestEntityTooLarge, http.StatusConflict)
-	add(s, op, h)
+	add(g, op, h)
 	return op.RequestBody // which is required, unless the caller says otherwise
 }
 
@@ -181,8 +181,8 @@ func (in BodyIn) read(into any) error {
 type handler[I, B, O any] = func(ctx context.Context, in *I, body B) (*O, error)
 
 // addRequest is addBody for a handler that gets the body once it is read.
-func addRequest[I interface{ read(any) error }, B, O any](s *Server, op huma.Operation, h handler[I, B, O]) {
-	addBody[B](s, op, func(ctx context.Context, in *I) (*O, error) {
+func addRequest[I interface{ read(any) error }, B, O any](g anyGroup, op huma.Operation, h handler[I, B, O]) {
+	addBody[B](g, op, func(ctx context.Context, in *I) (*O, error) {
 		var body B
 		if err := (*in).read(&body); err != nil {
 			return nil, err
@@ -192,10 +192,10 @@ func addRequest[I interface{ read(any) error }, B, O any](s *Server, op huma.Ope
 }
 
 // addJSON registers an operation that has a body and no parameters.
-func addJSON[B, O any](s *Server, op huma.Operation, h func(context.Context, B) (O, error)) {
-	addRequest(s, op, func(ctx context.Context, _ *BodyIn, body B) (*oneOf[O], error) {
+func addJSON[B, O any](g anyGroup, op huma.Operation, h func(context.Context, B) (O, error)) {
+	addRequest(g, op, func(ctx context.Context, _ *BodyIn, body B) (*oneOf[O], error) {
 		out, err := h(ctx, body)
-		return answerOf(s, out, err)
+		return answerOf(g, out, err)
 	})
 }
 
@@ -230,61 +230,10 @@ type oneOf[T any] struct {
 type nothing struct{}
 
 // answerOf returns a body with the index that the state has now.
-func answerOf[T any](s *Server, body T, err error) (*oneOf[T], error) {
-	return &oneOf[T]{at(s.cfg.State.View().Index()), body}, err
+func answerOf[T any](g anyGroup, body T, err error) (*oneOf[T], error) {
+	return &oneOf[T]{at(g.server().cfg.State.View().Index()), body}, err
 }
 
 func listAt[T any](index uint64, items []T) *listOf[T] {
 	return &listOf[T]{at(index), api.List[T]{Items: present.OrEmpty(items)}}
-}
-
-func (s *Server) registerOperations() {
-	add(s, operation("getStatus", http.MethodGet, api.PathStatus, "The cluster of hosts at a glance", "", 200, caller.ReadSite),
-		func(context.Context, *nothing) (*oneOf[api.Status], error) {
-			st := s.status()
-			return &oneOf[api.Status]{at(st.Index), st}, nil
-		})
-	s.registerReservations()
-	s.registerChanges()
-	s.registerNodes()
-	s.registerTerminal()
-	s.registerApps()
-	s.registerShell()
-	s.registerFiles()
-	s.registerUsage()
-	s.registerLedger()
-	s.registerOffers()
-	s.registerApprovals()
-	s.registerSeries()
-	s.registerCourseViews()
-	s.registerCodes()
-	s.registerLinks()
-	s.registerWorkspaces()
-	s.registerLogin()
-	s.registerMe()
-	s.registerInvitations()
-	s.registerCalendar()
-	s.registerVolumes()
-	s.registerHosts()
-	s.registerDrain()
-	s.registerGuests()
-	s.registerPools()
-	s.registerProjects()
-	s.registerMembers()
-	s.registerCA()
-	s.registerOperator()
-	s.registerSnapshots()
-	s.registerRestart()
-	s.registerInstalls()
-	s.registerDoctor()
-	s.registerAudit()
-	s.registerRolls()
-	s.registerImported()
-	add(s, operation("searchPackages", http.MethodGet, api.PathPackages, "Debian packages that a cluster can have",
-		fmt.Sprintf("Finds those whose name or description has all the words, best first, at most %d. They are those of the package sources of the host that answers.", packagesFoundMax),
-		200, caller.ReadSite), s.searchPackages)
-	add(s, operation("listImages", http.MethodGet, api.PathImages, "The images there are or will be",
-		"A project's token sees those of its own rolls and reservations, those imported for it or for all, and those that have only rolls for everybody and no other packages.", 200, caller.Read), s.listImages)
-	add(s, operation("listLeases", http.MethodGet, api.PathLeases, "Who holds which VLAN, subnet, MAC and public address",
-		"A project's token sees its own project's.", 200, caller.Read), s.listLeases)
 }

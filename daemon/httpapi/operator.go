@@ -3,12 +3,19 @@ package httpapi
 import (
 	"context"
 	"net/http"
-	"slices"
 
 	"vcn/api"
-	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
+
+type tokenRoutes group[tokenControl]
+
+type tokenControl interface {
+	CreateToken(ctx context.Context, who caller.Caller, req api.TokenRequest) (api.Token, error)
+	RevokeToken(ctx context.Context, who caller.Caller, id string) error
+	SignJoin(ctx context.Context, req api.JoinRequest, remote string) (api.JoinResponse, error)
+	LogOut(ctx context.Context, person, session string) error
+}
 
 // remoteKey is the context key of the first asker's address.
 type remoteKey struct{}
@@ -18,9 +25,7 @@ func remoteOf(ctx context.Context) string {
 	return r
 }
 
-func (s *Server) registerOperator() {
-	addRequest(s, repeats(never, operation("wantImages", http.MethodPost, api.PathImages, "Have images built before they are needed",
-		"A project builds images of its own rolls and of those for everybody, in its turn, and not with fresh. 409: it has too many builds open, or the packages are too large.", 202, caller.BuildImages, http.StatusConflict)), s.wantImages)
+func (s tokenRoutes) registerTokens() {
 	add(s, operation("listTokens", http.MethodGet, api.PathTokens, "The tokens there are, without their secrets", "A manager sees those of the own project.", 200, caller.ManageTokens), s.listTokens)
 	add(s, operation("getOwnToken", http.MethodGet, api.PathTokens+"/self", "The token that asks", "Without its secret. It tells a program what it may do.", 200, caller.ReadSite), s.ownToken)
 	addRequest(s, repeats(never, operation("createToken", http.MethodPost, api.PathTokens, "Make a token", "The secret is in this answer and cannot be had again. A manager makes tokens of the own project only.", 201, caller.ManageTokens)), s.createToken)
@@ -30,26 +35,7 @@ func (s *Server) registerOperator() {
 		"vcnd join calls this with a join token.", 200, caller.Join)), s.join)
 }
 
-func (s *Server) wantImages(ctx context.Context, _ *BodyIn, req api.ImageRequest) (*listOf[api.Image], error) {
-	who := callerOf(ctx)
-	err := checkOwner(who, "")
-	var recipes []string
-	switch {
-	case err != nil:
-	case who.May(caller.BuildImages, caller.Site):
-		recipes, err = s.cfg.Control.WantImages(ctx, req)
-	default:
-		recipes, err = s.cfg.Control.TryImages(ctx, who.Project, req)
-	}
-	if err != nil {
-		return nil, err
-	}
-	v := s.cfg.State.View()
-	images := s.presenter(v).Images(func(i *model.Image) bool { return slices.Contains(recipes, i.Recipe) })
-	return listAt(v.Index(), images), nil
-}
-
-func (s *Server) listTokens(ctx context.Context, _ *nothing) (*listOf[api.Token], error) {
+func (s tokenRoutes) listTokens(ctx context.Context, _ *nothing) (*listOf[api.Token], error) {
 	v := s.cfg.State.View()
 	var out []api.Token
 	for _, t := range v.Tokens() {
@@ -60,7 +46,7 @@ func (s *Server) listTokens(ctx context.Context, _ *nothing) (*listOf[api.Token]
 	return listAt(v.Index(), out), nil
 }
 
-func (s *Server) ownToken(ctx context.Context, _ *nothing) (*oneOf[api.Token], error) {
+func (s tokenRoutes) ownToken(ctx context.Context, _ *nothing) (*oneOf[api.Token], error) {
 	v := s.cfg.State.View()
 	if who := callerOf(ctx); who.Person != "" {
 		return answerOf(s, showSession(v, who.Token), nil)
@@ -69,7 +55,7 @@ func (s *Server) ownToken(ctx context.Context, _ *nothing) (*oneOf[api.Token], e
 	return &oneOf[api.Token]{at(v.Index()), t.Shown()}, nil
 }
 
-func (s *Server) createToken(ctx context.Context, _ *BodyIn, req api.TokenRequest) (*oneOf[api.Token], error) {
+func (s tokenRoutes) createToken(ctx context.Context, _ *BodyIn, req api.TokenRequest) (*oneOf[api.Token], error) {
 	who := callerOf(ctx)
 	if req.Kind != api.TokenProject && !who.Reaches(caller.Site) {
 		return nil, newProblem(http.StatusForbidden, api.CodeForbidden, "a manager makes only tokens of kind project", "ask an operator")
@@ -77,22 +63,22 @@ func (s *Server) createToken(ctx context.Context, _ *BodyIn, req api.TokenReques
 	if err := checkOwner(who, req.Project); err != nil {
 		return nil, err
 	}
-	t, err := s.cfg.Control.CreateToken(ctx, who, req)
+	t, err := s.control.CreateToken(ctx, who, req)
 	return answerOf(s, t, err)
 }
 
-func (s *Server) revokeToken(ctx context.Context, in *idIn) (*struct{}, error) {
+func (s tokenRoutes) revokeToken(ctx context.Context, in *idIn) (*struct{}, error) {
 	who := callerOf(ctx)
 	if p, ok := s.cfg.State.View().Person(in.ID); ok && who.Reaches(caller.Site) {
-		return nil, s.cfg.Control.LogOut(ctx, p.ID, "")
+		return nil, s.control.LogOut(ctx, p.ID, "")
 	}
 	if t, _ := s.cfg.State.View().TokenByID(in.ID); !who.Reaches(t.Project) {
 		return nil, newProblem(http.StatusNotFound, api.CodeNotFound, "there is no token "+in.ID, "vcnctl token list shows those there are")
 	}
-	return nil, s.cfg.Control.RevokeToken(ctx, who, in.ID)
+	return nil, s.control.RevokeToken(ctx, who, in.ID)
 }
 
-func (s *Server) join(ctx context.Context, _ *BodyIn, req api.JoinRequest) (*oneOf[api.JoinResponse], error) {
-	res, err := s.cfg.Control.SignJoin(ctx, req, remoteOf(ctx))
+func (s tokenRoutes) join(ctx context.Context, _ *BodyIn, req api.JoinRequest) (*oneOf[api.JoinResponse], error) {
+	res, err := s.control.SignJoin(ctx, req, remoteOf(ctx))
 	return answerOf(s, res, err)
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"slices"
 
 	"vcn/api"
 	"vcn/daemon/httpapi/present"
@@ -13,8 +14,9 @@ import (
 	"vcn/internal/caller"
 )
 
-// ProjectControl changes projects.
-type ProjectControl interface {
+type projectRoutes group[projectControl]
+
+type projectControl interface {
 	ApplyProject(ctx context.Context, who caller.Caller, spec api.ProjectSpec, onlyNew bool) error
 	SuspendProject(ctx context.Context, who caller.Caller, name, reason string) error
 	RemoveProject(ctx context.Context, who caller.Caller, name string) error
@@ -32,7 +34,7 @@ type projectBodyIn struct {
 	BodyIn
 }
 
-func (s *Server) registerProjects() {
+func (s projectRoutes) registerProjects() {
 	one := api.PathProjects + "/{name}"
 	addRequest(s, repeats(never, operation("createProject", http.MethodPost, api.PathProjects, "Create a project",
 		"409: it exists already.", 201, caller.ManageProjects)), s.createProject)
@@ -42,17 +44,19 @@ func (s *Server) registerProjects() {
 	add(s, repeats(never, operation("removeProject", http.MethodDelete, one, "Remove a project with its members and tokens",
 		"409: it has a reservation, offers, a data volume or a roll.", 204, caller.ManageProjects, http.StatusNotFound, http.StatusConflict, http.StatusGatewayTimeout)),
 		func(ctx context.Context, in *ProjectIn) (*nothing, error) {
-			return nil, s.cfg.Control.RemoveProject(ctx, callerOf(ctx), in.Name)
+			return nil, s.control.RemoveProject(ctx, callerOf(ctx), in.Name)
 		})
 	addRequest(s, repeats(always, operation("suspendProject", http.MethodPost, one+"/suspend", "Suspend a project",
 		"Its people and tokens may only read and release. Its clusters go on.", 200, caller.ManageProjects, http.StatusNotFound)), s.suspendProject)
 	add(s, repeats(always, operation("resumeProject", http.MethodPost, one+"/resume", "End the suspension of a project", "", 200, caller.ManageProjects, http.StatusNotFound)),
 		func(ctx context.Context, in *ProjectIn) (*oneOf[api.ProjectDetail], error) {
-			return s.projectAfter(ctx, in.Name, s.cfg.Control.SuspendProject(ctx, callerOf(ctx), in.Name, ""))
+			return s.projectAfter(ctx, in.Name, s.control.SuspendProject(ctx, callerOf(ctx), in.Name, ""))
 		})
 	add(s, operation("getProjectDefault", http.MethodGet, api.PathProjectDefault, "The limits that new projects get", "", 200, caller.ManageProjects), s.projectDefault)
 	addRequest(s, repeats(always, operation("setProjectDefault", http.MethodPut, api.PathProjectDefault, "Replace the limits that new projects get",
 		"Projects that exist keep their limits.", 200, caller.ManageProjects)), s.setProjectDefault)
+	add(s, operation("listProjects", http.MethodGet, api.PathProjects, "Who has clusters, and what they have used",
+		"The running times are those of the ledger, of all years. A project's token sees its own project.", 200, caller.Read), s.listProjects)
 }
 
 // findProject returns the row of a project, which has only a name if the operator has set nothing. A
@@ -69,7 +73,7 @@ func findProject(v *fsm.View, who caller.Caller, name string) (model.Project, er
 	return p, nil
 }
 
-func (s *Server) getProject(ctx context.Context, in *ProjectIn) (*oneOf[api.ProjectDetail], error) {
+func (s projectRoutes) getProject(ctx context.Context, in *ProjectIn) (*oneOf[api.ProjectDetail], error) {
 	v := s.cfg.State.View()
 	p, err := findProject(v, callerOf(ctx), in.Name)
 	if err != nil {
@@ -79,37 +83,37 @@ func (s *Server) getProject(ctx context.Context, in *ProjectIn) (*oneOf[api.Proj
 }
 
 // projectAfter answers a change of a project with its error, or with the project as it is now.
-func (s *Server) projectAfter(ctx context.Context, name string, err error) (*oneOf[api.ProjectDetail], error) {
+func (s projectRoutes) projectAfter(ctx context.Context, name string, err error) (*oneOf[api.ProjectDetail], error) {
 	if err != nil {
 		return nil, err
 	}
 	return s.getProject(ctx, &ProjectIn{name})
 }
 
-func (s *Server) createProject(ctx context.Context, _ *BodyIn, spec api.ProjectSpec) (*oneOf[api.ProjectDetail], error) {
-	return s.projectAfter(ctx, spec.Name, s.cfg.Control.ApplyProject(ctx, callerOf(ctx), spec, true))
+func (s projectRoutes) createProject(ctx context.Context, _ *BodyIn, spec api.ProjectSpec) (*oneOf[api.ProjectDetail], error) {
+	return s.projectAfter(ctx, spec.Name, s.control.ApplyProject(ctx, callerOf(ctx), spec, true))
 }
 
-func (s *Server) applyProject(ctx context.Context, in *projectBodyIn, spec api.ProjectSpec) (*oneOf[api.ProjectDetail], error) {
+func (s projectRoutes) applyProject(ctx context.Context, in *projectBodyIn, spec api.ProjectSpec) (*oneOf[api.ProjectDetail], error) {
 	if spec.Name = cmp.Or(spec.Name, in.Name); spec.Name != in.Name {
 		return nil, api.Invalid("a project cannot be renamed", []api.FieldError{{Field: "name", Value: spec.Name, Want: "the name in the address"}})
 	}
-	return s.projectAfter(ctx, spec.Name, s.cfg.Control.ApplyProject(ctx, callerOf(ctx), spec, false))
+	return s.projectAfter(ctx, spec.Name, s.control.ApplyProject(ctx, callerOf(ctx), spec, false))
 }
 
-func (s *Server) suspendProject(ctx context.Context, in *projectBodyIn, req api.SuspendRequest) (*oneOf[api.ProjectDetail], error) {
+func (s projectRoutes) suspendProject(ctx context.Context, in *projectBodyIn, req api.SuspendRequest) (*oneOf[api.ProjectDetail], error) {
 	if errs := req.Validate(); len(errs) > 0 {
 		return nil, api.Invalid("", errs)
 	}
-	return s.projectAfter(ctx, in.Name, s.cfg.Control.SuspendProject(ctx, callerOf(ctx), in.Name, req.Reason))
+	return s.projectAfter(ctx, in.Name, s.control.SuspendProject(ctx, callerOf(ctx), in.Name, req.Reason))
 }
 
-func (s *Server) projectDefault(context.Context, *nothing) (*oneOf[api.Limits], error) {
-	return answerOf(s, s.cfg.Control.ProjectDefault(), nil)
+func (s projectRoutes) projectDefault(context.Context, *nothing) (*oneOf[api.Limits], error) {
+	return answerOf(s, s.control.ProjectDefault(), nil)
 }
 
-func (s *Server) setProjectDefault(ctx context.Context, _ *BodyIn, limits api.Limits) (*oneOf[api.Limits], error) {
-	if err := s.cfg.Control.SetProjectDefault(ctx, callerOf(ctx), limits); err != nil {
+func (s projectRoutes) setProjectDefault(ctx context.Context, _ *BodyIn, limits api.Limits) (*oneOf[api.Limits], error) {
+	if err := s.control.SetProjectDefault(ctx, callerOf(ctx), limits); err != nil {
 		return nil, err
 	}
 	return s.projectDefault(ctx, nil)
@@ -137,4 +141,31 @@ func (b *bearer) noteSuspension(v *fsm.View, project string) {
 		}
 		b.Suspended[project] = p.Suspended
 	}
+}
+
+func (s projectRoutes) listProjects(ctx context.Context, _ *nothing) (*listOf[api.Project], error) {
+	v, who := s.cfg.State.View(), callerOf(ctx)
+	by := knownProjects(v, who)
+	for r := range ownedReservations.list(v, who, "") {
+		p := by[r.Project]
+		if p == nil {
+			p = &api.Project{Name: r.Project}
+			by[r.Project] = p
+		}
+		if r.Live() {
+			p.Reservations++
+		}
+		if r.State == api.StateActive || r.State == api.StateReady {
+			p.Running++
+		}
+	}
+	var out []api.Project
+	for _, p := range by {
+		p.NodeSeconds, p.CPUSeconds = present.RanEver(v, p.Name)
+		out = append(out, *p)
+	}
+	slices.SortFunc(out, func(a, b api.Project) int {
+		return cmp.Or(cmp.Compare(b.CPUSeconds, a.CPUSeconds), cmp.Compare(a.Name, b.Name))
+	})
+	return listAt(v.Index(), out), nil
 }

@@ -10,10 +10,26 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"vcn/api"
-	"vcn/daemon/httpapi/present"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
+
+type bookingRoutes group[bookingControl]
+
+// bookingControl books and releases reservations, also by offers.
+type bookingControl interface {
+	ReleaseAndPurge(ctx context.Context, who caller.Caller, id string) (*model.Reservation, error)
+	Reserve(ctx context.Context, who caller.Caller, spec api.Spec) (*model.Reservation, error)
+	DryRun(ctx context.Context, who caller.Caller, spec api.Spec) (api.Plan, error)
+	Release(ctx context.Context, who caller.Caller, id string) (*model.Reservation, error)
+	ReserveWait(ctx context.Context, who caller.Caller, spec api.Spec, waitFor string) (*model.Reservation, error)
+	ReserveSeries(ctx context.Context, who caller.Caller, spec api.Spec, partial, dryRun bool) (api.SeriesResult, *model.Series, error)
+	Offers(ctx context.Context, who caller.Caller, req api.OfferRequest) (api.OfferList, error)
+	Offer(id string) (api.Offer, error)
+	HeldOffers(who caller.Caller) []api.Offer
+	ReleaseOffer(ctx context.Context, id string) error
+	TakeOffer(ctx context.Context, who caller.Caller, id, name string) (*model.Reservation, error)
+}
 
 const (
 	// eventsPage is how many events one answer holds, but for those of the
@@ -21,7 +37,7 @@ const (
 	eventsPage = 1000
 )
 
-func (s *Server) registerReservations() {
+func (s bookingRoutes) registerReservations() {
 	one := api.PathReservations + "/{id}"
 	byName := []int{http.StatusNotFound, http.StatusConflict} // none of that name, or several
 	add(s, operation("listReservations", http.MethodGet, api.PathReservations, "The reservations there are",
@@ -40,8 +56,6 @@ func (s *Server) registerReservations() {
 	add(s, repeats(always, operation("release", http.MethodDelete, one, "End a reservation now",
 		"In whatever state it is. The disks of its nodes are deleted, and its homes become a deleted volume. Repeating it changes nothing.", 202, caller.Release, byName...)), s.release)
 	add(s, operation("listReservationEvents", http.MethodGet, one+"/events", "What happened to a reservation", "", 200, caller.Read, byName...), s.reservationEvents)
-	add(s, operation("listProjects", http.MethodGet, api.PathProjects, "Who has clusters, and what they have used",
-		"The running times are those of the ledger, of all years. A project's token sees its own project.", 200, caller.Read), s.listProjects)
 	add(s, operation("listEvents", http.MethodGet, api.PathEvents, "What happened",
 		"A project's token sees what happened to its own reservations.", 200, caller.Read), s.events)
 }
@@ -63,7 +77,7 @@ type reserveOut struct {
 	Body     any
 }
 
-func (s *Server) reserve(ctx context.Context, in *reserveIn) (*reserveOut, error) {
+func (s bookingRoutes) reserve(ctx context.Context, in *reserveIn) (*reserveOut, error) {
 	who := callerOf(ctx)
 	if in.Offer != "" {
 		return s.takeOffer(ctx, in)
@@ -85,13 +99,13 @@ func (s *Server) reserve(ctx context.Context, in *reserveIn) (*reserveOut, error
 		return nil, oneWrong("partial", "true", "nothing without slot.repeat or each: it is for several reservations")
 	}
 	if in.DryRun {
-		plan, err := s.cfg.Control.DryRun(ctx, who, spec)
+		plan, err := s.control.DryRun(ctx, who, spec)
 		return &reserveOut{Status: http.StatusOK, Indexed: at(s.cfg.State.View().Index()), Body: plan}, err
 	}
 	if in.WaitFor != "" {
-		return s.created(s.cfg.Control.ReserveWait(ctx, who.WithKey(in.Key), spec, in.WaitFor))
+		return s.created(s.control.ReserveWait(ctx, who.WithKey(in.Key), spec, in.WaitFor))
 	}
-	return s.created(s.cfg.Control.Reserve(ctx, who.WithKey(in.Key), spec))
+	return s.created(s.control.Reserve(ctx, who.WithKey(in.Key), spec))
 }
 
 // check refuses parameters that mean nothing beside each other, rather than
@@ -111,7 +125,7 @@ func oneWrong(field, value, want string) error {
 	return api.Invalid("one field is wrong", []api.FieldError{{Field: field, Value: value, Want: want}})
 }
 
-func (s *Server) created(r *model.Reservation, err error) (*reserveOut, error) {
+func (s bookingRoutes) created(r *model.Reservation, err error) (*reserveOut, error) {
 	if err != nil {
 		return nil, err
 	}
@@ -119,7 +133,7 @@ func (s *Server) created(r *model.Reservation, err error) (*reserveOut, error) {
 	return &reserveOut{http.StatusCreated, index, api.PathReservations + "/" + r.ID, body}, nil
 }
 
-func (s *Server) takeOffer(ctx context.Context, in *reserveIn) (*reserveOut, error) {
+func (s bookingRoutes) takeOffer(ctx context.Context, in *reserveIn) (*reserveOut, error) {
 	if in.DryRun || in.Partial || in.WaitFor != "" || len(bytes.TrimSpace(in.RawBody)) > 0 {
 		return nil, api.Invalid("an offer is taken as it is", []api.FieldError{{Field: "offer", Value: in.Offer, Want: "no body, no dryRun, no partial and no waitFor beside it"}})
 	}
@@ -137,12 +151,12 @@ func (s *Server) takeOffer(ctx context.Context, in *reserveIn) (*reserveOut, err
 		return nil, err
 	}
 	who.Project = project // an operator's token has none of its own
-	return s.created(s.cfg.Control.TakeOffer(ctx, who.WithKey(in.Key), in.Offer, in.Name))
+	return s.created(s.control.TakeOffer(ctx, who.WithKey(in.Key), in.Offer, in.Name))
 }
 
 // projectOfKey is the project for which this token has used a key: its own, or,
 // of an operator's or a person's, that of a reservation that it has made; empty if none.
-func (s *Server) projectOfKey(who caller.Caller, key string) string {
+func (s bookingRoutes) projectOfKey(who caller.Caller, key string) string {
 	if !who.Reaches(caller.Site) && who.Reaches(who.Project) {
 		return who.Project
 	}
@@ -161,12 +175,12 @@ func (s *Server) projectOfKey(who caller.Caller, key string) string {
 	return ""
 }
 
-func (s *Server) reserveSeries(ctx context.Context, in *reserveIn, spec api.Spec) (*reserveOut, error) {
+func (s bookingRoutes) reserveSeries(ctx context.Context, in *reserveIn, spec api.Spec) (*reserveOut, error) {
 	if in.WaitFor != "" {
 		return nil, oneWrong("waitFor", in.WaitFor, "nothing with slot.repeat or each: several reservations do not wait")
 	}
 	who := callerOf(ctx)
-	res, series, err := s.cfg.Control.ReserveSeries(ctx, who.WithKey(in.Key), spec, in.Partial, in.DryRun)
+	res, series, err := s.control.ReserveSeries(ctx, who.WithKey(in.Key), spec, in.Partial, in.DryRun)
 	if err != nil {
 		return nil, err
 	}
@@ -201,7 +215,7 @@ type getReservationIn struct {
 	Index uint64 `query:"index" doc:"answer once it has changed after this index"`
 }
 
-func (s *Server) getReservation(ctx context.Context, in *getReservationIn) (*oneOf[api.Reservation], error) {
+func (s bookingRoutes) getReservation(ctx context.Context, in *getReservationIn) (*oneOf[api.Reservation], error) {
 	wait, err := in.duration()
 	if err != nil {
 		return nil, err
@@ -222,14 +236,9 @@ func (s *Server) getReservation(ctx context.Context, in *getReservationIn) (*one
 	return &oneOf[api.Reservation]{at(v.Index()), s.presenter(v).For(callerOf(ctx)).Reservation(r)}, nil
 }
 
-func (s *Server) release(ctx context.Context, in *PurgeIn) (*oneOf[api.Reservation], error) {
+func (s bookingRoutes) release(ctx context.Context, in *PurgeIn) (*oneOf[api.Reservation], error) {
 	if in.Purge {
-		return s.toReservation(ctx, in.FindIn, s.cfg.Control.ReleaseAndPurge)
+		return s.toReservation(ctx, in.FindIn, s.control.ReleaseAndPurge)
 	}
-	return s.toReservation(ctx, in.FindIn, s.cfg.Control.Release)
-}
-
-func (s *Server) listLeases(ctx context.Context, _ *nothing) (*listOf[api.Lease], error) {
-	v := s.cfg.State.View()
-	return listAt(v.Index(), present.Leases(v, reachesReservation(v, callerOf(ctx)))), nil
+	return s.toReservation(ctx, in.FindIn, s.control.Release)
 }

@@ -96,9 +96,9 @@ func (w *world) add(id string, rig *controltest.Rig, peer bool) *host {
 	machine := fake.New(fake.Config{})
 	w.t.Cleanup(func() { machine.Close() })
 	h.images = machine.Images()
-	s, err := httpapi.New(httpapi.Config{
+	s, err := httpapi.New(rig.Control, httpapi.Config{
 		Images: diskstore.Store{Images: h.images},
-		HostID: id, HostName: "name-of-" + id, Version: "test", State: rig.FSM, Control: rig.Control, Cluster: h,
+		HostID: id, HostName: "name-of-" + id, Version: "test", State: rig.FSM, Cluster: h,
 		PeerHost: func(r *http.Request) (string, bool) {
 			p, ok := r.Context().Value(peerKey{}).(string)
 			return p, ok

@@ -10,16 +10,26 @@ import (
 	"vcn/internal/caller"
 )
 
-func (s *Server) registerRolls() {
+type rollRoutes group[rollControl]
+
+type rollControl interface {
+	Rolls(ctx context.Context, who caller.Caller) []api.Roll
+	Roll(ctx context.Context, who caller.Caller, ref string) (api.Roll, error)
+	AddRoll(ctx context.Context, who caller.Caller, archive []byte) (api.Roll, error)
+	CheckRoll(ctx context.Context, who caller.Caller, archive []byte) (api.Roll, error)
+	RemoveRoll(ctx context.Context, who caller.Caller, ref string) error
+}
+
+func (s rollRoutes) registerRolls() {
 	add(s, operation("listRolls", http.MethodGet, api.PathRolls, "The rolls there are", "", 200, caller.Read),
 		func(ctx context.Context, _ *nothing) (*listOf[api.Roll], error) {
 			index := s.cfg.State.View().Index()
-			return listAt(index, s.cfg.Control.Rolls(ctx, callerOf(ctx))), nil
+			return listAt(index, s.control.Rolls(ctx, callerOf(ctx))), nil
 		})
 	add(s, operation("getRoll", http.MethodGet, api.PathRolls+"/{name}", "One roll, with what it brings to each appliance", "", 200, caller.Read, http.StatusNotFound),
 		func(ctx context.Context, in *rollIn) (*oneOf[api.Roll], error) {
 			index := s.cfg.State.View().Index()
-			r, err := s.cfg.Control.Roll(ctx, callerOf(ctx), in.Name)
+			r, err := s.control.Roll(ctx, callerOf(ctx), in.Name)
 			return &oneOf[api.Roll]{at(index), r}, err
 		})
 	post := repeats(always, operation("addRoll", http.MethodPost, api.PathRolls, "Add a roll, for everybody or for one project",
@@ -32,7 +42,7 @@ func (s *Server) registerRolls() {
 		if err := checkOwner(callerOf(ctx), ""); err != nil {
 			return nil, err
 		}
-		r, err := s.cfg.Control.AddRoll(ctx, callerOf(ctx), in.RawBody)
+		r, err := s.control.AddRoll(ctx, callerOf(ctx), in.RawBody)
 		return answerOf(s, r, err)
 	})
 	check := repeats(always, operation("checkRoll", http.MethodPost, api.PathRollChecks, "Check the packages of a roll",
@@ -43,7 +53,7 @@ func (s *Server) registerRolls() {
 		if err := checkOwner(callerOf(ctx), ""); err != nil {
 			return nil, err
 		}
-		r, err := s.cfg.Control.CheckRoll(ctx, callerOf(ctx), in.RawBody)
+		r, err := s.control.CheckRoll(ctx, callerOf(ctx), in.RawBody)
 		return answerOf(s, r, err)
 	})
 	add(s, repeats(always, operation("removeRoll", http.MethodDelete, api.PathRolls+"/{name}", "Remove an added roll",
@@ -52,7 +62,7 @@ func (s *Server) registerRolls() {
 			if err := checkOwner(callerOf(ctx), ""); err != nil {
 				return nil, err
 			}
-			return nil, s.cfg.Control.RemoveRoll(ctx, callerOf(ctx), in.Name)
+			return nil, s.control.RemoveRoll(ctx, callerOf(ctx), in.Name)
 		})
 }
 

@@ -5,8 +5,94 @@ import (
 
 	"vcn/api"
 	"vcn/daemon/httpapi/agentclient"
+	"vcn/daemon/httpapi/present"
 	"vcn/internal/caller"
 )
+
+// group is a group of routes with the calls of the leader that they need. Server has none of these
+// calls, so a handler reaches only those that its group declares.
+type group[C any] struct {
+	*Server
+	control C
+}
+
+// anyGroup is a group, or the Server for routes that need no call of the leader.
+type anyGroup interface{ server() *Server }
+
+func (s *Server) server() *Server { return s }
+
+// Control is what New hands out to the groups. Errors are *api.Problem where the asker can do
+// something about them.
+type Control interface {
+	present.Source
+	bookingControl
+	changeControl
+	seriesControl
+	calendarControl
+	nodeControl
+	hostControl
+	agentControl
+	volumeControl
+	deletionControl
+	projectControl
+	memberControl
+	approvalControl
+	wasteControl
+	imageControl
+	rollControl
+	codeControl
+	linkControl
+	entranceControl
+	loginControl
+	tokenControl
+	installControl
+	doctorControl
+	poolControl
+	caControl
+	snapshotControl
+}
+
+func (s *Server) registerOperations(c Control) {
+	bookingRoutes{s, c}.registerReservations()
+	changeRoutes{s, c}.registerChanges()
+	nodeRoutes{s, c}.registerNodes()
+	s.registerTerminal()
+	s.registerApps()
+	entranceRoutes{s, c}.registerShell()
+	entranceRoutes{s, c}.registerFiles()
+	s.registerUsage()
+	wasteRoutes{s, c}.registerLedger()
+	bookingRoutes{s, c}.registerOffers()
+	approvalRoutes{s, c}.registerApprovals()
+	seriesRoutes{s, c}.registerSeries()
+	s.registerCourses()
+	codeRoutes{s, c}.registerCodes()
+	linkRoutes{s, c}.registerLinks()
+	linkRoutes{s, c}.registerWorkspaces()
+	loginRoutes{s, c}.registerLogin()
+	loginRoutes{s, c}.registerMe()
+	memberRoutes{s, c}.registerInvitations()
+	calendarRoutes{s, c}.registerCalendar()
+	volumeRoutes{s, c}.registerVolumes()
+	volumeRoutes{s, c}.registerStorage()
+	deletionRoutes{s, c}.registerDeletion()
+	hostRoutes{s, c}.registerHosts()
+	hostRoutes{s, c}.registerDrain()
+	s.registerGuests()
+	poolRoutes{s, c}.registerPools()
+	projectRoutes{s, c}.registerProjects()
+	memberRoutes{s, c}.registerMembers()
+	caRoutes{s, c}.registerCA()
+	tokenRoutes{s, c}.registerTokens()
+	snapshotRoutes{s, c}.registerSnapshots()
+	s.registerRestart()
+	installRoutes{s, c}.registerInstalls()
+	doctorRoutes{s, c}.registerDoctor()
+	s.registerAudit()
+	rollRoutes{s, c}.registerRolls()
+	imageRoutes{s, c}.registerImported()
+	imageRoutes{s, c}.registerImages()
+}
 
 // rawRoute is a route of a listener that is no operation of the OpenAPI document.
 type rawRoute struct {
@@ -16,13 +102,13 @@ type rawRoute struct {
 }
 
 // publicRoutes are served before any token is read. Those that take a token pass it to admit.
-func (s *Server) publicRoutes() []rawRoute {
+func (s *Server) publicRoutes(c Control) []rawRoute {
 	return []rawRoute{
 		{"/v1/", caller.Relay, s.route},
 		{"GET " + pathTerminal, caller.Relay, s.serveTerminal},
 		{"POST " + pathApp, caller.Relay, s.routeApp},
-		{"GET " + api.PathHealth, caller.Public, s.serveHealth},
-		{"GET " + api.PathMetric, caller.Public, s.serveMetrics},
+		{"GET " + api.PathHealth, caller.Public, doctorRoutes{s, c}.serveHealth},
+		{"GET " + api.PathMetric, caller.Public, wasteRoutes{s, c}.serveMetrics},
 		{"GET " + api.PathDocs, caller.Public, s.serveDocs},
 		{"GET /openapi.json", caller.Public, s.serveOpenAPI},
 		{"/", caller.Public, s.noRoute},
@@ -30,27 +116,27 @@ func (s *Server) publicRoutes() []rawRoute {
 }
 
 // internalRoutes are served to other hosts.
-func (s *Server) internalRoutes() []rawRoute {
+func (s *Server) internalRoutes(c Control) []rawRoute {
 	return []rawRoute{
 		{"/v1/", caller.Cooperate, s.serveForwarded},
 		{"GET " + agentclient.PathAssignment, caller.Cooperate, s.serveAssignment},
-		{"POST " + agentclient.PathReport, caller.Cooperate, s.serveReport},
-		{"POST " + agentclient.PathRegister, caller.Cooperate, s.serveRegister},
+		{"POST " + agentclient.PathReport, caller.Cooperate, agentRoutes{s, c}.serveReport},
+		{"POST " + agentclient.PathRegister, caller.Cooperate, agentRoutes{s, c}.serveRegister},
 		{"GET " + agentclient.PathRolls + "/{digest}", caller.Cooperate, s.serveRoll},
 		{"GET " + pathConsole, caller.Cooperate, s.serveConsole},
 		{"GET " + pathPlace, caller.Cooperate, serveDecision(s, s.placeFor)},
 		{"GET " + pathSeat, caller.Cooperate, s.serveSeat},
-		{"GET " + pathEntrance, caller.Cooperate, serveDecision(s, s.entranceFor)},
+		{"GET " + pathEntrance, caller.Cooperate, serveDecision(s, entranceRoutes{s, c}.entranceFor)},
 		{"GET " + pathRelay, caller.Cooperate, s.serveRelay},
-		{"GET " + pathAppGrant, caller.Cooperate, serveDecision(s, s.appGrantFor)},
-		{"GET " + pathImport, caller.Cooperate, serveDecision(s, s.decideImport)},
+		{"GET " + pathAppGrant, caller.Cooperate, serveDecision(s, entranceRoutes{s, c}.appGrantFor)},
+		{"GET " + pathImport, caller.Cooperate, serveDecision(s, imageRoutes{s, c}.decideImport)},
 		{"GET " + pathMeters, caller.Cooperate, s.serveMeters},
 		{"GET " + pathWho, caller.Cooperate, s.serveWho},
 		{"GET " + pathName, caller.Cooperate, s.serveName},
-		{"POST " + agentclient.PathRenew, caller.Cooperate, s.serveRenew},
-		{"POST " + agentclient.PathLease, caller.Cooperate, s.serveLease},
+		{"POST " + agentclient.PathRenew, caller.Cooperate, agentRoutes{s, c}.serveRenew},
+		{"POST " + agentclient.PathLease, caller.Cooperate, agentRoutes{s, c}.serveLease},
 		{"POST " + agentclient.PathVouch, caller.Cooperate, s.serveVouch},
-		{"POST " + PathOperatorToken, caller.Cooperate, s.serveOperatorToken},
+		{"POST " + PathOperatorToken, caller.Cooperate, tokenRoutes{s, c}.serveOperatorToken},
 		{"POST " + pathRestart, caller.Cooperate, s.serveRestart},
 		{"POST " + pathInstalls, caller.Cooperate, s.serveInstalls},
 		{"/", caller.Public, s.noRoute},

@@ -8,7 +8,15 @@ import (
 	"vcn/internal/caller"
 )
 
-func (s *Server) registerSeries() {
+type seriesRoutes group[seriesControl]
+
+type seriesControl interface {
+	ChangeSeries(ctx context.Context, who caller.Caller, id string, ch api.Change, dryRun bool) (api.SeriesResult, error)
+	ChangeSeriesFrom(ctx context.Context, who caller.Caller, id, from string, ch api.Change, dryRun bool) (api.SeriesResult, error)
+	CancelSeries(ctx context.Context, who caller.Caller, id string) error
+}
+
+func (s seriesRoutes) registerSeries() {
 	one := api.PathSeries + "/{id}"
 	byName := []int{http.StatusNotFound, http.StatusConflict}
 	add(s, operation("listSeries", http.MethodGet, api.PathSeries, "The series there are", "A project's token sees its own project's.", 200, caller.Read), s.listSeries)
@@ -20,7 +28,7 @@ func (s *Server) registerSeries() {
 	add(s, repeats(always, operation("cancelSeries", http.MethodDelete, one, "Cancel all dates that have not begun", "", 202, caller.Release, byName...)), s.cancelSeries)
 }
 
-func (s *Server) listSeries(ctx context.Context, in *BriefIn) (*listOf[api.Series], error) {
+func (s seriesRoutes) listSeries(ctx context.Context, in *BriefIn) (*listOf[api.Series], error) {
 	v := s.cfg.State.View()
 	show := s.presenter(v).For(callerOf(ctx))
 	show.Brief = in.Brief
@@ -35,7 +43,7 @@ type seriesIn struct {
 	ID string `path:"id" maxLength:"100" doc:"id, or name"`
 }
 
-func (s *Server) getSeries(ctx context.Context, in *seriesIn) (*oneOf[api.Series], error) {
+func (s seriesRoutes) getSeries(ctx context.Context, in *seriesIn) (*oneOf[api.Series], error) {
 	x, err := ownedSeries.find(s.cfg.State.View(), callerOf(ctx), FindIn{ID: in.ID})
 	if err != nil {
 		return nil, err
@@ -52,7 +60,7 @@ type changeSeriesIn struct {
 	BodyIn
 }
 
-func (s *Server) changeSeries(ctx context.Context, in *changeSeriesIn, ch api.Change) (*oneOf[api.SeriesResult], error) {
+func (s seriesRoutes) changeSeries(ctx context.Context, in *changeSeriesIn, ch api.Change) (*oneOf[api.SeriesResult], error) {
 	x, err := ownedSeries.find(s.cfg.State.View(), callerOf(ctx), FindIn{ID: in.ID})
 	if err != nil {
 		return nil, err
@@ -62,10 +70,10 @@ func (s *Server) changeSeries(ctx context.Context, in *changeSeriesIn, ch api.Ch
 		key = "" // nothing is done that could be done twice
 	}
 	if in.From != "" {
-		res, err := s.cfg.Control.ChangeSeriesFrom(ctx, who.WithKey(key), x.ID, in.From, ch, in.DryRun)
+		res, err := s.control.ChangeSeriesFrom(ctx, who.WithKey(key), x.ID, in.From, ch, in.DryRun)
 		return answerOf(s, res, err)
 	}
-	res, err := s.cfg.Control.ChangeSeries(ctx, who.WithKey(key), x.ID, ch, in.DryRun)
+	res, err := s.control.ChangeSeries(ctx, who.WithKey(key), x.ID, ch, in.DryRun)
 	if err != nil {
 		return nil, err
 	}
@@ -78,12 +86,12 @@ func (s *Server) changeSeries(ctx context.Context, in *changeSeriesIn, ch api.Ch
 	return &oneOf[api.SeriesResult]{at(v.Index()), res}, nil
 }
 
-func (s *Server) cancelSeries(ctx context.Context, in *seriesIn) (*oneOf[api.Series], error) {
+func (s seriesRoutes) cancelSeries(ctx context.Context, in *seriesIn) (*oneOf[api.Series], error) {
 	x, err := ownedSeries.find(s.cfg.State.View(), callerOf(ctx), FindIn{ID: in.ID})
 	if err != nil {
 		return nil, err
 	}
-	if err := s.cfg.Control.CancelSeries(ctx, callerOf(ctx), x.ID); err != nil {
+	if err := s.control.CancelSeries(ctx, callerOf(ctx), x.ID); err != nil {
 		return nil, err
 	}
 	v := s.cfg.State.View()

@@ -20,6 +20,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"vcn/api"
+	"vcn/daemon/appproxy"
 	"vcn/daemon/httpapi/agentclient"
 	"vcn/daemon/httpapi/present"
 	"vcn/daemon/httpapi/sshpool"
@@ -39,83 +40,6 @@ type State interface {
 	WatchIndex(ctx context.Context, after uint64) uint64
 	WatchReservation(ctx context.Context, id string, after uint64) *fsm.View
 	WatchHost(ctx context.Context, host string, after uint64) *fsm.View
-}
-
-// Control is what only the leader does. Errors are *api.Problem where the
-// asker can do something about them.
-type Control interface {
-	Reserve(ctx context.Context, who caller.Caller, spec api.Spec) (*model.Reservation, error)
-	DryRun(ctx context.Context, who caller.Caller, spec api.Spec) (api.Plan, error)
-	Release(ctx context.Context, who caller.Caller, id string) (*model.Reservation, error)
-	ReserveWait(ctx context.Context, who caller.Caller, spec api.Spec, waitFor string) (*model.Reservation, error)
-	ReserveSeries(ctx context.Context, who caller.Caller, spec api.Spec, partial, dryRun bool) (api.SeriesResult, *model.Series, error)
-	ChangeSeries(ctx context.Context, who caller.Caller, id string, ch api.Change, dryRun bool) (api.SeriesResult, error)
-	ChangeSeriesFrom(ctx context.Context, who caller.Caller, id, from string, ch api.Change, dryRun bool) (api.SeriesResult, error)
-	CancelSeries(ctx context.Context, who caller.Caller, id string) error
-	Offers(ctx context.Context, who caller.Caller, req api.OfferRequest) (api.OfferList, error)
-	Offer(id string) (api.Offer, error)
-	HeldOffers(who caller.Caller) []api.Offer
-	ReleaseOffer(ctx context.Context, id string) error
-	TakeOffer(ctx context.Context, who caller.Caller, id, name string) (*model.Reservation, error)
-	ApprovalControl
-	Change(ctx context.Context, who caller.Caller, id string, ch api.Change, lossOf string) (*model.Reservation, error)
-	PlanChange(ctx context.Context, who caller.Caller, id string, ch api.Change, lossOf string) (api.ChangePlan, error)
-	CreateCodes(ctx context.Context, who caller.Caller, id string, req api.CodesRequest) ([]api.KeyCode, error)
-	RevokeCode(ctx context.Context, who caller.Caller, id, account string) error
-	SetKey(ctx context.Context, code string, req api.KeyRequest) (*model.Reservation, string, error)
-	Park(ctx context.Context, who caller.Caller, id string, req api.ParkRequest) (*model.Reservation, error)
-	Keep(ctx context.Context, who caller.Caller, id string) (*model.Reservation, error)
-	Waste(weeks int) api.Waste
-	Power(ctx context.Context, who caller.Caller, id string, req api.PowerRequest) (*model.Reservation, error)
-	Reinstall(ctx context.Context, who caller.Caller, id string, req api.ReinstallRequest) (*model.Reservation, error)
-	Resume(ctx context.Context, who caller.Caller, id string, slot api.Slot) (*model.Reservation, error)
-	PlanResume(ctx context.Context, id string, slot api.Slot) (api.Plan, error)
-	Explain(who caller.Caller, id string) (api.Explanation, error)
-	Calendar(who caller.Caller, from, until time.Time, project string) (api.Calendar, error)
-	Overview(who caller.Caller, q api.OverviewRequest) (api.Overview, error)
-	CalendarSlots(who caller.Caller, from, until time.Time, project string) []api.CalendarSlot
-	CreateFeed(ctx context.Context, who caller.Caller, req api.FeedRequest) (api.Feed, error)
-	CreateVolume(ctx context.Context, who caller.Caller, req api.VolumeRequest) (model.DataVolume, error)
-	ChangeVolume(ctx context.Context, who caller.Caller, id string, req api.VolumeChange) error
-	MoveVolume(ctx context.Context, who caller.Caller, id string, req api.VolumeMove) error
-	BackUpVolume(ctx context.Context, who caller.Caller, id string) error
-	CancelTransfer(ctx context.Context, who caller.Caller, id string) error
-	Stores() []api.Store
-	Backups(ctx context.Context, who caller.Caller, project string) ([]api.Backup, error)
-	MissingBackups(ctx context.Context) (volumes []string, err error)
-	RestoreVolume(ctx context.Context, who caller.Caller, id string, req api.VolumeRestore) error
-	DeletionControl
-	LinkControl
-	LoginControl
-	HostControl
-	RemovalControl
-	SnapshotControl
-	PoolControl
-	ProjectControl
-	MemberControl
-	CAControl
-	ImportControl
-	Policy() api.Policy
-	SetPolicy(ctx context.Context, who caller.Caller, p api.Policy) error
-	CreateToken(ctx context.Context, who caller.Caller, req api.TokenRequest) (api.Token, error)
-	RevokeToken(ctx context.Context, who caller.Caller, id string) error
-	WantImages(ctx context.Context, req api.ImageRequest) ([]string, error)
-	TryImages(ctx context.Context, project string, req api.ImageRequest) ([]string, error)
-	SignJoin(ctx context.Context, req api.JoinRequest, remote string) (api.JoinResponse, error)
-	RenewHost(ctx context.Context, host string, csr, old []byte) (cert []byte, err error)
-	RegisterHost(ctx context.Context, h model.Host) error
-	Lease(ctx context.Context, host string, away bool) (lasts time.Duration, version uint64, err error)
-	Report(ctx context.Context, r model.HostReport) error
-	Rolls(ctx context.Context, who caller.Caller) []api.Roll
-	Roll(ctx context.Context, who caller.Caller, ref string) (api.Roll, error)
-	AddRoll(ctx context.Context, who caller.Caller, archive []byte) (api.Roll, error)
-	CheckRoll(ctx context.Context, who caller.Caller, archive []byte) (api.Roll, error)
-	RemoveRoll(ctx context.Context, who caller.Caller, ref string) error
-	present.Source
-	// AccountKey is the private ssh key with which an account logs in between the nodes; nil if there is none.
-	AccountKey(r model.Reservation, account string) []byte
-	// Health says why what it does cannot go well on this host; nil for nothing.
-	Health() error
 }
 
 // Cluster is this host's sight of the other hosts.
@@ -151,7 +75,6 @@ type Config struct {
 	HostID, HostName, Version string
 
 	State   State
-	Control Control
 	Cluster Cluster
 	// PeerHost is the authenticated host id of who sent an internal request.
 	PeerHost func(*http.Request) (hostID string, ok bool)
@@ -235,13 +158,14 @@ type Server struct {
 	stop     context.CancelFunc
 
 	frontends *sshpool.Pool // opens channels for entrances
+	apps      appproxy.Gate
 	importers importers
 	sent      sentViews
 	encoders  chan struct{} // taken while an assignment is encoded
 }
 
 // New makes a server. It starts nothing.
-func New(cfg Config) (*Server, error) {
+func New(control Control, cfg Config) (*Server, error) {
 	installErrors()
 	if cfg.LeaderWait <= 0 {
 		cfg.LeaderWait = DefaultLeaderWait
@@ -255,22 +179,23 @@ func New(cfg Config) (*Server, error) {
 	if cfg.Registry == nil {
 		cfg.Registry = prometheus.NewRegistry()
 	}
-	s := &Server{cfg: cfg, source: cfg.Control, local: http.NewServeMux(), repeats: map[string]repeat{}, limits: newLimits(cfg.Rate), encoders: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2))}
+	s := &Server{cfg: cfg, source: control, local: http.NewServeMux(), repeats: map[string]repeat{}, limits: newLimits(cfg.Rate), encoders: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2))}
 	s.life, s.stop = context.WithCancel(context.Background())
 	s.frontends = sshpool.New(s.life, s.dialFrontend)
+	s.apps = appGate{entranceRoutes{s, control}}
 	if err := s.registerMetrics(); err != nil {
 		return nil, err
 	}
 	s.api = humago.New(s.local, apiConfig(cfg.Version))
 	s.api.UseMiddleware(s.guard, s.checkQuery)
-	s.registerOperations()
+	s.registerOperations(control)
 	describeBookedSpec(s.api.OpenAPI().Components.Schemas)
 	s.routes = operationsByPattern(s.api.OpenAPI())
 	s.local.HandleFunc("/", s.noRoute)
 	// Most hosts are never asked for these two, and making them would be most of a server's start.
 	s.openapi = sync.OnceValues(func() ([]byte, error) { return json.MarshalIndent(s.api.OpenAPI(), "", " ") })
 	s.docs = sync.OnceValues(func() ([]byte, error) { return renderDocs(s.api.OpenAPI()) })
-	s.public, s.internal = s.listener(caller.Anybody, s.publicRoutes()), s.listener(caller.Host, s.internalRoutes())
+	s.public, s.internal = s.listener(caller.Anybody, s.publicRoutes(control)), s.listener(caller.Host, s.internalRoutes(control))
 	return s, nil
 }
 

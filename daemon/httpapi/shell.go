@@ -28,7 +28,7 @@ type shellIn struct {
 	Rows    int `query:"rows" minimum:"1" maximum:"1000" default:"24"`
 }
 
-func (s *Server) registerShell() {
+func (s entranceRoutes) registerShell() {
 	op := accountOperation("openShell", http.MethodGet, "/shell", "An account's own shell on the frontend",
 		"A websocket (RFC 6455). Binary messages are what the shell writes, and what is typed, each of at most 64 KiB. The terminal is an "+shellTerm+". "+
 			"A text message to the host is a WindowSize in JSON. The last frame says why the shell has ended. "+
@@ -39,7 +39,7 @@ func (s *Server) registerShell() {
 	s.api.OpenAPI().Components.Schemas.Schema(reflect.TypeFor[api.WindowSize](), true, "") // for its description
 }
 
-func (s *Server) serveShell(w http.ResponseWriter, r *http.Request, at entrance, in *shellIn) error {
+func (s entranceRoutes) serveShell(w http.ResponseWriter, r *http.Request, at entrance, in *shellIn) error {
 	if !upgrades(r) {
 		if err := s.frontends.Reach(r.Context(), at.Login); err != nil {
 			return err

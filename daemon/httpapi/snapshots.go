@@ -12,6 +12,12 @@ import (
 	"vcn/internal/caller"
 )
 
+type snapshotRoutes group[snapshotControl]
+
+type snapshotControl interface {
+	SetSnapshotKey(ctx context.Context, who caller.Caller, k api.SnapshotKey) error
+}
+
 // Snapshots is what this host can do about copies of the control state.
 type Snapshots struct {
 	// Make writes one of the state as it is at this host.
@@ -20,11 +26,6 @@ type Snapshots struct {
 	List func(ctx context.Context) ([]api.SnapshotCopy, error)
 	// Wake has the hosts' copies brought up to date, if this host leads.
 	Wake func()
-}
-
-// SnapshotControl sets the key that snapshots are sealed to.
-type SnapshotControl interface {
-	SetSnapshotKey(ctx context.Context, who caller.Caller, k api.SnapshotKey) error
 }
 
 const snapshotType = "application/octet-stream"
@@ -36,7 +37,7 @@ type fileOut struct {
 	Body  []byte
 }
 
-func (s *Server) registerSnapshots() {
+func (s snapshotRoutes) registerSnapshots() {
 	file := operation("getSnapshot", http.MethodGet, api.PathSnapshot, "The whole control state, as a file",
 		"It holds all secrets, the key of the certificate authority among them; they are encrypted once a key is set. vcnctl snapshot save writes it, and vcnd restore reads it.", 200, caller.SaveSnapshot)
 	file.Responses["200"].Content = map[string]*huma.MediaType{snapshotType: {Schema: &huma.Schema{Type: huma.TypeString, Format: "binary"}}}
@@ -56,8 +57,8 @@ func (s *Server) registerSnapshots() {
 		200, caller.SaveSnapshot)), s.setSnapshotKey)
 }
 
-func (s *Server) setSnapshotKey(ctx context.Context, _ *BodyIn, k api.SnapshotKey) (*oneOf[api.SnapshotKey], error) {
-	if err := s.cfg.Control.SetSnapshotKey(ctx, callerOf(ctx), k); err != nil {
+func (s snapshotRoutes) setSnapshotKey(ctx context.Context, _ *BodyIn, k api.SnapshotKey) (*oneOf[api.SnapshotKey], error) {
+	if err := s.control.SetSnapshotKey(ctx, callerOf(ctx), k); err != nil {
 		return nil, err
 	}
 	s.cfg.Snapshots.Wake()

@@ -13,35 +13,35 @@ import (
 	"vcn/internal/caller"
 )
 
-func (s *Server) registerStorage() {
+func (s volumeRoutes) registerStorage() {
 	one := api.PathVolumes + "/{id}"
 	refusals := []int{http.StatusNotFound, http.StatusConflict}
 	add(s, operation("listStores", http.MethodGet, api.PathStores, "The places for disks, with their classes", "", 200, caller.ReadSite),
 		func(context.Context, *struct{}) (*listOf[api.Store], error) {
-			return listAt(s.cfg.State.View().Index(), s.cfg.Control.Stores()), nil
+			return listAt(s.cfg.State.View().Index(), s.control.Stores()), nil
 		})
 	add(s, operation("listBackups", http.MethodGet, api.PathBackups, "The backups in the site's repository, the oldest first",
 		"A backup outlives its data volume. Operators also see those of other installations.", 200, caller.Read, http.StatusConflict), s.listBackups)
 	addRequest(s, repeats(always, operation("moveVolume", http.MethodPost, one+"/move", "Move a data volume to another store",
 		"A cluster that has it goes on. The volume's transfer says how far it is. Repeating it changes nothing.", 202, caller.ManageHosts, refusals...)),
-		onVolume(s, s.cfg.Control.MoveVolume))
+		onVolume(s, s.control.MoveVolume))
 	add(s, repeats(always, operation("backUpVolume", http.MethodPost, one+"/backup", "Back up a data volume",
 		"A cluster that has it goes on. The volume's transfer says how far it is, and saved when it is done. Nothing begins while a backup is under way.",
 		202, caller.ChangeVolume, refusals...)),
 		func(ctx context.Context, in *FindIn) (*oneOf[api.Volume], error) {
-			return s.toVolume(ctx, *in, s.cfg.Control.BackUpVolume)
+			return s.toVolume(ctx, *in, s.control.BackUpVolume)
 		})
 	addRequest(s, repeats(withKey, operation("restoreVolume", http.MethodPost, one+"/restore", "Give a data volume the content of a backup or a snapshot",
 		"It must be lost, or not in use. Its transfer says how far it is. Then it has a new id, and its old content is a deleted volume.", 202, caller.ChangeVolume, refusals...)),
 		func(ctx context.Context, in *findKeyedIn, req api.VolumeRestore) (*oneOf[api.Volume], error) {
 			return s.toVolume(ctx, in.FindIn, func(ctx context.Context, who caller.Caller, id string) error {
-				return s.cfg.Control.RestoreVolume(ctx, who.WithKey(in.Key), id, req)
+				return s.control.RestoreVolume(ctx, who.WithKey(in.Key), id, req)
 			})
 		})
 	add(s, repeats(always, operation("cancelTransfer", http.MethodDelete, one+"/transfer", "Give up the move, snapshot, backup or restore of a data volume",
 		"The original stays as it is. Only operators can give up a move.", 200, caller.ChangeVolume, refusals...)),
 		func(ctx context.Context, in *FindIn) (*oneOf[api.Volume], error) {
-			return s.toVolume(ctx, *in, s.cfg.Control.CancelTransfer)
+			return s.toVolume(ctx, *in, s.control.CancelTransfer)
 		})
 }
 
@@ -71,7 +71,7 @@ func findVolume(v *fsm.View, who caller.Caller, in FindIn) (model.DataVolume, er
 }
 
 // toVolume does something to a data volume, and answers with it.
-func (s *Server) toVolume(ctx context.Context, in FindIn, do func(ctx context.Context, who caller.Caller, id string) error) (*oneOf[api.Volume], error) {
+func (s volumeRoutes) toVolume(ctx context.Context, in FindIn, do func(ctx context.Context, who caller.Caller, id string) error) (*oneOf[api.Volume], error) {
 	who := callerOf(ctx)
 	d, err := findVolume(s.cfg.State.View(), who, in)
 	if err == nil {
@@ -85,12 +85,12 @@ type listBackupsIn struct {
 	Volume  string `query:"volume" maxLength:"100" doc:"only those of the data volumes with this name or id"`
 }
 
-func (s *Server) listBackups(ctx context.Context, in *listBackupsIn) (*listOf[api.Backup], error) {
+func (s volumeRoutes) listBackups(ctx context.Context, in *listBackupsIn) (*listOf[api.Backup], error) {
 	who := callerOf(ctx)
 	if err := checkListed(who, in.Project); err != nil {
 		return nil, err
 	}
-	all, err := s.cfg.Control.Backups(ctx, who, cmp.Or(in.Project, who.Project))
+	all, err := s.control.Backups(ctx, who, cmp.Or(in.Project, who.Project))
 	if err != nil {
 		return nil, err
 	}

@@ -18,7 +18,7 @@ import (
 func TestWarningsAreShown(t *testing.T) {
 	w := newWorld(t, controltest.Options{}, 1)
 	id := controltest.HostID(0)
-	s, err := httpapi.New(httpapi.Config{HostID: id, State: w.rig.FSM, Control: w.rig.Control, Cluster: warner{w.hosts[id]},
+	s, err := httpapi.New(w.rig.Control, httpapi.Config{HostID: id, State: w.rig.FSM, Cluster: warner{w.hosts[id]},
 		Registry: prometheus.NewRegistry(), Warnings: func() []string { return []string{"one", "two"} }})
 	if err != nil {
 		t.Fatal(err)

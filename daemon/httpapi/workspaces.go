@@ -22,7 +22,7 @@ const (
 	keyChangeEvery   = time.Minute
 )
 
-func (s *Server) registerWorkspaces() {
+func (s linkRoutes) registerWorkspaces() {
 	one := api.PathWorkspaces + "/{id}"
 	add(s, operation("listWorkspaces", http.MethodGet, api.PathWorkspaces, "The caller's own workspaces",
 		"A workspace is one account in one course. A personal link has one. A person has those of their member accounts, and those whose person has their verified mail address.",
@@ -91,7 +91,7 @@ func ownWorkspaces(v *fsm.View, who caller.Caller) (ids []string) {
 	return slices.Compact(ids)
 }
 
-func (s *Server) listWorkspaces(ctx context.Context, _ *nothing) (*listOf[api.Workspace], error) {
+func (s linkRoutes) listWorkspaces(ctx context.Context, _ *nothing) (*listOf[api.Workspace], error) {
 	v, who := s.cfg.State.View(), callerOf(ctx)
 	var ids []string
 	if who.Link {
@@ -117,7 +117,7 @@ type WorkspaceIn struct {
 	ID string `path:"id" maxLength:"100" doc:"the id of the course, an underscore, and the account"`
 }
 
-func (s *Server) getWorkspace(ctx context.Context, in *WorkspaceIn) (*oneOf[api.Workspace], error) {
+func (s linkRoutes) getWorkspace(ctx context.Context, in *WorkspaceIn) (*oneOf[api.Workspace], error) {
 	v := s.cfg.State.View()
 	w, err := findWorkspace(v, callerOf(ctx), in.ID)
 	if err != nil {
@@ -127,10 +127,10 @@ func (s *Server) getWorkspace(ctx context.Context, in *WorkspaceIn) (*oneOf[api.
 	return &oneOf[api.Workspace]{at(v.Index()), present.Workspace(v, s.source, w.user, w.dates, s.cfg.Zone)}, nil
 }
 
-func (s *Server) noteLinkUsed(ctx context.Context, who caller.Caller) {
+func (s linkRoutes) noteLinkUsed(ctx context.Context, who caller.Caller) {
 	if who.Link && s.cfg.Cluster.IsLeader() {
 		course, account := api.SplitWorkspaceID(who.Token)
-		s.cfg.Control.NoteLinkUsed(ctx, course, account)
+		s.control.NoteLinkUsed(ctx, course, account)
 	}
 }
 
@@ -139,7 +139,7 @@ type workspaceKeysIn struct {
 	BodyIn
 }
 
-func (s *Server) setWorkspaceKeys(ctx context.Context, in *workspaceKeysIn) (*oneOf[api.Workspace], error) {
+func (s linkRoutes) setWorkspaceKeys(ctx context.Context, in *workspaceKeysIn) (*oneOf[api.Workspace], error) {
 	who := callerOf(ctx)
 	w, err := findWorkspace(s.cfg.State.View(), who, in.ID)
 	if err != nil {
@@ -152,7 +152,7 @@ func (s *Server) setWorkspaceKeys(ctx context.Context, in *workspaceKeysIn) (*on
 	if !s.limits.keyChanges.Take(in.ID, time.Now()) {
 		return nil, newProblem(http.StatusConflict, api.CodeConflict, "the keys of this account were changed too often", "try again in a minute")
 	}
-	if err := s.cfg.Control.SetAccountKeys(ctx, who, w.dates[0].Course(), fsm.HolderOf(w.user), keys); err != nil {
+	if err := s.control.SetAccountKeys(ctx, who, w.dates[0].Course(), fsm.HolderOf(w.user), keys); err != nil {
 		return nil, err
 	}
 	return s.getWorkspace(ctx, &in.WorkspaceIn)

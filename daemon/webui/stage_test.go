@@ -44,9 +44,9 @@ func newStage(t testing.TB, o controltest.Options) *stage {
 	s := &stage{Rig: controltest.New(t, o), t: t}
 	s.frontends = frontendtest.New(t, s.FSM.View)
 	log := slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelWarn}))
-	answers, err := httpapi.New(httpapi.Config{
+	answers, err := httpapi.New(s.Control, httpapi.Config{
 		Audit: s.Trail(), Images: diskstore.Store{Images: fake.New(fake.Config{}).Images()},
-		HostID: controltest.HostID(0), HostName: "h0", Version: "test", State: s.FSM, Control: s.Control, Cluster: onlyHost{s.Gossip}, Log: log,
+		HostID: controltest.HostID(0), HostName: "h0", Version: "test", State: s.FSM, Cluster: onlyHost{s.Gossip}, Log: log,
 		PeerHost: func(*http.Request) (string, bool) { return "", false }, Console: fakeConsole, Terminal: fakeTerminal, Frontend: s.frontends.Dial,
 		LoadHistory: func(string) api.LoadHistory { return s.load },
 		Packages: func(_ context.Context, _, words string, _ int) (found []api.Package, _ error) {

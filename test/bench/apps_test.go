@@ -137,7 +137,7 @@ func newAppSite(b *testing.B, people int) *appSite {
 	s.tunnels = sshpool.New(b.Context(), func(ctx context.Context, l sshpool.Login) (net.Conn, error) {
 		return frontends.Dial(ctx, l.Reservation)
 	})
-	answers, err := httpapi.New(httpapi.Config{HostID: controltest.HostID(0), State: s.rig.FSM, Control: s.rig.Control, Cluster: soleHost{}, Frontend: frontends.Dial})
+	answers, err := httpapi.New(s.rig.Control, httpapi.Config{HostID: controltest.HostID(0), State: s.rig.FSM, Cluster: soleHost{}, Frontend: frontends.Dial})
 	if err != nil {
 		b.Fatal(err)
 	}

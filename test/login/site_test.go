@@ -82,7 +82,7 @@ func newSite(t *testing.T, withProvider bool) *site {
 			login.ProviderName, login.Provider = "Example University", provider.New(provider.Config{Issuer: s.issuer, ClientID: "vcn", ClientSecret: "secret",
 				GroupsClaim: "teams", OperatorGroups: []string{"staff"}, Log: log})
 		}
-		answers, err := httpapi.New(httpapi.Config{HostID: controltest.HostID(0), HostName: "h0", State: s.FSM, Control: s.Control, Cluster: leading{}, Login: login,
+		answers, err := httpapi.New(s.Control, httpapi.Config{HostID: controltest.HostID(0), HostName: "h0", State: s.FSM, Cluster: leading{}, Login: login,
 			Log: log, PeerHost: func(*http.Request) (string, bool) { return "", false }})
 		s.check(err)
 		hosts[i], err = webui.New(webui.Config{API: answers.Public(), Name: "h0", Version: "test", Log: log})

@@ -102,7 +102,7 @@ type formHost struct {
 func serveHost(t *testing.T) (formHost, string) {
 	t.Helper()
 	rig := controltest.New(t, controltest.Options{Hosts: 6})
-	api, err := httpapi.New(httpapi.Config{HostID: controltest.HostID(0), HostName: "h0", State: rig.FSM, Control: rig.Control, Cluster: alone{},
+	api, err := httpapi.New(rig.Control, httpapi.Config{HostID: controltest.HostID(0), HostName: "h0", State: rig.FSM, Cluster: alone{},
 		Log: slog.New(slog.DiscardHandler), PeerHost: func(*http.Request) (string, bool) { return "", false }})
 	if err != nil {
 		t.Fatal(err)

@@ -170,7 +170,7 @@ func (s *Server) aimOf(who caller.Caller, route string, ref FindIn, body []byte)
 	return fmt.Sprintf("%.100s", project), fmt.Sprintf("%.100s", api.Hide(object))
 }
 
-// watchedAnswer calls succeeds before the first byte of a success is sent, and keeps the body of a refusal.
+// watchedAnswer calls succeeds before the first byte of a success is sent, and keeps the status and the body of a refusal.
 type watchedAnswer struct {
 	http.ResponseWriter
 	succeeds func()

@@ -28,7 +28,7 @@ func (s deletionRoutes) registerDeletion() {
 	deleted, unknown := api.PathDeletedVolumes+"/{id}", api.PathUnknownVolumes+"/{host}/{id}"
 	refusals := []int{http.StatusNotFound, http.StatusConflict}
 	add(s, operation("listDeletedVolumes", http.MethodGet, api.PathDeletedVolumes, "The data volumes and homes that can be taken back",
-		"The oldest deletion comes first. Each stays until it expires, or until its store needs the room.", 200, caller.Read), s.listDeleted)
+		"The oldest deletion comes first. Each stays until it expires, or until its store needs the room.", 200, caller.Read), s.listVolumes(ownedDeleted))
 	add(s, operation("getDeletedVolume", http.MethodGet, deleted, "One deleted volume, by id or name",
 		"A name means the one that was deleted last, but a blank one only if there is no other.", 200, caller.Read, refusals...),
 		func(ctx context.Context, in *FindIn) (*oneOf[api.Volume], error) {
@@ -81,10 +81,6 @@ func meantByName(v *fsm.View, d *model.DataVolume) bool {
 		}
 	}
 	return meant.ID == d.ID
-}
-
-func (s deletionRoutes) listDeleted(ctx context.Context, in *listVolumesIn) (*listOf[api.Volume], error) {
-	return s.listVolumesOf(ctx, ownedDeleted, in.Project)
 }
 
 // toDeleted does something to a deleted volume, and answers with it. It takes only an id, because a repeated request

@@ -193,19 +193,6 @@ func repeats(when repeat, op huma.Operation) huma.Operation {
 	return op
 }
 
-// noteRepeat keeps what an operation states, for the requests that this host forwards. It
-// panics if an operation that changes something states nothing.
-func (s *Server) noteRepeat(op *huma.Operation) {
-	if op.Method == http.MethodGet {
-		return
-	}
-	when, ok := op.Metadata[metaRepeat].(repeat)
-	if !ok {
-		panic("operation " + op.OperationID + " does not state when it may be repeated: wrap it in repeats")
-	}
-	s.repeats[op.Method+" "+op.Path] = when
-}
-
 // repeatOf returns when a request may be sent again. A request for a route that this host
 // does not know may be sent again only if it reads.
 func (s *Server) repeatOf(r *http.Request) repeat {
@@ -213,7 +200,11 @@ func (s *Server) repeatOf(r *http.Request) repeat {
 		return always
 	}
 	_, pattern := s.local.Handler(r)
-	return s.repeats[pattern]
+	if op := s.routes[pattern]; op != nil {
+		when, _ := op.Metadata[metaRepeat].(repeat)
+		return when
+	}
+	return never
 }
 
 // repeatable reports whether r may be sent again as it is.

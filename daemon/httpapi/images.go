@@ -118,6 +118,5 @@ func (s imageRoutes) searchPackages(ctx context.Context, in *packagesIn) (*listO
 }
 
 func noPackages(why string) error {
-	return &api.Problem{Status: http.StatusServiceUnavailable, Code: api.CodeInternal, Title: http.StatusText(http.StatusServiceUnavailable),
-		Detail: "this host cannot look for packages: " + why, Next: "ask another host"}
+	return newProblem(http.StatusServiceUnavailable, api.CodeInternal, "this host cannot look for packages: "+why, "ask another host")
 }

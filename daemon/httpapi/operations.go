@@ -139,13 +139,15 @@ func jsonAnswer(g anyGroup, description string, types ...reflect.Type) *huma.Res
 }
 
 // add registers an operation whose handler may return any error. An answer beside an error is dropped.
-// It panics if no token may do the operation's action.
+// It panics if no token may do the operation's action, or if a change lacks repeats.
 func add[I, O any](g anyGroup, op huma.Operation, h func(context.Context, *I) (*O, error)) {
 	if kindsFor(actionOf(&op)) == "" {
 		panic("operation " + op.OperationID + " names no action that a token may do: see internal/caller/rights.go")
 	}
+	if op.Method != http.MethodGet && op.Metadata[metaRepeat] == nil {
+		panic("operation " + op.OperationID + " does not state when it may be repeated: wrap it in repeats")
+	}
 	s := g.server()
-	s.noteRepeat(&op)
 	huma.Register(s.api, op, func(ctx context.Context, in *I) (*O, error) {
 		if p := admissionOf(ctx).refusal; p != nil {
 			return nil, s.failure(op.OperationID, p)

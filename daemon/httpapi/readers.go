@@ -3,7 +3,6 @@ package httpapi
 import (
 	"context"
 	"errors"
-	"net/http"
 	"sync"
 	"time"
 
@@ -36,11 +35,7 @@ type reader struct {
 // readerOf returns who sends a request for metrics, on any host.
 func (s *Server) readerOf(ctx context.Context, header string) (bearer, error) {
 	if _, here := s.cfg.State.View().Meta(); here {
-		who, p := authenticate(s.cfg.State.View(), header, time.Now())
-		if p != nil {
-			return bearer{}, p
-		}
-		return who, nil
+		return s.bearerFor(ctx, accessRequest{auth: header})
 	}
 	key := string(api.HashToken(header))
 	s.readers.mu.Lock()
@@ -85,16 +80,11 @@ func (s *Server) askWho(ctx context.Context, header string) (who bearer, err err
 	return who, err
 }
 
-// serveWho answers a host that knows no tokens itself.
-func (s *Server) serveWho(w http.ResponseWriter, r *http.Request) {
-	if !s.cfg.Cluster.IsLeader() {
-		writeProblem(w, noLeader("this host does not lead"))
-		return
-	}
-	who, p := authenticate(s.cfg.State.View(), r.Header.Get("Authorization"), time.Now())
+// bearerFor returns whose a token is, by this host's state.
+func (s *Server) bearerFor(_ context.Context, q accessRequest) (bearer, error) {
+	who, p := authenticate(s.cfg.State.View(), q.auth, time.Now())
 	if p != nil {
-		writeProblem(w, p)
-		return
+		return bearer{}, p
 	}
-	s.reply(w, r, who, nil)
+	return who, nil
 }

@@ -38,24 +38,12 @@ func (s rollRoutes) registerRolls() {
 	post.RequestBody = &huma.RequestBody{Required: true, Description: "a tar, compressed with gzip, of at most 1 MiB",
 		Content: map[string]*huma.MediaType{"application/gzip": {Schema: &huma.Schema{Type: huma.TypeString, Format: "binary"}}}}
 	post.SkipValidateBody = true
-	add(s, post, func(ctx context.Context, in *BodyIn) (*oneOf[api.Roll], error) {
-		if err := checkOwner(callerOf(ctx), ""); err != nil {
-			return nil, err
-		}
-		r, err := s.control.AddRoll(ctx, callerOf(ctx), in.RawBody)
-		return answerOf(s, r, err)
-	})
+	add(s, post, s.onArchive(s.control.AddRoll))
 	check := repeats(always, operation("checkRoll", http.MethodPost, api.PathRollChecks, "Check the packages of a roll",
 		"The body is that of addRoll, and nothing is added. 422: a package cannot be installed on a system that the roll claims. The notes say what could not be checked.",
 		200, caller.ManageRolls, http.StatusConflict, http.StatusRequestEntityTooLarge))
 	check.RequestBody, check.SkipValidateBody = post.RequestBody, true
-	add(s, check, func(ctx context.Context, in *BodyIn) (*oneOf[api.Roll], error) {
-		if err := checkOwner(callerOf(ctx), ""); err != nil {
-			return nil, err
-		}
-		r, err := s.control.CheckRoll(ctx, callerOf(ctx), in.RawBody)
-		return answerOf(s, r, err)
-	})
+	add(s, check, s.onArchive(s.control.CheckRoll))
 	add(s, repeats(always, operation("removeRoll", http.MethodDelete, api.PathRolls+"/{name}", "Remove an added roll",
 		"409: a reservation that is not over has it, or another added roll requires it. Repeating it changes nothing.", 204, caller.ManageRolls, http.StatusNotFound, http.StatusConflict)),
 		func(ctx context.Context, in *rollIn) (*struct{}, error) {
@@ -68,4 +56,15 @@ func (s rollRoutes) registerRolls() {
 
 type rollIn struct {
 	Name string `path:"name" maxLength:"100" doc:"name, of which the highest version is meant, or name@version"`
+}
+
+// onArchive returns the handler of a request whose body is a roll.
+func (s rollRoutes) onArchive(do func(context.Context, caller.Caller, []byte) (api.Roll, error)) func(context.Context, *BodyIn) (*oneOf[api.Roll], error) {
+	return func(ctx context.Context, in *BodyIn) (*oneOf[api.Roll], error) {
+		if err := checkOwner(callerOf(ctx), ""); err != nil {
+			return nil, err
+		}
+		r, err := do(ctx, callerOf(ctx), in.RawBody)
+		return answerOf(s, r, err)
+	}
 }

@@ -131,7 +131,7 @@ func (s *Server) internalRoutes(c Control) []rawRoute {
 		{"GET " + pathAppGrant, caller.Cooperate, serveDecision(s, entranceRoutes{s, c}.appGrantFor)},
 		{"GET " + pathImport, caller.Cooperate, serveDecision(s, imageRoutes{s, c}.decideImport)},
 		{"GET " + pathMeters, caller.Cooperate, s.serveMeters},
-		{"GET " + pathWho, caller.Cooperate, s.serveWho},
+		{"GET " + pathWho, caller.Cooperate, serveDecision(s, s.bearerFor)},
 		{"GET " + pathName, caller.Cooperate, s.serveName},
 		{"POST " + agentclient.PathRenew, caller.Cooperate, agentRoutes{s, c}.serveRenew},
 		{"POST " + agentclient.PathLease, caller.Cooperate, agentRoutes{s, c}.serveLease},

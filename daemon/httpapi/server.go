@@ -147,8 +147,7 @@ type Server struct {
 	internal http.Handler
 	docs     func() ([]byte, error)
 	openapi  func() ([]byte, error)
-	policy   claims.Set        // claimed by who reads the policy to change it
-	repeats  map[string]repeat // when requests may be sent again, by pattern of local
+	policy   claims.Set // claimed by who reads the policy to change it
 	requests *prometheus.CounterVec
 	seconds  *prometheus.HistogramVec
 	readers  readers // of metrics
@@ -179,7 +178,7 @@ func New(control Control, cfg Config) (*Server, error) {
 	if cfg.Registry == nil {
 		cfg.Registry = prometheus.NewRegistry()
 	}
-	s := &Server{cfg: cfg, source: control, local: http.NewServeMux(), repeats: map[string]repeat{}, limits: newLimits(cfg.Rate), encoders: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2))}
+	s := &Server{cfg: cfg, source: control, local: http.NewServeMux(), limits: newLimits(cfg.Rate), encoders: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2))}
 	s.life, s.stop = context.WithCancel(context.Background())
 	s.frontends = sshpool.New(s.life, s.dialFrontend)
 	s.apps = appGate{entranceRoutes{s, control}}
@@ -227,7 +226,7 @@ func (s *Server) serveLocal(w http.ResponseWriter, r *http.Request, body []byte)
 func (s *Server) bounded(next http.Handler) http.Handler {
 	requests, polls, terminals := make(chan struct{}, queuedRequestsMax), make(chan struct{}, assignmentPollsMax), make(chan struct{}, terminalsMax)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		rec := &recorder{ResponseWriter: w}
+		rec := &watchedAnswer{ResponseWriter: w, succeeds: func() {}}
 		begin := time.Now()
 		defer func() {
 			if v := recover(); v != nil {
@@ -260,29 +259,6 @@ func (s *Server) bounded(next http.Handler) http.Handler {
 		next.ServeHTTP(rec, r)
 	})
 }
-
-// recorder remembers the status of an answer.
-type recorder struct {
-	http.ResponseWriter
-	status int
-}
-
-func (r *recorder) WriteHeader(status int) {
-	if r.status == 0 {
-		r.status = status
-	}
-	r.ResponseWriter.WriteHeader(status)
-}
-
-func (r *recorder) Write(b []byte) (int, error) {
-	if r.status == 0 {
-		r.status = http.StatusOK
-	}
-	return r.ResponseWriter.Write(b)
-}
-
-// Unwrap lets http.ResponseController reach the connection.
-func (r *recorder) Unwrap() http.ResponseWriter { return r.ResponseWriter }
 
 // methods are those that routes take.
 var methods = []string{http.MethodGet, http.MethodPost, http.MethodPut, http.MethodPatch, http.MethodDelete}

@@ -27,7 +27,7 @@ func (s volumeRoutes) registerVolumes() {
 	one := api.PathVolumes + "/{id}"
 	byName := []int{http.StatusNotFound, http.StatusConflict} // none of that name, or several
 	add(s, operation("listVolumes", http.MethodGet, api.PathVolumes, "The data volumes there are",
-		"A project's token sees its own project's.", 200, caller.Read), s.listVolumes)
+		"A project's token sees its own project's.", 200, caller.Read), s.listVolumes(ownedVolumes))
 	addRequest(s, repeats(withKey, operation("createVolume", http.MethodPost, api.PathVolumes, "Make a data volume",
 		"It outlives the clusters that use it. A specification names it in volumes. It is blank, a copy of the one in from, or a backup that is restored. "+
 			"With an Idempotency-Key, repeating the same request answers with the same volume.", 201, caller.CreateVolume)), s.createVolume)
@@ -40,22 +40,20 @@ type listVolumesIn struct {
 	Project string `query:"project" maxLength:"100" doc:"only this project's"`
 }
 
-func (s volumeRoutes) listVolumes(ctx context.Context, in *listVolumesIn) (*listOf[api.Volume], error) {
-	return s.listVolumesOf(ctx, ownedVolumes, in.Project)
-}
-
-func (s *Server) listVolumesOf(ctx context.Context, kind owned[model.DataVolume], project string) (*listOf[api.Volume], error) {
-	who := callerOf(ctx)
-	if err := checkListed(who, project); err != nil {
-		return nil, err
+func (s *Server) listVolumes(kind owned[model.DataVolume]) func(context.Context, *listVolumesIn) (*listOf[api.Volume], error) {
+	return func(ctx context.Context, in *listVolumesIn) (*listOf[api.Volume], error) {
+		who := callerOf(ctx)
+		if err := checkListed(who, in.Project); err != nil {
+			return nil, err
+		}
+		v := s.cfg.State.View()
+		show := s.presenter(v)
+		var out []api.Volume
+		for d := range kind.list(v, who, cmp.Or(in.Project, who.Project)) {
+			out = append(out, show.Volume(*d))
+		}
+		return listAt(v.Index(), out), nil
 	}
-	v := s.cfg.State.View()
-	show := s.presenter(v)
-	var out []api.Volume
-	for d := range kind.list(v, who, cmp.Or(project, who.Project)) {
-		out = append(out, show.Volume(*d))
-	}
-	return listAt(v.Index(), out), nil
 }
 
 type createVolumeIn struct {

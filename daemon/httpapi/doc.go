@@ -1,6 +1,13 @@
 // Package httpapi is the HTTP server of a host: the public API /v1 with its OpenAPI
 // document and documentation, health and metrics, and the internal routes that agents
-// and other hosts use. The file server.go declares what it needs of control and cluster.
+// and other hosts use. A file's prefix is its subject:
+//
+//	server_       routes and their groups, forwarding     auth_     tokens, logins, rights
+//	reservation_  booking, offers, changes, series        calendar  free room, feeds, policy
+//	node_         power, consoles, usage                  host_     agents, drains, installs
+//	account_      shells, files, applications, links      disk_     data volumes, backups
+//	project_      members, approvals, ledger              image_    images, rolls, packages
+//	site_         doctor, events, audit, CA, snapshots    network_  pools, DNS names
 //
 //	public TLS listener                         internal mTLS listener
 //	  │                                           │
@@ -10,12 +17,12 @@
 //	       ├─ this host leads ─────────┐               ├─ this host leads ──┐
 //	       ├─ a leader is known ── forward, one hop ──▶│                    │
 //	       ├─ none: held ≤ 5 s         │               └─ else: 503, not    ▼
-//	       └─ still none: GET at a peer├──▶ guard ──▶ operation ──▶ Control │ View ──▶ api types
+//	       └─ still none: GET at a peer├──▶ guard ──▶ operation ──▶ Control │ View ──▶ present
 //	          from own state, X-Vcn-Stale   (token and action, checked by who answers)
 //	          else 503 no_leader
 //
 // Shells and files of accounts are not forwarded: the leader only decides, and the host that was asked
-// goes into the frontend by ssh (entrance.go, docs/design/way-in.md).
+// goes into the frontend by ssh (account_entrance.go, docs/design/way-in.md).
 //
 // What clients may rely on:
 //

@@ -11,7 +11,7 @@ import (
 // A caller's project is a default, and gives no right: a person may have several projects, or none.
 // Rights are asked of Caller.May, and only the guard hands them out.
 func TestRightsAreNotReadFromACallersFields(t *testing.T) {
-	const guard = "daemon/httpapi/auth.go"
+	const guard = "daemon/httpapi/auth_guard.go"
 	for _, f := range parseTree(t) {
 		if f.test || !within(f.room, "daemon") {
 			continue

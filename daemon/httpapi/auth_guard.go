@@ -53,7 +53,7 @@ func kindsFor(action caller.Action) string {
 }
 
 // admit returns the caller of a request for an action, or refuses a token that may do the action in no
-// project. Which projects the caller reaches is decided where objects are looked up (find.go).
+// project. Which projects the caller reaches is decided where objects are looked up (auth_find.go).
 func admit(b bearer, action caller.Action) (caller.Caller, *api.Problem) {
 	who := caller.Caller{Action: action, Project: b.Project, Token: b.TokenID, Person: b.Person, Name: b.name(), Grants: tokenGrants(b), Suspended: b.Suspended,
 		Link: b.Kind == api.TokenLink}

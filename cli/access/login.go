@@ -19,7 +19,6 @@ import (
 	"vcn/api"
 	"vcn/api/client"
 	"vcn/cli/app"
-	"vcn/internal/pause"
 )
 
 // confirmWaitMax is how long vcnctl login waits for a person to confirm its code.
@@ -209,7 +208,11 @@ func awaitConfirmation(ctx context.Context, a *app.App, s app.SavedContext) (str
 	machine, _ := os.Hostname() // it is only shown
 	req := api.DeviceRequest{Secret: hex.EncodeToString(secret[:]),
 		Client: app.OneLine(fmt.Sprintf("vcnctl of %.60s on %.100s", cmp.Or(a.Getenv("USER"), a.Getenv("USERNAME"), "somebody"), machine))}
-	for told, ends := false, a.Now().Add(confirmWaitMax); a.Now().Before(ends); {
+	note, ends := a.NoteChanges(), a.Now().Add(confirmWaitMax)
+	for range app.Poll(ctx, a.PollEvery) {
+		if !a.Now().Before(ends) {
+			return "", &api.Problem{Status: http.StatusConflict, Code: api.CodeExpired, Detail: "nobody has confirmed the code within " + app.Span(confirmWaitMax), Next: "Run vcnctl login again"}
+		}
 		answer, err := c.PollDevice(ctx, req)
 		switch p, _ := errors.AsType[*api.Problem](err); {
 		case p != nil && p.Status == http.StatusTooManyRequests: // a whole class behind one address
@@ -217,16 +220,12 @@ func awaitConfirmation(ctx context.Context, a *app.App, s app.SavedContext) (str
 			return "", err
 		case answer.Token != nil:
 			return answer.Token.Secret, nil
-		case !told:
-			told = true
+		default:
 			code := api.DeviceCode(req.Secret)
-			a.Note("confirm the code %s in a browser:\n  %s%s?code=%s", code, strings.TrimSuffix(c.Current(), ":443"), api.PageDevice, code)
-		}
-		if !pause.For(ctx, a.PollEvery) {
-			return "", ctx.Err()
+			note("confirm the code %s in a browser:\n  %s%s?code=%s", code, strings.TrimSuffix(c.Current(), ":443"), api.PageDevice, code)
 		}
 	}
-	return "", &api.Problem{Status: http.StatusConflict, Code: api.CodeExpired, Detail: "nobody has confirmed the code within " + app.Span(confirmWaitMax), Next: "Run vcnctl login again"}
+	return "", ctx.Err()
 }
 
 // saveLogin writes a context, makes it the current one, and returns its name. A new one is named after the site.

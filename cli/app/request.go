@@ -151,9 +151,6 @@ func (a *App) AccountIn(ctx context.Context, r api.Reservation) string {
 	return r.Spec.AccountOf(a.LoggedIn(ctx).ID)
 }
 
-// PollWait is how long the server is asked to hold an answer.
-const PollWait = 30 * time.Second
-
 // IsOver: it cannot be used any more.
 func IsOver(s api.State) bool {
 	switch s {

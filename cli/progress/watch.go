@@ -48,7 +48,7 @@ func Watch(ctx context.Context, a *app.App, c *client.Client, ref string, out io
 	return watchIn(ctx, a, c, ref, NewView(a, out), done)
 }
 
-// watchIn is follow with the caller's view.
+// watchIn is Watch with the caller's view.
 func watchIn(ctx context.Context, a *app.App, c *client.Client, ref string, view View, done func(api.Reservation) bool) (last api.Reservation, first api.State, err error) {
 	polling, stop := context.WithCancel(ctx)
 	updates := make(chan update)
@@ -191,7 +191,7 @@ func WaitUntil(ctx context.Context, a *app.App, c *client.Client, r api.Reservat
 	return WaitIn(ctx, a, c, r, waitMax, NewView(a, a.Stderr), done, what)
 }
 
-// WaitIn is waitUntil with the caller's view.
+// WaitIn is WaitUntil with the caller's view.
 func WaitIn(ctx context.Context, a *app.App, c *client.Client, r api.Reservation, waitMax time.Duration, view View, done func(api.Reservation) bool, what string) (api.Reservation, error) {
 	waiting, cancel := ctx, context.CancelFunc(func() {})
 	if waitMax > 0 {

@@ -15,7 +15,6 @@ import (
 	"vcn/cli/access"
 	"vcn/cli/app"
 	"vcn/internal/durable"
-	"vcn/internal/pause"
 )
 
 // caView is the certificate of a cluster of hosts.
@@ -139,15 +138,16 @@ func caWaitCommand(a *app.App, call func(*client.Client, context.Context) (api.C
 	c.Flags().BoolVar(&wait, "wait", false, "wait until all living hosts are done; Ctrl-C ends only the waiting")
 	c.RunE = a.Run(func(ctx context.Context, _ []string) error {
 		ca, err := app.Ask(ctx, a, "the hosts", func(c *client.Client) (api.CA, error) {
-			ca, err := call(c, ctx)
-			for told := ""; err == nil && wait && ca.Phase != ""; ca, err = c.CA(ctx) {
-				if text := ca.Progress(); text != told {
-					told = text
-					a.Note("%s", app.Printable(text))
+			ask, note := call, a.NoteChanges()
+			for range app.Poll(ctx, caLookEvery) {
+				ca, err := ask(c, ctx)
+				if err != nil || !wait || ca.Phase == "" {
+					return ca, err
 				}
-				pause.For(ctx, caLookEvery)
+				note("%s", ca.Progress())
+				ask = (*client.Client).CA
 			}
-			return ca, err
+			return api.CA{}, context.Cause(ctx)
 		})
 		if err != nil {
 			return err

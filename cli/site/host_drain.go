@@ -13,7 +13,6 @@ import (
 	"vcn/api"
 	"vcn/api/client"
 	"vcn/cli/app"
-	"vcn/internal/pause"
 )
 
 func drainCommand(a *app.App) *cobra.Command {
@@ -72,27 +71,21 @@ takes the host back into service.`,
 
 // awaitDrain returns how far a drain is. With wait it waits until it is over, and says what changes.
 func awaitDrain(ctx context.Context, a *app.App, host string, wait bool) (d api.Drain, err error) {
-	told, toldDisks := -1, ""
-	for {
-		if d, err = app.Ask(ctx, a, "the hosts", func(c *client.Client) (api.Drain, error) { return c.DrainOf(ctx, host) }); err != nil {
+	noteNodes, noteDisks := a.NoteChanges(), a.NoteChanges()
+	for range app.Poll(ctx, a.PollEvery) {
+		if d, err = app.Ask(ctx, a, "the hosts", func(c *client.Client) (api.Drain, error) { return c.DrainOf(ctx, host) }); err != nil || !wait {
 			return d, err
 		}
-		if left := len(d.Nodes) - d.Stay; wait && left != told {
-			a.Note("%s: %s still to move", app.Printable(d.Host), app.Counted(left, "node"))
-			told = left
+		noteNodes("%s: %s still to move", d.Host, app.Counted(len(d.Nodes)-d.Stay, "node"))
+		if disks := movingDisks(d.Disks); disks != "" {
+			noteDisks("%s: %s", d.Host, disks)
 		}
-		if disks := movingDisks(d.Disks); wait && disks != toldDisks && disks != "" {
-			a.Note("%s: %s", app.Printable(d.Host), app.Printable(disks))
-			toldDisks = disks
-		}
-		if !wait || d.State != api.DrainRunning || d.Blocked {
+		if d.State != api.DrainRunning || d.Blocked {
 			return d, nil
 		}
-		if !pause.For(ctx, a.PollEvery) {
-			a.Note("the drain goes on; vcnctl host drain %s --cancel ends it", app.Printable(host))
-			return d, context.Cause(ctx)
-		}
 	}
+	a.Note("the drain goes on; vcnctl host drain %s --cancel ends it", app.Printable(host))
+	return d, context.Cause(ctx)
 }
 
 // movingDisks says how much has yet to leave a host, and how far the moves under way are.

@@ -12,7 +12,6 @@ import (
 	"vcn/api/client"
 	"vcn/cli/access"
 	"vcn/cli/app"
-	"vcn/internal/pause"
 )
 
 func installCommand(a *app.App) *cobra.Command {
@@ -129,11 +128,22 @@ func install(ctx context.Context, a *app.App, mac string, f installFlags) error 
 
 // awaitInstall says what happens until the machine is a host, and asks what the machine asks.
 func awaitInstall(ctx context.Context, a *app.App, i api.Install) (api.Install, error) {
-	for said := ""; ; {
-		if text := installText(i); text != said {
-			said = text
-			a.Note("%s: %s", app.Printable(i.Name), text)
+	note := a.NoteChanges()
+	for again := range app.Poll(ctx, a.PollEvery) {
+		if again {
+			all, err := app.Ask(ctx, a, "the installation", func(c *client.Client) ([]api.Install, error) { return c.ListInstalls(ctx) })
+			if err != nil && ctx.Err() != nil {
+				break
+			} else if err != nil {
+				return i, err
+			}
+			at := slices.IndexFunc(all, func(o api.Install) bool { return o.MAC == i.MAC })
+			if at < 0 {
+				return i, &api.Problem{Status: 409, Code: api.CodeConflict, Detail: "somebody has taken the order back, or the host that serves " + i.MAC + " is away", Next: "see vcnctl host install --list"}
+			}
+			i = all[at]
 		}
+		note("%s: %s", i.Name, installText(i))
 		switch i.State {
 		case api.InstallJoined:
 			return i, nil
@@ -144,23 +154,9 @@ func awaitInstall(ctx context.Context, a *app.App, i api.Install) (api.Install, 
 				return i, err
 			}
 		}
-		if !pause.For(ctx, a.PollEvery) {
-			a.Note("the order stays until %s; vcnctl host install %s --cancel takes it back", a.ClockTime(i.Expires), i.MAC)
-			return i, context.Cause(ctx)
-		}
-		all, err := app.Ask(ctx, a, "the installation", func(c *client.Client) ([]api.Install, error) { return c.ListInstalls(ctx) })
-		if err != nil {
-			if ctx.Err() != nil {
-				continue
-			}
-			return i, err
-		}
-		at := slices.IndexFunc(all, func(o api.Install) bool { return o.MAC == i.MAC })
-		if at < 0 {
-			return i, &api.Problem{Status: 409, Code: api.CodeConflict, Detail: "somebody has taken the order back, or the host that serves " + i.MAC + " is away", Next: "see vcnctl host install --list"}
-		}
-		i = all[at]
 	}
+	a.Note("the order stays until %s; vcnctl host install %s --cancel takes it back", a.ClockTime(i.Expires), i.MAC)
+	return i, context.Cause(ctx)
 }
 
 // installText says how far a machine is.

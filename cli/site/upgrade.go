@@ -14,7 +14,6 @@ import (
 	"vcn/api"
 	"vcn/api/client"
 	"vcn/cli/app"
-	"vcn/internal/pause"
 )
 
 // rejoinMax is how long a leader that has just restarted may take to find the other hosts.
@@ -126,7 +125,7 @@ func upgrade(ctx context.Context, a *app.App, c *client.Client, targets, dryRun 
 
 // hostsAgain lists the hosts after a restart. It waits a while for those that were alive before: the restarted host
 // may lead now, and know nothing of them yet.
-func hostsAgain(ctx context.Context, a *app.App, c *client.Client, before []api.Host, wait time.Duration) ([]api.Host, error) {
+func hostsAgain(ctx context.Context, a *app.App, c *client.Client, before []api.Host, wait time.Duration) (hosts []api.Host, err error) {
 	alive := map[string]bool{}
 	for _, h := range before {
 		alive[h.ID] = h.Status == "alive"
@@ -134,12 +133,12 @@ func hostsAgain(ctx context.Context, a *app.App, c *client.Client, before []api.
 	missing := func(h api.Host) bool { return alive[h.ID] && h.Status != "alive" }
 	limited, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
-	for {
-		hosts, err := c.ListHosts(ctx)
-		if err != nil || !slices.ContainsFunc(hosts, missing) || !pause.For(limited, a.PollEvery) {
-			return hosts, cmp.Or(err, context.Cause(ctx))
+	for range app.Poll(limited, a.PollEvery) {
+		if hosts, err = c.ListHosts(ctx); err != nil || !slices.ContainsFunc(hosts, missing) {
+			break
 		}
 	}
+	return hosts, cmp.Or(err, context.Cause(ctx))
 }
 
 func showUpgrade(a *app.App, steps []upgradeStep) error {
@@ -183,7 +182,7 @@ func upgradeOne(ctx context.Context, a *app.App, c *client.Client, s *upgradeSte
 	limited, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	asked, seen := s.ByHand, ""
-	for {
+	for range app.Poll(limited, a.PollEvery) {
 		hosts, err := c.ListHosts(limited)
 		i := slices.IndexFunc(hosts, func(h api.Host) bool { return h.ID == s.before.ID })
 		switch {
@@ -207,9 +206,6 @@ func upgradeOne(ctx context.Context, a *app.App, c *client.Client, s *upgradeSte
 			if asked = err == nil; !asked && limited.Err() == nil {
 				seen = err.Error()
 			}
-		}
-		if !pause.For(limited, a.PollEvery) {
-			break
 		}
 	}
 	if ctx.Err() != nil {

@@ -12,7 +12,6 @@ import (
 	"vcn/api"
 	"vcn/api/client"
 	"vcn/cli/app"
-	"vcn/internal/pause"
 )
 
 var ImageHeader = []string{"APPLIANCE", "SYSTEM", "ROLLS", "STATE", "SIZE", "HOSTS", "RECIPE", "MESSAGE"}
@@ -108,7 +107,18 @@ func waitImages(ctx context.Context, a *app.App, c *client.Client, images []api.
 	told := map[string]string{}
 	since := map[string]time.Time{}
 	beat := a.Now()
-	for {
+	for again := range app.Poll(ctx, a.PollEvery) {
+		if again {
+			all, err := c.ListImages(ctx)
+			if err != nil {
+				return images, err
+			}
+			for i, m := range images {
+				if j := slices.IndexFunc(all, func(x api.Image) bool { return x.Recipe == m.Recipe }); j >= 0 {
+					images[i] = all[j]
+				}
+			}
+		}
 		open := 0
 		for _, m := range images {
 			now := a.Now()
@@ -127,18 +137,7 @@ func waitImages(ctx context.Context, a *app.App, c *client.Client, images []api.
 		if open == 0 {
 			return images, nil
 		}
-		if !pause.For(ctx, a.PollEvery) {
-			a.Note("the build goes on; see: vcnctl image list")
-			return images, context.Cause(ctx)
-		}
-		all, err := c.ListImages(ctx)
-		if err != nil {
-			return images, err
-		}
-		for i, m := range images {
-			if j := slices.IndexFunc(all, func(x api.Image) bool { return x.Recipe == m.Recipe }); j >= 0 {
-				images[i] = all[j]
-			}
-		}
 	}
+	a.Note("the build goes on; see: vcnctl image list")
+	return images, context.Cause(ctx)
 }

@@ -14,7 +14,6 @@ import (
 	"vcn/api/client"
 	"vcn/cli/app"
 	"vcn/internal/copies"
-	"vcn/internal/pause"
 )
 
 // cancelTimeMax bounds the call that gives a transfer up after Ctrl-C.
@@ -39,30 +38,31 @@ func awaitTransfer(ctx context.Context, a *app.App, f *copyFlags, v api.Volume) 
 	if f.noWait || v.Transfer == nil {
 		return v, nil
 	}
-	began, joined, told, err := v.Transfer.Began, v.Transfer.Automatic, "", error(nil)
-	for id, name := v.ID, v.Name; err == nil && v.Transfer != nil && v.Transfer.Began.Equal(began); {
+	first, note := v, a.NoteChanges()
+	for again := range app.Poll(ctx, a.PollEvery) {
+		if again {
+			now, err := app.Ask(ctx, a, "the data volume", func(c *client.Client) (api.Volume, error) { return f.poll(ctx, c, v) })
+			if ctx.Err() != nil {
+				break
+			}
+			if v = now; err != nil || v.Transfer == nil || !v.Transfer.Began.Equal(first.Transfer.Began) {
+				return v, err
+			}
+		}
 		if v.Transfer.Failed {
 			return v, app.Conflict(v.Name+": its "+v.Transfer.Text(), "The original is as it was.")
 		}
-		if text := v.Transfer.Text(); text != told {
-			a.Note("%s: %s", app.Printable(v.Name), app.Printable(text))
-			told = text
-		}
-		deleted := v.Deleted != nil
-		if pause.For(ctx, a.PollEvery) {
-			v, err = app.Ask(ctx, a, "the data volume", func(c *client.Client) (api.Volume, error) { return f.poll(ctx, c, v) })
-		}
-		if ctx.Err() != nil && deleted {
-			a.Note("it goes on, because %s is deleted and this may be its last copy", app.Printable(name))
-			return v, context.Cause(ctx)
-		} else if ctx.Err() != nil && joined {
-			a.Note("it goes on, because a schedule or a drain has begun it; vcnctl volume cancel %s ends it", app.Printable(name))
-			return v, context.Cause(ctx)
-		} else if ctx.Err() != nil {
-			return v, cancelTransfer(ctx, a, id, name)
-		}
+		note("%s: %s", v.Name, v.Transfer.Text())
 	}
-	return v, err
+	switch {
+	case v.Deleted != nil:
+		a.Note("it goes on, because %s is deleted and this may be its last copy", app.Printable(first.Name))
+	case first.Transfer.Automatic:
+		a.Note("it goes on, because a schedule or a drain has begun it; vcnctl volume cancel %s ends it", app.Printable(first.Name))
+	default:
+		return v, cancelTransfer(ctx, a, first.ID, first.Name)
+	}
+	return v, context.Cause(ctx)
 }
 
 // poll returns a volume with a transfer as it is now. A backup goes on when its volume is deleted.

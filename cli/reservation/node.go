@@ -128,13 +128,32 @@ func power(ctx context.Context, a *app.App, f powerFlags, ref string, req api.Po
 			return err
 		}
 	}
+	return sendToNodes(ctx, a, f, ref, nodeRequest{
+		nodes: req.Nodes, does: words.does, did: words.did,
+		send: func(c *client.Client) (api.Reservation, error) { return c.Power(ctx, ref, req, client.NewKey()) },
+		done: func(n api.Node) bool { return app.NodeState(n) == words.state },
+	})
+}
+
+// nodeRequest is something that nodes of a cluster are asked to do.
+type nodeRequest struct {
+	nodes     []string
+	does, did string // "Stopping", "Stopped"
+	when      string // ends the sentence with does, if they do not begin at once
+	send      func(*client.Client) (api.Reservation, error)
+	done      func(api.Node) bool
+	failure   func(api.Reservation) error // judges the cluster once all are done; may be nil
+}
+
+// sendToNodes sends a request, waits for the nodes if the flags say so, and prints the answer.
+func sendToNodes(ctx context.Context, a *app.App, f powerFlags, ref string, req nodeRequest) error {
 	c, err := a.Connect(ctx)
 	if err != nil {
 		return err
 	}
 	defer c.Close()
 	done := a.Patience("the request to be taken")
-	r, err := c.Power(ctx, ref, req, client.NewKey())
+	r, err := req.send(c)
 	done()
 	if err != nil {
 		if ctx.Err() != nil {
@@ -145,24 +164,32 @@ func power(ctx context.Context, a *app.App, f powerFlags, ref string, req api.Po
 		}
 		return err
 	}
+	nodes := progress.SomeNodes(req.nodes)
 	if !f.wait {
 		return a.Print(r, func() {
-			fmt.Fprintf(a.Stdout, "%s %s of %s (%s).\nSee how it goes: vcnctl node list %s\n", words.does, progress.SomeNodes(req.Nodes), r.Name, r.ID, r.Name)
+			fmt.Fprintf(a.Stdout, "%s %s of %s (%s)%s.\nSee how it goes: vcnctl node list %s\n", req.does, nodes, r.Name, r.ID, req.when, r.Name)
 		})
 	}
-	if r, err = waitPower(ctx, a, c, r, time.Duration(f.waitMax), req); err != nil {
+	r, err = waitNodes(ctx, a, c, r, time.Duration(f.waitMax), req.nodes, req.done, "done with "+strings.ToLower(req.does)+" "+nodes)
+	if err == nil && req.failure != nil {
+		err = req.failure(r)
+	}
+	if err != nil {
 		return err
 	}
-	return a.Print(r, func() {
-		fmt.Fprintf(a.Stdout, "%s %s of %s (%s).\n", words.did, progress.SomeNodes(req.Nodes), r.Name, r.ID)
-	})
+	return a.Print(r, func() { fmt.Fprintf(a.Stdout, "%s %s of %s (%s).\n", req.did, nodes, r.Name, r.ID) })
 }
 
-// ofNodes renames errors in the request's nodes to the command's argument NODE.
+// ofNodes renames errors in a request's fields to the command's arguments and flags.
 func ofNodes(errs []api.FieldError) []api.FieldError {
-	for i := range errs {
-		if strings.HasPrefix(errs[i].Field, "nodes[") {
+	for i, e := range errs {
+		switch {
+		case strings.HasPrefix(e.Field, "nodes["):
 			errs[i].Field = "NODE"
+		case e.Field == "deadline":
+			errs[i].Field = "--deadline"
+		case e.Field == "atOnce":
+			errs[i].Field = "--at-once"
 		}
 	}
 	return errs
@@ -175,13 +202,6 @@ func frontendQuestion(ref, action string) string {
 		until = "it is started again"
 	}
 	return fmt.Sprintf("The frontend is the way into %s. Until %s, nobody can log in, and the workers\nhave neither their home nor the scheduler. %s it?", app.OneLine(ref), until, powerText[action].will)
-}
-
-// waitPower shows the nodes until all are in the state that the request asked for.
-func waitPower(ctx context.Context, a *app.App, c *client.Client, r api.Reservation, waitMax time.Duration, req api.PowerRequest) (api.Reservation, error) {
-	words := powerText[req.Action]
-	return waitNodes(ctx, a, c, r, waitMax, req.Nodes, func(n api.Node) bool { return app.NodeState(n) == words.state },
-		"done with "+strings.ToLower(words.does)+" "+progress.SomeNodes(req.Nodes))
 }
 
 // waitNodes shows the named nodes until there is true of each, or their cluster is over.

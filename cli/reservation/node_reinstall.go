@@ -2,11 +2,8 @@ package reservation
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"net/http"
 	"slices"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -85,7 +82,7 @@ stopped by vcnctl node stop gets its new disk at once.
 
 func reinstall(ctx context.Context, a *app.App, f powerFlags, ref string, req api.ReinstallRequest) error {
 	if errs := req.Validate(); len(errs) > 0 {
-		return app.Usage("the request is not right", "Try: vcnctl node reinstall --help", ofReinstall(errs)...)
+		return app.Usage("the request is not right", "Try: vcnctl node reinstall --help", ofNodes(errs)...)
 	}
 	frontend := slices.Contains(req.Nodes, api.FrontendName)
 	if !f.yes && a.AtTerminal() {
@@ -97,54 +94,19 @@ func reinstall(ctx context.Context, a *app.App, f powerFlags, ref string, req ap
 			return err
 		}
 	}
-	c, err := a.Connect(ctx)
-	if err != nil {
-		return err
+	when := ", once no job runs there"
+	if frontend {
+		when = ""
 	}
-	defer c.Close()
-	done := a.Patience("the request to be taken")
-	r, err := c.Reinstall(ctx, ref, req, client.NewKey())
-	done()
-	if err != nil {
-		if ctx.Err() != nil {
-			a.Note("whether that was begun is not known; see: vcnctl node list %s", ref)
-		}
-		if p := (*api.Problem)(nil); errors.As(err, &p) {
-			p.Errors = ofReinstall(p.Errors)
-		}
-		return err
-	}
-	if !f.wait {
-		return a.Print(r, func() {
-			when := ", once no job runs there"
-			if frontend {
-				when = ""
+	return sendToNodes(ctx, a, f, ref, nodeRequest{
+		nodes: req.Nodes, does: "Reinstalling", did: "Reinstalled", when: when,
+		send: func(c *client.Client) (api.Reservation, error) { return c.Reinstall(ctx, ref, req, client.NewKey()) },
+		done: func(n api.Node) bool { return n.State == "ready" && !n.Renewing || n.NotRenewed != "" },
+		failure: func(r api.Reservation) error {
+			if why := r.Nodes[0].NotRenewed; frontend && why != "" {
+				return app.Conflict("the frontend of "+r.Name+" keeps its disk: "+why, "mend that, and ask again")
 			}
-			fmt.Fprintf(a.Stdout, "Reinstalling %s of %s (%s)%s.\nSee how it goes: vcnctl node list %s\n", progress.SomeNodes(req.Nodes), r.Name, r.ID, when, r.Name)
-		})
-	}
-	back := func(n api.Node) bool { return n.State == "ready" && !n.Renewing || n.NotRenewed != "" }
-	if r, err = waitNodes(ctx, a, c, r, time.Duration(f.waitMax), req.Nodes, back, "done with reinstalling "+progress.SomeNodes(req.Nodes)); err != nil {
-		return err
-	}
-	if why := r.Nodes[0].NotRenewed; frontend && why != "" {
-		return &api.Problem{Status: http.StatusConflict, Code: api.CodeConflict, Detail: "the frontend of " + r.Name + " keeps its disk: " + why,
-			Next: "mend that, and ask again"}
-	}
-	return a.Print(r, func() {
-		fmt.Fprintf(a.Stdout, "Reinstalled %s of %s (%s).\n", progress.SomeNodes(req.Nodes), r.Name, r.ID)
+			return nil
+		},
 	})
-}
-
-// ofReinstall renames errors in the request's fields to the command's words.
-func ofReinstall(errs []api.FieldError) []api.FieldError {
-	for i := range errs {
-		switch errs[i].Field {
-		case "deadline":
-			errs[i].Field = "--deadline"
-		case "atOnce":
-			errs[i].Field = "--at-once"
-		}
-	}
-	return ofNodes(errs)
 }

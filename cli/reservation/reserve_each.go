@@ -63,7 +63,7 @@ func addEach(ctx context.Context, a *app.App, f specFlags, spec *api.Spec) error
 			a.Note("%s has a cluster and a code, and the key of line %d is left out; to use it: vcnctl user add %s %s --key FILE", app.OneLine(p.Person), p.Line, p.Cluster, p.Account)
 			p.Note = hasCode
 		case p.place == people.Has && userNamed(known.Users, p.Account) < 0: // of the specification
-			p.Note = ""
+			p.Note, p.existing = "", false
 		case p.place != people.Has:
 			own = 1
 		}

@@ -40,6 +40,7 @@ type listed struct {
 	withOneTime
 	admin    bool
 	linked   bool // gets a personal link
+	existing bool // the cluster has the account already, so the list is not its source
 	identity api.Identity
 	place    people.Place
 }
@@ -116,7 +117,7 @@ func readList(ctx context.Context, a *app.App, file string, accountSize int, kno
 	}
 	for _, p := range list.People {
 		out.people = append(out.people, listed{Person: p.Label(), Mail: p.Mail, Account: p.Account, Keys: append([]string{}, p.Keys...), Line: p.Line,
-			Note: placeNotes[p.Place], identity: p.Identity(), place: p.Place, linked: p.Link})
+			Note: placeNotes[p.Place], identity: p.Identity(), place: p.Place, linked: p.Link, existing: p.Place == people.Has})
 	}
 	return out, nil
 }
@@ -393,7 +394,7 @@ func ofList(a *app.App, errs []api.FieldError, spec api.Spec) []api.FieldError {
 			continue
 		}
 		for _, p := range givenList(a).people {
-			if p.Account == users[n].Name && p.Note != hasAccount {
+			if p.Account == users[n].Name && !p.existing {
 				errs[i].Field = fmt.Sprintf("line %d of %s", p.Line, givenList(a).file)
 			}
 		}

@@ -58,14 +58,10 @@ hosts: see vcnctl ca.`,
 			if len(args) > 0 || fingerprint != "" {
 				return app.Usage("--web takes neither a URL nor --fingerprint", "It makes a link with the context in use")
 			}
-			v, err := app.Ask(ctx, a, "the link", func(c *client.Client) (v loginView, err error) {
+			return app.Show(ctx, a, "the link", func(c *client.Client) (v loginView, err error) {
 				v.Link, v.Expires, err = c.LoginLink(ctx)
 				return v, err
-			})
-			if err != nil {
-				return err
-			}
-			return a.Print(v, func() { fmt.Fprintln(a.Stdout, v.Link) })
+			}, func(v loginView) { fmt.Fprintln(a.Stdout, v.Link) })
 		}),
 	}
 	c.Flags().BoolVar(&web, "web", false, "write a link for a browser")

@@ -46,11 +46,8 @@ A token that a person makes ends when that person is no manager of the project a
 				}
 				return app.Usage("the token is not right", "Try: vcnctl token create --help", errs...)
 			}
-			t, err := app.Ask(ctx, a, "the token", func(c *client.Client) (api.Token, error) { return c.CreateToken(ctx, req) })
-			if err != nil {
-				return err
-			}
-			return a.Print(t, func() {
+			ask := func(c *client.Client) (api.Token, error) { return c.CreateToken(ctx, req) }
+			return app.Show(ctx, a, "the token", ask, func(t api.Token) {
 				a.Note("token %s (%s), until %s; its text is shown this once:", t.ID, t.Kind, a.ClockTime(t.Expires))
 				fmt.Fprintln(a.Stdout, t.Secret)
 			})
@@ -72,11 +69,8 @@ func tokenListCommand(a *app.App) *cobra.Command {
 		Example: app.Examples("List them", "vcnctl token list"),
 		Args:    app.ExactArgs(0, "no arguments"),
 		RunE: a.Run(func(ctx context.Context, _ []string) error {
-			list, err := app.Ask(ctx, a, "the list", func(c *client.Client) ([]api.Token, error) { return c.ListTokens(ctx) })
-			if err != nil {
-				return err
-			}
-			return app.PrintList(a, list, []string{"ID", "KIND", "PROJECT", "ROLE", "EXPIRES", "NOTE"}, func(t api.Token) []string {
+			ask := func(c *client.Client) ([]api.Token, error) { return c.ListTokens(ctx) }
+			return app.ShowList(ctx, a, "the list", ask, []string{"ID", "KIND", "PROJECT", "ROLE", "EXPIRES", "NOTE"}, func(t api.Token) []string {
 				expires := a.ClockTime(t.Expires)
 				if !t.Expires.IsZero() && t.Expires.Before(a.Now()) {
 					expires += " (expired)"

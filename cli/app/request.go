@@ -18,11 +18,7 @@ func ListOf[T any](a *App, short, long, example string, ask func(context.Context
 		Use: "list", Short: short, Long: long, Example: Examples(short, example),
 		Args: ExactArgs(0, "no arguments"),
 		RunE: a.Run(func(ctx context.Context, _ []string) error {
-			items, err := Ask(ctx, a, "the list", func(c *client.Client) ([]T, error) { return ask(ctx, c) })
-			if err != nil {
-				return err
-			}
-			return PrintList(a, items, header, row)
+			return ShowList(ctx, a, "the list", func(c *client.Client) ([]T, error) { return ask(ctx, c) }, header, row)
 		}),
 	}
 }
@@ -87,6 +83,24 @@ func Ask[T any](ctx context.Context, a *App, what string, ask func(*client.Clien
 		return err
 	})
 	return answer, err
+}
+
+// Show asks one question and prints the answer; asTable writes it for people.
+func Show[T any](ctx context.Context, a *App, what string, ask func(*client.Client) (T, error), asTable func(T)) error {
+	answer, err := Ask(ctx, a, what, ask)
+	if err != nil {
+		return err
+	}
+	return a.Print(answer, func() { asTable(answer) })
+}
+
+// ShowList asks for a list and prints it.
+func ShowList[T any](ctx context.Context, a *App, what string, ask func(*client.Client) ([]T, error), header []string, row func(T) []string) error {
+	items, err := Ask(ctx, a, what, ask)
+	if err != nil {
+		return err
+	}
+	return PrintList(a, items, header, row)
 }
 
 // Reservation asks for one reservation, by name or id.

@@ -207,15 +207,11 @@ certificate of the hosts.`,
 				}
 				return app.Usage("the request is not right", "Try: vcnctl calendar feed --help", errs...)
 			}
-			feed, err := app.Ask(ctx, a, "the feed", func(c *client.Client) (api.Feed, error) {
+			return app.Show(ctx, a, "the feed", func(c *client.Client) (api.Feed, error) {
 				feed, err := c.CreateFeed(ctx, req)
 				feed.URL = c.Current() + "/" + strings.TrimPrefix(feed.URL, "/")
 				return feed, err
-			})
-			if err != nil {
-				return err
-			}
-			return a.Print(feed, func() {
+			}, func(feed api.Feed) {
 				a.Note("feed %s of project %s, until %s; its address is a secret and is shown this once:", feed.ID, app.OneLine(feed.Project), a.ClockTime(feed.Expires))
 				fmt.Fprintln(a.Stdout, app.OneLine(feed.URL))
 			})
@@ -230,11 +226,8 @@ certificate of the hosts.`,
 func overview(ctx context.Context, a *app.App, f calendarFlags, from, until time.Time) error {
 	ch := newChart(api.Calendar{From: from, Until: until, Hosts: []api.CalendarHost{{Name: string(api.ClassCompute)}}}, a.Zone, min(width(a), api.OverviewStepsMax), colours(a, f.ascii))
 	q := api.OverviewRequest{From: from, Until: from.Add(time.Duration(ch.columns) * ch.step), Project: f.project, Steps: ch.columns}
-	o, err := app.Ask(ctx, a, "the calendar", func(c *client.Client) (api.Overview, error) { return c.Overview(ctx, q) })
-	if err != nil {
-		return err
-	}
-	return a.Print(o, func() { fmt.Fprint(a.Stdout, ch.renderOverview(o, a.ClockTime)) })
+	ask := func(c *client.Client) (api.Overview, error) { return c.Overview(ctx, q) }
+	return app.Show(ctx, a, "the calendar", ask, func(o api.Overview) { fmt.Fprint(a.Stdout, ch.renderOverview(o, a.ClockTime)) })
 }
 
 func (c *chart) renderOverview(o api.Overview, clock func(time.Time) string) string {

@@ -22,11 +22,8 @@ stands in the way of a longer one.`,
 		Example: app.Examples("Why is it there?", "vcnctl explain mine", "How long could it be?", "vcnctl explain mine -o json | jq -r .until"),
 		Args:    app.ExactArgs(1, "a NAME"), ValidArgsFunction: a.CompleteReservation(),
 		RunE: a.Run(func(ctx context.Context, args []string) error {
-			e, err := app.Ask(ctx, a, "the explanation", func(c *client.Client) (api.Explanation, error) { return c.Explain(ctx, args[0]) })
-			if err != nil {
-				return err
-			}
-			return a.Print(e, func() { showExplanation(a, e) })
+			ask := func(c *client.Client) (api.Explanation, error) { return c.Explain(ctx, args[0]) }
+			return app.Show(ctx, a, "the explanation", ask, func(e api.Explanation) { showExplanation(a, e) })
 		}),
 	}
 }

@@ -39,11 +39,8 @@ func approvalListCommand(a *app.App) *cobra.Command {
 		Example: app.Examples("What waits for a decision?", "vcnctl approval list"),
 		Args:    app.ExactArgs(0, "no arguments"),
 		RunE: a.Run(func(ctx context.Context, _ []string) error {
-			list, err := app.Ask(ctx, a, "the list", func(c *client.Client) ([]api.Approval, error) { return c.Approvals(ctx) })
-			if err != nil {
-				return err
-			}
-			return app.PrintList(a, list, []string{"ID", "NAME", "PROJECT", "STATE", "START", "LENGTH", "WORKERS", "REASON", "ANSWER"}, func(r api.Approval) []string {
+			ask := func(c *client.Client) ([]api.Approval, error) { return c.Approvals(ctx) }
+			return app.ShowList(ctx, a, "the list", ask, []string{"ID", "NAME", "PROJECT", "STATE", "START", "LENGTH", "WORKERS", "REASON", "ANSWER"}, func(r api.Approval) []string {
 				return []string{r.ID, r.Name, r.Project, string(r.State), a.ClockTime(r.Start), app.Span(r.End.Sub(r.Start)), strconv.Itoa(r.Workers), r.Reason, r.Answer}
 			})
 		}),
@@ -55,11 +52,8 @@ func approvalStep(a *app.App, verb, short, long, example string, call func(*clie
 	return &cobra.Command{
 		Use: verb + " ID|NAME", Short: short, Long: long, Example: app.Examples(short, example), Args: app.ExactArgs(1, oneRequest),
 		RunE: a.Run(func(ctx context.Context, args []string) error {
-			r, err := app.Ask(ctx, a, "the request", func(c *client.Client) (api.Approval, error) { return call(c, ctx, args[0]) })
-			if err != nil {
-				return err
-			}
-			return a.Print(r, func() { ShowApproval(a, r) })
+			ask := func(c *client.Client) (api.Approval, error) { return call(c, ctx, args[0]) }
+			return app.Show(ctx, a, "the request", ask, func(r api.Approval) { ShowApproval(a, r) })
 		}),
 	}
 }

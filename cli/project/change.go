@@ -130,7 +130,7 @@ token names it for the first time. Projects that exist keep their limits.
 	}
 	limitFlags(c.Flags(), &text)
 	c.RunE = a.Run(func(ctx context.Context, _ []string) error {
-		limits, err := app.Ask(ctx, a, "the limits", func(c *client.Client) (api.Limits, error) {
+		return app.Show(ctx, a, "the limits", func(c *client.Client) (api.Limits, error) {
 			limits, err := c.ProjectDefault(ctx)
 			if err != nil || reflect.ValueOf(text).IsZero() {
 				return limits, err
@@ -139,11 +139,7 @@ token names it for the first time. Projects that exist keep their limits.
 				return limits, err
 			}
 			return c.SetProjectDefault(ctx, limits)
-		})
-		if err != nil {
-			return err
-		}
-		return a.Print(limits, func() { a.Pairs(limitPairs(limits)...) })
+		}, func(limits api.Limits) { a.Pairs(limitPairs(limits)...) })
 	})
 	return c
 }
@@ -248,17 +244,13 @@ terminal it asks first.`,
 				return err
 			}
 		}
-		p, err := app.Ask(ctx, a, "the removal", func(c *client.Client) (api.ProjectDetail, error) {
+		return app.Show(ctx, a, "the removal", func(c *client.Client) (api.ProjectDetail, error) {
 			p, err := c.Project(ctx, name)
 			if err != nil {
 				return p, err
 			}
 			return p, c.RemoveProject(ctx, name)
-		})
-		if err != nil {
-			return err
-		}
-		return a.Print(p, func() { fmt.Fprintf(a.Stdout, "Project %s is removed.\n", p.Name) })
+		}, func(p api.ProjectDetail) { fmt.Fprintf(a.Stdout, "Project %s is removed.\n", p.Name) })
 	})
 	return c
 }

@@ -31,11 +31,8 @@ has the hours of certain days.`,
 		Example: app.Examples("Who uses how much", "vcnctl project list", "For a script", "vcnctl project list -o json"),
 		Args:    app.ExactArgs(0, "no arguments"),
 		RunE: a.Run(func(ctx context.Context, _ []string) error {
-			list, err := app.Ask(ctx, a, "the projects", func(c *client.Client) ([]api.Project, error) { return c.ListProjects(ctx) })
-			if err != nil {
-				return err
-			}
-			return app.PrintList(a, list, []string{"PROJECT", "RUNNING", "RESERVATIONS", "NODE HOURS", "CORE HOURS"}, func(p api.Project) []string {
+			ask := func(c *client.Client) ([]api.Project, error) { return c.ListProjects(ctx) }
+			return app.ShowList(ctx, a, "the projects", ask, []string{"PROJECT", "RUNNING", "RESERVATIONS", "NODE HOURS", "CORE HOURS"}, func(p api.Project) []string {
 				if p.Suspended != "" {
 					p.Name += " (suspended)"
 				}

@@ -65,11 +65,8 @@ func showUsage(ctx context.Context, a *app.App, q api.LedgerRequest, format stri
 		}
 		return err
 	}
-	r, err := app.Ask(ctx, a, "the report", func(c *client.Client) (api.LedgerReport, error) { return c.Ledger(ctx, q) })
-	if err != nil {
-		return err
-	}
-	return a.Print(r, func() {
+	ask := func(c *client.Client) (api.LedgerReport, error) { return c.Ledger(ctx, q) }
+	return app.Show(ctx, a, "the report", ask, func(r api.LedgerReport) {
 		fmt.Fprint(a.Stdout, usageTable(r))
 		if r.Note != "" {
 			a.Note("%s", app.Printable(r.Note))

@@ -33,11 +33,8 @@ your token may. Without APP, it lists the applications that the cluster's rolls 
 			if user == "" {
 				user = a.AccountIn(ctx, r)
 			}
-			at, err := app.Ask(ctx, a, "the address", func(c *client.Client) (api.AppAddress, error) { return c.OpenApp(ctx, r.ID, user, args[1], "") })
-			if err != nil {
-				return err
-			}
-			return a.Print(at, func() { fmt.Fprintln(a.Stdout, app.Printable(at.URL)) })
+			ask := func(c *client.Client) (api.AppAddress, error) { return c.OpenApp(ctx, r.ID, user, args[1], "") }
+			return app.Show(ctx, a, "the address", ask, func(at api.AppAddress) { fmt.Fprintln(a.Stdout, app.Printable(at.URL)) })
 		}),
 	}
 	c.Flags().StringVarP(&user, "user", "l", "", "account to open it as (default: yours, or the specification's first user)")

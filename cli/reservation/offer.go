@@ -240,11 +240,8 @@ func offerListCommand(a *app.App) *cobra.Command {
 		Example: app.Examples("What is held?", "vcnctl offer list"),
 		Args:    app.ExactArgs(0, "no arguments"),
 		RunE: a.Run(func(ctx context.Context, _ []string) error {
-			list, err := app.Ask(ctx, a, "the list", func(c *client.Client) ([]api.Offer, error) { return c.HeldOffers(ctx) })
-			if err != nil {
-				return err
-			}
-			return app.PrintList(a, list, []string{"ID", "NAME", "PROJECT", "KIND", "START", "END", "WORKERS", "SHAPE", "HELD UNTIL"}, func(o api.Offer) []string {
+			ask := func(c *client.Client) ([]api.Offer, error) { return c.HeldOffers(ctx) }
+			return app.ShowList(ctx, a, "the list", ask, []string{"ID", "NAME", "PROJECT", "KIND", "START", "END", "WORKERS", "SHAPE", "HELD UNTIL"}, func(o api.Offer) []string {
 				first, last, held := api.OfferPart{}, api.OfferPart{}, ""
 				if len(o.Parts) > 0 {
 					first, last = o.Parts[0], o.Parts[len(o.Parts)-1]

@@ -97,11 +97,8 @@ func resume(ctx context.Context, a *app.App, f resumeFlags, ref string, set *pfl
 		return app.Usage("the slot is not right", "Try: vcnctl resume --help", wrong...)
 	}
 	if f.dryRun {
-		plan, err := app.Ask(ctx, a, "the plan", func(c *client.Client) (api.Plan, error) { return c.PlanResume(ctx, ref, slot) })
-		if err != nil {
-			return err
-		}
-		return a.Print(plan, func() { showPlan(a, ref, plan) })
+		ask := func(c *client.Client) (api.Plan, error) { return c.PlanResume(ctx, ref, slot) }
+		return app.Show(ctx, a, "the plan", ask, func(plan api.Plan) { showPlan(a, ref, plan) })
 	}
 	c, err := a.Connect(ctx)
 	if err != nil {
@@ -142,11 +139,8 @@ begins anew now. A login or a job does the same.`,
 		Example: app.Examples("After the warning", "vcnctl keep mine"),
 		Args:    app.ExactArgs(1, "a NAME"), ValidArgsFunction: a.CompleteReservation(),
 		RunE: a.Run(func(ctx context.Context, args []string) error {
-			r, err := app.Ask(ctx, a, "the keeping", func(c *client.Client) (api.Reservation, error) { return c.Keep(ctx, args[0]) })
-			if err != nil {
-				return err
-			}
-			return a.Print(r, func() {
+			ask := func(c *client.Client) (api.Reservation, error) { return c.Keep(ctx, args[0]) }
+			return app.Show(ctx, a, "the keeping", ask, func(r api.Reservation) {
 				if r.Idle == nil {
 					fmt.Fprintf(a.Stdout, "%s is in use, and will not be parked.\n", r.Name)
 					return

@@ -152,11 +152,8 @@ func release(ctx context.Context, a *app.App, ref string, f releaseFlags) (err e
 			return err
 		}
 	}
-	r, err := app.Ask(ctx, a, "the release", func(c *client.Client) (api.Reservation, error) { return f.release(ctx, c, was.ID) })
-	if err != nil {
-		return err
-	}
-	return a.Print(r, func() {
+	ask := func(c *client.Client) (api.Reservation, error) { return f.release(ctx, c, was.ID) }
+	return app.Show(ctx, a, "the release", ask, func(r api.Reservation) {
 		fmt.Fprintf(a.Stdout, "Released %s (%s): %s.\n", r.Name, r.ID, r.State)
 		if text := f.homesStay(was); text != "" && !app.IsOver(was.State) { // an earlier release may have purged them
 			a.Note("%s: vcnctl volume undelete %s", text, api.HomesName(r.Name))

@@ -145,14 +145,10 @@ func reserveSpec(ctx context.Context, a *app.App, f reserveFlags, spec api.Spec,
 		return reserveSeries(ctx, a, f, spec)
 	}
 	if f.dryRun {
-		plan, err := app.Ask(ctx, a, "the plan", func(c *client.Client) (api.Plan, error) {
+		return app.Show(ctx, a, "the plan", func(c *client.Client) (api.Plan, error) {
 			plan, err := c.DryRun(ctx, spec)
 			return plan, howToChange(ctx, a, c, spec, err)
-		})
-		if err != nil {
-			return err
-		}
-		return a.Print(plan, func() { showPlan(a, spec.Name, plan) })
+		}, func(plan api.Plan) { showPlan(a, spec.Name, plan) })
 	}
 	return book(ctx, a, f, spec.Name, func(ctx context.Context, c *client.Client, key string) (api.Reservation, error) {
 		if f.waitFor != "" {

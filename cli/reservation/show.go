@@ -25,14 +25,10 @@ func ListCommand(a *app.App) *cobra.Command {
 		Example: app.Examples("Live ones", "vcnctl list", "Those that are over too, of one project", "vcnctl list --all --project studio", "Those with a text in their name", "vcnctl list --search render"),
 		Args:    app.ExactArgs(0, "no arguments"),
 		RunE: a.Run(func(ctx context.Context, _ []string) error {
-			list, err := app.Ask(ctx, a, "the list", func(c *client.Client) ([]api.Reservation, error) {
+			return app.ShowList(ctx, a, "the list", func(c *client.Client) ([]api.Reservation, error) {
 				found, _, err := c.FindReservations(ctx, client.Find{Project: project, Search: search, All: all, Brief: a.Flags.Output == "table"})
 				return found, err
-			})
-			if err != nil {
-				return err
-			}
-			return app.PrintList(a, list, []string{"NAME", "PROJECT", "STATE", "START", "END", "NODES", "FRONTEND", "ID", "NOTE"}, func(r api.Reservation) []string {
+			}, []string{"NAME", "PROJECT", "STATE", "START", "END", "NODES", "FRONTEND", "ID", "NOTE"}, func(r api.Reservation) []string {
 				return []string{r.Name, r.Project, stateText(r), a.ClockTime(r.Start), a.ClockTime(r.End), nodesText(r), addressOf(r), r.ID, noteOf(a, r)}
 			})
 		}),

@@ -137,7 +137,7 @@ func caWaitCommand(a *app.App, call func(*client.Client, context.Context) (api.C
 	c.Args = app.ExactArgs(0, "no arguments")
 	c.Flags().BoolVar(&wait, "wait", false, "wait until all living hosts are done; Ctrl-C ends only the waiting")
 	c.RunE = a.Run(func(ctx context.Context, _ []string) error {
-		ca, err := app.Ask(ctx, a, "the hosts", func(c *client.Client) (api.CA, error) {
+		return app.Show(ctx, a, "the hosts", func(c *client.Client) (api.CA, error) {
 			ask, note := call, a.NoteChanges()
 			for range app.Poll(ctx, caLookEvery) {
 				ca, err := ask(c, ctx)
@@ -148,11 +148,7 @@ func caWaitCommand(a *app.App, call func(*client.Client, context.Context) (api.C
 				ask = (*client.Client).CA
 			}
 			return api.CA{}, context.Cause(ctx)
-		})
-		if err != nil {
-			return err
-		}
-		return a.Print(ca, func() { showCA(a, ca) })
+		}, func(ca api.CA) { showCA(a, ca) })
 	})
 	return c
 }

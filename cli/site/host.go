@@ -43,11 +43,8 @@ func guestsCommand(a *app.App) *cobra.Command {
 		Example: app.Examples("Who is on it?", "vcnctl host guests h3"),
 		Args:    app.ExactArgs(1, "a HOST"), ValidArgsFunction: completeHost(a),
 		RunE: a.Run(func(ctx context.Context, args []string) error {
-			guests, err := app.Ask(ctx, a, "the host", func(c *client.Client) ([]api.Guest, error) { return c.Guests(ctx, args[0]) })
-			if err != nil {
-				return err
-			}
-			return app.PrintList(a, guests, []string{"PROJECT", "CLUSTER", "NODE", "STATE", "CPUS", "MEMORY", "DISK", "CPU%"}, guestRow)
+			ask := func(c *client.Client) ([]api.Guest, error) { return c.Guests(ctx, args[0]) }
+			return app.ShowList(ctx, a, "the host", ask, []string{"PROJECT", "CLUSTER", "NODE", "STATE", "CPUS", "MEMORY", "DISK", "CPU%"}, guestRow)
 		}),
 	}
 }

@@ -66,11 +66,10 @@ func forget(ctx context.Context, a *app.App, host string, req api.ForgetRequest,
 			return err
 		}
 	}
-	loss, err := app.Ask(ctx, a, "the hosts", func(c *client.Client) (api.HostLoss, error) { return c.Forget(ctx, host, req, false) })
-	if err != nil {
-		return err
-	}
-	return a.Print(loss, func() { fmt.Fprintf(a.Stdout, "Host %s is forgotten.\n%s", app.Printable(loss.Host), lossText(loss)) })
+	ask := func(c *client.Client) (api.HostLoss, error) { return c.Forget(ctx, host, req, false) }
+	return app.Show(ctx, a, "the hosts", ask, func(loss api.HostLoss) {
+		fmt.Fprintf(a.Stdout, "Host %s is forgotten.\n%s", app.Printable(loss.Host), lossText(loss))
+	})
 }
 
 // lossText lists what is lost with a host.

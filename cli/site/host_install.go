@@ -216,11 +216,8 @@ func disksTable(disks []api.InstallDisk) string {
 }
 
 func listInstalls(ctx context.Context, a *app.App) error {
-	all, err := app.Ask(ctx, a, "the list", func(c *client.Client) ([]api.Install, error) { return c.ListInstalls(ctx) })
-	if err != nil {
-		return err
-	}
-	return app.PrintList(a, all, []string{"MAC", "NAME", "STATE", "DISKS", "FROM", "UNTIL"}, func(i api.Install) []string {
+	ask := func(c *client.Client) ([]api.Install, error) { return c.ListInstalls(ctx) }
+	return app.ShowList(ctx, a, "the list", ask, []string{"MAC", "NAME", "STATE", "DISKS", "FROM", "UNTIL"}, func(i api.Install) []string {
 		var disks []string
 		for _, d := range i.Disks {
 			disks = append(disks, fmt.Sprintf("%s (%s,%s)", d.Path, d.Model, d.Size))

@@ -73,11 +73,8 @@ func planMaintenance(ctx context.Context, a *app.App, host string, f *maintenanc
 	if err := app.FlagErrors(wrong); err != nil {
 		return err
 	}
-	p, err := app.Ask(ctx, a, "the hosts", func(c *client.Client) (api.MaintenancePlan, error) { return c.Maintain(ctx, host, f.req, f.dryRun) })
-	if err != nil {
-		return err
-	}
-	return a.Print(p, func() {
+	ask := func(c *client.Client) (api.MaintenancePlan, error) { return c.Maintain(ctx, host, f.req, f.dryRun) }
+	return app.Show(ctx, a, "the hosts", ask, func(p api.MaintenancePlan) {
 		verb := "is"
 		if f.dryRun {
 			verb = "would be"

@@ -24,11 +24,8 @@ func policyShowCommand(a *app.App) *cobra.Command {
 		Example: app.Examples("What holds now", "vcnctl policy show"),
 		Args:    app.ExactArgs(0, "no arguments"),
 		RunE: a.Run(func(ctx context.Context, _ []string) error {
-			p, err := app.Ask(ctx, a, "the policy", func(c *client.Client) (api.Policy, error) { return c.Policy(ctx) })
-			if err != nil {
-				return err
-			}
-			return a.Print(p, func() { showPolicy(a, p) })
+			ask := func(c *client.Client) (api.Policy, error) { return c.Policy(ctx) }
+			return app.Show(ctx, a, "the policy", ask, func(p api.Policy) { showPolicy(a, p) })
 		}),
 	}
 }
@@ -104,17 +101,13 @@ func policySet(ctx context.Context, a *app.App, given api.Policy, set *pflag.Fla
 	if err := wrongPolicy(policyOver(api.DefaultPolicy(), given, set)); err != nil {
 		return err
 	}
-	p, err := app.Ask(ctx, a, "the policy", func(c *client.Client) (api.Policy, error) {
+	return app.Show(ctx, a, "the policy", func(c *client.Client) (api.Policy, error) {
 		now, err := c.Policy(ctx)
 		if err != nil {
 			return now, err
 		}
 		return c.SetPolicy(ctx, policyOver(now, given, set))
-	})
-	if err != nil {
-		return err
-	}
-	return a.Print(p, func() { showPolicy(a, p) })
+	}, func(p api.Policy) { showPolicy(a, p) })
 }
 
 // policyOver is a policy with what was given in its place.

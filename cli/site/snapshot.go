@@ -130,11 +130,8 @@ something changes. Hosts keep the newest six, and one for each of 24 hours and s
 		Example: app.Examples("Where are they, and how old?", "vcnctl snapshot list"),
 		Args:    app.ExactArgs(0, "no arguments"),
 		RunE: a.Run(func(ctx context.Context, _ []string) error {
-			list, err := app.Ask(ctx, a, "the snapshots", func(c *client.Client) ([]api.SnapshotCopy, error) { return c.Snapshots(ctx) })
-			if err != nil {
-				return err
-			}
-			return app.PrintList(a, list, []string{"HOST", "TIME", "AGE", "HOSTS", "RESERVATIONS", "SIZE", "FILE"}, func(s api.SnapshotCopy) []string {
+			ask := func(c *client.Client) ([]api.SnapshotCopy, error) { return c.Snapshots(ctx) }
+			return app.ShowList(ctx, a, "the snapshots", ask, []string{"HOST", "TIME", "AGE", "HOSTS", "RESERVATIONS", "SIZE", "FILE"}, func(s api.SnapshotCopy) []string {
 				age := app.Span(time.Since(s.Time).Truncate(time.Minute))
 				if s.Current {
 					age = "nothing changed since"

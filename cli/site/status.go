@@ -18,11 +18,8 @@ func StatusCommand(a *app.App) *cobra.Command {
 		Example: app.Examples("At a glance", "vcnctl status", "Is there a leader?", "vcnctl status -o json | jq -r .leader"),
 		Args:    app.ExactArgs(0, "no arguments"),
 		RunE: a.Run(func(ctx context.Context, _ []string) error {
-			s, err := app.Ask(ctx, a, "the status", func(c *client.Client) (api.Status, error) { return c.Status(ctx) })
-			if err != nil {
-				return err
-			}
-			return a.Print(s, func() {
+			ask := func(c *client.Client) (api.Status, error) { return c.Status(ctx) }
+			return app.Show(ctx, a, "the status", ask, func(s api.Status) {
 				state := "ready"
 				switch {
 				case s.Forming:

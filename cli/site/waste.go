@@ -29,11 +29,8 @@ vcnctl simulate replays the refused requests on more hosts.`,
 			if weeks < 1 || weeks > api.WasteWeeksMax {
 				return app.FlagErrors([]api.FieldError{{Field: "weeks", Value: strconv.Itoa(weeks), Want: fmt.Sprintf("1 to %d", api.WasteWeeksMax)}})
 			}
-			w, err := app.Ask(ctx, a, "the report", func(c *client.Client) (api.Waste, error) { return c.Waste(ctx, weeks) })
-			if err != nil {
-				return err
-			}
-			return a.Print(w, func() {
+			ask := func(c *client.Client) (api.Waste, error) { return c.Waste(ctx, weeks) }
+			return app.Show(ctx, a, "the report", ask, func(w api.Waste) {
 				if refused {
 					fmt.Fprint(a.Stdout, refusedTable(a, w.Refused))
 				} else {

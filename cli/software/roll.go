@@ -74,11 +74,8 @@ func rollShowCommand(a *app.App) *cobra.Command {
 		Example: app.Examples("The newest", "vcnctl roll show slurm", "A version", "vcnctl roll show slurm@1.1"),
 		Args:    app.ExactArgs(1, "the NAME of a roll, or NAME@VERSION"), ValidArgsFunction: completeRoll(a),
 		RunE: a.Run(func(ctx context.Context, args []string) error {
-			r, err := app.Ask(ctx, a, "the roll", func(c *client.Client) (api.Roll, error) { return c.Roll(ctx, args[0]) })
-			if err != nil {
-				return err
-			}
-			return a.Print(r, func() { showRoll(a, r) })
+			ask := func(c *client.Client) (api.Roll, error) { return c.Roll(ctx, args[0]) }
+			return app.Show(ctx, a, "the roll", ask, func(r api.Roll) { showRoll(a, r) })
 		}),
 	}
 }
@@ -280,11 +277,8 @@ SIZE is what a package takes on a disk, without the packages that it needs.`,
 			if len(strings.TrimSpace(words)) < 2 {
 				return app.Usage("nothing to look for", "Try: vcnctl package search fortran")
 			}
-			found, err := app.Ask(ctx, a, "the packages", func(c *client.Client) ([]api.Package, error) { return c.SearchPackagesOf(ctx, system, words) })
-			if err != nil {
-				return err
-			}
-			return app.PrintList(a, found, []string{"NAME", "VERSION", "SIZE", "DESCRIPTION"}, func(p api.Package) []string {
+			ask := func(c *client.Client) ([]api.Package, error) { return c.SearchPackagesOf(ctx, system, words) }
+			return app.ShowList(ctx, a, "the packages", ask, []string{"NAME", "VERSION", "SIZE", "DESCRIPTION"}, func(p api.Package) []string {
 				return []string{p.Name, p.Version, p.Size.Short(), p.Description}
 			})
 		}),

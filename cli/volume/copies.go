@@ -236,11 +236,8 @@ func StorageCommand(a *app.App) *cobra.Command {
 				"a full store takes no new disks. DELETED volumes give way when their room is needed.",
 			Example: app.Examples("All of them", "vcnctl storage list"), Args: app.ExactArgs(0, "no arguments"),
 			RunE: a.Run(func(ctx context.Context, _ []string) error {
-				list, err := app.Ask(ctx, a, "the list", func(c *client.Client) ([]api.Store, error) { return c.Stores(ctx) })
-				if err != nil {
-					return err
-				}
-				return app.PrintList(a, list, []string{"NAME", "CLASS", "DRIVER", "COPIES", "SNAPSHOTS", "SIZE", "FREE", "LEFT", "ROOM", "DELETED", "NOTE"}, func(s api.Store) []string {
+				ask := func(c *client.Client) ([]api.Store, error) { return c.Stores(ctx) }
+				return app.ShowList(ctx, a, "the list", ask, []string{"NAME", "CLASS", "DRIVER", "COPIES", "SNAPSHOTS", "SIZE", "FREE", "LEFT", "ROOM", "DELETED", "NOTE"}, func(s api.Store) []string {
 					left := ""
 					if s.Room != "" {
 						left = api.Quantity(s.LeftBytes).Short()

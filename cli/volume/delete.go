@@ -153,11 +153,8 @@ func whichVolume(a *app.App, v api.Volume) string {
 }
 
 func listDeleted(ctx context.Context, a *app.App, project string) error {
-	list, err := app.Ask(ctx, a, "the list", func(c *client.Client) ([]api.Volume, error) { return copies.Deleted(ctx, c, project) })
-	if err != nil {
-		return err
-	}
-	return app.PrintList(a, list, []string{"NAME", "PROJECT", "SIZE", "HOST", "DELETED", "KEPT", "ID", "NOTE"}, func(v api.Volume) []string {
+	ask := func(c *client.Client) ([]api.Volume, error) { return copies.Deleted(ctx, c, project) }
+	return app.ShowList(ctx, a, "the list", ask, []string{"NAME", "PROJECT", "SIZE", "HOST", "DELETED", "KEPT", "ID", "NOTE"}, func(v api.Volume) []string {
 		kept := volumeKept(a, v)
 		if v.Deleted.Copying {
 			kept += ", and until its copy is whole"
@@ -214,11 +211,8 @@ func undelete(ctx context.Context, a *app.App, ref, project string, req api.Volu
 		}
 		a.Note("%d deleted volumes had the name %s; taking %s. vcnctl volume list --deleted has the ids of the others", len(found), app.Printable(ref), app.Printable(last.ID))
 	}
-	v, err := app.Ask(ctx, a, "the data volume", func(c *client.Client) (api.Volume, error) { return c.UndeleteVolume(ctx, last.ID, req) })
-	if err != nil {
-		return err
-	}
-	return a.Print(v, func() {
+	ask := func(c *client.Client) (api.Volume, error) { return c.UndeleteVolume(ctx, last.ID, req) }
+	return app.Show(ctx, a, "the data volume", ask, func(v api.Volume) {
 		fmt.Fprintf(a.Stdout, "Took back %s (%s) as data volume %s, kept %s.\n", app.Printable(last.Name), whichVolume(a, last), app.Printable(v.Name), volumeKept(a, v))
 		showUse(a, v, last.Name)
 	})

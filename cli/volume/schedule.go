@@ -109,17 +109,13 @@ func scheduleHomes(ctx context.Context, a *app.App, cluster api.Spec, kind copie
 	if kind == copies.Snapshots {
 		ch = api.Change{HomeSnapshots: s}
 	}
-	r, err := app.Ask(ctx, a, "the change", func(c *client.Client) (api.Reservation, error) {
+	return app.Show(ctx, a, "the change", func(c *client.Client) (api.Reservation, error) {
 		r, ok, err := app.ReservationNamed(ctx, c, cluster)
 		if !ok {
 			return r, cmp.Or(err, noDisk)
 		}
 		return c.Change(ctx, r.ID, ch, "")
-	})
-	if err != nil {
-		return err
-	}
-	return a.Print(r, func() { a.Pairs("Name", r.Name, "Homes", HomesText(r)) })
+	}, func(r api.Reservation) { a.Pairs("Name", r.Name, "Homes", HomesText(r)) })
 }
 
 // HomeSchedules are the flags of reserve and change for copies of the homes.

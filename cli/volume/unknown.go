@@ -73,11 +73,8 @@ ID is its id or that name.`,
 			if err != nil {
 				return err
 			}
-			v, err := app.Ask(ctx, a, "the data volume", func(c *client.Client) (api.Volume, error) { return c.AdoptVolume(ctx, u.Host, u.ID, req) })
-			if err != nil {
-				return err
-			}
-			return a.Print(v, func() {
+			ask := func(c *client.Client) (api.Volume, error) { return c.AdoptVolume(ctx, u.Host, u.ID, req) }
+			return app.Show(ctx, a, "the data volume", ask, func(v api.Volume) {
 				fmt.Fprintf(a.Stdout, "Adopted %s as data volume %s of project %s.\n", unknownText(u), app.Printable(v.Name), app.Printable(v.Project))
 				showUse(a, v, u.Name)
 			})

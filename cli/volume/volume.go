@@ -170,11 +170,8 @@ func volumeListCommand(a *app.App) *cobra.Command {
 			} else if unknown {
 				return listUnknown(ctx, a, project)
 			}
-			list, err := app.Ask(ctx, a, "the list", func(c *client.Client) ([]api.Volume, error) { return c.Volumes(ctx, project) })
-			if err != nil {
-				return err
-			}
-			return app.PrintList(a, list, []string{"NAME", "PROJECT", "SIZE", "HOST", "STATE", "CLUSTER", "EXPIRES", "COPIES", "BACKED UP", "NOTE"}, func(v api.Volume) []string {
+			ask := func(c *client.Client) ([]api.Volume, error) { return c.Volumes(ctx, project) }
+			return app.ShowList(ctx, a, "the list", ask, []string{"NAME", "PROJECT", "SIZE", "HOST", "STATE", "CLUSTER", "EXPIRES", "COPIES", "BACKED UP", "NOTE"}, func(v api.Volume) []string {
 				expires := api.ExpiresNever
 				if v.Expires != nil {
 					expires = a.ClockTime(*v.Expires)

@@ -28,7 +28,7 @@ type App struct {
 	Getenv         func(string) string
 	Version        string // of vcnctl
 
-	// Tests set these; see Main for what they are otherwise.
+	// Tests set these; see cli.Main for what they are otherwise.
 	Now           func() time.Time
 	Zone          *time.Location
 	PollEvery     time.Duration // between looks at what has no long poll

@@ -2,6 +2,7 @@ package app
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 
@@ -77,29 +78,17 @@ func UnknownCommand(cmd *cobra.Command, args []string) error {
 }
 
 // ExactArgs wants n arguments and says what they are.
-func ExactArgs(n int, what string) cobra.PositionalArgs {
-	return func(cmd *cobra.Command, args []string) error {
-		if len(args) != n {
-			return Usage(fmt.Sprintf("%s wants %s, and got %s", cmd.CommandPath(), what, Counted(len(args), "argument")), "Try: "+cmd.CommandPath()+" --help")
-		}
-		return nil
-	}
-}
+func ExactArgs(n int, what string) cobra.PositionalArgs { return argsBetween(n, n, what) }
 
 // MinArgs wants n arguments or more.
-func MinArgs(n int, what string) cobra.PositionalArgs {
-	return func(cmd *cobra.Command, args []string) error {
-		if len(args) < n {
-			return Usage(fmt.Sprintf("%s wants %s, and got %s", cmd.CommandPath(), what, Counted(len(args), "argument")), "Try: "+cmd.CommandPath()+" --help")
-		}
-		return nil
-	}
-}
+func MinArgs(n int, what string) cobra.PositionalArgs { return argsBetween(n, math.MaxInt, what) }
 
 // MaxArgs wants up to n arguments.
-func MaxArgs(n int, what string) cobra.PositionalArgs {
+func MaxArgs(n int, what string) cobra.PositionalArgs { return argsBetween(0, n, what) }
+
+func argsBetween(least, most int, what string) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
-		if len(args) > n {
+		if len(args) < least || len(args) > most {
 			return Usage(fmt.Sprintf("%s wants %s, and got %s", cmd.CommandPath(), what, Counted(len(args), "argument")), "Try: "+cmd.CommandPath()+" --help")
 		}
 		return nil

@@ -101,7 +101,7 @@ func RenderTable(header []string, rows [][]string) string {
 func tableRow(cells []string) table.Row {
 	r := make(table.Row, len(cells))
 	for i, c := range cells {
-		if c = strings.ReplaceAll(Printable(c), "\n", " "); c == "" {
+		if c = OneLine(c); c == "" {
 			c = "-"
 		}
 		r[i] = c
@@ -117,7 +117,7 @@ func (a *App) Pairs(kv ...string) {
 	}
 	for i := 0; i+1 < len(kv); i += 2 {
 		if kv[i+1] != "" {
-			fmt.Fprintf(a.Stdout, "%-*s  %s\n", width+1, kv[i]+":", strings.ReplaceAll(Printable(a.InReaderZone(kv[i+1])), "\n", " "))
+			fmt.Fprintf(a.Stdout, "%-*s  %s\n", width+1, kv[i]+":", OneLine(a.InReaderZone(kv[i+1])))
 		}
 	}
 }

@@ -43,27 +43,6 @@ func ReservationNamed(ctx context.Context, c *client.Client, spec api.Spec) (api
 // HoldsName reports whether no other reservation of the project can have this one's name.
 func HoldsName(r api.Reservation) bool { return !IsOver(r.State) || r.State == api.StateEnding }
 
-// CompleteNode offers a reservation first, and then its nodes, as many as may be given.
-func (a *App) CompleteNode(most int) func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
-	return func(cmd *cobra.Command, args []string, part string) ([]string, cobra.ShellCompDirective) {
-		switch {
-		case len(args) == 0:
-			return a.CompleteReservation()(cmd, args, part)
-		case most > 0 && len(args) > most:
-			return nil, cobra.ShellCompDirectiveNoFileComp
-		}
-		return a.completeBy(cmd, func(ctx context.Context, c *client.Client) (names []string, err error) {
-			r, _, err := c.Reservation(ctx, args[0], 0, 0)
-			for _, n := range r.Nodes {
-				if !slices.Contains(args[1:], n.Name) {
-					names = append(names, n.Name)
-				}
-			}
-			return names, err
-		})
-	}
-}
-
 // WithClient runs f with a connected client.
 func (a *App) WithClient(ctx context.Context, f func(c *client.Client) error) error {
 	c, err := a.Connect(ctx)
@@ -111,38 +90,6 @@ func (a *App) Reservation(ctx context.Context, ref string) (api.Reservation, err
 	})
 }
 
-// CompleteReservation offers the names of live reservations to the shell.
-func (a *App) CompleteReservation() cobra.CompletionFunc {
-	return a.Complete(func(ctx context.Context, c *client.Client) (names []string, err error) {
-		list, _, err := c.FindReservations(ctx, client.Find{Brief: true})
-		for _, r := range list {
-			names = append(names, r.Name)
-		}
-		return names, err
-	})
-}
-
-// Complete offers names for a command's first argument, if a host answers soon.
-func (a *App) Complete(ask func(context.Context, *client.Client) ([]string, error)) cobra.CompletionFunc {
-	return func(cmd *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
-		if len(args) > 0 {
-			return nil, cobra.ShellCompDirectiveNoFileComp
-		}
-		return a.completeBy(cmd, ask)
-	}
-}
-
-// completeBy completes with the names that ask returns, if a host answers soon.
-func (a *App) completeBy(cmd *cobra.Command, ask func(context.Context, *client.Client) ([]string, error)) (names []string, _ cobra.ShellCompDirective) {
-	ctx, cancel := context.WithTimeout(cmd.Context(), 2*time.Second)
-	defer cancel()
-	_ = a.WithClient(ctx, func(c *client.Client) (err error) {
-		names, err = ask(ctx, c)
-		return err
-	})
-	return names, cobra.ShellCompDirectiveNoFileComp
-}
-
 // LoggedIn returns the person who is logged in. It is zero for any other token. It is also zero if the
 // hosts cannot be asked: the command's own request will say why.
 func (a *App) LoggedIn(ctx context.Context) (me api.Me) {
@@ -172,4 +119,48 @@ func IsOver(s api.State) bool {
 		return true
 	}
 	return false
+}
+
+// Complete offers the names of a list to the shell, for a command's first argument, if a host answers soon.
+func Complete[T any](a *App, ask func(*client.Client, context.Context) ([]T, error), name func(T) string) cobra.CompletionFunc {
+	return func(cmd *cobra.Command, args []string, _ string) (names []string, _ cobra.ShellCompDirective) {
+		if len(args) > 0 {
+			return nil, cobra.ShellCompDirectiveNoFileComp
+		}
+		ctx, cancel := context.WithTimeout(cmd.Context(), 2*time.Second)
+		defer cancel()
+		_ = a.WithClient(ctx, func(c *client.Client) error {
+			list, err := ask(c, ctx)
+			for _, item := range list {
+				names = append(names, name(item))
+			}
+			return err
+		})
+		return names, cobra.ShellCompDirectiveNoFileComp
+	}
+}
+
+// CompleteReservation offers the names of live reservations to the shell.
+func (a *App) CompleteReservation() cobra.CompletionFunc {
+	return Complete(a, func(c *client.Client, ctx context.Context) ([]api.Reservation, error) {
+		list, _, err := c.FindReservations(ctx, client.Find{Brief: true})
+		return list, err
+	}, func(r api.Reservation) string { return r.Name })
+}
+
+// CompleteNode offers a reservation first, and then its nodes, as many as may be given.
+func (a *App) CompleteNode(most int) cobra.CompletionFunc {
+	return func(cmd *cobra.Command, args []string, part string) ([]string, cobra.ShellCompDirective) {
+		switch {
+		case len(args) == 0:
+			return a.CompleteReservation()(cmd, args, part)
+		case most > 0 && len(args) > most:
+			return nil, cobra.ShellCompDirectiveNoFileComp
+		}
+		others := func(c *client.Client, ctx context.Context) ([]api.Node, error) {
+			r, _, err := c.Reservation(ctx, args[0], 0, 0)
+			return slices.DeleteFunc(r.Nodes, func(n api.Node) bool { return slices.Contains(args[1:], n.Name) }), err
+		}
+		return Complete(a, others, func(n api.Node) string { return n.Name })(cmd, nil, part)
+	}
 }

@@ -21,21 +21,15 @@ func (a *App) HasTerminal() bool {
 // others end it with declined.
 func (a *App) Confirm(ctx context.Context, question, declined string) error {
 	fmt.Fprintf(a.Stderr, "%s\n[y/N] ", Printable(question))
-	answer := make(chan string, 1)
-	go func() { // reading cannot be interrupted: it ends with the process
-		line, _ := bufio.NewReader(a.Stdin).ReadString('\n')
-		answer <- strings.ToLower(strings.TrimSpace(line))
-	}()
-	select {
-	case <-ctx.Done():
+	line, _ := Interruptible(ctx, func() (string, error) { return bufio.NewReader(a.Stdin).ReadString('\n') })
+	if ctx.Err() != nil {
 		fmt.Fprintln(a.Stderr)
 		return context.Cause(ctx)
-	case text := <-answer:
-		if text == "y" || text == "yes" {
-			return nil
-		}
-		return Interrupted(declined, "Nothing has changed.")
 	}
+	if text := strings.ToLower(strings.TrimSpace(line)); text == "y" || text == "yes" {
+		return nil
+	}
+	return Interrupted(declined, "Nothing has changed.")
 }
 
 // Terminal returns w's file descriptor if it is a terminal.

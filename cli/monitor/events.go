@@ -65,9 +65,7 @@ func lastEvents(ctx context.Context, a *app.App, only client.EventFilter, follow
 	case !follow:
 		return a.Print(page, func() { eventLines(a, page.Items) })
 	}
-	if err := eventsFollowed(a, page.Items); err != nil {
-		return err
-	}
+	streamEvents(a, page.Items)
 	return events(ctx, a, only.Reservation, page.Index, true)
 }
 
@@ -86,9 +84,7 @@ func events(ctx context.Context, a *app.App, ref string, after uint64, follow bo
 			return a.Print(page, func() { eventLines(a, page.Items) })
 		}
 		for {
-			if err := eventsFollowed(a, page.Items); err != nil {
-				return err
-			}
+			streamEvents(a, page.Items)
 			after = max(after, page.Index)
 			empty := len(page.Items) == 0
 			if page, err = c.Events(ctx, ref, after, app.PollWait); err != nil {
@@ -101,23 +97,22 @@ func events(ctx context.Context, a *app.App, ref string, after uint64, follow bo
 	})
 }
 
-// eventsFollowed writes events as they come: lines, or a document each.
-func eventsFollowed(a *app.App, items []api.Event) error {
+// streamEvents writes events as they come: lines, or a document each.
+func streamEvents(a *app.App, items []api.Event) {
 	if a.Flags.Output == app.OutputTable {
 		eventLines(a, items)
-		return nil
+		return
 	}
 	for _, e := range items {
 		a.PrintNext(e)
 	}
-	return nil
 }
 
 func eventLines(a *app.App, items []api.Event) {
 	for _, e := range items {
 		about := strings.TrimSpace(e.Reservation + " " + e.Host)
 		line := fmt.Sprintf("%s  %-24s  %s%s", e.Time.In(a.Zone).Format("2006-01-02T15:04:05Z07:00"), e.Kind, a.InReaderZone(e.Message), bracket(about))
-		fmt.Fprintln(a.Stdout, strings.ReplaceAll(app.Printable(line), "\n", " "))
+		fmt.Fprintln(a.Stdout, app.OneLine(line))
 	}
 }
 

@@ -18,9 +18,7 @@ func TestFollowedEventsAreDocuments(t *testing.T) {
 		var out bytes.Buffer
 		a := &app.App{Stdout: &out, Zone: time.UTC}
 		a.Flags.Output = form
-		if err := eventsFollowed(a, []api.Event{{Index: 12, Host: "h1"}, {Index: 13}}); err != nil {
-			t.Fatal(err)
-		}
+		streamEvents(a, []api.Event{{Index: 12, Host: "h1"}, {Index: 13}})
 		if !strings.HasPrefix(out.String(), want) || strings.Count(out.String(), "---\n") != map[string]int{app.OutputYAML: 2}[form] {
 			t.Errorf("%s:\n%s", form, out.String())
 		}

@@ -107,7 +107,7 @@ func topLive(ctx context.Context, a *app.App, c *client.Client, m *topMeter, vie
 		if changed {
 			view.sort(f.sort)
 			head := fmt.Sprintf("%s  %s  by %s  (q ends, < > sort by another column)%s", view.Name, at.In(a.Zone).Format("15:04:05"), f.sort, trouble)
-			s.draw(slices.Concat([]string{strings.ReplaceAll(app.Printable(head), "\n", " ")}, view.warnings(), view.lines(width-1)))
+			s.draw(slices.Concat([]string{app.OneLine(head)}, view.warnings(), view.lines(width-1)))
 		}
 		changed = true
 		select {

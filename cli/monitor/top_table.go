@@ -137,7 +137,7 @@ func (v *topView) lines(width int) []string {
 	for i, c := range topColumns {
 		widths[i] = max(c.width, len(c.header))
 		for _, n := range rows {
-			text := strings.ReplaceAll(app.Printable(c.text(n)), "\n", " ")
+			text := app.OneLine(c.text(n))
 			cells[i] = append(cells[i], text)
 			widths[i] = max(widths[i], utf8.RuneCountInString(text))
 		}
@@ -151,7 +151,7 @@ func (v *topView) lines(width int) []string {
 		line := ""
 		for _, i := range shown {
 			if i > 1 && n.Message != "" {
-				line += "  " + strings.ReplaceAll(app.Printable(n.Message), "\n", " ")
+				line += "  " + app.OneLine(n.Message)
 				break
 			}
 			line = addCell(line, cells[i][r], widths[i], i > 1)

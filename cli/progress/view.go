@@ -28,7 +28,7 @@ const nodeLinesMax = 8
 func (v *plainView) every() time.Duration { return v.a.BeatEvery }
 
 func (v *plainView) line(now time.Time, format string, args ...any) {
-	fmt.Fprintf(v.out, "%s %s\n", now.In(v.a.Zone).Format("15:04:05"), strings.ReplaceAll(app.Printable(v.a.InReaderZone(fmt.Sprintf(format, args...))), "\n", " "))
+	fmt.Fprintf(v.out, "%s %s\n", now.In(v.a.Zone).Format("15:04:05"), app.OneLine(v.a.InReaderZone(fmt.Sprintf(format, args...))))
 }
 
 func (v *plainView) update(r api.Reservation, now time.Time) {
@@ -279,7 +279,7 @@ func liveLines(a *app.App, r api.Reservation, now time.Time, height int) []strin
 		lines = append(lines, fmt.Sprintf("  %s %-*s  %-9s%s for %s%s", mark, width, n.Name, app.NodeState(n), onHost(n.Host), app.Span(now.Sub(n.Since)), app.Dash(n.Message)))
 	}
 	for i := range lines {
-		lines[i] = strings.ReplaceAll(app.Printable(a.InReaderZone(lines[i])), "\n", " ")
+		lines[i] = app.OneLine(a.InReaderZone(lines[i]))
 	}
 	return lines
 }

@@ -77,7 +77,7 @@ func showAudit(a *app.App, list api.AuditList, details bool) {
 		a.Pairs("  who", e.Who, "  person", e.Person, "  token", e.Token, "  from", e.From, "  project", e.Project,
 			"  what", strings.TrimSpace(e.What+" "+e.Object), "  request", e.Request, "  id", e.ID)
 		for _, line := range e.Lines() {
-			fmt.Fprintln(a.Stdout, "  "+strings.ReplaceAll(app.Printable(line), "\n", " "))
+			fmt.Fprintln(a.Stdout, "  "+app.OneLine(line))
 		}
 	}
 	if !details {

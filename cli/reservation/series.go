@@ -80,13 +80,7 @@ func firstToChange(a *app.App, s api.Series, from string) (first *api.Reservatio
 
 // completeSeries offers the names of series to the shell.
 func completeSeries(a *app.App) cobra.CompletionFunc {
-	return a.Complete(func(ctx context.Context, c *client.Client) (names []string, err error) {
-		list, err := c.BriefSeries(ctx)
-		for _, s := range list {
-			names = append(names, s.Name)
-		}
-		return names, err
-	})
+	return app.Complete(a, (*client.Client).BriefSeries, func(s api.Series) string { return s.Name })
 }
 
 func seriesShowCommand(a *app.App) *cobra.Command {

@@ -114,13 +114,7 @@ func toHost(ctx context.Context, a *app.App, wrong []api.FieldError, do func(*cl
 
 // completeHost completes the name of a host.
 func completeHost(a *app.App) cobra.CompletionFunc {
-	return a.Complete(func(ctx context.Context, c *client.Client) (names []string, err error) {
-		list, err := c.ListHosts(ctx)
-		for _, h := range list {
-			names = append(names, h.Name)
-		}
-		return names, err
-	})
+	return app.Complete(a, (*client.Client).ListHosts, func(h api.Host) string { return h.Name })
 }
 
 // hostDevices returns the free devices and all devices of each pool of a host.

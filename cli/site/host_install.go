@@ -1,6 +1,7 @@
 package site
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -186,7 +187,7 @@ func answerInstall(ctx context.Context, a *app.App, i api.Install) error {
 	if !a.HasTerminal() {
 		return &api.Problem{Status: 409, Code: api.CodeConflict, Detail: i.Message, Next: fmt.Sprintf("%s --erase '%s,%s'", again, d.Model, d.Size)}
 	}
-	question := fmt.Sprintf("Erase %s (%s, %s), which has %s on it? This cannot be taken back.", d.Path, orNone(d.Model), d.Size, d.Content)
+	question := fmt.Sprintf("Erase %s (%s, %s), which has %s on it? This cannot be taken back.", d.Path, cmp.Or(d.Model, "no model"), d.Size, d.Content)
 	if err := a.Confirm(ctx, question, "not installed"); err != nil {
 		return err
 	}
@@ -194,13 +195,6 @@ func answerInstall(ctx context.Context, a *app.App, i api.Install) error {
 		_, err := c.EraseForInstall(ctx, i.MAC, api.EraseRequest{Disk: d.Path, EraseDisk: api.EraseDisk{Model: d.Model, Size: d.Size}})
 		return err
 	})
-}
-
-func orNone(model string) string {
-	if model == "" {
-		return "no model"
-	}
-	return model
 }
 
 func disksTable(disks []api.InstallDisk) string {

@@ -58,13 +58,7 @@ func rollAdded(a *app.App, r api.Roll) string {
 }
 
 func completeRoll(a *app.App) cobra.CompletionFunc {
-	return a.Complete(func(ctx context.Context, c *client.Client) (names []string, err error) {
-		list, err := c.ListRolls(ctx)
-		for _, r := range list {
-			names = append(names, r.Name+"@"+r.Version)
-		}
-		return names, err
-	})
+	return app.Complete(a, (*client.Client).ListRolls, func(r api.Roll) string { return r.Name + "@" + r.Version })
 }
 
 func rollShowCommand(a *app.App) *cobra.Command {

@@ -241,13 +241,8 @@ func completeVolume(a *app.App) cobra.CompletionFunc {
 }
 
 func completeVolumeOf(a *app.App, ask func(*client.Client, context.Context, string) ([]api.Volume, error)) cobra.CompletionFunc {
-	return a.Complete(func(ctx context.Context, c *client.Client) (names []string, err error) {
-		list, err := ask(c, ctx, "")
-		for _, v := range list {
-			names = append(names, v.Name)
-		}
-		return names, err
-	})
+	all := func(c *client.Client, ctx context.Context) ([]api.Volume, error) { return ask(c, ctx, "") }
+	return app.Complete(a, all, func(v api.Volume) string { return v.Name })
 }
 
 func showVolume(a *app.App, v api.Volume) {

@@ -35,15 +35,16 @@ func (pr *Presenter) Reservation(r model.Reservation) api.Reservation {
 	}
 	for _, n := range r.Nodes {
 		state, stopped := n.Shown()
+		message := n.Message
 		if n.Role == api.RoleFrontend && n.Renewal != nil && state == model.NodeReady {
-			n.Message = "it packs the state of its services"
+			message = "it packs the state of its services"
 		}
 		config, why := pr.v.Config(&r, &n)
 		out.Nodes = append(out.Nodes, api.Node{
 			Name: n.Name, Role: n.Role, Host: pr.HostName(n.Host), Storage: pr.HostName(n.Location().Server()),
 			PrivateIP: n.PrivateIP, PublicIP: n.PublicIP, MAC: n.PrivateMAC, HostKey: pr.source.HostKey(r, n.Name),
 			CPUs: n.CPUs, Memory: api.Quantity(n.MemoryBytes), Disk: api.Quantity(n.DiskBytes), MemoryBytes: n.MemoryBytes, DiskBytes: n.DiskBytes,
-			Generation: n.Generation, State: state, Stopped: stopped, Renewing: n.Renews() || n.Queued != nil, Since: n.Since, Message: n.Message,
+			Generation: n.Generation, State: state, Stopped: stopped, Renewing: n.Renews() || n.Queued != nil, Since: n.Since, Message: message,
 			Config: config, ConfigMessage: why, DiskWarning: n.Full, Outdated: outdated[n.Name], NotRenewed: n.Unrenewed,
 			Devices: n.Devices, Dedicated: n.Dedicated, Limits: n.Limits, Copies: pr.copies(n.Location()), Until: n.Until,
 		})

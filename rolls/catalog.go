@@ -17,7 +17,7 @@ const BaseRoll = "base"
 // them.
 var DefaultRolls = []string{BaseRoll, "users", "home"}
 
-//go:embed all:builtin
+//go:embed all:builtin all:released
 var builtinFS embed.FS
 
 // Catalog holds rolls by name and version. It does not change after it is made,
@@ -70,6 +70,9 @@ func Builtin() (*Catalog, error) { return builtin() }
 
 var builtin = sync.OnceValues(func() (*Catalog, error) {
 	c, err := LoadAll(builtinFS, "builtin")
+	if err == nil {
+		err = c.addReleased(builtinFS, "released")
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -78,6 +81,27 @@ var builtin = sync.OnceValues(func() (*Catalog, error) {
 	}
 	return c, nil
 })
+
+// addReleased adds the earlier versions in dir, each from a directory name@version.
+// It loads the newest first, because each takes its unchanged files from the next.
+func (c *Catalog) addReleased(fsys fs.FS, dir string) error {
+	for _, name := range c.Names() {
+		prefix := dir + "/" + name + "@"
+		dirs, err := fs.Glob(fsys, prefix+"*")
+		if err != nil {
+			return err
+		}
+		slices.SortFunc(dirs, func(a, b string) int { return compareVersions(b[len(prefix):], a[len(prefix):]) })
+		for _, d := range dirs {
+			r, err := loadBefore(fsys, d, c.rolls[name][0])
+			if err != nil {
+				return err
+			}
+			c.rolls[name] = slices.Insert(c.rolls[name], 0, r)
+		}
+	}
+	return nil
+}
 
 // Rolls returns all rolls, by name, then version.
 func (c *Catalog) Rolls() []*Roll {

@@ -38,7 +38,7 @@ func TestServicesOfTheLatestRollsRunOneCommand(t *testing.T) {
 		t.Fatal(units, err)
 	}
 	for _, unit := range units {
-		if text, _ := os.ReadFile("builtin/" + unit); !strings.Contains(filepath.Dir(unit), "@") && bytes.Count(text, []byte("\nExecStart=")) > 1 {
+		if text, _ := os.ReadFile("builtin/" + unit); bytes.Count(text, []byte("\nExecStart=")) > 1 {
 			t.Errorf("%s has several lines ExecStart: put them into a script", unit)
 		}
 	}

@@ -29,7 +29,13 @@ const rollFile = "roll.yaml"
 // Load reads the roll in directory dir of fsys: roll.yaml, strictly, and every
 // other file below dir but those of git. Errors wrap ErrInvalid (with one *FieldError for each
 // wrong field, joined), ErrTooLarge, or what fsys says.
-func Load(fsys fs.FS, dir string) (*Roll, error) {
+func Load(fsys fs.FS, dir string) (*Roll, error) { return loadBefore(fsys, dir, nil) }
+
+// unchangedFile lists the files that an earlier version of a built-in roll shares with the next version.
+const unchangedFile = "unchanged.txt"
+
+// loadBefore is Load for the version before next. If next is nil, dir has all files.
+func loadBefore(fsys fs.FS, dir string, next *Roll) (*Roll, error) {
 	b, err := readLimited(fsys, path.Join(dir, rollFile), RollFileBytesMax)
 	if err != nil {
 		return nil, fmt.Errorf("load roll %s: %w", dir, err)
@@ -40,6 +46,12 @@ func Load(fsys fs.FS, dir string) (*Roll, error) {
 	}
 	if r.Files, err = readFiles(fsys, dir); err != nil {
 		return nil, fmt.Errorf("load roll %s: %w", dir, err)
+	}
+	if next != nil {
+		for _, name := range strings.Fields(string(r.Files[unchangedFile])) {
+			r.Files[name] = next.Files[name]
+		}
+		delete(r.Files, unchangedFile)
 	}
 	r.readTexts()
 	if err := r.validate(dir); err != nil {

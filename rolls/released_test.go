@@ -2,11 +2,19 @@ package rolls
 
 import (
 	"bufio"
+	"bytes"
+	"io/fs"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
 )
+
+const howToChange = `A released version never changes. Restore it in rolls/released/NAME@VERSION:
+  - If that directory is missing, copy rolls/builtin/NAME there as it was before your edit. Then raise the version in rolls/builtin/NAME.
+  - Otherwise its unchanged.txt names a file that you edited or removed. Take out that line, and put the file there as it was.
+Begin with the newest version that has changed: the older ones take files from it.`
 
 // Clusters record the versions of the rolls that they were made with, and the
 // digests of their recipes. Every version that was once released has to stay as
@@ -37,7 +45,7 @@ func TestReleasedRollsStayAsTheyWere(t *testing.T) {
 			if err != nil {
 				t.Errorf("%s is gone: %v", w[1], err)
 			} else if r.Digest() != w[0] {
-				t.Errorf("%s has changed: digest %s, released with %s", w[1], r.Digest(), w[0])
+				t.Errorf("%s has changed: digest %s, released with %s\n%s", w[1], r.Digest(), w[0], howToChange)
 			}
 			continue
 		}
@@ -60,5 +68,36 @@ func TestReleasedRollsStayAsTheyWere(t *testing.T) {
 	}
 	if err := lines.Err(); err != nil || seen == 0 {
 		t.Fatalf("%d lines read: %v", seen, err)
+	}
+}
+
+func TestEarlierVersionsArePinnedAndRepeatNoFile(t *testing.T) {
+	c, err := Builtin()
+	if err != nil {
+		t.Fatal(err)
+	}
+	pinned, err := os.ReadFile("testdata/released.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, versions := range c.rolls {
+		for i, next := range versions[1:] {
+			r := versions[i]
+			dir := "released/" + r.ID()
+			if _, err := fs.Stat(builtinFS, dir); err != nil {
+				t.Errorf("%s belongs in rolls/%s", r.ID(), dir)
+			}
+			if compareVersions(r.Version, next.Version) >= 0 {
+				t.Errorf("raise the version in rolls/builtin/%s above %s", name, r.Version)
+			}
+			if !regexp.MustCompile(`(?m)^\w+ ` + regexp.QuoteMeta(r.ID()) + `$`).Match(pinned) {
+				t.Errorf("testdata/released.txt lacks the digest of %s", r.ID())
+			}
+			for file, later := range next.Files {
+				if own, err := builtinFS.ReadFile(dir + "/" + file); err == nil && bytes.Equal(own, later) {
+					t.Errorf("rolls/%s/%s is the same in %s: remove it, and list it in %s there", dir, file, next.ID(), unchangedFile)
+				}
+			}
+		}
 	}
 }

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/memberlist"
+
+	"vcn/internal/pause"
 )
 
 // sockets is the Network of real hosts.
@@ -54,7 +56,7 @@ func (n *Node) listen() (*listener, error) {
 
 func (l *listener) serve() {
 	l.wg.Go(func() {
-		pause := 5 * time.Millisecond
+		backoff := pause.Backoff{First: 5 * time.Millisecond, Max: time.Second}
 		for {
 			conn, err := l.raw.Accept()
 			if errors.Is(err, net.ErrClosed) {
@@ -63,14 +65,13 @@ func (l *listener) serve() {
 			if err != nil { // out of descriptors, most likely
 				l.n.log.Warn("accept failed", "err", err)
 				select {
-				case <-time.After(pause):
+				case <-time.After(backoff.Next()):
 				case <-l.n.done:
 					return
 				}
-				pause = min(2*pause, time.Second)
 				continue
 			}
-			pause = 5 * time.Millisecond
+			backoff.Reset()
 			if !l.begin(conn) {
 				conn.Close()
 				continue

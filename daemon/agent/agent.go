@@ -286,8 +286,8 @@ func (a *Agent) Run(ctx context.Context) error {
 
 // retry sets when the same step may run again.
 func (s *step) retry() {
+	s.next = time.Now().Add(pause.Backoff{First: retryFirst, Max: retryMax}.Nth(s.tries))
 	s.tries++
-	s.next = time.Now().Add(min(retryFirst<<min(s.tries-1, 10), retryMax))
 }
 
 // poke wakes the loop; wakes coalesce.
@@ -304,7 +304,7 @@ func (a *Agent) poke() {
 // behind, and to act on it would remove what it does not know yet.
 func (a *Agent) pollAssignments(ctx context.Context) {
 	after := uint64(0)
-	wait := retryFirst
+	backoff := pause.Backoff{First: retryFirst, Max: assignmentRetryMax}
 	for ctx.Err() == nil {
 		as, err := a.cfg.Source.Assignment(ctx, after)
 		if ctx.Err() != nil {
@@ -316,12 +316,12 @@ func (a *Agent) pollAssignments(ctx context.Context) {
 		if err == nil {
 			// A host that has never had anything has version 0; asking after 1
 			// is a long poll all the same.
-			wait, after = retryFirst, max(as.Version, 1)
+			after = max(as.Version, 1)
+			backoff.Reset()
 			continue
 		}
 		a.log.Warn("poll assignment", "err", err)
-		pause.For(ctx, wait)
-		wait = min(2*wait, assignmentRetryMax)
+		pause.For(ctx, backoff.Next())
 	}
 }
 

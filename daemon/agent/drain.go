@@ -10,6 +10,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm/model"
+	"vcn/internal/pause"
 	"vcn/rolls"
 )
 
@@ -200,14 +201,12 @@ func askDrains(n model.NodeWork, drains []model.DrainWork, known string) runFunc
 			return err
 		}
 		st := &drainState{list: digest(drains), began: asked.began, lines: readDrains(asked.workers, out), unknowns: asked.unknowns}
-		every := drainEvery
 		if st.uncertain() {
 			st.unknowns++
-			every = min(drainEvery<<min(st.unknowns, 4), drainEveryMax)
 		} else {
 			st.unknowns = 0
 		}
-		st.next = asked.began.Add(every)
+		st.next = asked.began.Add(pause.Backoff{First: drainEvery, Max: drainEveryMax}.Nth(st.unknowns))
 		a.drainEnds(n.Reservation, st)
 		return nil
 	}

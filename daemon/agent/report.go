@@ -117,7 +117,8 @@ func (r *reporter) set(rep model.HostReport) {
 
 // run sends changed reports until ctx ends.
 func (r *reporter) run(ctx context.Context) {
-	sent, states, wait := "", "", retryFirst
+	sent, states := "", ""
+	backoff := pause.Backoff{First: retryFirst, Max: 2 * time.Second}
 	var sentAt time.Time
 	again := time.NewTicker(reportAgain)
 	defer again.Stop()
@@ -152,13 +153,13 @@ func (r *reporter) run(ctx context.Context) {
 			err := r.source.Report(sctx, rep)
 			cancel()
 			if err == nil {
-				sent, states, wait, sentAt = sum, now, retryFirst, time.Now()
+				sent, states, sentAt = sum, now, time.Now()
+				backoff.Reset()
 				pause.For(ctx, reportGap(rep, time.Since(began)))
 				continue
 			}
 			r.log.Warn("report", "err", err)
-			pause.For(ctx, wait)
-			wait = min(2*wait, 2*time.Second)
+			pause.For(ctx, backoff.Next())
 		}
 	}
 }

@@ -126,7 +126,7 @@ func (c *Keeper) Warning() string {
 
 // Run renews the certificate whenever it is due, until ctx ends.
 func (c *Keeper) Run(ctx context.Context) error {
-	wait := renewPauseFirst
+	backoff := pause.Backoff{First: renewPauseFirst, Max: renewPauseMax}
 	for ctx.Err() == nil {
 		if time.Until(c.end()) > pki.RenewBefore {
 			pause.For(ctx, renewCheckEvery)
@@ -141,13 +141,13 @@ func (c *Keeper) Run(ctx context.Context) error {
 		c.mu.Unlock()
 		if err == nil {
 			c.log.Info("host certificate renewed", "ends", c.end())
-			wait = renewPauseFirst
+			backoff.Reset()
 			pause.For(ctx, renewPauseDone)
 			continue
 		}
+		wait := backoff.Next()
 		c.log.Warn("renew host certificate; it is tried again", "ends", c.end(), "in", wait.String(), "err", err)
 		pause.For(ctx, wait)
-		wait = min(2*wait, renewPauseMax)
 	}
 	return nil
 }

@@ -29,6 +29,7 @@ import (
 	"vcn/daemon/identity"
 	"vcn/hostops/libvirt"
 	"vcn/hostops/netlink"
+	"vcn/internal/pause"
 )
 
 const (
@@ -242,10 +243,8 @@ func (h *host) endTarget(ctx context.Context) error {
 		if !found {
 			return nil
 		}
-		select {
-		case <-ctx.Done():
+		if !pause.For(ctx, pollEvery) {
 			return fmt.Errorf("end target process: %w", ctx.Err())
-		case <-time.After(pollEvery):
 		}
 	}
 }
@@ -300,10 +299,8 @@ func (h *host) addContext(ctx context.Context) error {
 		if err == nil {
 			return nil
 		}
-		select {
-		case <-ctx.Done():
+		if !pause.For(ctx, pollEvery) {
 			return fmt.Errorf("wait for the host: %w", err)
-		case <-time.After(pollEvery):
 		}
 	}
 }

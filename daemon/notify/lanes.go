@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"time"
+
+	"vcn/internal/pause"
 )
 
 // kind of a target; an index of Queue.slots.
@@ -270,10 +272,7 @@ func (q *Queue) later(l *lane, d *delivery, err error) {
 // backoff is the wait after the n-th failure in a row, from 0: twice as long each time up to RetryMax,
 // and anywhere in the upper half of that, so that what failed together does not return together.
 func backoff(n int) time.Duration {
-	d := RetryMax
-	if n < 16 {
-		d = min(2*RetryMin<<n, RetryMax)
-	}
+	d := pause.Backoff{First: 2 * RetryMin, Max: RetryMax}.Nth(n)
 	return d/2 + rand.N(d/2+1)
 }
 

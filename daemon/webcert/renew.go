@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"vcn/internal/durable"
+	"vcn/internal/pause"
 )
 
 const (
@@ -36,9 +37,9 @@ type record struct {
 
 // attempts is what a host has tried since its certificate became due.
 type attempts struct {
-	since time.Time
-	next  time.Time // no order before
-	pause time.Duration
+	since   time.Time
+	next    time.Time // no order before
+	backoff pause.Backoff
 }
 
 // Wish is the same for hosts that want the same names from the same ACME server. It is empty without ACME.
@@ -57,7 +58,7 @@ func (k *Keeper) renew(ctx context.Context, now time.Time) time.Duration {
 		return lookEvery
 	}
 	if k.tries.since.IsZero() {
-		k.tries = attempts{since: now, pause: retryFirst}
+		k.tries = attempts{since: now, backoff: pause.Backoff{First: retryFirst, Max: retryMax}}
 	}
 	orderers := k.orderers()
 	for _, host := range orderers {
@@ -69,7 +70,7 @@ func (k *Keeper) renew(ctx context.Context, now time.Time) time.Duration {
 	if !k.due(now) || rank < 0 || now.Before(k.tries.since.Add(time.Duration(rank)*turn)) || now.Before(k.tries.next) {
 		return askEvery
 	}
-	k.tries.next, k.tries.pause = now.Add(k.tries.pause), min(2*k.tries.pause, retryMax)
+	k.tries.next = now.Add(k.tries.backoff.Next())
 	if err := k.order(ctx); ctx.Err() == nil {
 		k.report(err)
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"vcn/hostops"
+	"vcn/internal/pause"
 )
 
 // InitiatorsEnv is what one case needs.
@@ -248,10 +249,8 @@ func attachInvalid(t *testing.T, ctx context.Context, e InitiatorsEnv) {
 func await(t *testing.T, ctx context.Context, what string, f func() bool) {
 	t.Helper()
 	for !f() {
-		select {
-		case <-ctx.Done():
+		if !pause.For(ctx, 50*time.Millisecond) {
 			t.Fatalf("did not happen: %s", what)
-		case <-time.After(50 * time.Millisecond):
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"vcn/hostops"
+	"vcn/internal/pause"
 )
 
 // MetersEnv is what one case needs: DomainsEnv, with the same host's meters.
@@ -56,10 +57,8 @@ func computed(t *testing.T, ctx context.Context, e MetersEnv, s hostops.DomainSp
 		if m := meter(t, ctx, e, s); m != nil && m.CPUTime > before {
 			return *m
 		}
-		select {
-		case <-ctx.Done():
+		if !pause.For(ctx, 50*time.Millisecond) {
 			t.Fatalf("%s never computed for more than %v", s.Node, before)
-		case <-time.After(50 * time.Millisecond):
 		}
 	}
 }

@@ -37,21 +37,21 @@ func (d *Driver) Watch(ctx context.Context) <-chan struct{} {
 			defer agents.Wait()
 			agents.Go(func() { watchAgents(ctx, out) })
 		}
-		wait := backoffMin
+		backoff := pause.Backoff{First: backoffMin, Max: backoffMax}
 		for {
 			reached, err := d.follow(ctx, out)
 			if ctx.Err() != nil {
 				return
 			}
 			if reached {
-				wait = backoffMin
+				backoff.Reset()
 				tell(out) // libvirtd is gone: that is news, too
 			}
+			wait := backoff.Next()
 			d.log.Warn("watching libvirtd was interrupted", "err", err, "retry_in", wait)
 			if !pause.For(ctx, wait) {
 				return
 			}
-			wait = min(2*wait, backoffMax)
 		}
 	})
 	return out

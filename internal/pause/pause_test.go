@@ -29,3 +29,17 @@ func TestAPauseEndsWithItsTimeOrItsContext(t *testing.T) {
 		}
 	})
 }
+
+func TestABackoffDoublesUpToItsMaximumUntilItIsReset(t *testing.T) {
+	b := Backoff{First: 500 * time.Millisecond, Max: 30 * time.Second}
+	for range 2 {
+		want := b.First
+		for n := range 100 { // more doublings than a duration has bits
+			if got := b.Next(); got != want || b.Nth(n) != want {
+				t.Fatalf("pause %d is %v by Next and %v by Nth, want %v", n, got, b.Nth(n), want)
+			}
+			want = min(2*want, b.Max)
+		}
+		b.Reset()
+	}
+}

@@ -18,6 +18,7 @@ import (
 
 	"vcn/fsm"
 	"vcn/fsm/model"
+	"vcn/internal/pause"
 )
 
 // The internal routes.
@@ -256,7 +257,7 @@ func (c *Client) candidates(local bool) []string {
 }
 
 func (c *Client) retry(ctx context.Context, what string, f func(context.Context, string) error, local bool) error {
-	backoff := backoffFirst
+	backoff := pause.Backoff{First: backoffFirst, Max: backoffMax}
 	for {
 		err := errors.New("no Raft peer is known")
 		for _, peer := range c.candidates(local) {
@@ -271,14 +272,9 @@ func (c *Client) retry(ctx context.Context, what string, f func(context.Context,
 			}
 			c.cfg.Log.Debug("peer failed", "what", what, "peer", peer, "err", err)
 		}
-		t := time.NewTimer(backoff/2 + rand.N(backoff))
-		select {
-		case <-ctx.Done():
-			t.Stop()
+		if wait := backoff.Next(); !pause.For(ctx, wait/2+rand.N(wait)) {
 			return fmt.Errorf("%s: %w (last: %w)", what, context.Cause(ctx), err)
-		case <-t.C:
 		}
-		backoff = min(2*backoff, backoffMax)
 	}
 }
 

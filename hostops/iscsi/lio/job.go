@@ -12,6 +12,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"vcn/internal/pause"
 )
 
 const (
@@ -249,10 +251,8 @@ func (e *Engine) held(id, iqn string) (string, int) {
 
 func (e *Engine) awaitLeftover(ctx context.Context, dir string, pid int) error {
 	for len(callsOf(pid, e.root)) > 0 {
-		select {
-		case <-ctx.Done():
+		if !pause.For(ctx, leftoverPoll) {
 			return fmt.Errorf("%s is held by a call of an earlier process: commands are still in flight: %w", dir, ctx.Err())
-		case <-time.After(leftoverPoll):
 		}
 	}
 	var err error

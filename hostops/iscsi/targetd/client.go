@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"vcn/hostops"
+	"vcn/internal/pause"
 )
 
 const (
@@ -105,15 +106,14 @@ func (c *Client) call(ctx context.Context, method, path string, body []byte, int
 		defer cancel()
 	}
 	giveUp := time.Now().Add(absentMax)
-	for pause := retryMin; ; pause = min(2*pause, retryMax) {
+	backoff := pause.Backoff{First: retryMin, Max: retryMax}
+	for {
 		err := c.once(ctx, method, path, body, into)
 		if err == nil || !away(err) || ctx.Err() != nil || time.Now().After(giveUp) {
 			return err
 		}
-		select {
-		case <-ctx.Done():
+		if !pause.For(ctx, backoff.Next()) {
 			return err
-		case <-time.After(pause):
 		}
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"vcn/hostops/iscsi/scsi"
+	"vcn/internal/pause"
 )
 
 // Config of the target process.
@@ -182,10 +183,8 @@ func Run(ctx context.Context, c Config) error {
 			c.Log.Info("another target process serves; waiting to take over from it", "state", c.StateDir)
 			told = true
 		}
-		select {
-		case <-ctx.Done():
+		if !pause.For(ctx, lockPoll) {
 			return nil
-		case <-time.After(lockPoll):
 		}
 	}
 	if err != nil {

@@ -5,6 +5,8 @@ import (
 	"maps"
 	"math"
 	"time"
+
+	"vcn/internal/pause"
 )
 
 // Each advert says what its host's wall clock showed when it was sent. Others count on from that, so they
@@ -50,7 +52,7 @@ func (g *gossip) renewReading() {
 	defer g.mu.Unlock()
 	if now, at := time.Now(), g.host(g.own.HostID).advertAt; readingDue(now.Sub(at), now.Round(0).Sub(at), g.aliveCount()) {
 		g.dirty = true
-		g.poke()
+		pause.Wake(g.wake)
 	}
 }
 

@@ -212,7 +212,7 @@ func (g *gossip) merge(packed []byte, spread bool) {
 		} else if a.Seq > g.own.Seq || a.Seq == g.own.Seq && !bytes.Equal(packed, g.host(a.HostID).packed) {
 			// The advert is from before the restart, and its clock was not behind ours. Other hosts ignore ours until it has a higher number.
 			g.own.Seq, g.dirty, g.sentAt = a.Seq, true, time.Time{}
-			g.poke()
+			pause.Wake(g.wake)
 		}
 		g.mu.Unlock()
 		return
@@ -317,15 +317,8 @@ func (g *gossip) update(soon bool, change func(a *Advert)) error {
 	if soon {
 		g.sentAt = time.Time{}
 	}
-	g.poke()
+	pause.Wake(g.wake)
 	return nil
-}
-
-func (g *gossip) poke() {
-	select {
-	case g.wake <- struct{}{}:
-	default:
-	}
 }
 
 // flush publishes the own advert when it is time, and says when to look again.

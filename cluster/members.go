@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"vcn/internal/pause"
 )
 
 // Status is how gossip sees a host.
@@ -139,10 +141,7 @@ func (n *Node) changed() {
 	n.watchMu.Lock()
 	defer n.watchMu.Unlock()
 	for w := range n.watchers {
-		select {
-		case w <- struct{}{}:
-		default:
-		}
+		pause.Wake(w)
 	}
 }
 

@@ -30,10 +30,7 @@ func (g *gossip) tell(c chunk) {
 
 // stir says that there is news to spread. It never blocks.
 func (g *gossip) stir() {
-	select {
-	case g.news <- struct{}{}:
-	default:
-	}
+	pause.Wake(g.news)
 }
 
 // spread sends news to a few hosts at a time until nothing is queued, and sleeps until

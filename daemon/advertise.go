@@ -9,6 +9,7 @@ import (
 	"vcn/daemon/advert"
 	"vcn/daemon/target"
 	"vcn/fsm"
+	"vcn/internal/pause"
 )
 
 const advertEvery = 5 * time.Second
@@ -32,10 +33,7 @@ func (d *Daemon) advertise(ctx context.Context) error {
 				break wait
 			case <-changed:
 				d.abandon()
-				select {
-				case d.members <- struct{}{}:
-				default:
-				}
+				pause.Wake(d.members)
 			}
 		}
 	}

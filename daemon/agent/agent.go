@@ -292,10 +292,7 @@ func (s *step) retry() {
 
 // poke wakes the loop; wakes coalesce.
 func (a *Agent) poke() {
-	select {
-	case a.wake <- struct{}{}:
-	default:
-	}
+	pause.Wake(a.wake)
 }
 
 // pollAssignments long-polls and hands each new assignment to the loop. The
@@ -355,7 +352,7 @@ func (a *Agent) take(as model.Assignment) error {
 	a.withdrawOffers()
 	a.mu.Unlock()
 	a.forgetRolls(as)
-	a.pokeLeases()
+	pause.Wake(a.lease.wake)
 	a.poke()
 	return nil
 }

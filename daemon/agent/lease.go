@@ -8,6 +8,7 @@ import (
 
 	"vcn/fsm/model"
 	"vcn/hostops"
+	"vcn/internal/pause"
 )
 
 // Nodes whose disks are all on other hosts can be restarted elsewhere when this host is lost, and workers
@@ -87,19 +88,12 @@ func (a *Agent) sawNodes(s seen) {
 	slices.SortFunc(now, compareLeased)
 	if !a.lease.seen || !slices.Equal(now, a.lease.running) {
 		a.lease.seen, a.lease.running = true, now
-		a.pokeLeases()
+		pause.Wake(a.lease.wake)
 	}
 }
 
 func compareLeased(a, b hostops.LeasedNode) int {
 	return slices.Compare([]string{a.Reservation, a.Node}, []string{b.Reservation, b.Node})
-}
-
-func (a *Agent) pokeLeases() {
-	select {
-	case a.lease.wake <- struct{}{}:
-	default:
-	}
 }
 
 // limited returns the assigned nodes that need a lease, and the nodes on this host that are not

@@ -109,10 +109,7 @@ func (r *reporter) set(rep model.HostReport) {
 	r.mu.Lock()
 	r.last, r.at = rep, time.Now()
 	r.mu.Unlock()
-	select {
-	case r.wake <- struct{}{}:
-	default:
-	}
+	pause.Wake(r.wake)
 }
 
 // run sends changed reports until ctx ends.

@@ -68,7 +68,7 @@ func (t *Trail) Witness(a fsm.Applied) {
 		t.commands = append(t.commands, a)
 	}
 	t.mu.Unlock()
-	t.poke()
+	pause.Wake(t.wake)
 }
 
 // Note records a request that made no command. It returns when the entry is on disk here and at the
@@ -76,7 +76,7 @@ func (t *Trail) Witness(a fsm.Applied) {
 func (t *Trail) Note(ctx context.Context, e api.AuditEntry) {
 	t.send(context.WithoutCancel(ctx), []record{t.queue(t.stamped(e), false)})
 	if t.flush() != nil {
-		t.poke()
+		pause.Wake(t.wake)
 	}
 }
 
@@ -89,7 +89,7 @@ func (t *Trail) Refuse(e api.AuditEntry) {
 	e.Refusal.Detail = clip(api.HideIn(e.Refusal.Detail), detailBytesMax)
 	if kind.admit(e) {
 		t.queue(e, true)
-		t.poke()
+		pause.Wake(t.wake)
 	}
 }
 
@@ -115,13 +115,6 @@ func (t *Trail) queue(e api.AuditEntry, unsent bool) record {
 		t.unsent = append(t.unsent, r)
 	}
 	return r
-}
-
-func (t *Trail) poke() {
-	select {
-	case t.wake <- struct{}{}:
-	default:
-	}
 }
 
 // flush writes the pending entries. After a failure they stay pending.
@@ -166,7 +159,7 @@ func (t *Trail) Warning() string {
 // what such an entry has changed in other projects.
 func (t *Trail) Read(q api.AuditQuery, reaches func(project string) bool) (api.AuditList, error) {
 	if t.flush() != nil { // a full disk must not hide the older entries
-		t.poke()
+		pause.Wake(t.wake)
 	}
 	q.Limit = cmp.Or(q.Limit, api.AuditLimitDefault)
 	list, err := t.store.read(q, reaches)
@@ -199,7 +192,7 @@ func (t *Trail) Run(ctx context.Context) error {
 		rest := writePause
 		if t.flush() != nil {
 			rest = retryPause
-			t.poke()
+			pause.Wake(t.wake)
 		}
 		t.mu.Lock()
 		unsent := t.unsent

@@ -46,10 +46,7 @@ func Fetch(ctx context.Context, id identity.Identity, ask Ask) (c pki.Credential
 
 // Wake makes Follow look at the leader again. It never blocks.
 func (c *Keeper) Wake() {
-	select {
-	case c.wake <- struct{}{}:
-	default:
-	}
+	pause.Wake(c.wake)
 }
 
 // Follow keeps this host's credentials like the leader's, until ctx ends. Each request acknowledges what the

@@ -23,6 +23,7 @@ import (
 	"vcn/hostops/netlink"
 	"vcn/hostops/openiscsi"
 	"vcn/hostops/rbd"
+	"vcn/internal/pause"
 )
 
 // Machine holds the drivers with which this host does its work.
@@ -156,10 +157,7 @@ func (m *Machine) describe(c config.Config, id identity.Identity, network, versi
 }
 
 func (m *Machine) changed() {
-	select {
-	case m.Changed <- struct{}{}:
-	default:
-	}
+	pause.Wake(m.Changed)
 }
 
 // Sized returns this host's record with the present size and room of its store. Each advert calls it, and so Changed

@@ -224,7 +224,7 @@ func (q *Queue) attempt(l *lane, d *delivery, failing bool) {
 	err := q.send(q.ctx, d.msg)
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	defer poke(q.wake)
+	defer pause.Wake(q.wake)
 	l.busy = false
 	q.slots[l.key.kind].add(d.msg.Project, failing, -1)
 	if err != nil && q.ctx.Err() != nil {
@@ -291,5 +291,5 @@ func (q *Queue) settle(d *delivery, err error) {
 // hands it over once more before must not send it twice.
 func (q *Queue) finish(p *pending) {
 	q.settled = append(q.settled, Outcome{ID: p.id, Err: errors.Join(p.errs...), Attempts: p.attempts, Took: time.Since(p.added)})
-	poke(q.tell)
+	pause.Wake(q.tell)
 }

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"sync"
 	"time"
+
+	"vcn/internal/pause"
 )
 
 // Bounds and defaults of QueueConfig, and the times of retries.
@@ -163,7 +165,7 @@ func (q *Queue) Add(m Message) error {
 		q.finish(p)
 	}
 	q.makeRoom()
-	poke(q.wake)
+	pause.Wake(q.wake)
 	return nil
 }
 
@@ -239,12 +241,5 @@ func (q *Queue) reportLoop() {
 			delete(q.open, o.ID)
 			q.mu.Unlock()
 		}
-	}
-}
-
-func poke(c chan struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"vcn/api/snapshot"
 	"vcn/fsm"
 	"vcn/fsm/model"
+	"vcn/internal/pause"
 )
 
 const (
@@ -53,10 +54,7 @@ type Keeper struct {
 
 // Wake has Run begin its next round now.
 func (k *Keeper) Wake() {
-	select {
-	case k.Woken <- struct{}{}:
-	default:
-	}
+	pause.Wake(k.Woken)
 }
 
 // Run does the leader's part until ctx ends.

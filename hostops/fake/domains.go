@@ -289,10 +289,7 @@ func (f domains) Watch(ctx context.Context) <-chan struct{} {
 				return
 			case <-in:
 			}
-			select {
-			case out <- struct{}{}:
-			default:
-			}
+			pause.Wake(out)
 		}
 	}()
 	return out

@@ -223,10 +223,7 @@ func (h *Host) enter(ctx context.Context, part, method, arg string) error {
 // changed tells the watchers; h.mu is held.
 func (h *Host) changed() {
 	for w := range h.watchers {
-		select {
-		case w <- struct{}{}:
-		default:
-		}
+		pause.Wake(w)
 	}
 }
 

@@ -45,7 +45,7 @@ func (d *Driver) Watch(ctx context.Context) <-chan struct{} {
 			}
 			if reached {
 				backoff.Reset()
-				tell(out) // libvirtd is gone: that is news, too
+				pause.Wake(out) // libvirtd is gone: that is news, too
 			}
 			wait := backoff.Next()
 			d.log.Warn("watching libvirtd was interrupted", "err", err, "retry_in", wait)
@@ -55,13 +55,6 @@ func (d *Driver) Watch(ctx context.Context) <-chan struct{} {
 		}
 	})
 	return out
-}
-
-func tell(out chan<- struct{}) {
-	select {
-	case out <- struct{}{}:
-	default:
-	}
 }
 
 // follow passes events on until the connection or ctx ends.
@@ -91,7 +84,7 @@ func (d *Driver) follow(ctx context.Context, out chan<- struct{}) (reached bool,
 				if m, ok := e.(*golibvirt.DomainEventCallbackLifecycleMsg); ok && golibvirt.DomainEventType(m.Msg.Event) == golibvirt.DomainEventResumed {
 					d.wg.Go(func() { d.setClock(m.Msg.Dom, false) })
 				}
-				tell(out)
+				pause.Wake(out)
 			}
 		})
 	}
@@ -100,7 +93,7 @@ func (d *Driver) follow(ctx context.Context, out chan<- struct{}) (reached bool,
 		defer close(warmed)
 		d.warm(c)
 	})
-	tell(out)
+	pause.Wake(out)
 	select {
 	case <-c.raw.ended:
 		return true, fmt.Errorf("connection to libvirtd: %w", golibvirt.ErrInterrupted)

@@ -111,7 +111,7 @@ func watchAgents(ctx context.Context, out chan<- struct{}) {
 			}
 		}
 		if !slices.Equal(before, now) {
-			tell(out)
+			pause.Wake(out)
 		}
 		before = now
 	}

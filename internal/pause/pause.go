@@ -18,3 +18,11 @@ func For(ctx context.Context, d time.Duration) bool {
 	}
 	return ctx.Err() == nil
 }
+
+// Wake ends the pause of a loop that waits on c, which has a buffer of one. It never blocks, and wakes coalesce.
+func Wake(c chan<- struct{}) {
+	select {
+	case c <- struct{}{}:
+	default:
+	}
+}

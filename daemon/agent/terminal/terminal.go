@@ -147,7 +147,7 @@ func (l *line) spread(b []byte) {
 		default:
 			s.pending = append(s.pending, b...)
 		}
-		s.rouse()
+		pause.Wake(s.wake)
 	}
 }
 
@@ -155,7 +155,7 @@ func (l *line) spread(b []byte) {
 func (l *line) tell() {
 	for _, s := range l.seats {
 		s.news = true
-		s.rouse()
+		pause.Wake(s.wake)
 	}
 }
 
@@ -194,13 +194,6 @@ type Seat struct {
 	news    bool   // who is there has changed
 	lost    bool
 	err     error
-}
-
-func (s *Seat) rouse() {
-	select {
-	case s.wake <- struct{}{}:
-	default:
-	}
 }
 
 // Next waits for what the node writes, or until who is there has changed. It returns one of
@@ -253,7 +246,7 @@ func (s *Seat) Type(b []byte) {
 		if err != nil {
 			s.line.mu.Lock()
 			s.news, s.lost = true, true
-			s.rouse()
+			pause.Wake(s.wake)
 			s.line.mu.Unlock()
 			return
 		}

@@ -256,9 +256,7 @@ func (a *Agent) Run(ctx context.Context) error {
 	rep := newReporter(a.cfg.Source, a.log)
 	loops.Go(func() { rep.run(ctx) })
 	loops.Go(func() { a.keepLeases(ctx) })
-	loops.Go(func() { a.watchSpace(ctx) })
-	loops.Go(func() { a.watchLoad(ctx) })
-	loops.Go(func() { a.watchQueues(ctx) })
+	loops.Go(func() { a.runProbes(ctx) })
 	events := a.cfg.Domains.Watch(ctx)
 	for {
 		report, next := a.Look(ctx)

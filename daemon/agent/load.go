@@ -6,7 +6,6 @@ import (
 
 	"vcn/api"
 	"vcn/hostops"
-	"vcn/internal/pause"
 )
 
 // LoadHistory returns what this host's nodes of a reservation have used lately. Callers must not change it.
@@ -16,28 +15,27 @@ func (a *Agent) LoadHistory(reservation string) api.LoadHistory {
 	return a.loads[reservation]
 }
 
-// watchLoad samples the meters until ctx ends. All hosts do so at the same multiples of api.LoadStep, so
-// that their samples can be added up. A host without nodes reads nothing.
-func (a *Agent) watchLoad(ctx context.Context) {
-	if a.cfg.Meters == nil {
-		return
-	}
-	var last map[hostops.LeasedNode]hostops.Meter
-	for pause.For(ctx, time.Until(time.Now().Truncate(api.LoadStep).Add(api.LoadStep))) {
-		at := time.Now().Round(api.LoadStep).UTC()
-		a.mu.Lock()
-		idle := len(a.assign.Nodes) == 0
-		a.mu.Unlock()
-		var nodes []Metered
-		if !idle {
-			var err error
-			if nodes, err = a.Meters(ctx); err != nil {
-				a.log.Debug("sample the load", "err", err) // the history has a gap
-			}
+// untilLoadStep returns the time to the next multiple of api.LoadStep. All hosts sample then, so that their samples can be added up.
+func untilLoadStep() time.Duration {
+	return time.Until(time.Now().Truncate(api.LoadStep).Add(api.LoadStep))
+}
+
+// probeLoad samples the meters, and returns the reading that follows last. A host without nodes reads nothing.
+func (a *Agent) probeLoad(ctx context.Context, last map[hostops.LeasedNode]hostops.Meter) map[hostops.LeasedNode]hostops.Meter {
+	at := time.Now().Round(api.LoadStep).UTC()
+	a.mu.Lock()
+	idle := len(a.assign.Nodes) == 0
+	a.mu.Unlock()
+	var nodes []Metered
+	if !idle {
+		var err error
+		if nodes, err = a.Meters(ctx); err != nil {
+			a.log.Debug("sample the load", "err", err) // the history has a gap
 		}
-		last = a.record(at, nodes, last)
-		a.askUnloaded(ctx, last)
 	}
+	last = a.record(at, nodes, last)
+	a.askUnloaded(ctx, last)
+	return last
 }
 
 // record adds what nodes have used since the last reading to the histories of their clusters, and

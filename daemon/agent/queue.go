@@ -4,13 +4,11 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"sync"
 	"time"
 
 	"vcn/fsm/model"
 	"vcn/hostops"
 	"vcn/internal/jobqueue"
-	"vcn/internal/pause"
 	"vcn/rolls"
 )
 
@@ -37,30 +35,21 @@ type queueState struct {
 	free     map[string]time.Time // since when each extra worker has had no job
 }
 
-// watchQueues asks the frontends that are due, until ctx ends.
-func (a *Agent) watchQueues(ctx context.Context) {
-	if a.cfg.Guests == nil {
-		return
+// probeQueues hands start a question for each frontend that is due. It returns the pause before the next round.
+func (a *Agent) probeQueues(ctx context.Context, start func(ask func())) time.Duration {
+	as, due, some := a.queuesDue()
+	for _, n := range due {
+		start(func() { a.askQueue(ctx, n, as.Clusters[n.Reservation]) })
 	}
-	var asking sync.WaitGroup
-	defer asking.Wait()
-	for wait := queueEvery; pause.For(ctx, wait); {
-		as, due, some := a.queuesDue()
-		for _, n := range due {
-			asking.Go(func() { a.askQueue(ctx, n, as.Clusters[n.Reservation]) })
-		}
-		if wait = queueEvery / 6; !some {
-			wait = resyncEvery
-		}
+	if !some {
+		return resyncEvery
 	}
+	return queueEvery / 6
 }
 
 // LookAtQueues asks the frontends that are due, one after the other. Whoever calls it instead of Run drives time, as with Look.
 func (a *Agent) LookAtQueues(ctx context.Context) {
-	as, due, _ := a.queuesDue()
-	for _, n := range due {
-		a.askQueue(ctx, n, as.Clusters[n.Reservation])
-	}
+	a.probeQueues(ctx, func(ask func()) { ask() })
 }
 
 // queuesDue returns the frontends to ask now, and whether this host has any with a queue to follow.

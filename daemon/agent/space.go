@@ -12,11 +12,9 @@ import (
 	"vcn/api"
 	"vcn/fsm/model"
 	"vcn/hostops"
-	"vcn/internal/pause"
 )
 
-// The agent asks its nodes how full their file systems are. It does so beside the loop, because each step
-// of the loop ends with a look at the whole host. The loop hears only of warnings that come or go.
+// The agent asks its nodes how full their file systems are. The loop hears only of warnings that come or go.
 
 const (
 	// SpaceEvery is the usual Config.SpaceEvery.
@@ -88,24 +86,20 @@ func (s space) with(systems []api.FileSystem) space {
 	return now
 }
 
-// watchSpace measures the nodes that are due, until ctx ends.
-func (a *Agent) watchSpace(ctx context.Context) {
-	if a.cfg.Guests == nil || a.cfg.SpaceEvery <= 0 {
-		return
-	}
+// probeSpace measures the nodes that are due. It returns the pause before the next round.
+func (a *Agent) probeSpace(ctx context.Context) time.Duration {
 	var asking sync.WaitGroup
 	slots := make(chan struct{}, spaceAtOnce)
-	for pause.For(ctx, a.cfg.SpaceEvery) {
-		as, due := a.spaceDue()
-		for _, n := range due {
-			slots <- struct{}{}
-			asking.Go(func() {
-				defer func() { <-slots }()
-				a.measure(ctx, n, as.Clusters[n.Reservation])
-			})
-		}
-		asking.Wait()
+	as, due := a.spaceDue()
+	for _, n := range due {
+		slots <- struct{}{}
+		asking.Go(func() {
+			defer func() { <-slots }()
+			a.measure(ctx, n, as.Clusters[n.Reservation])
+		})
 	}
+	asking.Wait()
+	return a.cfg.SpaceEvery
 }
 
 // spaceDue returns the nodes that are to be asked now, and forgets those that are no longer here.

@@ -1,0 +1,38 @@
+package agent
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"vcn/hostops"
+	"vcn/internal/pause"
+)
+
+// runProbes runs the periodic probes of nodes until ctx ends. They run beside the loop, because each step
+// of the loop ends with a look at the whole host.
+func (a *Agent) runProbes(ctx context.Context) {
+	var running sync.WaitGroup
+	defer running.Wait()
+	// Each round returns the pause before the next.
+	probe := func(wait time.Duration, round func() time.Duration) {
+		running.Go(func() {
+			for pause.For(ctx, wait) {
+				wait = round()
+			}
+		})
+	}
+	if a.cfg.Guests != nil && a.cfg.SpaceEvery > 0 {
+		probe(a.cfg.SpaceEvery, func() time.Duration { return a.probeSpace(ctx) })
+	}
+	if a.cfg.Meters != nil {
+		var last map[hostops.LeasedNode]hostops.Meter
+		probe(untilLoadStep(), func() time.Duration {
+			last = a.probeLoad(ctx, last)
+			return untilLoadStep()
+		})
+	}
+	if a.cfg.Guests != nil {
+		probe(queueEvery, func() time.Duration { return a.probeQueues(ctx, running.Go) })
+	}
+}

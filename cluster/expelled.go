@@ -1,12 +1,9 @@
 package cluster
 
 import (
-	"encoding/json"
 	"errors"
-	"io/fs"
 	"log/slog"
 	"math"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -46,12 +43,8 @@ func openExpelled(dir string, believed *pki.Credentials, log *slog.Logger) *expe
 		return x
 	}
 	x.path = filepath.Join(dir, "expelled.json")
-	b, err := os.ReadFile(x.path)
 	var notices []string
-	if err == nil {
-		err = json.Unmarshal(b, &notices)
-	}
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := durable.ReadJSON(x.path, &notices); err != nil {
 		log.Warn("remembered expulsions are unreadable; other hosts will tell them again", "file", x.path, "err", err)
 	}
 	for _, n := range notices {
@@ -126,11 +119,7 @@ func (x *expelled) save() {
 	if x.path == "" {
 		return
 	}
-	b, err := json.Marshal(x.notices())
-	if err == nil {
-		err = durable.WriteFile(x.path, b, 0o600)
-	}
-	if err != nil {
+	if err := durable.WriteJSON(x.path, x.notices()); err != nil {
 		x.log.Warn("expulsions not remembered; after a restart other hosts tell them again", "file", x.path, "err", err)
 	}
 }

@@ -72,11 +72,7 @@ func (p *peersFile) save(addrs []string) error {
 	if p.path == "" || slices.Equal(addrs, p.written) {
 		return nil
 	}
-	b, err := json.Marshal(addrs)
-	if err != nil {
-		return fmt.Errorf("save peers: %w", err)
-	}
-	if err := durable.WriteFile(p.path, b, 0o600); err != nil {
+	if err := durable.WriteJSON(p.path, addrs); err != nil {
 		return fmt.Errorf("save peers: %w", err)
 	}
 	p.written = addrs

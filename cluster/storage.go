@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"cmp"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -105,25 +104,14 @@ func (n *Node) markerPath() string { return filepath.Join(n.cfg.DataDir, "bootst
 
 func (n *Node) readMarker() (marker, error) {
 	var m marker
-	b, err := os.ReadFile(n.markerPath())
-	if errors.Is(err, fs.ErrNotExist) {
-		return m, nil
-	}
-	if err == nil {
-		err = json.Unmarshal(b, &m)
-	}
-	if err != nil {
+	if err := durable.ReadJSON(n.markerPath(), &m); err != nil {
 		return m, fmt.Errorf("read bootstrap marker: %w", err)
 	}
 	return m, nil
 }
 
 func (n *Node) writeMarker(m marker) error {
-	b, err := json.Marshal(m)
-	if err == nil {
-		err = durable.WriteFile(n.markerPath(), b, 0o600)
-	}
-	if err != nil {
+	if err := durable.WriteJSON(n.markerPath(), m); err != nil {
 		return fmt.Errorf("write bootstrap marker: %w", err)
 	}
 	return nil

@@ -94,11 +94,7 @@ func (n *Node) adopt(s Succession) error {
 	if err := s.check(n.cfg.ClusterID, &n.id.now.Load().Credentials); err != nil {
 		return err
 	}
-	b, err := json.Marshal(s)
-	if err == nil {
-		err = durable.WriteFile(successionPath(n.cfg.DataDir), b, 0o600)
-	}
-	if err != nil {
+	if err := durable.WriteJSON(successionPath(n.cfg.DataDir), s); err != nil {
 		return fmt.Errorf("remember which raft group to follow: %w", err)
 	}
 	n.follows.Store(&s)

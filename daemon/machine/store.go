@@ -5,10 +5,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io/fs"
 	"log/slog"
 	"net/netip"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -169,11 +167,7 @@ func openVolumes(ctx context.Context, c config.Config, owner string, known bool,
 // this data directory remembered does not count.
 func loadStore(dataDir, owner string) (storeRecord, error) {
 	var rec storeRecord
-	b, err := os.ReadFile(storePath(dataDir))
-	if err == nil {
-		err = json.Unmarshal(b, &rec)
-	}
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := durable.ReadJSON(storePath(dataDir), &rec); err != nil {
 		return rec, fmt.Errorf("read %s: %w", storePath(dataDir), err)
 	}
 	if rec.Owner != owner {

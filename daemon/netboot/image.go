@@ -69,11 +69,7 @@ func (i Image) make(ctx context.Context, progress func(string)) (a about, err er
 	if err := i.packInitrd(tmp); err != nil {
 		return a, fmt.Errorf("pack the installer: %w", err)
 	}
-	b, err := json.Marshal(a)
-	if err != nil {
-		return a, err
-	}
-	if err := durable.WriteFile(filepath.Join(tmp, aboutName), b, 0o600); err != nil {
+	if err := durable.WriteJSON(filepath.Join(tmp, aboutName), a); err != nil {
 		return a, err
 	}
 	if err := os.RemoveAll(i.Dir); err != nil {

@@ -3,10 +3,7 @@ package netboot
 import (
 	"bytes"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 	"sync"
@@ -64,14 +61,7 @@ type orders struct {
 
 func openOrders(dir string) (*orders, error) {
 	s := &orders{path: filepath.Join(dir, ordersName), all: map[string]*order{}}
-	b, err := os.ReadFile(s.path)
-	if errors.Is(err, fs.ErrNotExist) {
-		return s, nil
-	}
-	if err == nil {
-		err = json.Unmarshal(b, &s.all)
-	}
-	if err != nil {
+	if err := durable.ReadJSON(s.path, &s.all); err != nil {
 		return nil, fmt.Errorf("read installations: %w", err)
 	}
 	return s, nil

@@ -131,11 +131,7 @@ func (k *Keeper) keep(r record) error {
 	k.mu.Lock()
 	k.record = r
 	k.mu.Unlock()
-	b, err := json.Marshal(r)
-	if err != nil {
-		return err
-	}
-	return durable.WriteFile(k.cfg.File, b, 0o600)
+	return durable.WriteJSON(k.cfg.File, r)
 }
 
 // load reads the record. That of another ACME server is of no use.

@@ -1,7 +1,10 @@
 package durable
 
 import (
+	"encoding/json"
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -53,4 +56,25 @@ func SyncDir(dir string) error {
 		return fmt.Errorf("sync directory %s: %w", dir, err)
 	}
 	return nil
+}
+
+// WriteJSON is WriteFile for the JSON of v. Only the owner may read the file.
+func WriteJSON[T any](path string, v T) error {
+	b, err := json.Marshal(v)
+	if err != nil {
+		return err
+	}
+	return WriteFile(path, b, 0o600)
+}
+
+// ReadJSON decodes a file into v. If the file does not exist, it leaves v as it is and returns nil.
+func ReadJSON[T any](path string, v *T) error {
+	b, err := os.ReadFile(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	return json.Unmarshal(b, v)
 }

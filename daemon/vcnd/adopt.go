@@ -19,17 +19,13 @@ The old machine must be off for good.
 It says what it will do, and asks. It refuses while the host answers at its old address.`,
 		Example: `  systemctl stop vcnd && vcnd adopt && systemctl start vcnd`,
 		Args:    cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := config.Load(*conf)
-			if err != nil {
-				return err
-			}
+		RunE: withConfig(conf, func(cmd *cobra.Command, _ []string, c config.Config) error {
 			a, err := admission.PlanAdoption(cmd.Context(), c)
 			if err != nil {
 				return err
 			}
 			return carryOut(cmd, a, yes)
-		},
+		}),
 	}
 	cmd.Flags().BoolVar(&yes, "yes", false, "do not ask")
 	return cmd

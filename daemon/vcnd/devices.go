@@ -92,17 +92,13 @@ func restoreDeviceCommand(conf *string) *cobra.Command {
 		Long:    "Forgets that a device has failed its reset or its check. It is reset and checked again before its next tenant.",
 		Example: `  vcnd devices restore 0000:3b:00.0`,
 		Args:    cobra.ExactArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := config.Load(*conf)
-			if err != nil {
-				return err
-			}
+		RunE: withConfig(conf, func(cmd *cobra.Command, args []string, c config.Config) error {
 			address := config.PCIAddress(args[0])
 			if err := machine.RestoreDevice(c, address); err != nil {
 				return err
 			}
 			fmt.Fprintf(cmd.OutOrStdout(), "device %s is back in the calendar within a minute\n", address)
 			return nil
-		},
+		}),
 	}
 }

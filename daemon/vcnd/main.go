@@ -62,6 +62,17 @@ func flagError(err error) error {
 	return api.FieldError{Field: "--" + bad.GetFlag().Name, Value: bad.GetValue(), Want: "a whole number"}
 }
 
+// withConfig returns a command's RunE, which loads the configuration and then calls run.
+func withConfig(conf *string, run func(*cobra.Command, []string, config.Config) error) func(*cobra.Command, []string) error {
+	return func(cmd *cobra.Command, args []string) error {
+		c, err := config.Load(*conf)
+		if err != nil {
+			return err
+		}
+		return run(cmd, args, c)
+	}
+}
+
 func initCommand(conf *string) *cobra.Command {
 	var o bootstrap.InitOptions
 	cmd := &cobra.Command{
@@ -72,18 +83,14 @@ operator's token. Run it once, on one host; the others join. Then start "vcnd ru
 		Example: `  vcnd init --name lab --public-pool 192.0.2.10-192.0.2.99/24 --public-gateway 192.0.2.1
   vcnd init --name lab --public-pool 192.0.2.10-192.0.2.99/24 --expect 1   # a single host`,
 		Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := config.Load(*conf)
-			if err != nil {
-				return err
-			}
+		RunE: withConfig(conf, func(cmd *cobra.Command, _ []string, c config.Config) error {
 			res, err := bootstrap.Init(c, o)
 			if err != nil {
 				return err
 			}
 			tell(cmd.OutOrStdout(), res, o.TokenFile)
 			return nil
-		},
+		}),
 	}
 	f := cmd.Flags()
 	f.StringVar(&o.ClusterName, "name", "", "name of the cluster of hosts (required)")
@@ -126,11 +133,7 @@ func joinCommand(conf *string) *cobra.Command {
 A member that was off for so long that its certificate has ended gets a new one in the same way, and stays who it was.`,
 		Example: `  vcnd join --host https://10.0.0.1:7443 --token-file join.token`,
 		Args:    cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := config.Load(*conf)
-			if err != nil {
-				return err
-			}
+		RunE: withConfig(conf, func(cmd *cobra.Command, _ []string, c config.Config) error {
 			if tokenFile != "" {
 				b, err := os.ReadFile(tokenFile)
 				if err != nil {
@@ -147,7 +150,7 @@ A member that was off for so long that its certificate has ended gets a new one 
 			}
 			fmt.Printf("host %s (%s) belongs to cluster %s now; start \"vcnd run\"\n", c.Name, id.HostID, id.ClusterID)
 			return nil
-		},
+		}),
 	}
 	f := cmd.Flags()
 	f.StringSliceVar(&hosts, "host", nil, "API addresses of hosts of the cluster, tried in order (required)")
@@ -198,18 +201,14 @@ func webhookKeyCommand(conf *string) *cobra.Command {
 		Long:    "Prints what the project needs to verify its webhooks. It is the same on every host with the same notify.secretFile.",
 		Example: `  vcnd webhook-key studio`,
 		Args:    cobra.ExactArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := config.Load(*conf)
-			if err != nil {
-				return err
-			}
+		RunE: withConfig(conf, func(cmd *cobra.Command, args []string, c config.Config) error {
 			key, err := c.Notify.WebhookKey(args[0])
 			if err != nil {
 				return err
 			}
 			fmt.Fprintln(cmd.OutOrStdout(), key)
 			return nil
-		},
+		}),
 	}
 }
 

@@ -27,17 +27,13 @@ It says what it will do, and asks. It refuses while a majority of voters is ther
 that answers has a newer copy. Guests, their networks and their disks go on meanwhile.`,
 		Example: `  systemctl stop vcnd && vcnd recover && systemctl start vcnd`,
 		Args:    cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := config.Load(*conf)
-			if err != nil {
-				return err
-			}
+		RunE: withConfig(conf, func(cmd *cobra.Command, _ []string, c config.Config) error {
 			r, err := rescue.PlanRecovery(cmd.Context(), c, o)
 			if err != nil {
 				return err
 			}
 			return carryOut(cmd, r, yes)
-		},
+		}),
 	}
 	cmd.Flags().BoolVar(&yes, "yes", false, "do not ask")
 	cmd.Flags().BoolVar(&o.Older, "older", false, "go on from this host's copy although another host that answers has a newer one")
@@ -58,17 +54,13 @@ allow them to remove what the snapshot does not know.`,
 		Example: `  systemctl stop vcnd && vcnd restore lab.vcnsnapshot && systemctl start vcnd
   vcnd restore lab.vcnsnapshot --key lab.key   # a sealed one`,
 		Args: cobra.ExactArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := config.Load(*conf)
-			if err != nil {
-				return err
-			}
+		RunE: withConfig(conf, func(cmd *cobra.Command, args []string, c config.Config) error {
 			r, err := rescue.PlanRestore(cmd.Context(), c, args[0], o)
 			if err != nil {
 				return err
 			}
 			return carryOut(cmd, r, yes)
-		},
+		}),
 	}
 	cmd.Flags().BoolVar(&yes, "yes", false, "do not ask")
 	cmd.Flags().BoolVar(&o.Replace, "replace", false, "give up a control state that still works")

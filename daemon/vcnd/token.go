@@ -20,11 +20,7 @@ there and a host leads. Other tokens stay valid. An event says on which host it 
 		Example: `  vcnd token
   vcnd token --for 30d --token-file operator.token`,
 		Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := config.Load(*conf)
-			if err != nil {
-				return err
-			}
+		RunE: withConfig(conf, func(cmd *cobra.Command, _ []string, c config.Config) error {
 			t, err := bootstrap.OperatorToken(cmd.Context(), c, o)
 			if err != nil {
 				return err
@@ -37,7 +33,7 @@ there and a host leads. Other tokens stay valid. An event says on which host it 
 			fmt.Fprintf(cmd.ErrOrStderr(), "token %s is valid until %s; log in with it:\n  vcnctl context add NAME --host https://%s --token %s\n",
 				t.ID, t.Expires.Format(time.RFC3339), c.APIAddress(), token)
 			return nil
-		},
+		}),
 	}
 	cmd.Flags().StringVar(&o.For, "for", "", "life of the token, 1m-10y (default 1y)")
 	cmd.Flags().StringVar(&o.File, "token-file", "", "write the token there, into a new file (mode 0600), instead of printing it")

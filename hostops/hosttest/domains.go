@@ -44,10 +44,7 @@ type DomainsEnv struct {
 
 // TestDomains checks the contract of hostops.Domains.
 func TestDomains(t *testing.T, factory func(t *testing.T) DomainsEnv) {
-	for _, c := range []struct {
-		name string
-		run  func(*testing.T, context.Context, DomainsEnv)
-	}{
+	runCases(t, 2*Patience, factory, []testCase[DomainsEnv]{
 		{"ensure starts, and again changes nothing", domainEnsure},
 		{"a newer generation replaces, an older is refused", domainGenerations},
 		{"stop keeps the definition", domainStop},
@@ -66,13 +63,7 @@ func TestDomains(t *testing.T, factory func(t *testing.T) DomainsEnv) {
 		{"a machine that a full store blocks goes on with a copy", unlessParavirtual(domainBlocked, mirror)},
 		{"limits of disks change while it runs", unlessParavirtual(domainLimit, limit)},
 		{"a guest becomes ready, and not for ever", domainReady},
-	} {
-		t.Run(c.name, func(t *testing.T) {
-			ctx, cancel := context.WithTimeout(t.Context(), 2*Patience)
-			defer cancel()
-			c.run(t, ctx, factory(t))
-		})
-	}
+	})
 }
 
 // domain returns the node's domain, or nil.

@@ -29,10 +29,7 @@ type GuestsEnv struct {
 // TestGuests checks the contract of hostops.Guests. The factory may give the
 // same node to every case.
 func TestGuests(t *testing.T, factory func(t *testing.T) GuestsEnv) {
-	for _, c := range []struct {
-		name string
-		run  func(*testing.T, context.Context, GuestsEnv)
-	}{
+	runCases(t, 2*Patience, factory, []testCase[GuestsEnv]{
 		{"input comes whole, and output", guestCat},
 		{"exit code and both outputs", guestFails},
 		{"a signal is -1", guestKilled},
@@ -44,13 +41,7 @@ func TestGuests(t *testing.T, factory func(t *testing.T) GuestsEnv) {
 		{"many at once", guestMany},
 		{"a closed channel is no agent", guestSilent},
 		{"a node that is off is not found", guestOff},
-	} {
-		t.Run(c.name, func(t *testing.T) {
-			ctx, cancel := context.WithTimeout(t.Context(), 2*Patience)
-			defer cancel()
-			c.run(t, ctx, factory(t))
-		})
-	}
+	})
 }
 
 func runGuest(ctx context.Context, e GuestsEnv, stdin []byte, args ...string) (hostops.GuestResult, error) {

@@ -34,10 +34,7 @@ const (
 
 // TestInitiators checks the contract of hostops.Initiators.
 func TestInitiators(t *testing.T, factory func(t *testing.T) InitiatorsEnv) {
-	for _, c := range []struct {
-		name string
-		run  func(*testing.T, context.Context, InitiatorsEnv)
-	}{
+	runCases(t, 2*Patience, factory, []testCase[InitiatorsEnv]{
 		{"attach gives a device, and again changes nothing", attachTwice},
 		{"detach, twice, and of what was never attached", detachTwice},
 		{"a wrong secret is refused, and nothing is left", attachDenied},
@@ -48,13 +45,7 @@ func TestInitiators(t *testing.T, factory func(t *testing.T) InitiatorsEnv) {
 		{"what is open is busy", attachBusy},
 		{"somebody else's session is left alone", attachForeign},
 		{"nonsense is refused", attachInvalid},
-	} {
-		t.Run(c.name, func(t *testing.T) {
-			ctx, cancel := context.WithTimeout(t.Context(), 2*Patience)
-			defer cancel()
-			c.run(t, ctx, factory(t))
-		})
-	}
+	})
 }
 
 func attach(t *testing.T, ctx context.Context, e InitiatorsEnv, d hostops.ISCSIDisk) string {
@@ -71,16 +62,7 @@ func attach(t *testing.T, ctx context.Context, e InitiatorsEnv, d hostops.ISCSID
 
 func attachmentOf(t *testing.T, ctx context.Context, e InitiatorsEnv, iqn string) *hostops.Attachment {
 	t.Helper()
-	all, err := e.Initiators.List(ctx)
-	if err != nil {
-		t.Fatalf("List: %v", err)
-	}
-	for _, a := range all {
-		if a.IQN == iqn {
-			return &a
-		}
-	}
-	return nil
+	return findListed(t, ctx, e.Initiators.List, func(a hostops.Attachment) bool { return a.IQN == iqn })
 }
 
 func gone(t *testing.T, ctx context.Context, e InitiatorsEnv, iqn string) {

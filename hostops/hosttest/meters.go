@@ -18,36 +18,18 @@ type MetersEnv struct {
 
 // TestMeters checks the contract of hostops.Meters.
 func TestMeters(t *testing.T, factory func(t *testing.T) MetersEnv) {
-	for _, c := range []struct {
-		name string
-		run  func(*testing.T, context.Context, MetersEnv)
-	}{
+	runCases(t, 2*Patience, factory, []testCase[MetersEnv]{
 		{"counters rise, and say what a node was given", meterRises},
 		{"a new machine counts from zero", meterAnew},
 		{"only our machines that run are listed", meterOurs},
 		{"an ended context ends the call", meterContext},
-	} {
-		t.Run(c.name, func(t *testing.T) {
-			ctx, cancel := context.WithTimeout(t.Context(), 2*Patience)
-			defer cancel()
-			c.run(t, ctx, factory(t))
-		})
-	}
+	})
 }
 
 // meter returns a node's meter, or nil.
 func meter(t *testing.T, ctx context.Context, e MetersEnv, s hostops.DomainSpec) *hostops.Meter {
 	t.Helper()
-	all, err := e.Meters.Meters(ctx)
-	if err != nil {
-		t.Fatalf("Meters: %v", err)
-	}
-	for i, m := range all {
-		if m.Reservation == s.Reservation && m.Node == s.Node {
-			return &all[i]
-		}
-	}
-	return nil
+	return findListed(t, ctx, e.Meters.Meters, func(m hostops.Meter) bool { return m.Reservation == s.Reservation && m.Node == s.Node })
 }
 
 // computed waits until a node has computed for longer than before.

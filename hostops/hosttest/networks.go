@@ -23,10 +23,7 @@ type NetworksEnv struct {
 
 // TestNetworks checks the contract of hostops.Networks.
 func TestNetworks(t *testing.T, factory func(t *testing.T) NetworksEnv) {
-	for _, c := range []struct {
-		name string
-		run  func(*testing.T, context.Context, NetworksEnv)
-	}{
+	runCases(t, Patience, factory, []testCase[NetworksEnv]{
 		{"the driver says its name and why", networkDriver},
 		{"ensure makes, and again changes nothing", networkEnsure},
 		{"damage is seen and repaired", networkRepair},
@@ -36,13 +33,7 @@ func TestNetworks(t *testing.T, factory func(t *testing.T) NetworksEnv) {
 		{"a VLAN is never taken from another reservation", networkTaken},
 		{"nonsense is refused and changes nothing", networkInvalid},
 		{"an ended context ends the call", networkContext},
-	} {
-		t.Run(c.name, func(t *testing.T) {
-			ctx, cancel := context.WithTimeout(t.Context(), Patience)
-			defer cancel()
-			c.run(t, ctx, factory(t))
-		})
-	}
+	})
 }
 
 func networkSpec(vlan int) hostops.NetworkSpec {
@@ -69,16 +60,7 @@ func ensureNetwork(t *testing.T, ctx context.Context, e NetworksEnv, s hostops.N
 
 func network(t *testing.T, ctx context.Context, e NetworksEnv, vlan int) *hostops.Network {
 	t.Helper()
-	all, err := e.Networks.List(ctx)
-	if err != nil {
-		t.Fatalf("List: %v", err)
-	}
-	for _, n := range all {
-		if n.VLAN == vlan {
-			return &n
-		}
-	}
-	return nil
+	return findListed(t, ctx, e.Networks.List, func(n hostops.Network) bool { return n.VLAN == vlan })
 }
 
 func networkDriver(t *testing.T, ctx context.Context, e NetworksEnv) {

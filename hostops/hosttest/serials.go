@@ -17,20 +17,11 @@ type SerialsEnv struct {
 
 // TestSerials checks the contract of hostops.Serials.
 func TestSerials(t *testing.T, factory func(t *testing.T) SerialsEnv) {
-	for _, c := range []struct {
-		name string
-		run  func(*testing.T, context.Context, SerialsEnv)
-	}{
+	runCases(t, 2*Patience, factory, []testCase[SerialsEnv]{
 		{"a port takes input, and ends with its node", serialEnds},
 		{"a port that is closed can be opened again", serialAgain},
 		{"only our machines that run have one", serialOurs},
-	} {
-		t.Run(c.name, func(t *testing.T) {
-			ctx, cancel := context.WithTimeout(t.Context(), 2*Patience)
-			defer cancel()
-			c.run(t, ctx, factory(t))
-		})
-	}
+	})
 }
 
 func openSerial(t *testing.T, ctx context.Context, e SerialsEnv, s hostops.DomainSpec) hostops.SerialPort {

@@ -19,22 +19,13 @@ type TargetsEnv struct {
 // TestTargets checks the contract of hostops.Targets, as far as it shows
 // without an initiator; what goes over the wire is tested beside the engine.
 func TestTargets(t *testing.T, factory func(t *testing.T) TargetsEnv) {
-	for _, c := range []struct {
-		name string
-		run  func(*testing.T, context.Context, TargetsEnv)
-	}{
+	runCases(t, Patience, factory, []testCase[TargetsEnv]{
 		{"publish serves, and again changes nothing", targetPublish},
 		{"a newer generation replaces, an older is refused", targetGenerations},
 		{"withdraw, twice", targetWithdraw},
 		{"resize of what is served, and of what is not", targetResize},
 		{"nonsense is refused", targetInvalid},
-	} {
-		t.Run(c.name, func(t *testing.T) {
-			ctx, cancel := context.WithTimeout(t.Context(), Patience)
-			defer cancel()
-			c.run(t, ctx, factory(t))
-		})
-	}
+	})
 }
 
 func exportOf(t *testing.T, e TargetsEnv, id string, generation uint64) hostops.Export {
@@ -50,16 +41,7 @@ func exportOf(t *testing.T, e TargetsEnv, id string, generation uint64) hostops.
 
 func target(t *testing.T, ctx context.Context, e TargetsEnv, id string) *hostops.ExportStatus {
 	t.Helper()
-	all, err := e.Targets.List(ctx)
-	if err != nil {
-		t.Fatalf("List: %v", err)
-	}
-	for _, s := range all {
-		if s.Volume == id {
-			return &s
-		}
-	}
-	return nil
+	return findListed(t, ctx, e.Targets.List, func(s hostops.ExportStatus) bool { return s.Volume == id })
 }
 
 func publish(t *testing.T, ctx context.Context, e TargetsEnv, x hostops.Export) {

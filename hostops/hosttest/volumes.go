@@ -25,10 +25,7 @@ type VolumesEnv struct {
 
 // TestVolumes checks the contract of hostops.Volumes.
 func TestVolumes(t *testing.T, factory func(t *testing.T) VolumesEnv) {
-	for _, c := range []struct {
-		name string
-		run  func(*testing.T, context.Context, VolumesEnv)
-	}{
+	runCases(t, 2*Patience, factory, []testCase[VolumesEnv]{
 		{"ensure clones and grows to size", volumeClone},
 		{"volumes of one image share nothing that is written", volumeImage},
 		{"an existing volume keeps its content and only grows", volumeGrow},
@@ -41,29 +38,14 @@ func TestVolumes(t *testing.T, factory func(t *testing.T) VolumesEnv) {
 		{"nonsense is refused", volumeInvalid},
 		{"callers at once make one volume", volumeConcurrent},
 		{"an ended context ends the call, and nothing is left", volumeContext},
-	} {
-		t.Run(c.name, func(t *testing.T) {
-			ctx, cancel := context.WithTimeout(t.Context(), 2*Patience)
-			defer cancel()
-			c.run(t, ctx, factory(t))
-		})
-	}
+	})
 }
 
 const mib = 1 << 20
 
 func volume(t *testing.T, ctx context.Context, e VolumesEnv, id string) *hostops.Volume {
 	t.Helper()
-	all, err := e.Volumes.List(ctx)
-	if err != nil {
-		t.Fatalf("List: %v", err)
-	}
-	for _, v := range all {
-		if v.ID == id {
-			return &v
-		}
-	}
-	return nil
+	return findListed(t, ctx, e.Volumes.List, func(v hostops.Volume) bool { return v.ID == id })
 }
 
 func ensureVolume(t *testing.T, ctx context.Context, e VolumesEnv, s hostops.VolumeSpec) hostops.Volume {

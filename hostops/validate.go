@@ -246,3 +246,12 @@ func (c GuestCommand) Validate() error {
 	}
 	return nil
 }
+
+// CheckTarget returns ErrInvalid unless iqn names a target of ours.
+func CheckTarget(iqn string) error {
+	volume, ours := strings.CutPrefix(iqn, TargetIQN(""))
+	if !ours {
+		return fmt.Errorf("target %q is none of ours: %w", iqn, ErrInvalid)
+	}
+	return CheckVolumeID(volume)
+}

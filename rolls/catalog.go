@@ -4,6 +4,7 @@ import (
 	"embed"
 	"fmt"
 	"io/fs"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -114,12 +115,7 @@ func (c *Catalog) Rolls() []*Roll {
 
 // Names returns the names of all rolls, sorted.
 func (c *Catalog) Names() []string {
-	ns := make([]string, 0, len(c.rolls))
-	for n := range c.rolls {
-		ns = append(ns, n)
-	}
-	slices.Sort(ns)
-	return ns
+	return slices.Sorted(maps.Keys(c.rolls))
 }
 
 // Get returns the roll of a reference, name (the highest version) or

@@ -23,12 +23,7 @@ func (r *Roll) Digest() string {
 		panic("rolls: a roll is plain data: " + err.Error())
 	}
 	fmt.Fprintf(h, "%d\n%s\n", len(j), j)
-	names := make([]string, 0, len(r.Files))
-	for n := range r.Files {
-		names = append(names, n)
-	}
-	slices.Sort(names)
-	for _, n := range names {
+	for _, n := range slices.Sorted(maps.Keys(r.Files)) {
 		// Lengths stand before content, so that no two rolls run together.
 		fmt.Fprintf(h, "%d %s %d\n", len(n), n, len(r.Files[n]))
 		h.Write(r.Files[n])

@@ -3,6 +3,7 @@ package rolls
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 )
@@ -187,12 +188,7 @@ func (cl *closure) who(from string) string {
 }
 
 func (cl *closure) names() []string {
-	ns := make([]string, 0, len(cl.rolls))
-	for n := range cl.rolls {
-		ns = append(ns, n)
-	}
-	slices.Sort(ns)
-	return ns
+	return slices.Sorted(maps.Keys(cl.rolls))
 }
 
 func (cl *closure) conflicts() error {

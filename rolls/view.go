@@ -2,6 +2,7 @@ package rolls
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -184,12 +185,7 @@ func (r *Roll) ID() string { return r.Name + "@" + r.Version }
 
 // Appliances returns the appliances the roll names, sorted ("*" first).
 func (r *Roll) Appliances() []string {
-	var as []string
-	for a := range r.Apply {
-		as = append(as, a)
-	}
-	slices.Sort(as)
-	return as
+	return slices.Sorted(maps.Keys(r.Apply))
 }
 
 // String names the recipe for people.

@@ -27,8 +27,6 @@ type Config struct {
 	// StopAfter is how long a guest takes to power off when asked; negative
 	// means that it ignores the request.
 	StopAfter time.Duration
-	// BuildTakes is how long an image build takes.
-	BuildTakes time.Duration
 	// TotalBytes is the size of the volume store; 0 means 1 TiB.
 	TotalBytes int64
 	// ImageBytes is the size of a built root disk; 0 means 1 GiB.
@@ -129,11 +127,6 @@ func (h *Host) Networks() hostops.Networks { return networks{h} }
 func (h *Host) Volumes() hostops.Volumes   { return volumes{h} }
 func (h *Host) Targets() hostops.Targets   { return targets{h} }
 func (h *Host) Images() hostops.Images     { return images{h} }
-
-// Facts returns what a host of this kind offers.
-func (h *Host) Facts() hostops.Facts {
-	return hostops.Facts{CPUs: 64, MemoryBytes: 256 << 30, Accel: "tcg", AccelWhy: "fake host", Kernel: "fake", QEMU: "fake", Platform: "fake"}
-}
 
 // rule is one fault or delay.
 type rule struct {

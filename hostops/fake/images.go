@@ -11,7 +11,6 @@ import (
 	"slices"
 
 	"vcn/hostops"
-	"vcn/internal/pause"
 	"vcn/rolls"
 )
 
@@ -53,7 +52,7 @@ func (f images) Build(ctx context.Context, s hostops.BuildSpec, progress func(st
 		if progress != nil {
 			progress(step)
 		}
-		if !pause.For(ctx, f.h.cfg.BuildTakes/3) {
+		if ctx.Err() != nil {
 			return hostops.Image{}, fmt.Errorf("build image: %s: %w", step, ctx.Err())
 		}
 	}

@@ -28,16 +28,8 @@ func (h *Host) Initiators() hostops.Initiators { return initiators{h} }
 // devicePath is where a unit appears on this host.
 func (h *Host) devicePath(iqn string) string { return "/fake/" + h.cfg.Name + "/disks/" + iqn }
 
-func checkTarget(iqn string) error {
-	volume, ours := strings.CutPrefix(iqn, hostops.TargetIQN(""))
-	if !ours {
-		return fmt.Errorf("target %q is none of ours: %w", iqn, hostops.ErrInvalid)
-	}
-	return hostops.CheckVolumeID(volume)
-}
-
 func (f initiators) Attach(ctx context.Context, d hostops.ISCSIDisk) (string, error) {
-	if err := checkTarget(d.IQN); err != nil {
+	if err := hostops.CheckTarget(d.IQN); err != nil {
 		return "", fmt.Errorf("attach: %w", err)
 	}
 	if !d.Portal.IsValid() || d.Portal.Port() == 0 || d.User == "" || len(d.Secret) < 12 || d.LUN < 0 || d.LUN > 255 {
@@ -99,7 +91,7 @@ func (h *Host) logoutEverywhere(d hostops.ISCSIDisk) {
 }
 
 func (f initiators) Detach(ctx context.Context, iqn string) error {
-	if err := checkTarget(iqn); err != nil {
+	if err := hostops.CheckTarget(iqn); err != nil {
 		return fmt.Errorf("detach: %w", err)
 	}
 	if err := f.h.enter(ctx, "Initiators", "Detach", iqn); err != nil {

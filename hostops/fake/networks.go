@@ -91,19 +91,3 @@ func (h *Host) BreakNetwork(vlan int, detail string) {
 		n.broken = detail
 	}
 }
-
-// Peers returns the hosts a network's frames are sent to.
-func (h *Host) Peers(vlan int) []string {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	n := h.networks[vlan]
-	if n == nil {
-		return nil
-	}
-	var out []string
-	for _, p := range n.spec.Peers {
-		out = append(out, p.String())
-	}
-	slices.Sort(out)
-	return out
-}

@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -143,12 +144,7 @@ func filesTar(files []rolls.File) ([]byte, error) {
 func rollTar(r *rolls.Roll) ([]byte, error) {
 	var buf bytes.Buffer
 	w := tar.NewWriter(&buf)
-	names := make([]string, 0, len(r.Files))
-	for n := range r.Files {
-		names = append(names, n)
-	}
-	slices.Sort(names)
-	for _, n := range names {
+	for _, n := range slices.Sorted(maps.Keys(r.Files)) {
 		h := &tar.Header{Name: n, Mode: 0o755, Typeflag: tar.TypeReg, ModTime: fileTime, Size: int64(len(r.Files[n]))}
 		if err := w.WriteHeader(h); err != nil {
 			return nil, fmt.Errorf("pack %s: %w", n, err)

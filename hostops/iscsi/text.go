@@ -8,8 +8,7 @@ import (
 
 const (
 	maxTextKeys     = 256
-	maxKeyBytes     = 63  // RFC 7143 6.1
-	maxValueBytes   = 255 // except for CHAP's large binary values
+	maxKeyBytes     = 63 // RFC 7143 6.1
 	maxBigValue     = 8 << 10
 	maxIQNBytes     = 223 // RFC 7143 4.2.7.1
 	maxCHAPValue    = 1024

@@ -11,7 +11,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"strings"
 	"time"
 
 	"vcn/hostops"
@@ -152,7 +151,7 @@ func (d *Driver) check(i hostops.ISCSIDisk) error {
 	invalid := func(format string, a ...any) error {
 		return fmt.Errorf(format+": %w", append(a, hostops.ErrInvalid)...)
 	}
-	if err := checkTarget(i.IQN); err != nil {
+	if err := hostops.CheckTarget(i.IQN); err != nil {
 		return err
 	}
 	switch {
@@ -174,15 +173,6 @@ var (
 	userPattern   = regexp.MustCompile(`^[a-zA-Z0-9_+-]{1,64}$`)
 	secretPattern = regexp.MustCompile(`^[!-~]{12,64}$`)
 )
-
-// checkTarget says whether the name is of a target of ours.
-func checkTarget(iqn string) error {
-	volume, ours := strings.CutPrefix(iqn, hostops.TargetIQN(""))
-	if !ours {
-		return fmt.Errorf("target %q is none of ours: %w", iqn, hostops.ErrInvalid)
-	}
-	return hostops.CheckVolumeID(volume)
-}
 
 // devicePath is udev's name of a unit, which stays the same over sessions
 // (systemd's udev-builtin-path_id.c, handle_scsi_iscsi).

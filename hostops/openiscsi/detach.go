@@ -17,7 +17,7 @@ import (
 // Detach implements hostops.Initiators. A session of somebody else to that
 // target is left alone, and so is its record.
 func (d *Driver) Detach(ctx context.Context, iqn string) error {
-	if err := checkTarget(iqn); err != nil {
+	if err := hostops.CheckTarget(iqn); err != nil {
 		return fmt.Errorf("detach: %w", err)
 	}
 	ctx, cancel := context.WithTimeout(ctx, d.cfg.Timeout)

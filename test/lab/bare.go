@@ -1,7 +1,6 @@
 package lab
 
 import (
-	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -10,7 +9,6 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
-	"time"
 
 	"vcn/hostops/facts"
 )
@@ -167,24 +165,6 @@ func (b *Bare) arguments() (args []string, files []*os.File, err error) {
 }
 
 func bareTap(n NIC) string { return "t" + strings.ReplaceAll(n.MAC, ":", "") }
-
-// Await waits until the machine has written a text to its console.
-func (b *Bare) Await(ctx context.Context, text string) error {
-	for {
-		said, err := os.ReadFile(b.Console())
-		if err == nil && strings.Contains(string(said), text) {
-			return nil
-		}
-		if !b.vm.alive() {
-			return fmt.Errorf("machine %s: %w", b.cfg.Name, ErrOff)
-		}
-		select {
-		case <-ctx.Done():
-			return fmt.Errorf("machine %s has not said %q: %w", b.cfg.Name, text, ctx.Err())
-		case <-time.After(agentPoll):
-		}
-	}
-}
 
 func (b *Bare) close() error {
 	var errs []error

@@ -303,9 +303,6 @@ func (m *Machine) PID() int {
 	return m.vm.pid
 }
 
-// MAC is the address of card i.
-func (m *Machine) MAC(i int) string { return m.cfg.NICs[i].MAC }
-
 // MemoryBytes is what it was given.
 func (m *Machine) MemoryBytes() int64 { return m.st.Memory }
 

@@ -26,7 +26,6 @@ type session struct {
 	initiator string
 	id        string
 	addr      netip.Addr
-	active    bool
 }
 
 // parseInfo reads the info attribute of an entry; false without a session.
@@ -39,9 +38,6 @@ func parseInfo(s string) (session, bool) {
 		}
 		if v, ok := strings.CutPrefix(line, "LIO Session ID: "); ok {
 			x.id = strings.Join(strings.Fields(v), " ")
-		}
-		if v, ok := strings.CutPrefix(line, "Session State: "); ok {
-			x.active = strings.TrimSpace(v) == "TARG_SESS_STATE_LOGGED_IN"
 		}
 		if v, ok := strings.CutPrefix(line, "Address "); ok {
 			if f := strings.Fields(v); len(f) > 0 {

@@ -22,7 +22,9 @@ const (
 
 // PlaceAmong returns the place of a person beside users, and the account that the person has or
 // would get. Somebody whose key an account has already keeps that account. It cannot tell namesakes
-// without keys apart; [Known.Read] can.
+// without keys apart.
+//
+// Deprecated: Use [Known.Read], which can.
 func PlaceAmong(users []api.User, account string, keys []string) (Place, string) {
 	if i := slices.IndexFunc(users, api.User{Keys: keys}.SharesKey); i >= 0 {
 		return Has, users[i].Name

@@ -46,7 +46,7 @@ func (c GroupFounded) apply(t *tx) error {
 	return nil
 }
 
-// skipIdentifiers makes the next clusters get identifiers from the other half of each pool. The
+// skipIdentifiers makes the next clusters get identifiers from another part of each pool. The
 // state does not know which of them hosts use for clusters that began in the gap: most likely those
 // next in turn.
 func (t *tx) skipIdentifiers() error {
@@ -58,13 +58,13 @@ func (t *tx) skipIdentifiers() error {
 	if err != nil {
 		return err
 	}
-	for _, c := range []struct {
-		pool pool
-		last *string
-	}{{pools.subnets, &t.state.LastSubnet}, {pools.publics, &t.state.LastPublic}, {pools.macs, &t.state.LastMAC}} {
-		*c.last = c.pool.halfway(*c.last)
+	macParts := uint64(2)
+	if t.rules >= formatFourthRelease { // two restores of one copy must not give out the same MACs
+		macParts <<= (t.state.Era - 1) % 12
 	}
-	t.state.LastVLAN, err = strconv.Atoi(pools.vlans.halfway(strconv.Itoa(t.state.LastVLAN)))
+	t.state.LastSubnet, t.state.LastPublic = pools.subnets.skip(t.state.LastSubnet, 2), pools.publics.skip(t.state.LastPublic, 2)
+	t.state.LastMAC = pools.macs.skip(t.state.LastMAC, macParts)
+	t.state.LastVLAN, err = strconv.Atoi(pools.vlans.skip(strconv.Itoa(t.state.LastVLAN), 2))
 	return err
 }
 
@@ -93,11 +93,11 @@ func (t *tx) wired(vlan string) bool {
 	return false
 }
 
-// halfway returns the identifier that is half the pool after one of it, or after its beginning.
-func (p pool) halfway(after string) string {
+// skip returns the identifier that is 1/parts of the pool after another one, or after its beginning.
+func (p pool) skip(after string, parts uint64) string {
 	n, ok := p.number(after)
 	if !ok {
 		n = 0
 	}
-	return p.name((n + p.size/2) % p.size)
+	return p.name((n + p.size/parts) % p.size)
 }

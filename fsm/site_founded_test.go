@@ -77,3 +77,14 @@ func TestAdoptedCopyOfABackupKeepsItsBooking(t *testing.T) {
 		t.Error("it has no booking")
 	}
 }
+
+func TestTwoRestoresOfOneCopyGiveOutOtherMACs(t *testing.T) {
+	macIn := func(era uint64) string {
+		w := formed(t)
+		w.must(GroupFounded{Era: era, From: w.now})
+		return w.must(w.lab("lab")).Reservation.Nodes[0].PrivateMAC
+	}
+	if first, second := macIn(1), macIn(2); first == second {
+		t.Errorf("both give out %q", first)
+	}
+}

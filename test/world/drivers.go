@@ -145,7 +145,7 @@ func (v volumes) Ensure(ctx context.Context, s hostops.VolumeSpec) (got hostops.
 
 func (v volumes) Remove(ctx context.Context, id string) error {
 	return v.p.do(ctx, "remove volume", func() error {
-		v.p.h.w.disks.remove(v.p.h, id)
+		v.p.h.w.disks.remove(v.p.h, id, v.p.h.w.orderedBy(ctx))
 		return v.Volumes.Remove(ctx, id)
 	})
 }

@@ -82,6 +82,7 @@ type process struct {
 	retry   time.Duration    // of a report that got no answer
 	fresh   bool             // a peer has answered since the start
 	version uint64           // of the assignment that it got last
+	era     uint64           // of that assignment
 	nodes   []model.NodeWork // of that assignment
 	refused []vitals.Copy    // copies that told it of themselves
 }
@@ -89,6 +90,9 @@ type process struct {
 // aloneKey marks the context of a step that an agent chose before any peer had answered. The answer may
 // come while the step runs.
 type aloneKey struct{}
+
+// eraKey has the era of the assignment for which the agent chose a step.
+type eraKey struct{}
 
 // start starts vcnd.
 func (h *host) start() {
@@ -102,7 +106,7 @@ func (h *host) start() {
 		Domains: domains{h.machine.Domains(), p}, Networks: networks{h.machine.Networks(), p},
 		Images: images{h.machine.Images(), p}, Guests: guests{h.machine.Guests(), p}, Leases: &h.kernel, WorkerDelay: time.Second, BootsMax: 2,
 		Go: func(ctx context.Context, step func(context.Context)) {
-			if !p.fresh {
+			if ctx = context.WithValue(ctx, eraKey{}, p.era); !p.fresh {
 				ctx = context.WithValue(ctx, aloneKey{}, true)
 			}
 			w.sched.spawn(ctx, p.life, w.some(50*time.Millisecond), "step of "+h.id, func(ctx context.Context) {
@@ -299,7 +303,7 @@ func (p *process) poll() {
 	}
 	if err := p.agent.Learn(as); err == nil {
 		p.fresh, p.version = true, as.Version
-		p.nodes = as.Nodes
+		p.era, p.nodes = as.Era, as.Nodes
 		w.noteIPs(&as)
 		for _, x := range as.Transfers {
 			for _, c := range x.Copies {

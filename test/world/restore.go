@@ -16,7 +16,8 @@ import (
 
 // gaps is what restores of the control state have made it forget.
 type gaps struct {
-	era uint64
+	era  uint64
+	last []*fsm.View // of each earlier era
 	// orphans are the clusters that hosts may run with a VLAN and addresses of which the state does not know.
 	orphans map[string]bool
 	founded uint64 // index of the last restore, until its census is over
@@ -47,6 +48,7 @@ func (h *host) saveState(f fault) (restore func()) {
 		for id, then := range consents { // the operator takes back what owners have asked for since
 			w.custody.consents[id] = slices.Concat(w.custody.consents[id], then)
 		}
+		w.gaps.last = append(w.gaps.last, w.log.view)
 		w.log.restore(saved)
 		w.gaps.era++
 		w.mustApply(fsm.GroupFounded{Era: w.gaps.era, From: saved.Clock()}, time.Now())
@@ -61,6 +63,14 @@ func (h *host) saveState(f fault) (restore func()) {
 		w.forgetGone()
 		w.sched.after(w.some(time.Minute), "the operator asks the doctor", w.attend)
 	}
+}
+
+// orderedBy returns the latest state of the group that has ordered a step. A restore calls back no step.
+func (w *World) orderedBy(step context.Context) *fsm.View {
+	if era, ok := step.Value(eraKey{}).(uint64); ok && era < w.gaps.era && step.Value(aloneKey{}) == nil {
+		return w.gaps.last[era]
+	}
+	return w.log.view
 }
 
 // restore replaces the state. Indexes go on rising, as those of a new Raft group do.

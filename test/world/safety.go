@@ -36,9 +36,8 @@ func (d *disks) ensure(h *host, s hostops.VolumeSpec) {
 	}
 }
 
-// remove is told before a volume is removed.
-func (d *disks) remove(h *host, id string) {
-	v := d.w.log.view
+// remove is told before a volume is removed, with the state that has ordered it.
+func (d *disks) remove(h *host, id string, v *fsm.View) {
 	if h.hasLast(id) || d.w.gaps.forked[id] && d.w.gaps.absent[id] == h {
 		d.w.must("remove volume", d.w.custody.checkRemoval(h, id))
 	}

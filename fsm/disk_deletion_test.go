@@ -200,3 +200,19 @@ func TestStoreChangesItsLevelOnlyWithAMargin(t *testing.T) {
 		t.Error("a small change is news")
 	}
 }
+
+func TestRestoredStateLearnsThatAVolumeHasGrown(t *testing.T) {
+	w := restored(t, day)
+	w.now = w.now.Add(time.Minute)
+	w.must(VolumeCreate{ID: "dv-2", Name: "later", Project: "studio", Host: "b", SizeBytes: gib})
+	report := w.obedient("b")
+	for i := range report.Objects {
+		report.Objects[i].SizeBytes = 2 * gib
+	}
+	w.must(report)
+	for id, want := range map[string]int64{"dv-1": 2 * gib, "dv-2": gib} {
+		if v, _ := w.f.View().DataVolume(id); v.SizeBytes != want || v.ServedBytes != want {
+			t.Errorf("%s has %d bytes and serves %d, want %d", id, v.SizeBytes, v.ServedBytes, want)
+		}
+	}
+}

@@ -193,11 +193,19 @@ func (r reader) storageBehind(res *model.Reservation) string {
 func (s *survey) grown(o *objectRow) {
 	t := s.t
 	v, ok := first[model.DataVolume](t.reader, tabDataVolumes, "id", key(o.ID))
-	if t.rules < formatThirdRelease || !ok || o.Kind != model.KindVolume || !v.Location().On(s.host) || o.SizeBytes <= v.ServedBytes || o.SizeBytes > v.SizeBytes {
+	if t.rules < formatThirdRelease || !ok || o.Kind != model.KindVolume || !v.Location().On(s.host) {
+		return
+	}
+	size := o.SizeBytes
+	if size > v.SizeBytes && t.state.Era > 0 && t.rules >= formatFourthRelease {
+		v = t.grewInGap(v, size)
+		size = v.SizeBytes
+	}
+	if size <= v.ServedBytes || size > v.SizeBytes {
 		return
 	}
 	row := *v
-	row.ServedBytes = o.SizeBytes
+	row.ServedBytes = size
 	t.putData(row)
 	old, err := t.reservation(v.Reservation)
 	if err != nil {

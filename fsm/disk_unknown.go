@@ -180,6 +180,21 @@ func (t *tx) foundData(was *model.DataVolume) []string {
 	return t.concerned(v.ID)
 }
 
+// grewInGap gives a data volume the size that it got in the time that the state has missed, even without room. A later
+// volume is larger only because its store rounds sizes up.
+func (t *tx) grewInGap(v *model.DataVolume, size int64) *model.DataVolume {
+	if !v.Named() || v.Created.After(t.state.Gap.From) || size > model.BytesMax {
+		return v
+	}
+	row := *v
+	row.SizeBytes = size
+	grown := t.holdData(row)
+	t.noteShort(v.Location().Server())
+	t.touchDisk(v.Location())
+	t.dataEvent(grown, "resized", "it has %s; the restored state knew of %s", api.Quantity(size).Short(), api.Quantity(v.SizeBytes).Short())
+	return grown
+}
+
 // moved follows the moves of a disk in the time that the state has missed. It may have come back to its host.
 func (s *survey) moved(o *objectRow) {
 	if o.Label.Moves == 0 {

@@ -64,7 +64,9 @@ func diffVolume(in diffInput, v model.VolumeWork) action {
 		act.object.Migration = v.Migration
 	}
 	if v.Blank && got.SizeBytes >= v.SizeBytes && (len(v.Access) == 0 || exported && in.served[v.ID] == servedAs(v)) {
-		act.object.SizeBytes = v.SizeBytes
+		if act.object.SizeBytes = v.SizeBytes; in.assign.Discards { // a restored state may have missed its growth
+			act.object.SizeBytes = got.SizeBytes
+		}
 	}
 	if label := parseLabel(got.Label); label.Moves > v.Label.Moves { // it has left and come back, unknown to a restored state
 		act.object.Label = label

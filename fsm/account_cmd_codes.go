@@ -17,10 +17,7 @@ type CodesChange struct {
 	By  string
 }
 
-var _ = register[CodesChange](TypeCodesChange, "CodesChange")
-
-// Type is the command's number.
-func (CodesChange) Type() Type { return TypeCodesChange }
+var _ = register[CodesChange](TypeCodesChange)
 
 func (c CodesChange) apply(t *tx) error {
 	old, err := t.reservation(c.ID)

@@ -21,10 +21,7 @@ type AccountKeysSet struct {
 // make a reservation too large for its owner's changes.
 const keysBytesMax = 1 << 20
 
-var _ = register[AccountKeysSet](TypeAccountKeysSet, "AccountKeysSet")
-
-// Type is the command's number.
-func (AccountKeysSet) Type() Type { return TypeAccountKeysSet }
+var _ = register[AccountKeysSet](TypeAccountKeysSet)
 
 func (c AccountKeysSet) apply(t *tx) error {
 	if c.Holder.Member != "" {

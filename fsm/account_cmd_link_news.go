@@ -28,15 +28,9 @@ type LinkMailed struct {
 const linkMailTries = 7
 
 var (
-	_ = register[LinkUsed](TypeLinkUsed, "LinkUsed")
-	_ = register[LinkMailed](TypeLinkMailed, "LinkMailed")
+	_ = register[LinkUsed](TypeLinkUsed)
+	_ = register[LinkMailed](TypeLinkMailed)
 )
-
-// Type is the command's number.
-func (LinkUsed) Type() Type { return TypeLinkUsed }
-
-// Type is the command's number.
-func (LinkMailed) Type() Type { return TypeLinkMailed }
 
 func (c LinkUsed) apply(t *tx) error {
 	l, _ := get[model.Link](t.reader, tabLinks, key(c.Course, c.Account))

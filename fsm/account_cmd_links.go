@@ -49,10 +49,7 @@ var _ = registerTable(tabMailCounts, schema[MailCount]{
 	indexes: []index[MailCount]{{"due", func(m *MailCount) string { return key(m.Expires, m.Project) }}},
 })
 
-var _ = register[LinksChange](TypeLinksChange, "LinksChange")
-
-// Type is the command's number.
-func (LinksChange) Type() Type { return TypeLinksChange }
+var _ = register[LinksChange](TypeLinksChange)
 
 // linksEdit is a LinksChange under way.
 type linksEdit struct {

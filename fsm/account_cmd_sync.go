@@ -17,10 +17,7 @@ type AccountsFollow struct {
 	Binding Binding  `json:",omitzero"`
 }
 
-var _ = register[AccountsFollow](TypeAccountsFollow, "AccountsFollow")
-
-// Type is the command's number.
-func (AccountsFollow) Type() Type { return TypeAccountsFollow }
+var _ = register[AccountsFollow](TypeAccountsFollow)
 
 func (c AccountsFollow) apply(t *tx) error {
 	old, err := t.reservation(c.ID)

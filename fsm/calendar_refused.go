@@ -59,10 +59,7 @@ func (v *View) TakesRefusal(project, name string, now time.Time) bool {
 // RefusalNote records a request for which hosts had no room.
 type RefusalNote struct{ Request api.RefusedRequest }
 
-var _ = register[RefusalNote](TypeRefusalNote, "RefusalNote")
-
-// Type is the command's number.
-func (RefusalNote) Type() Type { return TypeRefusalNote }
+var _ = register[RefusalNote](TypeRefusalNote)
 
 func (c RefusalNote) apply(t *tx) error {
 	q := c.Request

@@ -14,15 +14,9 @@ type VolumeAdopt struct{ Host, ID, Name, Project, Owner, By string }
 type VolumeDiscard struct{ Host, ID, By string }
 
 var (
-	_ = register[VolumeAdopt](TypeVolumeAdopt, "VolumeAdopt")
-	_ = register[VolumeDiscard](TypeVolumeDiscard, "VolumeDiscard")
+	_ = register[VolumeAdopt](TypeVolumeAdopt)
+	_ = register[VolumeDiscard](TypeVolumeDiscard)
 )
-
-// Type is the command's number.
-func (VolumeAdopt) Type() Type { return TypeVolumeAdopt }
-
-// Type is the command's number.
-func (VolumeDiscard) Type() Type { return TypeVolumeDiscard }
 
 func (c VolumeAdopt) apply(t *tx) error {
 	o, ok := t.object(c.Host, model.KindVolume, c.ID)

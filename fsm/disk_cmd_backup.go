@@ -15,10 +15,7 @@ type VolumeBackup struct {
 	By        string
 }
 
-var _ = register[VolumeBackup](TypeVolumeBackup, "VolumeBackup")
-
-// Type is the command's number.
-func (VolumeBackup) Type() Type { return TypeVolumeBackup }
+var _ = register[VolumeBackup](TypeVolumeBackup)
 
 func (c VolumeBackup) apply(t *tx) error {
 	v := &View{reader: t.reader}

@@ -18,10 +18,7 @@ type BackupsNote struct {
 	Saved            time.Time `json:",omitzero"`
 }
 
-var _ = register[BackupsNote](TypeBackupsNote, "BackupsNote")
-
-// Type is the command's number.
-func (BackupsNote) Type() Type { return TypeBackupsNote }
+var _ = register[BackupsNote](TypeBackupsNote)
 
 func (c BackupsNote) apply(t *tx) error {
 	d, ok := get[model.DataVolume](t.reader, tabDataVolumes, key(c.Volume))

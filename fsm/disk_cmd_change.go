@@ -18,10 +18,7 @@ type VolumeChange struct {
 	By        string
 }
 
-var _ = register[VolumeChange](TypeVolumeChange, "VolumeChange")
-
-// Type is the command's number.
-func (VolumeChange) Type() Type { return TypeVolumeChange }
+var _ = register[VolumeChange](TypeVolumeChange)
 
 func (c VolumeChange) apply(t *tx) error {
 	old, ok := first[model.DataVolume](t.reader, tabDataVolumes, "id", key(c.ID))

@@ -27,10 +27,7 @@ type VolumeCreate struct {
 	By       string
 }
 
-var _ = register[VolumeCreate](TypeVolumeCreate, "VolumeCreate")
-
-// Type is the command's number.
-func (VolumeCreate) Type() Type { return TypeVolumeCreate }
+var _ = register[VolumeCreate](TypeVolumeCreate)
 
 func (c VolumeCreate) apply(t *tx) error {
 	// The reservation of the key is the volume, which may be gone again.

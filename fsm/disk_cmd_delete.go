@@ -17,10 +17,7 @@ type VolumeDelete struct {
 	Modified uint64            `json:",omitempty"`
 }
 
-var _ = register[VolumeDelete](TypeVolumeDelete, "VolumeDelete")
-
-// Type is the command's number.
-func (VolumeDelete) Type() Type { return TypeVolumeDelete }
+var _ = register[VolumeDelete](TypeVolumeDelete)
 
 func (c VolumeDelete) apply(t *tx) error {
 	v, ok := first[model.DataVolume](t.reader, tabDataVolumes, "id", key(c.ID))

@@ -20,10 +20,7 @@ type DiskMove struct {
 	By                string
 }
 
-var _ = register[DiskMove](TypeDiskMove, "DiskMove")
-
-// Type is the command's number.
-func (DiskMove) Type() Type { return TypeDiskMove }
+var _ = register[DiskMove](TypeDiskMove)
 
 func (c DiskMove) apply(t *tx) error {
 	x := model.Transfer{ID: c.ID, Kind: model.TransferMove, Volume: c.Volume, Reservation: c.Reservation, Node: c.Node, To: c.To, Rate: c.Rate, Automatic: c.Drain, By: c.By}
@@ -110,10 +107,7 @@ func (t *tx) relocateDisks(x *model.Transfer) (concerned []string, err error) {
 // TransferCancel gives up a transfer whose copy is not whole yet, or a backup. To do it again changes nothing.
 type TransferCancel struct{ ID, By string }
 
-var _ = register[TransferCancel](TypeTransferCancel, "TransferCancel")
-
-// Type is the command's number.
-func (TransferCancel) Type() Type { return TypeTransferCancel }
+var _ = register[TransferCancel](TypeTransferCancel)
 
 func (c TransferCancel) apply(t *tx) error {
 	x, ok := first[model.Transfer](t.reader, tabTransfers, "id", key(c.ID))

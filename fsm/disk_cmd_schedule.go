@@ -34,10 +34,7 @@ type VolumeSchedule struct {
 	By           string
 }
 
-var _ = register[VolumeSchedule](TypeVolumeSchedule, "VolumeSchedule")
-
-// Type is the command's number.
-func (VolumeSchedule) Type() Type { return TypeVolumeSchedule }
+var _ = register[VolumeSchedule](TypeVolumeSchedule)
 
 func (c VolumeSchedule) apply(t *tx) error {
 	d, ok := get[model.DataVolume](t.reader, tabDataVolumes, key(c.ID))

@@ -16,10 +16,7 @@ type VolumeUndelete struct {
 	By       string
 }
 
-var _ = register[VolumeUndelete](TypeVolumeUndelete, "VolumeUndelete")
-
-// Type is the command's number.
-func (VolumeUndelete) Type() Type { return TypeVolumeUndelete }
+var _ = register[VolumeUndelete](TypeVolumeUndelete)
 
 func (c VolumeUndelete) apply(t *tx) error {
 	v, ok := get[model.DataVolume](t.reader, tabDataVolumes, key(c.ID))

@@ -135,14 +135,14 @@ func (f *FSM) apply(l *raft.Log, b *batch) Result {
 		b.subs = 0
 	}
 	b.state.Index, b.state.Clock, b.state.Format = l.Index, t.now, t.state.Format
-	err = fmt.Errorf("%s: %w", registry[cmd.Type()].name, err)
+	err = fmt.Errorf("%s: %w", registry[typeOf(cmd)].name, err)
 	f.log.Debug("refused a command", "index", l.Index, "err", err)
 	return Result{Index: l.Index, Err: err}
 }
 
 // check refuses everything but ClusterInit before ClusterInit.
-func (t *tx) check(cmd applier) error {
-	if cmd.Type() == TypeClusterInit {
+func (t *tx) check(cmd Command) error {
+	if typeOf(cmd) == TypeClusterInit {
 		return nil
 	}
 	_, err := t.meta()

@@ -9,10 +9,7 @@ type HostCopyRefused struct {
 	Address string // ip:port of the copy
 }
 
-var _ = register[HostCopyRefused](TypeHostCopyRefused, "HostCopyRefused")
-
-// Type is the command's number.
-func (HostCopyRefused) Type() Type { return TypeHostCopyRefused }
+var _ = register[HostCopyRefused](TypeHostCopyRefused)
 
 func (c HostCopyRefused) apply(t *tx) error {
 	h, err := t.host(c.Host)

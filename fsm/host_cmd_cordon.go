@@ -20,10 +20,7 @@ type HostCordon struct {
 	Was string `json:",omitempty"`
 }
 
-var _ = register[HostCordon](TypeHostCordon, "HostCordon")
-
-// Type is the command's number.
-func (HostCordon) Type() Type { return TypeHostCordon }
+var _ = register[HostCordon](TypeHostCordon)
 
 func (c HostCordon) apply(t *tx) error {
 	old, err := t.host(c.Host)

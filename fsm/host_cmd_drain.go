@@ -31,10 +31,7 @@ type HostDrain struct {
 	Rate int64 `json:",omitzero"`
 }
 
-var _ = register[HostDrain](TypeHostDrain, "HostDrain")
-
-// Type is the command's number.
-func (HostDrain) Type() Type { return TypeHostDrain }
+var _ = register[HostDrain](TypeHostDrain)
 
 func (c HostDrain) apply(t *tx) error {
 	old, err := t.member(c.Host)

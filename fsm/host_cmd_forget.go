@@ -31,10 +31,7 @@ var _ = registerTable(tabForgotten, schema[model.Forgotten]{
 // ErrForgotten says that a host was forgotten.
 var ErrForgotten = fmt.Errorf("host was forgotten: %w", ErrUnknownHost)
 
-var _ = register[HostForget](TypeHostForget, "HostForget")
-
-// Type is the command's number.
-func (HostForget) Type() Type { return TypeHostForget }
+var _ = register[HostForget](TypeHostForget)
 
 func (c HostForget) apply(t *tx) error {
 	old, err := t.host(c.Host)

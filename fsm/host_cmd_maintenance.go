@@ -21,15 +21,9 @@ type MaintenanceSet struct {
 type MaintenanceEnd struct{ Host, ID, By string }
 
 var (
-	_ = register[MaintenanceSet](TypeMaintenanceSet, "MaintenanceSet")
-	_ = register[MaintenanceEnd](TypeMaintenanceEnd, "MaintenanceEnd")
+	_ = register[MaintenanceSet](TypeMaintenanceSet)
+	_ = register[MaintenanceEnd](TypeMaintenanceEnd)
 )
-
-// Type is the command's number.
-func (MaintenanceSet) Type() Type { return TypeMaintenanceSet }
-
-// Type is the command's number.
-func (MaintenanceEnd) Type() Type { return TypeMaintenanceEnd }
 
 func (c MaintenanceSet) apply(t *tx) error {
 	old, err := t.member(c.Host)

@@ -14,10 +14,7 @@ type HostPinSet struct {
 	Has  uint64
 }
 
-var _ = register[HostPinSet](TypeHostPinSet, "HostPinSet")
-
-// Type is the command's number.
-func (HostPinSet) Type() Type { return TypeHostPinSet }
+var _ = register[HostPinSet](TypeHostPinSet)
 
 func (c HostPinSet) apply(t *tx) error {
 	if !validID(c.Host) || !validID(c.Key) {

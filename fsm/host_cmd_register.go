@@ -17,10 +17,7 @@ import (
 // cordon.
 type HostRegister struct{ Host model.Host }
 
-var _ = register[HostRegister](TypeHostRegister, "HostRegister")
-
-// Type is the command's number.
-func (HostRegister) Type() Type { return TypeHostRegister }
+var _ = register[HostRegister](TypeHostRegister)
 
 func (c HostRegister) apply(t *tx) error {
 	h := c.Host

@@ -14,10 +14,7 @@ import (
 // HostReport stores the report of a host.
 type HostReport model.HostReport
 
-var _ = register[HostReport](TypeHostReport, "HostReport")
-
-// Type is the command's number.
-func (HostReport) Type() Type { return TypeHostReport }
+var _ = register[HostReport](TypeHostReport)
 
 // apply stores what differs from the last report, then settles every
 // reservation that it may concern.

@@ -15,10 +15,7 @@ type HostStatusSet struct {
 	Away time.Time `json:",omitzero"`
 }
 
-var _ = register[HostStatusSet](TypeHostStatusSet, "HostStatusSet")
-
-// Type is the command's number.
-func (HostStatusSet) Type() Type { return TypeHostStatusSet }
+var _ = register[HostStatusSet](TypeHostStatusSet)
 
 func (c HostStatusSet) apply(t *tx) error {
 	old, err := t.host(c.Host)

@@ -12,10 +12,7 @@ import (
 // a living host has another build of it, that one is taken instead.
 type ImageAssign struct{ Recipe, Builder string }
 
-var _ = register[ImageAssign](TypeImageAssign, "ImageAssign")
-
-// Type is the command's number.
-func (ImageAssign) Type() Type { return TypeImageAssign }
+var _ = register[ImageAssign](TypeImageAssign)
 
 func (c ImageAssign) apply(t *tx) error {
 	old, ok := first[model.Image](t.reader, tabImages, "id", key(c.Recipe))

@@ -16,10 +16,7 @@ type ImageImport struct {
 	SizeBytes         int64 // of the data in it
 }
 
-var _ = register[ImageImport](TypeImageImport, "ImageImport")
-
-// Type is the command's number.
-func (ImageImport) Type() Type { return TypeImageImport }
+var _ = register[ImageImport](TypeImageImport)
 
 func (c ImageImport) apply(t *tx) error {
 	if !validID(c.Recipe) || !validID(c.Name) || c.Digest == "" || c.DiskBytes <= 0 || c.DiskBytes > int64(api.ImportDiskMax) || c.SizeBytes < 0 {

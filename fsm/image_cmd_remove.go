@@ -6,10 +6,7 @@ import "fmt"
 // forgets it when no host has it any more.
 type ImageRemove struct{ Name, Project, By string }
 
-var _ = register[ImageRemove](TypeImageRemove, "ImageRemove")
-
-// Type is the command's number.
-func (ImageRemove) Type() Type { return TypeImageRemove }
+var _ = register[ImageRemove](TypeImageRemove)
 
 func (c ImageRemove) apply(t *tx) error {
 	old, ok := t.imported(c.Project, c.Name)

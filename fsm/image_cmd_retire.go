@@ -12,10 +12,7 @@ import (
 // which are over have asked for: its builder then stops.
 type ImageRetire struct{ Recipe string }
 
-var _ = register[ImageRetire](TypeImageRetire, "ImageRetire")
-
-// Type is the command's number.
-func (ImageRetire) Type() Type { return TypeImageRetire }
+var _ = register[ImageRetire](TypeImageRetire)
 
 func (c ImageRetire) apply(t *tx) error {
 	old, ok := first[model.Image](t.reader, tabImages, "id", key(c.Recipe))

@@ -11,10 +11,7 @@ import (
 // files and made the digest of them.
 type RollAdd struct{ Roll model.AddedRoll }
 
-var _ = register[RollAdd](TypeRollAdd, "RollAdd")
-
-// Type is the command's number.
-func (RollAdd) Type() Type { return TypeRollAdd }
+var _ = register[RollAdd](TypeRollAdd)
 
 func (c RollAdd) apply(t *tx) error {
 	r := c.Roll

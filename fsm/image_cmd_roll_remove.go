@@ -12,10 +12,7 @@ type RollRemove struct {
 	Project           string `json:",omitempty"` // removes only what is this project's; empty: anything
 }
 
-var _ = register[RollRemove](TypeRollRemove, "RollRemove")
-
-// Type is the command's number.
-func (RollRemove) Type() Type { return TypeRollRemove }
+var _ = register[RollRemove](TypeRollRemove)
 
 func (c RollRemove) apply(t *tx) error {
 	r, ok := first[model.AddedRoll](t.reader, tabAddedRolls, "id", key(c.Name, c.Version))

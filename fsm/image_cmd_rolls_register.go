@@ -5,10 +5,7 @@ import "vcn/fsm/model"
 // RollsRegister records the rolls the leader knows.
 type RollsRegister struct{ Rolls []model.Roll }
 
-var _ = register[RollsRegister](TypeRollsRegister, "RollsRegister")
-
-// Type is the command's number.
-func (RollsRegister) Type() Type { return TypeRollsRegister }
+var _ = register[RollsRegister](TypeRollsRegister)
 
 // apply keeps what is the same, adds what is new, and replaces a roll whose
 // content changed under the same version: recipes are named by content, so

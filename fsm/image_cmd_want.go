@@ -26,10 +26,7 @@ type ImageWant struct {
 // ErrBuilds refuses an image for a project that has BuildsMax builds open.
 var ErrBuilds = errors.New("too many image builds")
 
-var _ = register[ImageWant](TypeImageWant, "ImageWant")
-
-// Type is the command's number.
-func (ImageWant) Type() Type { return TypeImageWant }
+var _ = register[ImageWant](TypeImageWant)
 
 func (c ImageWant) apply(t *tx) error { return t.askImage(c, false) }
 

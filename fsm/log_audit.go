@@ -91,7 +91,7 @@ func (f *FSM) SetWitness(witness func(Applied)) { f.witness = witness }
 
 // applied adds what a witness is told of a command that t has applied.
 func (t *tx) applied(out []Applied, cmd Command, entry []byte) []Applied {
-	a := Applied{Index: t.index, Time: t.now, Type: cmd.Type(), Command: registry[cmd.Type()].name, Origin: originOf(entry), Reservation: t.result}
+	a := Applied{Index: t.index, Time: t.now, Type: typeOf(cmd), Command: registry[typeOf(cmd)].name, Origin: originOf(entry), Reservation: t.result}
 	if a.Origin == (caller.Origin{}) && slices.Contains(routine, a.Type) {
 		return out
 	}

@@ -42,7 +42,7 @@ func TestNoCommandIsWithoutAWitness(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		name := registry[c.Type()].name
+		name := registry[typeOf(c)].name
 		if told := len(new(tx).applied(nil, c, entry)) == 1; told == slices.Contains(leftOut, name) {
 			t.Errorf("%s: the witness is told: %v", name, told)
 		}

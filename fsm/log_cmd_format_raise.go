@@ -6,10 +6,7 @@ import "fmt"
 // is the first entry of that format.
 type FormatRaise struct{}
 
-var _ = register[FormatRaise](TypeFormatRaise, "FormatRaise")
-
-// Type is the command's number.
-func (FormatRaise) Type() Type { return TypeFormatRaise }
+var _ = register[FormatRaise](TypeFormatRaise)
 
 func (FormatRaise) apply(t *tx) error {
 	if t.state.Format >= t.rules {

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"maps"
+	"reflect"
 	"slices"
 	"time"
 
@@ -102,35 +103,34 @@ const (
 	TypeBackupsNote        Type = 77
 )
 
-// Command is the data of one log entry.
-type Command interface{ Type() Type }
-
-// applier is a command that this package knows how to apply. apply reads and
-// writes t only; when it returns an error, nothing it wrote remains.
-type applier interface {
-	Command
+// Command is the data of one log entry. apply reads and writes t only; when it returns an error, nothing it wrote remains.
+type Command interface {
 	apply(t *tx) error
 }
 
 // kind is what the registry knows of a type.
 type kind struct {
 	name   string
-	decode func(body []byte) (applier, error)
+	decode func(body []byte) (Command, error)
 }
 
-var registry = map[Type]kind{}
+var (
+	registry = map[Type]kind{}
+	numbers  = map[reflect.Type]Type{}
+)
+
+// typeOf returns the number of a command, or 0 if it is not registered.
+func typeOf(cmd Command) Type { return numbers[reflect.Indirect(reflect.ValueOf(cmd)).Type()] }
 
 // register is called once per command, from the command's own file. It returns
 // a value only so that it can stand in a package-level var.
-func register[C applier](n Type, name string) bool {
+func register[C Command](n Type) bool {
+	name := reflect.TypeFor[C]().Name()
 	if k, dup := registry[n]; dup {
 		panic(fmt.Sprintf("fsm: type %d is registered twice: %s and %s", n, k.name, name))
 	}
-	var c C
-	if c.Type() != n {
-		panic(fmt.Sprintf("fsm: %s says type %d and is registered as %d", name, c.Type(), n))
-	}
-	registry[n] = kind{name: name, decode: func(body []byte) (applier, error) {
+	numbers[reflect.TypeFor[C]()] = n
+	registry[n] = kind{name: name, decode: func(body []byte) (Command, error) {
 		var c C
 		if err := json.Unmarshal(body, &c, jsonOptions); err != nil {
 			return nil, err
@@ -169,9 +169,9 @@ func Encode(cmd Command, now time.Time) ([]byte, error) { return EncodeAs(cmd, n
 // EncodeAs does it for hosts that read formats up to the given one, which is View.Format for all
 // but FormatRaise. The error is also ErrFormat: they could not follow the command.
 func EncodeAs(cmd Command, now time.Time, format byte) ([]byte, error) {
-	k, ok := registry[cmd.Type()]
+	k, ok := registry[typeOf(cmd)]
 	if !ok {
-		return nil, fmt.Errorf("encode command: %w", invalid("type %d is not registered", cmd.Type()))
+		return nil, fmt.Errorf("encode command: %w", invalid("%T is not registered", cmd))
 	}
 	if y := now.UTC().Year(); y < 1970 || y > 2261 {
 		return nil, fmt.Errorf("encode %s: %w", k.name, invalid("time %s", now))
@@ -191,14 +191,14 @@ func EncodeAs(cmd Command, now time.Time, format byte) ([]byte, error) {
 	}
 	b := make([]byte, 0, entryHeaderBytes+len(body))
 	b = append(b, format)
-	b = binary.BigEndian.AppendUint16(b, uint16(cmd.Type()))
+	b = binary.BigEndian.AppendUint16(b, uint16(typeOf(cmd)))
 	b = binary.BigEndian.AppendUint64(b, uint64(now.UnixNano()))
 	return append(b, body...), nil
 }
 
 // decode is the inverse. Every error it returns stops the process: a peer that
 // skipped an entry would no longer be a replica.
-func decode(b []byte) (applier, time.Time, error) {
+func decode(b []byte) (Command, time.Time, error) {
 	if len(b) < entryHeaderBytes {
 		return nil, time.Time{}, fmt.Errorf("entry of %d bytes is shorter than its header", len(b))
 	}

@@ -124,7 +124,7 @@ func fit(cmd Command, body []byte, format byte) ([]byte, error) {
 	if !ok {
 		return nil, fmt.Errorf("no vocabulary of log format %d", format)
 	}
-	if !v["command "+strconv.Itoa(int(cmd.Type()))] {
+	if !v["command "+strconv.Itoa(int(typeOf(cmd)))] {
 		return nil, fmt.Errorf("it is new with log format %d, and format %d is in use: %w", entryFormat, format, ErrFormat)
 	}
 	return v.fit(entryType(cmd), body)
@@ -132,7 +132,7 @@ func fit(cmd Command, body []byte, format byte) ([]byte, error) {
 
 // entryType returns the type that a command is written as.
 func entryType(cmd Command) reflect.Type {
-	if cmd.Type() == TypeReservationBook {
+	if typeOf(cmd) == TypeReservationBook {
 		return reflect.TypeFor[bookEntry]()
 	}
 	return reflect.TypeOf(cmd)

@@ -43,9 +43,9 @@ func vocabularyNow() string {
 	var b strings.Builder
 	b.WriteString("command")
 	all := samples()
-	slices.SortFunc(all, func(a, b Command) int { return cmp.Compare(a.Type(), b.Type()) })
+	slices.SortFunc(all, func(a, b Command) int { return cmp.Compare(typeOf(a), typeOf(b)) })
 	for _, c := range all {
-		fmt.Fprintf(&b, " %d", c.Type())
+		fmt.Fprintf(&b, " %d", typeOf(c))
 		walk(entryType(c))
 	}
 	b.WriteString("\n")

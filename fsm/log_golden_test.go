@@ -170,8 +170,8 @@ func TestCommandsAreWhatTheyWere(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		seen[c.Type()] = true
-		fmt.Fprintf(&b, "%d %s %s %s\n", c.Type(), registry[c.Type()].name,
+		seen[typeOf(c)] = true
+		fmt.Fprintf(&b, "%d %s %s %s\n", typeOf(c), registry[typeOf(c)].name,
 			hex.EncodeToString(data[:entryHeaderBytes]), data[entryHeaderBytes:])
 	}
 	for _, n := range types() {

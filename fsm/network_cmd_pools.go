@@ -20,10 +20,7 @@ type PoolsChange struct {
 // poolRangesMax bounds the added ranges of all pools.
 const poolRangesMax = 100
 
-var _ = register[PoolsChange](TypePoolsChange, "PoolsChange")
-
-// Type is the command's number.
-func (PoolsChange) Type() Type { return TypePoolsChange }
+var _ = register[PoolsChange](TypePoolsChange)
 
 func (c PoolsChange) apply(t *tx) error {
 	old, err := t.meta()

@@ -26,10 +26,7 @@ type WorkerEnd struct {
 	Until time.Time
 }
 
-var _ = register[WorkersFollow](TypeWorkersFollow, "WorkersFollow")
-
-// Type is the command's number.
-func (WorkersFollow) Type() Type { return TypeWorkersFollow }
+var _ = register[WorkersFollow](TypeWorkersFollow)
 
 func (c WorkersFollow) apply(t *tx) error {
 	r, err := t.unchanged(c.ID, c.Modified)

@@ -34,10 +34,7 @@ type NodeMove struct {
 // NodeStay says why a node waits for its host. An empty text takes back an earlier one.
 type NodeStay struct{ Node, Why string }
 
-var _ = register[NodesMove](TypeNodesMove, "NodesMove")
-
-// Type is the command's number.
-func (NodesMove) Type() Type { return TypeNodesMove }
+var _ = register[NodesMove](TypeNodesMove)
 
 func (c NodesMove) apply(t *tx) error {
 	r, err := t.unchanged(c.Reservation, c.Modified)

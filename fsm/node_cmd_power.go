@@ -19,10 +19,7 @@ type NodePower struct {
 	By     string
 }
 
-var _ = register[NodePower](TypeNodePower, "NodePower")
-
-// Type is the command's number.
-func (NodePower) Type() Type { return TypeNodePower }
+var _ = register[NodePower](TypeNodePower)
 
 // done names the action in events and messages. It is empty for an unknown action.
 func (c NodePower) done() string {

@@ -25,10 +25,7 @@ type NodeReinstall struct {
 	By       string
 }
 
-var _ = register[NodeReinstall](TypeNodeReinstall, "NodeReinstall")
-
-// Type is the command's number.
-func (NodeReinstall) Type() Type { return TypeNodeReinstall }
+var _ = register[NodeReinstall](TypeNodeReinstall)
 
 func (c NodeReinstall) apply(t *tx) error {
 	old, err := t.reservation(c.ID)

@@ -166,7 +166,7 @@ func TestNewDisksAreRefusedWhereTheyWouldHarm(t *testing.T) {
 			w, _ := running(t)
 			if c.before != nil {
 				w.must(c.before)
-				if c.before.Type() == TypeNodeReinstall {
+				if typeOf(c.before) == TypeNodeReinstall {
 					w.jobsOn("compute-1", model.ObjReady)
 					w.work(1, "c")
 				}

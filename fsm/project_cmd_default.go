@@ -11,10 +11,7 @@ type ProjectDefaultSet struct {
 	By     string `json:",omitempty"` // for people
 }
 
-var _ = register[ProjectDefaultSet](TypeProjectDefaultSet, "ProjectDefaultSet")
-
-// Type is the command's number.
-func (ProjectDefaultSet) Type() Type { return TypeProjectDefaultSet }
+var _ = register[ProjectDefaultSet](TypeProjectDefaultSet)
 
 func (c ProjectDefaultSet) apply(t *tx) error {
 	if errs := c.Limits.Validate(); len(errs) > 0 {

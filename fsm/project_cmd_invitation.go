@@ -24,15 +24,9 @@ type InvitationAccept struct {
 }
 
 var (
-	_ = register[InvitationSet](TypeInvitationSet, "InvitationSet")
-	_ = register[InvitationAccept](TypeInvitationAccept, "InvitationAccept")
+	_ = register[InvitationSet](TypeInvitationSet)
+	_ = register[InvitationAccept](TypeInvitationAccept)
 )
-
-// Type is the command's number.
-func (InvitationSet) Type() Type { return TypeInvitationSet }
-
-// Type is the command's number.
-func (InvitationAccept) Type() Type { return TypeInvitationAccept }
 
 func (c InvitationSet) apply(t *tx) error {
 	i := c.Invitation

@@ -13,10 +13,7 @@ type MemberSet struct {
 	By     string `json:",omitempty"` // for people
 }
 
-var _ = register[MemberSet](TypeMemberSet, "MemberSet")
-
-// Type is the command's number.
-func (MemberSet) Type() Type { return TypeMemberSet }
+var _ = register[MemberSet](TypeMemberSet)
 
 func (c MemberSet) apply(t *tx) error {
 	m := c.Member

@@ -14,10 +14,7 @@ type ProfileSet struct {
 	Keys    []string `json:",omitempty"`
 }
 
-var _ = register[ProfileSet](TypeProfileSet, "ProfileSet")
-
-// Type is the command's number.
-func (ProfileSet) Type() Type { return TypeProfileSet }
+var _ = register[ProfileSet](TypeProfileSet)
 
 func (c ProfileSet) apply(t *tx) error {
 	old, ok := first[model.Person](t.reader, tabPeople, "id", key(c.Person))

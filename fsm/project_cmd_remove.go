@@ -15,10 +15,7 @@ type ProjectRemove struct {
 	By   string `json:",omitempty"` // for people
 }
 
-var _ = register[ProjectRemove](TypeProjectRemove, "ProjectRemove")
-
-// Type is the command's number.
-func (ProjectRemove) Type() Type { return TypeProjectRemove }
+var _ = register[ProjectRemove](TypeProjectRemove)
 
 func (c ProjectRemove) apply(t *tx) error {
 	if !t.HasProject(c.Name) {

@@ -34,15 +34,9 @@ type SessionEnd struct {
 }
 
 var (
-	_ = register[SessionBegin](TypeSessionBegin, "SessionBegin")
-	_ = register[SessionEnd](TypeSessionEnd, "SessionEnd")
+	_ = register[SessionBegin](TypeSessionBegin)
+	_ = register[SessionEnd](TypeSessionEnd)
 )
-
-// Type is the command's number.
-func (SessionBegin) Type() Type { return TypeSessionBegin }
-
-// Type is the command's number.
-func (SessionEnd) Type() Type { return TypeSessionEnd }
 
 func (c SessionBegin) apply(t *tx) error {
 	s := c.Session

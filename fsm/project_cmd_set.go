@@ -18,10 +18,7 @@ type ProjectSet struct {
 	By  string `json:",omitempty"` // for people
 }
 
-var _ = register[ProjectSet](TypeProjectSet, "ProjectSet")
-
-// Type is the command's number.
-func (ProjectSet) Type() Type { return TypeProjectSet }
+var _ = register[ProjectSet](TypeProjectSet)
 
 func (c ProjectSet) apply(t *tx) error {
 	p := c.Project

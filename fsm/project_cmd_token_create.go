@@ -18,10 +18,7 @@ type TokenCreate struct {
 // ErrRole refuses a token whose maker has lost the role to make it.
 var ErrRole = errors.New("the person does not have the role")
 
-var _ = register[TokenCreate](TypeTokenCreate, "TokenCreate")
-
-// Type is the command's number.
-func (TokenCreate) Type() Type { return TypeTokenCreate }
+var _ = register[TokenCreate](TypeTokenCreate)
 
 func (c TokenCreate) apply(t *tx) error {
 	if t.rules >= formatThirdRelease {

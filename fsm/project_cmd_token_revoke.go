@@ -12,10 +12,7 @@ type TokenRevoke struct {
 	By string `json:",omitempty"` // for people
 }
 
-var _ = register[TokenRevoke](TypeTokenRevoke, "TokenRevoke")
-
-// Type is the command's number.
-func (TokenRevoke) Type() Type { return TypeTokenRevoke }
+var _ = register[TokenRevoke](TypeTokenRevoke)
 
 func (c TokenRevoke) apply(t *tx) error {
 	k, ok := first[model.Token](t.reader, tabTokens, "id", key(c.ID))

@@ -19,10 +19,7 @@ type ReservationBind struct {
 	Binding  Binding
 }
 
-var _ = register[ReservationBind](TypeReservationBind, "ReservationBind")
-
-// Type is the command's number.
-func (ReservationBind) Type() Type { return TypeReservationBind }
+var _ = register[ReservationBind](TypeReservationBind)
 
 func (c ReservationBind) apply(t *tx) error {
 	r, err := t.unchanged(c.ID, c.Modified)

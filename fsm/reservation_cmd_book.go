@@ -43,10 +43,7 @@ type Binding struct {
 	Secrets map[string][]byte
 }
 
-var _ = register[ReservationBook](TypeReservationBook, "ReservationBook")
-
-// Type is the command's number.
-func (ReservationBook) Type() Type { return TypeReservationBook }
+var _ = register[ReservationBook](TypeReservationBook)
 
 func (c ReservationBook) apply(t *tx) error {
 	if len(c.Reservations) == 0 || len(c.Reservations) > model.SeriesMax {

@@ -50,10 +50,7 @@ type Leave struct {
 	By   time.Time
 }
 
-var _ = register[ReservationChange](TypeReservationChange, "ReservationChange")
-
-// Type is the command's number.
-func (ReservationChange) Type() Type { return TypeReservationChange }
+var _ = register[ReservationChange](TypeReservationChange)
 
 func (c ReservationChange) apply(t *tx) error {
 	r, err := t.reservation(c.ID)

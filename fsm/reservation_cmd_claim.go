@@ -26,10 +26,7 @@ type ReservationClaim struct {
 	Bind                  *Binding // if it is to be provisioned at once
 }
 
-var _ = register[ReservationClaim](TypeReservationClaim, "ReservationClaim")
-
-// Type is the command's number.
-func (ReservationClaim) Type() Type { return TypeReservationClaim }
+var _ = register[ReservationClaim](TypeReservationClaim)
 
 func (c ReservationClaim) apply(t *tx) error {
 	r, err := t.unchanged(c.ID, c.Modified)

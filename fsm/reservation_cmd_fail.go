@@ -13,10 +13,7 @@ import (
 // stays as it is.
 type ReservationFail struct{ ID, Message string }
 
-var _ = register[ReservationFail](TypeReservationFail, "ReservationFail")
-
-// Type is the command's number.
-func (ReservationFail) Type() Type { return TypeReservationFail }
+var _ = register[ReservationFail](TypeReservationFail)
 
 func (c ReservationFail) apply(t *tx) error {
 	old, err := t.reservation(c.ID)

@@ -28,15 +28,9 @@ type HoldRelease struct {
 }
 
 var (
-	_ = register[HoldPlace](TypeHoldPlace, "HoldPlace")
-	_ = register[HoldRelease](TypeHoldRelease, "HoldRelease")
+	_ = register[HoldPlace](TypeHoldPlace)
+	_ = register[HoldRelease](TypeHoldRelease)
 )
-
-// Type is the command's number.
-func (HoldPlace) Type() Type { return TypeHoldPlace }
-
-// Type is the command's number.
-func (HoldRelease) Type() Type { return TypeHoldRelease }
 
 func (c HoldPlace) apply(t *tx) error {
 	h := c.Hold

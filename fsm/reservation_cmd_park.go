@@ -17,10 +17,7 @@ type ReservationPark struct {
 	For time.Duration
 }
 
-var _ = register[ReservationPark](TypeReservationPark, "ReservationPark")
-
-// Type is the command's number.
-func (ReservationPark) Type() Type { return TypeReservationPark }
+var _ = register[ReservationPark](TypeReservationPark)
 
 func (c ReservationPark) apply(t *tx) error {
 	old, err := t.reservation(c.ID)

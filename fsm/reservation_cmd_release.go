@@ -11,10 +11,7 @@ type ReservationRelease struct {
 	Purge  bool `json:",omitempty"` // its homes cannot be taken back
 }
 
-var _ = register[ReservationRelease](TypeReservationRelease, "ReservationRelease")
-
-// Type is the command's number.
-func (ReservationRelease) Type() Type { return TypeReservationRelease }
+var _ = register[ReservationRelease](TypeReservationRelease)
 
 func (c ReservationRelease) apply(t *tx) error {
 	old, err := t.reservation(c.ID)

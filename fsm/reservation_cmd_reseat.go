@@ -23,10 +23,7 @@ type Move struct {
 	Seats    []model.Seat
 }
 
-var _ = register[ReservationReseat](TypeReservationReseat, "ReservationReseat")
-
-// Type is the command's number.
-func (ReservationReseat) Type() Type { return TypeReservationReseat }
+var _ = register[ReservationReseat](TypeReservationReseat)
 
 func (c ReservationReseat) apply(t *tx) error {
 	if len(c.Moves) == 0 || len(c.Moves) > model.MovesMax {

@@ -23,10 +23,7 @@ type ReservationResume struct {
 	Bind                  *Binding // if it is to be provisioned at once
 }
 
-var _ = register[ReservationResume](TypeReservationResume, "ReservationResume")
-
-// Type is the command's number.
-func (ReservationResume) Type() Type { return TypeReservationResume }
+var _ = register[ReservationResume](TypeReservationResume)
 
 func (c ReservationResume) apply(t *tx) error {
 	old, err := t.reservation(c.ID)

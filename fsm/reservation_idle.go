@@ -120,15 +120,9 @@ type IdleStep struct {
 type ReservationKeep struct{ ID, By string }
 
 var (
-	_ = register[IdleStep](TypeIdleStep, "IdleStep")
-	_ = register[ReservationKeep](TypeReservationKeep, "ReservationKeep")
+	_ = register[IdleStep](TypeIdleStep)
+	_ = register[ReservationKeep](TypeReservationKeep)
 )
-
-// Type is the command's number.
-func (IdleStep) Type() Type { return TypeIdleStep }
-
-// Type is the command's number.
-func (ReservationKeep) Type() Type { return TypeReservationKeep }
 
 func (c IdleStep) apply(t *tx) error {
 	old, err := t.reservation(c.ID)

@@ -13,7 +13,7 @@ import (
 	"vcn/fsm/model"
 )
 
-func roundTrip(t rapid.TB, c Command) (applier, string) {
+func roundTrip(t rapid.TB, c Command) (Command, string) {
 	t.Helper()
 	entry, err := Encode(c, epoch)
 	if err != nil {

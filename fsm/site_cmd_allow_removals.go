@@ -12,10 +12,7 @@ import (
 // has looked at it.
 type RemovalsAllow struct{ By string }
 
-var _ = register[RemovalsAllow](TypeRemovalsAllow, "RemovalsAllow")
-
-// Type is the command's number.
-func (RemovalsAllow) Type() Type { return TypeRemovalsAllow }
+var _ = register[RemovalsAllow](TypeRemovalsAllow)
 
 func (c RemovalsAllow) apply(t *tx) error {
 	if t.state.Era == 0 {

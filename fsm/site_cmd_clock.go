@@ -10,10 +10,7 @@ import (
 // ClockAdvance carries the leader's time; everything due by it happens.
 type ClockAdvance struct{}
 
-var _ = register[ClockAdvance](TypeClockAdvance, "ClockAdvance")
-
-// Type is the command's number.
-func (ClockAdvance) Type() Type { return TypeClockAdvance }
+var _ = register[ClockAdvance](TypeClockAdvance)
 
 func (ClockAdvance) apply(t *tx) error {
 	// Several things may be due for one reservation, one after another: each

@@ -3,10 +3,7 @@ package fsm
 // Formed says that the expected voters have joined, once.
 type Formed struct{}
 
-var _ = register[Formed](TypeFormed, "Formed")
-
-// Type is the command's number.
-func (Formed) Type() Type { return TypeFormed }
+var _ = register[Formed](TypeFormed)
 
 func (Formed) apply(t *tx) error {
 	m, err := t.meta()

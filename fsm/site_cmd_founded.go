@@ -16,10 +16,7 @@ type GroupFounded struct {
 	From time.Time
 }
 
-var _ = register[GroupFounded](TypeGroupFounded, "GroupFounded")
-
-// Type is the command's number.
-func (GroupFounded) Type() Type { return TypeGroupFounded }
+var _ = register[GroupFounded](TypeGroupFounded)
 
 // Era counts how often the Raft group was founded anew, as far as this state knows.
 func (v *View) Era() uint64 { return v.st.Era }

@@ -16,10 +16,7 @@ type ClusterInit struct {
 	Token model.Token // the operator's
 }
 
-var _ = register[ClusterInit](TypeClusterInit, "ClusterInit")
-
-// Type is the command's number.
-func (ClusterInit) Type() Type { return TypeClusterInit }
+var _ = register[ClusterInit](TypeClusterInit)
 
 func (c ClusterInit) apply(t *tx) error {
 	if _, err := t.meta(); err == nil {

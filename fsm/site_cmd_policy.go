@@ -20,15 +20,9 @@ type PolicySet struct {
 type NotifyDone struct{ Index uint64 }
 
 var (
-	_ = register[PolicySet](TypePolicySet, "PolicySet")
-	_ = register[NotifyDone](TypeNotifyDone, "NotifyDone")
+	_ = register[PolicySet](TypePolicySet)
+	_ = register[NotifyDone](TypeNotifyDone)
 )
-
-// Type is the command's number.
-func (PolicySet) Type() Type { return TypePolicySet }
-
-// Type is the command's number.
-func (NotifyDone) Type() Type { return TypeNotifyDone }
 
 // DefaultPolicy is what holds until the operator says otherwise.
 var DefaultPolicy = Policy{

@@ -30,10 +30,7 @@ type RotationStep struct {
 	By   string
 }
 
-var _ = register[RotationStep](TypeRotationStep, "RotationStep")
-
-// Type is the command's number.
-func (RotationStep) Type() Type { return TypeRotationStep }
+var _ = register[RotationStep](TypeRotationStep)
 
 // NextPhase returns the phase that follows one that is under way. It is empty after the last.
 func NextPhase(phase string) string {

@@ -12,12 +12,9 @@ type SnapshotKeySet struct {
 	By        string
 }
 
-var _ = register[SnapshotKeySet](TypeSnapshotKeySet, "SnapshotKeySet")
+var _ = register[SnapshotKeySet](TypeSnapshotKeySet)
 
 var publicKeyPattern = regexp.MustCompile(`^[0-9a-f]{64}$`)
-
-// Type is the command's number.
-func (SnapshotKeySet) Type() Type { return TypeSnapshotKeySet }
 
 func (c SnapshotKeySet) apply(t *tx) error {
 	if !publicKeyPattern.MatchString(c.PublicKey) {

@@ -345,6 +345,9 @@ func (v *View) checkStates() error {
 			if n.Renews() && (n.Leaving || misplaced || !r.Running() && r.State != api.StateEnding) {
 				bad = fmt.Sprintf("%s is to get a new disk", n.Name)
 			}
+			if n.Evict && (n.Leaving || n.Renews()) || n.Leaving && n.Queued != nil {
+				bad = fmt.Sprintf("%s has operations that exclude each other", n.Name)
+			}
 		}
 		if bad != "" {
 			return fmt.Errorf("reservation %s is %s: %s", r.ID, r.State, bad)

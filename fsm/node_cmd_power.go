@@ -64,9 +64,16 @@ func (c NodePower) apply(t *tx) error {
 		if why := PowerRefused(r, n, c.Action); why != "" {
 			return fmt.Errorf("%s: %w", why, ErrState)
 		}
+		stopped := n.Power.Off
+		if c.Action == api.PowerStop && t.rules >= formatFourthRelease {
+			n.YieldShutdown()
+		}
 		if n.Command(c.Action, c.Now, c.done(), t.index, t.now) {
 			t.touch(n.Host)
 			changed = append(changed, n)
+		}
+		if stopped {
+			t.evictLate(r, n)
 		}
 	}
 	t.remember(r.Project, c.Requested, r.ID)

@@ -27,7 +27,8 @@ func (t *tx) replaceDisk(r *model.Reservation, n *model.Node, m NodeMove) error 
 	default:
 		why = "it leaves host " + t.hostName(n.Host) + ", and its disk was local"
 	}
-	if err := t.checkHost(m.Host, api.ClassCompute); err != nil {
+	stays := m.Host == n.Host && t.alive(n.Host) && t.rules >= formatFourthRelease // a cordon keeps only new nodes away
+	if err := t.checkHost(m.Host, api.ClassCompute); err != nil && !stays {
 		return fmt.Errorf("node %s: %w", n.Name, err)
 	}
 	seat := model.Seat{Host: m.Host, Storage: m.Storage}
@@ -44,7 +45,7 @@ func (t *tx) replaceDisk(r *model.Reservation, n *model.Node, m NodeMove) error 
 		}
 		r.Vacate(n.Host, t.index)
 	}
-	if n.LocalDisk && n.Evict {
+	if n.Evict && (n.LocalDisk || t.rules >= formatFourthRelease) {
 		n.DrainFrom(0)
 	}
 	n.Sit(seat)

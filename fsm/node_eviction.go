@@ -9,12 +9,27 @@ import (
 	"vcn/fsm/model"
 )
 
-// evict marks the nodes of a cluster that are to leave a host, and tells its owner and its users.
+// evict has the nodes of a cluster leave a host.
 func (t *tx) evict(r *model.Reservation, h *model.Host, reason string) {
+	if t.markEvicted(r, nil, h, reason) {
+		t.save(r)
+		t.settle(r.ID)
+	}
+}
+
+// evictLate has a node leave a drained host after an operation that has refused or replaced its eviction.
+func (t *tx) evictLate(r *model.Reservation, n *model.Node) {
+	if h, err := t.host(n.Host); err == nil && !h.Drained.IsZero() && r.Running() && t.rules >= formatFourthRelease {
+		t.markEvicted(r, n, h, h.Cordoned)
+	}
+}
+
+// markEvicted marks the nodes that can leave a host, or only one, and tells owner and users. It returns false if none can.
+func (t *tx) markEvicted(r *model.Reservation, only *model.Node, h *model.Host, reason string) bool {
 	var live, restart, renew []string
 	for i := range r.Nodes {
 		n := &r.Nodes[i]
-		if n.Host != h.ID || n.Evict || t.EvictRefused(r, n) != "" {
+		if only != nil && n != only || n.Host != h.ID || n.Evict || t.EvictRefused(r, n) != "" {
 			continue
 		}
 		n.BeginEviction(t.index)
@@ -38,14 +53,13 @@ func (t *tx) evict(r *model.Reservation, h *model.Host, reason string) {
 		texts = append(texts, "these workers lose their local disks, and start on other hosts when no job runs on them: "+t.nodeList(renew))
 	}
 	if len(texts) == 0 {
-		return
+		return false
 	}
 	text := r.Name + ": " + strings.Join(texts, "; ") + " (" + reason + ")"
 	t.event(r.ID, h.ID, "reservation.maintenance", "%s", text)
 	t.notice(r, text)
 	t.touchAll(r.ID)
-	t.save(r)
-	t.settle(r.ID)
+	return true
 }
 
 // EvictRefused says why a node cannot leave its host for another one. It is empty if it can.

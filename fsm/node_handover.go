@@ -34,6 +34,7 @@ func (e *edit) handingOver() {
 	if n.Renewed && n.State == model.NodeReady {
 		e.change(n).EndNewDisk()
 		t.event(r.ID, n.Host, "node.reinstalled", "%s of %s is back, with a new disk", n.Name, r.Name)
+		t.evictLate(r, n)
 	}
 	switch img := t.unbuilt(r); {
 	case n.Queued == nil:
@@ -74,6 +75,7 @@ func (e *edit) keepsDisk(why string) {
 	e.change(n).FailHandover(clip(why))
 	e.t.touch(n.Host)
 	e.t.event(e.r.ID, n.Host, "node.reinstall_failed", "%s of %s keeps its disk: %s", n.Name, e.r.Name, n.Unrenewed)
+	e.t.evictLate(e.r, n)
 }
 
 // succeed gives the frontend its new disk.

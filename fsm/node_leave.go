@@ -43,7 +43,9 @@ func (e *edit) leaving() {
 			n.DrainFrom(0)
 		case n.State != model.NodeGone:
 			if !t.holds(n.Host, model.KindNode, nodeID(r.ID, n.Name), n.LeftIndex) {
-				e.nodeGone(n)
+				if e.nodeGone(n); t.rules >= formatFourthRelease {
+					i-- // no report follows if the host of its disk is forgotten
+				}
 			}
 		case !t.holdsDisk(n.Location(), n.Volume, n.LeftIndex):
 			e.left(i)

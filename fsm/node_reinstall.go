@@ -33,6 +33,7 @@ func (e *edit) renewing() {
 			e.change(n).CancelMoves()
 			e.t.touch(e.r.Nodes[0].Host) // whose scheduler gives it jobs again
 			e.t.event(e.r.ID, n.Host, "node.reinstalled", "%s of %s is back, with a new disk", n.Name, e.r.Name)
+			e.t.evictLate(e.r, n)
 		}
 	}
 	e.dequeue()

@@ -133,9 +133,11 @@ func (t *tx) nextDisk(old *model.Volume) model.Disk {
 func (e *edit) reconsider() {
 	for i := range e.r.Nodes {
 		n := &e.r.Nodes[i]
-		if n.ForRollout() && (e.r.Rollout == nil || !e.t.outdated(e.r, n) || e.t.unbuilt(e.r) != nil || e.t.awaitsFrontend(e.r, n)) {
+		stopped := n.Power.OffCause() == model.OffByOwner && e.t.rules >= formatFourthRelease // a new disk would start it
+		if n.ForRollout() && (stopped || e.r.Rollout == nil || !e.t.outdated(e.r, n) || e.t.unbuilt(e.r) != nil || e.t.awaitsFrontend(e.r, n)) {
 			e.change(n).CancelMoves()
 			e.t.touch(e.r.Nodes[0].Host)
+			e.t.evictLate(e.r, n)
 		}
 	}
 }

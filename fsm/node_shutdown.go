@@ -38,9 +38,12 @@ func (e *edit) shutDown(i int, cause model.OffCause, text string) {
 // recall starts the workers again that were shut down, and are to stay as they are after all.
 func (e *edit) recall() {
 	for i := range e.r.Nodes {
-		if n := &e.r.Nodes[i]; n.Power.OffCause() == model.OffDrained && !n.Leaving && n.Renewal == nil {
+		n := &e.r.Nodes[i]
+		unmoved := n.Power.OffCause() == model.OffEvicted && !n.Evict && e.t.rules >= formatFourthRelease
+		if (n.Power.OffCause() == model.OffDrained || unmoved) && !n.Leaving && n.Renewal == nil {
 			e.change(n).Restart("started again: it stays", e.t.index)
 			e.t.touch(n.Host)
+			e.t.evictLate(e.r, n)
 		}
 	}
 }

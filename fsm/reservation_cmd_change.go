@@ -356,7 +356,11 @@ func (c ReservationChange) leave(t *tx, r *model.Reservation) error {
 		case n.LeftIndex != 0:
 			return fmt.Errorf("node %s has been stopped to leave: %w", n.Name, ErrState)
 		default:
-			n.CancelLeave(t.index)
+			recalled := n.Leaving && t.rules >= formatFourthRelease
+			if n.CancelLeave(t.index); recalled {
+				n.ForgetMove()
+				t.evictLate(r, n)
+			}
 			if n.Role == api.RoleWorker {
 				staying++
 			}

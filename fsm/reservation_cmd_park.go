@@ -129,7 +129,9 @@ func (t *tx) parked(r *model.Reservation) {
 	r.VLAN, r.Subnet, r.Conditions, r.Notices, r.NodesGone, r.EndIndex, r.Vacated = 0, "", nil, nil, false, 0, nil
 	closePhases(r, t)
 	for i := range r.Nodes {
-		r.Nodes[i].Park(t.now)
+		if r.Nodes[i].Park(t.now); t.rules >= formatFourthRelease {
+			r.Nodes[i].ForgetMove()
+		}
 	}
 	t.touchAll(r.ID)
 	t.dropLostDisks(r)

@@ -36,6 +36,9 @@ func (n *Node) Command(action string, cut bool, text string, index uint64, now t
 	return true
 }
 
+// YieldShutdown comes before an owner's stop. That stop then replaces a shutdown by vcn, and outlasts its operation.
+func (n *Node) YieldShutdown() { n.Power.Off = n.Power.OffCause() == OffByOwner }
+
 // ShutDown powers the node off for its operation.
 func (n *Node) ShutDown(cause OffCause, index uint64) {
 	n.Power = Power{Off: true, Restarts: n.Power.Restarts, Last: storedOffCauses[cause], Index: index}
@@ -157,6 +160,9 @@ func (n *Node) MoveTo(host string, now time.Time) {
 	n.Fence(0)
 	n.SetState(NodeVolume, "", now)
 }
+
+// ForgetMove clears what is left of a move that a leave or a park has cut short.
+func (n *Node) ForgetMove() { n.Cold, n.Stays, n.LeaveIndex = false, "", 0 }
 
 // SetStays says why the node does not leave its lost host.
 func (n *Node) SetStays(why string) { n.Stays = why }

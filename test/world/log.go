@@ -2,6 +2,7 @@ package world
 
 import (
 	"context"
+	"encoding/binary"
 	"errors"
 	"slices"
 	"time"
@@ -33,6 +34,7 @@ type log struct {
 	view    *fsm.View     // of state, as it is now
 	local   fsmtest.Local // of state
 	pending []*entry
+	held    []fsm.Type // it takes no such commands for now
 	index   uint64
 	format  byte // the newest of any entry
 	// views are the latest states: what a peer that lags behind may answer from.
@@ -40,6 +42,8 @@ type log struct {
 }
 
 const viewsKept = 8
+
+func typeOf(cmd []byte) fsm.Type { return fsm.Type(binary.BigEndian.Uint16(cmd[1:])) }
 
 // commit applies all that is pending up to e.
 func (l *log) commit(e *entry) {
@@ -76,7 +80,7 @@ const applyTimeMax = 10 * time.Second
 // Apply commits one command, if this host leads.
 func (a applier) Apply(ctx context.Context, cmd []byte) (any, uint64, error) {
 	w, term := a.h.w, a.h.w.term
-	if w.leader != a.h {
+	if w.leader != a.h || slices.Contains(w.log.held, typeOf(cmd)) {
 		return nil, 0, errNotLeader
 	}
 	w.checkFormat(cmd[0])

@@ -60,6 +60,7 @@ func (d domains) Resume(ctx context.Context, reservation, node string) error {
 func (h *host) disturbMigration() {
 	w := h.w
 	switch n := w.rng.IntN(4); {
+	case w.calm:
 	case n < 2 && len(w.faults) > 0:
 		w.faults = slices.Clone(w.faults)
 		w.faults[0].step = w.sched.steps + w.rng.IntN(60)

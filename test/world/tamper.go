@@ -2,7 +2,6 @@ package world
 
 import (
 	"context"
-	"encoding/binary"
 	"time"
 
 	"vcn/api"
@@ -35,7 +34,7 @@ type tamper struct {
 // apply applies a committed entry. A lavish log takes the budgets away while it applies a booking.
 func (l *log) apply(e *entry) {
 	v := l.state.View()
-	if p, ok := v.Project(thrift); ok && l.w.tamper.lavish && fsm.Type(binary.BigEndian.Uint16(e.cmd[1:])) == fsm.TypeReservationBook {
+	if p, ok := v.Project(thrift); ok && l.w.tamper.lavish && typeOf(e.cmd) == fsm.TypeReservationBook {
 		set := func(p model.Project, members []model.Member) {
 			now, _ := l.state.View().Project(thrift)
 			cmd, _ := fsm.Encode(fsm.ProjectSet{Project: p, Was: now.Modified, Members: members, SetMembers: true}, v.Clock())

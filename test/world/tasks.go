@@ -85,6 +85,9 @@ func (w *World) elect() {
 		}
 		return
 	}
+	if w.calm {
+		can = can[:1]
+	}
 	w.leader = can[w.rng.IntN(len(can))]
 	w.term++
 	term := newLife()

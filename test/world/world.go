@@ -59,6 +59,7 @@ type World struct {
 	maintains bool          // operators announce maintenances
 	crowded   bool          // a host has room for one worker, and owners wait for room
 	equipped  bool          // hosts have devices
+	calm      bool          // a script plays it: everything takes its usual time, and the first host leads
 	healed    bool          // faults are over
 	platform  string        // of all hosts; empty: nodes do not migrate
 	idleMax   time.Duration // between two looks that find nothing new
@@ -119,6 +120,9 @@ func (w *World) talk(host string) *slog.Logger {
 
 // some is a time around d: mostly shorter, now and then much longer.
 func (w *World) some(d time.Duration) time.Duration {
+	if w.calm {
+		return d/8 + time.Duration(w.rng.Int64N(int64(time.Millisecond)))
+	}
 	switch w.rng.IntN(20) {
 	case 0:
 		return time.Duration(w.rng.Int64N(int64(10 * d)))
@@ -128,7 +132,12 @@ func (w *World) some(d time.Duration) time.Duration {
 	return time.Duration(w.rng.Int64N(int64(d)/4 + 1))
 }
 
-func (w *World) commitTime() time.Duration { return w.some(30 * time.Millisecond) }
+func (w *World) commitTime() time.Duration {
+	if w.calm { // so no entry is under way when the script acts
+		return 0
+	}
+	return w.some(30 * time.Millisecond)
+}
 
 func (w *World) host(id string) *host {
 	for _, h := range w.keepers() {
@@ -158,8 +167,8 @@ func (w *World) sessionsMoved() {
 	}
 }
 
-// newWorld makes a cluster of hosts that has formed. Its hosts keep their files below dir.
-func newWorld(seed uint64, faults []fault, dir string, catalog *rolls.Catalog, story io.Writer) *World {
+// emptyWorld makes a world without hosts.
+func emptyWorld(seed uint64, faults []fault, catalog *rolls.Catalog, story io.Writer) *World {
 	w := &World{seed: seed, faults: faults, rng: rand.New(rand.NewPCG(seed, 1)), catalog: catalog, fabric: fake.NewFabric(), began: time.Now(), story: story, idleMax: idleMax,
 		packed: map[packing]bool{}, vlans: map[int]string{}, worked: map[string]int{}, still: map[string]standstill{}, ips: map[hostops.LeasedNode][]string{}}
 	w.sched = &sched{rng: w.rng, tell: w.note, jobs: make(chan func())}
@@ -172,29 +181,44 @@ func newWorld(seed uint64, faults []fault, dir string, catalog *rolls.Catalog, s
 	w.copied = map[string]int{}
 	w.people = people{w: w, life: newLife(), told: map[string]*promise{}, kept: map[string]bool{}}
 	w.budgets = budgets{w: w}
+	w.books = books{}
+	return w
+}
+
+// newWorld makes a cluster of hosts that has formed. Its hosts keep their files below dir.
+func newWorld(seed uint64, faults []fault, dir string, catalog *rolls.Catalog, story io.Writer) *World {
+	w := emptyWorld(seed, faults, catalog, story)
 	w.attaches = w.rng.IntN(2) == 0
 	w.platform = []string{"", "alike", "alike"}[w.rng.IntN(3)]
-	w.books = books{}
 	w.maintains, w.crowded, w.mail = w.rng.IntN(7) == 0, w.rng.IntN(14) == 0, mail{used: w.rng.IntN(8) == 0}
-	for i := range 3 + w.rng.IntN(2) {
-		h := &host{w: w, n: i, id: fmt.Sprintf("host-%d", i), gossip: model.HostAlive, reads: w.log.format, alone: map[int]string{}, bootTime: 2 * time.Second}
-		h.dir, h.files = filepath.Join(dir, h.id), &tree{data: map[string][]byte{}}
-		h.classes = [][]api.Class{
-			{api.ClassGateway, api.ClassCompute, api.ClassStorage}, {api.ClassCompute, api.ClassStorage}, {api.ClassGateway, api.ClassCompute}, {api.ClassCompute, api.ClassStorage},
-		}[i]
-		h.kernel = kernel{w: w, h: h}
-		h.machine = fake.New(fake.Config{Name: h.id, Fabric: w.fabric, ReadyAfter: h.bootTime, TotalBytes: 200 << 30, SharesBlocks: i == 1})
-		h.settleAt(1 + i)
-		w.hosts = append(w.hosts, h)
+	for _, classes := range [][]api.Class{
+		{api.ClassGateway, api.ClassCompute, api.ClassStorage}, {api.ClassCompute, api.ClassStorage}, {api.ClassGateway, api.ClassCompute}, {api.ClassCompute, api.ClassStorage},
+	}[:3+w.rng.IntN(2)] {
+		w.addHost(dir, 2*time.Second, classes...)
 	}
 	w.equip()
 	w.furnish(dir)
+	w.form()
+	return w
+}
+
+func (w *World) addHost(dir string, bootTime time.Duration, classes ...api.Class) {
+	i := len(w.hosts)
+	h := &host{w: w, n: i, id: fmt.Sprintf("host-%d", i), classes: classes, gossip: model.HostAlive, reads: w.log.format, alone: map[int]string{}, bootTime: bootTime}
+	h.dir, h.files = filepath.Join(dir, h.id), &tree{data: map[string][]byte{}}
+	h.kernel = kernel{w: w, h: h}
+	h.machine = fake.New(fake.Config{Name: h.id, Fabric: w.fabric, ReadyAfter: h.bootTime, TotalBytes: 200 << 30, SharesBlocks: i == 1})
+	h.settleAt(1 + i)
+	w.hosts = append(w.hosts, h)
+}
+
+// form starts the hosts as one cluster.
+func (w *World) form() {
 	w.found()
 	for _, h := range w.hosts {
 		h.start()
 	}
 	w.elect()
-	return w
 }
 
 // found writes the log of a cluster that has formed.

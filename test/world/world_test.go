@@ -87,6 +87,19 @@ var lastIDTime int64
 // play lets one world happen.
 func play(t *testing.T, c *rolls.Catalog, seed uint64, faults []fault, bad tamper, story io.Writer) (out outcome) {
 	t.Helper()
+	simulate(t, seed, func(dir string) {
+		w := newWorld(seed, faults, dir, c, story)
+		w.tamper = bad
+		w.live()
+		out = outcome{w.failure, w.digest, w.sched.steps, int(w.log.index), w.befallen, time.Since(w.began), w.worked, w.copied}
+		w.close()
+	})
+	return out
+}
+
+// simulate runs f in virtual time, with a directory of its own. The seed decides all ids and secrets.
+func simulate(t *testing.T, seed uint64, f func(dir string)) {
+	t.Helper()
 	memory := "/dev/shm" // each write there is durable at once
 	if _, err := os.Stat(memory); err != nil {
 		memory = tempDir
@@ -99,14 +112,7 @@ func play(t *testing.T, c *rolls.Catalog, seed uint64, faults []fault, bad tampe
 	t.Setenv("TMPDIR", dir) // seeds are packed there
 	cryptotest.SetGlobalRandom(t, seed)
 	lastIDTime = 0
-	synctest.Test(t, func(*testing.T) {
-		w := newWorld(seed, faults, dir, c, story)
-		w.tamper = bad
-		w.live()
-		out = outcome{w.failure, w.digest, w.sched.steps, int(w.log.index), w.befallen, time.Since(w.began), w.worked, w.copied}
-		w.close()
-	})
-	return out
+	synctest.Test(t, func(*testing.T) { f(dir) })
 }
 
 // TestWorld plays the same worlds each time, or new ones with -fresh. With -seed it plays one of them again.

@@ -28,6 +28,11 @@ func (c VolumeAdopt) apply(t *tx) error {
 	case t.disk(c.ID).ID != "":
 		return fmt.Errorf("data volume %q: %w", c.ID, ErrExists)
 	}
+	for r := range scan[model.Reservation](t.reader, tabReservations, "name", "") {
+		if !r.Placed() && r.OwnsHomes() && homeDiskID(r.ID) == c.ID {
+			return fmt.Errorf("it has the homes of %s, which gets them when it starts; release that first: %w", r.Name, ErrState)
+		}
+	}
 	// A host can cut the sessions of other hosts. Its own nodes have the disk open until they are removed.
 	for n := range scan[objectRow](t.reader, tabObjects, "id", key(c.Host, model.KindNode)) {
 		if _, err := t.reservation(n.Reservation); err != nil && n.Node == api.FrontendName {

@@ -216,3 +216,30 @@ func TestRestoredStateLearnsThatAVolumeHasGrown(t *testing.T) {
 		}
 	}
 }
+
+func TestHomesOfAClusterThatIsYetToStartCannotBeAdopted(t *testing.T) {
+	w := restored(t, day)
+	c := w.create(want{name: "lab", front: "a", workers: []string{"c"}, disks: []string{"a"}, in: time.Hour, so: time.Hour})
+	c.Reservations[0].Nodes[0].HomeBytes = gib
+	id := w.must(c).Reservation.ID
+	w.reportWith("a", keptVolume(homeDiskID(id), model.DiskLabel{Project: "studio", Name: "lab.homes"}))
+	adopt := VolumeAdopt{Host: "a", ID: homeDiskID(id), Name: "found", Project: "studio"}
+	if err := w.do(adopt).Err; !errors.Is(err, ErrState) {
+		t.Fatalf("the adoption answers %v", err)
+	}
+	w.must(ReservationRelease{ID: id})
+	w.must(adopt)
+}
+
+func TestDiskOfAnEndedWorkerGoesAlsoWhereItHasMovedInAGap(t *testing.T) {
+	w, id := drainable(t)
+	disk := w.get(id).Nodes[1].Volume
+	w.must(GroupFounded{Era: 1, From: w.now})
+	w.must(ReservationRelease{ID: id})
+	w.work(1, "b", "c")
+	w.reportWith("a", keptVolume(disk, model.DiskLabel{Moves: 1}))
+	w.must(RemovalsAllow{})
+	if got := w.f.View().AssignmentFor("a").Discard; !slices.Contains(got, disk) {
+		t.Errorf("its new host discards %v", got)
+	}
+}

@@ -60,6 +60,8 @@ func (t *tx) judgeKept() {
 			if !model.IsDataID(o.ID) && !t.keepsBack() {
 				t.discard(o, api.CauseEnded)
 			}
+		case !t.keepsBack() && t.diskEnded(o.ID):
+			t.discard(o, api.CauseEnded)
 		case d.Location().On(o.Host):
 			t.judgeOwn(o)
 		default:
@@ -68,16 +70,19 @@ func (t *tx) judgeKept() {
 	}
 }
 
+// diskEnded reports whether a disk is a node's own, and its cluster ends without keeping it.
+func (t *tx) diskEnded(id string) bool {
+	own, _ := get[model.Volume](t.reader, tabVolumes, key(id))
+	r, err := t.reservation(own.Reservation)
+	return err == nil && !r.KeepsDisks()
+}
+
 // judgeOwn judges a kept volume that the state has on this very host.
 func (t *tx) judgeOwn(o *objectRow) {
 	v, isData := first[model.DataVolume](t.reader, tabDataVolumes, "id", key(o.ID))
 	whole := o.Label != model.DiskLabel{}
 	switch {
 	case !isData:
-		own, _ := first[model.Volume](t.reader, tabVolumes, "id", key(o.ID))
-		if r, err := t.reservation(own.Reservation); err == nil && !r.KeepsDisks() && !t.keepsBack() {
-			t.discard(o, api.CauseEnded)
-		}
 	case v.GoneIndex == 0:
 		if v.Filling && whole {
 			t.filled(*v, "")

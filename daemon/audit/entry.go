@@ -9,6 +9,7 @@ import (
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
+	"vcn/internal/plaintext"
 )
 
 const (
@@ -96,7 +97,7 @@ const created, changed, removed = "created", "changed", "removed"
 
 func changeOf(c fsm.RowChange, v *fsm.View) api.AuditChange {
 	row := reflect.ValueOf(cmp.Or(c.After, c.Before))
-	out := api.AuditChange{Kind: words(row.Elem().Type().Name()), Name: clip(api.Hide(cmp.Or(textField(row, "Name"), textField(row, "Account"))), valueBytesMax),
+	out := api.AuditChange{Kind: words(row.Elem().Type().Name()), Name: plaintext.Clip(api.Hide(cmp.Or(textField(row, "Name"), textField(row, "Account"))), valueBytesMax, "…"),
 		ID: textField(row, "ID"), Project: projectOf(row.Interface()), Effect: changed}
 	if person := textField(row, "Person"); out.Name == "" && person != "" {
 		out.Name = nameOf(v, person)
@@ -113,7 +114,7 @@ func changeOf(c fsm.RowChange, v *fsm.View) api.AuditChange {
 
 func nameOf(v *fsm.View, person string) string {
 	p, _ := v.Person(person)
-	return clip(cmp.Or(p.Name, p.Mail, p.Subject, person), valueBytesMax)
+	return plaintext.Clip(cmp.Or(p.Name, p.Mail, p.Subject, person), valueBytesMax, "…")
 }
 
 // textField returns a string field of a struct, or "" if it has none of that name.

@@ -15,6 +15,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm/model"
+	"vcn/internal/plaintext"
 )
 
 const (
@@ -75,7 +76,7 @@ func (d *difference) compare(path, field string, a, b reflect.Value) {
 		all := maps.Clone(before)
 		maps.Copy(all, after)
 		for _, k := range slices.Sorted(maps.Keys(all)) {
-			d.compare(path+"["+clip(api.Hide(k), valueBytesMax)+"]", field, before[k], after[k])
+			d.compare(path+"["+plaintext.Clip(api.Hide(k), valueBytesMax, "…")+"]", field, before[k], after[k])
 		}
 	}
 }
@@ -103,7 +104,7 @@ func (d *difference) compareStructs(path string, t reflect.Type, a, b reflect.Va
 
 func (d *difference) add(path, before, after string) {
 	if d.cut = len(d.fields) == fieldsMax; !d.cut {
-		d.fields = append(d.fields, api.AuditField{Name: path, Before: clip(before, valueBytesMax), After: clip(after, valueBytesMax)})
+		d.fields = append(d.fields, api.AuditField{Name: path, Before: plaintext.Clip(before, valueBytesMax, "…"), After: plaintext.Clip(after, valueBytesMax, "…")})
 	}
 }
 
@@ -217,10 +218,3 @@ var wordStart = regexp.MustCompile(`([a-z])([A-Z])`)
 
 // words makes "reservation book" of ReservationBook.
 func words(name string) string { return strings.ToLower(wordStart.ReplaceAllString(name, "$1 $2")) }
-
-func clip(s string, bytesMax int) string {
-	if len(s) > bytesMax {
-		s = s[:bytesMax] + "…"
-	}
-	return strings.ToValidUTF8(s, "")
-}

@@ -14,6 +14,7 @@ import (
 	"vcn/api"
 	"vcn/fsm"
 	"vcn/internal/pause"
+	"vcn/internal/plaintext"
 )
 
 const (
@@ -86,7 +87,7 @@ func (t *Trail) Refuse(e api.AuditEntry) {
 	if e.Who == "" {
 		kind = t.strangers
 	}
-	e.Refusal.Detail = clip(api.HideIn(e.Refusal.Detail), detailBytesMax)
+	e.Refusal.Detail = plaintext.Clip(api.HideIn(e.Refusal.Detail), detailBytesMax, "…")
 	if kind.admit(e) {
 		t.queue(e, true)
 		pause.Wake(t.wake)

@@ -5,6 +5,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm/model"
+	"vcn/internal/wording"
 )
 
 // behindMax bounds the nodes that one finding names.
@@ -24,7 +25,7 @@ func (e *exam) behind() {
 			continue
 		}
 		f := api.Finding{Kind: api.FindingBehind,
-			Problem: fmt.Sprintf("the latest change of %s/%s has not reached %s; %s: %s", r.Project, r.Name, count(len(nodes), "node"), nodes[0].Name, nodes[0].Lag.Why),
+			Problem: fmt.Sprintf("the latest change of %s/%s has not reached %s; %s: %s", r.Project, r.Name, wording.Count(len(nodes), "node"), nodes[0].Name, nodes[0].Lag.Why),
 			Remedy:  "vcnctl show " + r.ID + " says why for each node; the hosts try again by themselves"}
 		for _, n := range nodes[:min(len(nodes), behindMax)] {
 			f.Things = append(f.Things, n.Name)

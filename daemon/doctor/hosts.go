@@ -9,6 +9,7 @@ import (
 	"vcn/api"
 	"vcn/fsm/model"
 	"vcn/internal/vitals"
+	"vcn/internal/wording"
 )
 
 const (
@@ -93,7 +94,7 @@ func Health(id, leader string, members map[string]Member) (faults, warnings []st
 	bad, soon := own(v, slices.Contains(lead.Lagging, id))
 	if len(v.Narrow) > 0 {
 		p := v.Narrow[0]
-		f := api.Finding{Problem: fmt.Sprintf("packets from this host to %s are lost: %s", count(len(v.Narrow), "other host"), sizes(p)), Remedy: remedyMTU(p)}
+		f := api.Finding{Problem: fmt.Sprintf("packets from this host to %s are lost: %s", wording.Count(len(v.Narrow), "other host"), sizes(p)), Remedy: remedyMTU(p)}
 		if len(v.Narrow) > 1 || p.To == leader { // else the fault may well be that of the other host
 			bad = slices.Insert(bad, 0, f)
 		} else {
@@ -129,12 +130,4 @@ func (e *exam) copies() {
 				Remedy: "on that machine stop vcnd, empty the data directory, and join as a new host"})
 		}
 	}
-}
-
-// count returns a number with its noun.
-func count(n int, noun string) string {
-	if n != 1 {
-		noun += "s"
-	}
-	return fmt.Sprintf("%d %s", n, noun)
 }

@@ -8,6 +8,7 @@ import (
 	"vcn/api"
 	"vcn/fsm"
 	"vcn/fsm/model"
+	"vcn/internal/wording"
 )
 
 // stores finds stores that are down or nearly full, and hosts that cannot use the shared one.
@@ -63,7 +64,7 @@ func (e *exam) unknownVolumes() {
 		things = append(things, fmt.Sprintf("%s on %s: %s/%s, %s", o.ID, e.name(o.Host), cmp.Or(o.Label.Project, "?"), cmp.Or(o.Label.Name, "?"), api.Quantity(o.SizeBytes).Short()))
 	}
 	if len(things) > 0 {
-		e.find(api.Finding{Kind: api.FindingUnknown, Things: things, Problem: "stores have " + count(len(things), "volume") + " that the restored control state does not know",
+		e.find(api.Finding{Kind: api.FindingUnknown, Things: things, Problem: "stores have " + wording.Count(len(things), "volume") + " that the restored control state does not know",
 			Remedy: "take each back with vcnctl volume adopt, or discard it; --fix leaves them"})
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"vcn/api"
 	"vcn/fsm/model"
 	"vcn/internal/hostlist"
+	"vcn/internal/wording"
 )
 
 const (
@@ -51,7 +52,7 @@ func (e *exam) images() {
 		failed++
 	}
 	if failed > 0 {
-		e.summarize(count(failed, "image") + " could not be built")
+		e.summarize(wording.Count(failed, "image") + " could not be built")
 	}
 }
 
@@ -92,7 +93,7 @@ func (e *exam) objects() {
 		}
 	}
 	if len(out) > 0 {
-		e.summarize("hosts fail to make or remove " + count(len(out), "thing"))
+		e.summarize("hosts fail to make or remove " + wording.Count(len(out), "thing"))
 	}
 	for host, things := range kept {
 		out = append(out, api.Finding{Kind: api.FindingKept, Host: e.name(host), Things: things, Fixable: true,
@@ -127,10 +128,10 @@ func (e *exam) reservations() {
 		}
 	}
 	if late > 0 {
-		e.summarize("nodes are late in " + count(late, "cluster"))
+		e.summarize("nodes are late in " + wording.Count(late, "cluster"))
 	}
 	if still > 0 {
-		e.summarize("work stands still in " + count(still, "reservation"))
+		e.summarize("work stands still in " + wording.Count(still, "reservation"))
 		e.Trouble = cmp.Or(e.Trouble, troubleWork)
 	}
 }
@@ -144,7 +145,7 @@ func (e *exam) bookings() {
 		}
 	}
 	for _, why := range slices.Sorted(maps.Keys(lacking)) {
-		e.find(api.Finding{Kind: api.FindingBooking, Things: lacking[why], Problem: count(len(lacking[why]), "booking") + " cannot be kept as things are: " + why,
+		e.find(api.Finding{Kind: api.FindingBooking, Things: lacking[why], Problem: wording.Count(len(lacking[why]), "booking") + " cannot be kept as things are: " + why,
 			Remedy: "bring the host back or add one; restore a lost data volume with vcnctl volume restore"})
 	}
 }

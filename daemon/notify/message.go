@@ -11,6 +11,8 @@ import (
 	"time"
 	"unicode"
 	"unicode/utf8"
+
+	"vcn/internal/plaintext"
 )
 
 const (
@@ -125,12 +127,7 @@ func cutBytes(s string, most int) (string, bool) {
 	return s[:most], true
 }
 
-func clip(s string) string {
-	if c, cut := cutBytes(s, 80); cut {
-		return c + "…"
-	}
-	return s
-}
+func clip(s string) string { return plaintext.Clip(s, 80, "…") }
 
 // hasControl: the line and paragraph separators count, some readers break lines there.
 func hasControl(s string) bool {

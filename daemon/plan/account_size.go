@@ -6,6 +6,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/internal/wording"
 )
 
 const (
@@ -29,7 +30,7 @@ func accountsFit(v *fsm.View, users []api.User, dates int) error {
 		return err
 	}
 	size := accountBytes(users)
-	wrong := api.FieldError{Field: "users", Value: count(len(users), "account")}
+	wrong := api.FieldError{Field: "users", Value: wording.Count(len(users), "account")}
 	switch {
 	case size > accountBytesMax:
 		wrong.Want = fmt.Sprintf("at most %s of names and keys on one cluster, and these have %s: use fewer keys, or ed25519 keys, which are short",

@@ -7,6 +7,7 @@ import (
 	"vcn/api"
 	"vcn/fsm/model"
 	"vcn/internal/calendar"
+	"vcn/internal/wording"
 	"vcn/placement"
 )
 
@@ -32,11 +33,8 @@ func resized(n model.Node, s api.NodeShape) *model.Node {
 }
 
 // guestText describes a shape without its disk.
-func guestText(s api.NodeShape) string { return count(s.CPUs, "core") + " and " + s.Memory.Short() }
-
-// shapeText describes a shape in the list of what a change does.
-func shapeText(s api.NodeShape) string {
-	return fmt.Sprintf("%s, %s, %s disk", count(s.CPUs, "core"), s.Memory, s.Disk)
+func guestText(s api.NodeShape) string {
+	return wording.Count(s.CPUs, "core") + " and " + s.Memory.Short()
 }
 
 // amountText returns an amount with the name of its resource.

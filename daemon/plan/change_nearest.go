@@ -8,6 +8,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm/model"
+	"vcn/internal/wording"
 	"vcn/placement"
 )
 
@@ -62,7 +63,7 @@ func (w *changePlan) offerFewer(n int) api.Offer {
 	o := api.Offer{Kind: api.OfferFewer, Name: w.r.Name, Project: w.r.Project, Workers: stay + n,
 		Shape: nodeShape(&g),
 		Parts: []api.OfferPart{{Start: now, End: w.times.end, Provision: now, Expected: w.now.Add(w.r.Lead).UTC().Truncate(time.Second)}}}
-	o.Summary = fmt.Sprintf("%s: %s in all, %d of them new, until %s", o.Kind, count(o.Workers, "worker"), n, w.clock(w.times.end))
+	o.Summary = fmt.Sprintf("%s: %s in all, %d of them new, until %s", o.Kind, wording.Count(o.Workers, "worker"), n, w.clock(w.times.end))
 	return o
 }
 

@@ -12,6 +12,7 @@ import (
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/calendar"
+	"vcn/internal/wording"
 )
 
 // runningNodes works out which workers of a running cluster join and which leave.
@@ -107,7 +108,7 @@ func (w *changePlan) noteReplaced() {
 	was := w.reshaped()
 	for _, g := range w.cmd.Spec.Workers {
 		if old, ok := was[g.Name]; ok {
-			w.note("workers."+g.Name+".shape", shapeText(old), shapeText(g.NodeShape), api.HowRolling,
+			w.note("workers."+g.Name+".shape", wording.Shape(old, api.Quantity.String), wording.Shape(g.NodeShape, api.Quantity.String), api.HowRolling,
 				"new workers take the places of those that run, when they are ready; both need room until then")
 		}
 	}

@@ -7,6 +7,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm/model"
+	"vcn/internal/wording"
 )
 
 // promisedNodes changes the nodes of a cluster that does not exist yet. So everything changes in place.
@@ -41,7 +42,7 @@ func overheadAfter(was, now model.Node) int64 {
 
 // noteShapes notes which groups and shapes differ between the two specifications.
 func (w *changePlan) noteShapes(how, text string) {
-	w.note("frontend", shapeText(w.r.Spec.Frontend), shapeText(w.cmd.Spec.Frontend), how, text)
+	w.note("frontend", wording.Shape(w.r.Spec.Frontend, api.Quantity.String), wording.Shape(w.cmd.Spec.Frontend, api.Quantity.String), how, text)
 	groups := map[string][2]*api.WorkerGroup{}
 	for i := range w.r.Spec.Workers {
 		g := &w.r.Spec.Workers[i]
@@ -55,7 +56,7 @@ func (w *changePlan) noteShapes(how, text string) {
 		var count, size [2]string
 		for i, g := range groups[name] {
 			if count[i] = "0"; g != nil {
-				count[i], size[i] = fmt.Sprint(g.Count), shapeText(g.NodeShape)
+				count[i], size[i] = fmt.Sprint(g.Count), wording.Shape(g.NodeShape, api.Quantity.String)
 			}
 		}
 		if !w.r.Kept { // else the workers are named

@@ -8,6 +8,7 @@ import (
 	"vcn/api"
 	"vcn/fsm"
 	"vcn/fsm/model"
+	"vcn/internal/wording"
 )
 
 // fixedUsers is the version of the roll users that cannot change accounts on a node that exists.
@@ -52,7 +53,7 @@ func (w *changePlan) accounts() error {
 
 // accountText describes an account.
 func accountText(u api.User) string {
-	out := []string{count(len(u.Keys), "key")}
+	out := []string{wording.Count(len(u.Keys), "key")}
 	if u.Member != "" {
 		out[0] += " from a member's profile"
 	}

@@ -9,6 +9,7 @@ import (
 	"vcn/api"
 	"vcn/fsm"
 	"vcn/fsm/model"
+	"vcn/internal/wording"
 	"vcn/placement"
 )
 
@@ -44,7 +45,7 @@ func summary(o api.Offer, zone *time.Location) string {
 	if zone == nil {
 		zone = time.UTC
 	}
-	text := fmt.Sprintf("%s of %s", count(o.Workers, "worker"), guestText(o.Shape))
+	text := fmt.Sprintf("%s of %s", wording.Count(o.Workers, "worker"), guestText(o.Shape))
 	if o.Devices != "" {
 		text += " with " + o.Devices.Text()
 	}
@@ -55,14 +56,6 @@ func summary(o api.Offer, zone *time.Location) string {
 		text += fmt.Sprintf(" from %s for %s", p.Start.In(zone).Format("2006-01-02T15:04Z07:00"), api.FormatDuration(p.End.Sub(p.Start)))
 	}
 	return o.Kind + ": " + text
-}
-
-// count returns a number with its noun.
-func count(n int, one string) string {
-	if n == 1 {
-		return "1 " + one
-	}
-	return fmt.Sprintf("%d %ss", n, one)
 }
 
 // hold proposes to hold the candidates for as long as was asked, and puts their offers into the

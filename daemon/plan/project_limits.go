@@ -6,6 +6,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/internal/wording"
 	"vcn/placement"
 )
 
@@ -23,7 +24,7 @@ func LimitRefusal(e *fsm.LimitError) *Refusal {
 func (r Refusal) withFewer() *Refusal {
 	if i := slices.IndexFunc(r.Nearest, func(o api.Offer) bool { return o.Kind == api.OfferFewer }); i >= 0 && r.Limit != "" {
 		r.Reasons = slices.Clone(r.Reasons)
-		r.Reasons[0] += "; " + count(r.Nearest[i].Workers, "worker") + " would fit"
+		r.Reasons[0] += "; " + wording.Count(r.Nearest[i].Workers, "worker") + " would fit"
 	}
 	return &r
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/internal/wording"
 )
 
 // lanesMax bounds the rows of bookings.
@@ -47,7 +48,7 @@ func bookingsOf(slots []api.CalendarSlot, offers []api.Offer, s scale, v *visit)
 		if i, ok := last[r.Series]; ok && r.Start.Before(out[i].End) {
 			b := &out[i]
 			b.clusters++
-			b.Size, b.URL, b.Moves, b.Extends = plural(b.clusters, "cluster"), b.courseURL, false, false
+			b.Size, b.URL, b.Moves, b.Extends = wording.Count(b.clusters, "cluster"), b.courseURL, false, false
 			if r.End.After(b.End) {
 				b.End = r.End
 			}
@@ -61,7 +62,7 @@ func bookingsOf(slots []api.CalendarSlot, offers []api.Offer, s scale, v *visit)
 	for _, o := range offers {
 		for _, p := range o.Parts {
 			b := booking{Title: cmp.Or(o.Name, "Offer"), Project: o.Project, Start: p.Start, End: p.End, Kind: "unsure", State: "offer",
-				Size: plural(o.Workers, "worker"), URL: "/offers", course: o.ID, courseURL: "/offers"}
+				Size: wording.Count(o.Workers, "worker"), URL: "/offers", course: o.ID, courseURL: "/offers"}
 			if o.Expires != nil {
 				b.State = "offer, held until " + clock(*o.Expires, v.Zone, v.Now)
 			}
@@ -74,7 +75,7 @@ func bookingsOf(slots []api.CalendarSlot, offers []api.Offer, s scale, v *visit)
 		b := &out[i]
 		b.When, b.Hours = slotText(b.Start, b.End, v), b.Start.In(v.Zone).Format("15:04")+"–"+b.End.In(v.Zone).Format("15:04")
 		if b.End.Sub(b.Start) >= daily {
-			b.Hours = span(b.End.Sub(b.Start))
+			b.Hours = wording.Span(b.End.Sub(b.Start))
 		}
 		b.other = len(own) > 0 && !slices.ContainsFunc(own, func(m api.Membership) bool { return m.Project == b.Project })
 	}
@@ -93,7 +94,7 @@ func bookingsOf(slots []api.CalendarSlot, offers []api.Offer, s scale, v *visit)
 func bookingOf(r api.CalendarSlot, v *visit) booking {
 	page := "/clusters/" + url.PathEscape(r.ID)
 	b := booking{Title: cmp.Or(r.Title, r.Name), Project: r.Project, Start: r.Start, End: r.End, Kind: "over", State: stateWord(r.State),
-		Size: plural(r.Workers, "worker"), URL: page, course: r.ID, courseURL: page, clusters: 1}
+		Size: wording.Count(r.Workers, "worker"), URL: page, course: r.ID, courseURL: page, clusters: 1}
 	if r.Series != "" {
 		b.course, b.courseURL = r.Series, "/courses/"+url.PathEscape(r.Series)
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/internal/wording"
 )
 
 // labelLast is where, in percent of the width, a label of the axis would be cut off.
@@ -147,10 +148,10 @@ func amounts(r api.OverviewRow, s api.OverviewStep) string {
 	}
 	if r.CPUs > 0 {
 		add(strconv.Itoa(s.CPUs), strconv.Itoa(r.CPUs), " cores")
-		add(sizeWords(api.Quantity(s.MemoryBytes)), sizeWords(api.Quantity(r.MemoryBytes)), " memory")
+		add(wording.Size(api.Quantity(s.MemoryBytes)), wording.Size(api.Quantity(r.MemoryBytes)), " memory")
 	}
 	if r.StorageBytes > 0 {
-		add(sizeWords(api.Quantity(s.StorageBytes)), sizeWords(api.Quantity(r.StorageBytes)), " disk space")
+		add(wording.Size(api.Quantity(s.StorageBytes)), wording.Size(api.Quantity(r.StorageBytes)), " disk space")
 	}
 	if r.Devices > 0 {
 		add(strconv.Itoa(s.Devices), strconv.Itoa(r.Devices), " devices")
@@ -235,13 +236,13 @@ func leastWithin(r api.OverviewRow, from, until time.Time) string {
 	}
 	var parts []string
 	if r.CPUs > 0 {
-		parts = append(parts, fmt.Sprintf("%d cores, %s", least.CPUs, sizeWords(api.Quantity(least.MemoryBytes))))
+		parts = append(parts, fmt.Sprintf("%d cores, %s", least.CPUs, wording.Size(api.Quantity(least.MemoryBytes))))
 	}
 	if r.StorageBytes > 0 {
-		parts = append(parts, sizeWords(api.Quantity(least.StorageBytes))+" disk")
+		parts = append(parts, wording.Size(api.Quantity(least.StorageBytes))+" disk")
 	}
 	if r.Devices > 0 {
-		parts = append(parts, plural(least.Devices, "device"))
+		parts = append(parts, wording.Count(least.Devices, "device"))
 	}
 	return strings.Join(parts, ", ")
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/internal/wording"
 )
 
 // moveBody is the form with which a booking is moved, stretched or shortened. Its preview and its
@@ -133,10 +134,10 @@ func (b *moveBody) preview(ctx context.Context, v *visit, ch api.Change) error {
 			return &api.Problem{Status: http.StatusConflict, Detail: "This does not fit on " + strings.Join(days, ", ") + ".", Reasons: reasons}
 		}
 		plan.Start, plan.End = all.Booked[0].Start, all.Booked[0].End
-		b.Notes = []string{"The time of day and the length change for " + plural(len(all.Booked), "date") + "."}
+		b.Notes = []string{"The time of day and the length change for " + wording.Count(len(all.Booked), "date") + "."}
 		words = []string{"vcnctl", "series", "change", b.Series, "--from", b.Name}
 	}
-	b.Fits = slotText(plan.Start, plan.End, v) + " (" + span(plan.End.Sub(plan.Start)) + ")"
+	b.Fits = slotText(plan.Start, plan.End, v) + " (" + wording.Span(plan.End.Sub(plan.Start)) + ")"
 	for _, f := range plan.Fields {
 		if f.Note != "" {
 			b.Notes = append(b.Notes, f.Note)

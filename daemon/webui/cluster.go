@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/internal/wording"
 )
 
 // clusterEvents is how many of the latest events the page of a cluster shows.
@@ -182,7 +183,7 @@ func place(position int) string {
 	if position <= 1 {
 		return "It is the next in the waitlist."
 	}
-	return "Before it in the waitlist: " + plural(position-1, "cluster") + "."
+	return "Before it in the waitlist: " + wording.Count(position-1, "cluster") + "."
 }
 
 // step is a phase of provisioning, also one that has not begun.
@@ -228,7 +229,7 @@ func took(d time.Duration) string {
 	if d < time.Minute {
 		return fmt.Sprintf("%d s", max(d, 0)/time.Second)
 	}
-	return span(d)
+	return wording.Span(d)
 }
 
 // Cluster is the reservation, for parts that other pages have too.

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"vcn/api"
+	"vcn/internal/wording"
 )
 
 // namesFew is how many accounts the summary of a cluster names.
@@ -61,15 +62,15 @@ func (b clusterBody) WorkerSizes() []string {
 }
 
 func shapeWords(s api.NodeShape) string {
-	text := fmt.Sprintf("%s, %s memory, %s disk", plural(s.CPUs, "core"), sizeWords(s.Memory), sizeWords(s.Disk))
+	text := fmt.Sprintf("%s, %s memory, %s disk", wording.Count(s.CPUs, "core"), wording.Size(s.Memory), wording.Size(s.Disk))
 	if s.Limits.IOPS > 0 {
 		text += fmt.Sprintf(", %d IOPS", s.Limits.IOPS)
 	}
 	if s.Limits.DiskRate > 0 {
-		text += ", " + sizeWords(s.Limits.DiskRate) + "/s of disk"
+		text += ", " + wording.Size(s.Limits.DiskRate) + "/s of disk"
 	}
 	if s.Limits.NetRate > 0 {
-		text += ", " + sizeWords(s.Limits.NetRate) + "/s of network"
+		text += ", " + wording.Size(s.Limits.NetRate) + "/s of network"
 	}
 	return text
 }
@@ -81,7 +82,7 @@ func (b clusterBody) Homes() string {
 	}
 	on := "On the frontend's disk"
 	if b.HomeDisk > 0 {
-		on = "On a disk of their own of " + sizeWords(b.HomeDisk)
+		on = "On a disk of their own of " + wording.Size(b.HomeDisk)
 	}
 	switch {
 	case !b.Live && b.State != api.StateEnding:
@@ -89,7 +90,7 @@ func (b clusterBody) Homes() string {
 	case b.State == api.StateParked:
 		return on + ", which is kept while the cluster is parked."
 	case b.Spec.AtEnd != nil && b.Spec.AtEnd.Action == api.EndPark:
-		return on + ", which is kept after the end for " + span(b.Spec.ParkFor()) + "."
+		return on + ", which is kept after the end for " + wording.Span(b.Spec.ParkFor()) + "."
 	}
 	return on + ". They are deleted at the end."
 }
@@ -118,7 +119,7 @@ func (b clusterBody) People() string {
 		text += fmt.Sprintf(" and %d more", more)
 	}
 	if b.Invited > 0 {
-		text += "; " + plural(b.Invited, "open invitation")
+		text += "; " + wording.Count(b.Invited, "open invitation")
 	}
 	return text
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/internal/wording"
 )
 
 // loadChart is one measure over the last api.LoadKept, in a box of 100 by 100.
@@ -35,7 +36,7 @@ var loadMeasures = []struct {
 
 func percentWords(v float64) string { return fmt.Sprintf("%.0f %%", v) }
 
-func rateWords(bytes float64) string { return sizeWords(api.Quantity(bytes)) + "/s" }
+func rateWords(bytes float64) string { return wording.Size(api.Quantity(bytes)) + "/s" }
 
 // loadCharts returns no chart before the first sample.
 func loadCharts(h api.LoadHistory, now time.Time) []loadChart {

@@ -11,6 +11,7 @@ import (
 
 	"vcn/api"
 	"vcn/internal/hostlist"
+	"vcn/internal/wording"
 )
 
 const (
@@ -32,7 +33,7 @@ type nodeLoad struct {
 }
 
 // Cores says how many the node has.
-func (n nodeLoad) Cores() string { return plural(n.CPUs, "core") }
+func (n nodeLoad) Cores() string { return wording.Count(n.CPUs, "core") }
 
 // nodeAction is an entry of a node's menu.
 type nodeAction struct{ Text, URL string }
@@ -61,19 +62,7 @@ func (b clusterBody) NodeActions(n nodeLoad) []nodeAction {
 }
 
 // Is says the node's state to people.
-func (n nodeLoad) Is() string { return nodeWord(n.Node) }
-
-func nodeWord(n api.Node) string {
-	switch {
-	case n.Stopped:
-		return "stopped"
-	case n.State == "volume":
-		return "getting a disk"
-	case n.State == "gone":
-		return "off" // its disk may be kept
-	}
-	return n.State
-}
+func (n nodeLoad) Is() string { return wording.NodeStateInWords(n.Node) }
 
 // meter adds to the page of a cluster what its nodes use. It remembers the last look, as a rate is
 // the difference of two.
@@ -136,13 +125,13 @@ func (m *meter) data(r *http.Request, v *visit) (any, error) {
 	body.LoadNow, body.Loaded = m.last != nil, len(used) > 0
 	rates := map[string]*api.Rates{}
 	for _, n := range body.Nodes {
-		l := nodeLoad{Node: n, Memory: sizeWords(n.Memory), Fullest: fullest[n.Name]}
+		l := nodeLoad{Node: n, Memory: wording.Size(n.Memory), Fullest: fullest[n.Name]}
 		if c, ok := used[n.Name]; ok {
 			l.Rates = m.since(n.Name, c)
 			rates[n.Name] = l.Rates
 			if c.MemoryUsedBytes != nil {
 				l.MemoryUsedBytes = *c.MemoryUsedBytes
-				l.Memory = sizeWords(api.Quantity(l.MemoryUsedBytes>>20<<20)) + " of " + l.Memory
+				l.Memory = wording.Size(api.Quantity(l.MemoryUsedBytes>>20<<20)) + " of " + l.Memory
 			}
 		}
 		body.Load = append(body.Load, l)
@@ -197,7 +186,7 @@ func (b clusterBody) NodesText() string {
 	names := map[string][]string{}
 	var order []string
 	for _, n := range b.Nodes {
-		state := nodeWord(n)
+		state := wording.NodeStateInWords(n)
 		if names[state] = append(names[state], n.Name); len(names[state]) == 1 {
 			order = append(order, state)
 		}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/internal/wording"
 )
 
 // courseCard is a course at a glance.
@@ -46,13 +47,13 @@ func (c courseCard) Page() string {
 func (c courseCard) Size() string {
 	switch {
 	case c.Each:
-		return fmt.Sprintf("%s, each with a cluster of %s", persons(c.People), plural(c.Now.Workers, "worker"))
+		return fmt.Sprintf("%s, each with a cluster of %s", persons(c.People), wording.Count(c.Now.Workers, "worker"))
 	case !c.Several():
-		return persons(c.People) + " · " + plural(c.Now.Workers, "worker")
+		return persons(c.People) + " · " + wording.Count(c.Now.Workers, "worker")
 	case c.Left == c.Total || c.Left == 0:
-		return persons(c.People) + " · " + plural(c.Total, "date")
+		return persons(c.People) + " · " + wording.Count(c.Total, "date")
 	}
-	return fmt.Sprintf("%s · %d of %s left", persons(c.People), c.Left, plural(c.Total, "date"))
+	return fmt.Sprintf("%s · %d of %s left", persons(c.People), c.Left, wording.Count(c.Total, "date"))
 }
 
 // persons is a number of people.
@@ -66,7 +67,7 @@ func persons(n int) string {
 // courseHours says from when to when a date lasts, without its first day.
 func courseHours(d api.CourseDate, zone *time.Location) string {
 	if length := d.End.Sub(d.Start); length >= daily {
-		return d.Start.In(zone).Format(timeOfDay) + " for " + span(length)
+		return d.Start.In(zone).Format(timeOfDay) + " for " + wording.Span(length)
 	}
 	return d.Start.In(zone).Format(timeOfDay) + " to " + d.End.In(zone).Format(timeOfDay)
 }

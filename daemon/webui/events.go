@@ -10,6 +10,7 @@ import (
 
 	"vcn/api"
 	"vcn/api/client"
+	"vcn/internal/wording"
 )
 
 // allFailures is the choice among eventKinds that is no beginning of a kind.
@@ -83,7 +84,7 @@ func kindWords(kind string) string {
 	if word, ok := eventSubjects[subject]; ok {
 		subject = word
 	}
-	return capital(strings.TrimSpace(subject + " " + strings.NewReplacer(".", ": ", "_", " ").Replace(rest)))
+	return wording.Capital(strings.TrimSpace(subject + " " + strings.NewReplacer(".", ": ", "_", " ").Replace(rest)))
 }
 
 var longHash = regexp.MustCompile(`\b([0-9a-f]{8})[0-9a-f]{24,}\b`)
@@ -109,5 +110,5 @@ func (eventList) Kind(e api.Event) string { return kindWords(e.Kind) }
 // Text returns the first line of an event's message as the page writes it. Further lines are a build's log.
 func (l eventList) Text(e api.Event) string {
 	line, _, _ := strings.Cut(e.Message, "\n")
-	return say(sizesInWords(shortHashes(line)), l.Zone, l.Now)
+	return say(wording.Sizes(shortHashes(line)), l.Zone, l.Now)
 }

@@ -12,6 +12,7 @@ import (
 	"unicode"
 
 	"vcn/api"
+	"vcn/internal/wording"
 )
 
 const (
@@ -55,7 +56,7 @@ func (f fileRow) Shown() string {
 }
 
 // Size returns the size in words.
-func (f fileRow) Size() string { return sizeWords(api.Quantity(f.SizeBytes)) }
+func (f fileRow) Size() string { return wording.Size(api.Quantity(f.SizeBytes)) }
 
 // filesAddress returns the address of a page below /files for a path, with pairs of more parameters.
 func filesAddress(v *workspaceVisit, page, name string, more ...string) string {
@@ -150,7 +151,7 @@ func crumbsOf(dir string) []fileRow {
 // doneOf words what the form before has done.
 func doneOf(q url.Values) string {
 	if n, _ := strconv.Atoi(q.Get("uploaded")); n > 0 {
-		return "You have uploaded " + plural(n, "file") + "."
+		return "You have uploaded " + wording.Count(n, "file") + "."
 	}
 	return map[string]string{"folder": "The folder is made.", "delete": "It is deleted."}[q.Get("done")]
 }
@@ -198,7 +199,7 @@ func (s *Server) uploadForm(w http.ResponseWriter, r *http.Request, v *workspace
 	}
 	if err != nil && n > 0 {
 		p := *problemOf(err)
-		p.Detail, err = "the upload has stopped after "+plural(n, "file")+": "+p.Detail, &p
+		p.Detail, err = "the upload has stopped after "+wording.Count(n, "file")+": "+p.Detail, &p
 	}
 	return s.backToFiles(w, r, v, pathOf(r), err, "uploaded", strconv.Itoa(n))
 }

@@ -12,6 +12,7 @@ import (
 
 	"vcn/api"
 	"vcn/api/client"
+	"vcn/internal/wording"
 )
 
 const (
@@ -140,13 +141,13 @@ func loadHosts(r *http.Request, v *visit) (hostsBody, error) {
 // verdict says in one sentence whether all is well.
 func verdict(b hostsBody) string {
 	if n := len(b.Troubles); n > 0 {
-		return plural(n, "thing") + " to look at"
+		return wording.Count(n, "thing") + " to look at"
 	}
 	well := "All is well"
 	if len(b.Failures) > 0 {
 		well = "All is well now"
 	}
-	return fmt.Sprintf("%s: %s alive, %s running.", well, plural(b.Status.HostsAlive, "host"), plural(b.Running, "cluster"))
+	return fmt.Sprintf("%s: %s alive, %s running.", well, wording.Count(b.Status.HostsAlive, "host"), wording.Count(b.Running, "cluster"))
 }
 
 // findingsOfStatus stands in for the doctor when it does not answer.
@@ -175,7 +176,7 @@ func troubles(status api.Status, found []api.Finding, urgent []api.Reservation) 
 		if len(f.Things) > thingsShown {
 			f.Things = append(f.Things[:thingsShown], fmt.Sprintf("and %d more", len(f.Things)-thingsShown))
 		}
-		f.Problem = sizesInWords(shortHashes(f.Problem))
+		f.Problem = wording.Sizes(shortHashes(f.Problem))
 		t := trouble{Finding: f}
 		if slices.ContainsFunc(out, func(o trouble) bool { return o.Manual == f.Manual }) {
 			t.Manual = ""
@@ -184,7 +185,7 @@ func troubles(status api.Status, found []api.Finding, urgent []api.Reservation) 
 		case api.FindingUnknown:
 			t.Link, t.LinkText = "/volumes#unknown", "Show the volumes"
 		case api.FindingImage:
-			t.Problem, t.Link, t.LinkText = capital(f.Problem)+".", "/images", "Show the images"
+			t.Problem, t.Link, t.LinkText = wording.Capital(f.Problem)+".", "/images", "Show the images"
 		}
 		out = append(out, t)
 	}
@@ -205,9 +206,9 @@ func scarceMoments(o api.Overview) []scarceMoment {
 			continue
 		}
 		free := row.Steps[i]
-		text := fmt.Sprintf("%d of %d cores and %s of %s memory", free.CPUsMean, row.CPUs, sizeWords(api.Quantity(free.MemoryBytesMean)), sizeWords(api.Quantity(row.MemoryBytes)))
+		text := fmt.Sprintf("%d of %d cores and %s of %s memory", free.CPUsMean, row.CPUs, wording.Size(api.Quantity(free.MemoryBytesMean)), wording.Size(api.Quantity(row.MemoryBytes)))
 		if row.CPUs == 0 {
-			text = fmt.Sprintf("%s of %s disk space", sizeWords(api.Quantity(free.StorageBytesMean)), sizeWords(api.Quantity(row.StorageBytes)))
+			text = fmt.Sprintf("%s of %s disk space", wording.Size(api.Quantity(free.StorageBytesMean)), wording.Size(api.Quantity(row.StorageBytes)))
 		}
 		out = append(out, scarceMoment{row.Name, free.From, text})
 	}

@@ -8,11 +8,12 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/internal/wording"
 )
 
 func TestEachFieldOfASpecificationHasWords(t *testing.T) {
 	for _, path := range specPaths(reflect.TypeFor[api.Spec](), "") {
-		if knownField(path) == "" {
+		if wording.KnownField(path) == "" {
 			t.Errorf("fieldWords has no words for %s", path)
 		}
 	}

@@ -12,6 +12,7 @@ import (
 
 	"vcn/api"
 	"vcn/internal/copies"
+	"vcn/internal/wording"
 )
 
 // reserveAnswer is what the page says of a form before it is sent.
@@ -263,7 +264,7 @@ func (b reserveBody) Flawed(fields ...string) bool {
 }
 
 // Sentence returns a note on the list as a sentence.
-func (*reserveAnswer) Sentence(note string) string { return sentence(note) }
+func (*reserveAnswer) Sentence(note string) string { return wording.Sentence(note) }
 
 // Nodes returns the specification with its defaults, for its sizes.
 func (a *reserveAnswer) Nodes() api.Spec { return a.Want.Defaults() }

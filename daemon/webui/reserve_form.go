@@ -15,6 +15,7 @@ import (
 	"vcn/api"
 	"vcn/api/blueprint"
 	"vcn/api/people"
+	"vcn/internal/wording"
 )
 
 // reserveForm is what somebody has typed, by the names of the fields. It goes back into the
@@ -31,7 +32,7 @@ func (f reserveForm) Label(name string) string {
 	if i := slices.IndexFunc(formFields, func(field formField) bool { return field.name == name }); i >= 0 {
 		return formFields[i].label
 	}
-	return cmp.Or(courseLabels[name], fieldLabel(name))
+	return cmp.Or(courseLabels[name], wording.FieldLabel(name))
 }
 
 // Has is true if one of the values of a field is this one.

@@ -7,6 +7,7 @@ import (
 
 	"vcn/api"
 	"vcn/api/blueprint"
+	"vcn/internal/wording"
 )
 
 // Rolls by their part in the form. All others are tools, also those that a site has added.
@@ -44,9 +45,9 @@ func (b reserveBody) Software() (s software) {
 		i := slices.IndexFunc(all, func(c rollChoice) bool { return c.Name == r.Name })
 		switch {
 		case i >= 0:
-			all[i].Description = capital(r.Description)
+			all[i].Description = wording.Capital(r.Description)
 		case !slices.Contains(impliedRolls, r.Name) && (!b.Form.Course() || r.Name != blueprint.NotebookRoll): // a course has a question for it
-			all = append(all, rollChoice{Name: r.Name, Value: r.Name, Description: capital(r.Description)})
+			all = append(all, rollChoice{Name: r.Name, Value: r.Name, Description: wording.Capital(r.Description)})
 		}
 	}
 	slices.SortFunc(all, func(x, y rollChoice) int {

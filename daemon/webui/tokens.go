@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"vcn/api"
+	"vcn/internal/wording"
 )
 
 type tokensBody struct {
@@ -28,7 +29,7 @@ func (t tokenRow) Rights() string {
 	case t.Kind == api.TokenOperator:
 		return "Operator"
 	}
-	return capital(string(cmp.Or(t.Role, api.RoleMember))) + " of " + t.Project
+	return wording.Capital(string(cmp.Or(t.Role, api.RoleMember))) + " of " + t.Project
 }
 
 func (s *Server) tokenRoutes(mux *http.ServeMux) {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/internal/wording"
 )
 
 // functions are what templates may call.
@@ -15,12 +16,12 @@ var functions = template.FuncMap{
 	"icon":    icon,
 	"keyName": keyName,
 	"at":      clock,
-	"span":    span,
+	"span":    wording.Span,
 	"say":     say,
 	"worded":  wordsOf,
 	"pieces":  piecesOf,
 	"rate":    rateWords,
-	"size":    sizeWords,
+	"size":    wording.Size,
 	"persons": persons,
 	"state":   stateWord,
 	"command": command,
@@ -32,16 +33,16 @@ var functions = template.FuncMap{
 		return useOf(int64(total), int64(free), func(n int64) string { return fmt.Sprint(n) })
 	},
 	"usedBytes": func(total, free int64) use {
-		return useOf(total, free, func(n int64) string { return sizeWords(api.Quantity(n)) })
+		return useOf(total, free, func(n int64) string { return wording.Size(api.Quantity(n)) })
 	},
 
-	"capital":  capital,
-	"system":   func(os string) string { return capital(strings.ReplaceAll(os, "-", " ")) },
-	"sentence": sentence,
-	"plural":   plural,
+	"capital":  wording.Capital,
+	"system":   func(os string) string { return wording.Capital(strings.ReplaceAll(os, "-", " ")) },
+	"sentence": wording.Sentence,
+	"plural":   wording.Count,
 	"join":     strings.Join,
-	"sizeOf":   func(bytes int64) string { return sizeWords(api.Quantity(bytes)) },
-	"sizes":    sizesInWords,
+	"sizeOf":   func(bytes int64) string { return wording.Size(api.Quantity(bytes)) },
+	"sizes":    wording.Sizes,
 }
 
 // clock is a time in a zone as people write it. Where it says a date, it is not of today.
@@ -61,40 +62,6 @@ func clock(t time.Time, zone *time.Location, now time.Time) string {
 // say writes the times in a text of the hosts as the rest of the page does.
 func say(text string, zone *time.Location, now time.Time) string {
 	return api.ReplaceTimes(text, func(t time.Time, _ string) string { return clock(t, zone, now) })
-}
-
-// span is a length of time in its one or two largest units.
-func span(d time.Duration) string {
-	switch d = d.Round(time.Minute); {
-	case d < time.Minute:
-		return "less than a minute"
-	case d < time.Hour:
-		return fmt.Sprintf("%d min", d/time.Minute)
-	case d < daily && d%time.Hour == 0:
-		return fmt.Sprintf("%d h", d/time.Hour)
-	case d < daily:
-		return fmt.Sprintf("%d h %d min", d/time.Hour, d%time.Hour/time.Minute)
-	case d/time.Hour%24 == 0 || d >= 14*daily:
-		return plural(int(d/daily), "day")
-	}
-	return fmt.Sprintf("%d d %d h", d/daily, d%daily/time.Hour)
-}
-
-// sizeWords writes a size in its largest unit, rounded to one digit after the point: 5.5 GiB.
-func sizeWords(q api.Quantity) string {
-	units, n := []string{"B", "KiB", "MiB", "GiB", "TiB"}, float64(max(q, 0))
-	for n >= 1024 && len(units) > 1 {
-		units, n = units[1:], n/1024
-	}
-	return strings.TrimSuffix(fmt.Sprintf("%.1f", n), ".0") + " " + units[0]
-}
-
-// plural is a number of things, such as 1 day and 2 days.
-func plural(n int, thing string) string {
-	if n != 1 {
-		thing += "s"
-	}
-	return fmt.Sprintf("%d %s", n, thing)
 }
 
 // stateWord says a reservation's state to people who do not know its life.

@@ -9,6 +9,7 @@ import (
 
 	"vcn/api"
 	"vcn/api/client"
+	"vcn/internal/wording"
 )
 
 // pathWorkspace, followed by a workspace's id, is its page for a visitor who is logged in.
@@ -135,7 +136,7 @@ func (s *Server) showWorkspaceError(w http.ResponseWriter, r *http.Request, v *w
 		} else if lacksLogin(err) {
 			p = &api.Problem{Status: http.StatusUnauthorized, Code: api.CodeUnauthorized, Detail: "Your login has ended.", Next: "Load the page again to log in."}
 		}
-		writeProblem(w, &api.Problem{Status: p.Status, Code: p.Code, Detail: sentence(p.Detail), Next: sentence(p.Next)})
+		writeProblem(w, &api.Problem{Status: p.Status, Code: p.Code, Detail: wording.Sentence(p.Detail), Next: wording.Sentence(p.Next)})
 		return
 	}
 	if r.PathValue("code") == "" && (v.ID == "" || p.Status == http.StatusUnauthorized) {

@@ -58,3 +58,11 @@ func Fault(text []byte) string {
 	}
 	return ""
 }
+
+// Clip returns at most bytesMax bytes of a text, followed by more if it was longer. It drops what is not UTF-8.
+func Clip(text string, bytesMax int, more string) string {
+	if len(text) > bytesMax {
+		text = text[:bytesMax] + more
+	}
+	return strings.ToValidUTF8(text, "")
+}

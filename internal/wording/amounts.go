@@ -1,0 +1,63 @@
+package wording
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"time"
+
+	"vcn/api"
+)
+
+// Count is a number of things, such as 1 day and 2 days.
+func Count(n int, thing string) string {
+	if n != 1 {
+		thing += "s"
+	}
+	return fmt.Sprintf("%d %s", n, thing)
+}
+
+// Span is a length of time in its one or two largest units.
+func Span(d time.Duration) string {
+	const day = 24 * time.Hour
+	switch d = d.Round(time.Minute); {
+	case d < time.Minute:
+		return "less than a minute"
+	case d < time.Hour:
+		return fmt.Sprintf("%d min", d/time.Minute)
+	case d < day && d%time.Hour == 0:
+		return fmt.Sprintf("%d h", d/time.Hour)
+	case d < day:
+		return fmt.Sprintf("%d h %d min", d/time.Hour, d%time.Hour/time.Minute)
+	case d/time.Hour%24 == 0 || d >= 14*day:
+		return Count(int(d/day), "day")
+	}
+	return fmt.Sprintf("%d d %d h", d/day, d%day/time.Hour)
+}
+
+// Size writes a size in its largest unit, rounded to one digit after the point: 5.5 GiB.
+func Size(q api.Quantity) string {
+	units, n := []string{"B", "KiB", "MiB", "GiB", "TiB"}, float64(max(q, 0))
+	for n >= 1024 && len(units) > 1 {
+		units, n = units[1:], n/1024
+	}
+	return strings.TrimSuffix(fmt.Sprintf("%.1f", n), ".0") + " " + units[0]
+}
+
+// Shape describes the size of a node. size writes its memory and its disk, exactly or rounded.
+func Shape(s api.NodeShape, size func(api.Quantity) string) string {
+	return fmt.Sprintf("%s, %s, %s disk", Count(s.CPUs, "core"), size(s.Memory), size(s.Disk))
+}
+
+// NodeState returns a node's state as one word.
+func NodeState(n api.Node) string {
+	if n.Stopped {
+		return "stopped"
+	}
+	return n.State
+}
+
+// NodeStateInWords is NodeState for people who do not know a node's life. A node that is gone may keep its disk.
+func NodeStateInWords(n api.Node) string {
+	return cmp.Or(map[string]string{"volume": "getting a disk", "gone": "off"}[NodeState(n)], NodeState(n))
+}

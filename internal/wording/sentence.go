@@ -1,0 +1,51 @@
+package wording
+
+import (
+	"cmp"
+	"regexp"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"vcn/api"
+)
+
+// These find notations in any text, whatever its words are.
+var (
+	commandAside = regexp.MustCompile(` \((?:[^()]*[ ?])?(?:vcnctl |--[a-z]|\?[a-z])[^()]*\)`)
+	sizeInText   = regexp.MustCompile(`\b\d+(\.\d)?[KMGT]iB\b`)
+	pathInText   = regexp.MustCompile(`\b(slot|atEnd|notify|frontend|scratch|[a-z]+\[\d+\])\.[a-zA-Z]+\b`)
+)
+
+// Sentence makes a sentence of a text of the hosts: with a capital letter and a full stop, with sizes as
+// people write them, and without paths and asides for the command line.
+func Sentence(text string) string {
+	text = strings.TrimSpace(commandAside.ReplaceAllString(text, ""))
+	if !strings.Contains(text, "vcnctl ") {
+		text = Sizes(text)
+	}
+	text = pathInText.ReplaceAllStringFunc(text, func(path string) string { return cmp.Or(strings.ToLower(KnownField(path)), path) })
+	if text != "" && !strings.ContainsAny(text[len(text)-1:], ".:?!") {
+		text += "."
+	}
+	return Capital(text)
+}
+
+// Sizes writes each size in a text as Size does.
+func Sizes(text string) string {
+	return sizeInText.ReplaceAllStringFunc(text, func(s string) string {
+		if q, err := api.ParseQuantity(api.NormalSize(s)); err == nil {
+			return Size(q)
+		}
+		return s
+	})
+}
+
+// Capital begins a text with a capital letter, unless its first word is clearly a name, such as compute-1.
+func Capital(text string) string {
+	first, size := utf8.DecodeRuneInString(text)
+	if word, _, _ := strings.Cut(text, " "); size == 0 || strings.HasPrefix(word, "vcn") || strings.ContainsAny(word, "-_@/0123456789") {
+		return text
+	}
+	return string(unicode.ToUpper(first)) + text[size:]
+}

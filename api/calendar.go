@@ -55,6 +55,7 @@ type OfferPart struct {
 type OfferList struct {
 	Items   []Offer  `json:"items"`
 	Reasons []string `json:"reasons,omitempty" doc:"why what was asked for does not fit as it is"`
+	Causes  []Cause  `json:"causes,omitempty" doc:"reasons as data, in the same order"`
 	Nearest []Offer  `json:"nearest,omitempty" doc:"where there is no offer: what would fit beyond what was asked for; it is not held"`
 	Next    string   `json:"next,omitempty" doc:"what to do about the reasons, where something helps"`
 }
@@ -177,6 +178,7 @@ type SeriesDate struct {
 	Start   time.Time `json:"start"`
 	End     time.Time `json:"end"`
 	Reasons []string  `json:"reasons,omitempty"`
+	Causes  []Cause   `json:"causes,omitempty" doc:"reasons as data, in the same order"`
 }
 
 // Explanation says why a placement is where it is, or why there is none.
@@ -187,6 +189,7 @@ type Explanation struct {
 	Lines   []string   `json:"lines" doc:"sentences about the whole, in order"`
 	Nodes   []NodeWhy  `json:"nodes"`
 	Blocked []string   `json:"blocked,omitempty" doc:"what would stand in the way of a longer slot"`
+	Causes  []Cause    `json:"causes,omitempty" doc:"blocked as data, in the same order"`
 	Until   *time.Time `json:"until,omitempty" doc:"the longest end that is possible now"`
 }
 

@@ -108,13 +108,14 @@ func (e FieldError) Error() string { return e.String() }
 
 // Invalid is the Problem of wrong fields: status 422, code invalid.
 func Invalid(detail string, errs []FieldError) *Problem {
+	p := &Problem{Title: "Unprocessable Entity", Status: 422, Code: CodeInvalid, Detail: detail, Errors: errs}
 	switch {
 	case detail == "" && len(errs) == 1:
-		detail = "one field is wrong"
+		p.Kind, p.Detail = CauseField, "one field is wrong"
 	case detail == "":
-		detail = fmt.Sprintf("%d fields are wrong", len(errs))
+		p.Kind, p.Detail = CauseField, fmt.Sprintf("%d fields are wrong", len(errs))
 	}
-	return &Problem{Title: "Unprocessable Entity", Status: 422, Code: CodeInvalid, Detail: detail, Errors: errs}
+	return p
 }
 
 // Problem is the body of every error answer (RFC 9457, application/problem+json).
@@ -130,6 +131,10 @@ type Problem struct {
 	Nearest []Offer      `json:"nearest,omitempty" doc:"with no_fit: the nearest that would fit; nothing is held for it"`
 	Until   string       `json:"until,omitempty" doc:"with a refused extension: the longest possible end"`
 	Limit   string       `json:"limit,omitempty" doc:"with no_fit: which limit of the project refuses it, such as quota; absent if hosts are short"`
+	// Hosts of earlier releases send none of these.
+	Kind     CauseKind `json:"kind,omitempty" doc:"what detail says, such as field, shortage, too_large, limit, name_taken or waitlist_full"`
+	Causes   []Cause   `json:"causes,omitempty" doc:"reasons as data, in the same order"`
+	Remedies []Remedy  `json:"remedies,omitempty" doc:"next as data; absent if it is only a text"`
 }
 
 func (p *Problem) Error() string {

@@ -14,6 +14,8 @@ var (
 	ErrNoHold = errors.New("the offer is not held any more")
 	// ErrQuota: the project has as many of these as the operator allows.
 	ErrQuota = errors.New("more than the operator allows")
+	// ErrWaitlistFull is the ErrQuota of waitlisted reservations.
+	ErrWaitlistFull = fmt.Errorf("%w", ErrQuota)
 )
 
 // ReservationBook books all of its reservations or none: one, the two of a split
@@ -175,7 +177,7 @@ func (t *tx) enlist(r *model.Reservation) error {
 		}
 	}
 	if m, _ := t.meta(); n >= m.Policy.OrDefault().WaitMax {
-		return fmt.Errorf("project %s has %d waitlisted reservations: %w", r.Project, n, ErrQuota)
+		return fmt.Errorf("project %s has %d waitlisted reservations: %w", r.Project, n, ErrWaitlistFull)
 	}
 	if err := t.fitHomes(r, nil); err != nil {
 		return err

@@ -128,8 +128,14 @@ func covered(need, free *calendar.Amounts) float64 {
 func (a *attempt) noFit() *NoFit {
 	no := &NoFit{}
 	for i := range a.missing {
-		no.Reasons = append(no.Reasons, a.reason(&a.missing[i]))
-		no.Shortages = append(no.Shortages, a.fact(&a.missing[i]))
+		s := &a.missing[i]
+		each := a.asked(s)
+		w := Words{Text: a.reason(s, each)}
+		if s.class != identifiers && s.pin == "" && s.diskClass == "" {
+			w.Each = each
+		}
+		no.Reasons, no.Words = append(no.Reasons, s.class.String()+": "+w.Text), append(no.Words, w)
+		no.Shortages = append(no.Shortages, a.fact(s))
 	}
 	return no
 }
@@ -183,17 +189,17 @@ func (a *attempt) unfit(s *shortage) string {
 	return "is no " + s.class.String() + " host"
 }
 
-func (a *attempt) reason(s *shortage) string {
+func (a *attempt) reason(s *shortage, each string) string {
 	slot := when(a.r.From, a.r.Until)
 	if s.class == identifiers {
 		h := &a.inv.hosts[s.largest]
 		if h.Unusable != "" {
-			return fmt.Sprintf("identifiers: none %s; not used: %s", slot, h.Unusable)
+			return fmt.Sprintf("none %s; not used: %s", slot, h.Unusable)
 		}
-		return fmt.Sprintf("identifiers: all %d %s are taken %s (short by %s)", h.Capacity[calendar.Units], h.Name, slot, a.shortBy(s.parts))
+		return fmt.Sprintf("all %d %s are taken %s (short by %s)", h.Capacity[calendar.Units], h.Name, slot, a.shortBy(s.parts))
 	}
 	if s.pin != "" {
-		return a.pinnedReason(s, slot)
+		return a.pinnedReason(s, each, slot)
 	}
 	thing := map[class]string{gateway: "frontend", compute: "worker", storage: "volume"}[s.class]
 	verb := "have"
@@ -210,8 +216,7 @@ func (a *attempt) reason(s *shortage) string {
 		slot = "that is not paravirtual " + slot
 	}
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s: %d of %d %s (%s) %s no host %s", s.class, s.short, s.of, thing,
-		a.asked(s), verb, slot)
+	fmt.Fprintf(&b, "%d of %d %s (%s) %s no host %s", s.short, s.of, thing, each, verb, slot)
 	if s.largest < 0 {
 		fmt.Fprintf(&b, "; there is no usable %s host", s.class)
 	} else {
@@ -227,7 +232,7 @@ func (a *attempt) reason(s *shortage) string {
 	return b.String()
 }
 
-func (a *attempt) pinnedReason(s *shortage, slot string) string {
+func (a *attempt) pinnedReason(s *shortage, each, slot string) string {
 	node := a.r.Nodes[s.nodes[0]].Name
 	thing, label := "node "+node, s.pin
 	if s.class == storage {
@@ -237,10 +242,10 @@ func (a *attempt) pinnedReason(s *shortage, slot string) string {
 		label = a.inv.hosts[s.largest].label()
 	}
 	if why := a.unfit(s); why != "" {
-		return fmt.Sprintf("%s: %s is bound to host %s, which %s", s.class, thing, label, why)
+		return fmt.Sprintf("%s is bound to host %s, which %s", thing, label, why)
 	}
-	return fmt.Sprintf("%s: %s (%s) is bound to host %s, which has %s free %s (short by %s)", s.class, thing,
-		a.asked(s), label, s.parts.free(), slot, a.shortBy(s.parts))
+	return fmt.Sprintf("%s (%s) is bound to host %s, which has %s free %s (short by %s)", thing,
+		each, label, s.parts.free(), slot, a.shortBy(s.parts))
 }
 
 // asked describes one of the nodes or volumes that are short, as its owner knows it. It names a node's

@@ -110,6 +110,13 @@ type Plan struct {
 type NoFit struct {
 	Reasons   []string   // each names class, resource, time and how much is short
 	Shortages []Shortage // the same as facts, in the same order
+	Words     []Words    // the parts of the reason of each shortage
+}
+
+// Words describes a Shortage to people.
+type Words struct {
+	Text string // the reason without its class
+	Each string // the size of one node or volume; empty unless any host of the class would do
 }
 
 // HostUnusable stands in a Shortage or Block for the whole host: it is unknown or not usable. In a

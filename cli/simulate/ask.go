@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
 	"time"
 
 	"vcn/api"
@@ -37,7 +36,7 @@ func (p *player) offered(ctx context.Context, spec api.Spec, latest time.Time) (
 	}
 	fit := slices.DeleteFunc(list.Items, func(o api.Offer) bool { return o.Kind != api.OfferExact && o.Kind != api.OfferLater })
 	if len(fit) == 0 {
-		return nil, &api.Problem{Code: api.CodeNoFit, Detail: "there is no offer", Reasons: list.Reasons}
+		return nil, &api.Problem{Code: api.CodeNoFit, Detail: "there is no offer", Causes: list.Causes}
 	}
 	best := slices.MinFunc(fit, func(a, b api.Offer) int {
 		return cmp.Or(a.Parts[0].Start.Compare(b.Parts[0].Start), cmp.Compare(a.Kind, b.Kind))
@@ -68,14 +67,10 @@ func classify(err error) (class string, refusal bool) {
 	case api.CodeInvalid:
 		return ClassInvalid, true
 	case api.CodeConflict: // a quota: nothing else is asked for twice
-		return ClassFull, strings.Contains(p.Detail, "waitlisted")
+		return ClassFull, p.Kind == api.CauseWaitlistFull
 	case api.CodeNoFit:
-		if len(p.Reasons) == 0 {
-			return ClassQueue, true
-		}
-		what, _, _ := strings.Cut(p.Reasons[0], ":")
-		if slices.Contains([]string{ClassGateway, ClassCompute, ClassStorage, ClassIdentifiers}, what) {
-			return what, true
+		if len(p.Causes) > 0 && p.Causes[0].Class != "" {
+			return p.Causes[0].Class, true
 		}
 		return ClassQueue, true
 	}

@@ -10,6 +10,7 @@ import (
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
+	"vcn/internal/wording"
 )
 
 // AskApproval asks the operators for a cluster that only the project's limits refuse.
@@ -75,12 +76,12 @@ func (c *Control) CloseApproval(ctx context.Context, who caller.Caller, id strin
 	}
 	switch a, ok := c.cfg.State.View().Approval(id); { // somebody else may have been quicker
 	case !ok:
-		return a, refuse(api.CodeNotFound, "there is no request for approval "+id, "vcnctl approval list shows those there are")
+		return a, advise(api.CodeNotFound, "there is no request for approval "+id, wording.Listed("approval list"))
 	case a.State == state:
 		return a, nil
 	case a.State == api.ApprovalPending:
 		return a, problem(err)
 	default:
-		return a, refuse(api.CodeConflict, fmt.Sprintf("the request for %s is %s, and no longer pending", a.Offer.Name, a.State), "vcnctl approval show "+id)
+		return a, advise(api.CodeConflict, fmt.Sprintf("the request for %s is %s, and no longer pending", a.Offer.Name, a.State), wording.See("approval show "+id, ""))
 	}
 }

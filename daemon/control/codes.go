@@ -10,6 +10,7 @@ import (
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
+	"vcn/internal/wording"
 )
 
 // CreateCodes makes one-time codes, with which people set the keys of accounts that a cluster does
@@ -79,7 +80,7 @@ func withCodes(r *model.Reservation, req api.CodesRequest) map[string]bool {
 func (c *Control) RevokeCode(ctx context.Context, who caller.Caller, id, account string) error {
 	r, _ := c.cfg.State.View().Reservation(id)
 	if _, ok := r.CodeOf(account); !ok {
-		return refuse(api.CodeNotFound, "there is no one-time code for the account "+account, "vcnctl user list shows those there are")
+		return advise(api.CodeNotFound, "there is no one-time code for the account "+account, wording.Listed("user list"))
 	}
 	_, err := c.apply(ctx, fsm.CodesChange{ID: id, End: []string{account}, By: who.Name})
 	return problem(err)

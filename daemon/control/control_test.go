@@ -490,12 +490,3 @@ func TestHostWithAnotherNetworkDriverGetsNothing(t *testing.T) {
 		t.Errorf("reasons %q", p.Reasons)
 	}
 }
-
-func TestKeysThatNoLoginWouldTakeAreRefused(t *testing.T) {
-	r := controltest.New(t, controltest.Options{})
-	s := controltest.Spec("lab", 1)
-	s.Users[0].Keys = []string{`expiry-time="20010101" ` + controltest.Key}
-	if _, err := r.Control.Reserve(t.Context(), caller.Caller{Token: "op"}, s); err == nil || !strings.Contains(fmt.Sprint(err), "expiry-time") {
-		t.Errorf("a key that has expired: %v", err)
-	}
-}

@@ -12,6 +12,7 @@ import (
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
+	"vcn/internal/wording"
 )
 
 // DeleteVolume deletes a data volume that no reservation names.
@@ -61,7 +62,7 @@ func (c *Control) UndeleteVolume(ctx context.Context, who caller.Caller, id stri
 }
 
 func noUnknownVolume(id string) error {
-	return refuse(api.CodeNotFound, "that store has no unknown volume "+id, "vcnctl volume list --unknown shows those there are")
+	return advise(api.CodeNotFound, "that store has no unknown volume "+id, wording.Listed("volume list --unknown"))
 }
 
 // AdoptVolume makes an unknown volume a data volume. To do it again changes nothing.

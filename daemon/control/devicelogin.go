@@ -10,6 +10,7 @@ import (
 	"vcn/api"
 	"vcn/fsm"
 	"vcn/internal/caller"
+	"vcn/internal/wording"
 )
 
 // deviceWaitMax is how long a person waits for the next request of a program, which asks every two seconds.
@@ -108,7 +109,7 @@ func (c *Control) ConfirmDevice(ctx context.Context, who caller.Caller, code str
 	s.Client = asks.Client
 	_, err = c.apply(ctx, fsm.SessionBegin{Session: s, From: who.Token})
 	if errors.Is(err, fsm.ErrExists) {
-		err = refuse(api.CodeConflict, "the code "+asks.Code+" is confirmed already", "vcnctl whoami says as whom")
+		err = advise(api.CodeConflict, "the code "+asks.Code+" is confirmed already", wording.See("whoami", "says as whom"))
 	}
 	return asks.Device, problem(err)
 }

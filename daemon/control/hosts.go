@@ -11,6 +11,7 @@ import (
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
+	"vcn/internal/wording"
 )
 
 // Cordon keeps everything new away from a host.
@@ -55,7 +56,7 @@ func (c *Control) Loss(host string) (api.HostLoss, error) {
 }
 
 func noHost(host string) error {
-	return refuse(api.CodeNotFound, "there is no host "+host, "vcnctl host list shows those there are")
+	return advise(api.CodeNotFound, "there is no host "+host, wording.Listed("host list"))
 }
 
 // Forget removes a host for good, and returns what is lost with it. The cluster's CA signs that it is

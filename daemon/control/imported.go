@@ -45,9 +45,9 @@ func importProblem(err error, name string) error {
 	case errors.Is(err, fsm.ErrNameTaken):
 		return refuse(api.CodeConflict, "there is an image "+name+" already", "choose another name, or remove that one first: vcnctl image remove "+name)
 	case errors.Is(err, fsm.ErrImageRoom):
-		return refuse(api.CodeConflict, rollRefusal(err), "remove images that nobody needs: vcnctl image remove")
+		return refuse(api.CodeConflict, stateSays(err), "remove images that nobody needs: vcnctl image remove")
 	case errors.Is(err, fsm.ErrImageUsed):
-		return refuse(api.CodeConflict, rollRefusal(err), "it can be removed when all reservations that have it are over")
+		return refuse(api.CodeConflict, stateSays(err), "it can be removed when all reservations that have it are over")
 	case errors.Is(err, fsm.ErrNotFound):
 		return refuse(api.CodeNotFound, "there is no imported image "+name, "vcnctl image list shows those there are, and whose they are")
 	}

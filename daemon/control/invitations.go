@@ -11,6 +11,7 @@ import (
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
+	"vcn/internal/wording"
 )
 
 // invitationLife is how long a link waits to be used.
@@ -29,7 +30,7 @@ func (c *Control) Invite(ctx context.Context, who caller.Caller, project string,
 	}
 	switch _, err := c.apply(ctx, fsm.InvitationSet{Invitation: i}); {
 	case errors.Is(err, fsm.ErrNotFound):
-		return api.Invitation{}, refuse(api.CodeNotFound, "project "+project+" was not created", "an operator creates it: vcnctl project create "+project)
+		return api.Invitation{}, advise(api.CodeNotFound, "project "+project+" was not created", wording.Run("an operator creates it", "project create "+project))
 	case errors.Is(err, fsm.ErrHasRoles):
 		return api.Invitation{}, refuse(api.CodeConflict, "somebody has come to project "+project+" by the name "+req.Name+" already",
 			"choose another name for another person; to let the same person in again, add --again")
@@ -38,7 +39,7 @@ func (c *Control) Invite(ctx context.Context, who caller.Caller, project string,
 	case errors.Is(err, fsm.ErrElsewhere):
 		return api.Invitation{}, refuse(api.CodeConflict, req.Name+" has a role in another project, which a link would open as well", "ask an operator for the link")
 	case errors.Is(err, fsm.ErrTooLarge):
-		return api.Invitation{}, refuse(api.CodeConflict, err.Error(), "end some: vcnctl member invite --revoke NAME")
+		return api.Invitation{}, advise(api.CodeConflict, err.Error(), wording.Run("end some", "member invite --revoke NAME"))
 	case err != nil:
 		return api.Invitation{}, err
 	}
@@ -66,7 +67,7 @@ func (c *Control) Invitations(project string) []api.Invitation {
 func (c *Control) RevokeInvitation(ctx context.Context, who caller.Caller, project, name string) error {
 	_, err := c.apply(ctx, fsm.InvitationSet{Invitation: model.Invitation{Project: project, Name: name, By: who.Name}, Revoke: true})
 	if errors.Is(err, fsm.ErrNotFound) {
-		return refuse(api.CodeNotFound, "project "+project+" has no unused link for "+name, "vcnctl member invitations lists those there are")
+		return advise(api.CodeNotFound, "project "+project+" has no unused link for "+name, wording.See("member invitations", "lists those there are"))
 	}
 	return err
 }

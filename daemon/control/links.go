@@ -14,6 +14,7 @@ import (
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
+	"vcn/internal/wording"
 )
 
 // Links returns the accounts of a course with their personal links.
@@ -70,7 +71,7 @@ func (c *Control) MakeLinks(ctx context.Context, who caller.Caller, course strin
 	}
 	_, err = c.apply(ctx, cmd)
 	if errors.Is(err, fsm.ErrMails) {
-		return refuse(api.CodeConflict, strings.TrimPrefix(err.Error(), "LinksChange: "), "nothing was changed; mail them later, or send the links yourself")
+		return refuse(api.CodeConflict, stateSays(err), "nothing was changed; mail them later, or send the links yourself")
 	}
 	return problem(err)
 }
@@ -107,7 +108,7 @@ func (c *Control) RevokeLink(ctx context.Context, who caller.Caller, course, acc
 		return err
 	}
 	if accounts[account] == nil {
-		return refuse(api.CodeNotFound, "this course has no account "+api.Hide(account), "vcnctl user links shows those there are")
+		return advise(api.CodeNotFound, "this course has no account "+api.Hide(account), wording.Listed("user links"))
 	}
 	_, err = c.apply(ctx, fsm.LinksChange{Course: course, Revoke: []string{account}, By: who.Name})
 	return problem(err)

@@ -16,6 +16,7 @@ import (
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
+	"vcn/internal/wording"
 )
 
 // Maintain plans a maintenance of a host, or with dryRun only says what it would do. It is refused if
@@ -27,7 +28,7 @@ func (c *Control) Maintain(ctx context.Context, who caller.Caller, host string, 
 	}
 	h, ok := c.cfg.State.View().Host(host)
 	if !ok {
-		return out, refuse(api.CodeNotFound, "there is no host "+host, "vcnctl host list shows those there are")
+		return out, advise(api.CodeNotFound, "there is no host "+host, wording.Listed("host list"))
 	}
 	start, end, err := req.Window(c.now())
 	if err != nil {

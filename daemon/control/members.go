@@ -13,6 +13,7 @@ import (
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
+	"vcn/internal/wording"
 )
 
 // SetMember adds a person to a project, or changes their role or budgets. If nothing differs, it
@@ -49,7 +50,7 @@ func (c *Control) RemoveMember(ctx context.Context, who caller.Caller, project, 
 	}
 	switch {
 	case len(found) == 0:
-		return api.ProjectMember{}, refuse(api.CodeNotFound, fmt.Sprintf("project %s has no member %.100s", project, name), "vcnctl member list shows those there are")
+		return api.ProjectMember{}, advise(api.CodeNotFound, fmt.Sprintf("project %s has no member %.100s", project, name), wording.Listed("member list"))
 	case len(found) > 1:
 		return api.ProjectMember{}, ambiguous(name, len(found))
 	}

@@ -9,6 +9,7 @@ import (
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
+	"vcn/internal/wording"
 )
 
 // Park ends a reservation now and keeps its volumes.
@@ -21,7 +22,7 @@ func (c *Control) Park(ctx context.Context, who caller.Caller, id string, req ap
 		return nil, api.Invalid("", errs)
 	}
 	if r, ok := c.cfg.State.View().Reservation(id); ok && !r.Kept && (r.State == api.StateBooked || r.State == api.StateWaitlisted) {
-		return nil, refuse(api.CodeConflict, r.Name+" is "+string(r.State)+": it has no disks yet that could be kept", "to give it up: vcnctl release "+r.Name)
+		return nil, advise(api.CodeConflict, r.Name+" is "+string(r.State)+": it has no disks yet that could be kept", wording.Run("to give it up", "release "+r.Name))
 	}
 	keep, _ := api.ParseDuration(req.For) // it was validated
 	res, err := c.apply(ctx, fsm.ReservationPark{ID: id, By: who.Name, For: keep})

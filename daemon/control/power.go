@@ -11,6 +11,7 @@ import (
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
+	"vcn/internal/wording"
 )
 
 // Power restarts, stops or starts nodes.
@@ -117,21 +118,21 @@ func nodesProblem(r *model.Reservation, asked []string, refused func(*model.Node
 	}
 	for _, name := range asked {
 		if why := refused(have[name]); why != "" {
-			return refuse(api.CodeConflict, why, powerNext(r))
+			return advise(api.CodeConflict, why, powerNext(r)...)
 		}
 	}
 	return nil
 }
 
 // powerNext returns what to do about a refusal.
-func powerNext(r *model.Reservation) string {
+func powerNext(r *model.Reservation) []api.Remedy {
 	switch r.State {
 	case api.StateBooked, api.StateWaitlisted, api.StateProvisioning:
-		return "wait until it is ready: vcnctl watch " + r.Name
+		return []api.Remedy{wording.Run("wait until it is ready", "watch "+r.Name)}
 	case api.StateParked:
-		return "bring it back: vcnctl resume " + r.Name + " --for 8h"
+		return []api.Remedy{wording.Run("bring it back", "resume "+r.Name+" --for 8h")}
 	case api.StateReady, api.StateActive:
-		return "see its nodes: vcnctl node list " + r.Name
+		return []api.Remedy{wording.Run("see its nodes", "node list "+r.Name)}
 	}
-	return ""
+	return nil
 }

@@ -1,6 +1,7 @@
 package control
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net/http"
@@ -8,6 +9,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/plan"
 	"vcn/fsm"
+	"vcn/internal/wording"
 )
 
 // causedProblem is a problem that keeps its cause.
@@ -36,6 +38,14 @@ func refuse(code api.Code, detail, next string) *api.Problem {
 	return &api.Problem{Status: status(code), Title: http.StatusText(status(code)), Code: code, Detail: detail, Next: next}
 }
 
+// advise returns a problem whose remedies have commands or flags. The pages show those in their own way.
+func advise(code api.Code, detail string, remedies ...api.Remedy) *api.Problem {
+	return refuse(code, detail, "").Advise(remedies...)
+}
+
+// stateSays returns a refusal of the state without the command's name, in which the state has wrapped it.
+func stateSays(err error) string { return cmp.Or(errors.Unwrap(err), err).Error() }
+
 // problem turns a refusal of the planner or of the state into one for the person who asked. It
 // returns other errors as they are.
 func problem(err error) error {
@@ -47,9 +57,9 @@ func problem(err error) error {
 	case err == nil || errors.As(err, &known):
 		return err
 	case errors.As(err, &refused):
-		p := refuse(refused.Code, refused.Detail, refused.Next)
-		p.Errors, p.Reasons, p.Nearest, p.Until = refused.Errors, refused.Reasons, refused.Nearest, refused.Until
-		p.Limit = refused.Limit
+		p := advise(refused.Code, refused.Detail, refused.Next...)
+		p.Errors, p.Causes, p.Nearest, p.Until = refused.Errors, refused.Causes, refused.Nearest, refused.Until
+		p.Kind, p.Limit, p.Reasons = refused.Kind, refused.Limit, wording.Reasons(refused.Causes)
 		return &causedProblem{p, err}
 	case errors.As(err, &limit):
 		return problem(plan.LimitRefusal(limit))
@@ -66,7 +76,11 @@ func problem(err error) error {
 	case errors.Is(err, fsm.ErrKeyReused):
 		return refuse(api.CodeConflict, "this Idempotency-Key was used before, for another request", "use a new key for a new reservation")
 	case errors.Is(err, fsm.ErrQuota):
-		return refuse(api.CodeConflict, err.Error(), "give back what is not needed, or ask the operator (vcnctl policy show)")
+		p := refuse(api.CodeConflict, err.Error(), "give back what is not needed, or ask the operator (vcnctl policy show)")
+		if errors.Is(err, fsm.ErrWaitlistFull) {
+			p.Kind = api.CauseWaitlistFull
+		}
+		return p
 	case errors.Is(err, fsm.ErrRole):
 		return refuse(api.CodeConflict, err.Error(), "ask a manager of the project for that role")
 	case errors.Is(err, fsm.ErrBuilds):
@@ -74,11 +88,11 @@ func problem(err error) error {
 	case errors.Is(err, fsm.ErrApprovals):
 		return refuse(api.CodeConflict, err.Error(), "withdraw one (vcnctl approval list), or ask the operator to raise the project's limits")
 	case errors.Is(err, fsm.ErrState):
-		return refuse(api.CodeConflict, err.Error(), "vcnctl show tells its state")
+		return advise(api.CodeConflict, err.Error(), wording.See("show", "tells its state"))
 	case errors.Is(err, fsm.ErrNameTaken):
 		return refuse(api.CodeConflict, err.Error(), "choose another name")
 	case errors.Is(err, fsm.ErrNotFound):
-		return refuse(api.CodeNotFound, err.Error(), "vcnctl list --all shows those there are")
+		return advise(api.CodeNotFound, err.Error(), wording.Listed("list --all"))
 	case errors.Is(err, fsm.ErrTooLarge):
 		p := api.Invalid("this is too much for one request", nil)
 		p.Next = "ask for fewer dates, workers, users or keys at a time"

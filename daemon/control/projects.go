@@ -10,6 +10,7 @@ import (
 	"vcn/api"
 	"vcn/fsm"
 	"vcn/internal/caller"
+	"vcn/internal/wording"
 )
 
 // ApplyProject makes a project what its specification says. With onlyNew it refuses a project that
@@ -22,7 +23,7 @@ func (c *Control) ApplyProject(ctx context.Context, who caller.Caller, spec api.
 		p := &cmd.Project
 		switch known := v.HasProject(p.Name); {
 		case known && onlyNew:
-			return refuse(api.CodeConflict, "project "+p.Name+" exists already", "change it with: vcnctl project change "+p.Name)
+			return advise(api.CodeConflict, "project "+p.Name+" exists already", wording.RunWith("change it", "project change "+p.Name))
 		case !known:
 			limits := c.ProjectDefault()
 			p.Quota, p.Budgets = limits.Quota, limits.Budgets
@@ -84,7 +85,7 @@ func (c *Control) RemoveProject(ctx context.Context, who caller.Caller, name str
 }
 
 func noProject(name string) error {
-	return refuse(api.CodeNotFound, fmt.Sprintf("there is no project %.100s", name), "vcnctl project list shows those there are")
+	return advise(api.CodeNotFound, fmt.Sprintf("there is no project %.100s", name), wording.Listed("project list"))
 }
 
 // ProjectDefault returns the limits that new projects get.

@@ -13,6 +13,7 @@ import (
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
+	"vcn/internal/wording"
 	"vcn/rolls"
 )
 
@@ -59,7 +60,7 @@ func (c *Control) Roll(ctx context.Context, who caller.Caller, ref string) (api.
 	case errors.Is(err, rolls.ErrInvalid):
 		return api.Roll{}, api.Invalid("this names no roll", []api.FieldError{{Field: "name", Value: ref, Want: "NAME or NAME@VERSION, such as slurm@1.1"}})
 	case errors.Is(err, rolls.ErrMissing):
-		return api.Roll{}, refuse(api.CodeNotFound, err.Error(), "list the rolls there are: vcnctl roll list")
+		return api.Roll{}, advise(api.CodeNotFound, err.Error(), wording.Run("list the rolls there are", "roll list"))
 	case err != nil:
 		return api.Roll{}, fmt.Errorf("look up roll: %w", err)
 	}
@@ -162,7 +163,7 @@ func (c *Control) AddRoll(ctx context.Context, who caller.Caller, archive []byte
 	case errors.Is(err, fsm.ErrRollExists):
 		return api.Roll{}, rollExists(r.ID())
 	case errors.Is(err, fsm.ErrRollRoom):
-		return api.Roll{}, refuse(api.CodeConflict, rollRefusal(err), "remove rolls that nobody needs (vcnctl roll remove), and put large things into Debian packages")
+		return api.Roll{}, refuse(api.CodeConflict, stateSays(err), "remove rolls that nobody needs (vcnctl roll remove), and put large things into Debian packages")
 	case err != nil:
 		return api.Roll{}, problem(err)
 	}
@@ -194,12 +195,6 @@ func projectsRoll(project string, r *rolls.Roll) error {
 		return wrongRoll(err)
 	}
 	return nil
-}
-
-// rollRefusal returns a refusal of the state without the command's name.
-func rollRefusal(err error) string {
-	_, text, _ := strings.Cut(err.Error(), ": ")
-	return text
 }
 
 func rollExists(id string) error {
@@ -237,7 +232,7 @@ func (c *Control) RemoveRoll(ctx context.Context, who caller.Caller, ref string)
 			return refuse(api.CodeConflict, "roll "+r.ID()+" comes with vcn", "only added rolls can be removed")
 		}
 	}
-	missing := refuse(api.CodeNotFound, "there is no roll "+ref, "list the rolls there are: vcnctl roll list")
+	missing := advise(api.CodeNotFound, "there is no roll "+ref, wording.Run("list the rolls there are", "roll list"))
 	// The state accepts a second removal from anybody, and so would tell which rolls others have had.
 	if !shared && !strings.HasPrefix(name, owner+"-") {
 		return missing
@@ -247,7 +242,7 @@ func (c *Control) RemoveRoll(ctx context.Context, who caller.Caller, ref string)
 	case errors.Is(err, fsm.ErrNotFound):
 		return missing
 	case errors.Is(err, fsm.ErrRollUsed):
-		return refuse(api.CodeConflict, rollRefusal(err), "it can be removed when nobody needs it")
+		return refuse(api.CodeConflict, stateSays(err), "it can be removed when nobody needs it")
 	case err != nil:
 		return problem(err)
 	}

@@ -10,6 +10,7 @@ import (
 	"vcn/daemon/plan"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
+	"vcn/internal/wording"
 )
 
 // ReserveSeries books the dates of a recurring slot, or a cluster for each of several people,
@@ -143,7 +144,7 @@ func (c *Control) ChangeSeries(ctx context.Context, who caller.Caller, id string
 		if p.Code == api.CodeInvalid {
 			invalid = err
 		}
-		date.Reasons = whyNot(p, err)
+		date.Causes, date.Reasons = whyNot(p, err)
 		out.Missing = append(out.Missing, date)
 	}
 	if invalid != nil && len(out.Booked) == 0 {
@@ -173,13 +174,13 @@ func (c *Control) seriesToChange(id string, ch api.Change) (model.Series, error)
 	return s, nil
 }
 
-// whyNot returns the reasons for which a date refuses a change. p is the problem in err.
-func whyNot(p *api.Problem, err error) []string {
-	var refused *plan.Refusal
-	if errors.As(err, &refused) {
-		return refused.Why()
+// whyNot returns why a date refuses a change. p is the problem in err.
+func whyNot(p *api.Problem, err error) (causes []api.Cause, reasons []string) {
+	causes = wording.Plain(p.Detail)
+	if refused, ok := errors.AsType[*plan.Refusal](err); ok {
+		causes = refused.Why()
 	}
-	return []string{p.Detail}
+	return causes, wording.Reasons(causes)
 }
 
 // askDates returns a function that gives each date a request of its own, whose key is made from

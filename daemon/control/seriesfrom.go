@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"vcn/api"
@@ -13,6 +12,7 @@ import (
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
+	"vcn/internal/wording"
 )
 
 const (
@@ -131,7 +131,7 @@ func tryDates(dates []model.Reservation, ch api.Change, zone *time.Location, try
 		case first == nil:
 			first = p
 		}
-		date.Reasons = whyNot(p, err)
+		date.Causes, date.Reasons = whyNot(p, err)
 		out.Missing = append(out.Missing, date)
 	}
 	if first == nil {
@@ -140,13 +140,14 @@ func tryDates(dates []model.Reservation, ch api.Change, zone *time.Location, try
 	all := refuse(first.Code, fmt.Sprintf("%d of %d dates cannot take this change, so none was changed", len(out.Missing), len(dates)),
 		"ask for less, begin at a later date, or change single dates")
 	for _, d := range out.Missing[:min(len(out.Missing), datesNamedMax)] {
-		for _, why := range d.Reasons {
-			if !strings.HasPrefix(why, d.Name) {
-				why = d.Name + ": " + why
+		for _, why := range d.Causes {
+			if why.Name != d.Name {
+				why.Date = d.Name
 			}
-			all.Reasons = append(all.Reasons, why)
+			all.Causes = append(all.Causes, why)
 		}
 	}
+	all.Reasons = wording.Reasons(all.Causes)
 	return out, all
 }
 
@@ -157,6 +158,6 @@ func stoppedAt(date string, before int, err error) error {
 		return err
 	}
 	told := *p
-	told.Detail = fmt.Sprintf("the dates before %s were changed, and then it refused: %s", date, p.Detail)
+	told.Kind, told.Detail = "", fmt.Sprintf("the dates before %s were changed, and then it refused: %s", date, p.Detail)
 	return &told
 }

@@ -12,6 +12,7 @@ import (
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
+	"vcn/internal/wording"
 )
 
 // CreateVolume makes a data volume on a storage host with room.
@@ -62,7 +63,7 @@ func (c *Control) volumeOfKey(q request) (d model.DataVolume, ok bool, err error
 }
 
 func noVolume(ref string) error {
-	return refuse(api.CodeNotFound, "there is no data volume "+ref, "vcnctl volume list shows those there are")
+	return advise(api.CodeNotFound, "there is no data volume "+ref, wording.Listed("volume list"))
 }
 
 // ChangeVolume makes a data volume larger, or gives it another expiry or other schedules.
@@ -95,7 +96,8 @@ func (c *Control) sizeVolume(ctx context.Context, who caller.Caller, id string, 
 		if !ok || !d.Present() {
 			return res, noVolume(id)
 		} else if d.Of != "" {
-			return res, refuse(api.CodeConflict, "the homes of a cluster have its size and its end", "change them with vcnctl change --home or --keep-homes-as")
+			return res, advise(api.CodeConflict, "the homes of a cluster have its size and its end",
+				api.Remedy{Text: "change them with vcnctl change --home or --keep-homes-as", Action: "change them", Command: "change"})
 		}
 		r, _ := c.cfg.State.View().Reservation(d.Reservation)
 		if req.Size != nil && slices.ContainsFunc(r.Mounts(), func(m api.VolumeMount) bool { return m.Name == d.Name && m.ReadOnly }) {

@@ -7,6 +7,7 @@ import (
 	"vcn/api"
 	"vcn/fsm"
 	"vcn/fsm/model"
+	"vcn/internal/wording"
 )
 
 // withMembers returns the accounts of a new reservation, in which those of members are resolved. An
@@ -88,14 +89,14 @@ func (w *changePlan) memberAccounts() (err error) {
 		}
 		if all && slices.Contains(w.ch.RemoveUsers, had.Name) {
 			return w.conflict("all members of its project have an account, and "+had.Name+" is one",
-				"remove the member from the project, or end that rule too: vcnctl user remove "+w.r.Name+" "+had.Name+" --all-members")
+				wording.Run("remove the member from the project, or end that rule too", "user remove "+w.r.Name+" "+had.Name+" --all-members"))
 		}
 		switch i := slices.IndexFunc(users, func(u api.User) bool { return u.Name == had.Name && u.Member == "" }); {
 		case i < 0:
 		case len(users[i].Keys) == 0 || users[i].KeysAmong(had.Keys):
 			users[i].Member = had.Member
 		default:
-			return w.conflict("the account "+had.Name+" is a member's, and has the keys of that person's profile", "its owner changes the keys in the profile")
+			return w.conflict("the account "+had.Name+" is a member's, and has the keys of that person's profile", wording.Do("its owner changes the keys in the profile"))
 		}
 	}
 	w.ch.Users, err = resolveMembers(w.v, w.r.Project, users)

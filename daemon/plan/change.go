@@ -9,6 +9,7 @@ import (
 	"vcn/api"
 	"vcn/fsm"
 	"vcn/fsm/model"
+	"vcn/internal/wording"
 )
 
 // Change asks for a change of a reservation. It is made as a whole or not at all.
@@ -72,7 +73,8 @@ func (a *Change) propose(r *round) (*Proposal, error) {
 	case w.losesData() && !w.confirmed && !r.dry:
 		r.drop(w.proposal)
 		return nil, &Refusal{Code: api.CodeDataLoss, Detail: "this change deletes what is on the disks of " + w.r.Name,
-			Reasons: w.losses(), Next: fmt.Sprintf("confirm it with --allow-data-loss %s (or ?allowDataLoss=%s); --dry-run shows the whole plan", w.r.Name, w.r.Name)}
+			Causes: wording.Plain(w.losses()...), Next: advice{wording.Flag(api.RemedyConfirm, "confirm it",
+				fmt.Sprintf("with --allow-data-loss %s (or ?allowDataLoss=%[1]s); --dry-run shows the whole plan", w.r.Name))}}
 	}
 	w.cmd.By, w.cmd.Requested = a.By, a.Asked
 	return w.proposal.with(w.cmd.Against(&w.r, w.v.Format())), nil
@@ -113,11 +115,11 @@ func (a *Change) workOut(r *round, m relocations) (*changePlan, error) {
 	w := &changePlan{round: r, v: v, r: was, ch: a.Change.Defaults(), sees: a.Sees, times: timesOf(&was), moves: m, proposal: r.keep(nil, nil)}
 	w.confirmed = a.LossOf == was.Name
 	if !was.Live() || was.State == api.StateEnding {
-		return nil, w.conflict("it is "+string(was.State), "only what has not ended can be changed")
+		return nil, w.conflict("it is "+string(was.State), wording.Do("only what has not ended can be changed"))
 	}
 	for _, u := range a.Change.Users {
 		if a.NewAccounts && was.HasAccount(u.Name) {
-			return nil, w.conflict("the account "+u.Name+" has a key already", "its owner can change the key: vcnctl user key")
+			return nil, w.conflict("the account "+u.Name+" has a key already", wording.Run("its owner can change the key", "user key"))
 		}
 	}
 	w.cmd = fsm.ReservationChange{ID: was.ID, Modified: was.Modified, Name: was.Name, Start: was.Start, End: was.End, Provision: was.Provision,
@@ -153,8 +155,8 @@ func (w *changePlan) leaves(worker string) bool {
 	return slices.ContainsFunc(w.cmd.Leave, func(l fsm.Leave) bool { return l.Node == worker })
 }
 
-func (w *changePlan) conflict(why, next string) error {
-	return &Refusal{Code: api.CodeConflict, Detail: fmt.Sprintf("%s cannot be changed so: %s", w.r.Name, why), Next: next}
+func (w *changePlan) conflict(why string, next ...api.Remedy) error {
+	return &Refusal{Code: api.CodeConflict, Name: w.r.Name, Detail: fmt.Sprintf("%s cannot be changed so: %s", w.r.Name, why), Next: next}
 }
 
 func (w *changePlan) note(field, from, to, how, text string) {
@@ -170,10 +172,11 @@ func (w *changePlan) clock(t time.Time) string {
 // slot works out the new start and end.
 func (w *changePlan) slot() error {
 	if w.ch.Start != nil && w.r.State != api.StateBooked && w.r.State != api.StateWaitlisted {
-		return w.conflict("it is "+string(w.r.State)+", its start is over", "extend or shorten it instead (--extend, --shorten, --end)")
+		return w.conflict("it is "+string(w.r.State)+", its start is over", wording.Do("extend or shorten it instead (--extend, --shorten, --end)"))
 	}
 	if w.r.State == api.StateParked && w.ch.MovesSlot() {
-		return w.conflict("it is parked and has no slot", "give it one with vcnctl resume; how long its disks are kept is --park-for")
+		return w.conflict("it is parked and has no slot",
+			api.Remedy{Text: "give it one with vcnctl resume", Action: "give it one", Command: "resume"}, wording.Do("how long its disks are kept is --park-for"))
 	}
 	start, end := w.r.Start, w.r.End
 	if w.ch.MovesSlot() {
@@ -193,7 +196,7 @@ func (w *changePlan) slot() error {
 		start, end = from, to
 	}
 	if w.r.State != api.StateWaitlisted && w.r.State != api.StateParked && !end.After(w.now) {
-		return w.conflict("its slot is over", "reserve another one")
+		return w.conflict("its slot is over", wording.Do("reserve another one"))
 	}
 	w.moveTo(start, end)
 	return nil
@@ -260,7 +263,7 @@ func (w *changePlan) atEnd() error {
 	w.note("atEnd.action", action(old), action(now), api.HowInPlace, "")
 	w.note("atEnd.grace", api.FormatDuration(old.Grace()), api.FormatDuration(now.Grace()), api.HowInPlace, "")
 	if w.r.State == api.StateParked && action(old) == api.EndPark && action(now) != api.EndPark {
-		return w.conflict("it is parked, so its end is to park it", "resume it first; to delete its disks now: vcnctl release "+w.r.Name)
+		return w.conflict("it is parked, so its end is to park it", wording.Do("resume it first"), wording.Run("to delete its disks now", "release "+w.r.Name))
 	}
 	if action(now) == api.EndPark || w.r.State == api.StateParked {
 		w.note("atEnd.parkFor", api.FormatDuration(old.ParkFor()), api.FormatDuration(now.ParkFor()), api.HowInPlace, "")

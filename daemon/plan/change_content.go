@@ -9,6 +9,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm/model"
+	"vcn/internal/wording"
 )
 
 // content works out rolls and nodes.
@@ -116,7 +117,7 @@ func (w *changePlan) noteSoftware(d *draft) error {
 	case w.r.Running() && !made:
 		how, note = api.HowReplace, "no node has a disk yet: provisioning begins anew"
 	case w.r.Running() && d.unchecked != "" && has != "": // it would lose its disks, and might get no new ones
-		return w.conflict(d.unchecked, "build the images first, then it can be changed: "+buildCommand(d.spec, d.recipes))
+		return w.conflict(d.unchecked, wording.Do("build the images first, then it can be changed: "+buildCommand(d.spec, d.recipes)))
 	case w.r.Running():
 		how, note = api.HowLosesData, strings.TrimPrefix(said+"; so every node gets a new disk of the new image: "+w.lostWithDisks(), "; so ")
 	case w.r.Kept:
@@ -124,7 +125,7 @@ func (w *changePlan) noteSoftware(d *draft) error {
 		if had != "" {
 			held += " and the packages " + had
 		}
-		return w.conflict(strings.TrimSuffix(held+"; "+said, "; "), "reserve a new cluster with the other software")
+		return w.conflict(strings.TrimSuffix(held+"; "+said, "; "), wording.Do("reserve a new cluster with the other software"))
 	}
 	w.cmd.Reinstall = w.r.Running() && !rolling
 	w.note("rolls", strings.Join(w.r.Rolls, " "), strings.Join(d.rolls, " "), how, note)

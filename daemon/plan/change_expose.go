@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"vcn/api"
+	"vcn/internal/wording"
 )
 
 // closedBase is the version of the roll base that opens no ports to the public.
@@ -21,7 +22,7 @@ func (w *changePlan) expose() error {
 		if w.r.Placed() {
 			next = "open the port on the frontend by hand: its /etc/nftables.d/README says how"
 		}
-		return w.conflict(why, next)
+		return w.conflict(why, wording.Do(next))
 	}
 	w.note("expose", from, to, api.HowInPlace, "the frontend's firewall follows within seconds, if it runs; connections that are open stay")
 	return nil

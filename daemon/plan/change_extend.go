@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -9,6 +10,7 @@ import (
 	"vcn/api"
 	"vcn/fsm/model"
 	"vcn/internal/calendar"
+	"vcn/internal/wording"
 	"vcn/placement"
 )
 
@@ -23,12 +25,12 @@ func (w *changePlan) refused(err error) error {
 	}
 	x := w.longest(w.search.inv, w.search.want.held, w.times.end)
 	p := *no
-	p.Detail = fmt.Sprintf("%s cannot be extended to %s", w.r.Name, w.clock(w.times.end))
+	p.Kind, p.Detail = api.CauseHeld, fmt.Sprintf("%s cannot be extended to %s", w.r.Name, w.clock(w.times.end))
 	p.Until = w.clock(x.end)
-	p.Reasons = append(w.blockers(x), p.Reasons...)
-	p.Next = "the longest possible end is " + p.Until + "; what stands in its way is named above"
+	p.Causes = append(w.blockers(x), p.Causes...)
+	p.Next = advice{wording.Do("the longest possible end is " + p.Until), wording.Do("what stands in its way is named above")}
 	if !x.end.After(w.r.End) {
-		p.Next = "it cannot be any longer; what stands in its way is named above"
+		p.Next = advice{wording.Do("it cannot be any longer"), wording.Do("what stands in its way is named above")}
 	}
 	return &p
 }
@@ -189,11 +191,10 @@ const blockersMax = 5
 
 // blockers describes the blocks in the way of a later end. It tells only times and amounts of projects
 // that the caller does not see.
-func (w *changePlan) blockers(x reach) []string {
-	var out []string
+func (w *changePlan) blockers(x reach) (out []api.Cause) {
 	for _, b := range x.blocks {
 		if len(out) == blockersMax {
-			return append(out, fmt.Sprintf("and %d more", len(x.blocks)-blockersMax))
+			return append(out, api.Cause{Text: fmt.Sprintf("and %d more", len(x.blocks)-blockersMax)})
 		}
 		name := hostName(w.v, b.Host)
 		if b.Host == calendar.IdentifiersHost {
@@ -201,10 +202,12 @@ func (w *changePlan) blockers(x reach) []string {
 			name = "the pool of " + m.Pools.Scarcest()
 		}
 		if b.Resource == placement.HostUnusable {
-			out = append(out, name+" cannot be used now")
+			out = append(out, api.Cause{Text: name + " cannot be used now"})
 			continue
 		}
-		out = append(out, fmt.Sprintf("%s: short of %s from %s: %s", name, amountText(b.Resource, b.Short), w.clock(b.At), w.holders(b, x.moving)))
+		short := &api.Shortage{Resource: b.Resource.Name, Amount: b.Short, At: b.At.UTC(), Holders: w.holders(b, x.moving)}
+		out = append(out, api.Cause{Kind: api.CauseHeld, Shortage: short,
+			Text: fmt.Sprintf("%s: short of %s from %s: %s", name, amountText(b.Resource, b.Short), w.clock(b.At), cmp.Or(short.Holders, "it has no more"))})
 	}
 	return out
 }
@@ -246,7 +249,7 @@ func (w *changePlan) holders(b placement.Block, moving map[string]bool) string {
 	case len(moving) > 0: // each of them could move, but not all together
 		return w.holders(b, nil)
 	}
-	return "it has no more"
+	return ""
 }
 
 // holdSeen returns a hold if the caller sees its project.

@@ -8,6 +8,7 @@ import (
 	"vcn/api"
 	"vcn/fsm"
 	"vcn/fsm/model"
+	"vcn/internal/wording"
 )
 
 // newGroups checks the worker groups that come, and gives d the recipes that it lacks for them. These are made of
@@ -43,13 +44,13 @@ func (w *changePlan) newGroups(d *draft) (err error) {
 func (w *changePlan) checkNewGroup(g api.WorkerGroup, rolls []string) error {
 	switch {
 	case slices.ContainsFunc(w.r.Nodes, func(n model.Node) bool { return n.Group == g.Name }):
-		return w.conflict("workers of an earlier group "+g.Name+" are still leaving", "add the group when they are gone, or choose another name")
+		return w.conflict("workers of an earlier group "+g.Name+" are still leaving", wording.Do("add the group when they are gone, or choose another name"))
 	case !g.Netboot():
 	case !hasRoll(rolls, api.NetbootRoll):
-		return w.conflict("it lacks the roll "+api.NetbootRoll+", which workers need to install themselves", "leave boot out, or give it that roll first (--rolls)")
+		return w.conflict("it lacks the roll "+api.NetbootRoll+", which workers need to install themselves", wording.Do("leave boot out, or give it that roll first (--rolls)"))
 	case w.r.Running() && !slices.ContainsFunc(w.r.Nodes, func(n model.Node) bool { return n.Netboot && n.Appliance == g.Appliance && n.LeftIndex == 0 }):
 		return w.conflict("its frontend gets the images that workers install when it starts, and has none of "+g.Appliance,
-			"leave boot out; or park it, make this change, and resume it")
+			wording.Do("leave boot out"), wording.Do("or park it, make this change, and resume it"))
 	}
 	return nil
 }
@@ -77,7 +78,7 @@ func (w *changePlan) keptWorkers() error {
 			continue
 		}
 		if n.Volume != "" && hasRoll(w.r.Rolls, api.ScratchGroup) && (n.Appliance == api.DataAppliance || w.r.Spec.ScratchSpace() == nil) {
-			return w.conflict(n.Name+" keeps a part of /scratch, which only running nodes can take over", "resume it first, then remove workers")
+			return w.conflict(n.Name+" keeps a part of /scratch, which only running nodes can take over", wording.Do("resume it first, then remove workers"))
 		}
 		gone = append(gone, n.Name)
 	}

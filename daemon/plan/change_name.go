@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"vcn/api"
+	"vcn/internal/wording"
 )
 
 // namedSlurm is the last version of the roll that writes the cluster's name into Slurm's configuration.
@@ -19,7 +20,7 @@ func (w *changePlan) naming() error {
 	}
 	if *w.ch.Name != w.r.Name && w.ch.Rolls == nil && w.r.Placed() && slices.Contains(w.r.Rolls, namedSlurm) {
 		return w.conflict("its nodes were made with "+namedSlurm+", whose scheduler would never start again under another name",
-			"keep the name, or change the rolls to slurm, which makes every node anew")
+			wording.Do("keep the name, or change the rolls to slurm, which makes every node anew"))
 	}
 	w.cmd.Name = *w.ch.Name
 	w.note("name", w.r.Name, *w.ch.Name, api.HowInPlace, "nodes keep the cluster's name that they booted with")

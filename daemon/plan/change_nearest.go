@@ -22,7 +22,7 @@ func (w *changePlan) nearest(no *Refusal) error {
 	if len(w.joining) == 0 {
 		return no
 	}
-	if why := tooLarge(w.v, nodeRequests(w.joining, false)); why != "" {
+	if why := tooLarge(w.v, nodeRequests(w.joining, false)); why != nil {
 		return outsized(no, why)
 	}
 	p := *no
@@ -36,7 +36,7 @@ func (w *changePlan) nearest(no *Refusal) error {
 	})
 	if len(holds) > 0 && w.sees(w.r.Project) {
 		why, next := heldText(holds, Zone(w.r.Zone))
-		p.Reasons, p.Next = append(slices.Clone(p.Reasons), why), next
+		p.Causes, p.Next = append(slices.Clone(p.Causes), api.Cause{Text: why}), advice{next}
 	}
 	allowed := sort.Search(all, func(n int) bool { return !allows(left, n+1) })
 	if most, _, err := inv.Most(w.withJoining(1), w.withJoining, 1, allowed); err == nil && len(w.reshaped()) == 0 {

@@ -7,6 +7,7 @@ import (
 	"vcn/api"
 	"vcn/fsm/model"
 	"vcn/internal/calendar"
+	"vcn/internal/wording"
 	"vcn/placement"
 )
 
@@ -132,8 +133,8 @@ func (w *changePlan) placeParked(s site) error {
 	s.inv.Add(s.held...)
 	until = until.Add(model.Turnaround)
 	if free, blocks := s.inv.Extend(s.held, until); free.Before(until) && until.After(w.r.ParkedUntil.Add(model.Turnaround)) {
-		return &Refusal{Code: api.CodeNoFit, Detail: "its disks cannot be kept for so long", Reasons: w.blockers(reach{blocks: blocks}),
-			Until: w.clock(free.Add(-model.Turnaround)), Next: "keep them until " + w.clock(free.Add(-model.Turnaround)) + " at most"}
+		return &Refusal{Code: api.CodeNoFit, Detail: "its disks cannot be kept for so long", Causes: w.blockers(reach{blocks: blocks}),
+			Until: w.clock(free.Add(-model.Turnaround)), Next: advice{wording.Do("keep them until " + w.clock(free.Add(-model.Turnaround)) + " at most")}}
 	}
 	longer := slices.Clone(s.held)
 	for i := range longer {

@@ -18,7 +18,7 @@ import (
 // runningNodes works out which workers of a running cluster join and which leave.
 func (w *changePlan) runningNodes() error {
 	if w.cmd.Spec.Frontend.Size() != w.r.Spec.Frontend.Size() {
-		return w.conflict("its frontend runs", "park it, change the frontend's cores and memory, and resume it")
+		return w.conflict("its frontend runs", wording.Do("park it, change the frontend's cores and memory, and resume it"))
 	}
 	w.newLimits()
 	leaving, err := w.chooseLeaving()
@@ -38,11 +38,11 @@ func (w *changePlan) runningNodes() error {
 	w.noteLeaving(leaving)
 	switch {
 	case w.r.State == api.StateProvisioning && len(w.cmd.Leave)+len(w.joining) > 0:
-		return w.conflict("it is being provisioned", "change its workers when it is ready")
+		return w.conflict("it is being provisioned", wording.Do("change its workers when it is ready"))
 	case w.cmd.Reinstall && w.r.HasExtras():
-		return w.conflict("it has extra workers for its queue", "change its rolls when they are gone; --up-to keeps others from coming")
+		return w.conflict("it has extra workers for its queue", wording.Do("change its rolls when they are gone"), api.Remedy{Text: "--up-to keeps others from coming"})
 	case w.cmd.Reinstall && len(w.cmd.Leave) > 0:
-		return w.conflict("workers are leaving it", "change its rolls when they are gone, or let them stay (--workers)")
+		return w.conflict("workers are leaving it", wording.Do("change its rolls when they are gone, or let them stay (--workers)"))
 	}
 	return nil
 }
@@ -225,7 +225,7 @@ func (w *changePlan) setCounts(leaving map[string]bool) error {
 	}
 	w.cmd.Spec.Workers = slices.DeleteFunc(w.cmd.Spec.Workers, func(g api.WorkerGroup) bool { return g.Most() == 0 })
 	if total == 0 {
-		return w.conflict("no worker would stay", "keep one, or release it")
+		return w.conflict("no worker would stay", wording.Do("keep one, or release it"))
 	}
 	return nil
 }
@@ -256,7 +256,7 @@ func (w *changePlan) placeRunning(s site) error {
 	q := placeRequest(nodeRequests(w.cmd.Nodes, true), times)
 	q.Stay = true // hosts that are dead or cordoned keep what they have
 	if !q.From.Before(q.Until) {
-		return w.conflict("its slot is over", "reserve another one")
+		return w.conflict("its slot is over", wording.Do("reserve another one"))
 	}
 	if err := volumesTaken(s.v, w.changed(), w.times); err != nil {
 		return err

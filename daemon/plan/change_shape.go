@@ -13,7 +13,7 @@ import (
 // promisedNodes changes the nodes of a cluster that does not exist yet. So everything changes in place.
 func (w *changePlan) promisedNodes() error {
 	if len(w.ch.Remove) > 0 {
-		return w.conflict("its workers do not exist yet", "give a new count instead (--workers)")
+		return w.conflict("its workers do not exist yet", wording.Do("give a new count instead (--workers)"))
 	}
 	seats := map[string]model.Node{}
 	for _, n := range w.r.Nodes {
@@ -85,7 +85,7 @@ func (w *changePlan) keptNodes() error {
 			continue
 		}
 		if s.DiskBytes != n.DiskBytes {
-			return w.conflict("the disk of "+n.Name+" is kept as it is", "leave its size out")
+			return w.conflict("the disk of "+n.Name+" is kept as it is", wording.Do("leave its size out"))
 		}
 		s.OverheadBytes = overheadAfter(*n, s)
 		n.Resize(&s)

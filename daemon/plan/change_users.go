@@ -29,7 +29,7 @@ func (w *changePlan) accounts() error {
 	}
 	if w.ch.Rolls == nil && HasFixedAccounts(&w.r) {
 		return w.conflict("its nodes were made with "+fixedUsers+", which cannot change accounts",
-			"add the account on every node by hand, or change the rolls, which makes every node anew")
+			wording.Do("add the account on every node by hand, or change the rolls, which makes every node anew"))
 	}
 	if err := w.accountsFit(); err != nil {
 		return err

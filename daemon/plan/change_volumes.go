@@ -8,6 +8,7 @@ import (
 	"vcn/api"
 	"vcn/fsm"
 	"vcn/fsm/model"
+	"vcn/internal/wording"
 )
 
 // volumes notes which data volumes come and go. Whether the calendar has them free is checked with the seats.
@@ -52,12 +53,12 @@ func (w *changePlan) checkComing(come []api.VolumeMount) error {
 	}
 	for _, m := range come {
 		if m.Name == w.r.HomeVolume || m.Name == w.cmd.Spec.KeptHomes() {
-			return w.conflict("the data volume "+m.Name+" has its homes", "name another data volume")
+			return w.conflict("the data volume "+m.Name+" has its homes", wording.Do("name another data volume"))
 		}
 	}
 	for i := range w.r.Nodes {
 		if n := &w.r.Nodes[i]; slices.ContainsFunc(come, readOnly) && !w.v.MountsReadOnly(n) {
-			return w.conflict(n.Name+" has no version of the roll home that mounts a data volume read-only", "mount a copy of the volume: vcnctl volume create NAME --from "+come[0].Name)
+			return w.conflict(n.Name+" has no version of the roll home that mounts a data volume read-only", wording.Run("mount a copy of the volume", "volume create NAME --from "+come[0].Name))
 		}
 	}
 	return d.resolveRolls(w.recipes)
@@ -68,12 +69,12 @@ func readOnly(m api.VolumeMount) bool { return m.ReadOnly }
 // checkPlugging refuses what the nodes of a running cluster cannot follow now.
 func (w *changePlan) checkPlugging(come []api.VolumeMount) error {
 	if w.r.State == api.StateProvisioning {
-		return w.conflict("it is being provisioned", "change its data volumes when it is ready")
+		return w.conflict("it is being provisioned", wording.Do("change its data volumes when it is ready"))
 	}
 	for i := range w.r.Nodes {
 		if n := &w.r.Nodes[i]; !w.v.CanHotplug(n) {
 			return w.conflict(n.Name+" has no version of the roll home that mounts data volumes while it runs",
-				fmt.Sprintf("park it (vcnctl park %[1]s), make this change, and resume it (vcnctl resume %[1]s)", w.r.Name))
+				wording.Do(fmt.Sprintf("park it (vcnctl park %[1]s), make this change, and resume it (vcnctl resume %[1]s)", w.r.Name)))
 		}
 	}
 	for _, m := range come {
@@ -82,7 +83,7 @@ func (w *changePlan) checkPlugging(come []api.VolumeMount) error {
 			if slices.Contains(w.r.Spec.Volumes, o) {
 				next = "give " + o.Name + " back first, and add " + m.Name + " in a second change"
 			}
-			return w.conflict("its nodes still have the data volume "+o.Name+" at "+o.Mount, next)
+			return w.conflict("its nodes still have the data volume "+o.Name+" at "+o.Mount, wording.Do(next))
 		}
 	}
 	return nil

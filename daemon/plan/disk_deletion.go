@@ -9,6 +9,7 @@ import (
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/calendar"
+	"vcn/internal/wording"
 )
 
 // deletedBytes returns the size of the deleted volumes of each store.
@@ -77,7 +78,7 @@ func (a *Undelete) propose(r *round) (*Proposal, error) {
 	v := r.state.View()
 	d, ok := v.DataVolume(a.ID)
 	if !ok || !d.Recoverable() {
-		return nil, &Refusal{Code: api.CodeNotFound, Detail: "the volume cannot be taken back any more", Next: "vcnctl events says why, and vcnctl volume backups lists its backups"}
+		return nil, &Refusal{Code: api.CodeNotFound, Detail: "the volume cannot be taken back any more", Next: advice{wording.See("events", "says why, and vcnctl volume backups lists its backups")}}
 	}
 	if err := VolumeNameFree(v, d.Project, a.Name); err != nil {
 		return nil, err
@@ -88,7 +89,7 @@ func (a *Undelete) propose(r *round) (*Proposal, error) {
 		if free, _ := inv.Free(d.Location().Server(), r.now, heldUntil(cmd.Expires)); free[calendar.Storage] >= d.SizeBytes {
 			break
 		} else if life < api.VolumeLifeMin {
-			return nil, &Refusal{Code: api.CodeNoFit, Detail: "the room of " + d.Name + " is promised to others", Next: "ask an operator at once to make room on its store"}
+			return nil, &Refusal{Code: api.CodeNoFit, Detail: "the room of " + d.Name + " is promised to others", Next: advice{wording.Do("ask an operator at once to make room on its store")}}
 		}
 		cmd.Expires = r.now.Add(life).Truncate(time.Minute)
 	}

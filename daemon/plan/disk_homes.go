@@ -10,6 +10,7 @@ import (
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/calendar"
+	"vcn/internal/wording"
 	"vcn/placement"
 )
 
@@ -73,7 +74,8 @@ func homesNameFree(v *fsm.View, spec api.Spec) error {
 		return nil
 	}
 	return &Refusal{Code: api.CodeConflict, Detail: fmt.Sprintf("the homes cannot be kept as %s: project %s has a data volume of that name", name, spec.Project),
-		Next: "choose another name; a new cluster gets the homes of that volume with --volume " + name + ":/home"}
+		Next: advice{wording.Do("choose another name"), {Text: "a new cluster gets the homes of that volume with --volume " + name + ":/home",
+			Action: "a new cluster can have that volume as its homes"}}}
 }
 
 // homesRoom refuses storage for homes that a host lacks beside some more bookings. With host "" any host will do.
@@ -85,10 +87,11 @@ func homesRoom(v *fsm.View, inv *placement.Inventory, beside []calendar.Booking,
 	inv.Add(beside...)
 	_, err := roomiest(v, inv, calendar.Booking{From: from, Until: until, Amounts: model.DiskNeeds(size)}, storeFilter{host: host, exists: host != ""})
 	if no, ok := err.(*Refusal); ok {
-		no.Detail, no.Next = "there is no room for "+api.Quantity(size).Short()+" of homes", "ask for smaller homes (--home)"
+		const less = "ask for smaller homes (--home)"
+		no.Detail, no.Next = "there is no room for "+api.Quantity(size).Short()+" of homes", advice{wording.Do(less)}
 		if until.Equal(fsm.Forever) {
 			no.Detail += " that are kept without an end"
-			no.Next += ", or copy them to a data volume that expires (vcnctl volume create --for)"
+			no.Next = advice{wording.Do(less + ", or copy them to a data volume that expires (vcnctl volume create --for)")}
 		}
 	}
 	return err
@@ -169,9 +172,9 @@ func (w *changePlan) checkHomes() error {
 	disk, exists := w.v.HomeDisk(&w.r)
 	switch {
 	case w.r.Placed() && !w.r.HomesApart() && (now.Home != old.Home || needsHomeDisk(now)):
-		return w.conflict("its homes are on the disk of its frontend", "copy them to a new cluster, whose homes have a disk of their own")
+		return w.conflict("its homes are on the disk of its frontend", wording.Do("copy them to a new cluster, whose homes have a disk of their own"))
 	case exists && !servesHomeDisk(w.cmd.Rolls):
-		return w.conflict("its homes have a disk of their own, which these rolls do not serve", "leave the versions of the rolls home and users out")
+		return w.conflict("its homes have a disk of their own, which these rolls do not serve", wording.Do("leave the versions of the rolls home and users out"))
 	case exists && now.Home != old.Home && int64(now.HomeSize()) < disk.SizeBytes:
 		return invalid("homes cannot shrink", []api.FieldError{{Field: "home", Value: sizeOrNone(now.Home), Want: "at least " + api.Quantity(disk.SizeBytes).String()}})
 	}
@@ -191,7 +194,7 @@ func (w *changePlan) checkHomes() error {
 	}
 	for _, o := range w.v.DataUsers(disk) {
 		if o.ID != w.r.ID && now.KeptHomes() != old.KeptHomes() {
-			return w.conflict("reservation "+o.Name+" uses the data volume "+disk.Name, "release "+o.Name+" first")
+			return w.conflict("reservation "+o.Name+" uses the data volume "+disk.Name, wording.Do("release "+o.Name+" first"))
 		}
 	}
 	return w.v.DataQuota(disk, int64(now.HomeSize()))

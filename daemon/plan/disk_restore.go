@@ -7,6 +7,7 @@ import (
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/calendar"
+	"vcn/internal/wording"
 )
 
 // Restore asks that a data volume is restored in place.
@@ -56,15 +57,15 @@ func (a *Restore) propose(r *round) (*Proposal, error) {
 func restorable(v *fsm.View, d *model.DataVolume, size api.Quantity) error {
 	if r, own := v.Reservation(d.Of); own {
 		return &Refusal{Code: api.CodeConflict, Detail: "the homes of " + r.Name + " are no data volume",
-			Next: "make them one (vcnctl change " + r.Name + " --keep-homes-as NAME), park the cluster, and restore that"}
+			Next: advice{wording.Do("make them one (vcnctl change " + r.Name + " --keep-homes-as NAME), park the cluster, and restore that")}}
 	}
 	if r, used := v.Reservation(d.Reservation); used && v.DataLost(*d) == "" && !d.Filling {
 		return &Refusal{Code: api.CodeConflict, Detail: "cluster " + r.Name + " uses the data volume " + d.Name,
-			Next: "park it (vcnctl park " + r.Name + "), or restore under a new name"}
+			Next: advice{wording.Do("park it (vcnctl park " + r.Name + "), or restore under a new name")}}
 	}
 	if int64(size) > d.SizeBytes {
 		return &Refusal{Code: api.CodeConflict, Detail: "the data volume " + d.Name + " is smaller than the " + size.Short() + " that are to be restored",
-			Next: "make it larger with vcnctl volume resize, or restore under a new name"}
+			Next: advice{{Text: "make it larger with vcnctl volume resize, or restore under a new name", Action: "make it larger, or restore under a new name", Command: "volume resize"}}}
 	}
 	return transferring(v, d)
 }

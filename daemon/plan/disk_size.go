@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"vcn/api"
+	"vcn/internal/wording"
 )
 
 // diskFor returns the smallest disk for packages of that size: they may fill three quarters of it.
@@ -40,6 +41,6 @@ func (p *Planner) checkDisks(ctx context.Context, d *draft) error {
 		return nil
 	}
 	refusal := invalid("the packages do not fit the disks", errs)
-	refusal.Next = "ask for larger disks, or for fewer packages"
+	refusal.Next = advice{wording.Do("ask for larger disks, or for fewer packages")}
 	return refusal
 }

@@ -12,6 +12,7 @@ import (
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/calendar"
+	"vcn/internal/wording"
 	"vcn/placement"
 )
 
@@ -130,7 +131,7 @@ func roomiest(v *fsm.View, inv *placement.Inventory, b calendar.Booking, w store
 		reasons = []string{"there is no other store of class " + w.class}
 	}
 	return "", &Refusal{Code: api.CodeNoFit, Detail: "no storage host has room for a data volume of " + api.Quantity(b.Amounts[calendar.Storage]).Short(),
-		Reasons: reasons, Next: "ask for a smaller one, or for one that expires sooner (--for): storage may be promised to others later"}
+		Causes: wording.Plain(reasons...), Next: advice{wording.Do("ask for a smaller one, or for one that expires sooner (--for): storage may be promised to others later")}}
 }
 
 // beside returns the store for the copy of a data volume: its own if that has the class and room, else another one.
@@ -155,9 +156,9 @@ func placeVolume(v *fsm.View, inv *placement.Inventory, b calendar.Booking, q ap
 	if no, refused := errors.AsType[*Refusal](err); refused && v.ChangesDisks() {
 		if other, err := roomiest(v, inv, b, storeFilter{repository: restores}); err == nil {
 			h, _ := v.Host(other)
-			no.Next = "another class of storage has room: ask with --storage " + h.Class()
+			no.Next = advice{{Kind: api.RemedyAskOther, Text: "another class of storage has room: ask with --storage " + h.Class(), Action: "the class of storage " + h.Class() + " has room"}}
 		} else if restores || from.ID != "" { // it cannot be smaller
-			no.Next = "vcnctl storage list shows what is free; one that expires sooner (--for) may fit"
+			no.Next = advice{wording.See("storage list", "shows what is free"), wording.Do("one that expires sooner (--for) may fit")}
 		}
 	}
 	return host, err
@@ -180,7 +181,7 @@ func VolumeByName(v *fsm.View, project, name string) (model.DataVolume, bool) {
 func transferring(v *fsm.View, d *model.DataVolume) error {
 	if x, ok := v.TransferOf(d); ok && x.Active() {
 		name := v.DataName(d)
-		return &Refusal{Code: api.CodeConflict, Detail: "a " + x.Purpose() + " of " + name + " is under way", Next: "try again when that is done: vcnctl volume show " + name}
+		return &Refusal{Code: api.CodeConflict, Detail: "a " + x.Purpose() + " of " + name + " is under way", Next: advice{wording.Run("try again when that is done", "volume show "+name)}}
 	}
 	return nil
 }
@@ -192,10 +193,10 @@ func underWay(v *fsm.View, d *model.DataVolume) error {
 		return err
 	}
 	if why := v.DataLost(*d); why != "" {
-		return &Refusal{Code: api.CodeConflict, Detail: "the data volume " + name + " is lost: " + why, Next: "restore it from a backup: vcnctl volume backups " + name}
+		return &Refusal{Code: api.CodeConflict, Detail: "the data volume " + name + " is lost: " + why, Next: advice{wording.Run("restore it from a backup", "volume backups "+name)}}
 	}
 	if !d.Made {
-		return &Refusal{Code: api.CodeConflict, Detail: "the data volume " + name + " is not ready yet", Next: "try again in a moment"}
+		return &Refusal{Code: api.CodeConflict, Detail: "the data volume " + name + " is not ready yet", Next: advice{wording.Do("try again in a moment")}}
 	}
 	return nil
 }
@@ -242,7 +243,7 @@ func (a *NewBackup) propose(r *round) (*Proposal, error) {
 // noRoomFor rewords a refusal of roomiest.
 func noRoomFor(what string, err error) error {
 	if p, ok := errors.AsType[*Refusal](err); ok {
-		p.Detail, p.Next = "no store has room for "+what, "vcnctl storage list shows what is free"
+		p.Detail, p.Next = "no store has room for "+what, advice{wording.See("storage list", "shows what is free")}
 	}
 	return err
 }

@@ -13,6 +13,7 @@ import (
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/calendar"
+	"vcn/internal/wording"
 	"vcn/placement"
 )
 
@@ -76,7 +77,7 @@ func VolumeNameFree(v *fsm.View, project, name string) error {
 		return nil
 	}
 	return &Refusal{Code: api.CodeConflict, Detail: fmt.Sprintf("project %s has a data volume named %s", project, name),
-		Next: "see it with vcnctl volume show " + name + ", or choose another name"}
+		Next: advice{{Text: "see it with vcnctl volume show " + name + ", or choose another name", Action: "see it, or choose another name", Command: "volume show " + name}}}
 }
 
 // landsAsVolume returns a data volume's booking, which is pending until the state has the volume.
@@ -99,7 +100,7 @@ func copied(v *fsm.View, q *api.VolumeRequest) (model.DataVolume, error) {
 	}
 	if r, used := v.Reservation(from.Reservation); used && !v.ChangesDisks() {
 		return from, &Refusal{Code: api.CodeConflict, Detail: fmt.Sprintf("cluster %s has the data volume %s now, and may write to it", r.Name, from.Name),
-			Next: "copy it when that cluster is parked (vcnctl park " + r.Name + ") or has ended"}
+			Next: advice{wording.Do("copy it when that cluster is parked (vcnctl park " + r.Name + ") or has ended")}}
 	}
 	if err := underWay(v, &from); err != nil {
 		return from, err
@@ -154,10 +155,10 @@ func volumesMissing(v *fsm.View, spec api.Spec) error {
 		if d, ok := v.DataVolumeByName(spec.Project, m.Name); ok {
 			if h, lost := v.ForgottenHost(d.Location().Server()); lost {
 				return &Refusal{Code: api.CodeConflict, Detail: fmt.Sprintf("the data volume %s is lost: its host %s was forgotten", d.Name, h.Name),
-					Next: "restore it from a backup (vcnctl volume restore), or name another data volume"}
+					Next: advice{wording.Do("restore it from a backup (vcnctl volume restore), or name another data volume")}}
 			}
 			if m.ReadOnly && d.Unused && len(v.DataUsers(d)) == 0 {
-				return &Refusal{Code: api.CodeConflict, Detail: "the data volume " + d.Name + " is blank, so there is nothing to read", Next: "mount it without :ro"}
+				return &Refusal{Code: api.CodeConflict, Detail: "the data volume " + d.Name + " is blank, so there is nothing to read", Next: advice{wording.Do("mount it without :ro")}}
 			}
 			continue
 		}
@@ -167,10 +168,10 @@ func volumesMissing(v *fsm.View, spec api.Spec) error {
 		return nil
 	}
 	p := invalid("there is no such data volume", errs)
-	p.Next = "make one: vcnctl volume create " + errs[0].Value + " --size 20GiB"
+	p.Next = advice{wording.Run("make one", "volume create "+errs[0].Value+" --size 20GiB")}
 	for _, d := range v.DeletedVolumes(spec.Project) {
 		if api.OwnName(d.Name) == errs[0].Value {
-			p.Next = "it was deleted; vcnctl volume undelete " + d.Name + " takes it back"
+			p.Next = advice{wording.Do("it was deleted"), wording.See("volume undelete "+d.Name, "takes it back")}
 		}
 	}
 	return p
@@ -216,8 +217,8 @@ func (e *volumeError) Error() string { return e.why }
 func (e *volumeError) Unwrap() error { return &placement.NoFit{Reasons: []string{e.why}} }
 
 func (e *volumeError) refusal() *Refusal {
-	return &Refusal{Code: api.CodeNoFit, Detail: "a data volume is in use at that time", Reasons: []string{e.why},
-		short: &placement.NoFit{Reasons: []string{e.why}}, Next: "ask for a slot before or after it (vcnctl when shows the next one), or wait for it (reserve --wait-for)"}
+	return &Refusal{Code: api.CodeNoFit, Detail: "a data volume is in use at that time", Causes: wording.Plain(e.why),
+		short: &placement.NoFit{Reasons: []string{e.why}}, Next: advice{wording.Do("ask for a slot before or after it (vcnctl when shows the next one), or wait for it (reserve --wait-for)")}}
 }
 
 // untilVolumesTaken returns the latest end, at most to, that leaves the data volumes to the next
@@ -248,10 +249,10 @@ func volumesTaken(v *fsm.View, r *model.Reservation, s slotTimes) error {
 	if err := v.VolumeClash(r.Project, r.ID, r.Mounts(), s.provision, s.until()); errors.As(err, &clash) {
 		p := (&volumeError{clash.Error()}).refusal()
 		p.short = nil
-		p.Next = "choose a slot before or after that, or change the other reservation"
+		p.Next = advice{wording.Do("choose a slot before or after that, or change the other reservation")}
 		if end := clash.From.Add(-s.grace - model.Turnaround); s.start.Equal(r.Start) && !end.Before(r.End) {
 			p.Until = end.In(Zone(r.Zone)).Truncate(time.Second).Format(time.RFC3339)
-			p.Next = "the longest possible end is " + p.Until
+			p.Next = advice{wording.Do("the longest possible end is " + p.Until)}
 		}
 		return p
 	}

@@ -10,6 +10,7 @@ import (
 	"vcn/api"
 	"vcn/fsm"
 	"vcn/fsm/model"
+	"vcn/internal/wording"
 	"vcn/placement"
 )
 
@@ -116,7 +117,7 @@ func (l *diskToMove) fate(v *fsm.View, inv *placement.Inventory, now time.Time) 
 	b, err := placeMove(v, inv, l.move, now)
 	if p, ok := errors.AsType[*Refusal](err); ok {
 		d, isData := v.DataVolume(l.move.Volume)
-		return p.Code != api.CodeNoFit && (!isData || v.DataLost(d) == ""), strings.Join(append([]string{p.Detail}, p.Reasons...), "; ")
+		return p.Code != api.CodeNoFit && (!isData || v.DataLost(d) == ""), strings.Join(append([]string{p.Detail}, wording.Reasons(p.Causes)...), "; ")
 	}
 	inv.Add(b)
 	return true, ""

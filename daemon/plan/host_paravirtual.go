@@ -7,6 +7,7 @@ import (
 
 	"vcn/fsm"
 	"vcn/fsm/model"
+	"vcn/internal/wording"
 )
 
 // Some hosts run only paravirtual machines. These have no firmware, and the host's kernel serves their disks.
@@ -51,7 +52,7 @@ func (w *changePlan) paravirtual() error {
 		}
 		if !w.times.paravirtual || needsFullMachine(&n) {
 			return w.conflict(fmt.Sprintf("%s is a paravirtual machine, which takes no limits of disks, no older rolls and no netboot", n.Name),
-				"park the cluster, change it, and resume it; or reserve it anew")
+				wording.Do("park the cluster, change it, and resume it"), wording.Do("or reserve it anew"))
 		}
 	}
 	return nil

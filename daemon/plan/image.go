@@ -11,6 +11,7 @@ import (
 	"vcn/api"
 	"vcn/fsm"
 	"vcn/fsm/model"
+	"vcn/internal/wording"
 	"vcn/rolls"
 )
 
@@ -224,5 +225,5 @@ func (r *round) edition(v *fsm.View, rec resolved, want *fsm.ImageWant) {
 
 func noBuilder() *Refusal {
 	return &Refusal{Code: api.CodeNoFit, Detail: "no host can build images now",
-		Reasons: []string{"no registered host is alive and not cordoned"}, Next: "start vcnd on a host; vcnctl host list shows all"}
+		Causes: wording.Plain("no registered host is alive and not cordoned"), Next: advice{wording.Do("start vcnd on a host"), wording.See("host list", "shows all")}}
 }

@@ -9,6 +9,7 @@ import (
 	"vcn/api"
 	"vcn/fsm"
 	"vcn/fsm/model"
+	"vcn/internal/wording"
 )
 
 // importedRecipes returns the recipes of a cluster whose nodes all have one imported image.
@@ -21,7 +22,7 @@ func (d *draft) useImported(v *fsm.View, now time.Time) error {
 	img, ok := v.ImportedImage(d.spec.Project, d.spec.Image)
 	if !ok {
 		p := invalid("there is no such image", []api.FieldError{{Field: "image", Value: d.spec.Image, Want: "an image that was imported for this project or for all"}})
-		p.Next = "vcnctl image list shows those there are, and vcnctl image import adds one"
+		p.Next = advice{wording.See("image list", "shows those there are, and vcnctl image import adds one")}
 		return p
 	}
 	d.recipes = importedRecipes(img.Recipe)
@@ -36,9 +37,9 @@ func checkImageLives(v *fsm.View, img model.Image, now time.Time) error {
 	if v.ImageLives(img, now) {
 		return nil
 	}
-	p := &Refusal{Code: api.CodeConflict, Detail: "no living host has the image " + img.Imported.Name, Next: "import it again, under another name or after vcnctl image remove"}
+	p := &Refusal{Code: api.CodeConflict, Detail: "no living host has the image " + img.Imported.Name, Next: advice{wording.Do("import it again, under another name or after vcnctl image remove")}}
 	if len(v.ImageHosts(img.Recipe)) > 0 {
-		p.Next = "wait until a host that has it is back, or " + p.Next
+		p.Next = advice{wording.Do("wait until a host that has it is back, or " + p.Next[0].Text)}
 	}
 	return p
 }
@@ -60,7 +61,7 @@ func checkImportedDisks(spec api.Spec, img model.Image) error {
 		return nil
 	}
 	p := invalid("the image does not fit the disks", errs)
-	p.Next = "ask for larger disks"
+	p.Next = advice{wording.Do("ask for larger disks")}
 	return p
 }
 
@@ -79,7 +80,7 @@ func (w *changePlan) imported() error {
 		return nil
 	}
 	if !slices.Equal(w.r.Spec.Volumes, w.cmd.Spec.Volumes) {
-		return w.conflict("nodes of an imported image mount data volumes only when they start", "park it, change its data volumes, and resume it")
+		return w.conflict("nodes of an imported image mount data volumes only when they start", wording.Do("park it, change its data volumes, and resume it"))
 	}
 	for i := range w.fields {
 		switch f := &w.fields[i]; {

@@ -12,6 +12,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm/model"
+	"vcn/internal/wording"
 	"vcn/rolls"
 )
 
@@ -24,7 +25,7 @@ func ended(request context.Context) error {
 	if request.Err() == nil {
 		return nil
 	}
-	return &Refusal{Code: api.CodeNoLeader, Detail: "the request ended before it was planned: nothing was changed", Next: "try again"}
+	return &Refusal{Code: api.CodeNoLeader, Detail: "the request ended before it was planned: nothing was changed", Next: advice{wording.Do("try again")}}
 }
 
 // Packages is what this host knows of the Debian packages that images can have.
@@ -48,7 +49,7 @@ func (r *round) checkSoftware(d *draft) (unchecked string, err error) {
 	for _, a := range d.appliances() {
 		if img, _ := r.state.View().Image(d.recipes[a].digest); img.Lasting && !img.Retired {
 			return "", &Refusal{Code: api.CodeConflict, Detail: img.Cause() + "; so the image of " + a + " could not be built, and would fail again",
-				Next: "correct the packages, or add a corrected version of the roll. If the cause is gone, try anew: " + buildCommand(d.spec, d.recipes)}
+				Next: advice{wording.Do("correct the packages, or add a corrected version of the roll. If the cause is gone, try anew: " + buildCommand(d.spec, d.recipes))}}
 		}
 	}
 	return unchecked, cmp.Or(r.checkDisks(ctx, d), ended(r.ctx))
@@ -129,7 +130,8 @@ func buildCommand(s api.Spec, recipes map[string]resolved) string {
 	return out + " --appliances " + strings.Join(slices.Sorted(maps.Keys(recipes)), ",")
 }
 
-const searchNext = "look for packages: vcnctl package search WORD, or GET " + api.PathPackages + "?search=WORD"
+var searchNext = advice{{Action: "look for packages", Command: "package search WORD",
+	Text: "look for packages: vcnctl package search WORD, or GET " + api.PathPackages + "?search=WORD"}}
 
 func (p *Planner) packageRefusal(asked []string, problems []rolls.PackageProblem) error {
 	var errs []api.FieldError

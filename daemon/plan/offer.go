@@ -8,6 +8,7 @@ import (
 	"vcn/api"
 	"vcn/fsm"
 	"vcn/fsm/model"
+	"vcn/internal/wording"
 	"vcn/placement"
 )
 
@@ -111,7 +112,7 @@ func (r *round) newOfferSearch(v *fsm.View, inv *placement.Inventory, d *draft) 
 // find does what findSlot does. It refuses more nodes than a subnet has addresses for.
 func (a *offerSearch) find(inv *placement.Inventory, d *draft) (slotTimes, placement.Plan, error) {
 	if err := subnetFits(a.v, size(d)); err != nil {
-		return slotTimes{}, placement.Plan{}, &placement.NoFit{Reasons: err.Reasons}
+		return slotTimes{}, placement.Plan{}, &placement.NoFit{Reasons: wording.Reasons(err.Causes)}
 	}
 	return findSlot(inv, d, a.lead, a.now, a.ahead)
 }
@@ -126,13 +127,14 @@ func (a *offerSearch) answer() (api.OfferList, error) {
 	case err == nil:
 		a.offer(api.OfferExact, a.d, []slotTimes{times}, []placement.Plan{plan})
 	case errors.As(err, &no):
-		list.Reasons, a.why = no.Reasons, no
+		list.Causes, a.why = causesOf(no), no
 		for _, find := range []func() error{a.later, a.fewer, a.shapes, a.shorter, a.split} {
 			if err := find(); err != nil && !errors.As(err, &no) {
 				return list, err
 			}
 		}
 		a.help(&list)
+		list.Reasons = wording.Reasons(list.Causes)
 	default:
 		return list, err
 	}
@@ -142,14 +144,14 @@ func (a *offerSearch) answer() (api.OfferList, error) {
 // help adds what can be done about a request that does not fit.
 func (a *offerSearch) help(list *api.OfferList) {
 	if !slices.ContainsFunc(a.out, func(f candidate) bool { return f.offer.Kind != api.OfferShape }) { // else it is not too large
-		if why := tooLarge(a.v, nodeRequests(a.d.nodes, false)); why != "" {
-			list.Reasons, list.Next = []string{why}, smaller
+		if why := tooLarge(a.v, nodeRequests(a.d.nodes, false)); why != nil {
+			list.Causes, list.Next = why, smaller
 			return
 		}
 	}
 	why, next := a.ownOffers()
 	if why != "" {
-		list.Reasons, list.Next = append(slices.Clone(list.Reasons), why), next
+		list.Causes, list.Next = append(list.Causes, api.Cause{Text: why}), next.Text
 	}
 	if len(a.out) == 0 {
 		list.Nearest = a.beyond()

@@ -9,6 +9,7 @@ import (
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/calendar"
+	"vcn/internal/wording"
 	"vcn/placement"
 )
 
@@ -140,7 +141,7 @@ func (r *round) offerDraft(spec api.Spec, p model.Promise, owner string) (*draft
 	s.provision, s.start = latest(s.provision, r.now), latest(s.start, r.now) // time went on since it was offered
 	if s.end.Sub(s.start) < api.SlotLengthMin {
 		return nil, s, &Refusal{Code: api.CodeExpired,
-			Detail: "the slot of this offer is over", Next: "ask again: vcnctl when"}
+			Detail: "the slot of this offer is over", Next: advice{wording.Run("ask again", "when")}}
 	}
 	var err error
 	if spec.Users, err = withMembers(r.state.View(), spec, owner); err != nil {

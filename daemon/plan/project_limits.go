@@ -12,19 +12,21 @@ import (
 
 // LimitRefusal says to a person which limit of the project refuses a request.
 func LimitRefusal(e *fsm.LimitError) *Refusal {
-	reasons := []string{"it " + e.Reason}
-	return &Refusal{Code: api.CodeNoFit, Limit: e.Limit, Reasons: reasons, short: &placement.NoFit{Reasons: reasons},
+	reason := "it " + e.Reason
+	approval := wording.Run("an operator can approve a new cluster beyond them", "reserve --ask-approval REASON")
+	approval.Kind = api.RemedyApproval
+	return &Refusal{Code: api.CodeNoFit, Kind: api.CauseLimit, Limit: e.Limit,
+		Causes: []api.Cause{{Kind: api.CauseLimit, Text: reason}}, short: &placement.NoFit{Reasons: []string{reason}},
 		Detail: fmt.Sprintf("this is beyond the %s of project %s", e.Limit, e.Project),
-		Next: "ask for less or for another time; " +
-			"see the limits, and give back what is not needed: vcnctl project show " + e.Project + "; " +
-			"an operator can approve a new cluster beyond them: vcnctl reserve --ask-approval REASON"}
+		Next: advice{wording.Do("ask for less or for another time"),
+			wording.Run("see the limits, and give back what is not needed", "project show "+e.Project), approval}}
 }
 
 // withFewer returns the refusal of a limit with the number of workers that would fit after its reason.
 func (r Refusal) withFewer() *Refusal {
 	if i := slices.IndexFunc(r.Nearest, func(o api.Offer) bool { return o.Kind == api.OfferFewer }); i >= 0 && r.Limit != "" {
-		r.Reasons = slices.Clone(r.Reasons)
-		r.Reasons[0] += "; " + wording.Count(r.Nearest[i].Workers, "worker") + " would fit"
+		r.Causes = slices.Clone(r.Causes)
+		r.Causes[0].Text += "; " + wording.Count(r.Nearest[i].Workers, "worker") + " would fit"
 	}
 	return &r
 }

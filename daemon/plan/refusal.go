@@ -11,6 +11,7 @@ import (
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/calendar"
+	"vcn/internal/wording"
 	"vcn/placement"
 	"vcn/rolls"
 )
@@ -39,10 +40,12 @@ func Stale(err error) bool {
 // Refusal says why something cannot be planned, for the person who asked for it.
 type Refusal struct {
 	Code    api.Code
+	Kind    api.CauseKind // what Detail says
+	Name    string        // the reservation that Detail is about, if it matters
 	Detail  string
 	Errors  []api.FieldError // with api.CodeInvalid
-	Reasons []string
-	Next    string      // what to do about it
+	Causes  []api.Cause
+	Next    advice      // what to do about it
 	Nearest []api.Offer // that would fit; nothing is held for them
 	Until   string      // the longest possible end
 	Limit   string      // the project's limit that refuses it; see fsm.LimitError
@@ -50,17 +53,30 @@ type Refusal struct {
 	short   *placement.NoFit
 }
 
+type advice = []api.Remedy
+
 func (r *Refusal) Error() string { return r.Detail }
 
-// Why returns the reasons for a refusal, or else what it says.
-func (r *Refusal) Why() []string {
+// Why returns the causes of a refusal, or else what it says.
+func (r *Refusal) Why() []api.Cause {
 	switch {
-	case len(r.Reasons) > 0:
-		return r.Reasons
+	case len(r.Causes) > 0:
+		return r.Causes
 	case len(r.Errors) > 0:
-		return []string{r.Errors[0].Error()}
+		return []api.Cause{{Kind: api.CauseField, Text: r.Errors[0].Error(), Field: &api.Short(r.Errors)[0]}}
 	}
-	return []string{r.Detail}
+	return []api.Cause{{Kind: r.Kind, Text: r.Detail, Name: r.Name}}
+}
+
+// causesOf returns the causes of a refusal of placement.
+func causesOf(no *placement.NoFit) []api.Cause {
+	causes := wording.Plain(no.Reasons...)
+	for i, w := range no.Words {
+		s := no.Shortages[i]
+		causes[i] = api.Cause{Kind: api.CauseShortage, Class: s.Class, Text: w.Text,
+			Shortage: &api.Shortage{Resource: s.Resource.Name, Amount: s.Short, At: s.At.UTC(), Wanted: s.Of, Missing: s.Missing, Each: w.Each}}
+	}
+	return causes
 }
 
 // WithPromisedAddresses returns the refusal with a reason that names the promised addresses, if there are any.
@@ -68,15 +84,16 @@ func (r *Refusal) Why() []string {
 func (r Refusal) WithPromisedAddresses(v *fsm.View) *Refusal {
 	if n := len(v.PromisedAddresses()); n > 0 {
 		m, _ := v.Meta()
-		r.Reasons = append(slices.Clone(r.Reasons), fmt.Sprintf("clusters and series that keep their addresses hold %d of the %d %s, also while they do not run",
-			n, m.Pools.Clusters(), m.Pools.Scarcest()))
+		r.Causes = append(slices.Clone(r.Causes), api.Cause{Text: fmt.Sprintf("clusters and series that keep their addresses hold %d of the %d %s, also while they do not run",
+			n, m.Pools.Clusters(), m.Pools.Scarcest())})
 	}
 	return &r
 }
 
 // invalid refuses a request because of its fields. An empty detail counts them.
 func invalid(detail string, errs []api.FieldError) *Refusal {
-	return &Refusal{Code: api.CodeInvalid, Detail: api.Invalid(detail, errs).Detail, Errors: errs}
+	p := api.Invalid(detail, errs)
+	return &Refusal{Code: p.Code, Kind: p.Kind, Detail: p.Detail, Errors: errs}
 }
 
 // nameTaken refuses the name of another reservation.
@@ -84,11 +101,12 @@ func nameTaken(other *model.Reservation) *Refusal {
 	project, name := other.Project, other.Name
 	if other.State == api.StateEnding && other.Outcome != api.StateParked {
 		return &Refusal{Code: api.CodeConflict, Detail: fmt.Sprintf("the reservation %s of project %s is still ending", name, project),
-			Next: "its name is free when it has ended; wait for that with: vcnctl watch " + name}
+			Next: advice{wording.Do("its name is free when it has ended"), wording.RunWith("wait for that", "watch "+name)}}
 	}
-	return &Refusal{Code: api.CodeConflict,
+	return &Refusal{Code: api.CodeConflict, Kind: api.CauseNameTaken, Name: name,
 		Detail: fmt.Sprintf("project %s has a live reservation named %s", project, name),
-		Next:   "to change that one: vcnctl change " + name + " (with --dry-run it says what that would do); for another cluster choose another name"}
+		Next: advice{{Text: "to change that one: vcnctl change " + name + " (with --dry-run it says what that would do)", Command: "change " + name},
+			wording.Do("for another cluster choose another name")}}
 }
 
 // noFit turns a refusal of placement into one that people can read.
@@ -110,12 +128,15 @@ func noFit(err error) error {
 	case !errors.As(err, &short):
 		return fmt.Errorf("place nodes: %w", err)
 	}
-	next := "ask for less, for smaller nodes, or for another time (vcnctl when shows what there is); or join the waitlist (reserve --wait-for)"
+	const when = "(vcnctl when shows what there is)"
+	wait := wording.Flag(api.RemedyWaitlist, "or join the waitlist", "(reserve --wait-for)")
+	next := advice{wording.Flag(api.RemedyAskOther, "ask for less, for smaller nodes, or for another time", when), wait}
 	pools := slices.ContainsFunc(short.Shortages, func(s placement.Shortage) bool { return s.Resource == calendar.Units.Info() })
 	if pools {
-		next = "ask for another time (vcnctl when shows what there is); or join the waitlist (reserve --wait-for); an operator can enlarge the pool (vcnctl pool add)"
+		next = advice{wording.Flag(api.RemedyAskOther, "ask for another time", when), wait, wording.Do("an operator can enlarge the pool (vcnctl pool add)")}
 	}
-	return &Refusal{Code: api.CodeNoFit, Detail: "the hosts cannot carry this in that slot", Reasons: short.Reasons, Pools: pools, short: short, Next: next}
+	return &Refusal{Code: api.CodeNoFit, Kind: api.CauseShortage, Detail: "the hosts cannot carry this in that slot",
+		Causes: causesOf(short), Pools: pools, short: short, Next: next}
 }
 
 // shortage returns err if it refuses something that the hosts cannot carry, or else nil.
@@ -145,11 +166,11 @@ func wantsRoom(err error) bool {
 
 func OfferGone() *Refusal {
 	return &Refusal{Code: api.CodeExpired,
-		Detail: "this offer is not held any more: its time is over, or one of its alternatives was taken", Next: "ask again: vcnctl when"}
+		Detail: "this offer is not held any more: its time is over, or one of its alternatives was taken", Next: advice{wording.Run("ask again", "when")}}
 }
 
 func NoReservation(id string) *Refusal {
-	return &Refusal{Code: api.CodeNotFound, Detail: "there is no reservation " + id, Next: "vcnctl list --all shows those there are"}
+	return &Refusal{Code: api.CodeNotFound, Detail: "there is no reservation " + id, Next: advice{wording.Listed("list --all")}}
 }
 
 // SlotRefusal turns an error of reading a slot into one that people can read.
@@ -165,8 +186,8 @@ func SlotRefusal(err error) error {
 // disks is promised to others.
 func keptTooShort(until time.Time, zone string) error {
 	return &Refusal{Code: api.CodeNoFit, Detail: "its disks cannot be kept until that slot",
-		Reasons: []string{"the storage of its disks is promised to others from " + until.In(Zone(zone)).Format(time.RFC3339)},
-		Next:    "ask for an earlier slot"}
+		Causes: wording.Plain("the storage of its disks is promised to others from " + until.In(Zone(zone)).Format(time.RFC3339)),
+		Next:   advice{wording.Do("ask for an earlier slot")}}
 }
 
 // endsTooSoon refuses a fixed end that leaves no slot.
@@ -203,6 +224,7 @@ func rollProblem(field string, names []string, err error) error {
 		}
 	}
 	p.Errors = []api.FieldError{{Field: field, Value: value, Want: "rolls that there are and that go together (" + detail + ")"}}
-	p.Next = "list the rolls there are: vcnctl roll list, or GET " + api.PathRolls
+	p.Next = advice{wording.Run("list the rolls there are", "roll list")}
+	p.Next[0].Text += ", or GET " + api.PathRolls
 	return p
 }

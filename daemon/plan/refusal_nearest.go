@@ -19,7 +19,7 @@ func (r *round) nearest(d *draft, no *Refusal) error {
 // nearestOn does the same on an inventory that leaves out the hold had. If workersMin is 0, the
 // number of workers is fixed.
 func (r *round) nearestOn(v *fsm.View, inv *placement.Inventory, d *draft, no *Refusal, workersMin int, had string) error {
-	if why := tooLarge(v, nodeRequests(d.nodes, false)); why != "" {
+	if why := tooLarge(v, nodeRequests(d.nodes, false)); why != nil {
 		return outsized(no, why)
 	}
 	a := r.newOfferSearch(v, inv, d)
@@ -29,7 +29,7 @@ func (r *round) nearestOn(v *fsm.View, inv *placement.Inventory, d *draft, no *R
 	_, _ = a.later(), a.fewer() // it is a refusal even if they find nothing
 	p := *no
 	if why, next := a.ownOffers(); why != "" {
-		p.Reasons, p.Next = append(slices.Clone(p.Reasons), why), next
+		p.Causes, p.Next = append(slices.Clone(p.Causes), api.Cause{Text: why}), advice{next}
 	}
 	for _, o := range a.out {
 		p.Nearest = append(p.Nearest, o.offer)
@@ -39,7 +39,7 @@ func (r *round) nearestOn(v *fsm.View, inv *placement.Inventory, d *draft, no *R
 
 // ownOffers names the offers of the draft's own project that take its room, and says how to
 // release them. It is empty if there are none.
-func (a *offerSearch) ownOffers() (why, next string) {
+func (a *offerSearch) ownOffers() (why string, next api.Remedy) {
 	holds := heldInTheWay(a.v, a.inv, a.d.spec.Project, a.oldHold, a.now, func(inv *placement.Inventory, without []model.Hold) bool {
 		d := *a.d
 		d.quota = d.quota.without(a.v, without)
@@ -47,7 +47,7 @@ func (a *offerSearch) ownOffers() (why, next string) {
 		return err == nil
 	})
 	if len(holds) == 0 {
-		return "", ""
+		return "", next
 	}
 	return heldText(holds, Zone(a.d.spec.Slot.Zone))
 }

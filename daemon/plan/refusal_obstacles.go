@@ -11,6 +11,7 @@ import (
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/calendar"
+	"vcn/internal/wording"
 	"vcn/placement"
 )
 
@@ -19,7 +20,10 @@ import (
 
 // tooLarge names a node that is larger than any host of its class, and the largest such host. It
 // is empty if each node fits into an empty host. A request that is too large would wait in vain.
-func tooLarge(v *fsm.View, nodes []placement.NodeRequest) string {
+func tooLarge(v *fsm.View, nodes []placement.NodeRequest) []api.Cause {
+	cause := func(class api.Class, text string) []api.Cause {
+		return []api.Cause{{Kind: api.CauseTooLarge, Class: string(class), Text: text}}
+	}
 	hosts := v.Hosts()
 	type shape struct {
 		frontend    bool
@@ -42,7 +46,7 @@ func tooLarge(v *fsm.View, nodes []placement.NodeRequest) string {
 		if len(n.Kinds) > 0 {
 			able, with = slices.DeleteFunc(slices.Clone(hosts), func(h model.Host) bool { return !h.Offers(n.Kinds) }), " with "+s.kinds
 			if len(able) == 0 {
-				return fmt.Sprintf("%s: %s wants %s, and no host has that in service", class, n.Name, s.kinds)
+				return cause(class, fmt.Sprintf("%s wants %s, and no host has that in service", n.Name, s.kinds))
 			}
 		}
 		if why := largestOf(able, class, n.Needs); why != "" {
@@ -51,17 +55,17 @@ func tooLarge(v *fsm.View, nodes []placement.NodeRequest) string {
 			if largestOf(able, class, guest) != "" { // it is too large without its overhead, too
 				overhead = calendar.Amounts{}
 			}
-			return fmt.Sprintf("%s: %s wants %s, and no host%s is that large; %s", class, n.Name, sizeText(guest, overhead, n.Needs), with, why)
+			return cause(class, fmt.Sprintf("%s wants %s, and no host%s is that large; %s", n.Name, sizeText(guest, overhead, n.Needs), with, why))
 		}
 		if why := largestOf(hosts, api.ClassStorage, n.Disk); why != "" {
 			size := sizeText(n.Disk, calendar.Amounts{}, n.Disk)
 			if n.Frontend {
 				size += " with the homes (--home)"
 			}
-			return fmt.Sprintf("%s: %s wants a disk of %s, and no host is that large; %s", api.ClassStorage, n.Name, size, why)
+			return cause(api.ClassStorage, fmt.Sprintf("%s wants a disk of %s, and no host is that large; %s", n.Name, size, why))
 		}
 	}
-	return ""
+	return nil
 }
 
 // largestOf describes the hosts of a class that have most of each resource that is needed. It is empty
@@ -124,9 +128,9 @@ func sizeText(a, overhead, need calendar.Amounts) string {
 const smaller = "ask for smaller nodes, and for more of them; to wait is of no use"
 
 // outsized returns the refusal of a node that is larger than any host.
-func outsized(no *Refusal, why string) error {
+func outsized(no *Refusal, why []api.Cause) error {
 	p := *no
-	p.Detail, p.Reasons, p.Next = "no host is that large", []string{why}, smaller
+	p.Kind, p.Detail, p.Causes, p.Next = api.CauseTooLarge, "no host is that large", why, advice{wording.Do(smaller)}
 	return &p
 }
 
@@ -156,16 +160,16 @@ func heldInTheWay(v *fsm.View, inv *placement.Inventory, project, except string,
 }
 
 // heldText describes the offers that are in the way, and says how to release them.
-func heldText(holds []model.Hold, zone *time.Location) (why, next string) {
+func heldText(holds []model.Hold, zone *time.Location) (why string, next api.Remedy) {
 	var names, commands []string
 	for _, h := range holds {
 		o := h.Offers[0]
 		names = append(names, fmt.Sprintf("%s (until %s)", o.Spec.Name, h.Expires.In(zone).Format("2006-01-02T15:04Z07:00")))
 		if h.Approval {
-			commands = append(commands, "vcnctl approval withdraw "+h.ID)
+			commands = append(commands, "approval withdraw "+h.ID)
 		} else {
-			commands = append(commands, "vcnctl offer release "+o.ID)
+			commands = append(commands, "offer release "+o.ID)
 		}
 	}
-	return "offers that your project holds are in the way: " + strings.Join(names, ", "), "give them up: " + strings.Join(commands, " && ")
+	return "offers that your project holds are in the way: " + strings.Join(names, ", "), wording.Run("give them up", strings.Join(commands, " && vcnctl "))
 }

@@ -6,6 +6,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/internal/wording"
 )
 
 // admit returns why drafts cannot be booked at all, before anything is chosen for them.
@@ -54,7 +55,7 @@ func formed(v *fsm.View) error {
 	}
 	return &Refusal{Code: api.CodeForming,
 		Detail: fmt.Sprintf("this cluster of hosts is still forming: it waits for %d voters", meta.Expect),
-		Next:   "try again when the operator has joined the other hosts (vcnd join); vcnctl status shows how many there are"}
+		Next:   advice{wording.Do("try again when the operator has joined the other hosts (vcnd join)"), wording.See("status", "shows how many there are")}}
 }
 
 func subnetFits(v *fsm.View, nodes int) *Refusal {
@@ -64,7 +65,7 @@ func subnetFits(v *fsm.View, nodes int) *Refusal {
 		return nil
 	}
 	return &Refusal{Code: api.CodeNoFit,
-		Detail:  fmt.Sprintf("%d nodes do not fit into a subnet of /%d", nodes, meta.Pools.SubnetBits),
-		Reasons: []string{fmt.Sprintf("the operator gives each cluster a subnet of /%d: room for %d nodes", meta.Pools.SubnetBits, fit)},
-		Next:    "ask for fewer workers"}
+		Detail: fmt.Sprintf("%d nodes do not fit into a subnet of /%d", nodes, meta.Pools.SubnetBits),
+		Causes: wording.Plain(fmt.Sprintf("the operator gives each cluster a subnet of /%d: room for %d nodes", meta.Pools.SubnetBits, fit)),
+		Next:   advice{wording.Do("ask for fewer workers")}}
 }

@@ -14,6 +14,7 @@ import (
 	"vcn/api"
 	"vcn/fsm"
 	"vcn/fsm/model"
+	"vcn/internal/wording"
 	"vcn/placement"
 	"vcn/rolls"
 )
@@ -136,7 +137,7 @@ func (r *round) validate(spec api.Spec) error {
 		return nil
 	}
 	p := invalid("", errs)
-	p.Next = "correct the fields named above"
+	p.Next = advice{wording.Do("correct the fields named above")}
 	return p
 }
 

@@ -9,6 +9,7 @@ import (
 	"vcn/api"
 	"vcn/fsm"
 	"vcn/fsm/model"
+	"vcn/internal/wording"
 	"vcn/placement"
 )
 
@@ -131,10 +132,11 @@ func (p *Planner) Explain(id string, sees func(string) bool, now time.Time) (api
 	w := &changePlan{round: round, v: v, r: r, sees: sees, times: timesOf(&r)}
 	longest := w.longest(inv, held, r.Start.Add(api.SlotLengthMax))
 	end := longest.end.UTC()
-	e.Until, e.Blocked = &end, append(w.blockers(longest), w.volumesWanted(end)...)
+	e.Until, e.Causes = &end, append(w.blockers(longest), wording.Plain(w.volumesWanted(end)...)...)
 	if no := shortage(noFit(w.quota().check(w.demand(r.Nodes, end.Add(time.Second))))); no != nil {
-		e.Blocked = append(e.Blocked, no.Reasons...)
+		e.Causes = append(e.Causes, no.Causes...)
 	}
+	e.Blocked = wording.Reasons(e.Causes)
 	inv.Remove(held...)
 	x.nodes(inv)
 	return e, nil

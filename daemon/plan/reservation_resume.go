@@ -7,13 +7,14 @@ import (
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/calendar"
+	"vcn/internal/wording"
 )
 
 // resumeDraft returns a parked reservation in a new slot as a draft.
 func resumeDraft(r *model.Reservation, slot api.Slot, now time.Time) (*draft, error) {
 	if r.State != api.StateParked {
 		return nil, &Refusal{Code: api.CodeConflict, Detail: r.Name + " is " + string(r.State) + ", not parked",
-			Next: "vcnctl show " + r.Name}
+			Next: advice{wording.See("show "+r.Name, "")}}
 	}
 	if slot.Repeat != "" {
 		return nil, invalid("", []api.FieldError{{Field: "slot.repeat", Value: slot.Repeat, Want: "nothing: it can come back once"}})

@@ -11,6 +11,7 @@ import (
 	"vcn/api/recur"
 	"vcn/fsm"
 	"vcn/fsm/model"
+	"vcn/internal/wording"
 )
 
 // Series asks for the dates of a recurring slot, or for a cluster for each of several people: all
@@ -130,7 +131,7 @@ func (r *round) fitting(drafts []*draft) (api.SeriesResult, []*draft, error) {
 		if p.Pools {
 			p = p.WithPromisedAddresses(v)
 		}
-		date.Reasons = p.Why()
+		date.Causes, date.Reasons = p.Why(), wording.Reasons(p.Why())
 		result.Missing = append(result.Missing, date)
 	}
 	return result, fit, nil
@@ -138,19 +139,22 @@ func (r *round) fitting(drafts []*draft) (api.SeriesResult, []*draft, error) {
 
 // missing refuses what does not fit as a whole.
 func missing(r api.SeriesResult, spec api.Spec) error {
-	what, next := "dates", "book those that fit with --partial, leave dates out with --except, or ask for less"
+	what, next := "dates", api.Remedy{Kind: api.RemedyPartial, Action: "book those that fit, leave dates out, or ask for less",
+		Text: "book those that fit with --partial, leave dates out with --except, or ask for less"}
 	if len(spec.Each) > 0 {
-		what, next = "clusters", "book those that fit with --partial, or ask for less or for another time"
+		what, next.Action = "clusters", "book those that fit, or ask for less or for another time"
+		next.Text = "book those that fit with --partial, or ask for less or for another time"
 	}
 	p := &Refusal{Code: api.CodeNoFit, Detail: fmt.Sprintf("%d of %d %s do not fit, and nothing was booked", len(r.Missing), len(r.Missing)+len(r.Booked), what),
-		Next: next}
+		Next: advice{next}}
 	for i, d := range r.Missing {
 		if i == blockersMax {
-			p.Reasons = append(p.Reasons, fmt.Sprintf("and %d more", len(r.Missing)-blockersMax))
+			p.Causes = append(p.Causes, api.Cause{Text: fmt.Sprintf("and %d more", len(r.Missing)-blockersMax)})
 			break
 		}
-		for _, why := range d.Reasons {
-			p.Reasons = append(p.Reasons, d.Name+": "+why)
+		for _, why := range d.Causes {
+			why.Date = d.Name
+			p.Causes = append(p.Causes, why)
 		}
 	}
 	return p

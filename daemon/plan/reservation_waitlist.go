@@ -8,6 +8,7 @@ import (
 	"vcn/api"
 	"vcn/fsm"
 	"vcn/fsm/model"
+	"vcn/internal/wording"
 	"vcn/placement"
 )
 
@@ -36,8 +37,8 @@ func (r *round) enlist(d *draft, asked model.Requested, why *Refusal) *Proposal 
 	w, v := d.window, r.state.View()
 	made := d.record(slotTimes{start: w.Earliest, end: w.EndOf(w.Earliest), provision: w.Earliest, grace: d.grace}, placement.Plan{})
 	fsm.Waitlist(&made, model.Wait{Earliest: w.Earliest, Latest: w.Latest, Length: w.Length})
-	if len(why.Reasons) > 0 {
-		made.Wait.Message = why.Reasons[0]
+	if len(why.Causes) > 0 {
+		made.Wait.Message = wording.Reasons(why.Causes)[0]
 	}
 	cmd := fsm.ReservationBook{Requested: asked, Reservations: []model.Reservation{made}}
 	cmd.Hold, _ = ownOffers(v, d, r.now) // nobody can take them now that the name is taken
@@ -248,7 +249,7 @@ func (e *behindError) noFit() *placement.NoFit {
 
 func (e *behindError) refusal() *Refusal {
 	no := e.noFit()
-	return &Refusal{Code: api.CodeNoFit, Reasons: no.Reasons, short: no,
+	return &Refusal{Code: api.CodeNoFit, Causes: causesOf(no), short: no,
 		Detail: "somebody has waited for this time and was passed too often",
-		Next:   "join the waitlist behind it (reserve --wait-for), or ask for another time"}
+		Next:   advice{wording.Do("join the waitlist behind it (reserve --wait-for), or ask for another time")}}
 }

@@ -127,11 +127,12 @@ func (b *moveBody) preview(ctx context.Context, v *visit, ch api.Change) error {
 			return err
 		}
 		if len(all.Missing) > 0 || len(all.Booked) == 0 {
-			var days, reasons []string
+			var days []string
+			var causes []api.Cause
 			for _, d := range all.Missing {
-				days, reasons = append(days, courseDay(d.Start, v.Zone, v.Now)), append(reasons, d.Reasons...)
+				days, causes = append(days, courseDay(d.Start, v.Zone, v.Now)), append(causes, wording.CausesOr(d.Causes, d.Reasons)...)
 			}
-			return &api.Problem{Status: http.StatusConflict, Detail: "This does not fit on " + strings.Join(days, ", ") + ".", Reasons: reasons}
+			return &api.Problem{Status: http.StatusConflict, Detail: "This does not fit on " + strings.Join(days, ", ") + ".", Causes: causes}
 		}
 		plan.Start, plan.End = all.Booked[0].Start, all.Booked[0].End
 		b.Notes = []string{"The time of day and the length change for " + wording.Count(len(all.Booked), "date") + "."}

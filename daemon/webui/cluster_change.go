@@ -59,10 +59,7 @@ func (s *Server) clusterForm(name string, do func(context.Context, *visit, api.R
 			return err
 		}
 		if err := do(r.Context(), v, c, r.PostForm); err != nil {
-			p := *problemOf(err)
-			p.Reasons, p.Next = v.localTimes(p.Reasons), v.localTimes([]string{p.Next})[0]
-			p.Detail = v.localTimes([]string{p.Detail})[0]
-			return s.showCluster(w, r, v, refusal{Form: name, Typed: r.PostForm, Problem: &p})
+			return s.showCluster(w, r, v, refusal{Form: name, Typed: r.PostForm, Problem: problemOf(err)})
 		}
 		leadBack(w, r, name, "/clusters/"+c.ID)
 		return nil

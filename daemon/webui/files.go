@@ -199,7 +199,7 @@ func (s *Server) uploadForm(w http.ResponseWriter, r *http.Request, v *workspace
 	}
 	if err != nil && n > 0 {
 		p := *problemOf(err)
-		p.Detail, err = "the upload has stopped after "+wording.Count(n, "file")+": "+p.Detail, &p
+		p.Kind, p.Detail, err = "", "the upload has stopped after "+wording.Count(n, "file")+": "+p.Detail, &p
 	}
 	return s.backToFiles(w, r, v, pathOf(r), err, "uploaded", strconv.Itoa(n))
 }

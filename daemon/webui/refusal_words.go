@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -14,10 +13,7 @@ import (
 	"vcn/internal/wording"
 )
 
-// The API words its refusals for programs and for vcnctl. This file words them for the pages, and
-// pages/shared/problem.html shows them.
-
-// worded is a refusal in the words of the pages. Its times are still those of the hosts.
+// worded is a refusal as pages/shared/problem.html shows it. Its times are still those of the hosts.
 type worded struct {
 	Head     string
 	Lines    []string // what is wrong, each thing once
@@ -29,76 +25,15 @@ type worded struct {
 // refusalLinesMax bounds a refusal. Whoever has mended these lines gets the next ones.
 const refusalLinesMax = 10
 
-var countsFields = regexp.MustCompile(`^(one field is|\d+ fields are) wrong$`)
-
 // wordsOf words a refusal.
 func wordsOf(p *api.Problem) worded {
-	w := worded{Head: wording.Sentence(cmp.Or(p.Detail, p.Title)), Lines: append(wording.FieldLines(p.Errors), reasonLines(p.Reasons, p.Nearest)...)}
-	switch {
-	case countsFields.MatchString(p.Detail):
-		w.Head = "Please correct this:"
-	case p.Detail == "the hosts cannot carry this in that slot":
-		w.Head = "There is not enough room at that time."
-	}
+	w := worded{Head: wording.Headline(p), Lines: wording.FieldLines(p.Errors)}
+	w.Lines = append(w.Lines, wording.CauseLines(wording.CausesOr(p.Causes, p.Reasons), p.Nearest)...)
 	if more := len(w.Lines) - refusalLinesMax; more > 1 {
 		w.Lines = append(w.Lines[:refusalLinesMax], fmt.Sprintf("There are %d more.", more))
 	}
-	w.remedy(p.Next)
+	w.remedy(p)
 	return w
-}
-
-var (
-	ofDate      = regexp.MustCompile(`^[a-z][a-z0-9-]*-\d{8}(-\d{4})?: `)
-	fieldInText = regexp.MustCompile(`^([a-zA-Z0-9.\[\]]+): (?:"(.*?)": )?want (.*)$`)
-	nameTaken   = regexp.MustCompile(`^project \S+ has a live reservation named (\S+?)(-\d{8}(-\d{4})?)?$`)
-	shortage    = regexp.MustCompile(`^(?:compute|gateway|storage): (\d+) of (\d+) (frontend|worker|volume)s? \((.*?)\) ha(?:s|ve) no host `)
-	hostIsHeld  = regexp.MustCompile(`^\S+: short of .+? from (\S+): (.* holds? it.*)$`)
-	ofClass     = regexp.MustCompile(`^(compute|gateway|storage|identifiers): `)
-)
-
-// reasonLines words why something does not fit. Equal reasons, as those of a series' dates, are said once.
-func reasonLines(reasons []string, nearest []api.Offer) []string {
-	when := "at that time"
-	if i := slices.IndexFunc(nearest, func(o api.Offer) bool { return o.Kind == api.OfferLater && len(o.Parts) > 0 }); i >= 0 && len(reasons) == 1 {
-		when = "until " + nearest[i].Parts[0].Start.UTC().Format(time.RFC3339)
-	}
-	var out []string
-	for _, r := range reasons {
-		if line := reasonLine(ofDate.ReplaceAllString(r, ""), when); !slices.Contains(out, line) {
-			out = append(out, line)
-		}
-	}
-	return out
-}
-
-func reasonLine(reason, when string) string {
-	if m := fieldInText.FindStringSubmatch(reason); m != nil {
-		return wording.FieldLines([]api.FieldError{{Field: m[1], Value: m[2], Want: m[3]}})[0]
-	}
-	if m := nameTaken.FindStringSubmatch(reason); m != nil {
-		return "The project has a cluster named " + m[1] + " already."
-	}
-	if m := hostIsHeld.FindStringSubmatch(reason); m != nil { // without the host, so that one holder of many is named once
-		return wording.Sentence("There is no room from " + m[1] + ": " + m[2])
-	}
-	m := shortage.FindStringSubmatch(reason)
-	if m == nil {
-		return wording.Sentence(ofClass.ReplaceAllString(reason, ""))
-	}
-	missing, _ := strconv.Atoi(m[1]) // the pattern has digits there
-	of, _ := strconv.Atoi(m[2])
-	switch thing, each, free := m[3], m[4], of-missing; {
-	case thing == "frontend":
-		return wording.Sentence("No host has room for the frontend (" + each + ") " + when)
-	case thing == "volume":
-		return wording.Sentence("There is not enough storage for " + wording.Count(missing, "disk") + " of " + each + " " + when)
-	case free == 0:
-		return wording.Sentence("No worker of this size (" + each + ") is free " + when)
-	case free == 1:
-		return fmt.Sprintf("Only 1 of %d workers is free %s.", of, when)
-	default:
-		return fmt.Sprintf("Only %d of %d workers are free %s.", free, of, when)
-	}
 }
 
 // remedyPage is a page that does what a command does.
@@ -123,32 +58,28 @@ var remedyPages = []struct {
 	{[]string{"reserve", "package search"}, remedyPage{}},
 }
 
-var (
-	commandAside = regexp.MustCompile(` \((?:[^()]*[ ?])?(?:vcnctl |--[a-z]|\?[a-z])[^()]*\)`)
-	withFlag     = regexp.MustCompile(` with --[a-z-]+`)
-	commandLead  = regexp.MustCompile(`(:| with:?) $`)
-)
-
 // remedy words the next step. A command gives way to the page that does the same. A command that no page
 // can do stays, because nothing else would help.
-func (w *worded) remedy(next string) {
+func (w *worded) remedy(p *api.Problem) {
+	remedies := p.Remedies
+	if len(remedies) == 0 {
+		for clause := range strings.SplitSeq(p.Next, "; ") {
+			remedies = append(remedies, wording.Do(clause))
+		}
+	}
 	var steps []string
-	for clause := range strings.SplitSeq(commandAside.ReplaceAllString(next, ""), "; ") {
-		before, words, _ := strings.Cut(clause, "vcnctl ")
-		if page, ok := pageOf(words); ok {
-			if page.Path != "" && !slices.Contains(w.Pages, page) {
-				w.Pages = append(w.Pages, page)
-			}
-			if clause = commandLead.ReplaceAllString(before, ""); clause != before {
-				words, _, _ = strings.Cut(words, ", or GET ")
-				w.Commands = append(w.Commands, "vcnctl "+words)
-			}
+	for _, r := range remedies {
+		page, ok := pageOf(r.Command)
+		if page.Path != "" && !slices.Contains(w.Pages, page) {
+			w.Pages = append(w.Pages, page)
 		}
-		if !strings.Contains(clause, "vcnctl ") {
-			clause = withFlag.ReplaceAllString(clause, "")
+		if ok && r.Action != "" {
+			w.Commands = append(w.Commands, "vcnctl "+r.Command)
 		}
-		if clause != "" && !strings.HasPrefix(clause, "--") && !strings.HasPrefix(clause, "to change that one") {
-			steps = append(steps, wording.Sentence(clause))
+		if !ok && r.Command != "" {
+			steps = append(steps, wording.Sentence(r.Text))
+		} else if r.Action != "" {
+			steps = append(steps, wording.Sentence(r.Action))
 		}
 	}
 	w.Next = strings.Join(steps, " ")

@@ -20,25 +20,29 @@ func TestEachFieldOfASpecificationHasWords(t *testing.T) {
 }
 
 func TestRefusalsSpeakTheUsersWordsOnce(t *testing.T) {
-	const noVolume = `volumes[0].name: "course": want a data volume of project class, which has none yet`
-	const short = "compute: 10 of 12 workers (1 core, 512 MiB) have no host from 2030-01-08T10:00Z to 2030-01-08T12:00Z; largest free: host host1, 0 cores"
+	noVolume := &api.FieldError{Field: "volumes[0].name", Value: "course", Want: "a data volume of project class, which has none yet"}
+	short := api.Cause{Kind: api.CauseShortage, Class: "compute", Text: "any words", Shortage: &api.Shortage{Wanted: 12, Missing: 10, Each: "1 core, 512 MiB"}}
 	later := []api.Offer{{Kind: api.OfferLater, Parts: []api.OfferPart{{Start: time.Date(2030, 1, 8, 17, 6, 0, 0, time.UTC)}}}}
 	for name, c := range map[string]struct {
 		in   api.Problem
 		want string
 	}{
-		"dates": {api.Problem{Detail: "2 of 2 dates do not fit", Reasons: []string{"lab-20300108: " + noVolume, "lab-20300115: " + noVolume},
-			Next: "book those that fit with --partial, or ask for less"},
+		"dates": {api.Problem{Detail: "2 of 2 dates do not fit", Causes: []api.Cause{{Date: "lab-20300108", Field: noVolume}, {Date: "lab-20300115", Field: noVolume}},
+			Remedies: []api.Remedy{{Text: "any words", Action: "book those that fit, or ask for less"}}},
 			"2 of 2 dates do not fit. Data volume: “course” does not work. Please give a data volume of project class, which has none yet. Book those that fit, or ask for less."},
-		"room": {api.Problem{Detail: "the hosts cannot carry this in that slot", Reasons: []string{short}, Nearest: later,
+		"room": {api.Problem{Kind: api.CauseShortage, Detail: "any words", Causes: []api.Cause{short}, Nearest: later,
 			Next: "ask for another time (vcnctl when shows what there is), or wait for it (reserve --wait-for)"},
 			"There is not enough room at that time. Only 2 of 12 workers are free until 18:06. Ask for another time, or wait for it."},
 		"keys": {*api.Invalid("", []api.FieldError{{Field: "keys[0]", Want: "a key"}, {Field: "keys[1]", Want: "a key"}}),
 			"Please correct this: Public key: Please give a key."},
 		"sizes": {*api.Invalid("", []api.FieldError{{Field: "quota.parkBytes", Value: "9GiB", Want: "at most 5632MiB (vcnctl policy show)"}}),
 			"Please correct this: Quota park bytes: “9GiB” does not work. Please give at most 5.5 GiB."},
-		"a page":  {api.Problem{Detail: "there is no reservation x", Next: "vcnctl list --all shows those there are"}, "There is no reservation x. Clusters"},
-		"no page": {api.Problem{Detail: "it is too old", Next: "the operator does it with: vcnctl upgrade"}, "It is too old. The operator does it with: vcnctl upgrade."},
+		"names": {api.Problem{Detail: "no", Causes: []api.Cause{{Kind: api.CauseNameTaken, Name: "lab-20300108"}, {Kind: api.CauseNameTaken, Name: "lab-20300115"}}},
+			"No. The project has a cluster named lab already."},
+		"an older leader": {api.Problem{Detail: "the hosts cannot carry this", Reasons: []string{"compute: 1 of 2 workers has no host"}, Next: "ask again: vcnctl when"},
+			"The hosts cannot carry this. Compute: 1 of 2 workers has no host. Ask again: vcnctl when."},
+		"a page":  {api.Problem{Detail: "there is no reservation x", Remedies: []api.Remedy{wording.Listed("list --all")}}, "There is no reservation x. Clusters"},
+		"no page": {api.Problem{Detail: "it is too old", Remedies: []api.Remedy{wording.RunWith("the operator does it", "upgrade")}}, "It is too old. The operator does it with: vcnctl upgrade."},
 	} {
 		if got := problemText(t, &c.in); got != c.want {
 			t.Errorf("%s:\n got %s\nwant %s", name, got, c.want)

@@ -4,10 +4,10 @@ import (
 	"context"
 	"fmt"
 	"net/url"
-	"regexp"
 	"slices"
 
 	"vcn/api"
+	"vcn/internal/wording"
 )
 
 // againField has the id of a cluster that is reserved again. The form shows what it has fields for, and all
@@ -33,8 +33,6 @@ func specAgain(r api.Reservation) api.Spec {
 	return s
 }
 
-var dateOfName = regexp.MustCompile(`-\d{8}(-\d{4})?$`)
-
 // formAgain returns the form that reserves a cluster again.
 func formAgain(r api.Reservation) reserveForm {
 	f, s := reserveForm{url.Values{}}, specAgain(r)
@@ -51,7 +49,7 @@ func formAgain(r api.Reservation) reserveForm {
 		f.Set("for", api.FormatDuration(end.Sub(r.Start)))
 	}
 	if f.Set("name", s.Name); r.Series != "" {
-		f.Set("name", dateOfName.ReplaceAllString(s.Name, ""))
+		f.Set("name", wording.WithoutDate(s.Name))
 	}
 	f.Set(againField, r.ID)
 	f.Set("samepeople", "yes")

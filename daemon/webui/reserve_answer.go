@@ -51,11 +51,11 @@ type datesAnswer struct {
 func datesOf(r api.SeriesResult) *datesAnswer {
 	d := &datesAnswer{All: slices.Concat(r.Booked, r.Missing), Fit: len(r.Booked), Missing: len(r.Missing)}
 	slices.SortStableFunc(d.All, func(a, b api.SeriesDate) int { return a.Start.Compare(b.Start) })
-	var reasons []string
+	var causes []api.Cause
 	for _, date := range r.Missing {
-		reasons = append(reasons, date.Reasons...)
+		causes = append(causes, wording.CausesOr(date.Causes, date.Reasons)...)
 	}
-	d.Why = wordsOf(&api.Problem{Reasons: reasons}).Lines
+	d.Why = wordsOf(&api.Problem{Causes: causes}).Lines
 	return d
 }
 

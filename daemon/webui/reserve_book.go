@@ -13,6 +13,7 @@ import (
 
 	"vcn/api"
 	"vcn/api/blueprint"
+	"vcn/internal/wording"
 )
 
 // bookTimeMax bounds the steps of one booking together.
@@ -90,9 +91,9 @@ func notBooked(err error) *api.Problem {
 	case p.Code == api.CodeNoLeader: // the answer may have been lost, and not the request
 		return &api.Problem{Status: p.Status, Detail: "No host leads now, so it is not known whether the cluster is reserved.", Next: once}
 	case errors.Is(err, blueprint.ErrNoVolume) && p.Code == api.CodeNoFit:
-		p.Next = "Choose a smaller size of the homes, under Sizes."
+		p.Advise(wording.Do("Choose a smaller size of the homes, under Sizes."))
 	case errors.Is(err, blueprint.ErrVolumeLeft):
-		p.Next = "The new data volume for the homes could not be deleted again. This form takes it when it books."
+		p.Advise(wording.Do("The new data volume for the homes could not be deleted again. This form takes it when it books."))
 	}
 	return &p
 }

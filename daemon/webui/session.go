@@ -13,6 +13,7 @@ import (
 
 	"vcn/api"
 	"vcn/api/client"
+	"vcn/internal/wording"
 )
 
 const (
@@ -154,7 +155,7 @@ func (s *Server) login(w http.ResponseWriter, r *http.Request) {
 	if code := r.PostFormValue("code"); code != "" {
 		var ok bool
 		if token, ok = s.links.take(code); !ok {
-			s.refuseLogin(w, r, next, &api.Problem{Detail: "This link was used already, or it is older than a minute.", Next: "Make another with: vcnctl login --web"})
+			s.refuseLogin(w, r, next, &api.Problem{Detail: "This link was used already, or it is older than a minute.", Remedies: []api.Remedy{wording.RunWith("Make another", "login --web")}})
 			return
 		}
 	}

@@ -1,0 +1,72 @@
+package api
+
+import (
+	"strings"
+	"time"
+)
+
+// CauseKind says to programs why something is refused. Later releases may add kinds.
+type CauseKind string
+
+// The kinds of causes.
+const (
+	CauseField        CauseKind = "field"     // a field is wrong
+	CauseShortage     CauseKind = "shortage"  // the hosts lack room at that time
+	CauseTooLarge     CauseKind = "too_large" // no host is that large, at any time
+	CauseHeld         CauseKind = "held"      // others hold the room for a later end
+	CauseLimit        CauseKind = "limit"     // a limit of the project
+	CauseNameTaken    CauseKind = "name_taken"
+	CauseWaitlistFull CauseKind = "waitlist_full"
+)
+
+// Cause is one reason for a refusal, as data.
+type Cause struct {
+	Kind     CauseKind   `json:"kind,omitempty" doc:"such as field, shortage, too_large, held, limit or name_taken; absent if there is only a text"`
+	Text     string      `json:"text" doc:"for people; it may be reworded"`
+	Date     string      `json:"date,omitempty" doc:"name of the date or cluster of a series that is refused"`
+	Class    string      `json:"class,omitempty" doc:"with shortage and too_large: gateway, compute, storage or identifiers"`
+	Name     string      `json:"name,omitempty" doc:"the reservation that the text is about"`
+	Field    *FieldError `json:"field,omitempty"`
+	Shortage *Shortage   `json:"shortage,omitempty"`
+}
+
+// Shortage says what lacks, and when.
+type Shortage struct {
+	Resource string    `json:"resource" doc:"what lacks most, such as memory; host if no host can be used"`
+	Amount   int64     `json:"amount" doc:"how much of it the best host lacks; sizes are in bytes"`
+	At       time.Time `json:"at"`
+	Wanted   int       `json:"wanted,omitempty" doc:"number of nodes or disks of one size"`
+	Missing  int       `json:"missing,omitempty" doc:"how many of them find no host"`
+	Each     string    `json:"each,omitempty" doc:"their size, for people; absent if they are bound to a host or to a class of storage"`
+	Holders  string    `json:"holders,omitempty" doc:"with held: who has the room, for people"`
+}
+
+// RemedyKind says to programs which other request may succeed. Later releases may add kinds.
+type RemedyKind string
+
+// The kinds of remedies.
+const (
+	RemedyAskOther RemedyKind = "ask_other" // for less, or for another time
+	RemedyWaitlist RemedyKind = "waitlist"
+	RemedyPartial  RemedyKind = "partial"
+	RemedyApproval RemedyKind = "approval"
+	RemedyConfirm  RemedyKind = "confirm"
+)
+
+// Remedy is one step that helps after a refusal.
+type Remedy struct {
+	Kind    RemedyKind `json:"kind,omitempty" doc:"such as ask_other, waitlist, partial, approval or confirm"`
+	Text    string     `json:"text" doc:"its part of next, for users of vcnctl"`
+	Action  string     `json:"action,omitempty" doc:"the step for users of other programs; absent if the command is all of it"`
+	Command string     `json:"command,omitempty" doc:"arguments with which vcnctl does it; words in capitals are to be filled in"`
+}
+
+// Advise replaces Remedies and Next, and returns p.
+func (p *Problem) Advise(remedies ...Remedy) *Problem {
+	var texts []string
+	for _, r := range remedies {
+		texts = append(texts, r.Text)
+	}
+	p.Remedies, p.Next = remedies, strings.Join(texts, "; ")
+	return p
+}

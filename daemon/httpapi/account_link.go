@@ -9,6 +9,7 @@ import (
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
+	"vcn/internal/wording"
 )
 
 type linkRoutes group[linkControl]
@@ -50,8 +51,8 @@ func findCourse(v *fsm.View, who caller.Caller, in FindIn) (foundCourse, error) 
 		}
 	}
 	if err != nil {
-		return foundCourse{}, newProblem(http.StatusNotFound, api.CodeNotFound, fmt.Sprintf("there is no reservation or series %.100s", in.ID),
-			"vcnctl list and vcnctl series list show those there are")
+		return foundCourse{}, newProblem(http.StatusNotFound, api.CodeNotFound, fmt.Sprintf("there is no reservation or series %.100s", in.ID), "").
+			Advise(wording.See("list", "and vcnctl series list show those there are"))
 	}
 	return foundCourse{r.Course(), r.Project}, nil
 }

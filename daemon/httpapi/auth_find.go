@@ -12,6 +12,7 @@ import (
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
+	"vcn/internal/wording"
 )
 
 // owned is a kind of object that belongs to a project. Handlers get such objects from its methods,
@@ -23,7 +24,8 @@ type owned[T any] struct {
 	live    func(*fsm.View, *T) bool
 	created func(*T) time.Time // orders objects of one name that are over; nil: their name is ambiguous
 
-	missing, whereListed string // the refusal of an unknown name, as a format, and its next step
+	missing              string // the refusal of an unknown name, as a format
+	whereListed          api.Remedy
 	ambiguous, howChosen string // the refusal of a name that several have, as a format, and its next step
 }
 
@@ -34,7 +36,7 @@ var (
 		name:    func(r *model.Reservation) (string, string) { return r.Project, r.Name },
 		live:    func(_ *fsm.View, r *model.Reservation) bool { return r.Live() },
 		created: func(r *model.Reservation) time.Time { return r.Created },
-		missing: "there is no reservation %.100s", whereListed: "vcnctl list shows those there are (--all: also those that are over)",
+		missing: "there is no reservation %.100s", whereListed: wording.See("list", "shows those there are (--all: also those that are over)"),
 		ambiguous: "%d projects have a reservation named %.100s", howChosen: "give its id, or ?project=",
 	}
 	ownedSeries = owned[model.Series]{
@@ -45,7 +47,7 @@ var (
 			return slices.ContainsFunc(v.OfSeries(x.ID), func(r model.Reservation) bool { return r.Live() })
 		},
 		created: func(x *model.Series) time.Time { return x.Created },
-		missing: "there is no series %.100s", whereListed: "vcnctl series list shows those there are",
+		missing: "there is no series %.100s", whereListed: wording.Listed("series list"),
 		ambiguous: "%d series are named %.100s", howChosen: "give its id",
 	}
 	ownedVolumes = owned[model.DataVolume]{
@@ -56,7 +58,7 @@ var (
 		all:     func(v *fsm.View) iter.Seq[*model.DataVolume] { return pointers(v.DataVolumes("")) },
 		name:    func(d *model.DataVolume) (string, string) { return d.Project, d.Name },
 		live:    func(_ *fsm.View, d *model.DataVolume) bool { return d.GoneIndex == 0 },
-		missing: "there is no data volume %.100s", whereListed: "vcnctl volume list shows those there are",
+		missing: "there is no data volume %.100s", whereListed: wording.Listed("volume list"),
 		ambiguous: "%d projects have a data volume named %.100s", howChosen: "give its id, or ?project=",
 	}
 )
@@ -139,7 +141,7 @@ func (k owned[T]) reached(v *fsm.View, who caller.Caller, in FindIn) (none T, er
 	}
 	switch len(found) {
 	case 0:
-		return none, newProblem(http.StatusNotFound, api.CodeNotFound, fmt.Sprintf(k.missing, in.ID), k.whereListed)
+		return none, newProblem(http.StatusNotFound, api.CodeNotFound, fmt.Sprintf(k.missing, in.ID), "").Advise(k.whereListed)
 	case 1:
 		return *found[0], nil
 	}
@@ -189,9 +191,11 @@ func notOf(who caller.Caller, project string) *api.Problem {
 	case who.Person == "":
 		return newProblem(http.StatusForbidden, api.CodeForbidden, "this token is of project "+who.Project, "leave out project, or use that project's token")
 	case project == "":
-		return newProblem(http.StatusForbidden, api.CodeForbidden, "you are in several projects, and the request names none", "choose one with --project; vcnctl whoami lists them")
+		return newProblem(http.StatusForbidden, api.CodeForbidden, "you are in several projects, and the request names none", "").
+			Advise(wording.Flag("", "choose one", "with --project"), wording.See("whoami", "lists them"))
 	}
-	return newProblem(http.StatusForbidden, api.CodeForbidden, fmt.Sprintf("you are not in project %.100s", project), "choose another with --project; vcnctl whoami lists yours")
+	return newProblem(http.StatusForbidden, api.CodeForbidden, fmt.Sprintf("you are not in project %.100s", project), "").
+		Advise(wording.Flag("", "choose another", "with --project"), wording.See("whoami", "lists yours"))
 }
 
 // checkOwner refuses to make an object for a project that the caller does not reach.

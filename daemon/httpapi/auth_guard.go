@@ -11,6 +11,7 @@ import (
 
 	"vcn/api"
 	"vcn/internal/caller"
+	"vcn/internal/wording"
 )
 
 // extensionAction is the field of an operation in the OpenAPI document that names its action.
@@ -61,11 +62,11 @@ func admit(b bearer, action caller.Action) (caller.Caller, *api.Problem) {
 	case who.MaySomewhere(action), action == caller.UseAccount && who.MaySomewhere(caller.UseOwnAccount):
 		return who, nil
 	case b.Person != "" && !who.MaySomewhere(caller.Read):
-		return caller.Caller{}, newProblem(http.StatusForbidden, api.CodeForbidden, "you are in no project yet", "vcnctl whoami says whom to ask")
+		return caller.Caller{}, newProblem(http.StatusForbidden, api.CodeForbidden, "you are in no project yet", "").Advise(wording.See("whoami", "says whom to ask"))
 	case b.Person != "":
 		return caller.Caller{}, needsRole(who, b.Project)
 	case action == caller.BePerson:
-		return caller.Caller{}, wrongKind(b, "log in as a person: vcnctl login URL")
+		return caller.Caller{}, wrongKind(b, "").Advise(wording.Run("log in as a person", "login URL"))
 	case b.Role == api.RoleMetrics:
 		return caller.Caller{}, newProblem(http.StatusForbidden, api.CodeForbidden, "this token may only read "+api.PathMetric, "use a token with another role")
 	case who.MaySomewhere(caller.Read) && roleFor(action) != "":
@@ -97,7 +98,7 @@ func (s *Server) admitToFeed(header, key string) (caller.Caller, *api.Problem) {
 	b, p := authenticate(s.cfg.State.View(), header, time.Now())
 	switch {
 	case p != nil && key != "":
-		p.Next = makeOne
+		p.Advise(wording.Do(makeOne))
 		return caller.Caller{}, p
 	case p != nil:
 		return caller.Caller{}, p

@@ -12,6 +12,7 @@ import (
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
+	"vcn/internal/wording"
 )
 
 func (s loginRoutes) registerMe() {
@@ -88,7 +89,7 @@ func showSession(v *fsm.View, id string) api.Token {
 func authenticateSession(v *fsm.View, id, text string, now time.Time) (bearer, *api.Problem) {
 	s, ok := v.Session(id)
 	if !sameHash(s.Hash, text) || !ok || !now.Before(s.Expires) {
-		return bearer{}, newProblem(http.StatusUnauthorized, api.CodeUnauthorized, "this login has ended", "log in again: vcnctl login")
+		return bearer{}, newProblem(http.StatusUnauthorized, api.CodeUnauthorized, "this login has ended", "").Advise(wording.Run("log in again", "login"))
 	}
 	return sessionBearer(v, s), nil
 }

@@ -11,6 +11,7 @@ import (
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
+	"vcn/internal/wording"
 )
 
 type deletionRoutes group[deletionControl]
@@ -68,7 +69,7 @@ var ownedDeleted = owned[model.DataVolume]{
 	all:     func(v *fsm.View) iter.Seq[*model.DataVolume] { return pointers(v.DeletedVolumes("")) },
 	name:    ownedVolumes.name,
 	live:    meantByName,
-	missing: "there is no deleted volume %.100s", whereListed: "vcnctl volume list --deleted shows those there are",
+	missing: "there is no deleted volume %.100s", whereListed: wording.Listed("volume list --deleted"),
 	ambiguous: "%d projects have a deleted volume named %.100s", howChosen: "give its id, or ?project=",
 }
 

@@ -11,6 +11,7 @@ import (
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
+	"vcn/internal/wording"
 )
 
 func (s volumeRoutes) registerStorage() {
@@ -65,9 +66,10 @@ func findVolume(v *fsm.View, who caller.Caller, in FindIn) (model.DataVolume, er
 		return d, newProblem(http.StatusNotFound, api.CodeNotFound, "the homes of "+r.Name+" have no disk of their own: "+present.HomesOnFrontend,
 			"copy them with vcnctl cp, or to a data volume")
 	case !r.Live() || r.State == api.StateEnding:
-		return d, newProblem(http.StatusNotFound, api.CodeNotFound, "the homes of "+r.Name+" are deleted", "vcnctl volume list --deleted shows those that can be taken back")
+		return d, newProblem(http.StatusNotFound, api.CodeNotFound, "the homes of "+r.Name+" are deleted", "").Advise(wording.See("volume list --deleted", "shows those that can be taken back"))
 	}
-	return d, newProblem(http.StatusNotFound, api.CodeNotFound, "the homes of "+r.Name+" have no disk yet", "they get one when the cluster starts; vcnctl change sets their schedules now")
+	return d, newProblem(http.StatusNotFound, api.CodeNotFound, "the homes of "+r.Name+" have no disk yet", "").
+		Advise(wording.Do("they get one when the cluster starts"), wording.See("change", "sets their schedules now"))
 }
 
 // toVolume does something to a data volume, and answers with it.

@@ -10,6 +10,7 @@ import (
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
+	"vcn/internal/wording"
 )
 
 type hostRoutes group[hostControl]
@@ -118,7 +119,7 @@ func findHost(v *fsm.View, ref string) (model.Host, error) {
 }
 
 func noHost(ref string) error {
-	return newProblem(http.StatusNotFound, api.CodeNotFound, fmt.Sprintf("there is no host %.100s", ref), "vcnctl host list shows those there are")
+	return newProblem(http.StatusNotFound, api.CodeNotFound, fmt.Sprintf("there is no host %.100s", ref), "").Advise(wording.Listed("host list"))
 }
 
 func (s hostRoutes) planMaintenance(ctx context.Context, in *dryHostIn, req api.MaintenanceRequest) (*oneOf[api.MaintenancePlan], error) {

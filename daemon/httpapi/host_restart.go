@@ -12,6 +12,7 @@ import (
 	"vcn/daemon/httpapi/present"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
+	"vcn/internal/wording"
 )
 
 // pathRestart is where the leader asks a host to restart: POST RestartRequest.
@@ -71,7 +72,8 @@ func spared(h model.Host, members []Member) error {
 		return newProblem(http.StatusServiceUnavailable, api.CodeNoLeader, "host "+h.Name+" is away", "it runs the program that is installed there when it starts")
 	case votes && voters > 2 && others <= voters/2:
 		return newProblem(http.StatusServiceUnavailable, api.CodeNoLeader,
-			fmt.Sprintf("without host %s only %d of %d voters would be left, and nobody could lead", h.Name, others, voters), "bring back the hosts that are away first: vcnctl host list")
+			fmt.Sprintf("without host %s only %d of %d voters would be left, and nobody could lead", h.Name, others, voters), "").
+			Advise(wording.Run("bring back the hosts that are away first", "host list"))
 	}
 	return nil
 }

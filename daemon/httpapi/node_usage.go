@@ -16,6 +16,7 @@ import (
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
+	"vcn/internal/wording"
 )
 
 // pathMeters is the route on which a host hands the leader what nodes that it carries have
@@ -87,14 +88,14 @@ func (s *Server) usage(ctx context.Context, in *usageQuery) (*oneOf[api.Usage], 
 
 // notRunning says why a reservation has no nodes that use anything.
 func notRunning(r *model.Reservation) *api.Problem {
-	next := ""
+	var next []api.Remedy
 	switch {
 	case r.State == api.StateParked:
-		next = "bring it back with: vcnctl resume " + r.Name
+		next = append(next, wording.RunWith("bring it back", "resume "+r.Name))
 	case r.State == api.StateBooked:
-		next = "its nodes are started from " + r.Provision.UTC().Format(time.RFC3339) + " on"
+		next = append(next, wording.Do("its nodes are started from "+r.Provision.UTC().Format(time.RFC3339)+" on"))
 	}
-	return newProblem(http.StatusConflict, api.CodeConflict, fmt.Sprintf("%s is %s: its nodes do not run", r.Name, r.State), next)
+	return newProblem(http.StatusConflict, api.CodeConflict, fmt.Sprintf("%s is %s: its nodes do not run", r.Name, r.State), "").Advise(next...)
 }
 
 // collect asks the hosts that carry nodes of a cluster, and fills in what they say. It returns

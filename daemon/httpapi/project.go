@@ -12,6 +12,7 @@ import (
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
+	"vcn/internal/wording"
 )
 
 type projectRoutes group[projectControl]
@@ -66,7 +67,7 @@ func findProject(v *fsm.View, who caller.Caller, name string) (model.Project, er
 		return model.Project{}, needsRole(who, name)
 	}
 	if !who.Reaches(name) || !v.HasProject(name) {
-		return model.Project{}, newProblem(http.StatusNotFound, api.CodeNotFound, fmt.Sprintf("there is no project %.100s", name), "vcnctl project list shows those there are")
+		return model.Project{}, newProblem(http.StatusNotFound, api.CodeNotFound, fmt.Sprintf("there is no project %.100s", name), "").Advise(wording.Listed("project list"))
 	}
 	p, _ := v.Project(name)
 	p.Name = name

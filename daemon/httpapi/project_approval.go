@@ -13,6 +13,7 @@ import (
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
+	"vcn/internal/wording"
 )
 
 type approvalRoutes group[approvalControl]
@@ -28,7 +29,7 @@ var ownedApprovals = owned[model.Approval]{
 	name:    func(a *model.Approval) (string, string) { return a.Project, a.Offer.Name },
 	live:    func(_ *fsm.View, a *model.Approval) bool { return a.State == api.ApprovalPending },
 	created: func(a *model.Approval) time.Time { return a.Created },
-	missing: "there is no request for approval %.100s", whereListed: "vcnctl approval list shows those there are",
+	missing: "there is no request for approval %.100s", whereListed: wording.Listed("approval list"),
 	ambiguous: "%d projects ask for a cluster named %.100s", howChosen: "give the request's id, or ?project=",
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"vcn/api"
 	"vcn/internal/caller"
+	"vcn/internal/wording"
 )
 
 func (s bookingRoutes) registerOffers() {
@@ -50,7 +51,7 @@ var offerID = regexp.MustCompile(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}-[0-
 // that any id of the right form may have been an offer.
 func (s bookingRoutes) offer(ctx context.Context, id string) (api.Offer, error) {
 	if !offerID.MatchString(id) {
-		return api.Offer{}, newProblem(http.StatusNotFound, api.CodeNotFound, fmt.Sprintf("there is no offer %.100s", id), "ask for offers: vcnctl when")
+		return api.Offer{}, newProblem(http.StatusNotFound, api.CodeNotFound, fmt.Sprintf("there is no offer %.100s", id), "").Advise(wording.Run("ask for offers", "when"))
 	}
 	o, err := s.control.Offer(id)
 	switch who := callerOf(ctx); {

@@ -19,9 +19,6 @@ const (
 	refusalsDailyMax = 20
 )
 
-// WaitedInVain begins the message of a reservation that has failed on the waitlist.
-const WaitedInVain = "nothing came free in time: "
-
 const tabRefusals table[api.RefusedRequest] = "refusals"
 
 var _ = registerTable(tabRefusals, schema[api.RefusedRequest]{

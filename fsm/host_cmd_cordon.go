@@ -6,6 +6,7 @@ import (
 	"unicode/utf8"
 
 	"vcn/api"
+	"vcn/fsm/model"
 )
 
 // HostCordon keeps everything new away from a host, or lets it come again. What runs there goes on.
@@ -18,6 +19,8 @@ type HostCordon struct {
 	// Was, if not empty, is the reason of the cordon that the command is meant for. The command is refused
 	// if the host has another one by now.
 	Was string `json:",omitempty"`
+	// Maintenance is the id of the maintenance that the cordon is for, if any.
+	Maintenance string `json:",omitempty"`
 }
 
 var _ = register[HostCordon](TypeHostCordon)
@@ -40,12 +43,13 @@ func (c HostCordon) apply(t *tx) error {
 			return nil
 		}
 		kind, text = "host.uncordoned", by("is uncordoned", c.By)
-		h.Cordoned, h.CordonedBy, h.CordonedAt = "", "", time.Time{}
+		h.Cordoned, h.CordonedBy, h.CordonedAt, h.CordonCause = "", "", time.Time{}, model.CordonCause{}
 		if !h.Drained.IsZero() {
 			t.endDrain(&h)
 		}
 	} else {
-		if old.Cordoned == c.Reason && old.CordonedBy == c.By {
+		h.CordonCause = t.cordonCause(c.Maintenance)
+		if old.Cordoned == c.Reason && old.CordonedBy == c.By && old.CordonCause == h.CordonCause {
 			return nil
 		}
 		h.Cordoned, h.CordonedBy = c.Reason, clip(c.By)
@@ -60,6 +64,16 @@ func (c HostCordon) apply(t *tx) error {
 	t.event("", h.ID, kind, "host %s %s", h.Name, text)
 	t.hostMoved(h.ID)
 	return nil
+}
+
+// KeepsCordonCause reports whether the log's format stores whose a cordon is.
+func (v *View) KeepsCordonCause() bool { return v.Format() >= formatFourthRelease }
+
+func (t *tx) cordonCause(maintenance string) model.CordonCause {
+	if t.rules < formatFourthRelease {
+		return model.CordonCause{}
+	}
+	return model.CordonCause{Operator: maintenance == "", Maintenance: maintenance}
 }
 
 // checkReason checks why something is done to a host.

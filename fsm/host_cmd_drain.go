@@ -69,7 +69,7 @@ func (c HostDrain) apply(t *tx) error {
 
 func (t *tx) beginDrain(h *model.Host, c HostDrain) {
 	if h.Cordoned == "" {
-		h.Cordoned, h.CordonedBy, h.CordonedAt = c.Reason, clip(c.By), t.now
+		h.Cordoned, h.CordonedBy, h.CordonedAt, h.CordonCause = c.Reason, clip(c.By), t.now, t.cordonCause(c.Maintenance)
 	}
 	h.Drained, h.DrainRate = t.now, c.Rate
 	t.put(tabHosts, h)

@@ -32,7 +32,7 @@ func (c HostRegister) apply(t *tx) error {
 	}
 	h.Status, h.StatusSince, h.Registered, h.Short = model.HostAlive, t.now, t.now, ""
 	h.Cordoned, h.CordonedBy, h.CordonedAt, h.Drained, h.Maintenance = "", "", time.Time{}, time.Time{}, nil
-	h.Away, h.DrainRate = time.Time{}, 0
+	h.Away, h.DrainRate, h.CordonCause = time.Time{}, 0, model.CordonCause{}
 	old, err := t.host(h.ID)
 	known := err == nil
 	if known && t.rules >= formatThirdRelease {
@@ -43,7 +43,7 @@ func (c HostRegister) apply(t *tx) error {
 	if known {
 		h.Status, h.StatusSince = old.Status, old.StatusSince
 		h.Registered, h.Cordoned, h.CordonedBy, h.CordonedAt = old.Registered, old.Cordoned, old.CordonedBy, old.CordonedAt
-		h.Drained, h.DrainRate = old.Drained, old.DrainRate
+		h.Drained, h.DrainRate, h.CordonCause = old.Drained, old.DrainRate, old.CordonCause
 		if h.Maintenance = old.Maintenance; len(h.Maintenance) > 0 {
 			t.pastMaintenance(&h)
 		}

@@ -60,6 +60,7 @@ var dispensable = []string{
 	"fsm.Reservation.Asap", "fsm.ReservationChange.Asap", "fsm.ReservationClaim.Asap", "fsm.ReservationResume.Asap",
 	"api.Offer.name",
 	"fsm.HostCordon.Was", "fsm.HostDrain.Maintenance", // the leader may overrule what an operator did a moment before
+	"fsm.HostCordon.Maintenance",                       // the reason says it
 	"fsm.Node.OverheadBytes", "fsm.bookEntry.Overhead", // nodes book their guests' memory only
 	"api.User.person", "fsm.Code.Person", // a later list of people finds the account by its name and keys alone
 	"fsm.VolumeDelete.Purge", "fsm.VolumeDelete.Cause", "fsm.VolumeDelete.Modified", "fsm.ReservationRelease.Purge", // what is deleted goes at once

@@ -42,7 +42,7 @@ func (t *tx) elapse(r *model.Reservation) {
 		t.passHostKey(r)
 		t.dropSeries(r.Series)
 	case r.State == api.StateWaitlisted:
-		r.Outcome, r.Message = api.StateFailed, WaitedInVain+r.Wait.Message
+		r.Outcome, r.Message = api.StateFailed, model.WaitedInVain+r.Wait.Message
 		t.noteWaited(r)
 		t.close(r)
 	case r.State == api.StateBooked && r.Kept:

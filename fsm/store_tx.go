@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"vcn/fsm/model"
 	"vcn/internal/calendar"
+	"vcn/internal/plaintext"
 )
 
 // tx is one command's part of a transaction, with its time and index.
@@ -205,5 +205,5 @@ func (t *tx) eventOf(project, reservation, host, kind, format string, args ...an
 // clip bounds a text from outside. What is not UTF-8, or is cut to pieces here,
 // goes: a snapshot would write it otherwise than it was.
 func clip(s string) string {
-	return strings.ToValidUTF8(s[:min(len(s), model.MessageBytesMax)], "")
+	return plaintext.Clip(s, model.MessageBytesMax, "")
 }

@@ -4,11 +4,9 @@ import (
 	"math"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"vcn/api"
-	"vcn/fsm"
 	"vcn/fsm/model"
 )
 
@@ -80,7 +78,7 @@ func requestOf(r *api.Reservation, wait time.Duration) Request {
 	if n := len(r.Periods); n > 0 && r.Periods[n-1].End != nil {
 		q.Runs = time.Duration(r.Periods[n-1].Seconds) * time.Second
 	}
-	q.Refused = r.State == api.StateFailed && strings.HasPrefix(r.Message, fsm.WaitedInVain)
+	q.Refused = model.FailedWaiting(r)
 	if r.Wait != nil {
 		q.Earliest, q.Wait = r.Wait.Earliest, r.Wait.Latest.Sub(r.Wait.Earliest)
 	}

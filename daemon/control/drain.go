@@ -21,7 +21,7 @@ func (c *Control) Drain(ctx context.Context, who caller.Caller, host string, req
 	if errs := req.Validate(); len(errs) > 0 {
 		return api.Invalid("", errs)
 	}
-	_, err := c.apply(ctx, fsm.HostDrain{Host: host, Reason: req.Reason, Rate: int64(req.Rate), By: who.Name})
+	_, err := c.apply(ctx, fsm.HostDrain{Host: host, Reason: c.operatorReason(req.Reason), Rate: int64(req.Rate), By: who.Name})
 	return problem(err)
 }
 

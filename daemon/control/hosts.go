@@ -19,7 +19,7 @@ func (c *Control) Cordon(ctx context.Context, who caller.Caller, host string, re
 	if errs := req.Validate(); len(errs) > 0 {
 		return api.Invalid("", errs)
 	}
-	_, err := c.apply(ctx, fsm.HostCordon{Host: host, Reason: req.Reason, By: who.Name})
+	_, err := c.apply(ctx, fsm.HostCordon{Host: host, Reason: c.operatorReason(req.Reason), By: who.Name})
 	return problem(err)
 }
 

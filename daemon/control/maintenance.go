@@ -74,22 +74,21 @@ const (
 	// maintenanceEvery is how often the leader looks while a maintenance is planned. The nodes of a host, and
 	// so their time to migrate, change without a change of the host.
 	maintenanceEvery = time.Minute
-	// maintenanceWord begins the reason for which a host is cordoned then.
-	maintenanceWord = "under maintenance until "
 )
 
-func forMaintenance(h *model.Host) bool { return strings.HasPrefix(h.Cordoned, maintenanceWord) }
-
-// maintenanceReason begins the reason for which a host is cordoned for this maintenance.
-func maintenanceReason(m *model.Maintenance) string {
-	return maintenanceWord + m.End.Format(time.RFC3339) + ": "
+// operatorReason returns the reason to store for an operator's cordon.
+func (c *Control) operatorReason(reason string) string {
+	if c.cfg.State.View().KeepsCordonCause() {
+		return reason
+	}
+	return model.OperatorReason(reason)
 }
 
 // drainTime returns when a host is to be drained for a maintenance. A drain that has begun goes on,
 // although the estimate shrinks with each node that leaves.
 func drainTime(v *fsm.View, h *model.Host, m *model.Maintenance, now time.Time) time.Time {
 	earliest := m.Start.Add(-maintenanceDrainMax)
-	if now.Before(earliest) || strings.HasPrefix(h.Cordoned, maintenanceReason(m)) {
+	if id, _ := h.MaintenanceCordon(); now.Before(earliest) || id == m.ID {
 		return earliest
 	}
 	return m.Start.Add(-min(max(plan.CopyTime(v, h.ID)+maintenanceMargin, maintenanceDrainMin), maintenanceDrainMax))
@@ -150,20 +149,20 @@ func (t *maintenanceTask) round(ctx context.Context, v *fsm.View) (next Next, er
 // decided on, so that the state refuses it if an operator was quicker.
 func keepMaintenance(v *fsm.View, h *model.Host, now time.Time) []fsm.Command {
 	m := maintenanceNow(v, h, now)
+	id, leaders := h.MaintenanceCordon()
 	if m == nil {
-		if forMaintenance(h) {
+		if leaders {
 			return []fsm.Command{fsm.HostCordon{Host: h.ID, Off: true, Reason: "its maintenance is over", Was: h.Cordoned}}
 		}
 		return nil
 	}
-	reason := maintenanceReason(m) + m.Reason
-	reason = strings.ToValidUTF8(reason[:min(len(reason), api.ReasonBytesMax)], "")
+	reason := m.CordonReason()
 	drain := fsm.HostDrain{Host: h.ID, Reason: reason, By: m.By, Maintenance: m.ID}
 	switch {
 	case h.Cordoned == "" && h.Status == model.HostAlive:
 		return []fsm.Command{drain}
-	case forMaintenance(h) && !strings.HasPrefix(h.Cordoned, maintenanceReason(m)): // m follows another one
-		return []fsm.Command{drain, fsm.HostCordon{Host: h.ID, Reason: reason, By: m.By, Was: h.Cordoned}}
+	case leaders && id != m.ID: // m follows another one
+		return []fsm.Command{drain, fsm.HostCordon{Host: h.ID, Reason: reason, By: m.By, Was: h.Cordoned, Maintenance: m.ID}}
 	}
 	return nil
 }

@@ -113,3 +113,36 @@ func TestClusterThatBeginsAtOnceGetsNoDiskOnAHostUnderMaintenance(t *testing.T) 
 	}
 	reserve(t, r, controltest.Spec("stands-still", 1)) // no storage host is left, and that refuses nobody
 }
+
+func TestLeaderLiftsOnlyItsOwnCordonWhateverTheReasonSays(t *testing.T) {
+	for format := byte(fsm.FormatSecondRelease); format <= fsm.FormatReads; format++ {
+		lead(t, controltest.Options{Format: format}, func(t *testing.T, r *controltest.Rig) {
+			for i := range 3 {
+				r.Gossip.SetReads(controltest.HostID(i), format)
+			}
+			m := announce(t, r, 10*time.Minute, "new memory")
+			own, op := maintainedAfter(r, time.Minute).Cordoned, caller.Caller{Name: "op"}
+			if err := r.Control.EndMaintenance(t.Context(), op, maintained, m.ID); err != nil {
+				t.Fatal(err)
+			}
+			if h := maintainedAfter(r, time.Minute); own == "" || h.Cordoned != "" {
+				t.Fatalf("format %d: cordoned for %q, and after the maintenance for %q", format, own, h.Cordoned)
+			}
+			stays := func(reason string, err error) {
+				t.Helper()
+				h := maintainedAfter(r, time.Minute)
+				if r.Apply(fsm.HostRegister{Host: h}); err != nil || !strings.EqualFold(maintainedAfter(r, time.Minute).Cordoned, reason) {
+					t.Errorf("format %d: the operator's cordon %q is gone (%v)", format, reason, err)
+				}
+			}
+			stays(own, r.Control.Drain(t.Context(), op, maintained, api.DrainRequest{Reason: own}))
+			const friday = "under maintenance until Friday: new fans"
+			r.Apply(fsm.HostCordon{Host: maintained, Reason: friday}) // as a released program stores it
+			stays(friday, nil)
+			stays(own, r.Control.Cordon(t.Context(), op, maintained, api.CordonRequest{Reason: own}))
+			if got := r.FSM.View().Format(); got != format {
+				t.Errorf("log format %d is in use, want %d", got, format)
+			}
+		})
+	}
+}

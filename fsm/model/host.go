@@ -62,9 +62,10 @@ type Host struct {
 	Registered  time.Time
 	Status      string // alive, dead, left (by the leader's hostwatch)
 	StatusSince time.Time
-	Cordoned    string    // reason; empty if not
-	CordonedBy  string    `json:",omitempty"`
-	CordonedAt  time.Time `json:",omitzero"`
+	Cordoned    string      // reason; empty if not
+	CordonedBy  string      `json:",omitempty"`
+	CordonedAt  time.Time   `json:",omitzero"`
+	CordonCause CordonCause `json:",omitzero"` // read it with MaintenanceCordon
 	// Drained is when it was last asked to be drained; zero if it is not.
 	Drained   time.Time `json:",omitzero"`
 	DrainRate int64     `json:",omitzero"` // Transfer.Rate of the moves of that drain
@@ -259,3 +260,9 @@ const (
 	ImageReady    = "ready"
 	ImageFailed   = "failed"
 )
+
+// CordonCause says whose a cordon is. It is zero for one from before log format 7.
+type CordonCause struct {
+	Operator    bool   `json:",omitzero"`
+	Maintenance string `json:",omitempty"` // id of the maintenance for which the leader has set it
+}

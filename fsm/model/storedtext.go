@@ -1,6 +1,12 @@
 package model
 
-import "strings"
+import (
+	"strings"
+	"time"
+
+	"vcn/api"
+	"vcn/internal/plaintext"
+)
 
 // Released formats store some facts only as sentences. This file alone reads them. Its texts are part of those
 // formats, and never change; a test pins them.
@@ -9,6 +15,9 @@ const (
 	storedEvicted  = "stopped to start on another host"
 	storedHeldBack = "; held back: "
 	storedNoDisk   = "volume "
+	storedCordon   = "under maintenance until "
+	// WaitedInVain begins the message of a reservation that has failed on the waitlist.
+	WaitedInVain = "nothing came free in time: "
 	// DataGone is a host's message about a volume that it had made, and does not find any more.
 	DataGone = "its data is gone from this host's storage"
 )
@@ -58,3 +67,41 @@ func (r *Reservation) EndMessage(heldBack string) string {
 
 // AwaitsDisk reports whether a node's host waits only because the state has not seen the node's disk served.
 func (o *Object) AwaitsDisk() bool { return o.NoDisk || strings.HasPrefix(o.Message, storedNoDisk) }
+
+// FailedWaiting reports whether a reservation has failed on the waitlist.
+func FailedWaiting(r *api.Reservation) bool {
+	return r.State == api.StateFailed && strings.HasPrefix(r.Message, WaitedInVain)
+}
+
+// CordonReason returns the reason with which the leader cordons a host for m.
+func (m *Maintenance) CordonReason() string {
+	return plaintext.Clip(storedCordon+m.End.Format(time.RFC3339)+": "+m.Reason, api.ReasonBytesMax, "")
+}
+
+// OperatorReason returns an operator's reason for a cordon that is stored without a CordonCause. A capital
+// letter keeps leaders of any release from taking the cordon for their own.
+func OperatorReason(reason string) string {
+	if strings.HasPrefix(reason, storedCordon) {
+		return "U" + reason[1:]
+	}
+	return reason
+}
+
+// MaintenanceCordon reports whether the leader has cordoned a host for a maintenance. id may be empty if that
+// is no longer planned.
+func (h *Host) MaintenanceCordon() (id string, ok bool) {
+	if c := h.CordonCause; c != (CordonCause{}) {
+		return c.Maintenance, !c.Operator
+	}
+	head, _, more := strings.Cut(h.Cordoned, ": ")
+	end, err := time.Parse(storedCordon+time.RFC3339, head)
+	if err != nil || !more {
+		return "", false
+	}
+	for _, m := range h.Maintenance {
+		if m.End.Unix() == end.Unix() {
+			return m.ID, true
+		}
+	}
+	return "", true
+}

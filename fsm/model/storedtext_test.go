@@ -1,6 +1,11 @@
 package model
 
-import "testing"
+import (
+	"testing"
+	"time"
+
+	"vcn/api"
+)
 
 func TestTextsOfReleasedFormatsKeepTheirMeaning(t *testing.T) {
 	for last, want := range map[string]OffCause{
@@ -17,6 +22,13 @@ func TestTextsOfReleasedFormatsKeepTheirMeaning(t *testing.T) {
 	}
 	if o := (Object{State: ObjFailed, Message: "its data is gone from this host's storage"}); !o.Missing() {
 		t.Error("a lost volume is not missing")
+	}
+	h := Host{Cordoned: "under maintenance until 2030-01-08T10:00:00Z: fans", Maintenance: []Maintenance{{ID: "m", End: time.Date(2030, 1, 8, 10, 0, 0, 5, time.UTC), Reason: "fans"}}}
+	if id, ok := h.MaintenanceCordon(); id != "m" || !ok || h.Maintenance[0].CordonReason() != h.Cordoned {
+		t.Errorf("the leader's cordon is for %q, %v, and is written as %q", id, ok, h.Maintenance[0].CordonReason())
+	}
+	if !FailedWaiting(&api.Reservation{State: api.StateFailed, Message: "nothing came free in time: no room"}) {
+		t.Error("a reservation has not waited in vain")
 	}
 	for o, want := range map[Object]bool{{Message: "volume v-1 is working"}: true, {Message: "other words", NoDisk: true}: true, {Message: "other words"}: false} {
 		if o.AwaitsDisk() != want {

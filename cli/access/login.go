@@ -19,6 +19,7 @@ import (
 	"vcn/api"
 	"vcn/api/client"
 	"vcn/cli/app"
+	"vcn/internal/wording"
 )
 
 // confirmWaitMax is how long vcnctl login waits for a person to confirm its code.
@@ -207,7 +208,7 @@ func awaitConfirmation(ctx context.Context, a *app.App, s app.SavedContext) (str
 	note, ends := a.NoteChanges(), a.Now().Add(confirmWaitMax)
 	for range app.Poll(ctx, a.PollEvery) {
 		if !a.Now().Before(ends) {
-			return "", &api.Problem{Status: http.StatusConflict, Code: api.CodeExpired, Detail: "nobody has confirmed the code within " + app.Span(confirmWaitMax), Next: "Run vcnctl login again"}
+			return "", &api.Problem{Status: http.StatusConflict, Code: api.CodeExpired, Detail: "nobody has confirmed the code within " + wording.Elapsed(confirmWaitMax), Next: "Run vcnctl login again"}
 		}
 		answer, err := c.PollDevice(ctx, req)
 		switch p, _ := errors.AsType[*api.Problem](err); {

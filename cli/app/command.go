@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"vcn/api"
+	"vcn/internal/wording"
 )
 
 // Output forms.
@@ -89,7 +90,7 @@ func MaxArgs(n int, what string) cobra.PositionalArgs { return argsBetween(0, n,
 func argsBetween(least, most int, what string) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		if len(args) < least || len(args) > most {
-			return Usage(fmt.Sprintf("%s wants %s, and got %s", cmd.CommandPath(), what, Counted(len(args), "argument")), "Try: "+cmd.CommandPath()+" --help")
+			return Usage(fmt.Sprintf("%s wants %s, and got %s", cmd.CommandPath(), what, wording.Count(len(args), "argument")), "Try: "+cmd.CommandPath()+" --help")
 		}
 		return nil
 	}

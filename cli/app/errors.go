@@ -15,6 +15,7 @@ import (
 	"vcn/api"
 	"vcn/api/client"
 	"vcn/cli/proxy"
+	"vcn/internal/wording"
 )
 
 // SilentExit ends the command with a code and no message of its own: what there
@@ -145,6 +146,7 @@ func (a *App) fail(ctx context.Context, err error) int {
 	if ctx.Err() != nil && p.Code != api.CodeInterrupted {
 		p = Interrupted("interrupted", "")
 	}
+	p.Kind, p.Causes, p.Remedies = "", nil, nil // commands rewrite the texts, which these would contradict
 	if b, err := Encode(a.Flags.Output, p); err == nil && b != nil {
 		fmt.Fprintf(a.Stderr, "%s", b)
 		return exitCode(p)
@@ -174,24 +176,9 @@ func (a *App) problemText(p *api.Problem) string {
 		b.WriteString("\n  " + line)
 	}
 	if p.Next != "" {
-		b.WriteString("\n" + a.InReaderZone(adviceText(p)))
+		b.WriteString("\n" + a.InReaderZone(wording.Advice(p)))
 	}
 	return b.String()
-}
-
-// adviceText returns what to do about a problem. Something that does not fit has several remedies, which
-// hosts separate by semicolons. Each gets a line.
-func adviceText(p *api.Problem) string {
-	if p.Code != api.CodeNoFit {
-		return p.Next
-	}
-	lines := strings.Split(p.Next, "; ")
-	for i, line := range lines {
-		if line != "" && 'a' <= line[0] && line[0] <= 'z' && !strings.HasPrefix(line, "vcn") {
-			lines[i] = strings.ToUpper(line[:1]) + line[1:]
-		}
-	}
-	return strings.Join(lines, "\n")
 }
 
 // Interrupted is the problem of who was told to stop.
@@ -274,7 +261,7 @@ func (a *App) offersText(items []api.Offer) []string {
 		if len(slots) == 0 {
 			slots = []string{o.Summary}
 		}
-		lines = append(lines, fmt.Sprintf("%s: %s, %s of %s", o.Kind, strings.Join(slots, " and "), Counted(o.Workers, "worker"), ShapeText(o.Shape, o.Devices)))
+		lines = append(lines, fmt.Sprintf("%s: %s, %s of %s", o.Kind, strings.Join(slots, " and "), wording.Count(o.Workers, "worker"), ShapeText(o.Shape, o.Devices)))
 	}
 	return lines
 }

@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"vcn/api"
+	"vcn/internal/wording"
 )
 
 // Encode is v as a whole document in a form for programs; nil for people.
@@ -149,7 +150,7 @@ func (a *App) Patience(what string) (stop func()) {
 			case <-done:
 				return
 			case <-timer.C:
-				a.Note("waiting for %s (%s)", what, Span(a.Now().Sub(start)))
+				a.Note("waiting for %s (%s)", what, wording.Elapsed(a.Now().Sub(start)))
 				timer.Reset(5 * a.PatienceAfter)
 			}
 		}

@@ -3,9 +3,9 @@ package app
 import (
 	"fmt"
 	"strings"
-	"time"
 
 	"vcn/api"
+	"vcn/internal/wording"
 )
 
 // Printable drops control characters but line ends from text that others
@@ -20,7 +20,7 @@ func Printable(s string) string {
 }
 
 func ShapeText(n api.NodeShape, devices api.Devices) string {
-	return strings.TrimSuffix(fmt.Sprintf("%s, %s, %s disk, %s", Counted(n.CPUs, "core"), n.Memory.Short(), n.Disk.Short(), devices.Text()), ", ")
+	return strings.TrimSuffix(wording.Shape(n, api.Quantity.Short)+", "+devices.Text(), ", ")
 }
 
 // OneLine is text of others, fit for a line of output.
@@ -31,25 +31,6 @@ func WhoOpens(web api.App) string {
 		return "admins"
 	}
 	return "everybody"
-}
-
-// Span shows how long something took or lasts.
-func Span(d time.Duration) string {
-	switch {
-	case d < 0:
-		return "0s"
-	case d < 10*time.Second:
-		return fmt.Sprintf("%.1fs", d.Seconds())
-	}
-	return api.FormatDuration(d)
-}
-
-// Counted returns "1 node" or "2 nodes".
-func Counted(n int, noun string) string {
-	if n != 1 {
-		noun += "s"
-	}
-	return fmt.Sprintf("%d %s", n, noun)
 }
 
 func Dash(s string) string {
@@ -74,14 +55,6 @@ func SomeOf(names []string) string {
 		return strings.Join(names, " ")
 	}
 	return fmt.Sprintf("%s and %d more", strings.Join(names[:few], " "), len(names)-few)
-}
-
-// NodeState returns a node's state as one word.
-func NodeState(n api.Node) string {
-	if n.Stopped {
-		return "stopped"
-	}
-	return n.State
 }
 
 func FileName(f string) string {

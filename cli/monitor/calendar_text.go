@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"vcn/cli/app"
+	"vcn/internal/wording"
 )
 
 // render is the whole chart as text.
@@ -43,7 +44,7 @@ func stepText(d time.Duration) string {
 	if d%(24*time.Hour) == 0 {
 		return fmt.Sprintf("%dd", d/(24*time.Hour))
 	}
-	return app.Span(d)
+	return wording.Elapsed(d)
 }
 
 // axis is a line of dates (or hours, of a short calendar), as many as there is

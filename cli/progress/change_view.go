@@ -8,6 +8,7 @@ import (
 
 	"vcn/api"
 	"vcn/cli/app"
+	"vcn/internal/wording"
 )
 
 // changeWatch follows one change of a running cluster. The hosts record phases of
@@ -60,7 +61,7 @@ func (w *changeWatch) shown(r api.Reservation, now time.Time) api.Reservation {
 // summary says how long the change took, and how long each phase took.
 func (w *changeWatch) summary(name string, now time.Time) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s: changed in %s\n", app.Printable(name), app.Span(now.Sub(w.began)))
+	fmt.Fprintf(&b, "%s: changed in %s\n", app.Printable(name), wording.Elapsed(now.Sub(w.began)))
 	b.WriteString(phaseLines(w.phases))
 	return b.String()
 }
@@ -82,6 +83,6 @@ func (v *behindView) tick(r api.Reservation, now time.Time) {
 		return
 	}
 	v.said = now
-	v.a.Note("waiting for %d of %d nodes (%s): %s", len(awaited), len(r.Nodes), app.Span(now.Sub(v.began)),
+	v.a.Note("waiting for %d of %d nodes (%s): %s", len(awaited), len(r.Nodes), wording.Elapsed(now.Sub(v.began)),
 		ByReason(awaited, func(n api.Node) string { return n.ConfigMessage })[0])
 }

@@ -11,6 +11,7 @@ import (
 	"vcn/api"
 	"vcn/cli/app"
 	"vcn/internal/hostlist"
+	"vcn/internal/wording"
 )
 
 // NodeRowsMax is the most nodes that get a row each. A larger cluster gets a row for each kind of node.
@@ -75,10 +76,10 @@ func foldHosts(nodes []api.Node, of func(api.Node) string) string {
 func NodeSummary(a *app.App, nodes []api.Node) string {
 	var rows [][]string
 	for _, same := range alike(nodes, func(n api.Node) [6]string {
-		return [...]string{string(n.Role), app.NodeState(n), strconv.Itoa(n.CPUs), n.Memory.Short(), n.Disk.Short(), NodeNotes(n)}
+		return [...]string{string(n.Role), wording.NodeState(n), strconv.Itoa(n.CPUs), n.Memory.Short(), n.Disk.Short(), NodeNotes(n)}
 	}) {
 		n := same[0]
-		rows = append(rows, []string{foldNames(same), strconv.Itoa(len(same)), app.NodeState(n), foldHosts(same, func(n api.Node) string { return n.Host }),
+		rows = append(rows, []string{foldNames(same), strconv.Itoa(len(same)), wording.NodeState(n), foldHosts(same, func(n api.Node) string { return n.Host }),
 			foldHosts(same, func(n api.Node) string { return n.Storage }), strconv.Itoa(n.CPUs), n.Memory.Short(), n.Disk.Short(), a.InReaderZone(NodeNotes(n))})
 	}
 	return app.RenderTable([]string{"NODES", "COUNT", "STATE", "HOST", "STORAGE", "CPUS", "MEMORY", "DISK", "MESSAGE"}, rows)
@@ -87,13 +88,13 @@ func NodeSummary(a *app.App, nodes []api.Node) string {
 // stateLines returns a line for the nodes of each state and message, at most so many. Ready nodes come last, and
 // of the others the rarest first.
 func stateLines(nodes []api.Node, most int) (lines []string) {
-	groups := alike(nodes, func(n api.Node) [2]string { return [...]string{app.NodeState(n), n.Message} })
+	groups := alike(nodes, func(n api.Node) [2]string { return [...]string{wording.NodeState(n), n.Message} })
 	slices.SortStableFunc(groups, func(a, b []api.Node) int {
 		return cmp.Or(boolInt(a[0].State == "ready")-boolInt(b[0].State == "ready"), len(a)-len(b))
 	})
 	for _, same := range groups[:max(min(len(groups), most), 0)] {
 		n := same[0]
-		lines = append(lines, fmt.Sprintf("  %s %s  %s%s", cmp.Or(stateMarks[app.NodeState(n)], "…"), foldNames(same), app.NodeState(n), app.Dash(n.Message)))
+		lines = append(lines, fmt.Sprintf("  %s %s  %s%s", cmp.Or(stateMarks[wording.NodeState(n)], "…"), foldNames(same), wording.NodeState(n), app.Dash(n.Message)))
 	}
 	return lines
 }

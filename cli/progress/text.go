@@ -8,6 +8,7 @@ import (
 
 	"vcn/api"
 	"vcn/cli/app"
+	"vcn/internal/wording"
 )
 
 // RolloutText says in a line how far nodes are with other software.
@@ -73,11 +74,11 @@ func EarlyText(r api.Reservation) string {
 	case r.Early == nil:
 		return ""
 	case *r.Early < 0:
-		return "ready " + app.Span(time.Duration(-*r.Early)*time.Second) + " after its start"
+		return "ready " + wording.Elapsed(time.Duration(-*r.Early)*time.Second) + " after its start"
 	case *r.Early == 0:
 		return "ready at its start"
 	}
-	return "ready " + app.Span(time.Duration(*r.Early)*time.Second) + " before its start"
+	return "ready " + wording.Elapsed(time.Duration(*r.Early)*time.Second) + " before its start"
 }
 
 // WaitText is a place in the waitlist, to follow a word.

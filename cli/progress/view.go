@@ -11,6 +11,7 @@ import (
 
 	"vcn/api"
 	"vcn/cli/app"
+	"vcn/internal/wording"
 )
 
 // plainView writes a timestamped line for each change, and one now and then
@@ -52,7 +53,7 @@ func (v *plainView) update(r api.Reservation, now time.Time) {
 		old, known := phaseOf(v.last.Phases, p.Name)
 		switch {
 		case p.End != nil && (!known || old.End == nil):
-			v.line(now, "phase %s: done in %s%s", p.Name, app.Span(p.End.Sub(p.Start)), app.Dash(p.Note))
+			v.line(now, "phase %s: done in %s%s", p.Name, wording.Elapsed(p.End.Sub(p.Start)), app.Dash(p.Note))
 		case p.End == nil && (!known || old.Note != p.Note):
 			v.line(now, "phase %s: since %s%s", p.Name, p.Start.In(v.a.Zone).Format("15:04:05"), app.Dash(p.Note))
 		}
@@ -69,7 +70,7 @@ func (v *plainView) nodes(r api.Reservation, now time.Time) {
 	}
 	var changed []api.Node
 	for _, n := range r.Nodes {
-		if o, ok := old[n.Name]; !ok || app.NodeState(o) != app.NodeState(n) || o.Message != n.Message || o.Host != n.Host {
+		if o, ok := old[n.Name]; !ok || wording.NodeState(o) != wording.NodeState(n) || o.Message != n.Message || o.Host != n.Host {
 			changed = append(changed, n)
 		}
 	}
@@ -78,7 +79,7 @@ func (v *plainView) nodes(r api.Reservation, now time.Time) {
 		return
 	}
 	for _, n := range changed {
-		v.line(now, "%s: %s%s%s", n.Name, app.NodeState(n), onHost(n.Host), app.Dash(n.Message))
+		v.line(now, "%s: %s%s%s", n.Name, wording.NodeState(n), onHost(n.Host), app.Dash(n.Message))
 	}
 }
 
@@ -138,7 +139,7 @@ func doing(a *app.App, r api.Reservation, now time.Time) string {
 	var parts []string
 	for _, p := range r.Phases {
 		if p.End == nil {
-			parts = append(parts, fmt.Sprintf("%s for %s%s", p.Name, app.Span(now.Sub(p.Start)), app.Dash(p.Note)))
+			parts = append(parts, fmt.Sprintf("%s for %s%s", p.Name, wording.Elapsed(now.Sub(p.Start)), app.Dash(p.Note)))
 		}
 	}
 	if len(r.Nodes) > 0 {
@@ -155,7 +156,7 @@ func countStates(nodes []api.Node) string {
 	count := map[string]int{}
 	var order []string
 	for _, n := range nodes {
-		s := app.NodeState(n)
+		s := wording.NodeState(n)
 		if count[s]++; count[s] == 1 {
 			order = append(order, s)
 		}
@@ -182,7 +183,7 @@ func summary(r api.Reservation) string {
 	if early != "" {
 		early = ", " + early
 	}
-	fmt.Fprintf(&b, "%s: provisioned in %s%s\n", r.Name, app.Span(r.ReadyAt.Sub(from)), early)
+	fmt.Fprintf(&b, "%s: provisioned in %s%s\n", r.Name, wording.Elapsed(r.ReadyAt.Sub(from)), early)
 	b.WriteString(phaseLines(r.Phases))
 	return b.String()
 }
@@ -192,7 +193,7 @@ func phaseLines(phases []api.Phase) string {
 	var b strings.Builder
 	for _, p := range phases {
 		if p.End != nil {
-			fmt.Fprintf(&b, "  %-10s %8s%s\n", p.Name, app.Span(p.End.Sub(p.Start)), app.Dash(app.Printable(p.Note)))
+			fmt.Fprintf(&b, "  %-10s %8s%s\n", p.Name, wording.Elapsed(p.End.Sub(p.Start)), app.Dash(app.Printable(p.Note)))
 		}
 	}
 	return b.String()
@@ -248,9 +249,9 @@ func liveLines(a *app.App, r api.Reservation, now time.Time, height int) []strin
 	for _, p := range r.Phases {
 		mark, took := "✓", ""
 		if p.End == nil {
-			mark, took = "…", app.Span(now.Sub(p.Start))
+			mark, took = "…", wording.Elapsed(now.Sub(p.Start))
 		} else {
-			took = app.Span(p.End.Sub(p.Start))
+			took = wording.Elapsed(p.End.Sub(p.Start))
 		}
 		lines = append(lines, fmt.Sprintf("  %s %-10s since %s  %8s  %s", mark, p.Name, p.Start.In(a.Zone).Format("15:04:05"), took, p.Note))
 	}
@@ -272,11 +273,11 @@ func liveLines(a *app.App, r api.Reservation, now time.Time, height int) []strin
 		width = max(width, len(n.Name))
 	}
 	for _, n := range nodes {
-		mark, ok := stateMarks[app.NodeState(n)]
+		mark, ok := stateMarks[wording.NodeState(n)]
 		if !ok {
 			mark = "…"
 		}
-		lines = append(lines, fmt.Sprintf("  %s %-*s  %-9s%s for %s%s", mark, width, n.Name, app.NodeState(n), onHost(n.Host), app.Span(now.Sub(n.Since)), app.Dash(n.Message)))
+		lines = append(lines, fmt.Sprintf("  %s %-*s  %-9s%s for %s%s", mark, width, n.Name, wording.NodeState(n), onHost(n.Host), wording.Elapsed(now.Sub(n.Since)), app.Dash(n.Message)))
 	}
 	for i := range lines {
 		lines[i] = app.OneLine(a.InReaderZone(lines[i]))

@@ -10,6 +10,7 @@ import (
 	"vcn/api/client"
 	"vcn/cli/app"
 	"vcn/internal/pause"
+	"vcn/internal/wording"
 )
 
 // Settled: there is nothing to wait for.
@@ -207,7 +208,7 @@ func WaitIn(ctx context.Context, a *app.App, c *client.Client, r api.Reservation
 		return last, app.Interrupted(fmt.Sprintf("interrupted; the reservation %s goes on", last.Name), goesOn(last.Name))
 	case waiting.Err() != nil:
 		return last, &api.Problem{Status: 504, Code: api.CodeInternal,
-			Detail: fmt.Sprintf("%s is not %s after %s; it is %s, and the reservation goes on", last.Name, what, app.Span(waitMax), last.State), Next: goesOn(last.Name)}
+			Detail: fmt.Sprintf("%s is not %s after %s; it is %s, and the reservation goes on", last.Name, what, wording.Elapsed(waitMax), last.State), Next: goesOn(last.Name)}
 	}
 	return last, err
 }

@@ -11,6 +11,7 @@ import (
 	"vcn/api"
 	"vcn/api/client"
 	"vcn/cli/app"
+	"vcn/internal/wording"
 )
 
 const approvalLong = `A cluster that the project's quota or budget refuses can be asked for with
@@ -41,7 +42,7 @@ func approvalListCommand(a *app.App) *cobra.Command {
 		RunE: a.Run(func(ctx context.Context, _ []string) error {
 			ask := func(c *client.Client) ([]api.Approval, error) { return c.Approvals(ctx) }
 			return app.ShowList(ctx, a, "the list", ask, []string{"ID", "NAME", "PROJECT", "STATE", "START", "LENGTH", "WORKERS", "REASON", "ANSWER"}, func(r api.Approval) []string {
-				return []string{r.ID, r.Name, r.Project, string(r.State), a.ClockTime(r.Start), app.Span(r.End.Sub(r.Start)), strconv.Itoa(r.Workers), r.Reason, r.Answer}
+				return []string{r.ID, r.Name, r.Project, string(r.State), a.ClockTime(r.Start), wording.Elapsed(r.End.Sub(r.Start)), strconv.Itoa(r.Workers), r.Reason, r.Answer}
 			})
 		}),
 	}
@@ -80,7 +81,7 @@ func ReasonFlag(err error, flag string) error {
 func ShowApproval(a *app.App, r api.Approval) {
 	say := func(format string, args ...any) { fmt.Fprintln(a.Stdout, app.OneLine(fmt.Sprintf(format, args...))) }
 	say("The request for %s of project %s (%s) is %s.", r.Name, r.Project, r.ID, r.State)
-	say("  Cluster:  %s of %s, %s to %s", app.Counted(r.Workers, "worker"), app.ShapeText(r.Shape, r.Devices), a.ClockTime(r.Start), a.ClockTime(r.End))
+	say("  Cluster:  %s of %s, %s to %s", wording.Count(r.Workers, "worker"), app.ShapeText(r.Shape, r.Devices), a.ClockTime(r.Start), a.ClockTime(r.End))
 	say("  Asked by: %s: %s", r.By, r.Reason)
 	for _, why := range r.Beyond {
 		say("  Beyond:   %s", a.InReaderZone(why))

@@ -15,6 +15,7 @@ import (
 
 	"vcn/api"
 	"vcn/cli/app"
+	"vcn/internal/wording"
 )
 
 // What ssh takes, by its manual, but -i, -l and -o, which are flags of their own.
@@ -132,13 +133,13 @@ func closed(a *app.App, r api.Reservation) error {
 			p.Detail, p.Next = fmt.Sprintf("%s is %s: there is no frontend to log in to", r.Name, r.State), ""
 		}
 	case r.State == api.StateProvisioning && front.State != "ready":
-		p.Detail = fmt.Sprintf("%s is provisioning, and its frontend is %s%s", r.Name, app.NodeState(front), when)
+		p.Detail = fmt.Sprintf("%s is provisioning, and its frontend is %s%s", r.Name, wording.NodeState(front), when)
 	case front.Stopped:
 		p.Detail = fmt.Sprintf("the frontend of %s is stopped%s", r.Name, app.Dash(front.Message))
 		p.Next = fmt.Sprintf("Start it with: vcnctl node start %s %s --wait", r.Name, front.Name)
 	default:
 		if front.State != "ready" {
-			a.Note("the frontend of %s is %s%s", r.Name, app.NodeState(front), app.Printable(app.Dash(strings.TrimSpace(front.Message))))
+			a.Note("the frontend of %s is %s%s", r.Name, wording.NodeState(front), app.Printable(app.Dash(strings.TrimSpace(front.Message))))
 		}
 		return nil
 	}

@@ -12,6 +12,7 @@ import (
 
 	"vcn/api"
 	"vcn/cli/app"
+	"vcn/internal/wording"
 )
 
 // target names a node of a cluster as people do: [USER@]CLUSTER[/NODE].
@@ -58,7 +59,7 @@ func doorOf(ctx context.Context, a *app.App, t target, user, identity string) (*
 	case i < 0:
 		return nil, app.Usage(fmt.Sprintf("%s has no node %s", r.Name, app.OneLine(t.node)), "See its nodes: vcnctl node list "+r.Name)
 	case r.Nodes[i].PrivateIP == "" || r.Nodes[i].Stopped:
-		return nil, &api.Problem{Status: 409, Code: api.CodeConflict, Detail: fmt.Sprintf("%s of %s is %s", t.node, r.Name, app.NodeState(r.Nodes[i])),
+		return nil, &api.Problem{Status: 409, Code: api.CodeConflict, Detail: fmt.Sprintf("%s of %s is %s", t.node, r.Name, wording.NodeState(r.Nodes[i])),
 			Next: "See its nodes: vcnctl node list " + r.Name}
 	case r.Nodes[i].HostKey == "":
 		return nil, &api.Problem{Status: 500, Code: api.CodeInternal, Detail: "the hosts do not tell the host keys of workers: their version is too old",

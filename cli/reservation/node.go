@@ -15,6 +15,7 @@ import (
 	"vcn/cli/app"
 	"vcn/cli/progress"
 	"vcn/cli/remote"
+	"vcn/internal/wording"
 )
 
 func NodeCommand(a *app.App) *cobra.Command {
@@ -36,7 +37,7 @@ func nodeListCommand(a *app.App) *cobra.Command {
 				return err
 			}
 			return app.PrintList(a, r.Nodes, []string{"NODE", "STATE", "SINCE", "HOST", "PRIVATE", "PUBLIC", "MESSAGE"}, func(n api.Node) []string {
-				return []string{n.Name, app.NodeState(n), a.ClockTime(n.Since), n.Host, n.PrivateIP, n.PublicIP, progress.NodeNotes(n)}
+				return []string{n.Name, wording.NodeState(n), a.ClockTime(n.Since), n.Host, n.PrivateIP, n.PublicIP, progress.NodeNotes(n)}
 			})
 		}),
 	}
@@ -131,7 +132,7 @@ func power(ctx context.Context, a *app.App, f powerFlags, ref string, req api.Po
 	return sendToNodes(ctx, a, f, ref, nodeRequest{
 		nodes: req.Nodes, does: words.does, did: words.did,
 		send: func(c *client.Client) (api.Reservation, error) { return c.Power(ctx, ref, req, client.NewKey()) },
-		done: func(n api.Node) bool { return app.NodeState(n) == words.state },
+		done: func(n api.Node) bool { return wording.NodeState(n) == words.state },
 	})
 }
 

@@ -13,6 +13,7 @@ import (
 	"vcn/api"
 	"vcn/api/client"
 	"vcn/cli/app"
+	"vcn/internal/wording"
 )
 
 const whenLong = `Asks when a virtual cluster could be had, and holds the answers for a while: the
@@ -206,7 +207,7 @@ func showOffers(a *app.App, items []api.Offer) {
 			if i > 0 {
 				id, kind, workers, shape, held = "and", "", "", "", ""
 			}
-			rows = append(rows, []string{id, kind, a.ClockTime(p.Start), a.ClockTime(p.End), app.Span(p.End.Sub(p.Start)), workers, shape, held})
+			rows = append(rows, []string{id, kind, a.ClockTime(p.Start), a.ClockTime(p.End), wording.Elapsed(p.End.Sub(p.Start)), workers, shape, held})
 		}
 	}
 	fmt.Fprint(a.Stdout, app.RenderTable([]string{"ID", "KIND", "START", "END", "LENGTH", "WORKERS", "SHAPE", "HELD UNTIL"}, rows))

@@ -13,6 +13,7 @@ import (
 	"vcn/cli/app"
 	"vcn/cli/volume"
 	"vcn/internal/copies"
+	"vcn/internal/wording"
 )
 
 // keepHomes makes the homes of a reservation a data volume, and returns the reservation's id.
@@ -52,7 +53,7 @@ func releaseQuestion(a *app.App, r api.Reservation, f releaseFlags) string {
 	case api.StateProvisioning:
 		what = "it is being provisioned"
 	case api.StateReady, api.StateActive:
-		what = fmt.Sprintf("it runs with %s until %s: whoever is logged in is cut off, and its disks, with all data on them, are deleted", app.Counted(len(r.Nodes), "node"), a.ClockTime(r.End))
+		what = fmt.Sprintf("it runs with %s until %s: whoever is logged in is cut off, and its disks, with all data on them, are deleted", wording.Count(len(r.Nodes), "node"), a.ClockTime(r.End))
 	case api.StateEnding:
 		if r.ParkedUntil == nil && (r.Spec.AtEnd == nil || r.Spec.AtEnd.Action != api.EndPark) {
 			return ""
@@ -96,7 +97,7 @@ func (f releaseFlags) homesStay(all ...api.Reservation) string {
 	if f.keep == 0 || !slices.ContainsFunc(all, copies.LeavesHomes) {
 		return ""
 	}
-	return "the homes can be taken back for " + app.Span(f.keep) + volume.UnlessRoom
+	return "the homes can be taken back for " + wording.Elapsed(f.keep) + volume.UnlessRoom
 }
 
 func ReleaseCommand(a *app.App) *cobra.Command {

@@ -17,6 +17,7 @@ import (
 	"vcn/cli/app"
 	"vcn/cli/progress"
 	"vcn/cli/project"
+	"vcn/internal/wording"
 )
 
 const reserveLong = `Reserves a virtual cluster: a frontend, workers, a private network and disks for
@@ -269,7 +270,7 @@ func sayShorter(a *app.App, o api.Offer, r api.Reservation) {
 	}
 	offered, has := o.Parts[0].End.Sub(o.Parts[0].Start), r.End.Sub(r.Start)
 	if offered-has >= time.Minute {
-		a.Note("its slot is %s long, not %s: time went on since it was offered, and its hosts are others' after it", app.Span(has.Round(time.Second)), app.Span(offered))
+		a.Note("its slot is %s long, not %s: time went on since it was offered, and its hosts are others' after it", wording.Elapsed(has.Round(time.Second)), wording.Elapsed(offered))
 	}
 }
 
@@ -332,11 +333,11 @@ func waitReady(ctx context.Context, a *app.App, c *client.Client, r api.Reservat
 	if r.Early != nil && *r.Early <= -60 {
 		late := (time.Duration(-*r.Early)*time.Second + time.Minute - 1).Truncate(time.Minute)
 		a.Note("%s was ready %s after its start, and still ends at %s; to have that time back, if its hosts are free: vcnctl extend %s %s",
-			r.Name, app.Span(time.Duration(-*r.Early)*time.Second), a.ClockTime(r.End), r.Name, api.FormatDuration(late))
+			r.Name, wording.Elapsed(time.Duration(-*r.Early)*time.Second), a.ClockTime(r.End), r.Name, api.FormatDuration(late))
 	}
 	return a.Print(r, func() {
 		showLogin(a, r)
-		fmt.Fprintf(a.Stdout, "Total time: %s\n", app.Span(a.Now().Sub(began)))
+		fmt.Fprintf(a.Stdout, "Total time: %s\n", wording.Elapsed(a.Now().Sub(began)))
 	})
 }
 
@@ -386,7 +387,7 @@ func expectedText(a *app.App, at time.Time) string {
 	case d <= 0:
 		return "Usable any moment."
 	case d > time.Hour:
-		return "Usable in about " + app.Span(d.Round(time.Minute)) + "."
+		return "Usable in about " + wording.Elapsed(d.Round(time.Minute)) + "."
 	}
 	return "Usable in about " + api.FormatDuration(max(d.Round(time.Second), time.Second)) + "."
 }

@@ -13,6 +13,7 @@ import (
 	"vcn/api/client"
 	"vcn/api/people"
 	"vcn/cli/app"
+	"vcn/internal/wording"
 )
 
 // eachAccountMin is the least room that a cluster's name must leave for accounts.
@@ -79,7 +80,7 @@ func showEach(a *app.App, r api.SeriesResult, did, name string) {
 		fmt.Fprintf(a.Stdout, "Everybody on the list has a cluster of %s. Nothing is to be booked.\n", app.OneLine(name))
 		return
 	}
-	fmt.Fprintf(a.Stdout, "%s %d of %s of %s.\n", did, len(r.Booked), app.Counted(len(r.Booked)+len(r.Missing), "cluster"), app.OneLine(name))
+	fmt.Fprintf(a.Stdout, "%s %d of %s of %s.\n", did, len(r.Booked), wording.Count(len(r.Booked)+len(r.Missing), "cluster"), app.OneLine(name))
 	person := map[string]string{}
 	for _, p := range givenList(a).people {
 		person[p.Cluster] = p.Person
@@ -131,7 +132,7 @@ func releaseSeries(ctx context.Context, a *app.App, ref string, f releaseFlags) 
 		*r = now
 	}
 	return a.Print(s, func() {
-		fmt.Fprintf(a.Stdout, "Released %s of %s (%s).\n", app.Counted(all, "reservation"), app.OneLine(s.Name), s.ID)
+		fmt.Fprintf(a.Stdout, "Released %s of %s (%s).\n", wording.Count(all, "reservation"), app.OneLine(s.Name), s.ID)
 		if stay != "" {
 			a.Note("%s: vcnctl volume list --deleted", stay)
 		}

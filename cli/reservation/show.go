@@ -15,6 +15,7 @@ import (
 	"vcn/cli/progress"
 	"vcn/cli/software"
 	"vcn/cli/volume"
+	"vcn/internal/wording"
 )
 
 func ListCommand(a *app.App) *cobra.Command {
@@ -155,7 +156,7 @@ func nodeTable(a *app.App, nodes []api.Node) string {
 	}
 	rows := make([][]string, len(nodes))
 	for i, n := range nodes {
-		rows[i] = []string{n.Name, app.NodeState(n), n.Host, volume.StorageText(n), n.PrivateIP, n.PublicIP, strconv.Itoa(n.CPUs), n.Memory.Short(), n.Disk.Short(), a.InReaderZone(progress.NodeNotes(n))}
+		rows[i] = []string{n.Name, wording.NodeState(n), n.Host, volume.StorageText(n), n.PrivateIP, n.PublicIP, strconv.Itoa(n.CPUs), n.Memory.Short(), n.Disk.Short(), a.InReaderZone(progress.NodeNotes(n))}
 	}
 	return app.RenderTable([]string{"NODE", "STATE", "HOST", "STORAGE", "PRIVATE", "PUBLIC", "CPUS", "MEMORY", "DISK", "MESSAGE"}, rows)
 }
@@ -176,16 +177,16 @@ func periodTable(a *app.App, periods []api.Period) string {
 		if p.End != nil {
 			until = a.ClockTime(*p.End)
 		}
-		rows[i] = []string{a.ClockTime(p.Start), until, app.Span(time.Duration(p.Seconds) * time.Second), a.ClockTime(p.PlannedEnd), p.Reason}
+		rows[i] = []string{a.ClockTime(p.Start), until, wording.Elapsed(time.Duration(p.Seconds) * time.Second), a.ClockTime(p.PlannedEnd), p.Reason}
 	}
 	return app.RenderTable([]string{"RAN FROM", "TO", "FOR", "PLANNED TO", "WHY IT ENDED"}, rows)
 }
 
 func phaseTook(a *app.App, p api.Phase) string {
 	if p.End == nil {
-		return app.Span(a.Now().Sub(p.Start)) + " so far"
+		return wording.Elapsed(a.Now().Sub(p.Start)) + " so far"
 	}
-	return app.Span(p.End.Sub(p.Start))
+	return wording.Elapsed(p.End.Sub(p.Start))
 }
 
 func showLogin(a *app.App, r api.Reservation) {

@@ -8,6 +8,7 @@ import (
 	"vcn/api"
 	"vcn/cli/app"
 	"vcn/cli/progress"
+	"vcn/internal/wording"
 )
 
 // usableLine says when it was usable, or is expected to be.
@@ -30,7 +31,7 @@ func planUsable(a *app.App, p api.Plan) string {
 	if !p.Expected.After(p.Start) {
 		return ""
 	}
-	return fmt.Sprintf("expected at %s, in about %s", a.ClockTime(p.Expected), app.Span(p.Expected.Sub(a.Now()).Round(time.Second)))
+	return fmt.Sprintf("expected at %s, in about %s", a.ClockTime(p.Expected), wording.Elapsed(p.Expected.Sub(a.Now()).Round(time.Second)))
 }
 
 // movedText says what makes room for a plan.

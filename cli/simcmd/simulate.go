@@ -14,6 +14,7 @@ import (
 	"vcn/api"
 	"vcn/cli/app"
 	"vcn/cli/simulate"
+	"vcn/internal/wording"
 )
 
 const simulateLong = `Answers "what if": replays requests against hosts and a policy of asking, with the
@@ -175,7 +176,7 @@ func simulateProgress(a *app.App, cases int) func(number int, p simulate.Progres
 			return
 		}
 		told = now
-		a.Note("case %d of %d: %d of %d requests, at %s (%s)", number, cases, p.Done, p.Total, a.ClockTime(p.At), app.Span(now.Sub(began)))
+		a.Note("case %d of %d: %d of %d requests, at %s (%s)", number, cases, p.Done, p.Total, a.ClockTime(p.At), wording.Elapsed(now.Sub(began)))
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"vcn/api"
 	"vcn/api/client"
 	"vcn/cli/app"
+	"vcn/internal/wording"
 )
 
 func DoctorCommand(a *app.App) *cobra.Command {
@@ -113,7 +114,7 @@ func fixFindings(ctx context.Context, a *app.App, found []api.Finding, yes bool)
 	return a.Print(api.List[api.Finding]{Items: done}, func() {
 		for _, f := range done {
 			if len(f.Things) > 0 {
-				fmt.Fprintf(a.Stdout, "%s removes %s now.\n", app.Printable(f.Host), app.Counted(len(f.Things), "thing"))
+				fmt.Fprintf(a.Stdout, "%s removes %s now.\n", app.Printable(f.Host), wording.Count(len(f.Things), "thing"))
 			}
 		}
 		fmt.Fprintln(a.Stdout, "Hosts remove again the nodes, networks and disks of nodes that no reservation names.")

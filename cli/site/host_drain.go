@@ -13,6 +13,7 @@ import (
 	"vcn/api"
 	"vcn/api/client"
 	"vcn/cli/app"
+	"vcn/internal/wording"
 )
 
 func drainCommand(a *app.App) *cobra.Command {
@@ -76,7 +77,7 @@ func awaitDrain(ctx context.Context, a *app.App, host string, wait bool) (d api.
 		if d, err = app.Ask(ctx, a, "the hosts", func(c *client.Client) (api.Drain, error) { return c.DrainOf(ctx, host) }); err != nil || !wait {
 			return d, err
 		}
-		noteNodes("%s: %s still to move", d.Host, app.Counted(len(d.Nodes)-d.Stay, "node"))
+		noteNodes("%s: %s still to move", d.Host, wording.Count(len(d.Nodes)-d.Stay, "node"))
 		if disks := movingDisks(d.Disks); disks != "" {
 			noteDisks("%s: %s", d.Host, disks)
 		}
@@ -114,7 +115,7 @@ func drainTable(a *app.App, d api.Drain) {
 	case d.Blocked:
 		state = "not drained: nothing is left that can move, and it still has disks"
 	case d.State == api.DrainDone && d.Stay > 0:
-		state = "drained but for " + app.Counted(d.Stay, "node")
+		state = "drained but for " + wording.Count(d.Stay, "node")
 	}
 	fmt.Fprintf(a.Stdout, "Host %s is %s.\n", app.Printable(d.Host), state)
 	if len(d.Nodes) == 0 {

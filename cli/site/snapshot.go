@@ -16,6 +16,7 @@ import (
 	"vcn/api/snapshot"
 	"vcn/cli/app"
 	"vcn/internal/durable"
+	"vcn/internal/wording"
 )
 
 func SnapshotCommand(a *app.App) *cobra.Command {
@@ -132,7 +133,7 @@ something changes. Hosts keep the newest six, and one for each of 24 hours and s
 		RunE: a.Run(func(ctx context.Context, _ []string) error {
 			ask := func(c *client.Client) ([]api.SnapshotCopy, error) { return c.Snapshots(ctx) }
 			return app.ShowList(ctx, a, "the snapshots", ask, []string{"HOST", "TIME", "AGE", "HOSTS", "RESERVATIONS", "SIZE", "FILE"}, func(s api.SnapshotCopy) []string {
-				age := app.Span(time.Since(s.Time).Truncate(time.Minute))
+				age := wording.Elapsed(time.Since(s.Time).Truncate(time.Minute))
 				if s.Current {
 					age = "nothing changed since"
 				}

@@ -14,6 +14,7 @@ import (
 	"vcn/api"
 	"vcn/api/client"
 	"vcn/cli/app"
+	"vcn/internal/wording"
 )
 
 // rejoinMax is how long a leader that has just restarted may take to find the other hosts.
@@ -111,7 +112,7 @@ func upgrade(ctx context.Context, a *app.App, c *client.Client, targets, dryRun 
 		if err := upgradeOne(ctx, a, c, &s, timeout); err != nil {
 			return upgradeStopped(ctx, a, s, targets, err)
 		}
-		a.Note("%s: well again after %s", s.Host, app.Span(a.Now().Sub(began)))
+		a.Note("%s: well again after %s", s.Host, wording.Elapsed(a.Now().Sub(began)))
 		s.Done = true
 		done = append(done, s)
 		if hosts, err = hostsAgain(ctx, a, c, hosts, min(timeout, rejoinMax)); err != nil {
@@ -169,7 +170,7 @@ func upgradeNotes(a *app.App, hosts []api.Host, done int, targets bool) {
 		}
 	}
 	if old > 0 && !targets {
-		a.Note("on %s the process that serves disks goes on with the old program. To restart them too, with a short pause for guests: vcnctl upgrade --targets", app.Counted(old, "host"))
+		a.Note("on %s the process that serves disks goes on with the old program. To restart them too, with a short pause for guests: vcnctl upgrade --targets", wording.Count(old, "host"))
 	}
 }
 
@@ -211,7 +212,7 @@ func upgradeOne(ctx context.Context, a *app.App, c *client.Client, s *upgradeSte
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
-	return &api.Problem{Status: http.StatusConflict, Code: api.CodeConflict, Detail: fmt.Sprintf("%s is not well %s after its restart: %s", s.Host, app.Span(timeout), seen)}
+	return &api.Problem{Status: http.StatusConflict, Code: api.CodeConflict, Detail: fmt.Sprintf("%s is not well %s after its restart: %s", s.Host, wording.Elapsed(timeout), seen)}
 }
 
 // well reports whether a host of the list has come back with the new program.

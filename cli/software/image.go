@@ -12,6 +12,7 @@ import (
 	"vcn/api"
 	"vcn/api/client"
 	"vcn/cli/app"
+	"vcn/internal/wording"
 )
 
 var ImageHeader = []string{"APPLIANCE", "SYSTEM", "ROLLS", "STATE", "SIZE", "HOSTS", "RECIPE", "MESSAGE"}
@@ -92,7 +93,7 @@ func imageBuild(ctx context.Context, a *app.App, req api.ImageRequest, noWait bo
 			if images, err = waitImages(ctx, a, c, images); err != nil {
 				return err
 			}
-			a.Note("done in %s", app.Span(a.Now().Sub(began)))
+			a.Note("done in %s", wording.Elapsed(a.Now().Sub(began)))
 		}
 		if err := app.PrintList(a, images, ImageHeader, ImageRow); err != nil {
 			return err
@@ -130,7 +131,7 @@ func waitImages(ctx context.Context, a *app.App, c *client.Client, images []api.
 				open++
 			}
 			if told[m.Recipe] != say || open > 0 && now.Sub(beat) >= a.BeatEvery {
-				a.Note("image of %s: %s (%s)", m.Appliance, app.Printable(say), app.Span(now.Sub(since[m.Recipe])))
+				a.Note("image of %s: %s (%s)", m.Appliance, app.Printable(say), wording.Elapsed(now.Sub(since[m.Recipe])))
 				told[m.Recipe], beat = say, now
 			}
 		}

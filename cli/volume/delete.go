@@ -13,6 +13,7 @@ import (
 	"vcn/cli/app"
 	"vcn/cli/progress"
 	"vcn/internal/copies"
+	"vcn/internal/wording"
 )
 
 // UnlessRoom qualifies each promise that deleted data stays.
@@ -57,7 +58,7 @@ func deleteVolume(ctx context.Context, a *app.App, f deleteFlags, ref string) er
 		}
 		keep, err := copies.KeepDeleted(ctx, c)
 		if keep > 0 {
-			fate = "It can be taken back for " + app.Span(keep) + UnlessRoom + "."
+			fate = "It can be taken back for " + wording.Elapsed(keep) + UnlessRoom + "."
 		}
 		return v, err
 	})

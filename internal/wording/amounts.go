@@ -61,3 +61,14 @@ func NodeState(n api.Node) string {
 func NodeStateInWords(n api.Node) string {
 	return cmp.Or(map[string]string{"volume": "getting a disk", "gone": "off"}[NodeState(n)], NodeState(n))
 }
+
+// Elapsed is Span for the command, which shows seconds too.
+func Elapsed(d time.Duration) string {
+	switch {
+	case d < 0:
+		return "0s"
+	case d < 10*time.Second:
+		return fmt.Sprintf("%.1fs", d.Seconds())
+	}
+	return api.FormatDuration(d)
+}

@@ -62,6 +62,18 @@ func Reasons(causes []api.Cause) (out []string) {
 	return out
 }
 
+// Advice words a problem's next step for the command. Each remedy for a lack of room gets a line.
+func Advice(p *api.Problem) string {
+	if p.Code != api.CodeNoFit {
+		return p.Next
+	}
+	lines := strings.Split(p.Next, "; ")
+	for i, line := range lines {
+		lines[i] = Capital(line)
+	}
+	return strings.Join(lines, "\n")
+}
+
 // Headline words a problem's detail for the pages.
 func Headline(p *api.Problem) string {
 	switch p.Kind {

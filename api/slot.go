@@ -95,10 +95,9 @@ type parsedSlot struct {
 // slotParser collects what is wrong with a slot.
 type slotParser struct {
 	parsedSlot
-	slot     Slot
-	badZone  bool // then times without an offset are not what is wrong
-	badStart bool
-	errs     []FieldError
+	slot    Slot
+	badZone bool // then times without an offset are not what is wrong
+	errs    []FieldError
 }
 
 func (p *slotParser) bad(field, value, want string) {
@@ -123,7 +122,6 @@ func (s Slot) parse() (parsedSlot, []FieldError) {
 	default:
 		p.start = p.time("start", s.Start, "asap, or ")
 	}
-	p.badStart = p.start.IsZero() && !p.asap
 	p.lengthOrEnd()
 	p.window()
 	p.repeat()

@@ -34,7 +34,6 @@ var traceStart = time.Date(2001, 1, 1, 0, 0, 0, 0, time.UTC)
 
 // Trace holds the requests of a trace.
 type Trace struct {
-	Header   swf.Header
 	Requests []Request
 	// Skipped counts jobs that have no processors, or never ran and asked for no time.
 	Skipped int
@@ -88,7 +87,6 @@ func ReadTrace(in io.Reader, o TraceOptions) (Trace, error) {
 			break
 		}
 	}
-	t.Header = r.Header()
 	return t, nil
 }
 

@@ -35,13 +35,12 @@ var programs = []program{
 // downloadBody is the page that offers vcnctl.
 type downloadBody struct {
 	Programs []program
-	Origin   string
 	Login    string
 }
 
 // showDownloads needs no login: the programs are no secret, and scripts fetch them.
 func (s *Server) showDownloads(w http.ResponseWriter, r *http.Request) {
-	b := downloadBody{Origin: origin(r), Login: command("vcnctl", "login", origin(r))}
+	b := downloadBody{Login: command("vcnctl", "login", origin(r))}
 	for _, p := range programs {
 		if f, err := s.openProgram(p); err == nil {
 			f.Close()

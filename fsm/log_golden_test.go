@@ -58,6 +58,7 @@ func samples() []Command {
 	host.Away, host.Platform, host.Revision, host.ReserveBytes = at, "epyc", "microcode 0x1", 1
 	host.Status, host.StatusSince, host.Cordoned, host.Short = model.HostAlive, at, "c", "s"
 	host.CordonedBy, host.CordonedAt = "op", at
+	host.CordonCause = model.CordonCause{Operator: true, Maintenance: "m"}
 	host.Incarnation = 1
 	host.Room, host.NoBackups, host.NoStoreKey = model.StoreRoom{Level: api.RoomLow, FreeBytes: gib, Warning: "w"}, true, true
 	upkeep := model.Maintenance{ID: "m", Start: at, End: at.Add(time.Hour), Reason: "why", By: "op", CPUs: 1, MemoryBytes: 1}
@@ -128,7 +129,7 @@ func samples() []Command {
 		NodesMove{Reservation: "r", Modified: 9, Moves: []NodeMove{{"frontend", "b", "u", "0123456789ab", "c", "v"}}, Stays: []NodeStay{{"n", "w"}}, Why: "w"},
 		CodesChange{ID: "r", New: []model.Code{code}, End: []string{"ben"}, By: "op"},
 		FormatRaise{},
-		HostCordon{Host: "a", Off: true, Reason: "why", By: "op", Was: "fan"},
+		HostCordon{Maintenance: "m", Host: "a", Off: true, Reason: "why", By: "op", Was: "fan"},
 		HostDrain{Host: "a", Off: true, Reason: "why", By: "op", Maintenance: "m1", Rate: 1},
 		MaintenanceSet{Host: "a", Maintenance: upkeep},
 		MaintenanceEnd{Host: "a", ID: "m", By: "op"},

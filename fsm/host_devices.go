@@ -13,7 +13,7 @@ import (
 // The state books how many devices of a pool a node has, on the host's stock of that kind. Which ones they are,
 // the host decides: it resets and checks each before the node starts. One that fails is missing from the
 // host's next registration. Then the host is short, and promises leave it like any host that has shrunk.
-// A node that is left without a device moves, too; see lacksDevice.
+// A node that is left without a device moves, too; see LacksDevice.
 
 // cores of a socket, threads of a core
 

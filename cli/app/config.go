@@ -85,7 +85,7 @@ func (a *App) namedConfig() (path, by string) {
 	return a.Getenv("VCN_CONFIG"), "VCN_CONFIG"
 }
 
-// KnownContexts is LoadConfig for whoever does not add a context: a file that
+// KnownContexts is LoadConfig for commands that add no context: a file that
 // somebody named must be there.
 func (a *App) KnownContexts() (Config, error) {
 	if path, by := a.namedConfig(); path != "" {

@@ -181,7 +181,7 @@ func (a *App) problemText(p *api.Problem) string {
 	return b.String()
 }
 
-// Interrupted is the problem of who was told to stop.
+// Interrupted returns the problem of a command that was told to stop.
 func Interrupted(detail, next string) *api.Problem {
 	return &api.Problem{Status: 499, Code: api.CodeInterrupted, Detail: detail, Next: next}
 }

@@ -45,7 +45,7 @@ func NamesIn(entries []string) []string {
 	return append([]string{}, strings.Fields(strings.Join(entries, " "))...)
 }
 
-// QuantityValue and spanValue are flags.
+// QuantityValue and SpanValue are flags.
 type QuantityValue api.Quantity
 
 func (q *QuantityValue) String() string {

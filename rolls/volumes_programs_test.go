@@ -5,6 +5,7 @@ package rolls
 import (
 	"io/fs"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -56,6 +57,21 @@ func TestBlankDiskGetsAFileSystemOnce(t *testing.T) {
 		s.reboot()
 	}
 	s.want("resized", s.disk+"\n")
+}
+
+func TestNewVolumeHasNoFeatureThatOlderSystemsRefuse(t *testing.T) {
+	for _, path := range []string{"/home", "/data"} {
+		s := newFrontend(t)
+		s.write("etc/vcn/volumes", "v-1 results "+path+"\n")
+		s.write("mke2fs.conf", "[fs_types]\next4 = {\nfeatures = has_journal,extent,orphan_file\n}\nsmall = {\n}\n")
+		s.env = append(s.env, "MKE2FS_CONFIG="+filepath.Join(s.root, "mke2fs.conf"))
+		if out, code := s.volumes(); code != 0 {
+			t.Fatal(out)
+		}
+		if out, err := exec.Command("/sbin/dumpe2fs", "-h", s.disk).Output(); err != nil || strings.Contains(string(out), "orphan_file") {
+			t.Errorf("%s: %v\n%s", path, err, out)
+		}
+	}
 }
 
 func TestEverybodyMayWriteToANewVolume(t *testing.T) {

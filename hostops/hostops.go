@@ -51,6 +51,8 @@ type DomainSpec struct {
 	// ReadyPort names a virtio port that takes the place of the guest agent's channel. The guest is ready
 	// while it holds that port open, and gets no commands.
 	ReadyPort string
+	// UEFI has the machine boot by UEFI. One with Devices always does.
+	UEFI bool `json:",omitempty"`
 	// Devices has the Functions of each device. The guest sees them behind DevicePort.
 	Devices [][]string `json:",omitempty"`
 	// Dedicated, if it is not zero, gives the machine whole cores and huge pages, near its devices.
@@ -280,8 +282,9 @@ type Image struct {
 	Kernel    string // empty if the image was imported, as Initrd is
 	Initrd    string
 	Manifest  rolls.Manifest
-	SizeBytes int64 // allocated bytes of Root
-	DiskBytes int64 // size of Root
+	SizeBytes int64   // allocated bytes of Root
+	DiskBytes int64   // size of Root
+	Loaders   Loaders // only TakeDisk sets them
 }
 
 // Images builds and keeps images.

@@ -1,6 +1,7 @@
 package fake
 
 import (
+	"bytes"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -11,6 +12,7 @@ import (
 	"slices"
 
 	"vcn/hostops"
+	"vcn/hostops/bootdisk"
 	"vcn/rolls"
 )
 
@@ -81,10 +83,12 @@ func (f images) TakeDisk(ctx context.Context, s hostops.DiskSpec) (hostops.Image
 	switch {
 	case err != nil:
 		return hostops.Image{}, fmt.Errorf("take disk: %w", err)
-	case !hostops.HasLoader(disk):
-		return hostops.Image{}, hostops.ErrNoLoader
 	case int64(len(disk)) > most:
 		return hostops.Image{}, &hostops.DiskError{Why: "the file is too large", Next: "make it smaller"}
+	}
+	loaders, err := bootdisk.Inspect(bytes.NewReader(disk), int64(len(disk)))
+	if err != nil {
+		return hostops.Image{}, err
 	}
 	sum := sha256.Sum256([]byte("fake image of " + s.ID))
 	digest := hex.EncodeToString(sum[:])
@@ -92,7 +96,9 @@ func (f images) TakeDisk(ctx context.Context, s hostops.DiskSpec) (hostops.Image
 	f.h.mu.Lock()
 	defer f.h.mu.Unlock()
 	f.h.images[digest] = made
-	return f.h.seenImage(digest, made), nil
+	im := f.h.seenImage(digest, made)
+	im.Loaders = loaders
+	return im, nil
 }
 
 func (h *Host) seenImage(digest string, i *image) hostops.Image {

@@ -19,6 +19,20 @@ func RawDisk(size int) []byte {
 	return disk
 }
 
+// UEFIDisk returns a small disk that looks as if it booted by UEFI alone.
+func UEFIDisk() []byte {
+	disk := make([]byte, 4096)
+	for at, text := range map[int]string{
+		450: "\xee", 458: "\xff\xff\xff\xff", 510: "\x55\xaa",
+		512: "EFI PART", 584: "\x02", 592: "\x04", 596: "\x80", // sector 2 has four entries of 128 bytes
+		1024: "\x28\x73\x2a\xc1\x1f\xf8\xd2\x11\xba\x4b\x00\xa0\xc9\x3e\xc9\x3b", 1056: "\x04", 1064: "\x07", // UEFI has sectors 4 to 7
+		2560: "BOOTX64 EFI",
+	} {
+		copy(disk[at:], text)
+	}
+	return disk
+}
+
 // DiskOf asks to take a disk within limits that are wide enough for tests.
 func DiskOf(content io.Reader) hostops.DiskSpec {
 	return hostops.DiskSpec{ID: strings.Repeat("1", 64), Content: content, FileBytesMax: 8 << 20, DiskBytesMax: 64 << 20, DataBytesMax: 8 << 20}
@@ -42,7 +56,7 @@ func TestDisks(t *testing.T, images, other hostops.Images) {
 	}
 	spec := DiskOf(bytes.NewReader(disk))
 	im, err := images.TakeDisk(ctx, spec)
-	if err != nil || im.Recipe != spec.ID || im.Root == "" || im.Kernel != "" || im.DiskBytes != int64(len(disk)) {
+	if err != nil || im.Recipe != spec.ID || im.Root == "" || im.Kernel != "" || im.DiskBytes != int64(len(disk)) || im.Loaders != (hostops.Loaders{BIOS: true}) {
 		t.Fatalf("took %+v, %v", im, err)
 	}
 	var stream bytes.Buffer
@@ -51,5 +65,9 @@ func TestDisks(t *testing.T, images, other hostops.Images) {
 	}
 	if got, err := other.Import(ctx, &stream); err != nil || got.Digest != im.Digest || got.Root == "" || got.DiskBytes != im.DiskBytes {
 		t.Errorf("the other host has %+v, %v", got, err)
+	}
+	spec.ID, spec.Content = strings.Repeat("2", 64), bytes.NewReader(UEFIDisk())
+	if im, err := images.TakeDisk(ctx, spec); err != nil || im.Loaders != (hostops.Loaders{UEFI: true}) {
+		t.Errorf("a disk for UEFI has %+v, %v", im.Loaders, err)
 	}
 }

@@ -16,13 +16,14 @@ import (
 	"time"
 
 	"vcn/hostops"
+	"vcn/hostops/bootdisk"
 	"vcn/internal/pause"
 	"vcn/internal/tame"
 	"vcn/rolls"
 )
 
-// An imported disk is a stranger's. This process looks only at its first sector. qemu-img reads the rest
-// of a qcow2, without rights, and nothing mounts it.
+// An imported disk is a stranger's. This process looks only at what package bootdisk needs. qemu-img reads
+// a qcow2, without rights, and nothing mounts it.
 
 const (
 	uploadName     = "upload"
@@ -48,14 +49,16 @@ func (s *Store) TakeDisk(ctx context.Context, d hostops.DiskSpec) (hostops.Image
 			}
 		}
 	}()
-	digest, err := makeDisk(ctx, tmp, d)
+	digest, loaders, err := makeDisk(ctx, tmp, d)
 	if ctx.Err() != nil {
 		err = context.Cause(ctx)
 	}
 	if err != nil {
 		return hostops.Image{}, diskFailure(err)
 	}
-	return s.keep(tmp, digest)
+	im, err := s.keep(tmp, digest)
+	im.Loaders = loaders
+	return im, err
 }
 
 func diskFailure(err error) error {
@@ -87,95 +90,53 @@ func bytesText(n int64) string {
 	return strconv.FormatInt(n>>30, 10) + "GiB"
 }
 
-// makeDisk fills dir with the files of an image, and returns its digest.
-func makeDisk(ctx context.Context, dir string, d hostops.DiskSpec) (string, error) {
-	head := make([]byte, hostops.SectorBytes)
+// makeDisk fills dir with the files of an image, and returns its digest and its loaders.
+func makeDisk(ctx context.Context, dir string, d hostops.DiskSpec) (_ string, loaders hostops.Loaders, _ error) {
+	head := make([]byte, bootdisk.HeadBytes)
 	n, err := io.ReadFull(d.Content, head)
 	if err != nil && err != io.EOF && err != io.ErrUnexpectedEOF {
-		return "", err
+		return "", loaders, err
 	}
 	content, root := io.MultiReader(bytes.NewReader(head[:n]), d.Content), filepath.Join(dir, rootName)
 	if bytes.HasPrefix(head, []byte(qcow2Magic)) {
 		err = takeQcow2(ctx, dir, head, content, d)
-	} else if err = checkRaw(head); err == nil {
+	} else if err = bootdisk.CheckHead(head[:n]); err == nil { // before the rest is sent
 		err = receive(ctx, root, content, min(d.FileBytesMax, d.DiskBytesMax))
 	}
 	if err == nil {
-		err = checkDisk(root)
+		loaders, err = checkDisk(root)
 	}
 	if err == nil {
 		err = checkRoom(dir, d)
 	}
 	if err != nil {
-		return "", err
+		return "", loaders, err
 	}
 	contents, err := describeContents(ctx, dir, []string{rootName})
 	if err != nil {
-		return "", err
+		return "", loaders, err
 	}
 	lock := Lock{Recipe: d.ID, Disk: contents.Files[0].SHA256}
-	return lock.Digest(), errors.Join(writeJSON(filepath.Join(dir, lockName), lock), writeJSON(filepath.Join(dir, contentsName), contents),
+	return lock.Digest(), loaders, errors.Join(writeJSON(filepath.Join(dir, lockName), lock), writeJSON(filepath.Join(dir, contentsName), contents),
 		writeJSON(filepath.Join(dir, manifestName), rolls.Manifest{Recipe: d.ID, Digest: lock.Digest(), Imported: true}))
 }
 
-// otherFormats are files that people take for images, by their first bytes.
-var otherFormats = []struct{ magic, what, next string }{
-	{"\xfd7zXZ\x00", "compressed with xz", "unpack it first: unxz FILE, or tar -xf FILE for a .tar.xz"},
-	{"\x1f\x8b", "compressed with gzip", "unpack it first: gunzip FILE, or tar -xf FILE for a .tar.gz"},
-	{"\x28\xb5\x2f\xfd", "compressed with zstd", "unpack it first: unzstd FILE"},
-	{"BZh", "compressed with bzip2", "unpack it first: bunzip2 FILE"},
-	{"PK\x03\x04", "a zip archive", "unpack it first: unzip FILE"},
-	{"KDMV", "a VMDK", convertFirst},
-	{"vhdxfile", "a VHDX", convertFirst},
-	{"conectix", "a VHD", convertFirst},
-	{"<<< ", "a VDI", convertFirst},
-}
-
-const convertFirst = "convert it first: qemu-img convert -O qcow2 FILE NEW"
-
-// checkRaw refuses a file by its first sector, before the rest is sent.
-func checkRaw(head []byte) error {
-	if hostops.HasLoader(head) {
-		return nil
-	}
-	for _, f := range otherFormats {
-		if bytes.HasPrefix(head, []byte(f.magic)) {
-			return &hostops.DiskError{Why: "the file is " + f.what + ", and neither raw nor qcow2", Next: f.next}
-		}
-	}
-	return hostops.ErrNoLoader
-}
-
-// checkDisk refuses a raw disk that cannot boot or ends before its partitions, and makes it durable.
-func checkDisk(name string) error {
+// checkDisk makes a raw disk durable, and returns its loaders.
+func checkDisk(name string) (l hostops.Loaders, err error) {
 	f, err := os.Open(name)
 	if err != nil {
-		return err
+		return l, err
 	}
 	defer f.Close()
 	fi, err := f.Stat()
 	if err != nil {
-		return err
+		return l, err
 	}
-	sector := make([]byte, hostops.SectorBytes)
-	if _, err := f.ReadAt(sector, 0); err != nil && err != io.EOF {
-		return err
+	if l, err = bootdisk.Inspect(f, fi.Size()); err != nil {
+		return l, err
 	}
-	if !hostops.HasLoader(sector) {
-		return hostops.ErrNoLoader
-	}
-	cut := fi.Size()%hostops.SectorBytes != 0
-	for at := 446; at < 510; at += 16 { // the four partitions; a GPT's may say "as large as can be"
-		start, count := binary.LittleEndian.Uint32(sector[at+8:]), binary.LittleEndian.Uint32(sector[at+12:])
-		cut = cut || sector[at+4] != 0 && count != 1<<32-1 && (int64(start)+int64(count))*hostops.SectorBytes > fi.Size()
-	}
-	if cut {
-		return &hostops.DiskError{Why: "the disk is cut off: it ends within a sector or a partition", Next: fetchAgain}
-	}
-	return f.Sync()
+	return l, f.Sync()
 }
-
-const fetchAgain = "download it again, and compare its checksum"
 
 // receive writes a stream to a sparse file.
 func receive(ctx context.Context, name string, r io.Reader, bytesMax int64) (err error) {
@@ -215,7 +176,7 @@ func checkQcow2(head []byte, diskBytesMax int64) (int64, error) {
 	const flatten = "make one plain file of it: qemu-img convert -O qcow2 FILE NEW"
 	switch {
 	case version != 2 && version != 3:
-		return refuse(fmt.Sprintf("the file is a qcow of version %d, and no qcow2", version), convertFirst)
+		return refuse(fmt.Sprintf("the file is a qcow of version %d, and no qcow2", version), bootdisk.ConvertFirst)
 	case be.Uint64(head[8:]) != 0:
 		return refuse("the image has a backing file", flatten)
 	case version == 3 && be.Uint64(head[72:])&externalData != 0:
@@ -230,6 +191,8 @@ func checkQcow2(head []byte, diskBytesMax int64) (int64, error) {
 
 // convertScript runs qemu-img as a user who owns nothing, on files that are open already, with bounds on
 // memory and on what it writes. Its check finds a file that was cut off; 3 means only unused clusters.
+// The check misses a cut within the last cluster, whose rest reads as zeroes. So other bytes are put behind
+// the file: a whole one still describes the same disk.
 const convertScript = `exec 3<"$DIR/` + uploadName + `" 4<>"$DIR/` + rootName + `"
 tool() {
 	MALLOC_ARENA_MAX=2 setpriv --reuid nobody --regid nogroup --clear-groups --no-new-privs --bounding-set -all \
@@ -237,7 +200,9 @@ tool() {
 }
 from='json:{"driver": "qcow2", "backing": null, "file": {"driver": "file", "filename": "/proc/self/fd/3", "locking": "off"}}'
 tool check -q -f qcow2 "$from" || [ $? = 3 ] || exit
-tool convert -n --target-is-zero -f qcow2 -O raw "$from" /proc/self/fd/4
+tool convert -n --target-is-zero -f qcow2 -O raw "$from" /proc/self/fd/4 || exit
+head -c 4096 /dev/zero | tr '\0' '\377' >>"$DIR/` + uploadName + `" || exit
+tool compare -q -f qcow2 -F raw "$from" /proc/self/fd/4 || { echo "it ends within its last cluster" >&2; exit 1; }
 `
 
 // takeQcow2 receives a qcow2, and turns it into the raw disk in dir.
@@ -275,5 +240,5 @@ func takeQcow2(ctx context.Context, dir string, head []byte, content io.Reader, 
 	if _, reason, named := strings.Cut(said, "}}': "); named { // without the options that name the file
 		said = reason
 	}
-	return &hostops.DiskError{Why: fmt.Sprintf("the qcow2 is damaged or cut off: %.200s", new(tame.Filter).Text(said)), Next: fetchAgain}
+	return &hostops.DiskError{Why: fmt.Sprintf("the qcow2 is damaged or cut off: %.200s", new(tame.Filter).Text(said)), Next: bootdisk.FetchAgain}
 }

@@ -42,7 +42,7 @@ func qcow2Of(t *testing.T, disk []byte, args ...string) []byte {
 
 func TestAQcow2BecomesTheDiskThatItDescribes(t *testing.T) {
 	disk := append(fullDisk(1<<20), make([]byte, 15<<20)...)
-	for _, option := range []string{"-c", "-ocompat=0.10"} {
+	for _, option := range []string{"-c", "-ocompat=0.10", "-oextended_l2=on", "-ocluster_size=512"} {
 		file := qcow2Of(t, disk, "convert", option, "-O", "qcow2", "in", "out")
 		im, err := diskStore(t, t.TempDir()).TakeDisk(t.Context(), hosttest.DiskOf(bytes.NewReader(file)))
 		if err != nil {
@@ -63,6 +63,8 @@ func TestAQcow2BecomesTheDiskThatItDescribes(t *testing.T) {
 func TestAQcow2IsRefusedForWhatItIs(t *testing.T) {
 	disk := fullDisk(1 << 20)
 	plain := qcow2Of(t, disk, "convert", "-O", "qcow2", "in", "out")
+	packed, iso := qcow2Of(t, disk, "convert", "-c", "-O", "qcow2", "in", "out"), bytes.Clone(disk)
+	copy(iso[32768:], "\x01CD001")
 	damaged := bytes.Clone(plain)
 	damaged[23] = 40 // clusters of 1 TiB
 	for words, file := range map[string][]byte{
@@ -74,6 +76,10 @@ func TestAQcow2IsRefusedForWhatItIs(t *testing.T) {
 		"version 1":             qcow2Of(t, disk, "create", "-f", "qcow", "out", "1M"),
 		"more data than":        qcow2Of(t, fullDisk(16<<20), "convert", "-c", "-O", "qcow2", "in", "out"),
 		"cut off":               plain[:len(plain)/2],
+		"last cluster":          plain[:len(plain)-1],
+		"its last cluster":      plain[:len(plain)-4096],
+		"is damaged or cut off": packed[:len(bytes.TrimRight(packed, "\x00"))-8],
+		"an ISO":                qcow2Of(t, iso, "convert", "-O", "qcow2", "in", "out"),
 		"damaged or cut off: U": damaged, // Unsupported cluster size
 	} {
 		refusesDisk(t, file, words)

@@ -35,12 +35,12 @@ func TestDisksConform(t *testing.T) {
 }
 
 func TestFilesThatAreNoRawDisksAreNamed(t *testing.T) {
-	uefi, cut := hosttest.RawDisk(4096), hosttest.RawDisk(4096)
-	clear(uefi[:440])
+	bare, cut := hosttest.RawDisk(4096), hosttest.RawDisk(4096)
+	clear(bare[:440])
 	copy(cut[446:], "\x80\x00\x00\x00\x83\x00\x00\x00\x01\x00\x00\x00\x08\x00\x00\x00") // sectors 1 to 8 of 0 to 7
 	for words, file := range map[string][]byte{
 		"compressed with xz": []byte("\xfd7zXZ\x00more"), "compressed with gzip": []byte("\x1f\x8b\x08"), "VMDK": []byte("KDMV"),
-		"boot loader for BIOS": uefi, "cut off": cut, "within a sector": hosttest.RawDisk(1000),
+		"boot loader for BIOS": bare, "cut off": cut, "within a sector": hosttest.RawDisk(1000),
 	} {
 		refusesDisk(t, file, words)
 	}

@@ -122,6 +122,25 @@ gateway() {
 	echo 1 >/proc/sys/net/ipv4/ip_forward && : >/run/vcn/gateway
 }
 
+# make_ext4 DEVICE leaves orphan_file out, because the next cluster's e2fsprogs may be older than 1.47. Such a
+# mke2fs refuses the very name.
+make_ext4() {
+	set -- -q -F -t ext4 -m 1 -E nodiscard "$1"
+	mke2fs -O ^orphan_file "$@" 2>/dev/null || mke2fs "$@"
+}
+
+# check_ext4 DEVICE PATH checks a file system, or says why it cannot be mounted.
+check_ext4() {
+	said=$(e2fsck -p "$1" 2>&1)
+	case $?,$said in
+	[0-3],*) return 0 ;;
+	*FEATURE_C12*) echo "this image's e2fsck is too old for $2: in a cluster of Debian, unmount the volume and run: sudo tune2fs -O ^orphan_file DEVICE" ;;
+	*"unsupported feature"*) echo "this image's e2fsck is too old for $2: sudo e2fsck $1 names the features" ;;
+	*) echo "the file system for $2 cannot be checked, or is damaged: sudo e2fsck $1" ;;
+	esac
+	return 1
+}
+
 # volume SERIAL PATH mounts a data volume. A blank disk gets a file system, once. Any other content is left as it is.
 volume() {
 	dev=$(grep -lx "$1" /sys/block/vd*/serial) || { echo "this node has no disk with the serial number $1"; return 1; }
@@ -129,11 +148,11 @@ volume() {
 	! grep -qF "$dev $2 " /proc/self/mounts || return 0
 	if [ -e "$begun" ] && ! blkid -p "$dev" >/dev/null ||
 		[ "$(head -c 16777216 "$dev" | cksum)" = "$(head -c 16777216 /dev/zero | cksum)" ]; then
-		: >"$begun" && sync && mke2fs -q -F -t ext4 -m 1 -E nodiscard "$dev" || return
+		: >"$begun" && sync && make_ext4 "$dev" || return
 	fi
 	type=$(blkid -p -o value -s TYPE "$dev")
 	[ "$type" = ext4 ] || { echo "there is ${type:-something} on $dev, where ext4 or nothing is wanted, and it is left as it is"; return 1; }
-	e2fsck -p "$dev" >/dev/null || [ $? -le 3 ] || { echo "the file system for $2 cannot be checked, or is damaged: sudo e2fsck $dev"; return 1; }
+	check_ext4 "$dev" "$2" || return
 	mkdir -p "$2" && mount -t ext4 -o noatime,errors=remount-ro "$dev" "$2" || return
 	# A new volume is like /tmp: everybody may work there, and nobody removes what is another's.
 	[ ! -e "$begun" ] || { chmod 1777 "$2" && rm "$begun" && sync; }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"crypto/rand"
 	"os/exec"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -115,5 +116,20 @@ each_account && volumes && echo $ports $public_mac && printf %s "$hosts"`).Combi
 		"tcp/22 udp/600-610 02:00:00:00:00:02\n10.1.0.1 frontend frontend.cluster.internal # vcn\n10.1.0.2 compute-0 compute-0.cluster.internal # vcn\n"
 	if err != nil || string(out) != want {
 		t.Errorf("%v: the script has\n%swant\n%s", err, out, want)
+	}
+}
+
+func TestVolumesPassBetweenOlderAndNewerImages(t *testing.T) {
+	functions := strings.Join(regexp.MustCompile(`(?ms)^\w+_ext4\(\) \{.*?^\}\n`).FindAllString(bootScript, -1), "")
+	for script, want := range map[string]string{
+		`mke2fs() { echo "$*"; }; make_ext4 disk`:                                                                   "-O ^orphan_file",
+		`mke2fs() { [ "$1" != -O ] && echo made; }; make_ext4 disk`:                                                 "made",
+		`e2fsck() { return 1; }; check_ext4 disk /data && echo repaired`:                                            "repaired",
+		`e2fsck() { return 4; }; ! check_ext4 disk /data`:                                                           "damaged",
+		`e2fsck() { echo "disk has unsupported feature(s): FEATURE_C12" >&2; return 12; }; ! check_ext4 disk /data`: "tune2fs -O ^orphan_file",
+	} {
+		if out, err := exec.Command("sh", "-c", functions+script).Output(); err != nil || !strings.Contains(string(out), want) {
+			t.Errorf("%s: %q, %v", script, out, err)
+		}
 	}
 }

@@ -2,7 +2,6 @@ package libvirt
 
 import (
 	"fmt"
-	"os"
 
 	"libvirt.org/go/libvirtxml"
 
@@ -10,30 +9,16 @@ import (
 	"vcn/hostops/facts"
 )
 
-const (
-	// firmware maps the windows of large cards above 4 GiB, in proportion to the processor's address width. As a
-	// ROM it keeps no variables, so a node has no further file.
-	firmware = "/usr/share/ovmf/OVMF.fd"
-	// seedSerial is the serial number by which vcn-init finds a seed that is no CD-ROM.
-	seedSerial = "vcn-seed"
-)
+// seedSerial is the serial number by which vcn-init finds a seed that is no CD-ROM.
+const seedSerial = "vcn-seed"
 
-// CheckFirmware returns an error if machines with devices cannot start on this host.
-func CheckFirmware() error {
-	if _, err := os.Stat(firmware); err != nil {
-		return fmt.Errorf("%w: nodes with devices need that firmware: install the package ovmf", err)
-	}
-	return nil
-}
-
-// withDevices makes a machine with devices one with PCI Express and UEFI. Each device has a port of its own, at the
+// withDevices makes a machine with devices one with PCI Express. Each device has a port of its own, at the
 // address that hostops.DevicePort names.
 func withDevices(d *libvirtxml.Domain, in input) error {
 	if len(in.Devices) == 0 {
 		return nil
 	}
 	d.OS.Type.Machine = "q35"
-	d.OS.Loader = &libvirtxml.DomainLoader{Path: firmware, Readonly: "yes", Type: "rom"}
 	if in.accel == facts.KVM {
 		d.CPU.MaxPhysAddr = &libvirtxml.DomainCPUMaxPhysAddr{Mode: "passthrough"}
 	}

@@ -35,7 +35,7 @@ type input struct {
 
 // parts build a domain, each one aspect of it.
 var parts = []func(*libvirtxml.Domain, input) error{
-	withIdentity, withMetadata, withSize, withCPU, withBoot, withLifecycle,
+	withIdentity, withMetadata, withSize, withCPU, withBoot, withFirmware, withLifecycle,
 	withDisk, withSeed, withNICs, withConsole, withAgent, withSmallDevices,
 	withDevices, withQueues, withLimits, withPinning,
 }

@@ -115,6 +115,16 @@ func TestAnEmulatedNodeWithSeveralProcessorsKeepsItsAPIC(t *testing.T) {
 	}
 }
 
+func TestADisksOwnLoaderGetsADisplayAndItsFirmware(t *testing.T) {
+	for _, uefi := range []bool{false, true} {
+		spec := nodeSpec()
+		spec.Kernel, spec.Initrd, spec.UEFI = "", "", uefi
+		if d := build(t, nodeInput(facts.KVM, spec)); len(d.Devices.Videos) != 1 || len(d.Devices.Graphics) != 0 || (d.OS.Loader != nil) != uefi {
+			t.Errorf("UEFI %v: it has %+v, %+v and %+v", uefi, d.Devices.Videos, d.Devices.Graphics, d.OS.Loader)
+		}
+	}
+}
+
 func TestCPUAndCmdlineFollowTheAccelerator(t *testing.T) {
 	tcg, kvm := build(t, nodeInput(facts.TCG, nodeSpec())), build(t, nodeInput(facts.KVM, nodeSpec()))
 	if tcg.Type != "qemu" || tcg.CPU.Mode != "maximum" || len(tcg.CPU.Features) != 5 ||

@@ -3,33 +3,14 @@
 package e2e
 
 import (
-	"crypto/sha256"
-	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"vcn/api"
+	"vcn/test/cloudimage"
 )
-
-// cloudImage returns the file of an image that testdata/cloud-image has made. It is kept in the cache.
-func cloudImage(t *testing.T) string {
-	t.Helper()
-	const script = "testdata/cloud-image"
-	text, err := os.ReadFile(script)
-	if err != nil {
-		t.Fatal(err)
-	}
-	file := filepath.Join(places.root, fmt.Sprintf("cloud-%.6x.qcow2", sha256.Sum256(text)))
-	if _, err := os.Stat(file); err != nil {
-		if out, err := exec.CommandContext(bounded(t, provisionMax), script, file).CombinedOutput(); err != nil {
-			t.Fatalf("make a cloud image: %v\n%s", err, tail(string(out), 30))
-		}
-	}
-	return file
-}
 
 const (
 	// ownUserData has a list of its own under keys that vcn might want, too.
@@ -50,8 +31,9 @@ func TestOwnImage(t *testing.T) {
 	if err := os.WriteFile(userData, []byte(ownUserData), 0o600); err != nil {
 		t.Fatal(err)
 	}
+	image := cloudimage.File(t)
 	ctl(t, "volume", "create", "own-data", "--project", "e2e", "--size", "1GiB")
-	if _, err := bed.Vcnctl(bounded(t, provisionMax), "image", "import", cloudImage(t), "--name", "trixie", "--project", "e2e"); err != nil {
+	if _, err := bed.Vcnctl(bounded(t, provisionMax), "image", "import", image, "--name", "trixie", "--project", "e2e"); err != nil {
 		t.Fatal(err)
 	}
 	ctl(t, "reserve", "own", "--project", "e2e", "--for", "2h", "--workers", "1", "--user", "alice", "--key", alice.key+".pub",

@@ -118,7 +118,7 @@ var ours = map[string][]string{
 }
 
 // inTests may also be imported by a room's tests.
-var inTests = []string{"hostops", "fsm", "rolls", "daemon/control", "daemon/httpapi", "daemon/bootstrap", "daemon/identity", "test/browser", "test/ceph", "test/seed", "test/tutorial", "cluster/pki", "internal", "api"}
+var inTests = []string{"hostops", "fsm", "rolls", "daemon/control", "daemon/httpapi", "daemon/bootstrap", "daemon/identity", "test/browser", "test/ceph", "test/cloudimage", "test/seed", "test/tutorial", "cluster/pki", "internal", "api"}
 
 type file struct {
 	path, room string

@@ -60,8 +60,8 @@ func ParseBudget(text string) (Budget, error) {
 	if resource, after, named := strings.Cut(text, "="); named && resource != "" {
 		b.Resource, rest = resource, after
 	}
-	number, per, ok := strings.Cut(rest, "h/")
-	hours, err := strconv.ParseInt(number, 10, 64)
+	number, per, ok := strings.Cut(strings.NewReplacer("hours", "h", "hour", "h").Replace(rest), "h/")
+	hours, err := strconv.ParseInt(strings.TrimSpace(number), 10, 64)
 	if err != nil || !ok {
 		return Budget{}, FieldError{Field: "budget", Value: text, Want: "whole hours in a period, such as 5000h/month (of cores) or memory=20000h/week"}
 	}

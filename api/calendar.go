@@ -93,6 +93,8 @@ type Change struct {
 
 	UpTo map[string]int `json:"upTo,omitempty" doc:"new upTo by worker group; 0: it does not follow the queue. Extra workers beyond it leave when their jobs have ended"`
 
+	RemoveLimits map[string][]string `json:"removeLimits,omitempty" doc:"rates that are no longer limited, by worker group or frontend, such as {compute: [iops]}; not those that the operator's policy names"`
+
 	HomeSnapshots *Schedule `json:"homeSnapshots,omitempty" doc:"how often a snapshot of the homes is made; what it leaves out stays"`
 	HomeBackups   *Schedule `json:"homeBackups,omitempty" doc:"how often the homes are backed up; what it leaves out stays"`
 }

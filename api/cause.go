@@ -15,6 +15,7 @@ const (
 	CauseTooLarge     CauseKind = "too_large" // no host is that large, at any time
 	CauseHeld         CauseKind = "held"      // others hold the room for a later end
 	CauseLimit        CauseKind = "limit"     // a limit of the project
+	CauseChanged      CauseKind = "changed"   // the object is no longer as it was read
 	CauseNameTaken    CauseKind = "name_taken"
 	CauseWaitlistFull CauseKind = "waitlist_full"
 )

@@ -221,6 +221,7 @@ func (c Change) Apply(spec Spec) (Spec, []FieldError) {
 	serves := func(g WorkerGroup) bool { return g.Appliance == DataAppliance }
 	served := slices.ContainsFunc(spec.Workers, serves)
 	spec.Workers = c.applyGroups(&k, spec.Workers)
+	c.removeLimits(&k, &spec)
 	if served && !slices.ContainsFunc(spec.Workers, serves) {
 		k.bad("workers", "0 data nodes", "at least one data node: workers do not take over the files of data nodes")
 	}

@@ -2,7 +2,6 @@ package api
 
 import (
 	"errors"
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -10,6 +9,9 @@ import (
 
 // Unlimited is the text of a limit that is not set.
 const Unlimited = "unlimited"
+
+// Usual is the text of a period's limit that is that of all other times.
+const Usual = "usual"
 
 // Limits are the quota and the budgets of a project.
 type Limits struct {
@@ -67,22 +69,23 @@ func limitText[T any](limit *T, text func(T) string) string {
 // Summary names the amounts that a period sets, such as "256 cores, 1TiB of memory".
 func (p QuotaPeriod) Summary() string {
 	var parts []string
-	if p.Cores != nil {
-		parts = append(parts, fmt.Sprintf("%d cores", *p.Cores))
-	}
-	if p.Memory != nil {
-		parts = append(parts, p.Memory.Short()+" of memory")
-	}
-	if p.Storage != nil {
-		parts = append(parts, p.Storage.Short()+" of storage")
-	}
-	if p.Clusters != nil {
-		parts = append(parts, fmt.Sprintf("%d clusters", *p.Clusters))
-	}
+	parts = withAmount(parts, p.Cores, quotaCountMax, strconv.Itoa, "cores")
+	parts = withAmount(parts, p.Memory, quotaBytesMax, Quantity.Short, "of memory")
+	parts = withAmount(parts, p.Storage, quotaBytesMax, Quantity.Short, "of storage")
+	parts = withAmount(parts, p.Clusters, quotaCountMax, strconv.Itoa, "clusters")
 	if p.Devices != "" {
 		parts = append(parts, p.Devices.Text())
 	}
 	return strings.Join(parts, ", ")
+}
+
+func withAmount[T comparable](parts []string, n *T, none T, text func(T) string, of string) []string {
+	if n == nil {
+		return parts
+	} else if *n == none {
+		return append(parts, Unlimited+" "+strings.TrimPrefix(of, "of "))
+	}
+	return append(parts, text(*n)+" "+of)
 }
 
 // With returns the limits with the changes made. The errors name the fields of LimitsText, in the
@@ -98,16 +101,27 @@ func (l Limits) With(t LimitsText) (Limits, []FieldError) {
 		}
 	}
 	cores, memory, storage, clusters, devices := &q.Cores, &q.Memory, &q.Storage, &q.Clusters, &q.Devices
+	var anyCount *int // what Unlimited sets
+	var anySize *Quantity
 	if t.Period != "" {
+		anyCount, anySize = new(quotaCountMax), new(Quantity(quotaBytesMax))
+		if t.Devices == Usual {
+			t.Devices = Unlimited // the period names no pool
+		} else if t.Devices == Unlimited && q.Devices != "" {
+			c.bad("devices", t.Devices, "a number for each pool, or "+Usual+" for "+string(q.Devices))
+		}
+		if t.Budgets != nil {
+			c.bad("budget", strings.Join(t.Budgets, ", "), wantNoPeriod)
+		}
 		p := q.periodNamed(t)
 		cores, memory, storage, clusters, devices = &p.Cores, &p.Memory, &p.Storage, &p.Clusters, &p.Devices
 	} else if t.From != "" || t.Until != "" {
 		c.bad("period", "", "the name of the period that from and until are for")
 	}
-	setLimit(&c, "cores", t.Cores, cores, strconv.Atoi, "a whole number")
-	setLimit(&c, "memory", t.Memory, memory, ParseQuantity, "a size, such as 256GiB")
-	setLimit(&c, "storage", t.Storage, storage, ParseQuantity, "a size, such as 2TiB")
-	setLimit(&c, "clusters", t.Clusters, clusters, strconv.Atoi, "a whole number")
+	setLimit(&c, "cores", t.Cores, cores, anyCount, strconv.Atoi, "a whole number")
+	setLimit(&c, "memory", t.Memory, memory, anySize, ParseSize, "a size, such as 256GiB")
+	setLimit(&c, "storage", t.Storage, storage, anySize, ParseSize, "a size, such as 2TiB")
+	setLimit(&c, "clusters", t.Clusters, clusters, anyCount, strconv.Atoi, "a whole number")
 	c.setDevices(t.Devices, devices)
 	c.setLength("longest", t.Longest, t.Period, &q.Longest)
 	c.setLength("ahead", t.Ahead, t.Period, &q.Ahead)
@@ -137,18 +151,20 @@ func (q *Quota) periodNamed(t LimitsText) *QuotaPeriod {
 	}
 	p := &q.Periods[i]
 	if t.From != "" {
-		p.From = t.From
+		p.From = normalPeriodTime(t.From)
 	}
 	if t.Until != "" {
-		p.Until = t.Until
+		p.Until = normalPeriodTime(t.Until)
 	}
 	return p
 }
 
-func setLimit[T any](c *checker, field, text string, limit **T, parse func(string) (T, error), want string) {
+func setLimit[T any](c *checker, field, text string, limit **T, unlimited *T, parse func(string) (T, error), want string) {
 	switch value, err := parse(text); {
 	case text == "":
 	case text == Unlimited:
+		*limit = unlimited
+	case text == Usual && unlimited != nil:
 		*limit = nil
 	case err != nil:
 		c.bad(field, text, want+", or "+Unlimited)
@@ -163,21 +179,23 @@ func (c *checker) setDevices(text string, limits *Devices) {
 	case text == Unlimited:
 		*limits = ""
 	case err != nil || strings.Count(text, "=") != strings.Count(string(d), "="):
-		c.bad("devices", text, "pools with numbers, such as a100=4,h100=0, or "+Unlimited)
+		c.bad("devices", text, "pools with numbers, each once, such as a100=4,h100=0, or "+Unlimited)
 	default:
 		*limits = d
 	}
 }
 
+const wantNoPeriod = "no period beside it: this limit holds at all times"
+
 func (c *checker) setLength(field, text, period string, length *string) {
 	switch {
 	case text == "":
 	case period != "":
-		c.bad(field, text, "no period beside it: this limit holds at all times")
+		c.bad(field, text, wantNoPeriod)
 	case text == Unlimited:
 		*length = ""
 	default:
-		*length = text
+		*length = NormalLength(text)
 	}
 }
 

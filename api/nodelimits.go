@@ -2,6 +2,8 @@ package api
 
 import (
 	"cmp"
+	"maps"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -55,28 +57,89 @@ func (l NodeLimits) String() string {
 	return strings.Join(parts, ",")
 }
 
+// rateNames are the fields of NodeLimits.
+var rateNames = []string{"iops", "diskRate", "netRate"}
+
+// Without returns the limits without the named rates.
+func (l NodeLimits) Without(names ...string) NodeLimits {
+	if slices.Contains(names, "iops") {
+		l.IOPS = 0
+	}
+	if slices.Contains(names, "diskRate") {
+		l.DiskRate = 0
+	}
+	if slices.Contains(names, "netRate") {
+		l.NetRate = 0
+	}
+	return l
+}
+
+// Names returns the names of the rates that are limited.
+func (l NodeLimits) Names() []string {
+	return slices.DeleteFunc(slices.Clone(rateNames), func(name string) bool { return l.Without(name) == l })
+}
+
 // ParseNodeLimits reads a text such as "iops=5000,diskRate=200MiB,netRate=1GiB/s". The error is a FieldError
 // without a field.
-func ParseNodeLimits(text string) (l NodeLimits, err error) {
+func ParseNodeLimits(text string) (NodeLimits, error) {
+	l, _, err := ParseLimitsChange(text)
+	return l, err
+}
+
+// ParseLimitsChange is ParseNodeLimits that also names the rates which the text removes, by 0 or Unlimited.
+// An empty text removes all, and so does Unlimited alone.
+func ParseLimitsChange(text string) (l NodeLimits, removed []string, err error) {
+	if text == "" || text == Unlimited {
+		return l, slices.Clone(rateNames), nil
+	}
+	var named []string
 	for part := range strings.FieldsFuncSeq(text, func(r rune) bool { return r == ',' || r == ';' }) {
 		name, value, _ := strings.Cut(part, "=")
-		value = strings.TrimSuffix(strings.TrimSpace(value), "/s")
-		switch strings.ToLower(strings.ReplaceAll(strings.TrimSpace(name), "-", "")) {
-		case "iops":
+		name, value = strings.ReplaceAll(strings.TrimSpace(name), "-", ""), strings.TrimSuffix(strings.TrimSpace(value), "/s")
+		i := slices.IndexFunc(rateNames, func(known string) bool { return strings.EqualFold(known, name) })
+		wrong := FieldError{Value: Hide(text), Want: "rates such as iops=5000,diskRate=200MiB,netRate=1GiB, in bytes a second, each once"}
+		switch {
+		case i < 0 || value == "" || slices.Contains(named, rateNames[i]):
+			err = wrong
+		case value == Unlimited:
+		case rateNames[i] == "iops":
 			l.IOPS, err = strconv.Atoi(value)
-		case "diskrate":
-			l.DiskRate, err = ParseQuantity(NormalSize(value))
-		case "netrate":
-			l.NetRate, err = ParseQuantity(NormalSize(value))
+		case rateNames[i] == "diskRate":
+			l.DiskRate, err = ParseRate(value)
 		default:
-			value = ""
+			l.NetRate, err = ParseRate(value)
 		}
-		// A small b may mean bits, which would be an eighth.
-		if err != nil || value == "" || strings.HasSuffix(value, "b") {
-			return NodeLimits{}, FieldError{Value: Hide(text), Want: "rates such as iops=5000,diskRate=200MiB,netRate=1GiB, in bytes a second"}
+		if err != nil {
+			own, _ := err.(FieldError)
+			wrong.Want = cmp.Or(own.Want, wrong.Want)
+			return NodeLimits{}, nil, wrong
+		}
+		named = append(named, rateNames[i])
+	}
+	return l, slices.DeleteFunc(named, func(name string) bool { return l.Without(name) != l }), nil
+}
+
+// NodeLimits points to the limits of the frontend and of each worker group, by their names.
+func (s *Spec) NodeLimits() map[string]*NodeLimits {
+	all := map[string]*NodeLimits{FrontendName: &s.Frontend.Limits}
+	for i := range s.Workers {
+		all[s.Workers[i].Name] = &s.Workers[i].Limits
+	}
+	return all
+}
+
+func (c Change) removeLimits(k *checker, spec *Spec) {
+	all := spec.NodeLimits()
+	for _, group := range slices.Sorted(maps.Keys(c.RemoveLimits)) {
+		switch names := c.RemoveLimits[group]; {
+		case all[group] == nil:
+			k.bad("removeLimits", group, "frontend, or the name of a worker group")
+		case slices.ContainsFunc(names, func(name string) bool { return !slices.Contains(rateNames, name) }):
+			k.bad("removeLimits."+group, strings.Join(names, ", "), "some of "+strings.Join(rateNames, ", "))
+		default:
+			*all[group] = all[group].Without(names...)
 		}
 	}
-	return l, nil
 }
 
 func (c *checker) nodeLimits(at string, l NodeLimits) {

@@ -21,7 +21,7 @@ const (
 // ProjectSpec is everything that an operator sets for a project.
 type ProjectSpec struct {
 	Name        string      `json:"name" doc:"1-40 of a-z, 0-9 and '-', starting with a letter, not ending in '-'"`
-	Description string      `json:"description,omitempty" doc:"one line for people, such as the number of a grant"`
+	Description string      `json:"description,omitempty" doc:"one line for people, such as the number of a grant. Left out: none"`
 	Quota       *Quota      `json:"quota,omitempty" doc:"what the project may hold at one instant. Left out: a new project gets the default, and another keeps its quota"`
 	Budgets     []Budget    `json:"budgets,omitzero" doc:"what the project may spend. Left out: a new project gets the default, and another keeps its budgets"`
 	Members     []Member    `json:"members,omitzero" doc:"all members: people who are not listed leave. Left out: the members stay"`
@@ -40,6 +40,7 @@ type ProjectDetail struct {
 	Budgets     []Budget    `json:"budgets,omitempty"`
 	Balances    []Balance   `json:"balances,omitempty" doc:"of the project's budgets, and then of its members'"`
 	Groups      []GroupRule `json:"groups,omitempty"`
+	Warnings    []string    `json:"warnings,omitempty" doc:"limits that have no effect, for people"`
 
 	Members []ProjectMember `json:"members,omitempty" doc:"everybody who has a role, also by a rule"`
 }

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Bounds of a quota.
+// Bounds of a quota. In a period the highest amount stands for no limit, because none means the usual one.
 const (
 	QuotaPeriodsMax = 32
 	quotaCountMax   = 1 << 30 // cores or clusters
@@ -49,10 +49,10 @@ type Held struct {
 
 // Text returns an amount of the resource with its limit, such as "8GiB of 256GiB".
 func (h Held) Text(n int64, limit *int64) string {
-	switch {
-	case limit != nil:
+	switch bytes := h.Resource == "memory" || h.Resource == "storage"; {
+	case limit != nil && *limit != quotaBytesMax && (bytes || *limit != quotaCountMax):
 		return h.Text(n, nil) + " of " + h.Text(*limit, nil)
-	case h.Resource == "memory" || h.Resource == "storage":
+	case bytes:
 		return Quantity(n).Short()
 	}
 	return strconv.FormatInt(n, 10)
@@ -60,6 +60,14 @@ func (h Held) Text(n int64, limit *int64) string {
 
 // Span returns the first instant of the period, and the first one after it. A time that cannot be read is zero.
 func (p QuotaPeriod) Span() (from, until time.Time) { return periodTime(p.From), periodTime(p.Until) }
+
+// normalPeriodTime returns any time that ParseTime reads as periodTime reads it.
+func normalPeriodTime(text string) string {
+	if t, err := ParseTime(text); err == nil {
+		return t.Format(time.RFC3339Nano)
+	}
+	return text
+}
 
 func periodTime(text string) time.Time {
 	for _, layout := range []string{time.DateOnly, time.RFC3339} {

@@ -37,34 +37,41 @@ func ReadSpec(r io.Reader) (Spec, error) {
 // ReadStrict reads one YAML or JSON document of at most max bytes into the
 // struct that v points to, as ReadSpec does.
 func ReadStrict(r io.Reader, max int64, v any) error {
+	tree, err := readTree(r, max)
+	if err != nil {
+		return err
+	}
+	return decodeTree(tree, v, walker{})
+}
+
+func readTree(r io.Reader, max int64) (any, error) {
 	data, err := io.ReadAll(io.LimitReader(r, max+1))
 	if err != nil {
-		return fmt.Errorf("read text: %w", err)
+		return nil, fmt.Errorf("read text: %w", err)
 	}
 	if int64(len(data)) > max {
-		return &Problem{Title: "Payload Too Large", Status: 413, Code: CodeTooLarge,
+		return nil, &Problem{Title: "Payload Too Large", Status: 413, Code: CodeTooLarge,
 			Detail: fmt.Sprintf("the text is larger than %s", Quantity(max))}
 	}
 	data = plaintext.Decode(data)
 	if fault := plaintext.Fault(data); fault != "" {
-		return Invalid("cannot read the text: "+fault, nil)
+		return nil, Invalid("cannot read the text: "+fault, nil)
 	}
 	if yamltree.HasSecondDocument(data) {
-		return Invalid("the text holds more than one YAML document; give one", nil)
+		return nil, Invalid("the text holds more than one YAML document; give one", nil)
 	}
 	tree, err := yamltree.Read(data)
 	if err != nil {
-		return Invalid("cannot read the text as YAML or JSON: "+cut(strings.Join(strings.Fields(err.Error()), " "), syntaxMax), nil)
+		return nil, Invalid("cannot read the text as YAML or JSON: "+cut(strings.Join(strings.Fields(err.Error()), " "), syntaxMax), nil)
 	}
-	return decodeTree(tree, v)
+	return tree, nil
 }
 
 // decodeTree decodes a tree into v after checking it against v's type.
-func decodeTree(tree, v any) error {
+func decodeTree(tree, v any, w walker) error {
 	if tree == nil {
 		return Invalid("the text is empty", nil)
 	}
-	w := walker{}
 	tree = w.walk("", tree, reflect.TypeOf(v).Elem(), fieldRule{})
 	if len(w.errs) > 0 {
 		return Invalid(countErrors(len(w.errs)), w.errs)
@@ -87,7 +94,11 @@ func countErrors(n int) string {
 }
 
 // walker checks a plain tree against Go types and collects what is wrong.
-type walker struct{ errs []FieldError }
+type walker struct {
+	errs []FieldError
+	// noNull refuses a name without a value, where "none" and "as it is" are different things.
+	noNull bool
+}
 
 func (w *walker) bad(field, value, want string) {
 	if len(w.errs) < fieldErrorsMax {
@@ -105,11 +116,14 @@ var (
 // that v belongs to.
 func (w *walker) walk(path string, v any, t reflect.Type, rule fieldRule) any {
 	if v == nil {
+		if w.noNull {
+			w.bad(path, "", "a value"+map[reflect.Kind]string{reflect.Slice: ", or [] for none", reflect.String: `, or "" for none`}[t.Kind()]+"; or leave the field out")
+		}
 		return nil
 	}
 	switch t {
 	case quantityType:
-		return w.quantity(path, v)
+		return w.quantity(path, v, rule)
 	case reflect.TypeFor[Devices]():
 		return w.devices(path, v)
 	case reflect.TypeFor[Labels]():
@@ -155,6 +169,8 @@ func (w *walker) walk(path string, v any, t reflect.Type, rule fieldRule) any {
 			w.bad(path, rule.shown(v), wantNumber(v))
 		} else if _, err := strconv.ParseInt(n.String(), 10, 64); err != nil {
 			w.bad(path, s.Text, "a whole number")
+		} else if thousands.MatchString(s.Text) {
+			w.bad(path, s.Text, "a whole number without a point: "+strings.ReplaceAll(s.Text, ".", "")+" or "+n.String())
 		}
 	}
 	return v
@@ -164,12 +180,15 @@ func (w *walker) walk(path string, v any, t reflect.Type, rule fieldRule) any {
 // where the rule says it.
 func (w *walker) text(path string, v any, rule fieldRule) any {
 	s, ok := v.(string)
-	if scalar, is := v.(yamltree.Scalar); is && (scalar.IsOldWord() || rule.numbers) {
+	if scalar, is := v.(yamltree.Scalar); is && (scalar.IsOldWord() || rule.numbers || rule.length && scalar.Text == "0") {
 		s, ok = scalar.Text, true
 	}
 	if !ok {
 		w.bad(path, rule.shown(v), rule.wantText(plainText(v)))
 		return v
+	}
+	if rule.length {
+		return NormalLength(s)
 	}
 	if rule.read != nil {
 		normal, want := rule.read(s)
@@ -181,7 +200,7 @@ func (w *walker) text(path string, v any, rule fieldRule) any {
 	return s
 }
 
-func (w *walker) quantity(path string, v any) any {
+func (w *walker) quantity(path string, v any, rule fieldRule) any {
 	s, ok := v.(string)
 	if scalar, is := v.(yamltree.Scalar); is {
 		n, isNumber := scalar.Value.(json.Number)
@@ -191,11 +210,17 @@ func (w *walker) quantity(path string, v any) any {
 		w.bad(path, Hide(plainText(v)), wantQuantity)
 		return nil
 	}
-	if _, err := ParseQuantity(s); err != nil {
-		w.bad(path, Hide(s), err.(FieldError).Want)
-		return nil
+	q, err := ParseSize(s)
+	if rule.rate {
+		q, err = ParseRate(s)
 	}
-	return s
+	if err != nil {
+		w.bad(path, Hide(s), wantOf(err))
+		return nil
+	} else if _, err := ParseQuantity(s); err == nil {
+		return s // a later refusal repeats it as it was written
+	}
+	return q.String()
 }
 
 func (w *walker) devices(path string, v any) any {
@@ -217,8 +242,16 @@ func readPoolName(name string) (normal, want string) {
 
 func (w *walker) fields(path string, m map[string]any, t reflect.Type) any {
 	known := fieldTypes(t)
-	if t == specType {
+	switch t {
+	case specType:
 		w.homeVolume(strings.TrimPrefix(path+".", "."), m)
+	case reflect.TypeFor[Quota](), reflect.TypeFor[QuotaPeriod](), reflect.TypeFor[NodeLimits](), reflect.TypeFor[ProjectSpec]():
+		readUnlimited(m, t)
+	case reflect.TypeFor[Budget]():
+		if m["hours"] == nil {
+			delete(m, "hours")
+			w.bad(path+".hours", "", "a whole number of hours, such as 5000")
+		}
 	}
 	for _, key := range slices.Sorted(maps.Keys(m)) {
 		if len(w.errs) >= fieldErrorsMax {
@@ -277,7 +310,7 @@ func fieldTypes(t reflect.Type) map[string]knownField {
 				out[n] = ft
 			}
 		case f.IsExported() && name != "" && name != "-":
-			out[name] = knownField{f.Type, fieldRules[t][name]}
+			out[name] = knownField{f.Type, ruleOf(t, name)}
 		}
 	}
 	return out

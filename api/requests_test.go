@@ -198,7 +198,7 @@ func TestReadStrictSaysWhatIsWrongInRequests(t *testing.T) {
 		"a list for shapes":              {&Change{}, "shapes: [{cpus: 1}]", `want the new shape by worker group`},
 		"an unknown field of a shape":    {&Change{}, "shapes: {compute: {ram: 1GiB}}", `shapes.compute.ram: want a known field; did you mean "memory"?`},
 		"a zero in a shape":              {&Change{}, "shapes: {compute: {cpus: 0}}", `shapes.compute.cpus: "0": want 1 to 255`},
-		"a decimal unit in a pointer":    {&Change{}, "frontend: {memory: 4GB}", `frontend.memory: "4GB": want 4GiB`},
+		"no unit in a pointer":           {&Change{}, "frontend: {memory: 4}", `frontend.memory: "4": want a unit: 4MiB or 4GiB`},
 		"text for fields in a pointer":   {&Change{}, "frontend: large", `frontend: "large": want fields: cpus, disk, limits, memory`},
 		"one roll for a list":            {&Change{}, "rolls: slurm", `rolls: "slurm": want a list: [slurm]`},
 		"a number for a roll":            {&Change{}, "rolls: [1]", `rolls[0]: "1": want a roll's name`},

@@ -58,9 +58,11 @@ const (
 
 // Headers.
 const (
-	HeaderIndex          = "X-Vcn-Index"     // Raft index an answer reflects
-	HeaderStale          = "X-Vcn-Stale"     // "true": answered without a leader
-	HeaderForwarded      = "X-Vcn-Forwarded" // host id; a request is forwarded at most once
+	HeaderIndex          = "X-Vcn-Index"       // Raft index an answer reflects
+	HeaderStale          = "X-Vcn-Stale"       // "true": answered without a leader
+	HeaderForwarded      = "X-Vcn-Forwarded"   // host id; a request is forwarded at most once
+	HeaderRevision       = "X-Vcn-Revision"    // of what can be set of the object that is answered
+	HeaderIfRevision     = "X-Vcn-If-Revision" // the change is made only if the object still has this revision
 	HeaderIdempotencyKey = "Idempotency-Key"
 )
 

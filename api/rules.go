@@ -5,7 +5,9 @@ import (
 	"fmt"
 	"reflect"
 	"regexp"
+	"slices"
 	"strconv"
+	"strings"
 
 	"vcn/internal/yamltree"
 )
@@ -17,15 +19,40 @@ type fieldRule struct {
 	want    string         // of text: what is right
 	shape   *regexp.Regexp // of text: what would pass if it were put in quotes; nil: nothing
 	numbers bool           // of text: a number is taken as it is written
+	length  bool           // of text: it is a length of time
+	rate    bool           // of sizes: they are bytes a second
 	notZero string         // of sizes: what is right, where writing 0 would silently mean the default
 
 	show func(string) string                       // what may be repeated of a wrong value; nil: Hide
 	read func(string) (normal string, want string) // of text: what is kept of it, or what is right; nil: all of it
 }
 
+// lengthFields are the JSON names of texts that are lengths of time, in any type.
+var lengthFields = strings.Fields(`for extend shorten deadline grace parkFor warn every hold lengthMin longest ahead
+	holdMax parkMax freshImages idleAfter keepDeleted keep sessionFor mailTimeout webhookTimeout`)
+
+func ruleOf(t reflect.Type, name string) fieldRule {
+	r := fieldRules[t][name]
+	r.length, r.rate = slices.Contains(lengthFields, name), name == "rate" || strings.HasSuffix(name, "Rate")
+	return r
+}
+
+// readLine drops the line break that YAML's > and | leave at the end of a text.
+func readLine(text string) (normal, want string) { return strings.TrimRight(text, "\n"), "" }
+
+func readPeriodTime(text string) (normal, want string) { return normalPeriodTime(text), "" }
+
 // fieldRules are by type and JSON name.
 var fieldRules = map[reflect.Type]map[string]fieldRule{
+	reflect.TypeFor[ProjectSpec](): {
+		"description": {numbers: true, read: readLine},
+	},
+	reflect.TypeFor[QuotaPeriod](): {
+		"from":  {read: readPeriodTime},
+		"until": {read: readPeriodTime},
+	},
 	reflect.TypeFor[Spec](): {
+		"title":    {read: readLine},
 		"name":     {want: wantName, shape: nameShape},
 		"project":  {want: wantName, shape: nameShape},
 		"os":       {want: wantOS, numbers: true, read: readOS},

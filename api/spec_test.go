@@ -79,7 +79,7 @@ func TestReadSpecRefuses(t *testing.T) {
 		"a word for another field":               {"frontend: {ram: 4GiB}", `did you mean "memory"?`},
 		"another case of a field":                {"Name: a", `Name: want a known field; did you mean "name"?`},
 		"a field like no other, listing all":     {"slot: {zzzzzz: 1}", "the fields here are end, except, for, latest, repeat, start, zone"},
-		"a decimal unit":                         {"frontend: {memory: 4GB}", `frontend.memory: "4GB": want 4GiB`},
+		"an unknown unit":                        {"frontend: {memory: 4Gbit}", `frontend.memory: "4Gbit": want a whole number with KiB`},
 		"a number for a size":                    {"home: 4096", `home: "4096": want a unit`},
 		"a list for a size":                      {"home: [1]", `home: "[1]": want a whole number with`},
 		"text for a number":                      {"workers: [{count: many}]", `workers[0].count: "many": want a whole number`},
@@ -141,7 +141,7 @@ func aliasBomb() string {
 }
 
 func TestReadSpecReportsAllErrorsAtOnce(t *testing.T) {
-	_, err := ReadSpec(strings.NewReader("nam: a\nhome: 4GB\nworkers: [{count: x}]"))
+	_, err := ReadSpec(strings.NewReader("nam: a\nhome: 4Gbit\nworkers: [{count: x}]"))
 	var p *Problem
 	if !errors.As(err, &p) || len(p.Errors) != 3 || p.Code != CodeInvalid || p.Status != 422 {
 		t.Fatalf("%v", err)

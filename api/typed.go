@@ -8,13 +8,15 @@ import (
 	"time"
 )
 
-// People type lengths and sizes in many ways. Flags and forms take these ways, and send the one spelling
+// People type lengths and sizes in many ways. Flags, files and forms take these ways, and send the one spelling
 // that hosts of all versions read: the replicated state keeps lengths as text.
 
 // typedNumber has at most two digits after a comma, because 1,000 is a thousand in English.
 const typedNumber = `(\d{1,9}(?:\.\d{1,9}|,\d{1,2})?)`
 
 var (
+	// thousands matches 5.000, which is five in English and five thousand in German.
+	thousands   = regexp.MustCompile(`(^|[^\d.])[1-9]\d{0,2}\.\d{3}($|\D)`)
 	typedClock  = regexp.MustCompile(`^(\d{1,4}):([0-5]\d)(?: ?h)?$`)
 	typedLength = regexp.MustCompile(`^` + typedNumber + ` ?([A-Za-z]+)(?:,? and |,? )?`)
 	typedSize   = regexp.MustCompile(`^` + typedNumber + ` ?([kmgt])(?:i?b?)$`)
@@ -33,6 +35,11 @@ func NormalLength(text string) string {
 	if _, err := ParseDuration(rest); err == nil {
 		return rest
 	}
+	if rest == "0" {
+		return "0s"
+	} else if rest == "" || thousands.MatchString(rest) {
+		return text
+	}
 	rest = typedClock.ReplaceAllString(rest, "${1}h${2}m")
 	seconds := 0.0
 	for rest != "" {
@@ -49,7 +56,7 @@ func NormalLength(text string) string {
 		}
 		seconds, rest = seconds+decimal(m[1])*unit.Seconds(), rest[len(m[0]):]
 	}
-	if seconds < 1 || seconds > (100*year).Seconds() {
+	if seconds > 0 && seconds < 1 || seconds > (100*year).Seconds() {
 		return text
 	}
 	return FormatDuration(time.Duration(math.Round(seconds)) * time.Second)
@@ -60,7 +67,7 @@ func NormalLength(text string) string {
 // other text as it is.
 func NormalSize(text string) string {
 	m := typedSize.FindStringSubmatch(strings.ToLower(strings.TrimSpace(text)))
-	if m == nil {
+	if m == nil || thousands.MatchString(text) {
 		return text
 	}
 	smaller := Quantity(1) << (10 * strings.Index("kmgt", m[2]))
@@ -69,6 +76,20 @@ func NormalSize(text string) string {
 		return text
 	}
 	return (n * smaller).String()
+}
+
+// ParseSize reads a size as people type it. The error is a FieldError without a field.
+func ParseSize(text string) (Quantity, error) { return ParseQuantity(NormalSize(text)) }
+
+// ParseRate reads bytes a second, such as 200MiB or "1 GB/s". It refuses 10G and 10Gb, because links are
+// named by their bits. The error is a FieldError without a field.
+func ParseRate(text string) (Quantity, error) {
+	size := strings.TrimSuffix(strings.TrimSpace(text), "/s")
+	q, err := ParseSize(size)
+	if err != nil || q != 0 && !strings.HasSuffix(size, "B") {
+		return 0, FieldError{Value: text, Want: "bytes a second, not bits, with a unit such as MiB or GiB: 10 Gbit/s are 1192MiB"}
+	}
+	return q, nil
 }
 
 // decimal reads a typedNumber.

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"vcn/cli/access"
 	"vcn/cli/app"
@@ -64,7 +65,7 @@ func rootCommand(a *app.App) *cobra.Command {
 	_ = root.RegisterFlagCompletionFunc("output", cobra.FixedCompletions([]string{app.OutputTable, app.OutputJSON, app.OutputYAML}, cobra.ShellCompDirectiveNoFileComp))
 
 	addCommands(a, root)
-	readDecimals(root)
+	strictFlags(root)
 	return root
 }
 
@@ -99,13 +100,15 @@ func addCommands(a *app.App, root *cobra.Command) {
 	root.SetCompletionCommandGroupID(setUp)
 }
 
-// readDecimals makes all whole numbers decimal in the flags of a command and of
+// strictFlags makes whole numbers decimal, and refuses repeated values, in the flags of a command and of
 // those below it.
-func readDecimals(c *cobra.Command) {
-	decimal.Flags(c.Flags())
-	decimal.Flags(c.PersistentFlags())
+func strictFlags(c *cobra.Command) {
+	for _, set := range []*pflag.FlagSet{c.Flags(), c.PersistentFlags()} {
+		decimal.Flags(set)
+		app.RefuseRepeats(set)
+	}
 	for _, sub := range c.Commands() {
-		readDecimals(sub)
+		strictFlags(sub)
 	}
 }
 

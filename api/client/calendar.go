@@ -174,3 +174,17 @@ func (c *Client) Policy(ctx context.Context) (api.Policy, error) {
 func (c *Client) SetPolicy(ctx context.Context, p api.Policy) (api.Policy, error) {
 	return ask[api.Policy](ctx, c, call{method: http.MethodPut, path: api.PathPolicy, body: p, repeatable: true})
 }
+
+// SetPolicyAndLimits is SetPolicy that also removes the rates which p.Limits does not have.
+func (c *Client) SetPolicyAndLimits(ctx context.Context, p api.Policy) (api.Policy, error) {
+	type withZeros struct {
+		IOPS     int          `json:"iops"`
+		DiskRate api.Quantity `json:"diskRate"`
+		NetRate  api.Quantity `json:"netRate"`
+	}
+	body := struct {
+		api.Policy
+		Limits withZeros `json:"limits"`
+	}{p, withZeros(p.Limits)}
+	return ask[api.Policy](ctx, c, call{method: http.MethodPut, path: api.PathPolicy, body: body, repeatable: true})
+}

@@ -188,6 +188,7 @@ type call struct {
 // headers.
 func (c *Client) do(ctx context.Context, k call) (http.Header, error) {
 	header, err := c.send(ctx, k)
+	k.noteRevision(ctx, header)
 	if body, ok := forOlderHosts(k.body, err); ok {
 		k.body = body
 		return c.send(ctx, k)
@@ -282,6 +283,7 @@ func (c *Client) attempt(ctx context.Context, host string, k call, body []byte) 
 	if c.project != "" {
 		req.Header.Set(api.HeaderProject, c.project)
 	}
+	k.addCondition(ctx, req.Header)
 	req.Header.Set("Accept", "application/json, application/problem+json")
 	resp, err := c.http.Do(req)
 	if err != nil {

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/spf13/cobra"
 
@@ -125,47 +126,44 @@ func profileSetCommand(a *app.App) *cobra.Command {
 		Example: app.Examples("The first time", "vcnctl profile set --account ana", "One more key", "vcnctl profile set --add-key laptop.pub",
 			"This key, and no other", "vcnctl profile set --key ~/.ssh/id_ed25519.pub"),
 		Args: app.ExactArgs(0, "no arguments"),
-		RunE: a.Run(func(ctx context.Context, _ []string) error {
-			if account == "" && len(keys)+len(more) == 0 {
-				return app.Usage("nothing is to be set", "Give --account, --key or --add-key")
+	}
+	c.RunE = a.Run(func(ctx context.Context, _ []string) error {
+		named := c.Flags().Changed("account")
+		if !named && len(keys)+len(more) == 0 {
+			return app.Usage("nothing is to be set", "Give --account, --key or --add-key")
+		}
+		files := slices.Concat(slices.DeleteFunc(slices.Clone(keys), func(file string) bool { return file == "" }), more)
+		read := sync.OnceValues(func() ([]string, error) { return ReadKeys(a, files) }) // a file may be a pipe
+		me, err := app.Ask(ctx, a, "the profile", app.Updating(ctx, func(ctx context.Context, c *client.Client) (api.Me, error) {
+			me, err := c.Me(ctx)
+			if err != nil {
+				return me, err
 			}
-			me, err := app.Ask(ctx, a, "the profile", func(c *client.Client) (api.Me, error) {
-				me, err := c.Me(ctx)
+			p := me.Profile
+			if named {
+				p.Account = account
+			}
+			if len(keys) > 0 {
+				p.Keys = nil
+			}
+			if len(files) > 0 || len(keys)+len(p.Keys) == 0 && DefaultKey(a) != "" {
+				added, err := read()
 				if err != nil {
 					return me, err
 				}
-				p := me.Profile
-				if account != "" {
-					p.Account = account
+				for _, k := range added {
+					p.Keys = append(slices.DeleteFunc(p.Keys, func(old string) bool { return api.SameKey(old, k) }), k)
 				}
-				if len(keys) > 0 {
-					p.Keys = nil
-				}
-				if p.Keys, err = withKeys(a, p.Keys, slices.Concat(keys, more)); err != nil {
-					return me, err
-				}
-				return c.SetProfile(ctx, p)
-			})
-			if err != nil {
-				return err
 			}
-			return showProfile(a, me.Profile)
-		}),
-	}
-	c.Flags().StringVar(&account, "account", "", "name of your account in clusters")
-	c.Flags().StringArrayVar(&keys, "key", nil, "file with ssh public keys that replace yours; may be repeated")
+			return c.SetProfile(ctx, p)
+		}))
+		if err != nil {
+			return err
+		}
+		return showProfile(a, me.Profile)
+	})
+	c.Flags().StringVar(&account, "account", "", "name of your account in clusters; '': none")
+	c.Flags().StringArrayVar(&keys, "key", nil, "file with ssh public keys that replace yours; may be repeated; '': none")
 	c.Flags().StringArrayVar(&more, "add-key", nil, "file with ssh public keys beside yours; may be repeated")
 	return c
-}
-
-// withKeys adds the keys of files to a list. An empty list gets the usual key if no file is named.
-func withKeys(a *app.App, keys, files []string) ([]string, error) {
-	if len(files) == 0 && (len(keys) > 0 || DefaultKey(a) == "") {
-		return keys, nil
-	}
-	read, err := ReadKeys(a, files)
-	for _, k := range read {
-		keys = append(slices.DeleteFunc(keys, func(old string) bool { return api.SameKey(old, k) }), k)
-	}
-	return keys, err
 }

@@ -57,7 +57,7 @@ A token that a person makes ends when that person is no manager of the project a
 	c.Flags().StringVar(&req.Project, "project", "", "project of a project token")
 	c.Flags().StringVar(&role, "role", "", "viewer, member, manager or metrics (default member for a project token)")
 	c.Flags().StringVar(&req.Note, "note", "", "what it is for")
-	c.Flags().StringVar(&req.For, "for", "", "its life, 1m-10y (default 1h for join, 90d for project, 1y for operator)")
+	app.LengthVar(c.Flags(), &req.For, "for", "", "its life, 1m-10y (default 1h for join, 90d for project, 1y for operator)")
 	_ = c.RegisterFlagCompletionFunc("kind", cobra.FixedCompletions([]string{"operator", "project", "join"}, cobra.ShellCompDirectiveNoFileComp))
 	_ = c.RegisterFlagCompletionFunc("role", cobra.FixedCompletions([]string{"viewer", "member", "manager", "metrics"}, cobra.ShellCompDirectiveNoFileComp))
 	return c

@@ -146,7 +146,6 @@ func (a *App) fail(ctx context.Context, err error) int {
 	if ctx.Err() != nil && p.Code != api.CodeInterrupted {
 		p = Interrupted("interrupted", "")
 	}
-	p.Kind, p.Causes, p.Remedies = "", nil, nil // commands rewrite the texts, which these would contradict
 	if b, err := Encode(a.Flags.Output, p); err == nil && b != nil {
 		fmt.Fprintf(a.Stderr, "%s", b)
 		return exitCode(p)

@@ -1,6 +1,8 @@
 package app
 
 import (
+	"cmp"
+	"slices"
 	"strings"
 	"time"
 
@@ -20,15 +22,32 @@ func (d *DevicesValue) Set(s string) error {
 	return err
 }
 
-// LimitsValue is a flag that may be repeated.
-type LimitsValue api.NodeLimits
+func (*DevicesValue) Repeatable() {}
 
-func (l *LimitsValue) String() string { return api.NodeLimits(*l).String() }
+// LimitsValue is a flag of rates that may be repeated.
+type LimitsValue struct {
+	To      *api.NodeLimits
+	Removed []string // rates that were given as 0 or unlimited
+	texts   []string
+}
+
+func (l *LimitsValue) String() string { return l.To.String() }
 func (l *LimitsValue) Type() string   { return "rates" }
-func (l *LimitsValue) Set(s string) error {
-	more, err := api.ParseNodeLimits(s)
-	*l = LimitsValue(more.Or(api.NodeLimits(*l)))
+func (*LimitsValue) Repeatable()      {}
+func (l *LimitsValue) Set(s string) (err error) {
+	if s = cmp.Or(s, api.Unlimited); !slices.Contains(l.texts, s) {
+		l.texts = append(l.texts, s)
+	}
+	*l.To, l.Removed, err = api.ParseLimitsChange(strings.Join(l.texts, ","))
 	return err
+}
+
+// RemovedLimits returns the rates that a flag removes. A command without the flag removes none.
+func RemovedLimits(set *pflag.FlagSet, name string) []string {
+	if !set.Changed(name) {
+		return nil
+	}
+	return set.Lookup(name).Value.(*LimitsValue).Removed
 }
 
 // JoinedDevices reads devices inside a list with commas: a100:2+ib.
@@ -56,9 +75,44 @@ func (q *QuantityValue) String() string {
 }
 func (q *QuantityValue) Type() string { return "size" }
 func (q *QuantityValue) Set(s string) error {
-	v, err := api.ParseQuantity(api.NormalSize(s))
+	v, err := api.ParseSize(s)
 	*q = QuantityValue(v)
 	return err
+}
+
+// RateValue is a flag of bytes a second.
+type RateValue api.Quantity
+
+func (r *RateValue) String() string { return (*QuantityValue)(r).String() }
+func (r *RateValue) Type() string   { return "size" }
+func (r *RateValue) Set(s string) error {
+	v, err := api.ParseRate(s)
+	*r = RateValue(v)
+	return err
+}
+
+// lengthText is a flag whose length of time is sent as text. The check of the request refuses a wrong one.
+type lengthText struct{ pflag.Value }
+
+func (l lengthText) Set(s string) error { return l.Value.Set(api.NormalLength(s)) }
+
+// LengthVar is StringVar for a length of time, in any spelling.
+func LengthVar(fl *pflag.FlagSet, to *string, name, value, usage string) {
+	fl.StringVar(to, name, value, usage)
+	fl.Lookup(name).Value = lengthText{fl.Lookup(name).Value}
+}
+
+// DurationValue is SpanValue for a flag that also takes Go's spellings, such as 500ms.
+type DurationValue time.Duration
+
+func (d *DurationValue) String() string { return time.Duration(*d).String() }
+func (d *DurationValue) Type() string   { return "duration" }
+func (d *DurationValue) Set(s string) error {
+	if v, err := time.ParseDuration(s); err == nil {
+		*d = DurationValue(v)
+		return nil
+	}
+	return (*SpanValue)(d).Set(s)
 }
 
 type SpanValue time.Duration

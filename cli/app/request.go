@@ -64,6 +64,17 @@ func Ask[T any](ctx context.Context, a *App, what string, ask func(*client.Clien
 	return answer, err
 }
 
+// Updating returns a question for Ask or Show that reads an object and changes it, under [client.Update].
+func Updating[T any](ctx context.Context, f func(context.Context, *client.Client) (T, error)) func(*client.Client) (T, error) {
+	return func(c *client.Client) (answer T, err error) {
+		err = client.Update(ctx, func(ctx context.Context) error {
+			answer, err = f(ctx, c)
+			return err
+		})
+		return answer, err
+	}
+}
+
 // Show asks one question and prints the answer; asTable writes it for people.
 func Show[T any](ctx context.Context, a *App, what string, ask func(*client.Client) (T, error), asTable func(T)) error {
 	answer, err := Ask(ctx, a, what, ask)

@@ -148,10 +148,13 @@ func Absolute(field, text string, zone *time.Location) (string, error) {
 }
 
 // Moment reads a time of a flag, in the zone if it has no offset; zero if it is
-// empty.
+// empty. A date alone is the beginning of that day.
 func Moment(field, text string, zone *time.Location) (time.Time, error) {
 	if text == "" {
 		return time.Time{}, nil
+	}
+	if day, err := time.ParseInLocation(time.DateOnly, text, zone); err == nil {
+		return day, nil
 	}
 	if err := checkZone(field, text, zone); err != nil {
 		return time.Time{}, err

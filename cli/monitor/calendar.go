@@ -218,7 +218,7 @@ certificate of the hosts.`,
 		}),
 	}
 	c.Flags().StringVar(&req.Project, "project", "", "project (default: the token's)")
-	c.Flags().StringVar(&req.For, "for", "", "its life, 1d-10y (default 1y)")
+	app.LengthVar(c.Flags(), &req.For, "for", "", "its life, 1d-10y (default 1y)")
 	return c
 }
 

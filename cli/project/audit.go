@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -34,8 +33,8 @@ all entries, and managers those of their projects. With -o json the latest entry
 		Args: app.ExactArgs(0, "no arguments"),
 		RunE: a.Run(func(ctx context.Context, _ []string) error {
 			var err1, err2 error
-			q.From, err1 = dayOrMoment(a, "--from", from)
-			q.Until, err2 = dayOrMoment(a, "--until", until)
+			q.From, err1 = app.Moment("--from", from, a.Zone)
+			q.Until, err2 = app.Moment("--until", until, a.Zone)
 			if err := cmp.Or(err1, err2); err != nil {
 				return err
 			}
@@ -56,14 +55,6 @@ all entries, and managers those of their projects. With -o json the latest entry
 	f.StringVar(&q.Before, "before", "", "only entries before the one with this id")
 	f.BoolVar(&details, "details", false, "show each entry whole, with the fields before and after")
 	return c
-}
-
-// dayOrMoment reads a flag's time. A date alone is the beginning of that day in the reader's zone.
-func dayOrMoment(a *app.App, flag, text string) (time.Time, error) {
-	if day, err := time.ParseInLocation(time.DateOnly, text, a.Zone); err == nil {
-		return day, nil
-	}
-	return app.Moment(flag, text, a.Zone)
 }
 
 func showAudit(a *app.App, list api.AuditList, details bool) {

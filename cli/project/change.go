@@ -1,14 +1,15 @@
 package project
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"os"
 	"reflect"
+	"slices"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"vcn/api"
 	"vcn/api/client"
@@ -17,19 +18,22 @@ import (
 
 const limitsLong = `The quota is what the project may hold at one instant. With --period, the amounts
 are for that time only. A budget is what the project may spend; --budget replaces all
-budgets. The value "unlimited" removes a limit.`
+budgets. The value "unlimited" removes a limit. In a period, "usual" gives an amount
+the limit of all other times again.`
 
-// projectFileMax bounds the file of project apply. It is what the hosts take in one request.
-const projectFileMax = 1 << 20
-
-func limitFlags(fl *pflag.FlagSet, t *api.LimitsText) {
+func limitFlags(c *cobra.Command, t *api.LimitsText) {
+	fl := c.Flags()
+	c.PreRunE = func(*cobra.Command, []string) error {
+		return cmp.Or(app.RefuseEmpty(fl, "a limit, or "+api.Unlimited, "cores", "memory", "storage", "clusters", "devices", "longest", "ahead"),
+			app.RefuseEmpty(fl, "a value", "period", "from", "until", "remove-period"))
+	}
 	fl.StringVar(&t.Cores, "cores", "", "cores of all nodes together")
 	fl.StringVar(&t.Memory, "memory", "", "memory of all nodes together, such as 256GiB")
 	fl.StringVar(&t.Storage, "storage", "", "disks, parked disks and data volumes together, such as 2TiB")
 	fl.StringVar(&t.Clusters, "clusters", "", "clusters at one time")
-	fl.StringVar(&t.Devices, "devices", "", "devices by pool, such as a100=4,h100=0; a pool that is not named has no limit")
-	fl.StringVar(&t.Longest, "longest", "", "length of one slot, such as 30d")
-	fl.StringVar(&t.Ahead, "ahead", "", "how far ahead a slot may start, such as 180d")
+	fl.Var((*app.JoinedValue)(&t.Devices), "devices", "devices by pool, such as a100=4,h100=0; may be repeated; a pool that is not named has no limit")
+	app.LengthVar(fl, &t.Longest, "longest", "", "length of one slot, such as 30d")
+	app.LengthVar(fl, &t.Ahead, "ahead", "", "how far ahead a slot may start, such as 180d")
 	fl.StringVar(&t.Period, "period", "", "name of the period that the amounts are for")
 	fl.StringVar(&t.From, "from", "", "with --period: its first date (UTC)")
 	fl.StringVar(&t.Until, "until", "", "with --period: the first date after it (UTC)")
@@ -44,6 +48,20 @@ func withFlags(l api.Limits, t api.LimitsText) (api.Limits, error) {
 		errs[i].Field = "--" + errs[i].Field
 	}
 	return l, app.UsageIf("the limits are not right", errs)
+}
+
+// noteReplaced names the limits that go because a flag replaces their whole list.
+func noteReplaced(a *app.App, was, now api.Limits) {
+	for pool, n := range was.Quota.Devices.All() {
+		if _, stays := now.Quota.Devices.Of(pool); !stays && now.Quota.Devices != "" {
+			a.Note("--devices replaces the limits of all pools, so %s=%d is removed", pool, n)
+		}
+	}
+	for _, b := range was.Budgets {
+		if len(now.Budgets) > 0 && !slices.ContainsFunc(now.Budgets, func(o api.Budget) bool { return o.Of() == b.Of() && o.Per == b.Per }) {
+			a.Note("--budget replaces all budgets, so %s is removed", b)
+		}
+	}
 }
 
 // projectAnswer runs a request that answers with a project, and shows it.
@@ -65,7 +83,7 @@ func projectCreateCommand(a *app.App) *cobra.Command {
 			"With a budget", "vcnctl project create course --budget 5000h/month"),
 		Args: app.ExactArgs(1, "the project's name"),
 	}
-	limitFlags(c.Flags(), &text)
+	limitFlags(c, &text)
 	c.Flags().StringVar(&description, "description", "", "one line for people, such as the number of a grant")
 	c.RunE = a.Run(func(ctx context.Context, args []string) error {
 		return projectAnswer(ctx, a, func(c *client.Client) (none api.ProjectDetail, err error) {
@@ -93,13 +111,13 @@ func projectChangeCommand(a *app.App) *cobra.Command {
 		Args: app.ExactArgs(1, "the project's name"),
 	}
 	fl := c.Flags()
-	limitFlags(fl, &text)
+	limitFlags(c, &text)
 	fl.StringVar(&description, "description", "", "one line for people, such as the number of a grant")
 	c.RunE = a.Run(func(ctx context.Context, args []string) error {
 		if reflect.ValueOf(text).IsZero() && !fl.Changed("description") {
 			return app.Usage("nothing is to be changed", "Say what: vcnctl project change --help")
 		}
-		return projectAnswer(ctx, a, func(c *client.Client) (api.ProjectDetail, error) {
+		return projectAnswer(ctx, a, app.Updating(ctx, func(ctx context.Context, c *client.Client) (api.ProjectDetail, error) {
 			p, err := c.Project(ctx, args[0])
 			if err != nil {
 				return p, err
@@ -111,8 +129,9 @@ func projectChangeCommand(a *app.App) *cobra.Command {
 			if fl.Changed("description") {
 				p.Description = description
 			}
+			noteReplaced(a, p.Limits(), limits)
 			return c.ApplyProject(ctx, api.ProjectSpec{Name: p.Name, Description: p.Description, Quota: &limits.Quota, Budgets: limits.Budgets})
-		})
+		}))
 	})
 	return c
 }
@@ -128,18 +147,20 @@ token names it for the first time. Projects that exist keep their limits.
 		Example: app.Examples("Show them", "vcnctl project default", "Small, until the operator gives more", "vcnctl project default --cores 16 --clusters 2 --longest 7d"),
 		Args:    app.ExactArgs(0, "no arguments"),
 	}
-	limitFlags(c.Flags(), &text)
+	limitFlags(c, &text)
 	c.RunE = a.Run(func(ctx context.Context, _ []string) error {
-		return app.Show(ctx, a, "the limits", func(c *client.Client) (api.Limits, error) {
+		return app.Show(ctx, a, "the limits", app.Updating(ctx, func(ctx context.Context, c *client.Client) (api.Limits, error) {
 			limits, err := c.ProjectDefault(ctx)
 			if err != nil || reflect.ValueOf(text).IsZero() {
 				return limits, err
 			}
-			if limits, err = withFlags(limits, text); err != nil {
+			next, err := withFlags(limits, text)
+			if err != nil {
 				return limits, err
 			}
-			return c.SetProjectDefault(ctx, limits)
-		}, func(limits api.Limits) { a.Pairs(limitPairs(limits)...) })
+			noteReplaced(a, limits, next)
+			return c.SetProjectDefault(ctx, next)
+		}), func(limits api.Limits) { a.Pairs(limitPairs(limits)...) })
 	})
 	return c
 }
@@ -149,8 +170,9 @@ func projectApplyCommand(a *app.App) *cobra.Command {
 	c := &cobra.Command{
 		Use: "apply -f FILE", Short: "Create a project from a file, or change it to that (operators)",
 		Long: `Makes a project what a file says (YAML or JSON, - for stdin). Run twice, it changes
-nothing the second time. Each of quota, budgets, members and groups is replaced as a
-whole if the file has it, and stays if the file leaves it out.
+nothing the second time. Each of description, quota, budgets, members and groups is
+replaced as a whole if the file has it, and stays if the file leaves it out. The file
+may be what vcnctl project show -o yaml prints.
 
   name: physics
   description: grant 4711
@@ -163,35 +185,47 @@ whole if the file has it, and stays if the file leaves it out.
 	}
 	c.Flags().StringVarP(&path, "file", "f", "", "the project, YAML or JSON; - for stdin")
 	c.RunE = a.Run(func(ctx context.Context, _ []string) error {
-		spec, err := readProjectFile(a, path)
+		file, err := readProjectFile(a, path)
 		if err != nil {
 			return err
 		}
-		return projectAnswer(ctx, a, func(c *client.Client) (api.ProjectDetail, error) { return c.ApplyProject(ctx, spec) })
+		return projectAnswer(ctx, a, app.Updating(ctx, func(ctx context.Context, c *client.Client) (api.ProjectDetail, error) {
+			now, err := c.Project(ctx, file.Spec.Name)
+			if err != nil && !app.IsNotFound(err) {
+				return now, err
+			}
+			if !file.HasDescription {
+				file.Spec.Description = now.Description
+			}
+			if file.Suspended && now.Suspended == "" {
+				a.Note("the field suspended is not applied; to suspend the project: vcnctl project suspend %s --reason TEXT", file.Spec.Name)
+			}
+			return c.ApplyProject(ctx, file.Spec)
+		}))
 	})
 	return c
 }
 
-func readProjectFile(a *app.App, path string) (spec api.ProjectSpec, err error) {
+func readProjectFile(a *app.App, path string) (f api.ProjectFile, err error) {
 	if path == "" {
-		return spec, app.Usage("there is no file", "Give one with --file; an example is in: vcnctl project apply --help")
+		return f, app.Usage("there is no file", "Give one with --file; an example is in: vcnctl project apply --help")
 	}
 	in := a.Stdin
 	if path != "-" {
 		file, err := os.Open(path)
 		if err != nil {
-			return spec, app.Usage("cannot read the project: "+err.Error(), "Check the path after --file")
+			return f, app.Usage("cannot read the project: "+err.Error(), "Check the path after --file")
 		}
 		defer file.Close()
 		in = file
 	}
-	if err = api.ReadStrict(in, projectFileMax, &spec); err == nil {
-		err = app.UsageIf("the project is not right", spec.Validate())
+	if f, err = api.ReadProjectFile(in); err == nil {
+		err = app.UsageIf("the project is not right", f.Spec.Validate())
 	}
 	if p, ok := errors.AsType[*api.Problem](err); ok {
 		p.Detail, p.Next = app.FileName(path)+": "+p.Detail, "Nothing was changed. An example is in: vcnctl project apply --help"
 	}
-	return spec, err
+	return f, err
 }
 
 func projectSuspendCommand(a *app.App) *cobra.Command {

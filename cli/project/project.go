@@ -76,6 +76,7 @@ func showProject(a *app.App, p api.ProjectDetail) {
 	if p.Suspended != "" {
 		pairs = append(pairs, "Suspended", p.Suspended)
 	}
+	pairs = append(pairs, "Warning", strings.Join(p.Warnings, "; "))
 	pairs = append(pairs, memberPairs(p)...)
 	a.Pairs(append(pairs, limitPairs(p.Limits())...)...)
 	showHeld(a, p)

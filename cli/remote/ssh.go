@@ -162,6 +162,7 @@ type passedFlag struct {
 }
 
 func (f passedFlag) String() string { return "" }
+func (f passedFlag) Repeatable()    {}
 func (f passedFlag) Type() string   { return map[bool]string{true: "string", false: "bool"}[f.value] }
 
 // Set takes the option as it is: what its value means is for ssh to say.
@@ -200,6 +201,7 @@ type formOrOption struct {
 }
 
 func (f formOrOption) String() string { return "" }
+func (f formOrOption) Repeatable()    {}
 func (f formOrOption) Type() string   { return "string" }
 
 // Set takes an output form, or an option such as Name=value or "Name value".

@@ -4,7 +4,10 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"reflect"
+	"slices"
+	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -21,7 +24,7 @@ const applyLong = `Makes a reservation what its specification says (-f, YAML or 
 books it if there is none of that name, or changes the one there is, as vcnctl
 change does. Run twice, it changes nothing the second time. A start that says asap
 leaves a slot where it is once provisioning has begun. If a reservation of that name
-is ending, apply waits for its end first.
+is ending, apply waits for its end first. The file may be what vcnctl show -o yaml prints.
 
 The file is all there is to it: what it leaves out has its default. So a slot that
 was extended meanwhile gets the file's length again. A roll without a version stays
@@ -71,7 +74,7 @@ func ApplyCommand(a *app.App) *cobra.Command {
 	fl.BoolVar(&spec.codes, "codes", false, "with --users: "+codesFlagText)
 	fl.StringVar(&spec.project, "project", "", "project that pays (default: the specification's, or the token's)")
 	fl.StringVar(&spec.slot.Zone, "zone", "", "IANA time zone of times without an offset (default: the specification's, TZ, or this machine's)")
-	fl.StringVar(&how.deadline, "deadline", "", "stop workers that leave after this long even if jobs run on them; never if that is not known (default: wait for ever)")
+	app.LengthVar(fl, &how.deadline, "deadline", "", "stop workers that leave after this long even if jobs run on them; never if that is not known (default: wait for ever)")
 	how.registerHow(fl)
 	c.RunE = a.Run(func(ctx context.Context, _ []string) error { return apply(ctx, a, spec, how, fl) })
 	return c
@@ -116,7 +119,7 @@ func apply(ctx context.Context, a *app.App, f specFlags, how changeFlags, set *p
 	case err != nil:
 		return err
 	case ok:
-		return applyTo(ctx, a, c, r, spec, how, done)
+		return client.Update(ctx, func(ctx context.Context) error { return applyTo(ctx, a, c, r.ID, spec, how, done) })
 	case !how.dryRun:
 		done()
 		return book(ctx, a, reserveFlags{wait: how.Wait, waitMax: how.WaitMax}, spec.Name, func(ctx context.Context, c *client.Client, key string) (api.Reservation, error) {
@@ -132,13 +135,20 @@ func apply(ctx context.Context, a *app.App, f specFlags, how changeFlags, set *p
 }
 
 // applyTo changes a reservation to what a specification says.
-func applyTo(ctx context.Context, a *app.App, c *client.Client, r api.Reservation, spec api.Spec, how changeFlags, done func()) error {
+func applyTo(ctx context.Context, a *app.App, c *client.Client, id string, spec api.Spec, how changeFlags, done func()) error {
+	r, _, err := c.Reservation(ctx, id, 0, 0)
+	if err != nil {
+		return err
+	}
 	spec.Users = keepListed(a, r, spec.Users)
 	ch, fixed := r.ChangeTo(spec)
 	if len(fixed) > 0 {
 		p := api.Invalid(fmt.Sprintf("%s cannot become what the specification says", r.Name), fixed)
 		p.Next = "Nothing was changed. Correct that, or reserve another cluster under another name."
 		return p
+	}
+	if err := removeUnnamedLimits(ctx, a, c, &ch, r.Spec, spec); err != nil {
+		return err
 	}
 	if reflect.ValueOf(ch).IsZero() {
 		plan, _ := c.PlanChange(ctx, r.ID, ch) // only for the note: the answer holds without it
@@ -185,6 +195,29 @@ func applyTo(ctx context.Context, a *app.App, c *client.Client, r api.Reservatio
 	}
 	how.endBefore = r.End
 	return carryOut(ctx, a, c, how, r.ID, ch, done)
+}
+
+// removeUnnamedLimits makes a change remove the limits that a specification leaves out. Those that the
+// operator's policy names stay.
+func removeUnnamedLimits(ctx context.Context, a *app.App, c *client.Client, ch *api.Change, now, spec api.Spec) error {
+	has, wanted := now.NodeLimits(), spec.NodeLimits()
+	policy := sync.OnceValues(func() (api.Policy, error) { return c.Policy(ctx) })
+	for _, group := range slices.Sorted(maps.Keys(has)) {
+		if wanted[group] == nil || *has[group] == (api.NodeLimits{}) {
+			continue
+		}
+		site, err := policy()
+		if err != nil {
+			return err
+		}
+		unnamed := has[group].Without(wanted[group].Names()...)
+		removed := unnamed.Without(site.Limits.Names()...).Names()
+		removeLimits(ch, group, removed)
+		if stay := unnamed.Without(removed...); stay.Or(site.Limits) != site.Limits {
+			a.Note("%s keeps %s, because the operator's policy limits these rates; name them to change them", group, stay)
+		}
+	}
+	return nil
 }
 
 // tellNewerRolls names the later versions of rolls that a reservation does not get by itself.

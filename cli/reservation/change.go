@@ -1,9 +1,11 @@
 package reservation
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"path"
 	"slices"
 	"strconv"
@@ -116,9 +118,9 @@ func (f *changeFlags) registerSlot(fl *pflag.FlagSet) {
 }
 
 func (f *changeFlags) registerLength(fl *pflag.FlagSet) {
-	fl.StringVar(&f.slot.Length, "for", "", "its new length, the whole of it")
-	fl.StringVar(&f.extend, "extend", "", "how much longer, such as 2h")
-	fl.StringVar(&f.shorten, "shorten", "", "how much shorter")
+	app.LengthVar(fl, &f.slot.Length, "for", "", "its new length, the whole of it")
+	app.LengthVar(fl, &f.extend, "extend", "", "how much longer, such as 2h")
+	app.LengthVar(fl, &f.shorten, "shorten", "", "how much shorter")
 }
 
 func (f *changeFlags) registerWorkers(fl *pflag.FlagSet) {
@@ -127,7 +129,7 @@ func (f *changeFlags) registerWorkers(fl *pflag.FlagSet) {
 
 func (f *changeFlags) registerLeaving(fl *pflag.FlagSet) {
 	fl.StringSliceVar(&f.remove, "remove", nil, "workers that leave, by name or as compute-[4-7], with commas, instead of the last ones")
-	fl.StringVar(&f.deadline, "deadline", "", "stop workers that leave or get new disks after this long even if jobs run on them; never if that is not known (default: wait for ever)")
+	app.LengthVar(fl, &f.deadline, "deadline", "", "stop workers that leave or get new disks after this long even if jobs run on them; never if that is not known (default: wait for ever)")
 }
 
 func (f *changeFlags) registerShapes(fl *pflag.FlagSet) {
@@ -172,7 +174,7 @@ func (f *changeFlags) registerSeries(c *cobra.Command) {
 // check refuses what can be seen to be wrong without asking. A size of 0 would
 // silently mean that it stays.
 func (f *changeFlags) check(set *pflag.FlagSet) error {
-	if err := f.WaitFlags.Check(set, f.dryRun); err != nil {
+	if err := cmp.Or(f.WaitFlags.Check(set, f.dryRun), app.RefuseEmpty(set, "a length such as 1d, or never", "home-snapshots", "home-backups")); err != nil {
 		return err
 	}
 	var lengths []string
@@ -224,8 +226,8 @@ func changeOf(a *app.App, f changeFlags, spec api.Spec, set *pflag.FlagSet) (ch 
 		to   **string
 		from string
 	}{
-		"start": {&ch.Start, start}, "end": {&ch.End, end}, "for": {&ch.For, api.NormalLength(f.slot.Length)}, "extend": {&ch.Extend, api.NormalLength(f.extend)},
-		"shorten": {&ch.Shorten, api.NormalLength(f.shorten)}, "deadline": {&ch.Deadline, f.deadline}, "rename": {&ch.Name, f.rename}, "title": {&ch.Title, f.title},
+		"start": {&ch.Start, start}, "end": {&ch.End, end}, "for": {&ch.For, f.slot.Length}, "extend": {&ch.Extend, f.extend},
+		"shorten": {&ch.Shorten, f.shorten}, "deadline": {&ch.Deadline, f.deadline}, "rename": {&ch.Name, f.rename}, "title": {&ch.Title, f.title},
 	} {
 		if set.Changed(name) && (name != "start" || f.timeOfDay == "") {
 			*to.to = &to.from
@@ -262,7 +264,7 @@ func changeOf(a *app.App, f changeFlags, spec api.Spec, set *pflag.FlagSet) (ch 
 	if ch.UpTo, err = f.counts(spec, "--up-to", f.upTo); err != nil {
 		return ch, err
 	}
-	if ch.Shapes, err = f.newShapes(spec); err != nil {
+	if err := f.addShapes(&ch, spec, set); err != nil {
 		return ch, err
 	}
 	if f.frontend != (api.NodeShape{}) {
@@ -355,7 +357,9 @@ func (f *changeFlags) counts(spec api.Spec, flag string, texts []string) (map[st
 			return nil, app.Usage("the change is not right", "Nothing was changed.",
 				api.FieldError{Field: flag, Value: text, Want: fmt.Sprintf("%s than the %d there are", way, spec.Workers[i].Count)})
 		}
-		if out == nil {
+		if had, twice := out[group]; twice && had != n {
+			return nil, app.Usage("the change is not right", "Nothing was changed.", api.FieldError{Field: flag, Value: text, Want: "the group " + group + " only once"})
+		} else if out == nil {
 			out = map[string]int{}
 		}
 		out[group] = n
@@ -363,36 +367,53 @@ func (f *changeFlags) counts(spec api.Spec, flag string, texts []string) (map[st
 	return out, nil
 }
 
-// newShapes is what was given of shapes; the rest of them stays.
-func (f *changeFlags) newShapes(spec api.Spec) (map[string]api.NodeShape, error) {
-	out := map[string]api.NodeShape{}
-	if f.shape != (api.NodeShape{}) {
+// addShapes puts what was given of shapes into a change; the rest of them stays.
+func (f *changeFlags) addShapes(ch *api.Change, spec api.Spec, set *pflag.FlagSet) error {
+	parts := map[string][]string{} // by group, as --shape has them
+	if removed := app.RemovedLimits(set, "limits"); f.shape != (api.NodeShape{}) || len(removed) > 0 {
 		group, err := onlyGroup(spec, "--cpus, --memory, --disk, --limits", "", "--shape GROUP:cpus=…")
 		if err != nil {
-			return nil, err
+			return err
 		}
-		out[group] = f.shape
+		parts[group] = shapeArgs(f.shape, "", "=")
+		for _, rate := range removed {
+			parts[group] = append(parts[group], rate+"=0")
+		}
 	}
+	wrong := func(e api.FieldError) error { return app.Usage("the change is not right", "Nothing was changed.", e) }
 	for _, text := range f.shapes {
 		group, shape, named := strings.Cut(text, ":")
-		n, err := out[group], error(nil)
-		switch {
-		case !named:
-			err = api.FieldError{Field: "--shape", Value: text, Want: "GROUP:cpus=N,memory=SIZE,disk=SIZE, such as compute:cpus=8"}
-		case !slices.ContainsFunc(spec.Workers, func(g api.WorkerGroup) bool { return g.Name == group }):
-			err = api.FieldError{Field: "--shape", Value: text, Want: "one of its groups: " + groupNames(spec)}
-		default:
-			err = parseShape("--shape", shape, &n)
+		if !named {
+			return wrong(api.FieldError{Field: "--shape", Value: text, Want: "GROUP:cpus=N,memory=SIZE,disk=SIZE, such as compute:cpus=8"})
+		} else if !slices.ContainsFunc(spec.Workers, func(g api.WorkerGroup) bool { return g.Name == group }) {
+			return wrong(api.FieldError{Field: "--shape", Value: text, Want: "one of its groups: " + groupNames(spec)})
 		}
-		if err != nil {
-			return nil, app.Usage("the change is not right", "Nothing was changed.", err.(api.FieldError))
+		parts[group] = append(parts[group], strings.Split(shape, ",")...)
+	}
+	ch.Shapes = map[string]api.NodeShape{}
+	for _, group := range slices.Sorted(maps.Keys(parts)) {
+		var n api.NodeShape
+		if err := parseShape("--shape", strings.Join(parts[group], ","), &n); err != nil {
+			return wrong(err.(api.FieldError))
+		} else if n != (api.NodeShape{}) {
+			ch.Shapes[group] = n
 		}
-		out[group] = n
+		for _, part := range parts[group] {
+			_, removed, _ := api.ParseLimitsChange(part) // a part that is no rate removes none
+			removeLimits(ch, group, removed)
+		}
 	}
-	if len(out) == 0 {
-		return nil, nil
+	removeLimits(ch, api.FrontendName, app.RemovedLimits(set, "frontend-limits"))
+	return nil
+}
+
+func removeLimits(ch *api.Change, group string, rates []string) {
+	if len(rates) == 0 {
+		return
+	} else if ch.RemoveLimits == nil {
+		ch.RemoveLimits = map[string][]string{}
 	}
-	return out, nil
+	ch.RemoveLimits[group] = append(ch.RemoveLimits[group], rates...)
 }
 
 func change(ctx context.Context, a *app.App, f changeFlags, ref string, set *pflag.FlagSet) error {
@@ -404,6 +425,10 @@ func change(ctx context.Context, a *app.App, f changeFlags, ref string, set *pfl
 		return err
 	}
 	defer c.Close()
+	return client.Update(ctx, func(ctx context.Context) error { return tryChange(ctx, a, c, f, ref, set) })
+}
+
+func tryChange(ctx context.Context, a *app.App, c *client.Client, f changeFlags, ref string, set *pflag.FlagSet) error {
 	done := a.Patience("the change to be planned")
 	defer done()
 	ch, err := readAndChange(ctx, a, c, f, ref, set)

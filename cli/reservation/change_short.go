@@ -56,7 +56,7 @@ long that is.`,
 			return app.Usage("the change is not right", "Nothing was changed.",
 				api.FieldError{Field: "LENGTH", Value: args[1], Want: "a length such as 90m, 8h, 30d or 2w"})
 		}
-		if err := fl.Set("extend", args[1]); err != nil {
+		if err := fl.Set("extend", api.NormalLength(args[1])); err != nil {
 			return err
 		}
 		return change(ctx, a, f, args[0], fl)

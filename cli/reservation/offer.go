@@ -54,12 +54,12 @@ func WhenCommand(a *app.App) *cobra.Command {
 	fl := c.Flags()
 	f.register(c)
 	fl.StringVar(&f.slot.End, "end", "", "end of the slot, a time as for --start")
-	fl.StringVar(&f.slot.Length, "for", "", "length of the slot, such as 8h, or the shortest and the wanted one, such as 4h..8h")
+	app.LengthVar(fl, &f.slot.Length, "for", "", "length of the slot, such as 8h, or the shortest and the wanted one, such as 4h..8h")
 	fl.Var(&f.workersRange, "workers", "number of workers, such as 16, or the fewest and the wanted one, such as 8..16")
 	fl.IntVar(&f.workersMin, "workers-min", 0, "fewest workers that would do, in all groups together; with --file")
 	fl.StringArrayVar(&f.shapes, "shape", nil, "another worker shape that would do, as cpus=4,memory=8GiB,disk=40GiB; may be repeated, 8 at most")
 	fl.BoolVar(&f.split, "split", false, "two slots that are as long together would do")
-	fl.StringVar(&f.hold, "hold", "10m", "how long to hold the offers, up to 1h; 0s: not at all")
+	app.LengthVar(fl, &f.hold, "hold", "10m", "how long to hold the offers, up to 1h; 0s: not at all")
 	return c
 }
 
@@ -158,6 +158,9 @@ func offerFlag(field string) string {
 // FieldError.
 func parseShape(field, text string, n *api.NodeShape) error {
 	bad := api.FieldError{Field: field, Value: text, Want: "cpus=N, memory=SIZE, disk=SIZE, iops=N, diskRate=SIZE and netRate=SIZE with commas, such as cpus=4,memory=8GiB"}
+	if key := app.KeyTwice(text); key != "" {
+		return api.FieldError{Field: field, Value: text, Want: key + " only once"}
+	}
 	for _, part := range strings.Split(text, ",") {
 		key, value, ok := strings.Cut(part, "=")
 		if !ok {
@@ -175,7 +178,9 @@ func parseShape(field, text string, n *api.NodeShape) error {
 		case "disk":
 			n.Disk, err = sizeBetween(value, api.DiskMin, api.DiskMax)
 		case "iops", "diskRate", "netRate":
-			err = (*app.LimitsValue)(&n.Limits).Set(part)
+			var rate api.NodeLimits
+			rate, err = api.ParseNodeLimits(part)
+			n.Limits = rate.Or(n.Limits)
 		default:
 			return bad
 		}
@@ -187,7 +192,7 @@ func parseShape(field, text string, n *api.NodeShape) error {
 }
 
 func sizeBetween(text string, lo, hi api.Quantity) (api.Quantity, error) {
-	q, err := api.ParseQuantity(api.NormalSize(text))
+	q, err := api.ParseSize(text)
 	if err == nil && (q < lo || q > hi) {
 		err = api.FieldError{Want: fmt.Sprintf("%s to %s", lo, hi)}
 	}

@@ -46,7 +46,7 @@ unawares. After resuming, vcnctl change NAME --at-end release undoes that.`,
 			})
 		}),
 	}
-	c.Flags().StringVar(&req.For, "for", "", "how long its volumes are kept, 1h-1y (default: its --park-for, or 30d)")
+	app.LengthVar(c.Flags(), &req.For, "for", "", "how long its volumes are kept, 1h-1y (default: its --park-for, or 30d)")
 	return c
 }
 

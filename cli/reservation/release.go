@@ -1,6 +1,7 @@
 package reservation
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -18,19 +19,16 @@ import (
 
 // keepHomes makes the homes of a reservation a data volume, and returns the reservation's id.
 func keepHomes(ctx context.Context, a *app.App, ref, name string) (string, error) {
-	r, err := a.Reservation(ctx, ref)
-	if err != nil || r.Spec.KeptHomes() == name {
-		return r.ID, err
-	}
-	var end api.AtEnd
-	if r.Spec.AtEnd != nil {
-		end = *r.Spec.AtEnd
-	}
-	end.KeepHomes = name
-	_, err = app.Ask(ctx, a, "the change", func(c *client.Client) (api.Reservation, error) {
+	var r api.Reservation
+	_, err := app.Ask(ctx, a, "the change", app.Updating(ctx, func(ctx context.Context, c *client.Client) (_ api.Reservation, err error) {
+		if r, _, err = c.Reservation(ctx, ref, 0, 0); err != nil || r.Spec.KeptHomes() == name {
+			return r, err
+		}
+		end := *cmp.Or(r.Spec.AtEnd, &api.AtEnd{})
+		end.KeepHomes = name
 		return c.Change(ctx, r.ID, api.Change{AtEnd: &end}, "")
-	})
-	if err == nil && (r.Held || r.ParkedUntil != nil) {
+	}))
+	if err == nil && r.Spec.KeptHomes() != name && (r.Held || r.ParkedUntil != nil) {
 		a.Note("The homes of %s are the data volume %s now. A new cluster gets them with --volume %s:/home.", r.Name, name, name)
 	}
 	return r.ID, err

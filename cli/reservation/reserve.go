@@ -104,7 +104,7 @@ func ReserveCommand(a *app.App) *cobra.Command {
 	eachFlags(fl, &f)
 	fl.Var((*app.QuantityValue)(&f.keepHomes), "keep-homes", "make a data volume NAME of this size for the homes, which outlives the cluster and its dates")
 	fl.StringVar(&f.offer, "offer", "", "take this offer of vcnctl when")
-	fl.StringVar(&f.waitFor, "wait-for", "", "wait for capacity: book it as soon as it fits, to start at most so long after its earliest start")
+	app.LengthVar(fl, &f.waitFor, "wait-for", "", "wait for capacity: book it as soon as it fits, to start at most so long after its earliest start")
 	fl.StringVar(&f.askApproval, "ask-approval", "", "if quota or budget refuse it, ask an operator for it, with this reason")
 	fl.BoolVar(&f.dryRun, "dry-run", false, "say what would be booked, and book nothing")
 	waitFlags(fl, &f.wait, &f.waitMax)

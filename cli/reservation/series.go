@@ -3,8 +3,10 @@ package reservation
 import (
 	"context"
 	"fmt"
+	"reflect"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -190,9 +192,10 @@ func seriesChange(ctx context.Context, a *app.App, f changeFlags, ref, from stri
 		return app.Usage("the change is not right", "Nothing was changed.",
 			api.FieldError{Field: "--start", Value: f.timeOfDay, Want: "a time of day, such as 09:30, in the series' zone"})
 	}
+	var warn sync.Once
 	return changeDates(ctx, a, ref, from, f.dryRun, func(spec api.Spec) (api.Change, error) {
 		ch, err := changeOf(a, f, spec, set)
-		volume.WarnOfMounts(ctx, a, spec.Project, ch.AddVolumes)
+		warn.Do(func() { volume.WarnOfMounts(ctx, a, spec.Project, ch.AddVolumes) })
 		if set.Changed("start") {
 			ch.Start = &f.timeOfDay
 		}
@@ -203,7 +206,7 @@ func seriesChange(ctx context.Context, a *app.App, f changeFlags, ref, from stri
 // changeDates changes all dates of a series that have not begun, or those from a date on. of makes
 // the change from the specification of the first of them.
 func changeDates(ctx context.Context, a *app.App, ref, from string, dryRun bool, of func(api.Spec) (api.Change, error)) error {
-	result, err := app.Ask(ctx, a, "the change", func(c *client.Client) (api.SeriesResult, error) {
+	result, err := app.Ask(ctx, a, "the change", app.Updating(ctx, func(ctx context.Context, c *client.Client) (api.SeriesResult, error) {
 		s, err := c.Series(ctx, ref)
 		if err != nil {
 			return api.SeriesResult{}, seriesGone(err)
@@ -215,6 +218,9 @@ func changeDates(ctx context.Context, a *app.App, ref, from string, dryRun bool,
 			spec = s.Reservations[len(s.Reservations)-1].Spec
 		}
 		ch, err := of(spec)
+		if err == nil {
+			err = sameForAllDates(a, s, from, ch, of)
+		}
 		if err != nil {
 			return api.SeriesResult{}, err
 		}
@@ -228,7 +234,7 @@ func changeDates(ctx context.Context, a *app.App, ref, from string, dryRun bool,
 			err = giveLinks(ctx, a, c, s.ID, s.Name)
 		}
 		return result, err
-	})
+	}))
 	if err != nil {
 		if ctx.Err() != nil && !dryRun {
 			a.Note("whether %s was changed is not known; see: vcnctl series show %s", ref, ref)
@@ -244,6 +250,27 @@ func changeDates(ctx context.Context, a *app.App, ref, from string, dryRun bool,
 	}
 	if (len(result.Booked) == 0 || from != "") && len(result.Missing) > 0 {
 		return &app.SilentExit{Code: app.ExitNoFit}
+	}
+	return nil
+}
+
+// sameForAllDates refuses a change that would copy settings of the first date over those of a later one.
+// A change replaces atEnd, notify and an account as a whole.
+func sameForAllDates(a *app.App, s api.Series, from string, ch api.Change, of func(api.Spec) (api.Change, error)) error {
+	first := firstToChange(a, s, from)
+	if first == nil || ch.AtEnd == nil && ch.Notify == nil && len(ch.Users) != 1 {
+		return nil
+	}
+	for _, r := range s.Reservations {
+		if r.Start.Before(first.Start) || app.IsOver(r.State) || from == "" && r.State != api.StateBooked {
+			continue
+		}
+		own, err := of(r.Spec)
+		if err == nil && (!reflect.DeepEqual(own.Defaults().AtEnd, ch.Defaults().AtEnd) || !reflect.DeepEqual(own.Notify, ch.Notify) ||
+			len(own.Users) == 1 && len(ch.Users) == 1 && own.Users[0].Admin != ch.Users[0].Admin) {
+			return app.Conflict(fmt.Sprintf("%s has settings of its own, which this change would replace by those of %s", r.Name, first.Name),
+				"Nothing was changed. Also give the flags in which they differ, or change single dates. See: vcnctl show "+r.Name+" -o yaml")
+		}
 	}
 	return nil
 }

@@ -205,7 +205,7 @@ func showPlan(a *app.App, name string, p api.Plan) {
 	fmt.Fprintf(a.Stdout, "%s fits. Nothing was booked.\n", app.OneLine(name))
 	a.Pairs("Slot", a.ClockTime(p.Start)+" to "+a.ClockTime(p.End), "Provisioning from", a.ClockTime(p.Provision),
 		"Lead time", p.Lead, "Usable", planUsable(a, p), "System", p.OS, "Rolls", strings.Join(p.Rolls, " "), "Packages", strings.Join(p.Packages, " "), "Others", movedText(p.Moved),
-		"Not checked", p.Unchecked, "Warning", p.Warning)
+		"Rates", ratesText(p.Nodes), "Not checked", p.Unchecked, "Warning", p.Warning)
 	fmt.Fprint(a.Stdout, "\n"+nodeTable(a, p.Nodes))
 	if len(p.Images) > 0 {
 		rows := make([][]string, len(p.Images))

@@ -106,7 +106,8 @@ func shapeFlagSet(fl *pflag.FlagSet, n *api.NodeShape, prefix, of string, defaul
 	fl.IntVar(&n.CPUs, prefix+"cpus", 0, fmt.Sprintf("cores of %s, 1-%d%s", of, api.CPUsMax, note("1")))
 	fl.Var((*app.QuantityValue)(&n.Memory), prefix+"memory", fmt.Sprintf("memory of %s, %s-%s%s", of, api.MemoryMin, api.MemoryMax, note("512MiB")))
 	fl.Var((*app.QuantityValue)(&n.Disk), prefix+"disk", fmt.Sprintf("disk of %s, %s-%s%s", of, api.DiskMin, api.DiskMax, note("4GiB")))
-	fl.Var((*app.LimitsValue)(&n.Limits), prefix+"limits", "rates that are promised to "+of+", and that it cannot exceed, as iops=5000,diskRate=200MiB,netRate=1GiB")
+	fl.Var(&app.LimitsValue{To: &n.Limits}, prefix+"limits", "rates that are promised to "+of+", and that it cannot exceed, as iops=5000,diskRate=200MiB,netRate=1GiB"+
+		map[bool]string{false: "; iops=0 removes one, and '' all"}[defaults])
 }
 
 // specOf makes the specification of file or flags, complete and valid.
@@ -208,7 +209,10 @@ func readSpecFile(a *app.App, path string) (api.Spec, error) {
 		defer file.Close()
 		in = file
 	}
-	spec, err := api.ReadSpec(in)
+	spec, shown, err := api.ReadSpecFile(in)
+	if shown {
+		a.Note("%s is a whole reservation; only its field spec counts", app.FileName(path))
+	}
 	var p *api.Problem
 	if errors.As(err, &p) {
 		p.Detail = app.FileName(path) + ": " + p.Detail

@@ -1,6 +1,8 @@
 package reservation
 
 import (
+	"cmp"
+	"slices"
 	"strings"
 
 	"github.com/spf13/pflag"
@@ -64,10 +66,22 @@ func hardwarePairs(spec api.Spec) []string {
 	return given
 }
 
+// ratesText names the rates of each kind of node that has some.
+func ratesText(nodes []api.Node) string {
+	var parts []string
+	for _, n := range nodes {
+		if rates := n.Limits.String(); rates != "" {
+			parts = append(parts, cmp.Or(api.GroupOf(n.Name), n.Name)+": "+rates)
+		}
+	}
+	return strings.Join(slices.Compact(parts), "; ")
+}
+
 // portsValue is the flag --expose: ports and ranges in their normal form.
 type portsValue []string
 
 func (l *portsValue) String() string { return strings.Join(*l, ",") }
+func (l *portsValue) Repeatable()    {}
 func (l *portsValue) Type() string   { return "PORTS" }
 
 // Set adds ports, with commas. Nothing but an empty text means no port.

@@ -27,7 +27,7 @@ func (f *SlotFlags) register(fl *pflag.FlagSet) {
 // RegisterEnd is of commands that say when the slot ends.
 func (f *SlotFlags) RegisterEnd(fl *pflag.FlagSet) {
 	fl.StringVar(&f.End, "end", "", "end of the slot, a time as for --start")
-	fl.StringVar(&f.Length, "for", "", "length of the slot, such as 90m, 8h, 30d, 2w")
+	app.LengthVar(fl, &f.Length, "for", "", "length of the slot, such as 90m, 8h, 30d, 2w")
 }
 
 func (f *SlotFlags) registerRepeat(fl *pflag.FlagSet) {
@@ -46,7 +46,7 @@ func (f *SlotFlags) Apply(a *app.App, s *api.Slot) error {
 		}
 	}
 	if f.End != "" || f.Length != "" {
-		s.End, s.For = f.End, api.NormalLength(f.Length)
+		s.End, s.For = f.End, f.Length
 	}
 	if len(f.except) > 0 {
 		s.Except = f.except
@@ -73,8 +73,8 @@ func (f *endFlags) register(c *cobra.Command, defaults bool) {
 		return " (default " + s + ")"
 	}
 	fl.StringVar(&f.action, "at-end", "", "release (all is deleted) or park (volumes are kept)"+note("release"))
-	fl.StringVar(&f.grace, "grace", "", "time after the end in which work can still be saved, up to 1h"+note("0s"))
-	fl.StringVar(&f.parkFor, "park-for", "", "how long parked volumes are kept, 1h-1y"+note("30d"))
+	app.LengthVar(fl, &f.grace, "grace", "", "time after the end in which work can still be saved, up to 1h"+note("0s"))
+	app.LengthVar(fl, &f.parkFor, "park-for", "", "how long parked volumes are kept, 1h-1y"+note("30d"))
 	fl.StringVar(&f.keepHomes, "keep-homes-as", "", keepHomesText)
 	fl.StringSliceVar(&f.warn, "warn", nil, "how long before the end to warn, with commas; 0s: never"+note("1d,1h,10m"))
 	fl.StringVar(&f.webhook, "webhook", "", "https URL that gets a POST of each event")
@@ -110,7 +110,10 @@ func (f *endFlags) apply(set *pflag.FlagSet, end *api.AtEnd, notify *api.Notify)
 		}
 	}
 	if set.Changed("warn") {
-		newEnd.Warn, endGiven = f.warn, true
+		newEnd.Warn, endGiven = nil, true
+		for _, before := range f.warn {
+			newEnd.Warn = append(newEnd.Warn, api.NormalLength(before))
+		}
 	}
 	var outEnd *api.AtEnd
 	var outNotify *api.Notify

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -81,6 +82,7 @@ type userFlags struct {
 	keys               []string
 	admin, dryRun, yes bool
 	series             bool
+	adminGiven         bool
 	from               string // the first date of a series
 	list               string // a file
 	codes, newCodes    bool
@@ -97,6 +99,11 @@ func (f *userFlags) register(fl *pflag.FlagSet) {
 		return nil
 	})
 	f.follow.Register(fl, "3m")
+}
+
+// givenKeys reads the keys only once, because a file may be a pipe and a change may be tried again.
+func (f *userFlags) givenKeys(a *app.App) func() ([]string, error) {
+	return sync.OnceValues(func() ([]string, error) { return access.GivenKeys(a, f.keys) })
 }
 
 func userAddCommand(a *app.App) *cobra.Command {
@@ -145,7 +152,10 @@ vcnctl user add CLUSTER NAME --codes.`,
 	fl.StringArrayVar(&f.keys, "key", nil, "file of an ssh public key; may be repeated")
 	fl.BoolVar(&f.admin, "admin", false, "the account may use sudo on the nodes")
 	f.register(fl)
-	c.RunE = a.Run(func(ctx context.Context, args []string) error { return addUsers(ctx, a, f, args) })
+	c.RunE = a.Run(func(ctx context.Context, args []string) error {
+		f.adminGiven = fl.Changed("admin")
+		return addUsers(ctx, a, f, args)
+	})
 	return c
 }
 
@@ -164,11 +174,12 @@ func addUsers(ctx context.Context, a *app.App, f userFlags, args []string) error
 	case f.codes || f.newCodes || f.links || f.list != "":
 		return addList(ctx, a, f, args)
 	}
+	given := f.givenKeys(a)
 	return changeUsers(ctx, a, f, args[0], func(had []api.User) (ch api.Change, err error) {
 		if slices.ContainsFunc(had, func(u api.User) bool { return u.Name == args[1] }) {
 			return ch, accountExists(args[0], args[1])
 		}
-		keys, err := access.GivenKeys(a, f.keys)
+		keys, err := given()
 		ch.Users = []api.User{{Name: args[1], Keys: keys, Admin: f.admin}}
 		return ch, err
 	})
@@ -296,12 +307,13 @@ func userKeyCommand(a *app.App) *cobra.Command {
 	fl.StringArrayVar(&f.keys, "key", nil, "file of an ssh public key; may be repeated")
 	f.register(fl)
 	c.RunE = a.Run(func(ctx context.Context, args []string) error {
+		given := f.givenKeys(a)
 		return changeUsers(ctx, a, f, args[0], func(had []api.User) (ch api.Change, err error) {
 			i := slices.IndexFunc(had, func(u api.User) bool { return u.Name == args[1] })
 			if i < 0 {
 				return ch, app.Usage(args[0]+" has no account "+args[1], "See those there are: vcnctl user list "+args[0])
 			}
-			keys, err := access.GivenKeys(a, f.keys)
+			keys, err := given()
 			ch.Users = []api.User{{Name: args[1], Keys: keys, Admin: had[i].Admin, Link: had[i].Link, Person: had[i].Person}}
 			return ch, err
 		})
@@ -364,6 +376,10 @@ func changeUsers(ctx context.Context, a *app.App, f userFlags, ref string, of fu
 		return err
 	}
 	defer c.Close()
+	return client.Update(ctx, func(ctx context.Context) error { return tryChangeUsers(ctx, a, c, f, ref, of) })
+}
+
+func tryChangeUsers(ctx context.Context, a *app.App, c *client.Client, f userFlags, ref string, of func(had []api.User) (api.Change, error)) error {
 	done := a.Patience("the change to be made")
 	defer done()
 	r, _, err := c.Reservation(ctx, ref, 0, 0)

@@ -52,7 +52,7 @@ func addMembers(ctx context.Context, a *app.App, f userFlags, ref string) error 
 			if j >= 0 && had[j].Member == "" {
 				return ch, accountExists(ref, u.Name)
 			}
-			ch.Users[i].Admin = f.admin || j >= 0 && had[j].Admin
+			ch.Users[i].Admin = f.admin || !f.adminGiven && j >= 0 && had[j].Admin
 		}
 		if f.members.all {
 			ch.AllMembers = new(true)

@@ -25,6 +25,9 @@ func parseSimulateHost(text string, n int) (h simulate.Host, want string) {
 	if h.Count, err = strconv.Atoi(strings.TrimSpace(count)); !ok || err != nil || h.Count < 1 || h.Count > simulate.HostsMax {
 		return h, "a number of hosts and what they are, " + wantHosts
 	}
+	if key := app.KeyTwice(rest); key != "" {
+		return h, key + " only once"
+	}
 	for pair := range strings.SplitSeq(rest, ",") {
 		key, value, _ := strings.Cut(pair, "=")
 		var err error
@@ -32,9 +35,9 @@ func parseSimulateHost(text string, n int) (h simulate.Host, want string) {
 		case "cpus":
 			h.CPUs, err = strconv.Atoi(strings.TrimSpace(value))
 		case "memory":
-			h.Memory, err = api.ParseQuantity(value)
+			h.Memory, err = api.ParseSize(value)
 		case "storage":
-			h.Storage, err = api.ParseQuantity(value)
+			h.Storage, err = api.ParseSize(value)
 		case "name":
 			h.Name = value
 		case "domain":

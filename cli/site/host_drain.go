@@ -62,7 +62,7 @@ takes the host back into service.`,
 		}),
 	}
 	c.Flags().StringVar(&req.Reason, "reason", "", "why, for everybody whom it concerns")
-	c.Flags().Var((*app.QuantityValue)(&req.Rate), "rate", "bytes a second for each disk that moves, such as 100MiB (default: no bound)")
+	c.Flags().Var((*app.RateValue)(&req.Rate), "rate", "bytes a second for each disk that moves, such as 100MiB (default: no bound)")
 	c.Flags().BoolVar(&dryRun, "dry-run", false, "show what would happen, or how far it is, and change nothing")
 	c.Flags().BoolVar(&cancel, "cancel", false, "leave the nodes that are still there where they are")
 	c.Flags().BoolVar(&wait, "wait", false, "wait until nothing is left that can move, with progress")

@@ -82,7 +82,7 @@ func (f installFlags) request(a *app.App, mac string) (api.InstallRequest, error
 	}
 	if f.erase != "" {
 		cut := strings.LastIndex(f.erase, ",")
-		size, err := api.ParseQuantity(f.erase[cut+1:])
+		size, err := api.ParseSize(f.erase[cut+1:])
 		if cut < 0 || err != nil {
 			return r, app.FlagErrors([]api.FieldError{{Field: "erase", Value: f.erase, Want: "the model and the size of the disk as --list shows them, such as 'Samsung SSD 980,931GiB'"}})
 		}

@@ -72,18 +72,18 @@ func policySetCommand(a *app.App) *cobra.Command {
 		Args: app.ExactArgs(0, "no arguments"),
 	}
 	fl := c.Flags()
-	fl.StringVar(&given.HoldMax, "hold-max", "", "longest hold of offers, 0s-1h")
+	app.LengthVar(fl, &given.HoldMax, "hold-max", "", "longest hold of offers, 0s-1h")
 	fl.IntVar(&given.HoldsMax, "holds-max", 0, "holds of one project at a time, 0-100")
-	fl.StringVar(&given.ParkMax, "park-max", "", "longest parking, 1h-1y")
+	app.LengthVar(fl, &given.ParkMax, "park-max", "", "longest parking, 1h-1y")
 	fl.Var((*app.QuantityValue)(&given.ParkBytes), "park-bytes", "parked volumes of one project; 0: unlimited")
 	fl.IntVar(&given.SeriesMax, "series-max", 0, "dates of one series, 1-400")
 	fl.IntVar(&given.WaitMax, "wait-max", 0, "waitlisted reservations of one project, 0-1000")
 	fl.Var((*app.QuantityValue)(&given.DataBytes), "data-bytes", "data volumes of one project; 0: unlimited")
-	fl.StringVar(&given.FreshImages, "fresh-images", "", "age at which images that clusters use are built anew, 1d-1y; 0s: never")
+	app.LengthVar(fl, &given.FreshImages, "fresh-images", "", "age at which images that clusters use are built anew, 1d-1y; 0s: never")
 	fl.Var((*app.OSValue)(&given.OS), "os", "operating system of new clusters that name none: debian-12 or debian-13")
-	fl.Var((*app.LimitsValue)(&given.Limits), "limits", "all rates of each new node that names none, as iops=5000,diskRate=200MiB,netRate=1GiB; '': none")
-	fl.StringVar(&given.IdleAfter, "idle-after", "", "time without a login, a job or load after which a cluster is warned, and then parked, 5m-1y; 0s: never")
-	fl.StringVar(&given.KeepDeleted, "keep-deleted", "", "how long deleted volumes, and the homes of clusters that have ended, can be taken back, 0s-90d")
+	fl.Var(&app.LimitsValue{To: &given.Limits}, "limits", "rates of each new node that names none, as iops=5000,diskRate=200MiB,netRate=1GiB; iops=0 removes one, and '' all")
+	app.LengthVar(fl, &given.IdleAfter, "idle-after", "", "time without a login, a job or load after which a cluster is warned, and then parked, 5m-1y; 0s: never")
+	app.LengthVar(fl, &given.KeepDeleted, "keep-deleted", "", "how long deleted volumes, and the homes of clusters that have ended, can be taken back, 0s-90d")
 	c.RunE = a.Run(func(ctx context.Context, _ []string) error { return policySet(ctx, a, given, fl) })
 	return c
 }
@@ -96,18 +96,24 @@ func policySet(ctx context.Context, a *app.App, given api.Policy, set *pflag.Fla
 	if !some {
 		return app.Usage("nothing is to be set", "Say what: vcnctl policy set --help")
 	}
+	if err := app.RefuseEmpty(set, "a value; see vcnctl policy set --help", "os", "fresh-images", "idle-after", "keep-deleted"); err != nil {
+		return err
+	}
 	// What was not given is the default here, which is right: only what was
 	// given can be wrong. The hosts hold the rest.
 	if err := wrongPolicy(policyOver(api.DefaultPolicy(), given, set)); err != nil {
 		return err
 	}
-	return app.Show(ctx, a, "the policy", func(c *client.Client) (api.Policy, error) {
+	return app.Show(ctx, a, "the policy", app.Updating(ctx, func(ctx context.Context, c *client.Client) (api.Policy, error) {
 		now, err := c.Policy(ctx)
 		if err != nil {
 			return now, err
 		}
+		if set.Changed("limits") {
+			return c.SetPolicyAndLimits(ctx, policyOver(now, given, set))
+		}
 		return c.SetPolicy(ctx, policyOver(now, given, set))
-	}, func(p api.Policy) { showPolicy(a, p) })
+	}), func(p api.Policy) { showPolicy(a, p) })
 }
 
 // policyOver is a policy with what was given in its place.
@@ -124,7 +130,7 @@ func policyOver(p, given api.Policy, set *pflag.FlagSet) api.Policy {
 		"idle-after":   func() { p.IdleAfter = given.IdleAfter },
 		"keep-deleted": func() { p.KeepDeleted = given.KeepDeleted },
 		"os":           func() { p.OS = given.OS },
-		"limits":       func() { p.Limits = given.Limits },
+		"limits":       func() { p.Limits = given.Limits.Or(p.Limits).Without(app.RemovedLimits(set, "limits")...) },
 	} {
 		if set.Changed(name) {
 			put()

@@ -42,7 +42,7 @@ func (s *upgradeStep) process() string {
 
 func UpgradeCommand(a *app.App) *cobra.Command {
 	var dryRun, targets bool
-	var timeout time.Duration
+	timeout := 5 * time.Minute
 	c := &cobra.Command{
 		Use: "upgrade", Short: "Restart hosts one after the other, as the program that is installed on them",
 		Long: `Install the new package on the hosts first. Each host goes on with the old program until it is restarted.
@@ -63,7 +63,7 @@ daemons are done. Guests with a disk there pause for a moment.`,
 	}
 	c.Flags().BoolVar(&dryRun, "dry-run", false, "show the steps, and restart nothing")
 	c.Flags().BoolVar(&targets, "targets", false, "restart the processes that serve disks too")
-	c.Flags().DurationVar(&timeout, "timeout", 5*time.Minute, "longest time until a host is well again")
+	c.Flags().Var((*app.DurationValue)(&timeout), "timeout", "longest time until a host is well again")
 	return c
 }
 

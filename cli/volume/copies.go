@@ -167,7 +167,7 @@ frontend. Until the copy is whole the original counts, so Ctrl-C or a lost host 
 		fmt.Fprintf(a.Stdout, "%s is on %s.\n", app.Printable(v.Name), app.Printable(v.Host))
 	})
 	c.Flags().StringVar(&req.To, "to", "", "the store that gets the volume; vcnctl storage list shows the stores")
-	c.Flags().Var((*app.QuantityValue)(&req.Rate), "rate", "bytes a second, such as 100MiB (default: no bound)")
+	c.Flags().Var((*app.RateValue)(&req.Rate), "rate", "bytes a second, such as 100MiB (default: no bound)")
 	return c
 }
 

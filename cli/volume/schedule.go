@@ -31,7 +31,7 @@ func (k *keepValue) Set(s string) error {
 }
 
 func scheduleFlags(fl *pflag.FlagSet, s *api.Schedule, every, keep, what string) {
-	fl.StringVar(&s.Every, every, "", "make "+what+" at this interval, 15m-1y, such as 1d; the value never ends the schedule")
+	app.LengthVar(fl, &s.Every, every, "", "make "+what+" at this interval, 15m-1y, such as 1d; the value never ends the schedule")
 	fl.Var((*keepValue)(&s.Keep), keep, fmt.Sprintf("how many of these stay (default: as before, or %d)", api.ScheduleKeepDefault))
 }
 
@@ -43,11 +43,15 @@ func orSchedule(a *app.App, c *cobra.Command, kind copies.Kind) {
 	c.Flags().BoolVar(&yes, "yes", false, "do not ask before a lower --keep deletes "+string(kind))
 	once := c.RunE
 	c.RunE = func(cmd *cobra.Command, args []string) error {
-		if given == (api.Schedule{}) {
+		if err := app.RefuseEmpty(c.Flags(), "a length such as 1d, or never", "every"); err != nil {
+			return err
+		} else if given == (api.Schedule{}) {
 			return once(cmd, args)
 		}
 		return a.Run(func(ctx context.Context, args []string) error {
-			return changeSchedule(ctx, a, args[0], c.Flag("project").Value.String(), kind, &given, yes)
+			return client.Update(ctx, func(ctx context.Context) error {
+				return changeSchedule(ctx, a, args[0], c.Flag("project").Value.String(), kind, &given, yes)
+			})
 		})(cmd, args)
 	}
 }

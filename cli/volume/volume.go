@@ -116,7 +116,7 @@ Later the two have nothing in common. A cluster that has the original goes on.`,
 }
 
 func registerExpiry(c *cobra.Command, life, expires *string) {
-	c.Flags().StringVar(life, "for", "", "how long it is kept from now on, 1h-10y, such as 180d")
+	app.LengthVar(c.Flags(), life, "for", "", "how long it is kept from now on, 1h-10y, such as 180d")
 	c.Flags().StringVar(expires, "expires", "", "until when it is kept, such as 2031-02-28 or 2031-02-28T18:00, or never")
 }
 
@@ -349,6 +349,7 @@ func (l *VolumesValue) String() string {
 	}
 	return strings.Join(out, ",")
 }
+func (l *VolumesValue) Repeatable()  {}
 func (l *VolumesValue) Type() string { return "NAME:/MOUNT" }
 func (l *VolumesValue) Set(s string) error {
 	v, err := api.ParseVolumeMount(s)

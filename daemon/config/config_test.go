@@ -39,11 +39,11 @@ func TestConfigurationIsRefusedWithFieldValueAndWhatWouldBeRight(t *testing.T) {
 		{"field of another place", good + "voters: 5\n", []string{"voters: want a known field; "}},
 		{"a list that is text", good + "classes: compute\n", []string{`classes: "compute": want a list: [compute]`}},
 		{"a block that is text", good + "api: 10.0.0.1:7443\n", []string{`api: "10.0.0.1:7443": want fields: listen, names`}},
-		{"a decimal unit", good + "capacity: {memory: 8GB}\n", []string{`capacity.memory: "8GB": want 8GiB (units are KiB, MiB, GiB, TiB)`}},
+		{"no unit", good + "capacity: {memory: 8}\n", []string{`capacity.memory: "8": want a unit: 8MiB or 8GiB (units are KiB, MiB, GiB, TiB)`}},
 		{"no unit", good + "storage: {reserve: 10}\n", []string{`storage.reserve: "10": want a unit: 10MiB or 10GiB`}},
 		{"part of a core", good + "capacity: {cpus: 1.5}\n", []string{`capacity.cpus: "1.5": want a whole number`}},
 		{"yes for true", good + "raft: {neverPeer: 7}\n", []string{`raft.neverPeer: "7": want true or false`}},
-		{"several at once", good + "capacity: {memory: 8GB, storag: 1GiB}\n", []string{"capacity.memory: ", `capacity.storag: want a known field; did you mean "storage"?`}},
+		{"several at once", good + "capacity: {memory: 8, storag: 1GiB}\n", []string{"capacity.memory: ", `capacity.storag: want a known field; did you mean "storage"?`}},
 
 		{"an address of the pages with a path", good + "pages: {url: \"https://vcn.example.org/x\"}\n", []string{"pages.url: "}},
 		{"a zone with a dot at its end", good + "dns: {zone: clusters.example.org.}\n", []string{`dns.zone: "clusters.example.org.": want a domain`}},

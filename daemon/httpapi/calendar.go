@@ -158,14 +158,8 @@ func (s calendarRoutes) createFeed(ctx context.Context, _ *BodyIn, req api.FeedR
 	return answerOf(s, f, err)
 }
 
-// setPolicy reads the policy and writes all of it. Only the leader does, so that
-// two at once, of whom each sets another field, have to wait for each other here.
+// setPolicy reads the policy and writes all of it, under the lock of checkRevision.
 func (s calendarRoutes) setPolicy(ctx context.Context, in *BodyIn) (*oneOf[api.Policy], error) {
-	done, err := s.policy.Claim(ctx, "")
-	if err != nil {
-		return nil, noLeader("others are setting the policy; nothing was done")
-	}
-	defer done()
 	p := s.control.Policy()
 	if err := in.read(&p); err != nil {
 		return nil, err

@@ -126,7 +126,7 @@ func TestBadInputIsRefusedClearlyAndChangesNothing(t *testing.T) {
 	}{
 		"unknown field":         {"POST", api.PathReservations, good(`"name"`, `"naem"`), 422, api.CodeInvalid, "naem", `did you mean "name"`},
 		"unknown nested field":  {"POST", api.PathReservations, good(`"count":2`, `"count":2,"ram":"4GiB"`), 422, api.CodeInvalid, "workers[0].ram", `did you mean "memory"`},
-		"wrong unit":            {"POST", api.PathReservations, good(`"count":2`, `"count":2,"memory":"4GB"`), 422, api.CodeInvalid, "workers[0].memory", "4GiB"},
+		"wrong unit":            {"POST", api.PathReservations, good(`"count":2`, `"count":2,"memory":"4Gbit"`), 422, api.CodeInvalid, "workers[0].memory", "4GiB"},
 		"no unit":               {"POST", api.PathReservations, good(`"count":2`, `"count":2,"memory":4096`), 422, api.CodeInvalid, "workers[0].memory", "unit"},
 		"text for a number":     {"POST", api.PathReservations, good(`"count":2`, `"count":"two"`), 422, api.CodeInvalid, "workers[0].count", "whole number"},
 		"a dry run of too many": {"POST", api.PathReservations + "?dryRun=true", good(`"count":2`, `"count":200`), 409, api.CodeNoFit, "", "compute"},

@@ -147,7 +147,7 @@ type Server struct {
 	internal http.Handler
 	docs     func() ([]byte, error)
 	openapi  func() ([]byte, error)
-	policy   claims.Set // claimed by who reads the policy to change it
+	changing claims.Set // see checkRevision
 	requests *prometheus.CounterVec
 	seconds  *prometheus.HistogramVec
 	readers  readers // of metrics
@@ -186,7 +186,7 @@ func New(control Control, cfg Config) (*Server, error) {
 		return nil, err
 	}
 	s.api = humago.New(s.local, apiConfig(cfg.Version))
-	s.api.UseMiddleware(s.guard, s.checkQuery)
+	s.api.UseMiddleware(s.guard, s.checkQuery, s.checkRevision)
 	s.registerOperations(control)
 	describeBookedSpec(s.api.OpenAPI().Components.Schemas)
 	s.routes = operationsByPattern(s.api.OpenAPI())

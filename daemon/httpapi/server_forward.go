@@ -126,7 +126,7 @@ func (s *Server) forward(ctx context.Context, w http.ResponseWriter, r *http.Req
 	if err != nil {
 		return false, fmt.Errorf("make request: %w", err)
 	}
-	for _, h := range []string{"Authorization", "Content-Type", api.HeaderIdempotencyKey, api.HeaderProject, headerSender, headerAppsDomain} {
+	for _, h := range []string{"Authorization", "Content-Type", api.HeaderIdempotencyKey, api.HeaderIfRevision, api.HeaderProject, headerSender, headerAppsDomain} {
 		if v := r.Header.Values(h); len(v) > 0 {
 			out.Header[http.CanonicalHeaderKey(h)] = v
 		}
@@ -154,7 +154,7 @@ func (s *Server) forward(ctx context.Context, w http.ResponseWriter, r *http.Req
 	if err != nil {
 		return true, fmt.Errorf("read answer of %s: %w", leader, err)
 	}
-	for _, h := range []string{"Content-Type", "Retry-After", "WWW-Authenticate", "Allow", "Cache-Control", api.HeaderIndex, api.HeaderStale, "Location"} {
+	for _, h := range []string{"Content-Type", "Retry-After", "WWW-Authenticate", "Allow", "Cache-Control", api.HeaderIndex, api.HeaderRevision, api.HeaderStale, "Location"} {
 		if v := res.Header.Values(h); len(v) > 0 {
 			w.Header()[http.CanonicalHeaderKey(h)] = v
 		}

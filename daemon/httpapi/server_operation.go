@@ -147,6 +147,7 @@ func add[I, O any](g anyGroup, op huma.Operation, h func(context.Context, *I) (*
 	if op.Method != http.MethodGet && op.Metadata[metaRepeat] == nil {
 		panic("operation " + op.OperationID + " does not state when it may be repeated: wrap it in repeats")
 	}
+	describeRevision(&op)
 	s := g.server()
 	huma.Register(s.api, op, func(ctx context.Context, in *I) (*O, error) {
 		if p := admissionOf(ctx).refusal; p != nil {

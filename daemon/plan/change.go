@@ -143,7 +143,7 @@ func (a *Change) workOut(r *round, m relocations) (*changePlan, error) {
 		return nil, invalid("", errs)
 	}
 	w.cmd.Spec = spec
-	for _, step := range []func() error{w.slot, w.naming, w.allMembers, w.accounts, w.expose, w.atEnd, w.content, w.elastic, w.homes, w.imported, w.volumes, w.soon, w.paravirtual, w.place} {
+	for _, step := range []func() error{w.slot, w.naming, w.allMembers, w.accounts, w.expose, w.siteLimitsStay, w.atEnd, w.content, w.elastic, w.homes, w.imported, w.volumes, w.soon, w.paravirtual, w.place} {
 		if err := step(); err != nil {
 			return w, err
 		}

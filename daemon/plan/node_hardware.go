@@ -10,6 +10,7 @@ import (
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/calendar"
+	"vcn/internal/wording"
 )
 
 // withSiteLimits gives the nodes of a specification the operator's rates where they have none.
@@ -82,6 +83,17 @@ func kindsText(kinds []calendar.Count) string {
 		parts = append(parts, c.Kind.Info().Count(c.N))
 	}
 	return strings.Join(parts, " and ")
+}
+
+// siteLimitsStay refuses to remove a limit that no new node can be without.
+func (w *changePlan) siteLimitsStay() error {
+	m, _ := w.v.Meta()
+	for _, names := range w.ch.RemoveLimits {
+		if site := m.Policy.Limits; site.Without(names...) != site {
+			return w.conflict("the operator's policy limits each node, by default to "+site.String(), wording.Do("give these rates another value instead of removing them"))
+		}
+	}
+	return nil
 }
 
 // newLimits gives the existing nodes the rates of the changed specification.

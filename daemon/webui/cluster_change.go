@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/client"
 	"vcn/internal/copies"
 )
 
@@ -54,11 +55,16 @@ func (s *Server) clusterForm(name string, do func(context.Context, *visit, api.R
 		if err := r.ParseForm(); err != nil {
 			return api.Invalid("the form cannot be read: "+err.Error(), nil)
 		}
-		c, _, err := v.Reservation(r.Context(), r.PathValue("id"), 0, 0)
-		if err != nil {
+		var c api.Reservation
+		err := client.Update(r.Context(), func(ctx context.Context) (err error) {
+			if c, _, err = v.Reservation(ctx, r.PathValue("id"), 0, 0); err != nil {
+				return err
+			}
+			return do(ctx, v, c, r.PostForm)
+		})
+		if c.ID == "" {
 			return err
-		}
-		if err := do(r.Context(), v, c, r.PostForm); err != nil {
+		} else if err != nil {
 			return s.showCluster(w, r, v, refusal{Form: name, Typed: r.PostForm, Problem: problemOf(err)})
 		}
 		leadBack(w, r, name, "/clusters/"+c.ID)
@@ -82,8 +88,23 @@ func takeDone(w http.ResponseWriter, r *http.Request) string {
 	return done[c.Value]
 }
 
+// WorkerFields returns what the form of the workers is filled with.
+func (b clusterBody) WorkerFields() url.Values { return workerFields(b.Spec) }
+
+func workerFields(spec api.Spec) url.Values {
+	fields := url.Values{}
+	for _, g := range spec.Workers {
+		fields.Set("count-"+g.Name, strconv.Itoa(g.Count))
+		fields.Set("upto-"+g.Name, strings.TrimPrefix(strconv.Itoa(g.UpTo), "0"))
+	}
+	return fields
+}
+
 // changeWorkers gives each group the number of workers that was typed.
 func changeWorkers(ctx context.Context, v *visit, c api.Reservation, f url.Values) error {
+	if err := keepUntouched(f, workerFields(c.Spec)); err != nil {
+		return err
+	}
 	ch := api.Change{Workers: map[string]int{}, UpTo: map[string]int{}}
 	var errs []api.FieldError
 	read := func(group, text string, has int, into map[string]int) {

@@ -17,20 +17,22 @@ func (b clusterBody) HomesChange() bool {
 // HomesKeepable reports whether that form offers to keep the homes.
 func (b clusterBody) HomesKeepable() bool { return b.HomeDisk > 0 && b.Spec.KeptHomes() == "" }
 
-// HomeQuota is the quota as that form has it.
-func (b clusterBody) HomeQuota() string {
-	if b.Spec.HomeQuota == 0 {
-		return ""
-	}
-	return b.Spec.HomeQuota.String()
+// HomeFields returns what that form is filled with.
+func (b clusterBody) HomeFields() url.Values { return homeFields(b.Reservation) }
+
+func homeFields(c api.Reservation) url.Values {
+	return url.Values{"home": {strings.TrimPrefix(c.HomeDisk.String(), "0")}, "homeQuota": {strings.TrimPrefix(c.Spec.HomeQuota.String(), "0")}}
 }
 
 // changeHomes gives the homes the size and the quota that were typed, and keeps them if they got a name.
 func changeHomes(ctx context.Context, v *visit, c api.Reservation, f url.Values) error {
+	if err := keepUntouched(f, homeFields(c)); err != nil {
+		return err
+	}
 	var errs []api.FieldError
 	changed := func(field string, was api.Quantity) *api.Quantity {
 		text := strings.TrimSpace(f.Get(field))
-		q, err := api.ParseQuantity(api.NormalSize(text))
+		q, err := api.ParseSize(text)
 		if err != nil {
 			errs = append(errs, api.FieldError{Field: field, Value: text, Want: "a size, such as 20 GB"})
 		}

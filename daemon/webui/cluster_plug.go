@@ -43,7 +43,7 @@ func addGroup(ctx context.Context, v *visit, c api.Reservation, f url.Values) er
 		return n
 	}
 	size := func(field string) api.Quantity {
-		q, err := api.ParseQuantity(api.NormalSize(typed(field)))
+		q, err := api.ParseSize(typed(field))
 		if err != nil || q == 0 {
 			errs = append(errs, api.FieldError{Field: field, Value: typed(field), Want: "a size, such as 8GiB"})
 		}

@@ -63,6 +63,9 @@ func (s *Server) changeCourse(w http.ResponseWriter, r *http.Request, v *visit, 
 
 // change returns what the form asks for. A field that was left alone changes no date.
 func (b courseChangeBody) change() (ch api.Change, err error) {
+	if err := keepUntouched(b.Typed, b.Was); err != nil {
+		return ch, err
+	}
 	differs := func(field string) bool { return b.Was.Has(field) && b.Typed.Get(field) != b.Was.Get(field) }
 	for _, g := range b.Cluster.Spec.Workers {
 		if field := "count-" + g.Name; differs(field) {

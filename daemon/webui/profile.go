@@ -1,10 +1,13 @@
 package webui
 
 import (
+	"context"
 	"net/http"
+	"net/url"
 	"strings"
 
 	"vcn/api"
+	"vcn/api/client"
 )
 
 // profileBody is the page of the person who is logged in.
@@ -45,6 +48,10 @@ func (s *Server) showProfile(w http.ResponseWriter, r *http.Request, v *visit, s
 	s.render(w, status, "profile", view{Title: "Profile", Section: "profile", Who: v, Zone: v.Zone, Body: b})
 }
 
+func profileFields(p api.Profile) url.Values {
+	return url.Values{"account": {p.Account}, "key": {strings.Join(p.Keys, "\n")}}
+}
+
 func (s *Server) setProfile(w http.ResponseWriter, r *http.Request, v *visit) error {
 	f, _, err := readReserveForm(r)
 	b := profileBody{Account: strings.TrimSpace(f.Get("account")), Keys: f.Get("key")}
@@ -52,7 +59,16 @@ func (s *Server) setProfile(w http.ResponseWriter, r *http.Request, v *visit) er
 		b.Keys, err = strings.Join(v.Me.Profile.Keys, "\n"), api.Invalid("This is a private key. Give the public one, whose file ends in .pub.", nil)
 	}
 	if err == nil {
-		_, err = v.SetProfile(r.Context(), api.Profile{Account: b.Account, Keys: keysIn(b.Keys)})
+		err = client.Update(r.Context(), func(ctx context.Context) error {
+			me, err := v.Client.Me(ctx)
+			if err == nil {
+				err = keepUntouched(f.Values, profileFields(me.Profile))
+			}
+			if b.Account, b.Keys = strings.TrimSpace(f.Get("account")), f.Get("key"); err == nil {
+				_, err = v.SetProfile(ctx, api.Profile{Account: b.Account, Keys: keysIn(b.Keys)})
+			}
+			return err
+		})
 	}
 	if err != nil {
 		b.Problem = problemOf(err)

@@ -1,11 +1,14 @@
 package webui
 
 import (
+	"context"
 	"net/http"
 	"net/url"
 	"strings"
 
 	"vcn/api"
+	"vcn/api/client"
+	"vcn/internal/wording"
 )
 
 // projectsBody is the list of projects. Operators also create projects there, and set the default.
@@ -13,6 +16,7 @@ type projectsBody struct {
 	Projects []api.Project
 	Name     string // of a new project, as typed
 	Default  api.LimitsText
+	Shown    url.Values // see keepUntouched
 	Problem  *api.Problem
 }
 
@@ -22,6 +26,7 @@ type projectBody struct {
 	Text    api.LimitsText // its limits
 	Form    api.LimitsText // the same, or as typed
 	Period  api.LimitsText // as typed
+	Shown   url.Values     // see keepUntouched
 	Member  memberForm
 	Problem *api.Problem
 }
@@ -37,13 +42,16 @@ func (s *Server) projectRoutes(mux *http.ServeMux) {
 		return nil
 	}))
 	mux.HandleFunc("POST /project-default", s.page(func(w http.ResponseWriter, r *http.Request, v *visit) error {
-		limits, err := v.ProjectDefault(r.Context())
-		if err == nil {
-			limits, err = limitsWithForm(limits, r)
-		}
-		if err == nil {
-			_, err = v.SetProjectDefault(r.Context(), limits)
-		}
+		err := client.Update(r.Context(), func(ctx context.Context) error {
+			limits, err := v.ProjectDefault(ctx)
+			if err == nil {
+				limits, err = limitsWithForm(limits, "", r)
+			}
+			if err == nil {
+				_, err = v.SetProjectDefault(ctx, limits)
+			}
+			return err
+		})
 		if err != nil {
 			return s.showProjects(w, r, v, problemOf(err))
 		}
@@ -88,14 +96,15 @@ func (s *Server) showProjects(w http.ResponseWriter, r *http.Request, v *visit, 
 	if body.Projects, err = v.ListProjects(r.Context()); err != nil {
 		return err
 	}
-	if r.PostForm.Has("cores") {
-		body.Default = typedLimits(r)
-	} else if v.Operator() {
+	if v.Operator() {
 		limits, err := v.ProjectDefault(r.Context())
 		if err != nil {
 			return err
 		}
-		body.Default = limits.Text()
+		body.Default, body.Shown = limits.Text(), limitFields(limits, "")
+	}
+	if r.PostForm.Has("cores") {
+		body.Default = typedLimits(r)
 	}
 	s.render(w, statusOf(refusal), "projects", view{Title: "Projects", Section: "projects", Who: v, Zone: v.Zone, Body: body})
 	return nil
@@ -107,6 +116,7 @@ func (s *Server) showProject(w http.ResponseWriter, r *http.Request, v *visit, r
 		return err
 	}
 	body := projectBody{ProjectDetail: p, Text: p.Limits().Text(), Form: p.Limits().Text(), Member: typedMember(r), Problem: refusal}
+	body.Shown = limitFields(p.Limits(), p.Description)
 	if typed := typedLimits(r); r.PostForm.Has("period") {
 		body.Period = typed
 	} else if r.PostForm.Has("cores") {
@@ -133,6 +143,8 @@ func typedLimits(r *http.Request) api.LimitsText {
 	limit := func(field string) string {
 		if text := typedIn(r, field); text != "" || !r.PostForm.Has(field) {
 			return text
+		} else if r.PostForm.Has("period") {
+			return api.Usual
 		}
 		return api.Unlimited
 	}
@@ -146,8 +158,23 @@ func typedLimits(r *http.Request) api.LimitsText {
 	return t
 }
 
-func limitsWithForm(l api.Limits, r *http.Request) (api.Limits, error) {
+// limitFields returns what a form of limits is filled with.
+func limitFields(l api.Limits, description string) url.Values {
+	t := l.Text()
+	return url.Values{"description": {description}, "cores": {t.Cores}, "memory": {t.Memory}, "storage": {t.Storage}, "clusters": {t.Clusters},
+		"devices": {t.Devices}, "longest": {t.Longest}, "ahead": {t.Ahead}, "budget": {strings.Join(t.Budgets, ", ")}}
+}
+
+func limitsWithForm(l api.Limits, description string, r *http.Request) (api.Limits, error) {
+	if err := r.ParseForm(); err != nil {
+		return l, api.Invalid("the form cannot be read: "+err.Error(), nil)
+	} else if err := keepUntouched(r.PostForm, limitFields(l, description)); err != nil {
+		return l, err
+	}
 	l, errs := l.With(typedLimits(r))
+	for i, e := range errs {
+		errs[i].Field = wording.Capital(e.Field) // as a field of a reservation, storage is a class
+	}
 	if len(errs) > 0 {
 		return l, api.Invalid("the limits are not changed", errs)
 	}
@@ -155,17 +182,19 @@ func limitsWithForm(l api.Limits, r *http.Request) (api.Limits, error) {
 }
 
 func changeLimits(r *http.Request, v *visit, name string) error {
-	p, err := v.Project(r.Context(), name)
-	if err != nil {
+	return client.Update(r.Context(), func(ctx context.Context) error {
+		p, err := v.Project(ctx, name)
+		if err != nil {
+			return err
+		}
+		limits, err := limitsWithForm(p.Limits(), p.Description, r)
+		if err != nil {
+			return err
+		}
+		if r.PostForm.Has("description") {
+			p.Description = typedIn(r, "description")
+		}
+		_, err = v.ApplyProject(ctx, api.ProjectSpec{Name: name, Description: p.Description, Quota: &limits.Quota, Budgets: limits.Budgets})
 		return err
-	}
-	limits, err := limitsWithForm(p.Limits(), r)
-	if err != nil {
-		return err
-	}
-	if r.PostForm.Has("description") {
-		p.Description = typedIn(r, "description")
-	}
-	_, err = v.ApplyProject(r.Context(), api.ProjectSpec{Name: name, Description: p.Description, Quota: &limits.Quota, Budgets: limits.Budgets})
-	return err
+	})
 }

@@ -110,7 +110,7 @@ func (r *formReader) size(field string) api.Quantity {
 	if text == "" {
 		return 0
 	}
-	q, err := api.ParseQuantity(api.NormalSize(text))
+	q, err := api.ParseSize(text)
 	if err != nil {
 		r.bad(field, text, err)
 	}

@@ -1,14 +1,18 @@
 package webui
 
 import (
+	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"net/http"
+	"net/url"
 	"slices"
 	"strconv"
 	"time"
 
 	"vcn/api"
+	"vcn/api/client"
 	"vcn/internal/copies"
 )
 
@@ -59,11 +63,17 @@ func (s *Server) volumeCopyRoutes(one formPage[volumeBody]) {
 // onVolume returns the form that does something to the page's volume. It leads to the volume that do returns.
 func onVolume(do func(*http.Request, *visit, api.Volume) (api.Volume, error)) func(http.ResponseWriter, *http.Request, *visit) (string, error) {
 	return func(_ http.ResponseWriter, r *http.Request, v *visit) (string, error) {
-		d, err := v.Volume(r.Context(), r.PathValue("id"), "")
-		if err != nil {
-			return "", err
+		if err := r.ParseForm(); err != nil { // the copies of r share the form
+			return "", api.Invalid("the form cannot be read: "+err.Error(), nil)
 		}
-		return volumeAddress(do(r, v, d))
+		var d api.Volume
+		err := client.Update(r.Context(), func(ctx context.Context) (err error) {
+			if d, err = v.Volume(ctx, r.PathValue("id"), ""); err == nil {
+				d, err = do(r.WithContext(ctx), v, d)
+			}
+			return err
+		})
+		return volumeAddress(d, err)
 	}
 }
 
@@ -72,7 +82,21 @@ func snapshotVolume(r *http.Request, v *visit, d api.Volume) (api.Volume, error)
 	return v.CreateVolume(r.Context(), req, typedIn(r, "key"))
 }
 
+// ScheduleFields returns what the form of the schedules is filled with.
+func (b volumeBody) ScheduleFields() url.Values {
+	fields := url.Values{}
+	for kind, keep := range map[copies.Kind]int{copies.Snapshots: 7, copies.Backups: 30} {
+		s := cmp.Or(kind.Schedule(b.Volume), &api.Schedule{Keep: keep})
+		fields.Set(string(kind), s.Every)
+		fields.Set(string(kind)+"-keep", strconv.Itoa(s.Keep))
+	}
+	return fields
+}
+
 func scheduleVolume(r *http.Request, v *visit, d api.Volume) (api.Volume, error) {
+	if err := keepUntouched(r.PostForm, volumeBody{Volume: d}.ScheduleFields()); err != nil {
+		return d, err
+	}
 	snapshots, err := typedSchedule(r, v, d, copies.Snapshots)
 	if err != nil {
 		return d, err
@@ -87,7 +111,7 @@ func scheduleVolume(r *http.Request, v *visit, d api.Volume) (api.Volume, error)
 // typedSchedule returns the schedule that the form asks for, or nil if it stays. One that deletes copies needs a tick.
 func typedSchedule(r *http.Request, v *visit, d api.Volume, kind copies.Kind) (*api.VolumeSchedule, error) {
 	field, had := string(kind), kind.Schedule(d)
-	typed, keep := &api.Schedule{Every: typedIn(r, field)}, typedIn(r, field+"-keep")
+	typed, keep := &api.Schedule{Every: api.NormalLength(typedIn(r, field))}, typedIn(r, field+"-keep")
 	if typed.Every == "" && (had == nil || r.PostForm.Has(field)) {
 		typed.Every = api.ScheduleNever
 	}

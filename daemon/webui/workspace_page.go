@@ -2,6 +2,7 @@ package webui
 
 import (
 	"cmp"
+	"context"
 	"net/http"
 	"slices"
 	"time"
@@ -9,6 +10,7 @@ import (
 	"golang.org/x/crypto/ssh"
 
 	"vcn/api"
+	"vcn/api/client"
 )
 
 // datesShownMax is how many dates a person's page lists before it folds the others.
@@ -94,17 +96,21 @@ func (s *Server) workspaceBody(v *workspaceVisit) workspaceBody {
 // changeKeys adds the keys of a form, or removes the key that it names.
 func (s *Server) changeKeys(w http.ResponseWriter, r *http.Request, v *workspaceVisit) error {
 	form, added, err := readKeyForm(r)
-	keys := slices.DeleteFunc(slices.Clone(v.Keys), func(k string) bool { return k == r.PostFormValue("remove") })
-	if r.PostFormValue("remove") != "" {
-		err = nil
-	}
-	for _, k := range added {
-		if !slices.Contains(keys, k) {
-			keys = append(keys, k)
-		}
-	}
-	if err == nil {
-		_, err = v.API.SetWorkspaceKeys(r.Context(), v.ID, api.KeyRequest{Keys: keys})
+	if remove := r.PostFormValue("remove"); err == nil || remove != "" {
+		err = client.Update(r.Context(), func(ctx context.Context) error {
+			now, err := v.API.Workspace(ctx, v.ID)
+			if err != nil {
+				return err
+			}
+			keys := slices.DeleteFunc(now.Keys, func(k string) bool { return k == remove })
+			for _, k := range added {
+				if !slices.Contains(keys, k) {
+					keys = append(keys, k)
+				}
+			}
+			_, err = v.API.SetWorkspaceKeys(ctx, v.ID, api.KeyRequest{Keys: keys})
+			return err
+		})
 	}
 	if lacksLogin(err) {
 		return err

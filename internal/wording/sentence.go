@@ -34,7 +34,7 @@ func Sentence(text string) string {
 // Sizes writes each size in a text as Size does.
 func Sizes(text string) string {
 	return sizeInText.ReplaceAllStringFunc(text, func(s string) string {
-		if q, err := api.ParseQuantity(api.NormalSize(s)); err == nil {
+		if q, err := api.ParseSize(s); err == nil {
 			return Size(q)
 		}
 		return s

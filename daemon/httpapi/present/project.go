@@ -1,6 +1,8 @@
 package present
 
 import (
+	"maps"
+	"slices"
 	"time"
 
 	"vcn/api"
@@ -15,7 +17,28 @@ func Project(v *fsm.View, p model.Project) api.ProjectDetail {
 	d.Members = Members(v, p.Name)
 	d.Balances = v.Balances(p.Name, time.Now())
 	d.Created = timeOrNil(p.Created)
+	for _, pool := range unknownPools(v, d) {
+		d.Warnings = append(d.Warnings, "no host has a pool of devices "+pool+", so its limit has no effect")
+	}
 	return d
+}
+
+// unknownPools returns the pools that a project's quota or budgets name, and no host has.
+func unknownPools(v *fsm.View, d api.ProjectDetail) []string {
+	named := maps.Collect(d.Quota.Devices.All())
+	for _, p := range d.Quota.Periods {
+		maps.Insert(named, p.Devices.All())
+	}
+	for _, b := range d.Balances {
+		named[b.Pool()] = 0
+	}
+	delete(named, "")
+	for _, h := range v.Hosts() {
+		for _, device := range h.Devices {
+			delete(named, device.Pool)
+		}
+	}
+	return slices.Sorted(maps.Keys(named))
 }
 
 // Members returns everybody who has a role in a project.

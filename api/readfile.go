@@ -1,0 +1,87 @@
+package api
+
+import (
+	"encoding/json"
+	"io"
+	"maps"
+	"reflect"
+	"slices"
+	"strconv"
+
+	"vcn/internal/yamltree"
+)
+
+// ReadSpecFile is ReadSpec that also takes a whole Reservation, as it is shown. Only its spec counts then.
+func ReadSpecFile(r io.Reader) (s Spec, shown bool, err error) {
+	tree, err := readTree(r, SpecSizeMax)
+	if err != nil {
+		return s, false, err
+	}
+	if m, _ := tree.(map[string]any); m["id"] != nil && m["spec"] != nil {
+		tree, shown = m["spec"], true
+	}
+	err = decodeTree(tree, &s, walker{})
+	return s, shown, err
+}
+
+// ProjectFile is a project as a file has it.
+type ProjectFile struct {
+	Spec           ProjectSpec
+	HasDescription bool
+	Suspended      bool // no specification can change this
+}
+
+// ReadProjectFile reads a ProjectSpec, or a ProjectDetail without what only the hosts can say. Its errors
+// are those of ReadSpec.
+func ReadProjectFile(r io.Reader) (f ProjectFile, err error) {
+	tree, err := readTree(r, SpecSizeMax)
+	if err != nil {
+		return f, err
+	}
+	m, _ := tree.(map[string]any)
+	f.HasDescription, f.Suspended = m["description"] != nil, m["suspended"] != nil
+	dropShown[ProjectDetail, ProjectSpec](m)
+	if members, ok := m["members"].([]any); ok {
+		m["members"] = slices.DeleteFunc(members, func(entry any) bool {
+			member, _ := entry.(map[string]any)
+			if member["id"] == nil {
+				return false
+			}
+			byRule := member["group"] != nil
+			if byRule { // the role of a group must not outlast the membership in it
+				member["role"] = member["added"]
+			}
+			dropShown[ProjectMember, Member](member)
+			return byRule && member["role"] == nil
+		})
+	}
+	err = decodeTree(tree, &f.Spec, walker{noNull: true})
+	return f, err
+}
+
+// dropShown removes the fields that an answer has and its request has not.
+func dropShown[Answer, Request any](m map[string]any) {
+	shown, taken := fieldTypes(reflect.TypeFor[Answer]()), fieldTypes(reflect.TypeFor[Request]())
+	maps.DeleteFunc(m, func(name string, _ any) bool { return shown[name].typ != nil && taken[name].typ == nil })
+}
+
+// readUnlimited replaces the word Unlimited in the fields of a t by what stands for no limit there.
+func readUnlimited(m map[string]any, t reflect.Type) {
+	number := func(n int) yamltree.Scalar {
+		return yamltree.Scalar{Text: Unlimited, Value: json.Number(strconv.Itoa(n))}
+	}
+	most := Quantity(quotaBytesMax).String()
+	none := map[reflect.Type]map[string]any{
+		reflect.TypeFor[ProjectSpec](): {"quota": map[string]any{}, "budgets": []any{}},
+		reflect.TypeFor[Quota]():       {"cores": nil, "clusters": nil, "memory": nil, "storage": nil, "devices": nil, "longest": nil, "ahead": nil},
+		reflect.TypeFor[QuotaPeriod](): {"cores": number(quotaCountMax), "clusters": number(quotaCountMax), "memory": most, "storage": most},
+		reflect.TypeFor[NodeLimits]():  {"iops": number(0), "diskRate": "0", "netRate": "0"},
+	}
+	for name, value := range none[t] {
+		if m[name] == Unlimited {
+			if m[name] = value; value == nil {
+				delete(m, name)
+			}
+		}
+	}
+}

@@ -101,6 +101,16 @@ func (r Recipe) appClashes() error {
 	return nil
 }
 
+// addedApps returns the applications that may trust the header X-Vcn-Account. No built-in one reads it.
+func (r Recipe) addedApps() (apps []App) {
+	for _, roll := range r.Rolls {
+		if !roll.builtin {
+			apps = append(apps, roll.Apps...)
+		}
+	}
+	return apps
+}
+
 // Apps returns the applications of rolls that are named as name@version. It passes over rolls that
 // the catalog lacks.
 func (c *Catalog) Apps(ids []string) (apps []App) {

@@ -2,6 +2,8 @@ package rolls
 
 import (
 	"errors"
+	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -48,5 +50,21 @@ func TestApplicationsAreThoseOfTheVersionsThatAClusterHas(t *testing.T) {
 	own.Apps[0].Name = "jupyter"
 	if _, err := c.Resolve([]string{"jupyter", own.Name}, ApplianceFrontend); !errors.Is(err, ErrClash) {
 		t.Errorf("two applications of one name: %v", err)
+	}
+}
+
+// Built-in applications have no guard before them, so any account can send them any header.
+func TestNoBuiltinApplicationReadsTheAccountsHeader(t *testing.T) {
+	builtin, err := Builtin()
+	if err != nil {
+		t.Fatal(err)
+	}
+	header := regexp.MustCompile(`(?i)x.vcn.account`)
+	for _, r := range builtin.Rolls() {
+		for _, a := range r.Apps {
+			if a.Who == WhoAdmins || slices.ContainsFunc(slices.Collect(maps.Values(r.Files)), header.Match) {
+				t.Errorf("%s of %s needs the guard: see addedApps", a.Name, r.ID())
+			}
+		}
 	}
 }

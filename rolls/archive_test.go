@@ -104,7 +104,7 @@ func TestTryFindsWhatARollAloneDoesNotTell(t *testing.T) {
 	seed := func(more string) string { return minimal + "    seed: [{path: /etc/x, source: x}]\n" + more }
 	for name, try := range map[string]struct{ yaml, x, says string }{
 		"right":             {seed(""), "{{.Frontend.Name}}{{range .Users}}{{.Name}}{{end}}", ""},
-		"unknown field":     {seed(""), "a\n{{.Frontend.Nam}}", `x: ".Frontend.Nam": want one of .Name .Role .Appliance .Group .CPUs .MemoryMiB .Private .Public .Successor .Devices .Topology .Extra .End instead of .Nam (line 2)`},
+		"unknown field":     {seed(""), "a\n{{.Frontend.Nam}}", `x: ".Frontend.Nam": want one of .Name .Role .Appliance .Group .CPUs .MemoryMiB .DiskMiB .Private .Public .Successor .Devices .Topology .Extra .End instead of .Nam (line 2)`},
 		"ready":             {seed("    ready: ['test {{.Nodes.None}}']\n"), "", `ready: ".Nodes.None": want {{range}} or index`},
 		"data inside range": {seed(""), "{{range .Workers}}{{.Cluster.Name}}{{end}}", "write $.Cluster"},
 		"no public card":    {seed(""), "{{.Node.Public.Address}}", "want {{with …}} around"},

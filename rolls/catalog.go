@@ -78,7 +78,7 @@ var builtin = sync.OnceValues(func() (*Catalog, error) {
 		return nil, err
 	}
 	for _, r := range c.Rolls() {
-		r.onlyDebian12 = slices.Contains(onlyDebian12, r.ID())
+		r.builtin, r.onlyDebian12 = true, slices.Contains(onlyDebian12, r.ID())
 	}
 	return c, nil
 })

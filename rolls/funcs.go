@@ -21,6 +21,7 @@ type Group struct {
 	Name      string
 	CPUs      int
 	MemoryMiB int
+	DiskMiB   int         // of the node with the smallest disk
 	GPUs      []PoolCount // of each node: its devices but network cards
 	Topology  Topology
 	Nodes     []Node
@@ -48,6 +49,7 @@ type Data struct {
 	HomeQuota int64    // of each account, in KiB; 0: none
 	Exposed   []Ports  // of the frontend, to the public
 	Kept      []Kept   // on the frontend
+	Apps      []App    // of added rolls
 	Site      Site
 	OS        string // such as debian-13
 	User      *User  // with forEach: user; else nil, and using it is an error

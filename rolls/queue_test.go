@@ -22,6 +22,7 @@ func TestSlurmTellsOfJobsThatMoreWorkersWouldHelp(t *testing.T) {
 		"Resources|N/A|1|2|2|3:00|cpu=2|N/A|N/A|gres:gpu:1|OK||(null)|(null)|(null)":                                  "jobs 1 1 2 0 2 180",
 		"Resources|N/A|1|1|1|7:58:00|cpu=1|N/A|N/A|N/A|OK||(null)|(null)|vcn: runs until the slot ends":               "jobs 1 1 1 0 0 0",
 		"ReqNodeNotAvail, Reserved for maintenance|N/A|1|1|1|UNLIMITED|cpu=1|N/A|N/A|N/A|OK||(null)|(null)|(null)":    "jobs 1 1 1 0 0 0",
+		"Resources|N/A|1|1|1|3:00|cpu=1|N/A|gres:gpu:2|N/A|OK||(null)|(null)|(null)|gres:gpu:16":                      "jobs 1 1 32 0 2 180",
 		"JobHeldUser|N/A|1|1|1|3:00|cpu=1|N/A|N/A|N/A|OK||(null)|(null)|(null)":                                       "",
 		"Dependency|N/A|1|1|1|3:00|cpu=1|N/A|N/A|N/A|OK||(null)|(null)|(null)":                                        "",
 		"ReqNodeNotAvail, UnavailableNodes:compute-3|N/A|1|1|1|3:00|cpu=1|N/A|N/A|N/A|OK|compute-3|(null)|(null)|N/A": "",

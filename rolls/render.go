@@ -172,6 +172,7 @@ func newRenderer(c Cluster, node string, r Recipe, m Manifest) (*renderer, error
 		HomeQuota: c.HomeQuota >> 10,
 		Exposed:   c.Exposed,
 		Kept:      r.Kept(),
+		Apps:      r.addedApps(),
 		Site:      c.Site,
 		OS:        r.System.String(),
 	}
@@ -188,9 +189,9 @@ func groups(ns []Node) []Group {
 		})
 		if i < 0 {
 			i = len(gs)
-			gs = append(gs, Group{Name: n.Group, CPUs: n.CPUs, MemoryMiB: n.MemoryMiB, GPUs: gpusOf(n), Topology: n.Topology})
+			gs = append(gs, Group{Name: n.Group, CPUs: n.CPUs, MemoryMiB: n.MemoryMiB, DiskMiB: n.DiskMiB, GPUs: gpusOf(n), Topology: n.Topology})
 		}
-		gs[i].Nodes = append(gs[i].Nodes, n)
+		gs[i].Nodes, gs[i].DiskMiB = append(gs[i].Nodes, n), min(gs[i].DiskMiB, n.DiskMiB)
 	}
 	return gs
 }

@@ -25,6 +25,7 @@ type Roll struct {
 	// machine, never on a host. Empty: an operator's, or one that comes with vcn.
 	Project string `json:"-"`
 
+	builtin      bool // it comes with vcn
 	onlyDebian12 bool // see onlyDebian12
 }
 
@@ -176,6 +177,7 @@ type Node struct {
 	Group     string
 	CPUs      int
 	MemoryMiB int
+	DiskMiB   int `json:",omitempty"`
 	Private   NIC
 	Public    *NIC // frontend only
 	// Successor says that the frontend got its disk while the cluster ran, and took over what the rolls keep.

@@ -145,7 +145,7 @@ func clusterData(c model.ClusterWork, site rolls.Site) (rolls.Cluster, error) {
 // nodeData returns a node of a cluster without its addresses.
 func nodeData(c model.ClusterWork, n model.Node) rolls.Node {
 	node := rolls.Node{Name: n.Name, Role: string(n.Role), Appliance: n.Appliance, Group: n.Group, CPUs: n.CPUs, MemoryMiB: int(n.MemoryBytes >> 20),
-		Topology: rolls.Topology(c.Topologies[n.Name]), Extra: n.Extra(), End: c.Ends[n.Name]}
+		DiskMiB: int(n.DiskBytes >> 20), Topology: rolls.Topology(c.Topologies[n.Name]), Extra: n.Extra(), End: c.Ends[n.Name]}
 	for pool, count := range n.Devices.All() {
 		for range count {
 			node.Devices = append(node.Devices, rolls.Device{Pool: pool, Port: hostops.DevicePort(len(node.Devices)), Card: slices.Contains(c.Cards, pool)})

@@ -58,13 +58,23 @@ func (l *life) promised(t *testing.T) {
 const (
 	habits = `locale charmap; perl -e 1 2>&1
 echo $(command -v rsync xauth) $(man -w sbatch)
-for size in -N40 -c8; do sbatch -H -J large -o /dev/null $size --wrap true 2>&1 >/dev/null | cut -d: -f2; done
+for size in -N40 -c8 --tmp=100M --begin=now+30days; do sbatch -H -J large -o /dev/null $size --wrap true 2>&1 >/dev/null | cut -d: -f2; done
 scancel -n large
+for option in --array=1-20000 --tmp=1T -pgpu; do sbatch $option --wrap true 2>&1 | grep -o 'MaxJobCount\|has 4096 MiB\|one of: all'; done
+export XAUTHORITY=$(mktemp) DISPLAY=localhost:77.0
+xauth add frontend/unix:77 . $(mcookie)
+perl -MIO::Socket::INET -e 'alarm 120; $x = IO::Socket::INET->new(Listen => 1, LocalPort => 6077)->accept; print $x "a window\n"; <$x>' >/dev/null 2>&1 &
+srun -Q --x11 bash -c 'n=${DISPLAY#*:}; head -n 1 </dev/tcp/127.0.0.1/$((6000 + ${n%.*}))' </dev/null
 `
 	habitsSay = `UTF-8
 /usr/bin/rsync /usr/bin/xauth /usr/share/man/man1/sbatch.1.gz
  this job waits until the cluster grows
  this job cannot start
+ this job waits until the slot is extended
+MaxJobCount
+has 4096 MiB
+one of: all
+a window
 `
 	// fullHome fills the disk of the homes from a worker. The file takes no room on the host, because it is never written.
 	fullHome = `trap 'rm -f big' EXIT

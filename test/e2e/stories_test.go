@@ -47,6 +47,7 @@ func TestPeopleWorkInACluster(t *testing.T) {
 	need(t, "a cluster comes up", l.comesUp)
 	step(t, "nodes are what their rolls promise", l.promised)
 	step(t, "people's habits work, and a full home does not stop the scheduler", l.habits)
+	step(t, "an application learns who really asks", l.appGuard)
 	step(t, "a quota holds on workers", l.homeQuota)
 	step(t, "the results of an array job are copied out", func(t *testing.T) { renderFrames(t, l.login, "alpha") })
 	step(t, "Ansible reaches a worker by the cluster's inventory", l.ansible)

@@ -1,5 +1,5 @@
 name: accounting
-version: "1.1"
+version: "1.2"
 description: a record of all jobs of Slurm, for sacct and sreport, and mail about jobs
 requires: [base, slurm]
 apply:

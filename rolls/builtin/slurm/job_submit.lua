@@ -7,6 +7,14 @@ local function sends_mail()
 	return true
 end
 
+local function contents(name)
+	local file = io.open("/etc/slurm/" .. name)
+	if not file then return "" end
+	local text = file:read("*a")
+	file:close()
+	return text
+end
+
 -- partition_of returns the partition that a job asks for, or nil if it names several.
 local function partition_of(job, partitions)
 	for name, partition in pairs(partitions) do
@@ -32,6 +40,58 @@ end
 local function number(value, default)
 	if not value or value == 0 or value == slurm.NO_VAL16 or value == slurm.NO_VAL then return default end
 	return value
+end
+
+-- begin warns of a job whose --begin leaves it too little of the slot.
+local function begin(job)
+	local slot_end = tonumber(contents("slot-end"))
+	if not slot_end or number(job.begin_time, 0) <= os.time() then return end
+	if job.begin_time + 60 * number(job.time_min, number(job.time_limit, 1)) > slot_end then
+		slurm.log_user("this job waits until the slot is extended: it cannot begin at %s and be done when the slot ends, at %s",
+			os.date("%Y-%m-%d %H:%M", job.begin_time), os.date("%Y-%m-%d %H:%M %Z", slot_end))
+	end
+end
+
+-- array_fits is false for an array that the controller can never hold. sbatch would retry it for minutes.
+local function array_fits(job)
+	local most = job.array_inx and tonumber(contents("slurm.conf"):lower():match("\n%s*maxjobcount=(%d+)") or "")
+	if not most then return true end
+	local tasks = 0
+	for first, last, step in job.array_inx:gsub("%%.*", ""):gmatch("(%d+)%-?(%d*):?(%d*)") do
+		tasks = tasks + math.floor(((tonumber(last) or first) - first) / math.max(tonumber(step) or 1, 1)) + 1
+	end
+	if tasks < most then return true end
+	slurm.log_user("this array has %.0f tasks, and the cluster holds fewer than %d jobs (MaxJobCount): " ..
+		"give each task more work, or the frontend more memory", tasks, most)
+	return false
+end
+
+-- foreign explains the options of a script from another cluster. Slurm's refusals do not say what is right.
+local function foreign(job, partitions)
+	local names = {}
+	for name in pairs(partitions) do names[#names + 1] = name end
+	table.sort(names)
+	for name in (job.partition or ""):gmatch("[^,]+") do
+		if not partitions[name] then
+			slurm.log_user("you have no partition %s here: leave out --partition, or take one of: %s", name, table.concat(names, ", "))
+		end
+	end
+	if job.features and not contents("slurm.conf"):lower():match("features?=") then
+		slurm.log_user("slurm.conf gives no worker a feature: leave out --constraint")
+	end
+	if job.licenses and not contents("slurm.conf"):lower():match("licenses=") then
+		slurm.log_user("slurm.conf names no licenses: leave out --licenses")
+	end
+end
+
+-- disk warns of a --tmp that is larger than the disks of all workers.
+local function disk(job)
+	local wanted, largest = number(job.pn_min_tmp_disk, 0), 0
+	if wanted == 0 then return end
+	for mib in contents("slurm.conf"):lower():gmatch("tmpdisk=(%d+)") do largest = math.max(largest, tonumber(mib)) end
+	if wanted > largest then
+		slurm.log_user("this job cannot start: --tmp asks for %.0f MiB, and the largest disk of a worker has %.0f MiB", wanted, largest)
+	end
 end
 
 -- per_worker returns the cores and the MiB that a job needs on one worker, at least.
@@ -75,6 +135,9 @@ local function size(job, partition)
 end
 
 function slurm_job_submit(job, partitions, uid)
+	if not array_fits(job) then return slurm.ERROR end
+	foreign(job, partitions)
+	disk(job)
 	if job.mail_type and job.mail_type ~= 0 and not sends_mail() then
 		slurm.log_user("this cluster sends no mail: --mail-type has no effect")
 	end
@@ -83,6 +146,7 @@ function slurm_job_submit(job, partitions, uid)
 		time_limit(job, partition)
 		size(job, partition)
 	end
+	begin(job)
 	return slurm.SUCCESS
 end
 

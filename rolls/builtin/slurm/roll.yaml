@@ -1,5 +1,5 @@
 name: slurm
-version: "1.3"
+version: "1.4"
 description: the Slurm workload manager, controller on the frontend
 requires: [base, users, home]
 secrets:

@@ -1,5 +1,5 @@
 name: users
-version: "1.2"
+version: "1.3"
 description: accounts, login keys, and passwordless ssh between the nodes
 requires: [base]
 secrets:
@@ -19,7 +19,12 @@ apply:
   frontend:
     files:
       - {path: /usr/lib/vcn/homes, source: homes, mode: "0755"}
+      - {path: /usr/lib/vcn/app-guard, source: app-guard, mode: "0755"}
+      - {path: /etc/systemd/system/vcn-app-guard.service, source: vcn-app-guard.service}
     seed:
+      - {path: /etc/vcn/apps, source: apps}
+      - {path: /etc/nftables.d/vcn-apps.nft, source: apps.nft}
       - {path: "/etc/vcn/keys/{{.User.Name}}", secret: key, mode: "0600", forEach: user, live: true}
       - {path: "/etc/vcn/keys/{{.User.Name}}.pub", secret: key.pub, forEach: user, live: true}
+    enable: [vcn-app-guard.service]
     firstRun: [homes.sh]

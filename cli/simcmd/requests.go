@@ -54,6 +54,9 @@ func traceRequests(ctx context.Context, a *app.App, path string, o simulate.Trac
 	if t.Skipped > 0 {
 		a.Note("%d jobs are left out: they have no processors, or never ran", t.Skipped)
 	}
+	if t.Unlimited > 0 {
+		a.Note("jobs without a time limit ask for as long as they ran: there are %d", t.Unlimited)
+	}
 	if len(t.Requests) == 0 {
 		return nil, fmt.Errorf("%w: there are no jobs to replay", simulate.ErrInvalid)
 	}
@@ -68,7 +71,7 @@ func simulateProblem(err error) error {
 		shown := *line
 		shown.Value = api.Hide(line.Value) // it may be another file by mistake
 		p := api.Invalid("the trace is not right: "+shown.Error(), nil)
-		p.Next = "It has to be in the Standard Workload Format, version 2.2, plain or compressed by gzip"
+		p.Next = "It has to be in the Standard Workload Format, version 2.2, plain or compressed by gzip, or the output of: " + swf.SacctCommand
 		return p
 	case errors.Is(err, simulate.ErrInvalid):
 		return api.Invalid(strings.TrimPrefix(err.Error(), simulate.ErrInvalid.Error()+": "), nil)

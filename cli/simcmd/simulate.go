@@ -14,6 +14,7 @@ import (
 	"vcn/api"
 	"vcn/cli/app"
 	"vcn/cli/simulate"
+	"vcn/cli/simulate/swf"
 	"vcn/internal/wording"
 )
 
@@ -26,7 +27,9 @@ for lack of room, each made when it was made (this wants an operator's token: a
 project's shows only that project's, so that the hosts look emptier than they are).
 With --trace they are the jobs of a trace in the Standard Workload Format, each a
 cluster of a frontend and as many workers as its processors need. A trace that does
-not say when it began begins at 2001-01-01T00:00Z.
+not say when it began begins at 2001-01-01T00:00Z, unless it has Unix times. Slurm
+writes a trace, whose accounts are the groups and whose times count as UTC, with
+  ` + swf.SacctCommand + `
 
 With --clusters fixed the jobs of one group and day share a cluster that is as large
 as the largest of them, and is released after the last. With --clusters elastic its
@@ -87,7 +90,7 @@ func Command(a *app.App) *cobra.Command {
 		Args: app.ExactArgs(0, "no arguments"),
 	}
 	fl := c.Flags()
-	fl.StringVar(&f.trace, "trace", "", "replay this trace (SWF, or SWF with gzip; - for stdin) instead of the calendar")
+	fl.StringVar(&f.trace, "trace", "", "replay this trace (SWF or sacct -P, also with gzip; - for stdin) instead of the calendar")
 	fl.StringVar(&f.hosts, "hosts", "", "hosts from this file, YAML or JSON, instead of those there are")
 	fl.Float64Var(&f.scale, "scale", 1, "so many times the hosts of each set of classes")
 	fl.StringArrayVar(&f.add, "add", nil, "more hosts, as 10:cpus=64,memory=256GiB,classes=compute+storage,storage=4TiB; may be repeated")

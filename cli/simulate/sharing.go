@@ -34,6 +34,8 @@ const (
 	bootDefault = 2 * time.Minute
 	// retryEvery is how often waiting jobs are planned while nothing happens.
 	retryEvery = 10 * time.Minute
+	// longWait is the wait after which those tries become rarer, so that years pass quickly.
+	longWait = 30 * day
 	// roundsMax bounds the rounds of hosts, leader and schedulers at one instant.
 	roundsMax = 100
 )
@@ -44,6 +46,9 @@ func newSharing(p *player) *sharing {
 
 func (c *sharing) play(ctx context.Context, progress func(Progress)) error {
 	for done := 0; done < len(c.coming) || len(c.live) > 0; {
+		if err := ctx.Err(); err != nil {
+			return err
+		}
 		if done < len(c.coming) {
 			c.due = sooner(c.due, c.comes(done))
 		}
@@ -132,7 +137,7 @@ func (c *sharing) schedule(ctx context.Context, cl *sharedCluster, r *model.Rese
 	c.tally.rep.Cut += cl.follow(r, now)
 	cl.left -= had - len(cl.running)
 	waited := len(cl.queue)
-	cl.queue = slices.DeleteFunc(cl.queue, func(j *Request) bool { return c.start(cl, r, j) })
+	cl.queue = slices.DeleteFunc(cl.queue, func(j *Request) bool { return c.tooLate(cl, r, j) || c.start(cl, r, j) })
 	if cl.left == 0 {
 		_, err := c.rig.control.Release(ctx, caller.Caller{}, cl.id)
 		return err
@@ -140,8 +145,8 @@ func (c *sharing) schedule(ctx context.Context, cl *sharedCluster, r *model.Rese
 	for _, j := range cl.running {
 		c.due = sooner(c.due, j.end)
 	}
-	if len(cl.queue) > 0 {
-		c.due = sooner(c.due, now.Add(retryEvery))
+	if n := len(cl.queue); n > 0 {
+		c.due = sooner(c.due, now.Add(max(retryEvery, (now.Sub(cl.queue[n-1].At)-longWait)/100)))
 	}
 	if r.Spec.Elastic() {
 		text, next := cl.report(r, now)
@@ -150,6 +155,17 @@ func (c *sharing) schedule(ctx context.Context, cl *sharedCluster, r *model.Rese
 		}
 	}
 	return nil
+}
+
+// tooLate refuses a job whose time limit is longer than the rest of the slot, if it would keep its cluster for months.
+func (c *sharing) tooLate(cl *sharedCluster, r *model.Reservation, j *Request) bool {
+	late := j.Length > longWait && c.rig.now.Add(j.Length).After(r.End)
+	if late {
+		cl.left--
+		c.tally.leave(c.rig.now)
+		c.tally.refuse(ClassSlot)
+	}
+	return late
 }
 
 // start starts a job if enough workers are free for its time limit.

@@ -37,11 +37,13 @@ type Trace struct {
 	Requests []Request
 	// Skipped counts jobs that have no processors, or never ran and asked for no time.
 	Skipped int
-	// Start is when the trace began.
+	// Unlimited counts jobs that asked for more time than any slot has. They ask for as long as they ran.
+	Unlimited int
+	// Start is the time from which the trace counts.
 	Start time.Time
 }
 
-// ReadTrace reads jobs in the Standard Workload Format, plain or compressed by
+// ReadTrace reads jobs in the Standard Workload Format or from sacct, plain or compressed by
 // gzip. A job becomes a frontend and ⌈processors/CPUsPerWorker⌉ workers. Its slot is as long as
 // the time that the job asked for or ran, whichever is longer. The cluster ends when the job did.
 // Errors are *swf.Error, ErrInvalid, or the reader's.
@@ -57,13 +59,11 @@ func ReadTrace(in io.Reader, o TraceOptions) (Trace, error) {
 		return Trace{}, err
 	}
 	r := swf.NewReader(plain)
-	t := Trace{Start: traceStart}
+	var t Trace
 	for first := true; ; first = false {
 		j, err := r.Next()
 		if first {
-			if at, ok := r.Header().Start(); ok {
-				t.Start = at
-			}
+			t.Start = startOf(r.Header(), j)
 		}
 		if errors.Is(err, io.EOF) {
 			break
@@ -74,6 +74,10 @@ func ReadTrace(in io.Reader, o TraceOptions) (Trace, error) {
 		at := t.Start.Add(seconds(j.Submit))
 		if !o.From.IsZero() && at.Before(o.From) || !o.Until.IsZero() && !at.Before(o.Until) {
 			continue
+		}
+		if seconds(j.RequestedTime) > api.SlotLengthMax-day {
+			j.RequestedTime = swf.Unknown
+			t.Unlimited++
 		}
 		q, ok := o.request(&j, at)
 		if !ok {
@@ -88,6 +92,17 @@ func ReadTrace(in io.Reader, o TraceOptions) (Trace, error) {
 		}
 	}
 	return t, nil
+}
+
+// startOf returns the time from which a trace counts. None waits twenty years for its first job: those are Unix times.
+func startOf(h swf.Header, first swf.Job) time.Time {
+	if seconds(first.Submit) > 20*365*day {
+		return time.Unix(0, 0).UTC()
+	}
+	if at, ok := h.Start(); ok {
+		return at
+	}
+	return traceStart
 }
 
 // unzipped returns the text of a trace, which may be compressed by gzip.

@@ -9,6 +9,8 @@
 // The reader is strict: a line has 18 plain decimal numbers and a submit time, -1 means
 // unknown, and nothing else is below zero. An error names the line and the field.
 //
+// It also reads what Slurm's sacct -P prints: see SacctCommand.
+//
 // Bounds: TraceBytesMax of text, after any decompression, LineBytesMax of one
 // line, HeaderFieldsMax of the header. Memory does not grow with the trace.
 //

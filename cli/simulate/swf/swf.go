@@ -129,8 +129,9 @@ type Reader struct {
 	line   int
 	bytes  int64
 	header Header
-	jobs   bool // the first one has been read
-	ahead  *row // read, and not yet used
+	jobs   bool   // the first one has been read
+	sacct  *sacct // nil unless the first line was a heading of sacct
+	ahead  *row   // read, and not yet used
 }
 
 // NewReader reads from in, which may be in UTF-16 or have a byte-order mark. It
@@ -170,9 +171,15 @@ func (r *Reader) nextLine() (Job, error) {
 			if e := r.comment(string(comment)); e != nil {
 				return Job{}, e
 			}
-		} else if len(text) > 0 {
+		} else if !r.jobs && bytes.ContainsRune(text, '|') {
+			r.jobs, r.sacct = true, &sacct{columns: strings.Split(strings.ToLower(string(text)), "|"), accounts: map[string]int64{}}
+		} else if len(text) > 0 && r.sacct == nil {
 			r.jobs = true
 			return r.job(text)
+		} else if len(text) > 0 {
+			if j, step, e := r.sacct.job(r.line, string(text)); !step {
+				return j, e
+			}
 		}
 		if err != nil {
 			return Job{}, io.EOF

@@ -19,6 +19,7 @@ import (
 	"vcn/hostops/hosttest"
 	"vcn/hostops/libvirt"
 	"vcn/hostops/qcow2"
+	"vcn/test/tutorial"
 )
 
 // What the rolls promise beside the scheduler: a script for the frontend, and what it prints. Its
@@ -47,8 +48,17 @@ limits: 8192 4096
 `
 )
 
+// missingPrograms returns a script that names what the manual expects of some rolls, and the frontend lacks.
+func missingPrograms(rolls ...string) string {
+	var all []string
+	for _, roll := range rolls {
+		all = append(all, tutorial.Programs[roll])
+	}
+	return "bash -lc 'PATH=$PATH:/usr/sbin; for p; do command -v $p >/dev/null || echo no $p; done' - " + strings.Join(all, " ") + "\n"
+}
+
 func (l *life) promised(t *testing.T) {
-	script := "worker() { " + l.ssh() + ` -n compute-0 "$@"; }` + "\n" + promised
+	script := "worker() { " + l.ssh() + ` -n compute-0 "$@"; }` + "\n" + promised + missingPrograms("base", "home", "slurm")
 	if got := l.run(t, convergeMax, "alpha", api.FrontendName, script); got != promisedSays {
 		t.Errorf("alpha says:\n%swant:\n%s", got, promisedSays)
 	}

@@ -160,7 +160,8 @@ func useRolls(t *testing.T, system rolls.System, names []string) {
 		t.Fatalf("the cluster runs %s", got)
 	}
 	for _, name := range names {
-		t.Run(name, func(t *testing.T) { rollUses[name].check(t, alice, cluster, api.FrontendName) })
+		use := rollUse{missingPrograms(name) + rollUses[name].script, rollUses[name].says}
+		t.Run(name, func(t *testing.T) { use.check(t, alice, cluster, api.FrontendName) })
 	}
 	if slices.Contains(names, "htcondor") {
 		htcondorKeepsItsPromises(t, alice, cluster)

@@ -4,5 +4,6 @@
 //	course.md         TestCourseInABrowser in test/e2e
 //	three-servers.md  test/labguest, with two servers
 //
-// These take long, so the tests of vcnctl and vcnd also parse each command. Only tests import this package.
+// These take long, so the tests of vcnctl and vcnd also parse each command. [Programs] does a like job for
+// the commands that all pages show inside a cluster. Only tests import this package.
 package tutorial

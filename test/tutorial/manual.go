@@ -1,0 +1,20 @@
+package tutorial
+
+// Programs has the programs that the manual runs inside a cluster, by the roll that brings them. Every cluster
+// has those of base and home. One test compares the pages with this table, and others look for the programs on nodes.
+var Programs = map[string]string{
+	"base":       "apt apt-get bash cat cd chmod cp df du echo exit grep hostname ip journalctl man mkdir printenv rsync sort ssh systemctl tee uptime vi xauth",
+	"home":       "quota repquota",
+	"accounting": "sacct sreport",
+	"containers": "podman",
+	"devel":      "curl gcc git make nano tmux",
+	"files":      "vcn-files",
+	"gridengine": "qhost qstat qsub",
+	"htcondor":   "condor_drain condor_history condor_q condor_reconfig condor_rm condor_status condor_submit condor_wait",
+	"jupyter":    "jupyter-link",
+	"modules":    "module",
+	"oar":        "oardel oarnodes oarstat oarsub",
+	"openmpi":    "mpicc mpirun",
+	"python":     "python3",
+	"slurm":      "sbatch scontrol sinfo squeue srun",
+}

@@ -41,7 +41,7 @@ type Approval struct {
 	State       ApprovalState `json:"state" enum:"pending,approved,denied,withdrawn,expired"`
 	By          string        `json:"by" doc:"who asked"`
 	Reason      string        `json:"reason"`
-	Beyond      []string      `json:"beyond" doc:"what the limits lacked when it was asked for"`
+	Beyond      []string      `json:"beyond" doc:"each limit that a pending request exceeds now; else what the limits lacked when it was asked for"`
 	Start       time.Time     `json:"start"`
 	End         time.Time     `json:"end"`
 	Workers     int           `json:"workers"`

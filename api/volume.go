@@ -47,6 +47,7 @@ type Volume struct {
 
 	Homes        []Home `json:"homes,omitempty" doc:"only when one volume is asked for: the homes that it has as /home, and those that live reservations will make"`
 	NeedsRestart bool   `json:"needsRestart,omitempty" doc:"the cluster that has it sees a larger size only when its frontend is restarted, because its rolls are too old"`
+	NoRepository bool   `json:"noRepository,omitempty" doc:"only when one volume is asked for: the site has no repository, and makes no backups"`
 	HomesUnknown bool   `json:"homesUnknown,omitempty" doc:"it may have more homes: a version that did not record them made it"`
 
 	Storage string `json:"storage,omitempty" doc:"class of its store"`

@@ -195,7 +195,7 @@ func (t *tx) checkAddressRoom(name string, b *Booking, had []*Booking) error {
 
 // promiseAddress chooses the address of a new promise. r is the keeper's first reservation.
 func (t *tx) promiseAddress(a *model.Address, r *model.Reservation) (err error) {
-	if err := t.checkAddressQuota(a.Project); err != nil {
+	if err := t.checkAddressQuota(a.Project, t.now); err != nil && !t.approved {
 		return err
 	}
 	if a.Value, err = t.nextAddress(); err == nil {
@@ -206,19 +206,19 @@ func (t *tx) promiseAddress(a *model.Address, r *model.Reservation) (err error) 
 
 // checkAddressQuota refuses one more promise to a project that has as many as it may have clusters at once.
 // Short slots one after another would take the whole pool otherwise.
-func (t *tx) checkAddressQuota(project string) error {
-	p, ok := t.limited(project)
-	if !ok || t.approved {
+func (x reader) checkAddressQuota(project string, now time.Time) error {
+	p, ok := x.limited(project)
+	if !ok {
 		return nil
 	}
 	n := int64(0)
-	for a := range scan[model.Address](t.reader, tabAddresses, "id", "") {
+	for a := range scan[model.Address](x, tabAddresses, "id", "") {
 		if a.Promised() && a.Project == project {
 			n++
 		}
 	}
 	line := capacityOf(p.Quota, limitsOf)
-	if most := line.At(t.now.UnixNano())[calendar.Units]; n >= most {
+	if most := line.At(now.UnixNano())[calendar.Units]; n >= most {
 		return &LimitError{Project: project, Limit: LimitQuota, Reason: fmt.Sprintf(
 			"would keep a public address, and the project keeps %d beside it; it may keep one for each cluster of its quota, which is %s", n, quotaText(calendar.Units, most))}
 	}
@@ -335,6 +335,27 @@ func (v *View) PromisedAddress(r *model.Reservation) (model.Address, bool) {
 		}
 	}
 	return model.Address{}, false
+}
+
+// LastEndWithAddress returns the latest end, at most to, until which a reservation can keep its promised address.
+func (v *View) LastEndWithAddress(r *model.Reservation, to time.Time) time.Time {
+	a, ok := v.PromisedAddress(r)
+	if !ok {
+		return to
+	}
+	for _, next := range v.usersOfAddress(a.ID) {
+		if next.State == api.StateBooked && next.Start.After(r.Start) {
+			to = model.Earliest(to, r.End.Add(next.Provision.Sub(model.HeldUntil(r))))
+		}
+	}
+	m, _ := v.Meta()
+	line := v.line(Identifiers)
+	for s := range line.Within(calendar.Instant(a.Until), calendar.Instant(Forever)) {
+		if !calendar.Fits(model.ClusterNeeds(), m.Pools.Capacity().Minus(s.Amounts)) {
+			return model.Earliest(to, r.End.Add(time.Unix(0, s.At).Sub(addressUntil(r))))
+		}
+	}
+	return to
 }
 
 // PromisedAddresses returns all addresses that are promised.

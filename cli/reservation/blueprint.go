@@ -213,6 +213,7 @@ func reserveKeepingHomes(ctx context.Context, a *app.App, f reserveFlags, spec a
 	}
 	if f.dryRun {
 		a.Note("the data volume %s of %s would be made for the homes", req.Name, req.Size)
+		spec.Home = req.Size // so that hosts and limits count its size
 		return reserveSpec(ctx, a, f, spec, set)
 	}
 	var booking error

@@ -163,10 +163,15 @@ func TestPromisedAddressCountsAgainstThePoolBetweenDates(t *testing.T) {
 		}
 		s.refused(tryReserve(t, s.Rig, specAt("between", 1, at(10*time.Hour, "1h"))), "keep their addresses hold 1 of the 3 public addresses")
 		s.refused(tryReserve(t, s.Rig, keeping(specAt("later", 1, at(20*24*time.Hour, "1h")))), "all 3 are promised")
+		_, err = s.Control.Offers(t.Context(), owner, api.OfferRequest{Spec: keeping(specAt("later", 1, at(20*24*time.Hour, "1h"))), Hold: "0s"})
+		s.refused(err, "all 3 are promised")
 		after := reserve(t, s.Rig, specAt("after", 1, at(30*time.Hour, "1h")))
 		mustChange(t, s.Rig, dates[1].ID, api.Change{Extend: new("1h"), Workers: map[string]int{"compute": 2}}) // the pool is full, and it needs no more of it
 		_, err = change(t, s.Rig, dates[1].ID, api.Change{Extend: new("3h")})
 		s.refused(err, "at "+after.Provision.UTC().Format(time.RFC3339)+" all 3 are promised")
+		if e, err := s.Control.Explain(owner, dates[1].ID); err != nil || !e.Until.Equal(after.Provision.Add(-model.Turnaround-dates[1].Grace).Truncate(time.Second)) {
+			t.Errorf("it could last until %v (%v), and the address is needed at %v", e.Until, err, after.Provision)
+		}
 		for _, d := range dates {
 			s.passTo(d.Start)
 			if got := s.address(d.ID); got != promise.Value {

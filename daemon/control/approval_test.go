@@ -138,3 +138,31 @@ func TestOnlyLimitsCanBeAskedAway(t *testing.T) {
 		}
 	})
 }
+
+func TestRequestNamesEachLimitThatItExceeds(t *testing.T) {
+	withBudgets(t, "", func(t *testing.T, s thrifty) {
+		s.set("20h/month 100h/year", model.Member{Project: "studio", Person: spenderAna.Person, Subject: "ana", Role: api.RoleMember, Budgets: s.parse("30h/month")})
+		s.book(spenderBen, tenCores("earlier", "02-10T00", "2h"))
+		p, _ := s.FSM.View().Project("studio")
+		p.Quota = api.Quota{Cores: new(4), Clusters: new(0), Longest: "4h", Ahead: "1d"}
+		s.Apply(fsm.ProjectSet{Project: p, Was: p.Modified})
+		a := s.ask(keeping(tenCores("big", "01-10T00", "10h")))
+		for _, want := range []string{"at most 4h", "1d ahead", "is 4 cores", "needs 1 cluster", "20 are left", "80 are left", "30 are left to ana", "public address"} {
+			if strings.Count(strings.Join(a.Beyond, "\n"), want) != 1 {
+				t.Errorf("%q: want %q once", a.Beyond, want)
+			}
+		}
+	})
+}
+
+func TestSeriesBeyondTheQuotaSaysOnceWhatWouldFit(t *testing.T) {
+	withThreeAddresses(t, func(t *testing.T, s addressed) {
+		setQuota(s.Rig, api.Quota{Cores: new(20)})
+		spec := tenCores("course", api.StartAsap, "1h")
+		spec.Slot, spec.Workers[0].Count = repeated("", "FREQ=DAILY;COUNT=4").Slot, 9
+		_, err := s.series(spec)
+		if s.refused(err, "all would fit with 3 workers"); len(problem(t, err, api.CodeNoFit).Reasons) != 1 {
+			t.Errorf("want one reason: %v", err)
+		}
+	})
+}

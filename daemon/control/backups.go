@@ -36,7 +36,7 @@ type thinning struct {
 
 func (t *backupTask) round(ctx context.Context, v *fsm.View) (Next, error) {
 	volumes, now, next := v.BackedUp(), map[string]thinning{}, Next{Rest: drainEvery, Poll: idleEvery}
-	if len(volumes) == 0 || !t.c.hasRepository() || !v.KeepsDeleted() {
+	if len(volumes) == 0 || !t.c.HasRepository() || !v.KeepsDeleted() {
 		return Next{}, nil
 	}
 	for _, d := range volumes {
@@ -95,15 +95,15 @@ func (*backupTask) wakes(v *fsm.View, last lastRound) time.Duration {
 	return nowIf(v.Index() != last.index && v.HasSchedules())
 }
 
-// hasRepository reports whether any store can make backups.
-func (c *Control) hasRepository() bool {
+// HasRepository reports whether any store can make backups.
+func (c *Control) HasRepository() bool {
 	return c.cfg.Backups != nil && plan.MakesBackups(c.cfg.State.View())
 }
 
 // MissingBackups returns the data volumes whose latest backup the repository lacks now.
 func (c *Control) MissingBackups(ctx context.Context) (volumes []string, err error) {
 	v := c.cfg.State.View()
-	if !c.hasRepository() {
+	if !c.HasRepository() {
 		return nil, nil
 	}
 	all, err := c.cfg.Backups(ctx, "")

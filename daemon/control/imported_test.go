@@ -72,3 +72,16 @@ func TestAClusterOfAnImportedImageRunsAndSaysWhatChangesDo(t *testing.T) {
 		t.Errorf("other rolls: %v", err)
 	}
 }
+
+func TestAnOfferForAnImportedImageBooksThatImage(t *testing.T) {
+	r := controltest.New(t, controltest.Options{})
+	importImage(r, "studio", "rocky")
+	list, err := r.Control.Offers(t.Context(), spenderAna, api.OfferRequest{Spec: imageSpec("rocky"), Hold: "1m"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	img, _ := r.FSM.View().ImportedImage("studio", "rocky")
+	if res, err := r.Control.TakeOffer(t.Context(), spenderAna, list.Items[0].ID, ""); err != nil || res.Recipes[api.FrontendName] != img.Recipe {
+		t.Errorf("%+v, %v", res, err)
+	}
+}

@@ -59,13 +59,13 @@ func problem(err error) error {
 	case errors.As(err, &refused):
 		p := advise(refused.Code, refused.Detail, refused.Next...)
 		p.Errors, p.Causes, p.Nearest, p.Until = refused.Errors, refused.Causes, refused.Nearest, refused.Until
-		p.Kind, p.Limit, p.Reasons = refused.Kind, refused.Limit, wording.Reasons(refused.Causes)
+		p.Kind, p.Limit, p.Reasons, p.WaitsInVain = refused.Kind, refused.Limit, wording.Reasons(refused.Causes), refused.InVain
 		return &causedProblem{p, err}
 	case errors.As(err, &limit):
 		return problem(plan.LimitRefusal(limit))
 	case errors.As(err, &address):
 		p := refuse(api.CodeNoFit, fsm.ErrAddress.Error(), "ask for less time, or book without --keep-address; an operator can enlarge the pool (vcnctl pool add)")
-		if p.Reasons = []string{address.Reason}; address.Overlap {
+		if p.Reasons, p.WaitsInVain = []string{address.Reason}, true; address.Overlap {
 			p.Next = "leave more time between the dates, or book without --keep-address"
 		}
 		return &causedProblem{p, err}

@@ -13,14 +13,18 @@ import (
 
 func TestRefusalHasItsShortageAndRemediesAsDataBesideTheReleasedTexts(t *testing.T) {
 	r := controltest.New(t, controltest.Options{})
-	_, err := r.Control.Reserve(t.Context(), caller.Caller{Token: "op"}, controltest.Spec("lab", 200))
+	if p := problem(t, tryReserve(t, r, controltest.Spec("lab", 200)), api.CodeNoFit); !p.WaitsInVain || len(p.Remedies) != 1 {
+		t.Errorf("more than the site has: remedies %+v", p.Remedies)
+	}
+	reserve(t, r, controltest.Spec("first", 30))
+	_, err := r.Control.Reserve(t.Context(), caller.Caller{Token: "op"}, controltest.Spec("lab", 30))
 	p := problem(t, err, api.CodeNoFit)
 	i := slices.IndexFunc(p.Causes, func(c api.Cause) bool { return c.Class == "compute" && c.Shortage != nil })
 	if p.Kind != api.CauseShortage || i < 0 || len(p.Causes) != len(p.Reasons) {
 		t.Fatalf("kind %q, causes %+v, reasons %q", p.Kind, p.Causes, p.Reasons)
 	}
 	s := p.Causes[i].Shortage
-	if want := fmt.Sprintf("compute: %d of 200 workers (%s) have no host from ", s.Missing, s.Each); s.Wanted != 200 || s.Amount <= 0 || !strings.HasPrefix(p.Reasons[i], want) {
+	if want := fmt.Sprintf("compute: %d of 30 workers (%s) have no host from ", s.Missing, s.Each); s.Wanted != 30 || s.Amount <= 0 || !strings.HasPrefix(p.Reasons[i], want) {
 		t.Errorf("shortage %+v beside %q", s, p.Reasons[i])
 	}
 	const next = "ask for less, for smaller nodes, or for another time (vcnctl when shows what there is); or join the waitlist (reserve --wait-for)"

@@ -71,7 +71,7 @@ func (c *Control) ReserveWait(ctx context.Context, who caller.Caller, spec api.S
 
 // DryRun returns what Reserve would book now, and books nothing.
 func (c *Control) DryRun(ctx context.Context, who caller.Caller, spec api.Spec) (api.Plan, error) {
-	return c.show(ctx, &plan.Reserve{Spec: settled(spec, who)})
+	return c.show(ctx, &plan.Reserve{Spec: settled(spec, who), Owner: who.Owner()})
 }
 
 // show returns what an ask would book.

@@ -72,7 +72,7 @@ func noRepository() error {
 
 // BackUpVolume begins a backup, unless one is under way.
 func (c *Control) BackUpVolume(ctx context.Context, who caller.Caller, id string) error {
-	if !c.hasRepository() {
+	if !c.HasRepository() {
 		return noRepository()
 	}
 	_, err := commit(c, request{}, nil, func() (fsm.Result, error) {
@@ -89,7 +89,7 @@ func (c *Control) BackUpVolume(ctx context.Context, who caller.Caller, id string
 // Backups lists the backups of a project, or of all that the caller reaches. Only operators see those of other
 // installations, and those of an earlier project of the same name.
 func (c *Control) Backups(ctx context.Context, who caller.Caller, project string) ([]api.Backup, error) {
-	if !c.hasRepository() {
+	if !c.HasRepository() {
 		return nil, noRepository()
 	}
 	all, err := c.cfg.Backups(ctx, project)

@@ -71,7 +71,7 @@ func (c *Control) ChangeVolume(ctx context.Context, who caller.Caller, id string
 	if errs := req.Validate(); len(errs) > 0 {
 		return api.Invalid("", errs)
 	}
-	if req.Backups != nil && req.Backups.Every != api.ScheduleNever && !c.hasRepository() {
+	if req.Backups != nil && req.Backups.Every != api.ScheduleNever && !c.HasRepository() {
 		return noRepository()
 	}
 	schedules, err := c.schedules(who, id, req)

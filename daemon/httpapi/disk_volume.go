@@ -13,6 +13,7 @@ import (
 type volumeRoutes group[volumeControl]
 
 type volumeControl interface {
+	HasRepository() bool
 	CreateVolume(ctx context.Context, who caller.Caller, req api.VolumeRequest) (model.DataVolume, error)
 	ChangeVolume(ctx context.Context, who caller.Caller, id string, req api.VolumeChange) error
 	MoveVolume(ctx context.Context, who caller.Caller, id string, req api.VolumeMove) error
@@ -89,7 +90,7 @@ func (s volumeRoutes) getVolume(ctx context.Context, in *FindIn) (*oneOf[api.Vol
 		return nil, err
 	}
 	shown := s.presenter(v).Volume(d)
-	shown.Homes, shown.HomesUnknown = v.Homes(d), !d.HomesKnown
+	shown.Homes, shown.HomesUnknown, shown.NoRepository = v.Homes(d), !d.HomesKnown, !s.control.HasRepository()
 	return &oneOf[api.Volume]{at(v.Index()), shown}, nil
 }
 

@@ -61,7 +61,7 @@ func (s approvalRoutes) listApprovals(ctx context.Context, in *listApprovalsIn) 
 	})
 	var out []api.Approval
 	for _, a := range rows {
-		out = append(out, present.Approval(a))
+		out = append(out, present.Approval(v, a))
 	}
 	return listAt(v.Index(), out), nil
 }
@@ -74,7 +74,7 @@ func (s approvalRoutes) approvalAnswer(a model.Approval, err error) (*oneOf[api.
 	if err != nil {
 		return nil, err
 	}
-	return answerOf(s, present.Approval(&a), nil)
+	return answerOf(s, present.Approval(s.cfg.State.View(), &a), nil)
 }
 
 func (s approvalRoutes) askApproval(ctx context.Context, in *keyedIn, req api.ApprovalRequest) (*oneOf[api.Approval], error) {

@@ -46,7 +46,7 @@ type reach struct {
 // for it. A promise may also go to other hosts, if there is room without such moves. inv includes held.
 func (w *changePlan) longest(inv *placement.Inventory, held []calendar.Booking, to time.Time) reach {
 	x := reach{end: w.r.End}
-	to = latest(w.r.End, w.quota().lastEnd(w.demand(w.r.Nodes, w.untilVolumesTaken(to))))
+	to = latest(w.r.End, w.quota().lastEnd(w.demand(w.r.Nodes, w.v.LastEndWithAddress(&w.r, w.untilVolumesTaken(to)))))
 	s := newMoveSearch(w.v, inv, wanted{id: w.r.ID, held: held, requests: []placement.Request{w.stayUntil(to)}}, w.now)
 	if _, err := s.want.place(s.others, w.stayUntil(w.r.End)); err == nil { // else its hosts are not even good until its present end
 		x = w.longestInPlace(s, to)

@@ -56,7 +56,7 @@ func (a *Offers) propose(r *round) (*Proposal, error) {
 	if err != nil {
 		return nil, err
 	}
-	if a.Answer, err = s.answer(); err != nil {
+	if a.Answer, err = s.answer(r); err != nil {
 		return nil, err
 	}
 	return s.hold(a)
@@ -118,7 +118,7 @@ func (a *offerSearch) find(inv *placement.Inventory, d *draft) (slotTimes, place
 }
 
 // answer finds the candidates, best first. It returns the other parts of the answer.
-func (a *offerSearch) answer() (api.OfferList, error) {
+func (a *offerSearch) answer(r *round) (api.OfferList, error) {
 	list := api.OfferList{Items: []api.Offer{}}
 	a.out = nil
 	times, plan, err := a.find(a.inv, a.d)
@@ -126,14 +126,23 @@ func (a *offerSearch) answer() (api.OfferList, error) {
 	switch {
 	case err == nil:
 		a.offer(api.OfferExact, a.d, []slotTimes{times}, []placement.Plan{plan})
+		return list, r.tryBooking(a, &a.out[0])
 	case errors.As(err, &no):
 		list.Causes, a.why = causesOf(no), no
+		if refused := shortage(noFit(err)); refused != nil && refused.Pools {
+			list.Causes = refused.WithPromisedAddresses(a.v).Causes
+		} else if refused != nil && refused.Limit != "" {
+			list.Causes = refused.Causes
+		}
 		for _, find := range []func() error{a.later, a.fewer, a.shapes, a.shorter, a.split} {
 			if err := find(); err != nil && !errors.As(err, &no) {
 				return list, err
 			}
 		}
-		a.help(&list)
+		if a.out, err = r.bookable(a, a.out); err != nil && len(a.out) == 0 {
+			return list, err
+		}
+		a.help(r, &list)
 		list.Reasons = wording.Reasons(list.Causes)
 	default:
 		return list, err
@@ -142,7 +151,7 @@ func (a *offerSearch) answer() (api.OfferList, error) {
 }
 
 // help adds what can be done about a request that does not fit.
-func (a *offerSearch) help(list *api.OfferList) {
+func (a *offerSearch) help(r *round, list *api.OfferList) {
 	if !slices.ContainsFunc(a.out, func(f candidate) bool { return f.offer.Kind != api.OfferShape }) { // else it is not too large
 		if why := tooLarge(a.v, nodeRequests(a.d.nodes, false)); why != nil {
 			list.Causes, list.Next = why, smaller
@@ -154,7 +163,7 @@ func (a *offerSearch) help(list *api.OfferList) {
 		list.Causes, list.Next = append(list.Causes, api.Cause{Text: why}), next.Text
 	}
 	if len(a.out) == 0 {
-		list.Nearest = a.beyond()
+		list.Nearest = a.beyond(r)
 	}
 }
 

@@ -1,7 +1,9 @@
 package plan
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -51,7 +53,7 @@ func (r *round) take(a *Take) (*Proposal, fsm.ReservationBook, error) {
 	waiting := waitlist(s.v.Waitlist()).contenders(s.v)
 	name, left := a.Name, quotaOf(s.v, h.Project, a.Owner, h.ID, o.Spec.Slot.Zone, r.now)
 	if h.Approval {
-		name, left = approvedName(s.v, o.Spec), nil
+		name, left = freeName(s.v, o.Spec, nil), nil // its owner may have given the name to a smaller cluster meanwhile
 	}
 	var booked []calendar.Booking
 	var drafts []*draft
@@ -74,6 +76,53 @@ func (r *round) take(a *Take) (*Proposal, fsm.ReservationBook, error) {
 	}
 	cmd.Images = r.images(s.v, drafts)
 	return r.keep(nil, newPending(cmd.Reservations[0].ID, calendar.Beyond(booked, s.held), cmd.Images)), cmd, nil
+}
+
+// bookable returns the candidates that could be taken, and why the first of the others could not.
+func (r *round) bookable(s *offerSearch, all []candidate) (good []candidate, why error) {
+	good = slices.DeleteFunc(all, func(c candidate) bool {
+		err := r.tryBooking(s, &c)
+		why = cmp.Or(why, err)
+		return err != nil
+	})
+	return good, why
+}
+
+// tryBooking books a candidate on a copy of the state, which has rules that placement does not know.
+func (r *round) tryBooking(s *offerSearch, c *candidate) error {
+	o, cmd := c.heldOffer(), fsm.ReservationBook{Hold: s.oldHold}
+	var drafts []*draft
+	for i, part := range o.Parts {
+		spec := partSpec(o.Spec, "", i, part)
+		spec.Name = freeName(s.v, spec, drafts) // whoever takes an offer may rename it
+		d, times, err := r.offerDraft(spec, part, c.draft.owner)
+		if err == nil && spec.KeptHomes() != "" {
+			err = homesRoom(s.v, s.inv, c.plans[i].Bookings(d.request(times)), "", int64(spec.HomeSize()), r.now, fsm.Forever)
+		}
+		if err != nil {
+			return err
+		}
+		drafts, cmd.Reservations = append(drafts, d), append(cmd.Reservations, d.record(times, c.plans[i]))
+		cmd.Passed = waitlist(s.v.Waitlist()).contenders(s.v).passedBy(times, cmd.Passed)
+	}
+	if err := admit(s.v, drafts); err != nil {
+		return err
+	}
+	r.mu.Lock()
+	cmd.Images = r.images(s.v, drafts)
+	r.mu.Unlock()
+	return s.v.DryRun().Apply(cmd, r.now)
+}
+
+// freeName returns the name of a specification, or a like one that neither a reservation nor a draft has.
+func freeName(v *fsm.View, spec api.Spec, beside []*draft) string {
+	name := spec.Name
+	for i := 1; ; i++ {
+		if _, taken := v.ReservationByName(spec.Project, name); !taken && !slices.ContainsFunc(beside, func(d *draft) bool { return d.spec.Name == name }) {
+			return name
+		}
+		name = partSpec(spec, "", i, model.Promise{}).Name
+	}
 }
 
 // slotsNow returns the slots that a part of an offer can become now, best first. For an asap
@@ -148,7 +197,12 @@ func (r *round) offerDraft(spec api.Spec, p model.Promise, owner string) (*draft
 		return nil, s, err
 	}
 	d := &draft{spec: spec, owner: owner, nodes: p.Nodes, users: fsm.Accounts(spec)}
-	if err := d.resolveRolls(r.recipes); err != nil {
+	if spec.Image != "" {
+		err = d.useImported(r.state.View(), r.now)
+	} else {
+		err = d.resolveRolls(r.recipes)
+	}
+	if err != nil {
 		return nil, s, err
 	}
 	s.paravirtual = mayBeParavirtual(d.rolls)

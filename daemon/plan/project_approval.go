@@ -42,17 +42,8 @@ func (a *AskApproval) propose(r *round) (*Proposal, error) {
 	o := s.out[0]
 	a.ID, o.offer.ID = d.id, fmt.Sprintf("%s-1", d.id)
 	h := model.Hold{ID: d.id, Project: d.spec.Project, Owner: a.Owner, Requested: a.Asked, Expires: expires, Offers: []model.HeldOffer{o.heldOffer()}}
-	return &Proposal{Steps: []Step{{Command: fsm.HoldPlace{Hold: h, Instead: own, Asking: &a.Asking}}}}, nil
-}
-
-// approvedName returns the name under which an approved request is booked. Its owner may have given the
-// name to a smaller cluster meanwhile.
-func approvedName(v *fsm.View, spec api.Spec) string {
-	name := spec.Name
-	for i := 1; ; i++ {
-		if _, taken := v.ReservationByName(spec.Project, name); !taken {
-			return name
-		}
-		name = partSpec(spec, "", i, model.Promise{}).Name
+	if all := v.Beyond(&h, r.now); len(all) > 0 {
+		a.Asking.Beyond = all
 	}
+	return &Proposal{Steps: []Step{{Command: fsm.HoldPlace{Hold: h, Instead: own, Asking: &a.Asking}}}}, nil
 }

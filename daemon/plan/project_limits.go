@@ -6,6 +6,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/wording"
 	"vcn/placement"
 )
@@ -33,7 +34,22 @@ func (r Refusal) withFewer() *Refusal {
 
 // limitError means that a limit of the project rules a slot out. It does not wrap the state's error, which
 // would make the plan stale.
-type limitError struct{ limit *fsm.LimitError }
+type limitError struct {
+	limit *fsm.LimitError // the first one
+	quota *quota
+	want  model.Share
+}
+
+// refusal names all limits that rule the slot out.
+func (e *limitError) refusal() *Refusal {
+	r := LimitRefusal(e.limit)
+	for _, reason := range e.quota.left.Beyond(e.want, e.quota.now) {
+		if !slices.Contains(r.short.Reasons, reason) {
+			r.Causes, r.short.Reasons = append(r.Causes, api.Cause{Kind: api.CauseLimit, Text: reason}), append(r.short.Reasons, reason)
+		}
+	}
+	return r
+}
 
 func (e *limitError) Error() string { return e.limit.Error() }
 

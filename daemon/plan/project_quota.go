@@ -98,7 +98,7 @@ func (q *quota) check(d model.Demand) error {
 func (q *quota) checkShare(s model.Share) error {
 	var limit *fsm.LimitError
 	if q != nil && errors.As(q.left.Check(s, q.now), &limit) {
-		return &limitError{limit}
+		return &limitError{limit, q, s}
 	}
 	return nil
 }

@@ -50,6 +50,7 @@ type Refusal struct {
 	Until   string      // the longest possible end
 	Limit   string      // the project's limit that refuses it; see fsm.LimitError
 	Pools   bool        // the pools of identifiers are used up
+	InVain  bool        // see api.Problem.WaitsInVain
 	short   *placement.NoFit
 }
 
@@ -124,7 +125,7 @@ func noFit(err error) error {
 	case errors.As(err, &volume):
 		return volume.refusal()
 	case errors.As(err, &limit):
-		return LimitRefusal(limit.limit)
+		return limit.refusal()
 	case !errors.As(err, &short):
 		return fmt.Errorf("place nodes: %w", err)
 	}

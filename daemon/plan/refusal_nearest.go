@@ -27,7 +27,11 @@ func (r *round) nearestOn(v *fsm.View, inv *placement.Inventory, d *draft, no *R
 	a.req, a.why = api.OfferRequest{Spec: d.spec, WorkersMin: workersMin}, no.short
 	a.latest = a.horizon(latest(latest(r.now, d.window.Earliest), d.window.Latest))
 	_, _ = a.later(), a.fewer() // it is a refusal even if they find nothing
+	if _, booked := v.Reservation(d.id); !booked {
+		a.out, _ = r.bookable(a, a.out)
+	}
 	p := *no
+	p.Next = slices.DeleteFunc(slices.Clone(p.Next), func(step api.Remedy) bool { return p.InVain && step.Kind == api.RemedyWaitlist })
 	if why, next := a.ownOffers(); why != "" {
 		p.Causes, p.Next = append(slices.Clone(p.Causes), api.Cause{Text: why}), advice{next}
 	}
@@ -54,11 +58,12 @@ func (a *offerSearch) ownOffers() (why string, next api.Remedy) {
 
 // beyond returns offers outside of the request: after the latest start, or with fewer workers. They
 // are not held.
-func (a *offerSearch) beyond() []api.Offer {
+func (a *offerSearch) beyond(r *round) []api.Offer {
 	b := *a
 	b.out, b.latest = nil, a.horizon(a.latest)
 	b.req.WorkersMin = max(b.req.WorkersMin, 1)
 	_, _ = b.later(), b.fewer() // it is an answer even if they find nothing
+	b.out, _ = r.bookable(a, b.out)
 	var out []api.Offer
 	for _, o := range b.out {
 		out = append(out, o.offer)

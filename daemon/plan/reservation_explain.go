@@ -136,6 +136,9 @@ func (p *Planner) Explain(id string, sees func(string) bool, now time.Time) (api
 	if no := shortage(noFit(w.quota().check(w.demand(r.Nodes, end.Add(time.Second))))); no != nil {
 		e.Causes = append(e.Causes, no.Causes...)
 	}
+	if next := end.Add(time.Second); v.LastEndWithAddress(&r, next).Before(next) {
+		e.Causes = append(e.Causes, api.Cause{Text: "it keeps its public address, and another cluster needs one then"})
+	}
 	e.Blocked = wording.Reasons(e.Causes)
 	inv.Remove(held...)
 	x.nodes(inv)

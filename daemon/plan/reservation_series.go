@@ -3,6 +3,8 @@ package plan
 import (
 	"errors"
 	"fmt"
+	"slices"
+	"sort"
 	"time"
 
 	"github.com/google/uuid"
@@ -37,6 +39,7 @@ func (a *Series) propose(r *round) (*Proposal, error) {
 		return nil, err
 	}
 	a.Dates = &result
+	a.adviseSize(r)
 	if a.Short = len(result.Missing) > 0 && !a.Partial || len(fit) == 0; a.Short {
 		return nil, missing(result, a.Spec)
 	}
@@ -51,6 +54,29 @@ func (a *Series) propose(r *round) (*Proposal, error) {
 		return nil, errSlotTaken // another booking was faster: look again which of them fit
 	}
 	return p, err
+}
+
+// adviseSize adds to the first refusal by a limit with how many workers everything would fit.
+func (a *Series) adviseSize(r *round) {
+	i := slices.IndexFunc(a.Dates.Missing, wording.BeyondLimit)
+	if i < 0 {
+		return
+	}
+	most := sort.Search(workers(a.Spec)-1, func(n int) bool {
+		spec := a.Spec
+		spec.Workers = slices.Clone(spec.Workers)
+		scaleWorkers(&spec, n+1)
+		drafts, err := r.several(spec, a.Owner)
+		if err != nil {
+			return true
+		}
+		result, _, err := r.fitting(drafts)
+		return err != nil || len(result.Missing) > 0
+	})
+	if date := &a.Dates.Missing[i]; most > 0 {
+		date.Causes[0].Text += "; all would fit with " + wording.Count(most, "worker")
+		date.Reasons = wording.Reasons(date.Causes)
+	}
 }
 
 func newSeries(spec api.Spec, owner string) (*model.Series, error) {
@@ -118,7 +144,7 @@ func (r *round) fitting(drafts []*draft) (api.SeriesResult, []*draft, error) {
 					own = append(own, heldVolume(fsm.VolumeClash{Volume: m.Name, Reservation: d.spec.Name, From: times.provision, Until: times.until()}))
 				}
 				inv.Add(plan.Bookings(d.request(times))...)
-				left = d.quotaAfter(times)
+				left, date.Start, date.End = d.quotaAfter(times), times.start, times.end
 				result.Booked, fit = append(result.Booked, date), append(fit, d)
 				continue
 			}
@@ -147,7 +173,7 @@ func missing(r api.SeriesResult, spec api.Spec) error {
 	}
 	p := &Refusal{Code: api.CodeNoFit, Detail: fmt.Sprintf("%d of %d %s do not fit, and nothing was booked", len(r.Missing), len(r.Missing)+len(r.Booked), what),
 		Next: advice{next}}
-	for i, d := range r.Missing {
+	for i, d := range wording.LimitsOnce(r.Missing) {
 		if i == blockersMax {
 			p.Causes = append(p.Causes, api.Cause{Text: fmt.Sprintf("and %d more", len(r.Missing)-blockersMax)})
 			break

@@ -2,6 +2,7 @@ package webui
 
 import (
 	"net/http"
+	"slices"
 
 	"vcn/api"
 )
@@ -30,6 +31,12 @@ func approvalsData(r *http.Request, v *visit) (any, error) {
 		}
 	}
 	return b, err
+}
+
+// pendingApprovals counts the requests that wait. No page is lost because they cannot be listed.
+func pendingApprovals(r *http.Request, v *visit) int {
+	all, _ := v.Approvals(r.Context())
+	return len(slices.DeleteFunc(all, func(a api.Approval) bool { return a.State != api.ApprovalPending }))
 }
 
 // closeApproval does what the button beside a pending request says.

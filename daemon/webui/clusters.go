@@ -14,6 +14,7 @@ type clustersBody struct {
 	All     bool   // also those that have ended
 	Search  string // in names, titles, projects and ids
 	Total   int    // how many there are; some may not be shown
+	Pending int    // requests for approval
 }
 
 // clustersShown bounds the page. Whoever has more searches.
@@ -36,7 +37,7 @@ func clustersData(r *http.Request, v *visit) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	body.Total = total
+	body.Total, body.Pending = total, pendingApprovals(r, v)
 	for _, c := range list {
 		body.Courses = append(body.Courses, courseCardOf(c, v))
 	}

@@ -40,7 +40,7 @@ func TestAMemberMakesGrowsCopiesAndDeletesAVolume(t *testing.T) {
 	v.post(made.path+"/keep", url.Values{"for": {""}}).wants(t, "<dd>Never</dd>")
 	s.Settle()
 	clone := v.post(made.path+"/copy", url.Values{"name": {"backup"}})
-	clone.wants(t, "<h1>backup</h1>", "8 GiB")
+	clone.wants(t, "<h1>backup</h1>", "8 GiB", "This site makes no backups")
 	s.Settle()
 
 	spec := controltest.Spec("lab", 1)

@@ -73,6 +73,9 @@ var pageTemplates = func() map[string]func() (*template.Template, error) {
 func (s *Server) page(h func(http.ResponseWriter, *http.Request, *visit) error) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		v, err := s.visitOf(r)
+		if err == nil && v.Operator() {
+			v.Pending = func() int { return pendingApprovals(r, v) }
+		}
 		if err == nil {
 			err = h(w, r, v)
 		}

@@ -52,7 +52,7 @@ func datesOf(r api.SeriesResult) *datesAnswer {
 	d := &datesAnswer{All: slices.Concat(r.Booked, r.Missing), Fit: len(r.Booked), Missing: len(r.Missing)}
 	slices.SortStableFunc(d.All, func(a, b api.SeriesDate) int { return a.Start.Compare(b.Start) })
 	var causes []api.Cause
-	for _, date := range r.Missing {
+	for _, date := range wording.LimitsOnce(r.Missing) {
 		causes = append(causes, wording.CausesOr(date.Causes, date.Reasons)...)
 	}
 	d.Why = wordsOf(&api.Problem{Causes: causes}).Lines
@@ -124,8 +124,8 @@ func askReserve(ctx context.Context, v *visit, f reserveForm) *reserveAnswer {
 	}
 	a.Refused = p
 	if p.Code == api.CodeNoFit && !spec.Several() {
-		a.Offers, a.CanAsk = askOffers(ctx, v, spec, p), p.Limit != "" && want.NewVolume == nil
-		a.CanWait = !fitsSoon(a.Offers, spec.Slot, v)
+		a.Offers, a.CanAsk = askOffers(ctx, v, spec, p), p.Limit != ""
+		a.CanWait = !p.WaitsInVain && !fitsSoon(a.Offers, spec.Slot, v)
 	}
 	return a
 }

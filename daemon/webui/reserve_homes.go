@@ -34,6 +34,7 @@ func (w wanted) asked() api.Spec {
 	s := w.Spec
 	if w.NewVolume != nil {
 		s.Volumes = slices.DeleteFunc(slices.Clone(s.Volumes), func(m api.VolumeMount) bool { return m.Name == w.NewVolume.Name })
+		s.Home = w.NewVolume.Size // so that hosts and limits count its size
 	}
 	return s
 }

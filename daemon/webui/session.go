@@ -38,6 +38,8 @@ type visit struct {
 	Me    *api.Me   // nil unless the token is a person's session
 	Zone  *time.Location
 	Now   time.Time
+	// Pending counts the requests for approval that the visitor could decide. It may be nil.
+	Pending func() int
 }
 
 // Operator tells whether the visitor runs the hosts.

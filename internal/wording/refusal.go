@@ -128,3 +128,14 @@ var dateOfName = regexp.MustCompile(`-\d{8}(-\d{4})?$`)
 
 // WithoutDate returns the name of a cluster without the date that a series has added.
 func WithoutDate(name string) string { return dateOfName.ReplaceAllString(name, "") }
+
+// BeyondLimit reports whether a limit of the project refuses a date.
+func BeyondLimit(d api.SeriesDate) bool {
+	return len(d.Causes) > 0 && d.Causes[0].Kind == api.CauseLimit
+}
+
+// LimitsOnce keeps only the first of the dates that limits refuse. The others would say the same of other days.
+func LimitsOnce(missing []api.SeriesDate) []api.SeriesDate {
+	n := slices.IndexFunc(missing, BeyondLimit) + 1
+	return slices.Concat(missing[:n], slices.DeleteFunc(slices.Clone(missing[n:]), BeyondLimit))
+}

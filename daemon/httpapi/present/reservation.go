@@ -150,11 +150,16 @@ func (pr *Presenter) Series(x model.Series) api.Series {
 }
 
 // Approval returns a request for approval.
-func Approval(a *model.Approval) api.Approval {
+func Approval(v *fsm.View, a *model.Approval) api.Approval {
 	out := api.Approval{ID: a.ID, Name: a.Offer.Name, Devices: a.Offer.Devices, Project: a.Project, State: a.State, By: a.By, Reason: a.Reason, Beyond: append([]string{}, a.Beyond...),
 		Start: a.Offer.Parts[0].Start, End: a.Offer.Parts[0].End, Workers: a.Offer.Workers, Shape: a.Offer.Shape, Held: a.Held,
 		Created: a.Created, Expires: a.Expires, DecidedBy: a.Decision.By, Answer: a.Decision.Reason, Reservation: a.Reservation}
 	out.Closed = timeOrNil(a.Closed)
+	if h, pending := v.Hold(a.ID); pending { // the project may have booked more since
+		if now := v.Beyond(&h, Now(v)); len(now) > 0 {
+			out.Beyond = now
+		}
+	}
 	return out
 }
 

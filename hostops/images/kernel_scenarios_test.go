@@ -55,6 +55,14 @@ func TestDebiansFullKernelBootsANode(t *testing.T) {
 	})
 }
 
+// withDeadGPU shows the roll a GPU that the driver does not find, and prints why the node is not ready then.
+const withDeadGPU = `/etc/vcn/ready.d/*-gpu
+mkdir -p /run/pci/gpu; echo 0x10de >/run/pci/gpu/vendor; echo 0x030200 >/run/pci/gpu/class
+mount --bind /run/pci /sys/bus/pci/devices
+systemctl restart --no-block vcn-nvidia
+timeout 300 sh -c "until grep -qs started /run/vcn-nvidia; do sleep 1; done"
+why=$(/etc/vcn/ready.d/*-gpu) || echo "$why" | grep -o "the driver.*GPUs"`
+
 // No GPU is at hand. So the test ends where the kernel runs the module, which says that it finds none.
 func TestNVIDIAsModuleIsBuiltWithTheImage(t *testing.T) {
 	catalog, err := rolls.Builtin()
@@ -92,5 +100,9 @@ func TestNVIDIAsModuleIsBuiltWithTheImage(t *testing.T) {
 		f.says(ctx, "vcn: phase users")
 		f.want(ctx, "alice", "sudo systemctl start vcn-nvidia && test -x /usr/bin/nvidia-smi && ! sudo modprobe nvidia 2>/dev/null && "+
 			"sudo dmesg | grep -o -m 1 'NVRM: No NVIDIA GPU found'", "NVRM: No NVIDIA GPU found")
+		const option = "NVreg_OpenRmEnableUnsupportedGpus"
+		f.want(ctx, "alice", "{ /sbin/modprobe --show-depends nvidia; /sbin/modinfo -p nvidia; } | grep -o '"+option+"[=1]*'", option+"=1\n"+option)
+		f.want(ctx, "alice", "! /usr/lib/vcn/cuda-check 2>/dev/null", "CUDA cannot start: error 100, no CUDA-capable device is detected")
+		f.want(ctx, "alice", "sudo sh -ec '"+withDeadGPU+"'", "the driver has started 0 of 1 GPUs")
 	})
 }

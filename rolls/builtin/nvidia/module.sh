@@ -1,6 +1,7 @@
 #!/bin/sh
 # Builds the modules that CUDA needs. DKMS would serve no purpose, because a node always boots its image's kernel.
 set -eu
+gcc -o /usr/lib/vcn/cuda-check /usr/src/cuda-check.c -l:libcuda.so.1
 build=$(mktemp -d)
 tar -C "$build" --strip-components=2 -xf /usr/src/nvidia-open-kernel.tar.xz
 for kernel in /boot/vmlinuz-*; do
@@ -16,4 +17,5 @@ for kernel in /boot/vmlinuz-*; do
 	modinfo -k "$kernel" -F version nvidia
 done
 rm -r "$build" /usr/src/nvidia-open-kernel.tar.xz
-echo 'blacklist nouveau' >/etc/modprobe.d/vcn-nvidia.conf
+# Without the option, driver 535 refuses GeForce and workstation cards. Later ones ignore it.
+printf '%s\n' 'blacklist nouveau' 'options nvidia NVreg_OpenRmEnableUnsupportedGpus=1' >/etc/modprobe.d/vcn-nvidia.conf

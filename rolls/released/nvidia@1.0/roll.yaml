@@ -1,0 +1,14 @@
+name: nvidia
+version: "1.0"
+description: NVIDIA's open kernel module, nvidia-smi and the CUDA driver; the hosts' package sources need Debian's non-free
+requires: [base]
+apply:
+  worker:
+    kernel: linux-image-amd64
+    packages: [linux-headers-amd64, make, xz-utils, nvidia-open-kernel-source, firmware-nvidia-gsp, nvidia-modprobe, nvidia-smi, libcuda1]
+    files:
+      - {path: /usr/lib/vcn/nvidia-start, source: start, mode: "0755"}
+      - {path: /etc/systemd/system/vcn-nvidia.service, source: vcn-nvidia.service}
+    scripts: [module.sh]
+    enable: [vcn-nvidia.service]
+    ready: [systemctl is-active --quiet vcn-nvidia.service]

@@ -47,10 +47,32 @@ func (r ImageImport) Validate() []FieldError {
 
 // Imported is what an imported image has instead of rolls.
 type Imported struct {
-	Name    string   `json:"name" doc:"what a specification calls it"`
-	Project string   `json:"project,omitempty" doc:"the only project that may use it; without it, all may"`
-	By      string   `json:"by,omitempty" doc:"who has imported it"`
-	Disk    Quantity `json:"disk" doc:"the smallest disk that holds it"`
+	Name     string   `json:"name" doc:"what a specification calls it"`
+	Project  string   `json:"project,omitempty" doc:"the only project that may use it; without it, all may"`
+	By       string   `json:"by,omitempty" doc:"who has imported it"`
+	Disk     Quantity `json:"disk" doc:"the smallest disk that holds it"`
+	Firmware Firmware `json:"firmware,omitempty" doc:"what it has a boot loader for: bios, uefi or both; an image that an older release has imported has none, and boots by BIOS"`
+}
+
+// Firmware says what an imported image has a boot loader for.
+type Firmware string
+
+// With FirmwareBoth, workers with devices boot by UEFI, and all other nodes by BIOS.
+const (
+	FirmwareBIOS Firmware = "bios"
+	FirmwareUEFI Firmware = "uefi"
+	FirmwareBoth Firmware = "both"
+)
+
+// Text returns the firmware for people.
+func (f Firmware) Text() string {
+	switch f {
+	case FirmwareUEFI:
+		return "UEFI"
+	case FirmwareBoth:
+		return "BIOS or UEFI"
+	}
+	return "BIOS"
 }
 
 var (

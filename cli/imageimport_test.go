@@ -14,8 +14,8 @@ func TestAnImageIsImportedUsedAndRemoved(t *testing.T) {
 	h.says(t, "image import "+disk+" --name Rocky", 2, "--name")
 	h.says(t, "image import "+key, 2, "no disk with a boot loader")
 	h.says(t, "image import "+disk+" --all", 0, `Image rocky-9.4 is there, for all projects`, "--image rocky-9.4$")
-	h.says(t, "image import "+disk+" --project studio --name spare", 0, "for project studio")
-	h.says(t, "image list", 0, `\(imported\) +rocky-9.4 .*for all projects; disks of at least 4GiB`)
+	h.says(t, "image import "+h.file(t, "uefi.raw", string(hosttest.UEFIDisk()))+" --project studio --name spare", 0, "for project studio. It boots by UEFI")
+	h.says(t, "image list", 0, `\(imported\) +rocky-9.4 .*for all projects; disks of at least 4GiB; boots by BIOS`)
 
 	reserve := "reserve lab --project studio --for 1h --user alice --key " + key + " --image rocky-9.4 "
 	h.says(t, reserve+"--rolls slurm", 2, "--rolls.*only to images that vcn builds")

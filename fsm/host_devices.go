@@ -124,8 +124,8 @@ func (t *tx) shortStock(h *model.Host) string {
 	for _, kind := range t.bookedKinds(h.ID) {
 		line := t.line(kind.StockOf(h.ID))
 		booked, have := line.Peak(calendar.Instant(t.now), calendar.Instant(Forever))[calendar.Units], h.Stock(kind)[calendar.Units]
-		if label, ok := kind.Label(); booked > have && ok {
-			return "lacks the label " + label + ", which nodes need that are booked on it"
+		if booked > have && kind.Info().Label {
+			return "lacks " + kind.Info().Count(1) + ", which nodes need that are booked on it"
 		} else if booked > have {
 			return fmt.Sprintf("offers %s, and %d are booked", kind.Info().Count(have), booked)
 		}

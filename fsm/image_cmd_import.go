@@ -13,7 +13,8 @@ type ImageImport struct {
 	Host              string // id of the host that has it
 	Name, Project, By string
 	DiskBytes         int64
-	SizeBytes         int64 // of the data in it
+	SizeBytes         int64        // of the data in it
+	Firmware          api.Firmware `json:",omitempty"`
 }
 
 var _ = register[ImageImport](TypeImageImport)
@@ -43,7 +44,7 @@ func (c ImageImport) apply(t *tx) error {
 		return fmt.Errorf("%w: it has %s of data, and %s are left", ErrImageRoom, api.Quantity(c.SizeBytes).Short(), api.Quantity(room).Short())
 	}
 	img := &model.Image{Recipe: c.Recipe, Digest: c.Digest, State: model.ImageReady, SizeBytes: c.SizeBytes, Wanted: t.now,
-		Imported: &model.Imported{Name: c.Name, Project: c.Project, By: clip(c.By), DiskBytes: c.DiskBytes, Keepers: []string{c.Host}}}
+		Imported: &model.Imported{Name: c.Name, Project: c.Project, By: clip(c.By), DiskBytes: c.DiskBytes, Firmware: c.Firmware, Keepers: []string{c.Host}}}
 	t.put(tabImages, img)
 	t.touch(c.Host)
 	t.chooseKeepers(img)

@@ -53,6 +53,7 @@ var vocabularyFiles embed.FS
 // dispensable lists newer fields that are left out for older programs. A command does its work
 // without them. All other newer fields are refused.
 var dispensable = []string{
+	"fsm.ImageImport.Firmware", // it boots by BIOS; see KnowsFirmware
 	"fsm.ImageWant.Unchecked",
 	"fsm.ImageWant.Project",                                        // builds take no turns
 	"fsm.PolicySet.By", "fsm.TokenCreate.By", "fsm.TokenRevoke.By", // the log of events names nobody

@@ -25,7 +25,7 @@ var update = flag.Bool("update", false, "write golden files anew")
 func samples() []Command {
 	at := time.Date(2026, 12, 1, 9, 0, 0, 0, time.UTC)
 	node := model.Node{Name: "frontend", Role: api.RoleFrontend, Group: "g", Appliance: "frontend", CPUs: 2, MemoryBytes: gib, OverheadBytes: 1, HomeBytes: 1,
-		Devices: "a100=2", Labels: "ib", DiskClass: "fast", Dedicated: true, Limits: api.NodeLimits{IOPS: 100},
+		Devices: "a100=2", Labels: "ib", DiskClass: "fast", Dedicated: true, UEFI: true, Limits: api.NodeLimits{IOPS: 100},
 		DiskBytes: 4 * gib, Host: "a", Storage: "a", Volume: "v", Leaving: true, LeaveBy: at, LeaveDue: true, LeaveIndex: 2, Joining: true, LeftIndex: 3, PrivateMAC: "52:54:00:00:00:01", PrivateIP: "10.64.0.1",
 		PublicMAC: "52:54:00:00:00:02", PublicIP: "192.0.2.10", Generation: 1, State: model.NodeWaiting, Since: at, Message: "m",
 		Lag: model.Lag{State: api.ConfigFailed, Why: "w", Index: 5, Due: at, Lasts: true}, Full: "f", Owed: at, Until: at, ToEnd: true, Quiet: true,
@@ -51,7 +51,7 @@ func samples() []Command {
 	host := testHost("a", api.ClassGateway, api.ClassStorage)
 	host.FailureDomain, host.Network, host.Version, host.Registered = "rack1", "vlan", "0.1", at
 	host.VolumeDriver, host.TargetEngine, host.Initiator = "lvm", "lio", "kernel"
-	host.System, host.NoBuilds = "rocky-9.5", "no apt"
+	host.System, host.NoBuilds, host.UEFI = "rocky-9.5", "no apt", true
 	host.StorageClass, host.SharesBlocks, host.Shared, host.Copies, host.StoreAddr, host.DrainRate = "fast", true, true, 3, "10.0.1.1", 1
 	host.Labels, host.Devices = []string{"ib"}, []model.Device{{Pool: "a100", Address: "0000:3b:00.0", Card: true, Fault: "hot"}}
 	host.Pinnable, host.CoreThreads, host.CellThreads, host.Rates = 8, 2, 4, api.NodeLimits{IOPS: 1000}
@@ -124,7 +124,7 @@ func samples() []Command {
 		BackupsNote{Volume: "d", Surplus: []string{"4f2a91c7"}, Keep: 7, Missing: "5e3b82d8", SavedAs: "6d4c73e9", Saved: at},
 		RollAdd{model.AddedRoll{Project: "studio", Name: "render", Version: "1.2", Digest: "d", Requires: []string{"base"}, Archive: []byte("a"), Added: at, By: "op"}},
 		RollRemove{Project: "studio", Name: "render", Version: "1.2", By: "op"},
-		ImageImport{Recipe: "r", Digest: "d", Host: "a", Name: "rocky", Project: "studio", By: "op", DiskBytes: 2, SizeBytes: 1},
+		ImageImport{Recipe: "r", Digest: "d", Host: "a", Name: "rocky", Project: "studio", By: "op", DiskBytes: 2, SizeBytes: 1, Firmware: api.FirmwareBoth},
 		ImageRemove{Name: "rocky", Project: "studio", By: "op"},
 		NodesMove{Reservation: "r", Modified: 9, Moves: []NodeMove{{"frontend", "b", "u", "0123456789ab", "c", "v"}}, Stays: []NodeStay{{"n", "w"}}, Why: "w"},
 		CodesChange{ID: "r", New: []model.Code{code}, End: []string{"ben"}, By: "op"},

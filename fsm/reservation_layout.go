@@ -36,6 +36,14 @@ func LayOut(spec api.Spec) []model.Node {
 	return nodes
 }
 
+// WithFirmware notes in each node whether its image needs UEFI, and returns the nodes.
+func WithFirmware(nodes []model.Node, uefi bool) []model.Node {
+	for i := range nodes {
+		nodes[i].UEFI = uefi
+	}
+	return nodes
+}
+
 // Accounts numbers the users of a specification, in its order. What it makes of
 // one is part of the log's format, too.
 func Accounts(spec api.Spec) []model.User {
@@ -75,6 +83,8 @@ type bookEntry struct {
 	Overhead bool `json:",omitzero"`
 	// Homes says that the homes of all Seats have disks of their own.
 	Homes bool `json:",omitzero"`
+	// UEFI says that the nodes of all Seats need that firmware.
+	UEFI bool `json:",omitzero"`
 }
 
 type bookPlain ReservationBook
@@ -87,6 +97,7 @@ func (c ReservationBook) MarshalJSONTo(enc *jsontext.Encoder) error {
 		r := &e.Reservations[i]
 		if e.Seats == nil {
 			e.Overhead, e.Homes = !r.MayUseReserve(), r.OwnsHomes() || r.Spec.KeptHomes() != ""
+			e.UEFI = r.NeedsUEFI()
 		}
 		if seats := seatsOnly(r, e.layOut(r.Spec)); seats != nil {
 			if e.Seats == nil {
@@ -101,7 +112,7 @@ func (c ReservationBook) MarshalJSONTo(enc *jsontext.Encoder) error {
 
 // layOut returns the nodes that the entry means by a specification.
 func (e *bookEntry) layOut(spec api.Spec) []model.Node {
-	nodes := LayOut(spec)
+	nodes := WithFirmware(LayOut(spec), e.UEFI)
 	if e.Homes {
 		nodes = WithHomes(nodes, spec)
 	}

@@ -31,7 +31,7 @@ func imageImportCommand(a *app.App) *cobra.Command {
 	var req api.ImageImport
 	c := &cobra.Command{
 		Use: "import FILE", Short: "Import a cloud image",
-		Long: fmt.Sprintf(`Sends a cloud image, raw or qcow2, to the hosts. It must boot by BIOS and have cloud-init.
+		Long: fmt.Sprintf(`Sends a cloud image, raw or qcow2, to the hosts. It must boot by BIOS or UEFI and have cloud-init.
 The file may have %s and describe a disk of %s. The images of a project may have %s
 of data together. Ctrl-C leaves nothing behind. Clusters of such an image have no rolls.`, api.ImportFileMax, api.ImportDiskMax, api.ImportProjectMax),
 		Example: app.Examples("For your project", "vcnctl image import Rocky-9-GenericCloud.qcow2 --name rocky-9",
@@ -95,7 +95,7 @@ func imageImport(ctx context.Context, a *app.App, path string, req api.ImageImpo
 		if disk := image.Imported.Disk; disk > api.DefaultDisk {
 			use += fmt.Sprintf(" --frontend-disk %s --disk %[1]s", disk)
 		}
-		fmt.Fprintf(a.Stdout, "Image %s is there, for %s.\nUse it: %s\n", req.Name, imageOwner(image.Imported), use)
+		fmt.Fprintf(a.Stdout, "Image %s is there, for %s. It boots by %s.\nUse it: %s\n", req.Name, imageOwner(image.Imported), image.Imported.Firmware.Text(), use)
 	})
 }
 
@@ -133,7 +133,7 @@ func imageOwner(i *api.Imported) string {
 func importedRow(m api.Image) []string {
 	i := m.Imported
 	return ImageRow(api.Image{Recipe: m.Recipe, Appliance: "(imported)", OS: i.Name, State: m.State, Size: m.Size, Hosts: m.Hosts,
-		Message: strings.TrimPrefix(m.Message+"; for "+imageOwner(i)+"; disks of at least "+i.Disk.String(), "; ")})
+		Message: strings.TrimPrefix(m.Message+"; for "+imageOwner(i)+"; disks of at least "+i.Disk.String()+"; boots by "+i.Firmware.Text(), "; ")})
 }
 
 func imageRemoveCommand(a *app.App) *cobra.Command {

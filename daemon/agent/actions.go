@@ -258,7 +258,7 @@ func (a *Agent) prepareNode(ctx context.Context, n model.NodeWork, c model.Clust
 		Reservation: n.Reservation, Node: n.Node, Generation: n.Generation,
 		CPUs: n.CPUs, MemoryBytes: n.MemoryBytes,
 		Kernel: image.Kernel, Initrd: image.Initrd, Cmdline: image.Manifest.Cmdline,
-		SeedPath: seedPath, ConsolePath: console, HotPlug: n.Frontend && !n.Imported, ReadyPort: readyPort,
+		SeedPath: seedPath, ConsolePath: console, HotPlug: n.Frontend && !n.Imported, ReadyPort: readyPort, UEFI: n.UEFI,
 		NICs:    []hostops.NIC{{MAC: n.PrivateMAC, Bridge: hostops.BridgeName(n.VLAN), MTU: a.cfg.GuestMTU}},
 		Devices: s.stock.functionsOf(n), Dedicated: hostops.Topology(c.Topologies[n.Node]), Limits: diskLimits(n),
 	}

@@ -20,6 +20,7 @@ func imported(as model.Assignment, restarts uint64) model.Assignment {
 	c.Imported, c.UserData, c.Secrets = true, "#!/bin/true", map[string][]byte{"base/hostkey/frontend.pub": []byte("ssh-ed25519 AAAA")}
 	c.Notices = []model.NoticeWork{{ID: "end", Text: "it ends"}}
 	as.Clusters[res], as.Nodes[0].Imported, as.Nodes[0].Restarts = c, true, restarts
+	as.Nodes[0].UEFI = true
 	return as
 }
 
@@ -39,6 +40,9 @@ func TestANodeOfAnImportedImageGetsNoCommandsAndANewSeedAtEachStart(t *testing.T
 		r.start()
 		defer r.end()
 		r.awaitNode(model.ObjReady)
+		if spec, _ := r.host.Spec(res, "frontend"); !spec.UEFI {
+			t.Error("the machine has no UEFI")
+		}
 		if r.node().Config != "" || !seedHas("#!/bin/true") {
 			t.Errorf("the node is %+v, or its seed lacks the user data", r.node())
 		}

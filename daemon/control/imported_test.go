@@ -5,11 +5,13 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"vcn/api"
 	"vcn/daemon/control/controltest"
 	"vcn/fsm"
 	"vcn/fsm/model"
+	"vcn/internal/caller"
 )
 
 // importImage has the first host import an image of 3 GiB.
@@ -84,4 +86,76 @@ func TestAnOfferForAnImportedImageBooksThatImage(t *testing.T) {
 	if res, err := r.Control.TakeOffer(t.Context(), spenderAna, list.Items[0].ID, ""); err != nil || res.Recipes[api.FrontendName] != img.Recipe {
 		t.Errorf("%+v, %v", res, err)
 	}
+}
+
+// importFor imports an image for all that is named after its firmware.
+func importFor(r *controltest.Rig, f api.Firmware) {
+	recipe := string(f) + "-0123456789abcdef"
+	r.Apply2(fsm.ImageImport{Recipe: recipe, Digest: "sha256-" + recipe[:16], Host: controltest.HostID(0), Name: string(f), DiskBytes: 1 << 30, Firmware: f})
+}
+
+func TestNodesOfAnImageForUEFIComeOnlyToHostsThatHaveIt(t *testing.T) {
+	lead(t, controltest.Options{Hosts: 4, CPUs: 4}, func(t *testing.T, r *controltest.Rig) {
+		importFor(r, api.FirmwareUEFI)
+		spec := imageSpec("uefi")
+		refusedFor(t, tryReserve(t, r, spec), "UEFI", "ovmf")
+		equip(r, 1, func(h *model.Host) { h.UEFI = true }) // it is no gateway
+		refusedFor(t, tryReserve(t, r, spec), "UEFI")
+		equip(r, 3, func(h *model.Host) { h.UEFI = true })
+		spec.Workers[0].Count = 8
+		refusedFor(t, tryReserve(t, r, spec))
+		spec.Workers[0].Count = 2
+		id := reserve(t, r, spec).ID
+		leaderLooks()
+		r.Settle()
+		mustChange(t, r, id, api.Change{Workers: map[string]int{"compute": 7}})
+		r.Settle()
+		for _, n := range get(t, r, id).Nodes {
+			if h, _ := r.FSM.View().Host(n.Host); !h.UEFI || !n.UEFI {
+				t.Errorf("%s is on %s, with UEFI %v", n.Name, h.Name, n.UEFI)
+			}
+		}
+		if nodes := r.FSM.View().AssignmentFor(controltest.HostID(1)).Nodes; len(nodes) == 0 || !nodes[0].UEFI {
+			t.Errorf("the host is to start %+v", nodes)
+		}
+	})
+}
+
+func TestAnOfferOfAnImportedImageIsTakenAndChanged(t *testing.T) {
+	lead(t, controltest.Options{CPUs: 4}, func(t *testing.T, r *controltest.Rig) {
+		importFor(r, api.FirmwareUEFI)
+		equip(r, 0, func(h *model.Host) { h.UEFI = true })
+		spec := imageSpec("uefi")
+		spec.Slot = at(time.Hour, "1h")
+		list, err := r.Control.Offers(t.Context(), op, api.OfferRequest{Spec: spec})
+		if err != nil || len(list.Items) == 0 {
+			t.Fatalf("%+v, %v", list, err)
+		}
+		res, err := r.Control.TakeOffer(t.Context(), caller.Caller{Project: "studio", Token: "op"}, list.Items[0].ID, "")
+		if err != nil {
+			t.Fatal(err)
+		}
+		mustChange(t, r, res.ID, api.Change{Workers: map[string]int{"compute": 3}})
+		if got := get(t, r, res.ID); !got.NeedsUEFI() || workerHosts(got) != "0 0 0" {
+			t.Errorf("the nodes are %+v", got.Nodes)
+		}
+	})
+}
+
+func TestWorkersWithDevicesNeedAnImageThatBootsByUEFI(t *testing.T) {
+	withGPUs(t, func(t *testing.T, r *controltest.Rig) {
+		importFor(r, api.FirmwareBIOS)
+		importFor(r, api.FirmwareBoth)
+		plain := reserve(t, r, imageSpec("bios"))
+		_, added := change(t, r, plain.ID, api.Change{AddGroups: []api.WorkerGroup{{Name: "gpu", Count: 1, Devices: "a100=1"}}})
+		spec := imageSpec("bios")
+		spec.Name, spec.Workers[0].Devices = "train", "a100=1"
+		for _, err := range []error{added, tryReserve(t, r, spec)} {
+			if p := problem(t, err, api.CodeInvalid); !strings.Contains(fmt.Sprint(p.Errors), "boots only by BIOS") {
+				t.Errorf("%v", p)
+			}
+		}
+		spec.Image = "both"
+		reserve(t, r, spec)
+	})
 }

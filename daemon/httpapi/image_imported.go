@@ -54,6 +54,7 @@ type importQuestion struct {
 type importGrant struct {
 	Project   string
 	RoomBytes int64
+	TakesUEFI bool      // an older leader or log would record such an image as one for BIOS
 	Image     api.Image // once it is recorded
 	Index     uint64    // of the state that has the image
 }
@@ -61,7 +62,7 @@ type importGrant struct {
 func (s imageRoutes) registerImported() {
 	one := api.PathImported + "/{name}"
 	put := repeats(never, operation("importImage", http.MethodPut, one, "Import a cloud image",
-		fmt.Sprintf("The body is the file, raw or qcow2, of at most %s. It describes a disk of at most %s that boots by BIOS and has cloud-init. "+
+		fmt.Sprintf("The body is the file, raw or qcow2, of at most %s. It describes a disk of at most %s that boots by BIOS or UEFI and has cloud-init. "+
 			"The answer comes when the host has converted it. 409: the name is taken, or the owner has no room left.", api.ImportFileMax, api.ImportDiskMax),
 		http.StatusCreated, caller.ManageRolls, http.StatusBadRequest, http.StatusConflict, http.StatusRequestEntityTooLarge, http.StatusInsufficientStorage))
 	put.Responses["201"] = jsonAnswer(s, "Created", reflect.TypeFor[api.Image]())
@@ -141,7 +142,11 @@ func (s imageRoutes) importImage(w http.ResponseWriter, r *http.Request, in api.
 	}
 	ctx = context.WithoutCancel(ctx) // from here on the image is either recorded or removed
 	im.Host = s.cfg.HostID
-	grant, err = ask(ctx, &im)
+	if im.Firmware == api.FirmwareUEFI && !grant.TakesUEFI {
+		err = newProblem(http.StatusConflict, api.CodeConflict, "the image boots only by UEFI, and some hosts run a vcnd that is too old for that", "import it when all hosts are upgraded")
+	} else {
+		grant, err = ask(ctx, &im)
+	}
 	switch {
 	case err == nil:
 		w.Header().Set(api.HeaderIndex, strconv.FormatUint(grant.Index, 10))
@@ -171,6 +176,7 @@ func (s imageRoutes) decideImport(ctx context.Context, q accessRequest) (grant i
 		return grant, err
 	}
 	if asked.Taken == nil {
+		grant.TakesUEFI = s.cfg.State.View().KnowsFirmware()
 		grant.RoomBytes, err = s.control.ImportRoom(grant.Project, asked.Image.Name)
 		return grant, err
 	}

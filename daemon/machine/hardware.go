@@ -16,10 +16,11 @@ import (
 	"vcn/hostops/pci"
 )
 
-// openHardware opens the driver of devices, and adds labels, rates and the processors' topology to the record.
+// openHardware opens the driver of devices, and adds labels, rates, firmware and the processors' topology to the record.
 func (m *Machine) openHardware(ctx context.Context, c config.Config, log *slog.Logger) error {
 	h := &m.record
 	h.Labels, h.Rates = slices.Sorted(slices.Values(c.Labels)), c.Capacity.Rates()
+	h.UEFI = !h.Paravirtual() && (c.Has(api.ClassCompute) || c.Has(api.ClassGateway)) && libvirt.CheckFirmware() == nil
 	if cores, err := facts.Cores(""); err != nil {
 		log.Warn("this host takes no dedicated workers", "err", err)
 	} else if c.Has(api.ClassCompute) && !h.Paravirtual() {

@@ -23,7 +23,7 @@ func (w *changePlan) newGroups(d *draft) (err error) {
 			return err
 		}
 	}
-	own := &draft{spec: w.cmd.Spec}
+	own := &draft{spec: w.cmd.Spec, firmware: d.firmware}
 	own.spec.Project, own.spec.Rolls = w.r.Project, d.rolls
 	if err = own.resolveRolls(w.recipes); err != nil {
 		return err

@@ -202,6 +202,7 @@ func (w *changePlan) addJoining(leaving map[string]bool) {
 		for _, name := range model.FreeNames(g.Name, w.r.Nodes, counts[g.Name]-staying[g.Name]) {
 			n := model.WorkerOf(g, w.r.Spec.Storage, name)
 			n.SetOverhead()
+			n.UEFI = w.r.NeedsUEFI()
 			w.joining = append(w.joining, n)
 		}
 	}

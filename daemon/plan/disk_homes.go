@@ -110,7 +110,7 @@ func (w *changePlan) ownHomes() bool {
 
 // layOut returns the nodes of the specification after the change.
 func (w *changePlan) layOut() []model.Node {
-	nodes := layOut(w.cmd.Spec, w.ownHomes())
+	nodes := fsm.WithFirmware(layOut(w.cmd.Spec, w.ownHomes()), w.r.NeedsUEFI())
 	if w.r.HomeVolume != "" { // also if they are not to be kept any more
 		nodes[0].HomeBytes = 0
 	}

@@ -25,7 +25,7 @@ func (d *draft) useImported(v *fsm.View, now time.Time) error {
 		p.Next = advice{wording.See("image list", "shows those there are, and vcnctl image import adds one")}
 		return p
 	}
-	d.recipes = importedRecipes(img.Recipe)
+	d.recipes, d.firmware = importedRecipes(img.Recipe), img.Imported.Firmware
 	if err := checkImportedDisks(d.spec, img); err != nil {
 		return err
 	}
@@ -71,7 +71,7 @@ func (w *changePlan) importedSoftware() (*draft, error) {
 	if img.Imported == nil {
 		return nil, fmt.Errorf("image %q of %s: %w", w.r.Spec.Image, w.r.Name, fsm.ErrUnknownImage)
 	}
-	return &draft{spec: w.cmd.Spec, recipes: importedRecipes(img.Recipe)}, checkImportedDisks(w.cmd.Spec, img)
+	return &draft{spec: w.cmd.Spec, recipes: importedRecipes(img.Recipe), firmware: img.Imported.Firmware}, checkImportedDisks(w.cmd.Spec, img)
 }
 
 // imported says what a change does to running nodes of an imported image, in which no program of vcn acts.
@@ -107,5 +107,5 @@ func showImported(img model.Image) *api.Imported {
 	if i == nil {
 		return nil
 	}
-	return &api.Imported{Name: i.Name, Project: i.Project, By: i.By, Disk: max((api.Quantity(i.DiskBytes)+api.GiB-1)/api.GiB*api.GiB, api.DiskMin)}
+	return &api.Imported{Name: i.Name, Project: i.Project, By: i.By, Firmware: i.Firmware, Disk: max((api.Quantity(i.DiskBytes)+api.GiB-1)/api.GiB*api.GiB, api.DiskMin)}
 }

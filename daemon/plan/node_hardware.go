@@ -25,7 +25,7 @@ func withSiteLimits(v *fsm.View, spec api.Spec) api.Spec {
 }
 
 // checkHardware refuses groups that name a pool or a label which no host has, or want devices that their rolls
-// cannot take. field is the place of the groups in the request.
+// or their image cannot take. field is the place of the groups in the request.
 func (d *draft) checkHardware(v *fsm.View, field string, groups []api.WorkerGroup) error {
 	var pools, labels []string
 	var wrong []api.FieldError
@@ -46,6 +46,10 @@ func (d *draft) checkHardware(v *fsm.View, field string, groups []api.WorkerGrou
 			if !slices.Contains(labels, label) {
 				wrong = append(wrong, api.FieldError{Field: at + ".needs", Value: label, Want: oneOf("a label", labels)})
 			}
+		}
+		if g.Devices != "" && d.firmware == api.FirmwareBIOS {
+			wrong = append(wrong, api.FieldError{Field: at + ".devices", Value: string(g.Devices),
+				Want: "none, or another image: workers with devices boot by UEFI, and " + d.spec.Image + " boots only by BIOS"})
 		}
 		if g.Devices != "" && d.spec.Image == "" && !d.recipes[g.Appliance].recipe.TakesDevices() {
 			wrong = append(wrong, api.FieldError{Field: "rolls", Value: strings.Join(d.spec.Rolls, " "), Want: "versions of the rolls that take devices: leave their versions out"})

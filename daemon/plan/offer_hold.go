@@ -31,7 +31,7 @@ func (a *offerSearch) offer(kind string, d *draft, times []slotTimes, plans []pl
 func (f *candidate) heldOffer() model.HeldOffer {
 	h := model.HeldOffer{ID: f.offer.ID, Offer: f.offer, Spec: f.draft.spec}
 	if f.draft.nodes == nil {
-		f.draft.nodes = fsm.WithOverhead(layOut(f.draft.spec, f.draft.ownHomes))
+		f.draft.nodes = f.draft.layOut()
 	}
 	for i, t := range f.times {
 		h.Parts = append(h.Parts, model.Promise{Start: t.start.UTC(), End: t.end.UTC(), Provision: t.provision.UTC(),

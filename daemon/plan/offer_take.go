@@ -197,10 +197,11 @@ func (r *round) offerDraft(spec api.Spec, p model.Promise, owner string) (*draft
 		return nil, s, err
 	}
 	d := &draft{spec: spec, owner: owner, nodes: p.Nodes, users: fsm.Accounts(spec)}
-	if spec.Image != "" {
-		err = d.useImported(r.state.View(), r.now)
-	} else {
+	if spec.Image == "" {
 		err = d.resolveRolls(r.recipes)
+	} else if err = d.useImported(r.state.View(), r.now); err == nil { // the name may mean another image by now
+		d.nodes = fsm.WithFirmware(slices.Clone(d.nodes), d.firmware == api.FirmwareUEFI)
+		err = d.checkHardware(r.state.View(), "workers", spec.Workers)
 	}
 	if err != nil {
 		return nil, s, err

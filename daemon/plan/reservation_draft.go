@@ -43,6 +43,8 @@ type draft struct {
 	set   string                  // see recipeSet
 	// unchecked says why the packages were not checked.
 	unchecked string
+	// firmware is that of its imported image.
+	firmware api.Firmware
 }
 
 // recipeSet returns the draft's recipes as one string.
@@ -110,8 +112,13 @@ func (r *round) newDraft(spec api.Spec, owner string) (*draft, error) {
 		return nil, err
 	}
 	d.ownHomes = servesHomeDisk(d.rolls) && r.state.View().KnowsHomeDisks()
-	d.nodes, d.users = fsm.WithOverhead(layOut(spec, d.ownHomes)), fsm.Accounts(spec)
+	d.nodes, d.users = d.layOut(), fsm.Accounts(spec)
 	return d, d.giveID()
+}
+
+// layOut returns the nodes of the draft's specification.
+func (d *draft) layOut() []model.Node {
+	return fsm.WithFirmware(fsm.WithOverhead(layOut(d.spec, d.ownHomes)), d.firmware == api.FirmwareUEFI)
 }
 
 // giveID gives the draft a new id.

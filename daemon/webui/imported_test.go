@@ -25,7 +25,7 @@ func TestAnImageIsImportedAndRemoved(t *testing.T) {
 	s := newStage(t, controltest.Options{})
 	v := s.visitor(s.token("studio"))
 	v.importImage("rocky", []byte("text")).refused(t, 422, "boot loader", `value="rocky"`)
-	v.importImage("rocky", hosttest.RawDisk(4<<20)).wants(t, "Imported for project studio") // larger than other forms may be
+	v.importImage("rocky", hosttest.RawDisk(4<<20)).wants(t, "Imported for project studio", "and boots by BIOS") // larger than other forms may be
 	if s.visitor(s.token("rival")).get("/images").has("Imported for") {
 		t.Error("another project sees the image")
 	}

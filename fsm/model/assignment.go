@@ -103,6 +103,7 @@ type NodeWork struct {
 	Frontend    bool
 	// Imported says that its disk boots by its own loader, and that no command is run in it.
 	Imported bool `json:",omitempty"`
+	UEFI     bool `json:",omitzero"` // see Node
 	DiskWork      // its own disk
 	// LocalDisk says that it starts elsewhere with a new disk if this host is lost.
 	LocalDisk bool `json:",omitempty"`

@@ -47,6 +47,8 @@ type Host struct {
 	Revision string `json:",omitempty"`
 	// System is the host's operating system, such as debian-13. Empty: its vcnd does not say.
 	System string `json:",omitempty"`
+	// UEFI says that it can boot nodes by UEFI.
+	UEFI bool `json:",omitzero"`
 	// NoBuilds says why the host can build no images. It is empty if the host can.
 	NoBuilds string   `json:",omitempty"`
 	Labels   []string `json:",omitempty"`
@@ -96,6 +98,9 @@ func (h *Host) Stocks() (out []calendar.Count) {
 	}
 	for _, label := range h.Labels {
 		out = append(out, calendar.Count{Kind: calendar.Label(label), N: calendar.Plenty})
+	}
+	if h.UEFI {
+		out = append(out, calendar.Count{Kind: calendar.UEFI, N: calendar.Plenty})
 	}
 	if h.Pinnable > 0 {
 		out = append(out, calendar.Count{Kind: calendar.Pinned, N: int64(h.Pinnable)})

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"vcn/api"
 )
 
 // Image is the image of a recipe, built or not.
@@ -80,9 +82,13 @@ func (r *AddedRoll) ID() string { return r.Name + "@" + r.Version }
 // recipe is a random id, and it keeps its digest for good.
 type Imported struct {
 	Name      string
-	Project   string `json:",omitempty"` // empty: it is for all
-	By        string `json:",omitempty"`
-	DiskBytes int64  // the size of the disk that it describes
+	Project   string       `json:",omitempty"` // empty: it is for all
+	By        string       `json:",omitempty"`
+	DiskBytes int64        // the size of the disk that it describes
+	Firmware  api.Firmware `json:",omitempty"` // empty: BIOS, and nobody has looked for UEFI
 	// Keepers are the ids of the living hosts that have to have it. Hosts that had it keep it, too.
 	Keepers []string `json:",omitempty"`
 }
+
+// NeedsUEFI reports whether the image of the reservation has no loader for BIOS.
+func (r *Reservation) NeedsUEFI() bool { return len(r.Nodes) > 0 && r.Nodes[0].UEFI }

@@ -23,10 +23,11 @@ type Node struct {
 	OverheadBytes int64 `json:",omitzero"`
 	DiskBytes     int64
 	HomeBytes     int64 `json:",omitzero"` // of a frontend: booked beside DiskBytes; see fsm/disk_homes.go
-	// Devices, Labels and Dedicated are what it needs of its host's stocks; see fsm/host_devices.go.
+	// Devices, Labels, Dedicated and UEFI are what it needs of its host's stocks; see fsm/host_devices.go.
 	Devices    api.Devices    `json:",omitempty"`
 	Labels     api.Labels     `json:",omitempty"`
 	Dedicated  bool           `json:",omitempty"`
+	UEFI       bool           `json:",omitzero"` // its image has no loader for BIOS
 	Limits     api.NodeLimits `json:",omitzero"`
 	DiskClass  string         `json:",omitempty"` // class of storage that its disk needs; empty: any
 	Host       string         // host ID; its seat while it is only promised; empty while parked
@@ -96,7 +97,7 @@ func (n *Node) RehostedOften(now time.Time) bool {
 
 // Kinds returns what the node books of its host's stocks, sorted.
 func (n *Node) Kinds() (out []calendar.Count) {
-	if n.Devices == "" && n.Labels == "" && !n.Dedicated {
+	if n.Devices == "" && n.Labels == "" && !n.Dedicated && !n.UEFI {
 		return nil
 	}
 	for pool, count := range n.Devices.All() {
@@ -104,6 +105,9 @@ func (n *Node) Kinds() (out []calendar.Count) {
 	}
 	for _, label := range n.Labels.List() {
 		out = append(out, calendar.Count{Kind: calendar.Label(label), N: 1})
+	}
+	if n.UEFI {
+		out = append(out, calendar.Count{Kind: calendar.UEFI, N: 1})
 	}
 	if n.Dedicated {
 		out = append(out, calendar.Count{Kind: calendar.Pinned, N: n.Guest()[calendar.Cores]})

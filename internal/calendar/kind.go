@@ -10,6 +10,9 @@ type Kind string
 // space in their names, which no pool has.
 const Pinned Kind = "dedicated cores"
 
+// UEFI is the firmware that some imported images need. It is booked like a label.
+const UEFI Kind = "UEFI firmware (package ovmf)"
+
 const labelPrefix = "label "
 
 // Label returns the kind of a label. A host with the label has Plenty of it, and a node that needs it books one.
@@ -33,7 +36,7 @@ func (k Kind) StockOf(holder string) string { return holder + "/" + string(k) }
 // Info returns the words for the units of a stock of the kind.
 func (k Kind) Info() Info {
 	_, label := k.Label()
-	return Info{Name: string(k), One: string(k), Counts: string(k), Label: label, Use: ByNode}
+	return Info{Name: string(k), One: string(k), Counts: string(k), Label: label || k == UEFI, Use: ByNode}
 }
 
 // Count is a number of things of one kind.

@@ -34,5 +34,9 @@ func (s Store) Take(ctx context.Context, content io.Reader, roomBytes int64) (fs
 		err = &api.Problem{Status: http.StatusBadRequest, Code: api.CodeInvalid,
 			Detail: "the upload broke off, or this host's vcnd stops; nothing of it was kept", Next: "send the file again"}
 	}
-	return fsm.ImageImport{Recipe: im.Recipe, Digest: im.Digest, DiskBytes: im.DiskBytes, SizeBytes: im.SizeBytes}, err
+	return fsm.ImageImport{Recipe: im.Recipe, Digest: im.Digest, DiskBytes: im.DiskBytes, SizeBytes: im.SizeBytes, Firmware: firmwares[im.Loaders]}, err
+}
+
+var firmwares = map[hostops.Loaders]api.Firmware{
+	{BIOS: true}: api.FirmwareBIOS, {UEFI: true}: api.FirmwareUEFI, {BIOS: true, UEFI: true}: api.FirmwareBoth,
 }

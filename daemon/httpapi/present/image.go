@@ -34,7 +34,7 @@ func (pr *Presenter) Image(i model.Image) api.Image {
 	slices.Sort(out.Hosts)
 	if m := i.Imported; m != nil {
 		wholeGiB := (api.Quantity(m.DiskBytes) + api.GiB - 1) / api.GiB * api.GiB
-		out.Imported = &api.Imported{Name: m.Name, Project: m.Project, By: m.By, Disk: max(wholeGiB, api.DiskMin)}
+		out.Imported = &api.Imported{Name: m.Name, Project: m.Project, By: m.By, Firmware: m.Firmware, Disk: max(wholeGiB, api.DiskMin)}
 		if out.OS = ""; !pr.v.ImageLives(i, time.Now()) {
 			out.Message = "no living host has it"
 		}

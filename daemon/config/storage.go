@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"path/filepath"
 	"regexp"
+	"slices"
 
 	"vcn/api"
 )
@@ -21,6 +22,7 @@ type Ceph struct {
 	User     string   `json:"user,omitempty"`    // vcn's user, without "client."; default vcn
 	Keyring  string   `json:"keyring,omitempty"` // the file with that user's key, which only hosts that can lead need; default /etc/ceph/ceph.client.USER.keyring
 	Class    string   `json:"class,omitempty"`   // the class of storage, and the store's name among hosts; default ceph
+	KeyType  string   `json:"keyType,omitempty"` // the [type of the disks' keys](../howto/ceph.md#key-types), aes or aes256k; default aes
 }
 
 // Backup names the repository of backups.
@@ -72,7 +74,7 @@ func (c *Config) checkCopies(bad func(field string, value any, want string)) {
 	path("backup.environmentFile", c.Backup.EnvironmentFile, false)
 	ceph := &c.Ceph
 	if len(ceph.Monitors) == 0 {
-		if ceph.Pool+ceph.User+ceph.Keyring+ceph.Class != "" {
+		if ceph.Pool+ceph.User+ceph.Keyring+ceph.Class+ceph.KeyType != "" {
 			bad("ceph.monitors", "", "the addresses of Ceph's monitors")
 		}
 		return
@@ -89,6 +91,9 @@ func (c *Config) checkCopies(bad func(field string, value any, want string)) {
 	}
 	if !ValidName(ceph.Class) || ceph.Class == cmp.Or(c.Storage.Class, api.StorageStandard) {
 		bad("ceph.class", ceph.Class, wantName+", that no storage host has")
+	}
+	if !slices.Contains([]string{"", "aes", "aes256k"}, ceph.KeyType) {
+		bad("ceph.keyType", ceph.KeyType, "aes or aes256k")
 	}
 	path("ceph.keyring", ceph.Keyring, true)
 }

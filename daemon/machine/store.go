@@ -83,7 +83,7 @@ func (m *Machine) openServices(c config.Config) error {
 	if len(c.Ceph.Monitors) == 0 {
 		return nil
 	}
-	m.Ceph = &rbd.Client{Monitors: c.Ceph.Addresses(), Pool: c.Ceph.Pool, User: c.Ceph.User, Keyring: c.Ceph.Keyring}
+	m.Ceph = &rbd.Client{Monitors: c.Ceph.Addresses(), Pool: c.Ceph.Pool, User: c.Ceph.User, Keyring: c.Ceph.Keyring, KeyType: rbd.KeyType(c.Ceph.KeyType)}
 	return errors.Join(m.noteStoreAddr(m.Ceph.Addr), needs("rbd", "ceph-common", "ceph"))
 }
 

@@ -3,9 +3,7 @@ package rbd
 import (
 	"bytes"
 	"context"
-	"crypto/sha256"
 	"encoding/base64"
-	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -25,15 +23,15 @@ const (
 	volumePrefix = hostops.Mark + ".v."
 	imagePrefix  = hostops.Mark + ".i."
 	partPrefix   = hostops.Mark + ".p." // of half-made images
-	keyBytes     = 16
 )
 
 // Client is how a host reaches a pool.
 type Client struct {
 	Monitors []netip.AddrPort
 	Pool     string
-	User     string // without "client."
-	Keyring  string // path
+	User     string  // without "client."
+	Keyring  string  // path
+	KeyType  KeyType // of the keys of disks; empty for AES. Hosts without Keyring need it too
 
 	key []byte // of a disk, in place of Keyring
 }
@@ -60,14 +58,6 @@ func (c Client) Addr() (netip.Addr, error) {
 func (c Client) Disk(volume string, generation uint64, _, secret string) hostops.Disk {
 	user, key := c.credentials(volume, generation, secret)
 	return hostops.Disk{RBD: &hostops.RBDDisk{Monitors: c.Monitors, Pool: c.Pool, Image: volumePrefix + volume, User: user, Key: key}}
-}
-
-// credentials returns the user and the key of one generation of a volume. Both ends make them of its secret.
-func (c Client) credentials(volume string, generation uint64, secret string) (user string, key []byte) {
-	sum := sha256.Sum256([]byte(volume + "\x00" + secret))
-	// A key of cephx is its type (AES), the time of its making, its length, and its bytes.
-	key = append([]byte{1, 0, 0, 0, 0, 0, 0, 0, 0, 0, keyBytes, 0}, sum[:keyBytes]...)
-	return fmt.Sprintf("%s%s_%d_%s", c.userPrefix(), volume, generation, hex.EncodeToString(sum[keyBytes:keyBytes+4])), key
 }
 
 // userPrefix tells the keys of this pool from those of another installation in the same Ceph. libvirt takes no dot in a user's name.

@@ -31,7 +31,7 @@ var (
 
 func (s *Store) readUsers(ctx context.Context) error {
 	var all struct {
-		Users []struct{ Entity string } `json:"auth_dump"`
+		Users []struct{ Entity, Key string } `json:"auth_dump"`
 	}
 	if err := s.client.read(ctx, &all, "ceph", "auth", "ls"); err != nil {
 		return err
@@ -39,6 +39,9 @@ func (s *Store) readUsers(ctx context.Context) error {
 	for _, u := range all.Users {
 		user := strings.TrimPrefix(u.Entity, "client.")
 		if volume, _, ok := s.parseUser(user); ok {
+			if had := typeOfKey(u.Key); had != "" && had != s.client.keyType() { // a new key would shut out a guest that runs
+				return fmt.Errorf("%w: ceph.keyType: %q: want %s while disks with such keys are in use: see docs/howto/ceph.md#key-types", ErrPool, s.client.keyType(), had)
+			}
 			s.users[volume] = append(s.users[volume], user)
 		}
 	}

@@ -14,6 +14,8 @@ const (
 	// Beside these, one part in spareParts stays.
 	reserveParts = 20
 	spareParts   = 50
+
+	erasureCoded = 3 // a type of pool
 )
 
 var errFull = fmt.Errorf("the pool of Ceph is full: %w", hostops.ErrNoSpace)
@@ -31,11 +33,11 @@ type Room struct {
 
 // settings is a pool in the answer of "ceph osd pool ls detail".
 type settings struct {
-	Name    string `json:"pool_name"`
-	Created string `json:"create_time"`
-	Flags   string `json:"flags_names"`
-	Size    int
-	Quota   int64 `json:"quota_max_bytes"`
+	Name       string `json:"pool_name"`
+	Created    string `json:"create_time"`
+	Flags      string `json:"flags_names"`
+	Type, Size int
+	Quota      int64 `json:"quota_max_bytes"`
 }
 
 func (p settings) full() bool { return slices.Contains(strings.Split(p.Flags, ","), "full") }
@@ -49,6 +51,9 @@ func (s *Store) readSettings(ctx context.Context) (settings, error) {
 	i := slices.IndexFunc(pools, func(p settings) bool { return p.Name == s.client.Pool && p.Quota > 0 })
 	if i < 0 {
 		return settings{}, fmt.Errorf("%w: want a pool %s with a quota, which vcn books: ceph osd pool set-quota %[2]s max_bytes 10T", ErrPool, s.client.Pool)
+	}
+	if pools[i].Type == erasureCoded {
+		return settings{}, fmt.Errorf("%w: ceph.pool: %q: want a replicated pool, and this one is erasure coded", ErrPool, s.client.Pool)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()

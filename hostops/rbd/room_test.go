@@ -57,7 +57,7 @@ func (p pool) interrupted(t *testing.T) {
 	p.PruneImages(t.Context(), 0)                               // of earlier cases
 	p.must(t, "ceph config set osd osd_client_watch_timeout 6") // for so long the image of a killed program is busy
 	other := p.ensure(t, hostops.VolumeSpec{ID: "other", SizeBytes: mib})
-	p.must(t, "rbd create vcn/vcn.v.disk --size 8G")
+	p.must(t, "rbd create vcn/vcn.v.disk --size 8G --data-pool vcn")
 	p.must(t, "rbd bench vcn/vcn.v.disk --io-type write --io-pattern rand --io-size 4K --io-total 1200K")
 	objects := func() int { return bytes.Count(p.must(t, "rados ls --pool vcn"), []byte("rbd_data.")) }
 	before := objects()

@@ -45,6 +45,8 @@ func TestPool(t *testing.T) {
 		t.Fatal(err)
 	}
 	p := pool{c, s}
+	t.Run("an erasure coded pool is refused", p.erasure)
+	t.Run("keys of another type are explained", p.keyTypes)
 	t.Run("volumes", func(t *testing.T) { hosttest.TestVolumes(t, p.volumes) })
 	t.Run("targets", func(t *testing.T) { hosttest.TestTargets(t, p.targets) })
 	t.Run("a key opens only its own volume and writes only in its generation", p.fence)
@@ -247,5 +249,42 @@ func (p pool) deposed(t *testing.T) {
 	}
 	if _, there, err := p.look(t.Context(), volumePrefix+"disk"); !there {
 		t.Errorf("the volume is gone: %v", err)
+	}
+}
+
+// erasure also makes that pool Ceph's default for the data of images, so all later cases meet this setting.
+func (p pool) erasure(t *testing.T) {
+	for _, command := range []string{
+		"osd erasure-code-profile set small k=2 m=1 crush-failure-domain=osd", "osd pool create coded 1 1 erasure small",
+		"osd pool set coded min_size 2", "osd pool set coded allow_ec_overwrites true",
+		"osd pool set-quota coded max_bytes 1G", "config set global rbd_default_data_pool coded",
+	} {
+		if _, err := p.ceph.Run(t.Context(), "ceph", strings.Fields(command)...); err != nil {
+			t.Fatal(err)
+		}
+	}
+	coded := p.client
+	coded.Pool = "coded"
+	if _, err := Open(t.Context(), coded, "us", leads); !errors.Is(err, ErrPool) || !strings.Contains(err.Error(), "want a replicated pool") {
+		t.Error(err)
+	}
+}
+
+func (p pool) keyTypes(t *testing.T) {
+	p.empty(t)
+	p.ensure(t, hostops.VolumeSpec{ID: "used", SizeBytes: mib})
+	p.publish(t, "used", 1)
+	newer := p.client
+	newer.KeyType = AES256K
+	if err := (&Store{client: newer}).readUsers(t.Context()); !errors.Is(err, ErrPool) {
+		t.Errorf("the type changes while a disk is in use: %v", err)
+	}
+	_, key := newer.credentials("any", 1, "secret")
+	newer.Keyring = filepath.Join(t.TempDir(), "keyring")
+	if err := os.WriteFile(newer.Keyring, []byte("[client.vcn]\n\tkey = "+base64.StdEncoding.EncodeToString(key)+"\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := Open(t.Context(), newer, "us", leads); err == nil || !strings.Contains(err.Error(), "has the type aes256k") {
+		t.Errorf("with a key that Debian's clients cannot read: %v", err)
 	}
 }

@@ -56,6 +56,9 @@ var _ hostops.Volumes = (*Store)(nil)
 func Open(ctx context.Context, c Client, owner string, leads func(context.Context) error) (*Store, error) {
 	s := &Store{client: c, leads: leads, images: map[string]image{}, labels: map[string]string{}, users: map[string][]string{}}
 	s.hasRoom, s.filled = context.WithCancel(context.Background())
+	if err := c.checkKeyType(ctx); err != nil {
+		return nil, err
+	}
 	if _, err := s.readSettings(ctx); err != nil {
 		return nil, err
 	}
@@ -118,6 +121,10 @@ func (s *Store) change(ctx context.Context, stdin io.Reader, program string, arg
 }
 
 func (s *Store) rbd(ctx context.Context, args ...string) error {
+	// A site's rbd_default_data_pool would put the data where neither the quota nor the disk's key holds.
+	if slices.Contains([]string{"create", "clone", "import"}, args[0]) {
+		args = append(args, "--data-pool", s.client.Pool)
+	}
 	return s.change(ctx, nil, "rbd", args...)
 }
 

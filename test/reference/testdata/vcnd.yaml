@@ -7,7 +7,7 @@ api: {listen: "0.0.0.0:7443", names: [vcn.example.org]}
 internal: {listen: "10.0.0.1:7444"}
 gossip: {listen: "10.0.0.1:7445"}
 storage: {class: fast, driver: lvm, volumeGroup: vcn, thinPool: vcn, engine: embedded, writeThrough: true, portal: "10.0.0.1:3260", reserve: 2GiB}
-ceph: {monitors: [10.0.0.9, "10.0.0.10:3300"], pool: vcn, user: vcn, keyring: /etc/ceph/ceph.client.vcn.keyring, class: ceph}
+ceph: {monitors: [10.0.0.9, "10.0.0.10:3300"], pool: vcn, user: vcn, keyring: /etc/ceph/ceph.client.vcn.keyring, class: ceph, keyType: aes}
 backup: {repository: "s3:https://s3.example.org/vcn", passwordFile: /etc/vcn/backup.password, environmentFile: /etc/vcn/backup.env}
 network: {driver: vlan, underlay: eth1, publicBridge: br-pub, mtu: 1400}
 nodes:
@@ -54,7 +54,7 @@ login:
     groupsClaim: realm_access.roles
     operatorGroups: [hpc-staff]
 notify:
-  mailCommand: [/usr/sbin/sendmail, -t, -i]
+  mailCommand: [/usr/sbin/sendmail, -t, -i, -f, vcn@example.org]
   mailFrom: vcn@example.org
   mailTimeout: 20s
   webhookAllow: [chat.internal.example.org, 10.1.0.0/16]

@@ -187,3 +187,27 @@ func TestRefusalOfTheServerIsReportedAndTriedAgainLater(t *testing.T) {
 	k.renew(t.Context(), now.Add(retryFirst))
 	s.mustShare()
 }
+
+func TestOrderThatOutlastsItsTryIsResumedAfterARestart(t *testing.T) {
+	k := newSite(t, 1).hosts[0]
+	c, err := k.client()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.HTTPClient.CloseIdleConnections()
+	if err := k.register(t.Context(), c); err != nil {
+		t.Fatal(err)
+	}
+	signed, err := k.place(t.Context(), c) // the try ends before it has kept this chain
+	if err != nil {
+		t.Fatal(err)
+	}
+	again := New(k.cfg)
+	if err := again.order(t.Context()); err != nil || !bytes.Equal(again.current().Leaf.Raw, signed[0]) || again.kept().Order != "" {
+		t.Errorf("the next try has not taken the certificate of the first: %v", err)
+	}
+	k.record.Order += "-expired"
+	if err := k.order(t.Context()); err != nil || bytes.Equal(k.current().Leaf.Raw, signed[0]) {
+		t.Errorf("an order that the server has forgotten is not made anew: %v", err)
+	}
+}

@@ -35,25 +35,15 @@ func (k *Keeper) order(ctx context.Context) error {
 	if err := k.register(ctx, c); err != nil {
 		return fmt.Errorf("register at the ACME server: %w", err)
 	}
-	order, err := c.AuthorizeOrder(ctx, acme.DomainIDs(k.cfg.ACME.Names...))
-	if err != nil {
-		return fmt.Errorf("order by ACME: %w", err)
+	chain, err := k.resume(ctx, c)
+	if chain == nil && err == nil {
+		chain, err = k.place(ctx, c)
 	}
-	for _, url := range order.AuthzURLs {
-		if err := k.prove(ctx, c, url); err != nil {
-			return fmt.Errorf("prove a name by ACME, on its port 443: %w", err)
-		}
-	}
-	key, keyPEM, err := newKey()
 	if err != nil {
 		return err
 	}
-	chain, err := finalize(ctx, c, order, k.cfg.ACME.Names, key)
-	if err != nil {
-		return fmt.Errorf("fetch the certificate by ACME: %w", err)
-	}
 	r := k.kept()
-	r.Chain, r.Key = chainPEM(chain), keyPEM
+	r.Chain, r.Key, r.Order, r.OrderKey = chainPEM(chain), r.OrderKey, "", ""
 	cert, err := parse([]byte(r.Chain), []byte(r.Key))
 	if err != nil {
 		return fmt.Errorf("read the certificate of the ACME server: %w", err)
@@ -63,6 +53,51 @@ func (k *Keeper) order(ctx context.Context) error {
 	}
 	k.use(cert)
 	return k.keep(r)
+}
+
+// place makes a new order, and returns its chain. It keeps the order first, because some servers take longer to sign than one try lasts.
+func (k *Keeper) place(ctx context.Context, c *acme.Client) ([][]byte, error) {
+	order, err := c.AuthorizeOrder(ctx, acme.DomainIDs(k.cfg.ACME.Names...))
+	if err != nil {
+		return nil, fmt.Errorf("order by ACME: %w", err)
+	}
+	for _, url := range order.AuthzURLs {
+		if err := k.prove(ctx, c, url); err != nil {
+			return nil, fmt.Errorf("prove a name by ACME, on its port 443: %w", err)
+		}
+	}
+	key, keyPEM, err := newKey()
+	if err != nil {
+		return nil, err
+	}
+	r := k.kept()
+	r.Order, r.OrderKey = order.URI, keyPEM
+	_ = k.keep(r) // a full disk must not keep the certificate away; order reports it
+	chain, err := finalize(ctx, c, order, k.cfg.ACME.Names, key)
+	if err != nil {
+		return nil, fmt.Errorf("fetch the certificate by ACME: %w", err)
+	}
+	return chain, nil
+}
+
+// resume returns the chain of the kept order. It returns nil if that order will never give a certificate of use.
+func (k *Keeper) resume(ctx context.Context, c *acme.Client) ([][]byte, error) {
+	r := k.kept()
+	if r.Order == "" {
+		return nil, nil
+	}
+	var chain [][]byte
+	order, err := c.WaitOrder(ctx, r.Order)
+	if err == nil && order.Status == acme.StatusValid {
+		chain, err = c.FetchCert(ctx, order.CertURL, true)
+	}
+	if err != nil && ctx.Err() != nil {
+		return nil, fmt.Errorf("wait for the ACME server to sign: %w", err)
+	}
+	if cert, _ := parse([]byte(chainPEM(chain)), []byte(r.OrderKey)); !k.covers(cert) {
+		return nil, nil
+	}
+	return chain, nil
 }
 
 // client returns a client with the account's key. A new key is on disk before the server learns of it.

@@ -33,6 +33,9 @@ type record struct {
 	AccountKey string `json:"accountKey,omitempty"`
 	Chain      string `json:"chain,omitempty"`
 	Key        string `json:"key,omitempty"`
+	// Order is the address of an order that the server has yet to sign, and OrderKey the key of its certificate.
+	Order    string `json:"order,omitempty"`
+	OrderKey string `json:"orderKey,omitempty"`
 }
 
 // attempts is what a host has tried since its certificate became due.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -26,6 +27,11 @@ func Run(ctx context.Context, o Options) (err error) {
 	if err != nil {
 		return err
 	}
+	conn, err := net.Dial("unix", h.c.Libvirt.Socket)
+	if err != nil {
+		return fmt.Errorf("libvirtd does not answer: %w. Start it with \"systemctl start libvirtd\", or without systemd with \"virtlogd -d && libvirtd -d\"", err)
+	}
+	conn.Close()
 	dir, pid, err := lock(o.Dir)
 	if errors.Is(err, errRuns) {
 		return fmt.Errorf("%w, as process %d: \"vcnd dev --stop\" ends it", err, pid)

@@ -64,3 +64,14 @@ func TestStoppingNoTrialIsFine(t *testing.T) {
 		t.Errorf("%v: %q", err, out.String())
 	}
 }
+
+func TestWithoutLibvirtdItSaysHowToStartItAndMakesNothing(t *testing.T) {
+	o := Options{Dir: filepath.Join(t.TempDir(), "dev"), Network: "10.213.0.0/24"}
+	o.Config.Libvirt.Socket = filepath.Join(t.TempDir(), "absent")
+	if err := Run(t.Context(), o); err == nil || !strings.Contains(err.Error(), "libvirtd -d") {
+		t.Error(err)
+	}
+	if _, err := os.Stat(o.Dir); err == nil {
+		t.Error("it leaves its directory")
+	}
+}

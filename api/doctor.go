@@ -3,6 +3,12 @@ package api
 // PathDoctor answers what is wrong, for operators: GET List[Finding]; POST /fix: List[Finding], what was done about.
 const PathDoctor = "/v1/doctor"
 
+// PathReport answers a zip archive for a bug report, for operators: GET.
+const PathReport = PathDoctor + "/report"
+
+// ReportMissing is the only file in the directory of a host that has added nothing to that archive.
+const ReportMissing = "missing.txt"
+
 // Kinds of findings.
 const (
 	FindingWarning  = "warning"  // what the status warns of, too

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/daemon/bugreport"
 	"vcn/daemon/httpapi"
 	"vcn/daemon/process"
 	"vcn/hostops"
@@ -144,4 +145,8 @@ func (d *Daemon) restartPart(ctx context.Context, target bool) error {
 			Next: "run on it: systemctl restart vcnd-target"}
 	}
 	return nil
+}
+
+func (d *Daemon) reportPart(lines int) (bugreport.HostPart, error) {
+	return bugreport.OwnPart(Version, d.cfg, &d.logTail, lines)
 }

@@ -10,6 +10,7 @@ import (
 	"vcn/cluster"
 	"vcn/daemon/agent"
 	"vcn/daemon/audit"
+	"vcn/daemon/bugreport"
 	"vcn/daemon/certificate"
 	"vcn/daemon/config"
 	"vcn/daemon/control"
@@ -40,6 +41,7 @@ type Daemon struct {
 	cert     *certificate.Keeper
 	webCert  *webcert.Keeper
 	log      *slog.Logger
+	logTail  bugreport.Log
 	machine  *machine.Machine
 	catalog  *rolls.Catalog
 	state    *fsm.FSM

@@ -38,7 +38,8 @@ func Run(ctx context.Context, c config.Config, confPath string, log *slog.Logger
 	if err != nil {
 		return err
 	}
-	d := &Daemon{cfg: c, confPath: confPath, id: id, log: log.With("host", c.Name), members: make(chan struct{}, 1), started: time.Now()}
+	d := &Daemon{cfg: c, confPath: confPath, id: id, members: make(chan struct{}, 1), started: time.Now()}
+	d.log = d.logTail.Tee(log).With("host", c.Name)
 	if d.program, err = process.OpenProgram(); err != nil {
 		return err
 	}

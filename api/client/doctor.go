@@ -16,3 +16,9 @@ func (c *Client) Findings(ctx context.Context) ([]api.Finding, error) {
 func (c *Client) Fix(ctx context.Context) ([]api.Finding, error) {
 	return askList[api.Finding](ctx, c, call{method: http.MethodPost, path: api.PathDoctor + "/fix", repeatable: true})
 }
+
+// Report returns a zip archive for a bug report.
+func (c *Client) Report(ctx context.Context) ([]byte, error) {
+	archive, err := get[string](ctx, c, api.PathReport, nil)
+	return []byte(archive), err
+}

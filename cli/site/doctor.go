@@ -16,7 +16,9 @@ import (
 
 func DoctorCommand(a *app.App) *cobra.Command {
 	var fix, yes bool
-	c := &cobra.Command{
+	var report string
+	var c *cobra.Command
+	c = &cobra.Command{
 		Use: "doctor", Short: "Find what is not as it should be (operators)",
 		Long: `Looks at all hosts and says what is not as it should be, each with its remedy: no leader,
 changes that do not commit, hosts that are away, silent, full, old or late, a wrong MTU, copied
@@ -26,10 +28,17 @@ are too old.
 
 The exit status is 0 if all is well, and 1 if not. After a restore of the control state, --fix
 removes the nodes, networks and disks of nodes that it does not know. It never removes a data
-volume or homes: see vcnctl volume list --unknown.`,
-		Example: app.Examples("Is all well?", "vcnctl doctor", "After a restore: remove the nodes that the control state does not know", "vcnctl doctor --fix"),
-		Args:    app.ExactArgs(0, "no arguments"),
+volume or homes: see vcnctl volume list --unknown.
+
+--report saves a zip archive for a bug report: versions, configuration, findings, the last host
+checks, and recent events and logs. It has no secret, and no name of a person, project or cluster.`,
+		Example: app.Examples("Is all well?", "vcnctl doctor", "After a restore: remove the nodes that the control state does not know", "vcnctl doctor --fix",
+			"Save an archive for a bug report", "vcnctl doctor --report report.zip"),
+		Args: app.ExactArgs(0, "no arguments"),
 		RunE: a.Run(func(ctx context.Context, _ []string) error {
+			if c.Flags().Changed("report") {
+				return saveReport(ctx, a, report)
+			}
 			found, err := app.Ask(ctx, a, "what is wrong", func(c *client.Client) ([]api.Finding, error) { return c.Findings(ctx) })
 			if err == nil && fix {
 				return fixFindings(ctx, a, found, yes)
@@ -42,6 +51,8 @@ volume or homes: see vcnctl volume list --unknown.`,
 	}
 	c.Flags().BoolVar(&fix, "fix", false, "remove unknown nodes, networks and disks of nodes; it asks first")
 	c.Flags().BoolVar(&yes, "yes", false, "with --fix: do not ask")
+	c.Flags().StringVar(&report, "report", "", "save an archive for a bug report as `FILE`; - is stdout")
+	c.MarkFlagsMutuallyExclusive("fix", "report")
 	return c
 }
 

@@ -283,6 +283,7 @@ var calls = map[string][]call{
 	"GET /v1/audit":                                   {{by: operators, path: "/v1/audit", status: 200}},
 	"GET /v1/waste":                                   {{by: operators, path: "/v1/waste", status: 200}},
 	"GET /v1/doctor":                                  {{by: operators, path: "/v1/doctor", status: 200}},
+	"GET /v1/doctor/report":                           {{by: operators, path: "/v1/doctor/report", status: 200}},
 	"POST /v1/doctor/fix":                             {{by: operators, path: "/v1/doctor/fix", status: 202}},
 	"POST /v1/join":                                   {{by: []string{"join"}, path: "/v1/join", body: "{join}", status: 200}},
 }

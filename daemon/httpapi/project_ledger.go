@@ -98,13 +98,13 @@ type exportLedgerIn struct {
 	Format string `query:"format" enum:"csv,focus" default:"csv" doc:"focus has the columns of FinOps FOCUS 1.2. Its rows are always by project and month, and by default by cluster"`
 }
 
-type exportLedgerOut struct {
+type fileAnswer struct {
 	Indexed
 	ContentType string `header:"Content-Type"`
 	Body        []byte
 }
 
-func (s wasteRoutes) exportLedger(ctx context.Context, in *exportLedgerIn) (*exportLedgerOut, error) {
+func (s wasteRoutes) exportLedger(ctx context.Context, in *exportLedgerIn) (*fileAnswer, error) {
 	v, q := s.cfg.State.View(), api.LedgerRequest(in.LedgerIn)
 	if _, _, _, wrong := q.Resolve(present.Now(v)); in.Format == api.LedgerFOCUS && len(wrong) == 0 {
 		q.By = cmp.Or(q.By, api.LedgerByCluster) + "," + api.LedgerByProject + "," + api.LedgerByMonth
@@ -124,5 +124,5 @@ func (s wasteRoutes) exportLedger(ctx context.Context, in *exportLedgerIn) (*exp
 	if b.Len() > forwardedBytesMax {
 		return nil, tooLongReport()
 	}
-	return &exportLedgerOut{at(v.Index()), "text/csv; charset=utf-8", b.Bytes()}, err
+	return &fileAnswer{at(v.Index()), "text/csv; charset=utf-8", b.Bytes()}, err
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"vcn/api"
+	"vcn/daemon/bugreport"
 	"vcn/daemon/control/controltest"
 	"vcn/daemon/httpapi"
 	"vcn/daemon/httpapi/diskstore"
@@ -66,6 +67,8 @@ type host struct {
 	restart func(ctx context.Context, target bool) error
 	// installs is what it installs; nil: it has no installation network.
 	installs fakeInstalls
+
+	reportPart func(lines int) (bugreport.HostPart, error)
 }
 
 func newWorld(t testing.TB, o controltest.Options, hosts int) *world {
@@ -104,6 +107,12 @@ func (w *world) add(id string, rig *controltest.Rig, peer bool) *host {
 			return p, ok
 		},
 		Registry: prometheus.NewRegistry(), Packages: h.packages, Snapshots: oneSnapshot(),
+		ReportPart: func(lines int) (bugreport.HostPart, error) {
+			if h.reportPart == nil {
+				return bugreport.HostPart{}, nil
+			}
+			return h.reportPart(lines)
+		},
 		Console: func(ctx context.Context, reservation, node string, q httpapi.ConsoleQuery) (api.Console, error) {
 			if h.console == nil {
 				return api.Console{}, &api.Problem{Status: 404, Code: api.CodeNotFound, Detail: "there is no console of " + node}

@@ -21,6 +21,7 @@ import (
 
 	"vcn/api"
 	"vcn/daemon/appproxy"
+	"vcn/daemon/bugreport"
 	"vcn/daemon/httpapi/agentclient"
 	"vcn/daemon/httpapi/present"
 	"vcn/daemon/httpapi/sshpool"
@@ -105,6 +106,8 @@ type Config struct {
 	// Warnings returns the problems of this host that do not keep it from serving. Nil
 	// means that there are none.
 	Warnings func() []string
+	// ReportPart returns this host's part of a bug report, with so many lines of its log. Nil: it adds nothing.
+	ReportPart func(lines int) (bugreport.HostPart, error)
 	// Zone is the domain in which clusters have names; empty if the site has none.
 	Zone string
 	// AppsDomain is DOMAIN[:PORT] of the web applications of clusters. Empty: only visitors of localhost have one.

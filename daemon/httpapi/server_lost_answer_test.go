@@ -47,6 +47,7 @@ var sentAgain = map[string]string{
 	"GET /v1/ledger":                                  "always",
 	"GET /v1/ledger.csv":                              "always",
 	"GET /v1/doctor":                                  "always",
+	"GET /v1/doctor/report":                           "always",
 	"POST /v1/doctor/fix":                             "always",
 	"GET /v1/events":                                  "always",
 	"GET /v1/hosts":                                   "always",

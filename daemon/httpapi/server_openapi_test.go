@@ -171,6 +171,9 @@ func TestOpenAPISaysWhatIsAnswered(t *testing.T) {
 					if path == api.PathSnapshot && status == "200" && form == "application/octet-stream" && c.Schema.Type == "string" {
 						continue // a file for vcnd restore
 					}
+					if path == api.PathReport && status == "200" && form == "application/zip" && c.Schema.Type == "string" {
+						continue // a file for a bug report
+					}
 					if ofFrontend && form == "application/octet-stream" && c.Schema.Type == "string" {
 						continue // a file of an account
 					}

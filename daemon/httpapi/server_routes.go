@@ -88,6 +88,7 @@ func (s *Server) registerOperations(c Control) {
 	s.registerRestart()
 	installRoutes{s, c}.registerInstalls()
 	doctorRoutes{s, c}.registerDoctor()
+	doctorRoutes{s, c}.registerReport()
 	s.registerAudit()
 	rollRoutes{s, c}.registerRolls()
 	imageRoutes{s, c}.registerImported()
@@ -133,6 +134,7 @@ func (s *Server) internalRoutes(c Control) []rawRoute {
 		{"GET " + pathMeters, caller.Cooperate, s.serveMeters},
 		{"GET " + pathWho, caller.Cooperate, serveDecision(s, s.bearerFor)},
 		{"GET " + pathName, caller.Cooperate, s.serveName},
+		{"GET " + pathReportPart, caller.Cooperate, s.serveReportPart},
 		{"POST " + agentclient.PathRenew, caller.Cooperate, agentRoutes{s, c}.serveRenew},
 		{"POST " + agentclient.PathLease, caller.Cooperate, agentRoutes{s, c}.serveLease},
 		{"POST " + agentclient.PathVouch, caller.Cooperate, s.serveVouch},

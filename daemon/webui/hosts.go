@@ -63,6 +63,7 @@ type scarceMoment struct {
 func (s *Server) hostsRoutes(mux *http.ServeMux) {
 	p := formPage[hostsBody]{s, mux, "hosts", "hosts", titled[hostsBody]("Hosts"), loadHosts}
 	p.serve("/hosts")
+	mux.HandleFunc("GET /report.zip", s.page(downloadReport))
 	mux.HandleFunc("GET /live/hosts", s.live(p.name, p.liveData, followSlowly))
 	p.form("/hosts/fix", func(_ http.ResponseWriter, r *http.Request, v *visit) (string, error) {
 		_, err := v.Fix(r.Context())
@@ -213,4 +214,15 @@ func scarceMoments(o api.Overview) []scarceMoment {
 		out = append(out, scarceMoment{row.Name, free.From, text})
 	}
 	return out
+}
+
+func downloadReport(w http.ResponseWriter, r *http.Request, v *visit) error {
+	archive, err := v.Report(r.Context())
+	if err != nil {
+		return err
+	}
+	w.Header().Set("Content-Type", "application/zip")
+	w.Header().Set("Content-Disposition", `attachment; filename="vcn-report.zip"`)
+	_, _ = w.Write(archive) // the browser has left
+	return nil
 }

@@ -159,3 +159,12 @@ func TestHostsPageLetsHostsRemoveWhatTheyKeep(t *testing.T) {
 	v.post("/hosts/fix", nil)
 	v.get("/events").wants(t, "Removals allowed")
 }
+
+func TestHostsPageOffersABugReport(t *testing.T) {
+	s := newStage(t, controltest.Options{})
+	v := s.visitor(s.Operator)
+	v.get("/hosts").wants(t, "archive for a bug report")
+	if file := v.get("/report.zip"); file.header.Get("Content-Type") != "application/zip" || !strings.Contains(file.text, "vcn-report/hosts.json") {
+		t.Errorf("the download is %d %v", file.status, file.header)
+	}
+}

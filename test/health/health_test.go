@@ -3,6 +3,7 @@
 package health
 
 import (
+	"archive/zip"
 	"cmp"
 	"context"
 	"crypto/tls"
@@ -10,6 +11,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"net/http"
 	"os"
 	"os/exec"
@@ -178,6 +180,26 @@ func (b *bed) wrongMTU() {
 	b.says("status", "some work stands still", "MTU 9000")
 	b.run("ip", "-n", bedName+"-sw", "link", "set", port, "mtu", "9000")
 	b.well()
+	b.reports(map[string]string{"hosts/" + h.Name + "/vcnd.log": "room=cluster", "hosts/" + h.Name + "/config.json": h.Name})
+}
+
+// reports fails unless each of these files of a bug report has its text.
+func (b *bed) reports(want map[string]string) {
+	path := filepath.Join(b.t.TempDir(), "report.zip")
+	b.until("the bug report", func() string {
+		if _, err := b.Vcnctl(b.t.Context(), "doctor", "--report", path); err != nil {
+			return err.Error()
+		}
+		archive, err := zip.OpenReader(path)
+		b.must(err)
+		defer archive.Close()
+		for name, part := range want {
+			if text, err := fs.ReadFile(archive, "vcn-report/"+name); !strings.Contains(string(text), part) {
+				return fmt.Sprintf("%s lacks %q: %v", name, part, err)
+			}
+		}
+		return "it is whole"
+	}, "it is whole")
 }
 
 func (b *bed) fullDisk() {

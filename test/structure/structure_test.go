@@ -31,7 +31,7 @@ var thirdPartyWalls = []struct {
 	{"github.com/hashicorp/raft-boltdb", []string{"cluster"}, "only the cluster engine runs Raft"},
 	{"github.com/hashicorp/raft-autopilot", []string{"cluster"}, "only the cluster engine runs Raft"},
 	{"github.com/hashicorp/memberlist", []string{"cluster"}, "only the cluster engine gossips"},
-	{"github.com/digitalocean/go-libvirt", []string{"hostops/libvirt"}, "one driver speaks to libvirt"},
+	{"github.com/digitalocean/go-libvirt", []string{"hostops/libvirt", "daemon/bugreport"}, "one driver speaks to libvirt; a report knows the type of its errors"},
 	{"github.com/vishvananda/netlink", []string{"hostops/netlink", "daemon/netboot/installer"}, "one driver makes links; a machine that installs itself has no driver yet"},
 	{"github.com/google/nftables", []string{"hostops/netlink"}, "filters belong to links"},
 	{"github.com/cilium/ebpf", []string{"hostops/netlink"}, "filters belong to links"},
@@ -82,7 +82,7 @@ var ours = map[string][]string{
 	"daemon/control/controltest": {"api", "fsm", "rolls", "cluster/pki", "daemon/audit", "daemon/control", "daemon/plan", "internal"},
 	"daemon/plan":                {"api", "fsm", "placement", "rolls", "internal"},
 	"daemon/doctor":              {"api", "fsm", "internal"},
-	"daemon/httpapi":             {"api", "fsm", "daemon/appproxy", "daemon/doctor", "daemon/httpapi", "internal"},
+	"daemon/httpapi":             {"api", "fsm", "daemon/appproxy", "daemon/bugreport", "daemon/doctor", "daemon/httpapi", "internal"},
 	"daemon/httpapi/diskstore":   {"api", "fsm", "hostops"},
 	"daemon/httpapi/agentclient": {"api", "fsm", "internal"},
 	"daemon/httpapi/present":     {"api", "fsm", "internal"},
@@ -99,6 +99,7 @@ var ours = map[string][]string{
 	"daemon/appproxy":    {"api"},
 	"daemon/audit":       {"api", "fsm", "internal"},
 	"daemon/bootstrap":   {"api", "cluster", "fsm", "daemon/certificate", "daemon/config", "daemon/control", "daemon/httpapi", "daemon/identity", "internal"},
+	"daemon/bugreport":   {"api"},
 	"daemon/certificate": {"cluster/pki", "daemon/identity", "internal"},
 	"daemon/config":      {"api", "fsm", "hostops", "daemon/notify"},
 	"daemon/dev":         {"api", "hostops", "daemon", "internal"}, // it runs a whole host
@@ -118,7 +119,7 @@ var ours = map[string][]string{
 }
 
 // inTests may also be imported by a room's tests.
-var inTests = []string{"hostops", "fsm", "rolls", "daemon/control", "daemon/httpapi", "daemon/bootstrap", "daemon/identity", "test/browser", "test/ceph", "test/cloudimage", "test/seed", "test/tutorial", "cluster/pki", "internal", "api"}
+var inTests = []string{"hostops", "fsm", "rolls", "daemon/config", "daemon/control", "daemon/httpapi", "daemon/bootstrap", "daemon/identity", "test/browser", "test/ceph", "test/cloudimage", "test/seed", "test/tutorial", "cluster/pki", "internal", "api"}
 
 type file struct {
 	path, room string

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -213,6 +214,7 @@ func (w *walker) quantity(path string, v any, rule fieldRule) any {
 	q, err := ParseSize(s)
 	if rule.rate {
 		q, err = ParseRate(s)
+		err = cmp.Or(err, CheckRateUnits("rate="+s))
 	}
 	if err != nil {
 		w.bad(path, Hide(s), wantOf(err))

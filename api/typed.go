@@ -81,15 +81,29 @@ func NormalSize(text string) string {
 // ParseSize reads a size as people type it. The error is a FieldError without a field.
 func ParseSize(text string) (Quantity, error) { return ParseQuantity(NormalSize(text)) }
 
-// ParseRate reads bytes a second, such as 200MiB or "1 GB/s". It refuses 10G and 10Gb, because links are
-// named by their bits. The error is a FieldError without a field.
+// WantRate says what a rate is.
+const WantRate = "bytes a second, not bits, with a unit such as MiB or GiB: 10 Gbit/s are 1192MiB"
+
+// ParseRate reads bytes a second, such as 200MiB or "1 GB/s". It refuses 10Gb, which are bits.
+// The error is a FieldError without a field.
 func ParseRate(text string) (Quantity, error) {
 	size := strings.TrimSuffix(strings.TrimSpace(text), "/s")
 	q, err := ParseSize(size)
-	if err != nil || q != 0 && !strings.HasSuffix(size, "B") {
-		return 0, FieldError{Value: text, Want: "bytes a second, not bits, with a unit such as MiB or GiB: 10 Gbit/s are 1192MiB"}
+	if err != nil || strings.HasSuffix(size, "b") {
+		return 0, FieldError{Value: text, Want: WantRate}
 	}
 	return q, nil
+}
+
+var rateWithoutB = regexp.MustCompile(`(?i)rate *= *(` + typedNumber + ` ?[kmgt]i?)\b`)
+
+// CheckRateUnits finds a rate such as netRate=10G in a text. It may mean bits, by which links are named.
+// The error is a FieldError without a field.
+func CheckRateUnits(text string) error {
+	if m := rateWithoutB.FindStringSubmatch(text); m != nil {
+		return FieldError{Value: m[1], Want: WantRate}
+	}
+	return nil
 }
 
 // decimal reads a typedNumber.

@@ -26,7 +26,7 @@ func allFlags() map[string]*pflag.Flag {
 	return all
 }
 
-func TestARepeatedFlagIsKeptOrRefused(t *testing.T) {
+func TestARepeatedFlagIsKeptOrNamed(t *testing.T) {
 	samples := map[string][2]string{"bool": {"true", "false"}, "size": {"1GiB", "2GiB"}, "length": {"1h", "2h"}, "duration": {"1h", "2h"},
 		"rates": {"iops=100", "netRate=1GiB"}, "pool=n": {"a=1", "b=2"}, "NAME:/MOUNT": {"a:/a", "b:/b"}}
 	passedOn := regexp.MustCompile(`^(ssh|cp) --(option-.|output)$`) // ssh gets each of them
@@ -40,7 +40,7 @@ func TestARepeatedFlagIsKeptOrRefused(t *testing.T) {
 		}
 		if err := f.Value.Set(values[0]); err != nil {
 			t.Errorf("%s needs samples of its type %s: %v", name, f.Value.Type(), err)
-		} else if f.Value.Set(values[1]) == nil && !(strings.Contains(f.Value.String(), values[0]) && strings.Contains(f.Value.String(), values[1])) {
+		} else if f.Value.Set(values[1]) == nil && app.FlagNotes(f) == nil && !(strings.Contains(f.Value.String(), values[0]) && strings.Contains(f.Value.String(), values[1])) {
 			t.Errorf("%s takes %q, and keeps %s", name, values, f.Value)
 		}
 	}
@@ -72,21 +72,22 @@ func TestAValueThatWouldBeLostIsRefusedOrNamed(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T, h *realHost) {
 		h.prepare(t, reserveLater, reserveCourse, "change course-20261209 --grace 5m")
 		for line, want := range map[string]string{
-			"project change studio --cores 1 --cores 2":                   "--cores is given twice",
-			"project change studio --devices a=1 --devices a=2":           "each once",
-			"project change studio --cores= --clusters 2":                 "--cores: want a limit, or unlimited",
-			"project change studio --period p --cores 1 --budget 5h/week": "no period beside it",
-			"policy set --idle-after=":                                    "--idle-after: want a value",
-			"change mine --workers 2 --workers compute=3":                 "compute only once",
-			"change mine --limits iops=100 --limits iops=200":             "each once",
-			"change mine --cpus 2 --shape compute:cpus=4":                 "cpus only once",
-			"change mine --add-group big:count=1,count=2":                 "each once",
-			"change mine --limits netRate=10G":                            "not bits",
-			"host drain h1 --rate 100Mb":                                  "not bits",
-			"simulate --add 3:cpus=2,cpus=4":                              "cpus only once",
+			"project change studio --devices a=1 --devices a=2": "each once",
+			"change mine --workers 2 --workers compute=3":       "compute only once",
+			"change mine --limits iops=100 --limits iops=200":   "each once",
+			"change mine --cpus 2 --shape compute:cpus=4":       "cpus only once",
+			"change mine --add-group big:count=1,count=2":       "each once",
+			"host drain h1 --rate 100Mb":                        "not bits",
+			"simulate --add 3:cpus=2,cpus=4":                    "cpus only once",
 		} {
 			h.says(t, line, app.ExitUsage, want)
 		}
+		h.says(t, "project change studio --cores 1 --cores 200", 0, "--cores is given more than once", "200")
+		h.says(t, "project change studio --cores= --clusters 20", 0, "--cores is empty")
+		h.says(t, "project change studio --period p --from 2031-01-01 --until 2031-02-01 --cores 1 --budget 500h/week", 0, "holds at all times")
+		h.says(t, "policy set --idle-after=", 0, "--idle-after is empty")
+		h.says(t, "change mine --limits netRate=10G", 0, "not bits")
+		h.says(t, "change mine --shape compute:netRate=1G", 0, "not bits")
 		h.says(t, "series change course --at-end park", 1, "course-20261209 has settings of its own")
 		h.says(t, "series change course --at-end park --grace 1m", 0)
 		h.says(t, "project change studio --devices a100=4 --devices h100=0 --budget device:gpu=5h/week", 0, "4 a100, 0 h100", "no host has a pool of devices a100", "devices gpu")

@@ -100,12 +100,12 @@ func addCommands(a *app.App, root *cobra.Command) {
 	root.SetCompletionCommandGroupID(setUp)
 }
 
-// strictFlags makes whole numbers decimal, and refuses repeated values, in the flags of a command and of
+// strictFlags makes whole numbers decimal, and watches for repeated values, in the flags of a command and of
 // those below it.
 func strictFlags(c *cobra.Command) {
 	for _, set := range []*pflag.FlagSet{c.Flags(), c.PersistentFlags()} {
 		decimal.Flags(set)
-		app.RefuseRepeats(set)
+		app.WatchRepeats(set)
 	}
 	for _, sub := range c.Commands() {
 		strictFlags(sub)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"vcn/api/client"
 )
@@ -69,6 +70,11 @@ func (a *App) Run(f func(ctx context.Context, args []string) error) func(*cobra.
 		if f := cmd.Flags().Lookup("project"); f != nil && f.Changed { // some commands have a flag of their own
 			a.Flags.Project, a.Flags.ProjectGiven = f.Value.String(), true
 		}
+		cmd.Flags().Visit(func(f *pflag.Flag) {
+			for _, note := range FlagNotes(f) {
+				a.Note("%s", note)
+			}
+		})
 		a.running = true
 		return f(cmd.Context(), args)
 	}

@@ -1,7 +1,7 @@
 package app
 
 import (
-	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/pflag"
@@ -12,29 +12,44 @@ import (
 // Repeatable marks a flag that keeps every value which it is given.
 type Repeatable interface{ Repeatable() }
 
-// RefuseRepeats makes each flag that keeps one value refuse a second, other one.
-func RefuseRepeats(set *pflag.FlagSet) {
+// WatchRepeats makes each flag that keeps one value remember the others, for FlagNotes.
+func WatchRepeats(set *pflag.FlagSet) {
 	set.VisitAll(func(f *pflag.Flag) {
 		switch f.Value.(type) {
 		case pflag.SliceValue, Repeatable:
 		default:
-			f.Value = &single{Value: f.Value, name: f.Name}
+			f.Value = &single{Value: f.Value}
 		}
 	})
 }
 
 type single struct {
 	pflag.Value
-	name  string
-	first *string
+	texts []string
 }
 
 func (s *single) Set(text string) error {
-	if s.first != nil && *s.first != text { // the values may be secrets
-		return Usage(fmt.Sprintf("--%s is given twice, with different values", s.name), "Nothing was changed. Give it once.")
-	}
-	s.first = &text
+	s.texts = slices.Compact(append(s.texts, text))
 	return s.Value.Set(text)
+}
+
+// FlagNotes says where a flag may not do what was meant. Such flags are not refused, because scripts rely on them.
+func FlagNotes(f *pflag.Flag) (notes []string) {
+	var texts []string
+	switch v := f.Value.(type) {
+	case *single:
+		if texts = v.texts; len(texts) > 1 { // the values may be secrets
+			notes = append(notes, "--"+f.Name+" is given more than once, and only its last value counts")
+		}
+	case *LimitsValue:
+		texts = v.texts
+	case pflag.SliceValue:
+		texts = v.GetSlice()
+	}
+	if err := api.CheckRateUnits(f.Name + "=" + strings.Join(texts, ",")); err != nil {
+		notes = append(notes, "--"+f.Name+" is read as "+api.WantRate)
+	}
+	return notes
 }
 
 // JoinedValue is a flag whose values are joined by commas.
@@ -62,13 +77,11 @@ func KeyTwice(text string) string {
 	return ""
 }
 
-// RefuseEmpty refuses those of some flags that were given an empty text, which would change nothing.
-func RefuseEmpty(set *pflag.FlagSet, want string, names ...string) error {
-	var errs []api.FieldError
+// NoteEmpty names those of some flags that were given an empty text, which changes nothing.
+func (a *App) NoteEmpty(set *pflag.FlagSet, want string, names ...string) {
 	for _, name := range names {
 		if set.Changed(name) && set.Lookup(name).Value.String() == "" {
-			errs = append(errs, api.FieldError{Field: "--" + name, Want: want})
+			a.Note("--%s is empty, and changes nothing; it takes %s", name, want)
 		}
 	}
-	return UsageIf("a flag's value is empty", errs)
 }

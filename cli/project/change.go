@@ -1,7 +1,6 @@
 package project
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -21,11 +20,14 @@ are for that time only. A budget is what the project may spend; --budget replace
 budgets. The value "unlimited" removes a limit. In a period, "usual" gives an amount
 the limit of all other times again.`
 
-func limitFlags(c *cobra.Command, t *api.LimitsText) {
+func limitFlags(a *app.App, c *cobra.Command, t *api.LimitsText) {
 	fl := c.Flags()
-	c.PreRunE = func(*cobra.Command, []string) error {
-		return cmp.Or(app.RefuseEmpty(fl, "a limit, or "+api.Unlimited, "cores", "memory", "storage", "clusters", "devices", "longest", "ahead"),
-			app.RefuseEmpty(fl, "a value", "period", "from", "until", "remove-period"))
+	c.PreRun = func(*cobra.Command, []string) {
+		a.NoteEmpty(fl, "a limit, or "+api.Unlimited, "cores", "memory", "storage", "clusters", "devices", "longest", "ahead")
+		a.NoteEmpty(fl, "a value", "period", "from", "until", "remove-period")
+		if t.Period != "" && t.Budgets != nil {
+			a.Note("--budget holds at all times, not only in the period")
+		}
 	}
 	fl.StringVar(&t.Cores, "cores", "", "cores of all nodes together")
 	fl.StringVar(&t.Memory, "memory", "", "memory of all nodes together, such as 256GiB")
@@ -83,7 +85,7 @@ func projectCreateCommand(a *app.App) *cobra.Command {
 			"With a budget", "vcnctl project create course --budget 5000h/month"),
 		Args: app.ExactArgs(1, "the project's name"),
 	}
-	limitFlags(c, &text)
+	limitFlags(a, c, &text)
 	c.Flags().StringVar(&description, "description", "", "one line for people, such as the number of a grant")
 	c.RunE = a.Run(func(ctx context.Context, args []string) error {
 		return projectAnswer(ctx, a, func(c *client.Client) (none api.ProjectDetail, err error) {
@@ -111,7 +113,7 @@ func projectChangeCommand(a *app.App) *cobra.Command {
 		Args: app.ExactArgs(1, "the project's name"),
 	}
 	fl := c.Flags()
-	limitFlags(c, &text)
+	limitFlags(a, c, &text)
 	fl.StringVar(&description, "description", "", "one line for people, such as the number of a grant")
 	c.RunE = a.Run(func(ctx context.Context, args []string) error {
 		if reflect.ValueOf(text).IsZero() && !fl.Changed("description") {
@@ -147,7 +149,7 @@ token names it for the first time. Projects that exist keep their limits.
 		Example: app.Examples("Show them", "vcnctl project default", "Small, until the operator gives more", "vcnctl project default --cores 16 --clusters 2 --longest 7d"),
 		Args:    app.ExactArgs(0, "no arguments"),
 	}
-	limitFlags(c, &text)
+	limitFlags(a, c, &text)
 	c.RunE = a.Run(func(ctx context.Context, _ []string) error {
 		return app.Show(ctx, a, "the limits", app.Updating(ctx, func(ctx context.Context, c *client.Client) (api.Limits, error) {
 			limits, err := c.ProjectDefault(ctx)

@@ -1,7 +1,6 @@
 package reservation
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -173,8 +172,9 @@ func (f *changeFlags) registerSeries(c *cobra.Command) {
 
 // check refuses what can be seen to be wrong without asking. A size of 0 would
 // silently mean that it stays.
-func (f *changeFlags) check(set *pflag.FlagSet) error {
-	if err := cmp.Or(f.WaitFlags.Check(set, f.dryRun), app.RefuseEmpty(set, "a length such as 1d, or never", "home-snapshots", "home-backups")); err != nil {
+func (f *changeFlags) check(a *app.App, set *pflag.FlagSet) error {
+	a.NoteEmpty(set, "a length such as 1d, or never", "home-snapshots", "home-backups")
+	if err := f.WaitFlags.Check(set, f.dryRun); err != nil {
 		return err
 	}
 	var lengths []string
@@ -417,7 +417,7 @@ func removeLimits(ch *api.Change, group string, rates []string) {
 }
 
 func change(ctx context.Context, a *app.App, f changeFlags, ref string, set *pflag.FlagSet) error {
-	if err := f.check(set); err != nil {
+	if err := f.check(a, set); err != nil {
 		return err
 	}
 	c, err := a.Connect(ctx)

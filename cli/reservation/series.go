@@ -185,7 +185,7 @@ them refuses, none is changed.`,
 const fromFlagText = "change this `date` and all that follow, also one that runs, or else none: its name, a day such as 2030-12-02, or now"
 
 func seriesChange(ctx context.Context, a *app.App, f changeFlags, ref, from string, set *pflag.FlagSet) error {
-	if err := f.check(set); err != nil {
+	if err := f.check(a, set); err != nil {
 		return err
 	}
 	if _, err := time.Parse("15:04", f.timeOfDay); set.Changed("start") && err != nil {

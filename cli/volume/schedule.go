@@ -43,9 +43,8 @@ func orSchedule(a *app.App, c *cobra.Command, kind copies.Kind) {
 	c.Flags().BoolVar(&yes, "yes", false, "do not ask before a lower --keep deletes "+string(kind))
 	once := c.RunE
 	c.RunE = func(cmd *cobra.Command, args []string) error {
-		if err := app.RefuseEmpty(c.Flags(), "a length such as 1d, or never", "every"); err != nil {
-			return err
-		} else if given == (api.Schedule{}) {
+		a.NoteEmpty(c.Flags(), "a length such as 1d, or never", "every")
+		if given == (api.Schedule{}) {
 			return once(cmd, args)
 		}
 		return a.Run(func(ctx context.Context, args []string) error {

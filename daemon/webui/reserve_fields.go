@@ -1,6 +1,7 @@
 package webui
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -42,8 +43,8 @@ var formFields = []formField{
 	{"placement", "How workers are placed", []string{"placement"}, false, bindText("placement", func(s *api.Spec) *string { return &s.Placement })},
 	{"storage", "Class of storage", []string{"storage"}, false, bindText("storage", func(s *api.Spec) *string { return &s.Storage })},
 	{"homestorage", "Class of storage for the homes", []string{"homeStorage"}, false, bindText("home-storage", func(s *api.Spec) *string { return &s.HomeStorage })},
-	{"limits", "Rates of a worker", []string{"workers[0].limits"}, false, bindParsed("limits", func(s *api.Spec) *api.NodeLimits { return &s.Workers[0].Limits }, api.ParseNodeLimits)},
-	{"flimits", "Rates of the frontend", []string{"frontend.limits"}, false, bindParsed("frontend-limits", func(s *api.Spec) *api.NodeLimits { return &s.Frontend.Limits }, api.ParseNodeLimits)},
+	{"limits", "Rates of a worker", []string{"workers[0].limits"}, false, bindParsed("limits", func(s *api.Spec) *api.NodeLimits { return &s.Workers[0].Limits }, parseRates)},
+	{"flimits", "Rates of the frontend", []string{"frontend.limits"}, false, bindParsed("frontend-limits", func(s *api.Spec) *api.NodeLimits { return &s.Frontend.Limits }, parseRates)},
 	{"minworkers", "Workers with which it is ready", []string{"minWorkers"}, true, bindNumber("min-workers", func(s *api.Spec) *int { return &s.MinWorkers })},
 	{"fcpus", "Cores of the frontend", []string{"frontend.cpus"}, true, bindNumber("frontend-cpus", func(s *api.Spec) *int { return &s.Frontend.CPUs })},
 	{"fmemory", "Memory of the frontend", []string{"frontend.memory"}, true, bindSize("frontend-memory", func(s *api.Spec) *api.Quantity { return &s.Frontend.Memory })},
@@ -252,4 +253,9 @@ func peopleFlags(w wanted) []string {
 		return append(flagWith("each", "people.csv"), "--links")
 	}
 	return append(flagWith("users", "people.csv"), "--links")
+}
+
+func parseRates(text string) (api.NodeLimits, error) {
+	l, err := api.ParseNodeLimits(text)
+	return l, cmp.Or(err, api.CheckRateUnits(text))
 }

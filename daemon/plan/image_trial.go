@@ -60,6 +60,7 @@ func (p *Planner) CheckRoll(request context.Context, catalog *rolls.Catalog, r *
 		}
 	}
 	refusal := invalid("", nil)
+	refusal.Detail = "" // the first fault gives it
 	for _, f := range faults {
 		if len(f.on) < len(systems) {
 			f.Want += " (on " + strings.Join(rolls.SystemNames(f.on), " and ") + "; packagesOn names packages by system)"

@@ -3,6 +3,7 @@ package xlsx
 import (
 	"archive/zip"
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/xml"
 	"errors"
@@ -39,8 +40,15 @@ type Book struct {
 
 	parts   map[string]*zip.File // by their names in small letters
 	left    int                  // bytes that may still be unpacked
-	strings []string
-	formats []string // the number format of each style
+	strings []Cell
+	styles  []style
+	stale   bool // the writer has left it to the next spreadsheet to compute the formulas
+}
+
+// style is how a cell is shown.
+type style struct {
+	format string // of numbers
+	struck bool
 }
 
 // Open reads what all sheets of a workbook have in common.
@@ -53,13 +61,14 @@ func Open(ctx context.Context, file []byte) (*Book, error) {
 	for _, f := range z.File {
 		b.parts[partName("/", strings.ReplaceAll(f.Name, `\`, "/"))] = f
 	}
-	const workbook = "/xl/workbook.xml"
-	if b.parts[workbook] == nil {
-		return nil, ErrNoWorkbook
+	workbook, err := b.mainPart(ctx)
+	if err != nil {
+		return nil, err
 	}
+	dir, name := path.Split(workbook)
 	byID, byKind := map[string]string{}, map[string]string{}
-	err = b.walk(ctx, "/xl/_rels/workbook.xml.rels", starts(func(e xml.StartElement) {
-		part, kind := partName("/xl", attr(e, "Target")), path.Base(attr(e, "Type"))
+	err = b.walk(ctx, dir+"_rels/"+name+".rels", starts(func(e xml.StartElement) {
+		part, kind := partName(dir, attr(e, "Target")), path.Base(attr(e, "Type"))
 		if byKind[kind] = part; kind == "worksheet" {
 			byID[attr(e, "Id")] = part
 		}
@@ -68,6 +77,7 @@ func Open(ctx context.Context, file []byte) (*Book, error) {
 		return nil, err
 	}
 	err = b.walk(ctx, workbook, starts(func(e xml.StartElement) {
+		b.stale = b.stale || isTrue(attr(e, "fullCalcOnLoad"))
 		if part := byID[attr(e, "id")]; e.Name.Local == "sheet" && part != "" {
 			b.Sheets = append(b.Sheets, Sheet{Name: attr(e, "name"), Hidden: strings.HasSuffix(attr(e, "state"), "idden"), part: part})
 		}
@@ -76,9 +86,32 @@ func Open(ctx context.Context, file []byte) (*Book, error) {
 		err = b.readStrings(ctx, part)
 	}
 	if part := byKind["styles"]; err == nil && b.parts[part] != nil {
-		err = b.readFormats(ctx, part)
+		err = b.readStyles(ctx, part)
 	}
 	return b, err
+}
+
+// mainPart returns the name of the part that lists the sheets.
+func (b *Book) mainPart(ctx context.Context) (part string, err error) {
+	const relations = "/_rels/.rels"
+	if part = "/xl/workbook.xml"; b.parts[part] != nil {
+		return part, nil
+	}
+	if b.parts[relations] != nil {
+		err = b.walk(ctx, relations, starts(func(e xml.StartElement) {
+			if path.Base(attr(e, "Type")) == "officeDocument" {
+				part = partName("/", attr(e, "Target"))
+			}
+		}))
+	}
+	found := false // texts and slides have a main part, too
+	if err == nil && b.parts[part] != nil && path.Ext(part) == ".xml" {
+		err = b.walk(ctx, part, starts(func(e xml.StartElement) { found = found || e.Name.Local == "workbook" }))
+	}
+	if err == nil && !found {
+		err = ErrNoWorkbook
+	}
+	return part, err
 }
 
 // partName returns the name of a part that is named from a folder.
@@ -151,24 +184,35 @@ func attr(e xml.StartElement, name string) string {
 	return ""
 }
 
+func isTrue(value string) bool { return value == "1" || value == "true" }
+
+// strikes reports whether an element of a font strikes its text through.
+func strikes(e xml.StartElement) bool {
+	return e.Name.Local == "strike" && isTrue(cmp.Or(attr(e, "val"), "1"))
+}
+
 // content collects the value of a cell or of a shared string. It joins runs of rich text, and leaves
 // out formulas and phonetic hints.
 type content struct {
-	text             strings.Builder
-	inside, phonetic bool
+	text, value                         strings.Builder // some programs write both
+	inside                              string          // the open element
+	phonetic, formula, hasValue, struck bool
 }
 
 func (c *content) take(t xml.Token) {
 	switch t := t.(type) {
 	case xml.StartElement:
-		c.inside = t.Name.Local == "t" || t.Name.Local == "v"
+		c.inside = t.Name.Local
+		c.formula, c.hasValue, c.struck = c.formula || c.inside == "f", c.hasValue || c.inside == "v", c.struck || strikes(t)
 		c.phonetic = c.phonetic || t.Name.Local == "rPh"
 	case xml.EndElement:
-		c.inside = false
+		c.inside = ""
 		c.phonetic = c.phonetic && t.Name.Local != "rPh"
 	case xml.CharData:
-		if c.inside && !c.phonetic {
+		if c.inside == "t" && !c.phonetic {
 			c.text.Write(t)
+		} else if c.inside == "v" {
+			c.value.Write(t)
 		}
 	}
 }
@@ -176,10 +220,8 @@ func (c *content) take(t xml.Token) {
 // escaped is how a workbook writes characters that XML does not have.
 var escaped = regexp.MustCompile(`_x[0-9A-Fa-f]{4}_`)
 
-// flush returns the text, and begins the next one.
-func (c *content) flush() string {
-	text := c.text.String()
-	*c = content{}
+func (c *content) String() string {
+	text := cmp.Or(c.text.String(), c.value.String())
 	if !strings.Contains(text, "_x") {
 		return text
 	}
@@ -194,17 +236,22 @@ func (b *Book) readStrings(ctx context.Context, part string) error {
 	return b.walk(ctx, part, func(t xml.Token) error {
 		c.take(t)
 		if e, ok := t.(xml.EndElement); ok && e.Name.Local == "si" {
-			b.strings = append(b.strings, c.flush())
+			b.strings = append(b.strings, Cell{Text: c.String(), Struck: c.struck})
+			c = content{}
 		}
 		return nil
 	})
 }
 
-func (b *Book) readFormats(ctx context.Context, part string) error {
+func (b *Book) readStyles(ctx context.Context, part string) error {
 	codes := map[string]string{"1": "0", "2": "0.00", "14": "yyyy", "15": "yyyy", "16": "yyyy", "17": "yyyy", "22": "yyyy h"} // built in
-	ofCells := false
+	ofCells, font, struck := false, -1, map[string]bool{}
 	return b.walk(ctx, part, starts(func(e xml.StartElement) {
 		switch e.Name.Local {
+		case "font":
+			font++
+		case "strike":
+			struck[strconv.Itoa(font)] = strikes(e)
 		case "numFmt":
 			code := attr(e, "formatCode")
 			codes[attr(e, "numFmtId")] = code[:min(len(code), formatBytesMax)]
@@ -212,7 +259,7 @@ func (b *Book) readFormats(ctx context.Context, part string) error {
 			ofCells = e.Name.Local == "cellXfs"
 		case "xf":
 			if ofCells {
-				b.formats = append(b.formats, codes[attr(e, "numFmtId")])
+				b.styles = append(b.styles, style{codes[attr(e, "numFmtId")], struck[attr(e, "fontId")]})
 			}
 		}
 	}))

@@ -26,8 +26,10 @@ type Row struct {
 
 // Cell is a cell as people see it.
 type Cell struct {
-	Column int // from 0
-	Text   string
+	Column  int // from 0
+	Text    string
+	Struck  bool // some of the text is struck through
+	Unsaved bool // it is a formula whose value the file lacks
 }
 
 // Rows gives the rows of a sheet to a function, from top to bottom, until that returns false.
@@ -43,8 +45,7 @@ func (b *Book) Rows(ctx context.Context, s Sheet, each func(Row) bool) error {
 			switch e.Name.Local {
 			case "row":
 				n, _ := strconv.Atoi(attr(e, "r")) // without a number it is the next one
-				hidden := attr(e, "hidden")
-				row, column = Row{Number: max(n, row.Number+1), Hidden: hidden == "1" || hidden == "true"}, -1
+				row, column = Row{Number: max(n, row.Number+1), Hidden: isTrue(attr(e, "hidden"))}, -1
 			case "c":
 				cell, c, column = e, content{}, max(columnOf(attr(e, "r")), column+1)
 			}
@@ -53,9 +54,10 @@ func (b *Book) Rows(ctx context.Context, s Sheet, each func(Row) bool) error {
 			}
 		case xml.EndElement:
 			if e.Name.Local == "c" && column >= 0 {
-				text, err := b.shown(cell, c.flush())
-				if text != "" && (len(row.Cells) == 0 || row.Cells[len(row.Cells)-1].Column < column) {
-					row.Cells = append(row.Cells, Cell{column, text})
+				shown, err := b.shown(cell, &c)
+				shown.Column, c = column, content{}
+				if (shown.Text != "" || shown.Unsaved) && (len(row.Cells) == 0 || row.Cells[len(row.Cells)-1].Column < column) {
+					row.Cells = append(row.Cells, shown)
 				}
 				return err
 			}
@@ -82,28 +84,29 @@ func columnOf(ref string) int {
 	return n - 1
 }
 
-// shown returns the text of a cell that has a value.
-func (b *Book) shown(cell xml.StartElement, value string) (string, error) {
-	if value == "" {
-		return "", nil
+// shown returns a cell without its column.
+func (b *Book) shown(cell xml.StartElement, c *content) (Cell, error) {
+	var s style
+	if i, _ := strconv.Atoi(attr(cell, "s")); i >= 0 && i < len(b.styles) {
+		s = b.styles[i]
 	}
-	switch attr(cell, "t") {
-	case "s":
-		i, err := strconv.Atoi(strings.TrimSpace(value))
+	out := Cell{Text: c.String(), Struck: c.struck || s.struck}
+	switch kind := attr(cell, "t"); {
+	case c.formula && (out.Text == "" && (kind != "str" || !c.hasValue) || out.Text == "0" && b.stale): // some writers save 0 for each formula
+		return Cell{Unsaved: true}, nil
+	case out.Text == "" || c.text.Len() > 0:
+	case kind == "s":
+		i, err := strconv.Atoi(strings.TrimSpace(out.Text))
 		if err != nil || i < 0 || i >= len(b.strings) {
-			return "", fmt.Errorf("the text of cell %.10s is missing", attr(cell, "r"))
+			return Cell{}, fmt.Errorf("the text of cell %.10s is missing", attr(cell, "r"))
 		}
-		return b.strings[i], nil
-	case "b":
-		return strings.ToUpper(strconv.FormatBool(value == "1")), nil
-	case "", "n":
-		format := ""
-		if i, _ := strconv.Atoi(attr(cell, "s")); i >= 0 && i < len(b.formats) {
-			format = b.formats[i]
-		}
-		return number(value, format), nil
+		out.Text, out.Struck = b.strings[i].Text, out.Struck || b.strings[i].Struck
+	case kind == "b":
+		out.Text = strings.ToUpper(strconv.FormatBool(out.Text == "1"))
+	case kind == "" || kind == "n":
+		out.Text = number(out.Text, s.format)
 	}
-	return value, nil
+	return out, nil
 }
 
 // dayZero is the day from which workbooks count.

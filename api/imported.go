@@ -7,6 +7,8 @@ import (
 	"unicode/utf8"
 
 	"go.yaml.in/yaml/v3"
+
+	"vcn/internal/cloudconfig"
 )
 
 // PathImported is where images are imported: PUT {name} ImageImport, with the file as the body, 201 Image;
@@ -136,6 +138,8 @@ func userDataFault(text string) string {
 		return "at most " + UserDataMax.String()
 	case !utf8.ValidString(text) || strings.ContainsRune(text, 0):
 		return "text in UTF-8"
+	case strings.HasPrefix(text, "\ufeff"):
+		return "text without a byte-order mark, which hides the first line from cloud-init"
 	case strings.HasPrefix(first, "#!") && strings.HasSuffix(first, "\r"):
 		return "a script with the line ends of Unix"
 	case text == "" || strings.HasPrefix(first, "#!"):
@@ -151,6 +155,20 @@ func userDataFault(text string) string {
 		return "a cloud-config with keys, such as packages: [git]"
 	}
 	return ""
+}
+
+// CheckUserData names what cloud-init would drop of a cloud-config, and warns of what may not be meant. It is
+// for new bookings and no part of Validate, because a cluster that stands cannot get other user data.
+func (s Spec) CheckUserData() (errs []FieldError, warnings []string) {
+	if !strings.HasPrefix(s.UserData, "#cloud-config") || userDataFault(s.UserData) != "" {
+		return nil, nil
+	}
+	const most = 10
+	found := cloudconfig.Check(s.UserData)
+	for _, want := range found.Wants[:min(len(found.Wants), most)] {
+		errs = append(errs, FieldError{Field: "userData", Value: showUserData(s.UserData), Want: want})
+	}
+	return errs, found.Warnings
 }
 
 // showUserData returns all that an error may say of user data.

@@ -24,6 +24,7 @@ func TestAnImportedImageRefusesWhatNeedsRolls(t *testing.T) {
 		{"volumes[0].mount", "roll home", func(s *Spec) { s.Volumes = []VolumeMount{{Name: "homes", Mount: "/home"}} }},
 		{"userData", "imported image", func(s *Spec) { s.Image, s.UserData = "", "#!hunter2" }},
 		{"userData", "#cloud-config", func(s *Spec) { s.UserData = "password: hunter2" }},
+		{"userData", "byte-order mark", func(s *Spec) { s.UserData = "\ufeff#cloud-config\n" }},
 		{"userData", "line 2", func(s *Spec) { s.UserData = "#cloud-config\na: b: hunter2" }},
 		{"userData", "with keys", func(s *Spec) { s.UserData = "#cloud-config\nhunter2" }},
 		{"userData", "line ends", func(s *Spec) { s.UserData = "#!/bin/sh\r\nhunter2" }},

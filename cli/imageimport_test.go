@@ -20,6 +20,9 @@ func TestAnImageIsImportedUsedAndRemoved(t *testing.T) {
 	reserve := "reserve lab --project studio --for 1h --user alice --key " + key + " --image rocky-9.4 "
 	h.says(t, reserve+"--rolls slurm", 2, "--rolls.*only to images that vcn builds")
 	h.says(t, reserve+"--user-data "+key, 2, "--user-data.*#cloud-config")
+	h.says(t, reserve+"--user-data "+h.file(t, "colon", "#cloud-config\nruncmd:\n- echo a: b\n"), 2, "line 3.*all of runcmd")
+	hosts := h.file(t, "hosts", "\ufeff#cloud-config\r\nmanage_etc_hosts: true\r\n")
+	h.says(t, reserve+"--dry-run --user-data "+hosts, 0, "Warning: +line 2 of the user data: manage_etc_hosts")
 	h.says(t, reserve+"--dry-run", 0, "image rocky-9.4")
 	h.says(t, reserve+"--user-data "+h.file(t, "setup", "#!/bin/sh\n"), 0)
 	h.says(t, "image remove rocky-9.4", 1, "studio/lab has rocky-9.4")

@@ -1,6 +1,7 @@
 package software
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"io"
@@ -17,6 +18,7 @@ import (
 	"vcn/api/client"
 	"vcn/cli/app"
 	"vcn/internal/pause"
+	"vcn/internal/plaintext"
 )
 
 // importTellEvery is how often an import says how far it is.
@@ -159,16 +161,19 @@ func imageRemoveCommand(a *app.App) *cobra.Command {
 	return c
 }
 
-// ReadUserData reads the file of --user-data. One byte too many is enough for the check to refuse it.
+// ReadUserData reads the file of --user-data. It reads just enough for the check to refuse a long one, also in UTF-16.
 func ReadUserData(path string) (string, error) {
 	var text []byte
 	file, err := os.Open(path)
 	if err == nil {
 		defer file.Close()
-		text, err = io.ReadAll(io.LimitReader(file, int64(api.UserDataMax)+1))
+		text, err = io.ReadAll(io.LimitReader(file, 2*int64(api.UserDataMax)+4))
 	}
 	if err != nil {
 		return "", app.Usage("cannot read the user data: "+err.Error(), "Check the path after --user-data")
+	}
+	if !bytes.HasPrefix(text, []byte("#")) { // editors of Windows write a byte-order mark
+		text = plaintext.Decode(text)
 	}
 	return string(text), nil
 }

@@ -134,6 +134,8 @@ func (d *draft) giveID() error {
 // validate refuses a specification that no state could make possible.
 func (r *round) validate(spec api.Spec) error {
 	errs := append(spec.Validate(), spec.ExpiredKeys(r.now)...)
+	dropped, _ := spec.CheckUserData()
+	errs = append(errs, dropped...)
 	if spec.Project == "" {
 		errs = append(errs, api.FieldError{Field: "project", Want: "the project that this is for (an operator's token has none of its own)"})
 	}

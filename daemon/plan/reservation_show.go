@@ -3,6 +3,7 @@ package plan
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"vcn/api"
@@ -43,7 +44,7 @@ func (p *Planner) Show(made *Proposal, now time.Time) api.Plan {
 	r, v := made.made, p.state.View()
 	out := api.Plan{Start: r.Start, End: r.End, Provision: r.Provision, OS: r.Spec.System(), Rolls: r.Rolls, Nodes: []api.Node{}, Images: []api.Image{},
 		Lead: api.FormatDuration(r.Lead), Expected: expected(r.Start, r.Provision, r.Lead), Moved: made.Moved,
-		Packages: r.Spec.Packages, Unchecked: made.unchecked, Warning: r.Spec.FrontendWarning()}
+		Packages: r.Spec.Packages, Unchecked: made.unchecked, Warning: warningOf(r.Spec)}
 	for i := range r.Nodes {
 		out.Nodes = append(out.Nodes, showNode(v, &r.Nodes[i], now))
 	}
@@ -62,4 +63,13 @@ func (p *Planner) Show(made *Proposal, now time.Time) api.Plan {
 	}
 	slices.SortFunc(out.Images, func(a, b api.Image) int { return cmp.Compare(a.Appliance, b.Appliance) })
 	return out
+}
+
+// warningOf says what may not be meant in a specification.
+func warningOf(spec api.Spec) string {
+	_, all := spec.CheckUserData()
+	if small := spec.FrontendWarning(); small != "" {
+		all = append(all, small)
+	}
+	return strings.Join(all, "; ")
 }

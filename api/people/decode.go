@@ -38,7 +38,7 @@ func Text(b []byte) (text, note string, err error) { return TextContext(context.
 // TextContext returns the text of a file in any of the forms that [Read] takes. The note says what
 // had to be guessed, or was left out.
 func TextContext(ctx context.Context, b []byte) (text, note string, err error) {
-	if bytes.HasPrefix(b, []byte("PK\x03\x04")) {
+	if IsWorkbook(b) {
 		return workbookText(ctx, b)
 	}
 	return decode(b)

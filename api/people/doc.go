@@ -12,7 +12,8 @@
 //
 // A list is read as a whole or not at all: [Fault] has every line that cannot be understood. Each
 // row ends as a person, as a key of the person above it, or in [List.Skipped]. What was read in a
-// way that its author may not expect is in [List.Notes].
+// way that its author may not expect is in [List.Notes]. [List.Columns] says what each column
+// was read as, and which cells are unused. A [Layout] corrects that.
 //
 // An account is made from its own row, or is the one that this person has already. Other rows
 // cannot change it: if two people would get the same account, the list is refused. With

@@ -30,7 +30,7 @@ func (r *reader) nameFormer(text string, size int) {
 	for i := range r.people {
 		p := &r.people[i]
 		was, ok := rows[p.Line]
-		if !ok || was.Label() == "" || was.tooLong() {
+		if !ok || p.beside || was.Label() == "" || was.tooLong() {
 			was = *p
 		}
 		was.Mail, was.Keys = cmp.Or(was.Mail, p.Mail), p.Keys

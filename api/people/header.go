@@ -74,7 +74,7 @@ var moreHeaders = map[role]string{
 
 // Ranks order the columns of one role. The best one that has a value counts.
 const (
-	rankChosen = iota // the column that messages ask for
+	rankChosen = iota // the column that messages ask for, or that a layout names
 	rankUsual
 	rankMore
 	rankVague // it often holds something else
@@ -190,12 +190,12 @@ func knownTitle(folded string) column {
 type columns []column
 
 // titles returns the columns that a row gives if it is a header, and how many it names. A title with a
-// number does not count, except of keys: the accounts of a workshop are user1 and student01.
+// number does not count, except of keys and addresses: the accounts of a workshop are user1 and student01.
 func titles(row []string) (columns, int) {
 	c, known := make(columns, len(row)), 0
 	for i, cell := range row {
 		c[i] = titled(cell)
-		if numbered := strings.TrimRight(cell, "0123456789") != cell; c[i].role == key || c[i].role != unused && !numbered {
+		if numbered := strings.TrimRight(cell, "0123456789") != cell; c[i].role == key || c[i].role == mail && len(row) > 1 || c[i].role != unused && !numbered {
 			known++
 		}
 	}

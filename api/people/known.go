@@ -27,6 +27,8 @@ type Known struct {
 	// Links says that the people get personal links. Then nobody needs a key or a code: whoever has no
 	// account is [New], and [Person.User] has [api.User.Link].
 	Links bool
+	// Layout is what the user says of the list's header and columns.
+	Layout Layout
 }
 
 // Hosts are the calls of the API that this package makes. *client.Client has them.

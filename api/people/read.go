@@ -26,6 +26,7 @@ type Person struct {
 	Link    bool     // the list was read with [Known.Links]
 
 	former former
+	beside bool // the row has another person further left
 }
 
 // Label returns what the list calls the person.
@@ -46,6 +47,7 @@ type List struct {
 	People  []Person
 	Notes   []string     // what its author may not expect, a sentence each
 	Skipped []SkippedRow // by line
+	Columns []Column     // those with content
 }
 
 // Fault is every line of a list that cannot be understood.
@@ -69,6 +71,10 @@ type reader struct {
 	files   fs.FS // beside the list
 	people  []Person
 	skipped []SkippedRow
+	columns []Column
+	widths  int // of all tables so far
+	header  int // its line, as the layout has it
+	choices []choice
 	faults  Fault
 	notes   []string
 	unsure  []string // accounts whose homes go to people by their names alone
@@ -89,6 +95,7 @@ func ReadContext(ctx context.Context, b []byte, files fs.FS, accountSize int) (L
 }
 
 // Read is [ReadContext] for a cluster of which this is known. People keep the accounts that they have.
+// Beside a [Fault] the list has only its columns, so that the user can correct them.
 func (k Known) Read(ctx context.Context, b []byte, files fs.FS, accountSize int) (List, error) {
 	r := &reader{ctx: ctx, files: files}
 	text, note, err := TextContext(ctx, b)
@@ -102,7 +109,7 @@ func (k Known) Read(ctx context.Context, b []byte, files fs.FS, accountSize int)
 		r.note("%s", note)
 	}
 	for _, step := range []func(){
-		func() { r.readText(text) },
+		func() { r.takeLayout(k.Layout); r.readText(text) },
 		func() { r.nameAccounts(accountSize) },
 		r.unite,
 		func() { r.nameFormer(text, accountSize) },
@@ -116,19 +123,27 @@ func (k Known) Read(ctx context.Context, b []byte, files fs.FS, accountSize int)
 			return List{}, context.Cause(ctx)
 		}
 		if len(r.faults) > 0 {
-			return List{}, r.faults
+			return List{Columns: r.columns}, r.faults
 		}
 	}
 	slices.SortStableFunc(r.skipped, func(a, b SkippedRow) int { return cmp.Compare(a.Line, b.Line) })
-	return List{People: r.people, Notes: r.notes, Skipped: r.skipped}, nil
+	return List{People: r.people, Notes: r.notes, Skipped: r.skipped, Columns: r.columns}, nil
 }
 
 // readText reads the entries of a list.
 func (r *reader) readText(text string) {
-	if t, ok := findTable(text); ok {
+	t, ok := r.findTable(text)
+	if ok {
 		r.readTable(t)
+		r.checkChoices()
 	} else {
 		r.readLines(text)
+		if !strings.Contains(text, ">;") && t.survey(row{}) { // the recipients of a mail are no columns
+			r.report(t, UseMixed)
+		}
+	}
+	if t.head.line == 0 && r.header == 0 {
+		r.noteTitle()
 	}
 	switch {
 	case len(r.people) > PeopleMax:
@@ -146,7 +161,7 @@ func (r *reader) readText(text string) {
 
 // stopped is true when more reading is of no use.
 func (r *reader) stopped() bool {
-	return r.ctx.Err() != nil || max(len(r.people), len(r.skipped), len(r.faults)) > PeopleMax
+	return r.ctx.Err() != nil || r.widths > allColumnsMax || max(len(r.people), len(r.skipped), len(r.faults)) > PeopleMax
 }
 
 func (r *reader) note(format string, args ...any) {
@@ -169,6 +184,9 @@ func (r *reader) add(p Person) {
 	} else {
 		r.people = append(r.people, p)
 	}
+	if strings.ContainsAny(p.Name, "&+/") || strings.Contains(p.Name, " and ") {
+		r.note("line %d: %q is read as one person", p.Line, shorten(p.Name))
+	}
 	r.open = true
 }
 
@@ -188,6 +206,8 @@ func (r *reader) addKeys(line int, keys []string) {
 func (p Person) wrong() (value, want string) {
 	for _, text := range []string{p.Name, p.Login, p.Mail, p.Number} {
 		switch {
+		case strings.Contains(text, unsaved):
+			return "", "the value of each formula, which the workbook lacks. Open it in a spreadsheet, and save it again"
 		case isKeyLike(text):
 			return "", "the key in a column of its own; is the line shifted by a column?"
 		case len(text) > api.IdentitySizeMax, strings.ContainsFunc(text, unicode.IsControl):

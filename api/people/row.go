@@ -100,7 +100,7 @@ func (v *values) person(t table) Person {
 func (r *reader) readRow(t table, x row) {
 	v := t.valuesOf(x)
 	p := v.person(t)
-	p.Line = x.line
+	p.Line, p.beside = x.line, t.beside
 	first, at := x.first()
 	inColumn := at < len(t.columns) && t.columns[at].role != unused
 	if first[0] == '#' && !cellError.MatchString(first) && (p.Label() == "" || inColumn && !t.hashed && t.columns[at].role != number) {
@@ -116,17 +116,23 @@ func (r *reader) readRow(t table, x row) {
 		return
 	}
 	if why := nobodyIn(slices.Concat(v[given].cells, v[family].cells, v[whole].cells, v[login].cells, v[mail].cells, v[identifier].cells)...); why != "" && !slices.ContainsFunc(x.cells, isKeyCell) {
-		r.skipRow(x, why)
-		return
+		if why != isHeading || x.filled() == 1 || !fullName.MatchString(p.Name) {
+			r.skipRow(x, why)
+			return
+		}
+		r.note("line %d: %q is read as a person, although it may be a heading", x.line, shorten(p.Name))
 	}
-	if i := slices.IndexFunc(x.cells[min(len(x.cells), len(t.columns)):], func(c string) bool { return c != "" }); i >= 0 {
-		r.bad(x.line, x.cells[len(t.columns)+i], fmt.Sprintf("at most %d fields, as the header has. Put quotes around a field with %q in it", len(t.columns), t.separator))
+	if extra := t.overflow(x); extra != "" {
+		r.bad(x.line, extra, fmt.Sprintf("at most %d fields, as the header has. Put quotes around a field with %q in it", len(t.head.cells), t.separator))
 		return
 	}
 	keyCells := 0
 	for i, c := range x.cells {
 		if c != "" && t.columns[i].role == key && (p.Label() != "" || isKeyCell(c)) {
-			p.Keys = append(p.Keys, r.keysOfCell(t, x, i)...)
+			keys := r.keysOfCell(t, x, i)
+			if p.Keys = append(p.Keys, keys...); len(keys) == 0 {
+				t.about[i].UnusedLines = append(t.about[i].UnusedLines, x.line)
+			}
 			keyCells++
 		}
 	}
@@ -137,6 +143,7 @@ func (r *reader) readRow(t table, x row) {
 		r.skipRow(x, isTotal)
 	case p.Label() != "":
 		r.add(p)
+		t.markUnused(x, p)
 	case keyCells == x.filled():
 		r.addKeys(x.line, p.Keys)
 	case keyCells > 0: // an answer without a name: the person above it is somebody else
@@ -144,6 +151,21 @@ func (r *reader) readRow(t table, x row) {
 	default:
 		r.skipRow(x, cmp.Or(nobodyIn(first), isNobody))
 	}
+}
+
+// overflow returns a cell beyond the header that a separator inside a field may have pushed there. No field
+// has a tab, and an address in the last column shows that nothing has moved.
+func (t table) overflow(x row) string {
+	n := len(t.head.cells)
+	if t.separator == '\t' || n == 0 || x.width() <= n || t.columns[n-1].role == mail && address.MatchString(x.cells[n-1]) {
+		return ""
+	}
+	for i := n; i < len(x.cells); i++ {
+		if x.cells[i] != "" && !t.about[i].Chosen {
+			return x.cells[i]
+		}
+	}
+	return ""
 }
 
 // isSetting is true of the row of points in a gradebook of Canvas, in any language: it is indented,
@@ -156,7 +178,7 @@ func (t table) isSetting(x row, p Person) bool {
 // keysOfCell returns the keys of a cell. Where a form asks for them, people also answer in words.
 func (r *reader) keysOfCell(t table, x row, i int) []string {
 	c := x.cells[i]
-	if t.columns[i].rank < rankMore || isKeyCell(c) || pubFile.MatchString(c) && !strings.Contains(c, " ") {
+	if t.columns[i].rank == rankUsual || isKeyCell(c) || pubFile.MatchString(c) && !strings.Contains(c, " ") {
 		return r.readKeys(x.line, c)
 	}
 	if !nothing[fold(c)] {
@@ -164,7 +186,7 @@ func (r *reader) keysOfCell(t table, x row, i int) []string {
 		if words := onlyWords(c); words != "" {
 			answer = fmt.Sprintf("%q", words)
 		}
-		r.note("line %d: %s in the column %q is no ssh key, and is left out", x.line, answer, shorten(t.head.cells[i]))
+		r.note("line %d: %s in the column %q is no ssh key, and is left out", x.line, answer, t.about[i].Title)
 	}
 	return nil
 }

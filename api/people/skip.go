@@ -63,12 +63,27 @@ var (
 		`average|averages|mean|median|durchschnitt|mittelwert|moyenne|promedio|points possible|mogliche punkte|points possibles|puntos posibles|manual posting|muted|read only)` +
 		`(?: (?:of|number|students?|participants?|people|teilnehmer|teilnehmende|schuler|studierende|points|score|group(?: [a-z])?|[0-9]+))*` +
 		`|(?:number of )?[0-9 ]*(?:students|participants|people|persons|members|records|rows|teilnehmende|studierende|personen|eleves|etudiants|alumnos)[0-9 ]*|[0-9]+ (?:teilnehmer|schuler))$`)
-	heading = regexp.MustCompile(`^(?:(?:lab |project |tutorial )?(?:group|team|section|class|course|cohort|gruppe|klasse|kurs|groupe|equipe|classe|grupo|equipo|gruppo|groep|klas)(?: .+)` +
+	heading = regexp.MustCompile(`^(?:(?:lab |project |tutorial )?(?:group|team|section|class|course|cohort|gruppe|klasse|kurs|groupe|equipe|classe|grupo|equipo|gruppo|groep)(?: .+)` +
+		`|(?:klass?|grupp|grupa|gruppa|grup|ryhma|skupina|turma|table|tabelle|tableau|tabla|tabella|tabela|tabell?|taulukko|tablitsa|sheet|blatt|blad|feuille|feuil|hoja|foglio|planilha|arkusz)` +
+		`(?: [a-z]|(?: [a-z]*)?[0-9].*)` + // some of these words are also names
 		`|.*\b(?:class ?list|roster|list of|student list|participant list|teilnehmerliste|klassenliste|kursliste|liste des|lista de)\b.*` +
 		`|.*\b(?:semester|wintersemester|sommersemester|term|spring|summer|autumn|fall|winter|exported|generated|printed|stand)\b.*\b20[0-9][0-9]\b.*` +
 		`|tutors|teachers|instructors|staff|waitlist|waiting list|no group|ungrouped|unassigned|page [0-9]+(?: of [0-9]+)?)$`)
 	testStudent = regexp.MustCompile(`^(?:test student|student test|teststudent(?: in)?|demo student|zzdemo zzstudent|.*previewuser)$`)
 )
+
+// fullName has the shape of most names: several words, each with a capital and further letters.
+var fullName = regexp.MustCompile(`^\p{Lu}[\pL'’-]+(?: \p{Lu}\p{Ll}[\pL'’-]*)+$`)
+
+// noteTitle doubts the first person of a list without a header, if only the others look like people.
+func (r *reader) noteTitle() {
+	odd := func(p Person) bool {
+		return p.Mail == "" && len(p.Keys) == 0 && (!strings.Contains(p.Name, " ") || strings.ContainsAny(p.Name, "0123456789"))
+	}
+	if len(r.people) > 1 && (len(r.choices) > 0 || odd(r.people[0]) && !slices.ContainsFunc(r.people[1:], odd)) {
+		r.note("line %d: %q is read as a person. If it is a title, name this line as the header", r.people[0].Line, r.people[0].Label())
+	}
+}
 
 // nobodyIn returns why the texts that should name a person name none. It is empty if they may.
 func nobodyIn(texts ...string) string {
@@ -79,7 +94,9 @@ func nobodyIn(texts ...string) string {
 	for _, text := range texts {
 		folded := fold(shorten(text))
 		switch {
-		case !strings.ContainsFunc(text, unicode.IsLetter): // a count beside "Total"
+		case !strings.ContainsFunc(text, unicode.IsLetter), text == unsaved: // a count beside "Total"
+		case strings.Contains(text, ", ") && strings.Count(text, " ") == 1 && fullName.MatchString(spoken(text)): // "Gruppe, Otto"
+			return ""
 		case total.MatchString(folded):
 			reason = isTotal
 		case strings.HasSuffix(text, ":"), heading.MatchString(folded) && strings.Contains(text, " "), heading.MatchString(folded) && unicode.IsUpper(rune(text[0])):

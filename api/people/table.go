@@ -1,6 +1,7 @@
 package people
 
 import (
+	"cmp"
 	"encoding/csv"
 	"fmt"
 	"iter"
@@ -28,31 +29,41 @@ func (r row) filled() int {
 	return n
 }
 
+// cell returns a cell, which is empty beyond the row's end.
+func (r row) cell(i int) string {
+	if i >= len(r.cells) {
+		return ""
+	}
+	return r.cells[i]
+}
+
+// width counts the cells up to the last one that is not empty.
+func (r row) width() int {
+	n := len(r.cells)
+	for n > 0 && r.cells[n-1] == "" {
+		n--
+	}
+	return n
+}
+
 // first returns the first cell that is not empty, and its column.
 func (r row) first() (string, int) {
 	i := slices.IndexFunc(r.cells, func(c string) bool { return c != "" })
 	return r.cells[i], i
 }
 
-// table is a list with a header.
+// table is a list with columns.
 type table struct {
 	separator rune
 	head      row
 	columns   columns
-	known     int   // of its titles
-	above     []row // titles
+	about     []Column // one for each column; groups share it
+	beside    bool     // it is a group to the right of the first
+	known     int      // of its titles
+	above     []row    // titles
 	rows      []row
 	named     bool // a column has names, logins or addresses
 	hashed    bool // each login has a '#' before it
-}
-
-// findTable reads a text as a table. It is false of a text without a header.
-func findTable(text string) (table, bool) {
-	t, ok := findHeader(text)
-	if ok {
-		t.rows = slices.Collect(rowsOf(text, t.separator))[len(t.above)+1:]
-	}
-	return t, ok
 }
 
 // findHeader returns a table without its rows. Its separator is the one that gives a header with the
@@ -162,19 +173,36 @@ func (r *reader) readTable(t table) {
 	if t.known == 1 && t.columns.best(login) != rankChosen && t.head.filled() == 1 {
 		r.skipRow(t.head, "it is taken for the title of the column")
 	}
-	for rest := t.rows; r.checkQuotes(t, t.head); {
+	for rest, firstHead := t.rows, t.head; r.checkQuotes(t, t.head); {
 		next := slices.IndexFunc(rest, func(x row) bool { return r.ctx.Err() == nil && t.endsAt(x) })
 		if t.rows = rest; next >= 0 {
 			t.rows = rest[:next]
 		}
-		r.readRows(t)
+		r.readRows(t, firstHead)
 		if next < 0 || r.stopped() {
 			return
 		}
+		upper := t.head
 		t.head, rest = rest[next], rest[next+1:]
+		if !slices.Equal(t.head.cells, upper.cells) {
+			t.above = nil
+		}
+		if next == 0 && upper.line == firstHead.line { // a header of two lines
+			t.above, t.head = []row{upper}, t.head.below(upper)
+			firstHead.cells = t.head.cells
+		}
 		t.columns, t.known = titles(t.head.cells)
 		r.skipRow(t.head, "it is another header")
 	}
+}
+
+// below returns a header whose gaps have the titles of the line above it.
+func (r row) below(upper row) row {
+	cells := make([]string, max(len(r.cells), len(upper.cells)))
+	for i := range cells {
+		cells[i] = cmp.Or(r.cell(i), upper.cell(i))
+	}
+	return row{cells, r.line, r.raw}
 }
 
 // endsAt is true of a row that is a header again: it repeats the titles, or it has a title and
@@ -202,55 +230,36 @@ func (r *reader) skipRow(x row, reason string) {
 }
 
 // readRows reads the rows below one header.
-func (r *reader) readRows(t table) {
-	t.guessColumns()
-	t.named = t.columns.names()
-	before := len(r.people)
-	for _, x := range t.rows {
-		if r.stopped() {
-			return
-		}
-		if r.checkQuotes(t, x) {
-			r.readRow(t, x)
-		}
+func (r *reader) readRows(t table, firstHead row) {
+	fits := t.survey(firstHead)
+	if r.widths += len(t.columns); !fits || len(r.columns) > columnsMax || r.widths > allColumnsMax {
+		r.bad(t.head.line, "", fmt.Sprintf("a list of at most %d columns, and %d below all of its headers together", columnsMax, allColumnsMax))
+		return
 	}
-	r.noteColumns(t, r.people[before:])
-}
-
-// guessColumns looks at what columns hold, because forms have questions as titles. Each column with
-// a key is one of keys. One of nothing but addresses is that of addresses, if no title names one.
-func (t *table) guessColumns() {
-	type count struct{ cells, addresses, keys, hashes int }
-	counts := make([]count, len(t.columns))
-	for _, x := range t.rows {
-		for i, c := range x.cells[:min(len(x.cells), len(counts))] {
-			if c == "" {
-				continue
+	t.rows = slices.DeleteFunc(slices.Clone(t.rows), func(x row) bool { return r.stopped() || !r.checkQuotes(t, x) })
+	r.choose(t)
+	t.guessKeys()
+	t.dropThirdParties()
+	t.guessSplitNames()
+	for _, g := range t.groups() {
+		g.preferChosen()
+		g.guessMail()
+		g.named, r.open = g.columns.names(), false
+		before := len(r.people)
+		for _, x := range g.rows {
+			if r.stopped() {
+				return
 			}
-			counts[i].cells++
-			switch unknown := t.columns[i].role == unused; {
-			case c[0] == '#':
-				counts[i].hashes++
-			case unknown && strings.Contains(c, "@") && address.MatchString(c):
-				counts[i].addresses++
-			}
-			if role := t.columns[i].role; (role == unused || role > key) && isKeyCell(c) {
-				counts[i].keys++
+			r.readRow(g, x)
+		}
+		r.noteColumns(g, r.people[before:])
+		for i, c := range g.columns {
+			if c.role != unused {
+				t.about[i].Use = useOfRole[c.role]
 			}
 		}
 	}
-	hasMail := t.columns.has(mail)
-	t.hashed = slices.ContainsFunc(t.head.cells, func(c string) bool { return fold(shorten(c)) == "end of line indicator" }) // Brightspace
-	for i, n := range counts {
-		switch {
-		case n.keys > 0:
-			t.columns[i] = column{key, rankMore}
-		case n.cells > 0 && n.addresses == n.cells && !hasMail:
-			t.columns[i], hasMail = column{mail, rankMore}, true
-		case n.cells > 0 && n.hashes == n.cells && (t.columns[i].role == login || t.columns[i].role == number):
-			t.hashed = true
-		}
-	}
+	r.report(t, Unused)
 }
 
 // noteColumns says which column gives the accounts, where the author may expect another one.
@@ -258,9 +267,9 @@ func (r *reader) noteColumns(t table, people []Person) {
 	var logins, others []string
 	for rank := range rankVague + 1 {
 		for i, c := range t.columns {
-			if title := fmt.Sprintf("%q", shorten(t.head.cells[i])); c.role == login && c.rank == rank {
+			if title := fmt.Sprintf("%q", t.about[i].Title); c.role == login && c.rank == rank {
 				logins = append(logins, title)
-			} else if c.role == unused && rank == 0 && t.head.cells[i] != "" {
+			} else if c.role == unused && rank == 0 && t.about[i].Title != "" && t.about[i].Group == 0 {
 				others = append(others, title)
 			}
 		}

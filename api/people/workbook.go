@@ -1,6 +1,7 @@
 package people
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -17,11 +18,20 @@ import (
 // sheetsMax bounds the sheets of a workbook that are looked at.
 const sheetsMax = 100
 
+// WorkbookSizeMax bounds the file of a workbook, which may have pictures. Its text is bounded like any list.
+const WorkbookSizeMax = 32 * api.MiB
+
+// unsaved stands for a formula without a value. It is a fault only in a column that is used.
+const unsaved = "#FORMULA!"
+
+// IsWorkbook reports whether a file begins like a workbook.
+func IsWorkbook(b []byte) bool { return bytes.HasPrefix(b, []byte("PK\x03\x04")) }
+
 // sheet is a sheet of a workbook as a text with tabs. Each row has the line of its number.
 type sheet struct {
 	xlsx.Sheet
-	text   string
-	hidden int // rows
+	text                    string
+	hidden, struck, unsaved []int // rows
 }
 
 // workbookText returns the text of the sheet with the list: the first visible one that has a header,
@@ -40,9 +50,14 @@ func workbookText(ctx context.Context, b []byte) (text, note string, err error) 
 	if len(others) > 0 {
 		notes = append(notes, fmt.Sprintf("only the sheet %q is read, and these are left out: %s. To read another one, make it the first", shorten(s.Name), strings.Join(others, ", ")))
 	}
-	if s.hidden > 0 {
-		notes = append(notes, fmt.Sprintf("hidden rows are read like the others; the sheet has %d", s.hidden))
+	tell := func(what string, lines []int) {
+		if len(lines) > 0 {
+			notes = append(notes, what+": "+someLines(slices.Compact(lines)))
+		}
 	}
+	tell("hidden rows are read like the others", s.hidden)
+	tell("cells that are struck through are read like the others", s.struck)
+	tell("formulas were saved without their values", s.unsaved)
 	return norm.NFC.String(plaintext.Visible(s.text)), strings.Join(notes, "; "), nil
 }
 
@@ -90,13 +105,19 @@ func readSheet(ctx context.Context, book *xlsx.Book, s xlsx.Sheet, rows int) (sh
 		line = row.Number
 		column := 0
 		for _, c := range row.Cells {
+			if c.Unsaved {
+				c.Text, out.unsaved = unsaved, append(out.unsaved, line)
+			}
+			if c.Struck {
+				out.struck = append(out.struck, line)
+			}
 			b.WriteString(strings.Repeat("\t", c.Column-column) + cellText(c.Text))
 			if column = c.Column; b.Len() > api.SpecSizeMax {
 				return false
 			}
 		}
 		if row.Hidden {
-			out.hidden++
+			out.hidden = append(out.hidden, line)
 		}
 		rows--
 		return rows > 0

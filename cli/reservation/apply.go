@@ -69,7 +69,7 @@ func ApplyCommand(a *app.App) *cobra.Command {
 	}
 	fl := c.Flags()
 	fl.StringVarP(&spec.file, "file", "f", "", "specification, YAML or JSON; - for stdin")
-	listFlag(fl, &spec.people)
+	listFlag(fl, &spec.people, &spec.layout)
 	fl.BoolVar(&spec.links, "links", false, "with --users: "+linksFlagText)
 	fl.BoolVar(&spec.codes, "codes", false, "with --users: "+codesFlagText)
 	fl.StringVar(&spec.project, "project", "", "project that pays (default: the specification's, or the token's)")

@@ -40,7 +40,7 @@ func addEach(ctx context.Context, a *app.App, f specFlags, spec *api.Spec) error
 	if err != nil {
 		return err
 	}
-	known.Links = f.links
+	known.Links, known.Layout = f.links, f.layout
 	list, err := readList(ctx, a, f.each, size, known)
 	if err != nil {
 		return err

@@ -16,6 +16,7 @@ import (
 
 	"vcn/api"
 	"vcn/api/blueprint"
+	"vcn/api/people"
 	"vcn/cli/app"
 	"vcn/cli/software"
 	"vcn/cli/volume"
@@ -47,6 +48,7 @@ type specFlags struct {
 	admin           bool
 	members         memberFlags
 	people, each    string // files
+	layout          people.Layout
 	codes, links    bool
 	me              api.Me // whose profile is the own account
 	applied         bool   // a cluster of this name may stand
@@ -88,7 +90,7 @@ func (f *specFlags) register(c *cobra.Command) {
 	fl.StringVar(&f.user, "user", "", "account on the cluster (default: that of your profile, or yours here, or owner if you are root)")
 	fl.StringArrayVar(&f.keys, "key", nil, "file of an ssh public key; may be repeated (default: those of your profile, or ~/.ssh/id_ed25519.pub, id_ecdsa.pub or id_rsa.pub)")
 	fl.BoolVar(&f.admin, "admin", true, "let the user use sudo on the nodes")
-	listFlag(fl, &f.people)
+	listFlag(fl, &f.people, &f.layout)
 	f.members.register(fl)
 }
 
@@ -182,8 +184,16 @@ func specOf(ctx context.Context, a *app.App, f specFlags, args []string, set *pf
 	if f.blueprint != "" {
 		tellBlueprint(a, f.blueprint, spec)
 	}
+	warnOfUserData(a, spec)
 	volume.WarnOfMounts(ctx, a, spec.Project, spec.Volumes)
 	return spec, nil
+}
+
+func warnOfUserData(a *app.App, spec api.Spec) {
+	_, warnings := spec.CheckUserData()
+	for _, text := range warnings {
+		a.Note("%s", text)
+	}
 }
 
 // checkList refuses flags for a list of people that exclude each other.
@@ -191,6 +201,8 @@ func (f specFlags) checkList() error {
 	switch {
 	case (f.people == "-" || f.each == "-") && f.file == "-":
 		return app.Usage("a specification and a list cannot both be read from stdin", "Give one of them a file")
+	case f.layout.Given() && f.people+f.each == "":
+		return errLayoutWithoutList
 	case f.links && f.codes:
 		return errLinksAndCodes
 	case f.links && f.people+f.each == "":

@@ -85,6 +85,7 @@ type userFlags struct {
 	adminGiven         bool
 	from               string // the first date of a series
 	list               string // a file
+	layout             people.Layout
 	codes, newCodes    bool
 	links              bool
 	members            memberFlags
@@ -121,6 +122,7 @@ With --users it adds everybody on a list who has no account yet: run it again wh
 the list has grown. The list is a table in .xlsx or CSV with a header (name, first name,
 last name, mail, login, key, in many languages) or has a person on each line. Keys stand
 in the list, or in .pub files beside it. Each row that gives nobody an account is named.
+A table shows which column was read as what; --column and --header correct that.
 
 With --links nobody needs a key: each person gets a link, and works in a browser. Links
 that exist stay. vcnctl user links shows and mails them.
@@ -133,6 +135,7 @@ vcnctl user add CLUSTER NAME --codes.`,
 		Example: app.Examples("A colleague", "vcnctl user add mine carol --key carol.pub", "Who may use sudo", "vcnctl user add mine carol --key carol.pub --admin",
 			"Two members of the project", "vcnctl user add mine --members ana,ben",
 			"A class", "vcnctl user add mine --users students.csv --dry-run",
+			"A list without titles", "vcnctl user add mine --users students.csv --header none --column A=name --column C=mail --links",
 			"A class that works in a browser", "vcnctl user add mine --users students.csv --links",
 			"In all weeks of a course", "vcnctl user add course carol --key carol.pub --series"),
 		ValidArgsFunction: a.CompleteReservation(),
@@ -144,7 +147,7 @@ vcnctl user add CLUSTER NAME --codes.`,
 		return app.ExactArgs(2, "a CLUSTER and a NAME")(cmd, args)
 	}
 	fl := c.Flags()
-	listFlag(fl, &f.list)
+	listFlag(fl, &f.list, &f.layout)
 	f.members.register(fl)
 	fl.BoolVar(&f.links, "links", false, linksFlagText)
 	fl.BoolVar(&f.codes, "codes", false, codesFlagText)
@@ -161,6 +164,8 @@ vcnctl user add CLUSTER NAME --codes.`,
 
 func addUsers(ctx context.Context, a *app.App, f userFlags, args []string) error {
 	switch {
+	case f.layout.Given() && f.list == "":
+		return errLayoutWithoutList
 	case f.members.given():
 		return addMembers(ctx, a, f, args[0])
 	case (f.codes || f.newCodes) && f.links:
@@ -198,7 +203,7 @@ func addList(ctx context.Context, a *app.App, f userFlags, args []string) error 
 	if err != nil {
 		return err
 	}
-	known.Links = f.links
+	known.Links, known.Layout = f.links, f.layout
 	add, err := newcomers(ctx, a, f, args, r, known)
 	if err != nil {
 		return err

@@ -56,6 +56,7 @@ type userList struct {
 	people  []listed
 	skipped []people.SkippedRow
 	notes   []string
+	columns []people.Column
 	spec    api.Spec // that is booked for them
 	left    []string // accounts whose codes end, because their people have left the list
 	course  string   // its name, once the links are made
@@ -84,7 +85,10 @@ func (l *userList) AddTo(answer any) any {
 	return withPeople{answer, *l}
 }
 
-func listFlag(fl *pflag.FlagSet, to *string) { fl.StringVar(to, "users", "", usersFlagText) }
+func listFlag(fl *pflag.FlagSet, to *string, layout *people.Layout) {
+	fl.StringVar(to, "users", "", usersFlagText)
+	layoutFlags(fl, layout)
+}
 
 // readList reads a list of people beside what is known of their cluster.
 func readList(ctx context.Context, a *app.App, file string, accountSize int, known people.Known) (userList, error) {
@@ -104,11 +108,15 @@ func readList(ctx context.Context, a *app.App, file string, accountSize int, kno
 			p.Errors = append(slices.Clip(wrong[:listFaultsMax]), api.FieldError{Field: fmt.Sprintf("and %d more lines", more), Want: "the same care"})
 		}
 		p.Next = "Nothing was changed. Correct the list and try again."
+		if len(list.Columns) > 0 {
+			p.Next += "\nIts columns are " + columnLine(list.Columns) + "\n" + columnAdvice
+		}
 		return out, p
 	} else if err != nil {
 		return out, err
 	}
-	out.skipped, out.notes = list.Skipped, list.Notes
+	out.skipped, out.notes, out.columns = list.Skipped, list.Notes, list.Columns
+	noteUnused(a, out)
 	for _, n := range list.Notes {
 		a.Note("%s: %s", out.file, app.OneLine(n))
 	}
@@ -137,11 +145,13 @@ func readListFile(a *app.App, file string) (text []byte, dir string, err error) 
 	} else {
 		dir = "."
 	}
-	text, err = io.ReadAll(io.LimitReader(in, api.SpecSizeMax+1))
+	text, err = io.ReadAll(io.LimitReader(in, int64(people.WorkbookSizeMax)+1))
 	switch {
 	case err != nil:
 		return nil, "", app.Usage("cannot read the list of people: "+err.Error(), "Check the path after --users")
-	case len(text) > api.SpecSizeMax:
+	case people.IsWorkbook(text) && len(text) > int(people.WorkbookSizeMax):
+		return nil, "", app.Usage(fmt.Sprintf("%s: the workbook is larger than %s", app.FileName(file), people.WorkbookSizeMax), `Save the list's sheet as "CSV UTF-8"`)
+	case !people.IsWorkbook(text) && len(text) > api.SpecSizeMax:
 		return nil, "", app.Usage(fmt.Sprintf("%s: the list of people is longer than %s", app.FileName(file), api.Quantity(api.SpecSizeMax)), "Is it the right file?")
 	}
 	return text, dir, nil
@@ -184,7 +194,7 @@ func addPeople(ctx context.Context, a *app.App, f specFlags, spec *api.Spec) err
 	if err != nil {
 		return err
 	}
-	known.Spec, known.Rekey, known.Links = spec.Users, true, f.links
+	known.Spec, known.Rekey, known.Links, known.Layout = spec.Users, true, f.links, f.layout
 	list, err := readList(ctx, a, f.people, people.AccountSizeMax, known)
 	if err != nil {
 		return err
@@ -332,17 +342,24 @@ func tellPeople(a *app.App, answer bool) {
 		w = a.Stdout
 	}
 	header, noted := []string{"PERSON", "ACCOUNT", "KEYS"}, slices.ContainsFunc(givenList(a).people, func(p listed) bool { return p.Note != "" })
+	mailed := slices.ContainsFunc(givenList(a).people, func(p listed) bool { return p.linked && p.Mail != "" }) // links go there
+	if mailed {
+		header = append(header, "MAIL")
+	}
 	if noted {
 		header = append(header, "NOTE")
 	}
 	rows := make([][]string, len(givenList(a).people))
 	for i, p := range givenList(a).people {
 		rows[i] = []string{p.Person, p.Account, strings.Join(keyComments(p.Keys), ", ")}
+		if mailed {
+			rows[i] = append(rows[i], p.Mail)
+		}
 		if noted {
 			rows[i] = append(rows[i], p.Note)
 		}
 	}
-	fmt.Fprint(w, app.RenderTable(header, rows)+"\n")
+	fmt.Fprint(w, columnTable(givenList(a).columns)+app.RenderTable(header, rows)+"\n")
 	if len(givenList(a).left) > 0 {
 		fmt.Fprintf(w, "These codes end, as their people are not on the list: %s\n\n", strings.Join(givenList(a).left, ", "))
 	}
@@ -354,7 +371,7 @@ type withPeople struct {
 	list   userList
 }
 
-// MarshalJSON adds the fields people, skipped, notes and endedCodes to the answer's own.
+// MarshalJSON adds the fields people, columns, skipped, notes and endedCodes to the answer's own.
 func (w withPeople) MarshalJSON() ([]byte, error) {
 	answer, err := json.Marshal(w.answer)
 	if err != nil {
@@ -362,10 +379,11 @@ func (w withPeople) MarshalJSON() ([]byte, error) {
 	}
 	list, err := json.Marshal(struct {
 		People  []listed            `json:"people"`
+		Columns []people.Column     `json:"columns,omitempty"`
 		Skipped []people.SkippedRow `json:"skipped,omitempty"`
 		Notes   []string            `json:"notes,omitempty"`
 		Ended   []string            `json:"endedCodes,omitempty"`
-	}{w.list.people, w.list.skipped, w.list.notes, w.list.left})
+	}{w.list.people, w.list.columns, w.list.skipped, w.list.notes, w.list.left})
 	if err != nil || !bytes.HasSuffix(answer, []byte("}")) {
 		return answer, err
 	}

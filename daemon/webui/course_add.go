@@ -26,6 +26,7 @@ type addPeopleBody struct {
 	Typed   url.Values
 	Listed  []people.Person // of a list that is looked at, the new ones first
 	New     int
+	Columns listColumns
 	Notes   []string // what the author of the list may not expect
 	Problem *api.Problem
 }
@@ -101,6 +102,7 @@ func (b *addPeopleBody) addMembers(r *http.Request, v *visit, names []string) er
 func (b *addPeopleBody) addList(r *http.Request, v *visit) ([]string, error) {
 	ctx := r.Context()
 	list, err := b.readPeople(ctx, v)
+	b.Columns = columnsOf(list, b.Typed)
 	if err != nil {
 		return nil, err
 	}
@@ -118,7 +120,7 @@ func (b *addPeopleBody) addList(r *http.Request, v *visit) ([]string, error) {
 		}
 	}
 	b.New, b.Notes = len(add), append(b.Notes, remarks(list)...)
-	if do := b.Typed.Get("do"); do == "look" || do != "sure" && len(b.Notes) > 0 {
+	if do := b.Typed.Get("do"); do == "look" || do != "sure" && (len(b.Notes) > 0 || b.Way == "list" && needsPreview(list)) {
 		b.Listed = append(b.Listed, had...)
 		return nil, nil
 	}
@@ -181,7 +183,7 @@ func (b *addPeopleBody) readPeople(ctx context.Context, v *visit) (list people.L
 		all.Spec.Users = b.Users
 		known, err = people.OfCluster(ctx, v, all)
 	}
-	if known.Links, known.Apart = true, true; err == nil {
+	if known.Links, known.Apart, known.Layout = true, true, layoutOf(b.Typed); err == nil {
 		list, err = known.Read(ctx, text, embed.FS{}, size) // there are no files beside it
 	}
 	var faults people.Fault
@@ -225,6 +227,7 @@ func (b *addPeopleBody) eachSpec(now time.Time) api.Spec {
 // Command does the same as the form.
 func (b addPeopleBody) Command() string {
 	words := map[string][]string{"list": {"--users", "people.csv", "--links"}, "person": {"carol", "--links"}, "members": {"--all-members"}}[b.Way]
+	words = append(words, layoutFlags(b.Columns.Layout)...)
 	if b.Several() {
 		words = append(words, "--from", b.from())
 	}

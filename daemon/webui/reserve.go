@@ -130,7 +130,7 @@ func (s *Server) reserve(w http.ResponseWriter, r *http.Request, v *visit) error
 	f.take(cmp.Or(f.Get("set"), f.Get("take")))
 	want := f.read(r.Context(), v)
 	// A file that comes with the form had no preview. Its author must see what was read unexpectedly.
-	unseen := r.MultipartForm != nil && len(r.MultipartForm.File["peoplefile"]) > 0 && len(remarks(want.People)) > 0
+	unseen := r.MultipartForm != nil && len(r.MultipartForm.File["peoplefile"]) > 0 && (len(notes) > 0 || needsPreview(want.People))
 	body, status := reserveBody{Form: f, Sent: true}, http.StatusUnprocessableEntity
 	switch {
 	case f.Get("do") == "check" || f.Any("set") || unseen:
@@ -171,7 +171,7 @@ func readReserveForm(r *http.Request) (reserveForm, []string, error) {
 	}
 	if err != nil {
 		return reserveForm{}, nil, &api.Problem{Status: http.StatusRequestEntityTooLarge, Code: api.CodeTooLarge,
-			Detail: "The form could not be read: " + err.Error(), Next: fmt.Sprintf("A form with its files has at most %s.", api.Quantity(formBytesMax))}
+			Detail: "The form could not be read: " + err.Error(), Next: fmt.Sprintf("A form with its files has at most %s. Save a larger workbook as CSV.", api.Quantity(formBytesMax))}
 	}
 	f := reserveForm{r.PostForm}
 	var notes []string
@@ -194,7 +194,10 @@ func readReserveForm(r *http.Request) (reserveForm, []string, error) {
 		if note != "" {
 			notes = append(notes, note)
 		}
-		f.Set(field, plain)
+		if f.Set(field, plain); field == "people" { // corrections were made for another list
+			f.Del("column")
+			f.Del("header")
+		}
 	}
 	return f, notes, nil
 }

@@ -246,13 +246,14 @@ func volumeFlags(w wanted) (out []string) {
 }
 
 func peopleFlags(w wanted) []string {
+	more := append(layoutFlags(w.Columns.Layout), "--links")
 	switch {
 	case len(w.People.People) == 0:
 		return nil
 	case len(w.Each) > 0:
-		return append(flagWith("each", "people.csv"), "--links")
+		return append(flagWith("each", "people.csv"), more...)
 	}
-	return append(flagWith("users", "people.csv"), "--links")
+	return append(flagWith("users", "people.csv"), more...)
 }
 
 func parseRates(text string) (api.NodeLimits, error) {

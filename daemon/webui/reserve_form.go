@@ -121,6 +121,7 @@ func (r *formReader) size(field string) api.Quantity {
 type wanted struct {
 	api.Spec
 	People    people.List        // of the list in the form
+	Columns   listColumns        // of that list
 	Errs      []api.FieldError   // by fields of the form
 	Members   []string           // account names
 	Own       string             // account of whoever reserves, if vcnctl would not find it by itself
@@ -260,9 +261,10 @@ func (r *formReader) people(ctx context.Context, v *visit, w *wanted) {
 		size = min(size, api.NameSizeMax-len(w.Name)-1)
 	}
 	known, err := people.OfSpec(ctx, v, w.asked(), each)
-	if known.Links, known.Apart = true, true; err == nil {
+	if known.Links, known.Apart, known.Layout = true, true, layoutOf(r.Values); err == nil {
 		w.People, err = known.Read(ctx, []byte(r.Get("people")), embed.FS{}, max(size, 1)) // there are no files beside it
 	}
+	w.Columns = columnsOf(w.People, r.Values)
 	var wrong people.Fault
 	if errors.As(err, &wrong) {
 		for _, e := range api.Short(wrong) {

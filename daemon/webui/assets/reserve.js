@@ -22,6 +22,11 @@
   const was = JSON.parse(sessionStorage.getItem(draft));
   const back = performance.getEntriesByType('navigation')[0]?.type === 'back_forward' && was?.search === location.search;
   if (was && (back || new URLSearchParams(location.search).has('resume'))) {
+    // The fields that correct a list come with the first answer, which replaces these.
+    for (const [id, value] of Object.entries(was.values)) {
+      const name = /^(column|header)-/.exec(id)?.[1];
+      if (name && !document.getElementById(id)) document.getElementById('listed').append(Object.assign(document.createElement('input'), { type: 'hidden', name, value }));
+    }
     for (const f of fields().filter((f) => f.id in was.values && f[property(f)] !== was.values[f.id])) {
       f[property(f)] = was.values[f.id];
       unfold(f);
@@ -70,8 +75,9 @@
   const take = async (field, file) => {
     if (isPrivate(await file.slice(0, 4096).text())) return tell(field, privateNote);
     const answer = await fetch('/reserve/list', { method: 'POST', body: file }).then((a) => a.json()).catch(() => null);
+    if (answer?.Text && field.name === 'people') document.getElementById('columns')?.remove(); // they were another list's
     field.value = answer?.Text || field.value;
-    tell(field, answer ? answer.Note || `This is the text of ${file.name}.` : 'The file could not be sent. It may be too large, or your login has ended.');
+    tell(field, answer ? answer.Note || `This is the text of ${file.name}.` : 'The file could not be sent. Your login may have ended, or the file is too large: save a workbook with pictures as CSV.');
     changed(field);
   };
 

@@ -16,6 +16,10 @@ const (
 	// state, nonce and verifier come from, and the page to go on to.
 	loginCookie = "__Host-vcn-login"
 	loginLife   = 30 * time.Minute
+	// loggedOutCookie lasts from a logout to the next login. The provider's own session outlives ours, and
+	// would let the next person at this computer in as the previous one.
+	loggedOutCookie = "__Host-vcn-logged-out"
+	loggedOutLife   = 365 * 24 * time.Hour
 )
 
 func (s *Server) providerRoutes(mux *http.ServeMux) {
@@ -38,6 +42,9 @@ func (s *Server) beginLogin(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	setCookie(w, loginCookie, url.Values{"secret": {req.Secret}, "next": {next}}.Encode(), loginLife)
+	if cookieValue(r, loggedOutCookie) != "" {
+		to.URL += "&prompt=login"
+	}
 	http.Redirect(w, r, to.URL, http.StatusSeeOther)
 }
 
@@ -50,6 +57,7 @@ func (s *Server) finishLogin(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	setCookie(w, loginCookie, "", -time.Second)
+	setCookie(w, loggedOutCookie, "", -time.Second)
 	setCookie(w, tokenCookie, session.Secret, 0)
 	http.Redirect(w, r, next, http.StatusSeeOther)
 }

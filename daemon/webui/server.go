@@ -70,6 +70,7 @@ func (s *Server) routes() http.Handler {
 	pages.HandleFunc("GET /logo", s.serveLogo)
 	pages.HandleFunc("GET /login", s.showLogin)
 	pages.HandleFunc("POST /login", s.login)
+	pages.HandleFunc("GET /logout", s.page(s.askLogout))
 	pages.HandleFunc("POST /logout", s.logout)
 	s.followed(pages, "clusters", "Clusters", clustersData)
 	s.hostsRoutes(pages)

@@ -51,6 +51,11 @@ func (v *visit) Chooses() bool { return v.Me != nil && !v.Me.Operator && len(v.M
 // Waits reports whether the visitor is a person without any role.
 func (v *visit) Waits() bool { return v.Me != nil && v.Me.Advice != "" }
 
+// LoginIsLast reports whether the visitor needs a new invitation after logging out.
+func (v *visit) LoginIsLast() bool {
+	return v.Me != nil && v.Me.Issuer == api.IssuerInvited && v.Token.Note == "" && !v.Waits()
+}
+
 // errNotLoggedIn is what visitOf returns for a browser that has shown no token.
 var errNotLoggedIn = errors.New("not logged in")
 
@@ -129,7 +134,8 @@ type loginForm struct {
 	Code  string // of a link: the page asks for a click and no token
 	Wrong *api.Problem
 	// Provider is what people call the site's provider of logins, if it has one.
-	Provider string
+	Provider  string
+	LoggedOut bool
 }
 
 func (s *Server) showLogin(w http.ResponseWriter, r *http.Request) {
@@ -142,7 +148,7 @@ func (s *Server) showLoginForm(w http.ResponseWriter, r *http.Request, status in
 	if err == nil && f.Code == "" {
 		var site api.LoginSite
 		site, err = anybody.LoginSite(r.Context())
-		f.Provider = site.Provider
+		f.Provider, f.LoggedOut = site.Provider, cookieValue(r, loggedOutCookie) != ""
 	}
 	if err != nil && f.Wrong == nil {
 		f.Wrong = problemOf(err)
@@ -177,10 +183,21 @@ func (s *Server) refuseLogin(w http.ResponseWriter, r *http.Request, next string
 	s.showLoginForm(w, r, http.StatusUnauthorized, loginForm{Next: next, Wrong: p})
 }
 
+func (s *Server) askLogout(w http.ResponseWriter, _ *http.Request, v *visit) error {
+	q := courseQuestion{Title: "You are still logged in. Log out?", Button: "Log out", Back: "/clusters", Follows: []string{"Always log out at a computer that others use."}}
+	if v.LoginIsLast() {
+		q.Follows = append(q.Follows, "You came by an invitation, which works only once. To log in again you need a new link from a manager of your project, or from an operator.")
+	}
+	return s.showCourseForm(w, v, "course-sure", q.Title, nil, q)
+}
+
 // logout ends a session that was made for this browser. It only forgets any other token, such as
 // the session that vcnctl login --web has lent.
 func (s *Server) logout(w http.ResponseWriter, r *http.Request) {
-	setCookie(w, tokenCookie, "", -time.Second)
+	for _, name := range []string{tokenCookie, projectCookie, onceCookie} {
+		setCookie(w, name, "", -time.Second)
+	}
+	setCookie(w, loggedOutCookie, "yes", loggedOutLife)
 	if text, _ := api.ParseToken(cookieValue(r, tokenCookie)); text.IsSession() {
 		v, err := s.visitOf(r)
 		if err == nil && v.Token.Note == "" {

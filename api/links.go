@@ -23,6 +23,7 @@ const (
 type Link struct {
 	Account string    `json:"account"`
 	Admin   bool      `json:"admin,omitempty"`
+	Staff   bool      `json:"staff,omitempty" doc:"the account may use sudo where other people work; sheets and CSV files have its link only if it is asked for by name"`
 	Person  Identity  `json:"person,omitzero"`
 	Keys    int       `json:"keys" doc:"how many ssh keys the account has"`
 	Dates   int       `json:"dates" doc:"how many dates that are not over have the account"`

@@ -86,6 +86,13 @@ func userLinks(ctx context.Context, a *app.App, f linkFlags, course string, acco
 	}
 	noteLinks(a, course, links.Items, f.mail)
 	if f.format != "" {
+		links.Items = slices.DeleteFunc(links.Items, func(l api.Link) bool {
+			withheld := l.Staff && l.Path != "" && len(accounts) == 0
+			if withheld {
+				a.Note("the file leaves out %s, who may use sudo. To see that link: vcnctl user links %s %[1]s", l.Account, course)
+			}
+			return withheld
+		})
 		return people.WriteLinks(a.Stdout, site, links.Items, people.Separator(cmp.Or(a.Getenv("LC_ALL"), a.Getenv("LANG"))))
 	}
 	links.Site = site

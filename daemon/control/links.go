@@ -20,10 +20,16 @@ import (
 // Links returns the accounts of a course with their personal links.
 func (c *Control) Links(course string) api.Links {
 	out := api.Links{Items: []api.Link{}, Site: c.cfg.Site, Mails: c.mailsLinks()}
-	accounts := c.cfg.State.View().CourseAccounts(course)
+	v := c.cfg.State.View()
+	accounts, ownCluster := v.CourseAccounts(course), map[string]bool{}
+	series, _ := v.Series(course)
+	for _, date := range v.Dates(course) {
+		ownCluster[date.Name] = len(series.Spec.Each) > 0
+	}
 	for _, name := range slices.Sorted(maps.Keys(accounts)) {
 		a := accounts[name]
 		l := api.Link{Account: name, Admin: a.Admin, Person: a.Person, Keys: len(a.Keys), Dates: a.Dates, State: api.LinkNone}
+		l.Staff = a.Admin && (a.Dates > 1 || !ownCluster[series.Spec.EachName(name)])
 		if a.Link != nil {
 			if l.State, l.Message = a.Link.State(), a.Link.Mail.Why; a.Link.Code != "" {
 				l.Path = api.PathPersonal + a.Link.Code

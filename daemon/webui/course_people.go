@@ -166,6 +166,9 @@ func chosenInvitees(all []invitee, q url.Values) []invitee {
 	return slices.DeleteFunc(all, func(p invitee) bool { return !p.matches(search) || account != "" && p.Account != account })
 }
 
+// withheld reports whether a sheet or a CSV file leaves the person out. These go round in the class.
+func (p invitee) withheld(r *http.Request) bool { return p.Staff && r.URL.Query().Get("account") == "" }
+
 func (s *Server) showPeople(w http.ResponseWriter, r *http.Request, v *visit, c courseAt) error {
 	all, links, err := inviteesOf(r, v, c)
 	if err != nil {
@@ -209,7 +212,9 @@ func serveLinksCSV(w http.ResponseWriter, r *http.Request, v *visit, c courseAt)
 	}
 	var rows []api.Link
 	for _, p := range chosenInvitees(all, r.URL.Query()) {
-		rows = append(rows, p.Link)
+		if !p.withheld(r) {
+			rows = append(rows, p.Link)
+		}
 	}
 	w.Header().Set("Content-Type", "text/csv; charset=utf-8")
 	w.Header().Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": c.Name + "-links.csv"}))

@@ -20,7 +20,8 @@ const qrScale, qrBorder = 4, 4
 type sheetBody struct {
 	courseAt
 	Slips   []slip
-	Without int // people who have no link
+	Without int      // people who have no link
+	Staff   []string // accounts whose links are withheld
 	Back    string
 }
 
@@ -39,6 +40,10 @@ func (s *Server) showSheet(w http.ResponseWriter, r *http.Request, v *visit, c c
 	for _, p := range chosenInvitees(all, r.URL.Query()) {
 		if p.Address == "" {
 			b.Without++
+			continue
+		}
+		if p.withheld(r) {
+			b.Staff = append(b.Staff, p.Account)
 			continue
 		}
 		picture, err := qrPicture(p.Address)

@@ -251,6 +251,9 @@ func sameUser(want, had User) bool {
 	if want.Name != had.Name || want.Admin != had.Admin || want.Link != had.Link || want.Person != had.Person {
 		return false
 	}
+	if had.OwnKeys || want.OwnKeys && want.Member != "" {
+		return had.OwnKeys && (want.Member == "" || want.Member == had.Member) && sameSet(normalKeys(want.Keys), normalKeys(had.Keys))
+	}
 	if want.Member != "" {
 		return want.Member == had.Member
 	}

@@ -144,6 +144,9 @@ func (c *checker) role(field string, r ProjectRole) {
 	}
 }
 
+// HasProfileKeys reports whether the keys of an account follow a member's profile.
+func (u User) HasProfileKeys() bool { return u.Member != "" && !u.OwnKeys }
+
 // KeysAmong reports whether an account has keys, and all of them are in a list. Comments do not count. A key
 // with options is in no list: the list's key would do more.
 func (u User) KeysAmong(keys []string) bool {

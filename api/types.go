@@ -108,11 +108,12 @@ type Notify struct {
 
 // User is an account on the cluster.
 type User struct {
-	Name   string   `json:"name" doc:"1-31 of a-z, 0-9, '_' and '-', starting with a letter; no account of the system"`
-	Keys   []string `json:"keys" doc:"ssh public keys, as in authorized_keys, 1-50; default: those in the profile of the member who has this account name"`
-	Admin  bool     `json:"admin,omitempty" doc:"may use sudo on the nodes"`
-	Link   bool     `json:"link,omitempty" doc:"the person works in a browser, by a personal link, and needs no key"`
-	Member string   `json:"member,omitempty" doc:"id of the member whose account it is; hosts set it. The account has the keys of that person's profile, and ends when the person leaves the project"`
+	Name    string   `json:"name" doc:"1-31 of a-z, 0-9, '_' and '-', starting with a letter; no account of the system"`
+	Keys    []string `json:"keys" doc:"ssh public keys, as in authorized_keys, 1-50; default: those in the profile of the member who has this account name"`
+	Admin   bool     `json:"admin,omitempty" doc:"may use sudo on the nodes"`
+	Link    bool     `json:"link,omitempty" doc:"the person works in a browser, by a personal link, and needs no key"`
+	Member  string   `json:"member,omitempty" doc:"id of the member whose account it is; hosts set it. The account has the keys of that person's profile, and ends when the person leaves the project"`
+	OwnKeys bool     `json:"ownKeys,omitempty" doc:"with member: the account has the keys given here, and not those of the profile; hosts set it"`
 	// Person is zero for an account that was not made from a list.
 	Person Identity `json:"person,omitzero" doc:"whose account it is; a list of people (--users) sets it"`
 }

@@ -24,7 +24,7 @@ const keysBytesMax = 1 << 20
 var _ = register[AccountKeysSet](TypeAccountKeysSet)
 
 func (c AccountKeysSet) apply(t *tx) error {
-	if c.Holder.Member != "" {
+	if a := t.CourseAccounts(c.Course)[c.Holder.Account]; c.Holder.Member != "" && (a == nil || !a.OwnKeys) {
 		return invalid("the account %q has the keys of a profile", c.Holder.Account)
 	}
 	found, told := false, false

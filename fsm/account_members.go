@@ -8,12 +8,15 @@ import (
 )
 
 // An account whose User.Member is set belongs to a person. It has the keys of the person's profile,
-// and lasts as long as the person is a member or a manager of the project.
+// unless OwnKeys is set, and lasts as long as the person is a member or a manager of the project.
 //
 //	a role, a profile or such an account changes ──▶ MembersIndex ──▶ the leader ──▶ AccountsFollow
 
 // MembersIndex returns the Raft index of the last change after which accounts may be behind.
 func (v *View) MembersIndex() uint64 { return v.state().MembersIndex }
+
+// KnowsOwnKeys reports whether all living hosts can follow a member's account that has keys of its own.
+func (v *View) KnowsOwnKeys() bool { return v.Format() >= formatFourthRelease }
 
 // movesAccounts reports whether a write may leave the accounts of some reservation behind.
 func movesAccounts(w write) bool {
@@ -60,7 +63,9 @@ func (r reader) accountsDue(res *model.Reservation, rules byte) (users []api.Use
 			if !ok {
 				continue
 			}
-			u.Keys, served[u.Member] = p.Keys, true
+			if served[u.Member] = true; !u.OwnKeys {
+				u.Keys = p.Keys
+			}
 		}
 		users = append(users, u)
 	}

@@ -133,7 +133,7 @@ func specOf(ctx context.Context, a *app.App, f specFlags, args []string, set *pf
 		if errs := zeroSizes(f, set); len(errs) > 0 {
 			return spec, app.Usage("the reservation is not right", "Try: "+command+" --help", errs...)
 		}
-		if f.user == "" && len(f.keys) == 0 {
+		if f.user == "" {
 			f.me = a.LoggedIn(ctx)
 		}
 		spec, err = specOfFlags(a, f, set)

@@ -42,7 +42,9 @@ func userListCommand(a *app.App) *cobra.Command {
 			noteBehind(a, r)
 			if err := app.PrintList(a, r.Spec.Users, []string{"NAME", "ADMIN", "KEYS"}, func(u api.User) []string {
 				keys := strings.Join(keyComments(u.Keys), ", ")
-				if u.Member != "" {
+				if u.OwnKeys {
+					keys += " (a member's)"
+				} else if u.Member != "" {
 					keys += " (a member's profile)"
 				} else if u.Link {
 					keys += " (by link)"

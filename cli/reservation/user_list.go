@@ -299,7 +299,7 @@ func (l userList) fits(accounts, codes int) error {
 
 // ownAccount returns the account of whoever reserves. With a list of people, or with members, it may be missing.
 func ownAccount(a *app.App, f specFlags) ([]api.User, error) {
-	if own, ok := f.me.OwnAccount(); ok {
+	if own, ok := f.me.OwnAccount(); ok && len(f.keys) == 0 {
 		own.Admin = f.admin
 		return []api.User{own}, nil
 	}
@@ -308,7 +308,7 @@ func ownAccount(a *app.App, f specFlags) ([]api.User, error) {
 		return nil, nil
 	}
 	keys, err := access.ReadKeys(a, f.keys)
-	return []api.User{{Name: cmp.Or(f.user, account(a)), Keys: keys, Admin: f.admin}}, err
+	return []api.User{{Name: cmp.Or(f.user, f.me.Profile.Account, account(a)), Keys: keys, Admin: f.admin}}, err
 }
 
 // check refuses people whose account has other keys and, unless they get codes, those without a key.

@@ -31,7 +31,7 @@ func (c *Control) Change(ctx context.Context, who caller.Caller, id string, ch a
 
 // change does what Change does, for a request that has begun.
 func (c *Control) change(ctx context.Context, who caller.Caller, q request, id string, ch api.Change, lossOf string) (*model.Reservation, error) {
-	a := &plan.Change{ID: id, Change: ch, By: who.Name, LossOf: lossOf, Sees: who.Sees, Asked: q.Requested}
+	a := &plan.Change{ID: id, Change: ch, Person: who.Person, By: who.Name, LossOf: lossOf, Sees: who.Sees, Asked: q.Requested}
 	r, err := c.commitAsk(ctx, q, a)
 	if errors.Is(err, plan.ErrNothingToDo) {
 		return a.Reservation(), nil
@@ -41,7 +41,7 @@ func (c *Control) change(ctx context.Context, who caller.Caller, q request, id s
 
 // PlanChange returns what Change would do, and does nothing.
 func (c *Control) PlanChange(ctx context.Context, who caller.Caller, id string, ch api.Change, lossOf string) (api.ChangePlan, error) {
-	a := &plan.Change{ID: id, Change: ch, LossOf: lossOf, Sees: who.Sees}
+	a := &plan.Change{ID: id, Change: ch, Person: who.Person, LossOf: lossOf, Sees: who.Sees}
 	if _, err := c.preview(ctx, a); err != nil && !errors.Is(err, plan.ErrNothingToDo) {
 		return api.ChangePlan{}, err
 	}

@@ -133,13 +133,13 @@ func (c *Control) NoteLinkUsed(ctx context.Context, course, account string) {
 
 // SetAccountKeys gives an account other ssh keys on all dates of a course.
 func (c *Control) SetAccountKeys(ctx context.Context, who caller.Caller, course string, holder model.Holder, keys []string) error {
-	if holder.Member != "" {
-		return refuse(api.CodeConflict, "this account has the keys of its member's profile", "change the keys in the profile")
-	}
 	changes := false
 	for _, date := range c.cfg.State.View().Dates(course) {
 		switch u, _ := date.Account(holder.Account); {
-		case fsm.HolderOf(u) != holder || slices.Equal(u.Keys, keys):
+		case fsm.HolderOf(u) != holder:
+		case u.HasProfileKeys():
+			return refuse(api.CodeConflict, "this account has the keys of its member's profile", "change the keys in the profile")
+		case slices.Equal(u.Keys, keys):
 		case len(keys) == 0 && !u.Link:
 			return api.Invalid("this account needs at least one ssh key", []api.FieldError{{Field: "keys", Want: "at least one ssh public key"}})
 		case plan.HasFixedAccounts(date):

@@ -210,7 +210,7 @@ func (c *Control) changeInTrial(ctx context.Context, who caller.Caller) changeFu
 	trial := c.cfg.State.View().DryRun()
 	planner := c.planner.On(trial)
 	return func(id string, ch api.Change) (*model.Reservation, error) {
-		a := &plan.Change{ID: id, Change: ch, Sees: who.Sees}
+		a := &plan.Change{ID: id, Change: ch, Person: who.Person, Sees: who.Sees}
 		p, err := planner.Preview(ctx, a, c.now())
 		if err == nil && a.Show().LosesData {
 			return nil, refuse(api.CodeDataLoss, "this change deletes what is on its disks", "change this date alone, and confirm the loss there")

@@ -108,6 +108,9 @@ var specFields = map[string][]setter{
 	"users.member": {leftOut, func(s *api.Spec) {
 		s.Users = append(s.Users, api.User{Name: "vera", Member: fsm.PersonID(controltest.Issuer, "vera")})
 	}},
+	"users.ownKeys": {leftOut, func(s *api.Spec) {
+		s.Users = append(s.Users, api.User{Name: "laptop", Member: fsm.PersonID(controltest.Issuer, "vera"), OwnKeys: true, Keys: []string{secondKey}})
+	}},
 	"allMembers": values(func(s *api.Spec) *bool { return &s.AllMembers }, false, true),
 	"each":       optional(func(s *api.Spec) *[]api.User { return &s.Each }, []api.User{bob}),
 

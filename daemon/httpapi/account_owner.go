@@ -42,7 +42,7 @@ type accountOwner struct {
 
 func ownerIn(v *fsm.View, who caller.Caller) (o accountOwner) {
 	if who.Link {
-		if l, _ := v.Link(api.SplitWorkspaceID(who.Token)); l.Code != "" {
+		if l, _ := v.Link(api.SplitWorkspaceID(who.Token)); l.Code != "" && (l.Member == "" || v.RoleIn(l.Project, l.Member).Includes(api.RoleMember)) {
 			o.link = l
 		}
 	} else if p, ok := v.Person(who.Person); ok {

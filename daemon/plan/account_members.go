@@ -3,6 +3,7 @@ package plan
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"vcn/api"
 	"vcn/fsm"
@@ -10,20 +11,36 @@ import (
 	"vcn/internal/wording"
 )
 
-// withMembers returns the accounts of a new reservation, in which those of members are resolved. An
-// account with keys from the profile of the person who books is that person's, too.
+// bindOwn returns an account as a member's if it is evidently for the member who asks for it. first says
+// that it stands where vcnctl and the forms put the account of whoever books.
+func bindOwn(v *fsm.View, project, asker string, u api.User, first bool) api.User {
+	p, ok := v.AccountHolder(project, asker)
+	if !ok || u.Member != "" || len(u.Keys) == 0 && !u.Link {
+		return u
+	}
+	if colleague, ok := v.PersonByAccount(u.Name); ok && u.KeysAmong(colleague.Keys) {
+		first = false
+	}
+	nobodyElse := u.Person == api.Identity{} || u.Person == api.Identity{Name: p.Shown(), Mail: p.Mail}
+	own := u.KeysAmong(p.Keys) || nobodyElse && (u.Name == p.Account || first && u.Admin) || p.Mail != "" && strings.EqualFold(u.Person.Mail, p.Mail)
+	if ownKeys := len(u.Keys) > 0 && !u.KeysAmong(p.Keys); own && (!ownKeys || v.KnowsOwnKeys()) {
+		u.Member, u.OwnKeys = asker, ownKeys
+	}
+	return u
+}
+
+// withMembers returns the accounts of a new reservation, in which those of members are resolved.
 func withMembers(v *fsm.View, spec api.Spec, owner string) ([]api.User, error) {
 	users := slices.Clone(spec.Users)
-	if p, ok := v.Person(owner); ok && v.RoleIn(spec.Project, owner).Includes(api.RoleMember) {
-		for i, u := range users {
-			if u.Member == "" && u.KeysAmong(p.Keys) {
-				users[i].Member = owner
-			}
-		}
+	for i, u := range users {
+		users[i] = bindOwn(v, spec.Project, owner, u, false)
 	}
 	var err error
 	if spec.Users, err = resolveMembers(v, spec.Project, users); err != nil {
 		return nil, err
+	}
+	if len(spec.Users) > 0 && !slices.ContainsFunc(spec.Users, func(u api.User) bool { return u.Member == owner }) {
+		spec.Users[0] = bindOwn(v, spec.Project, owner, spec.Users[0], true)
 	}
 	return withAllMembers(v, &model.Reservation{Project: spec.Project, Spec: spec})
 }
@@ -35,6 +52,7 @@ func resolveMembers(v *fsm.View, project string, users []api.User) ([]api.User, 
 	for i := range users {
 		u, at := &users[i], fmt.Sprintf("users[%d]", i)
 		byName := u.Member == ""
+		u.OwnKeys = u.OwnKeys && !byName
 		if byName && (len(u.Keys) > 0 || u.Link) {
 			continue
 		}
@@ -48,7 +66,7 @@ func resolveMembers(v *fsm.View, project string, users []api.User) ([]api.User, 
 				Want: fmt.Sprintf("at least one ssh public key, or link: true, because no member of project %s has the account name %s (vcnctl member list)", project, u.Name)})
 		case !ok:
 			errs = append(errs, api.FieldError{Field: at + ".member", Value: u.Member, Want: "the id of a member or a manager of project " + project})
-		default:
+		case !u.OwnKeys:
 			u.Keys = p.Keys
 		}
 	}
@@ -77,12 +95,20 @@ func withAllMembers(v *fsm.View, r *model.Reservation) ([]api.User, error) {
 
 // memberAccounts resolves the accounts that a change gives to members. A member's account stays the
 // member's: with other keys it would outlast the membership.
-func (w *changePlan) memberAccounts() (err error) {
+func (w *changePlan) memberAccounts(asker string) (err error) {
 	all := w.r.Spec.AllMembers
 	if w.ch.AllMembers != nil {
 		all = *w.ch.AllMembers
 	}
 	users := slices.Clone(w.ch.Users)
+	for i, u := range users {
+		switch had, ok := w.r.Account(u.Name); {
+		case !ok:
+			users[i] = bindOwn(w.v, w.r.Project, asker, u, false)
+		case had.OwnKeys && (u.Member == "" || u.Member == had.Member):
+			users[i].Member, users[i].OwnKeys = had.Member, len(u.Keys) > 0
+		}
+	}
 	for _, had := range w.r.Spec.Users {
 		if had.Member == "" {
 			continue

@@ -17,6 +17,7 @@ type Change struct {
 	ID     string
 	Change api.Change
 	By     string // name of the caller
+	Person string // id of the caller, if that is a person
 	LossOf string // the reservation's name if the caller confirms that data is lost
 	// NewAccounts refuses to change accounts that exist: the caller may only add one.
 	NewAccounts bool
@@ -124,7 +125,7 @@ func (a *Change) workOut(r *round, m relocations) (*changePlan, error) {
 	}
 	w.cmd = fsm.ReservationChange{ID: was.ID, Modified: was.Modified, Name: was.Name, Start: was.Start, End: was.End, Provision: was.Provision,
 		Lead: was.Lead, Grace: was.Grace, Asap: was.Asap, Zone: was.Zone, Spec: was.Spec, Nodes: slices.Clone(was.Nodes), Rolls: was.Rolls, Recipes: was.Recipes}
-	if err := w.memberAccounts(); err != nil {
+	if err := w.memberAccounts(a.Person); err != nil {
 		return nil, err
 	}
 	w.ch.AddGroups = withSiteLimits(v, api.Spec{Workers: w.ch.AddGroups}).Workers

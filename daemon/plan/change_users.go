@@ -54,7 +54,7 @@ func (w *changePlan) accounts() error {
 // accountText describes an account.
 func accountText(u api.User) string {
 	out := []string{wording.Count(len(u.Keys), "key")}
-	if u.Member != "" {
+	if u.HasProfileKeys() {
 		out[0] += " from a member's profile"
 	}
 	if u.Link {

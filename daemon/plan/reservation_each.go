@@ -17,11 +17,16 @@ func (r *round) clusters(spec api.Spec, owner string) ([]*draft, error) {
 			Want: fmt.Sprintf("at most %d, which the operator allows (vcnctl policy show)", most)}})
 	}
 	var out []*draft
+	booker := owner
+	if len(spec.Users) == 0 { // the first account of each cluster is then its person's
+		booker = ""
+	}
 	for _, u := range spec.Each {
-		d, err := r.newDraft(spec.For(u), owner)
+		d, err := r.newDraft(spec.For(bindOwn(r.state.View(), spec.Project, owner, u, false)), booker)
 		if err != nil {
 			return nil, err
 		}
+		d.owner = owner
 		out = append(out, d)
 	}
 	return out, nil

@@ -28,7 +28,7 @@ var fieldWords = map[string]string{
 	"home": "Size of the homes", "scratch.size": "Scratch space", "scratch.over": "Data nodes for scratch",
 	"volumes": "Data volumes", "volumes.name": "Data volume", "volumes.mount": "Directory of the data volume", "volumes.readOnly": "Read-only", "expose": "Open ports",
 	"users": "People", "users.name": "Account", "users.keys": "Public key", "users.admin": "Administrator", "users.link": "Personal link",
-	"users.member": "Member", "users.person.name": "Name of a person", "users.person.login": "Login of a person",
+	"users.member": "Member", "users.ownKeys": "Keys apart from the profile", "users.person.name": "Name of a person", "users.person.login": "Login of a person",
 	"users.person.mail": "Mail address of a person", "users.person.number": "Student number",
 	"keys": "Public key", "list": "List of people", "allMembers": "All members", "keepAddress": "Keep the address",
 	"atEnd.action": "At the end", "atEnd.grace": "Time to save work", "atEnd.parkFor": "Time to keep the disks", "atEnd.warn": "Warnings before the end",

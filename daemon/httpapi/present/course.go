@@ -104,7 +104,7 @@ func accountToOpen(users []api.User, who caller.Caller) string {
 func Workspace(v *fsm.View, source Source, u api.User, dates []*model.Reservation, zone string) api.Workspace {
 	next := dates[0]
 	out := api.Workspace{ID: api.WorkspaceID(next.Course(), u.Name), Course: next.Course(), Name: v.CourseName(next.Course()), Title: next.Spec.Title, Project: next.Project,
-		Account: u.Name, Admin: u.Admin, Person: u.Person, Keys: u.Keys, Member: u.Member != "",
+		Account: u.Name, Admin: u.Admin, Person: u.Person, Keys: u.Keys, Member: u.HasProfileKeys(),
 		Homes: next.Spec.HomeVolume() != ""}
 	series, _ := v.Series(next.Series)
 	for _, r := range dates {

@@ -27,6 +27,7 @@ users:
     admin: true
     link: true
     member: p-5d41402abc4b2a76b9719d911017c592
+    ownKeys: true
     person: {name: Alice Adler, login: alice, mail: alice@example.org, number: "4101"}
   - name: ben
 allMembers: true

@@ -60,6 +60,9 @@ var dispensable = []string{
 	// The cluster is active from its start on, and not as soon as it is ready.
 	"fsm.Reservation.Asap", "fsm.ReservationChange.Asap", "fsm.ReservationClaim.Asap", "fsm.ReservationResume.Asap",
 	"api.Offer.name",
+	"fsm.SessionBegin.Account", "fsm.InvitationAccept.Account", // the profile stays without a name
+	"fsm.Claims.GroupsFor", "fsm.Claims.GroupsWithheld", // groups begin to lapse when the format is raised
+	"fsm.Invitation.Maker", "fsm.Invitation.Shown", // the link lasts its seven days
 	"fsm.HostCordon.Was", "fsm.HostDrain.Maintenance", // the leader may overrule what an operator did a moment before
 	"fsm.HostCordon.Maintenance",                       // the reason says it
 	"fsm.Node.OverheadBytes", "fsm.bookEntry.Overhead", // nodes book their guests' memory only

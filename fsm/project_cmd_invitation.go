@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"encoding/hex"
 	"fmt"
 	"time"
@@ -21,6 +22,7 @@ type InvitationAccept struct {
 	Hash    []byte
 	Person  string         `json:",omitempty"`
 	Session *model.Session `json:",omitempty"`
+	Account string         `json:",omitempty"` // for a profile without an account name
 }
 
 var (
@@ -89,6 +91,7 @@ func (c InvitationAccept) apply(t *tx) error {
 		return invalid("the invitation of %s is for another way to log in", i.Name)
 	}
 	t.eventOf(i.Project, "", "", "invitation.accepted", "project %s: the link for %s was %s", i.Project, i.Name, by("used", p.Shown()))
+	t.nameAccount(p.ID, c.Account)
 	if i.Again {
 		return nil
 	}
@@ -99,9 +102,9 @@ func (c InvitationAccept) apply(t *tx) error {
 func (t *tx) letIn(i *model.Invitation, s model.Session) (*model.Person, error) {
 	p := t.personOf(api.IssuerInvited, i.Subject())
 	if !i.Again { // a former member of this name may be somebody else
-		p.Account, p.Keys, p.Only = "", nil, ""
+		p.Name, p.Account, p.Keys, p.Only = clip(i.Shown), "", nil, ""
 	}
-	if p.Name = i.Name; !i.Operator {
+	if p.Name = cmp.Or(p.Name, i.Name); !i.Operator {
 		p.Only = i.Project
 	}
 	t.putPerson(p)
@@ -122,6 +125,7 @@ func (t *tx) raiseMember(project, person string, role api.ProjectRole) error {
 		return err
 	}
 	m.Role = role
+	t.keepDefault(person)
 	t.put(tabMembers, &m)
 	return nil
 }

@@ -42,6 +42,7 @@ func (c MemberSet) apply(t *tx) error {
 		t.beginProjectRow(m.Project)
 		t.put(tabProjects, &model.Project{Name: m.Project, Created: t.now, Modified: t.index})
 	}
+	t.keepDefault(m.Person)
 	t.put(tabMembers, &m)
 	kind, what := "member.added", "added as "+string(m.Role)
 	if had {

@@ -32,3 +32,12 @@ func (c ProfileSet) apply(t *tx) error {
 	t.putPerson(p)
 	return nil
 }
+
+// nameAccount gives an account name to a profile that has none, unless somebody else was quicker to take it.
+func (t *tx) nameAccount(person, account string) {
+	p, known := get[model.Person](t.reader, tabPeople, key(person))
+	if _, taken := first[model.Person](t.reader, tabPeople, "account", key(account)); known && !taken && p.Account == "" && api.AccountFault(account) == "" {
+		p.Account = account
+		t.putPerson(p)
+	}
+}

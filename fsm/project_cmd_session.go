@@ -1,8 +1,10 @@
 package fsm
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
+	"time"
 
 	"vcn/api"
 	"vcn/fsm/model"
@@ -15,7 +17,8 @@ type SessionBegin struct {
 	Claims  *Claims `json:",omitempty"`
 	// From is the session that has confirmed this one. Both end at the same time, so that nobody
 	// stays logged in without asking the provider again.
-	From string `json:",omitempty"`
+	From    string `json:",omitempty"`
+	Account string `json:",omitempty"` // for a profile without an account name
 }
 
 // Claims are what the provider says of a person.
@@ -24,7 +27,9 @@ type Claims struct {
 	Name, Mail      string
 	Groups          []string
 	Operator        bool
-	MailVerified    bool // the provider has said so
+	MailVerified    bool          // the provider has said so
+	GroupsFor       time.Duration `json:",omitempty"` // how long the groups count; default: groupsLife
+	GroupsWithheld  bool          `json:",omitempty"`
 }
 
 // SessionEnd ends one session of a person, or all of them if ID is empty. Ending none is no error.
@@ -41,10 +46,11 @@ var (
 func (c SessionBegin) apply(t *tx) error {
 	s := c.Session
 	if c.Claims != nil {
-		if err := t.believe(*c.Claims); err != nil {
+		if err := t.believe(*c.Claims, s.Expires); err != nil {
 			return err
 		}
 		s.Person = PersonID(c.Claims.Issuer, c.Claims.Subject)
+		t.nameAccount(s.Person, c.Account)
 		return t.addSession(s)
 	}
 	from, ok := first[model.Session](t.reader, tabSessions, "id", key(c.From))
@@ -55,8 +61,8 @@ func (c SessionBegin) apply(t *tx) error {
 	return t.addSession(s)
 }
 
-// believe writes claims into the row of their person. The profile stays.
-func (t *tx) believe(c Claims) error {
+// believe writes claims into the row of their person. The profile stays. The groups count at least until the session ends.
+func (t *tx) believe(c Claims, sessionEnd time.Time) error {
 	switch {
 	case c.Issuer == "" || c.Issuer == api.IssuerInvited || c.Issuer != clip(c.Issuer):
 		return invalid("issuer %.100q", c.Issuer)
@@ -70,10 +76,15 @@ func (t *tx) believe(c Claims) error {
 			return invalid("group %.100q: want at most %d bytes", g, model.MessageBytesMax)
 		}
 	}
+	t.keepDefault(PersonID(c.Issuer, c.Subject))
 	p := t.personOf(c.Issuer, c.Subject)
 	p.Name, p.Mail, p.Operator = clip(c.Name), clip(c.Mail), c.Operator
 	p.MailVerified = c.MailVerified && p.Mail == c.Mail
 	p.Groups = slices.Compact(slices.Sorted(slices.Values(c.Groups)))
+	p.GroupsUntil, p.GroupsWithheld = time.Time{}, c.GroupsWithheld
+	if t.rules >= formatFourthRelease && len(p.Groups) > 0 {
+		p.GroupsUntil = t.now.Add(max(cmp.Or(c.GroupsFor, groupsLife), sessionEnd.Sub(t.now)))
+	}
 	t.putPerson(p)
 	return nil
 }

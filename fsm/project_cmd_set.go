@@ -35,6 +35,7 @@ func (c ProjectSet) apply(t *tx) error {
 		return fmt.Errorf("project %s: %w", p.Name, ErrChanged)
 	}
 	p.Created, p.Modified = old.Created, t.index
+	t.keepDefaults(c)
 	t.put(tabProjects, &p)
 	if c.SetMembers {
 		if err := t.setMembers(p.Name, c.Members); err != nil {

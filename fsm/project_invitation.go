@@ -30,6 +30,12 @@ var _ = registerTable(tabInvitations, schema[model.Invitation]{
 	id: func(i *model.Invitation) string { return key(i.Project, i.Name) },
 	indexes: []index[model.Invitation]{
 		{"hash", func(i *model.Invitation) string { return key(hex.EncodeToString(i.Hash)) }},
+		{"maker", func(i *model.Invitation) string {
+			if i.Maker == "" {
+				return ""
+			}
+			return key(i.Maker, i.Project, i.Name)
+		}},
 		{"due", func(i *model.Invitation) string { return key(i.Expires, i.Project, i.Name) }},
 	},
 })
@@ -51,6 +57,9 @@ func (v *View) InvitationByHash(hash []byte) (model.Invitation, bool) {
 func (t *tx) checkInvitation(i *model.Invitation) error {
 	if _, ok := t.project(i.Project); !ok {
 		return fmt.Errorf("project %q: %w", i.Project, ErrNotFound)
+	}
+	if i.Maker != "" && t.Standing(i.Project, i.Maker).Role != api.RoleManager {
+		return fmt.Errorf("%w %s in project %s", ErrRole, api.RoleManager, i.Project)
 	}
 	if i.Provider {
 		return nil

@@ -21,7 +21,7 @@ var _ = registerTable(tabPeople, schema[model.Person]{
 			return ""
 		}
 		return key(p.Account)
-	}}},
+	}}, {"due", personByLapse}},
 	checks: []func(*View) error{(*View).checkConfined},
 })
 

@@ -18,9 +18,9 @@ import (
 // depends on a role.
 
 // RolesOf returns a person's role in each of their projects, by project.
-func (v *View) RolesOf(person string) []model.Member {
-	added := list(scan[model.Member](v.reader, tabMembers, "person", key(person)))
-	p, ok := first[model.Person](v.reader, tabPeople, "id", key(person))
+func (r reader) RolesOf(person string) []model.Member {
+	added := list(scan[model.Member](r, tabMembers, "person", key(person)))
+	p, ok := first[model.Person](r, tabPeople, "id", key(person))
 	if !ok || len(p.Groups) == 0 {
 		return added
 	}
@@ -28,7 +28,7 @@ func (v *View) RolesOf(person string) []model.Member {
 	for _, m := range added {
 		roles[m.Project] = m
 	}
-	for project := range scan[model.Project](v.reader, tabProjects, "id", "") {
+	for project := range scan[model.Project](r, tabProjects, "id", "") {
 		if rule, ok := project.RuleFor(p); ok && !roles[project.Name].Role.Includes(rule.Role) {
 			m := roles[project.Name]
 			m.Project, m.Person, m.Role = project.Name, person, rule.Role
@@ -43,10 +43,45 @@ func (v *View) RoleIn(project, person string) api.ProjectRole {
 	return v.Standing(project, person).Role
 }
 
-// reconcileRoles ends the tokens whose makers have lost their role by the writes of a command, and notes
+// keepDefault is called before a person may get a role, so that their requests mean the same afterwards.
+func (t *tx) keepDefault(person string) {
+	p, ok := get[model.Person](t.reader, tabPeople, key(person))
+	if !ok || t.rules < formatFourthRelease || t.Standing(p.Default, person).Role != "" {
+		return
+	}
+	only := ""
+	if roles := t.RolesOf(person); len(roles) == 1 {
+		only = roles[0].Project
+	}
+	if p.Default != only {
+		p.Default = only
+		t.putPerson(p)
+	}
+}
+
+// keepDefaults is keepDefault for everybody to whom a command gives a first role in its project.
+func (t *tx) keepDefaults(c ProjectSet) {
+	keep := func(person string) {
+		if t.Standing(c.Project.Name, person).Role == "" {
+			t.keepDefault(person)
+		}
+	}
+	for _, m := range c.Members {
+		keep(m.Person)
+	}
+	if len(c.Project.Groups) > 0 {
+		for _, p := range all(scan[model.Person](t.reader, tabPeople, "id", "")) {
+			if _, ruled := c.Project.RuleFor(p); ruled {
+				keep(p.ID)
+			}
+		}
+	}
+}
+
+// reconcileRoles ends the tokens and invitations whose makers have lost their role by the writes of a command, and notes
 // that accounts may be behind.
 func (t *tx) reconcileRoles() {
-	var makers []string // prefixes in the index of tokens by maker
+	var makers []string // prefixes in the indexes by maker
 	for _, w := range t.writes {
 		if movesAccounts(w) {
 			t.state.MembersIndex = t.index
@@ -63,6 +98,12 @@ func (t *tx) reconcileRoles() {
 		}
 	}
 	for _, prefix := range makers {
+		for _, i := range all(scan[model.Invitation](t.reader, tabInvitations, "maker", prefix)) {
+			if t.Standing(i.Project, i.Maker).Role != api.RoleManager {
+				t.del(tabInvitations, i)
+				t.eventOf(i.Project, "", "", "invitation.revoked", "the invitation of %s to project %s has ended: the person who made it has lost the role manager", i.Name, i.Project)
+			}
+		}
 		for _, k := range all(scan[model.Token](t.reader, tabTokens, "maker", prefix)) {
 			if !t.backed(k) {
 				t.del(tabTokens, k)

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hashicorp/raft"
 	"pgregory.net/rapid"
 
 	"vcn/api"
@@ -204,5 +205,23 @@ func (h *history) login(*rapid.T) {
 		if flag("done") {
 			h.do(c)
 		}
+	}
+}
+
+func TestGroupsOfAnOlderLoginLapseCountedFromTheUpgrade(t *testing.T) {
+	w := formed(t)
+	entry, err := EncodeAs(SessionBegin{Session: w.session("1"), Account: "ana", Claims: &Claims{Issuer: testIssuer, Subject: "ana", Groups: []string{"g"}, GroupsFor: time.Hour}}, w.now, formatThirdRelease)
+	if err != nil {
+		t.Fatal(err)
+	}
+	w.log = append(w.log, &raft.Log{Index: uint64(len(w.log) + 1), Type: raft.LogCommand, Data: entry})
+	w.f.Apply(w.log[len(w.log)-1])
+	w.pass(2 * groupsLife)
+	if due, _ := w.f.View().NextDeadline(); !due.Equal(w.now.Add(groupsLife)) {
+		t.Errorf("at %s the next deadline is %s", w.now, due)
+	}
+	w.pass(groupsLife)
+	if p, _ := w.f.View().Person(PersonID(testIssuer, "ana")); len(p.Groups) > 0 {
+		t.Errorf("the groups stay: %+v", p)
 	}
 }

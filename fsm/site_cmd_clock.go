@@ -26,6 +26,7 @@ func (ClockAdvance) apply(t *tx) error {
 		}
 	}
 	t.expire()
+	t.lapseGroups()
 	t.expireData()
 	t.ageLedger()
 	t.ageRefusals()

@@ -456,6 +456,7 @@ func (v *View) NextDeadline() (time.Time, bool) {
 	v.holdDeadlines(sooner)
 	v.transferDeadlines(sooner)
 	v.censusDeadline(sooner)
+	v.groupsDeadline(sooner)
 	for k := range scan[keyRow](v.reader, tabKeys, "due", "") {
 		sooner(k.Expires)
 		break

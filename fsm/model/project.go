@@ -108,9 +108,11 @@ type Invitation struct {
 	Role          api.ProjectRole `json:",omitempty"`
 	// Provider says that the link makes a member of whoever is logged in. Any other link logs its
 	// holder in, as the person with the subject Project/Name.
-	Provider bool `json:",omitempty"`
-	Again    bool `json:",omitempty"` // that person exists, and keeps roles and profile
-	Operator bool `json:",omitempty"` // an operator made the link
+	Provider bool   `json:",omitempty"`
+	Again    bool   `json:",omitempty"` // that person exists, and keeps roles and profile
+	Operator bool   `json:",omitempty"` // an operator made the link
+	Maker    string `json:",omitempty"` // the manager with whose role it ends
+	Shown    string `json:",omitempty"` // the name as it was typed
 	Hash     []byte
 	By       string
 	Expires  time.Time
@@ -134,11 +136,15 @@ type Member struct {
 type Person struct {
 	ID              string // PersonID
 	Issuer, Subject string
-	Name            string   `json:",omitempty"`
-	Mail            string   `json:",omitempty"`
-	MailVerified    bool     `json:",omitempty"`
-	Groups          []string `json:",omitempty"` // as the provider said at the last login
-	Operator        bool     `json:",omitempty"` // one of these groups made operators then
+	Name            string    `json:",omitempty"`
+	Mail            string    `json:",omitempty"`
+	MailVerified    bool      `json:",omitempty"`
+	Groups          []string  `json:",omitempty"` // as the provider said at the last login
+	Operator        bool      `json:",omitempty"` // one of these groups made operators then
+	GroupsUntil     time.Time `json:",omitzero"`  // when Groups and Operator lapse; zero after a login at an older program
+	GroupsWithheld  bool      `json:",omitempty"` // the provider had too many to send them
+	// Default is the project that requests meant when the person last got a role.
+	Default string `json:",omitempty"`
 	// Only is the one project that the person can be in. It is set once a link of that project's
 	// manager has let the person in: the manager may have kept the session, or set the keys.
 	Only string `json:",omitempty"`

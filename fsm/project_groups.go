@@ -1,0 +1,57 @@
+package fsm
+
+import (
+	"time"
+
+	"vcn/fsm/model"
+)
+
+// groupsLife is how long groups count after a login, unless the site says otherwise. vcn cannot ask the
+// provider between logins, and whoever has left never logs in again.
+const groupsLife = 90 * 24 * time.Hour
+
+// groupsDue returns when lapseGroups has work with a person. Groups without an end are due to get one.
+func groupsDue(p *model.Person) time.Time {
+	if p.GroupsUntil.IsZero() {
+		return p.Created
+	}
+	return p.GroupsUntil
+}
+
+func personByLapse(p *model.Person) string {
+	if len(p.Groups) == 0 {
+		return ""
+	}
+	return key(groupsDue(p), p.ID)
+}
+
+func (v *View) groupsDeadline(due func(time.Time)) {
+	for p := range scan[model.Person](v.reader, tabPeople, "due", "") {
+		if v.Format() >= formatFourthRelease {
+			due(groupsDue(p))
+		}
+		break
+	}
+}
+
+// lapseGroups forgets the groups of people who have not logged in for too long. reconcileRoles ends what rested on them.
+func (t *tx) lapseGroups() {
+	if t.rules < formatFourthRelease {
+		return
+	}
+	for _, old := range all(upTo(scan[model.Person](t.reader, tabPeople, "due", ""), func(p *model.Person) bool { return !groupsDue(p).After(t.now) })) {
+		p := *old
+		if p.GroupsUntil.IsZero() {
+			p.GroupsUntil = t.now.Add(groupsLife)
+			t.putPerson(p)
+			continue
+		}
+		for _, m := range t.RolesOf(p.ID) {
+			if group := t.Standing(m.Project, p.ID).Group; group != "" {
+				t.eventOf(m.Project, "", "", "member.changed", "project %s: %s has not logged in for too long, and the role %s by the group %s has lapsed", m.Project, p.Shown(), m.Role, group)
+			}
+		}
+		p.Groups, p.Operator, p.GroupsUntil = nil, false, time.Time{}
+		t.putPerson(p)
+	}
+}

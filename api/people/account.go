@@ -3,6 +3,7 @@ package people
 import (
 	"cmp"
 	"slices"
+	"strconv"
 	"strings"
 	"unicode"
 
@@ -55,6 +56,17 @@ func localPart(mail string) string {
 // first part of the address.
 func (p Person) ownAccount(size int) string {
 	return fit(cmp.Or(accountOf(p.Login), accountOf(p.Name), accountOf(localPart(p.Mail))), size)
+}
+
+// FreeAccount returns an account for a name, or else for a mail address. It counts on while that is taken.
+func FreeAccount(name, mail string, taken func(account string) bool) string {
+	base := cmp.Or(accountOf(localPart(name)), accountOf(localPart(mail)), "person")
+	account := fit(base, AccountSizeMax)
+	for n := 2; taken(account) || api.AccountFault(account) != ""; n++ {
+		suffix := "-" + strconv.Itoa(n)
+		account = accountOf(fit(base, AccountSizeMax-len("u-"+suffix)) + suffix)
+	}
+	return account
 }
 
 // nameAccounts gives each person the own account.

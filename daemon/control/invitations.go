@@ -5,9 +5,12 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
+	"strings"
 	"time"
+	"unicode"
 
 	"vcn/api"
+	"vcn/api/people"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
@@ -19,12 +22,18 @@ const invitationLife = 7 * 24 * time.Hour
 
 // Invite makes a link to a project. Its code is only in the answer. provider says whether the site has one.
 func (c *Control) Invite(ctx context.Context, who caller.Caller, project string, req api.InvitationRequest, provider bool) (api.Invitation, error) {
+	typed := req.Name
+	req.Name = inviteeName(typed)
 	if errs := req.Validate(); len(errs) > 0 {
+		if errs[0].Field == "name" {
+			errs[0].Value, errs[0].Want = typed, "a name or a mail address of at most 64 characters, such as Ana Lind or ana@example.org"
+		}
 		return api.Invitation{}, api.Invalid("", errs)
 	}
 	code := rand.Text()
 	i := model.Invitation{Project: project, Name: req.Name, Again: req.Again, Provider: provider && !req.Again, Hash: api.HashToken(code),
 		Operator: who.May(caller.ManageMembers, caller.Site), By: who.Name, Expires: c.now().Add(invitationLife).Truncate(time.Second)}
+	i.Maker, i.Shown = c.personBehind(who), strings.Join(strings.FieldsFunc(typed, func(r rune) bool { return r == ' ' || !unicode.IsPrint(r) }), " ")
 	if !req.Again {
 		i.Role = cmp.Or(req.Role, api.RoleMember)
 	}
@@ -41,11 +50,16 @@ func (c *Control) Invite(ctx context.Context, who caller.Caller, project string,
 	case errors.Is(err, fsm.ErrTooLarge):
 		return api.Invitation{}, advise(api.CodeConflict, err.Error(), wording.Run("end some", "member invite --revoke NAME"))
 	case err != nil:
-		return api.Invitation{}, err
+		return api.Invitation{}, problem(err)
 	}
 	out := showInvitation(i)
 	out.Path = api.PageInvitation + "?code=" + code
 	return out, nil
+}
+
+// inviteeName spells a name as subjects have it, so that capitals, accents and spaces make no other person.
+func inviteeName(typed string) string {
+	return strings.Join(strings.Fields(strings.ReplaceAll(people.Spell(typed), ",", " ")), "-")
 }
 
 func showInvitation(i model.Invitation) api.Invitation {
@@ -65,7 +79,7 @@ func (c *Control) Invitations(project string) []api.Invitation {
 
 // RevokeInvitation ends the link for a name.
 func (c *Control) RevokeInvitation(ctx context.Context, who caller.Caller, project, name string) error {
-	_, err := c.apply(ctx, fsm.InvitationSet{Invitation: model.Invitation{Project: project, Name: name, By: who.Name}, Revoke: true})
+	_, err := c.apply(ctx, fsm.InvitationSet{Invitation: model.Invitation{Project: project, Name: inviteeName(name), By: who.Name}, Revoke: true})
 	if errors.Is(err, fsm.ErrNotFound) {
 		return advise(api.CodeNotFound, "project "+project+" has no unused link for "+name, wording.See("member invitations", "lists those there are"))
 	}
@@ -92,7 +106,9 @@ func (c *Control) LogInInvited(ctx context.Context, code string, life time.Durat
 		return "", err
 	}
 	s.Expires = c.now().Add(life)
-	return text, c.accept(ctx, fsm.InvitationAccept{Hash: api.HashToken(code), Session: &s})
+	i, _ := c.cfg.State.View().InvitationByHash(api.HashToken(code)) // the state refuses an unknown one
+	account := c.freeAccount(fsm.PersonID(api.IssuerInvited, i.Subject()), i.Name, "")
+	return text, c.accept(ctx, fsm.InvitationAccept{Hash: api.HashToken(code), Session: &s, Account: account})
 }
 
 // JoinProject makes the person who asks a member, by a link.

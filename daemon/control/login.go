@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/api/people"
 	"vcn/cluster/pki"
 	"vcn/fsm"
 	"vcn/fsm/model"
@@ -21,11 +22,20 @@ func (c *Control) LogIn(ctx context.Context, claims fsm.Claims, life time.Durati
 		return "", err
 	}
 	s.Expires = c.now().Add(life)
-	_, err = c.apply(ctx, fsm.SessionBegin{Session: s, Claims: &claims})
+	_, err = c.apply(ctx, fsm.SessionBegin{Session: s, Claims: &claims, Account: c.freeAccount(fsm.PersonID(claims.Issuer, claims.Subject), claims.Name, claims.Mail)})
 	if errors.Is(err, fsm.ErrInvalid) {
 		return "", refuse(api.CodeConflict, "vcn cannot keep what the provider says of you: "+err.Error(), "tell the operator")
 	}
 	return text, err
+}
+
+// freeAccount derives an account name that no other person has.
+func (c *Control) freeAccount(person, name, mail string) string {
+	v := c.cfg.State.View()
+	return people.FreeAccount(name, mail, func(account string) bool {
+		other, taken := v.PersonByAccount(account)
+		return taken && other.ID != person
+	})
 }
 
 func newSessionSecret() string {
@@ -59,6 +69,9 @@ func (c *Control) LogOut(ctx context.Context, person, session string) error {
 func (c *Control) SetProfile(ctx context.Context, who caller.Caller, p api.Profile) error {
 	if errs := p.Validate(); len(errs) > 0 {
 		return api.Invalid("", errs)
+	}
+	if me, _ := c.cfg.State.View().Person(who.Person); p.Account == "" {
+		p.Account = c.freeAccount(me.ID, me.Name, me.Mail)
 	}
 	_, err := c.apply(ctx, fsm.ProfileSet{Person: who.Person, Account: p.Account, Keys: p.Keys})
 	if errors.Is(err, fsm.ErrNameTaken) {

@@ -24,6 +24,7 @@ const (
 	// PathMe/session: DELETE 204 (?all=true)
 	// PathMe/devices/{code}: GET Device; POST Device
 	// PathMe/projects: POST InvitationCode: Me
+	// PathMe/projects/{name}: DELETE: Me
 	PathMe = "/v1/me"
 
 	// The pages that links and the provider lead to.
@@ -81,23 +82,25 @@ type Device struct {
 
 // Profile is what a person gives once for all clusters.
 type Profile struct {
-	Account string   `json:"account,omitempty" doc:"name of the account in clusters, unique on the site: 1-31 of a-z, 0-9, '_' and '-', starting with a letter"`
+	Account string   `json:"account,omitempty" doc:"name of the account in clusters, unique on the site: 1-31 of a-z, 0-9, '_' and '-', starting with a letter; default: made from the person's name"`
 	Keys    []string `json:"keys,omitempty" doc:"ssh public keys, as in authorized_keys, at most 50"`
 }
 
 // Me is the person who is logged in.
 type Me struct {
-	ID       string       `json:"id"`
-	Issuer   string       `json:"issuer"`
-	Subject  string       `json:"subject"`
-	Name     string       `json:"name" doc:"for people"`
-	Mail     string       `json:"mail,omitempty"`
-	Groups   []string     `json:"groups,omitempty" doc:"as the provider said at the last login"`
-	Operator bool         `json:"operator,omitempty"`
-	Projects []Membership `json:"projects,omitempty"`
-	Advice   string       `json:"advice,omitempty" doc:"for a person without any role: whom to ask"`
-	Profile  Profile      `json:"profile"`
-	Session  Token        `json:"session" doc:"its note names the program that it was made for; a browser's has none"`
+	ID          string       `json:"id"`
+	Issuer      string       `json:"issuer"`
+	Subject     string       `json:"subject"`
+	Name        string       `json:"name" doc:"for people"`
+	Mail        string       `json:"mail,omitempty"`
+	Groups      []string     `json:"groups,omitempty" doc:"as the provider said at the last login"`
+	GroupsUntil time.Time    `json:"groupsUntil,omitzero" doc:"when the groups and their roles lapse, unless the person logs in before"`
+	Notes       []string     `json:"notes,omitempty" doc:"for people: what the provider has not said, and what follows from that"`
+	Operator    bool         `json:"operator,omitempty"`
+	Projects    []Membership `json:"projects,omitempty"`
+	Advice      string       `json:"advice,omitempty" doc:"for a person without any role: whom to ask"`
+	Profile     Profile      `json:"profile"`
+	Session     Token        `json:"session" doc:"its note names the program that it was made for; a browser's has none. Its project counts where a request names none"`
 }
 
 // Membership is a person's role in one project.
@@ -108,7 +111,7 @@ type Membership struct {
 
 // InvitationRequest asks for a link that works once.
 type InvitationRequest struct {
-	Name  string      `json:"name" doc:"whom it is for, unique in the project: 1-64 of a-z, 0-9 and . _ @ + -"`
+	Name  string      `json:"name" doc:"whom it is for, unique in the project: a name or a mail address. The hosts spell it with 1-64 of a-z, 0-9 and . _ @ + -"`
 	Role  ProjectRole `json:"role,omitempty" doc:"viewer, member or manager; default: member"`
 	Again bool        `json:"again,omitempty" doc:"the link lets the person in again who came by this name; their roles stay, and their other sessions end"`
 }

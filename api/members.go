@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 )
 
 // Limits of a project's people.
@@ -75,6 +76,16 @@ type ProjectMember struct {
 	Added   ProjectRole `json:"added,omitempty" doc:"the role that the person was added with; absent if only a rule gives one"`
 	Group   string      `json:"group,omitempty" doc:"the group whose rule gives the role"`
 	Budgets []Budget    `json:"budgets,omitempty"`
+	Lapses  time.Time   `json:"lapses,omitzero" doc:"when the role by the group ends, unless the person logs in before"`
+	Remains []Remainder `json:"remains,omitempty" doc:"only in the answer that removes the person or makes them a viewer: the access that vcn cannot end"`
+}
+
+// Remainder is a way in that a former member may still have.
+type Remainder struct {
+	Kind  string   `json:"kind" enum:"accounts,links,codes,notify,root,tokens,invited"`
+	Of    string   `json:"of" doc:"name of the cluster, the series or the project"`
+	Names []string `json:"names,omitempty" doc:"of the accounts, tokens or people"`
+	Text  string   `json:"text" doc:"for people: what remains, and how to end it"`
 }
 
 // RoleText returns the role for people, with the group that gives it.

@@ -34,6 +34,8 @@ func TestApplyingAProjectReplacesItsMembers(t *testing.T) {
 		t.Errorf("the same members were written again at %d", after.Modified)
 	}
 	h.says(t, apply("members: [{subject: ben}, {subject: ben}]"), 2, "each person once")
+	h.says(t, apply(`members: [{subject: "ben "}]`), 2, "no space at either end")
+	h.says(t, apply(`groups: [{group: "staff "}]`), 2, "no space at either end")
 	h.says(t, apply("members: []"), 0)
 	if left := h.FSM.View().Members("physics"); len(left) > 0 {
 		t.Errorf("%+v are left", left)

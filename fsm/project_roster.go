@@ -68,6 +68,10 @@ func (v *View) EachPerson() iter.Seq[*model.Person] {
 // Shown returns a standing as the API shows it.
 func (s Standing) Shown() api.ProjectMember {
 	p := s.Person
-	return api.ProjectMember{ID: p.ID, Issuer: p.Issuer, Subject: p.Subject, Name: p.Name, Mail: p.Mail, Known: !p.Created.IsZero(),
+	m := api.ProjectMember{ID: p.ID, Issuer: p.Issuer, Subject: p.Subject, Name: p.Name, Mail: p.Mail, Known: !p.Created.IsZero(),
 		Account: p.Account, Keys: len(p.Keys), Role: s.Role, Added: s.Added.Role, Group: s.Group, Budgets: s.Added.Budgets}
+	if s.Group != "" {
+		m.Lapses = p.GroupsUntil
+	}
+	return m
 }

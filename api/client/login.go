@@ -71,6 +71,11 @@ func (c *Client) JoinProject(ctx context.Context, code string) (api.Me, error) {
 	return ask[api.Me](ctx, c, call{method: http.MethodPost, path: api.PathMe + "/projects", body: api.InvitationCode{Code: code}})
 }
 
+// LeaveProject removes the person from a project. The answer has the role that a rule still gives them.
+func (c *Client) LeaveProject(ctx context.Context, project string) (api.Me, error) {
+	return ask[api.Me](ctx, c, call{method: http.MethodDelete, path: api.PathMe + "/projects/" + url.PathEscape(project)})
+}
+
 func invitationsPath(project string) string {
 	return api.PathProjects + "/" + url.PathEscape(project) + "/invitations"
 }

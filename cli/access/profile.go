@@ -1,6 +1,7 @@
 package access
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -49,6 +50,7 @@ func inProject(me api.Me, project string) bool {
 
 // showMe shows a person. chosen is the project of commands that name none.
 func showMe(a *app.App, me api.Me, chosen string) {
+	chosen = cmp.Or(chosen, me.Session.Project)
 	var roles []string
 	if me.Operator {
 		roles = append(roles, "operator")
@@ -58,6 +60,12 @@ func showMe(a *app.App, me api.Me, chosen string) {
 	}
 	a.Pairs("Name", me.Name, "Mail", me.Mail, "Subject", me.Subject, "Issuer", me.Issuer, "ID", me.ID, "Groups", strings.Join(me.Groups, ", "),
 		"Roles", strings.Join(roles, ", "), "Project", chosen, "Account", me.Profile.Account, "Logged in until", a.ClockTime(me.Session.Expires))
+	if !me.GroupsUntil.IsZero() {
+		fmt.Fprintf(a.Stdout, "Your groups count until %s. Each login at the identity provider extends that.\n", a.ClockTime(me.GroupsUntil))
+	}
+	for _, note := range me.Notes {
+		fmt.Fprintln(a.Stdout, app.Printable(note))
+	}
 	switch {
 	case me.Advice != "":
 		fmt.Fprintln(a.Stdout, app.Printable(me.Advice))

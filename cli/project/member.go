@@ -22,14 +22,17 @@ func MemberCommand(a *app.App) *cobra.Command {
 		`A viewer looks at a project. A member also books and changes its clusters, and can have
 an account in them. A manager also adds and removes members, and makes tokens.`,
 		app.Examples("A colleague", "vcnctl member add ana@example.org --project physics", "Who is there?", "vcnctl member list", "She has left", "vcnctl member remove ana@example.org"),
-		memberAddCommand(a), memberRemoveCommand(a), memberListCommand(a), memberInviteCommand(a), memberInvitationsCommand(a))
+		memberAddCommand(a), memberRemoveCommand(a), memberLeaveCommand(a), memberListCommand(a), memberInviteCommand(a), memberInvitationsCommand(a))
 }
 
-// askAbout asks about the project that a flag names, or else about the only one that the caller sees.
+// askAbout asks about the project that a flag names, or else about the caller's default or only one.
 func askAbout[T any](ctx context.Context, a *app.App, project, what string, ask func(c *client.Client, project string) (T, error)) (T, error) {
 	return app.Ask(ctx, a, what, func(c *client.Client) (none T, err error) {
 		if project = cmp.Or(project, a.Project); project != "" {
 			return ask(c, project)
+		}
+		if own := a.LoggedIn(ctx).Session.Project; own != "" {
+			return ask(c, own)
 		}
 		list, err := c.ListProjects(ctx)
 		if err != nil {
@@ -80,7 +83,10 @@ func memberAddCommand(a *app.App) *cobra.Command {
 		if !m.Known {
 			a.Note("nobody has logged in under this name yet, so it is taken as a subject of %s", m.Issuer)
 		}
-		return a.Print(m, func() { fmt.Fprintf(a.Stdout, "%s is a %s.\n", personText(m), m.RoleText()) })
+		return a.Print(m, func() {
+			fmt.Fprintf(a.Stdout, "%s is a %s.\n", personText(m), m.RoleText())
+			showRemains(a, m)
+		})
 	})
 	return c
 }
@@ -99,8 +105,9 @@ func memberRemoveCommand(a *app.App) *cobra.Command {
 	c := &cobra.Command{
 		Use: "remove WHO", Short: "Remove a person from a project (managers)",
 		Long: `Removes a person from a project. Within seconds their accounts in its clusters end, with
-their sessions and jobs; their homes stay. The tokens that they made end, too. The
-clusters that they booked stay with the project. At a terminal that is asked about first.
+their sessions and jobs; their homes stay. The tokens and invitations that they made end,
+too. The clusters that they booked stay with the project. The answer lists the access that
+vcn cannot end. At a terminal the command asks first.
 
 ` + whoLong,
 		Example: app.Examples("She has left", "vcnctl member remove ana@example.org --project physics"),
@@ -127,7 +134,47 @@ clusters that they booked stay with the project. At a terminal that is asked abo
 			} else {
 				fmt.Fprintf(a.Stdout, "%s is removed from the list, and is still a %s.\n", personText(m), m.RoleText())
 			}
+			showRemains(a, m)
 		})
+	})
+	return c
+}
+
+func showRemains(a *app.App, m api.ProjectMember) {
+	if len(m.Remains) > 0 {
+		fmt.Fprintln(a.Stdout, "vcn cannot end the following:")
+	}
+	for _, r := range m.Remains {
+		fmt.Fprintln(a.Stdout, "  "+app.Printable(r.Text))
+	}
+}
+
+func memberLeaveCommand(a *app.App) *cobra.Command {
+	var yes bool
+	c := &cobra.Command{
+		Use: "leave PROJECT", Short: "Leave a project",
+		Long:    "Removes you from a project, as member remove does. A role that one of your groups gives\nstays. At a terminal the command asks first.",
+		Example: app.Examples("Somebody has added you by mistake", "vcnctl member leave physics"),
+		Args:    app.ExactArgs(1, "the PROJECT that you leave"),
+	}
+	c.Flags().BoolVar(&yes, "yes", false, "do not ask")
+	c.RunE = a.Run(func(ctx context.Context, args []string) error {
+		if !yes && a.HasTerminal() {
+			if err := a.Confirm(ctx, fmt.Sprintf("Leave %s? Your accounts and jobs there end now; homes stay.", args[0]), "you have not left"); err != nil {
+				return err
+			}
+		}
+		me, err := app.Ask(ctx, a, "the removal", func(c *client.Client) (api.Me, error) { return c.LeaveProject(ctx, args[0]) })
+		if err != nil {
+			return err
+		}
+		text := "You have left " + args[0] + "."
+		for _, m := range me.Projects {
+			if m.Project == args[0] {
+				text = fmt.Sprintf("You are removed from the list of %s, and still a %s by one of your groups.", m.Project, m.Role)
+			}
+		}
+		return a.Print(me, func() { fmt.Fprintln(a.Stdout, text) })
 	})
 	return c
 }

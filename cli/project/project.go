@@ -55,6 +55,9 @@ func projectShowCommand(a *app.App) *cobra.Command {
 				if len(args) == 1 {
 					return c.Project(ctx, args[0])
 				}
+				if own := cmp.Or(a.Project, a.LoggedIn(ctx).Session.Project); own != "" {
+					return c.Project(ctx, own)
+				}
 				list, err := c.ListProjects(ctx)
 				if err != nil {
 					return none, err

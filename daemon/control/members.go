@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"unicode"
 
 	"vcn/api"
 	"vcn/fsm"
@@ -23,7 +24,7 @@ func (c *Control) SetMember(ctx context.Context, who caller.Caller, project stri
 		return api.ProjectMember{}, api.Invalid("the member is not right", errs)
 	}
 	v := c.cfg.State.View()
-	p, err := c.whoIs(v, project, req.Who, req.Issuer)
+	p, err := c.whoIs(v, who, project, req.Who, req.Issuer)
 	if err != nil {
 		return api.ProjectMember{}, err
 	}
@@ -38,7 +39,7 @@ func (c *Control) SetMember(ctx context.Context, who caller.Caller, project stri
 	if !sameMember(m, had) {
 		_, err = c.apply(ctx, fsm.MemberSet{Member: m, By: who.Name})
 	}
-	return c.cfg.State.View().Standing(project, p.ID).Shown(), memberProblem(err)
+	return c.memberAfter(project, v.Standing(project, p.ID)), memberProblem(err)
 }
 
 // RemoveMember removes a person who was added to a project. It returns the role that a rule still gives them.
@@ -55,22 +56,42 @@ func (c *Control) RemoveMember(ctx context.Context, who caller.Caller, project, 
 		return api.ProjectMember{}, ambiguous(name, len(found))
 	}
 	s := found[0]
+	row, _ := v.Project(project)
+	_, ruled := row.RuleFor(&s.Person)
 	switch {
 	case s.Added.Role == "":
 		return api.ProjectMember{}, refuse(api.CodeConflict, fmt.Sprintf("nobody has added %s: the role %s comes from the group %s", s.Person.Shown(), s.Role, s.Group),
 			"take the person out of that group at the provider, which counts from their next login; or ask an operator to change the project's rules")
-	case s.Person.ID == c.personBehind(who) && len(s.Added.Budgets) > 0 && s.Group != "":
+	case s.Person.ID == c.personBehind(who) && len(s.Added.Budgets) > 0 && ruled: // they would stay, without the budget
 		return api.ProjectMember{}, ownBudget()
 	}
 	_, err := c.apply(ctx, fsm.MemberSet{Member: model.Member{Project: project, Person: s.Person.ID}, By: who.Name})
-	left := c.cfg.State.View().Standing(project, s.Person.ID)
-	left.Person = s.Person
-	return left.Shown(), memberProblem(err)
+	return c.memberAfter(project, s), memberProblem(err)
+}
+
+// memberAfter shows a person after a change. If it has taken their accounts, it adds what remains.
+func (c *Control) memberAfter(project string, was fsm.Standing) api.ProjectMember {
+	v := c.cfg.State.View()
+	now := v.Standing(project, was.Person.ID)
+	if now.Role == "" {
+		now.Person = was.Person
+	}
+	m := now.Shown()
+	if m.Known && was.Role.Includes(api.RoleMember) && !now.Role.Includes(api.RoleMember) {
+		m.Remains = remainders(v, project, was)
+	}
+	return m
 }
 
 // applyMembers makes a command replace the members of its project, if the list differs from them.
 func (c *Control) applyMembers(v *fsm.View, cmd *fsm.ProjectSet, list []api.Member) error {
 	project := cmd.Project.Name
+	old, _ := v.Project(project)
+	for i, rule := range cmd.Project.Groups {
+		if hasUnseen(rule.Group) && !slices.Contains(old.Groups, rule) {
+			return api.Invalid("the project is not right", []api.FieldError{{Field: fmt.Sprintf("groups[%d].group", i), Value: rule.Group, Want: errUnseen.Error()}})
+		}
+	}
 	var members []model.Member
 	for i, m := range list {
 		p, err := c.bySubject(v, m.Issuer, m.Subject)
@@ -115,7 +136,7 @@ func match(p *model.Person, text, issuer string) int {
 
 // whoIs returns the person whom a text names. A text that names no known person is the subject of
 // somebody who has not logged in yet.
-func (c *Control) whoIs(v *fsm.View, project, text, issuer string) (model.Person, error) {
+func (c *Control) whoIs(v *fsm.View, who caller.Caller, project, text, issuer string) (model.Person, error) {
 	var found []model.Person
 	best := byName
 	consider := func(p *model.Person) {
@@ -126,8 +147,12 @@ func (c *Control) whoIs(v *fsm.View, project, text, issuer string) (model.Person
 			found = append(found, *p)
 		}
 	}
+	// A person who was invited to another project is none of a manager's business.
+	hidden := func(p *model.Person) bool {
+		return p.Issuer == api.IssuerInvited && !strings.HasPrefix(p.Subject, project+"/") && v.RoleIn(project, p.ID) == "" && !who.May(caller.ManageMembers, caller.Site)
+	}
 	for p := range v.EachPerson() {
-		if p.Only == "" || p.Only == project {
+		if (p.Only == "" || p.Only == project) && !hidden(p) {
 			consider(p)
 		}
 	}
@@ -143,6 +168,9 @@ func (c *Control) whoIs(v *fsm.View, project, text, issuer string) (model.Person
 		return found[0], nil
 	}
 	p, err := c.bySubject(v, issuer, text)
+	if hidden(&p) {
+		err = errNoSubject
+	}
 	if err != nil {
 		return p, api.Invalid("nobody is known by that name", []api.FieldError{{Field: "who", Value: text, Want: err.Error()}})
 	}
@@ -153,10 +181,25 @@ func (c *Control) whoIs(v *fsm.View, project, text, issuer string) (model.Person
 func (c *Control) bySubject(v *fsm.View, issuer, subject string) (model.Person, error) {
 	issuer = cmp.Or(issuer, c.cfg.Issuer)
 	p := model.Person{ID: fsm.PersonID(issuer, subject), Issuer: issuer, Subject: subject}
-	if _, known := v.Person(p.ID); !known && (issuer == "" || issuer == api.IssuerInvited) {
-		return p, errors.New("somebody who has logged in, or a subject with the issuer of a provider; invite other people")
+	switch _, known := v.Person(p.ID); {
+	case known:
+	case hasUnseen(subject) || hasUnseen(issuer):
+		return p, errUnseen
+	case issuer == "" || issuer == api.IssuerInvited:
+		return p, errNoSubject
 	}
 	return p, nil
+}
+
+// What is wanted instead of a subject.
+var (
+	errNoSubject = errors.New("somebody who has logged in, or a subject with the issuer of a provider; invite other people")
+	errUnseen    = errors.New("no space at either end and no invisible character in a subject, an issuer or a group")
+)
+
+// hasUnseen reports whether a name differs from another that looks the same in a list.
+func hasUnseen(name string) bool {
+	return name != strings.TrimSpace(name) || strings.ContainsFunc(name, func(r rune) bool { return !unicode.IsPrint(r) })
 }
 
 func ambiguous(text string, n int) error {
@@ -165,7 +208,7 @@ func ambiguous(text string, n int) error {
 
 func ownBudget() error {
 	return &api.Problem{Status: http.StatusForbidden, Title: http.StatusText(http.StatusForbidden), Code: api.CodeForbidden,
-		Detail: "managers cannot change their own budgets", Next: "ask another manager, or an operator"}
+		Detail: "people cannot change their own budgets", Next: "ask another manager, or an operator"}
 }
 
 // memberProblem turns the state's refusal of a member into one for people.

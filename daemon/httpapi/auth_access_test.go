@@ -67,6 +67,7 @@ var calls = map[string][]call{
 	"DELETE /v1/me/session":            {{by: people, path: "/v1/me/session", status: 204}},
 	"GET /v1/me/devices/{code}":        {{by: people, path: "/v1/me/devices/short", status: 422}},
 	"POST /v1/me/devices/{code}":       {{by: people, path: "/v1/me/devices/short", status: 422}},
+	"DELETE /v1/me/projects/{name}":    {{by: people, path: "/v1/me/projects/none", status: 404}},
 	"POST /v1/me/projects":             {{by: people, path: "/v1/me/projects", body: `{"code":"none"}`, status: 409}},
 
 	"GET /v1/projects/{name}/invitations":              {{by: operators, path: "/v1/projects/{project}/invitations", status: 200}},

@@ -25,6 +25,7 @@ type loginControl interface {
 	Device(ctx context.Context, code string) (api.Device, error)
 	ConfirmDevice(ctx context.Context, who caller.Caller, code string) (api.Device, error)
 	Invitation(code string) (api.Invitation, error)
+	RemoveMember(ctx context.Context, who caller.Caller, project, name, issuer string) (api.ProjectMember, error)
 	JoinProject(ctx context.Context, who caller.Caller, code string) error
 }
 

@@ -44,6 +44,17 @@ func (s loginRoutes) registerMe() {
 			err := s.control.JoinProject(ctx, callerOf(ctx), link.Code)
 			return s.me(ctx), err
 		})
+	add(s, repeats(always, operation("leaveProject", http.MethodDelete, api.PathMe+"/projects/{name}", "Leave a project",
+		"It does what the removal of a member does. 409: only a rule for a group gives the role.", 200, caller.BePerson, http.StatusNotFound, http.StatusConflict)), s.leaveProject)
+}
+
+func (s loginRoutes) leaveProject(ctx context.Context, in *ProjectIn) (*oneOf[api.Me], error) {
+	who := callerOf(ctx)
+	if s.cfg.State.View().RoleIn(in.Name, who.Person) == "" {
+		return nil, newProblem(http.StatusNotFound, api.CodeNotFound, "you are not in project "+in.Name, "").Advise(wording.See("whoami", "lists yours"))
+	}
+	_, err := s.control.RemoveMember(ctx, who, in.Name, who.Person, "")
+	return answerOf(s, s.me(ctx), err)
 }
 
 type deviceIn struct {
@@ -65,11 +76,18 @@ func (s loginRoutes) logOut(ctx context.Context, in *logOutIn) (*struct{}, error
 func (s loginRoutes) me(ctx context.Context) api.Me {
 	v, who := s.cfg.State.View(), callerOf(ctx)
 	p, _ := v.Person(who.Person)
-	me := api.Me{ID: p.ID, Issuer: p.Issuer, Subject: p.Subject, Name: p.Shown(), Mail: p.Mail, Groups: p.Groups, Operator: p.Operator,
+	me := api.Me{ID: p.ID, Issuer: p.Issuer, Subject: p.Subject, Name: p.Shown(), Mail: p.Mail, Groups: p.Groups, GroupsUntil: p.GroupsUntil, Operator: p.Operator,
 		Projects: present.Memberships(v, p.ID), Profile: api.Profile{Account: p.Account, Keys: p.Keys}, Session: showSession(v, who.Token)}
 	if len(me.Projects) == 0 && !me.Operator {
 		me.Advice = fmt.Sprintf("You are in no project yet. Ask %s to add you, and tell them your subject: %s",
 			cmp.Or(s.cfg.Login.Contact, "the manager of a project or the operator"), p.Subject)
+	}
+	contact := cmp.Or(s.cfg.Login.Contact, "the operator")
+	if p.Issuer != api.IssuerInvited && !p.MailVerified {
+		me.Notes = append(me.Notes, "The identity provider has not confirmed a mail address of yours, so vcn cannot find your accounts on class lists. Use your personal link, or tell "+contact+".")
+	}
+	if p.GroupsWithheld {
+		me.Notes = append(me.Notes, "The identity provider has not sent your groups, because they are too many. So they give you no role. Tell "+contact+".")
 	}
 	return me
 }
@@ -80,7 +98,7 @@ func showSession(v *fsm.View, id string) api.Token {
 	b := sessionBearer(v, s)
 	t := api.Token{ID: s.ID, Kind: b.Kind, Project: b.Project, Person: s.Person, Note: s.Client, Created: s.Created, Expires: s.Expires}
 	if b.Project != "" {
-		t.Role = b.Roles[0].Role
+		t.Role = v.RoleIn(b.Project, s.Person)
 	}
 	return t
 }
@@ -108,6 +126,8 @@ func sessionBearer(v *fsm.View, s model.Session) bearer {
 		b.Kind = api.TokenOperator
 	} else if len(b.Roles) == 1 {
 		b.Project = b.Roles[0].Project
+	} else if v.RoleIn(p.Default, p.ID) != "" {
+		b.Project = p.Default
 	}
 	return b
 }

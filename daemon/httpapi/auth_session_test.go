@@ -50,11 +50,12 @@ func TestAPersonHasTheRolesOfTheMoment(t *testing.T) {
 	ask("GET", api.PathHosts, nil, "", 403, "only an operator")
 
 	w.rule("chemistry", api.RoleMember)
-	ask("POST", api.PathReservations, lab, "", 403, "you are in several projects")
-	ask("POST", api.PathRolls, packedRoll(t, "for-all"), "", 403, "you are in several projects")
+	both := w.asks(w.logIn("ben", "physics", "chemistry")) // neither was his first
+	both("POST", api.PathReservations, lab, "", 403, "you are in several projects")
+	both("POST", api.PathRolls, packedRoll(t, "for-all"), "", 403, "you are in several projects")
 	ask("DELETE", api.PathReservations+"/lab", nil, "chemistry", 404, "there is no reservation lab")
 	ask("POST", api.PathReservations, lab, "chemistry", 201, `"project":"chemistry"`)
-	ask("GET", api.PathReservations+"/lab", nil, "", 409, "2 projects have")
+	both("GET", api.PathReservations+"/lab", nil, "", 409, "2 projects have")
 	ask("GET", api.PathReservations+"/lab", nil, "physics", 200, `"project":"physics"`)
 	ask("GET", api.PathReservations, nil, "biology", 403, "you are not in project biology")
 
@@ -133,4 +134,41 @@ func TestOnlyManagersOfTheProjectInvite(t *testing.T) {
 	w.asks(w.rig.Operator)("DELETE", api.PathProjects+"/physics", nil, "", 204, "")
 	w.rule("physics", api.RoleManager)
 	ana("GET", api.PathProjects+"/physics/invitations", nil, "", 200, `"items":[]`)
+}
+
+func TestAnotherProjectChangesNoRequestOfAPerson(t *testing.T) {
+	const art = api.PathProjects + "/art"
+	for way, add := range map[string]func(*world){
+		"member add": func(w *world) { w.op("POST", art+"/members", api.MemberRequest{Who: "ana"}) },
+		"project apply": func(w *world) {
+			w.op("PUT", art, api.ProjectSpec{Name: "art", Members: []api.Member{{Subject: "ana"}}})
+		},
+		"a new rule": func(w *world) {
+			w.op("PUT", art, api.ProjectSpec{Name: "art", Groups: []api.GroupRule{{Group: "physics"}}})
+		},
+		"a new group": func(w *world) { w.logIn("ana", "physics", "art") },
+	} {
+		t.Run(way, func(t *testing.T) {
+			w := newWorld(t, controltest.Options{}, 3)
+			w.rule("physics", api.RoleManager)
+			w.rule("art", api.RoleMember)
+			ask, lab := w.asks(w.logIn("ana", "physics")), controltest.Spec("lab", 1)
+			lab.Project = ""
+			add(w)
+			ask("POST", api.PathReservations, lab, "art", 201, `"project":"art"`)
+			ask("POST", api.PathReservations, lab, "", 201, `"project":"physics"`)
+			ask("GET", api.PathReservations+"/lab", nil, "", 200, `"project":"physics"`)
+			ask("GET", api.PathTokens+"/self", nil, "", 200, `"role":"manager"`)
+		})
+	}
+}
+
+func TestLeavingShedsNeitherAGroupNorABudget(t *testing.T) {
+	w := newWorld(t, controltest.Options{}, 3)
+	w.rule("physics", api.RoleMember)
+	ana := w.asks(w.logIn("ana", "physics"))
+	ana("DELETE", api.PathMe+"/projects/physics", nil, "", 409, "comes from the group physics")
+	w.op("POST", api.PathProjects+"/physics/members", api.MemberRequest{Who: "ana", Budgets: []api.Budget{{Hours: 1, Per: "month"}}})
+	ana("DELETE", api.PathMe+"/projects/physics", nil, "", 403, "own budgets")
+	ana("GET", api.PathMe, nil, "", 200, "has not confirmed a mail address")
 }

@@ -33,7 +33,7 @@ func (s memberRoutes) registerMembers() {
 	addRequest(s, repeats(always, operation("setMember", http.MethodPost, members, "Add a person to a project, or change their role or budgets",
 		"The same request changes nothing the second time. 409: several people have that name.", 200, caller.ManageMembers, http.StatusNotFound)), s.setMember)
 	add(s, repeats(always, operation("removeMember", http.MethodDelete, members+"/{who}", "Remove a person from a project",
-		"Their accounts in its clusters end, and so do the tokens that they made. The answer has the role that a rule still gives them. "+
+		"Their accounts in its clusters end, and so do the tokens and invitations that they made. The answer has the role that a rule still gives them, and what remains. "+
 			"409: several members have that name, or only a rule gives the role.", 200, caller.ManageMembers, http.StatusNotFound, http.StatusConflict)), s.removeMember)
 }
 

@@ -161,7 +161,7 @@ func (s *Server) aimOf(who caller.Caller, route string, ref FindIn, body []byte)
 		if d, err := ownedVolumes.find(v, who, ref); err == nil {
 			project, object = d.Project, d.Name
 		}
-	case strings.HasPrefix(route, api.PathProjects):
+	case strings.HasPrefix(route, api.PathProjects), strings.HasPrefix(route, api.PathMe+"/projects"):
 		project = ref.ID
 	}
 	if !who.Sees(project) || api.Hide(project) != project || strings.ContainsRune(project, 0) {

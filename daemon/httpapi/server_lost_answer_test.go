@@ -32,6 +32,7 @@ var sentAgain = map[string]string{
 	"GET /v1/me/devices/{code}":                        "always",
 	"POST /v1/me/devices/{code}":                       "never",
 	"POST /v1/me/projects":                             "never",
+	"DELETE /v1/me/projects/{name}":                    "always",
 	"GET /v1/projects/{name}/invitations":              "always",
 	"POST /v1/projects/{name}/invitations":             "never",
 	"DELETE /v1/projects/{name}/invitations/{invitee}": "always",

@@ -1,12 +1,16 @@
 package webui_test
 
 import (
+	"cmp"
 	"net/http"
 	"net/url"
+	"strings"
 	"testing"
+	"time"
 
 	"vcn/api"
 	"vcn/daemon/control/controltest"
+	"vcn/fsm"
 )
 
 func TestAManagerAddsAndRemovesMembers(t *testing.T) {
@@ -40,4 +44,33 @@ func TestFormsGiveMembersAccounts(t *testing.T) {
 	v.get("/courses/lab/people").wants(t, `id="person-ana"`)
 	v.post("/courses/lab/people/add?way=members", url.Values{"members": {"cleo"}}).wants(t, "no member of project studio", `value="cleo"`)
 	v.post("/courses/lab/people/add?way=members", url.Values{"allmembers": {"yes"}}).wants(t, `id="person-ben"`)
+}
+
+func TestATeacherWithoutAProfileIsOnNoHandoutAndGoesWithTheRole(t *testing.T) {
+	for _, typed := range []string{"", "teacher"} {
+		s := newStage(t, controltest.Options{})
+		s.token("studio")
+		session, err := s.Control.LogIn(t.Context(), fsm.Claims{Issuer: controltest.Issuer, Subject: "7", Name: "Mara Lind"}, time.Hour)
+		if err != nil {
+			t.Fatal(err)
+		}
+		op, account := s.visitor(s.Operator), cmp.Or(typed, "mara-lind")
+		op.post("/projects/studio/members", url.Values{"who": {"7"}})
+		mara := s.visitor(session)
+		form := courseForm(t, mara)
+		form.Set("user", typed)
+		course := mara.post("/reserve/course", form).path
+		mara.get("/workspaces").wants(t, "<code>"+account)
+		link, _ := s.FSM.View().Link(strings.TrimPrefix(course, "/courses/"), account)
+		mara.get(course+"/people/sheet?account="+account).wants(t, link.Code)
+		for _, handout := range []string{"sheet", "links.csv"} {
+			if page := mara.get(course + "/people/" + handout); page.has(link.Code) || !page.has("anna-mueller") {
+				t.Errorf("%s must have the students alone:\n%s", handout, page.text)
+			}
+		}
+		op.post("/projects/studio/members/remove", url.Values{"id": {"7"}}).wants(t, "Mara Lind is removed", "personal links (anna-mueller")
+		if page := op.get(api.PathPersonal + link.Code); page.status == http.StatusOK {
+			t.Errorf("the link of %s still opens", account)
+		}
+	}
 }

@@ -25,6 +25,13 @@ func (s *Server) profileRoutes(mux *http.ServeMux) {
 		return nil
 	}))
 	mux.HandleFunc("POST /profile", s.personal(s.setProfile))
+	mux.HandleFunc("POST /profile/leave", s.personal(func(w http.ResponseWriter, r *http.Request, v *visit) error {
+		_, err := v.LeaveProject(r.Context(), typedIn(r, "project"))
+		if err == nil {
+			http.Redirect(w, r, "/profile", http.StatusSeeOther)
+		}
+		return err
+	}))
 	mux.HandleFunc("POST /profile/project", func(w http.ResponseWriter, r *http.Request) {
 		setCookie(w, projectCookie, r.PostFormValue("project"), projectCookieLife)
 		http.Redirect(w, r, "/clusters", http.StatusSeeOther)

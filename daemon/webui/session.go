@@ -6,7 +6,6 @@ import (
 	"errors"
 	"net/http"
 	"net/url"
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -110,7 +109,12 @@ func (s *Server) visitWith(r *http.Request, token string) (*visit, error) {
 	if v.Me, v.Token = &me, me.Session; !v.Chooses() {
 		return v, nil
 	}
-	chosen := me.Projects[max(0, slices.IndexFunc(me.Projects, func(m api.Membership) bool { return m.Project == cookieValue(r, projectCookie) }))]
+	chosen := me.Projects[0]
+	for _, project := range []string{me.Session.Project, cookieValue(r, projectCookie)} {
+		if role := v.role(project); role != "" {
+			chosen = api.Membership{Project: project, Role: role}
+		}
+	}
 	v.Token.Project, v.Token.Role = chosen.Project, chosen.Role
 	v.Client, err = s.askerIn(r, token, chosen.Project)
 	return v, err

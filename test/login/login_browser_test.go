@@ -22,6 +22,7 @@ func TestAPersonLogsInWithChromiumAndVcnctl(t *testing.T) {
 	follow(b, "#provider", "#username")
 	enter(b, "ana", "#advice")
 	b.Must("document.querySelector('#advice').innerText.includes('Ask hpc@example.org')", "a person without a role is not told whom to ask")
+	b.JS("document.querySelector('#account').value = ''")
 	b.Do(chromedp.SendKeys("#account", "ana"), chromedp.SendKeys("#key", controltest.Key))
 	follow(b, "#save", ".notice.good")
 	b.EveryLook("profile")
@@ -46,14 +47,16 @@ func TestAPersonLogsInWithChromiumAndVcnctl(t *testing.T) {
 
 	key := c.file("key.pub", controltest.Key)
 	c.run(0, "profile").says("ana", controltest.Key)
-	c.run(app.ExitError, "reserve", "lab", "--workers", "1", "--for", "1h", "--key", key).says("you are in several projects")
-	c.run(0, "reserve", "lab", "--workers", "1", "--for", "1h", "--key", key, "--project", "physics")
+	c.run(0, "reserve", "lab", "--workers", "1", "--for", "1h", "--key", key) // physics was her first project
 	context := strings.Fields(c.run(0, "context", "show").text)[1]
 	c.run(0, "context", "use", context, "--project", "chemistry")
 	c.run(app.ExitNotFound, "show", "lab")
 	c.run(0, "show", "lab", "--project", "physics").says("physics")
 
 	b.Go("/clusters")
+	b.Must("!!document.querySelector('#clusters .card')", "the pages do not begin with her first project")
+	b.JS("document.querySelector('.choose select').value = 'chemistry'")
+	follow(b, ".choose button", ".choose option:first-child[selected]")
 	b.Must("!document.querySelector('#clusters .card')", "chemistry shows a cluster of physics")
 	b.JS("document.querySelector('.choose select').value = 'physics'")
 	follow(b, ".choose button", "#clusters .card")

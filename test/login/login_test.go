@@ -1,6 +1,7 @@
 package login
 
 import (
+	"net/http"
 	"net/url"
 	"strings"
 	"testing"
@@ -100,4 +101,58 @@ func TestASiteWithoutAProviderInvitesByLinks(t *testing.T) {
 	accept(again, op.run(0, "member", "invite", "ana", "--project", "physics", "--again")).says("physics (manager)", `value="ana"`)
 	c.run(app.ExitError, "whoami").says("this login has ended")
 	c.login(again.confirm).says("manager of physics")
+}
+
+func TestAnInvitedPersonIsNoOtherManagersAndCanLeave(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, false)
+	op := s.operator()
+	invite := func(name, project string) *visitor {
+		op.run(0, "project", "create", project)
+		_, code, _ := strings.Cut(op.run(0, "member", "invite", name, "--project", project, "--role", "manager").text, "code=")
+		v := s.visitor()
+		v.post(api.PageInvitation, "code", code).says("<h1>" + name)
+		return v
+	}
+	rita, other, c := invite("Rita.Lind@uni.example", "physics"), invite("Jürgen Müller", "art"), s.terminal()
+	rita.get("/profile").says(`value="rita-lind"`, `method="get" action="/logout"`)
+	rita.get("/logout").says("you need a new link")
+	op.run(app.ExitError, "member", "invite", "rita.lind@UNI.example", "--project", "physics").says("add --again")
+	other.post("/projects/art/members", "who", "rita.lind@uni.example")
+	rita.get("/profile").says("<dd>physics (manager)</dd>")
+
+	op.run(0, "member", "add", "physics/rita.lind@uni.example", "--project", "art", "--role", "viewer")
+	rita.get("/clusters").says("project physics")
+	c.login(rita.confirm, s.byName).says("viewer of art")
+	c.run(0, "reserve", "lab", "--for", "1h", "--key", c.file("key.pub", controltest.Key))
+	c.run(0, "user", "list", "lab").says("rita-lind", "(a member's)")
+	c.run(0, "project", "show").says("physics")
+	c.run(0, "member", "list").says("manager")
+	c.run(0, "member", "leave", "art").says("You have left art")
+	c.run(app.ExitNotFound, "member", "leave", "art")
+	other.post("/profile/leave", "project", "art").says("You are in no project")
+
+	c.run(0, "user", "links", "lab", "--make")
+	if table := c.run(0, "user", "links", "lab", "--format", "csv").text; strings.Contains(table, "rita") {
+		t.Errorf("a link with sudo is in the mail merge:\n%s", table)
+	}
+	op.run(0, "token", "create", "--kind", "project", "--project", "physics")
+	op.run(0, "member", "remove", "rita.lind@uni.example", "--project", "physics").says("vcn cannot end", "tokens that others made")
+}
+
+func TestTheProviderIsToldToAskAgainAfterALogout(t *testing.T) {
+	t.Parallel()
+	v := newSite(t, true).visitor()
+	asks := func() bool {
+		v.http.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
+		defer func() { v.http.CheckRedirect = nil }()
+		return strings.Contains(v.get("/login/provider").text, "prompt=login")
+	}
+	v.logIn("ana")
+	if v.post("/logout"); !asks() || !asks() {
+		t.Error("the next person would be logged in as ana")
+	}
+	if v.logIn("ben").says("ben Muster"); asks() {
+		t.Error("single sign-on stays off")
+	}
 }

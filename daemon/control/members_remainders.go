@@ -1,0 +1,78 @@
+package control
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"vcn/api"
+	"vcn/fsm"
+)
+
+// remainderTexts say of each kind what remains, and how to end it.
+var remainderTexts = map[string]string{
+	"accounts": "accounts that may be theirs, or have a key of theirs, stay (NAMES). To remove one: vcnctl user remove OF ACCOUNT",
+	"links":    "they could read the personal links (NAMES). Replace them: vcnctl user links OF ACCOUNT --replace",
+	"codes":    "they may know the one-time codes (NAMES). End them: vcnctl user remove OF ACCOUNT",
+	"notify":   "its messages may go to them. Check where they go: vcnctl show OF",
+	"root":     "they could be root there, and what root has set up stays. If you do not trust them, install the cluster anew",
+	"tokens":   "they may know tokens that others made (NAMES). End them: vcnctl token revoke ID",
+	"invited":  "they may have kept the login of people whom a manager invited (NAMES). End it: vcnctl member invite NAME --again",
+}
+
+// remainderNamesMax bounds the names in the text of a remainder.
+const remainderNamesMax = 8
+
+// remainders returns the ways into a project that a former member may still have.
+func remainders(v *fsm.View, project string, was fsm.Standing) (out []api.Remainder) {
+	p, found := was.Person, map[[2]string][]string{}
+	note := func(of, kind string, names ...string) {
+		found[[2]string{of, kind}] = append(found[[2]string{of, kind}], names...)
+	}
+	theirs := func(mail string) bool { return mail != "" && strings.EqualFold(mail, p.Mail) }
+	for r := range v.EachReservation() {
+		if r.Project != project || !r.Live() {
+			continue
+		}
+		course := v.CourseName(r.Course())
+		for _, u := range r.Spec.Users {
+			// Any member can put a key into an account that does not follow a profile.
+			if !u.HasProfileKeys() && u.Member != p.ID && (u.Admin || u.Person == api.Identity{} || theirs(u.Person.Mail) || u.SharesKey(api.User{Keys: p.Keys})) {
+				note(course, "accounts", u.Name)
+			}
+			if l, _ := v.Link(r.Course(), u.Name); l.Code != "" && u.Member != p.ID {
+				note(course, "links", u.Name)
+			}
+		}
+		for _, k := range r.Codes {
+			note(r.Name, "codes", k.Account)
+		}
+		if n := r.Spec.Notify; n != nil && *n != (api.Notify{}) && (r.Owner == p.ID || theirs(n.Mail)) {
+			note(course, "notify")
+		}
+		if r.Placed() {
+			note(course, "root")
+		}
+	}
+	for _, k := range v.Tokens() {
+		if k.Project == project && k.Kind == api.TokenProject {
+			note(project, "tokens", k.ID)
+		}
+	}
+	for _, s := range v.Roster(project) {
+		if was.Role == api.RoleManager && s.Person.Only != "" && s.Person.ID != p.ID {
+			note(project, "invited", s.Person.Shown())
+		}
+	}
+	for _, at := range slices.SortedFunc(maps.Keys(found), func(a, b [2]string) int { return slices.Compare(a[:], b[:]) }) {
+		r := api.Remainder{Of: at[0], Kind: at[1], Names: slices.Compact(slices.Sorted(slices.Values(found[at])))}
+		names := strings.Join(r.Names[:min(len(r.Names), remainderNamesMax)], ", ")
+		if more := len(r.Names) - remainderNamesMax; more > 0 {
+			names += fmt.Sprintf(" and %d more", more)
+		}
+		r.Text = r.Of + ": " + strings.NewReplacer("NAMES", names, "OF", r.Of).Replace(remainderTexts[r.Kind])
+		out = append(out, r)
+	}
+	return out
+}

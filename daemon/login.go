@@ -26,7 +26,13 @@ func openLogin(l config.Login, log *slog.Logger) (out httpapi.Login, err error) 
 	if p.Issuer == "" {
 		return out, nil
 	}
-	c := provider.Config{Issuer: p.Issuer, ClientID: p.ClientID, Scopes: p.Scopes, GroupsClaim: cmp.Or(p.GroupsClaim, "groups"), OperatorGroups: p.OperatorGroups, Log: log}
+	c := provider.Config{Issuer: p.Issuer, ClientID: p.ClientID, Scopes: p.Scopes, GroupsClaim: cmp.Or(p.GroupsClaim, "groups"), OperatorGroups: p.OperatorGroups,
+		TrustedMailDomains: p.TrustedMailDomains, SkipUserinfo: p.SkipUserinfo, Log: log}
+	if p.GroupsFor != "" {
+		if c.GroupsFor, err = api.ParseDuration(p.GroupsFor); err != nil {
+			return out, fmt.Errorf("read login.provider.groupsFor: %w", err)
+		}
+	}
 	if p.ClientSecretFile != "" {
 		secret, err := os.ReadFile(p.ClientSecretFile)
 		if err != nil {

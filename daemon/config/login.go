@@ -5,6 +5,7 @@ import (
 	"net/url"
 	"path/filepath"
 	"reflect"
+	"strings"
 	"time"
 
 	"vcn/api"
@@ -33,6 +34,11 @@ type Provider struct {
 	// GroupsClaim is the claim with a person's groups, or a path such as realm_access.roles; default groups.
 	GroupsClaim    string   `json:"groupsClaim,omitempty"`
 	OperatorGroups []string `json:"operatorGroups,omitempty"` // groups whose people are operators; default: none
+	// GroupsFor is how long groups give roles after a person's last login, 1h-365d, and at least as long as that login; default 90d.
+	GroupsFor string `json:"groupsFor,omitempty"`
+	// TrustedMailDomains are the domains whose addresses count as verified if the provider does not say whether they are; default: none.
+	TrustedMailDomains []string `json:"trustedMailDomains,omitempty"`
+	SkipUserinfo       bool     `json:"skipUserinfo,omitempty"` // true reads the ID token alone, as AD FS needs it; default false
 }
 
 // checkLogin checks what needs neither a file nor the provider.
@@ -46,6 +52,14 @@ func (c *Config) checkLogin(bad func(field string, value any, want string)) {
 	}
 	if !safeIssuer(p.Issuer) {
 		bad("login.provider.issuer", p.Issuer, "an address such as https://login.example.org/realms/staff")
+	}
+	if d, err := api.ParseDuration(p.GroupsFor); p.GroupsFor != "" && (err != nil || d < time.Hour || d > 365*24*time.Hour) {
+		bad("login.provider.groupsFor", p.GroupsFor, "1h to 365d")
+	}
+	for _, domain := range p.TrustedMailDomains {
+		if strings.Trim(domain, "abcdefghijklmnopqrstuvwxyz0123456789.-") != "" || domain != strings.Trim(domain, ".") || domain == "" {
+			bad("login.provider.trustedMailDomains", domain, "what follows the @, in small letters, such as example.org; name each subdomain")
+		}
 	}
 	if p.ClientID == "" {
 		bad("login.provider.clientID", "", "the name under which the provider knows vcn")

@@ -7,7 +7,9 @@ import (
 
 func TestLoginIsCheckedWithoutTheProvider(t *testing.T) {
 	for want, login := range map[string]Login{
-		"":                                {Provider: Provider{Issuer: "https://login.example.org", ClientID: "vcn"}},
+		"": {Provider: Provider{Issuer: "https://login.example.org", ClientID: "vcn"}},
+		"login.provider.groupsFor login.provider.trustedMailDomains": {Provider: Provider{Issuer: "https://login.example.org", ClientID: "vcn", GroupsFor: "1m", TrustedMailDomains: []string{"example.org", "*.example.org"}}},
+
 		"login.sessionFor":                {SessionFor: "1m"},
 		"login.provider.issuer":           {Provider: Provider{Issuer: "http://login.example.org", ClientID: "vcn"}},
 		"login.provider.clientID":         {Provider: Provider{Issuer: "http://127.0.0.1:9998"}},

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"unicode"
 
@@ -14,19 +15,31 @@ import (
 // object is a JSON object whose members are not read yet.
 type object map[string]json.RawMessage
 
+// person is what the provider has said so far.
+type person struct {
+	fsm.Claims
+	mailDenied bool // it has called an address unverified
+}
+
 // readClaims adds what an ID token or userinfo says to what is known of a person.
-func readClaims(to *fsm.Claims, decode func(any) error, groupsClaim string) error {
+func readClaims(to *person, decode func(any) error, groupsClaim string) error {
 	var all object
 	if err := decode(&all); err != nil {
 		return err
 	}
-	to.Name = cmp.Or(all.text("name"), to.Name, all.text("preferred_username"))
-	if verified := string(all["email_verified"]); verified != "false" && verified != `"false"` {
+	// CILogon may send only the parts of a name, and AD FS only upn.
+	to.Name = cmp.Or(all.text("name"), to.Name, strings.TrimSpace(all.text("given_name")+" "+all.text("family_name")), all.text("preferred_username"), all.text("upn"))
+	// xms_edov is Entra ID's word for it. A provider that says neither may let people enter any address.
+	said := cmp.Or(string(all["email_verified"]), string(all["xms_edov"]))
+	if verified, err := strconv.ParseBool(strings.Trim(said, `"`)); err == nil && !verified {
+		to.mailDenied = true
+	} else {
 		mail := cmp.Or(all.text("email"), to.Mail)
-		// A provider that does not say it may let people enter any address.
-		to.MailVerified = to.MailVerified && mail == to.Mail || all.text("email") != "" && (verified == "true" || verified == `"true"`)
+		to.MailVerified = to.MailVerified && mail == to.Mail || all.text("email") != "" && verified
 		to.Mail = mail
 	}
+	// Entra ID sends one of these in place of too many groups.
+	to.GroupsWithheld = to.GroupsWithheld || all.find("_claim_names."+groupsClaim) != nil || all["has"+groupsClaim] != nil
 	raw := all.find(groupsClaim)
 	var groups []string
 	if len(raw) > 0 && raw[0] == '"' { // some providers send a single group without a list

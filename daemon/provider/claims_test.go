@@ -4,8 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"testing"
-
-	"vcn/fsm"
 )
 
 func TestClaimsAreReadAsProvidersWriteThem(t *testing.T) {
@@ -17,7 +15,7 @@ func TestClaimsAreReadAsProvidersWriteThem(t *testing.T) {
 		{"https://example.org/groups", `{"https://example.org/groups":["a"]}`, "||[a]"},
 		{"groups", `{"groups":{"a":1}}`, `the claim groups is {"a":1}: want a list of texts`},
 	} {
-		var p fsm.Claims
+		var p person
 		err := readClaims(&p, func(v any) error { return json.Unmarshal([]byte(c.text), v) }, c.claim)
 		got := fmt.Sprintf("%s|%s|%v", p.Name, p.Mail, p.Groups)
 		if err != nil {
@@ -40,7 +38,7 @@ func TestAnAddressIsVerifiedOnlyIfTheProviderSaysSoOfIt(t *testing.T) {
 		{`{"email":"a@example.org"}`, `{"email_verified":true}`, false},
 		{verified, `{"email":"b@example.org"}`, false},
 	} {
-		var p fsm.Claims
+		var p person
 		for _, text := range []string{c.token, c.userinfo} {
 			if err := readClaims(&p, func(v any) error { return json.Unmarshal([]byte(text), v) }, "groups"); err != nil {
 				t.Fatal(err)

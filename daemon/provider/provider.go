@@ -11,6 +11,7 @@ import (
 	"log/slog"
 	"net/http"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -32,6 +33,9 @@ type Config struct {
 	Scopes                         []string // beside openid, profile and email
 	GroupsClaim                    string
 	OperatorGroups                 []string
+	GroupsFor                      time.Duration // zero: the default
+	TrustedMailDomains             []string
+	SkipUserinfo                   bool
 	Roots                          *x509.CertPool // nil: the system's
 	Log                            *slog.Logger
 }
@@ -93,15 +97,15 @@ func (c *Client) finish(ctx context.Context, r api.ProviderRequest) (none fsm.Cl
 	if id.Nonce != derive("nonce", r) {
 		return none, refusal("the provider's answer is for another login")
 	}
-	out := fsm.Claims{Issuer: c.cfg.Issuer, Subject: id.Subject}
+	out := person{Claims: fsm.Claims{Issuer: c.cfg.Issuer, Subject: id.Subject, GroupsFor: c.cfg.GroupsFor}}
 	if err := readClaims(&out, id.Claims, c.cfg.GroupsClaim); err != nil {
 		return none, fmt.Errorf("read the ID token: %w", err)
 	}
 	// Some providers tell groups here alone. A login without them would take the person's roles away.
-	if p.UserInfoEndpoint() != "" {
+	if p.UserInfoEndpoint() != "" && !c.cfg.SkipUserinfo {
 		info, err := p.UserInfo(ctx, oauth2.StaticTokenSource(token))
 		if err != nil {
-			return none, fmt.Errorf("ask for userinfo: %w", err)
+			return none, fmt.Errorf("ask for userinfo (AD FS needs login.provider.skipUserinfo): %w", err)
 		}
 		if info.Subject != id.Subject {
 			return none, refusal("the provider's answers are about two people")
@@ -111,7 +115,14 @@ func (c *Client) finish(ctx context.Context, r api.ProviderRequest) (none fsm.Cl
 		}
 	}
 	out.Operator = slices.ContainsFunc(out.Groups, func(g string) bool { return slices.Contains(c.cfg.OperatorGroups, g) })
-	return out, nil
+	if _, domain, _ := strings.Cut(out.Mail, "@"); !out.mailDenied && slices.Contains(c.cfg.TrustedMailDomains, strings.ToLower(domain)) {
+		out.MailVerified = true
+	}
+	if out.GroupsWithheld = out.GroupsWithheld && len(out.Groups) == 0; out.GroupsWithheld {
+		c.cfg.Log.Warn("the provider has withheld a person's groups, so they give no role", "subject", out.Subject,
+			"next", "let it send only the groups that are assigned to vcn, or use app roles and login.provider.groupsClaim: roles")
+	}
+	return out.Claims, nil
 }
 
 // discover returns the provider's description. It asks until it has had an answer once.

@@ -53,6 +53,9 @@ login:
     scopes: [groups]
     groupsClaim: realm_access.roles
     operatorGroups: [hpc-staff]
+    groupsFor: 30d
+    trustedMailDomains: [example.org]
+    skipUserinfo: true
 notify:
   mailCommand: [/usr/sbin/sendmail, -t, -i, -f, vcn@example.org]
   mailFrom: vcn@example.org

@@ -5,6 +5,7 @@ import (
 	"encoding/base64"
 	"fmt"
 	"strings"
+	"time"
 	"unicode"
 )
 
@@ -26,6 +27,9 @@ type Home struct {
 	Admin   bool     `json:"admin,omitempty"`
 	Person  Identity `json:"person,omitzero" doc:"none: the account was not made from a list, or by a version that did not record this"`
 	Keys    []string `json:"keys,omitempty" doc:"fingerprints of the ssh keys that the account had last"`
+
+	PersonUntil time.Time `json:"personUntil,omitzero" doc:"when a data volume erases person, unless a cluster has the account again before"`
+	Erased      bool      `json:"erased,omitempty" doc:"person was erased. A list gives the home only to a row with its login or its key"`
 }
 
 // Home returns the record of an account's home.
@@ -46,6 +50,15 @@ func KeyFingerprint(line string) string {
 	}
 	sum := sha256.Sum256(key)
 	return "SHA256:" + base64.RawStdEncoding.EncodeToString(sum[:])
+}
+
+// KeyWithoutComment returns a line of authorized_keys up to the end of its key. Any other text stays as it is.
+func KeyWithoutComment(line string) string {
+	blob := KeyBlob(line)
+	if before, _, found := strings.Cut(line, blob); found && blob != "" {
+		return before + blob
+	}
+	return line
 }
 
 func (c *checker) identity(field string, p Identity) {

@@ -107,6 +107,8 @@ type Me struct {
 type Membership struct {
 	Project string      `json:"project"`
 	Role    ProjectRole `json:"role"`
+
+	Suspended string `json:"suspended,omitempty" doc:"why the project is suspended; empty if it is not"`
 }
 
 // InvitationRequest asks for a link that works once.

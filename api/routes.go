@@ -63,6 +63,7 @@ const (
 	HeaderForwarded      = "X-Vcn-Forwarded"   // host id; a request is forwarded at most once
 	HeaderRevision       = "X-Vcn-Revision"    // of what can be set of the object that is answered
 	HeaderIfRevision     = "X-Vcn-If-Revision" // the change is made only if the object still has this revision
+	HeaderWarning        = "X-Vcn-Warning"     // for people: the request was carried out, and may not be meant
 	HeaderIdempotencyKey = "Idempotency-Key"
 )
 

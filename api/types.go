@@ -145,7 +145,7 @@ type Reservation struct {
 	Rollout     *Rollout       `json:"rollout,omitempty" doc:"while nodes lack its rolls or packages"`
 	Frontend    *Frontend      `json:"frontend,omitempty" doc:"how to log in, once placed"`
 	KeptAddress string         `json:"keptAddress,omitempty" doc:"the public address that is promised to it; see spec.keepAddress"`
-	Accounts    int            `json:"accounts,omitempty" doc:"only in brief lists, which leave spec.users empty: how many accounts it has"`
+	Accounts    int            `json:"accounts,omitempty" doc:"only in brief lists and for viewers, where spec.users lacks some: how many accounts it has"`
 	VLAN        int            `json:"vlan,omitempty"`
 	Subnet      string         `json:"subnet,omitempty"`
 	Nodes       []Node         `json:"nodes"`
@@ -348,6 +348,8 @@ type Token struct {
 	Maker string      `json:"maker,omitempty" doc:"id of the person who made it. It ends when that person loses the role that it takes to make it"`
 
 	Person string `json:"person,omitempty" doc:"id of the person whose session it is. Kind, project and role then follow the roles of that person"`
+
+	Suspended string `json:"suspended,omitempty" doc:"only of the token that asks, if it is no session: why its project is suspended"`
 }
 
 // TokenRequest asks for a token.

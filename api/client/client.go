@@ -68,6 +68,8 @@ type Config struct {
 	RetryFor time.Duration
 	// OnRetry, if not nil, is told of each failed attempt.
 	OnRetry func(host string, err error)
+	// OnWarning, if not nil, is told the [api.HeaderWarning] of a request that has succeeded.
+	OnWarning func(text string)
 	// Transport, if not nil, carries the requests instead of connections to the hosts.
 	// Nothing is pinned then, and CA is not read.
 	Transport http.RoundTripper
@@ -78,15 +80,16 @@ type Config struct {
 
 // Client is safe for concurrent use. Close it when done.
 type Client struct {
-	hosts    []string // scheme://host:port
-	token    string
-	project  string
-	retryFor time.Duration
-	onRetry  func(string, error)
-	http     *http.Client
-	dial     Dial
-	tls      *tls.Config  // nil with a Transport of the caller's
-	current  atomic.Int64 // index into hosts of the one that answered last
+	hosts     []string // scheme://host:port
+	token     string
+	project   string
+	retryFor  time.Duration
+	onWarning func(text string)
+	onRetry   func(string, error)
+	http      *http.Client
+	dial      Dial
+	tls       *tls.Config  // nil with a Transport of the caller's
+	current   atomic.Int64 // index into hosts of the one that answered last
 }
 
 // New makes a client. It does not connect.
@@ -94,7 +97,7 @@ func New(cfg Config) (*Client, error) {
 	if len(cfg.Hosts) == 0 || len(cfg.Hosts) > hostsMax {
 		return nil, fmt.Errorf("make client: %d host addresses: want 1 to %d", len(cfg.Hosts), hostsMax)
 	}
-	c := &Client{token: api.TokenLine(cfg.Token), project: cfg.Project, retryFor: cfg.RetryFor, onRetry: cfg.OnRetry}
+	c := &Client{token: api.TokenLine(cfg.Token), project: cfg.Project, retryFor: cfg.RetryFor, onRetry: cfg.OnRetry, onWarning: cfg.OnWarning}
 	if c.retryFor == 0 {
 		c.retryFor = RetryForDefault
 	}
@@ -285,7 +288,7 @@ func (c *Client) attempt(ctx context.Context, host string, k call, body []byte) 
 	}
 	k.addCondition(ctx, req.Header)
 	req.Header.Set("Accept", "application/json, application/problem+json")
-	resp, err := c.http.Do(req)
+	resp, err := c.roundTrip(req)
 	if err != nil {
 		return nil, asConnectError(ctx, host, err)
 	}
@@ -350,4 +353,13 @@ func verifyChain(chain []*x509.Certificate, pool *x509.CertPool) error {
 		return fmt.Errorf("%w: its certificate is not signed by the pinned CA", ErrWrongCluster)
 	}
 	return err
+}
+
+// roundTrip sends one request, and passes its warning on.
+func (c *Client) roundTrip(req *http.Request) (*http.Response, error) {
+	resp, err := c.http.Do(req)
+	if err == nil && c.onWarning != nil && resp.StatusCode < http.StatusBadRequest && resp.Header.Get(api.HeaderWarning) != "" {
+		c.onWarning(resp.Header.Get(api.HeaderWarning))
+	}
+	return resp, err
 }

@@ -103,7 +103,7 @@ func (c *Client) transfer(ctx context.Context, method, path string, body io.Read
 	if c.project != "" {
 		req.Header.Set(api.HeaderProject, c.project)
 	}
-	resp, err := c.http.Do(req)
+	resp, err := c.roundTrip(req)
 	if err != nil {
 		return nil, errOrCause(ctx, asConnectError(ctx, host, err))
 	}

@@ -48,13 +48,13 @@ func (r *reader) separate(all holders, own []*holder, size int) {
 	}
 }
 
-// isNot is true of a holder that is somebody else for sure. h may be nil.
+// isNot is true of a holder that is somebody else for sure, or of whom nobody can tell any more. h may be nil.
 func (h *holder) isNot(p *Person) bool {
 	if h == nil {
 		return false
 	}
 	m := match(p.Identity(), h.Person)
-	return !m.alike || m.login == differ || m.mail == differ || m.number == differ
+	return h.Erased && p.Login == "" || !m.alike || m.login == differ || m.mail == differ || m.number == differ
 }
 
 // separation finds free accounts for namesakes.

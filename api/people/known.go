@@ -220,7 +220,9 @@ func (all holders) formerOf(p *Person, claimed map[string]bool) *holder {
 }
 
 // unrecorded is true of a holder that a list may have made, and that has no person.
-func (h *holder) unrecorded() bool { return h.Person == api.Identity{} && h.kind != ofSpec }
+func (h *holder) unrecorded() bool {
+	return h.Person == api.Identity{} && h.kind != ofSpec && !h.Erased
+}
 
 // mayBe is true of an unrecorded holder whose keys do not speak against a person.
 func (h *holder) mayBe(p *Person) bool {
@@ -243,7 +245,9 @@ func (h *holder) whose() string {
 	what := map[kind]string{ofHome: "the home", ofCode: "the code for", ofUser: "the account", ofSpec: "the account"}[h.kind]
 	p := h.Person
 	who := slices.DeleteFunc([]string{p.Name, p.Login, p.Mail, p.Number}, func(part string) bool { return part == "" })
-	if len(who) == 0 {
+	if h.Erased {
+		who = []string{"whose name and address are erased"}
+	} else if len(who) == 0 {
 		who = []string{"with other keys"}
 	}
 	return fmt.Sprintf("%s %s is that of a namesake (%s)", what, h.Account, strings.Join(who, ", "))

@@ -1,7 +1,6 @@
 package fsm
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 
@@ -57,7 +56,9 @@ func mergeHomes(homes, add []api.Home) []api.Home {
 	var out []api.Home
 	for _, h := range homes {
 		if i, again := at[h.Account]; again {
-			fresh[i].Person = cmp.Or(fresh[i].Person, h.Person)
+			if f := &fresh[i]; f.Person == (api.Identity{}) {
+				f.Person, f.PersonUntil, f.Erased = h.Person, h.PersonUntil, h.Erased
+			}
 		} else {
 			out = append(out, h)
 		}
@@ -72,7 +73,7 @@ func (t *tx) recordHomes(v *model.DataVolume, r *model.Reservation) {
 	}
 	ran := *r
 	ran.Codes = nil // an unused code has made no home
-	v.Homes = withHomesOf(v.Homes, &ran)
+	v.Homes = t.withErasure(withHomesOf(v.Homes, &ran))
 	if more := len(v.Homes) - homesMax; more > 0 {
 		v.Homes, v.HomesKnown = v.Homes[more:], false
 	}

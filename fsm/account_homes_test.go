@@ -50,6 +50,7 @@ func TestADataVolumeKnowsItsHomesAfterItsClustersAreForgotten(t *testing.T) {
 		w.pass(time.Hour)
 		w.work(4, abc...)
 		w.state(r.ID, api.StateEnded)
+		want[0].PersonUntil = time.Date(2027, 5, 19, 0, 0, 0, 0, time.UTC)
 	}
 	w.pass(model.ClosedLife + day)
 	w.must(VolumeCreate{ID: "d2", Name: "copy", Project: "studio", Owner: "op", Host: "b", SizeBytes: 10 * gib, From: "d1"})

@@ -109,7 +109,7 @@ func TestNextProjectOfANameFindsNoDeletedVolumes(t *testing.T) {
 	w.work(1, abc...)
 	w.must(VolumeDelete{ID: "d1"})
 	w.must(ProjectRemove{Name: "studio"})
-	if v := w.f.View(); v.HasDeleted() || !v.ProjectSince("studio").Equal(v.Clock()) {
+	if v := w.f.View(); v.HasDeleted() || !v.ProjectSince("studio").Equal(v.Clock().Add(time.Nanosecond)) {
 		t.Errorf("the name is new since %v, and has %+v", v.ProjectSince("studio"), v.DeletedVolumes(""))
 	}
 }

@@ -35,6 +35,7 @@ var _ = registerTable(tabDataVolumes, schema[model.DataVolume]{
 		{"reservation", dataVolumeByReservation},
 		{"due", dataVolumeByDue},
 		{"scheduled", dataVolumeScheduled},
+		{"erasure", dataVolumeByErasure},
 		{"origin", dataVolumeByOrigin},
 		{"deleted", dataVolumeByDeletion},
 		{"going", dataVolumeIfGoing},

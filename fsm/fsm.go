@@ -119,6 +119,7 @@ func (f *FSM) apply(l *raft.Log, b *batch) Result {
 	if err == nil {
 		t.reconcileRoles()
 		t.reconcileLinks()
+		t.reconcileReviews()
 		t.ease()
 		b.state, b.subs = t.state, t.sub
 		b.moved = append(b.moved, t.moved...)

@@ -15,6 +15,10 @@ func (FormatRaise) apply(t *tx) error {
 	if t.rules >= formatThirdRelease {
 		t.touchHosts() // see VolumeWork.MayOverlay
 	}
+	if t.state.Format < formatFourthRelease && t.rules >= formatFourthRelease {
+		t.rekeyEarlierRemovals()
+		t.beginErasure()
+	}
 	t.event("", "", "log.format", "all hosts run a vcnd that reads log format %d: what is new with it can be used", t.rules)
 	return nil
 }

@@ -3,6 +3,7 @@ package fsm
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"vcn/fsm/model"
@@ -36,15 +37,19 @@ func (v *View) Projects() []model.Project {
 	return list(scan[model.Project](v.reader, tabProjects, "id", ""))
 }
 
-// HasProject reports whether a project has a row, a token, or anything that it holds.
-func (r reader) HasProject(name string) bool {
-	if _, ok := r.project(name); ok {
+// HasProject reports whether a project has a row, a token, anything that it holds, or a history.
+func (v *View) HasProject(name string) bool { return v.hasProject(name, v.Format()) }
+
+// HasProject is View.HasProject by the rules of the entry.
+func (t *tx) HasProject(name string) bool { return t.hasProject(name, t.rules) }
+
+func (r reader) hasProject(name string, format byte) bool {
+	if _, ok := r.project(name); ok || exists(scan(r, tabTokens, "project", key(name))) || len(r.belongings(name)) > 0 || len(r.DeletedVolumes(name)) > 0 {
 		return true
 	}
-	for range scan[model.Token](r, tabTokens, "project", key(name)) {
-		return true
-	}
-	return len(r.belongings(name)) > 0 || len(r.DeletedVolumes(name)) > 0
+	// Only a removal frees a name: a new project would inherit the history otherwise.
+	return format >= formatFourthRelease && name == ProjectName(name) && (exists(scan(r, tabLedger, "id", key(name))) ||
+		slices.ContainsFunc(all(scan(r, tabReservations, "id", "")), func(res *model.Reservation) bool { return res.Project == name }))
 }
 
 // belongings names the first object of each kind that a project holds.

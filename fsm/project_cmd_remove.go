@@ -8,12 +8,14 @@ import (
 	"vcn/fsm/model"
 )
 
-// ProjectRemove removes a project that holds nothing, with its members, tokens and deleted volumes. What the project
-// has used stays in the ledger.
+// ProjectRemove removes a project that holds nothing, with its members, tokens and deleted volumes. Its history
+// stays under another key: see project_former.go.
 type ProjectRemove struct {
 	Name string
 	By   string `json:",omitempty"` // for people
 }
+
+const eventProjectRemoved = "project.removed"
 
 var _ = register[ProjectRemove](TypeProjectRemove)
 
@@ -23,15 +25,6 @@ func (c ProjectRemove) apply(t *tx) error {
 	}
 	if held := t.belongings(c.Name); len(held) > 0 {
 		return fmt.Errorf("%w: project %s has %s", ErrProjectUsed, c.Name, strings.Join(held, ", "))
-	}
-	for _, v := range t.DeletedVolumes(c.Name) { // the next project of this name must not find them
-		if t.Copying(&v) {
-			return fmt.Errorf("%w: project %s has the deleted volume %s, whose last copy is not whole yet", ErrProjectUsed, c.Name, v.Name)
-		}
-		t.deleteData(&v, model.Deletion{Cause: api.CauseAsked, Why: by("its project was removed", c.By), Purge: true})
-	}
-	if t.rules >= formatFourthRelease {
-		t.put(tabProjectNames, &projectName{Name: c.Name, Since: t.now})
 	}
 	if err := t.setMembers(c.Name, nil); err != nil {
 		return err
@@ -43,6 +36,17 @@ func (c ProjectRemove) apply(t *tx) error {
 	for _, k := range all(scan[model.Token](t.reader, tabTokens, "project", key(c.Name))) {
 		t.del(tabTokens, k)
 	}
-	t.event("", "", "project.removed", "project %s was %s", c.Name, by("removed", c.By))
+	owner := c.Name
+	if t.rules >= formatFourthRelease {
+		owner = t.freeName(c.Name, t.now)
+		t.rekey(removals{c.Name: {{owner, Forever}}})
+	}
+	for _, v := range t.DeletedVolumes(owner) {
+		if t.Copying(&v) {
+			return fmt.Errorf("%w: project %s has the deleted volume %s, whose last copy is not whole yet", ErrProjectUsed, c.Name, v.Name)
+		}
+		t.deleteData(&v, model.Deletion{Cause: api.CauseAsked, Why: by("its project was removed", c.By), Purge: true})
+	}
+	t.event("", "", eventProjectRemoved, "project %s was %s", c.Name, by("removed", c.By))
 	return nil
 }

@@ -6,10 +6,11 @@ import (
 	"vcn/fsm/model"
 )
 
-// projectName says since when a name means its present project. Backups outlive projects, and know only their names.
+// projectName says since when a name means its present project. Backups and the audit trail know only names.
 type projectName struct {
-	Name  string
-	Since time.Time // zero: no other project is known to have had the name
+	Name    string
+	Since   time.Time // zero: no other project is known to have had the name
+	Removed int       // how many have had it
 }
 
 const tabProjectNames table[projectName] = "projectnames"

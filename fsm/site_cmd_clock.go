@@ -30,6 +30,7 @@ func (ClockAdvance) apply(t *tx) error {
 	t.expireData()
 	t.ageLedger()
 	t.ageRefusals()
+	t.erasePeople()
 	return nil
 }
 

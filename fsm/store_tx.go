@@ -86,6 +86,14 @@ func all[T any](seq func(func(*T) bool)) []*T {
 	return rows
 }
 
+// exists reports whether a scan yields a row.
+func exists[T any](seq func(func(*T) bool)) bool {
+	for range seq {
+		return true
+	}
+	return false
+}
+
 func (r reader) meta() (*Meta, error) {
 	m, ok := first[Meta](r, tabMeta, "id", theOne)
 	if !ok {

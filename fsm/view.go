@@ -457,6 +457,7 @@ func (v *View) NextDeadline() (time.Time, bool) {
 	v.transferDeadlines(sooner)
 	v.censusDeadline(sooner)
 	v.groupsDeadline(sooner)
+	v.erasureDeadlines(sooner)
 	for k := range scan[keyRow](v.reader, tabKeys, "due", "") {
 		sooner(k.Expires)
 		break

@@ -40,6 +40,7 @@ type world struct {
 	check  bool
 	before map[string]model.Assignment
 	serial int
+	format byte // of new entries; 0: the newest
 }
 
 func quiet() *slog.Logger { return slog.New(slog.NewTextHandler(io.Discard, nil)) }
@@ -87,6 +88,9 @@ func testHost(id string, classes ...api.Class) model.Host {
 func (w *world) do(c Command) Result {
 	w.t.Helper()
 	b, err := Encode(c, w.now)
+	if w.format != 0 {
+		b, err = EncodeAs(c, w.now, w.format)
+	}
 	if err != nil {
 		w.t.Fatalf("encode %T: %v", c, err)
 	}

@@ -81,6 +81,11 @@ func (c *Control) RemoveProject(ctx context.Context, who caller.Caller, name str
 		return refuse(api.CodeConflict, strings.TrimPrefix(err.Error(), fsm.ErrProjectUsed.Error()+": "),
 			"release its reservations, and remove its volumes and rolls first; or keep them, and suspend the project")
 	}
+	for _, a := range c.cfg.State.View().Approvals() { // only a removal in an older log format leaves any
+		if err == nil && a.Project == name && a.State == api.ApprovalPending {
+			_, err = c.apply(ctx, fsm.HoldRelease{ID: a.ID})
+		}
+	}
 	return c.problem(err)
 }
 

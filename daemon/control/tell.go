@@ -173,7 +173,7 @@ func joinLosses(page []model.Event) (out []model.Event) {
 func messagesOf(v *fsm.View, events []model.Event) (out []Telling) {
 	for _, e := range joinLosses(events) {
 		if r := wanted(v, e); r != nil {
-			out = append(out, Telling{ID: fmt.Sprintf("%d-%d", e.Index, e.Sub), Kind: e.Kind, Time: e.Time, Reservation: r.ID, Name: r.Name, Project: r.Project,
+			out = append(out, Telling{ID: fmt.Sprintf("%d-%d", e.Index, e.Sub), Kind: e.Kind, Time: e.Time, Reservation: r.ID, Name: r.Name, Project: fsm.ProjectName(r.Project),
 				State: string(r.State), Text: e.Message, Start: r.Start, End: r.End, Zone: r.Zone, Webhook: r.Spec.Notify.Webhook, Mail: r.Spec.Notify.Mail})
 		}
 	}

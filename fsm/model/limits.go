@@ -14,6 +14,8 @@ const (
 	KeyLife = 24 * time.Hour
 	// ClosedLife is how long an ended, failed or cancelled reservation is kept.
 	ClosedLife = 30 * 24 * time.Hour
+	// PeopleLife is how long names and addresses stay after their last use. It spans the break between two terms.
+	PeopleLife = 180 * 24 * time.Hour
 	// TokenGrace is how long an expired token stays listed.
 	TokenGrace = 30 * 24 * time.Hour
 	// EventsMax is how many events are kept; the oldest go first.

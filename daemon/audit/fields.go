@@ -28,6 +28,8 @@ var (
 	// secretNames matches the fields whose values are hidden, with all that is in them. Bytes are hidden
 	// under any name.
 	secretNames = regexp.MustCompile(`Secret|Password|Hash|Nonce|Verifier|(Key|Token|Code)$|^User(Data)?$`)
+	// personalPaths matches the parts of an api.Identity. The trail outlives the time for which they are kept.
+	personalPaths = regexp.MustCompile(`(^|\.)(person|left\[.*\])\.(name|login|mail|number)$`)
 	// randomNames are fields that look like secrets and are none. All other text passes api.Hide.
 	randomNames = []string{"ID", "Owner", "Course", "Person", "Digest", "Recipe", "First"}
 	// bookkeeping are fields that say nothing to an auditor, or what others say too.
@@ -39,7 +41,17 @@ var (
 func changedFields(before, after any) (fields []api.AuditField, cut bool) {
 	var d difference
 	d.compare("", "", reflect.ValueOf(before), reflect.ValueOf(after))
+	hidePeople(d.fields)
 	return d.fields, d.cut
+}
+
+// hidePeople hides what lists of people have said.
+func hidePeople(fields []api.AuditField) {
+	for i, f := range fields {
+		if personalPaths.MatchString(f.Name) {
+			fields[i].Before, fields[i].After = masked(present(reflect.ValueOf(f.Before))), masked(present(reflect.ValueOf(f.After)))
+		}
+	}
 }
 
 type difference struct {
@@ -156,6 +168,8 @@ func text(field string, v reflect.Value) string {
 			return u.Scheme + "://" + u.Host + "/…"
 		}
 		return hidden
+	case field == "Keys": // a comment is often an address
+		s = api.KeyWithoutComment(s)
 	case v.Kind() != reflect.String || slices.Contains(randomNames, field):
 		return s
 	}

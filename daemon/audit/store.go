@@ -213,7 +213,7 @@ func (s *store) drop(h hour) error {
 }
 
 // read returns the entries that a query selects among those of the projects that are reached.
-func (s *store) read(q api.AuditQuery, reaches func(project string) bool) (api.AuditList, error) {
+func (s *store) read(q api.AuditQuery, reaches func(project string, at time.Time) bool) (api.AuditList, error) {
 	out := api.AuditList{Items: []api.AuditEntry{}}
 	first, end := keyAt(q.From), keyAt(time.Unix(0, math.MaxInt64))
 	if !q.Until.IsZero() {
@@ -244,7 +244,7 @@ func (s *store) read(q api.AuditQuery, reaches func(project string) bool) (api.A
 				return nil
 			}
 			project, text, _ := bytes.Cut(v, []byte{0})
-			if q.Project != "" && q.Project != string(project) || !reaches(string(project)) {
+			if q.Project != "" && q.Project != string(project) || !reaches(string(project), time.Unix(0, int64(binary.BigEndian.Uint64(k)))) {
 				continue
 			}
 			var e api.AuditEntry

@@ -13,6 +13,7 @@ import (
 
 	"vcn/api"
 	"vcn/fsm"
+	"vcn/internal/caller"
 	"vcn/internal/pause"
 	"vcn/internal/plaintext"
 )
@@ -157,16 +158,30 @@ func (t *Trail) Warning() string {
 }
 
 // Read returns the entries that a query selects, of the projects that the reader reaches. It leaves out
-// what such an entry has changed in other projects.
+// what such an entry has changed in other projects. Only a reader of the whole site gets the entries of an earlier
+// project of the same name.
 func (t *Trail) Read(q api.AuditQuery, reaches func(project string) bool) (api.AuditList, error) {
 	if t.flush() != nil { // a full disk must not hide the older entries
 		pause.Wake(t.wake)
 	}
 	q.Limit = cmp.Or(q.Limit, api.AuditLimitDefault)
-	list, err := t.store.read(q, reaches)
+	v, since, site := t.cfg.State(), map[string]time.Time{}, reaches(caller.Site)
+	reads := func(project string, at time.Time) bool {
+		if site || !reaches(project) {
+			return site
+		}
+		if _, known := since[project]; !known {
+			since[project] = v.ProjectSince(project)
+		}
+		return !at.Before(since[project])
+	}
+	list, err := t.store.read(q, reads)
 	for i := range list.Items {
 		e := &list.Items[i]
-		e.Changes = slices.DeleteFunc(e.Changes, func(c api.AuditChange) bool { return !reaches(c.Project) })
+		e.Changes = slices.DeleteFunc(e.Changes, func(c api.AuditChange) bool { return !reads(c.Project, e.Time) })
+		for _, c := range e.Changes {
+			hidePeople(c.Fields) // release 73f6de87 has stored them
+		}
 	}
 	return list, err
 }

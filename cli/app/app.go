@@ -39,8 +39,9 @@ type App struct {
 	Direct        client.Dial   // connects to hosts where there is no proxy; nil: TCP
 
 	Flags   GlobalFlags
-	running bool // a command's own code has begun: errors are no longer usage errors
-	printed bool // the answer was written
+	running bool   // a command's own code has begun: errors are no longer usage errors
+	printed bool   // the answer was written
+	warned  string // the last warning of a host
 
 	// These are set with the access in use.
 	Operator    bool   // the token is an operator's

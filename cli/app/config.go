@@ -222,7 +222,7 @@ func (a *App) NewClient(hosts []string, ca []byte, token string) (*client.Client
 	}
 	var mu sync.Mutex
 	told := map[string]bool{}
-	return client.New(client.Config{Hosts: hosts, CA: ca, SystemRoots: a.SystemRoots, Token: token, Project: a.Project, Dial: dial, OnRetry: func(host string, err error) {
+	return client.New(client.Config{Hosts: hosts, CA: ca, SystemRoots: a.SystemRoots, Token: token, Project: a.Project, Dial: dial, OnWarning: a.warnOnce, OnRetry: func(host string, err error) {
 		mu.Lock()
 		defer mu.Unlock()
 		if !told[host] && !(len(hosts) == 1 && errors.Is(err, client.ErrWrongCluster)) {

@@ -128,6 +128,14 @@ func (a *App) Note(format string, args ...any) {
 	fmt.Fprintf(a.Stderr, "vcnctl: "+format+"\n", args...)
 }
 
+// warnOnce notes a host's warning, which a preview and its booking both get.
+func (a *App) warnOnce(text string) {
+	if text != a.warned {
+		a.warned = text
+		a.Note("warning: %s", Printable(text))
+	}
+}
+
 // ClockTime shows a moment in the user's zone, as the API reads it.
 func (a *App) ClockTime(t time.Time) string {
 	if t.IsZero() {

@@ -267,8 +267,9 @@ func projectRemoveCommand(a *app.App) *cobra.Command {
 	c := &cobra.Command{
 		Use: "remove NAME", Short: "Remove a project with its members and tokens (operators)",
 		Long: `Removes a project that has no reservations, volumes or rolls. Its members leave, and its
-tokens end. Its usage stays, and a later project of the same name continues it. At a
-terminal it asks first.`,
+tokens and requests for approval end. Operators find its usage and its past clusters under
+the project NAME~1. A later project of the same name gets nothing of it. At a terminal it
+asks first.`,
 		Example: app.Examples("The course is over", "vcnctl project remove course"),
 		Args:    app.ExactArgs(1, "the project's name"),
 	}

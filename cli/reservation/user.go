@@ -40,6 +40,9 @@ func userListCommand(a *app.App) *cobra.Command {
 				return err
 			}
 			noteBehind(a, r)
+			if hidden := r.Accounts - len(r.Spec.Users); hidden > 0 {
+				a.Note("a viewer does not see the accounts from lists of people: %d more", hidden)
+			}
 			if err := app.PrintList(a, r.Spec.Users, []string{"NAME", "ADMIN", "KEYS"}, func(u api.User) []string {
 				keys := strings.Join(keyComments(u.Keys), ", ")
 				if u.OwnKeys {

@@ -10,6 +10,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"vcn/api"
+	"vcn/fsm"
 	"vcn/internal/caller"
 	"vcn/internal/wording"
 )
@@ -156,6 +157,7 @@ func choose(who caller.Caller, project string) (caller.Caller, *api.Problem) {
 	switch {
 	case project == "" || project == who.Project || who.Action == caller.BePerson || who.Action == caller.UseAccount && !who.Sees(project):
 		return who, nil
+	case project != fsm.ProjectName(project) && who.Action == caller.Read && who.Sees(project): // an operator reads a removed one
 	case len(api.ProjectSpec{Name: project}.Validate()) > 0:
 		return who, api.Invalid("", []api.FieldError{{Field: api.HeaderProject, Value: project, Want: "the name of a project"}})
 	case !who.Sees(project):

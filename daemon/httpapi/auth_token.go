@@ -52,7 +52,9 @@ func (s tokenRoutes) ownToken(ctx context.Context, _ *nothing) (*oneOf[api.Token
 		return answerOf(s, showSession(v, who.Token), nil)
 	}
 	t, _ := v.TokenByID(callerOf(ctx).Token)
-	return &oneOf[api.Token]{at(v.Index()), t.Shown()}, nil
+	shown := t.Shown()
+	shown.Suspended = callerOf(ctx).Suspended[t.Project]
+	return &oneOf[api.Token]{at(v.Index()), shown}, nil
 }
 
 func (s tokenRoutes) createToken(ctx context.Context, _ *BodyIn, req api.TokenRequest) (*oneOf[api.Token], error) {

@@ -90,7 +90,10 @@ func (s volumeRoutes) getVolume(ctx context.Context, in *FindIn) (*oneOf[api.Vol
 		return nil, err
 	}
 	shown := s.presenter(v).Volume(d)
-	shown.Homes, shown.HomesUnknown, shown.NoRepository = v.Homes(d), !d.HomesKnown, !s.control.HasRepository()
+	shown.NoRepository = !s.control.HasRepository()
+	if callerOf(ctx).May(caller.ReadPeople, d.Project) {
+		shown.Homes, shown.HomesUnknown = v.Homes(d), !d.HomesKnown
+	}
 	return &oneOf[api.Volume]{at(v.Index()), shown}, nil
 }
 

@@ -43,7 +43,7 @@ func (s projectRoutes) registerProjects() {
 	addRequest(s, repeats(always, operation("applyProject", http.MethodPut, one, "Create a project, or make it what the specification says",
 		"The same request changes nothing the second time. What the project holds stays, also above new limits.", 200, caller.ManageProjects)), s.applyProject)
 	add(s, repeats(never, operation("removeProject", http.MethodDelete, one, "Remove a project with its members and tokens",
-		"409: it has a reservation, offers, a data volume or a roll.", 204, caller.ManageProjects, http.StatusNotFound, http.StatusConflict, http.StatusGatewayTimeout)),
+		"Its pending requests for approval end. Operators find its history under the project NAME~1, NAME~2 and so on. 409: it has a reservation, offers, a data volume or a roll.", 204, caller.ManageProjects, http.StatusNotFound, http.StatusConflict, http.StatusGatewayTimeout)),
 		func(ctx context.Context, in *ProjectIn) (*nothing, error) {
 			return nil, s.control.RemoveProject(ctx, callerOf(ctx), in.Name)
 		})
@@ -80,7 +80,7 @@ func (s projectRoutes) getProject(ctx context.Context, in *ProjectIn) (*oneOf[ap
 	if err != nil {
 		return nil, err
 	}
-	return &oneOf[api.ProjectDetail]{at(v.Index()), present.Project(v, p)}, nil
+	return &oneOf[api.ProjectDetail]{at(v.Index()), present.Project(v, callerOf(ctx), p)}, nil
 }
 
 // projectAfter answers a change of a project with its error, or with the project as it is now.
@@ -120,11 +120,16 @@ func (s projectRoutes) setProjectDefault(ctx context.Context, _ *BodyIn, limits 
 	return s.projectDefault(ctx, nil)
 }
 
-// knownProjects returns the projects that have a row and that the caller reaches, and the caller's own.
+// knownProjects returns the projects that have a row or usage and that the caller reaches, and the caller's own.
 func knownProjects(v *fsm.View, who caller.Caller) map[string]*api.Project {
 	by := map[string]*api.Project{}
 	if who.Reaches(who.Project) && v.HasProject(who.Project) {
 		by[who.Project] = &api.Project{Name: who.Project}
+	}
+	for _, name := range v.LedgerProjects() {
+		if who.Reaches(name) {
+			by[name] = &api.Project{Name: name}
+		}
 	}
 	for _, p := range v.Projects() {
 		if who.Reaches(p.Name) {
@@ -132,6 +137,18 @@ func knownProjects(v *fsm.View, who caller.Caller) map[string]*api.Project {
 		}
 	}
 	return by
+}
+
+// makingActions make something for a project. An operator may name one that does not exist.
+var makingActions = []caller.Action{caller.Book, caller.CreateVolume}
+
+// newProjectWarning returns the warning for a request that names an unknown project, or "". A site that has set up no
+// project gets none, because it has no limits to get around.
+func newProjectWarning(v *fsm.View, project string) string {
+	if len(api.ProjectSpec{Name: project}.Validate()) > 0 || v.HasProject(project) || len(v.Projects()) == 0 {
+		return ""
+	}
+	return wording.UnknownProject(project)
 }
 
 // noteSuspension tells a bearer that one of its projects is suspended, if it is.
@@ -162,6 +179,9 @@ func (s projectRoutes) listProjects(ctx context.Context, _ *nothing) (*listOf[ap
 	}
 	var out []api.Project
 	for _, p := range by {
+		if p.Name != fsm.ProjectName(p.Name) { // it is removed
+			continue
+		}
 		p.NodeSeconds, p.CPUSeconds = present.RanEver(v, p.Name)
 		out = append(out, *p)
 	}

@@ -54,7 +54,7 @@ type LedgerIn struct {
 	From    string `query:"from" maxLength:"40" doc:"the first day, as 2026-11-05, or month, as 2026-11; default: the first day of the month of until"`
 	Until   string `query:"until" maxLength:"40" doc:"the last day or month; default: today"`
 	By      string `query:"by" maxLength:"100" doc:"project, person, cluster, day or month, or several with commas; default: project"`
-	Project string `query:"project" maxLength:"100" doc:"only this project's"`
+	Project string `query:"project" maxLength:"100" doc:"only this project's; for operators also those of removed projects of this name"`
 }
 
 func ledgerReport(v *fsm.View, who caller.Caller, q api.LedgerRequest) (report api.LedgerReport, err error) {
@@ -79,10 +79,9 @@ func ledgerReport(v *fsm.View, who caller.Caller, q api.LedgerRequest) (report a
 	case from.Before(days) && (slices.Contains(by, api.LedgerByDay) || slices.Contains(by, api.LedgerByCluster)):
 		report.Note = summed + ", without days and clusters"
 	}
-	projects := []string{q.Project}
-	if q.Project == "" {
-		projects = slices.DeleteFunc(v.LedgerProjects(), func(p string) bool { return !who.Reaches(p) })
-	}
+	projects := slices.DeleteFunc(v.LedgerProjects(), func(p string) bool {
+		return !who.Reaches(p) || !slices.Contains([]string{"", p, fsm.ProjectName(p)}, q.Project)
+	})
 	if !present.FillLedger(&report, v, who, projects, from, until, now) {
 		return report, tooLongReport()
 	}

@@ -96,7 +96,7 @@ func TestLedgerReportSaysWhichMonthsAreSummed(t *testing.T) {
 	}
 	w.rig.Apply(fsm.ProjectSet{Project: model.Project{Name: "studio"}})
 	list := decode[api.List[api.Project]](t, w.op("GET", api.PathProjects, nil), 200).Items
-	if len(list) != 1 || list[0].Reservations != 0 || (list[0].CPUSeconds+30)/60 != 3*450 {
+	if len(list) != 2 || list[1].Name != "physics" || list[0].Reservations != 0 || (list[0].CPUSeconds+30)/60 != 3*450 {
 		t.Errorf("when its reservations are forgotten the projects are %+v", list)
 	}
 }

@@ -42,7 +42,7 @@ func (s memberRoutes) listMembers(ctx context.Context, in *ProjectIn) (*listOf[a
 	if _, err := findProject(v, callerOf(ctx), in.Name); err != nil {
 		return nil, err
 	}
-	return listAt(v.Index(), present.Members(v, in.Name)), nil
+	return listAt(v.Index(), present.Members(v, callerOf(ctx), in.Name)), nil
 }
 
 func (s memberRoutes) setMember(ctx context.Context, in *projectBodyIn, req api.MemberRequest) (*oneOf[api.ProjectMember], error) {

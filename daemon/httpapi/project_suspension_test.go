@@ -17,7 +17,13 @@ func TestSuspendedProjectMayOnlyReadAndGiveBack(t *testing.T) {
 	for _, route := range slices.Sorted(maps.Keys(calls)) {
 		method, _, _ := strings.Cut(route, " ")
 		c := calls[route][0]
-		if !slices.Equal(c.by, owners) && !slices.Equal(c.by, holders) || slices.Contains(givesBack, route) || method == http.MethodGet && !slices.Contains(hiddenFromViewers, route) {
+		if !slices.Equal(c.by, owners) && !slices.Equal(c.by, holders) || slices.Contains(givesBack, route) {
+			continue
+		}
+		if method == http.MethodGet && !slices.Contains(hiddenFromViewers, route) && !strings.Contains(route, "/accounts/") {
+			if a := s.send("project", method, c, s.own.byID); a.status != c.status || !strings.Contains(string(a.body), s.own.byID.fill(c.shows)) {
+				t.Errorf("%s: %d %.200s, want %d with %q", route, a.status, a.body, c.status, c.shows)
+			}
 			continue
 		}
 		if p := s.refused("project", method, c, s.own.byID); p.Status != http.StatusForbidden || !strings.Contains(p.Detail, "suspended: unpaid") {

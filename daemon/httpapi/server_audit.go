@@ -71,6 +71,10 @@ func (s *Server) serveAudited(w http.ResponseWriter, r *http.Request, body []byt
 	r = r.WithContext(caller.WithTrace(r.Context(), trace))
 	_, pattern := s.local.Handler(r)
 	op := s.routes[pattern]
+	if op != nil && r.Method == http.MethodPost && slices.Contains(makingActions, actionOf(op)) && who.Sees(caller.Site) {
+		project, _ := s.aimOf(who, op.Path, FindIn{}, body)
+		warn(w, newProjectWarning(s.cfg.State.View(), cmp.Or(project, who.Project)))
+	}
 	if op == nil || servedHere(op) || s.cfg.Audit == nil {
 		s.local.ServeHTTP(w, r)
 		return
@@ -102,6 +106,13 @@ func (s *Server) serveAudited(w http.ResponseWriter, r *http.Request, body []byt
 		p := api.Problem{Status: answer.status, Detail: http.StatusText(answer.status)}
 		_ = json.Unmarshal(answer.problem, &p) // a problem that was cut off leaves the status's text
 		s.auditRefusal(entry(), &p)
+	}
+}
+
+// warn adds a warning to an answer, unless it is empty.
+func warn(w http.ResponseWriter, warning string) {
+	if warning != "" {
+		w.Header().Set(api.HeaderWarning, warning)
 	}
 }
 

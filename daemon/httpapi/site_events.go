@@ -96,9 +96,21 @@ func (s *Server) lastEvents(ctx context.Context, in EventsIn, reservation string
 	return &oneOf[api.EventList]{at(v.Index()), api.EventList{Items: show.Events(rows), Index: v.Index()}}, nil
 }
 
+// aboutPeople begins the kinds of the events that are about people.
+var aboutPeople = []string{"accounts", "codes", "invitation", "links", "member"}
+
 // eventsSeenBy returns the filter for events. An event belongs to the project that it names, or else to
 // its reservation.
 func eventsSeenBy(v *fsm.View, who caller.Caller) func(*model.Event) bool {
-	reaches := reachesReservation(v, who)
-	return func(e *model.Event) bool { return who.Reaches(e.Project) || reaches(e.Reservation) }
+	filter := func(who caller.Caller) func(*model.Event) bool {
+		reaches := reachesReservation(v, who)
+		return func(e *model.Event) bool { return who.Reaches(e.Project) || reaches(e.Reservation) }
+	}
+	sees := filter(who)
+	who.Action = caller.ReadPeople
+	seesPeople := filter(who)
+	return func(e *model.Event) bool {
+		subject, _, _ := strings.Cut(e.Kind, ".")
+		return sees(e) && (!slices.Contains(aboutPeople, subject) || seesPeople(e))
+	}
 }

@@ -22,6 +22,7 @@ const UseOwnAccount Action = "account.own"
 // Actions in a project.
 const (
 	Read          Action = "project.read" // reservations, series, offers, volumes, rolls, images, leases, events, calendars
+	ReadPeople    Action = "people.read"  // names and addresses in the answers of other actions
 	ReadSite      Action = "site.read"    // status, policy, packages, the own token
 	ReadMetrics   Action = "metrics.read" // of the project's nodes; for Site, of the cluster of hosts
 	ReadFeed      Action = "feed.read"
@@ -80,14 +81,14 @@ const (
 )
 
 var (
-	inProject = []Action{Read, ReadSite, ReadMetrics, ReadFeed, CreateFeed, Book, Change, Release, Invite, ManageLinks, Power, Reinstall,
+	inProject = []Action{Read, ReadPeople, ReadSite, ReadMetrics, ReadFeed, CreateFeed, Book, Change, Release, Invite, ManageLinks, Power, Reinstall,
 		ReadConsole, OpenConsole, UseAccount, CreateVolume, ChangeVolume, DeleteVolume, BuildImages, ManageRolls}
 	managing = []Action{ManageMembers, ManageTokens, ReadAudit}
 	onSite   = []Action{ReadHosts, ManageHosts, ChangePools, SetPolicy, ManageProjects, SaveSnapshot}
 )
 
 // whileSuspended is what the roles of a suspended project keep: they may look, and give back.
-var whileSuspended = []Action{Read, ReadSite, ReadMetrics, ReadFeed, Release, DeleteVolume}
+var whileSuspended = []Action{Read, ReadPeople, ReadSite, ReadMetrics, ReadFeed, Release, DeleteVolume}
 
 // roles is the table of rights. What it does not list is refused.
 var roles = map[Role]struct {

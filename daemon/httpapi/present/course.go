@@ -67,6 +67,8 @@ func (pr *Presenter) Course(rows *CourseRows, who caller.Caller) api.Course {
 	}
 	if c.Each {
 		c.People = c.Left
+	} else if pr.hidesPeople(r.Project) {
+		c.Account = accountToOpen(withoutPeople(r.Spec.Users), who)
 	} else {
 		c.Account = accountToOpen(r.Spec.Users, who)
 	}
@@ -83,6 +85,9 @@ func (pr *Presenter) CourseWithUsers(rows *CourseRows, who caller.Caller) api.Co
 				seen[u.Name], c.Users = true, append(c.Users, u)
 			}
 		}
+	}
+	if pr.hidesPeople(c.Project) {
+		c.Users = withoutPeople(c.Users)
 	}
 	return c
 }

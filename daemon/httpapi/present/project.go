@@ -8,13 +8,14 @@ import (
 	"vcn/api"
 	"vcn/fsm"
 	"vcn/fsm/model"
+	"vcn/internal/caller"
 )
 
 // Project returns a project with what it holds now.
-func Project(v *fsm.View, p model.Project) api.ProjectDetail {
+func Project(v *fsm.View, who caller.Caller, p model.Project) api.ProjectDetail {
 	d := api.ProjectDetail{Name: p.Name, Description: p.Description, Suspended: p.Suspended, Quota: p.Quota, Budgets: p.Budgets, Groups: p.Groups}
 	d.Held, d.OverQuota = v.Held(p.Name, time.Now())
-	d.Members = Members(v, p.Name)
+	d.Members = Members(v, who, p.Name)
 	d.Balances = v.Balances(p.Name, time.Now())
 	d.Created = timeOrNil(p.Created)
 	for _, pool := range unknownPools(v, d) {
@@ -42,8 +43,11 @@ func unknownPools(v *fsm.View, d api.ProjectDetail) []string {
 }
 
 // Members returns everybody who has a role in a project.
-func Members(v *fsm.View, project string) (out []api.ProjectMember) {
+func Members(v *fsm.View, who caller.Caller, project string) (out []api.ProjectMember) {
 	for _, s := range v.Roster(project) {
+		if !who.May(caller.ReadPeople, project) {
+			s.Person.Mail = ""
+		}
 		out = append(out, s.Shown())
 	}
 	return out
@@ -53,7 +57,8 @@ func Members(v *fsm.View, project string) (out []api.ProjectMember) {
 func Memberships(v *fsm.View, person string) []api.Membership {
 	var out []api.Membership
 	for _, m := range v.RolesOf(person) {
-		out = append(out, api.Membership{Project: m.Project, Role: m.Role})
+		p, _ := v.Project(m.Project)
+		out = append(out, api.Membership{Project: m.Project, Suspended: p.Suspended, Role: m.Role})
 	}
 	return out
 }

@@ -54,6 +54,9 @@ func (pr *Presenter) Reservation(r model.Reservation) api.Reservation {
 	}
 	out.Spec.Rolls, out.Periods = slices.Clone(r.Spec.Rolls), pr.periods(&r)
 	out.Spec.Users = OrEmpty(r.Spec.Users)
+	if pr.hidesPeople(r.Project) {
+		out.Accounts, out.Spec.Users, out.Spec.Each, out.Removed = len(r.Spec.Users), withoutPeople(r.Spec.Users), nil, nil
+	}
 	if pr.Brief {
 		out.Accounts, out.Spec.Users, out.Removed = len(r.Spec.Users), []api.User{}, nil
 	}
@@ -61,7 +64,9 @@ func (pr *Presenter) Reservation(r model.Reservation) api.Reservation {
 		out.KeptAddress = a.Value
 	}
 	if pr.reader != nil && !pr.reader.May(caller.Change, r.Project) && r.Spec.Notify != nil {
-		out.Spec.Notify = new(r.Spec.Notify.WithoutSecrets())
+		if out.Spec.Notify = new(r.Spec.Notify.WithoutSecrets()); pr.hidesPeople(r.Project) {
+			out.Spec.Notify.Mail = ""
+		}
 	}
 	if pr.reader == nil || !pr.reader.May(caller.Change, r.Project) {
 		out.Spec.UserData = ""

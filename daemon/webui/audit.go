@@ -10,7 +10,7 @@ import (
 )
 
 // Audits reports whether the visitor may read the audit trail.
-func (v *visit) Audits() bool { return v.Operator() || v.Token.Role == api.RoleManager }
+func (v *visit) Audits() bool { return v.Manages(v.Token.Project) }
 
 type auditBody struct {
 	Entries []api.AuditEntry

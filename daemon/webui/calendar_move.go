@@ -81,7 +81,7 @@ func moveOf(r *http.Request, v *visit, typed url.Values) (b moveBody, ch api.Cha
 		return b, ch, err
 	}
 	if !v.Acts(had.Project) {
-		return b, ch, forMembers()
+		return b, ch, v.forMembers(had.Project)
 	}
 	start, end := had.Start.In(v.Zone).Format(typedTime), had.End.In(v.Zone).Format(typedTime)
 	b = moveBody{Reservation: had, Heading: cmp.Or(had.Spec.Title, had.Name), When: slotText(had.Start, had.End, v), CanMove: moves(had.State),

@@ -115,7 +115,9 @@ func (b clusterBody) People() string {
 		names = append(names, u.Name)
 	}
 	text := strings.Join(names, ", ")
-	if more := len(b.Spec.Users) - len(names); more > 0 {
+	if more := max(b.Accounts, len(b.Spec.Users)) - len(names); more > 0 && text == "" {
+		text = wording.Count(more, "account")
+	} else if more > 0 {
 		text += fmt.Sprintf(" and %d more", more)
 	}
 	if b.Invited > 0 {
@@ -132,7 +134,7 @@ func (b *clusterBody) enter(v *visit) {
 	if b.Own = i >= 0; !b.Own && v.Acts(b.Project) {
 		i = slices.IndexFunc(users, func(u api.User) bool { return u.Admin })
 	}
-	if i < 0 {
+	if i < 0 || v.Suspension(b.Project) != "" {
 		return
 	}
 	u := users[i]

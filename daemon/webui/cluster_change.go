@@ -165,10 +165,10 @@ func (s *Server) sure(w http.ResponseWriter, r *http.Request, v *visit) error {
 	if err != nil {
 		return err
 	}
-	if !v.Acts(c.Project) {
-		return forMembers()
-	}
 	q := r.URL.Query()
+	if givesBack := q.Get("do") == "release" || q.Get("do") == "park"; !v.Acts(c.Project) && !(givesBack && v.Releases(c.Project)) {
+		return v.forMembers(c.Project)
+	}
 	body, err := sureOf(r.Context(), c, v, q.Get("do"), q.Get("of"))
 	if err != nil {
 		return err

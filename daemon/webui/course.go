@@ -5,6 +5,7 @@ import (
 	"context"
 	"net/http"
 	"net/url"
+	"path"
 	"slices"
 
 	"vcn/api"
@@ -104,8 +105,8 @@ func (s *Server) coursePage(h func(http.ResponseWriter, *http.Request, *visit, c
 		if err != nil {
 			return err
 		}
-		if !v.Acts(c.Project) {
-			return forMembers()
+		if givesBack := path.Base(r.Pattern) == "cancel"; !v.Acts(c.Project) && !(givesBack && v.Releases(c.Project)) {
+			return v.forMembers(c.Project)
 		}
 		at := courseAt{courseCard: courseCardOf(c, v), Cluster: c.Current}
 		if id := r.URL.Query().Get("date"); id != "" {

@@ -44,7 +44,7 @@ type reserveBody struct {
 // from a calendar do.
 func (s *Server) showReserve(w http.ResponseWriter, r *http.Request, v *visit) error {
 	if !v.Books() {
-		return forMembers()
+		return v.forMembers(v.Token.Project)
 	}
 	f, query := firstForm(), r.URL.Query()
 	if r.URL.Path == coursePath {

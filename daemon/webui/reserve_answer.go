@@ -100,6 +100,7 @@ func askReserve(ctx context.Context, v *visit, f reserveForm) *reserveAnswer {
 	}
 	spec := want.asked()
 	a.Notes = append(a.Notes, copies.MountWarnings(ctx, v.Client, spec.Project, spec.Volumes)...)
+	a.Notes = append(a.Notes, newProjectNotes(ctx, v, spec.Project)...)
 	var err error
 	a.OldHomes, err = oldHomesOf(ctx, v, f, want)
 	switch {

@@ -23,20 +23,36 @@ func (v *visit) role(project string) api.ProjectRole {
 }
 
 // Acts reports whether the visitor may book and change the clusters of a project.
-func (v *visit) Acts(project string) bool {
+func (v *visit) Acts(project string) bool { return v.Releases(project) && v.Suspension(project) == "" }
+
+// Suspension returns why a project is suspended. It is empty for an operator, whom that does not bind.
+func (v *visit) Suspension(project string) string {
+	for _, m := range v.person().Projects {
+		if m.Project == project && !v.Operator() {
+			return m.Suspended
+		}
+	}
+	return v.Token.Suspended
+}
+
+// Releases reports whether the visitor may give back what a project holds. A suspension leaves that right.
+func (v *visit) Releases(project string) bool {
 	return v.Operator() || v.role(project).Includes(api.RoleMember)
 }
 
 // Manages reports whether the visitor may add and remove the members of a project.
 func (v *visit) Manages(project string) bool {
-	return v.Operator() || v.role(project).Includes(api.RoleManager)
+	return v.Operator() || v.role(project).Includes(api.RoleManager) && v.Suspension(project) == ""
 }
 
 // Books reports whether there is a project for which the visitor may book.
 func (v *visit) Books() bool { return v.Acts(v.Token.Project) }
 
 // forMembers refuses a page that consists of actions.
-func forMembers() error {
+func (v *visit) forMembers(project string) error {
+	if why := v.Suspension(project); why != "" {
+		return &api.Problem{Status: http.StatusForbidden, Code: api.CodeForbidden, Detail: "Project " + project + " is suspended: " + why, Next: "Ask an operator."}
+	}
 	return &api.Problem{Status: http.StatusForbidden, Code: api.CodeForbidden, Detail: "This needs the role member.", Next: "Ask a manager of the project for that role."}
 }
 

@@ -25,7 +25,7 @@ func loadRestore(r *http.Request, v *visit) (b restoreBody, err error) {
 	if b.volumeBody, err = loadVolume(r, v); err != nil {
 		return b, err
 	} else if !v.Acts(b.Project) {
-		return b, forMembers()
+		return b, v.forMembers(b.Project)
 	}
 	all, err := v.Volumes(r.Context(), b.Project)
 	if err != nil {

@@ -41,7 +41,7 @@ func (d *Driver) xen() bool { return d.accel == facts.Xen }
 
 // xenParts stand for parts.
 var xenParts = []func(*libvirtxml.Domain, input) error{
-	withXenLimits, withIdentity, withMetadata, withSize, withXenBoot, withXenDisks, withNICs, withXenPorts,
+	withXenLimits, withIdentity, withMetadata, withSize, withXenBoot, withXenDisks, withNICs, withXenPorts, withXenEvents,
 }
 
 func xenDir(reservation, node string) string {
@@ -68,6 +68,15 @@ func withXenLimits(_ *libvirtxml.Domain, in input) error {
 		return errXen("limit the rates of disks")
 	case slices.ContainsFunc(in.Disks(), func(d hostops.Disk) bool { return d.ISCSI != nil || d.RBD != nil || d.Base != "" }):
 		return errXen("open a disk that is no raw file or block device")
+	}
+	return nil
+}
+
+// withXenEvents gives a large machine more than libxl's 1023 event channels. Linux takes up to eight for each
+// processor, and half of the default is left for disks and cards.
+func withXenEvents(d *libvirtxml.Domain, in input) error {
+	if need := uint(511 + 8*in.CPUs); need > 1023 {
+		d.Devices.Controllers = append(d.Devices.Controllers, libvirtxml.DomainController{Type: "xenbus", XenBus: &libvirtxml.DomainControllerXenBus{MaxEventChannels: need}})
 	}
 	return nil
 }

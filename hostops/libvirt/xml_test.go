@@ -158,6 +158,15 @@ func TestDiskNeedsNoSecretWithoutCHAP(t *testing.T) {
 	}
 }
 
+func TestALargeMachineUnderXenGetsMoreEventChannels(t *testing.T) {
+	for cpus, more := range map[int]bool{64: false, 255: true} {
+		got, err := buildXML(nodeInput(facts.Xen, hostops.DomainSpec{CPUs: cpus, Kernel: "/vmlinuz"}))
+		if err != nil || strings.Contains(got, "xenbus") != more || more && !strings.Contains(got, `maxEventChannels="2551"`) {
+			t.Errorf("%d processors: %v\n%s", cpus, err, got)
+		}
+	}
+}
+
 func TestTapNamesDiffer(t *testing.T) {
 	seen := map[string]bool{}
 	for _, generation := range []uint64{1, 2} {

@@ -21,9 +21,12 @@ func (m *Machine) openHardware(ctx context.Context, c config.Config, log *slog.L
 	h := &m.record
 	h.Labels, h.Rates = slices.Sorted(slices.Values(c.Labels)), c.Capacity.Rates()
 	h.UEFI = !h.Paravirtual() && (c.Has(api.ClassCompute) || c.Has(api.ClassGateway)) && libvirt.CheckFirmware() == nil
-	if cores, err := facts.Cores(""); err != nil {
+	cores, err := facts.Cores("")
+	switch err = errors.Join(err, libvirt.CheckHugePages()); {
+	case !c.Has(api.ClassCompute) || h.Paravirtual():
+	case err != nil:
 		log.Warn("this host takes no dedicated workers", "err", err)
-	} else if c.Has(api.ClassCompute) && !h.Paravirtual() {
+	default:
 		h.Pinnable, h.CoreThreads, h.CellThreads = facts.Arrangement(cores)
 		if h.CPUs > m.facts.CPUs { // nodes share cores here, so they need one
 			h.Pinnable -= h.CoreThreads

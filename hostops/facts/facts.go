@@ -12,6 +12,7 @@ import (
 	"os"
 	"os/exec"
 	"runtime"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -111,7 +112,7 @@ func Accel(c Config) (accel, why string, err error) {
 	if firstDomain(c.Sys) {
 		return Xen, "this system is the first domain of Xen", nil
 	}
-	flag, err := virtFlag(c.Proc + "/cpuinfo")
+	flag, err := firstFlag(c.Proc+"/cpuinfo", "vmx", "svm")
 	if err != nil {
 		return "", "", err
 	}
@@ -126,7 +127,13 @@ func Accel(c Config) (accel, why string, err error) {
 	return KVM, fmt.Sprintf("the processor has %s and %s opens", flag, c.KVMDevice), nil
 }
 
-func virtFlag(path string) (string, error) {
+// HasFlag reports whether this machine's processor has a feature.
+func HasFlag(name string) (bool, error) {
+	flag, err := firstFlag("/proc/cpuinfo", name)
+	return flag != "", err
+}
+
+func firstFlag(path string, among ...string) (string, error) {
 	b, err := os.ReadFile(path)
 	if err != nil {
 		return "", fmt.Errorf("read processor flags: %w", err)
@@ -139,7 +146,7 @@ func virtFlag(path string) (string, error) {
 			continue
 		}
 		for _, f := range strings.Fields(value) {
-			if f == "vmx" || f == "svm" {
+			if slices.Contains(among, f) {
 				return f, nil
 			}
 		}

@@ -20,7 +20,16 @@ import (
 // A dedicated machine has whole cores. All other machines of ours float over the cores that are left. Which cores
 // are taken is read from the machines that run, so nothing else has to be kept.
 
-const hugePageKiB = 2048
+// quirks are what a dedicated machine needs on some hosts only.
+type quirks struct {
+	// topoext is a feature of AMD's processors, without which a guest sees no threads.
+	topoext bool
+	// memfd stands in for a hugetlbfs that is not mounted. AppArmor forbids it.
+	memfd bool
+	// noThreadContext keeps QEMU from reading which processors a NUMA node has. The AppArmor profile of libvirt 9.0
+	// forbids that, and that of 11.3 allows it.
+	noThreadContext bool
+}
 
 // pinning is where a dedicated machine runs.
 type pinning struct {
@@ -79,8 +88,8 @@ func withPinning(d *libvirtxml.Domain, in input) error {
 		return nil
 	}
 	d.CPU.Topology = &libvirtxml.DomainCPUTopology{Sockets: t.Sockets, Cores: t.Cores, Threads: t.Threads}
-	if t.Threads > 1 && in.accel == facts.KVM { // without it a guest of AMD's processors sees no threads
-		d.CPU.Features = append(d.CPU.Features, libvirtxml.DomainCPUFeature{Policy: "optional", Name: "topoext"})
+	if t.Threads > 1 && in.accel == facts.KVM && in.quirks.topoext { // libvirt drops a feature that is "optional"
+		d.CPU.Features = append(d.CPU.Features, libvirtxml.DomainCPUFeature{Policy: "require", Name: "topoext"})
 	}
 	d.CPUTune = &libvirtxml.DomainCPUTune{}
 	for cpu, thread := range in.pinning.threads {
@@ -92,17 +101,31 @@ func withPinning(d *libvirtxml.Domain, in input) error {
 	d.CPUTune.EmulatorPin = &libvirtxml.DomainCPUTuneEmulatorPin{CPUSet: setText(in.pinning.threads)}
 	d.MemoryBacking = &libvirtxml.DomainMemoryBacking{
 		MemoryHugePages: &libvirtxml.DomainMemoryHugepages{Hugepages: []libvirtxml.DomainMemoryHugepage{{Size: hugePageKiB, Unit: "KiB"}}},
-		MemorySource:    &libvirtxml.DomainMemorySource{Type: "memfd"},
 	}
-	cellKiB, cellCPUs := uint(in.MemoryBytes>>10)/uint(t.Sockets)/hugePageKiB*hugePageKiB, t.Cores*t.Threads
+	if in.quirks.memfd {
+		d.MemoryBacking.MemorySource = &libvirtxml.DomainMemorySource{Type: "memfd"}
+	}
+	if in.quirks.noThreadContext {
+		d.QEMUCapabilities = &libvirtxml.DomainQEMUCapabilities{Del: []libvirtxml.DomainQEMUCapabilitiesEntry{{Name: "thread-context"}}}
+	}
+	cellKiB, cellCPUs := uint(in.socketPages())*hugePageKiB, t.Cores*t.Threads
 	d.Memory = &libvirtxml.DomainMemory{Value: cellKiB * uint(t.Sockets), Unit: "KiB"}
 	d.CPU.Numa, d.NUMATune = &libvirtxml.DomainNuma{}, &libvirtxml.DomainNUMATune{}
 	for i, cells := range in.pinning.cells {
 		d.CPU.Numa.Cell = append(d.CPU.Numa.Cell, libvirtxml.DomainCell{ID: new(uint(i)), CPUs: fmt.Sprintf("%d-%d", i*cellCPUs, (i+1)*cellCPUs-1), Memory: cellKiB, Unit: "KiB"})
 		// Memory is booked by host and not by NUMA node, so a node that is full must not stop the machine.
-		d.NUMATune.MemNodes = append(d.NUMATune.MemNodes, libvirtxml.DomainNUMATuneMemNode{CellID: uint(i), Mode: "preferred", Nodeset: strconv.Itoa(cells[0])})
+		mode := "preferred"
+		if len(cells) > 1 {
+			mode = "interleave"
+		}
+		d.NUMATune.MemNodes = append(d.NUMATune.MemNodes, libvirtxml.DomainNUMATuneMemNode{CellID: uint(i), Mode: mode, Nodeset: setText(cells)})
 	}
 	return nil
+}
+
+// socketPages returns the huge pages of each socket of a dedicated machine.
+func (in input) socketPages() int {
+	return int(in.MemoryBytes>>10) / in.Dedicated.Sockets / hugePageKiB
 }
 
 // pinnedThreads returns the host's threads that a machine has to itself. Only such a machine has huge pages.
@@ -144,7 +167,7 @@ func (c *conn) takenThreads() (machines []*found, taken []int, err error) {
 // arrange decides on which threads a machine starts. The caller starts it, and then calls done. Only one dedicated
 // machine starts at a time, and no other beside it.
 func (d *Driver) arrange(c *conn, in *input) (done func() error, err error) {
-	dedicated := in.Dedicated != (hostops.Topology{})
+	dedicated, release := in.Dedicated != (hostops.Topology{}), func() error { return nil }
 	if !dedicated {
 		d.pins.RLock()
 		done = func() error { d.pins.RUnlock(); return nil }
@@ -154,15 +177,15 @@ func (d *Driver) arrange(c *conn, in *input) (done func() error, err error) {
 	} else {
 		d.pins.Lock()
 		d.allFloat.Store(false)
-		done = func() error { defer d.pins.Unlock(); return d.confine(c) }
+		done = func() error { defer d.pins.Unlock(); return errors.Join(release(), d.confine(c)) }
 	}
 	cores, err1 := facts.Cores(d.sys)
 	machines, taken, err2 := c.takenThreads()
-	switch err = errors.Join(err1, err2); {
+	switch err = errors.Join(err1, err2, d.shrinkPool()); {
 	case err != nil:
 	case dedicated:
 		if in.pinning, err = pin(in.Dedicated, cores, taken, d.cellsOf(in.Devices)); err == nil {
-			err = d.allowHugePages()
+			release, err = d.dedicate(c, in)
 		}
 	case len(taken) > 0:
 		in.shared = sharedThreads(cores, taken)
@@ -227,11 +250,19 @@ func (d *Driver) cellsOf(devices [][]string) (cells []int) {
 	return cells
 }
 
-// allowHugePages lets the kernel make huge pages when they are asked for. It frees such pages with their process.
-func (d *Driver) allowHugePages() error {
-	const anyNumber = "1073741824"
-	if err := os.WriteFile(filepath.Join(d.sys, "kernel/mm/hugepages/hugepages-2048kB/nr_overcommit_hugepages"), []byte(anyNumber), 0); err != nil {
-		return fmt.Errorf("allow huge pages: %w", err)
+// dedicate notes the host's quirks, and provides the huge pages of a machine that is pinned.
+func (d *Driver) dedicate(c *conn, in *input) (release func() error, err error) {
+	topoext, err1 := facts.HasFlag("topoext")
+	version, err2 := c.ConnectGetLibVersion()
+	in.quirks = quirks{topoext: topoext, memfd: !hasHugetlbfs(), noThreadContext: version < 11_003_000}
+	pages := map[int]int{}
+	for _, cells := range in.pinning.cells {
+		for _, cell := range cells {
+			pages[cell] += (in.socketPages() + len(cells) - 1) / len(cells)
+		}
 	}
-	return nil
+	if release, err = d.provideHugePages(pages); err != nil {
+		err = fmt.Errorf("provide huge pages: %w", err)
+	}
+	return release, errors.Join(err1, err2, err)
 }

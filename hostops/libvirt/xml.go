@@ -30,6 +30,7 @@ type input struct {
 	attempt int   // of the tap names
 	meta    meta
 	pinning pinning // of a dedicated machine
+	quirks  quirks  // of its host
 	shared  []int   // the threads that any other may use; nil: all
 }
 

@@ -8,7 +8,6 @@
     <hugepages>
       <page size="2048" unit="KiB"></page>
     </hugepages>
-    <source type="memfd"></source>
   </memoryBacking>
   <vcpu>4</vcpu>
   <iothreads>1</iothreads>
@@ -40,7 +39,7 @@
     <maxphysaddr mode="passthrough"></maxphysaddr>
     <feature policy="disable" name="vmx"></feature>
     <feature policy="disable" name="svm"></feature>
-    <feature policy="optional" name="topoext"></feature>
+    <feature policy="require" name="topoext"></feature>
     <numa>
       <cell id="0" cpus="0-1" memory="4194304" unit="KiB"></cell>
       <cell id="1" cpus="2-3" memory="4194304" unit="KiB"></cell>
@@ -127,4 +126,7 @@
       <backend model="random">/dev/urandom</backend>
     </rng>
   </devices>
+  <capabilities xmlns="http://libvirt.org/schemas/domain/qemu/1.0">
+    <del capability="thread-context"></del>
+  </capabilities>
 </domain>

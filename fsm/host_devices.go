@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"fmt"
+	"math/bits"
 	"slices"
 	"strings"
 
@@ -15,23 +16,30 @@ import (
 // host's next registration. Then the host is short, and promises leave it like any host that has shrunk.
 // A node that is left without a device moves, too; see LacksDevice.
 
-// cores of a socket, threads of a core
-
 // hostDevicesMax bounds the devices of one host.
 const hostDevicesMax = 1024
 
 // topologyOn returns the arrangement of a dedicated node on the host: as few NUMA nodes as can hold it, with
-// equal parts.
+// equal parts. A node that has no such parts gets one socket, which spans NUMA nodes.
 func topologyOn(h *model.Host, n *model.Node) model.Topology {
 	threads, all := max(h.CoreThreads, 1), int(n.Guest()[calendar.Cores])
 	if all%threads != 0 {
 		threads = 1
 	}
-	sockets, cores := 1, all/threads
-	for h.CellThreads > 0 && sockets < cores && (cores%sockets != 0 || all/sockets > h.CellThreads) {
-		sockets++
+	cores := all / threads
+	for sockets := 1; sockets <= cores && (sockets-1)*h.CellThreads < h.Pinnable; sockets++ {
+		t := model.Topology{Sockets: sockets, Cores: cores / sockets, Threads: threads}
+		if cores%sockets == 0 && all/sockets <= h.CellThreads && lastAPICID(t) < api.CPUsMax {
+			return t
+		}
 	}
-	return model.Topology{Sockets: sockets, Cores: cores / sockets, Threads: threads}
+	return model.Topology{Sockets: 1, Cores: cores, Threads: threads}
+}
+
+// lastAPICID returns the highest id of a processor. Socket, core and thread each have whole bits of it.
+func lastAPICID(t model.Topology) int {
+	core, thread := t.Cores-1, t.Threads-1
+	return ((t.Sockets-1)<<bits.Len(uint(core))|core)<<bits.Len(uint(thread)) | thread
 }
 
 // hardware adds to a cluster what its seeds need to know of its nodes' hosts.

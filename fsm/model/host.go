@@ -196,7 +196,7 @@ type Device struct {
 	Fault         string `json:",omitempty"` // why it is out of service
 }
 
-// Topology is how the threads of a dedicated node are arranged. A socket is one NUMA node of the host.
+// Topology is how the threads of a dedicated node are arranged. A socket lies on one NUMA node if it fits.
 type Topology struct{ Sockets, Cores, Threads int }
 
 func byKind(a, b calendar.Count) int { return cmp.Compare(a.Kind, b.Kind) }

@@ -25,6 +25,9 @@ type DevicePool struct {
 	// AllowNoReset gives out devices that cannot be reset, so that a tenant may find what the last one has
 	// left; default false.
 	AllowNoReset bool `json:"allowNoReset,omitempty"`
+	// AllowNVSwitch gives out NVIDIA's GPUs on a host with [NVSwitches](../howto/offer-gpus.md#hardware-that-is-refused), which
+	// you have set up yourself; default false.
+	AllowNVSwitch bool `json:"allowNVSwitch,omitempty"`
 }
 
 // capacityRateMax is more than any host delivers, and less than what the calendar takes for no bound.
@@ -36,7 +39,7 @@ var matchPattern = regexp.MustCompile(`^[0-9a-f]{4}:[0-9a-f]{4}$`)
 func (c *Config) PCI() pci.Config {
 	out := pci.Config{Dir: filepath.Join(c.DataDir, "devices")}
 	for _, p := range c.Devices {
-		pool := pci.Pool{Name: p.Name, Match: strings.ToLower(strings.Trim(p.Match, "[]")), Check: p.Check, AllowNoReset: p.AllowNoReset}
+		pool := pci.Pool{Name: p.Name, Match: strings.ToLower(strings.Trim(p.Match, "[]")), Check: p.Check, AllowNoReset: p.AllowNoReset, AllowNVSwitch: p.AllowNVSwitch}
 		for _, address := range p.Addresses {
 			pool.Addresses = append(pool.Addresses, PCIAddress(address))
 		}

@@ -29,8 +29,8 @@ type Pool struct {
 	Match     string   // vendor and product, as 10de:20b5
 	Addresses []string // if not empty, only these devices
 	// Check is a command that gets the address as its last argument. It may be empty.
-	Check        []string
-	AllowNoReset bool
+	Check                       []string
+	AllowNoReset, AllowNVSwitch bool
 }
 
 // Config says which devices are for nodes.
@@ -48,12 +48,15 @@ type Driver struct {
 	sys sysfs
 	// preparing has the addresses that Prepare works on. The operator's check may use them as a host would.
 	preparing sync.Map
+	bindTime  time.Duration
 }
 
 var _ hostops.Devices = (*Driver)(nil)
 
 // New returns a driver. It touches nothing.
-func New(c Config) *Driver { return &Driver{cfg: c, sys: sysfs(cmp.Or(c.Root, "/"))} }
+func New(c Config) *Driver {
+	return &Driver{cfg: c, sys: sysfs(cmp.Or(c.Root, "/")), bindTime: bindTimeMax}
+}
 
 // Found is a PCI device of the host.
 type Found struct {
@@ -129,7 +132,12 @@ func (d *Driver) obstacle(functions []string, pool Pool) string {
 			}
 		}
 	}
-	if !pool.AllowNoReset && !d.sys.resets(address) {
+	if !pool.AllowNVSwitch && d.sys.isNVIDIA(address, classDisplay) {
+		if at := d.sys.nvSwitch(); at != "" {
+			return "the host has the NVSwitch " + at + ", which vcn does not set up, so CUDA would fail with error 802; see allowNVSwitch"
+		}
+	}
+	if !pool.AllowNoReset && !d.sys.resets(functions) {
 		return "it cannot be reset, so a tenant may find what the last one has left; allowNoReset accepts that"
 	}
 	return ""
@@ -190,7 +198,7 @@ func (d *Driver) unused(ctx context.Context, address string) error {
 			return fmt.Errorf("load %s: %w: %s", vfioDriver, err, bytes.TrimSpace(out))
 		}
 	}
-	group, err := os.OpenFile(filepath.Join(string(d.sys), "dev/vfio", d.sys.link(address, "iommu_group")), os.O_RDWR, 0)
+	group, err := d.sys.openVFIO(d.sys.link(address, "iommu_group"))
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return nil
@@ -205,36 +213,25 @@ func (d *Driver) unused(ctx context.Context, address string) error {
 // renew resets a device and has it checked. The host's driver sees it only after a reset.
 func (d *Driver) renew(ctx context.Context, functions []string) error {
 	check := d.poolOf(functions[0]).Check
-	if err := d.takeAndReset(functions); err != nil || len(check) == 0 {
+	if err := d.takeAndReset(ctx, functions); err != nil || len(check) == 0 {
 		return err
 	}
 	for _, f := range functions {
-		if err := d.sys.bind(f, ""); err != nil {
+		if err := d.bind(ctx, f, ""); err != nil {
 			return fmt.Errorf("the host's driver cannot have it: %w", err)
 		}
 	}
-	return cmp.Or(runCheck(ctx, check, functions[0]), d.takeAndReset(functions))
+	// The host's driver does not keep the device, even if the check is interrupted.
+	return cmp.Or(runCheck(ctx, check, functions[0]), d.takeAndReset(context.WithoutCancel(ctx), functions))
 }
 
-func (d *Driver) takeAndReset(functions []string) error {
+func (d *Driver) takeAndReset(ctx context.Context, functions []string) error {
 	for _, f := range functions {
-		if err := d.sys.bind(f, vfioDriver); err != nil {
+		if err := d.bind(ctx, f, vfioDriver); err != nil {
 			return fmt.Errorf("it cannot be taken from the host: %w", err)
 		}
 	}
-	for _, f := range functions {
-		if !d.sys.resets(f) {
-			continue
-		}
-		if err := write(d.sys.path(f, "reset"), "1"); err != nil {
-			return fmt.Errorf("its reset has failed: %w", err)
-		}
-	}
-	// A device that has fallen off the bus answers with ones.
-	if strings.HasPrefix(d.sys.read(functions[0], "config"), "\xff\xff\xff\xff") {
-		return errors.New("it does not answer after its reset")
-	}
-	return nil
+	return d.sys.reset(functions)
 }
 
 // checkOutputMax bounds what is kept of a failed check's output.

@@ -6,12 +6,14 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
+	"time"
 
 	"vcn/hostops"
 )
 
-// These tests have a directory in place of sysfs. "make lab-devices" has the kernel's.
+// These tests have a directory in place of sysfs. "make lab-devices" and "make lab-server" have the kernel's.
 
 const gpu, sound = "0000:3b:00.0", "0000:3b:00.1"
 
@@ -50,6 +52,18 @@ func (b bus) add(address, product, group string) {
 	b.write("sys/kernel/iommu_groups/"+group+"/devices/"+address, "")
 	b.link(in(address, "iommu_group"), "sys/kernel/iommu_groups/"+group)
 	b.link(in(address, "driver"), "sys/bus/pci/drivers/vfio-pci")
+}
+
+func (b bus) addSwitch() {
+	b.add("0000:c4:00.0", "1af1", "9")
+	b.write(in("0000:c4:00.0", "class"), "0x068000\n")
+}
+
+// holds gives the GPU to a driver of the host, and has a program open a file.
+func (b bus) holds(program, file string) {
+	b.link(in(gpu, "driver"), "sys/bus/pci/drivers/other")
+	b.write("proc/42/comm", program+"\n")
+	b.link("proc/42/fd/3", file)
 }
 
 // newBus has a GPU with its function for sound, and a device that no pool names.
@@ -102,8 +116,22 @@ func TestObstaclesKeepADeviceOutOfService(t *testing.T) {
 		"no IOMMU group":         func(b bus) { b.remove(in(gpu, "iommu_group")) },
 		"shares its IOMMU group": func(b bus) { b.add("0000:3c:00.0", "0001", "7") },
 		"cannot be reset":        func(b bus) { b.remove(in(gpu, "reset")) },
-		"virtual functions":      func(b bus) { b.write(in(gpu, "sriov_numvfs"), "2\n") },
-		"link eth0 is up":        func(b bus) { hostHas(b, "net", "eth0", "flags", "0x1003\n") },
+		"virtual functions":      func(b bus) { b.link(in(gpu, "virtfn0"), in("0000:3b:00.4", "")) },
+		"NVSwitch 0000:c4:00.0":  bus.addSwitch,
+		"it cannot be reset": func(b bus) { // but with a stranger on its bus
+			b.write(in(gpu, "reset_method"), "bus\n")
+			b.add("0000:3b:00.2", "1ad8", "9")
+		},
+		"program nvidia-persiste has": func(b bus) {
+			b.write("proc/driver/nvidia/gpus/"+gpu+"/information", "Model: \t A100\nDevice Minor: \t 3\n")
+			b.holds("nvidia-persiste", "dev/nvidia3")
+		},
+		"program Xorg has": func(b bus) {
+			b.write(in(gpu, "drm/card1/uevent"), "MAJOR=226\nDEVNAME=dri/card1\n")
+			b.link("sys/dev/char/226:1", in(gpu, "drm/card1"))
+			b.holds("Xorg", "dev/dri/card1")
+		},
+		"link eth0 is up": func(b bus) { hostHas(b, "net", "eth0", "flags", "0x1003\n") },
 		"uses its disk nvme0n1p1": func(b bus) {
 			hostHas(b, "block", "nvme0n1p1", "dev", "259:1\n")
 			b.write("proc/self/mountinfo", "25 1 259:1 / / rw - ext4 /dev/root rw\n")
@@ -147,5 +175,39 @@ func TestFailedCheckOutlivesTheDriverUntilTheDeviceIsRestored(t *testing.T) {
 	}
 	if err := d.Restore("../" + gpu); !errors.Is(err, hostops.ErrNotFound) {
 		t.Errorf("a path instead of an address: %v", err)
+	}
+}
+
+func TestOperatorMayAllowAGPUBesideAnNVSwitch(t *testing.T) {
+	b := newBus(t)
+	b.addSwitch()
+	d := b.driver()
+	d.cfg.Pools[0].AllowNVSwitch = true
+	if err := d.Prepare(t.Context(), gpu); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestAVirtualFunctionIsNoDeadDevice(t *testing.T) {
+	for config, dead := range map[string]bool{"\xff\xff\xff\xff\x00\x00\x10\x00\x02\x02\x08\x01": false, strings.Repeat("\xff", 64): true} {
+		b := newBus(t)
+		b.write(in(gpu, "config"), config)
+		if err := b.driver().Prepare(t.Context(), gpu); (err != nil) != dead {
+			t.Errorf("with the header %x: %v", config, err)
+		}
+	}
+}
+
+func TestADriverThatKeepsItsDeviceTakesItOutOfService(t *testing.T) {
+	b := newBus(t)
+	b.holds("sh", "dev/null")
+	b.write("sys/bus/pci/drivers/other/bind", "")
+	if err := syscall.Mkfifo(filepath.Join(b.root, "sys/bus/pci/drivers/other/unbind"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	d := b.driver()
+	d.bindTime = 200 * time.Millisecond
+	if err := d.Prepare(t.Context(), gpu); err == nil || !strings.Contains(b.only(d).Fault, "has not answered") {
+		t.Errorf("Prepare: %v; the device is %+v", err, b.only(d))
 	}
 }

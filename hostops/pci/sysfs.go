@@ -2,7 +2,6 @@ package pci
 
 import (
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -59,11 +58,25 @@ func (s sysfs) id(address string) string {
 // Base classes of the PCI Code and ID Assignment Specification.
 const (
 	classNetwork = "0x02"
+	classDisplay = "0x03"
 	classBridge  = "0x06"
 )
 
 func (s sysfs) is(address, class string) bool {
 	return strings.HasPrefix(s.read(address, "class"), class)
+}
+
+func (s sysfs) isNVIDIA(address, class string) bool {
+	return s.read(address, "vendor") == "0x10de" && s.is(address, class)
+}
+
+// nvSwitch returns the address of an NVSwitch, which joins the GPUs of an HGX board; "" if the host has none.
+func (s sysfs) nvSwitch() string {
+	all, _ := names(s.bus("devices")) // the caller has read it
+	if i := slices.IndexFunc(all, func(a string) bool { return s.isNVIDIA(a, classBridge+"80") }); i >= 0 {
+		return all[i]
+	}
+	return ""
 }
 
 // functions returns the members of a device's IOMMU group without the bridges, the device first.
@@ -72,15 +85,9 @@ func (s sysfs) functions(address string) ([]string, error) {
 	return append([]string{address}, slices.DeleteFunc(members, func(m string) bool { return m == address || s.is(m, classBridge) })...), err
 }
 
-// resets reports whether the kernel knows a way to reset a device.
-func (s sysfs) resets(address string) bool {
-	_, err := os.Stat(s.path(address, "reset"))
-	return err == nil
-}
-
 // hostUse says what the host uses a device for. It is empty if the host does not use it.
 func (s sysfs) hostUse(address string) string {
-	if n := s.read(address, "sriov_numvfs"); n != "" && n != "0" {
+	if s.link(address, "virtfn0") != "" { // reading sriov_numvfs would wait for a driver that hangs
 		return "it has virtual functions, which a pool can name instead"
 	}
 	if driver := s.link(address, "driver"); driver == "" || driver == vfioDriver {
@@ -96,7 +103,7 @@ func (s sysfs) hostUse(address string) string {
 			return "the host uses its disk " + filepath.Base(disk)
 		}
 	}
-	return ""
+	return s.holder(address)
 }
 
 // below returns the directories of a class, such as net, that belong to a device. A disk with several paths
@@ -126,29 +133,6 @@ func (s sysfs) diskInUse(dir string) bool {
 	mounts, swaps := readText(filepath.Join(string(s), "proc/self/mountinfo")), readText(filepath.Join(string(s), "proc/swaps"))
 	number, file := readText(filepath.Join(dir, "dev")), "/dev/"+filepath.Base(dir)+" "
 	return len(holders) > 0 || number != "" && strings.Contains(mounts, " "+number+" ") || strings.Contains(mounts, file) || strings.Contains(swaps, file)
-}
-
-// bind gives a device to a driver; with "" to the one that the kernel chooses, if it has one.
-func (s sysfs) bind(address, driver string) error {
-	had := s.link(address, "driver")
-	if err := write(s.path(address, "driver_override"), driver+"\n"); err != nil {
-		return err
-	}
-	if had != "" && (had == driver || driver == "" && had != vfioDriver) {
-		return nil
-	}
-	if had != "" {
-		if err := write(s.path(address, "driver/unbind"), address); err != nil {
-			return err
-		}
-	}
-	if err := write(s.bus("drivers_probe"), address); err != nil {
-		return err
-	}
-	if driver != "" && s.link(address, "driver") != driver {
-		return fmt.Errorf("the driver %s does not take it", driver)
-	}
-	return nil
 }
 
 func write(path, text string) error {

@@ -161,6 +161,7 @@ type Agent struct {
 	beginning sync.Mutex // see beginCopy
 	claiming  sync.Mutex // see claimDevices
 	throttled throttled
+	scratch   sync.Map // ids of the volumes of WithScratch
 
 	memos     clusterMemos
 	boots     *boots
@@ -379,6 +380,7 @@ func (a *Agent) Look(ctx context.Context) (model.HostReport, time.Duration) {
 	now := time.Now()
 	a.mu.Lock()
 	a.sawAt = now
+	a.hideScratch(seen)
 	a.sawNodes(seen)
 	if wait := aloneAfter - now.Sub(a.began); !live && wait > 0 {
 		a.mu.Unlock()

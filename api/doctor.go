@@ -28,6 +28,8 @@ const (
 	FindingBackup   = "backup"   // a schedule is not kept, or backups are missing
 	FindingUnknown  = "unknown"  // a store has data volumes that the control state does not know
 	FindingBooking  = "booking"  // a booking cannot be kept
+	FindingCheck    = "check"    // the last check of a host has failed
+	FindingNetwork  = "network"  // the network of a new cluster does not pass between its hosts
 )
 
 // Finding is something that is not as it should be.

@@ -32,7 +32,7 @@ func (c HostRegister) apply(t *tx) error {
 	}
 	h.Status, h.StatusSince, h.Registered, h.Short = model.HostAlive, t.now, t.now, ""
 	h.Cordoned, h.CordonedBy, h.CordonedAt, h.Drained, h.Maintenance = "", "", time.Time{}, time.Time{}, nil
-	h.Away, h.DrainRate, h.CordonCause = time.Time{}, 0, model.CordonCause{}
+	h.Away, h.DrainRate, h.CordonCause, h.Check = time.Time{}, 0, model.CordonCause{}, nil
 	old, err := t.host(h.ID)
 	known := err == nil
 	if known && t.rules >= formatThirdRelease {
@@ -47,7 +47,7 @@ func (c HostRegister) apply(t *tx) error {
 		if h.Maintenance = old.Maintenance; len(h.Maintenance) > 0 {
 			t.pastMaintenance(&h)
 		}
-		h.Away = old.Away
+		h.Away, h.Check = old.Away, old.Check
 		if old.Status == model.HostLeft { // the host has come back by itself
 			h.Status, h.StatusSince = model.HostAlive, t.now
 		}

@@ -101,6 +101,8 @@ const (
 	TypeVolumeAdopt        Type = 75
 	TypeVolumeDiscard      Type = 76
 	TypeBackupsNote        Type = 77
+	TypeHostCheckNote      Type = 78
+	TypeNetworkFaultNote   Type = 79
 )
 
 // Command is the data of one log entry. apply reads and writes t only; when it returns an error, nothing it wrote remains.

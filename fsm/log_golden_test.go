@@ -60,6 +60,8 @@ func samples() []Command {
 	host.CordonedBy, host.CordonedAt = "op", at
 	host.CordonCause = model.CordonCause{Operator: true, Maintenance: "m"}
 	host.Incarnation = 1
+	host.Check = &api.HostCheck{ID: "k", Host: "a", Time: at, State: api.CheckFailed, Problems: []api.Finding{{Kind: api.FindingCheck, Problem: "p", Remedy: "r"}},
+		Threads: 1, Figures: []api.CheckFigure{{Kind: api.FigureNetwork, Node: 1, Host: 2, Peer: "b"}}}
 	host.Room, host.NoBackups, host.NoStoreKey = model.StoreRoom{Level: api.RoomLow, FreeBytes: gib, Warning: "w"}, true, true
 	upkeep := model.Maintenance{ID: "m", Start: at, End: at.Add(time.Hour), Reason: "why", By: "op", CPUs: 1, MemoryBytes: 1}
 	host.Drained, host.Maintenance = at, []model.Maintenance{upkeep}
@@ -141,6 +143,8 @@ func samples() []Command {
 		MemberSet{Member: model.Member{Project: "studio", Person: "p", Role: api.RoleViewer, Issuer: "i", Subject: "s", Budgets: []api.Budget{{Hours: 9, Per: "week"}}}, By: "op"},
 		AccountsFollow{ID: "r", For: []string{"ann"}, Binding: binding},
 		HostCopyRefused{Host: "a", Address: "10.0.0.9:7444"},
+		HostCheckNote{Host: "a", Check: *host.Check},
+		NetworkFaultNote{Reservation: "r", Host: "a", Fault: "f"},
 		HostPinSet{Host: "a", Key: "k", Has: 2},
 		RotationStep{From: 2, To: api.PhaseOffer, Next: model.SiteKeys{CACert: []byte("c"), CAKey: []byte("k"), GossipKey: []byte("g")}, Link: []byte("l"), By: "op"},
 		ProjectSet{Project: model.Project{Name: "studio", Description: "d", Suspended: "unpaid", Quota: api.Quota{Cores: new(64), Longest: "30d"},

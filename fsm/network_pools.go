@@ -250,6 +250,19 @@ func (v *View) PoolUses() (out []PoolUse) {
 	return out
 }
 
+// FreeVLANs returns the VLANs of the pool that no cluster holds.
+func (v *View) FreeVLANs() (out []int) {
+	m, _ := v.Meta()
+	all := m.Pools.joined(LeaseVLAN)
+	for n := range all.size {
+		if _, held := first[model.Lease](v.reader, tabLeases, "id", key(LeaseVLAN, all.name(n))); !held {
+			vlan, _ := wholeNumber(all.name(n))
+			out = append(out, vlan)
+		}
+	}
+	return out
+}
+
 // ClustersBooked returns the most clusters that are booked for one instant, from now on.
 func (v *View) ClustersBooked() int { return v.clustersBooked(v.Clock()) }
 

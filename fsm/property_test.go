@@ -154,6 +154,7 @@ func (h *history) status(*rapid.T) {
 }
 
 func (h *history) cordon(*rapid.T) {
+	h.must(HostCheckNote{Host: h.host(), Check: api.HostCheck{State: api.CheckPassed}})
 	h.must(HostCordon{Host: h.host(), Off: rapid.IntRange(0, 3).Draw(h.rt, "off") > 0, Reason: "why", By: "op"})
 }
 

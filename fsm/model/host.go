@@ -79,6 +79,8 @@ type Host struct {
 	// Short says that the host registered with less than was already booked on
 	// it. It is the only way a host may be overbooked; empty otherwise.
 	Short string
+	// Check is the result of its last check.
+	Check *api.HostCheck `json:",omitempty"`
 }
 
 // Meeting returns the maintenance of a host that a reservation meets first, or nil.

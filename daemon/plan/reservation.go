@@ -20,6 +20,8 @@ type Reserve struct {
 	// now. It is then put into the waitlist.
 	WaitFor *string
 	Asked   model.Requested
+	// On has the host of some worker groups. It binds only a cluster that starts at once, because promises may move.
+	On map[string]string
 
 	draft *draft
 }
@@ -33,12 +35,18 @@ func (a *Reserve) propose(r *round) (*Proposal, error) {
 		if err != nil {
 			return nil, err
 		}
+		if a.On != nil {
+			d.wants = nodeRequests(d.nodes, false)
+			for i, n := range d.nodes {
+				d.wants[i].Host = a.On[n.Group]
+			}
+		}
 		a.draft = d
 	}
 	p, err := r.book([]*draft{a.draft}, nil, a.Asked)
 	why := shortage(err)
 	switch {
-	case why == nil:
+	case why == nil, a.On != nil:
 		return p, err
 	case a.WaitFor == nil:
 		waiting := *a.draft

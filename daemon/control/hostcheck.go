@@ -1,0 +1,43 @@
+package control
+
+import (
+	"context"
+	"fmt"
+
+	"vcn/api"
+	"vcn/daemon/plan"
+	"vcn/fsm"
+	"vcn/fsm/model"
+	"vcn/internal/caller"
+)
+
+// MayCheck refuses a check of hosts during an upgrade, because older hosts cannot take part.
+func (c *Control) MayCheck() error {
+	if c.cfg.State.View().Format() < fsm.FormatReads {
+		return c.formatProblem(fmt.Errorf("checks of hosts: %w", fsm.ErrFormat))
+	}
+	return nil
+}
+
+// ReserveOn books a cluster that starts at once, with each worker group on the host that on names for it.
+// A dry run returns only the error.
+func (c *Control) ReserveOn(ctx context.Context, who caller.Caller, spec api.Spec, on map[string]string, dryRun bool) (*model.Reservation, error) {
+	ask := &plan.Reserve{Spec: settled(spec, who), Owner: who.Owner(), On: on}
+	if dryRun {
+		_, err := c.preview(ctx, ask)
+		return nil, err
+	}
+	return c.commitAsk(ctx, request{}, ask)
+}
+
+// NoteCheck keeps the result of a host's check.
+func (c *Control) NoteCheck(ctx context.Context, host string, check api.HostCheck) error {
+	_, err := c.apply(ctx, fsm.HostCheckNote{Host: host, Check: check})
+	return problem(err)
+}
+
+// NoteNetworkFault writes an event about a cluster's network.
+func (c *Control) NoteNetworkFault(ctx context.Context, reservation, host, fault string) error {
+	_, err := c.apply(ctx, fsm.NetworkFaultNote{Reservation: reservation, Host: host, Fault: fault})
+	return problem(err)
+}

@@ -36,9 +36,10 @@ test-deps: build-deps
 build-deps:
 	@deploy/install-deps build
 
-build: build/vcn-init ## build vcnd, vcnctl, vcn-init, vcn-installer and the demo into build/
+build: build/vcn-init ## build vcnd, vcnctl, vcn-init, vcn-installer, vcn-measure and the demo into build/
 	$(GO) build -ldflags "$(LDFLAGS)" -o build/ ./daemon/vcnd ./cli/vcnctl
 	$(GO) build -ldflags "-s -w -buildid=" -o build/vcn-installer ./daemon/netboot/installer
+	$(GO) build -ldflags "-s -w -buildid=" -o build/vcn-measure ./daemon/hostcheck/measure
 	$(GO) build -o build/vcn-demo ./test/demo
 
 build/vcn-init: build-deps
@@ -48,10 +49,10 @@ build/vcn-init: build-deps
 build/vcn-golden: build/vcn-init
 	$(GO) build -o $@ ./test/golden
 
-install: ## install vcnd, vcnctl, vcn-init, vcn-installer and the units (DESTDIR, PREFIX=/usr/local)
-	@if [ ! -x build/vcnd ] || [ ! -x build/vcnctl ] || [ ! -x build/vcn-init ] || [ ! -x build/vcn-installer ]; then $(MAKE) build; fi
+install: ## install vcnd, vcnctl, vcn-init, vcn-installer, vcn-measure and the units (DESTDIR, PREFIX=/usr/local)
+	@if [ ! -x build/vcnd ] || [ ! -x build/vcnctl ] || [ ! -x build/vcn-init ] || [ ! -x build/vcn-installer ] || [ ! -x build/vcn-measure ]; then $(MAKE) build; fi
 	install -d "$(DESTDIR)$(BINDIR)" "$(DESTDIR)$(UNITDIR)"
-	install -m 755 build/vcnd build/vcnctl build/vcn-init build/vcn-installer "$(DESTDIR)$(BINDIR)/"
+	install -m 755 build/vcnd build/vcnctl build/vcn-init build/vcn-installer build/vcn-measure "$(DESTDIR)$(BINDIR)/"
 	@if [ -d build/clients ]; then install -Dm 644 -t "$(DESTDIR)$(PREFIX)/share/vcn/clients" build/clients/*.gz; fi
 	@for u in vcnd.service vcnd-target.service; do \
 		echo "$(DESTDIR)$(UNITDIR)/$$u"; \

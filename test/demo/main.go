@@ -30,7 +30,7 @@ purge  down, and the cache too
 
 func main() {
 	dir := flag.String("dir", ".demo", "the demo's directory")
-	bin := flag.String("bin", "build", "directory of vcnd, vcnctl and vcn-init")
+	bin := flag.String("bin", "build", "directory of vcnd, vcnctl, vcn-init and vcn-measure")
 	flag.Usage = func() { fmt.Fprint(os.Stderr, usage); flag.PrintDefaults() }
 	flag.Parse()
 	if flag.NArg() != 1 {

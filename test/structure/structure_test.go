@@ -103,6 +103,7 @@ var ours = map[string][]string{
 	"daemon/certificate": {"cluster/pki", "daemon/identity", "internal"},
 	"daemon/config":      {"api", "fsm", "hostops", "daemon/notify"},
 	"daemon/dev":         {"api", "hostops", "daemon", "internal"}, // it runs a whole host
+	"daemon/hostcheck":   {"api", "fsm", "hostops", "internal"},
 	"daemon/identity":    {"cluster", "fsm", "daemon/config", "internal"},
 	"daemon/machine":     {"api", "fsm", "hostops", "rolls", "daemon/config", "daemon/identity", "daemon/target", "internal"},
 	"daemon/process":     {},
@@ -119,7 +120,7 @@ var ours = map[string][]string{
 }
 
 // inTests may also be imported by a room's tests.
-var inTests = []string{"hostops", "fsm", "rolls", "daemon/config", "daemon/control", "daemon/httpapi", "daemon/bootstrap", "daemon/identity", "test/browser", "test/ceph", "test/cloudimage", "test/seed", "test/tutorial", "cluster/pki", "internal", "api"}
+var inTests = []string{"hostops", "fsm", "rolls", "daemon/config", "daemon/control", "daemon/httpapi", "daemon/bootstrap", "daemon/hostcheck", "daemon/identity", "test/browser", "test/ceph", "test/cloudimage", "test/seed", "test/tutorial", "cluster/pki", "internal", "api"}
 
 type file struct {
 	path, room string

@@ -1,0 +1,14 @@
+// Package hostcheck tries a site's hardware: it is "vcnctl host check", and the probe of each new cluster's network.
+//
+//	leader: Checker ── internal HTTP (remote.go) ──▶ each host: Server
+//	  network.go   frames over each VLAN, routers       hostops.Probes, hostops.Neighbours
+//	  stores.go    a write to each store                a scratch volume of the agent
+//	  cluster.go   a worker on each host
+//	  figures.go   a job, and the same on the host      vcn-measure
+//	  leadtime.go  the VLAN of a cluster that begins
+//
+// A check lives in the leader's memory, and only its results enter the replicated state. The next leader releases the
+// cluster of a check that was cut short. No result cordons a host.
+//
+// Decisions: docs/design/health.md.
+package hostcheck

@@ -1,0 +1,196 @@
+package hostcheck
+
+import (
+	"bytes"
+	"compress/gzip"
+	"context"
+	"crypto/rand"
+	_ "embed"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/netip"
+	"os"
+	"os/exec"
+	"slices"
+	"strconv"
+	"strings"
+
+	"vcn/api"
+	"vcn/hostops"
+)
+
+var (
+	callHello   = call[none, none]{"hello", helloTimeMax}
+	callEcho    = call[uint32, []byte]{"echo", callTimeMax}
+	callProbe   = call[hostops.Probe, hostops.ProbeResult]{"probe", callTimeMax}
+	callRouter  = call[netip.Addr, none]{"router", callTimeMax}
+	callStore   = call[string, none]{"store", callTimeMax}
+	callJob     = call[job, speeds]{"job", jobTimeMax}
+	callSink    = call[none, string]{"sink", callTimeMax}
+	callMeasure = call[measurement, speeds]{"measure", callTimeMax}
+)
+
+const (
+	sinkPort     = "7448"
+	patternBytes = 1 << 20
+	diskBytes    = 256 << 20
+)
+
+//go:embed job.sh
+var jobScript string
+
+// Store lends a volume for a moment; see agent.Agent.WithScratch.
+type Store interface {
+	WithScratch(ctx context.Context, s hostops.VolumeSpec, use func(hostops.Volumes, hostops.Volume) error) error
+}
+
+// Server is a host's part of a check.
+type Server struct {
+	Probes       hostops.Probes
+	Neighbours   hostops.Neighbours
+	PublicBridge string
+	Address      string // of this host
+	Program      string // path of vcn-measure
+	// Store returns this host's store or the shared one, by its id as a host. It is nil if this host does not keep it.
+	Store      func(id string) Store
+	InFrontend func(ctx context.Context, reservation string, stdin []byte, args ...string) (string, error)
+	FromLeader func(*http.Request) bool
+}
+
+// Register adds the internal routes.
+func (s Server) Register(mux *http.ServeMux) {
+	callHello.serve(mux, s, func(context.Context, none) (none, error) { return none{}, nil })
+	callEcho.serve(mux, s, s.echo)
+	callProbe.serve(mux, s, s.Probes.Probe)
+	callRouter.serve(mux, s, s.askRouter)
+	callStore.serve(mux, s, s.writeStore)
+	callJob.serve(mux, s, s.runJob)
+	callSink.serve(mux, s, s.sink)
+	callMeasure.serve(mux, s, s.measure)
+}
+
+func (s Server) echo(ctx context.Context, id uint32) ([]byte, error) {
+	address, echo, err := s.Probes.Echo(id)
+	if err == nil {
+		context.AfterFunc(ctx, func() { echo.Close() })
+	}
+	return address, err
+}
+
+func (s Server) askRouter(ctx context.Context, router netip.Addr) (none, error) {
+	own, _ := net.InterfaceAddrs() // a host that is the router does not answer itself
+	if slices.ContainsFunc(own, func(a net.Addr) bool { return strings.HasPrefix(a.String(), router.String()+"/") }) {
+		return none{}, nil
+	}
+	macs, err := s.Neighbours.WhoHas(ctx, s.PublicBridge, router)
+	if err == nil && len(macs) == 0 {
+		err = errors.New("no answer to ARP on " + s.PublicBridge)
+	}
+	return none{}, err
+}
+
+func (s Server) withScratch(ctx context.Context, id string, spec hostops.VolumeSpec, use func(hostops.Volumes, hostops.Volume) error) error {
+	if store := s.Store(id); store != nil {
+		return store.WithScratch(ctx, spec, use)
+	}
+	return errors.New("the leader has not opened it")
+}
+
+// writeStore writes random bytes to a new volume, and reads them back.
+func (s Server) writeStore(ctx context.Context, id string) (none, error) {
+	written, read := make([]byte, patternBytes), make(prefix, patternBytes)
+	rand.Read(written) // never fails
+	fill := func(_ context.Context, w io.WriterAt) error { _, err := w.WriteAt(written, 0); return err }
+	return none{}, s.withScratch(ctx, id, hostops.VolumeSpec{SizeBytes: patternBytes, Fill: fill}, func(store hostops.Volumes, v hostops.Volume) error {
+		err := errors.Join(store.Flush(ctx, v.ID), store.Read(ctx, v.ID, read))
+		if err == nil && !bytes.Equal(written, read) {
+			err = errors.New("it returns other data than was written")
+		}
+		return err
+	})
+}
+
+// prefix keeps the first bytes of a volume, whose size a store may have rounded up.
+type prefix []byte
+
+func (p prefix) WriteAt(b []byte, at int64) (int, error) {
+	copy(p[min(at, int64(len(p))):], b)
+	return len(b), nil
+}
+
+// measurement is one run of vcn-measure. It leaves out each part whose field is zero.
+type measurement struct {
+	Threads     int
+	MemoryBytes int64  // processor and memory
+	Store       string // the disk of a host, by its id
+	Sink        string // the network to this address and port
+}
+
+func (m measurement) args(disk string) []string {
+	return []string{strconv.Itoa(m.Threads), strconv.FormatInt(m.MemoryBytes, 10), disk, strconv.Itoa(diskBytes), m.Sink}
+}
+
+// job is a measurement in a worker.
+type job struct {
+	Reservation, Worker string
+	measurement
+}
+
+type speeds map[api.FigureKind]int64
+
+func parseSpeeds(text string) speeds {
+	out := speeds{}
+	for line := range strings.Lines(text) {
+		var kind api.FigureKind
+		var n int64
+		if _, err := fmt.Sscan(line, &kind, &n); err == nil && n > 0 && slices.Contains(figureKinds, kind) {
+			out[kind] = n
+		}
+	}
+	return out
+}
+
+// runJob brings vcn-measure along, so that a check needs no images of its own.
+func (s Server) runJob(ctx context.Context, j job) (speeds, error) {
+	program, err := os.ReadFile(s.Program)
+	if err != nil {
+		return nil, err
+	}
+	var packed bytes.Buffer
+	w := gzip.NewWriter(&packed)
+	w.Write(program) // a buffer takes everything
+	w.Close()
+	out, err := s.InFrontend(ctx, j.Reservation, packed.Bytes(), append([]string{"/bin/sh", "-c", jobScript, "job", j.Worker, j.Sink}, j.args("/var/tmp/vcn-check")...)...)
+	return parseSpeeds(out), err
+}
+
+// sink takes the traffic of a measurement until ctx ends, and returns where.
+func (s Server) sink(ctx context.Context, _ none) (string, error) {
+	address := net.JoinHostPort(s.Address, sinkPort)
+	cmd := exec.CommandContext(ctx, s.Program, "sink", address)
+	if err := cmd.Start(); err != nil {
+		return "", err
+	}
+	go cmd.Wait()
+	return address, nil
+}
+
+func (s Server) measure(ctx context.Context, m measurement) (got speeds, err error) {
+	run := func(_ hostops.Volumes, disk hostops.Volume) error {
+		out, err := exec.CommandContext(ctx, s.Program, m.args(disk.Path)...).Output()
+		if exit, ok := errors.AsType[*exec.ExitError](err); ok && len(exit.Stderr) > 0 {
+			return errors.New(string(exit.Stderr))
+		}
+		got = parseSpeeds(string(out))
+		return err
+	}
+	if m.Store == "" {
+		err = run(nil, hostops.Volume{})
+	} else {
+		err = s.withScratch(ctx, m.Store, hostops.VolumeSpec{SizeBytes: diskBytes}, run)
+	}
+	return got, err
+}

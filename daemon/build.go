@@ -16,6 +16,7 @@ import (
 	"vcn/daemon/advert"
 	"vcn/daemon/agent"
 	"vcn/daemon/control"
+	"vcn/daemon/hostcheck"
 	"vcn/daemon/httpapi"
 	"vcn/daemon/httpapi/agentclient"
 	"vcn/daemon/httpapi/diskstore"
@@ -71,10 +72,11 @@ func (d *Daemon) build() error {
 	if err != nil {
 		return err
 	}
+	d.checker = &hostcheck.Checker{HostID: d.id.HostID, State: d.state, Control: d.ctl, HTTPClient: d.node.HTTPClient, Log: d.log.With("room", "hostcheck")}
 	registry := prometheus.NewRegistry()
 	registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	d.web, err = httpapi.New(d.ctl, httpapi.Config{
-		Audit: d.trail, Rate: httpapi.Rate(d.cfg.Rate), Proxies: d.cfg.ProxyNetworks(),
+		Audit: d.trail, Checker: d.checker, Rate: httpapi.Rate(d.cfg.Rate), Proxies: d.cfg.ProxyNetworks(),
 		Images: diskstore.Store{Images: d.machine.Images}, Installer: d.installer(), Login: login, Zone: d.cfg.DNS.Zone, AppsDomain: d.cfg.AppsDomain(),
 		HostID: d.id.HostID, HostName: d.cfg.Name, Version: Version,
 		State: d.state, Cluster: view, PeerHost: cluster.PeerHost, Registry: registry, Log: d.log.With("room", "httpapi"),
@@ -170,6 +172,7 @@ func (d *Daemon) internalHandler() http.Handler {
 	fromLeader := clusterView{d.node, d.state}.fromLeader
 	transfer.Server{Images: d.machine.Images, Memories: d.agent, Disks: d.disksOf, Backups: d.machine.Backups, FromLeader: fromLeader, Log: d.log}.Register(mux)
 	snapshots.Server{Store: d.copies, FromLeader: fromLeader, Log: d.log}.Register(mux)
+	d.checkServer(fromLeader).Register(mux)
 	d.webCert.Register(mux)
 	d.trail.Register(mux)
 	return mux

@@ -14,6 +14,7 @@ import (
 	"vcn/daemon/certificate"
 	"vcn/daemon/config"
 	"vcn/daemon/control"
+	"vcn/daemon/hostcheck"
 	"vcn/daemon/httpapi"
 	"vcn/daemon/httpapi/agentclient"
 	"vcn/daemon/identity"
@@ -55,6 +56,7 @@ type Daemon struct {
 	tell     *notify.Queue
 	copies   *snapshots.Store
 	keeper   *snapshots.Keeper
+	checker  *hostcheck.Checker
 	sealing  sealing
 	trail    *audit.Trail
 	installs *netboot.Service // nil without an installation network

@@ -3,7 +3,7 @@
 //
 //	config, identity ──▶ admission ──▶ machine (drivers) ──▶ build.go ──▶ run.go
 //
-//	cluster.Node ◀─▶ fsm ◀─ control, snapshots (leader only)
+//	cluster.Node ◀─▶ fsm ◀─ control, snapshots, hostcheck (leader only)
 //	   │                      ▲
 //	   ├─ internal mTLS ─▶ httpapi (agents, forwarded calls), transfer, snapshots, audit
 //	   │  API over TLS  ─▶ webui (pages) ─▶ httpapi (/v1); webcert has the browsers' certificate

@@ -105,6 +105,7 @@ func (d *Daemon) serve(ctx context.Context) error {
 	d.node.RunAsLeader("control", d.lead)
 	d.node.RunAsLeader("shared store", d.pool.Run)
 	d.node.RunAsLeader("snapshots", d.keeper.Run)
+	d.node.RunAsLeader("host checks", d.checker.Run)
 	var wg sync.WaitGroup
 	part := func(name string, f func(context.Context) error) {
 		wg.Go(func() {

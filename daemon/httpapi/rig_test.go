@@ -100,7 +100,7 @@ func (w *world) add(id string, rig *controltest.Rig, peer bool) *host {
 	w.t.Cleanup(func() { machine.Close() })
 	h.images = machine.Images()
 	s, err := httpapi.New(rig.Control, httpapi.Config{
-		Images: diskstore.Store{Images: h.images},
+		Images: diskstore.Store{Images: h.images}, Checker: idleChecker{},
 		HostID: id, HostName: "name-of-" + id, Version: "test", State: rig.FSM, Cluster: h,
 		PeerHost: func(r *http.Request) (string, bool) {
 			p, ok := r.Context().Value(peerKey{}).(string)

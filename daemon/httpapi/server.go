@@ -121,6 +121,8 @@ type Config struct {
 	Restart func(ctx context.Context, target bool) error
 	// Installer has machines install themselves from this host. Nil: it has no installation network.
 	Installer Installer
+	// Checker checks hosts. Nil: this host cannot.
+	Checker Checker
 	// Images takes the files of imports. Nil: this host cannot.
 	Images ImageStore
 	// Audit keeps the audit trail. Nil: nothing is recorded.

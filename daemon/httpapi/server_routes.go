@@ -79,6 +79,7 @@ func (s *Server) registerOperations(c Control) {
 	hostRoutes{s, c}.registerHosts()
 	hostRoutes{s, c}.registerDrain()
 	s.registerGuests()
+	s.registerChecks()
 	poolRoutes{s, c}.registerPools()
 	projectRoutes{s, c}.registerProjects()
 	memberRoutes{s, c}.registerMembers()

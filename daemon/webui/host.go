@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/http"
 	"net/url"
+	"slices"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -25,7 +26,8 @@ type hostBody struct {
 	Guests []guestLoad
 	Drain  api.Drain // zero unless the host is cordoned
 	Events []api.Event
-	Older  bool // the host that leads cannot tell all of this
+	Check  *api.HostCheck // nil if it has never been checked
+	Older  bool           // the host that leads cannot tell all of this
 }
 
 // guestLoad is a guest with what it uses.
@@ -88,6 +90,13 @@ func (s *Server) hostRoutes(mux *http.ServeMux) {
 	p.form("/hosts/{id}/maintenance/{maintenance}/end", func(_ http.ResponseWriter, r *http.Request, v *visit) (string, error) {
 		return hostAddress(r), v.EndMaintenance(r.Context(), r.PathValue("id"), r.PathValue("maintenance"))
 	})
+	p.form("/hosts/{id}/check", func(_ http.ResponseWriter, r *http.Request, v *visit) (string, error) {
+		_, err := v.CheckHosts(r.Context(), api.HostCheckRequest{Hosts: []string{r.PathValue("id")}, Quick: r.FormValue("quick") != ""})
+		return hostAddress(r) + "#check", err
+	})
+	p.form("/hosts/{id}/check/{check}/end", func(_ http.ResponseWriter, r *http.Request, v *visit) (string, error) {
+		return hostAddress(r) + "#check", v.StopHostCheck(r.Context(), r.PathValue("check"))
+	})
 	s.hostServiceRoutes(mux)
 }
 
@@ -114,6 +123,13 @@ func (w *hostWatch) load(r *http.Request, v *visit) (b hostBody, err error) {
 	ask.Go(func() (err error) { guests, err = v.Guests(r.Context(), b.ID); return err })
 	ask.Go(func() (err error) {
 		b.Events, err = latestEvents(r.Context(), v, client.EventFilter{Host: b.Name, Last: hostEventsShown})
+		return err
+	})
+	ask.Go(func() error {
+		checks, err := v.HostChecks(r.Context())
+		if i := slices.IndexFunc(checks, func(c api.HostCheck) bool { return c.Host == b.Name }); i >= 0 {
+			b.Check = &checks[i]
+		}
 		return err
 	})
 	if b.Cordon != nil { // a drain cordons

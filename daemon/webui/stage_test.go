@@ -17,6 +17,7 @@ import (
 	"vcn/api"
 	"vcn/api/client"
 	"vcn/daemon/control/controltest"
+	"vcn/daemon/hostcheck/hostchecktest"
 	"vcn/daemon/httpapi"
 	"vcn/daemon/httpapi/diskstore"
 	"vcn/daemon/httpapi/frontendtest"
@@ -37,15 +38,17 @@ type stage struct {
 	load   api.LoadHistory // of every cluster
 
 	frontends *frontendtest.Frontends
+	checks    *hostchecktest.Site
 }
 
 func newStage(t testing.TB, o controltest.Options) *stage {
 	t.Helper()
 	s := &stage{Rig: controltest.New(t, o), t: t}
 	s.frontends = frontendtest.New(t, s.FSM.View)
+	s.checks = hostchecktest.New(t, s.FSM, s.Control)
 	log := slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelWarn}))
 	answers, err := httpapi.New(s.Control, httpapi.Config{
-		Audit: s.Trail(), Images: diskstore.Store{Images: fake.New(fake.Config{}).Images()},
+		Audit: s.Trail(), Checker: s.checks, Images: diskstore.Store{Images: fake.New(fake.Config{}).Images()},
 		HostID: controltest.HostID(0), HostName: "h0", Version: "test", State: s.FSM, Cluster: onlyHost{s.Gossip}, Log: log,
 		PeerHost: func(*http.Request) (string, bool) { return "", false }, Console: fakeConsole, Terminal: fakeTerminal, Frontend: s.frontends.Dial,
 		LoadHistory: func(string) api.LoadHistory { return s.load },

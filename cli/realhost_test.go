@@ -28,6 +28,7 @@ import (
 	"vcn/cli/app"
 	"vcn/cluster/pki"
 	"vcn/daemon/control/controltest"
+	"vcn/daemon/hostcheck/hostchecktest"
 	"vcn/daemon/httpapi"
 	"vcn/fsm"
 	"vcn/fsm/model"
@@ -41,8 +42,9 @@ const deadAddress = "127.0.0.1:1"
 type realHost struct {
 	*controltest.Rig
 	*machines
-	agents    *agents     // nil on the wall clock: a test calls Settle there
-	dial      client.Dial // nil on the wall clock
+	agents    *agents             // nil on the wall clock: a test calls Settle there
+	dial      client.Dial         // nil on the wall clock
+	checks    *hostchecktest.Site // nil on the wall clock
 	url, home string
 	studio    string // the token t0 of the project studio
 	// trouble, if it is set, serves each request, with the API's handler at hand.

@@ -13,6 +13,7 @@ import (
 
 	"vcn/daemon/control"
 	"vcn/daemon/control/controltest"
+	"vcn/daemon/hostcheck/hostchecktest"
 	"vcn/daemon/httpapi"
 	"vcn/fsm"
 	"vcn/fsm/model"
@@ -167,7 +168,10 @@ func (n network) start(t *testing.T, o controltest.Options) *realHost {
 	l := &pipeListener{address: fmt.Sprintf("127.0.0.1:%d", 7443+len(n)), conns: make(chan net.Conn)}
 	l.open, l.close = context.WithCancel(context.Background())
 	n[l.address] = l
-	return startHost(t, o, l, func(h *realHost, c *httpapi.Config) { h.dial, c.State = n.dial, wholeSteps{h.FSM} })
+	return startHost(t, o, l, func(h *realHost, c *httpapi.Config) {
+		h.checks = hostchecktest.New(t, h.FSM, h.Control)
+		h.dial, c.State, c.Checker = n.dial, wholeSteps{h.FSM}, h.checks
+	})
 }
 
 func (n network) dial(_ context.Context, _, address string) (net.Conn, error) {

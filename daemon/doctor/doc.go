@@ -5,6 +5,7 @@
 //	replicated state ─┐                 ┌─ leader.go   no leader, changes that do not commit
 //	gossip, vitals ───┼─▶ Sight ─▶ Examine hosts.go    dead, silent, full or copied hosts
 //	the leader ───────┘                 ├─ paths.go    packets of full size that are lost
+//	                                    ├─ checks.go   what checks of hosts have found
 //	                                    └─ work.go     images, objects and reservations
 //
 // The replicated state stands still in the worst cases, so a finding about a host rests on gossip wherever

@@ -25,6 +25,9 @@ type Sight struct {
 	// ClockFault says why this host cannot move the cluster's time on.
 	ClockFault error
 	Members    map[string]Member // by host id
+	// Checks has the last check of each host, and NetworkFaults the findings of the probes of clusters' networks.
+	Checks        []api.HostCheck
+	NetworkFaults []api.Finding
 }
 
 // Member is a host as gossip and the leader see it.
@@ -67,6 +70,7 @@ func Examine(s Sight) Report {
 	slices.SortFunc(e.hosts, func(a, b model.Host) int { return cmp.Compare(a.Name, b.Name) })
 	e.leader()
 	e.paths()
+	e.checks()
 	for i := range e.hosts {
 		e.host(&e.hosts[i])
 	}

@@ -105,6 +105,9 @@ func (s doctorRoutes) examine(v *fsm.View, stalled bool) doctor.Report {
 			in.Members[h.ID] = m
 		}
 	}
+	if c := s.cfg.Checker; c != nil {
+		in.Checks, in.NetworkFaults = c.Checks(), c.NetworkFaults()
+	}
 	return doctor.Examine(in)
 }
 

@@ -21,9 +21,9 @@ bench: build test-images ## speed and memory, each beside a peer or the physical
 bench-rolls: deps build ## what each roll adds to images and boots, and five rolls in one image; as root
 	$(BENCHMARK) $(TAGGED)rooted,scenarios -bench '$(if $(ROLLS),RollsAdd,Rolls)' -benchtime 1x ./test/bench -rolls '$(ROLLS)'
 
-DIR ?= /var/tmp
-bench-node: ## processor, memory, disk and network of a worker beside those of this host (PEER=ADDRESS DIR=… FLAGS=…); on a host of your own
-	@test/bench/node '$(PEER)' '$(DIR)' $(FLAGS)
+VCNCTL ?= vcnctl
+bench-node: ## processor, memory, disk and network of a worker beside those of its host (HOSTS=… FLAGS=…); on a site of your own
+	$(VCNCTL) host check $(or $(HOSTS),--all) $(FLAGS)
 
 # Hosts are real, and nodes are stand-ins. All of it takes an hour and a quarter.
 SIZES ?= 25:100,25:1000,100:1000

@@ -163,6 +163,7 @@ func TestATrialRunsAJobAndLeavesNothingBehind(t *testing.T) {
 	if out := m.vcnctl(startMax, "ssh", "lab", "-i", key, "--", "srun", "hostname"); out != "compute-0" {
 		t.Errorf("the job printed %q", out)
 	}
+	m.vcnctl(startMax, "host", "check", "--all", "--quick")
 
 	if err := vcnd.Process.Signal(syscall.SIGINT); err != nil {
 		t.Fatal(err)

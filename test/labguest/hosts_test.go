@@ -96,6 +96,10 @@ func (b *bed) formHosts(t *testing.T) {
 	if said := b.sh(t, b.a, operatorTypes(t, "Create a project", 0)); !strings.Contains(said, "send this link to ana") {
 		t.Errorf("the first project's manager gets no link:\n%s", said)
 	}
+	// The lab has no images with Slurm, and reaches no source of packages.
+	if said := b.sh(t, b.a, operatorTypes(t, "Check the hardware", 0, "check --all", "check --all --quick")); !strings.Contains(said, "Passed: host-a, host-b") {
+		t.Errorf("the hosts do not pass their check:\n%s", said)
+	}
 	hosts, err := query[api.List[api.Host]](ctx, b, "host", "list")
 	if h := hosts.Items; err != nil || len(h) != 2 || h[0].System != *systemA || h[1].System != *systemB {
 		t.Errorf("the hosts are %+v, %v; want %s and %s", h, err, *systemA, *systemB)

@@ -25,6 +25,7 @@ module("jupyterhub")
 module("jupyterhub.auth", Authenticator=Base)
 module("jupyterhub.handlers", BaseHandler=Base)
 module("jupyterhub.proxy", ConfigurableHTTPProxy=Base)
+module("jupyterhub.spawner", LocalProcessSpawner=Base)
 module("jupyterhub.utils", wait_for_server=None)
 module("tornado", ioloop=None, netutil=None, web=None)
 hub = types.ModuleType("hub")
@@ -84,6 +85,15 @@ class Links(unittest.TestCase):
             self.assertEqual(self.ask(), f"{ME} is not an account of this cluster\n")
             self.assertIs(asyncio.run(hub.LinkAuthenticator().refresh_user(user)), False)
         self.assertIsNone(self.login(code))
+
+
+class Slices(unittest.TestCase):
+    def test_server_joins_its_slice_while_it_is_root(self):
+        with tempfile.TemporaryDirectory() as hub.SLICES:
+            seen = []
+            Base.make_preexec_fn = lambda _, name: lambda: seen.extend(os.listdir(f"{hub.SLICES}/user-{name}"))
+            hub.SliceSpawner().make_preexec_fn("anna")()
+            self.assertEqual(seen, ["cgroup.procs"])
 
 
 unittest.main()

@@ -1,5 +1,6 @@
 """JupyterHub for the accounts of this cluster. They have no passwords: jupyter-link asks the hub
 for a link, on a socket where the kernel says who asks."""
+import os
 import pwd
 import secrets
 import socket
@@ -9,11 +10,13 @@ import time
 from jupyterhub.auth import Authenticator
 from jupyterhub.handlers import BaseHandler
 from jupyterhub.proxy import ConfigurableHTTPProxy
+from jupyterhub.spawner import LocalProcessSpawner
 from jupyterhub.utils import wait_for_server
 from tornado import ioloop, netutil, web
 
 USERS = "/etc/vcn/users"
 SOCKET = "/run/jupyterhub.sock"
+SLICES = "/sys/fs/cgroup/accounts"
 VALID_SECONDS = 600
 ADVICE = "Choose Open notebook on your page again, or run jupyter-link on the frontend."
 
@@ -101,9 +104,26 @@ class PatientProxy(ConfigurableHTTPProxy):
             self._check_running_callback.start()
 
 
+class SliceSpawner(LocalProcessSpawner):
+    """Starts an account's server in the slice that also has its shells. See /usr/lib/vcn/slices."""
+
+    def make_preexec_fn(self, name):
+        become_account = super().make_preexec_fn(name)
+
+        def enter():
+            if os.path.isdir(SLICES):  # older versions of the roll users have none
+                os.makedirs(f"{SLICES}/user-{name}", exist_ok=True)
+                with open(f"{SLICES}/user-{name}/cgroup.procs", "w") as procs:
+                    procs.write(str(os.getpid()))
+            become_account()
+
+        return enter
+
+
 c = get_config()  # noqa: F821
 c.JupyterHub.authenticator_class = LinkAuthenticator
 c.JupyterHub.proxy_class = PatientProxy
+c.JupyterHub.spawner_class = SliceSpawner
 c.JupyterHub.bind_url = "http://127.0.0.1:8000"
 # An emulated processor needs more than the usual 30 seconds.
 c.Spawner.http_timeout = 180
@@ -114,5 +134,16 @@ c.JupyterHub.concurrent_spawn_limit = 0
 c.Spawner.args = [
     "--MappingKernelManager.cull_idle_timeout=14400",
     "--TerminalManager.cull_inactive_timeout=14400",
-    "--NotebookApp.shutdown_no_activity_timeout=900",
 ]
+if os.path.exists("/usr/bin/jupyter-lab"):
+    c.Spawner.default_url = "/lab"
+    c.Spawner.args += [
+        "--ServerApp.shutdown_no_activity_timeout=900",
+        # A hidden trash would count against the quota.
+        "--FileContentsManager.delete_to_trash=False",
+        "--FileContentsManager.always_delete_dir=True",
+        # The image lacks the tools that build JupyterLab and its extensions.
+        "--LabApp.extension_manager=readonly",
+    ]
+else:
+    c.Spawner.args += ["--NotebookApp.shutdown_no_activity_timeout=900"]

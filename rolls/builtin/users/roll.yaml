@@ -21,10 +21,26 @@ apply:
       - {path: /usr/lib/vcn/homes, source: homes, mode: "0755"}
       - {path: /usr/lib/vcn/app-guard, source: app-guard, mode: "0755"}
       - {path: /etc/systemd/system/vcn-app-guard.service, source: vcn-app-guard.service}
+      - {path: /usr/lib/vcn/slices, source: slices, mode: "0755"}
+      - {path: /usr/lib/vcn/slice-join, source: slice-join, mode: "0755"}
+      - {path: /usr/share/pam-configs/vcn-slices, source: slices.pam}
+      - {path: /etc/profile.d/vcn-slice-note.sh, source: slice-note.sh}
+      - {path: /etc/systemd/system/vcn-slices.service, source: vcn-slices.service}
+      - {path: /usr/lib/vcn/slice-disk, source: slice-disk, mode: "0755"}
     seed:
       - {path: /etc/vcn/apps, source: apps}
       - {path: /etc/nftables.d/vcn-apps.nft, source: apps.nft}
       - {path: "/etc/vcn/keys/{{.User.Name}}", secret: key, mode: "0600", forEach: user, live: true}
       - {path: "/etc/vcn/keys/{{.User.Name}}.pub", secret: key.pub, forEach: user, live: true}
-    enable: [vcn-app-guard.service]
+    scripts: [pam.sh]
+    enable: [vcn-app-guard.service, vcn-slices.service]
     firstRun: [homes.sh]
+  login:
+    files:
+      - {path: /usr/lib/vcn/slices, source: slices, mode: "0755"}
+      - {path: /usr/lib/vcn/slice-join, source: slice-join, mode: "0755"}
+      - {path: /usr/share/pam-configs/vcn-slices, source: slices.pam}
+      - {path: /etc/profile.d/vcn-slice-note.sh, source: slice-note.sh}
+      - {path: /etc/systemd/system/vcn-slices.service, source: vcn-slices.service}
+    scripts: [pam.sh]
+    enable: [vcn-slices.service]

@@ -114,3 +114,13 @@ func TestLimitsThatAreNotWantedAnyMoreAreLifted(t *testing.T) {
 		s.want("set", step[1])
 	}
 }
+
+func TestANewHomeHasALinkToTheMaterial(t *testing.T) {
+	s := newShell(t)
+	s.withAccounts(1)
+	s.write("home/Material/sheet", "exercise 1")
+	if out, code := s.run(nil, "builtin/users/accounts"); code != 0 {
+		t.Fatal(out)
+	}
+	s.want("home/u0/Material/sheet", "exercise 1")
+}

@@ -37,6 +37,7 @@ type Report struct {
 	Hosts    []api.Host
 	Findings []api.Finding
 	Events   []api.Event
+	Checks   []api.HostCheck
 	Parts    map[string]HostPart // by the host's name
 }
 
@@ -69,11 +70,12 @@ func (r Report) files() (map[string][]byte, error) {
 		}
 	}
 	files := map[string][]byte{}
-	var errs [4]error
+	var errs [5]error
 	files["status.json"], errs[0] = allowed(r.Status, statusTexts)
 	files["hosts.json"], errs[1] = allowed(r.Hosts, hostTexts)
 	files["findings.json"], errs[2] = allowed(findings, findingTexts)
 	files["events.json"], errs[3] = allowed(r.Events, eventTexts)
+	files["checks.json"], errs[4] = allowed(r.Checks, checkTexts)
 	for host, p := range r.Parts {
 		for name, text := range map[string]string{"versions.txt": p.Versions, "config.json": p.Config, "vcnd.log": p.Log, api.ReportMissing: p.Missing} {
 			if text != "" {

@@ -60,6 +60,7 @@ func TestOnlyListedTextsAreShownAndEachListedOneExists(t *testing.T) {
 	eachPathAllowsOneText[[]api.Host](t, hostTexts)
 	eachPathAllowsOneText[[]api.Event](t, eventTexts)
 	eachPathAllowsOneText[[]api.Finding](t, findingTexts)
+	eachPathAllowsOneText[[]api.HostCheck](t, checkTexts)
 }
 
 func TestLogKeepsItsLastLinesWithTheCausesOfErrors(t *testing.T) {

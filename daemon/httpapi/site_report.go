@@ -42,6 +42,9 @@ func (s doctorRoutes) report(ctx context.Context, _ *nothing) (*fileAnswer, erro
 		asks.Go(func() { parts[i] = s.reportPartOf(ctx, h.ID, reportLinesMax/len(machines)) })
 	}
 	r.Findings = s.findings(ctx)
+	if s.cfg.Checker != nil {
+		r.Checks = s.cfg.Checker.Checks()
+	}
 	asks.Wait()
 	for i, h := range machines {
 		r.Parts[h.Name] = parts[i]

@@ -54,7 +54,7 @@ func TestBugReportHasNoSecretAndNobodysName(t *testing.T) {
 			}
 		}
 	}
-	for want, times := range map[string]int{"vcnd v9.9": 2, "bond7": 2, "send a mail": 2, api.ReportMissing: 1, `"kind": "failed"`: 1, s.own.byID["{lab}"]: 1} {
+	for want, times := range map[string]int{"vcnd v9.9": 2, "bond7": 2, "checks.json": 1, "send a mail": 2, api.ReportMissing: 1, `"kind": "failed"`: 1, s.own.byID["{lab}"]: 1} {
 		if strings.Count(all, want) < times {
 			t.Errorf("the report has %q fewer than %d times", want, times)
 		}

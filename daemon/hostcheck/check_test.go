@@ -127,6 +127,21 @@ func TestEachHostGetsAWorkerWithItsDevicesAndNothingIsLeft(t *testing.T) {
 	}
 }
 
+func TestTheProgramIsSentUntilAJobHasRun(t *testing.T) {
+	inVirtualTime(t, controltest.Options{}, func(t *testing.T, s *site) {
+		var sent []bool
+		s.Hosts["h0"].InFrontend = func(_ context.Context, _ string, stdin []byte, _ ...string) (string, error) {
+			if sent = append(sent, len(stdin) > 0); len(sent) == 1 {
+				return "", errors.New("no answer")
+			}
+			return hostchecktest.NodeSpeeds, nil
+		}
+		if s.check(api.HostCheckRequest{}); !slices.Equal(sent, []bool{true, true, false}) {
+			t.Errorf("sent with each job: %v", sent)
+		}
+	})
+}
+
 func TestEachFaultIsSaidOnce(t *testing.T) {
 	quick := api.HostCheckRequest{Quick: true}
 	job := func(worker, out string, err error) func(*site) {

@@ -23,6 +23,7 @@ var figureKinds = []api.FigureKind{api.FigureProcessor, api.FigureMemory, api.Fi
 func (r *run) measureAll(ctx context.Context, res model.Reservation, hosts []model.Host) {
 	res, err := r.await(ctx, res)
 	gateway, _ := r.State.View().Host(res.Nodes[0].Host)
+	installed := false
 	for place, h := range hosts {
 		remedy := "see vcnctl events, and journalctl -u vcnd on " + h.Name
 		switch i := slices.IndexFunc(res.Nodes, func(n model.Node) bool { return n.Group == groupName(place) && n.Host == h.ID }); {
@@ -34,8 +35,10 @@ func (r *run) measureAll(ctx context.Context, res model.Reservation, hosts []mod
 		case err != nil:
 			r.fail(h, "no job can start: "+err.Error(), "see vcnctl events, and journalctl -u vcnd on "+gateway.Name)
 		default:
-			if err := r.measure(ctx, res, res.Nodes[i], h, gateway); err != nil {
+			if err := r.measure(ctx, res, res.Nodes[i], h, gateway, installed); err != nil {
 				r.fail(h, "the job on its worker has failed: "+err.Error(), remedy)
+			} else {
+				installed = true
 			}
 		}
 	}
@@ -44,10 +47,10 @@ func (r *run) measureAll(ctx context.Context, res model.Reservation, hosts []mod
 func stateOf(n model.Node) string { return strings.TrimSuffix(n.State+", "+n.Message, ", ") }
 
 // measure runs a job on a worker, and then the same program on the hosts below it.
-func (r *run) measure(ctx context.Context, res model.Reservation, n model.Node, h, gateway model.Host) error {
+func (r *run) measure(ctx context.Context, res model.Reservation, n model.Node, h, gateway model.Host, installed bool) error {
 	r.say("measuring %s and its worker", h.Name)
 	m := measurement{Threads: n.CPUs, MemoryBytes: min(n.MemoryBytes/4, int64(n.CPUs)*threadBytesMax)}
-	j := job{res.ID, n.Name, m}
+	j := job{res.ID, n.Name, installed, m}
 	j.Sink = net.JoinHostPort(res.Nodes[0].PrivateIP, sinkPort)
 	inside, err := callJob.ask(ctx, r.Checker, gateway.ID, j)
 	if err != nil {

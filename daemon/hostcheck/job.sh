@@ -2,10 +2,14 @@
 # job.sh WORKER SINK ARGUMENT...: takes the packed vcn-measure from its input, and runs it as a job on a worker, which
 # finds it in the shared home. The frontend takes its traffic at SINK.
 set -eu
-worker=$1 sink=$2 program=/home/check/vcn-measure-$1
+worker=$1 sink=$2 program=/home/check/vcn-measure
 shift 2
-gzip -d >"$program"
-chmod 755 "$program"
+if [ -x "$program" ]; then
+	cat >/dev/null
+else
+	gzip -d >"$program"
+	chmod 755 "$program"
+fi
 cd /
 job() { timeout 240 setpriv --reuid check --regid check --init-groups srun -Q --mpi=none -J vcn-check -w "$worker" --exclusive --mem=0 "$@"; }
 gres=$(sinfo -h -n "$worker" -o %G | sed 's/([^)]*)//g')

@@ -136,6 +136,7 @@ func (m measurement) args(disk string) []string {
 // job is a measurement in a worker.
 type job struct {
 	Reservation, Worker string
+	Installed           bool // an earlier job has brought the program
 	measurement
 }
 
@@ -161,8 +162,10 @@ func (s Server) runJob(ctx context.Context, j job) (speeds, error) {
 	}
 	var packed bytes.Buffer
 	w := gzip.NewWriter(&packed)
-	w.Write(program) // a buffer takes everything
-	w.Close()
+	if !j.Installed { // the way into a guest is slow
+		w.Write(program) // a buffer takes everything
+		w.Close()
+	}
 	out, err := s.InFrontend(ctx, j.Reservation, packed.Bytes(), append([]string{"/bin/sh", "-c", jobScript, "job", j.Worker, j.Sink}, j.args("/var/tmp/vcn-check")...)...)
 	return parseSpeeds(out), err
 }

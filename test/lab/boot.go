@@ -169,7 +169,7 @@ func (m *Machine) arguments(port int) (args []string, files []*os.File, err erro
 	if m.cfg.Xen {
 		system = m.xenArguments(kernel)
 	}
-	args = append(slices.Concat(args, m.deviceArguments(), system),
+	args = append(slices.Concat(args, m.deviceArguments(), m.cfg.Hardware, system),
 		"-chardev", "file,id=console,append=on,path="+comma(m.Console()), "-serial", "chardev:console",
 		"-device", "virtio-rng-pci",
 		"-drive", "if=none,id=root,format=raw,snapshot=on,cache=unsafe,file="+comma(m.root.Image), "-device", "virtio-blk-pci,drive=root")

@@ -91,6 +91,10 @@ type Config struct {
 	// Server makes the machine a small Debian server on which nobody has installed anything: apt is there, and
 	// what runs is Debian's choice. The machine has no package sources yet.
 	Server bool
+	// Packages are installed on that server when its root is built, which is much quicker than in the machine.
+	Packages []string
+	// Hardware are further arguments of QEMU.
+	Hardware []string
 	// Xen makes the machine the first domain of Debian's Xen, which is always emulated. That domain has 1 GiB of MemoryBytes.
 	Xen bool
 	// Dir keeps disks and logs; a new one below StateDir if it is empty. Close removes it.
@@ -215,6 +219,7 @@ func (m *Machine) make(ctx context.Context) (err error) {
 	recipe := labRecipe
 	if m.cfg.Server {
 		recipe = serverRecipe
+		recipe.packages = slices.Concat(recipe.packages, m.cfg.Packages)
 	} else if m.cfg.Xen {
 		recipe = xenRecipe
 	}

@@ -26,7 +26,7 @@ const (
 	rootName   = "root.img"
 	kernelName = "vmlinuz"
 	initrdName = "initrd" // modules only: a machine's agent is added at its start
-	rootsKept  = 4        // newest by use
+	rootsKept  = 8        // newest by use
 	lockPoll   = 200 * time.Millisecond
 	workPrefix = "work-"
 	outputTail = 4 << 10

@@ -7,7 +7,7 @@ mmdebstrap --quiet --mode=root --variant=important --format=directory --include=
 	--aptopt="$WORK/apt.conf" --dpkgopt=force-unsafe-io "$RELEASE" tree "$@"
 set -- tree/boot/vmlinuz-*
 [ $# = 1 ] || { echo "want one kernel: $*" >&2; exit 1; }
-mv "$1" out/vmlinuz
+cp "$1" out/vmlinuz
 rm -f tree/boot/initrd* tree/initrd* tree/vmlinuz*
 cp -a tree/lib/modules/*/. modules/
 

@@ -6,7 +6,8 @@
 // Its tests have the tag labguest and want root; "make lab-guest" runs them, "make
 // lab-install" with that option, and "make lab-live" with Debian 13 on both. "make lab-devices" has one
 // host instead, which passes emulated devices through to its workers. In "make lab-xen" the second host
-// runs under Xen, and the first is a host of test/testbed.
+// runs under Xen, and the first is a host of test/testbed. "make lab-server" has no cluster: it runs
+// TestServer of hostops/libvirt on a server with Debian's defaults.
 //
 //	this machine ── vcnctl, ssh ──┬── trunk ──────────────┬───── public LAN
 //	  images, built before        │ eth0                  │ eth0       │ eth1 in br-pub

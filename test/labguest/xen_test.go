@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"net"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -34,9 +33,6 @@ initiator: kernel
 capacity: {cpus: 2}
 workerDelay: 0s
 `
-
-// suiteMax is for one suite of the driver.
-const suiteMax = 40 * time.Minute
 
 // xenSite is a host under Xen beside one with QEMU.
 type xenSite struct {
@@ -69,7 +65,7 @@ func TestLabXenWorker(t *testing.T) {
 		t.Fatal(err)
 	}
 	b.sh(t, b.b, "systemctl stop vcnd")
-	b.suite(t, "TestXenGuests", status.ClusterID)
+	b.suite(t, b.b, "labxen", "-test.run TestXenGuests -cluster "+status.ClusterID)
 	b.sh(t, b.b, "systemctl start vcnd")
 	b.await(t, bedMax, "vcnd to start the worker that it finds off", func(ctx context.Context) (bool, string) {
 		r, err := query[api.Reservation](ctx, b, "show", "mixed")
@@ -140,7 +136,7 @@ func TestLabXenDriver(t *testing.T) {
 		t.Run(system.String(), func(t *testing.T) {
 			b := &bed{dir: t.TempDir(), began: time.Now()}
 			b.startXen(t, system, nil)
-			b.suite(t, "TestXenConforms|TestXenNames", "")
+			b.suite(t, b.b, "labxen", "-test.run 'TestXenConforms|TestXenNames'")
 		})
 	}
 }
@@ -224,24 +220,4 @@ func cableAt(t *testing.T, name, address string) *lab.Cable {
 		t.Fatal(err)
 	}
 	return c
-}
-
-// suite runs tests of the package hostops/libvirt on the host under Xen.
-func (b *bed) suite(t *testing.T, tests, cluster string) {
-	t.Helper()
-	ctx, program := bounded(t, suiteMax), filepath.Join(b.dir, "libvirt.test")
-	build := exec.CommandContext(ctx, "go", "test", "-c", "-vet=off", "-tags=labxen", "-o", program, "vcn/hostops/libvirt")
-	build.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("build the driver's tests: %v: %s", err, out)
-	}
-	f, err := os.Open(program)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer f.Close()
-	script := fmt.Sprintf("cat >/tmp/suite; chmod +x /tmp/suite; /tmp/suite -test.v -test.run '%s' -cluster '%s'", tests, cluster)
-	if err := b.b.run(ctx, f, os.Stderr, script); err != nil {
-		t.Errorf("%s: %v", tests, err)
-	}
 }

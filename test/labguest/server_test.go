@@ -1,0 +1,47 @@
+//go:build labguest && labserver
+
+package labguest
+
+import (
+	"flag"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"vcn/api"
+	"vcn/test/lab"
+)
+
+var domains = flag.String("domains", ".", "pattern of the subtests of TestServer to run")
+
+// serverHardware is two NUMA nodes, an NVMe controller with SR-IOV, and a display with sound that only its bus can reset.
+const serverHardware = `-smp 2,sockets=2
+-object memory-backend-ram,id=cell0,size=1536M -numa node,cpus=0,memdev=cell0
+-object memory-backend-ram,id=cell1,size=1536M -numa node,cpus=1,memdev=cell1
+-device pcie-root-port,id=sriov,chassis=11 -device nvme-subsys,id=sriov-disks
+-device nvme,bus=sriov,serial=sriov,subsys=sriov-disks,sriov_max_vfs=1,sriov_vq_flexible=2,sriov_vi_flexible=1
+-device pcie-root-port,id=card,chassis=12
+-device bochs-display,bus=card,addr=0.0,multifunction=on,romfile= -device ich9-intel-hda,bus=card,addr=0.1`
+
+// TestLabServer installs the package on a server with Debian's defaults, and starts each kind of domain there.
+func TestLabServer(t *testing.T) {
+	b := &bed{dir: t.TempDir(), began: time.Now()}
+	deb := b.uncompressed(t, b.makePackage(t))
+	depends, err := exec.CommandContext(t.Context(), filepath.Join(root(), "deploy", "install-deps"), "list", "host").Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	packages := append(strings.Fields(string(depends)), "busybox-static", "grub-efi-amd64-bin", "mtools") // these make the guests
+	for _, system := range []string{api.OSDebian12, api.OSDebian13} {
+		t.Run(system, func(t *testing.T) {
+			m := b.start(t, lab.Config{Name: "server", System: system, Server: true, Packages: packages,
+				MemoryBytes: 3 << 30, CPUs: 2, NVMe: 1, Hardware: strings.Fields(serverHardware), Disks: []lab.Disk{{SizeBytes: 4 << 30}}})
+			h := labHost(m)
+			b.unpack(t, m, deb)
+			b.sh(t, h, "apt-get check; modprobe kvm_amd || modprobe kvm_intel")
+			b.suite(t, h, "labserver,rooted", "-test.run 'TestServer/("+*domains+")'")
+		})
+	}
+}

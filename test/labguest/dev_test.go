@@ -81,6 +81,7 @@ func TestATrialOnANewServerLeavesNothingBehind(t *testing.T) {
 		t.Errorf("the job printed %q", out)
 	}
 	b.say("a job has run")
+	b.slowly(t, h, "vcnctl --context dev host check --all --quick")
 	b.slowly(t, h, "vcnd dev --stop; test ! -e /var/lib/vcn-dev; rm -rf /root/.ssh/* /root/dev.log "+trialCache+"/cache")
 	b.say("the trial has ended")
 	b.slowly(t, h, "apt-get purge -y vcn")

@@ -225,6 +225,7 @@ type CalendarHost struct {
 	Unusable     string         `json:"unusable,omitempty" doc:"why nothing new goes there"`
 	Spans        []CalendarSpan `json:"spans"`
 	Devices      Devices        `json:"devices,omitempty" doc:"devices in service, by pool"`
+	NICPools     []string       `json:"nicPools,omitempty" doc:"the pools whose devices are NICs; schedulers know the others as GPUs"`
 }
 
 // CalendarSpan is what one reservation holds of a host. Of others' reservations

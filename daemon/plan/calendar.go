@@ -33,6 +33,11 @@ func (p *Planner) Calendar(from, until time.Time, project string, sees func(stri
 	for _, h := range v.Hosts() {
 		row := api.CalendarHost{Name: h.Name, Classes: h.Classes, Unusable: cmp.Or(unusable(h), oddNetwork(h, common)), Spans: []api.CalendarSpan{}, Devices: h.Pools()}
 		fillHost(&row, h.Offered())
+		for _, d := range h.Devices {
+			if d.Card && !slices.Contains(row.NICPools, d.Pool) {
+				row.NICPools = append(row.NICPools, d.Pool)
+			}
+		}
 		for _, b := range v.BookingsOn(h.ID, from, until) {
 			s := k.of(b.Owner)
 			if fsm.IsMaintenance(&b) {

@@ -8,6 +8,7 @@ import (
 	"vcn/api"
 	"vcn/daemon/control/controltest"
 	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 	"vcn/rolls"
 )
@@ -15,7 +16,7 @@ import (
 func all(t *testing.T) []Blueprint {
 	t.Helper()
 	list, err := All()
-	if err != nil || len(list) != 2 {
+	if err != nil || len(list) != 6 {
 		t.Fatalf("%d blueprints, %v", len(list), err)
 	}
 	return list
@@ -69,7 +70,8 @@ func TestBlueprintsResolveAgainstTheBuiltInRolls(t *testing.T) {
 		t.Fatal(err)
 	}
 	wants := map[string][]string{
-		"farm":  {"slurm", "accounting", "openmpi", "devel", "modules"},
+		"farm":     {"slurm", "accounting", "openmpi", "devel", "modules"},
+		"notebook": {"jupyter"}, "gpu": {"slurm", "nvidia"}, "mpi": {"slurm", "openmpi"}, "autoscaling": {"slurm"},
 		"class": {"slurm", "python", "devel"},
 	}
 	for _, b := range all(t) {
@@ -92,7 +94,7 @@ func TestBlueprintsResolveAgainstTheBuiltInRolls(t *testing.T) {
 	}
 }
 
-// modest is an installation of three hosts with 4 cores, 8 GiB of memory and 50 GiB for disks each.
+// modest is an installation of three hosts with 4 cores, a GPU, 8 GiB of memory and 50 GiB for disks each.
 func modest(t *testing.T) *controltest.Rig {
 	t.Helper()
 	rig := controltest.New(t, controltest.Options{})
@@ -102,6 +104,7 @@ func modest(t *testing.T) *controltest.Rig {
 			t.Fatal("there is no host", i)
 		}
 		host.CPUs, host.MemoryBytes, host.StorageBytes = 4, 8<<30, 50<<30
+		host.UEFI, host.Devices = true, []model.Device{{Pool: "gpu", Address: "0000:01:00.0"}}
 		rig.Apply(fsm.HostRegister{Host: host})
 	}
 	return rig

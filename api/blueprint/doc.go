@@ -1,6 +1,6 @@
 // Package blueprint holds ready specifications for people who have not written one yet.
 //
-//	farm.yaml, class.yaml ──▶ [All] ──────────▶ vcnctl reserve --blueprint, vcnctl blueprint show, the form in a browser
+//	NAME.yaml             ──▶ [All] ──────────▶ vcnctl reserve --blueprint, vcnctl blueprint show, the catalogue in a browser
 //	how many people?      ──▶ [Course], [Name] ──▶ vcnctl blueprint course, the form of a course
 //
 // They lack users: whoever reserves adds an account and its keys. Their comments are read by whoever saves

@@ -106,7 +106,7 @@ func blueprintOf(field, name string) (blueprint.Blueprint, error) {
 		names = append(names, b.Name)
 	}
 	return blueprint.Blueprint{}, app.Usage("there is no such blueprint", "See what there is: vcnctl blueprint list",
-		api.FieldError{Field: field, Value: name, Want: strings.Join(names, " or ")})
+		api.FieldError{Field: field, Value: name, Want: "one of " + strings.Join(names, ", ")})
 }
 
 func completeBlueprint(_ *cobra.Command, args []string, _ string) (names []string, _ cobra.ShellCompDirective) {
@@ -122,7 +122,7 @@ func completeBlueprint(_ *cobra.Command, args []string, _ string) (names []strin
 
 // blueprintFlag makes the flag of commands that take a specification's short form.
 func blueprintFlag(c *cobra.Command, to *string) {
-	c.Flags().StringVar(to, "blueprint", "", "ready specification, farm or class, of which other flags replace parts; see: vcnctl blueprint list")
+	c.Flags().StringVar(to, "blueprint", "", "ready specification, such as notebook or mpi, of which other flags replace parts; see: vcnctl blueprint list")
 	_ = c.RegisterFlagCompletionFunc("blueprint", func(cmd *cobra.Command, _ []string, typed string) ([]string, cobra.ShellCompDirective) {
 		return completeBlueprint(cmd, nil, typed)
 	})
@@ -130,9 +130,12 @@ func blueprintFlag(c *cobra.Command, to *string) {
 
 // tellBlueprint says what a blueprint asks for, with what flags replaced, as a specification has it.
 func tellBlueprint(a *app.App, name string, spec api.Spec) {
-	group := spec.Workers[0]
-	a.Note("blueprint %s: frontend {%s}, workers {count: %d, %s}, rolls [%s]",
-		name, shapeFields(spec.Frontend), group.Count, shapeFields(group.NodeShape), strings.Join(spec.Rolls, ", "))
+	group, more := spec.Workers[0], ""
+	if group.UpTo > 0 {
+		more = fmt.Sprintf(", upTo: %d", group.UpTo)
+	}
+	a.Note("blueprint %s: frontend {%s}, workers {count: %d%s, %s}, rolls [%s]",
+		name, shapeFields(spec.Frontend), group.Count, more, shapeFields(group.NodeShape), strings.Join(spec.Rolls, ", "))
 }
 
 // shapeFields returns the size of a node as the fields of a specification.

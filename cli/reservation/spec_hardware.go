@@ -32,7 +32,8 @@ func (f *hardwareFlags) register(fl *pflag.FlagSet) {
 // addTo puts the flags into a specification with one group of workers. No blueprint has an opinion on them.
 func (f hardwareFlags) addTo(spec *api.Spec) {
 	g := &spec.Workers[0]
-	g.Devices, g.Needs, g.Dedicated, spec.Placement = api.Devices(f.devices), api.ParseLabels(strings.Join(f.needs, ",")), f.dedicated, f.placement
+	g.Devices, spec.Placement = cmp.Or(api.Devices(f.devices), g.Devices), cmp.Or(f.placement, spec.Placement) // a blueprint may have them
+	g.Needs, g.Dedicated = api.ParseLabels(strings.Join(f.needs, ",")), f.dedicated
 	spec.Storage, spec.HomeStorage = f.storage, f.homeStorage
 }
 

@@ -89,7 +89,7 @@ func diffVolume(in diffInput, v model.VolumeWork) action {
 	case v.Blank && (!have || got.SizeBytes < v.SizeBytes):
 		act.what, act.run = "make data volume", makeVolume(v, "")
 		if !have { // else it is ready all the time: a message would say that it is damaged
-			act.object.State, act.object.Message = model.ObjWorking, "making it"
+			act.object.State, act.object.Message = model.ObjWorking, "the disk is being created"
 			if v.Copy != "" {
 				act.pool = longSteps
 			}
@@ -99,7 +99,7 @@ func diffVolume(in diffInput, v model.VolumeWork) action {
 	case v.Empty && (!have || got.SizeBytes < v.SizeBytes):
 		v.ImageDigest = "" // it shares no blocks with the image
 		act.what, act.run = "make empty volume", makeVolume(v, "")
-		act.object.State, act.object.Message = model.ObjWorking, "making it"
+		act.object.State, act.object.Message = model.ObjWorking, "the disk is being created"
 	case !have && image.Root == "" && slices.ContainsFunc(in.assign.Images, func(w model.ImageWork) bool { return w.Recipe == v.Recipe && w.Appliance == "" && len(w.Sources) == 0 }):
 		act.object.State, act.object.Message = model.ObjWaiting, noSource
 	case !have && (!haveImage || image.Root == ""):

@@ -92,6 +92,13 @@ func (c *Control) Invitation(code string) (api.Invitation, error) {
 	if !ok || !i.Expires.After(c.now()) {
 		return api.Invitation{}, linkIsVoid()
 	}
+	// Subjects and the notes of tokens mean nothing to the invited person.
+	i.By = "a manager of the project"
+	if maker, ok := c.cfg.State.View().Person(i.Maker); ok {
+		i.By = maker.Shown()
+	} else if i.Operator {
+		i.By = "an operator of this site"
+	}
 	return showInvitation(i), nil
 }
 

@@ -15,7 +15,7 @@ func TestFormAsksForApprovalAndAnOperatorDecides(t *testing.T) {
 	s := newStage(t, controltest.Options{})
 	s.Apply(fsm.ProjectSet{Project: model.Project{Name: "studio", Budgets: []api.Budget{{Per: api.PerMonth}}}})
 	asker, operator := s.visitor(s.token("studio")), s.visitor(s.Operator)
-	form := formOf(t, asker.get("/reserve"))
+	form := formOf(t, asker.get("/reserve/full"))
 	form.Set("key", controltest.Key)
 	asker.post("/reserve", form).wants(t, "none are left", "Ask an operator for approval")
 	if asker.post("/reserve", form).has("Join the waitlist") {

@@ -55,3 +55,11 @@ func (s *Server) audit(w http.ResponseWriter, r *http.Request, v *visit) error {
 	}
 	return s.show(w, v, "audit", "Audit trail", "audit", b)
 }
+
+// Result says what an entry has done. The values of changed fields are in its fold.
+func (auditBody) Result(e api.AuditEntry) string {
+	if e.Refusal != nil || len(e.Changes) == 0 {
+		return e.Summary()
+	}
+	return e.Changes[0].Kind + " " + e.Changes[0].Effect
+}

@@ -8,7 +8,7 @@ import (
 	"vcn/api/client"
 )
 
-// clustersBody is the first page: what the visitor has, and how long he still has it.
+// clustersBody lists what the visitor has, and for how long.
 type clustersBody struct {
 	Courses []courseCard
 	All     bool   // also those that have ended

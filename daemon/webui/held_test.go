@@ -14,7 +14,7 @@ func TestProjectPageShowsWhatIsHeldOfTheQuota(t *testing.T) {
 		t.Fatal(err)
 	}
 	v := s.visitor(s.Operator)
-	v.get("/projects/studio").wants(t, `"Peak ahead">4<`, "2 GiB")
+	v.get("/projects/studio").wants(t, `"Most booked">4<`, "2 GiB")
 	v.post("/projects/studio/limits", url.Values{"cores": {"8"}}).wants(t, `<progress max="8" value="4"`, "4 of 8")
 	v.post("/projects/studio/limits", url.Values{"cores": {"2"}}).wants(t, "over its quota", "it holds 4 cores, and the quota is 2 cores")
 }

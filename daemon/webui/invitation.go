@@ -66,7 +66,7 @@ func (s *Server) acceptInvitation(w http.ResponseWriter, r *http.Request, anybod
 	}
 	// The cookie outlasts the browser: without it the person would need a new link.
 	setCookie(w, tokenCookie, session.Secret, session.Expires.Sub(session.Created))
-	http.Redirect(w, r, "/profile", http.StatusSeeOther)
+	http.Redirect(w, r, firstPage, http.StatusSeeOther)
 	return nil
 }
 
@@ -75,7 +75,7 @@ func (s *Server) joinProject(w http.ResponseWriter, r *http.Request, v *visit) e
 		return err
 	}
 	setCookie(w, projectCookie, r.PostFormValue("project"), projectCookieLife)
-	http.Redirect(w, r, "/profile", http.StatusSeeOther)
+	http.Redirect(w, r, firstPage, http.StatusSeeOther)
 	return nil
 }
 

@@ -11,7 +11,7 @@ func TestEachPageShowsAndCorrectsTheColumnsOfAList(t *testing.T) {
 	s := newStage(t, controltest.Options{})
 	c := s.course(controltest.Spec("numerik", 1), 2, false)
 	v, add := s.visitor(s.token("studio")), "/courses/"+c.ID+"/people/add"
-	for path, form := range map[string]url.Values{"/reserve/answer": formOf(t, v.get("/reserve")), add: {"do": {"add"}}} {
+	for path, form := range map[string]url.Values{"/reserve/answer": formOf(t, v.get("/reserve/full")), add: {"do": {"add"}}} {
 		form.Set("people", "Name;Kürzel;Raum\nMara Lind;ML7;12\n")
 		v.post(path, form).wants(t, "mara-lind", "<strong>unused</strong>", `value="B=login">`)
 		form["column"] = []string{"", "B=login", ""}

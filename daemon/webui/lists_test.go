@@ -98,7 +98,7 @@ func TestANewTokenIsShownOnceAndAReloadMakesNoOther(t *testing.T) {
 		t.Errorf("a revoked token still opens %s", page.path)
 	}
 	member := s.visitor(s.token("studio"))
-	if member.get("/tokens").refused(t, 403); member.get("/volumes").has(`href="/tokens"`) {
+	if member.get("/tokens").refused(t, 403); member.get("/events").has(`href="/tokens"`) {
 		t.Error("a member is offered the page of tokens")
 	}
 }

@@ -35,15 +35,6 @@ type view struct {
 	Body    any    // of the page itself
 }
 
-// entry is a link of the navigation.
-type entry struct {
-	Section, Text string
-	Current       bool
-}
-
-// Entry returns the link to a section.
-func (v view) Entry(section, text string) entry { return entry{section, text, section == v.Section} }
-
 // pageTemplates has, by name, what reads a page together with the layout and the shared parts. A page is read when
 // it is first shown. Most hosts never show one, and all of them would be three quarters of such a host's heap.
 var pageTemplates = func() map[string]func() (*template.Template, error) {
@@ -74,7 +65,7 @@ func (s *Server) page(h func(http.ResponseWriter, *http.Request, *visit) error) 
 	return func(w http.ResponseWriter, r *http.Request) {
 		v, err := s.visitOf(r)
 		if err == nil && v.Operator() {
-			v.Pending = func() int { return pendingApprovals(r, v) }
+			v.Pending = sync.OnceValue(func() int { return pendingApprovals(r, v) })
 		}
 		if err == nil {
 			err = h(w, r, v)

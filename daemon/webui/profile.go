@@ -14,6 +14,7 @@ import (
 type profileBody struct {
 	Account, Keys string
 	Saved         bool
+	ForSSH        bool // the visitor has come to add a key
 	Problem       *api.Problem
 	Login         string // the command that logs vcnctl in here
 }
@@ -21,7 +22,7 @@ type profileBody struct {
 func (s *Server) profileRoutes(mux *http.ServeMux) {
 	mux.HandleFunc("GET /profile", s.personal(func(w http.ResponseWriter, r *http.Request, v *visit) error {
 		p := v.Me.Profile
-		s.showProfile(w, r, v, http.StatusOK, profileBody{Account: p.Account, Keys: strings.Join(p.Keys, "\n"), Saved: r.URL.Query().Has("saved")})
+		s.showProfile(w, r, v, http.StatusOK, profileBody{Account: p.Account, Keys: strings.Join(p.Keys, "\n"), Saved: r.URL.Query().Has("saved"), ForSSH: r.URL.Query().Has("ssh")})
 		return nil
 	}))
 	mux.HandleFunc("POST /profile", s.personal(s.setProfile))

@@ -11,6 +11,7 @@ import (
 	"mime/multipart"
 	"net/http"
 	"net/url"
+	"path"
 
 	"vcn/api"
 	"vcn/api/blueprint"
@@ -23,32 +24,44 @@ func (s *Server) reserveRoutes(mux *http.ServeMux) {
 	mux.HandleFunc("GET "+coursePath, s.page(s.showReserve))
 	mux.HandleFunc("POST /reserve", s.sendReserve)
 	mux.HandleFunc("POST "+coursePath, s.sendReserve)
+	mux.HandleFunc("GET /reserve/full", s.page(s.showReserve))
+	for _, form := range shortForms {
+		mux.HandleFunc("GET /reserve/"+form.Name, s.page(s.showReserve))
+		mux.HandleFunc("POST /reserve/"+form.Name, s.sendReserve)
+	}
 	mux.HandleFunc("POST /reserve/answer", s.answerReserve)
 	mux.HandleFunc("POST /reserve/list", s.page(s.readList))
 }
 
 // reserveBody is the form, with what is wrong with it, and what the hosts say of it.
 type reserveBody struct {
-	Form       reserveForm
-	Problem    *api.Problem // why it was not booked, unless Answer says so
-	Answer     *reserveAnswer
-	Sent       bool // the form was sent and has booked nothing, so the browser goes to the answer
-	Blueprints []blueprint.Blueprint
-	Rolls      []api.Roll
-	Volumes    []api.Volume
-	Projects   []api.Project // for operators, whose tokens are of none
-	visit      *visit
+	Form     reserveForm
+	Problem  *api.Problem // why it was not booked, unless Answer says so
+	Answer   *reserveAnswer
+	Sent     bool // the form was sent and has booked nothing, so the browser goes to the answer
+	Hardware hardware
+	Members  []api.ProjectMember
+	Rolls    []api.Roll
+	Volumes  []api.Volume
+	Projects []api.Project // for operators, whose tokens are of none
+	visit    *visit
 }
 
-// showReserve shows the general form or that of a course. Its address may have values of fields, as links
+// showReserve shows the catalogue or a form. The address of a form may have values of fields, as links
 // from a calendar do.
 func (s *Server) showReserve(w http.ResponseWriter, r *http.Request, v *visit) error {
 	if !v.Books() {
 		return v.forMembers(v.Token.Project)
 	}
 	f, query := firstForm(), r.URL.Query()
+	if r.URL.Path == "/reserve" && len(query) == 0 {
+		return s.show(w, v, "reserve-catalogue", "Reserve", "reserve", hardwareOf(r.Context(), v).catalogue())
+	}
 	if r.URL.Path == coursePath {
 		f = firstCourseForm()
+	} else if b, ok := blueprintNamed(path.Base(r.URL.Path)); ok {
+		f.fill(b.Spec)
+		f.Set("kind", b.Name)
 	} else if b, ok := blueprintNamed(query.Get("fill")); ok {
 		f.fill(b.Spec)
 	} else if query.Has(againField) {
@@ -62,7 +75,7 @@ func (s *Server) showReserve(w http.ResponseWriter, r *http.Request, v *visit) e
 		f.Values[name] = values
 	}
 	f.Set("id", rand.Text())
-	if !f.Any("name") && !f.Course() {
+	if !f.Any("name", "kind") {
 		f.Set("name", freeName(r.Context(), v))
 	}
 	body := reserveBody{Form: f}
@@ -78,14 +91,23 @@ func (s *Server) showReserve(w http.ResponseWriter, r *http.Request, v *visit) e
 
 func (s *Server) showReserveForm(w http.ResponseWriter, r *http.Request, v *visit, body reserveBody, status int) error {
 	body.visit = v
-	var err error
-	if body.Blueprints, err = blueprint.All(); err != nil {
-		return err
-	}
 	// What somebody has typed must not be lost because a list to choose from cannot be had.
 	body.Rolls, _ = v.ListRolls(r.Context())
 	body.Volumes, _ = v.Volumes(r.Context(), body.Form.text("project"))
+	body.Hardware = hardwareOf(r.Context(), v)
+	if !v.Operator() {
+		body.Members, _ = v.Members(r.Context(), cmp.Or(body.Form.text("project"), v.Token.Project))
+	} else if body.Projects == nil {
+		body.Projects, _ = v.ListProjects(r.Context())
+	}
 	page, title := "reserve", "Reserve"
+	if form := body.Form.Short(); form != nil {
+		if page, title = "reserve-short", form.Title; r.Method != http.MethodPost {
+			if err := body.suggest(r.Context()); err != nil {
+				return err
+			}
+		}
+	}
 	if body.Form.Course() {
 		page, title = "reserve-course", "Book a course"
 	}
@@ -111,14 +133,14 @@ func (s *Server) sendReserve(w http.ResponseWriter, r *http.Request) {
 
 // loginAddress leads through the login back to the form. With "resume" its script fills in what was typed.
 func (f reserveForm) loginAddress() string {
-	path, query := "/reserve", url.Values{"resume": {"yes"}}
-	if f.Course() {
-		path = coursePath
+	page, query := "/reserve", url.Values{"resume": {"yes"}}
+	if f.Course() || f.Short() != nil {
+		page += "/" + f.Get("kind")
 	}
 	if f.Any(againField) {
 		query.Set(againField, f.text(againField))
 	}
-	return "/login?" + url.Values{"next": {path + "?" + query.Encode()}}.Encode()
+	return "/login?" + url.Values{"next": {page + "?" + query.Encode()}}.Encode()
 }
 
 // reserve books what the form says, or shows the form again with the reason why not.
@@ -126,6 +148,10 @@ func (s *Server) reserve(w http.ResponseWriter, r *http.Request, v *visit) error
 	f, notes, err := readReserveForm(r)
 	if err != nil {
 		return err
+	}
+	if f.Get("do") == "full" {
+		f.Del("kind")
+		return s.showReserveForm(w, r, v, reserveBody{Form: f}, http.StatusOK)
 	}
 	f.take(cmp.Or(f.Get("set"), f.Get("take")))
 	want := f.read(r.Context(), v)
@@ -174,6 +200,7 @@ func readReserveForm(r *http.Request) (reserveForm, []string, error) {
 			Detail: "The form could not be read: " + err.Error(), Next: fmt.Sprintf("A form with its files has at most %s. Save a larger workbook as CSV.", api.Quantity(formBytesMax))}
 	}
 	f := reserveForm{r.PostForm}
+	f.expand()
 	var notes []string
 	for _, field := range []string{"key", "people"} {
 		if r.MultipartForm == nil || len(r.MultipartForm.File[field+"file"]) == 0 || r.MultipartForm.File[field+"file"][0].Size == 0 {

@@ -233,12 +233,13 @@ func (v *visit) localTimes(texts []string) []string {
 type formInput struct {
 	Name, Label, Type, Value, Hint, Flaw string
 	List                                 string // of values to choose from
+	Options                              []picked
 }
 
 // Input returns a field of the form.
 func (b reserveBody) Input(kind, name, hint string) formInput {
 	in := formInput{Name: name, Label: b.Form.Label(name), Type: kind, Value: b.Form.Get(name), Hint: hint, Flaw: b.flaw(name)}
-	if name == "project" || name == "for" {
+	if slices.Contains([]string{"project", "for", "devices", "volumes"}, name) {
 		in.List = "l-" + name
 	}
 	if kind == "datetime-local" && b.visit != nil {

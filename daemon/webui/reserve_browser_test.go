@@ -15,7 +15,7 @@ import (
 func TestReserveFormsInABrowser(t *testing.T) {
 	s := newStage(t, controltest.Options{})
 	b := s.browser(s.token("studio"))
-	b.Go("/reserve")
+	b.Go("/reserve/full")
 	b.Until("document.querySelector('#answer .notice.good')")
 	b.EveryLook("reserve")
 
@@ -28,8 +28,9 @@ func TestReserveFormsInABrowser(t *testing.T) {
 	b.EveryLook("reserve-open")
 
 	// Back keeps the form.
-	b.Do(chromedp.Click("#blueprint-course"))
-	b.Until("document.getElementById('f-weekday') && document.readyState === 'complete'")
+	b.Do(chromedp.Click("#catalogue"))
+	b.Until("document.getElementById('blueprint-course') && document.readyState === 'complete'")
+	b.EveryLook("reserve-catalogue")
 	b.JS("history.back()")
 	b.Until("document.getElementById('f-title').value === 'Sixty' && document.getElementById('f-workers').value === '60'")
 

@@ -46,9 +46,9 @@ func (f reserveForm) Any(fields ...string) bool {
 // text returns a field without white space around it.
 func (f reserveForm) text(field string) string { return strings.TrimSpace(f.Get(field)) }
 
-// words splits a field at commas, white space and line ends.
+// words splits the values of a field at commas, white space and line ends.
 func (f reserveForm) words(field string) []string {
-	return strings.FieldsFunc(f.Get(field), func(r rune) bool { return r == ',' || r == ' ' || r == '\n' || r == '\r' || r == '\t' })
+	return strings.FieldsFunc(strings.Join(f.Values[field], " "), func(r rune) bool { return r == ',' || r == ' ' || r == '\n' || r == '\r' || r == '\t' })
 }
 
 // chosen returns the values of a field's check boxes and radio buttons. The choice of nothing is empty.

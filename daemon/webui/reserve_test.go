@@ -39,7 +39,7 @@ func formOf(t *testing.T, page shown) url.Values {
 		t.Fatalf("%s has no form:\n%s", page.path, page.text)
 	}
 	for _, m := range hidden.FindAllStringSubmatch(page.text, -1) {
-		f.Set(m[1], m[2])
+		f.Add(m[1], m[2])
 	}
 	return f
 }
@@ -47,7 +47,7 @@ func formOf(t *testing.T, page shown) url.Values {
 func TestReserveNeedsNothing(t *testing.T) {
 	s := newStage(t, controltest.Options{})
 	v := s.visitor(s.token("studio"))
-	form := formOf(t, v.get("/reserve"))
+	form := formOf(t, v.get("/reserve/full"))
 	var page shown
 	for range 2 { // as of a double click
 		if page = v.post("/reserve", form); !strings.HasPrefix(page.path, "/clusters") {
@@ -67,7 +67,7 @@ func TestReserveNeedsNothing(t *testing.T) {
 func TestReserveAnswersWhileOneTypes(t *testing.T) {
 	s := newStage(t, controltest.Options{})
 	v := s.visitor(s.Operator)
-	form := formOf(t, v.get("/reserve"))
+	form := formOf(t, v.get("/reserve/full"))
 	v.post("/reserve/answer", form).wants(t, "It fits", "vcnctl reserve "+form.Get("name")+" --project main --workers 2 --for 8h --rolls slurm")
 	form.Set("workers", "many")
 	form.Set("for", "8")
@@ -124,7 +124,7 @@ func TestSpecificationOfTheFormIsWhatIsBooked(t *testing.T) {
 func TestPeopleOfAListGetAccountsAndLinks(t *testing.T) {
 	s := newStage(t, controltest.Options{})
 	v := s.visitor(s.token("studio"))
-	form := formOf(t, v.get("/reserve"))
+	form := formOf(t, v.get("/reserve/full"))
 	form.Set("key", controltest.Key)
 	form.Set("people", "name;mail\nAnna Müller;anna@school.example\nBo Chen;bo@school.example\n")
 	v.post("/reserve/answer", form).wants(t, "2 people", "anna-mueller", "--users people.csv --links")
@@ -156,7 +156,7 @@ func manyPeople(n int) (list string) {
 func TestTheFormTellsAllOfAList(t *testing.T) {
 	s := newStage(t, controltest.Options{})
 	v := s.visitor(s.token("studio"))
-	form := formOf(t, v.get("/reserve"))
+	form := formOf(t, v.get("/reserve/full"))
 	form.Set("key", controltest.Key)
 	form.Set("people", manyPeople(api.AccountsMax))
 	v.post("/reserve/answer", form).wants(t, "at most 1100 together")
@@ -177,7 +177,7 @@ func TestFilesOfAnyEncodingAreRead(t *testing.T) {
 	s := newStage(t, controltest.Options{})
 	v := s.visitor(s.token("studio"))
 	const list = "name;mail\nAnna M\xfcller;anna@school.example\n" // Windows-1252
-	form := formOf(t, v.get("/reserve"))
+	form := formOf(t, v.get("/reserve/full"))
 	var body bytes.Buffer
 	m := multipart.NewWriter(&body)
 	for name, values := range form {
@@ -204,12 +204,12 @@ func TestFilesOfAnyEncodingAreRead(t *testing.T) {
 func TestReserveWaitsForRoom(t *testing.T) {
 	s := newStage(t, controltest.Options{})
 	v := s.visitor(s.token("studio"))
-	form := formOf(t, v.get("/reserve"))
+	form := formOf(t, v.get("/reserve/full"))
 	form.Set("key", controltest.Key)
 	form.Set("workers", "40")
 	form.Set("for", "20 days")
 	v.post("/reserve", form)
-	form = formOf(t, v.get("/reserve"))
+	form = formOf(t, v.get("/reserve/full"))
 	form.Set("key", controltest.Key)
 	form.Set("workers", "30")
 	v.post("/reserve/answer", form).wants(t, "workers are free until", `name="wait" value="7d"`, "also at night")
@@ -231,7 +231,7 @@ func TestReserveWaitsForRoom(t *testing.T) {
 func TestScratchOfTheFormIsOnTheClustersPage(t *testing.T) {
 	s := newStage(t, controltest.Options{})
 	v := s.visitor(s.token("studio"))
-	form := formOf(t, v.get("/reserve"))
+	form := formOf(t, v.get("/reserve/full"))
 	form.Set("key", controltest.Key)
 	form.Set("scratch", "200GiB")
 	form.Set("over", "3")

@@ -64,7 +64,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) { s.handler.S
 
 func (s *Server) routes() http.Handler {
 	pages := http.NewServeMux()
-	pages.HandleFunc("GET /{$}", func(w http.ResponseWriter, r *http.Request) { http.Redirect(w, r, "/clusters", http.StatusSeeOther) })
+	pages.HandleFunc("GET /{$}", func(w http.ResponseWriter, r *http.Request) { http.Redirect(w, r, firstPage, http.StatusSeeOther) })
 	pages.HandleFunc("GET /download", s.showDownloads)
 	pages.HandleFunc("GET /download/{file}", s.serveProgram)
 	pages.HandleFunc("GET /logo", s.serveLogo)
@@ -72,6 +72,7 @@ func (s *Server) routes() http.Handler {
 	pages.HandleFunc("POST /login", s.login)
 	pages.HandleFunc("GET /logout", s.page(s.askLogout))
 	pages.HandleFunc("POST /logout", s.logout)
+	s.followed(pages, "overview", "Overview", overviewData)
 	s.followed(pages, "clusters", "Clusters", clustersData)
 	s.hostsRoutes(pages)
 	s.hostRoutes(pages)

@@ -188,7 +188,7 @@ func (s *Server) refuseLogin(w http.ResponseWriter, r *http.Request, next string
 }
 
 func (s *Server) askLogout(w http.ResponseWriter, _ *http.Request, v *visit) error {
-	q := courseQuestion{Title: "You are still logged in. Log out?", Button: "Log out", Back: "/clusters", Follows: []string{"Always log out at a computer that others use."}}
+	q := courseQuestion{Title: "You are still logged in. Log out?", Button: "Log out", Back: firstPage, Follows: []string{"Always log out at a computer that others use."}}
 	if v.LoginIsLast() {
 		q.Follows = append(q.Follows, "You came by an invitation, which works only once. To log in again you need a new link from a manager of your project, or from an operator.")
 	}
@@ -220,7 +220,7 @@ func (s *Server) logout(w http.ResponseWriter, r *http.Request) {
 func localPath(path string) string {
 	u, err := url.Parse(path)
 	if err != nil || u.IsAbs() || u.Host != "" || !strings.HasPrefix(u.Path, "/") || strings.HasPrefix(path, "//") || strings.Contains(path, `\`) {
-		return "/clusters"
+		return firstPage
 	}
 	return u.RequestURI()
 }

@@ -57,7 +57,7 @@ func TestLoginSaysWhatIsWrongWithAToken(t *testing.T) {
 func TestLoginLeadsToNoOtherSite(t *testing.T) {
 	s := newStage(t, controltest.Options{})
 	for _, next := range []string{"https://example.org/", "//example.org", `/\example.org`, "javascript:alert(1)", "clusters"} {
-		if page := s.visitor("").post("/login", url.Values{"token": {s.Operator}, "next": {next}}); page.path != "/clusters" {
+		if page := s.visitor("").post("/login", url.Values{"token": {s.Operator}, "next": {next}}); page.path != "/overview" {
 			t.Errorf("next=%s leads to %s", next, page.path)
 		}
 	}
@@ -75,7 +75,7 @@ func TestLoginLinkWorksOnce(t *testing.T) {
 	}
 	s.visitor("").get(u.RequestURI()) // somebody looks, and does not log in
 	form := url.Values{"code": {u.Query().Get("code")}}
-	if page := s.visitor("").post("/login", form); page.path != "/clusters" {
+	if page := s.visitor("").post("/login", form); page.path != "/overview" {
 		t.Fatalf("the link leads to %s: %s", page.path, page.text)
 	} else {
 		page.wants(t, "project studio")

@@ -71,7 +71,7 @@ func stateWord(s api.State) string {
 	case api.StateWaitlisted:
 		return "waiting for room"
 	case api.StateProvisioning:
-		return "coming up"
+		return "starting"
 	case api.StateActive:
 		return "running"
 	}

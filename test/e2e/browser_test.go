@@ -26,6 +26,9 @@ func (l *life) keyboard(t *testing.T) {
 
 	b.TabTo(`nav a[href="/reserve"]`)
 	b.Type("\r")
+	b.Until(`location.pathname === "/reserve" && document.querySelector("#full-form")`)
+	b.TabTo("#full-form")
+	b.Type("\r")
 	b.Until(`document.querySelector("#f-name")`)
 	for _, field := range [][2]string{{"name", "keys"}, {"project", "e2e"}, {"workers", "1"}, {"for", "1 hour"}} {
 		b.TabTo("#f-" + field[0])

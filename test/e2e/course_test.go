@@ -44,7 +44,6 @@ func follow(t *testing.T, link string) *person { return &person{browser.Open(t, 
 
 // bookCourse has a teacher book three weeks, and returns the personal links by mail address.
 func bookCourse(t *testing.T, teacher *person, list string) (links map[string]string) {
-	teacher.click(`nav a[href="/reserve"]`)
 	teacher.click("#blueprint-course")
 	teacher.Until(`document.readyState === 'complete' && document.activeElement.id === 'f-title' && document.querySelector('#f-weekday')`)
 	teacher.Type("Numerik Übung")

@@ -23,7 +23,7 @@ func TestAPersonLogsInWithChromiumAndVcnctl(t *testing.T) {
 	enter(b, "ana", "#advice")
 	b.Must("document.querySelector('#advice').innerText.includes('Ask hpc@example.org')", "a person without a role is not told whom to ask")
 	b.JS("document.querySelector('#account').value = ''")
-	b.Do(chromedp.SendKeys("#account", "ana"), chromedp.SendKeys("#key", controltest.Key))
+	b.Do(chromedp.SendKeys("#account", "ana"), chromedp.Click("#ssh summary"), chromedp.SendKeys("#key", controltest.Key))
 	follow(b, "#save", ".notice.good")
 	b.EveryLook("profile")
 
@@ -74,7 +74,7 @@ func TestAPersonLogsInWithChromiumAndVcnctl(t *testing.T) {
 	b.EveryLook("invitation")
 	follow(b, "#accept", "#username")
 	enter(b, "ben", "button#accept")
-	follow(b, "#accept", "#account")
+	follow(b, "#accept", "#overview")
 	b.Must("document.body.innerText.includes('physics (member)')", "the link has made no member")
 	s.visitor().get(link).says("This link was used")
 }

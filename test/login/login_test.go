@@ -71,7 +71,8 @@ func TestASiteWithoutAProviderInvitesByLinks(t *testing.T) {
 	op.run(0, "project", "create", "chemistry")
 	op.run(app.ExitUsage, "member", "invite", "ana").says("Add --project")
 	link := op.run(0, "member", "invite", "ana", "--project", "physics", "--role", "manager")
-	accept(ana, link).says("physics (manager)", "--fingerprint "+pki.Fingerprint(s.CA.CertPEM))
+	accept(ana, link).says("physics (manager)")
+	ana.get("/profile").says("--fingerprint " + pki.Fingerprint(s.CA.CertPEM))
 	s.visitor().get(strings.TrimPrefix(link.text, s.byAddress)).says("This link was used")
 
 	c.run(app.ExitUsage, "login", link.text).says("this is the link of an invitation")
@@ -98,7 +99,8 @@ func TestASiteWithoutAProviderInvitesByLinks(t *testing.T) {
 	c.run(app.ExitNotFound, "member", "invite", "carl", "--revoke")
 
 	again := s.visitor()
-	accept(again, op.run(0, "member", "invite", "ana", "--project", "physics", "--again")).says("physics (manager)", `value="ana"`)
+	accept(again, op.run(0, "member", "invite", "ana", "--project", "physics", "--again")).says("physics (manager)")
+	again.get("/profile").says(`value="ana"`)
 	c.run(app.ExitError, "whoami").says("this login has ended")
 	c.login(again.confirm).says("manager of physics")
 }
@@ -111,7 +113,7 @@ func TestAnInvitedPersonIsNoOtherManagersAndCanLeave(t *testing.T) {
 		op.run(0, "project", "create", project)
 		_, code, _ := strings.Cut(op.run(0, "member", "invite", name, "--project", project, "--role", "manager").text, "code=")
 		v := s.visitor()
-		v.post(api.PageInvitation, "code", code).says("<h1>" + name)
+		v.post(api.PageInvitation, "code", code).says("<h1>Welcome, " + name)
 		return v
 	}
 	rita, other, c := invite("Rita.Lind@uni.example", "physics"), invite("Jürgen Müller", "art"), s.terminal()

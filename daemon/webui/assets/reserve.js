@@ -35,9 +35,12 @@
   form.addEventListener('input', keep);
   form.addEventListener('submit', keep);
 
-  const showSoftware = () => { document.getElementById('chosen').textContent = new FormData(form).getAll('rolls').filter(Boolean).join(', '); };
+  const showSoftware = () => { document.getElementById('chosen')?.replaceChildren(new FormData(form).getAll('rolls').filter(Boolean).join(', ')); };
   form.addEventListener('change', showSoftware);
   showSoftware();
+
+  // Another project has other volumes to choose from.
+  form.querySelector('select[name=project]')?.addEventListener('change', (e) => { location.search = new URLSearchParams({ project: e.target.value }); });
 
   // A first date says its weekday, and another weekday moves the date on.
   const { first, weekday, key } = form.elements;

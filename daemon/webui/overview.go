@@ -1,0 +1,97 @@
+package webui
+
+import (
+	"net/http"
+	"slices"
+
+	"vcn/api"
+	"vcn/api/client"
+)
+
+const (
+	firstPage = "/overview"
+
+	overviewRowsMax = 4
+	lowBudgetShare  = 0.1
+	// expiryNotice is how long before its end the overview warns of a data volume.
+	expiryNotice = 14 * daily
+)
+
+// overviewBody is the page on which a login ends.
+type overviewBody struct {
+	Courses   []courseCard // all that were read, for their warnings
+	Total     int
+	Running   []courseCard
+	Next      []nextDate
+	Budgets   []budgetLeft // of the project, and the visitor's own
+	OverQuota string
+	Pending   int          // requests for approval
+	Failures  []api.Event  // of the last day
+	AtRisk    []api.Volume // lost, or about to expire
+	// Catalogue is a function because the part that follows events does not need it.
+	Catalogue func() []shortForm
+}
+
+// nextDate is the first date of a course that has not begun.
+type nextDate struct {
+	api.CourseDate
+	Of courseCard
+}
+
+type budgetLeft struct{ api.Balance }
+
+// Low reports whether the budget deserves a warning.
+func (b budgetLeft) Low() bool { return b.Left < lowBudgetShare*float64(b.Hours) }
+
+// Whole returns the whole hours that can still be booked.
+func (b budgetLeft) Whole() int64 { return int64(max(b.Left, 0)) }
+
+func overviewData(r *http.Request, v *visit) (any, error) {
+	ctx := r.Context()
+	list, total, err := v.FindCourses(ctx, client.Find{Limit: clustersShown})
+	if err != nil {
+		return nil, err
+	}
+	b := overviewBody{Total: total, Pending: pendingApprovals(r, v), Catalogue: func() []shortForm { return hardwareOf(ctx, v).catalogue() }}
+	b.addCourses(list, v)
+	failures, err := v.LastEvents(ctx, "", overviewRowsMax, "reservation.failed")
+	if err != nil {
+		return nil, err
+	}
+	b.Failures = slices.DeleteFunc(failures.Items, func(e api.Event) bool { return v.Now.Sub(e.Time) > daily })
+	if v.Operator() { // who has no project
+		return b, nil
+	}
+	p, err := v.Project(ctx, v.Token.Project)
+	if err != nil {
+		return nil, err
+	}
+	b.OverQuota = p.OverQuota
+	for _, left := range p.Balances {
+		if left.Person == "" || left.Person == v.person().ID {
+			b.Budgets = append(b.Budgets, budgetLeft{left})
+		}
+	}
+	volumes, err := v.Volumes(ctx, p.Name)
+	for _, d := range volumes {
+		if d.Lost || d.SnapshotOf == nil && len(d.Uses) == 0 && d.Expires != nil && d.Expires.Sub(v.Now) < expiryNotice {
+			b.AtRisk = append(b.AtRisk, d)
+		}
+	}
+	return b, err
+}
+
+func (b *overviewBody) addCourses(list []api.Course, v *visit) {
+	for _, c := range list {
+		card := courseCardOf(c, v)
+		b.Courses = append(b.Courses, card)
+		if len(b.Running) < overviewRowsMax && (card.Now.Left > 0 || c.Current.State == api.StateProvisioning) {
+			b.Running = append(b.Running, card)
+		}
+		if i := slices.IndexFunc(c.Dates, func(d api.CourseDate) bool { return d.State == api.StateBooked || d.State == api.StateWaitlisted }); i >= 0 {
+			b.Next = append(b.Next, nextDate{c.Dates[i], card})
+		}
+	}
+	slices.SortStableFunc(b.Next, func(x, y nextDate) int { return x.Start.Compare(y.Start) })
+	b.Next = b.Next[:min(len(b.Next), overviewRowsMax)]
+}

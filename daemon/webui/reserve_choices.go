@@ -1,0 +1,139 @@
+package webui
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"vcn/api"
+	"vcn/internal/wording"
+)
+
+// hardware is the hosts that take new nodes. Forms offer only what one of them has.
+type hardware []api.CalendarHost
+
+// hardwareOf asks the calendar, which every member may read. Without an answer a form still has its own values.
+func hardwareOf(ctx context.Context, v *visit) hardware {
+	c, _ := v.Calendar(ctx, v.Now, v.Now.Add(time.Hour), "")
+	return slices.DeleteFunc(c.Hosts, func(h api.CalendarHost) bool { return h.Unusable != "" })
+}
+
+// Devices returns what one worker can have of each pool. Without NICs, these are the GPUs.
+func (hw hardware) Devices(withNICs bool) (out []choice) {
+	most := map[string]int{}
+	for _, h := range hw {
+		for pool, n := range h.Devices.All() {
+			if slices.Contains(h.Classes, api.ClassCompute) && (withNICs || !slices.Contains(h.NICPools, pool)) {
+				most[pool] = max(most[pool], min(n, api.DevicesMax))
+			}
+		}
+	}
+	for _, pool := range slices.Sorted(maps.Keys(most)) {
+		for n := 1; n <= most[pool]; n++ {
+			out = append(out, choice{fmt.Sprintf("%s=%d", pool, n), fmt.Sprintf("%d × %s", n, pool)})
+		}
+	}
+	return out
+}
+
+// sizes returns the sizes that a host can give to the node of a short form, the smallest first.
+func (hw hardware) sizes(form shortForm) (out []choice) {
+	class := api.ClassCompute
+	if form.sized == ofFrontend {
+		class = api.ClassGateway
+	}
+	hosts := slices.DeleteFunc(slices.Clone(hw), func(h api.CalendarHost) bool {
+		return !slices.Contains(h.Classes, class) || !hardware{h}.serves(form)
+	})
+	add := func(cores int, memory api.Quantity) {
+		// A node needs some of its host's memory beside its own.
+		if slices.ContainsFunc(hosts, func(h api.CalendarHost) bool { return h.CPUs >= cores && h.Memory > memory+memory/16 }) {
+			out = append(out, sizeChoice(cores, memory))
+		}
+	}
+	add(1, api.GiB)
+	for cores := 1; cores <= 128; cores *= 2 {
+		add(cores, api.Quantity(cores)*2*api.GiB)
+		add(cores, api.Quantity(cores)*8*api.GiB)
+	}
+	return out
+}
+
+func sizeChoice(cores int, memory api.Quantity) choice {
+	return choice{fmt.Sprintf("%d/%s", cores, memory), wording.Count(cores, "core") + ", " + wording.Size(memory)}
+}
+
+var lengthChoices = []choice{{"1h", "1 hour"}, {"2h", "2 hours"}, {"4h", "4 hours"}, {"8h", "8 hours"}, {"1d", "1 day"}, {"3d", "3 days"}, {"7d", "1 week"}, {"30d", "30 days"}}
+
+// fileChoices returns where the homes can be, and which data can be beside them.
+func fileChoices(volumes []api.Volume) []choice {
+	homes, data := []choice{{newHomes, "Keep them, on a new volume"}, {"", "Delete them at the end"}}, []choice{}
+	for _, d := range volumes {
+		if d.Lost || d.State == api.VolumeDeleting || d.SnapshotOf != nil {
+			continue
+		}
+		name := d.Name
+		if d.Reservation != "" {
+			name += " (in use now)"
+		}
+		homes = append(homes, choice{d.Name + ":" + api.HomeMount, "Go on with those on " + name})
+		data = append(data, choice{newHomes + d.Name + ":/data", "Keep them on a new volume, and add " + name + " at /data"})
+	}
+	return append(homes, data...)
+}
+
+// Colleagues returns the other members who can get an account, and those whom the form names in any case.
+func (b reserveBody) Colleagues() []picked {
+	var all []choice
+	for _, m := range b.Members {
+		if m.Account != "" && m.ID != b.visit.person().ID && m.Role.Includes(api.RoleMember) {
+			all = append(all, choice{m.Account, cmp.Or(m.Name, m.Account)})
+		}
+	}
+	return pickFrom(all, b.Form.words("members")...)
+}
+
+// pickFrom marks the chosen values. It adds those that are not on offer, so that a form never changes in silence.
+func pickFrom(all []choice, chosen ...string) (out []picked) {
+	for _, c := range all {
+		out = append(out, picked{c, slices.Contains(chosen, c.Value)})
+	}
+	for _, value := range chosen {
+		if !hasChoice(all, value) {
+			out = append(out, picked{choice{value, value}, true})
+		}
+	}
+	return out
+}
+
+func hasChoice(all []choice, value string) bool {
+	return slices.ContainsFunc(all, func(c choice) bool { return c.Value == value })
+}
+
+// Select returns a field of a short form with its options.
+func (b reserveBody) Select(name, hint string) formInput {
+	in := b.Input("select", name, hint)
+	var all []choice
+	switch form := b.Form.Short(); name {
+	case "for":
+		all = lengthChoices
+	case "devices":
+		in.Label, all = "GPUs", b.Hardware.Devices(false)
+	case "files":
+		in.Label, all = "Your files", fileChoices(b.Volumes)
+	case "size":
+		in.Label, in.Value, all = "Cores and memory", b.Form.nodeSize().Value, b.Hardware.sizes(*form)
+		if !hasChoice(all, in.Value) {
+			all = append(all, b.Form.nodeSize())
+		}
+	case "project":
+		for _, p := range b.Projects {
+			all = append(all, choice{p.Name, p.Name})
+		}
+	}
+	in.Options = pickFrom(all, in.Value)
+	return in
+}

@@ -1,0 +1,55 @@
+//go:build browser
+
+package webui_test
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+
+	"vcn/api"
+	"vcn/daemon/control/controltest"
+	"vcn/test/browser"
+)
+
+func TestFiveClicksLeadFromAnInvitationToANotebook(t *testing.T) {
+	s := newStage(t, controltest.Options{})
+	s.changeHost(1, twoGPUs)
+	// The stage has no Jupyter. The way ends where the browser is sent to it.
+	pages, sent := s.http.Config.Handler, make(chan string, 1)
+	s.http.Config.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if !strings.HasSuffix(r.URL.Path, "/apps/jupyter") {
+			pages.ServeHTTP(w, r)
+			return
+		}
+		answer := httptest.NewRecorder()
+		pages.ServeHTTP(answer, r)
+		sent <- answer.Header().Get("Location")
+		fmt.Fprint(w, "<html><p id=jupyter>")
+	})
+	b, clicks := browser.Open(t, s.http.URL+s.invitation(api.RoleMember)), 1 // the link in the mail
+	await := func(selector string) {
+		b.Until(fmt.Sprintf("document.readyState === 'complete' && document.querySelector(%q)", selector))
+	}
+	click := func(selector, next string) {
+		await(selector)
+		b.JS(fmt.Sprintf("{ const e = document.querySelector(%q); e.removeAttribute('target'); e.click() }", selector))
+		clicks++
+		await(next)
+	}
+	click("#accept", "#overview")
+	b.Must("!/ssh|fingerprint/.test(document.body.innerText)", "the first page speaks of keys")
+	s.busyProject()
+	await("#running .button")
+	b.EveryLook("overview")
+	click("#blueprint-notebook", "#answer .good")
+	b.EveryLook("reserve-notebook")
+	click("#book", "#cluster")
+	s.Settle()
+	click("#open-jupyter", "#jupyter")
+	if to := <-sent; clicks > 5 || !strings.HasPrefix(to, "https://jupyter-") {
+		t.Errorf("%d clicks lead to %q", clicks, to)
+	}
+}

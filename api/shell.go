@@ -1,6 +1,11 @@
 package api
 
-import "time"
+import (
+	"cmp"
+	"path"
+	"strings"
+	"time"
+)
 
 // AccountPath returns the path of an account's routes: /shell, /files and /files/content are below it.
 // Its arguments must be escaped.
@@ -53,4 +58,18 @@ func (f FileEntry) ExactName() string {
 		return string(f.RawName)
 	}
 	return f.Name
+}
+
+const (
+	// MaterialFolder lies beside the homes, and has what teachers hand out. No account has a capital in its name.
+	MaterialFolder = "Material"
+	// MaterialPath leads there from a home.
+	MaterialPath = "../" + MaterialFolder
+	// ArchiveReport is the entry of a zip file that names what is left out or renamed, a line each.
+	ArchiveReport = "vcn-report.txt"
+)
+
+// ArchiveName returns the name of a folder's zip file. fallback stands for a folder without a name.
+func ArchiveName(folder, fallback string) string {
+	return cmp.Or(strings.Trim(path.Base(folder), "./"), fallback) + ".zip"
 }

@@ -40,6 +40,15 @@ type WorkspaceDate struct {
 	DNSName     string    `json:"dnsName,omitempty" doc:"of the frontend, if the site has a zone"`
 	HostKey     string    `json:"hostKey,omitempty" doc:"the frontend's ssh public host key, once it is known"`
 	Apps        []App     `json:"apps,omitempty" doc:"the web applications that the account may open"`
+
+	Snapshots []HomesSnapshot `json:"snapshots,omitempty" doc:"the snapshots of its homes that the cluster has read-only"`
+}
+
+// HomesSnapshot is a snapshot of the homes that a cluster has mounted.
+type HomesSnapshot struct {
+	Name    string    `json:"name" doc:"of the volume"`
+	Mount   string    `json:"mount" doc:"the directory that has a home for each account"`
+	Created time.Time `json:"created"`
 }
 
 // WorkspaceID returns the id of an account's workspace in a course.

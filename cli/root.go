@@ -83,7 +83,7 @@ func addCommands(a *app.App, root *cobra.Command) {
 	}
 	const setUp = "Log in and set up vcnctl"
 	task("Reserve and use a cluster", reservation.ReserveCommand(a), reservation.ListCommand(a), reservation.ShowCommand(a), remote.SSHCommand(a), remote.CopyCommand(a),
-		remote.OpenCommand(a), reservation.ReleaseCommand(a))
+		remote.FilesCommand(a), remote.OpenCommand(a), reservation.ReleaseCommand(a))
 	task(setUp, access.LoginCommand(a), access.LogoutCommand(a), access.WhoamiCommand(a), access.ProfileCommand(a), reservation.KeyCommand(a), access.ContextCommand(a),
 		remote.SSHConfigCommand(a), remote.InventoryCommand(a), versionCommand(a))
 	task("Plan ahead", reservation.WhenCommand(a), reservation.OfferCommand(a), monitor.CalendarCommand(a), reservation.SeriesCommand(a))

@@ -68,6 +68,21 @@ func (c *Client) MakeFolder(ctx context.Context, ref, account, path string) erro
 	return c.tell(ctx, call{method: http.MethodPost, path: accountPath(ref, account, "/files"), query: url.Values{"path": {path}}, wait: frontendWait})
 }
 
+// MakeMaterial makes the folder [api.MaterialPath], unless it is there. account must be an admin.
+func (c *Client) MakeMaterial(ctx context.Context, ref, account string) error {
+	return c.tell(ctx, call{method: http.MethodPost, path: accountPath(ref, account, "/files/material"), wait: frontendWait})
+}
+
+// RenameFile renames or moves a file or a folder. It replaces nothing.
+func (c *Client) RenameFile(ctx context.Context, ref, account, path, to string) error {
+	return c.tell(ctx, call{method: http.MethodPost, path: accountPath(ref, account, "/files/rename"), query: url.Values{"path": {path}, "to": {to}}, wait: frontendWait})
+}
+
+// CopyFile copies a file or a folder on the frontend. It replaces nothing.
+func (c *Client) CopyFile(ctx context.Context, ref, account, path, to string) error {
+	return c.tell(ctx, call{method: http.MethodPost, path: accountPath(ref, account, "/files/copy"), query: url.Values{"path": {path}, "to": {to}}, wait: frontendWait})
+}
+
 // DeleteFile deletes a file, a link or an empty folder. With recursive it also deletes a folder with all in it.
 func (c *Client) DeleteFile(ctx context.Context, ref, account, path string, recursive bool) error {
 	return c.tell(ctx, call{method: http.MethodDelete, path: accountPath(ref, account, "/files"),
@@ -78,6 +93,17 @@ func (c *Client) DeleteFile(ctx context.Context, ref, account, path string, recu
 // breaks. Like Upload, it asks only the host that answered last.
 func (c *Client) Download(ctx context.Context, ref, account, path string) (io.ReadCloser, error) {
 	return c.transfer(ctx, http.MethodGet, accountPath(ref, account, "/files/content?")+url.Values{"path": {path}}.Encode(), nil, 0)
+}
+
+// DownloadFolder is Download for a folder, which comes as a zip file.
+func (c *Client) DownloadFolder(ctx context.Context, ref, account, path string) (io.ReadCloser, error) {
+	return c.transfer(ctx, http.MethodGet, accountPath(ref, account, "/files/archive?")+url.Values{"path": {path}}.Encode(), nil, 0)
+}
+
+// Collect is DownloadFolder for a folder of each student's home, as it is at one instant. account must be
+// an admin. homes is empty, or the directory of a snapshot.
+func (c *Client) Collect(ctx context.Context, ref, account, path, homes string) (io.ReadCloser, error) {
+	return c.transfer(ctx, http.MethodGet, accountPath(ref, account, "/files/collection?")+url.Values{"path": {path}, "homes": {homes}}.Encode(), nil, 0)
 }
 
 // Upload writes a file: all of it, or nothing. size is -1 if it is not known. Without replace, an

@@ -6,7 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
@@ -33,6 +35,9 @@ const pathEntrance = "/internal/entrance"
 type entrance struct {
 	sshpool.Login
 	Cluster string // the reservation's name
+	Zone    string // of its slot
+	// Students are the accounts whose work is collected, for a route that uses sudo. An older leader leaves it nil.
+	Students []string
 }
 
 // askEntrance asks the leader whether the bearer of a token may use an account.
@@ -63,10 +68,21 @@ func (s entranceRoutes) entranceFor(ctx context.Context, q accessRequest) (_ ent
 	if err := s.checkFrontend(&r); err != nil {
 		return entrance{}, err
 	}
-	at := entrance{Cluster: r.Name, Login: sshpool.Login{Reservation: r.ID, Host: r.Nodes[0].Host, Account: user.Name,
+	at := entrance{Cluster: r.Name, Zone: r.Zone, Login: sshpool.Login{Reservation: r.ID, Host: r.Nodes[0].Host, Account: user.Name,
 		Key: s.control.AccountKey(r, user.Name), HostKey: s.source.HostKey(r, r.Nodes[0].Name)}}
 	if len(at.Key) == 0 || at.HostKey == "" {
 		return entrance{}, newProblem(http.StatusConflict, api.CodeConflict, fmt.Sprintf("%s has no key for the account %s", r.Name, user.Name), "log in with ssh and your own key")
+	}
+	if strings.HasSuffix(q.route, pathCollection) || strings.HasSuffix(q.route, pathMaterial) {
+		if !user.Admin {
+			return entrance{}, newProblem(http.StatusForbidden, api.CodeForbidden, "only an admin hands out material and collects work, and the account "+user.Name+" is none", "")
+		}
+		allAdmins := !slices.ContainsFunc(r.Spec.Users, func(u api.User) bool { return !u.Admin })
+		for _, u := range r.Spec.Users {
+			if !u.Admin || allAdmins {
+				at.Students = append(at.Students, u.Name)
+			}
+		}
 	}
 	return at, nil
 }

@@ -1,6 +1,8 @@
 package httpapi
 
 import (
+	"cmp"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -44,6 +46,11 @@ type deleteFileIn struct {
 	Recursive bool `query:"recursive" doc:"also delete a folder that is not empty, with all that is in it"`
 }
 
+type moveIn struct {
+	FileIn
+	To string `query:"to" maxLength:"4096" doc:"the new path, which must not exist"`
+}
+
 func (in FileIn) path() string { return in.Path }
 
 func (s entranceRoutes) registerFiles() {
@@ -61,6 +68,13 @@ func (s entranceRoutes) registerFiles() {
 		func(w http.ResponseWriter, _ *http.Request, session *files.Session, name string, in *deleteFileIn) error {
 			return answerDone(w, session.Delete(name, in.Recursive))
 		})
+	s.addMove("renameFile", "/files/rename", "Rename or move a file or folder on the frontend", func(_ context.Context, _ entrance, session *files.Session, from, to string) error {
+		return session.Rename(from, to)
+	})
+	s.addMove("copyFile", "/files/copy", "Copy a file or folder on the frontend", func(ctx context.Context, at entrance, _ *files.Session, from, to string) error {
+		return s.runCommand(ctx, at, files.CopyCommand(from, to), "make the copy, and has kept nothing of it", "see that there is room for it, and that you may read all of it")
+	})
+	s.registerArchives()
 
 	down := accountOperation("downloadFile", http.MethodGet, pathContent, "Download a file from the frontend",
 		"The answer is always an attachment. If the transfer breaks, the answer is shorter than its Content-Length.", http.StatusOK)
@@ -77,21 +91,58 @@ func (s entranceRoutes) registerFiles() {
 // addForFile registers an accountOperation that works on a path, in a session of SFTP.
 func addForFile[I interface{ path() string }](s entranceRoutes, op huma.Operation, serve func(http.ResponseWriter, *http.Request, *files.Session, string, *I) error) {
 	addForAccount(s, op, func(w http.ResponseWriter, r *http.Request, at entrance, in *I) error {
-		name := (*in).path()
-		if strings.ContainsRune(name, 0) {
-			return oneWrong("path", name, "a path without the character NUL")
+		name, err := cleanPath("path", (*in).path(), op.Method != http.MethodGet)
+		if err != nil {
+			return err
 		}
-		name = path.Clean(name)
-		if base := path.Base(name); op.Method != http.MethodGet && (base == "." || base == ".." || base == "/") {
-			return oneWrong("path", (*in).path(), "a path that ends in the name of a file or folder")
-		}
-		session, err := files.Open(r.Context(), func() (io.ReadWriteCloser, error) { return s.frontends.Subsystem(r.Context(), at.Login, "sftp") })
+		session, err := s.openFiles(r.Context(), at)
 		if err == nil {
 			defer session.Close()
 			err = serve(w, r, session, name, in)
 		}
 		return fileProblem(err, at, name)
 	})
+}
+
+// addMove registers an operation that leads from a path to a free one.
+func (s entranceRoutes) addMove(id, route, summary string, do func(ctx context.Context, at entrance, session *files.Session, from, to string) error) {
+	addForAccount(s, accountOperation(id, http.MethodPost, route, summary, "Nothing is replaced.", http.StatusNoContent), func(w http.ResponseWriter, r *http.Request, at entrance, in *moveIn) error {
+		from, wrongFrom := cleanPath("path", in.Path, true)
+		to, wrongTo := cleanPath("to", in.To, true)
+		if err := cmp.Or(wrongFrom, wrongTo); err != nil {
+			return err
+		}
+		session, err := s.openFiles(r.Context(), at)
+		if err != nil {
+			return fileProblem(err, at, from)
+		}
+		defer session.Close()
+		switch err = session.CheckMove(from, to); {
+		case errors.Is(err, fs.ErrExist):
+			return fileProblem(err, at, to)
+		case errors.Is(err, files.ErrNoFolder):
+			return fileProblem(err, at, path.Dir(to))
+		case err == nil:
+			err = do(r.Context(), at, session, from, to)
+		}
+		return answerDone(w, fileProblem(err, at, from))
+	})
+}
+
+func (s entranceRoutes) openFiles(ctx context.Context, at entrance) (*files.Session, error) {
+	return files.Open(ctx, func() (io.ReadWriteCloser, error) { return s.frontends.Subsystem(ctx, at.Login, "sftp") })
+}
+
+// cleanPath checks the path of a parameter. One that changes must end in a name.
+func cleanPath(field, given string, changes bool) (string, error) {
+	if strings.ContainsRune(given, 0) {
+		return "", oneWrong(field, given, "a path without the character NUL")
+	}
+	name := path.Clean(given)
+	if base := path.Base(name); changes && (base == "." || base == ".." || base == "/") {
+		return "", oneWrong(field, given, "a path that ends in the name of a file or folder")
+	}
+	return name, nil
 }
 
 func answerDone(w http.ResponseWriter, err error) error {
@@ -111,19 +162,23 @@ func listFiles(w http.ResponseWriter, _ *http.Request, session *files.Session, n
 	return nil
 }
 
-// download sends a stranger's bytes, so no browser may show or run them.
+// beginAttachment begins an answer of a stranger's bytes, which no browser may show or run.
+func beginAttachment(w http.ResponseWriter, name string) {
+	h := w.Header()
+	h.Set("Content-Type", contentType)
+	h.Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": strings.ToValidUTF8(name, "_")}))
+	h.Set("Content-Security-Policy", "sandbox; default-src 'none'")
+	h.Set("Cross-Origin-Resource-Policy", "same-origin")
+	w.WriteHeader(http.StatusOK)
+}
+
 func download(w http.ResponseWriter, r *http.Request, session *files.Session, name string, _ *FileIn) error {
 	content, size, err := session.Download(name)
 	if err != nil {
 		return err
 	}
-	h := w.Header()
-	h.Set("Content-Type", contentType)
-	h.Set("Content-Length", strconv.FormatInt(size, 10))
-	h.Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": strings.ToValidUTF8(path.Base(name), "_")}))
-	h.Set("Content-Security-Policy", "sandbox; default-src 'none'")
-	h.Set("Cross-Origin-Resource-Policy", "same-origin")
-	w.WriteHeader(http.StatusOK)
+	w.Header().Set("Content-Length", strconv.FormatInt(size, 10))
+	beginAttachment(w, path.Base(name))
 	if r.Method != http.MethodHead {
 		_, _ = io.CopyBuffer(patientWriter{w}, content, make([]byte, files.PartBytes)) // the client sees that the answer is too short
 	}
@@ -183,7 +238,7 @@ func fileProblem(err error, at entrance, name string) error {
 	case errors.Is(err, fs.ErrExist):
 		return conflict("the name "+name+" is taken", "choose another name")
 	case errors.Is(err, files.ErrNoFile):
-		return conflict("there is no regular file at "+name, "pack a folder into an archive to download it")
+		return conflict("there is no regular file at "+name, "download a folder as a zip file")
 	case errors.Is(err, files.ErrNoFolder):
 		return conflict("there is no folder at "+name, "")
 	case errors.Is(err, files.ErrFull):

@@ -160,12 +160,7 @@ var calls = map[string][]call{
 		{by: owners, path: "/v1/reservations/{lab}/nodes/compute-0/terminal", status: seatTaken, foreign: 404, shows: "{lab}", header: upgrade},
 	},
 
-	"GET /v1/reservations/{id}/accounts/{account}/shell":         {{by: holders, lacking: people, path: "/v1/reservations/{lab}/accounts/alice/shell", status: seatTaken, foreign: 404, shows: "{lab}", header: upgrade}},
-	"GET /v1/reservations/{id}/accounts/{account}/files":         {{by: holders, lacking: people, path: "/v1/reservations/{lab}/accounts/alice/files", status: seatTaken, foreign: 404, shows: "{lab}"}},
-	"POST /v1/reservations/{id}/accounts/{account}/files":        {{by: holders, lacking: people, path: "/v1/reservations/{lab}/accounts/alice/files?path=a", status: seatTaken, foreign: 404, shows: "{lab}"}},
-	"DELETE /v1/reservations/{id}/accounts/{account}/files":      {{by: holders, lacking: people, path: "/v1/reservations/{lab}/accounts/alice/files?path=a", status: seatTaken, foreign: 404, shows: "{lab}"}},
-	"GET /v1/reservations/{id}/accounts/{account}/files/content": {{by: holders, lacking: people, path: "/v1/reservations/{lab}/accounts/alice/files/content?path=a", status: seatTaken, foreign: 404, shows: "{lab}"}},
-	"PUT /v1/reservations/{id}/accounts/{account}/files/content": {{by: holders, lacking: people, path: "/v1/reservations/{lab}/accounts/alice/files/content?path=a", status: seatTaken, foreign: 404, shows: "{lab}"}},
+	"GET /v1/reservations/{id}/accounts/{account}/shell": {{by: holders, lacking: people, path: "/v1/reservations/{lab}/accounts/alice/shell", status: seatTaken, foreign: 404, shows: "{lab}", header: upgrade}},
 
 	"POST /v1/reservations/{id}/accounts/{account}/apps/{app}": {{by: holders, lacking: people, path: "/v1/reservations/{lab}/accounts/alice/apps/web?host=localhost", status: 200, foreign: 404}},
 

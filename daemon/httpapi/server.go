@@ -249,7 +249,7 @@ func (s *Server) bounded(next http.Handler) http.Handler {
 		switch {
 		case r.URL.Path == agentclient.PathAssignment:
 			slots = polls
-		case upgrades(r), strings.HasSuffix(r.URL.Path, pathContent), strings.HasPrefix(r.URL.Path, api.PathImported):
+		case upgrades(r), strings.Contains(r.URL.Path, "/files/"), strings.HasPrefix(r.URL.Path, api.PathImported):
 			slots = terminals
 		}
 		select {

@@ -20,7 +20,7 @@ const (
 	// DefaultTerminalLook is how long a revoked token or a former member still reaches a node.
 	DefaultTerminalLook = 5 * time.Second
 
-	decisionBytesMax = 64 << 10
+	decisionBytesMax = 256 << 10
 	decisionTimeMax  = 10 * time.Second
 )
 
@@ -65,9 +65,13 @@ func askLeader[T any](ctx context.Context, s *Server, path string, q accessReque
 // unlessOlder returns the error of another host, unless it says that the host lacks the route.
 func unlessOlder(err error, path, host string) error {
 	if p := (*api.Problem)(nil); errors.As(err, &p) && p.Detail == "there is no "+path {
-		return newProblem(http.StatusServiceUnavailable, api.CodeInternal, host+" runs an older vcnd, which cannot do this", "an operator has to finish the upgrade: vcnctl upgrade")
+		return olderHost(host)
 	}
 	return err
+}
+
+func olderHost(host string) error {
+	return newProblem(http.StatusServiceUnavailable, api.CodeInternal, host+" runs an older vcnd, which cannot do this", "an operator has to finish the upgrade: vcnctl upgrade")
 }
 
 // serveDecision returns the leader's side of askLeader.

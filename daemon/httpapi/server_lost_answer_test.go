@@ -169,6 +169,12 @@ var sentAgain = map[string]string{
 	"PUT /v1/images/imported/{name}":                             notPassedOn,
 	"DELETE /v1/images/imported/{name}":                          "never",
 	"PUT /v1/reservations/{id}/accounts/{account}/files/content": notPassedOn,
+
+	"GET /v1/reservations/{id}/accounts/{account}/files/archive":    notPassedOn,
+	"GET /v1/reservations/{id}/accounts/{account}/files/collection": notPassedOn,
+	"POST /v1/reservations/{id}/accounts/{account}/files/material":  notPassedOn,
+	"POST /v1/reservations/{id}/accounts/{account}/files/rename":    notPassedOn,
+	"POST /v1/reservations/{id}/accounts/{account}/files/copy":      notPassedOn,
 }
 
 // notPassedOn marks what the asked host serves itself. It only asks the leader who may.

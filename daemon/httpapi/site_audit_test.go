@@ -33,7 +33,8 @@ func TestEveryRouteThatActsLeavesAnEntry_NoRace(t *testing.T) {
 	s := newSite(t)
 	s.keepTrail()
 	reads := []string{"GET /v1/snapshot", "GET /v1/reservations/{id}/nodes/{node}/console", "GET /v1/reservations/{id}/nodes/{node}/terminal",
-		"GET /v1/reservations/{id}/accounts/{account}/shell", "GET /v1/reservations/{id}/accounts/{account}/files", "GET /v1/reservations/{id}/accounts/{account}/files/content"}
+		"GET /v1/reservations/{id}/accounts/{account}/shell", "GET /v1/reservations/{id}/accounts/{account}/files", "GET /v1/reservations/{id}/accounts/{account}/files/content",
+		"GET /v1/reservations/{id}/accounts/{account}/files/archive", "GET /v1/reservations/{id}/accounts/{account}/files/collection"}
 	acts := slices.DeleteFunc(slices.Sorted(maps.Keys(calls)), func(route string) bool { return route[0] == '/' || strings.HasPrefix(route, "GET ") })
 	slices.Reverse(acts) // what deletes comes last
 	for _, route := range append(reads, acts...) {

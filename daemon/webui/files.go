@@ -24,17 +24,20 @@ const (
 // filesBody is the page of a folder.
 type filesBody struct {
 	*workspaceVisit
-	Path    string // as the visitor has named it; "." is the home
-	Crumbs  []fileRow
-	Rows    []fileRow
-	Delete  *fileRow // the page asks whether to delete it
-	Find    string
-	All     bool // hidden files are shown
-	Hidden  int  // how many names begin with a dot
-	More    bool // the API has left entries out
-	Done    string
-	Wrong   *api.Problem
-	Command string
+	Path         string // as the visitor has named it; "." is the home
+	Crumbs       []fileRow
+	Rows         []fileRow
+	Delete       *fileRow           // the page asks whether to delete it
+	Rename, Copy *fileRow           // the page asks for its new name
+	Material     bool               // the folder is in the material
+	Snapshot     *api.HomesSnapshot // that the folder is in
+	Find         string
+	All          bool // hidden files are shown
+	Hidden       int  // how many names begin with a dot
+	More         bool // the API has left entries out
+	Done         string
+	Wrong        *api.Problem
+	Command      string
 
 	Page, First, Last, Total int
 }
@@ -106,16 +109,22 @@ func (s *Server) showFiles(w http.ResponseWriter, r *http.Request, v *workspaceV
 		return cmp.Or(wrong, err)
 	}
 	q, status := r.URL.Query(), http.StatusOK
-	b := filesBody{workspaceVisit: v, Path: dir, Crumbs: crumbsOf(dir), Find: q.Get("find"), All: q.Get("all") == "true", More: folder.More, Done: doneOf(q),
+	b := filesBody{workspaceVisit: v, Path: dir, Find: q.Get("find"), All: q.Get("all") == "true", More: folder.More, Done: doneOf(q),
 		Command: command("vcnctl", "cp", "FILE", v.Account+"@"+date.Name+":"+folder.Path)}
+	b.locate(folder.Path)
 	if wrong != nil {
 		b.Wrong = problemOf(wrong)
 		status = b.Wrong.Status
 	}
 	for _, f := range folder.Items {
 		row, hidden := fileRow{f, path.Join(dir, f.ExactName())}, strings.HasPrefix(f.Name, ".")
-		if f.ExactName() == q.Get("delete") {
+		switch f.ExactName() {
+		case q.Get("delete"):
 			b.Delete = &row
+		case q.Get("rename"):
+			b.Rename = &row
+		case q.Get("copy"):
+			b.Copy = &row
 		}
 		if hidden {
 			b.Hidden++
@@ -132,12 +141,31 @@ func (s *Server) showFiles(w http.ResponseWriter, r *http.Request, v *workspaceV
 	return s.showIn(w, v, status, "files", "Files · "+v.Heading(), b)
 }
 
-// crumbsOf returns the folders from the home, or from the root, down to dir.
-func crumbsOf(dir string) []fileRow {
-	at, top := ".", "Home"
-	if path.IsAbs(dir) {
-		at, top = "/", "Frontend"
+// locate notes where the folder lies. resolved is its path without links.
+func (b *filesBody) locate(resolved string) {
+	above, _, found := strings.Cut(resolved+"/", api.HomeMount+"/"+api.MaterialFolder+"/")
+	b.Material = found && !strings.Contains(above, api.HomeMount+"/"+b.Account)
+	b.Crumbs = crumbsOf("Home", ".", b.Path)
+	if below, ok := strings.CutPrefix(b.Path+"/", api.MaterialPath+"/"); ok {
+		b.Crumbs = append(b.Crumbs[:1], crumbsOf(api.MaterialFolder, api.MaterialPath, below)...)
+	} else if path.IsAbs(b.Path) {
+		b.Crumbs = crumbsOf("Frontend", "/", b.Path)
 	}
+	for _, s := range b.Date.Snapshots {
+		if below, ok := strings.CutPrefix(b.Path+"/", b.HomeIn(s)+"/"); ok {
+			b.Snapshot, b.Crumbs = &s, append(crumbsOf("Home", ".", ""), crumbsOf("Snapshot", b.HomeIn(s), below)...)
+		}
+	}
+}
+
+// HomeIn returns the visitor's home in a snapshot.
+func (b filesBody) HomeIn(s api.HomesSnapshot) string { return path.Join(s.Mount, b.Account) }
+
+// ReadOnly reports whether the page offers copies in place of changes.
+func (b filesBody) ReadOnly() bool { return b.Snapshot != nil || b.Material && !b.Admin }
+
+// crumbsOf returns the folder at, which is shown as top, and the folders from there down to dir.
+func crumbsOf(top, at, dir string) []fileRow {
 	crumbs := []fileRow{{api.FileEntry{Name: top}, at}}
 	for name := range strings.SplitSeq(dir, "/") {
 		if name != "" && name != "." {
@@ -153,7 +181,7 @@ func doneOf(q url.Values) string {
 	if n, _ := strconv.Atoi(q.Get("uploaded")); n > 0 {
 		return "You have uploaded " + wording.Count(n, "file") + "."
 	}
-	return map[string]string{"folder": "The folder is made.", "delete": "It is deleted."}[q.Get("done")]
+	return map[string]string{"folder": "The folder is made.", "delete": "It is deleted.", "rename": "It is renamed.", "copy": "Your copy is in your home."}[q.Get("done")]
 }
 
 // backToFiles leads to a folder after a form, or shows the folder with the form's error.
@@ -169,17 +197,36 @@ func wrongForm(detail, next string) error {
 	return &api.Problem{Status: http.StatusUnprocessableEntity, Code: api.CodeInvalid, Detail: detail, Next: next}
 }
 
-func (s *Server) makeFolder(w http.ResponseWriter, r *http.Request, v *workspaceVisit) error {
+// withTypedName calls do with the running date, and with the path in dir that has the form's name.
+func withTypedName(r *http.Request, v *workspaceVisit, dir string, do func(date, to string) error) error {
 	date, err := v.running()
 	if err != nil {
 		return err
 	}
-	if name := strings.TrimSpace(r.PostFormValue("name")); name == "" || name == "." || name == ".." || strings.ContainsAny(name, "/\x00") {
-		err = wrongForm("A folder cannot have this name.", "Choose a name without a slash.")
-	} else {
-		err = v.API.MakeFolder(r.Context(), date.Reservation, v.Account, path.Join(pathOf(r), name))
+	name := strings.TrimSpace(r.PostFormValue("name"))
+	if name == "" || name == "." || name == ".." || strings.ContainsAny(name, "/\x00") {
+		return wrongForm("A file or folder cannot have this name.", "Choose a name without a slash.")
 	}
+	return do(date.Reservation, path.Join(dir, name))
+}
+
+func (s *Server) makeFolder(w http.ResponseWriter, r *http.Request, v *workspaceVisit) error {
+	err := withTypedName(r, v, pathOf(r), func(date, to string) error { return v.API.MakeFolder(r.Context(), date, v.Account, to) })
 	return s.backToFiles(w, r, v, pathOf(r), err, "done", "folder")
+}
+
+func (s *Server) renameFile(w http.ResponseWriter, r *http.Request, v *workspaceVisit) error {
+	dir := path.Dir(pathOf(r))
+	err := withTypedName(r, v, dir, func(date, to string) error { return v.API.RenameFile(r.Context(), date, v.Account, pathOf(r), to) })
+	return s.backToFiles(w, r, v, dir, err, "done", "rename")
+}
+
+// copyFile copies into the home.
+func (s *Server) copyFile(w http.ResponseWriter, r *http.Request, v *workspaceVisit) error {
+	if err := withTypedName(r, v, ".", func(date, to string) error { return v.API.CopyFile(r.Context(), date, v.Account, pathOf(r), to) }); err != nil {
+		return s.showFiles(w, r, v, path.Dir(pathOf(r)), err)
+	}
+	return s.backToFiles(w, r, v, ".", nil, "done", "copy")
 }
 
 func (s *Server) deleteFile(w http.ResponseWriter, r *http.Request, v *workspaceVisit) error {

@@ -20,6 +20,10 @@ func (s *Server) accountRoutes(pages *http.ServeMux) {
 	s.workspacePage(pages, "GET /files", s.filesPage)
 	s.workspacePage(pages, "POST /files/folder", s.makeFolder)
 	s.workspacePage(pages, "POST /files/delete", s.deleteFile)
+	s.workspacePage(pages, "POST /files/rename", s.renameFile)
+	s.workspacePage(pages, "POST /files/copy", s.copyFile)
+	s.workspacePage(pages, "GET /material", s.materialPage)
+	s.workspacePage(pages, "POST /material", s.materialForm)
 }
 
 // streamRoutes returns the routes whose bodies and answers are neither bounded nor compressed.
@@ -29,6 +33,8 @@ func (s *Server) streamRoutes() *http.ServeMux {
 	s.workspacePage(streams, "GET /files/content", s.passing("/files/content", "path"))
 	s.workspacePage(streams, "PUT /files/content", s.passing("/files/content", "path", "replace"))
 	s.workspacePage(streams, "POST /files/upload", s.uploadForm)
+	s.workspacePage(streams, "GET /files/archive", s.passing("/files/archive", "path"))
+	s.workspacePage(streams, "GET /files/collection", s.collectForm)
 	s.imagesPage(streams).form("/images/import", importForm)
 	return streams
 }

@@ -106,6 +106,7 @@ func TestCourseInABrowser(t *testing.T) {
 		t.Errorf("the cell's output is %q", got)
 	}
 
+	handOutAndCollect(t, "numerik-uebung", "max-s")
 	namesake := follow(t, links["m.schmidt@uni.example"])
 	namesake.click("#terminal-tile")
 	namesake.Until(terminalScreen + `.includes("m-schmidt@frontend")`)

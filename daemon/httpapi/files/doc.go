@@ -6,5 +6,8 @@
 //
 // An upload goes to a hidden file beside its target, and is renamed when it is whole.
 //
+// SFTP can neither copy nor tell a sparse file, so copies and archives are commands. For an archive the
+// frontend runs pack.pl, and the host makes the zip file and its names.
+//
 // Decisions: docs/design/way-in.md.
 package files

@@ -115,3 +115,20 @@ func (s *Session) deleteTree(name string, info fs.FileInfo, depth int) error {
 	}
 	return s.deleteOne(name, info)
 }
+
+// CheckMove returns an error unless from exists and to does not.
+func (s *Session) CheckMove(from, to string) error {
+	if _, err := s.client.Lstat(from); err != nil {
+		return plain(err)
+	}
+	if _, err := s.client.Lstat(to); err == nil {
+		return fs.ErrExist
+	}
+	if info, err := s.client.Stat(path.Dir(to)); err != nil || !info.IsDir() {
+		return ErrNoFolder
+	}
+	return nil
+}
+
+// Rename renames or moves a file, a link or a folder. OpenSSH's server replaces nothing.
+func (s *Session) Rename(from, to string) error { return plain(s.client.Rename(from, to)) }

@@ -39,6 +39,7 @@ type Frontends struct {
 	tb    testing.TB
 	view  func() *fsm.View
 	homes string
+	bin   string // stand-ins for the programs that need root
 	work  sync.WaitGroup
 
 	mu        sync.Mutex
@@ -49,8 +50,13 @@ type Frontends struct {
 
 // New returns frontends that end with the test.
 func New(tb testing.TB, view func() *fsm.View) *Frontends {
-	f := &Frontends{tb: tb, view: view, homes: tb.TempDir(), addresses: map[string]string{}}
+	f := &Frontends{tb: tb, view: view, homes: filepath.Join(tb.TempDir(), "home"), bin: tb.TempDir(), addresses: map[string]string{}}
 	f.uptime, f.restart = context.WithCancel(tb.Context())
+	for name, program := range map[string]string{"sudo": `shift; exec "$@"`, "chgrp": "", "systemd-run": "exit 1", "fsfreeze": "exit 1"} {
+		if err := os.WriteFile(filepath.Join(f.bin, name), []byte("#!/bin/sh\n"+program), 0o755); err != nil {
+			tb.Fatal(err)
+		}
+	}
 	tb.Cleanup(f.work.Wait)
 	return f
 }

@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"sync"
 	"syscall"
 
@@ -69,7 +70,7 @@ func (f *Frontends) run(ctx context.Context, account, command string, ch ssh.Cha
 		cmd.Args = append(cmd.Args, "-c", command)
 	}
 	cmd.Dir = f.Home(account)
-	cmd.Env = []string{"PATH=/usr/bin:/bin", "LANG=C.UTF-8", "HOME=" + cmd.Dir, "USER=" + account, "TERM=" + tty.kind, "PS1=" + account + "@frontend:~$ "}
+	cmd.Env = []string{"PATH=" + f.bin + ":/usr/bin:/bin", "LANG=C.UTF-8", "HOME=" + cmd.Dir, "USER=" + account, "TERM=" + tty.kind, "PS1=" + account + "@frontend:~$ "}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Setctty: tty.outer != nil}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 	var input io.WriteCloser = tty.outer
@@ -140,7 +141,7 @@ func (t *terminal) resize(size []byte) error {
 func (f *Frontends) serveFiles(account string, ch ssh.Channel) int {
 	requests, passed := io.Pipe()
 	defer requests.Close()
-	go func() { passed.CloseWithError(f.passRequests(passed, ch)) }()
+	go func() { passed.CloseWithError(f.passRequests(passed, ch, account)) }()
 	server, err := sftp.NewServer(struct {
 		io.Reader
 		io.WriteCloser
@@ -151,9 +152,10 @@ func (f *Frontends) serveFiles(account string, ch ssh.Channel) int {
 	return 0
 }
 
-// passRequests copies SFTP requests. While the disk is full it spoils the handle of each write.
-func (f *Frontends) passRequests(to io.Writer, from io.Reader) error {
-	const write, handleAt = 6, 13 // after length, type, id and the handle's length
+// passRequests copies SFTP requests. While the disk is full it spoils the handle of each write. It resolves
+// the links of a real path, as OpenSSH does and this server does not.
+func (f *Frontends) passRequests(to io.Writer, from io.Reader, account string) error {
+	const write, realPath, handleAt = 6, 16, 13 // after length, type, id and the handle's length
 	for {
 		packet := make([]byte, 4)
 		if _, err := io.ReadFull(from, packet); err != nil {
@@ -165,6 +167,12 @@ func (f *Frontends) passRequests(to io.Writer, from io.Reader) error {
 		}
 		if packet[4] == write && f.Full.Load() {
 			packet[handleAt] = '-'
+		}
+		if packet[4] == realPath && !filepath.IsAbs(string(packet[handleAt:])) {
+			if name, err := filepath.EvalSymlinks(filepath.Join(f.homes, account, string(packet[handleAt:]))); err == nil {
+				packet = append(packet[:handleAt-4], ssh.Marshal(struct{ Name string }{name})...)
+				binary.BigEndian.PutUint32(packet, uint32(len(packet)-4))
+			}
 		}
 		if _, err := to.Write(packet); err != nil {
 			return err

@@ -118,6 +118,7 @@ func Workspace(v *fsm.View, source Source, u api.User, dates []*model.Reservatio
 		if address := PublicAddress(r); address.IsValid() {
 			d.Address, d.HostKey = address.String(), source.HostKey(*r, api.FrontendName)
 		}
+		d.Snapshots = homesSnapshots(v, r)
 		if zone != "" {
 			name := r.Name
 			if series.Spec.Slot.Repeat != "" { // the name of a series leads to the date that runs

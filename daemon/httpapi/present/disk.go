@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"vcn/api"
+	"vcn/fsm"
 	"vcn/fsm/model"
 )
 
@@ -111,5 +112,23 @@ func (pr *Presenter) UnknownVolumes() []api.UnknownVolume {
 	slices.SortStableFunc(out, func(a, b api.UnknownVolume) int {
 		return cmp.Or(cmp.Compare(a.Project, b.Project), cmp.Compare(a.Name, b.Name))
 	})
+	return out
+}
+
+// homesSnapshots lists the snapshots of its own homes that a reservation has read-only.
+func homesSnapshots(v *fsm.View, r *model.Reservation) (out []api.HomesSnapshot) {
+	for _, m := range r.Spec.Volumes {
+		if !m.ReadOnly {
+			continue
+		}
+		d, _ := v.DataVolumeByName(r.Project, m.Name)
+		homes, ok := v.DataVolumeByName(r.Project, r.Spec.HomeVolume())
+		if !ok || r.Spec.HomeVolume() == "" {
+			homes, ok = v.HomeDisk(r)
+		}
+		if of := cmp.Or(d.Origin, d.Original.ID); ok && (of == homes.ID || slices.Contains(homes.Former, of)) {
+			out = append(out, api.HomesSnapshot{Name: m.Name, Mount: m.Mount, Created: d.Created})
+		}
+	}
 	return out
 }

@@ -1,0 +1,38 @@
+package files
+
+import (
+	"strings"
+
+	"vcn/api"
+)
+
+// shell returns a command that runs a script with arguments.
+func shell(script string, args ...string) string {
+	command := "sh -ec"
+	for _, word := range append([]string{script, "sh"}, args...) {
+		command += " '" + strings.ReplaceAll(word, "'", `'\''`) + "'"
+	}
+	return command
+}
+
+// CopyCommand returns the command that copies a file or a folder. The copy gets its name when it is
+// whole, and replaces nothing.
+func CopyCommand(from, to string) string {
+	return shell(`exec 2>/dev/null
+part=$(mktemp -d -- "$(dirname -- "$2")/`+partPrefix+`XXXXXXXX")
+trap 'chmod -R u+rwX -- "$part"; rm -rf -- "$part"' EXIT
+trap 'exit 1' HUP TERM
+cp -RH -- "$1" "$part/copy"
+chmod -R u+w -- "$part/copy"
+mv -nT -- "$part/copy" "$2"
+[ ! -e "$part/copy" ]`, from, to)
+}
+
+// MaterialCommand returns the command that makes the folder of material, and links each home to it. The
+// roll users links the homes that come later.
+func MaterialCommand() string {
+	return "sudo -n " + shell(`cd ..
+mkdir -p -m 755 "$1"
+find "$1" -type d -exec chgrp sudo {} + -exec chmod g+rwxs {} +
+perl -e '$m = shift; -l "$_/$m" or symlink "../$m", "$_/$m" or symlink "../$m", "$_/$m of the course" for grep /^[a-z][\w-]*$/, @ARGV' "$1" *`, api.MaterialFolder)
+}

@@ -1,0 +1,20 @@
+package api
+
+import "time"
+
+// Plan is the answer to a dry run: what would be booked.
+type Plan struct {
+	Start     time.Time `json:"start"`
+	End       time.Time `json:"end"`
+	Provision time.Time `json:"provision"`
+	Lead      string    `json:"lead" doc:"estimated time to provision"`
+	Nodes     []Node    `json:"nodes"`
+	OS        string    `json:"os,omitempty" doc:"operating system of the nodes"`
+	Rolls     []string  `json:"rolls"`
+	Packages  []string  `json:"packages,omitempty" doc:"Debian packages beside those of the rolls"`
+	Images    []Image   `json:"images"`
+	Expected  time.Time `json:"expected" doc:"when it is expected to be usable"`
+	Moved     int       `json:"moved,omitempty" doc:"how many bookings of others would move to other hosts, to make room; they have not begun, and lose nothing"`
+	Unchecked string    `json:"unchecked,omitempty" doc:"why it is not known whether its packages can be installed"`
+	Warning   string    `json:"warning,omitempty" doc:"a warning about the plan, such as that the frontend is too small"`
+}

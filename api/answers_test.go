@@ -89,13 +89,14 @@ func TestCalendarAnswersRoundTrip(t *testing.T) {
 	now := time.Date(2026, 11, 23, 8, 0, 0, 5, time.UTC)
 	shape := NodeShape{CPUs: 2, Memory: GiB, Disk: 4 * GiB}
 	causes := []Cause{{Kind: CauseShortage, Text: "r", Shortage: &Shortage{Resource: "memory", Amount: 1, At: now}}}
+	cost := &Cost{CoreHours: 1, Money: Money{"EUR": "0.02"}, Budgets: []BudgetUse{{Uses: 1}}}
 	r := Reservation{ID: "1", State: StateParked, Early: new(int64(-3)), Wait: &Wait{now, now, 1, 2, "m"}, ParkedUntil: &now,
 		Change: &PendingChange{[]string{"a-1"}, []string{"a-2"}, &now, "m"}, Zone: "Europe/Berlin", Series: "s", Nodes: []Node{}, Rolls: []string{}, Spec: good(t)}
 	for _, in := range []any{
 		r,
 		OfferList{[]Offer{{ID: "o", Kind: OfferSplit, Parts: []OfferPart{{now, now, now, now}}, Shape: shape, Expires: &now}}, []string{"r"}, causes, []Offer{{Kind: OfferLater, Parts: []OfferPart{}}}, "n"},
-		ChangePlan{"a", []FieldChange{{"rolls", "a", "b", HowReplace, "n"}}, true, now, now, []Node{{Name: "a-1"}}, []string{"slurm@2"}},
-		SeriesResult{&Series{ID: "s", Except: []string{"2026-12-24"}, Created: now, Reservations: []Reservation{r}}, []SeriesDate{{"a", now, now, nil, nil}}, []SeriesDate{{"b", now, now, []string{"r"}, causes}}, "why"},
+		ChangePlan{"a", []FieldChange{{"rolls", "a", "b", HowReplace, "n"}}, true, now, now, []Node{{Name: "a-1"}}, []string{"slurm@2"}, cost},
+		SeriesResult{&Series{ID: "s", Except: []string{"2026-12-24"}, Created: now, Reservations: []Reservation{r}}, []SeriesDate{{"a", now, now, nil, nil}}, []SeriesDate{{"b", now, now, []string{"r"}, causes}}, "why", cost},
 		Explanation{"1", "a", StateBooked, []string{"l"}, []NodeWhy{{"a-1", "h", "h", "w", []string{"p"}}}, []string{"b"}, causes, &now},
 		Calendar{now, now, []CalendarHost{{Name: "h", Classes: []Class{ClassCompute}, Spans: []CalendarSpan{{From: now, Until: now, Kind: "hold", CPUs: 1, Memory: GiB}}}},
 			[]CalendarSlot{{ID: "1", State: StateWaitlisted, Start: now, End: now, Zone: "UTC"}}, []CalendarFree{{now, 1, GiB, TiB, int64(GiB), int64(TiB)}}},

@@ -32,6 +32,7 @@ const BudgetHoursMax int64 = 100_000_000_000
 var (
 	budgetResources = []string{BudgetCores, BudgetMemory, BudgetStorage, BudgetClusters}
 	budgetPeriods   = []string{PerDay, PerWeek, PerMonth, PerQuarter, PerYear}
+	wantResource    = "one of the resources " + strings.Join(budgetResources, ", ") + ", or a pool such as device:a100"
 )
 
 // Budget is how many hours of a resource may be spent in each period.
@@ -41,7 +42,7 @@ type Budget struct {
 	Per      string `json:"per" doc:"day, week, month, quarter or year, in UTC"`
 }
 
-// Balance is what is spent and left of a budget in the present period.
+// Balance is what is spent and left of a budget in one period.
 type Balance struct {
 	Budget
 	Person string    `json:"person,omitempty" doc:"id of the member whose budget it is; empty: the project's"`
@@ -132,7 +133,7 @@ func ValidateBudgets(list []Budget) []FieldError {
 
 func (b Budget) validate(c *checker, at string) {
 	if !slices.Contains(budgetResources, b.Of()) && !ValidPoolName(b.Pool()) {
-		c.bad(at+".resource", b.Resource, "one of the resources "+strings.Join(budgetResources, ", ")+", or a pool such as device:a100")
+		c.bad(at+".resource", b.Resource, wantResource)
 	}
 	if b.Hours < 0 || b.Hours > BudgetHoursMax {
 		c.bad(at+".hours", strconv.FormatInt(b.Hours, 10), fmt.Sprintf("0 to %d hours", BudgetHoursMax))

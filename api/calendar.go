@@ -40,6 +40,7 @@ type Offer struct {
 	Shape   NodeShape   `json:"shape" doc:"of the first worker group"`
 	Expires *time.Time  `json:"expires,omitempty" doc:"until when it is held"`
 	Devices Devices     `json:"devices,omitempty" doc:"of each worker of the first group"`
+	Cost    *Cost       `json:"cost,omitempty" doc:"by the prices as they are set now; it names no budgets"`
 }
 
 // OfferPart is one slot of an offer.
@@ -125,6 +126,7 @@ type ChangePlan struct {
 	End        time.Time     `json:"end"`
 	Nodes      []Node        `json:"nodes" doc:"as they would be"`
 	NewerRolls []string      `json:"newerRolls,omitempty" doc:"later versions of rolls that its specification names without a version; it keeps its own until its rolls change"`
+	Cost       *Cost         `json:"cost,omitempty" doc:"what the change adds; negative if it saves"`
 }
 
 // ParkRequest ends a slot now and keeps the volumes.
@@ -151,6 +153,7 @@ type SeriesResult struct {
 	Missing []SeriesDate `json:"missing,omitempty" doc:"those that do not fit, with why"`
 	// Unchecked is that of [Reservation], for all of them.
 	Unchecked string `json:"unchecked,omitempty" doc:"why it is not known whether their packages can be installed"`
+	Cost      *Cost  `json:"cost,omitempty" doc:"of a dry run; of a change, what it adds"`
 }
 
 // TakingCodes returns the reservations that were booked now and need one-time codes of their own. Of

@@ -73,6 +73,8 @@ type LedgerReport struct {
 	Rows  []LedgerRow `json:"rows" doc:"in the order of time, then those that booked the most core time first"`
 	Total LedgerTally `json:"total"`
 	Note  string      `json:"note,omitempty" doc:"says which of these days the ledger has only in sums"`
+
+	Currencies []string `json:"currencies,omitempty" doc:"of all the site's prices, the earliest first"`
 }
 
 // LedgerRow is one sum of a report. It names only what the report is summed by; a cluster has its
@@ -88,6 +90,8 @@ type LedgerRow struct {
 	ID        string `json:"id,omitempty" doc:"of the reservation or data volume"`
 	Name      string `json:"name,omitempty"`
 	LedgerTally
+
+	PricesFrom int64 `json:"-"` // the Unix time of the row's PriceList, while a FOCUS file is made
 }
 
 // LedgerTally has the three sums that the ledger keeps, and what follows from them.
@@ -96,6 +100,7 @@ type LedgerTally struct {
 	Ran      LedgerSum `json:"ran" doc:"the periods in which clusters ran; parked disks; data volumes"`
 	Refunded LedgerSum `json:"refunded" doc:"the part of booked in which nodes were not ready by vcn's fault"`
 	Charged  LedgerSum `json:"charged" doc:"booked less refunded; budgets count this"`
+	Cost     Money     `json:"cost,omitempty" doc:"what is charged, each second at the price of its time: decimal amounts by currency"`
 }
 
 // LedgerSum is resources multiplied by time.
@@ -105,7 +110,8 @@ type LedgerSum struct {
 	MemoryMiBSeconds int64 `json:"memoryMiBSeconds"`
 	DiskMiBSeconds   int64 `json:"diskMiBSeconds"`
 
-	DeviceSeconds map[string]int64 `json:"deviceSeconds,omitempty" doc:"by pool"`
+	ClusterSeconds int64            `json:"clusterSeconds,omitempty"`
+	DeviceSeconds  map[string]int64 `json:"deviceSeconds,omitempty" doc:"by pool"`
 }
 
 // Hours returns the sum in hours of nodes, of cores, and of GiB.

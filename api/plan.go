@@ -17,4 +17,5 @@ type Plan struct {
 	Moved     int       `json:"moved,omitempty" doc:"how many bookings of others would move to other hosts, to make room; they have not begun, and lose nothing"`
 	Unchecked string    `json:"unchecked,omitempty" doc:"why it is not known whether its packages can be installed"`
 	Warning   string    `json:"warning,omitempty" doc:"a warning about the plan, such as that the frontend is too small"`
+	Cost      *Cost     `json:"cost,omitempty"`
 }

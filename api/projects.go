@@ -2,6 +2,7 @@ package api
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 	"unicode"
@@ -39,6 +40,7 @@ type ProjectDetail struct {
 	OverQuota   string      `json:"overQuota,omitempty" doc:"when the project first holds more than its quota, such as after the quota was lowered; absent if it never does"`
 	Budgets     []Budget    `json:"budgets,omitempty"`
 	Balances    []Balance   `json:"balances,omitempty" doc:"of the project's budgets, and then of its members'"`
+	Later       []Balance   `json:"laterBalances,omitempty" doc:"the same for later periods in which something is booked, at most 12 of each budget"`
 	Groups      []GroupRule `json:"groups,omitempty"`
 	Warnings    []string    `json:"warnings,omitempty" doc:"limits that have no effect, for people"`
 
@@ -85,3 +87,6 @@ func (c *checker) oneLine(field, text string, most int) {
 		c.bad(field, text, fmt.Sprintf("one line of at most %d characters", most))
 	}
 }
+
+// AllBalances returns the balances of the present periods, and then those of later ones.
+func (p ProjectDetail) AllBalances() []Balance { return slices.Concat(p.Balances, p.Later) }

@@ -26,6 +26,7 @@ const (
 	PathSeries       = "/v1/series"     // GET List[Series]; GET /{id or name} Series; PATCH /{id} Change (of all that have not begun; ?dryRun=true) SeriesResult; DELETE /{id} cancels what has not begun, 202 Series
 	PathLedger       = "/v1/ledger"     // GET LedgerReport (?from= &until= &by= &project=)
 	PathLedgerExport = "/v1/ledger.csv" // GET the same as text/csv (&format=csv|focus)
+	PathPrices       = "/v1/prices"     // GET Prices; POST PriceRequest: Prices; DELETE /{from} Prices
 	PathWaste        = "/v1/waste"      // GET Waste (?weeks=)
 
 	PathCalendar = "/v1/calendar"     // GET Calendar (?from= &until= &project=)

@@ -95,7 +95,7 @@ func addCommands(a *app.App, root *cobra.Command) {
 	task("Manage a project", project.Command(a), project.MemberCommand(a), access.TokenCommand(a), project.UsageCommand(a), project.ApprovalCommand(a),
 		project.AuditCommand(a))
 	task("Operate the site", site.StatusCommand(a), site.DoctorCommand(a), site.HostCommand(a), site.UpgradeCommand(a), site.SnapshotCommand(a),
-		site.PolicyCommand(a), site.PoolCommand(a), site.LeaseCommand(a), site.CACommand(a), site.WasteCommand(a), simcmd.Command(a))
+		site.PolicyCommand(a), site.PriceCommand(a), site.PoolCommand(a), site.LeaseCommand(a), site.CACommand(a), site.WasteCommand(a), simcmd.Command(a))
 	root.SetHelpCommandGroupID(setUp)
 	root.SetCompletionCommandGroupID(setUp)
 }

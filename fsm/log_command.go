@@ -103,6 +103,7 @@ const (
 	TypeBackupsNote        Type = 77
 	TypeHostCheckNote      Type = 78
 	TypeNetworkFaultNote   Type = 79
+	TypePriceSet           Type = 85
 )
 
 // Command is the data of one log entry. apply reads and writes t only; when it returns an error, nothing it wrote remains.

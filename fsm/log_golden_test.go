@@ -159,6 +159,7 @@ func samples() []Command {
 		LinkUsed{Course: "s", Account: "anna", Created: at},
 		LinkMailed{Course: "s", Account: "anna", Asked: at, Why: "w", Later: true},
 		AccountKeysSet{Course: "s", Holder: model.Holder{Account: "anna", Person: code.Person, Member: "p"}, Keys: []string{"k"}, By: "op"},
+		PriceSet{Change: api.PriceList{From: at, Currency: "EUR", Rates: map[string]string{"cores": "0.02"}}, By: "op"},
 		ProjectRemove{Name: "studio", By: "op"},
 		ProjectDefaultSet{Limits: api.Limits{Quota: api.Quota{Clusters: new(2)}, Budgets: []api.Budget{{Hours: 10, Per: "week"}}}, By: "op"},
 	}

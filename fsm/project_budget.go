@@ -104,18 +104,20 @@ func (p *purse) used(b api.Budget, from, until time.Time) int64 {
 	return sum.Of(resourceOf(b))
 }
 
-// cost returns what a share comes to in a period of a budget, from now on. It counts whole seconds, as the
-// ledger does.
+// cost returns what a share comes to in a period of a budget, from now on.
 func (p *purse) cost(share *model.Share, b api.Budget, from, until time.Time) int64 {
-	l := share.Of(b.Pool())
-	var sum Sum
+	return sumWithin(share.Of(b.Pool()), later(from, p.now), until).Of(resourceOf(b))
+}
+
+// sumWithin returns what a line comes to in [from, until). It counts whole seconds, as the ledger does.
+func sumWithin(l calendar.Line, from, until time.Time) (sum Sum) {
 	var held Amounts
 	var since int64
-	for s := range l.Within(calendar.Instant(later(from, p.now)), calendar.Instant(until)) {
+	for s := range l.Within(calendar.Instant(from), calendar.Instant(until)) {
 		at := s.At / int64(time.Second)
 		sum, held, since = sum.Plus(SumOf(held, at-since), 1), s.Amounts, at
 	}
-	return sum.Plus(SumOf(held, until.Unix()-since), 1).Of(resourceOf(b))
+	return sum.Plus(SumOf(held, until.Unix()-since), 1)
 }
 
 // hour returns what one of a budget's hours is in a Sum.
@@ -286,21 +288,51 @@ func (a Allowance) affordableEnd(d model.Demand) time.Time {
 // Balances returns what is spent and left of each budget of a project and of its members, in the present
 // periods.
 func (v *View) Balances(project string, now time.Time) (out []api.Balance) {
-	var people []string
-	for m := range scan[model.Member](v.reader, tabMembers, "id", key(project)) {
-		people = append(people, m.Person)
-	}
-	for _, p := range v.purses(project, now, people...) {
+	for _, p := range v.allPurses(project, now) {
 		for _, b := range p.budgets {
-			x := api.Balance{Budget: b, Person: p.owner}
-			if x.From, x.Until = b.Period(now); p.owner != "" {
-				x.Name = v.memberName(p.member)
-			}
-			used, booked := p.used(b, x.From, x.Until), p.cost(p.booked(), b, x.From, x.Until)
-			hours := func(n int64) float64 { return math.Round(float64(n)/float64(hour(b))*1000) / 1000 }
-			x.Used, x.Booked, x.Left = hours(used), hours(booked), hours(b.Hours*hour(b)-used-booked)
-			out = append(out, x)
+			out = append(out, p.balance(b, now))
 		}
 	}
 	return out
+}
+
+// laterBalancesMax bounds the later periods that are shown of one budget.
+const laterBalancesMax = 12
+
+// LaterBalances returns the same for the next periods in which something is booked.
+func (v *View) LaterBalances(project string, now time.Time) (out []api.Balance) {
+	for _, p := range v.allPurses(project, now) {
+		for _, b := range p.budgets {
+			end, most := lastChange(&p.booked().Line), len(out)+laterBalancesMax
+			for _, at := b.Period(now); at.Before(end) && len(out) < most; _, at = b.Period(at) {
+				if x := p.balance(b, at); x.Booked > 0 {
+					out = append(out, x)
+				}
+			}
+		}
+	}
+	return out
+}
+
+func (r reader) allPurses(project string, now time.Time) []*purse {
+	var people []string
+	for m := range scan[model.Member](r, tabMembers, "id", key(project)) {
+		people = append(people, m.Person)
+	}
+	return r.purses(project, now, people...)
+}
+
+// balance returns that of the period which has an instant. The period must not be over.
+func (p *purse) balance(b api.Budget, at time.Time) api.Balance {
+	x := api.Balance{Budget: b, Person: p.owner}
+	if x.From, x.Until = b.Period(at); p.owner != "" {
+		x.Name = p.memberName(p.member)
+	}
+	used, booked := p.used(b, x.From, x.Until), p.cost(p.booked(), b, x.From, x.Until)
+	x.Used, x.Booked, x.Left = inHours(b, used), inHours(b, booked), inHours(b, b.Hours*hour(b)-used-booked)
+	return x
+}
+
+func inHours(b api.Budget, seconds int64) float64 {
+	return math.Round(float64(seconds)/float64(hour(b))*1000) / 1000
 }

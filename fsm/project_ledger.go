@@ -77,6 +77,9 @@ type Account struct {
 	Volume                   bool
 	// Pool is set in a further account for the devices of one pool. Its sums have nothing but their seconds, as Units.
 	Pool string `json:",omitempty"`
+	// PricesFrom is the Unix time at which the prices of this usage began; 0 before the first. Each change of prices
+	// begins a further account, so sums of days and months never mix two prices.
+	PricesFrom int64 `json:",omitempty"`
 }
 
 // Span is a tally that is spread evenly over the seconds [From, Until) of Unix time.
@@ -164,7 +167,13 @@ var _ = registerTable(tabLedger, schema[ledgerRow]{
 	checks: []func(*View) error{(*View).checkLedger},
 })
 
-func (r *ledgerRow) id() string { return key(r.Project, int(r.Month), r.Owner, r.ID, r.Pool) }
+func (r *ledgerRow) id() string {
+	id := key(r.Project, int(r.Month), r.Owner, r.ID, r.Pool)
+	if r.PricesFrom != 0 {
+		id += key(uint64(r.PricesFrom))
+	}
+	return id
+}
 
 // due returns when the row is summed into a coarser one, or is dropped.
 func (r *ledgerRow) due() time.Time {
@@ -195,7 +204,9 @@ func (t *tx) ledgerRow(a Account, m month) *ledgerRow {
 }
 
 // record adds a span to the ledger.
-func (t *tx) record(a Account, s Span) {
+func (t *tx) record(a Account, s Span) { t.splitByPrice(a, s, t.recordPart) }
+
+func (t *tx) recordPart(a Account, s Span) {
 	for !s.empty() {
 		m := monthOf(time.Unix(s.From, 0))
 		begin, end := m.plus(0).Unix(), m.plus(1).Unix()
@@ -243,9 +254,9 @@ func (t *tx) ageLedger() {
 			t.del(tabLedger, r)
 			switch {
 			case r.ID != "":
-				t.sumInto(Account{Project: r.Project, Owner: r.Owner, Pool: r.Pool}, r)
+				t.sumInto(Account{Project: r.Project, Owner: r.Owner, Pool: r.Pool, PricesFrom: r.PricesFrom}, r)
 			case r.Owner != "":
-				t.sumInto(Account{Project: r.Project, Pool: r.Pool}, r)
+				t.sumInto(Account{Project: r.Project, Pool: r.Pool, PricesFrom: r.PricesFrom}, r)
 			}
 		}
 	}
@@ -281,7 +292,7 @@ func (r reader) Ledger(project string, since, until, now time.Time) iter.Seq2[Ac
 				give(row.Account, row.Runs[i].span(begin))
 			}
 		}
-		r.unrecorded(project, now, give)
+		r.unrecorded(project, now, func(a Account, s Span) { r.splitByPrice(a, s, give) })
 	}
 }
 

@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"net/http"
 	"net/url"
 	"strconv"
 
@@ -21,6 +22,21 @@ func (c *Client) ExportLedger(ctx context.Context, q api.LedgerRequest, format s
 // Waste returns the booked, used and refused hours of all projects in the last weeks.
 func (c *Client) Waste(ctx context.Context, weeks int) (api.Waste, error) {
 	return get[api.Waste](ctx, c, api.PathWaste, url.Values{"weeks": {strconv.Itoa(weeks)}})
+}
+
+// Prices returns the past, present and future prices.
+func (c *Client) Prices(ctx context.Context) (api.Prices, error) {
+	return get[api.Prices](ctx, c, api.PathPrices, nil)
+}
+
+// SetPrices changes the prices of some resources, and returns all prices.
+func (c *Client) SetPrices(ctx context.Context, q api.PriceRequest) (api.Prices, error) {
+	return ask[api.Prices](ctx, c, call{method: http.MethodPost, path: api.PathPrices, body: q, repeatable: true})
+}
+
+// RemovePrices takes back the change of prices at a future day or time, and returns all prices.
+func (c *Client) RemovePrices(ctx context.Context, from string) (api.Prices, error) {
+	return ask[api.Prices](ctx, c, call{method: http.MethodDelete, path: api.PathPrices + "/" + url.PathEscape(from)})
 }
 
 func ledgerQuery(q api.LedgerRequest, format string) url.Values {

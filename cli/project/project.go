@@ -83,7 +83,8 @@ func showProject(a *app.App, p api.ProjectDetail) {
 	pairs = append(pairs, memberPairs(p)...)
 	a.Pairs(append(pairs, limitPairs(p.Limits())...)...)
 	showHeld(a, p)
-	showBalances(a, p.Balances)
+	showBalances(a, "BUDGET", p.Balances)
+	showBalances(a, "LATER PERIODS", p.Later)
 }
 
 func limitPairs(l api.Limits) []string {
@@ -112,7 +113,7 @@ func showHeld(a *app.App, p api.ProjectDetail) {
 }
 
 // showBalances is a table of what is left of each budget.
-func showBalances(a *app.App, list []api.Balance) {
+func showBalances(a *app.App, head string, list []api.Balance) {
 	if len(list) == 0 {
 		return
 	}
@@ -121,5 +122,5 @@ func showBalances(a *app.App, list []api.Balance) {
 	for _, b := range list {
 		rows = append(rows, []string{b.String(), cmp.Or(app.OneLine(b.Name), "the project"), hours(b.Used), hours(b.Booked), hours(b.Left), b.Unit(), b.Until.UTC().Format(time.DateOnly)})
 	}
-	fmt.Fprint(a.Stdout, "\n"+app.RenderTable([]string{"BUDGET", "OF", "USED", "BOOKED", "LEFT", "UNIT", "RENEWED (UTC)"}, rows))
+	fmt.Fprint(a.Stdout, "\n"+app.RenderTable([]string{head, "OF", "USED", "BOOKED", "LEFT", "UNIT", "RENEWED (UTC)"}, rows))
 }

@@ -24,6 +24,7 @@ with the clusters that run now. Days are in UTC.
 
 A slot counts as booked as far as it has passed, until an early release. Parked disks and
 data volumes count, too. The time in which a node was not ready by vcn's fault is refunded.
+On a site with prices, the cost is that of the hours that are booked and not refunded.
 
 Days and clusters are kept for this month and the three before. Older months are sums: of
 each person for this year and the last, and of each project for ten years.`,
@@ -81,9 +82,15 @@ func usageTable(r api.LedgerReport) string {
 	}
 	var rows [][]string
 	pools := r.Pools()
+	cost := func(cell string) []string {
+		if len(r.Currencies) == 0 {
+			return nil
+		}
+		return []string{cell}
+	}
 	for _, row := range r.Rows {
 		_, texts := r.Labels(row)
-		rows = append(rows, slices.Concat(texts, row.Figures(), row.DeviceFigures(pools)))
+		rows = append(rows, slices.Concat(texts, row.Figures(), row.DeviceFigures(pools), cost(row.Cost.String())))
 	}
 	heads, blank := r.Labels(api.LedgerRow{})
 	for i := range heads {
@@ -91,12 +98,12 @@ func usageTable(r api.LedgerReport) string {
 	}
 	if len(rows) > 1 {
 		blank[0] = "total"
-		rows = append(rows, slices.Concat(blank, r.Total.Figures(), r.Total.DeviceFigures(pools)))
+		rows = append(rows, slices.Concat(blank, r.Total.Figures(), r.Total.DeviceFigures(pools), cost(r.Total.Cost.String())))
 	}
 	heads = append(heads, "CORES", "RAN", "REFUNDED", "NODES", "RAN", "MEMORY", "RAN", "DISKS", "RAN")
 	for _, pool := range pools {
 		heads = append(heads, strings.ToUpper(pool), "RAN")
 	}
 	return "Hours booked from " + days + ", and beside each the hours that ran. Memory and disks are in GiB.\n\n" +
-		app.RenderTable(heads, rows)
+		app.RenderTable(append(heads, cost("COST")...), rows)
 }

@@ -22,6 +22,7 @@ func showChangePlan(a *app.App, p api.ChangePlan) {
 	}
 	fmt.Fprint(a.Stdout, changeTable(a, p))
 	fmt.Fprintf(a.Stdout, "\nSlot: %s to %s. Nothing was changed.\n", a.ClockTime(p.Start), a.ClockTime(p.End))
+	showCostChange(a, p.Cost)
 	if p.LosesData {
 		fmt.Fprintf(a.Stdout, "It LOSES DATA. To do it all the same, add: --allow-data-loss %s\n", app.OneLine(p.Name))
 	}
@@ -112,5 +113,12 @@ func noteBehind(a *app.App, r api.Reservation) {
 	behind := slices.DeleteFunc(slices.Clone(r.Nodes), func(n api.Node) bool { return !n.Behind() })
 	for _, line := range progress.ByReason(behind, func(n api.Node) string { return "lacks the latest change" + app.Dash(n.ConfigMessage) }) {
 		a.Note("%s", a.InReaderZone(line))
+	}
+}
+
+func showCostChange(a *app.App, c *api.Cost) {
+	if c != nil {
+		fmt.Fprint(a.Stdout, "Compared with now: ")
+		showCost(a, c)
 	}
 }

@@ -203,19 +203,19 @@ func sizeBetween(text string, lo, hi api.Quantity) (api.Quantity, error) {
 func showOffers(a *app.App, items []api.Offer) {
 	var rows [][]string
 	for _, o := range items {
-		held := "not held"
+		held, cost := "not held", o.Cost.Brief()
 		if o.Expires != nil {
 			held = a.ClockTime(*o.Expires)
 		}
 		for i, p := range o.Parts {
 			id, kind, workers, shape := o.ID, o.Kind, strconv.Itoa(o.Workers), app.ShapeText(o.Shape, o.Devices)
 			if i > 0 {
-				id, kind, workers, shape, held = "and", "", "", "", ""
+				id, kind, workers, shape, held, cost = "and", "", "", "", "", ""
 			}
-			rows = append(rows, []string{id, kind, a.ClockTime(p.Start), a.ClockTime(p.End), wording.Elapsed(p.End.Sub(p.Start)), workers, shape, held})
+			rows = append(rows, []string{id, kind, a.ClockTime(p.Start), a.ClockTime(p.End), wording.Elapsed(p.End.Sub(p.Start)), workers, shape, held, cost})
 		}
 	}
-	fmt.Fprint(a.Stdout, app.RenderTable([]string{"ID", "KIND", "START", "END", "LENGTH", "WORKERS", "SHAPE", "HELD UNTIL"}, rows))
+	fmt.Fprint(a.Stdout, app.RenderTable([]string{"ID", "KIND", "START", "END", "LENGTH", "WORKERS", "SHAPE", "HELD UNTIL", "COST"}, rows))
 }
 
 func sayHowToTake(a *app.App, o api.Offer, name string) {
@@ -247,7 +247,7 @@ func offerListCommand(a *app.App) *cobra.Command {
 		Args:    app.ExactArgs(0, "no arguments"),
 		RunE: a.Run(func(ctx context.Context, _ []string) error {
 			ask := func(c *client.Client) ([]api.Offer, error) { return c.HeldOffers(ctx) }
-			return app.ShowList(ctx, a, "the list", ask, []string{"ID", "NAME", "PROJECT", "KIND", "START", "END", "WORKERS", "SHAPE", "HELD UNTIL"}, func(o api.Offer) []string {
+			return app.ShowList(ctx, a, "the list", ask, []string{"ID", "NAME", "PROJECT", "KIND", "START", "END", "WORKERS", "SHAPE", "HELD UNTIL", "COST"}, func(o api.Offer) []string {
 				first, last, held := api.OfferPart{}, api.OfferPart{}, ""
 				if len(o.Parts) > 0 {
 					first, last = o.Parts[0], o.Parts[len(o.Parts)-1]
@@ -255,7 +255,7 @@ func offerListCommand(a *app.App) *cobra.Command {
 				if o.Expires != nil {
 					held = a.ClockTime(*o.Expires)
 				}
-				return []string{o.ID, o.Name, o.Project, o.Kind, a.ClockTime(first.Start), a.ClockTime(last.End), strconv.Itoa(o.Workers), app.ShapeText(o.Shape, o.Devices), held}
+				return []string{o.ID, o.Name, o.Project, o.Kind, a.ClockTime(first.Start), a.ClockTime(last.End), strconv.Itoa(o.Workers), app.ShapeText(o.Shape, o.Devices), held, o.Cost.Brief()}
 			})
 		}),
 	}

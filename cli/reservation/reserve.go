@@ -308,7 +308,7 @@ func reserveSeries(ctx context.Context, a *app.App, f reserveFlags, spec api.Spe
 			}
 		}
 	}
-	if err := a.Print(result, show); err != nil {
+	if err := a.Print(result, func() { show(); showCost(a, result.Cost) }); err != nil {
 		return err
 	}
 	if len(result.Booked) == 0 && len(result.Missing) > 0 || f.dryRun && !f.partial && len(result.Missing) > 0 {

@@ -245,7 +245,7 @@ func changeDates(ctx context.Context, a *app.App, ref, from string, dryRun bool,
 	if dryRun {
 		did = "Would change"
 	}
-	if err := a.Print(result, func() { showSeriesResult(a, result, did) }); err != nil {
+	if err := a.Print(result, func() { showSeriesResult(a, result, did); showCostChange(a, result.Cost) }); err != nil {
 		return err
 	}
 	if (len(result.Booked) == 0 || from != "") && len(result.Missing) > 0 {

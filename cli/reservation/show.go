@@ -206,6 +206,7 @@ func showPlan(a *app.App, name string, p api.Plan) {
 	a.Pairs("Slot", a.ClockTime(p.Start)+" to "+a.ClockTime(p.End), "Provisioning from", a.ClockTime(p.Provision),
 		"Lead time", p.Lead, "Usable", planUsable(a, p), "System", p.OS, "Rolls", strings.Join(p.Rolls, " "), "Packages", strings.Join(p.Packages, " "), "Others", movedText(p.Moved),
 		"Rates", ratesText(p.Nodes), "Not checked", p.Unchecked, "Warning", p.Warning)
+	showCost(a, p.Cost)
 	fmt.Fprint(a.Stdout, "\n"+nodeTable(a, p.Nodes))
 	if len(p.Images) > 0 {
 		rows := make([][]string, len(p.Images))
@@ -239,5 +240,11 @@ coming up; not if it was ending or over already, or is parked.`,
 				return progress.Outcome(r, !app.IsOver(first))
 			})
 		}),
+	}
+}
+
+func showCost(a *app.App, c *api.Cost) {
+	for _, line := range c.Lines() {
+		fmt.Fprintln(a.Stdout, app.OneLine(line))
 	}
 }

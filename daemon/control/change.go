@@ -42,8 +42,13 @@ func (c *Control) change(ctx context.Context, who caller.Caller, q request, id s
 // PlanChange returns what Change would do, and does nothing.
 func (c *Control) PlanChange(ctx context.Context, who caller.Caller, id string, ch api.Change, lossOf string) (api.ChangePlan, error) {
 	a := &plan.Change{ID: id, Change: ch, Person: who.Person, LossOf: lossOf, Sees: who.Sees}
-	if _, err := c.preview(ctx, a); err != nil && !errors.Is(err, plan.ErrNothingToDo) {
+	p, err := c.preview(ctx, a)
+	if err != nil && !errors.Is(err, plan.ErrNothingToDo) {
 		return api.ChangePlan{}, err
 	}
-	return a.Show(), nil
+	shown := a.Show()
+	if err == nil {
+		shown.Cost = p.before.CostOf(p.after, c.now(), id)
+	}
+	return shown, nil
 }

@@ -81,15 +81,24 @@ func (c *Control) carryOut(ctx context.Context, a plan.Ask) (res fsm.Result, err
 	return res, err
 }
 
+// previewed is a proposal, with the state before it and after it.
+type previewed struct {
+	*plan.Proposal
+	before, after *fsm.View
+}
+
 // preview plans an ask and commits nothing. The plan is applied to a copy of the state, so that
 // whatever would refuse the real request refuses the preview.
-func (c *Control) preview(ctx context.Context, a plan.Ask) (*plan.Proposal, error) {
-	return commit(c, request{}, nil, func() (*plan.Proposal, error) {
+func (c *Control) preview(ctx context.Context, a plan.Ask) (*previewed, error) {
+	return commit(c, request{}, nil, func() (*previewed, error) {
 		p, err := c.planner.Preview(ctx, a, c.now())
 		if err != nil {
 			return nil, err
 		}
-		return p, c.try(c.cfg.State.View().DryRun(), p)
+		before := c.cfg.State.View()
+		trial := before.DryRun()
+		err = c.try(trial, p)
+		return &previewed{p, before, trial.View()}, err
 	})
 }
 

@@ -59,7 +59,7 @@ func (c *Control) answered(q request) (api.OfferList, bool, error) {
 	}
 	list := api.OfferList{Items: []api.Offer{}, Reasons: h.Reasons}
 	for _, o := range h.Offers {
-		list.Items = append(list.Items, o.Offer)
+		list.Items = append(list.Items, c.cfg.State.View().PricedOffer(o))
 	}
 	return list, true, nil
 }
@@ -70,7 +70,7 @@ func (c *Control) Offer(id string) (api.Offer, error) {
 	if !ok || h.Approval {
 		return api.Offer{}, problem(plan.OfferGone())
 	}
-	return o.Offer, nil
+	return c.cfg.State.View().PricedOffer(o), nil
 }
 
 // HeldOffers lists the held offers of the projects that the caller may see. Offers that are held
@@ -83,7 +83,7 @@ func (c *Control) HeldOffers(who caller.Caller) []api.Offer {
 		}
 		for _, o := range h.Offers {
 			o.Offer.Name = o.Spec.Name
-			out = append(out, o.Offer)
+			out = append(out, c.cfg.State.View().PricedOffer(o))
 		}
 	}
 	return out

@@ -40,3 +40,12 @@ func (c *Control) SetPolicy(ctx context.Context, who caller.Caller, p api.Policy
 	}
 	return err
 }
+
+// SetPrices changes prices, or takes a change back; see fsm.PriceSet.
+func (c *Control) SetPrices(ctx context.Context, who caller.Caller, change api.PriceList) error {
+	_, err := c.apply(ctx, fsm.PriceSet{Change: change, By: who.Name})
+	if wrong, ok := errors.AsType[api.FieldError](err); ok {
+		return api.Invalid("the prices were not changed", []api.FieldError{wrong})
+	}
+	return problem(err)
+}

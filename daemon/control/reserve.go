@@ -80,7 +80,9 @@ func (c *Control) show(ctx context.Context, a plan.Ask) (api.Plan, error) {
 	if err != nil {
 		return api.Plan{}, err
 	}
-	return c.planner.Show(p, c.now()), nil
+	shown := c.planner.Show(p.Proposal, c.now())
+	shown.Cost = p.before.CostOf(p.after, c.now(), p.Booked()...)
+	return shown, nil
 }
 
 // Release ends a reservation, whatever its state.

@@ -39,7 +39,9 @@ func (c *Control) ReserveSeries(ctx context.Context, who caller.Caller, spec api
 	case everybody:
 		return api.SeriesResult{Booked: []api.SeriesDate{}}, a.Joins, nil
 	case dryRun:
-		if _, err := c.preview(ctx, a); err != nil && !a.Short {
+		if p, err := c.preview(ctx, a); err == nil {
+			a.Dates.Cost = p.before.CostOf(p.after, c.now(), p.Booked()...)
+		} else if !a.Short {
 			return none, nil, err
 		}
 		return *a.Dates, nil, nil
@@ -124,8 +126,9 @@ func (c *Control) ChangeSeries(ctx context.Context, who caller.Caller, id string
 	change := func(id string, one api.Change) (*model.Reservation, error) {
 		return c.change(ctx, who, ask(id), id, one, "")
 	}
+	cost := func() *api.Cost { return nil }
 	if dryRun {
-		change = c.changeInTrial(ctx, who)
+		change, cost = c.changeInTrial(ctx, who)
 	}
 	var invalid error // the change is at fault if no date accepts it
 	for _, r := range v.OfSeries(id) {
@@ -147,6 +150,7 @@ func (c *Control) ChangeSeries(ctx context.Context, who caller.Caller, id string
 		date.Causes, date.Reasons = whyNot(p, err)
 		out.Missing = append(out.Missing, date)
 	}
+	out.Cost = cost()
 	if invalid != nil && len(out.Booked) == 0 {
 		return api.SeriesResult{}, invalid
 	}
@@ -205,9 +209,12 @@ func (c *Control) askDates(s model.Series, q request) (func(date string) request
 type changeFunc func(id string, ch api.Change) (*model.Reservation, error)
 
 // changeInTrial returns a function that changes reservations in one copy of the state. So each
-// change of a dry run finds what those before it have taken.
-func (c *Control) changeInTrial(ctx context.Context, who caller.Caller) changeFunc {
-	trial := c.cfg.State.View().DryRun()
+// change of a dry run finds what those before it have taken. cost returns what all changes so far add.
+func (c *Control) changeInTrial(ctx context.Context, who caller.Caller) (change changeFunc, cost func() *api.Cost) {
+	before := c.cfg.State.View()
+	trial := before.DryRun()
+	var changed []string
+	cost = func() *api.Cost { return before.CostOf(trial.View(), c.now(), changed...) }
 	planner := c.planner.On(trial)
 	return func(id string, ch api.Change) (*model.Reservation, error) {
 		a := &plan.Change{ID: id, Change: ch, Person: who.Person, Sees: who.Sees}
@@ -222,8 +229,9 @@ func (c *Control) changeInTrial(ctx context.Context, who caller.Caller) changeFu
 			return nil, c.problem(err)
 		}
 		now, _ := trial.View().Reservation(id)
+		changed = append(changed, id)
 		return &now, nil
-	}
+	}, cost
 }
 
 // changeDate changes one date.

@@ -54,7 +54,11 @@ func (c *Control) ChangeSeriesFrom(ctx context.Context, who caller.Caller, id, f
 		}
 	}
 	zone := plan.Zone(s.Spec.Slot.Zone)
-	out, err := tryDates(slices.DeleteFunc(slices.Clone(dates), changed), ch, zone, c.changeInTrial(ctx, who))
+	try, cost := c.changeInTrial(ctx, who)
+	out, err := tryDates(slices.DeleteFunc(slices.Clone(dates), changed), ch, zone, try)
+	if dryRun && err == nil {
+		out.Cost = cost()
+	}
 	if dryRun && len(out.Missing) > 0 {
 		return out, nil
 	}

@@ -23,15 +23,17 @@ type wasteRoutes group[wasteControl]
 
 type wasteControl interface {
 	Waste(weeks int) api.Waste
+	SetPrices(ctx context.Context, who caller.Caller, change api.PriceList) error
 }
 
 func (s wasteRoutes) registerLedger() {
+	s.registerPrices()
 	add(s, operation("getLedger", http.MethodGet, api.PathLedger, "What was booked, ran and is refunded",
 		fmt.Sprintf("Of the caller's projects, with what runs now, in at most %d rows. Days are in UTC. "+
 			"Days and clusters are kept for this month and the %d before, and older months as sums.", api.LedgerRowsMax, model.LedgerDayMonths), 200, caller.Read),
 		func(ctx context.Context, in *LedgerIn) (*oneOf[api.LedgerReport], error) {
 			v := s.cfg.State.View()
-			report, err := ledgerReport(v, callerOf(ctx), api.LedgerRequest(*in))
+			report, err := ledgerReport(v, callerOf(ctx), api.LedgerRequest(*in), false)
 			return &oneOf[api.LedgerReport]{at(v.Index()), report}, err
 		})
 	export := operation("exportLedger", http.MethodGet, api.PathLedgerExport, "The same report as a file",
@@ -57,7 +59,7 @@ type LedgerIn struct {
 	Project string `query:"project" maxLength:"100" doc:"only this project's; for operators also those of removed projects of this name"`
 }
 
-func ledgerReport(v *fsm.View, who caller.Caller, q api.LedgerRequest) (report api.LedgerReport, err error) {
+func ledgerReport(v *fsm.View, who caller.Caller, q api.LedgerRequest, byPrices bool) (report api.LedgerReport, err error) {
 	if err := checkListed(who, q.Project); err != nil {
 		return report, err
 	}
@@ -82,7 +84,7 @@ func ledgerReport(v *fsm.View, who caller.Caller, q api.LedgerRequest) (report a
 	projects := slices.DeleteFunc(v.LedgerProjects(), func(p string) bool {
 		return !who.Reaches(p) || !slices.Contains([]string{"", p, fsm.ProjectName(p)}, q.Project)
 	})
-	if !present.FillLedger(&report, v, who, projects, from, until, now) {
+	if !present.FillLedger(&report, v, who, projects, from, until, now, byPrices) {
 		return report, tooLongReport()
 	}
 	return report, nil
@@ -108,7 +110,7 @@ func (s wasteRoutes) exportLedger(ctx context.Context, in *exportLedgerIn) (*fil
 	if _, _, _, wrong := q.Resolve(present.Now(v)); in.Format == api.LedgerFOCUS && len(wrong) == 0 {
 		q.By = cmp.Or(q.By, api.LedgerByCluster) + "," + api.LedgerByProject + "," + api.LedgerByMonth
 	}
-	report, err := ledgerReport(v, callerOf(ctx), q)
+	report, err := ledgerReport(v, callerOf(ctx), q, in.Format == api.LedgerFOCUS)
 	if err != nil {
 		return nil, err
 	}
@@ -116,7 +118,7 @@ func (s wasteRoutes) exportLedger(ctx context.Context, in *exportLedgerIn) (*fil
 	w := csv.NewWriter(&b)
 	if in.Format == api.LedgerFOCUS {
 		site, _ := v.Meta()
-		err = w.WriteAll(present.LedgerFOCUS(report, site.Name))
+		err = w.WriteAll(present.LedgerFOCUS(report, site.Name, v.Prices()))
 	} else {
 		err = w.WriteAll(present.LedgerCSV(report))
 	}

@@ -68,7 +68,7 @@ func (a *offerSearch) hold(q *Offers) (*Proposal, error) {
 	}
 	if life == 0 || len(a.out) == 0 {
 		for _, o := range a.out {
-			q.Answer.Items = append(q.Answer.Items, o.offer)
+			q.Answer.Items = append(q.Answer.Items, a.v.PricedOffer(o.heldOffer()))
 		}
 		return &Proposal{}, nil
 	}
@@ -81,7 +81,7 @@ func (a *offerSearch) hold(q *Offers) (*Proposal, error) {
 	for i, o := range a.out {
 		o.offer.ID, o.offer.Expires = fmt.Sprintf("%s-%d", h.ID, i+1), &expires
 		h.Offers = append(h.Offers, o.heldOffer())
-		q.Answer.Items = append(q.Answer.Items, o.offer)
+		q.Answer.Items = append(q.Answer.Items, a.v.PricedOffer(h.Offers[i]))
 	}
 	return &Proposal{Steps: []Step{{Command: fsm.HoldPlace{Hold: h, Instead: a.oldHold}}}}, nil
 }

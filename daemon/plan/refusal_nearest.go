@@ -66,7 +66,7 @@ func (a *offerSearch) beyond(r *round) []api.Offer {
 	b.out, _ = r.bookable(a, b.out)
 	var out []api.Offer
 	for _, o := range b.out {
-		out = append(out, o.offer)
+		out = append(out, a.v.PricedOffer(o.heldOffer()))
 	}
 	return out
 }

@@ -73,3 +73,18 @@ func warningOf(spec api.Spec) string {
 	}
 	return strings.Join(all, "; ")
 }
+
+// Booked returns the ids of the reservations that a proposal books or resumes.
+func (p *Proposal) Booked() (ids []string) {
+	for _, s := range p.Steps {
+		if book, ok := s.Command.(fsm.ReservationBook); ok {
+			for i := range book.Reservations {
+				ids = append(ids, book.Reservations[i].ID)
+			}
+		}
+	}
+	if ids == nil && p.made != nil {
+		return []string{p.made.ID}
+	}
+	return ids
+}

@@ -22,6 +22,7 @@ type reserveAnswer struct {
 	OldHomes *oldHomes    // a data volume has the name that the homes would get
 	Plan     *api.Plan    // it fits
 	Dates    *datesAnswer // of several reservations
+	Cost     *api.Cost    // of what fits
 	Refused  *api.Problem // it does not fit
 	Login    string       // the address that mends an ended login
 	Offers   []offerChoice
@@ -66,6 +67,7 @@ type offerChoice struct {
 	End     time.Time
 	Workers int
 	Shape   api.NodeShape
+	Cost    string
 	Take    string // the fields that it changes
 }
 
@@ -108,11 +110,14 @@ func askReserve(ctx context.Context, v *visit, f reserveForm) *reserveAnswer {
 	case spec.Several():
 		var dates api.SeriesResult
 		dates, err = v.PlanSeries(ctx, spec, true)
-		a.Dates = datesOf(dates)
+		a.Dates, a.Cost = datesOf(dates), dates.Cost
 	default:
 		var plan api.Plan
 		plan, err = v.DryRun(ctx, spec)
-		a.Plan = &plan
+		a.Plan, a.Cost = &plan, plan.Cost
+	}
+	if a.Cost != nil && want.NewVolume != nil {
+		a.Cost.KeepsHomes = true // the hosts were asked without the volume
 	}
 	if err == nil {
 		return a
@@ -156,7 +161,7 @@ func askOffers(ctx context.Context, v *visit, spec api.Spec, refused *api.Proble
 		if len(o.Parts) != 1 {
 			continue
 		}
-		c := offerChoice{Kind: o.Kind, Start: o.Parts[0].Start, End: o.Parts[0].End, Workers: o.Workers, Shape: o.Shape}
+		c := offerChoice{Kind: o.Kind, Start: o.Parts[0].Start, End: o.Parts[0].End, Workers: o.Workers, Shape: o.Shape, Cost: o.Cost.Brief()}
 		take := url.Values{}
 		switch o.Kind {
 		case api.OfferFewer:

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"math"
 	"net/http"
 	"net/url"
 	"time"
@@ -26,19 +27,43 @@ type usageBody struct {
 	Choices    []choice
 	Heads      []string
 	Rows       []usageRow
+	Total      []usageFigure
+	Balances   []api.Balance
 	More       int // rows that are not shown
 	Chart      usageChart
 	CSV, FOCUS string // addresses
 	Command    string
 }
 
-type usageRow struct{ Labels, Figures []string }
+type usageRow struct {
+	Labels  []string
+	Figures []usageFigure
+}
+
+// usageFigure is a cell of the table. A narrow screen shows Label in place of the column's head.
+type usageFigure struct{ Label, Text string }
+
+func usageFigures(r api.LedgerReport, t api.LedgerTally) (out []usageFigure) {
+	if len(r.Currencies) > 0 {
+		out = append(out, usageFigure{"Cost", cmp.Or(t.Cost.String(), "0")})
+	}
+	_, charged, _, _ := t.Charged.Hours()
+	out = append(out, usageFigure{"Cores charged", fmt.Sprintf("%.1f", charged)})
+	labels := []string{"Cores booked", "Cores ran", "Cores refunded"}
+	for _, of := range append([]string{"Nodes", "Memory", "Disks"}, r.Pools()...) {
+		labels = append(labels, of+" booked", of+" ran")
+	}
+	for i, text := range append(t.Figures(), t.DeviceFigures(r.Pools())...) {
+		out = append(out, usageFigure{labels[i], text})
+	}
+	return out
+}
 
 // usageChart has core hours over time. Heights are hundredths of Top.
 type usageChart struct {
-	Step string // day or month
-	Top  float64
-	Bars []usageBar
+	Step      string // day or month
+	Top, Half float64
+	Bars      []usageBar
 }
 
 type usageBar struct {
@@ -50,6 +75,7 @@ func (s *Server) usageRoutes(pages *http.ServeMux) {
 	pages.HandleFunc("GET /usage", s.page(s.showUsage))
 	pages.HandleFunc("GET /usage/waste", s.page(s.showWaste))
 	pages.HandleFunc("GET /usage/download", s.page(downloadUsage))
+	s.priceRoutes(pages)
 }
 
 func usageAsked(r *http.Request) api.LedgerRequest {
@@ -68,7 +94,15 @@ func (s *Server) showUsage(w http.ResponseWriter, r *http.Request, v *visit) err
 	b.Heads, _ = report.Labels(api.LedgerRow{})
 	for _, row := range report.Rows[:len(report.Rows)-b.More] {
 		_, labels := report.Labels(row)
-		b.Rows = append(b.Rows, usageRow{labels, append(row.Figures(), row.DeviceFigures(report.Pools())...)})
+		b.Rows = append(b.Rows, usageRow{labels, usageFigures(report, row.LedgerTally)})
+	}
+	b.Total = usageFigures(report, report.Total)
+	if name := cmp.Or(q.Project, v.Token.Project); name != "" {
+		p, err := v.Client.Project(r.Context(), name)
+		if err != nil && problemOf(err).Status >= http.StatusInternalServerError { // usage outlives its project
+			return err
+		}
+		b.Balances = p.AllBalances()
 	}
 	if b.Chart, err = drawUsage(r, v, q, s.cfg.Now()); err != nil {
 		return err
@@ -105,6 +139,11 @@ func drawUsage(r *http.Request, v *visit, q api.LedgerRequest, now time.Time) (u
 		h.Charged += float64(row.Charged.CPUSeconds) / 3600
 		h.Ran += float64(row.Ran.CPUSeconds) / 3600
 		hours[at], c.Top = h, max(c.Top, h.Booked, h.Ran)
+	}
+	if c.Top > 0 { // the scale has round numbers
+		step := math.Pow(10, math.Floor(math.Log10(c.Top/2)))
+		c.Half = max(math.Ceil(c.Top/2/step)*step, 1)
+		c.Top = 2 * c.Half
 	}
 	for at := from; c.Top > 0 && at.Before(until) && len(c.Bars) < 1000; at = at.AddDate(0, months, days) {
 		h := hours[at.Format(layout)]

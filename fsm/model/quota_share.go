@@ -94,6 +94,16 @@ func (s Share) Plus(o Share) Share {
 	return s.withSlotsOf(o)
 }
 
+// Minus returns the difference of the lines, which may be negative.
+func (s Share) Minus(o Share) Share {
+	return Share{Line: s.Line.Minus(o.Line), Devices: s.Devices.Minus(o.Devices)}
+}
+
+// Empty reports whether the share never holds anything.
+func (s Share) Empty() bool {
+	return !slices.ContainsFunc(append(s.Devices.Pools(), ""), func(pool string) bool { return len(new(s.Of(pool)).Steps()) > 0 })
+}
+
 func (s Share) withSlotsOf(o Share) Share {
 	s.Longest = max(s.Longest, o.Longest)
 	if o.Latest.After(s.Latest) {
@@ -182,6 +192,23 @@ func (r *Reservation) Share() Share {
 	return Share{}
 }
 
+// ShareAtMost returns the share with all workers that autoscaling may add, for the whole slot.
+func (r *Reservation) ShareAtMost() Share {
+	if !r.Spec.Elastic() || r.State != api.StateBooked && !r.Running() {
+		return r.Share()
+	}
+	var extras []Node
+	for _, g := range r.Spec.Workers {
+		extras = append(extras, slices.Repeat([]Node{WorkerOf(g, "", "")}, g.Most()-g.Count)...)
+	}
+	return r.Demand().Share().Plus(shareOf(extras, r.Start, r.End))
+}
+
+// Booked returns a part of the offer as a reservation that has only what a share counts.
+func (o HeldOffer) Booked(p Promise) *Reservation {
+	return &Reservation{State: api.StateBooked, Start: p.Start, End: p.End, Grace: p.Grace, Nodes: p.Nodes, Spec: o.Spec}
+}
+
 // Share of a hold is the most that any one of its offers needs, at each instant. A request for
 // approval is beyond the limits, and takes nothing of them.
 func (h *Hold) Share() (most Share) {
@@ -191,8 +218,7 @@ func (h *Hold) Share() (most Share) {
 	for _, o := range h.Offers {
 		var one Share
 		for _, p := range o.Parts {
-			r := Reservation{State: api.StateBooked, Start: p.Start, End: p.End, Grace: p.Grace, Nodes: p.Nodes, Spec: o.Spec}
-			one = one.Plus(r.Share())
+			one = one.Plus(o.Booked(p).Share())
 		}
 		most.Line, most.Devices = most.Line.Highest(one.Line), most.Devices.with(one.Devices, (*calendar.Line).Highest)
 		most = most.withSlotsOf(one)

@@ -13,8 +13,15 @@ import (
 )
 
 // FillLedger gives a report its rows and its total. It reports false if there are more than api.LedgerRowsMax rows.
-func FillLedger(report *api.LedgerReport, v *fsm.View, who caller.Caller, projects []string, from, until, now time.Time) bool {
+// With byPrices no row spans a change of prices.
+func FillLedger(report *api.LedgerReport, v *fsm.View, who caller.Caller, projects []string, from, until, now time.Time, byPrices bool) bool {
 	sums := newLedgerSums(report.By)
+	sums.byPrices, sums.prices = byPrices, v.Prices()
+	for _, l := range sums.prices {
+		if !slices.Contains(report.Currencies, l.Currency) {
+			report.Currencies = append(report.Currencies, l.Currency)
+		}
+	}
 	for _, project := range projects {
 		for account, span := range v.Ledger(project, from, until, now) {
 			if sums.add(account, span); len(sums.rows) > api.LedgerRowsMax {
@@ -22,7 +29,7 @@ func FillLedger(report *api.LedgerReport, v *fsm.View, who caller.Caller, projec
 			}
 		}
 	}
-	report.Rows, report.Total = sums.sorted(v, who), ledgerTally(sums.total)
+	report.Rows, report.Total = sums.sorted(v, who), ledgerTally(sums.total, sums.prices)
 	return true
 }
 
@@ -34,15 +41,21 @@ type ledgerKey struct {
 
 // ledgerSums collects the rows of a report.
 type ledgerSums struct {
-	project, person, cluster, day, month bool // what it is summed by
+	project, person, cluster, day, month, byPrices bool // what it is summed by
 
-	rows  map[ledgerKey]tallies
-	names map[string]string // the latest of each cluster and volume
-	total tallies
+	rows   map[ledgerKey]tallies
+	names  map[string]string // the latest of each cluster and volume
+	total  tallies
+	prices fsm.Prices
 }
 
-// tallies has a tally for each fsm.Account.Pool.
-type tallies map[string]fsm.Tally
+// tallies has a tally for each pool and price list.
+type tallies map[tallyKey]fsm.Tally
+
+type tallyKey struct {
+	pool       string
+	pricesFrom int64
+}
 
 func newLedgerSums(by []string) *ledgerSums {
 	has := func(name string) bool { return slices.Contains(by, name) }
@@ -51,8 +64,12 @@ func newLedgerSums(by []string) *ledgerSums {
 }
 
 func (l *ledgerSums) add(a fsm.Account, s fsm.Span) {
-	l.total[a.Pool] = l.total[a.Pool].Plus(s.Tally)
+	part := tallyKey{a.Pool, a.PricesFrom}
+	l.total[part] = l.total[part].Plus(s.Tally)
 	var k ledgerKey
+	if l.byPrices {
+		k.PricesFrom = a.PricesFrom
+	}
 	if l.project || l.cluster {
 		k.Project = a.Project
 	}
@@ -63,7 +80,7 @@ func (l *ledgerSums) add(a fsm.Account, s fsm.Span) {
 		k.ID, k.Volume, l.names[a.ID] = a.ID, a.Volume, a.Name
 	}
 	if !l.day && !l.month {
-		l.addTo(k, a.Pool, s.Tally)
+		l.addTo(k, part, s.Tally)
 		return
 	}
 	for day, tally := range s.Days() {
@@ -71,21 +88,21 @@ func (l *ledgerSums) add(a fsm.Account, s fsm.Span) {
 		if l.day && a.ID != "" {
 			k.day = day
 		}
-		l.addTo(k, a.Pool, tally)
+		l.addTo(k, part, tally)
 	}
 }
 
-func (l *ledgerSums) addTo(k ledgerKey, pool string, t fsm.Tally) {
+func (l *ledgerSums) addTo(k ledgerKey, part tallyKey, t fsm.Tally) {
 	if l.rows[k] == nil {
 		l.rows[k] = tallies{}
 	}
-	l.rows[k][pool] = l.rows[k][pool].Plus(t)
+	l.rows[k][part] = l.rows[k][part].Plus(t)
 }
 
 func (l *ledgerSums) sorted(v *fsm.View, who caller.Caller) []api.LedgerRow {
 	rows := make([]api.LedgerRow, 0, len(l.rows))
 	for k, tally := range l.rows {
-		row := api.LedgerRow{Project: k.Project, Owner: k.Owner, ID: k.ID, Name: l.names[k.ID], LedgerTally: ledgerTally(tally)}
+		row := api.LedgerRow{Project: k.Project, Owner: k.Owner, ID: k.ID, Name: l.names[k.ID], LedgerTally: ledgerTally(tally, l.prices), PricesFrom: k.PricesFrom}
 		row.OwnerName, row.Token = ledgerOwner(v, who, k.Owner)
 		if !k.month.IsZero() {
 			row.Month = k.month.Format("2006-01")
@@ -101,7 +118,7 @@ func (l *ledgerSums) sorted(v *fsm.View, who caller.Caller) []api.LedgerRow {
 		rows = append(rows, row)
 	}
 	slices.SortFunc(rows, func(a, b api.LedgerRow) int {
-		return cmp.Or(cmp.Compare(a.Month, b.Month), cmp.Compare(a.Day, b.Day), cmp.Compare(b.Booked.CPUSeconds, a.Booked.CPUSeconds),
+		return cmp.Or(cmp.Compare(a.Month, b.Month), cmp.Compare(a.Day, b.Day), cmp.Compare(a.PricesFrom, b.PricesFrom), cmp.Compare(b.Booked.CPUSeconds, a.Booked.CPUSeconds),
 			cmp.Compare(a.Project, b.Project), cmp.Compare(a.Owner, b.Owner), cmp.Compare(a.ID, b.ID))
 	})
 	return rows
@@ -118,10 +135,16 @@ func ledgerOwner(v *fsm.View, who caller.Caller, id string) (name string, token 
 	return "", id != "" && !strings.HasPrefix(id, "p-") // see fsm.PersonID
 }
 
-func ledgerTally(all tallies) api.LedgerTally {
+func ledgerTally(parts tallies, prices fsm.Prices) api.LedgerTally {
+	all, bill := map[string]fsm.Tally{}, fsm.Bill{}
+	for k, t := range parts {
+		all[k.pool] = all[k.pool].Plus(t)
+		bill.Add(prices.At(k.pricesFrom), k.pool, t.Charged())
+	}
 	sum := func(of func(fsm.Tally) fsm.Sum) api.LedgerSum {
 		s := of(all[""])
-		out := api.LedgerSum{NodeSeconds: s[fsm.SumNodes], CPUSeconds: s[fsm.SumCores], MemoryMiBSeconds: s[fsm.SumMemory], DiskMiBSeconds: s[fsm.SumStorage]}
+		out := api.LedgerSum{NodeSeconds: s[fsm.SumNodes], CPUSeconds: s[fsm.SumCores], MemoryMiBSeconds: s[fsm.SumMemory], DiskMiBSeconds: s[fsm.SumStorage],
+			ClusterSeconds: s[fsm.SumClusters]}
 		for pool, t := range all {
 			if pool == "" {
 				continue
@@ -133,7 +156,7 @@ func ledgerTally(all tallies) api.LedgerTally {
 		return out
 	}
 	return api.LedgerTally{Booked: sum(func(t fsm.Tally) fsm.Sum { return t.Booked }), Ran: sum(func(t fsm.Tally) fsm.Sum { return t.Ran }),
-		Refunded: sum(func(t fsm.Tally) fsm.Sum { return t.Refunded }), Charged: sum(fsm.Tally.Charged)}
+		Refunded: sum(func(t fsm.Tally) fsm.Sum { return t.Refunded }), Charged: sum(fsm.Tally.Charged), Cost: bill.Money()}
 }
 
 // RanEver returns what has run for a project, as far back as the ledger goes.
@@ -142,4 +165,19 @@ func RanEver(v *fsm.View, project string) (nodeSeconds, cpuSeconds int64) {
 		nodeSeconds, cpuSeconds = nodeSeconds+s.Ran[fsm.SumNodes], cpuSeconds+s.Ran[fsm.SumCores]
 	}
 	return nodeSeconds, cpuSeconds
+}
+
+// Prices returns all prices. It warns of a pool in the last list that no host has.
+func Prices(v *fsm.View) api.Prices {
+	prices, pools := v.Prices(), map[string]int{}
+	for resource, rate := range prices.At(fsm.Forever.Unix()).Rates {
+		if rate != "0" {
+			pools[api.Budget{Resource: resource}.Pool()] = 0
+		}
+	}
+	out := api.Prices{Items: OrEmpty([]api.PriceList(prices))}
+	for _, pool := range withoutHosts(v, pools) {
+		out.Warnings = append(out.Warnings, "no host has a pool of devices "+pool+", so its price has no effect")
+	}
+	return out
 }

@@ -8,13 +8,15 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm"
+	"vcn/fsm/model"
 	"vcn/internal/plaintext"
 )
 
 func hoursCell(hours float64) string { return strconv.FormatFloat(hours, 'f', 4, 64) }
 
 // LedgerCSV has the same columns whatever the report is summed by, so that a sheet's formulas stay right.
-// Those of devices come last.
+// Those of devices and then those of costs come last.
 func LedgerCSV(r api.LedgerReport) [][]string {
 	head := []string{"from", "until", "project", "owner", "owner_name", "kind", "id", "name"}
 	for _, sum := range []string{"booked", "ran", "refunded", "charged"} {
@@ -24,6 +26,9 @@ func LedgerCSV(r api.LedgerReport) [][]string {
 	for _, pool := range pools {
 		unit := "_device_" + pool + "_hours" // a pool may be named core or node
 		head = append(head, "booked"+unit, "ran"+unit, "refunded"+unit, "charged"+unit)
+	}
+	for _, currency := range r.Currencies {
+		head = append(head, "cost_"+currency)
 	}
 	lines := [][]string{head}
 	for _, row := range r.Rows {
@@ -38,6 +43,9 @@ func LedgerCSV(r api.LedgerReport) [][]string {
 			for _, sum := range []api.LedgerSum{row.Booked, row.Ran, row.Refunded, row.Charged} {
 				line = append(line, hoursCell(sum.DeviceHours(pool)))
 			}
+		}
+		for _, currency := range r.Currencies {
+			line = append(line, cmp.Or(row.Cost[currency], "0"))
 		}
 		lines = append(lines, line)
 	}
@@ -63,41 +71,65 @@ var focusColumns = []string{
 	"x_BookedQuantity", "x_RefundedQuantity",
 }
 
-// focusServices are cores, memory and disks.
-var focusServices = [3]struct{ category, name, description, unit string }{
-	{"Compute", "Virtual clusters", "Cores", "Core-Hours"},
-	{"Compute", "Virtual clusters", "Memory", "GiB-Hours"},
-	{"Storage", "Disks and data volumes", "Disks", "GiB-Hours"},
+// focusService is a resource as FOCUS names it.
+type focusService struct {
+	resource, category, name, description, unit string
+	hour                                        float64 // in the unit of seconds
+	seconds                                     func(api.LedgerSum) int64
 }
 
-// LedgerFOCUS has a line for each resource of each row. vcn knows no prices, so costs are 0 in XXX, which
-// is the code of ISO 4217 for no currency.
-func LedgerFOCUS(r api.LedgerReport, site string) [][]string {
-	hours := func(s api.LedgerSum) [3]float64 {
-		_, cores, memory, disks := s.Hours()
-		return [3]float64{cores, memory, disks}
+// focusServices returns the resources of which a row has lines.
+func focusServices(row api.LedgerRow, l api.PriceList) []focusService {
+	const compute, clusters = "Compute", "Virtual clusters"
+	all := []focusService{
+		{api.BudgetCores, compute, clusters, "Cores", "Core-Hours", 3600, func(s api.LedgerSum) int64 { return s.CPUSeconds }},
+		{api.BudgetMemory, compute, clusters, "Memory", "GiB-Hours", 3600 << 10, func(s api.LedgerSum) int64 { return s.MemoryMiBSeconds }},
+		{api.BudgetStorage, "Storage", "Disks and data volumes", "Disks", "GiB-Hours", 3600 << 10, func(s api.LedgerSum) int64 { return s.DiskMiBSeconds }},
 	}
+	if l.Rate(api.BudgetClusters) != "0" {
+		all = append(all, focusService{api.BudgetClusters, compute, clusters, "Clusters", "Cluster-Hours", 3600, func(s api.LedgerSum) int64 { return s.ClusterSeconds }})
+	}
+	all = slices.DeleteFunc(all, func(s focusService) bool { return s.seconds(row.Booked) == 0 && s.seconds(row.Ran) == 0 })
+	for _, pool := range slices.Sorted(maps.Keys(row.Booked.DeviceSeconds)) {
+		all = append(all, focusService{api.DeviceResource(pool), compute, clusters, "Devices of " + pool, "Device-Hours", 3600,
+			func(s api.LedgerSum) int64 { return s.DeviceSeconds[pool] }})
+	}
+	return all
+}
+
+// LedgerFOCUS has a line for each resource of each row. No row may span a change of prices. On a site without prices
+// costs are 0 in XXX, which is the code of ISO 4217 for no currency, and the columns keep their released order.
+func LedgerFOCUS(r api.LedgerReport, site string, prices fsm.Prices) [][]string {
 	lines := [][]string{focusColumns}
 	site = plaintext.Cell(cmp.Or(site, "vcn"))
 	for _, row := range r.Rows {
 		first, last := daysOfRow(r, row)
 		month, project := first.AddDate(0, 0, 1-first.Day()), plaintext.Cell(row.Project)
-		whose := []string{project, project, month.Format(time.RFC3339), month.AddDate(0, 1, 0).Format(time.RFC3339),
-			first.Format(time.RFC3339), last.AddDate(0, 0, 1).Format(time.RFC3339),
-			plaintext.Cell(row.ID), plaintext.Cell(row.Name), row.Kind, plaintext.Cell(row.Owner), plaintext.Cell(row.OwnerName), site, site, site,
-			"Usage", "", "Usage-Based", "XXX", "0", "0", "0", "0"}
-		booked, ran, refunded, charged := hours(row.Booked), hours(row.Ran), hours(row.Refunded), hours(row.Charged)
-		for i, s := range focusServices {
-			if booked[i] > 0 || ran[i] > 0 {
-				lines = append(lines, slices.Concat(whose, []string{s.category, s.name, s.description,
-					hoursCell(charged[i]), s.unit, hoursCell(ran[i]), s.unit, hoursCell(booked[i]), hoursCell(refunded[i])}))
-			}
+		l, end := prices.At(row.PricesFrom), last.AddDate(0, 0, 1)
+		if l.From.After(first) {
+			first = l.From
 		}
-		for _, pool := range slices.Sorted(maps.Keys(row.Booked.DeviceSeconds)) {
-			const unit = "Device-Hours"
-			cell := func(s api.LedgerSum) string { return hoursCell(s.DeviceHours(pool)) }
-			lines = append(lines, slices.Concat(whose, []string{"Compute", "Virtual clusters", "Devices of " + pool,
-				cell(row.Charged), unit, cell(row.Ran), unit, cell(row.Booked), cell(row.Refunded)}))
+		if next := prices.After(row.PricesFrom); len(next) > 0 {
+			l.Currency, end = cmp.Or(l.Currency, next[0].Currency), model.Earliest(end, next[0].From)
+		}
+		whose := []string{project, project, month.Format(time.RFC3339), month.AddDate(0, 1, 0).Format(time.RFC3339),
+			first.Format(time.RFC3339), end.Format(time.RFC3339),
+			plaintext.Cell(row.ID), plaintext.Cell(row.Name), row.Kind, plaintext.Cell(row.Owner), plaintext.Cell(row.OwnerName), site, site, site,
+			"Usage", "", "Usage-Based", cmp.Or(l.Currency, "XXX")}
+		for _, s := range focusServices(row, l) {
+			cell := func(sum api.LedgerSum) string { return hoursCell(float64(s.seconds(sum)) / s.hour) }
+			cost := "0"
+			if l.Rate(s.resource) != "0" {
+				cost = api.FormatAmount(l.Amount(s.resource, s.seconds(row.Charged)))
+			}
+			lines = append(lines, slices.Concat(whose, []string{cost, cost, cost, cost, s.category, s.name, s.description,
+				cell(row.Charged), s.unit, cell(row.Ran), s.unit, cell(row.Booked), cell(row.Refunded)}))
+		}
+	}
+	if len(prices) > 0 { // FOCUS advises custom columns last
+		owner := slices.Index(focusColumns, "x_OwnerId")
+		for i, line := range lines {
+			lines[i] = slices.Concat(line[:owner], line[owner+2:], line[owner:owner+2])
 		}
 	}
 	return lines

@@ -16,7 +16,7 @@ func Project(v *fsm.View, who caller.Caller, p model.Project) api.ProjectDetail 
 	d := api.ProjectDetail{Name: p.Name, Description: p.Description, Suspended: p.Suspended, Quota: p.Quota, Budgets: p.Budgets, Groups: p.Groups}
 	d.Held, d.OverQuota = v.Held(p.Name, time.Now())
 	d.Members = Members(v, who, p.Name)
-	d.Balances = v.Balances(p.Name, time.Now())
+	d.Balances, d.Later = v.Balances(p.Name, time.Now()), v.LaterBalances(p.Name, time.Now())
 	d.Created = timeOrNil(p.Created)
 	for _, pool := range unknownPools(v, d) {
 		d.Warnings = append(d.Warnings, "no host has a pool of devices "+pool+", so its limit has no effect")
@@ -33,6 +33,11 @@ func unknownPools(v *fsm.View, d api.ProjectDetail) []string {
 	for _, b := range d.Balances {
 		named[b.Pool()] = 0
 	}
+	return withoutHosts(v, named)
+}
+
+// withoutHosts returns those of some pools that no host has.
+func withoutHosts(v *fsm.View, named map[string]int) []string {
 	delete(named, "")
 	for _, h := range v.Hosts() {
 		for _, device := range h.Devices {

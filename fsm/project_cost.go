@@ -1,0 +1,96 @@
+package fsm
+
+import (
+	"slices"
+	"time"
+
+	"vcn/api"
+	"vcn/fsm/model"
+	"vcn/internal/calendar"
+)
+
+// estimate is what some reservations hold as they are, and with all workers that autoscaling may add.
+type estimate struct{ least, most model.Share }
+
+func (e *estimate) add(r *model.Reservation) {
+	e.least, e.most = e.least.Plus(r.Share()), e.most.Plus(r.ShareAtMost())
+}
+
+// CostOf returns what it costs to turn some reservations of one owner into what they are in after, which is a dry
+// run on v. It is nil if they hold the same.
+func (v *View) CostOf(after *View, now time.Time, ids ...string) *api.Cost {
+	var had, want estimate
+	var last *model.Reservation
+	for _, id := range ids {
+		if r, ok := first(v.reader, tabReservations, "id", key(id)); ok {
+			had.add(r)
+		}
+		if r, ok := first(after.reader, tabReservations, "id", key(id)); ok {
+			want.add(r)
+			last = r
+		}
+	}
+	e := estimate{want.least.Minus(had.least), want.most.Minus(had.most)}
+	end := later(lastChange(&want.most.Line), lastChange(&had.most.Line))
+	if last == nil || e.least.Empty() && e.most.Empty() {
+		return nil
+	}
+	cost := v.Prices().cost(e, last, now)
+	cost.KeepsHomes = cost.KeepsHomes && had.least.Empty() // else they are no news
+	for _, p := range v.purses(last.Project, now, last.Owner) {
+		for _, b := range p.budgets {
+			for from, until := b.Period(now); from.Before(end); from, until = b.Period(until) {
+				if least, most := p.cost(&e.least, b, from, until), p.cost(&e.most, b, from, until); least != 0 || most != 0 {
+					use := api.BudgetUse{Balance: p.balance(b, from), Uses: inHours(b, least)}
+					use.UsesMax = max(use.Uses, min(inHours(b, most), use.Left))
+					cost.Budgets = append(cost.Budgets, use)
+				}
+			}
+		}
+	}
+	return cost
+}
+
+// PricedOffer returns an offer with its cost. A hold stores none, because prices may change while it lasts.
+func (v *View) PricedOffer(o model.HeldOffer) api.Offer {
+	var e estimate
+	r := &model.Reservation{}
+	for _, p := range o.Parts {
+		r = o.Booked(p)
+		e.add(r)
+	}
+	o.Offer.Cost = v.Prices().cost(e, r, time.Unix(0, 0))
+	return o.Offer
+}
+
+// cost returns what an estimate comes to from an instant on. last is its last reservation.
+func (p Prices) cost(e estimate, last *model.Reservation, from time.Time) *api.Cost {
+	cores := func(s model.Share) float64 {
+		return inHours(api.Budget{}, sumWithin(s.Line, from, Forever).Of(calendar.Cores))
+	}
+	if cores(e.most) < cores(e.least) { // a change may add more to the fixed workers than to the bound
+		e.least, e.most = e.most, e.least
+	}
+	homes := Bill{}
+	if l := p.At(last.End.Unix()); l.Rate(api.BudgetStorage) != "0" {
+		homes.Add(l, "", SumOf(model.DiskNeeds(int64(last.Spec.HomeSize())), daySeconds))
+	}
+	return &api.Cost{CoreHours: cores(e.least), CoreHoursMax: cores(e.most), Money: p.money(e.least, from), MoneyMax: p.money(e.most, from),
+		KeepsHomes: last.Spec.KeptHomes() != "", HomesPerDay: homes.Money()}
+}
+
+// money returns the price of a share from an instant on.
+func (p Prices) money(s model.Share, from time.Time) api.Money {
+	bill, until := Bill{}, Forever
+	for _, l := range slices.Backward(p) {
+		for _, pool := range append(s.Devices.Pools(), "") {
+			if sum := sumWithin(s.Of(pool), later(from, l.From), until); sum != (Sum{}) {
+				bill.Add(l, pool, sum)
+			}
+		}
+		if until = l.From; !until.After(from) {
+			break
+		}
+	}
+	return bill.Money()
+}

@@ -71,7 +71,7 @@ var calls = map[string][]call{
 	"POST /v1/me/projects":             {{by: people, path: "/v1/me/projects", body: `{"code":"none"}`, status: 409}},
 
 	"GET /v1/projects/{name}/invitations":              {{by: operators, path: "/v1/projects/{project}/invitations", status: 200}},
-	"POST /v1/projects/{name}/invitations":             {{by: operators, path: "/v1/projects/{project}/invitations", body: `{"name":"No Name"}`, status: 422}},
+	"POST /v1/projects/{name}/invitations":             {{by: operators, path: "/v1/projects/{project}/invitations", body: `{"name":"no/name"}`, status: 422}},
 	"DELETE /v1/projects/{name}/invitations/{invitee}": {{by: operators, path: "/v1/projects/{project}/invitations/none", status: 404}},
 
 	"GET /v1/status":      {{by: owners, path: "/v1/status", status: 200}},

@@ -37,6 +37,8 @@ func TestEveryRouteThatActsLeavesAnEntry_NoRace(t *testing.T) {
 		"GET /v1/reservations/{id}/accounts/{account}/files/archive", "GET /v1/reservations/{id}/accounts/{account}/files/collection"}
 	acts := slices.DeleteFunc(slices.Sorted(maps.Keys(calls)), func(route string) bool { return route[0] == '/' || strings.HasPrefix(route, "GET ") })
 	slices.Reverse(acts) // what deletes comes last
+	const logout = "DELETE /v1/me/session"
+	acts = append(slices.DeleteFunc(acts, func(route string) bool { return route == logout }), logout)
 	for _, route := range append(reads, acts...) {
 		method, _, _ := strings.Cut(route, " ")
 		for _, c := range calls[route] {

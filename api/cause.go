@@ -16,6 +16,7 @@ const (
 	CauseHeld         CauseKind = "held"      // others hold the room for a later end
 	CauseLimit        CauseKind = "limit"     // a limit of the project
 	CauseChanged      CauseKind = "changed"   // the object is no longer as it was read
+	CauseClosed       CauseKind = "closed"    // a course cannot be opened now
 	CauseNameTaken    CauseKind = "name_taken"
 	CauseWaitlistFull CauseKind = "waitlist_full"
 )

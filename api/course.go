@@ -24,6 +24,9 @@ type Course struct {
 	Current Reservation  `json:"current" doc:"the date that runs, or else the next one, or else the last one. In a list it is without accounts"`
 	Dates   []CourseDate `json:"dates" doc:"the earliest first. In a list, the first 8 that are left"`
 	Users   []User       `json:"users,omitempty" doc:"the accounts of all dates that are left, each once; not in a list"`
+
+	Access  CourseAccess `json:"access,omitzero" doc:"if a data volume has its homes"`
+	Opening *CourseDate  `json:"opening,omitempty" doc:"while it is open outside its dates"`
 }
 
 // CourseDate is one reservation of a course.

@@ -26,7 +26,7 @@ func (w Window) EndOf(start time.Time) time.Time {
 }
 
 // ResolveWindow turns the slot into times at the moment now. Of a series it is
-// the first date. Times given are cut to whole seconds. Errors are FieldErrors:
+// the first date, which may have begun. Times given are cut to whole seconds. Errors are FieldErrors:
 // those of Validate, a start that is past or more than 10 years ahead, a latest
 // start or an end that is past.
 func (s Spec) ResolveWindow(now time.Time) (Window, error) {
@@ -52,8 +52,9 @@ func (s Spec) ResolveWindow(now time.Time) (Window, error) {
 // check compares the window with now.
 func (w Window) check(s Slot, now time.Time) error {
 	length := w.EndOf(w.Earliest).Sub(w.Earliest)
+	underWay := s.Repeat != "" && w.EndOf(w.Earliest).Sub(now) >= SlotLengthMin
 	switch {
-	case w.Earliest.Before(now.Add(-SlotPastGrace)):
+	case w.Earliest.Before(now.Add(-SlotPastGrace)) && !underWay:
 		return FieldError{"slot.start", s.Start, "a time to come, or asap (it is " + now.UTC().Format(time.RFC3339) + " now)"}
 	case w.Earliest.Sub(now) > SlotAheadMax:
 		return FieldError{"slot.start", s.Start, "at most 10 years ahead"}

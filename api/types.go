@@ -138,6 +138,7 @@ type Reservation struct {
 	Early       *int64         `json:"earlySeconds,omitempty" doc:"how many seconds before its start it was ready; negative: late"`
 	Held        bool           `json:"held" doc:"false: hosts are promised by class and shape, and those shown may change until provisioning begins"`
 	Series      string         `json:"series,omitempty" doc:"id of the series it belongs to"`
+	Opens       string         `json:"opens,omitempty" doc:"id of the course that it opens outside its dates. It gets no workers"`
 	Apps        []App          `json:"apps,omitempty" doc:"the web applications of its rolls"`
 	Wait        *Wait          `json:"wait,omitempty" doc:"while waitlisted"`
 	ParkedUntil *time.Time     `json:"parkedUntil,omitempty" doc:"when parked volumes are deleted"`

@@ -2,6 +2,7 @@ package api
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -24,7 +25,11 @@ type Workspace struct {
 	Keys    []string        `json:"keys,omitempty" doc:"ssh public keys of the account"`
 	Member  bool            `json:"member,omitempty" doc:"the account has the keys of a member's profile, and they change only there"`
 	Homes   bool            `json:"homes,omitempty" doc:"the home is on a data volume, and outlives each date"`
-	Dates   []WorkspaceDate `json:"dates" doc:"the reservations that have the account and are not over, the earliest first"`
+	Dates   []WorkspaceDate `json:"dates" doc:"the reservations that have the account and are not over, the earliest first; none after the last date"`
+
+	Opens      bool      `json:"opens,omitempty" doc:"the caller may open the course, in which nothing runs now"`
+	OpenFailed bool      `json:"openFailed,omitempty" doc:"the latest opening has failed, within the last hour"`
+	Until      time.Time `json:"until,omitzero" doc:"with homes: from then on the person cannot reach the files"`
 }
 
 // WorkspaceDate is one reservation of a workspace.
@@ -40,6 +45,8 @@ type WorkspaceDate struct {
 	DNSName     string    `json:"dnsName,omitempty" doc:"of the frontend, if the site has a zone"`
 	HostKey     string    `json:"hostKey,omitempty" doc:"the frontend's ssh public host key, once it is known"`
 	Apps        []App     `json:"apps,omitempty" doc:"the web applications that the account may open"`
+	Opening     bool      `json:"opening,omitempty" doc:"it is no date: the frontend runs alone, while somebody works there"`
+	Expected    time.Time `json:"expected,omitzero" doc:"while it is provisioned: when it should be usable"`
 
 	Snapshots []HomesSnapshot `json:"snapshots,omitempty" doc:"the snapshots of its homes that the cluster has read-only"`
 }
@@ -60,13 +67,8 @@ func SplitWorkspaceID(id string) (course, account string) {
 	return course, account
 }
 
-// Course returns the id of the reservation's series, or else its own.
-func (r Reservation) Course() string {
-	if r.Series != "" {
-		return r.Series
-	}
-	return r.ID
-}
+// Course returns the id of the reservation's series or of the course that it opens, or else its own.
+func (r Reservation) Course() string { return cmp.Or(r.Series, r.Opens, r.ID) }
 
 // WorkspaceKeysSizeMax bounds the keys that a person sets for an account, in bytes.
 const WorkspaceKeysSizeMax = 8 << 10

@@ -92,3 +92,15 @@ func TestApplyKeepsLinksAndTheKeysThatTheirPeopleHaveSet(t *testing.T) {
 		h.says(0, "reserve own --project studio --start 2030-11-07T09:00 --for 2h --links --each "+h.file(t, "each.csv", linkedClass), `anna-muster +https://`)
 	})
 }
+
+func TestCourseIsOpenedAndGetsADate(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T, h *realHost) {
+		h.prepare(t, reserveCourse+" --keep-homes 1GiB")
+		h.says(t, "series access course --weekly 1m --after 1y", app.ExitUsage, "weekly.*15m", "after.*1y")
+		h.says(t, "series access course --weekly 20hours", 0, "Each week.*20h", "After the last date.*(4w|28d)")
+		h.says(t, "series access course --after 2w -o json", 0, `"weeklySeconds": 72000`)
+		h.says(t, "series open course", 0, "course-open")
+		h.says(t, "series add course", app.ExitUsage, "--start")
+		h.says(t, "series add course --start 2026-12-16T09:00", 0, "course-20261216")
+	})
+}

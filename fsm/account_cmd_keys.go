@@ -28,7 +28,11 @@ func (c AccountKeysSet) apply(t *tx) error {
 		return invalid("the account %q has the keys of a profile", c.Holder.Account)
 	}
 	found, told := false, false
-	for _, date := range t.Dates(c.Course) {
+	dates := t.Dates(c.Course)
+	if course := t.Course(c.Course); course.Running != nil && !course.Last().KeepsLinks() {
+		dates = append(dates, course.Last()) // the opening follows it
+	}
+	for _, date := range dates {
 		old, err := t.reservation(date.ID) // to settle one date may write another
 		if err != nil {
 			return err
@@ -69,7 +73,7 @@ func (c AccountKeysSet) set(t *tx, old *model.Reservation, i int) error {
 	if r.Placed() {
 		t.touchAll(r.ID)
 	}
-	t.save(r)
+	t.rewrite(r)
 	t.settle(r.ID)
 	return nil
 }

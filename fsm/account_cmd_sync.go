@@ -43,7 +43,11 @@ func (c AccountsFollow) apply(t *tx) error {
 	if r.Placed() { // also in its grace
 		t.touchAll(r.ID)
 	}
-	t.event(r.ID, "", "accounts.changed", "%s: accounts follow the project's members: %s", r.Name, fewOf(accountNews(old, r)))
+	whom := "the project's members"
+	if r.Opens != "" {
+		whom = "the course"
+	}
+	t.event(r.ID, "", "accounts.changed", "%s: accounts follow %s: %s", r.Name, whom, fewOf(accountNews(old, r)))
 	t.save(r)
 	t.settle(r.ID)
 	t.result, err = t.reservation(r.ID)

@@ -78,15 +78,22 @@ func (v *View) CourseName(course string) string {
 	return r.Name
 }
 
-// Dates returns the reservations of a course that are not over, the earliest first. They are constants.
+// Dates returns the reservations of a course that are not over, the earliest first. Its openings and a date that
+// lingers are among them. They are constants.
 func (r reader) Dates(course string) []*model.Reservation {
-	out := all(scan[model.Reservation](r, tabReservations, "series", key(course)))
-	if one, ok := first[model.Reservation](r, tabReservations, "id", key(course)); ok && one.Series == "" {
-		out = append(out, one)
-	}
-	out = slices.DeleteFunc(out, func(d *model.Reservation) bool { return !d.Live() })
+	out := slices.DeleteFunc(append(r.datesEver(course), r.openingsEver(course)...), func(d *model.Reservation) bool { return !d.KeepsLinks() })
 	slices.SortStableFunc(out, func(a, b *model.Reservation) int { return a.Start.Compare(b.Start) })
 	return out
+}
+
+// withAccounts returns the reservations that say who is in a course. Openings lag behind the dates, so they count
+// only where no date is left.
+func (r reader) withAccounts(course string) []*model.Reservation {
+	rows := r.Dates(course)
+	if dates := slices.DeleteFunc(slices.Clone(rows), func(d *model.Reservation) bool { return d.Opens != "" }); len(dates) > 0 {
+		return dates
+	}
+	return rows
 }
 
 // CourseAccount is an account of a course, as its first date has it.
@@ -103,7 +110,7 @@ func (r reader) CourseAccounts(course string) map[string]*CourseAccount {
 	for l := range scan[model.Link](r, tabLinks, "id", key(course)) {
 		links[l.Account] = l
 	}
-	for _, date := range r.Dates(course) {
+	for _, date := range r.withAccounts(course) {
 		for _, u := range date.Spec.Users {
 			switch a, l := out[u.Name], links[u.Name]; {
 			case a == nil && (l == nil || l.Holder == HolderOf(u)):
@@ -122,11 +129,11 @@ func (t *tx) reconcileLinks() {
 	var courses []string
 	for _, w := range t.writes {
 		old, ok := w.old.(*model.Reservation)
-		if !ok || !old.Live() || !t.hasLinks(old.Course()) || slices.Contains(courses, old.Course()) {
+		if !ok || !old.KeepsLinks() || !t.hasLinks(old.Course()) || slices.Contains(courses, old.Course()) {
 			continue
 		}
 		now, ok := w.row.(*model.Reservation)
-		if !ok || !now.Live() || !slices.EqualFunc(old.Spec.Users, now.Spec.Users, sameHolder) {
+		if !ok || !now.KeepsLinks() || !slices.EqualFunc(old.Spec.Users, now.Spec.Users, sameHolder) {
 			courses = append(courses, old.Course())
 		}
 	}
@@ -149,7 +156,7 @@ func (r reader) hasLinks(course string) bool {
 // orphanedLinks returns the links of a course whose accounts no date has.
 func (r reader) orphanedLinks(course string) []*model.Link {
 	links := all(scan[model.Link](r, tabLinks, "id", key(course)))
-	for _, date := range r.Dates(course) {
+	for _, date := range r.withAccounts(course) {
 		if len(links) == 0 {
 			break
 		}

@@ -56,8 +56,11 @@ func (v *View) AccountsDue(r *model.Reservation) (users []api.User, full bool) {
 }
 
 func (r reader) accountsDue(res *model.Reservation, rules byte) (users []api.User, full bool) {
-	served := map[string]bool{}
-	for _, u := range res.Spec.Users {
+	served, named := map[string]bool{}, res.Spec.Users
+	if res.Opens != "" {
+		named = r.accountsOfOpening(res)
+	}
+	for _, u := range named {
 		if u.Member != "" {
 			p, ok := r.AccountHolder(res.Project, u.Member)
 			if !ok {
@@ -96,9 +99,11 @@ func (v *View) AccountsBehind(r *model.Reservation) (users []api.User, behind bo
 }
 
 func (r reader) accountsBehind(res *model.Reservation, rules byte) ([]api.User, bool) {
-	if !res.SyncsMembers() {
+	if !res.SyncsMembers() && reservationIfOpen(res) == "" {
 		return nil, false
 	}
 	users, _ := r.accountsDue(res, rules)
-	return users, !slices.EqualFunc(users, res.Spec.Users, sameAccount)
+	return users, !slices.EqualFunc(users, res.Spec.Users, func(a, b api.User) bool {
+		return sameAccount(a, b) && (res.Opens == "" || a.Admin == b.Admin && a.Link == b.Link && a.Person == b.Person)
+	})
 }

@@ -239,7 +239,7 @@ func (t *tx) takeVolumes(r *model.Reservation) error {
 			}
 		}
 	}
-	return nil
+	return t.keepHomesAfter(r)
 }
 
 // keepUntil returns the end of the time for which a data volume is kept at least: its expiry, or the

@@ -118,6 +118,7 @@ func (f *FSM) apply(l *raft.Log, b *batch) Result {
 	}
 	if err == nil {
 		t.reconcileRoles()
+		t.reconcileLingering()
 		t.reconcileLinks()
 		t.reconcileReviews()
 		t.ease()

@@ -308,7 +308,7 @@ func (v *View) checkStates() error {
 	for _, r := range v.Reservations(ReservationFilter{Closed: true}) {
 		bad := ""
 		if k := string(r.Secrets[hostKeyOf]); k != "" && r.Live() {
-			if o, ok := hostKeys[k]; ok && (o.Series != r.Series || o.Series == "") {
+			if o, ok := hostKeys[k]; ok && o.Course() != r.Course() {
 				bad = "it has the host key of " + o.ID
 			}
 			hostKeys[k] = r
@@ -316,6 +316,8 @@ func (v *View) checkStates() error {
 		switch {
 		case r.Running() && !r.Bound || r.State == api.StateBooked && r.Bound || r.State == api.StateParked && (r.Bound || !r.Kept):
 			bad = fmt.Sprintf("bound is %v, kept %v", r.Bound, r.Kept)
+		case r.Lingers() && (r.Live() || v.Course(r.Course()).Last().ID != r.ID):
+			bad = "it lingers, and is not the last date of a course that is over"
 		case (r.State == api.StateWaitlisted) != (r.Wait != nil):
 			bad = "it waits without a window, or has one and does not wait"
 		case !r.StopAt.IsZero() && r.State != api.StateEnding:

@@ -103,6 +103,8 @@ const (
 	TypeBackupsNote        Type = 77
 	TypeHostCheckNote      Type = 78
 	TypeNetworkFaultNote   Type = 79
+	TypeCourseAccessSet    Type = 80
+	TypeOpeningEnd         Type = 81
 	TypePriceSet           Type = 85
 )
 

@@ -23,7 +23,7 @@ import (
 const queueBytesMax = 32 << 10
 
 func reservationByElastic(r *model.Reservation) string {
-	if !r.Live() || !r.Spec.Elastic() && !r.HasExtras() && r.Waiting == (api.Waiting{}) {
+	if !r.Live() || r.Opens != "" || !r.Spec.Elastic() && !r.HasExtras() && r.Waiting == (api.Waiting{}) {
 		return ""
 	}
 	return key(r.ID)

@@ -60,6 +60,9 @@ func (c ReservationChange) apply(t *tx) error {
 	if t.result, err = t.repeated(r.Project, c.Requested); t.result != nil || err != nil {
 		return err
 	}
+	if r.Lingers() {
+		return c.lingering(t, r)
+	}
 	if r, err = t.unchanged(c.ID, c.Modified); err != nil {
 		return err
 	}

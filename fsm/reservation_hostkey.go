@@ -1,6 +1,8 @@
 package fsm
 
 import (
+	"cmp"
+
 	"vcn/api"
 	"vcn/fsm/model"
 )
@@ -70,10 +72,10 @@ func (t *tx) passHostKey(r *model.Reservation) {
 	}
 }
 
-// isDate reports whether a reservation is a date of a recurring slot. A cluster for one of several
+// isDate reports whether a reservation is a date or an opening of a recurring slot. A cluster for one of several
 // people is none: they are not to know the host keys of each other.
 func (t *tx) isDate(r *model.Reservation) bool {
-	s, ok := first[model.Series](t.reader, tabSeries, "id", key(r.Series))
+	s, ok := first[model.Series](t.reader, tabSeries, "id", key(cmp.Or(r.Series, r.Opens)))
 	return ok && s.Spec.Slot.Repeat != ""
 }
 
@@ -82,7 +84,7 @@ func (t *tx) otherDate(r *model.Reservation, ok func(*model.Reservation) bool) *
 	if !t.isDate(r) {
 		return nil
 	}
-	for o := range scan[model.Reservation](t.reader, tabReservations, "series", key(r.Series)) {
+	for _, o := range append(t.datesEver(r.Course()), t.openingsEver(r.Course())...) {
 		if o.ID != r.ID && ok(o) {
 			return o
 		}

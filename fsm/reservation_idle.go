@@ -71,7 +71,7 @@ func (t *tx) withdrawIdleWarnings() {
 }
 
 func reservationByIdle(r *model.Reservation) string {
-	if r.Idle.Since.IsZero() {
+	if r.Idle.Since.IsZero() || r.Opens != "" { // an opening ends instead
 		return ""
 	}
 	return key(r.ID)

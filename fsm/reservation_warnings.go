@@ -114,6 +114,9 @@ func due(r *model.Reservation) (time.Time, bool) {
 	case api.StateParked:
 		return r.ParkedUntil, true
 	}
+	if r.Lingers() {
+		return r.LingersUntil, true
+	}
 	return r.Closed.Add(model.ClosedLife), true
 }
 

@@ -38,6 +38,9 @@ func (ClockAdvance) apply(t *tx) error {
 func (t *tx) elapse(r *model.Reservation) {
 	over := !r.End.After(t.now)
 	switch {
+	case r.Lingers():
+		r.LingersUntil = time.Time{}
+		t.rewrite(r)
 	case !r.Live():
 		t.meterLast(r)
 		t.del(tabReservations, r)

@@ -160,6 +160,8 @@ var _ = registerTable(tabReservations, schema[model.Reservation]{
 		{"rollout", reservationByRollout},
 		{"elastic", reservationByElastic},
 		{"idle", reservationByIdle},
+		{"opens", reservationByOpens},
+		{"open", reservationIfOpen},
 	},
 	books:  bookingsOf,
 	checks: []func(*View) error{(*View).checkStates, (*View).checkPromises, (*View).checkCodes},
@@ -309,7 +311,7 @@ func reservationByWait(r *model.Reservation) string {
 
 // reservationByReady orders what has become ready by when, to learn lead times from.
 func reservationByReady(r *model.Reservation) string {
-	if r.ReadyAt.IsZero() {
+	if r.ReadyAt.IsZero() || r.Opens != "" { // a frontend alone would shorten the lead of its dates
 		return ""
 	}
 	return key(r.ReadyAt, r.ID)

@@ -36,3 +36,23 @@ func (c *Client) changeSeries(ctx context.Context, id string, query url.Values, 
 	}
 	return ask[api.SeriesResult](ctx, c, k)
 }
+
+// OpenCourse books the frontend of a course with its homes. If a date or an opening runs, it returns that.
+func (c *Client) OpenCourse(ctx context.Context, ref string) (api.Reservation, error) {
+	return ask[api.Reservation](ctx, c, call{method: http.MethodPost, path: api.PathCourses + "/" + url.PathEscape(ref) + "/open", repeatable: true})
+}
+
+// OpenWorkspace does what OpenCourse does, for one of the course's people.
+func (c *Client) OpenWorkspace(ctx context.Context, id string) (api.Workspace, error) {
+	return ask[api.Workspace](ctx, c, call{method: http.MethodPost, path: api.PathWorkspaces + "/" + url.PathEscape(id) + "/open", repeatable: true})
+}
+
+// SetCourseAccess says when the people of a course may open it.
+func (c *Client) SetCourseAccess(ctx context.Context, ref string, ch api.AccessChange) (api.Course, error) {
+	return ask[api.Course](ctx, c, call{method: http.MethodPatch, path: api.PathCourses + "/" + url.PathEscape(ref) + "/access", body: ch, repeatable: true})
+}
+
+// AddDate books one more date of a series, like its last one. key is the idempotency key.
+func (c *Client) AddDate(ctx context.Context, series string, r api.DateRequest, key string) (api.Reservation, error) {
+	return ask[api.Reservation](ctx, c, call{method: http.MethodPost, path: api.PathSeries + "/" + url.PathEscape(series) + "/dates", body: r, key: key, repeatable: key != ""})
+}

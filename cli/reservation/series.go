@@ -25,7 +25,7 @@ func SeriesCommand(a *app.App) *cobra.Command {
 reservation of its own, NAME-YYYYMMDD or NAME-ACCOUNT, that can also be changed or
 released by itself.`,
 		app.Examples("All dates of one", "vcnctl series show course"),
-		seriesListCommand(a), seriesShowCommand(a), seriesChangeCommand(a), seriesCancelCommand(a))
+		seriesListCommand(a), seriesShowCommand(a), seriesChangeCommand(a), seriesAddCommand(a), seriesOpenCommand(a), seriesAccessCommand(a), seriesCancelCommand(a))
 }
 
 func seriesListCommand(a *app.App) *cobra.Command {

@@ -128,7 +128,7 @@ func noteOf(a *app.App, r api.Reservation) string {
 // queuePairs says which workers follow the queue, why a job waits, and since when the cluster is idle.
 func queuePairs(a *app.App, r api.Reservation) (pairs []string) {
 	for _, g := range r.Spec.Workers {
-		if g.UpTo > 0 {
+		if g.UpTo > 0 && r.Opens == "" {
 			pairs = append(pairs, "Autoscaling", fmt.Sprintf("%s, from %d to %d workers", g.Name, g.Count, g.UpTo))
 		}
 	}

@@ -58,7 +58,7 @@ func (a *Agent) queuesDue() (as model.Assignment, due []model.NodeWork, some boo
 	defer a.mu.Unlock()
 	here := map[hostops.LeasedNode]bool{}
 	for _, n := range a.assign.Nodes {
-		if !n.Frontend || len(a.assign.Clusters[n.Reservation].Elastic) == 0 {
+		if c := a.assign.Clusters[n.Reservation]; !n.Frontend || len(c.Elastic) == 0 || c.Opening {
 			continue
 		}
 		here[leasedNode(n)] = true

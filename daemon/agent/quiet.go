@@ -62,7 +62,7 @@ func (a *Agent) askUnloaded(ctx context.Context, sampled map[hostops.LeasedNode]
 		a.mu.Lock()
 		switch was := a.uses[leasedNode(n)]; {
 		case ctx.Err() != nil:
-		case err != nil || strings.TrimSpace(out) != "unused":
+		case err != nil || !unused(out, a.assign.Clusters[n.Reservation]):
 			a.noteUse(leasedNode(n), time.Now())
 		default:
 			if a.uses[leasedNode(n)] = (use{last: was.last, asked: time.Now(), quiet: true}); !was.quiet {
@@ -71,6 +71,12 @@ func (a *Agent) askUnloaded(ctx context.Context, sampled map[hostops.LeasedNode]
 		}
 		a.mu.Unlock()
 	}
+}
+
+// unused reads the answer of inUseProgram, which names a waiting job last. In an opening such a job waits in vain.
+func unused(answer string, c model.ClusterWork) bool {
+	answer = strings.TrimSpace(answer)
+	return answer == "unused" || c.Opening && answer == "a waiting job"
 }
 
 // nextUnloaded returns the node to ask next.

@@ -112,6 +112,8 @@ type Control struct {
 	// questions for offers. A request that claims both claims its key first.
 	keys, asked  claims.Set
 	revoking     claims.Set // claimed while an operator's token is revoked
+	courses      claims.Set // claimed while a course is opened, or its access is set
+	uses         openingUses
 	heartbeats   heartbeats
 	reporters    reporters
 	leases       leases

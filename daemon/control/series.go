@@ -132,7 +132,7 @@ func (c *Control) ChangeSeries(ctx context.Context, who caller.Caller, id string
 	}
 	var invalid error // the change is at fault if no date accepts it
 	for _, r := range v.OfSeries(id) {
-		if r.State != api.StateBooked {
+		if r.State != api.StateBooked && !r.Lingers() {
 			continue
 		}
 		date, err := changeDate(&r, ch, plan.Zone(s.Spec.Slot.Zone), change)

@@ -94,7 +94,7 @@ func datesFrom(v *fsm.View, s model.Series, from string) ([]model.Reservation, e
 		}
 	}
 	dates = slices.DeleteFunc(dates, func(r model.Reservation) bool {
-		return !r.Live() || r.State == api.StateEnding || r.Start.Before(start)
+		return !r.KeepsLinks() || r.State == api.StateEnding || r.Start.Before(start)
 	})
 	if len(dates) == 0 {
 		return nil, refuse(api.CodeConflict, s.Name+" has no date left from then on", "vcnctl series show "+s.Name+" lists its dates")

@@ -29,6 +29,7 @@ func (c *Control) tasks() []*Task {
 	links := &linkMailTask{c: c}
 	autoscale := &autoscaleTask{c: c}
 	idle := &idleTask{c: c}
+	openings := &openingTask{c: c}
 	all := []*Task{
 		{Name: "clockwork", wakes: clock.wakes, round: clock.round, perStep: stepRoundsMax},
 		{Name: "reseat", wakes: onHosts, round: reseat.round, perStep: 1},
@@ -36,6 +37,7 @@ func (c *Control) tasks() []*Task {
 		{Name: "waitlist", wakes: waitlist.wakes, round: waitlist.round, perStep: 1},
 		{Name: "autoscale", wakes: autoscale.wakes, round: autoscale.round, perStep: 1},
 		{Name: "idle", wakes: idle.wakes, round: idle.round},
+		{Name: "openings", wakes: openings.wakes, round: openings.round},
 		{Name: "hostwatch", wakes: hosts.wakes, round: hosts.round, Gossip: true},
 		{Name: "rehost", wakes: onHostsOrWork, round: c.rehost},
 		{Name: "maintenance", wakes: maintenance.wakes, round: maintenance.round},

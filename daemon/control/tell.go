@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"vcn/api"
@@ -145,12 +146,13 @@ func (t *tellTask) handOver(p *tellings) bool {
 }
 
 // wanted returns the reservation of an event if its owner wants to be told about it, or else nil.
+// Of an opening only the homes matter.
 func wanted(v *fsm.View, e model.Event) *model.Reservation {
 	if e.Reservation == "" || !told[e.Kind] {
 		return nil
 	}
 	r, ok := v.Reservation(e.Reservation)
-	if !ok || r.Spec.Notify == nil || *r.Spec.Notify == (api.Notify{}) {
+	if !ok || r.Spec.Notify == nil || *r.Spec.Notify == (api.Notify{}) || r.Opens != "" && !strings.HasPrefix(e.Kind, "volume.") {
 		return nil
 	}
 	return &r

@@ -25,6 +25,7 @@ type entranceRoutes group[entranceControl]
 type entranceControl interface {
 	// AccountKey is the private ssh key with which an account logs in between the nodes; nil if there is none.
 	AccountKey(r model.Reservation, account string) []byte
+	NoteUse(r *model.Reservation)
 }
 
 // pathEntrance is the route on which the leader says who may use which account: see askLeader.
@@ -68,6 +69,7 @@ func (s entranceRoutes) entranceFor(ctx context.Context, q accessRequest) (_ ent
 	if err := s.checkFrontend(&r); err != nil {
 		return entrance{}, err
 	}
+	s.control.NoteUse(&r)
 	at := entrance{Cluster: r.Name, Zone: r.Zone, Login: sshpool.Login{Reservation: r.ID, Host: r.Nodes[0].Host, Account: user.Name,
 		Key: s.control.AccountKey(r, user.Name), HostKey: s.source.HostKey(r, r.Nodes[0].Name)}}
 	if len(at.Key) == 0 || at.HostKey == "" {

@@ -16,6 +16,7 @@ type linkRoutes group[linkControl]
 
 // linkControl keeps personal links and workspaces. Courses are given by id.
 type linkControl interface {
+	openingControl
 	Links(course string) api.Links
 	MakeLinks(ctx context.Context, who caller.Caller, course string, req api.LinksRequest) error
 	RevokeLink(ctx context.Context, who caller.Caller, course, account string) error

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"vcn/api"
-	"vcn/daemon/httpapi/present"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
@@ -78,7 +77,7 @@ func workspaceAmong(dates []*model.Reservation, account string, may func(*model.
 func ownWorkspaces(v *fsm.View, who caller.Caller) (ids []string) {
 	owner := ownerIn(v, who)
 	for r := range v.EachReservation() {
-		if !r.Live() {
+		if !r.KeepsLinks() {
 			continue
 		}
 		for _, u := range r.Spec.Users {
@@ -105,9 +104,14 @@ func (s linkRoutes) listWorkspaces(ctx context.Context, _ *nothing) (*listOf[api
 		if err != nil {
 			return nil, err
 		}
-		out = append(out, present.Workspace(v, s.source, w.user, w.dates, s.cfg.Zone))
+		out = append(out, s.presenter(v).Workspace(w.user, w.dates, s.cfg.Zone, w.staff(who)))
 	}
-	slices.SortStableFunc(out, func(a, b api.Workspace) int { return a.Dates[0].Start.Compare(b.Dates[0].Start) })
+	slices.SortStableFunc(out, func(a, b api.Workspace) int {
+		if len(a.Dates) == 0 || len(b.Dates) == 0 { // courses that are over come last
+			return len(b.Dates) - len(a.Dates)
+		}
+		return a.Dates[0].Start.Compare(b.Dates[0].Start)
+	})
 	s.noteLinkUsed(ctx, who)
 	return listAt(v.Index(), out), nil
 }
@@ -124,7 +128,7 @@ func (s linkRoutes) getWorkspace(ctx context.Context, in *WorkspaceIn) (*oneOf[a
 		return nil, err
 	}
 	s.noteLinkUsed(ctx, callerOf(ctx))
-	return &oneOf[api.Workspace]{at(v.Index()), present.Workspace(v, s.source, w.user, w.dates, s.cfg.Zone)}, nil
+	return &oneOf[api.Workspace]{at(v.Index()), s.presenter(v).Workspace(w.user, w.dates, s.cfg.Zone, w.staff(callerOf(ctx)))}, nil
 }
 
 func (s linkRoutes) noteLinkUsed(ctx context.Context, who caller.Caller) {

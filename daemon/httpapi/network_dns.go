@@ -52,8 +52,8 @@ func lookUp(v *fsm.View, project, name string) named {
 		if series.Project != project || series.Name != name {
 			continue
 		}
-		for _, r := range v.OfSeries(series.ID) {
-			if addr := present.PublicAddress(&r); r.Live() && addr.IsValid() {
+		for _, r := range v.Dates(series.ID) {
+			if addr := present.PublicAddress(r); r.Live() && addr.IsValid() {
 				return named{true, addr}
 			}
 		}

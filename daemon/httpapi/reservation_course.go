@@ -35,6 +35,9 @@ func (s *Server) listCourses(ctx context.Context, in *listCoursesIn) (*listOf[ap
 	var all []*present.CourseRows
 	byID := map[string]*present.CourseRows{}
 	for r := range ownedReservations.list(v, who, cmp.Or(in.Project, who.Project)) {
+		if r.Opens != "" {
+			continue
+		}
 		id := r.Course()
 		if byID[id] == nil {
 			byID[id] = &present.CourseRows{}
@@ -47,7 +50,7 @@ func (s *Server) listCourses(ctx context.Context, in *listCoursesIn) (*listOf[ap
 		return search == "" || strings.Contains(strings.ToLower(r.Name+"\n"+r.Spec.Title+"\n"+r.Project+"\n"+r.ID), search)
 	}
 	all = slices.DeleteFunc(all, func(c *present.CourseRows) bool {
-		return !in.All && !c.Current.Live() || !slices.ContainsFunc(c.Dates, found)
+		return !in.All && len(v.Dates(c.Current.Course())) == 0 || !slices.ContainsFunc(c.Dates, found)
 	})
 	slices.SortStableFunc(all, func(a, b *present.CourseRows) int {
 		return cmp.Or(cmp.Compare(urgency(a.Current), urgency(b.Current)), a.Current.Start.Compare(b.Current.Start))

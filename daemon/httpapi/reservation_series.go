@@ -5,6 +5,7 @@ import (
 	"net/http"
 
 	"vcn/api"
+	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
@@ -13,6 +14,7 @@ type seriesRoutes group[seriesControl]
 type seriesControl interface {
 	ChangeSeries(ctx context.Context, who caller.Caller, id string, ch api.Change, dryRun bool) (api.SeriesResult, error)
 	ChangeSeriesFrom(ctx context.Context, who caller.Caller, id, from string, ch api.Change, dryRun bool) (api.SeriesResult, error)
+	AddDate(ctx context.Context, who caller.Caller, s model.Series, when api.DateRequest) (*model.Reservation, error)
 	CancelSeries(ctx context.Context, who caller.Caller, id string) error
 }
 
@@ -25,6 +27,8 @@ func (s seriesRoutes) registerSeries() {
 		"One after another; those for which it is not possible stay as they are and are named. A start is a time of day. With dryRun=true nothing is changed. "+
 			"With from, it changes that date and all that follow, also one that runs, and none if one of them refuses; the answer has no series then. "+
 			"With an Idempotency-Key, repeating the same change within a day changes no date twice.", 200, caller.Change, byName...)), s.changeSeries)
+	addRequest(s, repeats(withKey, operation("addDate", http.MethodPost, one+"/dates", "Book one more date",
+		"It is like the last date, and has the same accounts, homes and links.", 201, caller.Book, byName...)), s.addDate)
 	add(s, repeats(always, operation("cancelSeries", http.MethodDelete, one, "Cancel all dates that have not begun", "", 202, caller.Release, byName...)), s.cancelSeries)
 }
 
@@ -96,4 +100,16 @@ func (s seriesRoutes) cancelSeries(ctx context.Context, in *seriesIn) (*oneOf[ap
 	}
 	v := s.cfg.State.View()
 	return &oneOf[api.Series]{at(v.Index()), s.presenter(v).Series(x)}, nil
+}
+
+func (s seriesRoutes) addDate(ctx context.Context, in *findKeyedIn, when api.DateRequest) (*oneOf[api.Reservation], error) {
+	x, err := ownedSeries.find(s.cfg.State.View(), callerOf(ctx), in.FindIn)
+	if err != nil {
+		return nil, err
+	}
+	r, err := s.control.AddDate(ctx, callerOf(ctx).WithKey(in.Key), x, when)
+	if err != nil {
+		return nil, err
+	}
+	return answerOf(s, s.presenter(s.cfg.State.View()).Reservation(*r), nil)
 }

@@ -69,6 +69,7 @@ func (s *Server) registerOperations(c Control) {
 	codeRoutes{s, c}.registerCodes()
 	linkRoutes{s, c}.registerLinks()
 	linkRoutes{s, c}.registerWorkspaces()
+	linkRoutes{s, c}.registerOpenings()
 	loginRoutes{s, c}.registerLogin()
 	loginRoutes{s, c}.registerMe()
 	memberRoutes{s, c}.registerInvitations()

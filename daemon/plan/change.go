@@ -115,7 +115,7 @@ func (a *Change) workOut(r *round, m relocations) (*changePlan, error) {
 	}
 	w := &changePlan{round: r, v: v, r: was, ch: a.Change.Defaults(), sees: a.Sees, times: timesOf(&was), moves: m, proposal: r.keep(nil, nil)}
 	w.confirmed = a.LossOf == was.Name
-	if !was.Live() || was.State == api.StateEnding {
+	if !was.Live() && !(was.Lingers() && w.onlyAccounts()) || was.State == api.StateEnding {
 		return nil, w.conflict("it is "+string(was.State), wording.Do("only what has not ended can be changed"))
 	}
 	for _, u := range a.Change.Users {
@@ -143,8 +143,10 @@ func (a *Change) workOut(r *round, m relocations) (*changePlan, error) {
 	if len(errs) > 0 {
 		return nil, invalid("", errs)
 	}
-	w.cmd.Spec = spec
-	for _, step := range []func() error{w.slot, w.naming, w.allMembers, w.accounts, w.expose, w.siteLimitsStay, w.atEnd, w.content, w.elastic, w.homes, w.imported, w.volumes, w.soon, w.paravirtual, w.place} {
+	if w.cmd.Spec = spec; was.Lingers() {
+		return w, w.accounts()
+	}
+	for _, step := range []func() error{w.opening, w.slot, w.naming, w.allMembers, w.accounts, w.expose, w.siteLimitsStay, w.atEnd, w.content, w.elastic, w.homes, w.imported, w.volumes, w.soon, w.paravirtual, w.place} {
 		if err := step(); err != nil {
 			return w, err
 		}

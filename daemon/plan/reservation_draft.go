@@ -45,6 +45,9 @@ type draft struct {
 	unchecked string
 	// firmware is that of its imported image.
 	firmware api.Firmware
+	// opens and byStaff are those of an opening.
+	opens   string
+	byStaff bool
 }
 
 // recipeSet returns the draft's recipes as one string.
@@ -224,7 +227,7 @@ func (d *draft) record(s slotTimes, plan placement.Plan) model.Reservation {
 	r := model.Reservation{
 		ID: d.id, Name: d.spec.Name, Project: d.spec.Project, Owner: d.owner, State: api.StateBooked,
 		Start: s.start, End: s.end, Provision: s.provision, Lead: s.lead, Asap: d.window.Asap, Grace: s.grace, Zone: d.spec.Slot.Zone,
-		Spec: d.spec, Nodes: slices.Clone(d.nodes), Users: d.users, Rolls: d.rolls, Recipes: map[string]string{},
+		Spec: d.spec, Nodes: slices.Clone(d.nodes), Users: d.users, Rolls: d.rolls, Recipes: map[string]string{}, Opens: d.opens, ByStaff: d.byStaff,
 	}
 	for a, rec := range d.recipes {
 		r.Recipes[a] = rec.digest

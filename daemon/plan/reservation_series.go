@@ -107,6 +107,9 @@ func (r *round) dates(spec api.Spec, owner string) ([]*draft, error) {
 		one := spec
 		one.Name = o.Name(spec.Name)
 		one.Slot = api.Slot{Start: o.Start.Format(time.RFC3339), End: o.End.Format(time.RFC3339), Zone: spec.Slot.Zone}
+		if o.Start.Before(r.now.Add(-api.SlotPastGrace)) {
+			one.Slot.Start = api.StartAsap
+		}
 		d, err := r.newDraft(one, owner)
 		if err == nil && len(out) == 0 {
 			err = accountsFit(r.state.View(), d.spec.Users, len(occurrences))

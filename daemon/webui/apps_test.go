@@ -37,7 +37,9 @@ func TestOneClickOnAPersonalPageLeadsIntoAnApplication(t *testing.T) {
 	link := links.Items[slices.IndexFunc(links.Items, func(l api.Link) bool { return l.Account == "kim" })].Path
 	kim := s.visitor("")
 	kim.http.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
-	kim.get(link+"/apps/jupyter").wants(t, "cannot be used at this time")
+	if p := kim.get(link + "/apps/jupyter"); p.header.Get("Location") != link {
+		t.Errorf("outside a date the answer is %d %v, want the way to the person's page", p.status, p.header)
+	}
 	s.Settle()
 	kim.get(link).wants(t, "Open notebook", link+"/apps/jupyter")
 	h := kim.get(link + "/apps/jupyter").header

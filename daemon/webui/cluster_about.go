@@ -41,7 +41,7 @@ func (b clusterBody) WorkerSizes() []string {
 	var out []string
 	for _, g := range b.Spec.Workers {
 		text := fmt.Sprintf("%d × %s", g.Count, shapeWords(g.NodeShape))
-		if g.UpTo > 0 {
+		if g.UpTo > 0 && b.Opens == "" {
 			text += fmt.Sprintf("; up to %d while jobs wait", g.UpTo)
 		}
 		if len(b.Spec.Workers) > 1 {

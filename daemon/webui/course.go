@@ -36,6 +36,7 @@ func (s *Server) courseRoutes(mux *http.ServeMux) {
 	mux.HandleFunc("GET /live/courses/{id}", s.live("course", func(r *http.Request, v *visit) (any, error) { return courseData(r, v) }, followEvents))
 	s.courseChangeRoutes(mux)
 	s.coursePeopleRoutes(mux)
+	s.courseOpenRoutes(mux)
 }
 
 func (s *Server) showCourse(w http.ResponseWriter, r *http.Request, v *visit) error {
@@ -46,7 +47,7 @@ func (s *Server) showCourse(w http.ResponseWriter, r *http.Request, v *visit) er
 	if b.Homes, err = homesVolume(r.Context(), v, b.Current); err != nil {
 		return err
 	}
-	if b.Acts && b.Left > 0 {
+	if b.Acts && b.HasPeople() {
 		links, err := v.Links(r.Context(), b.ID)
 		if err != nil {
 			return err

@@ -23,7 +23,7 @@ type courseCard struct {
 
 func courseCardOf(c api.Course, v *visit) courseCard {
 	card := courseCard{Course: c, Now: cardOf(c.Current, v.Now), Rhythm: rhythmOf(c, v), NextDay: courseDay(c.Current.Start, v.Zone, v.Now)}
-	if card.Now.Left > 0 && c.Account != "" && v.Acts(c.Project) {
+	if (card.Now.Left > 0 || c.Opening != nil) && c.Account != "" && v.Acts(c.Project) {
 		card.Open = "/w/" + api.WorkspaceID(c.ID, c.Account)
 	}
 	return card
@@ -37,7 +37,7 @@ func (c courseCard) Several() bool { return c.Current.Series != "" }
 
 // Page is the address of the course's page, or of its only cluster's.
 func (c courseCard) Page() string {
-	if c.Several() {
+	if c.Several() || c.Access.Lingers || c.Opening != nil {
 		return "/courses/" + c.ID
 	}
 	return "/clusters/" + c.ID

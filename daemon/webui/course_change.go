@@ -195,6 +195,8 @@ func cancelQuestion(c courseAt, ahead, begun []api.CourseDate, homes *api.Volume
 		q.Follows = append(q.Follows, "The link of "+dateIn(c.Course, c.Cluster.ID).Account+" opens nothing any more. The other clusters stay.")
 	case len(ahead)+len(begun) < c.Left:
 		q.Follows = append(q.Follows, "The other "+thing+"s stay, and the personal links go on working for them.")
+	case c.Access.AfterSeconds > 0:
+		q.Follows = append(q.Follows, "If the homes were ever used, the personal links last for "+wording.Span(time.Duration(c.Access.AfterSeconds)*time.Second)+" more.")
 	default:
 		q.Follows = append(q.Follows, "When no "+thing+" is left, the personal links open nothing any more. A new booking has new links.")
 	}

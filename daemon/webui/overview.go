@@ -85,7 +85,7 @@ func (b *overviewBody) addCourses(list []api.Course, v *visit) {
 	for _, c := range list {
 		card := courseCardOf(c, v)
 		b.Courses = append(b.Courses, card)
-		if len(b.Running) < overviewRowsMax && (card.Now.Left > 0 || c.Current.State == api.StateProvisioning) {
+		if len(b.Running) < overviewRowsMax && (card.Now.Left > 0 || c.Opening != nil || c.Current.State == api.StateProvisioning) {
 			b.Running = append(b.Running, card)
 		}
 		if i := slices.IndexFunc(c.Dates, func(d api.CourseDate) bool { return d.State == api.StateBooked || d.State == api.StateWaitlisted }); i >= 0 {

@@ -36,6 +36,10 @@ type tiles struct {
 var errDeadLink = &api.Problem{Status: http.StatusNotFound, Code: api.CodeNotFound, Title: "This link does not work",
 	Detail: "The link was replaced, a part of it is missing, or its course is over.", Next: "Ask the person who invited you for your link."}
 
+// errClosed says that no frontend runs. That is no failure, so a visitor is led to the workspace's page.
+var errClosed = &api.Problem{Status: http.StatusConflict, Code: api.CodeConflict, Title: "The cluster does not run now",
+	Detail: "The cluster cannot be used at this time.", Next: "Your page shows when it can."}
+
 // workspacePage serves a pattern, such as "GET /files", below both addresses of a workspace.
 func (s *Server) workspacePage(mux *http.ServeMux, pattern string, h func(http.ResponseWriter, *http.Request, *workspaceVisit) error) {
 	method, path, _ := strings.Cut(pattern, " ")
@@ -78,6 +82,11 @@ func (s *Server) workspaceOf(r *http.Request) (v *workspaceVisit, err error) {
 		}
 		v.Base = pathWorkspace + v.ID
 	}
+	if len(v.Dates) > 0 && cookieValue(r, zoneCookie) == "" { // the browser has not told its zone yet
+		if zone, err := api.LoadZone(v.Dates[0].Zone); err == nil {
+			v.Zone = zone
+		}
+	}
 	v.Date = usableDate(v.Dates, r.URL.Query().Get("date"))
 	return v, nil
 }
@@ -104,8 +113,7 @@ func (v *workspaceVisit) Heading() string { return cmp.Or(v.Title, v.Name) }
 // running returns the date in which the person can work now, or else a refusal.
 func (v *workspaceVisit) running() (api.WorkspaceDate, error) {
 	if v.Date == nil {
-		return api.WorkspaceDate{}, &api.Problem{Status: http.StatusConflict, Code: api.CodeConflict, Title: "The cluster does not run now",
-			Detail: v.Heading() + " cannot be used at this time.", Next: "Your page shows the next dates."}
+		return api.WorkspaceDate{}, errClosed
 	}
 	return *v.Date, nil
 }
@@ -137,6 +145,10 @@ func (s *Server) showWorkspaceError(w http.ResponseWriter, r *http.Request, v *w
 			p = &api.Problem{Status: http.StatusUnauthorized, Code: api.CodeUnauthorized, Detail: "Your login has ended.", Next: "Load the page again to log in."}
 		}
 		writeProblem(w, &api.Problem{Status: p.Status, Code: p.Code, Detail: wording.Sentence(p.Detail), Next: wording.Sentence(p.Next)})
+		return
+	}
+	if errors.Is(err, errClosed) && r.Method == http.MethodGet && r.Header.Get("Upgrade") == "" {
+		http.Redirect(w, r, v.Base, http.StatusSeeOther)
 		return
 	}
 	if r.PathValue("code") == "" && (v.ID == "" || p.Status == http.StatusUnauthorized) {

@@ -45,3 +45,22 @@ func TestOpenPageSaysThatItsLoginHasEnded(t *testing.T) {
 	s.reserve(controltest.Spec("render", 1)) // wakes the page's stream
 	b.Until(`!document.querySelector("#expired").hidden`)
 }
+
+func TestCourseIsOpenedInABrowser(t *testing.T) {
+	s := newStage(t, controltest.Options{})
+	course, link := s.invited()
+	b := s.browser(s.token("studio"))
+	b.Go("/courses/" + course.ID + "/add")
+	b.EveryLook("course-date")
+	b.Go("/courses/" + course.ID)
+	b.Press("#access-on")
+	b.Until(`document.querySelector("#access-off")`)
+	b.EveryLook("course-access")
+	b.Go(link)
+	b.EveryLook("workspace-between")
+	b.Press("#open-course")
+	b.Until(`document.querySelector("#waiting progress")`)
+	s.Settle()
+	b.Go(link)
+	b.EveryLook("workspace-open")
+}

@@ -11,10 +11,14 @@ import (
 
 	"vcn/api"
 	"vcn/api/client"
+	"vcn/internal/wording"
 )
 
 // datesShownMax is how many dates a person's page lists before it folds the others.
 const datesShownMax = 5
+
+// filesWarning is how long before their files are out of reach people are asked to download them.
+const filesWarning = 14 * daily
 
 // workspaceBody is a person's own page.
 type workspaceBody struct {
@@ -22,7 +26,7 @@ type workspaceBody struct {
 	Tiles  tiles
 	Left   time.Duration      // of the date that can be used
 	Passed int                // per cent of that date
-	Next   *api.WorkspaceDate // the first date, while none can be used
+	Next   *api.WorkspaceDate // the date that starts, or else the first, while none can be used
 	// Soon and Later are the dates that the page lists, and those that it folds.
 	Soon, Later []api.WorkspaceDate
 	// Reach is the first date whose address is known. Login and Fingerprint are of that date.
@@ -30,6 +34,8 @@ type workspaceBody struct {
 	Login, Fingerprint string
 	Form               keyForm
 	KeysOpen           bool
+	Refused            *api.Problem // why the course was not opened
+	LastDays           bool         // the files will soon be out of reach
 }
 
 func (s *Server) workspaceRoutes(mux *http.ServeMux) {
@@ -44,6 +50,20 @@ func (s *Server) workspaceRoutes(mux *http.ServeMux) {
 		return nil
 	})
 	s.workspacePage(mux, "POST /keys", s.changeKeys)
+	s.workspacePage(mux, "POST /open", s.openWorkspace)
+}
+
+// openWorkspace opens the course. A lack of room or of hours is no failure, and is told on the page itself.
+func (s *Server) openWorkspace(w http.ResponseWriter, r *http.Request, v *workspaceVisit) error {
+	_, err := v.API.OpenWorkspace(r.Context(), v.ID)
+	if err == nil {
+		http.Redirect(w, r, v.Base, http.StatusSeeOther)
+	} else if p := problemOf(err); p.Status == http.StatusConflict {
+		b := s.workspaceBody(v)
+		b.Refused = &api.Problem{Detail: wording.Sentence(p.Detail), Next: wording.Sentence(p.Next), Reasons: p.Reasons}
+		return s.showIn(w, v, p.Status, "workspace", v.Heading(), b)
+	}
+	return err
 }
 
 // workspaces lists the accounts of a person who has logged in.
@@ -72,14 +92,16 @@ func leadToWorkspaces(w http.ResponseWriter, r *http.Request, v *visit) bool {
 
 func (s *Server) workspaceBody(v *workspaceVisit) workspaceBody {
 	b, now := workspaceBody{workspaceVisit: v}, s.cfg.Now()
-	shown := min(len(v.Dates), datesShownMax)
-	b.Soon, b.Later = v.Dates[:shown], v.Dates[shown:]
+	dates := slices.DeleteFunc(slices.Clone(v.Dates), func(d api.WorkspaceDate) bool { return d.Opening })
+	shown := min(len(dates), datesShownMax)
+	b.Soon, b.Later, b.LastDays = dates[:shown], dates[shown:], v.Until.Sub(now) < filesWarning || len(dates) == 0
 	if d := v.Date; d != nil {
 		b.Tiles, b.Left = tiles{Base: v.Base, Date: d.Reservation, Apps: d.Apps}, d.End.Sub(now)
 		b.Passed = int(100 * min(max(now.Sub(d.Start).Seconds()/d.End.Sub(d.Start).Seconds(), 0), 1))
 		b.Reach = d
 	} else if len(v.Dates) > 0 {
-		b.Next = &v.Dates[0]
+		starts := slices.IndexFunc(v.Dates, func(d api.WorkspaceDate) bool { return d.State == api.StateProvisioning })
+		b.Next = &v.Dates[max(starts, 0)]
 		if b.Next.Address != "" {
 			b.Reach = b.Next
 		}

@@ -62,7 +62,7 @@ func TestPersonalPageLastsThroughTheCourse(t *testing.T) {
 	if before.has("Open terminal") || before.has("Log out") {
 		t.Errorf("before the first date the page is:\n%s", before.text)
 	}
-	student.get(link+"/terminal").wants(t, "cannot be used at this time", "Back to your page")
+	student.get(link+"/terminal").wants(t, "Starts in", "Mara Lind")
 
 	first := course.Reservations[0].ID
 	s.startNow(first)

@@ -203,6 +203,9 @@ type RollWork struct {
 
 // ClusterWork is what the seeds of a cluster's nodes are rendered from.
 type ClusterWork struct {
+	// Opening says that the cluster never gets a worker, so its queue does not matter.
+	Opening bool `json:",omitzero"`
+
 	ID, Name, Project string
 	Subnet            string
 	PublicBits        int

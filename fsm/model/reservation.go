@@ -86,6 +86,12 @@ type Reservation struct {
 	// Waiting says why a job gets no extra workers; see fsm/node_autoscaling.go. Idle is set while nobody uses the cluster; see fsm/reservation_idle.go.
 	Waiting api.Waiting `json:",omitzero"`
 	Idle    api.Idle    `json:",omitzero"`
+	// Opens is the course of an opening, and ByStaff says that a teacher has asked for it. Access and LingersUntil
+	// are of dates. See fsm/reservation_course.go.
+	Opens        string    `json:",omitempty"`
+	ByStaff      bool      `json:",omitzero"`
+	Access       Access    `json:",omitzero"`
+	LingersUntil time.Time `json:",omitzero"`
 	// Metered is up to when the ledger has what was booked. It is zero while the ledger has nothing of it.
 	Metered time.Time `json:",omitzero"`
 	// Modified is the Raft index of the last change to this record.

@@ -60,8 +60,25 @@ func (r *Reservation) HasHomesOn(v *DataVolume) bool {
 	return r.Project == v.Project && slices.Contains(r.Mounts(), api.VolumeMount{Name: v.Name, Mount: api.HomeMount})
 }
 
-// Course returns the id of the reservation's series, or else its own.
-func (r *Reservation) Course() string { return cmp.Or(r.Series, r.ID) }
+// Course returns the id of the reservation's series or of the course that it opens, or else its own.
+func (r *Reservation) Course() string { return cmp.Or(r.Series, r.Opens, r.ID) }
+
+// Access says for how long in a week the people of a course may open it, and for how long after its last date.
+type Access struct{ Weekly, After time.Duration }
+
+// Lingers reports whether a date is over, and still keeps the accounts and links of its course.
+func (r *Reservation) Lingers() bool { return !r.LingersUntil.IsZero() }
+
+// KeepsLinks reports whether the links of its accounts work.
+func (r *Reservation) KeepsLinks() bool { return r.Live() || r.Lingers() }
+
+// Over returns the end of the slot, or when the reservation was closed if that was earlier.
+func (r *Reservation) Over() time.Time {
+	if r.Live() {
+		return r.End
+	}
+	return Earliest(r.End, r.Closed)
+}
 
 // Account returns the account of a name that a reservation has now.
 func (r *Reservation) Account(name string) (api.User, bool) {

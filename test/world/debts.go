@@ -27,7 +27,7 @@ func (w *World) debts() []debt {
 		now = v.Clock()
 	}
 	return slices.Concat(maintenanceDebts(v, now), w.planDebts(v, now), w.copyDebts(v, now), roomDebts(v), imageDebts(v, now), accountDebts(v), linkDebts(v, now), w.mail.debts(),
-		w.queues.debts(v, now), w.idling.debts(v, now))
+		w.queues.debts(v, now), w.idling.debts(v, now), openingDebts(v, w.people.clicks))
 }
 
 // planDebts lists the asks of the leader's tasks that a planner could grant now.

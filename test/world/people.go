@@ -26,6 +26,9 @@ type people struct {
 	told  map[string]*promise // by reservation: what its owner was told last
 	disks []string            // ids of data volumes that were acknowledged
 	kept  map[string]bool     // those of them that nobody has asked to delete
+
+	studying map[*control.Control]bool // the leaders at which somebody of the course is
+	clicks   int                       // that were to open it
 }
 
 // promise is what an owner was told of a reservation.

@@ -103,6 +103,7 @@ var plants = map[string]tamper{
 	"the waitlist is not served":                       {asleep: "waitlist"},
 	"workers do not follow the queue":                  {asleep: "autoscale"},
 	"idle clusters are not parked":                     {asleep: "idle"},
+	"idle openings go on":                              {asleep: "openings"},
 	"images do not age":                                {asleep: "ageing"},
 	"accounts do not follow members":                   {asleep: "accounts"},
 	"no link is mailed":                                {asleep: "linkmail"},

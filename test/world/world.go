@@ -1,6 +1,7 @@
 package world
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"log/slog"
@@ -303,7 +304,7 @@ func (w *World) committed(e *entry, before *fsm.View) {
 			fmt.Fprintf(w.story, "%12s  event %s: %s\n", time.Since(w.began).Round(time.Millisecond), event.Kind, event.Message)
 		}
 	}
-	w.must("a commit", w.idling.check(before, w.log.view, e)) // it ends promises that checkState knows of
+	w.must("a commit", cmp.Or(w.idling.check(before, w.log.view, e), w.checkOpenings(before, w.log.view, e))) // they end promises that checkState knows of
 	w.noteAbsent(w.log.view)
 	w.checkState()
 	w.checkEntry(e, before)

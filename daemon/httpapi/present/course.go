@@ -3,9 +3,10 @@ package present
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"vcn/api"
-	"vcn/fsm"
+	"vcn/daemon/plan"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
@@ -33,6 +34,8 @@ func moreCurrent(a, b *model.Reservation) bool {
 	switch x, y := currency[a.State], currency[b.State]; {
 	case x != y:
 		return x > y
+	case a.Lingers() != b.Lingers():
+		return a.Lingers()
 	case x >= currency[api.StateBooked]:
 		return a.Start.Before(b.Start)
 	}
@@ -65,6 +68,7 @@ func (pr *Presenter) Course(rows *CourseRows, who caller.Caller) api.Course {
 		}
 		c.Dates = append(c.Dates, d)
 	}
+	pr.access(&c)
 	if c.Each {
 		c.People = c.Left
 	} else if pr.hidesPeople(r.Project) {
@@ -75,13 +79,28 @@ func (pr *Presenter) Course(rows *CourseRows, who caller.Caller) api.Course {
 	return c
 }
 
+// access adds how a course can be opened.
+func (pr *Presenter) access(out *api.Course) {
+	c := pr.v.Course(out.ID)
+	if c.Homes == nil {
+		return
+	}
+	used, _ := plan.OpenedInWeek(c, Now(pr.v))
+	a := c.Last().Access
+	out.Access = api.CourseAccess{WeeklySeconds: int64(a.Weekly.Seconds()), UsedSeconds: int64(used.Seconds()), AfterSeconds: int64(a.After.Seconds()),
+		Until: c.Until(), Lingers: c.Last().Lingers()}
+	if r := c.Running; r != nil && r.Opens != "" {
+		out.Opening = &api.CourseDate{ID: r.ID, Name: r.Name, State: r.State, Start: r.Start, End: r.End, Accounts: len(r.Spec.Users)}
+	}
+}
+
 // CourseWithUsers returns a course with the accounts of the dates that are left.
 func (pr *Presenter) CourseWithUsers(rows *CourseRows, who caller.Caller) api.Course {
 	c := pr.Course(rows, who)
 	seen := map[string]bool{}
 	for i, r := range rows.Dates {
 		for _, u := range r.Spec.Users {
-			if c.Dates[i].Left() && !seen[u.Name] {
+			if (c.Dates[i].Left() || r.Lingers()) && !seen[u.Name] {
 				seen[u.Name], c.Users = true, append(c.Users, u)
 			}
 		}
@@ -105,15 +124,30 @@ func accountToOpen(users []api.User, who caller.Caller) string {
 	return users[i].Name
 }
 
-// Workspace returns an account with its dates. zone is the domain in which clusters have names.
-func Workspace(v *fsm.View, source Source, u api.User, dates []*model.Reservation, zone string) api.Workspace {
-	next := dates[0]
+// Workspace returns an account with its dates. zone is the domain in which clusters have names. staff says that a teacher asks.
+func (pr *Presenter) Workspace(u api.User, dates []*model.Reservation, zone string, staff bool) api.Workspace {
+	v, source, next := pr.v, pr.source, dates[0]
 	out := api.Workspace{ID: api.WorkspaceID(next.Course(), u.Name), Course: next.Course(), Name: v.CourseName(next.Course()), Title: next.Spec.Title, Project: next.Project,
 		Account: u.Name, Admin: u.Admin, Person: u.Person, Keys: u.Keys, Member: u.HasProfileKeys(),
-		Homes: next.Spec.HomeVolume() != ""}
-	series, _ := v.Series(next.Series)
+		Homes: next.Spec.HomeVolume() != "", Dates: []api.WorkspaceDate{}}
+	if c := v.Course(out.Course); c.Homes != nil {
+		may, last := staff || c.Last().Access.Weekly > 0, dates[len(dates)-1]
+		if out.Opens, out.Until = may && c.Running == nil, last.Over(); may && c.Last().HasAccount(u.Name) && c.Until().After(out.Until) {
+			out.Until = c.Until()
+		}
+		for _, o := range c.Openings {
+			out.OpenFailed = o.Outcome == api.StateFailed && Now(pr.v).Sub(o.Over()) < time.Hour
+		}
+	}
+	series, _ := v.Series(out.Course)
 	for _, r := range dates {
-		d := api.WorkspaceDate{Reservation: r.ID, Name: r.Name, State: r.State, Start: r.Start, End: r.End, Zone: r.Zone, Usable: Usable(r)}
+		if !r.Live() || r.Opens != "" && !r.Running() {
+			continue
+		}
+		d := api.WorkspaceDate{Reservation: r.ID, Name: r.Name, State: r.State, Start: r.Start, End: r.End, Zone: r.Zone, Usable: Usable(r), Opening: r.Opens != ""}
+		if r.State == api.StateProvisioning {
+			d.Expected = r.Expected(Now(pr.v))
+		}
 		d.Apps = appsFor(source.Apps(*r), u.Admin)
 		if address := PublicAddress(r); address.IsValid() {
 			d.Address, d.HostKey = address.String(), source.HostKey(*r, api.FrontendName)

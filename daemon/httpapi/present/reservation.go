@@ -18,7 +18,7 @@ func (pr *Presenter) Reservation(r model.Reservation) api.Reservation {
 	out := api.Reservation{
 		ID: r.ID, Name: r.Name, Project: r.Project, Owner: r.Owner, State: r.State, Message: r.Message,
 		Conditions: r.Conditions, Start: r.Start, End: r.End, Provision: r.Provision, Created: r.Created,
-		Zone: r.Zone, Lead: api.FormatDuration(r.Lead), Held: r.Bound && r.Live(), Series: r.Series, ParkedUntil: timeOrNil(r.ParkedUntil),
+		Zone: r.Zone, Lead: api.FormatDuration(r.Lead), Held: r.Bound && r.Live(), Series: r.Series, Opens: r.Opens, ParkedUntil: timeOrNil(r.ParkedUntil),
 		ReadyAt: timeOrNil(r.ReadyAt), VLAN: r.VLAN, Subnet: r.Subnet, Phases: r.Phases,
 		Rolls: OrEmpty(r.Rolls), Spec: r.Spec.ForAnswer(), Removed: r.Removed(), Data: pr.data(&r), Nodes: make([]api.Node, 0, len(r.Nodes)),
 	}

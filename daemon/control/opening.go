@@ -1,0 +1,166 @@
+package control
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"vcn/api"
+	"vcn/daemon/plan"
+	"vcn/fsm"
+	"vcn/fsm/model"
+	"vcn/internal/caller"
+)
+
+const (
+	// OpeningIdle is how long an opening lasts without use.
+	OpeningIdle = 15 * time.Minute
+	// openingRenewal is how long before its end an opening is prolonged. Its people are warned later than that.
+	openingRenewal = 20 * time.Minute
+	// openingMax bounds one opening, because a forgotten terminal counts as use.
+	openingMax = 12 * time.Hour
+)
+
+// Open returns the date or the opening in which a course runs, and books an opening if there is none.
+func (c *Control) Open(ctx context.Context, a plan.Opening) (*model.Reservation, error) {
+	done, err := c.courses.Claim(ctx, a.Course) // else the plan of one caller would take the room of the next
+	if err != nil {
+		return nil, unconfirmed()
+	}
+	defer done()
+	r, err := c.commitAsk(ctx, request{}, &a)
+	if runs := c.cfg.State.View().Course(a.Course).Running; runs != nil {
+		c.NoteUse(runs)
+		return runs, nil
+	}
+	if errors.Is(err, plan.ErrNothingToDo) {
+		return nil, refuse(api.CodeConflict, "the course has closed just now", "open it again")
+	}
+	return r, err
+}
+
+// SetAccess says when the people of a course may open it.
+func (c *Control) SetAccess(ctx context.Context, who caller.Caller, id string, ch api.AccessChange) error {
+	done, err := c.courses.Claim(ctx, id)
+	if err != nil {
+		return unconfirmed()
+	}
+	defer done()
+	course, err := plan.Openable(c.cfg.State.View(), id)
+	if err != nil {
+		return problem(err)
+	}
+	a := course.Last().Access
+	if a.Weekly, a.After, err = ch.Over(a.Weekly, a.After); err != nil || a == course.Last().Access {
+		return err
+	}
+	_, err = c.apply(ctx, fsm.CourseAccessSet{Course: id, Access: a, By: who.Name})
+	if errors.Is(err, fsm.ErrNoCapacity) {
+		return refuse(api.CodeNoFit, "there is no room to keep the homes for so long", "ask for less time after the last date")
+	}
+	return problem(err)
+}
+
+// AddDate books one more date of a series.
+func (c *Control) AddDate(ctx context.Context, who caller.Caller, s model.Series, when api.DateRequest) (*model.Reservation, error) {
+	q, done, err := c.begin(ctx, who.Key, s.Project, []string{s.ID, when.Start, when.For})
+	if err != nil {
+		return nil, err
+	}
+	defer done()
+	return c.commitAsk(ctx, q, &plan.ExtraDate{Series: s, When: when, Owner: who.Owner(), Asked: q.Requested})
+}
+
+// openingUses has the openings that somebody has entered since the last round of openingTask.
+type openingUses struct {
+	mu  sync.Mutex
+	ids map[string]bool
+}
+
+// NoteUse notes that somebody works in a cluster through vcn. The frontend cannot tell that of a notebook,
+// whose requests need no session.
+func (c *Control) NoteUse(r *model.Reservation) {
+	if r.Opens == "" {
+		return
+	}
+	c.uses.mu.Lock()
+	defer c.uses.mu.Unlock()
+	if c.uses.ids == nil {
+		c.uses.ids = map[string]bool{}
+	}
+	c.uses.ids[r.ID] = true
+}
+
+func (u *openingUses) take() (ids map[string]bool) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	ids, u.ids = u.ids, nil
+	return ids
+}
+
+// openingTask ends idle openings, prolongs the others, and gives them the accounts of their courses.
+type openingTask struct {
+	c    *Control
+	seen map[string]openingSeen
+}
+
+// openingSeen says when an opening was last entered, and when it was last to be prolonged.
+type openingSeen struct{ used, tried time.Time }
+
+func (*openingTask) wakes(v *fsm.View, last lastRound) time.Duration {
+	for range v.Openings() {
+		return onAnyChange(v, last)
+	}
+	return Never
+}
+
+func (t *openingTask) round(ctx context.Context, v *fsm.View) (next Next, err error) {
+	seen, used, now := map[string]openingSeen{}, t.c.uses.take(), t.c.now()
+	for r := range v.Openings() {
+		s, known := t.seen[r.ID]
+		if !known || used[r.ID] { // a new leader does not know who was there
+			s.used = now
+		}
+		var failed error
+		switch _, behind := v.AccountsBehind(r); {
+		case !r.Idle.Since.IsZero() && min(now.Sub(r.Idle.Since), now.Sub(s.used)) >= OpeningIdle:
+			_, failed = t.c.apply(ctx, fsm.OpeningEnd{ID: r.ID, Why: "nobody uses it"})
+		case behind:
+			_, failed = t.c.commitAsk(ctx, request{}, &plan.SyncAccounts{ID: r.ID})
+		case r.Nodes[0].State == model.NodeReady && r.End.Sub(now) <= openingRenewal && now.Sub(s.tried).Abs() >= time.Minute:
+			s.tried, failed = now, t.prolong(ctx, v, r)
+		}
+		if failed != nil && !errors.Is(failed, plan.ErrNothingToDo) {
+			err = errors.Join(err, fmt.Errorf("%s: %w", r.Name, failed))
+		}
+		seen[r.ID], next = s, Next{Rest: time.Second, Poll: time.Minute}
+	}
+	t.seen = seen
+	return next, err
+}
+
+// prolong moves the end of an opening as far as its course, its project and the calendar allow.
+func (t *openingTask) prolong(ctx context.Context, v *fsm.View, r *model.Reservation) error {
+	course, now := v.Course(r.Opens), t.c.now()
+	if p, _ := v.Project(r.Project); p.Suspended != "" || course.Homes == nil {
+		return nil
+	}
+	end := model.Earliest(now.Add(plan.OpeningLength), r.Start.Add(openingMax))
+	if used, _ := plan.OpenedInWeek(course, now); !r.ByStaff {
+		end = model.Earliest(end, r.End.Add(course.Last().Access.Weekly-used), course.Until())
+	}
+	for end.Sub(r.End) >= time.Minute {
+		_, err := t.c.commitAsk(ctx, request{}, &plan.Change{ID: r.ID, By: "vcn", Sees: func(string) bool { return false },
+			Change: api.Change{End: new(end.UTC().Format(time.RFC3339))}})
+		if no, ok := errors.AsType[*api.Problem](err); !ok || no.Code != api.CodeNoFit {
+			return err
+		} else if longest, err := time.Parse(time.RFC3339, no.Until); err == nil && longest.Before(end) {
+			end = longest
+		} else {
+			break
+		}
+	}
+	return nil
+}

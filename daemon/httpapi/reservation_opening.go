@@ -1,0 +1,80 @@
+package httpapi
+
+import (
+	"context"
+	"net/http"
+
+	"vcn/api"
+	"vcn/daemon/plan"
+	"vcn/fsm/model"
+	"vcn/internal/caller"
+)
+
+// openingControl opens courses outside their dates.
+type openingControl interface {
+	Open(ctx context.Context, a plan.Opening) (*model.Reservation, error)
+	SetAccess(ctx context.Context, who caller.Caller, course string, ch api.AccessChange) error
+}
+
+func (s linkRoutes) registerOpenings() {
+	course, refusals := api.PathCourses+"/{id}", []int{http.StatusNotFound, http.StatusConflict}
+	add(s, repeats(always, operation("openCourse", http.MethodPost, course+"/open", "Book the frontend of a course with its homes, from now on",
+		"The opening is prolonged while it is used, and ends when it is idle or a date needs the homes. If a date or an opening runs, the answer is that one.",
+		200, caller.Book, refusals...)), s.openCourse)
+	add(s, repeats(always, operation("openWorkspace", http.MethodPost, api.PathWorkspaces+"/{id}/open", "Open the course of a workspace",
+		"The course's access binds everybody but members of the project and accounts with sudo. A refusal names the next time with room.",
+		200, caller.UseAccount, refusals...)), s.openWorkspace)
+	addRequest(s, repeats(always, operation("setCourseAccess", http.MethodPatch, course+"/access", "Say when the people of a course may open it",
+		"If the data volume with the homes would expire earlier, it is kept for as long.", 200, caller.Change, refusals...)), s.setCourseAccess)
+}
+
+func (s linkRoutes) openCourse(ctx context.Context, in *FindIn) (*oneOf[api.Reservation], error) {
+	course, err := findCourse(s.cfg.State.View(), callerOf(ctx), *in)
+	if err != nil {
+		return nil, err
+	}
+	r, err := s.control.Open(ctx, plan.Opening{Course: course.id, Owner: callerOf(ctx).Owner(), Staff: true})
+	if err != nil {
+		return nil, err
+	}
+	return answerOf(s, s.presenter(s.cfg.State.View()).Reservation(*r), nil)
+}
+
+// staff reports whether the caller teaches the workspace's course.
+func (w workspace) staff(who caller.Caller) bool {
+	return w.user.Admin || who.May(caller.Book, w.dates[0].Project)
+}
+
+func (s linkRoutes) openWorkspace(ctx context.Context, in *WorkspaceIn) (*oneOf[api.Workspace], error) {
+	who := callerOf(ctx)
+	w, err := findWorkspace(s.cfg.State.View(), who, in.ID)
+	if err != nil {
+		return nil, err
+	}
+	ask, member := plan.Opening{Course: w.dates[0].Course(), Staff: w.staff(who)}, who.May(caller.Book, w.dates[0].Project)
+	if member {
+		ask.Owner = who.Owner()
+	}
+	if _, err = s.control.Open(ctx, ask); err == nil {
+		return s.getWorkspace(ctx, in)
+	}
+	// Hosts, limits and other clusters are the project's own matter.
+	switch p := asProblem(err); {
+	case member || p.Status >= http.StatusInternalServerError:
+		return nil, err
+	case p.Kind == api.CauseClosed:
+		return nil, newProblem(p.Status, p.Code, p.Detail, p.Next)
+	}
+	return nil, newProblem(http.StatusConflict, api.CodeConflict, "the course cannot be opened now", "ask your teacher")
+}
+
+func (s linkRoutes) setCourseAccess(ctx context.Context, in *findBodyIn, ch api.AccessChange) (*oneOf[api.Course], error) {
+	course, err := findCourse(s.cfg.State.View(), callerOf(ctx), in.FindIn)
+	if err == nil {
+		err = s.control.SetAccess(ctx, callerOf(ctx), course.id, ch)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return s.getCourse(ctx, &FindIn{ID: course.id})
+}

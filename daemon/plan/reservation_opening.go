@@ -1,0 +1,274 @@
+package plan
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+	"time"
+
+	"vcn/api"
+	"vcn/fsm"
+	"vcn/fsm/model"
+	"vcn/internal/wording"
+)
+
+// OpeningLength is how far ahead an opening is booked, where there is room.
+const OpeningLength = time.Hour
+
+// Opening asks for the frontend of a course with its homes, from now on. There is nothing to do while the course runs.
+type Opening struct {
+	Course string
+	Owner  string // empty: that of the dates
+	Staff  bool   // a teacher asks, whom the course's access does not bind
+}
+
+// Openable returns a course, or refuses one without homes that outlive its dates.
+func Openable(v *fsm.View, id string) (fsm.Course, error) {
+	c := v.Course(id)
+	if c.Homes == nil {
+		return c, &Refusal{Code: api.CodeConflict, Detail: "this course has no data volume with its homes, so there is nothing to open outside its dates",
+			Next: advice{wording.Flag("", "book a course that keeps its homes", "with --keep-homes")}}
+	}
+	return c, nil
+}
+
+// OpenedInWeek returns for how long the people of a course have booked it in the week of now, and when the next week begins.
+func OpenedInWeek(c fsm.Course, now time.Time) (used time.Duration, next time.Time) {
+	now = now.In(Zone(c.Last().Zone))
+	monday := time.Date(now.Year(), now.Month(), now.Day()-(int(now.Weekday())+6)%7, 0, 0, 0, 0, now.Location())
+	for _, o := range c.Openings {
+		if !o.ByStaff && (o.Running() || !o.ReadyAt.IsZero()) {
+			used += max(o.Over().Sub(latest(o.Start, monday)), 0)
+		}
+	}
+	return used, monday.AddDate(0, 0, 7)
+}
+
+// closed refuses an opening in words for a student. again is when it may work, or zero. A date may come before that.
+func closed(c fsm.Course, why string, again time.Time) *Refusal {
+	next := "ask your teacher"
+	if date := c.Current[0]; date.State == api.StateBooked && (again.IsZero() || date.Start.Before(again)) {
+		next = "the next date begins at " + date.Start.Format(time.RFC3339)
+	} else if !again.IsZero() && again.Before(c.Until()) {
+		next = "try again at " + again.Add(grain-1).Truncate(grain).UTC().Format(time.RFC3339)
+	}
+	return &Refusal{Code: api.CodeNoFit, Kind: api.CauseClosed, Detail: why, Next: advice{wording.Do(next)}}
+}
+
+// allowed returns the longest opening that the asker may have.
+func (a *Opening) allowed(c fsm.Course, now time.Time) (time.Duration, error) {
+	used, nextWeek := OpenedInWeek(c, now)
+	weekly := c.Last().Access.Weekly
+	switch {
+	case c.Running != nil:
+		return 0, ErrNothingToDo
+	case a.Staff:
+		return OpeningLength, nil
+	case weekly == 0 || !now.Before(c.Until()):
+		return 0, closed(c, "only a teacher can open this course now", time.Time{})
+	case weekly-used < api.OpeningMin:
+		return 0, closed(c, "the course has used its hours of this week", nextWeek)
+	}
+	return min(OpeningLength, weekly-used).Truncate(time.Second), nil
+}
+
+func (a *Opening) propose(r *round) (*Proposal, error) {
+	v := r.state.View()
+	c, err := Openable(v, a.Course)
+	if err != nil {
+		return nil, err
+	}
+	length, err := a.allowed(c, r.now)
+	if err != nil {
+		return nil, err
+	}
+	d, err := a.draft(r, v, c.Current[0])
+	if err != nil {
+		return nil, err
+	}
+	for d.window.Length = length; ; d.window.Length = max(d.window.Length/2, api.OpeningMin).Truncate(time.Second) {
+		p, err := r.book([]*draft{d}, nil, model.Requested{})
+		if why := shortage(err); why == nil {
+			return p, err
+		} else if d.window.Length == api.OpeningMin {
+			return nil, r.noRoom(c, d, why)
+		}
+	}
+}
+
+// noRoom refuses an opening, and names the next time with room.
+func (r *round) noRoom(c fsm.Course, d *draft, why *Refusal) error {
+	var again time.Time
+	if d.window.Latest = r.now.AddDate(0, 1, 0); r.search(d) == nil {
+		again = d.slot.provision
+	}
+	text := "there is no room to open the course now"
+	if why.Limit != "" {
+		text = "the course's project has used its share of the computers for now"
+	}
+	no := closed(c, text, again)
+	no.Causes, no.Limit = why.Why(), why.Limit
+	return no
+}
+
+// draft returns the opening that goes with a date.
+func (a *Opening) draft(r *round, v *fsm.View, date *model.Reservation) (*draft, error) {
+	s := date.Spec
+	g := s.Workers[max(slices.IndexFunc(s.Workers, api.WorkerGroup.RunsJobs), 0)]
+	spec := api.Spec{Name: nameInCourse(v, date, "open"), Title: s.Title, Slot: api.Slot{Start: api.StartAsap, For: api.FormatDuration(OpeningLength), Zone: date.Zone},
+		Frontend: s.Frontend, Workers: []api.WorkerGroup{{Name: g.Name, Appliance: g.Appliance, NodeShape: g.NodeShape, Count: 1}},
+		Storage: s.Storage, HomeStorage: s.HomeStorage, OS: s.OS, Packages: s.Packages, HomeQuota: s.HomeQuota, Expose: s.Expose,
+		Volumes: []api.VolumeMount{{Name: s.HomeVolume(), Mount: api.HomeMount}}, AtEnd: &api.AtEnd{Warn: []string{"10m"}}}
+	for _, roll := range date.Rolls { // in the date's versions, whose image exists
+		name, _, _ := strings.Cut(roll, "@")
+		if !servesHomeDisk(date.Rolls) { // rolls of that age need workers, and cannot tell that nobody is there
+			roll = name
+		}
+		if name != api.ScratchGroup {
+			spec.Rolls = append(spec.Rolls, roll)
+		}
+	}
+	users, _ := v.AccountsDue(&model.Reservation{Project: date.Project, Opens: a.Course})
+	d, err := r.draftLike(date, spec, users, cmp.Or(a.Owner, date.Owner))
+	if err != nil {
+		return nil, err
+	}
+	// Schedulers start as they do for a group that grows from zero. The group of an opening never grows.
+	d.spec.Workers[0].Count, d.spec.Workers[0].UpTo = 0, 1
+	d.nodes, d.opens, d.byStaff = d.layOut(), a.Course, a.Staff
+	return d, nil
+}
+
+// draftLike returns a draft for the course of a date. Accounts and receivers are not checked again: one key
+// that has expired since must not shut everybody out.
+func (r *round) draftLike(date *model.Reservation, spec api.Spec, users []api.User, owner string) (*draft, error) {
+	spec.Project, spec.Notify, spec.Users = date.Project, nil, []api.User{{Name: "somebody", Link: true}}
+	if spec.Image == "" {
+		spec.OS = cmp.Or(spec.OS, api.OSDebian12)
+	} else {
+		spec.Users = users
+	}
+	d, err := r.newDraft(spec, owner)
+	if err == nil {
+		d.spec.Users, d.spec.Notify = users, date.Spec.Notify
+		d.users = fsm.AccountsLike(date, d.spec)
+	}
+	return d, err
+}
+
+// nameInCourse returns a name for one more reservation of a date's course.
+func nameInCourse(v *fsm.View, date *model.Reservation, suffix string) string {
+	base := v.CourseName(date.Course())
+	base = base[:min(len(base), api.SeriesNameMax)] + "-" + suffix
+	for name, n := base, 2; ; name, n = fmt.Sprintf("%s-%d", base, n), n+1 {
+		if _, taken := v.ReservationByName(date.Project, name); !taken {
+			return name
+		}
+	}
+}
+
+// ExtraDate asks for one more date of a series, like its last one.
+type ExtraDate struct {
+	Series model.Series
+	When   api.DateRequest
+	Owner  string
+	Asked  model.Requested
+}
+
+func (a *ExtraDate) propose(r *round) (*Proposal, error) {
+	v := r.state.View()
+	c := v.Course(a.Series.ID)
+	switch m, _ := v.Meta(); {
+	case a.Series.Spec.Slot.Repeat == "" || len(c.Dates) == 0:
+		return nil, &Refusal{Code: api.CodeConflict, Detail: a.Series.Name + " is no series of dates", Next: advice{wording.Do("reserve it again")}}
+	case len(c.Current) >= m.Policy.OrDefault().SeriesMax:
+		return nil, fmt.Errorf("%s has %d dates to come: %w", a.Series.Name, len(c.Current), fsm.ErrQuota)
+	case c.Homes == nil && c.Last().Spec.HomeVolume() != "":
+		return nil, &Refusal{Code: api.CodeConflict, Detail: "the homes of " + a.Series.Name + " are deleted", Next: advice{wording.Do("book a new course")}}
+	}
+	last := c.Last()
+	spec := last.Spec
+	spec.Slot = api.Slot{Start: a.When.Start, For: cmp.Or(a.When.For, api.FormatDuration(last.End.Sub(last.Start).Round(grain))), Zone: a.Series.Spec.Slot.Zone}
+	w, err := spec.ResolveWindow(r.now)
+	if err != nil {
+		return nil, SlotRefusal(err)
+	}
+	spec.Name, spec.Rolls = nameInCourse(v, last, w.Earliest.In(w.Zone).Format("20060102")), last.Rolls
+	users, _ := v.AccountsDue(last)
+	d, err := r.draftLike(last, spec, users, a.Owner)
+	if err != nil {
+		return nil, err
+	}
+	d.spec.Rolls = last.Spec.Rolls
+	return r.book([]*draft{d}, &a.Series, a.Asked)
+}
+
+// courseOf returns the course to which an ask gives a date, or "".
+func courseOf(v *fsm.View, ask Ask) string {
+	var date model.Reservation
+	switch a := ask.(type) {
+	case *ExtraDate:
+		return a.Series.ID
+	case *Change:
+		date, _ = v.Reservation(a.ID)
+	case *Resume:
+		date, _ = v.Reservation(a.ID)
+	}
+	return cmp.Or(date.Series, date.ID)
+}
+
+// beforeOpening plans an ask. If it is for a date that the course's opening is in the way of, the opening
+// ends in time.
+func (r *round) beforeOpening(a Ask) (*Proposal, error) {
+	p, refused := a.propose(r)
+	if _, ok := errors.AsType[*Refusal](refused); !ok {
+		return p, refused
+	}
+	v := r.state.View()
+	course := courseOf(v, a)
+	open := v.Course(course).Running
+	if open == nil || open.Opens == "" {
+		return nil, refused
+	}
+	end, trial := fsm.OpeningEnd{ID: open.ID, Why: "a date of its course begins"}, v.DryRun()
+	if trial.Apply(end, r.now) != nil {
+		return nil, refused
+	}
+	p, err := a.propose(&round{Planner: r.On(trial), ctx: r.ctx, now: r.now, dry: r.dry})
+	if err != nil {
+		return nil, err
+	}
+	if change, ok := a.(*Change); ok {
+		end.End = change.plan.cmd.Provision.Add(-model.Turnaround)
+	} else {
+		end.End = p.made.Provision.Add(-model.Turnaround)
+	}
+	p.Steps, trial = slices.Insert(p.Steps, 0, Step{Command: end}), v.DryRun()
+	for _, s := range p.Steps { // nobody loses an opening for a date that the state refuses
+		if trial.Apply(s.Command, r.now) != nil {
+			return nil, refused
+		}
+	}
+	return p, nil
+}
+
+// onlyAccounts reports whether the change leaves all but the accounts alone.
+func (w *changePlan) onlyAccounts() bool {
+	rest := w.ch
+	if rest.Users, rest.RemoveUsers = nil, nil; rest.AllMembers != nil && *rest.AllMembers == w.r.Spec.AllMembers {
+		rest.AllMembers = nil
+	}
+	return reflect.DeepEqual(rest, api.Change{}.Defaults())
+}
+
+// opening refuses to change what an opening has from its course.
+func (w *changePlan) opening() error {
+	old, now := w.r.Spec, w.cmd.Spec
+	if w.r.Opens != "" && (len(w.ch.Users)+len(w.ch.RemoveUsers) > 0 || now.AllMembers || w.ch.AtEnd != nil || !slices.Equal(old.Workers, now.Workers)) {
+		return w.conflict("an opening has the accounts of its course and no workers, and ends by itself", wording.Do("change the course's dates, or add one"))
+	}
+	return nil
+}

@@ -103,6 +103,18 @@ func (c Course) Until() time.Time {
 	return later(end, model.Earliest(until, c.Homes.Expires))
 }
 
+// OpenedInWeek returns for how long the people of a course have booked it in the week of now, and when the next week begins.
+// now is in the course's zone.
+func (c Course) OpenedInWeek(now time.Time) (used time.Duration, next time.Time) {
+	monday := time.Date(now.Year(), now.Month(), now.Day()-(int(now.Weekday())+6)%7, 0, 0, 0, 0, now.Location())
+	for _, o := range c.Openings {
+		if !o.ByStaff && (o.Running() || !o.ReadyAt.IsZero()) {
+			used += max(o.Over().Sub(later(o.Start, monday)), 0)
+		}
+	}
+	return used, monday.AddDate(0, 0, 7)
+}
+
 // accountsOfOpening returns the accounts that the dates of a course have. Of namesakes it returns the one
 // who has the link, or else the earlier one.
 func (r reader) accountsOfOpening(opening *model.Reservation) (users []api.User) {

@@ -23,15 +23,16 @@ const (
 	openingMax = 12 * time.Hour
 )
 
-// Open returns the date or the opening in which a course runs, and books an opening if there is none.
-func (c *Control) Open(ctx context.Context, a plan.Opening) (*model.Reservation, error) {
-	done, err := c.courses.Claim(ctx, a.Course) // else the plan of one caller would take the room of the next
+// Open returns the date or the opening in which a course runs, and books an opening if there is none. owner and staff
+// are those of plan.Opening.
+func (c *Control) Open(ctx context.Context, course, owner string, staff bool) (*model.Reservation, error) {
+	done, err := c.courses.Claim(ctx, course) // else the plan of one caller would take the room of the next
 	if err != nil {
 		return nil, unconfirmed()
 	}
 	defer done()
-	r, err := c.commitAsk(ctx, request{}, &a)
-	if runs := c.cfg.State.View().Course(a.Course).Running; runs != nil {
+	r, err := c.commitAsk(ctx, request{}, &plan.Opening{Course: course, Owner: owner, Staff: staff})
+	if runs := c.cfg.State.View().Course(course).Running; runs != nil {
 		c.NoteUse(runs)
 		return runs, nil
 	}
@@ -73,10 +74,10 @@ func (c *Control) AddDate(ctx context.Context, who caller.Caller, s model.Series
 	return c.commitAsk(ctx, q, &plan.ExtraDate{Series: s, When: when, Owner: who.Owner(), Asked: q.Requested})
 }
 
-// openingUses has the openings that somebody has entered since the last round of openingTask.
+// openingUses says when openings were entered, since the last round of openingTask.
 type openingUses struct {
 	mu  sync.Mutex
-	ids map[string]bool
+	ids map[string]time.Time
 }
 
 // NoteUse notes that somebody works in a cluster through vcn. The frontend cannot tell that of a notebook,
@@ -88,12 +89,12 @@ func (c *Control) NoteUse(r *model.Reservation) {
 	c.uses.mu.Lock()
 	defer c.uses.mu.Unlock()
 	if c.uses.ids == nil {
-		c.uses.ids = map[string]bool{}
+		c.uses.ids = map[string]time.Time{}
 	}
-	c.uses.ids[r.ID] = true
+	c.uses.ids[r.ID] = c.now()
 }
 
-func (u *openingUses) take() (ids map[string]bool) {
+func (u *openingUses) take() (ids map[string]time.Time) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	ids, u.ids = u.ids, nil
@@ -109,27 +110,47 @@ type openingTask struct {
 // openingSeen says when an opening was last entered, and when it was last to be prolonged.
 type openingSeen struct{ used, tried time.Time }
 
-func (*openingTask) wakes(v *fsm.View, last lastRound) time.Duration {
-	for range v.Openings() {
-		return onAnyChange(v, last)
+// untilIdle returns in how long an opening ends for lack of use.
+func (s openingSeen) untilIdle(r *model.Reservation, now time.Time) time.Duration {
+	if r.Idle.Since.IsZero() {
+		return Never
 	}
-	return Never
+	return OpeningIdle - min(now.Sub(r.Idle.Since), now.Sub(s.used))
+}
+
+// untilRenewal returns in how long an opening is to be prolonged.
+func (s openingSeen) untilRenewal(r *model.Reservation, now time.Time) time.Duration {
+	if r.Nodes[0].State != model.NodeReady {
+		return Never
+	}
+	return max(r.End.Sub(now)-openingRenewal, time.Minute-now.Sub(s.tried))
+}
+
+func (t *openingTask) wakes(v *fsm.View, last lastRound) time.Duration {
+	wait := Never
+	for r := range v.Openings() {
+		s, now := t.seen[r.ID], t.c.now()
+		wait = min(wait, onAnyChange(v, last), s.untilIdle(r, now), s.untilRenewal(r, now))
+	}
+	return wait
 }
 
 func (t *openingTask) round(ctx context.Context, v *fsm.View) (next Next, err error) {
 	seen, used, now := map[string]openingSeen{}, t.c.uses.take(), t.c.now()
 	for r := range v.Openings() {
 		s, known := t.seen[r.ID]
-		if !known || used[r.ID] { // a new leader does not know who was there
+		if !known { // a new leader does not know who was there
 			s.used = now
+		} else if at, entered := used[r.ID]; entered {
+			s.used = at
 		}
 		var failed error
 		switch _, behind := v.AccountsBehind(r); {
-		case !r.Idle.Since.IsZero() && min(now.Sub(r.Idle.Since), now.Sub(s.used)) >= OpeningIdle:
+		case s.untilIdle(r, now) <= 0:
 			_, failed = t.c.apply(ctx, fsm.OpeningEnd{ID: r.ID, Why: "nobody uses it"})
 		case behind:
 			_, failed = t.c.commitAsk(ctx, request{}, &plan.SyncAccounts{ID: r.ID})
-		case r.Nodes[0].State == model.NodeReady && r.End.Sub(now) <= openingRenewal && now.Sub(s.tried).Abs() >= time.Minute:
+		case s.untilRenewal(r, now) <= 0:
 			s.tried, failed = now, t.prolong(ctx, v, r)
 		}
 		if failed != nil && !errors.Is(failed, plan.ErrNothingToDo) {
@@ -148,7 +169,7 @@ func (t *openingTask) prolong(ctx context.Context, v *fsm.View, r *model.Reserva
 		return nil
 	}
 	end := model.Earliest(now.Add(plan.OpeningLength), r.Start.Add(openingMax))
-	if used, _ := plan.OpenedInWeek(course, now); !r.ByStaff {
+	if used, _ := course.OpenedInWeek(now.In(plan.Zone(course.Last().Zone))); !r.ByStaff {
 		end = model.Earliest(end, r.End.Add(course.Last().Access.Weekly-used), course.Until())
 	}
 	for end.Sub(r.End) >= time.Minute {

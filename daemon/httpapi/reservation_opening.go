@@ -5,14 +5,13 @@ import (
 	"net/http"
 
 	"vcn/api"
-	"vcn/daemon/plan"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
 
 // openingControl opens courses outside their dates.
 type openingControl interface {
-	Open(ctx context.Context, a plan.Opening) (*model.Reservation, error)
+	Open(ctx context.Context, course, owner string, staff bool) (*model.Reservation, error)
 	SetAccess(ctx context.Context, who caller.Caller, course string, ch api.AccessChange) error
 }
 
@@ -33,7 +32,7 @@ func (s linkRoutes) openCourse(ctx context.Context, in *FindIn) (*oneOf[api.Rese
 	if err != nil {
 		return nil, err
 	}
-	r, err := s.control.Open(ctx, plan.Opening{Course: course.id, Owner: callerOf(ctx).Owner(), Staff: true})
+	r, err := s.control.Open(ctx, course.id, callerOf(ctx).Owner(), true)
 	if err != nil {
 		return nil, err
 	}
@@ -51,11 +50,11 @@ func (s linkRoutes) openWorkspace(ctx context.Context, in *WorkspaceIn) (*oneOf[
 	if err != nil {
 		return nil, err
 	}
-	ask, member := plan.Opening{Course: w.dates[0].Course(), Staff: w.staff(who)}, who.May(caller.Book, w.dates[0].Project)
+	owner, member := "", who.May(caller.Book, w.dates[0].Project)
 	if member {
-		ask.Owner = who.Owner()
+		owner = who.Owner()
 	}
-	if _, err = s.control.Open(ctx, ask); err == nil {
+	if _, err = s.control.Open(ctx, w.dates[0].Course(), owner, w.staff(who)); err == nil {
 		return s.getWorkspace(ctx, in)
 	}
 	// Hosts, limits and other clusters are the project's own matter.

@@ -35,18 +35,6 @@ func Openable(v *fsm.View, id string) (fsm.Course, error) {
 	return c, nil
 }
 
-// OpenedInWeek returns for how long the people of a course have booked it in the week of now, and when the next week begins.
-func OpenedInWeek(c fsm.Course, now time.Time) (used time.Duration, next time.Time) {
-	now = now.In(Zone(c.Last().Zone))
-	monday := time.Date(now.Year(), now.Month(), now.Day()-(int(now.Weekday())+6)%7, 0, 0, 0, 0, now.Location())
-	for _, o := range c.Openings {
-		if !o.ByStaff && (o.Running() || !o.ReadyAt.IsZero()) {
-			used += max(o.Over().Sub(latest(o.Start, monday)), 0)
-		}
-	}
-	return used, monday.AddDate(0, 0, 7)
-}
-
 // closed refuses an opening in words for a student. again is when it may work, or zero. A date may come before that.
 func closed(c fsm.Course, why string, again time.Time) *Refusal {
 	next := "ask your teacher"
@@ -60,7 +48,7 @@ func closed(c fsm.Course, why string, again time.Time) *Refusal {
 
 // allowed returns the longest opening that the asker may have.
 func (a *Opening) allowed(c fsm.Course, now time.Time) (time.Duration, error) {
-	used, nextWeek := OpenedInWeek(c, now)
+	used, nextWeek := c.OpenedInWeek(now.In(Zone(c.Last().Zone)))
 	weekly := c.Last().Access.Weekly
 	switch {
 	case c.Running != nil:

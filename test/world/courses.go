@@ -7,7 +7,6 @@ import (
 
 	"vcn/api"
 	"vcn/daemon/control"
-	"vcn/daemon/plan"
 	"vcn/fsm"
 	"vcn/fsm/model"
 )
@@ -43,7 +42,7 @@ func (p *people) study(ctx context.Context) {
 		return
 	}
 	p.hears("let students open the course", nil, c.SetAccess(ctx, somebody(), all[0].ID, api.AccessChange{Weekly: "5h", After: "6h"}))
-	r, err := c.Open(ctx, plan.Opening{Course: all[0].ID, Staff: w.rng.IntN(4) == 0})
+	r, err := c.Open(ctx, all[0].ID, "", w.rng.IntN(4) == 0)
 	p.clicks++
 	if p.hears("open the course", nil, err); err == nil && r.Opens != "" && w.rng.IntN(2) == 0 {
 		w.idling.forsaken[r.ID] = true

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"vcn/api"
-	"vcn/daemon/plan"
 	"vcn/fsm/model"
 	"vcn/internal/caller"
 )
@@ -85,7 +84,8 @@ func (pr *Presenter) access(out *api.Course) {
 	if c.Homes == nil {
 		return
 	}
-	used, _ := plan.OpenedInWeek(c, Now(pr.v))
+	zone, _ := api.LoadZone(c.Last().Zone)
+	used, _ := c.OpenedInWeek(Now(pr.v).In(cmp.Or(zone, time.UTC)))
 	a := c.Last().Access
 	out.Access = api.CourseAccess{WeeklySeconds: int64(a.Weekly.Seconds()), UsedSeconds: int64(used.Seconds()), AfterSeconds: int64(a.After.Seconds()),
 		Until: c.Until(), Lingers: c.Last().Lingers()}

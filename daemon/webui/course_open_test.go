@@ -41,6 +41,7 @@ func TestStudentOpensTheCourseBetweenDatesAndAfterTheLast(t *testing.T) {
 	s.Settle()
 	student.get(link).wants(t, "No further date", "Download what you want to keep", "Open it now")
 	teacher.post(page+"/people/add", url.Values{"way": {"list"}, "people": {"Ben Bauer <ben@example.org>"}, "do": {"sure"}}).wants(t, "They are added", "Ben Bauer", "Mara Lind")
+	teacher.get(page).wants(t, "Material and work")
 	teacher.post(page+"/open", nil).wants(t, "Ready in about")
 	teacher.post(page+"/add", url.Values{"start": {"soon"}}).wants(t, "Add a date to", "asap")
 	teacher.post(page+"/add", url.Values{"now": {api.StartAsap}}).wants(t, "The date is booked")

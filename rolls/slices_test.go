@@ -109,6 +109,15 @@ func TestUsageOfSlicesLeavesOutCachedFiles(t *testing.T) {
 	}
 }
 
+func TestTheProgramsOfOneAccountEndOnRequest(t *testing.T) {
+	s, killed := busyNode(t, 500, []program{{"anna", "bash", 4, 1}, {"ben", "bash", 4, 1}})
+	_, code := s.slices("end ben")
+	if got := killed(); code != 0 || !slices.Equal(got, []string{"ben bash"}) {
+		t.Errorf("exit %d, ended %q", code, got)
+	}
+	s.want(accountsCgroup+"user-ben/cgroup.kill", "1")
+}
+
 func TestOnlyLoginsAndTimedJobsOfAccountsJoinASlice(t *testing.T) {
 	me := fmt.Sprintln(os.Getpid())
 	for _, c := range [][3]string{{"sshd", "anna", me}, {"cron", "anna", me}, {"atd", "anna", me}, {"sudo", "anna", ""}, {"cron", "root", ""}} {

@@ -23,7 +23,9 @@ func (b *builder) resolve(ctx context.Context) (err error) {
 	}
 	var all []string
 	for _, e := range b.recipe.Packages() {
-		all = append(all, e.Name)
+		if !repacked(e) {
+			all = append(all, e.Name)
+		}
 		if e.Roll == b.recipe.Rolls[0] {
 			b.baseNames = append(b.baseNames, e.Name)
 		}
@@ -36,6 +38,9 @@ func (b *builder) resolve(ctx context.Context) (err error) {
 		gather = b.fromSources
 	}
 	ps, err := gather(ctx, all)
+	if err == nil {
+		ps, err = b.fetchRepacked(ctx, ps)
+	}
 	if err != nil {
 		return err
 	}
@@ -286,7 +291,9 @@ rm /usr/sbin/policy-rc.d
 func (b *builder) install(ctx context.Context) error {
 	names := make([]string, 0, len(b.recipe.Packages()))
 	for _, e := range b.recipe.Packages() {
-		names = append(names, e.Name)
+		if !repacked(e) {
+			names = append(names, e.Name)
+		}
 	}
 	b.say("installing %d packages", len(b.lock.Packages)-len(b.basePackages))
 	_, err := b.tree.inside(ctx, step{name: "install packages", args: append([]string{"sh", "-c", installScript, "sh"}, names...)})

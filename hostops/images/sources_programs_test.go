@@ -65,3 +65,20 @@ func TestAnotherDistributionsArchiveIsNoSource(t *testing.T) {
 		t.Errorf("%v, want ErrNoSources", err)
 	}
 }
+
+func TestAPackageIsFetchedWithoutWhatItDependsOn(t *testing.T) {
+	mirror := t.TempDir()
+	writeFile(t, filepath.Join(mirror, "lab.deb"), "content")
+	digest, _ := fileDigest(filepath.Join(mirror, "lab.deb"))
+	writeFile(t, filepath.Join(mirror, "Packages"), "Package: lab\nVersion: 1:4+ds~1\nArchitecture: all\nDepends: absent\nFilename: ./lab.deb\nSize: 7\nSHA256: "+digest+"\nDescription: d\n")
+	p, err := Config{Sources: []string{"deb [trusted=yes] copy:" + mirror + " ./"}}.origin(rolls.Debian13).pool(t.Context(), t.TempDir())
+	if err == nil {
+		err = p.update(t.Context(), func(string) {})
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	if q, err := p.fetchAlone(t.Context(), "lab"); err != nil || q.SHA256 != digest {
+		t.Errorf("%+v, %v", q, err)
+	}
+}

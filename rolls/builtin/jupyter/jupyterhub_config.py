@@ -126,7 +126,7 @@ c.JupyterHub.proxy_class = PatientProxy
 c.JupyterHub.spawner_class = SliceSpawner
 c.JupyterHub.bind_url = "http://127.0.0.1:8000"
 # An emulated processor needs more than the usual 30 seconds.
-c.Spawner.http_timeout = 180
+c.Spawner.http_timeout = 600
 # A whole class opens its notebooks in the same minute. The hub would refuse all beyond 100.
 c.JupyterHub.concurrent_spawn_limit = 0
 # A notebook that nobody looks at and that computes nothing ends after four hours, and the

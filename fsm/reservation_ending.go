@@ -42,7 +42,8 @@ func (t *tx) endBy(r *model.Reservation, outcome api.State, why string, stop tim
 	r.Conditions, r.StopAt, r.FrontendStops = nil, time.Time{}, false
 	if stop.After(t.now) {
 		r.StopAt = stop
-		t.notice(r, fmt.Sprintf("%s: its slot is over; its nodes stop at %s", r.Name, stop.Format(time.RFC3339)))
+		at := "at " + stop.Format(time.RFC3339)
+		t.notice(r, t.endNotice(r, at+". Save your work now", outcome == api.StateParked, r.Name+": its slot is over; its nodes stop "+at))
 	} else {
 		t.farewell(r, why)
 	}

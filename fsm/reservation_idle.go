@@ -50,7 +50,8 @@ func (t *tx) unwarn(r *model.Reservation, why string) {
 	r.Idle.ParkAt = time.Time{}
 	t.event(r.ID, "", "reservation.idle.cleared", "%s is not parked: %s", r.Name, why)
 	if r.Warned > 0 && r.End.Add(-r.Spec.Warnings()[r.Warned-1]).After(r.ReadyAt) { // the warning of its end comes back
-		t.notice(r, t.endText(r))
+		_, text := t.endTexts(r)
+		t.notice(r, text)
 		return
 	}
 	r.Notices = nil

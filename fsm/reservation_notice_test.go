@@ -40,7 +40,7 @@ func TestChangeThatOvertakesAWarningGivesItAtOnce(t *testing.T) {
 	atEnd := func(e api.AtEnd) func(*world, *ReservationChange) {
 		return func(_ *world, c *ReservationChange) { c.Spec.AtEnd = &e }
 	}
-	const homes = "then it is released: its disks are deleted with all homes"
+	const homes = "Save your work. The files in your home are deleted."
 	for name, c := range map[string]struct {
 		after time.Duration
 		edit  func(*world, *ReservationChange)
@@ -52,7 +52,7 @@ func TestChangeThatOvertakesAWarningGivesItAtOnce(t *testing.T) {
 		"shortened a little":           {0, left(90 * time.Minute), nil},
 		"extended":                     {115 * time.Minute, left(30 * time.Minute), nil},
 		"an earlier warning":           {0, atEnd(api.AtEnd{Warn: []string{"3h"}}), []string{"ends in 2h"}},
-		"another end":                  {115 * time.Minute, atEnd(api.AtEnd{Action: api.EndPark, ParkFor: "1d", Warn: []string{"1h", "10m"}}), []string{"its disks are kept"}},
+		"another end":                  {115 * time.Minute, atEnd(api.AtEnd{Action: api.EndPark, ParkFor: "1d", Warn: []string{"1h", "10m"}}), []string{"Your files are kept."}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := formed(t)
@@ -60,13 +60,13 @@ func TestChangeThatOvertakesAWarningGivesItAtOnce(t *testing.T) {
 			w.work(3, abc...)
 			w.pass(c.after)
 			before := len(w.told("reservation.ends_soon"))
-			w.change(func(ch *ReservationChange) { c.edit(w, ch) })
+			w.change(func(ch *ReservationChange) { ch.Zone = "Europe/Berlin"; c.edit(w, ch) })
 			w.pass(time.Second)
 			if got := w.told("reservation.ends_soon")[before:]; len(got) != min(len(c.says), 1) {
 				t.Fatalf("warnings: %q", got)
 			}
 			for _, text := range c.says {
-				if shown := w.f.View().AssignmentFor("a").Clusters["r1"].Notices; len(shown) != 1 || !strings.Contains(shown[0].Text, text) {
+				if shown := w.f.View().AssignmentFor("a").Clusters["r1"].Notices; len(shown) != 1 || shown[0].Zone != "Europe/Berlin" || !strings.Contains(shown[0].Text, text) {
 					t.Errorf("people see %+v, want %q", shown, text)
 				}
 			}
@@ -79,9 +79,9 @@ func TestPeopleAreToldWhenTheirClusterEnds(t *testing.T) {
 		end  func(w *world)
 		says string
 	}{
-		"release":  {func(w *world) { w.must(ReservationRelease{ID: "r1", By: "op"}) }, "lab ends now (released early by op): its nodes stop, and its disks are deleted with all homes"},
-		"park":     {func(w *world) { w.must(ReservationPark{ID: "r1", For: time.Hour}) }, "lab ends now (parked): its nodes stop, and its disks are kept"},
-		"the slot": {func(w *world) { w.pass(8 * time.Hour) }, "lab ends now (its slot is over): its nodes stop, and its disks are deleted with all homes"},
+		"release":  {func(w *world) { w.must(ReservationRelease{ID: "r1", By: "op"}) }, "lab ends now. The files in your home are deleted."},
+		"park":     {func(w *world) { w.must(ReservationPark{ID: "r1", For: time.Hour}) }, "lab ends now. Your files are kept."},
+		"the slot": {func(w *world) { w.pass(8 * time.Hour) }, "lab ends now. The files in your home are deleted."},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w, _ := running(t)

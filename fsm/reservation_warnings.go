@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -34,13 +35,13 @@ func nextWarning(r *model.Reservation) (time.Time, bool) {
 // warn gives the warnings that are due, as one.
 func (t *tx) warn(r *model.Reservation) {
 	r.Warned = passedWarnings(r, t.now)
-	text := t.endText(r)
+	text, notice := t.endTexts(r)
 	t.event(r.ID, "", "reservation.ends_soon", "%s", text)
-	t.notice(r, text)
+	t.notice(r, notice)
 }
 
-// endText says when the slot ends, and what happens then.
-func (t *tx) endText(r *model.Reservation) string {
+// endTexts say when the slot ends and what happens then: to the owner, and to those who work in the cluster.
+func (t *tx) endTexts(r *model.Reservation) (event, notice string) {
 	left := r.End.Sub(t.now).Round(time.Minute)
 	if t.rules >= formatThirdRelease && left == 0 {
 		left = r.End.Sub(t.now).Round(time.Second)
@@ -51,12 +52,32 @@ func (t *tx) endText(r *model.Reservation) string {
 	} else if t.rules >= formatThirdRelease {
 		what = "it is released: " + r.Spec.Fate(false)
 	}
-	return fmt.Sprintf("%s ends in %s, at %s: then %s", r.Name, api.FormatDuration(left), r.End.Format(time.RFC3339), what)
+	when := fmt.Sprintf("in %s, at %s", api.FormatDuration(left), r.End.Format(time.RFC3339))
+	event = r.Name + " ends " + when + ": then " + what
+	return event, t.endNotice(r, when+". Save your work", model.Parks(r), event)
+}
+
+// endNotice tells people who know nothing of vcn when their cluster ends, and what becomes of their files.
+// Entries of earlier formats get the former text.
+func (t *tx) endNotice(r *model.Reservation, when string, parks bool, former string) string {
+	files := "The files in your home are deleted."
+	switch {
+	case t.rules < formatFourthRelease:
+		return former
+	case parks:
+		files = "Your files are kept."
+	case r.Spec.HomeVolume() != "" || r.Spec.KeptHomes() != "":
+		files = "The files in your home are kept."
+	}
+	return cmp.Or(r.Spec.Title, r.Name) + " ends " + when + ". " + files
 }
 
 // notice shows a text inside the cluster, in place of those before it.
 func (t *tx) notice(r *model.Reservation, text string) {
 	r.Notices = []model.NoticeWork{{ID: fmt.Sprintf("%s-%d", r.ID, t.index), Text: clip(text)}}
+	if t.rules >= formatFourthRelease {
+		r.Notices[0].Zone = r.Zone
+	}
 	for _, h := range noticeHosts(r) {
 		if t.rules >= FormatSecondRelease || h == r.Nodes[0].Host {
 			t.touch(h)

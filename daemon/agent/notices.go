@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"regexp"
 	"strings"
+	"time"
 
+	"vcn/api"
 	"vcn/fsm/model"
 	"vcn/rolls"
 )
@@ -70,6 +72,7 @@ func noticeLines(notices []model.NoticeWork) []byte {
 		if !reNoticeID.MatchString(id) {
 			id = digest(id)
 		}
+		w.Text = localText(w)
 		text := strings.Map(func(r rune) rune {
 			if r < ' ' && r != '\n' || r == 0x7f {
 				return ' ' // a terminal must not be told anything but text
@@ -79,4 +82,20 @@ func noticeLines(notices []model.NoticeWork) []byte {
 		fmt.Fprintf(&b, "%s %s\n", id, base64.StdEncoding.EncodeToString([]byte(text)))
 	}
 	return []byte(b.String())
+}
+
+var reInstant = regexp.MustCompile(`\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(Z|[+-]\d\d:\d\d)`)
+
+// localText returns a notice's text with its times as the readers' clocks show them.
+func localText(w model.NoticeWork) string {
+	zone, err := api.LoadZone(w.Zone)
+	if err != nil {
+		zone = time.UTC
+	}
+	return reInstant.ReplaceAllStringFunc(w.Text, func(text string) string {
+		if t, err := time.Parse(time.RFC3339, text); err == nil {
+			return t.In(zone).Format("15:04 MST on Mon 2 Jan")
+		}
+		return text
+	})
 }

@@ -192,6 +192,8 @@ type ImageWork struct {
 type NoticeWork struct {
 	ID   string
 	Text string
+	// Zone is where its readers are. The host converts the times in Text, because the rules of zones differ between releases.
+	Zone string `json:",omitempty"`
 }
 
 // RollWork is an added roll that a host needs for its nodes or images.

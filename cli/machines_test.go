@@ -19,6 +19,7 @@ import (
 	"vcn/daemon/control/controltest"
 	"vcn/daemon/httpapi"
 	"vcn/daemon/httpapi/diskstore"
+	"vcn/daemon/httpapi/frontendtest"
 	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/hostops/fake"
@@ -67,6 +68,7 @@ func (h *realHost) setStatus(host, status string) {
 func (m *machines) config() httpapi.Config {
 	return httpapi.Config{HostID: controltest.HostID(0), HostName: "h0", Version: "test", State: m.state, Cluster: m, Installer: m,
 		Console: readConsole, Terminal: openEcho, Meters: m.meters, LoadHistory: m.loadHistory, Packages: packageLists{}.search,
+		Slices:   sync.OnceValue(func() httpapi.Slices { return &frontendtest.Slices{} }),
 		Images:   diskstore.Store{Images: fake.New(fake.Config{}).Images()},
 		PeerHost: func(*http.Request) (string, bool) { return controltest.HostID(0), true },
 		Restart: func(ctx context.Context, target bool) error {

@@ -82,6 +82,7 @@ func (d *Daemon) build() error {
 		State: d.state, Cluster: view, PeerHost: cluster.PeerHost, Registry: registry, Log: d.log.With("room", "httpapi"),
 		Health: d.machine.StoreHealth, Silence: d.ctl.Silence, Warnings: d.warnings, Console: d.console, Terminal: d.terminal, Frontend: d.dialFrontend, Vouch: d.vouch, Meters: d.meters, LoadHistory: d.loadHistory, Packages: d.searchPackages, Restart: d.restartPart,
 		Snapshots: httpapi.Snapshots{Make: d.keeper.Make, List: d.keeper.List, Wake: d.keeper.Wake}, ReportPart: d.reportPart,
+		Slices: func() httpapi.Slices { return d.agent },
 	})
 	if err != nil {
 		return fmt.Errorf("make API: %w", err)

@@ -23,7 +23,7 @@ const (
 	systemMemory   = 350 * api.MiB
 	shellMemory    = 10 * api.MiB
 	hubMemory      = 130 * api.MiB
-	notebookMemory = (100 + 75) * api.MiB // a person's server, and one notebook
+	notebookMemory = (120 + 55) * api.MiB // a person's server, and one notebook
 	homeSize       = 512 * api.MiB
 	frontendDisk   = 10 * api.GiB
 
@@ -45,6 +45,12 @@ func (c Course) HomeSize() api.Quantity {
 	return max(roundUp(api.Quantity(c.People)*homeSize, api.GiB), 2*api.GiB)
 }
 
+// HomeQuota returns what one person may have of homes of a size. That is twice an equal share, because most
+// use little, and at most a quarter.
+func (c Course) HomeQuota(homes api.Quantity) api.Quantity {
+	return roundUp(homes/api.Quantity(max(parts(c.People, 2), 4)), 64*api.MiB)
+}
+
 // Frontend returns the size of the frontend.
 func (c Course) Frontend() api.NodeShape {
 	n := api.NodeShape{CPUs: min(parts(c.People, peoplePerFrontendCore), frontendCoresMax), Memory: max(roundUp(c.MemoryNeeded(), 512*api.MiB), api.GiB), Disk: frontendDisk}
@@ -60,6 +66,7 @@ func (c Course) Spec() api.Spec {
 	if c.Notebooks {
 		s.Rolls = append(s.Rolls, NotebookRoll)
 	}
+	s.HomeQuota = c.HomeQuota(c.HomeSize())
 	return c.Sized(s)
 }
 

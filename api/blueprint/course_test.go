@@ -45,3 +45,11 @@ func TestACourseIsSizedByItsPeople(t *testing.T) {
 		t.Errorf("%+v becomes %+v", chosen, s)
 	}
 }
+
+func TestNobodyCanFillTheHomesOfACourse(t *testing.T) {
+	for people, want := range map[int]api.Quantity{1: 512 * api.MiB, 5: 768 * api.MiB, 31: api.GiB, 1000: api.GiB} {
+		if got := (Course{People: people}).Spec().HomeQuota; got != want {
+			t.Errorf("each of %d people gets %s, want %s", people, got, want)
+		}
+	}
+}

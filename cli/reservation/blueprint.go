@@ -185,10 +185,11 @@ frontend: {%s}
 workers:
   - {name: %s, count: %d, %s}
 rolls: [%s]
+homeQuota: %s
 users:
   - {name: %s, admin: true, link: true}
 `, keep, s.Name, s.Title, s.Slot.Start, s.Slot.For, shapeFields(s.Frontend), s.Workers[0].Name, s.Workers[0].Count, shapeFields(s.Workers[0].NodeShape),
-		strings.Join(s.Rolls, ", "), s.Users[0].Name)
+		strings.Join(s.Rolls, ", "), s.HomeQuota, s.Users[0].Name)
 }
 
 // reserveKeepingHomes books a specification together with a new data volume for its homes.

@@ -26,7 +26,7 @@ work in a browser by their personal links. There are no passwords.
 
 `+progress.WaitLong,
 		app.Examples("A colleague", "vcnctl user add mine carol --key carol.pub", "Who is there?", "vcnctl user list mine", "She has left", "vcnctl user remove mine carol"),
-		userListCommand(a), userAddCommand(a), userKeyCommand(a), userLinksCommand(a), userRemoveCommand(a))
+		userListCommand(a), userAddCommand(a), userKeyCommand(a), userLinksCommand(a), userTopCommand(a), userKillCommand(a), userRemoveCommand(a))
 }
 
 func userListCommand(a *app.App) *cobra.Command {

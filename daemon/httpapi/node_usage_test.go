@@ -138,3 +138,17 @@ func TestASilentHostHoldsUpNoOther(t *testing.T) {
 		}
 	})
 }
+
+func TestAccountsNearALimitComeFirstUntilTheirProgramsAreEnded(t *testing.T) {
+	w := newWorld(t, controltest.Options{}, 3)
+	_, one := lab(w)
+	first := func() string {
+		return decode[api.List[api.AccountUsage]](t, w.op("GET", one+"/usage/accounts", nil), 200).Items[0].Account
+	}
+	if p := w.op("DELETE", one+"/accounts/root/programs", nil).problem(t); p.Status != 404 || first() != "alice" {
+		t.Errorf("an unknown account: %v; %s comes first", p, first())
+	}
+	if w.op("DELETE", one+"/accounts/alice/programs", nil); first() == "alice" {
+		t.Error("the programs of alice still run")
+	}
+}

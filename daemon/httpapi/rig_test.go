@@ -137,6 +137,7 @@ func (w *world) add(id string, rig *controltest.Rig, peer bool) *host {
 		Restart:      func(ctx context.Context, target bool) error { return h.restart(ctx, target) },
 		TerminalLook: look,
 		Installer:    installer{h},
+		Slices:       sync.OnceValue(func() httpapi.Slices { return &frontendtest.Slices{} }),
 		LoadHistory:  func(reservation string) api.LoadHistory { return h.load[reservation] },
 		Meters: func(ctx context.Context) ([]httpapi.Metered, error) {
 			if h.meters == nil {

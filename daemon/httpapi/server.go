@@ -98,6 +98,8 @@ type Config struct {
 	Frontend func(ctx context.Context, reservation string) (net.Conn, error)
 	// Meters returns what the nodes that this host carries have used. Nil: nobody knows here.
 	Meters func(ctx context.Context) ([]Metered, error)
+	// Slices returns the way to the accounts on this host's frontends. Nil: there is none.
+	Slices func() Slices
 	// LoadHistory returns what this host's nodes of a reservation have used lately. Nil: nobody knows here.
 	LoadHistory func(reservation string) api.LoadHistory
 	// Packages finds the Debian packages whose name or description has all the words, best

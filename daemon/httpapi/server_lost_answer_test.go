@@ -182,6 +182,9 @@ var sentAgain = map[string]string{
 	"POST /v1/reservations/{id}/accounts/{account}/files/material":  notPassedOn,
 	"POST /v1/reservations/{id}/accounts/{account}/files/rename":    notPassedOn,
 	"POST /v1/reservations/{id}/accounts/{account}/files/copy":      notPassedOn,
+
+	"GET /v1/reservations/{id}/usage/accounts":                 "always",
+	"DELETE /v1/reservations/{id}/accounts/{account}/programs": "never",
 }
 
 // notPassedOn marks what the asked host serves itself. It only asks the leader who may.

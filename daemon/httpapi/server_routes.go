@@ -61,6 +61,7 @@ func (s *Server) registerOperations(c Control) {
 	entranceRoutes{s, c}.registerShell()
 	entranceRoutes{s, c}.registerFiles()
 	s.registerUsage()
+	s.registerAccountUsage()
 	wasteRoutes{s, c}.registerLedger()
 	bookingRoutes{s, c}.registerOffers()
 	approvalRoutes{s, c}.registerApprovals()
@@ -134,6 +135,7 @@ func (s *Server) internalRoutes(c Control) []rawRoute {
 		{"GET " + pathAppGrant, caller.Cooperate, serveDecision(s, entranceRoutes{s, c}.appGrantFor)},
 		{"GET " + pathImport, caller.Cooperate, serveDecision(s, imageRoutes{s, c}.decideImport)},
 		{"GET " + pathMeters, caller.Cooperate, s.serveMeters},
+		{"POST " + pathSlices, caller.Cooperate, s.serveSlices},
 		{"GET " + pathWho, caller.Cooperate, serveDecision(s, s.bearerFor)},
 		{"GET " + pathName, caller.Cooperate, s.serveName},
 		{"GET " + pathReportPart, caller.Cooperate, s.serveReportPart},

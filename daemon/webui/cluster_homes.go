@@ -51,9 +51,10 @@ func changeHomes(ctx context.Context, v *visit, c api.Reservation, f url.Values)
 		return api.Invalid("", errs)
 	case ch.Home == nil && ch.HomeQuota == nil && ch.AtEnd == nil:
 		return &api.Problem{Status: http.StatusUnprocessableEntity, Detail: "The homes are like this already."}
+	case ch.AtEnd != nil && f.Get(datesField) == datesFollowing:
+		return api.Invalid("A new volume can keep the homes of one date only.", nil)
 	}
-	_, err := v.Change(ctx, c.ID, ch, "")
-	return err
+	return changeDates(ctx, v, c, f, ch)
 }
 
 // deletedHomes returns the homes of a cluster that is over, if they can be taken back. The page does without them if

@@ -33,11 +33,11 @@ func TestPagesOfACourseSuitEverybody(t *testing.T) {
 	b.Until("document.getElementById('listed')")
 	b.EveryLook("course-add")
 	b.JS("document.getElementById('add').click()")
-	b.Until("document.getElementById('link-max-schmidt')")
+	b.Until("document.getElementById('link-max-schmidt') && document.getElementById('limits')")
 	b.JS("document.getElementById('menu-max-schmidt').click()")
 	b.EveryLook("course-people")
 	for name, page := range map[string]string{"clusters": "/clusters", "course": path, "course-sheet": path + "/people/sheet",
-		"course-cancel": path + "/cancel", "course-change": path + "/change?date=" + c.Dates[1].ID} {
+		"course-limits": path + "/people/limits", "course-cancel": path + "/cancel", "course-change": path + "/change?date=" + c.Dates[1].ID} {
 		b.Go(page)
 		b.EveryLook(name)
 	}

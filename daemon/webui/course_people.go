@@ -115,6 +115,7 @@ func (s *Server) coursePeopleRoutes(mux *http.ServeMux) {
 	mux.HandleFunc("GET "+table, s.coursePage(s.showPeople))
 	mux.HandleFunc("GET "+table+"/links.csv", s.coursePage(serveLinksCSV))
 	mux.HandleFunc("GET "+table+"/sheet", s.coursePage(s.showSheet))
+	mux.HandleFunc("GET "+table+"/limits", s.coursePage(s.showLimits))
 	mux.HandleFunc("POST "+table+"/links", s.coursePage(handOut))
 	for _, method := range []string{"GET ", "POST "} {
 		mux.HandleFunc(method+table+"/add", s.coursePage(s.addPeople))

@@ -218,6 +218,9 @@ func (r *formReader) sizes(w *wanted) {
 	}
 	if r.Course() {
 		w.Spec = w.Course.Sized(w.Spec)
+		if !r.Any("quota") && len(w.Each) == 0 {
+			w.HomeQuota = w.Course.HomeQuota(cmp.Or(w.Home, w.Course.HomeSize()))
+		}
 	}
 	if w.NewVolume != nil {
 		w.NewVolume.Size = cmp.Or(w.Home, w.Course.HomeSize())

@@ -11,6 +11,7 @@ import (
 	"net/http/httptest"
 	"net/url"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -51,6 +52,7 @@ func newStage(t testing.TB, o controltest.Options) *stage {
 		Audit: s.Trail(), Checker: s.checks, Images: diskstore.Store{Images: fake.New(fake.Config{}).Images()},
 		HostID: controltest.HostID(0), HostName: "h0", Version: "test", State: s.FSM, Cluster: onlyHost{s.Gossip}, Log: log,
 		PeerHost: func(*http.Request) (string, bool) { return "", false }, Console: fakeConsole, Terminal: fakeTerminal, Frontend: s.frontends.Dial,
+		Slices:      sync.OnceValue(func() httpapi.Slices { return &frontendtest.Slices{} }),
 		LoadHistory: func(string) api.LoadHistory { return s.load },
 		Packages: func(_ context.Context, _, words string, _ int) (found []api.Package, _ error) {
 			if strings.Contains("gfortran", words) {

@@ -6,25 +6,46 @@ import (
 	"github.com/chromedp/chromedp"
 )
 
-// InJupyter waits until JupyterHub shows the list of an account's notebooks, as it does after a click on
-// "Open notebook". It returns the names in that list.
-func (b *Page) InJupyter() []string {
+const (
+	lastCell      = `[...document.querySelectorAll('.jp-Notebook .jp-CodeCell')].at(-1)`
+	kernelIsIdle  = `document.querySelector('#jp-main-statusbar').textContent.includes('| Idle')`
+	notebookDirty = `document.querySelector('.lm-TabBar-tab.jp-mod-dirty')`
+)
+
+// InJupyter waits until JupyterLab lists these files, as it does after a click on "Open notebook".
+func (b *Page) InJupyter(files ...string) {
 	b.t.Helper()
-	b.Until(`document.querySelector('#new-menu [id^=kernel-] a') && document.querySelector('#notebook_list .list_item')`)
-	return Value(b, chromedp.Evaluate[[]string](`[...document.querySelectorAll('#notebook_list .item_name')].map(e => e.textContent).filter(n => n != '..')`))
+	b.Until(`document.querySelector('#jupyter-config-data')`)
+	b.Until(`document.querySelector('.jp-LauncherCard, .jp-Notebook') && !document.querySelector('#jupyterlab-splash')`)
+	for _, name := range files {
+		b.Until(fmt.Sprintf(`[...document.querySelectorAll('.jp-DirListing-itemText')].some(e => e.textContent === %q)`, name))
+	}
 }
 
-// RunInNotebook makes a notebook in the list that InJupyter waits for, runs code in its first cell, and
-// saves it as Untitled.ipynb. It returns the cell's output.
+// NewNotebook makes Untitled.ipynb in JupyterLab.
+func (b *Page) NewNotebook() {
+	b.t.Helper()
+	b.Press(`.jp-LauncherCard[data-category="Notebook"]`)
+	b.Until(lastCell + `.querySelector('.cm-content') && !document.querySelector('.jp-NotebookPanel .jp-Spinner')`)
+	b.Do(chromedp.Click(chromedp.CSS(".jp-Notebook .cm-content"))) // the status bar follows the focus
+	b.Until(kernelIsIdle)
+}
+
+// RunInNotebook runs code in the last cell of the open notebook, and saves it. It returns the cell's output.
 func (b *Page) RunInNotebook(code string) string {
 	b.t.Helper()
-	b.InJupyter()
-	// Jupyter opens the notebook in a new tab, and a Page has only one.
-	b.JS(`window.open = () => window; document.querySelector('#new-menu [id^=kernel-] a').click()`)
-	b.Until(`Jupyter.notebook._fully_loaded && Jupyter.notebook.kernel.is_connected() && Jupyter.notebook.kernel.info_reply.status`)
-	b.JS(fmt.Sprintf(`Jupyter.notebook.get_cell(0).set_text(%q); Jupyter.notebook.execute_cells([0])`, code))
-	b.Until(`Jupyter.notebook.get_cell(0).input_prompt_number > 0 && !Jupyter.notebook.kernel_busy`)
-	b.JS(`Jupyter.notebook.save_notebook().then(() => { window.saved = true })`)
-	b.Until(`window.saved`)
-	return Value(b, chromedp.Evaluate[string](`document.querySelector('.output').innerText`))
+	b.JS(`window.cell = ` + lastCell + `; cell.querySelector('.cm-content').focus()`)
+	b.Insert(code)
+	b.Until(notebookDirty)
+	b.shortcut(`key: 'Enter', keyCode: 13, shiftKey: true`)
+	b.Until(`/\d/.test(cell.querySelector('.jp-InputPrompt').textContent) && ` + kernelIsIdle)
+	b.shortcut(`key: 's', keyCode: 83, ctrlKey: true`)
+	// At the first save JupyterLab offers to rename the file.
+	b.Until(`(document.querySelector('.jp-Dialog .jp-mod-accept')?.click(), !document.querySelector('.jp-Dialog') && !` + notebookDirty + `)`)
+	return Value(b, chromedp.Evaluate[string](`cell.querySelector('.jp-OutputArea').innerText`))
+}
+
+func (b *Page) shortcut(event string) {
+	b.t.Helper()
+	b.JS(`document.activeElement.dispatchEvent(new KeyboardEvent('keydown', {bubbles: true, cancelable: true, ` + event + `}))`)
 }

@@ -72,6 +72,20 @@ func bookCourse(t *testing.T, teacher *person, list string) (links map[string]st
 	return links
 }
 
+// opensBetweenDates has a student open the course, and find the notebook of the last date.
+func opensBetweenDates(t *testing.T, teacher, student *person, course string) {
+	teacher.Go("/courses/" + course)
+	teacher.Press("#access-on")
+	teacher.Until(`document.querySelector("#course-access") && !document.querySelector("#access-on")`)
+	student.Press("#open-course")
+	student.Until(`!document.querySelector("#open-course")`)
+	awaitState(t, "numerik-uebung-open", api.StateActive, provisionMax)
+	student.click("#files-tile")
+	student.Until(`document.querySelector("main").textContent.includes("Untitled.ipynb")`)
+	teacher.Go("/courses/" + course)
+	teacher.Until(`document.querySelector("#limits")`)
+}
+
 // TestCourseInABrowser follows the tutorial of a weekly course. Its students have neither a terminal nor a key.
 func TestCourseInABrowser(t *testing.T) {
 	startHosts(t)
@@ -101,6 +115,7 @@ func TestCourseInABrowser(t *testing.T) {
 	if t.Logf("the student is in Jupyter after %d clicks", student.clicks); student.clicks > studentClicksMax {
 		t.Errorf("want at most %d", studentClicksMax)
 	}
+	student.NewNotebook()
 	cell, want := page.Block(t, "Work as a student", 0), page.Block(t, "Work as a student", 1)
 	if got := student.RunInNotebook(strings.TrimSpace(cell)); strings.TrimSpace(got) != strings.TrimSpace(want) {
 		t.Errorf("the cell's output is %q", got)
@@ -111,18 +126,23 @@ func TestCourseInABrowser(t *testing.T) {
 	namesake.click("#terminal-tile")
 	namesake.Until(terminalScreen + `.includes("m-schmidt@frontend")`)
 	teacher.click("#links-table")
+	oneStudentExhaustsTheFrontend(t, course.Reservations[0].Name, namesake, student, teacher)
+	namesake.Do(chromedp.Navigate(links["m.schmidt@uni.example"]))
+	namesake.click("#terminal-tile")
+	namesake.Until(terminalScreen + `.includes("m-schmidt@frontend")`)
 	teacher.click("#menu-m-schmidt")
 	teacher.click("#remove-m-schmidt")
 	endsSoon(t, namesake.Page, func() { teacher.click("#confirm") })
 	teacher.Until(`document.querySelector("#done")`)
 
+	student.Do(chromedp.Navigate(links["max.s@uni.example"]))
 	typeIn(t, askMax, here, onDate(0, "End the date"))
+	awaitState(t, course.Reservations[0].ID, api.StateEnded, provisionMax)
+	opensBetweenDates(t, teacher, student, course.ID)
 	begin(1)
 	student = follow(t, links["max.s@uni.example"])
 	student.click("#open-jupyter")
-	if files := student.InJupyter(); !slices.Contains(files, "Untitled.ipynb") {
-		t.Errorf("on the next date the student finds %q", files)
-	}
+	student.InJupyter("Untitled.ipynb")
 	follow(t, links["m.schmidt@uni.example"]).Until(`document.querySelector("h1").textContent === "This link does not work"`)
 	typeIn(t, askMax, here, page.Block(t, "End the course", 0))
 }

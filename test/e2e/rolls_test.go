@@ -52,7 +52,7 @@ import http.cookiejar, json, subprocess, time, urllib.request as web
 jar = http.cookiejar.CookieJar()
 browser = web.build_opener(web.HTTPCookieProcessor(jar))
 browser.open(subprocess.run("jupyter-link", capture_output=True, text=True, check=True).stdout.strip())
-while "/hub/" in browser.open("http://localhost:8000/user/alice/tree").url:
+while "/hub/" in browser.open("http://localhost:8000/user/alice/").url:
     time.sleep(1)
 token = [c.value for c in jar if c.name == "_xsrf" and "/hub/" not in c.path][-1]
 start = web.Request("http://localhost:8000/user/alice/api/kernels", b"{}", {"X-XSRFToken": token})

@@ -20,7 +20,7 @@ func withData(t *testing.T) *frontend {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.write("usr/lib/vcn/volumes", "#!/bin/sh\nexec sh "+script+"\n")
+	s.write("usr/lib/vcn/volumes", "#!/bin/sh\nexec sh "+script+" \"$@\"\n")
 	if err := os.Chmod(filepath.Join(s.root, "usr/lib/vcn/volumes"), 0o755); err != nil {
 		t.Fatal(err)
 	}

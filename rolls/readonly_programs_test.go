@@ -29,13 +29,15 @@ func withSnapshot(t *testing.T) *frontend {
 		s.stub(program, "exit 0")
 	}
 	s.stub("mount", `[ $# -gt 3 ] || exit 0; shift $(($# - 3)); echo "$2 $3 $1" >>$VCN_ROOT/proc/self/mounts`)
+	s.stub("umount", `sed -i "\\| $1 |d" $VCN_ROOT/proc/self/mounts`)
+	s.stub("debugfs", "cat $VCN_ROOT/data/.vcn/owners")
 	s.write("proc/self/mounts", "")
 	return s
 }
 
 func TestReadOnlyVolumeComesAndGoesWithoutAWrite(t *testing.T) {
 	s := withSnapshot(t)
-	s.write("etc/vcn/users", "carol 2001 user\n")
+	s.write("etc/vcn/users", "alice 2001 user\nbob 2002 user\ncarol 2003 user\n")
 	s.follows("frontend", "")
 	if out, code := s.volumes("accounts"); code != 0 {
 		t.Error(out)
@@ -43,7 +45,6 @@ func TestReadOnlyVolumeComesAndGoesWithoutAWrite(t *testing.T) {
 	s.want("proc/self/mounts", s.disk+" "+s.root+"/data ro,noload\n")
 	s.want("written", "")
 	s.want("data/.vcn/owners", "alice 1000000000 2001\nbob 1000000001 2002\n")
-	s.says("those of alice belong to carol")
 	s.write("etc/vcn/volumes", "")
 	s.stub("umount", `: >$VCN_ROOT/proc/self/mounts; rm -r $VCN_ROOT/sys/fs/ext4/vdb`)
 	s.follows("frontend", "")
@@ -77,4 +78,21 @@ func TestReadOnlyVolumeWithAnOpenJournalIsMounted(t *testing.T) {
 			s.says(c.says)
 		})
 	}
+}
+
+func TestReadOnlyVolumeNeverShowsFilesUnderAnotherAccountsID(t *testing.T) {
+	const inOverlay = "run/vcn-volumes/vcn-vdb/volume/.vcn/owners"
+	s := withSnapshot(t)
+	s.write("etc/vcn/users", "bob 2001 user\n")
+	s.write(inOverlay, "alice 1000000000 2001\nbob 1000000001 2002\n")
+	s.stub("dmsetup", `[ "$1" != create ]`)
+	s.follows("frontend", "user ids of another cluster")
+	s.want("proc/self/mounts", "")
+
+	s.stub("dmsetup", `[ "$1" != create ] || mkdir -p $VCN_ROOT/sys/block/vdb/holders/dm-0`)
+	if out, code := s.volumes(); code != 0 {
+		t.Fatal(out)
+	}
+	s.want(inOverlay, "alice 1000000000 1000000000\nbob 1000000001 2001\n")
+	s.want("proc/self/mounts", s.root+"/dev/dm-0 "+s.root+"/data ro\n")
 }

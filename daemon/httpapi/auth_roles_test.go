@@ -23,7 +23,7 @@ func (w *world) tokenAs(role api.ProjectRole, project string) api.Token {
 	return decode[api.Token](w.t, w.op("POST", api.PathTokens, req), 201)
 }
 
-// hiddenFromViewers are the reads of a member that lead into a cluster.
+// hiddenFromViewers are the reads of a member that lead into a cluster, or name its people.
 var hiddenFromViewers = []string{"GET /v1/courses/{id}/links", "GET /v1/workspaces", "GET /v1/workspaces/{id}", "GET /v1/reservations/{id}/usage/accounts",
 	"GET /v1/reservations/{id}/codes", "GET /v1/reservations/{id}/nodes/{node}/console", "GET /v1/reservations/{id}/nodes/{node}/terminal"}
 

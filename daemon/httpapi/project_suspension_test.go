@@ -20,7 +20,8 @@ func TestSuspendedProjectMayOnlyReadAndGiveBack(t *testing.T) {
 		if !slices.Equal(c.by, owners) && !slices.Equal(c.by, holders) || slices.Contains(givesBack, route) {
 			continue
 		}
-		if method == http.MethodGet && !slices.Contains(hiddenFromViewers, route) && !strings.Contains(route, "/accounts/") {
+		leadsInside := slices.Contains(hiddenFromViewers, route) && !strings.HasSuffix(route, "/usage/accounts") || strings.Contains(route, "/accounts/")
+		if method == http.MethodGet && !leadsInside {
 			if a := s.send("project", method, c, s.own.byID); a.status != c.status || !strings.Contains(string(a.body), s.own.byID.fill(c.shows)) {
 				t.Errorf("%s: %d %.200s, want %d with %q", route, a.status, a.body, c.status, c.shows)
 			}

@@ -151,8 +151,11 @@ func TestTheProviderIsToldToAskAgainAfterALogout(t *testing.T) {
 		return strings.Contains(v.get("/login/provider").text, "prompt=login")
 	}
 	v.logIn("ana")
-	if v.post("/logout"); !asks() || !asks() {
-		t.Error("the next person would be logged in as ana")
+	v.post("/logout")
+	for range 2 { // the first login is abandoned
+		if !asks() {
+			t.Error("the next person would be logged in as ana")
+		}
 	}
 	if v.logIn("ben").says("ben Muster"); asks() {
 		t.Error("single sign-on stays off")

@@ -135,6 +135,10 @@ func (h *host) suffer(f fault) (end func()) {
 		if w.leader != nil && f.step%2 == 0 {
 			h = w.leader
 		}
+		// Two clocks that are wrong alike can be a majority, which vcn has to believe.
+		if f.size > early && slices.ContainsFunc(w.hosts, func(o *host) bool { return o != h && (o.skew-f.size).Abs() <= time.Minute }) {
+			return nil
+		}
 		h.skew = f.size
 		w.duties.wake(time.Minute) // as their real loops do
 		return func() {

@@ -23,7 +23,7 @@ const (
 	systemMemory   = 350 * api.MiB
 	shellMemory    = 10 * api.MiB
 	hubMemory      = 130 * api.MiB
-	notebookMemory = (120 + 55) * api.MiB // a person's server, and one notebook
+	notebookMemory = 210 * api.MiB // a person's server and one notebook, with the reserve of their slice
 	homeSize       = 512 * api.MiB
 	frontendDisk   = 10 * api.GiB
 

@@ -23,7 +23,7 @@ func TestACourseIsSizedByItsPeople(t *testing.T) {
 	for _, c := range []struct {
 		people, workers, cores int
 		memory, homes          api.Quantity
-	}{{0, 1, 1, api.GiB, 2 * api.GiB}, {3, 1, 1, api.GiB, 2 * api.GiB}, {13, 2, 2, 3 * api.GiB, 7 * api.GiB}, {1000, 63, 4, 171*api.GiB + 512*api.MiB, 500 * api.GiB}} {
+	}{{0, 1, 1, api.GiB, 2 * api.GiB}, {3, 1, 1, 1536 * api.MiB, 2 * api.GiB}, {13, 2, 2, 3584 * api.MiB, 7 * api.GiB}, {1000, 63, 4, 206 * api.GiB, 500 * api.GiB}} {
 		course := Course{People: c.people, Notebooks: true, KeepHomes: true}
 		s := course.Spec()
 		if g := s.Workers[0]; g.Count != c.workers || g.CPUs != c.cores || s.Frontend.Memory != c.memory || course.HomeSize() != c.homes {

@@ -132,9 +132,9 @@ func TestTheFormTakesWhatPeopleTypeAndWarnsOfASmallFrontend(t *testing.T) {
 		form.Set(field, value)
 	}
 	form.Add("rolls", "jupyter")
-	v.post("/reserve/answer", form).wants(t, "<dd>numerik-uebung</dd>", "--for 1h30m", "--memory 2GiB", "too little for 13 people with notebooks", `value="fmemory=3GiB"`)
-	form.Set("set", "fmemory=3GiB")
-	if page := v.post("/reserve", form); page.has("too little") || formOf(t, page).Get("fmemory") != "3GiB" {
+	v.post("/reserve/answer", form).wants(t, "<dd>numerik-uebung</dd>", "--for 1h30m", "--memory 2GiB", "too little for 13 people with notebooks", `value="fmemory=3584MiB"`)
+	form.Set("set", "fmemory=3584MiB")
+	if page := v.post("/reserve", form); page.has("too little") || formOf(t, page).Get("fmemory") != "3584MiB" {
 		t.Errorf("the proposal is not taken:\n%s", page.text)
 	}
 	s.wantVolumes()

@@ -120,7 +120,7 @@ func TestSweepRemovesOnlyMachinesOfDeadProcesses(t *testing.T) {
 
 func TestOldRootsGoAndTheNewestStay(t *testing.T) {
 	dir := t.TempDir()
-	for i := range 4 {
+	for i := range rootsKept + 2 {
 		d := filepath.Join(dir, fmt.Sprintf("%064x", i))
 		at := time.Now().Add(-time.Duration(i) * time.Hour)
 		if err := errors.Join(os.Mkdir(d, 0o755), os.Chtimes(d, at, at)); err != nil {
@@ -138,6 +138,6 @@ func TestOldRootsGoAndTheNewestStay(t *testing.T) {
 		t.Fatal(err)
 	}
 	if len(ds) != rootsKept+1 || ds[0].Name() != fmt.Sprintf("%064x", 0) || ds[1].Name() != fmt.Sprintf("%064x", 1) {
-		t.Errorf("left: %v; want the two newest and what is no root", ds)
+		t.Errorf("left: %v; want the newest and what is no root", ds)
 	}
 }

@@ -41,7 +41,7 @@ const (
 	contextName  = "dev"     // of vcnctl
 	lanMTU       = 9000      // leaves room for VXLAN under the guests' 1500
 
-	startMax  = time.Minute
+	startMax  = 5 * time.Minute
 	pollEvery = 200 * time.Millisecond
 	bitsMin   = 16
 	bitsMax   = 27

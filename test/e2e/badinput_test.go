@@ -75,7 +75,7 @@ var badSpecs = map[string]struct {
 	raw      bool
 }{
 	"unknown field":    {"memory: 512MiB, disk: 5GiB}\nworkers", "memroy: 512MiB, disk: 4GiB}\nworkers", 2, []string{"frontend.memroy", `did you mean "memory"?`}, true},
-	"wrong unit":       {"memory: 512MiB, disk: 5GiB}\nworkers", "memory: 512Mx, disk: 4GiB}\nworkers", 2, []string{`frontend.memory: "512Mx": want`, "GiB"}, true},
+	"wrong unit":       {"memory: 512MiB, disk: 5GiB}\nworkers", "memory: 512Mx, disk: 4GiB}\nworkers", 2, []string{`frontend.memory: "512Mx": want a whole number with KiB, MiB, GiB or TiB, such as 4GiB`}, true},
 	"end before start": {"{start: asap, for: 1h}", "{start: 2031-05-01T09:00Z, end: 2031-04-30T09:00Z}", 2, []string{`slot.end: "2031-04-30T09:00Z": want a time after the start`}, true},
 	"slot in the past": {"{start: asap, for: 1h}", "{start: 2021-05-01T09:00Z, for: 1h}", 2, []string{"slot.start", "2021-05-01T09:00Z"}, true},
 	"unknown roll":     {"[slurm]", "[slurm, nosuch]", 2, []string{`rolls[1]: "nosuch"`, "slurm", "vcnctl roll list"}, true},

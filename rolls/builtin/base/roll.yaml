@@ -1,5 +1,5 @@
 name: base
-version: "1.3"
+version: "1.4"
 description: kernel, init, ssh, firewall and names; what every node has
 secrets:
   - {name: hostkey, kind: ssh-ed25519, per: node}

@@ -245,7 +245,7 @@ func (w *work) need(recipe string, bootOnly bool) *model.ImageWork {
 		have = &model.ImageWork{
 			Recipe: recipe, Appliance: img.Appliance, OS: img.OS, Rolls: img.Rolls, Packages: img.Packages, Edition: img.Edition, Digest: img.Digest, BootOnly: bootOnly,
 		}
-		if img.Digest != "" {
+		if img.Digest != "" && (w.Format() < formatFourthRelease || !w.hasWhole(w.self, &img)) {
 			have.Sources = w.sources(&img, w.self, model.SourcesMax)
 		}
 		w.images[recipe] = have

@@ -69,7 +69,7 @@ func (c HostRegister) apply(t *tx) error {
 	if known {
 		t.tellDevices(old, &h)
 		t.tellRoom(old, &h)
-		t.hostMoved(h.ID)
+		t.registeredAgain(old, &h)
 		if h.Name != old.Name || h.Underlay != old.Underlay || h.Storage != old.Storage || h.StoreAddr != old.StoreAddr || !sameHardware(old, &h) {
 			for _, x := range all(scan[model.Transfer](t.reader, tabTransfers, "id", "")) {
 				t.touchTransfer(x)
@@ -82,6 +82,19 @@ func (c HostRegister) apply(t *tx) error {
 		}
 	}
 	return nil
+}
+
+// registeredAgain settles what a known host's record concerns. Hosts register every minute, so a record that
+// is the same wakes no other host.
+func (t *tx) registeredAgain(old, h *model.Host) {
+	switch {
+	case t.rules < formatFourthRelease || h.Status != old.Status:
+		t.hostMoved(h.ID)
+	case sameHost(old, h):
+		t.settleOn(h.ID, h.ID)
+	default:
+		t.settleOn(h.ID, "")
+	}
 }
 
 // relocate refuses a machine that was the host before another one became it, and tells of a new address or

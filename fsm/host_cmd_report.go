@@ -228,7 +228,11 @@ func (s *survey) changed(old, now *objectRow) {
 		s.images = true
 		learned := t.learnImage(s.host, o.ID)
 		if learned || old.whole("") != now.whole("") || old.whole("") && old.Digest != now.Digest {
-			t.touchUsers(o.ID)
+			if learned {
+				t.touchUsers(o.ID)
+			} else {
+				t.touchFetchers(o.ID, s.host)
+			}
 			for _, r := range append(t.ImageUsers(o.ID), t.awaiting(o.ID)...) {
 				s.concerned[r] = true
 			}

@@ -60,14 +60,41 @@ func (c HostStatusSet) apply(t *tx) error {
 // images count as sources only while it lives.
 func (t *tx) hostMoved(host string) {
 	for _, o := range all(scan[objectRow](t.reader, tabObjects, "id", key(host, model.KindImage))) {
-		t.touchUsers(o.ID)
+		t.touchFetchers(o.ID, "")
 		if t.alive(host) && t.findImage(host, o.ID) {
 			t.imageChanged(o.ID)
 		}
 	}
+	t.settleOn(host, "")
+}
+
+// settleOn calls settleAfter for each reservation that has a part on the host.
+func (t *tx) settleOn(host, reporter string) {
 	for _, b := range all(scan[Booking](t.reader, tabBookings, "host", key(host))) {
 		for _, id := range t.concerned(b.Owner) {
-			t.settle(id)
+			t.settleAfter(id, reporter)
+		}
+	}
+}
+
+// touchFetchers touches the hosts that are told where an image is, because its sources have changed. A host that has
+// all of it is not told. reporter is the host that has just got or lost it, if any.
+func (t *tx) touchFetchers(recipe, reporter string) {
+	img, ok := first[model.Image](t.reader, tabImages, "id", key(recipe))
+	if t.rules < formatFourthRelease || !ok || img.Digest == "" {
+		t.touchUsers(recipe)
+		return
+	}
+	var hosts []string
+	if img.Imported != nil {
+		hosts = append(hosts, img.Imported.Keepers...)
+	}
+	for _, r := range t.ImageUsers(recipe) {
+		hosts = append(hosts, t.involved(r)...)
+	}
+	for _, h := range hosts {
+		if h == reporter || !t.hasWhole(h, img) {
+			t.touch(h)
 		}
 	}
 }

@@ -17,6 +17,12 @@ func (o *objectRow) whole(digest string) bool {
 		(digest == "" || o.Digest == digest)
 }
 
+// hasWhole reports whether a host has all of an image that is built.
+func (r reader) hasWhole(host string, img *model.Image) bool {
+	o, _ := r.object(host, model.KindImage, img.Recipe)
+	return o.whole(img.Digest)
+}
+
 // learnImage brings the record up to what the host now says of its image, and
 // says whether anything changed that assignments depend on.
 func (t *tx) learnImage(host, recipe string) bool {

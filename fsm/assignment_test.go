@@ -1,0 +1,58 @@
+package fsm
+
+import (
+	"slices"
+	"testing"
+
+	"vcn/api"
+	"vcn/fsm/model"
+)
+
+// woken applies a command, and returns the hosts whose assignments get a new version by it.
+func (w *world) woken(c Command) (hosts []string) {
+	w.t.Helper()
+	index := w.must(c).Index
+	for _, h := range w.f.View().Hosts() {
+		if w.f.View().AssignmentVersion(h.ID) == index {
+			hosts = append(hosts, h.ID)
+		}
+	}
+	return hosts
+}
+
+func TestRegistrationWakesOthersOnlyForWhatTheyAreTold(t *testing.T) {
+	w := formed(t)
+	w.must(w.lab("lab"))
+	w.work(4, "a", "b", "c")
+	b := testHost("b", api.ClassCompute, api.ClassStorage)
+	if got := w.woken(HostRegister{b}); len(got) > 0 {
+		t.Errorf("the same record wakes %v", got)
+	}
+	b.Room.FreeBytes = gib
+	if got := w.woken(HostRegister{b}); len(got) > 0 {
+		t.Errorf("its free space wakes %v", got)
+	}
+	b.Underlay = "elsewhere"
+	if got := w.woken(HostRegister{b}); len(got) != 3 {
+		t.Errorf("a new address wakes only %v", got)
+	}
+}
+
+func TestOnlyHostsThatLackAnImageHearOfItsSources(t *testing.T) {
+	w := formed(t)
+	w.must(w.lab("lab"))
+	w.work(4, "a", "b", "c")
+	has, lacks := w.obedient("b"), w.obedient("b")
+	lacks.Objects = slices.DeleteFunc(lacks.Objects, func(o model.Object) bool { return o.Kind == model.KindImage })
+	for _, step := range []struct {
+		report  HostReport
+		sources []string
+	}{{lacks, []string{"a"}}, {has, nil}} {
+		if got := w.woken(step.report); !slices.Equal(got, []string{"b", "c"}) {
+			t.Errorf("it wakes %v: want the reporter, and the host that has only the kernel", got)
+		}
+		if got := w.f.View().AssignmentFor("b").Images[0].Sources; !slices.Equal(got, step.sources) {
+			t.Errorf("its sources are %v, want %v", got, step.sources)
+		}
+	}
+}

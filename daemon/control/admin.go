@@ -173,7 +173,7 @@ func (c *Control) RegisterHost(ctx context.Context, h model.Host) error {
 	if err := forgotten(c.cfg.State.View(), h.ID); err != nil {
 		return err
 	}
-	err := c.applyHeartbeat(ctx, h.ID, fsm.HostRegister{Host: h})
+	err := c.applyHeartbeat(ctx, h.ID, fsm.HostRegister{Host: h}, true)
 	switch {
 	case errors.Is(err, fsm.ErrState):
 		return refuse(api.CodeConflict, err.Error(), "stop vcnd on this machine, empty its data directory, and join anew")
@@ -188,7 +188,8 @@ func (c *Control) RegisterHost(ctx context.Context, h model.Host) error {
 // Report records what a host says that it holds.
 func (c *Control) Report(ctx context.Context, r model.HostReport) error {
 	c.reporters.heard(&r, c.cfg.State.View().AssignmentVersion(r.Host), time.Now())
-	err := c.applyHeartbeat(ctx, r.Host, fsm.HostReport(r))
+	onlyImages := !slices.ContainsFunc(r.Objects, func(o model.Object) bool { return o.Kind != model.KindImage })
+	err := c.applyHeartbeat(ctx, r.Host, fsm.HostReport(r), onlyImages)
 	switch {
 	case errors.Is(err, fsm.ErrUnknownHost):
 		return refuse(api.CodeNotFound, "this host is not registered", "it registers by itself when it joins")

@@ -27,14 +27,19 @@ const (
 // would only wake every host's disk.
 type heartbeats struct {
 	mu   sync.Mutex
-	said map[string][sha256.Size]byte // by host and kind of command
-	news time.Time                    // when anything else was last committed
+	said map[string]heartbeat // by host and kind of command
+	news time.Time            // when anything else was last committed
+}
+
+type heartbeat struct {
+	sum [sha256.Size]byte
+	at  time.Time // when it was last proposed
 }
 
 func (r *heartbeats) reset() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.said, r.news = map[string][sha256.Size]byte{}, time.Now()
+	r.said, r.news = map[string]heartbeat{}, time.Now()
 }
 
 // happened notes that something new is on its way into the state.
@@ -44,35 +49,36 @@ func (r *heartbeats) happened() {
 	r.news = time.Now()
 }
 
-// look reports whether a host says the same again, and whether all has been quiet for long.
-func (r *heartbeats) look(key string, sum [sha256.Size]byte) (again, quiet bool) {
+// look reports whether a host says the same again, and whether all has been quiet for long. With once, it
+// is enough that the state has heard it after the last news, which takes applyTimeMax at most to arrive.
+func (r *heartbeats) look(key string, sum [sha256.Size]byte, once bool) (again, quiet bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	last, ok := r.said[key]
-	return ok && last == sum, time.Since(r.news) >= quietAfter
+	return ok && last.sum == sum, time.Since(r.news) >= quietAfter || once && last.at.Sub(r.news) > applyTimeMax
 }
 
 // committed notes what a host has said. If err says that it was not committed, the host's next
 // words are new.
-func (r *heartbeats) committed(key string, sum [sha256.Size]byte, err error) {
+func (r *heartbeats) committed(key string, said heartbeat, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if err != nil || r.said == nil {
 		delete(r.said, key)
 		return
 	}
-	r.said[key] = sum
+	r.said[key] = said
 }
 
 // applyHeartbeat commits what a host says about itself, unless the host repeats itself while
-// nothing else happens.
-func (c *Control) applyHeartbeat(ctx context.Context, host string, cmd fsm.Command) error {
+// nothing else happens. once is for a command that says nothing about a cluster.
+func (c *Control) applyHeartbeat(ctx context.Context, host string, cmd fsm.Command, once bool) error {
 	text, err := json.Marshal(cmd)
 	if err != nil {
 		return fmt.Errorf("read what host %s says: %w", host, err)
 	}
 	key, sum := fmt.Sprintf("%s %T", host, cmd), sha256.Sum256(text)
-	again, quiet := c.heartbeats.look(key, sum)
+	again, quiet := c.heartbeats.look(key, sum, once)
 	if again && quiet {
 		// Room that is held past its time counts as free some minutes after the state's clock,
 		// so that clock has to go on.
@@ -84,7 +90,8 @@ func (c *Control) applyHeartbeat(ctx context.Context, host string, cmd fsm.Comma
 	if !again {
 		c.heartbeats.happened()
 	}
+	said := heartbeat{sum, time.Now()}
 	_, err = c.applyQuietly(ctx, cmd)
-	c.heartbeats.committed(key, sum, err)
+	c.heartbeats.committed(key, said, err)
 	return err
 }

@@ -67,3 +67,13 @@ func TestWhatHostsRepeatIsWrittenWhenSomethingHappens(t *testing.T) {
 		}
 	})
 }
+
+func TestEmptyHostsRepeatThemselvesOnceAfterNews(t *testing.T) {
+	lead(t, controltest.Options{}, func(t *testing.T, r *controltest.Rig) {
+		speak(t, r, 2)
+		before := r.Applier.Index()
+		if speak(t, r, 3); r.Applier.Index() != before {
+			t.Errorf("%d more entries", r.Applier.Index()-before)
+		}
+	})
+}

@@ -28,12 +28,13 @@ bench-node: ## processor, memory, disk and network of a worker beside those of i
 # Hosts are real, and nodes are stand-ins. All of it takes an hour and a quarter.
 SIZES ?= 25:100,25:1000,100:1000
 SPREAD ?= 4,40
-QUIET ?= 10,100
+QUIET ?= 20,200
+QUIET_FOR ?= 10m
 bench-size: TIMEOUT = 3h
-bench-size: build test-images ## large clusters (SIZES=HOSTS:NODES,…), an image for many hosts (SPREAD=HOSTS,…), and many hosts at rest (QUIET=HOSTS,…); as root
+bench-size: build test-images ## large clusters (SIZES=HOSTS:NODES,…), an image for many hosts (SPREAD=HOSTS,…), and many hosts that start and rest (QUIET=HOSTS,… QUIET_FOR=10m); as root
 	$(GO) build -tags=hashicorpmetrics,standin -o build/standin/ ./daemon/vcnd
 	cp build/vcnctl build/vcn-init build/standin/
-	$(BENCHMARK) $(TAGGED)rooted,scenarios -bench '$(if $(SIZES),Size,none)|$(if $(SPREAD),Spread,none)|$(if $(QUIET),Quiet,none)' -benchtime 1x ./test/bench -sizes '$(SIZES)' -spread '$(SPREAD)' -quiet '$(QUIET)'
+	$(BENCHMARK) $(TAGGED)rooted,scenarios -bench '$(if $(SIZES),Size,none)|$(if $(SPREAD),Spread,none)|$(if $(QUIET),Quiet,none)' -benchtime 1x ./test/bench -sizes '$(SIZES)' -spread '$(SPREAD)' -quiet '$(QUIET)' -quiet-for $(QUIET_FOR)
 
 test-bench: test-deps build test-images ## the benchmarks of "make bench", once at their smallest size; a part of "make test-system"
 	$(BENCHMARK) -timeout $(TIMEOUT) -short -bench . -benchtime 1x $(BENCH)

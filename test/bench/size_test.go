@@ -13,7 +13,6 @@ import (
 	"path/filepath"
 	"regexp"
 	"runtime"
-	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -25,11 +24,7 @@ import (
 	"vcn/test/testbed"
 )
 
-var (
-	sizes    = flag.String("sizes", "25:100,25:1000,100:1000", "HOSTS:WORKERS of each run of BenchmarkSize, with commas")
-	quiet    = flag.String("quiet", "10,100", "hosts of each run of BenchmarkQuiet, with commas")
-	quietFor = flag.Duration("quiet-for", 10*time.Minute, "how long BenchmarkQuiet watches idle hosts, and then busy ones")
-)
+var sizes = flag.String("sizes", "25:100,25:1000,100:1000", "HOSTS:WORKERS of each run of BenchmarkSize, with commas")
 
 const (
 	sizeStepMax = 15 * time.Minute
@@ -60,7 +55,7 @@ func newCrowd(b *testing.B, count int, fetchImages bool) crowd {
 		ImageCache: filepath.Join(cache, "cache"), Images: filepath.Join(root, "images"), Golden: filepath.Join(cache, "images"), FetchImages: fetchImages,
 		Pace: func(started int) {
 			if started%20 == 0 || started == count {
-				awaitCalm(b)
+				awaitCalm(b, t.Hosts[:started], time.Second)
 				favourPeers(b, t.Hosts[:started])
 			}
 		},
@@ -69,7 +64,7 @@ func newCrowd(b *testing.B, count int, fetchImages bool) crowd {
 	b.Cleanup(func() { check(b, errors.Join(t.Down(context.Background()), os.RemoveAll(root))) })
 	_, err = t.Up(b.Context())
 	check(b, err)
-	awaitCalm(b)
+	awaitCalm(b, t.Hosts, time.Second)
 	return crowd{t, b}
 }
 
@@ -87,20 +82,30 @@ func favourPeers(b *testing.B, hosts []*testbed.Host) {
 	}
 }
 
-// awaitCalm waits for a second in which this machine is mostly idle. All hosts share its processors.
-func awaitCalm(b *testing.B) {
-	idle := func() (ticks int) {
-		stat, err := os.ReadFile("/proc/stat")
-		check(b, err)
-		ticks, err = strconv.Atoi(strings.Fields(string(stat))[4])
-		check(b, err)
-		return ticks
+// cpuOf returns the processor time of these hosts' vcnd.
+func cpuOf(b *testing.B, hosts []*testbed.Host) (sum time.Duration) {
+	for _, h := range hosts {
+		sum += usageOfHost(b, h).cpu
 	}
-	check(b, testbed.Wait(b.Context(), sizeStepMax, "the machine to be idle", func() (bool, string) {
-		before := idle()
-		time.Sleep(time.Second)
-		percent := (idle() - before) / runtime.NumCPU()
-		return percent >= 50, fmt.Sprintf("%d %% idle", percent)
+	return sum
+}
+
+func usageOfHost(b *testing.B, h *testbed.Host) usage {
+	pid, err := h.PID()
+	check(b, err)
+	u, err := usageOf(pid)
+	check(b, err)
+	return u
+}
+
+// awaitCalm waits for a time in which the hosts together take less than half of this machine's processors.
+func awaitCalm(b *testing.B, hosts []*testbed.Host, span time.Duration) {
+	check(b, testbed.Wait(b.Context(), sizeStepMax, "the hosts to be calm", func() (bool, string) {
+		began, before := time.Now(), cpuOf(b, hosts)
+		time.Sleep(span)
+		passed := time.Since(began)
+		cores := (cpuOf(b, hosts) - before).Seconds() / passed.Seconds()
+		return cores < float64(runtime.NumCPU())/2, fmt.Sprintf("they take %.1f cores", cores)
 	}))
 }
 
@@ -131,16 +136,22 @@ func (c crowd) logged(pattern string) (found [][]string) {
 
 func (c crowd) elections() int { return len(c.logged(`msg="this host leads"`)) }
 
+// sent returns what a host has sent to the others.
+func (c crowd) sent(h *testbed.Host) (bytes, packets int64) {
+	pid, err := h.PID()
+	check(c.b, err)
+	dev, err := os.ReadFile(fmt.Sprintf("/proc/%d/net/dev", pid))
+	check(c.b, err)
+	_, row, _ := strings.Cut(string(dev), "eth0:")
+	_, err = fmt.Sscan(strings.Join(strings.Fields(row)[8:], " "), &bytes, &packets)
+	check(c.b, err)
+	return bytes, packets
+}
+
 // traffic returns the bytes that hosts have sent to each other, and into their nodes.
 func (c crowd) traffic() (network, guests int64) {
 	for _, h := range c.Hosts {
-		pid, err := h.PID()
-		check(c.b, err)
-		dev, err := os.ReadFile(fmt.Sprintf("/proc/%d/net/dev", pid))
-		check(c.b, err)
-		_, row, _ := strings.Cut(string(dev), "eth0:")
-		sent, err := strconv.ParseInt(strings.Fields(row)[8], 10, 64)
-		check(c.b, err)
+		sent, _ := c.sent(h)
 		network += sent
 	}
 	for _, m := range c.logged(`msg=stand-in .* input=(\d+)`) {
@@ -195,7 +206,7 @@ func (c crowd) life(nodes int) {
 		name string
 		args []string
 	}{{"user", []string{"user", "add", "farm", "bob", "--key", key + ".pub"}}, {"worker", []string{"change", "farm", "--workers", strconv.Itoa(nodes), "--wait"}}} {
-		awaitCalm(b)
+		awaitCalm(b, c.Hosts, time.Second)
 		index := c.status().Index
 		network, guests := c.traffic()
 		began = time.Now()
@@ -211,52 +222,5 @@ func (c crowd) life(nodes int) {
 	c.ctl("watch", "farm")
 	b.ReportMetric(time.Since(began).Seconds(), "s-release")
 	b.ReportMetric(float64(c.elections()-elections), "elections")
-	b.ReportMetric(0, "ns/op")
-}
-
-// BenchmarkQuiet watches hosts that have nothing to do: first on an idle machine, then beside programs that
-// keep all cores busy, as guests would.
-func BenchmarkQuiet(b *testing.B) {
-	for count := range strings.SplitSeq(*quiet, ",") {
-		hosts, err := strconv.Atoi(count)
-		check(b, err)
-		b.Run("hosts="+count, func(b *testing.B) {
-			c := newCrowd(b, hosts, false)
-			b.Run("idle", c.watch)
-			b.Run("busy", func(b *testing.B) {
-				for range 8 * runtime.NumCPU() {
-					spin := exec.CommandContext(b.Context(), "sh", "-c", "while :; do :; done")
-					spin.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Pdeathsig: syscall.SIGKILL} // QEMU has a session of its own, too
-					check(b, spin.Start())
-					b.Cleanup(func() { _ = spin.Wait() })
-				}
-				c.watch(b)
-			})
-		})
-	}
-}
-
-func (c crowd) watch(b *testing.B) {
-	c.b = b
-	deaths := func() int {
-		events, err := query[api.EventList](b.Context(), c.Testbed, "events", "--last", "1000", "--kind", "host.dead")
-		check(b, err)
-		return len(events.Items)
-	}
-	name := c.status().Leader
-	pid, err := c.Hosts[slices.IndexFunc(c.Hosts, func(h *testbed.Host) bool { return h.Name == name })].PID()
-	check(b, err)
-	elections, died := c.elections(), deaths()
-	before, err := usageOf(pid)
-	check(b, err)
-	for b.Loop() {
-		time.Sleep(*quietFor)
-	}
-	after, err := usageOf(pid)
-	check(b, err)
-	b.ReportMetric(100*(after.cpu-before.cpu).Seconds()/b.Elapsed().Seconds(), "%-of-a-core/leader")
-	b.ReportMetric(float64(after.rssBytes>>20), "MiB/leader")
-	b.ReportMetric(float64(c.elections()-elections), "elections")
-	b.ReportMetric(float64(deaths()-died), "deaths")
 	b.ReportMetric(0, "ns/op")
 }

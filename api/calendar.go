@@ -98,6 +98,9 @@ type Change struct {
 
 	HomeSnapshots *Schedule `json:"homeSnapshots,omitempty" doc:"how often a snapshot of the homes is made; what it leaves out stays"`
 	HomeBackups   *Schedule `json:"homeBackups,omitempty" doc:"how often the homes are backed up; what it leaves out stays"`
+
+	Reach     *[]string `json:"reach,omitempty" doc:"all that it may connect to, as in the specification; an empty list: the default"`
+	ReachFrom *[]string `json:"reachFrom,omitempty" doc:"all who may connect to it, as in the specification; an empty list: the default"`
 }
 
 // How a change of one field is made.

@@ -69,6 +69,8 @@ func (c Change) Validate() []FieldError {
 	if c.Expose != nil {
 		k.expose("expose", *c.Expose)
 	}
+	k.reach("reach", orZero(c.Reach))
+	k.reach("reachFrom", orZero(c.ReachFrom))
 	k.homeSizes(orZero(c.Home), orZero(c.HomeQuota))
 	k.schedule("homeSnapshots", c.HomeSnapshots)
 	k.schedule("homeBackups", c.HomeBackups)
@@ -233,6 +235,12 @@ func (c Change) Apply(spec Spec) (Spec, []FieldError) {
 	}
 	if c.Expose != nil {
 		spec.Expose = slices.Clone(*c.Expose)
+	}
+	if c.Reach != nil {
+		spec.Reach = slices.Clone(*c.Reach)
+	}
+	if c.ReachFrom != nil {
+		spec.ReachFrom = slices.Clone(*c.ReachFrom)
 	}
 	if c.Home != nil {
 		spec.Home = *c.Home

@@ -32,6 +32,8 @@ func (r Reservation) ChangeTo(spec Spec) (Change, []FieldError) {
 	c.Rolls = changedList(now.Rolls, spec.Rolls)
 	c.Packages = changedList(now.Packages, spec.Packages)
 	c.Expose = changedList(normalPorts(now.Expose), normalPorts(spec.Expose))
+	c.Reach = changedList(normalRules(now.Reach), normalRules(spec.Reach))
+	c.ReachFrom = changedList(normalRules(now.ReachFrom), normalRules(spec.ReachFrom))
 	if spec.Home != now.Home {
 		c.Home = &spec.Home
 	}
@@ -84,6 +86,9 @@ func (k *checker) unchangeable(now, spec Spec) {
 	}
 	if spec.HomeStorage != "" && spec.HomeStorage != now.HomeStorage {
 		k.bad("homeStorage", spec.HomeStorage, cmp.Or(now.HomeStorage, "none")+", as when it was booked")
+	}
+	if !sameSet(spec.Shares, now.Shares) {
+		k.bad("shares", strings.Join(spec.ShareTexts(), " "), cmp.Or(strings.Join(now.ShareTexts(), " "), "none")+", as it has now: for other shares reserve a new cluster")
 	}
 	if spec.KeepAddress != now.KeepAddress {
 		k.bad("keepAddress", fmt.Sprint(spec.KeepAddress), fmt.Sprint(now.KeepAddress)+", as when it was booked")

@@ -111,6 +111,7 @@ func (c *checker) imported(s Spec) {
 	without(len(s.Packages) > 0, "packages", strings.Join(s.Packages, " "), "name them in the user data")
 	without(s.Home != 0, "home", s.Home.String(), "shared homes need the roll home")
 	without(s.HomeQuota != 0, "homeQuota", s.HomeQuota.String(), "quotas need the roll home")
+	without(len(s.Shares) > 0, "shares", strings.Join(s.ShareTexts(), " "), "the roll base mounts them")
 	without(s.KeptHomes() != "", "atEnd.keepHomes", s.KeptHomes(), "its homes have no disk of their own")
 	for i, g := range s.Workers {
 		at := fmt.Sprintf("workers[%d]", i)

@@ -27,6 +27,9 @@ type ProjectSpec struct {
 	Budgets     []Budget    `json:"budgets,omitzero" doc:"what the project may spend. Left out: a new project gets the default, and another keeps its budgets"`
 	Members     []Member    `json:"members,omitzero" doc:"all members: people who are not listed leave. Left out: the members stay"`
 	Groups      []GroupRule `json:"groups,omitzero" doc:"roles for groups of the site's provider. Left out: the rules stay"`
+	Reach       []string    `json:"reach,omitzero" doc:"what its clusters may connect to: none, all, or addresses and networks such as 192.0.2.7:27000. Left out: the rules stay"`
+	ReachFrom   []string    `json:"reachFrom,omitzero" doc:"who may connect to its frontends, written as reach. Left out: the rules stay"`
+	Shares      []string    `json:"shares,omitzero" doc:"all directories of the site that its clusters may read, by name. Left out: the grants stay"`
 }
 
 // ProjectDetail is a project with its limits.
@@ -42,6 +45,9 @@ type ProjectDetail struct {
 	Balances    []Balance   `json:"balances,omitempty" doc:"of the project's budgets, and then of its members'"`
 	Later       []Balance   `json:"laterBalances,omitempty" doc:"the same for later periods in which something is booked, at most 12 of each budget"`
 	Groups      []GroupRule `json:"groups,omitempty"`
+	Reach       []string    `json:"reach,omitempty" doc:"only of a closed project: what its clusters may connect to"`
+	ReachFrom   []string    `json:"reachFrom,omitempty" doc:"only of a closed project: who may connect to its frontends"`
+	Shares      []string    `json:"shares,omitempty" doc:"directories of the site that its clusters may read"`
 	Warnings    []string    `json:"warnings,omitempty" doc:"limits that have no effect, for people"`
 
 	Members []ProjectMember `json:"members,omitempty" doc:"everybody who has a role, also by a rule"`
@@ -60,6 +66,9 @@ func (p ProjectSpec) Validate() []FieldError {
 	c.budgets("budgets", p.Budgets)
 	c.members("members", p.Members)
 	c.groupRules("groups", p.Groups)
+	c.projectReach("reach", p.Reach)
+	c.projectReach("reachFrom", p.ReachFrom)
+	c.grants(p.Shares)
 	return c.errs
 }
 

@@ -148,6 +148,9 @@ func (w *walker) walk(path string, v any, t reflect.Type, rule fieldRule) any {
 		}
 		return w.fields(path, m, t)
 	case reflect.Slice:
+		if _, one := v.(string); one && rule.single {
+			v = []any{v}
+		}
 		l, ok := v.([]any)
 		if !ok {
 			shown := cut(rule.shown(v), keyHeadMax)

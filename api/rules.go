@@ -21,6 +21,7 @@ type fieldRule struct {
 	numbers bool           // of text: a number is taken as it is written
 	length  bool           // of text: it is a length of time
 	rate    bool           // of sizes: they are bytes a second
+	single  bool           // of lists: one text may stand for the list, as in "reach: none"
 	notZero string         // of sizes: what is right, where writing 0 would silently mean the default
 
 	show func(string) string                       // what may be repeated of a wrong value; nil: Hide
@@ -46,25 +47,33 @@ func readPeriodTime(text string) (normal, want string) { return normalPeriodTime
 var fieldRules = map[reflect.Type]map[string]fieldRule{
 	reflect.TypeFor[ProjectSpec](): {
 		"description": {numbers: true, read: readLine},
+		"reach":       {want: wantReach, single: true},
+		"reachFrom":   {want: wantReach, single: true},
 	},
 	reflect.TypeFor[QuotaPeriod](): {
 		"from":  {read: readPeriodTime},
 		"until": {read: readPeriodTime},
 	},
 	reflect.TypeFor[Spec](): {
-		"title":    {read: readLine},
-		"name":     {want: wantName, shape: nameShape},
-		"project":  {want: wantName, shape: nameShape},
-		"os":       {want: wantOS, numbers: true, read: readOS},
-		"rolls":    {want: wantRoll, shape: rollShape},
-		"packages": {want: wantPackage, shape: packageShape},
-		"image":    {want: wantImage, shape: imageShape},
-		"userData": {want: wantUserData, show: showUserData},
-		"expose":   {want: wantPorts, numbers: true, read: newPorts},
+		"title":     {read: readLine},
+		"name":      {want: wantName, shape: nameShape},
+		"project":   {want: wantName, shape: nameShape},
+		"os":        {want: wantOS, numbers: true, read: readOS},
+		"rolls":     {want: wantRoll, shape: rollShape},
+		"packages":  {want: wantPackage, shape: packageShape},
+		"image":     {want: wantImage, shape: imageShape},
+		"userData":  {want: wantUserData, show: showUserData},
+		"expose":    {want: wantPorts, numbers: true, read: newPorts},
+		"reach":     {want: wantReach, single: true},
+		"reachFrom": {want: wantReach, single: true},
 	},
 	reflect.TypeFor[VolumeMount](): {
 		"name":  {want: wantName, shape: nameShape},
 		"mount": {want: wantMount},
+	},
+	reflect.TypeFor[ShareMount](): {
+		"name":  {want: WantPoolName},
+		"mount": {want: wantShareMount},
 	},
 	reflect.TypeFor[VolumeRequest](): {
 		"from":    {want: wantName, shape: nameShape},
@@ -103,20 +112,22 @@ var fieldRules = map[reflect.Type]map[string]fieldRule{
 		"hold":      {want: wantHold},
 	},
 	reflect.TypeFor[Change](): {
-		"name":     {want: wantName, shape: nameShape},
-		"start":    {want: wantStart},
-		"end":      {want: wantTime},
-		"for":      {want: wantDuration},
-		"zone":     {want: wantZone},
-		"extend":   {want: wantDuration},
-		"shorten":  {want: wantDuration},
-		"workers":  {want: wantCounts},
-		"remove":   {want: wantNode},
-		"deadline": {want: wantDeadline},
-		"shapes":   {want: wantShapes},
-		"rolls":    {want: wantRoll, shape: rollShape},
-		"packages": {want: wantPackage, shape: packageShape},
-		"expose":   {want: wantPorts, numbers: true, read: newPorts},
+		"name":      {want: wantName, shape: nameShape},
+		"start":     {want: wantStart},
+		"end":       {want: wantTime},
+		"for":       {want: wantDuration},
+		"zone":      {want: wantZone},
+		"extend":    {want: wantDuration},
+		"shorten":   {want: wantDuration},
+		"workers":   {want: wantCounts},
+		"remove":    {want: wantNode},
+		"deadline":  {want: wantDeadline},
+		"shapes":    {want: wantShapes},
+		"rolls":     {want: wantRoll, shape: rollShape},
+		"packages":  {want: wantPackage, shape: packageShape},
+		"expose":    {want: wantPorts, numbers: true, read: newPorts},
+		"reach":     {want: wantReach, single: true},
+		"reachFrom": {want: wantReach, single: true},
 	},
 	reflect.TypeFor[ParkRequest](): {
 		"for": {want: wantPark},

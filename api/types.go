@@ -68,6 +68,10 @@ type Spec struct {
 
 	HomeSnapshots *Schedule `json:"homeSnapshots,omitempty" change:"in place" doc:"how often a snapshot of the homes is made. The last one is made after the end; default: never"`
 	HomeBackups   *Schedule `json:"homeBackups,omitempty" change:"in place" doc:"how often the homes are backed up. The last backup is made after the end; default: never"`
+
+	Reach     []string     `json:"reach,omitempty" change:"in place" doc:"what the cluster may connect to: none, all, or at most 64 IPv4 addresses and networks with optional ports, such as 192.0.2.7:27000 or 192.0.2.0/24:53/udp. It can only narrow the project's rules; default: the project's"`
+	ReachFrom []string     `json:"reachFrom,omitempty" change:"in place" doc:"who may connect to the frontend, written as reach, with the frontend's ports. vcnctl and the pages work with none; default: the project's"`
+	Shares    []ShareMount `json:"shares,omitempty" change:"never" doc:"directories of the site that each node has read-only, at most 8; default: none"`
 }
 
 // Slot says when. Start is "asap" or a time; give End or For. With asap the slot counts from when
@@ -161,6 +165,10 @@ type Reservation struct {
 
 	Waiting *Waiting `json:"waiting,omitempty" doc:"why a job does not get the extra workers that it needs; see spec.workers[].upTo"`
 	Idle    *Idle    `json:"idle,omitempty" doc:"while it has no login, no job and no load"`
+
+	Reach     []string `json:"reach,omitempty" doc:"only of a closed cluster: what it may connect to, by the rules of both its project and its specification"`
+	ReachFrom []string `json:"reachFrom,omitempty" doc:"only of a closed cluster: who may connect to its frontend"`
+	Dropped   *int64   `json:"droppedPackets,omitempty" doc:"what the gateway of a closed cluster has dropped since the frontend started there. Absent in lists, with wait, and while the gateway does not say"`
 }
 
 // Wait is a place in the waitlist.
@@ -303,6 +311,7 @@ type Host struct {
 	ReservedMemoryBytes int64 `json:"reservedMemoryBytes,omitempty" doc:"memory that the host keeps for itself, beside memoryBytes"`
 
 	Labels      []string     `json:"labels,omitempty" doc:"labels that workers may ask for in needs"`
+	Shares      []string     `json:"shares,omitempty" doc:"directories of the site that it can give to nodes now"`
 	Devices     []HostDevice `json:"devices,omitempty"`
 	FreeDevices Devices      `json:"freeDevices,omitempty" doc:"by pool"`
 	Rates       NodeLimits   `json:"rates,omitzero" doc:"the rates that the host can deliver to all nodes and disks together; an absent rate has no bound"`

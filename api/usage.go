@@ -49,6 +49,7 @@ type Counters struct {
 	SentBytes       int64 `json:"sentBytes"`
 	ReceivedPackets int64 `json:"receivedPackets"`
 	SentPackets     int64 `json:"sentPackets"`
+	DroppedPackets  int64 `json:"droppedPackets,omitempty" doc:"of the frontend of a closed cluster: what its gateway has dropped, in both directions"`
 }
 
 // Rates are what a node used per second between two looks.

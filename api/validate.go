@@ -182,6 +182,9 @@ func (s Spec) validate(needsUsers bool) []FieldError {
 	c.scratch(s)
 	c.volumes(s)
 	c.expose("expose", s.Expose)
+	c.reach("reach", s.Reach)
+	c.reach("reachFrom", s.ReachFrom)
+	c.shares(s)
 	if needsUsers || len(s.Users) > 0 {
 		c.users("users", s.Users, true)
 	}

@@ -251,7 +251,7 @@ func (c *checker) volumes(s Spec) {
 			switch {
 			case o.Name == v.Name:
 				c.bad(at+".name", v.Name, "each data volume once")
-			case o.Mount == v.Mount, strings.HasPrefix(o.Mount, v.Mount+"/"), strings.HasPrefix(v.Mount, o.Mount+"/"):
+			case nested(o.Mount, v.Mount):
 				c.bad(at+".mount", v.Mount, "a directory of its own; "+o.Name+" is mounted at "+o.Mount)
 			}
 		}

@@ -44,6 +44,7 @@ var dateEdits = []edit{
 	{"--frontend-cpus 2", "frontend.cpus", "--frontend-cpus 1"}, {"--frontend-memory 1GB", "frontend.memory", "--frontend-memory 512m"},
 	{"--frontend-disk 9GB", "frontend.disk", "--frontend-disk 4GB"}, {"--frontend-limits iops=500", "frontend.limits", "--frontend-limits="},
 	{"--rolls slurm,openmpi", "rolls", "--rolls slurm"}, {"--packages gfortran", "packages", "--packages="}, {"--expose 443", "expose", "--expose="},
+	{"--reach none", "reach", "--reach="}, {"--reach-from 192.0.2.0/24", "reachFrom", "--reach-from="},
 	{"--home 8GB", "home", "--home 0"}, {"--home-quota 1GB", "homeQuota", "--home-quota 0"},
 	{"--home-snapshots 1day", "homeSnapshots", "--home-snapshots never"}, {"--home-snapshots-keep 9", "homeSnapshots.keep", "--home-snapshots-keep 7"},
 	{"--home-backups 1day", "homeBackups", "--home-backups never"}, {"--home-backups-keep 9", "homeBackups.keep", "--home-backups-keep 7"},
@@ -59,7 +60,8 @@ var editors = []struct {
 	how             string // flags that set nothing
 	edits           []edit
 }{
-	{"project change", "studio", "project show studio", `^\.(quota|budgets|description|members)`, "", append([]edit{{"--description D", "description", "--description="}}, limitEdits...)},
+	{"project change", "studio", "project show studio", `^\.(quota|budgets|description|members|reach|shares)`, "", append([]edit{{"--description D", "description", "--description="},
+		{"--reach none", "reach", "--reach all"}, {"--reach-from 192.0.2.0/24", "reach", "--reach-from all"}, {"--shares a,b", "shares", "--shares none"}}, limitEdits...)},
 	{"project default", "", "project default", "", "", limitEdits},
 	{"policy set", "", "policy show", "", "", []edit{
 		{"--hold-max 0", "holdMax", "--hold-max 1h"}, {"--holds-max 0", "holdsMax", "--holds-max 10"}, {"--park-max 2weeks", "parkMax", "--park-max 90d"},

@@ -12,7 +12,7 @@ import (
 // AssignmentFor computes the whole desired state of one host. Its lists are
 // sorted. An unknown host has an empty one.
 //
-// It depends on: the host's placed reservations and their volumes, the
+// It depends on: the host's placed reservations, their volumes and their projects' rules, the
 // addresses and names of the hosts they share, the images they use with the
 // hosts that have them, the state (not the message) of their volumes, the data
 // volumes of the host and of these reservations, and the added rolls that they
@@ -194,6 +194,9 @@ func (w *work) nodes(r *model.Reservation) {
 		n := &r.Nodes[i]
 		if n.Host != w.self && n.Destination() != w.self || n.LeftIndex != 0 {
 			continue
+		}
+		if r.Nodes[0].Closed && w.leak(n, w.self) != "" {
+			continue // hosts of every release stop a node that is not assigned
 		}
 		mine = true
 		work := model.NodeWork{

@@ -13,6 +13,7 @@ func (w *work) cluster(r *model.Reservation) {
 		Nodes: seedNodes(r.Nodes), Users: r.Users, Rolls: r.Rolls, Packages: r.Spec.Packages, Secrets: r.Secrets,
 		Expose: r.Spec.Expose, HomeQuota: int64(r.Spec.HomeQuota), MinWorkers: r.Spec.MinWorkers,
 		Imported: r.Spec.Image != "", UserData: r.Spec.UserData, Opening: r.Opens != "",
+		Closed: w.Perimeter(r.Project, &r.Spec), Shares: r.Spec.Shares,
 	}
 	w.hardware(r, &c)
 	w.elastic(r, &c)

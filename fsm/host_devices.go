@@ -67,9 +67,9 @@ func (w *work) hardware(r *model.Reservation, c *model.ClusterWork) {
 	}
 }
 
-// sameHardware reports whether two records of a host give the same seeds.
+// sameHardware reports whether two records of a host give the same seeds and nodes.
 func sameHardware(a, b *model.Host) bool {
-	return a.CoreThreads == b.CoreThreads && a.CellThreads == b.CellThreads && slices.Equal(a.Devices, b.Devices)
+	return a.EnforcesReach == b.EnforcesReach && a.CoreThreads == b.CoreThreads && a.CellThreads == b.CellThreads && slices.Equal(a.Devices, b.Devices)
 }
 
 func checkHostHardware(h *model.Host) error {
@@ -79,6 +79,11 @@ func checkHostHardware(h *model.Host) error {
 	for i, label := range h.Labels {
 		if !api.ValidPoolName(label) || slices.Contains(h.Labels[:i], label) {
 			return invalid("host %s: label %q, or it comes twice", h.Name, label)
+		}
+	}
+	for i, name := range h.Shares {
+		if i >= api.PoolsMax || !api.ValidPoolName(name) || slices.Contains(h.Shares[:i], name) {
+			return invalid("host %s: share %q, or it comes twice, or there are too many", h.Name, name)
 		}
 	}
 	for i := range h.Devices {
@@ -141,9 +146,14 @@ func (t *tx) shortStock(h *model.Host) string {
 	return ""
 }
 
-// LacksDevice reports whether a node's host has said that it has too few working devices to start it.
+// LacksDevice reports whether a node's host has said that it has too few working devices to start it, that it
+// lacks a share for that, or that it has stopped a frontend which it cannot keep closed.
 func (x reader) LacksDevice(r *model.Reservation, n *model.Node) bool {
-	if n.Devices == "" {
+	if n.Closed && x.leak(n, n.Host) != "" {
+		_, there := x.object(n.Host, model.KindNode, nodeID(r.ID, n.Name))
+		return !there
+	}
+	if n.Devices == "" && n.Shares == "" {
 		return false
 	}
 	o, ok := x.object(n.Host, model.KindNode, nodeID(r.ID, n.Name))

@@ -25,7 +25,7 @@ var update = flag.Bool("update", false, "write golden files anew")
 func samples() []Command {
 	at := time.Date(2026, 12, 1, 9, 0, 0, 0, time.UTC)
 	node := model.Node{Name: "frontend", Role: api.RoleFrontend, Group: "g", Appliance: "frontend", CPUs: 2, MemoryBytes: gib, OverheadBytes: 1, HomeBytes: 1,
-		Devices: "a100=2", Labels: "ib", DiskClass: "fast", Dedicated: true, UEFI: true, Limits: api.NodeLimits{IOPS: 100},
+		Devices: "a100=2", Labels: "ib", DiskClass: "fast", Dedicated: true, UEFI: true, Shares: "genomes", Closed: true, Limits: api.NodeLimits{IOPS: 100},
 		DiskBytes: 4 * gib, Host: "a", Storage: "a", Volume: "v", Leaving: true, LeaveBy: at, LeaveDue: true, LeaveIndex: 2, Joining: true, LeftIndex: 3, PrivateMAC: "52:54:00:00:00:01", PrivateIP: "10.64.0.1",
 		PublicMAC: "52:54:00:00:00:02", PublicIP: "192.0.2.10", Generation: 1, State: model.NodeWaiting, Since: at, Message: "m",
 		Lag: model.Lag{State: api.ConfigFailed, Why: "w", Index: 5, Due: at, Lasts: true}, Full: "f", Owed: at, Until: at, ToEnd: true, Quiet: true,
@@ -55,6 +55,7 @@ func samples() []Command {
 	host.System, host.NoBuilds, host.UEFI = "rocky-9.5", "no apt", true
 	host.StorageClass, host.SharesBlocks, host.Shared, host.Copies, host.StoreAddr, host.DrainRate = "fast", true, true, 3, "10.0.1.1", 1
 	host.Labels, host.Devices = []string{"ib"}, []model.Device{{Pool: "a100", Address: "0000:3b:00.0", Card: true, Fault: "hot"}}
+	host.EnforcesReach, host.Shares = true, []string{"genomes"}
 	host.Pinnable, host.CoreThreads, host.CellThreads, host.Rates = 8, 2, 4, api.NodeLimits{IOPS: 1000}
 	host.Away, host.Platform, host.Revision, host.ReserveBytes = at, "epyc", "microcode 0x1", 1
 	host.Status, host.StatusSince, host.Cordoned, host.Short = model.HostAlive, at, "c", "s"
@@ -151,6 +152,7 @@ func samples() []Command {
 		HostPinSet{Host: "a", Key: "k", Has: 2},
 		RotationStep{From: 2, To: api.PhaseOffer, Next: model.SiteKeys{CACert: []byte("c"), CAKey: []byte("k"), GossipKey: []byte("g")}, Link: []byte("l"), By: "op"},
 		ProjectSet{Project: model.Project{Name: "studio", Description: "d", Suspended: "unpaid", Quota: api.Quota{Cores: new(64), Longest: "30d"},
+			Reach: []string{"none"}, ReachFrom: []string{"all"}, Shares: []string{"genomes"},
 			Budgets: []api.Budget{{Hours: 5000, Per: "month"}}, Groups: []api.GroupRule{{Group: "g", Role: api.RoleViewer}}, Created: at, Modified: 9},
 			Members: []model.Member{{Project: "studio", Person: "p", Issuer: "i", Subject: "s", Role: api.RoleManager, Budgets: []api.Budget{{Hours: 500, Per: "month"}}}}, SetMembers: true, Was: 9, By: "op"},
 		SessionBegin{Session: session, From: "s-0", Claims: &Claims{"https://id.example.org", "ana", "Ana", "ana@example.org", []string{"g"}, true, true, time.Hour, true}, Account: "ana"},

@@ -105,7 +105,7 @@ func (c WorkersFollow) join(t *tx, r *model.Reservation) error {
 	var last time.Time
 	for _, n := range c.Join {
 		g, _ := r.Group(n.Group)
-		if like := model.WorkerOf(g, r.Spec.Storage, n.Name); model.Room(g, r.Nodes) == 0 || !like.SameShape(&n) || like.Appliance != n.Appliance {
+		if like := model.WorkerOf(g, r.Spec.Storage, n.Name); model.Room(g, r.Nodes) == 0 || !like.SameShape(&n) || like.Appliance != n.Appliance || n.Shares != r.Nodes[0].Shares {
 			return invalid("worker %s is not like its group, or beyond its upTo of %d", n.Name, g.UpTo)
 		}
 		until := n.Until

@@ -22,7 +22,7 @@ import (
 
 // MovesLive reports whether a node migrates if its host is drained now.
 func (r reader) MovesLive(n *model.Node) bool {
-	return n.Migration != nil || !n.Cold && !n.LocalDisk && n.Devices == "" && !n.Dedicated && n.State == model.NodeReady && r.alike(n)
+	return n.Migration != nil || !n.Cold && !n.LocalDisk && n.Devices == "" && n.Shares == "" && !n.Dedicated && n.State == model.NodeReady && r.alike(n)
 }
 
 // AwaitsDestination reports whether a node is to migrate, and has no new host yet.
@@ -62,6 +62,8 @@ func (v *View) WhyNotLive(n *model.Node) string {
 		return ""
 	case n.Devices != "":
 		return "a node with devices cannot migrate"
+	case n.Shares != "":
+		return "a node with shares cannot migrate"
 	case here.Paravirtual():
 		return "a paravirtual machine cannot migrate"
 	case n.Dedicated:

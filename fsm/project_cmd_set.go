@@ -22,7 +22,8 @@ var _ = register[ProjectSet](TypeProjectSet)
 
 func (c ProjectSet) apply(t *tx) error {
 	p := c.Project
-	spec := api.ProjectSpec{Name: p.Name, Description: p.Description, Quota: &p.Quota, Budgets: p.Budgets, Groups: p.Groups}
+	spec := api.ProjectSpec{Name: p.Name, Description: p.Description, Quota: &p.Quota, Budgets: p.Budgets, Groups: p.Groups,
+		Reach: p.Reach, ReachFrom: p.ReachFrom, Shares: p.Shares}
 	if errs := spec.Validate(); len(errs) > 0 {
 		return invalid("%s", errs[0])
 	}
@@ -37,6 +38,9 @@ func (c ProjectSet) apply(t *tx) error {
 	p.Created, p.Modified = old.Created, t.index
 	t.keepDefaults(c)
 	t.put(tabProjects, &p)
+	if err := t.applyAccess(old, &p); err != nil {
+		return err
+	}
 	if c.SetMembers {
 		if err := t.setMembers(p.Name, c.Members); err != nil {
 			return err

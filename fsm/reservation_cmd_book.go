@@ -118,6 +118,9 @@ func (t *tx) bookOne(r *model.Reservation, images []ImageWant) error {
 	if err := t.checkImages(r, images); err != nil {
 		return err
 	}
+	if _, err := t.conform(r); err != nil {
+		return err
+	}
 	if t.forgetRefusal(r.Project, r.Name); r.State == api.StateWaitlisted {
 		return t.enlist(r)
 	}

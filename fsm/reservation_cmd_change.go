@@ -103,6 +103,9 @@ func (c ReservationChange) apply(t *tx) error {
 	if err := c.rebook(t, r, old); err != nil {
 		return err
 	}
+	if err := t.reconform(r); err != nil {
+		return err
+	}
 	if err := t.replug(r, old); err != nil {
 		return err
 	}

@@ -33,6 +33,10 @@ func LayOut(spec api.Spec) []model.Node {
 			nodes = append(nodes, model.WorkerOf(g, spec.Storage, names[len(nodes)]))
 		}
 	}
+	shares := model.SharesOf(&spec)
+	for i := range nodes {
+		nodes[i].Shares = shares
+	}
 	return nodes
 }
 
@@ -159,6 +163,7 @@ func seatsOnly(r *model.Reservation, plain []model.Node) []model.Seat {
 	seats := make([]model.Seat, len(plain))
 	for i, n := range r.Nodes {
 		seats[i] = n.Seat()
+		n.Closed = false // see conform
 		if n.Sit(model.Seat{}); n != plain[i] {
 			return nil
 		}

@@ -145,3 +145,20 @@ func (v *OSValue) Set(text string) error {
 func OSFlag(fl *pflag.FlagSet, to *string, what string) {
 	fl.Var((*OSValue)(to), "os", what+": "+strings.Join(api.Systems(), " or ")+" (default: see vcnctl policy show)")
 }
+
+// ListValue is a flag of words that may be repeated. It is nil only if the flag is not given.
+type ListValue []string
+
+func (l *ListValue) String() string { return strings.Join(*l, ",") }
+func (l *ListValue) Type() string   { return "list" }
+func (*ListValue) Repeatable()      {}
+func (l *ListValue) Set(s string) error {
+	*l = NamesIn(append(*l, strings.Split(s, ",")...))
+	return nil
+}
+
+// ReachFlags makes the flags --reach and --reach-from.
+func ReachFlags(fl *pflag.FlagSet, reach, from *[]string, of, note string) {
+	fl.Var((*ListValue)(reach), "reach", "what "+of+" may connect to: none, all, or rules such as 192.0.2.7:27000,192.0.2.0/24:53/udp"+note)
+	fl.Var((*ListValue)(from), "reach-from", "who may connect to "+of+": none, all, or rules such as 198.51.100.0/24,192.0.2.9:22"+note)
+}

@@ -78,15 +78,17 @@ func projectAnswer(ctx context.Context, a *app.App, ask func(*client.Client) (ap
 func projectCreateCommand(a *app.App) *cobra.Command {
 	var text api.LimitsText
 	var description string
+	var access api.ProjectSpec
 	c := &cobra.Command{
 		Use: "create NAME", Short: "Create a project (operators)",
-		Long: "Creates a project. It gets the default (vcnctl project default) for each limit that is\nleft out.\n\n" + limitsLong,
+		Long: "Creates a project. It gets the default (vcnctl project default) for each limit that is\nleft out.\n\n" + accessLong + limitsLong,
 		Example: app.Examples("With a quota", "vcnctl project create physics --cores 64 --memory 256GiB --storage 2TiB --clusters 4 --longest 30d --ahead 180d",
 			"With a budget", "vcnctl project create course --budget 5000h/month"),
 		Args: app.ExactArgs(1, "the project's name"),
 	}
 	limitFlags(a, c, &text)
 	c.Flags().StringVar(&description, "description", "", "one line for people, such as the number of a grant")
+	accessFlags(c.Flags(), &access)
 	c.RunE = a.Run(func(ctx context.Context, args []string) error {
 		return projectAnswer(ctx, a, func(c *client.Client) (none api.ProjectDetail, err error) {
 			limits, err := c.ProjectDefault(ctx)
@@ -96,7 +98,7 @@ func projectCreateCommand(a *app.App) *cobra.Command {
 			if limits, err = withFlags(limits, text); err != nil {
 				return none, err
 			}
-			return c.CreateProject(ctx, api.ProjectSpec{Name: args[0], Description: description, Quota: &limits.Quota, Budgets: limits.Budgets})
+			return c.CreateProject(ctx, withAccess(access, api.ProjectSpec{Name: args[0], Description: description, Quota: &limits.Quota, Budgets: limits.Budgets}))
 		})
 	})
 	return c
@@ -105,18 +107,22 @@ func projectCreateCommand(a *app.App) *cobra.Command {
 func projectChangeCommand(a *app.App) *cobra.Command {
 	var text api.LimitsText
 	var description string
+	var access api.ProjectSpec
 	c := &cobra.Command{
 		Use: "change NAME", Short: "Change the limits of a project (operators)",
-		Long: "Changes a project. What is left out stays. What the project has booked stays too, also\nabove a lower limit.\n\n" + limitsLong,
+		Long: "Changes a project. What is left out stays. What the project has booked stays too, also\nabove a lower limit.\n\n" + accessLong + limitsLong,
 		Example: app.Examples("More cores, and no limit of length", "vcnctl project change physics --cores 128 --longest unlimited",
+			"Only a licence server, and only from the campus", "vcnctl project change physics --reach 192.0.2.7:27000 --reach-from 198.51.100.0/24",
+			"Grant two shares", "vcnctl project change physics --shares genomes,software",
 			"More cores in March", "vcnctl project change physics --period exams --from 2031-03-01 --until 2031-04-01 --cores 256"),
 		Args: app.ExactArgs(1, "the project's name"),
 	}
 	fl := c.Flags()
 	limitFlags(a, c, &text)
 	fl.StringVar(&description, "description", "", "one line for people, such as the number of a grant")
+	accessFlags(fl, &access)
 	c.RunE = a.Run(func(ctx context.Context, args []string) error {
-		if reflect.ValueOf(text).IsZero() && !fl.Changed("description") {
+		if reflect.ValueOf(text).IsZero() && reflect.ValueOf(access).IsZero() && !fl.Changed("description") {
 			return app.Usage("nothing is to be changed", "Say what: vcnctl project change --help")
 		}
 		return projectAnswer(ctx, a, app.Updating(ctx, func(ctx context.Context, c *client.Client) (api.ProjectDetail, error) {
@@ -132,7 +138,7 @@ func projectChangeCommand(a *app.App) *cobra.Command {
 				p.Description = description
 			}
 			noteReplaced(a, p.Limits(), limits)
-			return c.ApplyProject(ctx, api.ProjectSpec{Name: p.Name, Description: p.Description, Quota: &limits.Quota, Budgets: limits.Budgets})
+			return c.ApplyProject(ctx, withAccess(access, api.ProjectSpec{Name: p.Name, Description: p.Description, Quota: &limits.Quota, Budgets: limits.Budgets}))
 		}))
 	})
 	return c
@@ -172,14 +178,16 @@ func projectApplyCommand(a *app.App) *cobra.Command {
 	c := &cobra.Command{
 		Use: "apply -f FILE", Short: "Create a project from a file, or change it to that (operators)",
 		Long: `Makes a project what a file says (YAML or JSON, - for stdin). Run twice, it changes
-nothing the second time. Each of description, quota, budgets, members and groups is
-replaced as a whole if the file has it, and stays if the file leaves it out. The file
-may be what vcnctl project show -o yaml prints.
+nothing the second time. Each field is replaced as a whole if the file has it, and stays
+if the file leaves it out. The file may be what vcnctl project show -o yaml prints.
 
   name: physics
   description: grant 4711
   quota: {cores: 64, memory: 256GiB, longest: 30d}
   budgets: [{hours: 5000, per: month}]
+  reach: [192.0.2.7:27000]
+  reachFrom: all
+  shares: [genomes]
   members: [{subject: ana, role: manager}]
   groups: [{group: physics-staff, role: member}]`,
 		Example: app.Examples("From a centre's portal", "vcnctl project apply -f physics.yaml"),

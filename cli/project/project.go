@@ -81,6 +81,7 @@ func showProject(a *app.App, p api.ProjectDetail) {
 	}
 	pairs = append(pairs, "Warning", strings.Join(p.Warnings, "; "))
 	pairs = append(pairs, memberPairs(p)...)
+	pairs = append(pairs, "May reach", strings.Join(p.Reach, ", "), "Reached from", strings.Join(p.ReachFrom, ", "), "Shares", strings.Join(p.Shares, ", "))
 	a.Pairs(append(pairs, limitPairs(p.Limits())...)...)
 	showHeld(a, p)
 	showBalances(a, "BUDGET", p.Balances)

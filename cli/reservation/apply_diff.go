@@ -94,6 +94,8 @@ func changeArgs(ch api.Change) []string {
 	list("--rolls", ch.Rolls)
 	list("--packages", ch.Packages)
 	list("--expose", ch.Expose)
+	list("--reach", ch.Reach)
+	list("--reach-from", ch.ReachFrom)
 	if ch.Home != nil {
 		out = append(out, "--home "+ch.Home.String())
 	}

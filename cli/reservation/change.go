@@ -58,6 +58,7 @@ type changeFlags struct {
 	shapes          []string
 	rolls, packages []string
 	expose          portsValue
+	reach, from     []string
 	home, homeQuota api.Quantity
 	schedules       volume.HomeSchedules
 	rename, title   string
@@ -74,7 +75,7 @@ const titleChangeText = "what people call it; empty: its name"
 
 // changes are the flags that change something, as against how it is done.
 var changes = append([]string{"start", "end", "for", "extend", "shorten", "workers", "up-to", "remove", "cpus", "memory", "disk", "limits", "shape", "add-group", "add-volume", "remove-volume",
-	"frontend-cpus", "frontend-memory", "frontend-disk", "frontend-limits", "rolls", "packages", "expose", "home", "home-quota", "keep-homes-as", "rename", "title", "at-end", "grace", "park-for", "warn", "webhook", "mail"}, volume.HomeScheduleFlags...)
+	"frontend-cpus", "frontend-memory", "frontend-disk", "frontend-limits", "rolls", "packages", "expose", "reach", "reach-from", "home", "home-quota", "keep-homes-as", "rename", "title", "at-end", "grace", "park-for", "warn", "webhook", "mail"}, volume.HomeScheduleFlags...)
 
 func ChangeCommand(a *app.App) *cobra.Command {
 	var f changeFlags
@@ -91,6 +92,7 @@ func ChangeCommand(a *app.App) *cobra.Command {
 			"Another group of workers", "vcnctl change mine --add-group bigmem:count=2,memory=64GiB --wait",
 			"One data volume comes, another one goes", "vcnctl change mine --add-volume results:/data --remove-volume input",
 			"Open a port to the public", "vcnctl change mine --expose 443",
+			"Close it for an exam", "vcnctl change mine --reach none --reach-from 198.51.100.0/24",
 			"Larger homes, and at most 5 GiB for each person", "vcnctl change mine --home 100GiB --home-quota 5GiB",
 			"A backup of the homes each day, and one after the end", "vcnctl change mine --home-backups 1d --home-backups-keep 30",
 			"Other rolls", "vcnctl change mine --rolls slurm,openmpi",
@@ -143,6 +145,7 @@ func (f *changeFlags) registerShapes(fl *pflag.FlagSet) {
 	fl.Var((*app.QuantityValue)(&f.homeQuota), "home-quota", "how much each account may have in /home; 0: no limit")
 	f.schedules.Register(fl)
 	exposeFlag(fl, &f.expose, "all ports of the frontend that shall be open to the public beside ssh ('' for none)")
+	app.ReachFlags(fl, &f.reach, &f.from, "the cluster", " ('' for the project's rules)")
 }
 
 func (f *changeFlags) registerNodes(fl *pflag.FlagSet) {
@@ -241,6 +244,12 @@ func changeOf(a *app.App, f changeFlags, spec api.Spec, set *pflag.FlagSet) (ch 
 	}
 	if set.Changed("expose") {
 		ch.Expose = (*[]string)(&f.expose)
+	}
+	if f.reach != nil {
+		ch.Reach = &f.reach
+	}
+	if f.from != nil {
+		ch.ReachFrom = &f.from
 	}
 	if set.Changed("home") {
 		ch.Home = &f.home

@@ -93,6 +93,16 @@ func openPorts(spec api.Spec) string {
 	return "ssh, " + strings.Join(spec.Expose, ", ")
 }
 
+func droppedText(r api.Reservation) string {
+	switch {
+	case r.Dropped != nil:
+		return strconv.FormatInt(*r.Dropped, 10)
+	case r.Reach != nil && r.State == api.StateActive:
+		return "not known now"
+	}
+	return ""
+}
+
 func ShowCommand(a *app.App) *cobra.Command {
 	return &cobra.Command{
 		Use: "show NAME", Short: "Show a reservation", Long: "Shows a reservation, by name or id: state, slot, nodes and phases.",
@@ -127,6 +137,7 @@ func showReservation(a *app.App, r api.Reservation) {
 		"Waitlist", waitLine(a, r), "At end", atEndText(r.Spec.AtEnd), "Parked until", parkedUntil(a, r), "Change", progress.ChangeText(a, r.Change),
 		"Software", progress.RolloutText(r.Rollout), "Renew frontend", progress.RenewCommand(r.Rollout),
 		"System", r.Spec.System(), "Rolls", strings.Join(r.Rolls, " "), "Packages", strings.Join(r.Spec.Packages, " "), "Not checked", r.Unchecked, "Volumes", (*volume.VolumesValue)(&r.Spec.Volumes).String(), "VLAN", vlan, "Subnet", r.Subnet, "Frontend", addressOf(r),
+		"May reach", strings.Join(r.Reach, ", "), "Reached from", strings.Join(r.ReachFrom, ", "), "Dropped packets", droppedText(r), "Shares", strings.Join(r.Spec.ShareTexts(), ", "),
 		"Open ports", openPorts(r.Spec), "Homes", volume.HomesText(r), "Scratch", scratchText(r.Spec)}, hardwarePairs(r.Spec)...)...)
 	a.Pairs(queuePairs(a, r)...)
 	for _, c := range r.Conditions {

@@ -40,6 +40,8 @@ type specFlags struct {
 	scratch         api.Scratch
 	volumes         volume.VolumesValue
 	expose          portsValue
+	reach, from     []string
+	shares          sharesValue
 	keepAddress     bool
 	rolls, keys     []string
 	packages        []string
@@ -55,7 +57,7 @@ type specFlags struct {
 }
 
 // shapeFlags are those that a specification file replaces.
-var shapeFlags = append([]string{"workers", "up-to", "cpus", "memory", "disk", "boot", "disks", "device", "needs", "dedicated", "placement", "storage", "home-storage", "limits", "min-workers", "frontend-cpus", "frontend-memory", "frontend-disk", "frontend-limits", "home", "home-quota", "scratch", "scratch-over", "volume", "expose", "keep-address", "os", "rolls", "packages", "image", "user", "key", "admin", "members", "all-members"}, volume.HomeScheduleFlags...)
+var shapeFlags = append([]string{"workers", "up-to", "cpus", "memory", "disk", "boot", "disks", "device", "needs", "dedicated", "placement", "storage", "home-storage", "limits", "min-workers", "frontend-cpus", "frontend-memory", "frontend-disk", "frontend-limits", "home", "home-quota", "scratch", "scratch-over", "volume", "share", "expose", "reach", "reach-from", "keep-address", "os", "rolls", "packages", "image", "user", "key", "admin", "members", "all-members"}, volume.HomeScheduleFlags...)
 
 // register makes all flags but those whose form differs between commands:
 // workers, and the end of the slot.
@@ -81,6 +83,8 @@ func (f *specFlags) register(c *cobra.Command) {
 	fl.IntVar(&f.scratch.Over, "scratch-over", 0, "number of data nodes for --scratch, with their disks on different storage hosts (default 1)")
 	fl.Var(&f.volumes, "volume", "data volume of the project and where it is mounted, such as course:/home, or input:/data:ro for reading only; may be repeated")
 	exposeFlag(fl, &f.expose, "ports of the frontend that are open to the public beside ssh")
+	app.ReachFlags(fl, &f.reach, &f.from, "the cluster", " (default and limit: the project's)")
+	fl.Var(&f.shares, "share", "directory of the site and where each node has it read-only, such as genomes:/data; may be repeated; see: vcnctl project show")
 	fl.BoolVar(&f.keepAddress, "keep-address", false, "promise the frontend's public address from now until the last date is over, also while parked")
 	app.OSFlag(fl, &f.os, "operating system of the nodes")
 	fl.StringSliceVar(&f.rolls, "rolls", nil, "rolls, as slurm or slurm@1.2, with commas")
@@ -300,6 +304,12 @@ func specOfFlags(a *app.App, f specFlags, set *pflag.FlagSet) (api.Spec, error) 
 			spec.Volumes = f.volumes
 		case "expose":
 			spec.Expose = f.expose
+		case "reach":
+			spec.Reach = f.reach
+		case "reach-from":
+			spec.ReachFrom = f.from
+		case "share":
+			spec.Shares = f.shares
 		case "keep-address":
 			spec.KeepAddress = f.keepAddress
 		}
@@ -333,7 +343,7 @@ func toFlags(errs []api.FieldError) []api.FieldError {
 		"frontend.cpus": "--frontend-cpus", "frontend.memory": "--frontend-memory", "frontend.disk": "--frontend-disk",
 		"workers[0].boot": "--boot", "workers[0].disks": "--disks", "minWorkers": "--min-workers", "os": "--os", "scratch.size": "--scratch", "scratch.over": "--scratch-over",
 		"image": "--image", "userData": "--user-data", "home": "--home", "allMembers": "--all-members", "keepAddress": "--keep-address", "users[0].name": "--user", "users[0].keys": "--key",
-		"rolls": "--rolls", "volumes": "--volume", "packages": "--packages", "expose": "--expose", // and their entries
+		"rolls": "--rolls", "volumes": "--volume", "packages": "--packages", "expose": "--expose", "reach": "--reach", "reachFrom": "--reach-from", "shares": "--share", // and their entries
 		"workers[0].devices": "--device", "workers[0].needs": "--needs", "workers[0].limits": "--limits", "frontend.limits": "--frontend-limits", "placement": "--placement",
 		"storage": "--storage", "homeStorage": "--home-storage",
 	}

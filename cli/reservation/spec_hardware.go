@@ -106,3 +106,20 @@ func (l *portsValue) Set(s string) error {
 func exposeFlag(fl *pflag.FlagSet, l *portsValue, text string) {
 	fl.Var(l, "expose", text+", as 443, 8443/tcp or 60000-60010/udp, with commas")
 }
+
+// sharesValue is the flag --share.
+type sharesValue []api.ShareMount
+
+func (l *sharesValue) Repeatable()    {}
+func (l *sharesValue) Type() string   { return "NAME:/MOUNT" }
+func (l *sharesValue) String() string { return strings.Join(api.Spec{Shares: *l}.ShareTexts(), ",") }
+func (l *sharesValue) Set(text string) error {
+	for word := range strings.SplitSeq(text, ",") {
+		m, err := api.ParseShareMount(word)
+		if err != nil {
+			return err
+		}
+		*l = append(*l, m)
+	}
+	return nil
+}

@@ -43,7 +43,7 @@ func sent[T any](f failer, v T) (got T) {
 // applyRig returns hosts that have the data volumes and packages that specFields names.
 func applyRig(t *testing.T, f failer, spec api.Spec) *controltest.Rig {
 	r := newHistory(t, f, controltest.Options{Packages: archive{"gfortran", "make"}}).r
-	r.Apply2(fsm.ProjectSet{Project: model.Project{Name: "studio"}})
+	r.Apply2(fsm.ProjectSet{Project: model.Project{Name: "studio", Shares: []string{"genomes"}}})
 	r.Member("studio", "vera", api.RoleMember)
 	if spec.Image != "" {
 		importImage(r, "", spec.Image)
@@ -160,7 +160,7 @@ func compareWithNew(f failer, now, fresh model.Reservation, slot api.Slot) {
 }
 
 func TestApplyChangesOrRefusesEachField(t *testing.T) {
-	fixed := []string{"project", "slot.repeat", "slot.except", "each", "os", "image", "userData", "keepAddress", "minWorkers", "scratch.over",
+	fixed := []string{"project", "slot.repeat", "slot.except", "each", "os", "image", "userData", "keepAddress", "shares", "minWorkers", "scratch.over",
 		"workers.devices", "workers.needs", "workers.dedicated", "storage", "homeStorage"}
 	for _, name := range specFieldNames {
 		t.Run(name, func(t *testing.T) {

@@ -53,6 +53,7 @@ func problem(err error) error {
 	var refused *plan.Refusal
 	var limit *fsm.LimitError
 	var address *fsm.AddressError
+	var access *fsm.AccessError
 	switch {
 	case err == nil || errors.As(err, &known):
 		return err
@@ -63,6 +64,8 @@ func problem(err error) error {
 		return &causedProblem{p, err}
 	case errors.As(err, &limit):
 		return problem(plan.LimitRefusal(limit))
+	case errors.As(err, &access):
+		return refuse(api.CodeConflict, access.Reason, access.Next)
 	case errors.As(err, &address):
 		p := refuse(api.CodeNoFit, fsm.ErrAddress.Error(), "ask for less time, or book without --keep-address; an operator can enlarge the pool (vcnctl pool add)")
 		if p.Reasons, p.WaitsInVain = []string{address.Reason}, true; address.Overlap {

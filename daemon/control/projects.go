@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"slices"
 	"strings"
 
 	"vcn/api"
@@ -32,14 +33,20 @@ func (c *Control) ApplyProject(ctx context.Context, who caller.Caller, spec api.
 		if spec.Quota != nil {
 			p.Quota = *spec.Quota
 		}
-		if spec.Budgets != nil {
-			p.Budgets = spec.Budgets
-		}
-		if spec.Groups != nil {
-			p.Groups = spec.Groups
-		}
+		p.Budgets, p.Groups = replaced(p.Budgets, spec.Budgets), replaced(p.Groups, spec.Groups)
+		p.Reach, p.ReachFrom = replaced(p.Reach, spec.Reach), replaced(p.ReachFrom, spec.ReachFrom)
+		p.Reach, p.ReachFrom = p.Perimeter().Texts() // an open project stores nothing that older hosts do not know
+		p.Shares = slices.Sorted(slices.Values(replaced(p.Shares, spec.Shares)))
 		return c.applyMembers(v, cmd, spec.Members)
 	})
+}
+
+// replaced returns the given list, or the old one if it was left out.
+func replaced[T any](old, given []T) []T {
+	if given == nil {
+		return old
+	}
+	return given
 }
 
 // SuspendProject suspends a project for a reason. An empty reason resumes it.

@@ -25,10 +25,11 @@ const pathMeters = "/internal/meters"
 
 // Bounds of collecting what the nodes of one cluster use.
 const (
-	meterHostsMax  = 32              // hosts that are asked at once
-	meterHostMax   = 3 * time.Second // for one host's answer
-	meterAllMax    = 8 * time.Second // for all
-	meterAnswerMax = 8 << 20         // bytes of one host's answer
+	meterHostsMax   = 32              // hosts that are asked at once
+	meterHostMax    = 3 * time.Second // for one host's answer
+	meterAllMax     = 8 * time.Second // for all
+	meterDroppedMax = time.Second     // for the gateway, when a reservation is shown
+	meterAnswerMax  = 8 << 20         // bytes of one host's answer
 	// sampleSettles is how long hosts may take for a sample. A younger sum would lack some of them.
 	sampleSettles = 5 * time.Second
 )
@@ -84,6 +85,17 @@ func (s *Server) usage(ctx context.Context, in *usageQuery) (*oneOf[api.Usage], 
 		out.History = new(history.Until(time.Now().Add(-sampleSettles)))
 	}
 	return &oneOf[api.Usage]{at(v.Index()), out}, nil
+}
+
+// dropped asks the gateway of a closed cluster how many packets it has dropped. It returns nil without an answer.
+func (s *Server) dropped(ctx context.Context, v *fsm.View, r *model.Reservation) *int64 {
+	ctx, cancel := context.WithTimeout(ctx, meterDroppedMax)
+	defer cancel()
+	frontend := api.NodeUsage{Name: r.Nodes[0].Name}
+	if s.collect(ctx, v, r.ID, false, map[string][]*api.NodeUsage{r.Nodes[0].Host: {&frontend}}); frontend.Counters == nil {
+		return nil
+	}
+	return &frontend.Counters.DroppedPackets
 }
 
 // notRunning says why a reservation has no nodes that use anything.

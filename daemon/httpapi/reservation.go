@@ -233,7 +233,11 @@ func (s bookingRoutes) getReservation(ctx context.Context, in *getReservationIn)
 			r = now
 		}
 	}
-	return &oneOf[api.Reservation]{at(v.Index()), s.presenter(v).For(callerOf(ctx)).Reservation(r)}, nil
+	out := s.presenter(v).For(callerOf(ctx)).Reservation(r)
+	if wait == 0 && out.Reach != nil && r.Running() {
+		out.Dropped = s.dropped(ctx, v, &r)
+	}
+	return &oneOf[api.Reservation]{at(v.Index()), out}, nil
 }
 
 func (s bookingRoutes) release(ctx context.Context, in *PurgeIn) (*oneOf[api.Reservation], error) {

@@ -202,7 +202,7 @@ func (w *changePlan) addJoining(leaving map[string]bool) {
 		for _, name := range model.FreeNames(g.Name, w.r.Nodes, counts[g.Name]-staying[g.Name]) {
 			n := model.WorkerOf(g, w.r.Spec.Storage, name)
 			n.SetOverhead()
-			n.UEFI = w.r.NeedsUEFI()
+			n.UEFI, n.Shares = w.r.NeedsUEFI(), w.r.Nodes[0].Shares
 			w.joining = append(w.joining, n)
 		}
 	}

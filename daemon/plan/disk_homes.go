@@ -111,6 +111,7 @@ func (w *changePlan) ownHomes() bool {
 // layOut returns the nodes of the specification after the change.
 func (w *changePlan) layOut() []model.Node {
 	nodes := fsm.WithFirmware(layOut(w.cmd.Spec, w.ownHomes()), w.r.NeedsUEFI())
+	nodes[0].Closed = w.v.Perimeter(w.r.Project, &w.cmd.Spec) != nil
 	if w.r.HomeVolume != "" { // also if they are not to be kept any more
 		nodes[0].HomeBytes = 0
 	}

@@ -12,19 +12,25 @@ import (
 // scratchMount is where the roll scratch mounts its file system.
 const scratchMount = "/scratch"
 
-// checkMounts refuses data volumes that would cover what the rolls put there.
+// checkMounts refuses data volumes and shares that would cover what the rolls put there.
 func (d *draft) checkMounts() error {
 	var errs []api.FieldError
-	for i, v := range d.spec.Volumes {
+	check := func(list string, i int, mount string) {
 		for _, a := range d.appliances() {
-			if what := covered(d.recipes[a].recipe, v.Mount); what != "" {
-				errs = append(errs, api.FieldError{Field: fmt.Sprintf("volumes[%d].mount", i), Value: v.Mount, Want: "another directory: " + what})
+			if what := covered(d.recipes[a].recipe, mount); what != "" {
+				errs = append(errs, api.FieldError{Field: fmt.Sprintf("%s[%d].mount", list, i), Value: mount, Want: "another directory: " + what})
 				break
 			}
 		}
 	}
+	for i, v := range d.spec.Volumes {
+		check("volumes", i, v.Mount)
+	}
+	for i, m := range d.spec.Shares {
+		check("shares", i, m.Mount)
+	}
 	if len(errs) > 0 {
-		return invalid("a data volume is mounted where its rolls have something else", errs)
+		return invalid("a share or a data volume is mounted where its rolls have something else", errs)
 	}
 	return nil
 }

@@ -108,6 +108,7 @@ func (ro roster) assign(need jobqueue.Need, count int, g api.WorkerGroup, least,
 	for done < count && len(free)+len(names) >= need.Workers {
 		for ; len(free) < need.Workers; names = names[1:] {
 			n := model.WorkerOf(g, ro.r.Spec.Storage, names[0])
+			n.Shares = ro.r.Nodes[0].Shares
 			n.SetOverhead()
 			free, ro.workers = append(free, len(ro.workers)), append(ro.workers, worker{node: n, isNew: true, until: granted, whole: sizeOfWorker(&n), free: sizeOfWorker(&n)})
 		}

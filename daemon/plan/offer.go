@@ -184,7 +184,7 @@ func (a *offerSearch) variant(change func(*api.Spec)) *draft {
 		if len(groups) > 0 && groups[0].Name == had.Name {
 			like := model.WorkerOf(groups[0], d.spec.Storage, "")
 			like.SetOverhead()
-			like.UEFI = a.d.nodes[0].UEFI
+			like.UEFI, like.Shares = a.d.nodes[0].UEFI, a.d.nodes[0].Shares
 			sized := nodeRequest(&like)
 			for i := range groups[0].Count { // the first ones keep their names
 				sized.Name = all[i].Name

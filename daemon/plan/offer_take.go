@@ -196,11 +196,15 @@ func (r *round) offerDraft(spec api.Spec, p model.Promise, owner string) (*draft
 	if spec.Users, err = withMembers(r.state.View(), spec, owner); err != nil {
 		return nil, s, err
 	}
-	d := &draft{spec: spec, owner: owner, nodes: p.Nodes, users: fsm.Accounts(spec)}
+	if err := checkAccess(r.state.View(), &spec, nil, nil); err != nil { // the project may have changed since
+		return nil, s, err
+	}
+	d := &draft{spec: spec, owner: owner, nodes: slices.Clone(p.Nodes), users: fsm.Accounts(spec)}
+	d.nodes[0].Closed = r.state.View().Perimeter(spec.Project, &spec) != nil
 	if spec.Image == "" {
 		err = d.resolveRolls(r.recipes)
 	} else if err = d.useImported(r.state.View(), r.now); err == nil { // the name may mean another image by now
-		d.nodes = fsm.WithFirmware(slices.Clone(d.nodes), d.firmware == api.FirmwareUEFI)
+		d.nodes = fsm.WithFirmware(d.nodes, d.firmware == api.FirmwareUEFI)
 		err = d.checkHardware(r.state.View(), "workers", spec.Workers)
 	}
 	if err != nil {

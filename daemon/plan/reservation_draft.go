@@ -45,6 +45,7 @@ type draft struct {
 	unchecked string
 	// firmware is that of its imported image.
 	firmware api.Firmware
+	closed   bool // by its own rules, or by those of its project
 	// opens and byStaff are those of an opening.
 	opens   string
 	byStaff bool
@@ -95,7 +96,10 @@ func (r *round) newDraft(spec api.Spec, owner string) (*draft, error) {
 	if spec.Image == "" {
 		spec.OS = r.chooseOS(spec.OS, spec.Project, spec.AllRolls())
 	}
-	d := &draft{spec: spec, owner: owner}
+	if err := checkAccess(r.state.View(), &spec, spec.Reach, spec.ReachFrom); err != nil {
+		return nil, err
+	}
+	d := &draft{spec: spec, owner: owner, closed: r.state.View().Perimeter(spec.Project, &spec) != nil}
 	if d.window, err = spec.ResolveWindow(r.now); err != nil {
 		return nil, SlotRefusal(err)
 	}
@@ -121,7 +125,9 @@ func (r *round) newDraft(spec api.Spec, owner string) (*draft, error) {
 
 // layOut returns the nodes of the draft's specification.
 func (d *draft) layOut() []model.Node {
-	return fsm.WithFirmware(fsm.WithOverhead(layOut(d.spec, d.ownHomes)), d.firmware == api.FirmwareUEFI)
+	nodes := fsm.WithFirmware(fsm.WithOverhead(layOut(d.spec, d.ownHomes)), d.firmware == api.FirmwareUEFI)
+	nodes[0].Closed = d.closed
+	return nodes
 }
 
 // giveID gives the draft a new id.
@@ -185,7 +191,7 @@ func (d *draft) resolveRolls(rs *recipes) error {
 		return invalid("its rolls cannot open ports to the public", []api.FieldError{{
 			Field: "rolls", Value: strings.Join(d.spec.Rolls, " "), Want: "a version of the roll base that opens ports: leave its version out"}})
 	}
-	return d.checkMounts()
+	return cmp.Or(d.checkShareRolls(), d.checkMounts())
 }
 
 // noAppliance refuses an appliance that the rolls do not know, and names those that they know

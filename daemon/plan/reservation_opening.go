@@ -108,7 +108,7 @@ func (a *Opening) draft(r *round, v *fsm.View, date *model.Reservation) (*draft,
 	g := s.Workers[max(slices.IndexFunc(s.Workers, api.WorkerGroup.RunsJobs), 0)]
 	spec := api.Spec{Name: nameInCourse(v, date, "open"), Title: s.Title, Slot: api.Slot{Start: api.StartAsap, For: api.FormatDuration(OpeningLength), Zone: date.Zone},
 		Frontend: s.Frontend, Workers: []api.WorkerGroup{{Name: g.Name, Appliance: g.Appliance, NodeShape: g.NodeShape, Count: 1}},
-		Storage: s.Storage, HomeStorage: s.HomeStorage, OS: s.OS, Packages: s.Packages, HomeQuota: s.HomeQuota, Expose: s.Expose,
+		Storage: s.Storage, HomeStorage: s.HomeStorage, OS: s.OS, Packages: s.Packages, HomeQuota: s.HomeQuota, Expose: s.Expose, Shares: s.Shares,
 		Volumes: []api.VolumeMount{{Name: s.HomeVolume(), Mount: api.HomeMount}}, AtEnd: &api.AtEnd{Warn: []string{"10m"}}}
 	for _, roll := range date.Rolls { // in the date's versions, whose image exists
 		name, _, _ := strings.Cut(roll, "@")
@@ -139,9 +139,11 @@ func (r *round) draftLike(date *model.Reservation, spec api.Spec, users []api.Us
 	} else {
 		spec.Users = users
 	}
+	spec.Reach, spec.ReachFrom = r.state.View().Perimeter(date.Project, &date.Spec).Texts() // the project may be narrower by now
 	d, err := r.newDraft(spec, owner)
 	if err == nil {
 		d.spec.Users, d.spec.Notify = users, date.Spec.Notify
+		d.spec.Reach, d.spec.ReachFrom = date.Spec.Reach, date.Spec.ReachFrom
 		d.users = fsm.AccountsLike(date, d.spec)
 	}
 	return d, err

@@ -28,6 +28,7 @@ type projectBody struct {
 	Period  api.LimitsText // as typed
 	Shown   url.Values     // see keepUntouched
 	Member  memberForm
+	Access  url.Values // the form of rules and grants
 	Problem *api.Problem
 }
 
@@ -60,6 +61,7 @@ func (s *Server) projectRoutes(mux *http.ServeMux) {
 	}))
 	mux.HandleFunc("GET /projects/{name}", s.page(func(w http.ResponseWriter, r *http.Request, v *visit) error { return s.showProject(w, r, v, nil) }))
 	mux.HandleFunc("POST /projects/{name}/limits", s.projectForm(changeLimits))
+	mux.HandleFunc("POST /projects/{name}/access", s.projectForm(changeAccess))
 	mux.HandleFunc("POST /projects/{name}/suspend", s.projectForm(func(r *http.Request, v *visit, name string) error {
 		_, err := v.SuspendProject(r.Context(), name, api.SuspendRequest{Reason: typedIn(r, "reason")})
 		return err
@@ -117,6 +119,7 @@ func (s *Server) showProject(w http.ResponseWriter, r *http.Request, v *visit, r
 	}
 	body := projectBody{ProjectDetail: p, Text: p.Limits().Text(), Form: p.Limits().Text(), Member: typedMember(r), Problem: refusal}
 	body.Shown = limitFields(p.Limits(), p.Description)
+	body.Access = accessForm(p, r)
 	if typed := typedLimits(r); r.PostForm.Has("period") {
 		body.Period = typed
 	} else if r.PostForm.Has("cores") {

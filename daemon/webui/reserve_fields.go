@@ -68,6 +68,9 @@ var formFields = []formField{
 	{"volumes", "Data volumes", []string{"volumes"}, false, binding{read: readVolumes, values: volumeValues, flags: volumeFlags}},
 	{"keephomes", "Keep the homes", nil, false, binding{}},
 	{"expose", "Open ports", []string{"expose"}, false, bindWords("expose", func(s *api.Spec) *[]string { return &s.Expose })},
+	{"reach", "May reach", []string{"reach"}, false, bindWords("reach", func(s *api.Spec) *[]string { return &s.Reach })},
+	{"reachfrom", "Reached from", []string{"reachFrom"}, false, bindWords("reach-from", func(s *api.Spec) *[]string { return &s.ReachFrom })},
+	{"shares", "Shares", []string{"shares"}, false, bindShares()},
 	{"keepaddress", "Keep the address", []string{"keepAddress"}, false, bindSwitch("keep-address", func(s *api.Spec) *bool { return &s.KeepAddress })},
 	{"atend", "At the end", []string{"atEnd.action"}, false, bindText("at-end", func(s *api.Spec) *string { return &orNew(&s.AtEnd).Action })},
 	{"grace", "Time to save work", []string{"atEnd.grace"}, false, bindLength("grace", func(s *api.Spec) *string { return &orNew(&s.AtEnd).Grace })},
@@ -218,6 +221,20 @@ func startFlags(w wanted) []string {
 		return nil
 	}
 	return append(flagWith("start", w.Slot.Start), flagWith("zone", w.Slot.Zone)...)
+}
+
+func bindShares() binding {
+	b := bindWords("share", func(s *api.Spec) *[]string { return new(s.ShareTexts()) })
+	b.read = func(r *formReader, field string, s *api.Spec) {
+		for _, text := range r.words(field) {
+			m, err := api.ParseShareMount(text)
+			if err != nil {
+				r.bad(field, text, err)
+			}
+			s.Shares = append(s.Shares, m)
+		}
+	}
+	return b
 }
 
 func readVolumes(r *formReader, field string, s *api.Spec) {

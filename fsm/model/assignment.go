@@ -221,6 +221,9 @@ type ClusterWork struct {
 	Expose            []string    `json:",omitempty"` // ports of the frontend that are open to the public
 	HomeQuota         int64       `json:",omitzero"`  // of each account, in bytes
 	MinWorkers        int         `json:",omitzero"`
+	// Closed is nil for an open cluster. Each node has all Shares.
+	Closed *api.Perimeter   `json:",omitzero"`
+	Shares []api.ShareMount `json:",omitempty"`
 	// Cards are the pools whose devices are network cards. Topologies has the dedicated nodes, by name.
 	Cards      []string            `json:",omitempty"`
 	Topologies map[string]Topology `json:",omitempty"`

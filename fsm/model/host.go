@@ -49,6 +49,10 @@ type Host struct {
 	System string `json:",omitempty"`
 	// UEFI says that it can boot nodes by UEFI.
 	UEFI bool `json:",omitzero"`
+	// EnforcesReach says that it can carry the frontends of closed clusters.
+	EnforcesReach bool `json:",omitzero"`
+	// Shares are the directories of the site that it can give to nodes now.
+	Shares []string `json:",omitempty"`
 	// NoBuilds says why the host can build no images. It is empty if the host can.
 	NoBuilds string   `json:",omitempty"`
 	Labels   []string `json:",omitempty"`
@@ -100,6 +104,12 @@ func (h *Host) Stocks() (out []calendar.Count) {
 	}
 	for _, label := range h.Labels {
 		out = append(out, calendar.Count{Kind: calendar.Label(label), N: calendar.Plenty})
+	}
+	for _, name := range h.Shares {
+		out = append(out, calendar.Count{Kind: calendar.Share(name), N: calendar.Plenty})
+	}
+	if h.EnforcesReach {
+		out = append(out, calendar.Count{Kind: calendar.Guard, N: calendar.Plenty})
 	}
 	if h.UEFI {
 		out = append(out, calendar.Count{Kind: calendar.UEFI, N: calendar.Plenty})

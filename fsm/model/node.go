@@ -23,11 +23,13 @@ type Node struct {
 	OverheadBytes int64 `json:",omitzero"`
 	DiskBytes     int64
 	HomeBytes     int64 `json:",omitzero"` // of a frontend: booked beside DiskBytes; see fsm/disk_homes.go
-	// Devices, Labels, Dedicated and UEFI are what it needs of its host's stocks; see fsm/host_devices.go.
+	// Devices, Labels, Dedicated, UEFI, Shares and Closed are what it needs of its host's stocks; see fsm/host_devices.go.
 	Devices    api.Devices    `json:",omitempty"`
 	Labels     api.Labels     `json:",omitempty"`
 	Dedicated  bool           `json:",omitempty"`
 	UEFI       bool           `json:",omitzero"` // its image has no loader for BIOS
+	Shares     api.Labels     `json:",omitzero"`
+	Closed     bool           `json:",omitzero"` // only of a frontend; see fsm/project_access.go
 	Limits     api.NodeLimits `json:",omitzero"`
 	DiskClass  string         `json:",omitempty"` // class of storage that its disk needs; empty: any
 	Host       string         // host ID; its seat while it is only promised; empty while parked
@@ -97,7 +99,7 @@ func (n *Node) RehostedOften(now time.Time) bool {
 
 // Kinds returns what the node books of its host's stocks, sorted.
 func (n *Node) Kinds() (out []calendar.Count) {
-	if n.Devices == "" && n.Labels == "" && !n.Dedicated && !n.UEFI {
+	if n.Devices == "" && n.Labels == "" && !n.Dedicated && !n.UEFI && n.Shares == "" && !n.Closed {
 		return nil
 	}
 	for pool, count := range n.Devices.All() {
@@ -105,6 +107,12 @@ func (n *Node) Kinds() (out []calendar.Count) {
 	}
 	for _, label := range n.Labels.List() {
 		out = append(out, calendar.Count{Kind: calendar.Label(label), N: 1})
+	}
+	for _, name := range n.Shares.List() {
+		out = append(out, calendar.Count{Kind: calendar.Share(name), N: 1})
+	}
+	if n.Closed {
+		out = append(out, calendar.Count{Kind: calendar.Guard, N: 1})
 	}
 	if n.UEFI {
 		out = append(out, calendar.Count{Kind: calendar.UEFI, N: 1})

@@ -17,6 +17,9 @@ type Project struct {
 	Quota       api.Quota       `json:",omitzero"`
 	Budgets     []api.Budget    `json:",omitempty"`
 	Groups      []api.GroupRule `json:",omitempty"`
+	Reach       []string        `json:",omitempty"`
+	ReachFrom   []string        `json:",omitempty"`
+	Shares      []string        `json:",omitempty"`
 	Created     time.Time
 	// Modified is the Raft index of the last change to this record.
 	Modified uint64

@@ -13,7 +13,13 @@ const Pinned Kind = "dedicated cores"
 // UEFI is the firmware that some imported images need. It is booked like a label.
 const UEFI Kind = "UEFI firmware (package ovmf)"
 
-const labelPrefix = "label "
+// Guard is what the frontend of a closed cluster needs of its gateway. It is booked like a label.
+const Guard Kind = "support for closed clusters"
+
+const labelPrefix, sharePrefix = "label ", "share "
+
+// Share returns the kind of a directory of the site. It is booked like a label.
+func Share(name string) Kind { return Kind(sharePrefix + name) }
 
 // Label returns the kind of a label. A host with the label has Plenty of it, and a node that needs it books one.
 func Label(name string) Kind { return Kind(labelPrefix + name) }
@@ -35,8 +41,7 @@ func (k Kind) StockOf(holder string) string { return holder + "/" + string(k) }
 
 // Info returns the words for the units of a stock of the kind.
 func (k Kind) Info() Info {
-	_, label := k.Label()
-	return Info{Name: string(k), One: string(k), Counts: string(k), Label: label || k == UEFI, Use: ByNode}
+	return Info{Name: string(k), One: string(k), Counts: string(k), Label: !k.IsPool() && k != Pinned, Use: ByNode}
 }
 
 // Count is a number of things of one kind.

@@ -27,6 +27,7 @@ var fieldWords = map[string]string{
 	"os": "System", "rolls": "Software", "packages": "More packages", "image": "Imported image", "userData": "User data",
 	"home": "Size of the homes", "scratch.size": "Scratch space", "scratch.over": "Data nodes for scratch",
 	"volumes": "Data volumes", "volumes.name": "Data volume", "volumes.mount": "Directory of the data volume", "volumes.readOnly": "Read-only", "expose": "Open ports",
+	"reach": "May reach", "reachFrom": "Reached from", "shares": "Shares", "shares.name": "Share", "shares.mount": "Directory of the share",
 	"users": "People", "users.name": "Account", "users.keys": "Public key", "users.admin": "Administrator", "users.link": "Personal link",
 	"users.member": "Member", "users.ownKeys": "Keys apart from the profile", "users.person.name": "Name of a person", "users.person.login": "Login of a person",
 	"users.person.mail": "Mail address of a person", "users.person.number": "Student number",

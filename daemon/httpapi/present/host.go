@@ -71,7 +71,7 @@ func (pr *Presenter) Hosts(members []Member) []api.Host {
 			MemoryBytes: h.OfferedMemory(), StorageBytes: h.StorageBytes, FreeMemoryBytes: freeMemory, FreeStorageBytes: freeStorage,
 			ReservedMemoryBytes: h.ReserveBytes,
 			Accel:               accel, Hypervisor: hypervisor, Network: h.Network, VolumeDriver: h.VolumeDriver, TargetEngine: h.TargetEngine, Initiator: h.Initiator, Images: pr.v.ImagesOn(h.ID), Version: h.Version, Warnings: m.Warnings,
-			Cordon: Cordon(h), Maintenance: maintenanceOf(h), System: h.System, Labels: h.Labels, Rates: h.Rates,
+			Cordon: Cordon(h), Maintenance: maintenanceOf(h), System: h.System, Labels: h.Labels, Shares: h.Shares, Rates: h.Rates,
 		})
 		pr.devices(&out[len(out)-1], &h)
 		showProgram(&out[len(out)-1], m)

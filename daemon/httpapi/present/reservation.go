@@ -22,6 +22,9 @@ func (pr *Presenter) Reservation(r model.Reservation) api.Reservation {
 		ReadyAt: timeOrNil(r.ReadyAt), VLAN: r.VLAN, Subnet: r.Subnet, Phases: r.Phases,
 		Rolls: OrEmpty(r.Rolls), Spec: r.Spec.ForAnswer(), Removed: r.Removed(), Data: pr.data(&r), Nodes: make([]api.Node, 0, len(r.Nodes)),
 	}
+	if r.Live() {
+		out.Reach, out.ReachFrom = pr.v.Perimeter(r.Project, &r.Spec).Texts()
+	}
 	if d, ok := pr.v.HomeDisk(&r); ok {
 		out.HomeDisk = api.Quantity(d.SizeBytes)
 	} else if r.OwnsHomes() {

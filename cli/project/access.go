@@ -1,0 +1,31 @@
+package project
+
+import (
+	"slices"
+
+	"github.com/spf13/pflag"
+
+	"vcn/api"
+	"vcn/cli/app"
+)
+
+const accessLong = `--reach and --reach-from close the project's clusters, also those that run. --shares grants
+directories of the site. Each of these flags replaces its whole list. A cluster that does not
+run loses a share that is taken back; one that runs must be parked or released first.
+
+`
+
+// accessFlags make the rules and grants of a project. A list stays nil if its flag is not given.
+func accessFlags(fl *pflag.FlagSet, to *api.ProjectSpec) {
+	app.ReachFlags(fl, &to.Reach, &to.ReachFrom, "its clusters", "")
+	fl.Var((*app.ListValue)(&to.Shares), "shares", "all shares that its clusters may read, with commas, or none")
+}
+
+// withAccess returns a project with the rules and grants of the flags.
+func withAccess(flags, p api.ProjectSpec) api.ProjectSpec {
+	p.Reach, p.ReachFrom, p.Shares = flags.Reach, flags.ReachFrom, flags.Shares
+	if slices.Equal(p.Shares, []string{"none"}) {
+		p.Shares = []string{}
+	}
+	return p
+}

@@ -59,6 +59,7 @@ install: ## install vcnd, vcnctl, vcn-init, vcn-installer, vcn-measure and the u
 		sed 's|^ExecStart=[^ ]*/vcnd|ExecStart=$(BINDIR)/vcnd|' "deploy/$$u" >"$(DESTDIR)$(UNITDIR)/$$u" && chmod 644 "$(DESTDIR)$(UNITDIR)/$$u" || exit 1; \
 	done
 	install -Dm 644 -t "$(DESTDIR)$(UNITDIR)/libvirtd.service.d" deploy/libvirtd.service.d/vcn.conf
+	install -Dm 644 -t "$(DESTDIR)/etc/apparmor.d/abstractions/libvirt-qemu.d" deploy/apparmor/vcn
 	@if [ -z "$(DESTDIR)" ] && [ -d /run/systemd/system ]; then systemctl daemon-reload; fi
 
 clients: build-deps ## vcnctl for macOS, Windows and Linux, in build/clients; hosts offer these for download

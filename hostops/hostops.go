@@ -58,6 +58,8 @@ type DomainSpec struct {
 	// Dedicated, if it is not zero, gives the machine whole cores and huge pages, near its devices.
 	Dedicated Topology   `json:",omitzero"`
 	Limits    DiskLimits `json:",omitzero"`
+	// Shares are served already. A machine with any cannot migrate.
+	Shares []Share `json:",omitempty"`
 }
 
 // NIC is one network card, bridged. Guests see eth0, eth1 in this order.

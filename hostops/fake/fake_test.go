@@ -105,6 +105,11 @@ func TestConformance(t *testing.T) {
 			},
 		})
 	})
+	t.Run("Shares", func(t *testing.T) {
+		h := newHost(t, Config{})
+		h.SetShare("genomes", "")
+		hosttest.TestShares(t, hosttest.SharesEnv{Open: h.Shares, End: func(hostops.Share) { h.EndShareServers() }, Unmount: func() { h.SetShare("genomes", "not mounted") }})
+	})
 	t.Run("Volumes", func(t *testing.T) {
 		hosttest.TestVolumes(t, func(t *testing.T) hosttest.VolumesEnv {
 			return hosttest.VolumesEnv{

@@ -67,6 +67,8 @@ type Host struct {
 	opened      map[string]int // devices that somebody else has open
 	devices     int            // how many have been attached
 	pci         []*device
+	shares      map[string]string // their faults
+	servers     []hostops.ShareServer
 	misuses     []string
 	rates       map[hostops.LeasedNode]int64
 	watchers    map[chan struct{}]struct{}
@@ -108,6 +110,7 @@ func New(c Config) *Host {
 		images:   map[string]*image{},
 		leased:   map[hostops.LeasedNode]time.Time{},
 		cards:    map[hostops.LeasedNode]hostops.PublicCard{},
+		shares:   map[string]string{},
 		watchers: map[chan struct{}]struct{}{},
 		building: make(chan struct{}, 1),
 		done:     make(chan struct{}),

@@ -130,7 +130,7 @@ func (in input) socketPages() int {
 
 // pinnedThreads returns the host's threads that a machine has to itself. Only such a machine has huge pages.
 func pinnedThreads(x *libvirtxml.Domain) (out []int) {
-	if x.MemoryBacking == nil || x.CPUTune == nil {
+	if x.MemoryBacking == nil || x.MemoryBacking.MemoryHugePages == nil || x.CPUTune == nil {
 		return nil
 	}
 	for _, p := range x.CPUTune.VCPUPin {

@@ -19,6 +19,7 @@ import (
 	"vcn/hostops/facts"
 	"vcn/hostops/hosttest/libvirtd"
 	"vcn/hostops/pci"
+	"vcn/hostops/virtiofs"
 	"vcn/hostops/volume"
 	"vcn/internal/qemupath"
 )
@@ -41,6 +42,7 @@ func TestServer(t *testing.T) {
 	t.Run("imported for UEFI", h.importedUEFI)
 	t.Run("queues and volumes", h.queues)
 	t.Run("a migration there and back", h.roundTrip)
+	t.Run("a share", h.share)
 }
 
 func (h *host) sh(t *testing.T, script string) string {
@@ -262,4 +264,31 @@ func migrateTo(t *testing.T, from, to *Driver, s *hostops.DomainSpec) {
 	wg.Wait()
 	succeeds(t, sent, received)
 	succeeds(t, from.Remove(t.Context(), s.Reservation, s.Node), to.Resume(t.Context(), s.Reservation, s.Node))
+}
+
+// share needs the package's rule for AppArmor. Debian 12 must offer no share.
+func (h *host) share(t *testing.T) {
+	h.sh(t, "mkdir site; mount -t tmpfs site site; echo ACGT >site/yeast")
+	defer h.sh(t, "umount site")
+	c := virtiofs.Config{Dir: filepath.Join(h.dir, "shares"), Shares: map[string]virtiofs.Directory{"genomes": {Path: filepath.Join(h.dir, "site"), User: "daemon"}}}
+	if strings.HasPrefix(h.sh(t, "cat /etc/debian_version"), "12") {
+		c.Program = "/usr/lib/qemu/virtiofsd"
+		ctx, cancel := context.WithTimeout(t.Context(), guestPatience)
+		defer cancel()
+		shares := virtiofs.New(c)
+		if shares.Watch(ctx, func(_, _ string) { cancel() }); !strings.Contains(shares.Fault("genomes"), "read-only") {
+			t.Errorf("the fault is %q", shares.Fault("genomes"))
+		}
+		return
+	}
+	d := h.driver(t)
+	for node, topology := range map[string]hostops.Topology{"reader": {}, "pinned": {Sockets: 1, Cores: 1, Threads: 1}} {
+		s := h.linux(t, d, node, 1)
+		share, err := virtiofs.New(c).Serve(t.Context(), hostops.LeasedNode{Reservation: s.Reservation, Node: node}, "genomes")
+		succeeds(t, err)
+		s.Shares, s.Dedicated = []hostops.Share{share}, topology
+		h.boot(t, d, s)
+		h.prints(t, d, s, "mount -t virtiofs genomes /m; cat /m/yeast; touch /m/new", "ACGT touch: /m/new: Read-only file system")
+		succeeds(t, d.Remove(t.Context(), s.Reservation, s.Node))
+	}
 }

@@ -26,7 +26,7 @@ const tinyGuests = `mkdir -p tree/bin tree/dev tree/proc tree/sys tree/m esp/EFI
 cp /boot/vmlinuz-* vmlinuz
 cp /bin/busybox tree/bin/sh
 n=10
-for m in $(modprobe -aD virtio_pci virtio_blk virtio_net | awk '$1 == "insmod" && !seen[$2]++ {print $2}'); do
+for m in $(modprobe -aD virtio_pci virtio_blk virtio_net virtiofs | awk '$1 == "insmod" && !seen[$2]++ {print $2}'); do
 	n=$((n + 1))
 	case $m in *.xz) busybox xzcat $m ;; *) cat $m ;; esac >tree/m/$n.ko
 done

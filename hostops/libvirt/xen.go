@@ -64,6 +64,8 @@ func withXenLimits(_ *libvirtxml.Domain, in input) error {
 		return errXen("boot a disk by its own loader, or from the network")
 	case len(in.Devices) > 0 || in.Dedicated != (hostops.Topology{}):
 		return errXen("give a node devices or cores of its own")
+	case len(in.Shares) > 0:
+		return errXen("give a node shares")
 	case in.Limits != (hostops.DiskLimits{}):
 		return errXen("limit the rates of disks")
 	case slices.ContainsFunc(in.Disks(), func(d hostops.Disk) bool { return d.ISCSI != nil || d.RBD != nil || d.Base != "" }):

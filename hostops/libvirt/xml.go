@@ -38,7 +38,7 @@ type input struct {
 var parts = []func(*libvirtxml.Domain, input) error{
 	withIdentity, withMetadata, withSize, withCPU, withBoot, withFirmware, withLifecycle,
 	withDisk, withSeed, withNICs, withConsole, withAgent, withSmallDevices,
-	withDevices, withQueues, withLimits, withPinning,
+	withDevices, withQueues, withLimits, withPinning, withShares,
 }
 
 func buildXML(in input) (string, error) {
@@ -262,6 +262,20 @@ func withSeed(d *libvirtxml.Domain, in input) error {
 		seed.Device, seed.Serial, seed.Target = "disk", seedSerial, &libvirtxml.DomainDiskTarget{Dev: "vdz", Bus: "virtio"}
 	}
 	d.Devices.Disks = append(d.Devices.Disks, seed)
+	return nil
+}
+
+// withShares connects the machine to the servers of its shares, which work in its memory.
+func withShares(d *libvirtxml.Domain, in input) error {
+	for _, s := range in.Shares {
+		d.MemoryBacking = cmp.Or(d.MemoryBacking, &libvirtxml.DomainMemoryBacking{MemorySource: &libvirtxml.DomainMemorySource{Type: "memfd"}})
+		d.MemoryBacking.MemoryAccess = &libvirtxml.DomainMemoryAccess{Mode: "shared"}
+		d.Devices.Filesystems = append(d.Devices.Filesystems, libvirtxml.DomainFilesystem{
+			Driver: &libvirtxml.DomainFilesystemDriver{Type: "virtiofs", Queue: 1024},
+			Source: &libvirtxml.DomainFilesystemSource{Mount: &libvirtxml.DomainFilesystemSourceMount{Socket: s.Socket}},
+			Target: &libvirtxml.DomainFilesystemTarget{Dir: s.Name},
+		})
+	}
 	return nil
 }
 

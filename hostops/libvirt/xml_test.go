@@ -283,3 +283,16 @@ func TestAReadyPortTakesThePlaceOfTheAgent(t *testing.T) {
 		t.Errorf("open: %t, with an agent: %t", open, agent)
 	}
 }
+
+func TestNodeWithAShareHasSharedMemoryOfItsOwnKind(t *testing.T) {
+	in := nodeInput(facts.KVM, nodeSpec())
+	in.Shares = []hostops.Share{{Name: "genomes", Socket: "/s"}}
+	d := build(t, in)
+	if m, fs := d.MemoryBacking, d.Devices.Filesystems[0]; m.MemoryAccess.Mode != "shared" || m.MemorySource.Type != "memfd" || fs.Source.Mount.Socket != "/s" || fs.Target.Dir != "genomes" {
+		t.Errorf("an ordinary node has %+v and %+v", m, fs)
+	}
+	in.Dedicated, in.pinning = hostops.Topology{Sockets: 1, Cores: 4, Threads: 1}, pinning{[]int{0, 1, 2, 3}, [][]int{{0}}}
+	if m := build(t, in).MemoryBacking; m.MemoryAccess.Mode != "shared" || m.MemoryHugePages == nil || m.MemorySource != nil {
+		t.Errorf("a dedicated node has %+v; AppArmor forbids a memfd with huge pages", m)
+	}
+}

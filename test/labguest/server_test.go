@@ -36,6 +36,9 @@ func TestLabServer(t *testing.T) {
 	packages := append(strings.Fields(string(depends)), "busybox-static", "grub-efi-amd64-bin", "mtools") // these make the guests
 	for _, system := range []string{api.OSDebian12, api.OSDebian13} {
 		t.Run(system, func(t *testing.T) {
+			if system == api.OSDebian13 { // Debian 12 has it in a package of QEMU
+				packages = append(packages, "virtiofsd")
+			}
 			m := b.start(t, lab.Config{Name: "server", System: system, Server: true, Packages: packages,
 				MemoryBytes: 3 << 30, CPUs: 2, NVMe: 1, Hardware: strings.Fields(serverHardware), Disks: []lab.Disk{{SizeBytes: 4 << 30}}})
 			h := labHost(m)

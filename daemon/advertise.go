@@ -3,6 +3,7 @@ package daemon
 import (
 	"context"
 	"os"
+	"slices"
 	"time"
 
 	"vcn/cluster"
@@ -10,6 +11,7 @@ import (
 	"vcn/daemon/target"
 	"vcn/fsm"
 	"vcn/internal/pause"
+	"vcn/internal/vitals"
 )
 
 const advertEvery = 5 * time.Second
@@ -21,6 +23,11 @@ func (d *Daemon) advertise(ctx context.Context) error {
 	defer tick.Stop()
 	for ctx.Err() == nil {
 		d.abandon()
+		_, trouble := d.machine.ShareHealth()
+		trouble = append(trouble, d.agent.LostShares()...)
+		if !slices.Equal(trouble, d.node.LocalAdvert().Vitals.Shares) {
+			d.node.SetVitals(func(v *vitals.Vitals) { v.Shares = trouble })
+		}
 		if err := d.node.SetAdvert(d.advert(ctx)); err != nil {
 			d.log.Warn("advertise", "err", err)
 		}

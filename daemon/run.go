@@ -131,6 +131,7 @@ func (d *Daemon) serve(ctx context.Context) error {
 	if d.installs != nil {
 		part("install machines", d.installs.Serve)
 	}
+	part("watch shares", func(ctx context.Context) error { return d.machine.WatchShares(ctx, d.log) })
 	part("join", d.join)
 	part("register", d.register)
 	part("renew certificate", d.cert.Run)

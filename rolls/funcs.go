@@ -46,10 +46,11 @@ type Data struct {
 	Users     []User
 	Gone      []string // names of accounts that were removed
 	Mounts    []Mount  // data volumes
-	HomeQuota int64    // of each account, in KiB; 0: none
-	Exposed   []Ports  // of the frontend, to the public
-	Kept      []Kept   // on the frontend
-	Apps      []App    // of added rolls
+	Shares    []Share
+	HomeQuota int64   // of each account, in KiB; 0: none
+	Exposed   []Ports // of the frontend, to the public
+	Kept      []Kept  // on the frontend
+	Apps      []App   // of added rolls
 	Site      Site
 	OS        string // such as debian-13
 	User      *User  // with forEach: user; else nil, and using it is an error

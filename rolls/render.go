@@ -169,12 +169,12 @@ func newRenderer(c Cluster, node string, r Recipe, m Manifest) (*renderer, error
 		Users:     c.Users,
 		Gone:      c.Gone,
 		Mounts:    c.Mounts,
-		HomeQuota: c.HomeQuota >> 10,
-		Exposed:   c.Exposed,
-		Kept:      r.Kept(),
-		Apps:      r.addedApps(),
-		Site:      c.Site,
-		OS:        r.System.String(),
+		HomeQuota: c.HomeQuota >> 10, Shares: c.Shares,
+		Exposed: c.Exposed,
+		Kept:    r.Kept(),
+		Apps:    r.addedApps(),
+		Site:    c.Site,
+		OS:      r.System.String(),
 	}
 	x.data.Site.PackageSources = SourcesFor(c.Site.PackageSources, r.System)
 	return x, nil

@@ -133,6 +133,7 @@ type Cluster struct {
 	Users     []User
 	Gone      []string `json:",omitempty"` // names of accounts that were removed
 	Mounts    []Mount  `json:",omitempty"`
+	Shares    []Share  `json:",omitempty"`
 	Exposed   []Ports  `json:",omitempty"`
 	HomeQuota int64    `json:",omitempty"` // of each account, in bytes; 0: none
 	// MinWorkers is the number of workers with which the cluster is ready; 0: all.
@@ -142,6 +143,9 @@ type Cluster struct {
 	Site    Site
 	Secrets Secrets
 }
+
+// Share is a directory of the site, which each node mounts from its host.
+type Share struct{ Name, Mount string }
 
 // Mount is a data volume of the cluster: a disk of the frontend, which shares it.
 type Mount struct {

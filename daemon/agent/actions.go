@@ -230,6 +230,9 @@ func startNode(n model.NodeWork, c model.ClusterWork, s seen) runFunc {
 		if err != nil {
 			return err
 		}
+		if spec.Shares, err = a.serveShares(ctx, n, c, s); err != nil {
+			return err
+		}
 		if err := a.cfg.Domains.Ensure(ctx, spec); err != nil {
 			return fmt.Errorf("start node %s: %w", n.Node, err)
 		}
@@ -303,6 +306,11 @@ func removeNode(reservation, node string) runFunc {
 		dir, _ := a.nodeFiles(reservation, node)
 		if err := a.removeDomain(ctx, reservation, node, dir); err != nil {
 			return fmt.Errorf("remove node %s: %w", node, err)
+		}
+		if a.cfg.Shares != nil {
+			if err := a.cfg.Shares.Withdraw(ctx, reservation, node); err != nil {
+				return fmt.Errorf("end shares of node %s: %w", node, err)
+			}
 		}
 		if err := a.cfg.Files.RemoveAll(dir); err != nil {
 			return fmt.Errorf("remove files of node %s: %w", node, err)

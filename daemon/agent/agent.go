@@ -16,6 +16,7 @@ import (
 	"vcn/fsm/model"
 	"vcn/hostops"
 	"vcn/internal/pause"
+	"vcn/internal/vitals"
 	"vcn/rolls"
 )
 
@@ -81,6 +82,8 @@ type Config struct {
 	Throttles hostops.Throttles
 	// Devices is nil on a host without pools.
 	Devices hostops.Devices
+	// Shares serves the site's directories; without it no node starts that needs one.
+	Shares hostops.Shares
 	// Neighbours asks the public network who has an address; nil does not ask.
 	Neighbours hostops.Neighbours
 	// Guests runs commands in nodes; without it running nodes are never changed,
@@ -155,8 +158,9 @@ type Agent struct {
 	queues  map[hostops.LeasedNode]queueState
 	uses    map[hostops.LeasedNode]use
 
-	transfers transfers
-	bars      bars
+	transfers  transfers
+	lostShares []vitals.Share
+	bars       bars
 
 	beginning sync.Mutex // see beginCopy
 	claiming  sync.Mutex // see claimDevices
@@ -370,6 +374,9 @@ func (a *Agent) Look(ctx context.Context) (model.HostReport, time.Duration) {
 	a.bindCards(octx, as)
 	a.throttle(octx, as)
 	seen, err := observe(octx, a.cfg, a.nodesDir())
+	if err == nil {
+		seen.shares, err = readSharing(octx, a.cfg.Shares, as)
+	}
 	cancel()
 	if err != nil {
 		if ctx.Err() == nil {
@@ -379,7 +386,7 @@ func (a *Agent) Look(ctx context.Context) (model.HostReport, time.Duration) {
 	}
 	now := time.Now()
 	a.mu.Lock()
-	a.sawAt = now
+	a.sawAt, a.lostShares = now, lostShares(seen)
 	a.hideScratch(seen)
 	a.sawNodes(seen)
 	if wait := aloneAfter - now.Sub(a.began); !live && wait > 0 {

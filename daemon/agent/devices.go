@@ -114,11 +114,11 @@ func diffDevices(in diffInput, n model.NodeWork, act *action) bool {
 	return true
 }
 
-// stillHere reports whether a disk's node has left this host for lack of devices, and has yet to be removed. It
+// stillHere reports whether a disk's node has left this host for lack of devices or shares, and has yet to be removed. It
 // has opened the disk directly if it has started after all, and no target could cut it off.
 func (in diffInput) stillHere(v model.VolumeWork) bool {
 	key := nodeKey(v.Reservation, v.Node)
-	return len(in.seen.stock.claims[key]) > 0 && !slices.ContainsFunc(in.assign.Nodes, func(n model.NodeWork) bool { return nodeKey(n.Reservation, n.Node) == key })
+	return (len(in.seen.stock.claims[key]) > 0 || in.seen.shares.has(key)) && !slices.ContainsFunc(in.assign.Nodes, func(n model.NodeWork) bool { return nodeKey(n.Reservation, n.Node) == key })
 }
 
 // prepareDevices claims the devices of a node, and resets and checks each. One that fails is replaced by the next

@@ -193,7 +193,7 @@ func diffNode(in diffInput, n model.NodeWork) action {
 			act.object.State, act.object.Message = model.ObjBooting, in.boots.message(n, in.seen.waits[key])
 			if d.Ready {
 				act.object.State = model.ObjReady
-				act.object.Message = in.rivalMessage(n)
+				act.object.Message = in.withShareTrouble(n, in.rivalMessage(n))
 				act.object.Measured, act.object.Full = in.spaces[leasedNode(n)].measured, in.spaces[leasedNode(n)].warning
 				act.object.Queue, act.object.Quiet = in.queueOf(n), in.uses[leasedNode(n)].quiet
 			} else {
@@ -239,7 +239,7 @@ func diffStart(in diffInput, n model.NodeWork, act action) action {
 		act.what, act.run, act.pool = "end older generation", powerOff(n, 0), stopSteps
 		return act
 	}
-	if diffDevices(in, n, &act) {
+	if diffShares(in, n, &act) || diffDevices(in, n, &act) {
 		return act
 	}
 	if wait := nodeWaits(in, n); wait != "" {

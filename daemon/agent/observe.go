@@ -28,6 +28,7 @@ type seen struct {
 	waits    map[string]string             // by nodeKey: what a node that boots waits for, in its own words
 	mirrors  map[string]*mirrorState       // by nodeKey: mirrorFile
 	stock    stock
+	shares   sharing
 }
 
 // observe reads the host. Any part that cannot be read whole makes the round

@@ -131,6 +131,9 @@ func clusterData(c model.ClusterWork, site rolls.Site) (rolls.Cluster, error) {
 	for _, m := range c.Mounts {
 		out.Mounts = append(out.Mounts, rolls.Mount{Volume: m.Volume, Name: m.Name, Path: m.Path, FrontendOnly: m.FrontendOnly, SizeBytes: m.SizeBytes, ReadOnly: m.ReadOnly})
 	}
+	for _, s := range c.Shares {
+		out.Shares = append(out.Shares, rolls.Share(s))
+	}
 	for _, e := range c.Expose {
 		p, err := api.ParsePorts(e)
 		if err != nil {

@@ -94,6 +94,7 @@ func (c *Config) check() error {
 	}
 	c.checkSizes(bad)
 	c.checkHardware(bad)
+	c.checkShares(bad)
 	c.checkPaths(bad)
 	return errors.Join(errs...)
 }

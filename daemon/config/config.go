@@ -44,6 +44,8 @@ type Config struct {
 	Labels []string `json:"labels,omitempty"`
 	// Devices are the [pools of devices](../howto/offer-gpus.md) that workers may ask for; default: none.
 	Devices []DevicePool `json:"devices,omitempty"`
+	// Shares are the [directories](../howto/shares.md) that clusters may ask for; default: none.
+	Shares []Share `json:"shares,omitempty"`
 
 	API      Listener `json:"api,omitempty,omitzero"`      // the API, for clients and hosts
 	Internal Listener `json:"internal,omitempty,omitzero"` // Raft and the API between hosts
@@ -151,6 +153,8 @@ type Libvirt struct {
 	Socket string `json:"socket,omitempty"` // libvirtd's socket; default /run/libvirt/libvirt-sock
 	// Accel is kvm, tcg (emulation), xen or auto, which is xen under Xen, and else kvm where the processor has it; default auto.
 	Accel string `json:"accel,omitempty"`
+	// Virtiofsd is the program that serves shares; default /usr/libexec/virtiofsd.
+	Virtiofsd string `json:"virtiofsd,omitempty"`
 }
 
 // Capacity overrides what the machine says it has; 0 does not.

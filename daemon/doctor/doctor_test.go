@@ -219,3 +219,15 @@ func TestOnlyTheDoctorTellsOfAnUntestedSystemAndOfAHostThatCannotBuild(t *testin
 		t.Errorf("the status says %q, %q", r.Trouble, r.Warnings)
 	}
 }
+
+func TestOnlyOperatorsLearnWhyAShareIsNotOffered(t *testing.T) {
+	s := well(controltest.New(t, controltest.Options{Hosts: 3}))
+	m := s.Members[id(2)]
+	m.Vitals.Shares = []vitals.Share{{Name: "genomes", Fault: "/mnt/x is not mounted"}}
+	s.Members[id(2)] = m
+	r := doctor.Examine(s)
+	wants(t, r, "h2: it does not offer the share genomes: /mnt/x is not mounted")
+	if len(r.Warnings) > 0 || r.Trouble != "" {
+		t.Errorf("the status says %q, %q", r.Trouble, r.Warnings)
+	}
+}

@@ -62,6 +62,13 @@ func (e *exam) host(h *model.Host) {
 	if h.NoBuilds != "" {
 		e.find(about("it builds no images: "+h.NoBuilds, "mend that and restart vcnd there. Until then other hosts build them, if one can"))
 	}
+	for _, s := range m.Vitals.Shares {
+		if s.Fault != "" {
+			e.find(about("it does not offer the share "+s.Name+": "+s.Fault, "mend that; the host offers the share again by itself"))
+		} else if r, ok := e.View.Reservation(s.Reservation); ok {
+			e.find(about(s.Node+" of "+r.Project+"/"+r.Name+" has lost the share "+s.Name+", because its virtiofsd has ended", "vcnctl node restart "+r.ID+" "+s.Node))
+		}
+	}
 	if apart := m.ClockAhead.Abs(); apart > clockApartMax {
 		e.find(about(fmt.Sprintf("its clock is %s from that of the host that leads", apart.Round(time.Second)), "let both use the same time servers"))
 	}

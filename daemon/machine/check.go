@@ -46,6 +46,8 @@ func checkHypervisor(c config.Config, accel string) error {
 	case accel != facts.Xen:
 	case len(c.Devices) > 0:
 		return api.FieldError{Field: "devices", Value: c.Devices[0].Name, Want: "none: a host under Xen passes no devices to its nodes"}
+	case len(c.Shares) > 0:
+		return api.FieldError{Field: "shares", Value: c.Shares[0].Name, Want: "none: nodes under Xen have no virtiofs"}
 	case c.Initiator != "kernel":
 		return api.FieldError{Field: "initiator", Value: c.Initiator, Want: "kernel: under Xen no node has an initiator of its own"}
 	}

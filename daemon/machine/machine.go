@@ -23,6 +23,7 @@ import (
 	"vcn/hostops/netlink"
 	"vcn/hostops/openiscsi"
 	"vcn/hostops/rbd"
+	"vcn/hostops/virtiofs"
 	"vcn/internal/pause"
 )
 
@@ -35,6 +36,7 @@ type Machine struct {
 	Initiators hostops.Initiators // nil where nodes use QEMU's
 	Images     *images.Store
 	Archive    images.Archives
+	Shares     *virtiofs.Driver
 	Devices    hostops.Devices // nil without pools
 	Ceph       *rbd.Client     // nil without a pool
 	Backups    hostops.Backups // nil without a repository
@@ -86,6 +88,7 @@ func Open(ctx context.Context, c config.Config, id identity.Identity, version st
 		return nil, errors.Join(err, m.Domains.Close())
 	}
 	m.describe(c, id, driver, version)
+	m.openShares(c)
 	if err := errors.Join(m.openServices(c), m.openHardware(ctx, c, log)); err != nil {
 		return nil, errors.Join(err, m.Domains.Close())
 	}
@@ -174,9 +177,10 @@ func (m *Machine) Sized(ctx context.Context) model.Host {
 	return h
 }
 
-// Record returns the record that this host registers: Sized, which keys it lacks, its devices, and the engine of the target process.
+// Record returns the record that this host registers: Sized, which keys it lacks, its devices and shares, and the engine of the target process.
 func (m *Machine) Record(ctx context.Context) model.Host {
 	h := m.Sized(ctx)
+	h.Shares, _ = m.ShareHealth()
 	h.NoBackups, h.NoStoreKey = m.Backups == nil, m.Ceph != nil && !m.Ceph.HasKey()
 	if h.Devices = m.listDevices(ctx); m.Targets == nil {
 		return h

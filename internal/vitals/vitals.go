@@ -18,6 +18,16 @@ type Vitals struct {
 	Lagging []string `json:"lagging,omitempty"`
 	// Copies lists the copies of data directories that lately told this host of their refusal.
 	Copies []Copy `json:"copies,omitempty"`
+	// Shares lists what is wrong with the host's shares.
+	Shares []Share `json:"shares,omitempty"`
+}
+
+// Share is a share that has a fault, or one that a running node has lost.
+type Share struct {
+	Name        string `json:"name"`
+	Fault       string `json:"fault,omitempty"`
+	Reservation string `json:"reservation,omitempty"` // id
+	Node        string `json:"node,omitempty"`
 }
 
 // Room is the space of a file system.

@@ -50,6 +50,8 @@ apply:
       - {path: /usr/lib/vcn/late, source: late, mode: "0755"}
       - {path: /usr/lib/vcn/live, source: live, mode: "0755"}
       - {path: /usr/lib/vcn/in-use, source: in-use, mode: "0755"}
+      - {path: /usr/lib/vcn/shares, source: shares, mode: "0755"}
+      - {path: /etc/systemd/system/vcn-shares.service, source: vcn-shares.service}
       - {path: /etc/systemd/system/vcn-firstrun.service, source: vcn-firstrun.service}
       - {path: /etc/systemd/system/vcn-ready.service, source: vcn-ready.service}
       - {path: /etc/systemd/system/vcn-grow.service, source: vcn-grow.service}
@@ -63,18 +65,19 @@ apply:
       - {path: /etc/hosts, source: hosts, live: true}
       - {path: /etc/resolv.conf, source: resolv.conf}
       - {path: /etc/vcn/devices, source: devices}
+      - {path: /etc/vcn/shares, source: shares.list}
       - {path: /etc/chrony/chrony.conf, source: chrony.conf}
       - {path: /etc/apt/sources.list, source: sources.list}
       - {path: /etc/ssh/ssh_host_ed25519_key, secret: hostkey, mode: "0600"}
       - {path: /etc/ssh/ssh_host_ed25519_key.pub, secret: hostkey.pub}
       - {path: /etc/ssh/ssh_known_hosts, source: known_hosts, live: true}
     # Either ssh.service or ssh.socket is enabled by trim.sh.
-    enable: [vcn-firstrun.service, vcn-ready.service, vcn-late.path, vcn-late.timer, vcn-console.timer]
+    enable: [vcn-firstrun.service, vcn-shares.service, vcn-ready.service, vcn-late.path, vcn-late.timer, vcn-console.timer]
     # The agent's own unit waits for a udev that comes late; vcn-ready runs it.
     disable: [qemu-guest-agent.service]
     scripts: [trim.sh, locale.sh, reserve.sh, debian13.sh]
     # Mostly somebody listens on port 22; if not, the owner may have chosen another.
-    ready: ["grep -q ':0016 0*:0000 0A' /proc/net/tcp /proc/net/tcp6 || systemctl -q is-active ssh.service ssh.socket"]
+    ready: ["{{if .Shares}}systemctl start vcn-shares.service || exit; {{end}}grep -q ':0016 0*:0000 0A' /proc/net/tcp /proc/net/tcp6 || systemctl -q is-active ssh.service ssh.socket"]
   frontend:
     files:
       - {path: /etc/dnsmasq.d/vcn.conf, source: dnsmasq.conf}

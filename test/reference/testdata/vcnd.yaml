@@ -15,10 +15,12 @@ nodes:
   timeServers: [ntp.example.org]
   packageSources: ["deb http://deb.debian.org/debian bookworm main"]
 images: {dir: /srv/images, cache: /srv/cache, init: /usr/local/bin/vcn-init, sources: ["deb http://mirror.example.org/debian trixie main"], fetchNetns: /run/netns/uplink}
-libvirt: {socket: /run/libvirt/libvirt-sock, accel: kvm}
+libvirt: {socket: /run/libvirt/libvirt-sock, accel: kvm, virtiofsd: /usr/libexec/virtiofsd}
 initiator: qemu
 capacity: {cpus: 16, memory: 56GiB, storage: 1TiB, iops: 200000, diskRate: 2GiB, netRate: 3GiB}
 labels: [ib]
+shares:
+  - {name: genomes, path: /mnt/genomes, user: vcn-share}
 devices:
   - {name: a100, match: "10de:20b5", addresses: ["0000:3b:00.0"], check: [/bin/sh, /etc/vcn/check-gpu], allowNoReset: true, allowNVSwitch: true}
 raft: {voters: 5, neverPeer: true, deadAfter: 40s, keyFile: /etc/vcn/seal.key}

@@ -187,7 +187,7 @@ type login struct {
 	shared   *testbed.Connections // nil: each command logs in
 }
 
-func newLogin(t *testing.T) login {
+func newLogin(t testing.TB) login {
 	t.Helper()
 	l := login{key: filepath.Join(t.TempDir(), "key")}
 	if out, err := exec.Command("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-C", "alice", "-f", l.key).CombinedOutput(); err != nil {

@@ -47,6 +47,7 @@ type realHost struct {
 	checks    *hostchecktest.Site // nil on the wall clock
 	url, home string
 	studio    string // the token t0 of the project studio
+	sshd      string // the address at which the host reaches every frontend
 	// trouble, if it is set, serves each request, with the API's handler at hand.
 	trouble atomic.Pointer[func(http.ResponseWriter, *http.Request, http.Handler)]
 
@@ -73,6 +74,9 @@ func startHost(t *testing.T, o controltest.Options, l net.Listener, configure fu
 	}
 	h.machines = newMachines(h.FSM)
 	config := h.config()
+	config.Frontend = func(ctx context.Context, _ string) (net.Conn, error) {
+		return new(net.Dialer).DialContext(ctx, "tcp", h.sshd)
+	}
 	configure(h, &config)
 	// A server is costly to make, and some hosts only show their certificate.
 	h.server = sync.OnceValue(func() *httpapi.Server {
@@ -151,6 +155,10 @@ func (h *realHost) unavailable(n int32) {
 // rewrite edits the answers whose status and path match a pattern, such as "200 /v1/calendar".
 func rewrite[T any](t *testing.T, h *realHost, pattern string, edit func(*T)) {
 	h.trouble.Store(new(func(w http.ResponseWriter, r *http.Request, next http.Handler) {
+		if r.Header.Get("Upgrade") != "" {
+			next.ServeHTTP(w, r)
+			return
+		}
 		answer := httptest.NewRecorder()
 		next.ServeHTTP(answer, r)
 		if regexp.MustCompile("^" + pattern + "$").MatchString(fmt.Sprint(answer.Code, " ", r.URL.Path)) {

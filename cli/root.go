@@ -85,7 +85,7 @@ func addCommands(a *app.App, root *cobra.Command) {
 	task("Reserve and use a cluster", reservation.ReserveCommand(a), reservation.ListCommand(a), reservation.ShowCommand(a), remote.SSHCommand(a), remote.CopyCommand(a),
 		remote.FilesCommand(a), remote.OpenCommand(a), reservation.ReleaseCommand(a))
 	task(setUp, access.LoginCommand(a), access.LogoutCommand(a), access.WhoamiCommand(a), access.ProfileCommand(a), reservation.KeyCommand(a), access.ContextCommand(a),
-		remote.SSHConfigCommand(a), remote.InventoryCommand(a), versionCommand(a))
+		remote.SSHConfigCommand(a), remote.InventoryCommand(a), remote.RelayCommand(a), versionCommand(a))
 	task("Plan ahead", reservation.WhenCommand(a), reservation.OfferCommand(a), monitor.CalendarCommand(a), reservation.SeriesCommand(a))
 	task("Change a cluster", reservation.ExtendCommand(a), reservation.GrowCommand(a), reservation.ShrinkCommand(a), reservation.ChangeCommand(a), reservation.ApplyCommand(a),
 		reservation.UserCommand(a), reservation.ParkCommand(a), reservation.ResumeCommand(a), reservation.KeepCommand(a))

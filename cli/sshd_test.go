@@ -51,6 +51,7 @@ func bookSSHCluster(t *testing.T) *sshCluster {
 	c.key, c.conf = filepath.Join(c.home, "my 100% %d key"), filepath.Join(c.home, "conf")
 	public := newSSHKey(t, c.key)
 	port := freePort(t)
+	c.sshd = fmt.Sprint("127.0.0.1:", port)
 	write(t, c.conf, fmt.Sprintf("Host *\n  Port %d\n  BatchMode yes\n  IdentitiesOnly yes\n", port))
 	c.prepare(t, "reserve mine --workers 1 --for 8h --key KEY")
 	r := c.mine()

@@ -49,9 +49,15 @@ func (c *Client) openTerminal(ctx context.Context, k call, of string) (*Terminal
 	if c.project != "" { // the host passes the query on to the leader, and no header
 		k.query.Set("project", c.project)
 	}
-	ws, _, err := websocket.Dial(ctx, c.Current()+k.path+"?"+k.query.Encode(), &websocket.DialOptions{
+	ws, res, err := websocket.Dial(ctx, c.Current()+k.path+"?"+k.query.Encode(), &websocket.DialOptions{
 		HTTPClient: c.http, HTTPHeader: http.Header{"Authorization": {"Bearer " + c.token}},
 	})
+	if err != nil && res != nil && res.StatusCode >= http.StatusBadRequest {
+		if res.StatusCode == http.StatusUpgradeRequired {
+			return nil, fmt.Errorf("a proxy before %s lets no websockets through", c.Current())
+		}
+		return nil, readProblem(c.Current(), res)
+	}
 	if err != nil {
 		return nil, errOrCause(ctx, fmt.Errorf("open terminal of %s: %w", of, err))
 	}

@@ -63,8 +63,8 @@ func (c *Config) Names() string {
 	return "one of " + strings.Join(names, ", ")
 }
 
-// configPath is where the contexts are.
-func (a *App) configPath() (string, error) {
+// ConfigPath is where the contexts are.
+func (a *App) ConfigPath() (string, error) {
 	if path, _ := a.namedConfig(); path != "" {
 		return path, nil
 	}
@@ -100,7 +100,7 @@ func (a *App) KnownContexts() (Config, error) {
 // LoadConfig reads the contexts; a missing file is an empty one.
 func (a *App) LoadConfig() (Config, error) {
 	var c Config
-	path, err := a.configPath()
+	path, err := a.ConfigPath()
 	if err != nil {
 		return c, err
 	}
@@ -132,7 +132,7 @@ func (a *App) LoadConfig() (Config, error) {
 // SaveConfig replaces the file in one step, readable by its owner only. The usual file goes with its last
 // context, so that a trial of vcn leaves nothing behind.
 func (a *App) SaveConfig(c Config) error {
-	path, err := a.configPath()
+	path, err := a.ConfigPath()
 	if err != nil {
 		return err
 	}

@@ -80,7 +80,11 @@ func cp(ctx context.Context, a *app.App, args []string, user, identity string, o
 	if err := checkHere(sides); err != nil {
 		return err
 	}
-	d, err := doorOf(ctx, a, t, user, identity)
+	o, err := readCopyOptions(own)
+	if err != nil {
+		return err
+	}
+	d, err := doorOf(ctx, a, t, user, identity, o.ssh)
 	if err != nil {
 		return err
 	}
@@ -94,7 +98,7 @@ func cp(ctx context.Context, a *app.App, args []string, user, identity string, o
 	}
 	defer os.RemoveAll(dir)
 	if a.Getenv("VCN_SCP") == "" {
-		return copyTrees(ctx, a, ssh, d, sides, own)
+		return copyTrees(ctx, a, ssh, d, sides, o)
 	}
 	program, err := findProgram(a, "VCN_SCP", "scp")
 	if err != nil {

@@ -8,7 +8,6 @@ import (
 	"os/exec"
 	"strconv"
 	"strings"
-	"syscall"
 	"time"
 
 	"vcn/api"
@@ -24,7 +23,7 @@ type copyOptions struct {
 }
 
 func readCopyOptions(own passedOn) (copyOptions, error) {
-	o := copyOptions{ssh: passedOn{file: own.file}}
+	o := copyOptions{ssh: passedOn{file: own.file, via: own.via}}
 	for i := 0; i < len(own.args); i++ {
 		option, value := own.args[i], ""
 		if strings.Contains(scpValues+"o", option[1:]) {
@@ -56,11 +55,7 @@ func readCopyOptions(own passedOn) (copyOptions, error) {
 }
 
 // copyTrees copies through one login to the node.
-func copyTrees(ctx context.Context, a *app.App, ssh string, d *door, sides []side, own passedOn) error {
-	o, err := readCopyOptions(own)
-	if err != nil {
-		return err
-	}
+func copyTrees(ctx context.Context, a *app.App, ssh string, d *door, sides []side, o copyOptions) (err error) {
 	var sources []string
 	to := sides[len(sides)-1]
 	for _, s := range sides[:len(sides)-1] {
@@ -76,9 +71,7 @@ func copyTrees(ctx context.Context, a *app.App, ssh string, d *door, sides []sid
 
 	login, hangUp := context.WithCancel(ctx)
 	defer hangUp()
-	cmd := exec.CommandContext(login, ssh, append(args, "--", d.address(), job.Command())...)
-	cmd.Stderr, cmd.WaitDelay = a.Stderr, 2*time.Second
-	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
+	cmd := sshProcess(login, a, ssh, append(args, "--", d.address(), job.Command()))
 	m := &copyMeter{ctx: login, bytesPerSecond: o.bytesPerSecond}
 	if !o.quiet && a.AtTerminal() {
 		m.progress = a.Stderr

@@ -36,6 +36,7 @@ rolls, add the package python3.`,
 	}
 	c.Flags().StringVar(&f.user, "user", "", "account to log in to (default: the specification's first user)")
 	c.Flags().StringVarP(&f.identity, "identity", "i", "", "file of the private key")
+	viaFlag(c, &f.via)
 	return c
 }
 
@@ -48,7 +49,7 @@ func printInventory(ctx context.Context, a *app.App, ref string, f sshConfigFlag
 	if err != nil {
 		return err
 	}
-	d, err := doorOf(ctx, a, target{cluster: ref}, f.user, identity)
+	d, err := doorOf(ctx, a, target{cluster: ref}, f.user, identity, passedOn{via: f.via})
 	if err != nil {
 		return err
 	}
@@ -58,6 +59,9 @@ func printInventory(ctx context.Context, a *app.App, ref string, f sshConfigFlag
 	}
 	if d.known, err = files.pin(d.r, x.Place()); err != nil {
 		return fmt.Errorf("write the host keys: %w", err)
+	}
+	if a.Flags.Output != app.OutputJSON { // Ansible shows what a script says as an error
+		noteUnsavedToken(a, d.relay)
 	}
 	inv, off := inventoryOf(*d)
 	if len(off) > 0 {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"runtime"
 	"strings"
 	"syscall"
 	"time"
@@ -33,6 +34,7 @@ func SSHCommand(a *app.App) *cobra.Command {
 the first user of the specification, --user or USER@CLUSTER. CLUSTER/NODE is a
 worker, through the frontend. The host key is the one that the API tells, so ssh
 asks nothing, and no known_hosts file is touched. Exits with ssh's exit code.
+If the frontend cannot be reached directly, the connection goes through a host.
 
 ssh's own options are passed on: -L, -R, -D, -N, -A, -X, -t, -v, -p, -J, -F and
 the others of its manual. They stand before the command.`,
@@ -67,7 +69,7 @@ the others of its manual. They stand before the command.`,
 
 func ssh(ctx context.Context, a *app.App, to, user, identity string, own passedOn, command []string) error {
 	t := parseTarget(to)
-	d, err := doorOf(ctx, a, t, user, identity)
+	d, err := doorOf(ctx, a, t, user, identity, own)
 	if err != nil {
 		return err
 	}
@@ -93,11 +95,22 @@ func findProgram(a *app.App, variable, name string) (string, error) {
 	return exec.LookPath(name)
 }
 
-func runSSH(ctx context.Context, a *app.App, program string, args []string) error {
+// sshProcess prepares ssh or scp.
+func sshProcess(ctx context.Context, a *app.App, program string, args []string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, program, args...)
-	cmd.Stdin, cmd.Stdout, cmd.Stderr = a.Stdin, a.Stdout, a.Stderr
+	cmd.Stderr, cmd.WaitDelay = a.Stderr, 2*time.Second
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
-	cmd.WaitDelay = 2 * time.Second
+	// These are for the ProxyCommand. Its line is public, and ssh runs it by a shell that may be nologin.
+	cmd.Env = append(os.Environ(), "VCN_TOKEN="+givenToken(a))
+	if runtime.GOOS != "windows" {
+		cmd.Env = append(cmd.Env, "SHELL=/bin/sh")
+	}
+	return cmd
+}
+
+func runSSH(ctx context.Context, a *app.App, program string, args []string) error {
+	cmd := sshProcess(ctx, a, program, args)
+	cmd.Stdin, cmd.Stdout = a.Stdin, a.Stdout
 	err := cmd.Run()
 	var exit *exec.ExitError
 	if ctx.Err() == nil && errors.As(err, &exit) && exit.ExitCode() >= 0 {
@@ -151,6 +164,15 @@ type passedOn struct {
 	args []string
 	file string // of -F, which the way through a frontend needs too
 	one  bool   // only one argument may stand before them: what follows is a command
+	via  string // of --via
+}
+
+// settings returns the options that also hold for the frontend on the way to a worker.
+func (p passedOn) settings() []string {
+	if p.file == "" {
+		return nil
+	}
+	return []string{"-F", p.file}
 }
 
 // passedFlag is one of them as a flag: a letter, with a value or without.
@@ -183,6 +205,7 @@ func (f passedFlag) Set(value string) error {
 // register makes flags of the letters, and lets -o take options besides output forms.
 // The flags are hidden: the manual of the program describes them.
 func (p *passedOn) register(a *app.App, c *cobra.Command, switches, values string) {
+	viaFlag(c, &p.via)
 	fl := c.Flags()
 	for i, letter := range strings.Split(switches+values, "") {
 		f := fl.VarPF(passedFlag{letter, i >= len(switches), p, fl}, "option-"+letter, letter, "")

@@ -43,6 +43,7 @@ use already, by another cluster or a host of your own, stays with that.`,
 	fl.BoolVar(&f.remove, "remove", false, "take them out of ~/.ssh")
 	fl.StringVar(&f.user, "user", "", "account to log in to (default: the specification's first user)")
 	fl.StringVarP(&f.identity, "identity", "i", "", "file of the private key")
+	viaFlag(c, &f.via)
 	c.RunE = a.Run(func(ctx context.Context, args []string) error {
 		switch home := a.Getenv("HOME"); {
 		case home == "":
@@ -59,8 +60,8 @@ use already, by another cluster or a host of your own, stays with that.`,
 }
 
 type sshConfigFlags struct {
-	write, remove  bool
-	user, identity string
+	write, remove       bool
+	user, identity, via string
 }
 
 // sshEntry is one cluster in ssh's settings.
@@ -136,7 +137,12 @@ func sshConfig(ctx context.Context, a *app.App, files sshFiles, f sshConfigFlags
 		if own.user == "" {
 			own.user = a.AccountIn(ctx, r)
 		}
-		e, err := files.entry(r, x.Place(), own)
+		relay, err := relayFor(ctx, a, r, f.via, "--", r.Name)
+		if err != nil {
+			return err
+		}
+		noteUnsavedToken(a, relay)
+		e, err := files.entry(r, x.Place(), relay, own)
 		if err == nil && f.write {
 			e.File = files.config(e.Names[0])
 			err = durable.WriteFile(e.File, []byte(e.Config), 0o600)
@@ -172,7 +178,7 @@ func showEntries(a *app.App, entries []sshEntry, clusters []api.Reservation) {
 }
 
 // entry makes a cluster's settings, and writes the file of its host keys.
-func (s sshFiles) entry(r api.Reservation, place string, f sshConfigFlags) (sshEntry, error) {
+func (s sshFiles) entry(r api.Reservation, place, relay string, f sshConfigFlags) (sshEntry, error) {
 	e := sshEntry{Cluster: r.Name, Names: []string{longName(r, place)}}
 	known, err := s.pin(r, place)
 	if err != nil {
@@ -201,6 +207,9 @@ func (s sshFiles) entry(r api.Reservation, place string, f sshConfigFlags) (sshE
 	}
 	fmt.Fprintf(&b, "# %s of project %s (%s), by vcnctl ssh-config\n", r.Name, r.Project, r.ID)
 	host(e.Names, r.Frontend.Address, hostAlias(r))
+	if relay != "" {
+		fmt.Fprintf(&b, "    ProxyCommand %s\n", relay)
+	}
 	for _, n := range r.Nodes {
 		if n.Role == api.RoleFrontend || n.PrivateIP == "" || n.HostKey == "" {
 			continue

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"slices"
 	"strings"
 
@@ -32,11 +33,12 @@ type door struct {
 	r              api.Reservation
 	worker         *api.Node // behind the frontend; nil: the frontend itself
 	user, identity string
+	relay          string // the ProxyCommand for the frontend, if any
 	known          string // the known_hosts file, once there is one
 }
 
 // doorOf looks for the way in. It is an error if there is none now.
-func doorOf(ctx context.Context, a *app.App, t target, user, identity string) (*door, error) {
+func doorOf(ctx context.Context, a *app.App, t target, user, identity string, own passedOn) (*door, error) {
 	if t.user != "" && user != "" && t.user != user {
 		return nil, app.Usage("the account is given twice", "", api.FieldError{Field: "--user", Value: user, Want: "nothing, or " + app.OneLine(t.user) + " as before the @"})
 	}
@@ -51,8 +53,12 @@ func doorOf(ctx context.Context, a *app.App, t target, user, identity string) (*
 	if d.user == "" {
 		d.user = a.AccountIn(ctx, r)
 	}
-	if t.node == "" || t.node == api.FrontendName {
-		return d, nil
+	toFrontend, login := t.node == "" || t.node == api.FrontendName, own.settings()
+	if toFrontend {
+		login = own.args
+	}
+	if d.relay, err = relayFor(ctx, a, r, own.via, slices.Concat(login, d.account("-l", ""), []string{"--", r.Frontend.Address})...); err != nil || toFrontend {
+		return d, err
 	}
 	i := slices.IndexFunc(r.Nodes, func(n api.Node) bool { return n.Name == t.node })
 	switch {
@@ -126,6 +132,8 @@ func (d *door) options(ssh string, own passedOn) []string {
 	args := append(asOptions(pinned(alias, d.known)), own.args...)
 	if d.worker != nil {
 		args = append(args, "-o", "ProxyCommand="+d.through(ssh, own))
+	} else if d.relay != "" {
+		args = append(args, "-o", "ProxyCommand="+d.relay)
 	}
 	return append(args, asOptions(patient)...)
 }
@@ -151,15 +159,10 @@ func (d *door) key() (args []string) {
 
 // through is the command that connects to a worker by way of the frontend.
 func (d *door) through(ssh string, own passedOn) string {
-	args := append([]string{ssh}, asOptions(pinned(hostAlias(d.r), d.known))...)
-	if own.file != "" {
-		args = append(args, "-F", own.file)
-	}
-	args = append(append(args, asOptions(patient)...), d.account("-l", "")...)
-	for i, text := range args {
-		args[i] = shellWord(strings.ReplaceAll(text, "%", "%%"))
-	}
-	return strings.Join(args, " ") + " -W '[%h]:%p' -- " + d.r.Frontend.Address
+	front := *d
+	front.worker = nil
+	args := slices.Concat([]string{ssh}, front.options(ssh, passedOn{args: own.settings()}), d.account("-l", ""))
+	return proxyCommand(runtime.GOOS, args) + " -W %h:%p -- " + d.r.Frontend.Address
 }
 
 func asOptions(settings []string) (args []string) {

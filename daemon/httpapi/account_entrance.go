@@ -46,11 +46,11 @@ func (s entranceRoutes) askEntrance(ctx context.Context, q accessRequest) (entra
 	return askLeader(ctx, s.Server, pathEntrance, q, s.entranceFor)
 }
 
-// watchEntrance calls end with the leader's refusal, an *api.Problem, when the right to an entrance is
-// lost. It returns then, or when ctx ends.
-func (s entranceRoutes) watchEntrance(ctx context.Context, end context.CancelCauseFunc, q accessRequest, at entrance) {
-	q.ref, q.again = FindIn{ID: at.Reservation}, true
-	if p := s.awaitRefusal(ctx, func() error { _, err := s.askEntrance(ctx, q); return err }); p != nil {
+// watchGrant calls end with the leader's refusal, an *api.Problem, when the right to what askLeader has
+// granted in a reservation is lost. It returns then, or when ctx ends.
+func watchGrant[T any](ctx context.Context, s *Server, end context.CancelCauseFunc, path string, q accessRequest, reservation string, decide func(context.Context, accessRequest) (T, error)) {
+	q.ref, q.again = FindIn{ID: reservation}, true
+	if p := s.awaitRefusal(ctx, func() error { _, err := askLeader(ctx, s, path, q, decide); return err }); p != nil {
 		end(p)
 	}
 }
@@ -148,7 +148,12 @@ type AccountIn struct {
 
 // accountOperation describes a route below an account.
 func accountOperation(id, method, path, summary, text string, status int, more ...int) huma.Operation {
-	op := operation(id, method, api.AccountPath("{id}", "{account}")+path, summary, text, status, caller.UseAccount,
+	return frontendOperation(id, method, api.AccountPath("{id}", "{account}")+path, summary, text, status, more...)
+}
+
+// frontendOperation describes a route on which the host that was asked connects to a frontend.
+func frontendOperation(id, method, path, summary, text string, status int, more ...int) huma.Operation {
+	op := operation(id, method, path, summary, text, status, caller.UseAccount,
 		append(more, http.StatusNotFound, http.StatusConflict, http.StatusBadGateway)...)
 	op.Responses[strconv.Itoa(status)].Headers = nil // no answer is of this host's state
 	op.Metadata[metaHere] = true
@@ -158,6 +163,18 @@ func accountOperation(id, method, path, summary, text string, status int, more .
 // addForAccount registers an accountOperation. serve runs only with an entrance, and the context of its
 // request ends when the entrance is lost. It returns an error only if it has not answered.
 func addForAccount[I any](s entranceRoutes, op huma.Operation, serve func(http.ResponseWriter, *http.Request, entrance, *I) error) {
+	addForFrontend(s, op, func(w http.ResponseWriter, r *http.Request, end context.CancelCauseFunc, q accessRequest, in *I) error {
+		at, err := s.askEntrance(r.Context(), q)
+		if err != nil {
+			return err
+		}
+		go watchGrant(r.Context(), s.Server, end, pathEntrance, q, at.Reservation, s.entranceFor)
+		return at.problem(serve(w, r, at, in))
+	})
+}
+
+// addForFrontend registers a frontendOperation. No token has been checked: serve has to ask the leader.
+func addForFrontend[I any](s entranceRoutes, op huma.Operation, serve func(http.ResponseWriter, *http.Request, context.CancelCauseFunc, accessRequest, *I) error) {
 	add(s, op, func(_ context.Context, in *I) (*huma.StreamResponse, error) {
 		return &huma.StreamResponse{Body: func(c huma.Context) {
 			r, w := humago.Unwrap(c)
@@ -169,11 +186,7 @@ func addForAccount[I any](s entranceRoutes, op huma.Operation, serve func(http.R
 			q := accessRequest{auth: r.Header.Get("Authorization"), from: r.RemoteAddr, route: op.Method + " " + op.Path, account: r.PathValue("account"),
 				ref: FindIn{ID: r.PathValue("id"), Project: cmp.Or(r.URL.Query().Get("project"), r.Header.Get(api.HeaderProject))}}
 			q.again = op.DefaultStatus == http.StatusSwitchingProtocols && !upgrades(r) // it only asks
-			at, err := s.askEntrance(ctx, q)
-			if err == nil {
-				go s.watchEntrance(ctx, end, q, at)
-				err = at.problem(serve(w, r.WithContext(ctx), at, in))
-			}
+			err := serve(w, r.WithContext(ctx), end, q, in)
 			switch p := (*api.Problem)(nil); {
 			case err == nil:
 			case errors.As(context.Cause(ctx), &p):

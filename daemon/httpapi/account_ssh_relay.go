@@ -83,13 +83,18 @@ func (s *Server) serveRelay(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	defer host.Close()
-	ctx, end := context.WithCancel(s.life)
+	carry(s.life, bufferedConn{host, buffered.Reader}, frontend)
+}
+
+// carry copies both ways until one side ends, or ctx does. The caller then closes both.
+func carry(ctx context.Context, a, b io.ReadWriter) {
+	ctx, end := context.WithCancel(ctx)
 	defer end()
 	pass := func(to io.Writer, from io.Reader) {
 		_, _ = io.Copy(to, from) // the ssh client notices the end
 		end()
 	}
-	go pass(frontend, bufferedConn{host, buffered.Reader})
-	go pass(host, frontend)
+	go pass(a, b)
+	go pass(b, a)
 	<-ctx.Done()
 }

@@ -163,7 +163,7 @@ var calls = map[string][]call{
 		{by: owners, path: "/v1/reservations/{lab}/nodes/compute-0/terminal", status: 426, foreign: 404},
 		{by: owners, path: "/v1/reservations/{lab}/nodes/compute-0/terminal", status: seatTaken, foreign: 404, shows: "{lab}", header: upgrade},
 	},
-
+	"GET /v1/reservations/{id}/ssh":                            {{by: holders, lacking: people, path: "/v1/reservations/{lab}/ssh", status: seatTaken, foreign: 404, shows: "{lab}", header: upgrade}},
 	"GET /v1/reservations/{id}/accounts/{account}/shell":       {{by: holders, lacking: people, path: "/v1/reservations/{lab}/accounts/alice/shell", status: seatTaken, foreign: 404, shows: "{lab}", header: upgrade}},
 	"POST /v1/reservations/{id}/accounts/{account}/apps/{app}": {{by: holders, lacking: people, path: "/v1/reservations/{lab}/accounts/alice/apps/web?host=localhost", status: 200, foreign: 404}},
 	"GET /v1/reservations/{id}/usage/accounts":                 {{by: owners, path: "/v1/reservations/{lab}/usage/accounts", status: 200, foreign: 404, shows: "alice"}},

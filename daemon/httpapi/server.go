@@ -166,6 +166,7 @@ type Server struct {
 	frontends *sshpool.Pool // opens channels for entrances
 	apps      appproxy.Gate
 	importers importers
+	relayed   sshCounts
 	sent      sentViews
 	encoders  chan struct{} // taken while an assignment is encoded
 }

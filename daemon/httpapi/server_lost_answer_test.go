@@ -168,6 +168,7 @@ var sentAgain = map[string]string{
 	"GET /v1/hosts/{id}/guests":                       "always",
 
 	"POST /v1/reservations/{id}/accounts/{account}/apps/{app}":   "always",
+	"GET /v1/reservations/{id}/ssh":                              notPassedOn,
 	"GET /v1/reservations/{id}/accounts/{account}/shell":         notPassedOn,
 	"GET /v1/reservations/{id}/accounts/{account}/files":         notPassedOn,
 	"POST /v1/reservations/{id}/accounts/{account}/files":        notPassedOn,

@@ -59,6 +59,7 @@ func (s *Server) registerOperations(c Control) {
 	s.registerTerminal()
 	s.registerApps()
 	entranceRoutes{s, c}.registerShell()
+	entranceRoutes{s, c}.registerSSH()
 	entranceRoutes{s, c}.registerFiles()
 	s.registerUsage()
 	s.registerAccountUsage()
@@ -131,6 +132,7 @@ func (s *Server) internalRoutes(c Control) []rawRoute {
 		{"GET " + pathPlace, caller.Cooperate, serveDecision(s, s.placeFor)},
 		{"GET " + pathSeat, caller.Cooperate, s.serveSeat},
 		{"GET " + pathEntrance, caller.Cooperate, serveDecision(s, entranceRoutes{s, c}.entranceFor)},
+		{"GET " + pathSSHGrant, caller.Cooperate, serveDecision(s, entranceRoutes{s, c}.sshGrantFor)},
 		{"GET " + pathRelay, caller.Cooperate, s.serveRelay},
 		{"GET " + pathAppGrant, caller.Cooperate, serveDecision(s, entranceRoutes{s, c}.appGrantFor)},
 		{"GET " + pathImport, caller.Cooperate, serveDecision(s, imageRoutes{s, c}.decideImport)},

@@ -32,7 +32,7 @@ func (w *world) audit(token, query string) []api.AuditEntry {
 func TestEveryRouteThatActsLeavesAnEntry_NoRace(t *testing.T) {
 	s := newSite(t)
 	s.keepTrail()
-	reads := []string{"GET /v1/snapshot", "GET /v1/reservations/{id}/nodes/{node}/console", "GET /v1/reservations/{id}/nodes/{node}/terminal",
+	reads := []string{"GET /v1/snapshot", "GET /v1/reservations/{id}/nodes/{node}/console", "GET /v1/reservations/{id}/nodes/{node}/terminal", "GET /v1/reservations/{id}/ssh",
 		"GET /v1/reservations/{id}/accounts/{account}/shell", "GET /v1/reservations/{id}/accounts/{account}/files", "GET /v1/reservations/{id}/accounts/{account}/files/content",
 		"GET /v1/reservations/{id}/accounts/{account}/files/archive", "GET /v1/reservations/{id}/accounts/{account}/files/collection"}
 	acts := slices.DeleteFunc(slices.Sorted(maps.Keys(calls)), func(route string) bool { return route[0] == '/' || strings.HasPrefix(route, "GET ") })

@@ -48,6 +48,7 @@ var withoutPage = map[string]string{
 
 	"GET /v1/reservations/{id}/accounts/{account}/files/archive":    "the page of files passes its stream on, without api/client",
 	"GET /v1/reservations/{id}/accounts/{account}/files/collection": "the page of files passes its stream on, without api/client",
+	"GET /v1/reservations/{id}/ssh":                                 "a browser has no ssh client, and gets the terminal",
 	"GET /v1/reservations/{id}/accounts/{account}/shell":            "the page of the terminal passes its websocket on, without api/client",
 	"POST /v1/reservations/{id}/codes":                              "pages make personal links instead of one-time codes",
 	"GET /v1/reservations/{id}/nodes/{node}/terminal":               "the page of a console passes its websocket on, without api/client",

@@ -36,7 +36,7 @@ const (
 	Reinstall     Action = "node.reinstall"
 	ReadConsole   Action = "console.read"
 	OpenConsole   Action = "console.open" // type at a node's console, as root
-	UseAccount    Action = "account.use"  // the shell, the files and the web applications of an account
+	UseAccount    Action = "account.use"  // the shell, the files and the web applications of an account; ssh through a host
 	CreateVolume  Action = "volume.create"
 	ChangeVolume  Action = "volume.change"
 	DeleteVolume  Action = "volume.delete"

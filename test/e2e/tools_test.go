@@ -222,7 +222,7 @@ func (l login) shell(ctx context.Context, cluster, node, script string) *exec.Cm
 		args = append(args, l.ssh(), node)
 	}
 	cmd := exec.CommandContext(ctx, filepath.Join(places.bin, "vcnctl"), append(args, "bash", "-s")...)
-	cmd.Env = append(os.Environ(), "VCN_CONFIG="+bed.ContextFile())
+	cmd.Env = append(os.Environ(), "VCN_CONFIG="+bed.ContextFile(), testbed.DirectSSH)
 	cmd.Stdin = strings.NewReader(script)
 	cmd.WaitDelay = 5 * time.Second
 	return cmd

@@ -13,6 +13,10 @@ import (
 // of keys takes more than a second there.
 const cheapKex = "-oKexAlgorithms=curve25519-sha256"
 
+// DirectSSH is the variable that keeps logins from going through a host, which would hide a public address
+// that does not work. The flag --via overrides it.
+const DirectSSH = "VCN_SSH_VIA=direct"
+
 // Connections lets commands share ssh connections, so that only the first one pays for a login. A nil
 // *Connections shares none.
 type Connections struct {

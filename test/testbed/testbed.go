@@ -356,7 +356,7 @@ func (t *Testbed) ContextFile() string { return filepath.Join(t.cfg.Dir, "vcnctl
 // Vcnctl runs the real command against the testbed and returns its output.
 func (t *Testbed) Vcnctl(ctx context.Context, args ...string) (string, error) {
 	cmd := exec.CommandContext(ctx, filepath.Join(t.cfg.Bin, "vcnctl"), args...)
-	cmd.Env = append(os.Environ(), "VCN_CONFIG="+t.ContextFile())
+	cmd.Env = append(os.Environ(), "VCN_CONFIG="+t.ContextFile(), DirectSSH)
 	var out, errb strings.Builder
 	cmd.Stdout, cmd.Stderr = &out, &errb
 	if err := cmd.Run(); err != nil {

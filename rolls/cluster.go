@@ -68,7 +68,13 @@ func (c *Cluster) check(m Manifest) error {
 	return c.checkUsers(m)
 }
 
+// reProxy matches what shells, PAM and apt all read as one plain word.
+var reProxy = regexp.MustCompile(`^[a-zA-Z0-9.:/,-]*$`)
+
 func (s *Site) check() error {
+	if all := s.Proxy + "," + strings.Join(s.NoProxy, ","); !reProxy.MatchString(all) {
+		return fmt.Errorf("%w: site.proxy, site.noProxy: %q: want a URL, and names or networks", ErrCluster, all)
+	}
 	for i, r := range s.Resolvers {
 		if _, err := netip.ParseAddr(r); err != nil {
 			return fmt.Errorf("%w: site.resolvers[%d]: %q: want an address", ErrCluster, i, r)

@@ -171,6 +171,9 @@ type Site struct {
 	Resolvers      []string // addresses of name servers, for the frontend
 	TimeServers    []string // names or addresses, for the frontend
 	PackageSources []string // lines of sources.list(5)
+	// Hosts compare digests of a Site, which must not change with an upgrade.
+	Proxy   string   `json:",omitempty"` // URL
+	NoProxy []string `json:",omitempty"` // names and networks
 }
 
 // Node is one node of it. The frontend is first.

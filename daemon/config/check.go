@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -19,6 +20,8 @@ import (
 var lvmNamePattern = regexp.MustCompile(`^[a-zA-Z0-9_+.][a-zA-Z0-9_+.-]{0,63}$`)
 
 var (
+	proxyPattern  = regexp.MustCompile(`^https?://[a-zA-Z0-9][a-zA-Z0-9.-]{0,252}:([1-9][0-9]*)/?$`)
+	directPattern = regexp.MustCompile(`^\.?[a-zA-Z0-9][a-zA-Z0-9.-]*(/[0-9]{1,2})?$`)
 	serverPattern = regexp.MustCompile(`^[a-zA-Z0-9][a-zA-Z0-9.:-]{0,252}$`)
 	domainPattern = regexp.MustCompile(`^([a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?\.)*[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$`)
 	sourcePattern = regexp.MustCompile(`^deb(-src)? +(\[[^\]\n]*\] +)?[a-z]+://[^ @\n]+ +[^ \n]+[^\n]*$`)
@@ -99,7 +102,32 @@ func (c *Config) check() error {
 	return errors.Join(errs...)
 }
 
+// noProxyBytesMax leaves room for the names of nodes in a line that PAM reads.
+const noProxyBytesMax = 2000
+
+func (n Nodes) checkProxy(bad func(field string, value any, want string)) {
+	const want = "a URL with a port, such as http://192.0.2.8:3128"
+	_, err := strconv.ParseUint(proxyPattern.ReplaceAllString(n.Proxy, "$1"), 10, 16)
+	switch {
+	case strings.Contains(n.Proxy, "@"):
+		bad("nodes.proxy", "(not shown)", "a URL without a password, which every user of a node could read")
+	case n.Proxy == "" && len(n.NoProxy) > 0:
+		bad("nodes.proxy", "", want+", because nodes.noProxy is set")
+	case n.Proxy != "" && (err != nil || !proxyPattern.MatchString(n.Proxy)):
+		bad("nodes.proxy", n.Proxy, want)
+	}
+	for i, s := range n.NoProxy {
+		if !directPattern.MatchString(s) {
+			bad(fmt.Sprintf("nodes.noProxy[%d]", i), s, "a name, a domain such as .example.org, or an IPv4 address or network")
+		}
+	}
+	if size := len(strings.Join(n.NoProxy, ",")); size > noProxyBytesMax {
+		bad("nodes.noProxy", fmt.Sprint(size, " characters"), fmt.Sprint("at most ", noProxyBytesMax))
+	}
+}
+
 func (c *Config) checkNodes(bad func(field string, value any, want string)) {
+	c.Nodes.checkProxy(bad)
 	for i, r := range c.Nodes.Resolvers {
 		if a, err := netip.ParseAddr(r); err != nil || a.IsLoopback() || a.IsUnspecified() {
 			bad(fmt.Sprintf("nodes.resolvers[%d]", i), r, "the address of a name server that frontends can reach, such as 192.0.2.53")

@@ -133,6 +133,8 @@ type Nodes struct {
 	Resolvers      []string `json:"resolvers,omitempty"`      // addresses of name servers; default: this host's
 	TimeServers    []string `json:"timeServers,omitempty"`    // names or addresses; default: Debian's pool
 	PackageSources []string `json:"packageSources,omitempty"` // lines of sources.list(5), without passwords; default: this host's
+	Proxy          string   `json:"proxy,omitempty"`          // URL of the HTTP proxy for apt, logins and jobs, without a password; default: none
+	NoProxy        []string `json:"noProxy,omitempty"`        // names, domains and networks that nodes reach without it, beside their own cluster
 }
 
 // Images is where images are kept and built.

@@ -23,7 +23,7 @@ const sourcesTimeMax = 10 * time.Second
 // ReadSite returns the name servers, time servers and package sources for nodes: the
 // configured ones, or else those that this host itself uses.
 func ReadSite(ctx context.Context, c config.Nodes, log *slog.Logger) rolls.Site {
-	s := rolls.Site{Resolvers: c.Resolvers, TimeServers: c.TimeServers, PackageSources: c.PackageSources}
+	s := rolls.Site{Resolvers: c.Resolvers, TimeServers: c.TimeServers, PackageSources: c.PackageSources, Proxy: c.Proxy, NoProxy: c.NoProxy}
 	if len(s.Resolvers) == 0 {
 		s.Resolvers = hostResolvers(resolvConfs)
 	}
@@ -35,7 +35,7 @@ func ReadSite(ctx context.Context, c config.Nodes, log *slog.Logger) rolls.Site 
 			log.Warn("nodes get no package sources: those of this host cannot be read; nodes.packageSources names others", "err", err)
 		}
 	}
-	log.Info("nodes are told of", "resolvers", s.Resolvers, "timeServers", s.TimeServers, "packageSources", len(s.PackageSources))
+	log.Info("nodes are told of", "resolvers", s.Resolvers, "timeServers", s.TimeServers, "packageSources", len(s.PackageSources), "proxy", s.Proxy)
 	return s
 }
 

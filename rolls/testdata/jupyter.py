@@ -96,4 +96,14 @@ class Slices(unittest.TestCase):
             self.assertEqual(seen, ["cgroup.procs"])
 
 
+class Proxy(unittest.TestCase):
+    def test_server_gets_the_proxy_of_the_site(self):
+        Base.get_env = lambda _: {"HOME": "/home/anna"}
+        with tempfile.NamedTemporaryFile("w") as f:
+            print("# a=b\nhttp_proxy=http://proxy:3128", file=f, flush=True)
+            hub.PROXY = f.name
+            self.assertEqual(hub.SliceSpawner().get_env(), {"HOME": "/home/anna", "http_proxy": "http://proxy:3128"})
+        self.assertEqual(hub.SliceSpawner().get_env(), {"HOME": "/home/anna"})
+
+
 unittest.main()

@@ -49,6 +49,12 @@ sudo apt-get -qq update && sudo apt-get -qq -y install vcn-hello >/dev/null 2>&1
 	}
 }
 
+func (l *life) throughAHost(t *testing.T) {
+	if got := ctl(t, "ssh", "alpha", "--via", "host", "-i", l.key, "--", "whoami") + ctl(t, "audit"); !strings.HasPrefix(got, "alice") || !strings.Contains(got, "relay ssh") {
+		t.Errorf("the login and the audit trail say:\n%s", got)
+	}
+}
+
 // names asks every host for the address of alpha, also the one that has no state.
 func (l *life) names(t *testing.T) {
 	for _, h := range bed.Hosts {

@@ -51,6 +51,7 @@ func TestPeopleWorkInACluster(t *testing.T) {
 	step(t, "a quota holds on workers", l.homeQuota)
 	step(t, "the results of an array job are copied out", func(t *testing.T) { renderFrames(t, l.login, "alpha") })
 	step(t, "Ansible reaches a worker by the cluster's inventory", l.ansible)
+	step(t, "ssh goes through a host", l.throughAHost)
 	step(t, "people type at the consoles of nodes", l.console)
 	step(t, "one can work in a browser by keyboard alone", l.keyboard)
 	step(t, "a person without a key works in a browser until she is removed", l.personalLink)

@@ -68,6 +68,8 @@ apply:
       - {path: /etc/vcn/shares, source: shares.list}
       - {path: /etc/chrony/chrony.conf, source: chrony.conf}
       - {path: /etc/apt/sources.list, source: sources.list}
+      - {path: /etc/apt/apt.conf.d/10vcn-proxy, source: proxy.apt, live: true}
+      - {path: /etc/vcn/proxy, source: proxy, live: true}
       - {path: /etc/ssh/ssh_host_ed25519_key, secret: hostkey, mode: "0600"}
       - {path: /etc/ssh/ssh_host_ed25519_key.pub, secret: hostkey.pub}
       - {path: /etc/ssh/ssh_known_hosts, source: known_hosts, live: true}
@@ -75,7 +77,7 @@ apply:
     enable: [vcn-firstrun.service, vcn-shares.service, vcn-ready.service, vcn-late.path, vcn-late.timer, vcn-console.timer]
     # The agent's own unit waits for a udev that comes late; vcn-ready runs it.
     disable: [qemu-guest-agent.service]
-    scripts: [trim.sh, locale.sh, reserve.sh, debian13.sh]
+    scripts: [trim.sh, locale.sh, proxy.sh, reserve.sh, debian13.sh]
     # Mostly somebody listens on port 22; if not, the owner may have chosen another.
     ready: ["{{if .Shares}}systemctl start vcn-shares.service || exit; {{end}}grep -q ':0016 0*:0000 0A' /proc/net/tcp /proc/net/tcp6 || systemctl -q is-active ssh.service ssh.socket"]
   frontend:

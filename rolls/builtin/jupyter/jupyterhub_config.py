@@ -16,6 +16,7 @@ from tornado import ioloop, netutil, web
 
 USERS = "/etc/vcn/users"
 SOCKET = "/run/jupyterhub.sock"
+PROXY = "/etc/vcn/proxy"
 SLICES = "/sys/fs/cgroup/accounts"
 VALID_SECONDS = 600
 ADVICE = "Choose Open notebook on your page again, or run jupyter-link on the frontend."
@@ -106,6 +107,13 @@ class PatientProxy(ConfigurableHTTPProxy):
 
 class SliceSpawner(LocalProcessSpawner):
     """Starts an account's server in the slice that also has its shells. See /usr/lib/vcn/slices."""
+
+    def get_env(self):
+        env = super().get_env()
+        if os.path.exists(PROXY):  # older versions of the roll base have none
+            with open(PROXY) as f:
+                env.update(line.strip().split("=", 1) for line in f if "=" in line and line[0] != "#")
+        return env
 
     def make_preexec_fn(self, name):
         become_account = super().make_preexec_fn(name)

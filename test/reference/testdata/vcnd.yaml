@@ -14,6 +14,8 @@ nodes:
   resolvers: [192.0.2.53]
   timeServers: [ntp.example.org]
   packageSources: ["deb http://deb.debian.org/debian bookworm main"]
+  proxy: http://192.0.2.8:3128
+  noProxy: [.example.org]
 images: {dir: /srv/images, cache: /srv/cache, init: /usr/local/bin/vcn-init, sources: ["deb http://mirror.example.org/debian trixie main"], fetchNetns: /run/netns/uplink}
 libvirt: {socket: /run/libvirt/libvirt-sock, accel: kvm, virtiofsd: /usr/libexec/virtiofsd}
 initiator: qemu

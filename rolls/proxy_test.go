@@ -1,0 +1,38 @@
+package rolls
+
+import (
+	"errors"
+	"strings"
+	"testing"
+)
+
+func TestRunningNodesGetTheSitesProxyAndReachEachOtherWithoutIt(t *testing.T) {
+	cl, rs, ms := builtinCluster(t)
+	settings := func() (lines string) {
+		t.Helper()
+		b, err := RenderLive(cl, "compute-0", rs["worker"], ms["worker"])
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, file := range []string{"etc/vcn/proxy", "etc/apt/apt.conf.d/10vcn-proxy"} {
+			_, rest, _ := strings.Cut(string(member(t, b, file)), "\n")
+			lines += rest
+		}
+		return lines
+	}
+	if got := settings(); got != "" {
+		t.Errorf("without a proxy it has %q", got)
+	}
+	cl.Site.Proxy, cl.Site.NoProxy = "http://192.0.2.8:3128", []string{"mirror.example.org"}
+	got := settings()
+	for _, want := range []string{"\nhttps_proxy=http://192.0.2.8:3128\n", "\nno_proxy=localhost,127.0.0.1,::1,.cluster.internal," + cl.Subnet,
+		",mirror.example.org,frontend,compute-0", "\nAcquire::http::Proxy \"http://192.0.2.8:3128\";\n", `Proxy::mirror.example.org "DIRECT";`} {
+		if !strings.Contains(got, want) {
+			t.Errorf("%q is not in\n%s", want, got)
+		}
+	}
+	cl.Site.NoProxy = []string{"a b"}
+	if _, err := RenderLive(cl, "compute-0", rs["worker"], ms["worker"]); !errors.Is(err, ErrCluster) {
+		t.Errorf("two words: %v", err)
+	}
+}

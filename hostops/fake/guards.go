@@ -3,6 +3,7 @@ package fake
 import (
 	"context"
 	"errors"
+	"net/netip"
 
 	"vcn/hostops"
 )
@@ -22,6 +23,9 @@ func (g guards) Bind(ctx context.Context, cards []hostops.PublicCard) error {
 	for _, c := range cards {
 		if _, _, err := c.Parse(); err != nil {
 			errs = append(errs, err)
+			if c.Closed != nil {
+				delete(g.h.cards, c.Node)
+			}
 			continue
 		}
 		g.h.cards[c.Node] = c
@@ -29,9 +33,20 @@ func (g guards) Bind(ctx context.Context, cards []hostops.PublicCard) error {
 	return errors.Join(errs...)
 }
 
-// MaySend reports whether a packet with the card's addresses as its source leaves the card's node.
+func (g guards) Dropped(_ context.Context, n hostops.LeasedNode) (int64, error) {
+	g.h.mu.Lock()
+	defer g.h.mu.Unlock()
+	return g.h.dropped[n], nil
+}
+
+// MaySend reports whether a query from the card's addresses to the name server 192.0.2.254 leaves the card's node.
 func (h *Host) MaySend(c hostops.PublicCard) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return h.cards[c.Node] == c
+	bound := h.cards[c.Node]
+	if !bound.Closed.Reaches("udp", netip.MustParseAddrPort("192.0.2.254:53")) {
+		h.dropped[c.Node]++
+		return false
+	}
+	return bound.MAC == c.MAC && bound.Address == c.Address
 }

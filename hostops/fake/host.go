@@ -63,6 +63,7 @@ type Host struct {
 	images      map[string]*image
 	attached    map[string]*attachment // by target
 	leased      map[hostops.LeasedNode]time.Time
+	dropped     map[hostops.LeasedNode]int64
 	cards       map[hostops.LeasedNode]hostops.PublicCard
 	opened      map[string]int // devices that somebody else has open
 	devices     int            // how many have been attached
@@ -109,6 +110,7 @@ func New(c Config) *Host {
 		exports:  map[string]*export{},
 		images:   map[string]*image{},
 		leased:   map[hostops.LeasedNode]time.Time{},
+		dropped:  map[hostops.LeasedNode]int64{},
 		cards:    map[hostops.LeasedNode]hostops.PublicCard{},
 		shares:   map[string]string{},
 		watchers: map[chan struct{}]struct{}{},

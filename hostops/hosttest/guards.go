@@ -2,6 +2,8 @@ package hosttest
 
 import (
 	"errors"
+	"fmt"
+	"net/netip"
 	"testing"
 
 	"vcn/hostops"
@@ -10,7 +12,7 @@ import (
 // GuardsEnv is what one case needs.
 type GuardsEnv struct {
 	Guards hostops.Guards
-	// Start starts a frontend. The result sends a packet from a MAC and an address, and reports whether it arrives.
+	// Start starts a frontend. The result sends UDP from a MAC and an address to 192.0.2.254:53, and reports whether it arrives.
 	Start func(t *testing.T, n hostops.LeasedNode) (sends func(mac, address string) bool)
 }
 
@@ -54,4 +56,35 @@ func TestGuards(t *testing.T, env GuardsEnv) {
 	bind(card("r-a", a.MAC, "192.0.2.20"))
 	want("its new address", a, a.MAC, "192.0.2.20", true)
 	want("its old address", a, a.MAC, a.Address, false)
+
+	var before int64
+	for _, rule := range []struct {
+		reach   string
+		ports   hostops.Ports
+		arrives bool
+	}{
+		{"192.0.2.254/32", hostops.Ports{First: 53, Last: 53, Protocol: "udp"}, true},
+		{"192.0.2.254/32", hostops.Ports{First: 53, Last: 53, Protocol: "tcp"}, false},
+		{"192.0.2.128/25", hostops.Ports{}, true},
+		{"192.0.2.0/25", hostops.Ports{}, false},
+	} {
+		b.Closed = &hostops.Perimeter{Reach: []hostops.Rule{{Net: netip.MustParsePrefix(rule.reach), Ports: rule.ports}}}
+		bind(b)
+		want(fmt.Sprint("with the reach ", rule.reach, rule.ports), b, b.MAC, b.Address, rule.arrives)
+		dropped, err := env.Guards.Dropped(t.Context(), b.Node)
+		if err != nil || dropped < before || (dropped == before) != rule.arrives {
+			t.Errorf("with the reach %s the count goes from %d to %d: %v", rule.reach, before, dropped, err)
+		}
+		before = dropped
+	}
+	bind()
+	want("closed and left out", b, b.MAC, b.Address, false)
+	b.Closed = nil
+	bind(b)
+	want("open again", b, b.MAC, b.Address, true)
+	b.Closed = &hostops.Perimeter{Reach: []hostops.Rule{{Net: netip.MustParsePrefix("0.0.0.0/0")}, {}}}
+	if err := env.Guards.Bind(t.Context(), []hostops.PublicCard{b}); !errors.Is(err, hostops.ErrInvalid) {
+		t.Errorf("Bind with an invalid rule: %v, want ErrInvalid", err)
+	}
+	want("with an invalid rule", b, b.MAC, b.Address, false)
 }

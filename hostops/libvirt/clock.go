@@ -48,6 +48,20 @@ func (d *Driver) setClock(dom golibvirt.Domain, woken bool) {
 	}
 }
 
+// SetClock implements hostops.Clocks.
+func (d *Driver) SetClock(ctx context.Context, n hostops.LeasedNode) error {
+	if d.xen() {
+		return nil
+	}
+	return d.with(ctx, func(c *conn) error {
+		dom, err := c.answering(n.Reservation, n.Node, n.Generation)
+		if err != nil {
+			return err
+		}
+		return d.correctClock(ctx, dom.Name, agentOf(c, dom))
+	})
+}
+
 // correctClock returns when it has read the host's time from the guest. A time is old by as long as it has
 // waited for a busy agent, so only a reading says that the clock is right. Calls for one guest follow each other.
 func (d *Driver) correctClock(ctx context.Context, domain string, ask agent) error {

@@ -12,6 +12,7 @@
 //   - Only links with the alias vcn:<cluster of hosts>:<reservation> are touched.
 //   - The only tag on the underlay is vcn's own: frames that guests tag are dropped.
 //   - A frontend's public tap carries only ARP and unicast IPv4 of the frontend's own addresses.
+//     That of a closed cluster carries only the connections that its rules allow.
 //   - The host cannot be reached from a private network, nor reach into it.
 //   - A network whose frames the host's firewall drops is listed as unhealthy, with the remedy.
 //

@@ -19,6 +19,8 @@ import (
 type guard struct {
 	name    string
 	program asm.Instructions
+	maps    []*ebpf.MapSpec // that the program names
+	source  string          // the addresses and rules that it was made of
 	// tag is the kernel's digest of the program, known once it was loaded.
 	tag string
 }
@@ -32,6 +34,7 @@ const (
 	actShot   = 2
 	// Fields of struct __sk_buff, linux/bpf.h.
 	skbLength      = 0
+	skbMark        = 8
 	skbProtocol    = 16
 	skbVLANPresent = 20
 	skbVLANTag     = 24
@@ -102,10 +105,24 @@ func newHostGuard() *guard {
 	return &guard{name: "vcn-host-" + guardVersion, program: asm.Instructions{asm.Mov.Imm(asm.R0, actShot), asm.Return()}}
 }
 
-// load hands the program to the kernel. The caller closes it.
-func (g *guard) load() (*ebpf.Program, error) {
+// load hands the program to the kernel, with the maps of its predecessor or new ones. The caller closes it.
+func (g *guard) load(predecessor ebpf.ProgramID) (_ *ebpf.Program, err error) {
+	program := slices.Clone(g.program)
+	for _, spec := range g.maps {
+		m := mapOf(predecessor, spec.Name)
+		if m == nil {
+			m, err = ebpf.NewMap(spec)
+		}
+		if err == nil {
+			defer m.Close()
+			err = program.AssociateMap(spec.Name, m)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("make map %s of filter %s: %w", spec.Name, g.name, err)
+		}
+	}
 	// The license is empty: the program uses nothing that would ask for one.
-	p, err := ebpf.NewProgram(&ebpf.ProgramSpec{Type: ebpf.SchedCLS, Instructions: g.program})
+	p, err := ebpf.NewProgram(&ebpf.ProgramSpec{Type: ebpf.SchedCLS, Instructions: program})
 	if err != nil {
 		return nil, fmt.Errorf("load filter %s: %w", g.name, err)
 	}
@@ -114,7 +131,7 @@ func (g *guard) load() (*ebpf.Program, error) {
 
 // learn loads the program once, for its tag. Before anything else uses g.
 func (g *guard) learn() error {
-	p, err := g.load()
+	p, err := g.load(0)
 	if err != nil {
 		return err
 	}
@@ -159,11 +176,15 @@ func (g *guard) ensure(h *nl.Handle, l nl.Link) error {
 	if err != nil || good {
 		return err
 	}
-	p, err := g.load()
+	predecessor := publicProgram(h, l)
+	p, err := g.load(predecessor)
 	if err != nil {
 		return err
 	}
 	defer p.Close()
+	if predecessor != 0 && g.attach(h, l, p) == nil { // the link is not without a guard for a moment
+		return nil
+	}
 	queue := &nl.Clsact{QdiscAttrs: nl.QdiscAttrs{
 		LinkIndex: l.Attrs().Index, Handle: nl.MakeHandle(0xffff, 0), Parent: nl.HANDLE_CLSACT,
 	}}
@@ -172,16 +193,21 @@ func (g *guard) ensure(h *nl.Handle, l nl.Link) error {
 	if err := h.QdiscAdd(queue); err != nil {
 		return fmt.Errorf("add filter queue to %s: %w", l.Attrs().Name, errors.Join(err, delErr))
 	}
+	return g.attach(h, l, p)
+}
+
+// attach adds or replaces the filters of both directions. It fails if the link has others.
+func (g *guard) attach(h *nl.Handle, l nl.Link, p *ebpf.Program) error {
 	for _, side := range guardSides {
 		f := &nl.BpfFilter{
-			FilterAttrs: nl.FilterAttrs{LinkIndex: l.Attrs().Index, Parent: side, Priority: guardPriority, Protocol: unix.ETH_P_ALL},
+			FilterAttrs: nl.FilterAttrs{LinkIndex: l.Attrs().Index, Parent: side, Handle: 1, Priority: guardPriority, Protocol: unix.ETH_P_ALL},
 			Fd:          p.FD(), Name: g.name, DirectAction: true,
 		}
-		if err := h.FilterAdd(f); err != nil {
+		if err := h.FilterReplace(f); err != nil {
 			return fmt.Errorf("add filter %s to %s: %w", g.name, l.Attrs().Name, err)
 		}
 	}
-	good, err = g.stands(h, l)
+	good, err := g.stands(h, l)
 	if err == nil && !good {
 		err = fmt.Errorf("filter %s of %s is not what was set", g.name, l.Attrs().Name)
 	}

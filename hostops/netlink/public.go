@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/cilium/ebpf"
 	nl "github.com/vishvananda/netlink"
 
 	"vcn/hostops"
@@ -17,12 +18,13 @@ var _ hostops.Guards = (*Driver)(nil)
 
 // publicTaps has the guards of the frontends' public taps.
 type publicTaps struct {
-	// closed drops all frames. It is nil without a public bridge, or if the kernel takes no guard.
-	closed *guard
+	// cutOff drops all frames. It is nil without a public bridge, or if the kernel takes no guard.
+	cutOff   *guard
+	canClose bool
 
-	mu     sync.Mutex
-	guards map[hostops.PublicCard]*guard // of the cards of the last Bind
-	byTap  map[string]*guard             // the same, by each name that a card's tap may have
+	mu      sync.Mutex
+	byTap   map[string]*guard // of the cards of the last Bind, by each name that a card's tap may have
+	allOpen bool              // the kernel has no table of demandGuards
 }
 
 // openPublic prepares the guards. The taps of running frontends keep theirs until the first Bind.
@@ -34,67 +36,98 @@ func (d *Driver) openPublic(u underlay) error {
 		d.log.Warn("frontends share a network with the hosts' own traffic, and can reach the hosts' ports",
 			"link", u.name, "next", "give the hosts' addresses a VLAN or a card of their own")
 	}
-	d.public.closed = newHostGuard()
-	return d.public.closed.learn()
+	err := newPublicGuard([6]byte{}, [4]byte{}, nil, &hostops.Perimeter{}).learn()
+	if d.public.canClose = err == nil; err != nil {
+		d.log.Warn("this gateway takes no closed clusters", "err", err)
+	}
+	d.public.cutOff = newHostGuard()
+	return d.public.cutOff.learn()
 }
 
 // Bind implements hostops.Guards. It also puts back guards that somebody has taken away.
 func (d *Driver) Bind(ctx context.Context, cards []hostops.PublicCard) error {
-	if d.public.closed == nil {
+	if d.cfg.PublicBridge == "" {
 		return nil
 	}
 	if err := ctx.Err(); err != nil {
 		return fmt.Errorf("guard public taps: %w", err)
 	}
-	var errs []error
-	guards, byTap := map[hostops.PublicCard]*guard{}, map[string]*guard{}
 	d.public.mu.Lock()
-	for _, c := range cards {
-		g, err := d.guardOf(c)
-		if err != nil {
-			errs = append(errs, fmt.Errorf("guard public tap: %w", err))
-			continue
+	defer d.public.mu.Unlock()
+	return inNetns(d.cfg.Netns, func(h *nl.Handle) error {
+		var errs []error
+		var closed []tapKey
+		byTap := map[string]*guard{}
+		for _, c := range cards {
+			g, err := d.guardOf(c)
+			if err != nil {
+				errs = append(errs, fmt.Errorf("guard public tap: %w", err))
+				if g = nil; c.Closed != nil { // the guard that it has may allow more
+					g = d.public.cutOff
+				}
+			}
+			for _, name := range publicTapNames(c.Node) {
+				if byTap[name] = g; c.Closed != nil {
+					closed = append(closed, tapKey{})
+					copy(closed[len(closed)-1][:], name)
+				}
+			}
 		}
-		guards[c] = g
-		for attempt := range hostops.TapAttempts {
-			byTap[hostops.TapName(c.Node.Reservation, c.Node.Node, c.Node.Generation, hostops.PublicNIC, attempt)] = g
+		d.public.byTap = byTap
+		errs = append(errs, d.guardPublic(h))
+		if len(closed) > 0 || !d.public.allOpen {
+			err := demandGuards(hostops.Mark+"-"+d.cfg.Cluster+"-closed", closed)
+			if d.public.allOpen = err == nil && len(closed) == 0; err != nil {
+				errs = append(errs, fmt.Errorf("name the taps of closed clusters: %w", err))
+			}
 		}
-	}
-	d.public.guards, d.public.byTap = guards, byTap
-	d.public.mu.Unlock()
-	return errors.Join(append(errs, d.GuardTaps(d.cfg.PublicBridge))...)
+		return errors.Join(errs...)
+	})
 }
 
-// guardOf returns the guard of a card. The caller holds d.public.mu.
-func (d *Driver) guardOf(c hostops.PublicCard) (*guard, error) {
-	if g := d.public.guards[c]; g != nil {
-		return g, nil
+func publicTapNames(n hostops.LeasedNode) (names [hostops.TapAttempts]string) {
+	for attempt := range names {
+		names[attempt] = hostops.TapName(n.Reservation, n.Node, n.Generation, hostops.PublicNIC, attempt)
 	}
+	return names
+}
+
+// guardOf returns the guard of a card. The caller holds d.public.mu, and is in the host's network namespace.
+func (d *Driver) guardOf(c hostops.PublicCard) (*guard, error) {
 	mac, address, err := c.Parse()
-	if err != nil {
+	if err != nil || d.public.cutOff == nil && c.Closed == nil {
 		return nil, err
+	}
+	if c.Closed != nil {
+		c.Closed = &hostops.Perimeter{Reach: c.Closed.Reach, From: slices.Concat(hostSSH(address), c.Closed.From)}
+	}
+	source := fmt.Sprint(mac, address, c.Closed)
+	if g := d.public.byTap[publicTapNames(c.Node)[0]]; g != nil && g.source == source {
+		return g, nil
 	}
 	ports := []int{dhcpServerPort, dhcpClientPort}
 	if d.driver == VXLAN {
 		ports = append(ports, d.cfg.Port)
 	}
-	g := newPublicGuard(mac, address, ports)
+	g := newPublicGuard(mac, address, ports, c.Closed)
+	g.source = source
 	return g, g.learn()
 }
 
 // GuardTaps guards the taps of nodes on a bridge, if that is the public one. Other bridges need nothing.
 func (d *Driver) GuardTaps(bridge string) error {
-	if d.public.closed == nil || bridge != d.cfg.PublicBridge {
+	if bridge != d.cfg.PublicBridge {
 		return nil
 	}
+	d.public.mu.Lock()
+	defer d.public.mu.Unlock()
 	return inNetns(d.cfg.Netns, d.guardPublic)
 }
 
+// guardPublic guards all public taps. The caller holds d.public.mu.
 func (d *Driver) guardPublic(h *nl.Handle) error {
-	d.public.mu.Lock()
-	defer d.public.mu.Unlock()
 	bridge, err := link(h, d.cfg.PublicBridge)
-	if err != nil || bridge == nil {
+	if err != nil || bridge == nil || d.public.cutOff == nil {
 		return err
 	}
 	taps, err := tapsOn(h, bridge)
@@ -113,17 +146,27 @@ func (d *Driver) guardPublic(h *nl.Handle) error {
 }
 
 // guardTap puts the guard of its card on a tap. A tap without a card keeps the public guard that it has: its
-// node is powering off or migrating. Without such a guard it is closed.
+// node is powering off or migrating. Without such a guard it is cut off.
 func (p *publicTaps) guardTap(h *nl.Handle, tap nl.Link) error {
 	if g := p.byTap[tap.Attrs().Name]; g != nil {
 		return g.ensure(h, tap)
 	}
-	filters, _ := dump(func() ([]nl.Filter, error) { return h.FilterList(tap, nl.HANDLE_MIN_INGRESS) }) // none without a queue
-	if slices.ContainsFunc(filters, func(f nl.Filter) bool {
-		bpf, ok := f.(*nl.BpfFilter)
-		return ok && strings.HasPrefix(bpf.Name, publicGuardPrefix)
-	}) {
+	if publicProgram(h, tap) != 0 {
 		return nil
 	}
-	return p.closed.ensure(h, tap)
+	return p.cutOff.ensure(h, tap)
+}
+
+// publicProgram returns the public guard that a link has, or 0. The link may be nil.
+func publicProgram(h *nl.Handle, l nl.Link) ebpf.ProgramID {
+	if l == nil {
+		return 0
+	}
+	filters, _ := dump(func() ([]nl.Filter, error) { return h.FilterList(l, nl.HANDLE_MIN_INGRESS) }) // none without a queue
+	for _, f := range filters {
+		if bpf, ok := f.(*nl.BpfFilter); ok && strings.HasPrefix(bpf.Name, publicGuardPrefix) {
+			return ebpf.ProgramID(bpf.Id)
+		}
+	}
+	return 0
 }

@@ -6,6 +6,8 @@ import (
 
 	"github.com/cilium/ebpf/asm"
 	"golang.org/x/sys/unix"
+
+	"vcn/hostops"
 )
 
 const (
@@ -18,6 +20,7 @@ const (
 
 	arpKinds, arpSizes, arpOperation = etherBytes, etherBytes + 4, etherBytes + 6
 	arpFromMAC, arpFrom, arpEnd      = etherBytes + 8, etherBytes + 14, etherBytes + 28
+	arpToMAC, arpTo                  = etherBytes + 18, etherBytes + 24
 
 	ipLength, ipFragment, ipProtocol = etherBytes + 2, etherBytes + 6, etherBytes + 9
 	ipFrom, ipTo, ipEnd              = etherBytes + 12, etherBytes + 16, etherBytes + 20
@@ -26,11 +29,11 @@ const (
 )
 
 // newPublicGuard passes the ARP and the unicast IPv4 of one card, except UDP to some ports. It drops all other
-// frames, in both directions.
+// frames, in both directions. With rules it also drops what these do not allow.
 //
 // A load beyond the end of a frame ends the program and passes the frame, and a card pads a short frame with
 // zeros. So the program compares the frame's length, which stays in R9, before it loads.
-func newPublicGuard(mac [6]byte, address [4]byte, udpPorts []int) *guard {
+func newPublicGuard(mac [6]byte, address [4]byte, udpPorts []int, closed *hostops.Perimeter) *guard {
 	const inbound, arp, unicast, udp = "inbound", "arp", "unicast", "udp"
 	ip := binary.BigEndian.Uint32(address[:])
 	protocol := func(label string, kind uint16, then string) asm.Instructions {
@@ -39,7 +42,11 @@ func newPublicGuard(mac [6]byte, address [4]byte, udpPorts []int) *guard {
 			asm.JEq.Imm(asm.R2, protocolField(kind), then),
 		}
 	}
-	return &guard{name: publicGuardPrefix + "2", program: slices.Concat(
+	g, last := &guard{name: publicGuardPrefix + "3"}, dropSwitchFrames()
+	if closed != nil {
+		g.maps, last = closedMaps, append(dropOutside(ip, *closed), last...)
+	}
+	g.program = slices.Concat(
 		asm.Instructions{
 			asm.Mov.Reg(asm.R6, asm.R1), // what LoadAbs reads from
 			asm.LoadMem(asm.R9, asm.R6, skbLength, asm.Word),
@@ -84,13 +91,29 @@ func newPublicGuard(mac [6]byte, address [4]byte, udpPorts []int) *guard {
 			asm.LoadMem(asm.R2, asm.R6, skbVLANTag, asm.Word),
 			asm.JSet.Imm(asm.R2, 0xfff, drop),
 		},
-		protocol(untagged, unix.ETH_P_ARP, passed),
-		asm.Instructions{asm.JNE.Imm(asm.R2, protocolField(unix.ETH_P_IP), drop)},
-		dropOtherMAC(etherTo, mac),
+		protocol(untagged, unix.ETH_P_IP, "inbound packet"),
+		asm.Instructions{asm.JNE.Imm(asm.R2, protocolField(unix.ETH_P_ARP), drop)},
+		dropOthersARP(mac, ip),
+		labelled("inbound packet", dropOtherMAC(etherTo, mac)),
 		dropOther(ipTo, asm.Word, ip),
 		labelled(udp, dropUDP(udpPorts)),
-		labelled(passed, dropSwitchFrames()),
-	)}
+		labelled(passed, last),
+	)
+	return g
+}
+
+// dropOthersARP passes ARP for a card's address, and announcements. The targets of other ARP could carry data
+// from a closed frontend to its neighbours.
+func dropOthersARP(mac [6]byte, ip uint32) asm.Instructions {
+	return slices.Concat(asm.Instructions{
+		asm.JLT.Imm(asm.R9, arpEnd, drop),
+		asm.LoadAbs(etherTo, asm.Word), asm.JNE.Imm32(asm.R0, -1, "no broadcast"),
+		asm.LoadAbs(etherTo+4, asm.Half), asm.JEq.Imm(asm.R0, 0xffff, "target"),
+	}, labelled("no broadcast", dropOtherMAC(etherTo, mac)), asm.Instructions{
+		asm.LoadAbs(arpTo, asm.Word).WithSymbol("target"), asm.JEq.Imm32(asm.R0, int32(ip), passed),
+		asm.Mov.Reg(asm.R7, asm.R0), asm.LoadAbs(arpFrom, asm.Word), asm.JEq.Reg(asm.R0, asm.R7, passed),
+		asm.Ja.Label(drop),
+	})
 }
 
 // passed labels the last checks of a public guard.
@@ -118,7 +141,7 @@ func dropUDP(ports []int) asm.Instructions {
 		asm.LoadAbs(ipProtocol, asm.Byte),
 		asm.JNE.Imm(asm.R0, unix.IPPROTO_UDP, passed),
 		asm.LoadAbs(ipFragment, asm.Half),
-		asm.JSet.Imm(asm.R0, 0x1fff, passed),
+		asm.JSet.Imm(asm.R0, fragmentOffset, passed),
 		asm.LoadAbs(ipLength, asm.Half),
 		asm.Mov.Reg(asm.R8, asm.R0),
 		asm.Add.Imm(asm.R8, etherBytes),

@@ -102,9 +102,10 @@ var (
 		"TCP to DHCP's number": udp(own, gateway, dhcpClientPort).with(ipProtocol-1, 64<<8|unix.IPPROTO_TCP),
 	}
 	allowedIn = map[string]frame{
-		"ARP":                arp(gateway, gateway, unix.ETH_P_ARP, 1),
-		"from a far address": udp(station{gateway.mac, "203.0.113.200"}, own, 123),
-		"a priority":         udp(gateway, own, 53).tagged(testTag{0x8100, 5 << 13}),
+		"ARP":                  arp(gateway, gateway, unix.ETH_P_ARP, 1),
+		"ARP that asks for it": arp(gateway, gateway, unix.ETH_P_ARP, 1).with(arpTo+2, 0x0209),
+		"from a far address":   udp(station{gateway.mac, "203.0.113.200"}, own, 123),
+		"a priority":           udp(gateway, own, 53).tagged(testTag{0x8100, 5 << 13}),
 	}
 )
 
@@ -151,6 +152,8 @@ func forbiddenOut(driver string) map[string]frame {
 func forbiddenIn(driver string) map[string]frame {
 	out := forbiddenBoth(driver, gateway, own)
 	delete(out, "a priority")
+	out["ARP that asks for another"] = arp(gateway, gateway, unix.ETH_P_ARP, 1).with(arpTo+2, 0x020a)
+	out["ARP to another's MAC"] = arp(gateway, gateway, unix.ETH_P_ARP, 1).with(etherTo, 0x0276)
 	out["to another's MAC"] = udp(gateway, station{"02:76:63:00:01:77", own.ip}, 53)
 	out["to another's address"] = udp(gateway, station{own.mac, neighbour.ip}, 53)
 	return out

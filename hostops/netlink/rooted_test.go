@@ -28,6 +28,8 @@ func TestTaggedFramesGoNowhere(t *testing.T) { taggedFramesGoNowhere(t, VXLAN) }
 
 func TestGuardsConformance(t *testing.T) { guardsConform(t, VXLAN) }
 
+func TestClosedTaps(t *testing.T) { closedTaps(t, VXLAN) }
+
 func TestPublicTapsCarryOnlyTheirOwn(t *testing.T) {
 	for _, l := range []publicLayout{onBridge, onPort, onSwitch} {
 		t.Run(l.name, func(t *testing.T) { publicTapsCarryOnlyTheirOwn(t, VXLAN, l) })

@@ -33,6 +33,8 @@ func TestLabVLANTaggedFramesGoNowhere(t *testing.T) { taggedFramesGoNowhere(t, V
 
 func TestLabVXLANTaggedFramesGoNowhere(t *testing.T) { taggedFramesGoNowhere(t, VXLAN) }
 
+func TestLabClosedTaps(t *testing.T) { closedTaps(t, VLAN) }
+
 func TestLabPublicTapsCarryNothingPrivate(t *testing.T) {
 	onBond := publicLayout{"the underlay is a bond below the public bridge", "bond0",
 		[]string{"link add bond0 mtu 9000 type bond", "link set eth0 down", "link set eth0 master bond0", "link set bond0 master pub up"}}

@@ -113,6 +113,7 @@ func (d *Daemon) meters(ctx context.Context) ([]httpapi.Metered, error) {
 			Time: m.Read, Started: m.Started, CPUs: m.CPUs, CPUSeconds: m.CPUTime.Seconds(), CPUWaitSeconds: m.CPUWait.Seconds(), MemoryBytes: m.MemoryBytes, ResidentBytes: m.ResidentBytes,
 			DiskReadBytes: m.Disk.ReadBytes, DiskWrittenBytes: m.Disk.WrittenBytes, DiskReads: m.Disk.Reads, DiskWrites: m.Disk.Writes,
 			ReceivedBytes: m.Network.ReceivedBytes, SentBytes: m.Network.SentBytes, ReceivedPackets: m.Network.ReceivedPackets, SentPackets: m.Network.SentPackets,
+			DroppedPackets: m.Dropped,
 		}}
 		if m.MemoryUsedBytes >= 0 {
 			out[i].MemoryUsedBytes = &m.MemoryUsedBytes

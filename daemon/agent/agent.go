@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"time"
 
@@ -78,6 +79,8 @@ type Config struct {
 	Leases hostops.Leases
 	// Guards binds frontends to their public addresses; without it they may use any.
 	Guards hostops.Guards
+	// Clocks sets the clocks of closed frontends; without it they drift.
+	Clocks hostops.Clocks
 	// Throttles bounds the network rates of nodes; without it they have none.
 	Throttles hostops.Throttles
 	// Devices is nil on a host without pools.
@@ -163,6 +166,7 @@ type Agent struct {
 	bars       bars
 
 	beginning sync.Mutex // see beginCopy
+	binding   sync.Mutex // see bindCards
 	claiming  sync.Mutex // see claimDevices
 	throttled throttled
 	scratch   sync.Map // ids of the volumes of WithScratch
@@ -314,6 +318,9 @@ func (a *Agent) pollAssignments(ctx context.Context) {
 			err = a.Learn(as) // also if the long poll has ended without a change
 		}
 		if err == nil {
+			if slices.ContainsFunc(as.Nodes, func(n model.NodeWork) bool { return n.Frontend && as.Clusters[n.Reservation].Closed != nil }) {
+				a.bindCards(ctx) // the loop may be waiting for a hypervisor that hangs
+			}
 			// A host that has never had anything has version 0; asking after 1
 			// is a long poll all the same.
 			after = max(as.Version, 1)
@@ -371,7 +378,7 @@ func (a *Agent) Look(ctx context.Context) (model.HostReport, time.Duration) {
 	ranBefore := a.running()
 	a.mu.Unlock()
 	octx, cancel := context.WithTimeout(ctx, observeTimeMax)
-	a.bindCards(octx, as)
+	a.bindCards(octx)
 	a.throttle(octx, as)
 	seen, err := observe(octx, a.cfg, a.nodesDir())
 	if err == nil {

@@ -2,15 +2,25 @@ package agent
 
 import (
 	"context"
+	"errors"
+	"net/netip"
+	"slices"
+	"sync"
+	"time"
 
-	"vcn/fsm/model"
+	"vcn/api"
 	"vcn/hostops"
 )
 
-// bindCards lets the frontends of an assignment use their public addresses. A failure stops nothing else: a
+// bindCards lets the frontends of the newest assignment use their public addresses. A failure stops nothing else: a
 // frontend that starts without its guard is cut off from the public network, and the next look tries again.
-func (a *Agent) bindCards(ctx context.Context, as model.Assignment) {
-	if a.cfg.Guards == nil || as.Host == "" { // without an assignment, running frontends stay as they are
+func (a *Agent) bindCards(ctx context.Context) {
+	a.binding.Lock() // or older rules could replace newer ones
+	defer a.binding.Unlock()
+	a.mu.Lock()
+	as, outdated := a.assign, a.restored && !a.live
+	a.mu.Unlock()
+	if a.cfg.Guards == nil || as.Host == "" || outdated { // running frontends stay as they are
 		return
 	}
 	var cards []hostops.PublicCard
@@ -20,11 +30,55 @@ func (a *Agent) bindCards(ctx context.Context, as model.Assignment) {
 		}
 		for _, row := range as.Clusters[n.Reservation].Nodes {
 			if row.Name == n.Node && row.PublicIP != "" {
-				cards = append(cards, hostops.PublicCard{Node: leasedNode(n), MAC: n.PublicMAC, Address: row.PublicIP})
+				cards = append(cards, hostops.PublicCard{Node: leasedNode(n), MAC: n.PublicMAC, Address: row.PublicIP, Closed: perimeterOf(as.Clusters[n.Reservation].Closed)})
 			}
 		}
 	}
 	if err := a.cfg.Guards.Bind(ctx, cards); err != nil && ctx.Err() == nil {
 		a.log.Error("a frontend's public card may be unguarded or cut off", "err", err)
 	}
+}
+
+func perimeterOf(p *api.Perimeter) *hostops.Perimeter {
+	if p == nil {
+		return nil
+	}
+	rules := func(all []api.Rule) (out []hostops.Rule) {
+		for _, r := range all {
+			out = append(out, hostops.Rule{Net: r.Net, Ports: hostops.Ports(r.Ports)})
+		}
+		return out
+	}
+	return &hostops.Perimeter{Reach: rules(p.Reach), From: rules(p.From)}
+}
+
+// reachableResolvers leaves out the name servers that a cluster cannot reach, so that its lookups fail at once.
+func reachableResolvers(all []string, closed *api.Perimeter) []string {
+	return slices.DeleteFunc(slices.Clone(all), func(server string) bool {
+		address, _ := netip.ParseAddr(server) // no rule has the zero address
+		return !perimeterOf(closed).Reaches("udp", netip.AddrPortFrom(address, 53))
+	})
+}
+
+const clocksEvery = time.Minute
+
+// setClocks gives this host's time to frontends that may reach no time server. Workers follow their frontend.
+func (a *Agent) setClocks(ctx context.Context) time.Duration {
+	ctx, cancel := context.WithTimeout(ctx, clocksEvery/4)
+	defer cancel()
+	a.mu.Lock()
+	as := a.assign
+	a.mu.Unlock()
+	var setting sync.WaitGroup
+	defer setting.Wait()
+	for _, n := range as.Nodes {
+		if c := as.Clusters[n.Reservation]; n.Frontend && askable(n) && c.Closed != nil && !slices.Contains(c.Closed.Reach, api.Everywhere) {
+			setting.Go(func() {
+				if err := a.cfg.Clocks.SetClock(ctx, leasedNode(n)); err != nil && !errors.Is(err, hostops.ErrNotFound) && !errors.Is(err, hostops.ErrNoAgent) {
+					a.log.Warn("set the clock of a closed cluster", "cluster", c.Name, "err", err)
+				}
+			})
+		}
+	}
+	return clocksEvery
 }

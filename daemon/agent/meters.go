@@ -22,6 +22,9 @@ type Metered struct {
 	hostops.Meter
 	Cluster, Project string
 	FileSystems      []api.FileSystem // as last measured
+	Dropped          int64            // packets, by the rules of a closed frontend
+
+	closed bool
 }
 
 // reading is the last reading of the host's meters. Whoever holds the slot may use the other fields.
@@ -55,6 +58,12 @@ func (a *Agent) Meters(ctx context.Context) ([]Metered, error) {
 		return nil, errors.Join(ctx.Err(), err) // the next one who asks may have more patience
 	}
 	r.at, r.err, r.nodes = time.Now(), err, a.named(all)
+	for i, m := range r.nodes {
+		if m.closed && a.cfg.Guards != nil {
+			r.nodes[i].Dropped, err = a.cfg.Guards.Dropped(bound, hostops.LeasedNode{Reservation: m.Reservation, Node: m.Node, Generation: m.Generation})
+			r.err = errors.Join(r.err, err)
+		}
+	}
 	return r.nodes, r.err
 }
 
@@ -67,7 +76,7 @@ func (a *Agent) named(all []hostops.Meter) []Metered {
 	for _, m := range all {
 		if c, ok := a.assign.Clusters[m.Reservation]; ok {
 			space := a.spaces[hostops.LeasedNode{Reservation: m.Reservation, Node: m.Node, Generation: m.Generation}]
-			out = append(out, Metered{Meter: m, Cluster: c.Name, Project: c.Project, FileSystems: space.systems})
+			out = append(out, Metered{Meter: m, Cluster: c.Name, Project: c.Project, FileSystems: space.systems, closed: c.Closed != nil && m.Node == api.FrontendName})
 		}
 	}
 	return out

@@ -89,6 +89,7 @@ func Open(ctx context.Context, c config.Config, id identity.Identity, version st
 	}
 	m.describe(c, id, driver, version)
 	m.openShares(c)
+	m.record.EnforcesReach = m.Networks.CanClose()
 	if err := errors.Join(m.openServices(c), m.openHardware(ctx, c, log)); err != nil {
 		return nil, errors.Join(err, m.Domains.Close())
 	}

@@ -17,7 +17,7 @@ const HomesOnFrontend = "they are on the disk of its frontend, and can have neit
 func (pr *Presenter) Volume(d model.DataVolume) api.Volume {
 	out := api.Volume{ID: d.ID, Name: pr.v.DataName(&d), Project: d.Project, Owner: d.Owner, Size: api.Quantity(d.SizeBytes), SizeBytes: d.SizeBytes,
 		Host: pr.HostName(d.Location().Server()), State: api.VolumeFree, Uses: []api.VolumeUse{}, Created: d.Created, Expires: timeOrNil(d.Expires),
-		Storage: pr.stores[d.Location().Server()].class, Safety: pr.safety(&d), SavedAs: d.SavedAs, Snapshots: showSchedule(d.Snapshots), Backups: showSchedule(d.Backups),
+		Storage: pr.host(d.Location().Server()).class, Safety: pr.safety(&d), SavedAs: d.SavedAs, Snapshots: showSchedule(d.Snapshots), Backups: showSchedule(d.Backups),
 		Blank: d.Unused, FormerIDs: d.Former}
 	if of, ok := pr.v.DataVolume(d.Origin); ok {
 		out.SnapshotOf = &api.Original{ID: of.ID, Name: cmp.Or(d.Original.Name, pr.v.DataName(&of)), Scheduled: true}
@@ -68,7 +68,7 @@ func (pr *Presenter) Volume(d model.DataVolume) api.Volume {
 }
 
 // copies returns how many copies the disks at a location have; 0 if there is no such store.
-func (pr *Presenter) copies(l model.Location) int { return pr.stores[l.Server()].copies }
+func (pr *Presenter) copies(l model.Location) int { return pr.host(l.Server()).copies }
 
 func (pr *Presenter) safety(d *model.DataVolume) api.Safety {
 	return api.Safety{Copies: pr.copies(d.Location()), Saved: timeOrNil(d.Saved)}

@@ -41,7 +41,7 @@ type Program struct {
 func Votes(raft string) bool { return raft == "leader" || raft == "voter" }
 
 // HostName returns the name of a host, also of a forgotten one, or else its id.
-func (pr *Presenter) HostName(id string) string { return cmp.Or(pr.names[id], id) }
+func (pr *Presenter) HostName(id string) string { return cmp.Or(pr.host(id).name, id) }
 
 // Hosts returns the machines, ordered by name.
 func (pr *Presenter) Hosts(members []Member) []api.Host {

@@ -18,34 +18,39 @@ type Source interface {
 	HostKey(r model.Reservation, node string) string
 }
 
-// Presenter builds API types from one view.
+// Presenter builds API types from one view. One goroutine at a time may use it.
 type Presenter struct {
 	v       *fsm.View
-	names   map[string]string // hosts by id
 	source  Source
-	stores  map[string]storeFacts // by host ID
-	waiting map[string]int        // places in the waitlist by id, once one was asked for
-	reader  *caller.Caller        // set on routes that viewers may call
-	Brief   bool                  // count a reservation's accounts, and leave them out
+	hosts   map[string]hostFacts // by id, those that were asked for
+	waiting map[string]int       // places in the waitlist by id, once one was asked for
+	reader  *caller.Caller       // set on routes that viewers may call
+	Brief   bool                 // count a reservation's accounts, and leave them out
 }
 
-type storeFacts struct {
-	class  string
-	copies int
+type hostFacts struct {
+	name, class string
+	copies      int
 }
 
 // New returns a presenter of a view.
 func New(v *fsm.View, source Source) *Presenter {
-	pr := &Presenter{v: v, source: source, names: map[string]string{}, stores: map[string]storeFacts{}}
-	for _, h := range v.Forgotten() {
-		pr.names[h.ID] = h.Name
+	return &Presenter{v: v, source: source, hosts: map[string]hostFacts{}}
+}
+
+// host looks a host up once. Most answers name few hosts. A forgotten one has only its name.
+func (pr *Presenter) host(id string) hostFacts {
+	facts, known := pr.hosts[id]
+	if known {
+		return facts
 	}
-	for _, h := range v.Hosts() {
-		if pr.names[h.ID] = h.Name; h.Status != model.HostForgotten {
-			pr.stores[h.ID] = storeFacts{h.Class(), h.DiskCopies()}
-		}
+	if h, ok := pr.v.Host(id); ok && h.Status != model.HostForgotten {
+		facts = hostFacts{h.Name, h.Class(), h.DiskCopies()}
+	} else if gone, ok := pr.v.ForgottenHost(id); ok {
+		facts.name = gone.Name
 	}
-	return pr
+	pr.hosts[id] = facts
+	return facts
 }
 
 // For makes the presenter leave out the secrets of what a caller may see but not change.

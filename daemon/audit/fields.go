@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 	"unicode"
 
@@ -36,6 +37,18 @@ var (
 	bookkeeping = []string{"Modified", "Created", "Since", "Phases", "Conditions", "Periods", "Notices", "Recipes", "Requested", "Offers", "Lag"}
 )
 
+// secretFields remembers the answers of secretNames, which is slow. Its keys are names of struct fields, so they are few.
+var secretFields sync.Map
+
+func isSecret(field string) bool {
+	secret, known := secretFields.Load(field)
+	if !known {
+		secret = secretNames.MatchString(field)
+		secretFields.Store(field, secret)
+	}
+	return secret.(bool)
+}
+
 // changedFields returns the fields in which two rows of one type differ; either may be nil. It reports
 // whether there are more than fieldsMax.
 func changedFields(before, after any) (fields []api.AuditField, cut bool) {
@@ -48,7 +61,7 @@ func changedFields(before, after any) (fields []api.AuditField, cut bool) {
 // hidePeople hides what lists of people have said.
 func hidePeople(fields []api.AuditField) {
 	for i, f := range fields {
-		if personalPaths.MatchString(f.Name) {
+		if (strings.Contains(f.Name, "person.") || strings.Contains(f.Name, "left[")) && personalPaths.MatchString(f.Name) {
 			fields[i].Before, fields[i].After = masked(present(reflect.ValueOf(f.Before))), masked(present(reflect.ValueOf(f.After)))
 		}
 	}
@@ -71,7 +84,7 @@ func (d *difference) compare(path, field string, a, b reflect.Value) {
 		some = a
 	}
 	switch t := some.Type(); {
-	case secretNames.MatchString(field) || isBytes(t):
+	case isSecret(field) || isBytes(t):
 		d.add(path, masked(a), masked(b))
 	case t == reflect.TypeFor[model.Node]() && a.IsValid() != b.IsValid(): // the specification says it
 	case isPlain(t):

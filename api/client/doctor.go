@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"net/http"
+	"net/url"
 
 	"vcn/api"
 )
@@ -10,6 +11,11 @@ import (
 // Findings lists what is not as it should be.
 func (c *Client) Findings(ctx context.Context) ([]api.Finding, error) {
 	return list[api.Finding](ctx, c, api.PathDoctor, nil)
+}
+
+// PassiveFindings is Findings without the trial entry in the log, for callers that poll. Older hosts refuse it.
+func (c *Client) PassiveFindings(ctx context.Context) ([]api.Finding, error) {
+	return list[api.Finding](ctx, c, api.PathDoctor, url.Values{"passive": {"true"}})
 }
 
 // Fix has done what can be done about findings, and returns those.

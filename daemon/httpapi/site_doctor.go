@@ -36,11 +36,15 @@ const (
 	snapshotsMin   = 2 // hosts, where there are as many
 )
 
+type findingsQuery struct {
+	Passive bool `query:"passive" doc:"write no trial entry to the log; for callers that poll. A log that cannot commit is then found only when changes wait"`
+}
+
 func (s doctorRoutes) registerDoctor() {
 	add(s, operation("getFindings", http.MethodGet, api.PathDoctor, "What is not as it should be, each with its remedy", "", 200, caller.ReadHosts),
-		func(ctx context.Context, _ *nothing) (*listOf[api.Finding], error) {
+		func(ctx context.Context, in *findingsQuery) (*listOf[api.Finding], error) {
 			index := s.cfg.State.View().Index()
-			return listAt(index, s.findings(ctx)), nil
+			return listAt(index, s.findings(ctx, !in.Passive && s.stalled(ctx))), nil
 		})
 	add(s, repeats(always, operation("fixFindings", http.MethodPost, api.PathDoctor+"/fix", "Do what can be done about the findings that say so",
 		"Hosts remove the nodes and networks that they keep and no reservation names. Data volumes and homes stay. It answers with the findings that it is about.", 202, caller.ManageHosts)), s.fix)
@@ -52,7 +56,7 @@ func (s doctorRoutes) registerDoctor() {
 }
 
 func (s doctorRoutes) fix(ctx context.Context, _ *nothing) (*listOf[api.Finding], error) {
-	found := slices.DeleteFunc(s.findings(ctx), func(f api.Finding) bool { return !f.Fixable })
+	found := slices.DeleteFunc(s.findings(ctx, false), func(f api.Finding) bool { return !f.Fixable })
 	if len(found) > 0 {
 		if err := s.control.AllowRemovals(ctx, callerOf(ctx)); err != nil {
 			return nil, err
@@ -61,10 +65,8 @@ func (s doctorRoutes) fix(ctx context.Context, _ *nothing) (*listOf[api.Finding]
 	return listAt(s.cfg.State.View().Index(), found), nil
 }
 
-// findings returns all that is wrong. The leader tries a commit first, because an idle log does not show
-// whether the voters can write.
-func (s doctorRoutes) findings(ctx context.Context) []api.Finding {
-	stalled := s.stalled(ctx)
+// findings returns all that is wrong. stalled says that a trial entry has just failed to commit.
+func (s doctorRoutes) findings(ctx context.Context, stalled bool) []api.Finding {
 	v := s.cfg.State.View()
 	out := s.examine(v, stalled).Findings
 	for _, text := range s.plainStatus(v).Warnings {
@@ -84,7 +86,8 @@ func (s doctorRoutes) repositoryFindings(ctx context.Context, v *fsm.View) []api
 	return doctor.Repository(v, missing, err)
 }
 
-// stalled reports whether this host leads and cannot commit an empty entry in time.
+// stalled reports whether this host leads and cannot commit an empty entry in time. An idle log does not show
+// whether the voters can write.
 func (s doctorRoutes) stalled(ctx context.Context) bool {
 	if !s.cfg.Cluster.IsLeader() {
 		return false

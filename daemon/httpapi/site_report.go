@@ -41,7 +41,7 @@ func (s doctorRoutes) report(ctx context.Context, _ *nothing) (*fileAnswer, erro
 	for i, h := range machines {
 		asks.Go(func() { parts[i] = s.reportPartOf(ctx, h.ID, reportLinesMax/len(machines)) })
 	}
-	r.Findings = s.findings(ctx)
+	r.Findings = s.findings(ctx, s.stalled(ctx))
 	if s.cfg.Checker != nil {
 		r.Checks = s.cfg.Checker.Checks()
 	}

@@ -22,7 +22,7 @@ const (
 	thingsShown   = 10  // of one finding
 	urgentMax     = 50  // clusters with conditions that the page shows
 	hostsShown    = 100 // the others are a click away
-	// doctorPatience is how long the page waits for findings. The doctor takes ten seconds while changes do not commit.
+	// doctorPatience is how long the page waits for findings. The doctor waits ten seconds for a backup repository that is silent.
 	doctorPatience = 15 * time.Second
 )
 
@@ -102,7 +102,10 @@ func loadHosts(r *http.Request, v *visit) (hostsBody, error) {
 	ask.Go(func() error {
 		ctx, cancel := context.WithTimeout(ctx, doctorPatience)
 		defer cancel()
-		all, err := v.Findings(ctx)
+		all, err := v.PassiveFindings(ctx)
+		if unknownToLeader(err) {
+			all, err = v.Findings(ctx)
+		}
 		found, examined = all, err == nil
 		return nil
 	})

@@ -150,6 +150,19 @@ func TestPagesOfHostsSayWhatAnOlderLeaderCannotTell(t *testing.T) {
 	}
 }
 
+func TestHostsPageHasTheFindingsOfALeaderThatKnowsNoPassiveDoctor(t *testing.T) {
+	s := newStage(t, controltest.Options{})
+	pages, err := webui.New(webui.Config{API: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		r.URL.RawQuery = strings.Replace(r.URL.RawQuery, "passive", "unknown", 1)
+		s.server.ServeHTTP(w, r)
+	})})
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.http.Config.Handler = pages
+	s.visitor(s.Operator).get("/hosts").wants(t, "All is well")
+}
+
 func TestHostsPageLetsHostsRemoveWhatTheyKeep(t *testing.T) {
 	s := newStage(t, controltest.Options{})
 	s.Apply(fsm.GroupFounded{Era: 1, From: s.FSM.View().Clock()})

@@ -12,6 +12,7 @@ import (
 	"net/url"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -40,6 +41,7 @@ type stage struct {
 
 	frontends *frontendtest.Frontends
 	checks    *hostchecktest.Site
+	barriers  atomic.Uint64 // each is an entry of the log that the state does not see
 }
 
 func newStage(t testing.TB, o controltest.Options) *stage {
@@ -50,7 +52,7 @@ func newStage(t testing.TB, o controltest.Options) *stage {
 	log := slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelWarn}))
 	answers, err := httpapi.New(s.Control, httpapi.Config{
 		Audit: s.Trail(), Checker: s.checks, Images: diskstore.Store{Images: fake.New(fake.Config{}).Images()},
-		HostID: controltest.HostID(0), HostName: "h0", Version: "test", State: s.FSM, Cluster: onlyHost{s.Gossip}, Log: log,
+		HostID: controltest.HostID(0), HostName: "h0", Version: "test", State: s.FSM, Cluster: onlyHost{s.Gossip, &s.barriers}, Log: log,
 		PeerHost: func(*http.Request) (string, bool) { return "", false }, Console: fakeConsole, Terminal: fakeTerminal, Frontend: s.frontends.Dial,
 		Slices:      sync.OnceValue(func() httpapi.Slices { return &frontendtest.Slices{} }),
 		LoadHistory: func(string) api.LoadHistory { return s.load },
@@ -180,11 +182,14 @@ func (p shown) wants(t *testing.T, texts ...string) {
 }
 
 // onlyHost is a cluster of hosts in which this one leads.
-type onlyHost struct{ gossip *controltest.Gossip }
+type onlyHost struct {
+	gossip   *controltest.Gossip
+	barriers *atomic.Uint64
+}
 
 func (onlyHost) IsLeader() bool                     { return true }
 func (onlyHost) IsPeer() bool                       { return true }
-func (onlyHost) Barrier(context.Context) error      { return nil }
+func (h onlyHost) Barrier(context.Context) error    { h.barriers.Add(1); return nil }
 func (onlyHost) Leader() (string, string, bool)     { return controltest.HostID(0), "", true }
 func (onlyHost) LastContact() (time.Duration, bool) { return 0, true }
 func (onlyHost) HTTPClient(string) *http.Client     { return &http.Client{Transport: silent{}} }

@@ -18,6 +18,7 @@ import (
 
 var (
 	pageLink   = regexp.MustCompile(`<a [^>]*href="(/[^"#]*)`)
+	liveLink   = regexp.MustCompile(`hx-sse:connect="([^"]*)`)
 	formAction = regexp.MustCompile(`<form [^>]*method="post"(?:[^>]* action="([^"]*))?`)
 )
 
@@ -46,6 +47,32 @@ func (v *visitor) visit(address string) shown {
 		v.s.t.Errorf("%s answers %d", address, page.status)
 	}
 	return page
+}
+
+func TestReadingPagesWritesNothingToTheLog(t *testing.T) {
+	s := newStage(t, controltest.Options{})
+	spec := controltest.Spec("lab", 1)
+	spec.Users = append(spec.Users, api.User{Name: "zoe", Link: true})
+	s.reserve(spec)
+	s.Settle()
+	v := s.visitor(s.Operator)
+	index, pages := s.FSM.Index(), v.walk()
+	pages["/hosts"].wants(t, `hx-sse:connect="/live/hosts`)
+	pages["/report.zip"].wants(t, "vcn-report")
+	for _, page := range pages {
+		for _, m := range liveLink.FindAllStringSubmatch(page.text, -1) {
+			res, err := v.http.Get(s.http.URL + html.UnescapeString(m[1])) // it returns when the first part is drawn
+			if err != nil {
+				t.Fatal(err)
+			}
+			if res.Body.Close(); res.StatusCode != http.StatusOK {
+				t.Errorf("%s answers %s", m[1], res.Status)
+			}
+		}
+	}
+	if commands, trials := s.FSM.Index()-index, s.barriers.Load(); commands != 0 || trials != 1 {
+		t.Errorf("%d pages wrote %d commands and %d trial entries; want only the trial of the bug report", len(pages), commands, trials)
+	}
 }
 
 func TestEveryPageForAViewerASuspendedProjectAndASuccessor_Slow(t *testing.T) {

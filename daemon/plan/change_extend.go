@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"vcn/api"
+	"vcn/fsm"
 	"vcn/fsm/model"
 	"vcn/internal/calendar"
 	"vcn/internal/wording"
@@ -223,16 +224,16 @@ func (w *changePlan) holders(b placement.Block, moving map[string]bool) string {
 			continue
 		}
 		for _, k := range w.v.BookingsOf(id) {
-			if k.Host != b.Host || k.From.After(b.At) || !k.Until.After(b.At) {
+			if k.Host != b.Host || k.From.After(b.At) || !k.Until.After(b.At) || holdsNone(k.Amounts, b.Resource) {
 				continue
 			}
 			if r, ok := w.v.Reservation(id); ok && w.sees(r.Project) {
-				out = append(out, fmt.Sprintf("%s of project %s holds it until %s, shorten or move that", r.Name, r.Project, w.clock(k.Until)))
+				out = append(out, fmt.Sprintf("%s of project %s holds it %s, shorten or move that", r.Name, r.Project, w.until(k.Until)))
 			} else if h, ok := w.holdSeen(id); ok {
 				out = append(out, fmt.Sprintf("the offer %s of project %s holds it until %s, give it up: vcnctl offer release %s",
 					h.Offers[0].Spec.Name, h.Project, w.clock(h.Expires), h.Offers[0].ID))
 			} else if d, ok := w.v.DataVolume(id); ok && w.sees(d.Project) {
-				out = append(out, fmt.Sprintf("the data volume %s of project %s is kept there until %s", d.Name, d.Project, w.clock(k.Until)))
+				out = append(out, fmt.Sprintf("the data volume %s of project %s is kept there %s", d.Name, d.Project, w.until(k.Until)))
 			} else {
 				others++
 				last = latest(last, k.Until)
@@ -241,7 +242,7 @@ func (w *changePlan) holders(b placement.Block, moving map[string]bool) string {
 		}
 	}
 	if others > 0 {
-		out = append(out, fmt.Sprintf("%d reservations or offers of others hold it, the last until %s", others, w.clock(last)))
+		out = append(out, fmt.Sprintf("%d reservations or offers of others hold it, the last %s", others, w.until(last)))
 	}
 	switch {
 	case len(out) > 0:
@@ -250,6 +251,25 @@ func (w *changePlan) holders(b placement.Block, moving map[string]bool) string {
 		return w.holders(b, nil)
 	}
 	return ""
+}
+
+// holdsNone reports whether amounts have none of a resource. It is false for a kind that the site names, because
+// its stock holds nothing else.
+func holdsNone(held calendar.Amounts, resource calendar.Info) bool {
+	for r := range calendar.Resources {
+		if r.Info() == resource {
+			return held[r] == 0
+		}
+	}
+	return false
+}
+
+// until says how long a booking lasts.
+func (w *changePlan) until(end time.Time) string {
+	if end.Before(fsm.Forever) {
+		return "until " + w.clock(end)
+	}
+	return "without an end"
 }
 
 // holdSeen returns a hold if the caller sees its project.

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"strings"
 	"testing"
 
 	"vcn/daemon/control/controltest"
@@ -23,6 +24,11 @@ func TestAnImageIsImportedUsedAndRemoved(t *testing.T) {
 	h.says(t, reserve+"--user-data "+h.file(t, "colon", "#cloud-config\nruncmd:\n- echo a: b\n"), 2, "line 3.*all of runcmd")
 	hosts := h.file(t, "hosts", "\ufeff#cloud-config\r\nmanage_etc_hosts: true\r\n")
 	h.says(t, reserve+"--dry-run --user-data "+hosts, 0, "Warning: +line 2 of the user data: manage_etc_hosts")
+	for _, way := range []string{"--dry-run", "--dry-run --start 2000-03-01T09:00 --zone UTC --repeat FREQ=DAILY;COUNT=2", "--workers 999"} {
+		if _, stdout, stderr := h.vcnctl(t.Context(), strings.Fields(reserve+way+" --user-data "+hosts)...); strings.Count(stdout+stderr, "line 2 of the user data") != 1 {
+			t.Errorf("%s does not warn once:\n%s%s", way, stdout, stderr)
+		}
+	}
 	h.says(t, reserve+"--dry-run", 0, "image rocky-9.4")
 	h.says(t, reserve+"--user-data "+h.file(t, "setup", "#!/bin/sh\n"), 0)
 	h.says(t, "image remove rocky-9.4", 1, "studio/lab has rocky-9.4")

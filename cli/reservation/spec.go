@@ -188,12 +188,15 @@ func specOf(ctx context.Context, a *app.App, f specFlags, args []string, set *pf
 	if f.blueprint != "" {
 		tellBlueprint(a, f.blueprint, spec)
 	}
-	warnOfUserData(a, spec)
+	warnOfUserData(a, spec, set)
 	volume.WarnOfMounts(ctx, a, spec.Project, spec.Volumes)
 	return spec, nil
 }
 
-func warnOfUserData(a *app.App, spec api.Spec) {
+func warnOfUserData(a *app.App, spec api.Spec, set *pflag.FlagSet) {
+	if dry, _ := set.GetBool("dry-run"); dry && !spec.Several() {
+		return // the plan has the warnings
+	}
 	_, warnings := spec.CheckUserData()
 	for _, text := range warnings {
 		a.Note("%s", text)

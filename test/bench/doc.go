@@ -13,6 +13,8 @@
 // (default .cache). The first run of BenchmarkProvision builds the images, outside of what
 // is timed. The idle hosts need none.
 //
+// BenchmarkBookingBesideSlurm compares a booking with "scontrol create reservation". It needs root, too.
+//
 // BenchmarkAppWebsockets compares websockets through a host with direct ones, and with ssh tunnels.
 //
 // BenchmarkRollsAdd, BenchmarkFiveRolls, BenchmarkSize and BenchmarkQuiet take long, and are also behind the

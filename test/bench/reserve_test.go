@@ -20,9 +20,9 @@ const roundMax = 500
 // machines that do nothing: raw through our own engine, bare through the Raft
 // library as its manual has it. ns/op is wall time per reserve.
 func BenchmarkReserve(b *testing.B) {
-	s := newSite(b)
+	s := newSite(b, 3, hostsCount, 1<<16)
 	idle := fsm.New(nil)
-	raw := newTrio(b, s.ca, func(_ int, c *cluster.Config) {
+	raw := newTrio(b, s.ca, 3, func(_ int, c *cluster.Config) {
 		c.FSM, c.PackMax = nothingLike(idle.Apply, idle.Snapshot), 1 // an entry for each command, as Raft has it
 	})
 	bare := bareraft.New(b)

@@ -25,7 +25,6 @@ import (
 const (
 	clusterID  = "bench"
 	hostsCount = 100
-	voters     = 3
 	waitMax    = 30 * time.Second
 )
 
@@ -51,7 +50,7 @@ func nothingLike[L, S any](_ func(*L) any, snapshot func() (S, error)) nothing[L
 	return nothing[L, S]{snapshot}
 }
 
-// trio is three voters on loopback: mTLS, gossip, boltdb and files.
+// trio is up to three voters on loopback: mTLS, gossip, boltdb and files.
 type trio struct {
 	b       *testing.B
 	nodes   []*cluster.Node
@@ -59,7 +58,7 @@ type trio struct {
 }
 
 // newTrio starts the hosts; the first bootstraps. change completes each one's configuration.
-func newTrio(b *testing.B, ca pki.CA, change func(i int, c *cluster.Config)) *trio {
+func newTrio(b *testing.B, ca pki.CA, voters int, change func(i int, c *cluster.Config)) *trio {
 	b.Helper()
 	t := &trio{b: b}
 	b.Cleanup(t.close)
@@ -82,7 +81,7 @@ func newTrio(b *testing.B, ca pki.CA, change func(i int, c *cluster.Config)) *tr
 			cancel()
 		}
 	}
-	t.wait("three voters", func() bool { l := t.leader(); return l >= 0 && votersOf(t.nodes[l]) == voters })
+	t.wait("all voters", func() bool { l := t.leader(); return l >= 0 && votersOf(t.nodes[l]) == voters })
 	return t
 }
 
@@ -153,12 +152,13 @@ func votersOf(n *cluster.Node) int {
 }
 
 // site is a trio with state machines and controls: what three vcnd are without
-// API and agents. The other 97 hosts are in the state only, and said to be alive.
+// API and agents. The other hosts are in the state only, and said to be alive.
 type site struct {
 	*trio
 	states   []*fsm.FSM
 	controls []*control.Control
 	ca       pki.CA
+	operator string // a token
 	commits  atomic.Int64
 	entry    atomic.Pointer[[]byte] // the largest command committed yet
 }
@@ -181,10 +181,13 @@ func (a seen) Apply(ctx context.Context, cmd []byte) (any, uint64, error) {
 }
 
 // alive is gossip in which every host is alive.
-type alive struct{ n *cluster.Node }
+type alive struct {
+	n     *cluster.Node
+	hosts int
+}
 
-func (alive) Members() []control.Member {
-	out := make([]control.Member, hostsCount)
+func (a alive) Members() []control.Member {
+	out := make([]control.Member, a.hosts)
 	for i := range out {
 		out[i] = control.Member{HostID: hostID(i), Status: model.HostAlive}
 	}
@@ -193,7 +196,8 @@ func (alive) Members() []control.Member {
 
 func (a alive) Voters() int { return votersOf(a.n) }
 
-func newSite(b *testing.B) *site {
+// newSite makes a site whose hosts have so many cores each.
+func newSite(b *testing.B, voters, hosts, cores int) *site {
 	b.Helper()
 	ca, err := pki.NewCA(clusterID, "bench")
 	if err != nil {
@@ -203,26 +207,29 @@ func newSite(b *testing.B) *site {
 	for range voters {
 		s.states = append(s.states, fsm.New(slog.New(slog.DiscardHandler)))
 	}
-	s.trio = newTrio(b, ca, func(i int, c *cluster.Config) {
+	s.trio = newTrio(b, ca, voters, func(i int, c *cluster.Config) {
 		state := s.states[i]
 		c.FSM = state
 		c.KnownHosts = func() (out []cluster.KnownHost) {
-			for _, h := range state.View().Hosts() {
-				out = append(out, cluster.KnownHost{ID: h.ID, Name: h.Name, Internal: h.Internal, FailureDomain: h.FailureDomain})
+			for k := range voters { // the others have no address that could be dialled
+				if h, ok := state.View().Host(hostID(k)); ok {
+					out = append(out, cluster.KnownHost{ID: h.ID, Name: h.Name, Internal: h.Internal, FailureDomain: h.FailureDomain})
+				}
 			}
 			return out
 		}
 	})
 	catalog, err := rolls.Builtin()
 	s.must(err)
-	_, token, err := control.NewToken(clusterID, ca.CertPEM, api.TokenOperator)
+	text, token, err := control.NewToken(clusterID, ca.CertPEM, api.TokenOperator)
 	s.must(err)
-	token.Expires = time.Now().Add(time.Hour)
+	s.operator, token.Expires = text, time.Now().Add(time.Hour)
 	s.commit(fsm.ClusterInit{Token: token, Meta: fsm.Meta{ClusterID: clusterID, Name: "bench", CACert: ca.CertPEM, CAKey: ca.KeyPEM,
 		GossipKey: gossipKey, Expect: voters, Pools: wide}})
 	for i, n := range s.nodes {
 		c, err := control.New(control.Config{
-			Applier: seen{n, s}, State: s.states[i], Members: alive{n}, Catalog: catalog,
+			Applier: seen{n, s}, State: s.states[i], Members: alive{n, hosts}, Catalog: catalog,
+			Changed: make(chan struct{}), // without it the leader polls gossip
 			Errors: control.Errors{
 				NotLeader: func(err error) bool {
 					return errors.Is(err, cluster.ErrNotLeader) || errors.Is(err, cluster.ErrNoLeader)
@@ -235,8 +242,8 @@ func newSite(b *testing.B) *site {
 		n.RunAsLeader("control", c.RunLeader)
 	}
 	s.wait("the cluster is formed", func() bool { m, _ := s.states[s.leading()].View().Meta(); return m.Formed })
-	for i := range hostsCount {
-		s.commit(fsm.HostRegister{Host: s.host(i)})
+	for i := range hosts {
+		s.commit(fsm.HostRegister{Host: s.host(i, cores)})
 	}
 	s.haveImages()
 	return s
@@ -265,15 +272,16 @@ func (s *site) commit(cmd fsm.Command) {
 	}))
 }
 
-// host is a large host of every class.
-func (s *site) host(i int) model.Host {
-	internal := fmt.Sprintf("10.9.0.%d:7443", i+1)
+// host is a large host of every class. It has no API address, because vcnctl would learn it and dial it.
+func (s *site) host(i, cores int) model.Host {
+	address := fmt.Sprintf("10.9.%d.%d", i/250, i%250+1)
+	internal := address + ":7443"
 	if i < len(s.nodes) {
 		internal = s.nodes[i].Addr().String()
 	}
 	return model.Host{ID: hostID(i), Name: fmt.Sprintf("h%d", i), Classes: []api.Class{api.ClassCompute, api.ClassGateway, api.ClassStorage},
-		Internal: internal, API: fmt.Sprintf("10.9.0.%d:8443", i+1), Storage: fmt.Sprintf("10.9.0.%d:3260", i+1), Underlay: fmt.Sprintf("10.9.0.%d", i+1),
-		CPUs: 1 << 16, MemoryBytes: 1 << 46, StorageBytes: 1 << 48, Accel: "tcg", Network: "vxlan", Version: "bench"}
+		Internal: internal, Storage: address + ":3260", Underlay: address,
+		CPUs: cores, MemoryBytes: 1 << 46, StorageBytes: 1 << 48, Accel: "tcg", Network: "vxlan", Version: "bench"}
 }
 
 // haveImages reserves and releases one cluster, and says for the hosts that

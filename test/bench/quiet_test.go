@@ -5,7 +5,6 @@ package bench
 import (
 	"flag"
 	"fmt"
-	"os"
 	"os/exec"
 	"runtime"
 	"slices"
@@ -96,11 +95,12 @@ func (c crowd) powerCut(b *testing.B) {
 	c.b = b
 	before, cut := c.totals(), time.Now()
 	c.signal(syscall.SIGSTOP, c.Hosts...)
-	for _, h := range c.Hosts {
+	for i, h := range c.Hosts {
 		check(b, h.Kill())
-		c.startStopped(h)
+		check(b, h.Start(b.Context()))
+		setPriority(b, h, i < crowdPeers)
+		c.signal(syscall.SIGSTOP, h)
 	}
-	favourPeers(b, c.Hosts)
 	for b.Loop() {
 		c.signal(syscall.SIGCONT, c.Hosts...)
 		check(b, testbed.Wait(b.Context(), sizeStepMax, "all hosts to be back", func() (bool, string) {
@@ -117,23 +117,6 @@ func (c crowd) powerCut(b *testing.B) {
 	b.ReportMetric(after.packets-before.packets, "packets/host")
 	b.ReportMetric((after.bytes-before.bytes)/1024, "KiB/host")
 	c.reportTrouble(before, after)
-}
-
-// startStopped starts a vcnd, and stops it once it has raised its priority, which is the first thing that it does.
-// Otherwise it would undo favourPeers.
-func (c crowd) startStopped(h *testbed.Host) {
-	check(c.b, h.Start(c.b.Context()))
-	pid, err := h.PID()
-	check(c.b, err)
-	for end := time.Now().Add(time.Minute); time.Now().Before(end); time.Sleep(time.Millisecond) {
-		group, err := os.ReadFile(fmt.Sprintf("/proc/%d/autogroup", pid))
-		check(c.b, err)
-		if strings.Contains(string(group), "nice -") {
-			c.signal(syscall.SIGSTOP, h)
-			return
-		}
-	}
-	c.b.Fatalf("vcnd of %s has not raised its priority", h.Name)
 }
 
 func (c crowd) watch(b *testing.B) {

@@ -54,9 +54,12 @@ func newCrowd(b *testing.B, count int, fetchImages bool) crowd {
 	t, err := testbed.New(testbed.Config{Name: "vcns", Dir: filepath.Join(root, "run"), Subnet: bedSubnet + 1, Hosts: hosts, Bin: filepath.Join(bin, "standin"), StandIn: true,
 		ImageCache: filepath.Join(cache, "cache"), Images: filepath.Join(root, "images"), Golden: filepath.Join(cache, "images"), FetchImages: fetchImages,
 		Pace: func(started int) {
+			if started == 2 {
+				setPriority(b, t.Hosts[0], true)
+			}
+			setPriority(b, t.Hosts[started-1], started <= crowdPeers)
 			if started%20 == 0 || started == count {
 				awaitCalm(b, t.Hosts[:started], time.Second)
-				favourPeers(b, t.Hosts[:started])
 			}
 		},
 		Configure: func(c *config.Config) { c.LogLevel, c.Storage.Reserve = "info", 1 }})
@@ -68,18 +71,25 @@ func newCrowd(b *testing.B, count int, fetchImages bool) crowd {
 	return crowd{t, b}
 }
 
-// favourPeers lets the Raft peers come first at the processors. A real leader has its own, and here it
-// would have a hundredth of two. All others still come before guests.
-func favourPeers(b *testing.B, hosts []*testbed.Host) {
-	for i, h := range hosts {
-		pid, err := h.PID()
-		check(b, err)
-		nice := "-1"
-		if i < crowdPeers {
-			nice = "-20"
-		}
-		check(b, os.WriteFile(fmt.Sprintf("/proc/%d/autogroup", pid), []byte(nice), 0))
+// setPriority lets the Raft peers come first at the processors. A real leader has its own, and here it
+// would have a hundredth of two. All others are equal, and still come before guests. It waits until vcnd
+// has set its own priority, which is the first thing that it does.
+func setPriority(b *testing.B, h *testbed.Host, peer bool) {
+	pid, err := h.PID()
+	check(b, err)
+	path, nice := fmt.Sprintf("/proc/%d/autogroup", pid), "-1"
+	if peer {
+		nice = "-20"
 	}
+	for end := time.Now().Add(time.Minute); time.Now().Before(end); time.Sleep(time.Millisecond) {
+		group, err := os.ReadFile(path)
+		check(b, err)
+		if strings.Contains(string(group), "nice -") {
+			check(b, os.WriteFile(path, []byte(nice), 0))
+			return
+		}
+	}
+	b.Fatalf("vcnd of %s has not raised its priority", h.Name)
 }
 
 // cpuOf returns the processor time of these hosts' vcnd.

@@ -40,7 +40,7 @@ type Members interface {
 // Member is a host as gossip sees it.
 type Member struct {
 	HostID string
-	Status string // alive, suspect, dead, left
+	Status string // alive, suspect, dead, left, or unknown if not seen since this vcnd started
 	Gossip string // ip:port
 	// Wall is what the host's wall clock shows now, judged by what the host last said and when.
 	// It is zero if unknown.

@@ -15,6 +15,10 @@ const (
 	// state says so. A restart takes a few seconds, and is no reason to call the host's nodes
 	// lost and their clusters degraded.
 	deadAfter = 15 * time.Second
+	// bootWaitMax is the longest wait for the next host while a site starts.
+	bootWaitMax = 5 * time.Minute
+	// unseen is gossip's status of a host that it has not seen since this vcnd started.
+	unseen = "unknown"
 	// aliveAfter is how long a dead host must be alive again before the state says so.
 	aliveAfter = time.Second
 	// hostWatchEvery is how often the leader looks while a host's status is in doubt, or gossip
@@ -34,6 +38,25 @@ type hostWatch struct {
 	c      *Control
 	seen   map[string]hostSight
 	copies []vitals.Copy // that have their event
+
+	awaited int       // unseen hosts that the state has as alive
+	arrival time.Time // when they last became fewer, or the wait began
+}
+
+// booting reports whether unseen hosts may still be starting. After a power cut the leader is among the first to
+// be up. Many missing hosts are more likely late than dead, so each adds deadAfter to the wait for the next one.
+func (w *hostWatch) booting(hosts []model.Host, gossip map[string]string, now time.Time) bool {
+	awaited := 0
+	for _, h := range hosts {
+		if h.Status == model.HostAlive && gossip[h.ID] == unseen {
+			awaited++
+		}
+	}
+	if awaited < w.awaited || w.awaited == 0 {
+		w.arrival = now
+	}
+	w.awaited = awaited
+	return now.Sub(w.arrival) < min(time.Duration(awaited)*deadAfter, bootWaitMax)
 }
 
 // look returns the statuses to set, in the order of hosts.
@@ -42,7 +65,7 @@ func (w *hostWatch) look(hosts []model.Host, members []Member, now time.Time) []
 	for _, m := range members {
 		gossip[m.HostID] = m.Status
 	}
-	known := map[string]bool{}
+	known, booting := map[string]bool{}, w.booting(hosts, gossip, now)
 	var out []fsm.HostStatusSet
 	for _, h := range hosts {
 		if h.Status == model.HostForgotten {
@@ -59,6 +82,7 @@ func (w *hostWatch) look(hosts []model.Host, members []Member, now time.Time) []
 		case s == h.Status && s == model.HostAlive:
 			w.c.leases.allow(h.ID)
 		case s == h.Status || now.Sub(old.since) < patience(s):
+		case booting && gossip[h.ID] == unseen:
 		case s == model.HostAlive || w.c.leases.bar(h.ID, time.Now()):
 			out = append(out, fsm.HostStatusSet{Host: h.ID, Status: s, Away: h.Away})
 		}

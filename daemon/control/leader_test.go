@@ -43,6 +43,7 @@ func TestHostWatch(t *testing.T) {
 		"dead for long is dead":             {[]string{"dead", "17s"}, model.HostDead},
 		"suspect for long is dead":          {[]string{"suspect", "17s"}, model.HostDead},
 		"blind for long is dead":            {[]string{"blind", "17s"}, model.HostDead},
+		"one unseen host is dead as soon":   {[]string{"unknown", "17s"}, model.HostDead},
 		"blinks do not add up":              {[]string{"dead", "10s", "alive", "2s", "dead", "10s"}, model.HostAlive},
 		"a goodbye waits for a lease":       {[]string{"left", "12s"}, model.HostAlive},
 		"a goodbye needs no more than that": {[]string{"left", "14s"}, model.HostLeft},
@@ -69,6 +70,31 @@ func TestHostWatch(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestHostsThatStartAfterTheLeaderAreAwaited(t *testing.T) {
+	const hosts = 30
+	lead(t, controltest.Options{Hosts: hosts}, func(t *testing.T, r *controltest.Rig) {
+		set := func(from, to int, gossip string) {
+			for i := from; i < to; i++ {
+				r.Gossip.Set(controltest.HostID(i), gossip)
+			}
+		}
+		wantAfter := func(d time.Duration, host int, want string) {
+			t.Helper()
+			time.Sleep(d)
+			if got := status(r, controltest.HostID(host)); got != want {
+				t.Errorf("host %d is %s, want %s", host, got, want)
+			}
+		}
+		set(2, hosts, "unknown")
+		set(1, 2, "dead")
+		wantAfter(17*time.Second, 1, model.HostDead) // it was seen, so it is not late
+		wantAfter(4*time.Minute, hosts-1, model.HostAlive)
+		set(2, 5, "alive")
+		wantAfter(298*time.Second, hosts-1, model.HostAlive) // an arrival renews the wait
+		wantAfter(4*time.Second, hosts-1, model.HostDead)
+	})
 }
 
 func TestLeaderIsQuietWhenNothingIsDue(t *testing.T) {

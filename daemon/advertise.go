@@ -63,7 +63,7 @@ func (d *Daemon) advert(ctx context.Context) cluster.Advert {
 func (d *Daemon) extra(ctx context.Context) advert.Extra {
 	e := advert.Extra{
 		Reads: fsm.FormatReads, Started: d.started, Newer: d.program.Newer(ctx, os.Getpid()),
-		Blind: d.agent.Blind(), Installs: d.installs != nil, Seals: d.sealing.due.Load(), ACME: d.webCert.Wish(), Warnings: d.warnings(),
+		Blind: d.agent.Blind(), Installs: d.installs != nil, Seals: d.allUpgraded(), ACME: d.webCert.Wish(), Warnings: d.warnings(),
 	}
 	if d.machine.Targets == nil {
 		return e

@@ -21,20 +21,22 @@ const (
 
 // sealing is how far this host is with the seal of its Raft data.
 type sealing struct {
-	due    atomic.Bool
 	failed atomic.Pointer[error]
 }
+
+// allUpgraded reports whether this host's state says that all hosts know seals. Only such hosts gossip it. If the
+// others repeated it, each start of a host would cost one more advert.
+func (d *Daemon) allUpgraded() bool { return d.state.View().Format() > fsm.FormatSecondRelease }
 
 // seal seals this host's Raft data as soon as all hosts are upgraded. Until then the operator may go back
 // to a program that knows no seals. A host without the state learns of that moment by gossip.
 func (d *Daemon) seal(ctx context.Context) error {
 	seals := func(m cluster.Member) bool { return advert.Read(m).Seals }
-	for d.state.View().Format() <= fsm.FormatSecondRelease && !slices.ContainsFunc(d.node.Members(), seals) {
+	for !d.allUpgraded() && !slices.ContainsFunc(d.node.Members(), seals) {
 		if !pause.For(ctx, sealLookEvery) {
 			return nil
 		}
 	}
-	d.sealing.due.Store(true)
 	for ctx.Err() == nil {
 		err := d.node.Seal()
 		if err == nil {

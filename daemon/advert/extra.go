@@ -17,7 +17,7 @@ type Extra struct {
 	NewerTarget string    // the same for the target process
 	Blind       bool      // the host cannot see what it runs
 	Installs    bool      // the host installs machines
-	Seals       bool      // all hosts were upgraded, so the host seals its Raft data
+	Seals       bool      // the host's state says that all hosts were upgraded, so all seal their Raft data
 	ACME        string    // the same on hosts that share a certificate of the pages by ACME
 	Warnings    []string  // problems that do not keep the host from serving, one line each
 }

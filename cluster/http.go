@@ -33,12 +33,14 @@ func (n *Node) newWeb() *web {
 		(*h).ServeHTTP(rw, r)
 	})
 	h2 := &http.HTTP2Config{SendPingTimeout: 5 * time.Second, PingTimeout: 5 * time.Second}
+	// The server waits longer, so the client's ping serves both ends. The leader has a connection from every host.
+	served := &http.HTTP2Config{SendPingTimeout: h2.SendPingTimeout + time.Second, PingTimeout: h2.PingTimeout}
 	w.server = &http.Server{
 		Handler:           n.requirePeer(mux),
 		ReadHeaderTimeout: 10 * time.Second,
 		IdleTimeout:       2 * time.Minute,
 		MaxHeaderBytes:    64 << 10,
-		HTTP2:             h2,
+		HTTP2:             served,
 		ErrorLog:          slog.NewLogLogger(n.log.Handler(), slog.LevelDebug),
 	}
 	w.transport = &http.Transport{
